@@ -15,7 +15,7 @@ for tool in ceph-mon ceph-osd fio; do
 done
 . tests/ports.sh
 . tests/rbd/ceph.sh
-ports_claim 2 13560 13599
+ports_claim 2
 D=$(mktemp -d /dev/shm/hf-bench-rbd.XXXXXX) || exit 1
 daemon=
 leave() {

@@ -74,7 +74,7 @@ json() { [ "$rc" = 0 ] && jq_true "$1" < "$out"; }
 
 # ---- ports and daemons ---------------------------------------------------------------------------
 . tests/ports.sh
-ports_claim 2 13420 13439
+ports_claim 2
 
 # config FILE PORT STATE CONTROL
 config() {

@@ -57,10 +57,9 @@ void wire_tries(bool (*attempt)(bool last))
  */
 static uint16_t port_claim(void)
 {
-	const char *base = getenv("WIRE_PORT");
-	uint16_t first = base ? (uint16_t)atoi(base) : 13440;
+	const uint16_t first = 14000;
 
-	for (uint16_t port = first; port < first + 40; port++) {
+	for (uint16_t port = first; port < first + 1000; port++) {
 		struct sockaddr_in a = { .sin_family = AF_INET, .sin_port = htons(port) };
 		int on = 1, s, lock;
 		char path[64];

@@ -4,7 +4,7 @@
 #
 #	tests/daemon/prometheus.sh [BUILD]
 . "$(dirname "$0")/cli_lib.sh"
-ports_claim 4 13550 13569
+ports_claim 4
 web=${ports[2]} prometheus=${ports[3]} server='' load='' files=''
 trap 'for p in $server $load $files; do kill "$p" 2> /dev/null; done; cleanup' EXIT
 for tool in prometheus promtool curl jq; do

@@ -4,7 +4,7 @@
 #
 #	tests/daemon/web.sh [BUILD]
 . "$(dirname "$0")/cli_lib.sh"
-ports_claim 3 13550 13569
+ports_claim 3
 web=${ports[2]}
 holder=
 trap '[ -z "$holder" ] || kill "$holder" 2> /dev/null; cleanup' EXIT

@@ -45,7 +45,7 @@ skip() { skipped=$((skipped + 1)); echo "SKIP doctor: $*"; }
 
 # ---- ports ----------------------------------------------------------------------------------------
 . tests/ports.sh
-ports_claim 4 13520 13539
+ports_claim 4
 one=127.0.0.1:${ports[0]} two=127.0.0.1:${ports[1]}
 URL=iscsi://$one/$IQN
 

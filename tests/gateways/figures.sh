@@ -21,7 +21,7 @@ registers() {
 		ok "a host registers" registers_over "$2" 300
 		echo "REGISTER with $1 gateways, over $([ "$2" = 1 ] && echo the owner || echo another one): median $median us"
 	}
-	ports_claim 7 13600 13619
+	ports_claim 7
 	port[4]=${ports[6]}
 	ok "gateway 2 ends" gw_end 2 TERM
 	ok "gateway 1 serves the disk" soon serves data 1

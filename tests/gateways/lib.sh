@@ -3,7 +3,7 @@
 # Starts Ceph, and has what all tests of gateways need: gateways, and hosts that send single commands. Comes after cli_lib.sh.
 . tests/rbd/ceph.sh
 shopt -s extglob
-ports_claim 6 13600 13619
+ports_claim 6
 port=('' "${ports[@]:2:3}")	# of gateway 1, 2 and 3
 G=${B%-asan}/tests/gateways
 # Without it the sanitizer stops at the first exception in Ceph's library, which the daemon loads while it runs.

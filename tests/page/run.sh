@@ -13,5 +13,5 @@ if ! command -v chromium > /dev/null; then
 	exit 0
 fi
 . tests/ports.sh
-ports_claim 3 13540 13549
+ports_claim 3
 exec python3 tests/page/test_page.py "$B" "${ports[@]}"

@@ -20,7 +20,6 @@ esac
 if [ "${PR_FULL:-0}" = 1 ]; then
 	rounds=1000 killed=100 kills=400 deaths=40 windows=(--nodes 64 --real)
 fi
-export WIRE_PORT=${WIRE_PORT:-13480}
 TMPDIR=$(mktemp -d "${TMPDIR:-/tmp}/hf-pr.XXXXXX")
 export TMPDIR
 trap 'rm -rf "$TMPDIR"' EXIT

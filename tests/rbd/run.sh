@@ -7,7 +7,7 @@
 . "$(dirname "$0")/../daemon/cli_lib.sh"
 . tests/rbd/ceph.sh
 shopt -s extglob
-ports_claim 5 13560 13599
+ports_claim 5
 port=${ports[2]} port2=${ports[3]}
 bench=$B/tests/bench/hf-bench second=''
 C=$D/ceph
