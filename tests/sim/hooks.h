@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Functions that the daemon's object files call here instead of the C library, the kernel and two
- * functions of the daemon. Only the symbol names in the object files are replaced (Makefile,
+ * functions of the daemon. Only the symbol names in the object files are replaced (tests.mk,
  * tests/sim/symbols), so the daemon's code is the same machine code as in the real daemon.
  */
 #ifndef TESTS_SIM_HOOKS_H
