@@ -18,9 +18,10 @@ BENCH_BIN := $(patsubst %.c,$(B)/%,$(BENCH))
 TOOLS_BIN := $(patsubst %.c,$(B)/%,$(TOOLS))
 DAEMON_BIN := $(patsubst %.c,$(B)/%,$(DAEMON_TESTS))
 PR_BIN := $(patsubst %.c,$(B)/%,$(PR_TESTS))
-# Daemons with a bug planted (target/base/mutate.h) that tests/pr must find.
-PR_MUTANTS := $(addprefix $(B)/tests/pr/holdfastd-,NO_DRAIN GATE_ONCE EARLY_ANSWER NO_ORPHANS NO_PERSIST)
-PR_MUTATED := target/lu/lu.c target/lu/lu_cmd.c target/lu/view.c target/lu/drain.c target/net/tmf.c
+# Daemons with one bug planted (target/base/mutate.h), for the tests that must find it.
+MUTANTS := $(addprefix $(B)/tests/mutants/holdfastd-,$(sort $(shell grep -rhoP --include='*.sh' --include=jobs.txt \
+	'mutants/holdfastd-\K[A-Z_]+' tests) NO_DRAIN GATE_ONCE EARLY_ANSWER NO_ORPHANS NO_PERSIST))
+MUTATED := $(patsubst %.c,$(B)/obj-mutants/%.o,$(shell grep -lw MUTATION $(SHELL_SRC)))
 
 $(UNIT_BIN) $(RBD_BIN): $(B)/%: $(B)/obj/%.o $(LIBS)
 	@mkdir -p $(@D)
@@ -53,10 +54,10 @@ $(PR_BIN): $(B)/%: $(B)/obj/%.o $(call obj,$(DAEMON_LIB) $(PR_LIB))
 	@mkdir -p $(@D)
 	@echo "  LD      $@"
 	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ -lcunit -lisal -ljansson
-$(PR_MUTANTS): $(B)/tests/pr/holdfastd-%: $(PR_MUTATED) target/base/mutate.h $(B)/obj/target/main.o $(LIBS)
+$(MUTANTS): $(B)/tests/mutants/holdfastd-%: $(MUTATED) $(B)/obj/target/main.o $(LIBS)
 	@mkdir -p $(@D)
-	@echo "  CC      $@"
-	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -DMUTATE=MUT_$* -o $@ $(filter-out %.h,$^) $(PKG_LIBS)
+	@echo "  LD      $@"
+	@echo 'int mutation_on = MUT_$*;' | $(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ -include target/base/mutate.h -x c - -x none $^ $(PKG_LIBS)
 
 # libFuzzer is clang's. Its object files are apart, so that one build directory serves both compilers.
 $(FUZZ_BIN): $(B)/%: %.c $(LIBS)
@@ -124,7 +125,7 @@ bench-tools: $(BENCH_BIN) $(B)/tests/bench/copies.so
 tools: $(TOOLS_BIN)
 daemon-tests: $(DAEMON_BIN)
 pr-tests: $(PR_BIN)
-pr-mutants: $(PR_MUTANTS)
+pr-mutants: $(MUTANTS)
 
 # As many compilers as there are processors, unless `make -jN` says how many.
 JOBS = $(if $(filter -j%,$(MAKEFLAGS)),,-j$(shell nproc))

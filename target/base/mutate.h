@@ -84,6 +84,29 @@ enum {
 	MUT_PASSED_TWICE,
 	/* The same, if the second copy comes when the answer to the first is forgotten. */
 	MUT_PASSED_LATE,
+	/* ---- From here on each has a test of its own: tests/jobs.txt names it. ---- */
+	/* A reload changes `block_size` of a disk that hosts use. */
+	MUT_RELOAD_BLOCK_SIZE,
+	/* `reload --force` replaces a reserved disk that has no session. */
+	MUT_FORCE_RESERVED,
+	/* TARGET COLD RESET from a read-only host ends the sessions of all hosts. */
+	MUT_READONLY_COLD_RESET,
+	/* A session stays logged in when its portal's `networks` no longer include its address. */
+	MUT_NETWORKS_UNCHECKED,
+	/* An aborted command stays counted among those that wait for a rate limit. */
+	MUT_ABORTED_COUNTED,
+	/* The later units of UNMAP and WRITE SAME do not count against a rate limit. */
+	MUT_UNITS_FREE,
+	/* A nexus with a write in flight is removed from the list of writers as idle. */
+	MUT_WRITER_IN_FLIGHT,
+	/* Writers are removed from that list although the flush failed. */
+	MUT_WRITER_FLUSH_FAILED,
+	/* The same for idle writers of a LU that others keep writing to. */
+	MUT_IDLE_FLUSH_FAILED,
+	/* A failed write of that list counts as stored. */
+	MUT_WRITERS_UNSTORED,
+	/* The disk mark is not raised again after a change that was stored during its write. */
+	MUT_MARK_BEHIND,
 	MUT_COUNT
 };
 

@@ -8,6 +8,7 @@
 #include "backends/trouble.h"
 #include "pr/state.h"
 #include "target/base/json.h"
+#include "target/base/mutate.h"
 #include "target/cluster/cluster.h"
 #include "target/config/config_diff.h"
 #include "target/config/config_read.h"
@@ -157,7 +158,7 @@ static void guard(struct plan *p, struct lu *lu, const char *what, bool force)
 	if (p->refused[0] || !opening_lun(lu->opening)->online)
 		return;
 	rcall_each(users_here, &u);
-	if (u.reserved || u.sessions) {
+	if ((u.reserved && !MUTATION(MUT_FORCE_RESERVED)) || u.sessions) {
 		snprintf(p->refused, sizeof(p->refused),
 			 "LUN %s would be %s, but %s: take it offline first, while the file still "
 			 "has it as it was ('holdfast lun offline %s')",
@@ -246,7 +247,9 @@ static void lun_key(void *arg, const struct schema_key *k)
 	key_add(d->keys, k);
 	d->size |= !strcmp(k->name, "size");
 	for (unsigned i = 0; i < sizeof(other_disk) / sizeof(other_disk[0]); i++)
-		if (!strcmp(k->name, other_disk[i].key) && !(d->moved && !strcmp(k->name, "path")))
+		if (!strcmp(k->name, other_disk[i].key) &&
+		    !(d->moved && !strcmp(k->name, "path")) &&
+		    !(MUTATION(MUT_RELOAD_BLOCK_SIZE) && !strcmp(k->name, "block_size")))
 			d->disk = other_disk[i].what;
 	d->number |= !strcmp(k->name, "lun");
 	d->reopen |= !k->live;

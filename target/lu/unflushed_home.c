@@ -140,6 +140,8 @@ static void disk_flushed(struct io_req *io)
 
 	if (u->stopped)
 		return;
+	if (MUTATION(MUT_WRITER_FLUSH_FAILED))
+		io->result = 0;
 	/* Those who wait until the list is written need their names in it. */
 	if (u->asked || !cds_list_empty(&u->asks) || !cds_list_empty(&u->written)) {
 		look_again(u);
@@ -167,6 +169,8 @@ static void idle_flushed(struct io_req *io)
 
 	if (u->stopped)
 		return;
+	if (MUTATION(MUT_IDLE_FLUSH_FAILED))
+		io->result = 0;
 	if (io->result && failure_sticks(io->result)) {
 		u->looking = false;
 		lu_tell_failed(u->lu);
@@ -262,7 +266,8 @@ static bool idle_forget(struct unflushed *u, struct lu_view *p)
 	bool told = true;
 
 	cds_list_for_each_entry(c, &p->busy, busy)
-		if (c->scsi.op->flags & OP_WRITE && c->gate->noted)
+		if (c->scsi.op->flags & OP_WRITE && c->gate->noted &&
+		    !MUTATION(MUT_WRITER_IN_FLIGHT))
 			c->gate->noted = NOTED;
 	cds_list_for_each_entry(g, &p->gates, link) {
 		if (g->noted == NOTED)

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "target/base/mutate.h"
 #include "target/cluster/cluster.h"
 #include "target/iscsi/access.h"
 #include "target/net/admit.h"
@@ -143,7 +144,8 @@ const struct lun_map *admit_luns(struct conn *c, const struct served *now, const
 		return NULL;
 	admit_login_env(c, now, &env);
 	*why = "its address is not in the portal's networks any more";
-	if (!access_from(env.networks, env.nnetworks, env.peer))
+	if (!access_from(env.networks, env.nnetworks, env.peer) &&
+	    !MUTATION(MUT_NETWORKS_UNCHECKED))
 		return NULL;
 	a = access_to(&env, t, initiator, access_host(&env, initiator));
 	*why = a.refused;

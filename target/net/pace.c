@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "scsi/medium.h"
+#include "target/base/mutate.h"
 #include "target/iscsi/access.h"
 #include "target/lu/host_rate.h"
 #include "target/net/pace.h"
@@ -226,6 +227,8 @@ void pace_forget(struct task *t)
 
 	if (t == first(p))
 		unpay(p);
+	if (MUTATION(MUT_ABORTED_COUNTED))
+		memset(t->cost, 0, sizeof(t->cost));
 	dequeue(p, t);
 }
 
@@ -327,7 +330,8 @@ void pace_unit(struct task *t)
 	const struct scsi_cmd *c = &t->cmd.scsi;
 
 	/* The first one was paid for. */
-	if (!t->set->pace || !io_changes_medium(c->io.op) || (!c->pos && !c->index))
+	if (!t->set->pace || !io_changes_medium(c->io.op) || (!c->pos && !c->index) ||
+	    MUTATION(MUT_UNITS_FREE))
 		return;
 	for (unsigned i = 0; i < LU_LIMITS; i++)
 		rate_owe(&t->set->pace->hands[i], one, reactor_now());

@@ -393,7 +393,7 @@ static void target_reset(struct conn *c, const struct bhs_tmf_req *h)
 		}
 	}
 	/* One that may only read does not end the sessions of others. */
-	if (n < map->scsi.nluns)
+	if (n < map->scsi.nluns && !MUTATION(MUT_READONLY_COLD_RESET))
 		own.function = (uint8_t)((h->function & 0x80) | TMF_TARGET_WARM_RESET);
 	reset(c, &own, lus, luns, n, LU_CHANGE_TARGET_RESET);
 }

@@ -8,6 +8,7 @@
 #include <sys/random.h>
 
 #include "target/base/hex.h"
+#include "target/base/mutate.h"
 #include "target/loop/log.h"
 #include "target/state/identity.h"
 #include "target/state/state_file.h"
@@ -238,7 +239,7 @@ static void raise_done(struct work *w)
 	struct tie *t = caa_container_of(w, struct tie, work);
 
 	t->watch.busy = false;
-	if (!t->err && t->mark.version != t->stored)
+	if (!t->err && t->mark.version != t->stored && !MUTATION(MUT_MARK_BEHIND))
 		raise_mark(t);
 }
 

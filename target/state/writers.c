@@ -9,6 +9,7 @@
  *
  * Length 0 means the same initiator name as in the entry before.
  */
+#include "target/base/mutate.h"
 #include "target/state/writers.h"
 
 #include <errno.h>
@@ -388,6 +389,8 @@ int writers_write(struct writers_file *f)
 
 	if (!err)
 		err = state_write(f->fd, f->buf, f->len, seq % 2 * SLOT);
+	if (MUTATION(MUT_WRITERS_UNSTORED))
+		err = 0;
 	if (!err)
 		f->seq = seq;
 	return err;

@@ -70,7 +70,7 @@ for kind in ext4:auto xfs:epoll; do
 	[ "${BASH_REMATCH[1]}" -gt $((cuts * 10)) ] || fail "too few commands to prove anything"
 done
 
-liar=$HF_BUILD/tests/pr/holdfastd-NO_PERSIST
+liar=$HF_BUILD/tests/mutants/holdfastd-NO_PERSIST
 if [ -x "$liar" ]; then
 	say "a daemon that answers before it has written must fail"
 	array_storm ext4 auto "$liar" $cuts

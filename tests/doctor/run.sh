@@ -334,8 +334,8 @@ if [ "${2:-}" = short ]; then
 fi
 
 echo "== planted bugs"
-if [ -x "$B/tests/pr/holdfastd-GATE_ONCE" ] && [ -x "$B/tests/pr/holdfastd-NO_DRAIN" ] && [ -x "$B/tests/pr/holdfastd-NO_PERSIST" ]; then
-	daemon "$B/tests/pr/holdfastd-GATE_ONCE" '' && {
+if [ -x "$B/tests/mutants/holdfastd-GATE_ONCE" ] && [ -x "$B/tests/mutants/holdfastd-NO_DRAIN" ] && [ -x "$B/tests/mutants/holdfastd-NO_PERSIST" ]; then
+	daemon "$B/tests/mutants/holdfastd-GATE_ONCE" '' && {
 		# On a busy machine the PREEMPT may overtake the writes.
 		for _ in 1 2 3; do
 			doctor --json --allow-writes --only preempt-writes "$URL/0"
@@ -345,13 +345,13 @@ if [ -x "$B/tests/pr/holdfastd-GATE_ONCE" ] && [ -x "$B/tests/pr/holdfastd-NO_DR
 		ok "found by preempt-writes" json '.checks[0] | .verdict == "fail" and (.text | test("fenced node"))'
 		stop
 	}
-	daemon "$B/tests/pr/holdfastd-NO_PERSIST" '' && {
+	daemon "$B/tests/mutants/holdfastd-NO_PERSIST" '' && {
 		doctor --json --only restart --restart "$restart" "$URL/0"
 		ok "NO_PERSIST: reservations are answered and not stored" status 1
 		ok "found by restart" json '.checks[0] | .verdict == "fail" and (.text | test("registrations are lost"))'
 		stop
 	}
-	daemon "$B/tests/pr/holdfastd-NO_DRAIN" 'delay:op=write,min_us=1000,max_us=100000' && {
+	daemon "$B/tests/mutants/holdfastd-NO_DRAIN" 'delay:op=write,min_us=1000,max_us=100000' && {
 		# Which write is overtaken is chance: three times three rounds.
 		for _ in 1 2 3; do
 			doctor --json --allow-writes --only preempt-abort-load "$URL/0"
@@ -367,7 +367,7 @@ if [ -x "$B/tests/pr/holdfastd-GATE_ONCE" ] && [ -x "$B/tests/pr/holdfastd-NO_DR
 		stop
 	}
 else
-	skip "planted bugs: no $B/tests/pr/holdfastd-GATE_ONCE (make pr-mutants)"
+	skip "planted bugs: no $B/tests/mutants/holdfastd-GATE_ONCE (make pr-mutants)"
 fi
 
 echo "== tgtd: its known failures, no more and no less"

@@ -60,7 +60,7 @@ finish() {
 # mutant NAME WHAT PROGRAM ARGS...: the daemon with that bug must fail the test, with WHAT in the output. A run may miss the moment
 # in which the bug shows, or the bug breaks something else first: then another seed tells.
 mutant() {
-	local out=$TMPDIR/mutant.out daemon=$bin/holdfastd-$1 try
+	local out=$TMPDIR/mutant.out daemon=$build/tests/mutants/holdfastd-$1 try
 	if ! [ -x "$daemon" ]; then
 		echo "SKIP mutant $1: not built (make pr-mutants)"
 		skipped=$((skipped + 1))
