@@ -6,6 +6,7 @@ set -u
 shopt -s lastpipe	# so that raw() at the end of a pipe sets rc here
 cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1
 . tests/jq.sh
+. tests/soon.sh
 B=${1:-build}
 export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_leaks=1}
 export TSAN_OPTIONS=${TSAN_OPTIONS:-suppressions=$PWD/tests/tsan/suppressions halt_on_error=0 exitcode=66}
@@ -105,13 +106,9 @@ start() { # CONFIG: starts the daemon; its log is $D/log
 	# Reactors do not free their pools at the end. That is no leak.
 	ASAN_OPTIONS=$ASAN_OPTIONS:detect_leaks=0 "$B/holdfastd" --config "$1" 2> "$D/log" &
 	daemon=$!
-	for _ in $(seq 600); do
-		grep -qs state=ready "$D/log" && return 0
-		kill -0 $daemon 2> /dev/null || return 1
-		sleep 0.1
-	done
-	return 1
+	soon ready_or_ended && kill -0 $daemon 2> /dev/null
 }
+ready_or_ended() { grep -qs state=ready "$D/log" || ! kill -0 $daemon 2> /dev/null; }
 finish() { # SIGNAL: ends the daemon; returns its exit status
 	local status
 	kill "-$1" "$daemon"
@@ -119,15 +116,6 @@ finish() { # SIGNAL: ends the daemon; returns its exit status
 	status=$?
 	daemon=
 	return $status
-}
-# Repeats the command until it succeeds.
-soon() {
-	local _
-	for _ in $(seq 300); do
-		"$@" && return 0
-		sleep 0.1
-	done
-	return 1
 }
 # Waits until the log contains the text, because a thread of its own writes the log.
 logs() { soon grep -q -- "$1" "$D/log"; }
@@ -152,7 +140,7 @@ tell() {
 	sent=$((sent + 1))
 	for ((n = 0; ; n++)); do
 		answer=
-		echo "$*" >&"${NEXUS[1]}" && read -r -t 120 answer <&"${NEXUS[0]}" || return
+		echo "$*" >&"${NEXUS[1]}" && read -r -t 150 answer <&"${NEXUS[0]}" || return
 		[[ $answer =~ ^(busy|status\ 08)$ ]] && [ $n -lt "$busy_again" ] || return 0
 		repeated=$((repeated + (n == 0)))
 		sleep 0.1

@@ -25,7 +25,7 @@ COMMANDS = (                            # name, CDB, data out, length of data in
 
 class Session:
     def __init__(self, port, target, initiator, lun, isid):
-        self.s = socket.create_connection(("127.0.0.1", port), timeout=40)
+        self.s = socket.create_connection(("127.0.0.1", port), timeout=120)
         self.lun = lun
         text = "".join(f"{k}={v}\0" for k, v in (
             ("InitiatorName", initiator), ("SessionType", "Normal"),

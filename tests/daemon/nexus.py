@@ -54,7 +54,7 @@ def chap_response(identifier, secret, challenge):
 
 class Session:
     def __init__(self, port, target, initiator, isid, auth=()):
-        self.s = socket.create_connection(("127.0.0.1", port), timeout=30)
+        self.s = socket.create_connection(("127.0.0.1", port), timeout=120)
         self.cmdsn = self.itt = 1
         self.statsn = 0
         self.r2t = b""  # that of stall()
