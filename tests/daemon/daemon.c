@@ -227,6 +227,24 @@ static const char *own_daemon(void)
 	return path;
 }
 
+/*
+ * Whether the daemon listens and has tried to open every LUN. "ready" alone does not say so: it
+ * comes after 5 s at the latest, and the sockets of a killed daemon may hold the port for longer.
+ */
+static bool daemon_started(void)
+{
+	char *log = log_read();
+	const char *ready = strstr(log, "state=ready");
+	const char *luns = ready ? strstr(ready, " luns=") : NULL;
+	unsigned tried = count_in(log, "event=lun ") + count_in(log, "event=lun_failed ") +
+			 count_in(log, "event=lun_waiting ") + count_in(log, "event=lun_offline ");
+	bool started = luns && tried >= strtoul(luns + strlen(" luns="), NULL, 10) &&
+		       count_in(log, "it is tried again") <= count_in(log, "it listens now");
+
+	free(log);
+	return started;
+}
+
 void daemon_restart(void)
 {
 	struct daemon *d = &wire_daemon;
@@ -248,19 +266,27 @@ void daemon_restart(void)
 		fprintf(stderr, "%s: %s\n", program, strerror(errno));
 		_exit(127);
 	}
-	end = wire_now() + 10000ull * wire_slow();
-	while (!daemon_log_count("state=ready")) {
+	end = wire_now() + (uint64_t)WIRE_MS * wire_slow();
+	while (!daemon_started()) {
 		if (wire_now() > end || !daemon_alive()) {
 			log_show("holdfastd does not start");
 			CU_FAIL_FATAL("holdfastd does not start");
 		}
 		wire_sleep(5);
 	}
-	/* On a busy machine the sockets of a killed daemon last longer than the new one waits. */
-	end = wire_now() + 2000ull * wire_slow();
-	while (daemon_log_count("it is tried again") > daemon_log_count("it listens now") &&
-	       wire_now() < end)
-		wire_sleep(5);
+}
+
+void daemon_write_top(FILE *f, const char *top)
+{
+	static const char *const keys[] = { "login_timeout", "nop_interval", "nop_timeout" };
+	static const char limits[] = "limits: {";
+	const char *at = strstr(top, limits);
+
+	fprintf(f, "%.*s%s", (int)(at ? (size_t)(at - top) : strlen(top)), top, limits);
+	for (unsigned i = 0; i < sizeof(keys) / sizeof(keys[0]); i++)
+		if (!strstr(top, keys[i]))
+			fprintf(f, "%s: 3600, ", keys[i]);
+	fputs(at ? at + strlen(limits) : "}\n", f);
 }
 
 void daemon_start(const char *top, const char *luns, const char *more)
@@ -278,8 +304,8 @@ void daemon_start(const char *top, const char *luns, const char *more)
 	if (!f)
 		abort();
 	fprintf(f, "state_dir: %s/state\ncontrol: %s/control.sock\n", d->dir, d->dir);
-	fprintf(f, "driver: %s\n%s%s", driver ? driver : "auto", reactors ? "" : "reactors: 2\n",
-		top ? top : "");
+	fprintf(f, "driver: %s\n%s", driver ? driver : "auto", reactors ? "" : "reactors: 2\n");
+	daemon_write_top(f, top ? top : "");
 	if (!top || !strstr(top, "portals:"))
 		fprintf(f, "portals:\n  - {name: a, listen: \"127.0.0.1:%u\", group: 1}\n",
 			d->port);

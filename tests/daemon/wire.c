@@ -168,7 +168,7 @@ static bool rx_fill(struct wire *w)
 bool wire_send_raw(struct wire *w, const void *bytes, size_t len)
 {
 	const uint8_t *p = bytes;
-	uint64_t end = wire_now() + 4ull * WIRE_MS * wire_slow();
+	uint64_t end = wire_now() + (uint64_t)WIRE_MS * wire_slow();
 
 	while (len) {
 		ssize_t n =

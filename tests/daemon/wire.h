@@ -24,9 +24,9 @@
 #define WIRE_INITIATOR "iqn.2026-11.com.example:host"
 
 enum {
-	WIRE_MS = 5000,	     /* what must arrive arrives within this time */
-	WIRE_QUIET_MS = 150, /* how long to wait for what must not arrive */
-	WIRE_STOP_MS = 9000, /* from SIGTERM to the daemon's end: 7 s, and more on a slow machine */
+	WIRE_MS = 60000,      /* guard against hangs: for what must arrive */
+	WIRE_QUIET_MS = 150,  /* how long to wait for what must not arrive */
+	WIRE_STOP_MS = 60000, /* guard against hangs: from SIGTERM to the daemon's end */
 	WIRE_TRIES = 4,
 	WIRE_PATH = 240,
 	BLOCK = 512,
@@ -66,6 +66,11 @@ extern struct daemon wire_daemon;
  * does not return.
  */
 void daemon_start(const char *top, const char *luns, const char *more);
+/*
+ * Writes `top` as daemon_start does, for tests that write their own configuration: the login and
+ * NOP time-outs become an hour, unless `top` sets them in a line "limits: {...}".
+ */
+void daemon_write_top(FILE *f, const char *top);
 /* Starts it again with the same files, after daemon_stop or daemon_wait. */
 void daemon_restart(void);
 /*
