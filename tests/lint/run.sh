@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Rules that a compiler does not check. One line per rule that is broken, with the places.
 # usage: run.sh [BUILD_DIR]	(default $B, or build: its object files show who calls whom)
+#        run.sh new		only the linters, on the files that exempt.txt does not list
 set -u
 shopt -s lastpipe	# so that rule() counts in this shell
 cd "$(dirname "$0")/../.." || exit 1
@@ -21,6 +22,19 @@ rule() {
 		head -n 20 <<< "$places" | sed 's/^/    /'
 	fi
 }
+result() {
+	echo "$passed passed, $failed failed, $skipped skipped"
+	[ $failed = 0 ]
+	exit
+}
+
+for linter in clang-tidy shellcheck flake8 mypy eslint license; do
+	tests/lint/linters.sh $linter tests/lint/exempt.txt 2>&1 | rule "new files pass the check: $linter"
+done
+awk '!/^#/ { print $1 }' tests/lint/exempt.txt | cksum | grep -vx '3631980539 20393' | rule "the first column of tests/lint/exempt.txt never changes"
+[ "$build" != new ] || result
+tests/lint/linters_test.sh 2>&1 | rule "the linters find what is planted"
+
 pure() { git ls-files 'scsi/*.[ch]' 'pr/*.[ch]' 'witness/*.[ch]' 'target/iscsi/*.[ch]'; }
 includes() { xargs -r grep -nE '^#include'; }
 
@@ -79,5 +93,4 @@ awk 'FNR == 1 { in_block = 0 } /^```/ { in_block = !in_block
 for tool in shellcheck scdoc mandoc clang-format python3 eslint tidy; do
 	command -v $tool > /dev/null || { echo "BROKEN: $tool is not installed (make test-deps)"; failed=$((failed + 1)); }
 done
-echo "$passed passed, $failed failed, $skipped skipped"
-[ $failed = 0 ]
+result

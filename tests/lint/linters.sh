@@ -1,0 +1,59 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# Runs one linter on the files of its language in the current git work tree, committed or not, and prints its findings. No output is a pass.
+#
+#	linters.sh LINTER EXEMPT_LIST		LINTER: clang-tidy, shellcheck, flake8, mypy, eslint, or license (the SPDX line)
+set -u
+top=$(cd "$(dirname "$0")/../.." && pwd)
+linter=$1 exempt=$2
+
+# files LANGUAGE: those that are not exempt. A script without an ending is recognised by its first line.
+files() {
+	local file first language
+	git ls-files --cached --others --exclude-standard -- ':!tests/fuzz/corpus' |
+		awk 'NR == FNR { exempt[NF > 1 ? $2 : $1]; next } !($0 in exempt)' "$exempt" - |
+		while read -r file; do
+			[ -f "$file" ] || continue
+			case $file in
+			*.[ch]) language=c ;;
+			*.sh) language=shell ;;
+			*.py) language=python ;;
+			*.js | *.mjs) language=javascript ;;
+			*)
+				read -r -n 80 first < "$file"
+				case $first in
+				'#!'*sh) language=shell ;;
+				'#!'*python*) language=python ;;
+				*) continue ;;
+				esac
+				;;
+			esac
+			[[ $1 != @(any|"$language") ]] || echo "$file"
+		done
+}
+
+# check XARGS_ARGUMENT...: runs a command on the files named on standard input. Prints its output only if it fails.
+check() {
+	local out
+	out=$(xargs -r -d '\n' "$@" 2>&1) || grep -vE '^[0-9]+ warnings? generated' <<< "$out" || echo "$linter failed"
+}
+
+[ "$linter" = license ] || command -v "$linter" > /dev/null || { echo "$linter is not installed (make test-deps)"; exit; }
+case $linter in
+clang-tidy)
+	# Headers are checked on their own, too. With its default of 225,000 nodes, the analyzer takes seconds for a function full of assertions.
+	# It does not know that a fatal assertion of CUnit ends the test, so it must not assume that a comparison can go both ways.
+	files c | check -P "$(nproc)" -I{} clang-tidy --quiet --config-file="$top/.clang-tidy" {} -- -x c -std=gnu11 -D_GNU_SOURCE \
+		-DHOLDFAST_VERSION='""' -I. -Xclang -analyzer-config -Xclang max-nodes=20000,eagerly-assume=false
+	;;
+shellcheck) files shell | check shellcheck --severity=style --external-sources --source-path=SCRIPTDIR --format=gcc ;;
+flake8) files python | check flake8 --config "$top/.flake8" ;;
+mypy) files python | grep -v '^tests/' | check mypy --strict --scripts-are-modules --cache-dir=/dev/null ;;
+eslint)
+	# The files of the web page are one script, which run.sh checks as a whole.
+	files javascript | grep -v '^target/web/page/' |
+		NODE_PATH=/usr/share/nodejs check eslint --no-eslintrc -c "$top/tests/lint/eslint.json" -f unix
+	;;
+license) files any | xargs -r -d '\n' grep -L 'SPDX-License-Identifier: Apache-2.0' ;;
+*) echo "unknown linter: $linter" ;;
+esac
