@@ -3,17 +3,19 @@
 #
 #	B=DIR		where to build (default build)
 #	CC=, CFLAGS=	as ever; SAN=address,undefined or SAN=thread for a sanitizer build
+#	WERROR=1	warnings are errors
 B ?= build
 CC := $(if $(filter default,$(origin CC)),gcc,$(CC))
 PREFIX ?= /usr/local
 DESTDIR ?=
+WERROR ?= 1
 VERSION := 0.2.0
 PKGS := liburing liburcu-qsbr libisal yaml-0.1 jansson libcrypto libmicrohttpd
 
 PKG_CFLAGS := $(shell pkg-config --cflags $(PKGS) 2>/dev/null)
 PKG_LIBS := $(shell pkg-config --libs $(PKGS) 2>/dev/null) -laio -lpthread
 WARN := -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointer-arith -Wvla \
-	-Wno-unused-parameter -Wno-missing-field-initializers -Werror
+	-Wno-unused-parameter -Wno-missing-field-initializers $(if $(filter 1,$(WERROR)),-Werror)
 CFLAGS ?= -O2 -g
 ALL_CFLAGS := -std=gnu11 -D_GNU_SOURCE -DHOLDFAST_VERSION='"$(VERSION)"' -I. $(WARN) $(CFLAGS) \
 	-fno-omit-frame-pointer $(PKG_CFLAGS) $(if $(SAN),-fsanitize=$(SAN) -fno-sanitize-recover=all)
@@ -69,7 +71,7 @@ $(B)/obj/target/web/page.o: ALL_CFLAGS += -DPAGE_SUM=$(shell cat $(PAGE) | cksum
 deps:
 	@.ci/deps build
 test-deps:
-	@.ci/deps build deb test
+	@.ci/deps build test
 
 # A second make, because pkg-config answers differently once the packages are there.
 run:
