@@ -31,7 +31,6 @@
 #endif
 
 enum {
-	PAGE = 4096,
 	SEEN = 1 << FILE_SEEN_LOG,
 	ASKED_ENOUGH = 16, /* after so many reads of a chunk, check the whole chunk */
 	TRUST_S = 1,	   /* how long to remember a chunk; each time twice as long */
@@ -162,7 +161,7 @@ static inline bool all_there(const unsigned char *pages, uint64_t n)
 }
 
 /* The same for kernels without cachestat(). */
-static bool range_mapped(int fd, uint64_t off, uint64_t end)
+static bool range_mapped(int fd, uint64_t off, uint64_t end, uint64_t page)
 {
 	enum { AT_ONCE = 1024 }; /* pages */
 	unsigned char pages[AT_ONCE];
@@ -171,13 +170,13 @@ static bool range_mapped(int fd, uint64_t off, uint64_t end)
 	for (uint64_t len; all && off < end; off += len) {
 		void *at;
 
-		len = end - off < AT_ONCE * PAGE ? end - off : AT_ONCE * PAGE;
+		len = end - off < AT_ONCE * page ? end - off : AT_ONCE * page;
 		at = mmap(NULL, len, PROT_READ, MAP_SHARED, fd, (off_t)off);
 		if (at == MAP_FAILED)
 			return false;
 		all = !mincore(at, len, pages);
-		for (uint64_t i = 0; all && i < (len + PAGE - 1) / PAGE; i += 8)
-			all = all_there(pages + i, (len + PAGE - 1) / PAGE - i);
+		for (uint64_t i = 0; all && i < (len + page - 1) / page; i += 8)
+			all = all_there(pages + i, (len + page - 1) / page - i);
 		munmap(at, len);
 	}
 	return all;
@@ -186,6 +185,7 @@ static bool range_mapped(int fd, uint64_t off, uint64_t end)
 static bool range_cached(int fd, uint64_t off, uint64_t end)
 {
 	static atomic_bool no_cachestat;
+	uint64_t page = (uint64_t)sysconf(_SC_PAGESIZE);
 	struct {
 		uint64_t off, len;
 	} range;
@@ -193,14 +193,14 @@ static bool range_cached(int fd, uint64_t off, uint64_t end)
 		uint64_t cached, dirty, writeback, evicted, lately;
 	} pages;
 
-	range.off = off -= off % PAGE;
+	range.off = off -= off % page;
 	range.len = end - off;
 	if (!atomic_load_explicit(&no_cachestat, memory_order_relaxed)) {
 		if (!syscall(SYS_cachestat, fd, &range, &pages, 0))
-			return pages.cached >= (end - off + PAGE - 1) / PAGE;
+			return pages.cached >= (end - off + page - 1) / page;
 		atomic_store(&no_cachestat, true);
 	}
-	return range_mapped(fd, off, end);
+	return range_mapped(fd, off, end, page);
 }
 
 bool file_cached_now(struct file *f, uint64_t off, uint64_t len)

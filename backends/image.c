@@ -13,10 +13,7 @@
 #define CONVERT "convert it: qemu-img convert -O raw IMAGE DISK"
 #define UNPACK	"unpack it"
 
-enum {
-	HEAD = 512, /* bytes that are looked at, at the start and at the end */
-	PAGE = 4096,
-};
+enum { HEAD = 512 /* bytes that are looked at, at the start and at the end */ };
 
 /* Only its last 512 bytes are not the disk's; all others have their magic number at the start. */
 static const char footer[] = "conectix";
@@ -68,12 +65,13 @@ static const struct image_kind *kind_of(const char *head, const char *tail)
 static bool block_read(int fd, char *buf, off_t at)
 {
 	struct iovec v = { buf, HEAD };
+	off_t page = sysconf(_SC_PAGESIZE);
 	bool got;
 
 	if (preadv2(fd, &v, 1, at, RWF_NOWAIT) == HEAD)
 		return true;
 	got = pread(fd, buf, HEAD, at) == HEAD;
-	posix_fadvise(fd, at / PAGE * PAGE, PAGE, POSIX_FADV_DONTNEED);
+	posix_fadvise(fd, at / page * page, page, POSIX_FADV_DONTNEED);
 	return got;
 }
 

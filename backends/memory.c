@@ -220,7 +220,7 @@ static int memory_clear(struct memory *m, uint64_t off, uint64_t len)
 	uint64_t end = off + len, first = (off + GRANULE - 1) / GRANULE;
 	/* The last granule of the store may be shorter. */
 	uint64_t last = end == m->size ? (end + GRANULE - 1) / GRANULE : end / GRANULE;
-	uint64_t from, to;
+	uint64_t page = (uint64_t)sysconf(_SC_PAGESIZE), from, to;
 
 	for (uint64_t g = first, e; g < last; g = e) {
 		/*
@@ -232,12 +232,13 @@ static int memory_clear(struct memory *m, uint64_t off, uint64_t len)
 		granule_unmap(m, g);
 		e = g + 1;
 	}
-	if (first >= last) {
+	/* A page may be larger than a granule, and madvise() clears only whole pages. */
+	from = (first * GRANULE + page - 1) / page * page;
+	to = last * GRANULE < m->size ? last * GRANULE / page * page : m->size;
+	if (from >= to) {
 		relaxed_zero(m->base + off, len);
 		return 0;
 	}
-	from = first * GRANULE;
-	to = last * GRANULE < m->size ? last * GRANULE : m->size;
 	relaxed_zero(m->base + off, from - off);
 	if (end > to)
 		relaxed_zero(m->base + to, end - to);

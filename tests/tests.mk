@@ -27,6 +27,7 @@ $(UNIT_BIN) $(RBD_BIN): $(B)/%: $(B)/obj/%.o $(LIBS)
 	@mkdir -p $(@D)
 	@echo "  LD      $@"
 	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ -lcunit $(PKG_LIBS) -lm
+$(B)/tests/unit/test_page_size: ALL_LDFLAGS += $(foreach f,sysconf syscall mmap mincore madvise posix_fadvise preadv2,-Wl,--wrap=$(f))
 $(BENCH_BIN): $(B)/%: $(B)/obj/%.o
 	@mkdir -p $(@D)
 	@echo "  LD      $@"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Data buffers. They are page aligned, and their sizes are powers of two. Each reactor keeps some
- * free ones. The whole daemon has a budget. Its shared counter changes only when memory is
+ * Data buffers. They are aligned to 4 KiB, and their sizes are powers of two. Each reactor keeps
+ * some free ones. The whole daemon has a budget. Its shared counter changes only when memory is
  * allocated or freed, not with each I/O.
  */
 #ifndef TARGET_BUF_H
