@@ -155,6 +155,12 @@ fuzz:
 	@$(MAKE) --no-print-directory CC=clang SAN=address,undefined B=$(B)-asan fuzzers
 	@T=$(T) tests/fuzz/run.sh $(B)-asan
 
+# Mutation testing. tests/mutate/README.md describes the variables.
+mutate:
+	@tests/mutate/mutate.py --work $(B)/mutate $(if $(SEED),--seed $(SEED)) $(if $(COUNT),--count $(COUNT)) $(if $(FILES),--files $(FILES)) \
+		$(if $(SURVIVORS),--survivors) $(if $(SHARDS),--shards $(SHARDS)) $(if $(ONLY),--jobs $(ONLY:%='%'))
+.PHONY: mutate
+
 # Line coverage of the pure core by the unit tests.
 cover:
 	@$(MAKE) --no-print-directory CC=gcc CFLAGS='-O0 -g --coverage' B=$(B)-cover units

@@ -1,0 +1,56 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The copy of the source tree that has the mutants compiled in."""
+
+import hashlib
+import os
+import subprocess
+from collections.abc import Iterator
+from pathlib import Path
+
+from conditions import Mutant, instrument
+
+BUILD = "build"  # within the copy
+
+
+def source_files(top: Path, work: Path) -> Iterator[Path]:
+    """The files of a tree, relative to it, without what builds and runs have left there."""
+    for directory, folders, files in os.walk(top):
+        here = Path(directory)
+        folders[:] = sorted(name for name in folders if name not in (".git", "__pycache__") and here / name != work
+                            and not (here == top and (name.startswith("build") or name == "run")))
+        yield from ((here / name).relative_to(top) for name in sorted(files) if name != ".git")
+
+
+def update(top: Path, work: Path, numbers: dict[Mutant, int]) -> str:
+    """Makes work/tree a mutated copy of `top`; unchanged files keep their times. Returns a hash of all that tests depend on."""
+    copy = work / "tree"
+    digest = hashlib.sha256()
+    files = list(source_files(top, work))
+    for stale in set(source_files(copy, work)).difference(files):
+        (copy / stale).unlink()
+    for file in files:
+        content = (top / file).read_bytes()
+        own = {mutant: number for mutant, number in numbers.items() if mutant.file == str(file)}
+        if own:
+            content = instrument(content.decode(), own).encode()
+        if file.suffix != ".md" and file.name != "equivalent.txt":
+            digest.update(bytes(file) + hashlib.sha256(content).digest())
+        target = copy / file
+        if not target.exists() or target.read_bytes() != content:
+            target.parent.mkdir(parents=True, exist_ok=True)
+            target.write_bytes(content)
+        target.chmod((top / file).stat().st_mode | 0o200)
+    return digest.hexdigest()
+
+
+def build(work: Path, numbers: dict[Mutant, int], targets: list[str]) -> bool:
+    """Builds the targets in the copy. Only mutated files get other flags, so that a compiler cache serves the rest."""
+    switch = f"{BUILD}/obj/tests/mutate/switch.o"
+    objects = sorted({f"{BUILD}/{folder}/{mutant.file[:-2]}.o" for mutant in numbers for folder in ("obj", "obj-mutants")})
+    rules = work / "mutants.mk"
+    rules.write_text(f"{' '.join(objects)}: ALL_CFLAGS += -w -include tests/mutate/switch.h\n")
+    make = ["make", "-s", f"-j{len(os.sched_getaffinity(0))}", "-f", "Makefile", "-f", str(rules), f"B={BUILD}", f"LDFLAGS={switch}"]
+    env = {name: value for name, value in os.environ.items() if name not in ("MAKEFLAGS", "MFLAGS", "MAKELEVEL")}
+    with open(work / "build.log", "wb") as log:
+        return all(subprocess.run(make + goals, cwd=work / "tree", env=env, stdout=log, stderr=log, check=False).returncode == 0
+                   for goals in ([switch], targets))

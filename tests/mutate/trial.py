@@ -1,0 +1,110 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Runs one job of tests/check.py with some mutants switched on."""
+
+import dataclasses
+import math
+import os
+import re
+import signal
+import struct
+import subprocess
+import tempfile
+import threading
+import time
+from pathlib import Path
+from typing import Any, Optional
+
+from tree import BUILD
+
+ENTRY = struct.Struct("III")  # struct mutant of switch.h
+FAILURE = re.compile(r"^(?: *FAILED\b|BROKEN| +\d+\. \S+:\d+ +- ).*", re.M)
+CLEANUP_SECONDS = 20  # from SIGTERM to SIGKILL
+
+
+class Interrupted(Exception):
+    pass
+
+
+@dataclasses.dataclass
+class Limits:
+    wall: float  # seconds for the job
+    cpu: float   # seconds for each of its processes
+    stop_at_failure: bool
+
+
+@dataclasses.dataclass
+class Outcome:
+    failure: str         # a line for people; empty if the job passed
+    reached: list[str]   # names of mutants, switched on or not
+    infected: list[str]  # those that had another value than the condition, in the order of the first time
+    wall: float
+    cpu: float
+    prints_failures: bool
+
+
+class Trials:
+    """`check` is tests/check.py of the copy. run() may be called from several threads; `stop` ends all runs with Interrupted."""
+
+    def __init__(self, check: Any, names: list[str], logs: Path):
+        self.check = check
+        self.names = names
+        self.logs = logs
+        self.stop = threading.Event()
+
+    def run(self, job: Any, on: list[str], limits: Limits) -> Outcome:
+        if self.stop.is_set():
+            raise Interrupted
+        # The directory takes what a stopped test leaves behind. Some tests run programs as another user.
+        with tempfile.TemporaryDirectory(prefix="hfm", ignore_cleanup_errors=True) as directory:
+            os.chmod(directory, 0o1777)
+            table, log = Path(directory, "mutants"), Path(directory, "log")
+            table.write_bytes(b"".join(ENTRY.pack(name in on, 0, 0) for name in [""] + self.names))
+            table.chmod(0o666)
+            limited = dataclasses.replace(job, command=f"ulimit -c 0 -t {math.ceil(limits.cpu)}; {job.command}")
+            began = time.monotonic()
+            process = self.check.start(limited, BUILD, log, {"HF_MUTANTS": str(table), "TMPDIR": directory})
+            stopped_for, cpu = self.wait(process, log, limits)
+            wall = time.monotonic() - began
+            output = read_end(log)
+            entries = dict(zip(self.names, list(ENTRY.iter_unpack(table.read_bytes()))[1:]))
+        if self.stop.is_set():
+            raise Interrupted
+        printed = FAILURE.search(output)
+        failure = stopped_for or self.check.judge(output, process.returncode, False).why
+        if failure:
+            failure = " ".join(printed[0].split())[:200] if printed else failure
+            number = self.names.index(on[0]) + 1 if len(on) == 1 else "group" if on else "plain"
+            (self.logs / f"{job.name.replace('/', '-')}.{number}.log").write_text(output)
+        infected = sorted((name for name in entries if entries[name][2]), key=lambda name: entries[name][2])
+        return Outcome(failure, [name for name in entries if entries[name][1]], infected, wall, cpu, bool(printed))
+
+    def wait(self, process: subprocess.Popen[bytes], log: Path, limits: Limits) -> tuple[str, float]:
+        """Waits for the end of the job. Returns why it was stopped, if it was, and its CPU seconds."""
+        began = time.monotonic()
+        stopped: Optional[float] = None
+        why = ""
+        while True:
+            pid, status, usage = os.wait4(process.pid, os.WNOHANG)
+            if pid:
+                process.returncode = os.waitstatus_to_exitcode(status)
+                self.check.signal_group(process, signal.SIGKILL)
+                return why, usage.ru_utime + usage.ru_stime
+            now = time.monotonic()
+            if stopped is None:
+                if self.stop.is_set() or now > began + limits.wall:
+                    why = f"hangs for {limits.wall:.0f} s"
+                elif limits.stop_at_failure and FAILURE.search(read_end(log)):
+                    why = "failed"
+                if why:
+                    stopped = now
+                    self.check.signal_group(process, signal.SIGTERM)
+            elif now > stopped + CLEANUP_SECONDS:
+                self.check.signal_group(process, signal.SIGKILL)
+            time.sleep(min(0.25, 0.01 + (now - began) / 4))
+
+
+def read_end(log: Path) -> str:
+    """A mutant may make a test print without end."""
+    with open(log, "rb") as file:
+        file.seek(max(0, log.stat().st_size - (256 << 10)))
+        return file.read().decode(errors="replace")
