@@ -4,6 +4,7 @@
 # a new login. At the end it adds a single disk by its number.
 . "$(dirname "$0")/lib.sh"
 hf_begin basic
+HF_ROOT_KIND=small
 
 disk 1 ext4 1G
 disk 2 xfs 1G

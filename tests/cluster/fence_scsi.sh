@@ -6,6 +6,7 @@
 # Debian's 4.12 does not, so sg_persist sends these commands here. Each time the witness must report the events correctly.
 . "$(dirname "$0")/lib.sh"
 hf_begin fence_scsi
+HF_ROOT_KIND=small
 
 disk 1 shared 64M type: witness
 # The agent's keys: a hash of the cluster's name, and the node number.

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Two gateways serve one LUN in Ceph to three hosts that write an OCFS2 volume on it. The gateway that serves it is killed and comes back,
 # the LUN is moved, the hosts lose their network to that gateway, it hangs for a while, and it is stopped cleanly. No host sees an error
-# or fences itself, no writer waits for long, and nothing that was acknowledged is lost. HF_SHORT=1 leaves out the last two.
+# or fences itself, no writer waits for long, and nothing that was acknowledged is lost. The last two need HF_LONG=1.
 #
 # The hosts' kernel has no scsi_dh_alua, so multipathd alone finds out which path works; gateways-alua has the other kernel.
 . "$(dirname "$0")/lib.sh"
@@ -103,7 +103,7 @@ stopped() {
 during "the gateway is killed" killed
 during "the LUN is moved" moved
 during "the hosts lose their network to the gateway" cut_off
-[ "${HF_SHORT:-0}" = 1 ] || {
+[ "${HF_LONG:-0}" = 0 ] || {
 	during "the gateway hangs" hung
 	during "the gateway is stopped" stopped
 }

@@ -1,81 +1,157 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# Sourced by lib.sh. Builds the helper programs and the guests' root once, and keeps them in a cache.
+# Sourced by lib.sh. Builds the helper programs and the guests' roots once, and keeps them in a cache.
 
-# hf_tools_make: builds the C programs of this directory. Their hash is part of the cache's directory name.
-hf_tools_make() {
-	local tool hash flags=(-std=gnu11 -D_GNU_SOURCE -O2 -g -Wall -Wextra -Wno-unused-parameter)
-	hash=$( (cat "$HF_DIR"/*.[ch]; declare -f hf_tools_make) | sha256sum | cut -c1-16)
-	HF_TOOLS=$HF_CACHE/tools-$hash
-	[ -d "$HF_TOOLS" ] && return
-	mkdir -p "$HF_RUN/tools"
-	for tool in stamp-dev fenced pause clusdisk; do
-		gcc "${flags[@]}" -static -o "$HF_RUN/tools/$tool" \
-			"$HF_DIR/$tool.c" "$HF_DIR/stamp.c" -lpthread
-	done
-	gcc "${flags[@]}" -o "$HF_RUN/tools/stamp-iscsi" \
-		"$HF_DIR/stamp-iscsi.c" "$HF_DIR/stamp.c" -liscsi
-	gcc "${flags[@]}" -shared -fPIC -o "$HF_RUN/tools/uml-shim.so" "$HF_DIR/uml-shim.c"
-	hf_cache_put "$HF_RUN/tools" "$HF_TOOLS"
-}
+# Guests are Debian 12 on every host: the guides describe its programs, and uml-shim.c its kernel.
+HF_SUITE=bookworm
+# `full`, or `small` for scenarios that need only guest-packages-small. A scenario sets it before its first guest boots.
+HF_ROOT_KIND=full
 
-# hf_cache_put FROM TO: copies a directory into the cache. If two processes do this, the first copy stays.
-hf_cache_put() {
+# hf_cached NAME BUILD INPUT: sets HF_CACHED to the directory NAME-HASH in the cache, where HASH is that of the text INPUT and of
+# the function BUILD. If it is not there, calls `BUILD DIR` to fill it. Other runs that need it wait meanwhile. A failure of BUILD
+# fails the scenario.
+hf_cached() {
+	HF_CACHED=$HF_CACHE/$1-$( (echo "$3"; declare -f "$2") | sha256sum | cut -c1-16)
+	[ ! -d "$HF_CACHED" ] || return 0
 	mkdir -p "$HF_CACHE"
-	rm -rf "$HF_CACHE/.new.$$"
-	cp -a "$1" "$HF_CACHE/.new.$$"
-	mv -T "$HF_CACHE/.new.$$" "$2" 2>/dev/null || rm -rf "$HF_CACHE/.new.$$"
-}
-
-# hf_root_make: sets HF_ROOT, the guests' root file system, and HF_UML, their kernel. Makes them if
-# they are not in the cache. Other runs wait meanwhile.
-hf_root_make() {
-	local packages hash sources suite
-	# shellcheck source=/dev/null
-	suite=$(. /etc/os-release && echo "${VERSION_CODENAME:-}")
-	packages=$(sed 's/#.*//' "$HF_DIR/guest-packages" | xargs | tr ' ' ,)
-	hash=$( (echo "$suite $packages"; declare -f hf_root_build) | sha256sum | cut -c1-16)
-	HF_ROOT=$HF_CACHE/root-$hash
-	HF_UML=$HF_ROOT/usr/bin/linux.uml
-	[ -d "$HF_ROOT" ] && return
-	sources=$(grep -lsw "$suite" /etc/apt/sources.list.d/*debian.sources /etc/apt/sources.list |
-		head -n 1) || :
-	[ -n "$sources" ] || skip "no Debian package sources for the guests"
-	mkdir -p "$HF_CACHE"
+	say "making $HF_CACHED (only once)"
+	# In the background, because `( ... ) || fail` would switch off `set -e` inside.
 	(
 		flock 9
-		[ -d "$HF_ROOT" ] || hf_root_build "$HF_ROOT" "$suite" "$packages" "$sources"
-	) 9>"$HF_CACHE/lock"
+		[ ! -d "$HF_CACHED" ] || exit 0
+		exec >"$HF_CACHED.log" 2>&1
+		rm -rf --one-file-system "$HF_CACHED".new*
+		mkdir -m 755 "$HF_CACHED.new"
+		"$2" "$HF_CACHED.new"
+		mv -T "$HF_CACHED.new" "$HF_CACHED"
+		rm -rf "$HF_CACHED".new* "$HF_CACHED.log"
+	) 9>"$HF_CACHE/$1.lock" &
+	wait $! || { tail -n 20 "$HF_CACHED.log" >&2; fail "cannot make $HF_CACHED"; }
 }
 
-# hf_root_build DIR SUITE PACKAGES SOURCES
-hf_root_build() {
-	local new=$1.new log=$1.log thin
-	say "making the guests' root file system (only once): $1"
-	rm -rf "$new" "$new.uml"
-	mkdir -p "$new.uml"
-	chmod 777 "$new.uml"	# apt's own user needs access
-	(
-		cd "$new.uml"
-		apt-get -q download user-mode-linux ||
-			{ apt-get -q update && apt-get -q download user-mode-linux; }
-		dpkg -x ./*.deb .
-	) >"$log" 2>&1 || { tail -n 20 "$log"; skip "cannot download the package user-mode-linux"; }
-	thin=(--dpkgopt='path-exclude=/usr/share/man/*' --dpkgopt='path-exclude=/usr/share/locale/*'
+# hf_tools_make: sets HF_TOOLS, a directory with the C programs of this directory.
+hf_tools_make() {
+	hf_cached tools hf_tools_build "$(cat "$HF_DIR"/*.[ch])"
+	HF_TOOLS=$HF_CACHED
+}
+
+hf_tools_build() {
+	local tool flags=(-std=gnu11 -D_GNU_SOURCE -O2 -g -Wall -Wextra -Wno-unused-parameter)
+	gcc "${flags[@]}" -c -o "$1.o" "$HF_DIR/stamp.c"
+	for tool in stamp-dev fenced pause clusdisk; do
+		gcc "${flags[@]}" -static -o "$1/$tool" "$HF_DIR/$tool.c" "$1.o" -lpthread
+	done
+	gcc "${flags[@]}" -o "$1/stamp-iscsi" "$HF_DIR/stamp-iscsi.c" "$1.o" -liscsi
+	gcc "${flags[@]}" -shared -fPIC -o "$1/uml-shim.so" "$HF_DIR/uml-shim.c"
+}
+
+# ---- packages of HF_SUITE
+
+# hf_sources_find: sets HF_SOURCES to the host's file with Debian's mirrors, and HF_HOST_SUITE to the release that it names.
+hf_sources_find() {
+	# shellcheck source=/dev/null
+	HF_HOST_SUITE=$(. /etc/os-release && [ "$ID" = debian ] && echo "${VERSION_CODENAME:-}") || :
+	HF_SOURCES=$(grep -lsE "^(deb|Suites:) (.* )?$HF_HOST_SUITE( |\$)" /etc/apt/sources.list.d/*debian.sources /etc/apt/sources.list |
+		head -n 1) || :
+	[ -n "$HF_HOST_SUITE" ] && [ -n "$HF_SOURCES" ] || skip "no Debian package sources for the guests"
+}
+
+# hf_sources_write DIR: writes the host's sources with HF_SUITE in place of its own release into DIR, and prints the file's name.
+hf_sources_write() {
+	local file=$1/${HF_SOURCES##*/}
+	mkdir -p "$1"
+	sed -E "/^deb(-src)? .*(cdrom:|-backports)/d; /^Suites:/s/ [a-z]+-backports[a-z-]*//g; s/ $HF_HOST_SUITE\\b/ $HF_SUITE/g" \
+		"$HF_SOURCES" >"$file"
+	echo "$file"
+}
+
+# hf_apt_begin DIR: from now on apt in this shell knows only HF_SUITE, sees nothing as installed, and keeps all its files in DIR.
+hf_apt_begin() {
+	mkdir -p "$1"/{etc/apt/{apt.conf.d,preferences.d},var/lib/apt/lists/partial,var/cache/apt/archives/partial}
+	hf_sources_write "$1/etc/apt/sources.list.d"
+	: >"$1/status"
+	export APT_CONFIG=$1/apt.conf
+	cat >"$APT_CONFIG" <<-EOF
+		Dir "$1";
+		Dir::State::status "$1/status";
+		Dir::Etc::TrustedParts "/etc/apt/trusted.gpg.d";
+		Dir::Cache::srcpkgcache "";
+		Acquire::Languages "none";
+		APT::Install-Recommends "false";
+		APT::Sandbox::User "root";
+	EOF
+	HF_DEBS=$1/var/cache/apt/archives
+	apt-get -q --error-on=any update
+}
+
+# hf_apt_unpack DIR PACKAGE...: downloads these packages without their dependencies. Unpacks them into DIR, and also those that apt
+# has downloaded before. Runs none of their scripts.
+hf_apt_unpack() {
+	local deb
+	(cd "$HF_DEBS" && apt-get -q download "${@:2}")
+	for deb in "$HF_DEBS"/*.deb; do
+		dpkg-deb --fsys-tarfile "$deb" |
+			tar -x -C "$1" --keep-directory-symlink --exclude={./usr/share/{doc,info,locale,man},./usr/lib/x86_64-linux-gnu/gconv}
+	done
+}
+
+# ---- the guests' root file systems
+
+# hf_root_make: sets HF_ROOT, the guests' root file system of HF_ROOT_KIND, and HF_UML, their kernel.
+hf_root_make() {
+	hf_sources_find
+	hf_cached "root-$HF_ROOT_KIND" "hf_root_build_$HF_ROOT_KIND" \
+		"$HF_SUITE $(hf_root_packages; declare -f hf_apt_unpack hf_root_finish)"
+	HF_ROOT=$HF_CACHED
+	HF_UML=$HF_ROOT/usr/bin/linux.uml
+}
+
+hf_root_packages() {
+	local list=guest-packages
+	[ "$HF_ROOT_KIND" = full ] || list+=-$HF_ROOT_KIND
+	sed 's/#.*//' "$HF_DIR/$list" | xargs
+}
+
+hf_root_build_full() {
+	local thin=(--dpkgopt='path-exclude=/usr/share/man/*' --dpkgopt='path-exclude=/usr/share/locale/*'
 		--dpkgopt='path-exclude=/usr/share/doc/*' --aptopt='Acquire::Languages "none"'
 		--aptopt='APT::Install-Recommends "false"' --dpkgopt=force-unsafe-io)
-	timeout 900 mmdebstrap --variant=minbase --mode=root --include="$3" "${thin[@]}" \
-		"$2" "$new" "$4" >>"$log" 2>&1 || { tail -n 20 "$log"; skip "mmdebstrap failed"; }
-	cp "$new.uml/usr/bin/linux.uml" "$new/usr/bin/"
-	mkdir -p "$new/lib/modules"
-	cp -a "$new.uml/usr/lib/uml/modules/." "$new/lib/modules/"
-	cat >"$new/hf-boot" <<-'EOF'
+	unshare --mount mmdebstrap --variant=minbase --mode=root --include="user-mode-linux $(hf_root_packages)" "${thin[@]}" \
+		"$HF_SUITE" "$1" "$(hf_sources_write "$1.apt")"
+	hf_root_finish "$1"
+}
+
+# The packages are only unpacked, which takes a fraction of the processor time. Most dependencies of fence-agents are for other agents
+# than fence_scsi.
+hf_root_build_small() {
+	local dir
+	for dir in bin sbin lib lib64; do
+		mkdir -p "$1/usr/$dir"
+		ln -s "usr/$dir" "$1/$dir"
+	done
+	hf_apt_begin "$1.apt"
+	hf_root_packages | xargs apt-get -qy --download-only install
+	hf_apt_unpack "$1" user-mode-linux fence-agents
+	# What the scripts of the packages would do, as far as guests need it.
+	mkdir -p "$1"/{media,mnt}
+	ln -s /run "$1/var/run"
+	cp "$1/usr/share/base-passwd/passwd.master" "$1/etc/passwd"
+	cp "$1/usr/share/base-passwd/group.master" "$1/etc/group"
+	ln -s mawk "$1/usr/bin/awk"
+	chroot "$1" /sbin/ldconfig
+	# This leaves the compiled modules in the root.
+	chroot "$1" /usr/sbin/fence_scsi -o metadata
+	hf_root_finish "$1"
+}
+
+hf_root_finish() {
+	mkdir -p "$1/lib/modules"
+	mv "$1"/usr/lib/uml/modules/* "$1/lib/modules/"
+	cat >"$1/hf-boot" <<-'EOF'
 		#!/bin/sh
 		mount -t proc proc /proc
 		mount -t hostfs -o "$HF_SHARE" none /mnt
 		exec /bin/bash /mnt/guest-init
 	EOF
-	chmod +x "$new/hf-boot"
-	rm -rf "$new.uml"
-	mv -T "$new" "$1"
+	chmod +x "$1/hf-boot"
 }

@@ -61,37 +61,22 @@ pause_stop() {
 
 # hf_qemu_make: sets HF_KERNEL, a directory with vmlinuz, initrd and usr/lib/modules. Makes it if it is not in the cache.
 hf_qemu_make() {
-	local tool hash
+	local tool
 	for tool in "${HF_QEMU_NEEDS[@]}"; do
 		command -v "$tool" >/dev/null || skip "no $tool (make test-deps installs it)"
 	done
 	hf_root_make
-	hash=$( (echo "${HF_ROOT##*/} ${HF_QEMU_PARTS[*]} ${HF_QEMU_KEEP[*]} ${HF_QEMU_MODULES[*]}"
-		declare -f hf_kernel_build hf_initrd_build; cat "$HF_DIR/qemu-init") | sha256sum | cut -c1-16)
-	HF_KERNEL=$HF_CACHE/kernel-$hash
-	[ -d "$HF_KERNEL" ] && return
-	(
-		flock 9
-		[ -d "$HF_KERNEL" ] || hf_kernel_build "$HF_KERNEL"
-	) 9>"$HF_CACHE/lock"
+	hf_cached kernel hf_kernel_build "${HF_ROOT##*/} ${HF_QEMU_PARTS[*]} ${HF_QEMU_KEEP[*]} ${HF_QEMU_MODULES[*]}
+		$(declare -f hf_initrd_build; cat "$HF_DIR/qemu-init")"
+	HF_KERNEL=$HF_CACHED
 }
 
 # hf_kernel_build DIR
 hf_kernel_build() {
-	local new=$1.new version keep
-	say "making the kernel for guests in QEMU (only once): $1"
-	rm -rf "$new" "$new.deb"
+	local new=$1 version keep
 	mkdir -p "$new/usr/lib/modules" "$new.deb"
-	chmod 777 "$new.deb"	# apt's own user needs access
-	(
-		cd "$new.deb"
-		version=$(apt-cache depends linux-image-amd64 | sed -n 's/.*Depends: //p')
-		apt-get -q download "${version:-linux-image-amd64}" || {
-			apt-get -q update
-			apt-get -q download "$(apt-cache depends linux-image-amd64 | sed -n 's/.*Depends: //p')"
-		}
-		dpkg -x ./*.deb .
-	) >"$1.log" 2>&1 || { tail -n 20 "$1.log"; skip "cannot download the package linux-image-amd64"; }
+	hf_apt_begin "$new.apt"
+	hf_apt_unpack "$new.deb" "$(apt-cache depends linux-image-amd64 | sed -n 's/.*Depends: //p')"
 	cp "$new.deb"/boot/vmlinuz-* "$new/vmlinuz"
 	version=$(ls "$new.deb/lib/modules")
 	(
@@ -106,8 +91,7 @@ hf_kernel_build() {
 	ln -s usr/lib "$new/lib"
 	depmod -b "$new" "$version"
 	hf_initrd_build "$new" "$version"
-	rm -rf "$new.deb" "$new/lib" "$1.log"
-	mv -T "$new" "$1"
+	rm "$new/lib"
 }
 
 # hf_initrd_build KERNEL VERSION: makes an initramfs with busybox, HF_QEMU_MODULES and HF_QEMU_PARTS.

@@ -25,6 +25,7 @@ HF_DRIVER=${HF_DRIVER:-auto}
 HF_IQN=iqn.2026-11.com.example:disk
 HF_ADDR=10.77.1.1			# the target on the first fabric; on the second it is 10.77.2.1
 HF_PORTAL=$HF_ADDR:3260
+HF_T0=${EPOCHREALTIME/[.,]/}
 
 # shellcheck source=/dev/null
 . "$HF_TOP/tests/jq.sh"
@@ -86,8 +87,12 @@ hf_wait() {
 # ---- begin and end
 
 hf_begin() {
-	HF_T0=${EPOCHREALTIME/[.,]/}
 	hf_skip_unless_possible
+	if [ "$HF_TARGET" = holdfast ]; then
+		[ -x "$HF_DAEMON" ] || skip "no $HF_DAEMON (make builds it)"
+	else
+		command -v tgtd >/dev/null || skip "no tgtd"
+	fi
 	HF_RUN=$(mktemp -d "${TMPDIR:-/tmp}/hf-$1.XXXXXX")
 	HF_NAME=$1
 	HF_NS=hf-$1-$$
@@ -119,11 +124,6 @@ hf_skip_unless_possible() {
 	for tool in ip unshare mmdebstrap gcc jq timeout tcpdump; do
 		command -v $tool >/dev/null || skip "no $tool (make test-deps installs it)"
 	done
-	if [ "$HF_TARGET" = holdfast ]; then
-		[ -x "$HF_DAEMON" ] || skip "no $HF_DAEMON (make builds it)"
-	else
-		command -v tgtd >/dev/null || skip "no tgtd"
-	fi
 	[ -e /dev/net/tun ] || skip "no /dev/net/tun"
 	unshare --net --mount true 2>/dev/null || skip "cannot create network namespaces here"
 }

@@ -8,7 +8,7 @@
 . "$HF_DIR/lib-qemu.sh"
 . "$HF_DIR/lib-kvm.sh"
 hf_begin migrate-kernel
-rounds=${HF_MOVES:-$([ "${HF_SHORT:-0}" = 1 ] && echo 2 || echo 6)}
+rounds=${HF_MOVES:-$([ "${HF_LONG:-0}" = 1 ] && echo 6 || echo 2)}
 
 disk 1 data 256M
 disk 2 quorum 16M

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Live migration: a virtual machine moves twenty times (HF_SHORT=1: four times) between two hosts while it
+# Live migration: a virtual machine moves four times (HF_LONG=1: twenty times) between two hosts while it
 # writes with O_DIRECT. Its LUNs are connected by QEMU's own initiator (iscsi://, libiscsi). No write may be
 # lost, and no pause may be long. The guest also makes a reservation. It belongs to the I_T nexus of the host,
 # so it does not move with the guest.
@@ -9,7 +9,7 @@
 . "$(dirname "$0")/lib.sh"
 . "$HF_DIR/lib-qemu.sh"
 hf_begin migrate
-moves=${HF_MOVES:-$([ "${HF_SHORT:-0}" = 1 ] && echo 4 || echo 20)}
+moves=${HF_MOVES:-$([ "${HF_LONG:-0}" = 1 ] && echo 20 || echo 4)}
 
 disk 1 data 256M
 disk 2 quorum 16M

@@ -6,35 +6,26 @@
 #	HF_BUILD=DIR	build directory with the daemon
 #	HF_JOBS=N	scenarios at the same time (default 2, because they mostly wait)
 #	HF_LOGS=DIR	keep the output of each scenario there
-#	HF_SHORT=1	leave out the long scenarios and report them as skipped
+#	HF_LONG=1	more rounds in two-servers, gateways, migrate and migrate-kernel
 #
 # lib.sh has more variables.
 set -u
 jobs=${HF_JOBS:-2}
-limit=300			# seconds for one scenario
-declare -A limits=([migrate]=600 [migrate-kernel]=600 [pacemaker_scsi]=900 [pacemaker_mpath]=900 [alua]=600
-	[ocfs2]=600 [windows]=600 [moving]=600 [two-servers]=1500
-	[gateways]=600 [gateways-alua]=600 [gateways-migrate]=600)	# other limits
-all=(two-servers gateways gateways-alua gateways-migrate gateways-windows qemu-img windows ocfs2 powercut sbd sanlock basic restart
-	sg_persist mpathpersist multipath errors moving operate ocfs2-restart fence_scsi fence_mpath lvm pr-powercut migrate-restart
-	migrate ocf-agent)
-# Scenarios that take too long for `make check` (HF_SHORT=1).
-long=(pacemaker_scsi pacemaker_mpath gfs2 network mtu alua migrate-kernel)
+limit=1800			# seconds for one scenario: a guard against hangs
+# Long ones come first.
+all=(two-servers pacemaker_scsi pacemaker_mpath gateways gateways-migrate migrate-kernel sanlock mtu network ocfs2 gateways-alua
+	gateways-windows windows sbd multipath alua gfs2 powercut ocf-agent migrate-restart migrate mpathpersist moving operate
+	ocfs2-restart pr-powercut lvm fence_mpath restart fence_scsi basic sg_persist errors qemu-img)
 
 HF_BUILD=$(realpath -m "${HF_BUILD:-$(dirname "$0")/../../build}")
 export HF_BUILD
 logs=${HF_LOGS:+$(realpath -m "$HF_LOGS")}
 [ -z "$logs" ] || export HF_LOGS=$logs
 cd "$(dirname "$0")" || exit
-if [ -n "${ONLY:-}" ]; then
-	IFS=', ' read -ra all <<<"$ONLY"
-elif [ "${HF_SHORT:-0}" = 0 ]; then
-	all+=("${long[@]}")
-fi
+[ -z "${ONLY:-}" ] || IFS=', ' read -ra all <<<"$ONLY"
 
 passed=0 failed=0 skipped=0
 declare -A running=() started=()	# name of the scenario by pid; its start time by name
-declare -A again=()		# scenarios that run a second time
 work=$(mktemp -d "${TMPDIR:-/tmp}/hf-run.XXXXXX")
 export TMPDIR=$work
 
@@ -62,15 +53,9 @@ begin() {
 	started[$1]=$SECONDS
 }
 
-# QEMU's emulation has damaged the memory of machines that migrate, and their kernel panicked although all answers on the wire were
-# correct (lib-qemu.sh avoids the cause that is known). So such a scenario runs a second time, and only that result counts.
-panicked() {
-	[[ $1 = migrate* ]] && [ -z "${again[$1]:-}" ] && grep -q 'Kernel panic - not syncing' "$work/$1.out"
-}
-
 run() {
 	if [ -x "$1.sh" ]; then
-		begin "$1" "${limits[$1]:-$limit}" "./$1.sh"
+		begin "$1" "$limit" "./$1.sh"
 	else
 		begin "$1" 1 bash -c 'echo "FAIL: no such scenario"; exit 1'
 	fi
@@ -82,18 +67,10 @@ settle() {
 	wait -n -p pid "${!running[@]}" || status=$?
 	name=${running[$pid]}
 	unset "running[$pid]"
-	if [ $status != 0 ] && panicked "$name"; then
-		again[$name]=yes
-		printf 'cluster/%-15s %3d s  repeated, because the guest had: %s\n' "$name" $((SECONDS - started[$name])) \
-			"$(grep -m 1 'Kernel panic' "$work/$name.out")"
-		leftovers "$name"
-		run "$name"
-		return
-	fi
 	case $status in
 	0) passed=$((passed + 1)) said=ok ;;
 	77) skipped=$((skipped + 1)) said="SKIP $(sed -n 's/^SKIP: //p' "$work/$name.out" | tail -n 1)" ;;
-	124 | 137) failed=$((failed + 1)) said="FAILED: took longer than ${limits[$name]:-$limit} s" ;;
+	124 | 137) failed=$((failed + 1)) said="FAILED: took longer than $limit s" ;;
 	*) failed=$((failed + 1)) said="FAILED $(sed -n 's/^FAIL: //p' "$work/$name.out" | head -n 1)" ;;
 	esac
 	case $said in
@@ -105,10 +82,10 @@ settle() {
 	leftovers "$name"
 }
 
-# Make the guests' root file system first, so that this time does not count for a scenario.
-if [ "$(id -u)" = 0 ] && command -v mmdebstrap >/dev/null; then
-	begin root 900 bash -c '. ./lib.sh; HF_T0=${EPOCHREALTIME/[.,]/}; hf_root_make'
-	wait "${!running[@]}"
+# Fill the cache first, so that this time does not count for a scenario. A single scenario makes what it needs by itself.
+if [ -z "${ONLY:-}" ]; then
+	begin prepare $limit ./prepare.sh
+	wait "${!running[@]}" || { cat "$work/prepare.out"; exit 1; }
 	running=()
 fi
 
@@ -121,11 +98,5 @@ done
 while [ ${#running[@]} != 0 ]; do
 	settle
 done
-if [ -z "${ONLY:-}" ] && [ "${HF_SHORT:-0}" = 1 ]; then
-	for name in "${long[@]}"; do
-		skipped=$((skipped + 1))
-		echo "SKIP cluster/$name: too long for make check: run it with make cluster ONLY=$name"
-	done
-fi
 echo "$passed passed, $failed failed, $skipped skipped"
 [ $failed = 0 ]

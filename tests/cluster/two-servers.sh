@@ -5,13 +5,13 @@
 # c waits less than 30 s and sees no error, nothing that was acknowledged is lost, the reservations stay, and no write of d lands. At
 # last the network between the servers is cut: one of them is fenced, the other serves.
 #
-#	HF_CUTS=10	so many losses of power (default 10; HF_SHORT=1: 1)
+#	HF_CUTS=10	so many losses of power (default 1; HF_LONG=1: 10)
 . "$(dirname "$0")/lib.sh"
 . "$HF_DIR/lib-pacemaker.sh"
 . "$HF_DIR/lib-pair.sh"
 hf_begin two-servers
 pair_begin
-cuts=${HF_CUTS:-$([ "${HF_SHORT:-0}" = 1 ] && echo 1 || echo 10)}
+cuts=${HF_CUTS:-$([ "${HF_LONG:-0}" = 1 ] && echo 10 || echo 1)}
 # cluster_install uses it. The transport knet takes a guest 6 s more when corosync starts.
 # shellcheck disable=SC2034
 cluster_changes="$(guide two-servers token)

@@ -5,6 +5,7 @@
 # status 0 passed, 77 cannot run here.
 . "$(dirname "$0")/../../cluster/lib.sh"
 hf_begin sg_persist
+HF_ROOT_KIND=small
 
 disk 1 pr 64M
 target_start

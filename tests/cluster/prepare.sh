@@ -1,0 +1,33 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# Fills the cache ($HF_CACHE), so that no scenario has to. Needs no build of Holdfast.
+#
+#	prepare.sh small	what basic, sg_persist and fence_scsi need
+#	prepare.sh		what all scenarios need
+#
+# The last line is `N passed, N failed, N skipped`. A failed download is a failure.
+# shellcheck source=/dev/null
+. "$(dirname "$0")/lib.sh"
+
+case $* in
+small | '') ;;
+*) fail "usage: prepare.sh [small]" ;;
+esac
+
+report() {
+	case $? in
+	0) echo "1 passed, 0 failed, 0 skipped" ;;
+	77) echo "0 passed, 0 failed, 1 skipped" && exit 0 ;;
+	*) echo "0 passed, 1 failed, 0 skipped" && exit 1 ;;
+	esac
+}
+trap report EXIT
+
+hf_skip_unless_possible
+hf_tools_make
+HF_ROOT_KIND=small hf_root_make
+if [ $# = 0 ]; then
+	# shellcheck source=/dev/null
+	. "$HF_DIR/lib-qemu.sh"
+	hf_qemu_make
+fi
