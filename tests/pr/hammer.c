@@ -93,8 +93,10 @@ static unsigned delay_ms(void)
 
 static void wrong(const char *what, const struct awrite *w)
 {
-	printf("    round %u (%s): %s: LBA %u, %u blocks, result %06x\n", round_no, closing.what,
-	       what, get_be32(w->io.cdb + 2), get_be16(w->io.cdb + 7), io_result(&w->io));
+	uint32_t n, lba = a_range(w, &n);
+
+	printf("    round %u (%s): %s: opcode %02x, LBA %u, %u blocks, result %06x\n", round_no,
+	       closing.what, what, w->io.cdb[0], lba, n, io_result(&w->io));
 	bad++;
 }
 
@@ -279,13 +281,16 @@ static void a_open(unsigned i)
 }
 
 /*
- * Whether another write of A overlaps this one. Then it may have waited for the other one, and a
- * command that waits can lose its access.
+ * Whether the write may have waited in the daemon: a command that waits can lose its access. UNMAP
+ * always waits for a range lock, the others if another write of A overlaps them. The region is too
+ * small for two of its blocks to share a bit in target/lu/marks.c.
  */
 static bool a_waits(const struct awrite *w)
 {
 	uint32_t n, on, lba = a_range(w, &n);
 
+	if (w->io.cdb[0] == 0x42)
+		return true;
 	for (unsigned i = 0; i < CONNS; i++)
 		for (unsigned k = 0; k < a[i].n; k++) {
 			const struct awrite *o = &a[i].wr[k];
