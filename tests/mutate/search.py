@@ -7,7 +7,7 @@ import threading
 import time
 from collections.abc import Callable, Iterable
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import asdict, dataclass, field
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
@@ -38,14 +38,14 @@ class Results:
 
     @staticmethod
     def load(path: Path) -> "Results":
-        results = Results(**json.loads(path.read_text()))
-        stored: dict[str, Any] = results.jobs
-        results.jobs = {name: JobRecord(**{**job, "baseline": Outcome(**job["baseline"])}) for name, job in stored.items()}
-        return results
+        stored = json.loads(path.read_text())
+        for name, job in stored["jobs"].items():
+            stored["jobs"][name] = JobRecord(job["tree"], Outcome(**job["baseline"]), job["passed"], job["unsteady"])
+        return Results(**stored)
 
     def save(self, path: Path) -> None:
         new = path.with_suffix(".new")
-        new.write_text(json.dumps(vars(self) | {"jobs": {name: vars(job) for name, job in self.jobs.items()}}, default=asdict))
+        new.write_text(json.dumps(self, default=vars))
         new.replace(path)
 
     def pending(self, job: str) -> list[str]:

@@ -66,7 +66,7 @@ class Trials:
             stopped_for, cpu = self.wait(process, log, limits)
             wall = time.monotonic() - began
             output = read_end(log)
-            entries = dict(zip(self.names, list(ENTRY.iter_unpack(table.read_bytes()))[1:]))
+            entries: dict[str, tuple[int, ...]] = dict(zip(self.names, ENTRY.iter_unpack(table.read_bytes()[ENTRY.size:])))
         if self.stop.is_set():
             raise Interrupted
         printed = FAILURE.search(output)
