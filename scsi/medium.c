@@ -238,7 +238,7 @@ static enum scsi_next reassign_check(struct scsi_cmd *c, const struct lu_value *
 {
 	struct rcur r = rcur_of(c->out, c->need_out);
 	bool longlba = c->cdb[1] & 0x02, longlist = c->cdb[1] & 0x01;
-	uint32_t size = longlba ? 8 : 4, len, at = 4;
+	uint32_t size = longlba ? 8 : 4, len;
 	uint16_t reserved;
 
 	if (longlist) {
@@ -252,7 +252,7 @@ static enum scsi_next reassign_check(struct scsi_cmd *c, const struct lu_value *
 	if (r.bad || len % size || len > r.left)
 		return scsi_fail(c, sense_of(SENSE_PARAM_LIST_LENGTH));
 	c->want = 4 + (uint64_t)len;
-	for (; len; len -= size, at += size) {
+	for (; len; len -= size) {
 		uint64_t lba = longlba ? rcur_be64(&r) : rcur_be32(&r);
 
 		if (lba >= lu_blocks(v))

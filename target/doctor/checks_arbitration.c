@@ -5,6 +5,7 @@
  * the full times with --real-time.
  */
 #include <stdio.h>
+#include <string.h>
 
 #include "target/doctor/doctor.h"
 
@@ -207,7 +208,7 @@ static void burst(struct doctor *d)
 
 		n->key = d->mark << 16 | 0x1000u | (unsigned)i;
 		n->isid = d->nodes[A].isid + 100u + (unsigned)i;
-		snprintf(n->name, sizeof(n->name), "%s", d->nodes[i % MAIN_NODES].name);
+		memcpy(n->name, d->nodes[i % MAIN_NODES].name, sizeof(n->name));
 		n->portal = d->nodes[i % MAIN_NODES].portal;
 		if (!node_login(n)) {
 			check_fail(d, "%s (session %d)", d->why, MAIN_NODES + i + 1);

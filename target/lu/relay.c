@@ -5,7 +5,7 @@
 
 #include "scsi/cursor.h"
 
-static const char request_magic[4] = "HFR1", answer_magic[4] = "HFA1";
+static const char request_magic[] = { 'H', 'F', 'R', '1' }, answer_magic[] = { 'H', 'F', 'A', '1' };
 
 enum { FLAG_IN = 1, FLAG_OUT = 2, FLAG_READONLY = 4, FLAG_FRESH = 8, FLAG_LOGGED_OUT = 16 };
 enum { FLAG_INFO = 1, FLAG_SKS = 2 };

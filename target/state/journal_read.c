@@ -84,7 +84,7 @@ static int range_load(const struct sfile *f, uint64_t off, uint64_t len, struct 
 {
 	ssize_t n;
 
-	l->p = malloc(len + 1);
+	l->p = l->end = malloc(len + 1);
 	if (!l->p)
 		return -ENOMEM;
 	n = sfile_read(f, l->p, len, off);
@@ -92,7 +92,7 @@ static int range_load(const struct sfile *f, uint64_t off, uint64_t len, struct 
 		free(l->p);
 		return (int)n;
 	}
-	l->end = l->p + n;
+	l->end += n;
 	return 0;
 }
 

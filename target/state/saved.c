@@ -58,8 +58,8 @@ enum {
 	TIE_CRC = 508,
 };
 _Static_assert(TIE_LUN + STORE_LUN_MAX < TIE_CRC, "a tie is one sector");
-static const char slot_magic[8] = "HFSLOT2\n", commit_magic[8] = "HFCMIT2\n",
-		  tie_magic[8] = "HFTIE01\n";
+static const char slot_magic[] = "HFSLOT2\n", commit_magic[] = "HFCMIT2\n",
+		  tie_magic[] = "HFTIE01\n";
 
 static unsigned modes_put(const struct lu_modes *m)
 {
