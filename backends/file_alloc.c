@@ -21,7 +21,7 @@ enum { EXTENTS = 128 }; /* for one FS_IOC_FIEMAP */
 struct holes {
 	struct hole {
 		uint64_t off, len;
-	} * v;
+	} *v;
 	size_t n, room;
 	uint64_t bytes;
 };

@@ -15,7 +15,7 @@
 
 #include "backends/backend.h"
 
-#define container(ptr, type, member) ((type *)((char *)(ptr)-offsetof(type, member)))
+#define container(ptr, type, member) ((type *)((char *)(ptr) - offsetof(type, member)))
 
 /*
  * Completes io with 0 or -errno. Call it on the submitting reactor, but not within

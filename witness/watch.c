@@ -533,7 +533,7 @@ static void step_stop(struct step *s)
 void witness_step(struct witness *w, const struct witness_event *ev, witness_emit_fn *emit,
 		  void *arg)
 {
-	static void (*const fns[])(struct step * s) = {
+	static void (*const fns[])(struct step *s) = {
 		[WITNESS_EV_START] = step_start,     [WITNESS_EV_LOGIN] = repeat_login,
 		[WITNESS_EV_LOGOUT] = repeat_logout, [WITNESS_EV_PR] = step_pr,
 		[WITNESS_EV_LOOK] = step_look,	     [WITNESS_EV_IO] = step_io,

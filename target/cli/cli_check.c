@@ -31,8 +31,8 @@ static void text_of(json_t *o, const char *path, char *buf)
 			*c = '/';
 }
 
-static void __attribute__((format(printf, 3, 4)))
-found(struct found *f, enum level level, const char *fmt, ...)
+static void __attribute__((format(printf, 3, 4))) found(struct found *f, enum level level,
+							const char *fmt, ...)
 {
 	char text[4 * CLI_CELL_MAX];
 	va_list ap;

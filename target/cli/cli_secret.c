@@ -84,9 +84,9 @@ static bool set_secret(struct cli_change *c, const struct place *p, char *secret
 	const char *user = doc_text(doc_get(d, section(c, p), n->user)), *new = c->args->user;
 	const char *file = doc_text(doc_get(d, section(c, p), n->file));
 
-	if (new &&user && !strcmp(new, user))
+	if (new && user && !strcmp(new, user))
 		new = NULL;
-	if (new &&file)
+	if (new && file)
 		return cli_change_fail(c, 1,
 				       "the secret has a file of its own: change %s in %s yourself",
 				       n->user, c->file.path);

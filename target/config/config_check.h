@@ -27,7 +27,7 @@ struct check {
 	struct check_space {
 		dev_t fs;
 		uint64_t bytes;
-	} * spaces;
+	} *spaces;
 	unsigned nspaces;
 	/* With look: directories whose file systems do not answer. They are asked once. */
 	char **silent;

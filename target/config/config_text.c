@@ -233,7 +233,7 @@ bool text_network(const char *text, struct login_network *out, char *why, size_t
 	out->bits = (uint8_t)(bits + (family == AF_INET ? 96 : 0));
 	given = *out;
 	for (unsigned i = out->bits; i < 128; i++)
-		out->address[i / 8] &= (uint8_t) ~(0x80 >> i % 8);
+		out->address[i / 8] &= (uint8_t)~(0x80 >> i % 8);
 	if (!memcmp(given.address, out->address, sizeof(given.address)))
 		return true;
 	network_write(out, family, meant, sizeof(meant));

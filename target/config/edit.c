@@ -84,8 +84,8 @@ static json_t *as_read(const json_t *v)
 
 /* ---- making a change ------------------------------------------------------------------------- */
 
-static void __attribute__((format(printf, 3, 4)))
-fail(struct edit *e, unsigned line, const char *fmt, ...)
+static void __attribute__((format(printf, 3, 4))) fail(struct edit *e, unsigned line,
+						       const char *fmt, ...)
 {
 	va_list ap;
 

@@ -62,7 +62,7 @@ unsigned edit_behind(const struct edit *e, const struct schema *s, const yaml_no
 	const struct schema_key *new = s ? schema_find(s, key) : NULL, *best = NULL;
 	unsigned at = doc_count(map) - 1;
 
-	for (unsigned i = 0; new &&i < doc_count(map); i++) {
+	for (unsigned i = 0; new && i < doc_count(map); i++) {
 		yaml_node_t *value;
 		const struct schema_key *k = key_of(e, s, map, i, &value);
 

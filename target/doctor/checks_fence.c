@@ -7,14 +7,8 @@
 #include "scsi/wire.h"
 #include "target/doctor/doctor.h"
 
-#define STEP(node, verb, keys, type, want, why)              \
-	{                                                    \
-		node, V_##verb, keys, type, want, why, false \
-	}
-#define END                                       \
-	{                                         \
-		0, V_END, NULL, 0, 0, NULL, false \
-	}
+#define STEP(node, verb, keys, type, want, why) { node, V_##verb, keys, type, want, why, false }
+#define END					{ 0, V_END, NULL, 0, 0, NULL, false }
 
 enum { WE_RO = 5, WE_AR = 7 };
 

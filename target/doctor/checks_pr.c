@@ -6,18 +6,9 @@
  */
 #include "target/doctor/doctor.h"
 
-#define STEP(node, verb, keys, type, want, why)              \
-	{                                                    \
-		node, V_##verb, keys, type, want, why, false \
-	}
-#define SOFT(node, verb, keys, type, want, why)             \
-	{                                                   \
-		node, V_##verb, keys, type, want, why, true \
-	}
-#define END                                       \
-	{                                         \
-		0, V_END, NULL, 0, 0, NULL, false \
-	}
+#define STEP(node, verb, keys, type, want, why) { node, V_##verb, keys, type, want, why, false }
+#define SOFT(node, verb, keys, type, want, why) { node, V_##verb, keys, type, want, why, true }
+#define END					{ 0, V_END, NULL, 0, 0, NULL, false }
 
 enum { WE = 1, EA = 3, WE_RO = 5, EA_RO = 6, WE_AR = 7, EA_AR = 8 }; /* SPC-4 table 64 */
 

@@ -323,7 +323,7 @@ static void tmf_done(struct iscsi_context *ctx, int status, void *data, void *ar
 	if (c->done)
 		return;
 	if (status == SCSI_STATUS_GOOD && data) {
-		c->a.status = (uint8_t) * (uint32_t *)data;
+		c->a.status = (uint8_t)*(uint32_t *)data;
 		cmd_end(c, HOW_STATUS);
 	} else {
 		c->node->broken = true;

@@ -6,19 +6,16 @@
 #include <stdio.h>
 #include <string.h>
 
-#define SEC    KEY_IN_SECURITY
-#define OPER   KEY_IN_OPERATIONAL
-#define ANY    (KEY_IN_SECURITY | KEY_IN_OPERATIONAL)
-#define FFP    KEY_IN_FULL_FEATURE
-#define LO     KEY_LEADING_ONLY
-#define INI    KEY_BY_INITIATOR
-#define TGT    KEY_BY_TARGET
-#define BOTH   (KEY_BY_INITIATOR | KEY_BY_TARGET)
-#define NODISC KEY_NOT_DISCOVERY
-#define FIELD(s, f)                                               \
-	{                                                         \
-		offsetof(struct s, f), sizeof(((struct s *)0)->f) \
-	}
+#define SEC	    KEY_IN_SECURITY
+#define OPER	    KEY_IN_OPERATIONAL
+#define ANY	    (KEY_IN_SECURITY | KEY_IN_OPERATIONAL)
+#define FFP	    KEY_IN_FULL_FEATURE
+#define LO	    KEY_LEADING_ONLY
+#define INI	    KEY_BY_INITIATOR
+#define TGT	    KEY_BY_TARGET
+#define BOTH	    (KEY_BY_INITIATOR | KEY_BY_TARGET)
+#define NODISC	    KEY_NOT_DISCOVERY
+#define FIELD(s, f) { offsetof(struct s, f), sizeof(((struct s *)0)->f) }
 
 /*
  * Rows: name, clause of RFC 7143, where and by whom the key may be sent, and what its type needs.
@@ -26,36 +23,24 @@
 #define ROW(n, c, t, r, u, longest) \
 	.name = n, .clause = c, .type = t, .rule = r, .use = u, .value_max = longest
 /* A declaration about the sender. */
-#define TEXT(n, c, u)                                               \
-	{                                                           \
-		ROW(n, c, KEY_TEXT, KEY_DECLARES, u, KEY_VALUE_MAX) \
-	}
+#define TEXT(n, c, u) { ROW(n, c, KEY_TEXT, KEY_DECLARES, u, KEY_VALUE_MAX) }
 /* A key of an authentication method. */
-#define SECRET(n, c)                                                                   \
-	{                                                                              \
-		ROW(n, c, KEY_SECURITY_DATA, KEY_DECLARES, SEC | BOTH, KEY_BINARY_MAX) \
-	}
-#define LIST(n, c, u, ...)                                                   \
-	{                                                                    \
-		ROW(n, c, KEY_LIST, KEY_FIRST, u, KEY_LIST_MAX), __VA_ARGS__ \
-	}
+#define SECRET(name, clause) \
+	{ ROW(name, clause, KEY_SECURITY_DATA, KEY_DECLARES, SEC | BOTH, KEY_BINARY_MAX) }
+#define LIST(n, c, u, ...) { ROW(n, c, KEY_LIST, KEY_FIRST, u, KEY_LIST_MAX), __VA_ARGS__ }
 /* The range, the default, and the field for the result; then our own value. */
-#define NUMBER(n, c, r, u, lo, hi, dflt, f, ...)                                                  \
-	{                                                                                         \
-		ROW(n, c, KEY_NUMBER, r, u, KEY_VALUE_MAX), .min = lo, .max = hi, .preset = dflt, \
-							    .param = FIELD(iscsi_params, f),      \
-							    __VA_ARGS__                           \
-	}
-#define BOOLEAN(n, c, r, u, dflt, f, ...)                                            \
-	{                                                                            \
-		ROW(n, c, KEY_BOOLEAN, r, u, KEY_VALUE_MAX),                         \
-			.preset = dflt, .param = FIELD(iscsi_params, f), __VA_ARGS__ \
-	}
-#define OBSOLETE(n, t, answer, ...)                                                         \
-	{                                                                                   \
-		ROW(n, "13.25", t, KEY_FIXED, OPER | BOTH, KEY_VALUE_MAX), .fixed = answer, \
-									   __VA_ARGS__      \
-	}
+#define NUMBER(n, c, r, u, lo, hi, dflt, f, ...)      \
+	{ ROW(n, c, KEY_NUMBER, r, u, KEY_VALUE_MAX), \
+	  .min = lo,                                  \
+	  .max = hi,                                  \
+	  .preset = dflt,                             \
+	  .param = FIELD(iscsi_params, f),            \
+	  __VA_ARGS__ }
+#define BOOLEAN(n, c, r, u, dflt, f, ...)                              \
+	{ ROW(n, c, KEY_BOOLEAN, r, u, KEY_VALUE_MAX), .preset = dflt, \
+	  .param = FIELD(iscsi_params, f), __VA_ARGS__ }
+#define OBSOLETE(n, t, answer, ...) \
+	{ ROW(n, "13.25", t, KEY_FIXED, OPER | BOTH, KEY_VALUE_MAX), .fixed = answer, __VA_ARGS__ }
 /* Our own value: from the configuration, or a constant. */
 #define OFFER(f) .offer = FIELD(iscsi_offer, f)
 #define OURS(v)	 .ours = v

@@ -13,7 +13,7 @@ struct timers {
 		uint64_t at; /* ns */
 		uint64_t order;
 		struct timer *t;
-	} * heap; /* [1..n] */
+	} *heap; /* [1..n] */
 	size_t n, room;
 	uint64_t orders; /* the next value for order */
 };

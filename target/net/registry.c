@@ -131,7 +131,7 @@ uint16_t registry_tsih(uint16_t again)
 void registry_tsih_put(uint16_t t)
 {
 	pthread_mutex_lock(&lock);
-	tsih_used[t / 8] &= (uint8_t) ~(1 << t % 8);
+	tsih_used[t / 8] &= (uint8_t)~(1 << t % 8);
 	pthread_mutex_unlock(&lock);
 }
 

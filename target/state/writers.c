@@ -181,7 +181,7 @@ void writers_told(struct writers *w, const struct nexus *n, bool heard)
 	if (own)
 		own->telling = false;
 	if (own && heard)
-		own->flags &= (uint8_t) ~(WRITER_LOST | WRITER_HOST_TOLD);
+		own->flags &= (uint8_t)~(WRITER_LOST | WRITER_HOST_TOLD);
 	for (unsigned i = 0; i < w->n && heard; i++)
 		if (w->v[i].flags & WRITER_LOST && !strcmp(w->v[i].nexus.initiator, n->initiator))
 			w->v[i].flags |= WRITER_HOST_TOLD;

@@ -35,7 +35,7 @@ struct writers {
 		 * reads the file tells it again.
 		 */
 		bool telling;
-	} * v;
+	} *v;
 };
 
 /* Notes that n writes. Returns false if memory is out or the list is full. */

@@ -90,13 +90,13 @@ static void daemon_put(FILE *f, json_t *status)
 }
 
 /* One line for each member of an object. */
-static void members_put(FILE *f, const char *name, const char *label, json_t *o, const char * not )
+static void members_put(FILE *f, const char *name, const char *label, json_t *o, const char *except)
 {
 	const char *member;
 	json_t *n;
 
 	json_object_foreach(o, member, n)
-		if (!not || strcmp(member, not ))
+		if (!except || strcmp(member, except))
 			metric_put_one(f, name, NULL, label, member, json_number_value(n));
 }
 

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Runs one linter on the files of its language in the current git work tree, committed or not, and prints its findings. No output is a pass.
 #
-#	linters.sh LINTER EXEMPT_LIST		LINTER: clang-tidy, shellcheck, flake8, mypy, eslint, or license (the SPDX line)
+#	linters.sh LINTER EXEMPT_LIST		LINTER: clang-tidy-19, shellcheck, flake8, mypy, eslint, or license (the SPDX line)
 set -u
 top=$(cd "$(dirname "$0")/../.." && pwd)
 linter=$1 exempt=$2
@@ -40,10 +40,10 @@ check() {
 
 [ "$linter" = license ] || command -v "$linter" > /dev/null || { echo "$linter is not installed (make test-deps)"; exit; }
 case $linter in
-clang-tidy)
+clang-tidy-19)
 	# Headers are checked on their own, too. With its default of 225,000 nodes, the analyzer takes seconds for a function full of assertions.
 	# It does not know that a fatal assertion of CUnit ends the test, so it must not assume that a comparison can go both ways.
-	files c | check -P "$(nproc)" -I{} clang-tidy --quiet --config-file="$top/.clang-tidy" {} -- -x c -std=gnu11 -D_GNU_SOURCE \
+	files c | check -P "$(nproc)" -I{} "$linter" --quiet --config-file="$top/.clang-tidy" {} -- -x c -std=gnu11 -D_GNU_SOURCE \
 		-DHOLDFAST_VERSION='""' -I. -Xclang -analyzer-config -Xclang max-nodes=20000,eagerly-assume=false
 	;;
 shellcheck) files shell | check shellcheck --severity=style --external-sources --source-path=SCRIPTDIR --format=gcc ;;

@@ -25,7 +25,7 @@ printf '#!/bin/sh\necho "\x60date\x60"\n' | tee moved_exempt.sh old.sh > script
 printf 'import os\n\n\ndef f(x):\n    return x\n' | tee tests/untyped.py > new.py
 echo 'eval("1");' > new.js
 
-finds clang-tidy 'new.c:.*NullDereference' 'cleaned.c:.*NullDereference' 'new.h:.*macro-parentheses'
+finds clang-tidy-19 'new.c:.*NullDereference' 'cleaned.c:.*NullDereference' 'new.h:.*macro-parentheses'
 finds shellcheck '^script:.*SC2006' '^old.sh:.*SC2006'
 finds flake8 '^new.py:.*F401' '^tests/untyped.py:.*F401'
 mv tests/untyped.py tests/exempt_from_mypy.py

@@ -28,7 +28,7 @@ result() {
 	exit
 }
 
-for linter in clang-tidy shellcheck flake8 mypy eslint license; do
+for linter in clang-tidy-19 shellcheck flake8 mypy eslint license; do
 	tests/lint/linters.sh $linter tests/lint/exempt.txt 2>&1 | rule "new files pass the check: $linter"
 done
 awk '!/^#/ { print $1 }' tests/lint/exempt.txt | cksum | grep -vx '3631980539 20393' | rule "the first column of tests/lint/exempt.txt never changes"
@@ -67,12 +67,14 @@ git ls-files target/net/{conn,send,request,session,task,task_pool,task_set,reply
 git ls-files 'tests/*.sh' | grep -vx tests/jq.sh | xargs -r grep -nE '\bjq( -[a-z]+)* (-[a-z]*e[a-z]*|--exit-status) ' |
 	rule "tests judge JSON with tests/jq.sh, because jq alone accepts empty input"
 grep -L 'SPDX-License-Identifier: Apache-2.0' "${C[@]}" Makefile .ci/run .ci/deps | rule "each file names its license"
-for f in "${C[@]}"; do expand -t8 "$f" | LC_ALL=C.UTF-8 awk -v f="$f" 'length > 100 { print f ":" NR ": " length " columns" }'; done |
-	rule "lines end within 100 columns"
+python3 -X utf8 -c 'import fileinput as f
+for line in f.input():
+    if len(line.rstrip("\n").expandtabs()) > 100:
+        print(f"{f.filename()}:{f.filelineno()}")' "${C[@]}" 2>&1 | rule "lines end within 100 columns"
 grep -nE ' +$|	+$' "${C[@]}" | rule "no blanks at the end of a line"
-if command -v clang-format > /dev/null; then
-	printf '%s\n' "${C[@]}" | xargs -P 2 -n 40 clang-format --dry-run -Werror 2>&1 | grep -E 'error:' |
-		rule "clang-format changes nothing (tables that keep their columns stand between clang-format off and on)"
+if command -v clang-format-19 > /dev/null; then
+	printf '%s\n' "${C[@]}" | xargs -P 2 -n 40 clang-format-19 --dry-run -Werror 2>&1 | grep -E 'error:' |
+		rule "clang-format-19 changes nothing (tables that keep their columns stand between clang-format off and on)"
 fi
 git grep -nE '^(<{7}|>{7}) ' | rule "no merge was left half done"
 git ls-files 'scsi/*.c' 'pr/*.c' 'target/*.c' 'backends/*.c' | xargs -r grep -nE '\b(strcpy|strcat|gets|strtok)\('  | rule "no string functions without bounds"
@@ -90,7 +92,7 @@ awk 'FNR == 1 { in_block = 0 } /^```/ { in_block = !in_block
 	while read -r block; do
 		grep -qE "\(guide $block\)" tests/cluster/*.sh || echo "docs: $block"
 	done | rule "each block of shell commands in a guide is run by a scenario"
-for tool in shellcheck scdoc mandoc clang-format python3 eslint tidy; do
+for tool in shellcheck scdoc mandoc clang-format-19 python3 eslint tidy; do
 	command -v $tool > /dev/null || { echo "BROKEN: $tool is not installed (make test-deps)"; failed=$((failed + 1)); }
 done
 result

@@ -308,7 +308,7 @@ static void kio_end(void *arg)
 {
 	struct kio *k = arg;
 	struct io_req *io = k->io;
-	void (*done)(struct io_req * io) = k->done;
+	void (*done)(struct io_req *io) = k->done;
 
 	TRACE("unit %llu ends: %d", (unsigned long long)k->u.id, io->result);
 	k->u.result = io->result;

@@ -100,8 +100,8 @@ static inline void world_fini(struct step_world *w)
 	free(w->disk);
 }
 
-static inline void __attribute__((format(printf, 2, 3)))
-world_say(struct step_world *w, const char *fmt, ...)
+static inline void __attribute__((format(printf, 2, 3))) world_say(struct step_world *w,
+								   const char *fmt, ...)
 {
 	size_t room = sizeof(w->trace) - w->tracelen;
 	va_list ap;

@@ -15,10 +15,7 @@ struct refusal {
 	unsigned status;
 };
 
-#define REFUSED(f, t, s)           \
-	{                          \
-		f, t, sizeof(t), s \
-	}
+#define REFUSED(f, t, s) { f, t, sizeof(t), s }
 
 static void test_refusals(void)
 {

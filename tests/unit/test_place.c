@@ -3,15 +3,9 @@
 #include "backends/place.h"
 #include "tests/unit/unit.h"
 
-#define FILE_IN(f, a, b)                                     \
-	{                                                    \
-		.dev = 5, .ino = (f), .from = (a), .to = (b) \
-	}
-#define DEVICE(d, a, b)                                            \
-	{                                                          \
-		.device = true, .dev = (d), .from = (a), .to = (b) \
-	}
-#define MAX UINT64_MAX
+#define FILE_IN(f, a, b) { .dev = 5, .ino = (f), .from = (a), .to = (b) }
+#define DEVICE(d, a, b)	 { .device = true, .dev = (d), .from = (a), .to = (b) }
+#define MAX		 UINT64_MAX
 
 static const struct places file = { 1, { FILE_IN(9, 0, MAX) } };
 static const struct places other = { 1, { FILE_IN(8, 0, MAX) } };

@@ -20,10 +20,7 @@ struct unit_test {
 	void (*fn)(void);
 };
 
-#define UNIT(fn)        \
-	{               \
-#fn, fn \
-	}
+#define UNIT(fn) { #fn, fn }
 
 /* Runs the tests of one suite; 0 when none failed. */
 static inline int unit_run(const char *suite_name, const struct unit_test *tests, unsigned n)
