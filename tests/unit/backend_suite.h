@@ -87,7 +87,7 @@ static inline bool suite_wait(struct suite_io *s, unsigned ms)
 	struct timespec until;
 	bool ended;
 
-	clock_gettime(CLOCK_REALTIME, &until);
+	clock_gettime(CLOCK_REALTIME, &until); /* a test may own CLOCK_MONOTONIC */
 	until.tv_sec += ms / 1000;
 	until.tv_nsec += (long)(ms % 1000) * 1000000;
 	if (until.tv_nsec >= 1000000000) {
@@ -95,7 +95,8 @@ static inline bool suite_wait(struct suite_io *s, unsigned ms)
 		until.tv_nsec -= 1000000000;
 	}
 	pthread_mutex_lock(&s->lock);
-	while (!s->ended && pthread_cond_timedwait(&s->cond, &s->lock, &until) != ETIMEDOUT)
+	while (!s->ended &&
+	       pthread_cond_clockwait(&s->cond, &s->lock, CLOCK_REALTIME, &until) != ETIMEDOUT)
 		;
 	ended = s->ended;
 	pthread_mutex_unlock(&s->lock);

@@ -6,11 +6,13 @@
 #include <fcntl.h>
 #include <libaio.h>
 #include <stdatomic.h>
+#include <sys/resource.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
 #include "tests/unit/backend_suite.h"
+#include "tests/unit/clock.h"
 
 enum { MIB = 1 << 20 };
 
@@ -44,6 +46,16 @@ int io_submit(io_context_t ctx, long nr, struct iocb **ios)
 	if (r == 1)
 		return i;
 	return i > 1 ? i - 1 : r;
+}
+
+/*
+ * Only reactors use RWF_NOWAIT, and they submit only while the disk is calm (calm.h). Here it
+ * always is after its first request: the clock is stopped, and no thread seems to have slept.
+ */
+int getrusage(__rusage_who_t who, struct rusage *usage)
+{
+	memset(usage, 0, sizeof(*usage));
+	return 0;
 }
 
 static char path[64];
@@ -131,10 +143,8 @@ static void test_not_supported(void)
 	kernel.fault_at = 4096;
 	CU_ASSERT_EQUAL(suite_io(be, IO_READ, 4096, 4096, buf), -EOPNOTSUPP);
 	kernel.asked = kernel.nowait = 0;
-	/* Not with each: a thread submits what comes after a rest. */
-	for (unsigned i = 0; i < 100 && !kernel.nowait; i++)
-		CU_ASSERT_EQUAL(suite_io(be, IO_READ, 0, 4096, buf), 0);
-	CU_ASSERT(kernel.nowait > 0);
+	CU_ASSERT_EQUAL(suite_io(be, IO_READ, 0, 4096, buf), 0);
+	CU_ASSERT_EQUAL(kernel.nowait, 1);
 	lun_close(be);
 	free(buf);
 }
@@ -146,5 +156,6 @@ int main(void)
 		UNIT(test_not_supported),
 	};
 
+	clock_stop();
 	return suite_run("backend_direct", tests, sizeof(tests) / sizeof(tests[0]), DRIVER_EPOLL);
 }

@@ -152,11 +152,23 @@ static int write_one(struct backend *be, unsigned gen, bool *durable)
 	return r;
 }
 
+/* Whether the file's thread waits for something to do. */
+static bool thread_idle(struct backend *be)
+{
+	struct file_sync *s = &((struct file *)be->priv)->sync;
+	bool idle;
+
+	pthread_mutex_lock(&s->lock);
+	idle = s->idle && !s->forget;
+	pthread_mutex_unlock(&s->lock);
+	return idle;
+}
+
 /* After a flush by itself the file's thread is there, and soon waits for something to do. */
 static void thread_ready(struct backend *be)
 {
 	CU_ASSERT_EQUAL(suite_io(be, IO_FLUSH, 0, 0, NULL), 0);
-	usleep(50000);
+	CU_ASSERT(UNIT_AWAIT(thread_idle(be)));
 	atomic_store(&disk.syncs, 0);
 }
 
@@ -291,17 +303,17 @@ static void test_direct_fails(void)
 	CU_ASSERT_EQUAL(write_one(be, 1, &durable), 0);
 	CU_ASSERT_FALSE(durable);
 	CU_ASSERT_EQUAL(suite_io(be, IO_FLUSH, 0, 0, NULL), 0);
-	usleep(50000);
+	CU_ASSERT(UNIT_AWAIT(thread_idle(be)));
 	atomic_store(&disk.one_step_err, EIO);
 	CU_ASSERT_EQUAL(write_one(be, 2, &durable), 0);
 	CU_ASSERT_FALSE(durable);
 	atomic_store(&disk.one_step_err, 0);
 	CU_ASSERT_EQUAL(suite_io(be, IO_FLUSH, 0, 0, NULL), -EIO);
-	usleep(50000);
+	CU_ASSERT(UNIT_AWAIT(thread_idle(be)));
 	CU_ASSERT_EQUAL(write_one(be, 3, &durable), 0);
 	CU_ASSERT_FALSE(durable);
 	backend_clear_error(be);
-	usleep(50000);
+	CU_ASSERT(UNIT_AWAIT(thread_idle(be)));
 	CU_ASSERT_EQUAL(write_one(be, 4, &durable), 0);
 	CU_ASSERT_TRUE(durable);
 	CU_ASSERT_EQUAL(suite_io(be, IO_FLUSH, 0, 0, NULL), 0);
@@ -359,7 +371,7 @@ static void test_sync_fails(void)
 	atomic_store(&disk.sync_err, 0);
 	atomic_store(&disk.one_step_err, 0);
 	CU_ASSERT_EQUAL(suite_io(be, IO_FLUSH, 0, 0, NULL), -EIO);
-	usleep(50000);
+	CU_ASSERT(UNIT_AWAIT(thread_idle(be)));
 	CU_ASSERT_EQUAL(write_one(be, 2, &durable), 0);
 	CU_ASSERT_FALSE(durable);
 	backend_clear_error(be);

@@ -526,17 +526,16 @@ static void test_device_hangs(void)
 	frozen = open(path, O_RDONLY | O_DIRECTORY);
 	suite_fill(buf, 0, MIB, 1);
 	CU_ASSERT_EQUAL_FATAL(ioctl(frozen, FIFREEZE, 0), 0);
-	signal(SIGALRM, thaw); /* or a reactor that waits would leave it so, */
-	alarm(3);	       /* and be ended for it after 5 s */
+	signal(SIGABRT, thaw); /* the watchdog ends the program if a reactor waits */
 	for (unsigned i = 0; i < N; i++)
 		suite_start(&s[i], i, be, IO_WRITE, 0, i * 8192ull, 4096, buf);
 	for (unsigned i = 0; i < 4; i++) {
 		suite_start(&other[i], i, memory, IO_WRITE, 0, i * 4096ull, 4096, buf);
-		CU_ASSERT(suite_wait(&other[i], 2500) && !other[i].io.result);
+		CU_ASSERT(suite_wait(&other[i], UNIT_HANG_MS) && !other[i].io.result);
 	}
 	CU_ASSERT(!suite_wait(&s[N - 1], 100)); /* it does hang */
 	CU_ASSERT_EQUAL(ioctl(frozen, FITHAW, 0), 0);
-	alarm(0);
+	signal(SIGABRT, SIG_DFL);
 	for (unsigned i = 0; i < N; i++)
 		CU_ASSERT(suite_wait(&s[i], 60000) && !s[i].io.result);
 	CU_ASSERT_EQUAL(suite_io(be, IO_READ, (N - 1) * 8192ull, 4096, buf + 4096), 0);
@@ -582,7 +581,7 @@ static void test_buffered_write_not_on_reactor(void)
 				suite_start(&s[i], i, be, IO_WRITE, 0, i * (uint64_t)MIB, 4096,
 					    buf);
 			for (unsigned i = 0; i < N; i++)
-				CU_ASSERT(suite_wait(&s[i], 10000) && !s[i].io.result);
+				CU_ASSERT(suite_wait(&s[i], UNIT_HANG_MS) && !s[i].io.result);
 			CU_ASSERT_EQUAL(atomic_load(&pwrites), N);
 		}
 		backend_close(be);

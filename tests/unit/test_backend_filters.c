@@ -5,7 +5,9 @@
 #include <unistd.h>
 
 #include "backends/filter.h"
+#include "target/loop/rcall.h"
 #include "tests/unit/backend_suite.h"
+#include "tests/unit/clock.h"
 
 enum { SIZE = 8 << 20, LEN = 4096 };
 
@@ -211,7 +213,7 @@ static void test_fault_hang(void)
 	CU_ASSERT(suite_is_zero(back, LEN));
 	fault_release(be);
 	for (unsigned i = 0; i < 4; i++)
-		CU_ASSERT(suite_wait(&s[i], 10000) && !s[i].io.result);
+		CU_ASSERT(suite_wait(&s[i], UNIT_HANG_MS) && !s[i].io.result);
 	CU_ASSERT_EQUAL(suite_io(be, IO_READ, 0, LEN, back), 0);
 	CU_ASSERT(suite_is(back, 0, LEN, 1));
 	CU_ASSERT_EQUAL(suite_io(be, IO_WRITE, 0, LEN, buf), 0);
@@ -235,61 +237,42 @@ static void test_fault_hang_while(void)
 	suite_start(&s, 0, be, IO_READ, 0, 0, LEN, buf);
 	CU_ASSERT_FALSE(suite_wait(&s, 100));
 	unlink(path);
-	CU_ASSERT(suite_wait(&s, 10000) && !s.io.result);
+	CU_ASSERT(suite_wait(&s, UNIT_HANG_MS) && !s.io.result);
 	backend_close(be);
 	free(buf);
 }
 
-static uint64_t now_ms(void)
-{
-	struct timespec ts;
-
-	clock_gettime(CLOCK_MONOTONIC, &ts);
-	return (uint64_t)ts.tv_sec * 1000 + (uint64_t)ts.tv_nsec / 1000000;
-}
-
-/* Writes with a delay of 60 ms. found: how many reads meanwhile got the old data, and the new. */
-static void write_delayed(const char *filters, unsigned found[2])
+/* The write ends after exactly 60 ms. early: its data is there before. */
+static void write_delayed(const char *filters, bool early)
 {
 	struct backend *be = open_filtered(filters);
 	char *buf = suite_buf(LEN), *back = suite_buf(LEN);
-	uint64_t began = now_ms();
 	struct suite_io s;
 
-	found[0] = found[1] = 0;
 	suite_fill(buf, 0, LEN, 1);
+	clock_stop();
 	suite_start(&s, 0, be, IO_WRITE, 0, 0, LEN, buf);
-	while (!suite_wait(&s, 20) && now_ms() - began < 10000) {
-		bool new;
-
-		CU_ASSERT_EQUAL(suite_io(be, IO_READ, 0, LEN, back), 0);
-		new = suite_is(back, 0, LEN, 1);
-		CU_ASSERT(new || suite_is_zero(back, LEN));
-		if (now_ms() - began < 55)
-			found[new]++;
-	}
-	CU_ASSERT(suite_wait(&s, 0) && !s.io.result);
-	CU_ASSERT(now_ms() - began >= 55);
+	/* With "after" the delay starts when the backend has completed, at the end of the turn. */
+	clock_advance(0);
+	clock_advance(0);
+	clock_advance(59);
+	CU_ASSERT_EQUAL(suite_io(be, IO_READ, 0, LEN, back), 0);
+	CU_ASSERT(early ? suite_is(back, 0, LEN, 1) : suite_is_zero(back, LEN));
+	CU_ASSERT_FALSE(suite_wait(&s, 20));
+	clock_advance(1);
+	CU_ASSERT_FATAL(suite_wait(&s, UNIT_HANG_MS) && !s.io.result);
+	CU_ASSERT_EQUAL(suite_io(be, IO_READ, 0, LEN, back), 0);
+	CU_ASSERT(suite_is(back, 0, LEN, 1));
+	clock_run();
 	backend_close(be);
 	free(buf);
 	free(back);
 }
 
-/* Who stands still himself for so long sees nothing of it, and looks again. */
 static void test_delay(void)
 {
-	unsigned found[2] = { 0 };
-
-	/* Held back before it is carried out. */
-	for (unsigned tries = 0; !found[0] && tries < 20; tries++) {
-		write_delayed("delay:ms=60,op=write", found);
-		CU_ASSERT_EQUAL(found[1], 0);
-	}
-	CU_ASSERT(found[0]);
-	/* After. */
-	for (unsigned tries = 0; !found[1] && tries < 20; tries++)
-		write_delayed("delay:ms=60,op=write,after", found);
-	CU_ASSERT(found[1]);
+	write_delayed("delay:ms=60,op=write", false);
+	write_delayed("delay:ms=60,op=write,after", true);
 }
 
 /* ---- volatile -------------------------------------------------------------------------------- */
@@ -391,25 +374,23 @@ static void test_volatile_flush_fails(void)
 /* The power fails while a flush runs: some of it is there, the flush does not claim success. */
 static void test_volatile_crash_in_flush(void)
 {
-	enum { N = 256 << 10, TRIES = 20 };
-	struct backend *be = NULL;
+	enum { N = 256 << 10 };
+	struct backend *be = open_filtered("volatile|delay:ms=10,op=write");
 	char *buf = suite_buf(N), *back = suite_buf(N);
 	struct suite_io s;
 	unsigned new = 0;
 
 	suite_fill(buf, 0, N, 1);
-	/* Until the flush is not over already, because the machine stood still. */
-	for (unsigned i = 1; i <= TRIES; i++) {
-		be = open_filtered("volatile|delay:ms=10,op=write");
-		CU_ASSERT_EQUAL(suite_io(be, IO_WRITE, 0, N, buf), 0);
-		suite_start(&s, 0, be, IO_FLUSH, 0, 0, 0, NULL);
-		suite_wait(&s, 25);
-		volatile_crash(be);
-		CU_ASSERT_FATAL(suite_wait(&s, 10000));
-		if (s.io.result || i == TRIES)
-			break;
-		backend_close(be);
-	}
+	CU_ASSERT_EQUAL(suite_io(be, IO_WRITE, 0, N, buf), 0);
+	clock_stop();
+	suite_start(&s, 0, be, IO_FLUSH, 0, 0, 0, NULL);
+	/* The flush writes one piece after the other. The first one gets through. */
+	clock_advance(0);
+	clock_advance(0);
+	clock_advance(10);
+	volatile_crash(be);
+	clock_run();
+	CU_ASSERT_FATAL(suite_wait(&s, UNIT_HANG_MS));
 	CU_ASSERT_EQUAL(s.io.result, -EIO);
 	CU_ASSERT_EQUAL(suite_io(be, IO_READ, 0, N, back), 0);
 	for (uint64_t off = 0; off < N; off += 512) {
@@ -444,9 +425,9 @@ static void test_volatile_parallel(void)
 				suite_start(&flush[i / 8], i / 8, be, IO_FLUSH, 0, 0, 0, NULL);
 		}
 		for (unsigned i = 0; i < WRITERS; i++)
-			CU_ASSERT(suite_wait(&s[i], 10000) && !s[i].io.result);
+			CU_ASSERT(suite_wait(&s[i], UNIT_HANG_MS) && !s[i].io.result);
 		for (unsigned i = 0; i < 4; i++)
-			CU_ASSERT(suite_wait(&flush[i], 10000) && !flush[i].io.result);
+			CU_ASSERT(suite_wait(&flush[i], UNIT_HANG_MS) && !flush[i].io.result);
 		CU_ASSERT_EQUAL(suite_io(be, IO_FLUSH, 0, 0, NULL), 0);
 		volatile_crash(be);
 		for (unsigned i = 0; i < WRITERS; i++) {
@@ -515,17 +496,16 @@ static void breaks_verify(void)
 
 static void breaks_buffer(void)
 {
-	struct backend *be = open_filtered("check|delay:ms=50");
+	struct backend *be = open_filtered("check|fault:hang");
 	char *buf = suite_buf(LEN);
 	struct suite_io s;
 
-	/* More than once: it may be over before it is broken, when the machine stands still. */
-	for (unsigned i = 0; i < 20; i++) {
-		suite_start(&s, 0, be, IO_WRITE, 0, 0, LEN, buf);
-		usleep(20000);
-		__atomic_fetch_add(buf, 1, __ATOMIC_RELAXED);
-		suite_wait(&s, 10000);
-	}
+	memset(buf, 0, LEN);
+	suite_start(&s, 0, be, IO_WRITE, 0, 0, LEN, buf);
+	rcall_flush();
+	buf[0]++;
+	fault_release(be);
+	suite_wait(&s, UNIT_HANG_MS);
 }
 
 static void breaks_range(void)

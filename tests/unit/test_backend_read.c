@@ -9,6 +9,7 @@
 #include <liburing.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -136,16 +137,25 @@ static void cache_partly(const char *path)
 	close(fd);
 }
 
-/* What reactors made the disk read, bytes, and reads of what was there that were a worker's. */
-struct seen_of {
-	uint64_t by_reactors;
-	unsigned by_workers;
-};
-
-static struct seen_of store_read(struct backend *be, const char *path)
+/* Maps the file and locks its pages, so that the kernel cannot drop them from the cache. */
+static void *cache_lock(const char *path)
 {
-	struct seen_of seen;
+	int fd = open(path, O_RDONLY);
+	void *map = mmap(NULL, SIZE, PROT_READ, MAP_SHARED, fd, 0);
+
+	/* The system call, because sanitizers make mlock() do nothing. */
+	if (map == MAP_FAILED || madvise(map, SIZE, MADV_RANDOM) || syscall(SYS_mlock, map, SIZE)) {
+		perror(path);
+		abort();
+	}
+	close(fd);
+	return map;
+}
+
+static void store_read(struct backend *be, const char *path)
+{
 	uint64_t reactors, all;
+	void *locked;
 
 	cache_partly(path);
 	reactors = read_by_reactors();
@@ -156,39 +166,34 @@ static struct seen_of store_read(struct backend *be, const char *path)
 	read_many(be, 40, 0, MIB, true);
 	read_many(be, 1000, 0, 4096, true);
 	CU_ASSERT(read_bytes("/proc/self/io") - all >= SIZE / 2);
-	seen.by_reactors = read_by_reactors() - reactors;
+	CU_ASSERT_EQUAL(read_by_reactors() - reactors, 0);
 	/* All there. */
 	read_many(be, SIZE / MIB, 0, MIB, false);
+	locked = cache_lock(path);
 	atomic_store(&worker_reads, 0);
 	read_many(be, 1000, 0, 4096, true);
 	read_many(be, SIZE / MIB, 0, MIB, false);
-	seen.by_workers = atomic_load(&worker_reads);
-	return seen;
+	CU_ASSERT_EQUAL(atomic_load(&worker_reads), 0);
+	munmap(locked, SIZE);
 }
 
 static void medium_run(const struct medium *m)
 {
 	char path[200], err[256], *data = suite_buf(MIB);
 	struct backend_options o = { .type = "file", .path = path, .block_size = 512, .name = "a" };
-	struct seen_of seen = { 1, 1 };
 	struct backend *be;
 
 	snprintf(path, sizeof(path), "%s%s", m->path, m->device ? "" : "/lun.img");
 	o.size = m->device ? 0 : SIZE;
-	/* Once more, in a new store, if somebody else emptied the cache meanwhile. */
-	for (unsigned i = 0; i < 4 && (seen.by_reactors || seen.by_workers); i++) {
-		if (backend_open(&o, &be, err, sizeof(err)))
-			abort();
-		for (uint64_t off = 0; off < SIZE; off += MIB) {
-			suite_fill(data, off, MIB, 1);
-			CU_ASSERT_EQUAL(suite_io(be, IO_WRITE, off, MIB, data), 0);
-		}
-		CU_ASSERT_EQUAL(suite_io(be, IO_FLUSH, 0, 0, NULL), 0);
-		seen = store_read(be, path);
-		backend_close(be);
+	if (backend_open(&o, &be, err, sizeof(err)))
+		abort();
+	for (uint64_t off = 0; off < SIZE; off += MIB) {
+		suite_fill(data, off, MIB, 1);
+		CU_ASSERT_EQUAL(suite_io(be, IO_WRITE, off, MIB, data), 0);
 	}
-	CU_ASSERT_EQUAL(seen.by_reactors, 0);
-	CU_ASSERT_EQUAL(seen.by_workers, 0);
+	CU_ASSERT_EQUAL(suite_io(be, IO_FLUSH, 0, 0, NULL), 0);
+	store_read(be, path);
+	backend_close(be);
 	if (!m->device)
 		unlink(path);
 	free(data);

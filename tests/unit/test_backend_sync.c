@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "backends/file.h"
+#include "target/loop/rcall.h"
 #include "tests/unit/backend_suite.h"
 
 #define FOREVER (UINT64_MAX / 2) /* ns */
@@ -240,9 +241,7 @@ static void test_nothing_forgotten(void)
 	wrote = store_write(64 << 10, FOREVER, 12000);
 	CU_ASSERT_EQUAL(wrote, 750 * MIB);
 	/* Until it has come to rest. */
-	for (unsigned i = 0; i < 1000 && atomic_load(&file.behind); i++)
-		usleep(10000);
-	CU_ASSERT_FALSE(atomic_load(&file.behind));
+	CU_ASSERT(UNIT_AWAIT(!atomic_load(&file.behind)));
 	CU_ASSERT(file.dirty.bytes < file.limit / 2);
 	CU_ASSERT_EQUAL((uint64_t)file.dirty.bytes, cells_sum(&file.dirty));
 	CU_ASSERT(disk_dirty() > 0);
@@ -293,19 +292,20 @@ static void test_writes_wait_in_turn(void)
 		CU_ASSERT_EQUAL(suite_io(&store, IO_WRITE, i * MIB, MIB, buf), 0);
 	for (unsigned i = 0; i < PARKED; i++) {
 		suite_start(&s[i], i, &store, IO_WRITE, 0, (FREE + i) * MIB, MIB, buf);
-		CU_ASSERT_FALSE(suite_wait(&s[i], 10));
+		rcall_flush();
+		CU_ASSERT_FALSE(suite_wait(&s[i], 0));
 	}
 	/* A part is a 32nd of the limit: two of them, or fewer if the limit fell. */
 	for (unsigned i = 0; i < 4; i++) {
 		sem_post(&disk.go);
-		CU_ASSERT_TRUE(i || suite_wait(&s[0], 10000));
+		CU_ASSERT_TRUE(i || suite_wait(&s[0], UNIT_HANG_MS));
 		CU_ASSERT_FALSE(suite_wait(&s[2 * i + 2], 50));
 	}
 	/* The disk is back. */
 	atomic_store(&disk.bps, 1000ull * MIB);
 	sem_post(&disk.go);
 	for (unsigned i = 0; i < PARKED; i++)
-		CU_ASSERT(suite_wait(&s[i], 10000) && !s[i].io.result);
+		CU_ASSERT(suite_wait(&s[i], UNIT_HANG_MS) && !s[i].io.result);
 	CU_ASSERT_EQUAL(suite_io(&store, IO_FLUSH, 0, 0, NULL), 0);
 	CU_ASSERT_EQUAL(disk_dirty(), 0);
 	store_down();

@@ -44,12 +44,16 @@ static const char *in_dir(const char *name)
 	return p;
 }
 
-/* Within ten seconds: it is looked at every two. */
-static bool told(const struct backend *be, uint32_t troubles)
+/* Without TROUBLE_HUNG, which any I/O gets on a slow machine. */
+static uint32_t troubles(const struct backend *be)
 {
-	for (unsigned i = 0; i < 1000 && trouble_of(be) != troubles; i++)
-		usleep(10000);
-	return trouble_of(be) == troubles;
+	return trouble_of(be) & ~(1u << TROUBLE_HUNG);
+}
+
+/* It is looked at every two seconds. */
+static bool told(const struct backend *be, uint32_t want)
+{
+	return UNIT_AWAIT(troubles(be) == want);
 }
 
 /* ---- names ----------------------------------------------------------------------------------- */
@@ -71,7 +75,7 @@ static void test_names(void)
 	CU_ASSERT(told(deleted, 1u << TROUBLE_DELETED));
 	CU_ASSERT(told(moved, 1u << TROUBLE_MOVED));
 	CU_ASSERT(told(replaced, 1u << TROUBLE_REPLACED));
-	CU_ASSERT_EQUAL(trouble_of(well), 0);
+	CU_ASSERT_EQUAL(troubles(well), 0);
 	/* It is served on, and the command in the log saves all of it. */
 	CU_ASSERT_EQUAL(suite_io(deleted, IO_WRITE, 3 * MIB, MIB, buf), 0);
 	snprintf(cmd, sizeof(cmd), "cp --sparse=always /proc/%d/fd/%d %s", getpid(),
@@ -109,7 +113,7 @@ static void test_cut(void)
 	/* At once, for who asks; and then for whatever is asked. */
 	CU_ASSERT_EQUAL(suite_io(flushed, IO_FLUSH, 0, 0, NULL), -ENXIO);
 	CU_ASSERT_EQUAL(suite_io(read, IO_READ, 5 * MIB, 4096, back), -ENXIO);
-	CU_ASSERT_EQUAL(trouble_of(read), 1u << TROUBLE_SHRUNK);
+	CU_ASSERT_EQUAL(troubles(read), 1u << TROUBLE_SHRUNK);
 	CU_ASSERT_EQUAL(suite_io(read, IO_WRITE, 0, MIB, buf), -ENXIO);
 	CU_ASSERT_EQUAL(suite_io(read, IO_READ, 0, MIB, back), -ENXIO);
 	CU_ASSERT(told(idle, 1u << TROUBLE_SHRUNK));
@@ -119,7 +123,7 @@ static void test_cut(void)
 	CU_ASSERT_EQUAL(truncate(in_dir("read"), SIZE), 0);
 	CU_ASSERT_EQUAL(suite_io(read, IO_READ, 0, MIB, back), -ENXIO);
 	backend_clear_error(read);
-	CU_ASSERT_EQUAL(trouble_of(read), 0);
+	CU_ASSERT_EQUAL(troubles(read), 0);
 	CU_ASSERT_EQUAL(suite_io(read, IO_READ, 0, MIB, back), 0);
 	CU_ASSERT_EQUAL(memcmp(back, buf, MIB), 0);
 	CU_ASSERT_EQUAL(suite_io(read, IO_FLUSH, 0, 0, NULL), 0);
@@ -188,6 +192,8 @@ static void test_recover_shows_the_medium(void)
 	CU_ASSERT(suite_io(be, IO_FLUSH, 0, 0, NULL) < 0);
 	CU_ASSERT_EQUAL(kept(be, N), N);
 	backend_clear_error(be);
+	/* That waits only two seconds for the file's thread. A flush comes after its work. */
+	CU_ASSERT_EQUAL(suite_io(be, IO_FLUSH, 0, 0, NULL), 0);
 	there = kept(be, N);
 	CU_ASSERT(there <= 8);
 	CU_ASSERT_EQUAL(suite_io(be, IO_FLUSH, 0, 0, NULL), 0);

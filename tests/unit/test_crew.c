@@ -42,16 +42,14 @@ static void wait_ended(unsigned n)
 	struct timespec until;
 
 	clock_gettime(CLOCK_REALTIME, &until);
-	until.tv_sec += 30;
+	until.tv_sec += UNIT_HANG_S;
 	while (n--)
 		CU_ASSERT_EQUAL_FATAL(sem_timedwait(&ended, &until), 0);
 }
 
 static void wait_began(unsigned n)
 {
-	for (unsigned ms = 0; ms < 30000 && __atomic_load_n(&began, __ATOMIC_RELAXED) < n; ms++)
-		usleep(1000);
-	CU_ASSERT_FATAL(__atomic_load_n(&began, __ATOMIC_RELAXED) >= n);
+	CU_ASSERT_FATAL(UNIT_AWAIT(__atomic_load_n(&began, __ATOMIC_RELAXED) >= n));
 }
 
 static struct crew *crew_up(unsigned shared)

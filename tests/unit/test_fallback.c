@@ -8,11 +8,14 @@
 #include <fcntl.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
+#include <poll.h>
+#include <pthread.h>
 #include <sched.h>
 #include <semaphore.h>
 #include <signal.h>
 #include <stddef.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
@@ -23,6 +26,7 @@
 #include "target/loop/driver.h"
 #include "target/loop/log.h"
 #include "target/loop/reactor.h"
+#include "tests/unit/clock.h"
 #include "tests/unit/unit.h"
 
 /* In the child: the exit status says which line did not hold. */
@@ -169,7 +173,7 @@ static void send_and_wait(void (*fn)(struct msg *))
 	m.fn = fn;
 	reactor_send(reactor_at(1), &m);
 	clock_gettime(CLOCK_REALTIME, &until);
-	until.tv_sec += 20;
+	until.tv_sec += UNIT_HANG_S;
 	CHECK(!sem_timedwait(&ended, &until));
 }
 
@@ -236,7 +240,7 @@ static void test_libaio(void)
 	int fd = open(".", O_TMPFILE | O_RDWR | O_DIRECT, 0600);
 
 	if (fd < 0) {
-		printf("SKIP no O_DIRECT here: %s\n", strerror(errno));
+		unit_skip("no O_DIRECT here: %s", strerror(errno));
 		return;
 	}
 	close(fd);
@@ -300,7 +304,7 @@ static void no_more_threads(void)
 		struct timespec until;
 
 		clock_gettime(CLOCK_REALTIME, &until);
-		until.tv_sec += 20;
+		until.tv_sec += UNIT_HANG_S;
 		CHECK(!sem_timedwait(&ended, &until));
 	}
 	for (unsigned i = 0; i < MANY; i++)
@@ -360,87 +364,141 @@ static void test_fileio_step(void)
  * ----------------------------------------------------------------------------------------
  */
 
-static void stall(struct msg *m)
-{
-	struct timespec ts = { 60, 0 };
+/* These tests own the watchdog's clock, and the CPU time that it sees. */
+enum { STALL_MS = 100, TICK_MS = STALL_MS / 5 };
 
-	nanosleep(&ts, NULL);
+static atomic_uint ticks;
+static atomic_bool uses_cpu; /* reactors use all the time that passes, or none of it */
+static atomic_bool stalls;
+static atomic_uint *passed_ms; /* shared with the parent */
+
+/* The watchdog waits here between its ticks. */
+int poll(struct pollfd *fds, nfds_t n, int ms)
+{
+	struct timespec ts = { ms / 1000, ms % 1000 * 1000000L };
+
+	ticks += ms == TICK_MS;
+	return ppoll(fds, n, ms < 0 ? NULL : &ts, NULL);
 }
 
-static void stall_reactor(void)
+int pthread_getcpuclockid(pthread_t thread, clockid_t *id)
 {
-	static struct msg m = { .fn = stall };
-	struct rlimit none = { 0, 0 };
+	*id = CLOCK_MONOTONIC;
+	return uses_cpu ? 0 : ESRCH;
+}
 
-	setrlimit(RLIMIT_CORE, &none);
+/* Lets time pass, and waits until the watchdog has seen it. Reactors are left alone. */
+static void pass(unsigned ms)
+{
+	unsigned before;
+
+	*passed_ms += ms;
+	clock_stopped_at += ms * CLOCK_MS;
+	before = ticks;
+	CHECK(UNIT_AWAIT(ticks >= before + 2));
+}
+
+static void stall_blocked(struct msg *m)
+{
+	stalls = true;
+	for (;;)
+		pause();
+}
+
+static void stall_runnable(struct msg *m)
+{
+	stalls = true;
+	while (stalls)
+		sched_yield();
+}
+
+static bool is_asleep(unsigned i)
+{
+	bool asleep;
+
+	reactor_turns(reactor_at(i), &asleep);
+	return asleep;
+}
+
+/* Starts two reactors. The second one gets the message fn, if that is not NULL. */
+static void watched(void (*fn)(struct msg *), bool cpu)
+{
+	static struct msg m;
+
+	setrlimit(RLIMIT_CORE, &(struct rlimit){ 0, 0 });
 	signal(SIGABRT, SIG_DFL);
-	CHECK(up(DRIVER_AUTO, 100) == 0);
-	reactor_send(reactor_at(1), &m);
-	nanosleep(&(struct timespec){ 10, 0 }, NULL);
+	uses_cpu = cpu;
+	clock_stop();
+	CHECK(up(DRIVER_EPOLL, STALL_MS) == 0);
+	CHECK(UNIT_AWAIT(is_asleep(0) && is_asleep(1)));
+	m.fn = fn;
+	if (fn) {
+		reactor_send(reactor_at(1), &m);
+		CHECK(UNIT_AWAIT(stalls));
+	}
+	pass(0);
+}
+
+/* Returns after how many ms the watchdog has ended the child, or 0. */
+static unsigned aborted_after(void (*fn)(void))
+{
+	int status;
+
+	*passed_ms = 0;
+	status = child_end(child(fn));
+	return WIFSIGNALED(status) && WTERMSIG(status) == SIGABRT ? *passed_ms : 0;
+}
+
+static void loops(void)
+{
+	watched(stall_runnable, true);
+	for (unsigned i = 0; i < 10; i++)
+		pass(TICK_MS);
+}
+
+/* Ticks at which the reactor is not asleep in the kernel yet do not count. */
+static void blocks(void)
+{
+	watched(stall_blocked, false);
+	for (unsigned i = 0; i < UNIT_HANG_MS / (2 * TICK_MS); i++)
+		pass(TICK_MS);
 }
 
 static void test_watchdog(void)
 {
-	int status = child_end(child(stall_reactor));
-
-	CU_ASSERT(WIFSIGNALED(status) && WTERMSIG(status) == SIGABRT);
+	CU_ASSERT_EQUAL(aborted_after(loops), STALL_MS);
+	CU_ASSERT(aborted_after(blocks) >= STALL_MS);
 }
 
-/* Sleeping is no stall, nor is being stopped, nor the time that passed while nobody ran. */
-static void rest_and_be_stopped(void)
+static void rests(void)
 {
-	CHECK(up(DRIVER_AUTO, 500) == 0);
-	nanosleep(&(struct timespec){ 1, 0 }, NULL);
-	send_and_wait(timer_start);
+	watched(NULL, true);
+	for (unsigned i = 0; i < 10; i++)
+		pass(TICK_MS);
 	reactors_stop();
 }
 
+static void is_stopped(void)
+{
+	watched(stall_runnable, true);
+	for (unsigned i = 0; i < 10; i++)
+		pass(10000);
+}
+
+/* Sleeping is no stall. If the whole process was stopped, that counts as two ticks. */
 static void test_watchdog_patience(void)
 {
-	pid_t pid = child(rest_and_be_stopped);
-
-	nanosleep(&(struct timespec){ 0, 200000000 }, NULL);
-	kill(pid, SIGSTOP);
-	nanosleep(&(struct timespec){ 1, 500000000 }, NULL);
-	kill(pid, SIGCONT);
-	CU_ASSERT_EQUAL(child_end(pid), 0);
+	in_child(rests);
+	CU_ASSERT_EQUAL(aborted_after(is_stopped), 3 * 10000);
 }
 
-/*
- * A turn that takes little, but others have the processor: here one that never sleeps beside a
- * reactor that gets what it leaves, less than a hundredth.
- */
-static unsigned turned; /* atomic */
-
-static void work_a_little(struct msg *m)
-{
-	uint64_t used, until = 2000000;
-	struct timespec ts;
-
-	CHECK(!sched_setscheduler(0, SCHED_IDLE, &(struct sched_param){ 0 }));
-	clock_gettime(CLOCK_THREAD_CPUTIME_ID, &ts);
-	until += (uint64_t)ts.tv_sec * 1000000000 + (uint64_t)ts.tv_nsec;
-	do {
-		clock_gettime(CLOCK_THREAD_CPUTIME_ID, &ts);
-		used = (uint64_t)ts.tv_sec * 1000000000 + (uint64_t)ts.tv_nsec;
-	} while (used < until);
-	__atomic_store_n(&turned, 1, __ATOMIC_RELEASE);
-}
-
+/* The reactor is runnable, but others have the processor. */
 static void others_run(void)
 {
-	static struct msg m = { .fn = work_a_little };
-	uint64_t began;
-	cpu_set_t one;
-
-	CPU_ZERO(&one);
-	CPU_SET(sched_getcpu(), &one);
-	CHECK(!sched_setaffinity(0, sizeof(one), &one));
-	CHECK(up(DRIVER_AUTO, 100) == 0);
-	reactor_send(reactor_at(1), &m);
-	began = clock_ns();
-	while (!__atomic_load_n(&turned, __ATOMIC_ACQUIRE))
-		CHECK(clock_ns() - began < 60000000000);
+	watched(stall_runnable, false);
+	for (unsigned i = 0; i < 10; i++)
+		pass(TICK_MS);
+	stalls = false;
 	reactors_stop();
 }
 
@@ -463,5 +521,9 @@ int main(void)
 		UNIT(test_watchdog_busy_machine),
 	};
 
+	passed_ms = mmap(NULL, sizeof(*passed_ms), PROT_READ | PROT_WRITE,
+			 MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	if (passed_ms == MAP_FAILED)
+		return 1;
 	return unit_run("fallback", tests, sizeof(tests) / sizeof(tests[0]));
 }

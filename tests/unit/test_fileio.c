@@ -48,7 +48,7 @@ static int open_file(const char *dir, bool direct)
 	int fd = open(dir, O_TMPFILE | O_RDWR | (direct ? O_DIRECT : 0), 0600);
 
 	if (fd < 0)
-		printf("SKIP %s in %s: %s\n", way->name, dir, strerror(errno));
+		unit_skip("%s in %s: %s", way->name, dir, strerror(errno));
 	return fd;
 }
 
@@ -59,7 +59,7 @@ static bool reactors_up(enum reactor_driver driver, unsigned workers)
 	if (!reactors_start(&o))
 		return true;
 	CU_ASSERT_EQUAL(driver, DRIVER_URING);
-	printf("SKIP io_uring is not to be had\n");
+	unit_skip("io_uring is not to be had");
 	return false;
 }
 
@@ -138,7 +138,7 @@ static int call_end(struct call *c)
 	struct timespec until;
 
 	clock_gettime(CLOCK_REALTIME, &until);
-	until.tv_sec += 30;
+	until.tv_sec += UNIT_HANG_S;
 	CU_ASSERT_EQUAL_FATAL(sem_timedwait(&c->ended, &until), 0);
 	return c->r.result;
 }
@@ -394,7 +394,7 @@ static int uffd_open(char *page)
 	int fd = (int)syscall(SYS_userfaultfd, O_CLOEXEC);
 
 	if (fd < 0 || ioctl(fd, UFFDIO_API, &api) || ioctl(fd, UFFDIO_REGISTER, &reg)) {
-		printf("SKIP userfaultfd: %s\n", strerror(errno));
+		unit_skip("userfaultfd: %s", strerror(errno));
 		if (fd >= 0)
 			close(fd);
 		return -1;
@@ -439,7 +439,7 @@ static void store_one(void)
 	m.fn = store_start;
 	reactor_send(reactor_at(at), &m);
 	clock_gettime(CLOCK_REALTIME, &until);
-	until.tv_sec += 20;
+	until.tv_sec += UNIT_HANG_S;
 	CU_ASSERT_EQUAL_FATAL(sem_timedwait(&stored, &until), 0);
 }
 

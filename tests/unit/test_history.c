@@ -11,6 +11,7 @@
 #include "target/loop/log.h"
 #include "target/loop/rcall.h"
 #include "tests/unit/lu_world.h"
+#include "tests/unit/clock.h"
 #include "tests/unit/unit.h"
 
 static char dir[] = "/var/tmp/hf-history-XXXXXX";
@@ -312,6 +313,7 @@ int main(void)
 	int rc;
 
 	log_init(LOG_LEVEL_ERROR);
+	clock_stop(); /* journal_close() gives up on a slow disk */
 	if (!mkdtemp(dir) || reactors_start(&o))
 		return 1;
 	a = nexus_make("iqn.2026-11.com.example:a", 1, 1);

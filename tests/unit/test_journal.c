@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Journals: what was appended is read back, whatever happened to the end of the files. */
+/*
+ * Journals: what was appended is read back, whatever happened to the end of the files. The clock is
+ * stopped.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -15,6 +18,7 @@
 #include "target/loop/log.h"
 #include "target/loop/rcall.h"
 #include "target/loop/reactor.h"
+#include "tests/unit/clock.h"
 #include "tests/unit/unit.h"
 
 static char dir[] = "/var/tmp/hf-journal-XXXXXX";
@@ -37,15 +41,14 @@ int fdatasync(int fd)
 	return (int)syscall(SYS_fdatasync, fd);
 }
 
-/* What a machine that stands still makes worthless is done so often. */
-enum { TRIES = 4 };
+static __thread bool sleep_advances_clock;
 
-static unsigned since_ms(const struct timespec *from)
+int usleep(useconds_t us)
 {
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return (unsigned)((t.tv_sec - from->tv_sec) * 1000 + (t.tv_nsec - from->tv_nsec) / 1000000);
+	if (!sleep_advances_clock)
+		return nanosleep(&(struct timespec){ us / 1000000, us % 1000000 * 1000L }, NULL);
+	clock_stopped_at += us * UINT64_C(1000);
+	return 0;
 }
 
 static void sync_set(unsigned mode)
@@ -189,10 +192,11 @@ static void test_lines(void)
 {
 	struct journal *j = fresh();
 	struct seen s;
-	struct timespec t;
+	struct timespec before, t;
 	char want[64], *at;
 	uint64_t ns;
 
+	clock_gettime(CLOCK_REALTIME, &before);
 	append(j, 7, 1, NULL);
 	s = look(j, 0, NULL);
 	clock_gettime(CLOCK_REALTIME, &t);
@@ -200,7 +204,7 @@ static void test_lines(void)
 	at = strstr(s.text, "\"time\":");
 	CU_ASSERT_FATAL(at != NULL);
 	ns = strtoull(at + 7, NULL, 10);
-	CU_ASSERT(ns / 1000000000 >= (uint64_t)t.tv_sec - 10);
+	CU_ASSERT(ns / 1000000000 >= (uint64_t)before.tv_sec);
 	CU_ASSERT(ns / 1000000000 <= (uint64_t)t.tv_sec);
 	snprintf(want, sizeof(want), "{\"seq\":1,\"time\":%" PRIu64 ",\"n\":7}", ns);
 	CU_ASSERT_STRING_EQUAL(s.text, want);
@@ -448,28 +452,21 @@ static void test_close_writes(void)
 /* What was written, but not synced before the sync failed, counts as lost, and is. */
 static void test_sync_fails(void)
 {
-	struct timespec from;
-	struct journal *j;
+	struct journal *j = fresh();
 	unsigned bad;
 	struct seen s;
 
 	__atomic_store_n(&syncs_bad, 0, __ATOMIC_RELAXED);
-	/* All of it before its timer syncs: once more, if the machine stood still. */
-	for (unsigned i = 0; i < TRIES; i++) {
-		j = fresh();
-		clock_gettime(CLOCK_MONOTONIC, &from);
-		append(j, 0, 1, NULL); /* synced at once */
-		append(j, 1, 2, NULL);
-		append(j, 3, 3, NULL);
-		CU_ASSERT_EQUAL(look(j, 0, NULL).n, 6);
-		sync_set(SYNC_BAD);
-		if (since_ms(&from) < 900 || i + 1 == TRIES)
-			break;
-		sync_set(SYNC_GOOD);
-		journal_close(j);
-	}
-	for (unsigned ms = 0; !journal_lost(j) && ms < 5000; ms++)
-		usleep(1000);
+	append(j, 0, 1, NULL); /* synced at once */
+	sync_set(SYNC_BAD);
+	append(j, 1, 2, NULL);
+	append(j, 3, 3, NULL);
+	/* These are synced after a second. */
+	clock_advance(999);
+	settle(j);
+	CU_ASSERT_EQUAL(look(j, 0, NULL).n, 6);
+	CU_ASSERT_EQUAL(__atomic_load_n(&syncs_bad, __ATOMIC_RELAXED), 0);
+	clock_advance(1);
 	settle(j);
 	CU_ASSERT_EQUAL(__atomic_load_n(&syncs_bad, __ATOMIC_RELAXED), 1);
 	sync_set(SYNC_GOOD);
@@ -487,24 +484,15 @@ static void test_sync_fails(void)
 /* The same when the file that takes its turn cannot be had on stable storage. */
 static void test_sync_fails_at_rotation(void)
 {
-	struct timespec from;
-	struct journal *j;
+	struct journal *j = fresh();
 	struct seen s;
 
-	for (unsigned i = 0; i < TRIES; i++) {
-		j = fresh();
-		for (unsigned n = 0; n < JOURNAL_KEEP - 500; n += 500)
-			append(j, n, 500, NULL);
-		clock_gettime(CLOCK_MONOTONIC, &from);
-		usleep(1100000); /* synced by its timer; what comes within a second is not */
-		settle(j);
-		append(j, JOURNAL_KEEP - 500, 500, NULL);
-		sync_set(SYNC_BAD);
-		if (since_ms(&from) < 1600 || i + 1 == TRIES)
-			break;
-		sync_set(SYNC_GOOD);
-		journal_close(j);
-	}
+	for (unsigned n = 0; n < JOURNAL_KEEP - 500; n += 500)
+		append(j, n, 500, NULL);
+	clock_advance(1000); /* synced by its timer; what comes within a second is not */
+	settle(j);
+	append(j, JOURNAL_KEEP - 500, 500, NULL);
+	sync_set(SYNC_BAD);
 	append(j, JOURNAL_KEEP, 1, NULL);
 	sync_set(SYNC_GOOD);
 	CU_ASSERT_EQUAL(journal_lost(j), 501);
@@ -541,8 +529,7 @@ static void test_stuck(void)
 	enum { STUCK = 5 };
 	struct journal *j[STUCK];
 	struct burst b = { .n = 1 };
-	struct timespec from;
-	unsigned took = -1u;
+	uint64_t from;
 	char name[16], path[80];
 
 	for (unsigned i = 0; i < STUCK; i++) {
@@ -557,15 +544,12 @@ static void test_stuck(void)
 		rcall_each(append_here, &b);
 	}
 	rcall_each(store_here, NULL);
-	for (unsigned ms = 0; !__atomic_load_n(&stored, __ATOMIC_RELAXED) && ms < 5000; ms++)
-		usleep(1000);
-	CU_ASSERT(__atomic_load_n(&stored, __ATOMIC_RELAXED));
-	for (unsigned i = 0; i < TRIES && took >= 1900; i++) {
-		clock_gettime(CLOCK_MONOTONIC, &from);
-		CU_ASSERT_EQUAL(journals_settle(400), STUCK);
-		took = since_ms(&from);
-	}
-	CU_ASSERT(took >= 390 && took < 1900);
+	CU_ASSERT(UNIT_AWAIT(__atomic_load_n(&stored, __ATOMIC_RELAXED)));
+	from = clock_read();
+	sleep_advances_clock = true;
+	CU_ASSERT_EQUAL(journals_settle(400), STUCK);
+	sleep_advances_clock = false;
+	CU_ASSERT_EQUAL(clock_read() - from, 400 * CLOCK_MS);
 	CU_ASSERT(works_pending() >= STUCK);
 	sync_set(SYNC_GOOD);
 	CU_ASSERT_EQUAL(journals_settle(5000), 0);
@@ -593,6 +577,7 @@ int main(void)
 	int rc;
 
 	log_init(LOG_LEVEL_ERROR); /* warnings are what is asked for here, by the hundred */
+	clock_stop();
 	if (!mkdtemp(dir) || reactors_start(&o))
 		return 1;
 	for (unsigned i = 0; i < 2; i++)

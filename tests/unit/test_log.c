@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <pthread.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "target/loop/log.h"
+#include "tests/unit/clock.h"
 #include "tests/unit/unit.h"
 
 static int pipe_fd[2];
@@ -41,16 +43,19 @@ static void test_format(void)
 {
 	const char *s;
 	struct tm tm = { 0 };
-	time_t now = time(NULL), then;
+	struct timespec before, after;
+	time_t then;
 	int ms;
 	char level[8];
 
 	pipe_open();
+	clock_gettime(CLOCK_REALTIME, &before);
 	errno = EXDEV;
 	log_warn("event=x n=%d s=%s", 5,
 		 "a\nb\x7f"
 		 "c");
 	CU_ASSERT_EQUAL(errno, EXDEV);
+	clock_gettime(CLOCK_REALTIME, &after);
 	s = pipe_read();
 	CU_ASSERT_EQUAL(sscanf(s, "ts=%d-%d-%dT%d:%d:%d.%dZ level=%7s ", &tm.tm_year, &tm.tm_mon,
 			       &tm.tm_mday, &tm.tm_hour, &tm.tm_min, &tm.tm_sec, &ms, level),
@@ -59,7 +64,7 @@ static void test_format(void)
 	tm.tm_year -= 1900;
 	tm.tm_mon -= 1;
 	then = timegm(&tm);
-	CU_ASSERT(then - now <= 5 && now - then <= 5);
+	CU_ASSERT(then >= before.tv_sec && then <= after.tv_sec);
 	CU_ASSERT_STRING_EQUAL(level, "warn");
 	CU_ASSERT_PTR_NOT_NULL(strstr(s, "Z level=warn event=x n=5 s=a?b?c\n"));
 	pipe_close();
@@ -165,6 +170,8 @@ static void test_thread(void)
 	char *s, *save = NULL;
 
 	pipe_open();
+	/* How much of a pipe's pages is used depends on the sizes of the logger's batches. */
+	CU_ASSERT_FATAL(fcntl(pipe_fd[1], F_SETPIPE_SZ, 256 << 10) > 0);
 	CU_ASSERT_EQUAL_FATAL(log_thread_start(), 0);
 	for (uintptr_t i = 0; i < LOGGERS; i++)
 		pthread_create(&t[i], NULL, log_main, (void *)i);
@@ -232,12 +239,15 @@ static void test_series(void)
 	pipe_close();
 }
 
-static uint64_t now_ms(void)
-{
-	struct timespec t;
+static __thread unsigned polled_ms; /* the time-outs that this thread has waited out */
 
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
+int poll(struct pollfd *fds, nfds_t n, int ms)
+{
+	struct timespec ts = { ms / 1000, ms % 1000 * 1000000L };
+	int ready = ppoll(fds, n, ms < 0 ? NULL : &ts, NULL);
+
+	polled_ms += ready ? 0 : (unsigned)ms;
+	return ready;
 }
 
 /*
@@ -246,7 +256,7 @@ static uint64_t now_ms(void)
  */
 static void test_reader_stalled(void)
 {
-	uint64_t before = log_dropped(), began;
+	uint64_t before = log_dropped();
 	char big[900];
 	unsigned told = 0;
 	const char *s;
@@ -258,22 +268,18 @@ static void test_reader_stalled(void)
 	for (unsigned i = 0; i < 3000; i++)
 		log_info("n=%u a=%s", i, big);
 	CU_ASSERT(log_dropped() > before);
-	for (unsigned i = 0; i < 5000 && !told; i++) {
-		s = strstr(pipe_read(), "event=log_dropped lines=");
-		if (s)
-			CU_ASSERT_EQUAL(sscanf(s, "event=log_dropped lines=%u", &told), 1);
-		nanosleep(&(struct timespec){ 0, 2000000 }, NULL);
-	}
+	CU_ASSERT_FATAL(UNIT_AWAIT((s = strstr(pipe_read(), "event=log_dropped lines="))));
+	CU_ASSERT_EQUAL(sscanf(s, "event=log_dropped lines=%u", &told), 1);
 	CU_ASSERT_EQUAL(told, log_dropped() - before);
 	for (unsigned i = 0; i < 1000; i++)
 		log_info("n=%u a=%s", i, big);
 	log_thread_stop();
 	/* Nor does a line without the logger wait for ever, and only the first one waits. */
-	began = now_ms();
+	polled_ms = 0;
 	before = log_dropped();
 	for (unsigned i = 0; i < 20; i++)
 		log_info("n=%u a=%s", i, big);
-	CU_ASSERT(now_ms() - began < 5000);
+	CU_ASSERT_EQUAL(polled_ms, 1000);
 	CU_ASSERT_EQUAL(log_dropped() - before, 20);
 	/* It reads again: nothing is lost from here on. */
 	pipe_read();
@@ -303,5 +309,6 @@ int main(void)
 	};
 	/* clang-format on */
 
+	clock_stop(); /* series and log_thread_stop() depend on it */
 	return unit_run("log", tests, sizeof(tests) / sizeof(tests[0]));
 }

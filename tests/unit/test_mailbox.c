@@ -136,7 +136,7 @@ static void between_reactors(enum reactor_driver driver)
 
 	if (reactors_start(&o)) {
 		CU_ASSERT_EQUAL(driver, DRIVER_URING);
-		printf("SKIP io_uring is not to be had\n");
+		unit_skip("io_uring is not to be had");
 		return;
 	}
 	sem_init(&finished, 0, 0);

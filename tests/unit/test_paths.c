@@ -4,6 +4,7 @@
 
 #include "target/loop/reactor.h"
 #include "target/net/paths.h"
+#include "tests/unit/clock.h"
 #include "tests/unit/unit.h"
 
 #define T "iqn.2026-11.com.example:t"
@@ -12,7 +13,7 @@
 static unsigned had(const char *initiator)
 {
 	unsigned n, had = 0;
-	struct path_left *v = paths_left(reactor_now_ms() + PATHS_MS + 1000, &n);
+	struct path_left *v = paths_left(reactor_now_ms() + PATHS_MS, &n);
 
 	for (unsigned i = 0; i < n; i++)
 		if (!strcmp(v[i].initiator, initiator) && !strcmp(v[i].target, T))
@@ -31,6 +32,7 @@ static void test_one_left(void)
 {
 	unsigned n;
 
+	clock_stop();
 	login("one", 1);
 	login("two", 2);
 	CU_ASSERT_EQUAL(had("one"), 0);
@@ -38,7 +40,7 @@ static void test_one_left(void)
 	path_ends(T, "two", false);
 	CU_ASSERT_EQUAL(had("two"), 2);
 	/* It may be back in a moment. */
-	CU_ASSERT_PTR_NULL(paths_left(reactor_now_ms(), &n));
+	CU_ASSERT_PTR_NULL(paths_left(reactor_now_ms() + PATHS_MS - 1, &n));
 	CU_ASSERT_EQUAL(n, 0);
 	login("two", 1);
 	CU_ASSERT_EQUAL(had("two"), 0);

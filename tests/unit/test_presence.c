@@ -16,6 +16,7 @@
 #include "target/state/state_file.h"
 #include "target/loop/rcall.h"
 #include "target/loop/reactor.h"
+#include "tests/unit/clock.h"
 #include "tests/unit/unit.h"
 
 static char dir[] = "/var/tmp/hf-presence-XXXXXX";
@@ -399,6 +400,7 @@ int main(void)
 	int rc;
 
 	log_init(LOG_LEVEL_ERROR);
+	clock_stop(); /* journal_close() gives up on a slow disk */
 	if (!mkdtemp(dir) || reactors_start(&o))
 		return 1;
 	rc = unit_run("presence", tests, sizeof(tests) / sizeof(tests[0]));

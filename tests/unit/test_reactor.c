@@ -15,6 +15,8 @@
 #include "target/loop/driver.h"
 #include "target/loop/log.h"
 #include "target/loop/reactor.h"
+#include "tests/figure.h"
+#include "tests/unit/clock.h"
 #include "tests/unit/unit.h"
 
 static const enum reactor_driver drivers[] = { DRIVER_URING, DRIVER_EPOLL };
@@ -32,7 +34,7 @@ static bool start(enum reactor_driver driver, unsigned count)
 	int err = reactors_start(&o);
 
 	if (err && driver == DRIVER_URING) {
-		printf("SKIP io_uring: %s\n", strerror(-err));
+		unit_skip("io_uring: %s", strerror(-err));
 		return false;
 	}
 	CU_ASSERT_EQUAL_FATAL(err, 0);
@@ -53,7 +55,7 @@ static void wait_finished(void)
 	struct timespec until;
 
 	clock_gettime(CLOCK_REALTIME, &until);
-	until.tv_sec += 20;
+	until.tv_sec += UNIT_HANG_S;
 	CU_ASSERT_EQUAL_FATAL(sem_timedwait(&finished, &until), 0);
 }
 
@@ -614,7 +616,7 @@ static void test_many_descriptors(void)
 	l.rlim_cur = l.rlim_max;
 	setrlimit(RLIMIT_NOFILE, &l);
 	if (l.rlim_cur < 2 * MANY + 100) {
-		printf("SKIP only %llu descriptors\n", (unsigned long long)l.rlim_cur);
+		unit_skip("only %llu descriptors", (unsigned long long)l.rlim_cur);
 		return;
 	}
 	on_each_driver(1, 0, many_start);
@@ -773,9 +775,7 @@ static void hang_end(unsigned n)
 	close(hang_pipe[1]);
 	while (n--)
 		wait_finished();
-	for (unsigned ms = 0; works_pending() && ms < 5000; ms++)
-		usleep(1000);
-	CU_ASSERT_EQUAL(works_pending(), 0);
+	CU_ASSERT(UNIT_AWAIT(!works_pending()));
 	close(hang_pipe[0]);
 }
 
@@ -783,8 +783,7 @@ static void hang_end(unsigned n)
 static void wait_pending(unsigned n)
 {
 	wait_finished();
-	for (unsigned ms = 0; works_pending() > n && ms < 5000; ms++)
-		usleep(1000);
+	CU_ASSERT(UNIT_AWAIT(works_pending() <= n));
 }
 
 static void test_hung_work_leaves_others(void)
@@ -821,9 +820,35 @@ static void idle_start(struct msg *m)
 	sem_post(&finished);
 }
 
+/* A driver that notes how its reactor waits. */
+static struct driver_ops noting_ops;
+static atomic_uint timed_waits;
+static atomic_bool waits_for_ever;
+
+static bool noting_wait(struct driver *d, int64_t ns)
+{
+	bool all;
+
+	timed_waits += ns > 0;
+	waits_for_ever = ns < 0;
+	all = reactor_driver_ops()->wait(d, ns);
+	waits_for_ever = false;
+	return all;
+}
+
+static void noting_start(struct msg *m)
+{
+	noting_ops = *reactor_driver_ops();
+	noting_ops.wait = noting_wait;
+	reactor_driver()->ops = &noting_ops;
+	sem_post(&finished);
+}
+
+/* An idle reactor stops polling and sleeps without a time-out. */
 static void test_idle_does_nothing(void)
 {
-	struct timespec half = { 0, 500000000 };
+	enum { SPURIOUS = 3 }; /* turns: a late doorbell, or SIGSTOP and SIGCONT, end a wait */
+	uint64_t cpu_ns = 0;
 
 	for (unsigned i = 0; i < 4; i++) {
 		struct reactor_stats before, after;
@@ -831,26 +856,26 @@ static void test_idle_does_nothing(void)
 		poll_us = i < 2 ? 0 : 200;
 		if (!start(drivers[i % 2], 2))
 			continue;
+		timed_waits = 0;
+		run_on(0, noting_start);
+		wait_finished();
 		for (unsigned k = 0; k < 100; k++) { /* so that polling pays, for now */
 			run_on(0, idle_start);
 			wait_finished();
 		}
-		/* Until it has come to rest: on a busy machine not at once. */
-		for (unsigned k = 0; k < 5; k++) {
-			nanosleep(&(struct timespec){ 0, 50000000 }, NULL);
-			reactor_stats(reactor_at(0), &before);
-			nanosleep(&half, NULL);
-			reactor_stats(reactor_at(0), &after);
-			if (after.turns == before.turns && after.sleeps == before.sleeps &&
-			    after.cpu_ns - before.cpu_ns < 1000000)
-				break;
-		}
-		CU_ASSERT_EQUAL(after.turns, before.turns);
-		CU_ASSERT_EQUAL(after.sleeps, before.sleeps);
-		CU_ASSERT(after.cpu_ns - before.cpu_ns < 1000000);
+		CU_ASSERT(UNIT_AWAIT(waits_for_ever));
+		reactor_stats(reactor_at(0), &before);
+		usleep(100000);
+		reactor_stats(reactor_at(0), &after);
+		CU_ASSERT(UNIT_AWAIT(waits_for_ever));
+		CU_ASSERT_EQUAL(timed_waits, 0);
+		CU_ASSERT(after.turns - before.turns <= SPURIOUS);
+		CU_ASSERT(after.sleeps - before.sleeps <= SPURIOUS);
+		cpu_ns += after.cpu_ns - before.cpu_ns;
 		reactors_stop();
 	}
 	poll_us = 0;
+	figure("Idle reactor, CPU time in 0.4 s", (double)cpu_ns / 1e6, "ms", FIGURE_MAX, 1);
 }
 
 static void earns_nothing(struct msg *m)
@@ -859,35 +884,34 @@ static void earns_nothing(struct msg *m)
 	sem_post(&finished);
 }
 
-static bool falls_asleep(struct reactor *r)
+static bool is_asleep(struct reactor *r)
 {
-	bool asleep = false;
+	bool asleep;
 
-	for (unsigned i = 0; !asleep && i < 20000; i++) {
-		usleep(100);
-		reactor_turns(r, &asleep);
-	}
+	reactor_turns(r, &asleep);
 	return asleep;
 }
 
 /*
- * What is not worth it does not make a reactor poll, however often it comes. One that polls does so
- * for longer than falls_asleep() waits.
+ * What is not worth it does not make a reactor poll, however often it comes. With a stopped clock
+ * every sleep is short, and a reactor that polls does so for ever.
  */
 static void test_earns_nothing(void)
 {
+	clock_stop();
 	for (unsigned i = 0; i < 2; i++) {
-		poll_us = 4500000; /* for longer, and the watchdog ends the program */
+		poll_us = 200;
 		if (!start(drivers[i], 2))
 			continue;
 		for (unsigned k = 0; k < 100; k++) {
-			CU_ASSERT_TRUE_FATAL(falls_asleep(reactor_at(0)));
+			CU_ASSERT_TRUE_FATAL(UNIT_AWAIT(is_asleep(reactor_at(0))));
 			run_on(0, earns_nothing);
 			wait_finished();
 		}
 		reactors_stop();
 	}
 	poll_us = 0;
+	clock_run();
 }
 
 int main(void)

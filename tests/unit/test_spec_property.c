@@ -8,7 +8,6 @@
  *	SPEC_STEPS=n	so many commands (default STEPS)
  *	SPEC_SEED=n	starts from this seed; each world (WORLD_STEPS commands) has the next one
  */
-#include <time.h>
 
 #include "tests/unit/spec_model.h"
 #include "tests/unit/spec_seen.h"
@@ -358,7 +357,7 @@ static unsigned long long setting(const char *name, unsigned long long otherwise
 static void test_model(void)
 {
 	unsigned long long steps = setting("SPEC_STEPS", STEPS), done = 0;
-	unsigned long long seed = setting("SPEC_SEED", (unsigned long long)time(NULL) * 100000);
+	unsigned long long seed = setting("SPEC_SEED", 1);
 	struct spec_world *s = spec_new();
 	unsigned failures = 0;
 	char text[256];

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Disks that plugins of tcmu-runner provide, in processes that crash: what is kept, what hosts get
- * meanwhile, and which images are refused. qemu-img is the judge of qcow2 images.
+ * meanwhile, and which images are refused. qemu-img is the judge of qcow2 images. The clock is
+ * stopped, so a process starts again only when the test lets the time for that pass.
  */
 #include <fcntl.h>
 #include <libgen.h>
@@ -12,8 +13,10 @@
 
 #include "backends/tcmu_plugin.h"
 #include "backends/trouble.h"
+#include "target/loop/rcall.h"
 #include "tests/unit/backend_media.h"
 #include "tests/unit/backend_suite.h"
+#include "tests/unit/clock.h"
 
 enum { MIB = 1 << 20, CLUSTER = 65536, SECTOR = 512 };
 
@@ -98,17 +101,59 @@ static pid_t helper(const char *image)
 	return pid;
 }
 
+static void helper_stop(pid_t pid)
+{
+	siginfo_t info;
+
+	CU_ASSERT_FATAL(pid && !kill(pid, SIGSTOP));
+	CU_ASSERT_EQUAL(waitid(P_PID, (id_t)pid, &info, WSTOPPED), 0);
+}
+
+/* ---- the time between two starts ------------------------------------------------------------- */
+
+static _Atomic uint64_t start_due; /* ns: when the last keeper that waited starts its process */
+
+/* On the test's clock. Wakes up every millisecond, as a condition variable may. */
+int pthread_cond_timedwait(pthread_cond_t *cond, pthread_mutex_t *lock,
+			   const struct timespec *until)
+{
+	uint64_t due = (uint64_t)until->tv_sec * CLOCK_SECOND + (uint64_t)until->tv_nsec;
+
+	if (clock_read() >= due)
+		return ETIMEDOUT;
+	start_due = due;
+	pthread_mutex_unlock(lock);
+	usleep(1000);
+	pthread_mutex_lock(lock);
+	return 0;
+}
+
+/* Waits until a keeper waits to start its process, which must be for a second. */
+static void await_pause(void)
+{
+	CU_ASSERT_FATAL(UNIT_AWAIT(start_due > clock_read()));
+	CU_ASSERT_EQUAL(start_due - clock_read(), CLOCK_SECOND);
+}
+
+/* Lets the keeper start its process once, and waits until that has failed. */
+static void start_fails(void)
+{
+	await_pause();
+	clock_advance(1000);
+	await_pause();
+}
+
 /* ---- what hosts do --------------------------------------------------------------------------- */
 
-/* They repeat what ends with BUSY. *busy counts that. */
-static int patient(struct backend *be, enum io_op op, uint64_t off, uint64_t len, void *buf,
-		   unsigned *busy)
+/* They repeat what ends with BUSY. Meanwhile the time until the next start passes. */
+static int patient(struct backend *be, enum io_op op, uint64_t off, uint64_t len, void *buf)
 {
 	int r;
 
 	while ((r = suite_io(be, op, off, len, buf)) == -EBUSY) {
-		++*busy;
-		usleep(10000);
+		if (start_due > clock_read())
+			clock_advance(1000);
+		usleep(1000);
 	}
 	return r;
 }
@@ -193,7 +238,7 @@ static void test_killed(void)
 {
 	enum { ROUNDS = 20, WRITES = 24 };
 	static struct change all[WRITES];
-	unsigned busy = 0, cut = 0;
+	unsigned cut = 0;
 	struct backend *be;
 
 	CU_ASSERT_EQUAL(sh("rm -f base top; yes | head -c 64M > base; "
@@ -216,13 +261,18 @@ static void test_killed(void)
 			c->len = (1 + (i * 7 + round) % 60) * SECTOR;
 			suite_fill(c->buf, c->off, c->len, round);
 			CU_ASSERT_EQUAL(patient(be, IO_READ, c->off & ~(CLUSTER - 1ull), CLUSTER,
-						c->before, &busy),
+						c->before),
 					0);
 		}
+		/* The first round cuts off all writes. The others let more and more end first. */
+		if (!round)
+			helper_stop(pid);
 		for (unsigned i = 0; i < WRITES; i++)
 			suite_start(&all[i].s, 0, be, IO_WRITE, 0, all[i].off, all[i].len,
 				    all[i].buf);
-		usleep(round * 300);
+		rcall_flush();
+		CU_ASSERT_FATAL(!round || suite_wait(&all[round - 1].s, UNIT_HANG_MS));
+		usleep(round * 20);
 		CU_ASSERT(pid && !kill(pid, SIGKILL));
 		for (unsigned i = 0; i < WRITES; i++) {
 			struct change *c = &all[i];
@@ -230,13 +280,14 @@ static void test_killed(void)
 			CU_ASSERT_FATAL(suite_wait(&c->s, 60000));
 			CU_ASSERT(!c->s.io.result || c->s.io.result == -EBUSY);
 			cut += c->s.io.result != 0;
-			CU_ASSERT_EQUAL(patient(be, IO_READ, c->off & ~(CLUSTER - 1ull), CLUSTER,
-						c->after, &busy),
-					0);
+			CU_ASSERT_EQUAL(
+				patient(be, IO_READ, c->off & ~(CLUSTER - 1ull), CLUSTER, c->after),
+				0);
 			CU_ASSERT_EQUAL(torn(c), 0);
 		}
 	}
-	CU_ASSERT(cut > ROUNDS);
+	printf("  %u of %u writes were cut off\n", cut, ROUNDS * WRITES);
+	CU_ASSERT(cut >= WRITES);
 	backend_close(be);
 	CU_ASSERT_EQUAL(sh("qemu-img check top"), 0);
 	for (unsigned i = 0; i < WRITES; i++) {
@@ -250,24 +301,21 @@ static void test_killed(void)
 static void test_crash(void)
 {
 	char *buf = suite_buf(SECTOR);
-	unsigned busy = 0;
 	struct backend *be;
 	struct suite_io s;
 
 	CU_ASSERT_EQUAL(sh("rm -f top; qemu-img create -f qcow2 top 1M"), 0);
 	be = disk("top");
 	CU_ASSERT(!kill(helper("top"), SIGSEGV));
-	for (unsigned i = 0; i < 1000 && !trouble_of(be); i++)
-		usleep(10000);
+	await_pause();
 	CU_ASSERT_EQUAL(trouble_of(be), 1u << TROUBLE_CRASHED);
 	CU_ASSERT_EQUAL(suite_io(be, IO_READ, 0, SECTOR, buf), -EBUSY);
-	CU_ASSERT_EQUAL(patient(be, IO_READ, 0, SECTOR, buf, &busy), 0);
+	CU_ASSERT_EQUAL(patient(be, IO_READ, 0, SECTOR, buf), 0);
 	CU_ASSERT_EQUAL(trouble_of(be), 0);
 	/* One that hangs is noticed, too, and goes on. */
-	CU_ASSERT(!kill(helper("top"), SIGSTOP));
+	helper_stop(helper("top"));
 	suite_start(&s, 0, be, IO_READ, 0, 0, SECTOR, buf);
-	for (unsigned i = 0; i < 1000 && !trouble_of(be); i++)
-		usleep(10000);
+	CU_ASSERT(UNIT_AWAIT(trouble_of(be)));
 	CU_ASSERT_EQUAL(trouble_of(be), 1u << TROUBLE_HUNG);
 	CU_ASSERT(!kill(helper("top"), SIGCONT));
 	CU_ASSERT(suite_wait(&s, 60000) && !s.io.result);
@@ -275,6 +323,7 @@ static void test_crash(void)
 	/* Closed while it is down. */
 	CU_ASSERT(!kill(helper("top"), SIGKILL));
 	backend_close(be);
+	start_due = 0;
 	free(buf);
 }
 
@@ -282,7 +331,6 @@ static void test_crash(void)
 static void test_exchanged(void)
 {
 	char *buf = suite_buf(SECTOR);
-	unsigned busy = 0;
 	struct backend *be;
 
 	CU_ASSERT_EQUAL(sh("rm -f *; yes | head -c 1M > base; "
@@ -302,16 +350,18 @@ static void test_exchanged(void)
 	CU_ASSERT_EQUAL(sh("cmp copy top"), 0);
 	/* After a crash it is not opened before the name is right. */
 	CU_ASSERT(!kill(helper("top"), SIGKILL));
-	for (unsigned i = 0; i < 500 && !(trouble_of(be) & 1u << TROUBLE_EXCHANGED); i++)
-		usleep(10000);
+	start_fails();
 	CU_ASSERT(trouble_of(be) & 1u << TROUBLE_EXCHANGED);
-	/* After a while reads fail, but no flush: that would be for good, and nothing is lost. */
-	CU_ASSERT_EQUAL(patient(be, IO_READ, 0, SECTOR, buf, &busy), -ENODEV);
+	/* After 10 s reads fail, but no flush: that would be for good, and nothing is lost. */
+	for (unsigned s = 1; s < 10; s++) {
+		CU_ASSERT_EQUAL(suite_io(be, IO_READ, 0, SECTOR, buf), -EBUSY);
+		start_fails();
+	}
+	CU_ASSERT_EQUAL(suite_io(be, IO_READ, 0, SECTOR, buf), -ENODEV);
 	CU_ASSERT_EQUAL(suite_io(be, IO_FLUSH, 0, 0, NULL), -EBUSY);
 	CU_ASSERT_EQUAL(sh("cmp copy top && mv mine top"), 0);
-	for (unsigned i = 0; i < 500 && trouble_of(be); i++)
-		usleep(10000);
-	CU_ASSERT_EQUAL(patient(be, IO_READ, 0, SECTOR, buf, &busy), 0);
+	clock_advance(1000);
+	CU_ASSERT(UNIT_AWAIT(!suite_io(be, IO_READ, 0, SECTOR, buf)));
 	CU_ASSERT_EQUAL(buf[0], 5);
 	CU_ASSERT_EQUAL(trouble_of(be), 0);
 	backend_close(be);
@@ -390,9 +440,8 @@ static void test_locks(void)
 /* Each try for a lock starts a process. So it is tried less often after a while. */
 static void test_waiting(void)
 {
-	char *given = strdup(getenv("HOLDFAST_TCMU")), program[128], err[256], few[64];
+	char *given = strdup(getenv("HOLDFAST_TCMU")), program[128], err[256];
 	struct backend *be, *next;
-	time_t since = 0;
 	int r;
 
 	CU_ASSERT_EQUAL(sh("rm -f *; qemu-img create -f qcow2 top 1M; "
@@ -404,22 +453,19 @@ static void test_waiting(void)
 	setenv("HOLDFAST_TCMU", program, 1);
 	next = disk_open("top", &r, err);
 	CU_ASSERT_EQUAL(r, -EWOULDBLOCK);
-	for (unsigned i = 0; i < 130; i++) {
+	CU_ASSERT_EQUAL(sh("rm starts"), 0);
+	/* Two calls a second: each starts one up to 10 s, then every second call does. */
+	for (unsigned ms = 0; ms <= 13000; ms += 500) {
 		CU_ASSERT_EQUAL(backend_retry(next), -EWOULDBLOCK);
 		CU_ASSERT(strstr(next->errbuf, "used by another process") != NULL);
-		if (i == 105) { /* at least 10.5 s */
-			CU_ASSERT_EQUAL(sh("[ $(wc -l < starts) -gt 10 ] && rm starts"), 0);
-			since = time(NULL);
-		}
-		usleep(100000);
+		if (ms == 10000)
+			CU_ASSERT_EQUAL(sh("[ $(wc -l < starts) = 21 ] && rm starts"), 0);
+		clock_advance(500);
 	}
-	/* One a second, however long the 24 tries took. */
-	snprintf(few, sizeof(few), "[ $(wc -l < starts) -le %ld ]", (long)(time(NULL) - since + 2));
-	CU_ASSERT_EQUAL(sh(few), 0);
+	CU_ASSERT_EQUAL(sh("[ $(wc -l < starts) = 3 ]"), 0);
 	backend_close(be);
-	for (unsigned i = 0; i < 20 && (r = backend_retry(next)); i++)
-		usleep(100000);
-	CU_ASSERT_EQUAL(r, 0);
+	clock_advance(500);
+	CU_ASSERT_EQUAL(backend_retry(next), 0);
 	backend_close(next);
 	setenv("HOLDFAST_TCMU", given, 1);
 	free(given);
@@ -549,7 +595,6 @@ static void test_zoned(void)
 	char *buf = suite_buf(MIB), *got = suite_buf(MIB);
 	struct backend *be;
 	union io_answer a;
-	unsigned busy = 0;
 
 	kind.handler = "file_zbc";
 	CU_ASSERT_EQUAL(sh("rm -f *; yes | head -c 20M > other"), 0);
@@ -576,16 +621,16 @@ static void test_zoned(void)
 	CU_ASSERT(suite_is_zero(got, 8 * SECTOR) && !memcmp(got + 8 * SECTOR, buf, 8 * SECTOR));
 	/* The zones survive a crash, and a start with the options that made them. */
 	CU_ASSERT(!kill(helper("smr"), SIGKILL));
-	CU_ASSERT_EQUAL(patient(be, IO_READ, 3 * MIB, 8 * SECTOR, got, &busy), 0);
+	CU_ASSERT_EQUAL(patient(be, IO_READ, 3 * MIB, 8 * SECTOR, got), 0);
 	CU_ASSERT(!memcmp(buf, got, 8 * SECTOR));
 	CU_ASSERT_EQUAL(write_pointer(be, 3), 3 * ZONE + 8);
 	CU_ASSERT_EQUAL(suite_io(be, IO_FLUSH, 0, 0, NULL), 0);
 	/* If its file is gone after a crash, hosts get no new one. */
 	CU_ASSERT_EQUAL(sh("mv smr kept"), 0);
 	CU_ASSERT(!kill(helper("smr"), SIGKILL));
-	usleep(1500000);
+	start_fails();
 	CU_ASSERT_EQUAL(sh("[ ! -e smr ] && mv kept smr"), 0);
-	CU_ASSERT_EQUAL(patient(be, IO_READ, 3 * MIB, 8 * SECTOR, got, &busy), 0);
+	CU_ASSERT_EQUAL(patient(be, IO_READ, 3 * MIB, 8 * SECTOR, got), 0);
 	CU_ASSERT(!memcmp(buf, got, 8 * SECTOR));
 	backend_close(be);
 	kind.size = 32 * MIB;
@@ -620,6 +665,7 @@ int main(void)
 		return 0;
 	}
 	media_make();
+	clock_stop();
 	suite_find_tcmu();
 	snprintf(dir, sizeof(dir), "/tmp/holdfast-tcmu-XXXXXX");
 	if (!mkdtemp(dir))

@@ -184,7 +184,7 @@ static void test_on_reactor(void)
 
 		if (reactors_start(&o)) {
 			CU_ASSERT_EQUAL(drivers[i], DRIVER_URING);
-			printf("SKIP io_uring is not to be had\n");
+			unit_skip("io_uring is not to be had");
 			continue;
 		}
 		sem_init(&finished, 0, 0);

@@ -11,9 +11,22 @@
 #define TESTS_UNIT_H
 
 #include <CUnit/Basic.h>
+#include <stdarg.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
+
+enum { UNIT_HANG_S = 60, UNIT_HANG_MS = UNIT_HANG_S * 1000 }; /* guard against hangs */
+
+/* Polls until cond is true, and is true then. False after at least UNIT_HANG_MS. Reads no clock. */
+#define UNIT_AWAIT(cond)                           \
+	({                                         \
+		unsigned unit_left = UNIT_HANG_MS; \
+		while (!(cond) && --unit_left)     \
+			usleep(1000);              \
+		unit_left != 0;                    \
+	})
 
 struct unit_test {
 	const char *name;
@@ -22,11 +35,28 @@ struct unit_test {
 
 #define UNIT(fn) { #fn, fn }
 
+static unsigned unit_skipped;
+
+/* Says why the running test, or a part of it, cannot run. The test then counts as skipped. */
+__attribute__((format(printf, 1, 2))) static inline void unit_skip(const char *fmt, ...)
+{
+	static CU_pTest last;
+	va_list args;
+
+	unit_skipped += CU_get_current_test() != last;
+	last = CU_get_current_test();
+	printf("  SKIP %s: ", last->pName);
+	va_start(args, fmt);
+	vprintf(fmt, args);
+	va_end(args);
+	printf("\n");
+}
+
 /* Runs the tests of one suite; 0 when none failed. */
 static inline int unit_run(const char *suite_name, const struct unit_test *tests, unsigned n)
 {
 	CU_pSuite suite;
-	unsigned run, failed;
+	unsigned run, failed, skipped;
 
 	if (CU_initialize_registry() != CUE_SUCCESS)
 		abort();
@@ -39,7 +69,9 @@ static inline int unit_run(const char *suite_name, const struct unit_test *tests
 	run = CU_get_number_of_tests_run();
 	failed = CU_get_number_of_tests_failed();
 	CU_cleanup_registry();
-	printf("%s: %u passed, %u failed, %u skipped\n", suite_name, run - failed, failed, n - run);
+	skipped = unit_skipped < run - failed ? unit_skipped : run - failed;
+	printf("%s: %u passed, %u failed, %u skipped\n", suite_name, run - failed - skipped, failed,
+	       n - run + skipped);
 	return failed || run != n;
 }
 
