@@ -135,12 +135,21 @@ class Search:
         elif len(names) == 1:
             self.confirm(job, names[0], outcome)
         else:
-            # The job was stopped at its first failure, so the mutant that was infected last is the most likely cause.
-            suspect = (infected or names)[-1]
-            self.group(job, [suspect])
-            if suspect not in self.results.caught:
-                self.group(job, infected[len(infected) // 2:])
+            self.group(job, [self.suspect(job, infected or names, outcome)])
             self.group(job, names)
+
+    def suspect(self, job: Any, names: list[str], failed: Outcome) -> str:
+        """Bisects for the cause of a failure, with runs that end soon after its time. `names`: in the order of their infection."""
+        limits = self.limits(job)
+        limits.wall = min(limits.wall, 1.5 * failed.wall + 1)
+        while len(names) > 1:
+            later = names[len(names) // 2:]
+            outcome = self.trial(job, later, limits)
+            if not outcome.failure:
+                infected = [name for name in later if name in outcome.infected]
+                self.note_passed(job, infected, infected)
+            names = later if outcome.failure and (failed.timed_out or not outcome.timed_out) else names[:len(names) // 2]
+        return names[0]
 
     def confirm(self, job: Any, name: str, outcome: Outcome) -> None:
         """A failure counts if the mutant was infected, it repeats, and the job passes without the mutant."""

@@ -17,7 +17,8 @@ from typing import Any, Optional
 from tree import BUILD
 
 ENTRY = struct.Struct("III")  # struct mutant of switch.h
-FAILURE = re.compile(r"^(?: *FAILED\b|BROKEN| +\d+\. \S+:\d+ +- ).*", re.M)
+FAILURE = re.compile(r"^(?: *FAILED\b|BROKEN|== seed | +\d+\. \S+:\d+ +- ).*", re.M)
+HANGS = "hangs"
 CLEANUP_SECONDS = 20  # from SIGTERM to SIGKILL
 
 
@@ -40,6 +41,10 @@ class Outcome:
     wall: float
     cpu: float
     prints_failures: bool
+
+    @property
+    def timed_out(self) -> bool:
+        return self.failure.startswith(HANGS)
 
 
 class Trials:
@@ -92,7 +97,7 @@ class Trials:
             now = time.monotonic()
             if stopped is None:
                 if self.stop.is_set() or now > began + limits.wall:
-                    why = f"hangs for {limits.wall:.0f} s"
+                    why = f"{HANGS} for {limits.wall:.0f} s"
                 elif limits.stop_at_failure and FAILURE.search(read_end(log)):
                     why = "failed"
                 if why:
