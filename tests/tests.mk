@@ -97,6 +97,8 @@ $(B)/tests/sim/daemon.o: $(call obj,$(SIM_IN) tests/sim/first.c tests/sim/last.c
 $(B)/tests/sim/mutants.o: $(patsubst %.c,$(B)/obj-mutants/%.o,$(filter target/%,$(SIM_IN))) \
 	$(call obj,$(filter backends/%,$(SIM_IN)) tests/sim/first.c tests/sim/last.c) tests/sim/symbols
 	$(call sim-daemon,$(B)/obj-mutants)
+# The names of the planted bugs, in the order of their numbers.
+$(B)/obj/tests/sim/world.o: ALL_CFLAGS += -DMUTATION_NAMES='$(shell sed -n 's/^\t\(MUT_[A-Z_0-9]*\),$$/"\1",/p' target/base/mutate.h)'
 SIM_BIN := $(B)/tests/sim/sim $(B)/tests/sim/sim-mutants
 $(B)/tests/sim/sim: $(B)/tests/sim/daemon.o
 $(B)/tests/sim/sim-mutants: $(B)/tests/sim/mutants.o

@@ -215,6 +215,10 @@ void sim_lu_change(const struct lu_value *old, const struct lu_request *rq, stru
 	enum reload_part part = reload_part(caa_container_of(rq, struct lu_change, rq)->lu);
 	bool opens = part == RELOAD_COMES && rq->pr;
 
+	if (world.directed) {
+		lu_change(old, rq, next, fx);
+		return;
+	}
 	ahead_work(lun);
 	if (part == RELOAD_THERE)
 		values_settle(lun, old->epoch);

@@ -152,8 +152,8 @@ void fail(const char *fmt, ...)
 	       (unsigned long long)sim_steps, (double)sim_now / 1e6);
 	vprintf(fmt, ap);
 	va_end(ap);
-	printf("\nsee it again: sim --seed %llu --trace%s\n", (unsigned long long)sim_seed,
-	       tries.text);
+	printf("\nsee it again: sim --seed %llu --trace%s%s%s\n", (unsigned long long)sim_seed,
+	       tries.text, world.directed ? " --cases " : "", world.directed ? world.directed : "");
 	fflush(stdout);
 	_exit(3);
 }

@@ -15,6 +15,7 @@
 #include "target/lu/daemon_state.h"
 #include "target/lu/unflushed.h"
 #include "target/net/session.h"
+#include "target/state/mark.h"
 #include "tests/sim/hooks.h"
 #include "tests/sim/hosts.h"
 #include "tests/sim/sim.h"
@@ -27,6 +28,9 @@ struct disk {
 	bool at_once; /* as fast as memory: a unit ends at once */
 	bool broken;  /* a flush has failed, so all later ones fail, too (backends/backend.h) */
 	uint64_t stalled_until;
+	unsigned held;	 /* disk_hold() */
+	int flush_error; /* disk_fail_flushes() */
+	char mark[MARK_TEXT_MAX];
 };
 
 /* A unit that is under way. */
@@ -40,6 +44,7 @@ struct kio {
 	uint64_t from, to; /* blocks that are still to be carried out */
 	uint8_t *copy;	   /* an orphan's data */
 	int result;
+	bool held;
 };
 
 static struct disk disks[LUNS];
@@ -73,6 +78,11 @@ void disk_stall(unsigned lun, uint64_t until)
 	disk_at(lun)->stalled_until = until;
 }
 
+void disk_fail_flushes(unsigned lun, int err)
+{
+	disk_at(lun)->flush_error = err;
+}
+
 static void block_put(struct disk *d, uint64_t b, const uint8_t *data)
 {
 	if (data)
@@ -88,6 +98,8 @@ static void block_put(struct disk *d, uint64_t b, const uint8_t *data)
  */
 static int flush_all(struct disk *d)
 {
+	if (d->flush_error)
+		return d->flush_error;
 	if (world.flush_fails && !d->broken && rnd_chance(30)) {
 		TRACE("disk %u: a flush fails", (unsigned)(d - disks));
 		d->broken = true;
@@ -300,7 +312,33 @@ const struct backend_ops memory_ops = {
 };
 const struct backend_ops file_ops = { .type = "file", .open = no_open, .close = bottom_close };
 const struct backend_ops tcmu_ops = { .type = "tcmu", .open = no_open, .close = bottom_close };
-const struct backend_ops rbd_ops = { .type = "rbd", .open = no_open, .close = bottom_close };
+
+static ssize_t bottom_mark_get(struct backend *be, char *text, size_t size, uint64_t *id)
+{
+	const struct disk *d = be->priv;
+
+	*id = 1 + (uint64_t)(d - disks);
+	return d->mark[0] ? snprintf(text, size, "%s", d->mark) : -ENODATA;
+}
+
+static int bottom_mark_put(struct backend *be, const char *text)
+{
+	struct disk *d = be->priv;
+
+	snprintf(d->mark, sizeof(d->mark), "%s", text);
+	return 0;
+}
+
+/* The same disks, but they keep a mark (target/state/mark.h), as images in Ceph do. */
+const struct backend_ops rbd_ops = {
+	.type = "rbd",
+	.open = bottom_open,
+	.close = bottom_close,
+	.submit = bottom_submit,
+	.retry = bottom_retry,
+	.mark_get = bottom_mark_get,
+	.mark_put = bottom_mark_put,
+};
 
 /* ---- the way there ---- */
 
@@ -334,6 +372,9 @@ static void kio_go(void *arg, uint64_t n)
 	struct kio *k = arg;
 	struct disk *d = disk_at(k->u.lun);
 
+	k->held = d->held >> k->u.op & 1;
+	if (k->held)
+		return;
 	if (d->stalled_until > sim_now) {
 		event_at(d->stalled_until + rnd_below(MS), true, kio_go, k, n);
 		return;
@@ -351,6 +392,16 @@ static void kio_go(void *arg, uint64_t n)
 		kio_back(k->io);
 	reactor_leave();
 	reactor_poke(k->r, sim_now);
+}
+
+void disk_hold(unsigned lun, unsigned ops)
+{
+	disk_at(lun)->held = ops;
+	for (struct kio *k = kios; k; k = k->next)
+		if (k->held && k->u.lun == lun) {
+			k->held = false;
+			event_in(0, true, kio_go, k, 0);
+		}
 }
 
 /* A disk as fast as memory: the unit has ended when the call returns. */
@@ -409,7 +460,7 @@ bool sim_backend_submit(struct backend *be, struct io_req *io)
 		assert(k->to <= disk_at(k->u.lun)->blocks);
 	}
 	/* The last flush of a LU that is closed is nobody's, either. */
-	if (io != &lu->flush && !unflushed_own(lu, io) && !reload_calls()) {
+	if (!world.directed && io != &lu->flush && !unflushed_own(lu, io) && !reload_calls()) {
 		struct task *t = caa_container_of(io, struct task, cmd.io);
 		int p = path_find(&t->cmd.gate->nexus->nexus);
 
@@ -455,7 +506,7 @@ static bool kio_orphan(struct kio *k)
 static void power_off(unsigned lun)
 {
 	struct disk *d = disk_at(lun);
-	unsigned survive = (unsigned)rnd_below(3) * 500;
+	unsigned survive = world.directed ? 0 : (unsigned)rnd_below(3) * 500;
 
 	for (uint64_t b = 0; b < d->blocks; b++) {
 		if (d->dirty[b] && rnd_chance(survive))
@@ -519,7 +570,7 @@ void disk_setup(unsigned lun, uint64_t blocks, bool filtered)
 
 	d->blocks = blocks;
 	d->filtered = filtered;
-	d->at_once = !filtered && rnd_chance(150);
+	d->at_once = !filtered && !world.directed && rnd_chance(150);
 	d->cache = calloc(blocks, DISK_BLOCK);
 	d->stable = calloc(blocks, DISK_BLOCK);
 	d->dirty = calloc(blocks, sizeof(bool));

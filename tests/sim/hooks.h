@@ -31,6 +31,7 @@ bool mem_pooled(void *who, char *name, size_t len);
 /* os.c */
 int sim_open(const char *path, int flags, ...);
 int sim_close(int fd);
+int sim_access(const char *path, int mode);
 int sim_fsync(int fd);
 int sim_mkdir(const char *path, mode_t mode);
 int sim_rename(const char *from, const char *to);
@@ -42,6 +43,7 @@ ssize_t sim_readv(int fd, const struct iovec *iov, int n);
 ssize_t sim_recv(int fd, void *buf, size_t n, int flags);
 ssize_t sim_sendmsg(int fd, const struct msghdr *m, int flags);
 int sim_setsockopt(int fd, int level, int name, const void *val, socklen_t len);
+int sim_shutdown(int fd, int how);
 int sim_clock_gettime(clockid_t clock, struct timespec *ts);
 
 /* reload.c */

@@ -451,6 +451,8 @@ static bool sees_left(const struct unit *u, const struct unit *v)
 
 void oracle_submit(struct unit *u)
 {
+	if (world.directed)
+		return;
 	check_writer(u, "handed to the backend");
 	ahead_work(u->lun);
 	if (u->cmd)
@@ -491,6 +493,8 @@ void oracle_unit_end(struct unit *u)
 {
 	struct unit **at = &orc.units;
 
+	if (world.directed)
+		return;
 	while (*at != u)
 		at = &(*at)->next;
 	*at = u->next;
@@ -547,6 +551,8 @@ void oracle_effect(struct unit *u, uint64_t block, const uint8_t *data)
 	static const uint8_t zeroes[DISK_BLOCK];
 	struct cmd *c = u->cmd;
 
+	if (world.directed)
+		return;
 	if (!data)
 		data = zeroes;
 	check_writer(u, "changes the medium");
@@ -580,6 +586,8 @@ void oracle_kill(bool power)
 
 void oracle_power_block(unsigned lun, uint64_t block, const uint8_t *data)
 {
+	if (world.directed)
+		return;
 	medium_found(lun, block, data, last_death_power);
 }
 

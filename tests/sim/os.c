@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "target/loop/reactor.h"
+#include "tests/sim/client.h"
 #include "tests/sim/hooks.h"
 #include "tests/sim/sim.h"
 
@@ -103,12 +104,63 @@ ssize_t sim_pread(int fd, void *buf, size_t n, off_t off)
 	return (ssize_t)n;
 }
 
+static bool ends_with(const char *name, const char *suffix)
+{
+	size_t n = strlen(name), k = strlen(suffix);
+
+	return n >= k && !strcmp(name + n - k, suffix);
+}
+
+static const char *failing; /* suffix */
+
+void os_fail_writes(const char *suffix)
+{
+	failing = suffix;
+}
+
+static struct file backup;
+
+void os_backup(const char *suffix)
+{
+	unsigned i = 0;
+
+	for (; !files[i].data || !ends_with(files[i].name, suffix); i++)
+		assert(i + 1 < FILES);
+	free(backup.data);
+	backup = files[i];
+	backup.data = malloc(backup.size);
+	if (!backup.data)
+		abort();
+	memcpy(backup.data, files[i].data, backup.size);
+}
+
+void os_restore(void)
+{
+	struct file *f = file_find(backup.name);
+
+	free(f->data);
+	*f = backup;
+	backup.data = NULL;
+}
+
+int sim_access(const char *path, int mode)
+{
+	if (file_find(path))
+		return 0;
+	errno = ENOENT;
+	return -1;
+}
+
 static bool must_succeed;
 
 ssize_t sim_pwrite(int fd, const void *buf, size_t n, off_t off)
 {
 	struct file *f = file_of(fd);
 
+	if (failing && ends_with(f->name, failing)) {
+		errno = EIO;
+		return -1;
+	}
 	/* Preallocated files are written in whole sectors; others grow. */
 	if (n % SECTOR) {
 		sim_posix_fallocate(fd, off, (off_t)n);
@@ -198,6 +250,7 @@ struct chunk {
 struct vsock {
 	int fd;
 	struct path *peer;
+	struct client *client; /* instead of peer */
 	struct reactor *watcher;
 	struct chunk *head, **tail;
 	uint64_t sent, taken; /* bytes sent by the initiator; read by the daemon */
@@ -235,6 +288,14 @@ struct vsock *vsock_new(struct path *peer)
 	return s;
 }
 
+struct vsock *vsock_new_client(struct client *peer)
+{
+	struct vsock *s = vsock_new(NULL);
+
+	s->client = peer;
+	return s;
+}
+
 int vsock_fd(const struct vsock *s)
 {
 	return s->fd;
@@ -268,7 +329,8 @@ static void in_turn(struct vsock *s, size_t out, unsigned reads)
 	s->turn_out += out;
 	s->turn_reads += reads;
 	s->round_reads += reads;
-	ahead_turn(s->peer, s->watcher, s->turn_out, s->turn_reads, s->round_reads);
+	if (s->peer)
+		ahead_turn(s->peer, s->watcher, s->turn_out, s->turn_reads, s->round_reads);
 }
 
 static void poke(struct vsock *s, uint64_t at)
@@ -427,7 +489,8 @@ out:
 	if (got) {
 		in_turn(s, 0, 1);
 		s->taken += got;
-		path_consumed(s->peer, s, s->taken);
+		if (s->peer)
+			path_consumed(s->peer, s, s->taken);
 		return (ssize_t)got;
 	}
 	if (end_ready(s))
@@ -459,6 +522,11 @@ static void delivered(void *arg, uint64_t n)
 		poke(s, sim_now);
 }
 
+void vsock_read(struct vsock *s, size_t n)
+{
+	delivered(s, n);
+}
+
 ssize_t sim_sendmsg(int fd, const struct msghdr *m, int flags)
 {
 	struct vsock *s = sock_of(fd);
@@ -473,14 +541,15 @@ ssize_t sim_sendmsg(int fd, const struct msghdr *m, int flags)
 	for (size_t i = 0; i < m->msg_iovlen; i++)
 		total += m->msg_iov[i].iov_len;
 	room = s->to_peer < sock_room() ? sock_room() - s->to_peer : 0;
-	if (!room || rnd_chance(20)) {
+	/* A socket that was full and takes data is a sign of life, which would blur time-outs. */
+	if (!room || (s->peer && rnd_chance(20))) {
 		poke(s, sim_now + rnd_delay(world.net_mean) + 1);
 		errno = EAGAIN;
 		return -1;
 	}
 	if (total > room)
 		total = room;
-	if (total > 1 && rnd_chance(50))
+	if (total > 1 && s->peer && rnd_chance(50))
 		total = 1 + rnd_below(total - 1);
 	b = malloc(total);
 	if (!b)
@@ -495,9 +564,13 @@ ssize_t sim_sendmsg(int fd, const struct msghdr *m, int flags)
 	}
 	in_turn(s, total, 0);
 	s->to_peer += total;
-	event_in(rnd_delay(world.net_mean), false, delivered, s, total);
-	if (!s->forgotten)
-		path_output(s->peer, s, b, total);
+	if (s->client) {
+		client_input(s->client, b, total);
+	} else {
+		event_in(rnd_delay(world.net_mean), false, delivered, s, total);
+		if (!s->forgotten)
+			path_output(s->peer, s, b, total);
+	}
 	free(b);
 	return (ssize_t)total;
 }
@@ -505,6 +578,20 @@ ssize_t sim_sendmsg(int fd, const struct msghdr *m, int flags)
 int sim_setsockopt(int fd, int level, int name, const void *val, socklen_t len)
 {
 	return 0;
+}
+
+int sim_shutdown(int fd, int how)
+{
+	vsock_shut(sock_of(fd), false);
+	return 0;
+}
+
+static void tell_closed(struct vsock *s)
+{
+	if (s->client)
+		client_closed(s->client);
+	else if (!s->forgotten)
+		path_closed(s->peer, s);
 }
 
 int sim_close(int fd)
@@ -516,8 +603,7 @@ int sim_close(int fd)
 	s = sock_of(fd);
 	assert(!s->closed && !s->watcher);
 	s->closed = true;
-	if (!s->forgotten)
-		path_closed(s->peer, s);
+	tell_closed(s);
 	return 0;
 }
 
@@ -530,8 +616,7 @@ void vsocks_kill(void)
 			continue;
 		s->closed = true;
 		s->watcher = NULL;
-		if (!s->forgotten)
-			path_closed(s->peer, s);
+		tell_closed(s);
 	}
 }
 

@@ -578,6 +578,7 @@ void rfd_del(struct rfd *f)
 /* ---- work that may block: at a seeded time, and its end later ---- */
 
 static struct work *works[64]; /* those not run yet */
+static unsigned held_classes;
 
 static void work_end(void *arg)
 {
@@ -600,6 +601,10 @@ static void work_now(void *arg, uint64_t n)
 {
 	struct work *w = arg;
 
+	if (held_classes >> w->class & 1) {
+		event_in(MS, true, work_now, w, 0);
+		return;
+	}
 	work_take(w);
 	w->run(w);
 	reactor_post(w->from, sim_now + rnd_delay(world.io_mean), work_end, w);
@@ -617,6 +622,11 @@ void work_submit(struct work *w)
 	event_in(world.hangs && rnd_chance(world.hangs) ? rnd_between(5, 400) * MS
 							: rnd_delay(world.io_mean),
 		 true, work_now, w, 0);
+}
+
+void sim_works_hold(unsigned classes)
+{
+	held_classes = classes;
 }
 
 void sim_works_kill(void)

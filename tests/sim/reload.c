@@ -235,6 +235,12 @@ void reload_now(void)
 	memset(&now, 0, sizeof(now));
 }
 
+void reload_config(void)
+{
+	replace(false);
+	memset(&now, 0, sizeof(now));
+}
+
 void reload_stats(void)
 {
 	printf("reloads that replaced LUs: %llu, with LUs offline before: %llu; the daemon died in "

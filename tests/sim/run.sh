@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Worlds of the simulation for `make check`: each seed is a test. Then the planted bugs (mutants.sh).
+# Worlds of the simulation for `make check`: each seed is a test. Then the directed cases, and the planted bugs (mutants.sh).
+# Limits on processor time only guard against hangs.
 #
 #	tests/sim/run.sh [BUILD] [FIRST] [COUNT]
 set -u
@@ -11,7 +12,7 @@ passed=0 failed=0
 end=$((first + count))
 at=$first
 while [ "$at" -lt "$end" ]; do
-	out=$(ulimit -t 240; "$B/tests/sim/sim" --seed "$at" --seeds $((end - at)) --stats 2>&1)
+	out=$(ulimit -t 1200; "$B/tests/sim/sim" --seed "$at" --seeds $((end - at)) --stats 2>&1)
 	rc=$?
 	[ $rc != 0 ] || { echo "$out"; passed=$((passed + end - at)); break; }
 	# If it fails or crashes, it prints the seed of the world.
@@ -23,14 +24,19 @@ while [ "$at" -lt "$end" ]; do
 	at=$((bad + 1))
 	[ $failed -lt 10 ] || { echo "and so on"; break; }
 done
-if [ -x "$B/tests/sim/sim-mutants" ]; then
-	m=$("$here/mutants.sh" "$B")
+# add COMMAND...: runs it, and adds the counts of its last line.
+add() {
+	local m
+	m=$("$@")
 	echo "$m"
 	if [[ $(tail -n 1 <<< "$m") =~ ([0-9]+)\ passed,\ ([0-9]+)\ failed ]]; then
 		passed=$((passed + BASH_REMATCH[1])) failed=$((failed + BASH_REMATCH[2]))
 	else
 		failed=$((failed + 1))
 	fi
-fi
+}
+add prlimit --cpu=120 "$B/tests/sim/sim" --cases
+# Sanitizer builds have no planted bugs.
+[ ! -x "$B/tests/sim/sim-mutants" ] || add "$here/mutants.sh" "$B"
 echo "$passed passed, $failed failed, 0 skipped"
 [ $failed = 0 ]

@@ -86,6 +86,8 @@ bool sim_letters_read(unsigned r, uint64_t upto);
 bool sim_reactors_idle(void);
 /* The process dies: writes of its workers reach the disk completely, in part, or not at all. */
 void sim_works_kill(void);
+/* Work of these classes (enum work_class, as bits) does not begin until its bit is cleared. */
+void sim_works_hold(unsigned classes);
 /* Runs code outside a turn as reactor r, until the matching leave. */
 void reactor_enter(struct reactor *r);
 void reactor_leave(void);
@@ -107,11 +109,19 @@ void os_stop(void);
 /* From now on only this much of the written data reaches the disk; then everything again. */
 void os_dying(void);
 void os_dead(void);
+/* Writes to files whose name ends with this fail with EIO. NULL: none. */
+void os_fail_writes(const char *suffix);
+/* A copy of the one file whose name ends with `suffix`, and putting that copy back. */
+void os_backup(const char *suffix);
+void os_restore(void);
 
 struct vsock;
 struct path;
 struct vsock *vsock_new(
 	struct path *peer); /* the daemon has one end (vsock_fd), and the initiator the other */
+struct client;
+struct vsock *vsock_new_client(struct client *peer); /* the same for a directed case */
+void vsock_read(struct vsock *s, size_t n);	     /* its client has read so many bytes */
 int vsock_fd(const struct vsock *s);
 void vsock_send(struct vsock *s, const void *p, size_t n); /* initiator to daemon */
 uint64_t vsock_sent(const struct vsock *s);		   /* bytes so far, that way */
@@ -141,6 +151,11 @@ bool disk_filtered(unsigned lun); /* the volatile filter is over it: what it los
 void disk_stall(unsigned lun, uint64_t until); /* nothing ends before */
 void disks_kill(bool power);		       /* the daemon died, or all lost power */
 bool disk_busy(unsigned lun);		       /* writes of a dead daemon still on their way */
+
+/* Requests of these kinds (enum io_op, as bits) do not begin until their bit is cleared. */
+void disk_hold(unsigned lun, unsigned ops);
+/* Flushes end with this -errno and make nothing durable. 0: they work again. */
+void disk_fail_flushes(unsigned lun, int err);
 
 /* ---- oracle.c: what must hold ---- */
 
@@ -290,6 +305,8 @@ struct lu;
 struct backend;
 /* Between two events: replaces some LUs. */
 void reload_now(void);
+/* Between two events: applies world.config, and keeps all LUs. */
+void reload_config(void);
 /* The LU that has the disk, or had it last. */
 struct lu *reload_lu(unsigned lun);
 struct lu *reload_lu_of(const struct backend *be);
@@ -343,6 +360,9 @@ struct tries {
 extern struct tries tries;
 
 struct world {
+	/* The name of the directed case (cases.h), or NULL. A case has no paths and no oracle. */
+	const char *directed;
+	const char *config; /* its configuration */
 	/* The disk of one LU stands still for a while. This must not affect the others. */
 	bool isolation;
 	unsigned stalled_lun;
@@ -372,6 +392,11 @@ struct world {
 extern struct world world;
 bool world_lull(void); /* now */
 bool daemon_up(void);
+void daemon_start(void);
+void daemon_kill(bool power);
+void daemon_end(void); /* an orderly end, when nobody is connected; checks that nothing is left */
+/* A connection comes in. False: it is refused (limits.logins). */
+bool daemon_accept(struct vsock *s);
 struct config *config_make(unsigned offline); /* LUNs, as bits */
 
 #endif

@@ -154,6 +154,8 @@ static void check_logins(void)
 
 void witness_check(bool quiet)
 {
+	if (world.directed)
+		return;
 	for (unsigned i = 0; i < served()->nlus; i++) {
 		const struct lu *lu = served()->lus[i];
 		bool taken;

@@ -7,14 +7,18 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "target/base/mutate.h"
 #include "target/loop/buf.h"
 #include "target/config/config.h"
 #include "target/net/conn.h"
 #include "target/lu/daemon_state.h"
 #include "target/net/address.h"
 #include "target/net/paths.h"
+#include "target/net/places.h"
+#include "target/lu/open.h"
 #include "target/lu/witness.h"
 #include "target/lu/unflushed.h"
+#include "tests/sim/cases.h"
 #include "tests/sim/hooks.h"
 #include "tests/sim/hosts.h"
 #include "tests/sim/initiator.h"
@@ -60,6 +64,8 @@ struct config *config_make(unsigned offline)
 			      world.filtered[i] ? ", filters: \"volatile:limit=64K\"" : "",
 			      world.lane && !i ? ", type: witness, reserve6: on" : "",
 			      offline >> i & 1 ? ", online: off" : "");
+	if (world.directed)
+		snprintf(text, sizeof(text), "%s", world.config);
 	c = config_parse("sim.yaml", text, strlen(text), stderr);
 	if (!c)
 		abort();
@@ -116,13 +122,22 @@ static void retry_locks(void *arg, uint64_t n)
 		event_in(20 * MS, true, retry_locks, NULL, 0);
 }
 
-static void daemon_start(void)
+void daemon_start(void)
 {
 	image_reset();
 	sim_reactors_start(world.reactors, world.lane);
 	config = config_make(0);
+	daemon_state.later = world.directed;
 	if (daemon_build(&daemon_state, config_make(0)))
 		fail("the daemon does not start");
+	if (world.directed) {
+		/* As in the real daemon, a LU that cannot be opened stays NOT READY. */
+		for (unsigned i = 0; i < served()->nlus; i++)
+			if (!opening_try(served()->lus[i]->opening))
+				unflushed_open(served()->lus[i], "/sim");
+		up = true;
+		return;
+	}
 	for (unsigned i = 0; i < served()->nlus; i++)
 		if (!served()->lus[i]->be->busy)
 			unflushed_open(served()->lus[i], "/sim");
@@ -134,7 +149,7 @@ static void daemon_start(void)
 }
 
 /* Only the disks and the kernel still have something of it. */
-static void daemon_kill(bool power)
+void daemon_kill(bool power)
 {
 	TRACE("%s", power ? "POWER LOSS" : "KILL -9");
 	up = false;
@@ -162,25 +177,42 @@ struct arrival {
 	struct msg msg;
 	int fd;
 	const struct config_portal *portal;
+	struct place *place;
 };
 
 static void arrived(struct msg *m)
 {
 	struct arrival *a = caa_container_of(m, struct arrival, msg);
 
-	conn_new(a->fd, a->portal, NULL);
+	conn_new(a->fd, a->portal, a->place);
 	sim_free(a);
 }
 
-void path_connect(struct path *p, struct vsock *s)
+static void arrive(struct vsock *s, unsigned portal, struct place *place)
 {
 	struct arrival *a = sim_calloc(1, sizeof(*a));
 
 	a->msg.fn = arrived;
 	a->fd = vsock_fd(s);
-	a->portal = &config->portals[p->nexus.tpgt - 1];
+	a->portal = &config->portals[portal];
+	a->place = place;
 	logins.half_open++;
 	reactor_send(reactor_at((unsigned)rnd_below(reactor_dealt())), &a->msg);
+}
+
+void path_connect(struct path *p, struct vsock *s)
+{
+	arrive(s, p->nexus.tpgt - 1u, NULL);
+}
+
+bool daemon_accept(struct vsock *s)
+{
+	static const struct sockaddr_storage from = { .ss_family = AF_INET };
+	struct place *place = place_take(vsock_fd(s), &from, daemon_cfg()->limits.logins);
+
+	if (place)
+		arrive(s, 0, place);
+	return place;
 }
 
 void address_names(int fd, char *peer, char *local, size_t len, uint8_t from[16])
@@ -461,7 +493,7 @@ void sim_run_on(uint64_t ns)
 	sim_now = t;
 }
 
-static void daemon_end(void)
+void daemon_end(void)
 {
 	witness_check(true);
 	for (unsigned i = 0; i < served()->nlus; i++)
@@ -564,13 +596,14 @@ static void world_run(uint64_t seed)
 /* ---- the command line ---- */
 
 static const char usage[] =
-	"usage: sim [--seed N] [--seeds N] [--trace] [--stats] [--mutation N] [--try NAME]...\n"
+	"usage: sim [--seed N] [--seeds N] [--trace] [--stats] [--mutation NAME] [--try NAME]...\n"
+	"       sim [--seed N] [--seeds N] [--trace] [--mutation NAME] --cases [CASE]...\n"
 	"  --seed N      this world only, or the first of --seeds\n"
 	"  --seeds N     so many worlds (default 1)\n"
 	"  --trace       print what happens\n"
 	"  --stats       print at the end what was seen\n"
-	"  --mutation N  with the planted bug of that number "
-	"(target/base/mutate.h), where compiled in\n"
+	"  --cases       the directed cases instead of random worlds: all, or those named\n"
+	"  --mutation NAME  with that planted bug of target/base/mutate.h; sim-mutants only\n"
 	"  --try NAME    with what the daemon does not keep to yet; now there is nothing\n";
 
 static bool try_this(const char *name)
@@ -592,6 +625,17 @@ static bool try_this(const char *name)
 	return false;
 }
 
+/* The number of a planted bug, whose name may lack "MUT_". 0: there is no such bug. */
+static int mutation_find(const char *name)
+{
+	static const char *const names[MUT_COUNT] = { MUTATION_NAMES }; /* from tests.mk */
+
+	for (int i = 1; i < MUT_COUNT; i++)
+		if (!strcmp(names[i], name) || !strcmp(names[i] + strlen("MUT_"), name))
+			return i;
+	return 0;
+}
+
 /* An assertion or a crash in the daemon: still print the seed of the world. */
 static void crashed(int sig)
 {
@@ -605,12 +649,13 @@ int main(int argc, char **argv)
 		{ "seeds", required_argument, NULL, 'n' },
 		{ "trace", no_argument, NULL, 't' },
 		{ "stats", no_argument, NULL, 'S' },
+		{ "cases", no_argument, NULL, 'c' },
 		{ "mutation", required_argument, NULL, 'm' },
 		{ "try", required_argument, NULL, 'y' },
 		{ 0 },
 	};
 	uint64_t first = 1, n = 1, steps = 0;
-	bool stats = false;
+	bool stats = false, cases = false;
 	int c, mutation = 0;
 
 	while ((c = getopt_long(argc, argv, "", longs, NULL)) != -1) {
@@ -627,9 +672,15 @@ int main(int argc, char **argv)
 		case 'S':
 			stats = true;
 			break;
-		case 'm':
-			mutation = atoi(optarg);
+		case 'c':
+			cases = true;
 			break;
+		case 'm':
+			mutation = mutation_find(optarg);
+			if (mutation)
+				break;
+			fprintf(stderr, "sim: no planted bug is called %s\n", optarg);
+			return 2;
 		case 'y':
 			if (try_this(optarg))
 				break;
@@ -643,6 +694,8 @@ int main(int argc, char **argv)
 	signal(SIGABRT, crashed);
 	signal(SIGSEGV, crashed);
 	image_save();
+	if (cases)
+		return cases_run(argv + optind, first, n);
 	for (uint64_t i = 0; i < n; i++) {
 		world_run(first + i);
 		steps += sim_steps;

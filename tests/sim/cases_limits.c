@@ -1,0 +1,449 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Rate limits of LUNs and hosts: LIMITS OF SPEED in holdfast.yaml(5). */
+#include "tests/sim/cases.h"
+
+#define HOST_A(limits) "hosts: [{name: a, initiators: [" IQN "a, " IQN "a2], " limits "}]"
+#define WITNESS	       "type: witness"
+/* With iops: 10, the time between two commands. */
+#define SLOT	       (100 * MS)
+/* After a pause, a limit without a burst allows at once what it allows in this time. */
+#define SLACK	       (50 * MS)
+/* Waiting commands notice a change of their limit or their reservation within this time. */
+#define POLL	       (100 * MS)
+
+enum { KEY_A = 0xa, KEY_B = 0xb };
+
+/* ---- rates ---- */
+
+/* Runs the loads until the start has no effect any more, and then for the time that counts. */
+static void measure(struct load *l, unsigned n, uint64_t ns)
+{
+	for (unsigned i = 0; i < n; i++)
+		load_start(&l[i]);
+	loads_run(l, n, 500 * MS);
+	loads_run(l, n, ns);
+	for (unsigned i = 0; i < n; i++)
+		expect_count("commands that failed", l[i].bad, 0, 0);
+}
+
+static void expect_rate(struct setup s, bool write, uint16_t blocks, uint64_t per_second)
+{
+	static struct load l;
+
+	server_start(s);
+	l = (struct load){ client_login("a", 1, LUNS), .depth = 16, blocks, write };
+	measure(&l, 1, 2 * SEC);
+	expect_count("commands in 2 s", l.good, 2 * per_second - 1, 2 * per_second + 1);
+}
+
+CASE(lun_iops_read)
+{
+	expect_rate((struct setup){ .lun = { "iops: 500" } }, false, 8, 500);
+}
+
+CASE(lun_iops_write)
+{
+	expect_rate((struct setup){ .lun = { "iops: 1000, bandwidth: 1G" } }, true, 8, 1000);
+}
+
+CASE(lun_bandwidth_read)
+{
+	expect_rate((struct setup){ .lun = { "bandwidth: 8M" } }, false, 64, 256);
+}
+
+CASE(lun_bandwidth_write)
+{
+	expect_rate((struct setup){ .lun = { "iops: 10000, bandwidth: 8M" } }, true, 64, 256);
+}
+
+CASE(host_iops_read)
+{
+	expect_rate((struct setup){ .top = HOST_A("iops: 500") }, false, 8, 500);
+}
+
+CASE(host_iops_write)
+{
+	expect_rate((struct setup){ HOST_A("iops: 300"), { "iops: 400" } }, true, 8, 300);
+}
+
+CASE(host_bandwidth_read)
+{
+	expect_rate((struct setup){ .top = HOST_A("bandwidth: 4M") }, false, 64, 128);
+}
+
+CASE(host_bandwidth_write)
+{
+	expect_rate((struct setup){ .top = HOST_A("bandwidth: 4M") }, true, 64, 128);
+}
+
+CASE(lun_limit_below_host_limit)
+{
+	expect_rate((struct setup){ HOST_A("iops: 400"), { "iops: 300" } }, false, 8, 300);
+}
+
+/* A pause saves up to `burst` seconds of the limit. */
+CASE(burst)
+{
+	static struct load l = { .depth = 4, .blocks = 1 };
+
+	server_start((struct setup){ .lun = { "iops: 100, burst: 3" } });
+	l.client = client_login("a", 1, 1);
+	sim_run_on(10 * SEC);
+	load_start(&l);
+	loads_run(&l, 1, SEC);
+	expect_count("commands in the first second", l.good, 400, 401);
+	loads_run(&l, 1, SEC);
+	expect_count("commands in the next second", l.good, 99, 101);
+}
+
+/* ---- fairness ---- */
+
+/* With one common queue the three would get 950, 12 and 240 commands. */
+CASE(hosts_share_equally)
+{
+	static struct load l[] = { { .depth = 80, .blocks = 8, .write = true },
+				   { .depth = 1, .blocks = 8 },
+				   { .depth = 20, .blocks = 8 } };
+
+	server_start((struct setup){ .lun = { "iops: 600" } });
+	l[0].client = client_login("a", 1, LUNS);
+	l[1].client = client_login("b", 1, LUNS);
+	l[2].client = client_login("c", 1, LUNS);
+	measure(l, 3, 2 * SEC);
+	for (unsigned i = 0; i < 3; i++)
+		expect_count("commands of one host in 2 s", l[i].good, 396, 404);
+	expect_time("latency with one command in flight", l[1].slowest, 0, 10 * MS + JITTER);
+}
+
+CASE(sessions_of_a_host_have_one_share)
+{
+	static struct load l[] = { { .depth = 8, .blocks = 8 },
+				   { .depth = 8, .blocks = 8 },
+				   { .depth = 8, .blocks = 8 } };
+
+	server_start((struct setup){ .lun = { "iops: 600" } });
+	l[0].client = client_login("a", 1, LUNS);
+	l[1].client = client_login("a", 2, LUNS);
+	l[2].client = client_login("b", 1, LUNS);
+	measure(l, 3, 2 * SEC);
+	expect_count("commands of the first session in 2 s", l[0].good, 296, 304);
+	expect_count("commands of the second session in 2 s", l[1].good, 296, 304);
+	expect_count("commands of the other host in 2 s", l[2].good, 596, 604);
+}
+
+CASE(unused_share_goes_to_others)
+{
+	static struct load l[] = { { .depth = 32, .blocks = 8 },
+				   { .depth = 1, .blocks = 8, .pause = 20 * MS } };
+
+	server_start((struct setup){ .lun = { "iops: 600" } });
+	l[0].client = client_login("a", 1, LUNS);
+	l[1].client = client_login("b", 1, LUNS);
+	measure(l, 2, 2 * SEC);
+	expect_count("commands of both hosts in 2 s", l[0].good + l[1].good, 1198, 1202);
+	expect_time("latency of the host that asks for little", l[1].slowest, 0, JITTER);
+}
+
+/* It covers all of its initiators and LUNs, but neither another host nor the witness. */
+CASE(host_limit_scope)
+{
+	static struct load l[] = { { .lun = 0, .depth = 20, .blocks = 8 },
+				   { .lun = 2, .depth = 20, .blocks = 8, .write = true },
+				   { .lun = 2, .depth = 1, .blocks = 8, .pause = MS },
+				   { .lun = 1, .depth = 1, .blocks = 8, .pause = MS } };
+
+	server_start((struct setup){ HOST_A("iops: 600"), { "iops: 100000", WITNESS } });
+	l[0].client = client_login("a", 1, LUNS);
+	l[1].client = client_login("a2", 1, LUNS);
+	l[2].client = client_login("b", 1, LUNS);
+	l[3].client = client_login("a", 2, LUNS);
+	measure(l, 4, 2 * SEC);
+	expect_count("commands of the host in 2 s", l[0].good + l[1].good, 1198, 1202);
+	expect_count("those to LUN 0", l[0].good, 596, 604);
+	expect_time("latency of another host", l[2].slowest, 1, JITTER);
+	expect_time("latency of the witness", l[3].slowest, 1, JITTER);
+}
+
+/* ---- what a command costs ---- */
+
+/* The next command must wait until the limit has had `ns` for `first`. */
+static void expect_cost(const char *what, struct request *first, uint64_t ns)
+{
+	struct request *next;
+
+	expect_good(first);
+	next = send_read(first->client, 0, 0, 1);
+	expect_good(next);
+	ns = ns > SLACK ? ns - SLACK : 0;
+	expect_time(what, next->done_at - first->sent_at, ns, ns + JITTER);
+	sim_run_on(SEC);
+}
+
+CASE(zeroes_cost_no_bandwidth)
+{
+	struct client *a;
+
+	server_start((struct setup){ .lun = { "bandwidth: 1M" } });
+	a = client_login("a", 1, 1);
+	expect_cost("delay after WRITE SAME of 2 MiB", send_write_same(a, 0, 0, 4096, 1), 2 * SEC);
+	expect_cost("delay after the same with zeroes", send_write_same(a, 0, 0, 4096, 0), 0);
+	expect_cost("delay after UNMAP of 80 KiB", send_unmap(a, 0, 0, 20), 0);
+}
+
+/* ---- commands that wait ---- */
+
+static struct request *queued[128];
+
+/*
+ * Sends n writes to a LUN 0 that has had a pause, and lets the daemon receive them. With iops: 10,
+ * write i has its turn after turn(i).
+ */
+static void queue_writes(struct client *c, unsigned n)
+{
+	for (unsigned i = 0; i < n; i++)
+		queued[i] = send_write(c, 0, 8 * i, 8, 0x11);
+	sim_run_on(2 * JITTER);
+}
+
+static uint64_t turn(unsigned i)
+{
+	return i ? i * SLOT - SLACK : 0;
+}
+
+static bool is_written(unsigned i)
+{
+	return disk_block(0, 8ULL * i)[0] == 0x11;
+}
+
+/* Of n writes the first `accepted` end in their turns, and the others at once with TASK SET FULL. */
+static void expect_accepted(const char *what, struct client *c, unsigned n, unsigned accepted)
+{
+	unsigned full = 0;
+
+	queue_writes(c, n);
+	for (unsigned i = 0; i < n; i++)
+		full += queued[i]->done_at && queued[i]->status == SAM_TASK_SET_FULL;
+	expect_count(what, n - full, accepted, accepted);
+	for (unsigned i = 0; i < accepted; i++)
+		expect_answer("an accepted write", queued[i], SAM_GOOD, turn(i));
+}
+
+/* One write begins at once, and one is accepted when exactly 5 s of work wait. */
+CASE(task_set_full_after_5_s)
+{
+	server_start((struct setup){ .lun = { "iops: 10" } });
+	expect_accepted("writes accepted", client_login("a", 1, LUNS), 90, 1 + 50 + 1);
+}
+
+CASE(task_set_full_after_15_s_with_one_lun)
+{
+	server_start((struct setup){ "limits: {commands: 256}", { "iops: 10" } });
+	struct client *a = client_login("a", 1, 1);
+
+	/* These 40 and the 128 below do not fit into 15 s. */
+	for (unsigned i = 0; i < 40; i++)
+		send_read(a, 0, 0, 1);
+	queue_writes(a, 128);
+	for (unsigned i = 0; i < 128; i++)
+		if (40 + i < 1 + 150 + 1)
+			expect_answer("an accepted write", queued[i], SAM_GOOD, turn(40 + i));
+		else
+			expect_answer("a write too many", queued[i], SAM_TASK_SET_FULL, 0);
+}
+
+/* Aborted commands neither use the limit nor count as waiting. */
+CASE(aborted_commands_do_not_count)
+{
+	struct client *a;
+
+	server_start((struct setup){ .lun = { "iops: 10" } });
+	a = client_login("a", 1, LUNS);
+	queue_writes(a, 40);
+	expect_answer("ABORT TASK SET", client_tmf(a, TMF_ABORT_TASK_SET, 0, NULL),
+		      TMF_RSP_COMPLETE, 0);
+	sim_run_on(2 * SLOT);
+	expect_accepted("writes accepted after an abort", a, 90, 1 + 50 + 1);
+}
+
+CASE(abort_task_does_not_wait)
+{
+	struct client *a;
+
+	server_start((struct setup){ .lun = { "iops: 10" } });
+	a = client_login("a", 1, LUNS);
+	queue_writes(a, 20);
+	for (unsigned i = 1; i <= 10; i++)
+		expect_answer("ABORT TASK", client_tmf(a, TMF_ABORT_TASK, 0, queued[i]),
+			      TMF_RSP_COMPLETE, 0);
+	for (unsigned i = 11; i < 20; i++)
+		expect_answer("a write behind aborted ones", queued[i], SAM_GOOD, turn(i - 10));
+	sim_run_on(5 * SEC);
+	for (unsigned i = 1; i <= 10; i++)
+		EXPECT(!queued[i]->done_at && !is_written(i));
+}
+
+CASE(lu_reset_does_not_wait)
+{
+	struct client *a;
+
+	server_start((struct setup){ .lun = { "iops: 10" } });
+	a = client_login("a", 1, LUNS);
+	queue_writes(a, 40);
+	expect_answer("LOGICAL UNIT RESET", client_tmf(a, TMF_LU_RESET, 0, NULL), TMF_RSP_COMPLETE,
+		      0);
+	sim_run_on(5 * SEC);
+	for (unsigned i = 1; i < 40; i++)
+		EXPECT(!queued[i]->done_at && !is_written(i));
+}
+
+CASE(other_commands_do_not_wait)
+{
+	struct request *inquiry;
+	struct client *a;
+
+	server_start((struct setup){ .lun = { "iops: 10", WITNESS } });
+	a = client_login("a", 1, LUNS);
+	queue_writes(a, 40);
+	inquiry = request_new(a, 0, 0x12, false, 36);
+	inquiry->cdb[4] = 36;
+	expect_answer("INQUIRY", request_send(inquiry), SAM_GOOD, 0);
+	expect_answer("READ CAPACITY", request_send(request_new(a, 0, 0x25, false, 8)), SAM_GOOD,
+		      0);
+	expect_answer("TEST UNIT READY", send_test_unit_ready(a, 0), SAM_GOOD, 0);
+	expect_answer("SYNCHRONIZE CACHE", send_flush(a, 0), SAM_GOOD, 0);
+	expect_answer("REGISTER", send_pr_out(a, 0, REGISTER, 0, KEY_A), SAM_GOOD, 0);
+	expect_answer("a read beyond the end", send_read(a, 0, CASE_BLOCKS, 1), SAM_CHECK_CONDITION,
+		      0);
+	expect_answer("a write to the witness", send_write(a, 1, 0, 8, 1), SAM_GOOD, 0);
+	expect_answer("a write to another LUN", send_write(a, 2, 0, 8, 1), SAM_GOOD, 0);
+	expect_answer("the last write", queued[39], SAM_GOOD, turn(39));
+}
+
+CASE(head_of_queue_goes_first)
+{
+	struct request *urgent;
+	struct client *a;
+
+	server_start((struct setup){ .lun = { "iops: 10" } });
+	a = client_login("a", 1, LUNS);
+	queue_writes(a, 20);
+	urgent = request_new(a, 0, 0x28, false, DISK_BLOCK);
+	urgent->cdb[8] = 1;
+	urgent->head_of_queue = true;
+	expect_answer("HEAD OF QUEUE", request_send(urgent), SAM_GOOD,
+		      queued[0]->sent_at + turn(1) - sim_now);
+	expect_answer("the last write", queued[19], SAM_GOOD, turn(20));
+}
+
+/* The fenced host's writes end within `ns`, without waiting for their turns, and change nothing. */
+static void fence_queued_writes(enum pr_action action, uint64_t ns)
+{
+	struct client *a, *b;
+	struct request *fence;
+
+	server_start((struct setup){ .lun = { "iops: 10" } });
+	a = client_login("a", 1, LUNS);
+	b = client_login("b", 1, LUNS);
+	expect_good(send_pr_out(a, 0, REGISTER, 0, KEY_A));
+	expect_good(send_pr_out(b, 0, REGISTER, 0, KEY_B));
+	expect_good(send_pr_out(a, 0, RESERVE, KEY_A, 0));
+	queue_writes(a, 40);
+	expect_good(queued[2]);
+	fence = send_pr_out(b, 0, action, KEY_B, KEY_A);
+	expect_answer("the fence", fence, SAM_GOOD, 0);
+	for (unsigned i = 3; i < 40; i++) {
+		EXPECT(request_wait(queued[i]) != SAM_GOOD);
+		expect_time("end of a fenced write", queued[i]->done_at - fence->sent_at, 0,
+			    ns + JITTER);
+	}
+	sim_run_on(5 * SEC);
+	for (unsigned i = 0; i < 40; i++)
+		EXPECT(is_written(i) == (i < 3));
+}
+
+CASE(preempt_does_not_wait)
+{
+	fence_queued_writes(PREEMPT, POLL);
+}
+
+CASE(preempt_and_abort_does_not_wait)
+{
+	fence_queued_writes(PREEMPT_AND_ABORT, 0);
+}
+
+/* A write that waits must not land on newer data that its host sent over another path. */
+CASE(stale_write_gets_busy)
+{
+	struct client *first, *second;
+	struct request *newer;
+
+	server_start((struct setup){ .lun = { "iops: 10" } });
+	first = client_login("a", 1, LUNS);
+	second = client_login("a", 2, LUNS);
+	queue_writes(first, 10);
+	newer = send_write(second, 0, 8 * 9, 8, 0x22);
+	expect_good(newer);
+	EXPECT(!queued[9]->done_at);
+	expect_good(queued[8]);
+	expect_count("status of the stale write", request_wait(queued[9]), SAM_BUSY, SAM_BUSY);
+	EXPECT(disk_block(0, 8ULL * 9)[0] == 0x22);
+}
+
+/* ---- reloads ---- */
+
+/* Commands that wait already when the limit is lowered get TASK SET FULL after 20 s. */
+CASE(overdue_after_lowered_limit)
+{
+	struct request *r[80];
+	unsigned good = 0;
+	struct client *a;
+
+	server_start((struct setup){ .lun = { "iops: 20" } });
+	a = client_login("a", 1, LUNS);
+	for (unsigned i = 0; i < 80; i++)
+		r[i] = send_read(a, 0, 0, 1024);
+	sim_run_on(20 * MS);
+	server_reload((struct setup){ .lun = { "bandwidth: 1M" } });
+	for (unsigned i = 0; i < 80; i++) {
+		if (request_wait(r[i]) == SAM_GOOD) {
+			good++;
+			continue;
+		}
+		EXPECT(r[i]->status == SAM_TASK_SET_FULL);
+		expect_time("an overdue read", r[i]->done_at - r[i]->sent_at, 20 * SEC,
+			    20 * SEC + POLL + JITTER);
+	}
+	/* Two begin before the reload, and then two a second. */
+	expect_count("reads that were carried out", good, 2 + 40, 2 + 41);
+}
+
+CASE(removed_limit_frees_the_queue)
+{
+	struct request *r;
+	struct client *a;
+
+	server_start((struct setup){ HOST_A("bandwidth: 1M"), { "bandwidth: 1M" } });
+	a = client_login("a", 1, LUNS);
+	expect_good(send_write_same(a, 0, 0, CASE_BLOCKS, 1));
+	r = send_read(a, 0, 0, 1);
+	sim_run_on(SEC);
+	EXPECT(!r->done_at);
+	server_reload((struct setup){ 0 });
+	expect_good(r);
+	expect_time("a read that waited", r->done_at - r->sent_at, SEC, SEC + POLL + JITTER);
+}
+
+/* The host is not in the first configuration, and its session stays. */
+CASE(reload_limits_a_logged_in_host)
+{
+	static struct load l = { .depth = 8, .blocks = 8 };
+
+	server_start((struct setup){ .lun = { "iops: 800" } });
+	l.client = client_login("a", 1, LUNS);
+	measure(&l, 1, SEC);
+	expect_count("commands a second before", l.good, 799, 801);
+	server_reload((struct setup){ HOST_A("iops: 200"), { "iops: 800" } });
+	loads_run(&l, 1, 500 * MS);
+	loads_run(&l, 1, SEC);
+	expect_count("commands a second with the host's limit", l.good, 199, 201);
+}
