@@ -187,7 +187,7 @@ static void use(struct rate *r, struct rate_sharer *s, unsigned n, const uint64_
 		most = later(most, ns);
 	}
 	s->step = most * n;
-	s->paid = later(sooner(s->paid, now + AHEAD_NS), now) + s->step;
+	s->paid = later(s->paid, now) + s->step;
 }
 
 /* How many hands of the same sharer come before h. */
@@ -258,6 +258,7 @@ static uint64_t take_portion(struct rate_hand *h, const uint64_t cost[RATE_KINDS
 		take[k] = want > h->left[k] ? want - h->left[k] : 0;
 		h->left[k] += take[k];
 	}
+	s->paid = sooner(s->paid, now + AHEAD_NS);
 	use(r, s, n, take, now);
 	if (h->waits) {
 		cds_list_del(&h->link);

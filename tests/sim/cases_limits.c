@@ -179,6 +179,20 @@ static void expect_cost(const char *what, struct request *first, uint64_t ns)
 	sim_run_on(SEC);
 }
 
+/* A unit is one range of UNMAP, or 16 MiB of WRITE SAME with zeroes. */
+CASE(each_unit_counts)
+{
+	struct client *a;
+
+	server_start((struct setup){ .lun = { "iops: 10" }, .blocks = 65536 });
+	a = client_login("a", 1, 1);
+	expect_cost("delay after a WRITE of 256 KiB", send_write(a, 0, 0, 512, 1), SLOT);
+	expect_cost("delay after UNMAP of one range", send_unmap(a, 0, 0, 1), SLOT);
+	expect_cost("delay after UNMAP of 20 ranges", send_unmap(a, 0, 0, 20), 20 * SLOT);
+	expect_cost("delay after WRITE SAME of 20 MiB", send_write_same(a, 0, 0, 40960, 0),
+		    2 * SLOT);
+}
+
 CASE(zeroes_cost_no_bandwidth)
 {
 	struct client *a;
