@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Planted bugs, to show that the tests find them. MUTATION(n) is 0 in every build but one compiled
- * with -DMUTATE=n; there is nothing to configure at run time. The simulation's mutants.sh compiles
- * all of them in at once with -DMUTATE=mutation_on, and sets that variable.
+ * with -DMUTATE=n; there is nothing to configure at run time. The tests compile all of them in at
+ * once with -DMUTATE=mutation_on, and set that variable. tests/sim/mutants.sh fails for a bug that
+ * no test claims. It and tests/tests.mk read the names from here: one to a line, without values.
  */
 #ifndef TARGET_MUTATE_H
 #define TARGET_MUTATE_H
 
 enum {
 	MUT_NONE,
+	/* ---- Found by the random worlds of tests/sim. ---- */
 	/* A port acknowledges a publish without waiting for writes in the backend. */
 	MUT_NO_DRAIN,
 	/* A change is published and answered without being stored. */
@@ -79,12 +81,12 @@ enum {
 	MUT_TOLD_WHEN_SENT,
 	/* What hosts are still to be told about a LU is not saved when it is closed. */
 	MUT_CLOSE_OWED,
-	/* ---- From here on tests/gwsim finds them: sim/mutants.sh stops here. ---- */
+	/* ---- Found by tests/gwsim. ---- */
 	/* A change that another gateway passes on twice is made twice. */
 	MUT_PASSED_TWICE,
 	/* The same, if the second copy comes when the answer to the first is forgotten. */
 	MUT_PASSED_LATE,
-	/* ---- From here on each has a test of its own: tests/jobs.txt names it. ---- */
+	/* ---- Found by tests of the real daemon: tests/jobs.txt names them. ---- */
 	/* A reload changes `block_size` of a disk that hosts use. */
 	MUT_RELOAD_BLOCK_SIZE,
 	/* `reload --force` replaces a reserved disk that has no session. */
@@ -93,6 +95,7 @@ enum {
 	MUT_READONLY_COLD_RESET,
 	/* A session stays logged in when its portal's `networks` no longer include its address. */
 	MUT_NETWORKS_UNCHECKED,
+	/* ---- Found by the directed cases of tests/sim. ---- */
 	/* An aborted command stays counted among those that wait for a rate limit. */
 	MUT_ABORTED_COUNTED,
 	/* The later units of UNMAP and WRITE SAME do not count against a rate limit. */

@@ -1,28 +1,77 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# The simulation must find each planted bug of target/base/mutate.h within WORLDS worlds. The same world without the bug must
-# pass. Those at the end of that file are for tests/gwsim.
+# Each planted bug of target/base/mutate.h must be claimed by a test: here, in tests/gwsim/main.c, or as holdfastd-NAME in
+# tests/jobs.txt. For those claimed here, the simulation must fail with the bug and pass without it.
 #
-#	tests/sim/mutants.sh [BUILD] [WORLDS]
+#	tests/sim/mutants.sh [BUILD] [NAME...]
 set -u
 B=${1:-build}
-worlds=${2:-4000}
+top=$(dirname "$0")/../..
 sim=$B/tests/sim/sim-mutants
-# Bugs that few worlds show: where the search begins, so that it does not take minutes. Look for another place when it finds nothing.
-declare -A first=([MUT_WAITED_TOO_LONG]=13000)
 passed=0 failed=0
-mapfile -t names < <(sed -n '/tests.gwsim finds/q; s/^\t\(MUT_[A-Z_]*\),$/\1/p' "$(dirname "$0")/../../target/base/mutate.h" | tail -n +2)
-for i in "${!names[@]}"; do
-	out=$(ulimit -t 120; "$sim" --mutation $((i + 1)) --seed "${first[${names[i]}]:-1}" --seeds "$worlds" 2>&1)
-	if ! grep -aq '^seed' <<< "$out"; then
-		echo "NOT FOUND: ${names[i]} in $worlds worlds, or in 120 s of processor time"
-		failed=$((failed + 1))
-	elif seed=$(grep -ao '^seed [0-9]*' <<< "$out" | tail -n 1) && ! "$sim" --seed "${seed#seed }" > /dev/null 2>&1; then
-		echo "NOT FOUND: ${names[i]}: ${seed} fails without it"
-		failed=$((failed + 1))
-	else
-		echo "${names[i]}: $(grep -a '^seed' <<< "$out" | tail -n 1)"
+
+# Bugs that random worlds find, and a seed that shows each. The search begins there. A change of the daemon or the simulation can
+# change what a seed means; if that makes a search long, put the seed that it prints here.
+declare -A seeds=(
+	[NO_DRAIN]=2 [NO_PERSIST]=1 [GATE_ONCE]=5 [NO_ORPHANS]=5 [HOLD_LOCAL]=1 [PARKED_PASS]=9 [EARLY_ANSWER]=3 [ABORT_NO_DRAIN]=1
+	[NO_BARRIER]=19 [OVERTAKEN]=1 [OLD_FIRST]=12 [NO_ABORT]=3 [HOLD_AT_ONCE]=1 [UA_LOST]=5 [RESET_SILENT]=2 [NEWEST_SLOT]=50
+	[BURST_LAST]=28 [RESET_UNREADY]=28 [COMMIT_LEFT]=657 [NOT_AHEAD]=105 [ASK_ALL]=54 [OWN_WAITS]=204 [LONG_TURN]=54 [LANE_SHARED]=3
+	[LOSS_SILENT]=1 [LOSS_DURABLE]=4 [DURABLE_ASSUMED]=1 [NOTE_LATE]=1 [NOTE_EARLY_BACK]=15 [ABORT_CHANGE]=12 [LOOK_EARLY]=5
+	[ABORT_KEPT]=2 [TOLD_WHEN_SENT]=1 [CLOSE_OWED]=76
+)
+worlds=4000
+
+# Bugs that a directed case finds: the case, and the beginning of the message with which it must fail.
+loss='an acknowledged write is lost, and the next flush succeeds'
+declare -A cases=(
+	[WAITED_TOO_LONG]='stale_write_gets_busy status of the stale write: 0,'
+	[ABORTED_COUNTED]='aborted_commands_do_not_count writes accepted after an abort'
+	[UNITS_FREE]='each_unit_counts delay after UNMAP of 20 ranges'
+	[WRITER_IN_FLIGHT]="writer_with_write_in_flight $loss"
+	[WRITER_FLUSH_FAILED]="flush_of_idle_lun_fails $loss"
+	[IDLE_FLUSH_FAILED]="flush_for_idle_writer_fails $loss"
+	[WRITERS_UNSTORED]="list_of_writers_cannot_be_stored $loss"
+	[MARK_BEHIND]='state_from_before_a_fence_is_refused a fenced host writes again'
+)
+
+# failure ARG...: runs the simulation and prints its failure, if any. The limit on processor time only guards against hangs.
+failure() {
+	(ulimit -t 600; "$sim" "$@" 2>&1) | grep -a '^seed' | tail -n 1
+}
+
+not_found() {
+	echo "NOT FOUND: $*"
+	failed=$((failed + 1))
+}
+
+# judge NAME FAILURE ARG...: the run with these arguments has shown the bug, and must pass without it.
+judge() {
+	if (ulimit -t 600; "$sim" "${@:3}" > /dev/null 2>&1); then
+		echo "$1: $2"
 		passed=$((passed + 1))
+	else
+		not_found "$1: sim ${*:3} fails without it"
+	fi
+}
+
+mapfile -t names < <(sed -n 's/^\tMUT_\([A-Z_0-9]*\),$/\1/p' "$top/target/base/mutate.h" | tail -n +2)
+[ $# -le 1 ] || names=("${@:2}")
+for name in "${names[@]}"; do
+	if [ -n "${cases[$name]:-}" ]; then
+		read -r case reason <<< "${cases[$name]}"
+		out=$(failure --mutation "$name" --cases "$case")
+		if [[ $out == *" ms: $reason"* ]]; then
+			judge "$name" "$case: ${out#* ms: }" --cases "$case"
+		else
+			not_found "$name: $case must fail with \"$reason\", got \"$out\""
+		fi
+	elif [ -n "${seeds[$name]:-}" ]; then
+		out=$(failure --mutation "$name" --seed "${seeds[$name]}" --seeds $worlds)
+		if [[ $out =~ ^seed\ ([0-9]+) ]]; then
+			judge "$name" "$out" --seed "${BASH_REMATCH[1]}"
+		else
+			not_found "$name in $worlds worlds"
+		fi
 	fi
 done
 [ "${#names[@]}" -gt 0 ] || failed=1
