@@ -12,7 +12,7 @@
 
 #include "tests/daemon/wire.h"
 
-enum { PART = 64 << 10, ANSWER_MS = 60000 };
+enum { PART = 64 << 10 };
 
 void ask_begin(struct ask *a, const char *request)
 {
@@ -50,7 +50,7 @@ bool ask_ended(struct ask *a, json_t **answer)
 
 json_t *ask(const char *request)
 {
-	const uint64_t until = wire_now() + ANSWER_MS;
+	const uint64_t until = wire_now() + (uint64_t)WIRE_MS * wire_slow();
 	json_t *answer = NULL;
 	struct ask a;
 
@@ -70,4 +70,11 @@ const char *ask_code(const json_t *answer)
 	const char *code = json_string_value(json_object_get(answer, "code"));
 
 	return code ? code : json_is_true(json_object_get(answer, "ok")) ? "ok" : "none";
+}
+
+/* Listing the sessions sends a message to each reactor, behind those that wait there. */
+void daemon_sync(void)
+{
+	for (unsigned i = 0; i < 3; i++)
+		json_decref(ask("{\"cmd\":\"session list\"}"));
 }

@@ -22,5 +22,11 @@ bool ask_ended(struct ask *a, json_t **answer);
 json_t *ask(const char *request);
 /* The member "code" of an answer, or "ok". Valid as long as the answer. */
 const char *ask_code(const json_t *answer);
+/*
+ * Returns when the reactors have handled the messages that are on their way between them, and two
+ * generations of messages that these cause. It does not wait for disks or timers. To cover a PDU,
+ * call wire_alive() on its connection first.
+ */
+void daemon_sync(void);
 
 #endif

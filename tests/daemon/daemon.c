@@ -45,12 +45,6 @@ void wire_sleep(unsigned ms)
 	poll(NULL, 0, (int)ms);
 }
 
-void wire_tries(bool (*attempt)(bool last))
-{
-	for (unsigned i = 1; !attempt(i == WIRE_TRIES); i++)
-		printf("    somebody stood still: once more\n");
-}
-
 /*
  * Finds a free port. Several tests run at once, also from several build directories, so each locks
  * a file for each of its ports while it runs, as tests/ports.sh does.
@@ -342,8 +336,10 @@ void daemon_stop(void)
 	struct daemon *d = &wire_daemon;
 
 	wire_close_all();
-	if (!d->pid)
+	if (!d->pid) {
+		log_check();
 		return;
+	}
 	if (!daemon_alive()) {
 		log_show("holdfastd has ended by itself");
 		log_check();

@@ -340,6 +340,19 @@ bool io_good(struct wire *w, struct io *io)
 	return true;
 }
 
+uint16_t wire_await_attention(struct wire *w, uint16_t lun)
+{
+	uint64_t end = wire_now() + (uint64_t)WIRE_MS * wire_slow();
+	struct io io;
+
+	for (;;) {
+		io_tur(&io, lun);
+		if (!io_run(w, &io) || io.status != ST_GOOD || wire_now() > end)
+			return io_key(&io) == KEY_ATTENTION ? io_asc(&io) : 0;
+		wire_sleep(2);
+	}
+}
+
 uint8_t io_key(const struct io *io)
 {
 	if (!io->sense_len)

@@ -10,8 +10,6 @@
 
 #include "tests/daemon/wire.h"
 
-enum { QUIET_MS = 3000 }; /* so long a reload waits for commands that are with the disk */
-
 /* hangs: "read" or "write"; these hang while there is a file "hang". */
 static struct wire *served(const char *hangs)
 {
@@ -42,13 +40,12 @@ static void reopen_begin(void)
 	kill(wire_daemon.pid, SIGHUP);
 }
 
-/* Returns when the old disk is behind the LUN no more. ms: how long that takes at least. */
-static void reopen(unsigned ms)
+/* Returns when the old disk is behind the LUN no more. */
+static void reopen(void)
 {
 	const unsigned n = daemon_log_count("event=reload ") + 1;
 
 	reopen_begin();
-	wire_sleep(ms);
 	CU_ASSERT_EQUAL_FATAL(daemon_log_await("event=reload ", n), n);
 }
 
@@ -90,7 +87,7 @@ static void test_waiting(void)
 	write_begin(w, &write);
 	io_read(&behind, 0, 0, 1, block);
 	CU_ASSERT_FATAL(io_start(w, &behind) && wire_alive(w));
-	reopen(0);
+	reopen();
 	CU_ASSERT_FATAL(io_wait(&behind, WIRE_MS));
 	CU_ASSERT_EQUAL(behind.status, ST_BUSY);
 	/* The status follows the data that was asked for (RFC 7143 11.4.2), and delays nobody. */
@@ -111,7 +108,7 @@ static void test_given_up(void)
 
 	for (unsigned i = 0; i < sizeof(ways); i++) {
 		write_begin(w, &write);
-		reopen(0);
+		reopen();
 		CU_ASSERT_EQUAL(wire_tmf(w, ways[i], 0,
 					 ways[i] == TMF_ABORT_TASK ? write.itt : ISCSI_TAG_NONE,
 					 write.cmdsn),
@@ -122,7 +119,7 @@ static void test_given_up(void)
 		expect_unwritten(w);
 	}
 	write_begin(w, &write);
-	reopen(0);
+	reopen();
 	wire_kill(w);
 	expect_unwritten(wire_open(NULL, 0));
 	daemon_stop();
@@ -140,7 +137,7 @@ static void test_hanging(void)
 		daemon_touch("hang");
 		(writes ? io_write : io_read)(&io, 0, 1, 1, block);
 		CU_ASSERT_FATAL(io_start(w, &io) && wire_alive(w));
-		reopen(QUIET_MS);
+		reopen();
 		CU_ASSERT_FATAL(wire_alive(w));
 		CU_ASSERT_EQUAL(io.done, !writes);
 		daemon_remove("hang");

@@ -244,8 +244,8 @@ static void test_r2ts_interleaved(void)
 	io_start(w, &x);
 	io_start(w, &y);
 	CU_ASSERT(wire_alive(w));
-	CU_ASSERT(wire_quiet(w, 100));
-	CU_ASSERT_FATAL(x.nr2t == 1 && y.nr2t == 1);
+	await_r2ts(&x, 1);
+	await_r2ts(&y, 1);
 	CU_ASSERT_NOT_EQUAL(be32_get(x.r2t[0].ttt), be32_get(y.r2t[0].ttt));
 	for (uint32_t off = 0, sn = 0; off < x.edtl; off += 4096, sn++) {
 		bool last = off + 4096 == x.edtl;

@@ -126,7 +126,7 @@ static void test_bad_header(void)
 	io_write(&io, 0, 7, 1, data);
 	w->break_hdigest = true;
 	io_start(w, &io);
-	CU_ASSERT(wire_closed(w, 2000));
+	CU_ASSERT(wire_closed(w, WIRE_MS));
 	CU_ASSERT(!io.done);
 	CU_ASSERT(wire_alive(other));
 	io_read(&r, 0, 7, 1, back);
@@ -231,8 +231,7 @@ static void bad_data_out(const char *keys, bool first_pdu)
 		uint32_t ttt, off, len;
 
 		io_start(w, &io);
-		while (!io.nr2t)
-			CU_ASSERT_FATAL(wire_quiet(w, 20));
+		CU_ASSERT_FATAL(io_await_r2ts(&io, 1));
 		ttt = be32_get(io.r2t[0].ttt);
 		off = be32_get(io.r2t[0].offset);
 		len = be32_get(io.r2t[0].length);

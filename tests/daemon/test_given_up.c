@@ -13,6 +13,7 @@
 #include <sys/mount.h>
 #include <unistd.h>
 
+#include "tests/daemon/control.h"
 #include "tests/daemon/wire.h"
 
 enum { TAG = 0x4711, WINDOW = 128, KEY = 0x77 };
@@ -309,6 +310,8 @@ static void changes_decided(bool back)
 	CU_ASSERT_FATAL(freeze(true));
 	io_register(&reg[0], param[0], KEY);
 	io_start(a, &reg[0]);
+	CU_ASSERT(wire_alive(a));
+	daemon_sync(); /* the home of the LU has begun it */
 	CU_ASSERT(wire_quiet(a, 100) && !reg[0].done);
 	io_register(&reg[1], param[1], KEY + 1);
 	io_start(b, &reg[1]);

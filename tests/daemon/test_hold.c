@@ -5,6 +5,7 @@
  */
 #include <string.h>
 
+#include "tests/daemon/control.h"
 #include "tests/daemon/wire.h"
 
 enum { ACTORS = 8 };
@@ -29,7 +30,7 @@ static struct actor actors[ACTORS];
  */
 static void play(bool (*step)(struct actor *a, unsigned i), unsigned n)
 {
-	uint64_t end = wire_now() + 60000ull * wire_slow();
+	uint64_t end = wire_now() + 5ull * WIRE_MS * wire_slow(); /* guard against a livelock */
 	struct wire *w[ACTORS];
 	unsigned playing = n;
 
@@ -39,7 +40,7 @@ static void play(bool (*step)(struct actor *a, unsigned i), unsigned n)
 	}
 	while (playing) {
 		struct pdu p;
-		int i = wire_poll(w, n, 5000 * wire_slow());
+		int i = wire_poll(w, n, WIRE_MS * wire_slow());
 
 		if (i < 0 || wire_now() > end) {
 			CU_FAIL("it stands still");
@@ -393,7 +394,7 @@ static void test_read_fua(void)
 	daemon_touch("hang");
 	io_read_fua(&fua, 0, 8, back);
 	io_start(a, &fua);
-	CU_ASSERT(wire_quiet(a, 50));
+	CU_ASSERT_EQUAL(daemon_log_await("event=fault lun=m0 op=flush", 1), 1);
 	io_write(&wr, 0, 4, 4, new + 4 * BLOCK);
 	io_start(b, &wr);
 	CU_ASSERT(wire_quiet(b, 50) && !wr.done);
@@ -452,6 +453,9 @@ static void test_chaos(void)
 		for (unsigned k = round & 1; k < 3; k++)
 			wire_kill(w[k]);
 		for (unsigned k = 0; k < 3; k++) {
+			/* The first login ends the old session, whose reset may be on its way. */
+			wire_close(wire_open(&(struct login_opts){ .isid = (uint8_t)k }, 0));
+			daemon_sync();
 			w[k] = wire_open(&(struct login_opts){ .isid = (uint8_t)k }, 1);
 			io_caw(&last, 0, 10 + k, 1, bufs[0]);
 			CU_ASSERT(io_good(w[k], &last));

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The backend of one LUN hangs at full queue depth. The other LUNs of the same session answer in
- * time.
+ * The backend of one LUN hangs at full queue depth. The other LUNs of the same session still
+ * answer.
  */
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "tests/daemon/wire.h"
+#include "tests/figure.h"
 
 enum { MANY = 256 };
 static struct io hung[MANY];
@@ -83,7 +84,9 @@ static void one_session(bool writes, const char *kind)
 		io_read(&io, i & 2, i, 64, in);
 		CU_ASSERT_FATAL(io_good(w, &io) && same_blocks(in, i, 64, i));
 	}
-	CU_ASSERT(wire_now() - t < 6000 * wire_slow()); /* the other LUN hangs for ever */
+	if (!kind)
+		figure("200 commands beside a LUN that hangs, time", (double)(wire_now() - t), "ms",
+		       FIGURE_MAX, 6000);
 	/*
 	 * INQUIRY and REPORT LUNS need no medium, so the LUN that hangs answers them, too, if its
 	 * share allows it
@@ -319,7 +322,8 @@ static void test_slow_reader(void)
 		io_write(&r, 0, 1000 + i, 64, in);
 		CU_ASSERT_FATAL(io_good(other, &r));
 	}
-	CU_ASSERT(wire_now() - t < 6000 * wire_slow()); /* nobody reads meanwhile */
+	figure("200 writes beside an initiator that does not read, time", (double)(wire_now() - t),
+	       "ms", FIGURE_MAX, 6000);
 	for (unsigned i = 0; i < 64; i++) {
 		CU_ASSERT(io_wait(&io[i], WIRE_MS));
 		CU_ASSERT(io[i].status == ST_GOOD && same_blocks(big[i], 0, 512, 3));

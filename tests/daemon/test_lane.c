@@ -1,17 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A witness LUN answers in time and refuses nothing, whatever happens to the data LUNs. One reactor
+ * A witness LUN answers and refuses nothing, whatever happens to the data LUNs. One reactor
  * serves these, and a reactor of its own (the lane) serves the witness.
  */
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "tests/daemon/control.h"
 #include "tests/daemon/wire.h"
+#include "tests/figure.h"
 
 #define WITNESS "iqn.2026-11.com.example:witness"
 #define MIXED	"iqn.2026-11.com.example:mixed"
@@ -91,11 +94,12 @@ static void io_register(struct io *io, uint16_t lun, uint8_t key)
 }
 
 /*
- * Sends reads, writes and reservation commands to the witness; all must be GOOD. Returns the time
- * of the slowest in ms.
+ * Sends reads, writes and reservation commands to the witness; all must be GOOD. Reports the
+ * latency of the slowest.
  */
-static uint64_t witness_slowest(struct wire *w, const char *beside)
+static void witness_rounds(struct wire *w, const char *beside, unsigned aim_ms)
 {
+	char name[128];
 	static uint64_t us[ROUNDS];
 
 	for (unsigned i = 0; i < ROUNDS; i++) {
@@ -127,21 +131,8 @@ static uint64_t witness_slowest(struct wire *w, const char *beside)
 	printf("    beside %s: median %.2f ms, 99 %% %.2f ms, longest %.2f ms\n", beside,
 	       (double)us[ROUNDS / 2] / 1e3, (double)us[ROUNDS * 99 / 100] / 1e3,
 	       (double)us[ROUNDS - 1] / 1e3);
-	return us[ROUNDS - 1] / 1000;
-}
-
-/*
- * The slowest command must be within the limit in one of three tries, because the machine or the
- * disk with the reservations may stand still for a second. If the daemon itself delays the witness,
- * all three tries are slow.
- */
-static void witness_rounds(struct wire *w, const char *beside, unsigned bound_ms)
-{
-	uint64_t slowest = UINT64_MAX;
-
-	for (unsigned i = 0; i < 3 && slowest > bound_ms * wire_slow(); i++)
-		slowest = witness_slowest(w, beside);
-	CU_ASSERT(slowest <= bound_ms * wire_slow());
+	snprintf(name, sizeof(name), "witness beside %s, highest latency", beside);
+	figure(name, (double)us[ROUNDS - 1] / 1e3, "ms", FIGURE_MAX, aim_ms);
 }
 
 static struct wire *witness_open(void)
@@ -232,8 +223,8 @@ static void test_slow_reader(void)
 		io_read(&bulk[i], 0, 0, BIG, big[i]);
 		io_start(data, &bulk[i]);
 	}
-	wire_sleep(50);
-	witness_rounds(w, "one that does not read", 500);
+	daemon_sync();
+	witness_rounds(w, "an initiator that does not read", 500);
 	daemon_stop();
 }
 
@@ -256,7 +247,7 @@ static void test_r2t(void)
 		CU_ASSERT(wire_quiet(data[k], 20));
 	}
 	w = witness_open();
-	witness_rounds(w, "eight that never send their data", 500);
+	witness_rounds(w, "eight initiators that never send their data", 500);
 	daemon_stop();
 }
 
@@ -290,9 +281,9 @@ static void test_flood(void)
 		if (!pids[i])
 			flood((uint8_t)(20 + i));
 	}
-	wire_sleep(300);
+	CU_ASSERT_EQUAL(daemon_log_await("event=login ", 4), 4);
 	w = witness_open();
-	witness_rounds(w, "four that read all they can", 1000);
+	witness_rounds(w, "four initiators that read at full speed", 1000);
 	for (unsigned i = 0; i < 4; i++) {
 		int status;
 
@@ -305,19 +296,24 @@ static void test_flood(void)
 
 /*
  * Sends long reads for 8 MiB of data, and behind them a read of the witness. Returns how many of
- * the long reads were answered before it.
+ * the long reads were answered before it. Nothing is read until the target has had its turns, and
+ * the socket takes little, so the result does not depend on who runs when.
  */
 static unsigned reads_before(struct wire *w)
 {
+	static const int room = 128 << 10;
 	unsigned before = 0;
 	struct io io;
 
+	CU_ASSERT(!setsockopt(w->fd, SOL_SOCKET, SO_RCVBUF, &room, sizeof(room)));
 	for (unsigned i = 0; i < READS / 2; i++) {
 		io_read(&bulk[i], 1, 0, BIG, big[i]);
 		io_start(w, &bulk[i]);
 	}
 	io_read(&io, 0, 0, 1, block);
-	CU_ASSERT(io_run(w, &io) && io.status == ST_GOOD);
+	io_start(w, &io);
+	daemon_sync();
+	CU_ASSERT_FATAL(io_wait(&io, WIRE_MS) && io.status == ST_GOOD);
 	for (unsigned i = 0; i < READS / 2; i++)
 		before += bulk[i].done;
 	printf("    %u of %u long reads were answered before it\n", before, READS / 2);
@@ -335,7 +331,7 @@ static void test_same_session(void)
 	static struct io wr[WRITES];
 	static uint8_t data[2048 * BLOCK];
 	struct wire *w;
-	unsigned before = READS, done = 0;
+	unsigned done = 0;
 	struct io io;
 
 	start(large);
@@ -344,13 +340,8 @@ static void test_same_session(void)
 		      2);
 	io_read(&io, 0, 0, 1, block);
 	CU_ASSERT(io_good(w, &io));
-	/*
-	 * The witness's answer comes before nearly all of them. If this program stands still before
-	 * it asks, more data is in its socket already.
-	 */
-	for (unsigned i = 0; i < 3 && before >= READS / 4; i++)
-		before = reads_before(w);
-	CU_ASSERT(before < READS / 4);
+	/* The witness's answer comes before nearly all of them. */
+	CU_ASSERT(reads_before(w) < READS / 4);
 
 	/*
 	 * Writes of 1 MiB: the target asks only for a part of their data at once, and for all of it
@@ -530,7 +521,7 @@ static void test_pages(void)
 		io_register(&r, 0, (uint8_t)(i + 1));
 		CU_ASSERT(io_run(w, &r) && r.status == ST_GOOD);
 	}
-	witness_rounds(w, "pages that nobody reads", 500);
+	witness_rounds(w, "initiators that use up the buffers", 500);
 	x = wire_connect();
 	CU_ASSERT_EQUAL(wire_login(x, &to), 0);
 	for (size_t n = 0; n < sizeof(keys_8k) - 300;)

@@ -1,11 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Limits of a LUN: measured rates, fairness between hosts, and what never waits for a limit:
- * aborts, resets, reservations, and the witness.
+ * aborts, resets, reservations, and the witness. A slow machine lowers every rate, so only rates
+ * above a limit fail here; the measured ones are figures.
  */
+#include <stdlib.h>
 #include <string.h>
 
+#include "tests/daemon/control.h"
 #include "tests/daemon/wire.h"
+#include "tests/figure.h"
 
 enum { MANY = 128, KEY_A = 0xa, KEY_B = 0xb, PROMPT_MS = 1500 };
 
@@ -55,10 +59,11 @@ static void load_send(struct load *l, unsigned i)
 	io_start(l->w, &l->io[i]);
 }
 
-/* Keeps n loads going for so long. The counts are of that time. */
+/* Keeps n loads going for so long, and until each has made progress. The counts are of that time. */
 static void load_run(struct load *l, unsigned n, unsigned ms)
 {
-	uint64_t end = wire_now() + ms;
+	const uint64_t end = wire_now() + ms;
+	unsigned idle = n;
 	struct wire *w[4];
 	struct pdu p;
 
@@ -66,16 +71,19 @@ static void load_run(struct load *l, unsigned n, unsigned ms)
 		w[i] = l[i].w;
 		l[i].done = 0;
 	}
-	while (wire_now() < end) {
-		int i = wire_poll(w, n, 10);
+	for (unsigned turn = 0; idle || wire_now() < end; turn++) {
+		int i = (int)(turn %
+			      n); /* in turn, so that a fast one does not starve the others */
 
-		if (i < 0 || wire_pump(w[i], &p, 0) <= 0)
-			continue;
+		if (wire_poll(&w[i], 1, 0) < 0)
+			i = wire_poll(w, n, WIRE_MS * wire_slow());
+		CU_ASSERT_FATAL(i >= 0 && wire_now() < end + (uint64_t)WIRE_MS * wire_slow());
+		CU_ASSERT_FATAL(wire_pump(w[i], &p, 0) >= 0);
 		for (unsigned k = 0; k < l[i].depth; k++) {
 			if (!l[i].io[k].done)
 				continue;
 			CU_ASSERT_EQUAL(l[i].io[k].status, ST_GOOD);
-			l[i].done++;
+			idle -= !l[i].done++;
 			load_send(&l[i], k);
 		}
 	}
@@ -87,13 +95,10 @@ static void load_begin(struct load *l)
 		load_send(l, i);
 }
 
-/* Aborts what still waits, which is answered at once. */
+/* Aborts what still waits. */
 static void abort_all(struct wire *w, struct io *io, unsigned n)
 {
-	uint64_t t = wire_now();
-
 	CU_ASSERT_EQUAL(wire_tmf(w, TMF_ABORT_TASK_SET, 0, 0, 0), TMF_RSP_COMPLETE);
-	CU_ASSERT(wire_now() - t < PROMPT_MS * wire_slow());
 	for (unsigned i = 0; i < n; i++)
 		if (!io[i].done)
 			io_forget(&io[i]);
@@ -101,101 +106,101 @@ static void abort_all(struct wire *w, struct io *io, unsigned n)
 
 /* ---- rates ---------------------------------------------------------------------------------- */
 
-/* Whether the load gets so many commands a second, with 5 % of tolerance. */
-static bool rate_is(const char *limits, unsigned depth, unsigned blocks, bool writes, unsigned rate,
-		    bool last)
+/*
+ * Starts n loads, and checks that the first `limited` of them together get no more than `rate`
+ * commands a second. Then, for figures, it runs them for 2 s more, and leaves the commands a second
+ * in `done`.
+ */
+static void load_measure(struct load *l, unsigned n, unsigned limited, unsigned rate)
+{
+	enum { SLACK_MS = 100 }; /* a limit allows 50 ms at once, and hands out portions ahead */
+	uint64_t t = wire_now(), sum = 0;
+
+	for (unsigned i = 0; i < n; i++)
+		load_begin(&l[i]);
+	load_run(l, n, 700);
+	for (unsigned i = 0; i < limited; i++)
+		sum += l[i].done;
+	CU_ASSERT(sum * 1000 <= (wire_now() - t + SLACK_MS) * rate);
+	if (!getenv("HF_FIGURES"))
+		return;
+	t = wire_now();
+	load_run(l, n, 2000);
+	t = wire_now() - t;
+	for (unsigned i = 0; i < n; i++)
+		l[i].done = (unsigned)(l[i].done * 1000ull / t);
+}
+
+static void rate_is(const char *limits, unsigned depth, unsigned blocks, bool writes, unsigned rate)
 {
 	struct load l = { .io = ios, .depth = depth, .blocks = blocks, .writes = writes };
-	unsigned long long ms, should;
-	uint64_t t;
-	bool ok;
+	char name[128];
 
 	start(limits);
 	l.w = host("iqn.2026-11.com.example:a");
-	load_begin(&l);
-	load_run(&l, 1, 300); /* what it may have at once after a pause */
-	t = wire_now();
-	load_run(&l, 1, 2000);
-	ms = wire_now() - t;
-	should = ms * rate / 1000;
-	ok = l.done * 100ull >= should * 95 && l.done * 100ull <= should * 105;
-	if (last && !ok)
-		printf("\n%s: %u commands in %llu ms instead of %llu\n", limits, l.done, ms,
-		       should);
-	CU_ASSERT(ok || !last);
+	load_measure(&l, 1, 1, rate);
+	snprintf(name, sizeof(name), "%s under a LUN's rate limit (%s), deviation",
+		 writes ? "writes" : "reads", limits);
+	figure(name, 100.0 * abs((int)l.done - (int)rate) / rate, "%", FIGURE_MAX, 5);
 	abort_all(l.w, ios, depth);
 	daemon_stop();
-	return ok || last;
 }
 
-static bool rate_iops(bool last)
-{
-	return rate_is("iops: 500", 16, 8, false, 500, last);
-}
-static bool rate_iops_writes(bool last)
-{
-	return rate_is("iops: 1000, bandwidth: 1G", 32, 8, true, 1000, last);
-}
-static bool rate_bandwidth(bool last)
-{
-	return rate_is("bandwidth: 8M", 8, 64, false, 256, last);
-}
-static bool rate_bandwidth_writes(bool last)
-{
-	return rate_is("iops: 10000, bandwidth: 8M", 32, 64, true, 256, last);
-}
 static void test_rate(void)
 {
-	wire_tries(rate_iops);
-	wire_tries(rate_iops_writes);
-	wire_tries(rate_bandwidth);
-	wire_tries(rate_bandwidth_writes);
+	rate_is("iops: 500", 16, 8, false, 500);
+	rate_is("iops: 1000, bandwidth: 1G", 32, 8, true, 1000);
+	rate_is("bandwidth: 8M", 8, 64, false, 256);
+	rate_is("iops: 10000, bandwidth: 8M", 32, 64, true, 256);
 }
 
-/* One host has 80 commands in flight, the other one. The second one does not wait behind them. */
-static bool fair(bool last)
+/* Hosts with 80, 1 and 20 commands in flight share a limit. */
+static void test_fair(void)
 {
 	struct load l[] = { { .io = ios, .depth = 80, .blocks = 8, .writes = true },
 			    { .io = ios + 80, .depth = 1, .blocks = 8 },
 			    { .io = ios + 81, .depth = 20, .blocks = 8 } };
-	bool ok;
 
 	start("iops: 600");
 	l[0].w = host("iqn.2026-11.com.example:a");
 	l[1].w = host("iqn.2026-11.com.example:b");
 	l[2].w = host("iqn.2026-11.com.example:c");
-	for (unsigned i = 0; i < 3; i++)
-		load_begin(&l[i]);
-	load_run(l, 3, 500);
-	load_run(l, 3, 2000);
-	/* Each should have 400. With a common queue they would have 950, 12 and 240. */
-	ok = l[0].done < 460 && l[1].done > 300 && l[2].done > 340;
-	if (last && !ok)
-		printf("\n%u, %u, %u\n", l[0].done, l[1].done, l[2].done);
-	CU_ASSERT(ok || !last);
+	load_measure(l, 3, 3, 600);
+	/* Each should have 200. With a common queue they would have 475, 6 and 120. */
+	figure("three hosts share 600 IOPS, queue depth 80", l[0].done, "IOPS", FIGURE_MAX, 230);
+	figure("three hosts share 600 IOPS, queue depth 1", l[1].done, "IOPS", FIGURE_MIN, 150);
+	figure("three hosts share 600 IOPS, queue depth 20", l[2].done, "IOPS", FIGURE_MIN, 170);
 	abort_all(l[0].w, l[0].io, 80);
 	abort_all(l[1].w, l[1].io, 1);
 	abort_all(l[2].w, l[2].io, 20);
 	daemon_stop();
-	return ok || last;
 }
-static void test_fair(void)
+
+/* How many commands of this session a limit has delayed. -1: the target does not list it. */
+static json_int_t delayed(const struct wire *w)
 {
-	wire_tries(fair);
+	json_t *a = ask("{\"cmd\":\"session list\"}"), *s;
+	json_int_t n = -1;
+	size_t i;
+
+	json_array_foreach(json_object_get(json_object_get(a, "result"), "sessions"), i, s)
+		if (json_integer_value(json_object_get(s, "tsih")) == w->tsih)
+			n = json_integer_value(
+				json_object_get(json_object_get(s, "delayed"), "commands"));
+	json_decref(a);
+	return n;
 }
 
 /*
  * All sessions of a host have one limit, on whichever LUN and with whichever of its names. Another
  * host has none, and the witness is no part of it.
  */
-static bool host_limit(bool last)
+static void test_host(void)
 {
 	struct load l[] = { { .io = ios, .depth = 20, .blocks = 8 },
 			    { .io = ios + 20, .depth = 20, .blocks = 8, .lun = 2, .writes = true },
 			    { .io = ios + 40, .depth = 4, .blocks = 8, .lun = 2 },
 			    { .io = ios + 44, .depth = 1, .blocks = 8, .lun = 1 } };
-	unsigned limited;
-	bool ok;
 
 	start_hosts(
 		"hosts:\n"
@@ -208,22 +213,16 @@ static bool host_limit(bool last)
 	l[2].w = host("iqn.2026-11.com.example:b");
 	l[3].w = wire_open(
 		&(struct login_opts){ .initiator = "iqn.2026-11.com.example:a", .isid = 7 }, 3);
-	for (unsigned i = 0; i < 4; i++)
-		load_begin(&l[i]);
-	load_run(l, 4, 300);
-	load_run(l, 4, 2000);
-	limited = l[0].done + l[1].done;
-	ok = limited > 1140 && limited < 1260 && l[0].done > 500 && l[1].done > 500 &&
-	     l[2].done > 1300 && l[3].done > 100;
-	if (last && !ok)
-		printf("\n%u, %u, %u, %u\n", l[0].done, l[1].done, l[2].done, l[3].done);
-	CU_ASSERT(ok || !last);
+	load_measure(l, 4, 2, 600);
+	CU_ASSERT_EQUAL(delayed(l[2].w), 0);
+	CU_ASSERT_EQUAL(delayed(l[3].w), 0);
+	figure("host limit of 600 IOPS, deviation", abs((int)(l[0].done + l[1].done) - 600) / 6.0,
+	       "%", FIGURE_MAX, 5);
+	figure("host limit of 600 IOPS, the slower of two sessions",
+	       l[0].done < l[1].done ? l[0].done : l[1].done, "IOPS", FIGURE_MIN, 250);
+	figure("host limit of 600 IOPS, another host", l[2].done, "IOPS", FIGURE_MIN, 650);
+	figure("host limit of 600 IOPS, its witness", l[3].done, "IOPS", FIGURE_MIN, 50);
 	daemon_stop();
-	return ok || last;
-}
-static void test_host(void)
-{
-	wire_tries(host_limit);
 }
 
 /* ---- what does not wait --------------------------------------------------------------------- */
@@ -249,9 +248,12 @@ static bool is_zero(const uint8_t *p, size_t len)
 	return !p[0] && !memcmp(p, p + 1, len - 1);
 }
 
+static uint64_t filled; /* wire_now() before the last fill() */
+
 /* Fills LUN 0 with writes that wait for seconds: 10 a second are allowed. */
 static unsigned fill(struct wire *w, unsigned n)
 {
+	filled = wire_now();
 	for (unsigned i = 0; i < n; i++) {
 		fill_blocks(bufs[i], 8 * i, 8, 0x1111);
 		io_write(&ios[i], 0, 8 * i, 8, bufs[i]);
@@ -261,10 +263,30 @@ static unsigned fill(struct wire *w, unsigned n)
 	return n;
 }
 
-/* While writes wait, all else is answered at once: to the same LUN, to others, to the witness. */
+/* Whether it is too early for the limit to have let write i of fill() begin. */
+static bool too_early_for(unsigned i)
+{
+	return wire_now() + 200 < filled + 100ull * i;
+}
+
+/*
+ * Runs a command that needs no disk after fill(w, 40), and checks that it does not wait behind the
+ * writes: if it was sent before half of them could begin, it ends before the last one. A
+ * target that stands still does not make up for that time, so the rest still takes 2 s.
+ */
+static bool overtakes(struct wire *w, struct io *io)
+{
+	const bool sent = io_start(w, io), early = too_early_for(20);
+
+	CU_ASSERT_FATAL(sent && io_wait(io, WIRE_MS));
+	return io->status == ST_GOOD && !(early && ios[39].done);
+}
+
+/* While writes wait, all else is answered: to the same LUN, to others, to the witness. */
 static void test_others(void)
 {
 	static const uint8_t plain[] = { 0x00, 0x12, 0x25, 0x35, 0xa0 };
+	unsigned ended = 0;
 	struct wire *w;
 	uint64_t t;
 	struct io io;
@@ -278,21 +300,46 @@ static void test_others(void)
 		memset(io.cdb, 0, sizeof(io.cdb));
 		io.cdb[0] = plain[i];
 		io.cdb[plain[i] == 0xa0 ? 9 : 4] = plain[i] == 0x12 || plain[i] == 0xa0 ? 36 : 0;
-		CU_ASSERT(io_run(w, &io));
-		CU_ASSERT_EQUAL(io.status, ST_GOOD);
+		CU_ASSERT(overtakes(w, &io));
 	}
-	pr_out(&io, 6, 0, KEY_A);
-	CU_ASSERT(io_run(w, &io) && io.status == ST_GOOD);
 	for (unsigned i = 0; i < 50; i++) {
 		fill_blocks(in, i, 8, i);
 		io_write(&io, 1 + i % 2, i, 8, in);
-		CU_ASSERT(io_good(w, &io));
+		CU_ASSERT(overtakes(w, &io));
 		io_read(&io, 1 + i % 2, i, 8, in);
-		CU_ASSERT(io_good(w, &io) && same_blocks(in, i, 8, i));
+		CU_ASSERT(overtakes(w, &io) && same_blocks(in, i, 8, i));
 	}
-	CU_ASSERT(wire_now() - t < PROMPT_MS * wire_slow());
-	CU_ASSERT(!ios[39].done);
+	pr_out(&io, 6, 0, KEY_A);
+	CU_ASSERT(io_run(w, &io) && io.status == ST_GOOD);
+	figure("106 other commands while writes wait for a rate limit, time",
+	       (double)(wire_now() - t), "ms", FIGURE_MAX, PROMPT_MS);
+	t = wire_now();
 	abort_all(w, ios, 40);
+	figure("ABORT TASK SET under a rate limit, latency", (double)(wire_now() - t), "ms",
+	       FIGURE_MAX, PROMPT_MS);
+	/* The limit has delayed none but writes that have ended. */
+	for (unsigned i = 0; i < 40; i++)
+		ended += ios[i].done;
+	CU_ASSERT(delayed(w) <= ended);
+	daemon_stop();
+}
+
+/* A host with one command does not wait behind the queue of another: it reads the old data. */
+static void test_other_host(void)
+{
+	struct wire *a, *b;
+	struct io io;
+	bool early;
+
+	start("iops: 10");
+	a = host("iqn.2026-11.com.example:a");
+	b = host("iqn.2026-11.com.example:b");
+	fill(a, 40);
+	io_read(&io, 0, 8 * 39, 8, in);
+	io_start(b, &io);
+	early = too_early_for(10);
+	CU_ASSERT(io_wait(&io, WIRE_MS) && io.status == ST_GOOD);
+	CU_ASSERT(!early || is_zero(in, 8 * BLOCK));
 	daemon_stop();
 }
 
@@ -300,32 +347,45 @@ static void test_others(void)
 static void test_abort(void)
 {
 	struct wire *w;
+	struct pdu p;
 	struct io io;
 	uint64_t t;
+	bool early;
 
 	start("iops: 10");
 	w = host("iqn.2026-11.com.example:a");
 	fill(w, 20);
 	t = wire_now();
 	for (unsigned i = 10; i < 20; i++) {
-		CU_ASSERT_EQUAL(wire_tmf(w, TMF_ABORT_TASK, 0, ios[i].itt, ios[i].cmdsn),
-				TMF_RSP_COMPLETE);
-		CU_ASSERT(!ios[i].done);
+		wire_tmf_send(w, TMF_ABORT_TASK, 0, ios[i].itt, ios[i].cmdsn);
+		early = too_early_for(i);
+		CU_ASSERT_FATAL(wire_expect(w, OP_TMF_RSP, &p, WIRE_MS));
+		CU_ASSERT_EQUAL(p.tmf_rsp.response,
+				ios[i].done ? TMF_RSP_NO_TASK : TMF_RSP_COMPLETE);
+		CU_ASSERT(!(early && ios[i].done));
 		io_forget(&ios[i]);
 	}
-	CU_ASSERT(wire_now() - t < 500 * wire_slow());
+	figure("ten ABORT TASKs under a rate limit, time", (double)(wire_now() - t), "ms",
+	       FIGURE_MAX, 500);
 	for (unsigned i = 0; i < 10; i++)
 		CU_ASSERT(io_wait(&ios[i], WIRE_MS) && ios[i].status == ST_GOOD);
 	/* The limit was not used by what was aborted: this comes soon. */
 	t = wire_now();
 	io_read(&io, 0, 8 * 10, 64, in);
 	CU_ASSERT(io_good(w, &io));
-	CU_ASSERT(wire_now() - t < 600 * wire_slow());
-	CU_ASSERT(is_zero(in, sizeof(in)));
+	figure("READ after aborts under a rate limit, latency", (double)(wire_now() - t), "ms",
+	       FIGURE_MAX, 600);
+	for (unsigned k = 0; k < 8; k++)
+		CU_ASSERT_EQUAL(is_zero(in + k * 8 * BLOCK, 8 * BLOCK), !ios[10 + k].done);
 	fill(w, 40);
 	t = wire_now();
-	CU_ASSERT_EQUAL(wire_tmf(w, TMF_LU_RESET, 0, 0, 0), TMF_RSP_COMPLETE);
-	CU_ASSERT(wire_now() - t < 500 * wire_slow());
+	wire_tmf_send(w, TMF_LU_RESET, 0, 0, 0);
+	early = too_early_for(20);
+	CU_ASSERT(wire_expect(w, OP_TMF_RSP, &p, WIRE_MS) &&
+		  p.tmf_rsp.response == TMF_RSP_COMPLETE);
+	figure("LU RESET under a rate limit, latency", (double)(wire_now() - t), "ms", FIGURE_MAX,
+	       500);
+	CU_ASSERT(!(early && ios[39].done));
 	for (unsigned i = 0; i < 40; i++)
 		if (!ios[i].done)
 			io_forget(&ios[i]);
@@ -333,13 +393,14 @@ static void test_abort(void)
 }
 
 /*
- * A host is fenced while its writes wait. The PREEMPT is answered at once, and none of the writes
- * reaches the disk afterwards.
+ * A host is fenced while its writes wait. None of them reaches the disk after the PREEMPT is
+ * answered.
  */
-static bool preempt(uint8_t action, bool last)
+static void preempt(const char *what, uint8_t action)
 {
 	struct wire *a, *b;
-	unsigned before = 0;
+	bool before[40];
+	char name[100];
 	struct io io;
 	uint64_t t;
 
@@ -356,21 +417,20 @@ static bool preempt(uint8_t action, bool last)
 	t = wire_now();
 	pr_out(&io, action, KEY_B, KEY_A);
 	CU_ASSERT(io_run(b, &io) && io.status == ST_GOOD);
-	/* The answer waits for the disk with the state, which others use, too. */
-	if (!last && wire_now() - t >= 500 * wire_slow()) {
-		daemon_stop();
-		return false;
-	}
-	CU_ASSERT(wire_now() - t < 500 * wire_slow());
-	/* They end at once, too, instead of waiting for their turn to be refused. */
+	snprintf(name, sizeof(name), "%s under a rate limit, latency", what);
+	figure(name, (double)(wire_now() - t), "ms", FIGURE_MAX, 500);
+	CU_ASSERT(wire_alive(a)); /* what was written before is answered by now */
+	for (unsigned i = 0; i < 40; i++)
+		before[i] = ios[i].done;
 	for (unsigned i = 0; i < 40; i++) {
 		CU_ASSERT(io_wait(&ios[i], WIRE_MS));
-		before += ios[i].status == ST_GOOD;
-		CU_ASSERT(ios[i].status == ST_GOOD || ios[i].status == ST_CONFLICT ||
+		CU_ASSERT((ios[i].status == ST_GOOD && before[i]) || ios[i].status == ST_CONFLICT ||
 			  ios[i].status == ST_ABORTED || ios[i].status == ST_CHECK);
 	}
-	CU_ASSERT(wire_now() - t < PROMPT_MS * wire_slow());
-	CU_ASSERT(before < 20);
+	/* They should not wait for their turn to be refused. */
+	snprintf(name, sizeof(name), "%s under a rate limit, time until the fenced writes end",
+		 what);
+	figure(name, (double)(wire_now() - t), "ms", FIGURE_MAX, PROMPT_MS);
 	for (unsigned i = 0; i < 40; i += 8) {
 		io_read(&io, 0, 8 * i, 64, in);
 		CU_ASSERT(io_good(b, &io));
@@ -381,23 +441,14 @@ static bool preempt(uint8_t action, bool last)
 		}
 	}
 	daemon_stop();
-	return true;
-}
-static bool preempt_only(bool last)
-{
-	return preempt(4, last);
-}
-static bool preempt_abort(bool last)
-{
-	return preempt(5, last);
 }
 static void test_preempt(void)
 {
-	wire_tries(preempt_only);
+	preempt("PREEMPT", 4);
 }
 static void test_preempt_abort(void)
 {
-	wire_tries(preempt_abort);
+	preempt("PREEMPT AND ABORT", 5);
 }
 
 /*
@@ -416,13 +467,15 @@ static void test_too_many(void)
 	fill(w, 90);
 	for (unsigned i = 0; i < 90; i++)
 		full += ios[i].done && ios[i].status == ST_FULL;
-	CU_ASSERT(full >= 30 && full <= 45);
+	/* Each write that ended meanwhile made room for another. */
+	CU_ASSERT(full + (wire_now() - t) / 100 >= 30 && full <= 45);
 	for (unsigned i = 0; i < 90; i++) {
-		CU_ASSERT(io_wait(&ios[i], 8000));
+		CU_ASSERT(io_wait(&ios[i], WIRE_MS));
 		good += ios[i].status == ST_GOOD;
 	}
 	CU_ASSERT_EQUAL(good + full, 90);
-	CU_ASSERT(wire_now() - t < 7000 * wire_slow());
+	figure("write in a full queue of a rate limit, highest latency", (double)(wire_now() - t),
+	       "ms", FIGURE_MAX, 7000);
 	daemon_stop();
 }
 
@@ -452,6 +505,7 @@ static void test_unmap(void)
 	static uint8_t lists[2][24];
 	struct io apart, same, io;
 	struct wire *a, *b;
+	bool waited;
 
 	start_hosts("hosts:\n"
 		    "  - {name: a, initiators: [\"iqn.2026-11.com.example:a\"], iops: 10}\n",
@@ -469,14 +523,17 @@ static void test_unmap(void)
 		io_write(&io, 0, lba == 8192 ? lba + 8 : lba, 8, in);
 		CU_ASSERT(io_good(b, &io));
 	}
-	CU_ASSERT(wire_alive(a) && !apart.done && !same.done);
+	CU_ASSERT(wire_alive(a));
+	CU_ASSERT(!apart.done || !too_early_for(10));
+	waited = !same.done;
 	CU_ASSERT(io_wait(&apart, WIRE_MS) && apart.status == ST_GOOD);
-	CU_ASSERT(io_wait(&same, WIRE_MS) && same.status == ST_BUSY);
+	CU_ASSERT(io_wait(&same, WIRE_MS));
+	CU_ASSERT(same.status == ST_BUSY || (!waited && same.status == ST_GOOD));
 	io_read(&io, 0, 16384, 8, in);
-	CU_ASSERT(io_good(b, &io) && same_blocks(in, 16384, 8, 1));
+	CU_ASSERT(io_good(b, &io) && (same.status == ST_GOOD || same_blocks(in, 16384, 8, 1)));
 	daemon_stop();
 }
 
 UNIT_MAIN("limits", UNIT(test_rate), UNIT(test_fair), UNIT(test_host), UNIT(test_others),
-	  UNIT(test_abort), UNIT(test_preempt), UNIT(test_preempt_abort), UNIT(test_too_many),
-	  UNIT(test_unmap))
+	  UNIT(test_other_host), UNIT(test_abort), UNIT(test_preempt), UNIT(test_preempt_abort),
+	  UNIT(test_too_many), UNIT(test_unmap))

@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Login on the wire: status codes, limits, reinstatement, discovery (RFC 7143 6.3, 11.13, 4.3). */
 #include <arpa/inet.h>
+#include <dirent.h>
 #include <netinet/in.h>
+#include <poll.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "tests/daemon/control.h"
 #include "tests/daemon/wire.h"
 
 /*
@@ -21,7 +24,7 @@ static int try_login(const struct login_opts *o)
 	CU_ASSERT_PTR_NOT_NULL_FATAL(w);
 	r = wire_login(w, o);
 	if (r)
-		CU_ASSERT(wire_closed(w, 2000));
+		CU_ASSERT(wire_closed(w, WIRE_MS));
 	wire_close(w);
 	return r;
 }
@@ -76,7 +79,7 @@ static int raw_login(struct pdu *req, const char *text, uint32_t len)
 		r = p.login_rsp.status_class << 8 | p.login_rsp.status_detail;
 	}
 	if (r)
-		CU_ASSERT(wire_closed(w, 2000));
+		CU_ASSERT(wire_closed(w, WIRE_MS));
 	wire_close(w);
 	return r;
 }
@@ -146,7 +149,7 @@ static void test_not_a_login(void)
 
 		CU_ASSERT_PTR_NOT_NULL_FATAL(w);
 		wire_send(w, &p, NULL, 0);
-		CU_ASSERT(wire_closed(w, 2000));
+		CU_ASSERT(wire_closed(w, WIRE_MS));
 		wire_close(w);
 	}
 	CU_ASSERT_EQUAL(try_login(NULL), 0);
@@ -180,7 +183,7 @@ static void test_not_in_login(void)
 		CU_ASSERT_EQUAL(be32_get(q.h.itt), 3);
 		CU_ASSERT_EQUAL(q.login_rsp.status_class << 8 | q.login_rsp.status_detail, 0x020b);
 		CU_ASSERT_EQUAL(q.login_rsp.isid[5], 5);
-		CU_ASSERT(wire_closed(w, 2000));
+		CU_ASSERT(wire_closed(w, WIRE_MS));
 		wire_close(w);
 	}
 	daemon_stop();
@@ -288,52 +291,96 @@ static void test_endless_text(void)
 			refused = true;
 	}
 	CU_ASSERT(refused);
-	CU_ASSERT(wire_closed(w, 2000));
+	CU_ASSERT(wire_closed(w, WIRE_MS));
 	CU_ASSERT_EQUAL(try_login(NULL), 0);
 	daemon_stop();
 }
 
-/* Connections that have not logged in are limited in number and time. */
+/* A connection that has been silent for so long gives its place to any other. */
+enum { SILENT_MS = 2000 };
+
+/* Waits until the target counts n connections that have not logged in. */
+static void await_half_open(unsigned n)
+{
+	const uint64_t end = wire_now() + (uint64_t)WIRE_MS * wire_slow();
+
+	for (;;) {
+		json_t *a = ask("{\"cmd\":\"status\"}");
+		json_t *v = json_object_get(json_object_get(a, "result"), "half_open");
+		const bool reached = json_is_integer(v) && json_integer_value(v) == n;
+
+		json_decref(a);
+		if (reached)
+			return;
+		CU_ASSERT_FATAL(wire_now() < end);
+		wire_sleep(2);
+	}
+}
+
+/* Connections that have not logged in are limited in number. */
 static void test_half_open(void)
 {
-	struct wire *in, *w[3], *dribble;
-	struct pdu login = { .login = { .opcode = OP_LOGIN_REQ | PDU_IMMEDIATE } };
+	struct wire *in, *w[4];
 	uint64_t start;
 
-	daemon_start("limits: {logins: 3, login_timeout: 3}\n", NULL, NULL);
+	daemon_start("limits: {logins: 3}\n", NULL, NULL);
 	in = wire_open(NULL, 1); /* this one has logged in and does not count any more */
 	start = wire_now();
 	for (unsigned i = 0; i < 3; i++) {
 		w[i] = wire_connect();
 		CU_ASSERT_PTR_NOT_NULL_FATAL(w[i]);
 	}
-	wire_sleep(50 * wire_slow());
-	for (unsigned i = 0; i < 3;
-	     i++) { /* beyond the limit: closed at once and not only after the time-out */
-		struct wire *extra = wire_connect();
+	for (unsigned i = 0; i < 3; i++) { /* beyond the limit: closed, without a time-out */
+		int closed;
 
-		CU_ASSERT(!extra || wire_closed(extra, 2500));
-		wire_close(extra);
+		await_half_open(3);
+		w[3] = wire_connect();
+		CU_ASSERT_PTR_NOT_NULL_FATAL(w[3]);
+		closed = wire_poll(w, 4, WIRE_MS * wire_slow());
+		CU_ASSERT_FATAL(closed >= 0 && wire_closed(w[closed], WIRE_MS));
+		CU_ASSERT(closed == 3 || wire_now() - start >= SILENT_MS);
+		wire_close(w[closed]);
+		w[closed] = w[3];
 	}
-	CU_ASSERT(wire_now() - start < 2900 * wire_slow());
+	CU_ASSERT(wire_alive(in));
 	for (unsigned i = 0; i < 3; i++)
-		CU_ASSERT(wire_closed(w[i], WIRE_MS));
-	CU_ASSERT(wire_now() - start >= 2900);
-	/* single bytes now and then do not keep it open */
+		wire_close(w[i]);
+	await_half_open(0);
+	CU_ASSERT_EQUAL(try_login(&(struct login_opts){ .isid = 9 }), 0);
+	daemon_stop();
+}
+
+/* They are limited in time, too. A session is not. */
+static void test_login_timeout(void)
+{
+	enum { TIMEOUT_MS = 1000, EARLY_MS = 100 };
+	const struct bhs_login_req login = { .opcode = OP_LOGIN_REQ | PDU_IMMEDIATE,
+					     .data_len = be24_of(8000) };
+	struct wire *in, *silent, *dribble;
+	bool logged_in;
+	uint64_t start;
+	struct pdu p;
+
+	daemon_start("limits: {login_timeout: 1}\n", NULL, NULL);
+	start = wire_now();
+	in = wire_connect();
+	CU_ASSERT_PTR_NOT_NULL_FATAL(in);
+	logged_in = !wire_login(in, NULL);
+	CU_ASSERT(logged_in || wire_now() - start >= TIMEOUT_MS - EARLY_MS);
+	start = wire_now();
+	silent = wire_connect();
+	CU_ASSERT_FATAL(silent && wire_closed(silent, WIRE_MS));
+	CU_ASSERT(wire_now() - start >= TIMEOUT_MS - EARLY_MS);
+	/* single bytes now and then do not keep it open: this request would take 800 s */
 	start = wire_now();
 	dribble = wire_connect();
 	CU_ASSERT_PTR_NOT_NULL_FATAL(dribble);
-	for (unsigned i = 0; i < 40 && !dribble->eof; i++) {
-		struct pdu p;
-
-		if (!wire_send_raw(dribble, login.b + i, 1) || wire_recv(dribble, &p, 100) < 0)
-			break;
-	}
-	CU_ASSERT(wire_closed(dribble, 2500));
-	CU_ASSERT(wire_now() - start >= 2900);
-	CU_ASSERT(wire_now() - start < 6500 * wire_slow());
-	CU_ASSERT(wire_alive(in));
-	CU_ASSERT_EQUAL(try_login(&(struct login_opts){ .isid = 9 }), 0);
+	wire_send_raw(dribble, &login, sizeof(login));
+	while (wire_send_raw(dribble, "a", 1) && !wire_recv(dribble, &p, 100))
+		CU_ASSERT_FATAL(wire_now() - start < (uint64_t)WIRE_MS * wire_slow());
+	CU_ASSERT(wire_closed(dribble, WIRE_MS));
+	CU_ASSERT(wire_now() - start >= TIMEOUT_MS - EARLY_MS);
+	CU_ASSERT(!logged_in || wire_alive(in));
 	daemon_stop();
 }
 
@@ -362,35 +409,60 @@ static unsigned ended(const int *fd, unsigned n)
 	return count;
 }
 
+/* Waits until the target has closed it. */
+static bool ends(int fd)
+{
+	struct pollfd p = { .fd = fd, .events = POLLIN };
+
+	return poll(&p, 1, (int)(WIRE_MS * wire_slow())) == 1 && ended(&fd, 1);
+}
+
 /* Whoever says nothing makes room, and nobody gets all places. */
 static void test_room_for_others(void)
 {
 	enum { N = 8 };
 	int fd[N], more;
 
-	daemon_start("limits: {logins: 8, login_timeout: 600}\n", NULL, NULL);
-	wire_sleep(100); /* until the connection that found it ready has ended */
-	for (unsigned i = 0; i < N; i++)
+	daemon_start("limits: {logins: 8}\n", NULL, NULL);
+	for (unsigned i = 0; i < N; i++) {
 		fd[i] = connect_from("127.0.0.2");
-	more = connect_from("127.0.0.2"); /* its own crowd has to end by itself */
-	CU_ASSERT_EQUAL(recv(more, (char[1]){ 0 }, 1, 0), 0);
+		await_half_open(i + 1);
+	}
 	CU_ASSERT_EQUAL(ended(fd, N), 0);
 	CU_ASSERT_EQUAL(try_login(NULL), 0);
+	CU_ASSERT(ends(fd[0]));
 	CU_ASSERT_EQUAL(ended(fd, N), 1);
-	CU_ASSERT_EQUAL(ended(fd, 1), 1); /* the first */
 	CU_ASSERT(daemon_log_await("another login needed its place", 1));
-	close(more);
-	more = connect_from("127.0.0.2"); /* all places are taken again */
-	wire_sleep(2100);
+	await_half_open(N - 1);
+	more = connect_from("127.0.0.2");
+	await_half_open(N);
+	wire_sleep(SILENT_MS + 100);
 	close(fd[0]);
 	fd[0] = connect_from("127.0.0.2"); /* now there are some that have been silent for long */
+	CU_ASSERT(ends(fd[1]));
 	CU_ASSERT_EQUAL(try_login(NULL), 0);
+	CU_ASSERT(ends(fd[2]));
 	CU_ASSERT_EQUAL(ended(fd, N), 2);
-	CU_ASSERT_EQUAL(ended(fd + 1, 2), 2);
 	for (unsigned i = 0; i < N; i++)
 		close(fd[i]);
 	close(more);
 	daemon_stop();
+}
+
+/* How many descriptors the daemon has open. */
+static unsigned descriptors(void)
+{
+	char path[64];
+	unsigned n = 0;
+	DIR *dir;
+
+	snprintf(path, sizeof(path), "/proc/%d/fd", wire_daemon.pid);
+	dir = opendir(path);
+	CU_ASSERT_PTR_NOT_NULL_FATAL(dir);
+	for (const struct dirent *e; (e = readdir(dir));)
+		n += e->d_name[0] != '.';
+	closedir(dir);
+	return n;
 }
 
 /*
@@ -401,20 +473,20 @@ static void test_files(void)
 	enum { N = 200, FILES = 128 };
 	struct rlimit limit = { FILES, FILES };
 	struct wire *in, *w[N];
-	unsigned closed = 0;
+	unsigned closed = 0, before;
 	char rest[64];
 	struct pdu p;
 	uint64_t t;
-	int r;
 
-	daemon_start("limits: {login_timeout: 60}\n", NULL, NULL);
+	daemon_start(NULL, NULL, NULL);
 	in = wire_open(NULL, 1);
+	before = descriptors();
 	CU_ASSERT_EQUAL_FATAL(prlimit(wire_daemon.pid, RLIMIT_NOFILE, &limit, NULL), 0);
 	for (unsigned i = 0; i < N; i++) {
 		w[i] = wire_connect();
 		CU_ASSERT_PTR_NOT_NULL_FATAL(w[i]);
 	}
-	CU_ASSERT(wire_closed(w[N - 1], 2000));
+	CU_ASSERT(wire_closed(w[N - 1], WIRE_MS));
 	for (unsigned i = 0; i < N; i++)
 		closed += wire_recv(w[i], &p, 0) < 0;
 	CU_ASSERT(closed > N - FILES && closed < N);
@@ -422,11 +494,10 @@ static void test_files(void)
 	CU_ASSERT(wire_alive(in));
 	for (unsigned i = 0; i < N; i++)
 		wire_close(w[i]);
-	/* as soon as the target has noticed that they are closed */
-	for (t = wire_now(); (r = try_login(&(struct login_opts){ .isid = 9 })) &&
-			     wire_now() - t < WIRE_MS * wire_slow();)
-		wire_sleep(20);
-	CU_ASSERT_EQUAL(r, 0);
+	/* when the target has noticed that they are closed */
+	for (t = wire_now(); descriptors() > before; wire_sleep(5))
+		CU_ASSERT_FATAL(wire_now() - t < (uint64_t)WIRE_MS * wire_slow());
+	CU_ASSERT_EQUAL(try_login(&(struct login_opts){ .isid = 9 }), 0);
 	daemon_stop();
 	snprintf(rest, sizeof(rest), "LimitNOFILE=)\" times=%u last=", closed - 8);
 	CU_ASSERT_EQUAL(daemon_log_count(rest), 1);
@@ -442,10 +513,10 @@ static void test_session_limit(void)
 	CU_ASSERT_EQUAL(try_login(&(struct login_opts){ .isid = 3 }), 0x0302);
 	/* the same nexus replaces its session and needs no further one */
 	c = wire_open(&(struct login_opts){ .isid = 2 }, 1);
-	CU_ASSERT(wire_closed(b, 2000));
+	CU_ASSERT(wire_closed(b, WIRE_MS));
 	CU_ASSERT(wire_alive(c));
 	CU_ASSERT_EQUAL(wire_logout(a, LOGOUT_SESSION, 0), LOGOUT_RSP_OK);
-	CU_ASSERT(wire_closed(a, 2000));
+	CU_ASSERT(wire_closed(a, WIRE_MS));
 	CU_ASSERT_EQUAL(try_login(&(struct login_opts){ .isid = 3 }), 0);
 	CU_ASSERT(wire_alive(c));
 	daemon_stop();
@@ -476,11 +547,10 @@ static void test_reinstatement(void)
 	io_write(&io, 0, 8, 64, data);
 	io.no_imm = io.no_unsol = io.manual = true;
 	io_start(old, &io);
-	wire_quiet(old, 50);
-	CU_ASSERT(io.nr2t >= 1);
+	CU_ASSERT(io_await_r2ts(&io, 1));
 
 	fresh = wire_open(&(struct login_opts){ .isid = 1 }, 1);
-	CU_ASSERT(wire_closed(old, 2000));
+	CU_ASSERT(wire_closed(old, WIRE_MS));
 	CU_ASSERT(wire_alive(fresh));
 	CU_ASSERT(wire_alive(other_isid));
 	CU_ASSERT(wire_alive(other_name));
@@ -494,7 +564,7 @@ static void test_reinstatement(void)
 	for (unsigned i = 0; i < 20; i++) {
 		struct wire *next = wire_open(&(struct login_opts){ .isid = 1 }, 0);
 
-		CU_ASSERT(wire_closed(fresh, 2000));
+		CU_ASSERT(wire_closed(fresh, WIRE_MS));
 		wire_close(fresh);
 		fresh = next;
 	}
@@ -554,9 +624,8 @@ static void test_login_race(void)
 			if (r == 1 && !q.login_rsp.status_class)
 				w[j]->full_feature = true;
 		}
-		wire_sleep(20);
 		for (unsigned j = 0; j < 2; j++)
-			if (w[j]->full_feature && !wire_closed(w[j], 30))
+			if (w[j]->full_feature && !wire_closed(w[j], 0))
 				alive += wire_alive(w[j]);
 		CU_ASSERT_EQUAL(alive, 1);
 		for (unsigned j = 0; j < 2; j++)
@@ -617,7 +686,7 @@ static void test_connection_reinstated(void)
 									     .digests = i & 1 }),
 				      0);
 		CU_ASSERT_EQUAL(next->tsih, w->tsih);
-		CU_ASSERT(wire_closed(w, 2000));
+		CU_ASSERT(wire_closed(w, WIRE_MS));
 		next->immediate = false;
 		next->max_burst = 8192;
 		next->first_burst = 4096;
@@ -729,7 +798,7 @@ static void test_discovery(void)
 
 	w = wire_open(&(struct login_opts){ .discovery = true }, 0);
 	CU_ASSERT_EQUAL(wire_logout(w, LOGOUT_SESSION, 0), LOGOUT_RSP_OK);
-	CU_ASSERT(wire_closed(w, 2000));
+	CU_ASSERT(wire_closed(w, WIRE_MS));
 
 	/*
 	 * in a normal session SendTargets returns only its own target, and "All" is refused (RFC
@@ -766,8 +835,8 @@ static void test_discovery_beside_session(void)
 UNIT_MAIN("daemon login", UNIT(test_plain), UNIT(test_statuses), UNIT(test_bad_requests),
 	  UNIT(test_not_a_login), UNIT(test_not_in_login), UNIT(test_refused_once),
 	  UNIT(test_refused_often), UNIT(test_continued_text), UNIT(test_endless_text),
-	  UNIT(test_half_open), UNIT(test_room_for_others), UNIT(test_files),
-	  UNIT(test_session_limit), UNIT(test_reinstatement), UNIT(test_failed_reinstatement),
-	  UNIT(test_login_race), UNIT(test_tsih_refused), UNIT(test_connection_reinstated),
-	  UNIT(test_declared_values), UNIT(test_login_twice), UNIT(test_discovery),
-	  UNIT(test_discovery_beside_session))
+	  UNIT(test_half_open), UNIT(test_login_timeout), UNIT(test_room_for_others),
+	  UNIT(test_files), UNIT(test_session_limit), UNIT(test_reinstatement),
+	  UNIT(test_failed_reinstatement), UNIT(test_login_race), UNIT(test_tsih_refused),
+	  UNIT(test_connection_reinstated), UNIT(test_declared_values), UNIT(test_login_twice),
+	  UNIT(test_discovery), UNIT(test_discovery_beside_session))

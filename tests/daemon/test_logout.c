@@ -8,6 +8,7 @@
 #include <sys/wait.h>
 
 #include "tests/daemon/wire.h"
+#include "tests/figure.h"
 
 static uint8_t out[64 * BLOCK], late_out[64 * BLOCK], in[64 * BLOCK];
 
@@ -20,18 +21,18 @@ static void test_reasons(void)
 	other = wire_open(&(struct login_opts){ .isid = 9 }, 1);
 	w = wire_open(NULL, 1);
 	CU_ASSERT_EQUAL(wire_logout(w, LOGOUT_SESSION, 0), LOGOUT_RSP_OK);
-	CU_ASSERT(wire_closed(w, 2000));
+	CU_ASSERT(wire_closed(w, WIRE_MS));
 	w = wire_open(NULL, 1);
 	CU_ASSERT_EQUAL(wire_logout(w, LOGOUT_SESSION, 77),
 			LOGOUT_RSP_OK); /* the CID does not matter here */
-	CU_ASSERT(wire_closed(w, 2000));
+	CU_ASSERT(wire_closed(w, WIRE_MS));
 	w = wire_open(&(struct login_opts){ .cid = 5 }, 1);
 	CU_ASSERT_EQUAL(wire_logout(w, LOGOUT_CONNECTION, 6), LOGOUT_RSP_NO_CID);
 	CU_ASSERT(wire_alive(w));
 	CU_ASSERT_EQUAL(wire_logout(w, LOGOUT_RECOVERY, 5), LOGOUT_RSP_NO_RECOVERY);
 	CU_ASSERT(wire_alive(w));
 	CU_ASSERT_EQUAL(wire_logout(w, LOGOUT_CONNECTION, 5), LOGOUT_RSP_OK);
-	CU_ASSERT(wire_closed(w, 2000));
+	CU_ASSERT(wire_closed(w, WIRE_MS));
 	/* an unknown reason */
 	w = wire_open(NULL, 1);
 	p = (struct pdu){ .logout = { .opcode = OP_LOGOUT_REQ | PDU_IMMEDIATE,
@@ -69,7 +70,7 @@ static void test_numbered(void)
 	io_start(w, &behind);
 	CU_ASSERT(wire_expect(w, OP_LOGOUT_RSP, &q, WIRE_MS));
 	CU_ASSERT_EQUAL(q.logout_rsp.response, LOGOUT_RSP_OK);
-	CU_ASSERT(wire_closed(w, 2000));
+	CU_ASSERT(wire_closed(w, WIRE_MS));
 	CU_ASSERT(!behind.done);
 	w = wire_open(NULL, 1);
 	io_read(&io, 0, 100, 8, in);
@@ -107,7 +108,7 @@ static void test_with_tasks(void)
 	io_start(w, &hung);
 	CU_ASSERT(wire_quiet(w, 50));
 	CU_ASSERT_EQUAL(wire_logout(w, LOGOUT_SESSION, 0), LOGOUT_RSP_OK);
-	CU_ASSERT(wire_closed(w, 2000));
+	CU_ASSERT(wire_closed(w, WIRE_MS));
 	for (unsigned i = 0; i < 4; i++)
 		CU_ASSERT(!io[i].done);
 	CU_ASSERT(!hung.done);
@@ -150,7 +151,7 @@ static void test_amid_writes(void)
 	for (unsigned i = 0; i < WRITES; i += 2)
 		CU_ASSERT(io_wait(&io[i], WIRE_MS) && io[i].status == ST_GOOD);
 	CU_ASSERT_EQUAL(wire_logout(w, LOGOUT_SESSION, 0), LOGOUT_RSP_OK);
-	CU_ASSERT(wire_closed(w, 2000));
+	CU_ASSERT(wire_closed(w, WIRE_MS));
 	for (unsigned i = 1; i < WRITES; i += 2)
 		CU_ASSERT(!io[i].done);
 
@@ -184,77 +185,98 @@ static bool exit_ok(void)
 }
 
 /*
- * Initiators that are asked to log out have 1.5 s. That is enough unless this program or the daemon
- * stands still.
+ * Initiators that are asked to log out have 1.5 s, and the daemon cannot be told to wait longer. It
+ * must answer what was sent in this time and needs no disk. Anything else may find the connection
+ * closed, but not earlier.
  */
 enum { LOGOUT_MS = 1500 };
+static uint64_t signalled; /* wire_now() before SIGTERM */
 
-/* Without sessions the daemon ends at once. */
-static bool term_idle(bool last)
+static void term(void)
 {
-	uint64_t t;
-
-	daemon_start(NULL, NULL, NULL);
-	t = wire_now();
+	signalled = wire_now();
 	kill(wire_daemon.pid, SIGTERM);
-	CU_ASSERT(exit_ok());
-	t = wire_now() - t;
-	CU_ASSERT(!last || t < LOGOUT_MS * wire_slow());
-	return last || t < LOGOUT_MS * wire_slow();
 }
 
+static bool in_time(void)
+{
+	return wire_now() - signalled < LOGOUT_MS;
+}
+
+/* Logs out after SIGTERM. */
+static void term_logout(struct wire *w)
+{
+	struct pdu p = { .logout = { .opcode = OP_LOGOUT_REQ | PDU_IMMEDIATE,
+				     .flags = PDU_FINAL | LOGOUT_SESSION,
+				     .itt = be32_of(wire_next_itt(w)),
+				     .cmdsn = be32_of(w->cmdsn),
+				     .expstatsn = be32_of(w->expstatsn) } };
+
+	wire_send(w, &p, NULL, 0);
+	if (in_time())
+		CU_ASSERT(wire_expect(w, OP_LOGOUT_RSP, &p, WIRE_MS) &&
+			  p.logout_rsp.response == LOGOUT_RSP_OK);
+	CU_ASSERT(wire_closed(w, WIRE_MS));
+}
+
+/* Without sessions the daemon waits for nobody. */
 static void test_term_idle(void)
 {
-	wire_tries(term_idle);
+	daemon_start(NULL, NULL, NULL);
+	term();
+	CU_ASSERT(exit_ok());
+	figure("shutdown without sessions, time", (double)(wire_now() - signalled), "ms",
+	       FIGURE_MAX, LOGOUT_MS);
+	CU_ASSERT_EQUAL(daemon_log_count("did not log out"), 0);
 }
 
 /*
- * The daemon asks sessions to log out (11.9.1, event 1). When they have done so, it ends at once.
+ * The daemon asks sessions to log out (11.9.1, event 1). When they have done so, it waits for
+ * nobody.
  */
-static bool term_polite(bool last)
+static void test_term_polite(void)
 {
-	struct wire *w[3], *d;
+	struct wire *w[4];
 	struct pdu p;
-	uint64_t t;
+	bool all_left;
 
 	daemon_start(NULL, NULL, NULL);
 	for (unsigned i = 0; i < 3; i++)
 		w[i] = wire_open(&(struct login_opts){ .isid = (uint8_t)i, .digests = i == 1 }, 1);
-	d = wire_open(&(struct login_opts){ .isid = 8, .discovery = true }, 0);
-	t = wire_now();
-	kill(wire_daemon.pid, SIGTERM);
-	for (unsigned i = 0; i < 3; i++) {
-		bool left = wire_expect(w[i], OP_ASYNC, &p, WIRE_MS);
-
-		if (left) {
-			CU_ASSERT_EQUAL(p.async.event, ASYNC_LOGOUT);
-			CU_ASSERT_EQUAL(be32_get(p.async.ffffffff), 0xffffffff);
-			CU_ASSERT_EQUAL(p.h.flags, PDU_FINAL);
-			CU_ASSERT(be16_get(p.async.param3) <=
-				  5); /* how many seconds we have for the logout */
-			left = wire_logout(w[i], LOGOUT_SESSION, 0) == LOGOUT_RSP_OK;
-		}
-		if (!left && wire_now() - t >= LOGOUT_MS && !last) {
-			CU_ASSERT(exit_ok());
-			daemon_stop();
-			return false;
-		}
-		CU_ASSERT_FATAL(left);
-		CU_ASSERT(wire_closed(w[i], WIRE_MS));
+	w[3] = wire_open(&(struct login_opts){ .isid = 8, .discovery = true }, 0);
+	term();
+	for (unsigned i = 0; i < 4; i++) {
+		CU_ASSERT_FATAL(wire_expect(w[i], OP_ASYNC, &p, WIRE_MS));
+		CU_ASSERT_EQUAL(p.async.event, ASYNC_LOGOUT);
+		CU_ASSERT_EQUAL(be32_get(p.async.ffffffff), 0xffffffff);
+		CU_ASSERT_EQUAL(p.h.flags, PDU_FINAL);
+		CU_ASSERT(be16_get(p.async.param3) <= 5); /* seconds that we have for the logout */
+		term_logout(w[i]);
 	}
-	wire_close(d);
+	all_left = in_time();
 	CU_ASSERT(exit_ok());
-	t = wire_now() - t;
-	CU_ASSERT(!last || t < LOGOUT_MS * wire_slow());
-	return last || t < LOGOUT_MS * wire_slow();
+	figure("shutdown when all sessions log out, time", (double)(wire_now() - signalled), "ms",
+	       FIGURE_MAX, LOGOUT_MS);
+	CU_ASSERT(!all_left || !daemon_log_count("did not log out"));
 }
 
-static void test_term_polite(void)
+/*
+ * Waits until the daemon has closed a connection that does not log out, and has ended. It has 3 s
+ * from the signal for I/O under way. If it was already late with the connection, it may fail.
+ */
+static void expect_forced_end(struct wire *w)
 {
-	wire_tries(term_polite);
+	bool late;
+
+	CU_ASSERT(wire_closed(w, WIRE_MS) && !in_time());
+	late = wire_now() - signalled > LOGOUT_MS + 500;
+	CU_ASSERT_FATAL(daemon_wait(WIRE_STOP_MS));
+	CU_ASSERT((!wire_daemon.status && !daemon_log_count("level=error")) ||
+		  (late && wire_daemon.status == 1 << 8));
+	daemon_stop();
 }
 
-/* An initiator that does not react is disconnected in time. */
+/* An initiator that does not react is disconnected. */
 static void test_term_deaf(void)
 {
 	struct wire *w, *half;
@@ -263,9 +285,10 @@ static void test_term_deaf(void)
 	w = wire_open(NULL, 1);
 	half = wire_connect();
 	CU_ASSERT_PTR_NOT_NULL(half);
-	kill(wire_daemon.pid, SIGTERM);
-	CU_ASSERT(exit_ok());
-	CU_ASSERT(wire_closed(w, 100));
+	term();
+	expect_forced_end(w);
+	figure("shutdown when a session does not log out, time", (double)(wire_now() - signalled),
+	       "ms", FIGURE_MAX, 9000);
 }
 
 /*
@@ -273,65 +296,56 @@ static void test_term_deaf(void)
  * as BUSY as an I/O error (QEMU's scsi-block). Commands under way end normally, and their data is
  * on the medium.
  */
-static bool term_serves(bool last)
+static void test_term_serves(void)
 {
-	struct io slow, late, r;
-	struct wire *w;
+	struct io slow, late, probe, r;
+	struct wire *w, *n;
 	struct pdu p;
-	char luns[512];
-	uint64_t t;
-	bool served;
+	char luns[3 * WIRE_PATH];
 
+	daemon_touch("hang");
 	snprintf(luns, sizeof(luns),
-		 "      - {lun: 0, name: f0, path: %s, size: 16M, "
-		 "filters: \"delay:op=write,ms=400\"}\n",
-		 daemon_path("f0.img"));
+		 "      - {lun: 0, name: f0, path: %s/f0.img, size: 16M, "
+		 "filters: \"fault:op=write,count=1,while=%s/hang,hang\"}\n"
+		 "      - {lun: 1, name: m1, backend: memory, size: 16M}\n",
+		 wire_daemon.dir, wire_daemon.dir);
 	daemon_start(NULL, luns, NULL);
-	w = wire_open(NULL, 1);
+	w = wire_open(NULL, 2);
 	fill_blocks(out, 10, 64, 6);
 	io_write(&slow, 0, 10, 64, out);
 	io_start(w, &slow);
-	CU_ASSERT(wire_alive(w));
-	t = wire_now();
-	kill(wire_daemon.pid, SIGTERM);
+	CU_ASSERT(wire_alive(w)); /* now it is in the backend: all its data was immediate */
+	term();
+	CU_ASSERT_FATAL(wire_expect(w, OP_ASYNC, &p, WIRE_MS));
+	daemon_remove("hang");
 	fill_blocks(late_out, 200, 64, 8);
+	io_write(&probe, 1, 200, 1, late_out);
+	io_start(w, &probe);
+	if (in_time())
+		CU_ASSERT(io_wait(&probe, WIRE_MS) && probe.status == ST_GOOD);
 	io_write(&late, 0, 200, 64, late_out);
-	served = wire_expect(w, OP_ASYNC, &p, WIRE_MS) && io_good(w, &late) &&
-		 io_wait(&slow, WIRE_MS);
+	io_start(w, &late);
+	CU_ASSERT(io_wait(&late, WIRE_MS) ? late.status == ST_GOOD : !in_time());
+	CU_ASSERT(io_wait(&slow, WIRE_MS) ? slow.status == ST_GOOD : !in_time());
 	/* no new session */
-	{
-		struct wire *n = wire_connect();
-
-		CU_ASSERT(!n || wire_login(n, &(struct login_opts){ .isid = 7 }) != 0);
-		wire_close(n);
-	}
-	served = served && wire_logout(w, LOGOUT_SESSION, 0) == LOGOUT_RSP_OK;
-	if (!served && wire_now() - t >= LOGOUT_MS && !last) {
+	n = wire_connect();
+	CU_ASSERT(!n || wire_login(n, &(struct login_opts){ .isid = 7 }) != 0);
+	term_logout(w);
+	if (in_time())
 		CU_ASSERT(exit_ok());
-		daemon_stop();
-		return false;
-	}
-	CU_ASSERT_FATAL(served);
-	CU_ASSERT_EQUAL(slow.status, ST_GOOD);
-	wire_close(w);
-	CU_ASSERT(exit_ok());
+	CU_ASSERT_FATAL(daemon_wait(WIRE_STOP_MS) && WIFEXITED(wire_daemon.status));
+	daemon_stop();
 	daemon_restart();
 	w = wire_open(NULL, 1);
 	io_read(&r, 0, 10, 64, in);
-	CU_ASSERT(io_good(w, &r) && same_blocks(in, 10, 64, 6));
+	CU_ASSERT(io_good(w, &r) && (!slow.done || same_blocks(in, 10, 64, 6)));
 	io_read(&r, 0, 200, 64, in);
-	CU_ASSERT(io_good(w, &r) && same_blocks(in, 200, 64, 8));
+	CU_ASSERT(io_good(w, &r) && (!late.done || same_blocks(in, 200, 64, 8)));
 	daemon_stop();
 	remove(daemon_path("f0.img"));
-	return true;
 }
 
-static void test_term_serves(void)
-{
-	wire_tries(term_serves);
-}
-
-/* A backend hangs and a write waits for its data: the daemon still ends in time. */
+/* A backend hangs and a write waits for its data: the daemon still ends. */
 static void test_term_stuck(void)
 {
 	struct io starved, hung;
@@ -352,9 +366,10 @@ static void test_term_stuck(void)
 	io_write(&hung, 1, 0, 8, out);
 	io_start(w, &hung);
 	CU_ASSERT(wire_alive(w));
-	kill(wire_daemon.pid, SIGTERM);
+	term();
 	CU_ASSERT(daemon_wait(WIRE_STOP_MS));
-	CU_ASSERT(!daemon_alive());
+	figure("shutdown when a backend hangs, time", (double)(wire_now() - signalled), "ms",
+	       FIGURE_MAX, 9000);
 	CU_ASSERT_EQUAL(daemon_log_count("event=stop ios="), 1);
 	daemon_remove("hang");
 }
@@ -394,12 +409,11 @@ static void test_term_loaded(void)
 		for (unsigned i = 0; i < 3; i++)
 			wire_connect();
 		wire_sleep(round * 3);
-		kill(wire_daemon.pid, SIGTERM);
+		term();
 		for (unsigned i = 0; i < 8; i++)
 			if (i % 3 == 0)
 				wire_close(w[i]);
-		CU_ASSERT(exit_ok());
-		CU_ASSERT_EQUAL(daemon_log_count("level=error"), 0);
+		expect_forced_end(w[1]);
 	}
 	remove(daemon_path("f1.img"));
 }
@@ -410,7 +424,7 @@ static void test_term_twice(void)
 	daemon_start(NULL, NULL, NULL);
 	wire_open(NULL, 1);
 	kill(wire_daemon.pid, SIGTERM);
-	wire_sleep(20);
+	CU_ASSERT_EQUAL(daemon_log_await("event=signal", 1), 1);
 	if (daemon_alive())
 		kill(wire_daemon.pid, SIGTERM);
 	CU_ASSERT(daemon_wait(WIRE_STOP_MS));

@@ -4,6 +4,7 @@
 #include <sys/socket.h>
 
 #include "tests/daemon/wire.h"
+#include "tests/figure.h"
 
 static uint32_t nop(struct wire *w, bool immediate, uint32_t ttt, const uint8_t lun[8],
 		    const void *data, uint32_t len)
@@ -86,89 +87,91 @@ static void test_no_answer(void)
 	daemon_stop();
 }
 
+/* Timers go off at full seconds, and the target counts so much less as a full interval. */
+enum { EARLY_MS = 100 };
+
 /*
- * The target pings idle sessions. A session that answers stays, and one that does not is dropped
- * (limits nop_interval, nop_timeout). False: this program or the daemon stood still for so long
- * that the result means nothing.
+ * The target pings a session that is idle for nop_interval, and again when it has answered. It does
+ * not ping a busy one.
  */
-static bool pings(bool last)
+static void test_target_pings(void)
 {
-	struct wire *good, *dead, *busy, *killed;
-	uint64_t start, now, before, longest = 0, died = 0;
-	unsigned seen = 0, wrong = 0;
-	bool whole = true;
+	struct wire *idle, *busy;
+	uint64_t start, before;
 	struct pdu p;
 	struct io io;
 
-	daemon_start("limits: {nop_interval: 1, nop_timeout: 1}\n", NULL, NULL);
-	good = wire_open(&(struct login_opts){ .isid = 1 }, 1);
-	start = wire_now();
-	dead = wire_open(&(struct login_opts){ .isid = 2 }, 1);
+	daemon_start("limits: {nop_interval: 1}\n", NULL, NULL);
+	start = before = wire_now();
+	idle = wire_open(&(struct login_opts){ .isid = 1 }, 1);
 	busy = wire_open(&(struct login_opts){ .isid = 3 }, 1);
-	killed = wire_open(&(struct login_opts){ .isid = 4 }, 1);
-	dead->no_pong = true;
-	wire_kill(killed);
-	for (now = before = start; now - start < 4500 && whole; before = now) {
+	wire_kill(wire_open(&(struct login_opts){ .isid = 4 }, 1));
+	while (idle->pings < 2) {
+		const unsigned seen = busy->pings;
+		uint64_t now;
+
+		CU_ASSERT_FATAL(wire_pump(idle, &p, 20) >= 0);
 		now = wire_now();
-		whole = wire_pump(good, &p, 20) >= 0 && daemon_alive();
-		if (!died && wire_pump(dead, &p, 20) < 0)
-			died = wire_now();
+		CU_ASSERT_FATAL(now - start < (uint64_t)WIRE_MS * wire_slow());
 		io_tur(&io, 0);
-		whole &= io_good(busy, &io);
-		/*
-		 * The time from before the previous command to the answer of this one: was the
-		 * session idle?
-		 */
-		wrong += busy->pings > seen && wire_now() - before < 900;
-		seen = busy->pings;
-		longest = wire_now() - before > longest ? wire_now() - before : longest;
+		CU_ASSERT_FATAL(io_good(busy, &io));
+		/* It was idle at most from before the previous command until now. */
+		CU_ASSERT(busy->pings == seen || wire_now() - before >= 1000 - EARLY_MS);
+		before = now;
 	}
-	before = wire_now();
-	whole &= wire_alive(good) && wire_alive(busy);
-	longest = wire_now() - before > longest ? wire_now() - before : longest;
-	if (!(whole && died && good->pings >= 2) && longest > 700 && !last) {
-		daemon_stop();
-		return false;
-	}
-	CU_ASSERT(whole);
-	CU_ASSERT(good->pings >= 2);
-	CU_ASSERT(dead->pings >= 1);
-	CU_ASSERT_EQUAL(wrong, 0);
-	CU_ASSERT(died && died - start >= 1500);
+	CU_ASSERT(wire_now() - start >= 2 * (1000 - EARLY_MS));
+	CU_ASSERT(wire_alive(idle));
 	daemon_stop();
-	return true;
 }
 
-static void test_target_pings(void)
+/* Handles pings until the target closes the connection. */
+static void await_closed(struct wire *w)
 {
-	wire_tries(pings);
+	const uint64_t end = wire_now() + (uint64_t)WIRE_MS * wire_slow();
+	struct pdu p;
+	int r;
+
+	while ((r = wire_pump(w, &p, WIRE_MS * wire_slow())) == 2)
+		CU_ASSERT_FATAL(wire_now() < end);
+	CU_ASSERT_EQUAL(r, -1);
 }
 
-/*
- * A session that answers a ping and then falls silent is closed after nop_interval + nop_timeout.
- */
-static void test_silent_after_ping(void)
+/* A session that does not answer is closed after nop_interval + nop_timeout. */
+static void test_silent(void)
 {
 	struct wire *w;
-	uint64_t asked, answered;
+	uint64_t start;
+
+	daemon_start("limits: {nop_interval: 1, nop_timeout: 1}\n", NULL, NULL);
+	start = wire_now();
+	w = wire_open(NULL, 0);
+	w->no_pong = true;
+	await_closed(w);
+	CU_ASSERT_EQUAL(w->pings, 1);
+	CU_ASSERT(wire_now() - start >= 2000 - EARLY_MS);
+	daemon_stop();
+}
+
+/* If it answers a ping and then falls silent, that time counts from its answer. */
+static void test_silent_after_ping(void)
+{
+	uint64_t start, answered;
+	struct wire *w;
 	struct pdu p;
 
 	daemon_start("limits: {nop_interval: 1, nop_timeout: 5}\n", NULL, NULL);
+	start = wire_now();
 	w = wire_open(NULL, 0);
-	do
-		asked = wire_now();
-	while (!w->pings && wire_pump(w, &p, 100) >= 0);
-	CU_ASSERT_FATAL(w->pings);
+	CU_ASSERT_FATAL(wire_poll(&w, 1, WIRE_MS * wire_slow()) == 0);
 	answered = wire_now();
+	CU_ASSERT_FATAL(wire_pump(w, &p, WIRE_MS * wire_slow()) == 2);
 	w->no_pong = true;
-	while (wire_pump(w, &p, 100) >= 0 && wire_now() - answered < 20000 * wire_slow())
-		;
-	/*
-	 * The target checks once a second, and the machine may be busy. 10 s would be the time-out
-	 * of the second ping.
-	 */
-	CU_ASSERT(wire_now() - asked >= 5500);
-	CU_ASSERT(wire_now() - answered < 9500 * wire_slow());
+	await_closed(w);
+	/* Without a second ping, the answer came too late. */
+	CU_ASSERT(wire_now() - (w->pings > 1 ? answered : start) >= 6000 - EARLY_MS);
+	/* The target checks once a second. 10 s would be the time-out of the second ping. */
+	figure("silent session with nop_interval 1 and nop_timeout 5, time until it is closed",
+	       (double)(wire_now() - answered), "ms", FIGURE_MAX, 9500);
 	daemon_stop();
 }
 
@@ -182,9 +185,9 @@ static void test_ping_fields(void)
 	struct pdu p = { .h = { .opcode = 0 } };
 	int r;
 
-	daemon_start("limits: {nop_interval: 1, nop_timeout: 20}\n", NULL, NULL);
+	daemon_start("limits: {nop_interval: 1}\n", NULL, NULL);
 	w = wire_open(NULL, 0);
-	r = wire_recv(w, &p, 3000 * wire_slow());
+	r = wire_recv(w, &p, WIRE_MS * wire_slow());
 	CU_ASSERT_EQUAL_FATAL(r, 1);
 	CU_ASSERT_EQUAL(p.h.opcode, OP_NOP_IN);
 	CU_ASSERT_EQUAL(p.h.flags, PDU_FINAL);
@@ -202,32 +205,42 @@ static void test_ping_fields(void)
  */
 static void test_slow_reader(void)
 {
-	enum { READS = 24, BLOCKS = (1 << 20) / BLOCK };
+	enum { READS = 24, BLOCKS = (1 << 20) / BLOCK, PAUSE_MS = 700 };
 	static uint8_t buf[1 << 20];
 	static struct io slow_io[READS], dead_io[READS];
 	static const int small = 65536;
 	struct wire *slow, *dead;
-	uint64_t start;
-	struct pdu p;
+	uint64_t start, last;
+	bool paused = false;
 
-	/* Allow some more time, because a machine that stands still does not read, either. */
 	daemon_start("limits: {nop_interval: 1, nop_timeout: 3}\n", NULL, NULL);
-	slow = wire_open(&(struct login_opts){ .isid = 1 }, 1);
-	dead = wire_open(&(struct login_opts){ .isid = 2 }, 1);
+	start = last = wire_now();
+	slow = wire_open(&(struct login_opts){ .isid = 1 }, 0);
+	dead = wire_open(&(struct login_opts){ .isid = 2 }, 0);
 	setsockopt(slow->fd, SOL_SOCKET, SO_RCVBUF, &small, sizeof(small));
 	setsockopt(dead->fd, SOL_SOCKET, SO_RCVBUF, &small, sizeof(small));
 	for (unsigned i = 0; i < READS; i++) {
 		io_read(&slow_io[i], 0, 0, BLOCKS, buf);
 		io_read(&dead_io[i], 0, 0, BLOCKS, buf);
-		CU_ASSERT_FATAL(io_start(slow, &slow_io[i]) && io_start(dead, &dead_io[i]));
+		io_start(slow, &slow_io[i]);
+		io_start(dead, &dead_io[i]);
 	}
-	start = wire_now();
-	while (!slow_io[READS - 1].done && wire_pump(slow, &p, WIRE_MS) > 0)
-		wire_sleep(2);
-	CU_ASSERT(slow_io[READS - 1].done);
-	CU_ASSERT(wire_now() - start > 5000);
+	/*
+	 * The target sees progress only in steps of a large part of its socket buffer. If one read
+	 * takes longer than PAUSE_MS, this program may have been silent in its eyes.
+	 */
+	for (unsigned i = 0; i < READS; i++) {
+		struct pdu p;
+
+		while (!slow_io[i].done && wire_pump(slow, &p, WIRE_MS * wire_slow()) > 0)
+			wire_sleep(2);
+		paused |= wire_now() - last > PAUSE_MS;
+		last = wire_now();
+	}
+	CU_ASSERT((slow_io[READS - 1].done && wire_alive(slow)) || paused ||
+		  wire_now() - last > PAUSE_MS);
+	CU_ASSERT(wire_now() - start >= 4000 - EARLY_MS);
 	CU_ASSERT(daemon_log_await("no answer to our NOP-In", 1) > 0);
-	CU_ASSERT(wire_alive(slow));
 	for (unsigned i = 0; i < READS; i++)
 		io_forget(&dead_io[i]);
 	CU_ASSERT(wire_closed(dead, WIRE_MS));
@@ -240,22 +253,23 @@ static void test_slow_reader(void)
  */
 static void test_discovery(void)
 {
-	struct wire *d, *e;
+	struct wire *w;
 	uint64_t t;
 	struct pdu p;
 
+	daemon_start(NULL, NULL, NULL);
+	w = wire_open(&(struct login_opts){ .discovery = true }, 0);
+	nop(w, true, ISCSI_TAG_NONE, NULL, NULL, 0);
+	CU_ASSERT(wire_expect(w, OP_REJECT, &p, WIRE_MS));
+	CU_ASSERT_EQUAL(p.reject.reason, REJECT_PROTOCOL);
 	daemon_start("limits: {nop_interval: 1, nop_timeout: 2}\n", NULL, NULL);
 	t = wire_now();
-	d = wire_open(&(struct login_opts){ .discovery = true }, 0);
-	e = wire_open(&(struct login_opts){ .discovery = true, .isid = 2 }, 0);
-	nop(e, true, ISCSI_TAG_NONE, NULL, NULL, 0);
-	CU_ASSERT(wire_expect(e, OP_REJECT, &p, WIRE_MS));
-	CU_ASSERT_EQUAL(p.reject.reason, REJECT_PROTOCOL);
-	CU_ASSERT_EQUAL(wire_recv(d, &p, 5000 * wire_slow()), -1);
-	CU_ASSERT(wire_now() - t > 2200);
+	w = wire_open(&(struct login_opts){ .discovery = true }, 0);
+	CU_ASSERT_EQUAL(wire_recv(w, &p, WIRE_MS * wire_slow()), -1);
+	CU_ASSERT(wire_now() - t >= 3000 - EARLY_MS);
 	daemon_stop();
 }
 
 UNIT_MAIN("daemon nop", UNIT(test_echo), UNIT(test_no_answer), UNIT(test_target_pings),
-	  UNIT(test_silent_after_ping), UNIT(test_ping_fields), UNIT(test_slow_reader),
-	  UNIT(test_discovery))
+	  UNIT(test_silent), UNIT(test_silent_after_ping), UNIT(test_ping_fields),
+	  UNIT(test_slow_reader), UNIT(test_discovery))

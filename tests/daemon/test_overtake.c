@@ -7,6 +7,7 @@
  */
 #include <string.h>
 
+#include "tests/daemon/control.h"
 #include "tests/daemon/wire.h"
 
 enum { N = 8 };
@@ -167,7 +168,8 @@ static void waits_no_more(bool killed)
 	CU_ASSERT(wire_alive(a));
 	io_write(&wr[0], 0, 4, 12, data[1]);
 	io_start(b, &wr[0]);
-	CU_ASSERT(wire_quiet(b, 50));
+	CU_ASSERT(wire_alive(b));
+	daemon_sync(); /* every reactor knows of its range lock */
 	fill_blocks(data[2], 12, 8, 3);
 	io_write(&wr[1], 0, 12, 8, data[2]);
 	io_start(c, &wr[1]);
@@ -204,12 +206,15 @@ static void test_race(void)
 				   "filters: \"delay:op=write,min_us=1,max_us=4000,seed=5\"}\n";
 	struct io old, new, r;
 	struct wire *a, *b;
-	unsigned good = 0;
 
 	daemon_start(NULL, luns, NULL);
 	a = path(1);
 	b = path(2);
 	for (uint32_t round = 0; round < 60; round++) {
+		const bool released = round % 2;
+
+		if (released)
+			daemon_sync();
 		fill_blocks(data[0], 60, 16, 2 * round);
 		fill_blocks(data[1], 60, 16, 2 * round + 1);
 		io_write(&old, 0, 60, 16, data[0]);
@@ -219,15 +224,13 @@ static void test_race(void)
 		CU_ASSERT_FATAL(io_good(b, &new));
 		CU_ASSERT_FATAL(io_wait(&old, WIRE_MS));
 		/*
-		 * On a busy machine it may still have waited for the lock of the last round. Then
+		 * Unless the lock of the last round was released, it may have waited for that. Then
 		 * it was given up for the newer one.
 		 */
-		CU_ASSERT(old.status == ST_GOOD || old.status == ST_BUSY);
-		good += old.status == ST_GOOD;
+		CU_ASSERT(old.status == ST_GOOD || (!released && old.status == ST_BUSY));
 		io_read(&r, 0, 60, 16, back);
 		CU_ASSERT(io_good(b, &r) && same_blocks(back, 60, 16, 2 * round + 1));
 	}
-	CU_ASSERT(good > 30);
 	daemon_stop();
 }
 

@@ -103,7 +103,7 @@ static void test_groups(void)
 	 * through another portal of the same group it is the same nexus, so the session is replaced
 	 */
 	b = login_to(six, wire_daemon.port, &(struct login_opts){ .isid = 1 }, 0);
-	CU_ASSERT(wire_closed(a, 2000));
+	CU_ASSERT(wire_closed(a, WIRE_MS));
 	CU_ASSERT(wire_alive(b));
 	CU_ASSERT(wire_alive(c));
 	/* a target that this portal does not offer */

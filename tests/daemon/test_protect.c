@@ -8,7 +8,7 @@
 
 #include "tests/daemon/wire.h"
 
-enum { WRITE_PROTECTED = 0x2700, KEY_PROTECT = 7 };
+enum { WRITE_PROTECTED = 0x2700, MODES_CHANGED = 0x2a01, KEY_PROTECT = 7 };
 
 static uint8_t data[3][8 * BLOCK], back[8 * BLOCK];
 
@@ -88,6 +88,7 @@ static void test_waits_for_disk(void)
 	CU_ASSERT_FATAL(io_start(a, &parked) && wire_alive(a));
 	io_protect(&mode, page, true);
 	CU_ASSERT_FATAL(io_start(b, &mode));
+	CU_ASSERT_EQUAL(wire_await_attention(a, 0), MODES_CHANGED); /* SWP is in force for a */
 	CU_ASSERT(wire_quiet(b, 50) && !mode.done && !parked.done);
 	daemon_remove("hang");
 	CU_ASSERT(io_wait(&mode, WIRE_MS) && mode.status == ST_GOOD);

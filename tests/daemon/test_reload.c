@@ -14,6 +14,7 @@
 
 #include "tests/daemon/control.h"
 #include "tests/daemon/wire.h"
+#include "tests/figure.h"
 
 enum {
 	HOSTS = 4, /* two initiators with two sessions each */
@@ -105,7 +106,9 @@ static void setup_write(const struct setup *s, const char *wrong)
 		abort();
 	fprintf(f, "state_dir: %s/state\ncontrol: %s/control.sock\ndriver: %s\nreactors: 2\n",
 		wire_daemon.dir, wire_daemon.dir, driver ? driver : "auto");
-	fprintf(f, "log_level: %s\nlimits: {commands: %u, nop_interval: %u}\n",
+	fprintf(f,
+		"log_level: %s\nlimits: {commands: %u, nop_interval: %u, "
+		"nop_timeout: 3600, login_timeout: 3600}\n",
 		s->warn ? "warn" : "info", s->commands, s->interval);
 	fprintf(f, "portals:\n  - {name: a, listen: \"127.0.0.1:%u\", group: 1}\n",
 		wire_daemon.port);
@@ -832,13 +835,12 @@ static void test_told(void)
 /* ---- at the same time ------------------------------------------------------------------------ */
 
 /* None keeps what the other one closes, or each would wait 5 s for the other. */
-static bool two_at_once(bool last)
+static void test_two(void)
 {
 	json_t *answer[2] = { NULL };
 	struct setup now;
 	struct ask a[2];
 	uint64_t begun;
-	bool quick;
 
 	disks_begin(&now);
 	setup_write(&now, "");
@@ -854,21 +856,16 @@ static bool two_at_once(bool last)
 		CU_ASSERT_STRING_EQUAL(ask_code(answer[i]), "ok");
 		json_decref(answer[i]);
 	}
-	quick = wire_now() < begun + 4000;
-	CU_ASSERT(quick || !last);
+	figure("two reloads at once, time", (double)(wire_now() - begun), "ms", FIGURE_MAX, 4000);
 	daemon_stop();
-	return quick || last;
-}
-
-static void test_two(void)
-{
-	wire_tries(two_at_once);
 }
 
 /* SIGHUP does the same; and the daemon ends while disks are closed and opened. */
 static void test_stop(void)
 {
+	enum { OPENERS_MS = 1000 }; /* the daemon waits so long for them, and then fails */
 	struct setup now;
+	uint64_t t;
 	json_t *a;
 
 	disks_begin(&now);
@@ -886,6 +883,12 @@ static void test_stop(void)
 	setup_write(&now, "");
 	kill(wire_daemon.pid, SIGHUP);
 	daemon_log_await("event=changed what=lun name=disk2", 1);
+	t = wire_now();
+	kill(wire_daemon.pid, SIGTERM);
+	CU_ASSERT_FATAL(daemon_wait(WIRE_STOP_MS));
+	t = wire_now() - t;
+	CU_ASSERT(!wire_daemon.status || (wire_daemon.status == 1 << 8 && t >= OPENERS_MS));
+	figure("shutdown during a reload, time", (double)t, "ms", FIGURE_MAX, OPENERS_MS);
 	daemon_stop();
 }
 
@@ -914,7 +917,7 @@ static void test_hung(void)
 		;
 	daemon_touch("hang");
 	io_write(&io, HUNG, 0, 1, block);
-	CU_ASSERT_FATAL(io_start(w, &io));
+	CU_ASSERT_FATAL(io_start(w, &io) && wire_alive(w));
 	now.disk[0].cached = !now.disk[0].cached;
 	expect_reload(&now, false, "ok");
 	CU_ASSERT(is_served(w, 0));
@@ -926,7 +929,7 @@ static void test_hung(void)
 	CU_ASSERT(is_served(w, RESERVED));
 	CU_ASSERT_EQUAL(daemon_log_count("event=lun_closed lun=disk1"), 0);
 	kill(wire_daemon.pid, SIGTERM);
-	CU_ASSERT(daemon_wait(2 * WIRE_STOP_MS));
+	CU_ASSERT(daemon_wait(WIRE_STOP_MS));
 	CU_ASSERT_EQUAL(wire_daemon.status, 1 << 8); /* nobody knows what is flushed there */
 	daemon_remove("hang");
 	daemon_stop();

@@ -10,11 +10,13 @@
  * stamp must not change: nothing of an aborted task may happen after the task management response,
  * and nothing of a dead session after the nexus' next command was answered.
  *
- *	WIRE_STRESS=SECONDS (default 6), WIRE_SEED=N
+ *	WIRE_COMMANDS=N (default 40000; fewer in sanitizer builds), WIRE_SEED=N
  */
 #include <string.h>
 
+#include "tests/daemon/control.h"
 #include "tests/daemon/wire.h"
+#include "tests/figure.h"
 
 enum {
 	CONNS = 16,
@@ -379,7 +381,7 @@ static void client_play(struct client *c)
 static void client_input(struct client *c)
 {
 	struct pdu p;
-	int r = wire_pump(c->w, &p, 4 * WIRE_MS * wire_slow()); /* a flush may take seconds */
+	int r = wire_pump(c->w, &p, WIRE_MS * wire_slow());
 
 	if (r == 2)
 		return;
@@ -404,11 +406,11 @@ static void client_input(struct client *c)
 	}
 }
 
-static void run(const char *top, unsigned seconds)
+static void run(const char *what, const char *top, unsigned commands)
 {
 	const char *seed = getenv("WIRE_SEED");
-	uint64_t end;
-	char luns[1024];
+	uint64_t progress, seen = 0;
+	char luns[1024], name[100];
 	struct wire *w[CONNS];
 	unsigned failures = CU_get_number_of_failures();
 
@@ -431,10 +433,14 @@ static void run(const char *top, unsigned seconds)
 			0x9e3779b97f4a7c15ull * (i + 1 + (seed ? strtoul(seed, NULL, 0) : 0));
 		client_login(&clients[i]);
 	}
-	end = wire_now() + seconds * 1000ull;
-	while (wire_now() < end && daemon_alive() && CU_get_number_of_failures() < failures + 20) {
+	progress = wire_now();
+	while (ops < commands && daemon_alive() && CU_get_number_of_failures() < failures + 20) {
 		int i;
 
+		if (ops > seen)
+			progress = wire_now();
+		seen = ops;
+		CU_ASSERT_FATAL(wire_now() - progress < (uint64_t)WIRE_MS * wire_slow());
 		for (unsigned k = 0; k < CONNS; k++) {
 			client_play(&clients[k]);
 			w[k] = clients[k].w;
@@ -444,6 +450,7 @@ static void run(const char *top, unsigned seconds)
 			w[i] = NULL; /* first each connection once, then all at random */
 		}
 	}
+	daemon_sync(); /* a reset may still be on its way */
 	/* at the end all commands finish, and every block is read */
 	for (unsigned k = 0; k < CONNS; k++) {
 		struct client *c = &clients[k];
@@ -490,33 +497,34 @@ static void run(const char *top, unsigned seconds)
 	       (unsigned long long)ops, (unsigned long long)kills, (unsigned long long)aborts,
 	       (unsigned long long)resets, (unsigned long long)attentions,
 	       (unsigned long long)slowest);
-	CU_ASSERT(ops > 500);
-	CU_ASSERT(slowest < 4 * WIRE_MS * wire_slow());
+	snprintf(name, sizeof(name), "random load with aborts, %s, highest latency", what);
+	figure(name, (double)slowest, "ms", FIGURE_MAX, 20000);
 	daemon_stop();
 	remove(daemon_path("f1.img"));
 }
 
-static unsigned seconds(void)
+static unsigned commands(void)
 {
-	const char *s = getenv("WIRE_STRESS");
+	const char *s = getenv("WIRE_COMMANDS");
 
-	return s ? (unsigned)atoi(s) : 6;
+	return s ? (unsigned)atoi(s) : 40000 / wire_slow();
 }
 
 static void test_two_reactors(void)
 {
-	run("reactors: 2\n", seconds());
+	run("two reactors", "reactors: 2\n", commands());
 }
 static void test_one_reactor(void)
 {
-	run("reactors: 1\n", seconds() / 2 + 1);
+	run("one reactor", "reactors: 1\n", commands() / 2);
 }
 /* Small limits, so that windows and buffers run out. */
 static void test_tight(void)
 {
-	run("reactors: 2\nlimits: {commands: 4, buffers: 16M}\niscsi: "
+	run("small limits",
+	    "reactors: 2\nlimits: {commands: 4, buffers: 16M}\niscsi: "
 	    "{max_recv_data_segment_length: 512}\n",
-	    seconds() / 2 + 1);
+	    commands() / 2);
 }
 
 UNIT_MAIN("daemon stress", UNIT(test_two_reactors), UNIT(test_one_reactor), UNIT(test_tight))

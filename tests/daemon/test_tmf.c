@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "tests/daemon/wire.h"
+#include "tests/figure.h"
 
 enum { N = 16 };
 static uint8_t out[16][64 * BLOCK], in[64 * BLOCK];
@@ -57,6 +58,62 @@ static uint16_t attention(struct wire *w, uint16_t lun)
 	CU_ASSERT_EQUAL(io.status, ST_CHECK);
 	CU_ASSERT_EQUAL(io_key(&io), KEY_ATTENTION);
 	return io_asc(&io);
+}
+
+/* The target waits at most so long for aborted writes that hang. */
+enum { LIMIT_MS = 1000 };
+
+/*
+ * A function was sent that has to wait for a write, which was started after `since` and hangs.
+ * Checks that the session is served meanwhile, and that no response comes before LIMIT_MS. Returns
+ * the response if it came later, else -1.
+ */
+static int tmf_held(struct wire *w, uint64_t since)
+{
+	struct io io;
+	struct pdu p;
+	int response = -1, r;
+
+	io_tur(&io, 0);
+	io_start(w, &io);
+	while ((r = wire_pump(w, &p, io.done ? 2 * WIRE_QUIET_MS : WIRE_MS * wire_slow())) > 0) {
+		if (r == 2)
+			continue;
+		CU_ASSERT(p.h.opcode == OP_TMF_RSP && wire_now() - since >= LIMIT_MS);
+		response = p.tmf_rsp.response;
+	}
+	CU_ASSERT_FATAL(!r && io.done && io.status == ST_GOOD);
+	return response;
+}
+
+/* Lets the write end, and checks the response. `response` is the result of tmf_held(). */
+static void tmf_release(struct wire *w, int response)
+{
+	struct pdu p;
+
+	daemon_remove("hang");
+	if (response < 0 && wire_expect(w, OP_TMF_RSP, &p, WIRE_MS))
+		response = p.tmf_rsp.response;
+	CU_ASSERT_EQUAL(response, TMF_RSP_COMPLETE);
+}
+
+/*
+ * Checks that the response to a function is FUNCTION COMPLETE, and precedes the answer to a ping
+ * that is sent now: the function waits for nothing more.
+ */
+static void expect_complete_now(struct wire *w)
+{
+	struct pdu p = { .nop_out = { .opcode = OP_NOP_OUT | PDU_IMMEDIATE,
+				      .flags = PDU_FINAL,
+				      .itt = be32_of(wire_next_itt(w)),
+				      .ttt = be32_of(ISCSI_TAG_NONE),
+				      .cmdsn = be32_of(w->cmdsn),
+				      .expstatsn = be32_of(w->expstatsn) } };
+
+	wire_send(w, &p, NULL, 0);
+	CU_ASSERT_FATAL(wire_expect(w, OP_TMF_RSP, &p, WIRE_MS));
+	CU_ASSERT_EQUAL(p.tmf_rsp.response, TMF_RSP_COMPLETE);
+	CU_ASSERT(wire_expect(w, OP_NOP_IN, &p, WIRE_MS));
 }
 
 static void test_answers(void)
@@ -127,40 +184,25 @@ static void test_lun_field(void)
 	daemon_stop();
 }
 
-/*
- * A write that waits for data, aborted, and then its data, in one PDU or two: ms until the answer,
- * the least of three, as a machine may stand still. Without the data it comes after a second.
- */
-static uint64_t abort_answered(struct wire *w, uint32_t lba, unsigned pdus)
+/* A write that waits for data, aborted, and then its data, in one PDU or two. */
+static void abort_answered(struct wire *w, uint32_t lba, unsigned pdus)
 {
-	uint64_t least = UINT64_MAX;
+	uint32_t len = N * BLOCK / pdus;
+	struct io io;
 
-	for (unsigned i = 0; i < 3; i++, lba += N) {
-		uint32_t len = N * BLOCK / pdus;
-		struct io io;
-		struct pdu p;
-		uint64_t t;
-
-		starve(w, &io, 0, lba, out[0]);
-		t = wire_now();
-		/* the first of two is on its way when it is aborted */
-		if (pdus == 2)
-			io_data_out(&io, be32_get(io.r2t[0].ttt), 0, 0, len, false);
-		wire_tmf_send(w, TMF_ABORT_TASK, 0, io.itt, io.cmdsn);
-		io_data_out(&io, be32_get(io.r2t[0].ttt), pdus - 1, (pdus - 1) * len, len, true);
-		CU_ASSERT(wire_expect(w, OP_TMF_RSP, &p, WIRE_MS));
-		t = wire_now() - t;
-		CU_ASSERT_EQUAL(p.tmf_rsp.response, TMF_RSP_COMPLETE);
-		CU_ASSERT(!io.done);
-		io_forget(&io);
-		CU_ASSERT(untouched(w, 0, lba));
-		least = t < least ? t : least;
-	}
-	return least;
+	starve(w, &io, 0, lba, out[0]);
+	/* the first of two is on its way when it is aborted */
+	if (pdus == 2)
+		io_data_out(&io, be32_get(io.r2t[0].ttt), 0, 0, len, false);
+	wire_tmf_send(w, TMF_ABORT_TASK, 0, io.itt, io.cmdsn);
+	io_data_out(&io, be32_get(io.r2t[0].ttt), pdus - 1, (pdus - 1) * len, len, true);
+	expect_complete_now(w);
+	CU_ASSERT(!io.done);
+	io_forget(&io);
+	CU_ASSERT(untouched(w, 0, lba));
 }
 
-/* A write that waits for data: aborted within the second the design allows, at once when its data
- * comes or with FastAbort. */
+/* A write that waits for data: the abort is answered after a second, or when its data comes. */
 static void test_abort_starved(void)
 {
 	struct io io, again;
@@ -173,7 +215,8 @@ static void test_abort_starved(void)
 	starve(w, &io, 0, 0, out[0]);
 	t = wire_now();
 	CU_ASSERT_EQUAL(wire_tmf(w, TMF_ABORT_TASK, 0, io.itt, io.cmdsn), TMF_RSP_COMPLETE);
-	CU_ASSERT(wire_now() - t < 4000 * wire_slow());
+	figure("ABORT TASK of a write whose data never comes, latency", (double)(wire_now() - t),
+	       "ms", FIGURE_MAX, 4000);
 	CU_ASSERT(!io.done);
 	io_forget(&io);
 	CU_ASSERT(untouched(w, 0, 0));
@@ -184,9 +227,9 @@ static void test_abort_starved(void)
 	CU_ASSERT(io_good(w, &again));
 
 	/* 4.2.3.3: the initiator answers what is asked for, then the response comes */
-	CU_ASSERT(abort_answered(w, 100, 1) < 800);
+	abort_answered(w, 100, 1);
 	/* that tag 1 never got its data delays nobody any more */
-	CU_ASSERT(abort_answered(w, 200, 2) < 500);
+	abort_answered(w, 200, 2);
 	daemon_stop();
 }
 
@@ -209,7 +252,7 @@ static void test_dead_tags_are_reused(void)
 			io[i].manual = true;
 			io_start(w, &io[i]);
 		}
-		CU_ASSERT(wire_quiet(w, 100 * wire_slow()));
+		CU_ASSERT(wire_alive(w));
 		CU_ASSERT_EQUAL(wire_tmf(w, TMF_ABORT_TASK_SET, 0, ISCSI_TAG_NONE, 0), 0);
 		for (unsigned i = 0; i < 90; i++) {
 			CU_ASSERT(!io[i].done);
@@ -226,7 +269,7 @@ static void test_dead_tags_are_reused(void)
 		io[i].manual = true;
 		io_start(w, &io[i]);
 	}
-	CU_ASSERT(wire_quiet(w, 100 * wire_slow()));
+	CU_ASSERT(wire_alive(w));
 	CU_ASSERT_EQUAL(io[89].nr2t, 0);
 	for (unsigned i = 0; i < 89; i++)
 		wire_tmf_send(w, TMF_ABORT_TASK, 0, io[i].itt, io[i].cmdsn);
@@ -257,9 +300,9 @@ static unsigned asked_of(const struct io *io, unsigned n)
 
 /*
  * Commands behind all the tags there are: when everything is aborted none of them is asked for data
- * first, and the answer waits for no more data than was asked for before: ms until it came.
+ * first, and the answer waits for no more data than was asked for before.
  */
-static uint64_t abort_waiting(uint8_t function, bool by_other)
+static void abort_waiting(const char *name, uint8_t function, bool by_other)
 {
 	enum { WRITES = 90, BURST = 1024 };
 	static struct io io[WRITES];
@@ -292,10 +335,14 @@ static uint64_t abort_waiting(uint8_t function, bool by_other)
 	for (unsigned i = 0; i < WRITES; i++)
 		for (unsigned n = 0; n < io[i].nr2t; n++)
 			io_data_out(&io[i], be32_get(io[i].r2t[n].ttt), 0, n * BURST, BURST, true);
-	if (from == w)
-		CU_ASSERT(wire_expect(from, OP_TMF_RSP, &p, WIRE_MS));
-	CU_ASSERT_EQUAL(p.tmf_rsp.response, TMF_RSP_COMPLETE);
-	t = wire_now() - t;
+	if (function == TMF_ABORT_TASK_SET) {
+		expect_complete_now(w);
+	} else {
+		if (from == w)
+			CU_ASSERT(wire_expect(from, OP_TMF_RSP, &p, WIRE_MS));
+		CU_ASSERT_EQUAL(p.tmf_rsp.response, TMF_RSP_COMPLETE);
+	}
+	figure(name, (double)(wire_now() - t), "ms", FIGURE_MAX, 700);
 	CU_ASSERT(wire_alive(w));
 	CU_ASSERT_EQUAL(asked_of(io, WRITES), asked);
 	for (unsigned i = 0; i < WRITES; i++) {
@@ -304,27 +351,17 @@ static uint64_t abort_waiting(uint8_t function, bool by_other)
 		io_forget(&io[i]);
 	}
 	daemon_stop();
-	return t;
 }
 
 static void test_abort_waiting(void)
 {
-	static const struct {
-		uint8_t function;
-		bool by_other;
-	} kinds[] = { { TMF_ABORT_TASK_SET, false },
-		      { TMF_LU_RESET, false },
-		      { TMF_LU_RESET, true },
-		      { TMF_TARGET_WARM_RESET, false } };
-
-	for (unsigned k = 0; k < sizeof(kinds) / sizeof(kinds[0]); k++) {
-		uint64_t t = UINT64_MAX;
-
-		/* A machine may stand still; without data it takes a second each time. */
-		for (unsigned i = 0; i < 3 && t >= 700 * wire_slow(); i++)
-			t = abort_waiting(kinds[k].function, kinds[k].by_other);
-		CU_ASSERT(t < 700 * wire_slow());
-	}
+	abort_waiting("ABORT TASK SET of writes that wait for data, latency", TMF_ABORT_TASK_SET,
+		      false);
+	abort_waiting("LU RESET of writes that wait for data, latency", TMF_LU_RESET, false);
+	abort_waiting("LU RESET of another session's writes that wait for data, latency",
+		      TMF_LU_RESET, true);
+	abort_waiting("TARGET WARM RESET of writes that wait for data, latency",
+		      TMF_TARGET_WARM_RESET, false);
 }
 
 /* Unsolicited data was announced (F=0) but does not come. */
@@ -360,7 +397,6 @@ static void test_abort_unsolicited(void)
 static void test_abort_hung(void)
 {
 	struct io rd, wr, r;
-	struct pdu p;
 	struct wire *w;
 	uint64_t t;
 
@@ -369,22 +405,20 @@ static void test_abort_hung(void)
 	daemon_touch("hang");
 	io_read(&rd, 1, 0, N, in);
 	io_start(w, &rd);
-	CU_ASSERT(wire_quiet(w, 50));
+	CU_ASSERT(wire_alive(w));
 	t = wire_now();
 	CU_ASSERT_EQUAL(wire_tmf(w, TMF_ABORT_TASK, 1, rd.itt, rd.cmdsn), TMF_RSP_COMPLETE);
-	CU_ASSERT(wire_now() - t < 4000 * wire_slow()); /* it hangs for ever */
+	figure("ABORT TASK of a read that hangs, latency", (double)(wire_now() - t), "ms",
+	       FIGURE_MAX, 4000);
 	io_forget(&rd);
 
 	fill_blocks(out[0], 0, N, 1);
 	io_write(&wr, 1, 0, N, out[0]);
+	t = wire_now();
 	io_start(w, &wr);
-	CU_ASSERT(wire_quiet(w, 50));
-	wire_tmf_send(w, TMF_ABORT_TASK, 1, wr.itt, wr.cmdsn);
-	CU_ASSERT(wire_quiet(w, 300));
 	CU_ASSERT(wire_alive(w));
-	daemon_remove("hang");
-	CU_ASSERT(wire_expect(w, OP_TMF_RSP, &p, WIRE_MS));
-	CU_ASSERT_EQUAL(p.tmf_rsp.response, TMF_RSP_COMPLETE);
+	wire_tmf_send(w, TMF_ABORT_TASK, 1, wr.itt, wr.cmdsn);
+	tmf_release(w, tmf_held(w, t));
 	CU_ASSERT(!wr.done);
 	io_forget(&wr);
 	/* from here on the old write is history */
@@ -456,8 +490,9 @@ static void test_lu_reset(void)
 {
 	struct io mine, hung, other_lun, theirs[2], dormant;
 	struct wire *a, *b, *c;
-	struct pdu p;
 	uint16_t asc;
+	uint64_t t;
+	int response;
 
 	start(NULL);
 	a = wire_open(&(struct login_opts){ .isid = 1 }, 2);
@@ -470,18 +505,18 @@ static void test_lu_reset(void)
 	io_read(&dormant, 1, 0, N, in);
 	dormant.attr = ATTR_ORDERED;
 	io_start(b, &dormant);
+	CU_ASSERT(wire_alive(b));
+	t = wire_now();
 	daemon_touch("hang");
 	fill_blocks(out[4], 300, N, 4);
 	io_write(&hung, 1, 300, N, out[4]);
 	io_start(c, &hung);
 	CU_ASSERT(wire_alive(c)); /* so it is in the backend */
-	CU_ASSERT(wire_quiet(c, 50));
 	wire_tmf_send(a, TMF_LU_RESET, 1, ISCSI_TAG_NONE, 0);
 	/* c's write is in the backend: no answer yet */
-	CU_ASSERT(wire_quiet(a, 200));
-	daemon_remove("hang");
-	CU_ASSERT(wire_expect(a, OP_TMF_RSP, &p, WIRE_MS));
-	CU_ASSERT_EQUAL(p.tmf_rsp.response, TMF_RSP_COMPLETE);
+	response = tmf_held(a, t);
+	CU_ASSERT_EQUAL(wire_await_attention(c, 1) >> 8, 0x29); /* the reset has reached c */
+	tmf_release(a, response);
 	for (unsigned i = 0; i < 2; i++) {
 		CU_ASSERT(io_wait(&theirs[i], WIRE_MS));
 		CU_ASSERT_EQUAL(theirs[i].status, ST_ABORTED);
@@ -497,8 +532,7 @@ static void test_lu_reset(void)
 	asc = attention(b, 1);
 	CU_ASSERT_EQUAL(asc >> 8, 0x29);
 	CU_ASSERT_EQUAL(attention(b, 1), 0);
-	asc = attention(c, 1);
-	CU_ASSERT_EQUAL(asc >> 8, 0x29);
+	CU_ASSERT_EQUAL(attention(c, 1), 0);
 	asc = attention(a, 1);
 	CU_ASSERT(asc == 0 || asc >> 8 == 0x29);
 	CU_ASSERT_EQUAL(attention(a, 1), 0);
@@ -586,8 +620,8 @@ static void test_cold_reset(void)
 	t2 = wire_open(&(struct login_opts){ .isid = 3, .target = WIRE_TARGET2 }, 1);
 	starve(b, &theirs, 0, 0, out[0]);
 	CU_ASSERT_EQUAL(wire_tmf(a, TMF_TARGET_COLD_RESET, 0, ISCSI_TAG_NONE, 0), TMF_RSP_COMPLETE);
-	CU_ASSERT(wire_closed(a, 2000));
-	CU_ASSERT(wire_closed(b, 2000));
+	CU_ASSERT(wire_closed(a, WIRE_MS));
+	CU_ASSERT(wire_closed(b, WIRE_MS));
 	CU_ASSERT(wire_alive(t2));
 	again = wire_open(&(struct login_opts){ .isid = 1 }, 2);
 	CU_ASSERT(untouched(again, 0, 0));
@@ -725,6 +759,7 @@ static void test_storm(void)
 	struct wire *a, *b;
 	struct io wr;
 	unsigned answers = 0;
+	uint64_t t;
 	struct pdu p;
 	int r;
 
@@ -734,8 +769,9 @@ static void test_storm(void)
 	daemon_touch("hang");
 	fill_blocks(out[0], 0, N, 1);
 	io_write(&wr, 1, 0, N, out[0]);
+	t = wire_now();
 	io_start(a, &wr);
-	CU_ASSERT(wire_quiet(a, 50));
+	CU_ASSERT(wire_alive(a));
 	for (unsigned i = 0; i < 50; i++)
 		wire_tmf_send(a, i & 1 ? TMF_ABORT_TASK_SET : TMF_LU_RESET, 1, ISCSI_TAG_NONE, 0);
 	while ((r = wire_pump(a, &p, 100 * wire_slow())) > 0) {
@@ -746,14 +782,13 @@ static void test_storm(void)
 			  p.tmf_rsp.response == TMF_RSP_COMPLETE);
 		answers++;
 	}
-	CU_ASSERT(answers < 50);
+	CU_ASSERT(answers < 50 || wire_now() - t >= LIMIT_MS);
 	wire_kill(a);
-	wire_tmf_send(b, TMF_LU_RESET, 1, ISCSI_TAG_NONE, 0);
-	CU_ASSERT(wire_quiet(b, 200));
 	a = wire_open(&(struct login_opts){ .isid = 1 }, 1); /* LUN 0 is not touched by any of it */
+	wire_tmf_send(b, TMF_LU_RESET, 1, ISCSI_TAG_NONE, 0);
+	r = tmf_held(b, t);
 	CU_ASSERT(wire_alive(a));
-	daemon_remove("hang");
-	CU_ASSERT(wire_expect(b, OP_TMF_RSP, &p, WIRE_MS));
+	tmf_release(b, r);
 	CU_ASSERT_EQUAL(attention(a, 1) >> 8, 0x29);
 	daemon_stop();
 }

@@ -61,7 +61,7 @@ static void test_unmap(void)
 		memset(data, 0, BLOCK);
 		fill_blocks(data + BLOCK, 0, 1, 2);
 		io_caw(&caw, 0, 0, 1, data);
-		CU_ASSERT(io_start(w, &caw));
+		CU_ASSERT(io_start(w, &caw) && wire_alive(w));
 		CU_ASSERT(wire_quiet(w, WIRE_QUIET_MS));
 		CU_ASSERT(!unmap.done && !caw.done);
 		daemon_remove("hang");

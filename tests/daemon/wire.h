@@ -8,6 +8,10 @@
  *
  * Single-threaded. Times are in milliseconds. In a sanitizer build (WIRE_SLOW=N) every time-out is
  * N times as long.
+ *
+ * The test or the daemon may stand still for seconds at any point. So a test waits for events, and
+ * sets no upper limit on time but WIRE_MS. Where a fixed time-out of the daemon may end a wait, the
+ * test accepts that outcome only after the time-out, counted from before its cause.
  */
 #ifndef TESTS_DAEMON_WIRE_H
 #define TESTS_DAEMON_WIRE_H
@@ -27,7 +31,6 @@ enum {
 	WIRE_MS = 60000,      /* guard against hangs: for what must arrive */
 	WIRE_QUIET_MS = 150,  /* how long to wait for what must not arrive */
 	WIRE_STOP_MS = 60000, /* guard against hangs: from SIGTERM to the daemon's end */
-	WIRE_TRIES = 4,
 	WIRE_PATH = 240,
 	BLOCK = 512,
 	ATTR_UNTAGGED = 0,
@@ -100,12 +103,6 @@ unsigned daemon_log_await(const char *text, unsigned n);
 uint64_t wire_now(void);
 unsigned wire_slow(void);
 void wire_sleep(unsigned ms);
-/*
- * Tests of timing fail when the machine, this program or the daemon stands still for a second. So
- * an attempt without a clear result stops the daemon and returns false, and is repeated. The last
- * of WIRE_TRIES attempts always counts and returns true.
- */
-void wire_tries(bool (*attempt)(bool last));
 
 /* ---- connections ----------------------------------------------------------------------------- */
 
@@ -292,6 +289,9 @@ bool io_data_out(struct io *io, uint32_t ttt, uint32_t datasn, uint32_t off, uin
 		 bool final);
 /* Answers one R2T completely. */
 bool io_answer(struct io *io, const struct bhs_r2t *r);
+
+/* Sends TEST UNIT READY while it is GOOD. Returns ASC/ASCQ of the unit attention, or 0 for none. */
+uint16_t wire_await_attention(struct wire *w, uint16_t lun);
 
 /* Sends a task management function and returns its response, or -1 if none came. */
 int wire_tmf(struct wire *w, uint8_t function, uint16_t lun, uint32_t rtt, uint32_t refcmdsn);
