@@ -20,7 +20,7 @@ DAEMON_BIN := $(patsubst %.c,$(B)/%,$(DAEMON_TESTS))
 PR_BIN := $(patsubst %.c,$(B)/%,$(PR_TESTS))
 # Daemons with one bug planted (target/base/mutate.h), for the tests that must find it.
 MUTANTS := $(addprefix $(B)/tests/mutants/holdfastd-,$(sort $(shell grep -rhoP --include='*.sh' --include=jobs.txt \
-	'mutants/holdfastd-\K[A-Z_]+' tests) NO_DRAIN GATE_ONCE EARLY_ANSWER NO_ORPHANS NO_PERSIST))
+	'mutants/holdfastd-\K[A-Z_]+' tests)))
 MUTATED := $(patsubst %.c,$(B)/obj-mutants/%.o,$(shell grep -lw MUTATION $(SHELL_SRC)))
 
 $(UNIT_BIN) $(RBD_BIN): $(B)/%: $(B)/obj/%.o $(LIBS)
@@ -50,6 +50,8 @@ $(DAEMON_BIN): $(B)/%: $(B)/obj/%.o $(call obj,$(DAEMON_LIB))
 	@mkdir -p $(@D)
 	@echo "  LD      $@"
 	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ -lcunit -lisal -ljansson
+
+$(addprefix $(B)/tests/daemon/test_,reload_guards readonly_host): $(call obj,$(PR_LIB))
 
 $(PR_BIN): $(B)/%: $(B)/obj/%.o $(call obj,$(DAEMON_LIB) $(PR_LIB))
 	@mkdir -p $(@D)
