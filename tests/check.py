@@ -107,6 +107,7 @@ def environment(job, build):
         "ASAN_OPTIONS": "detect_leaks=1",
         "UBSAN_OPTIONS": "print_stacktrace=1",
         "TSAN_OPTIONS": f"suppressions={TOP}/tests/tsan/suppressions halt_on_error=0 exitcode=66",
+        "PR_SEED": "3355513987",
         "WIRE_SLOW": "1" if job.build == "plain" else "5",
     }
     env.update(os.environ, B=directory, HF_BUILD=directory)

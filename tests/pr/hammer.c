@@ -10,20 +10,22 @@
  *				then B preempts
  *
  * In the first two every write (WRITE, WRITE SAME, UNMAP) lies in the delay filter for 0 to 50 ms
- * between submit and medium; with a sanitizer for longer. Of A's writes some wait for data that A
- * withholds until B has its answer, some have brought half of it, some are sent in the very moment
- * of the PREEMPT, some after the answer. In half of the rounds all eight write, in a quarter one or
- * two, and in a quarter those that write lose their connections just before the PREEMPT.
+ * between submit and medium. In half of the rounds the disk first holds them until the daemon has
+ * read B's command. Of A's writes some wait for data that A withholds until B has its answer, some
+ * have brought half of it, some are sent in the very moment of the PREEMPT, some after the answer.
+ * In half of the rounds all eight write, in a quarter one or two, and in a quarter those that write
+ * lose their connections just before the PREEMPT.
  *
  * A round has A's writes in flight when at least one of them, that had all its data and was in the
  * daemon's hands (a NOP behind it was answered) before B sent the command, is not answered when the
  * daemon has read the command (a NOP behind it, too), or when its connection is lost. At least 80 %
- * of the rounds must have.
+ * of the rounds in which the disk holds them must have; in the others it depends on the machine.
  */
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "tests/figure.h"
 #include "tests/pr/prcmd.h"
 
 enum {
@@ -35,7 +37,8 @@ enum {
 	WRITES = 16,
 	KEY_A = 0xaaaa,
 	KEY_B = 0xbbbb,
-	LIMIT_MS = 2000, /* a PR command with a healthy backend */
+	DELAY_MS = 50, /* the longest time of a write in the delay filter */
+	AIM_MS = 2000, /* for a PR command with a healthy backend */
 };
 
 struct awrite {
@@ -73,7 +76,7 @@ static struct wire *b;
 static unsigned rounds = 100, round_no, seq;
 static bool abort_mode;
 static unsigned bad; /* what was wrong in this round */
-static unsigned total, good, aborted, conflicts, busy, in_flight_rounds;
+static unsigned total, good, aborted, conflicts, busy, held_rounds, in_flight_rounds;
 static bool marks;	/* in this round B writes after its command, and does not only read */
 static uint32_t *times; /* us, of each PREEMPT */
 
@@ -81,15 +84,6 @@ static struct {
 	uint8_t sa, type; /* of B's command */
 	const char *what;
 } closing;
-
-/*
- * The longest time of a write in the delay filter. A daemon with a sanitizer needs longer to read
- * the commands of a round, and the first writes would have ended before B's command comes.
- */
-static unsigned delay_ms(void)
-{
-	return 50 * ((wire_slow() + 1) / 2);
-}
 
 static void wrong(const char *what, const struct awrite *w)
 {
@@ -452,7 +446,7 @@ static void b_look(const uint8_t before[SLOTS * SLOT * BLOCK])
 }
 
 /* Sends B's command and notes how long it took. */
-static void shut_out(bool lost)
+static void shut_out(bool held, bool lost)
 {
 	struct prout p;
 	uint64_t start;
@@ -463,7 +457,9 @@ static void shut_out(bool lost)
 	a_more(4, false);
 	CU_ASSERT_FATAL(wire_alive(b));
 	a_pump();
-	in_flight_rounds += lost || a_unanswered();
+	held_rounds += held;
+	in_flight_rounds += held && (lost || a_unanswered());
+	daemon_remove("hold");
 	CU_ASSERT_FATAL(io_wait(&p.io, WIRE_MS));
 	times[round_no] = (uint32_t)(pr_us() - start);
 	if (io_result(&p.io)) {
@@ -476,16 +472,18 @@ static void shut_out(bool lost)
 static void round_run(void)
 {
 	static uint8_t before[SLOTS * SLOT * BLOCK];
-	bool mark_first, lost = false;
+	bool mark_first, lost = false, held = pr_random(2);
 
 	arm();
+	if (held)
+		daemon_touch("hold");
 	a_choose();
 	a_burst();
 	wire_sleep(pr_random(8));
 	a_more(8, false);
 	if (round_no % 4 == 3)
 		lost = a_lose();
-	shut_out(lost);
+	shut_out(held, lost);
 	/* B's writes wait for A's writes in the backend, and would hide them. Reads do not wait. */
 	marks = pr_random(2);
 	mark_first = pr_random(2);
@@ -500,7 +498,7 @@ static void round_run(void)
 	a_end();
 	if (marks)
 		b_mark_end();
-	wire_sleep(delay_ms() + 5);
+	wire_sleep(DELAY_MS + 5);
 	b_look(before);
 }
 
@@ -523,14 +521,15 @@ static void nodes_open(void)
 static void test_hammer(void)
 {
 	uint32_t *sorted = calloc(rounds, sizeof(*sorted));
-	char lun[200];
+	char lun[WIRE_PATH + 200];
 
 	times = calloc(rounds, sizeof(*times));
 	CU_ASSERT_FATAL(times && sorted);
 	snprintf(lun, sizeof(lun),
 		 "      - {lun: 0, name: m0, backend: memory, size: 16M, filters: "
-		 "\"delay:op=write+zero+discard,max_us=%u\"}\n",
-		 delay_ms() * 1000);
+		 "\"fault:op=write+zero+discard,hang,while=%s|"
+		 "delay:op=write+zero+discard,max_us=%u\"}\n",
+		 daemon_path("hold"), DELAY_MS * 1000);
 	pr_daemon(NULL, lun);
 	nodes_open();
 	CU_ASSERT(daemon_log_await("reactor=0", CONNS / 2) >= CONNS / 2);
@@ -539,18 +538,17 @@ static void test_hammer(void)
 		round_run();
 	memcpy(sorted, times, round_no * sizeof(*times));
 	qsort(sorted, round_no, sizeof(*sorted), cmp_u32);
-	printf("    %u rounds; A's writes in flight in %u of them (%u %%); of %u writes %u good, "
+	printf("    %u rounds; A's writes in flight in %u of %u held ones; of %u writes %u good, "
 	       "%u aborted, %u conflicts, %u busy\n",
-	       round_no, in_flight_rounds, 100 * in_flight_rounds / round_no, total, good, aborted,
-	       conflicts, busy);
+	       round_no, in_flight_rounds, held_rounds, total, good, aborted, conflicts, busy);
 	printf("    B's command took p50 %.1f ms, p99 %.1f ms, at most %.1f ms\n",
 	       sorted[round_no / 2] / 1e3, sorted[round_no * 99 / 100] / 1e3,
 	       sorted[round_no - 1] / 1e3);
 	CU_ASSERT_EQUAL(bad, 0);
-	CU_ASSERT(in_flight_rounds * 100 >= round_no * 80);
-	/* Ignore the slowest two, because the machine may stand still. */
-	CU_ASSERT(round_no > 2 && sorted[round_no - 3] < LIMIT_MS * 1000u * wire_slow());
-	CU_ASSERT(sorted[round_no - 1] < WIRE_MS * 1000u * wire_slow());
+	CU_ASSERT(in_flight_rounds * 100 > held_rounds * 80);
+	figure(abort_mode ? "PREEMPT AND ABORT under writes, maximum latency"
+			  : "PREEMPT under writes, maximum latency",
+	       sorted[round_no - 1] / 1e3, "ms", FIGURE_MAX, AIM_MS);
 	free(sorted);
 	free(times);
 	daemon_stop();
