@@ -6,8 +6,8 @@
 #	calls-DRIVER	system calls, counted by strace, with each driver
 #	copied		bytes that the daemon copies itself in pieces of 256 bytes or more (copies.c)
 #
-# Each row runs once before it counts, so that pools and pages are there. The figures also depend on how many commands the target
-# finds in its socket at a time. So a figure that is too high is measured up to twice more, and the lowest one counts.
+# Each row runs once before it counts, so that pools and pages are there. The number of system calls depends on how many commands the
+# target finds in its socket at a time, and so on the machine: `check` reports it as a figure, and judges the other two.
 
 # name | figures that are steady enough to compare | LUN | registrants | commands | options
 cost_rows="read-4k-qd1|instructions copied calls-epoll calls-io_uring|0|0|2000|-r100
@@ -66,7 +66,7 @@ count_calls() {
 	rm -f "$work/strace"
 	strace -f -c -o "$work/strace" -p ${pid[$1]} 2>"$work/strace.err" &
 	s=$!
-	for ((i = 0; i < 50; i++)); do
+	for ((i = 0; i < start_patience; i++)); do
 		grep -qs attached "$work/strace.err" && break
 		sleep 0.05
 	done
@@ -117,22 +117,20 @@ cost_judge() {
 		}' "$cost_baseline" 2>/dev/null || echo "new -"	# there is no baseline
 }
 
-# Measures a figure up to three times. Prints a line for the table and appends one for the JSON.
+# Measures a figure. Prints a line for the table and appends one for the JSON.
 cost_figure() {		# cost_figure WHAT ROW COUNTER NAME LUN COMMANDS OPTIONS
-	local what=$1 row=$2 i x best= verdict base
+	local what=$1 row=$2 x verdict base
 	shift 2
-	for i in 1 2 3; do
-		x=$("$@")
-		[ -n "$x" ] || { fail "cost: $row: no $what"; return; }
-		[ -z "$best" ] || awk "BEGIN { exit !($x < $best) }" && best=$x
-		read -r verdict base <<<"$(cost_judge $row $what $best)"
-		[ -n "$other_toolchain" ] && [ $what = instructions ] && verdict=unjudged
-		[ $verdict = worse ] || break
-	done
-	printf '%-34s %-16s %12s %12s  %s\n' $row $what $best "$base" $verdict
-	printf '{"row": "%s", "what": "%s", "per_io": %s}\n' $row $what $best >>"$work/cost"
-	if [ $mode = check ] && [ $verdict = worse ]; then
-		fail "cost: $row: $what per I/O: $best, baseline $base (at most 3 % more)"
+	x=$("$@")
+	[ -n "$x" ] || { fail "cost: $row: no $what"; return; }
+	read -r verdict base <<<"$(cost_judge $row $what $x)"
+	[ -n "$other_toolchain" ] && [ $what = instructions ] && verdict=unjudged
+	printf '%-34s %-16s %12s %12s  %s\n' $row $what $x "$base" $verdict
+	printf '{"row": "%s", "what": "%s", "per_io": %s}\n' $row $what $x >>"$work/cost"
+	if [[ $what = calls-* && $verdict != new ]]; then
+		figure "$row, system calls with ${what#calls-}" $x "per I/O" max "$(awk -v b=$base 'BEGIN { print (b > 1 / 3 ? b * 1.03 : b + 0.01) }')"
+	elif [ $mode = check ] && [ $verdict = worse ]; then
+		fail "cost: $row: $what per I/O: $x, baseline $base (at most 3 % more)"
 		cost_bad=1
 	elif [ $mode = check ] && [ $verdict = new ]; then
 		fail "cost: $row: $what per I/O has no baseline (tests/bench/run.sh baseline)"

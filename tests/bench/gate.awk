@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-# Reads the lines of gate() in pr.sh. Fails, and prints the figures, if an I/O with registrants costs more than `limit` times the CPU time
-# of one without, or if there are not `states` pairs of a load and a number of registrants.
+# Reads the lines of gate() in pr.sh. Appends to -v figures=FILE, as tests/figure.sh does, the CPU time of an I/O with registrants over
+# that of one without, with the aim `aim`. Fails if there are not `states` pairs of a load and a number of registrants.
 #
-# The core of a virtual machine becomes faster and slower from second to second, by as much as the limit. So each figure is compared with
-# the one without registrants of the same turn, and most turns decide.
+# The core of a virtual machine becomes faster and slower from second to second. So each figure is compared with the one without
+# registrants of the same turn, and the median of the turns counts.
 
 /^label=gate-/ {
 	split($1, label, "[=/]")
@@ -17,18 +17,13 @@ END {
 		found++
 		base = state
 		sub(/-[0-9]+$/, "-0", base)
-		within = 0
-		figures = ""
 		for (i = 1; i <= turns[state]; i++) {
-			within += cpu[base, i] > 0 && cpu[state, i] <= limit * cpu[base, i]
-			figures = figures " " cpu[state, i] "/" cpu[base, i]
+			x = cpu[base, i] > 0 ? cpu[state, i] / cpu[base, i] : 1
+			for (j = i - 1; j >= 1 && ratio[j] > x; j--)
+				ratio[j + 1] = ratio[j]
+			ratio[j + 1] = x
 		}
-		if (2 * within <= turns[state]) {
-			printf "%s, us with/without:%s; ", state, figures
-			bad = 1
-		}
+		printf "CPU time of an I/O with up to 256 registrants\t%.2f\tx none\tmax\t%g\n", ratio[int((turns[state] + 1) / 2)], aim >> figures
 	}
-	if (found != states)
-		printf "%d of %d states were measured", found, states
-	exit bad || found != states
+	exit found != states
 }

@@ -18,7 +18,7 @@ static struct {
 	long pid;
 	bool json, fill, idle, abrupt;
 	const char *label;
-} run = { .seconds = 1, .warmup = 0.2, .patience = 10, .label = "hf-bench" };
+} run = { .seconds = 1, .warmup = 0.2, .patience = 60, .label = "hf-bench" };
 
 static struct {
 	double seconds, target_us, gen_us, runs, fair;
@@ -58,7 +58,7 @@ static const char usage_text[] =
 	"                     it sends no others\n"
 	"  --no-logout        close the connections without a logout\n"
 	"  --short-sends      a system call sends no further PDU once it has 256 KiB\n"
-	"  --patience SECONDS how long to wait for the last answers (10)\n"
+	"  --patience SECONDS how long to wait for the last answers (60)\n"
 	"  --seed N  --initiator IQN  --label TEXT  --json\n";
 
 __attribute__((noreturn)) static void usage(const char *what)
@@ -623,11 +623,9 @@ static int load_run(struct session *all)
 	uint64_t now = now_ns(), begin = now + (uint64_t)(run.warmup * 1e9);
 	uint64_t end = begin + (uint64_t)(run.seconds * 1e9),
 		 give_up = end + (uint64_t)(run.patience * 1e9);
-	bool measuring = false;
+	bool measuring = false, timed_out;
 	struct marks m;
 
-	signal(SIGINT, end_asked);
-	signal(SIGTERM, end_asked);
 	if (run.warmup == 0) { /* measure from the first command on */
 		measuring = true;
 		if (!measure_begin(all, &m))
@@ -654,11 +652,14 @@ static int load_run(struct session *all)
 			if (!measure_begin(all, &m))
 				return 1;
 		}
-		if (ended && end > now) {
+		if (ended && end > now)
 			end = now;
-			give_up = end + (uint64_t)(run.patience * 1e9);
-		}
-		if (!st.stopping && (now >= end || !g.count) && (now >= end || !all_busy(all))) {
+		if ((ended || !g.count) && give_up > now + (uint64_t)(run.patience * 1e9))
+			give_up = now + (uint64_t)(run.patience * 1e9);
+		/* If the machine stood still for the whole time, go on until there is a result. */
+		timed_out = now >= end && measuring &&
+			    (!g.qd || st.reads + st.writes + st.shut_out + st.aborted);
+		if (!st.stopping && (timed_out || (!g.count && !all_busy(all)))) {
 			if (!measuring || !measure_end(all, &m))
 				return 1;
 			st.stopping = true;
@@ -722,6 +723,8 @@ int main(int argc, char **argv)
 		((uint64_t *)(void *)st.pattern)[i] = i * 0x9e3779b97f4a7c15u;
 	if (run.idle)
 		return idle_run();
+	signal(SIGINT, end_asked);
+	signal(SIGTERM, end_asked);
 	all = sessions_open();
 	if (!all)
 		return 2;

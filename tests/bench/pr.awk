@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# Reads the lines of hf-pr and of the loads. Prints a table in milliseconds and writes JSON to -v json=FILE.
+# Reads the lines of hf-pr and of the loads. Prints a table in milliseconds and writes JSON to -v json=FILE. Appends
+# lines as tests/figure.sh does to -v figures=FILE. Fails if there is no PR command.
 
 {
 	delete v
@@ -14,8 +15,8 @@
 !("command" in v) {
 	printf "%-22s %-20s %d IOPS, %.0f MB/s; commands aborted %d, refused %d\n\n", load, "the load", v["iops"], v["mbs"], v["aborted"],
 		v["shut_out"]
-	if (load ~ /r2t/ && v["aborted"] < aborts)
-		print "BAD: too few commands were aborted"
+	if (load ~ /r2t/)
+		printf "PR commands beside %s, aborted writes\t%d\twrites\tmin\t%d\n", load, v["aborted"], aborts >> figures
 	json_line(sprintf("\"load\": \"%s\", \"iops\": %d, \"mbs\": %.1f, \"aborted\": %d, \"shut_out\": %d", load, v["iops"],
 		v["mbs"], v["aborted"], v["shut_out"]))
 	aborts = 0
@@ -27,8 +28,10 @@
 		printf "%-22s %-20s %6s %9s %9s %9s  %s\n", "load", "PR command", "n", "p50 ms", "p99 ms", "max ms", "within 100 ms"
 	printf "%-22s %-20s %6d %9.2f %9.2f %9.2f  %s\n", load, v["command"], v["n"], v["p50"] / 1e3, v["p99"] / 1e3, v["max"] / 1e3,
 		v["max"] <= 1e5 ? "all" : v["p99"] <= 1e5 ? "all but " v["late"] : "NO, " v["late"] " took longer"
-	if (v["command"] == "all" && (v["p99"] > 3e5 || v["max"] > 2e6))
-		print "BAD: too slow (limits: p99 300 ms, max 2 s)"
+	if (v["command"] == "all") {
+		printf "PR commands under load, p99 latency\t%g\tms\tmax\t300\n", v["p99"] / 1e3 >> figures
+		printf "PR commands under load, maximum latency\t%g\tms\tmax\t2000\n", v["max"] / 1e3 >> figures
+	}
 	if (v["command"] == "PREEMPT_AND_ABORT")
 		aborts = v["n"]
 	lines++
@@ -41,7 +44,6 @@ function json_line(s) {
 }
 
 END {
-	if (!lines)
-		print "BAD: no PR command was measured"
 	print "\n]" > json
+	exit !lines
 }

@@ -4,7 +4,7 @@
 # and the tables show medians. tests/bench/README.md explains the columns.
 #
 #	run.sh [bench]		the whole table (about 11 minutes); also written to $B/bench.json and $B/bench.svg
-#	run.sh check [smoke|pr|witness|cost]...	test for `make check` (about 2 minutes): data verification with the generator, the floor and
+#	run.sh check [smoke|pr|witness|cost]...	test for `make check-rest` (about 2 minutes): data verification with the generator, the floor and
 #				the targets, and short tables; the last line is "N passed, N failed, N skipped"
 #	run.sh syscalls		system calls per I/O of each target, counted by strace
 #	run.sh pr		cost of reservations: CPU time per I/O, and PR commands under load; also $B/pr.json
@@ -49,6 +49,7 @@ case ${BENCH_UNSHARED:-} in *-n)
 esac
 top=$(cd "$(dirname "$0")/../.." && pwd)
 B=${B:-build}
+. "$top/tests/figure.sh"
 case $B in /*) ;; *) B=$top/$B ;; esac
 mode=${1:-bench}
 [ "${BENCH_SECONDS:-}" = 1 ] && [ $# = 0 ] && mode=check
@@ -153,7 +154,7 @@ else
 fi
 
 # until_line FILE PATTERN PID: waits until a server has printed that it is ready, for start_patience * 50 ms
-start_patience=300
+start_patience=1200
 until_line() {
 	local i
 	for ((i = 0; i < start_patience; i++)); do
@@ -291,8 +292,9 @@ tgtd_up() {
 	$pin_target tgtd -f -C $port --iscsi portal=127.0.0.1:$1 >"$work/tgtd" 2>&1 &
 	p=$!
 	pids="$pids $p"
-	for ((i = 0; i < 50; i++)); do
+	for ((i = 0; i < start_patience; i++)); do
 		$adm --op new --mode target --tid 1 -T $iqn 2>/dev/null && break
+		kill -0 $p 2>/dev/null || return 1
 		sleep 0.1
 	done
 	$adm --op new --mode logicalunit --tid 1 --lun 1 -b "$shm/tgt.img" --bstype rdwr &&
@@ -364,7 +366,7 @@ istgt_up() {
 	$pin_target istgt -q -D -c "$dir/istgt.conf" >"$dir/log" 2>&1 &
 	p=$!
 	pids="$pids $p"
-	start_patience=100 until_port $1 $p || return 1
+	until_port $1 $p || return 1
 	names="$names istgt"
 	pid[istgt]=$p
 	args[istgt]="-p $1 -t $iqn -l 0 --no-logout"
@@ -429,25 +431,17 @@ fill() {		# fill TARGET OPTIONS
 	timeout 120 $pin_generator "$tools/hf-bench" ${args[$t]} -F -T 100 "$@" >/dev/null || fail "$t: fill $*"
 }
 
-# one ROW TARGET OPTIONS: measures a row and appends the result to $work/results. If no command ended, the generator did not get its
-# core, so the run is repeated up to twice.
+# one ROW TARGET OPTIONS: measures a row and appends the result to $work/results.
 one() {
-	local row=$1 t=$2 w=0.2 rc try
+	local row=$1 t=$2 w=0.2 rc
 	shift 2
 	[ $t = device ] && { device_one $row/$t "$@"; return; }
 	media_warm $row $t
 	case $* in *--ddigest*) [ $t = tgtd ] && tgtd_digest CRC32C ;; esac
 	spdk_turn $t CONT
-	for try in 1 2 3; do
-		timeout $((${seconds%.*} + ${login_patience:-30})) $pin_generator "$tools/hf-bench" --label "$row/$t" ${args[$t]} -P ${pid[$t]} \
-			-T $seconds -w $w "$@" ${BENCH_EXTRA:-} >"$work/measured"
-		rc=$?
-		grep -q ' ios=0 ' "$work/measured" || break
-		echo "bench: $row on $t: no command ended in run $try of 3"
-		: >"$work/measured"
-		rc=1
-	done
-	cat "$work/measured" >>"$work/results"
+	timeout $((${seconds%.*} + ${login_patience:-120})) $pin_generator "$tools/hf-bench" --label "$row/$t" ${args[$t]} -P ${pid[$t]} \
+		-T $seconds -w $w "$@" ${BENCH_EXTRA:-} >>"$work/results"
+	rc=$?
 	spdk_turn $t STOP
 	case $* in *--ddigest*) [ $t = tgtd ] && tgtd_digest None ;; esac
 	return $rc
@@ -473,7 +467,7 @@ verify() {
 	local what=$1 t=$2
 	shift 2
 	spdk_turn $t CONT
-	if timeout 40 $pin_generator "$tools/hf-bench" ${args[$t]} -V -w 0 -T $seconds "$@" >"$work/verify" 2>&1; then
+	if timeout 120 $pin_generator "$tools/hf-bench" ${args[$t]} -V -w 0 -T $seconds "$@" >"$work/verify" 2>&1; then
 		pass
 	else
 		fail "verify, $what, on $t:"
@@ -492,7 +486,7 @@ selftest() {
 	wait $p 2>/dev/null
 	for fault in data status itt short opcode twice lost; do
 		start_floor $((port + 11)) -m 64 -s -x $fault:500 || { fail "floor -x $fault does not start"; continue; }
-		timeout 20 $pin_generator "$tools/hf-bench" ${args[self]} -V -r70 -q16 -n4 -w 0 -T 0.3 --patience 0.5 >"$work/self" 2>&1
+		timeout 120 $pin_generator "$tools/hf-bench" ${args[self]} -V -r70 -q16 -n4 -w 0 -c 20000 -T 60 --patience 0.5 >"$work/self" 2>&1
 		case $? in
 		1 | 3) pass ;;
 		*) fail "the generator does not notice wrong answers ($fault)" ;;

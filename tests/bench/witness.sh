@@ -103,8 +103,8 @@ witness_cell() {	# witness_cell LOAD LUN OPTIONS PLACE VARIANT
 	fi
 	local target=${own[$v]}
 	[ $place = own ] || target=${same[$v]}
-	timeout $((${seconds%.*} + 60)) $pin_generator $first "$tools/hf-bench" $target --initiator iqn.2026-11.com.example:probe \
-		$carry -T $seconds -w 0.3 --patience 30 --label $row/$place/$v >"$work/cell"
+	timeout $((${seconds%.*} + 120)) $pin_generator $first "$tools/hf-bench" $target --initiator iqn.2026-11.com.example:probe \
+		$carry -T $seconds -w 0.3 --label $row/$place/$v >"$work/cell"
 	local rc=$?
 	# The load on the probe's session is only a part of the whole load, so leave its figures out.
 	sed "s|^\(label=[^ ]*\) ios=.*|\1 part=1|" "$work/cell" >>"$work/results"
@@ -144,23 +144,22 @@ witness() {
 	witness_table "$B/witness.json" "*"
 }
 
-# Judges the table of witness_check.
-witness_quick() {
-	awk -F'[:,]' '/"command": "all"/ {
-			alone = !/"session": "same"/
-			for (i = 1; i < NF; i++) {
-				if ($i ~ /p50_to_idle/ && alone && $(i + 1) > 15) bad = 1
-				if ($i ~ /p50_us/ && !alone && $(i + 1) > 2000000) bad = 1
-				if ($i ~ /p99_us/ && alone && $(i + 1) > 150000) bad = 1
-			}
-			n++
-		}
-		END { exit bad || n != 9 }' "$work/witness.json"
+# Reports the figures of the table of witness_check.
+witness_figures() {
+	local session p50 p99 ratio
+	jq -r '.[] | select(.command == "all") | "\(.session) \(.p50_us / 1000) \(.p99_us / 1000) \(.p50_to_idle)"' "$work/witness.json" |
+		while read -r session p50 p99 ratio; do
+			if [ "$session" = same ]; then
+				figure "witness on a session that also carries the load, median latency" "$p50" ms max 2000
+			else
+				figure "witness beside a saturated LUN, median latency" "$ratio" "x idle" max 15
+				figure "witness beside a saturated LUN, p99 latency" "$p99" ms max 150
+			fi
+		done
 }
 
-# The short test for `make check`, with less than a second for each combination. With witness.lane on, a session of the probe's own needs a few
-# times the idle time under load; without it, hundreds of times as long. On the shared session the test only demands an answer within 2 s.
-# There are three tries, because a busy machine is sometimes slow. A witness that has to wait for the load is slow each time.
+# The short table, with less than a second for each combination. With witness.lane on, a session of the probe's own needs a few times the
+# idle time under load; without it, hundreds of times as long.
 witness_check() {
 	local seconds=0.7 repeat=1
 	if ! config_knows "witness: {lane: off}"; then
@@ -168,9 +167,7 @@ witness_check() {
 		return
 	fi
 	witness_holdfast lane-on $((port + 1)) "witness: {lane: on}" || return
-	for _ in 1 2 3; do
-		witness_table "$work/witness.json" "@(idle|*256k-memory)" | awk '$4 == "command" || $4 == "all"'
-		witness_quick && pass && return
-	done
-	fail "the witness answers too slowly under load"
+	witness_table "$work/witness.json" "@(idle|*256k-memory)" > "$work/table"
+	awk '$4 == "command" || $4 == "all"' "$work/table"
+	witness_figures
 }
