@@ -135,23 +135,40 @@ pr-mutants: $(MUTANTS)
 # As many compilers as there are processors, unless `make -jN` says how many.
 JOBS = $(if $(filter -j%,$(MAKEFLAGS)),,-j$(shell nproc))
 
-check: test-deps
-	@$(MAKE) --no-print-directory $(JOBS) check-build
-	@B=$(B) tests/check.sh --build $(PART)
+# The shards of tests/jobs.txt. ONLY="JOB...": only these jobs, by name or pattern.
+CHECK_SHARDS := quick san ceph rest kernels
+RUN_JOBS = set -f; $(PYTHON) tests/check.py --build $(B) $(1) $(ONLY)
+PYTHON := $(firstword $(wildcard /usr/bin/python3) python3)
+# A second make, because pkg-config answers differently once the packages are there.
+BUILD_FOR_TESTS = $(MAKE) --no-print-directory $(JOBS) WERROR=1
 
-# The other builds are made while the first tests run (tests/check.sh).
-check-build: all units rbd-tests bench-tools tools daemon-tests pr-tests pr-mutants
-build-sim: sims
-build-asan:
-	@$(MAKE) --no-print-directory $(JOBS) CC=clang SAN=address,undefined B=$(B)-asan all units fuzzers tools daemon-tests pr-tests \
-		$(B)-asan/tests/sim/sim
-build-tsan:
-	@$(MAKE) --no-print-directory $(JOBS) SAN=thread B=$(B)-tsan all units tools daemon-tests pr-tests
+check: check-quick
+$(CHECK_SHARDS:%=check-%): check-%: prepare-%
+	@$(call RUN_JOBS,--shard $*)
+check-all:
+	@for shard in $(CHECK_SHARDS); do $(MAKE) --no-print-directory prepare-$$shard || exit; done
+	@$(call RUN_JOBS)
 
-asan: build-asan
-	@B=$(B) tests/check.sh asan fuzz daemon-asan pr-asan
-tsan: build-tsan
-	@B=$(B) tests/check.sh tsan race daemon-tsan pr-tsan
+# The packages and programs that the jobs of a shard need.
+prepare-quick: test-deps
+	@$(BUILD_FOR_TESTS) all units bench-tools tools daemon-tests pr-tests pr-mutants sims
+prepare-san:
+	@.ci/deps build test san
+	@$(BUILD_FOR_TESTS) CC=clang SAN=address,undefined B=$(B)-asan all units fuzzers tools daemon-tests pr-tests $(B)-asan/tests/sim/sim
+	@$(BUILD_FOR_TESTS) SAN=thread B=$(B)-tsan all units tools daemon-tests pr-tests
+prepare-ceph:
+	@.ci/deps build test san ceph
+	@$(BUILD_FOR_TESTS) all rbd-tests bench-tools tools
+	@$(BUILD_FOR_TESTS) CC=clang SAN=address,undefined B=$(B)-asan all
+prepare-rest:
+	@.ci/deps build deb test rest
+	@$(BUILD_FOR_TESTS) all bench-tools tools pr-tests
+prepare-kernels:
+	@.ci/deps build test ceph kernels
+	@$(BUILD_FOR_TESTS) all bench-tools tools pr-tests pr-mutants
+
+asan tsan: prepare-san
+	@$(call RUN_JOBS,--shard san $@)
 
 # make fuzz T=60: each fuzzer for so many seconds
 T ?= 60
@@ -168,17 +185,21 @@ mutate:
 # Line coverage of the pure core by the unit tests.
 cover:
 	@$(MAKE) --no-print-directory CC=gcc CFLAGS='-O0 -g --coverage' B=$(B)-cover units
-	@tests/unit/run.sh $(B)-cover | tail -n 1
+	@$(PYTHON) tests/check.py --build $(B)-cover unit | tail -n 1
 	@tests/cover.sh $(B)-cover
 
 bench: all bench-tools
 	@B=$(B) tests/bench/run.sh
 	@B=$(B) tests/bench/rbd.sh
+	@$(MAKE) --no-print-directory bench-latency
+bench-latency:
+	@for shard in quick ceph rest kernels; do $(MAKE) --no-print-directory prepare-$$shard || exit; done
+	@$(call RUN_JOBS,--figures)
 bench-witness: all bench-tools
 	@B=$(B) tests/bench/run.sh witness
 
-cluster: all tools bench-tools pr-tests pr-mutants
+cluster: prepare-kernels
 	@HF_BUILD=$(B) tests/cluster/run.sh
 
-.PHONY: sim sims units rbd-tests fuzzers bench-tools tools daemon-tests pr-tests pr-mutants check check-build build-sim build-asan \
-	build-tsan asan tsan fuzz cover bench bench-witness cluster
+.PHONY: sim sims units rbd-tests fuzzers bench-tools tools daemon-tests pr-tests pr-mutants check check-all \
+	$(CHECK_SHARDS:%=check-%) $(CHECK_SHARDS:%=prepare-%) asan tsan fuzz cover bench bench-latency bench-witness cluster

@@ -1,0 +1,116 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Tests of the runner (check.py), of its table and of the table of figures."""
+import os
+import re
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+import check
+import figures
+
+PASS = "echo '2 passed, 0 failed, 0 skipped'"
+
+
+class Runner(unittest.TestCase):
+    def setUp(self):
+        self.dir = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def run_table(self, lines, *args, ci=""):
+        (self.dir / "jobs").write_text("\n".join(lines).replace("DIR", str(self.dir)) + "\n")
+        done = subprocess.run([sys.executable, check.__file__, "--table", self.dir / "jobs", "--build", self.dir, *args],
+                              env=os.environ | {"CI": ci}, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        return done.returncode, done.stdout.splitlines()
+
+    def test_each_way_to_fail_counts(self):
+        for command, last in [
+            ("echo '1 passed, 3 failed, 0 skipped'", "3 passed, 3 failed, 0 skipped"),
+            (PASS + "; exit 1", "4 passed, 1 failed, 0 skipped"),
+            (PASS + "; kill -SEGV $$", "4 passed, 1 failed, 0 skipped"),
+            ("true", "2 passed, 1 failed, 0 skipped"),
+            ("echo '0 passed, 0 failed, 0 skipped'", "2 passed, 1 failed, 0 skipped"),
+            ("echo '    | 1 passed, 0 failed, 0 skipped'", "2 passed, 1 failed, 0 skipped"),
+        ]:
+            with self.subTest(command):
+                status, out = self.run_table([f"quick bad plain 1 {command}", f"quick good plain 1 {PASS}"])
+                self.assertEqual((status, out[-1]), (1, last))
+                self.assertTrue(any(line.startswith("failed: bad: ") for line in out))
+
+    def test_a_failed_job_runs_once(self):
+        self.run_table(["quick a plain 1 echo >> DIR/runs; false"])
+        self.assertEqual((self.dir / "runs").read_text(), "\n")
+
+    def test_a_skip_fails_in_ci(self):
+        table = ["quick a plain 1 echo 'SKIP no disk'; echo '1 passed, 0 failed, 1 skipped'"]
+        for ci, want in [("", (0, "1 passed, 0 failed, 1 skipped")), ("true", (1, "1 passed, 1 failed, 0 skipped"))]:
+            status, out = self.run_table(table, ci=ci)
+            self.assertEqual((status, out[-1]), want)
+            self.assertIn("    | SKIP no disk", out)
+
+    def test_expected_has_its_own_line(self):
+        status, out = self.run_table([f"quick a plain 1 echo 7 expected; {PASS}"], ci="true")
+        self.assertEqual((status, out[-2][:11], out[-1]), (0, "7 expected:", "2 passed, 0 failed, 0 skipped"))
+
+    def test_a_hang_fails(self):
+        status, out = self.run_table([f"quick a plain 1 trap 'exit 0' TERM; {PASS}; sleep 600 & wait"], "--hang-seconds", "0.2")
+        self.assertEqual(status, 1)
+        self.assertTrue(any(line.startswith("failed: a: stopped after") for line in out))
+
+    def test_jobs_run_together_but_one_alone(self):
+        meet = "touch DIR/{}; until [ -e DIR/a -a -e DIR/b ]; do sleep 0.01; done; sleep 0.1; touch DIR/{}.done"
+        status, out = self.run_table([
+            f"quick {{a,b}} plain 1 {meet}; {PASS}",
+            f"quick alone plain all [ -e DIR/a.done -a -e DIR/b.done ] && sleep 0.1 && touch DIR/alone && {PASS}",
+            f"quick last plain 1 [ -e DIR/alone ] && {PASS}",
+        ], "--slots", "8", "--hang-seconds", "120")
+        self.assertEqual((status, out[-1]), (0, "8 passed, 0 failed, 0 skipped"))
+
+    def test_selection(self):
+        table = [f"quick,kernels x/{{a,b}} plain 1 {PASS}", f"san xy asan 1 [ $B = DIR-asan ] && {PASS}"]
+        for args, passed in [((), 6), (("--shard", "san"), 2), (("--shard", "kernels"), 4), (("x",), 4), (("*/b", "xy"), 4)]:
+            self.assertEqual(self.run_table(table, *args)[1][-1], f"{passed} passed, 0 failed, 0 skipped")
+        status, out = self.run_table(table, "--shard", "quick", "xy")
+        self.assertEqual(status, 2)
+        self.assertIn("no job of quick matches xy", out[-1])
+
+    def test_a_wrong_table_names_its_line(self):
+        for line in ["quick a plain 1", "fast a plain 1 true", "quick a msan 1 true", "quick a plain x true", "online a plain 1 true",
+                     "quick {tests/none_*.c} plain 1 true"]:
+            status, out = self.run_table(["# a comment", line])
+            self.assertEqual(status, 2, line)
+            self.assertIn("jobs:2: ", out[-1])
+
+    def test_a_missed_aim_is_reported_and_no_failure(self):
+        status, out = self.run_table([f"quick,figures a plain 1 . tests/figure.sh; figure 'a pause' 7 ms max 5; {PASS}",
+                                      "quick b plain 1 false"], "--figures")
+        self.assertEqual((status, out[-3].split(), out[-2]), (0, "a pause 7 ms <= 5 1 MISSED".split(), "0 aims met, 1 missed"))
+
+
+class Figures(unittest.TestCase):
+    def test_the_worst_sample_counts(self):
+        rows = figures.table("t\t3\ts\tmax\t5\nt\t5\ts\tmax\t5\nr\t9\tIOPS\tmin\t10\nr\t20\tIOPS\tmin\t10\n").splitlines()
+        self.assertEqual([row.split() for row in rows[1:3]], ["t 5 s <= 5 2 met".split(), "r 9 IOPS >= 10 2 MISSED".split()])
+
+    def test_a_line_without_a_value(self):
+        self.assertRaisesRegex(ValueError, "expected NAME", figures.table, "t\t\ts\tmax\t5\n")
+
+
+class Table(unittest.TestCase):
+    def test_no_test_is_left_out(self):
+        commands = " ".join(job.command for job in check.read_jobs() if job.shards)
+        scripts = [*check.TOP.glob("tests/**/run.sh"), *check.TOP.glob("tests/daemon/*.sh"), *check.TOP.glob("tests/pr/*.c")]
+        libraries = ("tests/daemon/cli_lib.sh", "tests/pr/prcmd")
+        names = [str(path.relative_to(check.TOP)).removesuffix(".c") for path in scripts]
+        self.assertEqual([name for name in names if name not in commands and name not in libraries], [])
+        scenarios = [path.stem for path in check.TOP.glob("tests/cluster/*.sh") if os.access(path, os.X_OK) and path.stem != "run"]
+        self.assertEqual(set(scenarios), set(re.findall(r"ONLY=(\S+) tests/cluster/run.sh", commands)))
+
+
+if __name__ == "__main__":
+    result = unittest.main(exit=False).result
+    failed = len(result.failures) + len(result.errors)
+    print(f"{max(result.testsRun - failed, 0)} passed, {failed} failed, 0 skipped")
+    sys.exit(bool(failed))
