@@ -106,7 +106,7 @@ class Search:
 
     def limits(self, job: Any, factor: int = 1) -> Limits:
         baseline = self.results.jobs[job.name].baseline
-        return Limits(factor * (3 * baseline.wall + self.hang_seconds), 3 * baseline.cpu + 2, not baseline.prints_failures)
+        return Limits(factor * (3 * baseline.wall + self.hang_seconds), 2 * baseline.cpu + 2, not baseline.prints_failures)
 
     def single(self, name: str) -> None:
         """Most mutants are caught by a cheap job that infects few others, or that is named after their file."""
