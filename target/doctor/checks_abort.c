@@ -14,6 +14,8 @@ enum {
 	WE_RO = 5,
 	VICTIMS = 4,
 	STREAM = 16,
+	R2T_BYTES = 48,
+	R2T_SHARE = 5, /* the R2Ts may take this part of the time limit */
 	ARRIVE_MS = 60,
 	END_MS = 2000,
 	LATE_MS = 300,
@@ -67,6 +69,11 @@ static void victim_start(struct doctor *d, struct victim *v, unsigned count)
 
 		v->c[i] = cmd_start(v->n, &w);
 	}
+	/*
+	 * A write that arrives after a reset is rightly carried out. Its R2T proves that it has
+	 * arrived, but a target may ask for the data of one write at a time.
+	 */
+	node_wait_unread(v->n, count * R2T_BYTES, d->limit_ms / R2T_SHARE);
 	doctor_wait(d, ARRIVE_MS);
 }
 

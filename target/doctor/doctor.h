@@ -101,6 +101,8 @@ void node_drop(struct node *n);	  /* closes the connection without a logout */
  * n->targets. Returns false if there was no answer.
  */
 bool node_discover(struct node *n);
+/* Runs the event loop until the target has sent so many bytes to a paused node, or for ms. */
+void node_wait_unread(struct node *n, unsigned bytes, unsigned ms);
 /* Whether the target has closed its connection. */
 bool node_closed(struct node *n);
 

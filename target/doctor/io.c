@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <time.h>
 
 #include <iscsi/iscsi.h>
@@ -105,6 +106,16 @@ void doctor_wait(struct doctor *d, unsigned ms)
 
 		doctor_turn(d, turn < TURN_MS ? (int)turn : TURN_MS);
 	}
+}
+
+void node_wait_unread(struct node *n, unsigned bytes, unsigned ms)
+{
+	int64_t end = now_us() + (int64_t)ms * 1000;
+	int unread = 0;
+
+	while (n->ctx && !ioctl(iscsi_get_fd(n->ctx), FIONREAD, &unread) &&
+	       (unsigned)unread < bytes && !stopped(n->d) && now_us() < end)
+		doctor_turn(n->d, 1);
 }
 
 bool node_closed(struct node *n)
