@@ -3,8 +3,7 @@
 # Commands that change the configuration file: what happens to the file, whatever the daemon says and others do meanwhile.
 #
 #	tests/daemon/change.sh [BUILD]
-. "$(dirname "$0")/cli_lib.sh"
-: > "$out"
+. "$(dirname "$0")/local_lib.sh"
 A=$IQN:a
 F=$D/etc/holdfast.yaml
 
@@ -29,7 +28,8 @@ chmod 640 "$F"
 S=$D/played.sock
 python3 tests/daemon/reload.py "$S" "$F" "$D/tells" &
 daemon=$!
-soon [ -S "$S" ]
+listens() { hf reload; [ $rc = 0 ]; }
+soon listens
 
 is_text() { text | cmp -s - "$F"; }
 # Exactly these lines were added to what each test begins with.
@@ -233,16 +233,16 @@ ok "a real daemon" start "$F"
 row() { hf lun list "$1" && shows "$2"; }
 hf lun add "$IQN:many" extra path=extra.img size=32M
 ok "lun add" shows "^add +lun +extra +$IQN:many +1 "
-ok "it is served" row extra ' extra +data +32M .* ready '
+ok "it is served" soon row extra ' extra +data +32M .* ready '
 hf lun resize extra 64M
 ok "lun resize" shows '^[a-z]+ +lun +extra .* size$'
-ok "it is larger" row extra ' extra +data +64M .* ready '
+ok "it is larger" soon row extra ' extra +data +64M .* ready '
 hf lun resize extra 32M
 ok "smaller only with --force" says 1 "--force"
 ok "and how" says 1 "take it offline, shorten its file"
 truncate -s 80M "$D/state/extra.img"
 hf lun resize extra 80M
-ok "lun resize of a file that was enlarged" row extra ' extra +data +80M .* ready '
+ok "lun resize of a file that was enlarged" soon row extra ' extra +data +80M .* ready '
 cp "$F" "$D/now"
 hf lun resize many 64M
 ok "a disk that cannot grow" says 1 "keeps its size"
@@ -257,9 +257,9 @@ ok "and the file is as it was" says 1 "nothing was changed"
 ok "nobody has to correct the file" eval '! grep -q "correct the file" "$err"'
 ok "with the name and line of the file" eval '! grep -qF "/.served" "$err"'
 hf lun offline extra
-ok "lun offline" row extra ' extra .* offline '
+ok "lun offline" soon row extra ' extra .* offline '
 hf lun online extra
-ok "lun online" row extra ' extra .* ready '
+ok "lun online" soon row extra ' extra .* ready '
 ok "and the file says nothing of it" eval '! grep -q online "$F"'
 
 hosts_start
@@ -285,15 +285,15 @@ ok "and the file is as it was" cmp -s "$F" "$D/before"
 hf target add "$IQN:new" "initiators=$IQN:n1"
 ok "target add" shows "^add +target +$IQN:new "
 hf lun add "$IQN:new" first backend=memory size=16M
-ok "a disk for it" row first " first "
+ok "a disk for it" soon row first " first "
 ok "n1 may log in" told "open 2" open "$IQN:new" "$IQN:n1" 1
 hf initiator allow "$IQN:new" "$IQN:n2"
 ok "initiator allow" shows "^change +target +$IQN:new .*initiators"
 ok "n2 may log in" told "open 3" open "$IQN:new" "$IQN:n2" 1
 hf initiator deny "$IQN:new" "$IQN:n2"
 ok "initiator deny" shows "^change +target +$IQN:new .*initiators"
-hf session list
-ok "its session has ended, and the other one stays" [ "$(awk -v t="$IQN:new" '$1 == t { print $2 }' "$out")" = "$IQN:n1" ]
+only_n1() { hf session list; [ "$(awk -v t="$IQN:new" '$1 == t { print $2 }' "$out")" = "$IQN:n1" ]; }
+ok "its session has ended, and the other one stays" soon only_n1
 chmod 600 "$F"
 echo new-secret-90 | timeout 60 "$D/holdfast" --socket "$S" secret set "$IQN:new" --user node > "$out" 2> "$err"
 rc=$?
@@ -307,12 +307,12 @@ ok "a reload that would shut out a host" says 1 "1 session would end"
 ok "with the host and the reason" says 1 "$IQN:n1, because the initiator is not among those the target admits"
 cp "$D/now" "$F"
 hf lun add "$IQN:new" lost path=lost.img size=16M
+soon row lost ' lost .* ready '
 rm "$D/state/lost.img"
 ok "a file is deleted while it is served" soon row lost ' lost .* deleted '
 hf lun offline lost
 ok "it stays open, because it has the only copy" says 1 "closing it would lose its data"
-timeout 60 "$B/holdfastd" --config "$F" --check > "$out" 2> "$err"
-rc=$?
+check_config "$F"
 ok "--check says so, too, and how to save it" says 1 "cp --sparse=always /proc/$daemon/fd/"
 hf lun offline --force lost
 hf lun remove --force lost
@@ -320,12 +320,13 @@ ok "with --force it goes" shows '^remove +lun +lost '
 ok "what is said of its file is true" shows 'lost.img is left as it is'
 truncate -s 16M "$D/state/here.img"
 hf lun add "$IQN:new" moves path=here.img
+soon row moves ' moves .* ready '
 mv "$D/state/here.img" "$D/state/there.img"
 ok "a file is moved" soon row moves ' moves .* moved '
 sed -i s/here.img/there.img/ "$F"
 hf reload
 ok "its new path is no other disk" shows '^replace +lun +moves '
-ok "and it is served" row moves ' moves .* ready '
+ok "and it is served" soon row moves ' moves .* ready '
 hf lun offline moves
 hf lun remove --force moves
 
@@ -335,8 +336,7 @@ ok "target remove" shows "^remove +target +$IQN:new "
 ok "the file is as it was" cmp -s "$F" "$D/before"
 hf reload
 ok "and says what is served" shows '^nothing changes$'
-{ kill $nexus; wait $nexus; } 2> /dev/null
-nexus=
+hosts_stop
 ok "the daemon ends" finish TERM
 ok "and its log is clean" clean_log
 

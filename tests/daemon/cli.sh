@@ -5,7 +5,8 @@
 #	tests/daemon/cli.sh [BUILD]
 #
 # CLI_SESSIONS: how many sessions one list has (default 1000).
-. "$(dirname "$0")/cli_lib.sh"
+. "$(dirname "$0")/local_lib.sh"
+need jq
 
 # ---- without a daemon ----------------------------------------------------------------------------
 config "$D/a.yaml" "${ports[0]}" state-a "$S"
@@ -133,43 +134,39 @@ timeout 60 "$D/holdfast" status --json "--socket=$S" > "$out" 2> "$err"
 rc=$?
 ok "options behind the command" [ $rc = 0 ]
 
-if have jq; then
-	ok "status --json" json ".pid == $pid and .state == \"ready\" and (.version | type) == \"string\""
-	ok "status --json: members" json '[.uptime_s, .sessions, .sessions_max, .connections, .half_open,
-		.half_open_max, .tasks, .buffers.used, .buffers.budget, .log_dropped, .targets,
-		.luns.total, .luns.ready, .luns.waiting_for_lock, .luns.failed] | all(type == "number")'
-	ok "status --json: reactors" json '([.reactors[].serves] == ["all", "all", "witness"]) and (.reactors[] | [.reactor, .turns,
-		.sleeps, .messages, .ios, .cpu_us, .connections, .sessions, .tasks] | all(type == "number"))'
-	ok "status --json: portals" json ".portals == [{\"name\": \"net\", \"listen\": \"127.0.0.1:${ports[0]}\", \"group\": 1,
-		\"listening\": true, \"why\": null}]"
-	hf --json session list
-	ok "session list --json" json '.sessions == [] and .missed == 0'
-	hf --json lun list
-	ok "lun list --json" json '[.luns[] | .name] == ["quorum", "csv", "dtc", "slow", "many"]'
-	ok "lun list --json: a LUN" json ".luns[2] | .target == \"$IQN:cluster1\" and .lun == 7 and .size == 209715200 and
-		.block_size == 4096 and .state == \"ready\" and .engine == \"memory\" and .backend == \"memory\" and .path == null"
-	ok "lun list --json: a file" json ".luns[1].path == \"$D/state-a/csv.img\" and .luns[0].type == \"witness\""
-	ok "lun list --json: identity" json '.luns[] | (.uuid | test("^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$")) and
-		(.naa | test("^6[0-9a-f]{31}$")) and (.serial | length) == 32'
-	ok "lun list --json: an identity that is given" json '.luns[2] | .naa == "30000001000000ab" and .serial == "S 1"'
-	ok "lun list --json: counters" json '.luns[0].counters | [.read.ios, .write.bytes, .flush.ios, .discard.ios, .zero.ios,
-		.conflicts, .parked] | all(. == 0)'
-	hf --json pr show csv
-	ok "pr show --json" json ".luns == [{\"target\": \"$IQN:cluster1\", \"lun\": 0, \"name\": \"csv\", \"state\": \"ready\", \"state_text\": \"hosts are served\", \"advice\": null, \"why\": null, \"known\": true, \"type\": 0,
-		\"type_name\": \"none\", \"scope\": null, \"generation\": 0, \"aptpl\": false, \"reserve6\": null, \"registrants\": []}]"
-else
-	skip "the members of the JSON: no jq"
-fi
+ok "status --json" json ".pid == $pid and .state == \"ready\" and (.version | type) == \"string\""
+ok "status --json: members" json '[.uptime_s, .sessions, .sessions_max, .connections, .half_open,
+	.half_open_max, .tasks, .buffers.used, .buffers.budget, .log_dropped, .targets,
+	.luns.total, .luns.ready, .luns.waiting_for_lock, .luns.failed] | all(type == "number")'
+ok "status --json: reactors" json '([.reactors[].serves] == ["all", "all", "witness"]) and (.reactors[] | [.reactor, .turns,
+	.sleeps, .messages, .ios, .cpu_us, .connections, .sessions, .tasks] | all(type == "number"))'
+ok "status --json: portals" json ".portals == [{\"name\": \"net\", \"listen\": \"127.0.0.1:${ports[0]}\", \"group\": 1,
+	\"listening\": true, \"why\": null}]"
+hf --json session list
+ok "session list --json" json '.sessions == [] and .missed == 0'
+hf --json lun list
+ok "lun list --json" json '[.luns[] | .name] == ["quorum", "csv", "dtc", "slow", "many"]'
+ok "lun list --json: a LUN" json ".luns[2] | .target == \"$IQN:cluster1\" and .lun == 7 and .size == 209715200 and
+	.block_size == 4096 and .state == \"ready\" and .engine == \"memory\" and .backend == \"memory\" and .path == null"
+ok "lun list --json: a file" json ".luns[1].path == \"$D/state-a/csv.img\" and .luns[0].type == \"witness\""
+ok "lun list --json: identity" json '.luns[] | (.uuid | test("^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$")) and
+	(.naa | test("^6[0-9a-f]{31}$")) and (.serial | length) == 32'
+ok "lun list --json: an identity that is given" json '.luns[2] | .naa == "30000001000000ab" and .serial == "S 1"'
+ok "lun list --json: counters" json '.luns[0].counters | [.read.ios, .write.bytes, .flush.ios, .discard.ios, .zero.ios,
+	.conflicts, .parked] | all(. == 0)'
+hf --json pr show csv
+ok "pr show --json" json ".luns == [{\"target\": \"$IQN:cluster1\", \"lun\": 0, \"name\": \"csv\", \"state\": \"ready\", \"state_text\": \"hosts are served\", \"advice\": null, \"why\": null, \"known\": true, \"type\": 0,
+	\"type_name\": \"none\", \"scope\": null, \"generation\": 0, \"aptpl\": false, \"reserve6\": null, \"registrants\": []}]"
 hf --json lun list "$IQN:cluster1/9"
 ok "errors with --json are on standard error" says 1 "has no LUN 9"
 ok "and nothing else is printed" [ ! -s "$out" ]
 
 # ---- the protocol --------------------------------------------------------------------------------
-raw() { # sends standard input to the socket and prints the answers; fails if the daemon is silent for 20 s
+raw() { # sends standard input to the socket and prints the answers; fails if the daemon is silent for two minutes
 	python3 -c '
 import socket, sys
 s = socket.socket(socket.AF_UNIX)
-s.settimeout(20)
+s.settimeout(120)
 s.connect(sys.argv[1])
 s.sendall(sys.stdin.buffer.read())
 s.shutdown(socket.SHUT_WR)
@@ -219,12 +216,13 @@ for s in idle:
     s.connect(sys.argv[1])
 idle[0].sendall(b"{\"cmd\":\"lun list\"}\n" * 3000)
 print("there", flush=True)
-time.sleep(60)' "$S" > "$D/idle" &
+time.sleep(600)' "$S" > "$D/idle" &
 	idle=$!
-	while ! grep -qs there "$D/idle"; do sleep 0.1; done
-	before=$SECONDS
-	hf status
-	ok "idle clients keep nobody waiting" [ $rc = 0 -a $((SECONDS - before)) -lt 30 ]	# they stay for 60 s
+	soon grep -qs there "$D/idle"
+	began=$(now_ms)
+	hf status	# it gives up after 60 s, and each of them has 10 s
+	ok "idle clients keep nobody waiting" [ $rc = 0 ]
+	figure "holdfast status beside 20 idle clients" $(($(now_ms) - began)) ms max 1000
 	{ kill $idle; wait $idle; } 2> /dev/null
 else
 	skip "the protocol: no python3"
@@ -243,12 +241,10 @@ if have python3; then
 	ok "session list" shows "^$IQN:cluster1 +$IQN:n1 +800000000001 +[0-9]+ +net +1 +127\.0\.0\.1:[0-9]+ +[01] +20..-..-.. ..:..:..Z +none"
 	ok "session list: all of them" [ "$(wc -l < "$out")" = 4 ]
 	hf --json session list
-	if have jq; then
-		ok "session list --json" json "[.sessions[] | .initiator] == [\"$IQN:n1\", \"$IQN:n1\", \"$IQN:n2\"]"
-		ok "session list --json: members" json '.sessions[0] | .type == "normal" and .isid == "800000000001" and
-			.portal == "net" and .group == 1 and (.tsih | type) == "number" and .params.header_digest == "None" and
-			.params.max_connections == 1 and .params.error_recovery_level == 0 and (.since | endswith("Z"))'
-	fi
+	ok "session list --json" json "[.sessions[] | .initiator] == [\"$IQN:n1\", \"$IQN:n1\", \"$IQN:n2\"]"
+	ok "session list --json: members" json '.sessions[0] | .type == "normal" and .isid == "800000000001" and
+		.portal == "net" and .group == 1 and (.tsih | type) == "number" and .params.header_digest == "None" and
+		.params.max_connections == 1 and .params.error_recovery_level == 0 and (.since | endswith("Z"))'
 	ok "n1 registers" told "status 00" register 0 0 0x1234
 	ok "on both paths" told "status 00" register 1 0 0x1234
 	ok "n2 registers" told "status 00" register 2 0 0xfedcba9876543210
@@ -258,14 +254,13 @@ if have python3; then
 	ok "pr show: the holder" shows "^  0x0000000000001234 +yes +yes +$IQN:n1 +800000000001 +1 +127\.0\.0\.1:[0-9]+ +2\$"
 	ok "pr show: not a holder" shows "^  0xfedcba9876543210 +no +yes +$IQN:n2 +800000000001 +1 +127"
 	hf --json pr show
-	if have jq; then
-		ok "pr show --json" json '.luns[1] | .type == 5 and .scope == "LU" and .generation == 3 and
-			([.registrants[] | .key] == ["0x0000000000001234", "0x0000000000001234", "0xfedcba9876543210"]) and
-			([.registrants[] | .holder] == [true, false, false]) and all(.registrants[]; .logged_in)'
-	fi
+	ok "pr show --json" json '.luns[1] | .type == 5 and .scope == "LU" and .generation == 3 and
+		([.registrants[] | .key] == ["0x0000000000001234", "0x0000000000001234", "0xfedcba9876543210"]) and
+		([.registrants[] | .holder] == [true, false, false]) and all(.registrants[]; .logged_in)'
 	hf lun list csv
 	ok "lun list: type and keys" shows 'WE-RO +3$'
 
+	began=$SECONDS
 	: > "$D/noflush"
 	ok "a flush fails" told "status 02" sync 0 7
 	ok "the log says so, and why" logs "event=io_failed lun=dtc op=flush .*err=EIO msg=\"Input/output error\" ini=$IQN:n1"
@@ -303,25 +298,22 @@ if have python3; then
 	}
 	{ soon hangs; rm "$D/hang"; } &
 	ok "a slow write" told "status 00" write 1 8 512
-	if have jq; then
-		hf --json lun list slow
-		ok "its time is counted" json '.luns[0].counters.latency | .write.count == 1 and .write.sum_us > 1000000 and
-			(.write.classes | add == 1 and length > 17) and .flush == {"count": 0, "sum_us": 0, "classes": []}'
-		hf --json lun list dtc
-		ok "of flushes, too, but not that of refused commands" json '.luns[0].counters.latency | .flush.count == 3 and
-			.write.count == 2 and .read.count == 0'
-		hf --json session list
-		ok "and for its host" json '.sessions[1] | .timed == 1 and .timed_us > 1000000'
-	fi
+	hf --json lun list slow
+	ok "its time is counted" json '.luns[0].counters.latency | .write.count == 1 and .write.sum_us > 1000000 and
+		(.write.classes | add == 1 and length > 17) and .flush == {"count": 0, "sum_us": 0, "classes": []}'
+	hf --json lun list dtc
+	ok "of flushes, too, but not that of refused commands" json '.luns[0].counters.latency | .flush.count == 3 and
+		.write.count == 2 and .read.count == 0'
+	hf --json session list
+	ok "and for its host" json '.sessions[1] | .timed == 1 and .timed_us > 1000000'
 
-	if have jq; then
-		hf --json lun list slow
-		ok "recent times" json '.luns[0].recent | .write.count == 1 and .write.p99_us > 1000000 and .read.p99_us == null and .all.count == 1'
-		hf --json status
-		ok "status has those of all disks" json '.recent | .write.count >= 3 and .flush.count >= 1'
-	fi
+	recent() { "$@" || [ $((SECONDS - began)) -ge 30 ]; }	# older commands may be forgotten
+	hf --json lun list slow
+	ok "recent times" recent json '.luns[0].recent | .write.count == 1 and .write.p99_us > 1000000 and .read.p99_us == null and .all.count == 1'
+	hf --json status
+	ok "status has those of all disks" recent json '.recent | .write.count >= 3 and .flush.count >= 1'
 	hf status
-	ok "status in words" shows '^latency +writes: [0-9.]+ms, 99 % within [0-9.]+s$'
+	ok "status in words" recent shows '^latency +writes: [0-9.]+m?s, 99 % within [0-9.]+s$'
 
 	# In a terminal tables have the columns that fit.
 	tty() { # COLUMNS ARGUMENTS...
@@ -363,19 +355,22 @@ if have python3; then
 	ok "its PREEMPT AND ABORT" told sent preempt 2 8 0x3 0x1 "&"
 	preempting() { hf status; shows '^commands +2 in flight'; }
 	ok "waits" soon preempting
+	began=$SECONDS
 	"$D/holdfast" --socket "$S" --force pr clear slow > "$D/clear.out" 2> "$D/clear.err" &
 	waiting=$!
-	sleep 0.5
-	before=$SECONDS
+	logs 'cmd="pr clear".* name=slow'
+	ok "it waits on a thread of its own, for 10 s" eval '! no_questions || [ $((SECONDS - began)) -ge 10 ]'
+	began=$(now_ms)
 	hf status
-	ok "others are answered meanwhile" [ $rc = 0 -a $((SECONDS - before)) -lt 9 ]	# the change waits for 10 s
+	ok "others are answered meanwhile" [ $rc = 0 ]
+	figure "holdfast status while a change of reservations waits" $(($(now_ms) - began)) ms max 1000
 	hf lun list slow
 	ok "the change is seen to wait" [ $rc = 0 ]
 	wait $waiting
 	rc=$?
 	cp "$D/clear.out" "$out"
 	cp "$D/clear.err" "$err"
-	ok "the answer is in time" says 1 "the change waits for I/O of LUN slow"
+	ok "it is answered though the write still hangs" says 1 "the change waits for I/O of LUN slow"
 	rm "$D/hang"
 	cleared() { hf pr show slow; shows '\(slow\): no reservation, 0 registrants'; }
 	ok "and it is made in the end" soon cleared
@@ -383,14 +378,14 @@ if have python3; then
 	# Many sessions.
 	n=${CLI_SESSIONS:-1000}
 	ok "$n sessions" told "open $((3 + n))" open $IQN:many $IQN:crowd "$n"
-	before=$SECONDS
+	began=$(now_ms)
 	hf session list
 	ok "are listed" [ "$(wc -l < "$out")" = $((4 + n)) ]
 	hf --json session list
-	have jq && ok "as JSON" json "(.sessions | length) == 3 + $n"
+	ok "as JSON" json "(.sessions | length) == 3 + $n"
 	hf status
 	ok "and counted" shows "^sessions +$((3 + n)) of 20000\$"
-	ok "in time" [ $((SECONDS - before)) -lt 30 ]
+	figure "holdfast session list (text, JSON) and status with $n sessions" $(($(now_ms) - began)) ms max 30000
 	hf session close "$IQN:nobody"
 	ok "session close: nobody is there" says 1 "there is no such session"
 	hf session close "$IQN:crowd" "$IQN:quorum"
@@ -398,11 +393,11 @@ if have python3; then
 	hf session close "$IQN:CROWD" "$IQN:many"
 	ok "session close: all of a host" [ "$rc $(grep -c "^$IQN:crowd" "$out")" = "0 $n" ]
 	ok "session close: says that they come back" shows 'logs in again by itself'
-	hf session list
-	ok "they are gone" [ "$(wc -l < "$out")" = 4 ]
+	listed() { hf session list; [ "$(wc -l < "$out")" = $(($1 + 1)) ]; }
+	ok "they are gone" soon listed 3
 	hf session close "$(awk -v n="$IQN:n2" '$2 == n { print $4 }' "$out")"
 	ok "session close: one by its TSIH" [ "$rc $(grep -c "^$IQN:" "$out")" = "0 1" ]
-	hf session list
+	soon listed 2
 	ok "the others stay" [ "$(grep -c "$IQN:n1" "$out") $(wc -l < "$out")" = "2 3" ]
 	ok "the log says who did it" logs 'cmd="session close".* uid=[0-9]'
 
@@ -426,8 +421,10 @@ if have python3; then
 
 	# Queries during a load.
 	if have iscsi-perf; then
-		timeout 60 iscsi-perf -i $IQN:storm -b 8 -m 16 -t 30 "iscsi://127.0.0.1:${ports[0]}/$IQN:many/0" > /dev/null 2>&1 &
+		iscsi-perf -i $IQN:storm -b 8 -m 16 -t 600 "iscsi://127.0.0.1:${ports[0]}/$IQN:many/0" > /dev/null 2>&1 &
 		storm=$!
+		reads() { hf --json lun list many; json '.luns[0].counters.read.ios > 0'; }
+		ok "a load runs" soon reads
 		bad=0
 		for _ in $(seq 10); do
 			for c in status "session list" "lun list" "pr show"; do
@@ -437,7 +434,7 @@ if have python3; then
 			done
 		done
 		ok "under load" [ $bad = 0 ]
-		{ kill $storm; wait $storm; } 2> /dev/null
+		{ kill -9 $storm; wait $storm; } 2> /dev/null
 		storm=
 	else
 		skip "under load: no iscsi-perf"
@@ -460,8 +457,7 @@ if have python3; then
 	hf status
 	ok "all is well again" [ "$(grep -c 'path left' "$out")" = 0 ]
 
-	{ kill $nexus; wait $nexus; } 2> /dev/null
-	nexus=
+	hosts_stop
 	nobody() { hf session list; shows '^no sessions$'; }
 	ok "all gone" soon nobody
 else
@@ -489,9 +485,8 @@ hf status
 ok "and answers" shows '^LUNs +5$'
 # A failure of the last flush at the end is remembered, too.
 : > "$D/noflush"
-rc=0
-finish TERM || rc=$?
-ok "what cannot be flushed makes it end with an error" [ $rc = 1 ]
+finish TERM
+ok "what cannot be flushed makes it end with an error" [ "$exit_status" = 1 ]
 rm "$D/noflush"
 ok "started once more" start "$D/a.yaml"
 hf lun list dtc

@@ -67,7 +67,9 @@ result() {
 	exit
 }
 
-hf() { timeout 90 "$D/holdfast" --socket "$S" "$@" > "$out" 2> "$err"; rc=$?; }
+# local_lib.sh replaces hf, start and finish.
+hf() { hf_once "$@"; }
+hf_once() { timeout 90 "$D/holdfast" --socket "$S" "$@" > "$out" 2> "$err"; rc=$?; }
 # Checks the exit status and standard error.
 says() { [ "$rc" = "$1" ] && grep -qF -- "$2" "$err"; }
 shows() { [ "$rc" = 0 ] && grep -qE -- "$1" "$out"; }
@@ -83,7 +85,7 @@ config() {
 state_dir: $D/$3
 control: $4
 reactors: 2
-limits: {nop_interval: 600, sessions: 20000}
+limits: {nop_interval: 3600, login_timeout: 3600, sessions: 20000}
 portals:
   - {name: net, listen: "127.0.0.1:$2", group: 1}
 targets:
@@ -101,10 +103,11 @@ targets:
       - {lun: 0, name: many, backend: memory, size: 16M}
 END
 }
-start() { # CONFIG: starts the daemon; its log is $D/log
+start() { start_daemon "$@"; }
+start_daemon() { # CONFIG [OPTION...]: starts the daemon; its log is $D/log
 	rm -f "$D/log" # the old log also contains the line "ready"
 	# Reactors do not free their pools at the end. That is no leak.
-	ASAN_OPTIONS=$ASAN_OPTIONS:detect_leaks=0 "$B/holdfastd" --config "$1" 2> "$D/log" &
+	ASAN_OPTIONS=$ASAN_OPTIONS:detect_leaks=0 "$B/holdfastd" --config "$@" 2> "$D/log" &
 	daemon=$!
 	soon ready_or_ended && kill -0 $daemon 2> /dev/null
 }
@@ -132,6 +135,11 @@ clean_log() { ! grep -aE -A 25 'Sanitizer|runtime error' "$D/log" | head -n 80 |
 hosts_start() {
 	coproc NEXUS { exec python3 tests/daemon/nexus.py "${ports[0]}"; }
 	nexus=$NEXUS_PID
+}
+# Ends it, without a logout. A daemon that stops would wait 1.5 s for these sessions.
+hosts_stop() {
+	[ -z "$nexus" ] || { kill "$nexus"; wait "$nexus"; } 2> /dev/null
+	nexus=
 }
 # Sends a line to nexus.py and sets $answer. A command that gets BUSY is sent again, up to $busy_again times.
 # $repeated counts such commands, $sent all lines.

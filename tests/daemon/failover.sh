@@ -8,19 +8,14 @@
 if [ -z "${OVER_UNSHARED:-}" ] && [ "$(id -u)" = 0 ] && unshare -mn true 2> /dev/null; then
 	OVER_UNSHARED=1 exec unshare -mn bash "$0" "$@"
 fi
-. "$(dirname "$0")/cli_lib.sh"
-PATH=$PATH:/usr/sbin:/sbin
+. "$(dirname "$0")/local_lib.sh"
 
-: > "$out"
-: > "$err"
 [ -n "${OVER_UNSHARED:-}" ] || { skip "all of it: needs root, a mount and a network namespace"; result; }
-for tool in mkfs.ext4 xfs_io ip python3; do
-	have $tool || { skip "all of it: no $tool"; result; }
-done
-ip link set lo up
-mkdir "$D/m" "$D/run"
-truncate -s 64M "$D/fs" && mkfs.ext4 -q "$D/fs" && mount -o loop "$D/fs" "$D/m" 2> "$err" ||
-	{ skip "all of it: no loop devices: $(tail -n 1 "$err")"; result; }
+need mkfs.ext4 xfs_io ip python3 jq
+have_loop_devices || { skip "all of it: no loop devices"; result; }
+media() { mkdir "$D/m" "$D/run" && truncate -s 64M "$D/fs" && mkfs.ext4 -q "$D/fs" && mount -o loop "$D/fs" "$D/m"; }
+set_up ip link set lo up
+set_up media
 
 # config FILE [MORE_KEYS]: replaces that of cli_lib.sh
 config() {
@@ -28,6 +23,7 @@ config() {
 		state_dir: $D/m/state
 		data_dir: $D/m/new
 		control: $S
+		$LIMITS
 		driver: ${WIRE_DRIVER:-auto}
 		reactors: 2
 		${2:-}
@@ -45,18 +41,13 @@ config() {
 	END
 	chmod 600 "$1"
 }
-over() { "$B/holdfastd" --config "$1" --failover "${@:2}" > "$out" 2> "$err"; rc=$?; }
+over() { timeout 60 "$B/holdfastd" --config "$1" --failover > "$out" 2> "$err"; rc=$?; }
 # refused TEXT [FILE]: the configuration is refused, with this text
 refused() {
 	over "${2:-$D/m/a.yaml}"
 	says 1 "$1"
 }
-up() {
-	rm -f "$D/log"
-	ASAN_OPTIONS=$ASAN_OPTIONS:detect_leaks=0 HOLDFAST_BOOT_ID=$1 "$B/holdfastd" --config "$D/m/a.yaml" --failover 2> "$D/log" &
-	daemon=$!
-	logs state=ready
-}
+up() { HOLDFAST_BOOT_ID=$1 start "$D/m/a.yaml" --failover; }
 hosts() {
 	hosts_start 2> "$D/hosts"
 	exec 7<&"${NEXUS[0]}" 8>&"${NEXUS[1]}"	# bash forgets them as soon as the program ends
@@ -65,7 +56,7 @@ hosts() {
 # unanswered REQUEST...: the connection is closed instead
 unanswered() {
 	echo "$*" >&8
-	! read -r -t 30 answer <&7 && grep -qE 'the target closed the connection|ConnectionReset' "$D/hosts"
+	! read -r -t 150 answer <&7 && grep -qE 'the target closed the connection|ConnectionReset' "$D/hosts"
 }
 
 # ---- what the other server would not have --------------------------------------------------------
@@ -92,10 +83,9 @@ config "$D/m/a.yaml"
 sed -i "s,path: $D/m/new/bad.img,backend: memory," "$D/m/a.yaml"
 ok "a disk in memory" refused "targets[0].luns[1].backend: memory: the other server would not have the data"
 config "$D/m/a.yaml"
-over "$D/m/a.yaml" --check
+check_config "$D/m/a.yaml" --failover
 ok "--check finds no fault with addresses that the server does not have" test $rc = 0
-"$B/holdfastd" --config "$D/m/a.yaml" --check > "$out" 2> "$err"
-rc=$?
+check_config "$D/m/a.yaml"
 ok "without --failover it does" says 1 "no interface has this address"
 
 # ---- a write cache that a host turned on before --------------------------------------------------
@@ -111,16 +101,14 @@ ok "a server that is alone starts" start "$D/alone.yaml"
 ok "a host logs in there" hosts
 cache_on
 ok "it turns the cache on" test "$answer" = "status 00"
+hosts_stop
 finish TERM
-kill "$nexus"
-wait "$nexus" 2> /dev/null
-nexus=
 
 # ---- addresses that come later -------------------------------------------------------------------
 ok "it starts" up boot-1
 hf --json status
 ok "it listens on all addresses" json '[.portals[].listening] == [true, true, true]'
-connects() { timeout 10 python3 -c 'import socket, sys; socket.create_connection((sys.argv[1], 3260), 5)' "$1" 2> "$err"; }
+connects() { python3 -c 'import socket, sys; socket.create_connection((sys.argv[1], 3260), 60)' "$1" 2> "$err"; }
 fails() { ! "$@"; }
 ok "nobody reaches an address that is not there" fails connects 192.0.2.1
 ip addr add 192.0.2.1/32 dev lo

@@ -3,12 +3,12 @@
 # Who may do what: hosts with secrets of their own, which see some LUNs, under other numbers, or may only read.
 #
 #	tests/daemon/hosts.sh [BUILD]
-. "$(dirname "$0")/cli_lib.sh"
-: > "$out"
+. "$(dirname "$0")/local_lib.sh"
 
 cat > "$D/a.yaml" <<END
 state_dir: $D/state
 control: $S
+$LIMITS
 reactors: 2
 portals: [{name: net, listen: "127.0.0.1:${ports[0]}"}]
 hosts:
@@ -47,8 +47,7 @@ targets:
       - {lun: 3, name: free, backend: memory, size: 64M}
 END
 chmod 600 "$D/a.yaml"
-"$B/holdfastd" --config "$D/a.yaml" --check > "$out" 2> "$err"
-rc=$?
+check_config "$D/a.yaml"
 ok "--check takes the configuration" [ "$rc" = 0 ]
 ok "a server starts" start "$D/a.yaml"
 hosts_start
@@ -126,8 +125,9 @@ conf=$D/a.yaml
 # change SED_COMMAND...: applies the changed file
 change() { sed -i "$@" "$conf" && sighup; }
 # Takes what they have not heard yet.
+no_attention() { tell ready "$@" && [ "$answer" != "status 02" ]; }
 for s in $cluster:1 $cluster:300 $reader:0 $reader:3 $others:1 $others:2; do
-	until tell ready "${s%:*}" "${s#*:}" && [ "$answer" != "status 02" ]; do :; done
+	soon no_attention "${s%:*}" "${s#*:}"
 done
 ok "the reader gets another disk behind its LUN 0" change 's/{name: data, lun: 0}/{name: copy, lun: 0}/'
 ok "it is told before it reads the wrong disk" asks $reader 0 25000000000000000000 6/3f/0e
@@ -150,7 +150,7 @@ ok "theirs, too" ended somebody
 ok "the others go on" told "status 00" ready $cluster 1
 
 # ---- a restart -------------------------------------------------------------------------------------
-kill "$nexus"
+hosts_stop
 finish TERM
 two=32M # the size of the second disk
 # serve HOSTS: with these hosts of the target
@@ -158,6 +158,7 @@ serve() {
 	cat > "$D/b.yaml" <<END
 state_dir: $D/state2
 control: $S
+$LIMITS
 reactors: 2
 portals: [{name: net, listen: "127.0.0.1:${ports[0]}"}]
 hosts:
@@ -176,7 +177,7 @@ END
 	hosts_start
 	tell login "$IQN:disks" "$IQN:reader" && tell login "$IQN:disks" "$IQN:somebody" && [ "$answer" = "open 2" ]
 }
-again() { kill "$nexus" && finish TERM && serve "$1"; }
+again() { hosts_stop && finish TERM && serve "$1"; }
 conf=$D/b.yaml
 truncate -s 16M "$D/whole.img"
 ok "a host sees what all see" serve reader
@@ -190,7 +191,7 @@ ok "after a restart without a change" again '{name: reader, luns: [{name: two, l
 ok "nobody is told" told "status 00" ready 0 0
 two=48M
 ok "the disk grows" change "s/size: 32M/size: $two/"
-"$B/holdfast" --socket "$S" reload > "$out" 2> "$err" # answers when that has ended
+hf reload # answers when that has ended
 ok "it is told the new size" asks 0 0 25000000000000000000 6/2a/09
 ok "once" told "status 00" ready 0 0
 ok "after another restart" again '{name: reader, luns: [{name: two, lun: 0}]}'
@@ -202,5 +203,6 @@ ok "the hosts of a target change, beside LUNs that are offline or without a size
 	change 's/hosts: .reader./hosts: [{name: reader, luns: [{name: one, lun: 0}]}]/'
 ok "a disk whose file was enlarged keeps its size" size 1 2 32768
 ok "and nobody is asked to grow a disk" eval '! grep -q event=lun_not_grown "$D/log"'
+hosts_stop
 ok "the server ends" finish TERM
 result

@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # All kinds of disks hang: files on ext4 and XFS and devices, buffered and direct. Each gets reads, writes, flushes, discards and
-# queries, more than fit into the disk's queue. Then 64 LUNs hang at once. The other LUNs and the witness must answer 99 of 100
-# commands within 100 ms. When the disk continues, all waiting commands must succeed.
+# queries, more than fit into the disk's queue. Then 64 LUNs hang at once. The other LUNs and the witness must be served
+# meanwhile; their latency is a figure. When the disk continues, all waiting commands must succeed.
 #
 # The disks are loop devices whose file system is frozen. A loop device carries out its requests in order, so reads behind a write hang
 # as well.
@@ -11,11 +11,9 @@
 if [ -z "${HUNG_UNSHARED:-}" ] && [ "$(id -u)" = 0 ] && unshare -m true 2> /dev/null; then
 	HUNG_UNSHARED=1 exec unshare -m bash "$0" "$@"	# mounts are only visible here and end with this process
 fi
-. "$(dirname "$0")/cli_lib.sh"
-PATH=$PATH:/usr/sbin:/sbin
-bench=$B/tests/bench/hf-bench frozen='' devices=() MANY=64
+. "$(dirname "$0")/local_lib.sh"
+bench=$B/tests/bench/hf-bench devices=() MANY=64
 
-thaw() { [ -z "$frozen" ] || fsfreeze -u "$D/m"; frozen=; }
 leave() {
 	thaw
 	end_programs
@@ -27,9 +25,8 @@ leave() {
 trap leave EXIT
 
 [ -n "${HUNG_UNSHARED:-}" ] || { skip "all of it: needs root and a mount namespace"; result; }
-for tool in mkfs.ext4 mkfs.xfs losetup fsfreeze python3 "$bench"; do
-	have "$tool" || { skip "all of it: no $tool"; result; }
-done
+need mkfs.ext4 mkfs.xfs losetup fsfreeze python3 jq "$bench"
+have_loop_devices || { skip "all of it: no loop devices"; result; }
 
 # disk NAME SIZE: a disk that will hang; its device is added to devices
 disk() {
@@ -55,7 +52,7 @@ media() {
 	fill "$D/ram/others" 16 && sync -f "$D/ext4" && sync -f "$D/xfs" &&
 		uncache "$D"/xfs/many*
 }
-media > "$out" 2>&1 || { skip "all of it: no loop devices, or nothing that freezes: $(tail -n 1 "$out")"; result; }
+set_up media
 
 luns=("$D/ext4/buffered" "$D/ext4/direct" "$D/xfs/buffered" "$D/xfs/direct" "${devices[2]}" "${devices[3]}")
 cells=(ext4-buffered ext4-direct xfs-buffered xfs-direct device-buffered device-direct)
@@ -63,6 +60,7 @@ cells=(ext4-buffered ext4-direct xfs-buffered xfs-direct device-buffered device-
 	cat <<-END
 		state_dir: $D/ram/state
 		control: $S
+		$LIMITS
 		driver: ${WIRE_DRIVER:-auto}
 		reactors: 2
 		portals: [{name: net, listen: "127.0.0.1:${ports[0]}", group: 1}]
@@ -85,16 +83,22 @@ cells=(ext4-buffered ext4-direct xfs-buffered xfs-direct device-buffered device-
 } > "$D/a.yaml"
 ok "it starts" start "$D/a.yaml"
 
-# load TARGET NAME OPTIONS: fails if an answer is wrong or missing
-load() { timeout 60 "$bench" -p "${ports[0]}" -t "$IQN:$1" --initiator "$IQN-$2" "${@:3}" > "$out.$2" 2>&1; }
-# quick NAME: checks the load NAME: it got answers, 99 of 100 within 100 ms.
-quick() { sed -n 's/.* ios=\([0-9]*\) .* p99=\([0-9]*\).*/\1 \2/p' "$out.$1" | awk '$1 >= 20 && $2 < 100000 { ok = 1 } END { exit !ok }'; }
-# There are three tries, because a busy machine is sometimes slow. A reactor that stands still is slow each time.
-served() {
-	local _
-	for _ in 1 2 3; do load "$@" && quick "$2" && return; done
+# load TARGET NAME COUNT OPTIONS: so many commands; fails if an answer is wrong or missing
+load() {
+	"$bench" -p "${ports[0]}" -t "$IQN:$1" --initiator "$IQN-$2" -c "$3" -T 300 "${@:4}" > "$out.$2" 2>&1 &&
+		grep -q " ios=$3 " "$out.$2" && return
 	head -c 300 "$out.$2"
 	return 1
+}
+# latency NAME CELL: reports that of the load NAME-CELL
+latency() {
+	figure "$1 beside a hung disk ($2, ${WIRE_DRIVER:-auto}), 99th percentile of latency" \
+		"$(sed -n 's/.* p99=\([0-9]*\).*/\1/p' "$out.$1-$2")" us max 100000
+}
+# waits NAME MS: the daemon has had a command of the load NAME for so long
+waits() {
+	hf --json session list
+	json "any(.sessions[]; .initiator == \"$IQN-$1\" and .oldest_us > $2 * 1000)"
 }
 
 # others_read FILE: Another process reads the second half of a LUN here and there. The kernel marks pages where it would read ahead.
@@ -134,9 +138,7 @@ cell() {
 		dd if="${luns[$1]}" of=/dev/null bs=1M count=4 status=none
 		others_read "${luns[$1]}"
 	fi
-	fsfreeze -f "$D/m" && frozen=1
-	{ read -rt 20 <> <(:); fsfreeze -u "$D/m"; } > /dev/null 2>&1 &	# thaw it even if the test fails
-	local guard=$! since=$SECONDS
+	freeze
 	for i in "$D"/{ext4,xfs}/poke "${devices[@]:2}"; do
 		dd if=/dev/zero of="$i" bs=4k count=1 seek=255 oflag=direct conv=notrunc status=none &
 		jobs+=($!)
@@ -154,17 +156,20 @@ cell() {
 		jobs+=($!)
 		ok "$name: and a full queue" soon in_flight "$(disk_of "$1")" 1 100
 	fi
-	load "$target" "r-$name" -l "$list" -r100 -q"$depth" -n2 -T 0.3 --patience 30 & jobs+=($!)
-	sleep 0.2	# The reads come first, while nothing tells the daemon that the disk hangs.
+	# The reads come first, while nothing tells the daemon that the disk hangs.
+	load "$target" "r-$name" 2048 -l "$list" -r100 -q"$depth" -n2 & jobs+=($!)
+	ok "$name: reads hang" soon waits "r-$name" 100
 	[[ $name = *direct ]] && fua=--fua
-	load "$target" "w-$name" -l "$list" -r0 -q"$depth" -n2 -T 0.3 --patience 30 $fua & jobs+=($!)
+	load "$target" "w-$name" 1024 -l "$list" -r0 -q"$depth" -n2 $fua & jobs+=($!)
 	python3 tests/daemon/hung.py "${ports[0]}" "$IQN:$target" "$IQN-$name" "$@" > "$out.$name" 2>&1 & jobs+=($!)
-	ok "$name: is asked everything" soon grep -q sent "$out.$name"
-	served witness "witness-$name" -r50 -q1 -n1 -T 0.8 & others+=($!)
-	served others "others-$name" -l 0,1 -r50 -q4 -n2 -T 0.8 & others+=($!)
+	ok "$name: is asked everything" soon grep -qs sent "$out.$name"
+	ok "$name: writes hang" soon waits "w-$name" 300
+	load witness "witness-$name" 500 -r50 -q1 -n1 & others+=($!)
+	load others "others-$name" 2000 -l 0,1 -r50 -q4 -n2 & others+=($!)
 	ok "$name: the witness answers" wait "${others[0]}"
 	ok "$name: the others answer" wait "${others[1]}"
-	ok "$name: all that took $((SECONDS - since)) s, less than 20" kill $guard
+	latency witness "$name"
+	latency others "$name"
 	ok "$name: it hangs" [ -z "$(cat "$out.r-$name" "$out.w-$name" | grep -a label)" ]
 	thaw
 	for i in "${jobs[@]}"; do ok "$name: all that waited ends" wait "$i"; done

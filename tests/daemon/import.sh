@@ -4,15 +4,14 @@
 # are asked with the same commands. There is no LIO to ask: tests/unit/test_import.c has its identities.
 #
 #	tests/daemon/import.sh [BUILD]
-. "$(dirname "$0")/cli_lib.sh"
+. "$(dirname "$0")/local_lib.sh"
 
 # serve FILE: makes the last output of `holdfast import` a configuration for this machine, and checks it.
 serve() {
 	install -m 600 /dev/null "$1"
 	sed "s/^    listen: .*:3260\"/    listen: \"127.0.0.1:${ports[1]}\"/" "$out" > "$1"
 	printf 'state_dir: %s\ncontrol: %s\n' "$D/state" "$S" >> "$1"
-	timeout 60 "$B/holdfastd" --config "$1" --check > "$out" 2> "$err"
-	rc=$?
+	check_config "$1"
 	[ $rc = 0 ]
 }
 mkdir -p "$D/state" "$D/srv"

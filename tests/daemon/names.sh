@@ -4,8 +4,7 @@
 # a disk keeps its own. A copy of a disk does not get the original's unnoticed.
 #
 #	tests/daemon/names.sh [BUILD]
-. "$(dirname "$0")/cli_lib.sh"
-: > "$out"
+. "$(dirname "$0")/local_lib.sh"
 
 # server NAME KEYS [LUNS]: a server with a directory of its own and the smallest useful configuration
 server() {
@@ -14,6 +13,7 @@ server() {
 state_dir: $D/$1/state
 data_dir: $D/$1
 control: $S
+$LIMITS
 reactors: 1
 portals: [{name: net, listen: "127.0.0.1:${ports[0]}"}]
 targets:
@@ -26,8 +26,7 @@ END
 	hosts
 }
 hosts() {
-	[ -z "$nexus" ] || kill "$nexus" 2> /dev/null
-	wait "$nexus" 2> /dev/null
+	hosts_stop
 	hosts_start
 	tell open "$IQN:cluster1" "$IQN:a" 1 && tell ready 0 0 # gets the power-on unit attention
 }
@@ -39,7 +38,7 @@ names() {
 	tell ask 0 0 12018300ff00 && [ "${answer:8:8}" = 01030010 ] || return
 	naa=${answer:16:32}
 }
-down() { finish TERM; }
+down() { hosts_stop; finish TERM; }
 state_is() { hf lun list --json csv1 && [ "$(jq -r '.luns[0].state' < "$out")" = "$1" ]; }
 
 # ---- two servers, one configuration ----------------------------------------------------------------

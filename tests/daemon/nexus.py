@@ -26,6 +26,7 @@ answers each with a line. At the end of its input it goes away without logging o
     modes_now S LUN PAGE            the same, not to be saved
     ready S LUN                     TEST UNIT READY
     ask S LUN CDB                   any command that reads, in hex: its data, "busy", or KEY/ASC/ASCQ
+    ask_many S LUN CDB N            sends N of them at once: how many were GOOD without data
     drop S                          closes its connection without a logout
     reset S LUN                     LOGICAL UNIT RESET: its response, 0 for complete
     warm S                          TARGET WARM RESET
@@ -124,15 +125,27 @@ class Session:
                 return bhs[3]
 
 
-def ask(session, lun, cdb, wait):
-    """One of 4096 bytes at most; data in hex."""
-    s = session
-    s.s.sendall(struct.pack(">BBxxI8sIIII16s", 0x01, 0xc1, 0, struct.pack(">H6x", lun), s.itt, 4096,
-                            s.cmdsn, s.statsn, bytes.fromhex(cdb).ljust(16, b"\0")))
+def read_pdu(s, lun, cdb):
+    """A command that reads 4096 bytes at most."""
+    pdu = struct.pack(">BBxxI8sIIII16s", 0x01, 0xc1, 0, struct.pack(">H6x", lun), s.itt, 4096,
+                      s.cmdsn, s.statsn, bytes.fromhex(cdb).ljust(16, b"\0"))
     s.itt += 1
     s.cmdsn += 1
-    if not wait:
-        return "sent"
+    return pdu
+
+
+def ask(session, lun, cdb, wait):
+    session.s.sendall(read_pdu(session, lun, cdb))
+    return read_answer(session) if wait else "sent"
+
+
+def ask_many(session, lun, cdb, n):
+    session.s.sendall(b"".join(read_pdu(session, lun, cdb) for _ in range(n)))
+    return f"good {[read_answer(session) for _ in range(n)].count('')}"
+
+
+def read_answer(s):
+    """Data in hex."""
     data = b""
     while True:
         bhs, got = s.receive()
@@ -259,6 +272,8 @@ def run(words):
         return reset(session, 5, int(words[2]))
     if words[0] == "warm":
         return reset(session, 6, 0)
+    if words[0] == "ask_many":
+        return ask_many(session, int(words[2]), words[3], int(words[4]))
     if words[0] == "ask":
         return ask(session, int(words[2]), words[3], wait)
     session.send(int(words[2]), *COMMANDS[words[0]](*words[3:]))

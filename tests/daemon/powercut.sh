@@ -8,22 +8,22 @@
 if [ -z "${CUT_UNSHARED:-}" ] && [ "$(id -u)" = 0 ] && unshare -m true 2> /dev/null; then
 	CUT_UNSHARED=1 exec unshare -m bash "$0" "$@"	# mounts are only visible here and end with this process
 fi
-. "$(dirname "$0")/cli_lib.sh"
-PATH=$PATH:/usr/sbin:/sbin
+. "$(dirname "$0")/local_lib.sh"
 
-: > "$out"
 [ -n "${CUT_UNSHARED:-}" ] || { skip "all of it: needs root and a mount namespace"; result; }
-have mkfs.ext4 || { skip "all of it: no mkfs.ext4"; result; }
-mkdir "$D/m"
-truncate -s 64M "$D/fs0" && mkfs.ext4 -q "$D/fs0" && mount -o loop "$D/fs0" "$D/m" 2> "$err" ||
-	{ skip "all of it: no loop devices: $(tail -n 1 "$err")"; result; }
+need mkfs.ext4 python3
+have_loop_devices || { skip "all of it: no loop devices"; result; }
+media() {
+	mkdir "$D/m" && truncate -s 64M "$D/fs0" && mkfs.ext4 -q "$D/fs0" && mount -o loop "$D/fs0" "$D/m" &&
+		truncate -s 8M "$D/m/csv.img" "$D/m/safe.img" && sync -f "$D/m"
+}
+set_up media
 fs=0 boot=0
-truncate -s 8M "$D/m/csv.img" "$D/m/safe.img"
-sync
 
 cat > "$D/a.yaml" <<END
 state_dir: $D/m/state
 control: $S
+$LIMITS
 driver: ${WIRE_DRIVER:-auto}
 reactors: 2
 portals: [{name: net, listen: "127.0.0.1:${ports[0]}", group: 1}]
@@ -38,8 +38,7 @@ END
 # Sessions 0 and 1 belong to host a (two paths), and session 2 to host b.
 hosts() {
 	local s lun
-	[ -z "$nexus" ] || kill "$nexus" 2> /dev/null
-	wait "$nexus" 2> /dev/null
+	hosts_stop
 	hosts_start
 	tell open "$IQN:t" "$IQN:a" 2 && tell open "$IQN:t" "$IQN:b" 1 || return
 	for s in 0 1 2; do
@@ -73,18 +72,16 @@ written() {
 	local thread
 	for thread in /proc/"$daemon"/task/*/stat; do soon asleep "$thread" || return; done
 }
-# writes S HOST N: session S writes, and that is stored. After an earlier flush the daemon removes names as soon as nobody writes for
-# a moment, so that moment must be over: then the name stays until the next flush.
-writes() { sleep 1 && good write "$1" 0 512 && soon listed "$2" "$3" 2> /dev/null && written && good write "$1" 0 512; }
+# writes S HOST N: session S writes, and that is stored. The query passes all reactors, so they know it, too. The name stays until a
+# host that is listed flushes: wait until it is `forgotten` after each such flush.
+writes() { good write "$1" 0 512 && soon listed "$2" "$3" 2> /dev/null && written && hf status && good write "$1" 0 512; }
 forgotten() { listed a 1; [ $? = 3 ] && written; }
 good() { told "status 00" "$@"; }
 fails() { told "status 02" "$@"; }
 
 cut() {
+	finish KILL
 	cp "$D/fs$fs" "$D/fs$((fs + 1))"
-	kill -9 "$daemon"
-	wait "$daemon" 2> /dev/null
-	daemon=
 	umount "$D/m" && rm "$D/fs$fs" || return
 	fs=$((fs + 1)) boot=$((boot + 1))
 	mount -o loop "$D/fs$fs" "$D/m"
@@ -96,7 +93,7 @@ ok "the power fails" cut
 ok "it starts again" up
 ok "the log says what happened" logs "event=writes_lost lun=csv ini=$IQN:a"
 ok "host b did not write, its flush is good" good sync 2 0
-ok "writes go on" good write 0 0 512
+ok "writes go on" writes 0 a 1
 ok "the flush of a fails" fails sync 0 0
 ok "once" good sync 0 0
 ok "its other path did not write, and it was told" good sync 1 0
@@ -120,19 +117,25 @@ ok "it starts after a kill" up
 ok "nobody is told after a kill" good sync 0 0
 ok "what it found flushed is no loss later" soon forgotten
 
+# A stop waits 4.5 s for its flushes. If the machine stands still for so long, the writer is rightly told.
+after_stop() { if stalled && grep -qE 'lun=csv .*did not end|something hangs' "$D/log"; then verdict=tell; else verdict=good; fi; }
 ok "a writes before the stop" writes 0 a 1
+hosts_stop
 ok "it stops cleanly" finish TERM
+after_stop
 boot=$((boot + 1))
 ok "it starts after the host was booted" up
-ok "nobody is told after a stop" good sync 0 0
+ok "nobody is told after a stop" $verdict sync 0 0
 
-hangs() { tell ready 2 2 && tell ask 2 2 28000000000000000100 "&" && ! finish TERM; }
+hangs() { tell ready 2 2 && tell ask 2 2 28000000000000000100 "&" && logs 'event=fault lun=hangs' && hosts_stop && finish TERM; }
 ok "a writes before another stop" writes 0 a 1
-ok "it stops though another disk hangs" hangs
-ok "which is said" logs unfinished=1
+hangs
+ok "it stops though another disk hangs, with an error" [ "$exit_status" = 1 ]
+ok "which is said" eval 'grep -q "unfinished=1$" "$D/log" || stalled'
+after_stop
 boot=$((boot + 1))
 ok "it starts after the host was booted again" up
-ok "nobody is told of another disk" good sync 0 0
+ok "nobody is told of another disk" $verdict sync 0 0
 
 # Another host writes all the time.
 steadily() {

@@ -4,11 +4,8 @@
 # and prune.
 #
 #	tests/daemon/pr_cli.sh [BUILD]
-. "$(dirname "$0")/cli_lib.sh"
-
-for tool in python3 jq; do
-	have $tool || { skip "all of it: no $tool"; echo "$passed passed, $failed failed, $skipped skipped"; exit 0; }
-done
+. "$(dirname "$0")/local_lib.sh"
+need python3 jq
 config "$D/a.yaml" "${ports[0]}" state-a "$S"
 N1="$IQN:n1 800000000001 1" N2="$IQN:n2 800000000001 1"
 WHEN='20..-..-..T..:..:..\....Z'
@@ -17,7 +14,6 @@ enter() { # sessions 0 and 1 of n1, 2 of n2
 	hosts_start
 	told "open 2" open $IQN:cluster1 $IQN:n1 2 && told "open 3" open $IQN:cluster1 $IQN:n2 1
 }
-leave() { { kill "$nexus"; wait "$nexus"; } 2> /dev/null; nexus=; }
 visit() { # INITIATOR COMMANDS: logs in as session 0, runs the commands and logs out
 	local i=$1 lun
 	shift
@@ -25,21 +21,13 @@ visit() { # INITIATOR COMMANDS: logs in as session 0, runs the commands and logs
 	# The first command gets what the initiator is owed.
 	printf '%s\n' "open $IQN:cluster1 $IQN:$i 1" "ready 0 $lun" "$@" | timeout 60 python3 tests/daemon/nexus.py "${ports[0]}" > "$D/visit"
 	[ "$(tail -n +3 "$D/visit" | grep -c '^status 00$')" = $# ] || { cat "$D/visit"; return 1; }
-	for _ in $(seq 300); do
-		"$D/holdfast" --socket "$S" session list | grep -q "$IQN:$i " || return 0
-		sleep 0.1
-	done
-	return 1
+	soon logged_out "$i"
 }
+logged_out() { hf session list; [ $rc = 0 ] && ! grep -q "$IQN:$1 " "$out"; }
 # Waits for the last record of a LUN's history and checks it.
-last() {
-	for _ in $(seq 200); do
-		hf --json pr history "$1" --last 1
-		json ".luns[0].changes[-1] | $2" && return 0
-		sleep 0.1
-	done
-	return 1
-}
+last() { soon last_is "$@"; }
+last_is() { hf --json pr history "$1" --last 1; json ".luns[0].changes[-1] | $2"; }
+shows_now() { hf "${@:2}"; shows "$1"; }	# PATTERN COMMAND...
 
 # ---- without a daemon ----------------------------------------------------------------------------
 hf pr prune csv
@@ -177,8 +165,8 @@ ok "and gone again" shows '1 registrant,'
 # ---- prune ---------------------------------------------------------------------------------------
 ok "n3 registers and is gone" visit n3 "register 0 0 0x77"
 ok "n2 is here" told "status 00" register 2 0 0xfedc
-hf pr prune csv --dry-run
-ok "--dry-run says who" shows "^  0x0{14}77 +no +$IQN:n3 +800000000001 +1 +20"
+# The journal of logins is written in the background.
+ok "--dry-run says who" soon shows_now "^  0x0{14}77 +no +$IQN:n3 +800000000001 +1 +20" pr prune csv --dry-run
 ok "and how many" shows '\(csv\): 1 registration would be pruned, 0 kept of hosts that are not logged in$'
 hf pr show csv
 ok "and does nothing" shows '3 registrants'
@@ -197,16 +185,15 @@ hf pr prune csv --force
 ok "nobody else is gone" shows ': 0 registrations pruned, 0 kept of hosts that are not logged in$'
 # Its session uses LUN 8, where it has the only registration.
 ok "n4 reserves and is gone" visit n4 "register 0 8 0x99" "reserve 0 8 0x99 5"
-hf pr prune slow --force
-ok "a holder is kept" shows "$IQN:n4 +800000000001 +1 +20.* +holder\$"
+ok "a holder is kept" soon shows_now "$IQN:n4 +800000000001 +1 +20.* +holder\$" pr prune slow --force
 hf pr prune slow --force --holder
 ok "unless that is said" shows ': 1 registration pruned, 0 kept of hosts that are not logged in$'
 ok "the reservation went with it" last slow '.before.type == 5 and .after == null and .registrants == 0'
 
 # ---- killed --------------------------------------------------------------------------------------
-count() { "$D/holdfast" --socket "$S" --json pr history "$1" --last 20000 | jq '.luns[0].changes | length'; }
+count() { hf --json pr history "$1" --last 20000 >&2; jq '.luns[0].changes | length' "$out"; }
 n=$(count csv)
-leave
+hosts_stop
 ok "it stops" finish TERM
 ok "it starts again" start "$D/a.yaml"
 ok "with its history" [ "$(count csv)" = "$n" ]
@@ -217,7 +204,7 @@ ok "500 changes" told "done 1500" storm 0 0 500 1001
 n=$((n + 500))
 ok "the last one is written" last csv '.sa_key == "0x00000000000005dc"'
 finish KILL
-leave
+hosts_stop
 ok "it starts again" start "$D/a.yaml"
 ok "all are there" [ "$(count csv)" = "$n" ]
 hf --json pr history csv --last 20000
@@ -226,33 +213,32 @@ key_of() {
 	printf %d "$("$D/holdfast" --socket "$S" --json pr show "$1" |
 		jq -r ".luns[0].registrants[] | select(.initiator == \"$IQN:$2\") | .key")"
 }
-if have prlimit && prlimit --pid "$daemon" --fsize=4096:; then
+key_above() { [ "$(key_of csv n1)" -gt "$1" ]; }
+if have prlimit; then
+	set_up prlimit --pid "$daemon" --fsize=4096:
 	ok "a session" enter
 	ok "a limit on file sizes refuses a change" told "status 02" register 0 0 0x777
 	ok "and ends nothing" told "status 02" register 0 0 0x778
 	prlimit --pid "$daemon" --fsize=unlimited:
 	ok "without it it goes on" told "status 00" register 0 0 0x779
 	ok "and is recorded" last csv '.sa_key == "0x0000000000000779"'
-	leave
+	hosts_stop
 else
 	skip "a limit on file sizes: no prlimit"
 fi
 # Killed during changes: an answered change is in force, and the history ends with the state in force.
 for round in 1 2 3 4 5; do
 	printf '%s\n' "open $IQN:cluster1 $IQN:n1 1" "storm 0 0 100000 $((round * 100000))" |
-		timeout 60 python3 tests/daemon/nexus.py "${ports[0]}" > "$D/visit" &
+		python3 tests/daemon/nexus.py "${ports[0]}" > "$D/visit" &
 	storm=$!
 	# The second change starts after the first was answered.
-	for _ in $(seq 300); do
-		[ "$(key_of csv n1)" -gt $((round * 100000)) ] && break
-		sleep 0.1
-	done
+	soon key_above $((round * 100000))
 	sleep "0.0$((RANDOM % 10))"
 	finish KILL
 	wait $storm
 	storm=
 	done=$(sed -n 's/^done //p' "$D/visit")
-	start "$D/a.yaml" || break
+	ok "round $round: it starts" start "$D/a.yaml"
 	hf --json pr show csv
 	ok "round $round: is shown" shows registrants
 	generation=$(jq '.luns[0].generation' "$out")
@@ -274,6 +260,7 @@ ok "nothing a sanitizer complains about" clean_log
 cat > "$D/g.yaml" <<END
 state_dir: $D/state-g
 control: $S
+$LIMITS
 portals:
   - {name: net, listen: "127.0.0.1:${ports[0]}"}
 targets:
@@ -331,6 +318,7 @@ if mount -t tmpfs -o size=12M none "$D/full" 2> /dev/null; then
 	cat > "$D/f.yaml" <<END
 state_dir: $D/full/state
 control: $S
+$LIMITS
 portals:
   - {name: net, listen: "127.0.0.1:${ports[0]}"}
 targets:
@@ -361,7 +349,7 @@ END
 	ok "the next change is recorded" last dtc '.action == "RESERVE" and .seq == 3'
 	hf pr history dtc
 	ok "and that some are missing" shows '\(2 records were lost\)'
-	leave
+	hosts_stop
 	ok "it stops" finish TERM
 	ok "nothing a sanitizer complains about" clean_log
 	umount "$D/full"

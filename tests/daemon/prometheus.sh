@@ -3,19 +3,17 @@
 # A real Prometheus scrapes the daemon and evaluates the alert rules, and each query of the Grafana dashboard gets data from it.
 #
 #	tests/daemon/prometheus.sh [BUILD]
-. "$(dirname "$0")/cli_lib.sh"
+. "$(dirname "$0")/local_lib.sh"
 ports_claim 4
-web=${ports[2]} prometheus=${ports[3]} server='' load='' files=''
-trap 'for p in $server $load $files; do kill "$p" 2> /dev/null; done; cleanup' EXIT
-for tool in prometheus promtool curl jq; do
-	have $tool || { skip "all of it: no $tool"; result; }
-done
+web=${ports[2]} prometheus=${ports[3]} server='' files=''
+trap 'for p in $server $files; do kill "$p" 2> /dev/null; done; cleanup' EXIT
+need prometheus promtool curl jq
 rules=$PWD/conf/monitoring/holdfast.rules.yml board=conf/monitoring/grafana.json
 
-run() { timeout 60 "$@" > "$out" 2> "$err"; rc=$?; return $rc; }
+run() { timeout 120 "$@" > "$out" 2> "$err"; rc=$?; return $rc; }
 # query TEXT: $out is the answer. True: there is data, and not only NaN.
 query() {
-	run curl -sS --data-urlencode "query=$1" "http://127.0.0.1:$prometheus/api/v1/query" &&
+	run curl -fsS --data-urlencode "query=$1" "http://127.0.0.1:$prometheus/api/v1/query" &&
 		jq_value '[.data.result[] | .value[1] | select(. != "NaN")] | length > 0' < "$out" > "$err"
 }
 
@@ -53,26 +51,29 @@ tell register 0 7 0x1
 tell reserve 0 7 0x1 5
 touch "$D/noflush"
 tell sync 0 7
-"$B/tests/bench/hf-bench" -p "${ports[0]}" -t $IQN:cluster1 -l 0 -T 30 -r50 > /dev/null 2>&1 &
-load=$!
-for _ in $(seq 30); do
+# Rates need I/O between two scrapes, so there is some each time that a query has no data yet.
+with_load() {
+	"$@" && return
+	"$B/tests/bench/hf-bench" -p "${ports[0]}" -t $IQN:cluster1 -l 0 -R 1M -c 100 -T 120 -r50 > /dev/null
 	tell write 2 0 512
-	sleep 0.1
-done
+	return 1
+}
 
 # ---- what an administrator sees ------------------------------------------------------------------
 jq -r '.templating.list[] | select(.type == "query") | .definition' $board | while IFS='(), ' read -r _ series _; do
-	ok "the dashboard's variables: $series" soon query "${series%%\{*}"
+	ok "the dashboard's variables: $series" soon with_load query "${series%%\{*}"
 done
 jq -r '.. | .expr? // empty' $board | sed 's/\$__rate_interval/1m/g; s/\$[a-z]*/.*/g' > "$D/queries"
 ok "the dashboard has queries" test "$(wc -l < "$D/queries")" -gt 20
 while read -r q; do
-	ok "data for the dashboard" soon query "$q"
+	ok "data for the dashboard" soon with_load query "$q"
 done < "$D/queries"
-run curl -sS "http://127.0.0.1:$prometheus/api/v1/rules"
-ok "Prometheus can evaluate all rules" json '[.data.groups[].rules[].health] | length > 10 and all(. == "ok")'
+evaluated() {
+	run curl -sS "http://127.0.0.1:$prometheus/api/v1/rules"
+	json '[.data.groups[].rules[].health] | length > 10 and all(. == "ok")'
+}
+ok "Prometheus can evaluate all rules" soon evaluated
 ok "the alert for the failed disk" soon query 'ALERTS{alertname="HoldfastLunFailed",lun="dtc",alertstate="firing"}'
-kill $load 2> /dev/null
 finish KILL
 ok "and for the daemon that is gone" soon query 'ALERTS{alertname="HoldfastDown"}'
 result

@@ -4,8 +4,7 @@
 # daemon serves them with a warning. Parts that have nothing in common are served, and so are LUNs that nobody writes.
 #
 #	tests/daemon/same.sh [BUILD]
-. "$(dirname "$0")/cli_lib.sh"
-PATH=$PATH:/usr/sbin:/sbin
+. "$(dirname "$0")/local_lib.sh"
 devices=()
 leave() {
 	end_programs
@@ -17,11 +16,12 @@ leave() {
 	cleanup
 }
 trap leave EXIT
-: > "$out"
 
 loop() { dev=$(losetup -f --show "$@" 2> "$err") && devices+=("$dev"); }
 truncate -s 16M "$D/disk.img"
-{ [ "$(id -u)" = 0 ] && have losetup && have jq && loop "$D/disk.img"; } || { skip "all of it: no loop devices: $(head -n 1 "$err")"; result; }
+need partx jq
+have_loop_devices || { skip "all of it: no loop devices"; result; }
+set_up loop "$D/disk.img"
 
 config() { # PATH PATH; the disks are new ones
 	rm -rf "$D/state" "$D/state.disks"
@@ -37,7 +37,7 @@ config() { # PATH PATH; the disks are new ones
 		      - {lun: 1, name: b, path: $2}
 	END
 }
-check() { timeout 60 "$B/holdfastd" --config "$D/a.yaml" --check > "$out" 2> "$err"; rc=$?; }
+check() { check_config "$D/a.yaml"; }
 states() { # STATES...: those of both LUNs are one of these pairs
 	local is one
 	hf --json lun list && is=$(jq -r '[.luns[].state] | sort | join(" ")' < "$out") || return

@@ -8,12 +8,11 @@
 if [ -z "${START_UNSHARED:-}" ] && [ "$(id -u)" = 0 ] && unshare -m true 2> /dev/null; then
 	START_UNSHARED=1 exec unshare -m bash "$0" "$@"	# mounts are only visible here and end with this process
 fi
-. "$(dirname "$0")/cli_lib.sh"
-PATH=$PATH:/usr/sbin:/sbin
-frozen='' holder='' large=''
+. "$(dirname "$0")/local_lib.sh"
+holder='' large=''
 
 leave() {
-	[ -z "$frozen" ] || fsfreeze -u "$D/m"
+	thaw
 	[ -z "$holder" ] || kill "$holder" 2> /dev/null
 	[ -z "$daemon" ] || kill -9 "$daemon" 2> /dev/null
 	daemon=
@@ -22,7 +21,7 @@ leave() {
 	cleanup
 }
 trap leave EXIT
-have python3 && have jq || { skip "all of it: no python3, or no jq"; echo "0 passed, 0 failed, 1 skipped"; exit; }
+need python3 jq
 
 config() { # FILE LUNS...: one target, a line each
 	local file=$1
@@ -30,6 +29,7 @@ config() { # FILE LUNS...: one target, a line each
 	cat > "$file" <<-END
 		state_dir: $D/state
 		control: $S
+		$LIMITS
 		reactors: 1
 		portals:
 		  - {name: net, listen: "127.0.0.1:${ports[0]}", group: 1}
@@ -40,14 +40,15 @@ config() { # FILE LUNS...: one target, a line each
 	END
 	printf '      - {%s}\n' "$@" >> "$file"
 }
-check() { timeout 60 "$B/holdfastd" --config "$1" --check > "$out" 2> "$err"; rc=$?; }
 state() { # LUN STATE
 	hf --json lun list "$1"
 	jq_true --arg s "$2" '.luns[0].state == $s' < "$out"
 }
 hosts() { hosts_start; tell "open $IQN:start $IQN:host 1"; }
-host_gone() { kill "$nexus" 2> /dev/null; wait "$nexus" 2> /dev/null; nexus=; }
 asked() { [ "$1" = "$(tell "ask 0 $2 $3" && echo "$answer")" ] || { echo "answer: $answer" > "$err"; false; }; }
+# For 10 s after the start at $began hosts get BUSY from a LUN that may come soon, and then NOT READY.
+asked_to_wait() { tell ask 0 "$1" $READY && [[ $answer = busy || ($answer = 2/04/01 && $((SECONDS - began)) -ge 10) ]]; }
+listens() { (: <> "/dev/tcp/127.0.0.1/$1") 2> /dev/null; }
 READY=000000000000 CAPACITY=25000000000000000000
 
 # ---- files and portals ---------------------------------------------------------------------------
@@ -55,17 +56,17 @@ portal="127.0.0.1:${ports[1]}"
 python3 -c "import socket, time
 s = socket.socket(); s.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1); s.bind(('127.0.0.1', ${ports[1]})); s.listen(); print('bound', flush=True); time.sleep(600)" > "$D/bound" &
 holder=$!
-soon grep -q bound "$D/bound"
+soon grep -qs bound "$D/bound"
 truncate -s 8M "$D/small.img"
 truncate -s 4M "$D/empty.img"
 config "$D/a.yaml" "lun: 0, name: good, type: witness, path: good.img, size: 4M" "lun: 1, name: absent, path: $D/absent.img" \
 	"lun: 2, name: small, path: $D/small.img, size: 16M" "lun: 3, name: unmounted, path: $D/none/x.img, size: 4M"
-check "$D/a.yaml"
+check_config "$D/a.yaml"
 ok "--check: a file that is absent" says 1 "$D/absent.img does not exist"
 ok "--check: a size that is not the file's" says 1 "$D/small.img has 8M only"
 ok "--check: a directory that is absent" says 1 "there is no directory $D/none"
 config "$D/b.yaml" "lun: 0, name: good, type: witness, path: good.img, size: 4M"
-check "$D/b.yaml"
+check_config "$D/b.yaml"
 ok "--check: a port that is taken, as when one moves from another target" \
 	says 0 "warning: portals[1].listen: ${portal}: cannot listen: Address already in use"
 ok "it starts without them" start "$D/a.yaml"
@@ -75,8 +76,8 @@ ok "what is absent may come" asked 2/04/01 1 $READY
 ok "a wrong size is for the administrator" asked 2/04/03 2 $READY
 ok "no file is made where a file system is not mounted" asked 2/04/01 3 $READY
 ok "a reset of what is not there is answered" told "reset 0" reset 0 3
-ok "state: absent" state absent absent
-ok "state: unfit" state small unfit
+ok "state: absent" soon state absent absent
+ok "state: unfit" soon state small unfit
 ok "the log says why" logs 'name=small .*has 8388608 bytes, fewer than its size'
 ok "the portal that is taken, too" logs "name=other .*Address already in use.*tried again"
 truncate -s 6M "$D/absent.img"
@@ -92,15 +93,15 @@ kill $holder
 wait $holder 2> /dev/null
 holder=
 ok "a port that gets free is listened on" logs 'name=other .*it listens now'
-ok "by the daemon" timeout 30 python3 -c "import socket; socket.create_connection(('127.0.0.1', ${ports[1]}), 20)"
-host_gone
+ok "by the daemon" listens "${ports[1]}"
+hosts_stop
 ok "it ends" finish TERM
 
 # ---- a disk that was served and is gone ----------------------------------------------------------
 rm "$D/none/x.img"
 ok "it starts without a disk it had" start "$D/a.yaml"
 ok "which is not replaced by an empty one" [ ! -e "$D/none/x.img" ]
-ok "state: absent, again" state unmounted absent
+ok "state: absent, again" soon state unmounted absent
 ok "and says so" logs 'name=unmounted .*served before'
 ok "it ends again" finish TERM
 kept=$(grep -l unmounted "$D"/state/lu-*.state)
@@ -113,7 +114,7 @@ ok "it ends without both" finish TERM
 mv "$D/kept" "$kept"
 portal="192.0.2.77:${ports[1]}"
 config "$D/a.yaml" "lun: 0, name: good, type: witness, path: good.img, size: 4M"
-check "$D/a.yaml"
+check_config "$D/a.yaml"
 ok "--check: an address that no interface has" says 1 "portals[1].listen: ${portal}: cannot listen: Cannot assign requested address"
 ok "it starts without an address" start "$D/a.yaml"
 ok "and says that no interface has it" logs 'name=other .*no interface has this address'
@@ -124,51 +125,53 @@ portal="127.0.0.1:${ports[1]}"
 config "$D/a.yaml" "lun: 0, name: good, type: witness, path: good.img, size: 4M" "lun: 1, name: absent, path: $D/absent.img"
 flock "$D/absent.img" sh -c 'echo $$ > "$0"; echo held; exec sleep 600' "$D/held.pid" > "$D/held" &
 holder=$!
-soon grep -q held "$D/held"
-check "$D/a.yaml"
+soon grep -qs held "$D/held"
+check_config "$D/a.yaml"
 ok "--check: a file that is locked is a warning" says 0 "warning: targets[0].luns[1].path: $D/absent.img is locked by process"
+began=$SECONDS
 ok "it starts beside a lock that is another's" start "$D/a.yaml"
 hosts
-ok "hosts are told to try again" asked busy 1 $READY
-ok "state: waiting_for_lock" state absent waiting_for_lock
+ok "hosts are told to try again" asked_to_wait 1
+ok "state: waiting_for_lock" soon state absent waiting_for_lock
 kill "$(cat "$D/held.pid")"
 wait $holder 2> /dev/null
 holder=
 ok "it is served when the lock is free" soon state absent ready
 ok "hosts are told" asked 6/2a/09 1 $READY
 ok "and served" asked "" 1 $READY
-host_gone
+hosts_stop
 ok "it ends with it" finish TERM
 
 # ---- file systems that are full, or do not answer ------------------------------------------------
 media() { mkdir -p "$D/m" && truncate -s 64M "$D/fs.img" && mkfs.ext4 -q "$D/fs.img" && mount -o loop "$D/fs.img" "$D/m"; }
-if [ -n "${START_UNSHARED:-}" ] && have mkfs.ext4 && have fsfreeze && media > "$out" 2>&1; then
+if [ -n "${START_UNSHARED:-}" ] && have mkfs.ext4 && have fsfreeze && have_loop_devices; then
+	set_up media
 	free() { stat -f -c %f "$D/m"; }
 	truncate -s 500M "$D/m/holes.img"
 	dd if=/dev/urandom of="$D/m/holes.img" bs=1M count=1 seek=100 conv=notrunc status=none
 	fallocate -n -o 200M -l 1M "$D/m/holes.img"
 	sync -f "$D/m"
-	before=$(free) sum=$(sha256sum < "$D/m/holes.img")
+	before=$(free) sum=$(cksum < "$D/m/holes.img")
 	config "$D/b.yaml" "lun: 0, name: good, type: witness, path: good.img, size: 4M" \
 		"lun: 1, name: large, type: witness, path: $D/m/large.img, size: 500M" \
 		"lun: 2, name: holes, type: witness, path: $D/m/holes.img"
-	check "$D/b.yaml"
+	check_config "$D/b.yaml"
 	ok "--check: a witness larger than what is free" says 1 "all of $D/m/large.img is to be allocated, which takes 500M"
 	ok "--check: a file with holes, too" says 1 "all of $D/m/holes.img"
 	ok "it starts with witnesses that do not fit" start "$D/b.yaml"
-	ok "state: unfit, as there is no space" state large unfit
+	ok "state: unfit, as there is no space" soon state large unfit
 	ok "the log says that there is no space" logs 'name=large .*No space left on device'
 	ok "a file with holes, neither" logs 'name=holes .*No space left on device'
+	ok "it ends with them" finish TERM
 	sync -f "$D/m"
 	ok "nothing of the file system was taken" [ "$(free)" = "$before" ]
-	ok "nor of the file" [ "$(sha256sum < "$D/m/holes.img")" = "$sum" ]
-	ok "it ends with them" finish TERM
+	ok "nor of the file" [ "$(cksum < "$D/m/holes.img")" = "$sum" ]
 
 	config "$D/c.yaml" "lun: 0, name: vast, path: $D/m/vast.img, size: 100T"
-	check "$D/c.yaml"
+	check_config "$D/c.yaml"
 	ok "--check: more than the file system holds in one file" says 1 "size: 100T, which is more than the file system of $D/m can hold"
 	config "$D/c.yaml" "lun: 0, name: thin, path: $D/m/thin.img, size: 1T"
-	check "$D/c.yaml"
+	check_config "$D/c.yaml"
 	ok "--check: thin and larger than what is free is good" [ $rc = 0 ]
 	ok "--check leaves nothing behind" [ "$(free)" = "$before" ]
 
@@ -178,7 +181,7 @@ if [ -n "${START_UNSHARED:-}" ] && have mkfs.ext4 && have fsfreeze && media > "$
 	if mount -t ramfs none "$D/ram" 2> "$err" && large=$(losetup -b 4096 -f --show "$D/large.img" 2> "$err"); then
 		config "$D/b.yaml" "lun: 0, name: mounted, path: $device" "lun: 1, name: large, path: $large" \
 			"lun: 2, name: cached, direct: on, path: $D/ram/new.img, size: 4M"
-		check "$D/b.yaml"
+		check_config "$D/b.yaml"
 		ok "--check: a device that is mounted" says 1 "$device is in use: mounted"
 		ok "--check: a device with large blocks" says 1 "$large needs blocks of 4096 bytes"
 		ok "--check: a new file where there is no direct I/O" says 1 "the file system of $D/ram/new.img does not support direct I/O"
@@ -189,7 +192,7 @@ if [ -n "${START_UNSHARED:-}" ] && have mkfs.ext4 && have fsfreeze && media > "$
 		ok "a new file without direct I/O is not" soon state cached unfit
 		ok "and is not left behind, empty" soon [ ! -e "$D/ram/new.img" ]
 		config "$D/b.yaml" "lun: 0, name: large, path: $large, block_size: 4096"
-		check "$D/b.yaml"
+		check_config "$D/b.yaml"
 		ok "--check: a device that the daemon has itself" [ $rc = 0 ]
 		ok "it ends with the device" finish TERM
 	else
@@ -198,24 +201,23 @@ if [ -n "${START_UNSHARED:-}" ] && have mkfs.ext4 && have fsfreeze && media > "$
 
 	rm "$D/m/holes.img"
 	truncate -s 8M "$D/m/hung.img"
-	fsfreeze -f "$D/m" && frozen=1
-	{ sleep 60; fsfreeze -u "$D/m"; } > /dev/null 2>&1 &	# thaw it even if the test fails
-	thaw=$!
+	freeze
 	many=()
 	for i in {0..29}; do many+=("lun: $i, name: new$i, path: $D/m/new$i.img, size: 4M"); done
 	config "$D/c.yaml" "${many[@]}"
-	check "$D/c.yaml"
+	check_once "$D/c.yaml"
 	ok "--check: a file system that does not answer" says 1 "the file system of $D/m/new29.img does not answer"
 	config "$D/c.yaml" "lun: 0, name: hung, type: witness, path: $D/m/hung.img" "lun: 1, name: good, type: witness, path: good.img, size: 4M" \
 		"lun: 2, name: data, path: data.img, size: 4M"
+	began=$SECONDS
 	"$B/holdfastd" --config "$D/c.yaml" 2> "$D/log" &
 	daemon=$!
 	ok "others are served beside a file system that does not answer" soon state good ready
-	soon timeout 5 python3 -c "import socket; socket.create_connection(('127.0.0.1', ${ports[0]}), 2)" 2> /dev/null
+	soon listens "${ports[0]}"
 	hosts
 	ok "hosts learn that this LUN is another disk than before" asked 6/3f/0e 1 $READY
 	ok "and use it" asked "" 1 $READY
-	ok "who are told to wait for the other" asked busy 0 $READY
+	ok "who are told to wait for the other" asked_to_wait 0
 	ok "all others are served" soon state data ready
 	ok "state: the disk does not answer" soon state hung no_answer
 	hf status --check
@@ -223,26 +225,20 @@ if [ -n "${START_UNSHARED:-}" ] && have mkfs.ext4 && have fsfreeze && media > "$
 	ok "and which disk it is" grep -q "^HOLDFAST CRITICAL: hung: it cannot be opened .*: $D/m/hung.img, or .*, does not answer" "$out"
 	ok "it is said" logs 'name=hung .*does not answer'
 	ok "it still hangs" state hung no_answer
-	kill $thaw 2> /dev/null
-	wait $thaw 2> /dev/null
-	fsfreeze -u "$D/m" && frozen=
+	thaw
 	ok "it is served when the file system answers" soon state hung ready
-	host_gone
+	hosts_stop
 	ok "it ends after all" finish TERM
 
-	fsfreeze -f "$D/m" && frozen=1
-	{ sleep 60; fsfreeze -u "$D/m"; } > /dev/null 2>&1 &
-	thaw=$!
+	freeze
 	sed -i "s#^state_dir: .*#state_dir: $D/m/state#" "$D/c.yaml"
-	check "$D/c.yaml"
+	check_once "$D/c.yaml"
 	ok "--check: a state_dir that does not answer" says 1 "state_dir: the file system of $D/m/state does not answer"
 	"$B/holdfastd" --config "$D/c.yaml" 2> "$D/log" &
 	daemon=$!
 	ok "a state_dir that does not answer keeps nobody from asking" soon state good no_answer
 	ok "which is told" logs "name=good .*the file system of $D/m/state, does not answer"
-	kill $thaw 2> /dev/null
-	wait $thaw 2> /dev/null
-	fsfreeze -u "$D/m" && frozen=
+	thaw
 	ok "all are served when it does" soon state good ready
 	ok "and it ends" finish TERM
 else

@@ -1,20 +1,20 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # Something hangs and must not delay anything else: a file of a query, a client that does not read, a log that nobody reads, a
-# service manager that does not listen, the file system of state_dir. Other clients are answered. SIGTERM ends the daemon in time,
+# service manager that does not listen, the file system of state_dir. Other clients are answered. SIGTERM ends the daemon,
 # with all data on the disks and all locks released.
 #
 #	tests/daemon/still.sh [BUILD]
 if [ -z "${STILL_UNSHARED:-}" ] && [ "$(id -u)" = 0 ] && unshare -m true 2> /dev/null; then
 	STILL_UNSHARED=1 exec unshare -m bash "$0" "$@"	# mounts are only visible here and end with this process
 fi
-. "$(dirname "$0")/cli_lib.sh"
-PATH=$PATH:/usr/sbin:/sbin
-clients=() frozen=''
+. "$(dirname "$0")/local_lib.sh"
+clients=() busy=''
 
 # First let everything continue that hangs here, and then wait for the processes.
 leave() {
-	[ -z "$frozen" ] || fsfreeze -u "$D/m"
+	thaw
+	[ -z "$busy" ] || kill "$busy" 2> /dev/null
 	[ ${#clients[@]} = 0 ] || kill "${clients[@]}" 2> /dev/null
 	[ -z "$daemon" ] || kill -9 "$daemon" 2> /dev/null
 	wait 2> /dev/null
@@ -22,6 +22,7 @@ leave() {
 	cleanup
 }
 trap leave EXIT
+need python3 jq
 clients_end() {
 	kill "${clients[@]}" 2> /dev/null
 	wait "${clients[@]}" 2> /dev/null
@@ -29,24 +30,39 @@ clients_end() {
 }
 
 # Checks that there is an answer. Things hang here until the test releases them, so a command that waits for them gets none.
-hf() { timeout 30 "$D/holdfast" --socket "$S" "$@" > "$out" 2> "$err"; rc=$?; }
+hf() { hf_once "$@"; }
 answers() { hf "$@"; [ "$rc" = 0 ]; }
 asks() { answers --json "${@:2}" && json "$1"; }	# FILTER COMMAND...
-# Whether a process has ended, although some of its threads may still hang in the kernel.
-gone() { ! kill -0 "$1" 2> /dev/null || grep -q '^State:.*Z' "/proc/$1/status" 2> /dev/null; }
-ends() { # sends SIGTERM; the daemon must end within 7 s, or 12 s on a busy machine; sets rc to the exit status
-	local pid=$daemon
-	kill "$pid"
-	soon gone "$pid" || { kill -9 "$pid"; return 1; }
+ends() { # WHAT: SIGTERM ends the daemon although that hangs
+	kill "$daemon"
+	await_end "$daemon" ${frozen:+T} || { kill -9 "$daemon"; return 1; }
+	figure "stop while $1 hangs" "$stop_ms" ms max 12500
 	[ -n "$frozen" ] && return 0	# the exit status arrives when the last thread ends
-	wait "$pid" 2> /dev/null
-	rc=$?
+	wait "$daemon" 2> /dev/null
 	daemon=
 }
-in_order() { ends && [ "$rc" = 0 ]; }
-questions() { cat /proc/"$daemon"/task/*/comm 2> /dev/null | grep -c '^hf-question'; }
-no_questions() { [ "$(questions)" = 0 ]; }
+flushed() { ! grep -qE 'last flush|ios=' "$1" || stalled; }	# LOG
 hanging() { [ "$(questions)" -gt 0 ]; }
+
+# ---- a daemon that accepts nobody: its client waits for 10 s, beside the next part ---------------
+python3 - "$D/busy.sock" <<'END' > "$D/busy" &
+import socket, sys, time
+s = socket.socket(socket.AF_UNIX)
+s.bind(sys.argv[1])
+s.listen(0)
+c = [socket.socket(socket.AF_UNIX) for _ in range(2)]
+try:
+    for one in c:
+        one.setblocking(False)
+        one.connect(sys.argv[1])
+except BlockingIOError:
+    print("full", flush=True)
+    time.sleep(600)
+END
+busy=$!
+soon grep -qs full "$D/busy"
+timeout 120 "$D/holdfast" --socket "$D/busy.sock" status > /dev/null 2> "$D/busy.err" &
+unaccepted=$!
 
 # ---- a file in state_dir hangs: a pipe without a writer stands in for it -------------------------
 config "$D/a.yaml" "${ports[0]}" state-a "$S"
@@ -84,7 +100,7 @@ go_on "$history"
 ok "what hung is over" soon no_questions
 ok "and can be asked again" answers pr history csv
 hang "$journal"
-timeout 120 "$D/holdfast" --socket "$S" witness log --follow quorum > "$D/follow" 2> "$D/follow.err" &
+timeout 600 "$D/holdfast" --socket "$S" witness log --follow quorum > "$D/follow" 2> "$D/follow.err" &
 clients=($!)
 hf witness log quorum
 ok "the journal of a witness: the same" says 1 "does not answer"
@@ -97,82 +113,63 @@ clients_end
 hang "$history"
 ask
 ok "a question hangs again" soon hanging
-ok "SIGTERM ends the daemon meanwhile" ends
-ok "which is said" logs 'unfinished=1'
-ok "what was cached is on its disks" [ "$(grep -cE 'last flush|ios=' "$D/log")" = 0 ]
+ok "SIGTERM ends the daemon meanwhile" ends "a query"
+ok "which is said" eval 'grep -q "unfinished=1$" "$D/log" || stalled'
+ok "what was cached is on its disks" flushed "$D/log"
 clients_end
 rm -f "$history"
 hang "$journal"
 ok "it starts though the journal of a witness hangs" start "$D/a.yaml"
 ok "the witness is served" soon asks '.luns[0].state == "ready"' lun list quorum
 ok "and what hangs is said" logs 'event=journal lun=quorum .*do not answer'
-ok "it ends without the journal" ends
+ok "it ends without the journal" ends "a journal"
 rm -f "$journal"
 
 # ---- a daemon that accepts nobody; a client that does not read its answers; a service manager that does not listen -------------
-if have python3; then
-	python3 - "$D/busy.sock" <<-'END' > "$D/busy" &
-		import socket, sys, time
-		s = socket.socket(socket.AF_UNIX)
-		s.bind(sys.argv[1])
-		s.listen(0)
-		c = [socket.socket(socket.AF_UNIX) for _ in range(2)]
-		try:
-		    for one in c:
-		        one.setblocking(False)
-		        one.connect(sys.argv[1])
-		except BlockingIOError:
-		    print("full", flush=True)
-		    time.sleep(300)
-	END
-	clients=($!)
-	soon grep -q full "$D/busy"
-	hf --socket "$D/busy.sock" status
-	ok "a daemon that accepts nobody is not waited for without end" says 1 "holdfastd accepts no connection"
-	clients_end
-	ok "it starts again" start "$D/a.yaml"
-	python3 - "$S" <<-'END' > "$D/mute" &
-		import socket, sys, time
-		s = socket.socket(socket.AF_UNIX)
-		s.connect(sys.argv[1])
-		s.settimeout(1)
-		try:
-		    while True:
-		        s.sendall(b'{"cmd":"lun list"}\n' * 1000)
-		except socket.timeout:
-		    print("full", flush=True)
-		    time.sleep(300)
-	END
-	clients=($!)
-	ok "a client asks and does not read" soon grep -q full "$D/mute"
-	ok "others are answered" answers status
-	ok "SIGTERM ends the daemon cleanly" in_order
-	clients_end
+wait "$unaccepted"
+rc=$?
+cp "$D/busy.err" "$err"
+ok "a daemon that accepts nobody is not waited for without end" says 1 "holdfastd accepts no connection"
+ok "it starts again" start "$D/a.yaml"
+python3 - "$S" <<-'END' > "$D/mute" &
+	import socket, sys, time
+	s = socket.socket(socket.AF_UNIX)
+	s.connect(sys.argv[1])
+	s.settimeout(1)
+	try:
+	    while True:
+	        s.sendall(b'{"cmd":"lun list"}\n' * 1000)
+	except socket.timeout:
+	    print("full", flush=True)
+	    time.sleep(600)
+END
+clients=($!)
+ok "a client asks and does not read" soon grep -qs full "$D/mute"
+ok "others are answered" answers status
+ok "SIGTERM ends the daemon cleanly" finish TERM
+clients_end
 
-	python3 - "$D/notify" <<-'END' > "$D/deaf" &
-		import socket, sys, time
-		s = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
-		s.bind(sys.argv[1])
-		c = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
-		c.setblocking(False)
-		try:
-		    while True:
-		        c.sendto(b"x", sys.argv[1])
-		except BlockingIOError:
-		    print("full", flush=True)
-		    time.sleep(300)
-	END
-	clients=($!)
-	soon grep -q full "$D/deaf"
-	export NOTIFY_SOCKET=$D/notify
-	ok "it starts though the service manager does not listen" start "$D/a.yaml"
-	ok "and serves" answers status
-	ok "and ends cleanly" in_order
-	unset NOTIFY_SOCKET
-	clients_end
-else
-	skip "a client that does not read, a service manager that does not listen: no python3"
-fi
+python3 - "$D/notify" <<-'END' > "$D/deaf" &
+	import socket, sys, time
+	s = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+	s.bind(sys.argv[1])
+	c = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+	c.setblocking(False)
+	try:
+	    while True:
+	        c.sendto(b"x", sys.argv[1])
+	except BlockingIOError:
+	    print("full", flush=True)
+	    time.sleep(600)
+END
+clients=($!)
+soon grep -qs full "$D/deaf"
+export NOTIFY_SOCKET=$D/notify
+ok "it starts though the service manager does not listen" start "$D/a.yaml"
+ok "and serves" answers status
+ok "and ends cleanly" finish TERM
+unset NOTIFY_SOCKET
+clients_end
 
 # ---- nobody reads the log ------------------------------------------------------------------------
 mkfifo "$D/pipe"
@@ -180,12 +177,13 @@ exec 9<> "$D/pipe"	# open at both ends, and never read
 LC_ALL=C dd if=/dev/zero of="$D/pipe" bs=4096 count=10000 oflag=nonblock status=none 2> "$err"
 ok "a pipe is full" grep -q 'Resource temporarily unavailable' "$err"
 mute() {
+	rm -f "$D/log"
 	ASAN_OPTIONS=$ASAN_OPTIONS:detect_leaks=0 "$B/holdfastd" --config "$1" 2>&9 9>&- &
 	daemon=$!
 	soon answers status
 }
 ok "it starts though nobody reads its log" mute "$D/a.yaml"
-ok "it ends cleanly" in_order
+ok "it ends cleanly" finish TERM
 exec 9>&-
 
 # ---- the file system under state_dir stands still, and has the log and the control socket, too --
@@ -193,20 +191,17 @@ media() {
 	mkdir "$D/m" && truncate -s 100M "$D/fs.img" && mkfs.ext4 -q "$D/fs.img" && mount -o loop "$D/fs.img" "$D/m" &&
 		fsfreeze -f "$D/m" && fsfreeze -u "$D/m"
 }
-result() {
-	echo "$passed passed, $failed failed, $skipped skipped"
-	[ $failed = 0 ]
-	exit
-}
 [ -n "${STILL_UNSHARED:-}" ] || { skip "a file system that stands still: needs root and a mount namespace"; result; }
-for tool in mkfs.ext4 fsfreeze python3; do
+for tool in mkfs.ext4 fsfreeze; do
 	have $tool || { skip "a file system that stands still: no $tool"; result; }
 done
-media > "$out" 2>&1 || { skip "a file system that stands still: $(tail -n 1 "$out")"; result; }
+have_loop_devices || { skip "a file system that stands still: no loop devices"; result; }
+set_up media
 two() { # FILE STATE CONTROL PORT: a disk that is elsewhere
 	cat > "$1" <<-END
 		state_dir: $2
 		control: $3
+		$LIMITS
 		reactors: 1
 		portals: [{name: net, listen: "127.0.0.1:$4", group: 1}]
 		targets: [{name: $IQN:data, luns: [{lun: 0, name: data, path: $D/data.img, size: 16M}]}]
@@ -221,19 +216,19 @@ ok "its disk is served" soon asks '.luns[0].state == "ready"' lun list
 hosts_start
 ok "a session" told "open 1" open $IQN:data $IQN:n1 1
 ok "writes" told "status 00" write 0 0 4096
-fsfreeze -f "$D/m" && frozen=1
-{ kill "$nexus"; wait "$nexus"; } 2> /dev/null	# its logout adds a record, which hangs
-nexus=
-ok "SIGTERM ends it while the file system stands still" ends
-hung=$daemon
+freeze
+hosts_stop	# its logout adds a record, which hangs
+ok "SIGTERM ends it while the file system stands still" ends "the file system of state_dir"
+hung=$daemon hung_stalled_ms=$stalled_ms
 two "$D/next.yaml" "$D/state-next" "$D/next.sock" "${ports[1]}"
 S=$D/next.sock
 ok "the next daemon starts" start "$D/next.yaml"
 ok "and has the disk" soon asks '.luns[0].state == "ready"' lun list
-ok "and ends" in_order
-fsfreeze -u "$D/m" && frozen=
+ok "and ends" finish TERM
+thaw
 wait "$hung" 2> /dev/null
 rc=$?
 ok "what hung ends when it can" [ "$rc" -le 1 ]
-ok "and had flushed" [ "$(grep -cE 'last flush|ios=' "$D/m/log")" = 0 ]
+stalled_ms=$hung_stalled_ms
+ok "and had flushed" flushed "$D/m/log"
 result

@@ -8,7 +8,7 @@
 # tests/daemon/stores/VERSION.tar.xz has the state directory and the disks that `make` left, with the daemon of that version as BUILD.
 # Make one for each version that changes a format. 0.2.0-modes was made shortly after 0.2.0, when a LU began to keep its current mode
 # pages.
-. "$(dirname "$0")/cli_lib.sh"
+. "$(dirname "$0")/local_lib.sh"
 stores=$PWD/tests/daemon/stores
 T=$IQN:kept
 
@@ -17,6 +17,7 @@ settings() {
 state_dir: $D/kept/state
 data_dir: $D/kept
 control: $S
+$LIMITS
 driver: ${WIRE_DRIVER:-auto}
 reactors: 1
 portals: [{name: net, listen: "127.0.0.1:${ports[0]}", group: 1}]
@@ -43,9 +44,7 @@ up() {
 	done
 }
 down() {
-	kill "$nexus"
-	wait "$nexus" 2> /dev/null
-	nexus=''
+	hosts_stop
 	finish TERM
 }
 
@@ -83,7 +82,7 @@ registered() { # LUN TYPE KEYS: in hexadecimal digits, as PERSISTENT RESERVE IN 
 	tell ask 0 "$1" 5e000000000000010000 && [ "$(echo "${answer:16}" | fold -w 16 | sort | tr '\n' ' ')" = "$3 " ] &&
 		tell ask 0 "$1" 5e010000000000010000 && [ "${answer:42:2}" = "$2" ]
 }
-checked() { "$B/holdfastd" --config "$D/a.yaml" --check > "$out" 2> "$err"; }
+checked() { check_config "$D/a.yaml"; [ $rc = 0 ]; }
 key() { printf '%016x' "$1"; }
 
 versions=0

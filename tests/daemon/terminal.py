@@ -4,7 +4,7 @@
 
     terminal.py LINES COLUMNS KEYS COMMAND...
 
-After two seconds, and not before the command has written a line, it types KEYS, if there are any.
+When the command has written a line, it types KEYS, if there are any.
 Its exit status is that of the command, or 99 if the command left the terminal in another mode than
 it found it.
 """
@@ -16,7 +16,6 @@ import struct
 import subprocess
 import sys
 import termios
-import time
 
 
 def main():
@@ -27,7 +26,6 @@ def main():
     p = subprocess.Popen(sys.argv[4:], stdin=theirs, stdout=theirs, stderr=theirs,
                          preexec_fn=lambda: fcntl.ioctl(0, termios.TIOCSCTTY, 0),
                          start_new_session=True)
-    typed = time.monotonic() + 2
     out = b""
     while True:
         ended = p.poll() is not None
@@ -35,7 +33,7 @@ def main():
             out += os.read(ours, 65536)
         elif ended:
             break
-        if keys and time.monotonic() > typed and b"\n" in out:
+        if keys and b"\n" in out:
             os.write(ours, keys)
             keys = b""
     after = termios.tcgetattr(theirs)

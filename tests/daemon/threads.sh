@@ -4,15 +4,8 @@
 # and the next start finds everything in order.
 #
 #	tests/daemon/threads.sh [BUILD]
-. "$(dirname "$0")/cli_lib.sh"
-: > "$out"
-: > "$err"
-result() {
-	echo "$passed passed, $failed failed, $skipped skipped"
-	[ $failed = 0 ]
-	exit
-}
-have python3 || { skip "all of it: no python3"; result; }
+. "$(dirname "$0")/local_lib.sh"
+need python3 jq
 
 # The controller "pids", of version 1 or 2.
 for group in /sys/fs/cgroup/pids /sys/fs/cgroup; do
@@ -24,16 +17,14 @@ done
 [ -n "$group" ] || { skip "all of it: no control group that limits threads"; result; }
 leave() {
 	cleanup
-	for _ in 1 2 3 4 5 6 7 8 9 10; do
-		rmdir "$group" 2> /dev/null && break
-		sleep 0.1
-	done
+	soon rmdir "$group" 2> /dev/null
 }
 trap leave EXIT
 
 cat > "$D/a.yaml" <<END
 state_dir: $D/state
 control: $S
+$LIMITS
 reactors: 2
 portals: [{name: net, listen: "127.0.0.1:${ports[0]}", group: 1}]
 targets:
@@ -42,7 +33,7 @@ targets:
       - {lun: 0, name: disk, path: $D/disk.img, size: 16M}
 END
 begins() { start "$D/a.yaml" && echo "$daemon" > "$group/cgroup.procs"; }
-limit() { cat "$group/pids.current" > "$group/pids.max"; }
+limit() { echo 1 > "$group/pids.max"; }	# threads that end make no room
 session() {
 	hosts_start
 	told "open 1" open $IQN:t $IQN:n1 1
@@ -52,24 +43,23 @@ ready() { hf --json lun list; json '.luns[0].state == "ready"'; }
 
 ok "it starts" begins
 ok "a session" session
-sleep 2		# threads that have nothing to do have ended
 limit
 for i in 1 2 3 4 5; do
 	ok "a write without a further thread ($i)" good_or_busy write 0 0 512
 	ok "a flush without a further thread ($i)" good_or_busy sync 0 0
 done
-ok "the disk has not failed" ready
+ok "the disk has not failed" soon ready
 echo max > "$group/pids.max"
 ok "with threads again a write is GOOD" told "status 00" write 0 0 512
-sleep 2
 limit
-{ kill "$nexus"; wait "$nexus"; } 2> /dev/null
-nexus=
+hosts_stop
 finish TERM
+echo max > "$group/pids.max"
 ok "it starts again" begins
-ok "the disk has not failed at the end" ready
+ok "the disk has not failed at the end" soon ready
 ok "a session" session
 ok "a flush is GOOD" told "status 00" sync 0 0
+hosts_stop
 ok "it ends cleanly" finish TERM
 ok "nothing was found" clean_log
 result

@@ -4,8 +4,7 @@
 # READY, the log says what to do, and the other LUNs are served.
 #
 #	tests/daemon/tie.sh [BUILD]	WIRE_DRIVER: the driver of the event loops (auto)
-. "$(dirname "$0")/cli_lib.sh"
-PATH=$PATH:/usr/sbin:/sbin
+. "$(dirname "$0")/local_lib.sh"
 device=''
 leave() {
 	end_programs
@@ -13,13 +12,14 @@ leave() {
 	cleanup
 }
 trap leave EXIT
-: > "$out"
 
 truncate -s 16M "$D/csv.img" "$D/other.img" "$D/loop.img"
-if [ "$(id -u)" = 0 ] && have losetup && device=$(losetup -f --show "$D/loop.img" 2> "$err"); then
+loop() { device=$(losetup -f --show "$D/loop.img"); }
+if have_loop_devices; then
+	set_up loop
 	luns='0 2'
 else
-	skip "block devices: $(head -n 1 "$err")"
+	skip "block devices: no loop devices"
 	luns=0
 fi
 
@@ -28,6 +28,7 @@ settings() {
 	cat > "$D/a.yaml" <<END
 state_dir: $D/state
 control: $S
+$LIMITS
 driver: ${WIRE_DRIVER:-auto}
 reactors: 1
 portals: [{name: net, listen: "127.0.0.1:${ports[0]}", group: 1}]
@@ -42,8 +43,7 @@ END
 
 # Each new daemon gets new sessions: 0 for host a, 1 for host b. Their first command gets the power-on unit attention.
 hosts() {
-	[ -z "$nexus" ] || kill "$nexus" 2> /dev/null
-	wait "$nexus" 2> /dev/null
+	hosts_stop
 	hosts_start
 	tell open "$IQN:t" "$IQN:a" 1 && tell open "$IQN:t" "$IQN:b" 1 || return
 	for lun in 0 1 ${device:+2}; do
@@ -52,7 +52,7 @@ hosts() {
 }
 # status WANTED COMMAND...: checks the status of a host's command: 00 GOOD, 02 CHECK CONDITION, 18 RESERVATION CONFLICT
 up() { start "$D/a.yaml" && hosts; }
-down() { finish TERM; }
+down() { hosts_stop; finish TERM; }
 again() { down && up; }
 
 # a registers and reserves for registrants; b is preempted
@@ -91,16 +91,15 @@ done
 # ---- the state directory is gone -------------------------------------------------------------------
 down
 mv "$D/state" "$D/state.away"
-timeout 60 "$B/holdfastd" --config "$D/a.yaml" --check > "$out" 2> "$err"
-rc=$?
+check_config "$D/a.yaml"
 ok "--check finds that" says 1 "no host would be served: the state directory has no reservations for this disk"
 ok "with an empty state directory it starts" up
 ok "the file is not served" refused 0 csv
-ok "it is shown" state_is csv lost_state
+ok "it is shown" soon state_is csv lost_state
 [ -z "$device" ] || ok "nor is the device" refused 2 device
 mkdir -p "$D/state"
 # The directory is mounted later. The daemon finds the state without a restart.
-rm -rf "$D/state"
+mv "$D/state" "$D/state.empty"
 mv "$D/state.away" "$D/state"
 ok "brought back, the LUN goes on by itself" ready csv
 ok "and b is still fenced" fenced 0
@@ -116,7 +115,7 @@ cp "$file" "$D/newest"
 cp "$D/older" "$file"
 ok "with an older copy it starts" up
 ok "the LUN with the older copy is not served" refused 0 csv
-ok "it is shown" state_is csv strange_state
+ok "it is shown" soon state_is csv strange_state
 ok "the others are" fenced 1
 down
 cp "$(grep -l 'other' "$D"/state/lu-*.state | head -n 1)" "$file"
@@ -178,43 +177,24 @@ ok "the others still are" refused 1 other
 ok "after a restart it stays adopted" again
 ok "and is served" told "status 00" write 1 0 512
 
-# adopting BEFORE UNDO: runs `lun adopt other` after BEFORE, which keeps its disk from being opened. UNDO reverts BEFORE if there was
-# nothing to adopt any more: then call it again.
+# The daemon tries to open the LUN every second. If it sees the change of the disk before the command comes, it refuses the command at
+# once. Otherwise the adoption begins.
+soon state_is other lost_state
+mv "$D/other.img" "$D/away.img"
+flock "$D/away.img" true	# a try that had the disk is over
+hf lun adopt other
+ok "to adopt a LUN whose disk is gone is refused" says 1 "LUN other: its file or device does not exist"
+mv "$D/away.img" "$D/other.img"
+ok "and does not happen when the disk is back" soon state_is other lost_state
 adoptions() { grep -c 'cmd="lun adopt".* name=other' "$D/log"; }
-adopting() {
-	local before
-	soon state_is other lost_state || return
-	before=$(adoptions)
-	"$1"
-	timeout 60 "$D/holdfast" --socket "$S" lun adopt other > "$out" 2> "$err" &
-	asking=$!
-	for _ in {1..50}; do
-		[ "$(adoptions)" = "$before" ] || return 0
-		kill -0 $asking 2> /dev/null || break
-		sleep 0.1
-	done
-	"$2"
-	return 1
-}
-away() { mv "$D/other.img" "$D/away.img"; }
-back() { mv "$D/away.img" "$D/other.img"; }
-hold() {
-	: > "$D/held"
-	flock -o "$D/other.img" sh -c 'echo $$; exec sleep 60' > "$D/held" &
-	soon grep -q . "$D/held"
-}
-release() { kill "$(cat "$D/held")"; }
-ok "a LUN is to be adopted whose disk is gone" soon adopting away back
-wait $asking
-rc=$?
-ok "that is refused" says 1 "other"
-back
-found() { ! state_is other absent; }
-soon found
-ok "and does not happen when the disk is back" state_is other lost_state
-ok "an adoption waits for a lock" soon adopting hold release
-ok "but not longer than the daemon runs" finish TERM
-release
+waits_or_refused() { [ "$(adoptions)" != "$before" ] || grep -qs 'LUN other: another process has locked' "$D/asked"; }
+flock -F "$D/other.img" sh -c 'echo held; exec sleep 600' > "$D/held" &
+storm=$!
+soon grep -qs held "$D/held"
+before=$(adoptions)
+timeout 90 "$D/holdfast" --socket "$S" lun adopt other > "$out" 2> "$D/asked" &
+ok "an adoption waits for a lock" soon waits_or_refused
+ok "but not longer than the daemon runs" down
 ok "nothing was found by a sanitizer" clean_log
 echo "$passed passed, $failed failed, $skipped skipped"
 [ $failed = 0 ]

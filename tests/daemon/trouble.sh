@@ -5,23 +5,17 @@
 # reservations.
 #
 #	tests/daemon/trouble.sh [BUILD]
-. "$(dirname "$0")/cli_lib.sh"
-: > "$out"
-: > "$err"
+. "$(dirname "$0")/local_lib.sh"
 asks() { hf --json "${@:2}"; json "$1"; }	# FILTER COMMAND...
 shows_now() { hf "${@:2}"; shows "$1"; }	# PATTERN COMMAND...
 # checked STATUS PATTERN [--json]: what a monitoring system gets
 checked() { hf status --check "${@:3}"; [ "$rc" = "$1" ] && grep -qE -- "$2" "$out"; }
-result() {
-	echo "$passed passed, $failed failed, $skipped skipped"
-	[ $failed = 0 ]
-	exit
-}
-have python3 || { skip "all of it: no python3"; result; }
+need python3 jq
 
 cat > "$D/a.yaml" <<END
 state_dir: $D/state
 control: $S
+$LIMITS
 reactors: 2
 portals:
   - {name: net, listen: "127.0.0.1:${ports[0]}", group: 1}
@@ -34,9 +28,9 @@ targets:
 END
 python3 -c "
 import socket, time
-s = socket.create_server(('127.0.0.1', ${ports[1]})); print('there', flush=True); time.sleep(300)" > "$D/other" &
+s = socket.create_server(('127.0.0.1', ${ports[1]})); print('there', flush=True); time.sleep(600)" > "$D/other" &
 other=$!
-soon grep -q there "$D/other"
+soon grep -qs there "$D/other"
 
 # ---- a disk and a portal that are not there ------------------------------------------------------
 ok "it starts" start "$D/a.yaml"
@@ -83,8 +77,7 @@ truncate -s 8M "$D/gone.img"
 ok "a file that is cut" soon state gone shrunk
 ok "is logged" logs 'event=lun_shrunk lun=gone'
 truncate -s 16M "$D/gone.img"
-recovered() { hf lun recover gone; shows '\(gone\) is ready$'; }
-ok "as large as it was, it goes on after lun recover" soon recovered
+ok "as large as it was, it goes on after lun recover" shows_now '\(gone\) is ready$' lun recover gone
 mv "$D/gone.img" "$D/kept.img"
 ok "a file that is moved away" soon state gone moved
 truncate -s 16M "$D/gone.img"
@@ -105,7 +98,7 @@ truncate -s 16M "$D/gone.img"	# for the next start
 
 # ---- a file system fills up -----------------------------------------------------------------------
 # fill MEGABYTES: so much of its 40 MB is taken by another file
-fill() { dd if=/dev/zero of="$D/full/other" bs=1M count="$1" 2> /dev/null; sync; }
+fill() { dd if=/dev/zero of="$D/full/other" bs=1M count="$1" conv=notrunc 2> /dev/null; }
 thin() { asks ".luns[] | select(.name == \"$1\") | .state == \"$2\"" lun list; }
 mkdir "$D/full"
 if mount -t tmpfs -o size=40M tmpfs "$D/full" 2> /dev/null; then
@@ -136,14 +129,16 @@ if mount -t tmpfs -o size=40M tmpfs "$D/full" 2> /dev/null; then
 	ok "without space a write is an error" told "status 02" write 0 2 512
 	ok "which is logged" logs 'event=lun_full lun=thin .*do="free space'
 	ok "and shown" thin thin full
-	tell ask 0 3 000000000000
-	ok "with on_full: pause the host waits" told "status 08" write 0 3 512
+	ok "a host of another disk there is warned, too" soon told 6/38/07 ask 0 3 000000000000
+	# A second warning may still come.
+	write_3() { tell write 0 3 512 && [ "$answer" != "status 02" ]; }
+	soon write_3
+	ok "with on_full: pause the host waits" [ "$answer" = "status 08" ]
 	rm "$D/full/other"
 	ok "until there is space" told "status 00" write 0 3 512
 	ok "all is well again" soon thin thin ready
 	ok "for both" soon thin waits ready
-	{ kill "$nexus"; wait "$nexus"; } 2> /dev/null
-	nexus=
+	hosts_stop
 	ok "it ends" finish TERM
 	ok "it starts again" start "$D/a.yaml"
 else
@@ -151,15 +146,14 @@ else
 fi
 
 # ---- state_dir is lost ---------------------------------------------------------------------------
+# The mark on the disk is updated in the background, at the latest when the daemon stops.
 hosts_start
 ok "a session" told "open 1" open $IQN:t $IQN:n1 1
 ok "registers" told "status 00" register 0 0 0x1234
 ok "reserves" told "status 00" reserve 0 0 0x1234 5
 hf lun adopt disk
 ok "what belongs together needs no adopting" says 1 "belong together"
-sleep 1	# the mark on the disk is updated in the background
-{ kill "$nexus"; wait "$nexus"; } 2> /dev/null
-nexus=
+hosts_stop
 ok "it ends" finish TERM
 mv "$D/state" "$D/lost"
 ok "it starts with an empty state_dir" start "$D/a.yaml"
@@ -182,10 +176,8 @@ hf status
 save=$(sed -n 's/.*before the next restart: //p' "$out")
 ok "and how to keep the reservations" [ -n "$save" ]
 ok "for a monitoring system that is critical" checked 2 '^HOLDFAST CRITICAL: .*another directory has its name'
-sleep 1 # the mark on the disk is updated in the background
 ok "that works" eval "$save"
-{ kill "$nexus"; wait "$nexus"; } 2> /dev/null
-nexus=
+hosts_stop
 finish TERM
 ok "it starts with the new directory" start "$D/a.yaml"
 ok "the reservation is there" soon asks '.luns[0].type == 5' pr show disk

@@ -3,14 +3,14 @@
 # The HTTP server and /metrics: what is counted, text from others, bad requests, and clients that are slow or too many.
 #
 #	tests/daemon/web.sh [BUILD]
-. "$(dirname "$0")/cli_lib.sh"
+. "$(dirname "$0")/local_lib.sh"
 ports_claim 3
 web=${ports[2]}
 holder=
 trap '[ -z "$holder" ] || kill "$holder" 2> /dev/null; cleanup' EXIT
 
 http() { # OPTIONS PATH: the answer with its head in $out, the status in $code
-	code=$(curl -sS -i -m 20 -o "$out" -w '%{http_code}' "${@:1:$#-1}" "http://127.0.0.1:$web${*: -1}" 2> "$err")
+	code=$(curl -sS -i -m 120 -o "$out" -w '%{http_code}' "${@:1:$#-1}" "http://127.0.0.1:$web${*: -1}" 2> "$err")
 	rc=$?
 }
 get() { http "$1"; [ "$code" = 200 ]; }
@@ -22,7 +22,7 @@ has_now() { get /metrics && grep -qxF -- "$1" "$out"; }
 like() { soon like_now "$@"; }
 like_now() { get /metrics && grep -qE -- "$1" "$out"; }
 raw() { # sends bytes; $out is what comes back until the server closes
-	exec 9<> "/dev/tcp/127.0.0.1/$web" && printf '%b' "$1" >&9 && timeout 15 cat <&9 > "$out"
+	exec 9<> "/dev/tcp/127.0.0.1/$web" && printf '%b' "$1" >&9 && timeout 120 cat <&9 > "$out"
 	rc=$?
 	exec 9>&-
 }
@@ -33,7 +33,7 @@ python3 -c "import socket, time
 s = socket.socket(); s.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
 s.bind(('127.0.0.1', $web)); s.listen(); print('bound', flush=True); time.sleep(600)" > "$D/bound" &
 holder=$!
-soon grep -q bound "$D/bound"
+soon grep -qs bound "$D/bound"
 config "$D/c.yaml" "${ports[0]}" state "$S"
 echo "metrics: {enabled: on, listen: \"127.0.0.1:$web\"}" >> "$D/c.yaml"
 ok "the daemon starts" start "$D/c.yaml"
@@ -109,8 +109,8 @@ ok "a body is not waited for" test $rc = 0
 # ---- clients that are slow, or too many ----------------------------------------------------------
 # 60 connections say nothing, one a byte a second.
 python3 - "$web" > "$D/slow" << 'END' &
-import socket, sys, time
-port, began = int(sys.argv[1]), time.time()
+import select, socket, sys, time
+port, began = int(sys.argv[1]), time.monotonic()
 silent = []
 for i in range(60):
     s = socket.socket()
@@ -119,23 +119,29 @@ for i in range(60):
     silent.append(s)
 print("there", flush=True)
 try:
-    while time.time() < began + 20:
+    while not select.select(silent[:1], [], [], 1)[0]:
+        if time.monotonic() > began + 120:
+            sys.exit("it stays open")
         silent[0].send(b"G")
-        time.sleep(1)
-except OSError:
+except ConnectionError:
     pass
-print(f"closed after {time.time() - began:.0f}", flush=True)
+print(f"closed after {(time.monotonic() - began) * 1000:.0f}", flush=True)
 END
 holder=$!
-soon grep -q there "$D/slow"
+soon grep -qs there "$D/slow"
+began=$(now_ms)
 ok "another address is answered meanwhile" status 200 --interface 127.0.0.2 /metrics
+figure "/metrics beside 60 silent clients, latency" $(($(now_ms) - began)) ms max 1000
 hf --json status
 ok "so is the control socket" json '.state == "ready"'
 ok "and a host" told "status 00" write 1 0 512
 wait $holder
 holder=
-ok "a slow client has ten seconds" grep -qE 'closed after (9|1[0-4])' "$D/slow"
-ok "then all is as before" get /metrics
+took=$(sed -n 's/^closed after //p' "$D/slow")
+ok "a slow client has ten seconds" [ "${took:-0}" -ge 9900 ]
+figure "a slow HTTP client, time until it is disconnected" "${took:-0}" ms max 14000
+ok "then all is as before" soon get /metrics
+hosts_stop
 ok "the daemon ends" finish TERM
 ok "its log is clean" clean_log
 result

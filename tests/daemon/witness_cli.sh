@@ -4,11 +4,8 @@
 # report about real events of clusters.
 #
 #	tests/daemon/witness_cli.sh [BUILD]
-. "$(dirname "$0")/cli_lib.sh"
-
-for tool in python3 jq; do
-	have $tool || { skip "all of it: no $tool"; echo "$passed passed, $failed failed, $skipped skipped"; exit 0; }
-done
+. "$(dirname "$0")/local_lib.sh"
+need python3 jq
 config "$D/a.yaml" "${ports[0]}" state-a "$S"
 WHEN='20..-..-.. ..:..:..'
 
@@ -53,6 +50,7 @@ ok "another, twice" told "open 3" open $IQN:quorum $IQN:n2 2
 ok "register" told "status 00" register 0 0 0x1122334455667788
 ok "reserve" told "status 00" reserve 0 0 0x1122334455667788 5
 ok "a challenge" told "status 18" reserve 1 0 0x99 5
+soon asks '.luns[0].counts.challenges == 1' witness show
 hf witness show
 ok "show: the owner" shows "^$IQN:quorum/0 \(quorum\): owned by $IQN:n1\$"
 ok "show: the type" shows 'write exclusive, registrants only \(type 5\)$'
@@ -93,7 +91,7 @@ hf --json witness log --since "$(date -u -d yesterday '+%F %H:%M')"
 ok "log --since TIME, earlier" json '.luns[0].entries | length == 7'
 asked() { # a request, as the socket takes it
 	rc=0
-	timeout 10 python3 -c '
+	timeout 60 python3 -c '
 import socket, sys
 s = socket.socket(socket.AF_UNIX); s.connect(sys.argv[1]); s.sendall(sys.argv[2].encode() + b"\n"); print(s.makefile().readline())' "$S" "$1" > "$out"
 }
@@ -105,9 +103,9 @@ ok "after: no object" grep -q '"code":"bad_request"' "$out"
 follows() { # file, text
 	soon grep -qF -- "$2" "$1"
 }
-timeout 60 "$D/holdfast" --socket "$S" witness log --follow --last 1 > "$D/follow" 2> "$err" &
+timeout 600 "$D/holdfast" --socket "$S" witness log --follow --last 1 > "$D/follow" 2> "$err" &
 follow=$!
-timeout 60 "$D/holdfast" --socket "$S" --json witness log -F quorum > "$D/follow.json" 2> "$err" &
+timeout 600 "$D/holdfast" --socket "$S" --json witness log -F quorum > "$D/follow.json" 2> "$err" &
 follow2=$!
 ok "follow: begins with the last" follows "$D/follow" "challenged"
 ok "follow --json: begins with all" follows "$D/follow.json" '"kind":"started"'
@@ -119,8 +117,7 @@ ok "follow --json: one object a line" [ "$(jq -c .name < "$D/follow.json" | sort
 { kill $follow $follow2; wait $follow $follow2; } 2> /dev/null
 
 # ---- all of them are gone ------------------------------------------------------------------------
-{ kill "$nexus"; wait "$nexus"; } 2> /dev/null
-nexus=
+hosts_stop
 ok "sessions are gone" soon asks '.luns[0].nodes | all(.sessions == 0 and .gone != null)' witness show
 ok "the warning" soon asks '.luns[0].warnings | map(.name) | index("owner_gone")' witness show
 soon_status() { hf status; shows '^ +WARNING: quorum: the owner, '; }
@@ -135,39 +132,41 @@ ok "the log: once" soon logged_once
 ok "it ends" finish TERM
 ok "nothing was found" clean_log
 ok "it starts again" start "$D/a.yaml"
-ok "what was known is" asks ".luns[0] | .run == 2 and .owner.initiator == \"$IQN:n1\" and .counts.challenges == 1" witness show
+ok "what was known is" soon asks ".luns[0] | .run == 2 and .owner.initiator == \"$IQN:n1\" and .counts.challenges == 1" witness show
 ok "it ends again" finish TERM
 ok "nothing was found then either" clean_log
 
 # ---- restarts, and who follows them --------------------------------------------------------------
 nexus_again() { # a new nexus.py: its sessions begin with 0
-	[ -z "$nexus" ] || { kill "$nexus"; wait "$nexus"; } 2> /dev/null
+	hosts_stop
 	hosts_start
 }
 ok "it starts for those who follow" start "$D/a.yaml"
-timeout 120 "$D/holdfast" --socket "$S" witness log --follow --last 1 > "$D/follow" 2> "$D/follow.err" &
+timeout 600 "$D/holdfast" --socket "$S" witness log --follow --last 3 > "$D/follow" 2> "$D/follow.err" &
 follow=$!
 ok "follow: it begins" follows "$D/follow" "the daemon started"
 nexus_again
 ok "the owner is back, another comes on two paths" told "open 1" open $IQN:quorum $IQN:n1 1
 ok "on two paths" told "open 3" open $IQN:quorum $IQN:n3 2
 ok "it ends with sessions" finish TERM
+nobody='is holdfastd running|nobody listens|without an answer'
+ok "follow: it notices that" soon grep -qE "$nobody" "$D/follow.err"
 ok "follow: it lives on" kill -0 $follow
 ok "it starts once more" start "$D/a.yaml"
 nexus_again
 ok "the other is back on one path" told "open 1" open $IQN:quorum $IQN:n3 1
 came_twice() { [ "$(grep -cF "$IQN:n3 (ISID 800000000001, group 1) logged in" "$D/follow")" = 2 ]; }
 ok "follow: it goes on" soon came_twice
-ok "follow: it told once that nobody was there" [ "$(grep -cE 'is holdfastd running|nobody listens|without an answer' "$D/follow.err")" = 1 ]
-ok "the stop is told as one" soon asks '.luns[0].entries[-4:] | map(.kind) == ["login", "stopped", "started", "login"]' witness log
+ok "follow: it told once that nobody was there" [ "$(grep -cE "$nobody" "$D/follow.err")" = 1 ]
+ok "the stop is told as one" soon asks '(.luns[0].entries | map(.kind) - ["warning"])[-4:] == ["login", "stopped", "started", "login"]' witness log
 ok "the path that is not back is missed" soon asks ".luns[0].warnings | any(.name == \"path_lost\" and .text == \"$IQN:n3 has lost a path\")" witness show
 ok "so is the owner" explains "^  Now: the owner, $IQN:n1, has had no session for "
 
 # So many logins get no entry of their own at once; that of the last path is written when the disk changes its owner.
 ok "the owner comes on many paths" told "open 15" open $IQN:quorum $IQN:n1 14
-sleep 2
+sleep 0.1	# so that the times differ
 ok "another registers" told "status 00" register 0 0 0x3
-sleep 1
+sleep 0.1
 ok "and takes the disk" told "status 00" preempt 0 0 0x3 0x1122334455667788
 late='.luns[0].entries | (map(.isid == "80000000000e" and .kind == "login") | index(true)) as $i |
 	$i and $i < (map(.initiator == "'$IQN:n3'" and .kind == "registered") | index(true)) and
@@ -182,7 +181,7 @@ python3 - "$(find "$D" -name '*.witness.0')" <<-'END'
 	    f.write(b"#")
 END
 ok "follow: a damaged line" follows "$D/follow.err" "quorum: 1 lines of the journal are damaged"
-sleep 2
+sleep 1.1	# it asks twice a second
 ok "is told once" [ "$(grep -c damaged "$D/follow.err")" = 1 ]
 { kill $follow; wait $follow; } 2> /dev/null
 ok "it ends, followed" finish TERM
@@ -190,17 +189,19 @@ ok "nothing was found on the way" clean_log
 
 # ---- another process has the disk ----------------------------------------------------------------
 img=$(find "$D" -name quorum.img)
-flock -o "$img" sh -c 'echo $$; exec sleep 60' > "$D/held" &
+flock -F "$img" sh -c 'echo held; exec sleep 600' > "$D/held" &
+storm=$!
 ok "another has it" soon test -s "$D/held"
 ok "it starts and waits for the lock" start "$D/a.yaml"
 ok "explain: why it waits" soon explains '^  Not ready: another process has locked its file'
-ok "explain: what is known all the same" explains "^  $IQN:n3 took this disk from $IQN:n1 at $WHEN UTC, with PREEMPT AND ABORT"
+ok "explain: what is known all the same" soon explains "^  $IQN:n3 took this disk from $IQN:n1 at $WHEN UTC, with PREEMPT AND ABORT"
 ok "explain: nothing else" [ "$(grep -c Nobody "$out")" = 0 ]
 hf witness show
 ok "show: the last known owner" shows "^  last known owner: $IQN:n3\$"
 ok "show --json: not known now" asks '.luns[0] | .known == false and .watched == false and (.nodes | length) > 1' witness show
 ok "log: what happened is there, too" asks '.luns[0].entries | any(.kind == "owner") and .[-1].kind == "stopped"' witness log
-kill "$(cat "$D/held")"
+kill $storm
+storm=
 ok "it is served" soon asks '.luns[0].state == "ready" and .luns[0].known and .luns[0].watched' witness show
 ok "it ends, served" finish TERM
 ok "nothing was found while it waited" clean_log
@@ -215,18 +216,18 @@ ok "nobody is said to own it, or not to" shows ' \(quorum\): the owner is not kn
 ok "why" shows '^  WARNING: its reservations cannot be read'
 hf status
 ok "all is not well" shows '^ +WARNING: quorum: its reservations cannot be read'
-ok "what was known is not forgotten" asks '.luns[0] | .state == "damaged" and .known == false and (.nodes | any(.keys > 0))' witness show
+ok "what was known is not forgotten" soon asks '.luns[0] | .state == "damaged" and .known == false and (.nodes | any(.keys > 0))' witness show
 hf witness explain
 ok "the story begins with it" shows '^ *Not ready: its reservations cannot be read'
 ok "it ends" finish TERM
 cp "$D/kept" "$f"
 ok "brought back" start "$D/a.yaml"
-ok "all is as it was" asks ".luns[0] | .state == \"ready\" and .known and .owner.initiator == \"$IQN:n3\"" witness show
+ok "all is as it was" soon asks ".luns[0] | .state == \"ready\" and .known and .owner.initiator == \"$IQN:n3\"" witness show
 hf --json witness log
 ok "and nothing happened" json '[.luns[0].entries[-3:][].kind] | all(. == "started" or . == "stopped" or . == "warning")'
 
 # ---- closed and opened again while its owner is logged in ------------------------------------------
-kill "$nexus" 2> /dev/null # its sessions ended with the daemon
+hosts_stop # its sessions ended with the daemon
 hosts_start
 ok "the owner logs in" told "open 1" open $IQN:quorum $IQN:n3 1
 hf lun offline quorum
@@ -234,7 +235,7 @@ ok "the disk is offline" soon asks '.luns[0].state == "offline"' witness show
 hf lun online quorum
 ok "it is back, and knows who is logged in" soon asks '.luns[0] | .state == "ready" and
 	any(.nodes[].paths[]; .logged_in and (.lost | not)) and .warnings == []' witness show
-kill "$nexus"
+hosts_stop
 ok "it ends once more" finish TERM
 ok "nothing was found then" clean_log
 echo "$passed passed, $failed failed, $skipped skipped"

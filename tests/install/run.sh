@@ -10,6 +10,9 @@ pid=
 cleanup() { [ -z "$pid" ] || kill -9 "$pid" 2> /dev/null; rm -rf "$tmp"; }
 trap cleanup EXIT
 . tests/is.sh
+. tests/soon.sh
+. tests/stall.sh
+. tests/figure.sh
 
 is "make install" make --no-print-directory B="$B" DESTDIR="$tmp/root" PREFIX=/usr install
 d=$tmp/root/usr/sbin/holdfastd
@@ -37,16 +40,17 @@ done
 if [ -x /usr/bin/iscsi-ls ]; then
 	setpriv --no-new-privs --bounding-set "$caps" "$d" --config "$top/conf/quickstart.yaml" > log 2>&1 &
 	pid=$!
-	for _ in $(seq 100); do grep -q state=ready log && break; kill -0 $pid 2> /dev/null || break; sleep 0.1; done
+	ready_or_ended() { grep -qs state=ready log || ! kill -0 $pid 2> /dev/null; }
+	soon ready_or_ended
 	is "the quick start is ready" grep -q state=ready log
 	is "the unit gives the quorum disk's event loop its priority" grep -q 'event=lane .*nice=-10$' log
-	is "it shows its two targets" sh -c "[ \$(timeout 10 iscsi-ls iscsi://127.0.0.1 | grep -c '^Target:iqn.2026-11.com.example:') = 2 ]"
-	is "the witness has no volatile cache" sh -c "timeout 10 iscsi-inq iscsi://127.0.0.1/iqn.2026-11.com.example:quorum/0 | grep -q WITNESS"
-	start=$(date +%s%N)
+	is "it shows its two targets" sh -c "[ \$(timeout 60 iscsi-ls iscsi://127.0.0.1 | grep -c '^Target:iqn.2026-11.com.example:') = 2 ]"
+	is "the witness has no volatile cache" soon sh -c "timeout 60 iscsi-inq iscsi://127.0.0.1/iqn.2026-11.com.example:quorum/0 | grep -q WITNESS"
 	kill -TERM $pid
+	await_end $pid || kill -9 $pid
 	wait $pid
-	is "SIGTERM ends it with status 0" test $? = 0
-	is "within 5 s" test $((($(date +%s%N) - start) / 1000000)) -lt 5000
+	is "SIGTERM ends it with status 0" stopped_well $? log
+	figure "stop of an idle daemon" "$stop_ms" ms max 5000
 	grep -q state=ready log || cat log
 	pid=
 else

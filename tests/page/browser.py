@@ -12,6 +12,8 @@ import select
 import subprocess
 import time
 
+HANG_SECONDS = 120
+
 
 class Browser:
     def __init__(self, home):
@@ -89,7 +91,7 @@ class Browser:
         if self.session:
             message["sessionId"] = self.session
         os.write(self.write_fd, json.dumps(message).encode() + b"\0")
-        end = time.monotonic() + 30
+        end = time.monotonic() + HANG_SECONDS
         while self.number not in self.answers:
             if time.monotonic() > end:
                 raise SystemExit(f"no answer to {method}")
@@ -116,13 +118,13 @@ class Browser:
             raise SystemExit(f'{expression}: {r["exceptionDetails"]}')
         return r["result"].get("value")
 
-    def until(self, expression, seconds):
-        """The seconds until an expression is true, or None."""
+    def until(self, expression):
+        """The seconds until an expression is true, or None if it never is."""
         began = time.monotonic()
-        while time.monotonic() < began + seconds:
+        while time.monotonic() < began + HANG_SECONDS:
             if self.js(expression):
                 return time.monotonic() - began
-            self.take(0.02)
+            self.take(0.1)
         return None
 
     def picture(self, path, whole=True):

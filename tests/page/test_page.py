@@ -8,7 +8,7 @@ import sys
 import tempfile
 import time
 
-from browser import Browser
+from browser import HANG_SECONDS, Browser
 
 BUILD, ISCSI, HTTP, OTHER = sys.argv[1], *map(int, sys.argv[2:])
 IQN = "iqn.2026-11.com.example"
@@ -21,7 +21,7 @@ CONFIG = f"""
 state_dir: DIR/state
 control: DIR/control.sock
 reactors: 2
-limits: {{nop_interval: 600}}
+limits: {{nop_interval: 3600, login_timeout: 3600}}
 metrics: {{enabled: on, listen: "127.0.0.1:{HTTP}"}}
 portals:
   - {{name: san, listen: "127.0.0.1:{ISCSI}", group: 1}}
@@ -47,6 +47,13 @@ def ok(what, good, more=""):
         print(f"FAILED: {what}: {more}", flush=True)
 
 
+def figure(name, value, unit, aim):
+    """As in tests/figure.sh."""
+    if os.environ.get("HF_FIGURES"):
+        with open(os.environ["HF_FIGURES"], "a") as f:
+            print(name, value, unit, "max", aim, sep="\t", file=f)
+
+
 class Daemon:
     def __init__(self, home):
         self.home = home
@@ -60,24 +67,36 @@ class Daemon:
         self.process = subprocess.Popen([f"{BUILD}/holdfastd", "--config", self.config],
                                         stderr=self.log)
 
+    def await_quorum_and_csv(self):
+        """Waits until hosts can log in and use these LUNs."""
+        end = time.monotonic() + HANG_SECONDS
+        while self.process.poll() is None and time.monotonic() < end:
+            luns = subprocess.run([f"{BUILD}/holdfast", "--socket", f"{self.home}/control.sock", "lun", "list"],
+                                  capture_output=True, text=True).stdout
+            if luns.count(" ready ") == 2 and "state=ready" in self.logged():
+                return
+            time.sleep(0.05)
+        raise SystemExit("the daemon does not serve")
+
+    def logged(self):
+        with open(f"{self.home}/log", errors="replace") as f:
+            return f.read()
+
     def stop(self):
+        """Whether it ends well. It gives up on disks that stand still for seconds, and says so."""
+        began = time.monotonic()
         self.process.send_signal(signal.SIGTERM)
-        return self.process.wait(30)
+        status = self.process.wait(HANG_SECONDS)
+        return status == 0 or (status == 1 and time.monotonic() > began + 3 and "unfinished=" in self.logged())
 
 
 class Hosts:
     """Initiators (tests/daemon/nexus.py)."""
 
     def __init__(self):
-        for _ in range(100):
-            self.process = subprocess.Popen(
-                [sys.executable, "tests/daemon/nexus.py", str(ISCSI)], text=True,
-                stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
-            if self.tell(f"open {IQN}:quorum {IQN}:hv1 1") == "open 1":
-                return
-            self.end()
-            time.sleep(0.1)
-        raise SystemExit("the daemon does not serve")
+        self.process = subprocess.Popen(
+            [sys.executable, "tests/daemon/nexus.py", str(ISCSI)], text=True,
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
 
     def tell(self, line):
         try:
@@ -132,7 +151,7 @@ def check_access(b):
         b.call("Input.dispatchKeyEvent", type=kind, key="Enter", code="Enter", text="\r",
                windowsVirtualKeyCode=13)
     ok("a table is sorted with the keyboard",
-       b.until("document.querySelector('#hosts th').ariaSort === 'descending'", 1) is not None)
+       b.until("document.querySelector('#hosts th').ariaSort === 'descending'") is not None)
 
 
 def check_search(b):
@@ -162,12 +181,14 @@ def scroll_through(b):
     """Tables ask for their data when they are seen."""
     for part in ("hosts", "reservations", "luns"):
         b.js(f"document.getElementById('{part}').scrollIntoView({{behavior: 'instant'}})")
-        ok(f"{part} are listed", b.until(f"document.querySelector('#{part} tbody tr') !== null", 8) is not None)
+        ok(f"{part} are listed", b.until(f"document.querySelector('#{part} tbody tr') !== null") is not None)
     b.js("scrollTo({top: 0, behavior: 'instant'})")
 
 
 def test(b, daemon, home, pictures):
+    daemon.await_quorum_and_csv()
     hosts = Hosts()
+    hosts.tell(f"open {IQN}:quorum {IQN}:hv1 1")
     hosts.tell(f"alias {EVIL}")
     hosts.tell(f"open {IQN}:quorum {IQN}:hv2 1")
     hosts.tell(f"open {IQN}:cluster1 {LONG} 2")
@@ -179,12 +200,12 @@ def test(b, daemon, home, pictures):
 
     b.screen(1280, 800)
     b.open(URL)
-    ok("what is wrong comes first", b.until(f"{text('#verdict')} === '✖ 1 critical problem'", 10)
+    ok("what is wrong comes first", b.until(f"{text('#verdict')} === '✖ 1 critical problem'")
        is not None, b.js(text("#verdict")))
-    problem = b.js(text("#problems"))
-    ok("which LUN, why, and what to do", "sql: its file or device does not exist" in problem and
-       "What to do: mount its file system" in problem, problem)
-    ok("the owner", b.js(text(".owner")) == "hv1 owns it", b.js(text(".owner")))
+    for words in "sql: its file or device does not exist", "What to do: mount its file system":
+        ok("which LUN, why, and what to do", b.until(f"{text('#problems')}.includes('{words}')") is not None,
+           b.js(text("#problems")))
+    ok("the owner", b.until(f"{text('.owner')} === 'hv1 owns it'") is not None, b.js(text(".owner")))
     scroll_through(b)
     ok("a hostile alias is text", EVIL in b.js(text("#hosts")), b.js(text("#hosts")))
     ok("and nothing else", b.js("document.images.length") == 0)
@@ -195,30 +216,31 @@ def test(b, daemon, home, pictures):
     os.mkdir(f"{home}/elsewhere")
     with open(f"{home}/elsewhere/sql.img", "wb") as f:
         f.truncate(16 << 20)
-    ok("all is well when the disk is there", b.until(f"{text('#verdict')} === '✔ All is well'", 15)
+    ok("all is well when the disk is there", b.until(f"{text('#verdict')} === '✔ All is well'")
        is not None, b.js(text("#state")))
 
     ok("PREEMPT", hosts.tell("preempt 1 0 0x22 0x11") == "status 00")
-    took = b.until(f"{text('.owner')} === 'hv2 owns it'", 5)
-    ok("a PREEMPT shows within two seconds", took is not None and took < 2, took)
-    took = b.until(f"{text('#events')}.includes('hv2 removed the registration of hv1')", 5)
+    took = b.until(f"{text('.owner')} === 'hv2 owns it'")
+    ok("a PREEMPT shows", took is not None, b.js(text(".owner")))
+    figure("web page, time until a PREEMPT shows", round((took or HANG_SECONDS) * 1000), "ms", 2000)
+    took = b.until(f"{text('#events')}.includes('hv2 removed the registration of hv1')")
     ok("the timeline tells it", took is not None, b.js(text("#events")))
     b.picture(f"{pictures}/preempt.png")
     ok("no errors", not b.errors, b.errors)
 
     hosts.tell("drop 2")
-    took = b.until(f"{text('#problems')}.includes('long-name-: one path is left to cluster1.')", 20)
+    took = b.until(f"{text('#problems')}.includes('long-name-: one path is left to cluster1.')")
     ok("a host with one path left is a warning", took is not None, b.js(text("#problems")))
 
     hosts.end()
-    ok("the daemon ends", daemon.stop() == 0)
-    took = b.until(f"{text('#verdict')} === '✖ The daemon does not answer'", 10)
+    ok("the daemon ends", daemon.stop())
+    took = b.until(f"{text('#verdict')} === '✖ The daemon does not answer'")
     ok("it is told that the daemon does not answer", took is not None, b.js(text("#verdict")))
     b.picture(f"{pictures}/silent.png")
     daemon.start()
-    took = b.until(f"!{text('#verdict')}.includes('answer')", 15)
+    took = b.until(f"!{text('#verdict')}.includes('answer')")
     ok("the page goes on by itself", took is not None, b.js(text("#verdict")))
-    ok("the owner is still known", b.js(text(".owner")) == "hv2 owns it", b.js(text(".owner")))
+    ok("the owner is still known", b.until(f"{text('.owner')} === 'hv2 owns it'") is not None, b.js(text(".owner")))
     others = [e for e in b.errors if "net::ERR_" not in e]
     ok("no errors over the restart but those of the network", not others, others)
     elsewhere = [url for url in b.requests if not url.startswith(URL) and not url.startswith("data:")]

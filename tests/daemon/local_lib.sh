@@ -1,0 +1,88 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=bash disable=SC2034,SC2154
+# cli_lib.sh for a daemon whose disks are local, and hang only when the test holds them. The daemon's fixed time-outs then fire only if
+# the machine stands still, so hf, start and finish also accept what the daemon rightly does in that case.
+# shellcheck source=/dev/null
+. "$(dirname "${BASH_SOURCE[0]}")/cli_lib.sh"
+# shellcheck source=/dev/null
+. tests/stall.sh
+# shellcheck source=/dev/null
+. tests/figure.sh
+PATH=$PATH:/usr/sbin:/sbin
+: > "$out"
+: > "$err"
+# For each configuration: nexus.py answers no pings.
+LIMITS='limits: {nop_interval: 3600, login_timeout: 3600}'
+
+# The number of commands of the control socket that run on threads of their own.
+questions() { cat /proc/"$daemon"/task/*/comm 2> /dev/null | grep -c '^hf-question'; }
+no_questions() { [ "$(questions)" = 0 ]; }
+
+# after_timeout SECONDS COMMAND...: runs a command that sets rc. A time-out is no answer to it. If there is one, not before SECONDS, the
+# work must end by itself, and the command is sent once more, as after BUSY.
+after_timeout() {
+	local began=$SECONDS
+	"${@:2}"
+	[ "$rc" = 1 ] && [ $((SECONDS - began)) -ge "$1" ] && grep -qE 'does not answer|takes too long' "$err" || return 0
+	echo "a time-out after $((SECONDS - began)) s: ${*:2}"
+	soon no_questions && "${@:2}"
+}
+hf() { after_timeout 5 hf_once "$@"; }
+
+# check_config FILE [OPTION...]: holdfastd --check; sets rc.
+check_config() { after_timeout 3 check_once "$@"; }
+check_once() {
+	timeout 120 "$B/holdfastd" --check --config "$@" > "$out" 2> "$err"
+	rc=$?
+}
+
+# The daemon says "ready" after 5 s even if it is still opening LUNs.
+start() {
+	local began=$SECONDS
+	start_daemon "$@" || return
+	[ $((SECONDS - began)) -lt 5 ] || soon all_tried
+}
+all_tried() {
+	hf --json lun list
+	json 'all(.luns[]; .state != "no_answer" and (.state != "waiting_for_lock" or .why != null))'
+}
+
+# Also sets exit_status.
+finish() {
+	kill "-$1" "$daemon"
+	await_end "$daemon" 2> /dev/null || kill -9 "$daemon"
+	wait "$daemon" 2> /dev/null
+	exit_status=$?
+	daemon=
+	stopped_well "$exit_status" "$D/log"
+}
+
+# need TOOL...: ends the test with a skip if one is missing.
+need() {
+	local tool
+	for tool; do
+		have "$tool" || { skip "all of it: no $tool"; result; }
+	done
+}
+have_loop_devices() { [ "$(id -u)" = 0 ] && losetup -f > /dev/null 2>&1; }
+# set_up COMMAND...: ends the test with a failure if the command fails.
+set_up() {
+	"$@" > "$out" 2> "$err" && return
+	ok "the set-up: $*" false
+	result
+}
+
+# freeze, thaw: the file system at $D/m. A process outside of the test's session thaws it if the test is killed.
+frozen=''
+freeze() {
+	# shellcheck disable=SC2016
+	setsid bash -c 'while kill -0 "$0"; do read -rt 1 <> <(:); done; fsfreeze -u "$1"' $$ "$D/m" > /dev/null 2>&1 &
+	frozen=$!
+	fsfreeze -f "$D/m"
+}
+thaw() {
+	[ -n "$frozen" ] || return 0
+	fsfreeze -u "$D/m"
+	{ kill -9 "$frozen" && wait "$frozen"; } 2> /dev/null
+	frozen=''
+}
