@@ -62,7 +62,7 @@ CASE(lost_write_fails_one_flush)
 	expect_good(send_flush(a, 0));
 }
 
-/* A host writes and flushes, and the power fails `ns` later. Returns the status of its next flush. */
+/* The power fails `ns` after a host has written and flushed. Returns its next flush's status. */
 static uint8_t flush_after_power_cut(uint64_t ns, bool busy)
 {
 	struct client *a = writer_login("a");

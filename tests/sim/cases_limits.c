@@ -229,7 +229,7 @@ static bool is_written(unsigned i)
 	return disk_block(0, 8ULL * i)[0] == 0x11;
 }
 
-/* Of n writes the first `accepted` end in their turns, and the others at once with TASK SET FULL. */
+/* Of n writes the first `accepted` end in their turns; the others get TASK SET FULL at once. */
 static void expect_accepted(const char *what, struct client *c, unsigned n, unsigned accepted)
 {
 	unsigned full = 0;
@@ -251,9 +251,10 @@ CASE(task_set_full_after_5_s)
 
 CASE(task_set_full_after_15_s_with_one_lun)
 {
-	server_start((struct setup){ "limits: {commands: 256}", { "iops: 10" } });
-	struct client *a = client_login("a", 1, 1);
+	struct client *a;
 
+	server_start((struct setup){ "limits: {commands: 256}", { "iops: 10" } });
+	a = client_login("a", 1, 1);
 	/* These 40 and the 128 below do not fit into 15 s. */
 	for (unsigned i = 0; i < 40; i++)
 		send_read(a, 0, 0, 1);
@@ -263,6 +264,38 @@ CASE(task_set_full_after_15_s_with_one_lun)
 			expect_answer("an accepted write", queued[i], SAM_GOOD, turn(40 + i));
 		else
 			expect_answer("a write too many", queued[i], SAM_TASK_SET_FULL, 0);
+}
+
+/* Commands that wait for limits leave a quarter of the command window to other LUNs. */
+CASE(task_set_full_at_three_quarters_of_the_window)
+{
+	unsigned waiting = 0;
+	struct client *a;
+
+	server_start((struct setup){ "limits: {commands: 40}", { "iops: 10", "iops: 10" } });
+	a = client_login("a", 1, LUNS);
+	for (unsigned i = 0; i < 36; i++) {
+		queued[i] = send_read(a, i % 2, 0, 1);
+		sim_run_on(MS);
+	}
+	for (unsigned i = 0; i < 36; i++)
+		waiting += !queued[i]->done_at;
+	expect_count("commands that wait", waiting, 30, 30);
+	expect_answer("the last read", queued[35], SAM_TASK_SET_FULL, 0);
+	expect_answer("a read from another LUN", send_read(a, 2, 0, 1), SAM_GOOD, 0);
+}
+
+/* An UNMAP gives up after 500 ms, but the time in the queue does not count for that. */
+CASE(delay_is_not_disk_latency)
+{
+	struct client *a;
+
+	server_start((struct setup){ .lun = { "iops: 10" } });
+	a = client_login("a", 1, LUNS);
+	queue_writes(a, 10);
+	expect_good(send_unmap(a, 0, 0, 5));
+	for (unsigned i = 0; i < 10; i++)
+		EXPECT(is_written(i) == i % 2);
 }
 
 /* Aborted commands neither use the limit nor count as waiting. */

@@ -3,6 +3,9 @@
 #include <errno.h>
 
 #include "scsi/io.h"
+#include "target/loop/reactor.h"
+#include "target/net/paths.h"
+#include "tests/sim/hooks.h"
 #include "tests/sim/cases.h"
 
 #define NOP_LIMITS "limits: {nop_interval: 5, nop_timeout: 3}"
@@ -235,6 +238,30 @@ CASE(logout_response_is_not_read)
 	expect_closed("end of the connection", c, client_logout(c)->sent_at, 2 * SEC);
 }
 
+/* As `holdfast status` counts them. */
+static unsigned hosts_with_one_path_left(void)
+{
+	unsigned n = 0;
+
+	sim_free(paths_left(sim_now / MS, &n));
+	return n;
+}
+
+CASE(lost_path_is_reported_after_10_s)
+{
+	struct client *lost;
+
+	server_start((struct setup){ .top = NOP_LIMITS });
+	client_login("a", 1, 1);
+	lost = client_login("a", 2, 1);
+	lost->ignores_pings = true;
+	client_wait_closed(lost);
+	sim_run_on(10 * SEC - JITTER);
+	EXPECT(hosts_with_one_path_left() == 0);
+	sim_run_on(2 * JITTER);
+	EXPECT(hosts_with_one_path_left() == 1);
+}
+
 /* ---- task management ---- */
 
 /* A session with unsent data gets a second to read it. */
@@ -306,10 +333,26 @@ CASE(abort_waits_for_write_data)
 	}
 }
 
+/* A session has at most 256 R2Ts. The writes that wait for one get none during the abort. */
+CASE(abort_of_more_writes_than_r2ts)
+{
+	struct request *writes[300], *tmf;
+	struct client *c;
+
+	server_start((struct setup){ .top = "limits: {commands: 512}" });
+	c = client_login("a", 1, 1);
+	for (unsigned i = 0; i < 300; i++)
+		writes[i] = write_without_data(c);
+	tmf = client_tmf(c, TMF_ABORT_TASK_SET, 0, NULL);
+	for (unsigned i = 0; i < 256; i++)
+		request_send_data(writes[i]);
+	expect_answer("ABORT TASK SET", tmf, TMF_RSP_COMPLETE, 0);
+}
+
 CASE(reset_does_not_wait_for_write_data)
 {
 	server_start((struct setup){ 0 });
-	for (uint8_t function = TMF_LU_RESET; function <= TMF_TARGET_WARM_RESET; function++) {
+	for (unsigned function = TMF_LU_RESET; function <= TMF_TARGET_WARM_RESET; function++) {
 		struct client *c = client_login("a", function, 1);
 
 		write_without_data(c);
@@ -373,7 +416,21 @@ CASE(abort_of_hung_write)
 	}
 }
 
-/* A fence has no such limit. */
+/* The limit does not apply to a change of reservations that is being stored. */
+CASE(abort_waits_for_the_state_directory)
+{
+	struct request *tmf;
+
+	server_start((struct setup){ 0 });
+	sim_works_hold(1U << WORK_STORE);
+	tmf = abort_held(0, send_pr_out(client_login("a", 1, 1), 0, REGISTER, 0, 0xa));
+	sim_run_on(5500 * MS);
+	EXPECT(!tmf->done_at);
+	sim_works_hold(0);
+	expect_answer("the abort", tmf, TMF_RSP_COMPLETE, 5500 * MS + MS);
+}
+
+/* Nor does a fence have such a limit. */
 CASE(fence_waits_for_hung_write)
 {
 	server_start((struct setup){ 0 });

@@ -88,7 +88,7 @@ void request_send_data(struct request *r);
 /* Lets time pass until r is answered, and returns its status. Fails the case after ten minutes. */
 uint8_t request_wait(struct request *r);
 
-/* Each of these sends a command, and does not wait. fill: the value of each byte that is written. */
+/* Each of these sends a command, and does not wait. fill: the value of each written byte. */
 struct request *send_read(struct client *c, unsigned lun, uint32_t lba, uint16_t blocks);
 struct request *send_write(struct client *c, unsigned lun, uint32_t lba, uint16_t blocks,
 			   uint8_t fill);
