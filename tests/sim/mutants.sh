@@ -17,7 +17,7 @@ declare -A seeds=(
 	[NO_BARRIER]=19 [OVERTAKEN]=1 [OLD_FIRST]=12 [NO_ABORT]=3 [HOLD_AT_ONCE]=1 [UA_LOST]=5 [RESET_SILENT]=2 [NEWEST_SLOT]=50
 	[BURST_LAST]=28 [RESET_UNREADY]=28 [COMMIT_LEFT]=657 [NOT_AHEAD]=105 [ASK_ALL]=54 [OWN_WAITS]=204 [LONG_TURN]=54 [LANE_SHARED]=3
 	[LOSS_SILENT]=1 [LOSS_DURABLE]=4 [DURABLE_ASSUMED]=1 [NOTE_LATE]=1 [NOTE_EARLY_BACK]=15 [ABORT_CHANGE]=12 [LOOK_EARLY]=5
-	[ABORT_KEPT]=2 [TOLD_WHEN_SENT]=1 [CLOSE_OWED]=76
+	[ABORT_KEPT]=2 [WAITED_TOO_LONG]=13337 [TOLD_WHEN_SENT]=1 [CLOSE_OWED]=76
 )
 worlds=4000
 
@@ -65,13 +65,16 @@ for name in "${names[@]}"; do
 		else
 			not_found "$name: $case must fail with \"$reason\", got \"$out\""
 		fi
-	elif [ -n "${seeds[$name]:-}" ]; then
+	fi
+	if [ -n "${seeds[$name]:-}" ]; then
 		out=$(failure --mutation "$name" --seed "${seeds[$name]}" --seeds $worlds)
 		if [[ $out =~ ^seed\ ([0-9]+) ]]; then
 			judge "$name" "$out" --seed "${BASH_REMATCH[1]}"
 		else
 			not_found "$name in $worlds worlds"
 		fi
+	elif [ -z "${cases[$name]:-}" ] && ! grep -sqE "^[^#]*\b(MUT_|holdfastd-)$name\b" "$top/tests/gwsim/main.c" "$top/tests/jobs.txt"; then
+		not_found "$name: no test claims it"
 	fi
 done
 [ "${#names[@]}" -gt 0 ] || failed=1
