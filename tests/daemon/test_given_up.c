@@ -352,7 +352,7 @@ static void changes_decided(bool back)
 static void test_changes_decided(void)
 {
 	if (!frozen[0] && !mount_own()) {
-		printf("    SKIP: nothing that freezes: needs root, a mount namespace and loop\n");
+		unit_skip("nothing that freezes: needs root, a mount namespace and loop");
 		return;
 	}
 	changes_decided(false);

@@ -10,7 +10,7 @@
  * stamp must not change: nothing of an aborted task may happen after the task management response,
  * and nothing of a dead session after the nexus' next command was answered.
  *
- *	WIRE_COMMANDS=N (default 40000; fewer in sanitizer builds), WIRE_SEED=N
+ *	WIRE_COMMANDS=N (default 80000; fewer in sanitizer builds), WIRE_SEED=N
  */
 #include <string.h>
 
@@ -507,7 +507,7 @@ static unsigned commands(void)
 {
 	const char *s = getenv("WIRE_COMMANDS");
 
-	return s ? (unsigned)atoi(s) : 40000 / wire_slow();
+	return s ? (unsigned)atoi(s) : 80000 / wire_slow();
 }
 
 static void test_two_reactors(void)

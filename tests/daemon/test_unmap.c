@@ -2,6 +2,7 @@
 /* UNMAP and the range locks of COMPARE AND WRITE: which command waits for which. */
 #include <string.h>
 
+#include "scsi/limits.h"
 #include "tests/daemon/wire.h"
 
 enum { FAR = 4096 };
@@ -49,6 +50,7 @@ static void test_unmap(void)
 		uint8_t list[64], data[2 * BLOCK], block[BLOCK];
 		struct io unmap, caw, wr;
 		struct wire *w;
+		uint64_t t;
 
 		start_hung("discard");
 		w = wire_open(NULL, 1);
@@ -56,6 +58,7 @@ static void test_unmap(void)
 		io_write(&wr, 0, 0, 1, block);
 		CU_ASSERT(io_good(w, &wr));
 		io_unmap(&unmap, list, lbas[i], 2);
+		t = wire_now();
 		CU_ASSERT(io_start(w, &unmap));
 		/* compares with what the UNMAP leaves there, and writes new content */
 		memset(data, 0, BLOCK);
@@ -68,7 +71,9 @@ static void test_unmap(void)
 		CU_ASSERT(io_wait(&unmap, WIRE_MS));
 		CU_ASSERT_EQUAL(unmap.status, ST_GOOD);
 		CU_ASSERT(io_wait(&caw, WIRE_MS));
-		CU_ASSERT_EQUAL(caw.status, ST_GOOD);
+		/* An UNMAP that takes long leaves its further ranges as they are. */
+		CU_ASSERT(caw.status == ST_GOOD || (lbas[i][0] && io_key(&caw) == KEY_MISCOMPARE &&
+						    unmap.ended - t >= SCSI_LATE_MS));
 		daemon_stop();
 	}
 }
