@@ -114,7 +114,7 @@ targets:
 #      mutual_secret_file: array.secret
     luns:
       - lun: 0                          # unique in the target
-        name: quorum                    # unique in this file; the identity of the disk is derived from it
+        name: quorum                    # unique in this file
         type: witness                   # default: data
         path: quorum.img                # in data_dir; created if it does not exist
         size: 500M
@@ -136,7 +136,7 @@ targets:
 #        block_size: 512                # 512 or 4096
 #        physical_block_size: 4096
 #        readonly: off
-#        uuid: 6ba7b810-9dad-41d1-80b4-00c04fd430c8   # default: a random one, kept in state_dir
+#        uuid: 6ba7b810-9dad-41d1-80b4-00c04fd430c8   # WWN and serial derive from it; default: random, kept in state_dir
 #        naa: 60000000000000000e00000000010001   # these five: for a disk that another target served before
 #        serial: beaf11
 #        t10_id: "00010001"
