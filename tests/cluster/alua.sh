@@ -32,24 +32,22 @@ guest a 'multipath -ll | grep "hwhandler=.1 alua"
 say "a fabric is cut and returns"
 guest a 'dmesg -C'
 io_start a
-sleep 2
 path_cut a 1
 paths a 1
-sleep 2
+io_goes_on a
 path_mend a 1
 paths a 2
-sleep 2
-io_end a "fabric 1" $HF_PATH_LIMIT
+io_goes_on a
+io_end a "fabric 1 cut" $HF_PATH_AIM
 guest a 'dmesg | grep "Failing path"; dmesg | grep "Reinstating path"'
 
 say "the target is killed and started again"
 io_start a
-sleep 2
 target_kill
 sleep 1
 target_start
 paths a 2
-sleep 2
-io_end a "the target killed" $HF_PATH_LIMIT
+io_goes_on a
+io_end a "the target killed" $HF_PATH_AIM
 target_stop
 say "done"

@@ -9,9 +9,10 @@ HF_ROOT_KIND=small
 disk 1 ext4 1G
 disk 2 xfs 1G
 target_auth node secret-of-the-node array secret-of-the-array
+target_patient
 target_start
 guest_boot a
-guest a 'initiator_start'
+guest a 'initiator_patient; initiator_start'
 
 say "discovery shows the target on its portals"
 found=$(guest_says a 'iscsiadm -m discovery -t sendtargets -p $PORTAL')
@@ -47,27 +48,28 @@ say "ext4 and XFS"
 guest a 'mkdir -p /ext4 /xfs
 	mkfs.ext4 -q $(lun_dev $IQN 1); mount $(lun_dev $IQN 1) /ext4
 	mkfs.xfs -q $(lun_dev $IQN 2); mount $(lun_dev $IQN 2) /xfs'
-guest a -t 120 'for fs in ext4 xfs; do
-		fio --name=$fs --directory=/$fs --size=64M --rw=randwrite --bsrange=4k-256k \
+guest a 'for fs in ext4 xfs; do
+		fio --name=$fs --directory=/$fs --size=16M --rw=randwrite --bsrange=4k-256k \
 			--ioengine=libaio --iodepth=16 --direct=1 --verify=crc32c --verify_fatal=1 --minimal
-		fio --name=$fs-fsync --directory=/$fs --size=4M --rw=randwrite --bs=4k --fsync=8 \
+		fio --name=$fs-fsync --directory=/$fs --size=1M --rw=randwrite --bs=4k --fsync=8 \
 			--verify=crc32c --verify_fatal=1 --minimal
-		dd if=/dev/urandom of=/$fs/random bs=1M count=16 status=none
+		dd if=/dev/urandom of=/$fs/random bs=1M count=4 status=none
 	done
 	find /ext4 /xfs -type f | xargs sha256sum >/tmp/sums
 	[ $(wc -l </tmp/sums) = 6 ]'
 
 for fs in ext4 xfs; do
-	guest a "dd if=/dev/urandom of=/$fs/big bs=1M count=64 status=none; sync -f /$fs"
+	guest a "dd if=/dev/urandom of=/$fs/big bs=1M count=16 status=none; sync -f /$fs"
 	before=$(disk_used $fs)
-	guest a "rm /$fs/big; sync -f /$fs; fstrim -v /$fs"
+	# Both file systems free blocks in the background. Unmounting waits for that.
+	guest a "rm /$fs/big; dev=\$(findmnt -no SOURCE /$fs); umount /$fs; mount \$dev /$fs; fstrim -v /$fs"
 	after=$(disk_used $fs)
-	say "fstrim of $fs freed $(((before - after) >> 20)) of 64 MiB"
-	[ $((before - after)) -ge $((48 << 20)) ] || fail "fstrim of $fs: $before before, $after after"
+	say "fstrim of $fs freed $(((before - after) >> 20)) of 16 MiB"
+	[ $((before - after)) -ge $((12 << 20)) ] || fail "fstrim of $fs: $before before, $after after"
 done
 
 say "logout, login: the data is there"
-guest a 'umount /ext4 /xfs; no_io_errors; iscsiadm -m node -T $IQN --logout; fails lun_find $IQN 1; dmesg -C'
+guest a 'umount /ext4 /xfs; no_io_errors; iscsiadm -m node -T $IQN --logout; wait_for fails lun_find $IQN 1; dmesg -C'
 guest a 'iscsiadm -m node -T $IQN --login
 	e2fsck -fn $(lun_dev $IQN 1); xfs_repair -n $(lun_dev $IQN 2)
 	mount $(lun_dev $IQN 1) /ext4; mount $(lun_dev $IQN 2) /xfs

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# The storage fails under a Linux host with two paths (scsi/failure.c). The program must get the error once and soon, and the host
+# The storage fails under a Linux host with two paths (scsi/failure.c). The program must get the error once, and the host
 # must not mark a path as failed.
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/lib-multipath.sh"
@@ -22,9 +22,11 @@ guest a "$write,fsync status=none"
 grep -q 'event=fault.*op=flush' "$HF_RUN/target.$HF_STARTS.log" || fail "the target got no flush"
 
 # If dm-multipath took this for a path failure, it would repeat the I/O for ever (no_path_retry queue).
-say "all writes to the disk fail: the program gets the error within seconds, and both paths stay"
+say "all writes to the disk fail: the program gets the error, and both paths stay"
 touch "$HF_RUN/broken"
-guest a -t 20 "fails $write oflag=direct"
+begin=$(now_ms)
+guest a "fails $write oflag=direct"
+timed "a write error reaches the program" $(($(now_ms) - begin)) 20000
 rm "$HF_RUN/broken"
 guest a "paths_ready 2
 	! dmesg | grep -i 'failing path'

@@ -59,6 +59,6 @@ a had owned it for S.
 Why: b fenced a, which was logged in.
 b fenced a at T, with PREEMPT AND ABORT: 2 registrations removed; the disk's owner stayed.
 This looks like Pacemaker with fence_mpath (sure)."
-story_becomes 5 1 "$took"
+story_becomes 1 "$took"
 target_stop
 say "done"

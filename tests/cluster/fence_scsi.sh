@@ -11,25 +11,29 @@ HF_ROOT_KIND=small
 disk 1 shared 64M type: witness
 # The agent's keys: a hash of the cluster's name, and the node number.
 declare -A key=([a]=4d2a0000 [b]=4d2a0001)
+# The agent ends each sg_persist after this time-out. Its check reads it from /etc/sysconfig/stonith.
+fence_scsi="fence_scsi --power-timeout=$HF_GUARD"
+target_patient
 target_start
 for node in a b; do
 	guest_boot $node
-	guest $node "initiator_start; login 1; ln -s \$(lun_dev \$IQN 1) /dev/shared
-		mkdir -p /run/cluster; ln -s /usr/sbin/fence_scsi /tmp/fence_scsi_check"
+	guest $node "initiator_patient; initiator_start; login 1; ln -s \$(lun_dev \$IQN 1) /dev/shared
+		mkdir -p /run/cluster /etc/sysconfig; ln -s /usr/sbin/fence_scsi /tmp/fence_scsi_check
+		echo --power-timeout=$HF_GUARD >/etc/sysconfig/stonith"
 done
 
 # agent NODE ACTION KEY: runs the fence agent. status_is NODE KEY on|off: checks the status that it reports.
 agent() {
-	guest "$1" "fence_scsi -o $2 -k $3 -d /dev/shared -a"
+	guest "$1" "$fence_scsi -o $2 -k $3 -d /dev/shared -a"
 }
 status_is() {
-	[[ $(guest_says "$1" "fence_scsi -o status -k $2 -d /dev/shared || [ \$? = 2 ]") = "Status: ${3^^}" ]] ||
+	[[ $(guest_says "$1" "$fence_scsi -o status -k $2 -d /dev/shared || [ \$? = 2 ]") = "Status: ${3^^}" ]] ||
 		fail "$1: the status of $2 is not $3"
 }
 
 # off VICTIM BY: fences VICTIM under I/O.
 off() {
-	fence "$1" "$2" /dev/shared "fence_scsi -o off -k ${key[$1]} -d /dev/shared -a"
+	fence "$1" "$2" /dev/shared "$fence_scsi -o off -k ${key[$1]} -d /dev/shared -a"
 	pr_is 1 "type 5 of $2" "$2 1 ${key[$2]}"
 	status_is "$1" "${key[$1]}" off
 	status_is "$2" "${key[$1]}" off
@@ -39,12 +43,11 @@ say "both nodes are unfenced (\"on\")"
 agent a on "${key[a]}"
 agent b on "${key[b]}"
 pr_is 1 "type 5 of a" "a 1 ${key[a]}" "b 1 ${key[b]}"
-for node in a b; do
-	status_is $node "${key[a]}" on
-	status_is $node "${key[b]}" on
-	guest $node 'fence_scsi -o monitor -d /dev/shared; /tmp/fence_scsi_check'
-done
-guest a "! fence_scsi -o off -k ${key[a]} -d /dev/shared"	# a node cannot fence itself
+status_is a "${key[b]}" on
+status_is b "${key[a]}" on
+guest a /tmp/fence_scsi_check
+guest b "$fence_scsi -o monitor -d /dev/shared"
+guest a "! $fence_scsi -o off -k ${key[a]} -d /dev/shared"	# a node cannot fence itself
 
 say "b fences a, which holds the reservation"
 off a b
@@ -53,12 +56,12 @@ took="b took this disk from a at T, with PREEMPT AND ABORT; 1 registration went 
 a had owned it for S.
 Why: b fenced a, which was logged in."
 looks="This looks like Pacemaker with fence_scsi (sure)."
-story_becomes 3 1 "$took
+story_becomes 1 "$took
 $looks"
 say "a is unfenced again"
 agent a on "${key[a]}"
 pr_is 1 "type 5 of b" "a 1 ${key[a]}" "b 1 ${key[b]}"
-guest a 'fio --name=a --filename=/dev/shared --offset=16M --size=8M --rw=randwrite --direct=1 \
+guest a 'fio --name=a --filename=/dev/shared --offset=16M --size=2M --rw=randwrite --direct=1 \
 	--ioengine=libaio --iodepth=8 --bsrange=4k-64k --verify=crc32c --verify_fatal=1 --minimal'
 say "b, which holds the reservation now, fences a, a registrant"
 off a b

@@ -37,25 +37,24 @@ say "the handler knows that gateway $from serves"
 say "the LUN moves there and back"
 guest a 'dmesg -C'
 io_start a
-sleep 2
 for gateway in "$to" "$from"; do
 	move shared "$gateway"
-	hf_becomes 20 states_are "$gateway"
-	sleep 3
+	hf_becomes states_are "$gateway"
+	io_goes_on a
 done
 gateway_paths a
-io_end a "two moves" $HF_PATH_LIMIT
+io_end a "two moves" $HF_PATH_AIM
 
 say "gateway $from is killed and started again"
 io_start a
-sleep 2
+begin=$(now_ms)
 gateway_kill "$from"
-hf_wait 10 owner_is shared "$to" || fail "gateway $to has not taken over"
-say "gateway $to serves"
-sleep 10
+hf_wait owner_is shared "$to" || fail "gateway $to has not taken over"
+timed "takeover from a killed gateway" $(($(now_ms) - begin)) 10000
+io_goes_on a
 gateway_start "$from"
 gateway_paths a
-hf_becomes 20 states_are "$to"
-io_end a "the gateway killed" $HF_PATH_LIMIT
+hf_becomes states_are "$to"
+io_end a "the gateway killed" $HF_PATH_AIM
 guest a '! dmesg | grep "I/O error.* dev dm-"'
 say "done"

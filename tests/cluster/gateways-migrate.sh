@@ -20,27 +20,27 @@ for host in a b; do
 	HF_GUEST_MEMORY=700M multipath_boot $host
 done
 gateways_start
-guests "a b" 60 "$(gateway_login)"
+guests "a b" "$(gateway_login)"
 gateway_paths "a b"
 v_start a
 v_on a
 hf_vm_up v
 say "v runs on a"
-guest_start v '/hf/stamp-dev run /dev/lun1 /tmp/ledger fua,flush 4 1200 /tmp/stop'
-sleep 2
+guest_start v '/hf/stamp-dev run /dev/lun1 /tmp/ledger fua,flush 4 3600 /tmp/stop'
+guest v 'writes_wait /dev/lun1'
 
 for host in b a; do
 	from=$(owner data) to=$((3 - from))
 	say "v moves to $host, and gateway $from is killed"
 	v_move $host gateway_kill "$from"
-	hf_wait 30 owner_is data $to || fail "gateway $to has not taken over: $(holdfast cluster status)"
-	sleep 3
+	hf_wait owner_is data $to || fail "gateway $to has not taken over: $(holdfast cluster status)"
+	guest v 'writes_wait /dev/lun1 50'
 	gateway_start "$from"
 	gateway_paths "a b"
 done
 
 guest v 'touch /tmp/stop'
-said=$(guest_wait v 100)
+said=$(guest_wait v)
 guest v no_io_errors
 say "v: $said"
 [[ $said =~ ([0-9]+)\ writes ]]

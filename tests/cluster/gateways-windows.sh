@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Windows' cluster validation and arbitration (as in windows.sh) with one path of each node to the gateway that serves the disks and the
 # other one to a gateway that passes reservations on. Then the gateway that serves the quorum disk is killed while a node challenges its
-# owner: the owner keeps the disk if it lives, and loses it in time if it is dead.
+# owner: the owner keeps the disk if it lives, and loses it if it is dead.
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/lib-gateways.sh"
 hf_begin gateways-windows
@@ -25,12 +25,12 @@ done
 gateways_start
 # An owner renews its reservation every 3 s, and a challenger takes the disk after 7 s. So a path that is lost may hold a command for less
 # than 4 s, or an owner that lives loses its disk. Windows calls this time LinkDownTime.
-guests "a b c" 90 "$(guide multipath timeouts)
+guests "a b c" "$(guide multipath timeouts)
 	sed -i 's/replacement_timeout = 5/replacement_timeout = 3/' /etc/iscsi/iscsid.conf
 	. /hf/guest-windows.sh; cluster_login"
 ask_gateway_of dtc
 validation
-in_time 300
+pr_latency 300
 
 # challenge NODE SECONDS: the node challenges the owner of the quorum disk, and so long after that the gateway that serves it is killed. Sets
 # said to what the node says, and took to how long it was at it, in ms.
@@ -42,11 +42,11 @@ challenge() {
 	disk_start "$1" quorum arbitrate
 	sleep "$2"
 	gateway_kill "$from"
-	said=$(guest_wait "$1" 40 | xargs)
+	said=$(guest_wait "$1" | xargs)
 	took=$(((${EPOCHREALTIME/[.,]/} - start) / 1000))
-	say "gateway $from was killed $2 s after $1 challenged: $said after $took ms"
+	say "gateway $from was killed $2 s after $1 challenged: $said"
 	# Windows gives up after 20 s.
-	[ $took -lt 20000 ] || fail "the arbitration took $took ms"
+	timed "arbitration, gateway killed after $2 s" $took 20000
 	gateway_start "$from"
 	ask_gateway_of quorum
 }
@@ -62,6 +62,6 @@ say "a loses its power"
 guest_kill a
 challenge b 3
 disk_is b quorum owner "owner b"
-in_time 400
+pr_latency 400
 expect "commands that failed over all paths" "$(cat "$HF_RUN"/share/[abc]/times | grep ^failed | xargs)" ""
 say "done"

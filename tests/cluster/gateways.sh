@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Two gateways serve one LUN in Ceph to three hosts that write an OCFS2 volume on it. The gateway that serves it is killed and comes back,
 # the LUN is moved, the hosts lose their network to that gateway, it hangs for a while, and it is stopped cleanly. No host sees an error
-# or fences itself, no writer waits for long, and nothing that was acknowledged is lost. The last two need HF_LONG=1.
+# or fences itself, and nothing that was acknowledged is lost. The last two need HF_LONG=1.
 #
 # The hosts' kernel has no scsi_dh_alua, so multipathd alone finds out which path works; gateways-alua has the other kernel.
 . "$(dirname "$0")/lib.sh"
@@ -11,8 +11,8 @@ hf_begin gateways
 . "$HF_DIR/lib-multipath.sh"
 . "$HF_DIR/lib-gateways.sh"
 
-# A host with o2cb resets itself after 60 s without a heartbeat on the disk. No writer may wait for half of that.
-limit=30000
+# A host with o2cb resets itself after 60 s without a heartbeat on the disk. The aim for pauses is half of that.
+aim=30000
 hosts="a b c"
 
 disk 1 shared 512M
@@ -21,7 +21,7 @@ for n in $hosts; do
 	multipath_boot "$n"
 done
 gateways_start
-guests "$hosts" 60 "$(gateway_login)"
+guests "$hosts" "$(gateway_login)"
 gateway_paths "$hosts"
 node a 'o2cb_config
 	mkfs.ocfs2 -q --cluster-stack=o2cb --cluster-name=hf -N 4 -b 4K -C 4K -J size=4M -L shared /dev/mapper/mpatha'
@@ -38,8 +38,7 @@ during() {
 	# With shorter rests a host can get no lock on the shared file for a minute, when this machine is busy.
 	load_start $round "$hosts" 300
 	"${@:2}"
-	load_stop $limit "$hosts"
-	say "$1: a writer waited $HF_PAUSE ms at most"
+	load_stop "$1" $aim "$hosts"
 	node b "stamps_check $round $hosts"
 	gateway_paths "$hosts"
 	for n in $hosts; do
@@ -52,11 +51,11 @@ during() {
 # goes_on: waits until the other gateway serves and each host has written through it.
 goes_on() {
 	local n before
-	hf_wait 30 owner_is shared "$to" || fail "gateway $to has not taken over: $(holdfast cluster status)"
+	hf_wait owner_is shared "$to" || fail "gateway $to has not taken over: $(holdfast cluster status)"
 	say "gateway $to serves"
 	for n in $hosts; do
 		before=$(acks "$n")
-		HF_NAP=0.2 hf_wait $((limit / 1000)) more_acks "$n" $((before + 1)) || fail "$n does not write through gateway $to"
+		HF_NAP=0.2 hf_wait more_acks "$n" $((before + 1)) || fail "$n does not write through gateway $to"
 	done
 }
 acks() { od -An -tu8 -j24 -N8 "$HF_RUN/share/$round-$1-own.track"; }

@@ -16,7 +16,7 @@ hf_begin gfs2
 
 # corosync notices a lost node after 4 s and needs about as long to form the new membership. dlm_controld and fence_scsi (Python,
 # with a program for each command) take longer on a busy machine.
-limit=40000
+aim=40000
 
 disk 1 shared 512M write_cache: off
 target_start
@@ -36,16 +36,16 @@ node b 'mount -t gfs2 -o nobarrier /dev/gfs2 /shared'
 holder=$(pr_show 1 | sed -n 's/^type 5 of //p')
 pr_is 1 "type 5 of $holder" "a 1 a1" "b 1 b1"
 
-# lose ROUND HOW: calls HOW, which takes a out of the cluster, while both nodes write. b must go on.
+# lose ROUND HOW WHAT: calls HOW, which takes a out of the cluster, while both nodes write. b must go on.
 lose() {
 	node b "files_make $1 full"
 	load_start "$1" "a b"
 	$2
-	node b "dmesg -C; wait_for $((limit / 1000)) recovered 'jid=0: Journal replayed'; rm /hf/jid*"
+	node b "dmesg -C; wait_for recovered 'jid=0: Journal replayed'; rm /hf/jid*"
 	pr_is 1 "type 5 of b" "b 1 b1"
 	say "a is fenced, and its journal is replayed"
 	sleep 2
-	load_stop $limit b
+	load_stop "$3" $aim b
 }
 
 # check_durable ROUND: checks that b reads all data that was durable for a.
@@ -58,7 +58,7 @@ check_durable() {
 
 say "a loses its power"
 power_off() { guest_kill a; }
-lose 1 power_off
+lose 1 power_off "a node loses its power"
 check_durable 1
 say "a boots again"
 begin a
@@ -69,8 +69,8 @@ say "a's corosync stops, but its kernel keeps writing"
 conflicts() { holdfast --json lun list | jq '.luns[0].counters.conflicts'; }
 before=$(conflicts)
 stop_talking() { guest a 'kill -STOP $(pidof corosync)'; }
-lose 2 stop_talking
-guest a 'wait_for 20 sh -c "dmesg | grep -q \"reservation conflict\""'
+lose 2 stop_talking "a node leaves the cluster"
+guest a 'wait_for sh -c "dmesg | grep -q \"reservation conflict\""'
 say "a's kernel got $(($(conflicts) - before)) reservation conflicts"
 guest_kill a
 check_durable 2

@@ -98,9 +98,9 @@ dlm_start() {
 		ln -sf ../$dev /dev/misc/$dev
 	done
 	setsid corosync -f >>"/hf/$HF_NAME/corosync.log" 2>&1 &
-	wait_for 30 corosync-quorumtool -s
+	wait_for corosync-quorumtool -s
 	setsid dlm_controld -D >>"/hf/$HF_NAME/dlm.log" 2>&1 &
-	wait_for 40 dlm_member
+	wait_for dlm_member
 }
 
 # Whether this node is a member of dlm's cluster. Then it has been unfenced, too.
@@ -135,13 +135,13 @@ stamps() {
 	rm -f /tmp/stop
 	background
 	/hf/stamp-dev -w "$rest" -l $first -t "$at-direct.track" \
-		run "$shared" "$at-direct" flush 1 500 /tmp/stop &
+		run "$shared" "$at-direct" flush 1 3600 /tmp/stop &
 	pids+=($!)
 	/hf/stamp-dev -w "$rest" -b -l $((4 + first)) -t "$at-cached.track" \
-		run "$shared" "$at-cached" flush 1 500 /tmp/stop &
+		run "$shared" "$at-cached" flush 1 3600 /tmp/stop &
 	pids+=($!)
 	/hf/stamp-dev -w 10 -b -t "$at-own.track" \
-		run "$shared-$HF_NAME" "$at-own" flush 4 500 /tmp/stop &
+		run "$shared-$HF_NAME" "$at-own" flush 4 3600 /tmp/stop &
 	pids+=($!)
 	for pid in "${pids[@]}"; do
 		wait "$pid"

@@ -17,7 +17,7 @@ kvm_start() {
 	QEMU_MODULE_DIR=/hf/kvm/modules setsid /hf/qemu-system-x86_64/run "${options[@]}" "$@" \
 		>>"/hf/$HF_NAME/kvm.log" 2>&1 &
 	# shellcheck disable=SC2034
-	IFS= read -t 60 -r greeting <>/tmp/qmp.out
+	IFS= read -t "$GUARD" -r greeting <>/tmp/qmp.out
 	kvm_ask '{"execute": "qmp_capabilities"}'
 }
 
@@ -25,7 +25,7 @@ kvm_start() {
 kvm_ask() {
 	local line
 	echo "$1" 1<>/tmp/qmp.in
-	while IFS= read -t 50 -r line; do
+	while IFS= read -t "$GUARD" -r line; do
 		case $line in
 		*'"return"'*) echo "$line"; return ;;
 		*'"error"'*) echo "$line"; return 1 ;;

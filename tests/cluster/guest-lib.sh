@@ -3,16 +3,34 @@
 # shellcheck shell=bash
 set -euo pipefail
 
-# wait_for SECONDS COMMAND...: repeats the command until it succeeds. Starting `sleep` each time would cost a guest much; nobody writes
+# Seconds after which a wait counts as a hang. Each job sets it to the host's HF_GUARD.
+GUARD=240
+
+# wait_for COMMAND...: repeats the command until it succeeds. Starting `sleep` each time would cost a guest much; nobody writes
 # to this pipe.
 [ -p /run/nap ] || mkfifo /run/nap 2>/dev/null || :
 wait_for() {
-	local end=$((SECONDS + $1))
-	shift
+	local end=$((SECONDS + GUARD))
 	until "$@" >/dev/null 2>&1; do
 		[ "$SECONDS" -lt "$end" ] || { echo "waited too long for: $*" >&2; return 1; }
 		read -rt 0.1 <>/run/nap || :
 	done
+}
+
+# writes_wait DEVICE [N]: waits until N more writes to the device have ended, with or without an error. The kernel counts flushes as
+# writes, so the default of 300 means more than 100 writes of stamp-dev.
+writes_wait() {
+	local stat ended
+	stat=$(readlink -f "$1")
+	stat=/sys/class/block/${stat##*/}/stat
+	[ -e "$stat" ] || stat=/sys/dev/block/$(stat -L -c %Hr:%Lr "$1")/stat
+	read -r _ _ _ _ ended _ <"$stat"
+	wait_for writes_reach "$stat" $((ended + ${2:-300}))
+}
+
+writes_reach() {
+	local ended
+	read -r _ _ _ _ ended _ <"$1" && [ "$ended" -ge "$2" ]
 }
 
 # background: the rest of this job is a load. A guest has one processor, and the jobs that steer a scenario get it first.
@@ -33,7 +51,13 @@ fails() {
 initiator_start() {
 	modprobe -a iscsi_tcp sd_mod sg
 	setsid iscsid -f -d 2 >>"/hf/$HF_NAME/iscsid.log" 2>&1 &
-	wait_for 10 iscsid_answers
+	wait_for iscsid_answers
+}
+
+# initiator_patient: sets open-iscsi's time-outs to GUARD, for tests that cut no path. Call it before initiator_start.
+initiator_patient() {
+	sed -i -E "s/^(node\..*timeo\..*_timeout) = .*/\1 = $GUARD/" /etc/iscsi/iscsid.conf
+	printf "discovery.sendtargets.timeo.%s_timeout = $GUARD\n" login auth active >>/etc/iscsi/iscsid.conf
 }
 
 # Status 21 means that there are no sessions.
@@ -57,12 +81,13 @@ iqn() {
 	echo "${IQN%:*}:$1"
 }
 
-# login [FABRIC]...: discovers the target and logs in through these fabrics, or through both. The
-# initiator notices a cut path after 2 s. With multipath_start its I/O fails after another 2 s.
+# login [FABRIC]...: discovers the target and logs in through these fabrics, or through both. The initiator pings
+# after 1 s of silence. After multipath_start it gives a path up 3 s later, and its I/O there fails after another 2 s.
 login() {
-	local f
+	local f timeout=$GUARD
+	[ ! -e /etc/multipath.conf ] || timeout=3
 	iscsiadm -m discovery -t sendtargets -p "$PORTAL"
-	node_set "$IQN" "node.conn[0].timeo.noop_out_interval=1" "node.conn[0].timeo.noop_out_timeout=1"
+	node_set "$IQN" "node.conn[0].timeo.noop_out_interval=1" "node.conn[0].timeo.noop_out_timeout=$timeout"
 	for f in "${@:-1 2}"; do
 		path_login $f
 	done
@@ -111,7 +136,7 @@ paths_ready() {
 }
 
 paths_wait() {
-	wait_for 20 paths_ready "$1"
+	wait_for paths_ready "$1"
 }
 
 # lun_find IQN LUN: prints its block device, the first one if there are several paths. Fails if there is none.
@@ -120,7 +145,8 @@ lun_find() {
 	for session in /sys/class/iscsi_session/session*; do
 		read -r name 2>/dev/null <"$session/targetname" && [ "$name" = "$1" ] || continue
 		for disk in "$session"/device/target*/*:"$2"/block/*; do
-			[ -e "$disk" ] && echo "/dev/${disk##*/}" && return 0
+			# A new disk is in sysfs before it can be opened.
+			[ -e "$disk" ] && true 2>/dev/null <"/dev/${disk##*/}" && echo "/dev/${disk##*/}" && return 0
 		done
 	done
 	return 1
@@ -128,7 +154,7 @@ lun_find() {
 
 # lun_dev IQN LUN: waits for the block device and prints it.
 lun_dev() {
-	wait_for 20 lun_find "$1" "$2"
+	wait_for lun_find "$1" "$2"
 	lun_find "$1" "$2"
 }
 

@@ -32,5 +32,5 @@ cluster_login() {
 		path_login 1 2
 		lun_dev "$IQN" 0
 	done
-	wait_for 20 disk sql mpio read
+	wait_for disk sql mpio read
 }

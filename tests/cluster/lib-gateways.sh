@@ -28,12 +28,12 @@ ceph_start() {
 	mkdir "$HF_CEPH"
 	# The cluster listens on the namespace's own 127.0.0.1. Its processes are in one group with this shell, which waits for them.
 	in_net_start ceph bash -c '. "$1/tests/rbd/ceph.sh"
-		ceph_up "$2" 13598 && timeout 20 ceph -c "$ceph_conf" osd pool create holdfast 8 && touch "$2/up"
+		ceph_up "$2" 13598 && timeout 240 ceph -c "$ceph_conf" osd pool create holdfast 8 && touch "$2/up"
 		wait' ceph "$HF_TOP" "$HF_CEPH" >"$HF_RUN/ceph.log" 2>&1
 }
 
 gateways_start() {
-	hf_wait 60 test -e "$HF_CEPH/up" || fail "Ceph did not start: $(tail -n 20 "$HF_RUN/ceph.log")"
+	hf_wait test -e "$HF_CEPH/up" || fail "Ceph did not start: $(tail -n 20 "$HF_RUN/ceph.log")"
 	gateway_start 1
 	gateway_start 2
 }
@@ -62,9 +62,9 @@ gateway_start() {
 	# shellcheck disable=SC2034 # hf_ready_or_gone uses it
 	HF_TARGET_PID=$!
 	hf_proc_note "gw$1" $!
-	hf_wait 30 hf_ready_or_gone "$log" || fail "gateway $1 is not ready after 30 s"
+	hf_wait hf_ready_or_gone "$log" || fail "gateway $1 does not get ready"
 	grep -q state=ready "$log" || fail "gateway $1 ended"
-	hf_wait 20 hf_gateway_joined "$1" || fail "gateway $1 takes no part: $(gateway "$1" cluster status)"
+	hf_wait hf_gateway_joined "$1" || fail "gateway $1 takes no part: $(gateway "$1" cluster status)"
 	ln -sfn "gw$1.sock" "$HF_RUN/control.sock"	# for `holdfast`
 }
 
@@ -83,10 +83,12 @@ gateway_signal() {
 }
 
 gateway_stop() {
-	local pid status=0
+	local pid status=0 begin
+	begin=$(now_ms)
 	pid=$(cut -d' ' -f1 "$HF_RUN/procs/gw$1")
 	gateway_signal "$1" TERM
-	hf_wait 10 hf_gone "$pid" || fail "gateway $1 did not stop within 10 s of SIGTERM"
+	hf_wait hf_gone "$pid" || fail "gateway $1 does not stop after SIGTERM"
+	timed "stop of a gateway after SIGTERM" $(($(now_ms) - begin)) 10000
 	wait "$pid" || status=$?
 	rm -f "$HF_RUN/procs/gw$1"
 	expect "exit status of gateway $1 after SIGTERM" $status 0
@@ -107,7 +109,7 @@ owner_is() {
 move() {
 	gateway "$2" cluster move "$1" "gw$2" >/dev/null
 	# The gateway that owner() asks may learn it a round later.
-	hf_wait 10 owner_is "$1" "$2" || expect "gateway of $1" "$(owner "$1")" "$2"
+	hf_wait owner_is "$1" "$2" || expect "gateway of $1" "$(owner "$1")" "$2"
 }
 
 # Each gateway only names its own address in discovery.
@@ -124,10 +126,10 @@ gateway_paths() {
 	local n
 	for n in $1; do
 		hf_job_start "$n" 'usable() { [ "$(dmsetup status mpatha | grep -oE "[0-9]+:[0-9]+ A" | wc -l)" = 2 ]; }
-			wait_for 60 usable || { multipath -ll >&2; false; }'
+			wait_for usable || { multipath -ll >&2; false; }'
 	done
 	for n in $1; do
-		hf_job_wait "$n" "$(hf_job_last "$n")" 90
+		hf_job_wait "$n" "$(hf_job_last "$n")"
 	done
 }
 

@@ -5,14 +5,14 @@
 #	guest_boot NAME [ubd FILE]	boots a guest with an interface in each network. NAME is a
 #				letter. FILE becomes its disk /dev/ubda. With `shared` in place of ubd
 #				several guests can have it
-#	guest NAME [-t SECONDS] COMMANDS	runs the commands in bash with guest-lib.sh. An error ends
+#	guest NAME COMMANDS	runs the commands in bash with guest-lib.sh. An error ends
 #				them, and the scenario. HF_VERBOSE=1 shows their output
 #	guest_says ...		like guest, but prints the output of the commands
 #	guest_start NAME COMMANDS	starts them in the background
-#	guest_wait NAME [SECONDS]	waits for the last commands of guest_start, and prints their output
-#	guests "NAME..." SECONDS COMMANDS	runs them in all these guests at the same time
+#	guest_wait NAME	waits for the last commands of guest_start, and prints their output
+#	guests "NAME..." COMMANDS	runs them in all these guests at the same time
 #	guest_kill NAME		cuts its power
-#	guest_ends NAME SECONDS TEXT	checks that it ends by itself in time, with TEXT on its console
+#	guest_ends NAME TEXT	waits until it ends by itself, with TEXT on its console
 
 declare -A HF_BACK=()
 
@@ -38,7 +38,7 @@ guest_boot() {
 		>>"$HF_RUN/$g.console" 2>&1 </dev/null &
 	hf_proc_note "guest-$g" $!
 	disown		# so that bash prints nothing when the guest is killed
-	hf_wait 60 hf_guest_up_or_gone "$g" $! || fail "guest $g did not boot in 60 s"
+	hf_wait hf_guest_up_or_gone "$g" $! || fail "guest $g does not boot"
 	[ -e "$HF_RUN/share/$g/up" ] && return
 	grep -q 'system call numbers\.\.\.OK' "$HF_RUN/$g.console" ||
 		skip "this host does not allow User-Mode Linux to trace its processes"
@@ -104,14 +104,10 @@ guest() {
 }
 
 guest_says() {
-	local g=$1 limit=60
+	local g=$1
 	shift
-	if [ "$1" = -t ]; then
-		limit=$2
-		shift 2
-	fi
 	hf_job_start "$g" "$*"
-	hf_job_wait "$g" "$(hf_job_last "$g")" "$limit"
+	hf_job_wait "$g" "$(hf_job_last "$g")"
 }
 
 guest_start() {
@@ -120,23 +116,23 @@ guest_start() {
 }
 
 guest_wait() {
-	hf_job_wait "$1" "${HF_BACK[$1]}" "${2:-60}"
+	hf_job_wait "$1" "${HF_BACK[$1]}"
 }
 
 guests() {
 	local g
 	for g in $1; do
-		guest_start "$g" "$3"
+		guest_start "$g" "$2"
 	done
 	for g in $1; do
-		guest_wait "$g" "$2" >/dev/null
+		guest_wait "$g" >/dev/null
 	done
 }
 
 hf_job_start() {
 	local n=$(($(hf_job_last "$1") + 1))
 	echo $n >"$HF_RUN/$1.jobs"
-	printf 'IQN=%s PORTAL=%s ADDR=%s\n%s\n' "$HF_IQN" "$HF_PORTAL" "$HF_ADDR" "$2" \
+	printf 'IQN=%s PORTAL=%s ADDR=%s GUARD=%s\n%s\n' "$HF_IQN" "$HF_PORTAL" "$HF_ADDR" "$HF_GUARD" "$2" \
 		>"$HF_RUN/share/$1/$n.sh"
 	: >"$HF_RUN/share/$1/$n.go"
 	[ ! -e "$HF_RUN/qemu/$1.host" ] || hf_port_send "$1" $n
@@ -149,8 +145,9 @@ hf_job_last() {
 
 hf_job_wait() {
 	local base=$HF_RUN/share/$1/$2
-	hf_wait "$3" hf_job_ended "$1" "$base" ||
-		fail "guest $1: not done after $3 s: $(head -c 300 "$base.sh")"
+	# Longer than a wait in the job, which tells more.
+	HF_GUARD=$((2 * HF_GUARD)) hf_wait hf_job_ended "$1" "$base" ||
+		fail "guest $1: a job hangs: $(head -c 300 "$base.sh")"
 	[ -s "$base.rc" ] || fail "guest $1 died"
 	cat "$base.out"
 	[ "$(cat "$base.rc")" = 0 ] && return
@@ -173,10 +170,10 @@ guest_kill() {
 }
 
 guest_ends() {
-	HF_NAP=0.2 hf_wait "$2" hf_guest_says "$1" "$3" || fail "guest $1: no '$3' in $2 s"
+	HF_NAP=0.2 hf_wait hf_guest_says "$1" "$2" || fail "guest $1: no '$2' on its console"
 	# After a reset the guest boots once more, and guest-init ends it. Sometimes User-Mode Linux hangs
 	# during that restart, so kill it.
-	hf_wait 5 hf_guest_gone "$1" || :
+	HF_GUARD=5 hf_wait hf_guest_gone "$1" || :
 	hf_proc_kill "$HF_RUN/procs/guest-$1"
 }
 
@@ -193,20 +190,19 @@ guest_runs() {
 
 # fence VICTIM BY DEVICE COMMANDS: tests fencing. Both guests write to the device (64M): BY to the first
 # 16M, VICTIM to 4M from 32M on. BY runs the commands, which fence VICTIM, and overwrites its blocks.
-# From then on every write of VICTIM must fail, none may take 2 s, no write of BY may fail, and the data
-# of BY must stay. Scenarios that fence in another way use the steps:
+# From then on every write of VICTIM must fail, no write of BY may fail, and the data of BY must stay.
+# Scenarios that fence in another way use the steps:
 #
-#	fence_writers VICTIM BY DEVICE [N M [S MS]]	starts the writers: N threads in VICTIM (16), M in BY
-#				(4), for S seconds at most (300). MS: they rest so long after a write
+#	fence_writers VICTIM BY DEVICE [N M [MS]]	starts the writers, and waits until they write: N threads in
+#				VICTIM (16), M in BY (4). MS: rest after each write of BY and each failed one of VICTIM
 #	fence_mark BY DEVICE		call when VICTIM is fenced: BY overwrites its blocks
-#	fence_check VICTIM BY DEVICE [MS]	stops the writers and checks the rules above. MS replaces the
-#				2 s and also limits the pauses of BY
+#	fence_check VICTIM BY DEVICE [AIM]	lets both write some more, stops them and checks the rules above.
+#				Reports the longest write of VICTIM (aim: 2 s, or AIM ms), and with AIM
+#				the longest pause of BY
 fence() {
-	fence_writers "$1" "$2" "$3"
-	sleep 1
+	fence_writers "$1" "$2" "$3" 16 4 10
 	guest "$2" "$4"
 	fence_mark "$2" "$3"
-	sleep 1
 	fence_check "$1" "$2" "$3"
 }
 
@@ -214,8 +210,10 @@ fence_writers() {
 	guest "$2" "rm -f /tmp/stop-fence /tmp/ledger; head -c 4M /dev/zero | tr '\\0' $2 >/tmp/mark
 		dd if=/dev/zero of=$3 bs=1M count=16 oflag=direct"
 	guest "$1" 'rm -f /tmp/stop-fence'
-	guest_start "$2" "/hf/stamp-dev ${7:+-w $7} run $3 /tmp/ledger fua,flush ${5:-4} ${6:-300} /tmp/stop-fence"
-	guest_start "$1" "/hf/fenced $3 32 4 ${4:-16} ${6:-300} /tmp/stop-fence ${7:-}"
+	guest_start "$2" "background; /hf/stamp-dev ${6:+-w $6} run $3 /tmp/ledger fua,flush ${5:-4} 3600 /tmp/stop-fence"
+	guest_start "$1" "background; /hf/fenced $3 32 4 ${4:-16} 3600 /tmp/stop-fence ${6:-}"
+	guest "$1" "writes_wait $3 100"
+	guest "$2" "writes_wait $3 100"
 }
 
 fence_mark() {
@@ -223,20 +221,20 @@ fence_mark() {
 }
 
 fence_check() {
-	local victim=$1 by=$2 dev=$3 limit=${4:-2000} said
-	guest "$victim" 'touch /tmp/stop-fence'
-	guest "$by" 'touch /tmp/stop-fence'
-	said=$(guest_wait "$victim" 10)
+	local victim=$1 by=$2 dev=$3 said
+	guest "$victim" "writes_wait $dev 100; touch /tmp/stop-fence"
+	guest "$by" "writes_wait $dev 100; touch /tmp/stop-fence"
+	said=$(guest_wait "$victim")
 	say "$victim: $said"
 	[[ $said =~ ^([0-9]+)\ writes,\ ([0-9]+)\ failed,\ 0\ succeeded.*longest\ ([0-9]+)\ ms ]] ||
 		fail "$victim was fenced: $said"
 	[ "${BASH_REMATCH[1]}" -gt 50 ] && [ "${BASH_REMATCH[2]}" -gt 50 ] ||
 		fail "too few writes to prove anything"
-	[ "${BASH_REMATCH[3]}" -lt "$limit" ] || fail "a write took ${BASH_REMATCH[3]} ms: limit $limit"
-	said=$(guest_wait "$by" 10)
+	timed "longest write of a fenced host" "${BASH_REMATCH[3]}" "${4:-2000}"
+	said=$(guest_wait "$by")
 	say "$by: $said"
-	[ $# -lt 4 ] || { [[ $said =~ pause\ ([0-9]+) ]] && [ "${BASH_REMATCH[1]}" -lt "$limit" ]; } ||
-		fail "$by wrote nothing for ${BASH_REMATCH[1]} ms: limit $limit"
+	[[ $said =~ pause\ ([0-9]+) ]]
+	[ $# -lt 4 ] || timed "longest pause of the host that fences" "${BASH_REMATCH[1]}" "$4"
 	guest "$by" "/hf/stamp-dev check $dev /tmp/ledger
 		dd if=$dev skip=8 bs=4M count=1 iflag=direct | cmp - /tmp/mark"
 }

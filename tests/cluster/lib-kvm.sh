@@ -40,10 +40,10 @@ v_move() {
 	v_start "$1" -incoming tcp:0:4444
 	v_ask "$from" migrate "{\"uri\": \"tcp:10.77.3.$(hf_guest_host "$1"):4444\"}" >/dev/null
 	"${@:2}"
-	hf_wait 100 v_is "$from" query-migrate completed || fail "v has not moved after 100 s"
-	hf_wait 30 v_is "$1" query-status running || fail "v does not run on $1"
+	HF_NAP=0.5 hf_wait v_is "$from" query-migrate completed || fail "v does not move"
+	hf_wait v_is "$1" query-status running || fail "v does not run on $1"
 	info=$(v_ask "$from" query-migrate)
-	guest "$from" "echo '{\"execute\": \"quit\"}' 1<>/tmp/qmp.in; wait_for 20 eval '! pgrep -f hf/kvm/initrd'"
+	guest "$from" "echo '{\"execute\": \"quit\"}' 1<>/tmp/qmp.in; wait_for eval '! pgrep -f hf/kvm/initrd'"
 	v_on "$1"
 	say "moved to $1 in $(jq '."total-time"' <<<"$info") ms, with a downtime of $(jq .downtime <<<"$info") ms"
 }

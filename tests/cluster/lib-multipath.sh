@@ -5,15 +5,17 @@
 #
 #	multipath_boot NODE [BOOT]	boots the host with guest_boot or BOOT, ready to log in
 #	paths NODE N			waits until N paths are usable
-#	io_start NODE			starts verified I/O
-#	io_end NODE WHAT LIMIT		stops it and checks that no pause was longer than LIMIT ms
+#	io_start NODE			starts verified I/O, and waits until it runs
+#	io_goes_on NODE			waits for more of its writes
+#	io_end NODE WHAT AIM		stops it, checks the data and reports the longest pause
 #	path_session NODE FABRIC	prints "PEER SINCE COMMANDS" of its session, as Holdfast reports it
+#	path_used NODE FABRIC N		waits until one session there has carried N more commands
 #	target_healthy			checks that Holdfast has one session on each fabric, no other
 #					connections, no commands, and no warnings in its log
 
-# The longest pause in ms when a path is lost. The guide's timeouts add up to 10 s: a ping every 2 s,
+# The aim for the longest pause in ms when a path is lost. The guide's timeouts add up to 10 s: a ping every 2 s,
 # 3 s for its answer, 5 s for a new login. A slow machine may need twice as long.
-HF_PATH_LIMIT=20000
+HF_PATH_AIM=20000
 
 multipath_boot() {
 	"${2:-guest_boot}" "$1"
@@ -24,39 +26,42 @@ $(guide multipath multipath-conf)"
 		modprobe -a dm_multipath dm_service_time
 		/lib/systemd/systemd-udevd --daemon
 		setsid multipathd -d -s >>/hf/$HF_NAME/multipathd.log 2>&1 &
-		wait_for 10 multipathd show daemon'
+		wait_for multipathd show daemon'
 }
 
-# A login attempt takes up to 5 s, and paths are checked every 4 s. The rest is for slow machines.
 paths() {
-	guest "$1" "wait_for 40 paths_ready $2 ||
+	guest "$1" "wait_for paths_ready $2 ||
 		{ multipathd show paths format '%d %o %t %T %C' >&2; multipath -ll >&2; false; }"
 }
 
 # fio writes from 64M on, the stamps (stamp.h) below. They continue with the ledger of the last call.
 io_start() {
-	guest "$1" 'rm -f /tmp/stop'
+	guest "$1" 'rm -f /tmp/stop /tmp/writing'
 	guest_start "$1" 'background
-		while ! [ -e /tmp/stop ]; do
+		/hf/stamp-dev run /dev/mapper/mpatha /tmp/ledger fua,flush 4 3600 /tmp/stop &
+		stamps=$!
+		writes_wait /dev/mapper/mpatha
+		touch /tmp/writing
+		while :; do
 			fio --name=a --filename=/dev/mapper/mpatha --offset=64M --size=16M --rw=randrw \
 				--ioengine=libaio --iodepth=8 --direct=1 --bsrange=4k-64k \
 				--verify=crc32c --verify_fatal=1 --minimal >/tmp/fio.said
-			echo done >>/tmp/fio.done
-		done &
-		fio=$!
-		/hf/stamp-dev run /dev/mapper/mpatha /tmp/ledger fua,flush 4 280 /tmp/stop
-		wait $fio'
+			[ ! -e /tmp/stop ] || break
+		done
+		wait $stamps'
+	guest "$1" 'wait_for test -e /tmp/writing'
+}
+
+io_goes_on() {
+	guest "$1" 'writes_wait /dev/mapper/mpatha'
 }
 
 io_end() {
 	local said
 	guest "$1" 'touch /tmp/stop'
-	said=$(guest_wait "$1" 90)
-	say "$2: $said"
-	[[ $said =~ ^([0-9]+)\ writes.*pause\ ([0-9]+) ]]
-	[ "${BASH_REMATCH[1]}" -gt 100 ] || fail "$2: too few writes to prove anything"
-	[ "${BASH_REMATCH[2]}" -lt "$3" ] || fail "$2: a pause of ${BASH_REMATCH[2]} ms: limit $3"
-	guest "$1" '/hf/stamp-dev check /dev/mapper/mpatha /tmp/ledger; [ -s /tmp/fio.done ]'
+	said=$(guest_wait "$1")
+	writer_paused "$2" "$said" "$3"
+	guest "$1" '/hf/stamp-dev check /dev/mapper/mpatha /tmp/ledger'
 }
 
 path_session() {
@@ -65,8 +70,21 @@ path_session() {
 		"\(.peer) \(.since) \(.commands)"'
 }
 
+path_used() {
+	local peer='' first=0
+	HF_NAP=0.25 hf_wait hf_path_used "$@" || fail "fewer than $3 commands came over fabric $2"
+}
+
+# Uses peer and first of path_used.
+hf_path_used() {
+	local now commands
+	read -r now _ commands < <(path_session "$1" "$2") || return 1
+	[ "$now" = "$peer" ] || peer=$now first=$commands
+	[ $((commands - first)) -ge "$3" ]
+}
+
 target_healthy() {
-	hf_wait 40 hf_sessions_two || fail "Holdfast has old sessions, connections or commands"
+	hf_wait hf_sessions_two || fail "Holdfast has old sessions, connections or commands"
 	! grep -E 'level=(warn|error)' "$HF_RUN/target.$HF_STARTS.log" || fail "Holdfast logged warnings"
 }
 

@@ -41,7 +41,7 @@ in_net_stop() {
 	local pid status=0
 	pid=$(cut -d' ' -f1 "$HF_RUN/procs/$1")
 	kill -TERM "$pid" 2>/dev/null || :
-	hf_wait 10 hf_gone "$pid" || fail "$1 does not end"
+	hf_wait hf_gone "$pid" || fail "$1 does not end"
 	wait "$pid" || status=$?
 	rm -f "$HF_RUN/procs/$1"
 	return $status

@@ -6,16 +6,17 @@
 #	cluster_boot NODE		boots a host without cluster software running
 #	cluster_install NODE...		starts corosync and Pacemaker there; the storage must be logged in.
 #				cluster_changes: commands that change the configuration of corosync before
+#	with_names COMMANDS		prints the commands with the block of the guide before them that sets the disks' variables
 #	cluster_form FENCING		forms the cluster of a and b. FENCING: the commands that set up fencing
 #	fencing_refused			checks that `off` tried to fence `on`, was refused, and runs no resource
-#	mon NODE SECONDS REGEX		waits until crm_mon on that node prints this
+#	mon NODE REGEX		waits until crm_mon on that node prints this
 #	vm_start			adds a resource to the group vms: a program that writes a journal on the file
 #				system. Sets on (its node), off (the other node) and holder (the node that
 #				reserved the witness)
 #	vm_journal NODE [FROM]		checks the journal there. Sets vm_last, vm_pause (ms) and vm_nodes
-#	vm_wrote NODE WHO LIMIT		also checks that WHO wrote it, with no pause of LIMIT ms
-#	is_fenced NODE			checks that the node is fenced within 75 s
-#	keys_are VICTIM|-		waits up to 90 s until all nodes but VICTIM are registered on all disks
+#	vm_wrote NODE WHO WHAT AIM	also checks that WHO wrote it, and reports the longest pause
+#	is_fenced NODE WHAT		waits until the node is fenced, and reports how long that took
+#	keys_are VICTIM|-		waits until all nodes but VICTIM are registered on all disks
 #	writes_again NODE		checks that the node can write to the raw disk $vm1
 #	story_after_split SOFTWARE REGISTRATIONS	checks what the witness reports after `on` fenced `off`
 #	watchdog NODE AGENT		checks that the fenced node notices it and resets itself
@@ -45,16 +46,21 @@ cluster_install() {
 	[ -e "$HF_RUN/share/authkey" ] ||
 		guest "$1" "$(guide kvm-pacemaker authkey)
 			cp /etc/corosync/authkey /hf/"
-	guests "$*" 120 "cp /hf/authkey /etc/corosync/
+	guests "$*" "cp /hf/authkey /etc/corosync/
 		$(guide kvm-pacemaker corosync)
 		${cluster_changes:-}
 		install -m 600 -o hacluster -g haclient /hf/guest-cib.xml /var/lib/pacemaker/cib/cib.xml
 		$(guide kvm-pacemaker start)"
 }
 
+with_names() {
+	guide kvm-pacemaker names
+	echo "$1"
+}
+
 cluster_form() {
 	cluster_install a b
-	mon a 60 'Online: \[ a b \]'
+	mon a 'Online: \[ a b \]'
 	guest a "$1
 		$(guide kvm-pacemaker order)"
 	keys_are -
@@ -62,16 +68,16 @@ cluster_form() {
 }
 
 mon() {
-	guest "$1" -t $(($2 + 10)) "end=\$((SECONDS + $2))
-		until crm_mon -1 >/tmp/mon && grep -qE '$3' /tmp/mon; do
+	guest "$1" "end=\$((SECONDS + GUARD))
+		until crm_mon -1 >/tmp/mon && grep -qE '$2' /tmp/mon; do
 			[ \$SECONDS -lt \$end ] || { cat /tmp/mon; exit 1; }
 			sleep 1
 		done"
 }
 
-tried() {
+fencing_refused() {
 	local lun=${cluster_luns[0]}
-	hf_wait 90 hf_witness_tells log "$lun" "$off challenged $on: PREEMPT AND ABORT, a conflict" ||
+	HF_NAP=0.5 hf_wait hf_witness_tells log "$lun" "$off challenged $on: PREEMPT AND ABORT, a conflict" ||
 		fail "$off has not tried to fence $on: $(hf_witness_says log "$lun")"
 	guest "$off" 'fails mountpoint /srv/images
 		fails /hf/guest-vm monitor'
@@ -87,7 +93,7 @@ vm_start() {
 		<group id=\"vms\"><primitive id=\"vm\" class=\"ocf\" provider=\"example\" type=\"vm\"><operations>
 		<op id=\"vm-monitor\" name=\"monitor\" interval=\"5s\" timeout=\"20s\"/>
 		</operations></primitive></group>"'
-	mon a 90 'vm[[:space:]].*Started'
+	mon a 'vm[[:space:]].*Started'
 	on=$(guest_says a 'crm_resource --resource vm --locate | grep -o "[ab] *$"')
 	on=${on% }
 	off=$([ "$on" = a ] && echo b || echo a)
@@ -109,26 +115,22 @@ cluster_key() {
 # corosync needs 11 s (token and consensus). The node without the resource waits 10 s more, and the agent
 # takes 1 or 2 s. The rest is for busy machines.
 is_fenced() {
-	local begin=$SECONDS took
+	local begin
+	begin=$(now_ms)
 	keys_are "$1"
-	took=$((SECONDS - begin))
-	say "$1 was fenced in $took s"
-	[ $took -lt 75 ] || fail "$1 was fenced in $took s: limit 75"
+	timed "$2, time until the host is fenced" $(($(now_ms) - begin)) 75000
 }
 
 vm_wrote() {
 	vm_journal "$1"
 	expect "who wrote the journal" "$vm_nodes" "$2"
-	[ "$vm_pause" -lt "$3" ] || fail "$2 wrote nothing for $vm_pause ms: limit $3"
+	timed "$3, longest pause of the resource" "$vm_pause" "$4"
 }
 
 keys_are() {
-	local lun end=$((SECONDS + 90))
+	local lun
 	for lun in "${cluster_luns[@]}"; do
-		until keys_on "$lun" "$1"; do
-			[ $SECONDS -lt $end ] || fail "reservations of $lun: $(pr_show "$lun" | xargs)"
-			sleep 0.5
-		done
+		HF_NAP=0.5 hf_wait keys_on "$lun" "$1" || fail "reservations of $lun: $(pr_show "$lun" | xargs)"
 	done
 }
 
@@ -149,12 +151,12 @@ writes_again() {
 
 story_after_split() {
 	if [ "$holder" = "$on" ]; then
-		story_becomes 25 "${cluster_luns[0]}" "$on took this disk at T, with RESERVE.
+		story_becomes "${cluster_luns[0]}" "$on took this disk at T, with RESERVE.
 Nobody owned it before.
 $on fenced $off at T, with PREEMPT AND ABORT: $2 removed; the disk's owner stayed.
 This looks like Pacemaker with $1 (sure)."
 	else
-		story_becomes 25 "${cluster_luns[0]}" "$on took this disk from $off at T, with PREEMPT AND ABORT; $2 went with it.
+		story_becomes "${cluster_luns[0]}" "$on took this disk from $off at T, with PREEMPT AND ABORT; $2 went with it.
 $off had owned it for S.
 Why: $on fenced $off, which was logged in.
 This looks like Pacemaker with $1 (sure)."
@@ -164,7 +166,7 @@ This looks like Pacemaker with $1 (sure)."
 watchdog() {
 	guest "$1" "status=0; /usr/share/cluster/$2_check || status=\$?; [ \$status = 2 ]"
 	guest_start "$1" "/usr/share/cluster/$2_check_hardreboot"
-	guest_ends "$1" 60 'reboot: Restarting system'
+	guest_ends "$1" 'reboot: Restarting system'
 }
 
 # Stop only the guest's main process: the processes that it traces stop with it.

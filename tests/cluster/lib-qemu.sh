@@ -37,7 +37,7 @@ vm_disks() {
 vm_stamps() {
 	local said
 	guest "$1" 'touch /tmp/stop'
-	said=$(guest_wait "$1" 60)
+	said=$(guest_wait "$1")
 	guest "$1" no_io_errors
 	say "$1: $said"
 	[[ $said =~ ([0-9]+)\ writes ]]
@@ -154,7 +154,7 @@ hf_qemu() {
 	hf_proc_note "$role-$g" $!
 	disown		# so that bash prints nothing when the guest is killed
 	# QEMU would miss a command that comes before it opened the pipe, so wait for its greeting.
-	hf_wait 60 hf_qemu_greets_or_gone "$base" $! && ! hf_gone $! || fail "QEMU $process did not start"
+	hf_wait hf_qemu_greets_or_gone "$base" $! && ! hf_gone $! || fail "QEMU $process did not start"
 	qmp "$process" qmp_capabilities >/dev/null
 }
 
@@ -173,7 +173,7 @@ hf_qmp_send() {
 qmp() {
 	local base=$HF_RUN/qemu/$1 line
 	hf_qmp_send "$@"
-	while IFS= read -t 60 -r line; do
+	while IFS= read -t "$HF_GUARD" -r line; do
 		case $line in
 		*'"event"'*) echo "$line" >>"$base.events" ;;
 		*"\"id\": \"$2\""*) jq_value -c 'if has("return") then .return else error(.error.desc) end' \
@@ -187,7 +187,7 @@ qmp() {
 hf_qemu_up() {
 	local pid
 	pid=$(cut -d' ' -f1 "$HF_RUN/procs/guest-$1")
-	hf_wait 180 hf_guest_up_or_gone "$1" "$pid" || fail "guest $1 did not boot in 180 s"
+	hf_wait hf_guest_up_or_gone "$1" "$pid" || fail "guest $1 does not boot"
 	[ -e "$HF_RUN/share/$1/up" ] || fail "guest $1 died while booting"
 }
 
@@ -266,7 +266,7 @@ hf_vm_make() {
 hf_vm_up() {
 	hf_qemu_up "$1"
 	# The kernel finds disks in any order, so name them by LUN.
-	guest "$1" 'wait_for 20 ls -d /sys/block/sd*
+	guest "$1" 'wait_for ls -d /sys/block/sd*
 		for disk in /sys/block/sd*; do
 			lun=$(readlink -f $disk/device); lun=${lun%:0}
 			ln -s ${disk##*/} /dev/lun${lun##*:}
@@ -317,20 +317,20 @@ vm_move_start() {
 	qmp "$vm-$from" migrate "{\"uri\": \"tcp:${HF_HOST_ADDR[$2]}:4444\"}" >/dev/null
 }
 
-# vm_move_wait VM [SECONDS]
+# vm_move_wait VM
 vm_move_wait() {
 	local vm=$1 from to pid info
 	from=$(cat "$HF_RUN/qemu/$vm.host")
 	to=$(cat "$HF_RUN/qemu/$vm.to")
-	hf_wait "${2:-60}" hf_moved "$vm-$from" || fail "$vm has not moved after ${2:-60} s"
+	HF_NAP=0.2 hf_wait hf_moved "$vm-$from" || fail "$vm does not move"
 	info=$(qmp "$vm-$from" query-migrate)
 	[ "$(jq -r .status <<<"$info")" = completed ] || fail "$vm did not move: $info"
 	HF_MOVE_MS=$(jq '."total-time"' <<<"$info")
 	HF_DOWN_MS=$(jq .downtime <<<"$info")
-	hf_wait 30 hf_runs "$vm-$to" || fail "$vm does not run on $to: $(qmp "$vm-$to" query-status)"
+	hf_wait hf_runs "$vm-$to" || fail "$vm does not run on $to: $(qmp "$vm-$to" query-status)"
 	hf_qmp_send "$vm-$from" quit
 	pid=$(cut -d' ' -f1 "$HF_RUN/procs/guest-$vm")
-	hf_wait 10 hf_gone "$pid" || fail "QEMU $vm-$from does not end"
+	hf_wait hf_gone "$pid" || fail "QEMU $vm-$from does not end"
 	mv "$HF_RUN/procs/incoming-$vm" "$HF_RUN/procs/guest-$vm"
 	echo "$to" >"$HF_RUN/qemu/$vm.host"
 }

@@ -12,7 +12,7 @@ server_boot() {
 	mkdir -p "$HF_RUN/bin" "$HF_RUN/run"
 	cat >"$HF_RUN/bin/systemctl" <<-'EOF'
 		#!/bin/bash
-		ready() { for _ in $(seq 200); do "$@" 2>/dev/null >&2 && return; sleep 0.05; done; return 1; }
+		ready() { for _ in $(seq 4800); do "$@" 2>/dev/null >&2 && return; sleep 0.05; done; return 1; }
 		case "$*" in
 		"start tgt")
 			mkdir -p /run/tgtd
@@ -52,7 +52,7 @@ server_boot() {
 	# The other functions expect the socket and the log there.
 	ln -s run/holdfast/control.sock "$HF_RUN/control.sock"
 	ln -s run/holdfastd.log "$HF_RUN/target.1.log"
-	hf_wait 10 test -e "$HF_RUN/server.up" || fail "the storage server did not start"
+	hf_wait test -e "$HF_RUN/server.up" || fail "the storage server did not start"
 	HF_SERVER_PID=$(cat "/proc/$(cut -d' ' -f1 "$HF_RUN/procs/server")/task/"*/children)
 }
 

@@ -5,12 +5,14 @@
 #	disk LUN NAME SIZE [KEY: VALUE]...	adds a LUN in a file to the target $HF_IQN
 #	disks_of NAME			the next disks belong to the target $(iqn NAME)
 #	target_auth USER SECRET [MUTUAL_USER MUTUAL_SECRET]	requires CHAP
+#	target_patient			sets its time-outs to HF_GUARD, for tests that cut no path
 #	target_start, target_stop	start it, and stop it cleanly
 #	target_kill			kills it with SIGKILL
 
 HF_DISKS=()
 HF_DISKS_OF=			# target of the next disks; empty: $HF_IQN
 HF_AUTH=()
+HF_LIMITS=
 HF_STARTS=0
 HF_PORTALS=("$HF_PORTAL" 10.77.2.1:3260)	# where Holdfast listens
 
@@ -30,6 +32,10 @@ target_auth() {
 	HF_AUTH=("$@")
 }
 
+target_patient() {
+	HF_LIMITS="login_timeout: $HF_GUARD, nop_timeout: $HF_GUARD"
+}
+
 # target_config WHERE LISTEN...: prints the configuration. Data and state are under WHERE. Each address
 # gets a portal with its own portal group.
 target_config() {
@@ -39,6 +45,7 @@ target_config() {
 	echo "control: $1/control.sock"
 	echo "driver: $HF_DRIVER"
 	echo "reactors: 2"
+	[ -z "$HF_LIMITS" ] || echo "limits: {$HF_LIMITS}"
 	echo "portals:"
 	for ((i = 1; i < $#; i++)); do
 		echo "  - {name: fabric$i, listen: \"${*:i+1:1}\", group: $i}"
@@ -89,7 +96,7 @@ hf_start_holdfast() {
 	setsid ip netns exec "$HF_NS" "$HF_DAEMON" --config "$HF_RUN/target.yaml" >"$1" 2>&1 &
 	HF_TARGET_PID=$!
 	hf_proc_note target $!
-	hf_wait 20 hf_ready_or_gone "$1" || fail "the target is not ready after 20 s"
+	hf_wait hf_ready_or_gone "$1" || fail "the target does not get ready"
 	grep -q state=ready "$1" || fail "the target ended"
 }
 
@@ -103,7 +110,7 @@ hf_start_tgtd() {
 	setsid ip netns exec "$HF_NS" tgtd -f --iscsi portal="$HF_PORTAL" >"$1" 2>&1 &
 	HF_TARGET_PID=$!
 	hf_proc_note target $!
-	hf_wait 20 tgt --op show --mode target || fail "tgtd is not ready"
+	hf_wait tgt --op show --mode target || fail "tgtd is not ready"
 	tgt --op new --mode target --tid 1 --targetname "$HF_IQN"
 	for d in HeaderDigest DataDigest; do
 		tgt --op update --mode target --tid 1 --name $d --value None,CRC32C
@@ -135,12 +142,14 @@ target_kill() {
 	hf_proc_kill "$HF_RUN/procs/target"
 }
 
-# target_stop: sends SIGTERM. The target must end within 7 s, with status 0.
+# target_stop: sends SIGTERM. The target must end with status 0.
 target_stop() {
-	local status=0
+	local status=0 begin
 	[ "$HF_TARGET" = holdfast ] || { target_kill; return; }
+	begin=$(now_ms)
 	kill -TERM "$HF_TARGET_PID"
-	hf_wait 7 hf_gone "$HF_TARGET_PID" || fail "the target did not stop within 7 s of SIGTERM"
+	hf_wait hf_gone "$HF_TARGET_PID" || fail "the target does not stop after SIGTERM"
+	timed "stop after SIGTERM" $(($(now_ms) - begin)) 7000
 	wait "$HF_TARGET_PID" || status=$?
 	rm -f "$HF_RUN/procs/target"
 	expect "exit status of the target after SIGTERM" $status 0
@@ -169,7 +178,7 @@ pr_show() {
 		([.registrants[] | "\(node) \(.group) \(.key | sub("^0x0*"; ""))"] | sort[])'
 }
 
-# pr_is LUN RESERVATION [REGISTRATION]...: checks the output of pr_show. pr_becomes SECONDS ...: waits for it.
+# pr_is LUN RESERVATION [REGISTRATION]...: checks the output of pr_show. pr_becomes ...: waits for it.
 pr_is() {
 	local want
 	[ "$HF_TARGET" = holdfast ] || return 0
@@ -179,7 +188,7 @@ pr_is() {
 }
 
 pr_becomes() {
-	hf_becomes "$1" pr_is "${@:2}"
+	hf_becomes pr_is "$@"
 }
 
 # disk_used NAME: prints how many bytes its file occupies.

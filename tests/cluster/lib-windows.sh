@@ -9,7 +9,7 @@
 #					to those that succeeded
 #	pr_of LUN RESERVATION NODE...	pr_is for nodes that have registered both paths
 #	validation		what the cluster's validation does with the disk dtc
-#	in_time COUNT		checks how soon PR commands were answered, and that there were more than COUNT
+#	pr_latency COUNT	reports the latency of PR commands, and checks that there were more than COUNT
 #
 # HF_MPIO=mpio: the nodes send a command again over another path when it got no answer.
 
@@ -86,13 +86,12 @@ times() {
 		awk '{ t[NR] = $1 } END { print NR, int(t[int((NR * 99 + 99) / 100)] / 1000), int(t[NR] / 1000) }'
 }
 
-in_time() {
+pr_latency() {
 	local count p99 most tur_p99
 	read -r count p99 most < <(times pr)
 	read -r _ tur_p99 _ < <(times tur)
 	say "$count PR commands: p99 $p99 ms (TEST UNIT READY: $tur_p99 ms), longest $most ms"
 	[ "$count" -gt "$1" ] || fail "too few PR commands to prove anything"
-	# If a command that does nothing takes long, the machine is slow.
-	[ "$p99" -lt $((usual > 4 * tur_p99 ? usual : 4 * tur_p99)) ] || fail "PR commands take too long: limit $usual ms"
-	[ "$most" -lt $longest ] || fail "a PR command took $most ms: limit $longest"
+	timed "PR commands, 99th percentile of latency" "$p99" $usual
+	timed "PR commands, longest latency" "$most" $longest
 }

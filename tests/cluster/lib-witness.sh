@@ -4,9 +4,9 @@
 # or TARGET/LUN. In TEXT a node is only its letter, T stands for a time, and S for a duration.
 #
 #	story_is LUN TEXT		checks the output of `witness explain`
-#	story_becomes SECONDS LUN TEXT	waits until the output is TEXT
+#	story_becomes LUN TEXT	waits until the output is TEXT
 #	show_is LUN TEXT		checks the output of `witness show`, with single blanks and without
-#					the name at its beginning
+#					the name at its beginning. Ignores the warning about latency
 #	log_tells LUN TEXT		checks that `witness log` has these lines in this order. Other lines
 #					may stand between them. Counts such as "(3 times)" are left out
 #
@@ -38,13 +38,13 @@ story_is() {
 }
 
 story_becomes() {
-	hf_becomes "$1" story_is "${@:2}"
+	hf_becomes story_is "$@"
 }
 
 show_is() {
 	[ "$HF_TARGET" = holdfast ] || return 0
 	hf_same "witness show $1" \
-		"$(hf_witness_says show "$1" | sed -E '1s/^.*\): //; s/^ +//; s/ +$//' | tr -s ' ')" "$2"
+		"$(hf_witness_says show "$1" | sed -E '/WARNING: commands take/d; 1s/^.*\): //; s/^ +//; s/ +$//' | tr -s ' ')" "$2"
 }
 
 log_tells() {

@@ -8,6 +8,8 @@
 #	HF_DAEMON	the daemon (default $HF_BUILD/holdfastd); `holdfast` must be in the same directory
 #	HF_TARGET	holdfast, or tgtd to check whether these scripts cause a failure
 #	HF_DRIVER	the key `driver` in its configuration (default auto)
+#	HF_GUARD	seconds after which a wait counts as a hang (default 240)
+#	HF_FIGURES	file for measured times (tests/figure.sh)
 #	HF_KEEP=1	keep the working directory
 #	HF_PCAP=0	do not capture packets
 #	HF_LOGS		directory for the packet captures of failed scenarios (default $HF_BUILD/cluster)
@@ -26,9 +28,12 @@ HF_IQN=iqn.2026-11.com.example:disk
 HF_ADDR=10.77.1.1			# the target on the first fabric; on the second it is 10.77.2.1
 HF_PORTAL=$HF_ADDR:3260
 HF_T0=${EPOCHREALTIME/[.,]/}
+HF_GUARD=${HF_GUARD:-240}
 
 # shellcheck source=/dev/null
 . "$HF_TOP/tests/jq.sh"
+# shellcheck source=/dev/null
+. "$HF_TOP/tests/figure.sh"
 for HF_PART in net target witness guest cache; do
 	# shellcheck source=/dev/null
 	. "$HF_DIR/lib-$HF_PART.sh"
@@ -61,23 +66,35 @@ expect() {
 	[ "$2" = "$3" ] || fail "$1: $2, expected $3"
 }
 
-# hf_becomes SECONDS COMMAND...: repeats a check until it passes. After that time its failure ends the scenario.
+# timed WHAT MS AIM: reports a time in ms as a figure. AIM is the most that it should be on an idle machine.
+timed() {
+	say "$1: $2 ms (aim: $3)"
+	figure "$HF_NAME: $1" "$2" ms max "$3"
+}
+
+# writer_paused WHAT REPORT AIM: checks that stamp-dev's REPORT has enough writes (see writes_wait in guest-lib.sh), and reports its
+# longest pause.
+writer_paused() {
+	[[ $2 =~ ([0-9]+)\ writes.*pause\ ([0-9]+) ]] && [ "${BASH_REMATCH[1]}" -gt 100 ] || fail "$1: too few writes to prove anything: $2"
+	timed "$1, longest pause" "${BASH_REMATCH[2]}" "$3"
+}
+
+# hf_becomes COMMAND...: waits until a check passes. After HF_GUARD seconds its failure ends the scenario.
 hf_becomes() {
-	HF_NAP=0.25 hf_wait "$1" hf_apart "${@:2}" || "${@:2}"
+	HF_NAP=0.25 hf_wait hf_apart "$@" || "$@"
 }
 
 hf_apart() {
 	("$@")
 }
 
-# hf_wait SECONDS COMMAND...: repeats the command until it succeeds. Returns 1 if it does not in time. HF_NAP: seconds between two
+# hf_wait COMMAND...: repeats the command until it succeeds. Returns 1 after HF_GUARD seconds. HF_NAP: seconds between two
 # tries, for commands that need much of the processor.
 #
 # Scenarios wait for minutes, so this starts no process for the pauses: nobody writes to the pipe that it reads.
 exec {HF_TICK}<> <(:)
 hf_wait() {
-	local end=$((SECONDS + $1))
-	shift
+	local end=$((SECONDS + HF_GUARD))
 	until "$@" >/dev/null 2>&1; do
 		[ "$SECONDS" -lt "$end" ] || return 1
 		read -rt "${HF_NAP:-0.05}" -u "$HF_TICK" || :
@@ -173,7 +190,7 @@ hf_proc_kill() {
 		kill -9 -- "-$pid" 2>/dev/null || :
 		wait "$pid" 2>/dev/null || :
 		# The other members of the group may end a little later.
-		hf_wait 5 hf_group_gone "$pid" || :
+		HF_GUARD=5 hf_wait hf_group_gone "$pid" || :
 	fi
 	rm -f "$1"
 }
@@ -191,7 +208,7 @@ hf_evidence() {
 		f=${f##*guest-}
 		hf_job_start "$f" \
 			'{ dmesg | tail -n 40; ip -s link; free -m; } >/hf/$HF_NAME/state.log; sync'
-		hf_wait 5 test -s "$HF_RUN/share/$f/$(hf_job_last "$f").rc"
+		HF_GUARD=5 hf_wait test -s "$HF_RUN/share/$f/$(hf_job_last "$f").rc"
 	done
 	for f in "$HF_RUN"/target.*.log "$HF_RUN"/*.console "$HF_RUN"/share/*/*.log; do
 		[ -s "$f" ] || continue

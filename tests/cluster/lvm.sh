@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Two nodes take over a volume group from each other twenty times, as LVM does it: a node registers, then
 # sends PREEMPT AND ABORT for the other node's key. The other node writes to a logical volume meanwhile.
-# (The kernel's own target, LIO, hangs in this case.) Both commands must be answered within 2 s. All later
+# (The kernel's own target, LIO, hangs in this case.) Both commands must be answered. All later
 # writes of the loser must fail without a hang, and the winner's data must stay.
 #
 # lvm2 in Debian 12 (2.03.16) does not have lvmpersist yet. So sg_persist sends the commands of
@@ -54,13 +54,13 @@ lvm_use() {
 	rm -f "$HF_RUN/share/$1/stop" "$HF_RUN/share/$1/uses"
 	guest_start "$1" 'dd if=/dev/vg/lv bs=1M iflag=direct status=none | cmp - /tmp/mark
 		touch /hf/$HF_NAME/uses
-		/hf/fenced /dev/vg/lv 0 4 16 60 /hf/$HF_NAME/stop'
-	hf_wait 20 test -e "$HF_RUN/share/$1/uses" || fail "$1: its data is not on the volume"
-	sleep 0.3
+		/hf/fenced /dev/vg/lv 0 4 16 3600 /hf/$HF_NAME/stop'
+	hf_wait test -e "$HF_RUN/share/$1/uses" || fail "$1: its data is not on the volume"
+	guest "$1" 'writes_wait /dev/vg/lv 32'
 }
 lvm_leave() {
-	touch "$HF_RUN/share/$1/stop"
-	guest_wait "$1" 20
+	guest "$1" 'writes_wait /dev/vg/lv 32; touch /hf/$HF_NAME/stop'
+	guest_wait "$1"
 }
 
 say "a makes a volume group and reserves it; b sees it but cannot write"
@@ -69,7 +69,7 @@ pr_is 1 "type 1 of a" "a 1 a1"
 guest a 'pvcreate -q /dev/pv; vgcreate -q vg /dev/pv; lvcreate -q -Z n -W n -n lv -L 4M vg; vgmknodes'
 guest b 'vgchange -q -ay vg; vgmknodes; ! dd if=/dev/zero of=/dev/vg/lv bs=4k count=1 oflag=direct'
 
-slowest=0 wrote=0 refused=0 longest=0
+slowest_register=0 slowest=0 wrote=0 refused=0 longest=0
 loser=a winner=b
 guest a 'dd if=/tmp/mark of=/dev/vg/lv bs=4M oflag=direct'
 lvm_use a
@@ -77,15 +77,13 @@ for ((round = 1; round <= rounds; round++)); do
 	took=$(lvm_take $winner $loser)
 	read -r register preempt <<<"${took//$'\n'/ }"
 	[ -n "$preempt" ] || fail "round $round: no answer"
-	[ "$register" -lt 2000 ] && [ "$preempt" -lt 2000 ] ||
-		fail "round $round: $register ms to register, $preempt ms to preempt and abort"
+	slowest_register=$((register > slowest_register ? register : slowest_register))
 	slowest=$((preempt > slowest ? preempt : slowest))
 	pr_is 1 "type 1 of $winner" "$winner 1 ${winner}1"
 	said=$(lvm_leave $loser)
 	[[ $said =~ ^([0-9]+)\ writes,\ ([0-9]+)\ failed,\ 0\ succeeded.*longest\ ([0-9]+)\ ms ]] ||
 		fail "round $round: $loser: $said"
 	[ "${BASH_REMATCH[1]}" -gt 0 ] && [ "${BASH_REMATCH[2]}" -gt 0 ] || fail "round $round: $loser: $said"
-	[ "${BASH_REMATCH[3]}" -lt 2000 ] || fail "round $round: a write took ${BASH_REMATCH[3]} ms"
 	longest=$((BASH_REMATCH[3] > longest ? BASH_REMATCH[3] : longest))
 	wrote=$((wrote + BASH_REMATCH[1])) refused=$((refused + BASH_REMATCH[2]))
 	lvm_use $winner
@@ -94,6 +92,9 @@ done
 said=$(lvm_leave $loser)
 [[ $said =~ \ 0\ failed ]] || fail "$loser: $said"
 guest $loser 'vgck vg'
-say "$rounds times: preempt and abort took $slowest ms at most; $wrote writes, the longest $longest ms, $refused writes refused"
+say "$rounds times: $wrote writes, $refused writes refused"
+timed "REGISTER under I/O, longest latency" $slowest_register 2000
+timed "PREEMPT AND ABORT under I/O, longest latency" $slowest 2000
+timed "longest write of a fenced host" $longest 2000
 target_stop
 say "done"

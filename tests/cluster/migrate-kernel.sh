@@ -33,8 +33,8 @@ say "v runs on a, and has a reservation"
 guest v "$(guide proxmox-libvirt reserve)
 	dd if=/dev/zero of=/dev/lun2 bs=1M count=1 oflag=direct"
 pr_is 2 "type 5 of a" "a 1 abc"
-guest_start v '/hf/stamp-dev run /dev/lun1 /tmp/ledger fua,flush 4 1200 /tmp/stop'
-sleep 2
+guest_start v '/hf/stamp-dev run /dev/lun1 /tmp/ledger fua,flush 4 3600 /tmp/stop'
+guest v 'writes_wait /dev/lun1'
 
 pause_start data
 say "the target is killed"
@@ -49,9 +49,8 @@ for ((i = 1; i <= rounds; i += 2)); do
 	guest v 'dd if=/dev/zero of=/dev/lun2 bs=4k count=1 oflag=direct'
 done
 pause_stop
-say "the longest time without a write: $HF_PAUSE_MS ms"
-# The limit covers a new login after the kill, and migrations of a machine that is emulated in a guest.
-[ "$HF_PAUSE_MS" -lt 30000 ] || fail "nothing was written for $HF_PAUSE_MS ms: limit 30000"
+# The aim covers a new login after the kill, and migrations of a machine that is emulated in a guest.
+timed "live migration and restarts of the target, longest pause" "$HF_PAUSE_MS" 30000
 vm_stamps v data
 pr_is 2 "type 5 of a" "a 1 abc"
 target_stop

@@ -20,17 +20,21 @@ interrupt() {
 	target_start
 }
 
-# interrupt_during_move TO HOW: does that during a migration, which is slow enough for it.
+migrating() {
+	expect "state of the migration" "$(qmp "v-$1" query-migrate | jq -r .status)" active
+}
+
+# interrupt_during_move TO HOW: does that during a migration, which is too slow to end until then.
 interrupt_during_move() {
-	local from status
+	local from
 	from=$(cat "$HF_RUN/qemu/v.host")
 	# shellcheck disable=SC2046
-	HF_MOVE_RATE=8000000 vm_move_start v "$1" $(vm_disks "$1")
-	sleep 1
-	status=$(qmp "v-$from" query-migrate | jq -r .status)
-	expect "the migration when the target is interrupted" "$status" active
+	HF_MOVE_RATE=100000 vm_move_start v "$1" $(vm_disks "$1")
+	hf_becomes migrating "$from"
 	interrupt "$2"
-	vm_move_wait v 120
+	migrating "$from"
+	qmp "v-$from" migrate-set-parameters '{"max-bandwidth": 128000000}' >/dev/null
+	vm_move_wait v
 	say "moved to $1 in $HF_MOVE_MS ms, with a downtime of $HF_DOWN_MS ms"
 }
 
@@ -38,23 +42,22 @@ interrupt_during_move() {
 vm_boot v h1 $(vm_disks h1)
 guest v "$(guide proxmox-libvirt reserve)"
 pr_is 2 "type 5 of h1" "h1 1 abc"
-guest_start v '/hf/stamp-dev run /dev/lun1 /tmp/ledger fua,flush 4 600 /tmp/stop'
-sleep 2
+guest_start v '/hf/stamp-dev run /dev/lun1 /tmp/ledger fua,flush 4 3600 /tmp/stop'
+guest v 'writes_wait /dev/lun1'
 
 pause_start data
 say "the target is killed while v writes on h1"
 interrupt target_kill
-sleep 5
+guest v 'writes_wait /dev/lun1'
 say "the target is killed while v migrates"
 interrupt_during_move h2 target_kill
-sleep 5
+guest v 'writes_wait /dev/lun1'
 say "the target is stopped cleanly while v migrates back"
 interrupt_during_move h1 target_stop
-sleep 5
+guest v 'writes_wait /dev/lun1'
 pause_stop
-say "the longest time without a write: $HF_PAUSE_MS ms"
 # libiscsi waits 3 s before it repeats a login, and longer after each failure.
-[ "$HF_PAUSE_MS" -lt 30000 ] || fail "nothing was written for $HF_PAUSE_MS ms: limit 30000"
+timed "live migration and restarts of the target, longest pause" "$HF_PAUSE_MS" 30000
 vm_stamps v data
 expect "state of v in QEMU" "$(qmp v-h1 query-status | jq -r .status)" running	# this also reads the latest events
 ! grep -h BLOCK_IO_ERROR "$HF_RUN"/qemu/*.events || fail "QEMU saw errors"

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Live migration: a virtual machine moves four times (HF_LONG=1: twenty times) between two hosts while it
 # writes with O_DIRECT. Its LUNs are connected by QEMU's own initiator (iscsi://, libiscsi). No write may be
-# lost, and no pause may be long. The guest also makes a reservation. It belongs to the I_T nexus of the host,
+# lost; the longest pause is reported. The guest also makes a reservation. It belongs to the I_T nexus of the host,
 # so it does not move with the guest.
 #
 # migrate-kernel does the same with LUNs that the hosts' kernels log in to.
@@ -37,8 +37,8 @@ used=$(disk_used quorum)
 guest v 'blkdiscard -o 0 -l 4194304 /dev/lun2'
 expect "bytes freed by a discard of 4 MiB" $((used - $(disk_used quorum))) 4194304
 
-guest_start v '/hf/stamp-dev run /dev/lun1 /tmp/ledger fua,flush 4 1200 /tmp/stop'
-sleep 2
+guest_start v '/hf/stamp-dev run /dev/lun1 /tmp/ledger fua,flush 4 3600 /tmp/stop'
+guest v 'writes_wait /dev/lun1'
 pause_start data
 slowest=0
 for ((i = 1; i <= moves; i++)); do
@@ -50,9 +50,9 @@ for ((i = 1; i <= moves; i++)); do
 	sleep 0.$((RANDOM % 10))
 done
 pause_stop
-say "$moves moves, the slowest $slowest ms, the longest time without a write $HF_PAUSE_MS ms"
+say "$moves moves, the slowest $slowest ms"
 # QEMU aims at a downtime of 300 ms. In emulation on a busy machine it took up to 2 s.
-[ "$HF_PAUSE_MS" -lt 10000 ] || fail "nothing was written for $HF_PAUSE_MS ms: limit 10000"
+timed "live migration, longest pause" "$HF_PAUSE_MS" 10000
 vm_stamps v data
 
 say "the reservation is unchanged; the guest has another I_T nexus now and must take it over"

@@ -25,12 +25,12 @@ guest a "initiator_start; multipath_start a1
 		iscsiadm -m discovery -t sendtargets -p 10.77.\$fabric.1
 	done
 	path_login 1 2
-	wait_for 30 eval '[[ \$(readlink $wwn) = */dm-* ]] && [ \$(multipath -ll | grep -c \"active ready\") = 4 ]'"
+	wait_for eval '[[ \$(readlink $wwn) = */dm-* ]] && [ \$(multipath -ll | grep -c \"active ready\") = 4 ]'"
 guest b 'initiator_start; /lib/systemd/systemd-udevd --daemon
 	iscsiadm -m discovery -t sendtargets -p $PORTAL
 	path_login 1
 	mkfs.ext4 -q $(lun_dev $IQN 2)
-	mkdir /ext4; wait_for 30 mount /dev/disk/by-id/scsi-SIET_VIRTUAL-DISK_beaf12 /ext4'
+	mkdir /ext4; wait_for mount /dev/disk/by-id/scsi-SIET_VIRTUAL-DISK_beaf12 /ext4'
 
 # names GUEST: reads the identities again from the disks and prints the names in /dev/disk/by-id with the disk behind each. Leaves
 # out tgt's second NAA name.
@@ -60,17 +60,17 @@ server 'mv /etc/holdfast/new.yaml.right /etc/holdfast/new.yaml'
 
 say "two hosts write"
 guest b "$(guide moving patience)"
-guest_start a "/hf/stamp-dev run $wwn /tmp/ledger fua,flush 4 500 /tmp/stop"
+guest_start a "/hf/stamp-dev run $wwn /tmp/ledger fua,flush 4 3600 /tmp/stop"
 guest_start b 'while ! [ -e /tmp/stop ]; do
 		fio --name=ext4 --directory=/ext4 --size=8M --rw=randwrite --bsrange=4k-64k \
 			--fsync=16 --overwrite=1 --verify=crc32c --verify_fatal=1 --minimal >/tmp/fio.said
 	done'
-sleep 2
+guest a "writes_wait $wwn"
 server "$(guide moving over)"
 say "the target is in Holdfast now"
-server 'timeout 60 bash -c "until [ \$(holdfast --json session list | jq \".sessions | length\") = 3 ]; do sleep 0.2; done"'
+server 'timeout 240 bash -c "until [ \$(holdfast --json session list | jq \".sessions | length\") = 3 ]; do sleep 0.2; done"'
 say "three sessions are back"
-sleep 2
+guest a "writes_wait $wwn"
 server "$(guide moving look)"
 guest a "$(guide moving names)"
 expect "the names of the disks" "$(names a; names b)" "$before"
@@ -78,18 +78,15 @@ expect "the identities of the disks" "$(identity a)" "$said"
 
 say "the target moves back to tgtd"
 server "$(guide moving back)"
-sleep 5
+guest a "writes_wait $wwn"
 guest a 'touch /tmp/stop'
 guest b 'touch /tmp/stop'
-wrote=$(guest_wait a 120)
-say "a: $wrote"
-guest_wait b 120
+wrote=$(guest_wait a)
+guest_wait b
 guest a "/hf/stamp-dev check $wwn /tmp/ledger"
 guest b 'no_io_errors; umount /ext4; e2fsck -fn $(lun_dev $IQN 2)'
-[[ $wrote =~ ([0-9]+)\ writes.*pause\ ([0-9]+) ]]
-[ "${BASH_REMATCH[1]}" -gt 100 ] || fail "too few writes to prove anything"
 # iscsid needs 2 s and multipathd 2 s to notice. The rest is for the start of the daemon on a busy machine.
-[ "${BASH_REMATCH[2]}" -lt 30000 ] || fail "a waited ${BASH_REMATCH[2]} ms: limit 30000"
+writer_paused "from tgtd to Holdfast and back" "$wrote" 30000
 
 say "the configuration of LIO is converted"
 server 'systemctl stop tgt

@@ -62,7 +62,7 @@ mp_conflict b --reserve --param-rk=b1 --prout-type=5
 
 say "a path is added to b: multipathd registers it, and b can write through it"
 guest b 'path_login 2; paths_wait 2'
-pr_becomes 10 1 "type 5 of a" "a 1 a1" "a 2 a1" "b 1 b1" "b 2 b1"
+pr_becomes 1 "type 5 of a" "a 1 a1" "a 2 a1" "b 1 b1" "b 2 b1"
 guest b 'dd if=/dev/zero of=$(path_dev 2) bs=4k count=1 oflag=direct'
 
 say "b reads the reservation of a"
@@ -77,7 +77,8 @@ world wide unique port id: iqn.2026-11.com.example:a,i,0x" ]] || fail "full stat
 	fail "capabilities: $(mp_in b -c)"
 
 say "a writes; its first fabric is cut and returns, then its second, then the target is killed"
-guest_start a '/hf/stamp-dev run /dev/mapper/mpatha /tmp/ledger fua,flush 4 120 /tmp/stop'
+guest_start a '/hf/stamp-dev run /dev/mapper/mpatha /tmp/ledger fua,flush 4 3600 /tmp/stop'
+guest a 'writes_wait /dev/mapper/mpatha'
 for fabric in 1 2; do
 	path_cut a $fabric
 	guest a 'paths_wait 1'
@@ -91,8 +92,7 @@ guest a 'paths_wait 2'
 guest b 'paths_wait 2'
 guest a 'touch /tmp/stop'
 said=$(guest_wait a)
-say "a: $said"
-[[ $said =~ pause\ ([0-9]+) ]] && [ "${BASH_REMATCH[1]}" -lt 20000 ] || fail "a waited too long"
+writer_paused "paths cut and the target killed" "$said" 20000
 guest a '/hf/stamp-dev check /dev/mapper/mpatha /tmp/ledger'
 pr_is 1 "type 5 of a" "a 1 a1" "a 2 a1" "b 1 b1" "b 2 b1"
 

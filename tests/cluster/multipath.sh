@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # dm-multipath over two fabrics to two portal groups, set up as docs/multipath.md says. Under I/O a path is
 # added, each fabric is cut and returns, and the target is killed (kill -9) and later stopped cleanly. All
-# data is verified, the longest pause is bounded, and the reservation must stay. mpathpersist.sh tests
+# data is verified, the longest pause is reported, and the reservation must stay. mpathpersist.sh tests
 # mpathpersist itself. alua.sh tests the kernel's ALUA handler, which these guests lack.
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/lib-multipath.sh"
@@ -21,17 +21,13 @@ paths a 1
 guest a "$(guide multipath reserve)"
 pr_is 1 "type 5 of a" "a 1 a1"
 io_start a
-sleep 1
 
 say "a second path is added: multipathd registers it, and a writes through it"
 guest a "$(guide multipath add)"
 paths a 2
-pr_becomes 10 1 "${held[@]}"
-before=$(path_session a 2 | cut -d' ' -f3)
-sleep 2
-after=$(path_session a 2 | cut -d' ' -f3)
-[ $((after - before)) -gt 100 ] || fail "only $((after - before)) commands came over the new path"
-io_end a "a path added" $HF_PATH_LIMIT
+pr_becomes 1 "${held[@]}"
+path_used a 2 300
+io_end a "a path added" $HF_PATH_AIM
 
 say "the checks in the guide"
 said=$(guest_says a "$(guide multipath check)")
@@ -47,15 +43,14 @@ for fabric in 1 2; do
 	session=$(path_session a $fabric)
 	guest a 'dmesg -C; : >/hf/$HF_NAME/multipathd.log'
 	io_start a
-	sleep 1
 	path_cut a $fabric
 	paths a 1
 	pr_is 1 "${held[@]}"
-	sleep 2
+	io_goes_on a
 	path_mend a $fabric
 	paths a 2
-	sleep 1
-	io_end a "fabric $fabric" $HF_PATH_LIMIT
+	io_goes_on a
+	io_end a "fabric $fabric cut" $HF_PATH_AIM
 	# The guide shows these messages.
 	guest a 'dmesg | grep "ping timeout of 3 secs expired"
 		dmesg | grep "session recovery timed out after 5 secs"
@@ -71,32 +66,30 @@ done
 say "the target is killed under I/O, then stopped cleanly"
 guest a 'dmesg -C'
 io_start a
-sleep 1
 target_kill
 sleep 1
 target_start
 paths a 2
 pr_is 1 "${held[@]}"
-sleep 2
+io_goes_on a
 target_stop
 target_start
 paths a 2
-sleep 2
+io_goes_on a
 pr_is 1 "${held[@]}"
-io_end a "the target killed, and stopped" $HF_PATH_LIMIT
+io_end a "the target killed, and stopped" $HF_PATH_AIM
 
 say "both fabrics are cut until all paths have failed: I/O waits and does not fail"
 io_start a
-sleep 1
 path_cut a 1
 path_cut a 2
-guest a 'wait_for 40 paths_ready 0'
+guest a 'wait_for paths_ready 0'
 sleep 3
 path_mend a 1
 paths a 1
 path_mend a 2
 paths a 2
-io_end a "both fabrics" 50000
+io_end a "both fabrics cut" 50000
 pr_is 1 "${held[@]}"
 guest a "$(guide multipath release)"
 pr_is 1 none

@@ -12,6 +12,6 @@ sed -n '/^state_dir/,/size:/p' <<<"${configuration//500G/256M}" >"$HF_RUN/share/
 truncate -s 1G "$HF_RUN/volume.disk"
 guest_boot a ubd "$HF_RUN/volume.disk"
 holdfast_install a
-said=$(guest_says a -t 250 'bash /hf/guest-agent')
+said=$(guest_says a 'bash /hf/guest-agent')
 say "$(tail -n 1 <<<"$said")"
 say "done"

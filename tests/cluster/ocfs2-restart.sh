@@ -2,12 +2,11 @@
 # SPDX-License-Identifier: Apache-2.0
 # The storage server itself fails under an OCFS2 volume that two nodes write, which has its heartbeat on itself: holdfastd is
 # killed twice and stopped cleanly once, as for an upgrade. o2cb, with the threshold it comes with (31 beats: a node resets itself
-# after 60 s without its own heartbeat), does not fence. No writer waits for half of that time, and no durable data is lost, even
+# after 60 s without its own heartbeat), does not fence. The aim for pauses is half of that time. No durable data is lost, even
 # if the nodes lose their power at the same time as the last stop.
 . "$(dirname "$0")/lib.sh"
 hf_begin ocfs2-restart
 . "$HF_DIR/lib-clusterfs.sh"
-limit=30000
 
 disk 1 shared 512M write_cache: on
 target_start
@@ -34,7 +33,7 @@ target_stop
 say "stopped cleanly"
 target_start
 sleep 4
-load_stop $limit "a b"
+load_stop "the target killed, and stopped" 30000 "a b"
 say "both nodes read all data"
 node a 'stamps_check 1 a b'
 node b 'stamps_check 1 a b; no_io_errors'

@@ -10,7 +10,7 @@ hf_begin ocfs2
 # A dead node is detected after 7 heartbeats of 2 s (o2cb's minimum), counted from the last one that others saw. Recovering its
 # locks and journal takes some more seconds, and this machine may be busy.
 beats=7
-limit=45000
+aim=45000
 nobody="Nobody has reserved this disk: it has no owner.
 Nobody is registered."
 
@@ -44,10 +44,10 @@ crash() {
 	load_start "$3" "$1 $4"
 	say "$1 loses its power while ${4/ / and } go on"
 	guest_kill "$1"
-	nodes "$4" "wait_for $((limit / 1000)) recovered 'End replay journal (node $2,'"
+	nodes "$4" "wait_for recovered 'End replay journal (node $2,'"
 	say "its journal is replayed"
 	sleep 2
-	load_stop $limit "$4"
+	load_stop "$1 loses its power" $aim "$4"
 	said=$(node_says "${4%% *}" "stamps_replay $3 $1" | xargs)
 	say "acknowledged for $1: $said"
 	for n in $4; do
@@ -56,14 +56,14 @@ crash() {
 	done
 }
 crash c 2 1 "a b"
-story_becomes 40 witness/1 "$nobody
+story_becomes witness/1 "$nobody
 The o2cb heartbeat of a beats.
 The o2cb heartbeat of b beats.
 The o2cb heartbeat of c stopped: the last was at T, S ago.
 c lost its last session at T.
 This looks like OCFS2's o2cb (sure)."
 crash a 0 2 b
-story_becomes 40 witness/1 "$nobody
+story_becomes witness/1 "$nobody
 The o2cb heartbeat of a stopped: the last was at T, S ago.
 a lost its last session at T.
 The o2cb heartbeat of b beats.

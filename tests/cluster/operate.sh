@@ -24,7 +24,7 @@ server 'cat >/etc/holdfast/holdfast.yaml <<-EOF
 	EOF
 	chmod 600 /etc/holdfast/holdfast.yaml
 	truncate -s 320M /srv/xfs.img
-	printf a-new-secret-of-the-node >/root/new-secret || printf a-new-secret-of-the-node >/run/new-secret
+	printf a-new-secret-of-the-node >/run/new-secret
 	systemctl start holdfast'
 guest_boot a
 guest a 'initiator_start
@@ -39,7 +39,7 @@ guest a 'initiator_start
 sessions() { server_says 'holdfast --json session list' | jq -c '[.sessions[] | select(.type == "normal") | .tsih]'; }
 before=$(sessions)
 guest_start a '
-	/hf/stamp-dev run $(lun_dev $IQN 3) /tmp/ledger fua,flush 1 300 /tmp/stop >/tmp/stamps &
+	/hf/stamp-dev run $(lun_dev $IQN 3) /tmp/ledger fua,flush 1 3600 /tmp/stop >/tmp/stamps &
 	while ! [ -e /tmp/stop ]; do
 		for fs in ext4 xfs; do
 			fio --name=$fs --directory=/$fs --size=4M --rw=randwrite --bsrange=4k-64k \
@@ -52,7 +52,7 @@ guest_start a '
 say "mounted disks grow, and the host uses the space"
 server "$(guide operate grow)"
 server "$(guide operate grow-device)"
-guest a -t 120 "DISK=\$(lun_dev \$IQN 1); $(guide operate host-ext4)
+guest a "DISK=\$(lun_dev \$IQN 1); $(guide operate host-ext4)
 	xfs_growfs /xfs
 	for fs in ext4 xfs; do
 		[ \$(df --output=size -BM /\$fs | tail -n 1 | tr -dc 0-9) -gt 440 ]
@@ -70,7 +70,8 @@ server 'test -e /srv/more.img'
 
 say "a host comes and goes, and the secret changes"
 server "$(guide operate host)"
-server "$(guide operate secret)"
+secret=$(guide operate secret)
+server "${secret//root/run}"	# the server shares /root with this machine
 expect "the sessions" "$(sessions)" "$before"
 guest a "$(guide operate host-secret)"
 
@@ -91,7 +92,7 @@ server "cp /etc/holdfast/holdfast.yaml /run/good.yaml
 expect "the sessions" "$(sessions)" "$before"
 
 guest a 'touch /tmp/stop'
-guest_wait a 60
+guest_wait a
 guest a 'no_io_errors; cat /tmp/stamps >&2; umount /ext4 /xfs
 	e2fsck -fn $(lun_dev $IQN 1); xfs_repair -n $(lun_dev $IQN 2)
 	iscsiadm -m node -T $IQN --logout

@@ -13,12 +13,12 @@ vm1=/dev/mapper/vm1
 # paths NODE N: waits until N paths are usable there, for all three disks together.
 paths() {
 	guest "$1" "ready() { [ \"\$(multipathd show paths raw format '%t %T' | grep -c '^active ready')\" = $2 ]; }
-		wait_for 50 ready || { multipathd show paths; exit 1; }"
+		wait_for ready || { multipathd show paths; exit 1; }"
 }
 storage() {
-	guests "$1" 120 "$(guide kvm-pacemaker multipath)
-		$(guide kvm-pacemaker storage_mpath)
-		wait_for 30 test -b /dev/mapper/quorum -a -b /dev/mapper/images -a -b $vm1"
+	guests "$1" "$(guide kvm-pacemaker storage_mpath)
+		$(with_names "$(guide kvm-pacemaker multipath)")
+		wait_for test -b /dev/mapper/quorum -a -b /dev/mapper/images -a -b $vm1"
 }
 
 target_start
@@ -31,16 +31,15 @@ done
 say "the cluster is set up with the commands of the guide"
 guest a 'mkfs.ext4 -q /dev/mapper/images'
 cluster_form "$(guide kvm-pacemaker fencing_mpath)"
-guest a "$(guide kvm-pacemaker resources | sed 's,/dev/disk/by-id/wwn-0x[0-9a-f]*,/dev/mapper/images,')"
+guest a "$(guide kvm-pacemaker resources | sed 's,/dev/disk/by-id/wwn-0x$images,/dev/mapper/images,')"
 vm_start
 
 say "$on runs the machine and loses its second fabric, $off the first; the cluster network is split; both write"
 fence_writers $off $on $vm1 2 2
-sleep 2
 path_cut $on 2
 path_cut $off 1
 path_cut $off 3
-is_fenced $off
+is_fenced $off "split cluster"
 fence_mark $on $vm1
 fencing_refused
 path_mend $on 2
@@ -49,10 +48,9 @@ say "the fabrics work again"
 for node in a b; do
 	paths $node 6
 done
-sleep 2
 fence_check $off $on $vm1 20000
 keys_are $off
-vm_wrote $on $on 20000
+vm_wrote $on $on "split cluster" 20000
 story_after_split fence_mpath "2 registrations"
 say "$off notices that it was fenced and resets itself; the network is repaired"
 watchdog $off fence_mpath
@@ -64,6 +62,6 @@ cluster_install $off
 keys_are -
 say "$off is back, and unfenced"
 writes_again $off
-mon $off 60 'Online: \[ a b \]'
+mon $off 'Online: \[ a b \]'
 target_stop
 say "done"

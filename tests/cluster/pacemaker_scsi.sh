@@ -10,7 +10,6 @@
 hf_begin pacemaker_scsi
 declare -A cluster_keys=([a]=$(cluster_key a) [b]=$(cluster_key b))
 cluster_fabrics=(1)
-vm1=/dev/disk/by-id/wwn-0x6407bd13e6f483aabb0c193cfc824557
 
 # back NODE: the node resets itself, joins, and writes.
 back() {
@@ -18,12 +17,13 @@ back() {
 	watchdog "$1" fence_scsi
 	path_mend "$1" 3
 	cluster_boot "$1"
-	guest "$1" "$(guide kvm-pacemaker storage)"
+	guest "$1" "$(guide kvm-pacemaker storage)
+		$(guide kvm-pacemaker names)"
 	cluster_install "$1"
 	keys_are -
 	say "$1 is back, and unfenced"
 	writes_again "$1"
-	mon "$1" 60 'Online: \[ a b \]'
+	mon "$1" 'Online: \[ a b \]'
 }
 
 # If the node hung for 30 s, it has lost its session, too. So there are two possible reports.
@@ -40,44 +40,42 @@ $looks"
 }
 
 target_start
+vm1=/dev/disk/by-id/wwn-0x$(holdfast --json lun list | jq_value -r '.luns[] | select(.name == "vm1") | .naa')
 cluster_boot a
 cluster_boot b
-guests "a b" 120 "$(guide kvm-pacemaker storage)"
+guests "a b" "$(guide kvm-pacemaker storage)
+	$(guide kvm-pacemaker names)"
 say "the cluster is set up with the commands of the guide"
-guest a "$(guide kvm-pacemaker install)
-	$(guide kvm-pacemaker names)
-	$(guide kvm-pacemaker format)"
-cluster_form "$(guide kvm-pacemaker fencing)"
-guest a "$(guide kvm-pacemaker resources)"
+guest a "$(guide kvm-pacemaker install)"
+guest a "$(with_names "$(guide kvm-pacemaker format)")"
+cluster_form "$(with_names "$(guide kvm-pacemaker fencing)")"
+guest a "$(with_names "$(guide kvm-pacemaker resources)")"
 vm_start
 guest a "$(guide kvm-pacemaker status)"
 
 say "$on runs the machine; the cluster network is split, and both write"
 fence_writers $off $on $vm1 2 2
-sleep 2
 path_cut $off 3
-is_fenced $off
+is_fenced $off "split cluster"
 fence_mark $on $vm1
 fencing_refused
 fence_check $off $on $vm1 5000
-vm_wrote $on $on 10000
+vm_wrote $on $on "split cluster" 10000
 story_after_split fence_scsi "1 registration"
 say "$off notices that it was fenced and resets itself; the network is repaired"
 back $off
 
 say "$on hangs: $off fences it and takes over"
 fence_writers $on $off $vm1 2 2
-sleep 2
 freeze $on
-is_fenced $on
+is_fenced $on "hung host"
 fence_mark $off $vm1
-mon $off 60 "vm[[:space:]].*Started $off"
+mon $off "vm[[:space:]].*Started $off"
 path_cut $on 3
 thaw $on
 say "$on continues"
-sleep 3
 fence_check $on $off $vm1 120000
-vm_wrote $off "$on $off" 120000
+vm_wrote $off "$on $off" "hung host" 120000
 acked=$(guest_says $on 'cat /tmp/acked')
 guest $off "grep -q '^$((acked)) $on ' /srv/images/journal"
 story_of_takeover

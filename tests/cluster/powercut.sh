@@ -22,17 +22,17 @@ array_start() {
 	guest a "cp /hf/holdfast.yaml /etc && chmod 600 /etc/holdfast.yaml
 		mkdir -p /data && mount /dev/ubda /data && mkdir -p /data/disks /data/state
 		setsid /hf/holdfastd/run --config /etc/holdfast.yaml >/hf/\$HF_NAME/target.log 2>&1 &
-		wait_for 20 grep -q state=ready /hf/\$HF_NAME/target.log"
+		wait_for grep -q state=ready /hf/\$HF_NAME/target.log"
 }
 
 # These run outside the guest, through libiscsi: stamps_start DISK MODES LANES; stamps_check DISK
 stamps_start() {
 	in_net_start "stamps-$1" "$HF_TOOLS/stamp-iscsi" run "iscsi://$array/$HF_IQN/$1" \
-		"$HF_RUN/ledger.$1" "$2" "$3" 60 >"$HF_RUN/said.$1"
+		"$HF_RUN/ledger.$1" "$2" "$3" 3600 >"$HF_RUN/said.$1"
 }
 
 stamps_check() {
-	in_net timeout 60 "$HF_TOOLS/stamp-iscsi" check "iscsi://$array/$HF_IQN/$1" \
+	in_net timeout "$HF_GUARD" "$HF_TOOLS/stamp-iscsi" check "iscsi://$array/$HF_IQN/$1" \
 		"$HF_RUN/ledger.$1"
 }
 
@@ -51,7 +51,10 @@ for kind in ext4:auto xfs:epoll; do
 		stamps_start 0 fua,flush 8
 		stamps_start 1 through 4
 		stamps_start 2 volatile 2
-		sleep 3.$((RANDOM % 10))
+		for lun in 0 1 2; do
+			hf_wait rm "$HF_RUN/ledger.$lun.writing" || fail "disk $lun takes no writes"
+		done
+		sleep 1.$((RANDOM % 10))
 		guest_kill a
 		say "power cut ($round)"
 		for lun in 0 1 2; do

@@ -11,6 +11,8 @@ cuts=5
 ! grep -qE '__(asan|tsan)_init' "$HF_DAEMON" || skip "sanitizer builds do not run in a guest"
 storm=$HF_BUILD/tests/pr/storm
 [ -x "$storm" ] || skip "no $storm (make pr-tests builds it)"
+liar=$HF_BUILD/tests/mutants/holdfastd-NO_PERSIST
+[ -x "$liar" ] || skip "no $liar (make pr-mutants builds it)"
 
 HF_IQN=iqn.2026-11.com.example:t1	# the name that tests/pr/storm.c uses
 disk 0 pr 16M
@@ -29,7 +31,7 @@ array_again() {
 		cp /hf/holdfast.yaml /etc && chmod 600 /etc/holdfast.yaml
 		mkdir -p /data && mount /dev/ubda /data && mkdir -p /data/disks /data/state
 		setsid $daemon --config /etc/holdfast.yaml >/hf/\$HF_NAME/target.log 2>&1 &
-		wait_for 20 grep -q state=ready /hf/\$HF_NAME/target.log"
+		wait_for grep -q state=ready /hf/\$HF_NAME/target.log"
 }
 
 # storm_run CUTS: runs storm. Sets status to its exit status. Its output is in storm.out.
@@ -70,13 +72,8 @@ for kind in ext4:auto xfs:epoll; do
 	[ "${BASH_REMATCH[1]}" -gt $((cuts * 10)) ] || fail "too few commands to prove anything"
 done
 
-liar=$HF_BUILD/tests/mutants/holdfastd-NO_PERSIST
-if [ -x "$liar" ]; then
-	say "a daemon that answers before it has written must fail"
-	array_storm ext4 auto "$liar" $cuts
-	grep -q "neither the state last answered\|not what was answered" "$HF_RUN/storm.out" ||
-		fail "it passed: either the power cut was not real, or the check is broken"
-else
-	say "not tested: a daemon that answers before it has written (make pr-mutants)"
-fi
+say "a daemon that answers before it has written must fail"
+array_storm ext4 auto "$liar" $cuts
+grep -q "neither the state last answered\|not what was answered" "$HF_RUN/storm.out" ||
+	fail "it passed: either the power cut was not real, or the check is broken"
 say "done"

@@ -18,36 +18,34 @@ guest a 'initiator_start
 
 say "stamps with FUA and with flushes on one disk, plain ones on a write-through disk, fio on ext4"
 guest_start a '
-	/hf/stamp-dev run $(lun_dev $IQN 1) /tmp/cached fua,flush 6 300 /tmp/stop >/tmp/cached.said &
+	/hf/stamp-dev run $(lun_dev $IQN 1) /tmp/cached fua,flush 6 3600 /tmp/stop >/tmp/cached.said &
 	one=$!
-	/hf/stamp-dev run $(lun_dev $IQN 2) /tmp/through through 4 300 /tmp/stop >/tmp/through.said &
+	/hf/stamp-dev run $(lun_dev $IQN 2) /tmp/through through 4 3600 /tmp/stop >/tmp/through.said &
 	two=$!
 	while ! [ -e /tmp/stop ]; do
 		fio --name=ext4 --directory=/ext4 --size=8M --rw=randwrite --bsrange=4k-64k \
 			--fsync=16 --overwrite=1 --verify=crc32c --verify_fatal=1 --minimal >/tmp/fio.said
 	done
 	wait $one; wait $two'
+goes_on() { guest a 'writes_wait $(lun_dev $IQN 1); writes_wait $(lun_dev $IQN 2); writes_wait $(lun_dev $IQN 3) 50'; }
 for round in 1 2 3; do
-	sleep 2
+	goes_on
 	target_kill
 	say "killed ($round)"
 	sleep 0.$((RANDOM % 10))
 	target_start
 done
-sleep 2
+goes_on
 target_stop
 say "stopped cleanly"
 target_start
-sleep 2
+goes_on
 guest a 'touch /tmp/stop'
-guest_wait a 120
+guest_wait a
 guest a 'no_io_errors'
 for disk in cached through; do
 	said=$(guest_says a "cat /tmp/$disk.said")
-	say "$disk: $said"
-	[[ $said =~ ([0-9]+)\ writes.*pause\ ([0-9]+) ]]
-	[ "${BASH_REMATCH[1]}" -gt 100 ] || fail "too few writes to prove anything"
-	[ "${BASH_REMATCH[2]}" -lt 30000 ] || fail "the host waited ${BASH_REMATCH[2]} ms: limit 30000"
+	writer_paused "the target killed and stopped, disk '$disk'" "$said" 30000
 done
 
 say "once more, and now the host's own caches go too: the guest loses power with the target"

@@ -21,6 +21,7 @@ HF_BUILD=$(realpath -m "${HF_BUILD:-$(dirname "$0")/../../build}")
 export HF_BUILD
 logs=${HF_LOGS:+$(realpath -m "$HF_LOGS")}
 [ -z "$logs" ] || export HF_LOGS=$logs
+[ -z "${HF_FIGURES:-}" ] || HF_FIGURES=$(realpath -m "$HF_FIGURES")
 cd "$(dirname "$0")" || exit
 [ -z "${ONLY:-}" ] || IFS=', ' read -ra all <<<"$ONLY"
 

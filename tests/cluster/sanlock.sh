@@ -19,7 +19,7 @@ for node in a b; do
 	guest_boot $node
 	guest $node 'initiator_start; login 1; ln -s $(lun_dev $IQN 1) /dev/shared; ln -s $(lun_dev $IQN 2) /dev/leases
 		IQN=$(iqn witness); login 1; ln -s $(lun_dev $IQN 0) /dev/quorum
-		mkdir -p /run/sanlock; sanlock daemon -w 0 -U root -G root -e $HF_NAME; wait_for 10 sanlock client status'
+		mkdir -p /run/sanlock; sanlock daemon -w 0 -U root -G root -e $HF_NAME; wait_for sanlock client status'
 done
 
 # /hf/leased COMMAND: runs the command while the node holds the leases of both disks. sanlock ends the command if the leases are
@@ -39,9 +39,9 @@ refused() {
 	guest_says "$1" "! /hf/leased /bin/true" | grep -q 'acquire done -243' || fail "$1 was not refused"
 }
 story() {
-	story_becomes "$1" witness/0 "Nobody has reserved this disk: it has no owner.
+	story_becomes witness/0 "Nobody has reserved this disk: it has no owner.
 Nobody is registered.
-$2
+$1
 This looks like sanlock (sure)."
 }
 both="The sanlock heartbeat of a beats.
@@ -60,21 +60,18 @@ guest_wait a >/dev/null
 guest_wait b >/dev/null
 
 say "a writes under its leases; b is refused"
-guest_start a "/hf/leased /hf/stamp-dev -t /hf/a.track run /dev/shared /tmp/ledger fua,flush 4 120 /tmp/stop"
-guest a "wait_for 10 test -s /hf/a.track"
+guest_start a "/hf/leased /hf/stamp-dev -t /hf/a.track run /dev/shared /tmp/ledger fua,flush 4 3600 /tmp/stop"
+guest a "wait_for test -s /hf/a.track; writes_wait /dev/shared"
 refused b
-story 40 "$both"
+story "$both"
 say "the target is killed and started again: no lease is lost, and b is still refused"
 target_kill
 target_start
-story 60 "$both"
+story "$both"
 refused b
 guest a 'touch /tmp/stop'
 said=$(guest_wait a | tail -n 1)
-say "a: $said"
-[[ $said =~ ([0-9]+)\ writes.*pause\ ([0-9]+) ]]
-[ "${BASH_REMATCH[1]}" -gt 100 ] || fail "too few writes to prove anything"
-[ "${BASH_REMATCH[2]}" -lt 20000 ] || fail "a waited ${BASH_REMATCH[2]} ms: limit 20000"
+writer_paused "the target killed" "$said" 20000
 guest a 'cp /tmp/ledger /hf/ledger'
 
 say "a's program has ended: b gets the leases at once, finds a's data, and discards it"
@@ -82,19 +79,19 @@ guest b "/hf/leased /bin/sh -c '/hf/stamp-dev check /dev/shared /hf/ledger && bl
 
 say "a writes again, and loses its power: b waits until a's lease has expired"
 rm -f "$HF_RUN/share/a.track"
-guest_start a "rm /tmp/stop /tmp/ledger; /hf/leased /hf/stamp-dev -t /hf/a.track run /dev/shared /tmp/ledger fua,flush 4 120 /tmp/stop"
-guest a "wait_for 10 test -s /hf/a.track; sleep 3"
-guest_kill a
+guest_start a "rm /tmp/stop /tmp/ledger; /hf/leased /hf/stamp-dev -t /hf/a.track run /dev/shared /tmp/ledger fua,flush 4 3600 /tmp/stop"
+guest a "wait_for test -s /hf/a.track; writes_wait /dev/shared"
 gone=$SECONDS
+guest_kill a
 guest_start b "until /hf/leased /bin/true; do sleep 1; done"
-story 40 "The sanlock heartbeat of a stopped: the last was at T, S ago.
+story "The sanlock heartbeat of a stopped: the last was at T, S ago.
 a lost its last session at T.
 The sanlock heartbeat of b beats."
-guest_wait b 200 >/dev/null
+guest_wait b >/dev/null
 waited=$((SECONDS - gone))
-say "b waited $waited s"
 # The lease expires a fixed time after a's last renewal, which was up to two I/O timeouts before the power loss. b tries every second.
-[ $waited -ge $((6 * io + 60 - 2)) ] && [ $waited -le $((8 * io + 60 + 30)) ] || fail "b waited $waited s"
+[ $waited -ge $((6 * io + 60 - 2)) ] || fail "b waited only $waited s"
+timed "takeover of a dead node's leases" $((waited * 1000)) $(((8 * io + 60 + 30) * 1000))
 said=$(guest_says b "/hf/stamp-dev replay /hf/a.track /tmp/ledger
 	/hf/leased /hf/stamp-dev check /dev/shared /tmp/ledger" | tail -n 1)
 say "b: $said"

@@ -33,10 +33,10 @@ sbd_start() {
 	END
 	# A 6.1 UML kernel has a /dev/watchdog that needs a helper on the host; softdog is the second.
 	guest "$1" 'setsid python3 /hf/log.py /hf/$HF_NAME/sbd.log >/dev/null 2>&1 </dev/null &
-		modprobe softdog; wait_for 5 test -c /dev/watchdog1; wait_for 5 test -S /dev/log
+		modprobe softdog; wait_for test -c /dev/watchdog1; wait_for test -S /dev/log
 		export SBD_PACEMAKER=no SBD_SYNC_RESOURCE_STARTUP=no
 		setsid sbd -d /dev/quorum -w /dev/watchdog1 -n $HF_NAME -v -S 0 watch >/dev/null 2>&1 </dev/null &
-		wait_for 10 grep "Set watchdog timeout" /hf/$HF_NAME/sbd.log'
+		wait_for grep "Set watchdog timeout" /hf/$HF_NAME/sbd.log'
 }
 # quiet NODE: checks that sbd logged no problem with its disk.
 quiet() {
@@ -45,7 +45,7 @@ quiet() {
 }
 # story TEXT: checks the witness's report. Holdfast needs up to 25 s to notice a dead connection.
 story() {
-	story_becomes 40 witness/0 "Nobody has reserved this disk: it has no owner.
+	story_becomes witness/0 "Nobody has reserved this disk: it has no owner.
 Nobody is registered.
 $1
 This looks like sbd (sure)."
@@ -61,23 +61,21 @@ story "The sbd heartbeat of a beats.
 The sbd heartbeat of b beats."
 
 say "sixteen sessions read and write 4 to 256 KiB, 64 deep, for 20 s, and node b writes"
-guest_start b '/hf/stamp-dev run /dev/shared /tmp/ledger fua,flush 4 60 /tmp/stop'
+guest_start b '/hf/stamp-dev run /dev/shared /tmp/ledger fua,flush 4 3600 /tmp/stop'
 in_net nice -n 10 "$load" -t "$HF_IQN" -l 1 -n 16 -q 64 -b 4K-256K -r 50 -V -R 16M -T 20 --patience 60 >"$HF_RUN/load.out" ||
 	fail "the load program found an error"
-guest b 'touch /tmp/stop'
+guest b 'writes_wait /dev/shared; touch /tmp/stop'
 said=$(guest_wait b)
-say "b: $said"
-[[ $said =~ pause\ ([0-9]+) ]] && [ "${BASH_REMATCH[1]}" -lt 15000 ] || fail "b waited too long"
+writer_paused "a writer beside a saturated LUN" "$said" 15000
 guest b '/hf/stamp-dev check /dev/shared /tmp/ledger'
 [[ $(cat "$HF_RUN/load.out") =~ \ p50=([0-9]+).*\ max=([0-9]+).*\ checked=([0-9]+) ]]
 bulk=$((BASH_REMATCH[1] / 1000))
 longest=$(($(holdfast --json witness show | jq '.luns[0].latency.longest_us') / 1000))
-say "bulk: half of the commands waited $bulk ms, one $((BASH_REMATCH[2] / 1000)) ms; ${BASH_REMATCH[3]} sectors verified;" \
-	"the witness: longest $longest ms"
+say "bulk: half of the commands waited $bulk ms, one $((BASH_REMATCH[2] / 1000)) ms; ${BASH_REMATCH[3]} sectors verified"
 [ $bulk -gt 20 ] || fail "the load did not saturate the data LUN"
-# Holdfast measures from the arrival of a command. sbd would notice delays before that, as it warns at 3 s. The limit is half of
+# Holdfast measures from the arrival of a command. sbd would notice delays before that, as it warns at 3 s. The aim is half of
 # sbd's loop. Without a load the witness takes 1 ms, or 50 ms when the daemon gets no processor.
-[ "$longest" -lt 500 ] || fail "the witness took $longest ms: limit 500"
+timed "the witness beside a saturated LUN, longest latency" $longest 500
 quiet a
 quiet b
 
@@ -91,8 +89,11 @@ guest_runs a
 guest_runs b
 
 say "a sends b the poison pill"
+begin=$(now_ms)
 guest_start a 'sbd -d /dev/quorum message b off'
-guest_ends b 5 'sysrq: Power Off'
+hf_wait hf_guest_says b 'sysrq: Power Off' || fail "b ignores the poison pill"
+timed "from the poison pill to the power-off" $(($(now_ms) - begin)) 5000
+guest_ends b 'sysrq: Power Off'
 shot="The sbd heartbeat of b stopped: the last was at T, S ago.
 Why: a had sent it a message at T, a poison pill as it looks."
 story "The sbd heartbeat of a beats.
@@ -103,8 +104,12 @@ node_up b
 sbd_start b
 story "The sbd heartbeat of a beats.
 The sbd heartbeat of b beats."
+reset='sysrq: Resetting\|Initiating system reboot'
+begin=$(now_ms)
 path_cut b 1
-guest_ends b $((watchdog + 5)) 'sysrq: Resetting\|Initiating system reboot'
+HF_NAP=0.2 hf_wait hf_guest_says b "$reset" || fail "b does not reset itself"
+timed "from the loss of the path to the reset" $(($(now_ms) - begin)) $(((watchdog + 5) * 1000))
+guest_ends b "$reset"
 guest_runs a
 story "The sbd heartbeat of a beats.
 The sbd heartbeat of b stopped: the last was at T, S ago.

@@ -7,7 +7,7 @@
  *
  * run ends after SECONDS, at SIGTERM, or when the session is lost, which is no error: the tests cut
  * the target's power. The ledger then has all writes that were acknowledged. Exit status 1: the
- * disk reported an error. Status 3: the login failed.
+ * disk reported an error. Status 3: the login failed. After 100 writes it creates LEDGER.writing.
  *
  * check also flushes. If acknowledged writes were lost, that must fail, and the flush after it must
  * not: otherwise a host that stayed up believes that its data is safe, or never gets on.
@@ -162,8 +162,28 @@ static void disk_open(const char *text)
 	iscsi_destroy_url(url);
 }
 
-static void lanes_run(struct stamp_ledger *l, uint64_t stop_ms)
+/* Creates the file LEDGER.writing and returns true, if enough writes have been acknowledged. */
+static bool tell_writing(const struct stamp_ledger *l, const char *ledger)
 {
+	uint64_t writes = 0;
+	char path[4096];
+	FILE *f;
+
+	for (unsigned int i = 0; i < l->lanes; i++)
+		writes += l->lane[i].writes;
+	if (writes < 100)
+		return false;
+	snprintf(path, sizeof(path), "%s.writing", ledger);
+	f = fopen(path, "w");
+	if (!f)
+		err(1, "%s", path);
+	fclose(f);
+	return true;
+}
+
+static void lanes_run(struct stamp_ledger *l, const char *ledger, uint64_t stop_ms)
+{
+	bool told = false;
 	unsigned int i;
 
 	for (i = 0; i < l->lanes; i++) {
@@ -178,6 +198,7 @@ static void lanes_run(struct stamp_ledger *l, uint64_t stop_ms)
 
 		if (poll(&p, 1, 100) >= 0 && iscsi_service(iscsi, p.revents) < 0)
 			lost = true;
+		told = told || tell_writing(l, ledger);
 		if (stamp_now_ms() >= stop_ms)
 			stopped = 1;
 	}
@@ -202,7 +223,7 @@ int main(int argc, char **argv)
 		iscsi_logout_sync(iscsi);
 		return bad != 0;
 	}
-	lanes_run(&l, stamp_now_ms() + 1000 * (uint64_t)atoi(argv[6]));
+	lanes_run(&l, argv[3], stamp_now_ms() + 1000 * (uint64_t)atoi(argv[6]));
 	stamp_save(&l, argv[3]);
 	stamp_report(&l, stdout);
 	return refused;

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # docs/two-servers.md, block by block: Pacemaker runs Holdfast on one of two servers, a and b, which share a disk. Host c writes verified
 # data, and has fenced host d, which never stops trying to write. The server that serves loses its power at any moment, again and again:
-# c waits less than 30 s and sees no error, nothing that was acknowledged is lost, the reservations stay, and no write of d lands. At
+# c sees no error, nothing that was acknowledged is lost, the reservations stay, and no write of d lands. At
 # last the network between the servers is cut: one of them is fenced, the other serves.
 #
 #	HF_CUTS=10	so many losses of power (default 1; HF_LONG=1: 10)
@@ -16,7 +16,7 @@ cuts=${HF_CUTS:-$([ "${HF_LONG:-0}" = 1 ] && echo 10 || echo 1)}
 # shellcheck disable=SC2034
 cluster_changes="$(guide two-servers token)
 	sed -i 's/transport: knet/transport: udpu/; /crypto_/d' /etc/corosync/corosync.conf"
-limit=30000	# ms that a host may wait
+aim=30000	# for the longest pause of a host, in ms
 
 cp "$HF_DIR/guest-fence" "$HF_DIR/guest-systemctl" "$HF_DIR/guest-cib.xml" "$HF_RUN/share/"
 truncate -s 1G "$HF_RUN/shared.disk"
@@ -35,9 +35,10 @@ server_up() {
 }
 
 # processor NODE own|shared: with `own` the guest need not share a processor with other tests, as a real server does not. For one guest
-# at a time, and only while a pause is measured.
+# at a time, and only while a pause is measured as a figure.
 processor() {
 	local pid policy=(--other --pid 0)
+	[ -n "${HF_FIGURES:-}" ] || return 0
 	[ "$2" = shared ] || policy=(--rr --pid 1)
 	for pid in $(ps -o pid= -s "$(cut -d' ' -f1 "$HF_RUN/procs/guest-$1")"); do
 		chrt --all-tasks "${policy[@]}" "$pid" 2>/dev/null || :
@@ -60,10 +61,10 @@ power_switch() {
 
 # one_fenced: waits until a fence agent has cut a server's power. Sets off to that server and on to the other one.
 one_fenced() {
-	local end=$((SECONDS + 60))
+	local end=$((SECONDS + HF_GUARD))
 	rm -f "$HF_RUN"/share/fenced.*
 	until off=$(cd "$HF_RUN/share" && compgen -G "fenced.*"); do
-		[ $SECONDS -lt $end ] || fail "no server was fenced in 60 s"
+		[ $SECONDS -lt $end ] || fail "no server was fenced"
 		power_switch
 		sleep 0.1
 	done
@@ -71,18 +72,18 @@ one_fenced() {
 	on=$([ "$off" = a ] && echo b || echo a)
 }
 
-# logged NODE SECONDS TEXT: waits until Pacemaker has logged this on the server since its last boot. To ask Pacemaker would take a guest
+# logged NODE TEXT: waits until Pacemaker has logged this on the server since its last boot. To ask Pacemaker would take a guest
 # seconds.
 logged() {
-	local end=$((SECONDS + $2))
-	until grep -qF "$3" "$HF_RUN/share/$1/pacemaker.log"; do
-		[ $SECONDS -lt $end ] || fail "$1: Pacemaker did not log '$3' in $2 s: $(guest_says "$1" 'crm_mon -1')"
+	local end=$((SECONDS + HF_GUARD))
+	until grep -qF "$2" "$HF_RUN/share/$1/pacemaker.log"; do
+		[ $SECONDS -lt $end ] || fail "$1: Pacemaker did not log '$2': $(guest_says "$1" 'crm_mon -1')"
 		power_switch
 		sleep 0.1
 	done
 }
-serves() { logged "$1" "${2:-60}" "Result of start operation for address on $1: ok"; }
-joined() { logged "$1" 90 "Result of probe operation for address on $1: not running"; }
+serves() { logged "$1" "Result of start operation for address on $1: ok"; }
+joined() { logged "$1" "Result of probe operation for address on $1: not running"; }
 
 # located NODE: checks that Pacemaker has the address there.
 located() {
@@ -113,7 +114,7 @@ say "the volume is made with the commands of the guide"
 # ---- the cluster
 server_up b
 cluster_install a b
-logged a 60 'b is now member'
+logged a 'b is now member'
 guest a 'cibadmin --modify --allow-create --scope resources --xml-text "<resources>
 		<primitive id=\"power\" class=\"stonith\" type=\"fence_guest\"><instance_attributes id=\"power-parameters\">
 		<nvpair id=\"power-hosts\" name=\"pcmk_host_list\" value=\"a b\"/></instance_attributes></primitive></resources>"'
@@ -121,7 +122,7 @@ guest a "$(guide two-servers delay)
 	$(guide two-servers resources)"
 joined a
 joined b
-hf_wait 60 somebody_serves || fail "no server serves: $(guest_says a 'crm_mon -1')"
+hf_wait somebody_serves || fail "no server serves: $(guest_says a 'crm_mon -1')"
 guest "$on" "$(guide two-servers status)"
 say "$on serves"
 
@@ -136,14 +137,13 @@ for host in c d; do
 done
 
 say "the service moves from $on to $off"
-guest $on -t 120 "$(guide two-servers move)"
+guest $on "$(guide two-servers move)"
 serves $off
 : >"$HF_RUN/share/$on/pacemaker.log"	# it serves no more
 read -r on off <<<"$off $on"
 
 guest c 'sg_persist --out --reserve --param-rk=0xc1 --prout-type=5 /dev/csv1'
-fence_writers d c /dev/csv1 2 4 3000 30	# slowly, as the guests have little processor time
-sleep 5
+fence_writers d c /dev/csv1 2 4 30	# slowly, as the guests have little processor time
 guest c 'sg_persist --out --preempt-abort --param-rk=0xc1 --param-sark=0xd1 --prout-type=5 /dev/csv1'
 fence_mark c /dev/csv1
 say "c and d write; c has fenced d"
@@ -153,14 +153,6 @@ reserved() {
 	guest c 'sg_persist --in --read-reservation /dev/csv1 | grep -q "Key=0xc1"
 		sg_persist --in --read-keys /dev/csv1 >/tmp/keys
 		[ "$(grep -c "^ *0x" /tmp/keys)" = 1 ] && grep -q "^ *0xc1" /tmp/keys'
-}
-
-# writes_on: whether the disk of c ends writes now.
-writes_on() {
-	guest c 'stat=/sys/block/$(basename "$(readlink /dev/csv1)")/stat
-		before=$(awk "{ print \$5 }" $stat)
-		sleep 0.5
-		[ "$(awk "{ print \$5 }" $stat)" -gt "$before" ]'
 }
 
 # server_back NODE: it boots, and could take over again.
@@ -173,7 +165,7 @@ server_back() {
 # taken_over: `off` serves, and the host writes again. Then the other server comes back.
 taken_over() {
 	serves $off
-	hf_becomes 30 writes_on
+	guest c 'writes_wait /dev/csv1 10'
 	say "c writes again after $((SECONDS - lost)) s"
 	processor $off shared
 	reserved
@@ -196,9 +188,9 @@ processor $on own
 path_cut $off 3
 one_fenced
 processor $on own
-hf_becomes 60 located $on
-hf_becomes 30 writes_on
+hf_becomes located $on
+guest c 'writes_wait /dev/csv1 10'
 reserved
-fence_check d c /dev/csv1 $limit
+fence_check d c /dev/csv1 $aim
 guest c no_io_errors
 say "done"

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Tests docs/hyper-v.md. Three nodes with two paths each send the commands of Windows' cluster validation and arbitration, while
 # they write an OCFS2 volume on another LUN. Windows cannot run here, so clusdisk.c sends the same commands through the kernel at
-# the same times. Every PR command must be answered in time. When the owner of the quorum loses its power, one of the two others
+# the same times. The latency of PR commands is reported. When the owner of the quorum loses its power, one of the two others
 # takes the disk, and the witness reports why.
 . "$(dirname "$0")/lib.sh"
 . "$HF_DIR/lib-server.sh"
@@ -38,9 +38,8 @@ disk_is a csv1 "register reserve" "register good reserve good"
 for n in b c; do
 	disk_is $n csv1 "write" "write good"
 done
-csv=$(guest_says a '. /hf/guest-windows.sh; disk csv1 read >/dev/null
-	ls -d /sys/class/iscsi_session/session*/device/target*/*:0/block/* | sed "s,.*/,/dev/," | tail -n 1')
-fence c a "$csv" '. /hf/guest-windows.sh; disk csv1 preempt=c'
+guests "a c" 'ln -s $(lun_dev $(iqn cluster1) 0) /dev/csv1'
+fence c a /dev/csv1 '. /hf/guest-windows.sh; disk csv1 preempt=c'
 pr_of cluster1/0 "type 5 of a" a b
 disk_is b csv1 "write" "write good"
 
@@ -87,10 +86,10 @@ expect "reservations" "$(pr_show quorum/0; pr_show cluster1/0)" "$before"
 sleep 5
 guest $won 'touch /tmp/over'
 # a is declared dead after 7 heartbeats of 2 s. Recovering its locks and journal takes some more seconds.
-nodes "b c" "wait_for 40 recovered 'End replay journal (node 0,'"
-load_stop 45000 "b c"
+nodes "b c" "wait_for recovered 'End replay journal (node 0,'"
+load_stop "OCFS2 after a node lost its power" 45000 "b c"
 node b 'stamps_replay 1 a; stamps_check 1 b c a'
 node c 'stamps_check 1 b c a'
 
-in_time 400
+pr_latency 400
 say "done"

@@ -8,11 +8,12 @@ hf_begin sg_persist
 HF_ROOT_KIND=small
 
 disk 1 pr 64M
+target_patient
 target_start
 guest_boot a
 cp "$(dirname "$0")/run.sh" "$HF_RUN/share/sg_persist.sh"
 cp "$(dirname "$0")/expected" "$HF_RUN/share/expected"
-guest a 'initiator_start
+guest a 'initiator_patient; initiator_start
 	iscsiadm -m iface -I second -o new
 	iscsiadm -m iface -I second -o update -n iface.initiatorname -v iqn.2026-11.com.example:second
 	iscsiadm -m discovery -t sendtargets -p $PORTAL -I default -I second
@@ -23,14 +24,14 @@ guest a 'initiator_start
 			for s in /sys/class/iscsi_session/session*; do
 				[ "$(cat $s/ifacename)" = $i ] || continue
 				for d in $s/device/target*/*:1/block/*; do
-					[ -e "$d" ] && echo "/dev/${d##*/}" >/tmp/$i && return
+					[ -e "$d" ] && true <"/dev/${d##*/}" && echo "/dev/${d##*/}" >/tmp/$i && return
 				done
 			done
 			return 1
 		}
-		wait_for 20 find_it
+		wait_for find_it
 	done'
 say "the transcript"
-guest_says a -t 250 '/hf/sg_persist.sh $(cat /tmp/default) $(cat /tmp/second)'
+guest_says a '/hf/sg_persist.sh $(cat /tmp/default) $(cat /tmp/second)'
 target_stop
 say "done"

@@ -27,6 +27,14 @@ at() {
 	${!run} "${@:2}" "${!d}"
 }
 
+# output_of WHO COMMAND...: the same; sets text to its output. $(at ...) would be one more process.
+output_of() {
+	local status=0
+	at "$@" >"$got.text" 2>&1 || status=$?
+	{ text=$(<"$got.text"); } 2>/dev/null	# zero bytes
+	return $status
+}
+
 say() {
 	echo "$*"
 	echo "$*" >>"$got"
@@ -57,7 +65,7 @@ out() {
 told() {
 	local i text
 	for i in 1 2 3 4 5 6; do
-		text=$(at $1 sg_turs -v 2>&1) && break
+		output_of $1 sg_turs -v && break
 		if [[ $text =~ 'Additional sense: '([^$'\n']*) ]]; then
 			say "$1 is told: ${BASH_REMATCH[1]}"
 		else
@@ -85,7 +93,7 @@ declare -A regs=()
 full_status() {
 	local line key='' role='' port='' text
 	regs=()
-	{ text=$(at $1 sg_persist -n --in -s 2>&1); } 2>/dev/null	# zero bytes
+	output_of $1 sg_persist -n --in -s
 	while read -r line; do
 		case $line in
 		Key=*) key=${line#Key=0x} role= ;;
@@ -107,7 +115,7 @@ state() {
 		port=${regs["${!port} ${!rtpi}"]:-}
 		[ -z "$port" ] || lines+=("    $who has ${port% }")
 	done
-	text=$(at A sg_persist -n --in -r 2>&1)
+	output_of A sg_persist -n --in -r
 	while read -r line; do
 		case $line in
 		*Key=0x*) key=${line##*Key=0x} ;;
@@ -326,7 +334,7 @@ title "ALL_TG_PT, APTPL, REPORT CAPABILITIES"
 clean
 capabilities() {
 	local line text
-	text=$(at A sg_persist -n --in -c 2>&1)
+	output_of A sg_persist -n --in -c
 	while read -r line; do
 		case $line in *"): "[01] | *Exclusive*": "[01]) say "    $line" ;; esac
 	done <<<"$text"
