@@ -8,7 +8,7 @@ TOOLS := $(sort $(wildcard tests/tools/*.c))
 DAEMON_TESTS := $(sort $(wildcard tests/daemon/test_*.c))
 DAEMON_LIB := $(filter-out $(DAEMON_TESTS),$(sort $(wildcard tests/daemon/*.c)))
 PR_LIB := tests/pr/prcmd.c
-PR_TESTS := $(filter-out $(PR_LIB),$(sort $(wildcard tests/pr/*.c)))
+PR_TESTS := $(filter-out $(PR_LIB) tests/pr/daemon_clock.c,$(sort $(wildcard tests/pr/*.c)))
 
 UNIT_BIN := $(patsubst %.c,$(B)/%,$(UNIT))
 RBD_BIN := $(B)/tests/rbd/test_rbd
@@ -57,6 +57,11 @@ $(PR_BIN): $(B)/%: $(B)/obj/%.o $(call obj,$(DAEMON_LIB) $(PR_LIB))
 	@mkdir -p $(@D)
 	@echo "  LD      $@"
 	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ -lcunit -lisal -ljansson
+$(B)/tests/pr/witness: | $(B)/tests/pr/holdfastd-clock
+$(B)/tests/pr/holdfastd-clock: $(call obj,tests/pr/daemon_clock.c target/main.c) $(LIBS)
+	@mkdir -p $(@D)
+	@echo "  LD      $@"
+	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ $(PKG_LIBS)
 $(MUTANTS): $(B)/tests/mutants/holdfastd-%: $(MUTATED) $(B)/obj/target/main.o $(LIBS)
 	@mkdir -p $(@D)
 	@echo "  LD      $@"

@@ -411,7 +411,6 @@ static void test_aborted_change(void)
 	prout_set(&second, 0, PR_PREEMPT_AND_ABORT, TYPE_WERO, KB, KA, 0);
 	CU_ASSERT_FATAL(io_start(w[B], &second.io));
 	CU_ASSERT_FATAL(wire_alive(w[B]));
-	wire_sleep(50);
 	prout_set(&third, 0, PR_REGISTER_AND_IGNORE, 0, 0, KNEW, 0);
 	CU_ASSERT_FATAL(io_start(w[A1], &third.io));
 	CU_ASSERT_FATAL(wire_alive(w[A1]));
@@ -436,10 +435,12 @@ enum { UNIT_BLOCKS = 2048, LONG = 3 * UNIT_BLOCKS }; /* io.h: IO_UNIT_MAX */
 /* Sends all data of c's command, which has three units. Its first unit hangs. */
 static void long_start(struct io *io)
 {
+	struct pdu p;
+
 	daemon_touch("hang");
 	CU_ASSERT_FATAL(io_start(w[C], io));
-	for (unsigned i = 0; i < 100 && io->wr && io->solicited < io->edtl; i++)
-		CU_ASSERT_FATAL(wire_quiet(w[C], 20));
+	while (io->wr && io->solicited < io->edtl)
+		CU_ASSERT_EQUAL_FATAL(wire_pump(w[C], &p, WIRE_MS), 2);
 	CU_ASSERT_FATAL(wire_alive(w[C]) && !io->done);
 }
 
@@ -488,9 +489,8 @@ static void test_between_units(void)
 		long_start(&io);
 		prout_set(&change, 0, cases[i].sa, cases[i].type, KB, cases[i].sa_key, 0);
 		CU_ASSERT_FATAL(io_start(w[B], &change.io));
-		for (unsigned k = 0; k < 250 && !in_force(cases[i].sa); k++)
-			CU_ASSERT_FATAL(wire_quiet(w[B], 20));
-		CU_ASSERT(in_force(cases[i].sa) && wire_quiet(w[B], 20) && !change.io.done);
+		CU_ASSERT(UNIT_AWAIT(in_force(cases[i].sa)));
+		CU_ASSERT(wire_quiet(w[B], 20) && !change.io.done);
 		daemon_remove("hang");
 		CU_ASSERT(io_wait(&change.io, WIRE_MS) && !change.io.status);
 		CU_ASSERT(io_wait(&io, WIRE_MS));

@@ -137,12 +137,14 @@ uint32_t tur(struct wire *w, uint16_t lun)
 
 bool tur_good(struct wire *w, uint16_t lun)
 {
+	uint64_t end = wire_now() + WIRE_MS;
+
 	for (unsigned i = 0; i < 10; i++) {
 		uint32_t r = tur(w, lun);
 
 		if (!r)
 			return true;
-		if (r >> 16 == 2) { /* the LUN is becoming ready */
+		if ((r >> 16 == 2 || r == ST_BUSY) && wire_now() < end) { /* it is being opened */
 			wire_sleep(20);
 			i--;
 		} else if (r >> 16 != 6) {
@@ -306,7 +308,8 @@ void pr_daemon(const char *top, const char *luns)
 		abort();
 	fprintf(f, "state_dir: %s/state\ncontrol: %s/control.sock\ndriver: %s\n", d->dir, d->dir,
 		driver ? driver : "auto");
-	fprintf(f, "%s%s", top && strstr(top, "reactors:") ? "" : "reactors: 2\n", top ? top : "");
+	fputs(top && strstr(top, "reactors:") ? "" : "reactors: 2\n", f);
+	daemon_write_top(f, top ? top : "");
 	fprintf(f, "portals:\n  - {name: a, listen: \"127.0.0.1:%u\", group: 1}\n", d->port);
 	fprintf(f, "  - {name: b, listen: \"127.0.0.2:%u\", group: 2}\n", d->port);
 	fprintf(f, "targets:\n  - name: " WIRE_TARGET "\n    luns:\n%s",
@@ -349,7 +352,7 @@ void pr_daemon_kill(void)
 	CU_ASSERT(daemon_alive());
 	if (d->pid) {
 		kill(d->pid, SIGKILL);
-		CU_ASSERT_FATAL(daemon_wait(5000));
+		CU_ASSERT_FATAL(daemon_wait(WIRE_MS));
 	}
 	for (unsigned i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
 		if (daemon_log_count(bad[i])) {

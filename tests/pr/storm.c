@@ -420,6 +420,20 @@ static void storm_parallel(void)
 	prfull_free(&f);
 }
 
+/* One change, and no command in flight: a daemon that saves nothing fails here with any seed. */
+static void storm_single(void)
+{
+	const struct command c = { .sa = PR_REGISTER, .sa_key = 1 };
+
+	CU_ASSERT_EQUAL_FATAL(prout(nx[0].w, c.sa, 0, 0, c.sa_key, 0), model(&now, &c));
+	pr_daemon_kill();
+	all_close();
+	pr_daemon_restart();
+	all_open();
+	look(&now);
+	lost = 0;
+}
+
 static void test_storm(void)
 {
 	for (unsigned i = 0; i < N; i++) {
@@ -429,6 +443,7 @@ static void test_storm(void)
 	}
 	pr_daemon(NULL, NULL);
 	all_open();
+	storm_single();
 	for (unsigned k = 0; k < kills; k++) {
 		if (k & 1)
 			storm_parallel();

@@ -8,10 +8,8 @@
  *
  *	windows [--real] [--nodes N]
  *
- * One second in Windows' rules takes 1 s with --real, else 40 ms. Each PR command should be
- * answered within 100 ms, even while eight sessions saturate the LUN. The machine may be busy with
- * other work, so the test fails only if the 99th percentile is above 300 ms or a single command
- * takes more than 2 s (sanitizer builds: times WIRE_SLOW). It prints the figures.
+ * The daemon's answers depend only on the order of the commands, so nodes wait only with --real.
+ * The latencies of PR commands, also while eight sessions saturate the LUN, are figures.
  */
 #include <errno.h>
 #include <poll.h>
@@ -21,6 +19,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "tests/figure.h"
 #include "tests/pr/prcmd.h"
 
 enum { NODES = 64, PATHS = 2, LOAD = 8, DEPTH = 32, TIMES = 100000 };
@@ -30,7 +29,7 @@ static struct {
 	uint64_t key;
 	struct wire *w[PATHS];
 } node[NODES];
-static unsigned most = 16, second = 40;
+static unsigned most = 16, second; /* ms that a second of the rules takes */
 
 static uint32_t times[TIMES];
 static unsigned ntimes;
@@ -50,22 +49,21 @@ static int cmp_u32(const void *x, const void *y)
 	return p < q ? -1 : p > q;
 }
 
-static void judge_times(const char *what)
+static void report_times(const char *what)
 {
-	unsigned slow = wire_slow(), p99 = ntimes * 99 / 100;
+	double p99, longest;
+	char name[96];
 
-	CU_ASSERT_FATAL(ntimes > 2);
-	/*
-	 * The slowest two commands may exceed the limit, because the machine may stand still. They
-	 * must not hang.
-	 */
-	p99 = p99 < ntimes - 3 ? p99 : ntimes - 3;
+	CU_ASSERT_FATAL(ntimes > 0);
 	qsort(times, ntimes, sizeof(times[0]), cmp_u32);
+	p99 = times[ntimes * 99 / 100] / 1e3;
+	longest = times[ntimes - 1] / 1e3;
 	printf("    %s: %u PR commands: p50 %.1f ms, p99 %.1f ms, at most %.1f ms\n", what, ntimes,
-	       times[ntimes / 2] / 1e3, times[p99] / 1e3, times[ntimes - 1] / 1e3);
-	CU_ASSERT(times[p99] < 300000 * slow);
-	CU_ASSERT(times[ntimes - 3] < 2000000 * slow);
-	CU_ASSERT(times[ntimes - 1] < WIRE_MS * 1000 * slow);
+	       times[ntimes / 2] / 1e3, p99, longest);
+	snprintf(name, sizeof(name), "PR commands of Windows, %s, p99 latency", what);
+	figure(name, p99, "ms", FIGURE_MAX, 300);
+	snprintf(name, sizeof(name), "PR commands of Windows, %s, maximum latency", what);
+	figure(name, longest, "ms", FIGURE_MAX, 2000);
 	ntimes = 0;
 }
 
@@ -317,9 +315,9 @@ static void test_validation(void)
 		release_and_clear(n);
 		for (unsigned i = 0; i < n; i++)
 			node_close(i);
-		/* The times of the burst are counted separately. */
-		judge_times("validation");
 	}
+	/* The times of the burst are counted separately. */
+	report_times("validation");
 	daemon_stop();
 }
 
@@ -354,16 +352,14 @@ static uint64_t challenge(unsigned me)
 /* The owner defends the disk, so the challenger's key is gone after 7 s. */
 static void defended(unsigned owning, unsigned me)
 {
-	uint64_t start = wire_now(), next = start, found = challenge(me);
+	uint64_t found = challenge(me);
 
 	CU_ASSERT_EQUAL(found, node[owning].key);
-	do {
-		wire_sleep(second / 8);
-		if (wire_now() < next)
-			continue;
-		defend(owning);
-		next += 3 * second;
-	} while (wire_now() < start + 7 * second);
+	for (unsigned s = 0; s < 7; s++) {
+		if (s % 3 == 0)
+			defend(owning);
+		wire_sleep(second);
+	}
 	CU_ASSERT_EQUAL(out(me, 0, PR_PREEMPT, node[me].key, found), UA_REG_PREEMPTED);
 	CU_ASSERT_EQUAL(out(me, 0, PR_PREEMPT, node[me].key, found), RES_CONFLICT);
 	CU_ASSERT_EQUAL(sector(me, 1, true), UA_REG_PREEMPTED);
@@ -429,7 +425,7 @@ static void test_arbitration(void)
 			for (unsigned k = 0; k < PATHS; k++)
 				CU_ASSERT(tur_good(node[j].w[k], 0));
 	}
-	judge_times("arbitration");
+	report_times("arbitration");
 	daemon_stop();
 }
 
@@ -538,8 +534,8 @@ static void test_load(void)
 	nodes_open(2);
 	CU_ASSERT_FATAL(read(fds[0], &n[0], 4) == 4);
 	begin = wire_now();
-	end = begin + 4000;
-	for (unsigned i = 0; wire_now() < end || i < 5; i++)
+	end = begin + (getenv("HF_FIGURES") ? 4000 : 0);
+	for (unsigned i = 0; wire_now() < end || i < 50; i++)
 		sequence();
 	end = wire_now();
 	kill(pid, SIGTERM);
@@ -549,7 +545,7 @@ static void test_load(void)
 	close(fds[0]);
 	printf("    meanwhile %u sessions with %u commands each: %.0f commands/s of 4 KiB\n", LOAD,
 	       DEPTH, (n[1] - n[0]) * 1000.0 / (double)(end - begin));
-	judge_times("under load");
+	report_times("under load");
 	daemon_stop();
 }
 

@@ -1,15 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Uses a witness LUN as clusters do, on the wire and in real time, and compares the text that
- * `holdfast witness` prints afterwards. Also tests the journal after kill -9 and with a full state
- * directory.
+ * Uses a witness LUN as clusters do, on the wire, and compares the text that `holdfast witness`
+ * prints afterwards. Also tests the journal after kill -9 and with a full state directory. Except
+ * in test_kill() the daemon is holdfastd-clock (daemon_clock.c): time passes only in pass().
  *
  *	witness [KILLS]
  */
 #include <errno.h>
 #include <jansson.h>
+#include <limits.h>
+#include <poll.h>
 #include <string.h>
 #include <sys/mount.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -19,6 +22,54 @@ enum { PATHS = 2, CHUNK = 512 /* blocks */ };
 
 static struct wire *path[26][PATHS]; /* of the node of a letter */
 static unsigned kills = 12;
+
+/* ---- the daemon's clock ---------------------------------------------------------------------- */
+
+static char here[PATH_MAX]; /* the directory of this program: BUILD/tests/pr */
+static int clock_fds[2];    /* ours, and that of every daemon */
+
+static void clock_init(void)
+{
+	char fd[16];
+
+	if (!realpath("/proc/self/exe", here) || socketpair(AF_UNIX, SOCK_STREAM, 0, clock_fds))
+		abort();
+	*strrchr(here, '/') = 0;
+	snprintf(fd, sizeof(fd), "%d", clock_fds[1]);
+	setenv("HF_CLOCK_FD", fd, 1);
+}
+
+/* Chooses the daemon for the next starts; the path is relative to this program. */
+static void use_daemon(const char *program)
+{
+	char full[PATH_MAX + 32];
+
+	snprintf(full, sizeof(full), "%s/%s", here, program);
+	setenv("HOLDFASTD", full, 1);
+}
+
+static void start_daemon(const char *program, const char *luns)
+{
+	use_daemon(program);
+	pr_daemon("poll_us: 0\n", luns);
+}
+
+/* Advances the daemon's clock, and waits until it has done what is due, writes included. */
+static void advance(uint32_t ms)
+{
+	struct pollfd p = { .fd = clock_fds[0], .events = POLLIN };
+
+	CU_ASSERT_FATAL(write(p.fd, &ms, sizeof(ms)) == sizeof(ms));
+	CU_ASSERT_FATAL(poll(&p, 1, WIRE_MS) == 1 && read(p.fd, &ms, sizeof(ms)) == sizeof(ms));
+}
+
+/* One second after the other, because the witness has a tick in each. */
+static void pass(unsigned seconds)
+{
+	advance(0);
+	while (seconds--)
+		advance(1000);
+}
 
 /* ---- nodes ----------------------------------------------------------------------------------- */
 
@@ -59,11 +110,11 @@ static void defends(char n, unsigned rounds)
 {
 	while (rounds--) {
 		CU_ASSERT(!out(n, 0, PR_RESERVE, key(n), 0));
-		wire_sleep(3000);
+		pass(3);
 	}
 }
 
-static void witness_daemon(void)
+static void witness_daemon_of(const char *program)
 {
 	char lun[512];
 
@@ -71,7 +122,12 @@ static void witness_daemon(void)
 		 "      - {lun: 0, name: quorum, type: witness, path: \"%s\", size: 16M}\n",
 		 daemon_path("quorum.img"));
 	unlink(daemon_path("quorum.img"));
-	pr_daemon(NULL, lun);
+	start_daemon(program, lun);
+}
+
+static void witness_daemon(void)
+{
+	witness_daemon_of("holdfastd-clock");
 }
 
 /* ---- holdfast -------------------------------------------------------------------------------- */
@@ -79,15 +135,12 @@ static void witness_daemon(void)
 static char *ask(const char *args)
 {
 	static char text[1 << 22];
-	char cmd[1024], bin[512];
+	char cmd[PATH_MAX + 512];
 	size_t n;
 	FILE *f;
 
-	snprintf(bin, sizeof(bin), "%s", getenv("HOLDFASTD") ?: "build/holdfastd");
-	if (strrchr(bin, '/'))
-		strcpy(strrchr(bin, '/'), "/holdfast");
-	snprintf(cmd, sizeof(cmd), "'%s' --socket '%s/control.sock' %s 2>&1", bin, wire_daemon.dir,
-		 args);
+	snprintf(cmd, sizeof(cmd), "'%s/../../holdfast' --socket '%s/control.sock' %s 2>&1", here,
+		 wire_daemon.dir, args);
 	f = popen(cmd, "r");
 	CU_ASSERT_FATAL(f != NULL);
 	n = fread(text, 1, sizeof(text) - 1, f);
@@ -164,17 +217,13 @@ static long long num(json_t *o, const char *name)
 	return (long long)json_integer_value(json_object_get(o, name));
 }
 
-/*
- * Waits until the node has defended its disk at regular intervals, without a pause of this machine
- * among the last ones.
- */
-static bool in_rhythm(void)
+static long long sessions_of(const char *name)
 {
 	json_t *show = ask_json("witness show");
-	bool is = json_is_true(json_object_get(json_object_get(show, "owner"), "in_rhythm"));
+	long long n = num(node_of(show, name), "sessions");
 
 	json_decref(show);
-	return is;
+	return n;
 }
 
 /* How surely a cluster software is recognised, or "unknown". */
@@ -204,17 +253,25 @@ static bool warns(const char *name)
 	return found;
 }
 
-/* Waits until a warning appears or disappears. */
-static bool warns_within(const char *name, bool on, unsigned ms)
+/* Lets at most so many seconds pass until a warning appears or disappears. */
+static bool warns_within(const char *name, bool on, unsigned seconds)
 {
-	uint64_t end = wire_now() + (uint64_t)ms * wire_slow();
-
 	while (warns(name) != on) {
-		if (wire_now() > end)
+		if (!seconds--)
 			return false;
-		wire_sleep(200);
+		pass(1);
 	}
 	return true;
+}
+
+/* The node loses its power, and the daemon notices that before any time passes. */
+static void node_gone(char n, const char *name)
+{
+	uint64_t end = wire_now() + WIRE_MS;
+
+	node_dies(n);
+	while (sessions_of(name))
+		CU_ASSERT_FATAL(wire_now() < end);
 }
 
 #define TARGET WIRE_TARGET "/0 (quorum):\n"
@@ -227,36 +284,38 @@ static bool warns_within(const char *name, bool on, unsigned ms)
 static void test_windows(void)
 {
 	json_t *show, *owner;
-	unsigned rounds;
 
 	witness_daemon();
 	node_open('a');
 	node_open('b');
 	registers('a', key('a'));
 	defends('a', 5);
-	for (rounds = 5; rounds < 15 && !in_rhythm(); rounds++)
-		defends('a', 1);
 	show = ask_json("witness show");
 	CU_ASSERT_STRING_EQUAL(software(show, "windows"), "likely");
 	owner = json_object_get(show, "owner");
 	CU_ASSERT_STRING_EQUAL(json_string_value(json_object_get(owner, "initiator")), A);
 	CU_ASSERT(json_is_true(json_object_get(owner, "in_rhythm")));
-	CU_ASSERT_EQUAL(num(owner, "defences"), rounds - 1);
+	CU_ASSERT_EQUAL(num(owner, "defences"), 4);
 	CU_ASSERT_EQUAL(num(owner, "type"), 5);
-	CU_ASSERT(num(owner, "defended_ms") >= 2500 &&
-		  num(owner, "defended_ms") < 8000 * (int)wire_slow());
+	CU_ASSERT_EQUAL(num(owner, "defended_ms"), 3000);
 	CU_ASSERT_EQUAL(num(node_of(show, A), "sessions"), 2);
 	CU_ASSERT_EQUAL(num(node_of(show, A), "keys"), 2);
 	CU_ASSERT_EQUAL(num(node_of(show, B), "keys"), 0);
 	CU_ASSERT_EQUAL(json_array_size(json_object_get(show, "warnings")), 0);
 	json_decref(show);
 	/* The owner dies. The other node waits and takes over. */
-	node_dies('a');
+	node_gone('a', A);
 	registers('b', key('b'));
 	CU_ASSERT_EQUAL(out('b', 0, PR_RESERVE, key('b'), 0), RES_CONFLICT);
-	wire_sleep(7000);
-	CU_ASSERT(warns_within("no_defence", true, 3000));
-	CU_ASSERT(warns_within("owner_gone", true, 6000));
+	/* Each warning comes after more than 10 s. The last defence was 3 s before. */
+	pass(7);
+	CU_ASSERT(!warns("no_defence"));
+	pass(1);
+	CU_ASSERT(warns("no_defence"));
+	pass(2);
+	CU_ASSERT(!warns("owner_gone"));
+	pass(1);
+	CU_ASSERT(warns("owner_gone"));
 	CU_ASSERT(!out('b', 0, PR_PREEMPT, key('b'), key('a')));
 	defends('b', 1);
 	CU_ASSERT(explains(
@@ -268,7 +327,7 @@ static void test_windows(void)
 		       "  " B " had challenged it at T, and waited S.\n"
 		       "  Why: " A " was gone, and its reservation was not defended any more.\n"
 		       "  This looks like Windows Server failover clustering (sure).\n"));
-	CU_ASSERT(warns_within("no_defence", false, 3000));
+	CU_ASSERT(!warns("no_defence"));
 	CU_ASSERT(!warns("owner_gone"));
 	show = ask_json("witness show");
 	CU_ASSERT_EQUAL(num(node_of(show, A), "sessions"), 0);
@@ -318,7 +377,7 @@ static void test_fence_scsi(void)
 	CU_ASSERT(!out('a', 0, PR_RESERVE, 0x4d2a0001, 0));
 	CU_ASSERT_EQUAL(out('b', 0, PR_RESERVE, 0x4d2a0002, 0), RES_CONFLICT);
 	CU_ASSERT(!out('b', 0, PR_PREEMPT_AND_ABORT, 0x4d2a0002, 0x4d2a0003));
-	wire_sleep(2500);
+	pass(3);
 	CU_ASSERT(explains(TARGET "  " A " took this disk at T, with RESERVE.\n"
 				  "  Nobody owned it before.\n"
 				  "  " B " fenced " C
@@ -346,16 +405,6 @@ static void reads(char n, uint32_t block)
 	CU_ASSERT(io_good(path[n - 'a'][0], &io));
 }
 
-/* Missed or late heartbeats do not count, so this may need some more of them. */
-static bool sbd_is_sure(void)
-{
-	json_t *show = ask_json("witness show");
-	bool is = !strcmp(software(show, "sbd"), "sure");
-
-	json_decref(show);
-	return is;
-}
-
 static void test_sbd(void)
 {
 	json_t *show;
@@ -363,13 +412,13 @@ static void test_sbd(void)
 	witness_daemon();
 	node_open('a');
 	node_open('b');
-	for (unsigned i = 0; i < 7 || (i < 30 && !sbd_is_sure()); i++) {
+	for (unsigned i = 0; i < 7; i++) {
 		for (char n = 'a'; n <= 'b'; n++) {
 			reads(n, 0);
 			reads(n, 1u + 2 * (unsigned)(n - 'a'));
 			reads(n, 2u + 2 * (unsigned)(n - 'a'));
 		}
-		wire_sleep(1000);
+		pass(1);
 	}
 	show = ask_json("witness show");
 	CU_ASSERT_STRING_EQUAL(software(show, "sbd"), "sure");
@@ -380,13 +429,17 @@ static void test_sbd(void)
 				  "  The sbd heartbeat of " A " beats.\n"
 				  "  The sbd heartbeat of " B " beats.\n"
 				  "  This looks like sbd (sure).\n"));
-	node_dies('b');
-	CU_ASSERT(warns_within("heartbeat_lost", true, 9000));
+	/* A heartbeat is overdue after more than 5 s. The last one was a second ago. */
+	node_gone('b', B);
+	pass(4);
+	CU_ASSERT(!warns("heartbeat_lost"));
+	pass(1);
+	CU_ASSERT(warns("heartbeat_lost"));
 	daemon_stop();
 }
 
 /*
- * One node reads as fast as it can. The witness examines only a part of that, but still sees all
+ * One node reads many blocks at once. The witness examines only a part of that, but still sees all
  * other nodes.
  */
 static void test_flood(void)
@@ -396,17 +449,18 @@ static void test_flood(void)
 	witness_daemon();
 	for (char n = 'a'; n <= 'c'; n++)
 		node_open(n);
-	for (uint64_t next = wire_now(), i = 0; i < 8 || (i < 30 && !sbd_is_sure()); i++) {
+	for (unsigned i = 0; i < 8; i++) {
+		for (unsigned k = 0; k < 100; k++)
+			reads('c', 1000 + pr_random(1000));
 		for (char n = 'a'; n <= 'b'; n++) {
 			reads(n, 1u + 2 * (unsigned)(n - 'a'));
 			reads(n, 2u + 2 * (unsigned)(n - 'a'));
 		}
-		for (next += 1000; wire_now() < next;)
-			reads('c', 1000 + pr_random(1000));
+		pass(1);
 	}
 	show = ask_json("witness show");
 	CU_ASSERT_STRING_EQUAL(software(show, "sbd"), "sure");
-	CU_ASSERT(num(show, "samples_dropped") > 100);
+	CU_ASSERT_EQUAL(num(show, "samples_dropped"), 8 * (100 - 16)); /* a nexus has 16 */
 	CU_ASSERT_EQUAL(json_array_size(json_object_get(show, "warnings")), 0);
 	json_decref(show);
 	daemon_stop();
@@ -468,23 +522,30 @@ static void same_as_pr(void)
 	json_decref(pr);
 }
 
+/* The first entry may still be on its way to the file. */
 static void journal_whole(void)
 {
-	json_t *l = ask_json("witness log");
+	uint64_t end = wire_now() + WIRE_MS;
+	size_t entries;
 
-	CU_ASSERT_EQUAL(num(l, "damaged_lines"), 0);
-	CU_ASSERT(json_is_null(json_object_get(l, "error")));
-	CU_ASSERT(json_array_size(json_object_get(l, "entries")) > 0);
-	json_decref(l);
+	do {
+		json_t *l = ask_json("witness log");
+
+		CU_ASSERT_EQUAL(num(l, "damaged_lines"), 0);
+		CU_ASSERT(json_is_null(json_object_get(l, "error")));
+		entries = json_array_size(json_object_get(l, "entries"));
+		json_decref(l);
+	} while (!entries && wire_now() < end);
+	CU_ASSERT(entries > 0);
 }
 
 static void test_kill(void)
 {
-	witness_daemon();
+	witness_daemon_of("../../holdfastd");
 	for (unsigned i = 0; i < kills; i++) {
 		for (char n = 'a'; n <= 'c'; n++)
 			node_open(n);
-		for (uint64_t end = wire_now() + pr_random(600); wire_now() < end;)
+		for (unsigned n = pr_random(300); n; n--)
 			something();
 		pr_daemon_kill();
 		for (char n = 'a'; n <= 'c'; n++)
@@ -493,7 +554,10 @@ static void test_kill(void)
 		same_as_pr();
 		journal_whole();
 	}
-	/* After a clean stop nothing is missing. */
+	/* After a clean stop nothing is missing, if the stop does not run out of time. */
+	pr_daemon_kill();
+	use_daemon("holdfastd-clock");
+	pr_daemon_restart();
 	for (char n = 'a'; n <= 'c'; n++)
 		node_open(n);
 	for (unsigned i = 0; i < 100; i++)
@@ -563,31 +627,28 @@ static void test_torn(void)
  */
 static void test_burst(void)
 {
-	enum { MORE_A_SECOND = 20 }; /* so many entries it keeps while that goes on */
 	json_t *before, *after, *l;
-	uint64_t begun, seconds;
 
 	witness_daemon();
 	node_open('a');
 	node_open('b');
 	registers('a', key('a'));
 	CU_ASSERT(!out('a', 0, PR_RESERVE, key('a'), 0));
-	begun = wire_now();
 	for (unsigned i = 1; i <= 3000; i++)
 		CU_ASSERT(!out('b', i % PATHS, PR_REGISTER_AND_IGNORE, 0, i));
-	seconds = (wire_now() - begun) / 1000;
 	CU_ASSERT_EQUAL(out('b', 0, PR_RESERVE, 3000, 0), RES_CONFLICT);
-	CU_ASSERT(warns_within("journal_lost", true, 3000));
+	CU_ASSERT(warns_within("journal_lost", true, 3));
 	same_as_pr();
-	CU_ASSERT(warns_within("journal_lost", false, 40000));
+	CU_ASSERT(warns_within("journal_lost", false, 40));
 	before = ask_json("witness show");
 	CU_ASSERT_EQUAL(num(json_object_get(before, "counts"), "challenges"), 1);
 	l = ask_json("witness log --last 10000");
-	CU_ASSERT(json_array_size(json_object_get(l, "entries")) < 2500 + MORE_A_SECOND * seconds);
+	CU_ASSERT(json_array_size(json_object_get(l, "entries")) < 2500);
 	CU_ASSERT_STRING_EQUAL(json_string_value(json_object_get(
 				       json_array_get(json_object_get(l, "entries"), 0), "kind")),
 			       "started");
 	json_decref(l);
+	advance(0);
 	pr_daemon_kill();
 	pr_daemon_restart();
 	after = ask_json("witness show");
@@ -623,13 +684,13 @@ static void test_full(void)
 	registers('a', key('a'));
 	CU_ASSERT(!out('a', 0, PR_RESERVE, key('a'), 0));
 	reads('b', 7);
-	CU_ASSERT(warns_within("nearly_full", true, 15000));
-	CU_ASSERT(warns_within("journal_lost", true, 15000));
+	CU_ASSERT(warns_within("nearly_full", true, 15));
+	CU_ASSERT(warns_within("journal_lost", true, 15));
 	same_as_pr();
 	/* There is room again. */
 	CU_ASSERT_FATAL(!mount("none", state, "tmpfs", MS_REMOUNT, "size=64m"));
-	CU_ASSERT(warns_within("nearly_full", false, 15000));
-	CU_ASSERT(warns_within("journal_lost", false, 40000));
+	CU_ASSERT(warns_within("nearly_full", false, 15));
+	CU_ASSERT(warns_within("journal_lost", false, 40));
 	CU_ASSERT_EQUAL(daemon_log_await("what=nearly_full state=begins", 1), 1);
 	same_as_pr();
 	journal_whole();
@@ -677,7 +738,7 @@ static void test_data_full(void)
 		 "      - {lun: 0, name: quorum, type: witness, path: \"%s/q.img\", size: 16M}\n"
 		 "      - {lun: 1, name: data, path: \"%s/data.img\", size: 256M}\n",
 		 space, space);
-	pr_daemon(NULL, lun);
+	start_daemon("holdfastd-clock", lun);
 	path[0][0] = pr_open("node-a", 1, 1);
 	CU_ASSERT(!prout_clean(path[0][0], PR_REGISTER_AND_IGNORE, TYPE_WERO, 0, key('a'), 0));
 	(void)data_io(false, 0, back); /* unit attentions */
@@ -705,13 +766,13 @@ static void test_data_full(void)
 	CU_ASSERT(!out('a', 0, PR_RESERVE, key('a'), 0));
 	prout_set(&p, 1, PR_REGISTER_AND_IGNORE, 0, 0, key('a'), 0);
 	CU_ASSERT(io_run(path[0][0], &p.io) && !io_result(&p.io));
-	CU_ASSERT(warns_within("nearly_full", true, 15000));
+	CU_ASSERT(warns_within("nearly_full", true, 15));
 	same_as_pr();
 	/* There is room again. */
 	CU_ASSERT_FATAL(!mount("none", space, "tmpfs", MS_REMOUNT, "size=512m"));
 	fill_blocks(buf, n * CHUNK, CHUNK, n);
 	CU_ASSERT(!data_io(true, n * CHUNK, buf));
-	CU_ASSERT(warns_within("nearly_full", false, 15000));
+	CU_ASSERT(warns_within("nearly_full", false, 15));
 	daemon_stop();
 	CU_ASSERT(!umount(space));
 }
@@ -741,6 +802,7 @@ int main(int argc, char **argv)
 	const char *only = getenv("WITNESS_ONLY");
 	int rc;
 
+	clock_init();
 	if (argc > 1)
 		kills = (unsigned)atoi(argv[1]);
 	for (unsigned i = 0; only && i < n; i++)

@@ -23,6 +23,7 @@
 
 static _Atomic uint64_t clock_stopped_at; /* ns; 0 while the clock runs */
 static _Atomic uint64_t clock_offset;	  /* ns ahead of the kernel's clock while it runs */
+static uint64_t clock_step;		  /* ns that each reading adds to the stopped clock */
 
 static inline uint64_t clock_kernel(void)
 {
@@ -35,7 +36,9 @@ static inline uint64_t clock_kernel(void)
 /* The time in ns. Any thread. */
 static inline uint64_t clock_read(void)
 {
-	uint64_t stopped = atomic_load_explicit(&clock_stopped_at, memory_order_relaxed);
+	/* Relaxed, so that the clock hides no race from the thread sanitizer. */
+	uint64_t stopped =
+		atomic_fetch_add_explicit(&clock_stopped_at, clock_step, memory_order_relaxed);
 
 	return stopped ? stopped : clock_kernel() + clock_offset;
 }
