@@ -2,7 +2,6 @@
 """Runs one job of tests/check.py with some mutants switched on."""
 
 import dataclasses
-import math
 import os
 import re
 import signal
@@ -28,8 +27,8 @@ class Interrupted(Exception):
 
 @dataclasses.dataclass
 class Limits:
-    wall: float  # seconds for the job
-    cpu: float   # seconds for each of its processes
+    wall: float  # seconds
+    cpu: float
     stop_at_failure: bool
 
 
@@ -65,9 +64,9 @@ class Trials:
             table, log = Path(directory, "mutants"), Path(directory, "log")
             table.write_bytes(b"".join(ENTRY.pack(name in on, 0, 0) for name in [""] + self.names))
             table.chmod(0o666)
-            limited = dataclasses.replace(job, command=f"ulimit -c 0 -t {math.ceil(limits.cpu)}; {job.command}")
+            no_core = dataclasses.replace(job, command=f"ulimit -c 0; {job.command}")
             began = time.monotonic()
-            process = self.check.start(limited, BUILD, log, {"HF_MUTANTS": str(table), "TMPDIR": directory})
+            process = self.check.start(no_core, BUILD, log, {"HF_MUTANTS": str(table), "TMPDIR": directory})
             stopped_for, cpu = self.wait(process, log, limits)
             wall = time.monotonic() - began
             output = read_end(log)
@@ -98,6 +97,8 @@ class Trials:
             if stopped is None:
                 if self.stop.is_set() or now > began + limits.wall:
                     why = f"{HANGS} for {limits.wall:.0f} s"
+                elif now > began + 1 and cpu_seconds(process.pid) > limits.cpu:
+                    why = f"{HANGS} for {limits.cpu:.0f} s of CPU time"
                 elif limits.stop_at_failure and FAILURE.search(read_end(log)):
                     why = "failed"
                 if why:
@@ -106,6 +107,16 @@ class Trials:
             elif now > stopped + CLEANUP_SECONDS:
                 self.check.signal_group(process, signal.SIGKILL)
             time.sleep(min(0.25, 0.01 + (now - began) / 4))
+
+
+def cpu_seconds(pid: int) -> float:
+    """Of a running process and its descendants. Tests set limits of their own, so RLIMIT_CPU cannot be used."""
+    try:
+        ticks = sum(map(int, Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[11:15]))
+        children = Path(f"/proc/{pid}/task/{pid}/children").read_text().split()
+    except OSError:
+        return 0
+    return ticks / os.sysconf("SC_CLK_TCK") + sum(cpu_seconds(int(child)) for child in children)
 
 
 def read_end(log: Path) -> str:
