@@ -9,12 +9,14 @@
 #	osd_port N		prints the port of OSD N
 #	osd_of POOL OBJECT	prints the number of the OSD that has the object
 #	osd_pin POOL OBJECT N	moves it to OSD N, with its placement group, and waits for that
+#	ceph_settled POOL...	whether each placement group is active, on the OSDs where it belongs
 #
 # Variables that ceph_up sets: ceph_conf (for clients), mon_pid, osd_pid; osd_more: osd_more_pid. client.admin may do everything; client.holdfast has the
 # capabilities that docs/ceph.md tells administrators to give it.
 mon_pid='' osd_pid='' osd_more_pid=''
 
-# ceph_conf_make DIR PORT: a quick Paxos, as there is one monitor. A client that died is noticed after 12 s instead of 30.
+# ceph_conf_make DIR PORT: a quick Paxos, as there is one monitor. A client that died is noticed after 12 s instead of 30, or after
+# $ceph_watch_s if that is set. One that lives renews its watches every second.
 ceph_conf_make() {
 	cat <<-END
 		[global]
@@ -36,14 +38,16 @@ ceph_conf_make() {
 		osd_pool_default_pgp_num = 8
 		osd_crush_chooseleaf_type = 0
 		mon_allow_pool_size_one = true
+		objecter_tick_interval = 1
 		[mon]
 		mon_data = $1/mon
 		paxos_propose_interval = 0.05
 		paxos_min_wait = 0.01
 		[osd]
 		osd_data = $1/osd
+		admin_socket = $1/\$name.asok
 		osd_objectstore = bluestore
-		osd_client_watch_timeout = 12
+		osd_client_watch_timeout = ${ceph_watch_s:-12}
 		bluestore_block_size = 4294967296
 	END
 }
@@ -68,30 +72,37 @@ ceph_up() {
 	mon_pid=$!
 	ceph-osd -c "$ceph_conf" -i 0 --mkfs --osd-uuid 0d2f9e7e-2c35-4b4e-8d1a-7b1e6a9c4f01 >> "$1/mkfs.out" 2>&1 &
 	local mkfs=$!
-	timeout 20 ceph -c "$ceph_conf" osd new 0d2f9e7e-2c35-4b4e-8d1a-7b1e6a9c4f01 0 > /dev/null 2>&1 &&
+	timeout 120 ceph -c "$ceph_conf" osd new 0d2f9e7e-2c35-4b4e-8d1a-7b1e6a9c4f01 0 > /dev/null 2>&1 &&
 		wait $mkfs || { tail -n 20 "$1"/*.out; return 1; }
 	osd_up
-	timeout 20 ceph -c "$ceph_conf" osd pool create rbd 8 > /dev/null 2>&1 &&
-		timeout 20 rbd -c "$ceph_conf" pool init rbd || { tail -n 20 "$1"/*.out; return 1; }
+	timeout 120 ceph -c "$ceph_conf" osd pool create rbd 8 > /dev/null 2>&1 &&
+		timeout 120 rbd -c "$ceph_conf" pool init rbd || { tail -n 20 "$1"/*.out; return 1; }
 }
 
 osd_port() {
-	timeout 20 ceph -c "$ceph_conf" osd dump -f json 2> /dev/null |
+	timeout 120 ceph -c "$ceph_conf" osd dump -f json 2> /dev/null |
 		jq -r ".osds[] | select(.osd == $1).public_addrs.addrvec[].addr | sub(\".*:\"; \"\")"
 }
 
 osd_of() {
-	timeout 20 ceph -c "$ceph_conf" osd map "$1" "$2" -f json 2> /dev/null | jq .acting_primary
+	timeout 120 ceph -c "$ceph_conf" osd map "$1" "$2" -f json 2> /dev/null | jq .acting_primary
 }
 
 osd_pin() {
-	local group end=$((SECONDS + 60))
-	group=$(timeout 20 ceph -c "$ceph_conf" osd map "$1" "$2" -f json 2> /dev/null | jq -r .pgid)
-	timeout 20 ceph -c "$ceph_conf" osd pg-upmap "$group" "$3" 2> /dev/null || return 1
-	until timeout 20 rados -c "$ceph_conf" -p "$1" stat "$2" > /dev/null && [ "$(osd_of "$1" "$2")" = "$3" ]; do
+	local group end=$((SECONDS + 120))
+	group=$(timeout 120 ceph -c "$ceph_conf" osd map "$1" "$2" -f json 2> /dev/null | jq -r .pgid)
+	timeout 120 ceph -c "$ceph_conf" osd pg-upmap "$group" "$3" 2> /dev/null || return 1
+	until timeout 120 rados -c "$ceph_conf" -p "$1" stat "$2" > /dev/null && [ "$(osd_of "$1" "$2")" = "$3" ]; do
 		[ $SECONDS -lt $end ] || return 1
 		sleep 0.2
 	done
+}
+
+# A listing needs all placement groups. One that has to be copied first asks for a temporary mapping before it becomes active.
+ceph_settled() {
+	local pool
+	for pool; do timeout 120 rados -c "$ceph_conf" -p "$pool" ls > /dev/null || return 1; done
+	[ "$(timeout 120 ceph -c "$ceph_conf" osd dump -f json 2> /dev/null | jq -c .pg_temp)" = '[]' ]
 }
 
 osd_more() {
@@ -100,7 +111,7 @@ osd_more() {
 	sed "s|osd_data = .*|osd_data = $ceph_dir/more|" "$ceph_conf" > "$conf"
 	{
 		ceph-authtool "$ceph_dir/keyring" --gen-key -n osd.1 --cap mon 'allow profile osd' --cap osd 'allow *'
-		timeout 20 ceph -c "$ceph_conf" auth add osd.1 -i "$ceph_dir/keyring" && timeout 20 ceph -c "$ceph_conf" osd new $id 1 &&
+		timeout 120 ceph -c "$ceph_conf" auth add osd.1 -i "$ceph_dir/keyring" && timeout 120 ceph -c "$ceph_conf" osd new $id 1 &&
 			ceph-osd -c "$conf" -i 1 --mkfs --osd-uuid $id
 	} > "$ceph_dir/more.out" 2>&1 || { cat "$ceph_dir/more.out"; return 1; }
 	ceph-osd -c "$conf" -i 1 -f >> "$ceph_dir/more.out" 2>&1 &

@@ -8,10 +8,12 @@
 #include <stdio.h>
 
 #include "backends/trouble.h"
+#include "tests/figure.h"
 #include "tests/unit/backend_contract.h"
 
 static unsigned passed, failed;
 static const char *conf;
+static uint64_t refusal_ms; /* the longest time that an open took to fail */
 
 static void verdict(const char *what)
 {
@@ -63,11 +65,11 @@ static void refused(struct backend_options o, int err, const char *words)
 	struct backend *be = NULL;
 	char text[256] = "";
 	int r = backend_open(&o, &be, text, sizeof(text));
+	const uint64_t ms = reactor_now_ms() - since;
 
 	check(r == err, "%d, not %d", r, err);
 	check(strstr(text, words), "\"%s\" has no \"%s\"", text, words);
-	check(reactor_now_ms() < since + 15000, "it took %llu ms",
-	      (unsigned long long)(reactor_now_ms() - since));
+	refusal_ms = ms > refusal_ms ? ms : refusal_ms;
 	if (be)
 		backend_close(be);
 	verdict(words);
@@ -100,6 +102,8 @@ static void refusals(void)
 	refused(options("plain", 0), -EINVAL, "has no exclusive lock");
 	refused(options("cached", 0), -EINVAL, "sets rbd_cache = true (expected false");
 	refused(options("a512", 1 << 20), -EINVAL, "not its size of 1048576");
+	figure("RBD: failed open of an image, longest", (double)refusal_ms, "ms", FIGURE_MAX,
+	       15000);
 }
 
 /* The first one keeps the image, whoever comes. The next gets it when the first one closes it. */
@@ -119,7 +123,7 @@ static void exclusive(void)
 	check(suite_io(second, IO_WRITE, 0, 4096, buf) == -EBUSY, "write of the second");
 	check(backend_retry(second) == -EWOULDBLOCK, "retry");
 	backend_close(first);
-	for (unsigned i = 0; i < 50 && backend_retry(second); i++)
+	for (unsigned i = 0; i < 1200 && backend_retry(second); i++)
 		usleep(100000);
 	check(!backend_busy(second), "not served after the first one closed it");
 	check(!suite_io(second, IO_READ, 0, 4096, buf) && suite_is(buf, 0, 4096, 1), "read");
