@@ -253,6 +253,12 @@ int keeper_round(void)
 {
 	int err = client_watch();
 
+	/*
+	 * The object for messages was removed before it could be watched. The next round tries again.
+	 * Hosts and disks do not need it, so the heartbeat must go on.
+	 */
+	if (err == -ENOENT)
+		err = 0;
 	err = err ? err : round_run();
 	err = err ? err : seats_run();
 	return err ? err : doubts_run();
