@@ -73,7 +73,7 @@ def serve(listener, port, mute):
     while True:
         near = listener.accept()[0]
         try:
-            far = socket.create_connection(("127.0.0.1", port), timeout=10)
+            far = socket.create_connection(("127.0.0.1", port), timeout=120)
         except OSError:
             near.close()
             continue

@@ -46,6 +46,11 @@ $(GATEWAYS_BIN): $(B)/%: $(B)/obj/%.o $(call obj,tests/gateways/paths.c tests/cl
 	@mkdir -p $(@D)
 	@echo "  LD      $@"
 	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ -liscsi
+$(B)/tests/gateways/lease_clock.so: tests/gateways/lease_clock.c target/cluster/rules.h
+	@mkdir -p $(@D)
+	@echo "  LD      $@"
+	@$(CC) $(ALL_CFLAGS) -fPIC -shared -o $@ $< -ldl
+rbd-tests: $(B)/tests/gateways/lease_clock.so
 $(DAEMON_BIN): $(B)/%: $(B)/obj/%.o $(call obj,$(DAEMON_LIB))
 	@mkdir -p $(@D)
 	@echo "  LD      $@"

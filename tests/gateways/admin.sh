@@ -34,6 +34,12 @@ warned() {
 mistakes() {
 	local n user
 	stuck() { admin "$1" cluster status; grep -q 'the gateway that has it cannot serve odd' "$out"; }
+	# The command waits for two seconds until the other gateway has let go, which is enough unless that stalls.
+	forgotten() {
+		local before
+		before=$(clock_paused)
+		cluster 2 forget "$1" || { [ "$(clock_paused)" != "$before" ] && soon cluster 2 forget "$1"; }
+	}
 	add_odd() { lun_add "$1" 5 odd "size=$2"; }
 	called() { # FROM TO: a LUN gets another name on all gateways
 		for n in 1 2; do
@@ -73,7 +79,7 @@ mistakes() {
 	ok "and gets a wrong size there, too" add_odd 2 128M
 	for n in 1 2; do ok "gateway $n says that nobody can open it" soon stuck $n; done
 	for n in 1 2; do ok "the disk is removed from gateway $n" admin $n lun remove --force odd; done
-	ok "and forgotten, at once" cluster 2 forget odd
+	ok "and forgotten, at once" forgotten odd
 
 	user=client.weak
 	ceph auth get-or-create $user mon 'profile rbd' osd 'profile rbd pool=rbd' >> "$C/keyring"
@@ -165,13 +171,13 @@ unlike() {
 # A host has begun a write and does not send its data. That holds up no other gateway.
 stalled() {
 	local how
-	for how in "cluster move data gw2" "lun offline data"; do
-		ok "gateway 1 gets the disk" cluster 1 move data gw1
+	for how in "moved data 2" "admin 1 lun offline data"; do
+		ok "gateway 1 gets the disk" moved data 1
 		sessions 1
 		ok "which a host can use" soon told "" ask 0 0 000000000000
 		ok "it is asked for the data of a write" told asked stall 0 0
 		# shellcheck disable=SC2086
-		ok "holdfast $how" admin 1 $how
+		ok "the disk is taken from gateway 1" $how
 		ok "gateway 2 serves the disk" soon serves data 2
 		busy_again=0 ok "the host sends its data, and has to repeat the write" told "status 08" go_on 0
 		hosts_end
@@ -197,7 +203,7 @@ groups() {
 	for n in 1 2; do
 		ok "gateway $n says so" soon prints $n "CRITICAL: portal group 9 is also one of gateway gw$((3 - n))" status --check
 	done
-	for n in 1 2; do ok "a disk can still move" soon cluster 1 move data gw$n; done
+	for n in 1 2; do ok "a disk can still move" moved data $n; done
 	for n in 1 2; do
 		group $n $n
 		ok "gateway $n gets its own group back" admin $n reload --force

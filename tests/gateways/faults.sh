@@ -6,13 +6,17 @@ load_start() { # N...: a host and the hammer, over these gateways
 	local at=() n
 	for n; do at+=("${port[$n]}"); done
 	: > "$D/host"
-	"$G/host" run "$(list "${at[@]}")" "$T/0" "$D/ledger" through,fua,flush 9 3600 > "$D/host" 2> "$D/host.err" &
+	: > "$D/hammer"
+	LD_PRELOAD=$lease_clock "$G/host" run "$(list "${at[@]}")" "$T/0" "$D/ledger" through,fua,flush 9 3600 > "$D/host" 2> "$D/host.err" &
 	host=$!
-	"$G/hammer" "$(list "${at[@]}")" "$T/1" 100000 "${hold:-3}" > "$D/hammer" 2>&1 &
+	LD_PRELOAD=$lease_clock "$G/hammer" "$(list "${at[@]}")" "$T/1" 100000 "${hold:-3}" > "$D/hammer" 2>&1 &
 	hammer=$!
-	sleep 1
-	ok "the host writes" within again 0 30000
+	ok "the host writes" host_says again 0
+	ok "the hammer runs" hammer_says '^running'
+	sleep "0.$((RANDOM % 3))$((RANDOM % 10))" # so that faults hit any step of its rounds
 }
+hammer_said_or_gone() { grep -q -- "$1" "$D/hammer" || ! kill -0 "$hammer" 2> /dev/null; }
+hammer_says() { soon hammer_said_or_gone "$1" && grep -q -- "$1" "$D/hammer"; } # PATTERN
 # load_end N...: both end, and the ledger is compared over these gateways.
 load_end() {
 	local at=() n
@@ -24,107 +28,136 @@ load_end() {
 	cat "$D/host.err" "$D/host" > "$out"
 	ok "the host saw no error" [ $rc = 0 ]
 	grep acknowledged "$D/host"
-	timeout 60 "$G/host" check "$(list "${at[@]}")" "$T/0" "$D/ledger" > "$out" 2> "$err"
+	LD_PRELOAD=$lease_clock "$G/host" check "$(list "${at[@]}")" "$T/0" "$D/ledger" > "$out" 2> "$err"
 	rc=$?
 	ok "no acknowledged write is lost" [ $rc = 0 ]
 	wait "$hammer"
 	rc=$?
 	hammer=''
-	cp "$D/hammer" "$out"
+	grep -v '^waiting\|^stalled' "$D/hammer" > "$out"
 	ok "nothing of the victim was written after its key was taken" [ $rc = 0 ]
 	tail -n 1 "$D/hammer"
 	[[ $(tail -n 1 "$D/hammer") =~ ^([0-9]+)\ rounds ]] && rounds=$((rounds + BASH_REMATCH[1]))
 }
-# What the host says about the time since mark: asked SIGNAL WORD sets $ms.
+# The host measures from now on. Each mark is followed by writes_again or writes_on.
 mark() { said=$(grep -c '^again' "$D/host"); kill -USR1 "$host" 2> /dev/null; }
 more() { [ "$(grep -c "^$1" "$D/host")" -gt "$2" ]; }
 more_or_gone() { more "$@" || ! kill -0 "$host" 2> /dev/null; }
-within() { # WORD N MS: the answer after the first N is at most MS
-	ms=none
+host_says() { # WORD N: waits for such a line after the first N, and sets $ms to its time
+	ms=0
 	soon more_or_gone "$1" "$2"
+	cp "$D/host.err" "$out"
 	more "$1" "$2" && ms=$(sed -n "s/^$1 [a-z]* \([0-9]*\) ms/\1/p" "$D/host" | tail -n 1)
-	{ echo "$ms ms"; cat "$D/host.err"; } > "$out"
-	[ "$ms" != none ] && [ "$ms" -le "$3" ]
 }
-# Since mark each lane of the host has written something, within MS.
-again_within() { within again "$said" "$1"; }
-# Since mark no lane had to wait for longer than MS.
-paused_within() {
+# Each lane of the host writes something that it has sent since mark. $ms: how long that took.
+writes_again() { host_says again "$said"; }
+# Each lane writes something from now on. $ms: the longest pause since mark.
+writes_on() {
 	local n
 	n=$(grep -c '^paused' "$D/host")
 	kill -USR2 "$host" 2> /dev/null
-	within paused "$n" "$1"
+	host_says paused "$n"
+}
+median() { printf '%s\n' "$@" | sort -n | sed -n "$(($# / 2 + 1))p"; }
+longest() { printf '%s\n' "$@" | sort -n | tail -n 1; }
+
+# A gateway gives a LUN away if its hosts are silent there for seconds, and ask for it elsewhere. A stall can look like that.
+stalls() { echo "$(clock_paused) $(cat "$D/host" "$D/hammer" | grep -c '^stalled')"; }
+host_offers() { cat "$D"/log.* | grep "seat_offered lun=$T/$1 " | grep -c 'no host answers here'; } # LUN
+declare -A offers_before
+# From now on no LUN should move.
+moves_watch() {
+	local lun
+	stalls_before=$(stalls)
+	for lun in data fought; do offers_before[$lun]=$(host_offers $lun); done
+}
+# stays LUN N: gateway N serves it, unless since moves_watch there was a stall, and a gateway has logged that reason for a move.
+stays() {
+	serves "$1" "$2" && return
+	[ "$(stalls)" != "$stalls_before" ] && [ "$(host_offers "$1")" != "${offers_before[$1]}" ] &&
+		echo "$1 has followed its hosts after a stall"
+}
+# gets N LUN...: gateway N gets them, and the host writes afterwards.
+gets() {
+	local lun
+	moves_watch
+	for lun in "${@:2}"; do ok "gateway $1 gets $lun" moved "$lun" "$1"; done
+	mark
+	ok "the host writes over it" writes_again
 }
 
 kills() {
 	local k o times=()
 	load_start 1 2
 	for ((k = 1; k <= kills; k++)); do
-		o=$(owner data)
+		ok "the disk has an owner" soon owner_known data
 		gw_end "$o" KILL
 		mark
-		ok "hosts write again after kill $k" again_within 10000
+		ok "hosts write again after kill $k" writes_again
 		times+=("$ms")
 		gw_start "$o"
 		ok "gateway $o is back" all_joined 1 2
 	done
-	mapfile -t times < <(printf '%s\n' "${times[@]}" | sort -n)
-	echo "until hosts write again after a kill: p50 ${times[kills / 2]} ms, at most ${times[-1]} ms"
-	ok "the median is within 5 s" [ "${times[kills / 2]}" -le 5000 ]
+	report "failover after a kill, median" "$(median "${times[@]}")" ms 5000
+	report "failover after a kill, longest" "$(longest "${times[@]}")" ms 10000
 	load_end 1 2
 }
 stop() {
 	local o
 	load_start 1 2
-	o=$(owner data)
+	ok "the disk has an owner" soon owner_known data
+	moves_watch
 	kill -STOP "${gw[$o]}"
+	healthy "$o" 0
 	mark
-	ok "hosts write again while the owner stands still" again_within 10000
-	echo "until hosts write again after SIGSTOP: $ms ms"
+	ok "hosts write again while the owner stands still" writes_again
+	report "failover after SIGSTOP" "$ms" ms 10000
+	ok "the other gateway has the disk" soon has data $((3 - o))
 	sleep "$((RANDOM % 3)).$((RANDOM % 10))"
+	healthy "$o" 1
 	kill -CONT "${gw[$o]}"
 	ok "it takes part again" all_joined 1 2
-	ok "and is not the owner any more" [ "$(owner data)" != "$o" ]
+	ok "and is not the owner any more" stays data $((3 - o))
 	load_end 1 2
+}
+# Has the owner of the disk move it to the other gateway. Sets o to that one.
+handed_over() {
+	soon owner_known data || return
+	moves_watch
+	o=$((3 - o))
+	moved data "$o" $((3 - o)) && stays data "$o"
 }
 move() {
 	local o
 	load_start 1 2
-	o=$(owner data)
 	mark
-	ok "a LUN moves to the other gateway" cluster "$o" move data "gw$((3 - o))"
-	ok "which serves it" [ "$(owner data)" = $((3 - o)) ]
-	ok "hosts wait for seconds at most" paused_within 5000
-	echo "pause for a move: $ms ms"
-	o=$((3 - o))
+	ok "a LUN moves to the other gateway, which serves it" handed_over
+	ok "hosts go on" writes_on
+	report "pause for a move" "$ms" ms 5000
 	mark
 	ok "the owner ends" gw_end "$o" TERM
-	soon owner data > /dev/null
-	ok "hosts wait for seconds at most" paused_within 5000
-	echo "pause when the owner ends: $ms ms"
+	ok "hosts go on" writes_on
+	report "pause when the owner ends" "$ms" ms 5000
 	gw_start "$o"
 	ok "it is back" all_joined 1 2
 	load_end 1 2
 }
 # Many moves while hosts write.
 moves() {
-	local o n=${GW_MOVES:-100} bad=0 quick=0
+	local i o n=${GW_MOVES:-100} times=()
 	load_start 1 2
 	mark
-	for ((i = 0; i < n; i++)); do
-		o=$(owner data)
-		cluster "$o" move data "gw$((3 - o))" && [ "$(owner data)" = $((3 - o)) ] || bad=$((bad + 1))
-	done
-	ok "a LUN moves $n times" [ $bad = 0 ]
-	ok "no pause is longer than seconds" paused_within 5000
-	echo "longest pause for $n moves: $ms ms"
-	# A busy machine may delay any one of them, but not most.
+	for ((i = 0; i < n; i++)); do handed_over || break; done
+	ok "a LUN moves $n times" [ $i = "$n" ]
+	ok "hosts go on" writes_on
+	report "longest pause in $n moves" "$ms" ms 5000
 	for ((i = 0; i < 9; i++)); do
-		o=$(owner data)
 		mark
-		cluster "$o" move data "gw$((3 - o))" && paused_within 999 && quick=$((quick + 1))
+		ok "it moves once more" handed_over
+		ok "and hosts go on" writes_on
+		times+=("$ms")
 	done
-	ok "the median pause is less than a second" [ $quick -ge 5 ]
+	report "pause for a move, median" "$(median "${times[@]}")" ms 999
 	load_end 1 2
 }
 # Twice: the last owner starts first, and then last.
@@ -135,7 +168,7 @@ all() {
 all_killed() { # FIRST
 	local o
 	load_start 1 2
-	o=$(owner data)
+	ok "the disk has an owner" soon owner_known data
 	[ "$1" = owner ] || o=$((3 - o))
 	gw_end 1 KILL
 	gw_end 2 KILL
@@ -144,8 +177,8 @@ all_killed() { # FIRST
 	gw_start "$o"
 	sleep 0.5
 	gw_start $((3 - o))
-	ok "hosts write again after all gateways were killed" again_within 15000
-	echo "until hosts write again after all were killed: $ms ms"
+	ok "hosts write again after all gateways were killed" writes_again
+	report "pause when all are killed, and the $1 starts first" "$ms" ms 15000
 	ok "both are back" all_joined 1 2
 	load_end 1 2
 }
@@ -155,6 +188,7 @@ all_killed() { # FIRST
 far() {
 	local to n=1
 	unshare -n true 2> /dev/null || { skip "a gateway that is cut off from Ceph: needs root and a network namespace"; return 1; }
+	rm -f "$D"/tunnel.*
 	unshare -n sleep 3600 &
 	space=$!
 	until [ "$(readlink /proc/$space/ns/net)" != "$(readlink /proc/$$/ns/net)" ]; do sleep 0.05; done
@@ -167,7 +201,7 @@ far() {
 	done
 	python3 tests/relay.py --from $$ --to $space "${port[3]}" > "$D/tunnel.$n" &
 	tunnels+=($!)
-	for ((; n; n--)); do ok "a tunnel into a namespace" soon grep -q ready "$D/tunnel.$n"; done
+	for ((; n; n--)); do ok "a tunnel into a namespace" soon grep -qs ready "$D/tunnel.$n"; done
 	gw_start 3 nsenter -t $space -n
 	ok "a third gateway" all_joined 3 1 2
 }
@@ -190,7 +224,7 @@ three_hosts() {
 	hosts_start
 	for n in 1 2 3; do tell port "${port[$n]}" && tell open "$T" "$IQN:on$n" 1; done
 	for o in 1 2 3; do
-		ok "gateway $o gets the disk" cluster 1 move data gw$o
+		ok "gateway $o gets the disk" moved data $o
 		# Session N is on gateway N + 1, and has the key N + 1. Neither of the two that fight is on the owner.
 		other=$((o - 1)) by=$((o % 3)) victim=$(((o + 1) % 3))
 		for n in 0 1 2; do ok "host $n sees that" soon active $n "$o"; done
@@ -219,23 +253,26 @@ three() {
 	far "${ports[5]} $(osd_port 0) $(osd_port 1)" || return
 	three_hosts
 	load_start 1 2 3
-	for o in data fought kept; do ok "it gets $o" cluster 1 move $o gw3; done
-	sleep 0.5
+	gets 3 data fought kept
+	sleep "0.$((RANDOM % 5))"
 	tunnel=${tunnels[0]}
 	kill -STOP "$tunnel"
+	healthy 3 0
 	mark
-	ok "it is cut off from Ceph: hosts write again" again_within 10000
-	echo "until hosts write again after the owner lost Ceph: $ms ms"
+	ok "it is cut off from Ceph: hosts write again" writes_again
+	report "failover when the owner loses Ceph" "$ms" ms 10000
+	ok "another gateway has the disk" soon anywhere data
+	ok "which is known" soon owner_known data
 	sleep "$((RANDOM % 4)).$((RANDOM % 10))"
+	healthy 3 1
 	kill -CONT "$tunnel"
 	ok "it takes part again" all_joined 3 1 2
-	ok "and is not the owner any more" [ "$(owner data)" != 3 ]
+	ok "and is not the owner any more" stays data "$o"
 	# Two may take over now, and one does.
-	o=$(owner data)
 	gw_end "$o" KILL
 	mark
-	ok "hosts write again after the owner of three was killed" again_within 10000
-	echo "until hosts write again after a kill with two others: $ms ms"
+	ok "hosts write again after the owner of three was killed" writes_again
+	report "failover after a kill, with three gateways" "$ms" ms 10000
 	gw_start "$o"
 	ok "it is back" all_joined 1 2 3
 	load_end 1 2 3
@@ -243,19 +280,23 @@ three() {
 }
 # The owner reaches Ceph, but no host reaches it. What they had sent arrives there after another gateway has taken over.
 unseen() {
-	local lun
+	local lun o
 	far "${ports[5]} $(osd_port 0) $(osd_port 1)" || return
-	for lun in data fought; do ok "it gets $lun" cluster 1 move $lun gw3; done
 	load_start 1 2 3
+	gets 3 data fought
+	# A change of reservations that the tunnel delays would be valid when it arrives, and upset a later round.
+	ok "the hammer only reads and writes" hammer_says '^waiting for a takeover from path 2'
 	kill -STOP "${tunnels[-1]}"
 	mark
-	ok "it is cut off from its hosts: they write again" again_within 15000
-	echo "until hosts write again after they lost the owner: $ms ms"
+	ok "it is cut off from its hosts: they write again" writes_again
+	report "failover when hosts lose the owner" "$ms" ms 15000
 	for lun in data fought; do ok "another gateway serves $lun" soon anywhere $lun; done
 	ok "the old one has given it away" gw_log 3 "seat_offered lun=$T/data .*no host answers here"
+	moves_watch
+	ok "the new one is known" soon owner_known data
 	kill -CONT "${tunnels[-1]}"
 	sleep 2
-	ok "nothing moves back" anywhere data
+	ok "nothing moves back" stays data "$o"
 	load_end 1 2 3
 	near
 }
@@ -263,31 +304,37 @@ unseen() {
 boxes() { rados -c "$ceph_conf" -p holdfast ls | grep "^holdfast\.hv\.gw${1:-.}\."; } # [N]
 # The owner reaches its hosts and its disks, but the messages of the other gateways get lost.
 deaf() {
-	local lun before
+	local lun before missed
 	unheard() { grep -c event=gateway_unwatched "$D/log.1"; }
-	for lun in data fought; do ok "gateway 1 gets $lun" cluster 1 move $lun gw1; done
-	before=$(unheard)
+	noticed() { [ "$(unheard)" -gt "$before" ]; }
 	hold=0 load_start 1 2
+	gets 1 data fought
+	before=$(unheard) missed=$(grep -c event=gateway_alone "$D/log.1")
 	mark
-	ok "it loses its messages for longer than a command is passed on" \
-		/usr/bin/python3 tests/gateways/unbox.py "$ceph_conf" holdfast "$(boxes 1)" 6
-	ok "and has noticed that" [ "$(unheard)" -gt "$before" ]
-	ok "its hosts went on meanwhile" paused_within 5000
+	/usr/bin/python3 tests/gateways/unbox.py "$ceph_conf" holdfast "$(boxes 1)" > "$D/unbox" &
+	unbox=$!
+	ok "it loses its messages" soon grep -qs ready "$D/unbox"
+	ok "and notices that" soon noticed
+	sleep 6 # longer than a command is passed on
+	ok "its hosts go on meanwhile" writes_on
+	report "pause while the owner loses its messages" "$ms" ms 5000
+	ok "it has lost them until now" kill "$unbox"
+	wait "$unbox" 2> /dev/null
+	unbox=''
 	sleep 2
-	for lun in data fought; do ok "it still serves $lun" serves $lun 1; done
+	ok "it has left out no heartbeat" [ "$(grep -c event=gateway_alone "$D/log.1")" = "$missed" ]
+	for lun in data fought; do ok "it still serves $lun" stays $lun 1; done
 	load_end 1 2
 }
 # The gateway of a disk reaches the table of the gateways, but not another OSD that has half of the disk.
 partly() {
-	local table other tunnel pid n
-	lost() { "$D/holdfast" --socket "$D/3.sock" status --check > "$out"; grep -q -- 'WARNING: this gateway does not reach all of Ceph' "$out"; }
+	local table other tunnel pid n times=()
+	lost() { prints 3 'WARNING: this gateway does not reach all of Ceph' status --check; }
 	back() { ! lost; }
 	place() { ceph osd map holdfast "$1" -f json | jq_value -r '.raw_pgid[-4:]' || echo "none for $1"; }
-	settled() { ceph osd map holdfast holdfast.hv -f json | jq_true '.up == .acting'; }
 	offers() { cat "$D"/log.* | grep -c 'seat_offered.*and not this one'; }
 	ok "another OSD" osd_more || return
-	sleep 3 # half of the data goes there
-	ok "the table has its place" soon settled
+	ok "half of the data goes there" soon ceph_settled rbd holdfast
 	table=$(osd_of holdfast holdfast.hv) other=$((1 - table))
 	# Its name is random. If all that opening needs lay beside the table, the move below would succeed.
 	ok "the header of the image is on the other OSD" \
@@ -298,9 +345,9 @@ partly() {
 	for n in 1 2 3; do
 		ok "the messages of gateway $n lie beside the table in a pool of any size" [ "$(place "$(boxes $n)")" = "$(place holdfast.hv)" ]
 	done
-	ok "a disk that the third gateway does not have" cluster 1 move kept gw1
+	ok "a disk that the third gateway does not have" moved kept 1
 	load_start 1 2 3
-	ok "the third gateway gets a disk" cluster 1 move data gw3
+	gets 3 data
 	# Ceph stands still for all, and answers only now and then: nobody could do better.
 	n=$(offers)
 	for _ in 1 2 3; do
@@ -308,34 +355,31 @@ partly() {
 		sleep 5
 		mark
 		kill -CONT "$pid"
-		sleep 0.3
-		ok "Ceph answers the owner, too" again_within 10000
+		ok "Ceph answers the owner, too" writes_again
+		times+=("$ms")
 	done
-	ok "the disk stays" [ "$(owner data)" = 3 ]
+	report "pause after an OSD has stalled, longest" "$(longest "${times[@]}")" ms 10000
+	ok "the disk stays" stays data 3
 	ok "and no other gateway was to take it" [ "$(offers)" = "$n" ]
-	mark
-	ok "hosts write again" again_within 10000
+	gets 3 data
 	tunnel=${tunnels[1]}
 	kill -STOP "$tunnel"
 	mark
-	ok "one gateway does not reach the disk: hosts write again" again_within 25000
-	echo "until hosts write again after the owner lost a part of Ceph: $ms ms"
+	ok "one gateway does not reach the disk: hosts write again" writes_again
+	report "failover when the owner loses an OSD" "$ms" ms 25000
 	ok "because another gateway has it" soon anywhere data
-	ok "administrators are told" lost
+	ok "administrators are told" soon lost
 	for n in 1 2; do
-		ok "gateway $n gets another disk" cluster 1 move kept gw$n
+		ok "gateway $n gets another disk" moved kept $n
 		ok "the third one still passes commands on to it" kept 3 $n
 	done
 	mark
 	ok "a move to that gateway fails" refused 'gateway gw3 does not serve LUN' 1 cluster move data gw3
-	ok "hosts write again" again_within 25000
-	ok "nobody had to wait for long" paused_within 30000
-	echo "longest pause, also while that gateway tried to open the disk: $ms ms"
+	ok "hosts write again" writes_on
+	report "pause for a move to a gateway that has lost an OSD" "$ms" ms 30000
 	kill -CONT "$tunnel"
 	ok "the network works again" soon back
-	ok "and the disk can go there" cluster 1 move data gw3
-	mark
-	ok "hosts write over it" again_within 10000
+	gets 3 data
 	load_end 1 2 3
 	near
 }
@@ -343,12 +387,13 @@ partly() {
 quiet() {
 	local n=${GW_ROUNDS:-40}
 	[ -z "${GW_FULL:-}" ] || [ $rounds -ge 960 ] || n=$((1000 - rounds))
-	timeout 900 "$G/hammer" "${port[1]},${port[2]}" "$T/1" $n 0 > "$out" 2> "$err"
+	LD_PRELOAD=$lease_clock "$G/hammer" "${port[1]},${port[2]}" "$T/1" $n 0 > "$out" 2> "$err"
 	rc=$?
 	ok "nothing of the victim was written after its key was taken" [ $rc = 0 ]
 	tail -n 1 "$out"
 	[[ $(tail -n 1 "$out") =~ ^([0-9]+)\ rounds,\ writes\ in\ flight\ in\ ([0-9]+).*at\ most\ ([0-9]+) ]]
-	ok "writes were in flight in four of five rounds" [ $((5 * ${BASH_REMATCH[2]:-0})) -ge $((4 * n)) ]
-	ok "PREEMPT AND ABORT takes 2 s at most" [ "${BASH_REMATCH[3]:-9999}" -le 2000 ]
+	ms=${BASH_REMATCH[3]:-0}
+	ok "writes were in flight in all rounds" [ "${BASH_REMATCH[2]:-0}" = "$n" ]
+	report "PREEMPT AND ABORT, longest" "$ms" ms 2000
 	rounds=$((rounds + n))
 }

@@ -11,6 +11,8 @@
  *
  * A round has writes in flight if the victim had sent some that were not answered when the node's
  * command was sent.
+ *
+ * For scripts it prints "running" after the first round, and a line when it waits for a takeover.
  */
 #include <err.h>
 #include <signal.h>
@@ -28,9 +30,8 @@ enum {
 	DEPTH = 12,
 	KEY_VICTIM = 0xaaaa,
 	KEY_NODE = 0xbbbb,
-	TYPE_WERO = 5, /* write exclusive, registrants only */
-	HOLD_MS = 60000,
-	SEE_MS = 20000,	  /* within which the victim must see that it was shut out */
+	TYPE_WERO = 5,	  /* write exclusive, registrants only */
+	HOLD_MS = 60000,  /* how long a round waits for a takeover, which need not come */
 	RETURN_MS = 3000, /* how long a round waits for lost paths at its begin */
 	REFUSED_MS = 5,	  /* between a refused write and the next one */
 	CONFLICT = 0x18,
@@ -174,14 +175,20 @@ static int pr_keys(int path, unsigned *own, unsigned *others)
 	return 0;
 }
 
-/* Registers over all paths that are up, as multipathd does, and uses no other one in this round. */
+/*
+ * Registers over all paths that are up, as multipathd does, and uses no other one in this round.
+ * Returns the number of registrations; 0 also if it is unknown, because an answer got lost.
+ */
 static unsigned enroll(struct disk *d, uint64_t key)
 {
 	unsigned n = 0;
 
 	for (unsigned i = 0; i < disk_paths(d); i++) {
+		const bool up = disk_path_up(d, i);
 		int status = pr_out(d, (int)i, REGISTER_AND_IGNORE, 0, key);
 
+		if (up && status == STATUS_LOST)
+			return 0;
 		if (status && status != STATUS_LOST)
 			wrong("REGISTER AND IGNORE EXISTING KEY failed over path", i);
 		disk_path_shut(d, i, status != 0);
@@ -260,30 +267,49 @@ static int path_pick(void)
 	return (int)path;
 }
 
+static unsigned victim_in_flight(void)
+{
+	unsigned n = 0;
+
+	for (unsigned i = 0; i < DEPTH; i++)
+		n += writer[i].c.path != NULL;
+	return n;
+}
+
+static void node_enroll_again(void)
+{
+	const uint64_t end = now_us() + HANG_MS * 1000ull;
+
+	while (!enroll(node, KEY_NODE)) {
+		if (now_us() > end)
+			errx(1, "FAILED: round %u: no way to register again", round_no);
+		disks_sleep(20);
+	}
+}
+
 /*
  * Takes the victim's key. Sets *nodes to 0 if the node had to register again, because a gateway
  * went away with the command.
  */
 static void shut_out(unsigned *nodes)
 {
-	unsigned own, others = 1, flying = 0;
-	uint64_t start;
+	unsigned own, others = 1;
+	uint64_t start = now_us();
 	int status;
 
-	for (unsigned i = 0; i < DEPTH; i++)
-		flying += writer[i].c.path != NULL;
+	/* After a stall, all writes may have been answered in the last turn. */
+	while (!victim_in_flight() && now_us() < start + HANG_MS * 1000ull)
+		disks_turn(1);
+	sum.in_flight += victim_in_flight() != 0;
 	start = asked_us = now_us();
 	while ((status = pr_out(node, path_pick(), PREEMPT_AND_ABORT, KEY_NODE, KEY_VICTIM)) ==
 	       STATUS_LOST) {
 		sum.lost++;
 		*nodes = 0;
-		while (!enroll(node, KEY_NODE)) {
-			if (now_us() > start + HOLD_MS * 1000ull)
-				errx(1, "FAILED: round %u: no way to register again", round_no);
-			disks_sleep(20);
-		}
+		node_enroll_again();
 		if (!pr_keys(ANY_PATH, &own, &others) && !others) {
-			disks_sleep(1000); /* it was carried out, but may not have ended */
+			/* It was carried out. A later change is answered only after it has ended. */
+			node_enroll_again();
 			break;
 		}
 	}
@@ -294,7 +320,6 @@ static void shut_out(unsigned *nodes)
 		wrong("PREEMPT AND ABORT, status", (unsigned)status);
 	fenced_us = now_us();
 	times[round_no] = (uint32_t)(fenced_us - start);
-	sum.in_flight += flying != 0;
 }
 
 /* All gateways have to say what was answered. nodes: registrations of the node; 0: some. */
@@ -322,6 +347,7 @@ static void hold(const uint8_t *was, unsigned over)
 {
 	uint64_t end = now_us() + HOLD_MS * 1000ull;
 
+	printf("waiting for a takeover from path %u\n", over);
 	while (now_us() < end && !bad && !stopped) {
 		if (region_same(was, "after a takeover") != over) {
 			sum.held++;
@@ -339,7 +365,7 @@ static void round_run(bool held)
 
 	asked_us = fenced_us = 0;
 	conflicts = wrote = 0;
-	end = now_us() + HOLD_MS * 1000ull;
+	end = now_us() + HANG_MS * 1000ull;
 	while (!arm(&nodes)) {
 		if (now_us() > end)
 			errx(1, "FAILED: round %u: no way to register", round_no);
@@ -348,7 +374,7 @@ static void round_run(bool held)
 	writing = true;
 	for (unsigned i = 0; i < DEPTH; i++)
 		victim_write(&writer[i], 0);
-	end = now_us() + SEE_MS * 1000ull;
+	end = now_us() + HANG_MS * 1000ull;
 	while (!wrote && now_us() < end) /* it may have to find the path that works */
 		disks_turn(20);
 	disks_sleep((int)pick(40));
@@ -360,11 +386,10 @@ static void round_run(bool held)
 	}
 	over = region_read(was);
 	keys_agree(nodes);
-	disks_sleep((int)pick(300));
-	region_same(was, "a little later");
+	disks_sleep((int)pick(60));
 	if (held)
 		hold(was, over);
-	end = now_us() + SEE_MS * 1000ull;
+	end = now_us() + HANG_MS * 1000ull;
 	while (!conflicts && now_us() < end)
 		disks_turn(20);
 	writing = false;
@@ -375,6 +400,9 @@ static void round_run(bool held)
 	if (victim_busy())
 		errx(1, "FAILED: round %u: %u writes of the victim have no answer", round_no,
 		     victim_busy());
+	region_same(was, "after the victim's last answer");
+	if (!round_no)
+		printf("running\n");
 }
 
 static int cmp_u32(const void *x, const void *y)

@@ -7,8 +7,8 @@
  *
  * run ends after SECONDS or at SIGTERM. Exit status 1: the disk reported an error that a host
  * passes to its file system. After its start and after SIGUSR1 it prints "again after N ms" as soon
- * as each lane has written something that it sent since then; at SIGUSR2 "paused for N ms", the
- * longest time since SIGUSR1 in which one lane had no answer.
+ * as each lane has written something that it sent since then. After SIGUSR2 it waits for the same,
+ * and prints "paused for N ms", the longest time since SIGUSR1 in which one lane had no answer.
  *
  * check reads everything and compares it with the ledger. Exit status 1: something was lost.
  */
@@ -19,10 +19,6 @@
 
 #include "tests/cluster/stamp.h"
 #include "tests/gateways/paths.h"
-
-enum {
-	END_MS = 30000, /* for answers after the end; a gateway may have died just before */
-};
 
 struct lane_io {
 	struct cmd c;
@@ -37,7 +33,7 @@ static struct stamp_ledger ledger;
 static struct lane_io io[STAMP_LANES_MAX];
 static struct disk *disk;
 static volatile sig_atomic_t stopped, marked, asked;
-static uint64_t mark_us; /* 0: nothing to say */
+static uint64_t mark_us, ask_us; /* 0: nothing to say */
 static bool refused;
 
 static void on_signal(int sig)
@@ -101,7 +97,6 @@ static void lane_next(struct lane_io *l)
 static void say(const char *what, uint64_t us)
 {
 	printf("%s %llu ms\n", what, (unsigned long long)us / 1000);
-	fflush(stdout);
 }
 
 static void signals_look(void)
@@ -116,18 +111,21 @@ static void signals_look(void)
 			io[i].answered_us = now;
 		}
 	}
+	if (asked) {
+		asked = 0;
+		ask_us = now;
+	}
 	for (unsigned i = 0; i < ledger.lanes; i++) {
-		if (asked)
-			lane_pause(&io[i], now);
 		pause = io[i].pause_us > pause ? io[i].pause_us : pause;
 		oldest = io[i].good_us < oldest ? io[i].good_us : oldest;
 	}
-	if (asked)
-		say("paused for", pause);
-	asked = 0;
 	if (mark_us && oldest > mark_us) {
 		say("again after", now - mark_us);
 		mark_us = 0;
+	}
+	if (ask_us && oldest > ask_us) {
+		say("paused for", pause);
+		ask_us = 0;
 	}
 }
 
@@ -158,11 +156,11 @@ static void lanes_run(int seconds)
 		signals_look();
 	}
 	stopped = 1;
-	end = stamp_now_ms() + END_MS;
+	end = stamp_now_ms() + HANG_MS;
 	while (any_busy() && !refused && stamp_now_ms() < end)
 		disks_turn(100);
 	if (any_busy() && !refused) {
-		fprintf(stderr, "no answer within %d s\n", END_MS / 1000);
+		fprintf(stderr, "no answer within %d s\n", HANG_MS / 1000);
 		refused = true;
 	}
 }
@@ -187,6 +185,7 @@ int main(int argc, char **argv)
 	if (!run && !(argc == 5 && !strcmp(argv[1], "check")))
 		errx(2, "usage: host run PORTS TARGET/LUN LEDGER MODES LANES SECONDS | "
 			"check PORTS TARGET/LUN LEDGER");
+	setvbuf(stdout, NULL, _IOLBF, 0);
 	sigaction(SIGTERM, &act, NULL);
 	sigaction(SIGUSR1, &act, NULL);
 	sigaction(SIGUSR2, &act, NULL);

@@ -1,27 +1,28 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
 # Starts Ceph, and has what all tests of gateways need: gateways, and hosts that send single commands. Comes after cli_lib.sh.
+. tests/figure.sh
 . tests/rbd/ceph.sh
 shopt -s extglob
 ports_claim 6
 port=('' "${ports[@]:2:3}")	# of gateway 1, 2 and 3
 G=${B%-asan}/tests/gateways
 # Without it the sanitizer stops at the first exception in Ceph's library, which the daemon loads while it runs.
-asan=()
-[[ $B != *-asan ]] || asan=(env "LD_PRELOAD=$(gcc -print-file-name=libstdc++.so.6)")
+asan=''
+[[ $B != *-asan ]] || asan=$(gcc -print-file-name=libstdc++.so.6)
 C=$D/ceph
 [ ! -w /dev/shm ] || C=$(mktemp -d /dev/shm/hf-gateways.XXXXXX)
 T=$IQN:t
 gw=('' '' '' '')		# their process ids
-host='' hammer='' space='' tunnels=()
+host='' hammer='' unbox='' space='' tunnels=()
 kills=5 rounds=0
 # A gateway says BUSY while a LUN moves, and when Ceph has not answered it for a second. Hosts repeat such a command.
-busy_again=50
+busy_again=1200
 [ -z "${GW_FULL:-}" ] || kills=50
 
 leave() {
 	local p
-	for p in $host $hammer ${gw[*]} ${tunnels[*]} $space; do
+	for p in $host $hammer $unbox ${gw[*]} ${tunnels[*]} $space; do
 		kill -CONT "$p" 2> /dev/null
 		kill -9 "$p" 2> /dev/null
 	done
@@ -32,7 +33,7 @@ leave() {
 trap leave EXIT
 trap 'exit 1' INT TERM HUP PIPE	# PIPE: the hosts of the wire tests have ended
 
-for tool in ceph-mon ceph-osd ceph rbd jq "$G/host" "$G/hammer"; do
+for tool in ceph-mon ceph-osd ceph rbd jq "$G/host" "$G/hammer" "$G/lease_clock.so"; do
 	have "$tool" || { echo "FAILED: no $tool (make test-deps, make rbd-tests)"; failed=1; result; }
 done
 touch "$out" "$err"
@@ -40,13 +41,30 @@ ok "a Ceph cluster" ceph_up "$C" "${ports[5]}" || result
 ceph() { command ceph -c "$ceph_conf" "$@" 2> /dev/null; }
 ceph osd pool create holdfast 8 > /dev/null
 
+# report NAME VALUE UNIT AIM: a figure that should be at most AIM. The log gets it, too.
+report() {
+	echo "$1: $2 $3"
+	figure "Gateways: $1" "$2" "$3" max "$4"
+}
+
+# ---- the clock of the leases: lease_clock.c --------------------------------------------------------
+export GW_CLOCK=$D/clock
+truncate -s 4096 "$GW_CLOCK"
+lease_clock=$(realpath "$G/lease_clock.so")
+# Measurements need the real clock.
+[[ -z ${HF_FIGURES:-} && ${ONLY:-} != *@(registers|silent)* ]] || lease_clock=''
+# healthy N 1|0: whether the clock waits for the heartbeats of gateway N. With 0 the others can take it for dead.
+healthy() { printf %s "$2" | dd of="$GW_CLOCK" bs=1 seek="$1" conv=notrunc status=none; }
+# Prints a number that grows with each stall of a healthy gateway, or of Ceph.
+clock_paused() { od -An -tu4 -j8 -N4 "$GW_CLOCK"; }
+
 # ---- gateways --------------------------------------------------------------------------------------
 image="backend: rbd, user: holdfast, ceph_conf: $ceph_conf, size: 64M"
 gw_start() { # N [PREFIX...]: its log goes on in $D/log.N
 	cat > "$D/$1.yaml" <<-END
 		state_dir: $D/state.$1
 		control: $D/$1.sock
-		limits: {nop_interval: 600}
+		limits: {nop_interval: 3600, login_timeout: 3600}
 		reactors: 1
 		cluster: {name: hv, gateway: gw$1, pool: holdfast, ceph_conf: $ceph_conf, user: holdfast}
 		portals: [{name: net, listen: "127.0.0.1:${port[$1]}", group: $1}]
@@ -59,7 +77,8 @@ gw_start() { # N [PREFIX...]: its log goes on in $D/log.N
 		      ${more:-}
 	END
 	[ "$1" != 1 ] || echo "metrics: {enabled: on, listen: \"127.0.0.1:${ports[0]}\"}" >> "$D/1.yaml"
-	"${@:2}" "${asan[@]}" "$B/holdfastd" --config "$D/$1.yaml" 2>> "$D/log.$1" &
+	healthy "$1" 1
+	"${@:2}" env "LD_PRELOAD=$lease_clock $asan" "GW_NUMBER=$1" "$B/holdfastd" --config "$D/$1.yaml" 2>> "$D/log.$1" &
 	gw[$1]=$!
 }
 gw_end() { # N SIGNAL: its exit status
@@ -68,13 +87,14 @@ gw_end() { # N SIGNAL: its exit status
 	gw[$1]=''
 	wait "$pid" 2> /dev/null
 	status=$?
+	healthy "$1" 0
 	{ echo "exit status $status"; tail -n 5 "$D/log.$1"; } > "$out"
 	return $status
 }
 # cluster N ARGUMENTS...: asks gateway N
-cluster() { timeout 60 "$D/holdfast" --socket "$D/$1.sock" --json cluster "${@:2}" > "$D/cluster" 2> "$err"; }
+cluster() { timeout 120 "$D/holdfast" --socket "$D/$1.sock" --json cluster "${@:2}" > "$D/cluster" 2> "$err"; }
 # admin N ARGUMENTS...: any command, as an administrator types it
-admin() { timeout 60 "$D/holdfast" --socket "$D/$1.sock" "${@:2}" > "$out" 2> "$err"; }
+admin() { timeout 120 "$D/holdfast" --socket "$D/$1.sock" "${@:2}" > "$out" 2> "$err"; }
 refused() { ! admin "${@:2}" && grep -q -- "$1" "$err"; } # WHY N ARGUMENTS...
 prints() { admin "$1" "${@:3}"; grep -q -- "$2" "$out"; } # N PATTERN ARGUMENTS...
 answers() { admin "$1" --json "${@:3}" && jq_true "$2" "$out"; } # N JQ ARGUMENTS...
@@ -88,10 +108,25 @@ owner() {
 	done
 	return 1
 }
-# serves LUN N: gateway N has it open
-serves() { [ "$(owner "$1")" = "$2" ] && cluster "$2" status && jq_true --arg l "$1" '.luns[] | select(.name == $l) | .served' "$D/cluster"; }
+# owner_known LUN: sets o to its owner; false: it has none at the moment
+owner_known() { o=$(owner "$1") && [ -n "$o" ]; }
+# has LUN N: gateway N says that it has it open. No other gateway is asked.
+has() {
+	cluster "$2" status && jq_true --arg l "$1" --arg g "gw$2" '.luns[] | select(.name == $l) | .gateway == $g and .served' "$D/cluster"
+}
+# serves LUN N: the same, and the first gateway agrees
+serves() { [ "$(owner "$1")" = "$2" ] && has "$1" "$2"; }
+# moved LUN TO [ASKED]: gateway ASKED, or 1, is told to move it, and reports success. The command stops waiting if a gateway stalls,
+# but the move goes on.
+moved() {
+	local before
+	before=$(clock_paused)
+	cluster "${3:-1}" move "$1" "gw$2" && return
+	cat "$D/cluster" "$err" > "$out"
+	[ "$(clock_paused)" != "$before" ] && grep -q "gateway gw$2 does not serve LUN" "$out" && soon serves "$1" "$2"
+}
 # goes LUN FROM TO: gateway 1 is told to move it. True when the old owner stands by, which may be later than the new one serves.
-goes() { cluster 1 move "$1" "gw$3" && soon answers "$2" '.luns[0].state == "elsewhere"' lun list "$1"; }
+goes() { moved "$1" "$3" && soon answers "$2" '.luns[0].state == "elsewhere"' lun list "$1"; }
 anywhere() { serves "$1" 1 || serves "$1" 2; } # LUN
 # lun_add N NUMBER NAME KEY=VALUE...: gateway N gets a LUN with the image of that name
 lun_add() { admin "$1" lun add "$T/$2" "$3" backend=rbd "image=$3" user=holdfast "ceph_conf=$ceph_conf" "${@:4}"; }
@@ -178,3 +213,24 @@ none() { tell ask "$1" "$2" 000000000000 && [[ $answer =~ ^(2/04/0b)?$ ]]; }
 keys() { same "$1" 5e000000000000100000 && has_keys "${@:2}"; } # LUN KEY...: over both gateways
 # has_keys KEY...: the answer to READ KEYS has these, in any order
 has_keys() { [ "$(fold -w 16 <<< "${answer:16}" | sort)" = "$([ $# = 0 ] || printf '%016x\n' "$@" | sort)" ]; }
+
+# Makes the reservations that stay through all parts.
+reserve_kept() {
+	sessions 1 2
+	calm 2
+	ok "h1 registers" told "status 00" register 0 2 0x11
+	ok "h2 registers" told "status 00" register 3 2 0x22
+	ok "h1 reserves" told "status 00" reserve 0 2 0x11 5
+	ok "READ FULL STATUS" same 2 5e030000000000100000
+	full=$answer
+	hosts_end
+}
+# All gateways have the reservations of before.
+kept() {
+	local same
+	sessions "$@"
+	same 2 5e030000000000100000 && [ "$answer" = "$full" ]
+	same=$?
+	hosts_end
+	return $same
+}

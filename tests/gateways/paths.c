@@ -17,10 +17,10 @@ enum {
 	STANDBY_MS = 100,   /* for so long a path in standby is the last choice */
 	RECONNECT_MS = 200, /* between two logins */
 	LOGIN_MS = 3000,
-	NOP_MS = 500,	    /* how often a path is asked whether it lives */
-	SILENT_MS = 2000,   /* without an answer to that it is closed */
-	ANSWER_MS = 20000,  /* the same for a command */
-	GIVE_UP_MS = 60000, /* for a command with all that is repeated */
+	NOP_MS = 500,	   /* how often a path is asked whether it lives */
+	SILENT_MS = 2000,  /* without an answer to that it is closed */
+	ANSWER_MS = 20000, /* the same for a command */
+	STALL_MS = 500,	   /* between two turns of the loop: this program stood still */
 };
 
 enum path_state { PATH_DOWN, PATH_LOGIN, PATH_UP };
@@ -31,7 +31,7 @@ struct path {
 	char portal[32];
 	struct iscsi_context *iscsi;
 	enum path_state state;
-	uint64_t since;	  /* of the state */
+	uint64_t since;	  /* of the state, in path_ms */
 	uint64_t nop;	  /* when the last NOP-Out was sent */
 	bool nop_waits;	  /* it has no answer yet */
 	uint64_t standby; /* when it said so; 0: it did not */
@@ -60,6 +60,28 @@ uint64_t now_us(void)
 static uint64_t now_ms(void)
 {
 	return now_us() / 1000;
+}
+
+/*
+ * The time by which a path counts as silent, in ms. A stall must not close a path, so it leaves out
+ * those of this program, and with lease_clock.c those of gateways that the test has not made fail.
+ */
+static uint64_t path_ms;
+
+static void path_ms_advance(void)
+{
+	static uint64_t last, last_real;
+	const uint64_t real = now_ms();
+	struct timespec t;
+	uint64_t now;
+
+	clock_gettime(CLOCK_BOOTTIME, &t);
+	now = (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
+	if (last && real > last_real + STALL_MS)
+		printf("stalled for %llu ms\n", (unsigned long long)(real - last_real));
+	path_ms += now - last < STALL_MS ? now - last : STALL_MS;
+	last = now;
+	last_real = real;
 }
 
 /* ---- commands -------------------------------------------------------------------------------- */
@@ -168,6 +190,7 @@ static void cmd_send(struct cmd *c)
 		errx(1, "no memory");
 	c->path = p;
 	c->sent_us = now_us();
+	c->sent_path_ms = path_ms;
 	if (iscsi_scsi_command_async(p->iscsi, d->lun, task, cmd_answered,
 				     c->len && !c->in ? &out : NULL, c)) {
 		scsi_free_scsi_task(task);
@@ -195,7 +218,7 @@ static void cmd_woken(struct cmd *c)
 
 int cmd_run(struct disk *d, struct cmd *c)
 {
-	uint64_t end = now_ms() + GIVE_UP_MS;
+	uint64_t end = now_ms() + HANG_MS;
 	bool done = false;
 
 	c->done = cmd_woken;
@@ -208,7 +231,7 @@ int cmd_run(struct disk *d, struct cmd *c)
 		     "FAILED: a command (%02x %02x) over %s has no result after %d s; last: status "
 		     "%#x, sense %06x",
 		     c->cdb[0], c->cdb[1],
-		     c->only == ANY_PATH ? "any path" : d->path[c->only].portal, GIVE_UP_MS / 1000,
+		     c->only == ANY_PATH ? "any path" : d->path[c->only].portal, HANG_MS / 1000,
 		     (unsigned)c->status, c->sense);
 	return c->status;
 }
@@ -245,7 +268,7 @@ void cmd_flush(struct cmd *c)
 static void path_state(struct path *p, enum path_state state)
 {
 	p->state = state;
-	p->since = now_ms();
+	p->since = path_ms;
 	p->nop = p->since;
 	p->nop_waits = false;
 	p->standby = 0;
@@ -314,7 +337,7 @@ static bool path_silent(const struct path *p, uint64_t now)
 	if (p->nop_waits && now > p->nop + SILENT_MS)
 		return true;
 	for (const struct cmd *c = p->disk->cmds; c; c = c->next)
-		if (c->path == p && now > c->sent_us / 1000 + ANSWER_MS) {
+		if (c->path == p && now > c->sent_path_ms + ANSWER_MS) {
 			printf("a command (%02x) had no answer for %d s\n", c->cdb[0],
 			       ANSWER_MS / 1000);
 			return true;
@@ -324,7 +347,7 @@ static bool path_silent(const struct path *p, uint64_t now)
 
 static void path_tend(struct path *p)
 {
-	uint64_t now = now_ms();
+	const uint64_t now = path_ms;
 
 	/* A target that ends asks for a logout, and the library does as it is told. */
 	if (p->state == PATH_UP && !iscsi_is_logged_in(p->iscsi))
@@ -373,6 +396,7 @@ void disks_turn(int ms)
 	struct path *of[DISKS_MAX * PATHS_MAX];
 	nfds_t n = 0;
 
+	path_ms_advance();
 	if (ms > AGAIN_MS)
 		ms = AGAIN_MS; /* for the timers of the paths */
 	for (unsigned i = 0; i < DISKS_MAX; i++) {

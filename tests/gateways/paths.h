@@ -41,7 +41,7 @@ struct cmd {
 	struct disk *disk;
 	struct path *path; /* it is on its way there */
 	struct scsi_task *task;
-	uint64_t not_before;
+	uint64_t not_before, sent_path_ms;
 };
 
 /*
@@ -62,13 +62,15 @@ unsigned disk_silent(const struct disk *d);
 void cmd_start(struct disk *d, struct cmd *c);
 /* Runs the loop until it is answered. Returns its status. */
 int cmd_run(struct disk *d, struct cmd *c);
-/* One turn of the loop, which waits for at most ms. */
+/* One turn of the loop, which waits for at most ms. Prints "stalled" if the last one was long ago. */
 void disks_turn(int ms);
 void disks_sleep(int ms); /* turns for so long */
 
 void cmd_read(struct cmd *c, uint64_t lba, uint32_t blocks, uint8_t *data);
 void cmd_write(struct cmd *c, uint64_t lba, uint32_t blocks, uint8_t *data, bool fua);
 void cmd_flush(struct cmd *c);
+
+enum { HANG_MS = 120000 }; /* the guard against hangs */
 
 uint64_t now_us(void);
 

@@ -48,7 +48,7 @@ story() {
 	ok "the disk moves" goes quorum 1 2
 	calm 3
 	ok "with its mode page" protected 1
-	ok "the new owner knows who is logged in, and misses no path" answers 2 \
+	ok "the new owner knows who is logged in, and misses no path" soon answers 2 \
 		'[.luns[0].nodes[] | [(.initiator | sub(".*:"; "")), .sessions, any(.paths[]; .lost)]] == [["h1", 1, false], ["h2", 1, false]]' \
 		witness show quorum
 	for n in 2 3; do ok "h2 registers" told "status 00" register $n 3 0x22; done
@@ -60,8 +60,8 @@ story() {
 	gw_end 2 KILL
 	ok "the first gateway takes over" soon serves quorum 1
 	ok "with the mode page" protected 2
-	ok "it misses no path" answers 1 'all(.luns[0].nodes[].paths[]; .lost | not)' witness show quorum
-	ok "and explains what happened on the dead one" prints 1 "h2 fenced $IQN:h1, which was logged in" witness explain quorum
+	ok "it misses no path" soon answers 1 'all(.luns[0].nodes[].paths[]; .lost | not)' witness show quorum
+	ok "and explains what happened on the dead one" soon prints 1 "h2 fenced $IQN:h1, which was logged in" witness explain quorum
 	more=$quorum gw_start 2
 	for n in 1 2; do
 		ok "the witness log on gateway $n has each owner" soon witnessed $n "${tale[@]}"

@@ -2,7 +2,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Makes a gateway lose its messages: removes the object that gets them, whenever it is made anew.
 
-    unbox.py CEPH_CONF POOL OBJECT SECONDS
+    unbox.py CEPH_CONF POOL OBJECT
+
+It prints "ready" after the first removal, and runs until it is killed.
 """
 import contextlib
 import sys
@@ -11,14 +13,14 @@ import time
 import rados
 
 
-def main(conf: str, pool: str, box: str, seconds: str) -> None:
+def main(conf: str, pool: str, box: str) -> None:
     with rados.Rados(conffile=conf) as cluster, cluster.open_ioctx(pool) as objects:
-        end = time.monotonic() + float(seconds)
         objects.remove_object(box)
-        while time.monotonic() < end:
+        print("ready", flush=True)
+        while True:
             with contextlib.suppress(rados.ObjectNotFound):
                 objects.remove_object(box)
-            time.sleep(0.005)
+            time.sleep(0.002)
 
 
 main(*sys.argv[1:])

@@ -1,10 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# Starts two gateways, and tests that hosts see one disk through both. Leaves the reservations that kept() looks for.
-gw_start 1
-gw_start 2
-ok "two gateways serve the disks" soon joined 1
-ok "and both say so" soon joined 2
+# The part of run.sh that tests that hosts see one disk through both gateways. It needs gateways that have just started.
 # How many LUNs the first one has taken depends on who was first.
 told_metrics() {
 	curl -sS "http://127.0.0.1:${ports[0]}/metrics" 2> "$err" | grep -E '^holdfast_(gateway|unserved|luns_taken|let_go)' |
@@ -43,7 +39,6 @@ ok "h1 reserves over the other gateway than that of its first key" told "status 
 ok "READ RESERVATION is the same" same 2 5e010000000000100000
 ok "and has key and type" [ "${answer:16}" = 00000000000000110000000000050000 ]
 ok "READ FULL STATUS is the same" same 2 5e030000000000100000
-full=$answer
 ok "h2 cannot reserve" told "status 18" reserve 2 2 0x22 5
 ok "over no gateway" told "status 18" reserve 3 2 0x22 5
 ok "h2 preempts h1 over gateway 1" told "status 00" preempt 2 2 0x22 0x11
@@ -89,20 +84,5 @@ ok "the LUN moves back" goes kept $((3 - o)) "$o"
 ok "h1 learns on that path that it has lost the reservation" soon told 6/29/07 ask $((2 - o)) 2 000000000000
 calm 2
 ok "and h2 can write" told "status 00" write $((o + 1)) 2 512
-# What stays through all that follows.
-calm 2
-ok "h1 registers" told "status 00" register 0 2 0x11
-ok "h2 registers" told "status 00" register 3 2 0x22
-ok "h1 reserves" told "status 00" reserve 0 2 0x11 5
-ok "READ FULL STATUS" same 2 5e030000000000100000
-full=$answer
 hosts_end
-# All gateways have the reservations of before.
-kept() {
-	local same
-	sessions "$@"
-	same 2 5e030000000000100000 && [ "$answer" = "$full" ]
-	same=$?
-	hosts_end
-	return $same
-}
+report "commands that got BUSY while nothing failed" $((100 * repeated / sent)) % 10
