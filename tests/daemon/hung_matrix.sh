@@ -39,12 +39,14 @@ uncache() {
 	local at
 	for at; do dd if="$at" iflag=nocache count=0 status=none || return; done
 }
+# ext4 gets no periodic commit: one that hangs would stop a write before its read, which a cell waits for.
 media() {
 	local i at
 	mkdir "$D/m" "$D/ext4" "$D/xfs" "$D/ram" && mount -t tmpfs none "$D/ram" && truncate -s 1500M "$D/fs.img" && mkfs.ext4 -q "$D/fs.img" && mount -o loop "$D/fs.img" "$D/m" &&
 		disk ext4 300M && disk xfs 400M && disk buffered 16M && disk direct 16M &&
 		mkfs.ext4 -q "${devices[0]}" && mkfs.xfs -q "${devices[1]}" &&
-		mount "${devices[0]}" "$D/ext4" && mount "${devices[1]}" "$D/xfs" && fill "${devices[2]}" 16 && fill "${devices[3]}" 16 || return
+		mount -o commit=600 "${devices[0]}" "$D/ext4" && mount "${devices[1]}" "$D/xfs" &&
+		fill "${devices[2]}" 16 && fill "${devices[3]}" 16 || return
 	for at in "$D"/{ext4,xfs}; do
 		fill "$at/poke" 2 && fill "$at/buffered" 16 && fill "$at/direct" 16 || return
 	done
@@ -123,8 +125,14 @@ fill_queue() {
 }
 # disk_of LUN: the device on which the LUN of the target "hung" is
 disk_of() { echo "${devices[$1 < 4 ? $1 / 2 : $1 - 2]}"; }
-# in_flight DEVICE FIELD N: at least N requests of the device wait for their end: reads (FIELD 1) or writes (2)
-in_flight() { [ "$(awk -v field="$2" '{ print $field }' "/sys/block/${1#/dev/}/inflight")" -ge "$3" ]; }
+# in_flight DEVICE FIELD N: at least N requests of the device wait for their end: reads (FIELD 1), writes (2) or both (3)
+in_flight() {
+	local n
+	read -ra n < "/sys/block/${1#/dev/}/inflight"
+	echo "reads and writes in flight: ${n[*]}" > "$out"
+	n[2]=$((n[0] + n[1]))
+	[ "${n[$2 - 1]}" -ge "$3" ]
+}
 
 # cell NAME TARGET DEPTH LUNS... : all LUNs hang, get all kinds of commands, and continue
 cell() {
@@ -134,6 +142,7 @@ cell() {
 	[[ " ${HUNG_CELLS:-$name} " = *" $name "* ]] || return 0
 	kill -0 "$daemon" 2> /dev/null || { ok "$name: the daemon lives" false; return; }
 	if [ "$target" != many ]; then	# half of it is in the page cache; most other reads go to the disk
+		sync -f "$D/ext4" "$D/xfs"	# what the last cell has left
 		uncache "$D"/{ext4,xfs}/poke "${luns[$1]}"
 		dd if="${luns[$1]}" of=/dev/null bs=1M count=4 status=none
 		others_read "${luns[$1]}"
@@ -154,7 +163,7 @@ cell() {
 		*) fill_queue "${luns[$1]}" $((14 << 20)) & ;;
 		esac
 		jobs+=($!)
-		ok "$name: and a full queue" soon in_flight "$(disk_of "$1")" 1 100
+		ok "$name: and a full queue" soon in_flight "$(disk_of "$1")" 3 100
 	fi
 	# The reads come first, while nothing tells the daemon that the disk hangs.
 	load "$target" "r-$name" 2048 -l "$list" -r100 -q"$depth" -n2 & jobs+=($!)

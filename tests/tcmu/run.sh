@@ -50,8 +50,9 @@ ok "the LUN is served with its size" asks '.luns[0] | .state == "ready" and .siz
 ok "a host reads what the backing file has" qio 0 -c "read -P 0x79 -s 0 -l 1 1M 512"
 "$B/holdfast" doctor --allow-writes --time-limit 600 --json "$URL/0" > "$out" 2> "$err"
 rc=$?
-ok "clusters can use it: holdfast doctor finds nothing wrong" json '.checks != [] and
-	[.checks[] | select(.verdict == "fail" and (.text | test(" took [0-9]+ ms$") | not))] == []'	# a time is no fault
+# A command that took too long says nothing about the daemon.
+faults() { jq -r '.checks[] | select(.verdict == "fail") | .name + ": " + .text' "$out" | grep -vE ' took [0-9]+ ms$'; }
+ok "clusters can use it: holdfast doctor finds nothing wrong" eval 'jq_true ".checks != []" < "$out" && ! faults'
 pid=$(helper vm)
 ok "a host writes" qio 0 -c "write -P 7 1M 1M"
 mv "$D/vm.qcow2" "$D/vm.away"	# so that it does not run again before anybody has looked
