@@ -3,17 +3,19 @@
 #
 #	B=DIR		where to build (default build)
 #	CC=, CFLAGS=	as ever; SAN=address,undefined or SAN=thread for a sanitizer build
+#	AR=, PKG_CONFIG=	with CC, for cross-compiling
 #	WERROR=1	warnings are errors
 B ?= build
 CC := $(if $(filter default,$(origin CC)),gcc,$(CC))
+PKG_CONFIG ?= pkg-config
 PREFIX ?= /usr/local
 DESTDIR ?=
 WERROR ?= 1
 VERSION := 0.2.0
 PKGS := liburing liburcu-qsbr libisal yaml-0.1 jansson libcrypto libmicrohttpd
 
-PKG_CFLAGS := $(shell pkg-config --cflags $(PKGS) 2>/dev/null)
-PKG_LIBS := $(shell pkg-config --libs $(PKGS) 2>/dev/null) -laio -lpthread
+PKG_CFLAGS := $(shell $(PKG_CONFIG) --cflags $(PKGS) 2>/dev/null)
+PKG_LIBS := $(shell $(PKG_CONFIG) --libs $(PKGS) 2>/dev/null) -laio -lpthread
 WARN := -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointer-arith -Wvla \
 	-Wno-unused-parameter -Wno-missing-field-initializers $(if $(filter 1,$(WERROR)),-Werror)
 CFLAGS ?= -O2 -g
@@ -33,9 +35,9 @@ obj = $(patsubst %.c,$(B)/obj/%.o,$(1))
 all: $(B)/holdfastd $(B)/holdfast $(B)/holdfast-doctor $(B)/holdfast-tcmu
 
 $(B)/libpure.a: $(call obj,$(PURE))
-	@rm -f $@; ar rcs $@ $^
+	@rm -f $@; $(AR) rcs $@ $^
 $(B)/libshell.a: $(call obj,$(SHELL_SRC))
-	@rm -f $@; ar rcs $@ $^
+	@rm -f $@; $(AR) rcs $@ $^
 LIBS = $(B)/libshell.a $(B)/libpure.a
 
 $(B)/holdfastd: $(B)/obj/target/main.o $(LIBS)
@@ -76,7 +78,7 @@ test-deps:
 # A second make, because pkg-config answers differently once the packages are there.
 run:
 	@.ci/deps build
-	@$(MAKE) --no-print-directory all
+	@$(MAKE) --no-print-directory $(JOBS) all
 	@mkdir -p run/data
 	@cat conf/quickstart.txt
 	@exec $(B)/holdfastd --config conf/quickstart.yaml

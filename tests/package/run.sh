@@ -7,6 +7,7 @@
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 . tests/is.sh
+. tests/platforms/roots.sh
 fails() { ! "$@"; }
 ends() {
 	echo "$passed passed, $failed failed, $skipped skipped"
@@ -106,7 +107,7 @@ inside() {
 	is "the disk stays" test -s "$root/srv/csv.img"
 	is "its reservations stay" sh -c "ls '$root'/var/lib/holdfast/lu-*.state"
 	is "and apt says so" said "/var/lib/holdfast stays"
-	is "nothing else stays" test -z "$(cd "$root" && find etc lib/systemd usr var -name '*holdfast*' ! -path 'var/lib/holdfast*' ! -path 'var/cache/apt/*')"
+	is "nothing else stays" test -z "$(cd "$root" && find etc usr var -name '*holdfast*' ! -path 'var/lib/holdfast*' ! -path 'var/cache/apt/*')"
 
 	is "make install" make -s B="$B" DESTDIR="$root" PREFIX=/usr install
 	configure
@@ -127,28 +128,24 @@ fi
 
 # ---- outside ----------------------------------------------------------------------------------------
 B=${1:-build}
-tmp=$(mktemp -d)
+tmp=$(mktemp -d -p /var/tmp)
 chmod 755 "$tmp"	# apt's own user reads the packages
 root=$tmp/root
-trap 'rm -rf "$tmp"' EXIT
+trap 'rm -rf --one-file-system "$tmp"' EXIT
 [ "$(id -u)" = 0 ] || { skip "all of it: needs root"; ends; }
 for tool in dh lintian mmdebstrap; do
-	command -v $tool > /dev/null || { skip "all of it: no $tool (make test-deps installs it)"; ends; }
+	command -v $tool > /dev/null || { skip "all of it: no $tool (.ci/deps deb rest installs it)"; ends; }
 done
 version=$(dpkg-parsechangelog -S Version)
 arch=$(dpkg --print-architecture)
 is "debian/changelog has the Makefile's version" grep -qx "VERSION := $version" Makefile
 is "CHANGES.md has it, too" grep -qx "## $version" CHANGES.md
 
-# The root has Debian's smallest system and the libraries that the programs need. It takes as long as building the packages.
+# The root has Debian's smallest system and the libraries that the programs need. It is made while the packages are built.
 is "make" make -s B="$B"
 needs=$(ldd "$B"/holdfastd "$B"/holdfast "$B"/holdfast-doctor | awk '$3 ~ "^/" { sub(".*/", "*/", $3); print $3 }' | sort -u |
 	xargs dpkg -S | sed 's/:.*//' | sort -u | paste -sd,)
-# shellcheck source=/dev/null
-suite=$(. /etc/os-release && echo "${VERSION_CODENAME:-}")
-sources=$(grep -lsw "$suite" /etc/apt/sources.list.d/*debian.sources /etc/apt/sources.list | head -n 1)
-mmdebstrap --variant=apt --mode=root --include="$needs" --aptopt='Acquire::Languages "none"' \
-	--aptopt='APT::Install-Recommends "false"' --dpkgopt=force-unsafe-io "$suite" "$root" "$sources" > "$tmp/mmdebstrap" 2>&1 &
+root_make "$root" "$(host_suite)" --include="$needs" > "$tmp/mmdebstrap" 2>&1 &
 rooted=$!
 
 # Object files that are there already are linked, because compiling takes longer than all the rest.
@@ -167,7 +164,7 @@ done
 if command -v systemd-analyze > /dev/null; then
 	# Units of systemd that ours refers to.
 	dpkg-deb -x "$B/deb/holdfast_${version}_$arch.deb" "$tmp/unit"
-	cp /lib/systemd/system/*.{target,slice,mount} "$tmp/unit/lib/systemd/system"
+	cp /lib/systemd/system/*.{target,slice,mount} "$(dirname "$(find "$tmp/unit" -name holdfast.service)")"
 	is "systemd understands the unit" sh -c "systemd-analyze verify --man=no --root='$tmp/unit' holdfast.service 2>&1 | tee '$tmp/verify'; test ! -s '$tmp/verify'"
 else
 	skip "the unit: no systemd-analyze"
@@ -175,8 +172,8 @@ fi
 
 if ! wait $rooted; then
 	tail -n 5 "$tmp/mmdebstrap"
-	skip "installing the packages: mmdebstrap cannot make a root file system: $(grep -m 1 '^E:' "$tmp/mmdebstrap")"
-	ends
+	echo "FAILED: mmdebstrap cannot make a root file system"
+	failed=$((failed + 1))
 fi
 [ $failed = 0 ] || ends
 

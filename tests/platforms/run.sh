@@ -1,0 +1,126 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# Holdfast builds, without a warning, on other systems and with other compilers than this machine's.
+#
+#	tests/platforms/run.sh NAME
+#
+#	debian12, debian13	the README's commands on a fresh machine; the installed package serves a disk (root, downloads)
+#	arm64			cross-compiles the programs (root, downloads once)
+#	gcc-O0, clang		compile the programs and the tests
+#	no-apt			`make deps` on a system that is not Debian
+# shellcheck disable=SC2317 # `is` calls the functions
+set -u -o pipefail
+cd "$(dirname "$0")/../.." || exit 1
+. tests/is.sh
+. tests/soon.sh
+. tests/platforms/roots.sh
+unset MAKEFLAGS MAKELEVEL B
+IQN=iqn.2026-11.com.example:cluster1
+
+end() {
+	echo "$passed passed, $failed failed, $skipped skipped"
+	[ "$failed" = 0 ]
+	exit
+}
+# must NAME COMMAND...: like `is`, for a step without which the next ones make no sense.
+must() {
+	is "$@"
+	[ "$failed" = 0 ] || end
+}
+need_root() { [ "$(id -u)" = 0 ] || { skip "all of it: needs root"; end; }; }
+sources() { git ls-files --cached --others --exclude-standard -- "$@"; }
+copy_sources() { mkdir "$1/src" && sources | tar -c --ignore-failed-read -T - | tar -x -C "$1/src"; }
+packages() { sed -nE "s/^($1): //p" .ci/packages tests/*/packages | xargs; }
+
+ready_or_ended() { grep -q state=ready "$1" || ! kill -0 "$2"; }
+# serve ROOT SCRIPT DISK: the script starts a daemon. Writes to LUN 0 and reads it back, also from its file DISK. For a network namespace.
+serve() {
+	local log=$1/daemon.log url=iscsi://127.0.0.1/$IQN/0
+	ip link set lo up && : > "$log" || return
+	root_run "$1" "$2" >> "$log" 2>&1 &
+	soon ready_or_ended "$log" $!
+	cat "$log"
+	timeout 120 qemu-io -f raw -c 'write -P 0x5a 1M 1M' -c flush -c 'read -P 0x5a 1M 1M' -c 'read -P 0 0 1M' "$url" &&
+		timeout 120 qemu-io -f raw -r -U -c 'read -P 0x5a 1M 1M' "$1$3"
+}
+# serves ROOT SCRIPT DISK: serve() with a network and processes of its own; the daemon ends with them.
+serves() {
+	IQN=$IQN unshare --net --pid --fork --kill-child --mount-proc bash -c "$(declare -f serve ready_or_ended root_run soon); serve \"\$@\"" bash "$@"
+}
+
+debian() {
+	local builder=$tmp/builder server=$tmp/server
+	need_root
+	must "a root with git, make and a compiler" root_make "$builder" "$1" --include=git,make,gcc,libc6-dev
+	cp -a --reflink=auto "$builder" "$server"
+	must "the sources are copied" copy_sources "$builder"
+	must "make deb" root_run "$builder" 'DEB_BUILD_OPTIONS=noautodbgsym DEB_CFLAGS_STRIP=-g make WERROR=1 deb'
+	is "the release has every package of the tests" root_run "$builder" "apt-get --simulate install $(packages 'test|san|ceph|kernels|rest')"
+	# With the object files of the package, so that nothing is compiled twice.
+	cp -a "$builder"/src/build/deb/holdfast-*/build/obj "$builder/src/build"
+	is "make run serves a disk" serves "$builder" 'make run' /src/run/data/csv.img
+
+	# This root has none of the libraries, so the packages must depend on them.
+	mkdir "$server/src"
+	cp "$builder"/src/build/deb/*.deb "$server/src"
+	cp -a "$builder/var/lib/apt/lists" "$server/var/lib/apt"
+	must "the packages are installed" root_run "$server" 'apt-get -qy install ./*.deb'
+	is "holdfast-doctor starts" root_run "$server" 'holdfast doctor --list'
+	cat > "$server/etc/holdfast/holdfast.yaml" <<-END
+		targets:
+		  - name: $IQN
+		    luns: [{lun: 0, name: csv, path: /srv/csv.img, size: 64M}]
+	END
+	is "the package serves a disk" serves "$server" 'mkdir -p /var/lib/holdfast /run/holdfast; holdfastd --check; holdfastd' /srv/csv.img
+}
+
+arm64() {
+	local root=$tmp/root libraries program
+	need_root
+	libraries=$(packages build | tr ' ' '\n' | sed -n 's/-dev$/&:arm64/p' | paste -sd,)
+	must "a root with a cross compiler" root_make "$root" bookworm --architectures="$(dpkg --print-architecture),arm64" \
+		--include="make,pkgconf:arm64,gcc-aarch64-linux-gnu,$libraries"
+	must "the sources are copied" copy_sources "$root"
+	must "make" root_run "$root" "make -k -j$(nproc) WERROR=1 CFLAGS=-O2 CC=aarch64-linux-gnu-gcc AR=aarch64-linux-gnu-ar \
+		PKG_CONFIG=aarch64-linux-gnu-pkg-config"
+	for program in holdfastd holdfast holdfast-doctor holdfast-tcmu; do
+		is "$program is for arm64" grep -q 'Machine: *AArch64' <(LC_ALL=C readelf -h "$root/src/build/$program")
+	done
+}
+
+# compile MAKE_ARGUMENT...: the tests with Ceph's headers, and those that other scripts compile, are left out.
+compile() {
+	local objects
+	mapfile -t objects < <(sources 'tests/*.c' ':!tests/rbd' ':!tests/cluster' ':!tests/mutate' | sed "s|\(.*\)\.c$|$tmp/build/obj/\1.o|")
+	is "the programs" make -sk -j"$(nproc)" B="$tmp/build" WERROR=1 "$@" all
+	is "the tests" make -sk -j"$(nproc)" B="$tmp/build" WERROR=1 "$@" "${objects[@]}"
+}
+
+no_apt() {
+	local tool name
+	mkdir "$tmp/bin"
+	for tool in dirname gcc pkg-config sed tr; do
+		ln -s "$(PATH=/usr/bin:/bin command -v $tool)" "$tmp/bin"
+	done
+	is "it goes on if the libraries are there" env PATH="$tmp/bin" .ci/deps build
+	# Hides the system's headers.
+	PATH=$tmp/bin CFLAGS=-nostdinc .ci/deps build > "$tmp/said" 2>&1
+	is "it fails without them" test $? = 1
+	for name in liburing 'Userspace RCU' ISA-L libaio LibYAML Jansson OpenSSL libmicrohttpd libiscsi; do
+		is "it names $name" grep -q "$name" "$tmp/said"
+	done
+}
+
+# Not in /tmp, which may be in memory or forbid programs and devices.
+tmp=$(mktemp -d -p /var/tmp) || exit 1
+trap 'rm -rf --one-file-system "$tmp"' EXIT
+case ${1:-} in
+debian12) debian bookworm ;;
+debian13) debian trixie ;;
+arm64) arm64 ;;
+gcc-O0) compile CC=gcc CFLAGS=-O0 ;;
+clang) compile CC=clang-19 CFLAGS=-O0 ;;
+no-apt) no_apt ;;
+*) sed -n '5,10s/^#//p' "$0" >&2; exit 2 ;;
+esac
+end
