@@ -14,7 +14,7 @@ static const uint8_t read10[16] = { 0x28, 0, 0, 0, 0, 0, 0, 0, 1 },
 		     reg[16] = { 0x5f, 6, 0, 0, 0, 0, 0, 0, 24 },
 		     mode_sense[16] = { 0x1a, 0, 0x3f, 0, 255 }, capacity[16] = { 0x25 },
 		     capacity16[16] = { 0x9e, 0x10, [13] = 32 },
-		     groups[16] = { 0xa3, 0x0a, [9] = 255 }, sync[16] = { 0x35 },
+		     groups[16] = { 0xa3, 0x0a, [9] = 255 }, flush[16] = { 0x35 },
 		     reserve[16] = { 0x16 }, start[16] = { 0x1b, 0, 0, 0, 1 };
 
 #define RUN(w, cdb, dir, edtl) world_run((w), (cdb), sizeof(cdb), (dir), (edtl), NULL)
@@ -100,7 +100,7 @@ static void test_standby_port(void)
 		bool works;
 	} rows[] = {
 		{ read10, OP_DIR_IN, 512, false },    { write10, OP_DIR_OUT, 512, false },
-		{ ready, OP_DIR_NONE, 0, false },     { sync, OP_DIR_NONE, 0, false },
+		{ ready, OP_DIR_NONE, 0, false },     { flush, OP_DIR_NONE, 0, false },
 		{ reserve, OP_DIR_NONE, 0, false },   { start, OP_DIR_NONE, 0, false },
 		{ inquiry, OP_DIR_IN, 96, true },     { sense, OP_DIR_IN, 18, true },
 		{ keys, OP_DIR_IN, 256, true },	      { reg, OP_DIR_OUT, 24, true },

@@ -265,10 +265,10 @@ static struct login_target *many_targets(void)
 /* The whole answer, part by part; checks every header on the way. */
 static uint32_t gather(struct talk *k, unsigned flags, char *all)
 {
-	uint32_t total = 0, parts = 0;
+	uint32_t total = 0;
 
 	CU_ASSERT_EQUAL(talk_send(k, flags, "SendTargets=All"), TEXT_ANSWER);
-	for (;; parts++) {
+	for (;;) {
 		CU_ASSERT_TRUE(k->len <= k->max_data);
 		CU_ASSERT_EQUAL(be24_get(k->rsp.data_len), k->len);
 		memcpy(all + total, k->text, k->len);
