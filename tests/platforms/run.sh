@@ -81,19 +81,24 @@ arm64() {
 	must "a root with a cross compiler" root_make "$root" bookworm --architectures="$(dpkg --print-architecture),arm64" \
 		--include="make,pkgconf:arm64,gcc-aarch64-linux-gnu,$libraries"
 	must "the sources are copied" copy_sources "$root"
-	must "make" root_run "$root" "make -k -j$(nproc) WERROR=1 CFLAGS=-O2 CC=aarch64-linux-gnu-gcc AR=aarch64-linux-gnu-ar \
+	must "make" root_run "$root" "make -j$(nproc) WERROR=1 CFLAGS=-O2 CC=aarch64-linux-gnu-gcc AR=aarch64-linux-gnu-ar \
 		PKG_CONFIG=aarch64-linux-gnu-pkg-config"
 	for program in holdfastd holdfast holdfast-doctor holdfast-tcmu; do
 		is "$program is for arm64" grep -q 'Machine: *AArch64' <(LC_ALL=C readelf -h "$root/src/build/$program")
 	done
 }
 
-# compile MAKE_ARGUMENT...: the tests with Ceph's headers, and those that other scripts compile, are left out.
-compile() {
+# make_quietly MAKE_ARGUMENT...: prints only the compiler's messages.
+make_quietly() { make -sk -j"$(nproc)" B="$tmp/build" WERROR=1 "$@" 2>&1 | sed '/^  [CL][CD] /d'; }
+# make_tests MAKE_ARGUMENT...: only compiles. The tests with Ceph's headers, and those that scripts compile, are left out.
+make_tests() {
 	local objects
 	mapfile -t objects < <(sources 'tests/*.c' ':!tests/rbd' ':!tests/cluster' ':!tests/mutate' | sed "s|\(.*\)\.c$|$tmp/build/obj/\1.o|")
-	is "the programs" make -sk -j"$(nproc)" B="$tmp/build" WERROR=1 "$@" all
-	is "the tests" make -sk -j"$(nproc)" B="$tmp/build" WERROR=1 "$@" "${objects[@]}"
+	make_quietly "$@" "${objects[@]}"
+}
+compile() {
+	is "the programs" make_quietly "$@" all
+	is "the tests" make_tests "$@"
 }
 
 no_apt() {
