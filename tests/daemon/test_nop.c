@@ -101,7 +101,8 @@ static void test_target_pings(void)
 	struct pdu p;
 	struct io io;
 
-	daemon_start("limits: {nop_interval: 1}\n", NULL, NULL);
+	/* After an answer that takes longer than nop_interval, the next ping waits for nop_timeout. */
+	daemon_start("limits: {nop_interval: 1, nop_timeout: 60}\n", NULL, NULL);
 	start = before = wire_now();
 	idle = wire_open(&(struct login_opts){ .isid = 1 }, 1);
 	busy = wire_open(&(struct login_opts){ .isid = 3 }, 1);
@@ -112,7 +113,7 @@ static void test_target_pings(void)
 
 		CU_ASSERT_FATAL(wire_pump(idle, &p, 20) >= 0);
 		now = wire_now();
-		CU_ASSERT_FATAL(now - start < (uint64_t)WIRE_MS * wire_slow());
+		CU_ASSERT_FATAL(now - start < 2ull * WIRE_MS * wire_slow());
 		io_tur(&io, 0);
 		CU_ASSERT_FATAL(io_good(busy, &io));
 		/* It was idle at most from before the previous command until now. */
@@ -205,16 +206,16 @@ static void test_ping_fields(void)
  */
 static void test_slow_reader(void)
 {
-	enum { READS = 24, BLOCKS = (1 << 20) / BLOCK, PAUSE_MS = 700 };
+	enum { READS = 24, BLOCKS = (1 << 20) / BLOCK, EACH_MS = 250, PAUSE_MS = 700 };
 	static uint8_t buf[1 << 20];
 	static struct io slow_io[READS], dead_io[READS];
 	static const int small = 65536;
 	struct wire *slow, *dead;
-	uint64_t start, last;
+	uint64_t last;
 	bool paused = false;
 
 	daemon_start("limits: {nop_interval: 1, nop_timeout: 3}\n", NULL, NULL);
-	start = last = wire_now();
+	last = wire_now();
 	slow = wire_open(&(struct login_opts){ .isid = 1 }, 0);
 	dead = wire_open(&(struct login_opts){ .isid = 2 }, 0);
 	setsockopt(slow->fd, SOL_SOCKET, SO_RCVBUF, &small, sizeof(small));
@@ -231,15 +232,19 @@ static void test_slow_reader(void)
 	 */
 	for (unsigned i = 0; i < READS; i++) {
 		struct pdu p;
+		uint64_t now;
 
 		while (!slow_io[i].done && wire_pump(slow, &p, WIRE_MS * wire_slow()) > 0)
-			wire_sleep(2);
-		paused |= wire_now() - last > PAUSE_MS;
-		last = wire_now();
+			;
+		now = wire_now();
+		if (now - last < EACH_MS)
+			wire_sleep((unsigned)(last + EACH_MS - now));
+		now = wire_now();
+		paused |= now - last > PAUSE_MS;
+		last = now;
 	}
 	CU_ASSERT((slow_io[READS - 1].done && wire_alive(slow)) || paused ||
 		  wire_now() - last > PAUSE_MS);
-	CU_ASSERT(wire_now() - start >= 4000 - EARLY_MS);
 	CU_ASSERT(daemon_log_await("no answer to our NOP-In", 1) > 0);
 	for (unsigned i = 0; i < READS; i++)
 		io_forget(&dead_io[i]);

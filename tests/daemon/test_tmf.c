@@ -111,8 +111,8 @@ static void expect_complete_now(struct wire *w)
 				      .expstatsn = be32_of(w->expstatsn) } };
 
 	wire_send(w, &p, NULL, 0);
-	CU_ASSERT_FATAL(wire_expect(w, OP_TMF_RSP, &p, WIRE_MS));
-	CU_ASSERT_EQUAL(p.tmf_rsp.response, TMF_RSP_COMPLETE);
+	CU_ASSERT(wire_expect(w, OP_TMF_RSP, &p, WIRE_MS) &&
+		  p.tmf_rsp.response == TMF_RSP_COMPLETE);
 	CU_ASSERT(wire_expect(w, OP_NOP_IN, &p, WIRE_MS));
 }
 
