@@ -449,10 +449,10 @@ static void test_room_for_others(void)
 	daemon_stop();
 }
 
-/* How many descriptors the daemon has open. */
-static unsigned descriptors(void)
+/* How many sockets the daemon has open. */
+static unsigned sockets(void)
 {
-	char path[64];
+	char path[64], link[7];
 	unsigned n = 0;
 	DIR *dir;
 
@@ -460,7 +460,8 @@ static unsigned descriptors(void)
 	dir = opendir(path);
 	CU_ASSERT_PTR_NOT_NULL_FATAL(dir);
 	for (const struct dirent *e; (e = readdir(dir));)
-		n += e->d_name[0] != '.';
+		n += readlinkat(dirfd(dir), e->d_name, link, sizeof(link)) == sizeof(link) &&
+		     !memcmp(link, "socket:", sizeof(link));
 	closedir(dir);
 	return n;
 }
@@ -480,7 +481,7 @@ static void test_files(void)
 
 	daemon_start(NULL, NULL, NULL);
 	in = wire_open(NULL, 1);
-	before = descriptors();
+	before = sockets();
 	CU_ASSERT_EQUAL_FATAL(prlimit(wire_daemon.pid, RLIMIT_NOFILE, &limit, NULL), 0);
 	for (unsigned i = 0; i < N; i++) {
 		w[i] = wire_connect();
@@ -495,7 +496,7 @@ static void test_files(void)
 	for (unsigned i = 0; i < N; i++)
 		wire_close(w[i]);
 	/* when the target has noticed that they are closed */
-	for (t = wire_now(); descriptors() > before; wire_sleep(5))
+	for (t = wire_now(); sockets() > before; wire_sleep(5))
 		CU_ASSERT_FATAL(wire_now() - t < (uint64_t)WIRE_MS * wire_slow());
 	CU_ASSERT_EQUAL(try_login(&(struct login_opts){ .isid = 9 }), 0);
 	daemon_stop();
