@@ -10,6 +10,7 @@
 #	cluster_form FENCING		forms the cluster of a and b. FENCING: the commands that set up fencing
 #	fencing_refused			checks that `off` tried to fence `on`, was refused, and runs no resource
 #	mon NODE REGEX		waits until crm_mon on that node prints this
+#	pacemaker_logs REGEX		waits until Pacemaker has logged this on a node since its last boot
 #	vm_start			adds a resource to the group vms: a program that writes a journal on the file
 #				system. Sets on (its node), off (the other node) and holder (the node that
 #				reserved the witness)
@@ -47,6 +48,9 @@ cluster_install() {
 		guest "$1" "$(guide kvm-pacemaker authkey)
 			cp /etc/corosync/authkey /hf/"
 	guests "$*" "cp /hf/authkey /etc/corosync/
+		touch /hf/\$HF_NAME/pacemaker.log
+		chmod 666 /hf/\$HF_NAME/pacemaker.log
+		ln -sf /hf/\$HF_NAME/pacemaker.log /var/log/pacemaker/pacemaker.log
 		$(guide kvm-pacemaker corosync)
 		${cluster_changes:-}
 		install -m 600 -o hacluster -g haclient /hf/guest-cib.xml /var/lib/pacemaker/cib/cib.xml
@@ -60,11 +64,17 @@ with_names() {
 
 cluster_form() {
 	cluster_install a b
+	pacemaker_logs '-> S_IDLE'
 	mon a 'Online: \[ a b \]'
 	guest a "$1
 		$(guide kvm-pacemaker order)"
 	keys_are -
 	say "both nodes are unfenced"
+}
+
+# To ask Pacemaker again and again would take the guests' processor time from it.
+pacemaker_logs() {
+	HF_NAP=0.25 hf_wait grep -qE -- "$1" "$HF_RUN"/share/[ab]/pacemaker.log || fail "Pacemaker did not log '$1'"
 }
 
 mon() {
@@ -93,7 +103,7 @@ vm_start() {
 		<group id=\"vms\"><primitive id=\"vm\" class=\"ocf\" provider=\"example\" type=\"vm\"><operations>
 		<op id=\"vm-monitor\" name=\"monitor\" interval=\"5s\" timeout=\"20s\"/>
 		</operations></primitive></group>"'
-	mon a 'vm[[:space:]].*Started'
+	pacemaker_logs 'Result of start operation for vm on [ab]: ok'
 	on=$(guest_says a 'crm_resource --resource vm --locate | grep -o "[ab] *$"')
 	on=${on% }
 	off=$([ "$on" = a ] && echo b || echo a)
@@ -112,7 +122,7 @@ cluster_key() {
 	printf '%.4s%.4s' "$(printf kvm | md5sum)" "$(printf %s "$1" | md5sum)"
 }
 
-# corosync needs 11 s (token and consensus). The node without the resource waits 10 s more, and the agent
+# corosync needs 11 s (token and consensus). The node without the resource waits 15 s more, and the agent
 # takes 1 or 2 s. The rest is for busy machines.
 is_fenced() {
 	local begin

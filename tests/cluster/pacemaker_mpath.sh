@@ -35,7 +35,7 @@ guest a "$(guide kvm-pacemaker resources | sed 's,/dev/disk/by-id/wwn-0x$images,
 vm_start
 
 say "$on runs the machine and loses its second fabric, $off the first; the cluster network is split; both write"
-fence_writers $off $on $vm1 2 2
+fence_writers $off $on $vm1 2 2 30
 path_cut $on 2
 path_cut $off 1
 path_cut $off 3

@@ -54,7 +54,7 @@ vm_start
 guest a "$(guide kvm-pacemaker status)"
 
 say "$on runs the machine; the cluster network is split, and both write"
-fence_writers $off $on $vm1 2 2
+fence_writers $off $on $vm1 2 2 30
 path_cut $off 3
 is_fenced $off "split cluster"
 fence_mark $on $vm1
@@ -66,11 +66,12 @@ say "$off notices that it was fenced and resets itself; the network is repaired"
 back $off
 
 say "$on hangs: $off fences it and takes over"
-fence_writers $on $off $vm1 2 2
+fence_writers $on $off $vm1 2 2 30
 freeze $on
 is_fenced $on "hung host"
 fence_mark $off $vm1
-mon $off "vm[[:space:]].*Started $off"
+pacemaker_logs "Result of start operation for vm on $off: ok"
+guest $off 'wait_for test -s /tmp/acked'
 path_cut $on 3
 thaw $on
 say "$on continues"

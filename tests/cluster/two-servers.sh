@@ -27,9 +27,6 @@ server_up() {
 	holdfast_install "$1"
 	guest "$1" 'cp /hf/guest-systemctl /usr/bin/systemctl
 		install /hf/guest-fence /usr/sbin/fence_guest
-		touch /hf/$HF_NAME/pacemaker.log
-		chmod 666 /hf/$HF_NAME/pacemaker.log
-		ln -sf /hf/$HF_NAME/pacemaker.log /var/log/pacemaker/pacemaker.log
 		mkdir -p /dev/disk/by-id
 		ln -s /dev/ubda /dev/disk/by-id/wwn-0x5000c500a1b2c3d4'
 }
