@@ -43,9 +43,10 @@ figure "3 MiB under a LUN's limit of 1 MiB/s" "$took" ms max 2500
 ok "the limit of the LUN is shown" lun disk '.limits == {"iops": 0, "bandwidth": 1048576, "burst": 0}'
 ok "and what it has delayed" lun disk '.counters.delayed_by_lun | (.commands | IN(1, 2)) and .us > 500000 and .refused == 0'
 before=$(counter disk delayed_by_lun.us) began=$(now_ms)
-ok "it reads from it" tell ask 0 0 28000000000000000100
+verifies 0 0 1
+ok "it reads behind a command that has used up the limit" tell ask 0 0 28000000000000000100
 took=$(($(now_ms) - began + 1))
-# Its delay and its latency are different parts of that time.
+# The delays and the latency are different parts of that time.
 ok "a delay is no latency of the disk" lun disk ".counters | .latency.read.count == 1 and
 	.latency.read.sum_us + .delayed_by_lun.us - $before <= $took * 1000"
 by_lun=$(counter disk delayed_by_lun.commands)
