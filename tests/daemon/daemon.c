@@ -15,6 +15,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "tests/daemon/control.h"
 #include "tests/daemon/wire.h"
 #include "tests/daemon/wire_impl.h"
 
@@ -222,8 +223,9 @@ static const char *own_daemon(void)
 }
 
 /*
- * Whether the daemon listens and has tried to open every LUN. "ready" alone does not say so: it
- * comes after 5 s at the latest, and the sockets of a killed daemon may hold the port for longer.
+ * Whether the daemon listens, and every LUN is open, offline or has failed. "ready" alone does not
+ * say so: it comes after 5 s at the latest, and a killed daemon may still hold the port or a lock.
+ * A LUN that is slow to open is logged as failed ("does not answer"), and served later.
  */
 static bool daemon_started(void)
 {
@@ -231,7 +233,7 @@ static bool daemon_started(void)
 	const char *ready = strstr(log, "state=ready");
 	const char *luns = ready ? strstr(ready, " luns=") : NULL;
 	unsigned tried = count_in(log, "event=lun ") + count_in(log, "event=lun_failed ") +
-			 count_in(log, "event=lun_waiting ") + count_in(log, "event=lun_offline ");
+			 count_in(log, "event=lun_offline ") - count_in(log, ", does not answer\"");
 	bool started = luns && tried >= strtoul(luns + strlen(" luns="), NULL, 10) &&
 		       count_in(log, "it is tried again") <= count_in(log, "it listens now");
 
@@ -268,6 +270,7 @@ void daemon_restart(void)
 		}
 		wire_sleep(5);
 	}
+	daemon_sync(); /* a LUN is logged before the reactors learn that it is open */
 }
 
 void daemon_write_top(FILE *f, const char *top)

@@ -191,9 +191,11 @@ static bool exit_ok(void)
  */
 enum { LOGOUT_MS = 1500 };
 static uint64_t signalled; /* wire_now() before SIGTERM */
+static unsigned errors;	   /* in the log by then: a slow start logs some */
 
 static void term(void)
 {
+	errors = daemon_log_count("level=error");
 	signalled = wire_now();
 	kill(wire_daemon.pid, SIGTERM);
 }
@@ -261,17 +263,20 @@ static void test_term_polite(void)
 }
 
 /*
- * Waits until the daemon has closed a connection that does not log out, and has ended. It has 3 s
- * from the signal for I/O under way. If it was already late with the connection, it may fail.
+ * Waits until the daemon has closed a connection that does not log out, and has ended. From the
+ * signal it has 3 s for I/O under way and FLUSH_MS for the last flushes. It may fail for the I/O
+ * only if it was late with the connection already, and for anything else only after FLUSH_MS.
  */
 static void expect_forced_end(struct wire *w)
 {
+	enum { FLUSH_MS = 4500 };
 	bool late;
 
 	CU_ASSERT(wire_closed(w, WIRE_MS) && !in_time());
 	late = wire_now() - signalled > LOGOUT_MS + 500;
 	CU_ASSERT_FATAL(daemon_wait(WIRE_STOP_MS));
-	CU_ASSERT((!wire_daemon.status && !daemon_log_count("level=error")) ||
+	late |= wire_now() - signalled >= FLUSH_MS && !daemon_log_count("event=stop ios=");
+	CU_ASSERT((!wire_daemon.status && daemon_log_count("level=error") == errors) ||
 		  (late && wire_daemon.status == 1 << 8));
 	daemon_stop();
 }
