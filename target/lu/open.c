@@ -866,7 +866,7 @@ static struct opening *opening_new(const struct config *cfg, struct node *node,
 	snprintf(o->why, sizeof(o->why), "it was not tried yet");
 	/* One that is offline here may be served by others. */
 	o->shared = config_is_shared(cfg, l);
-	if (!o->shared || !l->online || share_find(o))
+	if (o->data_dir && (!o->shared || !l->online || share_find(o)))
 		return o;
 	opening_end(o);
 	return NULL;
