@@ -111,6 +111,12 @@ void xfer_ask(struct task *t)
 		uint32_t left = t->cmd.scsi.need_out - t->out.asked;
 		struct r2t *r = r2t_enough(s, t) ? NULL : r2t_get(s);
 
+		/* Out of memory. No tag is in use, so nothing would wake the command. */
+		if (!r && !s->r2ts) {
+			scsi_status(&t->cmd.scsi, SAM_BUSY);
+			task_complete(t);
+			return;
+		}
 		/* Other commands use all tags. xfer_wake() comes back when one is free. */
 		if (!r) {
 			if (cds_list_empty(&t->cmd.wait))

@@ -9,7 +9,10 @@
 
 #include "target/net/conn.h"
 
-/* Sends as many R2Ts as are needed, and as MaxOutstandingR2T and MaxBurstLength allow. */
+/*
+ * Sends as many R2Ts as are needed, and as MaxOutstandingR2T and MaxBurstLength allow. Without
+ * memory for that it completes t with BUSY.
+ */
 void xfer_ask(struct task *t);
 /* Its transfer tags are not valid any more. Data that still comes for them is discarded. */
 void xfer_forget(struct task *t);
