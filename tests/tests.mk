@@ -28,6 +28,7 @@ $(UNIT_BIN) $(RBD_BIN): $(B)/%: $(B)/obj/%.o $(LIBS)
 	@echo "  LD      $@"
 	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ -lcunit $(PKG_LIBS) -lm
 $(B)/tests/unit/test_page_size: ALL_LDFLAGS += $(foreach f,sysconf syscall mmap mincore madvise posix_fadvise preadv2,-Wl,--wrap=$(f))
+$(B)/tests/unit/test_device_mark: ALL_LDFLAGS += -Wl,--wrap=stat,--wrap=fopen
 $(BENCH_BIN): $(B)/%: $(B)/obj/%.o
 	@mkdir -p $(@D)
 	@echo "  LD      $@"
@@ -71,6 +72,24 @@ $(MUTANTS): $(B)/tests/mutants/holdfastd-%: $(MUTATED) $(B)/obj/target/main.o $(
 	@mkdir -p $(@D)
 	@echo "  LD      $@"
 	@echo 'int mutation_on = MUT_$*;' | $(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ -include target/base/mutate.h -x c - -x none $^ $(PKG_LIBS)
+
+# The daemon with a mock Ceph, a clock of the test, and allocations that fail. tests/mock/README.md.
+MOCK_CEPH := $(call obj,$(addprefix tests/mock/,store.c rados.c notify.c rbd.c))
+MOCK_BIN := $(addprefix $(B)/tests/mock/,holdfastd test_cluster_admin test_out_of_memory)
+$(B)/obj/tests/mock/daemon.o: $(call obj,$(filter $(addsuffix /%,$(addprefix target/,lu net live state cluster)),$(SHELL_SRC)))
+$(B)/tests/mock/holdfastd: $(call obj,target/main.c $(addprefix tests/mock/,daemon.c alloc.c clock.c)) $(MOCK_CEPH) $(LIBS)
+$(B)/tests/mock/test_cluster_admin: $(B)/obj/tests/mock/test_cluster_admin.o $(MOCK_CEPH) $(LIBS)
+$(B)/tests/mock/test_out_of_memory: $(call obj,tests/mock/test_out_of_memory.c $(DAEMON_LIB) $(PR_LIB))
+$(B)/tests/mock/holdfastd $(B)/tests/mock/test_cluster_admin: ALL_LDFLAGS += -Wl,--wrap=clock_gettime
+$(B)/obj/tests/mock/daemon.o:
+	@mkdir -p $(@D)
+	@ld -r -o $@ $^
+	@objcopy $(foreach f,malloc calloc realloc aligned_alloc strdup abort,--redefine-sym $(f)=mock_$(f)) $@
+$(MOCK_BIN):
+	@mkdir -p $(@D)
+	@echo "  LD      $@"
+	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ -lcunit $(PKG_LIBS)
+daemon-tests: $(MOCK_BIN)
 
 # libFuzzer is clang's. Its object files are apart, so that one build directory serves both compilers.
 $(FUZZ_BIN): $(B)/%: %.c $(LIBS)

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Allocations that fail. The daemon maps this structure from the file $MOCK_ALLOC; without that
+ * variable none fails. A site is a call of an allocation function.
+ */
+#ifndef TESTS_MOCK_ALLOC_H
+#define TESTS_MOCK_ALLOC_H
+
+#include <stdatomic.h>
+#include <stddef.h>
+#include <stdint.h>
+
+enum {
+	ALLOC_SITES = 1024,
+	ALLOC_EXIT = 99, /* the exit status instead of an abort() for lack of memory */
+};
+
+struct alloc_faults {
+	/* The next allocation at a site that has not failed yet fails, and clears this. */
+	atomic_bool armed;
+	atomic_uint nfailed;
+	uintptr_t failed[ALLOC_SITES]; /* return addresses, counted from the program headers */
+};
+
+/* The Makefile renames calls in the daemon's object files to these. */
+void *mock_malloc(size_t size);
+void *mock_calloc(size_t n, size_t size);
+void *mock_realloc(void *old, size_t size);
+void *mock_aligned_alloc(size_t align, size_t size);
+char *mock_strdup(const char *text);
+void mock_abort(void);
+
+#endif

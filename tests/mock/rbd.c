@@ -1,0 +1,345 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The mock librbd. An image is the file image.NAME. The owner of its lock counts as a watcher until
+ * the lock is broken, and all of an image counts as allocated.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "tests/mock/store.h"
+
+struct mock_image {
+	struct mock_client *client;
+	char name[MOCK_NAME];
+	int fd;
+};
+
+/* ---- images ---------------------------------------------------------------------------------- */
+
+int mock_rbd_create(rados_ioctx_t pool, const char *name, uint64_t size, int *order)
+{
+	char file[MOCK_NAME], path[MOCK_PATH];
+	const int lock = store_lock(pool);
+	int fd;
+
+	snprintf(file, sizeof(file), "image.%s", name);
+	fd = open(store_path(path, pool, file, NULL), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	if (fd >= 0 && (ftruncate(fd, (off_t)size) || close(fd)))
+		abort();
+	close(lock);
+	return fd < 0 ? -EEXIST : 0;
+}
+
+int mock_rbd_open(rados_ioctx_t pool, const char *name, rbd_image_t *image, const char *snapshot)
+{
+	struct mock_image *m = mock_new(sizeof(*m));
+	char path[MOCK_PATH];
+	const int lock = store_lock(pool);
+
+	store_log(pool, "open", name);
+	m->client = pool;
+	snprintf(m->name, sizeof(m->name), "image.%s", name);
+	m->fd = open(store_path(path, pool, m->name, NULL), O_RDWR | O_CLOEXEC);
+	close(lock);
+	if (m->fd < 0) {
+		free(m);
+		return -ENOENT;
+	}
+	*image = m;
+	return 0;
+}
+
+int mock_rbd_open_read_only(rados_ioctx_t pool, const char *name, rbd_image_t *image,
+			    const char *snapshot)
+{
+	return mock_rbd_open(pool, name, image, snapshot);
+}
+
+int mock_rbd_close(rbd_image_t image)
+{
+	struct mock_image *m = image;
+
+	mock_rbd_lock_break(m, RBD_LOCK_MODE_EXCLUSIVE, m->client->address);
+	close(m->fd);
+	free(m);
+	return 0;
+}
+
+static struct stat stat_of(const struct mock_image *m)
+{
+	struct stat st;
+
+	if (fstat(m->fd, &st))
+		abort();
+	return st;
+}
+
+int mock_rbd_get_id(rbd_image_t image, char *id, size_t size)
+{
+	snprintf(id, size, "%" PRIx64, (uint64_t)stat_of(image).st_ino);
+	return 0;
+}
+
+int mock_rbd_get_size(rbd_image_t image, uint64_t *size)
+{
+	*size = (uint64_t)stat_of(image).st_size;
+	return 0;
+}
+
+int mock_rbd_get_features(rbd_image_t image, uint64_t *features)
+{
+	*features = RBD_FEATURE_EXCLUSIVE_LOCK;
+	return 0;
+}
+
+int mock_rbd_get_flags(rbd_image_t image, uint64_t *flags)
+{
+	*flags = 0;
+	return 0;
+}
+
+int mock_rbd_resize(rbd_image_t image, uint64_t size)
+{
+	return ftruncate(((struct mock_image *)image)->fd, (off_t)size) ? -errno : 0;
+}
+
+int mock_rbd_config_image_list(rbd_image_t image, rbd_config_option_t *list, int *n)
+{
+	*n = 0;
+	return 0;
+}
+
+void mock_rbd_config_image_list_cleanup(rbd_config_option_t *list, int n) {}
+
+int mock_rbd_update_watch(rbd_image_t image, uint64_t *handle, rbd_update_callback_t updated,
+			  void *arg)
+{
+	return 0;
+}
+
+int mock_rbd_update_unwatch(rbd_image_t image, uint64_t handle)
+{
+	return 0;
+}
+
+int mock_rbd_metadata_get(rbd_image_t image, const char *key, char *text, size_t *size)
+{
+	const struct mock_image *m = image;
+	char value[MOCK_VALUE];
+	const int n = store_get(m->client, m->name, key, value);
+
+	if (n < 0 || (size_t)n >= *size)
+		return n < 0 ? n : -ERANGE;
+	*size = (size_t)n + 1;
+	memcpy(text, value, *size);
+	return 0;
+}
+
+int mock_rbd_metadata_set(rbd_image_t image, const char *key, const char *text)
+{
+	const struct mock_image *m = image;
+	const int lock = store_lock(m->client);
+	const bool blocked = store_blocks(m->client);
+
+	if (!blocked)
+		store_set(m->client, m->name, key, text);
+	close(lock);
+	return blocked ? -ESHUTDOWN : 0;
+}
+
+int mock_rbd_diff_iterate2(rbd_image_t image, const char *snapshot, uint64_t off, uint64_t len,
+			   uint8_t parent, uint8_t whole,
+			   int (*found)(uint64_t, size_t, int, void *), void *arg)
+{
+	return found(off, len, 1, arg);
+}
+
+/* ---- the exclusive lock ---------------------------------------------------------------------- */
+
+int mock_rbd_is_exclusive_lock_owner(rbd_image_t image, int *is)
+{
+	const struct mock_image *m = image;
+	char owner[MOCK_VALUE];
+
+	store_get(m->client, m->name, "lock", owner);
+	*is = !strcmp(owner, m->client->address);
+	return 0;
+}
+
+int mock_rbd_lock_acquire(rbd_image_t image, rbd_lock_mode_t mode)
+{
+	const struct mock_image *m = image;
+	const int lock = store_lock(m->client);
+	char owner[MOCK_VALUE];
+	int err = 0;
+
+	if (store_blocks(m->client))
+		err = -ESHUTDOWN;
+	else if (store_get(m->client, m->name, "lock", owner) >= 0)
+		err = -EROFS;
+	else
+		store_set(m->client, m->name, "lock", m->client->address);
+	close(lock);
+	return err;
+}
+
+int mock_rbd_lock_break(rbd_image_t image, rbd_lock_mode_t mode, const char *address)
+{
+	const struct mock_image *m = image;
+	const int lock = store_lock(m->client);
+	char owner[MOCK_VALUE];
+	int err = store_get(m->client, m->name, "lock", owner);
+
+	if (err >= 0)
+		err = strcmp(owner, address) != 0 ? -EBUSY : 0;
+	if (!err)
+		store_set(m->client, m->name, "lock", NULL);
+	close(lock);
+	return err;
+}
+
+int mock_rbd_lock_get_owners(rbd_image_t image, rbd_lock_mode_t *mode, char **owners, size_t *n)
+{
+	const struct mock_image *m = image;
+	char owner[MOCK_VALUE];
+
+	store_log(m->client, "get_owners", m->name);
+	if (store_get(m->client, m->name, "lock", owner) < 0)
+		return -ENOENT;
+	*mode = RBD_LOCK_MODE_EXCLUSIVE;
+	owners[0] = strdup(owner);
+	*n = 1;
+	return 0;
+}
+
+void mock_rbd_lock_get_owners_cleanup(char **owners, size_t n)
+{
+	free(owners[0]);
+}
+
+int mock_rbd_watchers_list(rbd_image_t image, rbd_image_watcher_t *watchers, size_t *n)
+{
+	const struct mock_image *m = image;
+	char owner[MOCK_VALUE];
+
+	*n = store_get(m->client, m->name, "lock", owner) >= 0;
+	if (*n)
+		watchers[0] = (rbd_image_watcher_t){ .addr = strdup(owner) };
+	return 0;
+}
+
+void mock_rbd_watchers_list_cleanup(rbd_image_watcher_t *watchers, size_t n)
+{
+	if (n)
+		free(watchers[0].addr);
+}
+
+/* ---- I/O ------------------------------------------------------------------------------------- */
+
+struct request {
+	rbd_callback_t done;
+	void *arg;
+	struct mock_image *image;
+	char *in;	 /* of a read */
+	const char *out; /* of a write; without both, zeroes are written */
+	uint64_t off;
+	size_t len; /* 0: a flush */
+	ssize_t result;
+};
+
+static ssize_t request_run(const struct request *r)
+{
+	const struct mock_image *m = r->image;
+	char *zeroes = r->in || r->out ? NULL : mock_new(r->len + 1);
+	const int lock = store_lock(m->client);
+	ssize_t n;
+
+	if (store_blocks(m->client))
+		n = -ESHUTDOWN;
+	else if (r->in)
+		n = pread(m->fd, r->in, r->len, (off_t)r->off);
+	else
+		n = pwrite(m->fd, r->out ? r->out : zeroes, r->len, (off_t)r->off);
+	close(lock);
+	free(zeroes);
+	return n == -1 ? -EIO : n;
+}
+
+static void *request_main(void *arg)
+{
+	struct request *r = arg;
+
+	while (r->len && store_fault(r->image->client, "hang"))
+		usleep(10000);
+	r->result = request_run(r);
+	r->done(r, r->arg);
+	return NULL;
+}
+
+static int request_start(struct request *r, rbd_image_t image, uint64_t off, size_t len)
+{
+	r->image = image;
+	r->off = off;
+	r->len = len;
+	mock_thread(request_main, r);
+	return 0;
+}
+
+/* The daemon uses it only with a time-out. */
+ssize_t mock_rbd_read(rbd_image_t image, uint64_t off, size_t len, char *data)
+{
+	const struct request r = { .image = image, .in = data, .off = off, .len = len };
+
+	store_log(r.image->client, "read", r.image->name);
+	return store_fault(r.image->client, "hang") ? -ETIMEDOUT : request_run(&r);
+}
+
+int mock_rbd_aio_create_completion(void *arg, rbd_callback_t done, rbd_completion_t *c)
+{
+	struct request *r = mock_new(sizeof(*r));
+
+	r->done = done;
+	r->arg = arg;
+	*c = r;
+	return 0;
+}
+
+ssize_t mock_rbd_aio_get_return_value(rbd_completion_t c)
+{
+	return ((struct request *)c)->result;
+}
+
+void mock_rbd_aio_release(rbd_completion_t c)
+{
+	free(c);
+}
+
+int mock_rbd_aio_read(rbd_image_t image, uint64_t off, size_t len, char *data, rbd_completion_t c)
+{
+	((struct request *)c)->in = data;
+	return request_start(c, image, off, len);
+}
+
+int mock_rbd_aio_write(rbd_image_t image, uint64_t off, size_t len, const char *data,
+		       rbd_completion_t c)
+{
+	((struct request *)c)->out = data;
+	return request_start(c, image, off, len);
+}
+
+int mock_rbd_aio_flush(rbd_image_t image, rbd_completion_t c)
+{
+	return request_start(c, image, 0, 0);
+}
+
+int mock_rbd_aio_write_zeroes(rbd_image_t image, uint64_t off, size_t len, rbd_completion_t c,
+			      int zero_flags, int flags)
+{
+	return request_start(c, image, off, len);
+}

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The mock Ceph cluster (README.md): its clients, and the directory that has its data. Any thread.
+ * Functions abort if the directory cannot be written.
+ */
+#ifndef TESTS_MOCK_STORE_H
+#define TESTS_MOCK_STORE_H
+
+#include "backends/ceph.h"
+
+enum { MOCK_PATH = 512, MOCK_NAME = 256, MOCK_VALUE = 2048 };
+
+/* Stands for rados_t and rados_ioctx_t. */
+struct mock_client {
+	char conf[MOCK_NAME], dir[MOCK_NAME];
+	char address[32];
+};
+
+/* Keeps all other threads and processes out until the result is closed. */
+int store_lock(const struct mock_client *c);
+/* The path of an object or image (key NULL), or of one of its attributes. Returns `path`. */
+const char *store_path(char path[MOCK_PATH], const struct mock_client *c, const char *name,
+		       const char *key);
+/* Reads an attribute as a string. Returns its length, or -ENOENT and "". */
+int store_get(const struct mock_client *c, const char *name, const char *key,
+	      char value[MOCK_VALUE]);
+/* Replaces an attribute atomically; value NULL removes it. The caller has the lock. */
+void store_set(const struct mock_client *c, const char *name, const char *key, const char *value);
+/* Whether the file CONF.FAULT exists. */
+bool store_fault(const struct mock_client *c, const char *fault);
+/* Appends a line to CONF.calls. */
+void store_log(const struct mock_client *c, const char *call, const char *argument);
+/* Whether the client is on the blocklist. */
+bool store_blocks(const struct mock_client *c);
+/* Zeroed memory; never NULL. */
+void *mock_new(size_t size);
+/* Runs fn in a detached thread. */
+void mock_thread(void *(*fn)(void *arg), void *arg);
+
+/* mock_NAME() for each function of backends/ceph.h. */
+#define MOCK_DECLARE(result, name, args) result mock_##name args;
+CEPH_RADOS_FUNCTIONS(MOCK_DECLARE)
+CEPH_RBD_FUNCTIONS(MOCK_DECLARE)
+
+#endif

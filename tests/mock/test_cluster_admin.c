@@ -1,0 +1,362 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * What administrators see and change of the gateways' table. The test runs the rounds of gateway
+ * gw1 itself, and writes the lines of the others. Time passes only when the test says so.
+ */
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "target/cluster/keeper.h"
+#include "target/config/config.h"
+#include "tests/unit/unit.h"
+
+static char dir[128], conf[160], why[256];
+static uint64_t now_ms = 1000000;
+static unsigned pauses;
+static void (*in_pause)(void); /* what other gateways do while a command waits */
+
+int __wrap_clock_gettime(clockid_t id, struct timespec *ts);
+int __wrap_clock_gettime(clockid_t id, struct timespec *ts)
+{
+	*ts = (struct timespec){ (time_t)(now_ms / 1000), (long)(now_ms % 1000) * 1000000 };
+	return 0;
+}
+
+static void round_after(unsigned ms)
+{
+	now_ms += ms;
+	CU_ASSERT_EQUAL(keeper_round(), 0);
+}
+
+/* NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name) */
+int usleep(useconds_t us)
+{
+	pauses++;
+	if (in_pause)
+		in_pause();
+	round_after(0);
+	return 0;
+}
+
+/* ---- the table ------------------------------------------------------------------------------- */
+
+static void row_find(void *arg, const char *key, const char *text)
+{
+	struct row *row = arg;
+
+	if (!strcmp(key, row->key))
+		snprintf(row->text, sizeof(row->text), "%s", text);
+}
+
+/* The line as it is in Ceph; "": there is none. Valid until the next call. */
+static const char *line(const char *key)
+{
+	static struct row row;
+
+	snprintf(row.key, sizeof(row.key), "%s", key);
+	row.text[0] = '\0';
+	CU_ASSERT_EQUAL(client_read(row_find, &row), 0);
+	return row.text;
+}
+
+static void line_set(const char *key, const char *text)
+{
+	CU_ASSERT_EQUAL(client_swap(key, line(key), text, NULL), 0);
+}
+
+/* Gateway gwN has the id N and the portal group N. */
+static void heartbeat(unsigned n, bool away)
+{
+	static uint64_t beat;
+	const struct gateway g = {
+		.id = n, .beat = ++beat, .away = away, .groups = { (uint16_t)n }, .ngroups = 1
+	};
+	char key[TABLE_KEY_MAX], text[TABLE_TEXT_MAX];
+
+	snprintf(key, sizeof(key), TABLE_GATEWAY "gw%u", n);
+	gateway_text(&g, text);
+	line_set(key, text);
+}
+
+/* LUNs are t/a, t/b and so on. */
+static const char *key_of(char lun)
+{
+	static char key[TABLE_KEY_MAX];
+
+	seat_key((const uint8_t[16]){ (uint8_t)lun }, key);
+	return key;
+}
+
+/* owner and to are numbers of gateways, or 0; `able` has one digit for each. */
+static void seat_set(char lun, unsigned owner, unsigned to, const char *able)
+{
+	struct seat s = { .epoch = 5, .id = owner, .size = 1 << 20 };
+	char text[TABLE_TEXT_MAX];
+
+	snprintf(s.lun, sizeof(s.lun), "t/%c", lun);
+	if (owner)
+		snprintf(s.gateway, sizeof(s.gateway), "gw%u", owner);
+	if (to)
+		snprintf(s.to, sizeof(s.to), "gw%u", to);
+	for (; *able; able++)
+		seat_set_able(&s, (const char[]){ 'g', 'w', *able, 0 }, true);
+	seat_text(&s, text);
+	line_set(key_of(lun), text);
+}
+
+static bool goes_to(char lun, const char *gateway)
+{
+	struct seat s;
+
+	return seat_parse(line(key_of(lun)), &s) && !strcmp(s.to, gateway);
+}
+
+/* gw1 has this LUN in its configuration. */
+static struct share *configure(char lun, uint32_t block_size)
+{
+	static char pool[] = "rbd", image[] = "image";
+	const struct config_lun l = { .pool = pool, .image = image, .block_size = block_size };
+	const char name[] = { 't', '/', lun, 0 };
+	struct share *s = share_get((const uint8_t[16]){ (uint8_t)lun }, name, NULL);
+	struct share_view view;
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(s);
+	share_enter(s, &l, &view, why, sizeof(why));
+	return s;
+}
+
+/* gw1, gw2 and gw3 are alive, and gw4 is dead. There is no LUN. */
+static void begin(void)
+{
+	while (keeper.shares) {
+		struct share *next = keeper.shares->next;
+
+		free(keeper.shares);
+		keeper.shares = next;
+	}
+	keeper.self.away = false;
+	round_after(0);
+	for (const char *lun = "abc"; *lun; lun++)
+		client_remove(key_of(*lun), line(key_of(*lun)));
+	heartbeat(4, false);
+	for (unsigned ms = 0; ms <= DEAD_MS + BEAT_MS; ms += BEAT_MS) {
+		heartbeat(2, false);
+		heartbeat(3, false);
+		round_after(BEAT_MS);
+	}
+	pauses = 0;
+	in_pause = NULL;
+}
+
+static int move(const char *lun, const char *gateway)
+{
+	return cluster_move(lun, gateway, why, sizeof(why));
+}
+
+/* ---- tests ----------------------------------------------------------------------------------- */
+
+static void test_move_names_one_lun(void)
+{
+	begin();
+	seat_set('a', 2, 0, "23");
+	seat_set('b', 2, 0, "23");
+	round_after(0);
+	CU_ASSERT_EQUAL(move("c", "gw3"), -ENOENT);
+	CU_ASSERT_EQUAL(move("other/a", "gw3"), -ENOENT);
+	CU_ASSERT_EQUAL(move("b", "gw2"), 0);
+	CU_ASSERT(goes_to('a', "") && goes_to('b', ""));
+	CU_ASSERT_EQUAL(move("b", "gw3"), 0);
+	CU_ASSERT(goes_to('a', "") && goes_to('b', "gw3"));
+	CU_ASSERT_EQUAL(move("t/a", "gw3"), 0);
+	CU_ASSERT(goes_to('a', "gw3"));
+	CU_ASSERT_EQUAL(pauses, 0);
+}
+
+static void test_move_to_unfit_gateway(void)
+{
+	begin();
+	seat_set('a', 2, 0, "234");
+	heartbeat(3, true);
+	round_after(0);
+	CU_ASSERT(move("a", "gw4") == -EHOSTDOWN && strstr(why, "is dead"));
+	CU_ASSERT(move("a", "gw3") == -EHOSTDOWN && strstr(why, "maintenance"));
+	CU_ASSERT_EQUAL(pauses, 0);
+	CU_ASSERT(move("a", "gw1") == -ENODEV && strstr(why, "does not have the LUN"));
+	CU_ASSERT(move("a", "gw9") == -ENODEV && strstr(why, "no gateway gw9"));
+	CU_ASSERT(goes_to('a', ""));
+}
+
+/* The table has changed since this gateway read it. */
+static void test_move_after_change(void)
+{
+	begin();
+	seat_set('a', 2, 0, "23");
+	seat_set('b', 2, 0, "2");
+	round_after(0);
+	seat_set('a', 2, 0, "234");
+	CU_ASSERT(!move("a", "gw3") && goes_to('a', "gw3"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(line(key_of('a')), "gw4"));
+	seat_set('b', 2, 0, "23");
+	CU_ASSERT(!move("b", "gw3") && goes_to('b', "gw3"));
+}
+
+static void a_is_closed(void)
+{
+	if (pauses == 3)
+		seat_set('a', 0, 0, "");
+}
+
+static void test_forget(void)
+{
+	begin();
+	seat_set('a', 2, 0, "2");
+	seat_set('b', 4, 0, "34");
+	round_after(0);
+	CU_ASSERT_EQUAL(cluster_forget("gw9", why, sizeof(why)), -ENOENT);
+	CU_ASSERT_EQUAL(cluster_forget("gw2", why, sizeof(why)), -EBUSY);
+	CU_ASSERT_EQUAL(cluster_forget("a", why, sizeof(why)), -EBUSY);
+	CU_ASSERT_EQUAL(cluster_forget("b", why, sizeof(why)), -EBUSY);
+	CU_ASSERT_EQUAL(cluster_redefine("a", why, sizeof(why)), -EBUSY);
+	CU_ASSERT(*line("gw.gw2") && *line(key_of('a')) && *line(key_of('b')));
+	CU_ASSERT(!cluster_forget("gw4", why, sizeof(why)) && !*line("gw.gw4"));
+	pauses = 0;
+	in_pause = a_is_closed;
+	CU_ASSERT(!cluster_forget("a", why, sizeof(why)) && !*line(key_of('a')));
+	CU_ASSERT(*line(key_of('b')));
+}
+
+static void test_maintenance(void)
+{
+	begin();
+	seat_set('a', 1, 0, "1");
+	configure('a', 512);
+	round_after(0);
+	CU_ASSERT(cluster_away(true, why, sizeof(why)) == -EHOSTDOWN && strstr(why, "t/a"));
+	CU_ASSERT(!keeper.self.away);
+	seat_set('a', 1, 0, "12");
+	round_after(0);
+	CU_ASSERT_EQUAL(cluster_away(true, why, sizeof(why)), 0);
+	round_after(0);
+	CU_ASSERT(strstr(line("gw.gw1"), " away ") && goes_to('a', "gw2"));
+	/* It can always be ended. */
+	heartbeat(2, true);
+	heartbeat(3, true);
+	round_after(0);
+	CU_ASSERT_EQUAL(cluster_away(false, why, sizeof(why)), 0);
+	CU_ASSERT(cluster_away(true, why, sizeof(why)) && strstr(why, "no other gateway"));
+}
+
+/* A gateway that stops waits for its own LUNs, and for those that nobody has taken yet. */
+static void test_leave(void)
+{
+	begin();
+	seat_set('a', 2, 3, "123");
+	seat_set('b', 1, 0, "1");
+	configure('a', 512);
+	configure('b', 512);
+	round_after(0);
+	CU_ASSERT_EQUAL(cluster_leave(), 0);
+	seat_set('b', 1, 0, "12");
+	round_after(0);
+	CU_ASSERT_EQUAL(cluster_leave(), 1);
+	seat_set('b', 0, 2, "12");
+	round_after(0);
+	CU_ASSERT_EQUAL(cluster_leave(), 1);
+	seat_set('b', 2, 2, "12");
+	round_after(0);
+	CU_ASSERT_EQUAL(cluster_leave(), 0);
+}
+
+static void age_take(void *arg, const struct seat *s, const struct seat_age *age)
+{
+	*(struct seat_age *)arg = *age;
+}
+
+static bool ages_are(uint64_t unchanged, uint64_t unserved)
+{
+	struct seat_age age = { UINT64_MAX, UINT64_MAX };
+
+	cluster_seats(age_take, &age);
+	return age.line == unchanged && age.shut == unserved;
+}
+
+/* For how long nobody has served a LUN, also while it goes from one gateway to the next. */
+static void test_ages(void)
+{
+	begin();
+	seat_set('a', 2, 0, "23");
+	round_after(0);
+	round_after(100);
+	CU_ASSERT(ages_are(100, 0));
+	seat_set('a', 0, 3, "23");
+	round_after(100);
+	CU_ASSERT(ages_are(0, 0));
+	round_after(100);
+	CU_ASSERT(ages_are(100, 100));
+	seat_set('a', 3, 3, "23");
+	round_after(100);
+	CU_ASSERT(ages_are(0, 200));
+	seat_set('a', 3, 0, "23");
+	round_after(100);
+	CU_ASSERT(ages_are(0, 0));
+}
+
+static void test_status_of_other_keys(void)
+{
+	struct cluster_status status;
+	char key[TABLE_KEY_MAX];
+
+	begin();
+	for (unsigned n = 1; n <= 2; n++) {
+		const char lun = "ab"[n - 1];
+
+		traits_key((const uint8_t[16]){ (uint8_t)lun }, key);
+		line_set(key, "1 block_size=512");
+		seat_set(lun, 2, 0, "2");
+		configure(lun, 4096);
+		round_after(1);
+		cluster_status(&status);
+		CU_ASSERT_EQUAL(status.nunlike, n);
+		CU_ASSERT(!strncmp(status.unlike, "t/", 2) && strstr(status.unlike, "block_size"));
+	}
+}
+
+int main(void)
+{
+	static const struct unit_test tests[] = {
+		UNIT(test_move_names_one_lun),
+		UNIT(test_move_to_unfit_gateway),
+		UNIT(test_move_after_change),
+		UNIT(test_forget),
+		UNIT(test_maintenance),
+		UNIT(test_leave),
+		UNIT(test_ages),
+		UNIT(test_status_of_other_keys),
+	};
+	static const struct cluster_hooks hooks;
+	static char name[] = "hv", gateway[] = "gw1";
+	static struct config cfg = {
+		.cluster = { .name = name, .gateway = gateway, .ceph_conf = conf, .pool = name }
+	};
+	const char *tmp = getenv("TMPDIR");
+	char command[sizeof(dir) + 16];
+	FILE *f;
+	int failed;
+
+	snprintf(dir, sizeof(dir), "%s/hf-ceph.XXXXXX", tmp ? tmp : "/tmp");
+	snprintf(conf, sizeof(conf), "%s/ceph.conf", mkdtemp(dir) ? dir : "/nonexistent");
+	f = fopen(conf, "we");
+	if (!f || fclose(f) || client_connect(&cfg, 1, why, sizeof(why)))
+		abort();
+	client.look = keeper_look_now;
+	keeper.on = true;
+	keeper.cfg = &cfg;
+	keeper.hooks = &hooks;
+	keeper.self = (struct gateway){ .name = "gw1", .id = 1, .groups = { 1 }, .ngroups = 1 };
+	keeper.rules = (struct rules){ .me = "gw1", .id = 1, .started = now_ms };
+	failed = unit_run("cluster admin", tests, sizeof(tests) / sizeof(tests[0]));
+	client_close();
+	snprintf(command, sizeof(command), "rm -r '%s'", dir);
+	return system(command) || failed;
+}
