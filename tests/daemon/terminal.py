@@ -4,7 +4,8 @@
 
     terminal.py LINES COLUMNS KEYS COMMAND...
 
-When the command has written a line, it types KEYS, if there are any.
+When the command has written "q ends", the last line of a screen of `holdfast top`, it types
+KEYS, if there are any.
 Its exit status is that of the command, or 99 if the command left the terminal in another mode than
 it found it.
 """
@@ -33,7 +34,7 @@ def main():
             out += os.read(ours, 65536)
         elif ended:
             break
-        if keys and b"\n" in out:
+        if keys and b"q ends" in out:
             os.write(ours, keys)
             keys = b""
     after = termios.tcgetattr(theirs)
