@@ -6,45 +6,64 @@
  * Its configuration needs "poll_us: 0": polling would go on for a very long time.
  */
 #include <pthread.h>
-#include <signal.h>
 #include <stdlib.h>
 
 #include "tests/unit/clock.h"
 
 static int test_fd;
+static pthread_mutex_t in_use = PTHREAD_MUTEX_INITIALIZER; /* the reactors, by clock_main() */
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): names of ld --wrap */
+int __real_reactors_start(const struct reactor_options *o);
+int __wrap_reactors_start(const struct reactor_options *o);
+void __real_reactors_stop(void);
+void __wrap_reactors_stop(void);
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
 static void *clock_main(void *arg)
 {
 	uint32_t ms;
 
 	while (read(test_fd, &ms, sizeof(ms)) == sizeof(ms)) {
+		pthread_mutex_lock(&in_use);
 		clock_advance(ms);
 		/* Timers send messages to a LU's home, which answers them and starts work. */
 		clock_advance(0);
 		clock_advance(0);
 		while (works_pending())
 			usleep(100);
+		pthread_mutex_unlock(&in_use);
 		if (write(test_fd, &ms, sizeof(ms)) != sizeof(ms))
 			break;
 	}
 	return NULL;
 }
 
-__attribute__((constructor)) static void clock_start(void)
+__attribute__((constructor)) static void clock_init(void)
 {
 	const char *fd = getenv("HF_CLOCK_FD");
-	sigset_t all, old;
-	pthread_t thread;
 
 	if (!fd)
 		abort();
 	test_fd = (int)strtol(fd, NULL, 10);
 	clock_stop();
 	clock_step = 1; /* net/send.c tells turns apart by their time */
-	/* Signals are for the daemon's main thread. */
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &old);
-	if (pthread_create(&thread, NULL, clock_main, NULL) || pthread_detach(thread))
+}
+
+/* The new thread inherits that the daemon's signals are blocked. */
+int __wrap_reactors_start(const struct reactor_options *o)
+{
+	int err = __real_reactors_start(o);
+	pthread_t thread;
+
+	if (!err && (pthread_create(&thread, NULL, clock_main, NULL) || pthread_detach(thread)))
 		abort();
-	pthread_sigmask(SIG_SETMASK, &old, NULL);
+	return err;
+}
+
+void __wrap_reactors_stop(void)
+{
+	pthread_mutex_lock(&in_use);
+	__real_reactors_stop();
+	pthread_mutex_unlock(&in_use);
 }

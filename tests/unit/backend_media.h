@@ -6,13 +6,16 @@
 #ifndef TESTS_BACKEND_MEDIA_H
 #define TESTS_BACKEND_MEDIA_H
 
+#include <fcntl.h>
 #include <ftw.h>
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/vfs.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -138,6 +141,33 @@ static inline void media_remove(void)
 		 strrchr(media_top, '/') + 1);
 	if (system(cmd))
 		fprintf(stderr, "left behind: %s\n", media_top);
+}
+
+/* Maps the first len bytes of a file or device, without reading ahead. The caller unmaps them. */
+static inline void *medium_map(const char *path, size_t len)
+{
+	int fd = open(path, O_RDONLY);
+	void *map = mmap(NULL, len, PROT_READ, MAP_SHARED, fd, 0);
+
+	if (map == MAP_FAILED || madvise(map, len, MADV_RANDOM)) {
+		perror(path);
+		abort();
+	}
+	close(fd);
+	return map;
+}
+
+/* The same, and keeps them in the page cache: some kernels drop pages although memory is free. */
+static inline void *medium_lock(const char *path, size_t len)
+{
+	void *map = medium_map(path, len);
+
+	/* The system call, because sanitizers make mlock() do nothing. */
+	if (syscall(SYS_mlock, map, len)) {
+		perror("mlock");
+		abort();
+	}
+	return map;
 }
 
 static inline const struct medium *media_find(const char *name)

@@ -9,7 +9,6 @@
 #include <liburing.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
-#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -137,44 +136,57 @@ static void cache_partly(const char *path)
 	close(fd);
 }
 
-/* Maps the file and locks its pages, so that the kernel cannot drop them from the cache. */
-static void *cache_lock(const char *path)
+/* Bytes of the file that are in the cache. */
+static int64_t cache_bytes(const char *path, size_t size)
 {
-	int fd = open(path, O_RDONLY);
-	void *map = mmap(NULL, SIZE, PROT_READ, MAP_SHARED, fd, 0);
+	const size_t page = (size_t)sysconf(_SC_PAGESIZE);
+	unsigned char *there = suite_buf(size / page);
+	void *map = medium_map(path, size);
+	size_t n = 0;
 
-	/* The system call, because sanitizers make mlock() do nothing. */
-	if (map == MAP_FAILED || madvise(map, SIZE, MADV_RANDOM) || syscall(SYS_mlock, map, SIZE)) {
-		perror(path);
+	if (mincore(map, size, there))
 		abort();
-	}
-	close(fd);
-	return map;
+	for (size_t i = 0; i < size / page; i++)
+		n += there[i] & 1;
+	munmap(map, size);
+	free(there);
+	return (int64_t)(n * page);
 }
 
 static void store_read(struct backend *be, const char *path)
 {
+	const size_t size = backend_caps(be)->size; /* a device has more than SIZE to read ahead */
 	uint64_t reactors, all;
+	int64_t cached, dropped;
 	void *locked;
 
 	cache_partly(path);
-	reactors = read_by_reactors();
 	all = read_bytes("/proc/self/io");
+	cached = cache_bytes(path, size);
+	reactors = read_by_reactors();
 	read_many(be, 1000, 0, 4096, true);
 	read_many(be, 200, 0, 65536, false);
 	read_many(be, 100, 13 * MIB, 4096, false);
 	read_many(be, 40, 0, MIB, true);
 	read_many(be, 1000, 0, 4096, true);
-	CU_ASSERT(read_bytes("/proc/self/io") - all >= SIZE / 2);
-	CU_ASSERT_EQUAL(read_by_reactors() - reactors, 0);
+	reactors = read_by_reactors() - reactors;
+	cached = cache_bytes(path, size) - cached;
+	all = read_bytes("/proc/self/io") - all;
+	CU_ASSERT(all >= SIZE / 2);
+	/*
+	 * The kernel may drop a page after a reactor has found it in the cache. Only then may the
+	 * reactor cause a read (file_cache.c). What was read and did not add to the cache was dropped.
+	 */
+	dropped = (int64_t)all - cached;
+	CU_ASSERT(!reactors || (int64_t)reactors <= dropped);
 	/* All there. */
 	read_many(be, SIZE / MIB, 0, MIB, false);
-	locked = cache_lock(path);
+	locked = medium_lock(path, size);
 	atomic_store(&worker_reads, 0);
 	read_many(be, 1000, 0, 4096, true);
 	read_many(be, SIZE / MIB, 0, MIB, false);
 	CU_ASSERT_EQUAL(atomic_load(&worker_reads), 0);
-	munmap(locked, SIZE);
+	munmap(locked, size);
 }
 
 static void medium_run(const struct medium *m)

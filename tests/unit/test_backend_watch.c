@@ -183,14 +183,17 @@ static void test_recover_shows_the_medium(void)
 	enum { N = 40 };
 	struct backend *be;
 	unsigned there;
+	void *locked;
 
 	if (m->why[0])
 		SUITE_SKIP(m->why);
 	be = store(m->path, true);
+	locked = medium_lock(m->path, N * MIB);
 	for (unsigned i = 0; i < N; i++)
 		CU_ASSERT_EQUAL(suite_io(be, IO_WRITE, (uint64_t)i * MIB, MIB, buf), 0);
 	CU_ASSERT(suite_io(be, IO_FLUSH, 0, 0, NULL) < 0);
 	CU_ASSERT_EQUAL(kept(be, N), N);
+	munmap(locked, N * MIB);
 	backend_clear_error(be);
 	/* That waits only two seconds for the file's thread. A flush comes after its work. */
 	CU_ASSERT_EQUAL(suite_io(be, IO_FLUSH, 0, 0, NULL), 0);
