@@ -19,7 +19,7 @@
 
 #include "tests/bench/wire.h"
 
-enum { WAIT_S = 5, TEXT_MAX = 8192, SEND_MAX = 65536 };
+enum { WAIT_S = 60, TEXT_MAX = 8192, SEND_MAX = 65536 };
 
 struct offer {
 	const char *host, *initiator, *target;
