@@ -34,6 +34,7 @@ class Results:
     jobs: dict[str, JobRecord] = field(default_factory=dict)
     caught: dict[str, str] = field(default_factory=dict)  # by which job, and how
     tried: list[str] = field(default_factory=list)        # mutants that were on and infected in a run that passed
+    slow: list[str] = field(default_factory=list)         # mutants that have delayed a job; they run last, and alone
     cpu: float = 0
 
     @staticmethod
@@ -75,7 +76,9 @@ class Search:
         try:
             each(self.baseline, self.jobs)
             each(self.single, self.results.names)
-            each(lambda job: self.group(job, self.results.pending(job.name)), sorted(self.jobs, key=self.cost))
+            by_cost = sorted(self.jobs, key=self.cost)
+            each(lambda job: self.group(job, self.results.names), by_cost)
+            each(lambda pair: self.group(pair[0], [pair[1]]), [(job, name) for job in by_cost for name in self.results.slow])
         finally:
             self.results.save(self.path)
 
@@ -122,7 +125,7 @@ class Search:
 
     def group(self, job: Any, names: list[str]) -> None:
         """Runs the mutants together. If the job fails, finds those that make it fail alone."""
-        names = [name for name in self.results.pending(job.name) if name in names]
+        names = [name for name in self.results.pending(job.name) if name in names and (len(names) == 1 or name not in self.results.slow)]
         if not names:
             return
         outcome = self.trial(job, names, self.limits(job))
@@ -155,6 +158,7 @@ class Search:
         """A failure counts if the mutant was infected, it repeats, and the job passes without the mutant."""
         record = self.results.jobs[job.name]
         failures = 1
+        delayed = outcome.timed_out
         while outcome.failure and name in outcome.infected:
             if name in self.results.caught:
                 return
@@ -167,7 +171,11 @@ class Search:
                 return
             outcome = self.trial(job, [name], self.limits(job, 2))
             failures += 1
-        record.unsteady = True
+        if delayed and not outcome.failure:
+            with self.lock:
+                self.results.slow += [] if name in self.results.slow else [name]
+        else:
+            record.unsteady = True
         self.note_passed(job, [name], [])
 
     def works(self, job: Any) -> bool:
