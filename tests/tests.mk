@@ -57,7 +57,7 @@ $(DAEMON_BIN): $(B)/%: $(B)/obj/%.o $(call obj,$(DAEMON_LIB))
 	@echo "  LD      $@"
 	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ -lcunit -lisal -ljansson
 
-$(addprefix $(B)/tests/daemon/test_,reload_guards readonly_host): $(call obj,$(PR_LIB))
+$(addprefix $(B)/tests/daemon/test_,reload_guards readonly_host reports session_share): $(call obj,$(PR_LIB))
 
 $(PR_BIN): $(B)/%: $(B)/obj/%.o $(call obj,$(DAEMON_LIB) $(PR_LIB))
 	@mkdir -p $(@D)

@@ -9,11 +9,12 @@
 
 #include "target/cluster/keeper.h"
 #include "target/config/config.h"
+#include "target/live/gateways.h"
 #include "tests/unit/unit.h"
 
 static char dir[128], conf[160], why[256];
 static uint64_t now_ms = 1000000;
-static unsigned pauses;
+static unsigned pauses, paused_ms;
 static void (*in_pause)(void); /* what other gateways do while a command waits */
 
 int __wrap_clock_gettime(clockid_t id, struct timespec *ts);
@@ -33,6 +34,7 @@ static void round_after(unsigned ms)
 int usleep(useconds_t us)
 {
 	pauses++;
+	paused_ms += us / 1000;
 	if (in_pause)
 		in_pause();
 	round_after(0);
@@ -145,7 +147,7 @@ static void begin(void)
 		heartbeat(3, false);
 		round_after(BEAT_MS);
 	}
-	pauses = 0;
+	pauses = paused_ms = 0;
 	in_pause = NULL;
 }
 
@@ -268,6 +270,28 @@ static void test_leave(void)
 	CU_ASSERT_EQUAL(cluster_leave(), 0);
 }
 
+static void a_is_taken(void)
+{
+	if (pauses == 3) {
+		seat_set('a', 2, 2, "12");
+		paused_ms = 0;
+	}
+}
+
+/* Hosts stay logged in while the next owner opens the LUN. Without LUNs nobody waits for that. */
+static void test_stop_waits_for_next_owner(void)
+{
+	begin();
+	gateways_leave();
+	CU_ASSERT_EQUAL(pauses, 0);
+	seat_set('a', 1, 0, "12");
+	configure('a', 512);
+	round_after(0);
+	in_pause = a_is_taken;
+	gateways_leave();
+	CU_ASSERT(pauses > 3 && paused_ms >= 300);
+}
+
 static void age_take(void *arg, const struct seat *s, const struct seat_age *age)
 {
 	*(struct seat_age *)arg = *age;
@@ -331,6 +355,7 @@ int main(void)
 		UNIT(test_forget),
 		UNIT(test_maintenance),
 		UNIT(test_leave),
+		UNIT(test_stop_waits_for_next_owner),
 		UNIT(test_ages),
 		UNIT(test_status_of_other_keys),
 	};
