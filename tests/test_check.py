@@ -102,11 +102,19 @@ class Table(unittest.TestCase):
     def test_no_test_is_left_out(self):
         commands = " ".join(job.command for job in check.read_jobs() if job.shards)
         scripts = [*check.TOP.glob("tests/**/run.sh"), *check.TOP.glob("tests/daemon/*.sh"), *check.TOP.glob("tests/pr/*.c")]
-        libraries = ("tests/daemon/cli_lib.sh", "tests/pr/prcmd")
+        libraries = ("tests/daemon/cli_lib.sh", "tests/daemon/local_lib.sh", "tests/pr/prcmd", "tests/pr/daemon_clock",
+                     "tests/conformance/sg_persist/run.sh")
         names = [str(path.relative_to(check.TOP)).removesuffix(".c") for path in scripts]
         self.assertEqual([name for name in names if name not in commands and name not in libraries], [])
         scenarios = [path.stem for path in check.TOP.glob("tests/cluster/*.sh") if os.access(path, os.X_OK) and path.stem != "run"]
         self.assertEqual(set(scenarios), set(re.findall(r"ONLY=(\S+) tests/cluster/run.sh", commands)))
+
+    def test_each_unit_test_with_threads_runs_under_tsan(self):
+        programs = [job.name for job in check.read_jobs() if job.name.startswith("unit/")]
+        build = check.TOP / os.environ.get("B", "build")
+        threaded = [name for name in programs if b"pthread_create" in (build / "tests" / name.replace("/", "/test_")).read_bytes()]
+        self.assertIn("unit/mailbox", threaded)
+        self.assertEqual({"tsan/" + name for name in threaded} - {job.name for job in check.read_jobs()}, set())
 
 
 if __name__ == "__main__":
