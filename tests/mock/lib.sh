@@ -55,7 +55,11 @@ lun_is() { on "$1" --json lun list && json ".luns[0].state == \"$2\""; }
 cluster_is() { on "$1" --json cluster status && json "$2"; }
 has_ended() { ! kill -0 "${gateways[$1]}" 2> /dev/null; }
 # awaits N COMMAND...: as soon(), but fails at once if gateway N has ended.
-awaits() { soon either "$@" && ! has_ended "$1"; }
+awaits() {
+	soon either "$@" && ! has_ended "$1" && return
+	tail -n 20 "${D}/log.$1" > "${err}"
+	return 1
+}
 either() { has_ended "$1" || "${@:2}"; }
 # becomes N STATE: waits until gateway N listens, and its LUN has that state.
 becomes() { gateway_logs "$1" state=ready && awaits "$1" lun_is "$@"; }

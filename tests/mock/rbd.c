@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,6 +19,7 @@ struct mock_image {
 	struct mock_client *client;
 	char name[MOCK_NAME];
 	int fd;
+	atomic_uint pending; /* requests, for which rbd_close() waits */
 };
 
 /* ---- images ---------------------------------------------------------------------------------- */
@@ -65,6 +67,8 @@ int mock_rbd_close(rbd_image_t image)
 {
 	struct mock_image *m = image;
 
+	while (m->pending)
+		usleep(1000);
 	mock_rbd_lock_break(m, RBD_LOCK_MODE_EXCLUSIVE, m->client->address);
 	close(m->fd);
 	free(m);
@@ -278,6 +282,7 @@ static void *request_main(void *arg)
 	while (r->len && store_fault(r->image->client, "hang"))
 		usleep(10000);
 	r->result = request_run(r);
+	r->image->pending--;
 	r->done(r, r->arg);
 	return NULL;
 }
@@ -287,6 +292,7 @@ static int request_start(struct request *r, rbd_image_t image, uint64_t off, siz
 	r->image = image;
 	r->off = off;
 	r->len = len;
+	r->image->pending++;
 	mock_thread(request_main, r);
 	return 0;
 }
