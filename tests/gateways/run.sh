@@ -17,10 +17,9 @@ only=${only/faults/kills stop move all three unseen deaf quiet partly}
 
 gw_start 1
 gw_start 2
-ok "two gateways serve the disks" soon joined 1
-ok "and both say so" soon joined 2
-[[ $only != *wire* ]] || . tests/gateways/wire.sh
-reserve_kept
+ok "two gateways serve the disks, and both say so" all_joined 1 2
+[ $failed != 0 ] || [[ $only != *wire* ]] || . tests/gateways/wire.sh
+[ $failed != 0 ] || reserve_kept
 only=${only/wire/}
 for part in ${only//,/ }; do
 	# Each part needs the state that the one before leaves, and would only run into the guards against hangs.

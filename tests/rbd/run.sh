@@ -243,9 +243,10 @@ kill -STOP "$osd_pid"
 since=$(now_ms)
 kill "$daemon"
 ended() { ! kill -0 "$daemon" 2> /dev/null; }
-ok "it ends although the cluster hangs" soon ended
+ok "it ends although the cluster hangs" soon ended || kill -9 "$daemon"
 figure "RBD: stop beside a hung cluster" $(($(now_ms) - since)) ms max 13000
-finish KILL 2> /dev/null
+wait "$daemon"
+daemon=''
 kill -CONT "$osd_pid"
 sed "s/^mon_host.*/mon_host = v2:127.0.0.1:${ports[1]}/" "$ceph_conf" > "$D/nomon.conf"
 sed -i "s|ceph_conf: $ceph_conf, image: absent|ceph_conf: $D/nomon.conf, image: absent|" "$D/a.yaml"
