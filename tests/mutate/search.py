@@ -15,7 +15,7 @@ from trial import Limits, Outcome, Trials
 
 BASELINE = Limits(wall=1800, cpu=1800, stop_at_failure=False)
 SINGLE_JOBS = 3         # a mutant runs alone against at most so many jobs,
-SINGLE_CPU_SECONDS = 3  # which together cost no more than this
+SINGLE_CPU_SECONDS = 3  # which together cost no more than this, unless only one job infects it
 CONTROL_SECONDS = 300   # for so long a pass of a job shows that it works
 
 
@@ -118,9 +118,10 @@ class Search:
             return self.cost(job) * math.sqrt(len(self.results.jobs[job.name].baseline.infected)) / (8 if related else 1)
 
         budget: float = SINGLE_CPU_SECONDS
-        for job in sorted((job for job in self.jobs if name in self.results.jobs[job.name].baseline.infected), key=rank)[:SINGLE_JOBS]:
+        infecting = [job for job in self.jobs if name in self.results.jobs[job.name].baseline.infected]
+        for job in sorted(infecting, key=rank)[:SINGLE_JOBS]:
             budget -= self.cost(job)
-            if budget >= 0:
+            if budget >= 0 or len(infecting) == 1:
                 self.group(job, [name])
 
     def group(self, job: Any, names: list[str]) -> None:
