@@ -2,12 +2,12 @@
 #include "tests/mock/alloc.h"
 
 #include <errno.h>
+#include <execinfo.h>
 #include <fcntl.h>
 #include <pthread.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/auxv.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -30,18 +30,42 @@ __attribute__((constructor)) static void faults_map(void)
 	close(fd);
 }
 
+/* 0 for addresses in libraries, which differ from run to run. */
+static uintptr_t offset_of(const void *address)
+{
+	extern const char __executable_start[], etext[];
+	const uintptr_t offset = (uintptr_t)address - (uintptr_t)__executable_start;
+
+	return offset < (uintptr_t)etext - (uintptr_t)__executable_start ? offset : 0;
+}
+
+static struct alloc_site site_of(const void *call)
+{
+	enum { FRAMES = 8 };
+	struct alloc_site site = { .call = offset_of(call) };
+	void *frames[FRAMES];
+	const int n = backtrace(frames, FRAMES);
+
+	for (int i = 0; i + 1 < n && !site.outer; i++)
+		if (frames[i] == call)
+			site.outer = offset_of(frames[i + 1]);
+	return site;
+}
+
 static bool site_fails(const void *call)
 {
 	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-	const uintptr_t site = (uintptr_t)call - getauxval(AT_PHDR);
+	struct alloc_site site;
 	bool fails;
 
 	if (!faults || !faults->armed)
 		return false;
+	site = site_of(call);
 	pthread_mutex_lock(&lock);
 	fails = faults->armed && faults->nfailed < ALLOC_SITES;
 	for (unsigned i = 0; i < faults->nfailed && fails; i++)
-		fails = faults->failed[i] != site;
+		fails = faults->failed[i].call != site.call ||
+			faults->failed[i].outer != site.outer;
 	if (fails) {
 		faults->failed[faults->nfailed] = site;
 		faults->nfailed++;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Allocations that fail. The daemon maps this structure from the file $MOCK_ALLOC; without that
- * variable none fails. A site is a call of an allocation function.
+ * variable none fails. A site is a call of an allocation function, together with the call of
+ * the function that contains it.
  */
 #ifndef TESTS_MOCK_ALLOC_H
 #define TESTS_MOCK_ALLOC_H
@@ -19,7 +20,9 @@ struct alloc_faults {
 	/* The next allocation at a site that has not failed yet fails, and clears this. */
 	atomic_bool armed;
 	atomic_uint nfailed;
-	uintptr_t failed[ALLOC_SITES]; /* return addresses, counted from the program headers */
+	struct alloc_site {
+		uintptr_t call, outer; /* return addresses, counted from the start of the program */
+	} failed[ALLOC_SITES];
 };
 
 /* The Makefile renames calls in the daemon's object files to these. */

@@ -221,7 +221,7 @@ static void each_site(void)
 		if (!good) {
 			printf("    wait status %#x after a failure at %#lx; the log:\n",
 			       (unsigned)wire_daemon.status,
-			       faults->armed ? 0 : faults->failed[faults->nfailed - 1]);
+			       faults->armed ? 0 : faults->failed[faults->nfailed - 1].call);
 			shell("tail -n 12 log");
 		}
 		CU_ASSERT(good);

@@ -133,6 +133,10 @@ static void test_disk_without_mark(void)
 	CU_ASSERT_EQUAL(system("rm -rf disk state.disks && truncate -s 1M disk"), 0);
 	CU_ASSERT_EQUAL(tie_check(&lun, err, sizeof(err)), 0);
 	CU_ASSERT_EQUAL(serve(), 0);
+	/* Without its state, too, it is a new disk. */
+	CU_ASSERT_EQUAL(system("rm -rf disk state.disks state/*.state && truncate -s 1M disk"), 0);
+	CU_ASSERT_EQUAL(tie_check(&lun, err, sizeof(err)), 0);
+	CU_ASSERT_EQUAL(serve(), 0);
 }
 
 /* No new identity replaces one that cannot be read. */
