@@ -4,13 +4,13 @@
 #	B=DIR		where to build (default build)
 #	CC=, CFLAGS=	as ever; SAN=address,undefined or SAN=thread for a sanitizer build
 #	AR=, PKG_CONFIG=	with CC, for cross-compiling
-#	WERROR=1	warnings are errors
+#	WERROR=1	warnings are errors; the default if CI is set
 B ?= build
 CC := $(if $(filter default,$(origin CC)),gcc,$(CC))
 PKG_CONFIG ?= pkg-config
 PREFIX ?= /usr/local
 DESTDIR ?=
-WERROR ?= 1
+WERROR ?= $(if $(CI),1)
 VERSION := 0.2.0
 PKGS := liburing liburcu-qsbr libisal yaml-0.1 jansson libcrypto libmicrohttpd
 
@@ -84,10 +84,11 @@ run:
 	@exec $(B)/holdfastd --config conf/quickstart.yaml
 
 # ---- installation ------------------------------------------------------------------------------------
+# The first line tells man that the page has tables.
 MAN := $(patsubst docs/%.scd,$(B)/man/%,$(wildcard docs/*.scd))
 $(B)/man/%: docs/%.scd
 	@mkdir -p $(@D)
-	@scdoc < $< > $@
+	@{ printf '%s\n' "'\\\" t"; scdoc < $<; } > $@
 man: $(MAN)
 
 install: all man
