@@ -254,7 +254,7 @@ int keeper_round(void)
 	int err = client_watch();
 
 	/*
-	 * The object for messages was removed before it could be watched. The next round tries again.
+	 * The object for messages was removed before it was watched. The next round tries again.
 	 * Hosts and disks do not need it, so the heartbeat must go on.
 	 */
 	if (err == -ENOENT)

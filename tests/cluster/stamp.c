@@ -7,7 +7,7 @@
 #include <string.h>
 #include <time.h>
 
-static const char stamp_magic[8] = "HFSTAMP1";
+static const char stamp_magic[] = "HFSTAMP1";
 static const char *const mode_name[] = { "volatile", "fua", "flush", "through" };
 
 struct sector_head {

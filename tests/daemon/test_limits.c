@@ -59,7 +59,7 @@ static void load_send(struct load *l, unsigned i)
 	io_start(l->w, &l->io[i]);
 }
 
-/* Keeps n loads going for so long, and until each has made progress. The counts are of that time. */
+/* Keeps n loads going for so long, and until each has progressed. The counts are of that time. */
 static void load_run(struct load *l, unsigned n, unsigned ms)
 {
 	const uint64_t end = wire_now() + ms;

@@ -101,7 +101,7 @@ static void test_target_pings(void)
 	struct pdu p;
 	struct io io;
 
-	/* After an answer that takes longer than nop_interval, the next ping waits for nop_timeout. */
+	/* After an answer slower than nop_interval, the next ping waits for nop_timeout. */
 	daemon_start("limits: {nop_interval: 1, nop_timeout: 60}\n", NULL, NULL);
 	start = before = wire_now();
 	idle = wire_open(&(struct login_opts){ .isid = 1 }, 1);

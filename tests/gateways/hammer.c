@@ -308,7 +308,7 @@ static void shut_out(unsigned *nodes)
 		*nodes = 0;
 		node_enroll_again();
 		if (!pr_keys(ANY_PATH, &own, &others) && !others) {
-			/* It was carried out. A later change is answered only after it has ended. */
+			/* It was carried out. Later changes are answered only after its end. */
 			node_enroll_again();
 			break;
 		}

@@ -62,7 +62,7 @@ unsigned disk_silent(const struct disk *d);
 void cmd_start(struct disk *d, struct cmd *c);
 /* Runs the loop until it is answered. Returns its status. */
 int cmd_run(struct disk *d, struct cmd *c);
-/* One turn of the loop, which waits for at most ms. Prints "stalled" if the last one was long ago. */
+/* One turn of the loop, which waits at most ms. Prints "stalled" if the last one was long ago. */
 void disks_turn(int ms);
 void disks_sleep(int ms); /* turns for so long */
 

@@ -31,7 +31,7 @@ result() {
 for linter in clang-tidy-19 shellcheck flake8 mypy eslint license; do
 	tests/lint/linters.sh $linter tests/lint/exempt.txt 2>&1 | rule "new files pass the check: $linter"
 done
-awk '!/^#/ { print $1 }' tests/lint/exempt.txt | cksum | grep -vx '3631980539 20393' | rule "the first column of tests/lint/exempt.txt never changes"
+awk '!/^#/ { print $1 }' tests/lint/exempt.txt | cksum | grep -vx '3631980539 20393' | rule "the first column of tests/lint/exempt.txt never changes (its head says what to do instead)"
 [ "$build" != new ] || result
 tests/lint/linters_test.sh 2>&1 | rule "the linters find what is planted"
 

@@ -175,7 +175,7 @@ static void store_read(struct backend *be, const char *path)
 	CU_ASSERT(all >= SIZE / 2);
 	/*
 	 * The kernel may drop a page after a reactor has found it in the cache. Only then may the
-	 * reactor cause a read (file_cache.c). What was read and did not add to the cache was dropped.
+	 * reactor cause a read (file_cache.c). What was read but is not cached was dropped.
 	 */
 	dropped = (int64_t)all - cached;
 	CU_ASSERT(!reactors || (int64_t)reactors <= dropped);

@@ -85,7 +85,7 @@ static void test_everything(void)
 		     "  - {lun: 2, name: v, backend: null, size: 1T}\n");
 	const struct config_target *t = &c->targets[0];
 	const struct config_lun *l = t->luns;
-	static const uint8_t uuid[16] =
+	static const uint8_t uuid[] =
 		"\x6b\xa7\xb8\x10\x9d\xad\x41\xd1\x80\xb4\x00\xc0\x4f\xd4\x30\xc8";
 
 	CU_ASSERT_STRING_EQUAL(c->state_dir, "s");

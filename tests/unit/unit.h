@@ -20,12 +20,12 @@
 enum { UNIT_HANG_S = 60, UNIT_HANG_MS = UNIT_HANG_S * 1000 }; /* guard against hangs */
 
 /* Polls until cond is true, and is true then. False after at least UNIT_HANG_MS. Reads no clock. */
-#define UNIT_AWAIT(cond)                           \
-	({                                         \
-		unsigned unit_left = UNIT_HANG_MS; \
-		while (!(cond) && --unit_left)     \
-			usleep(1000);              \
-		unit_left != 0;                    \
+#define UNIT_AWAIT(cond)                                  \
+	({                                                \
+		unsigned unit_left = UNIT_HANG_MS;        \
+		for (; unit_left && !(cond); unit_left--) \
+			usleep(1000);                     \
+		unit_left != 0;                           \
 	})
 
 struct unit_test {
