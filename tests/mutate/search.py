@@ -95,11 +95,12 @@ class Search:
 
     def baseline(self, job: Any) -> None:
         record = self.results.jobs.get(job.name)
-        if record and record.tree == self.results.tree and not record.baseline.failure:
+        again = record is not None and record.tree == self.results.tree
+        if record and again and not record.baseline.failure:
             return
         outcome = self.trial(job, [], BASELINE)
         with self.lock:
-            self.results.jobs[job.name] = JobRecord(self.results.tree, outcome, unsteady=bool(record and record.baseline.failure))
+            self.results.jobs[job.name] = JobRecord(self.results.tree, outcome, unsteady=again)
         print(f"baseline {job.name}: {outcome.failure or f'{len(outcome.infected)} mutants infected'} "
               f"({outcome.wall:.1f} s, {outcome.cpu:.1f} s CPU)", flush=True)
 
