@@ -84,11 +84,11 @@ run:
 	@exec $(B)/holdfastd --config conf/quickstart.yaml
 
 # ---- installation ------------------------------------------------------------------------------------
-# The first line tells man that the page has tables.
+# The first line tells man that the page has tables; the second that their narrow cells are not to be justified.
 MAN := $(patsubst docs/%.scd,$(B)/man/%,$(wildcard docs/*.scd))
 $(B)/man/%: docs/%.scd
 	@mkdir -p $(@D)
-	@{ printf '%s\n' "'\\\" t"; scdoc < $<; } > $@
+	@{ printf '%s\n' "'\\\" t" '.ds AD l'; scdoc < $<; } > $@
 man: $(MAN)
 
 install: all man
