@@ -73,7 +73,11 @@ moves_watch() {
 }
 # stays LUN N: gateway N serves it, unless since moves_watch there was a stall, and a gateway has logged that reason for a move.
 stays() {
-	serves "$1" "$2" && return
+	local o
+	soon owner_known "$1" || return
+	echo "gateway $o has $1" > "$out"
+	# The owner's own status may be one round behind.
+	[ "$o" != "$2" ] || { soon has "$1" "$2"; return; }
 	[ "$(stalls)" != "$stalls_before" ] && [ "$(host_offers "$1")" != "${offers_before[$1]}" ] &&
 		echo "$1 has followed its hosts after a stall"
 }
