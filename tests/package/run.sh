@@ -164,7 +164,7 @@ done
 if command -v systemd-analyze > /dev/null; then
 	# Units of systemd that ours refers to.
 	dpkg-deb -x "$B/deb/holdfast_${version}_$arch.deb" "$tmp/unit"
-	cp /lib/systemd/system/*.{target,slice,mount} "$(dirname "$(find "$tmp/unit" -name holdfast.service)")"
+	find "$tmp/unit" -path '*/systemd/system' -exec cp /lib/systemd/system/*.{target,slice,mount} {} \;
 	is "systemd understands the unit" sh -c "systemd-analyze verify --man=no --root='$tmp/unit' holdfast.service 2>&1 | tee '$tmp/verify'; test ! -s '$tmp/verify'"
 else
 	skip "the unit: no systemd-analyze"
