@@ -376,6 +376,7 @@ static void test_term_stuck(void)
 	figure("shutdown when a backend hangs, time", (double)(wire_now() - signalled), "ms",
 	       FIGURE_MAX, 9000);
 	CU_ASSERT_EQUAL(daemon_log_count("event=stop ios="), 1);
+	wire_close(w); /* it points to the commands on this stack */
 	daemon_remove("hang");
 }
 
