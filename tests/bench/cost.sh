@@ -173,8 +173,7 @@ cost_rows_do() {
 }
 
 cost_down() {		# cost_down NAME
-	kill ${pid[$1]}
-	wait ${pid[$1]} 2>/dev/null
+	server_end ${pid[$1]}
 }
 
 cost_measure() {

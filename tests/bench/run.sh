@@ -133,6 +133,13 @@ servers_down() {
 	for p in $pids; do kill -9 "$p" 2>/dev/null; wait "$p" 2>/dev/null; done
 	pids= names=
 }
+# server_end PID: also forgets it, because another process may get that number.
+server_end() {
+	kill "$1"
+	wait "$1" 2>/dev/null
+	pids="$pids "
+	pids=${pids/ $1 / }
+}
 stop_all() {
 	servers_down
 	media_down
@@ -482,8 +489,7 @@ selftest() {
 	start_floor $((port + 11)) -m 64 -s || { fail "floor -s does not start"; return; }
 	args[self]="--floor -p $((port + 11)) -R 64M"
 	verify "random lengths" self -r50 -q16 -n4 -b512-256K
-	kill $p
-	wait $p 2>/dev/null
+	server_end $p
 	for fault in data status itt short opcode twice lost; do
 		start_floor $((port + 11)) -m 64 -s -x $fault:500 || { fail "floor -x $fault does not start"; continue; }
 		timeout 120 $pin_generator "$tools/hf-bench" ${args[self]} -V -r70 -q16 -n4 -w 0 -c 20000 -T 60 --patience 0.5 >"$work/self" 2>&1
@@ -491,8 +497,7 @@ selftest() {
 		1 | 3) pass ;;
 		*) fail "the generator does not notice wrong answers ($fault)" ;;
 		esac
-		kill $p
-		wait $p 2>/dev/null
+		server_end $p
 	done
 }
 
