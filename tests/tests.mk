@@ -69,6 +69,11 @@ $(B)/tests/pr/holdfastd-clock: $(call obj,tests/pr/daemon_clock.c target/main.c)
 	@mkdir -p $(@D)
 	@echo "  LD      $@"
 	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ $(PKG_LIBS)
+$(B)/tests/conformance/holdfastd: $(call obj,tests/conformance/iscsi-test-cu/task_no_deadline.c target/main.c) $(LIBS)
+	@mkdir -p $(@D)
+	@echo "  LD      $@"
+	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ $(PKG_LIBS)
+tools: $(B)/tests/conformance/holdfastd
 $(MUTANTS): $(B)/tests/mutants/holdfastd-%: $(MUTATED) $(B)/obj/target/main.o $(LIBS)
 	@mkdir -p $(@D)
 	@echo "  LD      $@"

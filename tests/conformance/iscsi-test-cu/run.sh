@@ -5,7 +5,7 @@
 # stands in `expected` with the clause that makes it not apply. That list can only shrink: a test in it that passes
 # is a failure here, as is one that fails or is skipped without standing there, or that says nothing at all.
 #
-#	HF_BUILD	where holdfastd is (default: build)
+#	HF_BUILD	the build directory, after `make tools` (default: build)
 #	HF_BEDS		names of beds to run (default: all)
 #	HF_BED		another bed, a line as in beds()
 #	HF_SUITE_LIMIT	seconds after which a suite counts as hung (default 600)
@@ -30,7 +30,12 @@ give_up() {
 	exit 1
 }
 command -v iscsi-test-cu >/dev/null || give_up "not installed (Debian: libiscsi-bin)"
-[ -x "$build/holdfastd" ] || give_up "no $build/holdfastd"
+holdfastd=$build/tests/conformance/holdfastd	# task_no_deadline.c says why
+[ -x "$holdfastd" ] || give_up "no $holdfastd (make tools)"
+
+# The lines of `expected` for this version of libiscsi.
+version=$(pkg-config --modversion libiscsi) || give_up "no libiscsi (Debian: libiscsi-dev)"
+expectations=$(sed -E "s/^${version%.*} //; /^[0-9]/d" "$here/expected")
 
 # A bed is a LUN of a target of its own, on the daemon with one of the drivers:
 #	name driver LUN-keys | login | paths | suites (all, or a list; a leading - leaves out)
@@ -111,7 +116,7 @@ serves() { [ "$(grep -c 'event=lun target=' "$tmp/$1.log")" -ge "$(grep -c 'lun:
 start() {	# start DRIVER
 	local end=$((SECONDS + 120))
 	(umask 077; make_config "$1" >"$tmp/$1.yaml")
-	"$build/holdfastd" --config "$tmp/$1.yaml" >"$tmp/$1.log" 2>&1 &
+	"$holdfastd" --config "$tmp/$1.yaml" >"$tmp/$1.log" 2>&1 &
 	daemon[$1]=$!
 	while kill -0 "${daemon[$1]}" 2>/dev/null && [ $SECONDS -lt $end ]; do
 		grep -qs state=ready "$tmp/$1.log" && serves "$1" && return 0
@@ -136,6 +141,13 @@ suites_of() {
 	done
 }
 
+# names_of SUITE: what to run of it: all, but for a test that hangs.
+hanging=$(awk '$2 == "hang" { print "ALL." $1 }' <<<"$expectations")
+names_of() {
+	[[ $hanging == *"ALL.$1."* ]] || { echo "ALL.$1"; return; }
+	grep "^ALL\.$1\." <<<"$all_tests" | grep -vxF "$hanging" | paste -sd,
+}
+
 # run_bed NAME DRIVER LOGIN PATHS SUITES: what each suite printed to $tmp/NAME/SUITE. A process for each suite,
 # since the program goes round in circles when one suite's hook is still in place at the start of the next.
 run_bed() {
@@ -145,7 +157,7 @@ run_bed() {
 	[ "$4" = 2 ] && url+=("iscsi://${who}127.0.0.1:${port2[$2]}/$iqn-$name/0")
 	mkdir -p "$tmp/$name"
 	for suite in $(suites_of "$5"); do
-		timeout "$suite_limit" iscsi-test-cu --dataloss --allow-sanitize -t "ALL.$suite" "${url[@]}" \
+		timeout "$suite_limit" iscsi-test-cu --dataloss --allow-sanitize -t "$(names_of "$suite")" "${url[@]}" \
 			>"$tmp/$name/$suite" 2>&1 </dev/null
 		echo "exit status $?" >>"$tmp/$name/$suite"
 	done
@@ -199,6 +211,7 @@ done < <(beds)
 for p in "${running[@]}"; do
 	wait "$p"
 done
+pids=()
 
 # ---- the results -----------------------------------------------------------------------------------------
 passed=0 failed=0 expected=0
@@ -208,11 +221,11 @@ bad() {
 	echo "FAIL $*"
 }
 
-# expected: SUITE.TEST[@BED,BED] skip|fail:LINE[,LINE] "clause and reason"
+# expected: SUITE.TEST[@BED,BED] skip|hang|fail:LINE[,LINE] "clause and reason"
 declare -A want used
 while read -r test verdict reason; do
 	case $test in ''|\#*) continue ;; esac
-	case $verdict in skip|fail:[0-9]*) ;; *) bad "expected: $test: '$verdict' is neither skip nor fail:LINE"; continue ;; esac
+	case $verdict in skip|hang|fail:[0-9]*) ;; *) bad "expected: $test: '$verdict' is not skip, hang or fail:LINE"; continue ;; esac
 	[[ $reason == \"*\" ]] || bad "expected: $test has no reason"
 	if [ "$test" = "${test%@*}" ]; then
 		want[$test]=$verdict
@@ -221,7 +234,7 @@ while read -r test verdict reason; do
 			want[${test%@*}@$b]=$verdict
 		done
 	fi
-done <"$here/expected"
+done <<<"$expectations"
 
 while read -r name driver rest; do
 	bed_wanted "$name" || continue
@@ -263,6 +276,7 @@ while read -r name driver rest; do
 	for suite in $(suites_of "$suites"); do
 		for test in $(sed -n "s/^ALL\.\($suite\.[^.]*\)$/\1/p" <<<"$all_tests"); do
 			[ -n "${got[$test]:-}" ] && continue
+			[ "${want[$test]:-}" = hang ] && used[$test]=1 expected=$((expected + 1)) && continue
 			bad "$name $test: it did not run: $(tail -n 2 "$tmp/$name/$suite" | tr '\n' ' ')"
 		done
 	done
