@@ -38,6 +38,8 @@ tell ready 0 0
 ok "a host uses the first target" told "status 00" write 0 0 512
 
 ok "the same file changes nothing" changes ""
+"${B}/holdfastd" --check --config "${D}/c.yaml" > "${out}" 2> "${err}"
+ok "--check does not take the running daemon for another program on its port" test "$(grep -c 'listen:' "${err}" || true)" = 0
 configure "${portal}, {name: b, listen: \"127.0.0.1:${ports[1]}\", group: 1}" "${used}"
 ok "a new portal is listed" changes "add b"
 configure "${portal/\}/, networks: [127.0.0.0/8]\}}" "${used}"

@@ -55,4 +55,31 @@ static void test_witness_without_lane(void)
 	daemon_stop();
 }
 
-UNIT_MAIN("daemon session share", UNIT(test_full_share), UNIT(test_witness_without_lane))
+/* Beside a witness, writes take turns. Aborting those of one LUN lets those of another go on. */
+static void test_abort_frees_turn(void)
+{
+	static uint8_t data[MIB], block[BLOCK];
+	struct io writes[WRITES + 1], witness, *last = &writes[WRITES];
+	struct wire *w;
+
+	daemon_start(NULL,
+		     "      - {lun: 0, name: a, backend: memory, size: 16M}\n"
+		     "      - {lun: 1, name: b, backend: memory, size: 16M}\n"
+		     "      - {lun: 2, name: q, type: witness, path: q.img, size: 16M}\n",
+		     NULL);
+	w = wire_open(NULL, 3);
+	io_read(&witness, 2, 0, 1, block);
+	CU_ASSERT(io_good(w, &witness));
+	for (unsigned i = 0; i <= WRITES; i++) {
+		io_write(&writes[i], i == WRITES, i * MIB / BLOCK, MIB / BLOCK, data);
+		writes[i].no_imm = writes[i].no_unsol = writes[i].manual = true;
+		CU_ASSERT(io_start(w, &writes[i]));
+	}
+	CU_ASSERT(wire_alive(w) && wire_alive(w) && !last->nr2t);
+	CU_ASSERT_EQUAL(wire_tmf(w, TMF_ABORT_TASK_SET, 0, ISCSI_TAG_NONE, 0), TMF_RSP_COMPLETE);
+	CU_ASSERT(wire_alive(w) && last->nr2t > 0);
+	daemon_stop();
+}
+
+UNIT_MAIN("daemon session share", UNIT(test_full_share), UNIT(test_witness_without_lane),
+	  UNIT(test_abort_frees_turn))

@@ -6,6 +6,13 @@
 . "$(dirname "$0")/../daemon/cli_lib.sh"
 . tests/mock/lib.sh
 
+once_for_each_question() {
+	local reads number
+	reads=$(grep -c '^read ' "${C}/2.conf.calls")
+	read -r _ _ number _ < <(cat "${C}"/holdfast.hv@ask.*)
+	[[ ${reads} -le ${number} ]]
+}
+
 ok "two gateways start" gateways_start
 [[ ${failed} = 0 ]] || result
 hosts_start
@@ -19,6 +26,7 @@ tell write 0 0 512 '&'
 ok "the other gateway is asked to read" ticks_until called 2 read -ge 1
 ok "not before 3 s" test $((${EPOCHREALTIME/[.,]/} - began)) -ge 2900000
 tick && tick
+ok "and once for each question" once_for_each_question
 ok "it cannot, so the owner does not try" called 1 read -eq 0
 ok "and keeps the LUN" cluster_is 2 '.luns[0].gateway == "gw1"'
 

@@ -40,7 +40,7 @@ state=("${C}"/*.state)
 printf '%020d' 9000000000 > "${state[0]}@epoch"
 gateway_start 1
 ok "a LUN whose last owner had a clock that was ahead is served" becomes 1 ready
-ok "with a later epoch" cluster_is 1 '.luns[0].epoch > 9000000000'
+ok "with a later epoch" soon cluster_is 1 '.luns[0].epoch > 9000000000'
 session 1 a
 ok "and its registration" has_keys 2 0x11
 
