@@ -31,7 +31,7 @@ done
 say "the cluster is set up with the commands of the guide"
 guest a 'mkfs.ext4 -q /dev/mapper/images'
 cluster_form "$(guide kvm-pacemaker fencing_mpath)"
-guest a "$(guide kvm-pacemaker resources | sed 's,/dev/disk/by-id/wwn-0x$images,/dev/mapper/images,')"
+guest a "$(guide kvm-pacemaker resources | sed 's,/dev/disk/by-id/wwn-0x${images:?},/dev/mapper/images,')"
 vm_start
 
 say "$on runs the machine and loses its second fabric, $off the first; the cluster network is split; both write"
