@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash disable=SC2034,SC2154
 # cli_lib.sh for a daemon whose disks are local, and hang only when the test holds them. The daemon's fixed time-outs then fire only if
-# the machine stands still, so hf, start and finish also accept what the daemon rightly does in that case.
+# the machine stands still, so start and finish also accept what the daemon rightly does in that case.
 # shellcheck source=/dev/null
 . "$(dirname "${BASH_SOURCE[0]}")/cli_lib.sh"
 # shellcheck source=/dev/null
@@ -18,20 +18,8 @@ LIMITS='limits: {nop_interval: 3600, login_timeout: 3600}'
 questions() { cat /proc/"$daemon"/task/*/comm 2> /dev/null | grep -c '^hf-question'; }
 no_questions() { [ "$(questions)" = 0 ]; }
 
-# after_timeout SECONDS COMMAND...: runs a command that sets rc. A time-out is no answer to it. If there is one, not before SECONDS, the
-# work must end by itself, and the command is sent once more, as after BUSY.
-after_timeout() {
-	local began=$SECONDS
-	"${@:2}"
-	[ "$rc" = 1 ] && [ $((SECONDS - began)) -ge "$1" ] && grep -qE 'does not answer|takes too long' "$err" || return 0
-	echo "a time-out after $((SECONDS - began)) s: ${*:2}"
-	soon no_questions && "${@:2}"
-}
-hf() { after_timeout 5 hf_once "$@"; }
-
 # check_config FILE [OPTION...]: holdfastd --check; sets rc.
-check_config() { after_timeout 3 check_once "$@"; }
-check_once() {
+check_config() {
 	timeout 120 "$B/holdfastd" --check --config "$@" > "$out" 2> "$err"
 	rc=$?
 }

@@ -205,7 +205,7 @@ if [ -n "${START_UNSHARED:-}" ] && have mkfs.ext4 && have fsfreeze && have_loop_
 	many=()
 	for i in {0..29}; do many+=("lun: $i, name: new$i, path: $D/m/new$i.img, size: 4M"); done
 	config "$D/c.yaml" "${many[@]}"
-	check_once "$D/c.yaml"
+	check_config "$D/c.yaml"
 	ok "--check: a file system that does not answer" says 1 "the file system of $D/m/new29.img does not answer"
 	config "$D/c.yaml" "lun: 0, name: hung, type: witness, path: $D/m/hung.img" "lun: 1, name: good, type: witness, path: good.img, size: 4M" \
 		"lun: 2, name: data, path: data.img, size: 4M"
@@ -232,7 +232,7 @@ if [ -n "${START_UNSHARED:-}" ] && have mkfs.ext4 && have fsfreeze && have_loop_
 
 	freeze
 	sed -i "s#^state_dir: .*#state_dir: $D/m/state#" "$D/c.yaml"
-	check_once "$D/c.yaml"
+	check_config "$D/c.yaml"
 	ok "--check: a state_dir that does not answer" says 1 "state_dir: the file system of $D/m/state does not answer"
 	"$B/holdfastd" --config "$D/c.yaml" 2> "$D/log" &
 	daemon=$!

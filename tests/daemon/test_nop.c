@@ -243,8 +243,10 @@ static void test_slow_reader(void)
 		paused |= now - last > PAUSE_MS;
 		last = now;
 	}
-	CU_ASSERT((slow_io[READS - 1].done && wire_alive(slow)) || paused ||
-		  wire_now() - last > PAUSE_MS);
+	if (!slow_io[READS - 1].done || !wire_alive(slow)) {
+		CU_ASSERT(paused || wire_now() - last > PAUSE_MS);
+		printf("    the slow reader was closed, which is right only after a stall\n");
+	}
 	CU_ASSERT(daemon_log_await("no answer to our NOP-In", 1) > 0);
 	for (unsigned i = 0; i < READS; i++)
 		io_forget(&dead_io[i]);
