@@ -251,7 +251,8 @@ def main():
     parser.add_argument("--figures", action="store_true", help="run the jobs that report figures, one at a time, and print the figures")
     args = parser.parse_args()
     try:
-        jobs = select(read_jobs(args.table), ["figures"] if args.figures else args.shard or SHARDS, args.patterns)
+        everything = SHARDS + ("figures",) if args.list else SHARDS
+        jobs = select(read_jobs(args.table), ["figures"] if args.figures else args.shard or everything, args.patterns)
     except ValueError as e:
         parser.error(str(e))
     if args.list:

@@ -30,6 +30,7 @@ class Runner(unittest.TestCase):
             ("echo '1 passed, 3 failed, 0 skipped'", "3 passed, 3 failed, 0 skipped"),
             (PASS + "; exit 1", "4 passed, 1 failed, 0 skipped"),
             (PASS + "; kill -SEGV $$", "4 passed, 1 failed, 0 skipped"),
+            (PASS + "; echo '1 passed, 2 failed, 0 skipped'", "3 passed, 2 failed, 0 skipped"),
             ("true", "2 passed, 1 failed, 0 skipped"),
             ("echo '0 passed, 0 failed, 0 skipped'", "2 passed, 1 failed, 0 skipped"),
             ("echo '    | 1 passed, 0 failed, 0 skipped'", "2 passed, 1 failed, 0 skipped"),
@@ -89,6 +90,14 @@ class Runner(unittest.TestCase):
         self.assertEqual((status, out[-3].split(), out[-2]), (0, "a pause 7 ms <= 5 1 MISSED".split(), "0 aims met, 1 missed"))
 
 
+class Mutant(unittest.TestCase):
+    def test_only_the_expected_failure_passes(self):
+        for command, status in [("echo lost in $HOLDFASTD; false", 0), ("echo lost in $HOLDFASTD", 1), ("echo crash; false", 1)]:
+            done = subprocess.run([check.TOP / "tests/mutant.sh", "/mutant", "lost in /mutant", "sh", "-c", command],
+                                  capture_output=True, text=True)
+            self.assertEqual((done.returncode, done.stdout.splitlines()[-1]), (status, f"{1 - status} passed, {status} failed, 0 skipped"))
+
+
 class Figures(unittest.TestCase):
     def test_the_worst_sample_counts(self):
         rows = figures.table("t\t3\ts\tmax\t5\nt\t5\ts\tmax\t5\nr\t9\tIOPS\tmin\t10\nr\t20\tIOPS\tmin\t10\n").splitlines()
@@ -106,7 +115,7 @@ class Table(unittest.TestCase):
                      "tests/conformance/sg_persist/run.sh")
         names = [str(path.relative_to(check.TOP)).removesuffix(".c") for path in scripts]
         self.assertEqual([name for name in names if name not in commands and name not in libraries], [])
-        scenarios = [path.stem for path in check.TOP.glob("tests/cluster/*.sh") if os.access(path, os.X_OK) and path.stem != "run"]
+        scenarios = re.search(r"^all=\((.*?)\)", (check.TOP / "tests/cluster/run.sh").read_text(), re.M | re.S)[1].split()
         self.assertEqual(set(scenarios), set(re.findall(r"ONLY=(\S+) tests/cluster/run.sh", commands)))
 
     def test_each_unit_test_with_threads_runs_under_tsan(self):

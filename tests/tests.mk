@@ -171,6 +171,7 @@ pr-mutants: $(MUTANTS)
 JOBS = $(if $(filter -j%,$(MAKEFLAGS)),,-j$(shell nproc))
 
 # The shards of tests/jobs.txt. ONLY="JOB...": only these jobs, by name or pattern.
+$(if $(filter command line,$(origin PART)),$(error PART= is not known; choose jobs with ONLY=, see tests/check.py --list))
 CHECK_SHARDS := quick san ceph rest kernels
 RUN_JOBS = set -f; $(PYTHON) tests/check.py --build $(B) $(1) $(ONLY)
 PYTHON := $(firstword $(wildcard /usr/bin/python3) python3)
@@ -214,7 +215,7 @@ fuzz:
 # Mutation testing. tests/mutate/README.md describes the variables.
 mutate:
 	@tests/mutate/mutate.py --work $(B)/mutate $(if $(SEED),--seed $(SEED)) $(if $(COUNT),--count $(COUNT)) $(if $(FILES),--files $(FILES)) \
-		$(if $(SURVIVORS),--survivors) $(if $(SHARDS),--shards $(SHARDS)) $(if $(ONLY),--jobs $(ONLY:%='%'))
+		$(if $(filter-out 0,$(SURVIVORS)),--survivors) $(if $(SHARDS),--shards $(SHARDS)) $(if $(ONLY),--jobs $(ONLY:%='%'))
 .PHONY: mutate
 
 # Line coverage of the pure core by the unit tests.

@@ -24,6 +24,7 @@ echo '#define TWICE(x) x * 2' > new.h
 printf '#!/bin/sh\necho "\x60date\x60"\n' | tee moved_exempt.sh old.sh > script
 printf 'import os\n\n\ndef f(x):\n    return x\n' | tee tests/untyped.py > new.py
 echo 'eval("1");' > new.js
+git add new.c script || exit 1	# files count whether git knows them or not
 
 finds clang-tidy-19 'new.c:.*NullDereference' 'cleaned.c:.*NullDereference' 'new.h:.*macro-parentheses'
 finds shellcheck '^script:.*SC2006' '^old.sh:.*SC2006'

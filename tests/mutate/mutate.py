@@ -31,7 +31,7 @@ def arguments() -> argparse.Namespace:
     parser.add_argument("--count", type=int, default=200)
     parser.add_argument("--files", nargs="+", default=FOLDERS, help="C files or folders")
     parser.add_argument("--survivors", action="store_true", help="keep the last run's sample and catches although the tree has changed")
-    parser.add_argument("--shards", nargs="+", default=["quick"], help="of tests/jobs.txt")
+    parser.add_argument("--shards", nargs="+", default=["quick"], choices=["quick", "ceph"], help="of tests/jobs.txt")
     parser.add_argument("--jobs", nargs="+", default=[], help="only these jobs, as for tests/check.py")
     parser.add_argument("--without", nargs="+", default=[], help="patterns of jobs to leave out")
     parser.add_argument("--parallel", type=int, default=3 * len(os.sched_getaffinity(0)), help="jobs at a time")
@@ -40,7 +40,10 @@ def arguments() -> argparse.Namespace:
     parser.add_argument("--top", type=Path, default=Path(__file__).resolve().parents[2], help="the source tree")
     parser.add_argument("--work", type=Path, default=Path("build/mutate"), help="for the copy, the logs and the results")
     parser.add_argument("--list", action="store_true", help="only print the sample")
-    return parser.parse_args()
+    args = parser.parse_args()
+    if args.count < 1:
+        parser.error("--count: expected 1 or more")
+    return args
 
 
 def all_mutants(top: Path, paths: list[str]) -> list[conditions.Mutant]:

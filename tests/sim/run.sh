@@ -26,17 +26,18 @@ while [ "$at" -lt "$end" ]; do
 done
 # add COMMAND...: runs it, and adds the counts of its last line.
 add() {
-	local m
-	m=$("$@")
+	local m status=0
+	m=$("$@") || status=$?
 	echo "$m"
 	if [[ $(tail -n 1 <<< "$m") =~ ([0-9]+)\ passed,\ ([0-9]+)\ failed ]]; then
 		passed=$((passed + BASH_REMATCH[1])) failed=$((failed + BASH_REMATCH[2]))
+		[ "$status" = 0 ] || [ "${BASH_REMATCH[2]}" != 0 ] || failed=$((failed + 1))
 	else
 		failed=$((failed + 1))
 	fi
 }
 add prlimit --cpu=120 "$B/tests/sim/sim" --cases
 # Sanitizer builds have no planted bugs.
-[ ! -x "$B/tests/sim/sim-mutants" ] || add "$here/mutants.sh" "$B"
+[[ $B = *-?san ]] || add "$here/mutants.sh" "$B"
 echo "$passed passed, $failed failed, 0 skipped"
 [ $failed = 0 ]

@@ -157,7 +157,7 @@ run_bed() {
 	[ "$4" = 2 ] && url+=("iscsi://${who}127.0.0.1:${port2[$2]}/$iqn-$name/0")
 	mkdir -p "$tmp/$name"
 	for suite in $(suites_of "$5"); do
-		timeout "$suite_limit" iscsi-test-cu --dataloss --allow-sanitize -t "$(names_of "$suite")" "${url[@]}" \
+		timeout --foreground "$suite_limit" iscsi-test-cu --dataloss --allow-sanitize -t "$(names_of "$suite")" "${url[@]}" \
 			>"$tmp/$name/$suite" 2>&1 </dev/null
 		echo "exit status $?" >>"$tmp/$name/$suite"
 	done
