@@ -102,9 +102,14 @@ json_t *control_lun_adopt(struct control_request *rq)
 	}
 	control_log(rq);
 	openers_again(rq->lu, true);
-	while ((s = state_of(rq->lu)) && s->unserved && reactor_now_ms() < end &&
-	       !(trouble_of(rq->lu->be) & cannot) &&
-	       !__atomic_load_n(&daemon_state.stopping, __ATOMIC_RELAXED)) {
+	for (;;) {
+		/* Before the state is read, which must not be older than the reason to give up. */
+		const bool give_up = reactor_now_ms() >= end || trouble_of(rq->lu->be) & cannot ||
+				     __atomic_load_n(&daemon_state.stopping, __ATOMIC_RELAXED);
+
+		s = state_of(rq->lu);
+		if (!s || !s->unserved || give_up)
+			break;
 		usleep(LOOK_US);
 		control_job_alive();
 	}
