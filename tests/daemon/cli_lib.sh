@@ -67,9 +67,8 @@ result() {
 	exit
 }
 
-# local_lib.sh replaces hf, start and finish.
-hf() { hf_once "$@"; }
-hf_once() { timeout 90 "$D/holdfast" --socket "$S" "$@" > "$out" 2> "$err"; rc=$?; }
+# local_lib.sh replaces start and finish.
+hf() { timeout 90 "$D/holdfast" --socket "$S" "$@" > "$out" 2> "$err"; rc=$?; }
 # Checks the exit status and standard error.
 says() { [ "$rc" = "$1" ] && grep -qF -- "$2" "$err"; }
 shows() { [ "$rc" = 0 ] && grep -qE -- "$1" "$out"; }

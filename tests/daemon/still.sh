@@ -30,7 +30,6 @@ clients_end() {
 }
 
 # Checks that there is an answer. Things hang here until the test releases them, so a command that waits for them gets none.
-hf() { hf_once "$@"; }
 answers() { hf "$@"; [ "$rc" = 0 ]; }
 asks() { answers --json "${@:2}" && json "$1"; }	# FILTER COMMAND...
 ends() { # WHAT: SIGTERM ends the daemon although that hangs
