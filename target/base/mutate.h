@@ -87,6 +87,8 @@ enum {
 	/* The same, if the second copy comes when the answer to the first is forgotten. */
 	MUT_PASSED_LATE,
 	/* ---- Found by tests of the real daemon: tests/jobs.txt names them. ---- */
+	/* Only the home reactor waits for writes in the backend before a change is answered. */
+	MUT_DRAIN_AT_HOME,
 	/* A reload changes `block_size` of a disk that hosts use. */
 	MUT_RELOAD_BLOCK_SIZE,
 	/* `reload --force` replaces a reserved disk that has no session. */

@@ -125,7 +125,7 @@ void lu_view_publish(struct msg *m)
 	lu_ref_put(old);
 	p->note.drain.kind = DRAIN_MARKED;
 	p->note.drain.done = publish_drained;
-	if (MUTATION(MUT_NO_DRAIN))
+	if (MUTATION(MUT_NO_DRAIN) || (MUTATION(MUT_DRAIN_AT_HOME) && p->reactor != p->lu->home))
 		publish_drained(&p->note.drain);
 	else if (kind == LU_CHANGE_RESET || kind == LU_CHANGE_TARGET_RESET)
 		drain_start_limited(p, &p->note.drain);

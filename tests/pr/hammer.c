@@ -25,7 +25,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "tests/daemon/control.h"
 #include "tests/figure.h"
 #include "tests/pr/prcmd.h"
 
@@ -344,7 +343,6 @@ static void a_register(void)
 {
 	struct prout p[CONNS];
 
-	daemon_sync(); /* a planted bug must show in the round's checks, not in its set-up */
 	for (unsigned i = 0; i < CONNS; i++) {
 		a[i].n = 0;
 		if (!a[i].w)
@@ -477,7 +475,6 @@ static void round_run(void)
 	bool mark_first, lost = false, held = pr_random(2);
 
 	arm();
-	daemon_sync();
 	if (held)
 		daemon_touch("hold");
 	a_choose();
