@@ -12,6 +12,7 @@
 #include "target/net/net.h"
 #include "target/state/presence.h"
 #include "target/loop/rcall.h"
+#include "target/lu/elsewhere.h"
 #include "target/lu/last_flush.h"
 #include "target/stop.h"
 
@@ -100,6 +101,14 @@ static void close_all(void *arg)
 	conn_each(close_conn, arg);
 }
 
+/* A command that was forwarded to another gateway may wait for seconds, and holds its task. */
+static void end_forwarded(void *arg)
+{
+	for (unsigned i = 0; i < served()->nlus; i++)
+		if (served()->lus[i]->home == reactor_self())
+			elsewhere_end(served()->lus[i]);
+}
+
 static void count_busy(void *arg)
 {
 	for (unsigned i = 0; i < served()->nlus; i++) {
@@ -172,6 +181,7 @@ unsigned stop_service(void)
 		log_info("event=stop conns=%u msg=\"closing connections that did not log out\"", n);
 		rcall_each(close_all, NULL);
 	}
+	rcall_each(end_forwarded, NULL);
 	/* What closing sent from reactor to reactor has arrived, and so has what that sent. */
 	rcall_flush();
 	rcall_flush();

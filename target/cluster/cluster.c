@@ -10,15 +10,16 @@
 
 #include "target/cluster/client.h"
 #include "target/cluster/keeper.h"
+#include "target/cluster/post.h"
 #include "target/config/config.h"
 #include "target/loop/log.h"
 #include "target/state/state_io.h"
 
 enum {
-	CONNECT_MS = 1000, /* between two tries */
-	STOP_MS = 3000,
-	WATCH_MS = 250, /* how often the lease is looked at */
-	LOOK_MS = 1000, /* see struct cluster_hooks */
+	CONNECT_MS = 1000,	  /* between two tries */
+	STOP_MS = POST_MS + 1000, /* whole seconds */
+	WATCH_MS = 250,		  /* how often the lease is looked at */
+	LOOK_MS = 1000,		  /* see struct cluster_hooks */
 };
 
 /* ---- the threads ----------------------------------------------------------------------------- */
@@ -78,6 +79,7 @@ static void *keeper_main(void *arg)
 		snprintf(key, sizeof(key), TABLE_GATEWAY "%s", keeper.self.name);
 		client_remove(key, keeper.self_text);
 	}
+	post_drain();
 	if (connected)
 		client_close();
 	pthread_mutex_lock(&keeper.lock);

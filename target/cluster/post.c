@@ -5,6 +5,7 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "target/cluster/client.h"
 
@@ -15,6 +16,16 @@ static struct {
 	pthread_mutex_t lock;
 	bool over;
 } end = { .lock = PTHREAD_MUTEX_INITIALIZER };
+
+static unsigned in_flight; /* atomic: posts that librados has */
+
+void post_drain(void)
+{
+	enum { POLL_US = 5000 };
+
+	while (__atomic_load_n(&in_flight, __ATOMIC_ACQUIRE))
+		usleep(POLL_US);
+}
 
 void post_end(void)
 {
@@ -30,7 +41,9 @@ static void tell(struct post *p, const void *answer, size_t len)
 		return;
 	}
 	pthread_mutex_lock(&end.lock);
-	if (!end.over)
+	if (end.over)
+		free(p);
+	else
 		p->done(p, answer, len);
 	pthread_mutex_unlock(&end.lock);
 }
@@ -56,6 +69,7 @@ static void answered(rados_completion_t done, void *arg)
 		c->rados_free_notify_response(acks, n, late);
 	if (reply)
 		c->rados_buffer_free(reply);
+	__atomic_sub_fetch(&in_flight, 1, __ATOMIC_RELEASE);
 }
 
 int post_send(const char *gateway, uint64_t id, struct post *p, const void *data, size_t len)
@@ -73,11 +87,14 @@ int post_send(const char *gateway, uint64_t id, struct post *p, const void *data
 	r = c->rados_aio_create_completion2(p, answered, &done);
 	if (r < 0)
 		return r;
+	__atomic_add_fetch(&in_flight, 1, __ATOMIC_RELAXED);
 	r = c->rados_aio_notify(client.pool, box, done, data, (int)len, POST_MS, &p->reply,
 				&p->reply_len);
-	if (r < 0)
-		c->rados_aio_release(done);
-	return r < 0 ? r : 0;
+	if (r >= 0)
+		return 0;
+	c->rados_aio_release(done);
+	__atomic_sub_fetch(&in_flight, 1, __ATOMIC_RELEASE);
+	return r;
 }
 
 void post_look(const char *gateway, uint64_t id)

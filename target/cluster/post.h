@@ -35,10 +35,15 @@ int post_send(const char *gateway, uint64_t id, struct post *p, const void *data
 void post_look(const char *gateway, uint64_t id);
 
 /*
- * From now on no message arrives, and no done() is called. The daemon ends. Any thread but one of
- * librados.
+ * From now on no message arrives, and each post is freed instead of calling its done(). The daemon
+ * ends. Any thread but one of librados.
  */
 void post_end(void);
+/*
+ * Waits until no post is in flight: rados_shutdown() neither completes nor frees them. That takes
+ * at most POST_MS while Ceph answers.
+ */
+void post_drain(void);
 
 /* ---- getting --------------------------------------------------------------------------------- */
 

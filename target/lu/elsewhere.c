@@ -30,9 +30,9 @@ struct errand {
 
 /* A message under way. */
 struct flight {
+	struct post post; /* first: after post_end() it is freed through this */
 	struct errand *e; /* NULL: nobody awaits the answer any more */
 	struct reactor *home;
-	struct post post;
 	struct msg msg; /* brings the answer home */
 	void *answer;
 	size_t len;
@@ -186,12 +186,11 @@ void elsewhere_end(struct lu *lu)
 	lu->away_over = true;
 	timer_cancel(&lu->away_again);
 	yield_end(lu->yield);
+	elsewhere_look(lu);
 }
 
 static void wait_a_little(struct lu *lu)
 {
-	if (lu->away_over)
-		return;
 	lu->away_again.fn = again;
 	timer_arm(&lu->away_again, AGAIN_MS);
 }
@@ -211,6 +210,13 @@ static void errand_send(struct errand *e)
 	struct seat owner;
 	bool known = elsewhere && share_owner(e->lu->share, &owner);
 
+	if (e->lu->away_over) { /* its session has ended, so nobody gets this status */
+		if (e->flight)
+			flight_forget(e);
+		e->c->status = SAM_BUSY;
+		errand_end(e, RELAY_ANSWERED);
+		return;
+	}
 	if (e->flight && elsewhere && (!known || owner.epoch == e->epoch))
 		return;
 	if (e->flight) /* to a gateway that does not have the LU any more */

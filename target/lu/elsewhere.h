@@ -17,9 +17,9 @@ void elsewhere_pass(struct lu *lu, struct lu_change *c);
 void elsewhere_look(struct lu *lu);
 /* The session that has passed on commands as this guest has ended. Any reactor. */
 void elsewhere_bye(struct lu *lu, const struct nexus *n, uint64_t guest, bool logged_out);
-/* Whether something was passed on and is not decided. */
-/* The LU will be freed: no timer rings for it any more. */
+/* The LU has no session left and will be freed: ends its forwarded commands and its timers. */
 void elsewhere_end(struct lu *lu);
+/* Whether something was passed on and is not decided. */
 bool elsewhere_busy(struct lu *lu);
 
 #endif

@@ -145,6 +145,22 @@ move() {
 	gw_start "$o"
 	ok "it is back" all_joined 1 2
 	load_end 1 2
+	stop_while_forwarding
+}
+# The standby stops while it waits for the answer to a forwarded command. With a sanitizer, a leak changes its exit status.
+stop_while_forwarding() {
+	local o standby asker
+	ok "the disk has an owner" soon owner_known data
+	standby=$((3 - o))
+	kill -STOP "${gw[$o]}"
+	iscsi-readcapacity16 -i "$IQN:forwarded" "iscsi://127.0.0.1:${port[$standby]}/$T/0" > /dev/null 2>&1 &
+	asker=$!
+	ok "a host logs in to the standby" gw_log $standby "event=login .*ini=$IQN:forwarded "
+	ok "the standby stops cleanly" gw_end $standby TERM
+	{ kill $asker; wait $asker; } 2> /dev/null
+	kill -CONT "${gw[$o]}"
+	gw_start $standby
+	ok "it is back" all_joined 1 2
 }
 # Many moves while hosts write.
 moves() {
