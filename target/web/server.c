@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * libmicrohttpd parses and answers; the loop around it is ours, because the library limits only how
- * long a client is silent, not how long it takes for a request.
+ * long a client is silent, not how long it takes for a request. And when the library has no room, it
+ * turns away the new client; we close an old connection instead, so idle clients lock out nobody.
  */
 #include "target/web/server.h"
 
 #include <errno.h>
 #include <microhttpd.h>
+#include <netinet/in.h>
 #include <poll.h>
 #include <pthread.h>
 #include <stdlib.h>
@@ -24,17 +26,19 @@
 
 enum {
 	CONNS_MAX = 32,	       /* at once; others wait in the backlog */
-	CONNS_OF_ONE = 16,     /* of one address; further ones are closed */
+	GRACE_MS = 200,	       /* of CONN_MS: so long it is not closed in favour of another */
 	CONN_MS = 10000,       /* for its request, and again for taking the answer */
 	REQUEST_MAX = 8 << 10, /* bytes of a request's head, and of what the library needs for it */
-	BACKLOG = 64,
-	RETRY_MS = 1000, /* between two tries to listen */
-	NICE = 5,	 /* the reactors go first */
+	BACKLOG = 512,	       /* a full one is worked off in 3.2 s: CONNS_MAX each GRACE_MS */
+	RETRY_MS = 1000,       /* between two tries to listen */
+	NICE = 5,	       /* the reactors go first */
 };
 
 struct conn_slot {
 	int fd;
-	uint64_t until; /* reactor_now_ms(); 0: free; UINT64_MAX: it was shut down */
+	uint64_t until;	      /* reactor_now_ms(); 0: free; UINT64_MAX: it was shut down */
+	bool answered;	      /* its request is complete */
+	struct in6_addr from; /* an IPv4 address is in the first bytes */
 };
 
 static struct {
@@ -46,6 +50,8 @@ static struct {
 	int wake_fd;
 	/* From here on: the server's thread's. */
 	struct MHD_Daemon *http;
+	int listen_fd; /* http owns it */
+	bool closed;   /* a connection, in the last MHD_run() */
 	struct conn_slot conns[CONNS_MAX];
 	/* The last answer of each route, and until when it is used again. */
 	struct {
@@ -98,8 +104,10 @@ static void answer_time(struct MHD_Connection *c)
 		MHD_get_connection_info(c, MHD_CONNECTION_INFO_SOCKET_CONTEXT);
 	struct conn_slot *s = info ? info->socket_context : NULL;
 
-	if (s && s->until != UINT64_MAX)
+	if (s && s->until != UINT64_MAX) {
 		s->until = reactor_now_ms() + CONN_MS;
+		s->answered = true;
+	}
 }
 
 static enum MHD_Result answer_route(struct MHD_Connection *c, unsigned i)
@@ -143,6 +151,20 @@ static enum MHD_Result request(void *arg, struct MHD_Connection *c, const char *
 
 /* ---- connections ----------------------------------------------------------------------------- */
 
+static struct in6_addr address_of(struct MHD_Connection *c)
+{
+	const union MHD_ConnectionInfo *info =
+		MHD_get_connection_info(c, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
+	const struct sockaddr *sa = info ? info->client_addr : NULL;
+	struct in6_addr a = IN6ADDR_ANY_INIT;
+
+	if (sa && sa->sa_family == AF_INET6)
+		a = ((const struct sockaddr_in6 *)sa)->sin6_addr;
+	else if (sa && sa->sa_family == AF_INET)
+		memcpy(&a, &((const struct sockaddr_in *)sa)->sin_addr, sizeof(struct in_addr));
+	return a;
+}
+
 static void conn_noted(void *arg, struct MHD_Connection *c, void **mine,
 		       enum MHD_ConnectionNotificationCode what)
 {
@@ -153,14 +175,47 @@ static void conn_noted(void *arg, struct MHD_Connection *c, void **mine,
 	if (what == MHD_CONNECTION_NOTIFY_CLOSED) {
 		if (s)
 			*s = (struct conn_slot){ 0 };
+		web.closed = true;
 		return;
 	}
 	for (s = web.conns; s < web.conns + CONNS_MAX && s->until; s++)
 		;
 	if (s == web.conns + CONNS_MAX || !info)
 		return;
-	*s = (struct conn_slot){ info->connect_fd, reactor_now_ms() + CONN_MS };
+	*s = (struct conn_slot){ info->connect_fd, reactor_now_ms() + CONN_MS, false,
+				 address_of(c) };
 	*mine = s;
+}
+
+static void conn_end(struct conn_slot *s)
+{
+	shutdown(s->fd, SHUT_RDWR); /* the library notices and closes it */
+	s->until = UINT64_MAX;
+}
+
+/*
+ * Returns the connection to close for a new client, or NULL if there is room. It is the oldest of the
+ * largest group with the same address and phase. So idle clients displace neither a client at
+ * another address nor one that is receiving its answer.
+ */
+static struct conn_slot *conn_victim(void)
+{
+	struct conn_slot *victim = NULL;
+	unsigned most = 0;
+
+	for (struct conn_slot *s = web.conns; s < web.conns + CONNS_MAX; s++) {
+		unsigned n = 0;
+
+		if (!s->until || s->until == UINT64_MAX)
+			return NULL;
+		for (const struct conn_slot *o = web.conns; o < web.conns + CONNS_MAX; o++)
+			n += o->answered == s->answered && IN6_ARE_ADDR_EQUAL(&o->from, &s->from);
+		if (!victim || n > most || (n == most && s->until < victim->until)) {
+			victim = s;
+			most = n;
+		}
+	}
+	return victim;
 }
 
 /* Returns the milliseconds until the next connection is late, at most CONN_MS. */
@@ -171,12 +226,10 @@ static int conns_expire(void)
 	for (unsigned i = 0; i < CONNS_MAX; i++) {
 		struct conn_slot *s = &web.conns[i];
 
-		if (s->until && s->until <= now) {
-			shutdown(s->fd, SHUT_RDWR); /* the library notices and closes it */
-			s->until = UINT64_MAX;
-		} else if (s->until && s->until < next) {
+		if (s->until && s->until <= now)
+			conn_end(s);
+		else if (s->until && s->until < next)
 			next = s->until;
-		}
 	}
 	return (int)(next - now);
 }
@@ -195,9 +248,9 @@ static struct MHD_Daemon *http_start(char *why, size_t size)
 		close(fd);
 		return NULL;
 	}
+	web.listen_fd = fd;
 	d = MHD_start_daemon(MHD_USE_EPOLL, 0, NULL, NULL, request, NULL, MHD_OPTION_LISTEN_SOCKET,
 			     fd, MHD_OPTION_CONNECTION_LIMIT, (unsigned)CONNS_MAX,
-			     MHD_OPTION_PER_IP_CONNECTION_LIMIT, (unsigned)CONNS_OF_ONE,
 			     MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)REQUEST_MAX,
 			     MHD_OPTION_NOTIFY_CONNECTION, conn_noted, NULL, MHD_OPTION_END);
 	if (!d) {
@@ -207,13 +260,39 @@ static struct MHD_Daemon *http_start(char *why, size_t size)
 	return d;
 }
 
-/* Waits until something happens, at most so long. */
-static void pause_ms(int http_fd, int ms)
+/*
+ * Waits until something happens, at most so long. Descriptors may be -1. Returns whether a client
+ * waits at listen_fd.
+ */
+static bool pause_ms(int http_fd, int listen_fd, int ms)
 {
-	struct pollfd p[2] = { { .fd = web.wake_fd, .events = POLLIN },
-			       { .fd = http_fd, .events = POLLIN } };
+	struct pollfd p[3] = { { .fd = web.wake_fd, .events = POLLIN },
+			       { .fd = http_fd, .events = POLLIN },
+			       { .fd = listen_fd, .events = POLLIN } };
 
-	poll(p, 2, ms);
+	return poll(p, 3, ms) > 0 && p[2].revents & POLLIN;
+}
+
+static void http_turn(int epoll_fd)
+{
+	int ms = conns_expire();
+	struct conn_slot *victim = conn_victim();
+	uint64_t now = reactor_now_ms(), due = victim ? victim->until - CONN_MS + GRACE_MS : 0;
+	MHD_UNSIGNED_LONG_LONG want;
+
+	if (MHD_get_timeout(web.http, &want) == MHD_YES && want < (unsigned)ms)
+		ms = (int)want;
+	if (due > now) {
+		ms = due - now < (unsigned)ms ? (int)(due - now) : ms;
+		victim = NULL;
+	}
+	/* A library that was at its limit listens again only in the run after it made room. */
+	if (web.closed)
+		ms = 0;
+	web.closed = false;
+	if (pause_ms(epoll_fd, victim ? web.listen_fd : -1, ms) && victim)
+		conn_end(victim);
+	MHD_run(web.http);
 }
 
 /* Listens, and tries again until it does. False: the daemon stops. */
@@ -231,7 +310,7 @@ static bool http_start_patiently(void)
 			log_error("event=metrics listen=%s msg=\"%s; it is tried again\"",
 				  web.listen, why);
 		snprintf(last, sizeof(last), "%s", why);
-		pause_ms(-1, RETRY_MS);
+		pause_ms(-1, -1, RETRY_MS);
 	}
 	return false;
 }
@@ -244,15 +323,8 @@ static void *web_main(void *arg)
 	if (!http_start_patiently())
 		return NULL;
 	epoll_fd = MHD_get_daemon_info(web.http, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
-	while (!__atomic_load_n(&web.stop, __ATOMIC_ACQUIRE)) {
-		int ms = conns_expire();
-		MHD_UNSIGNED_LONG_LONG want;
-
-		if (MHD_get_timeout(web.http, &want) == MHD_YES && want < (unsigned)ms)
-			ms = (int)want;
-		pause_ms(epoll_fd, ms);
-		MHD_run(web.http);
-	}
+	while (!__atomic_load_n(&web.stop, __ATOMIC_ACQUIRE))
+		http_turn(epoll_fd);
 	MHD_stop_daemon(web.http);
 	for (unsigned i = 0; i < WEB_ROUTES_MAX; i++)
 		if (web.answers[i].response)

@@ -107,36 +107,55 @@ raw 'GET /metrics HTTP/1.1\r\nHost: a\r\nContent-Length: 99999999\r\n\r\nxxxx'
 ok "a body is not waited for" test $rc = 0
 
 # ---- clients that are slow, or too many ----------------------------------------------------------
-# 60 connections say nothing, one a byte a second.
-python3 - "$web" > "$D/slow" << 'END' &
-import select, socket, sys, time
-port, began = int(sys.argv[1]), time.monotonic()
-silent = []
-for i in range(60):
-    s = socket.socket()
-    s.setblocking(False)
-    s.connect_ex(("127.0.0.1", port))
-    silent.append(s)
+# crowd ADDRESSES TEXT: 300 clients at so many addresses send TEXT and no more, and connect again when they are disconnected. If
+# each kept its place for its ten seconds, a scrape would wait for longer than a minute.
+crowd() {
+	rm -f "$D/crowd"
+	python3 - "$web" "$@" > "$D/crowd" << 'END' &
+import select, socket, sys
+def connect(i):
+    s = socket.create_connection(("127.0.0.1", int(sys.argv[1])), source_address=(f"127.0.0.{1 + i % int(sys.argv[2])}", 0))
+    s.send(sys.argv[3].encode())
+    return s
+clients = [connect(i) for i in range(300)]
 print("there", flush=True)
+while True:
+    for s in select.select(clients, [], [])[0]:
+        i = clients.index(s)
+        s.close()
+        clients[i] = connect(i)
+END
+	holder=$!
+	soon grep -qs there "$D/crowd"
+}
+crowd_end() { { kill "$holder" && wait "$holder"; } 2> /dev/null; [ $? = 143 ]; }
+ok "idle clients at one address" crowd 1 ''
+began=$(now_ms)
+ok "a scrape from that address is answered" status 200 -m 60 /metrics
+figure "/metrics beside 300 idle clients, latency" $(($(now_ms) - began)) ms max 4000
+ok "they were still there" crowd_end
+ok "clients at many addresses that never finish their request" crowd 100 'GET /metrics HT'
+ok "a scrape is answered" status 200 -m 60 /metrics
+hf --json status
+ok "so is the control socket" json '.state == "ready"'
+ok "and a host" told "status 00" write 1 0 512
+ok "they were still there" crowd_end
+holder=
+ok "the backlog is empty again" get /metrics
+# One client sends a byte a second.
+python3 - "$web" > "$D/slow" << 'END'
+import select, socket, sys, time
+began = time.monotonic()
+s = socket.create_connection(("127.0.0.1", int(sys.argv[1])))
 try:
-    while not select.select(silent[:1], [], [], 1)[0]:
+    while not select.select([s], [], [], 1)[0]:
         if time.monotonic() > began + 120:
             sys.exit("it stays open")
-        silent[0].send(b"G")
+        s.send(b"G")
 except ConnectionError:
     pass
 print(f"closed after {(time.monotonic() - began) * 1000:.0f}", flush=True)
 END
-holder=$!
-soon grep -qs there "$D/slow"
-began=$(now_ms)
-ok "another address is answered meanwhile" status 200 --interface 127.0.0.2 /metrics
-figure "/metrics beside 60 silent clients, latency" $(($(now_ms) - began)) ms max 1000
-hf --json status
-ok "so is the control socket" json '.state == "ready"'
-ok "and a host" told "status 00" write 1 0 512
-wait $holder
-holder=
 took=$(sed -n 's/^closed after //p' "$D/slow")
 ok "a slow client has ten seconds" [ "${took:-0}" -ge 9900 ]
 figure "a slow HTTP client, time until it is disconnected" "${took:-0}" ms max 14000
