@@ -225,6 +225,10 @@ witness's commands.
 	and initiators. _/usr/share/doc/holdfast/docs/monitoring.md_ tells about metrics, alert
 	rules and the dashboard. Default: 127.0.0.1:13260.
 
+The server has 32 connections at a time. Each gets 10 s for its request and 10 s for the
+answer. If all are in use and a client waits, an old connection of the address with the most
+is closed, so idle or slow clients do not block scrapes.
+
 # CLUSTER
 
 With this section the server is a gateway. Gateways with the same *name* and *pool*
@@ -646,6 +650,10 @@ reached first counts.
 Hosts share the limit of a LUN fairly: each can always have its equal part, and what it does
 not use, the others divide among them. So a host with a single command in flight does not
 wait behind one with a hundred. All sessions of a host have one part together.
+
+A command is charged when it begins, so a limit can be overdrawn by one command for each host
+of the LUN, or for each LUN of the host. Later commands wait until that debt is paid. Logouts,
+new logins, aborts and reloads do not cancel it; raising the limit shortens it.
 
 What reads, writes, verifies or unmaps blocks counts: UNMAP and WRITE SAME with zeroes by the
 steps in which the disk does them, not by their bytes. Nothing else ever waits for a limit:

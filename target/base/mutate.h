@@ -102,6 +102,12 @@ enum {
 	MUT_ABORTED_COUNTED,
 	/* The later units of UNMAP and WRITE SAME do not count against a rate limit. */
 	MUT_UNITS_FREE,
+	/* A host's use of a rate limit is forgotten with its last session. */
+	MUT_LOGIN_FREE,
+	/* A host may use its share of a rate limit however far the limit is overdrawn. */
+	MUT_OVERDRAFT,
+	/* A reload cancels the debt of every rate limit. */
+	MUT_RELOAD_FREE,
 	/* A nexus with a write in flight is removed from the list of writers as idle. */
 	MUT_WRITER_IN_FLIGHT,
 	/* Writers are removed from that list although the flush failed. */

@@ -256,6 +256,10 @@ static void serve_limits(const struct served *s)
 	for (unsigned i = 0; i < s->cfg->ntargets; i++)
 		for (unsigned k = 0; k < s->cfg->targets[i].nluns; k++)
 			rate_set(&s->lus[at++]->rate, &s->cfg->targets[i].luns[k].rate);
+	for (unsigned i = 0; i < s->nlus; i++)
+		for (unsigned k = 0; rate_on(&s->lus[i]->rate) && k < served()->nlus; k++)
+			if (!strcmp(s->lus[i]->id.name, served()->lus[k]->id.name))
+				rate_inherit(&s->lus[i]->rate, &served()->lus[k]->rate);
 	if (!host_rates_set(s->cfg->hosts, s->cfg->nhosts))
 		log_error("event=limits_failed msg=\"out of memory: some hosts have no limits\"");
 }

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "target/base/mutate.h"
+
 /*
  * All amounts are turned into the time in which the limit allows them. So the state of a limit is a
  * moment: up to then it is used. A command may begin when that moment has come, however much it
@@ -31,12 +33,14 @@ enum {
 	LOOK_NS = 25000000,
 };
 
+/* It stays after its last hand has left, until its part has paid for what it used. */
 struct rate_sharer {
 	struct cds_list_head link;
 	unsigned hands;
 	struct cds_list_head waiting; /* struct rate_hand; who took last comes last */
 	uint64_t paid;		      /* its equal part is used up to this time, ns */
 	uint64_t step;		      /* by so much it grew with the last portion */
+	uint64_t last;		      /* what that portion and rate_owe() since then cost, ns */
 	char name[];
 };
 
@@ -75,6 +79,24 @@ void rate_set(struct rate *r, const struct rate_limits *l)
 	pthread_mutex_unlock(&r->lock);
 }
 
+void rate_inherit(struct rate *r, struct rate *from)
+{
+	uint64_t paid[RATE_KINDS], priced[RATE_KINDS];
+
+	pthread_mutex_lock(&from->lock);
+	memcpy(paid, from->paid, sizeof(paid));
+	memcpy(priced, from->priced, sizeof(priced));
+	pthread_mutex_unlock(&from->lock);
+	pthread_mutex_lock(&r->lock);
+	for (unsigned k = 0; k < RATE_KINDS; k++)
+		if (paid[k] > r->paid[k]) {
+			r->paid[k] = paid[k];
+			r->priced[k] = priced[k];
+			r->fresh = true;
+		}
+	pthread_mutex_unlock(&r->lock);
+}
+
 void rate_get(const struct rate *r, struct rate_limits *l)
 {
 	l->iops = __atomic_load_n(&r->limit[RATE_COMMANDS], __ATOMIC_RELAXED);
@@ -83,6 +105,12 @@ void rate_get(const struct rate *r, struct rate_limits *l)
 }
 
 /* ---- hands ---------------------------------------------------------------------------------- */
+
+static void sharer_free(struct rate_sharer *s)
+{
+	cds_list_del(&s->link);
+	free(s);
+}
 
 bool rate_join(struct rate_hand *h, struct rate *r, const char *name)
 {
@@ -115,10 +143,8 @@ void rate_leave(struct rate_hand *h)
 		return;
 	rate_rest(h);
 	pthread_mutex_lock(&r->lock);
-	if (--h->sharer->hands == 0) {
-		cds_list_del(&h->sharer->link);
-		free(h->sharer);
-	}
+	if (--h->sharer->hands == 0 && (!h->sharer->paid || MUTATION(MUT_LOGIN_FREE)))
+		sharer_free(h->sharer);
 	pthread_mutex_unlock(&r->lock);
 	h->rate = NULL;
 }
@@ -145,16 +171,67 @@ static uint64_t sooner(uint64_t a, uint64_t b)
 	return a < b ? a : b;
 }
 
-/* After a change of the limits nobody waits for what was used under the old ones. */
-static void begin_anew(struct rate *r, uint64_t now)
+static uint64_t used_until(const struct rate *r)
 {
+	return later(r->paid[RATE_COMMANDS], r->paid[RATE_BYTES]);
+}
+
+/* Multiplies the time from now to `until`, if that is in the future. */
+static uint64_t shorten(uint64_t until, double factor, uint64_t now)
+{
+	return until > now ? now + (uint64_t)((double)(until - now) * factor) : until;
+}
+
+/*
+ * After rate_set(): a higher limit pays the debt sooner, and a removed one cancels it. A lower limit
+ * does not prolong it, because a few milliseconds of a high limit could become minutes.
+ */
+static void reprice(struct rate *r, uint64_t now)
+{
+	uint64_t before = used_until(r);
 	struct rate_sharer *s;
+	double factor;
 
 	r->fresh = false;
-	for (unsigned k = 0; k < RATE_KINDS; k++)
-		r->paid[k] = sooner(r->paid[k], now);
+	for (unsigned k = 0; k < RATE_KINDS; k++) {
+		if (!r->limit[k] || MUTATION(MUT_RELOAD_FREE)) {
+			r->paid[k] = sooner(r->paid[k], now);
+		} else if (r->limit[k] > r->priced[k]) {
+			factor = (double)r->priced[k] / (double)r->limit[k];
+			r->paid[k] = shorten(r->paid[k], factor, now);
+			r->priced[k] = r->limit[k];
+		}
+	}
+	if (used_until(r) == before)
+		return;
+	factor = (double)(used_until(r) - now) / (double)(before - now);
 	cds_list_for_each_entry(s, &r->sharers, link)
-		s->paid = sooner(s->paid, now);
+		s->paid = shorten(s->paid, factor, now);
+}
+
+static void forget_departed(struct rate *r, uint64_t now)
+{
+	struct rate_sharer *s, *tmp;
+
+	cds_list_for_each_entry_safe(s, tmp, &r->sharers, link)
+		if (!s->hands && s->paid <= now)
+			sharer_free(s);
+}
+
+/*
+ * How far the limit may be overdrawn when self begins a command, ns: by the last command of each
+ * other sharer, so that self does not wait for those. A newcomer does wait for the commands of
+ * sharers that have left. Otherwise every new name would get a command for free.
+ */
+static uint64_t overdraft(const struct rate *r, const struct rate_sharer *self)
+{
+	const struct rate_sharer *s;
+	uint64_t ns = SLACK_NS;
+
+	cds_list_for_each_entry(s, &r->sharers, link)
+		if (s != self && (s->hands || self->paid))
+			ns += s->last;
+	return ns;
 }
 
 /* Returns how many share the limit now. *ahead: how many of those who wait come before self. */
@@ -184,8 +261,10 @@ static void use(struct rate *r, struct rate_sharer *s, unsigned n, const uint64_
 		uint64_t ns = r->limit[k] ? take[k] * NS / r->limit[k] : 0;
 
 		r->paid[k] = later(r->paid[k], least) + ns;
+		r->priced[k] = r->limit[k];
 		most = later(most, ns);
 	}
+	s->last += most;
 	s->step = most * n;
 	s->paid = later(s->paid, now) + s->step;
 }
@@ -228,17 +307,18 @@ static uint64_t take_portion(struct rate_hand *h, const uint64_t cost[RATE_KINDS
 {
 	struct rate *r = h->rate;
 	struct rate_sharer *s = h->sharer;
-	uint64_t take[RATE_KINDS], used;
+	uint64_t take[RATE_KINDS], used, credit;
 	unsigned n, before, ahead;
 
 	if (r->fresh)
-		begin_anew(r, now);
+		reprice(r, now);
+	forget_departed(r, now);
 	if (h->version != r->version)
 		memset(h->left, 0, sizeof(h->left));
 	h->version = r->version;
 	n = count(r, s, now, &ahead);
 	before = turns_before(h);
-	used = later(r->paid[RATE_COMMANDS], r->paid[RATE_BYTES]);
+	used = used_until(r);
 	/*
 	 * It may use its own part, and what others have left over. If that is little, it must be
 	 * its turn. Each of those ahead will take a portion first: with many sharers it would ask
@@ -249,6 +329,9 @@ static uint64_t take_portion(struct rate_hand *h, const uint64_t cost[RATE_KINDS
 
 		return wait_turn(h, n, before, sooner(s->paid, turn), now);
 	}
+	credit = overdraft(r, s);
+	if (used > now + credit && !MUTATION(MUT_OVERDRAFT))
+		return wait_turn(h, n, before, used - credit, now);
 	if (before && used + LATE_NS > now)
 		return wait_turn(h, n, before, now, now);
 	for (unsigned k = 0; k < RATE_KINDS; k++) {
@@ -259,6 +342,7 @@ static uint64_t take_portion(struct rate_hand *h, const uint64_t cost[RATE_KINDS
 		h->left[k] += take[k];
 	}
 	s->paid = sooner(s->paid, now + AHEAD_NS);
+	s->last = 0;
 	use(r, s, n, take, now);
 	if (h->waits) {
 		cds_list_del(&h->link);
@@ -306,6 +390,8 @@ void rate_owe(struct rate_hand *h, const uint64_t cost[RATE_KINDS], uint64_t now
 	if (!r || !rate_on(r))
 		return;
 	pthread_mutex_lock(&r->lock);
+	if (r->fresh)
+		reprice(r, now);
 	use(r, h->sharer, count(r, h->sharer, now, &ahead), cost, now);
 	pthread_mutex_unlock(&r->lock);
 }

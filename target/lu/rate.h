@@ -6,6 +6,9 @@
  * Each sharer may always use its equal part of the limit. So one that asks for little does not wait
  * behind one that asks for much. What a sharer leaves over, the others divide among them.
  *
+ * A command is charged when it begins, so the limit can be overdrawn: by one command for each
+ * sharer, and no more. The debt outlives sessions and changes of the limits.
+ *
  * A user of the limit on one reactor has a hand. It takes small portions from the limit, and pays
  * for commands from that. Only taking a portion needs the lock.
  *
@@ -29,6 +32,7 @@ struct rate {
 	pthread_mutex_t lock;	    /* for writing to these, and for the rest */
 	bool fresh;		    /* rate_set() was called, and nobody has taken anything since */
 	uint64_t paid[RATE_KINDS];  /* the limit is used up to this time, ns */
+	uint64_t priced[RATE_KINDS];  /* the limit by which `paid` was computed */
 	struct cds_list_head sharers; /* struct rate_sharer */
 };
 
@@ -49,6 +53,8 @@ void rate_init(struct rate *r);
 void rate_fini(struct rate *r); /* nobody uses it any more */
 /* Sets the limits, in force at once. Any thread, as long as what has the limit exists. */
 void rate_set(struct rate *r, const struct rate_limits *l);
+/* r replaces `from` and takes over its debt and its spent burst. Any thread. */
+void rate_inherit(struct rate *r, struct rate *from);
 void rate_get(const struct rate *r, struct rate_limits *l); /* any thread */
 
 /* Whether any limit is set in the daemon. Any thread. */

@@ -140,12 +140,15 @@ static void join(struct pace *p)
 {
 	struct lu *lu = p->set->gate.view->lu;
 	const char *host = host_of(&p->set->gate.nexus->nexus);
+	struct rate *limit = host_rate_get(host);
 
 	if (first(p))
 		unpay(p);
+	if (limit && p->host && limit != p->host)
+		rate_inherit(limit, p->host);
 	leave(p);
 	p->edition = served()->edition;
-	p->host = host_rate_get(host);
+	p->host = limit;
 	if (p->host)
 		(void)rate_join(&p->hands[LU_LIMIT_HOST], p->host, lu->id.name);
 	(void)rate_join(&p->hands[LU_LIMIT_LUN], &lu->rate, host);

@@ -494,3 +494,153 @@ CASE(reload_limits_a_logged_in_host)
 	loads_run(&l, 1, SEC);
 	expect_count("commands a second with the host's limit", l.good, 199, 201);
 }
+
+/* ---- attempts to get more than the limit ---- */
+
+#define LIMIT "bandwidth: 2M"
+
+enum { READ_BLOCKS = 1024, READS_A_SECOND = 4 }; /* with LIMIT */
+
+/*
+ * For 10 s a host sends one read at a time, waits up to `patience` ns for it, and calls `next`,
+ * which returns the session for the next read. The limit must hold all the same.
+ */
+static void expect_limit_holds(struct setup s, uint64_t patience,
+			       struct client *(*next)(struct client *c, unsigned round))
+{
+	unsigned good = 0, round = 0;
+	struct client *c;
+
+	server_start(s);
+	c = client_login("a", 1, 1);
+	for (uint64_t end = sim_now + 10 * SEC; sim_now < end; c = next(c, ++round)) {
+		struct request *r = send_read(c, 0, 0, READ_BLOCKS);
+
+		while (!r->done_at && sim_now < r->sent_at + patience)
+			sim_run_on(10 * MS);
+		good += r->done_at && r->status == SAM_GOOD;
+		expect_count("reads in 10 s", good, 0, 10 * READS_A_SECOND + 2);
+	}
+	expect_count("reads in 10 s", good, 10 * READS_A_SECOND - 4, 10 * READS_A_SECOND + 2);
+}
+
+static struct client *reinstate(struct client *c, unsigned round)
+{
+	return client_login("a", 1, 1);
+}
+
+static struct client *new_isid(struct client *c, unsigned round)
+{
+	request_wait(client_logout(c));
+	return client_login("a", (uint8_t)(round + 1), 1);
+}
+
+static struct client *new_name(struct client *c, unsigned round)
+{
+	char name[16];
+
+	snprintf(name, sizeof(name), "n%u", round);
+	request_wait(client_logout(c));
+	return client_login(name, 1, 1);
+}
+
+static struct client *abort_all(struct client *c, unsigned round)
+{
+	request_wait(client_tmf(c, TMF_ABORT_TASK_SET, 0, NULL));
+	return c;
+}
+
+static struct client *reload_lun(struct client *c, unsigned round)
+{
+	server_reload((struct setup){ .lun = { LIMIT } });
+	return c;
+}
+
+/* The limit is lower for a moment, and then raised to what it was. */
+static struct client *reload_lower(struct client *c, unsigned round)
+{
+	server_reload((struct setup){ .lun = { "bandwidth: 1M" } });
+	return reload_lun(c, round);
+}
+
+static struct client *reload_host(struct client *c, unsigned round)
+{
+	server_reload((struct setup){ .top = HOST_A(LIMIT) });
+	return c;
+}
+
+static struct client *rename_host(struct client *c, unsigned round)
+{
+	char top[128];
+
+	snprintf(top, sizeof(top), "hosts: [{name: h%u, initiators: [" IQN "a], " LIMIT "}]",
+		 round);
+	server_reload((struct setup){ .top = top });
+	return c;
+}
+
+CASE(reinstatements_keep_lun_limit)
+{
+	expect_limit_holds((struct setup){ .lun = { LIMIT } }, 100 * MS, reinstate);
+}
+
+CASE(new_isids_keep_lun_limit)
+{
+	expect_limit_holds((struct setup){ .lun = { LIMIT } }, SEC, new_isid);
+}
+
+CASE(new_isids_keep_host_limit)
+{
+	expect_limit_holds((struct setup){ .top = HOST_A(LIMIT) }, SEC, new_isid);
+}
+
+CASE(new_names_keep_lun_limit)
+{
+	expect_limit_holds((struct setup){ .lun = { LIMIT } }, SEC, new_name);
+}
+
+/* A command that is aborted while it waits for the LUN has paid the host's limit already. */
+CASE(aborts_keep_both_limits)
+{
+	expect_limit_holds((struct setup){ HOST_A(LIMIT), { LIMIT } }, 100 * MS, abort_all);
+}
+
+CASE(reloads_keep_lun_limit)
+{
+	expect_limit_holds((struct setup){ .lun = { LIMIT } }, SEC, reload_lun);
+}
+
+CASE(changed_limits_keep_lun_limit)
+{
+	expect_limit_holds((struct setup){ .lun = { LIMIT } }, SEC, reload_lower);
+}
+
+CASE(reloads_keep_host_limit)
+{
+	expect_limit_holds((struct setup){ .top = HOST_A(LIMIT) }, SEC, reload_host);
+}
+
+CASE(renames_keep_host_limit)
+{
+	expect_limit_holds((struct setup){ .top = HOST_A(LIMIT) }, SEC, rename_host);
+}
+
+/* A host that logs out while its large read is being paid for does not stall the other one. */
+CASE(logins_take_no_share_of_others)
+{
+	static struct load l = { .depth = 1, .blocks = 8 };
+	uint64_t began;
+
+	server_start((struct setup){ .lun = { LIMIT } });
+	l.client = client_login("b", 1, 1);
+	measure(&l, 1, 0);
+	for (began = sim_now; sim_now < began + 5 * SEC;) {
+		struct client *a = client_login("a", 1, 1);
+
+		expect_good(send_read(a, 0, 0, READ_BLOCKS));
+		request_wait(client_logout(a));
+	}
+	expect_count("reads of the host that stays, a second", l.good * SEC / (sim_now - began),
+		     240, 272);
+	expect_time("its latency", l.slowest, 0, 20 * MS);
+}

@@ -57,7 +57,6 @@ static void limit_end(void)
 {
 	for (unsigned i = 0; i < HOSTS; i++)
 		rate_leave(&hosts[i].hand);
-	CU_ASSERT(cds_list_empty(&limit.sharers));
 	rate_fini(&limit);
 	CU_ASSERT(!rate_any());
 }
@@ -364,6 +363,67 @@ static void test_corrections(void)
 	limit_end();
 }
 
+/* Sharers that have left are kept until their debt is paid, and no longer. */
+static void test_departed(void)
+{
+	const uint64_t mib[RATE_KINDS] = { 1, 1 << 20 };
+
+	limit_make(0, 1 << 20, 0);
+	for (unsigned i = 0; i < HOSTS; i++) {
+		struct rate_hand *h = &host_add(i, 0, 0, 0)->hand;
+
+		CU_ASSERT_EQUAL(rate_pay(h, mib, now) == 0, i == 0);
+		rate_leave(h);
+	}
+	now += second;
+	CU_ASSERT_EQUAL(rate_pay(&host_add(1, 0, 0, 0)->hand, mib, now), 0);
+	CU_ASSERT_PTR_EQUAL(limit.sharers.next, limit.sharers.prev);
+	limit_end();
+}
+
+/* A host that pauses until it counts as idle is charged as if it were alone. */
+static void test_alternating(void)
+{
+	struct host *big, *small;
+
+	limit_make(0, 1 << 20, 0);
+	big = host_add(0, 1, 100 * us, 1 << 20);
+	small = host_add(1, 1, 100 * us, 4096);
+	for (unsigned i = 0; i < 30; i++) {
+		big->depth = 1;
+		small->depth = 0;
+		play(ms, ms);
+		big->depth = 0;
+		small->depth = 1;
+		play(900 * ms, ms);
+		rate_rest(&big->hand);
+		rate_rest(&small->hand);
+		now += 99 * ms;
+	}
+	CU_ASSERT((big->done << 20) + small->done * 4096 <= 31 << 20);
+	limit_end();
+}
+
+/* The limit of a LUN that a reload opens again. */
+static void test_inherit(void)
+{
+	const uint64_t large[RATE_KINDS] = { 1, 14 << 20 };
+	struct rate_hand h;
+	struct rate next;
+
+	limit_make(0, 1 << 20, 10);
+	CU_ASSERT_EQUAL(rate_pay(&host_add(0, 0, 0, 0)->hand, large, now), 0);
+	rate_init(&next);
+	rate_set(&next, &(struct rate_limits){ .bandwidth = 2 << 20, .burst = 10 });
+	rate_inherit(&next, &limit);
+	CU_ASSERT_FATAL(rate_join(&h, &next, "host0"));
+	/* 4 MiB beyond the burst, at the new limit. */
+	CU_ASSERT(near(rate_pay(&h, large, now), 2 * second, 3));
+	rate_leave(&h);
+	rate_fini(&next);
+	limit_end();
+}
+
 /* A host for whose limit there was no memory has none. */
 static void test_none(void)
 {
@@ -376,4 +436,5 @@ static void test_none(void)
 
 UNIT_MAIN("rate", UNIT(test_one), UNIT(test_even), UNIT(test_fair), UNIT(test_no_starvation),
 	  UNIT(test_left_over), UNIT(test_paths), UNIT(test_many_rare), UNIT(test_burst),
-	  UNIT(test_change), UNIT(test_corrections), UNIT(test_none), UNIT(test_crowd))
+	  UNIT(test_change), UNIT(test_corrections), UNIT(test_none), UNIT(test_crowd),
+	  UNIT(test_departed), UNIT(test_alternating), UNIT(test_inherit))
