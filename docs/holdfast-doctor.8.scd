@@ -41,6 +41,9 @@ This is the last check, *cleanup*. Something may stay if the program is killed
 (SIGKILL), or if the target or one of the paths does not answer at that moment. The
 next run reports registrations that stayed.
 
+A witness LUN of Holdfast recognises the sessions by their ISIDs, which end with 4844. The
+run is in *holdfast witness log*, but does not stay in *witness show* or *witness explain*.
+
 Each command has a time limit. If an answer comes too late, the check fails and that
 session ends. After four such failures the remaining checks are skipped, so that a
 target that hangs does not stop *holdfast doctor*.

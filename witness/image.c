@@ -2,12 +2,12 @@
 /*
  * Converts the picture to bytes and back. The same functions do both, so that the two formats
  * cannot differ. Version 2 lacks the end of version 3: start times of the daemon, and how
- * many nodes were removed together.
+ * many nodes were removed together. Version 3 lacks the end of version 4: what belongs to a doctor.
  */
-#include "witness/picture.h"
+#include "witness/doctor.h"
 
 #define MAGIC 0x48465750u /* "HFWP" */
-enum { VERSION = 3, VERSION_OLDEST = 2 };
+enum { VERSION = 4, VERSION_OLDEST = 2 };
 
 /* One of r and w is set: read or write. */
 struct walk {
@@ -187,6 +187,14 @@ static void walk_removal(struct walk *k, struct witness_removal *r)
 	walk_name(k, r->by);
 }
 
+static void walk_doctors(struct walk *k, struct witness_picture *p)
+{
+	walk_bool(k, &p->owner.trial);
+	for (unsigned i = 0; i < WITNESS_NODES; i++)
+		if (p->node[i].name[0])
+			walk_bool(k, &p->node[i].doctor);
+}
+
 static void walk_picture(struct walk *k, struct witness_picture *p)
 {
 	uint32_t magic = MAGIC;
@@ -221,12 +229,16 @@ static void walk_picture(struct walk *k, struct witness_picture *p)
 			walk_node(k, &p->node[i]);
 	}
 	k->bad |= p->owner.node < WITNESS_NODES && !p->node[p->owner.node].name[0];
-	if (version < 3)
-		return;
-	walk_time(k, &p->started);
-	for (unsigned i = 0; i < WITNESS_CHANGES; i++)
-		walk_time(k, &p->change[i].started);
-	walk_u8(k, &p->removal.nodes);
+	if (version >= 3) {
+		walk_time(k, &p->started);
+		for (unsigned i = 0; i < WITNESS_CHANGES; i++)
+			walk_time(k, &p->change[i].started);
+		walk_u8(k, &p->removal.nodes);
+	}
+	if (version >= 4)
+		walk_doctors(k, p);
+	else if (!k->bad)
+		witness_doctor_upgrade(p);
 }
 
 void witness_picture_put(const struct witness_picture *p, struct wcur *out)

@@ -17,6 +17,7 @@
 #include "witness/pattern.h"
 
 #include "pr/pr.h"
+#include "witness/doctor.h"
 
 enum {
 	REGULAR = 3,	   /* similar intervals that count as a rhythm */
@@ -331,7 +332,7 @@ static void keys_look(const struct witness_picture *p, struct keys *k)
 		for (unsigned j = 0; j < WITNESS_PATHS; j++) {
 			const struct witness_path *a = &p->node[i].path[j];
 
-			if (!a->key)
+			if (!a->key || witness_doctor_isid(a->isid))
 				continue;
 			/* For a registration found at the start, the service action is unknown. */
 			k->ignore &= a->how == WITNESS_REGISTER_IGNORE || a->how == WITNESS_FOUND;

@@ -4,6 +4,8 @@
 
 #include <stdio.h>
 
+#include "witness/doctor.h"
+
 /* What was lost so long before a start of the daemon was taken away on purpose. */
 enum { GIVEN_UP_MS = 24 * 3600 * 1000 };
 
@@ -75,12 +77,18 @@ static bool node_idle(const struct witness_picture *p, unsigned i)
 	return p->owner.node != i && !witness_node_sessions(n) && !witness_node_keys(n);
 }
 
-/*
- * Finds a host or adds it. If the table is full, it replaces the idle host that was mentioned least
- * recently. Returns NULL if there is no room.
- */
-static struct witness_node *node_get(struct witness_picture *p, const char *name)
+static bool replaced_before(const struct witness_node *a, const struct witness_node *b)
 {
+	return a->doctor != b->doctor ? a->doctor : a->seen < b->seen;
+}
+
+/*
+ * Finds a host or adds it. If the table is full, it replaces an idle one: a doctor, or else the host
+ * that was mentioned least recently. Returns NULL if there is no room.
+ */
+static struct witness_node *node_get(struct witness_picture *p, const struct nexus *who)
+{
+	const char *name = who->initiator;
 	int i = witness_node_find(p, name), best = -1;
 	struct witness_node *n;
 
@@ -90,7 +98,7 @@ static struct witness_node *node_get(struct witness_picture *p, const char *name
 		if (!p->node[k].name[0])
 			i = k;
 		else if (node_idle(p, (unsigned)k) &&
-			 (best < 0 || p->node[k].seen < p->node[best].seen))
+			 (best < 0 || replaced_before(&p->node[k], &p->node[best])))
 			best = k;
 	}
 	i = i < 0 ? best : i;
@@ -103,7 +111,9 @@ static struct witness_node *node_get(struct witness_picture *p, const char *name
 		memset(n, 0, sizeof(*n));
 		snprintf(n->name, sizeof(n->name), "%s", name);
 		n->first = p->now;
+		n->doctor = true;
 	}
+	n->doctor &= witness_doctor_isid(who->isid);
 	n->seen = p->entries;
 	return n;
 }
@@ -133,7 +143,7 @@ static struct witness_path *path_get(struct witness_picture *p, struct witness_n
 		    (!lost || lost->tpgt != who->tpgt))
 			lost = a;
 	}
-	if (lost && (lost->tpgt == who->tpgt || !place))
+	if (lost && (lost->tpgt == who->tpgt || !place) && !witness_doctor_isid(who->isid))
 		place = lost;
 	if (!place) {
 		p->overflow++;
@@ -202,8 +212,9 @@ static void sessions_end(struct witness_picture *p, const struct witness_time *a
 			if (!a->session)
 				continue;
 			a->session = false;
-			a->lost = true;
+			a->lost = !witness_doctor_isid(a->isid);
 			a->since = *at;
+			path_drop(a);
 		}
 	}
 }
@@ -251,8 +262,8 @@ static struct witness_path *lost_key(struct witness_node *n, uint16_t tpgt)
 
 static void apply_logged_in(struct witness_picture *p, const struct witness_entry *e)
 {
-	struct witness_node *n = node_get(p, e->who.initiator);
-	bool known = n && witness_path_find(n, &e->who);
+	struct witness_node *n = node_get(p, &e->who);
+	bool known = n && witness_path_find(n, &e->who), doctor = witness_doctor_isid(e->who.isid);
 	unsigned used = n ? paths_used(n) : 0;
 	struct witness_path *a = n ? path_get(p, n, &e->who) : NULL, *old;
 
@@ -262,39 +273,44 @@ static void apply_logged_in(struct witness_picture *p, const struct witness_entr
 	 * A host that reconnects with another ISID leaves its registration behind, but has not lost
 	 * that path. Without a registration the new path has got the place of the old one.
 	 */
-	old = !known && paths_used(n) > used ? lost_key(n, e->who.tpgt) : NULL;
+	old = !known && !doctor && paths_used(n) > used ? lost_key(n, e->who.tpgt) : NULL;
 	if (old)
 		old->lost = false;
 	a->session = true;
 	a->lost = false;
 	a->since = *witness_entry_time(e);
-	n->gone = (struct witness_time){ 0 };
+	/* A doctor that borrows the name of a host does not bring that host back. */
+	if (!doctor || n->doctor)
+		n->gone = (struct witness_time){ 0 };
 }
 
 static void apply_logged_out(struct witness_picture *p, const struct witness_entry *e)
 {
 	struct witness_node *n = node_find(p, e->who.initiator);
 	struct witness_path *a = path_find(n, &e->who);
+	bool doctor = witness_doctor_isid(e->who.isid);
 
 	if (!a)
 		return;
 	a->session = false;
-	a->lost = !e->flag;
+	a->lost = !e->flag && !doctor;
 	a->since = *witness_entry_time(e);
 	path_drop(a);
-	if (witness_node_sessions(n))
+	if (witness_node_sessions(n) || (doctor && witness_time_is(&n->gone)))
 		return;
 	n->gone = *witness_entry_time(e);
 	/* A host that logged out is not expected to go on with its heartbeat. */
-	if (e->flag)
+	if (e->flag && !doctor)
 		n->beat = WITNESS_BEAT_NONE;
 }
 
 static void apply_registered(struct witness_picture *p, const struct witness_entry *e)
 {
-	struct witness_node *n = node_get(p, e->who.initiator);
+	struct witness_node *n = node_get(p, &e->who);
 	struct witness_path *a = n ? path_get(p, n, &e->who) : NULL;
 
+	if (!witness_doctor_isid(e->who.isid))
+		witness_trial_confirm(p);
 	if (!a || !e->value)
 		return;
 	if (!a->key)
@@ -315,7 +331,7 @@ static void members_note(struct witness_picture *p, const struct witness_time *a
 		for (unsigned j = 0; j < WITNESS_PATHS && n->name[0]; j++)
 			settled |= n->path[j].key && witness_time_between(&n->path[j].registered,
 									  at) >= WITNESS_SETTLED_MS;
-		k += settled;
+		k += settled && !n->doctor;
 	}
 	if (k > p->members)
 		p->members = (uint8_t)k;
@@ -326,6 +342,8 @@ static void unregister(struct witness_picture *p, const struct witness_entry *e)
 	struct witness_node *n = node_find(p, e->who.initiator);
 	struct witness_path *a = path_find(n, &e->who);
 
+	if (!witness_doctor_isid(e->who.isid))
+		witness_doctor_expose(p, e->other);
 	if (!a)
 		return;
 	members_note(p, &e->at);
@@ -344,8 +362,11 @@ static void apply_removed(struct witness_picture *p, const struct witness_entry 
 	/* One command may remove several registrations, each with its own entry. */
 	bool more = r->at.run == e->at.run && r->at.mono_ms == e->at.mono_ms &&
 		    r->at.utc_ms == e->at.utc_ms && !strcmp(r->by, e->other);
+	bool doctors = witness_doctor_only(p, e);
 
 	unregister(p, e);
+	if (doctors)
+		return;
 	p->aborted |= e->how == WITNESS_PREEMPT_ABORT;
 	if (!more) {
 		memset(r, 0, sizeof(*r));
@@ -413,14 +434,24 @@ static void change_push(struct witness_picture *p, const struct witness_entry *e
 
 static void apply_owned(struct witness_picture *p, const struct witness_entry *e)
 {
-	struct witness_node *n = node_get(p, e->who.initiator);
+	struct witness_node *n = node_get(p, &e->who);
 	uint8_t node = e->flag ? WITNESS_EVERYBODY : n ? (uint8_t)(n - p->node) : WITNESS_NOBODY;
+	bool trial = witness_doctor_only(p, e);
 
+	if (!trial) {
+		witness_trial_confirm(p);
+		witness_doctor_expose(p, e->who.initiator);
+		witness_doctor_expose(p, e->other);
+	}
 	if (node != p->owner.node) {
-		change_push(p, e);
-		p->changes++;
+		if (p->owner.trial)
+			witness_change_drop(p, 0);
+		if (!trial || node != WITNESS_NOBODY)
+			change_push(p, e);
+		p->changes += !trial;
 		memset(&p->owner, 0, sizeof(p->owner));
 		p->owner.since = e->at;
+		p->owner.trial = trial && node != WITNESS_NOBODY;
 	}
 	p->owner.node = node;
 	p->owner.type = node == WITNESS_NOBODY ? 0 : e->type;
@@ -435,13 +466,17 @@ static void apply_defended(struct witness_picture *p, const struct witness_entry
 	p->owner.defended = e->when;
 	p->owner.defences += e->count;
 	p->owner.renews |= e->flag;
-	p->defences += e->count;
+	p->defences += p->owner.trial ? 0 : e->count;
 }
 
 static void apply_challenged(struct witness_picture *p, const struct witness_entry *e)
 {
-	struct witness_node *n = node_get(p, e->who.initiator);
+	struct witness_node *n = node_get(p, &e->who);
 
+	if (witness_doctor_only(p, e))
+		return;
+	witness_trial_confirm(p);
+	witness_doctor_expose(p, e->who.initiator);
 	p->challenges += e->count ? e->count : 1;
 	if (n)
 		n->challenged = *witness_entry_time(e);
@@ -453,6 +488,7 @@ static void apply_beat(struct witness_picture *p, const struct witness_entry *e)
 
 	if (!n)
 		return;
+	n->doctor = false;
 	n->beat = e->flag ? WITNESS_BEATS_ON : WITNESS_BEAT_STOPPED;
 	n->beat_as = e->how < WITNESS_SOFTWARES ? e->how : WITNESS_SBD;
 	n->beat_off = e->value;
@@ -467,14 +503,47 @@ static void apply_message(struct witness_picture *p, const struct witness_entry 
 
 	if (!n)
 		return;
+	witness_doctor_expose(p, e->who.initiator);
 	n->mailed = e->at;
 	memcpy(n->mailer, e->who.initiator, sizeof(n->mailer));
 }
 
+static bool other_is_sure(const struct witness_picture *p, unsigned software)
+{
+	for (unsigned s = WITNESS_WINDOWS; s <= WITNESS_FENCE_MPATH; s++)
+		if (s != software && p->software[s].confidence == WITNESS_SURE)
+			return true;
+	return false;
+}
+
+/*
+ * Returns what is left of a conclusion about software that uses reservations without the evidence of
+ * doctors, which versions up to 0.2.0 counted. It changes no conclusion of pattern.c.
+ */
+static uint8_t supported(const struct witness_picture *p, const struct witness_entry *e)
+{
+	uint8_t was = p->software[e->how].confidence;
+	bool needs_abort = e->how == WITNESS_FENCE_MPATH ||
+			   (e->how == WITNESS_FENCE_SCSI && witness_members(p) < 2);
+
+	if (e->type == WITNESS_UNKNOWN)
+		return other_is_sure(p, e->how) ? WITNESS_UNKNOWN : was;
+	if (!witness_software_judged(p, e->how))
+		return was;
+	if (e->type == WITNESS_SURE && needs_abort && !p->aborted)
+		return other_is_sure(p, e->how) ? was : WITNESS_LIKELY;
+	return e->type;
+}
+
 static void apply_software(struct witness_picture *p, const struct witness_entry *e)
 {
-	if (e->how < WITNESS_SOFTWARES && e->type < WITNESS_CONFIDENCES)
-		p->software[e->how] = (struct witness_verdict){ e->type, e->at };
+	uint8_t confidence;
+
+	if (e->how >= WITNESS_SOFTWARES || e->type >= WITNESS_CONFIDENCES)
+		return;
+	confidence = e->how <= WITNESS_FENCE_MPATH ? supported(p, e) : e->type;
+	if (confidence != p->software[e->how].confidence)
+		p->software[e->how] = (struct witness_verdict){ confidence, e->at };
 }
 
 static void apply_warning(struct witness_picture *p, const struct witness_entry *e)

@@ -40,7 +40,8 @@ enum witness_beat_state {
 struct witness_node {
 	char name[ISCSI_NAME_MAX + 1]; /* "": unused place */
 	struct witness_time first;     /* first mention */
-	uint64_t seen;		       /* number of the last entry about it */
+	bool doctor;   /* only a doctor has used this name, and has affected no host (doctor.h) */
+	uint64_t seen; /* number of the last entry about it */
 	struct witness_time gone; /* end of its last session; never: it has one or never had one */
 	struct witness_time challenged; /* last try to take the disk from its owner */
 	uint8_t beat, beat_as;		/* enum witness_beat_state, witness_software */
@@ -56,6 +57,7 @@ struct witness_owner {
 	uint8_t type; /* enum pr_type */
 	uint8_t isid[6];
 	uint16_t tpgt;
+	bool trial;  /* of a doctor (doctor.h); change[0] is dropped when it ends */
 	bool renews; /* defends in a regular rhythm */
 	struct witness_time since, defended;
 	uint64_t defences;

@@ -7,6 +7,7 @@
 
 #include "pr/state.h"
 #include "scsi/sense.h"
+#include "witness/doctor.h"
 #include "witness/health.h"
 #include "witness/pattern.h"
 #include "witness/step.h"
@@ -443,7 +444,7 @@ static void check_software(struct step *s)
 		enum witness_confidence c =
 			witness_recognise(s->w, (enum witness_software)i, s->at.mono_ms);
 
-		if (c <= v[i].confidence)
+		if (c <= v[i].confidence || !witness_software_judged(&s->w->picture, i))
 			continue;
 		tell_software(s, i, c);
 		for (unsigned k = 0; c == WITNESS_SURE && k <= WITNESS_FENCE_MPATH; k++)

@@ -13,6 +13,7 @@
 #include "target/loop/rcall.h"
 #include "target/lu/witness.h"
 #include "target/lu/witness_json.h"
+#include "witness/doctor.h"
 #include "witness/health.h"
 #include "witness/story.h"
 
@@ -152,7 +153,7 @@ static json_t *nodes_json(const struct witness_view *v)
 	json_t *a = json_array();
 
 	for (unsigned i = 0; i < WITNESS_NODES; i++)
-		if (v->w.picture.node[i].name[0])
+		if (witness_node_listed(&v->w.picture, i))
 			json_array_append_new(a, node_json(v, &v->w.picture.node[i]));
 	return a;
 }
@@ -222,13 +223,13 @@ static void put_numbers(json_t *o, const struct witness_view *v)
 {
 	const struct witness_picture *p = &v->w.picture;
 
-	json_object_set_new(o, "counts",
-			    json_pack("{s:I, s:I, s:I, s:I, s:I}", "changes",
-				      (json_int_t)p->changes, "challenges",
-				      (json_int_t)witness_challenges(&v->w), "removals",
-				      (json_int_t)p->removals, "defences",
-				      (json_int_t)(p->defences + v->w.untold), "no_room",
-				      (json_int_t)p->overflow));
+	json_object_set_new(
+		o, "counts",
+		json_pack("{s:I, s:I, s:I, s:I, s:I}", "changes", (json_int_t)p->changes,
+			  "challenges", (json_int_t)witness_challenges(&v->w), "removals",
+			  (json_int_t)p->removals, "defences",
+			  (json_int_t)(p->defences + (p->owner.trial ? 0 : v->w.untold)), "no_room",
+			  (json_int_t)p->overflow));
 	json_object_set_new(o, "latency",
 			    json_pack("{s:I, s:I, s:I}", "usual_us", (json_int_t)v->w.pace.usual_us,
 				      "lately_us", (json_int_t)v->w.pace.lately_us, "longest_us",

@@ -17,6 +17,7 @@
 
 #include "target/doctor/doctor.h"
 
+/* A witness of Holdfast recognises the doctor by ISID_QUALIFIER (witness/doctor.c). */
 enum { TURN_MS = 50, REDIRECTS_MAX = 3, SETTLE_MAX = 16, ISID_QUALIFIER = 0x4844 };
 
 int64_t now_us(void)

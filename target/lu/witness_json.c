@@ -232,7 +232,12 @@ static void replay_part(struct witness_replay *r, json_t *o)
 		r->gap = true;
 		return;
 	}
-	r->picture = r->whole;
+	/*
+	 * If no entry is missing, the replay has the same picture, or a better one: older versions
+	 * stored theirs with the runs of the doctor in it.
+	 */
+	if (r->gap || r->picture.entries != r->whole.entries)
+		r->picture = r->whole;
 	r->entries = 0;
 	r->gap = false;
 }

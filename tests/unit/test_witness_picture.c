@@ -184,7 +184,9 @@ static void test_older(void)
 	for (unsigned i = 0; i < WITNESS_CHANGES; i++)
 		memset(&ww.picture.change[i].started, 0, sizeof(ww.picture.change[i].started));
 	ww.picture.removal.nodes = 0;
-	n = ww_image(&ww.picture, image) - (1 + WITNESS_CHANGES) * NEVER - 1;
+	n = ww_image(&ww.picture, image) - (1 + WITNESS_CHANGES) * NEVER - 2;
+	for (unsigned i = 0; i < WITNESS_NODES; i++)
+		n -= ww.picture.node[i].name[0] != 0;
 	image[4] = 2;
 	r = rcur_of(image, n);
 	CU_ASSERT(witness_picture_get(&r, &p));
