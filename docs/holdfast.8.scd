@@ -101,7 +101,8 @@ other, so they may differ by a few milliseconds of work.
 	With *--check* it is a check for Nagios and Icinga: one line with the state, figures behind
 	'|', and a line for each problem if there are several. The exit status is 0 if all is well;
 	1 if something needs attention: a disk that is nearly full or slow, a warning of a witness,
-	a portal that does not listen, a host that has one path left, a disk that everybody may
+	a portal that does not listen, a host that has one path left, two hosts with the same
+	initiator name and ISID, a disk that everybody may
 	write to (see *initiators* in *holdfast.yaml*(5)), 90 % of the sessions in use, a dead gateway;
 	2 if hosts cannot use a disk or may lose data, this gateway takes no part in its cluster, or
 	the daemon does not answer; 3 if this user may not
@@ -234,6 +235,11 @@ other, so they may differ by a few milliseconds of work.
 	repeats RESERVE every 3 s), fence_scsi and fence_mpath (keys and service actions), sbd,
 	sanlock and o2cb (sectors that hosts read and write regularly). It is *likely*, *sure*
 	or *unknown*. Holdfast reads no data of the disk for this, and nothing depends on it.
+
+	Hosts of *holdfast doctor* are listed only while they have a session or a key. Their
+	commands count neither for the software nor for the counts and *witness explain*, unless
+	they affect another host: remove its key, challenge it, or reserve the disk while it is
+	registered or has a heartbeat. *witness log* and *pr history* always show them.
 
 	*warnings*:
 
@@ -571,7 +577,10 @@ bytes. ISIDs, NAA ids and serials are hexadecimal digits.
 	(*total*, and how many are in each state), *troubles* (LUNs that need attention, each
 	*target*, *lun*, *name*, *type*, *state*, *state_text*, *advice*, *why*, *severity*:
 	"critical" or "warning"), *one_path* (hosts that have lost all paths to a target but one:
-	*target*, *initiator*, *had*, and *for_s*, for how many seconds), *open_targets* (names of
+	*target*, *initiator*, *had*, and *for_s*, for how many seconds),
+	*duplicate_initiators* (sessions that hosts keep taking from each other: *initiator*, *isid*,
+	*target*, *group*, the last two *addresses*, and the number of *replacements*; listed from
+	the third replacement from another address, until there was none for 60 s), *open_targets* (names of
 	targets that everybody may write to), *state_dir* (null, or what is wrong with it: *path*,
 	*state*, "hidden", "deleted" or "full", *severity*, *text*, *advice*), *cluster* (null, or
 	*cluster*, *gateway*, *state*, *trouble*, *age_ms* and *warnings* as in *cluster status*; how

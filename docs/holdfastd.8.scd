@@ -112,6 +112,10 @@ initiators reconnect.
 :  NOT READY on that LUN
 :  lun\_failed, with the sizes
 :  Correct *size* or make room. It is tried again
+|  Two hosts have the same initiator name and ISID, as cloned machines do
+:  Each login ends the other host's session
+:  duplicate\_initiator, with both addresses
+:  Give each host its own initiator name
 |  Another process has locked the file or device
 :  BUSY for 10 s, then NOT READY on that LUN
 :  lun\_waiting

@@ -128,6 +128,23 @@ static void check_paths(struct found *f, json_t *hosts)
 	}
 }
 
+static void check_duplicates(struct found *f, json_t *conflicts)
+{
+	char one[CLI_CELL_MAX], other[CLI_CELL_MAX], name[CLI_CELL_MAX], target[CLI_CELL_MAX];
+	json_t *c;
+	size_t i;
+
+	json_array_foreach(conflicts, i, c) {
+		text_of(json_array_get(cli_at(c, "addresses"), 0), NULL, one);
+		text_of(json_array_get(cli_at(c, "addresses"), 1), NULL, other);
+		text_of(c, "initiator", name);
+		text_of(c, "target", target);
+		found(f, WARNING,
+		      "%s and %s both log in to %s as %s, and replace each other's session", one,
+		      other, target, name);
+	}
+}
+
 static void check_state_dir(struct found *f, json_t *d)
 {
 	char path[CLI_CELL_MAX], what[CLI_CELL_MAX];
@@ -186,6 +203,7 @@ static void check_status(struct found *f, json_t *s)
 	check_luns(f, cli_at(s, "troubles"));
 	check_portals(f, cli_at(s, "portals"));
 	check_witnesses(f, cli_at(s, "witness.warnings"), cli_at(s, "troubles"));
+	check_duplicates(f, cli_at(s, "duplicate_initiators"));
 	check_paths(f, cli_at(s, "one_path"));
 	check_open(f, cli_at(s, "open_targets"));
 	check_state_dir(f, cli_at(s, "state_dir"));

@@ -111,6 +111,13 @@ static void show_warnings(FILE *out, const char *indent, json_t *r)
 		fprintf(out, "%sWARNING: state_dir %s: %s: %s\n", indent, TEXT(o, "path", CLI_TEXT),
 			TEXT(o, "text", CLI_TEXT), TEXT(o, "advice", CLI_TEXT));
 
+	json_array_foreach(cli_at(r, "duplicate_initiators"), i, o)
+		fprintf(out,
+			"%sWARNING: %s and %s both log in to %s as %s, and replace each other's "
+			"session: give each host its own initiator name\n",
+			indent, TEXT(json_array_get(cli_at(o, "addresses"), 0), NULL, CLI_TEXT),
+			TEXT(json_array_get(cli_at(o, "addresses"), 1), NULL, CLI_TEXT),
+			TEXT(o, "target", CLI_TEXT), TEXT(o, "initiator", CLI_TEXT));
 	json_array_foreach(cli_at(r, "one_path"), i, o) {
 		if (i == HOSTS_MAX) {
 			fprintf(out, "%sWARNING: %zu more hosts have one path left\n", indent,

@@ -11,6 +11,7 @@
 #include "target/loop/buf.h"
 #include "target/net/net.h"
 #include "target/net/paths.h"
+#include "target/net/clones.h"
 #include "target/net/registry.h"
 #include "target/base/hex.h"
 #include "target/lu/history.h"
@@ -147,6 +148,28 @@ static json_t *daemon_json(uint64_t uptime_ms)
 	return o;
 }
 
+static json_t *duplicates_json(void)
+{
+	unsigned n;
+	struct clone_conflict *v = clones_list(reactor_now_ms(), &n);
+	json_t *a = json_array();
+
+	for (unsigned i = 0; i < n; i++) {
+		json_t *o = json_object();
+
+		json_put_string(o, "initiator", v[i].nexus.initiator);
+		json_put_hex(o, "isid", v[i].nexus.isid, sizeof(v[i].nexus.isid));
+		json_put_string(o, "target", v[i].target);
+		json_put_int(o, "group", v[i].nexus.tpgt);
+		json_object_set_new(o, "addresses",
+				    json_pack("[ss]", v[i].address[0], v[i].address[1]));
+		json_put_int(o, "replacements", v[i].times);
+		json_array_append_new(a, o);
+	}
+	free(v);
+	return a;
+}
+
 /* Hosts that have lost all paths to a target but one. The witnesses' have their own warnings. */
 static json_t *one_path_json(void)
 {
@@ -268,6 +291,7 @@ json_t *query_status_with(uint64_t uptime_ms, json_t *witness)
 	json_put_int(o, "oldest_us", oldest);
 	json_object_set_new(o, "luns", lu_counts_json(lus, nlus));
 	json_object_set_new(o, "troubles", lu_troubles_json(lus, nlus));
+	json_object_set_new(o, "duplicate_initiators", duplicates_json());
 	json_object_set_new(o, "one_path", one_path_json());
 	json_object_set_new(o, "open_targets", open_json(daemon_cfg()));
 	json_object_set_new(o, "state_dir", state_dir_json());

@@ -11,6 +11,7 @@
 #include "target/cluster/cluster.h"
 #include "target/iscsi/access.h"
 #include "target/net/admit.h"
+#include "target/net/clones.h"
 #include "target/net/conn.h"
 #include "target/net/places.h"
 #include "target/loop/log.h"
@@ -224,6 +225,7 @@ static void admit(struct conn *c, struct admission *a)
 		log_about(LOG_LEVEL_INFO, (c->peer, l->initiator, l->target),
 			  "event=reinstatement conn=%u ini=%s target=%s", c->id, l->initiator,
 			  l->target);
+		clones_note(old->node->name, &a->nexus, old->conn->peer, c->peer, reactor_now_ms());
 		conn_close(old->conn, "replaced by a new session of the same nexus");
 	}
 	if (__atomic_load_n(&logins.nsessions, __ATOMIC_RELAXED) >=

@@ -8,6 +8,7 @@ answers each with a line. At the end of its input it goes away without logging o
     login TARGET INITIATOR [USER SECRET [MUTUAL]]   one session, with CHAP (SHA-256) if a user is given;
                                     "open N" or the status. The target must know the MUTUAL secret
     port N                          sessions that are opened from now on go there
+    from ADDRESS                    and come from this local address
     alias TEXT                      the alias of those that are opened from now on
     register S LUN KEY              PERSISTENT RESERVE OUT by session number S: the SCSI status
     reserve S LUN KEY TYPE
@@ -40,6 +41,7 @@ import time
 
 port = int(sys.argv[1])
 sessions = []
+source = None
 alias = "test \u00e4\x1b[31m"
 
 
@@ -55,7 +57,7 @@ def chap_response(identifier, secret, challenge):
 
 class Session:
     def __init__(self, port, target, initiator, isid, auth=()):
-        self.s = socket.create_connection(("127.0.0.1", port), timeout=120)
+        self.s = socket.create_connection(("127.0.0.1", port), timeout=120, source_address=source)
         self.cmdsn = self.itt = 1
         self.statsn = 0
         self.r2t = b""  # that of stall()
@@ -235,13 +237,16 @@ def timed(session: Session, lun: int, n: int) -> str:
 
 
 def run(words):
-    global alias, port
+    global alias, port, source
     wait = words[-1] != "&"
     if not wait:
         words = words[:-1]
     if words[0] == "alias":
         alias = " ".join(words[1:])
         return "alias"
+    if words[0] == "from":
+        source = (words[1], 0)
+        return "from"
     if words[0] == "port":
         port = int(words[1])
         return "port"

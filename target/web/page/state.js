@@ -51,6 +51,16 @@ function pathProblems(now) {
 	}));
 }
 
+function duplicateProblems(now) {
+	return now.duplicate_initiators.map((conflict) => ({
+		key: `duplicate ${conflict.initiator} ${conflict.isid} ${conflict.target} ${conflict.group}`,
+		level: "warning",
+		what: conflict.initiator,
+		text: `${conflict.addresses.join(" and ")} both log in to ${conflict.target} with this name, and replace each other's session`,
+		todo: "give each host its own initiator name",
+	}));
+}
+
 function openProblems(now) {
 	return now.open_targets.map((target) => ({
 		key: `open ${target}`,
@@ -101,7 +111,7 @@ function daemonProblems(now) {
 }
 
 function problemsOf(now) {
-	const all = [lunProblems, gatewayProblems, portalProblems, witnessProblems, pathProblems, openProblems, daemonProblems]
+	const all = [lunProblems, gatewayProblems, portalProblems, witnessProblems, duplicateProblems, pathProblems, openProblems, daemonProblems]
 		.flatMap((find) => find(now));
 	return [...all.filter((p) => p.level === "critical"), ...all.filter((p) => p.level !== "critical")];
 }
