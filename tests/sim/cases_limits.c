@@ -634,12 +634,13 @@ CASE(logins_take_no_share_of_others)
 	server_start((struct setup){ .lun = { LIMIT } });
 	l.client = client_login("b", 1, 1);
 	measure(&l, 1, 0);
-	for (began = sim_now; sim_now < began + 5 * SEC;) {
+	began = sim_now;
+	do {
 		struct client *a = client_login("a", 1, 1);
 
 		expect_good(send_read(a, 0, 0, READ_BLOCKS));
 		request_wait(client_logout(a));
-	}
+	} while (sim_now - began < 5 * SEC);
 	expect_count("reads of the host that stays, a second", l.good * SEC / (sim_now - began),
 		     240, 272);
 	expect_time("its latency", l.slowest, 0, 20 * MS);

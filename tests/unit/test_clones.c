@@ -73,8 +73,10 @@ static void test_full(void)
 	struct nexus other = host;
 
 	fight("t", &host, CLONES_TIMES, 1);
-	for (other.tpgt = 1; other.tpgt < 2 * CLONES_MAX; other.tpgt++)
+	for (unsigned i = 1; i < 2 * CLONES_MAX; i++) {
+		other.tpgt = (uint16_t)i;
 		fight("t", &other, 1, 1);
+	}
 	CU_ASSERT_EQUAL(conflicts(), 1);
 	now += CLONES_MS;
 	fight("t", &other, CLONES_TIMES, 1);
