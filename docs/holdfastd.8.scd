@@ -72,7 +72,8 @@ server can change nothing and delay no host.
 *1*
 	The configuration has errors (one line each on standard error), the daemon could not
 	continue, or a disk could not be flushed at the end. With *--check* also: something
-	could not be served now. A port that another program has is a warning.
+	could not be served now. A port that another program has is a warning, and so is a
+	portal's address that no interface has.
 
 *2*
 	The command line is wrong.

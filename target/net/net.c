@@ -335,6 +335,7 @@ unsigned net_look(const struct config *cfg, FILE *errors)
 		const struct config_portal *p = &cfg->portals[i];
 		const char *what;
 		int fd = portal_bind(p, p->ipv4, &what);
+		bool warning;
 
 		if (fd >= 0) {
 			close(fd);
@@ -344,15 +345,15 @@ unsigned net_look(const struct config *cfg, FILE *errors)
 		if (served && fd == -EADDRINUSE)
 			continue;
 		/*
-		 * Another target is often still there when somebody prepares to move to this one.
+		 * The daemon listens as soon as it can. Another target is often still there when
+		 * somebody prepares to move to this one, and an address may be assigned later.
 		 */
+		warning = fd == -EADDRINUSE || fd == -EADDRNOTAVAIL || fd == -EAFNOSUPPORT;
 		fprintf(errors, "%s:%u: %sportals[%u].listen: %s: %s: %s%s%s\n", cfg->file, p->line,
-			fd == -EADDRINUSE ? "warning: " : "", i, p->listen, what, strerror(-fd),
+			warning ? "warning: " : "", i, p->listen, what, strerror(-fd),
 			bind_hint(fd),
 			fd == -EADDRINUSE ? "; end that program before holdfastd starts" : "");
-		if (fd == -EADDRINUSE)
-			continue;
-		wrong++;
+		wrong += !warning;
 	}
 	return wrong;
 }

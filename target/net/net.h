@@ -12,7 +12,7 @@ void net_bind(const struct config *cfg);
 /*
  * For --check: writes a line for each portal that could not listen now, in the form of
  * config_load(). Returns how many. A port that the daemon with this control socket uses does not
- * count, and one that another program uses is a warning.
+ * count. A port that another program uses and an address that is absent are warnings.
  */
 unsigned net_look(const struct config *cfg, FILE *errors);
 /*

@@ -115,7 +115,7 @@ mv "$D/kept" "$kept"
 portal="192.0.2.77:${ports[1]}"
 config "$D/a.yaml" "lun: 0, name: good, type: witness, path: good.img, size: 4M"
 check_config "$D/a.yaml"
-ok "--check: an address that no interface has" says 1 "portals[1].listen: ${portal}: cannot listen: Cannot assign requested address"
+ok "--check: an address that no interface has is a warning" says 0 "warning: portals[1].listen: ${portal}: cannot listen: Cannot assign requested address"
 ok "it starts without an address" start "$D/a.yaml"
 ok "and says that no interface has it" logs 'name=other .*no interface has this address'
 ok "it ends without it" finish TERM
