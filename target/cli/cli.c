@@ -204,11 +204,12 @@ static const char *skip_dashes(const char **word)
 
 static int parse(struct cli *cli, int argc, char **argv)
 {
-	struct option longs[CLI_OPTS_MAX + 6] = {
+	struct option longs[2 * CLI_OPTS_MAX + 6] = {
 		{ "socket", required_argument, NULL, 's' }, { "json", no_argument, NULL, 'j' },
 		{ "wide", no_argument, NULL, 'w' },	    { "version", no_argument, NULL, 'V' },
 		{ "help", no_argument, NULL, 'h' },
 	};
+	unsigned n = 5;
 	int c, rc;
 
 	for (int i = 1; i < argc; i++) {
@@ -220,10 +221,13 @@ static int parse(struct cli *cli, int argc, char **argv)
 			word);
 		return EXIT_USAGE;
 	}
-	for (unsigned i = 0; cli_opts[i].name; i++)
-		longs[5 + i] = (struct option){ cli_opts[i].name,
-						cli_opts[i].arg ? required_argument : no_argument,
-						NULL, cli_opts[i].c };
+	for (const struct cli_opt *o = cli_opts; o->name; o++) {
+		int arg = o->arg ? required_argument : no_argument;
+
+		longs[n++] = (struct option){ o->name, arg, NULL, o->c };
+		if (o->abbreviation)
+			longs[n++] = (struct option){ o->abbreviation, arg, NULL, o->c };
+	}
 	while ((c = getopt_long(argc, argv, "s:jwfnFVh", longs, NULL)) != -1) {
 		switch (c) {
 		case 's':

@@ -83,7 +83,7 @@ const struct cli_opt cli_opts[] = {
 	  "pr history, witness log: show the last N entries of each disk" },
 	{ "older-than", 257, OPT_OLDER_THAN, "older_than", value_duration, "DURATION",
 	  "a number and s, m, h, d or w, such as 30d",
-	  "pr prune: only hosts that have been away for so long" },
+	  "pr prune: only hosts that have been away for so long", .abbreviation = "o" },
 	{ "dry-run", 'n', OPT_DRY_RUN, "dry_run", value_true, NULL, NULL,
 	  "show what would change, but change nothing" },
 	{ "holder", 258, OPT_HOLDER, "holder", value_true, NULL, NULL,

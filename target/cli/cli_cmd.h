@@ -34,6 +34,8 @@ struct cli_opt {
 	json_t *(*value)(const char *text); /* as JSON, a new reference; NULL: it is invalid */
 	const char *arg, *expected;	    /* NULL if the option has no value */
 	const char *help;
+	/* A prefix that worked in a release and that a later option made ambiguous, or NULL. */
+	const char *abbreviation;
 };
 
 struct cli_cmd {
