@@ -22,7 +22,8 @@ holdfast.yaml:31: targets[0].luns[2].size: found "1.5T" (expected a size ...)
 Types of values:
 
 _SWITCH_
-	on or off, without quotes. true and false, yes and no mean the same.
+	on or off, without quotes. true and false, yes and no mean the same. Each may
+	also be capitalized or in upper case: True, OFF.
 
 _NUMBER_
 	A whole decimal number, without sign, leading zero or quotes.

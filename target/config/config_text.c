@@ -40,17 +40,20 @@ static int hex_value(char c)
 bool text_bool(const char *text, bool *value)
 {
 	static const struct {
-		const char *word;
+		const char *spellings[3];
 		bool value;
 	} words[] = {
-		{ "on", true },	    { "off", false }, { "true", true },
-		{ "false", false }, { "yes", true },  { "no", false },
+		{ { "on", "On", "ON" }, true },	      { { "off", "Off", "OFF" }, false },
+		{ { "true", "True", "TRUE" }, true }, { { "false", "False", "FALSE" }, false },
+		{ { "yes", "Yes", "YES" }, true },    { { "no", "No", "NO" }, false },
 	};
 
 	for (unsigned i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
-		if (!strcmp(text, words[i].word)) {
-			*value = words[i].value;
-			return true;
+		for (unsigned k = 0; k < 3; k++) {
+			if (!strcmp(text, words[i].spellings[k])) {
+				*value = words[i].value;
+				return true;
+			}
 		}
 	}
 	return false;

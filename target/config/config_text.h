@@ -12,7 +12,7 @@
 
 #include "target/iscsi/login.h"
 
-/* true/false, on/off, yes/no, in lower case. */
+/* true/false, on/off, yes/no as YAML 1.1 spells them: true, True or TRUE. */
 bool text_bool(const char *text, bool *value);
 
 /*

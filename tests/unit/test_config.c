@@ -239,16 +239,27 @@ static void one(const char *frame, const char *value, const char *tail, const ch
 static void test_switch(void)
 {
 	static const char frame[] = LUN "path: a, direct: ";
-	static const char *const words[] = { "on", "off", "true", "false", "yes", "no" };
+	static const char *const words[] = { "on", "off", "true", "false", "yes", "no",
+					     "On", "Off", "True", "False", "Yes", "No",
+					     "ON", "OFF", "TRUE", "FALSE", "YES", "NO" };
+	struct config *c;
+	char text[256];
 
-	for (unsigned i = 0; i < 6; i++)
-		one(frame, words[i], "}\n", NULL);
+	for (unsigned i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
+		snprintf(text, sizeof(text), "%s%s}\n", frame, words[i]);
+		c = good(text);
+		CU_ASSERT_EQUAL(c->targets[0].luns[0].direct, i % 2 == 0);
+		config_free(c);
+	}
+	c = good("iscsi: {header_digest: False}\ntargets: []\n");
+	CU_ASSERT(!c->offer.header_digest && c->offer.data_digest);
+	config_free(c);
 #define SWITCH(value, found)     \
 	one(frame, value, "}\n", \
 	    "t.yaml:4: targets[0].luns[0].direct: found " found " (expected on or off)\n")
 	SWITCH("maybe", "\"maybe\"");
 	SWITCH("1", "\"1\"");
-	SWITCH("ON", "\"ON\"");
+	SWITCH("oN", "\"oN\"");
 	SWITCH("\"on\"", "\"on\", which is in quotes");
 	SWITCH("", "nothing");
 	SWITCH("~", "nothing");
