@@ -98,6 +98,7 @@ portals:
 targets:
   # Give the quorum disk a target of its own: then no load on the data disks can delay it.
   - name: iqn.2026-11.com.example:quorum
+#    legacy_name: off                   # on: accept a name that is no valid iSCSI name, as tgt does
     alias: quorum of the first cluster  # default: none
     portals: [san-a]                    # default: all
 #    hosts:                             # hosts and groups of the section above
@@ -112,6 +113,8 @@ targets:
 #      secret_file: node.secret         # in the directory of this file
 #      mutual_user: array
 #      mutual_secret_file: array.secret
+#      optional: off                    # on: initiators may skip CHAP, so the secret protects nothing
+#      allow_short_secret: off          # on: accept secrets of less than 12 bytes, with a warning
     luns:
       - lun: 0                          # unique in the target
         name: quorum                    # unique in this file

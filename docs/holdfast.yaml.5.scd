@@ -351,6 +351,11 @@ one with a pattern that matches.
 	iqn.2026-11.com.example:cluster1, eui. with 16 hexadecimal digits, or naa. with 16
 	or 32. Unique in the file. Required.
 
+*legacy_name:* _SWITCH_
+	Accept a *name* of any form, to keep the one that hosts know from another target: a-z
+	and 0-9, and after the first character also '.', ':', '-' and '\_'. Some initiators
+	refuse such names, so do not use it for new targets. Default: off.
+
 *alias:* _TEXT_
 	TargetAlias: a name for people that initiators may show, 1 to 255 bytes. Default:
 	none.
@@ -458,6 +463,15 @@ a single line.
 
 *mutual_secret_file:* _PATH_
 	A file that contains the mutual secret, instead of *mutual_secret*.
+
+*optional:* _SWITCH_
+	Initiators may log in without CHAP, too, as with LIO's authentication=0. One that offers
+	CHAP before None must prove the secret. An optional secret protects nothing: it only serves
+	hosts that insist on CHAP. Default: off.
+
+*allow_short_secret:* _SWITCH_
+	Accept secrets of 1 to 11 bytes in this section, to keep those that hosts already use. Such
+	a secret can be guessed from one recorded login, so each draws a warning. Default: off.
 
 # LUNS
 

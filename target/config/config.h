@@ -89,6 +89,7 @@ struct config_lun {
 
 struct config_target {
 	char *name;
+	bool legacy_name; /* the name need not have the form of RFC 7143 4.2.7 */
 	char *alias;
 	unsigned *portals; /* indices into config.portals */
 	unsigned nportals;

@@ -52,7 +52,8 @@ static const char *secret_odd(const char *secret)
 }
 
 /* Reads a secret from its own file, which gets the same checks as the configuration file. */
-static void secret_read(struct check *k, const yaml_node_t *map, const char *key, char *secret)
+static void secret_read(struct check *k, const yaml_node_t *map, const char *key, int min,
+			char *secret)
 {
 	const char *name = doc_text(doc_get(&k->r->doc, map, key));
 	char path[8192], text[2 * CHAP_SECRET_MAX + 8];
@@ -84,16 +85,17 @@ static void secret_read(struct check *k, const yaml_node_t *map, const char *key
 		check_on_volume(k, map, key, path);
 		len = secret_line(text, read(fd, text, sizeof(text)), sizeof(text));
 		wrong = len < 0				  ? "not readable"
-			: len < 12			  ? "too short"
+			: len < min			  ? "too short"
 			: len > CHAP_SECRET_MAX		  ? "too long"
 			: memchr(text, '\n', (size_t)len) ? "more than one line"
 			: memchr(text, '\0', (size_t)len) ? "with a NUL in it"
 							  : NULL;
 		if (wrong) {
-			reader_error_key(k->r, map, key,
-					 "the secret in %s is %s (expected one line of 12 to %d "
-					 "bytes)",
-					 path, wrong, CHAP_SECRET_MAX);
+			reader_error_key(
+				k->r, map, key,
+				"the secret in %s is %s (expected one line of %d to %d bytes%s)",
+				path, wrong, min, CHAP_SECRET_MAX,
+				len > 0 && len < min ? ", or allow_short_secret: on" : "");
 		} else {
 			memcpy(secret, text, (size_t)len);
 			secret[len] = '\0';
@@ -112,7 +114,8 @@ static void secret_read(struct check *k, const yaml_node_t *map, const char *key
 
 /* A user needs a secret or a secret_file, and the other way round. */
 static void check_credentials(struct check *k, const yaml_node_t *map, const char *user,
-			      const char *secret, const char *secret_file, char *value)
+			      const char *secret, const char *secret_file, bool allow_short,
+			      char *value)
 {
 	struct reader *r = k->r;
 	bool inside = reader_has(r, map, secret), apart = reader_has(r, map, secret_file);
@@ -133,7 +136,12 @@ static void check_credentials(struct check *k, const yaml_node_t *map, const cha
 				 "mode 0600, or %s)",
 				 (unsigned)k->mode & 07777, secret_file);
 	if (k->files && !inside && reader_good(r, map, secret_file))
-		secret_read(k, map, secret_file, value);
+		secret_read(k, map, secret_file, allow_short ? 1 : CHAP_SECRET_MIN, value);
+	if (*value && strlen(value) < CHAP_SECRET_MIN)
+		reader_warn_key(r, map, inside ? secret : secret_file,
+				"a short secret can be guessed from one recorded login (expected "
+				"at least %d bytes, here and on the hosts)",
+				CHAP_SECRET_MIN);
 }
 
 void check_auth(struct check *k, const yaml_node_t *map, struct login_auth *auth)
@@ -141,18 +149,20 @@ void check_auth(struct check *k, const yaml_node_t *map, struct login_auth *auth
 	struct reader *r = k->r;
 	bool mutual = reader_has(r, map, "mutual_user") || reader_has(r, map, "mutual_secret") ||
 		      reader_has(r, map, "mutual_secret_file");
+	bool switches = reader_has(r, map, "optional") || reader_has(r, map, "allow_short_secret");
 
 	if (!doc_is_map(map))
 		return;
-	check_credentials(k, map, "user", "secret", "secret_file", auth->secret);
+	check_credentials(k, map, "user", "secret", "secret_file", auth->allow_short_secret,
+			  auth->secret);
 	check_credentials(k, map, "mutual_user", "mutual_secret", "mutual_secret_file",
-			  auth->mutual_secret);
+			  auth->allow_short_secret, auth->mutual_secret);
 	/*
 	 * RFC 7143 12.1.3: the target answers a challenge only from an initiator that answered its
 	 * own.
 	 */
 	if (!doc_count(map) ||
-	    (mutual && !reader_has(r, map, "user") && !reader_has(r, map, "secret") &&
+	    ((mutual || switches) && !reader_has(r, map, "user") && !reader_has(r, map, "secret") &&
 	     !reader_has(r, map, "secret_file")))
 		reader_error_key(r, map, "user", "missing (expected user and secret%s)",
 				 mutual ? ", as mutual authentication comes on top of them" : "");

@@ -295,6 +295,8 @@ static bool value_is_string(const struct schema_key *k, const char *text, char *
 		/* "found 11 bytes" is enough. */
 		if (k->secret)
 			why[0] = '\0';
+		if (k->waiver && len && len < k->min)
+			snprintf(why, size, "needs %s: on", k->waiver);
 		return false;
 	}
 	return !k->check || k->check(text, why, size);
@@ -611,6 +613,21 @@ static void reader_unknown_key(struct reader *r, const struct schema *s, const y
 	path_pop(r, mark);
 }
 
+/* Returns the key with the rules that apply in this mapping. */
+static struct schema_key key_in(const struct reader *r, const struct schema_key *k,
+				const yaml_node_t *map)
+{
+	const char *text = k->waiver ? doc_text(doc_get(&r->doc, map, k->waiver)) : NULL;
+	struct schema_key rules = *k;
+	bool on;
+
+	if (text && text_bool(text, &on) && on) {
+		rules.min = 1;
+		rules.check = k->waived_check;
+	}
+	return rules;
+}
+
 /* Handles one pair of a mapping. seen[i] is the line where key i was first given, or 0. */
 static void reader_pair(struct reader *r, const struct schema *s, const yaml_node_t *map,
 			unsigned i, unsigned *seen, void *section)
@@ -630,8 +647,10 @@ static void reader_pair(struct reader *r, const struct schema *s, const yaml_nod
 		reader_error(r, key, "given a second time (expected once; the first is on line %u)",
 			     seen[k - s->keys]);
 	} else {
+		struct schema_key rules = key_in(r, k, map);
+
 		seen[k - s->keys] = doc_line(key);
-		reader_value(r, k, value, section);
+		reader_value(r, &rules, value, section);
 	}
 	path_pop(r, mark);
 }

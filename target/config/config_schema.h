@@ -63,6 +63,12 @@ struct schema_key {
 	const struct schema_word *words;
 	void (*set)(void *section, unsigned value); /* SCHEMA_WORD: called with the value */
 	schema_check *check;			    /* additional check of strings */
+	/*
+	 * Strings: the name of a switch in the same section, or NULL. If it is on, `min` is 1 and
+	 * waived_check replaces `check`.
+	 */
+	const char *waiver;
+	schema_check *waived_check;
 	/* Strings, and items of lists that are not just mappings: "an address and port such as" */
 	const char *expect;
 	const struct schema *sub;

@@ -357,6 +357,21 @@ bool text_is_iscsi_name(const char *text, char *why, size_t size)
 	return false;
 }
 
+bool text_is_legacy_name(const char *text, char *why, size_t size)
+{
+	if (text_has_upper(text, "iSCSI names", why, size))
+		return false;
+	for (const char *p = text; *p; p++) {
+		if (is_lower(*p) || is_digit(*p) || (p > text && strchr(".:-_", *p)))
+			continue;
+		snprintf(why, size, "%s",
+			 p > text ? "has a character other than a-z, 0-9, '.', ':', '-' and '_'"
+				  : "does not begin with a letter or digit");
+		return false;
+	}
+	return *text;
+}
+
 bool text_is_pattern(const char *text, char *why, size_t size)
 {
 	return *text && !text_has_upper(text, "initiator names", why, size);

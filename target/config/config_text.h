@@ -61,6 +61,8 @@ bool text_is_listen(const char *text, char *why, size_t size);
 bool text_is_address(const char *text, char *why, size_t size);
 /* RFC 7143 4.2.7; it must be in the normalised lower case of 4.2.7.2 (RFC 3722). */
 bool text_is_iscsi_name(const char *text, char *why, size_t size);
+/* A target name of any form, as tgt serves it: a-z and 0-9, and after the first also ".:-_". */
+bool text_is_legacy_name(const char *text, char *why, size_t size);
 /* Printable ASCII without spaces at the start or end. */
 bool text_is_ascii(const char *text, char *why, size_t size);
 /* An NAA identifier in a format for logical units (SPC-4 7.8.6.6: 2h, 3h, 5h, 6h). */

@@ -90,9 +90,10 @@ void login_refuse(struct login *l, const struct bhs_login_req *req, uint8_t stat
 	rsp_init(l, req, rsp);
 }
 
+/* Optional CHAP must be completed once it was agreed on. */
 static bool auth_required(const struct step *s)
 {
-	return s->auth->user[0];
+	return s->auth->user[0] && (!s->auth->optional || s->l->chap.state != CHAP_IDLE);
 }
 
 /* Checks opcode, version, flags and stage of the header (11.12.1 to 11.12.4). */
@@ -203,7 +204,7 @@ static bool declare(struct step *s, const struct key *k, const struct pair *p)
 			memcpy(l->initiator, name, strlen(name) + 1);
 		break;
 	case KEY_TARGET_NAME:
-		if (!name_normalize(p->value, name))
+		if (!name_normalize_target(p->value, name))
 			return fail_pair(l, LOGIN_ST_NOT_FOUND, "TargetName is not an iSCSI name",
 					 p);
 		same = !strcmp(name, l->target);
@@ -329,16 +330,31 @@ static void greet(struct step *s)
 	}
 }
 
+/* Returns whether the list has CHAP, and no None before it. */
+static bool prefers_chap(const char *list)
+{
+	for (;; list++) {
+		size_t len = strcspn(list, ",");
+
+		if (len == 4 && (!memcmp(list, "CHAP", 4) || !memcmp(list, "None", 4)))
+			return *list == 'C';
+		list += len;
+		if (!*list)
+			return false;
+	}
+}
+
 /*
- * Chooses the authentication method (12.1): CHAP if a secret is configured, otherwise None. If the
- * initiator does not offer it, 6.2.1 allows to answer Reject or to end the login. We end it,
- * because then the user sees the reason.
+ * Chooses the authentication method (12.1): CHAP if a secret is configured, otherwise None. With an
+ * optional secret, the initiator's order decides (6.2.1). If the initiator does not offer the
+ * method, 6.2.1 allows to answer Reject or to end the login. We end it, because then the user sees
+ * the reason.
  */
 static bool auth_method(struct step *s, const char *list)
 {
 	struct login *l = s->l;
 
-	if (auth_required(s)) {
+	if (auth_required(s) || (s->auth->user[0] && prefers_chap(list))) {
 		if (!key_list_has(list, "CHAP"))
 			return fail(l, LOGIN_ST_AUTH_FAILED,
 				    "authentication is required, and the initiator offers no CHAP");

@@ -20,6 +20,7 @@ enum {
 	LOGIN_PDU_TEXT_MAX =
 		8192, /* RFC 7143 6.1: a login PDU's data, default MaxRecvDataSegmentLength */
 	LOGIN_REQUESTS_MAX = 64, /* most login requests on one connection */
+	CHAP_SECRET_MIN = 12,	 /* bytes; RFC 7143 9.2.1: 96 bits */
 	CHAP_SECRET_MAX = 255,
 	CHAP_NAME_MAX = 255,
 };
@@ -54,6 +55,8 @@ struct iscsi_offer {
 struct login_auth { /* strings NUL terminated; empty user: no authentication */
 	char user[CHAP_NAME_MAX + 1], secret[CHAP_SECRET_MAX + 1];
 	char mutual_user[CHAP_NAME_MAX + 1], mutual_secret[CHAP_SECRET_MAX + 1];
+	bool optional;		 /* an initiator may log in without CHAP, too */
+	bool allow_short_secret; /* only read by the checks of the configuration */
 };
 
 /* The addresses whose first `bits` bits are these. IPv4: ::ffff:192.0.2.0 and 96 bits more. */

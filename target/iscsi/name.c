@@ -83,18 +83,22 @@ static bool hex_valid(const char *s, size_t len, size_t longer)
 
 bool name_normalize(const char *in, char out[ISCSI_NAME_MAX + 1])
 {
-	size_t n = strlen(in);
 	bool ok = false;
 
-	if (n > ISCSI_NAME_MAX)
-		return false;
 	if (!strncasecmp(in, "iqn.", 4))
 		ok = iqn_valid(in + 4);
 	else if (!strncasecmp(in, "eui.", 4))
 		ok = hex_valid(in + 4, 16, 16); /* 4.2.7.4 */
 	else if (!strncasecmp(in, "naa.", 4))
 		ok = hex_valid(in + 4, 16, 32); /* 4.2.7.5 */
-	if (!ok)
+	return ok && name_normalize_target(in, out);
+}
+
+bool name_normalize_target(const char *in, char out[ISCSI_NAME_MAX + 1])
+{
+	size_t n = strlen(in);
+
+	if (n > ISCSI_NAME_MAX || !iqn_valid(in))
 		return false;
 	for (size_t i = 0; i <= n; i++)
 		out[i] = lower(in[i]);

@@ -15,6 +15,12 @@
  */
 bool name_normalize(const char *in, char out[ISCSI_NAME_MAX + 1]);
 
+/*
+ * The same for TargetName, which may also be a legacy name: any text of the characters of an iqn.
+ * name. tgt serves such names, and hosts that have moved from it still use them.
+ */
+bool name_normalize_target(const char *in, char out[ISCSI_NAME_MAX + 1]);
+
 enum { NAME_PATTERN_MAX = 255 };
 
 /*

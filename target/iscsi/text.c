@@ -162,8 +162,9 @@ static void send_targets(const struct asker *a, const char *value, struct text_o
 		a->t->listing = true; /* targets_list(), behind the other answers */
 	} else if (!*value && !a->discovery) {
 		target_put_named(a, a->target, o);
-	} else if (name_normalize(value, name) && (a->discovery || !strcasecmp(name, a->target))) {
-		target_put_named(a, name, o);
+	} else if ((name_normalize(value, name) || name_find_target(a->env, value) >= 0) &&
+		   (a->discovery || !strcasecmp(value, a->target))) {
+		target_put_named(a, value, o);
 	} else {
 		text_put_key(o, KEY_SEND_TARGETS, "Reject");
 	}

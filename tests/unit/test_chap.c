@@ -187,6 +187,61 @@ static void test_one_way(void)
 		}
 }
 
+static struct peer *optional_peer(void)
+{
+	static struct login_target target;
+	struct peer *p = peer_new();
+
+	target = peer_targets[1];
+	target.auth.optional = true;
+	p->env.targets = &target;
+	p->env.ntargets = 1;
+	return p;
+}
+
+/* The initiator's order of methods decides, and CHAP that was agreed on must succeed. */
+static void test_optional(void)
+{
+	static const struct {
+		const char *offer, *chosen;
+	} table[] = {
+		{ "CHAP", "CHAP" }, { "CHAP,None", "CHAP" }, { "SRP,CHAP,None", "CHAP" },
+		{ "None", "None" }, { "None,CHAP", "None" }, { "CHAPS,None", "None" },
+		{ "KRB5", NULL },
+	};
+	char text[256] = TO_CHAP;
+	const uint32_t head = sizeof(TO_CHAP) - 1;
+	struct peer *p;
+
+	for (unsigned i = 0; i < sizeof(table) / sizeof(table[0]); i++) {
+		int len = sprintf(text + head, "AuthMethod=%s", table[i].offer);
+		const char *chosen = table[i].chosen;
+
+		p = optional_peer();
+		CU_ASSERT_EQUAL(peer_send_n(p, F_SEC | F_TO_FFP, text, head + (uint32_t)len + 1),
+				!chosen		 ? LOGIN_FAILED
+				: *chosen == 'C' ? LOGIN_GOING
+						 : LOGIN_DONE);
+		CU_ASSERT_TRUE(peer_got(p, "AuthMethod", chosen));
+		free(p);
+	}
+	p = optional_peer();
+	CU_ASSERT_EQUAL(peer_send(p, F_OP | F_TO_FFP, TO_CHAP), LOGIN_DONE);
+	free(p);
+	p = chap_begin_on(optional_peer(), "5");
+	chap_answer(p, &(struct answer){ .id = "1", .challenge = "0x0102030405060708" });
+	CU_ASSERT_TRUE(peer_got(p, "CHAP_N", "array"));
+	CU_ASSERT_EQUAL(peer_send(p, F_OP | F_TO_FFP, ""), LOGIN_DONE);
+	free(p);
+	p = chap_begin_on(optional_peer(), "5");
+	chap_answer(p, &(struct answer){ .secret = "not-the-right-secret" });
+	CU_ASSERT_EQUAL(peer_status(p), LOGIN_ST_AUTH_FAILED);
+	free(p);
+	p = chap_begin_on(optional_peer(), "5");
+	CU_ASSERT_EQUAL(peer_send(p, F_SEC | F_TO_FFP, ""), LOGIN_FAILED);
+	free(p);
+}
+
 static void test_algorithm_choice(void)
 {
 	struct peer *p = chap_begin("99,x,,8,5");
@@ -556,7 +611,7 @@ static void test_without_md5(void)
 }
 
 UNIT_MAIN("chap", UNIT(test_known_answers), UNIT(test_hosts), UNIT(test_mutual_of_host),
-	  UNIT(test_binary), UNIT(test_one_way), UNIT(test_algorithm_choice),
+	  UNIT(test_binary), UNIT(test_one_way), UNIT(test_optional), UNIT(test_algorithm_choice),
 	  UNIT(test_response_length), UNIT(test_names_like_numbers), UNIT(test_mutual),
 	  UNIT(test_wrong_answers), UNIT(test_long_challenge), UNIT(test_out_of_order),
 	  UNIT(test_bad_configurations), UNIT(test_discovery_auth), UNIT(test_without_md5))

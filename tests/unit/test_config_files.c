@@ -194,7 +194,9 @@ static void test_secret_files(void)
 	"@/c.yaml:3: targets[0].auth.mutual_secret_file: the secret in @/m is " what \
 	" (expected one line of 12 to 255 bytes)\n"
 	write_file("m", "elevenbytes\n", 0600);
-	load_text(text, 0644, HOLDS("too short"));
+	load_text(text, 0644,
+		  "@/c.yaml:3: targets[0].auth.mutual_secret_file: the secret in @/m is too short "
+		  "(expected one line of 12 to 255 bytes, or allow_short_secret: on)\n");
 	write_file("m", "two lines in\nhere", 0600);
 	load_text(text, 0644, HOLDS("more than one line"));
 	write_file("m", "", 0600);

@@ -65,6 +65,16 @@ static void test_target_name(void)
 	    "iqn.2026-11.com.example:cluster1, eui. and 16 or naa. and 16 or 32 hex digits, 1 to "
 	    "223 bytes)\n");
 	TARGET_NAME("iqn.", "");
+	config_free(good("targets: [{name: 'iqn:2019-5.my_disk', legacy_name: on}]\n"));
+#define LEGACY_NAME(value, on, which)                                                              \
+	bad("targets: [{name: '" value "', legacy_name: " on "}]\n",                               \
+	    "t.yaml:1: targets[0].name: found \"" value "\"" which                                 \
+	    " (expected a name such as iqn.2026-11.com.example:cluster1, eui. and 16 or naa. and " \
+	    "16 or 32 hex digits, 1 to 223 bytes)\n")
+	LEGACY_NAME("disk", "off", "");
+	LEGACY_NAME("a/1", "on",
+		    ", which has a character other than a-z, 0-9, '.', ':', '-' and '_'");
+	LEGACY_NAME("-a", "on", ", which does not begin with a letter or digit");
 	TARGET_NAME("eui.0200", "");
 	TARGET_NAME("eui.02004567a425678g", "");
 	TARGET_NAME("naa.52004567ba64678d0", "");
@@ -560,8 +570,14 @@ static void test_filters(void)
 static void test_auth(void)
 {
 	bad(TARGET "auth: {user: u, secret: elevenbytes}\n",
-	    "t.yaml:3: targets[0].auth.secret: found 11 bytes (expected a secret, 12 to 255 "
+	    "t.yaml:3: targets[0].auth.secret: found 11 bytes, which needs allow_short_secret: on "
+	    "(expected a secret, 12 to 255 "
 	    "bytes)\n");
+	bad(TARGET "auth: {user: u, secret: '', allow_short_secret: on}\n",
+	    "t.yaml:3: targets[0].auth.secret: found 0 bytes (expected a secret, 1 to 255 "
+	    "bytes)\n");
+	bad(TARGET "auth: {optional: on}\n",
+	    "t.yaml:3: targets[0].auth.user: missing (expected user and secret)\n");
 	bad(TARGET "auth: {user: u}\n", "t.yaml:3: targets[0].auth.secret: missing (expected a "
 					"secret, or secret_file, as user is given)\n");
 	bad(TARGET "auth: {secret: twelve-bytes}\n",

@@ -11,6 +11,10 @@
 
 #define OUT_MAX (256 << 10)
 
+static const struct login_target legacy = { .name = "rubbish",
+					    .portals = peer_here,
+					    .nportals = 1 };
+
 /* A session in full feature phase, and the last answer. */
 struct talk {
 	struct text t;
@@ -106,6 +110,10 @@ static void test_named(void)
 	SAID(k, "SendTargets=Reject");
 	talk_send(k, PDU_FINAL, "SendTargets=rubbish");
 	SAID(k, "SendTargets=Reject");
+	k->env.targets = &legacy;
+	k->env.ntargets = 1;
+	talk_send(k, PDU_FINAL, "SendTargets=Rubbish");
+	SAID(k, "TargetName=rubbish\0TargetAddress=192.0.2.1:3260,1");
 	free(k);
 }
 
