@@ -380,6 +380,11 @@ one with a pattern that matches.
 	status* warn, and *status --check* exits with 1. If that is what you want, for instance on a
 	network of its own, say so: *initiators: ["\*"]* ends all these warnings.
 
+	A broad pattern, here or in a host that the target names, restricts nothing for this
+	purpose: one that leaves the part after the last colon open, such as
+	iqn.1991-05.com.microsoft:\*, or matches the default name of a Windows, Linux or ESXi
+	host. Neither does an *auth* with *optional*.
+
 *networks:* _LIST_
 	The addresses from which hosts may log in, 1 to 256, as for a portal. Discovery tells
 	others nothing of the target. Default: any address.

@@ -54,28 +54,144 @@ static bool is_everywhere(const struct config_portal *p)
 	return !p->nnetworks && (!strcmp(p->host, "0.0.0.0") || !strcmp(p->host, "::"));
 }
 
-bool config_is_open(const struct config *c, const struct config_target *t)
+/*
+ * Returns whether a pattern admits machines that it does not name: it leaves the part after the
+ * last colon open, or matches the name that an initiator has out of the box.
+ */
+static bool is_broad(const char *pattern)
 {
-	bool writable = false, everywhere = false;
+	static const char *const stock[] = {
+		"iqn.1991-05.com.microsoft:win-7q3k9x2m4tb",
+		"iqn.1993-08.org.debian:01:5d3c9a7e41b2",
+		"iqn.1994-05.com.redhat:5d3c9a7e41b2",
+		"iqn.2004-10.com.ubuntu:01:5d3c9a7e41b2",
+		"iqn.1998-01.com.vmware:localhost-5d3c9a7e",
+	};
+	const char *colon = strrchr(pattern, ':');
+	const char *p = colon ? colon + 1 : strchrnul(pattern, '*');
+	bool star = false;
 
-	if (t->nhosts || t->ninitiators || t->nnetworks || t->auth.user[0])
-		return false;
+	for (unsigned i = 0; i < sizeof(stock) / sizeof(stock[0]); i++)
+		if (name_match(pattern, stock[i]))
+			return true;
+	for (; *p; p++) {
+		star |= *p == '*';
+		if (*p == '[' && strchr(p, ']'))
+			p = strchr(p, ']');
+		else if (!strchr("*?.-", *p))
+			return false;
+	}
+	return star;
+}
+
+/* Returns the first broad pattern, or NULL. "*" in the list says that everybody is meant. */
+static const char *broad_pattern(char *const *patterns, unsigned n)
+{
+	const char *broad = NULL;
+
+	for (unsigned i = 0; i < n; i++) {
+		if (!strcmp(patterns[i], "*"))
+			return NULL;
+		if (!broad && is_broad(patterns[i]))
+			broad = patterns[i];
+	}
+	return broad;
+}
+
+static bool needs_chap(const struct login_auth *auth)
+{
+	return auth->user[0] && !auth->optional;
+}
+
+static const struct config_lun *lun_named(const struct config_target *t, const char *name)
+{
+	for (unsigned i = 0; i < t->nluns; i++)
+		if (t->luns[i].name && !strcmp(t->luns[i].name, name))
+			return &t->luns[i];
+	return NULL;
+}
+
+/* A host's own item overrides that of its group. Returns NULL if the target names neither. */
+static const struct login_grant *grant_of(const struct config_target *t, const struct login_host *h)
+{
+	const struct login_grant *of_group = NULL;
+
+	for (unsigned i = 0; i < t->nhosts; i++) {
+		if (!strcmp(t->hosts[i].name, h->name))
+			return &t->hosts[i];
+		if (h->group && !strcmp(t->hosts[i].name, h->group))
+			of_group = &t->hosts[i];
+	}
+	return of_group;
+}
+
+/* g is NULL for those that `initiators` admits. */
+static bool may_write(const struct config_target *t, const struct login_grant *g)
+{
+	bool writable = false;
+
+	if (g && g->nluns) {
+		for (unsigned i = 0; i < g->nluns; i++)
+			writable |=
+				!g->luns[i].readonly && !lun_named(t, g->luns[i].name)->readonly;
+		return writable;
+	}
 	for (unsigned i = 0; i < t->nluns; i++)
 		writable |= !t->luns[i].readonly;
+	return writable && !(g && g->readonly);
+}
+
+/*
+ * Returns the pattern that opens the target, "" if it restricts nothing, or NULL if it is not open.
+ */
+static const char *opened_by(const struct config *c, const struct config_target *t)
+{
+	const char *pattern = NULL;
+	bool everywhere = false;
+
 	for (unsigned i = 0; i < t->nportals; i++)
 		everywhere |= is_everywhere(&c->portals[t->portals[i]]);
-	return writable && everywhere;
+	if (!everywhere || t->nnetworks)
+		return NULL;
+	if (!needs_chap(&t->auth) && may_write(t, NULL))
+		pattern = t->nhosts || t->ninitiators ? broad_pattern(t->initiators, t->ninitiators)
+						      : "";
+	for (unsigned i = 0; !pattern && i < c->nhosts; i++) {
+		const struct login_host *h = &c->hosts[i];
+		const struct login_grant *g = grant_of(t, h);
+
+		if (g && !needs_chap(h->auth.user[0] ? &h->auth : &t->auth) && may_write(t, g))
+			pattern = broad_pattern(h->initiators, h->ninitiators);
+	}
+	return pattern;
+}
+
+bool config_is_open(const struct config *c, const struct config_target *t)
+{
+	return opened_by(c, t) != NULL;
 }
 
 void config_warn_open(const struct config *c, FILE *errors)
 {
-	for (unsigned i = 0; i < c->ntargets; i++)
-		if (config_is_open(c, &c->targets[i]))
+	for (unsigned i = 0; i < c->ntargets; i++) {
+		const struct config_target *t = &c->targets[i];
+		const char *pattern = opened_by(c, t);
+
+		if (!pattern)
+			continue;
+		fprintf(errors,
+			"%s:%u: warning: targets[%u]: everybody who reaches this server may write "
+			"to these disks",
+			c->file, t->line, i);
+		if (*pattern)
 			fprintf(errors,
-				"%s:%u: warning: targets[%u]: everybody who reaches this server "
-				"may write to these disks (expected initiators, hosts, networks or "
-				"auth; if everybody is meant: initiators: [\"*\"])\n",
-				c->file, c->targets[i].line, i);
+				" with any name like \"%s\" (expected the names of your hosts, ",
+				pattern);
+		else
+			fputs(" (expected initiators, hosts, ", errors);
+		fprintf(errors, "networks or auth%s; if everybody is meant: initiators: [\"*\"])\n",
+			t->auth.optional ? " that is not optional" : "");
+	}
 }
 
 /* ---- hosts ----------------------------------------------------------------------------------- */
@@ -224,14 +340,6 @@ static void unknown_host(struct check *k, const yaml_node_t *item, const char *n
 }
 
 /* ---- LUNs of a host -------------------------------------------------------------------------- */
-
-static const struct config_lun *lun_named(const struct config_target *t, const char *name)
-{
-	for (unsigned i = 0; i < t->nluns; i++)
-		if (t->luns[i].name && !strcmp(t->luns[i].name, name))
-			return &t->luns[i];
-	return NULL;
-}
 
 static int seen_compare(const void *a, const void *b)
 {

@@ -260,6 +260,31 @@ static void test_open(void)
 		{ "", "  initiators: [iqn.2026-11.com.example:h]\n", false },
 		{ "", "  networks: [192.0.2.0/24]\n", false },
 		{ "", "  auth: {user: u, secret: abcdefghijklmn}\n", false },
+		{ "", "  auth: {user: u, secret: abcdefghijklmn, optional: on}\n", true },
+#define PATTERN(p) "  initiators: [iqn.2026-11.com.example:h, " p "]\n"
+		{ "", PATTERN("'iqn.1991-05.com.microsoft:*'"), true },
+		{ "", PATTERN("'iqn.1993-08.org.debian:01:*'"), true },
+		{ "", PATTERN("'iqn.2026-11.com.example:[a-z]*'"), true },
+		{ "", PATTERN("'iqn.2026-*'"), true },
+		{ "", PATTERN("'*microsoft*'"), true },
+		{ "", PATTERN("'iqn.*', '*'"), false },
+		{ "", PATTERN("'iqn.1991-05.com.microsoft:*.example.com'"), false },
+		{ "", PATTERN("'iqn.2026-11.com.example:node*'"), false },
+		{ "", PATTERN("'iqn.2026-11.com.example:[ab]'"), false },
+		{ "", PATTERN("'iqn.*'") "  auth: {user: u, secret: abcdefghijklmn}\n", false },
+		{ "", PATTERN("'iqn.*'") "  networks: [192.0.2.0/24]\n", false },
+#define BROAD_HOST(more) "hosts:\n- {name: h, group: g, initiators: ['iqn.*']" more "}\n"
+		{ BROAD_HOST(""), "  hosts: [g]\n", true },
+		{ BROAD_HOST(""), "  hosts: [{name: h, luns: [a]}]\n", true },
+		{ BROAD_HOST(""), "  hosts: [g, {name: h, readonly: on}]\n", false },
+		{ BROAD_HOST(""), "  hosts: [{name: h, luns: [{name: a, readonly: on}]}]\n",
+		  false },
+		{ BROAD_HOST(""), "  hosts: [h]\n  auth: {user: u, secret: abcdefghijklmn}\n",
+		  false },
+		{ BROAD_HOST(", auth: {user: u, secret: abcdefghijklmn}"), "  hosts: [h]\n",
+		  false },
+		{ BROAD_HOST(", auth: {user: u, secret: abcdefghijklmn, optional: on}"),
+		  "  hosts: [h]\n  auth: {user: u, secret: abcdefghijklmn}\n", true },
 	};
 
 	for (unsigned i = 0; i < sizeof(t) / sizeof(t[0]); i++) {
