@@ -2,6 +2,9 @@
 # An example with every key of holdfast.yaml(5). Keys that are commented out show their default. Check a change with
 #	holdfastd --config /etc/holdfast/holdfast.yaml --check
 #
+# As it stands, this file admits nobody: 192.0.2.0/24 is reserved for documentation. In each target, write your storage networks
+# into `networks` and the names of your hosts into `initiators`.
+#
 # Sizes are bytes, or whole numbers with K, M, G or T (powers of 1024). on/off, true/false and yes/no mean the same.
 
 # The directory for what must survive a restart: reservations, saved mode pages, journals.
@@ -105,9 +108,9 @@ targets:
 #      - cluster1
 #      - {name: backup, readonly: on, luns: [{name: quorum, lun: 5}]}   # default: all LUNs, with their own numbers
     initiators:                         # names or shell patterns; default: any, or none beside hosts
-      - "iqn.1991-05.com.microsoft:*"
+      - "iqn.1991-05.com.microsoft:hv1.example.com"
       - "iqn.2026-11.com.example:node[0-9]"
-#    networks: [192.0.2.0/24]           # default: any address
+    networks: [192.0.2.0/24]            # default: any address
 #    auth:                              # default: no authentication
 #      user: node
 #      secret_file: node.secret         # in the directory of this file
@@ -123,7 +126,8 @@ targets:
         size: 500M
 
   - name: iqn.2026-11.com.example:cluster1
-    initiators: ["iqn.1991-05.com.microsoft:*", "iqn.2026-11.com.example:node[0-9]"]
+    initiators: ["iqn.1991-05.com.microsoft:hv1.example.com", "iqn.2026-11.com.example:node[0-9]"]
+    networks: [192.0.2.0/24]
     luns:
       - lun: 0
         name: csv1

@@ -688,13 +688,13 @@ hardly usable all the same.
 
 # EXAMPLES
 
-The smallest configuration. *Everybody who can reach this host may write to this
-disk*: add *initiators*, *networks* or *auth* to restrict it, or listen only on the
-storage network. Until then there are warnings.
+The smallest useful configuration. Write the names of your hosts into *initiators*:
+without that key, everybody who reaches this server may write to the disk.
 
 ```
 targets:
   - name: iqn.2026-11.com.example:disk
+    initiators: ["iqn.2026-11.com.example:host1"]
     luns:
       - {lun: 0, name: disk, path: disk.img, size: 100G}
 ```

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # Measures the target without a disk: two LUNs are in memory, and one discards writes. Digests are off and the command window is large.
 # All data is lost when the daemon ends.
+#
+# As it stands, this file admits nobody: 192.0.2.0/24 is reserved for documentation. Write 127.0.0.1 into `networks`.
 
 state_dir: ./run
 control: ./run/control.sock
@@ -20,6 +22,7 @@ portals:
 
 targets:
   - name: iqn.2026-11.com.example:bench
+    networks: [192.0.2.0/24]
     luns:
       - {lun: 0, name: bench-mem0, backend: memory, size: 1G}
       - {lun: 1, name: bench-mem1, backend: memory, size: 1G, block_size: 4096}

@@ -5,6 +5,9 @@
 #
 #	gw1   10.77.1.11, group 1   10.77.2.11, group 2
 #	gw2   10.77.1.12, group 3   10.77.2.12, group 4
+#
+# As it stands, this file admits nobody: 192.0.2.0/24 is reserved for documentation. In each target, write your storage networks
+# into `networks` and the names of your hosts into `initiators`.
 
 cluster: {name: hv, gateway: gw1, pool: holdfast, user: holdfast}
 
@@ -15,7 +18,8 @@ portals:
 targets:
   # No `portals` here: hosts reach these disks through all portals of all gateways.
   - name: iqn.2026-11.com.example:hv
-    initiators: ["iqn.1991-05.com.microsoft:hv*", "iqn.1993-08.org.debian:01:*"]
+    initiators: ["iqn.1991-05.com.microsoft:hv[12].example.com", "iqn.2026-11.com.example:kvm[12]"]
+    networks: [192.0.2.0/24]
     luns:
       # The image is created if it does not exist.
       - {lun: 0, name: csv1, backend: rbd, pool: vms, image: csv1, user: holdfast, size: 10T}

@@ -4,6 +4,9 @@
 #
 # Each network has its own portal group, so that Windows sees two target ports and MPIO two paths. The secrets are in files in this
 # directory. These files must have mode 0600, and Windows accepts secrets of 12 to 16 bytes.
+#
+# As it stands, this file admits nobody: 192.0.2.0/24 is reserved for documentation. In each target, write your storage networks
+# into `networks` and the names of your hosts into `initiators`.
 
 data_dir: /srv/holdfast
 
@@ -20,6 +23,7 @@ targets:
       - iqn.1991-05.com.microsoft:hv1.example.com
       - iqn.1991-05.com.microsoft:hv2.example.com
     auth: {user: node, secret_file: node.secret, mutual_user: array, mutual_secret_file: array.secret}
+    networks: [192.0.2.0/24]
     luns:
       - {lun: 0, name: hv-quorum, type: witness, path: hv-quorum.img, size: 500M}
 
@@ -29,6 +33,7 @@ targets:
       - iqn.1991-05.com.microsoft:hv1.example.com
       - iqn.1991-05.com.microsoft:hv2.example.com
     auth: {user: node, secret_file: node.secret, mutual_user: array, mutual_secret_file: array.secret}
+    networks: [192.0.2.0/24]
     luns:
       - {lun: 0, name: hv-csv, path: hv-csv.img, size: 1T}
       - {lun: 1, name: hv-dtc, path: hv-dtc.img, size: 200M}

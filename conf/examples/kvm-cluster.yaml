@@ -3,6 +3,9 @@
 # the virtual machines on a shared volume, and one LUN for a single guest.
 #
 # Both storage networks carry IPv4 and IPv6. The two addresses of a network are in the same group, so they are one target port.
+#
+# As it stands, this file admits nobody: 192.0.2.0/24 is reserved for documentation. In each target, write your storage networks
+# into `networks` and the names of your hosts into `initiators`.
 
 data_dir: /srv/holdfast
 
@@ -15,11 +18,13 @@ portals:
 targets:
   - name: iqn.2026-11.com.example:kvm-sbd
     initiators: ["iqn.2026-11.com.example:kvm[0-9]*"]
+    networks: [192.0.2.0/24]
     luns:
       - {lun: 0, name: kvm-sbd, type: witness, path: kvm-sbd.img, size: 64M}
 
   - name: iqn.2026-11.com.example:kvm-storage
     initiators: ["iqn.2026-11.com.example:kvm[0-9]*"]
+    networks: [192.0.2.0/24]
     luns:
       # For OCFS2, GFS2 or LVM with lvmlockd. All layers use 4 KiB blocks.
       - {lun: 0, name: kvm-images, path: kvm-images.img, size: 2T, block_size: 4096}
@@ -30,8 +35,9 @@ targets:
 
   # libvirt attaches this LUN to a guest through QEMU's own initiator.
   - name: iqn.2026-11.com.example:kvm-guest7
-    initiators: ["iqn.2008-11.org.linux-kvm:guest7*"]
+    initiators: ["iqn.2026-11.com.example:guest7"]
     auth: {user: guest7, secret_file: /etc/holdfast/guest7.secret}
     portals: [fabric-a, fabric-b]
+    networks: [192.0.2.0/24]
     luns:
       - {lun: 0, name: guest7-root, path: guest7-root.img, size: 40G}

@@ -9,6 +9,18 @@
 
 /* ---- what is delivered ---- */
 
+/* Its only network is the one for documentation (RFC 5737), and it is not open without that. */
+static void admits_nobody(const struct config *c, struct config_target *t)
+{
+	static const struct login_network example = { { [10] = 0xff, 0xff, 192, 0, 2 }, 96 + 24 };
+
+	CU_ASSERT_EQUAL_FATAL(t->nnetworks, 1);
+	CU_ASSERT_EQUAL(memcmp(t->networks, &example, sizeof(example)), 0);
+	t->nnetworks = 0;
+	CU_ASSERT(!config_is_open(c, t));
+	t->nnetworks = 1;
+}
+
 static void test_conf(void)
 {
 	static char text[1 << 20];
@@ -25,6 +37,9 @@ static void test_conf(void)
 		fclose(f);
 		c = good(text);
 		CU_ASSERT(c->ntargets > 0);
+		/* Only quickstart.yaml is not installed. */
+		for (unsigned t = 0; !strstr(g.gl_pathv[i], "quickstart") && t < c->ntargets; t++)
+			admits_nobody(c, &c->targets[t]);
 		config_free(c);
 		files++;
 	}
