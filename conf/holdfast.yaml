@@ -32,6 +32,9 @@ data_dir: /srv/holdfast                 # default: state_dir
 # removes them if the host was rebooted, as SPC-4 demands after a loss of power.
 #pr_retain: always
 
+# `holdfast import` writes "on" when it has left something out. Then `holdfastd --check` fails until you remove the line.
+#import_incomplete: off
+
 # What the target offers when an initiator logs in (RFC 7143 section 13).
 #iscsi:
 #  max_recv_data_segment_length: 256K

@@ -346,7 +346,8 @@ other, so they may differ by a few milliseconds of work.
 	Standard error has a list of what differs and what you must decide, each with file and line,
 	or with its path in the JSON document. The configuration has the same remarks as comments. A
 	target that hosts would not recognise, or that would be open to more hosts than
-	before, is written as comments.
+	before, is written as comments. If a target or LUN is left out, the exit status is 4, and
+	the configuration has *import_incomplete: on*, with which *holdfastd --check* fails.
 
 	The configuration may contain CHAP secrets, so the file must have mode 0600. Standard error
 	never shows them. If Holdfast does not accept the secret for discovery, a random one stands
@@ -558,6 +559,9 @@ what to do.
 
 *2*
 	The command line is wrong.
+
+*4*
+	*import* has printed a configuration that lacks a target, a LUN or a secret for discovery.
 
 *status --check* has its own: see there.
 

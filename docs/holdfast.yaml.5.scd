@@ -91,6 +91,10 @@ of *witness*, *metrics* and *cluster*.
 	or a failover changes nobody's access. standard removes them if the host was booted
 	since, as SPC-4 demands after a loss of power. Default: always.
 
+*import_incomplete:* _SWITCH_
+	*holdfast import* writes this when it has left out a target or LUN. *holdfastd --check*
+	fails, and a daemon that starts warns, until you remove it. Default: off.
+
 *iscsi:* _MAPPING_
 	What the target offers during login negotiation; see *ISCSI*. Default: the defaults
 	of its keys.

@@ -23,7 +23,7 @@
 #include "target/cli/cli_top.h"
 #include "target/cli/cli_witness.h"
 
-enum { EXIT_REFUSED = 1, EXIT_USAGE = 2, EXIT_UNKNOWN = 3 };
+enum { EXIT_REFUSED = 1, EXIT_USAGE = 2, EXIT_UNKNOWN = 3, EXIT_INCOMPLETE = 4 };
 
 struct cli {
 	const char *socket;
@@ -362,6 +362,16 @@ static int change(const struct cli *cli)
 	return rc ? rc : written();
 }
 
+/* Converts another target's configuration. Returns the exit status. */
+static int import(const struct cli *cli)
+{
+	enum import_result result = cli->cmd->import(cli->file, stdout, stderr);
+
+	if (result == IMPORT_FAILED || written())
+		return EXIT_REFUSED;
+	return result == IMPORT_INCOMPLETE ? EXIT_INCOMPLETE : 0;
+}
+
 int main(int argc, char **argv)
 {
 	struct cli cli = { .socket = CLI_CONTROL };
@@ -381,7 +391,7 @@ int main(int argc, char **argv)
 	if (rc < 0 && cli.cmd->change) {
 		rc = change(&cli);
 	} else if (rc < 0 && cli.cmd->import) {
-		rc = cli.cmd->import(cli.file, stdout, stderr) ? written() : EXIT_REFUSED;
+		rc = import(&cli);
 	} else if (rc < 0) {
 		json_object_set_new(cli.rq, "cmd", json_string(cli.cmd->name));
 		if (cli.given & OPT_FOLLOW) {

@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "target/cli/cli_change.h"
+#include "target/import/import.h"
 
 #define CLI_CONTROL "/run/holdfast/control.sock"
 
@@ -47,7 +48,7 @@ struct cli_cmd {
 	const char *help;
 	void (*show)(FILE *out, json_t *result);
 	/* Reads a file that must be given, and asks no daemon. */
-	bool (*import)(const char *file, FILE *out, FILE *errors);
+	enum import_result (*import)(const char *file, FILE *out, FILE *errors);
 	/* Other arguments: what they are called, and how many there must and may be. */
 	const char *args;
 	int min, max;

@@ -107,7 +107,8 @@ struct config_target {
 
 struct config {
 	char *file;
-	bool failover; /* it was read with CONFIG_FAILOVER */
+	bool failover;		/* it was read with CONFIG_FAILOVER */
+	bool import_incomplete; /* `holdfast import` has left something out */
 	char *state_dir;
 	char *data_dir; /* base directory of relative paths; default: state_dir */
 	char *control;
@@ -180,7 +181,8 @@ void config_free(struct config *c);
 struct config *config_share(const struct config *c);
 /*
  * Returns whether everybody may write to the disks of a target, from every network that reaches
- * this server: without CHAP, under any name or one that matches a broad pattern. `initiators: ["*"]` says that this is meant: then it returns false.
+ * this server: without CHAP, under any name or one that matches a broad pattern.
+ * `initiators: ["*"]` says that this is meant: then it returns false.
  */
 bool config_is_open(const struct config *c, const struct config_target *t);
 /* Prints a line for each target that is open, as config_load() does. */

@@ -234,6 +234,12 @@ void config_check(struct check *k)
 		return;
 	if (!k->c->data_dir)
 		k->c->data_dir = must_strdup(k->c->state_dir);
+	/* A daemon serves what there is: that is better for hosts than nothing. */
+	if (k->c->import_incomplete && k->files)
+		(k->look ? reader_error_key : reader_warn_key)(
+			k->r, root, "import_incomplete",
+			"'holdfast import' has left something out (expected this line to be "
+			"removed when the remarks in this file are dealt with)");
 	check_iscsi(k, doc_get(d, root, "iscsi"));
 	check_limits(k, doc_get(d, root, "limits"));
 	mark = path_key(k->r, "discovery_auth");

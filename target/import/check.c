@@ -145,6 +145,7 @@ static void check_discovery(struct import *im, const bool *none)
 {
 	char *errors = errors_of(im, none), secret[33];
 	const char *user = json_string_value(json_object_get(im->discovery, "user"));
+	bool optional = json_object_get(im->discovery, "optional");
 	uint8_t random[16];
 	json_t *auth;
 	char *text;
@@ -154,14 +155,17 @@ static void check_discovery(struct import *im, const bool *none)
 		if (getrandom(random, sizeof(random), 0) != sizeof(random))
 			abort();
 		hex_put(secret, random, sizeof(random));
-		import_note(
-			im, NULL, im->file,
-			"Holdfast does not accept the CHAP settings for discovery: %s. The "
-			"configuration has a random secret instead, so that nobody can discover "
-			"targets: write a new one there and on the hosts",
-			text);
+		import_omit(im, NULL, im->file,
+			    "Holdfast does not accept the CHAP settings for discovery: %s. The "
+			    "configuration has a random secret instead, so that %s: write the old "
+			    "one there, or a new one there and on the hosts",
+			    text,
+			    optional ? "hosts that use CHAP cannot discover targets"
+				     : "nobody can discover targets");
 		auth = import_auth(user && strlen(user) < 256 ? user : "discovery", secret, NULL,
 				   NULL);
+		if (optional)
+			json_put_bool(auth, "optional", true);
 		json_decref(im->discovery);
 		im->discovery = auth;
 		free(text);
@@ -208,6 +212,8 @@ static void check_files(struct import *im, struct import_target *t, json_t *take
 		struct stat st;
 		char *file;
 
+		if (!path) /* an image in Ceph */
+			continue;
 		/* Nobody knows where a relative path began for the other target. */
 		if (*path != '/')
 			import_off(im, t, t->place,

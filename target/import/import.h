@@ -12,14 +12,17 @@
 #ifndef TARGET_IMPORT_IMPORT_H
 #define TARGET_IMPORT_IMPORT_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
-/*
- * Read a file and print the configuration to out and the remarks to errors. If the file cannot be
- * used, they print the reasons to errors and nothing to out, and return false.
- */
-bool import_tgt(const char *file, FILE *out, FILE *errors); /* tgt's targets.conf */
-bool import_lio(const char *file, FILE *out, FILE *errors); /* LIO's saveconfig.json */
+enum import_result {
+	IMPORT_COMPLETE,
+	IMPORT_INCOMPLETE, /* a target or LUN is left out, or discovery has another secret */
+	IMPORT_FAILED,	   /* the file cannot be used: the reasons are in errors, nothing in out */
+};
+
+/* Read a file and print the configuration to out and the remarks to errors. */
+enum import_result import_tgt(const char *file, FILE *out, FILE *errors); /* tgt's targets.conf */
+enum import_result import_lio(const char *file, FILE *out,
+			      FILE *errors); /* LIO's saveconfig.json */
 
 #endif

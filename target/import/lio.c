@@ -72,19 +72,49 @@ static json_t *credentials(const json_t *owner, const char *prefix)
 }
 
 /*
+ * Returns `auth:` for an owner that need not authenticate, or NULL if it has no secret. LIO still
+ * does CHAP with an initiator that asks for it.
+ */
+static json_t *optional_credentials(const json_t *owner, const char *prefix)
+{
+	json_t *auth = credentials(owner, prefix);
+
+	if (json_object_get(auth, "user") && json_object_get(auth, "secret")) {
+		json_put_bool(auth, "optional", true);
+		return auth;
+	}
+	json_decref(auth);
+	return NULL;
+}
+
+/*
  * Adds `auth:`. owner is the node ACL or the portal group that has the secrets. Returns false if
  * LIO lets nobody log in, because there is none.
  */
 static bool view_auth(const struct group *g, json_t *view, const json_t *owner)
 {
 	const char *method = lio_text(json_object_get(g->tpg, "parameters"), "AuthMethod");
+	bool none = !*method || strstr(method, "None"), chap = !*method || strstr(method, "CHAP");
+	/*
+	 * A node ACL overrides its portal group, unless it has -1. LIO's default is to
+	 * authenticate.
+	 */
+	json_int_t own = owner == g->tpg ? -1 : lio_attribute(owner, "authentication", -1);
+	json_t *auth;
 
-	/* LIO's own default is to authenticate. */
-	if (!lio_attribute(g->tpg, "authentication", 1) &&
-	    lio_attribute(owner, "authentication", 0) != 1 && (!*method || strstr(method, "None")))
-		return true;
-	json_object_set_new(view, "auth", credentials(owner, "chap"));
-	return *lio_text(owner, "chap_userid") && *lio_text(owner, "chap_password");
+	if (own > 0 || (own < 0 && (lio_attribute(g->tpg, "authentication", 1) || !none))) {
+		json_object_set_new(view, "auth", credentials(owner, "chap"));
+		return *lio_text(owner, "chap_userid") && *lio_text(owner, "chap_password");
+	}
+	/* If the portal group has CHAP only, LIO offers an exempt node ACL nothing but None. */
+	auth = none && chap ? optional_credentials(owner, "chap") : NULL;
+	if (auth) {
+		json_object_set_new(view, "auth", auth);
+		import_note(g->im, g->t, g->place,
+			    "CHAP is optional, as in LIO, so its secrets protect nothing: remove "
+			    "'optional' if all hosts use them");
+	}
+	return true;
 }
 
 static json_t *view_new(void)
@@ -147,7 +177,7 @@ static bool demo_mode(struct group *g)
 	const json_t *lun;
 	size_t i;
 
-	open &= view_auth(g, view, g->tpg);
+	open = open && view_auth(g, view, g->tpg);
 	json_array_foreach(json_object_get(g->tpg, "luns"), i, lun) {
 		json_int_t index = lio_number(lun, "index", -1);
 
@@ -224,8 +254,9 @@ static void hosts_keys(struct group *g, json_t *keys)
 				    "%s is left out: none of its LUNs can be converted", initiator);
 		else if (!name)
 			import_off(g->im, g->t, g->place,
-				   "%s has another CHAP secret for another target. In Holdfast a "
-				   "host has one: give it the same for both, and import again",
+				   "%s has another CHAP secret or setting for another target. In "
+				   "Holdfast a host has one: give it the same for both, and import "
+				   "again",
 				   initiator);
 		else
 			json_array_append_new(hosts, sees_all(g, luns)
@@ -269,9 +300,10 @@ static void portals(const struct group *g, json_t *names)
 		char *place = import_text("%s.portals[%zu]", g->place, i), *listen = listen_text(p);
 		const char *name = NULL;
 
+		/* Such a portal takes TCP, too. */
 		if (lio_number(p, "iser", 0))
-			import_note(g->im, g->t, place, "left out: Holdfast has no iSER");
-		else if (!listen)
+			import_note(g->im, g->t, place, "Holdfast has no iSER: hosts must use TCP");
+		if (!listen)
 			import_off(g->im, g->t, place,
 				   "Holdfast cannot listen on '%s' (expected an address)",
 				   lio_text(p, "ip_address"));
@@ -285,6 +317,24 @@ static void portals(const struct group *g, json_t *names)
 		free(listen);
 		free(place);
 	}
+}
+
+/* The parameters of the login that hosts notice. */
+static void parameters(const struct group *g)
+{
+	static const char *const digests[][2] = { { "HeaderDigest", "header_digest" },
+						  { "DataDigest", "data_digest" } };
+	const json_t *all = json_object_get(g->tpg, "parameters");
+	const char *alias = lio_text(all, "TargetAlias");
+
+	if (*alias && strcmp(alias, "LIO Target") != 0 && !json_object_get(g->t->keys, "alias"))
+		json_put_string(g->t->keys, "alias", alias);
+	for (unsigned i = 0; i < 2; i++)
+		if (!strcmp(lio_text(all, digests[i][0]), "CRC32C"))
+			import_note(g->im, g->t, g->place,
+				    "%s: Holdfast lets hosts choose: to demand digests from all of "
+				    "them, write '%s: required' in the section 'iscsi:'",
+				    digests[i][0], digests[i][1]);
 }
 
 /* Returns the keys of a target that a portal group gives it. */
@@ -350,12 +400,11 @@ static json_t *group_keys(struct group *g, const json_t *root)
 
 static void target(struct import *im, const json_t *root, const json_t *from, const char *place)
 {
-	json_t *names = json_array(), *keys = json_object(), *first = NULL;
-	struct import_target *t = import_target(im, place, keys);
+	struct import_target *t = import_target(im, place, lio_text(from, "wwn"));
+	json_t *names = json_array(), *keys = t->keys, *first = NULL;
 	const json_t *tpg;
 	size_t i;
 
-	json_object_set_new(keys, "name", import_name(lio_text(from, "wwn")));
 	json_object_set_new(keys, "portals", names);
 	json_array_foreach(json_object_get(from, "tpgs"), i, tpg) {
 		char *at = import_text("%s.tpgs[%zu]", place, i);
@@ -365,6 +414,7 @@ static void target(struct import *im, const json_t *root, const json_t *from, co
 		if (lio_number(tpg, "enable", 1)) {
 			own = group_keys(&g, root);
 			portals(&g, names);
+			parameters(&g);
 			if (first && !json_equal(first, own))
 				import_off(
 					im, t, at,
@@ -392,9 +442,10 @@ static void discovery(struct import *im, const json_t *root)
 	size_t i;
 
 	json_array_foreach(json_object_get(root, "fabric_modules"), i, f)
-		if (!strcmp(lio_text(f, "name"), "iscsi") &&
-		    lio_number(f, "discovery_enable_auth", 0))
-			im->discovery = credentials(f, "discovery");
+		if (!strcmp(lio_text(f, "name"), "iscsi") && !im->discovery)
+			im->discovery = lio_number(f, "discovery_enable_auth", 0)
+						? credentials(f, "discovery")
+						: optional_credentials(f, "discovery");
 }
 
 static void read_all(struct import *im, const json_t *root)
@@ -408,7 +459,7 @@ static void read_all(struct import *im, const json_t *root)
 		const char *fabric = lio_text(one, "fabric");
 
 		if (strcmp(fabric, "iscsi"))
-			import_note(im, NULL, place, "%s is left out: its fabric is %s, not iscsi",
+			import_omit(im, NULL, place, "%s is left out: its fabric is %s, not iscsi",
 				    lio_text(one, "wwn"), *fabric ? fabric : "missing");
 		else
 			target(im, root, one, place);
@@ -417,19 +468,19 @@ static void read_all(struct import *im, const json_t *root)
 	lio_luns_notes(im);
 }
 
-bool import_lio(const char *file, FILE *out, FILE *errors)
+enum import_result import_lio(const char *file, FILE *out, FILE *errors)
 {
 	struct import im;
 	json_t *root;
-	bool ok;
+	enum import_result result;
 
 	import_begin(&im, file);
 	root = lio_load(&im);
 	if (root)
 		read_all(&im, root);
 	import_check(&im);
-	ok = import_print(&im, "import lio", out, errors);
+	result = import_print(&im, "import lio", out, errors);
 	json_decref(root);
 	import_free(&im);
-	return ok;
+	return result;
 }

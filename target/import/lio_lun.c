@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "target/base/json.h"
+#include "target/import/disk.h"
 #include "target/import/lio_json.h"
 
 static const struct plugin {
@@ -21,8 +22,11 @@ static const struct plugin {
 	  "it passes SCSI commands to a device. If that is a disk, make a backstore 'block' of it: "
 	  "hosts then see another identity" },
 	{ "user", NULL,
-	  "a program of its own serves it (tcmu). Holdfast serves files and devices" },
+	  "a program of its own serves it (tcmu), and of these only rbd is converted" },
 };
+
+/* The plugin "user" with tcmu-runner's handler rbd: "config" is rbd/POOL/IMAGE[;OPTION]... */
+static const struct plugin rbd = { "user", "TCMU device", NULL };
 
 /* Attributes with another meaning for hosts than in Holdfast. */
 static const struct {
@@ -34,8 +38,12 @@ static const struct {
 	{ "pi_prot_type", 0, "Holdfast has no protection information (T10 PI)" },
 };
 
-static const struct plugin *plugin_find(const char *name)
+static const struct plugin *plugin_find(const json_t *store)
 {
+	const char *name = lio_text(store, "plugin");
+
+	if (!strcmp(name, rbd.name) && !strncmp(lio_text(store, "config"), "rbd/", 4))
+		return &rbd;
 	for (unsigned i = 0; i < sizeof(plugins) / sizeof(plugins[0]); i++)
 		if (!strcmp(plugins[i].name, name))
 			return &plugins[i];
@@ -80,11 +88,13 @@ static void put_naa(json_t *lun, const char *serial)
 static void put_identity(json_t *lun, const json_t *store, const struct plugin *p)
 {
 	const char *serial = lio_text(store, "wwn");
-	/* emulate_model_alias: the product is the name of the storage object. */
-	char *product = import_text("%.16s", lio_attribute(store, "emulate_model_alias", 0)
-						     ? lio_text(store, "name")
-						     : p->product);
-	char *t10 = import_text("%s:%s", product, serial);
+	/*
+	 * emulate_model_alias: the product is the name of the storage object, cut to 15 bytes.
+	 * tcmu-runner answers INQUIRY itself, and has neither that nor the product in its T10 name.
+	 */
+	bool alias = p != &rbd && lio_attribute(store, "emulate_model_alias", 0);
+	char *product = import_text("%.15s", alias ? lio_text(store, "name") : p->product);
+	char *t10 = p == &rbd ? import_text("%s", serial) : import_text("%s:%s", product, serial);
 
 	put_naa(lun, serial);
 	json_put_string(lun, "serial", serial);
@@ -125,11 +135,44 @@ static void check_size(struct import *im, struct import_target *t, const json_t 
 /* Whether hosts know a disk without a write cache, or may know it so. */
 static bool is_cache_off(const json_t *store)
 {
-	/* LIO tells hosts what the device itself has, which the file does not say. */
-	if (!strcmp(lio_text(store, "plugin"), "block"))
+	/*
+	 * Of a block device LIO tells hosts what the device itself has, which the file does not
+	 * say. tcmu-runner's rbd never reports a cache.
+	 */
+	if (strcmp(lio_text(store, "plugin"), "fileio") != 0)
 		return true;
 	return !lio_number(store, "write_back", 0) ||
 	       !lio_attribute(store, "emulate_write_cache", 1);
+}
+
+static void put_rbd(json_t *lun, const json_t *store)
+{
+	const char *config = lio_text(store, "config") + strlen("rbd/");
+	size_t len = strcspn(config, ";");
+	char *spec = import_text("%.*s", (int)len, config);
+
+	disk_rbd(lun, spec);
+	disk_ceph_options(lun, config + len);
+	free(spec);
+}
+
+/* Returns why a storage object cannot be converted, or NULL. */
+static const char *obstacle(const json_t *store, const struct plugin *p, json_int_t block)
+{
+	if (!store)
+		return "the file has no such storage object";
+	if (!p)
+		return "Holdfast serves files, devices and images in Ceph";
+	if (!p->product)
+		return p->note;
+	if (p != &rbd && !*lio_text(store, "dev"))
+		return "its file or device is missing (\"dev\")";
+	if (!*lio_text(store, "wwn"))
+		return "its unit serial number is missing (\"wwn\"): 'targetcli saveconfig' writes "
+		       "it";
+	if (block != 512 && block != 4096)
+		return "Holdfast has blocks of 512 and of 4096 bytes only";
+	return NULL;
 }
 
 json_t *lio_lun(struct import *im, struct import_target *t, const json_t *root, const json_t *lun,
@@ -137,31 +180,37 @@ json_t *lio_lun(struct import *im, struct import_target *t, const json_t *root, 
 {
 	const char *path = lio_text(lun, "storage_object"), *group;
 	const json_t *store = store_find(root, path);
-	const struct plugin *p = store ? plugin_find(lio_text(store, "plugin")) : NULL;
+	const struct plugin *p = store ? plugin_find(store) : NULL;
 	json_int_t block = lio_attribute(store, "block_size", 512);
+	const char *why = obstacle(store, p, block);
 	json_t *new;
 
-	if (!p || !p->product || !*lio_text(store, "dev") || !*lio_text(store, "wwn") ||
-	    (block != 512 && block != 4096)) {
-		import_note(im, t, place, "%s is left out: %s", path,
-			    !store		       ? "the file has no such storage object"
-			    : p && p->note	       ? p->note
-			    : !p		       ? "Holdfast serves files and devices"
-			    : !*lio_text(store, "dev") ? "its file or device is missing (\"dev\")"
-			    : !*lio_text(store, "wwn")
-				    ? "its unit serial number is missing (\"wwn\"): 'targetcli "
-				      "saveconfig' writes it"
-				    : "Holdfast has blocks of 512 and of 4096 bytes only");
+	if (why) {
+		import_omit(im, t, place, "%s is left out: %s", path, why);
 		return NULL;
 	}
 	new = json_object();
 	json_put_int(new, "lun", 0);
 	json_put_string(new, "name", lio_text(store, "name"));
-	json_put_string(new, "path", lio_text(store, "dev"));
+	if (p == &rbd)
+		put_rbd(new, store);
+	else
+		json_put_string(new, "path", lio_text(store, "dev"));
 	if (block != 512)
 		json_put_int(new, "block_size", (uint64_t)block);
+	/*
+	 * Only of a block device does LIO report physical blocks that are larger than logical ones.
+	 */
+	disk_physical(im, t, place, new,
+		      strcmp(p->name, "block") != 0 ? (uint64_t)block
+						    : disk_device_physical(lio_text(store, "dev")));
 	if (is_cache_off(store))
 		json_put_bool(new, "write_cache", false);
+	if (!strcmp(p->name, "fileio") && is_cache_off(store) &&
+	    lio_attribute(store, "emulate_write_cache", 0))
+		import_note(im, t, place,
+			    "hosts know a write cache that the disk does not have (write_back is "
+			    "false): they will see none");
 	if (lio_number(store, "readonly", 0))
 		json_put_bool(new, "readonly", true);
 	put_identity(new, store, p);
@@ -185,6 +234,11 @@ void lio_luns_notes(struct import *im)
 	for (unsigned t = 0; t < im->ntargets; t++)
 		json_array_foreach(json_object_get(im->targets[t].keys, "luns"), i, lun)
 			block |= !strcmp(lio_text(lun, "product"), "IBLOCK");
+	if (im->ntargets)
+		import_note(im, NULL, im->file,
+			    "hosts will see Holdfast's own product revision, transfer limits and "
+			    "port numbers, thin provisioning (UNMAP) where the backend has it, and "
+			    "no EXTENDED COPY. Persistent reservations are not carried over");
 	if (block)
 		import_note(
 			im, NULL, im->file,

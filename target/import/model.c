@@ -102,11 +102,24 @@ void import_note(struct import *im, struct import_target *t, const char *place, 
 	va_end(ap);
 }
 
+void import_omit(struct import *im, struct import_target *t, const char *place, const char *fmt,
+		 ...)
+{
+	va_list ap;
+
+	im->incomplete = true;
+	if (im->failed)
+		return;
+	va_start(ap, fmt);
+	remark(im, t ? t->notes : im->notes, place, fmt, ap);
+	va_end(ap);
+}
+
 void import_off(struct import *im, struct import_target *t, const char *place, const char *fmt, ...)
 {
 	va_list ap;
 
-	t->off = true;
+	t->off = im->incomplete = true;
 	if (im->failed)
 		return;
 	va_start(ap, fmt);
@@ -116,7 +129,33 @@ void import_off(struct import *im, struct import_target *t, const char *place, c
 
 /* ---- parts of the configuration -------------------------------------------------------------- */
 
-struct import_target *import_target(struct import *im, const char *place, json_t *keys)
+static char lower(char c)
+{
+	return (char)(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
+}
+
+static void put_name(struct import *im, struct import_target *t, const char *name)
+{
+	char *text = must_strdup(name), why[300];
+
+	for (char *p = text; *p; p++)
+		*p = lower(*p);
+	json_object_set_new(t->keys, "name", json_text(text));
+	if (strcmp(text, name) != 0)
+		import_note(im, t, t->place,
+			    "hosts can still log in to %s, but discovery shows the name in lower "
+			    "case: a host that discovers it again takes it for a second target",
+			    name);
+	if (!text_is_iscsi_name(text, why, sizeof(why)) &&
+	    text_is_legacy_name(text, why, sizeof(why))) {
+		json_put_bool(t->keys, "legacy_name", true);
+		import_note(im, t, t->place, "%s is no valid iSCSI name: legacy_name keeps it",
+			    text);
+	}
+	free(text);
+}
+
+struct import_target *import_target(struct import *im, const char *place, const char *name)
 {
 	struct import_target *t;
 
@@ -124,9 +163,10 @@ struct import_target *import_target(struct import *im, const char *place, json_t
 	if (!im->targets)
 		abort();
 	t = &im->targets[im->ntargets++];
-	*t = (struct import_target){ .keys = keys,
+	*t = (struct import_target){ .keys = json_object(),
 				     .notes = json_array(),
 				     .place = must_strdup(place) };
+	put_name(im, t, name);
 	return t;
 }
 
@@ -145,26 +185,9 @@ json_t *import_auth(const char *user, const char *secret, const char *mutual_use
 	return auth;
 }
 
-static char lower(char c)
-{
-	return (char)(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
-}
-
 char import_digit(char c)
 {
 	return c && strchr("0123456789abcdef", lower(c)) ? lower(c) : 0;
-}
-
-json_t *import_name(const char *name)
-{
-	char *text = must_strdup(name);
-	json_t *j;
-
-	for (char *p = text; *p; p++)
-		*p = lower(*p);
-	j = json_text(text);
-	free(text);
-	return j;
 }
 
 json_t *import_initiator(const char *name)

@@ -22,6 +22,7 @@ struct import_target {
 struct import {
 	const char *file;  /* as the user named it */
 	bool failed;	   /* the source cannot be used */
+	bool incomplete;   /* hosts would miss something that the source serves */
 	json_t *remarks;   /* all of them in order; if it failed, the reasons */
 	json_t *notes;	   /* remarks about no single target */
 	json_t *portals;   /* `portals:` */
@@ -43,11 +44,14 @@ char import_digit(char c);
 void import_fail(struct import *im, const char *place, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 
-/* Adds a target. The pointer is valid until the next one is added. */
-struct import_target *import_target(struct import *im, const char *place, json_t *keys);
+/* Adds a target with this name. The pointer is valid until the next one is added. */
+struct import_target *import_target(struct import *im, const char *place, const char *name);
 
 /* Adds a remark about a target, or about everything if t is NULL. */
 void import_note(struct import *im, struct import_target *t, const char *place, const char *fmt,
+		 ...) __attribute__((format(printf, 4, 5)));
+/* The same about a LUN or target that is left out: the import is incomplete. */
+void import_omit(struct import *im, struct import_target *t, const char *place, const char *fmt,
 		 ...) __attribute__((format(printf, 4, 5)));
 /* The same, and the target is written as comments. */
 void import_off(struct import *im, struct import_target *t, const char *place, const char *fmt, ...)
@@ -59,8 +63,6 @@ void import_off(struct import *im, struct import_target *t, const char *place, c
  */
 const char *import_portal(struct import *im, const char *listen, unsigned group);
 
-/* Returns a target's name in lower case, as Holdfast compares and shows it. */
-json_t *import_name(const char *name);
 /* Returns an initiator's name as a pattern for `initiators:` that matches only this name. */
 json_t *import_initiator(const char *name);
 

@@ -90,7 +90,7 @@ static void put_target(const struct import_target *t, FILE *out)
 	free(text);
 }
 
-bool import_print(struct import *im, const char *command, FILE *out, FILE *errors)
+enum import_result import_print(struct import *im, const char *command, FILE *out, FILE *errors)
 {
 	unsigned off = 0;
 	bool secrets = im->discovery != NULL, *take;
@@ -100,7 +100,7 @@ bool import_print(struct import *im, const char *command, FILE *out, FILE *error
 	json_array_foreach(im->remarks, i, remark)
 		yaml_visible(errors, json_string_value(remark));
 	if (im->failed)
-		return false;
+		return IMPORT_FAILED;
 	take = must_alloc(im->ntargets + 1, sizeof(*take));
 	json_array_foreach(im->hosts, i, remark)
 		secrets |= json_object_get(remark, "auth") != NULL;
@@ -119,6 +119,10 @@ bool import_print(struct import *im, const char *command, FILE *out, FILE *error
 		      "remove the '#'.\n",
 		      out);
 	putc('\n', out);
+	if (im->incomplete)
+		fputs("import_incomplete: on # remove this line when you have dealt with the "
+		      "remarks\n",
+		      out);
 	put_head(im, take, out);
 	put_hosts_off(im, take, out);
 	free(take);
@@ -136,5 +140,11 @@ bool import_print(struct import *im, const char *command, FILE *out, FILE *error
 			fprintf(errors, "%s: %s is a comment in the configuration: see above why\n",
 				im->targets[t].place,
 				json_string_value(json_object_get(im->targets[t].keys, "name")));
-	return true;
+	if (!im->incomplete)
+		return IMPORT_COMPLETE;
+	fprintf(errors,
+		"%s: the import is incomplete: deal with the remarks above, then remove "
+		"'import_incomplete' from the configuration\n",
+		im->file);
+	return IMPORT_INCOMPLETE;
 }

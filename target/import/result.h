@@ -6,6 +6,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 
+#include "target/import/import.h"
 #include "target/import/model.h"
 
 /*
@@ -16,9 +17,9 @@ void import_check(struct import *im);
 
 /*
  * Prints the configuration to out and the remarks to errors. If the source cannot be used, prints
- * only the reasons and returns false. command is what the user typed behind `holdfast`.
+ * only the reasons. command is what the user typed behind `holdfast`.
  */
-bool import_print(struct import *im, const char *command, FILE *out, FILE *errors);
+enum import_result import_print(struct import *im, const char *command, FILE *out, FILE *errors);
 
 /* Prints the targets that take[] has, without comments. */
 void import_render(const struct import *im, const bool *take, FILE *out);

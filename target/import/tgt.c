@@ -83,7 +83,7 @@ static json_t *auth(struct reader *r, struct import_target *t, const json_t *blo
 				   "another user. Holdfast has one user for each target: give "
 				   "all hosts of this target the same one");
 		else
-			import_note(r->im, NULL, json_string_value(json_object_get(one, "place")),
+			import_omit(r->im, NULL, json_string_value(json_object_get(one, "place")),
 				    "another user, left out: Holdfast has one user for discovery");
 	}
 	one = json_array_get(out, 0);
@@ -160,26 +160,24 @@ static void target(struct reader *r, const char *name, json_t *block)
 	const char *driver = tgt_value(r->im, block, "driver", NULL);
 	const char *state = tgt_value(r->im, block, "state", &at);
 	struct import_target *t;
-	json_t *keys, *a;
+	json_t *a;
 
 	r->tid = tid ? (unsigned)strtoul(tid, NULL, 10) : r->tid + 1;
 	if (!driver)
 		driver = tgt_value(r->im, r->root, "default-driver", NULL);
 	if (driver && strcmp(driver, "iscsi")) {
-		import_note(r->im, NULL, place, "%s is left out: its driver is %s, not iscsi", name,
+		import_omit(r->im, NULL, place, "%s is left out: its driver is %s, not iscsi", name,
 			    driver);
 		return;
 	}
-	keys = json_object();
-	json_object_set_new(keys, "name", import_name(name));
-	t = import_target(r->im, place, keys);
+	t = import_target(r->im, place, name);
 	tgt_known(r->im, t, block, TGT_TARGET);
 	if (state && strcmp(state, "ready"))
 		import_off(r->im, t, at, "the target is %s in tgt", state);
 	initiators(r, t, block);
 	a = auth(r, t, block, "incominguser", "outgoinguser");
 	if (a)
-		json_object_set_new(keys, "auth", a);
+		json_object_set_new(t->keys, "auth", a);
 	tgt_luns(r->im, t, block, r->tid);
 }
 
@@ -203,26 +201,31 @@ static void read_all(struct reader *r)
 			"LUN numbers, serials and NAA names are those that tgt gives when it "
 			"starts with this file. If targets were changed since, compare them with "
 			"'tgtadm --lld iscsi --op show --mode target'");
+		import_note(r->im, NULL, r->im->file,
+			    "hosts will see Holdfast's own product revision and transfer limits, "
+			    "ALUA, thin provisioning (UNMAP) where the backend has it, serials "
+			    "without tgt's leading blanks, no controller at LUN 0, and no second "
+			    "NAA name (scsi-33...). Persistent reservations are not carried over");
 	} else {
 		import_note(r->im, NULL, r->im->file, "no targets (expected <target NAME>)");
 	}
 	json_decref(names);
 }
 
-bool import_tgt(const char *file, FILE *out, FILE *errors)
+enum import_result import_tgt(const char *file, FILE *out, FILE *errors)
 {
 	struct import im;
 	struct reader r = { .im = &im, .accounts = json_object() };
-	bool ok;
+	enum import_result result;
 
 	import_begin(&im, file);
 	r.root = tgt_tree(&im);
 	if (r.root)
 		read_all(&r);
 	import_check(&im);
-	ok = import_print(&im, "import tgt", out, errors);
+	result = import_print(&im, "import tgt", out, errors);
 	json_decref(r.root);
 	json_decref(r.accounts);
 	import_free(&im);
-	return ok;
+	return result;
 }

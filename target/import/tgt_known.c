@@ -76,11 +76,10 @@ static const struct {
 	{ "allow-in-use", ANY_LUN, NULL, NULL },
 	{ "removable", ANY_LUN, "0", "hosts see a fixed disk" },
 	{ "sense_format", ANY_LUN, "0", "Holdfast has sense data in fixed format" },
-	/* What hosts are told about alignment. Holdfast finds it out. */
 	{ "lbppbe", ANY_LUN, NULL, NULL },
-	{ "la_lba", ANY_LUN, NULL, NULL },
-	{ "optimal_xfer_gran", ANY_LUN, NULL, NULL },
-	{ "optimal_xfer_len", ANY_LUN, NULL, NULL },
+	{ "la_lba", ANY_LUN, "0", "hosts will be told that block 0 is aligned" },
+	{ "optimal_xfer_gran", ANY_LUN, NULL, "hosts see Holdfast's own transfer limits" },
+	{ "optimal_xfer_len", ANY_LUN, NULL, "hosts see Holdfast's own transfer limits" },
 };
 
 static int find(const char *name, enum tgt_where where)

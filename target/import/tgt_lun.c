@@ -3,9 +3,11 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "target/base/json.h"
 #include "target/config/config_text.h"
+#include "target/import/disk.h"
 #include "target/import/tgt_known.h"
 #include "target/import/tgt_store.h"
 #include "target/import/tgt_tree.h"
@@ -63,11 +65,20 @@ static const struct {
 	const char *note;
 } limits[] = {
 	{ "device-type", { "disk" }, "Holdfast serves disks only" },
-	{ "bs-type", { "rdwr", "aio" }, "Holdfast serves files and block devices only" },
+	{ "bs-type",
+	  { "rdwr", "aio", "rbd" },
+	  "Holdfast serves files, block devices and images in Ceph only" },
 	{ "block-size", { "512", "4096" }, "Holdfast has blocks of 512 and of 4096 bytes only" },
 	{ "online", { "1" }, "the LUN is offline" },
 	{ "path", { NULL }, "the LUN gets another file when tgt has started" },
 };
+
+static bool is_rbd(const struct lun *l)
+{
+	const char *type = option(l, "bs-type", NULL);
+
+	return type && !strcmp(type, "rbd");
+}
 
 static bool is_fit(const struct lun *l)
 {
@@ -83,8 +94,15 @@ static bool is_fit(const struct lun *l)
 			fine |= !strcmp(value, limits[i].fine[k]);
 		if (fine)
 			continue;
-		import_note(l->im, l->t, place, "LUN %s (%s) is left out: %s %s: %s", l->s->number,
+		import_omit(l->im, l->t, place, "LUN %s (%s) is left out: %s %s: %s", l->s->number,
 			    l->s->path, limits[i].option, value, limits[i].note);
+		return false;
+	}
+	if (is_rbd(l) && strchr(l->s->path, '@')) {
+		import_omit(l->im, l->t, l->s->place,
+			    "LUN %s (%s) is left out: Holdfast serves no snapshots: serve a clone "
+			    "of it",
+			    l->s->number, l->s->path);
 		return false;
 	}
 	return true;
@@ -164,11 +182,20 @@ static void put_identity(const struct lun *l, json_t *lun, unsigned tid)
 	free(id);
 }
 
-/* Mode pages and parameters that are given as numbers. */
-static bool has_cache_page(const struct lun *l)
+/* Returns whether a caching page, PAGE:SUBPAGE:LENGTH:BYTE..., has the bit WCE. */
+static bool has_wce(const char *page)
+{
+	for (unsigned i = 0; page && i < 3; i++) {
+		page = strchr(page, ':');
+		page = page ? page + 1 : NULL;
+	}
+	return page && strtoul(page, NULL, 0) & 0x04;
+}
+
+/* Sets *on or *off for each caching page among the mode pages. */
+static void mode_pages(const struct lun *l, bool *on, bool *off)
 {
 	const json_t *const blocks[] = { l->s->block, l->target };
-	bool cache = false;
 	const json_t *one;
 	size_t i;
 
@@ -177,14 +204,13 @@ static bool has_cache_page(const struct lun *l)
 			const char *value = json_string_value(json_object_get(one, "value"));
 
 			if (strtoul(value, NULL, 0) == 8)
-				cache = true;
+				*(has_wce(value) ? on : off) = true;
 			else
 				import_note(l->im, l->t,
 					    json_string_value(json_object_get(one, "place")),
 					    "LUN %s: this mode page is not converted",
 					    l->s->number);
 		}
-	return cache;
 }
 
 /* `params` can set what has an option of its own. */
@@ -199,6 +225,9 @@ static void check_params(const struct lun *l, json_t *lun)
 
 	for (unsigned b = 0; b < 2; b++)
 		json_array_foreach(blocks[b] ? tgt_values(blocks[b], "params") : NULL, i, one) {
+			/* The value is not shown: it may have a key for Ceph. */
+			import_note(l->im, l->t, json_string_value(json_object_get(one, "place")),
+				    "params is not converted");
 			/* Whoever only removes the comment signs must not make it writable. */
 			if (strstr(json_string_value(json_object_get(one, "value")), "readonly="))
 				json_put_bool(lun, "readonly", true);
@@ -214,16 +243,78 @@ static void check_params(const struct lun *l, json_t *lun)
 		}
 }
 
+static void put_cache(const struct lun *l, json_t *lun)
+{
+	const char *cache = option(l, "write-cache", NULL), *flags = option(l, "bsoflags", NULL);
+	bool on = false, off = cache && !strcmp(cache, "off");
+	bool sync = flags && strstr(flags, "sync");
+
+	mode_pages(l, &on, &off);
+	if (off || sync)
+		json_put_bool(lun, "write_cache", false);
+	if (off ? on : sync)
+		import_note(
+			l->im, l->t, l->s->place,
+			"LUN %s: hosts may know a write cache, and will see none, because of %s",
+			l->s->number,
+			off ? "settings that contradict each other" : "bsoflags sync");
+	if (flags && strstr(flags, "direct") && !is_rbd(l))
+		json_put_bool(lun, "direct", true);
+}
+
+/*
+ * Without lbppbe, tgt reports a file's st_blksize or an image's object size, and nothing of a
+ * device.
+ */
+static void put_physical(const struct lun *l, json_t *lun)
+{
+	uint64_t block = (uint64_t)json_integer_value(json_object_get(lun, "block_size")) ?: 512;
+	const char *given = option(l, "lbppbe", NULL);
+	struct stat st;
+
+	if (given)
+		disk_physical(l->im, l->t, l->s->place, lun,
+			      block << (strtoul(given, NULL, 10) & 15));
+	else if (is_rbd(l))
+		import_note(l->im, l->t, l->s->place,
+			    "hosts know the image's object size as the physical block size, and "
+			    "will see 4096 bytes");
+	else if (l->s->device)
+		disk_physical(l->im, l->t, l->s->place, lun, disk_device_physical(l->s->path));
+	else if (!stat(l->s->path, &st))
+		disk_physical(l->im, l->t, l->s->place, lun,
+			      S_ISREG(st.st_mode) ? (uint64_t)st.st_blksize : block);
+}
+
+static void put_rbd(const struct lun *l, json_t *lun)
+{
+	const char *place = l->s->place, *options = option(l, "bsopts", &place) ?: "";
+	const char *type = tgt_value(l->im, l->target, "bs-type", NULL);
+	char *cluster = disk_option(options, "cluster");
+
+	disk_rbd(lun, l->s->path);
+	if (cluster && strcmp(cluster, "ceph") != 0) {
+		json_object_set_new(lun, "ceph_conf", json_sprintf("/etc/ceph/%s.conf", cluster));
+		import_note(l->im, l->t, place,
+			    "Holdfast has no cluster name: its ceph_conf must name the keyring");
+	}
+	disk_ceph_options(lun, options);
+	if (strstr(options, "cephx_key=") || strstr(options, "virsecretuuid="))
+		import_note(l->im, l->t, place,
+			    "the key in bsopts is not converted: put it into a keyring that "
+			    "ceph_conf names");
+	if (!type || !strstr(type, "rbd"))
+		import_off(l->im, l->t, l->s->place,
+			   "LUN %s: tgt-admin skips an image unless the whole target has 'bs-type "
+			   "rbd': check that hosts know this LUN, and its number",
+			   l->s->number);
+	free(cluster);
+}
+
 static void put_rights(const struct lun *l, json_t *lun)
 {
-	const char *place, *cache = option(l, "write-cache", NULL);
-	const char *readonly = option(l, "readonly", &place), *flags = option(l, "bsoflags", NULL);
+	const char *place, *readonly = option(l, "readonly", &place);
 
-	if ((cache && !strcmp(cache, "off")) || has_cache_page(l) ||
-	    (flags && strstr(flags, "sync")))
-		json_put_bool(lun, "write_cache", false);
-	if (flags && strstr(flags, "direct"))
-		json_put_bool(lun, "direct", true);
 	if (!readonly)
 		return;
 	if (strtol(readonly, NULL, 10))
@@ -257,9 +348,14 @@ static json_t *lun_new(const struct lun *l, unsigned tid)
 	if (len > 4 && !strcmp(base + len - 4, ".img"))
 		len -= 4;
 	json_object_set_new(lun, "name", json_stringn(base, len));
-	json_put_string(lun, "path", l->s->path);
+	if (is_rbd(l))
+		put_rbd(l, lun);
+	else
+		json_put_string(lun, "path", l->s->path);
 	if (l->s->block && tgt_values(l->s->block, "block-size"))
 		json_put_int(lun, "block_size", strtoul(option(l, "block-size", NULL), NULL, 10));
+	put_physical(l, lun);
+	put_cache(l, lun);
 	put_rights(l, lun);
 	check_params(l, lun);
 	put_identity(l, lun, tid);

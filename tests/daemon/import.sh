@@ -48,6 +48,7 @@ include $D/conf.d/*.conf
 		vendor_id Own Company
 		product_id A disk of its own
 		lun 3
+		lbppbe 0
 	</backing-store>
 	<backing-store $D/srv/log.img>
 		readonly 1
@@ -55,6 +56,8 @@ include $D/conf.d/*.conf
 	</backing-store>
 	<backing-store $D/srv/data.img>
 		lun 1
+		lbppbe 3
+		mode_page 8:0:18:0x14:0:0xff:0xff:0:0:0xff:0xff:0xff:0xff:0x80:0x14:0:0:0:0:0:0
 	</backing-store>
 </target>
 END
@@ -68,21 +71,24 @@ disks="zoo/1 zoo/2 Mixed/1 Mixed/2 Mixed/3 included/1"	# Holdfast has its name i
 hf lun list
 ok "no other LUNs" [ "$(grep -c "^$IQN" "$out")" = 6 ]
 
-# asked PORT: what hosts see of each disk, a line each: vendor and product, serial, NAA, last block and block size, write protection.
+# asked PORT: what hosts see of each disk, a line each: vendor and product, serial, NAA, last block and block size, write protection,
+# physical block size, write cache.
 asked() {
 	local disk lun
 	for disk in $disks; do
 		lun=${disk#*/}
 		printf '%s\n' "open $IQN:${disk%/*} $IQN:host 1" "ready 0 $lun" "ask 0 $lun 12000000ff00" "ask 0 $lun 12018000ff00" \
-			"ask 0 $lun 12018300ff00" "ask 0 $lun 25000000000000000000" "ask 0 $lun 1a083f00ff00" |
+			"ask 0 $lun 12018300ff00" "ask 0 $lun 25000000000000000000" "ask 0 $lun 1a083f00ff00" \
+			"ask 0 $lun 9e100000000000000000000000200000" "ask 0 $lun 1a080800ff00" |
 			timeout 60 python3 tests/daemon/nexus.py "$1" |
 			sed -nE -e '3s/^.{16}(.{48}).*/\1/p' -e '4s/^.{8}(20)*//p' -e '5s/.*01030010(6[0-9a-f]{31}).*/\1/p' -e 6p \
-				-e '7s/^....[89a-f].*/ro/p' -e '7s/^....[0-7].*/rw/p' | paste -sd ' ' | sed "s|^|$disk |"
+				-e '7s/^....[89a-f].*/ro/p' -e '7s/^....[0-7].*/rw/p' -e '8s/^.{26}(..).*/\1/p' \
+				-e '9s/^.{13}[4-7c-f].*/wb/p' -e '9s/^.{13}[0-389ab].*/wt/p' | paste -sd ' ' | sed "s|^|$disk |"
 	done
 }
 asked "${ports[1]}" > "$D/holdfast.said"
 cp "$D/holdfast.said" "$out"
-ok "each disk answers" [ "$(grep -cE '^[A-Za-z]+/[0-9] [0-9a-f]{48} [0-9a-f]+ 6[0-9a-f]{31} [0-9a-f]{16} r[ow]$' "$out")" = 6 ]
+ok "each disk answers" [ "$(grep -cE '^[A-Za-z]+/[0-9] [0-9a-f]{48} [0-9a-f]+ 6[0-9a-f]{31} [0-9a-f]{16} r[ow] 0[0-9a-f] w[bt]$' "$out")" = 6 ]
 ok "the daemon stops" finish TERM
 
 if [ "$(id -u)" != 0 ] || ! have tgtd || ! have tgt-admin; then
@@ -120,7 +126,64 @@ ok "numbers, identities and caches" json '[.luns[] | [.lun, .naa, .serial, .writ
 ok "the daemon stops again" finish TERM
 sed -i 's|"authentication": 0|"authentication": 1|' "$D/saveconfig.json"
 hf import lio "$D/saveconfig.json"
-ok "CHAP without a secret: nobody gets in" says 0 "0 of 1 targets converted"
-ok "and that is a valid configuration" serve "$D/lio.yaml"
+ok "CHAP without a secret: nobody gets in" says 4 "0 of 1 targets converted"
+serve "$D/lio.yaml"
+ok "and --check fails" says 1 "import_incomplete: 'holdfast import' has left something out"
+
+# ---- what hosts depend on ------------------------------------------------------------------------
+# convert FORMAT FILE: imports a file of tests/import, with its disks in $D/srv and a state of its own.
+convert() {
+	rm -rf "$D"/state/* "$D"/srv/*
+	truncate -s 16M "$D"/srv/{a,b,c}.img
+	sed "s|/srv/|$D/srv/|" "tests/import/$2" > "$D/$2"
+	hf import "$1" "$D/$2"
+}
+# admitted TARGET INITIATOR [USER SECRET [MUTUAL]]
+admitted() {
+	echo "login $*" | timeout 60 python3 tests/daemon/nexus.py "${ports[1]}" > "$out" 2> "$err"
+	grep -q '^open' "$out"
+}
+refused() { ! admitted "$@" && grep -q 0201 "$out"; }
+
+convert lio lio-optional-chap.json
+ok "optional CHAP is converted" says 0 "CHAP is optional"
+ok "optional CHAP: --check" serve "$D/chap.yaml"
+ok "optional CHAP: the daemon starts" start "$D/chap.yaml"
+hv1=iqn.1991-05.com.microsoft:hv1.example.com
+ok "a host logs in with its secrets" admitted "$IQN:old" $hv1 hv1 example-secret-1 example-secret-2
+ok "or without" admitted "$IQN:old" $hv1
+ok "but not with a wrong one" refused "$IQN:old" $hv1 hv1 example-secret-3
+ok "optional CHAP: the daemon stops" finish TERM
+
+convert tgt tgt-loose-names.conf
+ok "loose names are converted" says 0 "3 of 3 targets converted"
+ok "loose names: --check" serve "$D/loose.yaml"
+ok "loose names: the daemon starts" start "$D/loose.yaml"
+for name in iqn.2019.05.example:store iqn.2019-5.example:store iqn:2019-05.example:store; do
+	ok "a host finds $name" admitted $name "$IQN:host"
+	hf pr show $name/1
+	ok "and so does holdfast" [ $rc = 0 ]
+done
+ok "loose names: the daemon stops" finish TERM
+
+convert tgt tgt-short-secret.conf
+ok "a short secret leaves its target out" says 4 "found 5 bytes, which needs allow_short_secret: on"
+serve "$D/short.yaml"
+ok "a short secret: --check fails" says 1 import_incomplete
+sed -i -e '/^import_incomplete/d; s/^targets: .*/targets:/; s/^#  /  /' \
+	-e 's/^      secret: short/&\n      allow_short_secret: on/' "$D/short.yaml"
+check_config "$D/short.yaml"
+ok "the remark's key keeps it, with a warning" says 0 "warning: targets[0].auth.secret: a short secret"
+(umask 077; echo short > "$D/short.secret")
+sed -i 's/secret: short/secret_file: short.secret/' "$D/short.yaml"
+check_config "$D/short.yaml"
+ok "also in a file" says 0 "warning: targets[0].auth.secret_file: a short secret"
+ok "a short secret: the daemon starts" start "$D/short.yaml"
+ok "the host logs in with it" admitted "$IQN:old" "$IQN:host" host short
+ok "and not without" refused "$IQN:old" "$IQN:host"
+ok "a short secret: the daemon stops" finish TERM
+
+{ echo "portals: [{name: p, listen: '127.0.0.1:${ports[1]}'}]"; cat tests/import/booleans.yaml; } > "$out"
+ok "booleans as Ansible writes them" serve "$D/booleans.yaml"
 ok "no sanitizer spoke" clean_log
 result

@@ -1,8 +1,10 @@
 # Made by 'holdfast import lio' from tests/import/lio.json
 # This file contains secrets: it must have mode 0600.
 # tests/import/lio.json: targets[3]: naa.5001405f0c0ffee0 is left out: its fabric is loopback, not iscsi
+# tests/import/lio.json: hosts will see Holdfast's own product revision, transfer limits and port numbers, thin provisioning (UNMAP) where the backend has it, and no EXTENDED COPY. Persistent reservations are not carried over
 # tests/import/lio.json: block devices: write_cache is off, which is always safe, because the file does not say whether hosts know a write cache. If they do ('write back' in /sys/class/scsi_disk/*/cache_type on an initiator), remove the line: that is faster
 
+import_incomplete: on # remove this line when you have dealt with the remarks
 discovery_auth:
   user: finder
   secret: who-is-there-sesame
@@ -12,18 +14,22 @@ portals:
   - name: portal1
     listen: "[::]:3260"
     group: 1
+  - name: portal2
+    listen: "10.77.1.1:3261"
+    group: 1
 hosts:
   - name: web1
     initiators: ["iqn.1994-05.com.redhat:web1"]
   - name: web2
     initiators: ["iqn.1994-05.com.redhat:web2"]
 targets:
+  # tests/import/lio.json: targets[0].tpgs[0].luns[1]: cannot ask the device for its physical block size: hosts will see 4096 bytes, unless you set physical_block_size
   # tests/import/lio.json: targets[0].tpgs[0].luns[2]: /backstores/ramdisk/swap is left out: its data is in the kernel's memory and ends with LIO: copy it to a file first
   # tests/import/lio.json: targets[0].tpgs[0].node_acls[2]: iqn.1991-05.com.microsoft:hv0.example.com is left out: it has no mapped LUN
-  # tests/import/lio.json: targets[0].tpgs[0].portals[1]: left out: Holdfast has no iSER
+  # tests/import/lio.json: targets[0].tpgs[0].portals[1]: Holdfast has no iSER: hosts must use TCP
   # tests/import/lio.json: targets[0].tpgs[1]: this portal group is disabled, so it is left out
   - name: "iqn.2003-01.org.linux-iscsi.san2.x8664:sn.cluster"
-    portals: [portal1]
+    portals: [portal1, portal2]
     initiators: ["iqn.1991-05.com.microsoft:hv1.example.com", "iqn.1991-05.com.microsoft:hv2.example.com"]
     auth:
       user: hyperv
@@ -34,6 +40,7 @@ targets:
       - lun: 10
         name: csv1
         path: /nowhere/csv1.img
+        physical_block_size: 512
         naa: "60014058d1b1c0e3f5a4a0c9c550c3f1"
         serial: "8d1b1c0e-3f5a-4a0c-9c55-0c3f1c2a7b61"
         t10_id: "csv1:8d1b1c0e-3f5a-4a0c-9c55-0c3f1c2a7b61"
@@ -50,6 +57,7 @@ targets:
         vendor: LIO-ORG
         product: IBLOCK
         readonly: on
+  # tests/import/lio.json: targets[1].tpgs[0].luns[0]: cannot ask the device for its physical block size: hosts will see 4096 bytes, unless you set physical_block_size
   # tests/import/lio.json: targets[1].tpgs[0].luns[0]: emulate_pr: hosts can use persistent reservations now
   - name: "iqn.2003-01.org.linux-iscsi.san2.x8664:sn.iso"
     portals: [portal1]
@@ -65,11 +73,13 @@ targets:
         vendor: LIO-ORG
         product: IBLOCK
   # tests/import/lio.json: targets[2].tpgs[0].luns[1]: /backstores/pscsi/tape is left out: it passes SCSI commands to a device. If that is a disk, make a backstore 'block' of it: hosts then see another identity
-  # tests/import/lio.json: targets[2].tpgs[0].luns[2]: /backstores/user/vm7 is left out: a program of its own serves it (tcmu). Holdfast serves files and devices
   - name: "iqn.2003-01.org.linux-iscsi.san2.x8664:sn.web"
     portals: [portal1]
     hosts:
       - name: web1
+        luns:
+          - name: shared
+            lun: 0
       - name: web2
         luns:
           - name: shared
@@ -79,9 +89,22 @@ targets:
       - lun: 0
         name: shared
         path: /nowhere/shared.img
+        physical_block_size: 512
         write_cache: off
         naa: "60014051ce1ce1c00004000800000000"
         serial: "1ce1ce1c-0000-4000-8000-000000000001"
         t10_id: "shared:1ce1ce1c-0000-4000-8000-000000000001"
         vendor: LIO-ORG
         product: shared
+      - lun: 2
+        name: vm7
+        backend: rbd
+        pool: vms
+        image: vm-7
+        physical_block_size: 512
+        write_cache: off
+        naa: "60014057777777700004000800000000"
+        serial: "77777777-0000-4000-8000-000000000000"
+        t10_id: "77777777-0000-4000-8000-000000000000"
+        vendor: LIO-ORG
+        product: "TCMU device"

@@ -3,8 +3,10 @@
 # tests/import/tgt.conf:60: iqn.2014-03.com.example:san1.fast is left out: its driver is iser, not iscsi
 # tests/import/tgt.conf: it does not say where tgtd listens. Compare 'portals:' with 'tgtadm --lld iscsi --op show --mode portal', and keep group 1
 # tests/import/tgt.conf: LUN numbers, serials and NAA names are those that tgt gives when it starts with this file. If targets were changed since, compare them with 'tgtadm --lld iscsi --op show --mode target'
+# tests/import/tgt.conf: hosts will see Holdfast's own product revision and transfer limits, ALUA, thin provisioning (UNMAP) where the backend has it, serials without tgt's leading blanks, no controller at LUN 0, and no second NAA name (scsi-33...). Persistent reservations are not carried over
 # Targets behind '#' are not served. Do what the lines above them say, then remove the '#'.
 
+import_incomplete: on # remove this line when you have dealt with the remarks
 discovery_auth:
   user: discover
   secret: Find-me-sesame
@@ -13,6 +15,7 @@ portals:
     listen: "[::]:3260"
     group: 1
 targets:
+  # tests/import/tgt.conf:27: hosts can still log in to iqn.2014-03.com.example:SAN1.Backup, but discovery shows the name in lower case: a host that discovers it again takes it for a second target
   # tests/import/tgt.conf:32: product_id has a character that tgt-admin does not pass on unchanged: write what the hosts see
   # tests/import/tgt.conf:28: LUN 4 gets another T10 name (/dev/disk/by-id/scsi-1...), because that begins with the vendor. Its NAA name (wwn-..., scsi-3...) stays
 #  - name: "iqn.2014-03.com.example:san1.backup"
@@ -44,9 +47,20 @@ targets:
 #        t10_id: "00010007"
 #        vendor: IET
 #        product: VIRTUAL-DISK
-  # tests/import/tgt.conf:57: LUN 1 (rbd/vm-7) is left out: bs-type rbd: Holdfast serves files and block devices only
-  # tests/import/tgt.conf:55: none of its LUNs can be converted
+  # tests/import/tgt.conf:56: LUN 1: tgt-admin skips an image unless the whole target has 'bs-type rbd': check that hosts know this LUN, and its number
+  # tests/import/tgt.conf:56: hosts know the image's object size as the physical block size, and will see 4096 bytes
 #  - name: "iqn.2014-03.com.example:san1.ceph"
+#    luns:
+#      - lun: 1
+#        name: vm-7
+#        backend: rbd
+#        pool: rbd
+#        image: vm-7
+#        naa: "60000000000000000e00000000020001"
+#        serial: beaf21
+#        t10_id: "00020001"
+#        vendor: IET
+#        product: VIRTUAL-DISK
   - name: "iqn.2014-03.com.example:san1.old-cluster"
     networks: ["10.77.1.0/24", "10.77.2.5"]
     luns:
@@ -58,6 +72,7 @@ targets:
         t10_id: "00040001"
         vendor: IET
         product: VIRTUAL-DISK
+  # tests/import/tgt.d/10-more.conf:2: cannot ask the device for its physical block size: hosts will see 4096 bytes, unless you set physical_block_size
   # tests/import/tgt.d/10-more.conf:2: LUN 1: tgt takes vendor, product, serial and block size from the device: add them as initiators see them. docs/moving.md has a command that prints them
 #  - name: "iqn.2014-03.com.example:san1.tape"
 #    luns:

@@ -184,7 +184,8 @@ static void test_unknown_key(void)
 	    "address, networks, group, congestion)\n");
 	bad("\"x\\ty\": 1\n" NO_TARGETS,
 	    "t.yaml:1: x?y: unknown key (expected one of state_dir, data_dir, control, reactors, "
-	    "workers, driver, poll_us, log_level, pr_retain, iscsi, discovery_auth, limits, "
+	    "workers, driver, poll_us, log_level, pr_retain, import_incomplete, iscsi, "
+	    "discovery_auth, limits, "
 	    "witness, metrics, cluster, portals, hosts, "
 	    "targets)\n");
 	bad("? [a]\n: 1\n" NO_TARGETS, "t.yaml:1: found a list as a key (expected a word)\n");

@@ -11,7 +11,7 @@
 #include "target/import/import.h"
 #include "tests/unit/unit.h"
 
-typedef bool import_fn(const char *file, FILE *out, FILE *errors);
+typedef enum import_result import_fn(const char *file, FILE *out, FILE *errors);
 
 /* Every secret in these tests has this word. */
 #define SECRET "sesame"
@@ -20,7 +20,8 @@ static char dir[] = "/tmp/test_import.XXXXXX";
 static char file[64];
 
 struct said {
-	bool ok;
+	enum import_result result;
+	bool ok; /* it did not fail */
 	char *out, *errors;
 };
 
@@ -38,13 +39,17 @@ static struct said run(import_fn *import, const char *path)
 	FILE *out = open_memstream(&s.out, &len), *errors = open_memstream(&s.errors, &size);
 	struct config *c;
 
-	s.ok = import(path, out, errors);
+	s.result = import(path, out, errors);
+	s.ok = s.result != IMPORT_FAILED;
 	fclose(out);
 	fclose(errors);
 	CU_ASSERT_PTR_NULL(strstr(s.errors, SECRET));
 	if (s.ok) {
 		c = config_parse("result", s.out, len, stdout);
-		CU_ASSERT_PTR_NOT_NULL(c);
+		CU_ASSERT_PTR_NOT_NULL_FATAL(c);
+		CU_ASSERT_EQUAL(c->import_incomplete, s.result == IMPORT_INCOMPLETE);
+		if (strstr(s.out, "\n#  - name"))
+			CU_ASSERT_EQUAL(s.result, IMPORT_INCOMPLETE);
 		config_free(c);
 	} else {
 		CU_ASSERT_EQUAL(len, 0);
@@ -127,6 +132,43 @@ static void test_files(void)
 	}
 }
 
+/* An image in Ceph keeps the identity that tgtd or tcmu-runner gives it. */
+static void test_rbd(void)
+{
+	static const struct {
+		import_fn *import;
+		const char *file, *naa, *serial, *t10_id, *vendor, *product;
+		bool write_cache;
+	} table[] = {
+		{ import_tgt, "tests/import/tgt-rbd.conf", "60000000000000000e00000000010001",
+		  "beaf11", "00010001", "IET", "VIRTUAL-DISK", true },
+		{ import_lio, "tests/import/lio-rbd.json", "60014051111111122224333844455555",
+		  "11111111-2222-4333-8444-555555555555", "11111111-2222-4333-8444-555555555555",
+		  "LIO-ORG", "TCMU device", false },
+	};
+
+	for (unsigned i = 0; i < sizeof(table) / sizeof(table[0]); i++) {
+		struct said s = run(table[i].import, table[i].file);
+		struct config *c = config_parse("result", s.out, strlen(s.out), stdout);
+		const struct config_lun *l;
+
+		CU_ASSERT_EQUAL_FATAL(s.result, IMPORT_COMPLETE);
+		l = &c->targets[0].luns[0];
+		CU_ASSERT_STRING_EQUAL(l->backend, "rbd");
+		CU_ASSERT_STRING_EQUAL(l->pool, "vms");
+		CU_ASSERT_STRING_EQUAL(l->image, "disk1");
+		CU_ASSERT_EQUAL(l->size, 0); /* or a missing image would be created */
+		CU_ASSERT_STRING_EQUAL(l->naa, table[i].naa);
+		CU_ASSERT_STRING_EQUAL(l->serial, table[i].serial);
+		CU_ASSERT_STRING_EQUAL(l->t10_id, table[i].t10_id);
+		CU_ASSERT_STRING_EQUAL(l->vendor, table[i].vendor);
+		CU_ASSERT_STRING_EQUAL(l->product, table[i].product);
+		CU_ASSERT_EQUAL(l->write_cache, table[i].write_cache);
+		config_free(c);
+		said_free(&s);
+	}
+}
+
 /* Windows' editors write a byte-order mark, CRLF and UTF-16; others forget the last newline. */
 static void test_encodings(void)
 {
@@ -204,6 +246,7 @@ static void rows(import_fn *import, const struct row *r, unsigned n)
 	}
 }
 
+#define INCOMPLETE     "\nimport_incomplete: on"
 #define T(name, lines) "<target iqn.2020-01.com.example:" name ">\n" lines "</target>\n"
 
 static void test_tgt(void)
@@ -254,8 +297,39 @@ static void test_tgt(void)
 		{ T("a", "state offline\nbacking-store /nowhere/a\n"), "\n#  - name", "offline",
 		  NULL },
 		/* Names that Holdfast does not have. */
-		{ T("my_disk", "backing-store /nowhere/a\n"), "\n#  - name",
+		{ T("my/disk", "backing-store /nowhere/a\n"), "\n#  - name",
 		  "a character other than", NULL },
+		{ T("my_disk", "backing-store /nowhere/a\n"), "my_disk\"\n    legacy_name: on\n",
+		  "no valid iSCSI name", INCOMPLETE },
+		{ T("Disk", "backing-store /nowhere/a\n"), ":disk\"\n", "in lower case", "legacy" },
+		/*
+		 * A target of another driver, and a LUN, are missed as much as a target in
+		 * comments.
+		 */
+		{ T("a", "driver iser\n"), INCOMPLETE, "its driver is iser", NULL },
+		{ T("a", "bs-type rbd\nbacking-store p/i\nbacking-store p/j@monday\n"), INCOMPLETE,
+		  "no snapshots", "\n#  - name" },
+		/* Images in Ceph. */
+		{ T("a", "bs-type rbd\nbacking-store i\nbsoflags direct\n"
+			 "bsopts \"conf=/etc/ceph/b.conf;id=tgt;cluster=c\"\n"),
+		  "pool: rbd\n        image: i\n        ceph_conf: /etc/ceph/b.conf\n        user: "
+		  "tgt\n",
+		  "object size", INCOMPLETE },
+		{ T("a", "bs-type rbd\nbacking-store p/i\nbsopts cluster=c;cephx_key=sesame\n"),
+		  "ceph_conf: /etc/ceph/c.conf\n", "put it into a keyring", SECRET },
+		{ T("a", "<backing-store p/i>\nbs-type rbd\n</backing-store>\n"),
+		  "\n#        image: i\n", "tgt-admin skips an image", NULL },
+		/* Caches and alignment. */
+		{ T("a", "backing-store /nowhere/a\nmode_page 8:0:18:0x14:0\n"), "naa:", NULL,
+		  "write_cache" },
+		{ T("a", "backing-store /nowhere/a\nbsoflags sync\n"), "write_cache: off\n",
+		  "will see none", NULL },
+		{ T("a", "backing-store /nowhere/a\nlbppbe 0\nla_lba 7\n"),
+		  "physical_block_size: 512\n", "block 0 is aligned", NULL },
+		{ T("a", "backing-store /nowhere/a\nlbppbe 8\n"), "naa:", "blocks of 131072 bytes",
+		  "physical_block_size" },
+		{ T("a", "backing-store /nowhere/a\nparams rotation_rate=1\n"),
+		  "naa:", "params is not converted", INCOMPLETE },
 		/* Who may log in. */
 		{ T("a", "initiator-address ALL\nbacking-store /nowhere/a\n"), "naa:", NULL,
 		  "initiators" },
@@ -366,7 +440,15 @@ static void test_same_file(void)
 #define CHAP(secret)	      ", 'chap_userid': 'u', 'chap_password': '" secret "'"
 #define HOST		      NODES(NODE("h", "0", ""))
 #define TWO(h, i)	      NODES(NODE("h", "0", CHAP(h)) "," NODE("i", "0", CHAP(i)))
-#define AT(name, nodes)	      TARGET(name, TPG("1", "10.0.0.1", "", nodes))
+#define METHOD(list)	      ", 'parameters': {'AuthMethod': '" list "'}"
+#define OWN(value)	      ", 'attributes': {'authentication': " value "}"
+#define DISCOVERY(secret)                                                                       \
+	"{'targets': [], 'fabric_modules': [{'name': 'iscsi', 'discovery_enable_auth': false, " \
+	"'discovery_userid': 'u', 'discovery_password': '" secret "'}]}"
+#define AT_OPEN(store)                                                                             \
+	TARGET("t", "{'attributes': {" OPEN "}" HOST ", 'portals': [{'ip_address': '10.0.0.1'}], " \
+		    "'luns': [{'index': 0, 'storage_object': '/backstores/" store "'}]}")
+#define AT(name, nodes) TARGET(name, TPG("1", "10.0.0.1", "", nodes))
 
 static void test_lio(void)
 {
@@ -402,8 +484,44 @@ static void test_lio(void)
 		{ ONE("", NODES(NODE("h", "0", CHAP("open-sesame-1")))), "secret: open-sesame-1\n",
 		  "1 of 1", NULL },
 		{ ONE("", HOST), "\n#  - name", "no CHAP user and password", NULL },
-		{ ONE(OPEN, NODES(NODE("h", "0", CHAP("open-sesame-1")))), "naa:", "1 of 1",
+		{ ONE(OPEN, NODES(NODE("h", "0", CHAP("open-sesame-1")))),
+		  "secret: open-sesame-1\n      optional: on\n", "CHAP is optional", INCOMPLETE },
+		{ ONE(DEMO, CHAP("open-sesame-1")), "optional: on\n", "1 of 1", NULL },
+		{ ONE(OPEN, METHOD("None") NODES(NODE("h", "0", CHAP("open-sesame-1")))),
+		  "naa:", "1 of 1", "auth:" },
+		{ ONE(OPEN, METHOD("CHAP") NODES(NODE("h", "0", CHAP("open-sesame-1")))),
+		  "secret: open-sesame-1\n", "1 of 1", "optional" },
+		/* A node ACL overrides its portal group. */
+		{ ONE("", METHOD("CHAP") NODES(NODE("h", "0", OWN("0")))), "naa:", "1 of 1",
 		  "auth:" },
+		{ ONE("", NODES(NODE("h", "0", OWN("-1")))), "\n#  - name", "no CHAP user", NULL },
+		{ ONE(OPEN, NODES(NODE("h", "0", OWN("1") CHAP("open-sesame-1")))),
+		  "secret: open-sesame-1\n", "1 of 1", "optional" },
+		/* Discovery, too, does CHAP with those that ask for it. */
+		{ DISCOVERY("open-sesame-1"), "secret: open-sesame-1\n  optional: on\n", NULL,
+		  INCOMPLETE },
+		{ DISCOVERY("sesame"), "\n  optional: on\n", "the import is incomplete", SECRET },
+		/* What else hosts see. */
+		{ ONE(OPEN, ", 'parameters': {'TargetAlias': 'San', 'DataDigest': 'CRC32C'}" HOST),
+		  "alias: San\n", "'data_digest: required'", NULL },
+		{ ONE(OPEN, HOST), "physical_block_size: 512\n", "1 of 1", INCOMPLETE },
+		{ LIO("{'name': 'a', 'plugin': 'fileio', 'dev': '/nowhere/a', 'wwn': '1', "
+		      "'attributes': {'emulate_write_cache': 1}}",
+		      AT_OPEN("fileio/a")),
+		  "write_cache: off\n", "they will see none", NULL },
+		{ LIO("{'name': 'name-of-16-bytes', 'plugin': 'fileio', 'dev': '/nowhere/a', "
+		      "'wwn': '1', "
+		      "'attributes': {'emulate_model_alias': 1}}",
+		      AT_OPEN("fileio/name-of-16-bytes")),
+		  "t10_id: \"name-of-16-byte:1\"\n", "1 of 1", NULL },
+		{ LIO("{'name': 'a', 'plugin': 'user', 'config': 'rbd/p/i;id=lio;conf=/c', 'wwn': "
+		      "'1', "
+		      "'attributes': {'emulate_model_alias': 1}}",
+		      AT_OPEN("user/a")),
+		  "image: i\n        ceph_conf: /c\n        user: lio\n", "1 of 1", "product: a" },
+		{ LIO("{'name': 'a', 'plugin': 'user', 'config': 'glfs/v@h/f', 'wwn': '1'}",
+		      AT_OPEN("user/a")),
+		  INCOMPLETE, "only rbd is converted", NULL },
 		{ ONE("'generate_node_acls': 1", CHAP("open-sesame-1")), "secret: open-sesame-1\n",
 		  "1 of 1", "initiators" },
 		{ ONE("", TWO("open-sesame-1", "open-sesame-2")),
@@ -541,6 +659,6 @@ static void test_begin(void)
 	snprintf(file, sizeof(file), "%s/config", dir);
 }
 
-UNIT_MAIN("import", UNIT(test_begin), UNIT(test_files), UNIT(test_encodings), UNIT(test_tgt),
-	  UNIT(test_tgt_missing), UNIT(test_same_file), UNIT(test_lio), UNIT(test_lio_size),
-	  UNIT(test_broken), UNIT(test_includes), UNIT(test_end))
+UNIT_MAIN("import", UNIT(test_begin), UNIT(test_files), UNIT(test_rbd), UNIT(test_encodings),
+	  UNIT(test_tgt), UNIT(test_tgt_missing), UNIT(test_same_file), UNIT(test_lio),
+	  UNIT(test_lio_size), UNIT(test_broken), UNIT(test_includes), UNIT(test_end))
