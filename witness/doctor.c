@@ -48,8 +48,8 @@ static bool cluster_uses_disk(const struct witness_picture *p)
 }
 
 /*
- * An entry has only the name of the sender. But the sender must be registered, and the picture still
- * has the registrations from before the command.
+ * An entry has only the name of the sender. But the sender must be registered, and the picture
+ * still has the registrations from before the command.
  */
 static bool is_trial(const struct witness_picture *p, const struct witness_entry *e)
 {

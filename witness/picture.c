@@ -83,8 +83,8 @@ static bool replaced_before(const struct witness_node *a, const struct witness_n
 }
 
 /*
- * Finds a host or adds it. If the table is full, it replaces an idle one: a doctor, or else the host
- * that was mentioned least recently. Returns NULL if there is no room.
+ * Finds a host or adds it. If the table is full, it replaces an idle one: a doctor, or else the
+ * host that was mentioned least recently. Returns NULL if there is no room.
  */
 static struct witness_node *node_get(struct witness_picture *p, const struct nexus *who)
 {
@@ -517,8 +517,8 @@ static bool other_is_sure(const struct witness_picture *p, unsigned software)
 }
 
 /*
- * Returns what is left of a conclusion about software that uses reservations without the evidence of
- * doctors, which versions up to 0.2.0 counted. It changes no conclusion of pattern.c.
+ * Returns what is left of a conclusion about software that uses reservations without the evidence
+ * of doctors, which versions up to 0.2.0 counted. It changes no conclusion of pattern.c.
  */
 static uint8_t supported(const struct witness_picture *p, const struct witness_entry *e)
 {

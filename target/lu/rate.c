@@ -183,8 +183,8 @@ static uint64_t shorten(uint64_t until, double factor, uint64_t now)
 }
 
 /*
- * After rate_set(): a higher limit pays the debt sooner, and a removed one cancels it. A lower limit
- * does not prolong it, because a few milliseconds of a high limit could become minutes.
+ * After rate_set(): a higher limit pays the debt sooner, and a removed one cancels it. A lower
+ * limit does not prolong it, because a few milliseconds of a high limit could become minutes.
  */
 static void reprice(struct rate *r, uint64_t now)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Detects hosts that share an initiator name and ISID, such as cloned machines. Each login of one
- * reinstates the session of the other (RFC 7143 6.3.5), which then reconnects, without end. A single
- * host that reconnects keeps its address, or changes it once or twice.
+ * reinstates the session of the other (RFC 7143 6.3.5), which then reconnects, without end. A
+ * single host that reconnects keeps its address, or changes it once or twice.
  *
  * Any thread. Times are reactor_now_ms().
  */

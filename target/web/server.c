@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * libmicrohttpd parses and answers; the loop around it is ours, because the library limits only how
- * long a client is silent, not how long it takes for a request. And when the library has no room, it
- * turns away the new client; we close an old connection instead, so idle clients lock out nobody.
+ * long a client is silent, not how long it takes for a request. And when the library has no room,
+ * it turns away the new client; we close an old connection instead, so idle clients lock out
+ * nobody.
  */
 #include "target/web/server.h"
 
@@ -194,8 +195,8 @@ static void conn_end(struct conn_slot *s)
 }
 
 /*
- * Returns the connection to close for a new client, or NULL if there is room. It is the oldest of the
- * largest group with the same address and phase. So idle clients displace neither a client at
+ * Returns the connection to close for a new client, or NULL if there is room. It is the oldest of
+ * the largest group with the same address and phase. So idle clients displace neither a client at
  * another address nor one that is receiving its answer.
  */
 static struct conn_slot *conn_victim(void)

@@ -56,7 +56,7 @@ function duplicateProblems(now) {
 		key: `duplicate ${conflict.initiator} ${conflict.isid} ${conflict.target} ${conflict.group}`,
 		level: "warning",
 		what: conflict.initiator,
-		text: `${conflict.addresses.join(" and ")} both log in to ${conflict.target} with this name, and replace each other's session`,
+		text: `${conflict.addresses.join(" and ")} take turns logging in to ${conflict.target} with this name`,
 		todo: "give each host its own initiator name",
 	}));
 }
@@ -111,7 +111,8 @@ function daemonProblems(now) {
 }
 
 function problemsOf(now) {
-	const all = [lunProblems, gatewayProblems, portalProblems, witnessProblems, duplicateProblems, pathProblems, openProblems, daemonProblems]
+	const all = [lunProblems, gatewayProblems, portalProblems, witnessProblems, duplicateProblems, pathProblems,
+		openProblems, daemonProblems]
 		.flatMap((find) => find(now));
 	return [...all.filter((p) => p.level === "critical"), ...all.filter((p) => p.level !== "critical")];
 }
