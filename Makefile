@@ -53,8 +53,8 @@ $(B)/holdfast-doctor: $(call obj,$(DOCTOR))
 	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ -liscsi -ljansson
 
 # The plugins find tcmu-runner's functions in this program, and some of the C library's (target/tcmu/qcow.c).
-TCMU_LDFLAGS := -rdynamic $(foreach f,fallocate fdatasync pwrite pwritev,-Wl,--defsym=$(f)=qcow_$(f)) \
-	-Wl,--defsym=ftruncate=zoned_ftruncate -Wl,--defsym=preadv=optical_preadv
+TCMU_LDFLAGS := -rdynamic $(foreach f,fallocate fdatasync pread pwrite pwritev,-Wl,--defsym=$(f)=qcow_$(f)) \
+	-Wl,--defsym=__pread_chk=qcow_pread -Wl,--defsym=ftruncate=zoned_ftruncate -Wl,--defsym=preadv=optical_preadv
 $(B)/holdfast-tcmu: $(call obj,$(TCMU))
 	@echo "  LD      $@"
 	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) $(TCMU_LDFLAGS) -o $@ $^

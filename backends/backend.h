@@ -67,6 +67,7 @@ struct backend_options {
 	/* rbd; all but rbd_namespace are required. ceph_conf is a path, user without "client." */
 	const char *pool, *rbd_namespace, *image, *ceph_conf, *user;
 	const char *handler, *config; /* tcmu: the plugin, and what it gets */
+	const char *backing_dir;      /* tcmu: another directory for backing files, or NULL */
 	uint64_t size;		      /* bytes; 0: the size of the file, device or image */
 	uint32_t block_size;
 	enum fileio_engine engine;
@@ -115,6 +116,7 @@ struct backend_ops {
 };
 
 struct backend_plan;
+struct backing_chain;
 
 /* The file system of a thin disk, in bytes, when it was looked at last. */
 struct backend_space {
@@ -146,6 +148,8 @@ struct backend {
 	void (*resized)(void *arg);
 	void (*lost)(void *arg);
 	void *warn_arg;
+	/* Only through backing.h. */
+	const struct backing_chain *backing;
 	char errbuf[256]; /* why open failed, for the administrator */
 	char about[128];  /* properties for the log: "engine=io_uring ..." */
 };

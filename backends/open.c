@@ -39,6 +39,7 @@ static const size_t option_texts[] = {
 	offsetof(struct backend_options, user),
 	offsetof(struct backend_options, handler),
 	offsetof(struct backend_options, config),
+	offsetof(struct backend_options, backing_dir),
 };
 enum { OPTION_TEXTS = sizeof(option_texts) / sizeof(option_texts[0]) };
 

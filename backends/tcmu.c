@@ -35,11 +35,13 @@ enum {
 
 _Static_assert((int)TCMU_SLOT_SIZE >= (int)IO_UNIT_MAX,
 	       "a slot has room for the longest read or write");
+_Static_assert(sizeof(struct backing_chain) <= TCMU_SLOT_SIZE, "the first slot has room for it");
 _Static_assert(TCMU_SLOTS == 32, "tcmu.free has a bit for each");
 
 struct tcmu {
 	struct backend *be;
 	struct tcmu_open ask;
+	struct backing_chain chain; /* as the first process found it */
 	char name[72];
 	uint8_t *memory;
 	pthread_t keeper;
@@ -312,6 +314,7 @@ static bool start_again(struct tcmu *t)
 {
 	char err[sizeof(((struct tcmu_reply *)0)->text)] = "", told[sizeof(err)] = "";
 	struct tcmu_opened opened;
+	struct backing_chain chain;
 	struct timespec until;
 	char why[128];
 	int r = -EAGAIN;
@@ -328,11 +331,20 @@ static bool start_again(struct tcmu *t)
 			return false;
 		}
 		pthread_mutex_unlock(&t->lock);
-		r = tcmu_helper_start(&t->helper, t->name, &t->ask, &opened, err, sizeof(err));
+		r = tcmu_helper_start(&t->helper, t->name, &t->ask, &opened, &chain, err,
+				      sizeof(err));
 		if (!r && opened.size != t->be->caps.size) {
 			tcmu_helper_end(&t->helper, true, why, sizeof(why));
 			snprintf(err, sizeof(err), "the disk has another size than before");
 			r = -EINVAL;
+		} else if (!r && !backing_same(&chain, &t->chain)) {
+			tcmu_helper_end(&t->helper, true, why, sizeof(why));
+			snprintf(
+				err, sizeof(err),
+				"the image has other backing files than before, and is not served: "
+				"move the right ones back. If these are right, use 'holdfast lun "
+				"offline' and 'holdfast lun online'");
+			r = -ESTALE;
 		}
 		trouble_set(t->be, TROUBLE_EXCHANGED, r == -ESTALE);
 		if (r && strcmp(err, told)) {
@@ -399,16 +411,9 @@ static struct tcmu *tcmu_new(struct backend *be, const struct backend_options *o
 	pthread_cond_init(&t->wake, &attr);
 	pthread_condattr_destroy(&attr);
 	snprintf(t->name, sizeof(t->name), "%s", o->name ? o->name : "a LUN");
-	snprintf(t->ask.version, sizeof(t->ask.version), "%s", HOLDFAST_VERSION);
-	snprintf(t->ask.handler, sizeof(t->ask.handler), "%s", o->handler ? o->handler : "");
-	snprintf(t->ask.config, sizeof(t->ask.config), "%s", o->config ? o->config : "");
-	t->ask.size = o->size;
-	t->ask.block_size = o->block_size;
-	t->ask.readonly = o->readonly;
-	t->ask.existing = o->existing;
-	/* Only pages that are used take memory. */
-	t->helper.memory = memfd_create("holdfast-tcmu", MFD_CLOEXEC);
-	if (t->helper.memory >= 0 && !ftruncate(t->helper.memory, (off_t)size))
+	t->ask = tcmu_request_open(o);
+	t->helper.memory = tcmu_memory_new();
+	if (t->helper.memory >= 0)
 		t->memory =
 			mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED, t->helper.memory, 0);
 	if (t->memory && t->memory != MAP_FAILED)
@@ -424,7 +429,7 @@ static int tcmu_attach(struct backend *be)
 	struct tcmu *t = be->priv;
 	struct tcmu_opened opened;
 	char why[128];
-	int r = tcmu_helper_start(&t->helper, t->name, &t->ask, &opened, be->errbuf,
+	int r = tcmu_helper_start(&t->helper, t->name, &t->ask, &opened, &t->chain, be->errbuf,
 				  sizeof(be->errbuf));
 
 	if (r)
@@ -443,8 +448,10 @@ static int tcmu_attach(struct backend *be)
 	set_up(t);
 	r = pthread_create(&t->keeper, NULL, keeper_main, t);
 	t->kept = !r;
-	if (!r)
+	if (!r) {
+		backing_publish(be, &t->chain);
 		return 0;
+	}
 	set_down(t);
 	tcmu_helper_end(&t->helper, true, why, sizeof(why));
 	return backend_fail(be, -r, "no thread for the plugin: %s", strerror(r));
@@ -470,6 +477,7 @@ static void tcmu_close(struct backend *be)
 {
 	struct tcmu *t = be->priv;
 
+	backing_publish(be, NULL);
 	pthread_mutex_lock(&t->lock);
 	t->closing = true;
 	if (t->up)

@@ -3,11 +3,13 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -15,6 +17,8 @@
 #include "target/loop/log.h"
 
 extern char **environ;
+
+enum { CHECK_IDLE_MS = 10000 };
 
 /* ---- the program ----------------------------------------------------------------------------- */
 
@@ -57,9 +61,10 @@ static int fd_above(int fd)
 
 /*
  * The process gets no signal that is meant for the daemon: it has to finish its work and ends when
- * the daemon closes the socket.
+ * the daemon closes the socket. With `detach` it does not inherit stdin, stdout and stderr: if it
+ * hangs, a program that reads the output of --check must not wait for it.
  */
-static int spawn(const char *path, const char *name, int sock, int memory, pid_t *pid)
+static int spawn(const char *path, const char *name, int sock, int memory, bool detach, pid_t *pid)
 {
 	char *argv[] = { (char *)"holdfast-tcmu", (char *)name, NULL };
 	posix_spawn_file_actions_t files;
@@ -75,6 +80,8 @@ static int spawn(const char *path, const char *name, int sock, int memory, pid_t
 	err = posix_spawn_file_actions_adddup2(&files, sock, TCMU_FD_SOCKET);
 	if (!err)
 		err = posix_spawn_file_actions_adddup2(&files, memory, TCMU_FD_MEMORY);
+	for (int fd = 0; detach && !err && fd <= STDERR_FILENO; fd++)
+		err = posix_spawn_file_actions_addopen(&files, fd, "/dev/null", O_RDWR, 0);
 	if (!err)
 		err = posix_spawn(pid, path, &files, &attr, argv, environ);
 	posix_spawnattr_destroy(&attr);
@@ -82,7 +89,8 @@ static int spawn(const char *path, const char *name, int sock, int memory, pid_t
 	return -err;
 }
 
-static int helper_spawn(struct tcmu_helper *h, const char *name, char *err, size_t errlen)
+static int helper_spawn(struct tcmu_helper *h, const char *name, bool detach, char *err,
+			size_t errlen)
 {
 	int socks[2], sock, memory, r;
 	char path[4096];
@@ -100,7 +108,7 @@ static int helper_spawn(struct tcmu_helper *h, const char *name, char *err, size
 	}
 	sock = fd_above(socks[1]);
 	memory = fd_above(h->memory);
-	r = sock < 0 || memory < 0 ? -errno : spawn(path, name, sock, memory, &h->pid);
+	r = sock < 0 || memory < 0 ? -errno : spawn(path, name, sock, memory, detach, &h->pid);
 	close(socks[1]);
 	if (sock >= 0)
 		close(sock);
@@ -126,22 +134,89 @@ void tcmu_helper_text(const char *name, const struct tcmu_reply *r)
 		  LOG_Q(name), LOG_Q(text));
 }
 
+struct tcmu_open tcmu_request_open(const struct backend_options *o)
+{
+	struct tcmu_open ask = {
+		.version = HOLDFAST_VERSION,
+		.size = o->size,
+		.block_size = o->block_size,
+		.readonly = o->readonly,
+		.existing = o->existing,
+	};
+
+	snprintf(ask.handler, sizeof(ask.handler), "%s", o->handler ? o->handler : "");
+	snprintf(ask.config, sizeof(ask.config), "%s", o->config ? o->config : "");
+	snprintf(ask.backing_dir, sizeof(ask.backing_dir), "%s",
+		 o->backing_dir ? o->backing_dir : "");
+	return ask;
+}
+
+/* Only pages that are used take memory. */
+int tcmu_memory_new(void)
+{
+	int fd = memfd_create("holdfast-tcmu", MFD_CLOEXEC);
+
+	if (fd < 0 || !ftruncate(fd, (off_t)TCMU_SLOTS * TCMU_SLOT_SIZE))
+		return fd;
+	close(fd);
+	return -1;
+}
+
+/* Receives the answer to tcmu_open. Returns as recv(2) does, or -ETIMEDOUT. */
+static ssize_t open_reply(const struct tcmu_helper *h, const char *name, bool check,
+			  struct tcmu_reply *r)
+{
+	struct pollfd p = { .fd = h->sock, .events = POLLIN };
+
+	for (;;) {
+		ssize_t n;
+
+		if (check && !poll(&p, 1, CHECK_IDLE_MS))
+			return -ETIMEDOUT;
+		n = recv(h->sock, r, sizeof(*r), 0);
+		if (n != sizeof(*r) || (r->slot != TCMU_TEXT && r->slot != TCMU_PROGRESS))
+			return n;
+		if (!check)
+			tcmu_helper_text(name, r);
+	}
+}
+
+/* The process runs foreign code, so the count and the strings are not trusted. */
+static bool chain_read(const struct tcmu_helper *h, struct backing_chain *chain)
+{
+	if (pread(h->memory, chain, sizeof(*chain), 0) != sizeof(*chain) || chain->n > BACKING_MAX)
+		return false;
+	for (unsigned i = 0; i < chain->n; i++)
+		chain->files[i].path[sizeof(chain->files[i].path) - 1] = '\0';
+	return true;
+}
+
 int tcmu_helper_start(struct tcmu_helper *h, const char *name, const struct tcmu_open *o,
-		      struct tcmu_opened *opened, char *err, size_t errlen)
+		      struct tcmu_opened *opened, struct backing_chain *chain, char *err,
+		      size_t errlen)
 {
 	struct tcmu_reply r;
 	char why[128];
 	ssize_t n = 0;
-	int result = helper_spawn(h, name, err, errlen);
+	int result = helper_spawn(h, name, o->check, err, errlen);
 
 	if (result)
 		return result;
 	if (send(h->sock, o, sizeof(*o), MSG_NOSIGNAL) == sizeof(*o))
-		while ((n = recv(h->sock, &r, sizeof(r), 0)) == sizeof(r) && r.slot == TCMU_TEXT)
-			tcmu_helper_text(name, &r);
-	if (n == sizeof(r) && r.slot == TCMU_OPENED && !r.result) {
+		n = open_reply(h, name, o->check, &r);
+	if (n == sizeof(r) && r.slot == TCMU_OPENED && !r.result && chain_read(h, chain)) {
 		*opened = r.opened;
 		return 0;
+	}
+	if (n == -ETIMEDOUT) {
+		/* Do not wait for it: a process that hangs in a file system cannot be killed. */
+		kill(h->pid, SIGKILL);
+		close(h->sock);
+		h->sock = -1;
+		snprintf(err, errlen,
+			 "the file system of the image or of a backing file does not answer "
+			 "(expected one that does)");
+		return -ETIMEDOUT;
 	}
 	/* With an answer, it ends by itself. */
 	tcmu_helper_end(h, n > 0, why, sizeof(why));
@@ -153,6 +228,27 @@ int tcmu_helper_start(struct tcmu_helper *h, const char *name, const struct tcmu
 		 "the program that runs the plugin %s ended while it opened the disk: %s",
 		 o->handler, why);
 	return -EIO;
+}
+
+int tcmu_helper_check(const struct backend_options *o, struct tcmu_opened *opened,
+		      struct backing_chain *chain, char *err, size_t errlen)
+{
+	struct tcmu_helper h = { .sock = -1, .memory = tcmu_memory_new() };
+	struct tcmu_open ask = tcmu_request_open(o);
+	char why[128];
+	int r;
+
+	if (h.memory < 0) {
+		r = -errno;
+		snprintf(err, errlen, "no shared memory: %s", strerror(-r));
+		return r;
+	}
+	ask.check = true;
+	r = tcmu_helper_start(&h, "--check", &ask, opened, chain, err, errlen);
+	if (!r)
+		tcmu_helper_end(&h, true, why, sizeof(why));
+	close(h.memory);
+	return r;
 }
 
 void tcmu_helper_end(struct tcmu_helper *h, bool now, char *why, size_t size)

@@ -7,7 +7,8 @@
  *	daemon				holdfast-tcmu
  *	tcmu_open		->
  *				<-	tcmu_reply: text
- *				<-	tcmu_reply: slot TCMU_OPENED, with tcmu_opened
+ *				<-	tcmu_reply: slot TCMU_OPENED, with tcmu_opened;
+ *					the shared memory begins with a struct backing_chain
  *	tcmu_request		->	at most TCMU_SLOTS at a time
  *				<-	tcmu_reply, in any order
  *	end of the socket	->	closes the disk and ends
@@ -26,7 +27,8 @@ enum {
 		1 << 20, /* bytes of shared memory for each slot: the longest unit of I/O */
 	/* tcmu_reply.slot, beside the slots */
 	TCMU_OPENED = 1 << 16,
-	TCMU_TEXT, /* a line for the log */
+	TCMU_TEXT,     /* a line for the log */
+	TCMU_PROGRESS, /* with tcmu_open.check: it has read another part of the image */
 };
 
 struct tcmu_open {
@@ -39,12 +41,20 @@ struct tcmu_open {
 	bool existing; /* the disk must exist */
 	/* The file that the disk was before; inode 0: any. Another one is refused with -ESTALE. */
 	uint64_t device, inode;
+	/* Backing files may be below this directory as well as below the image's; "": none. */
+	char backing_dir[4096];
+	/*
+	 * For --check: the disk is only checked, and the process ends. It writes nothing, and locks
+	 * of other processes are reported instead of being an error.
+	 */
+	bool check;
 };
 
 struct tcmu_opened {
 	uint64_t size;		/* bytes */
 	uint64_t device, inode; /* of its file */
 	bool commands;		/* see struct io_caps */
+	bool locked;		/* with tcmu_open.check: another process uses it */
 	uint32_t open_zones;
 };
 

@@ -139,6 +139,7 @@ targets:
 #        backend: file                  # file (also block devices), memory, null, rbd (Ceph), tcmu
 #        handler: qcow                  # with backend: tcmu, a plugin of the package tcmu-runner; also file_optical, file_zbc
 #        config: /srv/csv1.qcow2        # what the plugin opens, instead of path
+#        backing_dir: /srv/templates    # with handler: qcow, where backing files may be, besides the image's directory
 #        format: raw                    # the file is meant to be the disk, even if it looks like an image of another format
 #        engine: auto                   # auto, io_uring, libaio, workers
 #        direct: off                    # on: bypass the page cache

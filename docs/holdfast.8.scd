@@ -138,6 +138,7 @@ other, so they may differ by a few milliseconds of work.
 	known, as while another gateway serves the disk), number of
 	registrations. An old command means that the disk hangs, or that an initiator does
 	not send the data of its write. Counters start with the daemon. For the states see *STATES*.
+	Below the table is a line for each backing file of a qcow2 image that is open.
 
 *session close* _INITIATOR_ | _TSIH_ [_TARGET_]
 	Ends all sessions of an initiator, or only those with one target; or the session that has
@@ -632,7 +633,8 @@ bytes. ISIDs, NAA ids and serials are hexadecimal digits.
 	*advice* (null: nothing to do), *why* (what keeps it from being served, or null), *size*,
 	*block_size*, *physical_block_size*, *uuid*, *naa*, *serial* (these three are null while a
 	new LUN was never served), *backend* ("file", "memory", "null", "rbd", "tcmu"), *path* (or
-	null), *engine*, *about* (what opening it found), *home*, *write_cache*, *thin*, *readonly*,
+	null), *backing* (the backing files of a qcow2 image that is open, nearest first, each
+	*path* and *format*, "raw" or "qcow2"), *engine*, *about* (what opening it found), *home*, *write_cache*, *thin*, *readonly*,
 	*write_protected* (for whatever reason), *sessions*, *tasks* (commands with I/O in the
 	store), *oldest_us* (of all commands for it that sessions have in flight), *recent* (the
 	last 30 to 60 s: *read*, *write*, *flush* and *all*, each *count* and the microseconds

@@ -531,12 +531,27 @@ a single line.
 	It repairs reference counts that a crash has left wrong. QEMU's tools find the image
 	locked while it is served.
 
+	An image may have a chain of up to 16 backing files. Each is read as the format that the
+	image above it records (*qemu-img create -F*), raw or qcow2, so a header that a guest
+	has written into a raw disk is only data. Without a recorded format a backing file is
+	probed, and refused if it then names a further file: record the format with
+	*qemu-img rebase -u -b* _FILE_ *-F* _FORMAT_. Never record qcow2 for a disk that a guest
+	could write as raw. External data files and qcow version 1 are refused. After a crash of
+	the plugin the LUN comes back only with the same files. *holdfast lun list* and
+	*holdfastd --check* show the chain.
+
 *config:* _PATH_
 	The image that the plugin opens. It must exist, but file_zbc creates a disk if *size*
 	is given. Then options may stand before the path, as in
 	zsize-256/conv-4/open-16@/srv/smr.img: the size of a zone in MiB, the number of
 	conventional zones, and how many zones may be open. Required with backend tcmu, and
 	not allowed with the others.
+
+*backing_dir:* _PATH_
+	Backing files of a qcow2 image must be in the image's directory or below it, or in this
+	directory or below it. Symbolic links are resolved first, also in *config*. An image on
+	a block device needs this key for any backing file. A relative path starts at *data_dir*.
+	Only with handler qcow. Default: none.
 
 *pool:* _TEXT_
 	The pool of the image. This key and the next four are for backend rbd only. Default:

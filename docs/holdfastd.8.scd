@@ -45,7 +45,9 @@ server can change nothing and delay no host.
 *-t*, *--check*
 	Check the configuration and what it names (files, devices, directories, addresses), and
 	exit. Nothing is created or written. A line with "warning:" is about something that is
-	served all the same, or later by itself.
+	served all the same, or later by itself. Images of *backend: tcmu* get the same checks as
+	when they are opened, also while they are served, and their backing files are listed on
+	standard output.
 
 *-V*, *--version*
 	Print the version.

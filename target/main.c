@@ -11,6 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "backends/backing.h"
 #include "target/config/config.h"
 #include "target/control/control.h"
 #include "target/lu/daemon_state.h"
@@ -92,6 +93,18 @@ static int parse_options(int argc, char **argv, struct options *o)
 		return 2;
 	}
 	return -1;
+}
+
+/* For --check: the files that hosts can read besides the configured ones. */
+static void print_backing_files(const struct config_target *t)
+{
+	for (unsigned k = 0; k < t->nluns; k++) {
+		const struct config_lun *l = &t->luns[k];
+
+		for (unsigned i = 0; l->backing && i < l->backing->n; i++)
+			printf("%s: backing file %s (%s)\n", l->name, l->backing->files[i].path,
+			       backing_format(&l->backing->files[i]));
+	}
 }
 
 static uint64_t started_ms;
@@ -266,6 +279,8 @@ int main(int argc, char **argv)
 	log_init((enum log_level)cfg->log_level);
 	if (!o.check)
 		return serve(cfg);
+	for (unsigned i = 0; i < cfg->ntargets; i++)
+		print_backing_files(&cfg->targets[i]);
 	rc = net_look(cfg, stderr) ? 1 : 0;
 	if (!rc)
 		printf("%s: ok, %u target%s\n", o.config, cfg->ntargets,

@@ -336,6 +336,18 @@ static const struct cli_column lun_cols[] = {
 	{ "KEYS", "pr.registrants", CLI_COUNT, 3 },
 };
 
+static void show_backing_files(FILE *out, json_t *l)
+{
+	char path[4096];
+	json_t *f;
+	size_t i;
+
+	json_array_foreach(cli_at(l, "backing"), i, f)
+		fprintf(out, "%s: backing file %s (%s)\n", TEXT(l, "name", CLI_TEXT),
+			cli_text(cli_at(f, "path"), CLI_TEXT, path, sizeof(path)),
+			TEXT(f, "format", CLI_TEXT));
+}
+
 void cli_show_luns(FILE *out, json_t *r)
 {
 	json_t *rows = cli_at(r, "luns"), *l;
@@ -345,6 +357,8 @@ void cli_show_luns(FILE *out, json_t *r)
 		cli_table(out, "", lun_cols, NCOLS(lun_cols), rows);
 	else
 		fputs("no LUNs\n", out);
+	json_array_foreach(rows, i, l)
+		show_backing_files(out, l);
 	json_array_foreach(rows, i, l)
 		if (json_is_string(cli_at(l, "advice")))
 			show_problem(out, "WARNING: ", l);

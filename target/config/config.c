@@ -17,9 +17,12 @@ void config_free(struct config *c)
 {
 	if (!c || __atomic_fetch_sub(&c->shares, 1, __ATOMIC_ACQ_REL))
 		return;
-	/* The schema has no field for the portals of a target, so they are freed here. */
-	for (unsigned i = 0; i < c->ntargets; i++)
+	/* The schema has no fields for these, so they are freed here. */
+	for (unsigned i = 0; i < c->ntargets; i++) {
 		free(c->targets[i].portals);
+		for (unsigned k = 0; k < c->targets[i].nluns; k++)
+			free(c->targets[i].luns[k].backing);
+	}
 	reader_free_section(&config_schema, c);
 	free(c->file);
 	free(c);

@@ -58,7 +58,10 @@ struct config_lun {
 	/* Backend "rbd"; NULL with the others. Only rbd_namespace may be NULL there, too. */
 	char *pool, *rbd_namespace, *image, *ceph_conf, *user;
 	char *handler, *config; /* backend "tcmu": the plugin, and what it opens */
-	uint64_t size;		/* bytes; 0: size of the file, device or image */
+	char *backing_dir;	/* handler qcow: like path; NULL: none */
+	/* The backing files of its image, with CONFIG_LOOK only; may be NULL. */
+	struct backing_chain *backing;
+	uint64_t size; /* bytes; 0: size of the file, device or image */
 	enum fileio_engine engine;
 	bool direct, write_cache, readonly;
 	bool raw; /* format: raw is given, so an image of another format is meant to be the disk */

@@ -72,8 +72,8 @@ void check_places(struct check *k);
  */
 void check_disk(struct check *k, const yaml_node_t *map, const struct config_target *t,
 		const struct config_lun *l);
-/* The same for backend: tcmu, and whether its plugin is installed. */
-void check_plugin(struct check *k, const yaml_node_t *map, const struct config_lun *l);
+/* The same for backend: tcmu, and whether its plugin is installed. Sets l->backing. */
+void check_plugin(struct check *k, const yaml_node_t *map, struct config_lun *l);
 /* The same for an image in Ceph. */
 void check_image(struct check *k, const yaml_node_t *map, const struct config_target *t,
 		 const struct config_lun *l);

@@ -8,6 +8,7 @@
 
 #include "backends/backend.h"
 #include "backends/image.h"
+#include "backends/tcmu.h"
 #include "backends/tcmu_plugin.h"
 #include "target/config/config_check.h"
 #include "target/config/config_look.h"
@@ -289,18 +290,52 @@ void check_disk(struct check *k, const yaml_node_t *map, const struct config_tar
 		lun_file_new(k, map, l, &f);
 }
 
-void check_plugin(struct check *k, const yaml_node_t *map, const struct config_lun *l)
+/* Has holdfast-tcmu check the image, with the code that opens it for the daemon. */
+static void plugin_image(struct check *k, const yaml_node_t *map, struct config_lun *l,
+			 const struct look *f)
 {
+	const struct backend_options o = config_store(l);
+	struct backing_chain *chain = must_alloc(1, sizeof(*chain));
+	char err[sizeof(((struct tcmu_reply *)0)->text)];
+	struct tcmu_opened opened;
+
+	if (tcmu_helper_check(&o, &opened, chain, err, sizeof(err))) {
+		reader_error_key(k->r, map, "config", "%s", err);
+		free(chain);
+		return;
+	}
+	l->backing = chain;
+	if (opened.locked && !look_child(k->daemon, look_locked(&f->st)))
+		reader_warn_key(
+			k->r, map, "config",
+			"%s is used by another process: it is served as soon as that process "
+			"releases the lock",
+			l->path);
+	for (unsigned i = 0; i < chain->n; i++)
+		if (chain->files[i].locked)
+			reader_warn_key(
+				k->r, map, "config",
+				"the backing file %s is served as a LUN or written by another "
+				"process: %s is not served until that ends",
+				chain->files[i].path, l->path);
+}
+
+void check_plugin(struct check *k, const yaml_node_t *map, struct config_lun *l)
+{
+	const bool zoned = !strcmp(l->handler, "file_zbc");
 	char path[512];
+	bool installed = tcmu_plugin_find(l->handler, path, sizeof(path));
 	struct look f;
 
-	if (!tcmu_plugin_find(l->handler, path, sizeof(path)))
+	if (!installed)
 		reader_error_key(k->r, map, "handler", TCMU_PLUGIN_MISSING, l->handler);
-	if (look(k, map, "config", l, &f) && f.err &&
-	    (strcmp(l->handler, "file_zbc") != 0 || !l->size))
+	if (!look(k, map, "config", l, &f))
+		return;
+	if (f.err && (!zoned || !l->size))
 		reader_error_key(k->r, map, "config", "%s: %s (expected an existing image%s)",
-				 l->path, strerror(f.err),
-				 strcmp(l->handler, "file_zbc") ? "" : ", or a size to create it");
+				 l->path, strerror(f.err), zoned ? ", or a size to create it" : "");
+	else if (!f.err && installed)
+		plugin_image(k, map, l, &f);
 }
 
 /* Opens the image as a reader, which disturbs nobody who serves it. */

@@ -195,6 +195,21 @@ pid_t look_locked(const struct stat *st)
 	return found;
 }
 
+bool look_child(pid_t parent, pid_t process)
+{
+	char path[32], line[256];
+	int found = 0;
+	FILE *f;
+
+	snprintf(path, sizeof(path), "/proc/%d/status", (int)process);
+	f = fopen(path, "re");
+	while (f && fgets(line, sizeof(line), f) && sscanf(line, "PPid: %d", &found) != 1)
+		;
+	if (f)
+		fclose(f);
+	return parent && found == parent;
+}
+
 int look_deleted(pid_t process, const char *path)
 {
 	char fds[32], link[PATH_MAX + 16], was[PATH_MAX + 16], *dir = path_dir(path);

@@ -36,6 +36,8 @@ bool look_at(const struct config_lun *l, struct look *out);
 
 /* Returns the process that has a lock on the file, or 0 if none is known. */
 pid_t look_locked(const struct stat *st);
+/* Whether `parent` has started `process`. False if either is 0. */
+bool look_child(pid_t parent, pid_t process);
 /*
  * Whether a process has a file open that was deleted and had this path. Returns its descriptor
  * there, or -1.

@@ -95,7 +95,7 @@ static void lun_foreign(struct check *k, const yaml_node_t *map, const struct co
 		{ "direct", "file" },	{ "preallocate", "file" }, { "on_full", "file" },
 		{ "handler", "tcmu" },	{ "config", "tcmu" },	   { "pool", "rbd" },
 		{ "namespace", "rbd" }, { "image", "rbd" },	   { "ceph_conf", "rbd" },
-		{ "user", "rbd" },
+		{ "user", "rbd" },	{ "backing_dir", "tcmu" },
 	};
 
 	for (unsigned i = 0; i < sizeof(own) / sizeof(own[0]); i++)
@@ -148,6 +148,22 @@ static char *tcmu_path(const struct config_lun *l)
 	return at ? at + 1 : l->config;
 }
 
+static void lun_backing_dir(struct check *k, const yaml_node_t *map, struct config_lun *l)
+{
+	char *joined;
+
+	if (!reader_good(k->r, map, "backing_dir"))
+		return;
+	if (strcmp(l->handler, "qcow"))
+		reader_error_key(
+			k->r, map, "backing_dir",
+			"has no meaning with handler: %s (expected only with handler: qcow)",
+			l->handler);
+	joined = path_join(k->c->data_dir, l->backing_dir);
+	free(l->backing_dir);
+	l->backing_dir = joined;
+}
+
 static void lun_tcmu(struct check *k, const yaml_node_t *map, struct config_lun *l)
 {
 	struct reader *r = k->r;
@@ -166,6 +182,7 @@ static void lun_tcmu(struct check *k, const yaml_node_t *map, struct config_lun 
 	if (!strcmp(l->handler, "qcow") && l->block_size != 512)
 		reader_error_key(r, map, "block_size",
 				 "%u, but handler: qcow needs 512 (expected that)", l->block_size);
+	lun_backing_dir(k, map, l);
 	free(l->path);
 	l->path = path_join(k->c->data_dir, tcmu_path(l));
 	options = (size_t)(tcmu_path(l) - l->config);

@@ -10,6 +10,7 @@ struct backend_options config_store(const struct config_lun *l)
 		.path = l->path,
 		.handler = l->handler,
 		.config = l->config,
+		.backing_dir = l->backing_dir,
 		.pool = l->pool,
 		.rbd_namespace = l->rbd_namespace,
 		.image = l->image,

@@ -8,6 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "backends/backing.h"
 #include "target/loop/buf.h"
 #include "target/net/net.h"
 #include "target/net/paths.h"
@@ -476,6 +477,23 @@ static void put_identity(json_t *o, const struct lu_ident *id)
 	json_put_string(o, "serial", id->serial);
 }
 
+static void put_backing_file(void *array, const struct backing_file *f)
+{
+	json_t *o = json_object();
+
+	json_put_string(o, "path", f->path);
+	json_put_string(o, "format", backing_format(f));
+	json_array_append_new(array, o);
+}
+
+static json_t *backing_json(const struct backend *be)
+{
+	json_t *a = json_array();
+
+	backing_each(be, put_backing_file, a);
+	return a;
+}
+
 static json_t *lu_json(const struct query_lu *q)
 {
 	const struct lu *lu = q->lu;
@@ -491,6 +509,7 @@ static json_t *lu_json(const struct query_lu *q)
 	put_identity(o, lu_known(lu));
 	json_put_string(o, "backend", l ? l->backend : NULL);
 	json_put_string(o, "path", l ? l->path : NULL);
+	json_object_set_new(o, "backing", backing_json(lu->be));
 	/* `about` is being written while the LUN is opened. */
 	put_engine(o, __atomic_load_n(&lu->be->busy, __ATOMIC_ACQUIRE) ? "" : lu->be->about);
 	json_put_int(o, "home", reactor_index(lu->home));

@@ -5,10 +5,12 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 
 uint32_t disk_sense;
+struct backing_chain disk_chain;
 
 void disk_reply(const struct tcmu_reply *r)
 {
@@ -43,6 +45,19 @@ int disk_same(int fd, const char *path, const struct tcmu_open *o, struct tcmu_o
 			 "the right one back. If this one is right, use 'holdfast lun offline' and "
 			 "'holdfast lun online'",
 			 path);
+}
+
+int disk_lock(int fd, int how, const char *path, const struct tcmu_open *o, struct tcmu_opened *out,
+	      char *err)
+{
+	int r = flock(fd, how | LOCK_NB) ? -errno : 0;
+
+	if (o->check && (!r || r == -EWOULDBLOCK)) {
+		out->locked = r != 0;
+		flock(fd, LOCK_UN);
+		return 0;
+	}
+	return r ? disk_fail(err, r, "%s is used by another process", path) : 0;
 }
 
 void disk_log(const char *fmt, ...)

@@ -61,11 +61,13 @@ int main(int argc, char **argv)
 	const struct disk_kind *kind = NULL;
 	struct tcmu_reply r = { .slot = TCMU_OPENED };
 	struct tcmu_request rq;
-	struct tcmu_open o;
+	struct tcmu_open o = { 0 };
 	uint8_t *memory = mmap(NULL, (size_t)TCMU_SLOTS * TCMU_SLOT_SIZE, PROT_READ | PROT_WRITE,
 			       MAP_SHARED, TCMU_FD_MEMORY, 0);
 
-	if (memory == MAP_FAILED || recv(TCMU_FD_SOCKET, &o, sizeof(o), 0) != sizeof(o)) {
+	/* The request of another version may be shorter. disk_open() tells that daemon why. */
+	if (memory == MAP_FAILED ||
+	    recv(TCMU_FD_SOCKET, &o, sizeof(o), 0) < (ssize_t)sizeof(o.version)) {
 		fprintf(stderr,
 			"holdfast-tcmu is started by holdfastd, for LUNs with backend: tcmu\n");
 		return 2;
@@ -75,9 +77,10 @@ int main(int argc, char **argv)
 	signal(SIGINT, SIG_IGN);
 	signal(SIGHUP, SIG_IGN);
 	r.result = disk_open(&o, &kind, &r.opened, r.text);
+	memcpy(memory, &disk_chain, sizeof(disk_chain));
 	disk_reply(&r);
-	if (r.result)
-		return 1;
+	if (r.result || o.check)
+		return r.result != 0;
 	while (recv(TCMU_FD_SOCKET, &rq, sizeof(rq), 0) == sizeof(rq)) {
 		r.slot = rq.slot;
 		r.got = 0;

@@ -55,10 +55,9 @@ static int optical_open(const struct tcmu_open *o, struct tcmu_opened *out, char
 				 "%s is no image of a DVD (expected a file of whole blocks of %d "
 				 "bytes)",
 				 o->config, BLOCK);
-	if (flock(fd, LOCK_SH | LOCK_NB))
-		return disk_fail(err, -errno, "%s is used by another process", o->config);
 	snprintf(config, sizeof(config), "ro/%s", o->config);
-	r = plugin_load("file_optical", err);
+	r = disk_lock(fd, LOCK_SH, o->config, o, out, err);
+	r = r ? r : plugin_load("file_optical", err);
 	r = r ? r : plugin_open(config, (uint64_t)st.st_size, BLOCK, err);
 	out->size = (uint64_t)st.st_size;
 	out->commands = true;

@@ -8,6 +8,9 @@
  *    crash or a loss of power each block has its old data or its new.
  * The plugin also ignores errors when it writes tables. This file sees them: the command fails, and
  * the image is opened again, so that the plugin forgets what is not on the disk.
+ *
+ * Left to itself, the plugin opens backing files by name and probes their format. So it never sees
+ * the headers in the files, only the ones that qcow2.c has checked: see header_pread().
  */
 #include <endian.h>
 #include <errno.h>
@@ -15,6 +18,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -22,12 +26,16 @@
 #include "target/tcmu/disk.h"
 #include "target/tcmu/plugin.h"
 #include "target/tcmu/qcow2.h"
+#include "target/tcmu/symbols.h"
 
 /*
  * The plugin counts how often it finds something in its cache. When a counter overflows, it writes
  * behind its memory. Opening the image again resets them.
  */
 enum { LOOKUPS_MAX = 1 << 30 };
+
+/* Where the plugin finds the name of a backing file: an offset that no table can have. */
+#define NAME_AT ((off_t)1 << 62)
 
 static struct qcow2 image;
 static struct tcmu_open asked;
@@ -43,11 +51,17 @@ static struct {
 	uint64_t cluster; /* where the plugin has allocated one last, bytes */
 } copy;
 
+static struct {
+	bool now;			  /* the plugin is opening the image */
+	bool got_header[1 + BACKING_MAX]; /* by index in image.files */
+} opening;
+
 /* ---- the plugin's system calls --------------------------------------------------------------- */
 
 /* The Makefile gives these functions the names of the C library's. */
 int qcow_fallocate(int fd, int mode, off_t off, off_t len);
 int qcow_fdatasync(int fd);
+ssize_t qcow_pread(int fd, void *buf, size_t len, off_t off);
 ssize_t qcow_pwritev(int fd, const struct iovec *iov, int count, off_t off);
 ssize_t qcow_pwrite(int fd, const void *buf, size_t len, off_t off);
 
@@ -78,6 +92,53 @@ int qcow_fdatasync(int fd)
 	failed.tables |= r != 0;
 	failed.data |= r != 0;
 	return r;
+}
+
+/* Makes a name for image.files[i] that no rename or link can change. Returns its length. */
+static uint32_t fd_name(unsigned i, char name[32])
+{
+	return (uint32_t)snprintf(name, 32, "/proc/self/fd/%d", image.files[i].fd);
+}
+
+/*
+ * Answers the plugin's reads of a header or of the name of a backing file. A raw file begins with
+ * zeroes here, whatever it contains; its data is read with preadv(). Files that were not checked
+ * cannot be read.
+ */
+static ssize_t header_pread(int fd, void *buf, size_t len, off_t off)
+{
+	uint8_t header[QCOW2_HEADER];
+	uint32_t name_len;
+	char name[32];
+	struct stat st;
+	unsigned i = 0;
+
+	if (fstat(fd, &st))
+		return -1;
+	while (i < image.nfiles &&
+	       (image.files[i].device != st.st_dev || image.files[i].inode != st.st_ino))
+		i++;
+	name_len = i + 1 < image.nfiles ? fd_name(i + 1, name) : 0;
+	if (i == image.nfiles || len > (off == NAME_AT ? name_len : sizeof(header))) {
+		errno = EPERM;
+		return -1;
+	}
+	if (off == NAME_AT) {
+		memcpy(buf, name, len);
+		return (ssize_t)len;
+	}
+	memcpy(header, image.files[i].header, sizeof(header));
+	qcow2_set_backing_name(header, name_len ? NAME_AT : 0, name_len);
+	memcpy(buf, header, len);
+	opening.got_header[i] |= len == sizeof(header);
+	return (ssize_t)len;
+}
+
+ssize_t qcow_pread(int fd, void *buf, size_t len, off_t off)
+{
+	if (opening.now && (!off || off == NAME_AT))
+		return header_pread(fd, buf, len, off);
+	return syscall(SYS_pread64, fd, buf, len, off);
 }
 
 /* Writes all of it, or returns -1. */
@@ -138,18 +199,43 @@ ssize_t qcow_pwrite(int fd, const void *buf, size_t len, off_t off)
 /* ---- the disk -------------------------------------------------------------------------------- */
 
 /*
- * Opens the image again. Its name may belong to another file by now, so the plugin gets the
- * descriptor that has been open all the time. If that fails, this program ends, and the daemon
- * starts it once more.
+ * Has the plugin open the files that were checked. It must have asked for the header of each qcow2
+ * file: otherwise it has taken one for raw, or reads headers with a function that is not ours.
  */
+static int open_checked(char *err)
+{
+	char name[32];
+	int r;
+
+	fd_name(0, name);
+	memset(&opening, 0, sizeof(opening));
+	/* It warns about each raw file, under a name that means nothing to the administrator. */
+	opening.now = symbols_quiet = true;
+	r = plugin_open(name, image.size, asked.block_size, err);
+	opening.now = symbols_quiet = false;
+	if (r)
+		return disk_fail(err, r, "the plugin cannot open %s: %s", asked.config,
+				 symbols_said[0] ? symbols_said : "it does not say why");
+	for (unsigned i = 0; i < image.nfiles; i++)
+		if (image.files[i].qcow2 && !opening.got_header[i]) {
+			plugin_close();
+			return disk_fail(
+				err, -ELIBBAD,
+				"the plugin has not opened %s as qcow2 (expected a writable "
+				"file, and a plugin of tcmu-runner 1.5 or 1.6)",
+				i ? disk_chain.files[i - 1].path : asked.config);
+		}
+	return 0;
+}
+
+/* If that fails, this program ends, and the daemon starts it once more. */
 static void open_again(void)
 {
-	char err[DISK_ERR_MAX], same[32];
+	char err[DISK_ERR_MAX];
 
 	lookups = 0;
 	plugin_close();
-	snprintf(same, sizeof(same), "/proc/self/fd/%d", image.fd);
-	if (plugin_open(same, image.size, asked.block_size, err)) {
+	if (open_checked(err)) {
 		disk_log("%s", err);
 		exit(1);
 	}
@@ -247,7 +333,7 @@ static int qcow_open(const struct tcmu_open *o, struct tcmu_opened *out, char *e
 			"%s has a disk of %llu bytes, and not its size of %llu; leave out size",
 			o->config, (unsigned long long)image.size, (unsigned long long)o->size);
 	r = r ? r : plugin_load("qcow", err);
-	r = r ? r : plugin_open(o->config, image.size, o->block_size, err);
+	r = r ? r : open_checked(err);
 	if (r)
 		qcow2_close(&image);
 	out->size = image.size;

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/tcmu/qcow2.h"
 
+#include <ctype.h>
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,13 +15,15 @@
 
 #include "target/tcmu/disk.h"
 
-#define MAGIC	   0x514649fbu
-#define COPIED	   (1ull << 63) /* the cluster has one user */
-#define COMPRESSED (1ull << 62)
-#define ZEROES	   1ull
-#define OFFSET	   0x00fffffffffffe00ull
+#define MAGIC			 0x514649fbu
+#define COPIED			 (1ull << 63) /* the cluster has one user */
+#define COMPRESSED		 (1ull << 62)
+#define ZEROES			 1ull
+#define OFFSET			 0x00fffffffffffe00ull
 
-enum { BACKING_DEPTH = 16 };
+#define EXTENSION_BACKING_FORMAT 0xe2792acau
+
+enum { HEADER_V2 = 72, BACKING_NAME_MAX = 1023 }; /* bytes */
 
 struct header {
 	uint32_t magic, version;
@@ -37,8 +39,12 @@ struct header {
 	uint32_t refcount_order, length;
 } __attribute__((packed));
 
+_Static_assert(sizeof(struct header) == QCOW2_HEADER, "qcow2_file.header is a whole one");
+
 struct image {
-	const char *path;
+	const struct tcmu_open *o;
+	const char *path; /* for messages */
+	const char *real; /* absolute, without symbolic links */
 	int fd;
 	struct header h;   /* in the processor's byte order */
 	uint64_t cluster;  /* bytes */
@@ -47,9 +53,12 @@ struct image {
 	char *err;
 };
 
-static bool read_all(int fd, void *buf, size_t len, uint64_t off)
+static bool read_all(const struct image *m, void *buf, size_t len, uint64_t off)
 {
-	return pread(fd, buf, len, (off_t)off) == (ssize_t)len;
+	/* The tables of a large image take long to read, which --check must tell from a hang. */
+	if (m->o->check)
+		disk_reply(&(const struct tcmu_reply){ .slot = TCMU_PROGRESS });
+	return pread(m->fd, buf, len, (off_t)off) == (ssize_t)len;
 }
 
 static bool write_all(int fd, const void *buf, size_t len, uint64_t off)
@@ -92,6 +101,16 @@ static int image_lock(int fd, bool writes)
 	return r ? r : byte_lock(fd, F_OFD_GETLK, F_WRLCK, QEMU_DOES + QEMU_WRITE);
 }
 
+/* Whether image_lock() would have to wait. Keeps no lock. */
+static bool image_locked(int fd, bool writes)
+{
+	bool locked = flock(fd, (writes ? LOCK_EX : LOCK_SH) | LOCK_NB) && errno == EWOULDBLOCK;
+
+	flock(fd, LOCK_UN);
+	return locked || byte_lock(fd, F_OFD_GETLK, F_WRLCK, QEMU_DOES + QEMU_WRITE) ||
+	       (writes && byte_lock(fd, F_OFD_GETLK, F_WRLCK, QEMU_FORBIDS + QEMU_WRITE));
+}
+
 /* ---- the header ------------------------------------------------------------------------------ */
 
 #define WAY_CONVERT "convert it with 'qemu-img convert -O qcow2'"
@@ -103,15 +122,17 @@ static int refuse(const struct image *m, const char *what, const char *way)
 			 what, way);
 }
 
-static bool header_read(struct image *m)
+/* Returns whether it is that of a qcow2 image. Then f keeps the bytes that are checked. */
+static bool header_read(struct image *m, struct qcow2_file *f)
 {
-	struct header *h = &m->h;
+	struct header *h = &m->h, stored;
 
-	if (!read_all(m->fd, h, sizeof(*h), 0))
+	if (!read_all(m, &stored, sizeof(stored), 0))
 		return false;
+	*h = stored;
 	h->magic = be32toh(h->magic);
 	h->version = be32toh(h->version);
-	h->backing_at = be64toh(h->backing_at);
+	h->backing_at = h->backing_len ? be64toh(h->backing_at) : 0;
 	h->backing_len = be32toh(h->backing_len);
 	h->cluster_bits = be32toh(h->cluster_bits);
 	h->size = be64toh(h->size);
@@ -124,12 +145,26 @@ static bool header_read(struct image *m)
 	if (h->version == 2) {
 		h->incompatible = h->autoclear = 0;
 		h->refcount_order = 4;
+		h->length = HEADER_V2;
 	} else {
 		h->incompatible = be64toh(h->incompatible);
 		h->autoclear = be64toh(h->autoclear);
 		h->refcount_order = be32toh(h->refcount_order);
+		h->length = be32toh(h->length);
 	}
-	return h->magic == MAGIC && (h->version == 2 || h->version == 3);
+	m->cluster = 1ull << (h->cluster_bits & 63);
+	f->qcow2 = h->magic == MAGIC && (h->version == 2 || h->version == 3);
+	if (f->qcow2)
+		memcpy(f->header, &stored, sizeof(stored));
+	return f->qcow2;
+}
+
+void qcow2_set_backing_name(uint8_t header[QCOW2_HEADER], uint64_t at, uint32_t len)
+{
+	at = htobe64(at);
+	len = htobe32(len);
+	memcpy(header + offsetof(struct header, backing_at), &at, sizeof(at));
+	memcpy(header + offsetof(struct header, backing_len), &len, sizeof(len));
 }
 
 static int header_check(const struct image *m, bool writes)
@@ -203,14 +238,14 @@ static int tables_check(struct image *m, uint8_t *plain)
 
 	if (!l1 || !l2)
 		r = disk_fail(m->err, -ENOMEM, "out of memory");
-	else if (!read_all(m->fd, l1, m->h.l1_entries * 8ull, m->h.l1_at) ||
+	else if (!read_all(m, l1, m->h.l1_entries * 8ull, m->h.l1_at) ||
 		 m->h.l1_entries * entries < clusters)
 		r = refuse(m, "is damaged", WAY_CHECK);
 	for (uint64_t i = 0; !r && i * entries < clusters; i++) {
 		uint64_t l1_entry = be64toh(l1[i]), at = l1_entry & OFFSET;
 
 		memset(l2, 0, m->cluster);
-		if (at && !read_all(m->fd, l2, m->cluster, at))
+		if (at && !read_all(m, l2, m->cluster, at))
 			r = refuse(m, "is damaged", WAY_CHECK);
 		else if (at && plain && !(l1_entry & COPIED))
 			r = refuse(m, "shares clusters with a snapshot", WAY_CHECK);
@@ -241,6 +276,8 @@ static int block_new(struct image *m, uint64_t i, uint64_t *entry)
 		return refuse(m, "is damaged", WAY_CHECK);
 	bit_set(m->used, at);
 	*entry = htobe64(at * m->cluster);
+	if (m->o->check)
+		return 0;
 	if (fallocate(m->fd, 0, (off_t)(at * m->cluster), (off_t)m->cluster) ||
 	    fallocate(m->fd, FALLOC_FL_ZERO_RANGE, (off_t)(at * m->cluster), (off_t)m->cluster) ||
 	    fdatasync(m->fd) || !write_all(m->fd, entry, 8, m->h.table_at + i * 8))
@@ -258,7 +295,7 @@ static long block_mend(struct image *m, uint64_t i, uint64_t *entry, uint16_t *b
 	int r = 0;
 
 	memset(block, 0, m->cluster);
-	if (at && !read_all(m->fd, block, m->cluster, at))
+	if (at && !read_all(m, block, m->cluster, at))
 		return refuse(m, "is damaged", WAY_CHECK);
 	for (uint64_t j = 0; !r && j < counts && first + j < m->clusters; j++) {
 		if (block[j] || !bit(m->used, first + j))
@@ -272,6 +309,8 @@ static long block_mend(struct image *m, uint64_t i, uint64_t *entry, uint16_t *b
 		block[j] = htobe16(1);
 		mended++;
 	}
+	if (m->o->check)
+		return r;
 	if (!r && mended && !write_all(m->fd, block, m->cluster, at))
 		r = disk_fail(m->err, -EIO, "%s cannot be repaired: %s", m->path, strerror(errno));
 	return r ? r : mended;
@@ -286,7 +325,7 @@ static int counts_mend(struct image *m)
 
 	if (!table || !block)
 		n = disk_fail(m->err, -ENOMEM, "out of memory");
-	else if (!read_all(m->fd, table, len, m->h.table_at))
+	else if (!read_all(m, table, len, m->h.table_at))
 		n = refuse(m, "is damaged", WAY_CHECK);
 	for (uint64_t i = 0; n >= 0 && i < len / 8; i++)
 		if (table[i])
@@ -338,7 +377,7 @@ static int autoclear(const struct image *m)
 {
 	const uint64_t none = 0;
 
-	if (m->h.autoclear &&
+	if (m->h.autoclear && !m->o->check &&
 	    !write_all(m->fd, &none, sizeof(none), offsetof(struct header, autoclear)))
 		return disk_fail(m->err, -errno, "cannot write to %s: %s", m->path,
 				 strerror(errno));
@@ -347,78 +386,245 @@ static int autoclear(const struct image *m)
 
 /* ---- backing files --------------------------------------------------------------------------- */
 
-static int backing_check(const struct image *above, unsigned depth);
+/*
+ * Guests control every byte of a raw disk, and can make it look like a qcow2 image whose backing
+ * file is any file of this server. So the format of a backing file comes from the image above it.
+ */
+enum format { FORMAT_UNRECORDED, FORMAT_RAW, FORMAT_QCOW2 };
+
+#define WAY_RECORD "record it with 'qemu-img rebase -u -b FILE -F raw' or '-F qcow2'"
+
+/* Reads the recorded format. Header extensions lie between the header and the backing file name. */
+static int backing_format_read(const struct image *m, enum format *format)
+{
+	const uint64_t end = m->h.backing_at < m->cluster ? m->h.backing_at : m->cluster;
+	uint32_t extension[2], len; /* type, length */
+	char name[8];
+
+	*format = FORMAT_UNRECORDED;
+	for (uint64_t at = m->h.length; at + sizeof(extension) <= end; at += (len + 7ull) & ~7ull) {
+		if (!read_all(m, extension, sizeof(extension), at))
+			return refuse(m, "is damaged", WAY_CHECK);
+		if (!extension[0])
+			break;
+		at += sizeof(extension);
+		len = be32toh(extension[1]);
+		if (len > end - at)
+			return refuse(m, "is damaged", WAY_CHECK);
+		if (be32toh(extension[0]) != EXTENSION_BACKING_FORMAT)
+			continue;
+		memset(name, 0, sizeof(name));
+		if (len < sizeof(name) && !read_all(m, name, len, at))
+			return refuse(m, "is damaged", WAY_CHECK);
+		if (strcmp(name, "raw") && strcmp(name, "qcow2"))
+			return refuse(m, "has a backing file that is neither raw nor qcow2",
+				      WAY_CONVERT);
+		*format = strcmp(name, "raw") ? FORMAT_QCOW2 : FORMAT_RAW;
+	}
+	return 0;
+}
+
+/* Returns the length of the directory part of an absolute path, without the last '/'. */
+static int dir_len(const char *path)
+{
+	return (int)(strrchr(path, '/') - path);
+}
+
+/* Makes the path of the backing file, which has size bytes, from its name in the image. */
+static int backing_name_read(const struct image *m, char *path, size_t size)
+{
+	char name[BACKING_NAME_MAX + 1] = "";
+
+	if (m->h.backing_len > BACKING_NAME_MAX ||
+	    !read_all(m, name, m->h.backing_len, m->h.backing_at))
+		return refuse(m, "is damaged", WAY_CHECK);
+	for (uint32_t i = 0; i < m->h.backing_len; i++)
+		if (iscntrl((unsigned char)name[i]))
+			return refuse(m, "has a control character in the name of its backing file",
+				      "give it another one with 'qemu-img rebase -u'");
+	if (name[0] == '/')
+		snprintf(path, size, "%s", name);
+	else
+		snprintf(path, size, "%.*s/%s", dir_len(m->real), m->real, name);
+	return 0;
+}
+
+/* Gets the path that fd has now into PATH_MAX bytes. Returns false with errno. */
+static bool real_path(int fd, char *path)
+{
+	char link[32];
+	ssize_t n;
+
+	snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
+	n = readlink(link, path, PATH_MAX - 1);
+	path[n < 0 ? 0 : n] = '\0';
+	if (n >= 0 && path[0] != '/')
+		errno = EINVAL;
+	return path[0] == '/';
+}
+
+/* Whether path is below the directory that the first len bytes of dir name. */
+static bool below(const char *path, const char *dir, size_t len)
+{
+	return !strncmp(path, dir, len) && path[len] == '/';
+}
+
+/* An image on a block device has no directory of its own: /dev holds everybody's disks. */
+static bool backing_allowed(const struct image *top, const char *path)
+{
+	char dir[PATH_MAX];
+	struct stat st;
+
+	if (!fstat(top->fd, &st) && S_ISREG(st.st_mode) &&
+	    below(path, top->real, (size_t)dir_len(top->real)))
+		return true;
+	return realpath(top->o->backing_dir, dir) && below(path, dir, dir[1] ? strlen(dir) : 0);
+}
 
 /*
- * Checks a backing file. Its descriptor stays open and holds a shared lock until this process ends.
+ * Opens the backing file of `above`, and sets b's path and identity. Returns the descriptor or
+ * -errno. The path is resolved once, with O_PATH: a link that changes meanwhile cannot lead to
+ * another file, and a FIFO or a device that is refused is never opened.
  */
-static int backing_file_check(const struct image *above, const char *path, unsigned depth)
+static int backing_open(const struct image *top, const struct image *above, struct backing_file *b)
 {
-	struct image m = { .path = path, .err = above->err };
+	char path[PATH_MAX + BACKING_NAME_MAX + 1];
 	struct stat st;
-	int r;
+	int fd, r = backing_name_read(above, path, sizeof(path));
 
-	m.fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (m.fd < 0 || fstat(m.fd, &st))
-		return disk_fail(m.err, -errno, "the backing file %s of %s: %s", path, above->path,
-				 strerror(errno));
-	r = image_lock(m.fd, false);
 	if (r)
-		return disk_fail(m.err, r, "another process writes to %s, the backing file of %s",
-				 path, above->path);
-	if (!header_read(&m)) {
-		m.h = (struct header){ .size = (uint64_t)st.st_size };
+		return r;
+	fd = open(path, O_PATH | O_CLOEXEC);
+	if (fd < 0 || fstat(fd, &st) || !real_path(fd, b->path)) {
+		r = disk_fail(top->err, -errno, "the backing file %s of %s: %s", path, above->path,
+			      strerror(errno));
+	} else if (!backing_allowed(top, b->path)) {
+		r = disk_fail(top->err, -EPERM,
+			      "the backing file %s is outside the image's directory (expected "
+			      "backing_dir: %.*s, if hosts of this LUN may read it)",
+			      b->path, dir_len(b->path) ? dir_len(b->path) : 1, b->path);
+	} else if (!S_ISREG(st.st_mode) && !S_ISBLK(st.st_mode)) {
+		r = disk_fail(top->err, -EINVAL,
+			      "the backing file %s of %s is neither a file nor a block device",
+			      b->path, above->path);
 	} else {
-		m.cluster = 1ull << m.h.cluster_bits;
-		r = header_check(&m, false);
-		r = r ? r : tables_check(&m, NULL);
-		/* The plugin takes an image that it may not write to for a raw disk. */
-		if (!r && access(path, R_OK | W_OK))
-			r = disk_fail(m.err, -errno, "%s, the backing file of %s, must be writable",
-				      path, above->path);
+		b->device = st.st_dev;
+		b->inode = st.st_ino;
+		snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
+		r = open(path, O_RDONLY | O_CLOEXEC);
+		if (r < 0)
+			r = disk_fail(top->err, -errno, "the backing file %s of %s: %s", b->path,
+				      above->path, strerror(errno));
 	}
-	if (!r && m.h.size != above->h.size)
+	if (fd >= 0)
+		close(fd);
+	return r;
+}
+
+/*
+ * Reads m as the format that `above` has recorded. Old versions of qemu-img recorded none. Then the
+ * format is probed, as QEMU does, unless that would lead to a further file.
+ */
+static int backing_file_check(const struct image *above, struct image *m, struct qcow2_file *f)
+{
+	enum format format;
+	struct stat st;
+	int r = backing_format_read(above, &format);
+
+	if (r)
+		return r;
+	if (format != FORMAT_RAW && header_read(m, f)) {
+		if (format == FORMAT_UNRECORDED && m->h.backing_at)
+			return refuse(above, "does not record the format of its backing file",
+				      WAY_RECORD);
+		r = header_check(m, false);
+		r = r ? r : tables_check(m, NULL);
+		/* The plugin takes an image that it may not write to for a raw disk. */
+		if (!r && access(m->path, R_OK | W_OK))
+			r = disk_fail(m->err, -errno,
+				      "%s, the backing file of %s, must be writable", m->path,
+				      above->path);
+		return r;
+	}
+	if (format == FORMAT_QCOW2)
+		return disk_fail(m->err, -EINVAL,
+				 "%s is no qcow2 image, but %s records that format for it", m->path,
+				 above->path);
+	if (format == FORMAT_UNRECORDED && m->h.magic == MAGIC)
+		return refuse(above, "does not record the format of its backing file", WAY_RECORD);
+	if (fstat(m->fd, &st))
+		return disk_fail(m->err, -errno, "%s: %s", m->path, strerror(errno));
+	m->h = (struct header){ .size = (uint64_t)st.st_size };
+	return 0;
+}
+
+/* Appends the backing file of `above` to q and disk_chain, and describes it in m. */
+static int backing_add(struct qcow2 *q, const struct image *top, const struct image *above,
+		       struct image *m)
+{
+	struct backing_file *b = &disk_chain.files[disk_chain.n];
+	struct qcow2_file *f = &q->files[q->nfiles];
+	int fd = backing_open(top, above, b), r;
+
+	if (fd < 0)
+		return fd;
+	*m = (struct image){
+		.o = top->o, .path = b->path, .real = b->path, .fd = fd, .err = top->err
+	};
+	*f = (struct qcow2_file){ .fd = fd, .device = b->device, .inode = b->inode };
+	q->nfiles++;
+	disk_chain.n++;
+	for (const struct qcow2_file *other = q->files; other < f; other++)
+		if (other->device == f->device && other->inode == f->inode)
+			return disk_fail(m->err, -ELOOP,
+					 "%s is its own backing file (expected a chain that ends)",
+					 m->path);
+	if (m->o->check)
+		b->locked = image_locked(fd, false);
+	else if ((r = image_lock(fd, false)))
+		return disk_fail(m->err, r, "another process writes to %s, the backing file of %s",
+				 m->path, above->path);
+	r = backing_file_check(above, m, f);
+	b->qcow2 = f->qcow2;
+	if (!r && m->h.size != above->h.size)
 		return disk_fail(
-			m.err, -EINVAL,
+			m->err, -EINVAL,
 			"%s has a disk of %llu bytes, and its backing file %s one of %llu; "
 			"handler_qcow needs the same size: enlarge the smaller one with "
 			"'qemu-img resize'",
-			above->path, (unsigned long long)above->h.size, path,
-			(unsigned long long)m.h.size);
-	return r ? r : backing_check(&m, depth + 1);
+			above->path, (unsigned long long)above->h.size, m->path,
+			(unsigned long long)m->h.size);
+	return r;
 }
 
-static int backing_check(const struct image *above, unsigned depth)
+static int backing_check(struct qcow2 *q, const struct image *top)
 {
-	char name[1024], dir[PATH_MAX], path[PATH_MAX + sizeof(name)];
-	const struct header *h = &above->h;
+	struct image above = *top, m = { 0 };
+	int r = 0;
 
-	if (!h->backing_at)
-		return 0;
-	if (depth == BACKING_DEPTH || h->backing_len >= sizeof(name) ||
-	    !read_all(above->fd, name, h->backing_len, h->backing_at) ||
-	    !realpath(above->path, dir))
-		return refuse(above, "has a backing file without end", WAY_CHECK);
-	name[h->backing_len] = '\0';
-	snprintf(path, sizeof(path), "%s%s%s", name[0] == '/' ? "" : dirname(dir),
-		 name[0] == '/' ? "" : "/", name);
-	return backing_file_check(above, path, depth);
+	for (disk_chain.n = 0; !r && above.h.backing_at; above = m) {
+		if (disk_chain.n == BACKING_MAX)
+			return disk_fail(top->err, -ELOOP,
+					 "%s has more than %d backing files: " WAY_CONVERT,
+					 top->path, BACKING_MAX);
+		r = backing_add(q, top, &above, &m);
+	}
+	return r;
 }
 
 /* ---- interface ------------------------------------------------------------------------------- */
 
 static int image_check(struct image *m, bool readonly, struct qcow2 *q)
 {
-	int r = image_lock(m->fd, true);
+	int r = m->o->check ? 0 : image_lock(m->fd, true);
 
 	if (r)
 		return disk_fail(m->err, r, "%s is used by another process", m->path);
-	if (!header_read(m))
+	if (!header_read(m, &q->files[0]))
 		return disk_fail(m->err, -EINVAL,
 				 "%s is no qcow2 image (expected one; a raw disk needs backend: "
 				 "file)",
 				 m->path);
-	m->cluster = 1ull << (m->h.cluster_bits & 63);
 	r = header_check(m, !readonly);
 	r = r ? r : room_check(m);
 	if (r)
@@ -438,16 +644,24 @@ static int image_check(struct image *m, bool readonly, struct qcow2 *q)
 
 int qcow2_open(struct qcow2 *q, const struct tcmu_open *o, struct tcmu_opened *out, char *err)
 {
-	struct image m = { .path = o->config, .err = err };
+	char real[PATH_MAX];
+	struct image m = { .o = o, .path = o->config, .real = real, .err = err };
 	int r;
 
-	*q = (struct qcow2){ .fd = open(m.path, O_RDWR | O_CLOEXEC) };
-	m.fd = q->fd;
+	m.fd = open(m.path, O_RDWR | O_CLOEXEC);
 	if (m.fd < 0)
 		return disk_fail(err, -errno, "cannot open %s: %s", m.path, strerror(errno));
 	r = disk_same(m.fd, m.path, o, out, err);
+	*q = (struct qcow2){
+		.files = { { .fd = m.fd, .device = out->device, .inode = out->inode } },
+		.nfiles = 1,
+	};
+	if (!r && !real_path(m.fd, real))
+		r = disk_fail(err, -errno, "cannot find the directory of %s: %s", m.path,
+			      strerror(errno));
+	out->locked = o->check && image_locked(m.fd, true);
 	r = r ? r : image_check(&m, o->readonly, q);
-	r = r ? r : backing_check(&m, 0);
+	r = r ? r : backing_check(q, &m);
 	free(m.used);
 	if (r) {
 		qcow2_close(q);
@@ -465,5 +679,6 @@ int qcow2_open(struct qcow2 *q, const struct tcmu_open *o, struct tcmu_opened *o
 void qcow2_close(struct qcow2 *q)
 {
 	free(q->plain);
-	close(q->fd);
+	while (q->nfiles)
+		close(q->files[--q->nfiles].fd);
 }

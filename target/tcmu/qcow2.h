@@ -11,6 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "backends/backing.h"
 #include "backends/tcmu_wire.h"
 
 /* Maps of clusters have a bit for each. */
@@ -24,8 +25,19 @@ static inline void bit_set(uint8_t *map, uint64_t i)
 	map[i / 8] |= (uint8_t)(1 << (i % 8));
 }
 
+enum { QCOW2_HEADER = 104 }; /* bytes that the plugin reads */
+
+/* The image or one of its backing files, as it was checked. */
+struct qcow2_file {
+	int fd; /* holds the lock */
+	uint64_t device, inode;
+	bool qcow2;		      /* otherwise raw */
+	uint8_t header[QCOW2_HEADER]; /* as in the file; zeroes for a raw one */
+};
+
 struct qcow2 {
-	int fd;					     /* holds the lock */
+	struct qcow2_file files[1 + BACKING_MAX]; /* the image, then its backing chain */
+	unsigned nfiles;
 	uint64_t size;				     /* of the disk, bytes */
 	unsigned cluster_bits;			     /* log2 of the size of a cluster in bytes */
 	uint64_t l1_at, l1_len, table_at, table_len; /* the L1 and refcount tables, bytes */
@@ -37,11 +49,14 @@ struct qcow2 {
 };
 
 /*
- * Locks and checks the image and its backing files, and repairs reference counts. Returns 0;
+ * Locks and checks the image and its backing files, and repairs reference counts; with o->check it
+ * only checks. Fills disk_chain. Returns 0;
  * -EWOULDBLOCK if another process uses it; or another -errno. err gets a sentence (DISK_ERR_MAX
  * bytes). out: see disk_same().
  */
 int qcow2_open(struct qcow2 *q, const struct tcmu_open *o, struct tcmu_opened *out, char *err);
 void qcow2_close(struct qcow2 *q);
+/* Makes header say that the name of the backing file has len bytes at this offset. */
+void qcow2_set_backing_name(uint8_t header[QCOW2_HEADER], uint64_t at, uint32_t len);
 
 #endif

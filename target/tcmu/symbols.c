@@ -15,7 +15,7 @@
 #pragma GCC diagnostic ignored "-Wmissing-prototypes"
 
 char symbols_said[DISK_ERR_MAX];
-bool symbols_full;
+bool symbols_full, symbols_quiet;
 
 /* ---- the device ------------------------------------------------------------------------------ */
 
@@ -63,7 +63,8 @@ static void said(const char *fmt, va_list ap, bool error)
 		text[--n] = '\0';
 	if (error && !symbols_said[0])
 		memcpy(symbols_said, text, sizeof(text));
-	disk_log("%s", text);
+	if (!symbols_quiet)
+		disk_log("%s", text);
 	errno = err;
 }
 

@@ -23,5 +23,7 @@ struct tcmu_device {
 extern char symbols_said[DISK_ERR_MAX];
 /* Set when the plugin logs an error while errno says that there is no space. */
 extern bool symbols_full;
+/* While set, messages of the plugin stay out of the log. symbols_said is still filled. */
+extern bool symbols_quiet;
 
 #endif

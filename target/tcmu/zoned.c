@@ -46,20 +46,20 @@ int zoned_ftruncate(int file, off_t size)
 
 /* ---- open ------------------------------------------------------------------------------------ */
 
-static int disk_find(const struct tcmu_open *o, const char *path, char *err)
+static int disk_find(const struct tcmu_open *o, const char *path, struct tcmu_opened *out,
+		     char *err)
 {
+	const bool creates = o->size && !o->existing;
 	struct stat st;
 
-	fd = open(path, O_RDWR | O_CLOEXEC | (o->size && !o->existing ? O_CREAT : 0), 0600);
+	fd = open(path, O_RDWR | O_CLOEXEC | (creates && !o->check ? O_CREAT : 0), 0600);
 	if (fd < 0 || fstat(fd, &st))
 		return disk_fail(err, -errno, "cannot open %s: %s%s", path, strerror(errno),
 				 errno != ENOENT ? ""
 				 : o->existing	 ? " (this LUN was served before)"
 						 : " (give a size to create it)");
-	if (flock(fd, LOCK_EX | LOCK_NB))
-		return disk_fail(err, -errno, "%s is used by another process", path);
-	new = !st.st_size && o->size && !o->existing;
-	return 0;
+	new = !st.st_size &&creates;
+	return disk_lock(fd, LOCK_EX, path, o, out, err);
 }
 
 static int disk_check(const struct tcmu_open *o, const char *path, char *err)
@@ -104,10 +104,13 @@ static int zoned_open(const struct tcmu_open *o, struct tcmu_opened *out, char *
 	char config[sizeof(o->config) + 16];
 	int r = plugin_load("file_zbc", err);
 
-	r = r ? r : disk_find(o, path, err);
+	r = r ? r : disk_find(o, path, out, err);
 	r = r ? r : disk_same(fd, path, o, out, err);
 	if (r)
 		return r;
+	/* The plugin writes to a disk when it opens it. */
+	if (o->check)
+		return new ? 0 : disk_check(o, path, err);
 	if (new) {
 		snprintf(config, sizeof(config), "lba-%u%s%.*s@%s", o->block_size, at ? "/" : "",
 			 at ? (int)(at - o->config) : 0, o->config, path);

@@ -482,6 +482,12 @@ static void test_backend(void)
 	    "t.yaml:4: targets[0].luns[0].handler: missing (expected the plugin of tcmu-runner "
 	    "that has the data)\n"
 	    "t.yaml:4: targets[0].luns[0].config: missing (expected the path of the image)\n");
+	bad(LUN "path: a, backing_dir: b}\n",
+	    "t.yaml:4: targets[0].luns[0].backing_dir: has no meaning with backend: file (expected "
+	    "only with backend: tcmu)\n");
+	bad(LUN "backend: tcmu, handler: file_optical, config: a, backing_dir: b}\n",
+	    "t.yaml:4: targets[0].luns[0].backing_dir: has no meaning with handler: file_optical "
+	    "(expected only with handler: qcow)\n");
 	bad(LUN "backend: tcmu, handler: qcow, config: a, block_size: 4096}\n",
 	    "t.yaml:4: targets[0].luns[0].block_size: 4096, but handler: qcow needs 512 (expected "
 	    "that)\n");

@@ -413,6 +413,80 @@ static void test_refusals(void)
 	refused("zero", -EINVAL, "allocated and zero");
 }
 
+/* The first and the last sector of a disk of 1 MiB are those of this file. */
+static void reads_as(struct backend *be, const char *file)
+{
+	char *got = suite_buf(SECTOR), want[SECTOR], path[128];
+	int fd;
+
+	snprintf(path, sizeof(path), "%s/%s", dir, file);
+	fd = open(path, O_RDONLY);
+	for (off_t off = 0; off < MIB; off += MIB - SECTOR) {
+		CU_ASSERT_EQUAL(patient(be, IO_READ, (uint64_t)off, SECTOR, got), 0);
+		CU_ASSERT(pread(fd, want, SECTOR, off) == SECTOR && !memcmp(got, want, SECTOR));
+	}
+	close(fd);
+	free(got);
+}
+
+/* A raw disk that holds an image of any qcow version is data, at each level of a chain. */
+static void test_recorded_format(void)
+{
+	static const char *const formats[] = { "qcow", "qcow2 -o compat=0.10", "qcow2" };
+	char line[512];
+
+	for (unsigned i = 0; i < 3; i++) {
+		snprintf(line, sizeof(line),
+			 "rm -f *; yes | head -c 1M > other && "
+			 "qemu-img create -f %s -F raw -b other guest && truncate -s 1M guest && "
+			 "qemu-img create -f qcow2 -F raw -b guest v3 && "
+			 "qemu-img create -f qcow2 -o compat=0.10 -F raw -b guest v2 && "
+			 "qemu-img create -f qcow2 -F qcow2 -b v2 top",
+			 formats[i]);
+		CU_ASSERT_EQUAL(sh(line), 0);
+		for (unsigned k = 0; k < 3; k++) {
+			struct backend *be = disk((const char *[]){ "v3", "v2", "top" }[k]);
+
+			reads_as(be, "guest");
+			backend_close(be);
+		}
+	}
+}
+
+/* What happens to backing files after the check never leads the plugin to another file. */
+static void test_backing_changes(void)
+{
+	struct backend *be;
+
+	CU_ASSERT_EQUAL(sh("rm -f *; yes | head -c 1M > other; truncate -s 1M base && "
+			   "qemu-img create -f qcow2 -F raw -b other header && "
+			   "qemu-img create -f qcow2 -F raw -b base mid && "
+			   "qemu-img create -f qcow2 -F qcow2 -b mid top"),
+			0);
+	setenv("HOLDFAST_TCMU_LOOKUPS", "1", 1); /* the plugin opens all files for each read */
+	be = disk("top");
+	/* The raw file gets a header, while it is served and before a restart. */
+	CU_ASSERT_EQUAL(sh("dd if=header of=base conv=notrunc"), 0);
+	reads_as(be, "base");
+	CU_ASSERT(!kill(helper("top"), SIGKILL));
+	await_pause();
+	reads_as(be, "base");
+	/* Its name leads to another file. */
+	CU_ASSERT_EQUAL(sh("mv base kept && ln -s other base"), 0);
+	reads_as(be, "kept");
+	/* The image in the middle names another file. */
+	CU_ASSERT_EQUAL(sh("rm base && mv kept base && cp mid kept && cat header > mid"), 0);
+	reads_as(be, "base");
+	CU_ASSERT(!kill(helper("top"), SIGKILL));
+	start_fails();
+	CU_ASSERT(trouble_of(be) & 1u << TROUBLE_EXCHANGED);
+	CU_ASSERT_EQUAL(sh("cat kept > mid"), 0);
+	reads_as(be, "base");
+	CU_ASSERT_EQUAL(trouble_of(be), 0);
+	unsetenv("HOLDFAST_TCMU_LOOKUPS");
+	backend_close(be);
+}
+
 /* Neither another daemon nor QEMU uses an image that is served, and the other way round. */
 static void test_locks(void)
 {
@@ -649,9 +723,13 @@ static void test_zoned(void)
 }
 
 static const struct unit_test tests[] = {
-	UNIT(test_backing), UNIT(test_killed),	 UNIT(test_crash),   UNIT(test_exchanged),
-	UNIT(test_counts),  UNIT(test_refusals), UNIT(test_locks),   UNIT(test_waiting),
-	UNIT(test_plugins), UNIT(test_full),	 UNIT(test_optical), UNIT(test_zoned),
+	UNIT(test_backing),	    UNIT(test_killed),
+	UNIT(test_crash),	    UNIT(test_exchanged),
+	UNIT(test_counts),	    UNIT(test_refusals),
+	UNIT(test_locks),	    UNIT(test_waiting),
+	UNIT(test_plugins),	    UNIT(test_full),
+	UNIT(test_optical),	    UNIT(test_zoned),
+	UNIT(test_recorded_format), UNIT(test_backing_changes),
 };
 
 int main(void)
