@@ -124,11 +124,13 @@ struct file {
 	struct file_sync sync;
 	struct backend *be;
 	/* Used by file_space.c. */
-	bool pause_full;      /* configured: hosts wait while the file system is full */
-	atomic_bool full;     /* a write failed for this reason since the last check */
-	unsigned space_level; /* how many thresholds the free space is below */
-	uint64_t grows;	      /* bytes that it may still grow */
-	struct watch *watch;  /* see file_watch.c; NULL: not watched */
+	bool pause_full;	 /* configured: hosts wait while the file system is full */
+	atomic_bool full;	 /* a write failed for this reason since the last check */
+	unsigned space_level;	 /* how many thresholds the free space is below */
+	uint64_t grows;		 /* bytes that it may still grow */
+	_Atomic uint64_t shared; /* bytes that it shares with reflink copies, at the last scan */
+	atomic_bool unwatched;	 /* ends a scan early */
+	struct watch *watch;	 /* see file_watch.c; NULL: not watched */
 	struct file *watch_next;
 	struct file *next; /* registry */
 };

@@ -1,10 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Copy-on-write file systems (btrfs, ZFS) write each block to a new place. So on a full disk a
- * write can fail even if all blocks of the file are allocated.
+ * write can fail even if all blocks of the file are allocated. XFS does the same with blocks that
+ * a file shares with a reflink copy.
  */
 #ifndef BACKENDS_FILE_COW_H
 #define BACKENDS_FILE_COW_H
+
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdint.h>
 
 /*
  * Makes the file system write fd, a regular file, in place if it can. That works only before the
@@ -13,5 +18,18 @@
  * May block. Any thread.
  */
 const char *file_cow(int fd);
+/* Whether the file system of fd has reflinks and reports shared extents. May block. Any thread. */
+bool file_can_share(int fd);
+/*
+ * Returns how many bytes of fd are shared with other files or snapshots, and so need new space when
+ * they are overwritten; or -errno. It reads all extents, which may take seconds, and ends early
+ * with -ECANCELED when *stop is set. Any thread that may block.
+ */
+int64_t file_shared_bytes(int fd, const atomic_bool *stop);
+/*
+ * Returns the alignment of offsets that direct I/O on fd needs, in bytes, or 0 if the kernel does
+ * not say. A reflink copy does not change it. May block. Any thread.
+ */
+uint32_t file_direct_align(int fd);
 
 #endif

@@ -224,14 +224,11 @@ static int file_open_existing(struct backend *be, struct file *f, const struct s
 /* Returns the alignment of offsets for direct I/O, bytes. Buffers are always aligned to 4096. */
 static uint32_t direct_align(const struct file *f, int fd, const struct stat *st)
 {
+	const uint32_t align = file_direct_align(fd);
 	uint64_t logical;
-#ifdef STATX_DIOALIGN
-	struct statx sx;
 
-	if (!statx(fd, "", AT_EMPTY_PATH, STATX_DIOALIGN, &sx) && (sx.stx_mask & STATX_DIOALIGN) &&
-	    is_power_of_two(sx.stx_dio_offset_align) && sx.stx_dio_mem_align <= 4096)
-		return sx.stx_dio_offset_align;
-#endif
+	if (is_power_of_two(align))
+		return align;
 	if (blockdev_queue(f->device ? st->st_rdev : st->st_dev, "logical_block_size", &logical) &&
 	    is_power_of_two(logical) && logical <= 65536)
 		return (uint32_t)logical;

@@ -2,8 +2,9 @@
 /*
  * Checks whether a file system has enough free space for its thin disks to grow to their full size.
  * When a thin disk cannot grow, the virtual machines on it stop, so the administrator and the hosts
- * get a warning early. The thread that watches the file system (file_watch.c) calls these
- * functions, except file_full(): any thread may call it.
+ * get a warning early. Blocks that a file shares with a reflink copy count as not allocated, since
+ * overwriting them takes new space. The thread that watches the file system (file_watch.c) calls
+ * these functions, except file_full(): any thread may call it.
  */
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -26,12 +27,13 @@ void file_space_look(struct file *f, struct file_space *s)
 {
 	struct statvfs v;
 	struct stat st;
-	uint64_t has;
+	uint64_t has, shared = f->shared;
 
 	f->grows = 0;
 	if (f->device || f->readonly || fstat(f->fd, &st) < 0 || fstatvfs(f->fd, &v) < 0)
 		return;
 	has = (uint64_t)st.st_blocks * 512;
+	has = has > shared ? has - shared : 0;
 	f->grows = has < f->sync.size ? f->sync.size - has : 0;
 	s->grow += f->grows;
 	s->free = (uint64_t)v.f_bavail * v.f_frsize;

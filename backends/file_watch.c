@@ -6,7 +6,8 @@
  * and logs one line.
  *
  * Each file system has its own thread for this, because the check may hang. All devices share a
- * thread.
+ * thread. A file system with reflinks has a second one, which counts shared blocks: that reads the
+ * disk and may take long, and must not keep the first from noticing that the disk hangs.
  */
 #include <fcntl.h>
 #include <pthread.h>
@@ -17,16 +18,23 @@
 #include <unistd.h>
 
 #include "backends/file.h"
+#include "backends/file_cow.h"
 #include "backends/trouble.h"
 #include "target/loop/log.h"
 
-enum { CHECK_S = 2, HUNG_MS = 3000 };
+enum {
+	CHECK_S = 2,
+	HUNG_MS = 3000,
+	SCAN_PAUSE = 100, /* times the CPU time of the last scan, so scans take 1 % of a core */
+};
 
 struct watch {
 	dev_t dev;		      /* the file system; 0: all devices */
 	struct file *files, *checked; /* checked: being checked now */
-	pthread_t thread;
-	pthread_cond_t changed; /* checked has changed, or files is empty */
+	struct file *scanned;	      /* its shared blocks are being counted */
+	pthread_t thread, scanner;
+	bool scans;		/* scanner was started */
+	pthread_cond_t changed; /* checked or scanned has changed, or files is empty */
 	struct watch *next;
 };
 
@@ -135,10 +143,55 @@ static void store_check(struct file *f, struct file_space *space)
 	file_space_look(f, space);
 }
 
+/* Waits for so many seconds, or until w has no files. The caller holds the lock. */
+static void watch_pause(struct watch *w, time_t seconds)
+{
+	struct timespec until;
+
+	clock_gettime(CLOCK_MONOTONIC, &until);
+	until.tv_sec += seconds;
+	while (w->files && !pthread_cond_timedwait(&w->changed, &lock, &until))
+		;
+}
+
+static int64_t thread_cpu_ms(void)
+{
+	struct timespec t;
+
+	clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
+	return t.tv_sec * 1000LL + t.tv_nsec / 1000000;
+}
+
+/* Making or removing a copy changes nothing that stat(2) shows, so the scan is repeated. */
+static void *scan_thread(void *arg)
+{
+	struct watch *w = arg;
+
+	pthread_mutex_lock(&lock);
+	while (w->files) {
+		const int64_t began = thread_cpu_ms();
+
+		for (struct file *f = w->files; f; f = f->watch_next) {
+			int64_t shared;
+
+			w->scanned = f;
+			pthread_mutex_unlock(&lock);
+			shared = f->readonly ? 0 : file_shared_bytes(f->fd, &f->unwatched);
+			if (shared >= 0)
+				f->shared = (uint64_t)shared;
+			pthread_mutex_lock(&lock);
+			w->scanned = NULL;
+			pthread_cond_broadcast(&w->changed);
+		}
+		watch_pause(w, CHECK_S + (thread_cpu_ms() - began) * SCAN_PAUSE / 1000);
+	}
+	pthread_mutex_unlock(&lock);
+	return NULL;
+}
+
 static void *watch_thread(void *arg)
 {
 	struct watch *w = arg;
-	struct timespec until;
 
 	pthread_mutex_lock(&lock);
 	while (w->files) {
@@ -155,10 +208,7 @@ static void *watch_thread(void *arg)
 		}
 		for (struct file *f = w->files; f && w->dev; f = f->watch_next)
 			file_space_judge(f, &space);
-		clock_gettime(CLOCK_MONOTONIC, &until);
-		until.tv_sec += CHECK_S;
-		while (w->files && !pthread_cond_timedwait(&w->changed, &lock, &until))
-			;
+		watch_pause(w, CHECK_S);
 	}
 	pthread_mutex_unlock(&lock);
 	return NULL;
@@ -183,6 +233,7 @@ static struct watch *watch_new(dev_t dev)
 int file_watch(struct file *f)
 {
 	dev_t dev = f->device ? 0 : f->dev;
+	const bool shares = !f->device && file_can_share(f->fd);
 	struct watch *w;
 	int r = 0;
 
@@ -205,6 +256,12 @@ int file_watch(struct file *f)
 		w->next = watches;
 		watches = w;
 	}
+	if (f->watch && shares && !w->scans) {
+		r = -pthread_create(&w->scanner, NULL, scan_thread, w);
+		w->scans = !r;
+		if (!r)
+			pthread_setname_np(w->scanner, "hf-shared");
+	}
 	pthread_mutex_unlock(&lock);
 	return w ? r : -ENOMEM;
 }
@@ -217,8 +274,9 @@ void file_unwatch(struct file *f)
 
 	if (!w)
 		return;
+	atomic_store(&f->unwatched, true);
 	pthread_mutex_lock(&lock);
-	while (w->checked == f)
+	while (w->checked == f || w->scanned == f)
 		pthread_cond_wait(&w->changed, &lock);
 	for (at = &w->files; *at != f; at = &(*at)->watch_next)
 		;
@@ -236,6 +294,8 @@ void file_unwatch(struct file *f)
 	if (!last)
 		return;
 	pthread_join(w->thread, NULL);
+	if (w->scans)
+		pthread_join(w->scanner, NULL);
 	pthread_cond_destroy(&w->changed);
 	free(w);
 }

@@ -646,7 +646,8 @@ a single line.
 
 *preallocate:* _SWITCH_
 	Allocate all blocks when the file is created, so that a full file system cannot
-	make a write fail. Otherwise the file is sparse. Default: off for data, on for a
+	make a write fail, unless the file shares blocks with a reflink copy or a snapshot.
+	Otherwise the file is sparse. Default: off for data, on for a
 	witness.
 
 *online:* _SWITCH_

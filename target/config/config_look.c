@@ -44,14 +44,11 @@ static bool no_direct(const char *path)
 
 static uint32_t smallest_block(int fd, bool direct)
 {
+	const uint32_t align = direct ? file_direct_align(fd) : 0;
 	int sector;
-#ifdef STATX_DIOALIGN
-	struct statx sx;
 
-	if (direct && !statx(fd, "", AT_EMPTY_PATH, STATX_DIOALIGN, &sx) &&
-	    sx.stx_mask & STATX_DIOALIGN)
-		return sx.stx_dio_offset_align;
-#endif
+	if (align)
+		return align;
 	return ioctl(fd, BLKSSZGET, &sector) ? 0 : (uint32_t)sector;
 }
 
