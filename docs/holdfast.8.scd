@@ -103,7 +103,8 @@ other, so they may differ by a few milliseconds of work.
 	1 if something needs attention: a disk that is nearly full or slow, a warning of a witness,
 	a portal that does not listen, a host that has one path left, two hosts with the same
 	initiator name and ISID, a disk that everybody may
-	write to (see *initiators* in *holdfast.yaml*(5)), 90 % of the sessions in use, a dead gateway;
+	write to (see *initiators* in *holdfast.yaml*(5)), 90 % of the sessions in use, 80 % of the
+	registrations of a LUN or of a host in use, a dead gateway;
 	2 if hosts cannot use a disk or may lose data, this gateway takes no part in its cluster, or
 	the daemon does not answer; 3 if this user may not
 	ask the daemon: let the monitoring system run it with sudo.
@@ -586,7 +587,9 @@ bytes. ISIDs, NAA ids and serials are hexadecimal digits.
 	*duplicate_initiators* (sessions that hosts keep taking from each other: *initiator*, *isid*,
 	*target*, *group*, the last two *addresses*, and the number of *replacements*; listed from
 	the third replacement from another address, until there was none for 60 s), *open_targets* (names of
-	targets that everybody may write to), *state_dir* (null, or what is wrong with it: *path*,
+	targets that everybody may write to), *registrations* (limits that are 80 % used: *target*,
+	*lun*, *name*, *used*, *max*, and *initiator*: the one with the most, or null for the limit
+	of the LUN), *state_dir* (null, or what is wrong with it: *path*,
 	*state*, "hidden", "deleted" or "full", *severity*, *text*, *advice*), *cluster* (null, or
 	*cluster*, *gateway*, *state*, *trouble*, *age_ms* and *warnings* as in *cluster status*; how
 	many *gateways* there are and are *alive*, and how many are in each of the *states*;

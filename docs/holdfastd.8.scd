@@ -251,6 +251,26 @@ When *state\_dir* and the disk files are on one file system that is not mounted 
 *size* gets a new, empty file in the empty directory. Put *state\_dir* on the system's disk, or add
 RequiresMountsFor= to the systemd unit.
 
+# LIMITS OF RESERVATIONS
+
+A LUN has at most 1024 registrations, and one initiator name at most 256 of them. Further ones
+get INSUFFICIENT REGISTRATION RESOURCES (5/55/04); registered hosts can still change keys and
+preempt. From 80 % of either limit the log and *holdfast status* warn. *holdfast pr prune* removes
+stale registrations. A saved state or an import may exceed the limit for one initiator.
+
+A host with *readonly* may register, which lets it read under exclusive access types 6 and 8.
+It cannot keep other hosts from writing:
+
+- A reservation under which only read-only hosts would have write access is released. This
+  happens when the last other registrant leaves, and when a reload or a start makes the holder
+  read-only. As after any release, hosts that were fenced can write again.
+- When the table is full, another host's registration replaces the oldest one of a read-only
+  host, which gets REGISTRATIONS PREEMPTED.
+- REGISTER AND MOVE to a read-only host is refused.
+- Its registrations do not conflict with RESERVE(6).
+
+With several gateways, the configuration of the one that serves the LUN decides who is read-only.
+
 # TWO SERVERS
 
 With *--failover* two servers serve the same disks in turn, from a volume that moves between

@@ -25,12 +25,6 @@ enum {
 /* clang-format off */
 static const uint32_t matrix[PR_EXCLUSIVE_ACCESS_AR + 1][ROLE_COUNT] = {
 	/*			     unregistered	registered	holder */
-	/*
-	 * Without a reservation, registrations only restrict RESERVE and RELEASE: these conflict
-	 * while any initiator is registered (SPC-2 5.5.1). Without registrations everything is
-	 * allowed; pr_access() handles that.
-	 */
-	[PR_NONE]		= { READS_WRITES,	READS_WRITES,	READS_WRITES },
 	[PR_WRITE_EXCLUSIVE]	= { READS,		READS,		EVERYTHING },
 	[PR_EXCLUSIVE_ACCESS]	= { ALWAYS,		ALWAYS,		EVERYTHING },
 	[PR_WRITE_EXCLUSIVE_RO]	= { READS,		EVERYTHING,	EVERYTHING },
@@ -45,7 +39,11 @@ uint32_t pr_access(const struct pr_state *s, const struct nexus *who)
 	enum pr_role role = ROLE_NONE;
 	int i;
 
-	if (!s->nregs)
+	/*
+	 * Without a reservation, registrations only restrict RESERVE and RELEASE (SPC-2 5.5.1).
+	 * reserve6.c checks that, because it depends on who is registered.
+	 */
+	if (s->type == PR_NONE)
 		return EVERYTHING;
 	i = pr_find(s, who);
 	if (i >= 0)

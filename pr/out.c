@@ -34,6 +34,8 @@ struct pr_op {
 	uint64_t key, sa_key;
 	bool spec_i_pt, all_tg_pt, aptpl, unreg;
 	bool readonly; /* the sender may only read: it changes nothing for others */
+	const struct readonly_hosts *readonly_hosts;
+	unsigned evict_from; /* index in old at which evict_readonly() goes on */
 	uint16_t rtpi;
 	struct rcur tids; /* the TransportIDs */
 	const uint8_t *tids_start;
@@ -125,6 +127,61 @@ static bool op_scope_type(struct pr_op *op)
 	return true;
 }
 
+/*
+ * Read-only hosts may register, because they need that to read under an exclusive access type. But
+ * their registrations never keep another host from registering or writing.
+ */
+
+/* Removes the oldest registration of a read-only host, if there is one. */
+static void evict_readonly(struct pr_op *op)
+{
+	const struct pr_state *old = op->old;
+	const char *writer = NULL; /* the last name that was looked up in vain */
+
+	while (op->evict_from < old->nregs) {
+		const unsigned i = op->evict_from++;
+		const char *name = pr_name(old, &old->regs[i]);
+		struct nexus nexus;
+
+		if (name == writer || i == old->holder || (int)i == op->self)
+			continue;
+		if (!host_is_readonly(op->readonly_hosts, name)) {
+			writer = name;
+			continue;
+		}
+		pr_nexus(old, i, &nexus);
+		op_ua(op, old, i, UA_REGISTRATIONS_PREEMPTED);
+		pr_remove(op->next, (unsigned)pr_find(op->next, &nexus));
+		return;
+	}
+}
+
+/* Registers a new nexus with SERVICE ACTION RESERVATION KEY, or fails the command. */
+static bool op_add(struct pr_op *op, const struct nexus *nexus)
+{
+	if (pr_host_count(op->next, nexus->initiator) < PR_HOST_REGISTRANTS_MAX) {
+		if (op->next->nregs == PR_REGISTRANTS_MAX && !op->readonly &&
+		    !host_is_readonly(op->readonly_hosts, nexus->initiator))
+			evict_readonly(op);
+		if (pr_add(op->next, nexus, op->sa_key))
+			return true;
+	}
+	op_fail(op, sense_of(SENSE_INSUFF_REG_RESOURCES));
+	return false;
+}
+
+/*
+ * After registrations were removed: the reservation ends with the last host that could write under
+ * it, as it would if no read-only host were registered.
+ */
+static void release_if_no_writer(struct pr_op *op)
+{
+	if (!pr_type_registrants(op->next->type) || !pr_no_writer(op->next, op->readonly_hosts))
+		return;
+	pr_release(op->next);
+	op_ua_others(op, op->next, UA_RESERVATIONS_RELEASED);
+}
+
 /* REGISTER, REGISTER AND IGNORE EXISTING KEY (SPC-4 5.13.7) */
 
 /*
@@ -158,12 +215,10 @@ static bool register_ports(struct pr_op *op, struct nexus *nexus)
 
 		nexus->tpgt = tpgt;
 		i = pr_find(op->next, nexus);
-		if (i >= 0) {
+		if (i >= 0)
 			op->next->regs[i].key = op->sa_key;
-		} else if (!pr_add(op->next, nexus, op->sa_key)) {
-			op_fail(op, sense_of(SENSE_INSUFF_REG_RESOURCES));
+		else if (!op_add(op, nexus))
 			return false;
-		}
 	}
 	return true;
 }
@@ -221,6 +276,7 @@ static void unregister_ports(struct pr_op *op)
 	 */
 	if (released && pr_type_registrants_only(type))
 		op_ua_others(op, op->next, UA_RESERVATIONS_RELEASED);
+	release_if_no_writer(op);
 }
 
 static void op_register(struct pr_op *op)
@@ -382,6 +438,7 @@ static void do_preempt(struct pr_op *op)
 		 * has that key.
 		 */
 		preempt_remove(op, -1);
+		release_if_no_writer(op);
 		return;
 	}
 	preempt_remove(op, op->self);
@@ -435,10 +492,12 @@ static void do_register_and_move(struct pr_op *op)
 	}
 	/*
 	 * The list must have exactly one TransportID, and it must name one initiator port, because
-	 * a reservation has one holder. So format 00b is refused here as well (7.6.4.6).
+	 * a reservation has one holder. So format 00b is refused here as well (7.6.4.6). A
+	 * read-only host cannot take a reservation, so it is not given one either.
 	 */
 	if (!transportid_get(&op->tids, &tid) || op->tids.left || !tid.has_isid ||
-	    nexus_same_iport(&tid.iport, op->who)) {
+	    nexus_same_iport(&tid.iport, op->who) ||
+	    host_is_readonly(op->readonly_hosts, tid.iport.initiator)) {
 		op_bad_param(op, PARAM_BASIC, -1);
 		return;
 	}
@@ -453,14 +512,12 @@ static void do_register_and_move(struct pr_op *op)
 	if (op->unreg)
 		pr_remove(op->next, (unsigned)op->self);
 	i = pr_find(op->next, &tid.iport);
-	if (i >= 0) {
+	if (i >= 0)
 		op->next->regs[i].key = op->sa_key;
-	} else if (pr_add(op->next, &tid.iport, op->sa_key)) {
+	else if (op_add(op, &tid.iport))
 		i = op->next->nregs - 1;
-	} else {
-		op_fail(op, sense_of(SENSE_INSUFF_REG_RESOURCES));
+	else
 		return;
-	}
 	pr_reserve(op->next, (unsigned)i, type);
 }
 
@@ -556,7 +613,12 @@ const struct pr_state *pr_out(const struct pr_state *old, const struct scsi_targ
 			      const struct lu_request *rq, struct lu_fx *fx)
 {
 	struct pr_op op = {
-		.old = old, .target = target, .who = &rq->nexus, .fx = fx, .readonly = rq->readonly
+		.old = old,
+		.target = target,
+		.who = &rq->nexus,
+		.fx = fx,
+		.readonly = rq->readonly,
+		.readonly_hosts = &rq->readonly_hosts,
 	};
 	uint8_t sa = rq->cdb[1] & 0x1f;
 	const struct pr_action *a;

@@ -44,6 +44,12 @@ bool pr_any(const struct pr_state *s);
 bool pr_registered(const struct pr_state *s, const struct nexus *who);
 
 /*
+ * Returns whether there is a reservation that gives write access to read-only hosts only, so that
+ * nobody can write.
+ */
+bool pr_no_writer(const struct pr_state *s, const struct readonly_hosts *hosts);
+
+/*
  * Executes PERSISTENT RESERVE OUT. rq has the CDB and the parameter list. target has the portal
  * group tags for ALL_TG_PT and SPEC_I_PT. fx is used as in lu_change(): status, sense, changed,
  * persist, abort[] and ua[]. If fx->changed is set, the new value is in fx->pr_buf. Returns the new
@@ -58,6 +64,12 @@ const struct pr_state *pr_out(const struct pr_state *old, const struct scsi_targ
  * the new value, or old if nothing changed.
  */
 const struct pr_state *pr_admin_clear(const struct pr_state *old, struct lu_fx *fx);
+
+/*
+ * Releases the reservation, which must exist, and keeps the registrations. Unit attentions and fx
+ * as for pr_admin_import(). Returns the new value.
+ */
+const struct pr_state *pr_admin_release(const struct pr_state *old, struct lu_fx *fx);
 
 /*
  * The administrator replaces old with `value`, which must be canonical (state.h). This is one

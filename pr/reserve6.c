@@ -20,9 +20,9 @@ static void answer(struct lu_fx *fx, uint8_t status)
 }
 
 /* Decides by the persistent reservations. */
-static enum outcome judge(const struct pr_state *pr, const struct nexus *who)
+static enum outcome judge(const struct pr_state *pr, const struct lu_request *rq)
 {
-	int i = pr_find(pr, who);
+	int i = pr_find(pr, &rq->nexus);
 
 	/*
 	 * SPC-4 5.13.3: GOOD without any effect, for holders and, under the RR types, for
@@ -30,8 +30,11 @@ static enum outcome judge(const struct pr_state *pr, const struct nexus *who)
 	 */
 	if (i >= 0 && (pr_is_holder(pr, (unsigned)i) || pr_type_registrants(pr->type)))
 		return NOTHING;
-	/* SPC-2 5.5.1: conflicts while any initiator is registered. */
-	return pr_any(pr) ? CONFLICT : GO_ON;
+	/*
+	 * SPC-2 5.5.1: conflicts while any initiator is registered. Read-only hosts do not count:
+	 * they would lock out hosts that reserve before they write.
+	 */
+	return pr->type != PR_NONE || pr_any_writer(pr, &rq->readonly_hosts) ? CONFLICT : GO_ON;
 }
 
 /* Returns true if the command goes on by the rules of SPC-2. Otherwise fx has the result. */
@@ -47,7 +50,7 @@ static bool begin(const struct lu_value *old, const struct lu_request *rq, struc
 					31 - __builtin_clz((unsigned)bad));
 		return false;
 	}
-	switch (judge(old->pr, &rq->nexus)) {
+	switch (judge(old->pr, rq)) {
 	case CONFLICT:
 		fx->status = SAM_RESERVATION_CONFLICT;
 		return false;

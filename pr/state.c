@@ -3,6 +3,7 @@
 #include "pr/state.h"
 
 #include <assert.h>
+#include <stdlib.h>
 
 enum { PR_NAME_ROOM = ISCSI_NAME_MAX + 1 };
 
@@ -90,6 +91,62 @@ bool pr_is_holder(const struct pr_state *s, unsigned i)
 bool pr_any(const struct pr_state *s)
 {
 	return s->nregs != 0;
+}
+
+bool pr_any_writer(const struct pr_state *s, const struct readonly_hosts *hosts)
+{
+	const char *names = pr_names(s);
+
+	for (const char *p = names; p < names + s->names_len; p += strlen(p) + 1)
+		if (!host_is_readonly(hosts, p))
+			return true;
+	return false;
+}
+
+bool pr_no_writer(const struct pr_state *s, const struct readonly_hosts *hosts)
+{
+	if (s->type == PR_NONE)
+		return false;
+	if (pr_type_registrants(s->type))
+		return !pr_any_writer(s, hosts);
+	return host_is_readonly(hosts, pr_name(s, &s->regs[s->holder]));
+}
+
+unsigned pr_host_count(const struct pr_state *s, const char *initiator)
+{
+	bool hit;
+	const uint32_t name = name_seek(s, initiator, &hit);
+	unsigned n = 0;
+
+	for (unsigned i = 0; hit && i < s->nregs; i++)
+		n += s->regs[i].name == name;
+	return n;
+}
+
+static int offset_order(const void *a, const void *b)
+{
+	const uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
+
+	return (x > y) - (x < y);
+}
+
+unsigned pr_crowded_hosts(const struct pr_state *s, struct pr_host out[PR_CROWDED_MAX])
+{
+	uint32_t names[PR_REGISTRANTS_MAX];
+	unsigned found = 0;
+
+	if (s->nregs < PR_HOST_REGISTRANTS_WARN)
+		return 0;
+	for (unsigned i = 0; i < s->nregs; i++)
+		names[i] = s->regs[i].name;
+	qsort(names, s->nregs, sizeof(names[0]), offset_order);
+	for (unsigned i = 0, end = 0; i < s->nregs; i = end) {
+		while (end < s->nregs && names[end] == names[i])
+			end++;
+		if (end - i >= PR_HOST_REGISTRANTS_WARN)
+			out[found++] = (struct pr_host){ pr_names(s) + names[i], end - i };
+	}
+	return found;
 }
 
 static bool same_nexus(const struct pr_state *a, unsigned i, const struct pr_state *b, unsigned k)

@@ -67,6 +67,23 @@ static inline bool pr_type_registrants(uint8_t type)
 /* Returns the index of this nexus's record, or -1. */
 int pr_find(const struct pr_state *s, const struct nexus *who);
 
+/* Returns whether any registered host is not read-only. */
+bool pr_any_writer(const struct pr_state *s, const struct readonly_hosts *hosts);
+
+/* Returns the number of registrations with this initiator name. */
+unsigned pr_host_count(const struct pr_state *s, const char *initiator);
+
+/*
+ * Finds the initiators with at least PR_HOST_REGISTRANTS_WARN registrations, in the order of their
+ * names, and returns how many there are. The names point into s.
+ */
+enum { PR_CROWDED_MAX = PR_REGISTRANTS_MAX / PR_HOST_REGISTRANTS_WARN };
+struct pr_host {
+	const char *initiator;
+	unsigned count;
+};
+unsigned pr_crowded_hosts(const struct pr_state *s, struct pr_host out[PR_CROWDED_MAX]);
+
 /* Returns whether both have the same type and the same holder. */
 bool pr_same_reservation(const struct pr_state *a, const struct pr_state *b);
 

@@ -27,19 +27,32 @@ enum lu_change_kind {
 	LU_CHANGE_PR_CLEAR,  /* the administrator clears all registrations and the reservation */
 	LU_CHANGE_PR_IMPORT, /* the administrator replaces them with rq->pr */
 	LU_CHANGE_PR_PRUNE,  /* the administrator removes those that are in rq->pr */
+	LU_CHANGE_READONLY_HOLDERS, /* ends a reservation that only read-only hosts profit from */
 	/* Who is still to be told something: only saves that. soon: also if it is not ready. */
 	LU_CHANGE_OWED,
 	LU_CHANGE_TARGET, /* its target has other LUNs or ports: rq->target */
 	LU_CHANGE_RELAY,  /* a command for the gateway that serves the LU; never for lu_change() */
 };
 
+/* Tells which initiators the configuration restricts to reading a LU. has == NULL: none. */
+struct readonly_hosts {
+	bool (*has)(const void *arg, const char *initiator);
+	const void *arg;
+};
+
+static inline bool host_is_readonly(const struct readonly_hosts *h, const char *initiator)
+{
+	return h->has && h->has(h->arg, initiator);
+}
+
 /* Plain data without references to the sender's reactor, because it is sent to another one. */
 struct lu_request {
 	enum lu_change_kind kind;
 	uint64_t seq; /* number of this event for LU-wide events; unique, growing, never 0 */
 	bool has_nexus;
-	bool readonly;	    /* LU_CHANGE_CMD: the sender may only read */
-	struct nexus nexus; /* that sent the request */
+	bool readonly;			      /* LU_CHANGE_CMD: the sender may only read */
+	struct nexus nexus;		      /* that sent the request */
+	struct readonly_hosts readonly_hosts; /* set by the LU's home, like seq */
 	uint8_t cdb[SCSI_CDB_MAX];
 	uint8_t cdb_len;
 	uint32_t param_len;
@@ -100,6 +113,9 @@ static inline bool lu_fx_reach(const struct lu_fx *fx)
 {
 	return fx->abort_all || fx->nabort || fx->nua || fx->event || fx->flush;
 }
+
+/* Returns whether LU_CHANGE_READONLY_HOLDERS would end a reservation of either kind. Pure. */
+bool lu_readonly_holders(const struct lu_value *v, const struct readonly_hosts *hosts);
 
 /*
  * Applies rq to old. *next starts as a copy of old. On return it is the next value if fx->changed

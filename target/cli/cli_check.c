@@ -145,6 +145,22 @@ static void check_duplicates(struct found *f, json_t *conflicts)
 	}
 }
 
+static void check_registrations(struct found *f, json_t *limits)
+{
+	char name[CLI_CELL_MAX], who[CLI_CELL_MAX];
+	json_t *l;
+	size_t i;
+
+	json_array_foreach(limits, i, l) {
+		text_of(l, "name", name);
+		text_of(l, "initiator", who);
+		found(f, WARNING, "%s: %lld of %lld registrations are in use by %s", name,
+		      (long long)json_integer_value(cli_at(l, "used")),
+		      (long long)json_integer_value(cli_at(l, "max")),
+		      json_is_string(cli_at(l, "initiator")) ? who : "all hosts together");
+	}
+}
+
 static void check_state_dir(struct found *f, json_t *d)
 {
 	char path[CLI_CELL_MAX], what[CLI_CELL_MAX];
@@ -206,6 +222,7 @@ static void check_status(struct found *f, json_t *s)
 	check_duplicates(f, cli_at(s, "duplicate_initiators"));
 	check_paths(f, cli_at(s, "one_path"));
 	check_open(f, cli_at(s, "open_targets"));
+	check_registrations(f, cli_at(s, "registrations"));
 	check_state_dir(f, cli_at(s, "state_dir"));
 	check_cluster(f, cli_at(s, "cluster.warnings"));
 	if (sessions * 100 >= most * SESSIONS_PERCENT)

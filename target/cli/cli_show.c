@@ -118,6 +118,13 @@ static void show_warnings(FILE *out, const char *indent, json_t *r)
 			indent, TEXT(json_array_get(cli_at(o, "addresses"), 0), NULL, CLI_TEXT),
 			TEXT(json_array_get(cli_at(o, "addresses"), 1), NULL, CLI_TEXT),
 			TEXT(o, "target", CLI_TEXT), TEXT(o, "initiator", CLI_TEXT));
+	json_array_foreach(cli_at(r, "registrations"), i, o)
+		fprintf(out,
+			"%sWARNING: %s: %lld of %lld registrations are in use by %s: 'holdfast pr "
+			"prune' removes stale ones\n",
+			indent, TEXT(o, "name", CLI_TEXT), number(o, "used"), number(o, "max"),
+			json_is_string(cli_at(o, "initiator")) ? TEXT(o, "initiator", CLI_TEXT)
+							       : "all hosts together");
 	json_array_foreach(cli_at(r, "one_path"), i, o) {
 		if (i == HOSTS_MAX) {
 			fprintf(out, "%sWARNING: %zu more hosts have one path left\n", indent,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Collects data: each reactor copies what it knows. */
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -175,6 +176,19 @@ struct lu_walk {
 	struct query_load *loads; /* per reactor; may be NULL */
 };
 
+static void take_crowded_host(const struct pr_state *pr, struct query_lu *q)
+{
+	struct pr_host hosts[PR_CROWDED_MAX];
+	const unsigned n = pr_crowded_hosts(pr, hosts);
+
+	for (unsigned i = 0; i < n; i++) {
+		if (hosts[i].count <= q->pr_host_registrants)
+			continue;
+		q->pr_host_registrants = hosts[i].count;
+		snprintf(q->pr_host, sizeof(q->pr_host), "%s", hosts[i].initiator);
+	}
+}
+
 static void take_home(const struct lu *lu, struct query_lu *q)
 {
 	const struct lu_value *v = &lu->value->v;
@@ -191,6 +205,7 @@ static void take_home(const struct lu *lu, struct query_lu *q)
 	q->pr_type = v->pr->type;
 	q->pr_generation = v->pr->generation;
 	q->pr_registrants = v->pr->nregs;
+	take_crowded_host(v->pr, q);
 	q->reserved6 = v->reserved6;
 	q->changing = lu->changing;
 	cds_list_for_each_entry(c, &lu->changes, link)

@@ -65,6 +65,9 @@ struct query_lu {
 	uint8_t pr_type; /* enum pr_type */
 	uint32_t pr_generation;
 	unsigned pr_registrants;
+	/* The initiator with the most registrations, if it is close to its limit; else 0 and "". */
+	unsigned pr_host_registrants;
+	char pr_host[ISCSI_NAME_MAX + 1];
 	bool reserved6;
 	/* From the LU's home. */
 	bool changing;	  /* a change is being made durable or published */

@@ -101,6 +101,33 @@ static json_t *lu_troubles_json(const struct query_lu *v, unsigned n)
 	return a;
 }
 
+static json_t *usage_json(const struct lu *lu, const char *initiator, unsigned used, unsigned max)
+{
+	json_t *o = query_lu_json(lu);
+
+	json_put_string(o, "initiator", initiator);
+	json_put_int(o, "used", used);
+	json_put_int(o, "max", max);
+	return o;
+}
+
+/* LUNs and hosts that are close to their limit of registrations. */
+static json_t *registrations_json(const struct query_lu *v, unsigned n)
+{
+	json_t *a = json_array();
+
+	for (const struct query_lu *q = v; q < v + n; q++) {
+		if (q->pr_registrants >= PR_REGISTRANTS_WARN)
+			json_array_append_new(
+				a, usage_json(q->lu, NULL, q->pr_registrants, PR_REGISTRANTS_MAX));
+		if (q->pr_host_registrants)
+			json_array_append_new(a,
+					      usage_json(q->lu, q->pr_host, q->pr_host_registrants,
+							 PR_HOST_REGISTRANTS_MAX));
+	}
+	return a;
+}
+
 static json_t *buffers_json(void)
 {
 	json_t *o = json_object();
@@ -296,6 +323,7 @@ json_t *query_status_with(uint64_t uptime_ms, json_t *witness)
 	json_object_set_new(o, "one_path", one_path_json());
 	json_object_set_new(o, "open_targets", open_json(daemon_cfg()));
 	json_object_set_new(o, "state_dir", state_dir_json());
+	json_object_set_new(o, "registrations", registrations_json(lus, nlus));
 	json_object_set_new(o, "cluster", query_cluster_brief_json());
 	json_object_set_new(o, "recent", query_recent_all_json(lus, nlus));
 	json_object_set_new(o, "space", query_tightest_json(lus, nlus));

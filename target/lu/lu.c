@@ -15,6 +15,7 @@
 #include "target/lu/history.h"
 #include "target/loop/log.h"
 #include "target/lu/lu.h"
+#include "target/lu/readonly_hosts.h"
 #include "target/lu/recent.h"
 #include "target/base/mutate.h"
 #include "target/lu/view.h"
@@ -400,17 +401,50 @@ static void cache_off_flush(struct timer *t)
 static void registrants_watch(const struct lu *lu)
 {
 	unsigned before = lu->value->v.pr->nregs, now = lu->next->v.pr->nregs;
-	unsigned many = PR_REGISTRANTS_MAX * 4 / 5;
+	struct pr_host hosts[PR_CROWDED_MAX];
+	const unsigned n = pr_crowded_hosts(lu->next->v.pr, hosts);
 
-	if (before < many && now >= many)
+	for (unsigned i = 0; i < n; i++)
+		if (pr_host_count(lu->value->v.pr, hosts[i].initiator) < PR_HOST_REGISTRANTS_WARN)
+			log_warn(
+				"event=pr_host_registrants lun=%s ini=%s registrants=%u max=%u "
+				"msg=\"this host is close to its limit of registrations: 'holdfast "
+				"pr prune' removes stale ones\"",
+				lu->id.name, LOG_Q(hosts[i].initiator), hosts[i].count,
+				PR_HOST_REGISTRANTS_MAX);
+	if (before < PR_REGISTRANTS_WARN && now >= PR_REGISTRANTS_WARN)
 		log_warn("event=pr_registrants lun=%s registrants=%u max=%u msg=\"nearly as many "
 			 "registrations as there may be\"",
 			 lu->id.name, now, PR_REGISTRANTS_MAX);
 }
 
+/*
+ * A reload, a start or the administrator may leave a reservation to read-only hosts. Its release is
+ * a change of its own, so that the history shows it.
+ */
+static void readonly_holders_watch(struct lu *lu)
+{
+	const struct readonly_hosts hosts = readonly_hosts_of(lu);
+	struct lu_change *c;
+
+	if (lu->last->rq.kind == LU_CHANGE_READONLY_HOLDERS)
+		log_warn("event=pr_readonly lun=%s msg=\"the reservation gave write access to "
+			 "read-only hosts only and was released: all other hosts can write\"",
+			 lu->id.name);
+	if (!lu_readonly_holders(&lu->next->v, &hosts))
+		return;
+	cds_list_for_each_entry(c, &lu->changes, link)
+		if (c->rq.kind == LU_CHANGE_READONLY_HOLDERS)
+			return;
+	c = change_new(LU_CHANGE_READONLY_HOLDERS, NULL);
+	c->lu = lu;
+	cds_list_add_tail(&c->link, &lu->changes);
+}
+
 static void publish_done(struct lu *lu)
 {
 	registrants_watch(lu);
+	readonly_holders_watch(lu);
 	history_commit(lu);
 	witness_commit(lu);
 	lu_ref_put(lu->value);
@@ -498,6 +532,7 @@ static bool change_eval(struct lu *lu, struct lu_change *c)
 	struct lu_ref *made;
 
 	c->rq.seq = event_seq_next();
+	c->rq.readonly_hosts = readonly_hosts_of(lu);
 	lu->last = c;
 	lu_change(old, &c->rq, &next, &lu->fx);
 	c->status = lu->fx.status;

@@ -78,3 +78,28 @@ void daemon_sync(void)
 	for (unsigned i = 0; i < 3; i++)
 		json_decref(ask("{\"cmd\":\"session list\"}"));
 }
+
+void daemon_edit(const char *from, const char *to)
+{
+	static char text[1 << 16];
+	FILE *f = fopen(wire_daemon.config, "r");
+	size_t n = f ? fread(text, 1, sizeof(text) - 1, f) : 0;
+	const char *at;
+
+	text[n] = 0;
+	at = strstr(text, from);
+	CU_ASSERT_FATAL(f && at);
+	fclose(f);
+	f = fopen(wire_daemon.config, "w");
+	CU_ASSERT_FATAL(f != NULL);
+	fprintf(f, "%.*s%s%s", (int)(at - text), text, to, at + strlen(from));
+	fclose(f);
+}
+
+void daemon_reload(void)
+{
+	json_t *a = ask("{\"cmd\": \"reload\", \"force\": true}");
+
+	CU_ASSERT_STRING_EQUAL_FATAL(ask_code(a), "ok");
+	json_decref(a);
+}

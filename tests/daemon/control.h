@@ -22,6 +22,10 @@ bool ask_ended(struct ask *a, json_t **answer);
 json_t *ask(const char *request);
 /* The member "code" of an answer, or "ok". Valid as long as the answer. */
 const char *ask_code(const json_t *answer);
+/* Replaces the first `from` in the configuration file by `to`. Asserts that it is there. */
+void daemon_edit(const char *from, const char *to);
+/* Reloads the configuration with force, and asserts success. */
+void daemon_reload(void);
 /*
  * Returns when the reactors have handled the messages that are on their way between them, and two
  * generations of messages that these cause. It does not wait for disks or timers. To cover a PDU,

@@ -159,6 +159,11 @@ ok "a full one" eval 'jq "[range(1024)] as \$r | .registrants[0] as \$x | .regis
 	(100000000 + \$i | tostring | .[1:])) | .initiator = \"iqn.2026-11.com.example:\" + (\"n\" * 190) | .holder = (\$i == 7)]" "$D/doc" > "$D/many" &&
 	hf --force pr import csv "$D/many" && shows "1024 registrants"'
 ok "is recorded as far as it fits" last csv '(.added | length) > 10 and .more + (.added | length) == 1024'
+hf status
+ok "status warns of the full table" shows 'WARNING: csv: 1024 of 1024 registrations are in use by all hosts'
+ok "and of the host that is over its limit" shows 'WARNING: csv: 1024 of 256 registrations are in use by iqn'
+hf status --check
+ok "so does status --check" grep -q 'WARNING: csv: 1024 of 256 registrations are in use by iqn' "$out"
 hf --force pr import csv "$D/one"
 ok "and gone again" shows '1 registrant,'
 

@@ -42,6 +42,13 @@ static struct lu_fx fx;			   /* of the last command */
 static uint8_t pr_param[PARAM_MAX];
 static bool pr_readonly; /* senders may only read */
 
+static const char *pr_readers = ""; /* letters of the nodes that are configured read-only */
+
+static inline bool pr_is_reader(const void *arg, const char *initiator)
+{
+	return strchr(pr_readers, initiator[strlen(initiator) - 1]) != NULL;
+}
+
 /* Nexus of initiator node `name` (a letter), session `isid`, target port `tpgt`. */
 static inline struct nexus nx_of(char name, uint8_t isid, uint16_t tpgt)
 {
@@ -85,6 +92,7 @@ static inline uint32_t pr_send(struct nexus who, uint8_t sa, uint8_t scope_type,
 		.has_nexus = true,
 		.nexus = who,
 		.readonly = pr_readonly,
+		.readonly_hosts = { .has = pr_is_reader },
 		.cdb_len = 10,
 		.cdb = { 0x5f, sa, scope_type },
 		.param_len = len,

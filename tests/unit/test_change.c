@@ -292,8 +292,21 @@ static void test_command_no_longer_supported(void)
 	lu_world_fini(&w);
 }
 
+/* The sender became read-only after its command was accepted. */
+static void test_sender_no_longer_writes(void)
+{
+	struct lu_world w;
+	struct lu_request rq = { .seq = 1, .has_nexus = true, .readonly = true, .cdb = { 0x16 } };
+
+	lu_world_init(&w);
+	rq.nexus = w.a;
+	lu_change(&w.v, &rq, &w.next, &w.fx);
+	CU_ASSERT(w.fx.status == SAM_CHECK_CONDITION && w.fx.sense.asc == 0x27 && !w.fx.changed);
+	lu_world_fini(&w);
+}
+
 UNIT_MAIN("change", UNIT(test_reserve_and_release), UNIT(test_pr_out_makes_the_next_value),
 	  UNIT(test_lu_reset), UNIT(test_target_reset), UNIT(test_nexus_lost),
 	  UNIT(test_failed_and_repaired), UNIT(test_caps), UNIT(test_identity),
 	  UNIT(test_identity_after_busy), UNIT(test_mode_select_tells_the_others),
-	  UNIT(test_command_no_longer_supported))
+	  UNIT(test_command_no_longer_supported), UNIT(test_sender_no_longer_writes))

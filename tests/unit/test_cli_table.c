@@ -326,6 +326,9 @@ static void test_check(void)
 		  " \"text\": \"gw1 is dead\"}, {\"severity\": \"critical\", \"text\":"
 		  " \"nobody serves d\"}]}}",
 		  "HOLDFAST CRITICAL: nobody serves d; and 1 more |", 2 },
+		{ "{" WELL ", \"registrations\": [{\"name\": \"d\", \"initiator\": null,"
+		  " \"used\": 900, \"max\": 1024}]}",
+		  "HOLDFAST WARNING: d: 900 of 1024 registrations are in use by all hosts", 1 },
 		{ "{" WELL ", \"cluster\": null}", "HOLDFAST OK: ", 0 },
 		{ "{" WELL ", \"one_path\": [], \"open_targets\": []}", "HOLDFAST OK: ", 0 },
 		{ "{" WELL ", \"one_path\": [{\"initiator\": \"h|1\", \"target\": \"t\"}]}",

@@ -33,13 +33,13 @@ static void test_nothing_registered(void)
 	CU_ASSERT_FALSE(pr_any(pr_none));
 }
 
-/* Registrations restrict nothing but RESERVE and RELEASE. */
+/* Registrations close no gate. Whether RESERVE conflicts with them is decided by lu_change(). */
 static void test_no_reservation(void)
 {
 	held(0);
 	for (char n = 'a'; n <= 'c'; n++)
 		for (unsigned class = 0; class < PRC_COUNT; class ++)
-			CU_ASSERT_EQUAL(may(nx(n), class), class != PRC_RESERVE);
+			CU_ASSERT_TRUE(may(nx(n), class));
 }
 
 /*

@@ -586,6 +586,84 @@ static void test_readonly(void)
 	pr_readonly = false;
 }
 
+/* A read-only host is never left with a reservation, whenever it registered. */
+static void test_readonly_holder(void)
+{
+	for (uint8_t type = 7; type <= 8; type++)
+		for (int preempt = 0; preempt < 2; preempt++) {
+			three();
+			GOOD(pr(nx('a'), RESERVE, type, 0xa, 0, 0));
+			pr_readers = "c";
+			GOOD(pr(nx('b'), REGISTER, 0, 0xb, 0, 0));
+			CU_ASSERT_EQUAL(pr_type_now(), type);
+			GOOD(pr(nx('a'), preempt ? PREEMPT : REGISTER, 0, 0xa, preempt ? 0xa : 0,
+				0));
+			CU_ASSERT_EQUAL(pr_type_now(), 0);
+			CU_ASSERT(fx.nua == 1 && ua_has(nx('c'), UA_RESERVATIONS_RELEASED));
+			CU_ASSERT_EQUAL(key_of(nx('c')), 0xc);
+			pr_readers = "";
+		}
+	three();
+	pr_readers = "c";
+	GOOD(pr(nx('a'), RESERVE, 1, 0xa, 0, 0));
+	FAILS(pr_move(nx('a'), 0xa, 0xc, 0, nx('c')), SENSE_INVALID_FIELD_PARAM);
+	/* A holder that becomes read-only still fences for the registrants that can write. */
+	GOOD(pr(nx('a'), PREEMPT, 5, 0xa, 0xa, 0));
+	pr_readers = "ac";
+	GOOD(pr(nx('c'), REGISTER, 0, 0xc, 0, 0));
+	CU_ASSERT_EQUAL(pr_type_now(), 5);
+	GOOD(pr(nx('b'), REGISTER, 0, 0xb, 0, 0));
+	CU_ASSERT_EQUAL(pr_type_now(), 0);
+	pr_readers = "";
+}
+
+static void register_paths(char name, unsigned n)
+{
+	for (unsigned i = 0; i < n; i++)
+		CU_ASSERT_EQUAL_FATAL(pr(nx_of(name, (uint8_t)i, 1), REGISTER, 0, 0, 1, 0),
+				      SAM_GOOD);
+}
+
+static void test_host_limit(void)
+{
+	const struct nexus more = nx_of('a', 1, 2);
+
+	pr_world();
+	register_paths('a', PR_HOST_REGISTRANTS_MAX);
+	FAILS(pr(more, REGISTER, 0, 0, 1, 0), SENSE_INSUFF_REG_RESOURCES);
+	FAILS(pr(nx('a'), REGISTER_AND_IGNORE, 0, 0, 2, F_ALL_TG_PT), SENSE_INSUFF_REG_RESOURCES);
+	FAILS(pr_spec(nx_of('b', 1, 2), 0, 2, 0, &more, 1), SENSE_INSUFF_REG_RESOURCES);
+	GOOD(pr(nx('b'), REGISTER, 0, 0, 2, 0));
+	GOOD(pr(nx('b'), RESERVE, 5, 2, 0, 0));
+	FAILS(pr_move(nx('b'), 2, 3, 0, more), SENSE_INSUFF_REG_RESOURCES);
+	/* The host can change a key, and remove its own stale registrations. */
+	GOOD(pr(nx('a'), REGISTER, 0, 1, 3, 0));
+	GOOD(pr(nx('a'), PREEMPT, 5, 3, 1, 0));
+	GOOD(pr(more, REGISTER, 0, 0, 1, 0));
+}
+
+/* 64 hosts with 16 paths fit, although read-only hosts have filled the table before. */
+static void test_readonly_evicted(void)
+{
+	pr_world();
+	pr_readers = "rstuv";
+	for (char name = 'r'; name < 'v'; name++)
+		register_paths(name, PR_HOST_REGISTRANTS_MAX);
+	FAILS(pr(nx('v'), REGISTER, 0, 0, 1, 0), SENSE_INSUFF_REG_RESOURCES);
+	/* A sender that another gateway knows as read-only. */
+	pr_readonly = true;
+	FAILS(pr(nx('w'), REGISTER, 0, 0, 1, 0), SENSE_INSUFF_REG_RESOURCES);
+	pr_readonly = false;
+	GOOD(pr(nx('a'), REGISTER, 0, 0, 2, F_ALL_TG_PT));
+	CU_ASSERT(fx.nua == 3 && ua_has(nx_of('r', 0, 1), UA_REGISTRATIONS_PREEMPTED));
+	CU_ASSERT(!key_of(nx_of('r', 2, 1)) && key_of(nx_of('r', 3, 1)));
+	GOOD(pr(nx('a'), REGISTER, 0, 2, 0, F_ALL_TG_PT));
+	for (char name = '!'; name < '!' + 64; name++)
+		register_paths(name, 16);
+	FAILS(pr(nx('a'), REGISTER, 0, 0, 2, 0), SENSE_INSUFF_REG_RESOURCES);
+	pr_readers = "";
+}
+
 /* The last valid APTPL counts; other service actions and failed commands do not. */
 static void test_aptpl(void)
 {
@@ -700,4 +778,5 @@ UNIT_MAIN("pr_out", UNIT(test_register_table), UNIT(test_register_and_ignore_tab
 	  UNIT(test_preempt_registrations), UNIT(test_preempt_reservation), UNIT(test_preempt_self),
 	  UNIT(test_preempt_all_registrants), UNIT(test_all_tg_pt), UNIT(test_spec_i_pt),
 	  UNIT(test_spec_i_pt_broken), UNIT(test_move), UNIT(test_move_broken), UNIT(test_aptpl),
-	  UNIT(test_readonly), UNIT(test_full), UNIT(test_largest), UNIT(test_generation))
+	  UNIT(test_readonly), UNIT(test_readonly_holder), UNIT(test_host_limit),
+	  UNIT(test_readonly_evicted), UNIT(test_full), UNIT(test_largest), UNIT(test_generation))

@@ -479,11 +479,9 @@ static uint32_t model_access(const struct model *m, int i)
 	bool we = m->type == 1 || m->type == 5 || m->type == 7;
 	bool rr = m->type >= 5;
 	bool full = !m->type || is_holder(m, i) || (rr && m->registered[i]);
-	bool crh = m->type ? full : !registrants(m);
 
 	return 1u << PRC_FREE | 1u << PRC_INFO | 1u << PRC_PR_IN | 1u << PRC_PR_OUT |
-	       (full || we ? 1u << PRC_READ : 0) | (full ? 1u << PRC_WRITE : 0) |
-	       (crh ? 1u << PRC_RESERVE : 0);
+	       (full || we ? 1u << PRC_READ : 0) | (full ? 1u << PRC_WRITE | 1u << PRC_RESERVE : 0);
 }
 
 static const char *state_differs(const struct model *m)

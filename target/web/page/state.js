@@ -71,6 +71,16 @@ function openProblems(now) {
 	}));
 }
 
+function registrationProblems(now) {
+	return now.registrations.map((limit) => ({
+		key: `registrations ${limit.name} ${limit.initiator}`,
+		level: "warning",
+		what: limit.name,
+		text: `${limit.used} of ${limit.max} registrations are in use by ${limit.initiator ?? "all hosts together"}`,
+		todo: "'holdfast pr prune' removes stale ones",
+	}));
+}
+
 function witnessProblems(now) {
 	return now.witness.luns.flatMap((lun) =>
 		lun.warnings.filter((warning) => warning.name !== lun.state).map((warning) => ({
@@ -112,7 +122,7 @@ function daemonProblems(now) {
 
 function problemsOf(now) {
 	const all = [lunProblems, gatewayProblems, portalProblems, witnessProblems, duplicateProblems, pathProblems,
-		openProblems, daemonProblems]
+		openProblems, registrationProblems, daemonProblems]
 		.flatMap((find) => find(now));
 	return [...all.filter((p) => p.level === "critical"), ...all.filter((p) => p.level !== "critical")];
 }
