@@ -681,6 +681,10 @@ bytes. ISIDs, NAA ids and serials are hexadecimal digits.
 	An import needs all of it but *target*, *lun*, *name*, *exported* and *type_name*
 	of the LUN, and takes nothing else.
 
+	A name that another host has registered (SPEC_I_PT, REGISTER AND MOVE) may not be
+	UTF-8. Then *initiator* has '?' for each byte above 127, and *initiator_hex* has the
+	exact bytes; *pr show*, *pr history* and *pr prune* do the same.
+
 *cluster status*, *cluster move*, *cluster maintenance*, *cluster forget*, *cluster redefine*
 	*cluster* and *gateway* (names), *state* ("joined"; "waiting", for a moment; "alone": it
 	takes no part; "cut_off": Ceph does not answer), *trouble* (why, or null), *age_ms* (how old

@@ -74,11 +74,59 @@ void json_put_time(json_t *o, const char *name, uint64_t ns)
 	json_put_string(o, name, s);
 }
 
+enum { MEMBER_MAX = 32 };
+
+/* Whether this JSON string is the name, byte for byte. */
+static bool is_exactly(const json_t *text, const char *name)
+{
+	return json_is_string(text) && json_string_length(text) == strlen(name) &&
+	       !strcmp(json_string_value(text), name);
+}
+
+void json_put_name(json_t *o, const char *member, const char *name)
+{
+	char hex_member[MEMBER_MAX], hex[2 * ISCSI_NAME_MAX + 1];
+
+	json_put_string(o, member, name);
+	if (is_exactly(json_object_get(o, member), name))
+		return;
+	snprintf(hex_member, sizeof(hex_member), "%s_hex", member);
+	hex_put(hex, (const uint8_t *)name, strnlen(name, ISCSI_NAME_MAX));
+	json_put_string(o, hex_member, hex);
+}
+
+bool json_get_name(const json_t *o, const char *member, char name[ISCSI_NAME_MAX + 1])
+{
+	const json_t *text = json_object_get(o, member), *hex;
+	const size_t len = json_string_length(text);
+	char hex_member[MEMBER_MAX];
+	json_t *shown;
+	bool same;
+
+	if (!json_is_string(text) || len > ISCSI_NAME_MAX)
+		return false;
+	memset(name, 0, ISCSI_NAME_MAX + 1);
+	snprintf(hex_member, sizeof(hex_member), "%s_hex", member);
+	hex = json_object_get(o, hex_member);
+	if (!hex) {
+		memcpy(name, json_string_value(text), len);
+		return true;
+	}
+	/* json_text() keeps the length. */
+	if (json_string_length(hex) != 2 * len ||
+	    !hex_get(json_string_value(hex), (uint8_t *)name, len))
+		return false;
+	shown = json_text(name);
+	same = json_equal(shown, text);
+	json_decref(shown);
+	return same;
+}
+
 json_t *json_nexus(const struct nexus *n)
 {
 	json_t *o = json_object();
 
-	json_put_string(o, "initiator", n->initiator);
+	json_put_name(o, "initiator", n->initiator);
 	json_put_hex(o, "isid", n->isid, sizeof(n->isid));
 	json_put_int(o, "group", n->tpgt);
 	return o;

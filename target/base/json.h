@@ -26,6 +26,17 @@ json_t *json_text(const char *s);
  */
 char *json_line(const json_t *j, size_t flags);
 
+/*
+ * An initiator's name. One from a TransportID (SPEC_I_PT, REGISTER AND MOVE) need not be UTF-8: then
+ * `member` has it as json_text() does, and "MEMBER_hex" has its bytes.
+ */
+void json_put_name(json_t *o, const char *member, const char *name);
+/*
+ * Reads what json_put_name() wrote. Returns false if `member` is missing or too long, or if
+ * "MEMBER_hex" is malformed or is another name.
+ */
+bool json_get_name(const json_t *o, const char *member, char name[ISCSI_NAME_MAX + 1]);
+
 /* An initiator port: initiator, isid, group. A new object. */
 json_t *json_nexus(const struct nexus *n);
 

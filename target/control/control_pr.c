@@ -63,9 +63,7 @@ json_t *control_pr_export(struct control_request *rq)
 	doc = pr_doc_put(q->pr, lu_known(rq->lu), &node_map(rq->lu->node)->scsi);
 	query_prs_free(q, n);
 	if (!doc)
-		return control_error(
-			"failed", NULL,
-			"the name of a registrant is not valid UTF-8, so it cannot be exported");
+		return no_memory();
 	json_put_time(doc, "exported", now_ns());
 	return control_answer(doc);
 }

@@ -20,9 +20,8 @@ static json_t *registrant_put(const struct pr_state *s, unsigned i,
 	json_t *o;
 
 	pr_nexus(s, i, &n);
-	o = json_pack("{s:s}", "initiator", n.initiator);
-	if (!o)
-		return NULL;
+	o = json_object();
+	json_put_name(o, "initiator", n.initiator);
 	snprintf(key, sizeof(key), "0x%016" PRIx64, s->regs[i].key);
 	json_put_hex(o, "isid", n.isid, sizeof(n.isid));
 	json_put_string(o, "target", target->name);
@@ -145,13 +144,18 @@ static bool hex(const char *s, unsigned digits, uint64_t *n)
  * Accepts the names that PERSISTENT RESERVE OUT accepts in TransportIDs: RFC 7143 4.2.7.2, read
  * generously.
  */
-static bool name_get(struct reader *r, const char *s, struct nexus *n)
+static bool name_get(struct reader *r, json_t *o, const char *text, struct nexus *n)
 {
-	size_t len = strlen(s);
+	char s[ISCSI_NAME_MAX + 1];
+	size_t len = strlen(text);
 
 	if (!len || len > ISCSI_NAME_MAX)
 		return wrong(r, "\"initiator\" has %zu bytes (expected 1 to %d)", len,
 			     ISCSI_NAME_MAX);
+	if (!json_get_name(o, "initiator", s))
+		return wrong(r,
+			     "\"initiator_hex\" does not match \"initiator\" (expected the bytes "
+			     "of that name as lower-case hexadecimal digits, or no such member)");
 	for (size_t i = 0; i < len; i++) {
 		unsigned char c = (unsigned char)s[i];
 
@@ -183,8 +187,8 @@ static bool group_get(struct reader *r, json_int_t group, struct nexus *n)
 
 static bool registrant_get(struct reader *r, json_t *o)
 {
-	static const char *const names[] = { "initiator", "isid",   "target", "group",
-					     "key",	  "holder", NULL };
+	static const char *const names[] = { "initiator", "initiator_hex", "isid",   "target",
+					     "group",	  "key",	   "holder", NULL };
 	const char *initiator, *isid, *target, *key;
 	uint64_t isid_n, key_n;
 	json_int_t group;
@@ -197,7 +201,7 @@ static bool registrant_get(struct reader *r, json_t *o)
 	if (!only(r, o, names) || !get_string(r, o, "initiator", &initiator) ||
 	    !get_string(r, o, "isid", &isid) || !get_string(r, o, "target", &target) ||
 	    !get_int(r, o, "group", UINT16_MAX, &group) || !get_string(r, o, "key", &key) ||
-	    !get_bool(r, o, "holder", &holder) || !name_get(r, initiator, &n) ||
+	    !get_bool(r, o, "holder", &holder) || !name_get(r, o, initiator, &n) ||
 	    !group_get(r, group, &n))
 		return false;
 	if (strcmp(target, r->target->name))

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/base/hex.h"
+#include "target/base/json.h"
 #include "target/lu/witness_json.h"
 
 #include <inttypes.h>
@@ -77,12 +78,12 @@ json_t *witness_entry_json(const struct witness_entry *e)
 		json_object_set_new(o, "value", json_string(key));
 	put_time(o, "when_", &e->when);
 	if (e->who.initiator[0]) {
-		json_object_set_new(o, "initiator", json_string(e->who.initiator));
+		json_put_name(o, "initiator", e->who.initiator);
 		put_hex(o, "isid", e->who.isid, sizeof(e->who.isid));
 		put(o, "group", e->who.tpgt);
 	}
 	if (e->other[0])
-		json_object_set_new(o, "other", json_string(e->other));
+		json_put_name(o, "other", e->other);
 	return o;
 }
 
@@ -127,14 +128,7 @@ static bool get_time(json_t *o, const char *pre, struct witness_time *t)
 
 static bool get_name(json_t *o, const char *member, char *name)
 {
-	json_t *v = json_object_get(o, member);
-
-	if (!v)
-		return true;
-	if (!json_is_string(v) || json_string_length(v) > ISCSI_NAME_MAX)
-		return false;
-	snprintf(name, ISCSI_NAME_MAX + 1, "%s", json_string_value(v));
-	return true;
+	return !json_object_get(o, member) || json_get_name(o, member, name);
 }
 
 static int digit(char c)

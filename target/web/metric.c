@@ -23,7 +23,12 @@ static size_t put_escaped(char *out, const char *s)
 
 		if (c < 0)
 			s++;
-		if (c < 0x20 || (c >= 0x7f && c < 0xa0)) {
+		/* An iSCSI name may have C1 controls, but no '%': two names stay two series. */
+		if (c >= 0x80 && c < 0xa0) {
+			o += sprintf(o, "%%C2%%%02X", (unsigned)c);
+			continue;
+		}
+		if (c < 0x20 || c == 0x7f) {
 			memcpy(o, unknown, 3);
 			o += 3;
 			continue;

@@ -164,6 +164,10 @@ ok "status warns of the full table" shows 'WARNING: csv: 1024 of 1024 registrati
 ok "and of the host that is over its limit" shows 'WARNING: csv: 1024 of 256 registrations are in use by iqn'
 hf status --check
 ok "so does status --check" grep -q 'WARNING: csv: 1024 of 256 registrations are in use by iqn' "$out"
+jq '.registrants[0] += {initiator: "iqn.?", initiator_hex: "69716e2eff"}' "$D/one" > "$D/bytes"
+hf --force pr import csv "$D/bytes"
+hf pr export csv
+ok "a name that is not UTF-8 is exported as it was" json '.registrants[0].initiator_hex == "69716e2eff"'
 hf --force pr import csv "$D/one"
 ok "and gone again" shows '1 registrant,'
 

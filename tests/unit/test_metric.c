@@ -22,6 +22,7 @@ static void test_labels(void)
 	label_is("", "a=\"\"");
 	label_is("iqn.2026-11.com.example:a", "a=\"iqn.2026-11.com.example:a\"");
 	label_is("\"}\\ 1", "a=\"\\\"}\\\\ 1\"");
+	label_is("\xc2\x80\xc2\x9b", "a=\"%C2%80%C2%9B\"");
 	/* A line stays one line, and what is no UTF-8 does not spoil the answer. */
 	label_is("x\ny\x1b", "a=\"x\xef\xbf\xbdy\xef\xbf\xbd\"");
 	label_is("\xc3\xa4\xff\xc3", "a=\"\xc3\xa4\xef\xbf\xbd\xef\xbf\xbd\"");

@@ -86,16 +86,32 @@ static void test_full(void)
 	free(s);
 }
 
-/* A name that cannot be text is told, not changed. */
+/* Two names that look the same as text come back as they were. */
 static void test_name_not_utf8(void)
 {
 	struct pr_state *s = calloc(1, pr_state_max());
+	static const char *const wrong[] = { "", "zz", "69716e00", "61" };
 	struct nexus n = w.a;
+	json_t *doc, *first;
 
 	pr_copy(s, pr_none);
 	n.initiator[3] = '\xff';
 	pr_add(s, &n, 1);
-	CU_ASSERT_PTR_NULL(pr_doc_put(s, &w.id, &w.target));
+	n.initiator[3] = '\xfe';
+	pr_add(s, &n, 2);
+	doc = pr_doc_put(s, &w.id, &w.target);
+	CU_ASSERT_FATAL(doc && pr_doc_get(doc, &w.id, &w.target, out, err, sizeof(err)));
+	CU_ASSERT(out->size == s->size && !memcmp(out, s, s->size));
+	/* An edit of one member is not overruled by the other. */
+	first = json_array_get(json_object_get(doc, "registrants"), 0);
+	json_object_set_new(first, "initiator", json_string(w.b.initiator));
+	for (unsigned i = 0; i <= sizeof(wrong) / sizeof(wrong[0]); i++) {
+		if (i)
+			json_object_set_new(first, "initiator_hex", json_string(wrong[i - 1]));
+		CU_ASSERT_FALSE(pr_doc_get(doc, &w.id, &w.target, out, err, sizeof(err)));
+		CU_ASSERT_PTR_NOT_NULL(strstr(err, "\"initiator_hex\" does not match"));
+	}
+	json_decref(doc);
 	free(s);
 }
 

@@ -92,13 +92,15 @@ static void test_members(void)
 				.count = 4000000000u,
 				.value = UINT64_MAX - how,
 				.when = { 1, 2, 3 },
-				.who = nx('q'),
+				.who = nx(how & 2 ? 'q' : '\xff'), /* not always UTF-8 */
 				.other = "iqn.x:\xc3\xa4",
 			}, got;
 			bool has = kind >= WITNESS_REGISTERED && kind != WITNESS_DEFENDED &&
 				   kind != WITNESS_STOPPED;
 			json_t *o;
 
+			if (how & 4)
+				e.other[0] = '\xe4';
 			if (!has)
 				e.how = 0;
 			else if ((kind == WITNESS_BEAT || kind == WITNESS_MESSAGE ||
