@@ -93,6 +93,12 @@ A reservation command that registers other initiator ports (SPEC_I_PT, REGISTER 
 must name each by iSCSI name and ISID. TransportIDs without ISID (format 00b) are refused,
 as SPC-4 allows.
 
+An initiator that was disconnected gets a unit attention when it returns, if mode parameters,
+*write_cache*, write protection, the capacity or its list of LUNs changed, or space ran low, also
+over a restart. It must return with the same ISID and portal group. This covers the 1024 I_T nexuses
+of a target that logged in or out last. Not every host acts on MODE PARAMETERS CHANGED: after
+switching the write cache on, rescan the disk on each host.
+
 An upgrade of the Debian package restarts a running service once, if the new version can serve
 everything: see _/usr/share/doc/holdfast/README.Debian_.
 

@@ -7,9 +7,11 @@
 
 #include "scsi/table.h"
 #include "target/cluster/cluster.h"
+#include "target/lu/node.h"
 #include "target/lu/relay.h"
 #include "target/lu/view.h"
 #include "target/lu/yield.h"
+#include "target/state/known_nexus.h"
 
 enum { GUESTS_MAX = 4096 }; /* of one LU */
 
@@ -289,6 +291,7 @@ static struct guest *guest_get(struct lu *lu, const struct relay_request *rq)
 		free(g);
 		return NULL;
 	}
+	known_nexus_put(lu->node->name, &rq->nexus, (struct lun_digest){ 0 });
 	g->gate.is_guest = true;
 	g->from = rq->from;
 	g->number = rq->guest;

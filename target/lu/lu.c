@@ -15,6 +15,7 @@
 #include "target/lu/history.h"
 #include "target/loop/log.h"
 #include "target/lu/lu.h"
+#include "target/lu/missed_changes.h"
 #include "target/lu/readonly_hosts.h"
 #include "target/lu/recent.h"
 #include "target/base/mutate.h"
@@ -474,6 +475,8 @@ void lu_publish_acked(struct msg *m)
 static void publish(struct lu *lu)
 {
 	pending_uas_put(&lu->pending_uas, lu->fx.ua, lu->fx.nua);
+	if (lu->fx.nua && !lu->fx.persist)
+		pending_uas_unsaved(&lu->pending_uas);
 	for (unsigned i = 0; i < reactor_count(); i++) {
 		struct lu_view *p = &lu->views[i];
 
@@ -545,6 +548,7 @@ static bool change_eval(struct lu *lu, struct lu_change *c)
 		return true;
 	}
 	next.epoch = old->epoch + 1;
+	missed_changes_order(lu->node->name, old, &next, &lu->fx);
 	made = pending_uas_reserve(&lu->pending_uas, lu->fx.nua) ? lu_ref_new(&next) : NULL;
 	if (!made) {
 		/* This has happened and cannot be refused. After a restart the daemon finds it. */

@@ -297,7 +297,7 @@ void pending_uas_load(struct pending_uas *o, const struct saved_image *img);
 /* Calls saved_put() with the list; img->owed has the orders of the change. Home. */
 void pending_uas_save(struct pending_uas *o, struct saved *s, struct saved_image *img,
 		      void (*done)(void *arg, int err), void *arg);
-/* What pending_uas_save() began has failed. */
+/* The saved state lacks entries: pending_uas_save() has failed, or was not called for them. */
 void pending_uas_unsaved(struct pending_uas *o);
 bool pending_uas_behind(struct pending_uas *o);
 

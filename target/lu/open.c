@@ -428,8 +428,7 @@ static int stay_offline(struct opening *o)
 /* Compares what hosts see with what they saw last. */
 static struct shown_again *look(struct opening *o, bool grown)
 {
-	return shown_again_look(o->lu, daemon_state.state_dir, backend_caps(o->be)->size,
-				o->l->block_size, grown);
+	return shown_again_look(o->lu, daemon_state.state_dir, o->l, grown);
 }
 
 static bool is_new(const struct opening *o)

@@ -23,12 +23,6 @@ enum {
 	OWED_FIRST = 16,
 };
 
-/* About the nexus itself. Unlike a new capacity, no other command shows them. */
-enum {
-	UA_OWN = 1 << UA_NEXUS_LOSS | 1 << UA_RESERVATIONS_PREEMPTED |
-		 1 << UA_RESERVATIONS_RELEASED | 1 << UA_REGISTRATIONS_PREEMPTED
-};
-
 void pending_uas_init(struct pending_uas *o)
 {
 	pthread_mutex_init(&o->lock, NULL);

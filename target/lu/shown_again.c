@@ -5,11 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "scsi/mode.h"
 #include "target/loop/log.h"
 #include "target/iscsi/access.h"
 #include "target/lu/daemon_state.h"
 #include "target/lu/visit.h"
-#include "target/state/presence.h"
+#include "target/state/known_nexus.h"
 #include "target/state/shown.h"
 
 /* What is to be kept of a LUN number. */
@@ -27,11 +28,10 @@ struct shown_again {
 	struct record *records;
 	bool grown;		    /* the size is known to hosts */
 	bool owed;		    /* somebody has to be told */
-	struct presence *presence;  /* loaded only if it is needed */
 	struct lu *lu;		    /* until the work begins: then it may be closed */
 	char name[LU_NAME_MAX + 1]; /* of the LU */
-	/* While presence_each() runs. */
-	enum ua ua;
+	/* While known_nexus_each() runs. */
+	uint32_t ua; /* 1 << enum ua */
 	const struct served *served;
 	const struct login_target *target;
 	const struct login_grant *grant; /* NULL: all that see the target's own LUNs */
@@ -72,34 +72,62 @@ static void owe(void *arg, const struct nexus *n)
 		if (access_to(&env, a->target, n->initiator, h).grant != a->grant)
 			return;
 	}
-	pending_uas_put(&a->lu->pending_uas, &(struct ua_order){ .to = *n, .ua = a->ua }, 1);
+	for (enum ua ua = 0; ua < UA_COUNT; ua++)
+		if (a->ua & 1u << ua)
+			pending_uas_put(&a->lu->pending_uas,
+					&(struct ua_order){ .to = *n, .ua = ua }, 1);
 	a->owed = true;
 }
 
-/* What hosts have to be told about what is behind a number now; UA_COUNT: nothing. */
-static enum ua differs(const struct shown *was, const struct shown *is)
+static struct shown shown_of(const struct lu *lu, const struct config_lun *l)
 {
-	if (memcmp(was->uuid, is->uuid, sizeof(was->uuid)) != 0)
-		return UA_LUNS_CHANGED;
-	return was->size != is->size || was->block_size != is->block_size ? UA_CAPACITY_CHANGED
-									  : UA_COUNT;
+	const struct lu_value v = { .id = &lu->id, .caps = *backend_caps(lu->be) };
+	struct shown s = { .size = v.caps.size, .block_size = l->block_size, .flags = SHOWN_KNOWN };
+
+	memcpy(s.uuid, lu->id.uuid, sizeof(s.uuid));
+	if (!mode_wce_possible(&v))
+		s.flags |= SHOWN_NO_CACHE;
+	else if (l->write_cache)
+		s.flags |= SHOWN_WRITE_CACHE;
+	if (v.caps.readonly)
+		s.flags |= SHOWN_READONLY;
+	if (lu_thin(&v))
+		s.flags |= SHOWN_THIN;
+	return s;
 }
 
-/* Returns whether that is done, so that it can be recorded. */
-static bool tell(struct shown_again *a, uint16_t lun, const char *host)
+/* What hosts have to be told about what is behind a number now, as 1 << enum ua. */
+static uint32_t differs(const struct shown *was, const struct shown *is)
 {
-	if (a->grown && a->ua == UA_CAPACITY_CHANGED)
+	const uint32_t flags = was->flags ? was->flags ^ is->flags : 0;
+	uint32_t ua = 0;
+
+	if (memcmp(was->uuid, is->uuid, sizeof(was->uuid)) != 0)
+		return 1u << UA_LUNS_CHANGED;
+	if (was->size != is->size || was->block_size != is->block_size || flags & SHOWN_THIN)
+		ua |= 1u << UA_CAPACITY_CHANGED;
+	if (flags & (SHOWN_WRITE_CACHE | SHOWN_NO_CACHE | SHOWN_READONLY))
+		ua |= 1u << UA_MODE_CHANGED;
+	return ua;
+}
+
+/* Tells hosts what differs from `was`. Returns whether the record has to be written anew. */
+static bool tell(struct shown_again *a, const struct shown *was, uint16_t lun, const char *host)
+{
+	a->ua = differs(was, &a->now);
+	if (!a->ua)
+		return !was->flags;
+	if (a->grown && a->ua == 1u << UA_CAPACITY_CHANGED) {
+		a->owed |= pending_uas_behind(&a->lu->pending_uas);
 		return true;
-	/* Nobody can be told: the next start compares again. */
-	if (!a->presence)
-		a->presence = presence_load();
-	if (!a->presence)
-		return false;
+	}
 	log_info("event=lun_changed target=%s%s%s lun=%u name=%s what=%s msg=\"hosts that were "
 		 "logged in are told\"",
 		 a->lu->node->name, host ? " host=" : "", host ? host : "", lun, a->lu->id.name,
-		 a->ua == UA_LUNS_CHANGED ? "disk" : "size");
-	presence_each(a->presence, a->lu->node->name, owe, a);
+		 a->ua & 1u << UA_LUNS_CHANGED	     ? "disk"
+		 : a->ua & 1u << UA_CAPACITY_CHANGED ? "size"
+						     : "mode");
+	known_nexus_each(a->lu->node->name, KNOWN_NEXUS_MAX, owe, a);
 	return true;
 }
 
@@ -125,10 +153,7 @@ static void look_host(struct shown_again *a, const struct lun_map *own, const st
 		if (!known && !own)
 			continue; /* it has always seen what all see */
 		known = known || shown_get(a->state_dir, target, lun, &was);
-		a->ua = known ? differs(&was, &a->now) : UA_COUNT;
-		if (known && a->ua == UA_COUNT)
-			continue;
-		if (!known || tell(a, lun, a->grant->name))
+		if (!known || tell(a, &was, lun, a->grant->name))
 			record_add(a, who, lun);
 	}
 }
@@ -154,12 +179,11 @@ static void look_hosts(struct shown_again *a)
 	a->grant = NULL;
 }
 
-struct shown_again *shown_again_look(struct lu *lu, const char *state_dir, uint64_t size,
-				     uint32_t block_size, bool grown)
+struct shown_again *shown_again_look(struct lu *lu, const char *state_dir,
+				     const struct config_lun *l, bool grown)
 {
 	struct shown_again *a = calloc(1, sizeof(*a));
 	struct shown was;
-	bool known;
 
 	if (!a)
 		return NULL; /* the next start compares again */
@@ -167,16 +191,12 @@ struct shown_again *shown_again_look(struct lu *lu, const char *state_dir, uint6
 	memcpy(a->name, lu->id.name, sizeof(a->name));
 	a->state_dir = state_dir;
 	a->grown = grown;
-	a->now = (struct shown){ .size = size, .block_size = block_size };
-	memcpy(a->now.uuid, lu->id.uuid, sizeof(a->now.uuid));
+	a->now = shown_of(lu, l);
 	/* First the hosts, because they may have seen what the target showed before. */
 	look_hosts(a);
-	known = shown_get(state_dir, lu->node->name, lu->id.lun, &was);
-	a->ua = known ? differs(&was, &a->now) : UA_COUNT;
-	if (!known || (a->ua != UA_COUNT && tell(a, lu->id.lun, NULL)))
+	if (!shown_get(state_dir, lu->node->name, lu->id.lun, &was) ||
+	    tell(a, &was, lu->id.lun, NULL))
 		record_add(a, lu->node->name, lu->id.lun);
-	presence_free(a->presence);
-	a->presence = NULL;
 	if (a->records)
 		return a;
 	free_all(a);

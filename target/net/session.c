@@ -7,7 +7,6 @@
 
 #include "target/net/conn.h"
 #include "target/loop/log.h"
-#include "target/state/presence.h"
 #include "target/net/paths.h"
 #include "target/net/session.h"
 #include "target/net/unheard.h"
@@ -62,7 +61,7 @@ struct session *session_new(struct conn *c, const struct login *l, const struct 
 		registry_set(e, s);
 	__atomic_add_fetch(&logins.nsessions, 1, __ATOMIC_RELAXED);
 	if (node) {
-		presence_tell(node->name, n, s->tsih, true);
+		s->missed = missed_luns_login(map, n, s->tsih);
 		path_begins(node->name, n->initiator);
 	}
 	return s;
@@ -100,7 +99,7 @@ void session_free(struct session *s, const char *why)
 			       __atomic_load_n(&daemon_state.stopping, __ATOMIC_RELAXED));
 	}
 	if (s->node) {
-		presence_tell(target, &s->nexus->nexus, s->tsih, false);
+		missed_luns_logout(&s->missed, s->map, &s->nexus->nexus, s->tsih, s->nsets > 0);
 		path_ends(target, s->nexus->nexus.initiator, s->logged_out);
 	}
 	registry_tsih_put(s->tsih);
@@ -198,6 +197,7 @@ struct task_set *session_task_set(struct session *s, uint16_t lun)
 	/* SPC-4 6.33. The host may have known another disk behind this number. */
 	if (s->remapped)
 		ts->gate.g.ua |= 1u << UA_LUNS_CHANGED;
+	ts->gate.g.ua |= s->missed.ua;
 	(*page)[lun % SET_PAGE] = ts;
 	s->nsets++;
 	return ts;

@@ -7,6 +7,7 @@
 #define TARGET_SESSION_H
 
 #include "scsi/wire.h"
+#include "target/lu/missed_changes.h"
 #include "target/lu/daemon_state.h"
 #include "target/iscsi/login.h"
 #include "target/net/registry.h"
@@ -46,6 +47,7 @@ struct session {
 	bool logged_out; /* the initiator has sent a Logout request */
 	uint16_t tsih, cid;
 	char alias[64];
+	struct missed_luns missed;
 	uint64_t login_seq; /* event_seq_now() at login */
 	uint64_t since_ns;  /* wall clock, ns */
 

@@ -38,22 +38,33 @@ static bool entry_put(struct wcur *c, const struct nexus *to, enum ua ua, const 
 	return true;
 }
 
+/* Writes the unit attentions of these kinds, from the youngest. False: not all of them fit. */
+static bool entries_put(struct wcur *c, const struct owed_list *l, uint32_t kinds,
+			const char **before)
+{
+	bool fits = true;
+
+	for (uint32_t i = l->norders; i-- && fits;)
+		if (kinds & 1u << l->orders[i].ua)
+			fits = entry_put(c, &l->orders[i].to, l->orders[i].ua, before);
+	for (uint32_t i = l->n; i-- && fits;)
+		for (uint32_t ua = (l->v[i].ua | l->v[i].out) & kinds; ua && fits; ua &= ua - 1)
+			fits = entry_put(c, &l->v[i].to, (enum ua)__builtin_ctz(ua), before);
+	return fits;
+}
+
 size_t owed_put(const struct owed_list *l, uint64_t seq, uint8_t *out, size_t cap)
 {
 	struct wcur c = wcur_of(out, cap);
 	const char *before = NULL;
-	bool fits = cap > HEADER;
 
-	if (!fits)
+	if (cap <= HEADER)
 		return 0;
 	wcur_put(&c, magic, sizeof(magic));
 	wcur_be64(&c, seq);
 	wcur_be64(&c, 0);
-	for (uint32_t i = 0; i < l->norders && fits; i++)
-		fits = entry_put(&c, &l->orders[i].to, l->orders[i].ua, &before);
-	for (uint32_t i = l->n; i-- && fits;) /* from the youngest */
-		for (uint32_t ua = l->v[i].ua | l->v[i].out; ua && fits; ua &= ua - 1)
-			fits = entry_put(&c, &l->v[i].to, (enum ua)__builtin_ctz(ua), &before);
+	if (entries_put(&c, l, UA_OWN, &before))
+		entries_put(&c, l, ~(uint32_t)UA_OWN, &before);
 	if (c.len == HEADER)
 		return 0;
 	wcur_patch_be32(&c, LENGTH_OFF, (uint32_t)c.len);

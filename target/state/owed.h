@@ -8,6 +8,12 @@
 
 #include "scsi/change.h"
 
+/* About the nexus itself. Unlike a new capacity, no other command shows them. */
+enum {
+	UA_OWN = 1 << UA_NEXUS_LOSS | 1 << UA_RESERVATIONS_PREEMPTED |
+		 1 << UA_RESERVATIONS_RELEASED | 1 << UA_REGISTRATIONS_PREEMPTED
+};
+
 /* What one nexus is owed, as 1 << enum ua. */
 struct owed {
 	struct nexus to;
@@ -25,7 +31,7 @@ struct owed_list {
 
 /*
  * Writes the part of a slot with this sequence. Returns its length, or 0 without entries. What does
- * not fit is left out, the oldest first.
+ * not fit is left out: the oldest first, and those of UA_OWN last.
  */
 size_t owed_put(const struct owed_list *l, uint64_t seq, uint8_t *out, size_t cap);
 /*

@@ -81,7 +81,10 @@ struct event {
 	uint16_t tsih;
 	char target[ISCSI_NAME_MAX + 1];
 	struct nexus nexus;
+	struct lun_digest seen;
 };
+
+static void known_load(void);
 
 /* ---- recording ------------------------------------------------------------------------------- */
 
@@ -107,6 +110,9 @@ static json_t *event_json(const struct event *e)
 	if (!e->start) {
 		json_put_string(o, "target", e->target);
 		json_put_int(o, "tsih", e->tsih);
+		json_object_set_new(o, "seen",
+				    json_pack("[I, I]", (json_int_t)e->seen.luns,
+					      (json_int_t)e->seen.readonly));
 	}
 	up_put(o);
 	return o;
@@ -176,14 +182,15 @@ static void event_send(const struct event *e)
 	reactor_send(reactor_at(0), &copy->msg);
 }
 
-void presence_tell(const char *target, const struct nexus *n, uint16_t tsih, bool in)
+struct lun_digest presence_tell(const char *target, const struct nexus *n, uint16_t tsih, bool in,
+				struct lun_digest seen)
 {
-	struct event e = { .in = in, .tsih = tsih, .nexus = *n };
+	struct event e = { .in = in, .tsih = tsih, .nexus = *n, .seen = seen };
 
-	if (!__atomic_load_n(&presence.journal, __ATOMIC_ACQUIRE))
-		return;
 	snprintf(e.target, sizeof(e.target), "%s", target);
-	event_send(&e);
+	if (__atomic_load_n(&presence.journal, __ATOMIC_ACQUIRE))
+		event_send(&e);
+	return known_nexus_put(target, n, seen);
 }
 
 /* ---- start and stop -------------------------------------------------------------------------- */
@@ -225,6 +232,7 @@ void presence_start(const char *dir)
 	presence.live = json_object();
 	presence.others = 0;
 	__atomic_store_n(&presence.journal, j, __ATOMIC_RELEASE);
+	known_load();
 	event_send(&e);
 }
 
@@ -238,6 +246,7 @@ void presence_stop(void)
 	journal_close(j);
 	json_decref(presence.live);
 	presence.live = NULL;
+	known_nexus_clear();
 	lock_drop();
 }
 
@@ -255,6 +264,7 @@ struct presence {
 	 * last, or have not, are last.
 	 */
 	json_t *map;
+	json_t *seen; /* from nexus to the two numbers of its last lun_digest */
 	/*
 	 * Of each boot, what the clock showed when it began: the least and the most by all records.
 	 */
@@ -314,6 +324,8 @@ static void take_session(struct presence *p, json_t *o, bool in)
 			"isid", &isid, "group", &group, "tsih", &tsih))
 		return;
 	key_make(key, target, initiator, isid, (unsigned)group);
+	if (json_object_get(o, "seen"))
+		json_object_set(p->seen, key, json_object_get(o, "seen"));
 	e = json_object_get(p->map, key);
 	/*
 	 * When a session replaces another, the logout of the old one may be recorded after the new
@@ -382,6 +394,7 @@ struct presence *presence_load(void)
 	if (!p)
 		return NULL;
 	p->map = json_object();
+	p->seen = json_object();
 	p->boots = json_object();
 	if (!p->map || !p->boots || journal_read(j, 0, take, p, NULL) || !p->base.wall) {
 		presence_free(p);
@@ -394,6 +407,7 @@ void presence_free(struct presence *p)
 {
 	if (p) {
 		json_decref(p->map);
+		json_decref(p->seen);
 		json_decref(p->boots);
 	}
 	free(p);
@@ -452,30 +466,38 @@ bool presence_seen(const struct presence *p, const char *target, const struct ne
 }
 
 /* The reverse of key_make(): no part of a key has blanks. */
-static bool key_nexus(const char *key, const char *target, struct nexus *n)
+static bool key_parse(const char *key, char target[ISCSI_NAME_MAX + 1], struct nexus *n)
 {
-	size_t len = strlen(target);
 	char isid[13];
 	unsigned group;
 
 	memset(n, 0, sizeof(*n));
-	if (strncmp(key, target, len) || key[len] != ' ' ||
-	    sscanf(key + len, " %223s %12s %u", n->initiator, isid, &group) != 3)
+	if (sscanf(key, "%223s %223s %12s %u", target, n->initiator, isid, &group) != 4)
 		return false;
 	n->tpgt = (uint16_t)group;
 	return hex_get(isid, n->isid, sizeof(n->isid));
 }
 
-void presence_each(const struct presence *p, const char *target,
-		   void (*fn)(void *arg, const struct nexus *n), void *arg)
+static void known_load(void)
 {
+	struct presence *p = presence_load();
+	char target[ISCSI_NAME_MAX + 1];
 	struct nexus n;
 	const char *key;
 	json_t *e;
 
 	if (!p)
 		return;
-	json_object_foreach(p->map, key, e)
-		if (key_nexus(key, target, &n))
-			fn(arg, &n);
+	take_start(p); /* sessions that lasted until the end are the most recent ones */
+	json_object_foreach(p->map, key, e) {
+		const json_t *seen = json_object_get(p->seen, key);
+		const struct lun_digest digest = {
+			.luns = (uint32_t)json_integer_value(json_array_get(seen, 0)),
+			.readonly = (uint32_t)json_integer_value(json_array_get(seen, 1)),
+		};
+
+		if (key_parse(key, target, &n))
+			known_nexus_put(target, &n, digest);
+	}
+	presence_free(p);
 }

@@ -15,7 +15,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "scsi/nexus.h"
+#include "target/state/known_nexus.h"
 
 struct presence;
 
@@ -27,8 +27,12 @@ struct presence;
 void presence_start(const char *dir);
 void presence_stop(void);
 
-/* Records a login (in) or logout on a target. Any reactor; never blocks. */
-void presence_tell(const char *target, const struct nexus *n, uint16_t tsih, bool in);
+/*
+ * Records a login (in) or logout on a target, also in known_nexus.h, with the LUNs that the nexus
+ * knows of. Returns those that were recorded before. Any reactor; does no I/O.
+ */
+struct lun_digest presence_tell(const char *target, const struct nexus *n, uint16_t tsih, bool in,
+				struct lun_digest seen);
 
 /* Returns whether events are not in the journal yet. Any thread but a reactor. */
 bool presence_busy(void);
@@ -46,9 +50,5 @@ void presence_free(struct presence *p);
  */
 bool presence_seen(const struct presence *p, const char *target, const struct nexus *n,
 		   uint64_t *ns, uint64_t *age);
-
-/* Calls fn for each nexus that is known to have been logged in to the target. p may be NULL. */
-void presence_each(const struct presence *p, const char *target,
-		   void (*fn)(void *arg, const struct nexus *n), void *arg);
 
 #endif

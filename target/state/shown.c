@@ -3,7 +3,9 @@
  * A file for each LUN, "shown-CCCCCCCC-N": the CRC32C of the target's name in hexadecimal digits,
  * and the number. Its content, version 1, is one line of text:
  *
- *	1 TARGET UUID SIZE BLOCK_SIZE
+ *	1 TARGET UUID SIZE BLOCK_SIZE [FLAGS]
+ *
+ * FLAGS (enum shown_flag, hexadecimal) is neither written nor read by 0.2.0.
  *
  * TARGET/HOST stands there for a host or group that sees other LUNs than the target has. The UUID
  * has 32 hexadecimal digits, sizes are in bytes. The name tells apart targets with the same
@@ -35,8 +37,9 @@ bool shown_get(const char *dir, const char *who, uint16_t lun, struct shown *s)
 	path_make(path, dir, who, lun);
 	n = state_read(path, line, LINE);
 	line[n > 0 ? n : 0] = '\0';
-	return sscanf(line, "%u %383s %32s %" SCNu64 " %" SCNu32, &version, name, uuid, &s->size,
-		      &s->block_size) == 5 &&
+	s->flags = 0;
+	return sscanf(line, "%u %383s %32s %" SCNu64 " %" SCNu32 " %" SCNx32, &version, name, uuid,
+		      &s->size, &s->block_size, &s->flags) >= 5 &&
 	       version == VERSION && !strcmp(name, who) && hex_get(uuid, s->uuid, sizeof(s->uuid));
 }
 
@@ -46,8 +49,8 @@ int shown_put(const char *dir, const char *who, uint16_t lun, const struct shown
 	int err, n;
 
 	hex_put(uuid, s->uuid, sizeof(s->uuid));
-	n = snprintf(line, sizeof(line), "%u %s %s %" PRIu64 " %" PRIu32 "\n", VERSION, who, uuid,
-		     s->size, s->block_size);
+	n = snprintf(line, sizeof(line), "%u %s %s %" PRIu64 " %" PRIu32 " %" PRIx32 "\n", VERSION,
+		     who, uuid, s->size, s->block_size, s->flags);
 	path_make(path, dir, who, lun);
 	err = state_replace(path, line, (size_t)n);
 	return err ? err : state_sync_dir(path);

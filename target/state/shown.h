@@ -15,6 +15,16 @@ struct shown {
 	uint8_t uuid[16]; /* of the LU */
 	uint64_t size;	  /* bytes */
 	uint32_t block_size;
+	uint32_t flags; /* enum shown_flag; 0: the record has none */
+};
+
+/* What else follows from the configuration and the disk. These values are stored. */
+enum shown_flag {
+	SHOWN_KNOWN = 0x01,
+	SHOWN_WRITE_CACHE = 0x02, /* WCE is set by default */
+	SHOWN_NO_CACHE = 0x04,	  /* WCE is 0, whatever a host has saved */
+	SHOWN_READONLY = 0x08,
+	SHOWN_THIN = 0x10,
 };
 
 /* Bytes of "TARGET" or "TARGET/HOST". */

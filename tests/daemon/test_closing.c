@@ -15,7 +15,9 @@ static struct wire *served(const char *hangs)
 {
 	char lun[3 * WIRE_PATH];
 
-	daemon_path("");
+	/* The last test's disk would miss its saved state. */
+	snprintf(lun, sizeof(lun), "%s.img", hangs);
+	remove(daemon_path(lun));
 	snprintf(lun, sizeof(lun),
 		 "      - {lun: 0, name: disk, path: %s/%s.img, size: 1M, write_cache: off, "
 		 "filters: \"fault:op=%s,while=%s/hang,hang\"}\n",

@@ -8,11 +8,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tests/daemon/control.h"
 #include "tests/daemon/wire.h"
 
 enum {
 	UA_MODES = 0x2a01,
 	WRITE_FAULT = 0x0300,
+	LU_RESET = 0x2903,
 	NEXUS_LOSS = 0x2907,
 	CAPACITY = 0x2a09,
 	LUNS = 0x3f0e
@@ -285,20 +287,8 @@ static void test_lost_writes(void)
 /* Stops the daemon and starts it again with this change of its configuration. */
 static void restart_with(const char *from, const char *to)
 {
-	static char text[1 << 16];
-	FILE *f = fopen(wire_daemon.config, "r");
-	size_t n = f ? fread(text, 1, sizeof(text) - 1, f) : 0;
-	char *at;
-
-	text[n] = 0;
-	at = strstr(text, from);
-	CU_ASSERT_FATAL(f && at);
-	fclose(f);
 	daemon_stop();
-	f = fopen(wire_daemon.config, "w");
-	CU_ASSERT_FATAL(f != NULL);
-	fprintf(f, "%.*s%s%s", (int)(at - text), text, to, at + strlen(from));
-	fclose(f);
+	daemon_edit(from, to);
 	daemon_restart();
 }
 
@@ -331,5 +321,102 @@ static void test_other_disk(void)
 	daemon_stop();
 }
 
+/* Starts with a disk that has a write cache, switched off, and with an entry for the host. */
+static void start_uncached(const char *file)
+{
+	char lun[512];
+
+	snprintf(lun, sizeof(lun),
+		 "      - {lun: 0, name: m0, path: %s, size: 1M, write_cache: off, readonly: no}\n",
+		 daemon_path(file));
+	daemon_start("hosts: [{name: h, initiators: [\"" WIRE_INITIATOR "\"]}]\n", lun,
+		     "    hosts: [{name: h, readonly: off}]\n");
+}
+
+/* Path 1 logs in, gets these unit attentions (or 0) and no other, and loses its connection. */
+static void returns_to_two(uint16_t asc, uint16_t second)
+{
+	struct wire *a = path(1, 0);
+
+	CU_ASSERT_EQUAL(ready(a), asc);
+	CU_ASSERT_EQUAL(ready(a), second);
+	CU_ASSERT_EQUAL(ready(a), 0);
+	wire_kill(a);
+}
+
+static void returns_to(uint16_t asc)
+{
+	returns_to_two(asc, 0);
+}
+
+static void test_changed_while_away(void)
+{
+	struct wire *b;
+
+	start_uncached("changed.img");
+	returns_to(0);
+	CU_ASSERT_EQUAL(daemon_log_await("event=logout", 1), 1);
+	b = path(2, 1);
+	cache_set(b, true);
+	CU_ASSERT_EQUAL(ready(b), 0);
+	CU_ASSERT_EQUAL(ready(path(7, 0)), 0); /* it was never here */
+	wire_kill(path(1, 0));		       /* a login without a command hears nothing */
+	returns_to(UA_MODES);
+	returns_to(0);
+	/* A reset restores the saved values. */
+	CU_ASSERT_EQUAL(wire_tmf(b, TMF_LU_RESET, 0, 0xffffffff, 0), 0);
+	returns_to(LU_RESET);
+	daemon_edit("size: 1M", "size: 2M");
+	daemon_reload();
+	CU_ASSERT_EQUAL(daemon_log_await("event=lun_grown", 1), 1);
+	daemon_stop();
+	daemon_restart();
+	returns_to(CAPACITY);
+	/* It has not logged in to this daemon, which is killed before it does. */
+	daemon_stop();
+	daemon_restart();
+	cache_set(path(2, 1), true);
+	kill(wire_daemon.pid, SIGKILL);
+	CU_ASSERT_FATAL(daemon_wait(WIRE_MS));
+	daemon_restart();
+	returns_to(UA_MODES);
+	daemon_stop();
+}
+
+/* Each change is made by a reload, and undone between two starts. */
+static void test_configured_while_away(void)
+{
+	static const struct {
+		const char *from, *to;
+		uint16_t asc, second;
+	} changes[] = {
+		{ "write_cache: off", "write_cache: on", UA_MODES, 0 },
+		{ "readonly: no", "readonly: yes", UA_MODES, CAPACITY }, /* the LUN: no LBPME */
+		{ "readonly: off", "readonly: on", UA_MODES, 0 },	 /* the host */
+		{ "    hosts: [{",
+		  "      - {lun: 1, name: m1, backend: memory, size: 1M}\n    hosts: [{", LUNS, 0 },
+	};
+
+	start_uncached("configured.img");
+	returns_to(0);
+	for (unsigned i = 0; i < sizeof(changes) / sizeof(changes[0]); i++) {
+		const unsigned opened = daemon_log_count("event=lun target");
+		const bool opens = !strstr(changes[i].from, "readonly: off");
+
+		daemon_edit(changes[i].from, changes[i].to);
+		daemon_reload();
+		daemon_log_await("event=lun target", opened + opens);
+		daemon_sync();
+		returns_to_two(changes[i].asc, changes[i].second);
+		restart_with(changes[i].to, changes[i].from);
+		returns_to_two(changes[i].asc, changes[i].second);
+		daemon_stop();
+		daemon_restart();
+		returns_to(0);
+	}
+	daemon_stop();
+}
+
 UNIT_MAIN("daemon heard", UNIT(test_attention), UNIT(test_replaced), UNIT(test_request_sense),
-	  UNIT(test_reserve6), UNIT(test_lost_writes), UNIT(test_other_disk))
+	  UNIT(test_reserve6), UNIT(test_lost_writes), UNIT(test_other_disk),
+	  UNIT(test_changed_while_away), UNIT(test_configured_while_away))

@@ -764,6 +764,7 @@ enum {
 	LUNS_CHANGED = 0x063f0e,
 	NO_LUN = 0x052500,
 	OFFLINE = 0x020403,
+	MODES_CHANGED = 0x062a01,
 	SIZE_CHANGED = 0x062a09,
 	MEMORY = 10, /* LUNs */
 	OTHER_FILE = 11,
@@ -892,11 +893,14 @@ static void test_stop(void)
 	daemon_stop();
 }
 
-/* Its size was not known while it was opened: a host may be told that it has changed. */
+/* It has another cache mode. Its size was not known while it was opened: that may be told, too. */
 static bool is_served(struct wire *w, unsigned lun)
 {
-	const unsigned said = says(w, lun);
+	unsigned said = says(w, lun);
 
+	if (said != MODES_CHANGED)
+		return false;
+	said = says(w, lun);
 	return !said || (said == SIZE_CHANGED && !says(w, lun));
 }
 
@@ -912,7 +916,8 @@ static void test_hung(void)
 	now.hangs = true;
 	setup_write(&now, "");
 	daemon_restart();
-	w = wire_open(NULL, 0);
+	/* A new nexus: that of the test before knew other LUNs. */
+	w = wire_open(&(struct login_opts){ .isid = 99 }, 0);
 	while (says(w, 0) || says(w, HUNG) || says(w, RESERVED))
 		;
 	daemon_touch("hang");

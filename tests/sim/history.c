@@ -19,13 +19,8 @@ void history_commit(struct lu *lu) {}
 
 void history_drop(struct lu *lu) {}
 
-struct presence *presence_load(void)
+struct lun_digest presence_tell(const char *target, const struct nexus *n, uint16_t tsih, bool in,
+				struct lun_digest seen)
 {
-	return NULL;
+	return (struct lun_digest){ 0 };
 }
-void presence_free(struct presence *p) {}
-void presence_each(const struct presence *p, const char *target,
-		   void (*fn)(void *arg, const struct nexus *n), void *arg)
-{
-}
-void presence_tell(const char *target, const struct nexus *n, uint16_t tsih, bool in) {}

@@ -32,7 +32,7 @@ static void tell_here(void *arg)
 {
 	struct tell *t = arg;
 
-	presence_tell(target, &t->nexus, t->tsih, t->in);
+	presence_tell(target, &t->nexus, t->tsih, t->in, (struct lun_digest){ 0 });
 }
 
 static struct nexus nexus(const char *name)
@@ -231,8 +231,8 @@ static void probes(void *arg)
 	for (unsigned i = 0; i < 100; i++) {
 		n.isid[4] = (uint8_t)(*first >> 8);
 		n.isid[5] = (uint8_t)(*first)++;
-		presence_tell(target, &n, 9, true);
-		presence_tell(target, &n, 9, false);
+		presence_tell(target, &n, 9, true, (struct lun_digest){ 0 });
+		presence_tell(target, &n, 9, false, (struct lun_digest){ 0 });
 	}
 }
 
@@ -262,12 +262,9 @@ static void found(void *arg, const struct nexus *n)
 static struct found find_host(void)
 {
 	struct found f = { 0 };
-	struct presence *p;
 
 	settle();
-	p = presence_load();
-	presence_each(p, target, found, &f);
-	presence_free(p);
+	known_nexus_each(target, KNOWN_NEXUS_MAX, found, &f);
 	return f;
 }
 
@@ -294,6 +291,26 @@ static void test_last_to_leave(void)
 	CU_ASSERT(f.n == 201 && f.host == 201);
 	presence_stop();
 	remove_files();
+}
+
+static void test_known_limits(void)
+{
+	const struct lun_digest seen = { 1, 2 }, unknown = { 0 };
+	struct nexus host = nexus("host"), n = nexus("other");
+	struct found f = { 0 };
+
+	known_nexus_put(target, &host, seen);
+	known_nexus_put(target, &host, unknown);
+	CU_ASSERT_EQUAL(known_nexus_put(target, &host, unknown).readonly, 2);
+	CU_ASSERT_EQUAL(known_nexus_put("another target", &host, unknown).luns, 0);
+	for (uint32_t i = 0; i < KNOWN_NEXUS_MAX; i++) {
+		memcpy(n.isid, &i, sizeof(i));
+		known_nexus_put(target, &n, seen);
+	}
+	CU_ASSERT_EQUAL(known_nexus_put(target, &host, unknown).luns, 0);
+	known_nexus_each(target, 10, found, &f);
+	CU_ASSERT(f.n == 10 && f.host == 10);
+	known_nexus_clear();
 }
 
 /* The journal drops old records, but not what they say about a session that still lasts. */
@@ -391,10 +408,10 @@ static void test_other_boots(void)
 int main(void)
 {
 	static const struct unit_test tests[] = {
-		UNIT(test_not_started),	 UNIT(test_logout),	 UNIT(test_killed),
-		UNIT(test_replaced),	 UNIT(test_lost),	 UNIT(test_two_daemons),
-		UNIT(test_clock_set),	 UNIT(test_other_boots), UNIT(test_last_to_leave),
-		UNIT(test_long_session),
+		UNIT(test_not_started),	 UNIT(test_logout),	  UNIT(test_killed),
+		UNIT(test_replaced),	 UNIT(test_lost),	  UNIT(test_two_daemons),
+		UNIT(test_clock_set),	 UNIT(test_other_boots),  UNIT(test_last_to_leave),
+		UNIT(test_known_limits), UNIT(test_long_session),
 	};
 	struct reactor_options o = { .count = 1, .workers = 1 };
 	int rc;

@@ -13,7 +13,8 @@ static const char target[] = "iqn.2026-11.com.example:t";
 static const struct shown disk = { .uuid = { 0xab, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14,
 					     15 },
 				   .size = 1ull << 40,
-				   .block_size = 4096 };
+				   .block_size = 4096,
+				   .flags = SHOWN_KNOWN | SHOWN_THIN };
 
 static void path_find(char path[128])
 {
@@ -35,9 +36,25 @@ static void test_round_trip(void)
 	CU_ASSERT(shown_put(dir, target, 7, &disk) == 0);
 	CU_ASSERT_FATAL(shown_get(dir, target, 7, &s));
 	CU_ASSERT(!memcmp(s.uuid, disk.uuid, sizeof(s.uuid)));
-	CU_ASSERT(s.size == disk.size && s.block_size == disk.block_size);
+	CU_ASSERT(s.size == disk.size && s.block_size == disk.block_size && s.flags == disk.flags);
 	CU_ASSERT(!shown_get(dir, target, 8, &s));
 	CU_ASSERT(!shown_get(dir, "iqn.2026-11.com.example:other", 7, &s));
+}
+
+/* As 0.2.0 wrote it. */
+static void test_without_flags(void)
+{
+	struct shown s = disk;
+	char path[128];
+	FILE *f;
+
+	CU_ASSERT_FATAL(shown_put(dir, target, 7, &disk) == 0);
+	path_find(path);
+	f = fopen(path, "w");
+	CU_ASSERT_PTR_NOT_NULL_FATAL(f);
+	fprintf(f, "1 %s ab0102030405060708090a0b0c0d0e0f 1099511627776 4096\n", target);
+	fclose(f);
+	CU_ASSERT(shown_get(dir, target, 7, &s) && s.size == disk.size && !s.flags);
 }
 
 /* Hosts must not be told of another disk because the file is damaged. */
@@ -68,7 +85,8 @@ static void test_damaged(void)
 
 int main(void)
 {
-	static const struct unit_test tests[] = { UNIT(test_round_trip), UNIT(test_damaged) };
+	static const struct unit_test tests[] = { UNIT(test_round_trip), UNIT(test_without_flags),
+						  UNIT(test_damaged) };
 	int rc;
 
 	if (!mkdtemp(dir))

@@ -405,6 +405,13 @@ static void test_owed_too_many(void)
 	CU_ASSERT_FATAL(img.owed.n > 50 && img.owed.n < n);
 	for (uint32_t i = 0; i < img.owed.n; i++)
 		CU_ASSERT(nexus_eq(&img.owed.v[i].to, &many[n - 1 - i].to));
+	/* Changes of the LU do not displace the oldest entry about reservations. */
+	for (uint32_t i = 1; i < n; i++)
+		many[i].ua = 1 << UA_MODE_CHANGED;
+	a.version = img.version;
+	CU_ASSERT(put(s, &a) == 0);
+	CU_ASSERT_FATAL(reopen(&s, &img, false) == 0 && img.owed.n);
+	CU_ASSERT(nexus_eq(&img.owed.v[0].to, &many[0].to));
 	saved_close(s);
 }
 
