@@ -13,8 +13,8 @@ enum {
 	/* 64 hosts with 4 paths are 256 registrations. This leaves room for stale ones. */
 	PR_REGISTRANTS_MAX = 1024,
 	/*
-	 * Of one initiator name. 16 paths need 16, or 64 with ALL_TG_PT on 4 portal groups. The rest
-	 * is for initiators that leave one behind whenever they return with a new ISID.
+	 * Of one initiator name. 16 paths need 16, or 64 with ALL_TG_PT on 4 portal groups. The
+	 * rest is for initiators that leave one behind when they return with a new ISID.
 	 */
 	PR_HOST_REGISTRANTS_MAX = 256,
 	/* The administrator is warned from 80 % of either limit. */

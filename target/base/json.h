@@ -27,8 +27,8 @@ json_t *json_text(const char *s);
 char *json_line(const json_t *j, size_t flags);
 
 /*
- * An initiator's name. One from a TransportID (SPEC_I_PT, REGISTER AND MOVE) need not be UTF-8: then
- * `member` has it as json_text() does, and "MEMBER_hex" has its bytes.
+ * An initiator's name. One from a TransportID (SPEC_I_PT, REGISTER AND MOVE) need not be UTF-8:
+ * then `member` has it as json_text() does, and "MEMBER_hex" has its bytes.
  */
 void json_put_name(json_t *o, const char *member, const char *name);
 /*

@@ -16,7 +16,6 @@
 #include "target/loop/log.h"
 #include "target/lu/lu.h"
 #include "target/lu/missed_changes.h"
-#include "target/lu/readonly_hosts.h"
 #include "target/lu/recent.h"
 #include "target/base/mutate.h"
 #include "target/lu/view.h"
@@ -425,14 +424,13 @@ static void registrants_watch(const struct lu *lu)
  */
 static void readonly_holders_watch(struct lu *lu)
 {
-	const struct readonly_hosts hosts = readonly_hosts_of(lu);
 	struct lu_change *c;
 
 	if (lu->last->rq.kind == LU_CHANGE_READONLY_HOLDERS)
 		log_warn("event=pr_readonly lun=%s msg=\"the reservation gave write access to "
 			 "read-only hosts only and was released: all other hosts can write\"",
 			 lu->id.name);
-	if (!lu_readonly_holders(&lu->next->v, &hosts))
+	if (!lu_readonly_holders(&lu->next->v, &lu->readonly_hosts))
 		return;
 	cds_list_for_each_entry(c, &lu->changes, link)
 		if (c->rq.kind == LU_CHANGE_READONLY_HOLDERS)
@@ -535,7 +533,7 @@ static bool change_eval(struct lu *lu, struct lu_change *c)
 	struct lu_ref *made;
 
 	c->rq.seq = event_seq_next();
-	c->rq.readonly_hosts = readonly_hosts_of(lu);
+	c->rq.readonly_hosts = lu->readonly_hosts;
 	lu->last = c;
 	lu_change(old, &c->rq, &next, &lu->fx);
 	c->status = lu->fx.status;

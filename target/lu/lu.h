@@ -323,6 +323,8 @@ struct lu {
 	struct recent *recent;	     /* recent.h */
 	unsigned number;	     /* no other LU of this daemon ever has it */
 
+	struct readonly_hosts readonly_hosts; /* readonly_hosts.h */
+
 	struct share *share;	     /* its seat, if several gateways serve it; or NULL */
 	uint64_t epoch;		     /* atomic: of the seat with which it was opened */
 	struct unflushed *unflushed; /* who has unflushed writes; NULL: that is not kept */

@@ -22,6 +22,7 @@
 #include "target/lu/grow.h"
 #include "target/lu/guest.h"
 #include "target/lu/history.h"
+#include "target/lu/readonly_hosts.h"
 #include "target/lu/shown_again.h"
 #include "target/lu/yield.h"
 #include "target/state/state_file.h"
@@ -1015,6 +1016,7 @@ struct lu *lun_open(const struct config *cfg, struct node *node, struct lun_map 
 	}
 	pending_uas_load(&o->lu->pending_uas, &o->img);
 	o->lu->opening = o;
+	o->lu->readonly_hosts = readonly_hosts_of(o->lu);
 	o->lu->share = o->share;
 	o->told = lu_known(o->lu);
 	witness_new(o->lu, opening_state(o), l->path);

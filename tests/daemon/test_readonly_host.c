@@ -85,7 +85,7 @@ static void test_last_writer_leaves(void)
 
 	start();
 	CU_ASSERT(!prout(reader, PR_REGISTER, 0, 0, 2, 0));
-	for (uint8_t type = TYPE_WEAR; type <= TYPE_EAAR; type++) {
+	for (uint8_t type = TYPE_WEAR; type <= (uint8_t)TYPE_EAAR; type++) {
 		CU_ASSERT(!prout(writer, PR_REGISTER, 0, 0, 1, 0));
 		CU_ASSERT(!prout(writer, PR_RESERVE, type, 1, 0, 0));
 		CU_ASSERT_EQUAL(write_block(other), RES_CONFLICT);
