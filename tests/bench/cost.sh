@@ -6,16 +6,17 @@
 #	calls-DRIVER	system calls, counted by strace, with each driver
 #	copied		bytes that the daemon copies itself in pieces of 256 bytes or more (copies.c)
 #
-# Each row runs once before it counts, so that pools and pages are there. The number of system calls depends on how many commands the
-# target finds in its socket at a time, and so on the machine: `check` reports it as a figure, and judges the other two.
+# Each row runs once before it counts, so that pools and pages are there. With more than one command in flight, all counts
+# depend on how much the target finds in its socket at a time, and so on the machine's load. System calls always do. `check` reports
+# these as figures, and judges the rest.
 
 # name | figures that are steady enough to compare | LUN | registrants | commands | options
 cost_rows="read-4k-qd1|instructions copied calls-epoll calls-io_uring|0|0|2000|-r100
 write-4k-qd1|instructions copied calls-epoll calls-io_uring|0|0|2000|-r0
 read-4k-qd32x8|instructions copied calls-epoll calls-io_uring|0|0|20000|-r100 -q32 -n8
 write-4k-qd32x8|instructions copied calls-epoll calls-io_uring|0|0|20000|-r0 -q32 -n8
-read-4k-qd32x8-256-registrants|instructions|0|256|20000|-r100 -q32 -n8
-write-4k-qd32x8-256-registrants|instructions|0|256|20000|-r0 -q32 -n8
+read-4k-qd1-256-registrants|instructions|0|256|2000|-r100
+write-4k-qd1-256-registrants|instructions|0|256|2000|-r0
 read-256k-qd8|instructions copied|0|0|400|-r100 -q8 -b256K -s
 write-256k-qd8|instructions|0|0|400|-r0 -q8 -b256K -s
 read-4k-file-qd32|instructions copied calls-epoll|1|0|10000|-r100 -q32"
@@ -129,6 +130,8 @@ cost_figure() {		# cost_figure WHAT ROW COUNTER NAME LUN COMMANDS OPTIONS
 	printf '{"row": "%s", "what": "%s", "per_io": %s}\n' $row $what $x >>"$work/cost"
 	if [[ $what = calls-* && $verdict != new ]]; then
 		figure "$row, system calls with ${what#calls-}" $x "per I/O" max "$(awk -v b=$base 'BEGIN { print (b > 1 / 3 ? b * 1.03 : b + 0.01) }')"
+	elif [[ $row != *-qd1?(-*) && $verdict != new ]]; then
+		figure "$row, $what" $x "per I/O" max "$(awk -v b=$base 'BEGIN { print (b > 500 ? b * 1.03 : b + 16) }')"
 	elif [ $mode = check ] && [ $verdict = worse ]; then
 		fail "cost: $row: $what per I/O: $x, baseline $base (at most 3 % more)"
 		cost_bad=1
