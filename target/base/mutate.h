@@ -97,6 +97,14 @@ enum {
 	MUT_READONLY_COLD_RESET,
 	/* A session stays logged in when its portal's `networks` no longer include its address. */
 	MUT_NETWORKS_UNCHECKED,
+	/* A reload gives a host another disk behind a LUN number that it has used. */
+	MUT_NUMBER_REUSED,
+	/* The same, only if the number was free in between. */
+	MUT_NUMBER_FORGOTTEN,
+	/* A session gains rights through a reload, without the credentials that they need. */
+	MUT_UNPROVEN_GAINS,
+	/* A reload is answered while the backend has writes of a host that lost its write access. */
+	MUT_REVOKED_UNAWAITED,
 	/* ---- Found by the directed cases of tests/sim. ---- */
 	/* An aborted command stays counted among those that wait for a rate limit. */
 	MUT_ABORTED_COUNTED,

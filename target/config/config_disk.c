@@ -12,6 +12,7 @@
 #include "backends/tcmu_plugin.h"
 #include "target/config/config_check.h"
 #include "target/config/config_look.h"
+#include "target/config/config_lookup.h"
 #include "target/state/identity.h"
 #include "target/state/state_file.h"
 #include "target/state/tie.h"
@@ -87,6 +88,7 @@ static void lun_tied(struct check *k, const yaml_node_t *map, const struct confi
 		.home = { image ? backend_mark_get : NULL, backend_mark_put, image },
 		.target = t->name,
 		.name = l->name,
+		.backing = config_backing_id(l),
 		.uuid = l->uuid,
 		.derived = !l->uuid_given,
 		.readonly = l->readonly,
@@ -184,12 +186,14 @@ static void lun_file_new(struct check *k, const yaml_node_t *map, const struct c
 	char name[STATE_NAME_MAX], *state, *dir = path_dir(l->path);
 	uint8_t uuid[16];
 	struct stat st;
+	int known;
 
-	if (l->uuid_given || identity_get(k->c->state_dir, l->uuid, uuid) < 0)
+	known = l->uuid_given ? -ENOENT : identity_get(k->c->state_dir, l->uuid, uuid);
+	if (known < 0)
 		memcpy(uuid, l->uuid, sizeof(uuid));
 	state_name(name, uuid, "state");
 	state = path_join(k->c->state_dir, name);
-	if (!stat(state, &st))
+	if (known != -EIDRM && !stat(state, &st))
 		reader_error_key(k->r, map, "path",
 				 "%s does not exist, but this LUN was served before, as %s shows "
 				 "(expected its disk: is the file system mounted? For a new, empty "

@@ -60,9 +60,10 @@ enum control_arg {
 	ARG_AFTER = 1 << 10,
 	ARG_BRIEF = 1 << 11,
 	ARG_FILE = 1 << 12,
-	ARG_SESSION = 1 << 13, /* "initiator", "target" and "tsih" */
+	ARG_SESSION = 1 << 13, /* "initiator" and "tsih" */
 	ARG_GATEWAY = 1 << 14,
 	ARG_AWAY = 1 << 15,
+	ARG_TARGET = 1 << 16,
 };
 
 struct control_cmd {
@@ -119,6 +120,7 @@ json_t *control_reload(struct control_request *rq); /* control_reload.c */
 
 /* About LUNs (control_lun.c). */
 json_t *control_lun_list(struct control_request *rq);
+json_t *control_lun_number(struct control_request *rq);
 json_t *control_lun_recover(struct control_request *rq);
 json_t *control_lun_adopt(struct control_request *rq);
 json_t *control_lun_resize(struct control_request *rq);

@@ -199,6 +199,12 @@ static json_t *warnings_json(const struct take *t)
 	else if (!v->started && !lun_state_elsewhere(t->state))
 		json_array_append_new(a,
 				      warning_json("not_watched", json_string(not_watched), NULL));
+	if (daemon_cfg()->witness.lane && !reactor_witness())
+		json_array_append_new(
+			a, warning_json("no_lane",
+					json_string("it has no thread of its own, so a busy daemon "
+						    "may answer it late"),
+					"restart the daemon: it was started without a witness"));
 	for (unsigned i = 0; i < WITNESS_WARNINGS; i++) {
 		enum witness_warning which = (enum witness_warning)i;
 		char text[WITNESS_TEXT_MAX];

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/iscsi/access.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "target/iscsi/name.h"
@@ -78,12 +79,35 @@ struct access access_to(const struct login_env *env, const struct login_target *
 {
 	struct access a = { .auth = &t->auth, .grant = grant_of(t, host) };
 
-	if (a.grant && host->auth.user[0])
+	if (a.grant && host->auth.user[0]) {
 		a.auth = &host->auth;
+		a.auth_host = host->name;
+	}
 	if (!a.grant && !name_admitted(t, initiator))
 		a.refused = host ? "the target admits other hosts, and not this one"
 				 : "the initiator is not among those the target admits";
 	else if (!access_from(t->networks, t->nnetworks, env->peer))
 		a.refused = "the address is not in the target's networks";
 	return a;
+}
+
+/* ---- credentials ---- */
+
+void access_prove(const struct access *a, struct login_proof *p)
+{
+	memcpy(p->user, a->auth->user, sizeof(p->user));
+	memcpy(p->secret, a->auth->secret, sizeof(p->secret));
+	snprintf(p->host, sizeof(p->host), "%s", a->auth_host ?: "");
+}
+
+bool access_proven(const struct access *a, const struct login_proof *p)
+{
+	return !a->auth->user[0] || a->auth->optional ||
+	       (!strcmp(p->user, a->auth->user) && !strcmp(p->secret, a->auth->secret));
+}
+
+bool access_same_user(const struct access *a, const struct login_proof *p)
+{
+	return p->user[0] && !strcmp(p->user, a->auth->user) &&
+	       !strcmp(p->host, a->auth_host ?: "");
 }

@@ -23,11 +23,19 @@ const struct login_host *access_host(const struct login_env *env, const char *in
 struct access {
 	const char *refused; /* why it may not log in, a static sentence for the log; or NULL */
 	const struct login_auth *auth;	 /* how it authenticates; empty user: not at all */
+	const char *auth_host;		 /* the host that has this auth; NULL: it is the target's */
 	const struct login_grant *grant; /* NULL: the target's `initiators` let it in */
 };
 
 /* host: what access_host() returned for the initiator. */
 struct access access_to(const struct login_env *env, const struct login_target *t,
 			const char *initiator, const struct login_host *host);
+
+/* Records that the credentials which `a` asks for were proved. */
+void access_prove(const struct access *a, struct login_proof *p);
+/* Whether a login with these credentials would pass now. */
+bool access_proven(const struct access *a, const struct login_proof *p);
+/* Whether they are those of the same auth section and user, but perhaps with a former secret. */
+bool access_same_user(const struct access *a, const struct login_proof *p);
 
 #endif

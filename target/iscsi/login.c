@@ -34,7 +34,8 @@ struct step {
 	uint8_t csg, nsg;
 	/* The credentials that this login needs; set by identify(). */
 	const struct login_auth *auth;
-	uint8_t chap_state; /* state before this text */
+	const char *auth_host; /* whose they are: struct access */
+	uint8_t chap_state;    /* state before this text */
 	struct chap_keys chap;
 	struct text_out out;
 };
@@ -287,6 +288,7 @@ static bool find_target(struct step *s)
 		return fail(l, LOGIN_ST_NOT_FOUND, "the target is not served by this portal group");
 	access = access_to(s->env, t, l->initiator, access_host(s->env, l->initiator));
 	s->auth = access.auth;
+	s->auth_host = access.auth_host;
 	return !access.refused || fail(l, LOGIN_ST_NOT_AUTHORIZED, access.refused);
 }
 
@@ -470,6 +472,8 @@ static bool chap_run(struct step *s)
 		return fail(l, LOGIN_ST_AUTH_FAILED, l->why);
 	case CHAP_PROVEN:
 		l->auth_done = true;
+		access_prove(&(struct access){ .auth = s->auth, .auth_host = s->auth_host },
+			     &l->proof);
 		break;
 	case CHAP_GOING_ON:
 		break;

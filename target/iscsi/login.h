@@ -59,6 +59,12 @@ struct login_auth { /* strings NUL terminated; empty user: no authentication */
 	bool allow_short_secret; /* only read by the checks of the configuration */
 };
 
+/* The credentials that an initiator has proved. Empty user: none. */
+struct login_proof {
+	char user[CHAP_NAME_MAX + 1], secret[CHAP_SECRET_MAX + 1];
+	char host[65]; /* the entry of `hosts` that had them; "": the target */
+};
+
 /* The addresses whose first `bits` bits are these. IPv4: ::ffff:192.0.2.0 and 96 bits more. */
 struct login_network {
 	uint8_t address[16];
@@ -194,6 +200,7 @@ struct login {
 	uint32_t cmdsn; /* of the first login request: the session's first CmdSN */
 	uint32_t expstatsn;
 	struct iscsi_params params;
+	struct login_proof proof;
 	uint8_t status_class, status_detail; /* with LOGIN_FAILED */
 	const char *why;		     /* LOGIN_FAILED: a static sentence for the log */
 	/*

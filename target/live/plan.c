@@ -6,16 +6,12 @@
 #include <string.h>
 
 #include "backends/trouble.h"
-#include "pr/state.h"
 #include "target/base/json.h"
-#include "target/base/mutate.h"
 #include "target/cluster/cluster.h"
 #include "target/config/config_diff.h"
-#include "target/config/config_read.h"
-#include "target/loop/rcall.h"
-#include "target/lu/lu_cmd.h"
+#include "target/config/config_lookup.h"
+#include "target/live/impact.h"
 #include "target/lu/open.h"
-#include "target/state/mark.h"
 
 /* ---- entries --------------------------------------------------------------------------------- */
 
@@ -127,263 +123,89 @@ static void groups_free(struct plan *p, const struct config *now, const struct c
 			return;
 }
 
-/* ---- whether a disk may be taken away -------------------------------------------------------- */
-
-struct users {
-	struct lu *lu;
-	unsigned sessions;
-	bool reserved;
-};
-
-static void users_here(void *arg)
+/* The reactor for witnesses is made at the start, if there is a witness then. */
+static void lane_missing(struct plan *p, const struct config *next)
 {
-	struct users *u = arg;
-	struct lu_view *p = &u->lu->views[reactor_index(reactor_self())];
-	struct lun_gate *g;
-
-	cds_list_for_each_entry(g, &p->gates, link)
-		u->sessions += !g->orphan;
-	if (u->lu->home == reactor_self())
-		u->reserved = u->lu->value->v.pr->type || u->lu->value->v.reserved6;
-}
-
-/*
- * A disk that hosts use is not taken from them by a slip in a file: the administrator takes it
- * offline first, which loses nothing.
- */
-static void guard(struct plan *p, struct lu *lu, const char *what, bool force)
-{
-	struct users u = { .lu = lu };
-
-	if (p->refused[0] || !opening_lun(lu->opening)->online)
-		return;
-	rcall_each(users_here, &u);
-	if ((u.reserved && !MUTATION(MUT_FORCE_RESERVED)) || u.sessions) {
-		snprintf(p->refused, sizeof(p->refused),
-			 "LUN %s would be %s, but %s: take it offline first, while the file still "
-			 "has it as it was ('holdfast lun offline %s')",
-			 lu->id.name, what,
-			 u.reserved ? "a host has a reservation on it" : "hosts use it",
-			 lu->id.name);
-		return;
-	}
-	if (force)
-		return;
-	snprintf(p->refused, sizeof(p->refused), "LUN %s would be %s", lu->id.name, what);
-	p->forcible = true;
-}
-
-/* Why a disk has its data in no other place than in the open LUN; or NULL. */
-static const char *only_open(const struct lu *lu, const char *backend)
-{
-	const uint32_t is = trouble_of(lu->be);
-
-	if (!strcmp(backend, "memory"))
-		return "is in memory: closing it would lose its data";
-	if (is & 1u << TROUBLE_DELETED)
-		return "has a file that was deleted: closing it would lose its data. Copy it "
-		       "first; the log has the command (event=lun_deleted)";
-	if (is & 1u << TROUBLE_REPLACED)
-		return "has a file or device whose name another one has now: closing it could lose "
-		       "its data. Copy it first; the log has the command (event=lun_replaced)";
-	return NULL;
-}
-
-/* Whoever thinks about force has to know this before anything else. */
-static void not_lost(struct plan *p, const struct lu *lu, const char *backend, bool force)
-{
-	const char *why = only_open(lu, backend);
-
-	if (!why || (p->refused[0] && !p->forcible) || force || !opening_lun(lu->opening)->online)
-		return;
-	snprintf(p->refused, sizeof(p->refused), "LUN %s %s", lu->id.name, why);
-	p->forcible = true;
-}
-
-/* What is behind the new end would be lost, and only its hosts know what that is. */
-static void not_smaller(struct plan *p, const struct lu *lu)
-{
-	if (!p->refused[0])
-		snprintf(
-			p->refused, sizeof(p->refused),
-			"LUN %s would get smaller, which the daemon never does: it has size: %llu. "
-			"To shorten it, take it offline, shorten its file or device yourself, and "
-			"bring it online",
-			lu->id.name, (unsigned long long)backend_caps(lu->be)->size);
+	if (next->witness.lane && config_has_witness(next) && !reactor_witness())
+		json_array_append_new(p->restart,
+				      json_pack("{s:s, s:s}", "key", "witness.lane", "why",
+						"the daemon was started without a witness, so "
+						"witness LUNs share their threads with data"));
 }
 
 /* ---- LUNs ------------------------------------------------------------------------------------ */
 
-struct lun_diff {
-	json_t *keys;
-	bool reopen, size, number;
-	bool moved;	  /* it is the same file with another path */
-	const char *disk; /* why it is another disk for hosts; NULL: it is not */
-};
-
-/* Keys whose change puts another disk before hosts that use it. */
-static const struct {
-	const char *key, *what;
-} other_disk[] = {
-	{ "path", "on another disk" },
-	{ "backend", "on another disk" },
-	{ "handler", "on another disk" },
-	{ "config", "on another disk" },
-	{ "pool", "on another disk" },
-	{ "namespace", "on another disk" },
-	{ "image", "on another disk" },
-	{ "lun", "behind another number" },
-	{ "block_size", "a disk with other blocks" },
-	{ "uuid", "another disk for its hosts" },
-	{ "naa", "another disk for its hosts" },
-	{ "serial", "another disk for its hosts" },
-	{ "t10_id", "another disk for its hosts" },
-};
-
-static void lun_key(void *arg, const struct schema_key *k)
-{
-	struct lun_diff *d = arg;
-
-	key_add(d->keys, k);
-	d->size |= !strcmp(k->name, "size");
-	for (unsigned i = 0; i < sizeof(other_disk) / sizeof(other_disk[0]); i++)
-		if (!strcmp(k->name, other_disk[i].key) &&
-		    !(d->moved && !strcmp(k->name, "path")) &&
-		    !(MUTATION(MUT_RELOAD_BLOCK_SIZE) && !strcmp(k->name, "block_size")))
-			d->disk = other_disk[i].what;
-	d->number |= !strcmp(k->name, "lun");
-	d->reopen |= !k->live;
-}
-
-/* The LUNs that a target has now. */
-struct present {
-	const struct config_target *t; /* NULL: it is new */
-	const struct lun_map *map;     /* in the same order */
-	bool *stays;		       /* the next configuration has a LUN of that name */
-	unsigned at;		       /* where the next one probably is */
-};
-
-static struct present present_of(const struct served *now, const struct config_target *t)
-{
-	return (struct present){
-		.t = t,
-		.map = t ? now->maps[t - now->cfg->targets] : NULL,
-		.stays = must_alloc(t ? t->nluns : 0, sizeof(bool)),
-	};
-}
-
-/* Returns its place, or -1. */
-static int present_find(struct present *now, const struct config_lun *l)
-{
-	const unsigned n = now->t ? now->t->nluns : 0;
-
-	for (unsigned i = 0; i < n; i++) {
-		const unsigned k = (now->at + i) % n;
-
-		if (strcmp(now->t->luns[k].name, l->name) != 0)
-			continue;
-		now->at = k + 1;
-		now->stays[k] = true;
-		return (int)k;
-	}
-	return -1;
-}
-
 static void end_add(struct plan *p, struct lu *lu, bool replaced)
 {
-	p->ends[p->nends++] = (struct plan_end){ .lu = lu, .replaced = replaced };
+	struct plan_end *e = &p->ends[p->nends++];
+
+	*e = (struct plan_end){ .lu = lu, .replaced = replaced, .number = lu->number };
+	memcpy(e->name, lu->id.name, sizeof(e->name));
 }
 
-/*
- * Whether the file of a LU has got another name, and the next configuration has that. The mark of
- * the file tells.
- */
-static bool is_moved(const struct lu *lu, const struct config_lun *next)
+/* was, lu: the present LUN of the same name. */
+static void lun_stays(struct plan *p, const char *target, const struct config_lun *was,
+		      struct lu *lu, struct plan_lun *to)
 {
-	struct disk_mark m;
-	bool copied;
-
-	return trouble_of(lu->be) & 1u << TROUBLE_MOVED && next->path &&
-	       !mark_get(next->path, daemon_state.state_dir, &m, &copied) && !copied &&
-	       !memcmp(m.uuid, lu->id.uuid, sizeof(m.uuid));
-}
-
-/* Another gateway has it open, and this one could take over. A mistake may always be corrected. */
-static bool is_standby(const struct lu *lu)
-{
-	return lu->share && trouble_of(lu->be) & 1u << TROUBLE_ELSEWHERE &&
-	       share_is_alike(lu->share);
-}
-
-static void lun_next(struct plan *p, struct present *now, const struct config_target *t,
-		     const struct config_lun *l, bool force)
-{
-	const int at = present_find(now, l);
-	struct lu *lu = at < 0 ? NULL : now->map->lus[at];
-	struct plan_lun *to = &p->luns[p->nluns++];
-	struct lun_diff d = { 0 };
-	bool fenced;
-	char why[8];
-
-	*to = (struct plan_lun){ .l = l };
-	if (!lu) {
-		lun_entry(p, t->name, l, "add", NULL);
-		return;
-	}
-	d.keys = json_array();
-	d.moved = is_moved(lu, l);
-	config_section_diff(config_lun_schema(), &now->t->luns[at], l, lun_key, &d);
-	/* One that did not get its size is asked again. */
-	d.size |= l->size != opening_lun(lu->opening)->size && lun_grow_why(lu, why, sizeof(why));
-	/* One that could not be opened is tried anew, with its new size. */
-	d.reopen |= d.size && backend_busy(lu->be);
+	const struct config_lun *l = to->l;
+	const bool open = !backend_busy(lu->be);
 	/* Another server has taken over its image: only a new client of Ceph can have it again. */
-	fenced = trouble_of(lu->be) & 1u << TROUBLE_FENCED || opening_lost(lu->opening);
-	d.reopen |= fenced;
-	if (!d.reopen)
-		to->keep = lu;
-	else
+	const bool fenced = trouble_of(lu->be) & 1u << TROUBLE_FENCED || opening_lost(lu->opening);
+	json_t *keys = keys_of(config_lun_schema(), was, l);
+	char why[8];
+	/* One that did not get its size is asked again. */
+	const bool resize = l->size != was->size || (l->size != opening_lun(lu->opening)->size &&
+						     lun_grow_why(lu, why, sizeof(why)));
+	/* One that could not be opened is tried anew, with its new size. */
+	const bool reopen = impact_reopens(was, l) || (resize && !open) || fenced;
+
+	to->keep = reopen ? NULL : lu;
+	to->resize = resize && !reopen;
+	to->was_offline = !was->online;
+	if (reopen)
 		end_add(p, lu, true);
-	to->resize = to->keep && d.size;
-	/* No host has had the disk of one that is not open, but its number. */
-	if (d.disk && (d.number || !backend_busy(lu->be) || is_standby(lu)))
-		guard(p, lu, d.disk, force);
-	if (d.reopen)
-		not_lost(p, lu, now->t->luns[at].backend, force);
-	if (to->resize && l->size && l->size < backend_caps(lu->be)->size)
-		not_smaller(p, lu);
-	if (json_array_size(d.keys) || fenced)
-		lun_entry(p, t->name, l, d.reopen ? "replace" : "change", d.keys);
+	if (reopen && open && !lu->share && config_backing_id(was) == config_backing_id(l))
+		plan_grow_after_open(to, backend_caps(lu->be)->size);
+	if (json_array_size(keys) || fenced)
+		lun_entry(p, target, l, reopen ? "replace" : "change", keys);
 	else
-		json_decref(d.keys);
+		json_decref(keys);
 }
 
-static void luns_removed(struct plan *p, const struct present *now, bool force)
+void plan_grow_after_open(struct plan_lun *to, uint64_t size)
 {
-	for (unsigned i = 0; now->t && i < now->t->nluns; i++) {
-		struct lu *lu = now->map->lus[i];
+	const struct config_lun *l = to->l;
 
-		if (now->stays[i])
+	if (!l->online || (!l->path && !l->image) || !size || size >= l->size)
+		return;
+	to->resize = true;
+	to->open_size = size;
+}
+
+/* was, t: the target in both configurations; one may be NULL. map: the present LUs of was. */
+static void luns_next(struct plan *p, const struct config_target *was, const struct lun_map *map,
+		      const struct config_target *t, bool look)
+{
+	for (unsigned i = 0; t && i < t->nluns; i++) {
+		const int at = config_lun_index(was, t->luns[i].name, i);
+		struct plan_lun *to = &p->luns[p->nluns++];
+
+		*to = (struct plan_lun){ .l = &t->luns[i] };
+		if (at < 0)
+			lun_entry(p, t->name, to->l, "add", NULL);
+		else
+			lun_stays(p, t->name, &was->luns[at], map->lus[at], to);
+		to->look = look && to->keep;
+	}
+	for (unsigned i = 0; was && i < was->nluns; i++) {
+		if (config_lun_index(t, was->luns[i].name, i) >= 0)
 			continue;
-		end_add(p, lu, false);
-		lun_entry(p, now->t->name, &now->t->luns[i], "remove", NULL);
-		guard(p, lu, "removed", force);
-		not_lost(p, lu, now->t->luns[i].backend, force);
+		end_add(p, map->lus[i], false);
+		lun_entry(p, was->name, &was->luns[i], "remove", NULL);
 	}
 }
 
 /* ---- targets --------------------------------------------------------------------------------- */
-
-static const struct config_target *target_of(const struct config *c, const char *name, unsigned at)
-{
-	for (unsigned i = 0; i < c->ntargets; i++) {
-		const struct config_target *t = &c->targets[(at + i) % c->ntargets];
-
-		if (!strcmp(t->name, name))
-			return t;
-	}
-	return NULL;
-}
 
 static void target_key(void *arg, const struct schema_key *k)
 {
@@ -403,11 +225,10 @@ static bool same_portals(const struct config *a, const struct config_target *ta,
 }
 
 static void target_next(struct plan *p, const struct served *now, const struct config *next,
-			const struct config_target *t, bool force)
+			const struct config_target *t)
 {
 	const unsigned i = (unsigned)(t - next->targets);
-	const struct config_target *was = target_of(now->cfg, t->name, i);
-	struct present luns = present_of(now, was);
+	const struct config_target *was = config_target_named(now->cfg, t->name, i);
 	json_t *keys = json_array();
 	bool hosts = false;
 
@@ -421,32 +242,22 @@ static void target_next(struct plan *p, const struct served *now, const struct c
 		entry(p->changes, "target", t->name, was ? "change" : "add", keys);
 	else
 		json_decref(keys);
-	for (unsigned k = 0; k < t->nluns; k++) {
-		lun_next(p, &luns, t, &t->luns[k], force);
-		p->luns[p->nluns - 1].look = hosts && p->luns[p->nluns - 1].keep;
-	}
-	luns_removed(p, &luns, force);
-	free(luns.stays);
+	luns_next(p, was, was ? now->maps[was - now->cfg->targets] : NULL, t, hosts);
 }
 
-static void targets_removed(struct plan *p, const struct served *now, const struct config *next,
-			    bool force)
+static void targets_removed(struct plan *p, const struct served *now, const struct config *next)
 {
 	for (unsigned i = 0; i < now->nnodes; i++) {
-		struct present luns;
-
-		if (target_of(next, now->nodes[i]->name, i))
+		if (config_target_named(next, now->nodes[i]->name, i))
 			continue;
 		entry(p->changes, "target", now->nodes[i]->name, "remove", NULL);
-		luns = present_of(now, &now->cfg->targets[i]);
-		luns_removed(p, &luns, force);
-		free(luns.stays);
+		luns_next(p, &now->cfg->targets[i], now->maps[i], NULL, false);
 	}
 }
 
 /* ---- all of it ------------------------------------------------------------------------------- */
 
-bool plan_make(struct plan *p, const struct served *now, struct config *next, bool force)
+bool plan_make(struct plan *p, const struct served *now, struct config *next)
 {
 	struct settings all = { .p = p, .next = next, .now = now->cfg };
 	unsigned nluns = 0;
@@ -463,11 +274,12 @@ bool plan_make(struct plan *p, const struct served *now, struct config *next, bo
 		return false;
 	}
 	config_section_diff(&config_schema, now->cfg, next, setting, &all);
+	lane_missing(p, next);
 	portals(p, now->cfg, next);
 	groups_free(p, now->cfg, next);
 	for (unsigned i = 0; i < next->ntargets; i++)
-		target_next(p, now, next, &next->targets[i], force);
-	targets_removed(p, now, next, force);
+		target_next(p, now, next, &next->targets[i]);
+	targets_removed(p, now, next);
 	return true;
 }
 

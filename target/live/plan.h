@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Compares the configuration that is served with another one: what a reload would change, and
- * whether that is allowed. It changes nothing but the other configuration, in which keys that need
- * a restart keep their present values.
+ * Compares the configuration that is served with another one: which LUs stay, are closed or are
+ * opened, and the list of changes. It changes nothing but the other configuration, in which keys
+ * that need a restart keep their present values. Whether hosts can bear it is decided by impact.h.
  */
 #ifndef TARGET_LIVE_PLAN_H
 #define TARGET_LIVE_PLAN_H
@@ -14,8 +14,10 @@
 /* A LUN of the next configuration. */
 struct plan_lun {
 	struct lu *keep; /* it goes on being served; NULL: a new one is opened */
-	bool resize;	 /* with keep: it has another size */
-	bool look;	 /* with keep: hosts may see it by other numbers */
+	bool resize;	 /* it has another size */
+	bool was_offline;
+	uint64_t open_size; /* without keep, with resize: bytes that it has until it has grown */
+	bool look;	    /* with keep: hosts may see it by other numbers */
 	const struct config_lun *l;
 };
 
@@ -23,6 +25,9 @@ struct plan_lun {
 struct plan_end {
 	struct lu *lu;
 	bool replaced; /* another one comes in its place */
+	/* For the time when the LU is gone. */
+	unsigned number;
+	char name[LU_NAME_MAX + 1];
 };
 
 struct plan {
@@ -31,15 +36,16 @@ struct plan {
 	unsigned nluns, nends;
 	json_t *changes; /* as holdfast(8) describes them under `reload` */
 	json_t *restart;
-	char refused[512]; /* why it must not be applied without force, or at all; "": it may be */
-	bool forcible;	   /* with refused: force helps */
+	char refused[512]; /* why other gateways do not allow it; or "" */
 };
 
-/*
- * Any thread but a reactor's, within a visit, one reload at a time. False: out of memory. force:
- * the administrator means it.
- */
-bool plan_make(struct plan *p, const struct served *now, struct config *next, bool force);
+/* Any thread but a reactor's, within a visit, one reload at a time. False: out of memory. */
+bool plan_make(struct plan *p, const struct served *now, struct config *next);
 void plan_free(struct plan *p);
+/*
+ * A new LU opens only a backing store of exactly its size. If that has fewer bytes (0: unknown), the
+ * LU is opened with these, and grows then.
+ */
+void plan_grow_after_open(struct plan_lun *to, uint64_t size);
 
 #endif

@@ -11,6 +11,8 @@
 #include "backends/trouble.h"
 #include "target/base/json.h"
 #include "target/cluster/cluster.h"
+#include "target/live/facts.h"
+#include "target/live/impact_report.h"
 #include "target/live/plan.h"
 #include "target/loop/log.h"
 #include "target/loop/rcall.h"
@@ -27,6 +29,7 @@ enum {
 	OPEN_MS = 5000,
 	SLICE_MS = 100,
 	POLL_US = 1000,
+	REASONS_SHOWN = 20,
 };
 
 static pthread_mutex_t one = PTHREAD_MUTEX_INITIALIZER;
@@ -83,29 +86,29 @@ static void tell_maps(const struct plan *p, const struct served *next)
 				lu_tell_map(next->maps[i]->lus[k], next->maps[i]);
 }
 
+/* Exchanges the sizes of the LUNs that grow after they were opened. */
+static void swap_sizes(const struct plan *p)
+{
+	for (struct plan_lun *l = p->luns; l < p->luns + p->nluns; l++) {
+		const uint64_t size = l->l->size;
+
+		if (!l->open_size)
+			continue;
+		((struct config_lun *)(uintptr_t)l->l)->size = l->open_size;
+		l->open_size = size;
+	}
+}
+
 /* NULL: out of memory. */
 static struct served *next_of(const struct plan *p, struct config *cfg)
 {
 	struct keeping k = { .plan = p };
+	struct served *next;
 
-	return daemon_next(cfg, keep, &k);
-}
-
-/* A slip in a file must not keep out hosts that are logged in. */
-static void not_shut_out(const struct reload *r, struct plan *p, const struct served *next)
-{
-	struct shut_out s;
-
-	if (r->force || r->reopen)
-		return;
-	renew_shuts_out(next, &s);
-	if (!s.sessions)
-		return;
-	snprintf(p->refused, sizeof(p->refused),
-		 "%u session%s would end, and the host%s could not log in again: %s, because %s",
-		 s.sessions, s.sessions == 1 ? "" : "s", s.sessions == 1 ? "" : "s", s.initiator,
-		 s.why);
-	p->forcible = true;
+	swap_sizes(p); /* a new LU copies its section */
+	next = daemon_next(cfg, keep, &k);
+	swap_sizes(p);
+	return next;
 }
 
 static void apply(const struct reload *r, const struct plan *p, struct served *next)
@@ -128,14 +131,14 @@ static void apply(const struct reload *r, const struct plan *p, struct served *n
 	net_forget();
 	tell_maps(p, next);
 	for (unsigned i = 0; i < p->nends; i++)
-		openers_close(p->ends[i].lu);
+		openers_close(p->ends[i].lu, !p->ends[i].replaced);
 	for (unsigned i = 0; i < p->nluns; i++) {
 		const struct plan_lun *l = &p->luns[i];
 
 		if (!l->keep)
 			openers_add(next->lus[i]);
 		if (l->resize)
-			openers_grow(l->keep, l->l->size);
+			openers_grow(next->lus[i], l->l->size);
 		if (l->look)
 			openers_look(l->keep);
 	}
@@ -154,17 +157,20 @@ static void warnings_put(json_t *list, char *text)
 }
 
 /* New LUNs that are not served yet, and those that did not get their new size. */
-static void unserved_put(const struct plan *p, json_t *list)
+static void unserved_put(const struct plan *p, json_t *unserved, json_t *list)
 {
 	const struct served *now = served();
 	char why[900];
 
 	for (unsigned i = 0; i < now->nlus; i++) {
 		const struct lu *lu = now->lus[i];
+		const bool waits = !p->luns[i].keep && opening_lun(lu->opening)->online &&
+				   lun_open_why(lu, why, sizeof(why));
 
+		if (waits)
+			json_array_append_new(unserved, json_string(lu->id.name));
 		/* Which gateway serves a new LUN is decided a moment later. */
-		if (!p->luns[i].keep && !lu->share && opening_lun(lu->opening)->online &&
-		    lun_open_why(lu, why, sizeof(why)))
+		if (waits && !lu->share)
 			json_array_append_new(list, json_sprintf("LUN %s is not served yet: %s",
 								 lu->id.name, why));
 		if (!p->luns[i].keep && trouble_of(lu->be) & 1u << TROUBLE_IMAGE)
@@ -192,8 +198,55 @@ static void portals_put(json_t *list)
 							   cfg->portals[i].name, why));
 }
 
+/* What a dry run can tell of new LUNs that would not be served. */
+static void problems_put(const struct plan *p, const struct facts *f, json_t *unserved,
+			 json_t *warnings)
+{
+	for (unsigned i = 0; f->problems && i < p->nluns; i++) {
+		const struct config_lun *l = p->luns[i].l;
+
+		if (!f->problems[i] || !l->online || p->luns[i].open_size)
+			continue;
+		json_array_append_new(unserved, json_string(l->name));
+		json_array_append_new(warnings, json_sprintf("LUN %s would not be served: %s %s",
+							     l->name, l->path, f->problems[i]));
+	}
+}
+
+/* What hosts could still notice of the former configuration. p NULL: only their writes. */
+static void unfinished_put(const struct plan *p, json_t *list)
+{
+	const struct revoked_writes writes = renew_revoked_writes();
+	char text[1024];
+
+	for (unsigned i = 0; p && i < p->nends; i++) {
+		const int err = openers_close_result(p->ends[i].number);
+
+		if (err == -EINPROGRESS)
+			json_array_append_new(
+				list,
+				json_sprintf("LUN %s is not closed yet: its disk has not ended "
+					     "all I/O, which can still change it. The log says "
+					     "when it has (event=lun_closed)",
+					     p->ends[i].name));
+		else if (err)
+			json_array_append_new(
+				list, json_sprintf("LUN %s is closed, but its last flush failed: "
+						   "cached writes of its hosts may be lost",
+						   p->ends[i].name));
+	}
+	if (!writes.count)
+		return;
+	snprintf(text, sizeof(text),
+		 "%s may not write to LUN %s any more, but the disk has not ended its earlier "
+		 "writes, which can still change it (%u in all)",
+		 writes.initiator, writes.lun, writes.count);
+	json_array_append_new(list, json_text(text));
+}
+
+/* The lists are filled later. Takes over warnings. */
 static json_t *result_new(const struct reload *r, const struct plan *p, const char *file,
-			  json_t *warnings)
+			  json_t *effects, json_t *warnings)
 {
 	json_t *o = json_object();
 
@@ -201,11 +254,14 @@ static json_t *result_new(const struct reload *r, const struct plan *p, const ch
 	json_put_bool(o, "dry_run", r->dry_run);
 	json_object_set(o, "changes", p->changes);
 	json_object_set(o, "restart", p->restart);
+	json_object_set_new(o, "effects", effects ? json_incref(effects) : json_array());
 	json_object_set_new(o, "warnings", warnings);
+	json_object_set_new(o, "unserved", json_array());
+	json_object_set_new(o, "unfinished", json_array());
 	return o;
 }
 
-static void log_changes(const struct plan *p, const char *file)
+static void log_changes(const struct plan *p, const char *file, json_t *effects)
 {
 	json_t *c;
 	size_t i;
@@ -217,19 +273,32 @@ static void log_changes(const struct plan *p, const char *file)
 			 json_string_value(json_object_get(c, "what")),
 			 LOG_Q(json_string_value(json_object_get(c, "name"))),
 			 json_string_value(json_object_get(c, "action")));
+	json_array_foreach(effects, i, c)
+		log_info("event=host_effect effect=%s msg=%s",
+			 json_string_value(json_object_get(c, "effect")),
+			 LOG_Q(json_string_value(json_object_get(c, "text"))));
 	json_array_foreach(p->restart, i, c)
 		log_warn("event=unchanged key=%s msg=\"it needs a restart of the daemon\"",
 			 json_string_value(json_object_get(c, "key")));
+}
+
+/* Returns whether to go on waiting. */
+static bool may_wait(const struct reload *r, uint64_t until)
+{
+	if (r->alive)
+		r->alive();
+	return reactor_now_ms() < until &&
+	       !__atomic_load_n(&daemon_state.stopping, __ATOMIC_RELAXED);
 }
 
 static void wait_disks(const struct reload *r)
 {
 	const uint64_t until = reactor_now_ms() + OPEN_MS;
 
-	while (!openers_wait(SLICE_MS) && reactor_now_ms() < until &&
-	       !__atomic_load_n(&daemon_state.stopping, __ATOMIC_RELAXED))
-		if (r->alive)
-			r->alive();
+	while (!openers_wait(SLICE_MS) && may_wait(r, until))
+		;
+	while (!r->reopen && renew_revoked_writes().count && may_wait(r, until))
+		usleep(10 * POLL_US);
 }
 
 /* ---- one reload ------------------------------------------------------------------------------ */
@@ -241,51 +310,93 @@ static enum reload_end refuse(struct reload *r, enum reload_end end, const char 
 	return end;
 }
 
+static enum reload_end refuse_for(struct reload *r, const struct impact_report *report)
+{
+	const size_t n = json_array_size(report->reasons);
+	char text[REASONS_SHOWN * 512];
+	size_t len = 0, i = 0;
+
+	for (; i < n && i < REASONS_SHOWN && len < sizeof(text) - 2200; i++)
+		len += (size_t)snprintf(text + len, sizeof(text) - len, "%s%s", i ? "\n" : "",
+					json_string_value(json_array_get(report->reasons, i)));
+	snprintf(text + len, sizeof(text) - len, i < n ? "\nand %zu more" : "", n - i);
+	return refuse(r, report->verdict == IMPACT_FORCE ? RELOAD_FORCE : RELOAD_REFUSED, text);
+}
+
+/* Decides whether the plan may be applied. */
+static enum reload_end judge(struct reload *r, struct plan *p, const struct config *cfg,
+			     struct facts *facts, struct impact_report *report)
+{
+	if (p->refused[0])
+		return refuse(r, RELOAD_REFUSED, p->refused);
+	if (r->reopen || !json_array_size(p->changes))
+		return RELOAD_DONE;
+	if (!facts_gather(facts, served(), cfg, r->alive))
+		return refuse(r, RELOAD_FAILED, "out of memory");
+	*report = impact_report(&facts->in);
+	if (report->verdict > (r->force ? IMPACT_FORCE : IMPACT_NAMED))
+		return refuse_for(r, report);
+	for (unsigned i = 0; i < p->nluns; i++)
+		if (p->luns[i].was_offline)
+			plan_grow_after_open(&p->luns[i], facts->next_luns[i].size);
+	return RELOAD_DONE;
+}
+
+/* Applies the plan, and completes r->result. */
+static void carry_out(struct reload *r, const struct plan *p, struct served *next)
+{
+	json_t *warnings = json_object_get(r->result, "warnings");
+	json_t *unfinished = json_object_get(r->result, "unfinished"), *text;
+	size_t i;
+
+	/* What is replaced goes away when all visits have ended: also this one. */
+	visit_end(r->visit);
+	apply(r, p, next);
+	if (!r->reopen) /* a LUN that moves has lines of its own, and no file has changed */
+		log_changes(p, next->cfg->file, json_object_get(r->result, "effects"));
+	wait_disks(r);
+	renew_record_luns();
+	visit_begin(r->visit);
+	unserved_put(p, json_object_get(r->result, "unserved"), warnings);
+	portals_put(warnings);
+	if (!r->reopen)
+		unfinished_put(p, unfinished);
+	json_array_foreach(unfinished, i, text)
+		log_warn("event=reload_unfinished msg=%s", LOG_Q(json_string_value(text)));
+}
+
 /* Takes over cfg. said: the warnings about its file. */
 static enum reload_end run(struct reload *r, struct config *cfg, char *said)
 {
+	struct impact_report report = { .effects = NULL };
+	struct facts facts = { .problems = NULL };
 	json_t *warnings = json_array();
-	char *file = strdup(cfg->file);
 	struct served *next = NULL;
+	enum reload_end end;
 	struct plan p;
-	enum reload_end end = RELOAD_DONE;
-	bool made;
 
 	warnings_put(warnings, said);
-	made = plan_make(&p, served(), cfg, r->force);
-	if (made && !p.refused[0] && (!r->reopen || r->regroup || p.nends)) {
+	end = plan_make(&p, served(), cfg) ? judge(r, &p, cfg, &facts, &report)
+					   : refuse(r, RELOAD_FAILED, "out of memory");
+	if (end == RELOAD_DONE && (!r->reopen || r->regroup || p.nends)) {
 		next = next_of(&p, cfg);
-		made = next;
-		if (next)
-			not_shut_out(r, &p, next);
-	}
-	if (next && (p.refused[0] || r->dry_run)) {
-		daemon_take_back(next);
-		next = NULL;
-	}
-	if (!made) {
-		end = refuse(r, RELOAD_FAILED, "out of memory");
-	} else if (p.refused[0]) {
-		end = refuse(r, p.forcible ? RELOAD_FORCE : RELOAD_REFUSED, p.refused);
-	} else if (next) {
-		/* What is replaced goes away when all visits have ended: also this one. */
-		visit_end(r->visit);
-		apply(r, &p, next);
-		cfg = NULL;
-		if (!r->reopen) /* a LUN that moves has lines of its own, and no file has changed */
-			log_changes(&p, file);
-		wait_disks(r);
-		visit_begin(r->visit);
-		unserved_put(&p, warnings);
-		portals_put(warnings);
+		end = next ? end : refuse(r, RELOAD_FAILED, "out of memory");
 	}
 	if (end == RELOAD_DONE)
-		r->result = result_new(r, &p, file, warnings);
-	else
-		json_decref(warnings);
+		r->result = result_new(r, &p, cfg->file, report.effects, json_incref(warnings));
+	if (next && r->dry_run) {
+		daemon_take_back(next);
+		problems_put(&p, &facts, json_object_get(r->result, "unserved"), warnings);
+		unfinished_put(NULL, json_object_get(r->result, "unfinished"));
+	} else if (next) {
+		carry_out(r, &p, next);
+		cfg = NULL;
+	}
+	json_decref(warnings);
+	impact_report_free(&report);
+	facts_free(&facts);
 	plan_free(&p);
 	config_free(cfg);
-	free(file);
 	return end;
 }
 
@@ -347,14 +458,13 @@ static void *begin_main(void *arg)
 	pthread_setname_np(pthread_self(), "hf-reload");
 	visit_begin(&visit);
 	end = reload_run(&r);
-	if (end == RELOAD_FORCE)
-		log_error("event=reload_refused msg=%s do=\"if you mean it: holdfast reload "
-			  "--force\"",
-			  LOG_Q(r.text));
-	else if (end != RELOAD_DONE)
+	if (end != RELOAD_DONE)
 		for (char *save, *line = strtok_r(r.text, "\n", &save); line;
 		     line = strtok_r(NULL, "\n", &save))
-			log_error("event=reload_refused msg=%s", LOG_Q(line));
+			log_error("event=reload_refused msg=%s%s", LOG_Q(line),
+				  end == RELOAD_FORCE
+					  ? " do=\"if you mean it: holdfast reload --force\""
+					  : "");
 	visit_end(&visit);
 	json_decref(r.result);
 	free(r.text);

@@ -179,11 +179,12 @@ static void flush_here(void *arg)
 	f->left |= last_flush_step(&f->f);
 }
 
-static void flush(struct lu *lu)
+/* Returns whether it succeeded. */
+static bool flush(struct lu *lu)
 {
 	struct patience p = { .lu = lu, .for_what = "its last flush has not ended" };
 	struct flushing f = { .f = { .lu = lu, .whole = true } };
-	bool told = false;
+	bool told = false, failed;
 
 	do {
 		f.left = false;
@@ -191,15 +192,19 @@ static void flush(struct lu *lu)
 		if (f.left)
 			wait_on(&p);
 	} while (f.left);
-	last_flush_over(&f.f, &told);
+	failed = last_flush_over(&f.f, &told);
 	rcall_flush();
 	wait_idle(lu);
+	return !failed;
 }
 
-void closing_run(struct opening *o)
+bool closing_run(struct opening *o, bool removed)
 {
 	struct lu *lu = (struct lu *)(uintptr_t)opening_lu(o);
+	bool flushed;
 
+	if (removed)
+		opening_retire(o);
 	/* No warning about space comes while its history is closed. */
 	for (struct backend *be = lu->be; be; be = be->next) {
 		__atomic_store_n(&be->warn, NULL, __ATOMIC_RELEASE);
@@ -208,9 +213,10 @@ void closing_run(struct opening *o)
 	wait_unseen(lu, false);
 	rcall_each(guests_here, lu);
 	wait_idle(lu);
-	flush(lu);
+	flushed = flush(lu);
 	opening_release(o);
 	log_info("event=lun_closed lun=%s", lu->id.name);
+	return flushed;
 }
 
 void closing_end(struct opening *o)

@@ -23,9 +23,10 @@ bool closing_quiet(struct lu *lu);
 
 /*
  * Closes its files, when served() and sessions do not have it any more. Waits for its disk, as long
- * as that takes. On a thread that may block.
+ * as that takes. removed: no LU takes its place. Returns whether its last flush succeeded. On a
+ * thread that may block.
  */
-void closing_run(struct opening *o);
+bool closing_run(struct opening *o, bool removed);
 /* After that: frees it, as soon as no command is left. Also on a thread that may block. */
 void closing_end(struct opening *o);
 /*

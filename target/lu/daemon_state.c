@@ -5,11 +5,13 @@
 #include <string.h>
 
 #include "target/cluster/cluster.h"
+#include "target/config/config_lookup.h"
 #include "target/lu/daemon_state.h"
 #include "target/loop/log.h"
 #include "target/lu/host_rate.h"
 #include "target/lu/open.h"
 #include "target/loop/buf.h"
+#include "target/state/host_luns.h"
 
 /*
  * On a target with data LUNs and witnesses, so much of each write may be sent unasked. A queue full
@@ -45,7 +47,7 @@ static unsigned witnesses(const struct config_target *t)
 
 static bool is_lane(const struct config_target *t)
 {
-	return reactor_witness() && t->nluns && witnesses(t) == t->nluns;
+	return reactor_witness() && config_only_witnesses(t);
 }
 
 static bool is_shared(const struct config *cfg, const struct config_target *t)
@@ -318,6 +320,7 @@ void daemon_teardown(struct daemon *d)
 	for (unsigned i = 0; s && i < s->nlus; i++)
 		opening_end(s->lus[i]->opening);
 	host_rates_set(NULL, 0);
+	host_luns_end();
 	if (s)
 		daemon_forget(s);
 	free(d->state_dir);

@@ -52,6 +52,15 @@ static inline const struct served *served(void)
 /* The target of that name, or NULL. at: where it probably is in s->nodes. */
 struct node *served_node(const struct served *s, const char *name, unsigned at);
 
+/* The LUNs that a grant of target `at` gives; NULL: what the target's `initiators` get. */
+static inline const struct lun_map *served_map(const struct served *s, unsigned at,
+					       const struct login_grant *g)
+{
+	const struct lun_map *own = g ? s->maps[at]->hosts[g - s->cfg->targets[at].hosts] : NULL;
+
+	return own ? own : s->maps[at];
+}
+
 static inline const struct config *daemon_cfg(void)
 {
 	return served()->cfg;

@@ -12,6 +12,7 @@
 #include "scsi/mode.h"
 #include "target/cluster/cluster.h"
 #include "target/config/config_diff.h"
+#include "target/config/config_lookup.h"
 #include "target/config/config_text.h"
 #include "target/base/hex.h"
 #include "target/loop/log.h"
@@ -25,6 +26,8 @@
 #include "target/lu/readonly_hosts.h"
 #include "target/lu/shown_again.h"
 #include "target/lu/yield.h"
+#include "target/state/identity.h"
+#include "target/state/shown.h"
 #include "target/state/state_file.h"
 #include "target/state/state_io.h"
 #include "target/state/tie.h"
@@ -55,6 +58,7 @@ struct opening {
 	enum tie_verdict verdict; /* the reason for -ESTALE */
 	bool known_as;		  /* the next is known, and hosts are told */
 	uint8_t uuid[16];
+	uint64_t disk_id;	 /* atomic: opening_disk_id() */
 	struct lu_ident unknown; /* what hosts are told before */
 	bool journals;		 /* they are open, too */
 	/* Several gateways serve it, each for a time. NULL: only this server does. */
@@ -216,23 +220,64 @@ static void data_dir_make(const struct opening *o)
 		mkdir(dir, 0700);
 }
 
+struct tie_lun lun_tie(const char *target, const struct config_lun *l)
+{
+	return (struct tie_lun){
+		.state_dir = daemon_state.state_dir,
+		.path = l->path,
+		.backing = config_backing_id(l),
+		.target = target,
+		.name = l->name,
+		.uuid = l->uuid,
+		.derived = !l->uuid_given,
+		.standard = l->pr_retain == CONFIG_PR_RETAIN_STANDARD,
+		.readonly = l->readonly,
+	};
+}
+
 static struct tie_lun tie_of(const struct opening *o)
 {
-	static const struct mark_home none;
-	const struct mark_home own = { backend_mark_get, backend_mark_put, o->be };
+	struct tie_lun tie = lun_tie(o->node->name, o->l);
 
-	return (struct tie_lun){
-		.home = backend_has_mark(o->be) ? own : none,
-		.state_dir = opening_state(o),
-		.path = o->l->path,
-		.target = o->node->name,
-		.name = o->l->name,
-		.uuid = o->share ? o->seat.seat.uuid : o->l->uuid,
-		.derived = !o->l->uuid_given && !o->share,
-		.standard = o->l->pr_retain == CONFIG_PR_RETAIN_STANDARD,
-		.readonly = o->l->readonly,
-		.adopt = __atomic_load_n(&o->adopt, __ATOMIC_ACQUIRE),
-	};
+	if (backend_has_mark(o->be))
+		tie.home = (struct mark_home){ backend_mark_get, backend_mark_put, o->be };
+	tie.state_dir = opening_state(o);
+	if (o->share) {
+		tie.uuid = o->seat.seat.uuid;
+		tie.derived = false;
+	}
+	tie.adopt = __atomic_load_n(&o->adopt, __ATOMIC_ACQUIRE);
+	return tie;
+}
+
+static void disk_id_set(struct opening *o)
+{
+	__atomic_store_n(&o->disk_id, config_disk_id(o->l, o->lu->id.uuid), __ATOMIC_RELAXED);
+}
+
+uint64_t opening_disk_id(const struct opening *o)
+{
+	return __atomic_load_n(&o->disk_id, __ATOMIC_RELAXED);
+}
+
+void opening_retire(struct opening *o)
+{
+	const struct config_lun *l = o->l;
+	/* Any other disk has a mark, which identifies it when it comes back. */
+	const bool unmarked = l->readonly || (!l->path && !l->image);
+	char lun[STORE_LUN_MAX + 1];
+	int err;
+
+	snprintf(lun, sizeof(lun), "%s/%s", o->node->name, l->name);
+	err = identity_retire(daemon_state.state_dir, l->uuid, lun,
+			      unmarked ? config_backing_id(l) : 0);
+	if (!err && opening_disk_id(o))
+		err = shown_touch(daemon_state.state_dir, o->node->name, l->lun);
+	if (err)
+		log_warn(
+			"event=lun_retire lun=%s msg=\"its removal cannot be recorded in %s: %s. A "
+			"new LUN of this name may get its identity and its reservations\"",
+			l->name, daemon_state.state_dir, strerror(-err));
 }
 
 /* No gateway has served the LU yet, but perhaps a single server has. */
@@ -385,6 +430,7 @@ static bool set_open(struct opening *o)
 	pthread_mutex_unlock(&o->lock);
 	if (first)
 		trouble_is(o, TROUBLES);
+	disk_id_set(o);
 	return first;
 }
 
@@ -422,6 +468,8 @@ static int stay_offline(struct opening *o)
 
 	if (r)
 		return opening_fail(o, r, err);
+	if (o->known_as)
+		disk_id_set(o);
 	opening_fail(o, -ESHUTDOWN, "the configuration says online: off");
 	return 0;
 }
@@ -450,6 +498,7 @@ static int go_elsewhere(struct opening *o)
 
 	if (r)
 		return opening_fail(o, r, why);
+	disk_id_set(o);
 	pthread_mutex_lock(&o->lock);
 	snprintf(o->why, sizeof(o->why), "gateway %s serves it", s->gateway);
 	if (o->away != LU_ELSEWHERE || o->told_epoch != s->epoch || o->told_size != s->size ||

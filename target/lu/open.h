@@ -58,6 +58,15 @@ bool lun_grow_why(const struct lu *lu, char *text, size_t size);
 const struct lu *opening_lu(const struct opening *o);
 /* Its section of the configuration; of its keys only size may change. */
 const struct config_lun *opening_lun(const struct opening *o);
+/* config_disk_id() of the disk that hosts find there; 0 until one is open or known. Any thread. */
+uint64_t opening_disk_id(const struct opening *o);
+/* How a LUN of a target is tied to its state in state_dir. The result points into the arguments. */
+struct tie_lun lun_tie(const char *target, const struct config_lun *l);
+/*
+ * The LUN was removed from the configuration: a later one of its name is another disk, and its
+ * number is the last to be assigned again. On a thread that may block.
+ */
+void opening_retire(struct opening *o);
 /* Its directory, or the device itself: if one LU there hangs, others are likely to hang. */
 const char *opening_place(const struct opening *o);
 

@@ -17,6 +17,7 @@
 #include "target/lu/open.h"
 #include "target/lu/openers.h"
 #include "target/lu/reach.h"
+#include "target/state/host_luns.h"
 #include "target/state/presence.h"
 
 enum {
@@ -29,6 +30,7 @@ enum {
 	AGAIN_MS = 1000, /* between two other tries */
 	LATER_MS = 5000, /* the same, after MANY tries */
 	MANY = 60,
+	UNFLUSHED = 256, /* so many LUs whose last flush failed are remembered */
 };
 
 struct place {
@@ -44,7 +46,8 @@ struct job {
 	struct opening *o; /* NULL with FREE: it may be gone at any moment */
 	struct place *place;
 	enum task task;
-	uint64_t size; /* GROW */
+	uint64_t size;	 /* GROW: bytes. CLOSE: whether the LUN was removed */
+	unsigned number; /* of the LU */
 	bool running, witness;
 	unsigned tries;	     /* tries that have ended */
 	uint64_t since, due; /* ms */
@@ -62,6 +65,7 @@ static struct {
 	unsigned changing; /* GROW and LOOK */
 	struct job *jobs;  /* witnesses first */
 	struct place *places;
+	unsigned unflushed[UNFLUSHED], nunflushed; /* a ring of numbers of LUs */
 } all = { .lock = PTHREAD_MUTEX_INITIALIZER };
 
 /* Waits until `at` (reactor_now_ms()) at most. The caller has the lock. */
@@ -93,6 +97,7 @@ static int state_dir_open(char *err, size_t errlen)
 		snprintf(err, errlen, "state_dir: %s cannot be created: %s", dir, strerror(errno));
 	} else if (!there) {
 		presence_start(dir);
+		host_luns_load(dir);
 		there = true;
 	}
 	pthread_mutex_unlock(&one);
@@ -153,6 +158,7 @@ static void job_add(struct lu *lu, enum task task, uint64_t size)
 	j->o = lu->opening;
 	j->task = task;
 	j->size = size;
+	j->number = lu->number;
 	j->witness = lu->id.witness;
 	while (*at && (!j->witness || (*at)->witness))
 		at = &(*at)->next;
@@ -297,10 +303,12 @@ static void job_ended(struct job *j, int err)
 static void job_close(struct job *j)
 {
 	struct opening *o = j->o;
+	const bool flushed = closing_run(o, j->size);
 
-	closing_run(o);
 	/* Now others may open its disk. */
 	pthread_mutex_lock(&all.lock);
+	if (!flushed)
+		all.unflushed[all.nunflushed++ % UNFLUSHED] = j->number;
 	j->o = NULL;
 	j->task = FREE;
 	all.closing--;
@@ -444,9 +452,24 @@ void openers_add(struct lu *lu)
 	add(lu, OPEN, 0);
 }
 
-void openers_close(struct lu *lu)
+void openers_close(struct lu *lu, bool removed)
 {
-	add(lu, CLOSE, 0);
+	add(lu, CLOSE, removed);
+}
+
+int openers_close_result(unsigned number)
+{
+	int result = 0;
+
+	pthread_mutex_lock(&all.lock);
+	for (unsigned i = 0; i < UNFLUSHED && i < all.nunflushed; i++)
+		if (all.unflushed[i] == number)
+			result = -EIO;
+	for (const struct job *j = all.jobs; j; j = j->next)
+		if (j->number == number && j->task == CLOSE)
+			result = -EINPROGRESS;
+	pthread_mutex_unlock(&all.lock);
+	return result;
 }
 
 void openers_grow(struct lu *lu, uint64_t size)

@@ -24,9 +24,15 @@ int openers_start(void);
 void openers_add(struct lu *lu);
 /*
  * Closes a LU that served() does not have any more, and frees it. A LU that is to be opened waits
- * until another one with its name, path or UUID is closed. Any thread but a reactor's.
+ * until another one with its name, path or UUID is closed. removed: no LU takes its place. Any
+ * thread but a reactor's.
  */
-void openers_close(struct lu *lu);
+void openers_close(struct lu *lu, bool removed);
+/*
+ * What became of openers_close() for the LU with this lu.number: 0; -EINPROGRESS: its disk is still
+ * open; -EIO: its last flush failed. Any thread.
+ */
+int openers_close_result(unsigned number);
 /* Gives a LU that is served another size: opening_grow(). Any thread but a reactor's. */
 void openers_grow(struct lu *lu, uint64_t size);
 /* Hosts may see a LU by other numbers now: opening_look(). Any thread but a reactor's. */

@@ -7,9 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "target/base/mutate.h"
 #include "target/cluster/cluster.h"
-#include "target/iscsi/access.h"
+#include "target/config/config_lookup.h"
 #include "target/net/admit.h"
 #include "target/net/clones.h"
 #include "target/net/conn.h"
@@ -123,38 +122,21 @@ static struct node *node_of(const struct login *l)
 	return served_node(served(), l->target, (unsigned)l->target_index);
 }
 
-const struct lun_map *admit_luns(struct conn *c, const struct served *now, const struct node *node,
-				 const char *initiator, const char **why)
+const struct lun_map *admit_luns(const struct conn *c, const struct served *now,
+				 const struct node *node, const char *initiator, struct access *a)
 {
-	const struct login_target *t;
-	struct login_env env;
-	struct access a;
-	unsigned at = 0, i = 0;
+	const struct config_portal *portal = config_portal_named(now->cfg, c->portal->name);
+	const struct config_target *t;
+	unsigned at = 0;
 
 	/* Not by node->at: that changes a moment before served() does. */
 	while (at < now->nnodes && now->nodes[at] != node)
 		at++;
-	*why = "its target was removed from the configuration";
-	if (at == now->nnodes)
-		return NULL;
-	t = &now->login_targets[at];
-	while (i < t->nportals && t->portals[i].tpgt != c->portal->group)
-		i++;
-	*why = "its target is not served by this portal group any more";
-	if (i == t->nportals)
-		return NULL;
-	admit_login_env(c, now, &env);
-	*why = "its address is not in the portal's networks any more";
-	if (!access_from(env.networks, env.nnetworks, env.peer) &&
-	    !MUTATION(MUT_NETWORKS_UNCHECKED))
-		return NULL;
-	a = access_to(&env, t, initiator, access_host(&env, initiator));
-	*why = a.refused;
-	if (a.refused)
-		return NULL;
-	if (a.grant && now->maps[at]->hosts[a.grant - t->grants])
-		return now->maps[at]->hosts[a.grant - t->grants];
-	return now->maps[at];
+	t = at < now->nnodes ? &now->cfg->targets[at] : NULL;
+	if (!portal || portal->group != c->portal->group)
+		portal = c->portal;
+	*a = config_admit(now->cfg, t, initiator, portal, c->from);
+	return t && !a->refused ? served_map(now, at, a->grant) : NULL;
 }
 
 /* The final response, while the connection moves to another reactor. */
@@ -203,9 +185,9 @@ static void admit(struct conn *c, struct admission *a)
 {
 	struct login *l = c->login;
 	struct node *node = l->discovery ? NULL : node_of(l);
-	const char *why;
+	struct access access;
 	const struct lun_map *luns =
-		node ? admit_luns(c, served(), node, l->initiator, &why) : NULL;
+		node ? admit_luns(c, served(), node, l->initiator, &access) : NULL;
 	struct session *old = c->claim ? registry_session(c->claim) : NULL;
 	struct session *s;
 
@@ -213,6 +195,10 @@ static void admit(struct conn *c, struct admission *a)
 		refuse(c, 2, node ? 2 : 4,
 		       node ? "the target does not admit the initiator any more"
 			    : "the target was removed");
+		return;
+	}
+	if (luns && !access_proven(&access, &l->proof)) {
+		refuse(c, 3, 1, "a reload has changed its credentials during the login");
 		return;
 	}
 	if (luns && cluster_is_cut_off() && lun_map_shared(luns)) {

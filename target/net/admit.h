@@ -3,6 +3,7 @@
 #ifndef TARGET_ADMIT_H
 #define TARGET_ADMIT_H
 
+#include "target/iscsi/access.h"
 #include "target/net/conn.h"
 
 /*
@@ -11,11 +12,11 @@
  */
 void admit_login_env(struct conn *c, const struct served *s, struct login_env *env);
 /*
- * The LUNs that the initiator sees on the target, as long as s may be used. NULL: it may not log in
- * any more, and *why says why not.
+ * The LUNs that a login of the initiator gets on the target, and in *a the rest of its access; both
+ * as long as s may be used. NULL: it may not log in any more, and a->refused says why not.
  */
-const struct lun_map *admit_luns(struct conn *c, const struct served *s, const struct node *node,
-				 const char *initiator, const char **why);
+const struct lun_map *admit_luns(const struct conn *c, const struct served *s,
+				 const struct node *node, const char *initiator, struct access *a);
 void admit_login(struct conn *c);  /* a login request is complete */
 void admit_depart(struct conn *c); /* c->state is CONN_MOVING: moves it to c->move_to */
 

@@ -12,6 +12,7 @@
 
 #include "target/net/conn.h"
 #include "target/config/config_diff.h"
+#include "target/config/config_lookup.h"
 #include "target/config/config_look.h"
 #include "target/config/config_read.h"
 #include "target/loop/log.h"
@@ -276,11 +277,7 @@ static bool listener_try(struct listener *l, uint64_t until)
 /* Whether a listener goes on with that section of the configuration. */
 static bool listens_to(const struct listener *l, const struct config_portal *p)
 {
-	const struct config_portal *own = l->portal;
-
-	return !l->gone && !strcmp(own->name, p->name) && !strcmp(own->listen, p->listen) &&
-	       own->ipv4 == p->ipv4 && own->group == p->group &&
-	       !strcmp(own->congestion ? own->congestion : "", p->congestion ? p->congestion : "");
+	return !l->gone && config_same_listener(l->portal, p);
 }
 
 static struct listener *listener_of(const struct config_portal *p)

@@ -4,27 +4,117 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "target/base/mutate.h"
+#include "target/config/config_lookup.h"
 #include "target/loop/rcall.h"
+#include "target/lu/open.h"
 #include "target/net/admit.h"
 #include "target/net/conn.h"
 #include "target/net/net.h"
+#include "target/state/host_luns.h"
+
+/* ---- sessions -------------------------------------------------------------------------------- */
+
+enum right { RIGHT_NONE, RIGHT_READ, RIGHT_WRITE };
+
+/* 0: not known before it is opened. */
+static uint64_t disk_of(const struct lu *lu)
+{
+	const struct config_lun *l = opening_lun(lu->opening);
+
+	return opening_disk_id(lu->opening) ?: l->uuid_given ? config_disk_id(l, l->uuid) : 0;
+}
+
+/* What the session gets of entry i of the map that a new login would get. */
+static enum right right_to(const struct session *s, const struct lun_map *offered, unsigned i,
+			   bool proven)
+{
+	const uint16_t lun = offered->scsi.luns[i];
+	const struct lu *had = lun_map_find(s->map, lun), *lu = offered->lus[i];
+
+	if (!had || strcmp(had->id.name, lu->id.name) != 0) {
+		const uint64_t seen = host_luns_get(s->host, lun), disk = disk_of(lu);
+		const bool other = seen && (disk ? disk != seen : had != NULL);
+
+		if (!proven || (other && !MUTATION(MUT_NUMBER_REUSED)))
+			return RIGHT_NONE;
+	}
+	if (offered->readonly[i] || (!proven && lun_map_readonly(s->map, lun)))
+		return RIGHT_READ;
+	return RIGHT_WRITE;
+}
+
+static bool gets_all(const struct session *s, const struct lun_map *offered, bool proven)
+{
+	for (unsigned i = 0; i < offered->scsi.nluns; i++)
+		if (right_to(s, offered, i, proven) !=
+		    (offered->readonly[i] ? RIGHT_READ : RIGHT_WRITE))
+			return false;
+	return true;
+}
+
+/* NULL: out of memory. */
+static struct lun_map *map_restrict(const struct session *s, const struct lun_map *offered,
+				    bool proven)
+{
+	const struct scsi_target *t = &offered->scsi;
+	struct lun_map *m = lun_map_new(t->name, t->tpgts, t->ntpgts, t->luns, t->nluns);
+	uint16_t *luns;
+
+	if (!m)
+		return NULL;
+	luns = (uint16_t *)(uintptr_t)m->scsi.luns;
+	m->scsi.nluns = 0;
+	for (unsigned i = 0; i < t->nluns; i++) {
+		const enum right right = right_to(s, offered, i, proven);
+
+		if (right == RIGHT_NONE)
+			continue;
+		luns[m->scsi.nluns] = t->luns[i];
+		m->lus[m->scsi.nluns] = offered->lus[i];
+		m->readonly[m->scsi.nluns++] = right == RIGHT_READ;
+	}
+	return m;
+}
+
+/* Returns false if memory is out. */
+static bool renew_luns(struct session *s, const struct lun_map *offered, const struct access *a)
+{
+	const bool proven = access_proven(a, &s->proof) || MUTATION(MUT_UNPROVEN_GAINS);
+	struct lun_map *restricted = NULL;
+
+	if (!gets_all(s, offered, proven)) {
+		restricted = map_restrict(s, offered, proven);
+		if (!restricted)
+			return false;
+	} else if (access_same_user(a, &s->proof)) {
+		/* Only its secret was changed: later LUNs are for this session, too. */
+		access_prove(a, &s->proof);
+	}
+	session_remap(s, restricted ? restricted : offered);
+	lun_map_put(s->restricted);
+	s->restricted = restricted;
+	return true;
+}
 
 static void renew(struct conn *c, void *arg)
 {
 	struct session *s = c->session && c->session->node ? c->session : NULL;
-	const struct lun_map *luns = NULL;
-	const char *why = NULL;
+	struct access a = { .refused = NULL };
+	const struct lun_map *luns =
+		s ? admit_luns(c, served(), s->node, s->nexus->nexus.initiator, &a) : NULL;
+	const char *why = a.refused;
 
+	if (why)
+		s->nexus->revoked = true;
 	if (net_gone(c->portal))
 		why = "its portal was removed from the configuration";
-	else if (s)
-		luns = admit_luns(c, served(), s->node, s->nexus->nexus.initiator, &why);
-	if (luns && node_lane(s->node) != (c->reactor == reactor_witness()))
+	else if (luns && node_lane(s->node) != (c->reactor == reactor_witness()))
 		why = "its target has other kinds of LUNs now, so its sessions change threads";
+	else if (luns && luns != s->map && !renew_luns(s, luns, &a))
+		why = "out of memory";
 	if (why)
 		conn_close(c, why);
-	else if (s && luns != s->map)
-		session_remap(s, luns);
 }
 
 static void renew_here(void *arg)
@@ -40,45 +130,70 @@ void renew_sessions(void)
 	rcall_each(renew_here, NULL);
 }
 
-/* Whether a host finds a portal where it found this one. */
-static bool is_there(const struct config_portal *portal, const struct config *next)
+static void record(struct conn *c, void *arg)
 {
-	for (unsigned i = 0; i < next->nportals; i++)
-		if (!strcmp(next->portals[i].listen, portal->listen))
-			return true;
+	if (c->session && c->session->node)
+		session_record_luns(c->session);
+}
+
+static void record_here(void *arg)
+{
+	conn_each(record, arg);
+}
+
+void renew_record_luns(void)
+{
+	rcall_each(record_here, NULL);
+}
+
+/* ---- writes that are under way --------------------------------------------------------------- */
+
+static bool may_write(const struct served *now, unsigned target, const struct lu *lu,
+		      const struct nexus_ref *n)
+{
+	const struct access a =
+		config_admit(now->cfg, &now->cfg->targets[target], n->nexus.initiator, NULL, NULL);
+	const struct lun_map *m = a.refused || n->revoked ? NULL : served_map(now, target, a.grant);
+
+	for (unsigned i = 0; m && i < m->scsi.nluns; i++)
+		if (m->lus[i] == lu)
+			return !m->readonly[i];
 	return false;
 }
 
-struct looking {
-	const struct served *next;
-	struct shut_out *out;
-};
-
-static void look(struct conn *c, void *arg)
+static void revoked_of(const struct served *now, unsigned target, const struct lu *lu,
+		       struct revoked_writes *out)
 {
-	const struct looking *l = arg;
-	const struct session *s = c->session;
-	const char *why = "its portal was removed from the configuration";
+	const struct nexus_ref *allowed = NULL;
+	struct lu_cmd *c;
 
-	if (!s || !s->node)
-		return;
-	if (is_there(c->portal, l->next->cfg))
-		admit_luns(c, l->next, s->node, s->nexus->nexus.initiator, &why);
-	if (!why || l->out->sessions++)
-		return;
-	snprintf(l->out->initiator, sizeof(l->out->initiator), "%s", s->nexus->nexus.initiator);
-	snprintf(l->out->why, sizeof(l->out->why), "%s", why);
+	cds_list_for_each_entry(c, &lu->views[reactor_index(reactor_self())].busy, busy) {
+		if (!c->pending || !io_changes_medium(c->io.op) || c->gate->nexus == allowed)
+			continue;
+		if (may_write(now, target, lu, c->gate->nexus)) {
+			allowed = c->gate->nexus;
+		} else if (!out->count++) {
+			snprintf(out->initiator, sizeof(out->initiator), "%s",
+				 c->gate->nexus->nexus.initiator);
+			snprintf(out->lun, sizeof(out->lun), "%s", lu->id.name);
+		}
+	}
 }
 
-static void look_here(void *arg)
+static void revoked_here(void *arg)
 {
-	conn_each(look, arg);
+	const struct served *now = served();
+
+	for (unsigned t = 0; t < now->nnodes; t++)
+		for (unsigned i = 0; i < now->maps[t]->scsi.nluns; i++)
+			revoked_of(now, t, now->maps[t]->lus[i], arg);
 }
 
-void renew_shuts_out(const struct served *next, struct shut_out *out)
+struct revoked_writes renew_revoked_writes(void)
 {
-	struct looking l = { .next = next, .out = out };
+	struct revoked_writes found = { .count = 0 };
 
-	*out = (struct shut_out){ .sessions = 0 };
-	rcall_each(look_here, &l);
+	if (!MUTATION(MUT_REVOKED_UNAWAITED))
+		rcall_each(revoked_here, &found);
+	return found;
 }

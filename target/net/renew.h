@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What another configuration means for those who are logged in. */
+/* Applies a new configuration to the sessions. All functions: any thread but a reactor's. */
 #ifndef TARGET_NET_RENEW_H
 #define TARGET_NET_RENEW_H
 
@@ -8,18 +8,22 @@
 
 /*
  * After daemon_serve(): sessions see the present LUNs of their targets. Those whose target or
- * portal was removed end, and so do those whose host may not log in any more. The others notice
- * nothing. Any thread but a reactor's.
+ * portal was removed end, and so do those whose host may not log in any more.
+ *
+ * A session may be restricted to less than a new login would get. If it has not proved the present
+ * credentials, it gains no LUN and no write access. And it never gets another disk behind a number
+ * that it has used: live/impact.h refuses that, but the host may have logged in a moment later.
  */
 void renew_sessions(void);
 
-/* Sessions that a configuration would end, and whose hosts could not log in again there. */
-struct shut_out {
-	unsigned sessions;
-	char initiator[ISCSI_NAME_MAX + 1]; /* of one of them, */
-	char why[128];			    /* and why */
+/* Records which disks the hosts see, after new LUNs were opened (state/host_luns.h). */
+void renew_record_luns(void);
+
+/* Writes in a backend whose hosts are not allowed to write there any more. */
+struct revoked_writes {
+	unsigned count;
+	char initiator[ISCSI_NAME_MAX + 1], lun[LU_NAME_MAX + 1]; /* of one of them */
 };
-/* next: what is to be served. Any thread but a reactor's, within a visit. */
-void renew_shuts_out(const struct served *next, struct shut_out *out);
+struct revoked_writes renew_revoked_writes(void);
 
 #endif

@@ -7,6 +7,8 @@
 
 #include "target/net/conn.h"
 #include "target/loop/log.h"
+#include "target/lu/open.h"
+#include "target/state/host_luns.h"
 #include "target/net/paths.h"
 #include "target/net/session.h"
 #include "target/net/unheard.h"
@@ -22,6 +24,27 @@ static void nexus_gone(void *entry)
 	registry_put(entry);
 }
 
+/* login: the disks may have changed while no reload could check it, as over a restart. */
+static void record_luns(struct session *s, bool login)
+{
+	for (unsigned i = 0; i < s->map->scsi.nluns; i++) {
+		const struct lu *lu = s->map->lus[i];
+		const uint64_t disk = opening_disk_id(lu->opening);
+
+		if (disk && host_luns_set(s->host, s->map->scsi.luns[i], disk) && login)
+			log_warn("event=lun_other_disk ini=%s target=%s lun=%u name=%s msg=\"this "
+				 "host used another disk under this number and did not log out: "
+				 "delete its old device there\"",
+				 s->nexus->nexus.initiator, s->node->name, s->map->scsi.luns[i],
+				 lu->id.name);
+	}
+}
+
+void session_record_luns(struct session *s)
+{
+	record_luns(s, false);
+}
+
 struct session *session_new(struct conn *c, const struct login *l, const struct nexus *n,
 			    struct node *node, const struct lun_map *map, struct registry_entry *e)
 {
@@ -30,9 +53,12 @@ struct session *session_new(struct conn *c, const struct login *l, const struct 
 
 	if (!s)
 		return NULL;
+	s->host = node ? host_luns_login(node->name, n->initiator) : NULL;
 	/* The registry keeps its entry until no I/O of the nexus is in a backend. */
-	s->nexus = nexus_ref_new(n, nexus_gone, e);
+	s->nexus = !node || s->host ? nexus_ref_new(n, nexus_gone, e) : NULL;
 	if (!s->nexus) {
+		if (s->host)
+			host_luns_logout(s->host, false);
 		free(s);
 		return NULL;
 	}
@@ -41,6 +67,7 @@ struct session *session_new(struct conn *c, const struct login *l, const struct 
 	s->map = map;
 	s->conn = c;
 	s->params = l->params;
+	s->proof = l->proof;
 	s->discovery = l->discovery;
 	s->tsih = registry_tsih(l->tsih);
 	s->cid = l->cid;
@@ -61,6 +88,7 @@ struct session *session_new(struct conn *c, const struct login *l, const struct 
 		registry_set(e, s);
 	__atomic_add_fetch(&logins.nsessions, 1, __ATOMIC_RELAXED);
 	if (node) {
+		record_luns(s, true);
 		s->missed = missed_luns_login(map, n, s->tsih);
 		path_begins(node->name, n->initiator);
 	}
@@ -69,6 +97,7 @@ struct session *session_new(struct conn *c, const struct login *l, const struct 
 
 void session_free(struct session *s, const char *why)
 {
+	const bool stopping = __atomic_load_n(&daemon_state.stopping, __ATOMIC_RELAXED);
 	const char *target = s->node ? s->node->name : "-";
 	struct task *t, *tmp;
 	struct early *e, *etmp;
@@ -95,10 +124,12 @@ void session_free(struct session *s, const char *why)
 	}
 	if (s->entry && registry_session(s->entry) == s) {
 		registry_set(s->entry, NULL);
-		witness_logout(s->map, &s->nexus->nexus, s->logged_out,
-			       __atomic_load_n(&daemon_state.stopping, __ATOMIC_RELAXED));
+		witness_logout(s->map, &s->nexus->nexus, s->logged_out, stopping);
 	}
 	if (s->node) {
+		record_luns(s, false);
+		/* A host that logs out because the daemon asks for it keeps its devices. */
+		host_luns_logout(s->host, s->logged_out && !stopping);
 		missed_luns_logout(&s->missed, s->map, &s->nexus->nexus, s->tsih, s->nsets > 0);
 		path_ends(target, s->nexus->nexus.initiator, s->logged_out);
 	}
@@ -109,6 +140,8 @@ void session_free(struct session *s, const char *why)
 		  target, s->tsih, why ? why : "");
 	nexus_ref_put(s->nexus);
 	node_put(s->node);
+	lun_map_put(s->restricted);
+	explicit_bzero(&s->proof, sizeof(s->proof));
 	free(s->r2ts);
 	free(s->text_out);
 	free(s);

@@ -39,6 +39,9 @@ struct session {
 	struct node *node;	   /* target, a reference; NULL in discovery sessions */
 	const struct lun_map *map; /* the LUNs that it sees */
 	bool remapped;		   /* they are others than at the login */
+	/* A reference to `map`, if that has less than a new login would get (renew.h); or NULL. */
+	struct lun_map *restricted;
+	struct host_entry *host; /* state/host_luns.h; NULL in discovery sessions */
 	struct nexus_ref *nexus;
 	struct registry_entry *entry;
 	struct conn *conn; /* its only one (MaxConnections=1) */
@@ -82,6 +85,7 @@ struct session {
 	uint64_t cmds, bytes_in, bytes_out;
 	uint64_t timed, timed_ns; /* reads, writes and flushes, and the sum of their times */
 	struct delays delays;	  /* of its commands, by limits of any kind */
+	struct login_proof proof;
 };
 
 /*
@@ -107,6 +111,8 @@ const struct task *session_oldest(const struct session *s, const struct task_set
  * see any more are aborted, and answered. On its reactor.
  */
 void session_remap(struct session *s, const struct lun_map *map);
+/* Records which disks its host sees (state/host_luns.h). On its reactor. */
+void session_record_luns(struct session *s);
 /* Its task set on a LU, made on first use. NULL: no such LUN, or out of memory. */
 struct task_set *session_task_set(struct session *s, uint16_t lun);
 /* The same, but NULL if it was not used yet. */

@@ -2,7 +2,9 @@
 #include "target/state/identity.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
 #include <unistd.h>
@@ -22,19 +24,26 @@ static void file_of(char out[FILE_MAX], const char *state_dir, const uint8_t nam
 	snprintf(out, FILE_MAX, "%s/%s", state_dir, name);
 }
 
-int identity_get(const char *state_dir, const uint8_t names[16], uint8_t uuid[16])
+static int identity_read(const char *state_dir, const uint8_t names[16], uint8_t uuid[16],
+			 uint64_t *backing)
 {
+	static const char removed[] = "\nremoved ";
 	char file[FILE_MAX], text[TEXT_MAX + 1], digits[33];
+	const char *line;
 	ssize_t n;
 
+	*backing = 0;
 	file_of(file, state_dir, names, "uuid");
 	n = state_read(file, text, TEXT_MAX);
 	if (n >= 0) {
 		text[n] = '\0';
-		return sscanf(text, "holdfast uuid 1\nuuid %32[0-9a-f]\n", digits) == 1 &&
-				       strlen(digits) == 32 && hex_get(digits, uuid, 16)
-			       ? 0
-			       : -EUCLEAN;
+		if (sscanf(text, "holdfast uuid 1\nuuid %32[0-9a-f]\n", digits) != 1 ||
+		    strlen(digits) != 32 || !hex_get(digits, uuid, 16))
+			return -EUCLEAN;
+		line = strstr(text, removed);
+		if (line)
+			*backing = strtoull(line + strlen(removed), NULL, 16);
+		return line ? -EIDRM : 0;
 	}
 	if (n != -ENOENT)
 		return (int)n;
@@ -45,17 +54,53 @@ int identity_get(const char *state_dir, const uint8_t names[16], uint8_t uuid[16
 	return 1;
 }
 
-int identity_put(const char *state_dir, const uint8_t names[16], const uint8_t uuid[16],
-		 const char *lun)
+int identity_get(const char *state_dir, const uint8_t names[16], uint8_t uuid[16])
+{
+	uint64_t backing;
+
+	return identity_read(state_dir, names, uuid, &backing);
+}
+
+uint64_t identity_backing(const char *state_dir, const uint8_t names[16])
+{
+	uint8_t uuid[16];
+	uint64_t backing;
+
+	identity_read(state_dir, names, uuid, &backing);
+	return backing;
+}
+
+/* more: further lines. */
+static int identity_write(const char *state_dir, const uint8_t names[16], const uint8_t uuid[16],
+			  const char *lun, const char *more)
 {
 	char file[FILE_MAX], text[TEXT_MAX], digits[33];
 	int n, err;
 
 	hex_put(digits, uuid, 16);
-	n = snprintf(text, sizeof(text), "holdfast uuid 1\nuuid %s\nlun %s\n", digits, lun);
+	n = snprintf(text, sizeof(text), "holdfast uuid 1\nuuid %s\nlun %s\n%s", digits, lun, more);
 	file_of(file, state_dir, names, "uuid");
 	err = state_replace(file, text, (size_t)n);
 	return err ? err : state_sync_dir(file);
+}
+
+int identity_put(const char *state_dir, const uint8_t names[16], const uint8_t uuid[16],
+		 const char *lun)
+{
+	return identity_write(state_dir, names, uuid, lun, "");
+}
+
+int identity_retire(const char *state_dir, const uint8_t names[16], const char *lun,
+		    uint64_t backing)
+{
+	uint8_t uuid[16];
+	char line[32];
+	int err = identity_get(state_dir, names, uuid);
+
+	if (err < 0)
+		return err == -ENOENT || err == -EIDRM ? 0 : err;
+	snprintf(line, sizeof(line), "removed %016" PRIx64 "\n", backing);
+	return identity_write(state_dir, names, uuid, lun, line);
 }
 
 int identity_new(uint8_t uuid[16])

@@ -609,6 +609,22 @@ int saved_look(const char *dir, const uint8_t uuid[16], struct saved_tie *t, uin
 	return e;
 }
 
+struct pr_state *saved_look_pr(const char *dir, const uint8_t uuid[16])
+{
+	struct saved *s = saved_new(dir, uuid);
+	struct pr_state *pr = NULL;
+	struct saved_image img;
+
+	if (!s)
+		return NULL;
+	if (!file_open(s, O_RDONLY) && !saved_reload(s, &img))
+		pr = malloc(pr_state_size(img.pr));
+	if (pr)
+		memcpy(pr, img.pr, pr_state_size(img.pr));
+	saved_free(s);
+	return pr;
+}
+
 void saved_close(struct saved *s)
 {
 	if (!s)

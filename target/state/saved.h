@@ -59,6 +59,8 @@ struct saved_tie;
  */
 int saved_look(const char *dir, const uint8_t uuid[16], struct saved_tie *t, uint64_t *version,
 	       char *err, size_t errlen);
+/* The same for its reservations: a copy for free(), or NULL if they cannot be read. */
+struct pr_state *saved_look_pr(const char *dir, const uint8_t uuid[16]);
 
 /* Whether the file of a saved state that is open was deleted. Any thread that may block. */
 bool saved_deleted(void);

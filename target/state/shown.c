@@ -9,13 +9,15 @@
  *
  * TARGET/HOST stands there for a host or group that sees other LUNs than the target has. The UUID
  * has 32 hexadecimal digits, sizes are in bytes. The name tells apart targets with the same
- * checksum, of which the last one served has the file.
+ * checksum, of which the last one served has the file. The file's modification time is renewed when
+ * the LUN is removed; it is empty if only another gateway has served the LUN.
  */
 #include "target/state/shown.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "scsi/limits.h"
 #include "target/base/hex.h"
@@ -54,4 +56,27 @@ int shown_put(const char *dir, const char *who, uint16_t lun, const struct shown
 	path_make(path, dir, who, lun);
 	err = state_replace(path, line, (size_t)n);
 	return err ? err : state_sync_dir(path);
+}
+
+int shown_touch(const char *dir, const char *who, uint16_t lun)
+{
+	char path[PATH], text[2 * LINE];
+	ssize_t n;
+	int err;
+
+	path_make(path, dir, who, lun);
+	n = state_read(path, text, sizeof(text));
+	err = state_replace(path, text, n > 0 ? (size_t)n : 0);
+	return err ? err : state_sync_dir(path);
+}
+
+uint64_t shown_time(const char *dir, const char *who, uint16_t lun)
+{
+	char path[PATH];
+	struct stat st;
+
+	path_make(path, dir, who, lun);
+	if (stat(path, &st))
+		return 0;
+	return (uint64_t)st.st_mtim.tv_sec * 1000000000 + (uint64_t)st.st_mtim.tv_nsec + 1;
 }

@@ -39,4 +39,9 @@ bool shown_get(const char *dir, const char *who, uint16_t lun, struct shown *s);
 /* Makes it durable. Returns 0 or -errno; then the former still counts. A thread that may block. */
 int shown_put(const char *dir, const char *who, uint16_t lun, const struct shown *s);
 
+/* Records that the number was in use until now. Returns 0 or -errno. A thread that may block. */
+int shown_touch(const char *dir, const char *who, uint16_t lun);
+/* When the number was last recorded, in ns since 1970; 0: never. A thread that may block. */
+uint64_t shown_time(const char *dir, const char *who, uint16_t lun);
+
 #endif

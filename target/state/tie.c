@@ -142,10 +142,12 @@ static int who_find(const struct tie_lun *l, const struct disk_mark *m, bool cop
 		return 0;
 	}
 	e = identity_get(l->state_dir, l->uuid, w->uuid);
-	if (e < 0 && e != -ENOENT)
+	if (e < 0 && e != -ENOENT && e != -EIDRM)
 		return e;
-	w->known = w->kept = e >= 0;
+	w->known = w->kept = e >= 0 && !l->added;
 	w->old = e == 1;
+	if (e == -EIDRM && !m && l->backing)
+		w->known = identity_backing(l->state_dir, l->uuid) == l->backing;
 	lun_name(l, lun);
 	if (!w->known && m && !strcmp(m->lun, lun)) {
 		/* The state directory is another one or not mounted, or the disk came from afar. */

@@ -38,9 +38,11 @@ struct tie_lun {
 	const char *state_dir;
 	const char *path;      /* of the disk; NULL: it has none */
 	struct mark_home home; /* without a path; get NULL: the disk is in memory */
+	uint64_t backing;      /* config_backing_id(); 0: not known */
 	const char *target, *name;
 	const uint8_t *uuid; /* as configured; with `derived` the hash of the names (identity.h) */
 	bool derived;
+	bool added; /* with derived: an earlier LUN of these names counts as removed (identity.h) */
 	bool standard; /* pr_retain */
 	bool readonly; /* no initiator can write, so the disk is neither checked nor marked */
 	bool adopt;    /* the administrator declares that they belong together from now on */

@@ -129,9 +129,9 @@ no_attention() { tell ready "$@" && [ "$answer" != "status 02" ]; }
 for s in $cluster:1 $cluster:300 $reader:0 $reader:3 $others:1 $others:2; do
 	soon no_attention "${s%:*}" "${s#*:}"
 done
-ok "the reader gets another disk behind its LUN 0" change 's/{name: data, lun: 0}/{name: copy, lun: 0}/'
-ok "it is told before it reads the wrong disk" asks $reader 0 25000000000000000000 6/3f/0e
-ok "it has the second disk now" size $reader 0 65536
+ok "the reader gets one more disk" change 's/{name: data, lun: 0}/&, {name: copy, lun: 1}/'
+ok "it is told" asks $reader 0 25000000000000000000 6/3f/0e
+ok "it has the second disk now" size $reader 1 65536
 ok "it is told on its other LUN" asks $reader 3 25000000000000000000 6/3f/0e
 ok "those who see the same as before are not" told "status 00" ready $cluster 300
 ok "nor those who see all" told "status 00" ready $others 2
@@ -199,8 +199,9 @@ ok "it is not told again" told "status 00" ready 0 0
 ok "after a restart it sees again what all see" again reader
 ok "it is told" asks 0 0 25000000000000000000 6/3f/0e
 truncate -s 64M "$D/whole.img"
-ok "the hosts of a target change, beside LUNs that are offline or without a size" \
-	change 's/hosts: .reader./hosts: [{name: reader, luns: [{name: one, lun: 0}]}]/'
+sed -i 's/hosts: .reader./hosts: [{name: reader, luns: [{name: one, lun: 0}]}]/' "$conf"
+hf reload --force
+ok "the hosts of a target change, beside LUNs that are offline or without a size" shows '^change +target '
 ok "a disk whose file was enlarged keeps its size" size 1 2 32768
 ok "and nobody is asked to grow a disk" eval '! grep -q event=lun_not_grown "$D/log"'
 hosts_stop

@@ -157,7 +157,7 @@ static void hand_over(unsigned lun, bool offline)
 {
 	struct lu *old = now.leaving[lun], *next = served()->lus[lun];
 
-	closing_run(old->opening);
+	closing_run(old->opening, false);
 	while (opening_try(next->opening))
 		sim_usleep(1000);
 	if (offline) {

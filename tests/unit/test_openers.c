@@ -59,9 +59,10 @@ void opening_grow(struct opening *o, uint64_t size)
 	operate(o, &o->grows);
 }
 
-void closing_run(struct opening *o)
+bool closing_run(struct opening *o, bool removed)
 {
 	operate(o, &o->closes);
+	return !o->result;
 }
 
 bool closing_holds(const struct config_lun *old, const struct config_lun *next)
@@ -173,13 +174,13 @@ static void test_pause_between_tries(void)
 	openers_add(&other->lu);
 	CU_ASSERT(UNIT_AWAIT(o->tries >= 2) && reactor_now_ms() >= began + 1000);
 	/* The tries of a LU end when it is closed, and those of others go on. */
-	openers_close(&o->lu);
+	openers_close(&o->lu, false);
 	CU_ASSERT(openers_wait(UNIT_HANG_MS) && o->closes == 1);
 	o->tries = other->tries = 0;
 	openers_again(&o->lu, false);
 	openers_again(&other->lu, false);
 	CU_ASSERT(UNIT_AWAIT(other->tries) && !o->tries);
-	openers_close(&other->lu);
+	openers_close(&other->lu, false);
 }
 
 static void test_close_before_successor(void)
@@ -187,7 +188,7 @@ static void test_close_before_successor(void)
 	struct opening *old = lu_new_with(6, 0, true), *next = lu_new_with(6, 0, false);
 	struct opening *other = lu_new_with(7, 0, false);
 
-	openers_close(&old->lu);
+	openers_close(&old->lu, false);
 	openers_add(&next->lu);
 	openers_add(&other->lu);
 	CU_ASSERT(UNIT_AWAIT(old->closes && other->tries));
@@ -222,7 +223,7 @@ static void test_probes(void)
 	openers_add(&served->lu);
 	openers_grow(&growing->lu, 1);
 	openers_add(&opening->lu);
-	openers_close(&closing->lu);
+	openers_close(&closing->lu, false);
 	CU_ASSERT(UNIT_AWAIT(served->hangs > 1 && opening->hangs > 1));
 	CU_ASSERT(UNIT_AWAIT(opening->probes && closing->probes));
 	CU_ASSERT(!served->probes && !growing->probes && !growing->hangs && !closing->hangs);

@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/config/config_lookup.h"
+
+#include <string.h>
+
+#include "scsi/wire.h"
+#include "target/base/mutate.h"
+
+const struct config_target *config_target_named(const struct config *c, const char *name,
+						unsigned hint)
+{
+	for (unsigned i = 0; i < c->ntargets; i++) {
+		const struct config_target *t = &c->targets[(hint + i) % c->ntargets];
+
+		if (!strcmp(t->name, name))
+			return t;
+	}
+	return NULL;
+}
+
+int config_lun_index(const struct config_target *t, const char *name, unsigned hint)
+{
+	for (unsigned i = 0; t && i < t->nluns; i++) {
+		const unsigned at = (hint + i) % t->nluns;
+
+		if (!strcmp(t->luns[at].name, name))
+			return (int)at;
+	}
+	return -1;
+}
+
+bool config_same_listener(const struct config_portal *a, const struct config_portal *b)
+{
+	return !strcmp(a->name, b->name) && !strcmp(a->listen, b->listen) && a->ipv4 == b->ipv4 &&
+	       a->group == b->group && !strcmp(a->congestion ?: "", b->congestion ?: "");
+}
+
+bool config_only_witnesses(const struct config_target *t)
+{
+	for (unsigned i = 0; i < t->nluns; i++)
+		if (t->luns[i].type != LUN_WITNESS)
+			return false;
+	return t->nluns;
+}
+
+/* ---- access ---------------------------------------------------------------------------------- */
+
+const struct login_host *config_host_of(const struct config *c, const char *initiator)
+{
+	const struct login_env env = { .hosts = c->hosts, .nhosts = c->nhosts };
+
+	return access_host(&env, initiator);
+}
+
+static bool has_group(const struct config *c, const struct config_target *t, uint16_t group)
+{
+	for (unsigned i = 0; i < t->nportals; i++)
+		if (c->portals[t->portals[i]].group == group)
+			return true;
+	return false;
+}
+
+struct access config_admit(const struct config *c, const struct config_target *t,
+			   const char *initiator, const struct config_portal *portal,
+			   const uint8_t *peer)
+{
+	const struct login_host *host = config_host_of(c, initiator);
+	struct login_env env = { .ntargets = 0 };
+	struct login_target acl;
+	struct access a;
+
+	if (!t)
+		return (struct access){ .refused =
+						"its target was removed from the configuration" };
+	acl = (struct login_target){ .grants = t->hosts,
+				     .ngrants = t->nhosts,
+				     .initiators = (const char *const *)t->initiators,
+				     .ninitiators = t->ninitiators,
+				     .networks = t->networks,
+				     .nnetworks = peer ? t->nnetworks : 0 };
+	if (peer)
+		memcpy(env.peer, peer, sizeof(env.peer));
+	a = access_to(&env, &acl, initiator, host);
+	if (a.auth == &acl.auth)
+		a.auth = &t->auth;
+	if (portal && !has_group(c, t, portal->group))
+		a.refused = "its target is not served by this portal group any more";
+	else if (portal && peer && !access_from(portal->networks, portal->nnetworks, peer) &&
+		 !MUTATION(MUT_NETWORKS_UNCHECKED))
+		a.refused = "its address is not in the portal's networks any more";
+	return a;
+}
+
+/* ---- disks ----------------------------------------------------------------------------------- */
+
+/* FNV-1a with 64 bits. */
+#define HASH_START 0xcbf29ce484222325U
+
+static uint64_t hash_bytes(uint64_t hash, const uint8_t *p, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		hash = (hash ^ p[i]) * 0x100000001b3U;
+	return hash;
+}
+
+static uint64_t hash_text(uint64_t hash, const char *text)
+{
+	text = text ?: "";
+	return hash_bytes(hash, (const uint8_t *)text, strlen(text) + 1);
+}
+
+static uint64_t hash_number(uint64_t hash, uint64_t n)
+{
+	uint8_t bytes[8];
+
+	put_be64(bytes, n);
+	return hash_bytes(hash, bytes, sizeof(bytes));
+}
+
+uint64_t config_backing_id(const struct config_lun *l)
+{
+	const char *const keys[] = { l->backend, l->path,	   l->handler, l->config,
+				     l->pool,	 l->rbd_namespace, l->image };
+	uint64_t hash = HASH_START;
+
+	for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++)
+		hash = hash_text(hash, keys[i]);
+	return hash ?: 1;
+}
+
+uint64_t config_format_id(const struct config_lun *l)
+{
+	const uint32_t block_size = MUTATION(MUT_RELOAD_BLOCK_SIZE) ? 0 : l->block_size;
+	uint64_t hash = hash_number(HASH_START, block_size);
+
+	return hash_text(hash_text(hash_text(hash, l->naa), l->serial), l->t10_id);
+}
+
+uint64_t config_disk_id(const struct config_lun *l, const uint8_t uuid[16])
+{
+	static const uint8_t none[16];
+	const uint64_t hash = config_format_id(l);
+
+	if (l->image)
+		return hash_number(hash, config_backing_id(l)) ?: 1;
+	return memcmp(uuid, none, sizeof(none)) ? hash_bytes(hash, uuid, sizeof(none)) ?: 1 : 0;
+}

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Questions to a checked configuration: who is admitted, and which disk a LUN is. Pure. */
+#ifndef TARGET_CONFIG_LOOKUP_H
+#define TARGET_CONFIG_LOOKUP_H
+
+#include "target/config/config.h"
+#include "target/iscsi/access.h"
+
+/* The target of that name, or NULL. hint: the index at which the search starts. */
+const struct config_target *config_target_named(const struct config *c, const char *name,
+						unsigned hint);
+/* The index of the LUN of that name in t, which may be NULL; or -1. hint: as above. */
+int config_lun_index(const struct config_target *t, const char *name, unsigned hint);
+/* Whether a listening socket, and so its connections, can stay when portal a becomes b. */
+bool config_same_listener(const struct config_portal *a, const struct config_portal *b);
+/* Whether it has LUNs, and all of them are witnesses. */
+bool config_only_witnesses(const struct config_target *t);
+
+/* The entry of `hosts` that an initiator belongs to, or NULL. */
+const struct login_host *config_host_of(const struct config *c, const char *initiator);
+/*
+ * What a login would get. t NULL: the target was removed. portal NULL: through any portal. peer (16
+ * bytes, as IPv6) NULL: from any address. The result points into c.
+ */
+struct access config_admit(const struct config *c, const struct config_target *t,
+			   const char *initiator, const struct config_portal *portal,
+			   const uint8_t *peer);
+
+/* A hash of where the data of a LUN is: its backend, and its file, device or image. Never 0. */
+uint64_t config_backing_id(const struct config_lun *l);
+/* A hash of its block size and of the identifiers that override those derived from the UUID. */
+uint64_t config_format_id(const struct config_lun *l);
+/*
+ * A hash of what makes a LUN one and the same disk for hosts. uuid: its actual UUID, all zeroes if
+ * it has none yet; then the result is 0. An RBD image counts by its name instead, because only Ceph
+ * knows its UUID. The value is stored (state/host_luns.h), so the function must not change.
+ */
+uint64_t config_disk_id(const struct config_lun *l, const uint8_t uuid[16]);
+
+#endif

@@ -1,0 +1,268 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/live/facts.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "backends/trouble.h"
+#include "target/config/config_lookup.h"
+#include "target/config/config_read.h"
+#include "target/live/probe.h"
+#include "target/loop/rcall.h"
+#include "target/lu/open.h"
+#include "target/net/conn.h"
+
+/* ---- LUNs ------------------------------------------------------------------------------------ */
+
+static void lun_now(struct impact_lun *f, const struct lu *lu)
+{
+	const uint32_t troubles = trouble_of(lu->be);
+
+	if (lu_identified(lu_known(lu)))
+		memcpy(f->uuid, lu_known(lu)->uuid, sizeof(f->uuid));
+	f->open = !backend_busy(lu->be);
+	f->size = f->open ? __atomic_load_n(&backend_caps(lu->be)->size, __ATOMIC_ACQUIRE) : 0;
+	/* A gateway whose section differs from the owner's must be able to correct it. */
+	f->standby = lu->share && troubles & 1U << TROUBLE_ELSEWHERE && share_is_alike(lu->share);
+	f->deleted = troubles & 1U << TROUBLE_DELETED;
+	f->replaced = troubles & 1U << TROUBLE_REPLACED;
+}
+
+/* The questions for the disks, and where their answers go. */
+struct probes {
+	struct probe *v;
+	struct impact_lun **to;
+	unsigned n;
+};
+
+static void ask(struct probes *p, const struct config_target *t, const struct config_lun *l,
+		unsigned questions, struct impact_lun *facts)
+{
+	if (!questions)
+		return;
+	p->v[p->n] = (struct probe){ t->name, l, questions, *facts };
+	p->to[p->n++] = facts;
+}
+
+/* was, lu, uuid: of the present LUN of the same name, or NULL. Returns the open questions. */
+static unsigned lun_next(struct impact_lun *f, const struct config *next,
+			 const struct config_lun *l, const struct config_lun *was,
+			 const struct lu *lu, const uint8_t *uuid)
+{
+	unsigned questions = was ? 0 : PROBE_FILE;
+
+	if (l->uuid_given)
+		memcpy(f->uuid, l->uuid, sizeof(f->uuid));
+	else if (was && (!was->uuid_given || config_is_shared(next, l)))
+		memcpy(f->uuid, uuid, sizeof(f->uuid));
+	else if (!config_is_shared(next, l))
+		questions |= was ? PROBE_UUID : PROBE_UUID | PROBE_ADDED;
+	if (was && trouble_of(lu->be) & 1U << TROUBLE_MOVED)
+		questions |= PROBE_MOVED;
+	if (was && !was->online && was->size != l->size)
+		questions |= PROBE_FILE;
+	return questions;
+}
+
+static void ask_now(struct facts *f, struct probes *p, const struct served *now)
+{
+	const struct config *c = now->cfg;
+	unsigned at = 0;
+
+	for (const struct config_target *t = c->targets; t < c->targets + c->ntargets; t++)
+		for (const struct config_lun *l = t->luns; l < t->luns + t->nluns; l++, at++) {
+			lun_now(&f->now_luns[at], now->lus[at]);
+			/* A LUN that is offline has not read its reservations. */
+			if (!l->online && !config_is_shared(c, l) &&
+			    lu_identified(lu_known(now->lus[at])))
+				ask(p, t, l, PROBE_PR, &f->now_luns[at]);
+		}
+}
+
+static void ask_next(struct facts *f, struct probes *p, const struct served *now,
+		     const struct config *next)
+{
+	struct impact_lun *to = f->next_luns;
+
+	for (unsigned i = 0; i < next->ntargets; i++) {
+		const struct config_target *t = &next->targets[i];
+		const struct config_target *was = config_target_named(now->cfg, t->name, i);
+		unsigned first = 0; /* the index of its first LUN in now->lus */
+
+		for (const struct config_target *o = now->cfg->targets; was && o < was; o++)
+			first += o->nluns;
+		for (const struct config_lun *l = t->luns; l < t->luns + t->nluns; l++, to++) {
+			const int at = config_lun_index(was, l->name, (unsigned)(l - t->luns));
+
+			ask(p, t, l,
+			    !was || at < 0
+				    ? lun_next(to, next, l, NULL, NULL, NULL)
+				    : lun_next(to, next, l, &was->luns[at], now->lus[first + at],
+					       f->now_luns[first + at].uuid),
+			    to);
+		}
+	}
+}
+
+static void luns_gather(struct facts *f, const struct served *now, const struct config *next,
+			void (*alive)(void))
+{
+	struct probes p = { .n = 0 };
+	unsigned nnext = 0;
+
+	for (unsigned i = 0; i < next->ntargets; i++)
+		nnext += next->targets[i].nluns;
+	f->nnow = now->nlus;
+	f->now_luns = must_alloc(now->nlus + 1, sizeof(*f->now_luns));
+	f->next_luns = must_alloc(nnext + 1, sizeof(*f->next_luns));
+	f->problems = (const char **)must_alloc(nnext + 1, sizeof(*f->problems));
+	p.v = must_alloc(now->nlus + nnext + 1, sizeof(*p.v));
+	p.to = (struct impact_lun **)must_alloc(now->nlus + nnext + 1, sizeof(*p.to));
+	ask_now(f, &p, now);
+	ask_next(f, &p, now, next);
+	probes_run(now->cfg, next, p.v, p.n, alive);
+	for (unsigned i = 0; i < p.n; i++) {
+		*p.to[i] = p.v[i].facts;
+		if (p.v[i].questions & PROBE_FILE)
+			f->problems[p.to[i] - f->next_luns] = p.v[i].problem;
+	}
+	free(p.v);
+	free((void *)p.to);
+}
+
+/* ---- on the reactors ------------------------------------------------------------------------- */
+
+static void lu_here(struct impact_lun *f, struct lu *lu)
+{
+	const struct lu_view *view = &lu->views[reactor_index(reactor_self())];
+	const struct lu_value *v;
+	struct lun_gate *g;
+
+	cds_list_for_each_entry(g, &view->gates, link)
+		f->in_use |= !g->orphan;
+	if (lu->home != reactor_self() || f->pr)
+		return;
+	v = &lu->value->v;
+	f->pr = memcpy(must_alloc(1, pr_state_size(v->pr)), v->pr, pr_state_size(v->pr));
+	f->reserved6 = v->reserved6;
+	f->reserved6_by = v->reserved6_by;
+}
+
+static void session_take(struct conn *c, void *arg)
+{
+	struct facts *f = arg;
+	struct session *s = c->session;
+	const struct config_target *t =
+		s && s->node ? config_target_named(f->in.now, s->node->name, s->node->at) : NULL;
+	struct impact_session *to;
+
+	if (!t)
+		return;
+	session_record_luns(s);
+	if (f->nsessions == f->room) {
+		struct impact_session *old = f->sessions;
+
+		f->room *= 2;
+		f->sessions =
+			memcpy(must_alloc(f->room, sizeof(*old)), old, f->nsessions * sizeof(*old));
+		explicit_bzero(old, f->nsessions * sizeof(*old));
+		free(old);
+	}
+	to = &f->sessions[f->nsessions++];
+	*to = (struct impact_session){ .nexus = s->nexus->nexus,
+				       .target = t->name,
+				       .portal = c->portal,
+				       .proof = s->proof,
+				       .restricted = s->restricted };
+	memcpy(to->peer, c->from, sizeof(to->peer));
+}
+
+static void gather_here(void *arg)
+{
+	struct facts *f = arg;
+
+	for (unsigned i = 0; i < f->nnow; i++)
+		lu_here(&f->now_luns[i], served()->lus[i]);
+	conn_each(session_take, f);
+}
+
+/* ---- hosts ----------------------------------------------------------------------------------- */
+
+static int session_order(const void *a, const void *b)
+{
+	const struct impact_session *x = a, *y = b;
+
+	return strcmp(x->target, y->target) ?: strcmp(x->nexus.initiator, y->nexus.initiator);
+}
+
+static int host_order(const void *a, const void *b)
+{
+	const struct host_luns *x = a, *y = b;
+
+	return strcmp(x->target, y->target) ?: strcmp(x->initiator, y->initiator);
+}
+
+static int session_to_host(const struct impact_session *s, const struct host_luns *h)
+{
+	return strcmp(s->target, h->target) ?: strcmp(s->nexus.initiator, h->initiator);
+}
+
+static bool hosts_gather(struct facts *f)
+{
+	const struct impact_session *s = f->sessions, *end = s + f->nsessions;
+
+	f->seen = host_luns_copy(&f->in.nhosts);
+	if (!f->seen)
+		return false;
+	qsort(f->sessions, f->nsessions, sizeof(*f->sessions), session_order);
+	qsort(f->seen, f->in.nhosts, sizeof(*f->seen), host_order);
+	f->hosts = must_alloc(f->in.nhosts + 1, sizeof(*f->hosts));
+	for (unsigned i = 0; i < f->in.nhosts; i++) {
+		struct impact_host *h = &f->hosts[i];
+
+		h->seen = &f->seen[i];
+		while (s < end && session_to_host(s, h->seen) < 0)
+			s++;
+		for (h->sessions = s; s < end && !session_to_host(s, h->seen); s++)
+			h->nsessions++;
+	}
+	return true;
+}
+
+/* ---- all of it ------------------------------------------------------------------------------- */
+
+bool facts_gather(struct facts *f, const struct served *now, const struct config *next,
+		  void (*alive)(void))
+{
+	*f = (struct facts){ .in = { .now = now->cfg, .next = next },
+			     .sessions = must_alloc(1, sizeof(*f->sessions)),
+			     .room = 1 };
+	/* Without a LUN, nothing else has loaded it. */
+	if (!now->nlus)
+		host_luns_load(daemon_state.state_dir);
+	/* What may block comes first, so that sessions and reservations are as fresh as possible. */
+	luns_gather(f, now, next, alive);
+	rcall_each(gather_here, f);
+	if (!hosts_gather(f))
+		return false;
+	f->in.now_luns = f->now_luns;
+	f->in.next_luns = f->next_luns;
+	f->in.hosts = f->hosts;
+	f->in.witness_reactor = reactor_witness();
+	return true;
+}
+
+void facts_free(struct facts *f)
+{
+	for (unsigned i = 0; i < f->nnow; i++)
+		free((void *)f->now_luns[i].pr);
+	if (f->sessions)
+		explicit_bzero(f->sessions, f->nsessions * sizeof(*f->sessions));
+	free(f->now_luns);
+	free(f->next_luns);
+	free((void *)f->problems);
+	free(f->sessions);
+	free(f->seen);
+	free(f->hosts);
+	*f = (struct facts){ .nnow = 0 };
+}

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Gathers the input of the rule for configuration changes (impact.h) from the running daemon. */
+#ifndef TARGET_LIVE_FACTS_H
+#define TARGET_LIVE_FACTS_H
+
+#include "target/live/impact.h"
+#include "target/lu/daemon_state.h"
+
+struct facts {
+	struct impact_input in;
+	/* For each LUN of the next configuration: probe.problem if it is added, otherwise NULL. */
+	const char **problems;
+	/* The memory of `in`. */
+	struct impact_lun *now_luns, *next_luns;
+	unsigned nnow;
+	struct impact_session *sessions;
+	unsigned nsessions, room;
+	struct host_luns *seen;
+	struct impact_host *hosts;
+};
+
+/*
+ * The result points into both arguments, and into the portals. alive: as for probes_run(). False:
+ * out of memory; facts_free() is needed all the same. Any thread but a reactor's, within a visit,
+ * one reload at a time.
+ */
+bool facts_gather(struct facts *f, const struct served *now, const struct config *next,
+		  void (*alive)(void));
+void facts_free(struct facts *f);
+
+#endif

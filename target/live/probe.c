@@ -1,0 +1,140 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/live/probe.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "target/config/config_check.h"
+#include "target/config/config_read.h"
+#include "target/lu/open.h"
+
+enum { PROBE_MS = 10000, POLL_US = 200, POLL_MAX_US = 20000 };
+
+/* ---- one LUN --------------------------------------------------------------------------------- */
+
+static const char *why_not_created(const struct config *cfg, const struct config_lun *l)
+{
+	char *dir = path_dir(l->path);
+	/* The daemon creates data_dir. */
+	const bool no_dir = access(dir, F_OK) && strcmp(dir, cfg->data_dir) != 0;
+
+	free(dir);
+	if (no_dir)
+		return "does not exist, nor does its directory";
+	if (l->readonly)
+		return "does not exist, and a read-only file is not created";
+	return l->size ? NULL : "does not exist (give a size to create it)";
+}
+
+static void probe_file(const struct config *cfg, struct probe *p)
+{
+	struct stat st;
+	off_t size;
+	int fd;
+
+	if (stat(p->l->path, &st)) {
+		p->problem = errno == ENOENT ? why_not_created(cfg, p->l) : "cannot be reached";
+		return;
+	}
+	if (!S_ISREG(st.st_mode) && !S_ISBLK(st.st_mode)) {
+		p->problem = "is neither a file nor a block device";
+		return;
+	}
+	fd = open(p->l->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	if (fd < 0)
+		return;
+	size = lseek(fd, 0, SEEK_END);
+	close(fd);
+	p->facts.size = size > 0 ? (uint64_t)size : 0;
+	if (size > 0 && p->l->size && p->l->size != p->facts.size)
+		p->problem = "has another size than the configured one (leave out size)";
+}
+
+void probe_answer(const struct config *cfg, struct probe *p)
+{
+	struct tie_lun tie = lun_tie(p->target, p->l);
+	struct disk_mark mark;
+	bool copied;
+
+	tie.added = p->questions & PROBE_ADDED;
+	if (p->questions & PROBE_UUID && tie_identity(&tie, p->facts.uuid) <= 0)
+		memset(p->facts.uuid, 0, sizeof(p->facts.uuid));
+	if (p->questions & PROBE_FILE && !strcmp(p->l->backend, "file"))
+		probe_file(cfg, p);
+	if (p->questions & PROBE_MOVED && p->l->path)
+		p->facts.moved = !mark_get(p->l->path, tie.state_dir, &mark, &copied) && !copied &&
+				 !memcmp(mark.uuid, p->facts.uuid, sizeof(mark.uuid));
+	if (p->questions & PROBE_PR)
+		p->facts.pr = saved_look_pr(tie.state_dir, p->facts.uuid);
+}
+
+/* ---- the thread ------------------------------------------------------------------------------ */
+
+/* The caller may give up before the thread ends. The last of both frees it. */
+struct job {
+	struct config *now, *next; /* shares */
+	unsigned refs, answered;   /* atomic */
+	unsigned n;
+	struct probe probes[];
+};
+
+static void job_put(struct job *j)
+{
+	if (__atomic_sub_fetch(&j->refs, 1, __ATOMIC_ACQ_REL))
+		return;
+	for (unsigned i = 0; i < j->n; i++)
+		free((void *)j->probes[i].facts.pr);
+	config_free(j->now);
+	config_free(j->next);
+	free(j);
+}
+
+static void *job_main(void *arg)
+{
+	struct job *j = arg;
+
+	for (unsigned i = 0; i < j->n; i++) {
+		probe_answer(j->next, &j->probes[i]);
+		__atomic_store_n(&j->answered, i + 1, __ATOMIC_RELEASE);
+	}
+	job_put(j);
+	return NULL;
+}
+
+void probes_run(const struct config *now, const struct config *next, struct probe *probes,
+		unsigned n, void (*alive)(void))
+{
+	uint64_t since = reactor_now_ms();
+	unsigned taken = 0, us = POLL_US;
+	pthread_t thread;
+	struct job *j;
+
+	if (!n)
+		return;
+	j = must_alloc(1, sizeof(*j) + n * sizeof(*probes));
+	*j = (struct job){
+		.now = config_share(now), .next = config_share(next), .refs = 2, .n = n
+	};
+	memcpy(j->probes, probes, n * sizeof(*probes));
+	if (pthread_create(&thread, NULL, job_main, j))
+		job_main(j);
+	else
+		pthread_detach(thread);
+	while (taken < n && reactor_now_ms() < since + PROBE_MS) {
+		usleep(us);
+		us = us < POLL_MAX_US ? 2 * us : us;
+		if (alive)
+			alive();
+		for (; taken < __atomic_load_n(&j->answered, __ATOMIC_ACQUIRE); taken++) {
+			probes[taken] = j->probes[taken];
+			j->probes[taken].facts.pr = NULL;
+			since = reactor_now_ms();
+		}
+	}
+	job_put(j);
+}

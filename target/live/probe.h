@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Reads what a reload must know of LUNs that are not open, from their files and from state_dir. It
+ * changes nothing. A thread of its own does it, so that a hung disk cannot block all later reloads.
+ */
+#ifndef TARGET_LIVE_PROBE_H
+#define TARGET_LIVE_PROBE_H
+
+#include "target/live/impact.h"
+
+enum probe_question {
+	PROBE_UUID = 1 << 0,  /* which UUID it would get */
+	PROBE_ADDED = 1 << 1, /* with PROBE_UUID: the present configuration has no such LUN */
+	PROBE_FILE = 1 << 2,  /* its size, and whether it can be opened */
+	PROBE_MOVED = 1 << 3, /* whether its path leads to the disk that has facts.uuid */
+	PROBE_PR = 1 << 4,    /* the saved reservations of facts.uuid */
+};
+
+struct probe {
+	const char *target;
+	const struct config_lun *l;
+	unsigned questions;	 /* enum probe_question */
+	struct impact_lun facts; /* gets the answers; the caller frees facts.pr */
+	const char *problem;	 /* with PROBE_FILE: static text that follows its path; or NULL */
+};
+
+/* Answers the questions of one probe. cfg: the next configuration. May block. */
+void probe_answer(const struct config *cfg, struct probe *p);
+
+/*
+ * Answers all, which point into `now` or `next`. When one takes 10 s, it and the later ones stay
+ * unanswered. alive is called meanwhile, and may be NULL. Any thread but a reactor's.
+ */
+void probes_run(const struct config *now, const struct config *next, struct probe *probes,
+		unsigned n, void (*alive)(void));
+
+#endif

@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Which disk each host last saw behind each LUN number of a target. A Linux host keeps its devices
+ * when a LUN is removed and over reconnects, so a reload must know this before it gives the number
+ * to another disk (live/impact.h).
+ *
+ * The table is in memory. A worker writes it to the file host-luns in state_dir after each change;
+ * nothing waits for that. Format 1, lines of text with single blanks:
+ *
+ *	holdfast host-luns 1
+ *	TARGET INITIATOR attached|detached [NUMBER=DISK]...
+ *
+ * DISK is a config_disk_id() in 16 hexadecimal digits. The host that was active last is last.
+ */
+#ifndef TARGET_STATE_HOST_LUNS_H
+#define TARGET_STATE_HOST_LUNS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "scsi/limits.h"
+
+/* So many pairs of host and target without a session are kept; the longest inactive ones go. */
+enum { HOST_LUNS_IDLE_MAX = 4096 };
+
+/* One initiator name on one target. */
+struct host_luns {
+	char target[ISCSI_NAME_MAX + 1], initiator[ISCSI_NAME_MAX + 1];
+	/* It is logged in, or its last session ended without a logout: it may still have devices. */
+	bool attached;
+	uint64_t *disks; /* by LUN number; 0: it has seen none there */
+	unsigned ndisks;
+};
+
+static inline uint64_t host_luns_disk(const struct host_luns *h, unsigned lun)
+{
+	return lun < h->ndisks ? h->disks[lun] : 0;
+}
+
+/*
+ * Reads the file, unless that was done before or dir does not exist yet. Until then nothing is
+ * written. A damaged line is left out, with a warning. dir must live until host_luns_end(). A thread
+ * that may block.
+ */
+void host_luns_load(const char *dir);
+/* Frees the table. No session and no work is left. */
+void host_luns_end(void);
+
+/* The entry of a session, valid from its login to its logout. These four: any reactor. */
+struct host_entry;
+/* NULL: out of memory. */
+struct host_entry *host_luns_login(const char *target, const char *initiator);
+/* logged_out: the initiator ended the session by its own decision. */
+void host_luns_logout(struct host_entry *e, bool logged_out);
+/*
+ * Records the disk behind a number. Returns whether the host saw another one there and has not
+ * logged out since.
+ */
+bool host_luns_set(struct host_entry *e, uint16_t lun, uint64_t disk);
+uint64_t host_luns_get(const struct host_entry *e, uint16_t lun);
+
+/* A copy of the table with *n hosts, in one block for free(). NULL: out of memory. Any thread. */
+struct host_luns *host_luns_copy(unsigned *n);
+
+#endif
