@@ -299,7 +299,9 @@ static int show(const struct cli *cli, json_t *answer)
 		cli_show_json(stdout, result);
 	else
 		cli->cmd->show(stdout, result);
-	return written();
+	if (written())
+		return EXIT_REFUSED;
+	return !(cli->given & OPT_DRY_RUN) && cli_show_unfinished(result) ? EXIT_REFUSED : 0;
 }
 
 /* A monitoring system reads only stdout and the exit status. */

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "target/cli/cli_ask.h"
+#include "target/cli/cli_prompt.h"
 #include "target/cli/cli_show.h"
 #include "target/cli/cli_table.h"
 #include "target/config/edit_diff.h"
@@ -125,6 +126,7 @@ static bool is_applied(struct cli_change *c)
 	json_t *now = reload(c, true, true);
 	bool good = now && !json_array_size(cli_at(now, "changes"));
 
+	c->unfinished = json_incref(cli_at(now, "unfinished"));
 	json_decref(now);
 	/* It refuses a file that has no more what hosts use. */
 	if (good || (*c->code && strcmp(c->code, "refused") != 0))
@@ -135,6 +137,38 @@ static bool is_applied(struct cli_change *c)
 		"--dry-run'. Apply them with 'holdfast reload' or undo them, then try "
 		"again",
 		c->file.path);
+}
+
+static void print_texts(json_t *texts)
+{
+	char text[1024];
+	json_t *v;
+	size_t i;
+
+	json_array_foreach(texts, i, v)
+		fprintf(stderr, "holdfast: %s\n", cli_text(v, CLI_TEXT, text, sizeof(text)));
+}
+
+bool cli_change_unserved(const struct cli_change *c, json_t *result)
+{
+	json_t *name;
+	size_t i;
+
+	json_array_foreach(cli_at(result, "unserved"), i, name)
+		if (c->must_serve && !strcmp(json_string_value(name) ?: "", c->must_serve))
+			return true;
+	return false;
+}
+
+/* Takes over the result of a dry run. Returns it, or NULL after a message. */
+static json_t *check_served(struct cli_change *c, json_t *result)
+{
+	if (!cli_change_unserved(c, result))
+		return result;
+	print_texts(cli_at(result, "warnings"));
+	json_decref(result);
+	cli_change_fail(c, 1, "nothing was changed; add --force if the disk comes later");
+	return NULL;
 }
 
 /* Writes the new text beside the file and has the daemon check it. Returns what it would do. */
@@ -157,14 +191,10 @@ static json_t *try_beside(struct cli_change *c)
  */
 static json_t *check_done(struct cli_change *c, struct cli_file *f, json_t *result)
 {
-	json_t *warnings = cli_at(result, "warnings"), *v;
-	char text[1024];
-	size_t i;
-
-	if (!json_array_size(warnings) || !c->done || c->done(c))
+	if (!c->done || c->done(c, result))
 		return result;
-	json_array_foreach(warnings, i, v)
-		fprintf(stderr, "holdfast: %s\n", cli_text(v, CLI_TEXT, text, sizeof(text)));
+	if (!c->must_serve) /* that has said why */
+		print_texts(cli_at(result, "warnings"));
 	json_decref(result);
 	c->status = 1;
 	if (cli_file_undo(f)) {
@@ -219,39 +249,64 @@ static void finish(struct cli_change *c, const struct edit *before)
 	json_t *result;
 
 	if (*diff)
-		result = try_beside(c);
+		result = check_served(c, try_beside(c));
 	else
-		result = json_pack("{s:s, s:[], s:[], s:[]}", "file", c->file.path, "changes",
-				   "restart", "warnings");
+		result = json_pack("{s:s, s:[], s:[], s:[], s:[], s:[], s:o}", "file", c->file.path,
+				   "changes", "restart", "effects", "warnings", "unserved",
+				   "unfinished", json_incref(c->unfinished) ?: json_array());
 	if (*diff && result && !c->args->dry_run) {
 		json_decref(result);
 		result = apply(c);
 	}
 	if (result)
 		show(c, result, c->secret_file ? "" : diff);
+	if (result && !c->args->dry_run) {
+		fflush(stdout);
+		if (cli_show_unfinished(result) && c->must_finish)
+			c->status = 1;
+		else if (c->verify)
+			c->verify(c);
+	}
 	json_decref(result);
 	free(diff);
+}
+
+static void attempt(struct cli_change *c, cli_change_fn *fn)
+{
+	struct edit before;
+
+	c->file.fd = c->file.dir = c->also.fd = c->also.dir = -1;
+	if (open_file(c) && is_applied(c)) {
+		if (!edit_open(&before, c->file.old, c->file.old_len)) {
+			c->edit = before; /* the reason */
+			cli_change_odd(c);
+		} else {
+			edit_open(&c->edit, c->file.old, c->file.old_len);
+			if (fn(c))
+				finish(c, &before);
+			edit_close(&before);
+			edit_close(&c->edit);
+		}
+	}
+	json_decref(c->unfinished);
+	cli_file_close(&c->file);
+	cli_file_close(&c->also);
 }
 
 int cli_change(const struct cli_args *args, cli_change_fn *fn)
 {
 	struct cli_change c = { .args = args };
-	struct edit before;
+	char *secret;
 
-	c.file.fd = c.file.dir = c.also.fd = c.also.dir = -1;
-	if (open_file(&c) && is_applied(&c)) {
-		if (!edit_open(&before, c.file.old, c.file.old_len)) {
-			c.edit = before; /* the reason */
-			cli_change_odd(&c);
-		} else {
-			edit_open(&c.edit, c.file.old, c.file.old_len);
-			if (fn(&c))
-				finish(&c, &before);
-			edit_close(&before);
-			edit_close(&c.edit);
-		}
-	}
-	cli_file_close(&c.file);
-	cli_file_close(&c.also);
+	attempt(&c, fn);
+	if (!c.prompt)
+		return c.status;
+	secret = cli_prompt_secret(args->n > 1 ? args->v[1] : NULL, c.prompt);
+	if (!secret)
+		return 1;
+	c = (struct cli_change){ .args = args, .secret = secret };
+	attempt(&c, fn);
+	explicit_bzero(secret, strlen(secret));
+	free(secret);
 	return c.status;
 }

@@ -29,10 +29,21 @@ struct cli_change {
 	/* The secret has a file of its own, which changes instead. The text names the new one. */
 	bool secret_file;
 	struct cli_file also;
-	bool ends_sessions; /* that is what the command is for, so it needs no --force */
+	bool ends_sessions;	/* that is what the command is for, so it needs no --force */
+	bool must_finish;	/* it fails while a disk still has writes that it is to stop */
+	const char *must_serve; /* the LUN that it adds: refused if it cannot be opened */
+	/*
+	 * A command that needs a secret sets `prompt` and returns false. It is called again with the
+	 * secret, so that the file is not locked while somebody types.
+	 */
+	const char *prompt;
+	char *secret;
+	json_t *unfinished; /* what the daemon reported before the change */
 	char note[512];	    /* for people: why there is nothing to change, or what stays */
-	/* If the daemon warns of something: whether the change was made all the same. NULL: yes. */
-	bool (*done)(struct cli_change *c);
+	/* After the daemon has applied the change: whether it may stay. NULL: yes. */
+	bool (*done)(struct cli_change *c, json_t *result);
+	/* After the change, or without one: whether it has its effect. False after a message. */
+	bool (*verify)(struct cli_change *c);
 	int status;    /* the exit status after a failure */
 	char code[32]; /* of the daemon's last refusal; "" if it did not answer */
 };
@@ -54,10 +65,13 @@ bool cli_change_fail(struct cli_change *c, int status, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 /* Prints why c->edit refused a change. Returns false. */
 bool cli_change_odd(struct cli_change *c);
+/* Whether the result of a reload says that c->must_serve is not served. */
+bool cli_change_unserved(const struct cli_change *c, json_t *result);
 /* Asks the daemon; takes over rq. Returns the result for the caller, or NULL after a message. */
 json_t *cli_change_ask(struct cli_change *c, json_t *rq);
 
-/* The commands: disks (cli_lun.c), and who may use them (cli_target.c, cli_secret.c). */
+/* The commands: disks (cli_lun.c), and who may use them (cli_target.c, cli_initiator.c,
+ * cli_secret.c). */
 cli_change_fn cli_lun_add, cli_lun_resize, cli_lun_offline, cli_lun_online, cli_lun_remove;
 cli_change_fn cli_target_add, cli_target_remove, cli_initiator_allow, cli_initiator_deny;
 cli_change_fn cli_secret_set;

@@ -7,6 +7,7 @@
 #include "target/base/lun_name.h"
 #include "target/config/config_text.h"
 #include "target/config/edit_put.h"
+#include "target/iscsi/name.h"
 
 /* ---- in the file ----------------------------------------------------------------------------- */
 
@@ -119,6 +120,17 @@ const char *cli_data_of(const struct cli_change *c, const yaml_node_t *lun)
 	for (unsigned i = 0; !is && i < sizeof(keys) / sizeof(keys[0]); i++)
 		is = doc_text(doc_get(&c->edit.doc, lun, keys[i]));
 	return is;
+}
+
+bool cli_is_initiator(struct cli_change *c, const char *name, const char *hosts)
+{
+	return name_possible(name) ||
+	       cli_change_fail(
+		       c, 2,
+		       "no initiator has the name %s (expected one that begins with iqn., "
+		       "eui. or naa.; a Linux host has it in /etc/iscsi/initiatorname.iscsi, "
+		       "Windows in the tab Configuration of the iSCSI Initiator; %s)",
+		       name, hosts);
 }
 
 /* ---- KEY=VALUE ------------------------------------------------------------------------------- */

@@ -28,6 +28,12 @@ bool cli_find_lun(struct cli_change *c, const char *text, struct cli_lun *l);
 const char *cli_data_of(const struct cli_change *c, const yaml_node_t *lun);
 
 /*
+ * Whether an initiator can have this name, or match this pattern. False after a message, which ends
+ * with `hosts`: how a host of the section `hosts` is named instead.
+ */
+bool cli_is_initiator(struct cli_change *c, const char *name, const char *hosts);
+
+/*
  * Converts KEY=VALUE arguments to the item of a list, in the order of holdfast.yaml(5). given: what
  * is known already. NULL after a message. The caller owns the result.
  */

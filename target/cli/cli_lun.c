@@ -5,14 +5,64 @@
 #include <unistd.h>
 
 #include "target/base/lun_name.h"
+#include "target/cli/cli_ask.h"
 #include "target/cli/cli_find.h"
 #include "target/cli/cli_table.h"
 #include "target/config/config_text.h"
 
+/* ---- the state of a LUN ---------------------------------------------------------------------- */
+
+/* What the daemon says of the LUN, as in `lun list`; NULL: nothing. Returns a new reference. */
+static json_t *lun_named(struct cli_change *c, const char *name)
+{
+	json_t *result = cli_change_ask(c, json_pack("{s:s, s:s}", "cmd", "lun list", "lun", name));
+	json_t *l = json_incref(json_array_get(cli_at(result, "luns"), 0));
+
+	json_decref(result);
+	return l;
+}
+
+static json_t *lun_now(struct cli_change *c)
+{
+	return lun_named(c, c->args->v[0]);
+}
+
+static bool has_state(json_t *l, const char *state)
+{
+	return !strcmp(json_string_value(cli_at(l, "state")) ?: "", state);
+}
+
+/* Whether a LUN cannot be served until somebody acts; then a message says why. */
+static bool is_dead(struct cli_change *c, const char *name)
+{
+	static const char *const dead[] = { "absent", "unfit", "strange_state", "lost_state",
+					    "damaged" };
+	enum { TRIES = 100, TRY_US = 50000 };
+	json_t *l = lun_named(c, name);
+	char why[1024];
+	bool is = false;
+
+	/* Gateways decide who opens it a moment after the reload. */
+	for (unsigned i = 0; i < TRIES && has_state(l, "opening"); i++) {
+		usleep(TRY_US);
+		json_decref(l);
+		l = lun_named(c, name);
+	}
+	for (size_t i = 0; i < sizeof(dead) / sizeof(dead[0]); i++)
+		is |= has_state(l, dead[i]);
+	if (is)
+		cli_change_fail(c, 1, "LUN %s cannot be served: %s", name,
+				cli_text(cli_at(l, "why"), CLI_TEXT, why, sizeof(why)));
+	json_decref(l);
+	return is;
+}
+
 /* ---- add ------------------------------------------------------------------------------------- */
 
-/* The number behind the highest one of the target. */
-static unsigned next_lun(const struct cli_change *c, const yaml_node_t *target)
+enum { WINDOWS_LUN_MAX = 254 };
+
+/* The highest number of the target, plus one. */
+static unsigned after_highest(const struct cli_change *c, const yaml_node_t *target)
 {
 	const yaml_node_t *luns = doc_get(&c->edit.doc, target, "luns");
 	unsigned next = 0;
@@ -26,6 +76,34 @@ static unsigned next_lun(const struct cli_change *c, const yaml_node_t *target)
 			next = (unsigned)n + 1;
 	}
 	return next;
+}
+
+/* Asks the daemon, which knows the numbers of removed LUNs. False after a message. */
+static bool next_lun(struct cli_change *c, const yaml_node_t *target, unsigned *lun)
+{
+	json_t *rq = json_pack("{s:s, s:s}", "cmd", "lun number", "target",
+			       doc_text(doc_get(&c->edit.doc, target, "name")));
+	json_t *answer = cli_ask(c->args->socket, rq), *result = NULL;
+	/* The daemon of version 0.2.0 may still be running after an upgrade. */
+	const bool old =
+		!strcmp(json_string_value(cli_at(answer, "code")) ?: "", "unknown_command");
+
+	if (answer && !old)
+		result = cli_result(answer);
+	*lun = old ? after_highest(c, target) : (unsigned)json_integer_value(cli_at(result, "lun"));
+	if (*lun > WINDOWS_LUN_MAX)
+		cli_change_note(c, "its number is %u; Windows sees LUNs only up to %d", *lun,
+				WINDOWS_LUN_MAX);
+	c->status = !old && !result;
+	json_decref(answer);
+	json_decref(rq);
+	return !c->status;
+}
+
+static bool is_added(struct cli_change *c, json_t *result)
+{
+	return !cli_change_unserved(c, result) || !is_dead(c, c->must_serve) ||
+	       cli_change_fail(c, 1, "add --force if the disk comes later");
 }
 
 bool cli_lun_add(struct cli_change *c)
@@ -49,8 +127,13 @@ bool cli_lun_add(struct cli_change *c)
 		return cli_change_fail(c, 1,
 				       "there is a LUN %s already: see 'holdfast lun list %s'",
 				       c->args->v[1], c->args->v[1]);
-	item = json_pack("{s:i, s:s}", "lun", lun == UINT_MAX ? next_lun(c, target) : lun, "name",
-			 c->args->v[1]);
+	if (lun == UINT_MAX && !next_lun(c, target, &lun))
+		return false;
+	if (!c->args->force) {
+		c->must_serve = c->args->v[1];
+		c->done = is_added;
+	}
+	item = json_pack("{s:i, s:s}", "lun", lun, "name", c->args->v[1]);
 	if (!item)
 		return cli_change_fail(c, 2, "the name of the LUN is not valid UTF-8");
 	item = cli_keys(c, config_lun_schema(), item, c->args->v + 2, c->args->n - 2);
@@ -82,21 +165,10 @@ static bool take_size(struct cli_change *c)
 	return true;
 }
 
-/* What the daemon says of the LUN, as in `lun list`; NULL: nothing. Returns a new reference. */
-static json_t *lun_now(struct cli_change *c)
-{
-	json_t *result =
-		cli_change_ask(c, json_pack("{s:s, s:s}", "cmd", "lun list", "lun", c->args->v[0]));
-	json_t *l = json_incref(json_array_get(cli_at(result, "luns"), 0));
-
-	json_decref(result);
-	return l;
-}
-
 /* Some disks cannot grow. A disk that is not open has no size. */
-static bool has_size(struct cli_change *c)
+static bool has_size(struct cli_change *c, json_t *result)
 {
-	json_t *l = lun_now(c);
+	json_t *l = json_array_size(cli_at(result, "warnings")) ? lun_now(c) : NULL;
 	uint64_t is = (uint64_t)json_integer_value(cli_at(l, "size")), wanted = 0;
 
 	text_size(c->args->v[1], &wanted);
@@ -149,7 +221,7 @@ bool cli_lun_resize(struct cli_change *c)
 	if (there && size > there)
 		return cli_change_fail(c, 1, "LUN %s has %s, and %s: use this command there first",
 				       l.name, cli_size(there, has, sizeof(has)), who);
-	/* The daemon asks for it as well, but not while the disk is offline. */
+	/* The daemon allows it for a disk that is offline and was shortened. */
 	is = doc_text(doc_get(&c->edit.doc, l.map, "size"));
 	if (is && text_size(is, &now) && size < now && size != there && !c->args->force &&
 	    !c->args->dry_run)
@@ -168,6 +240,25 @@ bool cli_lun_resize(struct cli_change *c)
 
 /* ---- offline, online ------------------------------------------------------------------------- */
 
+/* The LU of an earlier `lun offline` may still be waiting for its disk. */
+static bool is_closed(struct cli_change *c)
+{
+	json_t *l = lun_now(c);
+	const bool open = has_state(l, "opening") || has_state(l, "no_answer");
+
+	json_decref(l);
+	return !open || cli_change_fail(c, 1,
+					"LUN %s is not closed yet: its disk has not ended all I/O, "
+					"which can still change it",
+					c->args->v[0]);
+}
+
+static bool is_served(struct cli_change *c)
+{
+	return c->args->force || !is_dead(c, c->args->v[0]) ||
+	       cli_change_fail(c, 1, "it is online in the configuration, and is tried again");
+}
+
 static bool set_online(struct cli_change *c, bool on)
 {
 	const char *text;
@@ -177,6 +268,8 @@ static bool set_online(struct cli_change *c, bool on)
 
 	if (!cli_find_lun(c, c->args->v[0], &l))
 		return false;
+	c->must_finish = !on;
+	c->verify = on ? is_served : is_closed;
 	text = doc_text(doc_get(&c->edit.doc, l.map, "online"));
 	if (text)
 		text_bool(text, &is);
@@ -238,6 +331,7 @@ bool cli_lun_remove(struct cli_change *c)
 				       "the target's hosts give LUN %s to %s: take it out there in "
 				       "%s, run 'holdfast reload', then try again",
 				       l.name, host, c->file.path);
+	c->must_finish = true;
 	data = cli_data_of(c, l.map);
 	if (data)
 		cli_change_note(c, "%s is left as it is", data);

@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "target/cli/cli_find.h"
-#include "target/cli/cli_prompt.h"
 
 /* Which of the two secrets of a section. */
 static const struct names {
@@ -52,6 +51,62 @@ static bool set(struct cli_change *c, const struct place *p, const char *key, co
 	return good || cli_change_odd(c);
 }
 
+static void path_of(const struct cli_change *c, const char *file, char path[2 * PATH_MAX])
+{
+	snprintf(path, 2 * PATH_MAX, "%s%s%s", *file == '/' ? "" : c->file.home,
+		 *file == '/' ? "" : "/", file);
+}
+
+/* The other users of a secret file. */
+struct sharers {
+	const yaml_node_t *own; /* the value that names it in the section to be changed */
+	char path[PATH_MAX];
+	char names[256];
+};
+
+static void sharers_add(const struct cli_change *c, struct sharers *s, const yaml_node_t *auth,
+			const char *name)
+{
+	char path[2 * PATH_MAX], real[PATH_MAX];
+
+	for (unsigned i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+		const yaml_node_t *value = doc_get(&c->edit.doc, auth, names[i].file);
+		const size_t len = strlen(s->names);
+
+		if (!doc_text(value) || value == s->own)
+			continue;
+		path_of(c, doc_text(value), path);
+		if (realpath(path, real) && !strcmp(real, s->path))
+			snprintf(s->names + len, sizeof(s->names) - len, "%s%s", len ? ", " : "",
+				 name);
+	}
+}
+
+/* Returns whether there are any. */
+static bool sharers_find(struct cli_change *c, const struct place *p, struct sharers *s)
+{
+	static const char *const lists[] = { "hosts", "targets" };
+	const struct doc *d = &c->edit.doc;
+	char path[2 * PATH_MAX];
+
+	s->own = doc_get(d, section(c, p), names[c->args->mutual].file);
+	s->names[0] = '\0';
+	if (!doc_text(s->own))
+		return false;
+	path_of(c, doc_text(s->own), path);
+	if (!realpath(path, s->path))
+		return false;
+	sharers_add(c, s, doc_get(d, d->root, "discovery_auth"), "discovery");
+	for (unsigned i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
+		const yaml_node_t *list = doc_get(d, d->root, lists[i]);
+
+		for (unsigned k = 0; k < doc_count(list); k++)
+			sharers_add(c, s, doc_get(d, doc_item(d, list, k), "auth"),
+				    doc_text(doc_get(d, doc_item(d, list, k), "name")));
+	}
+	return s->names[0];
+}
+
 /*
  * Writes the secret beside its file, and has the configuration name that one, so that the daemon
  * can try it.
@@ -63,8 +118,7 @@ static bool set_file(struct cli_change *c, const struct place *p, const struct n
 	char path[2 * PATH_MAX];
 	bool good;
 
-	snprintf(path, sizeof(path), "%s%s%s", *file == '/' ? "" : c->file.home,
-		 *file == '/' ? "" : "/", file);
+	path_of(c, file, path);
 	c->secret_file = true;
 	secret[len] = '\n'; /* in the place of its NUL */
 	good = cli_file_open(&c->also, path, false) && cli_file_write(&c->also, secret, len + 1);
@@ -99,8 +153,7 @@ bool cli_secret_set(struct cli_change *c)
 {
 	const char *user = names[c->args->mutual].user;
 	struct place p = { c->args->v[0], "auth" };
-	char *secret;
-	bool good;
+	struct sharers others;
 
 	if (!strcmp(p.name, "discovery"))
 		p.key = "discovery_auth";
@@ -109,15 +162,20 @@ bool cli_secret_set(struct cli_change *c)
 	/* Before anybody types a secret. */
 	if (!c->args->user && !doc_text(doc_get(&c->edit.doc, section(c, &p), user)))
 		return cli_change_fail(c, 2, "there is no %s yet: name one with --user", user);
-	secret = cli_prompt_secret(c->args->n > 1 ? c->args->v[1] : NULL,
-				   c->args->mutual ? "secret of the target (not shown)"
-						   : "secret of the initiators (not shown)");
-	if (!secret) {
-		c->status = 1;
+	if (sharers_find(c, &p, &others) && !c->args->force && !c->args->dry_run)
+		return cli_change_fail(c, 1,
+				       "%s is also the secret of %s: give %s a secret_file of its "
+				       "own, or add --force to change it for all",
+				       others.path, others.names, p.name);
+	if (!c->secret) {
+		c->prompt = c->args->mutual ? "secret of the target (not shown)"
+					    : "secret of the initiators (not shown)";
 		return false;
 	}
-	good = set_secret(c, &p, secret);
-	explicit_bzero(secret, strlen(secret));
-	free(secret);
-	return good;
+	if (!set_secret(c, &p, c->secret))
+		return false;
+	if (others.names[0])
+		cli_change_note(c, "the secret is in %s, and is also that of %s", c->also.path,
+				others.names);
+	return true;
 }

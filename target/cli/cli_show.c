@@ -482,6 +482,23 @@ void cli_show_reload(FILE *out, json_t *r)
 				cli_text(cli_at(v, "why"), CLI_TEXT, text, sizeof(text)));
 		fputc('\n', out);
 	}
+	json_array_foreach(cli_at(r, "effects"), i, v)
+		fprintf(out, "%s%s\n", cli_text(cli_at(v, "text"), CLI_TEXT, text, sizeof(text)),
+			json_is_true(cli_at(v, "force")) && json_is_true(cli_at(r, "dry_run"))
+				? " (needs --force)"
+				: "");
 	json_array_foreach(cli_at(r, "warnings"), i, v)
 		fprintf(out, "WARNING: %s\n", cli_text(v, CLI_TEXT, text, sizeof(text)));
+}
+
+bool cli_show_unfinished(json_t *r)
+{
+	char text[1024];
+	json_t *v;
+	size_t i;
+
+	json_array_foreach(cli_at(r, "unfinished"), i, v)
+		fprintf(stderr, "holdfast: the configuration is applied, but %s\n",
+			cli_text(v, CLI_TEXT, text, sizeof(text)));
+	return json_array_size(cli_at(r, "unfinished"));
 }

@@ -4,6 +4,7 @@
 #define TARGET_CLI_SHOW_H
 
 #include <jansson.h>
+#include <stdbool.h>
 #include <stdio.h>
 
 void cli_show_status(FILE *out, json_t *result);
@@ -18,5 +19,7 @@ void cli_show_reload(FILE *out, json_t *result);
 void cli_show_closed(FILE *out, json_t *result);
 void cli_show_cluster(FILE *out, json_t *result);
 void cli_show_json(FILE *out, json_t *result);
+/* Prints what an applied reload has left unfinished on stderr. Returns whether there is any. */
+bool cli_show_unfinished(json_t *r);
 
 #endif

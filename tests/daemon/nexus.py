@@ -29,6 +29,7 @@ answers each with a line. At the end of its input it goes away without logging o
     ask S LUN CDB                   any command that reads, in hex: its data, "busy", or KEY/ASC/ASCQ
     ask_many S LUN CDB N            sends N of them at once: how many were GOOD without data
     drop S                          closes its connection without a logout
+    logout S                        logs out, and waits until the target has closed the connection
     reset S LUN                     LOGICAL UNIT RESET: its response, 0 for complete
     warm S                          TARGET WARM RESET
     ... &                           do not wait for the answer
@@ -172,6 +173,13 @@ def reset(session, function, lun):
             return f"reset {bhs[2]}"
 
 
+def logout(s):
+    s.s.sendall(struct.pack(">BBxx12xI4xII16x", 0x46, 0x80, s.itt, s.cmdsn, s.statsn))
+    while s.s.recv(4096):
+        pass
+    return "logged out"
+
+
 def stall(s: Session, lun: int) -> str:
     cdb, _ = COMMANDS["write"](0)
     s.s.sendall(struct.pack(">BBxx4x8sIIII16s", 0x01, 0xa1, struct.pack(">H6x", lun), s.itt, 512,
@@ -265,6 +273,8 @@ def run(words):
     if words[0] == "drop":
         session.s.close()
         return "dropped"
+    if words[0] == "logout":
+        return logout(session)
     if words[0] == "storm":
         return storm(session, int(words[2]), int(words[3]), int(words[4]))
     if words[0] == "stall":
