@@ -86,7 +86,7 @@ config "$D/m/a.yaml"
 check_config "$D/m/a.yaml" --failover
 ok "--check finds no fault with addresses that the server does not have" test $rc = 0
 check_config "$D/m/a.yaml"
-ok "without --failover it does" says 1 "no interface has this address"
+ok "without --failover it warns" says 0 "no interface has this address"
 
 # ---- a write cache that a host turned on before --------------------------------------------------
 # caching PC: sets $answer to the caching page of LUN 0: current (0), changeable (1) or saved (3) values
