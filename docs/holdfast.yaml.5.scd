@@ -421,8 +421,8 @@ What is said of a host goes before what is said of its group.
 	reservations, but neither reserve or release the disk, nor preempt other hosts, nor
 	change mode pages. Its resets abort its own commands only. Default: off.
 
-	It never keeps other hosts from writing: see *LIMITS OF RESERVATIONS* in
-	*holdfastd*(8). Making the holder of a reservation read-only can end that reservation.
+	It cannot keep other hosts from writing: see *LIMITS OF RESERVATIONS* in
+	*holdfastd*(8).
 
 *luns:* _LIST_
 	The LUNs that it sees, 1 to 4096 names or mappings; see *LUNS OF A HOST*. Default:

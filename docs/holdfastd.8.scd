@@ -267,13 +267,14 @@ stale registrations. A saved state or an import may exceed the limit for one ini
 A host with *readonly* may register, which lets it read under exclusive access types 6 and 8.
 It cannot keep other hosts from writing:
 
-- A reservation under which only read-only hosts would have write access is released. This
-  happens when the last other registrant leaves, and when a reload or a start makes the holder
-  read-only. As after any release, hosts that were fenced can write again.
+- An all-registrants reservation ends when the last registrant that may write leaves.
 - When the table is full, another host's registration replaces the oldest one of a read-only
   host, which gets REGISTRATIONS PREEMPTED.
 - REGISTER AND MOVE to a read-only host is refused.
 - Its registrations do not conflict with RESERVE(6).
+
+A change of the configuration never lifts a fence. If it makes the holder of a reservation
+read-only, the reservation stays, a reload needs *--force*, and the log warns if nobody can write.
 
 With several gateways, the configuration of the one that serves the LUN decides who is read-only.
 

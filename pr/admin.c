@@ -54,16 +54,6 @@ static void import_order(struct lu_fx *fx, const struct pr_state *old, unsigned 
 		order(fx, old, i, UA_RESERVATIONS_RELEASED);
 }
 
-const struct pr_state *pr_admin_release(const struct pr_state *old, struct lu_fx *fx)
-{
-	assert(old->type != PR_NONE && fx->pr_buf != old && fx->pr_cap >= old->size);
-	pr_copy(fx->pr_buf, old);
-	pr_release(fx->pr_buf);
-	for (unsigned i = 0; i < old->nregs; i++)
-		import_order(fx, old, i, fx->pr_buf);
-	return made(fx, old->generation);
-}
-
 const struct pr_state *pr_admin_import(const struct pr_state *old, const struct pr_state *value,
 				       struct lu_fx *fx)
 {

@@ -66,12 +66,6 @@ const struct pr_state *pr_out(const struct pr_state *old, const struct scsi_targ
 const struct pr_state *pr_admin_clear(const struct pr_state *old, struct lu_fx *fx);
 
 /*
- * Releases the reservation, which must exist, and keeps the registrations. Unit attentions and fx
- * as for pr_admin_import(). Returns the new value.
- */
-const struct pr_state *pr_admin_release(const struct pr_state *old, struct lu_fx *fx);
-
-/*
  * The administrator replaces old with `value`, which must be canonical (state.h). This is one
  * change, and its PRGENERATION is higher than both. A nexus that loses its registration or its
  * reservation gets a unit attention as after PREEMPT. fx as for pr_admin_clear(). Returns the new

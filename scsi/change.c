@@ -256,21 +256,6 @@ bool lu_readonly_holders(const struct lu_value *v, const struct readonly_hosts *
 			    : pr_no_writer(v->pr, hosts);
 }
 
-static void change_readonly_holders(const struct lu_value *old, const struct lu_request *rq,
-				    struct lu_value *next, struct lu_fx *fx)
-{
-	if (!lu_readonly_holders(old, &rq->readonly_hosts))
-		return;
-	if (!old->reserved6) {
-		next->pr = pr_admin_release(old->pr, fx);
-		return;
-	}
-	fx->ua[fx->nua++] = (struct ua_order){ old->reserved6_by, UA_RESERVATIONS_PREEMPTED };
-	next->reserved6 = false;
-	memset(&next->reserved6_by, 0, sizeof(next->reserved6_by));
-	fx->changed = true;
-}
-
 static void change_owed(const struct lu_value *old, const struct lu_request *rq,
 			struct lu_value *next, struct lu_fx *fx)
 {
@@ -307,7 +292,6 @@ static change_fn *const change_kinds[] = {
 	[LU_CHANGE_PR_CLEAR]		= change_pr_admin,
 	[LU_CHANGE_PR_IMPORT]		= change_pr_admin,
 	[LU_CHANGE_PR_PRUNE]		= change_pr_admin,
-	[LU_CHANGE_READONLY_HOLDERS]	= change_readonly_holders,
 	[LU_CHANGE_OWED]		= change_owed,
 	[LU_CHANGE_TARGET]		= change_target,
 };

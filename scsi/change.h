@@ -27,7 +27,6 @@ enum lu_change_kind {
 	LU_CHANGE_PR_CLEAR,  /* the administrator clears all registrations and the reservation */
 	LU_CHANGE_PR_IMPORT, /* the administrator replaces them with rq->pr */
 	LU_CHANGE_PR_PRUNE,  /* the administrator removes those that are in rq->pr */
-	LU_CHANGE_READONLY_HOLDERS, /* ends a reservation that only read-only hosts profit from */
 	/* Who is still to be told something: only saves that. soon: also if it is not ready. */
 	LU_CHANGE_OWED,
 	LU_CHANGE_TARGET, /* its target has other LUNs or ports: rq->target */
@@ -114,7 +113,7 @@ static inline bool lu_fx_reach(const struct lu_fx *fx)
 	return fx->abort_all || fx->nabort || fx->nua || fx->event || fx->flush;
 }
 
-/* Returns whether LU_CHANGE_READONLY_HOLDERS would end a reservation of either kind. Pure. */
+/* Returns whether a reservation of either kind leaves write access to read-only hosts only. Pure. */
 bool lu_readonly_holders(const struct lu_value *v, const struct readonly_hosts *hosts);
 
 /*

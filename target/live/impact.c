@@ -94,14 +94,20 @@ static struct slot slot_of(const struct view *v, unsigned lun)
 	return v && lun < v->nslots ? v->slots[lun] : (struct slot){ .at = NONE };
 }
 
-/* The number by which a nexus reaches LUN `at` of the target, or NONE. */
-static int number_for(const struct side *s, const struct nexus *n, int at)
+/* How a nexus reaches a LUN. */
+struct reach {
+	int lun; /* its number there, or NONE */
+	bool readonly;
+};
+
+static struct reach reach_of(const struct side *s, const struct nexus *n, int at)
 {
 	const struct config_portal portal = { .group = n->tpgt };
 	const struct access a = config_admit(s->cfg, s->t, n->initiator, &portal, NULL);
 	const struct view *v = at == NONE ? NULL : view_of(s, &a);
+	const int lun = v ? v->numbers[at] : NONE;
 
-	return v ? v->numbers[at] : NONE;
+	return (struct reach){ lun, v && lun != NONE && v->slots[lun].readonly };
 }
 
 static struct side side_of(const struct config *cfg, const struct config_target *t,
@@ -262,17 +268,25 @@ static int heir_of(const struct run *r, int at)
 	return NONE;
 }
 
-static void emit_loss(const struct run *r, enum impact_kind kind, const struct nexus *n, int at)
+/* A registration or reservation of nexus n on LUN `at`, which goes on in LUN `heir` or NONE. */
+static void check_claim(const struct run *r, const struct nexus *n, bool holds, int at, int heir)
 {
-	const int lun = number_for(&r->now, n, at);
+	const struct reach was = reach_of(&r->now, n, at), is = reach_of(&r->next, n, heir);
+	struct impact effect = { .verdict = IMPACT_FORCE,
+				 .initiator = n->initiator,
+				 .name = r->now.t->luns[at].name,
+				 .lun = (uint16_t)was.lun };
 
-	/* Otherwise it is out of reach already, or belongs to a port of another gateway. */
-	if (lun != NONE)
-		emit(r, (struct impact){ .kind = kind,
-					 .verdict = IMPACT_FORCE,
-					 .initiator = n->initiator,
-					 .name = r->now.t->luns[at].name,
-					 .lun = (uint16_t)lun });
+	if (was.lun == NONE) /* it is out of reach already, or on a port of another gateway */
+		return;
+	if (is.lun == NONE) {
+		effect.kind = holds ? IMPACT_LOSES_RESERVATION : IMPACT_LOSES_REGISTRATION;
+		emit(r, effect);
+	} else if (holds && is.readonly && !was.readonly) {
+		effect.kind = IMPACT_READ_ONLY;
+		effect.why = "the reservation stays, and may keep all others from writing";
+		emit(r, effect);
+	}
 }
 
 /* A registration is lost when its nexus cannot reach it any more, logged in or not. */
@@ -285,15 +299,10 @@ static void check_reservations(const struct run *r, int at, bool closes)
 
 	for (unsigned i = 0; i < nregs; i++) {
 		pr_nexus(f->pr, i, &n);
-		if (number_for(&r->next, &n, heir) == NONE)
-			emit_loss(r,
-				  pr_is_holder(f->pr, i) ? IMPACT_LOSES_RESERVATION
-							 : IMPACT_LOSES_REGISTRATION,
-				  &n, at);
+		check_claim(r, &n, pr_is_holder(f->pr, i), at, heir);
 	}
-	/* RESERVE (6) is not saved. */
-	if (f->reserved6 && (closes || number_for(&r->next, &f->reserved6_by, heir) == NONE))
-		emit_loss(r, IMPACT_LOSES_RESERVATION, &f->reserved6_by, at);
+	if (f->reserved6) /* it is not saved */
+		check_claim(r, &f->reserved6_by, true, at, closes ? NONE : heir);
 }
 
 static void check_lun(const struct run *r, int at)
@@ -462,7 +471,7 @@ static bool check_session(const struct run *r, const struct impact_host *h,
 	for (unsigned at = 0; r->now.t && at < r->now.t->nluns; at++)
 		if (r->now.facts[at].reserved6 &&
 		    nexus_eq(&r->now.facts[at].reserved6_by, &s->nexus))
-			emit_loss(r, IMPACT_LOSES_RESERVATION, &s->nexus, (int)at);
+			check_claim(r, &s->nexus, true, (int)at, NONE);
 	return false;
 }
 

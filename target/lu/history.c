@@ -80,7 +80,6 @@ static const char *action_of(const struct lu_request *rq)
 		[LU_CHANGE_PR_CLEAR] = "administrator: clear",
 		[LU_CHANGE_PR_IMPORT] = "administrator: import",
 		[LU_CHANGE_PR_PRUNE] = "administrator: prune",
-		[LU_CHANGE_READONLY_HOLDERS] = "released: read-only holders",
 	};
 
 	if (rq->kind != LU_CHANGE_CMD)

@@ -419,25 +419,18 @@ static void registrants_watch(const struct lu *lu)
 }
 
 /*
- * A reload, a start or the administrator may leave a reservation to read-only hosts. Its release is
- * a change of its own, so that the history shows it.
+ * A reload, a start or the administrator may leave a reservation to read-only hosts. It is not
+ * released, because that would let fenced hosts write again.
  */
-static void readonly_holders_watch(struct lu *lu)
+static void readonly_holders_watch(const struct lu *lu)
 {
-	struct lu_change *c;
-
-	if (lu->last->rq.kind == LU_CHANGE_READONLY_HOLDERS)
-		log_warn("event=pr_readonly lun=%s msg=\"the reservation gave write access to "
-			 "read-only hosts only and was released: all other hosts can write\"",
-			 lu->id.name);
-	if (!lu_readonly_holders(&lu->next->v, &lu->readonly_hosts))
-		return;
-	cds_list_for_each_entry(c, &lu->changes, link)
-		if (c->rq.kind == LU_CHANGE_READONLY_HOLDERS)
-			return;
-	c = change_new(LU_CHANGE_READONLY_HOLDERS, NULL);
-	c->lu = lu;
-	cds_list_add_tail(&c->link, &lu->changes);
+	if (lu->last->rq.kind != LU_CHANGE_CMD &&
+	    lu_readonly_holders(&lu->next->v, &lu->readonly_hosts))
+		log_warn(
+			"event=pr_readonly lun=%s msg=\"only read-only hosts hold its reservation, "
+			"so nobody can write until a host preempts them or 'holdfast pr clear' "
+			"ends it\"",
+			lu->id.name);
 }
 
 static void publish_done(struct lu *lu)

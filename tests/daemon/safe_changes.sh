@@ -172,6 +172,8 @@ reservations() {
 	step "as would taking it offline" needs_force "loses the reservation"
 	reload 's/{name: a, listen/{name: renamed, listen/'
 	step "or a change that makes the host reconnect" needs_force "LUN 1 (b) of $T loses the reservation of $IQN:two"
+	reload 's/hosts: .one, two./hosts: [one, {name: two, readonly: on}]/'
+	step "making the holder read-only needs force" needs_force "becomes read-only for $IQN:two: the reservation stays"
 	reload 's/name: b,/& iops: 1000,/'
 	step "a limit does not" shows "iops"
 }

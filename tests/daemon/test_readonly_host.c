@@ -100,11 +100,11 @@ static void test_last_writer_leaves(void)
 	daemon_stop();
 }
 
-/* The release follows the reload or the start as a change of its own. */
-static void await_release(void)
+/* A change of the configuration lifts no fence. */
+static void check_fence_stays(void)
 {
-	CU_ASSERT_EQUAL_FATAL(daemon_log_await("event=pr_readonly", 1), 1);
-	CU_ASSERT_EQUAL(write_block(writer), 0);
+	CU_ASSERT_FATAL(daemon_log_await("event=pr_readonly", 1) >= 1);
+	CU_ASSERT_EQUAL(write_block(writer), RES_CONFLICT);
 	daemon_stop();
 }
 
@@ -121,7 +121,7 @@ static void test_holder_becomes_readonly(void)
 		CU_ASSERT_EQUAL(write_block(writer), RES_CONFLICT);
 		daemon_edit("readonly: off", "readonly: on");
 		daemon_reload();
-		await_release();
+		check_fence_stays();
 	}
 	start_with("off");
 	CU_ASSERT(!prout(reader, PR_REGISTER, 0, 0, 2, 0));
@@ -130,7 +130,7 @@ static void test_holder_becomes_readonly(void)
 	daemon_edit("readonly: off", "readonly: on");
 	daemon_restart();
 	writer = wire_open(&(struct login_opts){ .isid = 1 }, 0);
-	await_release();
+	check_fence_stays();
 }
 
 /* Registers one more path of the read-only host with this suffix to its name. */
