@@ -276,6 +276,10 @@ other, so they may differ by a few milliseconds of work.
 	*journal_lost*
 		Entries are missing in the journal: they could not be written or read.
 
+	*no_lane*
+		The daemon was started without a witness, so this one has no thread of its own until
+		the next restart.
+
 	*not_watched*
 		The disk is served, but its journal does not answer, or there was no memory. The log
 		says why.
@@ -369,18 +373,24 @@ Only what you asked for changes in the file: comments, order and quotes stay, an
 look like their neighbours. The daemon checks the new file before it replaces the old one. If the
 file has changes that the daemon has not applied yet, the command does nothing and says so.
 
-With *--dry-run* they show the difference in the file and what the daemon would do.
+With *--dry-run* they show the difference in the file and what the daemon would do. All of them
+are subject to the rule in *WHAT A CHANGE DOES TO HOSTS*.
 
 *lun add* _TARGET_[/_NUMBER_] _NAME_ [_KEY_=_VALUE_]...
 	Adds a disk, with keys of the section *LUNS* in *holdfast.yaml*(5), such as
-	path=csv2.img size=1T. Without _NUMBER_ it gets the one behind the highest of the target.
+	path=csv2.img size=1T. Without _NUMBER_ it gets the highest number that the target or one of
+	its hosts ever had, plus one. After 4095 come the numbers that were never used, then the one
+	that has been free longest. Windows sees LUNs only up to 254.
+
+	A disk that cannot be opened is refused, and the file stays as it was. *--force* adds it all
+	the same, for a disk that comes later.
 
 *lun resize* _LUN_ [_SIZE_]
 	Makes a disk larger, such as 2T, while hosts use it. Without _SIZE_ it gets that of its file or
 	device, after you enlarged that yourself; if the configuration has a *size* for it, give the
 	new one. A disk is never made smaller, because only its hosts
 	know what is at its end. To do it yourself take the disk offline, shorten its file or device,
-	give the new size with *--force*, and bring it online.
+	give the new size with *--force*, and bring it online. A disk that is offline does not grow.
 
 	Of several gateways begin with the one that serves the disk.
 
@@ -389,9 +399,14 @@ With *--dry-run* they show the difference in the file and what the daemon would 
 	serves it again. Reservations stay. Of several gateways only this one closes it, and another
 	one takes over: to close it for its hosts, take it offline on all.
 
+	*lun offline* exits with 1 if the disk has not ended all I/O within 8 s, or if its last flush
+	failed; do not touch the file until the command succeeds. *lun online* exits with 1 if the disk
+	cannot be opened, unless *--force* is given. The configuration keeps the change in both cases.
+
 *lun remove* *--force* _LUN_
 	Serves a disk no more. Its data stays. If hosts use it or have reserved it, the command refuses:
-	take it offline first.
+	take it offline first. The same file, added again under the same name, has its identity and
+	its reservations again. Any other file under that name is a new disk.
 
 *target add* _TARGET_ [_KEY_=_VALUE_]...
 	Adds a target, with keys of the section *TARGETS* in *holdfast.yaml*(5). Commas separate the
@@ -406,19 +421,72 @@ With *--dry-run* they show the difference in the file and what the daemon would 
 	keeps all others out and needs *--force*. The last one cannot be denied, because without any
 	name every host may log in.
 
+	Both evaluate the new configuration as a login would. *deny* refuses if a pattern, a group or
+	another entry would still admit the host. It ends the host's sessions without *--force*, and
+	when it succeeds no write of that host lands any more. *allow* needs *--force* if the
+	initiator would get in without the secret of its entry in *HOSTS*.
+
 *secret set* [*--user* _NAME_] [*--mutual*] _TARGET_ | _HOST_ | *discovery* [_FILE_]
 	Sets the CHAP secret of a target, of a host in the section *HOSTS*, or of discovery. It is
 	read from a file, from standard input, or from the terminal without showing it. It goes
-	where the old one is: into the configuration, or into its *secret_file*.
+	where the old one is: into the configuration, or into its *secret_file*. If other sections
+	name the same file, it needs *--force* and changes their secret, too.
 
 *reload*
 	Has the daemon apply the configuration file after you edited it, and lists what changed and
-	what needs a restart. An error in the file changes nothing. It needs *--force* to remove a LUN or
-	give it another disk, to close a disk whose data is in no file any more, and to keep out hosts
-	that are logged in; *--dry-run* also lists what would change then.
+	what needs a restart, and what hosts notice. An error in the file changes nothing. If
+	*--force* is all that is missing, *--dry-run* also lists what would change with it.
 
 	Commands that wait for a disk while it is closed get BUSY, and hosts repeat them. Only a write
 	that the disk itself has not ended after 3 s gets TASK ABORTED. The same holds for *cluster move*.
+
+# WHAT A CHANGE DOES TO HOSTS
+
+Before it applies a change, the daemon works out for each host which disk is behind each LUN
+number, with which rights and credentials, and which registrations and reservations the host can
+still reach. It knows every initiator that has logged in, up to 4096 without a session.
+
+A Linux host keeps its devices when a LUN is removed and over a reconnect, and would write through
+them to whichever disk gets the number. A disk counts as another one if its UUID, *naa*, *serial*,
+*t10_id* or *block_size* differs, or if its backing store changes while it is open.
+
+[[ *Change*
+:[ *Verdict*
+|  Another disk behind a number that a host has used, while the host is logged in
+:  refused
+|  The same, if the host was disconnected without a logout
+:  *--force*
+|  The same, if it has logged out
+:  listed
+|  A LUN that is online is removed, renumbered or replaced, and is in use or reserved
+:  refused: take it offline first
+|  The same, if it is not in use
+:  *--force*
+|  A host that is logged in loses a disk, or a session that it cannot open again
+:  *--force*
+|  A host cannot reach its registration or reservation any more, or a RESERVE (6) ends
+:  *--force*
+|  The holder of a reservation becomes read-only
+:  *--force*
+|  A disk is closed whose data is in no file
+:  *--force*
+|  A disk would shrink, or grow while it is offline
+:  refused
+|  A disk goes offline, becomes read-only or writable, or is added; CHAP changes
+:  listed
+
+*Rights follow the credentials that a session has proved.* A session that does not satisfy the new
+*auth* goes on, but gets no new LUN and no write access until it logs in again. If only the secret
+of its own *auth* section changes, it counts as having proved the new one.
+
+When a host loses write access, the command waits up to 5 s for its writes that are at the disk. If
+they do not end, or a LUN is not closed in that time, the change stays in force, standard error
+names what is unfinished, and *reload*, *initiator deny*, *lun offline* and the *remove* commands
+exit with 1.
+
+A restart applies the file without this rule. The log then warns when a host finds another disk
+behind a number (event=lun_other_disk). With several gateways, each judges by the hosts that have
+logged in to it.
 
 # STATES
 
@@ -557,7 +625,8 @@ what to do.
 
 *1*
 	The daemon did not answer, or refused, or a file cannot be used. Standard error has the
-	reason and what to do; standard output is empty, but for *reload --dry-run*.
+	reason and what to do; standard output is empty, but for *reload --dry-run* and for a change
+	that was applied and has not had its full effect.
 
 *2*
 	The command line is wrong.
@@ -628,7 +697,12 @@ bytes. ISIDs, NAA ids and serials are hexadecimal digits.
 	*file*; *changes*, each *what* ("lun", "target", "portal" or "setting"), *name*, *action*
 	("add", "remove", "change" or "replace"), *keys* (that have another value), and of a LUN
 	*target* and *lun*; *restart* (keys that need one), each *key*, *line*, *why*; *warnings*,
-	texts. The commands also have *dry_run*, *diff* (of the file, without secrets) and *note*
+	texts; *unserved*, names of new or reopened LUNs that are not served yet; *unfinished*,
+	texts; *effects* on hosts, each *effect* ("other_disk", "loses_reservation",
+	"loses_registration", "loses_disk", "offline", "read_only", "moved", "writable", "gets_disk",
+	"shut_out", "reconnects", "no_chap", "other_credentials", "withheld"), *target*, *lun* (as
+	these hosts see it) and *name* (both null if it is about the target), *initiators*, *force*
+	(whether it needs that), *text*. The commands also have *dry_run*, *diff* (of the file, without secrets) and *note*
 	(a sentence, or null).
 
 *lun list*, *lun recover*, *lun adopt*
@@ -793,6 +867,9 @@ _lu-UUID.history.0_, _lu-UUID.history.1_
 _lu-UUID.witness.0_, _lu-UUID.witness.1_
 	What *witness log* shows, in the same form, and now and then the whole picture as
 	*witness show* has it (kind "picture").
+
+_host-luns_
+	Which disk each host last saw behind each LUN number, and whether it has logged out.
 
 _sessions.0_, _sessions.1_
 	The journal of logins and logouts, in the same form.
