@@ -113,7 +113,7 @@ static inline bool lu_fx_reach(const struct lu_fx *fx)
 	return fx->abort_all || fx->nabort || fx->nua || fx->event || fx->flush;
 }
 
-/* Returns whether a reservation of either kind leaves write access to read-only hosts only. Pure. */
+/* Whether a reservation of either kind leaves write access to read-only hosts only. Pure. */
 bool lu_readonly_holders(const struct lu_value *v, const struct readonly_hosts *hosts);
 
 /*

@@ -103,7 +103,7 @@ enum {
 	MUT_NUMBER_FORGOTTEN,
 	/* A session gains rights through a reload, without the credentials that they need. */
 	MUT_UNPROVEN_GAINS,
-	/* A reload is answered while the backend has writes of a host that lost its write access. */
+	/* A reload is answered while the backend has writes of a host that may not write. */
 	MUT_REVOKED_UNAWAITED,
 	/* ---- Found by the directed cases of tests/sim. ---- */
 	/* An aborted command stays counted among those that wait for a rate limit. */

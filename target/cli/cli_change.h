@@ -33,8 +33,8 @@ struct cli_change {
 	bool must_finish;	/* it fails while a disk still has writes that it is to stop */
 	const char *must_serve; /* the LUN that it adds: refused if it cannot be opened */
 	/*
-	 * A command that needs a secret sets `prompt` and returns false. It is called again with the
-	 * secret, so that the file is not locked while somebody types.
+	 * A command that needs a secret sets `prompt` and returns false. It is called again with
+	 * the secret, so that the file is not locked while somebody types.
 	 */
 	const char *prompt;
 	char *secret;

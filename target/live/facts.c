@@ -240,7 +240,7 @@ bool facts_gather(struct facts *f, const struct served *now, const struct config
 	/* Without a LUN, nothing else has loaded it. */
 	if (!now->nlus)
 		host_luns_load(daemon_state.state_dir);
-	/* What may block comes first, so that sessions and reservations are as fresh as possible. */
+	/* What may block comes first, so that sessions and reservations are up to date. */
 	luns_gather(f, now, next, alive);
 	rcall_each(gather_here, f);
 	if (!hosts_gather(f))

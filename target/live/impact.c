@@ -157,7 +157,7 @@ static enum fate fate_of(const struct run *r, int was, int is)
 {
 	const struct config_lun *a = &r->now.t->luns[was], *b;
 
-	if (is == NONE)
+	if (!r->next.t || is == NONE)
 		return REMOVED;
 	b = &r->next.t->luns[is];
 	if (config_format_id(a) != config_format_id(b) ||
@@ -182,7 +182,7 @@ static const char *taken_away(const struct run *r, int at)
 	const struct successor *s = &r->successors[at];
 	const struct config_lun *a = &r->now.t->luns[at];
 
-	if (s->fate == REMOVED)
+	if (!r->next.t || s->fate == REMOVED)
 		return "removed";
 	if (a->lun != r->next.t->luns[s->at].lun)
 		return "behind another number";
@@ -308,14 +308,14 @@ static void check_reservations(const struct run *r, int at, bool closes)
 static void check_lun(const struct run *r, int at)
 {
 	const struct config_lun *a = &r->now.t->luns[at];
-	const int next = r->successors[at].at;
-	const bool closes = next == NONE || impact_reopens(a, &r->next.t->luns[next]);
+	const bool stays = r->next.t && r->successors[at].at != NONE;
+	const bool closes = !stays || impact_reopens(a, &r->next.t->luns[r->successors[at].at]);
 
 	if (a->online && closes)
 		check_data(r, at);
 	if (a->online)
 		check_taken_away(r, at);
-	if (next != NONE)
+	if (stays)
 		check_size(r, at);
 	check_reservations(r, at, closes);
 }

@@ -7,8 +7,8 @@
 
 /*
  * Returns the highest number that the target or one of its hosts ever had, plus one. After LUN_MAX
- * that is the lowest number that was never used, and then the one that has been free for the longest
- * time. -1: all are in use. A thread that may block.
+ * it is the lowest number that was never used, and then the one that has been free longest. -1: all
+ * are in use. A thread that may block.
  */
 int lun_number_next(const struct config_target *t, const char *state_dir);
 

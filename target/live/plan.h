@@ -43,8 +43,8 @@ struct plan {
 bool plan_make(struct plan *p, const struct served *now, struct config *next);
 void plan_free(struct plan *p);
 /*
- * A new LU opens only a backing store of exactly its size. If that has fewer bytes (0: unknown), the
- * LU is opened with these, and grows then.
+ * A new LU opens only a backing store of exactly its size. If that has fewer bytes (0: unknown),
+ * the LU is opened with these, and then grows.
  */
 void plan_grow_after_open(struct plan_lun *to, uint64_t size);
 

@@ -498,7 +498,8 @@ static int go_elsewhere(struct opening *o)
 
 	if (r)
 		return opening_fail(o, r, why);
-	disk_id_set(o);
+	if (share_is_alike(o->share)) /* a mistake in its section must stay correctable */
+		disk_id_set(o);
 	pthread_mutex_lock(&o->lock);
 	snprintf(o->why, sizeof(o->why), "gateway %s serves it", s->gateway);
 	if (o->away != LU_ELSEWHERE || o->told_epoch != s->epoch || o->told_size != s->size ||

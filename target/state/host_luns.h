@@ -26,7 +26,7 @@ enum { HOST_LUNS_IDLE_MAX = 4096 };
 /* One initiator name on one target. */
 struct host_luns {
 	char target[ISCSI_NAME_MAX + 1], initiator[ISCSI_NAME_MAX + 1];
-	/* It is logged in, or its last session ended without a logout: it may still have devices. */
+	/* It is logged in, or its last session ended without a logout: it may have devices. */
 	bool attached;
 	uint64_t *disks; /* by LUN number; 0: it has seen none there */
 	unsigned ndisks;
@@ -39,8 +39,8 @@ static inline uint64_t host_luns_disk(const struct host_luns *h, unsigned lun)
 
 /*
  * Reads the file, unless that was done before or dir does not exist yet. Until then nothing is
- * written. A damaged line is left out, with a warning. dir must live until host_luns_end(). A thread
- * that may block.
+ * written. A damaged line is left out, with a warning. dir must live until host_luns_end(). A
+ * thread that may block.
  */
 void host_luns_load(const char *dir);
 /* Frees the table. No session and no work is left. */

@@ -35,8 +35,8 @@
  */
 int identity_get(const char *state_dir, const uint8_t names[16], uint8_t uuid[16]);
 /*
- * Records that the LUN was removed, if it has a UUID. backing: config_backing_id() of a disk without
- * a mark, which keeps its UUID when it comes back; or 0. Returns 0 or -errno.
+ * Records that the LUN was removed, if it has a UUID. backing: config_backing_id() of a disk
+ * without a mark, which keeps its UUID when it comes back; or 0. Returns 0 or -errno.
  */
 int identity_retire(const char *state_dir, const uint8_t names[16], const char *lun,
 		    uint64_t backing);

@@ -30,7 +30,7 @@ reload() {
 	cp "$F" "$F.served"
 	sed -i "$1" "$F"
 	hf reload "${@:2}"
-	[ "$rc" = 0 ] && [[ $* != *--dry-run* ]] || cp "$F.served" "$F"
+	[[ $rc = 0 && $* != *--dry-run* ]] || cp "$F.served" "$F"
 }
 # login HOST [USER SECRET]: sets s to its session
 login() { tell login "$T" "$IQN:$1" "${@:2}" && [[ $answer = open* ]] && s=$((${answer#open } - 1)); }
