@@ -292,6 +292,7 @@ static bool line_take(char *line)
 	if (!e)
 		return false;
 	e->host.attached |= attached;
+	e->returned |= attached;
 	for (char *word; (word = strsep(&line, " "));) {
 		char *digits, *end;
 		const unsigned long lun = strtoul(word, &digits, 10);

@@ -39,8 +39,8 @@ static inline uint64_t host_luns_disk(const struct host_luns *h, unsigned lun)
 
 /*
  * Reads the file, unless that was done before or dir does not exist yet. Until then nothing is
- * written. A damaged line is left out, with a warning. dir must live until host_luns_end(). A
- * thread that may block.
+ * written. A line counts only up to its damage, with a warning. dir must live until
+ * host_luns_end(). A thread that may block.
  */
 void host_luns_load(const char *dir);
 /* Frees the table. No session and no work is left. */
