@@ -350,11 +350,11 @@ static enum fate number_fate(const struct run *r, const struct number *n)
 		return REMOVED;
 	if (r->successors[n->was.at].at == n->is.at)
 		return r->successors[n->was.at].fate;
-	/* A LUN that is renamed keeps its identity through `uuid`. */
-	if (disk_id(&r->now, n->was.at) &&
-	    disk_id(&r->now, n->was.at) == disk_id(&r->next, n->is.at))
-		return SAME_DISK;
-	return REMOVED;
+	/* A LUN that is renamed keeps its identity through `uuid`, or through its RBD image. */
+	if (!disk_id(&r->now, n->was.at) ||
+	    disk_id(&r->now, n->was.at) != disk_id(&r->next, n->is.at))
+		return REMOVED;
+	return r->now.t->luns[n->was.at].image ? SAME_DISK : fate_of(r, n->was.at, n->is.at);
 }
 
 /* For a number that gets a disk which it does not have now. */
@@ -480,6 +480,13 @@ static bool needs_chap(const struct access *a)
 	return !access_proven(a, &(const struct login_proof){ .user = "" });
 }
 
+/* A host that uses mutual CHAP would reject the target. It is not recorded which hosts use it. */
+static bool mutual_changes(const struct login_auth *was, const struct login_auth *is)
+{
+	return was->mutual_user[0] && (strcmp(was->mutual_user, is->mutual_user) != 0 ||
+				       strcmp(was->mutual_secret, is->mutual_secret) != 0);
+}
+
 static void check_credentials(const struct run *r, const struct impact_host *h,
 			      const struct access *was, const struct access *is)
 {
@@ -488,7 +495,8 @@ static void check_credentials(const struct run *r, const struct impact_host *h,
 	access_prove(was, &old);
 	if (needs_chap(was) && !needs_chap(is))
 		emit_host(r, h, (struct impact){ .kind = IMPACT_NO_CHAP });
-	else if (h->seen->attached && !access_proven(is, &old))
+	else if (h->seen->attached &&
+		 (!access_proven(is, &old) || mutual_changes(was->auth, is->auth)))
 		emit_host(r, h, (struct impact){ .kind = IMPACT_OTHER_CREDENTIALS });
 }
 
