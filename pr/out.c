@@ -172,11 +172,13 @@ static bool op_add(struct pr_op *op, const struct nexus *nexus)
 
 /*
  * After registrations were removed: the reservation ends with the last host that could write under
- * it, as it would if no read-only host were registered.
+ * it, as it would if no read-only host were registered. If a reload has left it without such a
+ * host, it stays: that must not lift the fence.
  */
 static void release_if_no_writer(struct pr_op *op)
 {
-	if (!pr_type_registrants(op->next->type) || !pr_no_writer(op->next, op->readonly_hosts))
+	if (!pr_type_registrants(op->next->type) || !pr_no_writer(op->next, op->readonly_hosts) ||
+	    pr_no_writer(op->old, op->readonly_hosts))
 		return;
 	pr_release(op->next);
 	op_ua_others(op, op->next, UA_RESERVATIONS_RELEASED);

@@ -617,6 +617,19 @@ static void test_readonly_holder(void)
 	pr_readers = "";
 }
 
+/* A reload may leave a reservation to read-only hosts. None of them lifts the fence by leaving. */
+static void test_readonly_keeps_fence(void)
+{
+	for (uint8_t type = 5; type <= 8; type++) {
+		three();
+		GOOD(pr(nx('a'), RESERVE, type, 0xa, 0, 0));
+		pr_readers = "abc";
+		GOOD(pr(nx('c'), REGISTER, 0, 0xc, 0, 0));
+		CU_ASSERT_EQUAL(pr_type_now(), type);
+		pr_readers = "";
+	}
+}
+
 static void register_paths(char name, unsigned n)
 {
 	for (unsigned i = 0; i < n; i++)
@@ -778,5 +791,6 @@ UNIT_MAIN("pr_out", UNIT(test_register_table), UNIT(test_register_and_ignore_tab
 	  UNIT(test_preempt_registrations), UNIT(test_preempt_reservation), UNIT(test_preempt_self),
 	  UNIT(test_preempt_all_registrants), UNIT(test_all_tg_pt), UNIT(test_spec_i_pt),
 	  UNIT(test_spec_i_pt_broken), UNIT(test_move), UNIT(test_move_broken), UNIT(test_aptpl),
-	  UNIT(test_readonly), UNIT(test_readonly_holder), UNIT(test_host_limit),
-	  UNIT(test_readonly_evicted), UNIT(test_full), UNIT(test_largest), UNIT(test_generation))
+	  UNIT(test_readonly), UNIT(test_readonly_holder), UNIT(test_readonly_keeps_fence),
+	  UNIT(test_host_limit), UNIT(test_readonly_evicted), UNIT(test_full), UNIT(test_largest),
+	  UNIT(test_generation))
