@@ -25,6 +25,12 @@ static uint64_t disk_of(const struct lu *lu)
 	return opening_disk_id(lu->opening) ?: l->uuid_given ? config_disk_id(l, l->uuid) : 0;
 }
 
+/* Whether lu is writable in the place of a LU whose own section says `readonly`. */
+static bool loses_protection(const struct lu *had, const struct lu *lu)
+{
+	return had && opening_lun(had->opening)->readonly && !opening_lun(lu->opening)->readonly;
+}
+
 /* What the session gets of entry i of the map that a new login would get. */
 static enum right right_to(const struct session *s, const struct lun_map *offered, unsigned i,
 			   bool proven)
@@ -39,7 +45,8 @@ static enum right right_to(const struct session *s, const struct lun_map *offere
 		if (!proven || (other && !MUTATION(MUT_NUMBER_REUSED)))
 			return RIGHT_NONE;
 	}
-	if (offered->readonly[i] || (!proven && lun_map_readonly(s->map, lun)))
+	if (offered->readonly[i] ||
+	    (!proven && (lun_map_readonly(s->map, lun) || loses_protection(had, lu))))
 		return RIGHT_READ;
 	return RIGHT_WRITE;
 }

@@ -243,6 +243,23 @@ rights() {
 	step "without CHAP" effect no_chap any-backup
 }
 
+# The LUN itself is read-only, not the host's entry.
+protected() {
+	truncate -s 1M "$D/protected.img"
+	serve <<- END
+		targets:
+		  - name: $T
+		    luns:
+		      - {lun: 0, name: a, path: $D/protected.img, readonly: on}
+	END
+	login one
+	reload 's/^    luns:/    auth: {user: u, secret: secret-of-writers}\n&/; s/readonly: on/readonly: off/' --json
+	step "a LUN becomes writable for those who have a new secret" effect withheld one
+	step "a session without it cannot write" cannot_write "$s" 0
+	login one u secret-of-writers
+	step "one with it can" writes "$s" 0
+}
+
 # Leaves a write of session s hanging in LUN 0.
 hang_write() {
 	says_to "$s" 0 000000000000
@@ -408,7 +425,7 @@ identity() {
 	step "and another one does not" lun_is cd ".state == \"ready\" and .uuid != \"$first\""
 }
 
-[ $# -gt 1 ] || set -- "$B" numbers reservations rights revoked closing commands identity
+[ $# -gt 1 ] || set -- "$B" numbers reservations rights protected revoked closing commands identity
 for part in "${@:2}"; do
 	step "there is a part $part" [ "$(type -t "$part")" = function ]
 	$part
