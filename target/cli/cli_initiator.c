@@ -8,6 +8,7 @@
 
 #include "target/cli/cli_find.h"
 #include "target/config/config_lookup.h"
+#include "target/config/config_read.h"
 #include "target/iscsi/name.h"
 
 /*
@@ -17,8 +18,9 @@
 struct who {
 	const char *name;
 	bool is_host;
-	unsigned target;	       /* its index */
-	struct config *before, *after; /* the edit; after is NULL until there is one */
+	unsigned target;		 /* its index */
+	struct config *before, *after;	 /* the edit; after is NULL until there is one */
+	char common[ISCSI_NAME_MAX + 1]; /* a name that two patterns match */
 };
 
 /* ---- evaluation ------------------------------------------------------------------------------ */
@@ -46,37 +48,107 @@ static struct access access_of(const struct config *cfg, const struct who *w, co
 	return config_admit(cfg, &cfg->targets[w->target], name, NULL, NULL);
 }
 
+static bool is_meant(const struct who *w, const struct login_host *h)
+{
+	return !strcmp(h->name, w->name) || (h->group && !strcmp(h->group, w->name));
+}
+
 static bool is_named(const struct who *w, const char *initiator)
 {
 	const struct login_host *h = config_host_of(w->before, initiator);
 
 	if (!w->is_host)
 		return name_match(w->name, initiator);
-	return h && (!strcmp(h->name, w->name) || (h->group && !strcmp(h->group, w->name)));
+	return h && is_meant(w, h);
+}
+
+/* The end of the element of a pattern that begins at p: a set, a wildcard or a character. */
+static const char *element_end(const char *p)
+{
+	const char *end = *p == '[' && p[1] ? strchr(p + 2, ']') : NULL;
+
+	return end ? end + 1 : p + 1 + (*p == '\\' && p[1]);
+}
+
+static bool element_matches(const char *p, char letter)
+{
+	char element[NAME_PATTERN_MAX + 1];
+
+	(void)snprintf(element, sizeof(element), "%.*s", (int)(element_end(p) - p), p);
+	return name_match(element, (char[]){ letter, 0 });
+}
+
+static bool is_wildcard(const char *p)
+{
+	return *p == '*' || *p == '?' || (*p == '[' && element_end(p) > p + 1);
+}
+
+/* A character that the first elements of both patterns match, if possible a rare one; or 0. */
+static char common_letter(const char *p, const char *q)
+{
+	const char *letter = "zqxjabcdefghiklmnoprstuvwy0123456789.:-";
+
+	if (!is_wildcard(p) || !is_wildcard(q)) {
+		letter = element_end(is_wildcard(p) ? q : p) - 1;
+		return element_matches(p, *letter) && element_matches(q, *letter) ? *letter : '\0';
+	}
+	while (*letter && !(element_matches(p, *letter) && element_matches(q, *letter)))
+		letter++;
+	return *letter;
 }
 
 /* An initiator name that stands for all that a pattern matches. A plain name stands for itself. */
 static void sample_of(const char *pattern, char name[ISCSI_NAME_MAX + 1])
 {
-	static const char letters[] = "zqxjabcdefghiklmnoprstuvwy0123456789.:-";
 	size_t n = 0;
 
-	for (const char *p = pattern; *p && n < ISCSI_NAME_MAX; p++) {
-		const char *end = *p == '[' && p[1] ? strchr(p + 2, ']') : NULL, *letter = letters;
-		char set[NAME_PATTERN_MAX + 1];
-
-		if (end) {
-			(void)snprintf(set, sizeof(set), "%.*s", (int)(end - p + 1), p);
-			while (letter[1] && !name_match(set, (char[]){ *letter, 0 }))
-				letter++;
-			p = end;
-		} else if (*p != '*' && *p != '?') {
-			p += *p == '\\' && p[1];
-			letter = p;
-		}
-		name[n++] = *letter;
-	}
+	for (const char *p = pattern; *p && n < ISCSI_NAME_MAX; p = element_end(p))
+		name[n++] = common_letter(p, "*");
 	name[n] = '\0';
+}
+
+/* Finds the shortest name that two patterns both match. Returns whether there is one. */
+static bool common_name(const char *a, const char *b, char name[ISCSI_NAME_MAX + 1])
+{
+	const size_t na = strlen(a), nb = strlen(b), row = nb + 1;
+	/* For each pair of positions: how the shortest name that matches the rest of both begins. */
+	struct step {
+		size_t len; /* of that name, plus 1; 0: there is none */
+		size_t next;
+		char letter; /* 0: a '*' ends */
+	} *steps = must_alloc((na + 1) * row, sizeof(*steps));
+	size_t n = 0;
+	bool found;
+
+	steps[na * row + nb].len = 1;
+	for (size_t at = na * row + nb; at--;) {
+		const char *p = a + at / row, *q = b + at % row;
+		struct step ways[3] = { { .next = *p == '*' ? at + row : at },
+					{ .next = *q == '*' ? at + 1 : at },
+					{ .next = at } };
+
+		if (*p && *q)
+			ways[2].next += (*p == '*' ? 0 : (size_t)(element_end(p) - p) * row) +
+					(*q == '*' ? 0 : (size_t)(element_end(q) - q));
+		for (unsigned i = 0; i < 3; i++) {
+			struct step *way = &ways[i];
+
+			if (way->next == at || !steps[way->next].len)
+				continue;
+			if (i == 2 && !(way->letter = common_letter(p, q)))
+				continue;
+			way->len = steps[way->next].len + (i == 2);
+			if (!steps[at].len || way->len < steps[at].len)
+				steps[at] = *way;
+		}
+	}
+	found = steps[0].len && steps[0].len <= ISCSI_NAME_MAX + 1;
+	for (const struct step *s = steps; found && s->len > 1; s = &steps[s->next])
+		if (s->letter)
+			name[n++] = s->letter;
+	name[n] = '\0';
+	free(steps);
+	return found;
 }
 
 typedef bool initiator_test(const struct who *w, const char *initiator);
@@ -89,11 +161,40 @@ static bool passes(const struct who *w, const char *pattern, initiator_test *tes
 	return is_named(w, name) && test(w, name);
 }
 
+/* Tests a name that a pattern has in common with each of a list. Leaves it in w->common. */
+static bool overlap_passes(struct who *w, const char *pattern, const char *const *others,
+			   unsigned n, initiator_test *test)
+{
+	for (unsigned i = 0; i < n && strpbrk(pattern, "*?["); i++)
+		if (strpbrk(others[i], "*?[") && common_name(pattern, others[i], w->common) &&
+		    is_named(w, w->common) && test(w, w->common))
+			return true;
+	return false;
+}
+
+/* The same for all patterns that may overlap with those that the command is about. */
+static bool any_overlap_passes(struct who *w, initiator_test *test)
+{
+	const struct config_target *t = &w->before->targets[w->target];
+	const char *const *listed = (const char *const *)t->initiators;
+
+	for (const struct login_host *h = w->before->hosts;
+	     h < w->before->hosts + w->before->nhosts; h++)
+		for (unsigned i = 0; i < h->ninitiators; i++)
+			if (w->is_host
+				    ? is_meant(w, h) && overlap_passes(w, h->initiators[i], listed,
+								       t->ninitiators, test)
+				    : overlap_passes(w, h->initiators[i], &w->name, 1, test))
+				return true;
+	return !w->is_host && overlap_passes(w, w->name, listed, t->ninitiators, test);
+}
+
 /*
  * Tests the initiators that the command is about: one for each name and pattern that decides their
- * access. Returns the first name or pattern that passes, or NULL.
+ * access, and one for each overlap of two patterns. Returns the first name or pattern that passes,
+ * which is valid until the next call; or NULL.
  */
-static const char *find_initiator(const struct who *w, initiator_test *test)
+static const char *find_initiator(struct who *w, initiator_test *test)
 {
 	const struct config_target *t = &w->before->targets[w->target];
 
@@ -107,7 +208,7 @@ static const char *find_initiator(const struct who *w, initiator_test *test)
 	for (unsigned i = 0; i < t->ninitiators; i++)
 		if (passes(w, t->initiators[i], test))
 			return t->initiators[i];
-	return NULL;
+	return any_overlap_passes(w, test) ? w->common : NULL;
 }
 
 static bool is_admitted(const struct who *w, const char *initiator)
@@ -188,9 +289,8 @@ static bool allow(struct cli_change *c, const yaml_node_t *target, struct who *w
 			"every host may log in to %s now. If only %s should, confirm "
 			"it with --force: the others lose their disks",
 			c->args->v[0], w->name);
-	found = find_initiator(w, is_admitted);
-	if (position(w) >= 0 ||
-	    (found && !is_open(w->before, w) && !find_initiator(w, is_missing))) {
+	found = find_initiator(w, is_missing) ? NULL : find_initiator(w, is_admitted);
+	if (position(w) >= 0 || (found && !is_open(w->before, w))) {
 		cli_change_note(c, "%s may log in already: \"%s\" allows it", w->name,
 				position(w) >= 0 ? w->name : admitted_by(w, found));
 		return true;

@@ -260,6 +260,28 @@ protected() {
 	step "one with it can" writes "$s" 0
 }
 
+# Patterns that overlap, although neither covers the other.
+patterns() {
+	serve <<- END
+		hosts:
+		  - {name: backup, initiators: ["$IQN:backup-*"], auth: {user: u, secret: secret-of-backup}}
+		  - {name: web, initiators: ["$IQN:web[0-4]-*"], auth: {user: u, secret: secret-of-the-web}}
+		targets:
+		  - name: $T
+		    initiators: ["$IQN:b*-prod"]
+		    hosts: [{name: backup, readonly: on}]
+	END
+	hf initiator deny "$T" backup
+	step "deny is refused if some of a host's names fall through" says 1 "\"$IQN:b*-prod\" allows $IQN:backup-prod"
+	hf initiator deny "$T" "$IQN:*-test"
+	step "or if some names of a pattern stay allowed" says 1 "\"backup\" allows $IQN:backup-test"
+	hf initiator allow "$T" "$IQN:*[4-9]-test"
+	step "allow does not bypass the secret for some names" says 1 "$IQN:web4-test would log in without"
+	step "the file is as it was" unchanged
+	hf initiator deny "$T" web
+	step "patterns without a common name do not matter" shows "may not log in anyway"
+}
+
 # Leaves a write of session s hanging in LUN 0.
 hang_write() {
 	says_to "$s" 0 000000000000
@@ -425,7 +447,7 @@ identity() {
 	step "and another one does not" lun_is cd ".state == \"ready\" and .uuid != \"$first\""
 }
 
-[ $# -gt 1 ] || set -- "$B" numbers reservations rights protected revoked closing commands identity
+[ $# -gt 1 ] || set -- "$B" numbers reservations rights protected patterns revoked closing commands identity
 for part in "${@:2}"; do
 	step "there is a part $part" [ "$(type -t "$part")" = function ]
 	$part
