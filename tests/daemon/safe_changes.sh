@@ -99,6 +99,7 @@ numbers() {
 	soon sessions 1
 	reload 's/{name: b, lun: 0}/{name: c, lun: 0}/' --json
 	step "one that has logged out is only named" effect other_disk two
+	step "its logout is stored" soon grep -q "^$T $IQN:two detached " "$D/state/host-luns"
 	login two && two=$s
 	step "and gets the other disk" has "$two" 0 3
 
@@ -139,6 +140,27 @@ numbers() {
 	hosts_start
 	login two
 	step "the log says so at its login" logs "event=lun_other_disk ini=$IQN:two .*lun=0 name=a"
+}
+
+# Disks that no reload has recorded for the host, or that keep their UUID.
+unrecorded() {
+	serve <<- END
+		targets:
+		  - name: $T
+		    luns:
+		      - {lun: 0, name: a, path: a.img, size: 1M}
+		      - {lun: 1, name: late, path: $D/late/late.img, size: 2M}
+	END
+	login one
+	mkdir "$D/late"
+	step "a disk appears after the login" soon lun_is late '.state == "ready"'
+	hf lun remove --force late
+	hf lun add "$T/1" b path=b.img size=1M --force
+	step "its number counts as used" refused "$(other 1 b one)"
+	tell drop "$s"
+	soon sessions 0
+	reload 's/a.img/other.img/' --force --dry-run --json
+	step "another path is another disk for a host that was disconnected" effect other_disk one
 }
 
 reservations() {
@@ -241,6 +263,8 @@ rights() {
 	reload '/name: backup, readonly/d' --dry-run --json
 	step "a reload that lets a host fall through says that it may write" effect writable any-backup
 	step "without CHAP" effect no_chap any-backup
+	hf initiator allow "$T" outside
+	step "a host that only its IQN admitted is allowed by name, with its secret" told "refused 0201" login "$T" "$IQN:outside"
 }
 
 # The LUN itself is read-only, not the host's entry.
@@ -258,6 +282,9 @@ protected() {
 	step "a session without it cannot write" cannot_write "$s" 0
 	login one u secret-of-writers
 	step "one with it can" writes "$s" 0
+	reload 's/user: u/user: other/'
+	hf lun add "$T" b path=b.img size=1M
+	step "a session of the former user gets no LUN that is added later" has_none "$s" 1
 }
 
 # Patterns that overlap, although neither covers the other.
@@ -303,9 +330,12 @@ hung_luns() {
 	hang_write
 }
 revoked() {
+	local began
 	hung_luns
+	began=$SECONDS
 	hf initiator deny "$T" one
 	step "deny fails while a write of the host can still land" says 1 "$IQN:one may not write to LUN a any more"
+	step "after it has waited for it" [ $((SECONDS - began)) -ge 4 ]
 	hf initiator deny "$T" one
 	step "also the second time" says 1 "$IQN:one may not write to LUN a any more"
 	rm "$D/hang"
@@ -332,6 +362,11 @@ closing() {
 	touch "$D/noflush"
 	hf lun offline b
 	step "it fails if the last flush did" says 1 "its last flush failed"
+	rm "$D/noflush"
+	hf lun online b
+	touch "$D/noflush"
+	hf lun remove --force b
+	step "so does lun remove" says 1 "its last flush failed"
 	rm "$D/noflush"
 }
 
@@ -447,7 +482,7 @@ identity() {
 	step "and another one does not" lun_is cd ".state == \"ready\" and .uuid != \"$first\""
 }
 
-[ $# -gt 1 ] || set -- "$B" numbers reservations rights protected patterns revoked closing commands identity
+[ $# -gt 1 ] || set -- "$B" numbers unrecorded reservations rights protected patterns revoked closing commands identity
 for part in "${@:2}"; do
 	step "there is a part $part" [ "$(type -t "$part")" = function ]
 	$part

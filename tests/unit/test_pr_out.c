@@ -677,6 +677,20 @@ static void test_readonly_evicted(void)
 	pr_readers = "";
 }
 
+/* Evicting a holder that became read-only would end its reservation. */
+static void test_holder_not_evicted(void)
+{
+	pr_world();
+	for (char name = 'r'; name < 'v'; name++)
+		register_paths(name, PR_HOST_REGISTRANTS_MAX);
+	GOOD(pr(nx_of('r', 0, 1), RESERVE, 1, 1, 0, 0));
+	pr_readers = "r";
+	GOOD(pr(nx('a'), REGISTER, 0, 0, 2, 0));
+	CU_ASSERT_EQUAL(pr_type_now(), 1);
+	CU_ASSERT(key_of(nx_of('r', 0, 1)) && !key_of(nx_of('r', 1, 1)));
+	pr_readers = "";
+}
+
 /* The last valid APTPL counts; other service actions and failed commands do not. */
 static void test_aptpl(void)
 {
@@ -792,5 +806,5 @@ UNIT_MAIN("pr_out", UNIT(test_register_table), UNIT(test_register_and_ignore_tab
 	  UNIT(test_preempt_all_registrants), UNIT(test_all_tg_pt), UNIT(test_spec_i_pt),
 	  UNIT(test_spec_i_pt_broken), UNIT(test_move), UNIT(test_move_broken), UNIT(test_aptpl),
 	  UNIT(test_readonly), UNIT(test_readonly_holder), UNIT(test_readonly_keeps_fence),
-	  UNIT(test_host_limit), UNIT(test_readonly_evicted), UNIT(test_full), UNIT(test_largest),
-	  UNIT(test_generation))
+	  UNIT(test_host_limit), UNIT(test_readonly_evicted), UNIT(test_holder_not_evicted),
+	  UNIT(test_full), UNIT(test_largest), UNIT(test_generation))
