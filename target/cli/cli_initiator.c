@@ -90,7 +90,9 @@ static char common_letter(const char *p, const char *q)
 
 	if (!is_wildcard(p) || !is_wildcard(q)) {
 		letter = element_end(is_wildcard(p) ? q : p) - 1;
-		return element_matches(p, *letter) && element_matches(q, *letter) ? *letter : '\0';
+		if (!element_matches(p, *letter) || !element_matches(q, *letter))
+			return '\0';
+		return *letter;
 	}
 	while (*letter && !(element_matches(p, *letter) && element_matches(q, *letter)))
 		letter++;
@@ -111,7 +113,7 @@ static void sample_of(const char *pattern, char name[ISCSI_NAME_MAX + 1])
 static bool common_name(const char *a, const char *b, char name[ISCSI_NAME_MAX + 1])
 {
 	const size_t na = strlen(a), nb = strlen(b), row = nb + 1;
-	/* For each pair of positions: how the shortest name that matches the rest of both begins. */
+	/* For each pair of positions: the start of the shortest name that matches both rests. */
 	struct step {
 		size_t len; /* of that name, plus 1; 0: there is none */
 		size_t next;
