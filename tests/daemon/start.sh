@@ -44,7 +44,7 @@ state() { # LUN STATE
 	hf --json lun list "$1"
 	jq_true --arg s "$2" '.luns[0].state == $s' < "$out"
 }
-hosts() { hosts_start; tell "open $IQN:start $IQN:host 1"; }
+hosts() { hosts_start; tell "open $IQN:start $IQN:${1:-host} 1"; }
 asked() { [ "$1" = "$(tell "ask 0 $2 $3" && echo "$answer")" ] || { echo "answer: $answer" > "$err"; false; }; }
 # For 10 s after the start at $began hosts get BUSY from a LUN that may come soon, and then NOT READY.
 asked_to_wait() { tell ask 0 "$1" $READY && [[ $answer = busy || ($answer = 2/04/01 && $((SECONDS - began)) -ge 10) ]]; }
@@ -130,7 +130,7 @@ check_config "$D/a.yaml"
 ok "--check: a file that is locked is a warning" says 0 "warning: targets[0].luns[1].path: $D/absent.img is locked by process"
 began=$SECONDS
 ok "it starts beside a lock that is another's" start "$D/a.yaml"
-hosts
+hosts new # one that returns would first be told that its LUNs have changed
 ok "hosts are told to try again" asked_to_wait 1
 ok "state: waiting_for_lock" soon state absent waiting_for_lock
 kill "$(cat "$D/held.pid")"
@@ -217,6 +217,7 @@ if [ -n "${START_UNSHARED:-}" ] && have mkfs.ext4 && have fsfreeze && have_loop_
 	hosts
 	ok "hosts learn that this LUN is another disk than before" asked 6/3f/0e 1 $READY
 	ok "and use it" asked "" 1 $READY
+	ok "the other LUN says that their LUNs have changed" asked 6/3f/0e 0 $READY
 	ok "who are told to wait for the other" asked_to_wait 0
 	ok "all others are served" soon state data ready
 	ok "state: the disk does not answer" soon state hung no_answer

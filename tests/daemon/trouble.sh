@@ -149,6 +149,7 @@ fi
 # The mark on the disk is updated in the background, at the latest when the daemon stops.
 hosts_start
 ok "a session" told "open 1" open $IQN:t $IQN:n1 1
+tell ready 0 0 # it is told if the thin disks are gone
 ok "registers" told "status 00" register 0 0 0x1234
 ok "reserves" told "status 00" reserve 0 0 0x1234 5
 hf lun adopt disk
