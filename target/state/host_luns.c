@@ -28,6 +28,7 @@ enum {
 struct host_entry {
 	struct host_luns host;
 	unsigned sessions;
+	unsigned lost; /* sessions that ended without a logout, and have not come back */
 	bool returned; /* it was still attached when its present sessions began */
 	struct host_entry *same_hash;
 	struct cds_list_head link; /* in table.idle or table.active */
@@ -225,6 +226,8 @@ struct host_entry *host_luns_login(const char *target, const char *initiator)
 
 	pthread_mutex_lock(&table.lock);
 	e = entry_get(target, initiator);
+	if (e && e->lost)
+		e->lost--;
 	if (e && !e->sessions++) {
 		cds_list_move(&e->link, table.active.prev);
 		table.nidle--;
@@ -239,11 +242,12 @@ struct host_entry *host_luns_login(const char *target, const char *initiator)
 void host_luns_logout(struct host_entry *e, bool logged_out)
 {
 	pthread_mutex_lock(&table.lock);
+	e->lost += !logged_out;
 	if (!--e->sessions) {
 		cds_list_move(&e->link, table.idle.prev);
 		table.nidle++;
-		table.dirty |= logged_out;
-		e->host.attached = !logged_out;
+		table.dirty |= !e->lost;
+		e->host.attached = e->lost;
 		idle_trim(HOST_LUNS_IDLE_MAX);
 	}
 	unlock_and_write();

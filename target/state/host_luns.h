@@ -26,7 +26,7 @@ enum { HOST_LUNS_IDLE_MAX = 4096 };
 /* One initiator name on one target. */
 struct host_luns {
 	char target[ISCSI_NAME_MAX + 1], initiator[ISCSI_NAME_MAX + 1];
-	/* It is logged in, or its last session ended without a logout: it may have devices. */
+	/* It is logged in, or a session has ended without a logout: it may have devices. */
 	bool attached;
 	uint64_t *disks; /* by LUN number; 0: it has seen none there */
 	unsigned ndisks;

@@ -94,6 +94,12 @@ numbers() {
 
 	reload 's/{name: b, lun: 0}/{name: c, lun: 0}/'
 	step "a host that has not come back may have its device" needs_force "$(other 0 c two)"
+	tell open "$T" "$IQN:two" 2
+	tell drop $((s + 1))
+	tell logout $((s + 2))
+	soon sessions 1
+	reload 's/{name: b, lun: 0}/{name: c, lun: 0}/'
+	step "and so may one that has logged out of only one path" needs_force "$(other 0 c two)"
 	login two && two=$s
 	tell logout "$two"
 	soon sessions 1
