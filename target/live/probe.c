@@ -94,14 +94,17 @@ static void job_put(struct job *j)
 	free(j);
 }
 
-static void *job_main(void *arg)
+static void job_run(struct job *j)
 {
-	struct job *j = arg;
-
 	for (unsigned i = 0; i < j->n; i++) {
 		probe_answer(j->next, &j->probes[i]);
 		__atomic_store_n(&j->answered, i + 1, __ATOMIC_RELEASE);
 	}
+}
+
+static void *job_main(void *j)
+{
+	job_run(j);
 	job_put(j);
 	return NULL;
 }
@@ -121,10 +124,12 @@ void probes_run(const struct config *now, const struct config *next, struct prob
 		.now = config_share(now), .next = config_share(next), .refs = 2, .n = n
 	};
 	memcpy(j->probes, probes, n * sizeof(*probes));
-	if (pthread_create(&thread, NULL, job_main, j))
-		job_main(j);
-	else
+	if (!pthread_create(&thread, NULL, job_main, j)) {
 		pthread_detach(thread);
+	} else {
+		j->refs = 1;
+		job_run(j);
+	}
 	while (taken < n && reactor_now_ms() < since + PROBE_MS) {
 		usleep(us);
 		us = us < POLL_MAX_US ? 2 * us : us;

@@ -231,7 +231,7 @@ static void unfinished_put(const struct plan *p, json_t *list)
 					     p->ends[i].name));
 		else if (err)
 			json_array_append_new(
-				list, json_sprintf("LUN %s is closed, but its last flush failed: "
+				list, json_sprintf("LUN %s was closed and its last flush failed: "
 						   "cached writes of its hosts may be lost",
 						   p->ends[i].name));
 	}

@@ -179,12 +179,12 @@ static void flush_here(void *arg)
 	f->left |= last_flush_step(&f->f);
 }
 
-/* Returns whether it succeeded. */
+/* False: it failed. If it could not begin, as without its plugin, the kernel has the data. */
 static bool flush(struct lu *lu)
 {
 	struct patience p = { .lu = lu, .for_what = "its last flush has not ended" };
 	struct flushing f = { .f = { .lu = lu, .whole = true } };
-	bool told = false, failed;
+	bool told = false;
 
 	do {
 		f.left = false;
@@ -192,10 +192,10 @@ static bool flush(struct lu *lu)
 		if (f.left)
 			wait_on(&p);
 	} while (f.left);
-	failed = last_flush_over(&f.f, &told);
+	last_flush_over(&f.f, &told);
 	rcall_flush();
 	wait_idle(lu);
-	return !failed;
+	return !f.f.ended || !f.f.io.result;
 }
 
 bool closing_run(struct opening *o, bool removed)

@@ -23,7 +23,7 @@ bool closing_quiet(struct lu *lu);
 
 /*
  * Closes its files, when served() and sessions do not have it any more. Waits for its disk, as long
- * as that takes. removed: no LU takes its place. Returns whether its last flush succeeded. On a
+ * as that takes. removed: no LU takes its place. Returns false if its last flush failed. On a
  * thread that may block.
  */
 bool closing_run(struct opening *o, bool removed);
