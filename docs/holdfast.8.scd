@@ -422,8 +422,9 @@ are subject to the rule in *WHAT A CHANGE DOES TO HOSTS*.
 	name every host may log in.
 
 	Both evaluate the new configuration as a login would. *deny* refuses if a pattern, a group or
-	another entry would still admit the host. It ends the host's sessions without *--force*, and
-	when it succeeds no write of that host lands any more. *allow* needs *--force* if the
+	another entry would still admit the host. It ends the host's sessions, and needs *--force*
+	only if the host has a registration or a reservation. When it succeeds, no write of that host
+	lands any more. *allow* needs *--force* if the
 	initiator would get in without the secret of its entry in *HOSTS*.
 
 *secret set* [*--user* _NAME_] [*--mutual*] _TARGET_ | _HOST_ | *discovery* [_FILE_]
@@ -468,6 +469,8 @@ them to whichever disk gets the number. A disk counts as another one if its UUID
 :  *--force*
 |  The holder of a reservation becomes read-only
 :  *--force*
+|  A closed LUN that hosts know gets a path without its mark, such as a copy made with *dd*
+:  *--force*
 |  A disk is closed whose data is in no file
 :  *--force*
 |  A disk would shrink, or grow while it is offline
@@ -483,6 +486,10 @@ When a host loses write access, the command waits up to 5 s for its writes that 
 they do not end, or a LUN is not closed in that time, the change stays in force, standard error
 names what is unfinished, and *reload*, *initiator deny*, *lun offline* and the *remove* commands
 exit with 1.
+
+*networks* and addresses of portals are judged only for hosts that are logged in. A file that was
+replaced while its LUN was offline is only listed, and another RBD image for a closed LUN counts as
+the same disk.
 
 A restart applies the file without this rule. The log then warns when a host finds another disk
 behind a number (event=lun_other_disk). With several gateways, each judges by the hosts that have

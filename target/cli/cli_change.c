@@ -171,6 +171,31 @@ static json_t *check_served(struct cli_change *c, json_t *result)
 	return NULL;
 }
 
+/*
+ * The daemon was given --force because the command is meant to end sessions. That covers no other
+ * effect. Takes over result. Returns it, or NULL after a message.
+ */
+static json_t *check_confirmed(struct cli_change *c, json_t *result)
+{
+	json_t *reasons = json_array(), *e;
+	size_t i;
+
+	json_array_foreach(c->ends_sessions ? cli_at(result, "effects") : NULL, i, e) {
+		if (!strcmp(json_string_value(cli_at(e, "effect")) ?: "", "shut_out"))
+			json_object_set_new(e, "force", json_false());
+		if (json_is_true(cli_at(e, "force")) && !c->args->force && !c->args->dry_run)
+			json_array_append(reasons, cli_at(e, "text"));
+	}
+	print_texts(reasons);
+	if (json_array_size(reasons)) {
+		cli_change_fail(c, 1, "nothing was changed; add --force if you mean it");
+		json_decref(result);
+		result = NULL;
+	}
+	json_decref(reasons);
+	return result;
+}
+
 /* Writes the new text beside the file and has the daemon check it. Returns what it would do. */
 static json_t *try_beside(struct cli_change *c)
 {
@@ -249,7 +274,7 @@ static void finish(struct cli_change *c, const struct edit *before)
 	json_t *result;
 
 	if (*diff)
-		result = check_served(c, try_beside(c));
+		result = check_confirmed(c, check_served(c, try_beside(c)));
 	else
 		result = json_pack("{s:s, s:[], s:[], s:[], s:[], s:[], s:o}", "file", c->file.path,
 				   "changes", "restart", "effects", "warnings", "unserved",

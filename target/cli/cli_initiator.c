@@ -345,6 +345,9 @@ static bool deny(struct cli_change *c, const yaml_node_t *target, struct who *w)
 				       "every host may log in to %s: name those that may with "
 				       "'holdfast initiator allow', then the others may not",
 				       c->args->v[0]);
+	if (position(w) < 0 && !w->is_host &&
+	    !cli_is_initiator(c, w->name, "the section hosts has no such host or group either"))
+		return false;
 	if (position(w) >= 0 && !drop(c, target, w))
 		return false;
 	c->ends_sessions = c->must_finish = true;

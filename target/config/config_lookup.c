@@ -93,6 +93,11 @@ struct access config_admit(const struct config *c, const struct config_target *t
 
 /* ---- disks ----------------------------------------------------------------------------------- */
 
+bool config_has_mark(const struct config_lun *l)
+{
+	return !l->readonly && (l->path || l->image);
+}
+
 /* FNV-1a with 64 bits. */
 #define HASH_START 0xcbf29ce484222325U
 

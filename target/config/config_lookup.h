@@ -26,6 +26,8 @@ struct access config_admit(const struct config *c, const struct config_target *t
 			   const char *initiator, const struct config_portal *portal,
 			   const uint8_t *peer);
 
+/* Whether its backing store gets a mark (state/mark.h) when it is served. */
+bool config_has_mark(const struct config_lun *l);
 /* A hash of where the data of a LUN is: its backend, and its file, device or image. Never 0. */
 uint64_t config_backing_id(const struct config_lun *l);
 /* A hash of its block size and of the identifiers that override those derived from the UUID. */

@@ -57,8 +57,12 @@ static unsigned lun_next(struct impact_lun *f, const struct config *next,
 		memcpy(f->uuid, uuid, sizeof(f->uuid));
 	else if (!config_is_shared(next, l))
 		questions |= was ? PROBE_UUID : PROBE_UUID | PROBE_ADDED;
-	if (was && trouble_of(lu->be) & 1U << TROUBLE_MOVED)
-		questions |= PROBE_MOVED;
+	/* Until the probe answers, nothing vouches for the file. */
+	f->unmarked = was && l->path && backend_busy(lu->be) &&
+		      (config_backing_id(was) != config_backing_id(l) ||
+		       (!was->online && l->online && config_has_mark(l)));
+	if (f->unmarked || (was && trouble_of(lu->be) & 1U << TROUBLE_MOVED))
+		questions |= PROBE_MARK;
 	if (was && !was->online && was->size != l->size)
 		questions |= PROBE_FILE;
 	return questions;

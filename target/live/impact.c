@@ -380,6 +380,23 @@ static enum impact_verdict other_disk_verdict(const struct impact_host *h)
 	return h->seen->attached && !MUTATION(MUT_NUMBER_REUSED) ? IMPACT_FORCE : IMPACT_NAMED;
 }
 
+/* While a LUN is closed, its path can be changed or its file be replaced. */
+static void check_storage(const struct run *r, const struct number *n, enum fate fate)
+{
+	struct impact effect = { .kind = IMPACT_MOVED,
+				 .initiator = n->host->seen->initiator,
+				 .name = r->next.t->luns[n->is.at].name,
+				 .lun = n->lun };
+
+	if (r->next.facts[n->is.at].unmarked && host_luns_disk(n->host->seen, n->lun)) {
+		effect.why = "its file or device lacks the LUN's mark. Unless it is a copy of the "
+			     "disk, they write to other data";
+		effect.verdict = fate == MOVED ? IMPACT_FORCE : IMPACT_NAMED;
+	}
+	if (fate == MOVED || effect.why)
+		emit(r, effect);
+}
+
 /* Returns whether the host gains a right. */
 static bool check_same_disk(const struct run *r, const struct number *n, enum fate fate)
 {
@@ -389,8 +406,7 @@ static bool check_same_disk(const struct run *r, const struct number *n, enum fa
 		emit_number(r, n, IMPACT_WRITABLE, IMPACT_NAMED);
 	if (!n->host->seen->attached)
 		return gains;
-	if (fate == MOVED)
-		emit_number(r, n, IMPACT_MOVED, IMPACT_NAMED);
+	check_storage(r, n, fate);
 	if (!n->was.readonly && n->is.readonly)
 		emit_number(r, n, IMPACT_READ_ONLY, IMPACT_NAMED);
 	if (r->now.t->luns[n->was.at].online && !r->next.t->luns[n->is.at].online)

@@ -19,8 +19,10 @@
 struct impact_lun {
 	uint8_t uuid[16]; /* all zeroes: it has none yet */
 	uint64_t size;	  /* bytes that its backend has; 0: unknown */
-	/* Of the next configuration: its path is the new name of the file that is being served. */
+	/* Of the next configuration: its path leads to the very file that the LUN has served. */
 	bool moved;
+	/* Of the same: its file or device lacks the mark of this LUN, so it may have other data. */
+	bool unmarked;
 	/* The rest is of the present configuration. */
 	bool open;		   /* by this daemon */
 	bool standby;		   /* another gateway has it open */
@@ -76,7 +78,7 @@ enum impact_kind {
 	IMPACT_LOSES_DISK,
 	IMPACT_OFFLINE,
 	IMPACT_READ_ONLY,
-	IMPACT_MOVED, /* the same disk on other storage */
+	IMPACT_MOVED, /* the same identity on other storage; `why` is set if that is unmarked */
 	IMPACT_WRITABLE,
 	IMPACT_GETS_DISK,
 	/* On a host and a target; `name` is NULL. */

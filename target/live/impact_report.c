@@ -20,7 +20,7 @@ static const struct {
 	[IMPACT_LOSES_DISK] = { "loses_disk", "is taken away from" },
 	[IMPACT_OFFLINE] = { "offline", "goes offline for" },
 	[IMPACT_READ_ONLY] = { "read_only", "becomes read-only for" },
-	[IMPACT_MOVED] = { "moved", "stays the same disk for",
+	[IMPACT_MOVED] = { "moved", "keeps its identity for",
 			   "its new backing store must have its data" },
 	[IMPACT_WRITABLE] = { "writable", "becomes writable for" },
 	[IMPACT_GETS_DISK] = { "gets_disk", "is added for" },

@@ -190,7 +190,7 @@ static void luns_next(struct plan *p, const struct config_target *was, const str
 		const int at = config_lun_index(was, t->luns[i].name, i);
 		struct plan_lun *to = &p->luns[p->nluns++];
 
-		*to = (struct plan_lun){ .l = &t->luns[i] };
+		*to = (struct plan_lun){ .l = &t->luns[i], .added = at < 0 };
 		if (at < 0)
 			lun_entry(p, t->name, to->l, "add", NULL);
 		else

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "target/config/config_check.h"
+#include "target/config/config_lookup.h"
 #include "target/config/config_read.h"
 #include "target/lu/open.h"
 
@@ -61,14 +62,18 @@ void probe_answer(const struct config *cfg, struct probe *p)
 	struct disk_mark mark;
 	bool copied;
 
-	tie.added = p->questions & PROBE_ADDED;
+	tie.added = p->questions & PROBE_ADDED && config_has_mark(p->l);
 	if (p->questions & PROBE_UUID && tie_identity(&tie, p->facts.uuid) <= 0)
 		memset(p->facts.uuid, 0, sizeof(p->facts.uuid));
 	if (p->questions & PROBE_FILE && !strcmp(p->l->backend, "file"))
 		probe_file(cfg, p);
-	if (p->questions & PROBE_MOVED && p->l->path)
-		p->facts.moved = !mark_get(p->l->path, tie.state_dir, &mark, &copied) && !copied &&
-				 !memcmp(mark.uuid, p->facts.uuid, sizeof(mark.uuid));
+	if (p->questions & PROBE_MARK && p->l->path) {
+		const bool marked = !mark_get(p->l->path, tie.state_dir, &mark, &copied) &&
+				    !memcmp(mark.uuid, p->facts.uuid, sizeof(mark.uuid));
+
+		p->facts.moved = marked && !copied;
+		p->facts.unmarked = !marked;
+	}
 	if (p->questions & PROBE_PR)
 		p->facts.pr = saved_look_pr(tie.state_dir, p->facts.uuid);
 }

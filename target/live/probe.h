@@ -12,8 +12,8 @@ enum probe_question {
 	PROBE_UUID = 1 << 0,  /* which UUID it would get */
 	PROBE_ADDED = 1 << 1, /* with PROBE_UUID: the present configuration has no such LUN */
 	PROBE_FILE = 1 << 2,  /* its size, and whether it can be opened */
-	PROBE_MOVED = 1 << 3, /* whether its path leads to the disk that has facts.uuid */
-	PROBE_PR = 1 << 4,    /* the saved reservations of facts.uuid */
+	PROBE_MARK = 1 << 3, /* whether its path leads to the disk that has facts.uuid, or a copy */
+	PROBE_PR = 1 << 4,   /* the saved reservations of facts.uuid */
 };
 
 struct probe {

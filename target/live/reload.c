@@ -135,6 +135,8 @@ static void apply(const struct reload *r, const struct plan *p, struct served *n
 	for (unsigned i = 0; i < p->nluns; i++) {
 		const struct plan_lun *l = &p->luns[i];
 
+		if (l->added)
+			opening_added(next->lus[i]->opening);
 		if (!l->keep)
 			openers_add(next->lus[i]);
 		if (l->resize)

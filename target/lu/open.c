@@ -75,7 +75,8 @@ struct opening {
 	char state[32];		/* the directory of a shared LUN's state: state_io.h */
 	/* Atomic: the administrator says that the disk and its state belong together. */
 	bool adopt;
-	bool soon; /* hosts were told that it may be there soon, or */
+	bool added; /* opening_added() */
+	bool soon;  /* hosts were told that it may be there soon, or */
 	enum lu_away away;
 	/* With LU_ELSEWHERE: of its seat. */
 	uint64_t told_epoch, told_size;
@@ -260,17 +261,40 @@ uint64_t opening_disk_id(const struct opening *o)
 	return __atomic_load_n(&o->disk_id, __ATOMIC_RELAXED);
 }
 
+void opening_added(struct opening *o)
+{
+	o->added = config_has_mark(o->l) && !o->l->uuid_given && !o->shared;
+}
+
+static int names_retire(const struct opening *o)
+{
+	char lun[STORE_LUN_MAX + 1];
+
+	snprintf(lun, sizeof(lun), "%s/%s", o->node->name, o->l->name);
+	return identity_retire(daemon_state.state_dir, o->l->uuid, lun,
+			       config_has_mark(o->l) ? 0 : config_backing_id(o->l));
+}
+
+/* Retires an earlier LUN of its name that a restart has removed. 0, or -errno and a sentence. */
+static int predecessor_retire(struct opening *o, char *err, size_t errlen)
+{
+	uint8_t uuid[16];
+	int r = 0;
+
+	if (o->added && !identity_get(daemon_state.state_dir, o->l->uuid, uuid))
+		r = names_retire(o);
+	if (r)
+		snprintf(err, errlen, "%s cannot be written: %s", daemon_state.state_dir,
+			 strerror(-r));
+	o->added = r;
+	return r;
+}
+
 void opening_retire(struct opening *o)
 {
 	const struct config_lun *l = o->l;
-	/* Any other disk has a mark, which identifies it when it comes back. */
-	const bool unmarked = l->readonly || (!l->path && !l->image);
-	char lun[STORE_LUN_MAX + 1];
-	int err;
+	int err = names_retire(o);
 
-	snprintf(lun, sizeof(lun), "%s/%s", o->node->name, l->name);
-	err = identity_retire(daemon_state.state_dir, l->uuid, lun,
-			      unmarked ? config_backing_id(l) : 0);
 	if (!err && opening_disk_id(o))
 		err = shown_touch(daemon_state.state_dir, o->node->name, l->lun);
 	if (err)
@@ -597,8 +621,10 @@ int opening_try(struct opening *o)
 {
 	struct shown_again *shown;
 	char err[WHY_MAX] = "";
-	int r;
+	int r = predecessor_retire(o, err, sizeof(err));
 
+	if (r)
+		return opening_fail(o, r, err);
 	if (!o->l->online)
 		return stay_offline(o);
 	if (opening_is_gone(o)) /* another one takes its place */

@@ -63,6 +63,11 @@ uint64_t opening_disk_id(const struct opening *o);
 /* How a LUN of a target is tied to its state in state_dir. The result points into the arguments. */
 struct tie_lun lun_tie(const char *target, const struct config_lun *l);
 /*
+ * A reload adds the LUN: only its disk's mark can tie it to an earlier LUN of its name, whether or
+ * not the daemon has seen that one go. Before the first try.
+ */
+void opening_added(struct opening *o);
+/*
  * The LUN was removed from the configuration: a later one of its name is another disk, and its
  * number is the last to be assigned again. On a thread that may block.
  */

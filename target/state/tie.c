@@ -144,7 +144,7 @@ static int who_find(const struct tie_lun *l, const struct disk_mark *m, bool cop
 	e = identity_get(l->state_dir, l->uuid, w->uuid);
 	if (e < 0 && e != -ENOENT && e != -EIDRM)
 		return e;
-	w->known = w->kept = e >= 0 && !l->added;
+	w->known = w->kept = e == 1 || (!e && !l->added); /* disks of version 0.1.0 have no mark */
 	w->old = e == 1;
 	if (e == -EIDRM && !m && l->backing)
 		w->known = identity_backing(l->state_dir, l->uuid) == l->backing;

@@ -188,6 +188,10 @@ reservations() {
 	step "another portal group costs its registration" needs_force "LUN 0 (a) of $T loses the registration of $IQN:one"
 	reload 's/hosts: .one, two./hosts: [two]/'
 	step "so does the ACL" needs_force "LUN 0 (a) of $T loses the registration of $IQN:one"
+	hf initiator deny "$T" one
+	step "also through deny" needs_force "LUN 0 (a) of $T loses the registration of $IQN:one"
+	hf initiator deny "$T" on
+	step "which does not pass over a mistyped name" says 2 "no such host or group"
 	hf lun offline a
 	reload '/name: a, path/d'
 	step "and removing the LUN when it is offline" needs_force "LUN 0 (a) of $T loses the registration of $IQN:one"
@@ -477,6 +481,24 @@ identity() {
 	remove a
 	hf lun add "$T/0" a path=a.img
 	step "the first file returns with its identity and reservation" lun_is a ".uuid == \"$first\" and .pr.type == 5"
+	hosts_start
+	login one
+	hf lun offline a
+	truncate -s 1M "$D/unrelated.img"
+	reload "s|path: a.img|path: $D/unrelated.img|"
+	step "an unmarked file under a host needs force" needs_force "lacks the LUN's mark"
+	mv "$D/state/a.img" "$D/moved.img"
+	reload "s|path: a.img|path: $D/moved.img|"
+	step "the LUN's own file does not" shows "^replace +lun +a "
+	mv "$D/unrelated.img" "$D/moved.img"
+	hf lun online a
+	step "a file that was replaced meanwhile is named" shows "lacks the LUN's mark"
+	hosts_stop
+	finish TERM
+	sed -i '/luns:/,$d' "$F"
+	step "a LUN is removed by a restart" start "$F"
+	hf lun add "$T" a path=third.img size=1M
+	step "its name does not make a disk either" lun_is a ".state == \"ready\" and .uuid != \"$first\" and .pr.registrants == 0"
 	truncate -s 1M "$D/cd1.img" "$D/cd2.img"
 	hf lun add "$T" cd path="$D/cd1.img" readonly=on
 	first=$(uuid_of cd)

@@ -798,6 +798,8 @@ static void test_rename_with_uuid(void)
 	EFFECTS_ARE("in use", "taken_away!!");
 	world_make(&elsewhere, OFFLINE);
 	EFFECTS_ARE("offline, with another path", "moved");
+	w.next_luns[0].unmarked = true;
+	EFFECTS_ARE("and without its mark", "moved!");
 	world_make(&elsewhere, LOGGED_IN);
 	w.now_luns[0].in_use = false;
 	EFFECTS_ARE("open, with another path, before any command", "taken_away! other_disk!!");
