@@ -40,8 +40,8 @@ static const char *const stale_devices[] = {
 	[IMPACT_NAMED] = "logged out, so no device should be left",
 	[IMPACT_FORCE] =
 		"disconnected without a logout, so an old device may write to the new disk",
-	[IMPACT_REFUSED] = "logged in, so an old device would write to the new disk. Use another "
-			   "number, or log out first",
+	[IMPACT_REFUSED] = ("logged in, so an old device would write to the new disk. Use another "
+			    "number, or log out first"),
 };
 
 /* Effects that differ only in their initiator. */

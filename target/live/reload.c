@@ -315,13 +315,14 @@ static enum reload_end refuse(struct reload *r, enum reload_end end, const char 
 static enum reload_end refuse_for(struct reload *r, const struct impact_report *report)
 {
 	const size_t n = json_array_size(report->reasons);
-	char text[REASONS_SHOWN * 512];
+	char text[REASONS_SHOWN * 512] = "";
 	size_t len = 0, i = 0;
 
 	for (; i < n && i < REASONS_SHOWN && len < sizeof(text) - 2200; i++)
 		len += (size_t)snprintf(text + len, sizeof(text) - len, "%s%s", i ? "\n" : "",
 					json_string_value(json_array_get(report->reasons, i)));
-	snprintf(text + len, sizeof(text) - len, i < n ? "\nand %zu more" : "", n - i);
+	if (i < n)
+		snprintf(text + len, sizeof(text) - len, "\nand %zu more", n - i);
 	return refuse(r, report->verdict == IMPACT_FORCE ? RELOAD_FORCE : RELOAD_REFUSED, text);
 }
 
