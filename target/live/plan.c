@@ -286,6 +286,7 @@ bool plan_make(struct plan *p, const struct served *now, struct config *next)
 void plan_free(struct plan *p)
 {
 	free(p->luns);
+	free(p->disks);
 	free(p->ends);
 	json_decref(p->changes);
 	json_decref(p->restart);

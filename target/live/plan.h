@@ -32,6 +32,7 @@ struct plan_end {
 
 struct plan {
 	struct plan_lun *luns; /* in the order of the next configuration */
+	uint64_t *disks; /* config_disk_id() of each of them, once the change is judged; or NULL */
 	struct plan_end *ends;
 	unsigned nluns, nends;
 	json_t *changes; /* as holdfast(8) describes them under `reload` */

@@ -11,6 +11,7 @@
 #include "backends/trouble.h"
 #include "target/base/json.h"
 #include "target/cluster/cluster.h"
+#include "target/config/config_lookup.h"
 #include "target/live/facts.h"
 #include "target/live/impact_report.h"
 #include "target/live/plan.h"
@@ -127,7 +128,7 @@ static void apply(const struct reload *r, const struct plan *p, struct served *n
 	log_init((enum log_level)cfg->log_level);
 	net_renew(cfg);
 	cluster_renew(cfg);
-	renew_sessions();
+	renew_sessions(p->disks);
 	net_forget();
 	tell_maps(p, next);
 	for (unsigned i = 0; i < p->nends; i++)
@@ -339,9 +340,14 @@ static enum reload_end judge(struct reload *r, struct plan *p, const struct conf
 	*report = impact_report(&facts->in);
 	if (report->verdict > (r->force ? IMPACT_FORCE : IMPACT_NAMED))
 		return refuse_for(r, report);
-	for (unsigned i = 0; i < p->nluns; i++)
+	p->disks = calloc(p->nluns + 1, sizeof(*p->disks));
+	if (!p->disks)
+		return refuse(r, RELOAD_FAILED, "out of memory");
+	for (unsigned i = 0; i < p->nluns; i++) {
+		p->disks[i] = config_disk_id(p->luns[i].l, facts->next_luns[i].uuid);
 		if (p->luns[i].was_offline)
 			plan_grow_after_open(&p->luns[i], facts->next_luns[i].size);
+	}
 	return RELOAD_DONE;
 }
 

@@ -12,7 +12,8 @@ struct nexus_ref {
 	unsigned refs;
 	uint64_t held[2]; /* bytes of its buffers: [0] for data LUNs, [1] for witnesses */
 	struct nexus nexus;
-	bool revoked; /* a reload ended its session, because it is not admitted any more */
+	uint8_t peer[16]; /* its address, as IPv6; all zeroes if another gateway has its session */
+	bool revoked;	  /* a reload ended its session, because it is not admitted any more */
 	void (*last)(void *arg); /* called when the last reference goes; may be NULL */
 	void *arg;
 };

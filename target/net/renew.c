@@ -17,12 +17,26 @@
 
 enum right { RIGHT_NONE, RIGHT_READ, RIGHT_WRITE };
 
-/* 0: not known before it is opened. */
+/* The argument of renew_sessions(), while it runs. */
+static const uint64_t *planned_disks;
+
+/* 0: a disk that no host has seen yet, or an unknown one. */
 static uint64_t disk_of(const struct lu *lu)
 {
-	const struct config_lun *l = opening_lun(lu->opening);
+	const struct served *now = served();
+	const uint64_t disk = opening_disk_id(lu->opening);
 
-	return opening_disk_id(lu->opening) ?: l->uuid_given ? config_disk_id(l, l->uuid) : 0;
+	for (unsigned i = 0; !disk && planned_disks && i < now->nlus; i++)
+		if (now->lus[i] == lu)
+			return planned_disks[i];
+	return disk;
+}
+
+static bool has_used_other(const struct session *s, uint16_t lun, const struct lu *lu)
+{
+	const uint64_t seen = host_luns_get(s->host, lun);
+
+	return seen && seen != disk_of(lu) && !MUTATION(MUT_NUMBER_REUSED);
 }
 
 /* Whether lu is writable in the place of a LU whose own section says `readonly`. */
@@ -39,11 +53,12 @@ static enum right right_to(const struct session *s, const struct lun_map *offere
 	const struct lu *had = lun_map_find(s->map, lun), *lu = offered->lus[i];
 
 	if (!had || strcmp(had->id.name, lu->id.name) != 0) {
-		const uint64_t seen = host_luns_get(s->host, lun), disk = disk_of(lu);
-		const bool other = seen && (disk ? disk != seen : had != NULL);
-
-		if (!proven || (other && !MUTATION(MUT_NUMBER_REUSED)))
+		if (!proven || has_used_other(s, lun, lu))
 			return RIGHT_NONE;
+	} else if (had != lu && planned_disks && !backend_busy(had->be) &&
+		   has_used_other(s, lun, lu)) {
+		/* Only a LUN that is not open can move to other storage and stay the same disk. */
+		return RIGHT_NONE;
 	}
 	if (offered->readonly[i] ||
 	    (!proven && (lun_map_readonly(s->map, lun) || loses_protection(had, lu))))
@@ -129,12 +144,14 @@ static void renew_here(void *arg)
 	conn_each(renew, arg);
 }
 
-void renew_sessions(void)
+void renew_sessions(const uint64_t *disks)
 {
+	planned_disks = disks;
 	rcall_each(renew_here, NULL);
 	/* Some were on their way from one reactor to another. */
 	rcall_flush();
 	rcall_each(renew_here, NULL);
+	planned_disks = NULL;
 }
 
 static void record(struct conn *c, void *arg)
@@ -155,12 +172,28 @@ void renew_record_luns(void)
 
 /* ---- writes that are under way --------------------------------------------------------------- */
 
+/* Its session may have ended before the reload, so that only its portal group is known. */
+static bool address_admitted(const struct config *cfg, const struct config_target *t,
+			     const struct nexus_ref *n)
+{
+	static const uint8_t unknown[sizeof(n->peer)];
+
+	if (!memcmp(n->peer, unknown, sizeof(unknown)))
+		return true;
+	for (const struct config_portal *p = cfg->portals; p < cfg->portals + cfg->nportals; p++)
+		if (p->group == n->nexus.tpgt &&
+		    !config_admit(cfg, t, n->nexus.initiator, p, n->peer).refused)
+			return true;
+	return false;
+}
+
 static bool may_write(const struct served *now, unsigned target, const struct lu *lu,
 		      const struct nexus_ref *n)
 {
-	const struct access a =
-		config_admit(now->cfg, &now->cfg->targets[target], n->nexus.initiator, NULL, NULL);
-	const struct lun_map *m = a.refused || n->revoked ? NULL : served_map(now, target, a.grant);
+	const struct config_target *t = &now->cfg->targets[target];
+	const struct access a = config_admit(now->cfg, t, n->nexus.initiator, NULL, NULL);
+	const bool admitted = !a.refused && !n->revoked && address_admitted(now->cfg, t, n);
+	const struct lun_map *m = admitted ? served_map(now, target, a.grant) : NULL;
 
 	for (unsigned i = 0; m && i < m->scsi.nluns; i++)
 		if (m->lus[i] == lu)

@@ -13,8 +13,11 @@
  * A session may be restricted to less than a new login would get. If it has not proved the present
  * credentials, it gains no LUN and no write access. And it never gets another disk behind a number
  * that it has used: live/impact.h refuses that, but the host may have logged in a moment later.
+ *
+ * disks: the config_disk_id() that each of served()->lus will have when it is open; NULL if the
+ * configuration is unchanged. One call at a time.
  */
-void renew_sessions(void);
+void renew_sessions(const uint64_t *disks);
 
 /* Records which disks the hosts see, after new LUNs were opened (state/host_luns.h). */
 void renew_record_luns(void);

@@ -62,6 +62,7 @@ struct session *session_new(struct conn *c, const struct login *l, const struct 
 		free(s);
 		return NULL;
 	}
+	memcpy(s->nexus->peer, c->from, sizeof(c->from));
 	s->entry = e;
 	s->node = node ? node_get(node) : NULL;
 	s->map = map;

@@ -191,7 +191,7 @@ static void replace(bool offline)
 	}
 	wait_quiet();
 	daemon_serve(now.next);
-	renew_sessions();
+	renew_sessions(NULL);
 	for (unsigned i = 0; i < LUNS; i++)
 		if (now.which >> i & 1)
 			oracle_renewed(i);
