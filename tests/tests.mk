@@ -111,9 +111,10 @@ SIM_OUT := $(filter-out target/loop/second_timer.c target/loop/buf.c,$(wildcard 
 	backends/memory.c
 SIM_IN := $(filter-out $(SIM_OUT) target/live/% target/cli/% target/import/% target/control/% target/web/% backends/file% backends/tcmu% \
 	backends/rbd%,$(SHELL_SRC)) backends/file_cow.c backends/tcmu_helper.c backends/tcmu_plugin.c backends/rbd_client.c \
-	backends/rbd_reach.c
+	backends/rbd_reach.c $(patsubst %,target/live/%.c,reload plan facts impact impact_report probe)
 SIM_HERE := $(filter-out tests/sim/first.c tests/sim/last.c,$(sort $(wildcard tests/sim/*.c)))
-SIM_RENAME := --redefine-sym backend_submit=sim_backend_submit --redefine-sym lu_change=sim_lu_change
+SIM_RENAME := --redefine-sym backend_submit=sim_backend_submit --redefine-sym lu_change=sim_lu_change \
+	--weaken-symbol config_load
 
 $(B)/obj-mutants/%.o: %.c
 	@mkdir -p $(@D)
@@ -125,14 +126,14 @@ define sim-daemon
 	@mkdir -p $(@D)
 	@ld -r -o $@.target $(filter $(1)/target/%,$^)
 	@objcopy $(SIM_RENAME) $@.target
-	@ld -r -o $@ $(B)/obj/tests/sim/first.o $@.target $(filter $(B)/obj/backends/%,$^) \
+	@ld -r -T tests/sim/sections.ld -o $@ $(B)/obj/tests/sim/first.o $@.target $(filter $(B)/obj/backends/%,$^) \
 		$(B)/obj/tests/sim/last.o
 	@objcopy --redefine-syms=tests/sim/symbols $@
 endef
-$(B)/tests/sim/daemon.o: $(call obj,$(SIM_IN) tests/sim/first.c tests/sim/last.c) tests/sim/symbols
+$(B)/tests/sim/daemon.o: $(call obj,$(SIM_IN) tests/sim/first.c tests/sim/last.c) tests/sim/symbols tests/sim/sections.ld
 	$(call sim-daemon,$(B)/obj)
 $(B)/tests/sim/mutants.o: $(patsubst %.c,$(B)/obj-mutants/%.o,$(filter target/%,$(SIM_IN))) \
-	$(call obj,$(filter backends/%,$(SIM_IN)) tests/sim/first.c tests/sim/last.c) tests/sim/symbols
+	$(call obj,$(filter backends/%,$(SIM_IN)) tests/sim/first.c tests/sim/last.c) tests/sim/symbols tests/sim/sections.ld
 	$(call sim-daemon,$(B)/obj-mutants)
 # The names of the planted bugs, in the order of their numbers.
 $(B)/obj/tests/sim/world.o: ALL_CFLAGS += -DMUTATION_NAMES='$(shell sed -n 's/^\t\(MUT_[A-Z_0-9]*\),$$/"\1",/p' target/base/mutate.h)'

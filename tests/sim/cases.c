@@ -7,6 +7,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "target/live/reload.h"
+
 /* ---- the server ---- */
 
 static void configure(const struct setup *s)
@@ -48,8 +50,12 @@ void server_start(struct setup s)
 
 void server_reload(struct setup s)
 {
+	struct reload r = { .force = false };
+
 	configure(&s);
-	reload_config();
+	if (reload_real(&r) != RELOAD_DONE)
+		fail("the reload is refused: %s", r.text);
+	reload_free(&r);
 }
 
 static void faults_end(void)

@@ -45,7 +45,7 @@ struct setup {
 	unsigned blocks;       /* of each disk; 0: CASE_BLOCKS */
 };
 void server_start(struct setup s);
-/* Applies a configuration that differs only in keys for which no disk has to be closed. */
+/* Reloads without force, and fails the case if that is refused. */
 void server_reload(struct setup s);
 /* All unflushed data is lost, all holds and faults end, and the daemon starts again. */
 void server_power_cut(void);

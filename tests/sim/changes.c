@@ -212,13 +212,15 @@ void sim_lu_change(const struct lu_value *old, const struct lu_request *rq, stru
 	unsigned lun = old->id->lun;
 	struct change *ch;
 	int p = rq->has_nexus ? path_find(&rq->nexus) : -1;
-	enum reload_part part = reload_part(caa_container_of(rq, struct lu_change, rq)->lu);
-	bool opens = part == RELOAD_COMES && rq->pr;
+	enum reload_part part;
+	bool opens;
 
 	if (world.directed) {
 		lu_change(old, rq, next, fx);
 		return;
 	}
+	part = reload_part(caa_container_of(rq, struct lu_change, rq)->lu);
+	opens = part == RELOAD_COMES && rq->pr;
 	ahead_work(lun);
 	if (part == RELOAD_THERE)
 		values_settle(lun, old->epoch);

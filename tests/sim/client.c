@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "scsi/cmd.h"
+#include "target/iscsi/chap.h"
 
 enum {
 	SEGMENT = 8192,	      /* bytes of data in a PDU: the default MaxRecvDataSegmentLength */
@@ -115,6 +116,7 @@ void request_send_data(struct request *r)
 
 	if (first == end || end > r->len)
 		fail("itt %x has no valid R2T", r->itt);
+	r->data_sent = true;
 	for (uint32_t off = first; off < end; off += SEGMENT) {
 		const bool last = end - off <= SEGMENT;
 		const struct bhs_data_out h = {
@@ -130,25 +132,79 @@ void request_send_data(struct request *r)
 	}
 }
 
-struct request *client_send_login(struct client *c, const char *name, uint8_t isid,
-				  const char *keys)
+/* Asks to go from this stage to the full feature phase. text: keys, each followed by a newline. */
+static void send_login_pdu(const struct request *r, uint8_t isid, unsigned stage, char *text)
 {
-	struct request *r = request_begin(request_new(c, 0, 0, false, 0));
 	const struct bhs_login_req h = {
 		.opcode = OP_LOGIN_REQ | PDU_IMMEDIATE,
-		.flags = LOGIN_TRANSIT | STAGE_OPERATIONAL << 2 | STAGE_FULL_FEATURE,
+		.flags = (uint8_t)(LOGIN_TRANSIT | stage << 2 | STAGE_FULL_FEATURE),
 		.isid = { 0x80, 0, 0, 0, 0, isid },
 		.itt = be32_of(r->itt),
 	};
-	char text[512];
-	int n = snprintf(text, sizeof(text), "InitiatorName=" IQN "%s\n%s%s", name,
-			 strstr(keys, "SessionType") ? "" : "TargetName=" IQN "sim\n", keys);
+	const size_t n = strlen(text);
 
-	for (int i = 0; i < n; i++)
+	for (size_t i = 0; i < n; i++)
 		if (text[i] == '\n')
 			text[i] = 0;
-	send_pdu(c, &h, text, (uint32_t)n);
+	send_pdu(r->client, &h, text, (uint32_t)n);
+}
+
+static struct request *login_begin(struct client *c, const char *name, uint8_t isid, unsigned stage,
+				   const char *more)
+{
+	struct request *r = request_begin(request_new(c, 0, 0, false, 0));
+	char text[512];
+
+	(void)snprintf(text, sizeof(text), "InitiatorName=" IQN "%s\n%s%s", name,
+		       strstr(more, "SessionType") ? "" : "TargetName=" IQN "sim\n", more);
+	send_login_pdu(r, isid, stage, text);
 	return r;
+}
+
+struct request *client_send_login(struct client *c, const char *name, uint8_t isid,
+				  const char *more)
+{
+	return login_begin(c, name, isid, STAGE_OPERATIONAL, more);
+}
+
+struct request *client_send_chap_login(struct client *c, const char *name, uint8_t isid,
+				       const char *user, const char *secret)
+{
+	struct request *r = login_begin(c, name, isid, STAGE_SECURITY, "AuthMethod=CHAP,None\n");
+
+	(void)snprintf(r->chap.user, sizeof(r->chap.user), "%s", user);
+	(void)snprintf(r->chap.secret, sizeof(r->chap.secret), "%s", secret);
+	r->chap.isid = isid;
+	return r;
+}
+
+/* key: with its "=". Returns NULL if the text does not have it. */
+static const char *text_value(const char *text, uint32_t len, const char *key)
+{
+	for (const char *at = text; at < text + len; at += strlen(at) + 1)
+		if (!strncmp(at, key, strlen(key)))
+			return at + strlen(key);
+	return NULL;
+}
+
+/* Answers a login response that does not end the security stage (RFC 7143 12.1.3). */
+static void chap_continue(const struct request *r, const char *text, uint32_t len)
+{
+	const char *id = text_value(text, len, "CHAP_I="), *c = text_value(text, len, "CHAP_C=");
+	char reply[256] = "CHAP_A=7\n", response[2 * CHAP_DIGEST_MAX + 3];
+
+	if (id && c) {
+		uint8_t challenge[CHAP_BINARY_MAX], digest[CHAP_DIGEST_MAX];
+		const int n = binary_decode(c, challenge, sizeof(challenge));
+
+		if (n < 0 || !chap_digest(CHAP_SHA256, (uint8_t)strtoul(id, NULL, 0),
+					  r->chap.secret, challenge, (size_t)n, digest))
+			fail("no response to the challenge %s", c);
+		binary_encode(digest, sizeof(digest), response);
+		(void)snprintf(reply, sizeof(reply), "CHAP_N=%s\nCHAP_R=%s\n", r->chap.user,
+			       response);
+	}
+	send_login_pdu(r, r->chap.isid, STAGE_SECURITY, reply);
 }
 
 struct request *client_tmf(struct client *c, uint8_t function, unsigned lun,
@@ -280,6 +336,7 @@ static bool got_for(struct request *r, const union header *p, const uint8_t *dat
 	switch (p->h.opcode) {
 	case OP_R2T:
 		r->r2t = p->r2t;
+		r->data_sent = false;
 		if (!r->client->withholds_data)
 			request_send_data(r);
 		return false;
@@ -296,7 +353,10 @@ static bool got_for(struct request *r, const union header *p, const uint8_t *dat
 		return true;
 	case OP_LOGIN_RSP:
 		r->status = p->login.status_class;
-		return true;
+		if (r->status || p->h.flags & LOGIN_TRANSIT || !r->chap.user[0])
+			return true;
+		chap_continue(r, (const char *)data, len);
+		return false;
 	default:
 		r->status = p->rsp.response;
 		return true;
@@ -429,12 +489,17 @@ struct client *client_login(const char *name, uint8_t isid, unsigned luns)
 	return c;
 }
 
+void client_vanish(struct client *c, bool reset)
+{
+	c->stalled = true;
+	if (reset)
+		vsock_shut(c->sock, true);
+}
+
 void clients_close(void)
 {
-	for (struct client *c = clients; c; c = c->next) {
-		c->stalled = true;
-		vsock_shut(c->sock, true);
-	}
+	for (struct client *c = clients; c; c = c->next)
+		client_vanish(c, true);
 }
 
 void clients_free(void)

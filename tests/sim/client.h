@@ -19,6 +19,7 @@ struct client {
 	bool ignores_pings;
 	bool withholds_data; /* sends write data only in request_send_data() */
 	bool stalled;	     /* reads from its socket only in client_receive() */
+	uint8_t address[4];  /* IPv4; set it before time passes */
 
 	uint64_t connected_at, closed_at; /* closed_at: by the daemon */
 	uint64_t sent_at;		  /* its last bytes */
@@ -44,6 +45,7 @@ struct request {
 	uint32_t len;
 
 	uint64_t sent_at, done_at;
+	bool data_sent; /* its last R2T was answered */
 	uint8_t status; /* SCSI status, status class of a login, or response code */
 	uint32_t sense; /* key << 16 | ASC << 8 | ASCQ */
 	void (*done)(struct request *r); /* may be NULL */
@@ -53,16 +55,23 @@ struct request {
 	struct request *next, *next_pending;
 	uint32_t itt, cmdsn;
 	struct bhs_r2t r2t; /* the last one */
+	struct chap_login {
+		char user[32], secret[32]; /* user "": no CHAP */
+		uint8_t isid;
+	} chap;
 };
 
 /* Connects and sends nothing. A connection that is refused has closed_at set. */
 struct client *client_open(void);
 /*
- * Sends a login request for the initiator IQN + name. keys: more text keys, each followed by a
+ * Sends a login request for the initiator IQN + name. more: further text keys, each followed by a
  * newline; without a SessionType it is a normal session with the target.
  */
 struct request *client_send_login(struct client *c, const char *name, uint8_t isid,
-				  const char *keys);
+				  const char *more);
+/* The same, and it offers CHAP before None. The request ends with the last answer of the login. */
+struct request *client_send_chap_login(struct client *c, const char *name, uint8_t isid,
+				       const char *user, const char *secret);
 /* Connects, logs in, and clears the unit attentions of LUNs 0 to luns - 1. */
 struct client *client_login(const char *name, uint8_t isid, unsigned luns);
 void client_send_raw(struct client *c, const void *bytes, size_t n);
@@ -72,6 +81,8 @@ void client_receive(struct client *c, size_t n);
 struct request *client_tmf(struct client *c, uint8_t function, unsigned lun,
 			   const struct request *task);
 struct request *client_logout(struct client *c);
+/* The client reads nothing any more. reset: the daemon is told. */
+void client_vanish(struct client *c, bool reset);
 /* Lets time pass until the daemon closes the connection, and returns that time. */
 uint64_t client_wait_closed(struct client *c);
 /* Closes all connections; and, when the daemon is gone, frees all clients and requests. */

@@ -268,7 +268,7 @@ bool disk_busy(unsigned lun)
 
 static int bottom_open(struct backend *be, const struct backend_options *o)
 {
-	unsigned lun = (unsigned)(o->name[1] - '0');
+	unsigned lun = (unsigned)((o->image ? o->image : o->name)[1] - '0');
 	struct disk *d = disk_at(lun);
 
 	be->priv = d;
@@ -277,6 +277,7 @@ static int bottom_open(struct backend *be, const struct backend_options *o)
 		.discard_granularity = 4096,
 		.align = 512,
 		.extents = false,
+		.readonly = o->readonly,
 	};
 	/* The kernel holds the descriptor, and so the lock, until the dead daemon's requests end.
 	 */
@@ -436,21 +437,28 @@ static uint64_t way_there(struct unit *u)
 	return rnd_between(5, io_changes_medium((enum io_op)u->op) ? 5000 : 6000) * MS;
 }
 
+static unsigned disk_under(const struct backend *be)
+{
+	while (be->next)
+		be = be->next;
+	return (unsigned)((const struct disk *)be->priv - disks);
+}
+
 bool sim_backend_submit(struct backend *be, struct io_req *io)
 {
 	struct kio *k = calloc(1, sizeof(*k));
-	struct lu *lu = reload_lu_of(be);
+	struct lu *lu = world.directed ? NULL : reload_lu_of(be);
 	uint64_t delay;
 
 	if (!k)
 		abort();
-	assert(lu);
+	assert(lu || world.directed);
 	k->io = io;
 	k->be = be;
 	k->r = reactor_self();
 	k->done = io->done;
 	k->u.id = ++unit_ids;
-	k->u.lun = lu->id.lun;
+	k->u.lun = lu ? lu->id.lun : disk_under(be);
 	k->u.op = (int)io->op;
 	k->u.off = io->off;
 	k->u.len = io->len;
@@ -460,7 +468,7 @@ bool sim_backend_submit(struct backend *be, struct io_req *io)
 		assert(k->to <= disk_at(k->u.lun)->blocks);
 	}
 	/* The last flush of a LU that is closed is nobody's, either. */
-	if (!world.directed && io != &lu->flush && !unflushed_own(lu, io) && !reload_calls()) {
+	if (lu && io != &lu->flush && !unflushed_own(lu, io) && !reload_calls()) {
 		struct task *t = caa_container_of(io, struct task, cmd.io);
 		int p = path_find(&t->cmd.gate->nexus->nexus);
 
@@ -498,6 +506,7 @@ static bool kio_orphan(struct kio *k)
 		memcpy(k->copy, k->io->buf, k->u.len);
 	}
 	k->io = NULL;
+	k->held = false;
 	k->u.orphan = true;
 	event_in(rnd_delay(20 * world.io_mean), false, kio_piece, k, k->u.id);
 	return true;
@@ -576,6 +585,11 @@ void disk_setup(unsigned lun, uint64_t blocks, bool filtered)
 	d->dirty = calloc(blocks, sizeof(bool));
 	if (!d->cache || !d->stable || !d->dirty)
 		abort();
+}
+
+void disk_label(unsigned lun, uint8_t label)
+{
+	disk_at(lun)->cache[0] = disk_at(lun)->stable[0] = label;
 }
 
 void disks_stop(void)

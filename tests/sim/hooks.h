@@ -7,6 +7,7 @@
 #ifndef TESTS_SIM_HOOKS_H
 #define TESTS_SIM_HOOKS_H
 
+#include <pthread.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -45,6 +46,8 @@ ssize_t sim_sendmsg(int fd, const struct msghdr *m, int flags);
 int sim_setsockopt(int fd, int level, int name, const void *val, socklen_t len);
 int sim_shutdown(int fd, int how);
 int sim_clock_gettime(clockid_t clock, struct timespec *ts);
+int sim_pthread_create(pthread_t *t, const pthread_attr_t *a, void *(*fn)(void *), void *arg);
+int sim_rand_bytes(unsigned char *buf, int n);
 
 /* reload.c */
 int sim_usleep(useconds_t us);

@@ -35,7 +35,13 @@ declare -A cases=(
 	[IDLE_FLUSH_FAILED]="flush_for_idle_writer_fails $loss"
 	[WRITERS_UNSTORED]="list_of_writers_cannot_be_stored $loss"
 	[MARK_BEHIND]='state_from_before_a_fence_is_refused a fenced host writes again'
+	[NUMBER_REUSED]='administration wrong disk'
+	[NUMBER_FORGOTTEN]='administration wrong disk'
+	[UNPROVEN_GAINS]='administration no right'
+	[REVOKED_UNAWAITED]='administration late write'
 )
+# So many seeds are tried for a case that is a random world. Each of its bugs shows in about one of ten.
+declare -A case_seeds=([administration]=300)
 
 # failure ARG...: runs the simulation and prints its failure, if any. The limit on processor time only guards against hangs.
 failure() {
@@ -62,9 +68,9 @@ mapfile -t names < <(sed -n 's/^\tMUT_\([A-Z_0-9]*\),$/\1/p' "$top/target/base/m
 for name in "${names[@]}"; do
 	if [ -n "${cases[$name]:-}" ]; then
 		read -r case reason <<< "${cases[$name]}"
-		out=$(failure --mutation "$name" --cases "$case")
-		if [[ $out == *" ms: $reason"* ]]; then
-			judge "$name" "$case: ${out#* ms: }" --cases "$case"
+		out=$(failure --mutation "$name" --cases "$case" --seeds "${case_seeds[$case]:-1}")
+		if [[ $out == *" ms: $reason"* && $out =~ ^seed\ ([0-9]+) ]]; then
+			judge "$name" "$case: ${out#* ms: }" --cases "$case" --seed "${BASH_REMATCH[1]}"
 		else
 			not_found "$name: $case must fail with \"$reason\", got \"$out\""
 		fi

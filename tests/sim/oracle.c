@@ -551,10 +551,12 @@ void oracle_effect(struct unit *u, uint64_t block, const uint8_t *data)
 	static const uint8_t zeroes[DISK_BLOCK];
 	struct cmd *c = u->cmd;
 
-	if (world.directed)
-		return;
 	if (!data)
 		data = zeroes;
+	if (world.write_landed)
+		world.write_landed(u->lun, data);
+	if (world.directed)
+		return;
 	check_writer(u, "changes the medium");
 	if (c) {
 		if (c->dead && !u->left)

@@ -11,7 +11,7 @@
 #include "tests/sim/hooks.h"
 #include "tests/sim/sim.h"
 
-enum { FILES = 16, FILE_FD = 1000, SOCK_FD = 2000, SOCKS = 4096, SECTOR = 512 };
+enum { FILES = 128, FILE_FD = 1000, SOCK_FD = 2000, SOCKS = 4096, SECTOR = 512 };
 enum { SOCK_ROOM = 64 << 10, SOCK_LARGE = 4 << 20 }; /* bytes under way to an initiator */
 
 /* ---- files ---- */
@@ -145,7 +145,7 @@ void os_restore(void)
 
 int sim_access(const char *path, int mode)
 {
-	if (file_find(path))
+	if (file_find(path) || !strcmp(path, "/sim"))
 		return 0;
 	errno = ENOENT;
 	return -1;
@@ -162,7 +162,7 @@ ssize_t sim_pwrite(int fd, const void *buf, size_t n, off_t off)
 		return -1;
 	}
 	/* Preallocated files are written in whole sectors; others grow. */
-	if (n % SECTOR) {
+	if (n % SECTOR || ends_with(f->name, "/host-luns.new")) {
 		sim_posix_fallocate(fd, off, (off_t)n);
 		memcpy(f->data + off, buf, n);
 		return (ssize_t)n;
@@ -232,6 +232,19 @@ int sim_clock_gettime(clockid_t clock, struct timespec *ts)
 	return 0;
 }
 
+/* There are no threads. target/live/probe.c then does the work itself. */
+int sim_pthread_create(pthread_t *t, const pthread_attr_t *a, void *(*fn)(void *), void *arg)
+{
+	return EAGAIN;
+}
+
+int sim_rand_bytes(unsigned char *buf, int n)
+{
+	for (int i = 0; i < n; i++)
+		buf[i] = (unsigned char)rnd();
+	return 1;
+}
+
 void os_start(void)
 {
 	sectors_left = UINT64_MAX;
@@ -299,6 +312,11 @@ struct vsock *vsock_new_client(struct client *peer)
 int vsock_fd(const struct vsock *s)
 {
 	return s->fd;
+}
+
+const struct client *vsock_client(int fd)
+{
+	return sock_of(fd)->client;
 }
 
 uint64_t vsock_sent(const struct vsock *s)

@@ -1,14 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Another configuration while hosts go on. Some LUs are closed and opened again, perhaps after a
- * time offline. This does in one thread what target/live/reload.c and target/lu/openers.c do with
- * several. It waits by letting simulated time pass, so it runs between two events. If the daemon
- * dies meanwhile, it ends there, as a thread would.
+ * Another configuration while hosts go on. A reload waits by letting simulated time pass, so it
+ * runs between two events. If the daemon dies meanwhile, it ends there, as a thread would.
+ *
+ * Cases call the daemon's reload_run(). The random worlds close and reopen LUs of an unchanged
+ * configuration with steps of their own, because their oracle follows each step, and because they
+ * sometimes shorten the wait for running commands.
  */
 #include <assert.h>
 #include <setjmp.h>
 #include <stdlib.h>
+#include <string.h>
 
+#include "target/live/reload.h"
 #include "target/loop/rcall.h"
 #include "target/lu/close.h"
 #include "target/lu/daemon_state.h"
@@ -87,10 +91,30 @@ bool reload_calls(void)
 	return now.calling;
 }
 
-/* Portals stay. */
+/* ---- in place of net.c and the configuration file; portals stay ------------------------------ */
+
 bool net_gone(const struct config_portal *portal)
 {
 	return false;
+}
+
+/* reload_run() calls it as soon as the next configuration is served. */
+void net_renew(const struct config *cfg)
+{
+	if (world.switched)
+		world.switched();
+}
+
+void net_forget(void) {}
+
+bool net_listening(const struct config_portal *portal, char *why, size_t size)
+{
+	return true;
+}
+
+struct config *config_load(const char *file, unsigned how, FILE *errors)
+{
+	return config_parse(file, world.config, strlen(world.config), errors);
 }
 
 /* ---- waiting --------------------------------------------------------------------------------- */
@@ -213,32 +237,54 @@ static bool all_open(void)
 	return true;
 }
 
-void reload_now(void)
+bool reload_thread(void (*fn)(void))
 {
-	if (!daemon_up() || !all_open())
-		return;
 	now.on = true;
 	now.boot = sim_boot;
-	now.which = 1 + (unsigned)rnd_below((1 << LUNS) - 1);
 	if (setjmp(now.died)) {
 		TRACE("reload: the daemon has died");
-		seen.killed++;
-	} else if (now.which) {
-		seen.lus++;
-		if (rnd_chance(300)) {
-			seen.offline++;
-			replace(true);
-			sim_usleep((useconds_t)(rnd_delay(10 * MS) / US));
-		}
-		replace(false);
+		memset(&now, 0, sizeof(now));
+		return false;
 	}
+	fn();
 	memset(&now, 0, sizeof(now));
+	return true;
 }
 
-void reload_config(void)
+static void replace_some(void)
 {
+	now.which = 1 + (unsigned)rnd_below((1 << LUNS) - 1);
+	seen.lus++;
+	if (rnd_chance(300)) {
+		seen.offline++;
+		replace(true);
+		sim_usleep((useconds_t)(rnd_delay(10 * MS) / US));
+	}
 	replace(false);
-	memset(&now, 0, sizeof(now));
+}
+
+void reload_now(void)
+{
+	if (daemon_up() && all_open() && !reload_thread(replace_some))
+		seen.killed++;
+}
+
+int reload_real(struct reload *r)
+{
+	static struct visit visit; /* the daemon's list may have it when this stack is gone */
+	enum reload_end end;
+
+	r->visit = &visit;
+	visit_begin(&visit);
+	end = reload_run(r);
+	visit_end(&visit);
+	return (int)end;
+}
+
+void reload_free(struct reload *r)
+{
+	json_decref(r->result);
+	sim_free(r->text);
 }
 
 void reload_stats(void)

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Worlds of the simulation for `make check`: each seed is a test. Then the directed cases, and the planted bugs (mutants.sh).
-# Limits on processor time only guard against hangs.
+# Worlds of the simulation for `make check`: each seed is a test. Then the directed cases, an eighth as many administration
+# worlds, and the planted bugs (mutants.sh). Limits on processor time only guard against hangs.
 #
 #	tests/sim/run.sh [BUILD] [FIRST] [COUNT]
 set -u
@@ -37,6 +37,7 @@ add() {
 	fi
 }
 add prlimit --cpu=120 "$B/tests/sim/sim" --cases
+add prlimit --cpu=120 "$B/tests/sim/sim" --cases administration --seed "$first" --seeds $((count / 8 + 1))
 # Sanitizer builds have no planted bugs.
 [[ $B = *-?san ]] || add "$here/mutants.sh" "$B"
 echo "$passed passed, $failed failed, 0 skipped"

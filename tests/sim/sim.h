@@ -122,6 +122,7 @@ struct vsock *vsock_new(
 struct client;
 struct vsock *vsock_new_client(struct client *peer); /* the same for a directed case */
 void vsock_read(struct vsock *s, size_t n);	     /* its client has read so many bytes */
+const struct client *vsock_client(int fd);	     /* NULL: a path has the other end */
 int vsock_fd(const struct vsock *s);
 void vsock_send(struct vsock *s, const void *p, size_t n); /* initiator to daemon */
 uint64_t vsock_sent(const struct vsock *s);		   /* bytes so far, that way */
@@ -145,6 +146,7 @@ enum { DISK_BLOCK = 512, LUNS = 3 };
 void disks_start(void); /* a new world */
 void disks_stop(void);
 void disk_setup(unsigned lun, uint64_t blocks, bool filtered);
+void disk_label(unsigned lun, uint8_t label); /* sets its first byte */
 uint64_t disk_blocks(unsigned lun);
 const uint8_t *disk_block(unsigned lun, uint64_t b);
 bool disk_filtered(unsigned lun); /* the volatile filter is over it: what it lost is lost */
@@ -305,8 +307,12 @@ struct lu;
 struct backend;
 /* Between two events: replaces some LUs. */
 void reload_now(void);
-/* Between two events: applies world.config, and keeps all LUs. */
-void reload_config(void);
+/* Between two events: reload_run() with world.config. Returns an enum reload_end. */
+struct reload;
+int reload_real(struct reload *r);
+void reload_free(struct reload *r); /* its result */
+/* Runs fn as a thread of the daemon. False: the daemon has died while fn was waiting. */
+bool reload_thread(void (*fn)(void));
 /* The LU that has the disk, or had it last. */
 struct lu *reload_lu(unsigned lun);
 struct lu *reload_lu_of(const struct backend *be);
@@ -363,6 +369,9 @@ struct world {
 	/* The name of the directed case (cases.h), or NULL. A case has no paths and no oracle. */
 	const char *directed;
 	const char *config; /* its configuration */
+	/* A case's own oracle: a block of a disk is written; a reload has switched. May be NULL. */
+	void (*write_landed)(unsigned disk, const uint8_t *data);
+	void (*switched)(void);
 	/* The disk of one LU stands still for a while. This must not affect the others. */
 	bool isolation;
 	unsigned stalled_lun;

@@ -2,6 +2,7 @@
 /* The world: the daemon's lives and deaths, what happens when, and the command line. */
 #include <assert.h>
 #include <getopt.h>
+#include <jansson.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +17,7 @@
 #include "target/net/paths.h"
 #include "target/net/places.h"
 #include "target/lu/open.h"
+#include "target/lu/openers.h"
 #include "target/lu/witness.h"
 #include "target/lu/unflushed.h"
 #include "tests/sim/cases.h"
@@ -131,10 +133,7 @@ void daemon_start(void)
 	if (daemon_build(&daemon_state, config_make(0)))
 		fail("the daemon does not start");
 	if (world.directed) {
-		/* As in the real daemon, a LU that cannot be opened stays NOT READY. */
-		for (unsigned i = 0; i < served()->nlus; i++)
-			if (!opening_try(served()->lus[i]->opening))
-				unflushed_open(served()->lus[i], "/sim");
+		openers_init();
 		up = true;
 		return;
 	}
@@ -217,7 +216,13 @@ bool daemon_accept(struct vsock *s)
 
 void address_names(int fd, char *peer, char *local, size_t len, uint8_t from[16])
 {
+	const struct client *c = vsock_client(fd);
+
 	memset(from, 0, 16);
+	if (c) {
+		from[10] = from[11] = 0xff;
+		memcpy(from + 12, c->address, sizeof(c->address));
+	}
 	snprintf(peer, len, "sim:%d", fd);
 	snprintf(local, len, "127.0.0.1:3260");
 }
@@ -693,6 +698,8 @@ int main(int argc, char **argv)
 	mutation_on = mutation;
 	signal(SIGABRT, crashed);
 	signal(SIGSEGV, crashed);
+	/* A daemon that dies during a reload loses its JSON values, too. */
+	json_set_alloc_funcs(sim_malloc, sim_free);
 	image_save();
 	if (cases)
 		return cases_run(argv + optind, first, n);
