@@ -40,7 +40,7 @@ mistakes() {
 		before=$(clock_paused)
 		cluster 2 forget "$1" || { [ "$(clock_paused)" != "$before" ] && soon cluster 2 forget "$1"; }
 	}
-	add_odd() { lun_add "$1" 5 odd "size=$2"; }
+	add_odd() { lun_add "$1" 5 odd "size=$2" --force; } # also with a wrong size
 	called() { # FROM TO: a LUN gets another name on all gateways
 		for n in 1 2; do
 			ok "$1 is closed on gateway $n" admin $n lun offline "$1"
@@ -94,7 +94,9 @@ mistakes() {
 # The configurations of two gateways differ in what a disk is.
 unlike() {
 	local n edit key lun="- {lun: 4, name: twin, $image, image: twin}"
-	edited() { sed "$2" "$D/$1.good" > "$D/$1.yaml" && admin "$1" reload --force; } # N SED
+	edited() { # N SED; no disk changes under a host that is logged in
+		soon answers "$1" '.sessions == []' session list && sed "$2" "$D/$1.good" > "$D/$1.yaml" && admin "$1" reload --force
+	}
 	is() { answers "$1" ".luns[0].state == \"$2\"" lun list twin; } # N STATE
 	unnamed() { say 0 4 12018310000000 && [[ ! $answer =~ ^[0-9a-f]{8,}$ ]]; }
 	not_registered() { say 0 4 5e000000000000100000 && ! told "status 00" register 0 4 0x99 && [[ $answer = "status 0"[28] ]]; }
@@ -188,7 +190,7 @@ stalled() {
 
 # Two gateways get the same portal group while they run.
 groups() {
-	local n
+	local n reloads=()
 	group() { sed -i "s/group: [0-9]*/group: $2/" "$D/$1.yaml"; } # N GROUP
 	group 2 1
 	ok "a reload does not take the group of another gateway" refused "portal group 1 is also one of gateway gw1" 2 reload --force
@@ -196,10 +198,12 @@ groups() {
 	kill -STOP "$osd_pid" ${osd_more_pid:+"$osd_more_pid"}
 	for n in 1 2; do
 		group $n 9
-		kill -HUP "${gw[$n]}"
+		"$D/holdfast" --socket "$D/$n.sock" reload --force > /dev/null 2>&1 & # it costs hosts their registrations
+		reloads+=($!)
 	done
 	for n in 1 2; do ok "both take a new group at the same time" gw_log $n 'event=changed what=portal'; done
 	kill -CONT "$osd_pid" ${osd_more_pid:+"$osd_more_pid"}
+	wait "${reloads[@]}"
 	for n in 1 2; do
 		ok "gateway $n says so" soon prints $n "CRITICAL: portal group 9 is also one of gateway gw$((3 - n))" status --check
 	done
