@@ -50,11 +50,11 @@ static struct known *entry_of(const char *target, const struct nexus *n)
 		crc + text_crc(n->initiator) + state_crc(n->isid, sizeof(n->isid)) + n->tpgt;
 	struct cds_hlist_head *bucket = &buckets[hash % BUCKETS];
 	const size_t size = strlen(target) + 1;
-	struct cds_hlist_node *at;
 	struct known *k;
 
-	cds_hlist_for_each_entry(k, at, bucket, in_bucket)
-	{
+	/* cds_hlist_for_each_entry() subtracts from the final NULL, which is undefined. */
+	for (struct cds_hlist_node *at = bucket->next; at; at = at->next) {
+		k = cds_hlist_entry(at, struct known, in_bucket);
 		if (is_of(k, target, crc) && nexus_eq(&k->nexus, n))
 			return k;
 	}
