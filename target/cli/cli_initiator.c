@@ -181,7 +181,7 @@ static bool any_overlap_passes(struct who *w, initiator_test *test)
 	const char *const *listed = (const char *const *)t->initiators;
 
 	for (const struct login_host *h = w->before->hosts;
-	     h < w->before->hosts + w->before->nhosts; h++)
+	     h && h < w->before->hosts + w->before->nhosts; h++)
 		for (unsigned i = 0; i < h->ninitiators; i++)
 			if (w->is_host
 				    ? is_meant(w, h) && overlap_passes(w, h->initiators[i], listed,
@@ -203,7 +203,7 @@ static const char *find_initiator(struct who *w, initiator_test *test)
 	if (!w->is_host && passes(w, w->name, test))
 		return w->name;
 	for (const struct login_host *h = w->before->hosts;
-	     h < w->before->hosts + w->before->nhosts; h++)
+	     h && h < w->before->hosts + w->before->nhosts; h++)
 		for (unsigned i = 0; i < h->ninitiators; i++)
 			if (passes(w, h->initiators[i], test))
 				return h->initiators[i];
@@ -368,7 +368,7 @@ static bool deny(struct cli_change *c, const yaml_node_t *target, struct who *w)
 
 static bool is_host_or_group(const struct config *cfg, const char *name)
 {
-	for (const struct login_host *h = cfg->hosts; h < cfg->hosts + cfg->nhosts; h++)
+	for (const struct login_host *h = cfg->hosts; h && h < cfg->hosts + cfg->nhosts; h++)
 		if (!strcmp(h->name, name) || (h->group && !strcmp(h->group, name)))
 			return true;
 	return false;

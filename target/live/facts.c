@@ -73,8 +73,8 @@ static void ask_now(struct facts *f, struct probes *p, const struct served *now)
 	const struct config *c = now->cfg;
 	unsigned at = 0;
 
-	for (const struct config_target *t = c->targets; t < c->targets + c->ntargets; t++)
-		for (const struct config_lun *l = t->luns; l < t->luns + t->nluns; l++, at++) {
+	for (const struct config_target *t = c->targets; t && t < c->targets + c->ntargets; t++)
+		for (const struct config_lun *l = t->luns; l && l < t->luns + t->nluns; l++, at++) {
 			lun_now(&f->now_luns[at], now->lus[at]);
 			/* A LUN that is offline has not read its reservations. */
 			if (!l->online && !config_is_shared(c, l) &&
@@ -95,7 +95,7 @@ static void ask_next(struct facts *f, struct probes *p, const struct served *now
 
 		for (const struct config_target *o = now->cfg->targets; was && o < was; o++)
 			first += o->nluns;
-		for (const struct config_lun *l = t->luns; l < t->luns + t->nluns; l++, to++) {
+		for (const struct config_lun *l = t->luns; l && l < t->luns + t->nluns; l++, to++) {
 			const int at = config_lun_index(was, l->name, (unsigned)(l - t->luns));
 
 			ask(p, t, l,

@@ -525,7 +525,8 @@ static void check_host(const struct run *r, const struct impact_host *h)
 	unsigned staying = 0, unproven = 0;
 	bool gains = false;
 
-	for (const struct impact_session *s = h->sessions; s < h->sessions + h->nsessions; s++) {
+	for (const struct impact_session *s = h->sessions; s && s < h->sessions + h->nsessions;
+	     s++) {
 		if (!check_session(r, h, s))
 			continue;
 		staying++;
