@@ -31,8 +31,13 @@ static void flushed(struct io_req *io)
  */
 static bool is_away(const struct last_flush *f)
 {
-	return f->not_begun && !f->started && reactor_now_ms() >= f->since + AWAY_MS &&
-	       trouble_of(f->lu->be) & 1u << TROUBLE_CRASHED;
+	const uint32_t troubles = trouble_of(f->lu->be);
+
+	if (!f->not_begun || f->started)
+		return false;
+	/* With another file under its name, only the administrator can bring it back. */
+	return troubles & 1u << TROUBLE_EXCHANGED ||
+	       (troubles & 1u << TROUBLE_CRASHED && reactor_now_ms() >= f->since + AWAY_MS);
 }
 
 bool last_flush_step(struct last_flush *f)
