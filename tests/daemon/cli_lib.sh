@@ -103,10 +103,10 @@ targets:
 END
 }
 start() { start_daemon "$@"; }
-start_daemon() { # CONFIG [OPTION...]: starts the daemon; its log is $D/log
+start_daemon() { # CONFIG [OPTION...]: starts the daemon, or $holdfastd; its log is $D/log
 	rm -f "$D/log" # the old log also contains the line "ready"
 	# Reactors do not free their pools at the end. That is no leak.
-	ASAN_OPTIONS=$ASAN_OPTIONS:detect_leaks=0 "${HOLDFASTD:-$B/holdfastd}" --config "$@" 2> "$D/log" &
+	ASAN_OPTIONS=$ASAN_OPTIONS:detect_leaks=0 "${holdfastd:-$B/holdfastd}" --config "$@" 2> "$D/log" &
 	daemon=$!
 	soon ready_or_ended && kill -0 $daemon 2> /dev/null
 }

@@ -8,6 +8,8 @@
 # shellcheck source=/dev/null
 . "$(dirname "$0")/local_lib.sh"
 
+holdfastd=${HOLDFASTD:-} # with a planted bug
+export holdfastd
 T=$IQN:t
 F=$D/c.yaml
 CAPACITY=25000000000000000000
