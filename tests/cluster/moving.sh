@@ -92,7 +92,9 @@ say "the configuration of LIO is converted"
 server 'systemctl stop tgt
 	mkdir -p /etc/rtslib-fb-target
 	cat >/etc/rtslib-fb-target/saveconfig.json' <"$HF_DIR/lio-saveconfig.json"
-server "$(guide moving lio)" 2>"$HF_RUN/lio.err"
+server "set +e
+	$(guide moving lio)
+	[ \$? = 1 ]" 2>"$HF_RUN/lio.err"	# --check refuses an incomplete import
 grep -q "0 of 1 targets converted" "$HF_RUN/lio.err" || fail "the conversion ignored CHAP"
 server 'sed -i "s/\"authentication\": 1/\"authentication\": 0/" /etc/rtslib-fb-target/saveconfig.json'
 server "$(guide moving lio)
