@@ -40,6 +40,13 @@ touch "$out" "$err"
 ok "a Ceph cluster" ceph_up "$C" "${ports[5]}" || result
 ceph() { command ceph -c "$ceph_conf" "$@" 2> /dev/null; }
 ceph osd pool create holdfast 8 > /dev/null
+# caps [POOL...]: the gateways' user gets the capabilities of docs/gateways.md, for these further pools too.
+caps() {
+	local pool osd='profile rbd pool=rbd, profile rbd pool=holdfast'
+	for pool; do osd+=", profile rbd pool=$pool"; done
+	ceph auth caps client.holdfast mon 'profile rbd' osd "$osd"
+}
+ok "the guide's capabilities" caps || result
 
 # report NAME VALUE UNIT AIM: a figure that should be at most AIM. The log gets it, too.
 report() {
