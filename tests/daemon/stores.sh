@@ -7,7 +7,7 @@
 #
 # tests/daemon/stores/VERSION.tar.xz has the state directory and the disks that `make` left, with the daemon of that version as BUILD.
 # Make one for each version that changes a format. 0.2.0-modes was made shortly after 0.2.0, when a LU began to keep its current mode
-# pages.
+# pages; 0.2.0-hosts after the file host-luns, the flags in shown-* and "seen" in the journal of sessions were added.
 . "$(dirname "$0")/local_lib.sh"
 stores=$PWD/tests/daemon/stores
 T=$IQN:kept
@@ -83,6 +83,7 @@ registered() { # LUN TYPE KEYS: in hexadecimal digits, as PERSISTENT RESERVE IN 
 		tell ask 0 "$1" 5e010000000000010000 && [ "${answer:42:2}" = "$2" ]
 }
 checked() { check_config "$D/a.yaml"; [ $rc = 0 ]; }
+not_logged() { ! grep -E "$1" "$D/log"; }
 key() { printf '%016x' "$1"; }
 
 versions=0
@@ -116,6 +117,7 @@ for file in "$stores"/*.tar.xz; do
 	hf witness log --json quorum
 	ok "$v: the witness's story is there" json '[.. | objects | select(has("time"))] | length > 3'
 	ok "$v: it stops" down
+	ok "$v: no disk seems to have changed, and host-luns is intact" not_logged 'event=lun_changed .*what=disk|event=host_luns'
 	ok "$v: no complaint in the log" clean_log
 done
 ok "there are stores" [ $versions -ge 1 ]

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "target/loop/log.h"
+#include "target/lu/missed_changes.h"
 #include "target/state/journal.h"
 #include "target/state/journal_file.h"
 #include "target/state/presence.h"
@@ -405,13 +406,82 @@ static void test_other_boots(void)
 	remove_files();
 }
 
+/* ---- stored records -------------------------------------------------------------------------- */
+
+/*
+ * A journal as the daemon has written it, which every later version must read: do not change it.
+ * The login is by 0.2.0, without "seen". The host of the logout had the LUNs of stored_login().
+ */
+static const char stored[] =
+	"cfd08672 {\"seq\":2,\"time\":1798030041477688422,"
+	"\"initiator\":\"iqn.2026-11.com.example:a\",\"isid\":\"800000000001\",\"group\":1,"
+	"\"event\":\"login\",\"target\":\"iqn.2026-11.com.example:kept\",\"tsih\":1,"
+	"\"boot\":\"90f99a68-5da9-4ebf-9ccd-1e1b69705e46\",\"up\":962842324104}\n"
+	"a9b37d61 {\"seq\":3,\"time\":1798280093371836016,"
+	"\"initiator\":\"iqn.2026-11.com.example:new\",\"isid\":\"800000000001\",\"group\":3,"
+	"\"event\":\"logout\",\"target\":\"iqn.2026-11.com.example:t\",\"tsih\":1,"
+	"\"seen\":[1756439905,1462280161],"
+	"\"boot\":\"b9dc2d5e-f612-4355-8672-85381799ee07\",\"up\":11484446801261}\n";
+
+struct stored_login {
+	const char *target;
+	struct nexus nexus;
+	struct missed_luns missed;
+};
+
+/* The host has the LUNs 0, 9 (read-only) and 4095. */
+static void stored_login(void *arg)
+{
+	static const uint16_t luns[] = { 0, 9, 4095 };
+	struct stored_login *l = arg;
+	struct lun_map *map = lun_map_new(l->target, &l->nexus.tpgt, 1, luns, 3);
+
+	if (!map)
+		abort();
+	map->readonly[1] = true;
+	l->missed = missed_luns_login(map, &l->nexus, 2);
+	lun_map_put(map);
+}
+
+static void test_stored_records(void)
+{
+	struct stored_login old = { .target = "iqn.2026-11.com.example:kept",
+				    .nexus = { .initiator = "iqn.2026-11.com.example:a",
+					       .isid = { 0x80, [5] = 1 },
+					       .tpgt = 1 } };
+	struct stored_login new = { .target = target,
+				    .nexus = { .initiator = "iqn.2026-11.com.example:new",
+					       .isid = { 0x80, [5] = 1 },
+					       .tpgt = 3 } };
+	const struct lun_digest unknown = { 0 };
+	struct lun_digest digest;
+	struct found f = { 0 };
+	char path[128];
+
+	snprintf(path, sizeof(path), "%s/sessions.0", dir);
+	CU_ASSERT_FATAL(state_replace(path, stored, strlen(stored)) == 0);
+	presence_start(dir);
+	known_nexus_each(old.target, KNOWN_NEXUS_MAX, found, &f);
+	CU_ASSERT_EQUAL(f.n, 1);
+	CU_ASSERT_EQUAL(known_nexus_put(old.target, &old.nexus, unknown).luns, 0);
+	digest = known_nexus_put(new.target, &new.nexus, unknown);
+	CU_ASSERT(digest.luns == 1756439905 && digest.readonly == 1462280161);
+	/* An upgrade raises no unit attention: the same LUNs still have the same checksums. */
+	rcall_each(stored_login, &old);
+	rcall_each(stored_login, &new);
+	CU_ASSERT_EQUAL(old.missed.ua, 0);
+	CU_ASSERT_EQUAL(new.missed.ua, 0);
+	presence_stop();
+	remove_files();
+}
+
 int main(void)
 {
 	static const struct unit_test tests[] = {
 		UNIT(test_not_started),	 UNIT(test_logout),	  UNIT(test_killed),
 		UNIT(test_replaced),	 UNIT(test_lost),	  UNIT(test_two_daemons),
 		UNIT(test_clock_set),	 UNIT(test_other_boots),  UNIT(test_last_to_leave),
-		UNIT(test_known_limits), UNIT(test_long_session),
+		UNIT(test_known_limits), UNIT(test_long_session), UNIT(test_stored_records),
 	};
 	struct reactor_options o = { .count = 1, .workers = 1 };
 	int rc;

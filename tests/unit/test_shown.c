@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "target/state/shown.h"
+#include "target/state/state_file.h"
 #include "tests/unit/unit.h"
 
 static char dir[] = "/var/tmp/hf-shown-XXXXXX";
@@ -41,20 +42,42 @@ static void test_round_trip(void)
 	CU_ASSERT(!shown_get(dir, "iqn.2026-11.com.example:other", 7, &s));
 }
 
-/* As 0.2.0 wrote it. */
-static void test_without_flags(void)
+/*
+ * Files as the daemon has written them, which every later version must read: do not change them.
+ * 0.2.0 wrote no flags.
+ */
+static void test_format_1(void)
 {
-	struct shown s = disk;
+#define DISK "1 iqn.2026-11.com.example:t ab0102030405060708090a0b0c0d0e0f 1099511627776 4096"
+	static const struct {
+		const char *text;
+		uint32_t flags;
+	} files[] = {
+		{ DISK "\n", 0 },
+		{ DISK " 1\n", SHOWN_KNOWN },
+		{ DISK " 3\n", SHOWN_KNOWN | SHOWN_WRITE_CACHE },
+		{ DISK " 5\n", SHOWN_KNOWN | SHOWN_NO_CACHE },
+		{ DISK " d\n", SHOWN_KNOWN | SHOWN_NO_CACHE | SHOWN_READONLY },
+		{ DISK " 13\n", SHOWN_KNOWN | SHOWN_WRITE_CACHE | SHOWN_THIN },
+	};
 	char path[128];
-	FILE *f;
 
-	CU_ASSERT_FATAL(shown_put(dir, target, 7, &disk) == 0);
-	path_find(path);
-	f = fopen(path, "w");
-	CU_ASSERT_PTR_NOT_NULL_FATAL(f);
-	fprintf(f, "1 %s ab0102030405060708090a0b0c0d0e0f 1099511627776 4096\n", target);
-	fclose(f);
-	CU_ASSERT(shown_get(dir, target, 7, &s) && s.size == disk.size && !s.flags);
+	snprintf(path, sizeof(path), "%s/shown-e8dac285-7", dir);
+	for (unsigned i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
+		struct shown s = { .flags = UINT32_MAX };
+		char text[256] = "";
+
+		CU_ASSERT_FATAL(state_replace(path, files[i].text, strlen(files[i].text)) == 0);
+		CU_ASSERT_FATAL(shown_get(dir, target, 7, &s));
+		CU_ASSERT(!memcmp(s.uuid, disk.uuid, sizeof(s.uuid)));
+		CU_ASSERT(s.size == disk.size && s.block_size == disk.block_size);
+		CU_ASSERT_EQUAL(s.flags, files[i].flags);
+		if (!s.flags)
+			continue;
+		CU_ASSERT(!unlink(path) && !shown_put(dir, target, 7, &s));
+		CU_ASSERT(state_read(path, text, sizeof(text) - 1) > 0);
+		CU_ASSERT_STRING_EQUAL(text, files[i].text);
+	}
 }
 
 /* Hosts must not be told of another disk because the file is damaged. */
@@ -85,7 +108,7 @@ static void test_damaged(void)
 
 int main(void)
 {
-	static const struct unit_test tests[] = { UNIT(test_round_trip), UNIT(test_without_flags),
+	static const struct unit_test tests[] = { UNIT(test_round_trip), UNIT(test_format_1),
 						  UNIT(test_damaged) };
 	int rc;
 
