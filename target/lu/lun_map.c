@@ -76,6 +76,14 @@ bool lun_map_readonly(const struct lun_map *m, unsigned lun)
 	return at >= 0 && m->readonly[at];
 }
 
+enum lun_right lun_map_right(const struct lun_map *m, const struct lu *lu)
+{
+	for (unsigned i = 0; i < m->scsi.nluns; i++)
+		if (m->lus[i] == lu)
+			return m->readonly[i] ? RIGHT_READ : RIGHT_WRITE;
+	return RIGHT_NONE;
+}
+
 bool lun_map_alike(const struct lun_map *a, const struct lun_map *b)
 {
 	if (a->scsi.nluns != b->scsi.nluns)

@@ -13,6 +13,8 @@
 
 struct lu;
 
+enum lun_right { RIGHT_NONE, RIGHT_READ, RIGHT_WRITE };
+
 struct lun_map {
 	unsigned refs;		 /* atomic */
 	struct scsi_target scsi; /* the same as SCSI sees it; its arrays are a part of the map */
@@ -37,6 +39,8 @@ void lun_map_put(struct lun_map *m);		/* also NULL */
 /* NULL: there is none. */
 struct lu *lun_map_find(const struct lun_map *m, unsigned lun);
 bool lun_map_readonly(const struct lun_map *m, unsigned lun);
+/* The access that the map grants to a LU, by whichever number. Takes linear time. */
+enum lun_right lun_map_right(const struct lun_map *m, const struct lu *lu);
 /* Whether two maps have LUNs of the same names behind the same numbers. */
 bool lun_map_alike(const struct lun_map *a, const struct lun_map *b);
 /* Whether it has a LU that several gateways serve. */

@@ -15,8 +15,6 @@
 
 /* ---- sessions -------------------------------------------------------------------------------- */
 
-enum right { RIGHT_NONE, RIGHT_READ, RIGHT_WRITE };
-
 /* The argument of renew_sessions(), while it runs. */
 static const uint64_t *planned_disks;
 
@@ -46,8 +44,8 @@ static bool loses_protection(const struct lu *had, const struct lu *lu)
 }
 
 /* What the session gets of entry i of the map that a new login would get. */
-static enum right right_to(const struct session *s, const struct lun_map *offered, unsigned i,
-			   bool proven)
+static enum lun_right right_to(const struct session *s, const struct lun_map *offered, unsigned i,
+			       bool proven)
 {
 	const uint16_t lun = offered->scsi.luns[i];
 	const struct lu *had = lun_map_find(s->map, lun), *lu = offered->lus[i];
@@ -88,7 +86,7 @@ static struct lun_map *map_restrict(const struct session *s, const struct lun_ma
 	luns = (uint16_t *)(uintptr_t)m->scsi.luns;
 	m->scsi.nluns = 0;
 	for (unsigned i = 0; i < t->nluns; i++) {
-		const enum right right = right_to(s, offered, i, proven);
+		const enum lun_right right = right_to(s, offered, i, proven);
 
 		if (right == RIGHT_NONE)
 			continue;
@@ -192,13 +190,9 @@ static bool may_write(const struct served *now, unsigned target, const struct lu
 {
 	const struct config_target *t = &now->cfg->targets[target];
 	const struct access a = config_admit(now->cfg, t, n->nexus.initiator, NULL, NULL);
-	const bool admitted = !a.refused && !n->revoked && address_admitted(now->cfg, t, n);
-	const struct lun_map *m = admitted ? served_map(now, target, a.grant) : NULL;
 
-	for (unsigned i = 0; m && i < m->scsi.nluns; i++)
-		if (m->lus[i] == lu)
-			return !m->readonly[i];
-	return false;
+	return !a.refused && !n->revoked && address_admitted(now->cfg, t, n) &&
+	       lun_map_right(served_map(now, target, a.grant), lu) == RIGHT_WRITE;
 }
 
 static void revoked_of(const struct served *now, unsigned target, const struct lu *lu,
