@@ -62,93 +62,11 @@ static bool is_named(const struct who *w, const char *initiator)
 	return h && is_meant(w, h);
 }
 
-/* The end of the element of a pattern that begins at p: a set, a wildcard or a character. */
-static const char *element_end(const char *p)
-{
-	const char *end = *p == '[' && p[1] ? strchr(p + 2, ']') : NULL;
-
-	return end ? end + 1 : p + 1 + (*p == '\\' && p[1]);
-}
-
-static bool element_matches(const char *p, char letter)
-{
-	char element[NAME_PATTERN_MAX + 1];
-
-	(void)snprintf(element, sizeof(element), "%.*s", (int)(element_end(p) - p), p);
-	return name_match(element, (char[]){ letter, 0 });
-}
-
-static bool is_wildcard(const char *p)
-{
-	return *p == '*' || *p == '?' || (*p == '[' && element_end(p) > p + 1);
-}
-
-/* A character that the first elements of both patterns match, if possible a rare one; or 0. */
-static char common_letter(const char *p, const char *q)
-{
-	const char *letter = "zqxjabcdefghiklmnoprstuvwy0123456789.:-";
-
-	if (!is_wildcard(p) || !is_wildcard(q)) {
-		letter = element_end(is_wildcard(p) ? q : p) - 1;
-		if (!element_matches(p, *letter) || !element_matches(q, *letter))
-			return '\0';
-		return *letter;
-	}
-	while (*letter && !(element_matches(p, *letter) && element_matches(q, *letter)))
-		letter++;
-	return *letter;
-}
-
-/* An initiator name that stands for all that a pattern matches. A plain name stands for itself. */
-static void sample_of(const char *pattern, char name[ISCSI_NAME_MAX + 1])
-{
-	size_t n = 0;
-
-	for (const char *p = pattern; *p && n < ISCSI_NAME_MAX; p = element_end(p))
-		name[n++] = common_letter(p, "*");
-	name[n] = '\0';
-}
-
-/* Finds the shortest name that two patterns both match. Returns whether there is one. */
 static bool common_name(const char *a, const char *b, char name[ISCSI_NAME_MAX + 1])
 {
-	const size_t na = strlen(a), nb = strlen(b), row = nb + 1;
-	/* For each pair of positions: the start of the shortest name that matches both rests. */
-	struct step {
-		size_t len; /* of that name, plus 1; 0: there is none */
-		size_t next;
-		char letter; /* 0: a '*' ends */
-	} *steps = must_alloc((na + 1) * row, sizeof(*steps));
-	size_t n = 0;
-	bool found;
+	struct name_step *steps = must_alloc((strlen(a) + 1) * (strlen(b) + 1), sizeof(*steps));
+	const bool found = name_common(a, b, steps, name);
 
-	steps[na * row + nb].len = 1;
-	for (size_t at = na * row + nb; at--;) {
-		const char *p = a + at / row, *q = b + at % row;
-		struct step ways[3] = { { .next = *p == '*' ? at + row : at },
-					{ .next = *q == '*' ? at + 1 : at },
-					{ .next = at } };
-
-		if (*p && *q)
-			ways[2].next += (*p == '*' ? 0 : (size_t)(element_end(p) - p) * row) +
-					(*q == '*' ? 0 : (size_t)(element_end(q) - q));
-		for (unsigned i = 0; i < 3; i++) {
-			struct step *way = &ways[i];
-
-			if (way->next == at || !steps[way->next].len)
-				continue;
-			if (i == 2 && !(way->letter = common_letter(p, q)))
-				continue;
-			way->len = steps[way->next].len + (i == 2);
-			if (!steps[at].len || way->len < steps[at].len)
-				steps[at] = *way;
-		}
-	}
-	found = steps[0].len && steps[0].len <= ISCSI_NAME_MAX + 1;
-	for (const struct step *s = steps; found && s->len > 1; s = &steps[s->next])
-		if (s->letter)
-			name[n++] = s->letter;
-	name[n] = '\0';
 	free(steps);
 	return found;
 }
@@ -159,7 +77,7 @@ static bool passes(const struct who *w, const char *pattern, initiator_test *tes
 {
 	char name[ISCSI_NAME_MAX + 1];
 
-	sample_of(pattern, name);
+	name_sample(pattern, name);
 	return is_named(w, name) && test(w, name);
 }
 
@@ -242,7 +160,7 @@ static const char *admitted_by(const struct who *w, const char *pattern)
 	char name[ISCSI_NAME_MAX + 1];
 	struct access a;
 
-	sample_of(pattern, name);
+	name_sample(pattern, name);
 	a = access_of(cfg, w, name);
 	if (a.grant)
 		return a.grant->name;
@@ -366,14 +284,6 @@ static bool deny(struct cli_change *c, const yaml_node_t *target, struct who *w)
 	return true;
 }
 
-static bool is_host_or_group(const struct config *cfg, const char *name)
-{
-	for (const struct login_host *h = cfg->hosts; h && h < cfg->hosts + cfg->nhosts; h++)
-		if (!strcmp(h->name, name) || (h->group && !strcmp(h->group, name)))
-			return true;
-	return false;
-}
-
 static bool run(struct cli_change *c,
 		bool (*command)(struct cli_change *c, const yaml_node_t *target, struct who *w))
 {
@@ -386,7 +296,8 @@ static bool run(struct cli_change *c,
 		return false;
 	while (doc_item(d, doc_get(d, d->root, "targets"), w.target) != target)
 		w.target++;
-	w.is_host = is_host_or_group(w.before, w.name);
+	for (unsigned i = 0; i < w.before->nhosts; i++)
+		w.is_host |= is_meant(&w, &w.before->hosts[i]);
 	/* The daemon compares initiator names in lower case. */
 	for (char *p = c->args->v[1]; *p && !w.is_host; p++)
 		if (*p >= 'A' && *p <= 'Z')

@@ -269,6 +269,91 @@ bool name_possible(const char *pattern)
 	return false;
 }
 
+/* ---- names that patterns match ---- */
+
+/* The end of the element of a pattern that begins at p: a set, a wildcard or a character. */
+static const char *element_end(const char *p)
+{
+	const char *end;
+
+	one_match(p, 'a', &end);
+	return end;
+}
+
+static bool element_matches(const char *p, char letter)
+{
+	const char *end;
+
+	return *p == '*' || one_match(p, letter, &end);
+}
+
+static bool is_wildcard(const char *p)
+{
+	return *p == '*' || *p == '?' || (*p == '[' && element_end(p) > p + 1);
+}
+
+/* A character that the first elements of both patterns match, if possible a rare one; or 0. */
+static char common_letter(const char *p, const char *q)
+{
+	const char *letter = "zqxjabcdefghiklmnoprstuvwy0123456789.:-";
+
+	if (!is_wildcard(p) || !is_wildcard(q)) {
+		letter = element_end(is_wildcard(p) ? q : p) - 1;
+		if (!element_matches(p, *letter) || !element_matches(q, *letter))
+			return '\0';
+		return *letter;
+	}
+	while (*letter && !(element_matches(p, *letter) && element_matches(q, *letter)))
+		letter++;
+	return *letter;
+}
+
+void name_sample(const char *pattern, char name[ISCSI_NAME_MAX + 1])
+{
+	size_t n = 0;
+
+	for (const char *p = pattern; *p && n < ISCSI_NAME_MAX; p = element_end(p))
+		name[n++] = common_letter(p, "*");
+	name[n] = '\0';
+}
+
+bool name_common(const char *a, const char *b, struct name_step *steps,
+		 char name[ISCSI_NAME_MAX + 1])
+{
+	const size_t na = strlen(a), nb = strlen(b), row = nb + 1;
+	size_t n = 0;
+	bool found;
+
+	steps[na * row + nb].len = 1;
+	for (size_t at = na * row + nb; at--;) {
+		const char *p = a + at / row, *q = b + at % row;
+		struct name_step ways[3] = { { .next = *p == '*' ? at + row : at },
+					     { .next = *q == '*' ? at + 1 : at },
+					     { .next = at } };
+
+		if (*p && *q)
+			ways[2].next += (*p == '*' ? 0 : (size_t)(element_end(p) - p) * row) +
+					(*q == '*' ? 0 : (size_t)(element_end(q) - q));
+		for (unsigned i = 0; i < 3; i++) {
+			struct name_step *way = &ways[i];
+
+			if (way->next == at || !steps[way->next].len)
+				continue;
+			if (i == 2 && !(way->letter = common_letter(p, q)))
+				continue;
+			way->len = steps[way->next].len + (i == 2);
+			if (!steps[at].len || way->len < steps[at].len)
+				steps[at] = *way;
+		}
+	}
+	found = steps[0].len && steps[0].len <= ISCSI_NAME_MAX + 1;
+	for (const struct name_step *s = steps; found && s->len > 1; s = &steps[s->next])
+		if (s->letter)
+			name[n++] = s->letter;
+	name[n] = '\0';
+	return found;
+}
+
 int name_find_target(const struct login_env *env, const char *name)
 {
 	for (unsigned i = 0; i < env->ntargets; i++)

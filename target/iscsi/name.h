@@ -4,6 +4,7 @@
 #define TARGET_ISCSI_NAME_H
 
 #include <stdbool.h>
+#include <stddef.h>
 
 #include "target/iscsi/login.h"
 
@@ -34,6 +35,26 @@ bool name_match(const char *pattern, const char *name);
  * Longer ones than NAME_PATTERN_MAX bytes always may.
  */
 bool name_possible(const char *pattern);
+
+/*
+ * Writes a name that represents all names that the pattern matches: wildcards become rare letters.
+ * A plain name represents itself. The result need not be a valid iSCSI name.
+ */
+void name_sample(const char *pattern, char name[ISCSI_NAME_MAX + 1]);
+
+/* For a pair of positions in two patterns: the start of the shortest name matching both rests. */
+struct name_step {
+	size_t len; /* of that name, plus 1; 0: there is none */
+	size_t next;
+	char letter; /* 0: a '*' ends */
+};
+
+/*
+ * Writes the shortest name that both patterns match, and returns whether there is one of at most
+ * ISCSI_NAME_MAX bytes. steps: zeroed scratch space of (|a| + 1) x (|b| + 1) elements.
+ */
+bool name_common(const char *a, const char *b, struct name_step *steps,
+		 char name[ISCSI_NAME_MAX + 1]);
 
 /* Returns the index of the target with that name in env, or -1. */
 int name_find_target(const struct login_env *env, const char *name);

@@ -2,6 +2,7 @@
 /* The key table and the result functions of RFC 7143 section 13, row by row; names and patterns. */
 #include "tests/unit/unit.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "target/iscsi/name.h"
@@ -468,7 +469,48 @@ static void test_possible(void)
 	CU_ASSERT_FALSE(name_possible(longest));
 }
 
+static void test_sample(void)
+{
+	static const char *const cases[][2] = {
+		{ "iqn.a:b", "iqn.a:b" }, { "iqn.*:?", "iqn.z:z" }, { "[0-9][!z]", "0q" },
+		{ "\\*[", "*[" },	  { "[!]z]a", "qa" },
+	};
+	char name[ISCSI_NAME_MAX + 1];
+
+	for (unsigned i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		name_sample(cases[i][0], name);
+		CU_ASSERT_STRING_EQUAL(name, cases[i][1]);
+	}
+}
+
+/* expected NULL: no name matches both. */
+static bool common_is(const char *a, const char *b, const char *expected)
+{
+	struct name_step *steps = calloc((strlen(a) + 1) * (strlen(b) + 1), sizeof(*steps));
+	char name[ISCSI_NAME_MAX + 1];
+	const bool found = steps && name_common(a, b, steps, name);
+
+	free(steps);
+	return expected ? found && !strcmp(name, expected) : !found;
+}
+
+static void test_common(void)
+{
+	char longest[ISCSI_NAME_MAX + 2] = "";
+
+	CU_ASSERT(common_is("iqn.a:*", "iqn.*:web?", "iqn.a:webz"));
+	CU_ASSERT(common_is("*ab", "a*", "ab"));
+	CU_ASSERT(common_is("n[1-5]", "n[!1-3]", "n4"));
+	CU_ASSERT(common_is("n[1-3]", "n[4-6]", NULL));
+	CU_ASSERT(common_is("a*", "b*", NULL));
+	CU_ASSERT(common_is("??", "???*", NULL));
+	memset(longest, 'a', ISCSI_NAME_MAX);
+	CU_ASSERT(common_is(longest, "*", longest));
+	longest[ISCSI_NAME_MAX] = 'a';
+	CU_ASSERT(common_is(longest, "*", NULL));
+}
+
 UNIT_MAIN("keys", UNIT(test_table), UNIT(test_defaults), UNIT(test_results),
 	  UNIT(test_results_are_kept), UNIT(test_offers), UNIT(test_irrelevant), UNIT(test_lists),
 	  UNIT(test_pairs), UNIT(test_text_out), UNIT(test_names), UNIT(test_patterns),
-	  UNIT(test_possible))
+	  UNIT(test_possible), UNIT(test_sample), UNIT(test_common))
