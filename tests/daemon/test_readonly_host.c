@@ -27,16 +27,6 @@ static void start(void)
 	start_with("on");
 }
 
-static uint32_t write_block(struct wire *w)
-{
-	static uint8_t data[BLOCK];
-	struct io io;
-
-	io_write(&io, 0, 0, 1, data);
-	CU_ASSERT_FATAL(io_run(w, &io));
-	return io_result(&io);
-}
-
 static uint32_t reserve6(struct wire *w)
 {
 	struct io io = { .attr = ATTR_SIMPLE, .cdb = { 0x16 } };
@@ -88,11 +78,11 @@ static void test_last_writer_leaves(void)
 	for (uint8_t type = TYPE_WEAR; type <= (uint8_t)TYPE_EAAR; type++) {
 		CU_ASSERT(!prout(writer, PR_REGISTER, 0, 0, 1, 0));
 		CU_ASSERT(!prout(writer, PR_RESERVE, type, 1, 0, 0));
-		CU_ASSERT_EQUAL(write_block(other), RES_CONFLICT);
+		CU_ASSERT_EQUAL(write_one(other), RES_CONFLICT);
 		io_read(&io, 0, 0, 1, data);
 		CU_ASSERT(io_good(reader, &io));
 		CU_ASSERT(!prout(writer, PR_REGISTER, 0, 1, 0, 0));
-		CU_ASSERT_EQUAL(write_block(other), 0);
+		CU_ASSERT_EQUAL(write_one(other), 0);
 		CU_ASSERT_EQUAL(tur(reader, 0), UA_RES_RELEASED);
 	}
 	/* Its registration does not stand in the way of RESERVE(6) either. */
@@ -104,7 +94,7 @@ static void test_last_writer_leaves(void)
 static void check_fence_stays(void)
 {
 	CU_ASSERT_FATAL(daemon_log_await("event=pr_readonly", 1) >= 1);
-	CU_ASSERT_EQUAL(write_block(writer), RES_CONFLICT);
+	CU_ASSERT_EQUAL(write_one(writer), RES_CONFLICT);
 	daemon_stop();
 }
 
@@ -118,7 +108,7 @@ static void test_holder_becomes_readonly(void)
 			CU_ASSERT(!prout(reader, PR_REGISTER, 0, 0, 2, 0));
 			CU_ASSERT(!prout(reader, PR_RESERVE, TYPE_WE, 2, 0, 0));
 		}
-		CU_ASSERT_EQUAL(write_block(writer), RES_CONFLICT);
+		CU_ASSERT_EQUAL(write_one(writer), RES_CONFLICT);
 		daemon_edit("readonly: off", "readonly: on");
 		daemon_reload();
 		check_fence_stays();

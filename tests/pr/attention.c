@@ -523,16 +523,6 @@ static struct wire *back(unsigned i)
 	return w[i];
 }
 
-static uint32_t write_one(struct wire *from)
-{
-	static uint8_t buf[BLOCK];
-	struct io io;
-
-	io_write(&io, 0, 0, 1, buf);
-	CU_ASSERT_FATAL(io_run(from, &io));
-	return io_result(&io);
-}
-
 /* The answer that tells a host that it was preempted gets lost with the connection. */
 static void test_unheard(void)
 {

@@ -135,6 +135,16 @@ uint32_t tur(struct wire *w, uint16_t lun)
 	return io_run(w, &io) ? io_result(&io) : RES_NONE;
 }
 
+uint32_t write_one(struct wire *w)
+{
+	uint8_t buf[BLOCK] = { 0 };
+	struct io io;
+
+	io_write(&io, 0, 0, 1, buf);
+	CU_ASSERT_FATAL(io_run(w, &io));
+	return io_result(&io);
+}
+
 bool tur_good(struct wire *w, uint16_t lun)
 {
 	uint64_t end = wire_now() + WIRE_MS;

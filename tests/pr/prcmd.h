@@ -109,6 +109,8 @@ const struct prreg *prfull_find(const struct prfull *f, const char *name, uint8_
 bool tur_good(struct wire *w, uint16_t lun);
 /* One TEST UNIT READY. */
 uint32_t tur(struct wire *w, uint16_t lun);
+/* Writes zeroes to block 0 of LUN 0 and returns the result. No answer is a fatal failure. */
+uint32_t write_one(struct wire *w);
 
 /*
  * A daemon with two portals of two groups, 127.0.0.1 (1) and 127.0.0.2 (2), and two reactors; top

@@ -101,15 +101,6 @@ static void test_equal_keys(void)
 	daemon_stop();
 }
 
-static uint32_t write_one(struct wire *from)
-{
-	uint8_t buf[BLOCK] = { 0 };
-	struct io io;
-
-	io_write(&io, 0, 0, 1, buf);
-	return io_run(from, &io) ? io_result(&io) : RES_NONE;
-}
-
 /* One initiator port makes two nexuses with two target ports. ALL_TG_PT registers both. */
 static void test_ports(void)
 {
