@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "target/config/config_check.h"
+#include "target/config/config_lookup.h"
 #include "target/config/config_text.h"
 #include "target/iscsi/name.h"
 
@@ -103,28 +104,6 @@ static bool needs_chap(const struct login_auth *auth)
 	return auth->user[0] && !auth->optional;
 }
 
-static const struct config_lun *lun_named(const struct config_target *t, const char *name)
-{
-	for (unsigned i = 0; i < t->nluns; i++)
-		if (t->luns[i].name && !strcmp(t->luns[i].name, name))
-			return &t->luns[i];
-	return NULL;
-}
-
-/* A host's own item overrides that of its group. Returns NULL if the target names neither. */
-static const struct login_grant *grant_of(const struct config_target *t, const struct login_host *h)
-{
-	const struct login_grant *of_group = NULL;
-
-	for (unsigned i = 0; i < t->nhosts; i++) {
-		if (!strcmp(t->hosts[i].name, h->name))
-			return &t->hosts[i];
-		if (h->group && !strcmp(t->hosts[i].name, h->group))
-			of_group = &t->hosts[i];
-	}
-	return of_group;
-}
-
 /* g is NULL for those that `initiators` admits. */
 static bool may_write(const struct config_target *t, const struct login_grant *g)
 {
@@ -132,8 +111,8 @@ static bool may_write(const struct config_target *t, const struct login_grant *g
 
 	if (g && g->nluns) {
 		for (unsigned i = 0; i < g->nluns; i++)
-			writable |=
-				!g->luns[i].readonly && !lun_named(t, g->luns[i].name)->readonly;
+			writable |= !g->luns[i].readonly &&
+				    !t->luns[config_lun_index(t, g->luns[i].name, i)].readonly;
 		return writable;
 	}
 	for (unsigned i = 0; i < t->nluns; i++)
@@ -158,7 +137,7 @@ static const char *opened_by(const struct config *c, const struct config_target 
 						      : "";
 	for (unsigned i = 0; !pattern && i < c->nhosts; i++) {
 		const struct login_host *h = &c->hosts[i];
-		const struct login_grant *g = grant_of(t, h);
+		const struct login_grant *g = access_grant(t->hosts, t->nhosts, h);
 
 		if (g && !needs_chap(h->auth.user[0] ? &h->auth : &t->auth) && may_write(t, g))
 			pattern = broad_pattern(h->initiators, h->ninitiators);
@@ -358,7 +337,8 @@ static void check_seen(struct check *k, const yaml_node_t *map, const struct con
 	for (unsigned i = 0; i < g->nluns; i++) {
 		const yaml_node_t *item = doc_item(&k->r->doc, list, i);
 		struct login_lun *l = &g->luns[i];
-		const struct config_lun *of = l->name ? lun_named(t, l->name) : NULL;
+		const int at = l->name ? config_lun_index(t, l->name, 0) : -1;
+		const struct config_lun *of = at < 0 ? NULL : &t->luns[at];
 		size_t item_mark = path_index(k->r, i);
 
 		if (l->name && !of)

@@ -23,7 +23,7 @@ int config_lun_index(const struct config_target *t, const char *name, unsigned h
 	for (unsigned i = 0; t && i < t->nluns; i++) {
 		const unsigned at = (hint + i) % t->nluns;
 
-		if (!strcmp(t->luns[at].name, name))
+		if (t->luns[at].name && !strcmp(t->luns[at].name, name))
 			return (int)at;
 	}
 	return -1;

@@ -9,7 +9,10 @@
 /* The target of that name, or NULL. hint: the index at which the search starts. */
 const struct config_target *config_target_named(const struct config *c, const char *name,
 						unsigned hint);
-/* The index of the LUN of that name in t, which may be NULL; or -1. hint: as above. */
+/*
+ * The index of the LUN of that name in t, or -1. hint: as above. t may be NULL, or unchecked: LUNs
+ * without a name are skipped.
+ */
 int config_lun_index(const struct config_target *t, const char *name, unsigned hint);
 /* Whether a listening socket, and so its connections, can stay when portal a becomes b. */
 bool config_same_listener(const struct config_portal *a, const struct config_portal *b);

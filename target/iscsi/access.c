@@ -50,16 +50,16 @@ const struct login_host *access_host(const struct login_env *env, const char *in
 	return NULL;
 }
 
-/* What is said of the host itself goes before what is said of its group. */
-static const struct login_grant *grant_of(const struct login_target *t, const struct login_host *h)
+const struct login_grant *access_grant(const struct login_grant *grants, unsigned n,
+				       const struct login_host *host)
 {
 	const struct login_grant *of_group = NULL;
 
-	for (unsigned i = 0; h && i < t->ngrants; i++) {
-		if (!strcmp(t->grants[i].name, h->name))
-			return &t->grants[i];
-		if (h->group && !strcmp(t->grants[i].name, h->group))
-			of_group = &t->grants[i];
+	for (unsigned i = 0; host && i < n; i++) {
+		if (!strcmp(grants[i].name, host->name))
+			return &grants[i];
+		if (host->group && !strcmp(grants[i].name, host->group))
+			of_group = &grants[i];
 	}
 	return of_group;
 }
@@ -77,7 +77,7 @@ static bool name_admitted(const struct login_target *t, const char *initiator)
 struct access access_to(const struct login_env *env, const struct login_target *t,
 			const char *initiator, const struct login_host *host)
 {
-	struct access a = { .auth = &t->auth, .grant = grant_of(t, host) };
+	struct access a = { .auth = &t->auth, .grant = access_grant(t->grants, t->ngrants, host) };
 
 	if (a.grant && host->auth.user[0]) {
 		a.auth = &host->auth;

@@ -19,6 +19,13 @@ bool access_from(const struct login_network *networks, unsigned n, const uint8_t
  */
 const struct login_host *access_host(const struct login_env *env, const char *initiator);
 
+/*
+ * Returns the grant that applies to a host: its own, or else that of its group. Returns NULL if
+ * there is neither, or host is NULL.
+ */
+const struct login_grant *access_grant(const struct login_grant *grants, unsigned n,
+				       const struct login_host *host);
+
 /* What an initiator may do on a target. */
 struct access {
 	const char *refused; /* why it may not log in, a static sentence for the log; or NULL */

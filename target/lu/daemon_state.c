@@ -92,15 +92,6 @@ static struct lun_map *map_make(const struct config *cfg, const struct config_ta
 
 /* ---- what hosts see -------------------------------------------------------------------------- */
 
-static struct lu *lu_named(const struct lun_map *all, const struct config_target *t,
-			   const char *name)
-{
-	for (unsigned i = 0; i < t->nluns; i++)
-		if (!strcmp(t->luns[i].name, name))
-			return all->lus[i];
-	return NULL; /* not after config_check() */
-}
-
 /* NULL: out of memory. */
 static struct lun_map *view_make(const struct lun_map *all, const struct config_target *t,
 				 const struct login_grant *g)
@@ -116,7 +107,7 @@ static struct lun_map *view_make(const struct lun_map *all, const struct config_
 	m = lun_map_new(t->name, all->scsi.tpgts, all->scsi.ntpgts, luns, n);
 	free(luns);
 	for (unsigned i = 0; m && i < n; i++) {
-		m->lus[i] = g->nluns ? lu_named(all, t, g->luns[i].name) : all->lus[i];
+		m->lus[i] = all->lus[g->nluns ? config_lun_index(t, g->luns[i].name, i) : (int)i];
 		m->readonly[i] = g->nluns ? g->luns[i].readonly : g->readonly;
 	}
 	return m;
