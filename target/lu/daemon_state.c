@@ -241,6 +241,20 @@ struct served *daemon_next(struct config *cfg, daemon_keep *keep, void *arg)
 	return s;
 }
 
+/* The LU of that name, or NULL. The search starts at *next, which is then set behind the match. */
+static struct lu *served_lu(const struct served *s, const char *name, unsigned *next)
+{
+	for (unsigned i = 0; i < s->nlus; i++) {
+		const unsigned at = (*next + i) % s->nlus;
+
+		if (!strcmp(s->lus[at]->id.name, name)) {
+			*next = at + 1;
+			return s->lus[at];
+		}
+	}
+	return NULL;
+}
+
 /* New limits hold for LUs and hosts that stay, too. */
 static void serve_limits(const struct served *s)
 {
@@ -249,10 +263,14 @@ static void serve_limits(const struct served *s)
 	for (unsigned i = 0; i < s->cfg->ntargets; i++)
 		for (unsigned k = 0; k < s->cfg->targets[i].nluns; k++)
 			rate_set(&s->lus[at++]->rate, &s->cfg->targets[i].luns[k].rate);
-	for (unsigned i = 0; i < s->nlus; i++)
-		for (unsigned k = 0; rate_on(&s->lus[i]->rate) && k < served()->nlus; k++)
-			if (!strcmp(s->lus[i]->id.name, served()->lus[k]->id.name))
-				rate_inherit(&s->lus[i]->rate, &served()->lus[k]->rate);
+	for (unsigned i = 0, next = 0; i < s->nlus; i++) {
+		struct lu *lu = s->lus[i];
+		struct lu *old =
+			rate_on(&lu->rate) ? served_lu(served(), lu->id.name, &next) : NULL;
+
+		if (old)
+			rate_inherit(&lu->rate, &old->rate);
+	}
 	if (!host_rates_set(s->cfg->hosts, s->cfg->nhosts))
 		log_error("event=limits_failed msg=\"out of memory: some hosts have no limits\"");
 }
