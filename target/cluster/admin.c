@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "target/cluster/announce.h"
 #include "target/cluster/client.h"
 #include "target/cluster/keeper.h"
 #include "target/cluster/post.h"
@@ -234,7 +235,7 @@ static int forget_once(const char *name, char *why, size_t size)
 		return fail(-ENOENT, why, size, "there is no gateway or LUN %s", name);
 	if (live)
 		return fail(-EBUSY, why, size, in_use, name);
-	err = is_lun ? lun_remove(&was, true) : client_remove(was.key, was.text);
+	err = is_lun ? lun_remove(&was, true) : announce_remove_gateway(name, was.text);
 	if (err)
 		return fail(err, why, size, "%s", strerror(-err));
 	if (gateway_parse(name, was.text, &g))

@@ -8,6 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "target/cluster/announce.h"
 #include "target/cluster/client.h"
 #include "target/cluster/keeper.h"
 #include "target/cluster/post.h"
@@ -55,7 +56,7 @@ static bool connect_to_ceph(void)
 static void *keeper_main(void *arg)
 {
 	bool connected = false, more = true;
-	char key[TABLE_KEY_MAX], what[256];
+	char what[256];
 	int err = 0;
 
 	pthread_setname_np(pthread_self(), "hf-gateway");
@@ -75,10 +76,8 @@ static void *keeper_main(void *arg)
 		pthread_mutex_unlock(&keeper.lock);
 	}
 	pthread_join(keeper.watcher, NULL);
-	if (connected && keeper.self_text[0]) {
-		snprintf(key, sizeof(key), TABLE_GATEWAY "%s", keeper.self.name);
-		client_remove(key, keeper.self_text);
-	}
+	if (connected && keeper.self_text[0])
+		announce_remove_gateway(keeper.self.name, keeper.self_text);
 	post_drain();
 	if (connected)
 		client_close();

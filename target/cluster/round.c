@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "target/cluster/announce.h"
 #include "target/cluster/client.h"
 #include "target/cluster/keeper.h"
 
@@ -261,5 +262,6 @@ int keeper_round(void)
 		err = 0;
 	err = err ? err : round_run();
 	err = err ? err : seats_run();
+	err = err ? err : announce_run();
 	return err ? err : doubts_run();
 }

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "target/cluster/announce.h"
 #include "target/cluster/keeper.h"
 #include "target/config/config.h"
 #include "target/live/gateways.h"
@@ -228,6 +229,49 @@ static void test_forget(void)
 	CU_ASSERT(*line(key_of('b')));
 }
 
+static void test_announce(void)
+{
+	begin();
+	line_set("chk.gw1", "1 00000000000000aa of an earlier start");
+	cluster_announce(ANNOUNCE_PORTALS, "a b");
+	round_after(0);
+	CU_ASSERT_STRING_EQUAL(line("net.gw1"), "1 0000000000000001 a b");
+	CU_ASSERT_STRING_EQUAL(line("chk.gw1"), "");
+	cluster_announce(ANNOUNCE_PORTALS, "");
+	cluster_announce(ANNOUNCE_TAKEOVER, "c");
+	round_after(0);
+	CU_ASSERT_STRING_EQUAL(line("net.gw1"), "");
+	CU_ASSERT_STRING_EQUAL(line("chk.gw1"), "1 0000000000000001 c");
+	/* It is forgotten between its heartbeat and the announcement. */
+	CU_ASSERT_EQUAL(announce_remove_gateway("gw1", keeper.self_text), 0);
+	CU_ASSERT(!announce_run() && !*line("chk.gw1"));
+	round_after(0);
+	CU_ASSERT_STRING_EQUAL(line("chk.gw1"), "1 0000000000000001 c");
+}
+
+static bool announces(unsigned n, const char *expected)
+{
+	struct gateway g = { .id = n };
+	char text[ANNOUNCE_MAX];
+
+	snprintf(g.name, sizeof(g.name), "gw%u", n);
+	return cluster_announced(ANNOUNCE_PORTALS, &g, text) == !!*expected &&
+	       !strcmp(text, expected);
+}
+
+static void test_announcements_of_others(void)
+{
+	begin();
+	line_set("net.gw2", "2 0000000000000002 of a later format");
+	line_set("net.gw3", "1 00000000000000aa of an earlier start");
+	line_set("net.gw4", "1 0000000000000004 a b");
+	line_set("chk.gw4", "1 0000000000000004 c");
+	round_after(0);
+	CU_ASSERT(announces(2, "") && announces(3, "") && announces(4, "a b") && announces(5, ""));
+	CU_ASSERT_EQUAL(cluster_forget("gw4", why, sizeof(why)), 0);
+	CU_ASSERT(!*line("net.gw4") && !*line("chk.gw4") && *line("net.gw3"));
+}
+
 static void test_maintenance(void)
 {
 	begin();
@@ -353,6 +397,8 @@ int main(void)
 		UNIT(test_move_to_unfit_gateway),
 		UNIT(test_move_after_change),
 		UNIT(test_forget),
+		UNIT(test_announce),
+		UNIT(test_announcements_of_others),
 		UNIT(test_maintenance),
 		UNIT(test_leave),
 		UNIT(test_stop_waits_for_next_owner),

@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/cluster/announce.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "target/cluster/keeper.h"
+
+static const char *const prefixes[ANNOUNCE_KINDS] = {
+	[ANNOUNCE_PORTALS] = "net.",
+	[ANNOUNCE_TAKEOVER] = "chk.",
+};
+
+static char own[ANNOUNCE_KINDS][ANNOUNCE_MAX]; /* protected by keeper.lock */
+
+static void key_of(const char *prefix, const char *gateway, char out[TABLE_KEY_MAX])
+{
+	snprintf(out, TABLE_KEY_MAX, "%.4s%.32s", prefix, gateway);
+}
+
+/* Returns the length of the line. */
+static size_t line_of(uint64_t id, const char *text, char out[TABLE_TEXT_MAX])
+{
+	return (size_t)snprintf(out, TABLE_TEXT_MAX, "1 %016" PRIx64 " %.*s", id, ANNOUNCE_MAX - 1,
+				text);
+}
+
+void cluster_announce(enum announce_kind kind, const char *text)
+{
+	pthread_mutex_lock(&keeper.lock);
+	snprintf(own[kind], sizeof(own[kind]), "%s", text);
+	pthread_mutex_unlock(&keeper.lock);
+}
+
+bool cluster_announced(enum announce_kind kind, const struct gateway *g, char out[ANNOUNCE_MAX])
+{
+	char key[TABLE_KEY_MAX], head[TABLE_TEXT_MAX];
+	const size_t len = line_of(g->id, "", head);
+	const struct row *row;
+
+	key_of(prefixes[kind], g->name, key);
+	pthread_mutex_lock(&keeper.lock);
+	row = keeper_row(key);
+	snprintf(out, ANNOUNCE_MAX, "%.*s", ANNOUNCE_MAX - 1,
+		 row && !strncmp(row->text, head, len) ? row->text + len : "");
+	pthread_mutex_unlock(&keeper.lock);
+	return out[0];
+}
+
+static int publish(enum announce_kind kind)
+{
+	char key[TABLE_KEY_MAX], was[TABLE_TEXT_MAX], now[TABLE_TEXT_MAX] = "";
+	const struct row *row;
+	struct row self;
+
+	key_of(prefixes[kind], keeper.self.name, key);
+	pthread_mutex_lock(&keeper.lock);
+	row = keeper_row(key);
+	snprintf(was, sizeof(was), "%s", row ? row->text : "");
+	if (own[kind][0])
+		line_of(keeper.self.id, own[kind], now);
+	pthread_mutex_unlock(&keeper.lock);
+	if (!strcmp(was, now))
+		return 0;
+	if (!now[0])
+		return client_remove(key, was);
+	/* A gateway that was forgotten or replaced meanwhile must not leave a line behind. */
+	key_of(TABLE_GATEWAY, keeper.self.name, self.key);
+	memcpy(self.text, keeper.self_text, sizeof(self.text));
+	return client_swap(key, was, now, &self);
+}
+
+int announce_run(void)
+{
+	for (unsigned kind = 0; keeper.self_text[0] && kind < ANNOUNCE_KINDS; kind++) {
+		const int err = publish(kind);
+
+		if (err && err != -ECANCELED)
+			return err;
+	}
+	return 0;
+}
+
+int announce_remove_gateway(const char *name, const char *was)
+{
+	char keys[1 + ANNOUNCE_KINDS][TABLE_KEY_MAX];
+	const char *list[1 + ANNOUNCE_KINDS];
+
+	for (unsigned i = 0; i <= ANNOUNCE_KINDS; i++) {
+		key_of(i ? prefixes[i - 1] : TABLE_GATEWAY, name, keys[i]);
+		list[i] = keys[i];
+	}
+	return client_remove_if(keys[0], was, list, 1 + ANNOUNCE_KINDS);
+}

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Announcements: short texts that a gateway publishes about itself in the table (table.h), one of
+ * each kind. The heartbeat thread writes one when it differs from the table, so it should change
+ * rarely. It is valid while the gateway has its `gw.` line with the same ID, and is removed with it.
+ */
+#ifndef TARGET_CLUSTER_ANNOUNCE_H
+#define TARGET_CLUSTER_ANNOUNCE_H
+
+#include "target/cluster/table.h"
+
+enum announce_kind {
+	ANNOUNCE_PORTALS,  /* net.NAME */
+	ANNOUNCE_TAKEOVER, /* chk.NAME: the result of the takeover check */
+	ANNOUNCE_KINDS,
+};
+
+enum { ANNOUNCE_MAX = 1024 }; /* bytes of a text, with its NUL */
+
+/*
+ * Publishes text, which is copied and cut to ANNOUNCE_MAX; "" withdraws it. Does not wait for Ceph.
+ * Any thread, without keeper.lock.
+ */
+void cluster_announce(enum announce_kind kind, const char *text);
+/*
+ * Copies the announcement of gateway g (alive or dead; this one too) from the table as it was read
+ * last. Returns false, with "" in out, if it has none: Holdfast 0.2.0 never has. Does not wait for
+ * Ceph. Any thread, without keeper.lock.
+ */
+bool cluster_announced(enum announce_kind kind, const struct gateway *g, char out[ANNOUNCE_MAX]);
+
+/* Writes the announcements that differ. Returns 0 or -errno. The heartbeat thread only. */
+int announce_run(void);
+/*
+ * Removes a gateway's `gw.` line, if its text is still `was`, and its announcements in one step.
+ * Blocks; returns as client_remove().
+ */
+int announce_remove_gateway(const char *name, const char *was);
+
+#endif
