@@ -503,16 +503,34 @@ static bool mutual_changes(const struct login_auth *was, const struct login_auth
 				       strcmp(was->mutual_secret, is->mutual_secret) != 0);
 }
 
+/* Whether the host may be one that logs in with CHAP, or without. Only sessions tell for sure. */
+static bool may_log_in(const struct impact_host *h, const struct access *a, bool chap)
+{
+	if (!a->auth->optional)
+		return chap == needs_chap(a);
+	for (unsigned i = 0; i < h->nsessions; i++)
+		if (chap == (h->sessions[i].proof.user[0] != '\0'))
+			return true;
+	return !h->nsessions;
+}
+
 static void check_credentials(const struct run *r, const struct impact_host *h,
 			      const struct access *was, const struct access *is)
 {
-	struct login_proof old;
+	const struct login_auth *old = was->auth, *new = is->auth;
+	const bool with_chap = h->seen->attached && may_log_in(h, was, true);
+	const bool without = h->seen->attached && may_log_in(h, was, false);
+	const bool other = strcmp(old->user, new->user) != 0 ||
+			   strcmp(old->secret, new->secret) != 0 || mutual_changes(old, new);
 
-	access_prove(was, &old);
 	if (needs_chap(was) && !needs_chap(is))
 		emit_host(r, h, (struct impact){ .kind = IMPACT_NO_CHAP });
-	else if (h->seen->attached &&
-		 (!access_proven(is, &old) || mutual_changes(was->auth, is->auth)))
+	else if (with_chap && !new->user[0])
+		emit_host(r, h,
+			  (struct impact){ .kind = IMPACT_NO_CHAP,
+					   .why = "it does not offer CHAP either, so a host that "
+						  "insists on it cannot log in again" });
+	if ((with_chap && new->user[0] && other) || (without && needs_chap(is)))
 		emit_host(r, h, (struct impact){ .kind = IMPACT_OTHER_CREDENTIALS });
 }
 

@@ -879,6 +879,38 @@ static void test_rights_follow_credentials(void)
 	world_free();
 }
 
+/* Only its sessions tell whether a host uses an optional secret. */
+static void test_optional_chap(void)
+{
+	static const struct {
+		const char *what;
+		struct edit edit;
+		const char *with_chap, *without, *vanished;
+	} changes[] = {
+		{ "CHAP becomes required", HOST_AUTH("{" CHAP ", optional: <on|off>}"), "",
+		  "other_credentials", "other_credentials" },
+		{ "another secret",
+		  HOST_AUTH("{user: u, secret: the-<first|other>-secret, optional: on}"),
+		  "other_credentials", "", "other_credentials" },
+		{ "no secret", HOST("<auth: {" CHAP ", optional: on}|>"), "no_chap", "",
+		  "no_chap" },
+		{ "no change", HOST_AUTH("{" CHAP ", optional: on}"), "", "", "" },
+	};
+
+	for (unsigned i = 0; i < sizeof(changes) / sizeof(changes[0]); i++) {
+		world_make(&changes[i].edit, LOGGED_IN);
+		effects_are(changes[i].what, "with CHAP", changes[i].with_chap);
+		w.sessions[0][0].proof = (struct login_proof){ .user = "" };
+		effects_are(changes[i].what, "without CHAP", changes[i].without);
+		world_make(&changes[i].edit, VANISHED);
+		effects_are(changes[i].what, "vanished", changes[i].vanished);
+	}
+	world_make(&(struct edit)HOST_AUTH("{user: <u|v>, secret: a-long-secret<|, optional: on>}"),
+		   LOGGED_IN);
+	EFFECTS_ARE("optional, with another user", "no_chap other_credentials");
+	world_free();
+}
+
 static void test_reopening(void)
 {
 	const struct edit cache = LUN("write_cache: <on|off>");
@@ -1003,6 +1035,6 @@ static void test_report_name_not_utf8(void)
 UNIT_MAIN("impact", UNIT(test_every_key_has_a_row), UNIT(test_every_row_changes_its_key),
 	  UNIT(test_effects_of_each_key), UNIT(test_no_change), UNIT(test_remove_then_add),
 	  UNIT(test_rename_with_uuid), UNIT(test_group_change), UNIT(test_two_paths),
-	  UNIT(test_standby), UNIT(test_rights_follow_credentials), UNIT(test_reopening),
-	  UNIT(test_report_groups_hosts), UNIT(test_report_reasons),
+	  UNIT(test_standby), UNIT(test_rights_follow_credentials), UNIT(test_optional_chap),
+	  UNIT(test_reopening), UNIT(test_report_groups_hosts), UNIT(test_report_reasons),
 	  UNIT(test_report_counts_sessions), UNIT(test_report_name_not_utf8))
