@@ -155,6 +155,11 @@ bool cli_secret_set(struct cli_change *c)
 	struct place p = { c->args->v[0], "auth" };
 	struct sharers others;
 
+	/* With legacy_name, a target can have any name. */
+	if (cli_has_target(c, p.name) && (!strcmp(p.name, "discovery") || cli_find_host(c, p.name)))
+		return cli_change_fail(c, 1,
+				       "%s also names a target: change the secret in %s yourself",
+				       p.name, c->file.path);
 	if (!strcmp(p.name, "discovery"))
 		p.key = "discovery_auth";
 	else if (!cli_find_host(c, p.name) && !cli_has_target(c, p.name))

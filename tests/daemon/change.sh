@@ -215,6 +215,13 @@ ok "but not both" says 1 "is the only one that may log in"
 echo new-secret-78 | timeout 60 "$D/holdfast" --socket "$S" secret set hv1 > "$out" 2> "$err"
 rc=$?
 ok "the secret of a host" [ "$rc $(grep -c 'user: hv1, secret: new-secret-78' "$F")" = "0 1" ]
+echo new-secret-79 > "$D/ambiguous"
+for name in hv1 discovery; do
+	hf target add $name legacy_name=on
+	hf secret set $name --user node "$D/ambiguous"
+	ok "secret set does not guess whether $name means the target" says 1 "$name also names a target"
+	hf target remove $name
+done
 again
 touch "$D/tells/old"
 hf lun remove --force csv
