@@ -541,7 +541,9 @@ a single line.
 	*qemu-img rebase -u -b* _FILE_ *-F* _FORMAT_. Never record qcow2 for a disk that a guest
 	could write as raw. External data files and qcow version 1 are refused. After a crash of
 	the plugin the LUN comes back only with the same files. *holdfast lun list* and
-	*holdfastd --check* show the chain.
+	*holdfastd --check* show the chain. A backing file must not be the disk of another LUN that is
+	online: *holdfastd --check* refuses that, and *holdfast lun add* refuses the backing file of
+	an image that is open.
 
 *config:* _PATH_
 	The image that the plugin opens. It must exist, but file_zbc creates a disk if *size*

@@ -1,8 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Part of config_check.h: a file and its loop device, or a disk and its partition, as two LUNs. */
+/*
+ * Part of config_check.h: a file and its loop device, or a disk and its partition, as two LUNs; and
+ * a LUN that is the backing file of another.
+ */
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 
+#include "backends/backing.h"
 #include "backends/place.h"
 #include "target/config/config_check.h"
 
@@ -39,6 +44,58 @@ static void report(struct check *k, const struct placed *first, const struct pla
 	path_pop(k->r, 0);
 }
 
+/* Whether the LUN writes to the store with these places, or locks out others that read it. */
+static bool excludes_readers(const struct config_lun *l, const struct places *places)
+{
+	struct places own;
+	struct stat st;
+	bool same;
+
+	if (stat(l->path, &st))
+		return false;
+	places_find(&st, &own);
+	if (!places_meet(&own, places, &same))
+		return false;
+	if (l->handler)
+		return strcmp(l->handler, "file_optical") != 0 && (same || !l->readonly);
+	return !l->readonly || (same && S_ISREG(st.st_mode));
+}
+
+/* Reports the LUNs whose disk is the backing file f of an image. */
+static void check_backing_file(struct check *k, const yaml_node_t *map,
+			       const struct backing_file *f)
+{
+	const struct config *c = k->c;
+	struct places places;
+	struct stat st;
+
+	if (stat(f->path, &st))
+		return;
+	places_find(&st, &places);
+	for (const struct config_target *t = c->targets; t < c->targets + c->ntargets; t++)
+		for (unsigned i = 0; i < t->nluns; i++) {
+			const struct config_lun *l = &t->luns[i];
+
+			if (l->online && l->path && l->name && !check_silent(k, l->path) &&
+			    excludes_readers(l, &places))
+				reader_error_key(k->r, map, "config",
+						 "the backing file %s is the disk of LUN %s "
+						 "(expected only one of the two to be online)",
+						 f->path, l->name);
+		}
+}
+
+static void check_backing_files(struct check *k, const yaml_node_t *map, unsigned target,
+				unsigned lun)
+{
+	const struct config_lun *l = &k->c->targets[target].luns[lun];
+
+	check_path_lun(k, target, lun);
+	for (unsigned i = 0; l->online && l->backing && i < l->backing->n; i++)
+		check_backing_file(k, map, &l->backing->files[i]);
+	path_pop(k->r, 0);
+}
+
 void check_places(struct check *k)
 {
 	const yaml_node_t *targets = doc_get(&k->r->doc, k->r->doc.root, "targets");
@@ -60,6 +117,7 @@ void check_places(struct check *k)
 						  .lun = l,
 						  .readonly = k->c->targets[t].luns[l].readonly,
 						  .map = doc_item(&k->r->doc, list, l) };
+			check_backing_files(k, all[n].map, t, l);
 			n += placed_find(k, &k->c->targets[t].luns[l], &all[n]);
 		}
 	}

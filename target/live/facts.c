@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backends/backing.h"
 #include "backends/trouble.h"
 #include "target/config/config_lookup.h"
 #include "target/config/config_read.h"
@@ -40,7 +41,9 @@ static void ask(struct probes *p, const struct config_target *t, const struct co
 {
 	if (!questions)
 		return;
-	p->v[p->n] = (struct probe){ t->name, l, questions, *facts };
+	p->v[p->n] = (struct probe){
+		.target = t->name, .l = l, .questions = questions, .facts = *facts
+	};
 	p->to[p->n++] = facts;
 }
 
@@ -108,6 +111,42 @@ static void ask_next(struct facts *f, struct probes *p, const struct served *now
 	}
 }
 
+struct backing_search {
+	const struct probe *probe;
+	bool found;
+};
+
+static void backing_file_compare(void *arg, const struct backing_file *f)
+{
+	struct backing_search *s = arg;
+
+	s->found |= f->device == s->probe->device && f->inode == s->probe->inode;
+}
+
+static bool stays_online(const struct config *next, const char *name)
+{
+	for (unsigned t = 0; t < next->ntargets; t++) {
+		const int at = config_lun_index(&next->targets[t], name, 0);
+
+		if (at >= 0)
+			return next->targets[t].luns[at].online;
+	}
+	return false;
+}
+
+/* The image's lock holds off such a LUN only until the next start, when either may open first. */
+static void find_backing_file(struct probe *p, const struct served *now, const struct config *next)
+{
+	for (unsigned i = 0; p->inode && !p->l->readonly && i < now->nlus; i++) {
+		struct backing_search s = { .probe = p };
+
+		backing_each(now->lus[i]->be, backing_file_compare, &s);
+		if (s.found && stays_online(next, now->lus[i]->id.name))
+			p->problem =
+				"is the backing file of another LUN, which a write would damage";
+	}
+}
+
 static void luns_gather(struct facts *f, const struct served *now, const struct config *next,
 			void (*alive)(void))
 {
@@ -127,6 +166,7 @@ static void luns_gather(struct facts *f, const struct served *now, const struct 
 	probes_run(now->cfg, next, p.v, p.n, alive);
 	for (unsigned i = 0; i < p.n; i++) {
 		*p.to[i] = p.v[i].facts;
+		find_backing_file(&p.v[i], now, next);
 		if (p.v[i].questions & PROBE_FILE)
 			f->problems[p.to[i] - f->next_luns] = p.v[i].problem;
 	}

@@ -46,6 +46,8 @@ static void probe_file(const struct config *cfg, struct probe *p)
 		p->problem = "is neither a file nor a block device";
 		return;
 	}
+	p->device = st.st_dev;
+	p->inode = st.st_ino;
 	fd = open(p->l->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	if (fd < 0)
 		return;

@@ -22,6 +22,7 @@ struct probe {
 	unsigned questions;	 /* enum probe_question */
 	struct impact_lun facts; /* gets the answers; the caller frees facts.pr */
 	const char *problem;	 /* with PROBE_FILE: static text that follows its path; or NULL */
+	uint64_t device, inode;	 /* with PROBE_FILE: of its path; inode 0: unknown */
 };
 
 /* Answers the questions of one probe. cfg: the next configuration. May block. */

@@ -164,6 +164,17 @@ flock "$V/mid" "$B/holdfastd" --check --config "$D/one.yaml" > "$out" 2> "$err"
 rc=$?
 ok "and so is a backing file in use" says 0 "the backing file $V/mid is served as a LUN or written"
 
+# The daemon would serve only one of the two, whichever opens first.
+both() { conf "$D/two.yaml" "$(lun "$1"), {lun: 1, name: base, $2}"; check_config "$D/two.yaml"; }	# IMAGE KEYS
+both chain "path: sub/raw"
+ok "--check refuses a backing file that is a LUN" says 1 "$V/sub/raw is the disk of LUN base"
+both chain "backend: tcmu, handler: qcow, config: mid, readonly: on"
+ok "also an image that is read-only" says 1 "$V/mid is the disk of LUN base"
+both chain "path: sub/raw, online: off"
+ok "but not one that is offline" silent
+both chain "path: raw"
+ok "nor another file" silent
+
 # Some images are backing files of others, which would wait for their locks. So the daemon serves copies.
 luns='' n=0
 while IFS='|' read -r image keys words; do
@@ -192,6 +203,11 @@ ok "an image without any" json '.luns[0].backing == []'
 check chain
 ok "--check passes an image that the daemon serves" silent
 ok "and lists its backing files" shows "backing file $V/mid"
+hf lun add "$IQN:t" base path=sub/raw
+ok "lun add refuses a backing file" says 1 "is the backing file of another LUN"
+truncate -s 1M "$V/other"
+hf lun add "$IQN:t" base path=other --dry-run
+ok "but no other file" [ "$rc" = 0 ]
 sed -i 's|backing_dir: sub|backing_dir: ../vm2|; s|, backing_dir: /}|}|' "$D/a.yaml"
 hf reload --force
 ok "a reload grants a directory" soon served elsewhere
