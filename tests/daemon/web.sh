@@ -142,6 +142,24 @@ ok "and a host" told "status 00" write 1 0 512
 ok "they were still there" crowd_end
 holder=
 ok "the backlog is empty again" get /metrics
+# A client with tiny buffers has begun to receive its answer when 40 idle ones come from its address.
+python3 - "$web" > "$D/slow" << 'END'
+import select, socket, sys, time
+address, began = ("127.0.0.1", int(sys.argv[1])), time.monotonic()
+s = socket.socket()
+s.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1)
+s.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 128)
+s.settimeout(120)
+s.connect(address)
+s.send(b"GET /metrics HTTP/1.0\r\n\r\n")
+first = s.recv(1)
+idle = [socket.create_connection(address) for _ in range(40)]
+select.select(idle, [], [], 120)
+head, _, body = (first + s.makefile("rb").read()).partition(b"\r\n\r\n")
+# After a stall of the machine its ten seconds may be over.
+print(b"Content-Length: %d" % len(body) in head.split(b"\r\n") or time.monotonic() > began + 10)
+END
+ok "idle clients do not displace one that receives its answer" grep -q ^True "$D/slow"
 # One client sends a byte a second.
 python3 - "$web" > "$D/slow" << 'END'
 import select, socket, sys, time

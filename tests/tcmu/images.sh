@@ -164,6 +164,22 @@ flock "$V/mid" "$B/holdfastd" --check --config "$D/one.yaml" > "$out" 2> "$err"
 rc=$?
 ok "and so is a backing file in use" says 0 "the backing file $V/mid is served as a LUN or written"
 
+# The directory of a block device holds everybody's disks. The loop device goes when its descriptor is closed.
+if have_loop_devices; then
+	set_up over "$V/on_device" raw /dev/null
+	truncate -s 1M "$V/on_device"
+	set_up losetup -f --show "$V/on_device"
+	device=$(cat "$out")
+	exec 8< "$device"
+	losetup -d "$device"
+	conf "$D/two.yaml" "{lun: 0, name: device, backend: tcmu, handler: qcow, config: $device}"
+	check_config "$D/two.yaml"
+	ok "an image on a device needs backing_dir for /dev" says 1 "/dev/null is outside"
+	exec 8<&-
+else
+	skip "an image on a device: no loop devices"
+fi
+
 # The daemon would serve only one of the two, whichever opens first.
 both() { conf "$D/two.yaml" "$(lun "$1"), {lun: 1, name: base, $2}"; check_config "$D/two.yaml"; }	# IMAGE KEYS
 both chain "path: sub/raw"

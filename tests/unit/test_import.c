@@ -495,6 +495,9 @@ static void test_lio(void)
 		{ ONE("", METHOD("CHAP") NODES(NODE("h", "0", OWN("0")))), "naa:", "1 of 1",
 		  "auth:" },
 		{ ONE("", NODES(NODE("h", "0", OWN("-1")))), "\n#  - name", "no CHAP user", NULL },
+		/* A node ACL that is exempt in a portal group with CHAP only is offered None. */
+		{ ONE("", METHOD("CHAP") NODES(NODE("h", "0", CHAP("a-long-secret") OWN("0")))),
+		  "naa:", "1 of 1", "auth:" },
 		{ ONE(OPEN, NODES(NODE("h", "0", OWN("1") CHAP("open-sesame-1")))),
 		  "secret: open-sesame-1\n", "1 of 1", "optional" },
 		/* Discovery, too, does CHAP with those that ask for it. */

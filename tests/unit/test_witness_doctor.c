@@ -162,6 +162,18 @@ static void test_in_the_way(void)
 	}
 }
 
+/* Nor is one on a disk where a host is registered already. */
+static void test_beside_a_host(void)
+{
+	ww_world();
+	join(nx('a'), 1);
+	join(doctor('a'), KEY);
+	CU_ASSERT_EQUAL(ww_pr(doctor('a'), RESERVE, 1, KEY, 0), 0);
+	leave(doctor('a'));
+	CU_ASSERT(listed(doctor('a')) && story_has("doctor-a had owned it"));
+	CU_ASSERT_EQUAL(ww.picture.changes, 2);
+}
+
 /* What 0.2.0 concluded from a doctor's PREEMPT AND ABORT. */
 static void test_old_conclusions(void)
 {
@@ -197,4 +209,5 @@ static void test_stored(void)
 }
 
 UNIT_MAIN("witness doctor", UNIT(test_no_trace), UNIT(test_borrowed_name), UNIT(test_impostor),
-	  UNIT(test_in_the_way), UNIT(test_old_conclusions), UNIT(test_stored))
+	  UNIT(test_in_the_way), UNIT(test_beside_a_host), UNIT(test_old_conclusions),
+	  UNIT(test_stored))
