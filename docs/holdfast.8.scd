@@ -326,7 +326,8 @@ other, so they may differ by a few milliseconds of work.
 *cluster move* _LUN_ _GATEWAY_
 	Lets another gateway serve a disk, and waits until it does. Hosts go on after a pause of up
 	to a second, with the same reservations. A gateway that is dead or in maintenance gets
-	none. If it cannot open the disk, another one serves it again.
+	none. If it cannot open the disk, another one serves it again. The command waits for 15 s,
+	or for up to 45 s if Ceph stalls meanwhile; the move goes on after that.
 
 *cluster maintenance* *on* | *off*
 	With *on* the other gateways get all disks of this one, until you say *off* or it is

@@ -110,7 +110,7 @@ int keeper_row_cmp(const void *a, const void *b); /* their order, for qsort() */
 int keeper_round(void);
 
 /* seats.c. What the table means for this gateway. With the lock. */
-void seat_judge(struct share *s, uint64_t now);
+void seat_judge(struct share *s);
 /*
  * Sets s->unlike, and returns it with a sentence in why; size may be 0. It stays when the table
  * loses its traits: whoever removed them could not see that this gateway has the LUN, and its

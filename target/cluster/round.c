@@ -88,7 +88,7 @@ static bool groups_look(void)
 }
 
 /* With the lock. Returns whether anybody has to be told. */
-static bool share_look(struct share *s, uint64_t now)
+static bool share_look(struct share *s)
 {
 	const enum verdict was = s->is;
 	const uint64_t epoch = s->seat.epoch;
@@ -102,7 +102,7 @@ static bool share_look(struct share *s, uint64_t now)
 	if (!row || !seat_parse(row->text, &s->seat))
 		s->seat = (struct seat){ .epoch = 0 };
 	snprintf(s->text, sizeof(s->text), "%s", row ? row->text : "");
-	seat_judge(s, now);
+	seat_judge(s);
 	seat_compare(s, NULL, 0);
 	if (row && !s->seat.epoch)
 		s->is = SEAT_FREE; /* of a later version, which decides */
@@ -143,7 +143,7 @@ static struct news all_look(struct reading *r, uint64_t begun, uint64_t ended)
 	signs_read(keeper.signs, &keeper.rules);
 	n.groups = groups_look();
 	for (struct share *s = keeper.shares; s; s = s->next)
-		n.seats |= share_look(s, ended);
+		n.seats |= share_look(s);
 	return n;
 }
 

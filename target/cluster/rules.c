@@ -52,6 +52,7 @@ void rules_read(struct rules *r, const struct gateway *now, unsigned n, uint64_t
 		uint64_t ended)
 {
 	const bool gap = !r->ended || ended > r->ended + GAP_MS;
+	const uint64_t elapsed = ended - (r->ended ? r->ended : r->started);
 	struct peer next[GATEWAYS_MAX];
 
 	if (n > GATEWAYS_MAX)
@@ -73,6 +74,7 @@ void rules_read(struct rules *r, const struct gateway *now, unsigned n, uint64_t
 	r->n = n;
 	r->begun = begun;
 	r->ended = ended;
+	r->clock += elapsed > GAP_MS ? BEAT_MS : elapsed;
 }
 
 bool rules_live(const struct rules *r, const char *name, uint64_t id)
@@ -133,26 +135,26 @@ static unsigned rank_of(const struct rules *r, const struct gateway *me, const u
 }
 
 static bool may_take(const struct rules *r, const struct seat *s, const uint8_t names[16],
-		     uint64_t now, uint64_t free_since)
+		     uint64_t free_since)
 {
 	const struct peer *me = rules_peer(r, r->me);
 	unsigned rank;
 
 	if (!me || me->g.id != r->id)
 		return false;
-	if (s->to[0] && rules_live(r, s->to, 0) && now < free_since + DEAD_MS)
+	if (s->to[0] && rules_live(r, s->to, 0) && r->clock < free_since + DEAD_MS)
 		return !strcmp(s->to, r->me);
 	if (!strcmp(s->gateway, r->me)) /* in an earlier life */
 		return true;
 	/* When all start again, each waits for the others, which had LUNs, too. */
-	if (now < r->started + GRACE_MS)
+	if (r->clock < GRACE_MS)
 		return !s->gateway[0] && !rank_of(r, &me->g, names, true);
 	rank = rank_of(r, &me->g, names, false);
-	return now >= free_since + rank * RANK_MS;
+	return r->clock >= free_since + rank * RANK_MS;
 }
 
 enum verdict rules_judge(const struct rules *r, const struct seat *s, const uint8_t names[16],
-			 uint64_t now, uint64_t *free_since)
+			 uint64_t *free_since)
 {
 	if (s->gateway[0] && !strcmp(s->gateway, r->me) && s->id == r->id) {
 		*free_since = 0;
@@ -164,8 +166,8 @@ enum verdict rules_judge(const struct rules *r, const struct seat *s, const uint
 		return SEAT_OTHER;
 	}
 	if (!*free_since)
-		*free_since = now;
-	return may_take(r, s, names, now, *free_since) ? SEAT_TAKE : SEAT_FREE;
+		*free_since = r->clock;
+	return may_take(r, s, names, *free_since) ? SEAT_TAKE : SEAT_FREE;
 }
 
 static bool takes_luns(const struct rules *r, const struct peer *p)

@@ -39,7 +39,13 @@ struct rules {
 	char me[GATEWAY_NAME_MAX + 1];
 	uint64_t id;
 	uint64_t started;
-	uint64_t begun, ended;		 /* the last time that the table was read; 0: never */
+	uint64_t begun, ended; /* the last time that the table was read; 0: never */
+	/*
+	 * The table clock: ms from the start to the last read, in which a gap of more than GAP_MS
+	 * counts as BEAT_MS. It times every wait for another gateway, which cannot act while Ceph
+	 * stalls. Never use it for a lease.
+	 */
+	uint64_t clock;
 	struct peer peers[GATEWAYS_MAX]; /* also this gateway, and those that are dead */
 	unsigned n;
 };
@@ -68,9 +74,9 @@ enum verdict {
 	SEAT_FREE,  /* nobody has it, and another gateway comes first */
 	SEAT_TAKE,  /* nobody has it, and this gateway may take it now */
 };
-/* free_since: 0 at first; when it was seen first that nobody has the LUN. */
+/* free_since: 0 at first; the table clock when it was seen first that nobody has the LUN. */
 enum verdict rules_judge(const struct rules *r, const struct seat *s, const uint8_t names[16],
-			 uint64_t now, uint64_t *free_since);
+			 uint64_t *free_since);
 /* Whether another gateway takes LUNs. */
 bool rules_others(const struct rules *r);
 /* The gateway that should have a LUN of this one, which is away; or NULL: no other one can. */

@@ -13,11 +13,11 @@
 #include "target/loop/log.h"
 #include "target/state/identity.h"
 
-void seat_judge(struct share *s, uint64_t now)
+void seat_judge(struct share *s)
 {
 	bool valid;
 
-	s->is = rules_judge(&keeper.rules, &s->seat, s->names, now, &s->free_since);
+	s->is = rules_judge(&keeper.rules, &s->seat, s->names, &s->free_since);
 	valid = (s->is == SEAT_MINE || s->is == SEAT_GIVE) && s->seat.epoch != s->let_go;
 	__atomic_store_n(&s->valid, valid ? s->seat.epoch : 0, __ATOMIC_RELEASE);
 }
@@ -168,7 +168,7 @@ static int seat_put(struct share *s, const struct seat *next)
 		return err;
 	memcpy(s->text, now, sizeof(now));
 	seat_parse(now, &s->seat);
-	seat_judge(s, keeper_now());
+	seat_judge(s);
 	s->told_lost = s->entered && s->is != SEAT_MINE;
 	seat_changed(s, &before);
 	if (s->seat.to[0] && strcmp(s->seat.to, keeper.self.name) != 0)

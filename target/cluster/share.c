@@ -221,7 +221,7 @@ void share_pass(struct share *s)
 
 	pthread_mutex_lock(&keeper.lock);
 	if (s->is == SEAT_MINE)
-		heir = seat_pass(&s->passed, &keeper.rules, &s->seat, keeper_now());
+		heir = seat_pass(&s->passed, &keeper.rules, &s->seat);
 	if (heir) {
 		log_warn("event=seat_passed lun=%s gateway=%s to=%s msg=\"this gateway cannot open "
 			 "it\"",

@@ -80,15 +80,14 @@ bool seat_step(const struct rules *r, const struct seat *s, const struct seat_he
 	return strcmp(next->to, s->to) != 0 || next->size != s->size;
 }
 
-const struct gateway *seat_pass(struct passed *p, const struct rules *r, const struct seat *s,
-				uint64_t now)
+const struct gateway *seat_pass(struct passed *p, const struct rules *r, const struct seat *s)
 {
 	const struct gateway *next;
 	uint64_t but[GATEWAYS_MAX];
 	unsigned n = 0;
 
 	for (unsigned i = 0; i < p->n; i++)
-		if (now < p->to[i].at + (p->to[i].tried ? TRIED_MS : UNTRIED_MS)) {
+		if (r->clock < p->to[i].at + (p->to[i].tried ? TRIED_MS : UNTRIED_MS)) {
 			but[n] = p->to[i].id;
 			p->to[n++] = p->to[i];
 		}
@@ -96,7 +95,7 @@ const struct gateway *seat_pass(struct passed *p, const struct rules *r, const s
 	next = n < GATEWAYS_MAX ? rules_next(r, s, but, n) : NULL;
 	if (next) {
 		p->to[p->n].id = next->id;
-		p->to[p->n].at = now;
+		p->to[p->n].at = r->clock;
 		p->to[p->n++].tried = false;
 	}
 	return next;

@@ -32,17 +32,16 @@ bool seat_step(const struct rules *r, const struct seat *s, const struct seat_he
 /* To which gateways a LUN was passed, because this one could not open it. */
 struct passed {
 	struct {
-		uint64_t id, at; /* ms */
+		uint64_t id, at; /* at: the table clock */
 		bool tried;	 /* in vain */
 	} to[GATEWAYS_MAX];
 	unsigned n;
 };
 /*
  * Who is to try next: a gateway that has not tried in vain within a minute. Notes it. NULL: there
- * is none, so the LUN stays where it is. now: ms.
+ * is none, so the LUN stays where it is.
  */
-const struct gateway *seat_pass(struct passed *p, const struct rules *r, const struct seat *s,
-				uint64_t now);
+const struct gateway *seat_pass(struct passed *p, const struct rules *r, const struct seat *s);
 /* The table was read: whoever serves the LUN now does not try in vain. */
 void seat_passed(struct passed *p, enum verdict is, const struct seat *s);
 /* This gateway has taken the seat, which was s. If it was given back, the last one has tried. */

@@ -11,9 +11,10 @@
 #include "target/lu/open.h"
 
 enum {
+	/* Stalls of Ceph do not count against these two. */
 	MOVE_MS = 15000, /* how long a LUN may take to its other gateway */
-	AWAY_MS = 45000, /* and all LUNs of a gateway */
 	VAIN_MS = 10000, /* who has tried for so long to open a LUN cannot */
+	WAIT_MS = 45000, /* the limit of any wait, stalls included; below JOB_MS */
 	LOOK_US = 50000,
 	TOLD_US = 2 * BEAT_MS * 1000, /* until all gateways have read the table again */
 };
@@ -53,7 +54,8 @@ static json_t *failed(const char *why)
 
 struct where {
 	const char *lun, *gateway;
-	uint64_t since; /* reactor_now_ms() when the change began; 0: the wait */
+	uint64_t since;	  /* reactor_now_ms() when the change began; 0: the wait */
+	uint64_t stalled; /* ms of the wait that the table clock has not counted */
 	unsigned n;
 	bool vain; /* the LUN is served by another gateway again, or one cannot be opened */
 };
@@ -80,28 +82,40 @@ static void away_count(void *arg, const struct seat *s, const struct seat_age *a
 		w->n += s->id == cluster_id();
 	} else if (s->nable && !seat_is_open(s) && age->shut < reactor_now_ms() - w->since) {
 		w->n++;
-		w->vain |= age->shut > VAIN_MS;
+		w->vain |= age->shut > VAIN_MS + w->stalled;
 	}
 }
 
+static uint64_t table_clock(void)
+{
+	struct cluster_status s;
+
+	cluster_status(&s);
+	return s.rules.clock;
+}
+
 /*
- * Waits until there are none. Returns how many are left. A LUN cannot be closed while anybody looks
+ * Waits until there are none, for `ms` of the table clock. Returns how many are left. A LUN cannot be closed while anybody looks
  * at what is served, so rq->lu may be gone afterwards.
  */
 static unsigned wait_for(const struct control_request *rq, struct where *w, unsigned ms)
 {
 	void (*count)(void *arg, const struct seat *s, const struct seat_age *age) =
 		w->lun ? move_count : away_count;
-	const uint64_t until = reactor_now_ms() + ms;
+	const uint64_t begun = reactor_now_ms(), clock_begun = table_clock();
+	uint64_t elapsed, counted;
 
-	w->since = w->since ? w->since : reactor_now_ms();
+	w->since = w->since ? w->since : begun;
 	visit_end(rq->visit);
 	do {
 		usleep(LOOK_US);
 		control_job_alive();
+		elapsed = reactor_now_ms() - begun;
+		counted = table_clock() - clock_begun;
+		w->stalled = elapsed > counted ? elapsed - counted : 0;
 		w->n = 0;
 		cluster_seats(count, w);
-	} while (w->n && !w->vain && reactor_now_ms() < until &&
+	} while (w->n && !w->vain && counted < ms && elapsed < WAIT_MS &&
 		 !__atomic_load_n(&daemon_state.stopping, __ATOMIC_RELAXED));
 	visit_begin(rq->visit);
 	return w->n;
@@ -157,7 +171,7 @@ json_t *control_cluster_maintenance(struct control_request *rq)
 	if (cluster_away(rq->away, why, sizeof(why)))
 		return failed(why);
 	usleep(TOLD_US);
-	if (rq->away && wait_for(rq, &w, AWAY_MS))
+	if (rq->away && wait_for(rq, &w, WAIT_MS))
 		return control_error("timeout",
 				     "'holdfast cluster status' says which; 'holdfast cluster "
 				     "maintenance off' lets this gateway serve them again",

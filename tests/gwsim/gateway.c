@@ -72,7 +72,7 @@ static int beat(struct server *s)
 	return 0;
 }
 
-static void share_look(struct server *s, unsigned lun, uint64_t at)
+static void share_look(struct server *s, unsigned lun)
 {
 	struct share *sh = &s->shares[lun];
 	char key[TABLE_KEY_MAX];
@@ -81,7 +81,7 @@ static void share_look(struct server *s, unsigned lun, uint64_t at)
 	strcpy(sh->text, table_line(&s->table, key));
 	if (!seat_parse(sh->text, &sh->seat))
 		sh->seat = (struct seat){ .epoch = 0 };
-	sh->is = rules_judge(&s->rules, &sh->seat, names_of[lun], at, &sh->free_since);
+	sh->is = rules_judge(&s->rules, &sh->seat, names_of[lun], &sh->free_since);
 	seat_passed(&sh->passed, sh->is, &sh->seat);
 }
 
@@ -95,8 +95,10 @@ static void all_look(struct server *s, uint64_t begun, uint64_t ended)
 			n += gateway_parse(s->table.lines[i].key + strlen(TABLE_GATEWAY),
 					   s->table.lines[i].text, &live[n]);
 	rules_read(&s->rules, live, n, begun, ended);
+	if (bug == BUG_STALL_COUNTS)
+		s->rules.clock = ended - s->rules.started;
 	for (unsigned i = 0; i < nluns; i++)
-		share_look(s, i, ended);
+		share_look(s, i);
 }
 
 static bool may_join(struct server *s)
@@ -185,8 +187,7 @@ static void seats_run(struct server *s)
 		}
 		strcpy(sh->text, text);
 		sh->seat = next;
-		sh->is = rules_judge(&s->rules, &sh->seat, names_of[i], clock_ms(s),
-				     &sh->free_since);
+		sh->is = rules_judge(&s->rules, &sh->seat, names_of[i], &sh->free_since);
 		if (next.epoch != before.epoch || !strcmp(next.to, sh->offer))
 			sh->offer[0] = '\0';
 		if (next.epoch != before.epoch) {
@@ -360,7 +361,7 @@ static void lu_failed(struct server *s, struct share *sh)
 	const struct gateway *next = NULL;
 
 	if (++sh->failures >= TRIES && bug != BUG_KEPT)
-		next = seat_pass(&sh->passed, &s->rules, &sh->seat, clock_ms(s));
+		next = seat_pass(&sh->passed, &s->rules, &sh->seat);
 	if (next)
 		strcpy(sh->offer, next->name);
 	server_hurry(s);
@@ -539,6 +540,15 @@ void server_kill(struct server *s)
 	s->watched = now + 10 * SEC;
 	for (unsigned i = 0; i < nluns; i++)
 		once_free(&s->shares[i].given);
+}
+
+struct server *server_of_lun(unsigned lun)
+{
+	char key[TABLE_KEY_MAX];
+	struct seat seat;
+
+	seat_key(names_of[lun], key);
+	return seat_parse(table_stored(key), &seat) ? server_named(seat.gateway) : NULL;
 }
 
 struct move {

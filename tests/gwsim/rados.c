@@ -213,6 +213,17 @@ const char *table_line(const struct table *t, const char *key)
 	return l ? l->text : "";
 }
 
+const char *table_stored(const char *key)
+{
+	return table_line(&table, key);
+}
+
+void table_stall(uint64_t for_how_long)
+{
+	say("the table stalls for %u ms", (unsigned)(for_how_long / MS));
+	places[TABLE].stuck = now + for_how_long;
+}
+
 static int run_table_read(struct client *c, void *arg)
 {
 	*(struct table *)arg = table;

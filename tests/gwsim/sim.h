@@ -76,6 +76,7 @@ enum bug {
 	BUG_NO_HASTE,
 	BUG_KEPT,
 	BUG_HELD,
+	BUG_STALL_COUNTS,
 };
 extern enum bug bug;
 extern bool strict; /* --strict: see oracle_landed() */
@@ -114,6 +115,8 @@ struct table {
 	unsigned n;
 };
 const char *table_line(const struct table *t, const char *key); /* "": there is none */
+const char *table_stored(const char *key); /* the line in Ceph, without a request */
+void table_stall(uint64_t for_how_long);
 int table_read(struct client *c, struct table *out);
 /* if_key: another line that must still be if_text; NULL: none. */
 int table_swap(struct client *c, const char *key, const char *was, const char *text,
@@ -245,6 +248,7 @@ void lu_fenced(struct lu *l);
 void server_hurry(void *s);					     /* it looks at the table now */
 void server_move(struct server *s, unsigned lun, struct server *to); /* an administrator */
 struct server *server_named(const char *name);			     /* or NULL */
+struct server *server_of_lun(unsigned lun); /* its owner in the table, or NULL */
 /* main.c: it has just taken a LUN from another gateway. */
 void fault_chase(struct server *s);
 

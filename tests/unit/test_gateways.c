@@ -338,7 +338,7 @@ static struct gateway gateway(const char *name, uint64_t id, uint64_t beat)
 /* gw1 is this gateway. It reads the table every BEAT_MS, and sees itself and gw2. */
 static struct rules rules_begin(void)
 {
-	struct rules r = { .me = "gw1", .id = 1, .started = 1000 };
+	struct rules r = { .me = "gw1", .id = 1, .started = 1000, .clock = GRACE_MS };
 
 	return r;
 }
@@ -368,15 +368,15 @@ static void test_takeover(void)
 
 	_Static_assert(DEAD_MS >= LEASE_MS + BEAT_MS, "others wait until the lease has run out");
 	do {
-		CU_ASSERT_EQUAL(rules_judge(&r, &s, names, now, &since), SEAT_OTHER);
+		CU_ASSERT_EQUAL(rules_judge(&r, &s, names, &since), SEAT_OTHER);
 		now = round_at(&r, now + BEAT_MS, 5);
 	} while (now < last + DEAD_MS);
-	CU_ASSERT_EQUAL(rules_judge(&r, &s, names, now + BEAT_MS, &since), SEAT_TAKE);
+	CU_ASSERT_EQUAL(rules_judge(&r, &s, names, &since), SEAT_TAKE);
 	/* It lives after all; or it has started again, and does not have its seats any more. */
 	round_at(&r, now + BEAT_MS, 6);
-	CU_ASSERT_EQUAL(rules_judge(&r, &s, names, now + BEAT_MS, &since), SEAT_OTHER);
+	CU_ASSERT_EQUAL(rules_judge(&r, &s, names, &since), SEAT_OTHER);
 	s.id = 99;
-	CU_ASSERT_NOT_EQUAL(rules_judge(&r, &s, names, now + 2 * BEAT_MS, &since), SEAT_OTHER);
+	CU_ASSERT_NOT_EQUAL(rules_judge(&r, &s, names, &since), SEAT_OTHER);
 }
 
 /* Who could not read the table for a while knows nothing of the others. */
@@ -388,7 +388,7 @@ static void test_gap(void)
 
 	round_at(&r, 20000, 5);
 	round_at(&r, 30000, 5);
-	CU_ASSERT_EQUAL(rules_judge(&r, &s, names, 30000, &since), SEAT_OTHER);
+	CU_ASSERT_EQUAL(rules_judge(&r, &s, names, &since), SEAT_OTHER);
 }
 
 /* A gateway that was dead before the gap stays dead until its beat changes. */
@@ -410,23 +410,79 @@ static void test_own_seat(void)
 {
 	struct rules r = rules_begin();
 	struct seat s = seat_of("gw1", 1);
-	uint64_t since = 0, now = round_at(&r, 20000, 5);
+	uint64_t since = 0;
 
-	CU_ASSERT_EQUAL(rules_judge(&r, &s, names, now, &since), SEAT_MINE);
+	round_at(&r, 20000, 5);
+	CU_ASSERT_EQUAL(rules_judge(&r, &s, names, &since), SEAT_MINE);
 	snprintf(s.to, sizeof(s.to), "gw2");
-	CU_ASSERT_EQUAL(rules_judge(&r, &s, names, now, &since), SEAT_GIVE);
+	CU_ASSERT_EQUAL(rules_judge(&r, &s, names, &since), SEAT_GIVE);
 	snprintf(s.to, sizeof(s.to), "gw3"); /* which is not there */
-	CU_ASSERT_EQUAL(rules_judge(&r, &s, names, now, &since), SEAT_MINE);
+	CU_ASSERT_EQUAL(rules_judge(&r, &s, names, &since), SEAT_MINE);
 	/* Of an earlier start: nobody need be waited for. */
 	s = seat_of("gw1", 77);
-	CU_ASSERT_EQUAL(rules_judge(&r, &s, names, now, &since), SEAT_TAKE);
+	CU_ASSERT_EQUAL(rules_judge(&r, &s, names, &since), SEAT_TAKE);
 	/* It was given to the other one. */
 	s = seat_of("", 0);
 	snprintf(s.to, sizeof(s.to), "gw2");
 	since = 0;
-	CU_ASSERT_EQUAL(rules_judge(&r, &s, names, now, &since), SEAT_FREE);
+	CU_ASSERT_EQUAL(rules_judge(&r, &s, names, &since), SEAT_FREE);
 	snprintf(s.to, sizeof(s.to), "gw1");
-	CU_ASSERT_EQUAL(rules_judge(&r, &s, names, now, &since), SEAT_TAKE);
+	CU_ASSERT_EQUAL(rules_judge(&r, &s, names, &since), SEAT_TAKE);
+}
+
+/* Reads the table each BEAT_MS from `at` on. Returns after how long gw1 may take the LUN. */
+static uint64_t wait_to_take(struct rules *r, const struct seat *s, uint64_t at, uint64_t *since)
+{
+	uint64_t ms = 0;
+
+	for (; ms < 60000; ms += BEAT_MS) {
+		round_at(r, at + ms, at + ms);
+		if (rules_judge(r, s, names, since) == SEAT_TAKE)
+			break;
+	}
+	return ms;
+}
+
+/* A stall of Ceph does not count against the destination of a move, which could not take it. */
+static void test_stall_during_move(void)
+{
+	struct rules r = rules_begin();
+	struct seat s = seat_of("", 0);
+	uint64_t since = 0, ms;
+
+	snprintf(s.to, sizeof(s.to), "gw2");
+	round_at(&r, 20000, 5);
+	CU_ASSERT_EQUAL(rules_judge(&r, &s, names, &since), SEAT_FREE);
+	ms = wait_to_take(&r, &s, 50000, &since);
+	CU_ASSERT(ms >= DEAD_MS - BEAT_MS);
+	CU_ASSERT(ms <= DEAD_MS); /* a destination that does not take it loses its turn */
+}
+
+/* Gateways that start while Ceph is down wait for each other when it is back. */
+static void test_stall_at_start(void)
+{
+	struct rules r = { .me = "gw1", .id = 1, .started = 1000 };
+	const struct seat s = seat_of("gw2", 99);
+	uint64_t since = 0;
+	const uint64_t ms = wait_to_take(&r, &s, 50000, &since);
+
+	CU_ASSERT(ms >= GRACE_MS - BEAT_MS && ms <= GRACE_MS);
+}
+
+/* If every round is slow, time-outs still expire. */
+static void test_slow_rounds(void)
+{
+	struct rules r = rules_begin();
+	struct seat s = seat_of("", 0);
+	enum verdict is = SEAT_FREE;
+	uint64_t since = 0;
+
+	snprintf(s.to, sizeof(s.to), "gw2");
+	for (uint64_t at = 20000; at < 40000; at += 2 * GAP_MS) {
+		round_at(&r, at, at);
+		is = rules_judge(&r, &s, names, &since);
+	}
+	CU_ASSERT_EQUAL(is, SEAT_TAKE);
 }
 
 /* Of all gateways exactly one is the first choice, and each gets about its share. */
@@ -442,7 +498,7 @@ static void test_shares(void)
 		for (unsigned k = 0; k < sizeof(lun); k++)
 			lun[k] = (uint8_t)unit_draw();
 		for (unsigned k = 0; k < 3; k++) {
-			struct rules r = { .id = k + 1, .started = 1000 };
+			struct rules r = { .id = k + 1, .started = 1000, .clock = GRACE_MS };
 			struct gateway g[] = { gateway("gw1", 1, 1), gateway("gw2", 2, 1),
 					       gateway("gw3", 3, 1) };
 			struct seat s = { .epoch = 1 };
@@ -450,7 +506,7 @@ static void test_shares(void)
 
 			snprintf(r.me, sizeof(r.me), "%s", all[k]);
 			rules_read(&r, g, 3, 20000, 20001);
-			if (rules_judge(&r, &s, lun, 20001, &since) != SEAT_TAKE)
+			if (rules_judge(&r, &s, lun, &since) != SEAT_TAKE)
 				continue;
 			takers++;
 			got[k]++;
@@ -472,7 +528,7 @@ static void test_away(void)
 	g[0].away = true;
 	seat_set_able(&s, "gw1", true);
 	rules_read(&r, g, 2, 20000, 20001);
-	CU_ASSERT_EQUAL(rules_judge(&r, &s, names, 20001, &since), SEAT_FREE);
+	CU_ASSERT_EQUAL(rules_judge(&r, &s, names, &since), SEAT_FREE);
 	CU_ASSERT_PTR_NULL(rules_heir(&r, &s, names)); /* it does not have the LUN */
 	seat_set_able(&s, "gw2", true);
 	CU_ASSERT_STRING_EQUAL(rules_heir(&r, &s, names), "gw2");
@@ -549,6 +605,7 @@ static void test_box(void)
 UNIT_MAIN("gateways", UNIT(test_gateway_line), UNIT(test_seat_line), UNIT(test_longest_lines),
 	  UNIT(test_piece), UNIT(test_bad_lines), UNIT(test_request), UNIT(test_version_1),
 	  UNIT(test_answer), UNIT(test_random_messages), UNIT(test_takeover), UNIT(test_gap),
-	  UNIT(test_gap_after_death), UNIT(test_own_seat), UNIT(test_shares), UNIT(test_away),
+	  UNIT(test_gap_after_death), UNIT(test_own_seat), UNIT(test_stall_during_move),
+	  UNIT(test_stall_at_start), UNIT(test_slow_rounds), UNIT(test_shares), UNIT(test_away),
 	  UNIT(test_next), UNIT(test_hash), UNIT(test_box), UNIT(test_traits_line),
 	  UNIT(test_traits_differ), UNIT(test_traits_other_name))

@@ -151,10 +151,24 @@ static void test_step(void)
 	}
 }
 
+/* gw1 reads the table every `step` ms until `at` ms after rules_of(), and passes the LUN on. */
+static const struct gateway *pass_at(struct passed *p, struct rules *r, const struct seat *s,
+				     uint64_t at, uint64_t step)
+{
+	while (r->ended < 20000 + at) {
+		struct gateway g[] = { r->peers[0].g, r->peers[1].g };
+
+		g[0].beat++;
+		g[1].beat++;
+		rules_read(r, g, 2, r->ended + step, r->ended + step);
+	}
+	return seat_pass(p, r, s);
+}
+
 /* A LUN that gw1 cannot open goes to the others, but not again and again. */
 static void test_pass(void)
 {
-	const struct rules r = rules_of(false);
+	struct rules r = rules_of(false);
 	struct passed p = { .n = 0 };
 	struct seat s, back, other, served;
 
@@ -163,19 +177,32 @@ static void test_pass(void)
 		seat_parse("1 4 - 0000000000000000 gw1 " OLD " 512 t/l gw1,gw2", &back) &&
 		seat_parse("1 4 gw2 0000000000000002 gw2 " OLD " 512 t/l gw1,gw2", &other) &&
 		seat_parse("1 4 gw2 0000000000000002 - " OLD " 512 t/l gw1,gw2", &served));
-	CU_ASSERT_STRING_EQUAL_FATAL(seat_pass(&p, &r, &s, 1000)->name, "gw2");
+	CU_ASSERT_STRING_EQUAL_FATAL(pass_at(&p, &r, &s, 1000, BEAT_MS)->name, "gw2");
 	/* It has not taken the LUN, perhaps because it did not reach Ceph. */
-	CU_ASSERT_PTR_NULL(seat_pass(&p, &r, &s, 2000));
-	CU_ASSERT_PTR_NOT_NULL(seat_pass(&p, &r, &s, 7000));
+	CU_ASSERT_PTR_NULL(pass_at(&p, &r, &s, 2000, BEAT_MS));
+	CU_ASSERT_PTR_NOT_NULL(pass_at(&p, &r, &s, 7000, BEAT_MS));
 	/* It has tried, and given the LUN back. */
 	seat_passed(&p, SEAT_OTHER, &other);
 	seat_passed_back(&p, &r, &back);
-	CU_ASSERT_PTR_NULL(seat_pass(&p, &r, &s, 15000));
-	CU_ASSERT_PTR_NOT_NULL(seat_pass(&p, &r, &s, 80000));
+	CU_ASSERT_PTR_NULL(pass_at(&p, &r, &s, 15000, BEAT_MS));
+	CU_ASSERT_PTR_NOT_NULL(pass_at(&p, &r, &s, 80000, BEAT_MS));
 	/* It serves the LUN, so it can have it again at any time. */
 	seat_passed_back(&p, &r, &back);
 	seat_passed(&p, SEAT_OTHER, &served);
-	CU_ASSERT_PTR_NOT_NULL(seat_pass(&p, &r, &s, 81000));
+	CU_ASSERT_PTR_NOT_NULL(pass_at(&p, &r, &s, 81000, BEAT_MS));
 }
 
-UNIT_MAIN("seat_step", UNIT(test_step), UNIT(test_pass))
+/* A gateway keeps its turn through a stall of Ceph, in which it could not take the LUN. */
+static void test_pass_with_stall(void)
+{
+	struct rules r = rules_of(false);
+	struct passed p = { .n = 0 };
+	struct seat s;
+
+	CU_ASSERT_FATAL(seat_parse("1 3 gw1 0000000000000001 gw1 " OLD " 512 t/l gw1,gw2", &s));
+	CU_ASSERT_PTR_NOT_NULL(pass_at(&p, &r, &s, 1000, BEAT_MS));
+	CU_ASSERT_PTR_NULL(pass_at(&p, &r, &s, 31000, 30000));
+	CU_ASSERT_PTR_NOT_NULL(pass_at(&p, &r, &s, 37000, BEAT_MS));
+}
+
+UNIT_MAIN("seat_step", UNIT(test_step), UNIT(test_pass), UNIT(test_pass_with_stall))

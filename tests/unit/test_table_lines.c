@@ -91,7 +91,7 @@ static bool takes(unsigned me, uint64_t ms)
 		all[me].beat++;
 		rules_read(&r, all, 2, now, now);
 	}
-	return rules_judge(&r, &s, names, r.started + ms, &free_since) == SEAT_TAKE;
+	return rules_judge(&r, &s, names, &free_since) == SEAT_TAKE;
 }
 
 /* When all start, the second choice waits for the first, also while that one counts as dead. */
