@@ -10,8 +10,9 @@
 . tests/gateways/admin.sh
 . tests/gateways/story.sh
 . tests/gateways/figures.sh
+. tests/gateways/upgrade.sh
 
-only=${ONLY:-wire admin faults}
+only=${ONLY:-wire admin stalled_move upgrade faults}
 only=${only/admin/warned story mistakes unlike stalled groups}
 only=${only/faults/kills stop move all three unseen deaf quiet partly}
 

@@ -1,0 +1,75 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=bash disable=SC2154 # lib.sh sets the variables
+# Parts of run.sh about planned work: a move that meets a stall of Ceph, and an upgrade.
+
+gives() { grep -c "event=seat_given lun=$T/data " "$D/log.$1"; } # N: how often it has given the disk away
+has_given() { [[ $(gives "$1") -gt $2 ]]; } # N BEFORE
+# Ceph stalls after the owner has given the LUN away, and before the destination has taken it: for longer than the other gateways wait for
+# a destination, and longer than `cluster move` waits.
+stalled_move() {
+	local o to before mover
+	ok "the disk has an owner" soon owner_known data
+	to=$((3 - o)) before=$(gives "${o}")
+	kill -STOP "${gw[to]}" # the clock of the leases waits for it
+	cluster "${o}" move data "gw${to}" &
+	mover=$!
+	ok "the owner gives the disk away" soon has_given "${o}" "${before}"
+	kill -STOP "${osd_pid}"
+	healthy 1 0
+	healthy 2 0
+	sleep 16
+	healthy 1 1
+	healthy 2 1
+	kill -CONT "${osd_pid}"
+	ok "the old owner is the first to reach Ceph again" soon answers "${o}" '.state == "joined"' cluster status
+	kill -CONT "${gw[to]}"
+	ok "the move succeeds" wait "${mover}"
+	ok "both gateways take part" all_joined 1 2
+	ok "the destination serves the disk" serves data "${to}"
+}
+
+# The earlier version with which this one must serve together: 0.2.0.
+old_commit=344b674
+old_build=${B%-asan}/old-${old_commit}
+runs() { [[ /proc/${gw[$1]}/exe -ef $2/holdfastd ]]; } # N BUILD
+# comes_back N BUILD: the gateway starts with the daemon of this build, and has the reservations of the other one.
+comes_back() {
+	B=$2 gw_start "$1"
+	ok "gateway $1 is back" all_joined 1 2
+	ok "with the daemon of $2" runs "$1" "$2"
+	ok "both show the reservations" kept 1 2
+}
+# replaced N BUILD: the steps of the guide, while hosts write.
+replaced() {
+	mark
+	ok "gateway $1 goes into maintenance" cluster "$1" maintenance on
+	ok "and stops" gw_end "$1" TERM
+	comes_back "$1" "$2"
+	ok "hosts go on" writes_on
+}
+# Both gateways go back to the earlier version. Then one after the other is upgraded under load; in between, each version moves LUNs to the
+# other, and takes them over after a kill.
+upgrade() {
+	local n lun builds=('' "${B}" "${old_build}")
+	tests/gateways/build_old.sh "${old_commit}" "${old_build}" > "${out}" 2> "${err}"
+	rc=$?
+	[[ ${rc} != 77 ]] || { skip "an upgrade: needs git, and the commit ${old_commit} in the history"; return; }
+	ok "the earlier version is built" [ "${rc}" = 0 ]
+	[[ ${rc} = 0 ]] || return
+	load_start 1 2
+	for n in 1 2; do replaced "${n}" "${old_build}"; done
+	replaced 1 "${B}"
+	for n in 1 2; do
+		for lun in data fought kept; do ok "gateway $((3 - n)) moves ${lun} to gateway ${n}" moved "${lun}" "${n}" $((3 - n)); done
+		ok "both show the reservations" kept 1 2
+		mark
+		ok "hosts write over gateway ${n}" writes_again
+		gw_end "${n}" KILL
+		mark
+		ok "and over the other version after a kill" writes_again
+		comes_back "${n}" "${builds[n]}"
+	done
+	gets 2 data fought kept
+	replaced 2 "${B}"
+	load_end 1 2
+}
