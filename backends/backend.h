@@ -60,12 +60,22 @@ struct io_req {
 	bool pending; /* asserted by backend_submit() */
 };
 
+enum { IMAGE_ID_MAX = 32 }; /* bytes of the id of an RBD image, with its terminator */
+
+/* Whether a gateway knows that no other one has taken over a LUN. */
+enum lease {
+	LEASE_VALID,
+	LEASE_EXPIRED, /* it does not know; the lease may become valid again */
+	LEASE_LOST,
+};
+
 /* The configuration of a store. The strings need to be valid only during the call. */
 struct backend_options {
 	const char *type; /* "file" (also block devices), "memory", "null", "rbd", "tcmu" */
 	const char *path; /* file */
 	/* rbd; all but rbd_namespace are required. ceph_conf is a path, user without "client." */
 	const char *pool, *rbd_namespace, *image, *ceph_conf, *user;
+	char image_id[IMAGE_ID_MAX];  /* rbd: open this image, whatever its name is now; or "" */
 	const char *handler, *config; /* tcmu: the plugin, and what it gets */
 	const char *backing_dir;      /* tcmu: another directory for backing files, or NULL */
 	uint64_t size;		      /* bytes; 0: the size of the file, device or image */
@@ -84,6 +94,8 @@ struct backend_options {
 	 * lock is fenced, dead or alive. Any thread.
 	 */
 	bool (*seize)(void *arg);
+	/* With gateways: asked before and after I/O, also with seize_arg. Any thread; must not wait. */
+	enum lease (*lease)(void *arg);
 	void *seize_arg;
 	bool raw;	     /* what looks like an image (image.h) is meant to be the disk */
 	const char *filters; /* "log|delay:ms=50", outermost first: filter.h. Or NULL */
@@ -150,8 +162,9 @@ struct backend {
 	void *warn_arg;
 	/* Only through backing.h. */
 	const struct backing_chain *backing;
-	char errbuf[256]; /* why open failed, for the administrator */
-	char about[128];  /* properties for the log: "engine=io_uring ..." */
+	char image_id[IMAGE_ID_MAX]; /* of an RBD image that is open; see backend_image_id() */
+	char errbuf[256];	     /* why open failed, for the administrator */
+	char about[128];	     /* properties for the log: "engine=io_uring ..." */
 };
 
 /* "read", "write", ...; never NULL. Any thread. */
@@ -171,6 +184,10 @@ int backend_open(const struct backend_options *o, struct backend **out, char *er
  * Changes o->existing of backend_new() for later tries. On the thread that calls backend_retry().
  */
 void backend_existing(struct backend *be, bool existing);
+/* The same for o->image_id. */
+void backend_bind(struct backend *be, const char id[IMAGE_ID_MAX]);
+/* The id of the RBD image that backend_try() has opened; "" if it has none. The same thread. */
+const char *backend_image_id(const struct backend *be);
 /*
  * After a failed flush all later flushes fail, too. The kernel reports lost data only once, but
  * later flushes also cover that data. This function ends that, when the administrator asks for it.

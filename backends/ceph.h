@@ -10,6 +10,7 @@
 #ifndef BACKENDS_CEPH_H
 #define BACKENDS_CEPH_H
 
+#include <errno.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -71,6 +72,7 @@ typedef struct {
 enum { RBD_WRITE_ZEROES_FLAG_THICK_PROVISION = 1 };
 #define RBD_FEATURE_EXCLUSIVE_LOCK (1ull << 2)
 #define RBD_FEATURE_FAST_DIFF	   (1ull << 4)
+#define RBD_FEATURE_JOURNALING	   (1ull << 6)
 #define RBD_FLAG_FAST_DIFF_INVALID (1ull << 1)
 #endif
 
@@ -87,6 +89,9 @@ enum { RBD_WRITE_ZEROES_FLAG_THICK_PROVISION = 1 };
 	  (rados_t, const char **, size_t, const char *, size_t, char **, size_t *,	\
 	   char **, size_t *))								\
 	F(int, rados_ioctx_create, (rados_t, const char *, rados_ioctx_t *))		\
+	F(int, rados_ioctx_create2, (rados_t, int64_t, rados_ioctx_t *))		\
+	F(int64_t, rados_ioctx_get_id, (rados_ioctx_t))					\
+	F(int, rados_ioctx_get_pool_name, (rados_ioctx_t, char *, unsigned))		\
 	F(void, rados_ioctx_set_namespace, (rados_ioctx_t, const char *))		\
 	F(void, rados_ioctx_destroy, (rados_ioctx_t))					\
 	F(int, rados_wait_for_latest_osdmap, (rados_t))					\
@@ -131,6 +136,9 @@ enum { RBD_WRITE_ZEROES_FLAG_THICK_PROVISION = 1 };
 	  (rados_ioctx_t, const char *, uint64_t, uint64_t, const char *, int))		\
 	F(int, rados_aio_create_completion2,						\
 	  (void *, rados_callback_t, rados_completion_t *))				\
+	F(int, rados_aio_remove, (rados_ioctx_t, const char *, rados_completion_t))	\
+	F(int, rados_aio_is_complete, (rados_completion_t))				\
+	F(int, rados_aio_get_return_value, (rados_completion_t))			\
 	F(void, rados_aio_release, (rados_completion_t))				\
 	F(int, rados_aio_notify,							\
 	  (rados_ioctx_t, const char *, rados_completion_t, const char *, int, uint64_t, \
@@ -146,6 +154,10 @@ enum { RBD_WRITE_ZEROES_FLAG_THICK_PROVISION = 1 };
 	F(int, rbd_open, (rados_ioctx_t, const char *, rbd_image_t *, const char *))	\
 	F(int, rbd_open_read_only,							\
 	  (rados_ioctx_t, const char *, rbd_image_t *, const char *))			\
+	F(int, rbd_open_by_id, (rados_ioctx_t, const char *, rbd_image_t *, const char *)) \
+	F(int, rbd_open_by_id_read_only,						\
+	  (rados_ioctx_t, const char *, rbd_image_t *, const char *))			\
+	F(int64_t, rbd_get_data_pool_id, (rbd_image_t))					\
 	F(int, rbd_close, (rbd_image_t))						\
 	F(int, rbd_get_id, (rbd_image_t, char *, size_t))				\
 	F(int, rbd_get_size, (rbd_image_t, uint64_t *))					\
@@ -161,6 +173,7 @@ enum { RBD_WRITE_ZEROES_FLAG_THICK_PROVISION = 1 };
 	F(void, rbd_watchers_list_cleanup, (rbd_image_watcher_t *, size_t))		\
 	F(int, rbd_is_exclusive_lock_owner, (rbd_image_t, int *))			\
 	F(int, rbd_lock_acquire, (rbd_image_t, rbd_lock_mode_t))			\
+	F(int, rbd_lock_release, (rbd_image_t))						\
 	F(int, rbd_lock_break, (rbd_image_t, rbd_lock_mode_t, const char *))		\
 	F(int, rbd_lock_get_owners, (rbd_image_t, rbd_lock_mode_t *, char **, size_t *)) \
 	F(void, rbd_lock_get_owners_cleanup, (char **, size_t))				\
@@ -213,6 +226,14 @@ struct ceph_place {
  */
 int ceph_connect(const struct ceph *c, const struct ceph_place *at, rados_t *cluster,
 		 rados_ioctx_t *pool, char *why, size_t size);
+
+/* Whether a result says that the user lacks a capability, or has the wrong key. */
+static inline bool ceph_denied(long r)
+{
+	return r == -EPERM || r == -EACCES;
+}
+/* An object that never exists: names of clusters and of RBD's objects have no colon. */
+#define CEPH_NO_OBJECT "holdfast:nothing"
 
 /* The same as backend_reaches() for an object; also if it does not exist. */
 int ceph_reaches(const struct ceph_place *at, const char *object);

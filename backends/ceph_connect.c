@@ -85,21 +85,16 @@ int ceph_connect(const struct ceph *c, const struct ceph_place *at, rados_t *clu
 	return 0;
 }
 
-static bool is_denied(int r)
-{
-	return r == -EACCES || r == -EPERM;
-}
-
 bool ceph_may_write(const struct ceph *c, rados_ioctx_t pool)
 {
-	/* There is no such object: names of clusters have no colon. Rights are checked first. */
+	/* Rights are checked before the object is looked up. */
 	rados_write_op_t op = c->rados_create_write_op();
 	int r;
 
 	c->rados_write_op_remove(op);
-	r = c->rados_write_op_operate(op, pool, "holdfast:nothing", NULL, 0);
+	r = c->rados_write_op_operate(op, pool, CEPH_NO_OBJECT, NULL, 0);
 	c->rados_release_write_op(op);
-	return !is_denied(r);
+	return !ceph_denied(r);
 }
 
 bool ceph_may_fence(const struct ceph *c, rados_t cluster)
@@ -110,6 +105,6 @@ bool ceph_may_fence(const struct ceph *c, rados_t cluster)
 		"\"addr\": \"0.0.0.0:0/1\", \"expire\": 1.0}";
 	const char *words = command;
 
-	return !is_denied(
+	return !ceph_denied(
 		c->rados_mon_command(cluster, &words, 1, NULL, 0, NULL, NULL, NULL, NULL));
 }

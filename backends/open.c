@@ -421,6 +421,20 @@ void backend_existing(struct backend *be, bool existing)
 	be->plan->o.existing = existing;
 }
 
+void backend_bind(struct backend *be, const char id[IMAGE_ID_MAX])
+{
+	while (be->next)
+		be = be->next;
+	memcpy(be->plan->o.image_id, id, IMAGE_ID_MAX);
+}
+
+const char *backend_image_id(const struct backend *be)
+{
+	while (be->next)
+		be = be->next;
+	return be->image_id;
+}
+
 void backend_clear_error(struct backend *be)
 {
 	for (; be; be = be->next)

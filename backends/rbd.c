@@ -6,6 +6,11 @@
  *
  * There is no cache on the way (rbd_open.c): a write that has ended is on the disks of the cluster,
  * and survives this server.
+ *
+ * A gateway needs its lease for I/O. Without it no I/O starts, because the blocklist entry that
+ * should stop a former owner may be gone. And no result but that of a write is passed on, because
+ * librbd answers reads and discards of absent objects from its own copy of the object map. Such I/O
+ * waits until the lease is valid or lost: hosts give up on BUSY sooner than Ceph may recover.
  */
 #include <string.h>
 
@@ -15,22 +20,39 @@
 
 /* ---- the end of an I/O ----------------------------------------------------------------------- */
 
-void image_fenced(struct image *m)
+bool image_needs_client(struct image *m)
 {
 	void (*lost)(void *);
 
 	if (atomic_exchange(&m->fenced, true))
-		return;
+		return false;
 	if (m->client)
 		rbd_client_fenced(m->client);
 	trouble_set(m->be, TROUBLE_FENCED, true);
-	log_error(
-		"event=lun_fenced lun=%s image=%s msg=\"Ceph refuses this client: another one has "
-		"taken over the image, or an administrator put it on the blocklist\"",
-		LOG_Q(m->name), LOG_Q(m->label));
 	lost = __atomic_load_n(&m->be->lost, __ATOMIC_ACQUIRE);
 	if (lost)
 		lost(m->be->warn_arg);
+	return true;
+}
+
+void image_fenced(struct image *m)
+{
+	if (image_needs_client(m))
+		log_error(
+			"event=lun_fenced lun=%s image=%s msg=\"Ceph refuses this client: another "
+			"one has taken over the image, or an administrator put it on the "
+			"blocklist\"",
+			LOG_Q(m->name), LOG_Q(m->label));
+}
+
+/* A new client may have the capabilities that this one lacks, so hosts wait for that decision. */
+static int io_denied(struct image *m, int err)
+{
+	enum denial was = DENIAL_NONE;
+
+	atomic_compare_exchange_strong(&m->denial, &was, DENIAL_UNCHECKED);
+	image_changed(m);
+	return was == DENIAL_FINAL ? err : -EBUSY;
 }
 
 /* From what librbd returned to the result of an I/O. */
@@ -45,9 +67,34 @@ static int io_result(struct image *m, const struct io_req *io, ssize_t r)
 		 */
 		return m->gateways ? -ENOLINK : -EBUSY;
 	}
+	if (ceph_denied(r))
+		return io_denied(m, (int)r);
 	if (r < 0)
 		return atomic_load(&m->shrunk) ? -ENXIO : (int)r;
 	return io->op == IO_READ && (uint64_t)r != io->len ? -ENXIO : 0;
+}
+
+static enum lease lease_of(const struct image *m)
+{
+	return m->lease ? m->lease(m->seize_arg) : LEASE_VALID;
+}
+
+/* Any thread. The watch thread takes io from the list, so it may be gone afterwards. */
+static void io_link(struct io_req *_Atomic *list, struct io_req *io)
+{
+	struct io_req *first = atomic_load(list);
+
+	do
+		io->next = first;
+	while (!atomic_compare_exchange_weak(list, &first, io));
+}
+
+/* Any thread. After it the image may be closed. */
+static void io_complete(struct image *m, struct io_req *io, int result)
+{
+	atomic_store_explicit(&m->moved, reactor_now_ms(), memory_order_relaxed);
+	atomic_fetch_sub(&m->pending, 1);
+	backend_complete_from(io, result);
 }
 
 /* On a thread of librbd. */
@@ -59,10 +106,12 @@ static void io_ended(rbd_completion_t c, void *arg)
 
 	m->ceph->rbd_aio_release(c);
 	r = io_result(m, io, r);
-	atomic_store_explicit(&m->moved, reactor_now_ms(), memory_order_relaxed);
-	atomic_fetch_sub(&m->pending, 1);
-	/* The last: after it the image may be closed. */
-	backend_complete_from(io, (int)r);
+	if (!r && io->op != IO_WRITE && lease_of(m) != LEASE_VALID) {
+		io_link(&m->unconfirmed, io);
+		image_watch_wake();
+	} else {
+		io_complete(m, io, (int)r);
+	}
 }
 
 /* ---- which ranges are allocated -------------------------------------------------------------- */
@@ -117,7 +166,11 @@ static void space_run(struct work *w)
 	const uint64_t size = io->be->caps.size;
 	uint64_t used = 0;
 	int r = m->ceph->rbd_diff_iterate2(m->image, NULL, 0, size, 1, 1, space_add, &used);
+	int owner = 0;
 
+	/* Since Ceph 17.2.8 that call takes the lock if it is free, and writers would wait for us. */
+	if (m->readonly && !m->ceph->rbd_is_exclusive_lock_owner(m->image, &owner) && owner)
+		m->ceph->rbd_lock_release(m->image);
 	io->result = r < 0 ? io_result(m, io, r) : 0;
 	io->answer.space.used = used < size ? used : size;
 	io->answer.space.avail = size - io->answer.space.used;
@@ -127,7 +180,8 @@ static void asked(struct work *w)
 {
 	struct io_req *io = container(w, struct io_req, work);
 
-	backend_complete(io, io->result);
+	/* Hosts do not depend on these answers, so they need not wait for the lease. */
+	backend_complete(io, lease_of(io->be->priv) == LEASE_VALID ? io->result : -EBUSY);
 }
 
 static void ask(struct io_req *io, void (*run)(struct work *))
@@ -142,7 +196,7 @@ static void ask(struct io_req *io, void (*run)(struct work *))
 
 /* ---- submit ---------------------------------------------------------------------------------- */
 
-static int io_start(const struct image *m, struct io_req *io, rbd_completion_t c)
+static int io_call(const struct image *m, struct io_req *io, rbd_completion_t c)
 {
 	const struct ceph *f = m->ceph;
 
@@ -161,10 +215,59 @@ static int io_start(const struct image *m, struct io_req *io, rbd_completion_t c
 	}
 }
 
+/* Returns 0 if io_ended() follows, or -errno. */
+static int io_start(const struct image *m, struct io_req *io)
+{
+	rbd_completion_t c;
+	int r = m->ceph->rbd_aio_create_completion(io, io_ended, &c);
+
+	if (r < 0)
+		return r;
+	r = io_call(m, io, c);
+	if (r >= 0)
+		return 0;
+	m->ceph->rbd_aio_release(c);
+	return r;
+}
+
+bool image_resume(struct image *m)
+{
+	struct io_req *ended, *io, *next;
+	enum lease lease;
+
+	if (!atomic_load(&m->unstarted) && !atomic_load(&m->unconfirmed))
+		return false;
+	/* Taken first: only a lease that is checked after the end of an I/O confirms it. */
+	ended = atomic_exchange(&m->unconfirmed, NULL);
+	lease = lease_of(m);
+	for (io = ended; io; io = next) {
+		next = io->next;
+		if (lease == LEASE_EXPIRED)
+			io_link(&m->unconfirmed, io);
+		else /* A discard may have been carried out: see io_result(). */
+			io_complete(m, io,
+				    lease == LEASE_VALID ? 0
+				    : io->op == IO_READ	 ? -EBUSY
+							 : -ENOLINK);
+	}
+	for (io = atomic_exchange(&m->unstarted, NULL); io; io = next) {
+		int r = 0;
+
+		next = io->next;
+		lease = lease_of(m);
+		if (lease == LEASE_EXPIRED)
+			io_link(&m->unstarted, io);
+		else
+			r = lease == LEASE_VALID ? io_start(m, io) : -EBUSY;
+		if (r)
+			io_complete(m, io, r);
+	}
+	return atomic_load(&m->unstarted) || atomic_load(&m->unconfirmed);
+}
+
 static void image_submit(struct backend *be, struct io_req *io)
 {
 	struct image *m = be->priv;
-	rbd_completion_t c;
 	int r;
 
 	/* There is no cache: what has ended is durable, and there is nothing to read ahead into. */
@@ -176,7 +279,8 @@ static void image_submit(struct backend *be, struct io_req *io)
 		backend_complete_later(io, -EBUSY);
 		return;
 	}
-	if (atomic_load_explicit(&m->shrunk, memory_order_relaxed)) {
+	if (atomic_load_explicit(&m->shrunk, memory_order_relaxed) ||
+	    atomic_load_explicit(&m->removed, memory_order_relaxed)) {
 		backend_complete_later(io, -ENXIO);
 		return;
 	}
@@ -184,19 +288,18 @@ static void image_submit(struct backend *be, struct io_req *io)
 		ask(io, io->op == IO_EXTENT ? extent_run : space_run);
 		return;
 	}
-	r = m->ceph->rbd_aio_create_completion(io, io_ended, &c);
-	if (r < 0) {
-		backend_complete_later(io, r);
-		return;
-	}
 	if (!atomic_load_explicit(&m->pending, memory_order_relaxed))
 		atomic_store_explicit(&m->moved, reactor_now_ms(), memory_order_relaxed);
 	atomic_fetch_add(&m->pending, 1);
-	r = io_start(m, io, c);
-	if (r >= 0)
+	if (lease_of(m) != LEASE_VALID) {
+		io_link(&m->unstarted, io);
+		image_watch_wake();
+		return;
+	}
+	r = io_start(m, io);
+	if (!r)
 		return;
 	atomic_fetch_sub(&m->pending, 1);
-	m->ceph->rbd_aio_release(c);
 	backend_complete_later(io, r);
 }
 

@@ -8,10 +8,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "backends/rbd.h"
-#include "backends/trouble.h"
-#include "target/loop/log.h"
 
 typedef unsigned long long ull;
 
@@ -35,6 +34,12 @@ static const struct ceph_setting settings[] = {
 	{ "rados_osd_op_timeout", OPEN_LIMIT, NULL },
 	/* A client has one image: with more threads a read costs half as much again. */
 	{ "librados_thread_count", "1", NULL },
+	/*
+	 * Beyond these limits librados stops its only thread, so a stalled pool would stop the
+	 * images of other pools. The daemon limits its I/O itself.
+	 */
+	{ "objecter_inflight_ops", "16777216", NULL },
+	{ "objecter_inflight_op_bytes", "1099511627776", NULL },
 	/* The daemon's log has lines of one form. Ceph's own go to its log_file, if it has one. */
 	{ "log_to_stderr", "false", NULL },
 	{ "err_to_stderr", "false", NULL },
@@ -79,7 +84,7 @@ static int image_create(struct image *m, const struct backend_options *o)
 {
 	int order = 0, r;
 
-	if (o->existing)
+	if (o->existing || m->checking)
 		return backend_fail(m->be, -ENOENT,
 				    "there is no image %s, but this LUN was served before: is it "
 				    "the right cluster? No empty disk is created instead",
@@ -87,7 +92,7 @@ static int image_create(struct image *m, const struct backend_options *o)
 	if (!o->size)
 		return backend_fail(m->be, -ENOENT,
 				    "there is no image %s (give a size to create it)", m->label);
-	if (o->readonly)
+	if (m->readonly)
 		return backend_fail(m->be, -ENOENT,
 				    "there is no image %s, and a read-only LUN does not create it",
 				    m->label);
@@ -98,26 +103,70 @@ static int image_create(struct image *m, const struct backend_options *o)
 	return 0;
 }
 
-static int image_find(struct image *m, const struct backend_options *o)
+/* By the id, or with NULL by the name. Without a watch librbd also refuses writes. */
+static int handle_open(struct image *m, const char *id, bool watch)
 {
 	const struct ceph *c = m->ceph;
+	const char *what = id ? id : m->image_name;
 	int (*open)(rados_ioctx_t, const char *, rbd_image_t *, const char *) =
-		o->readonly ? c->rbd_open_read_only : c->rbd_open;
-	int r = open(m->pool, o->image, &m->image, NULL);
+		id ? (watch ? c->rbd_open_by_id : c->rbd_open_by_id_read_only)
+		   : (watch ? c->rbd_open : c->rbd_open_read_only);
+	int r;
 
-	if (r == -ENOENT) {
+	if (m->image)
+		c->rbd_close(m->image);
+	r = open(m->pool, what, &m->image, NULL);
+	if (r < 0)
+		m->image = NULL;
+	/* Images of format 1 have no id. */
+	if (r < 0 || c->rbd_get_id(m->image, m->be->image_id, IMAGE_ID_MAX) < 0)
+		m->be->image_id[0] = '\0';
+	return r < 0 ? r : 0;
+}
+
+/*
+ * A read-only LUN needs a watch, too: only that keeps `rbd rm` from removing its image, and tells
+ * of changes. But a watch needs the capability to write, and with one librbd takes the exclusive
+ * lock for reading an image with a journal.
+ */
+static int image_open_as(struct image *m, const char *id)
+{
+	uint64_t features = 0;
+	int r = handle_open(m, id, !m->to_write && !m->checking);
+
+	if (!m->readonly || m->to_write || m->checking)
+		return r;
+	m->polled = ceph_denied(r) || (!r && m->ceph->rbd_get_features(m->image, &features) >= 0 &&
+				       features & RBD_FEATURE_JOURNALING);
+	return m->polled ? handle_open(m, id, false) : r;
+}
+
+static int image_find(struct image *m, const struct backend_options *o)
+{
+	int r = image_open_as(m, NULL);
+
+	if (o->image_id[0] && r != -ETIMEDOUT && strcmp(m->be->image_id, o->image_id) != 0) {
+		r = image_open_as(m, o->image_id);
+		m->changed = true; /* image_refresh() warns of the name */
+		if (r == -ENOENT)
+			return backend_fail(
+				m->be, -ENODEV,
+				"the image that was served before as %s (id %s) does not exist any "
+				"more. To serve another one, take the LUN offline on all gateways "
+				"and use 'holdfast cluster redefine'",
+				m->label, o->image_id);
+	} else if (r == -ENOENT) {
 		r = image_create(m, o);
 		if (r)
 			return r;
-		r = open(m->pool, o->image, &m->image, NULL);
+		r = image_open_as(m, NULL);
 	}
-	if (r >= 0)
+	if (!r)
 		return 0;
-	m->image = NULL;
 	if (r == -ETIMEDOUT)
 		return backend_fail(m->be, r, "the OSDs with the image %s do not answer", m->label);
 	return backend_fail(m->be, r, "cannot open the image %s: %s%s", m->label, strerror(-r),
-			    r == -EPERM || r == -EACCES
+			    ceph_denied(r)
 				    ? " (expected a user with the capabilities mon 'profile rbd' "
 				      "and osd 'profile rbd')"
 				    : "");
@@ -133,6 +182,30 @@ static void lock_settings(const struct image *m)
 {
 	if (m->gateways)
 		m->ceph->rados_conf_set(m->cluster, fences, "false");
+}
+
+/* A boolean as Ceph reads it (strict_strtob): 1 or 0; -1 if it is none. */
+static int boolean_of(const char *text)
+{
+	char *end;
+	const long n = strtol(text, &end, 10);
+
+	if (!strcasecmp(text, "true") || !strcasecmp(text, "false"))
+		return !strcasecmp(text, "true");
+	return *text && !*end ? n != 0 : -1;
+}
+
+/* Whether an option of a pool or an image undoes a setting that we need. */
+static bool overrides(const struct image *m, const rbd_config_option_t *o,
+		      const struct ceph_setting *s)
+{
+	if (!s->must || o->source == RBD_CONFIG_SOURCE_CONFIG || strcmp(o->name, s->name) != 0 ||
+	    ((m->gateways || m->checking) && !strcmp(s->name, fences)))
+		return false;
+	/* librbd ignores a value that it cannot read. */
+	if (boolean_of(s->value) >= 0)
+		return boolean_of(o->value) == !boolean_of(s->value);
+	return strcmp(o->value, s->value) != 0;
 }
 
 /* Whether a pool or the image has options that we cannot serve with. */
@@ -159,9 +232,7 @@ static int options_check(struct image *m)
 	}
 	for (int i = 0; i < n && !r; i++)
 		for (unsigned k = 0; k < SETTINGS && !r; k++)
-			if (settings[k].must && !strcmp(list[i].name, settings[k].name) &&
-			    !(m->gateways && !strcmp(settings[k].name, fences)) &&
-			    strcmp(list[i].value, settings[k].value) != 0)
+			if (overrides(m, &list[i], &settings[k]))
 				r = backend_fail(
 					m->be, -EINVAL, "%s %s sets %s = %s (expected %s: %s)",
 					list[i].source == RBD_CONFIG_SOURCE_POOL ? "the pool of"
@@ -176,7 +247,7 @@ static int options_check(struct image *m)
 /* Of several gateways another one may have made it larger, with a later configuration. */
 static bool may_be_larger(const struct image *m)
 {
-	return m->gateways && m->seize(m->seize_arg);
+	return m->checking || (m->gateways && m->seize(m->seize_arg));
 }
 
 /* Compares the size with the configured one. Only image_grow() changes that of an image. */
@@ -219,26 +290,13 @@ static int caps_read(struct image *m, struct io_caps *caps)
 
 /* ---- changes of its size --------------------------------------------------------------------- */
 
-/* The image's properties have changed. On a thread of librbd, which must not wait for it. */
+/*
+ * The image's properties have changed. On a thread of librbd, where even rbd_get_size() would wait
+ * for the operation that has changed them, and that operation for this call.
+ */
 static void updated(void *arg)
 {
-	struct image *m = arg;
-	struct backend *be = m->be;
-	const uint64_t told = __atomic_load_n(&be->caps.size, __ATOMIC_ACQUIRE);
-	uint64_t size;
-	void (*resized)(void *);
-
-	if (m->ceph->rbd_get_size(m->image, &size) < 0)
-		return;
-	atomic_store(&m->has, size);
-	if (size < told && !atomic_exchange(&m->shrunk, true)) {
-		trouble_set(be, TROUBLE_SHRUNK, true);
-		log_error("event=lun_shrunk lun=%s image=%s size=%llu from=%llu", LOG_Q(m->name),
-			  LOG_Q(m->label), (ull)size, (ull)told);
-	}
-	resized = __atomic_load_n(&be->resized, __ATOMIC_ACQUIRE);
-	if (size > told && resized)
-		resized(be->warn_arg);
+	image_changed(arg);
 }
 
 int image_grow(struct backend *be, uint64_t size)
@@ -283,7 +341,7 @@ static struct image *image_new(struct backend *be, const struct backend_options 
 {
 	const char *space = o->rbd_namespace ? o->rbd_namespace : "";
 	size_t len = strlen(o->pool) + strlen(space) + strlen(o->image) + 3;
-	struct image *m = calloc(1, sizeof(*m) + len);
+	struct image *m = calloc(1, sizeof(*m) + len + strlen(space) + 1);
 
 	if (!m)
 		return NULL;
@@ -294,9 +352,12 @@ static struct image *image_new(struct backend *be, const struct backend_options 
 	m->to_write = o->to_write;
 	m->gateways = o->gateways ? strdup(o->gateways) : NULL;
 	m->seize = o->seize;
+	m->lease = o->lease;
 	m->seize_arg = o->seize_arg;
 	snprintf(m->name, sizeof(m->name), "%s", o->name ? o->name : "");
 	snprintf(m->label, len, "%s/%s%s%s", o->pool, space, *space ? "/" : "", o->image);
+	m->image_name = m->label + strlen(m->label) - strlen(o->image);
+	m->space = memcpy(m->label + len, space, strlen(space) + 1);
 	return m;
 }
 
@@ -323,8 +384,8 @@ static int image_settle(struct image *m)
 	limit_set(m, NO_LIMIT);
 	r = image_watch(m);
 	if (r)
-		log_warn("event=not_watched lun=%s image=%s errno=%d", LOG_Q(m->name),
-			 LOG_Q(m->label), -r);
+		return backend_fail(be, r, "cannot start a thread for the image %s: %s", m->label,
+				    strerror(-r));
 	snprintf(be->about, sizeof(be->about), "engine=librbd image=%.80s", m->label);
 	return 0;
 }
@@ -336,6 +397,42 @@ static int not_shut_out(struct backend *be, int r)
 			       : backend_fail(be, -EACCES,
 					      "Ceph refuses this server: its address is on the "
 					      "blocklist (see `ceph osd blocklist ls`)");
+}
+
+/* Opens the image, and checks whether it can be served. Takes no lock. */
+static int image_inspect(struct image *m, const struct backend_options *o)
+{
+	int r = image_find(m, o);
+
+	r = r ? r : options_check(m);
+	r = r ? r : caps_read(m, &m->be->caps);
+	/* Setting the watch has proved the capabilities for the image's own pool. */
+	return r ? r
+		 : image_access(m, m->to_write || m->checking, m->be->errbuf,
+				sizeof(m->be->errbuf));
+}
+
+int image_check(const struct ceph *c, rados_ioctx_t pool, rados_t cluster,
+		const struct backend_options *o, char *why, size_t size)
+{
+	struct backend be = { .errbuf = "out of memory" };
+	struct image *m = image_new(&be, o);
+	int r = -ENOMEM;
+
+	if (m) {
+		m->ceph = c;
+		m->cluster = cluster;
+		m->pool = pool;
+		m->checking = true;
+		r = image_inspect(m, o);
+		if (m->image)
+			c->rbd_close(m->image);
+		free(m->gateways);
+		free(m);
+	}
+	if (r)
+		snprintf(why, size, "%s", be.errbuf);
+	return r;
 }
 
 int image_open(struct backend *be, const struct backend_options *o)
@@ -350,12 +447,11 @@ int image_open(struct backend *be, const struct backend_options *o)
 	r = m->ceph ? cluster_connect(m, o) : -ENOPKG;
 	if (!r)
 		lock_settings(m);
-	r = r ? r : image_find(m, o);
-	r = r ? r : options_check(m);
-	r = r ? r : caps_read(m, &be->caps);
+	r = r ? r : image_inspect(m, o);
 	r = r ? r : m->readonly ? 0 : image_lock(m);
 	r = r ? r : image_settle(m);
-	if (r == -ESHUTDOWN && m->client)
+	/* A new client gets the capabilities and the key that the user has now. */
+	if ((r == -ESHUTDOWN || ceph_denied(r)) && m->client)
 		rbd_client_fenced(m->client);
 	r = not_shut_out(be, r);
 	if (r && r != -EWOULDBLOCK)
@@ -376,9 +472,9 @@ void image_close(struct backend *be)
 	struct image *m = be->priv;
 	const struct ceph *c = m->ceph;
 
-	image_unwatch(m);
 	if (m->cluster)
 		limit_set(m, CLOSE_LIMIT);
+	image_unwatch(m);
 	if (m->updates)
 		c->rbd_update_unwatch(m->image, m->update_handle);
 	if (m->image)

@@ -44,11 +44,15 @@ static void client_end(struct client *k)
 		k->c->rados_shutdown(k->cluster);
 }
 
-static int read_piece(const struct client *k, const char *image, uint64_t off, size_t len)
+static int read_piece(const struct client *k, const struct backend_options *o, uint64_t off,
+		      size_t len)
 {
 	char *buf = malloc(len);
 	rbd_image_t m;
-	ssize_t r = buf ? k->c->rbd_open_read_only(k->pool, image, &m, NULL) : -ENOMEM;
+	ssize_t r = !buf ? -ENOMEM
+		    : o->image_id[0]
+			    ? k->c->rbd_open_by_id_read_only(k->pool, o->image_id, &m, NULL)
+			    : k->c->rbd_open_read_only(k->pool, o->image, &m, NULL);
 
 	if (r >= 0) {
 		r = k->c->rbd_read(m, off, len, buf);
@@ -66,7 +70,7 @@ int backend_reaches(const struct backend_options *o, uint64_t off, size_t len)
 						     .pool = o->pool,
 						     .space = o->rbd_namespace });
 
-	r = r ? r : read_piece(&k, o->image, off, len);
+	r = r ? r : read_piece(&k, o, off, len);
 	client_end(&k);
 	return r;
 }

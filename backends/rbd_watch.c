@@ -2,10 +2,12 @@
 /*
  * A thread that looks every second whether the images that are served answer, and whether Ceph
  * still accepts our clients: hosts should not learn from their next write that another server has
- * taken over. It never waits for a cluster.
+ * taken over. It also resumes I/O that waits for the lease. It never waits for a cluster: an image
+ * that has changed gets a thread of its own for that.
  */
 #include <errno.h>
 #include <pthread.h>
+#include <semaphore.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -13,14 +15,79 @@
 #include "backends/trouble.h"
 #include "target/loop/log.h"
 
-enum { LOOK_S = 1, HUNG_MS = 5000, ASK_MS = 2000 };
+enum {
+	LOOK_MS = 1000,
+	RESUME_MS = 10, /* between two checks of a lease for which I/O waits */
+	HUNG_MS = 5000,
+	ASK_MS = 2000,
+	REFRESH_MS =
+		200,	/* at least, between two refreshes: each mark that is written is a change */
+	POLL_MS = 2000, /* between refreshes for changes that Ceph does not announce */
+};
 
 static struct {
 	pthread_mutex_t lock;
-	pthread_cond_t wake;
+	sem_t wake; /* no condition variable: reactors and librbd's threads must not wait */
 	bool running;
 	struct image *images;
-} all = { .lock = PTHREAD_MUTEX_INITIALIZER, .wake = PTHREAD_COND_INITIALIZER };
+} all = { .lock = PTHREAD_MUTEX_INITIALIZER };
+
+__attribute__((constructor)) static void wake_init(void)
+{
+	sem_init(&all.wake, 0, 0);
+}
+
+void image_watch_wake(void)
+{
+	sem_post(&all.wake);
+}
+
+void image_changed(struct image *m)
+{
+	if (!atomic_exchange(&m->changed, true))
+		image_watch_wake();
+}
+
+/* Returns 0 or -errno. */
+static int thread_start(void *(*fn)(void *arg), void *arg)
+{
+	pthread_t t;
+	const int r = pthread_create(&t, NULL, fn, arg);
+
+	if (!r)
+		pthread_detach(t);
+	return -r;
+}
+
+static void *refresh_main(void *arg)
+{
+	struct image *m = arg;
+
+	image_refresh(m);
+	atomic_store(&m->refreshing, false);
+	return NULL;
+}
+
+/* Returns whether a refresh is still due. */
+static bool refresh_start(struct image *m, uint64_t now)
+{
+	/* Nothing announces that another image has taken the name that this one had. */
+	const bool poll = m->polled || trouble_of(m->be) & 1u << TROUBLE_MOVED;
+
+	if (poll && now >= m->refreshed + POLL_MS)
+		atomic_store(&m->changed, true);
+	if (!atomic_load(&m->changed) || now < m->refreshed + REFRESH_MS ||
+	    atomic_load(&m->refreshing))
+		return atomic_load(&m->changed);
+	m->refreshed = now;
+	atomic_store(&m->changed, false);
+	atomic_store(&m->refreshing, true);
+	if (!thread_start(refresh_main, m))
+		return false;
+	atomic_store(&m->refreshing, false);
+	atomic_store(&m->changed, true);
+	return true;
+}
 
 static void answered(rbd_completion_t c, void *arg)
 {
@@ -49,31 +116,50 @@ static void image_ask(struct image *m, uint64_t now)
 	atomic_store(&m->asking, false);
 }
 
-static void image_look(struct image *m)
+/* Returns in how many ms the image needs the next call. */
+static unsigned image_look(struct image *m)
 {
 	/* In this order: `moved` is set before an I/O counts as pending. */
 	bool pending = atomic_load(&m->pending);
 	uint64_t moved = atomic_load(&m->moved), now = reactor_now_ms();
-	bool hung = pending && now > moved + HUNG_MS;
+	bool hung = pending && now > moved + HUNG_MS, due;
 
 	if (trouble_set(m->be, TROUBLE_HUNG, hung))
 		log_warn("event=%s lun=%s image=%s", hung ? "lun_hung" : "lun_answers",
 			 LOG_Q(m->name), LOG_Q(m->label));
 	image_ask(m, now);
+	due = refresh_start(m, now);
+	return image_resume(m) ? RESUME_MS : due ? REFRESH_MS : LOOK_MS;
+}
+
+static void wake_wait(unsigned ms)
+{
+	struct timespec until;
+
+	clock_gettime(CLOCK_MONOTONIC, &until);
+	until.tv_nsec += (long)ms * 1000000;
+	until.tv_sec += until.tv_nsec / 1000000000;
+	until.tv_nsec %= 1000000000;
+	sem_clockwait(&all.wake, CLOCK_MONOTONIC, &until);
+	while (!sem_trywait(&all.wake))
+		;
 }
 
 static void *look_main(void *arg)
 {
-	struct timespec until;
-
 	pthread_setname_np(pthread_self(), "hf-rbd");
 	pthread_mutex_lock(&all.lock);
 	while (all.images) {
-		for (struct image *m = all.images; m; m = m->next)
-			image_look(m);
-		clock_gettime(CLOCK_MONOTONIC, &until);
-		until.tv_sec += LOOK_S;
-		pthread_cond_clockwait(&all.wake, &all.lock, CLOCK_MONOTONIC, &until);
+		unsigned wait = LOOK_MS;
+
+		for (struct image *m = all.images; m; m = m->next) {
+			const unsigned ms = image_look(m);
+
+			wait = ms < wait ? ms : wait;
+		}
+		pthread_mutex_unlock(&all.lock);
+		wake_wait(wait);
+		pthread_mutex_lock(&all.lock);
 	}
 	all.running = false;
 	pthread_mutex_unlock(&all.lock);
@@ -82,21 +168,18 @@ static void *look_main(void *arg)
 
 int image_watch(struct image *m)
 {
-	pthread_attr_t a;
-	pthread_t t;
 	int r = 0;
 
-	pthread_attr_init(&a);
-	pthread_attr_setdetachstate(&a, PTHREAD_CREATE_DETACHED);
 	pthread_mutex_lock(&all.lock);
 	m->next = all.images;
 	all.images = m;
 	if (!all.running)
-		r = pthread_create(&t, &a, look_main, NULL);
+		r = thread_start(look_main, NULL);
 	all.running = !r;
 	pthread_mutex_unlock(&all.lock);
-	pthread_attr_destroy(&a);
-	return -r;
+	if (atomic_load(&m->changed))
+		image_watch_wake();
+	return r;
 }
 
 void image_unwatch(struct image *m)
@@ -107,8 +190,10 @@ void image_unwatch(struct image *m)
 			*at = m->next;
 			break;
 		}
-	pthread_cond_signal(&all.wake);
 	pthread_mutex_unlock(&all.lock);
+	image_watch_wake();
+	while (atomic_load(&m->refreshing))
+		usleep(1000);
 }
 
 void image_unwatched(const struct image *m)

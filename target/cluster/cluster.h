@@ -7,6 +7,7 @@
 #ifndef TARGET_CLUSTER_CLUSTER_H
 #define TARGET_CLUSTER_CLUSTER_H
 
+#include "backends/backend.h"
 #include "scsi/lu.h"
 #include "target/cluster/once.h"
 #include "target/cluster/rules.h"
@@ -105,6 +106,12 @@ bool share_let_go(struct share *s, uint64_t epoch, uint64_t ms);
  * know. If not, it says nothing about reservations. Any thread, also reactors.
  */
 bool share_is_fresh(const struct share *s, uint64_t epoch);
+/* The same, and whether it can become so again. */
+enum lease share_lease(const struct share *s, uint64_t epoch);
+/* The id of the image that the gateways serve as this LUN; "" if they have recorded none. */
+void share_image_id(const struct share *s, char id[IMAGE_ID_MAX]);
+/* This gateway has opened the image with this id. It is recorded if the table has none. */
+void share_image_opened(struct share *s, const char *id);
 /* Whether this gateway has configured the disk that the others serve: traits.h. */
 bool share_is_alike(const struct share *s);
 /* Whether a LUN that was opened with this epoch has to be closed. */

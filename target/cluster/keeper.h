@@ -45,9 +45,10 @@ struct share {
 	char text[TABLE_TEXT_MAX]; /* its line in the table; "": none */
 	/* Those of our configuration (traits.h); "": no opening has told them yet. */
 	char traits[TABLE_TEXT_MAX];
-	uint64_t traits_since;	   /* keeper_now() when they changed, or the LUN went online */
-	enum traits_differ unlike; /* from those in the table: seat_compare() */
-	bool compared;		   /* with a table that was read after traits_since */
+	char image_id[IMAGE_ID_MAX]; /* of the image that is open here, or was last */
+	uint64_t traits_since;	     /* keeper_now() when they changed, or the LUN went online */
+	enum traits_differ unlike;   /* from those in the table: seat_compare() */
+	bool compared;		     /* with a table that was read after traits_since */
 	struct seat seat;
 	enum verdict is;
 	uint64_t valid; /* atomic: epoch of our seat; 0: we do not have it */
@@ -118,6 +119,8 @@ void seat_judge(struct share *s);
  * the LUN may have been redefined before it went online here. With the lock.
  */
 enum traits_differ seat_compare(struct share *s, char *why, size_t size);
+/* The LUN's traits in the table; NULL: it has none. With the lock. */
+const struct row *traits_row(const struct share *s);
 /* Whether this gateway has the LUN in its configuration, as the others do. With the lock. */
 bool seat_wanted(const struct share *s);
 /* Changes the table. Returns 0 or -errno. The keeper thread only. */

@@ -22,7 +22,7 @@ void seat_judge(struct share *s)
 	__atomic_store_n(&s->valid, valid ? s->seat.epoch : 0, __ATOMIC_RELEASE);
 }
 
-static const struct row *traits_row(const struct share *s)
+const struct row *traits_row(const struct share *s)
 {
 	char key[TABLE_KEY_MAX];
 
@@ -202,9 +202,19 @@ static int seats_put(bool takes, bool *told)
 	return err;
 }
 
+/* What the table shall have for a LUN that is open here. was: what it has, or "". With the lock. */
+static void traits_next(const struct share *s, const char *was, char next[TABLE_TEXT_MAX])
+{
+	char id[IMAGE_ID_MAX];
+
+	snprintf(next, TABLE_TEXT_MAX, "%s", was[0] ? was : s->traits);
+	if (s->image_id[0] && !traits_get(next, "id", id, sizeof(id)))
+		traits_set(next, "id", s->image_id);
+}
+
 /*
- * Writes the traits of LUNs that are open here, where the table has none. Those of a LUN that
- * cannot be opened may be a mistake. Results as above. With the lock, but not while Ceph works.
+ * Writes or completes the traits of LUNs that are open here. Those of a LUN that cannot be opened
+ * may be a mistake. Results as above. With the lock, but not while Ceph works.
  */
 static int traits_put(void)
 {
@@ -212,18 +222,24 @@ static int traits_put(void)
 	int err = 0;
 
 	for (struct share *s = keeper.shares; s && !err; s = s->next) {
+		char was[TABLE_TEXT_MAX];
 		struct row traits, seat;
+		const struct row *row;
 
-		if (s->is != SEAT_MINE || !s->open || traits_row(s))
+		if (s->is != SEAT_MINE || !s->open)
+			continue;
+		row = traits_row(s);
+		snprintf(was, sizeof(was), "%s", row ? row->text : "");
+		traits_next(s, was, traits.text);
+		if (!strcmp(was, traits.text))
 			continue;
 		if (any && keeper_now() > keeper.fresh + BEAT_MS)
 			return -EAGAIN;
 		traits_key(s->names, traits.key);
-		memcpy(traits.text, s->traits, sizeof(traits.text));
 		seat_key(s->names, seat.key);
 		memcpy(seat.text, s->text, sizeof(seat.text));
 		pthread_mutex_unlock(&keeper.lock);
-		err = client_swap(traits.key, "", traits.text, &seat);
+		err = client_swap(traits.key, was, traits.text, &seat);
 		pthread_mutex_lock(&keeper.lock);
 		err = err == -ECANCELED ? 0 : err;
 		any = true;

@@ -158,6 +158,30 @@ bool share_is_fresh(const struct share *s, uint64_t epoch)
 	return keeper_is_fresh() && __atomic_load_n(&s->valid, __ATOMIC_ACQUIRE) == epoch;
 }
 
+enum lease share_lease(const struct share *s, uint64_t epoch)
+{
+	if (share_is_fresh(s, epoch))
+		return LEASE_VALID;
+	return __atomic_load_n(&s->valid, __ATOMIC_ACQUIRE) == epoch ? LEASE_EXPIRED : LEASE_LOST;
+}
+
+void share_image_id(const struct share *s, char id[IMAGE_ID_MAX])
+{
+	const struct row *row;
+
+	pthread_mutex_lock(&keeper.lock);
+	row = traits_row(s);
+	traits_get(row ? row->text : "", "id", id, IMAGE_ID_MAX);
+	pthread_mutex_unlock(&keeper.lock);
+}
+
+void share_image_opened(struct share *s, const char *id)
+{
+	pthread_mutex_lock(&keeper.lock);
+	snprintf(s->image_id, sizeof(s->image_id), "%s", id);
+	pthread_mutex_unlock(&keeper.lock);
+}
+
 bool share_is_alike(const struct share *s)
 {
 	bool is;

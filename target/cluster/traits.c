@@ -53,6 +53,40 @@ static bool word_next(const char **at, struct word *w)
 	return *at && sscanf(++*at, "%16[^= ]=%64[^ ]", w->key, w->value) >= 1;
 }
 
+/* Where the word with this key begins, at its space; or NULL. */
+static const char *word_find(const char *line, const char *key, struct word *w)
+{
+	while (word_next(&line, w))
+		if (!strcmp(w->key, key))
+			return line - 1;
+	return NULL;
+}
+
+bool traits_get(const char *line, const char *key, char *value, size_t size)
+{
+	struct word w;
+	const bool found = word_find(line, key, &w);
+
+	snprintf(value, size, "%s", found ? w.value : "");
+	return found;
+}
+
+void traits_set(char line[TABLE_TEXT_MAX], const char *key, const char *value)
+{
+	struct word w;
+	const char *at = word_find(line, key, &w);
+	char rest[TABLE_TEXT_MAX] = "";
+
+	if (strlen(line) + KEY_MAX + VALUE_MAX + 2 >= TABLE_TEXT_MAX)
+		return;
+	if (at) {
+		snprintf(rest, sizeof(rest), "%s", at + 1 + strcspn(at + 1, " "));
+		line[at - line] = '\0';
+	}
+	word_put(line, key, value);
+	memcpy(line + strlen(line), rest, strlen(rest) + 1);
+}
+
 static void why_put(const struct word *ours, const struct word *table, char *why, size_t size)
 {
 	if (ours->value[0] == '#' || table->value[0] == '#')
@@ -73,10 +107,11 @@ static enum traits_differ weight(const char *key)
 enum traits_differ traits_differ(const char *ours, const char *table, char *why, size_t size)
 {
 	enum traits_differ worst = TRAITS_ALIKE;
+	const size_t len = strlen(ours);
 	struct word a, b;
 
 	/* The usual case, and each round asks for each LUN. */
-	if (!strcmp(ours, table))
+	if (!strncmp(ours, table, len) && (!table[len] || table[len] == ' '))
 		return TRAITS_ALIKE;
 	while (word_next(&ours, &a))
 		for (const char *at = table; word_next(&at, &b);)

@@ -11,6 +11,8 @@
  *
  * VALUE is empty if the key is not set. One that is long or has unusual characters stands there as
  * '#' and its CRC-32C. A key that only one of two lines has is not compared.
+ *
+ * The owner appends what it has found out to the table's line: `id`, that of the RBD image.
  */
 #ifndef TARGET_CLUSTER_TRAITS_H
 #define TARGET_CLUSTER_TRAITS_H
@@ -37,5 +39,9 @@ void traits_text(const struct config_lun *l, char out[TABLE_TEXT_MAX]);
  * An empty line differs from none.
  */
 enum traits_differ traits_differ(const char *ours, const char *table, char *why, size_t size);
+/* Copies the value of a key, cut to size bytes. Returns false, and "", if the line lacks the key. */
+bool traits_get(const char *line, const char *key, char *value, size_t size);
+/* Replaces the value of a key, or appends the key. It is left out if the line has no room. */
+void traits_set(char line[TABLE_TEXT_MAX], const char *key, const char *value);
 
 #endif

@@ -20,7 +20,8 @@ enum where {
 };
 
 /* One name for both, as programs know it. */
-static const char lost_state[] = "lost_state", offline[] = "offline";
+static const char lost_state[] = "lost_state", offline[] = "offline", deleted[] = "deleted",
+		  replaced[] = "replaced", moved[] = "moved";
 
 /* The first state that applies is the one that is shown: the worse ones come first. */
 static const struct row {
@@ -108,7 +109,8 @@ static const struct row {
 	    "end the other one; then the LUN is served", true, true, "critical" } },
 	{ TROUBLE_FENCED,
 	  { "fenced",
-	    "another server has taken over its image, and no host is served through this one",
+	    "another server has taken over its image, or Ceph denies access to it, and no host is "
+	    "served through this one",
 	    "the log says more; 'holdfast reload' opens it again", true, true, "critical" } },
 	{ TROUBLE_SHRUNK,
 	  { "shrunk",
@@ -142,12 +144,25 @@ static const struct row {
 	    "look for disk errors in the kernel's log; the LUN works again when the disk answers",
 	    false, false, "critical" } },
 	{ TROUBLE_DELETED,
-	  { "deleted",
+	  { deleted, "its image was removed from Ceph, and hosts get errors",
+	    "remove the LUN, or take it offline and restore the image", false, false, "critical" },
+	  CEPH },
+	{ TROUBLE_DELETED,
+	  { deleted,
 	    "its file was deleted while it is served, and its data is lost when the daemon ends",
 	    "do not stop the daemon: copy the data first, from a host, or from /proc/PID/fd", false,
 	    false, "critical" } },
 	{ TROUBLE_REPLACED,
-	  { "replaced",
+	  { replaced,
+	    "another image has taken the name of its image; the next start serves that one, "
+	    "without "
+	    "what hosts write now",
+	    "use 'rbd rename' to give the name back; if the new image is right, use 'holdfast lun "
+	    "offline' and 'holdfast lun online'",
+	    false, false, "critical" },
+	  CEPH },
+	{ TROUBLE_REPLACED,
+	  { replaced,
 	    "another file has taken the name of its file; the next start serves that one, and what "
 	    "hosts write now is lost",
 	    "do not stop the daemon: copy the data first, from a host, or from /proc/PID/fd", false,
@@ -163,7 +178,22 @@ static const struct row {
 	    "the log names the other LUN; remove one of the two from the configuration", false,
 	    false, "critical" } },
 	{ TROUBLE_MOVED,
-	  { "moved", "its file was moved while it is served, and the next start will not find it",
+	  { moved,
+	    "its image was renamed or moved to the trash; the gateways go on serving that image, "
+	    "not one that has its former name",
+	    "use 'rbd rename' or 'rbd trash restore' to give the name back; to change the name or "
+	    "the image, take the LUN offline on all gateways and use 'holdfast cluster redefine'",
+	    false, false, "warning" },
+	  GATEWAYS },
+	{ TROUBLE_MOVED,
+	  { moved,
+	    "its image was renamed or moved to the trash, and the next start will not find it",
+	    "use 'rbd rename' or 'rbd trash restore' to give the name back, or change its image in "
+	    "the configuration",
+	    false, false, "warning" },
+	  CEPH },
+	{ TROUBLE_MOVED,
+	  { moved, "its file was moved while it is served, and the next start will not find it",
 	    "move it back, or change its path in the configuration", false, false, "warning" } },
 	{ TROUBLE_SPACE,
 	  { "nearly_full", "its file system is nearly full, and when it is full hosts cannot write",

@@ -589,6 +589,10 @@ static int seat_take(struct opening *o)
 	snprintf(o->state, sizeof(o->state), STATE_CEPH "%llu",
 		 r ? 0ull : (unsigned long long)o->seat.seat.epoch);
 	if (!r) {
+		char id[IMAGE_ID_MAX];
+
+		share_image_id(o->share, id);
+		backend_bind(o->be, id);
 		o->entered = true;
 		__atomic_store_n(&o->lu->epoch, o->seat.seat.epoch, __ATOMIC_RELEASE);
 		return 0;
@@ -664,8 +668,10 @@ int opening_try(struct opening *o)
 			share_pass(o->share);
 		return opening_fail(o, r, err);
 	}
-	if (o->share)
+	if (o->share) {
 		share_size(o->share, backend_caps(o->be)->size);
+		share_image_opened(o->share, backend_image_id(o->be));
+	}
 	o->lu->saved_state = o->saved_state;
 	pending_uas_load(&o->lu->pending_uas, &o->img);
 	if (o->l->path)
@@ -896,15 +902,15 @@ bool lun_open_why(const struct lu *lu, char *text, size_t size)
 /* ---- made, and gone -------------------------------------------------------------------------- */
 
 /*
- * The length of the path of its directory. A device is a place of its own, and so is a Ceph
- * cluster, for which its ceph.conf stands.
+ * The length of the path of its directory. A device is a place of its own, and so is a pool of
+ * Ceph: one that is stalled or full must not delay the others.
  */
 static size_t place_len(const struct config_lun *l)
 {
 	const char *slash = l->path ? strrchr(l->path, '/') : NULL;
 
 	if (l->image)
-		return strlen(l->ceph_conf);
+		return strlen(l->ceph_conf) + 1 + strlen(l->pool);
 	if (!slash)
 		return 0;
 	return strncmp(l->path, "/dev/", 5) ? (size_t)(slash - l->path) : strlen(l->path);
@@ -928,8 +934,10 @@ static struct opening *opening_new(const struct config *cfg, struct node *node,
 
 	if (!o)
 		return NULL;
-	if (len)
-		memcpy(o->place, l->image ? l->ceph_conf : l->path, len);
+	if (l->image)
+		snprintf(o->place, len + 1, "%s:%s", l->ceph_conf, l->pool);
+	else if (len)
+		memcpy(o->place, l->path, len);
 	o->data_dir = strdup(cfg->data_dir);
 	o->node = node_get(node);
 	o->l = config_section_copy(config_lun_schema(), l);
@@ -1058,6 +1066,13 @@ static bool may_seize(void *arg)
 	return !is_first(o) && share_is_fresh(o->share, o->seat.seat.epoch);
 }
 
+static enum lease lease_now(void *arg)
+{
+	const struct opening *o = arg;
+
+	return share_lease(o->share, __atomic_load_n(&o->lu->epoch, __ATOMIC_ACQUIRE));
+}
+
 struct lu *lun_open(const struct config *cfg, struct node *node, struct lun_map *map,
 		    const struct config_lun *l)
 {
@@ -1072,6 +1087,7 @@ struct lu *lun_open(const struct config *cfg, struct node *node, struct lun_map 
 			 cfg->cluster.name);
 		options.gateways = o->gateways;
 		options.seize = may_seize;
+		options.lease = lease_now;
 		options.seize_arg = o;
 	}
 	r = o ? backend_new(&options, &o->be, err, sizeof(err)) : -ENOMEM;

@@ -44,10 +44,12 @@ static void reading_end(struct reading *r)
 /* The disk, and the saved state of its LU: both must answer. Returns 0 or -errno. */
 static int piece_read(const struct reading *r)
 {
-	const struct backend_options o = config_store(r->l);
+	struct backend_options o = config_store(r->l);
 	char state[STATE_NAME_MAX];
-	int err = backend_reaches(&o, r->piece.off, r->piece.len);
+	int err;
 
+	share_image_id(r->share, o.image_id);
+	err = backend_reaches(&o, r->piece.off, r->piece.len);
 	if (err)
 		return err;
 	state_name(state, r->uuid, "state");

@@ -30,7 +30,7 @@ gateway_start() {
 		limits: {login_timeout: 3600, nop_interval: 3600}
 		reactors: 2
 		portals: [{name: net, listen: "127.0.0.1:${ports[$1 - 1]}", group: $1}]
-		targets: [{name: "${T}", luns: [{lun: 0, name: data, backend: rbd, ${ceph}, image: data, size: 1M}]}]
+		targets: [{name: "${T}", luns: [{lun: 0, name: data, backend: rbd, ${ceph}, image: data, ${lun_keys:-size: 1M}}]}]
 	END
 	[[ $# = 2 ]] || echo "cluster: {name: hv, gateway: gw$1, pool: holdfast, ${ceph}}" >> "${D}/$1.yaml"
 	: > "${D}/log.$1"

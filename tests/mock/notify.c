@@ -26,6 +26,7 @@ static struct {
 
 struct notification {
 	rados_callback_t done;
+	int result;
 	void *arg;
 	int fd;
 	char **reply;
@@ -129,6 +130,23 @@ int mock_rados_aio_create_completion2(void *arg, rados_callback_t done, rados_co
 void mock_rados_aio_release(rados_completion_t c)
 {
 	free(c);
+}
+
+/* Only for the object that never exists. It ends at once. */
+int mock_rados_aio_remove(rados_ioctx_t pool, const char *name, rados_completion_t c)
+{
+	((struct notification *)c)->result = store_denies(pool) ? -EPERM : -ENOENT;
+	return 0;
+}
+
+int mock_rados_aio_is_complete(rados_completion_t c)
+{
+	return 1;
+}
+
+int mock_rados_aio_get_return_value(rados_completion_t c)
+{
+	return ((struct notification *)c)->result;
 }
 
 static void *reply_main(void *arg)

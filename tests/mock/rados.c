@@ -88,6 +88,22 @@ int mock_rados_ioctx_create(rados_t cluster, const char *name, rados_ioctx_t *po
 	return 0;
 }
 
+int mock_rados_ioctx_create2(rados_t cluster, int64_t id, rados_ioctx_t *pool)
+{
+	*pool = cluster;
+	return 0;
+}
+
+int64_t mock_rados_ioctx_get_id(rados_ioctx_t pool)
+{
+	return 1;
+}
+
+int mock_rados_ioctx_get_pool_name(rados_ioctx_t pool, char *name, unsigned size)
+{
+	return snprintf(name, size, "mock");
+}
+
 void mock_rados_ioctx_set_namespace(rados_ioctx_t pool, const char *name) {}
 
 void mock_rados_ioctx_destroy(rados_ioctx_t pool) {}
@@ -357,9 +373,14 @@ static void steps_do(const struct write_op *op, const struct mock_client *c, con
 int mock_rados_write_op_operate(rados_write_op_t op, rados_ioctx_t pool, const char *name,
 				time_t *changed, int flags)
 {
-	const int lock = store_lock(pool);
-	const int err = steps_check(op, pool, name);
+	int lock, err;
 
+	if (store_fault(pool, "stall"))
+		store_log(pool, "stalled", name);
+	while (store_fault(pool, "stall"))
+		usleep(10000);
+	lock = store_lock(pool);
+	err = steps_check(op, pool, name);
 	if (!err)
 		steps_do(op, pool, name);
 	close(lock);

@@ -5,7 +5,9 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <inttypes.h>
+#include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,7 +22,15 @@ struct mock_image {
 	char name[MOCK_NAME];
 	int fd;
 	atomic_uint pending; /* requests, for which rbd_close() waits */
+	bool readonly;
+	rbd_update_callback_t updated; /* NULL: no thread watches it */
+	void *updated_arg;
+	pthread_t watcher;
+	atomic_bool unwatch;
+	struct stat seen; /* by that thread */
 };
+
+static _Thread_local bool in_update;
 
 /* ---- images ---------------------------------------------------------------------------------- */
 
@@ -60,7 +70,47 @@ int mock_rbd_open(rados_ioctx_t pool, const char *name, rbd_image_t *image, cons
 int mock_rbd_open_read_only(rados_ioctx_t pool, const char *name, rbd_image_t *image,
 			    const char *snapshot)
 {
-	return mock_rbd_open(pool, name, image, snapshot);
+	const int r = mock_rbd_open(pool, name, image, snapshot);
+
+	if (!r)
+		((struct mock_image *)*image)->readonly = true;
+	return r;
+}
+
+/* The id is the file's inode. */
+int mock_rbd_open_by_id(rados_ioctx_t pool, const char *id, rbd_image_t *image,
+			const char *snapshot)
+{
+	char pattern[MOCK_PATH];
+	int r = -ENOENT;
+	struct stat st;
+	glob_t g;
+
+	if (glob(store_path(pattern, pool, "image.*", NULL), 0, NULL, &g))
+		return r;
+	for (size_t i = 0; i < g.gl_pathc && r; i++)
+		if (!stat(g.gl_pathv[i], &st) && st.st_ino == strtoull(id, NULL, 16))
+			r = mock_rbd_open(pool, g.gl_pathv[i] + strlen(pattern) - 1, image, NULL);
+	globfree(&g);
+	return r;
+}
+
+int mock_rbd_open_by_id_read_only(rados_ioctx_t pool, const char *id, rbd_image_t *image,
+				  const char *snapshot)
+{
+	const int r = mock_rbd_open_by_id(pool, id, image, snapshot);
+
+	if (!r)
+		((struct mock_image *)*image)->readonly = true;
+	return r;
+}
+
+int64_t mock_rbd_get_data_pool_id(rbd_image_t image)
+{
+	const struct mock_image *m = image;
+	char value[MOCK_VALUE];
+
+	return store_get(m->client, m->name, "data_pool", value) < 0 ? 1 : 2;
 }
 
 int mock_rbd_close(rbd_image_t image)
@@ -92,8 +142,10 @@ int mock_rbd_get_id(rbd_image_t image, char *id, size_t size)
 
 int mock_rbd_get_size(rbd_image_t image, uint64_t *size)
 {
+	if (in_update) /* librbd would deadlock */
+		abort();
 	*size = (uint64_t)stat_of(image).st_size;
-	return 0;
+	return stat_of(image).st_nlink ? 0 : -ENOENT;
 }
 
 int mock_rbd_get_features(rbd_image_t image, uint64_t *features)
@@ -115,20 +167,66 @@ int mock_rbd_resize(rbd_image_t image, uint64_t size)
 
 int mock_rbd_config_image_list(rbd_image_t image, rbd_config_option_t *list, int *n)
 {
-	*n = 0;
+	const struct mock_image *m = image;
+	char value[MOCK_VALUE];
+
+	*n = store_get(m->client, m->name, "rbd_cache", value) >= 0;
+	if (*n)
+		list[0] = (rbd_config_option_t){ strdup("rbd_cache"), strdup(value),
+						 RBD_CONFIG_SOURCE_IMAGE };
 	return 0;
 }
 
-void mock_rbd_config_image_list_cleanup(rbd_config_option_t *list, int n) {}
+void mock_rbd_config_image_list_cleanup(rbd_config_option_t *list, int n)
+{
+	if (!n)
+		return;
+	free(list[0].name);
+	free(list[0].value);
+}
+
+/* Announces another size, and whether the file still has its name. */
+static void *watcher_main(void *arg)
+{
+	struct mock_image *m = arg;
+	char path[MOCK_PATH];
+
+	in_update = true;
+	store_path(path, m->client, m->name, NULL);
+	while (!m->unwatch) {
+		struct stat now = stat_of(m), named;
+
+		if (stat(path, &named) || named.st_ino != now.st_ino)
+			now.st_ino = 0;
+		if (now.st_size != m->seen.st_size || now.st_ino != m->seen.st_ino ||
+		    now.st_nlink != m->seen.st_nlink)
+			m->updated(m->updated_arg);
+		m->seen = now;
+		usleep(20000);
+	}
+	return NULL;
+}
 
 int mock_rbd_update_watch(rbd_image_t image, uint64_t *handle, rbd_update_callback_t updated,
 			  void *arg)
 {
-	return 0;
+	struct mock_image *m = image;
+
+	if (m->readonly) /* it has no watch */
+		return 0;
+	m->updated = updated;
+	m->updated_arg = arg;
+	m->seen = stat_of(m);
+	return -pthread_create(&m->watcher, NULL, watcher_main, m);
 }
 
 int mock_rbd_update_unwatch(rbd_image_t image, uint64_t handle)
 {
+	struct mock_image *m = image;
+
+	m->unwatch = true;
+	if (m->updated)
+		pthread_join(m->watcher, NULL);
 	return 0;
 }
 
@@ -208,6 +306,12 @@ int mock_rbd_lock_break(rbd_image_t image, rbd_lock_mode_t mode, const char *add
 	return err;
 }
 
+int mock_rbd_lock_release(rbd_image_t image)
+{
+	return mock_rbd_lock_break(image, RBD_LOCK_MODE_EXCLUSIVE,
+				   ((struct mock_image *)image)->client->address);
+}
+
 int mock_rbd_lock_get_owners(rbd_image_t image, rbd_lock_mode_t *mode, char **owners, size_t *n)
 {
 	const struct mock_image *m = image;
@@ -262,17 +366,20 @@ static ssize_t request_run(const struct request *r)
 	const struct mock_image *m = r->image;
 	char *zeroes = r->in || r->out ? NULL : mock_new(r->len + 1);
 	const int lock = store_lock(m->client);
+	const int refused = store_blocks(m->client)		? -ESHUTDOWN
+			    : r->len && store_denies(m->client) ? -EPERM
+								: 0;
 	ssize_t n;
 
-	if (store_blocks(m->client))
-		n = -ESHUTDOWN;
+	if (refused)
+		n = 0;
 	else if (r->in)
 		n = pread(m->fd, r->in, r->len, (off_t)r->off);
 	else
 		n = pwrite(m->fd, r->out ? r->out : zeroes, r->len, (off_t)r->off);
 	close(lock);
 	free(zeroes);
-	return n == -1 ? -EIO : n;
+	return refused ? refused : n == -1 ? -EIO : n;
 }
 
 static void *request_main(void *arg)
@@ -293,6 +400,8 @@ static int request_start(struct request *r, rbd_image_t image, uint64_t off, siz
 	r->off = off;
 	r->len = len;
 	r->image->pending++;
+	if (len)
+		store_log(r->image->client, "start", r->image->name);
 	mock_thread(request_main, r);
 	return 0;
 }

@@ -88,6 +88,13 @@ bool store_fault(const struct mock_client *c, const char *fault)
 	return !access(path, F_OK);
 }
 
+bool store_denies(struct mock_client *c)
+{
+	if (store_fault(c, "denied"))
+		c->denied = true;
+	return c->denied;
+}
+
 void store_log(const struct mock_client *c, const char *call, const char *argument)
 {
 	char path[MOCK_PATH], line[MOCK_PATH];

@@ -14,6 +14,7 @@ enum { MOCK_PATH = 512, MOCK_NAME = 256, MOCK_VALUE = 2048 };
 struct mock_client {
 	char conf[MOCK_NAME], dir[MOCK_NAME];
 	char address[32];
+	_Atomic bool denied; /* store_denies() */
 };
 
 /* Keeps all other threads and processes out until the result is closed. */
@@ -28,6 +29,8 @@ int store_get(const struct mock_client *c, const char *name, const char *key,
 void store_set(const struct mock_client *c, const char *name, const char *key, const char *value);
 /* Whether the file CONF.FAULT exists. */
 bool store_fault(const struct mock_client *c, const char *fault);
+/* Whether CONF.denied exists, or did at an earlier call: a client keeps its capabilities. */
+bool store_denies(struct mock_client *c);
 /* Appends a line to CONF.calls. */
 void store_log(const struct mock_client *c, const char *call, const char *argument);
 /* Whether the client is on the blocklist. */

@@ -60,6 +60,30 @@ static void traits_of(const char *image, char text[TABLE_TEXT_MAX])
 }
 
 /* An unusual value is replaced by its checksum, and no other value may look like that. */
+static void test_image_id(void)
+{
+	/* As the first version that records the id writes it. */
+	static const char stored[] = "1 pool=vms namespace= image=csv1 block_size=512 naa= serial= "
+				     "t10_id= id=10a46b8b4567";
+	char ours[TABLE_TEXT_MAX] =
+		"1 pool=vms namespace= image=csv1 block_size=512 naa= serial= t10_id=";
+	char value[32];
+
+	CU_ASSERT_EQUAL(traits_differ(ours, stored, NULL, 0), TRAITS_ALIKE);
+	CU_ASSERT(traits_get(stored, "id", value, sizeof(value)));
+	CU_ASSERT_STRING_EQUAL(value, "10a46b8b4567");
+	CU_ASSERT(!traits_get(ours, "id", value, sizeof(value)) && !value[0]);
+	traits_set(ours, "id", "10a46b8b4567");
+	CU_ASSERT_STRING_EQUAL(ours, stored);
+
+	snprintf(ours, sizeof(ours), "1 a=1 b=22 c=3");
+	traits_set(ours, "b", "4");
+	traits_set(ours, "c", "55");
+	CU_ASSERT_STRING_EQUAL(ours, "1 a=1 b=4 c=55");
+	/* One line being the start of the other does not make their values equal. */
+	CU_ASSERT_EQUAL(traits_differ("1 t10_id=a", "1 t10_id=ab", NULL, 0), TRAITS_OTHER_NAME);
+}
+
 static void test_unusual_traits(void)
 {
 	static const char *const unusual[] = { "a b", "a\tb", "\xc3\xa4", "a\x7f" };
@@ -105,5 +129,5 @@ static void test_start_waits_for_first_choice(void)
 }
 
 UNIT_MAIN("table lines", UNIT(test_malformed_gateway), UNIT(test_malformed_seat),
-	  UNIT(test_groups_ascend), UNIT(test_unusual_traits),
+	  UNIT(test_groups_ascend), UNIT(test_unusual_traits), UNIT(test_image_id),
 	  UNIT(test_start_waits_for_first_choice))
