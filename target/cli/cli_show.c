@@ -340,7 +340,7 @@ static const struct cli_column lun_cols[] = {
 	{ "WRITTEN", "counters.write.bytes", CLI_SIZE, 6 },
 	{ "CONFLICTS", "counters.conflicts", CLI_COUNT, 7 },
 	{ "PR", "pr", CLI_PR, 3 },
-	{ "KEYS", "pr.registrants", CLI_COUNT, 3 },
+	{ "KEYS", "pr", CLI_KEYS, 3 },
 };
 
 static void show_backing_files(FILE *out, json_t *l)

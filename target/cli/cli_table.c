@@ -163,6 +163,13 @@ const char *cli_text(json_t *value, enum cli_format format, char *buf, size_t si
 	case CLI_PR:
 		put_pr(value, buf, size);
 		return buf;
+	case CLI_KEYS:
+		if (json_is_false(json_object_get(value, "known"))) {
+			snprintf(buf, size, "?");
+			return buf;
+		}
+		value = json_object_get(value, "registrants");
+		break;
 	default:
 		break;
 	}
@@ -198,7 +205,8 @@ static unsigned width_of(const char *s)
 
 static bool right_aligned(enum cli_format f)
 {
-	return f == CLI_SIZE || f == CLI_DISK || f == CLI_COUNT || f == CLI_CPU || f == CLI_LATENCY;
+	return f == CLI_SIZE || f == CLI_DISK || f == CLI_COUNT || f == CLI_KEYS || f == CLI_CPU ||
+	       f == CLI_LATENCY;
 }
 
 /* Where the character after n others begins. */

@@ -22,6 +22,7 @@ enum cli_format {
 	CLI_TIME,    /* a time without fractions of a second */
 	CLI_DIGESTS, /* session parameters: "none", "header", "data", "header+data" */
 	CLI_PR,	     /* a reservation: its type such as "WE-RO", "RESERVE6", "-", or "?" */
+	CLI_KEYS,    /* the number of its registrations, or "?" */
 };
 
 struct cli_column {

@@ -70,8 +70,6 @@ static const struct metric metrics[] = {
 	{ "holdfast_lun_reservation_conflicts_total", "counter",
 	  "Commands refused because of another host's reservation.", NULL,
 	  METRIC_ONE(VALUE(conflicts)) },
-	{ "holdfast_lun_registrants", "gauge", "Registrations of persistent reservations.", NULL,
-	  METRIC_ONE(VALUE(pr_registrants)) },
 	{ "holdfast_lun_unit_attentions_total", "counter",
 	  "Unit attentions that hosts were told.", NULL, METRIC_ONE(RARE(UNIT_ATTENTION)) },
 	{ "holdfast_lun_task_management_total", "counter",
@@ -115,6 +113,12 @@ static const struct metric loads[] = {
 	  METRIC_VALUES(load_bytes) },
 };
 
+/* Only where reservations are known: not on a standby gateway. */
+static const struct metric registrants = {
+	"holdfast_lun_registrants", "gauge", "Registrations of persistent reservations.", NULL,
+	METRIC_ONE(VALUE(pr_registrants))
+};
+
 /* Only of thin disks. */
 static const struct metric spaces[] = {
 	{ "holdfast_lun_space_free_bytes", "gauge",
@@ -126,14 +130,25 @@ static const struct metric spaces[] = {
 };
 /* clang-format on */
 
+static bool has_space(const struct query_lu *q)
+{
+	return q->space.size;
+}
+
+static bool pr_is_known(const struct query_lu *q)
+{
+	return !q->state->unknown;
+}
+
+/* applies: which LUNs have the metric; NULL: all. */
 static void metric_each(FILE *f, const struct metric *m, const struct query_lu *v, unsigned n,
-			bool thin)
+			bool (*applies)(const struct query_lu *q))
 {
 	metric_family(f, m->name, m->type, m->help);
 	for (unsigned i = 0; i < n; i++) {
 		struct labels l = { 0 };
 
-		if (thin && !v[i].space.size)
+		if (applies && !applies(&v[i]))
 			continue;
 		labels_add(&l, "lun", v[i].lu->id.name);
 		metric_put_row(f, m, &l, &v[i]);
@@ -227,9 +242,10 @@ bool metrics_luns(FILE *f)
 	if (ok) {
 		words_put(f, v, n);
 		for (unsigned i = 0; i < sizeof(metrics) / sizeof(metrics[0]); i++)
-			metric_each(f, &metrics[i], v, n, false);
+			metric_each(f, &metrics[i], v, n, NULL);
+		metric_each(f, &registrants, v, n, pr_is_known);
 		for (unsigned i = 0; i < sizeof(spaces) / sizeof(spaces[0]); i++)
-			metric_each(f, &spaces[i], v, n, true);
+			metric_each(f, &spaces[i], v, n, has_space);
 		latencies_put(f, v, n);
 		loads_put(f, load);
 	}

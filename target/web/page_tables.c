@@ -144,17 +144,22 @@ char *page_reservations(size_t *len)
 	static const char *const columns[] = { "target", "lun",	       "name",	     "type",
 					       "holder", "generation", "registered", NULL };
 	struct table t;
-	unsigned n;
+	unsigned n, unknown = 0;
 	struct query_pr *v = query_prs(NULL, &n);
+	json_t *o;
 
 	if (!v)
 		return NULL;
 	table_begin(&t);
 	for (unsigned i = 0; i < n; i++)
-		if (!v[i].state->unknown && (v[i].reserved6 || pr_any(v[i].pr)))
+		if (v[i].state->unknown)
+			unknown++;
+		else if (v[i].reserved6 || pr_any(v[i].pr))
 			reservation_put(&t, &v[i]);
 	query_prs_free(v, n);
-	return page_text(table_end(&t, columns), len);
+	o = table_end(&t, columns);
+	json_object_set_new(o, "unknown", json_integer(unknown));
+	return page_text(o, len);
 }
 
 /* ---- sessions -------------------------------------------------------------------------------- */

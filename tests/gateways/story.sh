@@ -40,7 +40,7 @@ story() {
 	ok "it says where to ask" prints 1 "who is logged in there: 'holdfast session list' on gw2$" pr show quorum
 	ok "and does not prune that host" answers 1 '.pruned == [] and [.kept[].why] == ["gateway"]' pr prune --dry-run --holder quorum
 	ok "the owner lists the reservation" prints 1 ' WE-RO  *2$' lun list quorum
-	ok "the other gateway does not say that there is none" prints 2 ' ?  *0$' lun list quorum
+	ok "the other gateway does not say that there is none" prints 2 ' ?  *?$' lun list quorum
 	say 0 3 1a080a00ff00
 	page=${answer:8}
 	ok "h1 changes a mode page" told "status 00" modes_now 0 3 "${page:0:8}08${page:10}"

@@ -207,6 +207,8 @@ def test(b, daemon, home, pictures):
            b.js(text("#problems")))
     ok("the owner", b.until(f"{text('.owner')} === 'hv1 owns it'") is not None, b.js(text(".owner")))
     scroll_through(b)
+    ok("reservations that are not known are not shown as none",
+       "2 LUNs. Not known for 1 LUN that" in b.js(text("#reservations")), b.js(text("#reservations")))
     ok("a hostile alias is text", EVIL in b.js(text("#hosts")), b.js(text("#hosts")))
     ok("and nothing else", b.js("document.images.length") == 0)
     check_search(b)

@@ -166,7 +166,9 @@ function showTable(table) {
 	const by = table.columns[table.sort].by;
 	found.sort((a, b) => (table.turned ? -1 : 1) * compare(by(a), by(b)) || compare(table.key(a), table.key(b)));
 	keep(table.body, found.slice(0, table.shown), table.key, () => makeRow(table), (node, row) => showRow(node, row, table));
-	setText(table.count, table.items.length ? `${many(found.length, table.noun)}${words.length ? " found" : ""}` : table.none);
+	const count = table.items.length ? `${many(found.length, table.noun)}${words.length ? " found" : ""}` : "";
+	const unknown = table.unknown ? `Not known for ${many(table.unknown, table.noun)} that this server does not serve.` : "";
+	setText(table.count, [count, unknown].filter(Boolean).join(". ") || table.none);
 	table.node.hidden = !found.length;
 	table.more.hidden = found.length <= table.shown;
 	table.search.hidden = table.items.length < 2;
@@ -226,6 +228,7 @@ function startTables() {
 			wanted: () => table.seen,
 			got: (answer) => {
 				table.items = table.rows(answer);
+				table.unknown = answer.unknown;
 				rates(table.items, table.key, table.counters, table.memory);
 				showTable(table);
 			},
