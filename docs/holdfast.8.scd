@@ -137,7 +137,7 @@ other, so they may differ by a few milliseconds of work.
 	reservation conflicts, type of the reservation (WE write exclusive, EA exclusive access, -RO
 	registrants only, -AR all registrants; RESERVE6 for one by RESERVE(6); ? if it is not
 	known, as while another gateway serves the disk), number of
-	registrations. An old command means that the disk hangs, or that an initiator does
+	registrations (likewise ?). An old command means that the disk hangs, or that an initiator does
 	not send the data of its write. Counters start with the daemon. For the states see *STATES*.
 	Below the table is a line for each backing file of a qcow2 image that is open.
 
@@ -772,7 +772,8 @@ bytes. ISIDs, NAA ids and serials are hexadecimal digits.
 	takes no part; "cut_off": Ceph does not answer), *trouble* (why, or null), *age_ms* (how old
 	the rest is, or null), *warnings* (each *severity*, "critical" or "warning", *text*, *advice*
 	or null), *gateways*, each *name*, *state* ("alive", "maintenance", "dead", "unknown"),
-	*since* (when it died, or null), *luns* (how many it serves), *groups*, *host*; *luns*, each
+	*since* (when it died, or null), *luns* (how many it serves), *groups*, *host*,
+	*portals* (as discovery at other gateways names them: "ADDRESS:PORT,GROUP"); *luns*, each
 	*lun* (TARGET/NAME), *name*, *gateway* (that has it or had it last, or null), *alive*
 	(whether that one is, or null), *served* (whether it also has the disk open, or null), *to*
 	(who shall have it next, or null), *size*, *epoch* (a number that grows with each gateway

@@ -284,7 +284,8 @@ one, take the LUN offline on all gateways and run *holdfast cluster redefine*.
 	What discovery tells hosts in place of *listen*, if they reach the portal under
 	another address or port, as behind NAT or a forwarded port: 203.0.113.5:3260,
 	"[2001:db8::5]:3260" or san.example.com:3260, 1 to 63 bytes. Default: that of
-	listen.
+	listen. Discovery at the other gateways of a *cluster* names it, too; they
+	cannot name a portal on 0.0.0.0 or [::] that lacks this key.
 
 *networks:* _LIST_
 	The addresses from which hosts may log in through this portal, also for discovery: 1

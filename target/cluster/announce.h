@@ -10,7 +10,7 @@
 #include "target/cluster/table.h"
 
 enum announce_kind {
-	ANNOUNCE_PORTALS,  /* net.NAME */
+	ANNOUNCE_PORTALS,  /* net.NAME: portals.h */
 	ANNOUNCE_TAKEOVER, /* chk.NAME: the result of the takeover check */
 	ANNOUNCE_KINDS,
 };

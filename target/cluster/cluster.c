@@ -11,6 +11,7 @@
 #include "target/cluster/announce.h"
 #include "target/cluster/client.h"
 #include "target/cluster/keeper.h"
+#include "target/cluster/portals.h"
 #include "target/cluster/post.h"
 #include "target/config/config.h"
 #include "target/loop/log.h"
@@ -155,6 +156,7 @@ void cluster_renew(const struct config *cfg)
 	pthread_mutex_lock(&keeper.lock);
 	own_groups(cfg);
 	pthread_mutex_unlock(&keeper.lock);
+	portals_announce(cfg);
 }
 
 static void self_init(const struct config *cfg, uint64_t seed)
@@ -190,6 +192,7 @@ int cluster_start(const struct config *cfg, const struct cluster_hooks *hooks)
 	keeper.cfg = config_share(cfg);
 	keeper.hooks = hooks;
 	self_init(cfg, seed);
+	portals_announce(cfg);
 	client.look = keeper_look_now;
 	keeper.on = true;
 	err = pthread_create(&keeper.watcher, NULL, watcher_main, NULL);

@@ -4,6 +4,7 @@
 
 #include "backends/ceph.h"
 #include "target/config/config_check.h"
+#include "target/config/config_lookup.h"
 #include "target/config/config_text.h"
 
 /* Hosts are told the port groups of all gateways for each target. */
@@ -43,6 +44,19 @@ static void check_groups(struct check *k)
 		}
 		groups[n++] = k->c->portals[i].group;
 	}
+}
+
+static void check_wildcards(struct check *k)
+{
+	char address[CONFIG_ADDRESS_MAX];
+
+	for (unsigned i = 0; i < k->c->nportals; i++)
+		if (k->c->portals[i].name && !config_portal_address(&k->c->portals[i], address))
+			reader_warn_key(
+				k->r, k->r->doc.root, "portals",
+				"%s listens on %s, so discovery at other gateways cannot name "
+				"it (expected one address in listen, or the key address)",
+				k->c->portals[i].name, address);
 }
 
 /* Whether the pool can be used. The reader's path is that of the section. */
@@ -100,6 +114,7 @@ void check_cluster(struct check *k)
 		look_pool(k, map);
 	path_pop(k->r, mark);
 	check_groups(k);
+	check_wildcards(k);
 	for (unsigned i = 0; i < c->ntargets; i++) {
 		mark = path_key(k->r, "targets");
 		path_index(k->r, i);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/config/config_lookup.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "scsi/wire.h"
@@ -33,6 +34,25 @@ bool config_same_listener(const struct config_portal *a, const struct config_por
 {
 	return !strcmp(a->name, b->name) && !strcmp(a->listen, b->listen) && a->ipv4 == b->ipv4 &&
 	       a->group == b->group && !strcmp(a->congestion ?: "", b->congestion ?: "");
+}
+
+bool config_portal_address(const struct config_portal *p, char out[CONFIG_ADDRESS_MAX])
+{
+	if (p->address) {
+		snprintf(out, CONFIG_ADDRESS_MAX, "%s", p->address);
+		return true;
+	}
+	snprintf(out, CONFIG_ADDRESS_MAX, strchr(p->host, ':') ? "[%.45s]:%u" : "%.45s:%u", p->host,
+		 p->port);
+	return strcmp(p->host, "0.0.0.0") != 0 && strcmp(p->host, "::") != 0;
+}
+
+bool config_target_is_shared(const struct config *c, const struct config_target *t)
+{
+	for (unsigned i = 0; i < t->nluns; i++)
+		if (config_is_shared(c, &t->luns[i]))
+			return true;
+	return false;
 }
 
 bool config_only_witnesses(const struct config_target *t)

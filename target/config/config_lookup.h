@@ -16,6 +16,11 @@ const struct config_target *config_target_named(const struct config *c, const ch
 int config_lun_index(const struct config_target *t, const char *name, unsigned hint);
 /* Whether a listening socket, and so its connections, can stay when portal a becomes b. */
 bool config_same_listener(const struct config_portal *a, const struct config_portal *b);
+enum { CONFIG_ADDRESS_MAX = 64 }; /* bytes, with the NUL */
+/* Writes the "ADDRESS:PORT" that discovery names. Returns false if that is a wildcard address. */
+bool config_portal_address(const struct config_portal *p, char out[CONFIG_ADDRESS_MAX]);
+/* Whether several gateways serve one of its LUNs. */
+bool config_target_is_shared(const struct config *c, const struct config_target *t);
 /* Whether it has LUNs, and all of them are witnesses. */
 bool config_only_witnesses(const struct config_target *t);
 

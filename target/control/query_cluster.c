@@ -8,6 +8,7 @@
 
 #include "backends/ceph.h"
 #include "target/cluster/cluster.h"
+#include "target/cluster/portals.h"
 #include "target/control/query.h"
 #include "target/lu/openers.h"
 
@@ -107,13 +108,18 @@ static void put_since(json_t *o, const struct cluster_status *s, unsigned i)
 	json_put_time(o, "since", ns - (s->now - s->silent[i]) * 1000000);
 }
 
+static void portal_list(void *list, const char *address)
+{
+	json_array_append_new(list, json_text(address));
+}
+
 static json_t *gateways_json(const struct listing *l)
 {
 	json_t *list = json_array();
 
 	for (unsigned i = 0; i < l->s->rules.n; i++) {
 		const struct peer *p = &l->s->rules.peers[i];
-		json_t *o = json_object(), *groups = json_array();
+		json_t *o = json_object(), *groups = json_array(), *portals = json_array();
 
 		for (unsigned k = 0; k < p->g.ngroups; k++)
 			json_array_append_new(groups, json_integer(p->g.groups[k]));
@@ -123,6 +129,8 @@ static json_t *gateways_json(const struct listing *l)
 		json_put_int(o, "luns", l->n[i]);
 		json_object_set_new(o, "groups", groups);
 		json_object_set_new(o, "host", json_text(p->g.host));
+		portals_of(&p->g, NULL, portal_list, portals);
+		json_object_set_new(o, "portals", portals);
 		json_array_append_new(list, o);
 	}
 	return list;

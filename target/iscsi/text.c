@@ -111,9 +111,15 @@ static bool portal_told(const struct login_env *env, const struct login_target *
 	return false;
 }
 
+static void address_put(void *o, const char *address)
+{
+	text_put_key(o, KEY_TARGET_ADDRESS, address);
+}
+
 /*
  * Appendix C: writes TargetName, then a TargetAddress for each portal. A target without a known
- * address is left out.
+ * address is left out. Portals of other gateways come last, because open-iscsi stops at the first
+ * name that it cannot resolve.
  */
 static void target_put(const struct login_env *env, const struct login_target *t,
 		       struct text_out *o)
@@ -129,8 +135,10 @@ static void target_put(const struct login_env *env, const struct login_target *t
 			text_put_key(o, KEY_TARGET_NAME, t->name);
 		named = true;
 		snprintf(value, sizeof(value), "%s,%u", address, t->portals[i].tpgt);
-		text_put_key(o, KEY_TARGET_ADDRESS, value);
+		address_put(o, value);
 	}
+	if (named && t->other_portals)
+		t->other_portals(t->name, address_put, o);
 }
 
 static bool may_use(const struct asker *a, const struct login_target *t)

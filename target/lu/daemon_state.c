@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "target/cluster/cluster.h"
+#include "target/cluster/portals.h"
 #include "target/config/config_lookup.h"
 #include "target/lu/daemon_state.h"
 #include "target/loop/log.h"
@@ -50,15 +51,6 @@ static bool is_lane(const struct config_target *t)
 	return reactor_witness() && config_only_witnesses(t);
 }
 
-static bool is_shared(const struct config *cfg, const struct config_target *t)
-{
-	bool is = false;
-
-	for (unsigned i = 0; i < t->nluns; i++)
-		is |= config_is_shared(cfg, &t->luns[i]);
-	return is;
-}
-
 /* The target ports of a target, ascending. If several gateways serve it, it has those of all. */
 static unsigned ports_of(const struct config *cfg, const struct config_target *t, uint16_t *tpgts)
 {
@@ -67,7 +59,7 @@ static unsigned ports_of(const struct config *cfg, const struct config_target *t
 
 	for (unsigned i = 0; i < t->nportals; i++)
 		groups_add(tpgts, &n, cfg->portals[t->portals[i]].group);
-	if (is_shared(cfg, t))
+	if (config_target_is_shared(cfg, t))
 		nothers = cluster_groups(others, GATEWAYS_MAX * LU_ACTIVE_MAX);
 	for (unsigned i = 0; i < nothers; i++)
 		groups_add(tpgts, &n, others[i]);
@@ -152,17 +144,14 @@ static bool login_make(struct login_target *lt, const struct config *cfg,
 		.nportals = t->nportals,
 		.first_burst =
 			reactor_witness() && witnesses(t) && !is_lane(t) ? MIXED_FIRST_BURST : 0,
+		.other_portals = config_target_is_shared(cfg, t) ? portals_of_others : NULL,
 	};
 	snprintf(lt->name, sizeof(lt->name), "%s", t->name);
 	snprintf(lt->alias, sizeof(lt->alias), "%s", t->alias ? t->alias : "");
 	for (unsigned i = 0; i < t->nportals; i++) {
 		const struct config_portal *p = &cfg->portals[t->portals[i]];
 
-		if (p->address)
-			snprintf(lp[i].address, sizeof(lp[i].address), "%s", p->address);
-		else
-			snprintf(lp[i].address, sizeof(lp[i].address),
-				 strchr(p->host, ':') ? "[%s]:%u" : "%s:%u", p->host, p->port);
+		config_portal_address(p, lp[i].address);
 		lp[i].tpgt = p->group;
 		lp[i].ipv4 = p->ipv4;
 	}

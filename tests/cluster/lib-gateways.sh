@@ -36,6 +36,12 @@ gateways_start() {
 	hf_wait test -e "$HF_CEPH/up" || fail "Ceph did not start: $(tail -n 20 "$HF_RUN/ceph.log")"
 	gateway_start 1
 	gateway_start 2
+	hf_wait hf_gateway_names 1 2 || fail "discovery at gateway 1 does not name gateway 2"
+}
+
+# hf_gateway_names N M: whether gateway N has read the portals of gateway M.
+hf_gateway_names() {
+	gateway "$1" --json cluster status | jq -e --arg name "gw$2" '.gateways[] | select(.name == $name) | .portals != []' >/dev/null
 }
 
 # gateway_config N: prints its configuration.
@@ -112,11 +118,10 @@ move() {
 	hf_wait owner_is "$1" "$2" || expect "gateway of $1" "$(owner "$1")" "$2"
 }
 
-# Each gateway only names its own address in discovery.
+# Discovery at one gateway names the portals of both.
 gateway_login() {
 	cat <<-'END'
 		iscsiadm -m discovery -t sendtargets -p 10.77.1.1:3260
-		iscsiadm -m discovery -t sendtargets -p 10.77.2.1:3260
 		iscsiadm -m node --login
 	END
 }

@@ -7,6 +7,8 @@ answers each with a line. At the end of its input it goes away without logging o
     open TARGET INITIATOR N         N sessions (ISIDs 1..N of that initiator); their numbers go on
     login TARGET INITIATOR [USER SECRET [MUTUAL]]   one session, with CHAP (SHA-256) if a user is given;
                                     "open N" or the status. The target must know the MUTUAL secret
+    discover INITIATOR              SendTargets=All in a discovery session: the values of the answer
+    targets S                       SendTargets without a value, in session number S: the same
     port N                          sessions that are opened from now on go there
     from ADDRESS                    and come from this local address
     alias TEXT                      the alias of those that are opened from now on
@@ -64,6 +66,8 @@ class Session:
         self.r2t = b""  # that of stall()
         names = {"InitiatorName": initiator, "SessionType": "Normal", "TargetName": target,
                  "InitiatorAlias": alias}
+        if not target:
+            names = {"InitiatorName": initiator, "SessionType": "Discovery"}
         if auth:
             self.authenticate(isid, names, *auth)
             names = {}
@@ -173,6 +177,21 @@ def reset(session, function, lun):
             return f"reset {bhs[2]}"
 
 
+def send_targets(s: Session, value: str) -> str:
+    """RFC 7143 11.10: an immediate text request, and further ones until the answer is complete."""
+    text, tag, answer = f"SendTargets={value}\0".encode(), b"\xff" * 4, b""
+    while True:
+        bhs = struct.pack(">BBxxI8xI4sII16x", 0x44, 0x80, len(text), 0, tag, s.cmdsn, s.statsn)
+        s.s.sendall(bhs + text + b"\0" * (-len(text) % 4))
+        rsp, data = s.receive()
+        if rsp[0] != 0x24:
+            return f"opcode {rsp[0]:02x}"
+        s.statsn = struct.unpack_from(">I", rsp, 24)[0] + 1
+        text, tag, answer = b"", rsp[20:24], answer + data
+        if rsp[1] & 0x80:
+            return " ".join(pair.split("=", 1)[1] for pair in answer.decode().split("\0") if pair)
+
+
 def logout(s):
     s.s.sendall(struct.pack(">BBxx12xI4xII16x", 0x46, 0x80, s.itt, s.cmdsn, s.statsn))
     while s.s.recv(4096):
@@ -269,7 +288,11 @@ def run(words):
         except Refused as e:
             return f"refused {e}"
         return f"open {len(sessions)}"
+    if words[0] == "discover":
+        return send_targets(Session(port, None, words[1], 1), "All")
     session = sessions[int(words[1])]
+    if words[0] == "targets":
+        return send_targets(session, "")
     if words[0] == "drop":
         session.s.close()
         return "dropped"

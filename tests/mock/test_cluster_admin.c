@@ -9,6 +9,7 @@
 
 #include "target/cluster/announce.h"
 #include "target/cluster/keeper.h"
+#include "target/cluster/portals.h"
 #include "target/config/config.h"
 #include "target/live/gateways.h"
 #include "tests/unit/unit.h"
@@ -272,6 +273,88 @@ static void test_announcements_of_others(void)
 	CU_ASSERT(!*line("net.gw4") && !*line("chk.gw4") && *line("net.gw3"));
 }
 
+static struct config_portal portals[64];
+
+/* Announces the first portals, a local target, and n shared ones "t". Returns the announcement. */
+static const char *announced(unsigned nportals, unsigned n)
+{
+	static struct config_target targets[200];
+	static char name[] = "t", local[] = "local";
+	static struct config_lun image = { .image = name };
+	const struct config cfg = { .cluster.name = name,
+				    .portals = portals,
+				    .nportals = nportals,
+				    .targets = targets,
+				    .ntargets = n + 1 };
+
+	targets[0].name = local;
+	for (unsigned i = 1; i <= n; i++)
+		targets[i] = (struct config_target){ .name = name, .luns = &image, .nluns = 1 };
+	portals_announce(&cfg);
+	round_after(0);
+	return line("net.gw1");
+}
+
+static void test_own_portals(void)
+{
+	static char address[] = "san.example.com:13260";
+
+	begin();
+	portals[0] = (struct config_portal){ .host = "192.0.2.1", .port = 3260, .group = 1 };
+	portals[1] = (struct config_portal){ .host = "0.0.0.0", .port = 3261, .group = 1 };
+	portals[2] = (struct config_portal){ .host = "2001:db8::1", .port = 3260, .group = 2 };
+	portals[3] = (struct config_portal){ .host = "::", .port = 3262, .group = 2 };
+	portals[4] = (struct config_portal){ .host = "::", .address = address, .group = 3 };
+	CU_ASSERT_STRING_EQUAL(announced(5, 2),
+			       "1 0000000000000001 e47f9043,e47f9043 192.0.2.1:3260,1 "
+			       "[2001:db8::1]:3260,2 san.example.com:13260,3");
+	CU_ASSERT_STRING_EQUAL(announced(5, 0), "");
+}
+
+static void test_portals_that_do_not_fit(void)
+{
+	const char *text;
+
+	begin();
+	for (unsigned i = 0; i < 64; i++)
+		portals[i] = (struct config_portal){
+			.name = why, .host = "2001:db8::1", .port = 3260, .group = 1
+		};
+	/* A target takes 9 bytes, and such a portal 21. */
+	CU_ASSERT_EQUAL(strlen(announced(1, 111)), 19 + 111 * 9 - 1 + 21);
+	CU_ASSERT_STRING_EQUAL(announced(1, 112), "1 0000000000000001 * [2001:db8::1]:3260,1");
+	text = announced(64, 2);
+	CU_ASSERT(strlen(text) == 19 + 1 + 48 * 21 && strstr(text, " * "));
+}
+
+static void address_add(void *list, const char *address)
+{
+	snprintf((char *)list + strlen(list), 64, "%s ", address);
+}
+
+static bool others_have(const char *target, const char *expected)
+{
+	char list[512] = "";
+
+	portals_of_others(target, address_add, list);
+	return !strcmp(list, expected);
+}
+
+static void test_portals_of_others(void)
+{
+	begin();
+	cluster_announce(ANNOUNCE_PORTALS, "* 192.0.2.1:3260,1");
+	line_set("net.gw2", "1 0000000000000002 00000000,e47f9043 192.0.2.2:3260,2 127.0.0.1:1,2");
+	line_set("net.gw4", "1 0000000000000004 * [::1]:3260,4 [2001:db8::4]:3260,4");
+	round_after(0);
+	round_after(0);
+	CU_ASSERT(others_have("other", "[::1]:3260,4 [2001:db8::4]:3260,4 "));
+	/* The loopback addresses of another server are of no use to hosts that ask here. */
+	snprintf(keeper.self.host, sizeof(keeper.self.host), "stor1");
+	CU_ASSERT(others_have("t", "192.0.2.2:3260,2 [2001:db8::4]:3260,4 "));
+	keeper.self.host[0] = '\0';
+}
+
 static void test_maintenance(void)
 {
 	begin();
@@ -399,6 +482,9 @@ int main(void)
 		UNIT(test_forget),
 		UNIT(test_announce),
 		UNIT(test_announcements_of_others),
+		UNIT(test_own_portals),
+		UNIT(test_portals_that_do_not_fit),
+		UNIT(test_portals_of_others),
 		UNIT(test_maintenance),
 		UNIT(test_leave),
 		UNIT(test_stop_waits_for_next_owner),

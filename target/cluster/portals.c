@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/cluster/portals.h"
+
+#include <isa-l.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "target/cluster/announce.h"
+#include "target/cluster/keeper.h"
+#include "target/config/config_lookup.h"
+#include "target/loop/log.h"
+
+enum { HASH_LEN = 8 };
+
+static void hash_of(const char *target, char out[HASH_LEN + 1])
+{
+	snprintf(out, HASH_LEN + 1, "%08x",
+		 ~crc32_iscsi((unsigned char *)(uintptr_t)target, (int)strlen(target), ~0u));
+}
+
+/* Writes each portal after a space, and leaves room for the "*". */
+static void portals_text(const struct config *cfg, char out[ANNOUNCE_MAX - 1])
+{
+	size_t len = 0;
+
+	out[0] = '\0';
+	for (unsigned i = 0; i < cfg->nportals; i++) {
+		const struct config_portal *p = &cfg->portals[i];
+		char address[CONFIG_ADDRESS_MAX], word[CONFIG_ADDRESS_MAX + 8];
+		size_t n;
+
+		if (!config_portal_address(p, address))
+			continue;
+		n = (size_t)snprintf(word, sizeof(word), " %s,%u", address, p->group);
+		if (len + n >= ANNOUNCE_MAX - 1) {
+			log_warn("event=portal_unannounced portal=%s msg=\"discovery at other "
+				 "gateways "
+				 "does not name it: the addresses of a gateway's portals may have "
+				 "%d "
+				 "characters in all\"",
+				 p->name, ANNOUNCE_MAX - 2);
+			continue;
+		}
+		memcpy(out + len, word, n + 1);
+		len += n;
+	}
+}
+
+void portals_announce(const struct config *cfg)
+{
+	char portals[ANNOUNCE_MAX - 1], text[ANNOUNCE_MAX] = "", hash[HASH_LEN + 1];
+	size_t len = 0;
+
+	if (!cfg->cluster.name)
+		return;
+	portals_text(cfg, portals);
+	for (unsigned i = 0; i < cfg->ntargets; i++) {
+		if (!config_target_is_shared(cfg, &cfg->targets[i]))
+			continue;
+		if (len + 1 + HASH_LEN + strlen(portals) >= sizeof(text)) {
+			len = (size_t)snprintf(text, sizeof(text), "*");
+			break;
+		}
+		hash_of(cfg->targets[i].name, hash);
+		len += (size_t)snprintf(text + len, sizeof(text) - len, "%s%s", len ? "," : "",
+					hash);
+	}
+	if (len)
+		memcpy(text + len, portals, strlen(portals) + 1);
+	cluster_announce(ANNOUNCE_PORTALS, text);
+}
+
+static unsigned other_gateways(struct gateway out[GATEWAYS_MAX])
+{
+	unsigned n = 0;
+
+	pthread_mutex_lock(&keeper.lock);
+	for (unsigned i = 0; i < keeper.rules.n; i++)
+		if (strcmp(keeper.rules.peers[i].g.name, keeper.self.name) != 0)
+			out[n++] = keeper.rules.peers[i].g;
+	pthread_mutex_unlock(&keeper.lock);
+	return n;
+}
+
+static bool is_loopback(const char *address)
+{
+	return !strncmp(address, "127.", 4) || !strncmp(address, "[::1]:", 6);
+}
+
+void portals_of(const struct gateway *g, const char *target,
+		void (*fn)(void *arg, const char *address), void *arg)
+{
+	const bool same_server = !strcmp(g->host, keeper.self.host);
+	char text[ANNOUNCE_MAX], hash[HASH_LEN + 1] = "", *rest = text;
+	const char *word;
+
+	if (!cluster_announced(ANNOUNCE_PORTALS, g, text))
+		return;
+	if (target)
+		hash_of(target, hash);
+	word = strsep(&rest, " ");
+	if (strcmp(word, "*") != 0 && !strstr(word, hash))
+		return;
+	while ((word = strsep(&rest, " ")))
+		if (word[0] && (same_server || !is_loopback(word)))
+			fn(arg, word);
+}
+
+void portals_of_others(const char *target, void (*fn)(void *arg, const char *address), void *arg)
+{
+	struct gateway others[GATEWAYS_MAX];
+	const unsigned n = other_gateways(others);
+
+	for (unsigned i = 0; i < n; i++)
+		portals_of(&others[i], target, fn, arg);
+}
