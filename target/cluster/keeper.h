@@ -49,6 +49,7 @@ struct share {
 	uint64_t traits_since;	     /* keeper_now() when they changed, or the LUN went online */
 	enum traits_differ unlike;   /* from those in the table: seat_compare() */
 	bool compared;		     /* with a table that was read after traits_since */
+	char numbers[16];	     /* of our configuration (lun_numbers.h); "": not known yet */
 	struct seat seat;
 	enum verdict is;
 	uint64_t valid; /* atomic: epoch of our seat; 0: we do not have it */

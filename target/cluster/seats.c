@@ -210,6 +210,8 @@ static void traits_next(const struct share *s, const char *was, char next[TABLE_
 	snprintf(next, TABLE_TEXT_MAX, "%s", was[0] ? was : s->traits);
 	if (s->image_id[0] && !traits_get(next, "id", id, sizeof(id)))
 		traits_set(next, "id", s->image_id);
+	if (s->numbers[0])
+		traits_set(next, "lun", s->numbers);
 }
 
 /*

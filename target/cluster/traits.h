@@ -13,6 +13,7 @@
  * '#' and its CRC-32C. A key that only one of two lines has is not compared.
  *
  * The owner appends what it has found out to the table's line: `id`, that of the RBD image.
+ * It also keeps `lun` up to date: see lun_numbers.h.
  */
 #ifndef TARGET_CLUSTER_TRAITS_H
 #define TARGET_CLUSTER_TRAITS_H

@@ -8,6 +8,7 @@
 
 #include "backends/ceph.h"
 #include "target/cluster/cluster.h"
+#include "target/cluster/lun_numbers.h"
 #include "target/cluster/portals.h"
 #include "target/control/query.h"
 #include "target/lu/openers.h"
@@ -181,6 +182,20 @@ static void warn_of_luns(json_t *list, const char *severity, const char *begin, 
 	warn(list, severity, text, advice);
 }
 
+static void warn_of_numbers(json_t *list)
+{
+	char why[SEAT_LUN_MAX + 128], text[sizeof(why) + 128];
+	const unsigned n = lun_numbers_differ(why, sizeof(why));
+
+	if (!n)
+		return;
+	snprintf(text, sizeof(text), "the gateways give %u disk%s different LUN numbers, %s %s", n,
+		 n == 1 ? "" : "s", n == 1 ? "namely" : "such as", why);
+	warn(list, "warning", text,
+	     "use the same numbers on all gateways: a host that addresses the disk by its number "
+	     "finds no disk or another one over some of its paths");
+}
+
 static const char ceph[] = "look at 'ceph -s'";
 static const char cut_off[] = "Ceph does not answer this gateway; hosts use the others, if those "
 			      "reach Ceph";
@@ -234,6 +249,7 @@ static json_t *warnings_json(const struct listing *l)
 		     "to another one");
 	warn_of_luns(list, "warning", "no other gateway could take over", l->single,
 		     "add the LUN to the configurations of the others, with the same values");
+	warn_of_numbers(list);
 	for (unsigned i = 0; i < s->rules.n; i++) {
 		const struct gateway *g = &s->rules.peers[i].g;
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "target/cluster/cluster.h"
+#include "target/cluster/lun_numbers.h"
 #include "target/cluster/portals.h"
 #include "target/config/config_lookup.h"
 #include "target/lu/daemon_state.h"
@@ -264,6 +265,18 @@ static void serve_limits(const struct served *s)
 		log_error("event=limits_failed msg=\"out of memory: some hosts have no limits\"");
 }
 
+static void serve_numbers(const struct served *s)
+{
+	unsigned at = 0;
+
+	for (unsigned i = 0; i < s->cfg->ntargets; i++) {
+		const struct config_target *t = &s->cfg->targets[i];
+
+		for (unsigned k = 0; k < t->nluns; k++)
+			lun_numbers_set(s->lus[at++]->share, t, &t->luns[k]);
+	}
+}
+
 void daemon_serve(struct served *s)
 {
 	const struct served *old = served();
@@ -279,6 +292,7 @@ void daemon_serve(struct served *s)
 	}
 	buf_budget(s->cfg->limits.buffers);
 	serve_limits(s);
+	serve_numbers(s);
 	__atomic_store_n(&daemon_state.served, s, __ATOMIC_RELEASE);
 }
 

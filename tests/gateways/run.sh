@@ -8,12 +8,13 @@
 . tests/gateways/lib.sh
 . tests/gateways/faults.sh
 . tests/gateways/admin.sh
+. tests/gateways/hosts.sh
 . tests/gateways/story.sh
 . tests/gateways/figures.sh
 . tests/gateways/upgrade.sh
 
 only=${ONLY:-wire admin stalled_move upgrade faults}
-only=${only/admin/warned story mistakes unlike stalled groups}
+only=${only/admin/warned story discovery mistakes unlike stalled groups}
 only=${only/faults/kills stop move all three unseen deaf quiet partly}
 
 gw_start 1

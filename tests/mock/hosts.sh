@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Two gateways: discovery names the portals of both, and a standby does not claim to know registrations.
+# Two gateways: discovery names the portals of both, LUN numbers that differ draw a warning, and a standby does not claim to know registrations.
 # shellcheck disable=SC2034,SC2154 # variables of the sourced files
 # shellcheck source=/dev/null
 . "$(dirname "$0")/../daemon/cli_lib.sh"
@@ -35,6 +35,39 @@ on 2 pr show
 ok "nor in pr show" shows 'not known: .*gw1'
 on 2 --json lun list
 ok "its JSON says so, and keeps its types" json '.luns[0].pr | .known == false and .registrants == 0'
+
+# ---- LUN numbers -----------------------------------------------------------------------------------
+warns() { cluster_is "$1" "[.warnings[] | select(.severity == \"warning\").text | select(test(\"$2\"))] | length == 1"; } # N PATTERN
+agrees() { cluster_is "$1" 'all(.warnings[]; .text | test("numbers") | not)'; }
+table_has() { grep -qE -- " lun=$1( |\$)" "${C}"/holdfast.hv@disk.*; }
+# map N ITEMS: the target's `hosts` on gateway N.
+map() { edit "$1" "/^targets/s|\"${T}\", .*luns: \[{lun|\"${T}\", initiators: [\"*\"], hosts: [$2], luns: [{lun|"; }
+ok "the owner records its number" soon table_has 0
+ok "the same number draws no warning" agrees 2
+ok "gateway 2 gets another number" edit 2 's/lun: 0/lun: 7/'
+ok "and warns" soon warns 2 "give 1 disk different LUN numbers, namely ${T}/data: it is LUN 7 here, but LUN 0 on gateway gw1"
+on 2 status
+ok "also in its status" shows 'WARNING: .*LUN 7 here'
+ok "it still stands by" soon lun_is 2 elsewhere
+on 1 cluster move data gw2
+ok "and takes the LUN" becomes 2 ready
+ok "then the other one warns" soon warns 1 "LUN 0 here, but LUN 7 on gateway gw2"
+ok "the owner gets the old number" edit 2 's/lun: 7/lun: 0/'
+ok "and records it" soon table_has 0
+ok "the warning ends" soon agrees 1
+on 2 cluster move data gw1
+ok "the LUN moves back" becomes 1 ready
+for n in 1 2; do
+	echo "hosts: [{name: b, initiators: [\"${IQN}:b\"]}, {name: c, initiators: [\"${IQN}:c\"]}]" >> "${D}/${n}.yaml"
+done
+b='{name: b, luns: [{name: data, lun: 3}]}' c='{name: c, luns: [{name: data, lun: 4}]}'
+ok "hosts get numbers of their own on gateway 1" map 1 "${b}, ${c}"
+ok "the table has them in its format" soon table_has '0\+79abf965'
+ok "gateway 2 warns" soon warns 2 "data: the 'hosts' of its target give it other numbers here than on gateway gw1"
+ok "it gets them, exchanged" map 2 "${b/3/4}, ${c/4/3}"
+ok "and still warns" soon warns 2 "the 'hosts' of its target"
+ok "it gets the same in another order" map 2 "${c}, ${b}"
+ok "and agrees" soon agrees 2
 
 # ---- targets that are not on both gateways ---------------------------------------------------------
 ok "gateway 1 gets a shared target" add_target 1 more "$(image 1 more)"

@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/cluster/lun_numbers.h"
+
+#include <isa-l.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "target/cluster/keeper.h"
+#include "target/config/config.h"
+
+/* A sum, so that the order in the file does not matter. */
+static uint32_t hosts_hash(const struct config_target *t, const struct config_lun *l)
+{
+	char text[128];
+	uint32_t sum = 0;
+
+	for (unsigned k = 0; k < t->nhosts; k++) {
+		const struct login_grant *g = &t->hosts[k];
+
+		for (unsigned i = 0; i < g->nluns; i++) {
+			if (g->luns[i].lun == l->lun || strcmp(g->luns[i].name, l->name) != 0)
+				continue;
+			snprintf(text, sizeof(text), "%s %u", g->name, g->luns[i].lun);
+			sum += ~crc32_iscsi((unsigned char *)text, (int)strlen(text), ~0u);
+		}
+	}
+	return sum;
+}
+
+void lun_numbers_set(struct share *s, const struct config_target *t, const struct config_lun *l)
+{
+	uint32_t hash;
+
+	if (!s)
+		return;
+	hash = hosts_hash(t, l);
+	pthread_mutex_lock(&keeper.lock);
+	if (hash)
+		snprintf(s->numbers, sizeof(s->numbers), "%u+%08x", l->lun, hash);
+	else
+		snprintf(s->numbers, sizeof(s->numbers), "%u", l->lun);
+	pthread_mutex_unlock(&keeper.lock);
+}
+
+static void why_put(const struct share *s, const char *theirs, char *why, size_t size)
+{
+	const unsigned long here = strtoul(s->numbers, NULL, 10), there = strtoul(theirs, NULL, 10);
+
+	if (here != there)
+		snprintf(why, size, "%s: it is LUN %lu here, but LUN %lu on gateway %s", s->lun,
+			 here, there, s->seat.gateway);
+	else
+		snprintf(why, size,
+			 "%s: the 'hosts' of its target give it other numbers here than on gateway "
+			 "%s",
+			 s->lun, s->seat.gateway);
+}
+
+unsigned lun_numbers_differ(char *why, size_t size)
+{
+	unsigned n = 0;
+
+	pthread_mutex_lock(&keeper.lock);
+	for (const struct share *s = keeper.shares; s; s = s->next) {
+		const bool standby = s->refs && s->is == SEAT_OTHER && seat_is_open(&s->seat);
+		const struct row *row = standby && s->numbers[0] ? traits_row(s) : NULL;
+		char theirs[sizeof(s->numbers)];
+
+		if (row && traits_get(row->text, "lun", theirs, sizeof(theirs)) &&
+		    strcmp(theirs, s->numbers) != 0 && !n++)
+			why_put(s, theirs, why, size);
+	}
+	pthread_mutex_unlock(&keeper.lock);
+	return n;
+}
