@@ -82,6 +82,7 @@ enum { RBD_WRITE_ZEROES_FLAG_THICK_PROVISION = 1 };
 	F(int, rados_create, (rados_t *, const char *))					\
 	F(int, rados_conf_read_file, (rados_t, const char *))				\
 	F(int, rados_conf_set, (rados_t, const char *, const char *))			\
+	F(int, rados_conf_get, (rados_t, const char *, char *, size_t))			\
 	F(int, rados_connect, (rados_t))						\
 	F(void, rados_shutdown, (rados_t))						\
 	F(int, rados_getaddrs, (rados_t, char **))						\
@@ -218,11 +219,13 @@ struct ceph_place {
 	const char *conf, *user, *pool, *space; /* space: a namespace, or NULL */
 	const struct ceph_setting *settings;
 	unsigned nsettings;
+	uint64_t *key; /* gets ceph_key() of the client; may be NULL */
 };
 
 /*
- * Makes a client of a cluster, and opens a pool. Returns 0 or -errno with a sentence in why. Both
- * results are NULL where there is nothing to be closed. May block for as long as the settings say.
+ * Makes a client of a cluster, and opens a pool unless at->pool is NULL. Returns 0 or -errno with a
+ * sentence in why. Both results are NULL where there is nothing to be closed. May block for as long
+ * as the settings say.
  */
 int ceph_connect(const struct ceph *c, const struct ceph_place *at, rados_t *cluster,
 		 rados_ioctx_t *pool, char *why, size_t size);

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "backends/ceph.h"
+#include "backends/ceph_key.h"
 
 struct text {
 	char *at;
@@ -70,9 +71,14 @@ int ceph_connect(const struct ceph *c, const struct ceph_place *at, rados_t *clu
 			return fail(&t, r, "Ceph's library does not accept %s = %s", s->name,
 				    s->value);
 	}
+	/* Before librados reads it: a key that is replaced in between then counts as changed. */
+	if (at->key)
+		*at->key = ceph_key(c, *cluster, at->user);
 	r = c->rados_connect(*cluster);
 	if (r < 0)
 		return connect_fail(&t, r, at);
+	if (!at->pool)
+		return 0;
 	r = c->rados_ioctx_create(*cluster, at->pool, pool);
 	if (r < 0) {
 		*pool = NULL;
@@ -99,10 +105,13 @@ bool ceph_may_write(const struct ceph *c, rados_ioctx_t pool)
 
 bool ceph_may_fence(const struct ceph *c, rados_t cluster)
 {
-	/* Nobody has this address, and in a second it is forgotten. */
+	/*
+	 * The address has the form that `profile rbd` allows, but cannot be parsed. A monitor checks
+	 * the capabilities first, so the answer is EACCES or EINVAL, and there is no new osdmap.
+	 */
 	static const char *const command =
 		"{\"prefix\": \"osd blocklist\", \"blocklistop\": \"add\", "
-		"\"addr\": \"0.0.0.0:0/1\", \"expire\": 1.0}";
+		"\"addr\": \"holdfast-permission-check/0\"}";
 	const char *words = command;
 
 	return !ceph_denied(

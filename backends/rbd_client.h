@@ -24,6 +24,18 @@ void rbd_client_put(struct rbd_client *k);
 rados_t rbd_client_cluster(const struct rbd_client *k);
 /* Ceph refuses this client: images that are opened from now on get another one. Any thread. */
 void rbd_client_fenced(struct rbd_client *k);
+/*
+ * If the keyring of a client has another key now, and Ceph accepts that: rbd_client_key_works().
+ * Blocks for up to some seconds.
+ */
+void rbd_client_renew(void);
+/*
+ * Ceph accepts this key (ceph_key.h). Clients of that user with another key become outdated, and
+ * get no more images. May block.
+ */
+void rbd_client_key_works(const char *conf, const char *user, uint64_t key);
+/* Whether its images have to be reopened with another client. Any thread; does not block. */
+bool rbd_client_is_outdated(const struct rbd_client *k);
 /* Whether one of the clients is in Ceph's blocklist, as `ceph osd blocklist ls` prints it. */
 bool rbd_client_listed(const char *blocklist);
 

@@ -116,6 +116,19 @@ static void image_ask(struct image *m, uint64_t now)
 	atomic_store(&m->asking, false);
 }
 
+/* The old client still works, so the image is closed in order, as for a planned move. */
+static void key_check(struct image *m)
+{
+	void (*reopen)(void *) = __atomic_load_n(&m->be->lost, __ATOMIC_ACQUIRE);
+
+	if (!reopen || !m->client || !rbd_client_is_outdated(m->client) ||
+	    !trouble_set(m->be, TROUBLE_OLD_KEY, true))
+		return;
+	log_info("event=lun_new_key lun=%s image=%s msg=\"it is reopened with the new key\"",
+		 LOG_Q(m->name), LOG_Q(m->label));
+	reopen(m->be->warn_arg);
+}
+
 /* Returns in how many ms the image needs the next call. */
 static unsigned image_look(struct image *m)
 {
@@ -128,6 +141,7 @@ static unsigned image_look(struct image *m)
 		log_warn("event=%s lun=%s image=%s", hung ? "lun_hung" : "lun_answers",
 			 LOG_Q(m->name), LOG_Q(m->label));
 	image_ask(m, now);
+	key_check(m);
 	due = refresh_start(m, now);
 	return image_resume(m) ? RESUME_MS : due ? REFRESH_MS : LOOK_MS;
 }

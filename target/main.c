@@ -16,6 +16,7 @@
 #include "target/control/control.h"
 #include "target/lu/daemon_state.h"
 #include "target/cluster/cluster.h"
+#include "target/cluster/standby.h"
 #include "target/live/gateways.h"
 #include "target/live/reload.h"
 #include "target/loop/log.h"
@@ -164,11 +165,13 @@ static void raise_files(const struct config *cfg)
 
 static void tear_down(void)
 {
+	const bool waits_for_ceph = !standby_stop();
+
 	paths_forget();
 	gateways_end();
 	daemon_teardown(&daemon_state);
 	cluster_stop();
-	if (works_pending() || reach_busy())
+	if (waits_for_ceph || works_pending() || reach_busy())
 		stop_now(works_pending());
 	reactors_stop();
 }

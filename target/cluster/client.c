@@ -16,24 +16,24 @@ enum {
 	ROWS = 1000,  /* of the table, in one answer */
 };
 
-/* An operation that timed out may still be carried out, so those on objects never do. */
-static const struct ceph_setting settings[] = {
-	{ "client_mount_timeout", "5", NULL },
-	{ "rados_mon_op_timeout", "2", "a gateway that is cut off must notice it" },
-	{ "rados_osd_op_timeout", "0", "a change that timed out may still happen" },
-	{ "log_to_stderr", "false", NULL },
-	{ "err_to_stderr", "false", NULL },
-};
-
 struct client client;
+
+int client_operate(rados_write_op_t op, const char *object)
+{
+	struct connection *k = connection_get();
+	const int r = client.ceph->rados_write_op_operate(op, k->pool, object, NULL, 0);
+
+	connection_put(k);
+	client.ceph->rados_release_write_op(op);
+	return r < 0 ? r : 0;
+}
 
 static void box_remove(const char *box)
 {
 	rados_write_op_t op = client.ceph->rados_create_write_op();
 
 	client.ceph->rados_write_op_remove(op);
-	client.ceph->rados_write_op_operate(op, client.pool, box, NULL, 0);
-	client.ceph->rados_release_write_op(op);
+	client_operate(op, box);
 }
 
 void client_box_remove(const char *gateway, uint64_t id)
@@ -46,13 +46,6 @@ void client_box_remove(const char *gateway, uint64_t id)
 
 int client_connect(const struct config *cfg, uint64_t id, char *why, size_t size)
 {
-	const struct ceph_place at = {
-		.conf = cfg->cluster.ceph_conf,
-		.user = cfg->cluster.user,
-		.pool = cfg->cluster.pool,
-		.settings = settings,
-		.nsettings = sizeof(settings) / sizeof(settings[0]),
-	};
 	int r;
 
 	name_table(cfg->cluster.name, client.name);
@@ -60,29 +53,32 @@ int client_connect(const struct config *cfg, uint64_t id, char *why, size_t size
 	client.ceph = ceph_load(why, size);
 	if (!client.ceph)
 		return -ENOPKG;
-	r = ceph_connect(client.ceph, &at, &client.cluster, &client.pool, why, size);
-	if (r)
-		client_close();
+	r = connection_open(cfg, why, size);
+	if (!r)
+		connection_switch();
 	return r;
+}
+
+/* No callback of the watch runs afterwards. */
+static void unwatch(void)
+{
+	struct connection *k = connection_get();
+
+	if (client.watching) {
+		client.ceph->rados_unwatch2(k->pool, client.watch);
+		client.ceph->rados_watch_flush(k->cluster);
+	}
+	client.watching = false;
+	connection_put(k);
 }
 
 void client_close(void)
 {
-	const struct ceph *c = client.ceph;
-
-	if (client.watching)
-		c->rados_unwatch2(client.pool, client.watch);
-	if (client.cluster && client.watching) {
-		c->rados_watch_flush(client.cluster);
+	if (client.watching) {
+		unwatch();
 		box_remove(client.box);
 	}
-	client.watching = false;
-	if (client.pool)
-		c->rados_ioctx_destroy(client.pool);
-	if (client.cluster)
-		c->rados_shutdown(client.cluster);
-	client.pool = NULL;
-	client.cluster = NULL;
+	connection_close();
 }
 
 /* ---- messages -------------------------------------------------------------------------------- */
@@ -112,22 +108,27 @@ static void lost(void *arg, uint64_t cookie, int err)
 int client_watch(void)
 {
 	const struct ceph *c = client.ceph;
+	struct connection *k;
 	rados_write_op_t op;
 	int r;
 
+	/* A message that is not answered by then is lost, and its sender repeats it. */
+	if (connection_waits()) {
+		unwatch();
+		connection_switch();
+	}
 	if (client.watching && !__atomic_load_n(&client.broken, __ATOMIC_ACQUIRE))
 		return 0;
-	if (client.watching)
-		c->rados_unwatch2(client.pool, client.watch);
-	client.watching = false;
+	unwatch();
 	__atomic_store_n(&client.broken, false, __ATOMIC_RELEASE);
 	op = c->rados_create_write_op();
 	c->rados_write_op_create(op, LIBRADOS_CREATE_IDEMPOTENT, NULL);
-	r = c->rados_write_op_operate(op, client.pool, client.box, NULL, 0);
-	c->rados_release_write_op(op);
-	r = r < 0 ? r
-		  : c->rados_watch3(client.pool, client.box, &client.watch, arrived, lost, WATCH_S,
-				    NULL);
+	r = client_operate(op, client.box);
+	if (r)
+		return r;
+	k = connection_get();
+	r = c->rados_watch3(k->pool, client.box, &client.watch, arrived, lost, WATCH_S, NULL);
+	connection_put(k);
 	client.watching = r >= 0;
 	return r < 0 ? r : 0;
 }
@@ -140,9 +141,11 @@ bool client_monitors(void)
 	const char *words = command;
 	char *list = NULL, *text = NULL;
 	size_t len = 0;
-	int r = c->rados_mon_command(client.cluster, &words, 1, NULL, 0, &list, &len, NULL, NULL);
+	struct connection *k = connection_get();
+	int r = c->rados_mon_command(k->cluster, &words, 1, NULL, 0, &list, &len, NULL, NULL);
 	bool fenced = false;
 
+	connection_put(k);
 	if (!r && list)
 		text = strndup(list, len);
 	if (text)
@@ -155,18 +158,14 @@ bool client_monitors(void)
 
 bool client_may_fence(void)
 {
-	return ceph_may_fence(client.ceph, client.cluster);
+	struct connection *k = connection_get();
+	const bool may = ceph_may_fence(client.ceph, k->cluster);
+
+	connection_put(k);
+	return may;
 }
 
 /* ---- the table ------------------------------------------------------------------------------- */
-
-static int operate(rados_write_op_t op, const char *object)
-{
-	int r = client.ceph->rados_write_op_operate(op, client.pool, object, NULL, 0);
-
-	client.ceph->rados_release_write_op(op);
-	return r < 0 ? r : 0;
-}
 
 static rados_write_op_t if_still(const char *key, const char *was)
 {
@@ -188,7 +187,7 @@ int client_swap(const char *key, const char *was, const char *now, const struct 
 		client.ceph->rados_write_op_omap_cmp(op, also->key, LIBRADOS_CMPXATTR_OP_EQ,
 						     also->text, strlen(also->text), NULL);
 	client.ceph->rados_write_op_omap_set(op, &key, &now, &len, 1);
-	return operate(op, client.name);
+	return client_operate(op, client.name);
 }
 
 int client_remove_if(const char *key, const char *was, const char *const *keys, size_t n)
@@ -196,7 +195,7 @@ int client_remove_if(const char *key, const char *was, const char *const *keys, 
 	rados_write_op_t op = if_still(key, was);
 
 	client.ceph->rados_write_op_omap_rm_keys(op, keys, n);
-	return operate(op, client.name);
+	return client_operate(op, client.name);
 }
 
 int client_remove(const char *key, const char *was)
@@ -225,6 +224,7 @@ static void rows(rados_omap_iter_t it, void (*fn)(void *arg, const char *key, co
 int client_read(void (*fn)(void *arg, const char *key, const char *text), void *arg)
 {
 	const struct ceph *c = client.ceph;
+	struct connection *k = connection_get();
 	char after[TABLE_KEY_MAX] = "";
 	unsigned char more = 1;
 	int r = 0;
@@ -235,7 +235,7 @@ int client_read(void (*fn)(void *arg, const char *key, const char *text), void *
 		int each = 0;
 
 		c->rados_read_op_omap_get_vals2(op, after, "", ROWS, &it, &more, &each);
-		r = c->rados_read_op_operate(op, client.pool, client.name, 0);
+		r = c->rados_read_op_operate(op, k->pool, client.name, 0);
 		r = r < 0 ? r : each;
 		if (r >= 0)
 			rows(it, fn, arg, after);
@@ -243,5 +243,6 @@ int client_read(void (*fn)(void *arg, const char *key, const char *text), void *
 			c->rados_omap_get_end(it);
 		c->rados_release_read_op(op);
 	}
+	connection_put(k);
 	return r < 0 ? r : 0;
 }

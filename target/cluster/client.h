@@ -8,13 +8,12 @@
 #define TARGET_CLUSTER_CLIENT_H
 
 #include "backends/ceph.h"
+#include "target/cluster/connection.h"
 #include "target/cluster/names.h"
 #include "target/cluster/table.h"
 
 struct client {
 	const struct ceph *ceph;
-	rados_t cluster;
-	rados_ioctx_t pool;
 	char name[NAME_TABLE_MAX]; /* of the table */
 	char box[NAME_BOX_MAX];	   /* of this gateway */
 	uint64_t watch;
@@ -32,7 +31,10 @@ void client_close(void);
 
 /* Removes the box of a gateway that is gone for good. */
 void client_box_remove(const char *gateway, uint64_t id);
-/* Gets messages, or begins anew when `broken` is set. Returns 0 or -errno. */
+/*
+ * Gets messages, or begins anew when `broken` is set. Switches to a new connection if one waits.
+ * Returns 0 or -errno. The keeper thread only.
+ */
 int client_watch(void);
 /*
  * Whether a monitor answers within some seconds, and does not say that another gateway has fenced
@@ -41,6 +43,9 @@ int client_watch(void);
 bool client_monitors(void);
 /* Whether Ceph lets this gateway fence others, which it must when one of them dies. */
 bool client_may_fence(void);
+
+/* Carries out an operation on an object, and releases it. Returns 0 or -errno. */
+int client_operate(rados_write_op_t op, const char *object);
 
 /* A line of the table. */
 struct row {

@@ -13,6 +13,7 @@
 #include "target/cluster/keeper.h"
 #include "target/cluster/portals.h"
 #include "target/cluster/post.h"
+#include "target/cluster/standby.h"
 #include "target/config/config.h"
 #include "target/loop/log.h"
 #include "target/state/state_io.h"
@@ -65,6 +66,8 @@ static void *keeper_main(void *arg)
 		connected = connected || connect_to_ceph();
 		if (connected)
 			err = keeper_round();
+		if (err == -EPERM || err == -EACCES)
+			connection_denied();
 		pthread_mutex_lock(&keeper.lock);
 		if (err) {
 			snprintf(what, sizeof(what), "Ceph does not do what this gateway needs: %s",
@@ -197,7 +200,7 @@ int cluster_start(const struct config *cfg, const struct cluster_hooks *hooks)
 	keeper.on = true;
 	err = pthread_create(&keeper.watcher, NULL, watcher_main, NULL);
 	err = err ? err : pthread_create(&keeper.keeper, NULL, keeper_main, NULL);
-	return -err;
+	return err ? -err : standby_start();
 }
 
 /* Whether the seat of a gateway that leaves is not in good hands yet. */

@@ -41,10 +41,19 @@ static struct object *object_new(const char *path)
 
 static int operate(const struct object *o, rados_write_op_t op)
 {
-	int r = client.ceph->rados_write_op_operate(op, client.pool, o->name, NULL, 0);
+	const int r = client_operate(op, o->name);
 
-	client.ceph->rados_release_write_op(op);
-	return r == -ECANCELED ? -ESHUTDOWN : r < 0 ? r : 0;
+	return r == -ECANCELED ? -ESHUTDOWN : r;
+}
+
+static int object_size(void *object, uint64_t *size)
+{
+	const struct object *o = object;
+	struct connection *k = connection_get();
+	const int r = client.ceph->rados_stat(k->pool, o->name, size, NULL);
+
+	connection_put(k);
+	return r < 0 ? r : 0;
 }
 
 static rados_write_op_t begin(const struct object *o, uint8_t compare)
@@ -59,9 +68,12 @@ static rados_write_op_t begin(const struct object *o, uint8_t compare)
 static void refused(const struct object *o)
 {
 	char text[GUARD_LEN + 1] = "";
+	struct connection *k = connection_get();
+	const int r = client.ceph->rados_getxattr(k->pool, o->name, guard_key, text, GUARD_LEN);
 	uint64_t epoch;
 
-	if (client.ceph->rados_getxattr(client.pool, o->name, guard_key, text, GUARD_LEN) < 0)
+	connection_put(k);
+	if (r < 0)
 		return;
 	epoch = strtoull(text, NULL, 10);
 	if (epoch > client_latest_epoch())
@@ -81,7 +93,7 @@ static int object_open(const char *path, int flags, void **out)
 		o->is_new = true;
 		r = 0;
 	} else if ((flags & O_ACCMODE) == O_RDONLY) {
-		r = client.ceph->rados_stat(client.pool, o->name, &size, NULL);
+		r = object_size(o, &size);
 	} else {
 		op = begin(o, LIBRADOS_CMPXATTR_OP_GTE);
 		client.ceph->rados_write_op_setxattr(op, guard_key, o->guard, GUARD_LEN);
@@ -121,8 +133,11 @@ static void object_close(void *object)
 static ssize_t object_read(void *object, void *p, size_t n, uint64_t off)
 {
 	const struct object *o = object;
+	struct connection *k = connection_get();
+	const int r = client.ceph->rados_read(k->pool, o->name, p, n, off);
 
-	return client.ceph->rados_read(client.pool, o->name, p, n, off);
+	connection_put(k);
+	return r;
 }
 
 static int object_write(void *object, const struct state_part *parts, unsigned n)
@@ -143,14 +158,6 @@ static int object_write(void *object, const struct state_part *parts, unsigned n
 	r = operate(o, op);
 	o->is_new &= r != 0;
 	return r;
-}
-
-static int object_size(void *object, uint64_t *size)
-{
-	const struct object *o = object;
-	int r = client.ceph->rados_stat(client.pool, o->name, size, NULL);
-
-	return r < 0 ? r : 0;
 }
 
 static int object_truncate(void *object, uint64_t size)

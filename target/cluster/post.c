@@ -55,6 +55,7 @@ static void answered(rados_completion_t done, void *arg)
 	struct notify_ack_t *acks = NULL;
 	struct post *p = arg;
 	size_t n = 0, nlate = 0;
+	struct connection *k = p->connection;
 	char *reply = p->reply;
 	/* With an error there is still an answer, which says who has not answered. */
 	bool some = reply &&
@@ -69,30 +70,36 @@ static void answered(rados_completion_t done, void *arg)
 		c->rados_free_notify_response(acks, n, late);
 	if (reply)
 		c->rados_buffer_free(reply);
+	connection_put(k);
 	__atomic_sub_fetch(&in_flight, 1, __ATOMIC_RELEASE);
 }
 
 int post_send(const char *gateway, uint64_t id, struct post *p, const void *data, size_t len)
 {
 	const struct ceph *c = client.ceph;
+	struct connection *k = connection_get();
 	rados_completion_t done;
 	char box[sizeof(client.box)];
 	int r;
 
-	if (!client.pool)
+	if (!k)
 		return -ENOTCONN;
+	p->connection = k;
 	p->reply = NULL;
 	p->reply_len = 0;
 	name_box(client.name, gateway, id, box);
 	r = c->rados_aio_create_completion2(p, answered, &done);
-	if (r < 0)
+	if (r < 0) {
+		connection_put(k);
 		return r;
+	}
 	__atomic_add_fetch(&in_flight, 1, __ATOMIC_RELAXED);
-	r = c->rados_aio_notify(client.pool, box, done, data, (int)len, POST_MS, &p->reply,
+	r = c->rados_aio_notify(k->pool, box, done, data, (int)len, POST_MS, &p->reply,
 				&p->reply_len);
 	if (r >= 0)
 		return 0;
 	c->rados_aio_release(done);
+	connection_put(k);
 	__atomic_sub_fetch(&in_flight, 1, __ATOMIC_RELEASE);
 	return r;
 }
@@ -117,6 +124,8 @@ void post_arrived(const struct letter *l)
 
 void post_answer(const struct letter *l, const void *data, size_t len)
 {
-	client.ceph->rados_notify_ack(client.pool, client.box, l->notify, l->cookie, data,
-				      (int)len);
+	struct connection *k = connection_get();
+
+	client.ceph->rados_notify_ack(k->pool, client.box, l->notify, l->cookie, data, (int)len);
+	connection_put(k);
 }

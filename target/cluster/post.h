@@ -20,6 +20,7 @@ struct post {
 	 */
 	void (*done)(struct post *p, const void *answer, size_t len);
 	/* Private. */
+	struct connection *connection;
 	char *reply;
 	size_t reply_len;
 };

@@ -10,11 +10,16 @@
 . tests/gateways/admin.sh
 . tests/gateways/hosts.sh
 . tests/gateways/story.sh
+. tests/gateways/standby.sh
 . tests/gateways/figures.sh
 . tests/gateways/upgrade.sh
 
 only=${ONLY:-wire admin stalled_move upgrade faults}
+<<<<<<< HEAD
 only=${only/admin/warned story discovery mistakes unlike stalled groups}
+=======
+only=${only/admin/warned story rotation mistakes unlike stalled groups}
+>>>>>>> 9629069 (Let running gateways pick up a new key and new capabilities)
 only=${only/faults/kills stop move all three unseen deaf quiet partly}
 
 gw_start 1

@@ -41,14 +41,48 @@ int mock_rados_conf_set(rados_t cluster, const char *name, const char *value)
 	return 0;
 }
 
+int mock_rados_conf_get(rados_t cluster, const char *name, char *value, size_t size)
+{
+	const struct mock_client *c = cluster;
+
+	value[0] = '\0';
+	if (!strcmp(name, "keyring"))
+		snprintf(value, size, "%s.absent,%s.keyring", c->conf, c->conf);
+	return 0;
+}
+
+/* The key is that of the first entry of the keyring. */
+static void key_read(struct mock_client *c)
+{
+	char path[MOCK_PATH];
+	FILE *f;
+
+	snprintf(path, sizeof(path), "%s.keyring", c->conf);
+	f = fopen(path, "re");
+	if (f && (fscanf(f, "%*s key = %31s", c->key) != 1 || fclose(f)))
+		abort();
+}
+
 int mock_rados_connect(rados_t cluster)
 {
-	store_log(cluster, "connect", "");
-	return store_fault(cluster, "down") ? -ETIMEDOUT : 0;
+	struct mock_client *c = cluster;
+	char key[MOCK_VALUE];
+
+	key_read(c);
+	c->readonly = store_fault(c, "readonly");
+	c->weak = store_fault(c, "weak");
+	store_log(c, "connect", c->key);
+	if (store_fault(c, "down"))
+		return -ETIMEDOUT;
+	return store_get(c, "key", NULL, key) >= 0 && strcmp(key, c->key) != 0 ? -EACCES : 0;
 }
 
 void mock_rados_shutdown(rados_t cluster)
 {
+	const struct mock_client *c = cluster;
+
+	if (c->conf[0])
+		store_log(c, "shutdown", c->key);
 	free(cluster);
 }
 
@@ -69,6 +103,10 @@ int mock_rados_mon_command(rados_t cluster, const char **words, size_t nwords, c
 
 	if (store_fault(cluster, "down"))
 		return -ETIMEDOUT;
+	if (add && ((struct mock_client *)cluster)->weak)
+		return -EACCES;
+	if (add && !strchr(add, '['))
+		return -EINVAL;
 	lock = store_lock(cluster);
 	store_get(cluster, "blocklist", NULL, list);
 	if (add && sscanf(add, "\"addr\": \"%95[^\"]", address) == 1) {
@@ -380,7 +418,7 @@ int mock_rados_write_op_operate(rados_write_op_t op, rados_ioctx_t pool, const c
 	while (store_fault(pool, "stall"))
 		usleep(10000);
 	lock = store_lock(pool);
-	err = steps_check(op, pool, name);
+	err = ((struct mock_client *)pool)->readonly ? -EPERM : steps_check(op, pool, name);
 	if (!err)
 		steps_do(op, pool, name);
 	close(lock);

@@ -15,6 +15,9 @@ struct mock_client {
 	char conf[MOCK_NAME], dir[MOCK_NAME];
 	char address[32];
 	_Atomic bool denied; /* store_denies() */
+	/* As they were when it connected. */
+	char key[32];
+	bool readonly, weak;
 };
 
 /* Keeps all other threads and processes out until the result is closed. */

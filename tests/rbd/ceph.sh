@@ -4,7 +4,7 @@
 #
 #	ceph_up DIR PORT	starts it; the monitor listens on PORT. 0 when a pool `rbd` can be used (8 s)
 #	ceph_down		ends the processes that ceph_up started
-#	osd_up			starts the OSD again, after it was killed
+#	osd_up, mon_up		start the OSD or the monitor again, after it was killed
 #	osd_more		adds another one, which gets about half of each pool
 #	osd_port N		prints the port of OSD N
 #	osd_of POOL OBJECT	prints the number of the OSD that has the object
@@ -52,6 +52,11 @@ ceph_conf_make() {
 	END
 }
 
+mon_up() {
+	ceph-mon -c "$ceph_conf" -i a -f > "$ceph_dir/mon.out" 2>&1 &
+	mon_pid=$!
+}
+
 osd_up() {
 	ceph-osd -c "$ceph_conf" -i 0 -f > "$ceph_dir/osd.out" 2>&1 &
 	osd_pid=$!
@@ -68,8 +73,7 @@ ceph_up() {
 		monmaptool --create --clobber --fsid 5b7e1c1e-54a2-4b6f-9a55-0b7f1e3f9d10 --addv a "[v2:127.0.0.1:$2]" "$1/monmap" &&
 			ceph-mon -c "$ceph_conf" -i a --mkfs --monmap "$1/monmap" --keyring "$1/keyring"
 	} > "$1/mkfs.out" 2>&1 || { cat "$1/mkfs.out"; return 1; }
-	ceph-mon -c "$ceph_conf" -i a -f > "$1/mon.out" 2>&1 &
-	mon_pid=$!
+	mon_up
 	ceph-osd -c "$ceph_conf" -i 0 --mkfs --osd-uuid 0d2f9e7e-2c35-4b4e-8d1a-7b1e6a9c4f01 >> "$1/mkfs.out" 2>&1 &
 	local mkfs=$!
 	timeout 120 ceph -c "$ceph_conf" osd new 0d2f9e7e-2c35-4b4e-8d1a-7b1e6a9c4f01 0 > /dev/null 2>&1 &&

@@ -1,0 +1,56 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# Running gateways pick up a rotated key and new capabilities.
+# shellcheck disable=SC2154 # variables of the sourced files
+# shellcheck source=/dev/null
+. "$(dirname "$0")/../daemon/cli_lib.sh"
+. tests/mock/lib.sh
+
+# keyring N KEY [OTHER]: replaces the keyring of gateway N. OTHER is the key of another user.
+keyring() {
+	printf '[client.holdfast]\n\tkey = %s\n\tcaps mon = "profile rbd"\n[client.holdfast2]\n\tkey = %s\n' "$2" "${3:-other}" > "${D}/keyring"
+	mv "${D}/keyring" "${C}/$1.conf.keyring"
+}
+count() { grep -cx "$2" "${C}/$1.conf.calls"; } # N LINE
+tried() { test "$(count "$1" "connect $2" || true)" -ge "$3"; } # N KEY TIMES
+# dropped N KEY: gateway N has no client with that key any more.
+dropped() { test "$(count "$1" "connect $2" || true)" = "$(count "$1" "shutdown $2" || true)"; }
+unlogged() { ! grep -q "$2" "${D}/log.$1"; } # N PATTERN
+reopened() { test "$(grep -c 'event=lun ' "${D}/log.$1" || true)" = $(($2 + 1)); } # N TIMES
+
+printf old > "${C}/key"
+keyring 1 old && keyring 2 old
+ok "two gateways start" gateways_start
+[[ ${failed} = 0 ]] || result
+hosts_start
+session 1 a && session 2 a && session 1 b
+ok "a host registers" does 00 register 0 0x11
+ok "and reserves" does 00 reserve 0 0x11 5
+
+keyring 1 old changed
+keyring 2 new
+ok "a key that Ceph refuses is tried again and again" awaits 2 tried 2 new 3
+ok "and not used" unlogged 2 new_key
+ok "the key of another user changes nothing" unlogged 1 new_key
+keyring 1 new
+ok "the owner tries the new key" awaits 1 tried 1 new 4
+ok "and keeps its image open" reopened 1 0
+
+printf new > "${C}/key"
+for n in 1 2; do ok "gateway ${n} drops its clients when Ceph accepts the new key" awaits "${n}" dropped "${n}" old; done
+ok "the owner reopens its image" awaits 1 reopened 1 1
+ok "and keeps the LUN" becomes 1 ready
+ok "the host writes" does 00 write 0 512
+ok "its reservation holds" does 18 write 2 512
+ok "messages between the gateways arrive" has_keys 1 0x11
+ok "nobody was fenced" test ! -e "${C}/blocklist"
+
+ok "the standby gateway stops" gateway_end 2 TERM
+touch "${C}/2.conf.readonly"
+gateway_start 2
+ok "without the capabilities it takes no part" gateway_logs 2 'event=gateway_alone.*does not let this gateway write'
+rm "${C}/2.conf.readonly"
+ok "when it gets them, it joins" becomes 2 elsewhere
+ok "the image was reopened only once" reopened 1 1
+for n in 1 2; do ok "gateway ${n} stops" gateway_end "${n}" TERM; done
+result
