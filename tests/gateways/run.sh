@@ -15,11 +15,7 @@
 . tests/gateways/upgrade.sh
 
 only=${ONLY:-wire admin stalled_move upgrade faults}
-<<<<<<< HEAD
-only=${only/admin/warned story discovery mistakes unlike stalled groups}
-=======
-only=${only/admin/warned story rotation mistakes unlike stalled groups}
->>>>>>> 9629069 (Let running gateways pick up a new key and new capabilities)
+only=${only/admin/warned story discovery rotation mistakes unlike stalled groups}
 only=${only/faults/kills stop move all three unseen deaf quiet partly}
 
 gw_start 1
