@@ -138,6 +138,9 @@ enum { RBD_WRITE_ZEROES_FLAG_THICK_PROVISION = 1 };
 	F(int, rados_aio_create_completion2,						\
 	  (void *, rados_callback_t, rados_completion_t *))				\
 	F(int, rados_aio_remove, (rados_ioctx_t, const char *, rados_completion_t))	\
+	F(int, rados_aio_read,								\
+	  (rados_ioctx_t, const char *, rados_completion_t, char *, size_t, uint64_t))	\
+	F(int, rados_aio_cancel, (rados_ioctx_t, rados_completion_t))			\
 	F(int, rados_aio_is_complete, (rados_completion_t))				\
 	F(int, rados_aio_get_return_value, (rados_completion_t))			\
 	F(void, rados_aio_release, (rados_completion_t))				\

@@ -8,9 +8,10 @@
  * and survives this server.
  *
  * A gateway needs its lease for I/O. Without it no I/O starts, because the blocklist entry that
- * should stop a former owner may be gone. And no result but that of a write is passed on, because
- * librbd answers reads and discards of absent objects from its own copy of the object map. Such I/O
- * waits until the lease is valid or lost: hosts give up on BUSY sooner than Ceph may recover.
+ * should stop a former owner may be gone. And no result is passed on, because each client has its
+ * own copy of the object map: ours answers reads and discards of absent objects without an OSD, and
+ * the next owner's hides an object that we create. Such I/O waits until the lease is valid or lost,
+ * since hosts give up on BUSY sooner than Ceph may recover.
  */
 #include <string.h>
 
@@ -45,14 +46,13 @@ void image_fenced(struct image *m)
 			LOG_Q(m->name), LOG_Q(m->label));
 }
 
-/* A new client may have the capabilities that this one lacks, so hosts wait for that decision. */
-static int io_denied(struct image *m, int err)
+bool image_denied(struct image *m)
 {
 	enum denial was = DENIAL_NONE;
 
 	atomic_compare_exchange_strong(&m->denial, &was, DENIAL_UNCHECKED);
 	image_changed(m);
-	return was == DENIAL_FINAL ? err : -EBUSY;
+	return was == DENIAL_FINAL;
 }
 
 /* From what librbd returned to the result of an I/O. */
@@ -68,7 +68,7 @@ static int io_result(struct image *m, const struct io_req *io, ssize_t r)
 		return m->gateways ? -ENOLINK : -EBUSY;
 	}
 	if (ceph_denied(r))
-		return io_denied(m, (int)r);
+		return image_denied(m) ? (int)r : -EBUSY;
 	if (r < 0)
 		return atomic_load(&m->shrunk) ? -ENXIO : (int)r;
 	return io->op == IO_READ && (uint64_t)r != io->len ? -ENXIO : 0;
@@ -106,7 +106,7 @@ static void io_ended(rbd_completion_t c, void *arg)
 
 	m->ceph->rbd_aio_release(c);
 	r = io_result(m, io, r);
-	if (!r && io->op != IO_WRITE && lease_of(m) != LEASE_VALID) {
+	if (!r && lease_of(m) != LEASE_VALID) {
 		io_link(&m->unconfirmed, io);
 		image_watch_wake();
 	} else {
@@ -244,7 +244,7 @@ bool image_resume(struct image *m)
 		next = io->next;
 		if (lease == LEASE_EXPIRED)
 			io_link(&m->unconfirmed, io);
-		else /* A discard may have been carried out: see io_result(). */
+		else /* A change may have been carried out: see io_result(). */
 			io_complete(m, io,
 				    lease == LEASE_VALID ? 0
 				    : io->op == IO_READ	 ? -EBUSY

@@ -49,14 +49,18 @@ struct image {
 	struct io_req *_Atomic unstarted, *_Atomic unconfirmed;
 	/* rbd_watch.c */
 	struct image *next;
-	uint64_t asked;		  /* ms: when Ceph was asked last whether it still accepts us */
-	_Atomic bool asking;	  /* and it has not answered yet */
-	_Atomic bool changed;	  /* image_refresh() is due */
-	_Atomic bool refreshing;  /* a thread is in image_refresh() */
-	uint64_t refreshed;	  /* ms: when the last one was started */
-	char *space, *image_name; /* as configured; space may be "". They point into label */
-	char name[72];		  /* of the LUN, for the log */
-	char label[];		  /* "POOL/IMAGE" or "POOL/NAMESPACE/IMAGE", for messages */
+	uint64_t asked;		      /* ms: when Ceph was asked last whether it still accepts us */
+	_Atomic bool asking;	      /* and it has not answered yet */
+	_Atomic bool changed;	      /* image_refresh() is due */
+	_Atomic bool name_unsure;     /* and shall check the name, too */
+	_Atomic bool refreshing;      /* a thread is in image_refresh() */
+	uint64_t refreshed;	      /* ms: when the last one was started */
+	rados_completion_t naming;    /* of the read of `named`; NULL: none is under way */
+	uint64_t named_at;	      /* ms: when it began */
+	char named[4 + IMAGE_ID_MAX]; /* the object that maps the configured name to an id */
+	char *space, *image_name;     /* as configured; space may be "". They point into label */
+	char name[72];		      /* of the LUN, for the log */
+	char label[];		      /* "POOL/IMAGE" or "POOL/NAMESPACE/IMAGE", for messages */
 };
 
 /* Opens, creates and locks the image: see struct backend_ops. On a thread that may block. */
@@ -91,6 +95,8 @@ int image_access(const struct image *m, bool all, char *why, size_t size);
  * Reports it to the LUN. On a thread that may block, one at a time for each image.
  */
 void image_refresh(struct image *m);
+/* Ceph has denied an operation. Returns false while a new client may still cure that. Any thread. */
+bool image_denied(struct image *m);
 /* Has image_refresh() called soon. Any thread; does not wait. */
 void image_changed(struct image *m);
 

@@ -147,7 +147,6 @@ static int image_find(struct image *m, const struct backend_options *o)
 
 	if (o->image_id[0] && r != -ETIMEDOUT && strcmp(m->be->image_id, o->image_id) != 0) {
 		r = image_open_as(m, o->image_id);
-		m->changed = true; /* image_refresh() warns of the name */
 		if (r == -ENOENT)
 			return backend_fail(
 				m->be, -ENODEV,

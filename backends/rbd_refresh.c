@@ -167,6 +167,6 @@ void image_refresh(struct image *m)
 	if (atomic_load(&m->denial) != DENIAL_NONE)
 		denial_check(m);
 	size_refresh(m);
-	if (!atomic_load(&m->removed))
+	if (!atomic_load(&m->removed) && atomic_exchange(&m->name_unsure, false))
 		name_refresh(m);
 }

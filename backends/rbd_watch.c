@@ -8,6 +8,8 @@
 #include <errno.h>
 #include <pthread.h>
 #include <semaphore.h>
+#include <stdio.h>
+#include <string.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -71,10 +73,7 @@ static void *refresh_main(void *arg)
 /* Returns whether a refresh is still due. */
 static bool refresh_start(struct image *m, uint64_t now)
 {
-	/* Nothing announces that another image has taken the name that this one had. */
-	const bool poll = m->polled || trouble_of(m->be) & 1u << TROUBLE_MOVED;
-
-	if (poll && now >= m->refreshed + POLL_MS)
+	if (m->polled && now >= m->refreshed + POLL_MS)
 		atomic_store(&m->changed, true);
 	if (!atomic_load(&m->changed) || now < m->refreshed + REFRESH_MS ||
 	    atomic_load(&m->refreshing))
@@ -129,6 +128,55 @@ static void key_check(struct image *m)
 	reopen(m->be->warn_arg);
 }
 
+/* Whether the object that was read has our id, behind a length of 4 bytes. */
+static bool name_is_ours(const struct image *m, int len)
+{
+	const size_t n = strlen(m->be->image_id);
+
+	return len >= 0 && (size_t)len == 4 + n && !memcmp(m->named + 4, m->be->image_id, n);
+}
+
+/*
+ * librbd announces no rename, so this reads the object in which it looks up the name. That only
+ * starts image_refresh(), which does not depend on the object's format.
+ */
+static void name_poll(struct image *m, uint64_t now)
+{
+	const struct ceph *c = m->ceph;
+	char object[4096];
+
+	if (m->naming && c->rados_aio_is_complete(m->naming)) {
+		const int r = c->rados_aio_get_return_value(m->naming);
+
+		c->rados_aio_release(m->naming);
+		m->naming = NULL;
+		if (ceph_denied(r))
+			image_denied(m);
+		else if (!name_is_ours(m, r) || trouble_of(m->be) & 1u << TROUBLE_MOVED)
+			m->name_unsure = m->changed = true;
+	}
+	if (m->naming || now < m->named_at + POLL_MS || !m->be->image_id[0] ||
+	    c->rados_aio_create_completion2(NULL, NULL, &m->naming) < 0)
+		return;
+	m->named_at = now;
+	snprintf(object, sizeof(object), "rbd_id.%s", m->image_name);
+	if (c->rados_aio_read(m->pool, object, m->naming, m->named, sizeof(m->named), 0) >= 0)
+		return;
+	c->rados_aio_release(m->naming);
+	m->naming = NULL;
+}
+
+static void name_poll_end(struct image *m)
+{
+	if (!m->naming)
+		return;
+	m->ceph->rados_aio_cancel(m->pool, m->naming);
+	while (!m->ceph->rados_aio_is_complete(m->naming))
+		usleep(1000);
+	m->ceph->rados_aio_release(m->naming);
+	m->naming = NULL;
+}
+
 /* Returns in how many ms the image needs the next call. */
 static unsigned image_look(struct image *m)
 {
@@ -142,6 +190,7 @@ static unsigned image_look(struct image *m)
 			 LOG_Q(m->name), LOG_Q(m->label));
 	image_ask(m, now);
 	key_check(m);
+	name_poll(m, now);
 	due = refresh_start(m, now);
 	return image_resume(m) ? RESUME_MS : due ? REFRESH_MS : LOOK_MS;
 }
@@ -191,8 +240,6 @@ int image_watch(struct image *m)
 		r = thread_start(look_main, NULL);
 	all.running = !r;
 	pthread_mutex_unlock(&all.lock);
-	if (atomic_load(&m->changed))
-		image_watch_wake();
 	return r;
 }
 
@@ -206,6 +253,7 @@ void image_unwatch(struct image *m)
 		}
 	pthread_mutex_unlock(&all.lock);
 	image_watch_wake();
+	name_poll_end(m);
 	while (atomic_load(&m->refreshing))
 		usleep(1000);
 }

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# A gateway whose lease has expired starts no I/O and confirms none but writes, also if no blocklist entry stops it.
+# A gateway whose lease has expired starts no I/O and confirms none, also if no blocklist entry stops it.
 # shellcheck disable=SC2154 # variables of the sourced files
 # shellcheck source=/dev/null
 . "$(dirname "$0")/../daemon/cli_lib.sh"
@@ -29,8 +29,12 @@ ownership_lost() {
 }
 sends() { echo "$*" >&"${NEXUS[1]}"; }
 hears() { read -r -t 150 answer <&"${NEXUS[0]}" && [[ ${answer} =~ $1 ]]; }
-# The log reports I/O that has waited for 5 s, so the daemon has had that long to answer.
-waits() { awaits 1 lun_is 1 hung && ! read -r -t 0 <&"${NEXUS[0]}"; }
+# The same, and waits until the LUN is no longer called hung.
+recovers() { hears "$1" && awaits 1 eval '! lun_is 1 hung'; }
+is_answered() { read -r -t 0 <&"${NEXUS[0]}"; }
+hung_or_answered() { is_answered || lun_is 1 hung; }
+# The state `hung` says that the daemon has had 5 s to answer.
+waits() { awaits 1 hung_or_answered && ! is_answered; }
 has_old_data() { grep -qa '^old data' "${C}/image.data"; }
 # Gateway 1 serves the LUN to session 0. Gateway 2 is in the table, and does nothing.
 begin() {
@@ -54,7 +58,7 @@ sends write 0 0 512
 ok "a write waits" waits
 ok "and is not started" called 1 start -eq 0
 rm "${C}/1.conf.stall"
-ok "it ends well when the lease is renewed" hears '^status 00$'
+ok "it ends well when the lease is renewed" recovers '^status 00$'
 ok "and was carried out" eval '! has_old_data'
 
 printf 'old data' 1<> "${C}/image.data"
@@ -63,8 +67,9 @@ sends write 0 0 512
 ok "a write is started" awaits 1 called 1 start -eq 2
 lease_expires
 rm "${C}/1.conf.hang"
-ok "its end needs no lease, because an OSD has confirmed it" hears '^status 00$'
+ok "its status waits" waits
 rm "${C}/1.conf.stall"
+ok "for the lease" recovers '^status 00$'
 
 printf 'old data' 1<> "${C}/image.data"
 rounds 1 2
@@ -75,7 +80,7 @@ lease_expires
 rm "${C}/1.conf.hang"
 ok "its result waits" waits
 rm "${C}/1.conf.stall"
-ok "until the lease is renewed" hears '^6f6c642064617461'
+ok "until the lease is renewed" recovers '^6f6c642064617461'
 
 lease_expires
 sends write 0 0 512

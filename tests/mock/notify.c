@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -136,6 +137,26 @@ void mock_rados_aio_release(rados_completion_t c)
 int mock_rados_aio_remove(rados_ioctx_t pool, const char *name, rados_completion_t c)
 {
 	((struct notification *)c)->result = store_denies(pool) ? -EPERM : -ENOENT;
+	return 0;
+}
+
+/* Only for rbd_id.NAME, which has the id of that image. It ends at once. */
+int mock_rados_aio_read(rados_ioctx_t pool, const char *name, rados_completion_t c, char *data,
+			size_t len, uint64_t off)
+{
+	char image[MOCK_NAME], path[MOCK_PATH];
+	struct stat st;
+
+	snprintf(image, sizeof(image), "image.%s", name + strlen("rbd_id."));
+	((struct notification *)c)->result =
+		stat(store_path(path, pool, image, NULL), &st)
+			? -ENOENT
+			: snprintf(data, len, "size%lx", (unsigned long)st.st_ino);
+	return 0;
+}
+
+int mock_rados_aio_cancel(rados_ioctx_t pool, rados_completion_t c)
+{
 	return 0;
 }
 

@@ -185,21 +185,16 @@ void mock_rbd_config_image_list_cleanup(rbd_config_option_t *list, int n)
 	free(list[0].value);
 }
 
-/* Announces another size, and whether the file still has its name. */
+/* Announces another size and a removal. Like librbd it does not announce a rename. */
 static void *watcher_main(void *arg)
 {
 	struct mock_image *m = arg;
-	char path[MOCK_PATH];
 
 	in_update = true;
-	store_path(path, m->client, m->name, NULL);
 	while (!m->unwatch) {
-		struct stat now = stat_of(m), named;
+		const struct stat now = stat_of(m);
 
-		if (stat(path, &named) || named.st_ino != now.st_ino)
-			now.st_ino = 0;
-		if (now.st_size != m->seen.st_size || now.st_ino != m->seen.st_ino ||
-		    now.st_nlink != m->seen.st_nlink)
+		if (now.st_size != m->seen.st_size || now.st_nlink != m->seen.st_nlink)
 			m->updated(m->updated_arg);
 		m->seen = now;
 		usleep(20000);
