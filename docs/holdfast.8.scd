@@ -340,7 +340,7 @@ other, so they may differ by a few milliseconds of work.
 	it by the mark in its image only.
 
 *cluster redefine* _LUN_
-	Allows other values for the keys that all gateways must have alike (CLUSTER in
+	Allows another image, or other values for the keys that all gateways must have alike (CLUSTER in
 	*holdfast.yaml*(5)). Take the disk offline on all gateways first. The gateway that serves it
 	next sets the values for all. Its UUID and its reservations stay.
 
@@ -529,7 +529,7 @@ what to do.
 :  Another process has locked the file or device, or another client of Ceph the image
 :  BUSY, then NOT READY
 |  fenced
-:  Another server has taken over the image; the LUN is being opened again
+:  Another server has taken over the image, or Ceph denies access to it; the LUN is being opened again
 :  BUSY
 |  shrunk
 :  The disk is smaller than hosts were told
@@ -547,8 +547,8 @@ what to do.
 :  The disk has not answered for seconds
 :  wait
 |  deleted, replaced
-:  The file that is served has lost its name: save the data before the daemon stops
-:  served
+:  The file that is served has lost its name: save the data before the daemon stops. An RBD image was removed, or another one has its name
+:  served; errors if the image was removed
 |  full
 :  The file system is full
 :  writes fail or wait (*on\_full*)
@@ -556,7 +556,7 @@ what to do.
 :  Another LUN has a part of the same data
 :  served
 |  moved
-:  The file was moved, and the next start will not find it
+:  The file or RBD image was moved or renamed, and the next start will not find it (gateways do, by the image's id)
 :  served
 |  nearly\_full
 :  The file system may not have enough space for all thin disks

@@ -247,7 +247,8 @@ gateways and hosts.
 A gateway does not serve a LUN whose *pool*, *namespace*, *image*, *block_size*, *naa*,
 *serial* or *t10_id* differs from that with which the cluster served it first. If it is
 one of the last three, it does not pass on reservation commands for it either. To change
-one, take the LUN offline on all gateways and run *holdfast cluster redefine*.
+one, take the LUN offline on all gateways and run *holdfast cluster redefine*. The
+cluster also records the id of the image, and serves that image even after *rbd rename*.
 
 *name:* _TEXT_
 	What all gateways call their cluster: letters, digits, '.', '\_' and '-', 1 to 32

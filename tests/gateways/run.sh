@@ -11,6 +11,7 @@
 . tests/gateways/hosts.sh
 . tests/gateways/story.sh
 . tests/gateways/standby.sh
+. tests/gateways/images.sh
 . tests/gateways/figures.sh
 . tests/gateways/upgrade.sh
 

@@ -5,7 +5,7 @@
 #	ceph_up DIR PORT	starts it; the monitor listens on PORT. 0 when a pool `rbd` can be used (8 s)
 #	ceph_down		ends the processes that ceph_up started
 #	osd_up, mon_up		start the OSD or the monitor again, after it was killed
-#	osd_more		adds another one, which gets about half of each pool
+#	osd_more [N]		adds OSD N (1), which gets its share of each pool
 #	osd_port N		prints the port of OSD N
 #	osd_of POOL OBJECT	prints the number of the OSD that has the object
 #	osd_pin POOL OBJECT N	moves it to OSD N, with its placement group, and waits for that
@@ -13,7 +13,7 @@
 #
 # Variables that ceph_up sets: ceph_conf (for clients), mon_pid, osd_pid; osd_more: osd_more_pid. client.admin may do everything; client.holdfast has the
 # capabilities that docs/ceph.md tells administrators to give it.
-mon_pid='' osd_pid='' osd_more_pid=''
+mon_pid='' osd_pid='' osd_more_pid='' osd_more_pids=''
 
 # ceph_conf_make DIR PORT: a quick Paxos, as there is one monitor. A client that died is noticed after 12 s instead of 30, or after
 # $ceph_watch_s if that is set. One that lives renews its watches every second.
@@ -110,28 +110,30 @@ ceph_settled() {
 }
 
 osd_more() {
-	local id=1d2f9e7e-2c35-4b4e-8d1a-7b1e6a9c4f02 conf=$ceph_dir/more.conf
-	mkdir -p "$ceph_dir/more"
-	sed "s|osd_data = .*|osd_data = $ceph_dir/more|" "$ceph_conf" > "$conf"
+	local n=${1:-1}
+	local id=${n}d2f9e7e-2c35-4b4e-8d1a-7b1e6a9c4f02 conf=$ceph_dir/more.$n.conf log=$ceph_dir/more.$n.out
+	mkdir -p "$ceph_dir/more.$n"
+	sed "s|osd_data = .*|osd_data = $ceph_dir/more.$n|" "$ceph_conf" > "$conf"
 	{
-		ceph-authtool "$ceph_dir/keyring" --gen-key -n osd.1 --cap mon 'allow profile osd' --cap osd 'allow *'
-		timeout 120 ceph -c "$ceph_conf" auth add osd.1 -i "$ceph_dir/keyring" && timeout 120 ceph -c "$ceph_conf" osd new $id 1 &&
-			ceph-osd -c "$conf" -i 1 --mkfs --osd-uuid $id
-	} > "$ceph_dir/more.out" 2>&1 || { cat "$ceph_dir/more.out"; return 1; }
-	ceph-osd -c "$conf" -i 1 -f >> "$ceph_dir/more.out" 2>&1 &
+		ceph-authtool "$ceph_dir/keyring" --gen-key -n "osd.$n" --cap mon 'allow profile osd' --cap osd 'allow *'
+		timeout 120 ceph -c "$ceph_conf" auth add "osd.$n" -i "$ceph_dir/keyring" && timeout 120 ceph -c "$ceph_conf" osd new "$id" "$n" &&
+			ceph-osd -c "$conf" -i "$n" --mkfs --osd-uuid "$id"
+	} > "$log" 2>&1 || { cat "$log"; return 1; }
+	ceph-osd -c "$conf" -i "$n" -f >> "$log" 2>&1 &
 	osd_more_pid=$!
-	until [ -n "$(osd_port 1)" ]; do
-		kill -0 $osd_more_pid || { cat "$ceph_dir/more.out"; return 1; }
+	osd_more_pids+=" $!"
+	until [ -n "$(osd_port "$n")" ]; do
+		kill -0 $osd_more_pid || { cat "$log"; return 1; }
 		sleep 0.2
 	done
 }
 
 ceph_down() {
 	local p
-	for p in $osd_more_pid $osd_pid $mon_pid; do
+	for p in $osd_more_pids $osd_pid $mon_pid; do
 		kill -CONT "$p" 2> /dev/null
 		kill -9 "$p" 2> /dev/null
 		wait "$p" 2> /dev/null
 	done
-	mon_pid='' osd_pid='' osd_more_pid=''
+	mon_pid='' osd_pid='' osd_more_pid='' osd_more_pids=''
 }
