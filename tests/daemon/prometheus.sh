@@ -36,6 +36,9 @@ scrape_configs:
   - job_name: gateways
     metrics_path: /gateway.metrics
     static_configs: [{targets: ["127.0.0.1:${ports[1]}"]}]
+  - job_name: gateway_luns
+    metrics_path: /gateway_luns.metrics
+    static_configs: [{targets: ["127.0.0.1:${ports[1]}"]}]
 END
 /usr/bin/python3 -m http.server -b 127.0.0.1 -d tests/daemon "${ports[1]}" > "$D/gateways.log" 2>&1 &
 files=$!
@@ -68,6 +71,8 @@ ok "the dashboard has queries" test "$(wc -l < "$D/queries")" -gt 20
 while read -r q; do
 	ok "data for the dashboard" soon with_load query "$q"
 done < "$D/queries"
+not_ready=$(jq -r '.panels[] | select(.title == "LUNs that are not ready").targets[0].expr' $board)
+ok "the failed LUN is not ready, but those of a standby do not count" soon query "${not_ready//\$instance/.*} == 1"
 evaluated() {
 	run curl -sS "http://127.0.0.1:$prometheus/api/v1/rules"
 	json '[.data.groups[].rules[].health] | length > 10 and all(. == "ok")'
