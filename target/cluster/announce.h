@@ -2,7 +2,7 @@
 /*
  * Announcements: short texts that a gateway publishes about itself in the table (table.h), one of
  * each kind. The heartbeat thread writes one when it differs from the table, so it should change
- * rarely. It is valid while the gateway has its `gw.` line with the same ID, and is removed with it.
+ * rarely. It is valid while the gateway's `gw.` line has the same ID, and is removed with it.
  */
 #ifndef TARGET_CLUSTER_ANNOUNCE_H
 #define TARGET_CLUSTER_ANNOUNCE_H

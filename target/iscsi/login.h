@@ -131,7 +131,7 @@ struct login_target {
 	const struct login_portal *portals; /* all portals of the target */
 	unsigned nportals;
 	uint32_t first_burst; /* limit for FirstBurstLength; 0: as offered */
-	/* Calls fn with each TargetAddress that it has on other gateways; NULL: it is not shared. */
+	/* Calls fn with each TargetAddress on other gateways; NULL: the target is not shared. */
 	void (*other_portals)(const char *target, void (*fn)(void *arg, const char *address),
 			      void *arg);
 };

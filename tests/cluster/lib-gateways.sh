@@ -41,7 +41,7 @@ gateways_start() {
 
 # hf_gateway_names N M: whether gateway N has read the portals of gateway M.
 hf_gateway_names() {
-	gateway "$1" --json cluster status | jq -e --arg name "gw$2" '.gateways[] | select(.name == $name) | .portals != []' >/dev/null
+	gateway "$1" --json cluster status | jq_true --arg name "gw$2" '.gateways[] | select(.name == $name) | .portals != []'
 }
 
 # gateway_config N: prints its configuration.
