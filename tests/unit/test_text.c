@@ -369,6 +369,48 @@ static void test_longer_than_the_buffer(void)
 	free(targets);
 }
 
+enum { OTHER_PORTALS = 15 * 64 };
+#define OTHER_PORTAL "192.0.2.9:1,2"
+
+static void other_portals(const char *target, void (*fn)(void *arg, const char *address), void *arg)
+{
+	for (unsigned i = 0; i < OTHER_PORTALS; i++)
+		fn(arg, OTHER_PORTAL);
+}
+
+/* Three targets with the most portals that gateways can have fill the buffer more than once. */
+static void test_portals_of_other_gateways(void)
+{
+	static const char own[] = T "192.0.2.1:3260,1", other[] = "TargetAddress=" OTHER_PORTAL;
+	const struct login_target t = {
+		.name = "iqn.x", .portals = peer_here, .nportals = 1, .other_portals = other_portals
+	};
+	const struct login_target targets[] = { t, t, t };
+	const size_t each = sizeof(own) + OTHER_PORTALS * sizeof(other);
+	static char all[4 * OUT_MAX], out[64 << 10];
+	struct talk *k = talk_new(true);
+	size_t n = 0;
+
+	k->env.targets = targets;
+	k->env.ntargets = 3;
+	text_init(&k->t, out, sizeof(out));
+	CU_ASSERT_EQUAL_FATAL(talk_send(k, PDU_FINAL, "SendTargets=All"), TEXT_ANSWER);
+	for (;;) {
+		CU_ASSERT_FATAL(k->len && n + k->len <= sizeof(all));
+		memcpy(all + n, k->text, k->len);
+		n += k->len;
+		if (!(k->rsp.flags & TEXT_CONTINUE))
+			break;
+		k->req.ttt = k->rsp.ttt;
+		CU_ASSERT_EQUAL_FATAL(talk_send(k, PDU_FINAL, ""), TEXT_ANSWER);
+	}
+	CU_ASSERT(n == 3 * each && n > sizeof(out));
+	for (size_t at = 0; at < n; at += each)
+		CU_ASSERT(!memcmp(all + at, own, sizeof(own)) &&
+			  !memcmp(all + at + each - sizeof(other), other, sizeof(other)));
+	free(k);
+}
+
 /* A target that does not fit at all. */
 static void test_answer_too_long(void)
 {
@@ -496,5 +538,6 @@ static void test_negotiation(void)
 UNIT_MAIN("text", UNIT(test_all), UNIT(test_named), UNIT(test_normal_session),
 	  UNIT(test_near_misses), UNIT(test_wildcards), UNIT(test_same_address_once),
 	  UNIT(test_networks), UNIT(test_long_answer), UNIT(test_longer_than_the_buffer),
-	  UNIT(test_answer_too_long), UNIT(test_continued_request), UNIT(test_rejects),
-	  UNIT(test_reset), UNIT(test_negotiation))
+	  UNIT(test_portals_of_other_gateways), UNIT(test_answer_too_long),
+	  UNIT(test_continued_request), UNIT(test_rejects), UNIT(test_reset),
+	  UNIT(test_negotiation))
