@@ -89,6 +89,12 @@ struct backend_options {
 	bool pause_full;      /* without space, changes end in -EAGAIN instead of -ENOSPC */
 	bool existing;	      /* a file or image that is not there is not created */
 	const char *gateways; /* rbd: names the gateways that may have it in turn; NULL: none */
+	const char *gateway;  /* with gateways: the name of this one */
+	/*
+	 * With gateways: whether the LUN is in a move or a failover, so that a client that has
+	 * taken the lock meanwhile is asked for it. With seize_arg. Any thread.
+	 */
+	bool (*in_handover)(void *arg);
 	/*
 	 * With gateways: whether this one is to have the image now. Then another one that has its
 	 * lock is fenced, dead or alive. Any thread.

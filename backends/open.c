@@ -37,6 +37,7 @@ static const size_t option_texts[] = {
 	offsetof(struct backend_options, rbd_namespace),
 	offsetof(struct backend_options, ceph_conf),
 	offsetof(struct backend_options, user),
+	offsetof(struct backend_options, gateway),
 	offsetof(struct backend_options, handler),
 	offsetof(struct backend_options, config),
 	offsetof(struct backend_options, backing_dir),

@@ -10,6 +10,7 @@
 #include "backends/ceph.h"
 #include "backends/impl.h"
 #include "backends/rbd_client.h"
+#include "backends/rbd_fence.h"
 
 /* What is known after Ceph has denied an I/O for lack of capabilities. */
 enum denial {
@@ -30,6 +31,8 @@ struct image {
 	bool readonly;
 	bool to_write;	/* see struct backend_options, as for the next */
 	char *gateways; /* NULL: only this server */
+	char gateway[RBD_GATEWAY_MAX];
+	bool (*in_handover)(void *arg);
 	bool (*seize)(void *arg);
 	enum lease (*lease)(void *arg); /* NULL: only this server */
 	void *seize_arg;
@@ -47,6 +50,7 @@ struct image {
 	_Atomic enum denial denial;
 	/* Lists of I/O that waits for the lease: not started yet; ended, with its result. */
 	struct io_req *_Atomic unstarted, *_Atomic unconfirmed;
+	char locker[RBD_ADDRESS_MAX]; /* our address, once we have the lock; otherwise "" */
 	/* rbd_watch.c */
 	struct image *next;
 	uint64_t asked;		      /* ms: when Ceph was asked last whether it still accepts us */
@@ -74,6 +78,8 @@ int image_grow(struct backend *be, uint64_t size);
  * that is dead is fenced first. On a thread that may block.
  */
 int image_lock(struct image *m);
+/* Before the image is closed: notes who may take the lock during a restart. May block. */
+void image_unlocking(const struct image *m);
 
 /*
  * Whether a gateway with these options could serve the image: makes the checks of an opening, but

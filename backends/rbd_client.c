@@ -227,33 +227,3 @@ bool rbd_client_listed(const char *blocklist)
 	pthread_mutex_unlock(&lock);
 	return is;
 }
-
-/* ---- fencing --------------------------------------------------------------------------------- */
-
-enum { FENCED = 64 }; /* addresses that are remembered */
-
-int rbd_client_fence(const struct ceph *c, rados_t cluster, const char *address)
-{
-	/* Who comes while one is being fenced waits for that. */
-	static pthread_mutex_t one = PTHREAD_MUTEX_INITIALIZER;
-	static char fenced[FENCED][96];
-	static unsigned next;
-	char text[256];
-	const char *command = text;
-	bool known = false;
-	int r = 0;
-
-	snprintf(text, sizeof(text),
-		 "{\"prefix\": \"osd blocklist\", \"blocklistop\": \"add\", \"addr\": \"%.95s\", "
-		 "\"expire\": 604800.0}",
-		 address);
-	pthread_mutex_lock(&one);
-	for (unsigned i = 0; i < FENCED; i++)
-		known |= !strcmp(fenced[i], address);
-	if (!known)
-		r = c->rados_mon_command(cluster, &command, 1, NULL, 0, NULL, NULL, NULL, NULL);
-	if (!known && r >= 0)
-		snprintf(fenced[next++ % FENCED], sizeof(fenced[0]), "%s", address);
-	pthread_mutex_unlock(&one);
-	return r < 0 ? r : 0;
-}

@@ -39,10 +39,4 @@ bool rbd_client_is_outdated(const struct rbd_client *k);
 /* Whether one of the clients is in Ceph's blocklist, as `ceph osd blocklist ls` prints it. */
 bool rbd_client_listed(const char *blocklist);
 
-/*
- * Has Ceph refuse what the client with this address may still send, for a week. Returns 0 or
- * -errno. For an address that was fenced before it does nothing. May block.
- */
-int rbd_client_fence(const struct ceph *c, rados_t cluster, const char *address);
-
 #endif

@@ -350,6 +350,8 @@ static struct image *image_new(struct backend *be, const struct backend_options 
 	m->readonly = o->readonly;
 	m->to_write = o->to_write;
 	m->gateways = o->gateways ? strdup(o->gateways) : NULL;
+	snprintf(m->gateway, sizeof(m->gateway), "%s", o->gateway ? o->gateway : "");
+	m->in_handover = o->in_handover;
 	m->seize = o->seize;
 	m->lease = o->lease;
 	m->seize_arg = o->seize_arg;
@@ -476,6 +478,7 @@ void image_close(struct backend *be)
 	image_unwatch(m);
 	if (m->updates)
 		c->rbd_update_unwatch(m->image, m->update_handle);
+	image_unlocking(m);
 	if (m->image)
 		c->rbd_close(m->image);
 	image_unwatched(m);

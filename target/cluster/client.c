@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "backends/rbd_client.h"
+#include "backends/rbd_fence.h"
 #include "target/cluster/post.h"
 #include "target/config/config.h"
 #include "target/loop/log.h"
@@ -136,23 +137,13 @@ int client_watch(void)
 /* Any answer will do, also that this user may not ask. */
 bool client_monitors(void)
 {
-	static const char *const command = "{\"prefix\": \"osd blocklist ls\"}";
-	const struct ceph *c = client.ceph;
-	const char *words = command;
-	char *list = NULL, *text = NULL;
-	size_t len = 0;
 	struct connection *k = connection_get();
-	int r = c->rados_mon_command(k->cluster, &words, 1, NULL, 0, &list, &len, NULL, NULL);
-	bool fenced = false;
+	char *list;
+	const int r = rbd_blocklist_get(client.ceph, k->cluster, &list);
+	const bool fenced = list && rbd_client_listed(list);
 
 	connection_put(k);
-	if (!r && list)
-		text = strndup(list, len);
-	if (text)
-		fenced = rbd_client_listed(text);
-	free(text);
-	if (list)
-		c->rados_buffer_free(list);
+	free(list);
 	return r != -ETIMEDOUT && r != -ENOTCONN && !fenced;
 }
 

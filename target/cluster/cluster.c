@@ -10,6 +10,7 @@
 
 #include "target/cluster/announce.h"
 #include "target/cluster/client.h"
+#include "target/cluster/fences.h"
 #include "target/cluster/keeper.h"
 #include "target/cluster/portals.h"
 #include "target/cluster/post.h"
@@ -80,6 +81,7 @@ static void *keeper_main(void *arg)
 		pthread_mutex_unlock(&keeper.lock);
 	}
 	pthread_join(keeper.watcher, NULL);
+	pthread_join(keeper.fences, NULL);
 	if (connected && keeper.self_text[0])
 		announce_remove_gateway(keeper.self.name, keeper.self_text);
 	post_drain();
@@ -199,6 +201,7 @@ int cluster_start(const struct config *cfg, const struct cluster_hooks *hooks)
 	client.look = keeper_look_now;
 	keeper.on = true;
 	err = pthread_create(&keeper.watcher, NULL, watcher_main, NULL);
+	err = err ? err : pthread_create(&keeper.fences, NULL, fences_main, NULL);
 	err = err ? err : pthread_create(&keeper.keeper, NULL, keeper_main, NULL);
 	return err ? -err : standby_start();
 }

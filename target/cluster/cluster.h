@@ -112,6 +112,8 @@ enum lease share_lease(const struct share *s, uint64_t epoch);
 void share_image_id(const struct share *s, char id[IMAGE_ID_MAX]);
 /* This gateway has opened the image with this id. It is recorded if the table has none. */
 void share_image_opened(struct share *s, const char *id);
+/* Whether another gateway has served the LUN within the last minute, while it was online here. */
+bool share_in_handover(const struct share *s);
 /* Whether this gateway has configured the disk that the others serve: traits.h. */
 bool share_is_alike(const struct share *s);
 /* Whether a LUN that was opened with this epoch has to be closed. */

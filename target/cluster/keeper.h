@@ -54,6 +54,7 @@ struct share {
 	enum verdict is;
 	uint64_t valid; /* atomic: epoch of our seat; 0: we do not have it */
 	uint64_t free_since;
+	uint64_t served_at; /* keeper_now() when another gateway was last known to serve it; or 0 */
 	char offer[GATEWAY_NAME_MAX + 1]; /* who shall have it; "": nobody else */
 	struct passed passed;
 	struct doubt doubt;
@@ -69,7 +70,7 @@ struct share {
 extern struct keeper {
 	pthread_mutex_t lock; /* of everything but what is atomic */
 	pthread_cond_t wake, ended;
-	pthread_t keeper, watcher;
+	pthread_t keeper, watcher, fences;
 	bool on, stop, hurry;
 	bool over; /* the keeper has ended */
 	bool weak; /* atomic: it may not fence other gateways */

@@ -107,6 +107,9 @@ static bool share_look(struct share *s)
 	if (row && !s->seat.epoch)
 		s->is = SEAT_FREE; /* of a later version, which decides */
 	seat_passed(&s->passed, s->is, &s->seat);
+	/* Not `now`: a gateway that died long ago counts as alive for a moment after our start. */
+	if (s->refs && s->is == SEAT_OTHER && !s->seat.to[0])
+		s->served_at = rules_peer(&keeper.rules, s->seat.gateway)->last[0].after;
 	lost = s->entered && s->is != SEAT_MINE;
 	if (lost == s->told_lost && was == s->is && epoch == s->seat.epoch && unlike == s->unlike)
 		return false;

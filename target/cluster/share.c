@@ -56,7 +56,8 @@ void share_put(struct share *s)
 	if (!s)
 		return;
 	pthread_mutex_lock(&keeper.lock);
-	s->refs--;
+	if (!--s->refs)
+		s->served_at = 0;
 	pthread_mutex_unlock(&keeper.lock);
 }
 
@@ -180,6 +181,17 @@ void share_image_opened(struct share *s, const char *id)
 	pthread_mutex_lock(&keeper.lock);
 	snprintf(s->image_id, sizeof(s->image_id), "%s", id);
 	pthread_mutex_unlock(&keeper.lock);
+}
+
+bool share_in_handover(const struct share *s)
+{
+	enum { HANDOVER_MS = 60000 };
+	bool is;
+
+	pthread_mutex_lock(&keeper.lock);
+	is = s->served_at && keeper_now() < s->served_at + HANDOVER_MS;
+	pthread_mutex_unlock(&keeper.lock);
+	return is;
 }
 
 bool share_is_alike(const struct share *s)

@@ -139,6 +139,32 @@ bool piece_parse(const char *text, struct piece *p)
 	       number_get(w[4], 10, &p->len) && name_get(w[5], p->can, sizeof(p->can));
 }
 
+void fence_text(const struct fence *f, char out[TABLE_TEXT_MAX])
+{
+	snprintf(out, TABLE_TEXT_MAX, "1 %s %s %" PRIu64, f->address, or_none(f->gateway),
+		 f->since);
+}
+
+bool fence_parse(const char *text, struct fence *f)
+{
+	char copy[TABLE_TEXT_MAX], *w[4];
+
+	memset(f, 0, sizeof(*f));
+	/* The address goes into a command and into the log. Without a nonce it is a whole host. */
+	return words(text, copy, w, 4) && !w[1][strspn(w[1], "0123456789abcdef.:[]/")] &&
+	       strchr(w[1], '/') && name_get(w[1], f->address, sizeof(f->address)) &&
+	       name_get(w[2], f->gateway, sizeof(f->gateway)) && number_get(w[3], 10, &f->since);
+}
+
+void fence_key(const struct fence *f, char out[TABLE_KEY_MAX])
+{
+	uint64_t hash = UINT64_C(14695981039346656037); /* FNV-1a */
+
+	for (const char *p = f->address; *p; p++)
+		hash = (hash ^ (uint8_t)*p) * UINT64_C(1099511628211);
+	snprintf(out, TABLE_KEY_MAX, TABLE_FENCE "%016" PRIx64, hash);
+}
+
 void groups_add(uint16_t *list, unsigned *n, uint16_t group)
 {
 	unsigned at = 0;

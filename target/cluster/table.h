@@ -8,6 +8,7 @@
  *
  *	gw.NAME		1 ID BEAT here|away GROUP,GROUP... HOST
  *	net.NAME	1 ID TEXT, and chk.NAME likewise: see announce.h
+ *	fence.HASH	1 ADDRESS GATEWAY SINCE: see struct fence; HASH is that of ADDRESS
  *	lun.NAMES	1 EPOCH GATEWAY ID TO UUID SIZE TARGET/NAME GATEWAY,GATEWAY...
  *	disk.NAMES	see traits.h
  *	ask.NAMES	1 ID NUMBER OFFSET LENGTH GATEWAY
@@ -38,6 +39,7 @@ enum {
 	TABLE_KEY_MAX = 40,
 };
 #define TABLE_GATEWAY "gw."
+#define TABLE_FENCE   "fence."
 #define TABLE_LUN     "lun."
 #define TABLE_DISK    "disk."
 #define TABLE_ASK     "ask."
@@ -78,6 +80,13 @@ struct piece {
 	char can[GATEWAY_NAME_MAX + 1]; /* who can; "": nobody has said so */
 };
 
+/* A client of Ceph that has to stay on the blocklist: fences.h. */
+struct fence {
+	char address[96];
+	char gateway[GATEWAY_NAME_MAX + 1]; /* whose client it is; "": unknown */
+	uint64_t since;			    /* seconds since 1970 */
+};
+
 /* Write a line, which always fits. */
 void gateway_text(const struct gateway *g, char out[TABLE_TEXT_MAX]);
 void seat_text(const struct seat *s, char out[TABLE_TEXT_MAX]);
@@ -86,6 +95,9 @@ bool gateway_parse(const char *name, const char *text, struct gateway *g);
 bool seat_parse(const char *text, struct seat *s);
 void piece_text(const struct piece *p, char out[TABLE_TEXT_MAX]);
 bool piece_parse(const char *text, struct piece *p);
+void fence_text(const struct fence *f, char out[TABLE_TEXT_MAX]);
+bool fence_parse(const char *text, struct fence *f);
+void fence_key(const struct fence *f, char out[TABLE_KEY_MAX]);
 
 /* Adds a port group to an ascending list, unless it is there. */
 void groups_add(uint16_t *list, unsigned *n, uint16_t group);

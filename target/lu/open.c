@@ -1073,6 +1073,13 @@ static enum lease lease_now(void *arg)
 	return share_lease(o->share, __atomic_load_n(&o->lu->epoch, __ATOMIC_ACQUIRE));
 }
 
+static bool in_handover(void *arg)
+{
+	const struct opening *o = arg;
+
+	return may_seize(arg) && share_in_handover(o->share);
+}
+
 struct lu *lun_open(const struct config *cfg, struct node *node, struct lun_map *map,
 		    const struct config_lun *l)
 {
@@ -1086,6 +1093,8 @@ struct lu *lun_open(const struct config *cfg, struct node *node, struct lun_map 
 		snprintf(o->gateways, sizeof(o->gateways), "%s/%s/%s", key, cfg->cluster.pool,
 			 cfg->cluster.name);
 		options.gateways = o->gateways;
+		options.gateway = cfg->cluster.gateway;
+		options.in_handover = in_handover;
 		options.seize = may_seize;
 		options.lease = lease_now;
 		options.seize_arg = o;

@@ -14,7 +14,7 @@ C=$D/ceph
 [ ! -w /dev/shm ] || C=$(mktemp -d /dev/shm/hf-gateways.XXXXXX)
 T=$IQN:t
 gw=('' '' '' '')		# their process ids
-host='' hammer='' unbox='' space='' tunnels=()
+host='' hammer='' unbox='' command_pid='' space='' tunnels=()
 kills=5 rounds=0
 # A gateway says BUSY while a LUN moves, and when Ceph has not answered it for a second. Hosts repeat such a command.
 busy_again=1200
@@ -22,7 +22,7 @@ busy_again=1200
 
 leave() {
 	local p
-	for p in $host $hammer $unbox ${gw[*]} ${tunnels[*]} $space; do
+	for p in $host $hammer $unbox $command_pid ${gw[*]} ${tunnels[*]} $space; do
 		kill -CONT "$p" 2> /dev/null
 		kill -9 "$p" 2> /dev/null
 	done

@@ -12,11 +12,13 @@
 . tests/gateways/story.sh
 . tests/gateways/standby.sh
 . tests/gateways/images.sh
+. tests/gateways/fences.sh
 . tests/gateways/figures.sh
 . tests/gateways/upgrade.sh
 
-only=${ONLY:-wire admin stalled_move upgrade faults}
+only=${ONLY:-wire admin stalled_move upgrade fences faults}
 only=${only/admin/warned story discovery rotation mistakes unlike stalled groups}
+only=${only/fences/cleared expired flatten}
 only=${only/faults/kills stop move all three unseen deaf quiet partly}
 
 gw_start 1

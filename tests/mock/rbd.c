@@ -113,13 +113,33 @@ int64_t mock_rbd_get_data_pool_id(rbd_image_t image)
 	return store_get(m->client, m->name, "data_pool", value) < 0 ? 1 : 2;
 }
 
+/* The client in the attribute `command` acts like `rbd flatten`: it takes a lock that is released. */
+static void command_locks(const struct mock_image *m)
+{
+	const int lock = store_lock(m->client);
+	char command[MOCK_VALUE];
+
+	if (store_get(m->client, m->name, "command", command) > 0)
+		store_set(m->client, m->name, "lock", command);
+	close(lock);
+}
+
+/* It also watches the image, and releases the lock when it is asked. */
+static bool is_command(const struct mock_image *m, const char *address)
+{
+	char command[MOCK_VALUE];
+
+	return store_get(m->client, m->name, "command", command) > 0 && !strcmp(command, address);
+}
+
 int mock_rbd_close(rbd_image_t image)
 {
 	struct mock_image *m = image;
 
 	while (m->pending)
 		usleep(1000);
-	mock_rbd_lock_break(m, RBD_LOCK_MODE_EXCLUSIVE, m->client->address);
+	if (!mock_rbd_lock_break(m, RBD_LOCK_MODE_EXCLUSIVE, m->client->address))
+		command_locks(m);
 	close(m->fd);
 	free(m);
 	return 0;
@@ -278,7 +298,7 @@ int mock_rbd_lock_acquire(rbd_image_t image, rbd_lock_mode_t mode)
 
 	if (store_blocks(m->client))
 		err = -ESHUTDOWN;
-	else if (store_get(m->client, m->name, "lock", owner) >= 0)
+	else if (store_get(m->client, m->name, "lock", owner) >= 0 && !is_command(m, owner))
 		err = -EROFS;
 	else
 		store_set(m->client, m->name, "lock", m->client->address);
@@ -334,13 +354,15 @@ int mock_rbd_watchers_list(rbd_image_t image, rbd_image_watcher_t *watchers, siz
 	*n = store_get(m->client, m->name, "lock", owner) >= 0;
 	if (*n)
 		watchers[0] = (rbd_image_watcher_t){ .addr = strdup(owner) };
+	if (!is_command(m, owner) && store_get(m->client, m->name, "command", owner) > 0)
+		watchers[(*n)++] = (rbd_image_watcher_t){ .addr = strdup(owner) };
 	return 0;
 }
 
 void mock_rbd_watchers_list_cleanup(rbd_image_watcher_t *watchers, size_t n)
 {
-	if (n)
-		free(watchers[0].addr);
+	for (size_t i = 0; i < n; i++)
+		free(watchers[i].addr);
 }
 
 /* ---- I/O ------------------------------------------------------------------------------------- */

@@ -6,6 +6,7 @@
  */
 #include "scsi/gate.h"
 #include "scsi/sense.h"
+#include "backends/rbd_fence.h"
 #include "target/base/hex.h"
 #include "target/cluster/names.h"
 #include "target/cluster/rules.h"
@@ -169,6 +170,48 @@ static void test_piece(void)
 	CU_ASSERT_STRING_EQUAL(text, can);
 	for (unsigned i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
 		CU_ASSERT(!piece_parse(bad[i], &p));
+}
+
+static void test_fence(void)
+{
+	static const char named[] = "1 10.77.1.11:0/3141592653 gw1 1798280617";
+	static const char unnamed[] = "1 [fd00::11]:0/27 - 5";
+	static const char *const bad[] = { "",
+					   "2 10.0.0.1:0/1 gw1 5",
+					   "1 10.0.0.1:0/1 gw1",
+					   "1 10.0.0.1 gw1 5",
+					   "1 10.0.0.1:0/1\" gw1 5",
+					   "1 - gw1 5",
+					   "1 10.0.0.1:0/1 gw1 x" };
+	char text[TABLE_TEXT_MAX], key[TABLE_KEY_MAX];
+	struct fence f;
+
+	CU_ASSERT_FATAL(fence_parse(named, &f));
+	CU_ASSERT_STRING_EQUAL(f.address, "10.77.1.11:0/3141592653");
+	CU_ASSERT(!strcmp(f.gateway, "gw1") && f.since == 1798280617);
+	fence_text(&f, text);
+	CU_ASSERT_STRING_EQUAL(text, named);
+	fence_key(&f, key);
+	CU_ASSERT_STRING_EQUAL(key, "fence.ea0f71809f11390f");
+	CU_ASSERT_FATAL(fence_parse(unnamed, &f));
+	CU_ASSERT(!f.gateway[0]);
+	fence_text(&f, text);
+	CU_ASSERT_STRING_EQUAL(text, unnamed);
+	for (unsigned i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
+		CU_ASSERT(!fence_parse(bad[i], &f));
+}
+
+static void test_blocklist(void)
+{
+	static const char list[] = "110.0.0.1:0/7 2027-01-02T10:00:00.000000+0000\n"
+				   "10.0.0.1:0/123 2027-01-02T10:00:00.000000+0000\n"
+				   "10.0.0.1:0/12 2026-12-26T11:00:00.000000+0000\n";
+
+	CU_ASSERT(rbd_blocklist_has(list, "110.0.0.1:0/7"));
+	CU_ASSERT(rbd_blocklist_has(list, "10.0.0.1:0/12"));
+	CU_ASSERT(!rbd_blocklist_has(list, "10.0.0.1:0/1"));
+	CU_ASSERT(!rbd_blocklist_has(list, "10.0.0.1:0/7"));
+	CU_ASSERT(!rbd_blocklist_has("", "10.0.0.1:0/7"));
 }
 
 static void test_bad_lines(void)
@@ -603,9 +646,9 @@ static void test_box(void)
 }
 
 UNIT_MAIN("gateways", UNIT(test_gateway_line), UNIT(test_seat_line), UNIT(test_longest_lines),
-	  UNIT(test_piece), UNIT(test_bad_lines), UNIT(test_request), UNIT(test_version_1),
-	  UNIT(test_answer), UNIT(test_random_messages), UNIT(test_takeover), UNIT(test_gap),
-	  UNIT(test_gap_after_death), UNIT(test_own_seat), UNIT(test_stall_during_move),
-	  UNIT(test_stall_at_start), UNIT(test_slow_rounds), UNIT(test_shares), UNIT(test_away),
-	  UNIT(test_next), UNIT(test_hash), UNIT(test_box), UNIT(test_traits_line),
-	  UNIT(test_traits_differ), UNIT(test_traits_other_name))
+	  UNIT(test_piece), UNIT(test_fence), UNIT(test_blocklist), UNIT(test_bad_lines),
+	  UNIT(test_request), UNIT(test_version_1), UNIT(test_answer), UNIT(test_random_messages),
+	  UNIT(test_takeover), UNIT(test_gap), UNIT(test_gap_after_death), UNIT(test_own_seat),
+	  UNIT(test_stall_during_move), UNIT(test_stall_at_start), UNIT(test_slow_rounds),
+	  UNIT(test_shares), UNIT(test_away), UNIT(test_next), UNIT(test_hash), UNIT(test_box),
+	  UNIT(test_traits_line), UNIT(test_traits_differ), UNIT(test_traits_other_name))
