@@ -239,6 +239,18 @@ static void watcher(void *arg)
 	}
 }
 
+/* Puts fences back that have expired, or that an administrator has removed. */
+static void fence_restorer(void *arg)
+{
+	struct server *s = arg;
+
+	for (;;) {
+		nap(SEC);
+		if (is_fresh(s) && s->c && bug != BUG_FENCES_NOT_RESTORED)
+			ceph_restore_fences(s->c);
+	}
+}
+
 /* ---- opening and closing a LUN --------------------------------------------------------------- */
 
 /* backends/rbd_lock.c with `seize` */
@@ -301,11 +313,26 @@ bool lu_sure(const struct lu *l)
 	return is_fresh(l->s) && (!is_lost(l) || bug == BUG_LEASE_ONLY || bug == BUG_NO_LEASE);
 }
 
+/* As in backends/rbd.c. A gateway that is giving the LUN away still owns it. */
+bool lu_await_lease(const struct lu *l)
+{
+	const struct share *sh = &l->s->shares[l->lun];
+
+	for (;;) {
+		if ((sh->is != SEAT_MINE && sh->is != SEAT_GIVE) || sh->seat.epoch != l->epoch ||
+		    sh->let_go == l->epoch)
+			return false;
+		if (is_fresh(l->s))
+			return true;
+		await(&l->s->seats, SEC);
+	}
+}
+
 void lu_fenced(struct lu *l)
 {
 	if (!l->lost)
 		say("%s is fenced from lun %u", l->s->name, l->lun);
-	l->lost = true;
+	l->lost = l->fenced = true;
 	if (l->s->images == l->image.c)
 		l->s->images = NULL;
 	announce(&l->s->seats);
@@ -428,7 +455,7 @@ static bool hangs(const struct lu *l)
 	enum { ASK = 3 * SEC };
 	bool is = l->waits && now > l->waits + ASK;
 
-	for (unsigned i = 0; i < BLOCKS; i++)
+	for (unsigned i = 0; i < OBJECTS; i++)
 		is |= (l->busy[i] && now > l->busy[i] + ASK) ||
 		      (l->read[i] && now > l->read[i] + ASK);
 	return is;
@@ -523,6 +550,7 @@ void server_start(struct server *s)
 	spawn(s->life, keeper, s);
 	spawn(s->life, watcher, s);
 	spawn(s->life, asker, s);
+	spawn(s->life, fence_restorer, s);
 	for (unsigned i = 0; i < nluns; i++) {
 		struct opener *o = keep(sizeof(*o));
 
@@ -540,15 +568,6 @@ void server_kill(struct server *s)
 	s->watched = now + 10 * SEC;
 	for (unsigned i = 0; i < nluns; i++)
 		once_free(&s->shares[i].given);
-}
-
-struct server *server_of_lun(unsigned lun)
-{
-	char key[TABLE_KEY_MAX];
-	struct seat seat;
-
-	seat_key(names_of[lun], key);
-	return seat_parse(table_stored(key), &seat) ? server_named(seat.gateway) : NULL;
 }
 
 struct move {

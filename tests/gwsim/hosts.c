@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Hosts with a path to each gateway. As dm-multipath they send what was not answered again over
- * another path, and have blocks of their own, with ever newer numbers in them.
+ * another path, and write ever newer numbers to blocks of their own, or discard them.
  */
 #include <stdio.h>
 #include <string.h>
@@ -20,6 +20,7 @@ struct host {
 };
 
 static struct host hosts[HOSTS];
+static bool reservations;
 
 static uint64_t travel(void)
 {
@@ -50,6 +51,8 @@ static void session_end(void *arg)
 
 	if (s->s->no_hosts > now)
 		later(s->s->no_hosts - now + travel(), session_end, s);
+	else if (s->life->frozen > now) /* it first finds the commands that came before */
+		later(s->life->frozen - now + travel(), session_end, s);
 	else if (!session_over(s))
 		s->s->sessions[s->host] = NULL;
 }
@@ -150,18 +153,17 @@ struct disk {
 	struct host *h;
 	unsigned lun;
 	bool busy;
-	uint64_t sent[BLOCKS], sure[BLOCKS];
 };
 
-/* Returns the answer, or NULL if the host has given up. */
-static struct cmd *cmd_repeat(struct host *h, struct cmd init)
+/* Until it is answered, or the host gives up. */
+static void cmd_repeat(struct host *h, struct cmd init)
 {
 	for (unsigned tries = 0; tries < 400; tries++) {
 		struct cmd *c = cmd_send(h, h->path, init);
 
 		if (c->end == END_ANSWERED && c->status != SAM_BUSY) {
 			h->heard[c->lun] = now;
-			return c;
+			return;
 		}
 		if (c->end == END_LOST || c->standby || rnd_chance(50))
 			h->path = (h->path + 1) % nservers;
@@ -169,46 +171,31 @@ static struct cmd *cmd_repeat(struct host *h, struct cmd init)
 		if (rnd_chance(2))
 			break;
 	}
-	return NULL;
 }
 
-static void disk_read(struct disk *d, unsigned block)
-{
-	struct cmd *c =
-		cmd_repeat(d->h, (struct cmd){ .kind = CMD_READ, .lun = d->lun, .block = block });
-
-	if (!c)
-		return;
-	if (c->number < d->sure[block] || c->number > d->sent[block])
-		broken("lun %u: host %u reads %u in block %u, and has written %u", d->lun, d->h->n,
-		       (unsigned)c->number, block, (unsigned)d->sure[block]);
-	d->sure[block] = c->number;
-}
-
-static void disk_write(struct disk *d, unsigned block)
-{
-	struct cmd *c = cmd_repeat(d->h, (struct cmd){ .kind = CMD_WRITE,
-						       .lun = d->lun,
-						       .block = block,
-						       .number = ++d->sent[block] });
-
-	if (c && c->status == SAM_GOOD)
-		d->sure[block] = c->number;
-}
-
+/* Discards are frequent, so that objects are often absent when a LUN changes its owner. */
 static void disk_use(void *arg)
 {
 	struct disk *d = arg;
 	const uint64_t pace = rnd_between(2, 60) * MS;
+	const unsigned own = d->h->n * OBJECT_BLOCKS;
+	uint64_t number = 0;
 
 	for (;;) {
-		unsigned block = d->h->n * 2 + (unsigned)rnd_below(2);
+		struct cmd c = { .lun = d->lun, .block = own + (unsigned)rnd_below(OBJECT_BLOCKS) };
 
 		nap(rnd_below(pace));
-		if (rnd_chance(250))
-			disk_read(d, block);
-		else
-			disk_write(d, block);
+		if (rnd_chance(300)) {
+			c.kind = CMD_READ;
+			if (rnd_chance(500))
+				c.block = (unsigned)rnd_below(nhosts * OBJECT_BLOCKS);
+		} else {
+			c.kind = rnd_chance(300) ? CMD_DISCARD : CMD_WRITE;
+			c.number = ++number;
+			c.whole = c.kind == CMD_DISCARD && rnd_chance(700);
+			c.block = c.whole ? own : c.block;
+		}
+		cmd_repeat(d->h, c);
 	}
 }
 
@@ -240,6 +227,8 @@ static void cluster_use(void *arg)
 	struct host *h = d->h;
 	const uint64_t pace = d->busy ? 30 * MS : rnd_between(20, 400) * MS;
 
+	if (!reservations)
+		return;
 	register_all(h, d->lun);
 	for (;;) {
 		const struct host *other = &hosts[rnd_below(nhosts)];
@@ -276,8 +265,7 @@ static void cluster_use(void *arg)
 
 void hosts_start(bool busy)
 {
-	const bool reservations = busy || rnd_chance(900);
-
+	reservations = busy || rnd_chance(900);
 	memset(hosts, 0, sizeof(hosts));
 	for (unsigned i = 0; i < nhosts; i++) {
 		struct host *h = &hosts[i];
@@ -295,6 +283,17 @@ void hosts_start(bool busy)
 				spawn(NULL, cluster_use, d);
 		}
 	}
+}
+
+void hosts_only_io(void)
+{
+	reservations = false;
+}
+
+void hosts_fail_back(void *server)
+{
+	for (unsigned i = 0; i < nhosts; i++)
+		hosts[i].path = ((const struct server *)server)->n;
 }
 
 void hosts_check(uint64_t since, const char *what)

@@ -22,6 +22,8 @@ static uint64_t faults_end;
 static unsigned chase; /* so many of a thousand gateways that take a LUN fail, too, */
 static bool soon;      /* at once, and until others have taken it */
 
+static bool unfences; /* fences expire, or are cleared, soon after they were made */
+
 static void restart(void *s)
 {
 	server_start(s);
@@ -104,6 +106,17 @@ void fault_chase(struct server *s)
 			   rnd_between(1500, 4500) * MS);
 }
 
+void fault_unfence(struct client *c)
+{
+	const uint64_t delay = rnd_below(rnd_chance(500) ? 200 * MS : 3 * SEC);
+
+	if (!unfences || now >= FAULTS_END || !rnd_chance(700))
+		return;
+	later(delay, blocklist_remove, rnd_chance(500) ? c : NULL);
+	if (now + delay > faults_end)
+		faults_end = now + delay;
+}
+
 /* stalls: the hardest faults are those that last about as long as it takes to be called dead. */
 static void faults_make(bool stalls)
 {
@@ -111,6 +124,8 @@ static void faults_make(bool stalls)
 
 	soon = rnd_chance(200);
 	chase = soon ? 800 : rnd_chance(300) ? 500 : 0;
+	/* With wrong clocks the blocklist is the only defence. */
+	unfences = rnd_chance(300) && !clocks_lie;
 	if (stalls || chase)
 		rados_tarry();
 	faults_end = FAULTS_BEGIN;
@@ -133,6 +148,7 @@ static void faults_make(bool stalls)
 
 enum {
 	TAKEN = 5 * SEC,
+	RESTORED = 3 * SEC, /* a second until the next check, and up to one for the monitors */
 	SETTLED = 10 * SEC,
 	HUNG = 30 * SEC,
 	/* A gateway may seem to have tried to open it in vain: TRIED_MS in cluster/step.c. */
@@ -167,6 +183,82 @@ static void unfit_make(void)
 			servers[i].unfit = 1u << lun;
 }
 
+static struct server *owner_of(unsigned lun)
+{
+	return server_named(table_seat(lun)->gateway);
+}
+
+/* Runs a world without faults until the gateways have settled. Returns the owner of LUN 0. */
+static struct server *quiet_start(void)
+{
+	rados_quick();
+	run_until(7 * SEC + rnd_below(SEC));
+	if (!owner_of(0))
+		broken("lun 0 has no owner 7 s after the start");
+	return owner_of(0);
+}
+
+static bool is_served_elsewhere(const struct server *s)
+{
+	const struct server *owner = owner_of(0);
+
+	return owner && owner != s && owner->lus[0] && owner->lus[0]->serves;
+}
+
+/*
+ * The owner is frozen or cut off from Ceph. After the takeover an administrator clears the
+ * blocklist, and the former owner comes back before or after its fence does. Hosts may try its path again before it knows of the takeover.
+ */
+static void clear_after_takeover(struct server *s)
+{
+	enum { STEP = 50 * MS };
+	uint64_t *until = rnd_chance(500) ? &s->life->frozen : &s->no_ceph;
+
+	say("%s is %s", s->name, until == &s->no_ceph ? "cut off from Ceph" : "frozen");
+	for (const uint64_t end = now + TAKEN; !is_served_elsewhere(s) && now < end;) {
+		*until = now + STEP + 1;
+		run_until(now + STEP);
+	}
+	blocklist_remove(NULL);
+	*until = now + rnd_below(rnd_chance(500) ? 500 * MS : RESTORED);
+	if (rnd_chance(500))
+		later(rnd_below(*until - now), hosts_fail_back, s);
+	run_until(now + RESTORED);
+	if (!blocklist_is_whole())
+		broken("a fence is still missing 3 s after the blocklist was cleared");
+}
+
+static void cleared_blocklist(void)
+{
+	if (rnd_chance(700))
+		hosts_only_io(); /* reservations refuse many writes */
+	quiet_start();
+	for (unsigned i = 0; i < 3 && owner_of(0); i++) {
+		clear_after_takeover(owner_of(0));
+		run_until(now + SEC);
+	}
+	run_until(now + TAKEN);
+	hosts_check(now - TAKEN, "after the blocklist was cleared");
+}
+
+/* Ceph stalls between the giving and the taking of a LUN, and nothing else happens. */
+static void stalled_move(void)
+{
+	const uint64_t stall = rnd_below(8 * SEC);
+	struct server *from = quiet_start();
+	struct server *to = &servers[(from->n + rnd_between(1, nservers - 1)) % nservers];
+
+	server_move(from, 0, to);
+	for (const uint64_t end = now + TAKEN; owner_of(0) == from && now < end;)
+		run_until(now + 100);
+	run_until(now + rnd_below(2 * MS));
+	table_stall(stall);
+	run_until(now + stall + TAKEN);
+	if (owner_of(0) != to)
+		broken("lun 0 was moved to %s, and is not there after a stall of Ceph", to->name);
+	hosts_check(now - TAKEN, "5 s after a stall of Ceph during a move");
+}
+
 static void world(void)
 {
 	const bool stalls = rnd_chance(300), some = rnd_chance(100);
@@ -174,6 +266,7 @@ static void world(void)
 	uint64_t since, settled;
 
 	chase = 0;
+	unfences = false;
 	world_begin(stalls);
 	/* With clocks that lie the only gateway that can open a LUN may seem dead all the time. */
 	unfit = some && !clocks_lie;
@@ -194,6 +287,13 @@ static void world(void)
 		servers[rnd_below(nservers)].no_disks = now + 60 * SEC;
 		run_until(since + HUNG);
 		hosts_check(since + HUNG - 5 * SEC, "30 s after a gateway lost the images");
+		return;
+	}
+	if (rnd_chance(100) && !clocks_lie) {
+		if (rnd_chance(400))
+			stalled_move();
+		else
+			cleared_blocklist();
 		return;
 	}
 	if (unfit) { /* as with a wrong size in some configurations */
@@ -219,20 +319,27 @@ static const struct planted {
 } planted[] = {
 	{ "no-blocklist", BUG_NO_BLOCKLIST, 0, 200 },
 	{ "no-newest-osdmap", BUG_NO_MAP, 0, 200 },
-	{ "free-lock-no-osdmap", BUG_FREE_NO_MAP, 0, 8000, 853 },
+	{ "free-lock-no-osdmap", BUG_FREE_NO_MAP, 0, 8000, 1700 },
 	{ "no-lease", BUG_NO_LEASE, 0, 200 },
-	{ "lease-without-seat", BUG_LEASE_ONLY, 0, 2000 },
+	{ "lease-without-seat", BUG_LEASE_ONLY, 0, 2000, 112 },
 	{ "no-guard", BUG_NO_GUARD, 0, 200 },
-	{ "read-before-guard", BUG_READ_FIRST, 0, 4000, 924 },
+	{ "read-before-guard", BUG_READ_FIRST, 0, 4000, 1651 },
 	{ "answer-before-stored", BUG_ANSWER_FIRST, 0, 200 },
 	{ "no-drain", BUG_NO_DRAIN, 0, 200 },
-	{ "move-without-drain", BUG_MOVE_NO_DRAIN, 0, 2000, 59 },
-	{ "taken-from-the-living", BUG_LIVING, 0, 4000, 131 },
-	{ "answers-forgotten", BUG_FORGOTTEN, 0, 8000, 2973 },
-	{ "unknown-change-repeated", BUG_REPEATED, 0, 2000, 71 },
+	{ "move-without-drain", BUG_MOVE_NO_DRAIN, 0, 2000, 123 },
+	{ "taken-from-the-living", BUG_LIVING, 0, 4000, 271 },
+	{ "answers-forgotten", BUG_FORGOTTEN, 0, 8000, 3949 },
+	{ "unknown-change-repeated", BUG_REPEATED, 0, 2000, 189 },
 	{ "passed-on-late", BUG_NO_HASTE, 0, 200 },
 	{ "unopened-kept", BUG_KEPT, 0, 500 },
-	{ "hanging-kept", BUG_HELD, 0, 500, 88 },
+	{ "hanging-kept", BUG_HELD, 0, 500, 143 },
+	{ "stall-counts", BUG_STALL_COUNTS, 0, 2000, 106 },
+	{ "read-without-lease", BUG_READ_UNLEASED, 0, 2000, 231 },
+	{ "discard-without-lease", BUG_DISCARD_UNLEASED, 0, 8000, 1222 },
+	{ "write-starts-without-lease", BUG_WRITE_START, 0, 2000, 224 },
+	{ "write-result-without-lease", BUG_WRITE_RESULT, 0, 2000, 73 },
+	{ "results-without-lease", BUG_ANY_RESULT, 0, 2000, 73 },
+	{ "fences-not-restored", BUG_FENCES_NOT_RESTORED, 0, 500 },
 	{ "passed-twice", 0, MUT_PASSED_TWICE, 200 },
 	{ "passed-twice-late", 0, MUT_PASSED_LATE, 200 },
 };
@@ -296,6 +403,11 @@ static unsigned worlds_run(unsigned long seed, unsigned long seeds)
 	printf("%lu writes, %lu changes, %lu passed on, %lu seats taken, %lu moves, "
 	       "%lu hidden writes\n",
 	       stats.writes, stats.changes, stats.passed, stats.takes, stats.moves, stats.hidden);
+	printf("%lu reads checked, %lu answers from object maps, %lu fences removed\n"
+	       "excused: %lu late writes, %lu reads of their data, %lu answers under wrong "
+	       "clocks\n",
+	       stats.reads, stats.skipped, stats.unfenced, stats.late, stats.late_reads,
+	       stats.deposed);
 	return failed;
 }
 

@@ -9,13 +9,7 @@
 
 enum { VERSIONS_MAX = 16384, CHANGES_MAX = 65536, CHANGE_AT = 16 /* spare bytes */ };
 
-struct block {
-	uint64_t number; /* its data */
-	uint64_t epoch;	 /* the newest owner that has read or written it */
-};
-
 static struct {
-	struct block blocks[BLOCKS];
 	struct version versions[VERSIONS_MAX]; /* all that were stored; [0] is the empty one */
 	uint64_t newest;
 	uint64_t known;		/* somebody has seen it */
@@ -32,8 +26,8 @@ struct stats stats;
 void oracle_init(void)
 {
 	nchanges = 0;
+	data_init();
 	for (unsigned i = 0; i < LUNS; i++) {
-		memset(luns[i].blocks, 0, sizeof(luns[i].blocks));
 		memset(luns[i].looked, 0, sizeof(luns[i].looked));
 		luns[i].versions[0] = (struct version){ .pr = pr_none };
 		luns[i].newest = luns[i].known = luns[i].promised = 0;
@@ -133,6 +127,7 @@ const struct version *oracle_version(unsigned lun, uint64_t version)
 
 void oracle_sent(struct cmd *c)
 {
+	data_sent(c);
 	if (c->kind != CMD_OUT)
 		return;
 	if (nchanges == CHANGES_MAX)
@@ -219,7 +214,7 @@ static bool explained(const struct cmd *c, struct nexus_of who)
 
 void oracle_answer(const struct cmd *c)
 {
-	static const char *const kinds[] = { "write", "read", "change", "look" };
+	static const char *const kinds[] = { "write", "read", "discard", "change", "look" };
 	const struct nexus_of who = { c->session->host, c->session->s->n };
 
 	if (c->status == SAM_BUSY)
@@ -239,34 +234,12 @@ void oracle_answer(const struct cmd *c)
 			       "any more",
 			       c->lun, c->session->s->name, who.host);
 	}
-	if (c->kind == CMD_WRITE && c->status == SAM_GOOD &&
-	    luns[c->lun].blocks[c->block].number != c->number)
-		broken("lun %u: write %u of block %u was answered, and is not there", c->lun,
-		       (unsigned)c->number, c->block);
+	if (c->status == SAM_GOOD && c->kind != CMD_OUT && c->kind != CMD_IN)
+		data_answer(c);
 }
 
-/* ---- data ------------------------------------------------------------------------------------ */
-
-uint64_t oracle_data(unsigned lun, unsigned block)
+uint64_t oracle_revoked(unsigned lun, struct nexus_of who)
 {
-	return luns[lun].blocks[block].number;
-}
-
-void oracle_touched(const struct image *m, unsigned block)
-{
-	if (m->epoch > luns[m->lun].blocks[block].epoch)
-		luns[m->lun].blocks[block].epoch = m->epoch;
-}
-
-/*
- * No write of a nexus lands after the answer that took its right away. A write of an earlier owner
- * may still do that in a block that no later owner has read or written since: it looks as if it had
- * landed before, because nobody can have seen the block without it. With --strict that is an error,
- * too.
- */
-static void right_check(const struct image *m, unsigned block, struct nexus_of who)
-{
-	const unsigned lun = m->lun;
 	uint64_t i = luns[lun].newest, since = 0;
 
 	for (;; i--) {
@@ -280,30 +253,5 @@ static void right_check(const struct image *m, unsigned block, struct nexus_of w
 			break;
 	}
 	/* Allowed by a version that was answered last, or by a later one. */
-	if (!since || i >= luns[lun].promised)
-		return;
-	if (luns[lun].versions[since].promised > m->epoch &&
-	    luns[lun].blocks[block].epoch <= m->epoch) {
-		stats.hidden++;
-		if (!strict)
-			return;
-	}
-	broken("lun %u: a write of host %u through %s lands in block %u, after version %u took its "
-	       "right to write",
-	       lun, who.host, m->c->s->name, block, (unsigned)since);
-}
-
-void oracle_landed(const struct image *m, unsigned block, uint64_t number, struct nexus_of who)
-{
-	struct block *b = &luns[m->lun].blocks[block];
-
-	say("lun %u: write %u of host %u lands in block %u through %s, epoch %u", m->lun,
-	    (unsigned)number, who.host, block, m->c->s->name, (unsigned)m->epoch);
-	right_check(m, block, who);
-	if (number < b->number)
-		broken("lun %u: write %u lands in block %u through %s, over the newer %u", m->lun,
-		       (unsigned)number, block, m->c->s->name, (unsigned)b->number);
-	oracle_touched(m, block);
-	b->number = number;
-	stats.writes++;
+	return i >= luns[lun].promised ? 0 : since;
 }

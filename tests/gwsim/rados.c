@@ -8,16 +8,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "tests/gwsim/sim.h"
-
-enum {
-	MONITORS,
-	TABLE,
-	HEADER,
-	STATE = HEADER + LUNS,
-	IMAGE = STATE + LUNS,
-	PLACES = IMAGE + LUNS * BLOCKS
-};
+#include "tests/gwsim/rados.h"
 
 struct place {
 	uint64_t map, learns; /* when it gets the newest; 0: it has that */
@@ -29,11 +20,9 @@ static uint64_t newest; /* the monitors' osdmap */
 static unsigned slow;	/* so many requests of a thousand take seconds */
 static bool tarries;	/* rados_tarry() */
 static struct table table;
-static struct {
-	struct image *owner; /* of the lock of its image */
-	struct image *last;  /* who had it last */
-	uint64_t guard;	     /* of its state object */
-} luns[LUNS];
+static struct seat seats[LUNS]; /* as in the table */
+static uint64_t guards[LUNS];	/* of the state objects */
+static struct client *fenced;	/* all that ever were */
 
 void rados_init(void)
 {
@@ -41,7 +30,10 @@ void rados_init(void)
 
 	memset(places, 0, sizeof(places));
 	memset(&table, 0, sizeof(table));
-	memset(luns, 0, sizeof(luns));
+	memset(seats, 0, sizeof(seats));
+	memset(guards, 0, sizeof(guards));
+	rbd_init();
+	fenced = NULL;
 	newest = 1;
 	tarries = false;
 	slow = slows[rnd_below(4)];
@@ -55,6 +47,11 @@ void rados_quick(void)
 void rados_tarry(void)
 {
 	tarries = true;
+}
+
+bool rados_tarries(void)
+{
+	return tarries;
 }
 
 void osd_stick(uint64_t for_how_long)
@@ -71,6 +68,59 @@ static uint64_t travel(void)
 	if (rnd_chance(slow))
 		return rnd_below(5 * SEC);
 	return rnd_chance(20) ? rnd_below(40 * MS) : rnd_between(100, 600);
+}
+
+/* ---- the blocklist --------------------------------------------------------------------------- */
+
+struct listing {
+	uint64_t map; /* from this osdmap on */
+	bool listed;
+	const struct listing *older;
+};
+
+static bool is_listed(const struct client *c, uint64_t map)
+{
+	const struct listing *l = c->listings;
+
+	while (l && l->map > map)
+		l = l->older;
+	return l && l->listed;
+}
+
+static void listing_change(struct client *c, bool listed)
+{
+	struct listing *l = keep(sizeof(*l));
+
+	*l = (struct listing){ ++newest, listed, c->listings };
+	c->listings = l;
+	say("osdmap %u %s a client of %s", (unsigned)newest, listed ? "refuses" : "admits",
+	    c->s->name);
+	for (unsigned i = TABLE; i < PLACES; i++)
+		if (!places[i].learns)
+			places[i].learns = now + rnd_below(rnd_chance(500) ? 50 * MS : 10 * SEC);
+}
+
+void blocklist_remove(void *client)
+{
+	for (struct client *c = fenced; c; c = c->next)
+		if ((!client || c == client) && is_listed(c, newest)) {
+			listing_change(c, false);
+			stats.unfenced++;
+		}
+}
+
+bool blocklist_is_whole(void)
+{
+	const struct client *c = fenced;
+
+	while (c && is_listed(c, newest))
+		c = c->next;
+	return !c;
+}
+
+bool fence_is_missing(const struct client *c, unsigned place)
+{
+	return c->fenced && c->fenced <= places[place].map && !is_listed(c, places[place].map);
 }
 
 /* ---- requests -------------------------------------------------------------------------------- */
@@ -103,7 +153,9 @@ static void op_back(void *arg)
 		later(cut_until(op) - now + travel(), op_back, op);
 		return;
 	}
-	if (op->place && places[op->place].map > op->c->map && rnd_chance(500))
+	/* README.md, "Assumptions": a client that is refused learns why. */
+	if (op->place && places[op->place].map > op->c->map &&
+	    (rnd_chance(500) || (op->result == -ESHUTDOWN && !strict)))
 		op->c->map = places[op->place].map;
 	op->over = true;
 	announce(&op->done);
@@ -130,14 +182,14 @@ static void op_arrive(void *arg)
 	}
 	if (op->map > p->map)
 		p->map = op->map;
-	if (op->place != MONITORS && c->fenced && c->fenced <= p->map)
+	if (op->place != MONITORS && is_listed(c, p->map))
 		op->result = -ESHUTDOWN;
 	else
 		op->result = op->run(c, op->arg);
 	later(travel(), op_back, op);
 }
 
-static int request(struct client *c, unsigned place, int (*run)(struct client *, void *), void *arg)
+int request(struct client *c, unsigned place, int (*run)(struct client *, void *), void *arg)
 {
 	struct op *op = keep(sizeof(*op));
 
@@ -180,13 +232,15 @@ static int run_fence(struct client *c, void *arg)
 {
 	struct client *whom = arg;
 
-	if (whom->fenced)
+	if (is_listed(whom, newest))
 		return 0;
-	whom->fenced = ++newest;
-	say("osdmap %u refuses a client of %s", (unsigned)newest, whom->s->name);
-	for (unsigned i = TABLE; i < PLACES; i++)
-		if (!places[i].learns)
-			places[i].learns = now + rnd_below(rnd_chance(500) ? 50 * MS : 10 * SEC);
+	listing_change(whom, true);
+	if (!whom->fenced) {
+		whom->fenced = newest;
+		whom->next = fenced;
+		fenced = whom;
+	}
+	fault_unfence(whom);
 	return 0;
 }
 
@@ -194,6 +248,17 @@ int ceph_fence(struct client *c, struct client *whom)
 {
 	nap(rnd_chance(700) ? rnd_below(30 * MS) : rnd_below(SEC)); /* until they have agreed */
 	return request(c, MONITORS, run_fence, whom);
+}
+
+/* The gateways' record of their fences is not modelled: each gateway knows all of them. */
+int ceph_restore_fences(struct client *c)
+{
+	int r = ceph_connect(c);
+
+	for (struct client *whom = fenced; whom && !r; whom = whom->next)
+		if (!is_listed(whom, c->map))
+			r = ceph_fence(c, whom);
+	return r;
 }
 
 /* ---- the table ------------------------------------------------------------------------------- */
@@ -213,9 +278,9 @@ const char *table_line(const struct table *t, const char *key)
 	return l ? l->text : "";
 }
 
-const char *table_stored(const char *key)
+const struct seat *table_seat(unsigned lun)
 {
-	return table_line(&table, key);
+	return &seats[lun];
 }
 
 void table_stall(uint64_t for_how_long)
@@ -249,6 +314,7 @@ static int run_swap(struct client *c, void *arg)
 {
 	const struct swap *s = arg;
 	struct line *l = line_find(&table, s->key);
+	struct seat seat;
 
 	if (strcmp(table_line(&table, s->key), s->was) != 0 ||
 	    (s->if_key[0] && strcmp(table_line(&table, s->if_key), s->if_text) != 0))
@@ -258,6 +324,8 @@ static int run_swap(struct client *c, void *arg)
 		strcpy(l->key, s->key);
 	}
 	strcpy(l->text, s->text);
+	if (!strncmp(s->key, TABLE_LUN, strlen(TABLE_LUN)) && seat_parse(s->text, &seat))
+		seats[seat.uuid[0] - 1] = seat;
 	return 0;
 }
 
@@ -274,125 +342,6 @@ int table_swap(struct client *c, const char *key, const char *was, const char *t
 	return request(c, TABLE, run_swap, &s);
 }
 
-/* ---- images ---------------------------------------------------------------------------------- */
-
-struct lock_arg {
-	struct image *m, *owner;
-};
-
-static int run_owner(struct client *c, void *arg)
-{
-	struct lock_arg *a = arg;
-
-	a->owner = luns[a->m->lun].owner;
-	return 0;
-}
-
-int image_open(struct image *m)
-{
-	struct image *owner;
-
-	nap(rnd_below(tarries && rnd_chance(500) ? 500 * MS : 50 * MS));
-	return lock_owner(m, &owner); /* any request will do */
-}
-
-int lock_owner(struct image *m, struct image **owner)
-{
-	struct lock_arg a = { .m = m };
-	int r = request(m->c, HEADER + m->lun, run_owner, &a);
-
-	*owner = a.owner;
-	return r;
-}
-
-static int run_break(struct client *c, void *arg)
-{
-	const struct lock_arg *a = arg;
-
-	if (luns[a->m->lun].owner == a->owner)
-		luns[a->m->lun].owner = NULL;
-	a->m->left |= a->m == a->owner;
-	return 0;
-}
-
-int lock_break(struct image *m, struct image *owner)
-{
-	struct lock_arg a = { m, owner };
-
-	return request(m->c, HEADER + m->lun, run_break, &a);
-}
-
-int lock_leave(struct image *m)
-{
-	return lock_break(m, m);
-}
-
-static int run_take(struct client *c, void *arg)
-{
-	struct image *m = arg;
-
-	if (luns[m->lun].owner)
-		return -EBUSY;
-	luns[m->lun].owner = m;
-	m->before = luns[m->lun].last;
-	luns[m->lun].last = m;
-	return 0;
-}
-
-int lock_take(struct image *m)
-{
-	return request(m->c, HEADER + m->lun, run_take, m);
-}
-
-bool lock_alone(const struct image *m)
-{
-	const struct image *b = m->before;
-
-	while (b && (b->left || (b->c->fenced && b->c->fenced <= m->c->map)))
-		b = b->before;
-	return !b;
-}
-
-struct data_arg {
-	struct image *m;
-	unsigned block;
-	uint64_t number;
-	struct nexus_of who;
-};
-
-static int run_write(struct client *c, void *arg)
-{
-	const struct data_arg *a = arg;
-
-	oracle_landed(a->m, a->block, a->number, a->who);
-	return 0;
-}
-
-int image_write(struct image *m, unsigned block, uint64_t number, struct nexus_of who)
-{
-	struct data_arg a = { m, block, number, who };
-
-	return request(m->c, IMAGE + m->lun * BLOCKS + block, run_write, &a);
-}
-
-static int run_read(struct client *c, void *arg)
-{
-	struct data_arg *a = arg;
-
-	oracle_touched(a->m, a->block);
-	a->number = oracle_data(a->m->lun, a->block);
-	return 0;
-}
-
-int image_read(struct image *m, unsigned block, uint64_t *number)
-{
-	struct data_arg a = { .m = m, .block = block };
-	int r = request(m->c, IMAGE + m->lun * BLOCKS + block, run_read, &a);
-
-	*number = a.number;
-	return r;
-}
-
 /* ---- reservations: target/cluster/objects.c -------------------------------------------------- */
 
 struct state_arg {
@@ -405,10 +354,10 @@ static int run_raise(struct client *c, void *arg)
 {
 	const struct state_arg *a = arg;
 
-	if (a->epoch < luns[a->lun].guard)
+	if (a->epoch < guards[a->lun])
 		return -ESHUTDOWN;
 	if (bug != BUG_NO_GUARD)
-		luns[a->lun].guard = a->epoch;
+		guards[a->lun] = a->epoch;
 	return 0;
 }
 
@@ -440,7 +389,7 @@ static int run_state_write(struct client *c, void *arg)
 {
 	const struct state_arg *a = arg;
 
-	if (a->epoch != luns[a->lun].guard && bug != BUG_NO_GUARD)
+	if (a->epoch != guards[a->lun] && bug != BUG_NO_GUARD)
 		return -ESHUTDOWN;
 	oracle_stored(a->lun, a->version, a->v);
 	return 0;

@@ -18,19 +18,44 @@ static struct lu *lu_here(const struct server *s, unsigned lun)
 
 /* ---- reads and writes ------------------------------------------------------------------------ */
 
-/* It may have been carried out. The host had better lose the connection than get an error. */
-static void refused(struct lu *l, const struct cmd *c)
+static bool is_unleased(const struct cmd *c)
 {
-	lu_fenced(l);
-	session_kill(c->session);
+	return (c->kind == CMD_READ && bug == BUG_READ_UNLEASED) ||
+	       (c->kind == CMD_DISCARD && bug == BUG_DISCARD_UNLEASED);
 }
 
+static bool start_needs_lease(const struct cmd *c)
+{
+	return !is_unleased(c) && !(c->kind == CMD_WRITE && bug == BUG_WRITE_START);
+}
+
+static bool result_needs_lease(const struct cmd *c)
+{
+	return !is_unleased(c) && !(c->kind == CMD_WRITE && bug == BUG_WRITE_RESULT) &&
+	       bug != BUG_ANY_RESULT;
+}
+
+/* backends/rbd.c: I/O starts under the lease, and its result is released under the lease. */
+static void io_run(struct lu *l, struct cmd *c)
+{
+	if (l->fenced || (start_needs_lease(c) && !lu_await_lease(l))) {
+		c->status = SAM_BUSY;
+	} else if (image_io(&l->image, c)) {
+		/* It may have been carried out. Hosts had better lose a path than get an error. */
+		lu_fenced(l);
+		session_kill(c->session);
+	} else if (result_needs_lease(c) && !lu_await_lease(l)) {
+		c->status = SAM_BUSY;
+	}
+}
+
+/* Also a discard. */
 static void write_run(struct lu *l, struct cmd *c, struct nexus_of who)
 {
-	int r;
+	const unsigned object = c->block / OBJECT_BLOCKS;
 
 	/* An older write of the same blocks must not land later. */
-	while (l->busy[c->block])
+	while (l->busy[object])
 		await(&l->calm, 0);
 	if (session_over(c->session))
 		return;
@@ -42,27 +67,22 @@ static void write_run(struct lu *l, struct cmd *c, struct nexus_of who)
 		c->status = lu_sure(l) ? SAM_RESERVATION_CONFLICT : SAM_BUSY;
 		return;
 	}
-	l->busy[c->block] = now;
+	l->busy[object] = now;
 	l->pending[who.host]++;
-	nap(rnd_below(20)); /* the gateway may be frozen now */
-	r = image_write(&l->image, c->block, c->number, who);
-	l->busy[c->block] = 0;
+	io_run(l, c);
+	l->busy[object] = 0;
 	l->pending[who.host]--;
 	announce(&l->calm);
-	if (r)
-		refused(l, c);
 }
 
 static void read_run(struct lu *l, struct cmd *c)
 {
-	int r;
+	const unsigned object = c->block / OBJECT_BLOCKS;
 
-	if (!l->read[c->block])
-		l->read[c->block] = now;
-	r = image_read(&l->image, c->block, &c->number);
-	l->read[c->block] = 0;
-	if (r)
-		refused(l, c);
+	if (!l->read[object])
+		l->read[object] = now;
+	io_run(l, c);
+	l->read[object] = 0;
 }
 
 /* ---- reservations ---------------------------------------------------------------------------- */
@@ -210,7 +230,11 @@ static bool letter_send(struct server *s, struct cmd *c, const struct errand *e,
 
 	while (!p->answer && now < until && sh->seat.epoch == q.epoch)
 		await(&p->news, AGAIN_MS * MS);
-	return p->answer && relay_answer_get(p->answer, p->len, a);
+	if (!p->answer || !relay_answer_get(p->answer, p->len, a))
+		return false;
+	if (!a->done)
+		say("%s hears that message %u was refused", s->name, (unsigned)q.number);
+	return true;
 }
 
 /*
@@ -349,7 +373,9 @@ void serve_letter(void *arg)
 	if (q.out_len && (here || bug != BUG_FORGOTTEN) &&
 	    again(&letter->to->shares[lun], &q, letter))
 		return;
-	if (here)
+	/* README.md, "Assumptions": the daemon does not remember this. */
+	letter->post->refused = !here || (letter->post->refused && !strict);
+	if (!letter->post->refused)
 		guest_run(l, &q, letter);
 	else
 		letter_answer(letter, (struct relay_answer){ .done = false });
@@ -363,7 +389,7 @@ void serve_cmd(void *arg)
 	struct server *s = c->session->s;
 	const struct nexus_of who = { .host = c->session->host, .gateway = s->n };
 	struct lu *l = lu_here(s, c->lun);
-	const bool medium = c->kind == CMD_WRITE || c->kind == CMD_READ;
+	const bool medium = c->kind != CMD_OUT && c->kind != CMD_IN;
 
 	c->status = SAM_GOOD;
 	if (!l && !medium && pass_on(s, c)) {
@@ -374,7 +400,7 @@ void serve_cmd(void *arg)
 	if (!l) {
 		c->status = SAM_BUSY;
 		c->standby = s->shares[c->lun].is == SEAT_OTHER;
-	} else if (c->kind == CMD_WRITE) {
+	} else if (c->kind == CMD_WRITE || c->kind == CMD_DISCARD) {
 		write_run(l, c, who);
 	} else if (c->kind == CMD_READ) {
 		read_run(l, c);

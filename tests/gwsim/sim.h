@@ -12,8 +12,10 @@
 #include "target/cluster/rules.h"
 #include "target/cluster/step.h"
 
-enum { MS = 1000, SEC = 1000 * MS };				/* of `now` */
-enum { GATEWAYS = 4, HOSTS = 3, LUNS = 2, BLOCKS = 2 * HOSTS }; /* at most, per world */
+enum { MS = 1000, SEC = 1000 * MS };	    /* of `now` */
+enum { GATEWAYS = 4, HOSTS = 3, LUNS = 2 }; /* at most, per world */
+/* Of an image. Each host writes to an object of its own, and reads all. */
+enum { OBJECTS = HOSTS, OBJECT_BLOCKS = 2, BLOCKS = OBJECTS * OBJECT_BLOCKS };
 
 /* ---- core.c: time, chance, and fibers -------------------------------------------------------- */
 
@@ -77,35 +79,54 @@ enum bug {
 	BUG_KEPT,
 	BUG_HELD,
 	BUG_STALL_COUNTS,
+	BUG_READ_UNLEASED,
+	BUG_DISCARD_UNLEASED,
+	BUG_WRITE_START,
+	BUG_WRITE_RESULT,
+	BUG_ANY_RESULT,
+	BUG_FENCES_NOT_RESTORED,
 };
 extern enum bug bug;
-extern bool strict; /* --strict: see oracle_landed() */
+extern bool strict; /* --strict: README.md */
 
-/* ---- rados.c: Ceph --------------------------------------------------------------------------- */
+/* ---- rados.c, rbd.c: Ceph -------------------------------------------------------------------- */
 
 struct server;
 
 /* A connection to Ceph, with an address of its own. */
 struct client {
 	struct server *s;
-	struct life *life; /* of its process */
-	uint64_t map;	   /* the newest osdmap it knows */
-	uint64_t fenced;   /* the osdmap that has it on the blocklist; 0: none */
+	struct life *life;	  /* of its process */
+	uint64_t map;		  /* the newest osdmap it knows */
+	uint64_t fenced;	  /* the first osdmap that has it on the blocklist; 0: none */
+	struct listing *listings; /* its changes on the blocklist, the newest first */
+	struct client *next;	  /* of those that were ever fenced */
+};
+
+/* librbd's record of which objects exist. */
+struct object_map {
+	enum object_state { OBJECT_ABSENT, OBJECT_EXISTS, OBJECT_PENDING } objects[OBJECTS];
+	bool invalid; /* then any object may exist */
 };
 
 /* An image that is open. */
 struct image {
 	struct client *c;
 	unsigned lun;
-	uint64_t epoch;	      /* of the seat with which it was opened */
-	struct image *before; /* who had its lock */
-	bool left;	      /* the lock was given back */
+	uint64_t epoch;	       /* of the seat with which it was opened */
+	struct image *before;  /* who had its lock */
+	bool left;	       /* the lock was given back */
+	struct object_map map; /* the copy in memory */
 };
 
 struct client *client_new(struct server *s);
 /* All of these wait, for as long as it takes, and return 0 or -errno. */
 int ceph_connect(struct client *c); /* learns the newest osdmap; also later */
 int ceph_fence(struct client *c, struct client *whom);
+int ceph_restore_fences(struct client *c); /* puts back those that are missing */
+/* An entry of the blocklist expires; NULL: an administrator clears the list. Does not wait. */
+void blocklist_remove(void *client);
+bool blocklist_is_whole(void); /* it has every client that was ever fenced */
 
 struct line {
 	char key[TABLE_KEY_MAX], text[TABLE_TEXT_MAX];
@@ -115,7 +136,7 @@ struct table {
 	unsigned n;
 };
 const char *table_line(const struct table *t, const char *key); /* "": there is none */
-const char *table_stored(const char *key); /* the line in Ceph, without a request */
+const struct seat *table_seat(unsigned lun); /* as it is in Ceph now, without a request */
 void table_stall(uint64_t for_how_long);
 int table_read(struct client *c, struct table *out);
 /* if_key: another line that must still be if_text; NULL: none. */
@@ -125,7 +146,7 @@ int table_swap(struct client *c, const char *key, const char *was, const char *t
 int image_open(struct image *m); /* before its lock can be asked for */
 int lock_owner(struct image *m, struct image **owner);
 int lock_break(struct image *m, struct image *owner);
-int lock_take(struct image *m);
+int lock_take(struct image *m); /* and loads the object map */
 int lock_leave(struct image *m);
 /* Whether nothing comes from earlier owners of the lock to where m has asked for something. */
 bool lock_alone(const struct image *m);
@@ -133,8 +154,17 @@ bool lock_alone(const struct image *m);
 struct nexus_of {
 	unsigned host, gateway;
 };
-int image_write(struct image *m, unsigned block, uint64_t number, struct nexus_of who);
-int image_read(struct image *m, unsigned block, uint64_t *number);
+/* A read, write or discard in librbd. */
+struct io {
+	struct image *m;
+	struct cmd *cmd; /* gets the result of a read */
+	bool owned;	 /* the gateway owned the LUN when it handed this to librbd */
+	bool unfenced;	 /* the OSD's osdmap has lost the fence of its client */
+};
+int image_io(struct image *m, struct cmd *c);
+/* Whether the owner of the LUN would read zeroes there, whatever the OSD has. */
+bool image_hides(unsigned lun, unsigned block);
+bool image_is_owned(const struct image *m); /* the truth, which its gateway may not know */
 
 /* A version of the reservations; only the newest is in the state object. */
 struct version {
@@ -159,6 +189,7 @@ struct post {
 	struct server *from;
 	const uint8_t *answer; /* NULL: there is none */
 	size_t len;
+	bool refused; /* its addressee has answered that it does not carry it out */
 	uint64_t due; /* Ceph waits for a dead gateway's answer, too */
 	struct news news;
 };
@@ -196,10 +227,11 @@ struct lu {
 	struct image image;
 	struct lu_value v;
 	bool serves, lost, changing;
+	bool fenced;		 /* Ceph has refused its client: no more I/O is accepted */
 	bool gone, over;	 /* another gateway has it before it is closed; it is closed */
 	uint64_t waits;		 /* since then it is being opened or closed; 0: it is served */
-	uint64_t busy[BLOCKS];	 /* a write is in the backend since then; 0: none */
-	uint64_t read[BLOCKS];	 /* the same for a read */
+	uint64_t busy[OBJECTS];	 /* a write or discard is in the backend since then; 0: none */
+	uint64_t read[OBJECTS];	 /* the same for a read */
 	unsigned pending[HOSTS]; /* such writes */
 	unsigned asked[HOSTS];	 /* changes that are not decided */
 	struct news calm;	 /* something has ended */
@@ -243,14 +275,17 @@ uint64_t clock_ms(const struct server *s);
 bool is_fresh(const struct server *s);
 /* Whether what it knows of reservations is true. */
 bool lu_sure(const struct lu *l);
+/* Waits while the lease is expired. Returns false if the LUN is lost. */
+bool lu_await_lease(const struct lu *l);
 /* Ceph refuses its client: another one has taken the image. */
 void lu_fenced(struct lu *l);
 void server_hurry(void *s);					     /* it looks at the table now */
 void server_move(struct server *s, unsigned lun, struct server *to); /* an administrator */
 struct server *server_named(const char *name);			     /* or NULL */
-struct server *server_of_lun(unsigned lun); /* its owner in the table, or NULL */
 /* main.c: it has just taken a LUN from another gateway. */
 void fault_chase(struct server *s);
+/* main.c: this client has just been put on the blocklist. */
+void fault_unfence(struct client *c);
 
 /* A fiber of the gateway's. */
 void serve_cmd(void *cmd);
@@ -258,7 +293,7 @@ void serve_letter(void *letter);
 
 /* ---- hosts.c --------------------------------------------------------------------------------- */
 
-enum kind { CMD_WRITE, CMD_READ, CMD_OUT, CMD_IN };
+enum kind { CMD_WRITE, CMD_READ, CMD_DISCARD, CMD_OUT, CMD_IN };
 enum end { END_NONE, END_ANSWERED, END_LOST };
 
 enum { LATE = 7 * SEC }; /* a change is with the owner of the LUN before that, or never made */
@@ -277,7 +312,12 @@ struct cmd {
 	struct cmd *next; /* of the session */
 	enum kind kind;
 	unsigned lun, block;
-	uint64_t number; /* the data: written, or read */
+	bool whole; /* a discard of the whole object that begins at block */
+	/* The writes and discards of an object are numbered. A write's number is its data. */
+	uint64_t number; /* of a read: the data, 0 for zeroes */
+	uint64_t oldest; /* of a read: the number that it must reflect at least */
+	bool late;	 /* a read has found what a late write left: README.md */
+	bool deposed;	 /* it was answered from the object map of a former owner */
 	uint8_t sa, type, param[24];
 	uint64_t sent, ended; /* for the host */
 	uint64_t here;	      /* when the owner of the LUN got it */
@@ -297,6 +337,8 @@ void session_kill(struct session *s);
 bool session_over(const struct session *s);
 /* busy: they change reservations all the time. */
 void hosts_start(bool busy);
+void hosts_only_io(void);	    /* no reservations; before time begins */
+void hosts_fail_back(void *server); /* their next I/O goes to this gateway */
 void hosts_check(uint64_t since, const char *what);
 
 /* ---- oracle.c -------------------------------------------------------------------------------- */
@@ -322,13 +364,26 @@ void oracle_sent(struct cmd *c);
 struct cmd *oracle_cmd(const struct cmd *c);
 void oracle_begun(const struct cmd *by);
 void oracle_ended(const struct cmd *c);
-void oracle_touched(const struct image *m, unsigned block);
-void oracle_landed(const struct image *m, unsigned block, uint64_t number, struct nexus_of who);
-uint64_t oracle_data(unsigned lun, unsigned block);
 void oracle_answer(const struct cmd *c);
+/* Returns the answered version that took a nexus's right to write, or 0 if it has that right. */
+uint64_t oracle_revoked(unsigned lun, struct nexus_of who);
+
+/* ---- data.c: the part of the oracle that checks data ----------------------------------------- */
+
+void data_init(void);
+void data_sent(struct cmd *c);
+void data_submitted(const struct io *io);
+/* An OSD carries it out; or librbd completes it alone, because the object is absent. */
+void data_executed(const struct io *io);
+void data_skipped(const struct io *io);
+void data_answer(const struct cmd *c);
 
 struct stats {
 	uint64_t writes, changes, takes, moves, passed, hidden;
+	uint64_t reads, skipped;   /* that were checked; reads and discards without an OSD */
+	uint64_t unfenced;	   /* entries removed from the blocklist */
+	uint64_t late, late_reads; /* excused writes and discards; reads of what they left */
+	uint64_t deposed;	   /* answers that wrong clocks excuse */
 };
 extern struct stats stats;
 
