@@ -95,8 +95,8 @@ static uint64_t table_clock(void)
 }
 
 /*
- * Waits until there are none, for `ms` of the table clock. Returns how many are left. A LUN cannot be closed while anybody looks
- * at what is served, so rq->lu may be gone afterwards.
+ * Waits until there are none, for `ms` of the table clock. Returns how many are left. A LUN cannot
+ * be closed while anybody looks at what is served, so rq->lu may be gone afterwards.
  */
 static unsigned wait_for(const struct control_request *rq, struct where *w, unsigned ms)
 {

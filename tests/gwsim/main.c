@@ -207,7 +207,8 @@ static bool is_served_elsewhere(const struct server *s)
 
 /*
  * The owner is frozen or cut off from Ceph. After the takeover an administrator clears the
- * blocklist, and the former owner comes back before or after its fence does. Hosts may try its path again before it knows of the takeover.
+ * blocklist, and the former owner comes back before or after its fence does. Hosts may try its path
+ * again before it knows of the takeover.
  */
 static void clear_after_takeover(struct server *s)
 {

@@ -155,7 +155,8 @@ static int run_invalidate(struct client *c, void *arg)
 
 /*
  * object_map/UpdateRequest.cc and Request.cc. An update that fails does not fail the I/O: it flags
- * the map as invalid. Ceph 20 returns an error if that fails, too; with --strict it is ignored, as in older releases.
+ * the map as invalid. Ceph 20 returns an error if that fails, too; with --strict it is ignored, as
+ * in older releases.
  */
 static int map_update(struct image *m, unsigned object, enum object_state state)
 {
