@@ -100,7 +100,7 @@ struct backend_options {
 	 * lock is fenced, dead or alive. Any thread.
 	 */
 	bool (*seize)(void *arg);
-	/* With gateways: asked before and after I/O, also with seize_arg. Any thread; must not wait. */
+	/* With gateways: asked before and after I/O, with seize_arg. Any thread; never waits. */
 	enum lease (*lease)(void *arg);
 	void *seize_arg;
 	bool raw;	     /* what looks like an image (image.h) is meant to be the disk */

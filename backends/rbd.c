@@ -168,7 +168,7 @@ static void space_run(struct work *w)
 	int r = m->ceph->rbd_diff_iterate2(m->image, NULL, 0, size, 1, 1, space_add, &used);
 	int owner = 0;
 
-	/* Since Ceph 17.2.8 that call takes the lock if it is free, and writers would wait for us. */
+	/* In newer releases that call takes the lock if it is free, which keeps writers out. */
 	if (m->readonly && !m->ceph->rbd_is_exclusive_lock_owner(m->image, &owner) && owner)
 		m->ceph->rbd_lock_release(m->image);
 	io->result = r < 0 ? io_result(m, io, r) : 0;

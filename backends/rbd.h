@@ -101,7 +101,7 @@ int image_access(const struct image *m, bool all, char *why, size_t size);
  * Reports it to the LUN. On a thread that may block, one at a time for each image.
  */
 void image_refresh(struct image *m);
-/* Ceph has denied an operation. Returns false while a new client may still cure that. Any thread. */
+/* Ceph has denied an operation. Returns false while a new client may cure that. Any thread. */
 bool image_denied(struct image *m);
 /* Has image_refresh() called soon. Any thread; does not wait. */
 void image_changed(struct image *m);

@@ -40,7 +40,7 @@ void traits_text(const struct config_lun *l, char out[TABLE_TEXT_MAX]);
  * An empty line differs from none.
  */
 enum traits_differ traits_differ(const char *ours, const char *table, char *why, size_t size);
-/* Copies the value of a key, cut to size bytes. Returns false, and "", if the line lacks the key. */
+/* Copies the value of a key, cut to size bytes. Returns false and "" if the key is missing. */
 bool traits_get(const char *line, const char *key, char *value, size_t size);
 /* Replaces the value of a key, or appends the key. It is left out if the line has no room. */
 void traits_set(char line[TABLE_TEXT_MAX], const char *key, const char *value);

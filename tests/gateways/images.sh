@@ -18,6 +18,10 @@ image_begins() { rbd_admin export "$1" - && [[ $(head -c "${#2}" "${out}" | tr '
 READ0=28000000000000000100
 reads() { say "$1" "$2" "${READ0}" && [[ ${answer} = "$(printf %s "$3" | od -An -tx1 | tr -d ' \n')"* ]]; } # SESSION LUN TEXT
 writes() { say "$1" "$2" 000000000000 && told 'status 00' write "$1" "$2" 512; }                       # SESSION LUN
+read_fails() { say "$1" "$2" "${READ0}" && [[ ${answer} = 4/3e/01 ]]; }
+write_fails() { tell write "$1" "$2" 512 && [[ ${answer} != 'status 00' ]]; }
+is_watched() { ! rbd_admin rm "$1" && grep -q watchers "${err}"; }
+is_unlocked() { rbd_admin lock ls "$1" && [[ ! -s ${out} ]]; }
 
 # prepared NAME COMMAND: host h1 logs in to gateway 1 and registers for LUN 3. It sends the command of nexus.py when the file `go` exists.
 prepared() {
@@ -99,13 +103,13 @@ renamed() {
 readonly_image() {
 	ok "an image" image_with template 'template'
 	serve 5 template readonly=on
-	ok "Ceph refuses to remove it" eval '! rbd_admin rm template && grep -q watchers "${err}"'
+	ok "Ceph refuses to remove it" is_watched template
 	ok "it grows" rbd_admin resize --size 12M template
 	ok "and so does the LUN" soon answers 1 '.luns[0].size == 12582912' lun list template
 	sessions 1
 	ok "hosts read it" reads 0 5 template
 	hosts_end
-	ok "and it is not locked" eval 'rbd_admin lock ls template && [[ ! -s ${out} ]]'
+	ok "and it is not locked" is_unlocked template
 	lun_gone template
 
 	# A user that may only read cannot watch an image.
@@ -116,7 +120,7 @@ readonly_image() {
 	ok "hosts read it again" reads 0 5 template
 	ok "then Ceph removes the image" rbd_admin rm template
 	ok "the gateway notices" soon lun_state 1 template deleted
-	ok "and reads fail" eval 'say 0 5 "${READ0}" && [[ ${answer} = 4/3e/01 ]]'
+	ok "and reads fail" read_fails 0 5
 	hosts_end
 	ok "the LUN is removed" admin 1 lun remove --force template
 	ok "and forgotten" soon cluster 1 forget template
@@ -184,8 +188,7 @@ erasure() {
 	ok "hosts read" reads 0 6 coded
 	ok "and write" writes 0 6
 	ok "the pool gets another name" ceph osd pool rename coded bulk
-	denied() { tell write 0 6 512 && [[ ${answer} != 'status 00' ]]; }
-	busy_again=0 ok "Ceph denies the next write" soon denied
+	busy_again=0 ok "Ceph denies the next write" soon write_fails 0 6
 	ok "the LUN is not called ready" soon lun_state 1 coded unfit
 	ok "and the log says which capability is missing" gw_log 1 "lun_denied lun=coded .*'profile rbd pool=bulk'"
 	ok "the user gets it" caps bulk
