@@ -436,7 +436,7 @@ int image_check(const struct ceph *c, rados_ioctx_t pool, rados_t cluster,
 	return r;
 }
 
-int image_open(struct backend *be, const struct backend_options *o)
+static int open_once(struct backend *be, const struct backend_options *o)
 {
 	struct image *m = image_new(be, o);
 	int r;
@@ -458,6 +458,14 @@ int image_open(struct backend *be, const struct backend_options *o)
 	if (r && r != -EWOULDBLOCK)
 		image_close(be);
 	return r;
+}
+
+/* The shared client may be older than the capabilities. `lun add` goes by this result. */
+int image_open(struct backend *be, const struct backend_options *o)
+{
+	const int r = open_once(be, o);
+
+	return o->gateways && ceph_denied(r) ? open_once(be, o) : r;
 }
 
 int image_retry(struct backend *be)
