@@ -52,9 +52,9 @@ holdfast - look into a running Holdfast iSCSI target, and change what it serves
 
 *holdfast* [*--socket* _PATH_] [*--json*] *cluster status*
 
-*holdfast* [*--socket* _PATH_] [*--json*] *cluster move* _LUN_ _GATEWAY_
+*holdfast* [*--socket* _PATH_] [*--json*] *cluster move* [*--force*] _LUN_ _GATEWAY_
 
-*holdfast* [*--socket* _PATH_] [*--json*] *cluster maintenance* *on* | *off*
+*holdfast* [*--socket* _PATH_] [*--json*] *cluster maintenance* [*--force*] *on* | *off*
 
 *holdfast* [*--socket* _PATH_] [*--json*] *cluster forget* _GATEWAY_ | _LUN_
 
@@ -323,15 +323,21 @@ other, so they may differ by a few milliseconds of work.
 	*alive*, in *maintenance*, *dead* (it has shown no sign of life for 2 s; SINCE says since
 	when), or *unknown*, while this one does not reach Ceph.
 
-*cluster move* _LUN_ _GATEWAY_
+	Every minute each gateway checks with a new client of Ceph that it could take over each disk.
+	TAKEOVER, on a terminal, shows the result: *ok*, *failing* (a warning says why), or "-" if
+	there is none yet. *reload* repeats the check at once.
+
+*cluster move* [*--force*] _LUN_ _GATEWAY_
 	Lets another gateway serve a disk, and waits until it does. Hosts go on after a pause of up
 	to a second, with the same reservations. A gateway that is dead or in maintenance gets
-	none. If it cannot open the disk, another one serves it again. The command waits for 15 s,
+	none; nor, without *--force*, does one that could not open the disk in its takeover check.
+	If it cannot open the disk, another one serves it again. The command waits for 15 s,
 	or for up to 45 s if Ceph stalls meanwhile; the move goes on after that.
 
-*cluster maintenance* *on* | *off*
+*cluster maintenance* [*--force*] *on* | *off*
 	With *on* the other gateways get all disks of this one, until you say *off* or it is
-	started again. Refused if there is a disk that no other gateway could take.
+	started again. Refused if there is a disk that no other gateway could take; without
+	*--force* also if the gateway that would get a disk could not open it in its takeover check.
 
 *cluster forget* _GATEWAY_ | _LUN_
 	Removes a gateway that died for good: hosts are not told of its ports any more. One that was
@@ -587,7 +593,7 @@ what to do.
 	Print all columns of tables, however wide they are.
 
 *-f*, *--force*
-	Confirm a command that takes something away.
+	Confirm a command that takes something away, or move disks although a takeover check has failed.
 
 *--last* _N_
 	*pr history*, *witness log*: the number of changes or entries of each LUN. Default: 100
@@ -670,6 +676,7 @@ bytes. ISIDs, NAA ids and serials are hexadecimal digits.
 	*state*, "hidden", "deleted" or "full", *severity*, *text*, *advice*), *cluster* (null, or
 	*cluster*, *gateway*, *state*, *trouble*, *age_ms* and *warnings* as in *cluster status*; how
 	many *gateways* there are and are *alive*, and how many are in each of the *states*;
+	*takeover_failing*, LUNs that this one could not take over in its last takeover check;
 	*unserved*, LUNs that no gateway serves; *taken*, how often this gateway has taken a LUN;
 	*let\_go*, LUNs that other gateways got because their disks do not answer this one), *recent* and *space* (as in *lun list*: of all LUNs
 	together, and of the one whose file system has the smallest part left, with its *target*,
@@ -773,10 +780,13 @@ bytes. ISIDs, NAA ids and serials are hexadecimal digits.
 	the rest is, or null), *warnings* (each *severity*, "critical" or "warning", *text*, *advice*
 	or null), *gateways*, each *name*, *state* ("alive", "maintenance", "dead", "unknown"),
 	*since* (when it died, or null), *luns* (how many it serves), *groups*, *host*,
-	*portals* (as discovery at other gateways names them: "ADDRESS:PORT,GROUP"); *luns*, each
+	*portals* (as discovery at other gateways names them: "ADDRESS:PORT,GROUP"), *takeover_check*
+	(how many LUNs it has *checked*, how many are *failing*, and one *reason* or null; null if
+	the gateway is dead, has not checked yet, or runs version 0.2.0); *luns*, each
 	*lun* (TARGET/NAME), *name*, *gateway* (that has it or had it last, or null), *alive*
 	(whether that one is, or null), *served* (whether it also has the disk open, or null), *to*
-	(who shall have it next, or null), *size*, *epoch* (a number that grows with each gateway
+	(who shall have it next, or null), *takeover_failing_on* (names of gateways; each reports up
+	to 64 LUNs by name), *size*, *epoch* (a number that grows with each gateway
 	that gets it).
 
 *pr prune*

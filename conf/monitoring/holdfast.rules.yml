@@ -116,6 +116,16 @@ groups:
             Other gateways do, and got {{ $value }} of its LUNs. Look at the network between this server and each of Ceph's hosts: cables,
             switches, MTU.
 
+      - alert: HoldfastTakeoverFailing
+        expr: holdfast_takeover_failing_luns > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} could not take over {{ $value }} of the LUNs"
+          description: >-
+            Its takeover check fails, so these LUNs may have no failover. 'holdfast cluster status' says why. Stop no other gateway until
+            that is corrected.
+
       - alert: HoldfastLunUnserved
         expr: holdfast_unserved_luns > 0
         for: 15s

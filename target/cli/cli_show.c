@@ -286,12 +286,31 @@ static void say_by(json_t *luns)
 	}
 }
 
+/* Adds "takeover" to each gateway that has a result of its takeover check. */
+static void say_takeover(json_t *gateways)
+{
+	json_t *g;
+	size_t i;
+
+	json_array_foreach(gateways, i, g)
+		if (json_is_object(cli_at(g, "takeover_check")))
+			json_object_set_new(
+				g, "takeover",
+				json_string(json_is_string(cli_at(g, "takeover_check.reason"))
+						    ? "failing"
+						    : "ok"));
+}
+
 void cli_show_cluster(FILE *out, json_t *r)
 {
 	static const struct cli_column gateways[] = {
-		{ "GATEWAY", "name", CLI_NAME },     { "STATE", "state", CLI_TEXT },
-		{ "SINCE", "since", CLI_TIME, 3 },   { "LUNS", "luns", CLI_COUNT },
-		{ "GROUPS", "groups", CLI_TEXT, 2 }, { "HOST", "host", CLI_NAME, 1 },
+		{ "GATEWAY", "name", CLI_NAME },
+		{ "STATE", "state", CLI_TEXT },
+		{ "SINCE", "since", CLI_TIME, 3 },
+		{ "LUNS", "luns", CLI_COUNT },
+		{ "GROUPS", "groups", CLI_TEXT, 2 },
+		{ "HOST", "host", CLI_NAME, 1 },
+		{ "TAKEOVER", "takeover", CLI_TEXT, 1, true },
 	};
 	static const struct cli_column luns[] = {
 		{ "LUN", "name", CLI_NAME },
@@ -310,6 +329,7 @@ void cli_show_cluster(FILE *out, json_t *r)
 			cli_duration((uint64_t)number(r, "age_ms") / 1000, age, sizeof(age)));
 	fputc('\n', out);
 	say_by(cli_at(r, "luns"));
+	say_takeover(cli_at(r, "gateways"));
 	cli_table(out, "", gateways, NCOLS(gateways), cli_at(r, "gateways"));
 	fputc('\n', out);
 	cli_table(out, "", luns, NCOLS(luns), cli_at(r, "luns"));

@@ -33,7 +33,6 @@ void cluster_status(struct cluster_status *out)
 	for (unsigned i = 0; i < GATEWAYS_MAX; i++)
 		out->silent[i] = keeper.signs[i].dead ? keeper.signs[i].since : 0;
 	memcpy(out->trouble, keeper.trouble, sizeof(out->trouble));
-	out->weak = __atomic_load_n(&keeper.weak, __ATOMIC_ACQUIRE);
 	pthread_mutex_unlock(&keeper.lock);
 	out->fresh = keeper_is_fresh();
 	out->cut_off = cluster_is_cut_off();

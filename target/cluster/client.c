@@ -147,15 +147,6 @@ bool client_monitors(void)
 	return r != -ETIMEDOUT && r != -ENOTCONN && !fenced;
 }
 
-bool client_may_fence(void)
-{
-	struct connection *k = connection_get();
-	const bool may = ceph_may_fence(client.ceph, k->cluster);
-
-	connection_put(k);
-	return may;
-}
-
 /* ---- the table ------------------------------------------------------------------------------- */
 
 static rados_write_op_t if_still(const char *key, const char *was)

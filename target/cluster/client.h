@@ -41,8 +41,6 @@ int client_watch(void);
  * this one.
  */
 bool client_monitors(void);
-/* Whether Ceph lets this gateway fence others, which it must when one of them dies. */
-bool client_may_fence(void);
 
 /* Carries out an operation on an object, and releases it. Returns 0 or -errno. */
 int client_operate(rados_write_op_t op, const char *object);

@@ -104,15 +104,6 @@ static bool stopping(void)
 	return is;
 }
 
-/* Otherwise it would come out when a gateway has died, and nobody could serve its LUNs. */
-static void rights_look(void)
-{
-	if (client_may_fence())
-		return;
-	__atomic_store_n(&keeper.weak, true, __ATOMIC_RELEASE);
-	log_error("event=gateway_weak gateway=%s msg=\"" CEPH_NO_FENCE "\"", keeper.self.name);
-}
-
 /*
  * Ceph's disks may stand still for all gateways, while a host of theirs is dead but not given up.
  * Then hosts had better wait. But if not even a monitor answers, or it says
@@ -121,7 +112,6 @@ static void rights_look(void)
 static void *watcher_main(void *arg)
 {
 	uint64_t next = 0;
-	bool looked = false;
 
 	pthread_setname_np(pthread_self(), "hf-lease");
 	while (!stopping()) {
@@ -131,10 +121,6 @@ static void *watcher_main(void *arg)
 		if (keeper.hooks->look && keeper_now() >= next) {
 			next = keeper_now() + LOOK_MS;
 			keeper.hooks->look();
-		}
-		if (!looked && keeper_is_fresh()) {
-			looked = true;
-			rights_look();
 		}
 		cut = __atomic_load_n(&keeper.fresh, __ATOMIC_ACQUIRE) && !keeper_is_fresh() &&
 		      !client_monitors() && !keeper_is_fresh();
@@ -203,7 +189,7 @@ int cluster_start(const struct config *cfg, const struct cluster_hooks *hooks)
 	err = pthread_create(&keeper.watcher, NULL, watcher_main, NULL);
 	err = err ? err : pthread_create(&keeper.fences, NULL, fences_main, NULL);
 	err = err ? err : pthread_create(&keeper.keeper, NULL, keeper_main, NULL);
-	return err ? -err : standby_start();
+	return err ? -err : standby_start(cfg);
 }
 
 /* Whether the seat of a gateway that leaves is not in good hands yet. */

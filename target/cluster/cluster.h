@@ -181,7 +181,6 @@ struct cluster_status {
 	/* When the gateway in the same place of rules.peers was heard last; 0: it lives. */
 	uint64_t silent[GATEWAYS_MAX];
 	uint64_t taken;	   /* so often this gateway has taken a LUN since it started */
-	bool weak;	   /* CEPH_NO_FENCE */
 	char trouble[256]; /* why this gateway takes no part; "": it does */
 	/* LUNs that it has configured otherwise (traits.h), and a sentence about one of them. */
 	unsigned nunlike;

@@ -73,7 +73,6 @@ extern struct keeper {
 	pthread_t keeper, watcher, fences;
 	bool on, stop, hurry;
 	bool over; /* the keeper has ended */
-	bool weak; /* atomic: it may not fence other gateways */
 	const struct config *cfg;
 	const struct cluster_hooks *hooks;
 	struct gateway self;

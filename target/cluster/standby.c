@@ -7,67 +7,122 @@
 #include "backends/rbd_client.h"
 #include "target/cluster/connection.h"
 #include "target/cluster/keeper.h"
+#include "target/cluster/takeover_check.h"
+#include "target/config/config.h"
 
-enum { POLL_S = 1, STOP_S = 1 };
+enum {
+	POLL_S = 1, /* of the keyrings */
+	STOP_S = 1,
+	/* From the end of a check to the next one. The first one waits until the LUNs are open. */
+	CHECK_MS = 60000,
+	RECHECK_MS = 10000,
+};
 
 static struct {
 	pthread_mutex_t lock;
 	pthread_cond_t wake;
 	pthread_t thread;
-	bool started, stop;
+	struct config *cfg; /* the latest one; NULL: the thread does not run, or is to end */
+	bool reloaded;
 } standby = { .lock = PTHREAD_MUTEX_INITIALIZER, .wake = PTHREAD_COND_INITIALIZER };
 
-static struct timespec after(unsigned seconds)
+/* Replaces outdated clients, at most once in POLL_S. Returns false if the thread is to end. */
+static bool keys_poll(void)
 {
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	t.tv_sec += seconds;
-	return t;
-}
-
-/* Returns false if the thread is to end. */
-static bool poll_wait(void)
-{
-	const struct timespec until = after(POLL_S);
+	static time_t next;
+	struct timespec now;
 	bool more;
 
 	pthread_mutex_lock(&standby.lock);
-	if (!standby.stop)
-		pthread_cond_clockwait(&standby.wake, &standby.lock, CLOCK_MONOTONIC, &until);
-	more = !standby.stop;
+	more = standby.cfg;
 	pthread_mutex_unlock(&standby.lock);
-	return more;
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	if (!more || now.tv_sec < next)
+		return more;
+	connection_renew(keeper.cfg);
+	rbd_client_renew();
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	next = now.tv_sec + POLL_S;
+	return true;
+}
+
+/* Waits for up to POLL_S. Returns the configuration, to be freed, if a check is due; or NULL. */
+static struct config *check_wait(uint64_t due)
+{
+	/* The check needs the table. A gateway that has never joined reports why. */
+	const bool joined = __atomic_load_n(&keeper.fresh, __ATOMIC_ACQUIRE);
+	struct config *cfg = NULL;
+	struct timespec until;
+
+	clock_gettime(CLOCK_MONOTONIC, &until);
+	until.tv_sec += POLL_S;
+	pthread_mutex_lock(&standby.lock);
+	if (standby.cfg && !(joined && standby.reloaded))
+		pthread_cond_clockwait(&standby.wake, &standby.lock, CLOCK_MONOTONIC, &until);
+	if (standby.cfg && joined && (standby.reloaded || keeper_now() >= due)) {
+		cfg = config_share(standby.cfg);
+		standby.reloaded = false;
+	}
+	pthread_mutex_unlock(&standby.lock);
+	return cfg;
 }
 
 static void *standby_main(void *arg)
 {
+	uint64_t due = keeper_now() + RECHECK_MS;
+
 	pthread_setname_np(pthread_self(), "hf-standby");
-	while (poll_wait()) {
-		connection_renew(keeper.cfg);
-		rbd_client_renew();
+	while (keys_poll()) {
+		struct config *cfg = check_wait(due);
+
+		if (!cfg)
+			continue;
+		due = takeover_check(cfg, keys_poll) ? CHECK_MS : RECHECK_MS;
+		due += keeper_now();
+		config_free(cfg);
 	}
 	return NULL;
 }
 
-int standby_start(void)
+int standby_start(const struct config *cfg)
 {
-	const int err = pthread_create(&standby.thread, NULL, standby_main, NULL);
+	int err;
 
-	standby.started = !err;
+	pthread_mutex_lock(&standby.lock);
+	err = pthread_create(&standby.thread, NULL, standby_main, NULL);
+	standby.cfg = err ? NULL : config_share(cfg);
+	pthread_mutex_unlock(&standby.lock);
 	return -err;
+}
+
+/* cfg NULL ends the thread. Returns false if there is none. */
+static bool config_set(const struct config *cfg)
+{
+	struct config *old;
+
+	pthread_mutex_lock(&standby.lock);
+	old = standby.cfg;
+	standby.cfg = old && cfg ? config_share(cfg) : NULL;
+	standby.reloaded = true;
+	pthread_cond_signal(&standby.wake);
+	pthread_mutex_unlock(&standby.lock);
+	if (!old)
+		return false;
+	config_free(old);
+	return true;
+}
+
+void standby_reloaded(const struct config *cfg)
+{
+	config_set(cfg);
 }
 
 bool standby_stop(void)
 {
 	struct timespec until;
 
-	pthread_mutex_lock(&standby.lock);
-	standby.stop = true;
-	pthread_cond_signal(&standby.wake);
-	pthread_mutex_unlock(&standby.lock);
 	/* ThreadSanitizer does not know pthread_clockjoin_np(). */
 	clock_gettime(CLOCK_REALTIME, &until);
 	until.tv_sec += STOP_S;
-	return !standby.started || !pthread_timedjoin_np(standby.thread, NULL, &until);
+	return !config_set(NULL) || !pthread_timedjoin_np(standby.thread, NULL, &until);
 }

@@ -7,7 +7,7 @@
  * Format 1, separated by single spaces; "-" stands for nothing:
  *
  *	gw.NAME		1 ID BEAT here|away GROUP,GROUP... HOST
- *	net.NAME	1 ID TEXT, and chk.NAME likewise: see announce.h
+ *	net.NAME	1 ID TEXT, and chk.NAME likewise: see announce.h, takeover.h
  *	fence.HASH	1 ADDRESS GATEWAY SINCE: see struct fence; HASH is that of ADDRESS
  *	lun.NAMES	1 EPOCH GATEWAY ID TO UUID SIZE TARGET/NAME GATEWAY,GATEWAY...
  *	disk.NAMES	see traits.h

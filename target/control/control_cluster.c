@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "target/cluster/cluster.h"
+#include "target/cluster/takeover.h"
 #include "target/control/control_job.h"
 #include "target/loop/log.h"
 #include "target/lu/open.h"
@@ -50,6 +51,19 @@ static json_t *failed(const char *why)
 {
 	return control_error("refused", "'holdfast cluster status' shows gateways and LUNs", "%s",
 			     why);
+}
+
+/* The arguments of takeover_refuses(). NULL: the LUNs may move. */
+static json_t *unfit(const struct control_request *rq, const char *lun, const char *gateway)
+{
+	char why[SEAT_LUN_MAX + 512];
+
+	if (rq->force || !takeover_refuses(lun, gateway, why, sizeof(why)))
+		return NULL;
+	return control_error("refused",
+			     "correct that, and repeat the check with 'holdfast reload' there; "
+			     "--force tries all the same",
+			     "%s", why);
 }
 
 struct where {
@@ -144,6 +158,9 @@ json_t *control_cluster_move(struct control_request *rq)
 	snprintf(what, sizeof(what), "%s %s", rq->lu->id.name, rq->gateway);
 	log_admin(rq, what);
 	snprintf(lun, sizeof(lun), "%s/%s", rq->lu->node->name, rq->lu->id.name);
+	error = unfit(rq, lun, rq->gateway);
+	if (error)
+		return error;
 	if (cluster_move(lun, rq->gateway, why, sizeof(why)))
 		return failed(why);
 	if (wait_for(rq, &w, MOVE_MS))
@@ -168,6 +185,9 @@ json_t *control_cluster_maintenance(struct control_request *rq)
 	cluster_status(&s);
 	w.since = reactor_now_ms();
 	log_admin(rq, rq->away ? "on" : "off");
+	error = rq->away ? unfit(rq, NULL, NULL) : NULL;
+	if (error)
+		return error;
 	if (cluster_away(rq->away, why, sizeof(why)))
 		return failed(why);
 	usleep(TOLD_US);

@@ -6,10 +6,11 @@
 #include <string.h>
 #include <time.h>
 
-#include "backends/ceph.h"
 #include "target/cluster/cluster.h"
+#include "target/cluster/connection.h"
 #include "target/cluster/lun_numbers.h"
 #include "target/cluster/portals.h"
+#include "target/cluster/takeover.h"
 #include "target/control/query.h"
 #include "target/lu/openers.h"
 
@@ -26,6 +27,7 @@ struct listing {
 	json_t *stuck;	  /* names of those whose gateway cannot open them */
 	json_t *single;	  /* names of those that no other gateway could take over */
 	const struct cluster_status *s;
+	struct takeovers checks;
 	unsigned n[GATEWAYS_MAX]; /* LUNs of each gateway */
 };
 
@@ -45,6 +47,17 @@ static uint64_t age_of(const struct cluster_status *s)
 static bool is_old(const struct cluster_status *s)
 {
 	return age_of(s) > OLD_MS;
+}
+
+/* The names of the gateways whose takeover check has failed for a LUN. */
+static json_t *failing_json(const struct takeovers *checks, const char *lun)
+{
+	json_t *list = json_array();
+
+	for (unsigned i = 0; i < checks->n; i++)
+		if (takeover_verdict(&checks->of[i], lun) != TAKEOVER_PASSED)
+			json_array_append_new(list, json_text(checks->of[i].gateway));
+	return list;
 }
 
 static void seat_list(void *arg, const struct seat *s, const struct seat_age *age)
@@ -76,6 +89,7 @@ static void seat_list(void *arg, const struct seat *s, const struct seat_age *ag
 	json_object_set_new(o, "to", name_json(seat_is_open(s) ? s->to : ""));
 	json_put_int(o, "size", s->size);
 	json_put_int(o, "epoch", s->epoch);
+	json_object_set_new(o, "takeover_failing_on", failing_json(&l->checks, s->lun));
 	json_array_append_new(l->luns, o);
 }
 
@@ -114,6 +128,19 @@ static void portal_list(void *list, const char *address)
 	json_array_append_new(list, json_text(address));
 }
 
+static json_t *check_json(const struct takeover *t)
+{
+	json_t *o;
+
+	if (!t)
+		return json_null();
+	o = json_object();
+	json_put_int(o, "checked", t->checked);
+	json_put_int(o, "failing", t->failing);
+	json_object_set_new(o, "reason", t->reason[0] ? json_text(t->reason) : json_null());
+	return o;
+}
+
 static json_t *gateways_json(const struct listing *l)
 {
 	json_t *list = json_array();
@@ -132,6 +159,8 @@ static json_t *gateways_json(const struct listing *l)
 		json_object_set_new(o, "host", json_text(p->g.host));
 		portals_of(&p->g, NULL, portal_list, portals);
 		json_object_set_new(o, "portals", portals);
+		json_object_set_new(o, "takeover_check",
+				    check_json(takeovers_find(&l->checks, p->g.name)));
 		json_array_append_new(list, o);
 	}
 	return list;
@@ -196,6 +225,25 @@ static void warn_of_numbers(json_t *list)
 	     "finds no disk or another one over some of its paths");
 }
 
+static void warn_of_check(json_t *list, const struct takeover *t, bool is_own)
+{
+	char who[sizeof("gateway ") + GATEWAY_NAME_MAX] = "this gateway", text[sizeof(*t)];
+
+	if (!t->reason[0])
+		return;
+	if (!is_own)
+		snprintf(who, sizeof(who), "gateway %s", t->gateway);
+	if (t->failing > 1)
+		snprintf(text, sizeof(text), "%s could not take over %u LUNs, such as %s", who,
+			 t->failing, t->reason);
+	else
+		snprintf(text, sizeof(text), "%s could not take over%s %s", who,
+			 t->failing ? " LUN" : ":", t->reason);
+	warn(list, is_own ? "critical" : "warning", text,
+	     "correct that before you stop another gateway; the log of that gateway names each "
+	     "LUN, and 'holdfast reload' there repeats the check");
+}
+
 static const char ceph[] = "look at 'ceph -s'";
 static const char cut_off[] = "Ceph does not answer this gateway; hosts use the others, if those "
 			      "reach Ceph";
@@ -221,8 +269,13 @@ static json_t *warnings_json(const struct listing *l)
 	for (unsigned i = 0; me && !s->trouble[0] && i < me->g.ngroups; i++)
 		if (rules_group_taken(&s->rules, me->g.groups[i], text, sizeof(text)))
 			warn(list, "critical", text, NULL);
-	if (s->weak)
-		warn(list, "critical", CEPH_NO_FENCE, NULL);
+	if (is_old(s) && connection_waits())
+		warn(list, "critical",
+		     "Ceph accepts a new client of this gateway, but the one in use hangs",
+		     "if that lasts while 'ceph -s' shows no problem, restart Holdfast here");
+	for (unsigned i = 0; i < l->checks.n; i++)
+		warn_of_check(list, &l->checks.of[i],
+			      !strcmp(l->checks.of[i].gateway, s->rules.me));
 	if (s->nunlike) {
 		snprintf(text, sizeof(text), "this gateway cannot serve %u LUN%s, %s %s",
 			 s->nunlike, s->nunlike == 1 ? "" : "s",
@@ -282,6 +335,7 @@ static json_t *brief(struct listing *l, struct cluster_status *s, json_t *luns)
 		.single = json_array(),
 		.s = s,
 	};
+	takeovers_get(&l->checks);
 	cluster_seats(seat_list, l);
 	json_put_string(o, "cluster", daemon_cfg()->cluster.name);
 	json_put_string(o, "gateway", s->rules.me);
@@ -304,6 +358,7 @@ json_t *query_cluster_brief_json(void)
 {
 	struct cluster_status s;
 	struct listing l;
+	const struct takeover *own;
 	json_t *o, *states_n;
 
 	if (!cluster_on())
@@ -319,6 +374,8 @@ json_t *query_cluster_brief_json(void)
 	json_put_int(o, "unserved", json_array_size(l.unserved) + json_array_size(l.stuck));
 	json_put_int(o, "taken", s.taken);
 	json_put_int(o, "let_go", openers_gone());
+	own = takeovers_find(&l.checks, s.rules.me);
+	json_put_int(o, "takeover_failing", own ? own->failing : 0);
 	listing_free(&l);
 	return o;
 }

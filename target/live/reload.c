@@ -11,6 +11,7 @@
 #include "backends/trouble.h"
 #include "target/base/json.h"
 #include "target/cluster/cluster.h"
+#include "target/cluster/standby.h"
 #include "target/config/config_lookup.h"
 #include "target/live/facts.h"
 #include "target/live/impact_report.h"
@@ -364,6 +365,8 @@ static void carry_out(struct reload *r, const struct plan *p, struct served *nex
 	if (!r->reopen) /* a LUN that moves has lines of its own, and no file has changed */
 		log_changes(p, next->cfg->file, json_object_get(r->result, "effects"));
 	wait_disks(r);
+	if (!r->reopen) /* only now, when images have been created and enlarged */
+		standby_reloaded(next->cfg);
 	renew_record_luns();
 	visit_begin(r->visit);
 	unserved_put(p, json_object_get(r->result, "unserved"), warnings);

@@ -145,6 +145,8 @@ static const struct number cluster_numbers[] = {
 	  "How often this gateway has taken a LUN, also at its start." },
 	{ NULL, "let_go", "holdfast_let_go_luns", "gauge",
 	  "LUNs that other gateways got because their disks do not answer this one." },
+	{ NULL, "takeover_failing", "holdfast_takeover_failing_luns", "gauge",
+	  "LUNs that this gateway could not take over in its last takeover check." },
 };
 
 static void cluster_put(FILE *f, json_t *c)

@@ -33,6 +33,7 @@ tests:
       - {series: 'holdfast_gateways{instance="a",state="dead"}', values: '0x80'}
       - {series: 'holdfast_unserved_luns{instance="a"}', values: '0x80'}
       - {series: 'holdfast_let_go_luns{instance="a"}', values: '0x80'}
+      - {series: 'holdfast_takeover_failing_luns{instance="a"}', values: '0x10 3x4 0x64'}
     promql_expr_test:
       - {expr: 'ALERTS', eval_time: 20m}
 
@@ -82,6 +83,7 @@ tests:
       - {series: 'holdfast_gateways{instance="b",state="dead"}', values: '0x4 1x15'}
       - {series: 'holdfast_unserved_luns{instance="b"}', values: '0x4 3 0x4 2x10'}
       - {series: 'holdfast_let_go_luns{instance="c"}', values: '0x5 2x14'}
+      - {series: 'holdfast_takeover_failing_luns{instance="c"}', values: '0 2x19'}
     promql_expr_test:
       - {expr: 'ALERTS{alertstate="firing"}', eval_time: 75s}
       - expr: 'ALERTS{alertstate="firing"}'
@@ -90,6 +92,7 @@ tests:
           - {labels: 'ALERTS{alertname="HoldfastGatewayAlone",alertstate="firing",severity="critical",instance="a",gateway="gw1"}', value: 1}
           - {labels: 'ALERTS{alertname="HoldfastGatewayDead",alertstate="firing",severity="warning",instance="b",state="dead"}', value: 1}
           - {labels: 'ALERTS{alertname="HoldfastGatewayReach",alertstate="firing",severity="warning",instance="c"}', value: 1}
+          - {labels: 'ALERTS{alertname="HoldfastTakeoverFailing",alertstate="firing",severity="critical",instance="c"}', value: 1}
           - {labels: 'ALERTS{alertname="HoldfastLunUnserved",alertstate="firing",severity="critical",instance="b"}', value: 1}
 
   - name: the witness, and logins

@@ -65,10 +65,10 @@ mistakes() {
 	ok "gateway 1 stands by" soon answers 1 '.luns[0] | .state == "elsewhere" and .size > 0' lun list odd
 	ok "the gateway without it does not make it larger" refused "odd has 64M, and gateway gw2 serves it: use this command there" 1 lun resize odd 256M
 	for n in 1 2; do
-		ok "a move to gateway 1 fails" refused 'gateway gw1 does not serve LUN .*: another one serves it again' 1 cluster move odd gw1
+		ok "a move to gateway 1 fails" refused 'gateway gw1 does not serve LUN .*: another one serves it again' 1 cluster move --force odd gw1
 		ok "and gateway 2 serves it again" soon serves odd 2
 	done
-	ok "maintenance of the only gateway that can open it fails" refused "1 LUN is not served by another gateway yet" 2 cluster maintenance on
+	ok "maintenance of the only gateway that can open it fails" refused "1 LUN is not served by another gateway yet" 2 cluster maintenance --force on
 	ok "and its end brings the disk back" admin 2 cluster maintenance off
 	ok "to that gateway" soon serves odd 2
 	gw_end 2 KILL

@@ -11,6 +11,11 @@ ceph_restart() {
 	"$1_up"
 }
 reopened() { sed -n "/event=lun_new_key lun=$1 /,\$p" "${D}/log.1" | grep "event=lun .* name=$1 " > "${out}"; } # LUN
+# checks N JQ: gateway N repeats its takeover check, and the other gateway shows such a result.
+checks() {
+	admin "$1" reload && soon answers $((3 - $1)) ".gateways[] | select(.name == \"gw$1\").takeover_check | . and ($2)" cluster status
+}
+osdmap_epoch() { ceph osd dump -f json | jq .epoch; }
 
 # The key is rotated as the guide says, under load. The monitor restarts while the gateways have only the old key.
 rotation() {
@@ -22,6 +27,8 @@ rotation() {
 	sed -i "s|key = .*|key = ${key}|" "${new}"
 	ok "Ceph gets a new key" ceph auth import -i "${new}"
 	[[ ${failed} = 0 ]] || return
+	ok "the standby gateway says that it could not take over" checks 2 '.failing == 3 and (.reason | test("wrong one"))'
+	ok "which is critical there" prints 2 '^HOLDFAST CRITICAL: this gateway could not take over 3 LUNs' status --check
 	ceph_restart mon
 	ok "the monitor is back" ceph health > /dev/null
 	mark
@@ -31,6 +38,7 @@ rotation() {
 	ok "and serves them" all_joined 1 2
 	ok "the host writes on" writes_on
 	report "pause for a new key" "${ms}" ms 2000
+	for n in 1 2; do ok "gateway ${n} passes its check again" checks "${n}" '.failing == 0'; done
 
 	ceph_restart mon
 	ceph_restart osd
@@ -44,4 +52,48 @@ rotation() {
 	gw_start 1
 	ok "the other one is back" all_joined 1 2
 	load_end 1 2
+}
+
+# A pool is added as the guide says. Then the takeover check must find each capability that is taken away, and a pool that hangs.
+checked() {
+	local n epoch osd='profile rbd pool=rbd, profile rbd pool=fast' pools='profile rbd pool=holdfast'
+	ceph osd pool create fast 1
+	ok "a new pool" timeout 120 rbd -c "${ceph_conf}" pool init fast
+	ok "gateway 1 has an image open, so it has a client" moved data 1
+	caps fast
+	for n in 1 2; do
+		ok "gateway ${n} gets a disk in it" lun_add "${n}" 6 fresh pool=fast size=8M
+		ok "gateway 1 serves it without a restart" soon serves fresh 1
+	done
+	ok "gateway 2 could take over all disks" checks 2 '.checked == 4 and .failing == 0'
+
+	caps
+	ok "but not without the new pool" checks 2 '.failing == 1 and (.reason | test("^fresh: .*not permitted"))'
+	ok "so it does not get that disk" refused 'gateway gw2 could not open LUN .*/fresh' 1 cluster move fresh gw2
+	ceph auth caps client.holdfast mon 'profile rbd' osd "${osd/rbd pool=fast/rbd-read-only pool=fast}, ${pools}"
+	ok "nor if it may only read the pool" checks 2 '.failing == 1 and (.reason | test("write to the pool fast"))'
+	ceph auth caps client.holdfast mon 'profile rbd' osd "${osd}"
+	ok "nor without the cluster's pool" checks 2 '.failing == 4 and (.reason | test("this gateway write to the pool"))'
+	epoch=$(osdmap_epoch)
+	ceph auth caps client.holdfast mon 'allow r' osd "${osd}, ${pools}"
+	ok "nor without the permission to fence" checks 2 '.failing == 4 and (.reason | test("fence others"))'
+	caps fast
+	ok "with all capabilities it could again" checks 2 '.failing == 0'
+	ceph osd blocklist ls > "${out}"
+	ok "the checks have left nothing on the blocklist" test "$(grep -c 'permission-check\|^0.0.0.0' "${out}" || true)" = 0
+	echo "osdmap epochs during two checks: $(($(osdmap_epoch) - epoch))"
+
+	# With more copies required than there are OSDs, the pool's placement group is inactive.
+	ceph osd pool set fast size 3
+	ceph osd pool set fast min_size 3
+	ok "a pool that hangs does not hide the other one" checks 2 '.checked == 4 and .failing == 1 and (.reason | test("^fresh: .*not answer"))'
+	ok "gateway 2 checks again" admin 2 reload
+	ok "and stops meanwhile" gw_end 2 TERM
+	ceph osd pool set fast min_size 1
+	ceph osd pool set fast size 1 --yes-i-really-mean-it
+	more="- {lun: 6, name: fresh, ${image/64M/8M}, pool: fast, image: fresh}" gw_start 2
+	ok "it checks by itself after its start" soon answers 1 '.gateways[1].takeover_check | .checked == 4 and .failing == 0' cluster status
+	lun_gone fresh
+	caps
+	ok "both gateways serve the other disks" all_joined 1 2
 }

@@ -3,7 +3,7 @@
 # The part of run.sh that tests that hosts see one disk through both gateways. It needs gateways that have just started.
 # How many LUNs the first one has taken depends on who was first.
 told_metrics() {
-	curl -sS "http://127.0.0.1:${ports[0]}/metrics" 2> "$err" | grep -E '^holdfast_(gateway|unserved|luns_taken|let_go)' |
+	curl -sS "http://127.0.0.1:${ports[0]}/metrics" 2> "$err" | grep -E '^holdfast_(gateway|unserved|luns_taken|let_go|takeover)' |
 		sed 's/^\(holdfast_luns_taken_total\) [0-3]$/\1 3/' > "$out"
 	grep -v '^#' tests/daemon/gateway.metrics | diff - "$out" > "$err"
 }

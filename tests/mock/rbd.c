@@ -70,8 +70,11 @@ int mock_rbd_open(rados_ioctx_t pool, const char *name, rbd_image_t *image, cons
 int mock_rbd_open_read_only(rados_ioctx_t pool, const char *name, rbd_image_t *image,
 			    const char *snapshot)
 {
-	const int r = mock_rbd_open(pool, name, image, snapshot);
+	char fault[MOCK_NAME];
+	int r;
 
+	snprintf(fault, sizeof(fault), "late.%s", name);
+	r = store_fault(pool, fault) ? -ETIMEDOUT : mock_rbd_open(pool, name, image, snapshot);
 	if (!r)
 		((struct mock_image *)*image)->readonly = true;
 	return r;
