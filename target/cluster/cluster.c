@@ -67,7 +67,7 @@ static void *keeper_main(void *arg)
 		connected = connected || connect_to_ceph();
 		if (connected)
 			err = keeper_round();
-		if (err == -EPERM || err == -EACCES)
+		if (ceph_denied(err))
 			connection_denied();
 		pthread_mutex_lock(&keeper.lock);
 		if (err) {

@@ -168,6 +168,8 @@ void *fences_main(void *arg)
 		k = connection_get();
 		err = fences_check(k->cluster);
 		connection_put(k);
+		if (ceph_denied(err))
+			connection_denied();
 		if (err && err != logged)
 			log_warn("event=fence_unchecked errno=%d msg=\"this gateway cannot make "
 				 "sure "
