@@ -3,7 +3,7 @@
 # shellcheck disable=SC2034,SC2154 # variables of lib.sh and faults.sh
 # Parts of run.sh in which administrators use an image's lock, or change the blocklist.
 rbd_admin() { timeout 120 rbd -c "${ceph_conf}" "$@" 2> "${err}"; }
-lock_owner() { rbd_admin lock ls "$1" --format json | jq -er '.[0].address'; } # IMAGE
+lock_owner() { rbd_admin lock ls "$1" --format json | jq_value -r '.[0].address'; } # IMAGE
 
 # clone_served NAME SIZE: a clone as LUN 3 of gateway 1. It is flattened one object at a time.
 clone_served() {
@@ -25,13 +25,13 @@ flatten_kill() {
 
 fence_count() { cat "${D}"/log.* | grep -c event=lun_taken; }
 # rbd prints no progress below 1 %, which the image `endless` does not reach.
-endless_watchers() { rbd_admin status endless --format json | jq -e ".watchers | length >= $1" > /dev/null; }
+endless_watchers() { rbd_admin status endless --format json | jq_true ".watchers | length >= $1"; }
 endless_start() {
 	rbd -c "${ceph_conf}" flatten endless 2> "${D}/flatten" &
 	command_pid=$!
 }
 is_locked() { lock_owner "$1" > /dev/null; }
-short_is_flat() { rbd_admin info short --format json | jq -e 'has("parent") | not' > /dev/null; }
+short_is_flat() { rbd_admin info short --format json | jq_true 'has("parent") | not'; }
 
 flatten() {
 	local n taken

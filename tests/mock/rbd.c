@@ -116,7 +116,7 @@ int64_t mock_rbd_get_data_pool_id(rbd_image_t image)
 	return store_get(m->client, m->name, "data_pool", value) < 0 ? 1 : 2;
 }
 
-/* The client in the attribute `command` acts like `rbd flatten`: it takes a lock that is released. */
+/* The client in the attribute `command` acts like `rbd flatten`: it takes a released lock. */
 static void command_locks(const struct mock_image *m)
 {
 	const int lock = store_lock(m->client);
