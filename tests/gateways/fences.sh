@@ -82,7 +82,16 @@ fenced_for_days() { # ADDRESS
 	local entry
 	entry=$(blocklist "$1") && [[ $(date -d "${entry#* }" +%s) -gt $((EPOCHSECONDS + 6 * 86400)) ]]
 }
-no_fence_kept() { rados -c "${ceph_conf}" -p holdfast listomapkeys holdfast.hv > "${out}" && ! grep -q '^fence\.' "${out}"; }
+table() { timeout 120 rados -c "${ceph_conf}" -p holdfast "$1" holdfast.hv "${@:2}"; }
+# fence_lines ADDRESS COUNT: the table has so many lines for this client. Earlier parts may have left others.
+fence_lines() {
+	local keys key n=0
+	keys=$(table listomapkeys) || return
+	for key in ${keys}; do
+		if [[ ${key} = fence.* ]] && table getomapval "${key}" - 2> /dev/null | grep -qF " $1 "; then n=$((n + 1)); fi
+	done
+	[[ ${n} = "$2" ]]
+}
 
 # The blocklist is cleared while writes of the old owner wait in the tunnel.
 cleared() {
@@ -104,7 +113,7 @@ cleared() {
 	kill -CONT "${tunnels[0]}"
 	ok "the old owner takes part again" all_joined 3 1 2
 	load_end 1 2 3
-	ok "and its fence is no longer kept" soon no_fence_kept
+	ok "and its fence is no longer kept" soon fence_lines "${client}" 0
 	near
 }
 
@@ -120,6 +129,7 @@ expired() {
 	healthy 1 0
 	ok "the other gateway serves the disk" soon has data 2
 	ok "and adopts the fence" gw_log 2 "event=fence_adopted .*client=${client} "
+	ok "which the table says" fence_lines "${client}" 1
 	# Only a new entry can get another expiry.
 	kill -STOP "${gw[2]}"
 	ok "the entry is removed" ceph osd blocklist rm "${client}"
@@ -131,5 +141,5 @@ expired() {
 	healthy 1 1
 	kill -CONT "${gw[1]}"
 	ok "the old owner takes part again" all_joined 1 2
-	ok "and its fence is no longer kept" soon no_fence_kept
+	ok "and its fence is no longer kept" soon fence_lines "${client}" 0
 }
