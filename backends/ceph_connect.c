@@ -106,8 +106,8 @@ bool ceph_may_write(const struct ceph *c, rados_ioctx_t pool)
 bool ceph_may_fence(const struct ceph *c, rados_t cluster)
 {
 	/*
-	 * The address has the form that `profile rbd` allows, but cannot be parsed. A monitor checks
-	 * the capabilities first, so the answer is EACCES or EINVAL, and there is no new osdmap.
+	 * The address has the form that `profile rbd` allows, but cannot be parsed. Capabilities
+	 * are checked first, so the answer is EACCES or EINVAL, and there is no new osdmap.
 	 */
 	static const char *const command =
 		"{\"prefix\": \"osd blocklist\", \"blocklistop\": \"add\", "

@@ -54,7 +54,7 @@ int client_connect(const struct config *cfg, uint64_t id, char *why, size_t size
 	client.ceph = ceph_load(why, size);
 	if (!client.ceph)
 		return -ENOPKG;
-	r = connection_open(cfg, why, size);
+	r = connection_open(client.ceph, cfg, why, size);
 	if (!r)
 		connection_switch();
 	return r;

@@ -8,7 +8,6 @@
 #include <stdlib.h>
 
 #include "backends/ceph_key.h"
-#include "target/cluster/client.h"
 #include "target/config/config.h"
 #include "target/loop/log.h"
 
@@ -49,9 +48,9 @@ void connection_put(struct connection *k)
 static void connection_free(struct connection *k)
 {
 	if (k->pool)
-		client.ceph->rados_ioctx_destroy(k->pool);
+		k->ceph->rados_ioctx_destroy(k->pool);
 	if (k->cluster)
-		client.ceph->rados_shutdown(k->cluster);
+		k->ceph->rados_shutdown(k->cluster);
 	free(k);
 }
 
@@ -81,7 +80,7 @@ static void replace(struct connection **at, struct connection *k)
 	*at = k;
 }
 
-int connection_open(const struct config *cfg, char *why, size_t size)
+int connection_open(const struct ceph *c, const struct config *cfg, char *why, size_t size)
 {
 	struct connection *k = calloc(1, sizeof(*k));
 	const struct ceph_place at = {
@@ -98,7 +97,8 @@ int connection_open(const struct config *cfg, char *why, size_t size)
 		snprintf(why, size, "out of memory");
 		return -ENOMEM;
 	}
-	r = ceph_connect(client.ceph, &at, &k->cluster, &k->pool, why, size);
+	k->ceph = c;
+	r = ceph_connect(c, &at, &k->cluster, &k->pool, why, size);
 	if (r) {
 		connection_free(k);
 		return r;
@@ -158,8 +158,8 @@ void connection_renew(const struct config *cfg)
 	char why[256];
 
 	if (k) {
-		if (wanted || ceph_key_changed(client.ceph, k->cluster, cfg->cluster.user, k->key))
-			connection_open(cfg, why, sizeof(why));
+		if (wanted || ceph_key_changed(k->ceph, k->cluster, cfg->cluster.user, k->key))
+			connection_open(k->ceph, cfg, why, sizeof(why));
 		connection_put(k);
 	}
 	close_unused();

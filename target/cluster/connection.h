@@ -15,6 +15,7 @@ struct connection {
 	rados_t cluster;
 	rados_ioctx_t pool;
 	/* Private. */
+	const struct ceph *ceph;
 	uint64_t key; /* ceph_key() */
 	unsigned refs;
 	struct connection *next;
@@ -28,7 +29,7 @@ void connection_put(struct connection *k);
  * Connects; connection_switch() then makes the result current. Returns 0 or -errno with a sentence
  * in why. Blocks for up to some seconds.
  */
-int connection_open(const struct config *cfg, char *why, size_t size);
+int connection_open(const struct ceph *c, const struct config *cfg, char *why, size_t size);
 /* Whether a new connection waits for connection_switch(). Any thread. */
 bool connection_waits(void);
 /* The heartbeat thread only. Does not block. */

@@ -51,8 +51,8 @@ const struct takeover *takeovers_find(const struct takeovers *all, const char *g
 
 /*
  * Whether a gateway is unfit for a LUN ("TARGET/NAME") that is to move there, with a sentence in
- * why. With lun NULL: for any LUN of this gateway, and the gateway that would get it in maintenance.
- * Any thread, without keeper.lock.
+ * why. With lun NULL: for any LUN of this gateway, and the gateway that would get it in
+ * maintenance. Any thread, without keeper.lock.
  */
 bool takeover_refuses(const char *lun, const char *gateway, char *why, size_t size);
 

@@ -90,11 +90,14 @@ static uint64_t check_connect(struct check_client *l, const char *conf, const ch
 static int pool_open(const struct check_client *l, const char *name, rados_ioctx_t *pool,
 		     char why[WHY_MAX])
 {
-	const int r = l->err ? l->err : client.ceph->rados_ioctx_create(l->cluster, name, pool);
+	int r;
 
-	if (l->err)
+	if (l->err) {
 		memcpy(why, l->why, WHY_MAX);
-	else if (r < 0)
+		return l->err;
+	}
+	r = client.ceph->rados_ioctx_create(l->cluster, name, pool);
+	if (r < 0)
 		snprintf(why, WHY_MAX, "cannot open the pool %s: %s", name, strerror(-r));
 	return r < 0 ? r : 0;
 }
