@@ -173,8 +173,16 @@ stalled_pool() {
 	ok "both take part" all_joined 1 2
 }
 
+# Keeps all pools on OSD 0. With one copy, a placement group has stayed inactive after two OSDs were added in a row.
+pools_pin() {
+	local pool
+	ceph osd crush rm-device-class 0 && ceph osd crush set-device-class first 0 &&
+		ceph osd crush rule create-replicated first default osd first || return
+	for pool in $(ceph osd pool ls); do ceph osd pool set "${pool}" crush_rule first || return; done
+}
 # The last part of a run, because the OSDs stay.
 erasure() {
+	ok "the other pools stay where they are" pools_pin
 	ok "three OSDs" eval 'osd_more 1 && osd_more 2' || return
 	ok "an erasure-coded pool" eval 'ceph osd erasure-code-profile set small k=2 m=1 crush-failure-domain=osd &&
 		ceph osd pool create coded 1 1 erasure small && ceph osd pool set coded allow_ec_overwrites true'
