@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "backends/impl.h"
+#include "backends/rbd.h"
 #include "target/lu/daemon_state.h"
 #include "target/lu/unflushed.h"
 #include "target/net/session.h"
@@ -340,6 +341,13 @@ const struct backend_ops rbd_ops = {
 	.mark_get = bottom_mark_get,
 	.mark_put = bottom_mark_put,
 };
+
+/* Only gateways call it, and no world has any. */
+int image_check(const struct ceph *c, rados_ioctx_t pool, rados_t cluster,
+		const struct backend_options *o, char *why, size_t size)
+{
+	abort();
+}
 
 /* ---- the way there ---- */
 
