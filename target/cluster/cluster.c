@@ -189,6 +189,7 @@ int cluster_start(const struct config *cfg, const struct cluster_hooks *hooks)
 	err = pthread_create(&keeper.watcher, NULL, watcher_main, NULL);
 	err = err ? err : pthread_create(&keeper.fences, NULL, fences_main, NULL);
 	err = err ? err : pthread_create(&keeper.keeper, NULL, keeper_main, NULL);
+	err = err ? err : pthread_detach(keeper.keeper); /* cluster_stop() waits for keeper.over */
 	return err ? -err : standby_start(cfg);
 }
 
