@@ -2,7 +2,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034,SC2154 # variables of lib.sh and faults.sh
 # Parts of run.sh in which administrators use an image's lock, or change the blocklist.
-rbd_admin() { timeout 120 rbd -c "${ceph_conf}" "$@" 2> "${err}"; }
 lock_owner() { rbd_admin lock ls "$1" --format json | jq_value -r '.[0].address'; } # IMAGE
 
 # clone_served NAME SIZE: a clone as LUN 3 of gateway 1. It is flattened one object at a time.

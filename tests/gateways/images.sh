@@ -3,7 +3,6 @@
 # Parts of run.sh in which Ceph's administrator works on images, pools and the blocklist. Each has a LUN number of its own, because a
 # number must not change its disk under a host.
 
-rbd_admin() { timeout 120 rbd -c "${ceph_conf}" "$@" > "${out}" 2> "${err}"; }
 lun_state() { answers "$1" ".luns[0].state | sub(\"slow\"; \"ready\") == \"$3\"" lun list "$2"; } # N LUN STATE
 # serve NUMBER NAME KEY=VALUE...: both gateways get a LUN with the image of that name, and gateway 1 serves it.
 serve() {
@@ -14,14 +13,14 @@ serve() {
 }
 # image_with NAME TEXT [OPTION...]: a new image of 8 MiB that begins with the text.
 image_with() { { printf %s "$2"; head -c $(((8 << 20) - ${#2})) /dev/zero; } | rbd_admin import "${@:3}" - "$1"; }
-image_begins() { rbd_admin export "$1" - && [[ $(head -c "${#2}" "${out}" | tr '\0' .) = "$2" ]]; } # NAME TEXT
+image_begins() { rbd_admin export "$1" - > "${out}" && [[ $(head -c "${#2}" "${out}" | tr '\0' .) = "$2" ]]; } # NAME TEXT
 READ0=28000000000000000100
-reads() { say "$1" "$2" "${READ0}" && [[ ${answer} = "$(printf %s "$3" | od -An -tx1 | tr -d ' \n')"* ]]; } # SESSION LUN TEXT
-writes() { say "$1" "$2" 000000000000 && told 'status 00' write "$1" "$2" 512; }                       # SESSION LUN
+reads_text() { say "$1" "$2" "${READ0}" && [[ ${answer} = "$(printf %s "$3" | od -An -tx1 | tr -d ' \n')"* ]]; } # SESSION LUN TEXT
+writes() { say "$1" "$2" 000000000000 && told 'status 00' write "$1" "$2" 512; } # SESSION LUN
 read_fails() { say "$1" "$2" "${READ0}" && [[ ${answer} = 4/3e/01 ]]; }
 write_fails() { tell write "$1" "$2" 512 && [[ ${answer} != 'status 00' ]]; }
 is_watched() { ! rbd_admin rm "$1" && grep -q watchers "${err}"; }
-is_unlocked() { rbd_admin lock ls "$1" && [[ ! -s ${out} ]]; }
+is_unlocked() { rbd_admin lock ls "$1" > "${out}" && [[ ! -s ${out} ]]; }
 
 # prepared NAME COMMAND: host h1 logs in to gateway 1 and registers for LUN 3. It sends the command of nexus.py when the file `go` exists.
 prepared() {
@@ -80,7 +79,7 @@ renamed() {
 	gw_end 1 KILL
 	ok "the other gateway takes over, and warns too" soon lun_state 2 restored moved
 	sessions 2
-	ok "hosts read the image that they had" reads 0 4 served
+	ok "hosts read the image that they had" reads_text 0 4 served
 	hosts_end
 	ok "the LUN is taken offline" admin 2 lun offline restored
 	ok "the old image is removed" rbd_admin rm before
@@ -91,7 +90,7 @@ renamed() {
 	admin 2 lun online restored
 	ok "now it is served" soon lun_state 2 restored ready
 	sessions 2
-	ok "with the new image" reads 0 4 backup
+	ok "with the new image" reads_text 0 4 backup
 	hosts_end
 	gw_start 1
 	ok "gateway 1 is back" soon answers 1 '.state == "joined"' cluster status
@@ -107,7 +106,7 @@ readonly_image() {
 	ok "it grows" rbd_admin resize --size 12M template
 	ok "and so does the LUN" soon answers 1 '.luns[0].size == 12582912' lun list template
 	sessions 1
-	ok "hosts read it" reads 0 5 template
+	ok "hosts read it" reads_text 0 5 template
 	hosts_end
 	ok "and it is not locked" is_unlocked template
 	lun_gone template
@@ -117,7 +116,7 @@ readonly_image() {
 	ok "such a user gets the LUN" admin 1 lun add "${T}/5" template backend=rbd image=template user=reader "ceph_conf=${ceph_conf}" readonly=on
 	ok "and serves it" soon has template 1
 	sessions 1
-	ok "hosts read it again" reads 0 5 template
+	ok "hosts read it again" reads_text 0 5 template
 	ok "then Ceph removes the image" rbd_admin rm template
 	ok "the gateway notices" soon lun_state 1 template deleted
 	ok "and reads fail" read_fails 0 5
@@ -193,7 +192,7 @@ erasure() {
 	ok "the user gets them" caps coded
 	ok "then it is served, without a restart" soon has coded 1
 	sessions 1
-	ok "hosts read" reads 0 6 coded
+	ok "hosts read" reads_text 0 6 coded
 	ok "and write" writes 0 6
 	ok "the pool gets another name" ceph osd pool rename coded bulk
 	busy_again=0 ok "Ceph denies the next write" soon write_fails 0 6

@@ -39,6 +39,7 @@ done
 touch "$out" "$err"
 ok "a Ceph cluster" ceph_up "$C" "${ports[5]}" || result
 ceph() { command ceph -c "$ceph_conf" "$@" 2> /dev/null; }
+rbd_admin() { timeout 120 rbd -c "$ceph_conf" "$@" 2> "$err"; }
 ceph osd pool create holdfast 8 > /dev/null
 # caps [POOL...]: the gateways' user gets the capabilities of docs/gateways.md, for these further pools too.
 caps() {

@@ -15,6 +15,7 @@ reopened() { sed -n "/event=lun_new_key lun=$1 /,\$p" "${D}/log.1" | grep "event
 checks() {
 	admin "$1" reload && soon answers $((3 - $1)) ".gateways[] | select(.name == \"gw$1\").takeover_check | . and ($2)" cluster status
 }
+no_check_listed() { ceph osd blocklist ls > "${out}" && ! grep -q 'permission-check\|^0.0.0.0' "${out}"; }
 osdmap_epoch() { ceph osd dump -f json | jq .epoch; }
 
 # The key is rotated as the guide says, under load. The monitor restarts while the gateways have only the old key.
@@ -30,7 +31,7 @@ rotation() {
 	ok "the standby gateway says that it could not take over" checks 2 '.failing == 3 and (.reason | test("wrong one"))'
 	ok "which is critical there" prints 2 '^HOLDFAST CRITICAL: this gateway could not take over 3 LUNs' status --check
 	ceph_restart mon
-	ok "the monitor is back" ceph health > /dev/null
+	ok "the monitor is back" eval 'ceph health > /dev/null'
 	mark
 	ceph-authtool "${C}/keyring" --import-keyring "${new}" > /dev/null
 	for n in 1 2; do ok "gateway ${n} uses the new key" gw_log "${n}" event=gateway_new_key; done
@@ -79,8 +80,7 @@ checked() {
 	ok "nor without the permission to fence" checks 2 '.failing == 4 and (.reason | test("fence others"))'
 	caps fast
 	ok "with all capabilities it could again" checks 2 '.failing == 0'
-	ceph osd blocklist ls > "${out}"
-	ok "the checks have left nothing on the blocklist" test "$(grep -c 'permission-check\|^0.0.0.0' "${out}" || true)" = 0
+	ok "the checks have left nothing on the blocklist" no_check_listed
 	echo "osdmap epochs during two checks: $(($(osdmap_epoch) - epoch))"
 
 	# With more copies required than there are OSDs, the pool's placement group is inactive.
