@@ -33,8 +33,8 @@ ok "a key that Ceph refuses is tried again and again" awaits 2 tried 2 new 3
 ok "and not used" unlogged 2 new_key
 ok "the key of another user changes nothing" unlogged 1 new_key
 keyring 1 new
-ok "the owner tries the new key" awaits 1 tried 1 new 4
-ok "and keeps its image open" reopened 1 0
+ok "the owner tries the new key" awaits 1 tried 1 new 6
+ok "and keeps its image open" unlogged 1 lun_new_key
 
 printf new > "${C}/key"
 for n in 1 2; do ok "gateway ${n} drops its clients when Ceph accepts the new key" awaits "${n}" dropped "${n}" old; done

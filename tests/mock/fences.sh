@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # Gateways keep the client of a gateway that has lost its LUN on the blocklist, for as long as that client may exist.
-# shellcheck disable=SC2154 # variables of the sourced files
+# shellcheck disable=SC2034,SC2154 # variables of the sourced files
 # shellcheck source=/dev/null
 . "$(dirname "$0")/../daemon/cli_lib.sh"
 . tests/mock/lib.sh
@@ -11,10 +11,6 @@ blocklist_is() { flock "${C}" tee "${C}/blocklist" <<< "$1" > /dev/null; }
 fenced() { grep -qsxF "$1" "${C}/blocklist"; } # ADDRESS
 kept() { grep -qsF " $1 $2 " "${C}"/holdfast.hv@fence.*; } # ADDRESS GATEWAY
 none_kept() { ! compgen -G "${C}/holdfast.hv@fence.*" > /dev/null; }
-# tick() must not wait for a gateway that is frozen.
-freeze() { frozen=${gateways[$1]} && flock "${C}" kill -STOP "${frozen}" && gateways[$1]=''; }
-frozen=''
-trap 'gateways+=("${frozen}"); gateways_kill; cleanup' EXIT
 
 ok "two gateways start" gateways_start
 [[ ${failed} = 0 ]] || result
@@ -41,12 +37,13 @@ on 1 cluster move data gw1
 ok "the LUN moves back" becomes 1 ready
 ok "and the other gateway stands by" becomes 2 elsewhere
 client=$(< "${lock}")
-freeze 1
+gateway_freeze 1
+ok "a planned move fences nobody" eval "! fenced '${moved}'"
 rm "${lock}"
 blocklist_is "${client}"
 ok "another client has broken the lock of a frozen owner" ticks_until lun_is 2 ready
 ok "its fence is adopted" soon kept "${client}" gw1
-ok "the client of a planned move is not fenced" eval "! fenced '${moved}'"
+ok "the client of the planned move is still not fenced" eval "! fenced '${moved}'"
 line=$(compgen -G "${C}/holdfast.hv@fence.*")
 flock "${C}" sed -i 's/[0-9]*$/1/' "${line}"
 rounds 2 2

@@ -9,7 +9,7 @@ ports_claim 4
 
 one=127.0.0.1:${ports[0]},1 two=127.0.0.1:${ports[1]},2
 discovers() { tell port "${ports[$1 - 1]}" && told "${*:2}" discover "${IQN}:a"; } # N ANSWER...
-edit() { sed -i "$2" "${D}/$1.yaml" && on "$1" reload --force && [[ ${rc} = 0 ]]; } # N SED
+edit() { sed -i "$2" "${D}/$1.yaml" && on "$1" reload --force; } # N SED
 # add_target N NAME LUN_KEYS
 add_target() { edit "$1" "/^targets/s|]\$|, {name: \"${IQN}:$2\", luns: [{lun: 0, name: $2, size: 1M, $3}]}]|"; }
 image() { echo "backend: rbd, ceph_conf: ${C}/$1.conf, user: holdfast, image: $2"; } # N NAME
@@ -43,6 +43,7 @@ table_has() { grep -qE -- " lun=$1( |\$)" "${C}"/holdfast.hv@disk.*; }
 # map N ITEMS: the target's `hosts` on gateway N.
 map() { edit "$1" "/^targets/s|\"${T}\", .*luns: \[{lun|\"${T}\", initiators: [\"*\"], hosts: [$2], luns: [{lun|"; }
 ok "the owner records its number" soon table_has 0
+rounds 2 2
 ok "the same number draws no warning" agrees 2
 ok "gateway 2 gets another number" edit 2 's/lun: 0/lun: 7/'
 ok "and warns" soon warns 2 "give 1 disk different LUN numbers, namely ${T}/data: it is LUN 7 here, but LUN 0 on gateway gw1"
@@ -77,6 +78,7 @@ ok "gateway 2 gets another address" edit 2 's/group: 2/&, address: "gw2.example.
 two=gw2.example.com:13260,2
 ok "each is named only for the targets that they share" \
 	soon discovers 1 "${T}" "${one}" "${two}" "${IQN}:more" "${one}" "${IQN}:local" "${one}"
+rounds 1 2 && rounds 2 2
 ok "in both directions" discovers 2 "${T}" "${two}" "${one}" "${IQN}:local" "${two}"
 ok "gateway 2 gets the shared target" add_target 2 more "$(image 2 more)"
 ok "and is named for it" soon discovers 1 "${T}" "${one}" "${two}" "${IQN}:more" "${one}" "${two}" "${IQN}:local" "${one}"
@@ -96,8 +98,7 @@ ok "nor in the table" test ! -e "${C}/holdfast.hv@net.gw2"
 
 # ---- metrics of a standby, and a wildcard address --------------------------------------------------
 echo "metrics: {enabled: on, listen: \"127.0.0.1:${ports[2]}\"}" >> "${D}/2.yaml"
-"${B}/tests/mock/holdfastd" --config "${D}/2.yaml" 2> "${D}/log.2" &
-gateways[2]=$!
+gateway_run 2
 ok "gateway 2 stands by" becomes 2 elsewhere
 registrants() { curl -fsS "http://127.0.0.1:${ports[2]}/metrics" > "${out}" && [[ $(grep '^holdfast_lun_registrants' "${out}") = "$1" ]]; }
 ok "it has no series of registrations" soon registrants ''

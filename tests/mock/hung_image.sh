@@ -20,11 +20,18 @@ session 1 a && session 2 a
 asks 0 000000000000
 printf 'old data' 1<> "${C}/image.data"
 
+# For a while another image has the name.
+ok "the table has the image's id" soon has_id data
+mv "${C}/image.data" "${C}/image.renamed"
+truncate -s 1M "${C}/image.data"
+
 touch "${C}/1.conf.hang" "${C}/2.conf.hang"
 began=${EPOCHREALTIME/[.,]/}
 tell write 0 0 512 '&'
 ok "the other gateway is asked to read" ticks_until called 2 read -ge 1
 ok "not before 3 s" test $((${EPOCHREALTIME/[.,]/} - began)) -ge 2900000
+ok "it reads the served image" grep -qx 'read image.renamed' "${C}/2.conf.calls"
+mv "${C}/image.renamed" "${C}/image.data"
 tick && tick
 ok "and once for each question" once_for_each_question
 ok "it cannot, so the owner does not try" called 1 read -eq 0

@@ -14,7 +14,6 @@ rename() { # FROM TO
 	done
 }
 reads() { asks "$2" "${READ}" && [[ ${answer} = $1* ]]; } # HEX SESSION
-has_id() { grep -qs " id=$(printf %x "$(stat -c %i "${C}/image.$1")")\b" "${C}"/holdfast.hv@disk.*; }
 size_is() { on 1 --json lun list && json ".luns[0].size == $1"; }
 
 # ---- gateways bind a LUN to the id of its image ----
@@ -60,6 +59,10 @@ ok "an image with a data pool that cannot be written is not served" becomes 1 un
 rm "${C}/1.conf.denied"
 ok "until a new client has the capabilities" becomes 1 ready
 ok "then the write works" does 00 write 2 512
+touch "${C}/1.conf.parent_denied"
+ok "a denial that no new client would cure ends with an error, not with BUSY for ever" does 02 write 2 512
+rm "${C}/1.conf.parent_denied"
+ok "and the next write works" does 00 write 2 512
 ok "the gateway stops again" gateway_end 1 TERM
 
 # ---- a single server ----

@@ -44,7 +44,7 @@ begin() {
 	rm -rf "${C:?}"/* "${D}"/state.*
 	ok "two gateways start" gateways_start
 	[[ ${failed} = 0 ]] || result
-	kill -STOP "${gateways[2]}"
+	gateway_freeze 2
 	hosts_start
 	session 1 a
 	asks 0 000000000000

@@ -4,7 +4,7 @@
 # Gateways on the mock Ceph cluster (README.md). Comes after tests/daemon/cli_lib.sh. Gateway N listens on ${ports[N - 1]}.
 C=${D}/ceph
 T=${IQN}:t
-gateways=('' '' '')
+gateways=('' '' '') frozen=''
 busy_again=1200 # a gateway answers BUSY while a LUN moves
 export MOCK_CLOCK=${D}/clock
 mkdir "${C}"
@@ -13,11 +13,34 @@ echo 1000000 > "${MOCK_CLOCK}"
 
 gateways_kill() {
 	local pid
-	for pid in "${gateways[@]}"; do
+	for pid in "${gateways[@]}" "${frozen}"; do
 		[[ -z ${pid} ]] || kill -9 "${pid}" 2> /dev/null
 	done
+	frozen=''
 }
-trap 'gateways_kill; cleanup' EXIT
+# A sanitizer's report fails the test, also that of a gateway that was killed later.
+leave() {
+	local status=$?
+	gateways_kill
+	end_programs
+	if compgen -G "${D}/sanitizer.*" > /dev/null; then
+		echo "FAILED: a sanitizer has found something"
+		head -n 120 "${D}"/sanitizer.*
+		status=1
+	fi
+	cleanup
+	exit "${status}"
+}
+trap leave EXIT
+
+# gateway_run N: starts the daemon with the file that it has. Reactors do not free their pools at the end, which is no leak.
+gateway_run() {
+	local report=log_path=${D}/sanitizer
+	: > "${D}/log.$1"
+	ASAN_OPTIONS=${ASAN_OPTIONS}:detect_leaks=0:${report} UBSAN_OPTIONS=${UBSAN_OPTIONS:-}:${report} TSAN_OPTIONS="${TSAN_OPTIONS} ${report}" \
+		"${B}/tests/mock/holdfastd" --config "${D}/$1.yaml" 2>> "${D}/log.$1" &
+	gateways[$1]=$!
+}
 
 # gateway_start N [single]: with `single` it is a server that belongs to no cluster.
 gateway_start() {
@@ -33,9 +56,7 @@ gateway_start() {
 		targets: [{name: "${T}", luns: [{lun: 0, name: data, backend: rbd, ${ceph}, image: data, ${lun_keys:-size: 1M}}]}]
 	END
 	[[ $# = 2 ]] || echo "cluster: {name: hv, gateway: gw$1, pool: holdfast, ${ceph}}" >> "${D}/$1.yaml"
-	: > "${D}/log.$1"
-	"${B}/tests/mock/holdfastd" --config "${D}/$1.yaml" 2>> "${D}/log.$1" &
-	gateways[$1]=$!
+	gateway_run "$1"
 }
 # gateway_end N SIGNAL: returns its exit status.
 gateway_end() {
@@ -44,15 +65,22 @@ gateway_end() {
 	gateways[$1]=''
 	wait "${pid}" 2> /dev/null
 }
+# gateway_freeze N: stops it, but not while it has the lock of the mock cluster. Its pid moves to $frozen, so tick() does not wait for it.
+gateway_freeze() {
+	frozen=${gateways[$1]} gateways[$1]=''
+	{ flock 9 && kill -STOP "${frozen}" && soon is_frozen; } 9< "${C}"
+}
+is_frozen() { ! grep -hs '^State:' "/proc/${frozen}"/task/*/status | grep -v stopped > /dev/null; }
 # gateways_start: gateway 1 serves the LUN, and gateway 2 stands by.
 gateways_start() {
 	gateway_start 1
 	becomes 1 ready && gateway_start 2 && becomes 2 elsewhere && soon cluster_is 1 '[.gateways[].state] == ["alive", "alive"]'
 }
 
-on() { S=${D}/$1.sock hf "${@:2}"; } # N ARGUMENTS...
+on() { S=${D}/$1.sock hf "${@:2}"; return "${rc}"; } # N ARGUMENTS...
 lun_is() { on "$1" --json lun list && json ".luns[0].state == \"$2\""; }
 cluster_is() { on "$1" --json cluster status && json "$2"; }
+has_id() { grep -qs " id=$(printf %x "$(stat -c %i "${C}/image.$1")")\b" "${C}"/holdfast.hv@disk.*; } # IMAGE: the table has its id
 has_ended() { ! kill -0 "${gateways[$1]}" 2> /dev/null; }
 # awaits N COMMAND...: as soon(), but fails at once if gateway N has ended.
 awaits() {

@@ -65,7 +65,7 @@ gateway_end 2 KILL
 command_locks flatten/3
 ok "a command that was faster than a failover is asked, too" ticks_until lun_is 1 ready
 ok "which is logged" asked 1 flatten/3
-ok "no command was fenced" not_fenced flatten
+ok "no command was fenced" not_fenced 'flatten/[23]'
 
 on 1 lun offline data
 command_locks machine/2
@@ -84,6 +84,17 @@ command_locks machine/3
 ok "a gateway starts after all were down" rejoins 1
 ok "it takes the LUN" ticks_until grep -q event=seat_taken "${D}/log.1"
 ok "and leaves the lock to a client that came meanwhile" waits 1 machine/3
-ok "which is not fenced" not_fenced machine
-ok "the gateway stops" gateway_end 1 TERM
+ok "which is not fenced" not_fenced machine/3
+
+command_ends
+ok "the image is free again" becomes 1 ready
+ok "the other gateway is back again" rejoins 2
+ok "and stands by" becomes 2 elsewhere
+rounds 2 2
+gateway_end 1 KILL
+sed -i 's/[^ ]* gw1$/rbd\/other gw1/' "${image}@holdfast_holder"
+command_locks machine/4
+ok "it takes the LUN after a crash" ticks_until grep -q event=seat_taken "${D}/log.2"
+ok "but asks nobody if the image's last holder was another cluster" waits 2 machine/4
+ok "the gateway stops" gateway_end 2 TERM
 result

@@ -20,6 +20,7 @@ int mock_rados_create(rados_t *cluster, const char *user)
 
 	snprintf(c->address, sizeof(c->address), "[%d/%u]", (int)getpid(),
 		 __atomic_add_fetch(&count, 1, __ATOMIC_RELAXED));
+	snprintf(c->user, sizeof(c->user), "%s", user);
 	*cluster = c;
 	return 0;
 }
@@ -66,7 +67,7 @@ static void key_read(struct mock_client *c)
 int mock_rados_connect(rados_t cluster)
 {
 	struct mock_client *c = cluster;
-	char key[MOCK_VALUE];
+	char key[MOCK_VALUE], fault[MOCK_NAME];
 
 	key_read(c);
 	c->readonly = store_fault(c, "readonly");
@@ -74,6 +75,9 @@ int mock_rados_connect(rados_t cluster)
 	store_log(c, "connect", c->key);
 	if (store_fault(c, "down"))
 		return -ETIMEDOUT;
+	snprintf(fault, sizeof(fault), "unknown.%s", c->user);
+	if (store_fault(c, fault))
+		return -EACCES;
 	return store_get(c, "key", NULL, key) >= 0 && strcmp(key, c->key) != 0 ? -EACCES : 0;
 }
 
@@ -105,7 +109,7 @@ int mock_rados_mon_command(rados_t cluster, const char **words, size_t nwords, c
 		return -ETIMEDOUT;
 	if (add && ((struct mock_client *)cluster)->weak)
 		return -EACCES;
-	if (add && !strchr(add, '['))
+	if (add && strstr(add, "permission-check"))
 		return -EINVAL;
 	lock = store_lock(cluster);
 	store_get(cluster, "blocklist", NULL, list);

@@ -141,7 +141,8 @@ int mock_rbd_close(rbd_image_t image)
 
 	while (m->pending)
 		usleep(1000);
-	if (!mock_rbd_lock_break(m, RBD_LOCK_MODE_EXCLUSIVE, m->client->address))
+	/* A read-only handle must leave the lock to the client's other one. */
+	if (!m->readonly && !mock_rbd_lock_break(m, RBD_LOCK_MODE_EXCLUSIVE, m->client->address))
 		command_locks(m);
 	close(m->fd);
 	free(m);
@@ -386,9 +387,9 @@ static ssize_t request_run(const struct request *r)
 	const struct mock_image *m = r->image;
 	char *zeroes = r->in || r->out ? NULL : mock_new(r->len + 1);
 	const int lock = store_lock(m->client);
-	const int refused = store_blocks(m->client)		? -ESHUTDOWN
-			    : r->len && store_denies(m->client) ? -EPERM
-								: 0;
+	const bool denied =
+		r->len && (store_denies(m->client) || store_fault(m->client, "parent_denied"));
+	const int refused = store_blocks(m->client) ? -ESHUTDOWN : denied ? -EPERM : 0;
 	ssize_t n;
 
 	if (refused)
@@ -405,12 +406,13 @@ static ssize_t request_run(const struct request *r)
 static void *request_main(void *arg)
 {
 	struct request *r = arg;
+	struct mock_image *m = r->image;
 
-	while (r->len && store_fault(r->image->client, "hang"))
+	while (r->len && store_fault(m->client, "hang"))
 		usleep(10000);
 	r->result = request_run(r);
-	r->image->pending--;
-	r->done(r, r->arg);
+	r->done(r, r->arg); /* frees r */
+	m->pending--;	    /* only now: no callback of librbd outlives its client */
 	return NULL;
 }
 

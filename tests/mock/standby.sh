@@ -34,7 +34,7 @@ ticks() {
 ok "two gateways start" gateways_start
 [[ ${failed} = 0 ]] || result
 ok "at first there is no result" cluster_is 1 '.gateways | all(.takeover_check == null)'
-ok "the first check runs by itself" ticks_until shows '.checked == 1 and .failing == 0'
+ok "the first check runs by itself" ticks_until cluster_is 1 '[.gateways[].takeover_check | .checked, .failing] == [1, 0, 1, 0]'
 ok "it only opens the image" last_calls connect 'open data' shutdown
 ok "and fences nobody" test ! -e "${C}/blocklist"
 ok "all is well" says 2 '^HOLDFAST OK'
@@ -85,8 +85,17 @@ ok "it checks them" finds '.checked == 4 and .failing == 0'
 touch "${C}/2.conf.late.a1"
 ok "a pool that hangs is given up" finds '.checked == 4 and .failing == 2 and (.reason | test("^a1: .*do not answer"))'
 ok "the other pools pass" cluster_is 1 '[.luns[] | select(.takeover_failing_on != []).name] | sort == ["a1", "a2"]'
-ok "one client is enough for all" last_calls connect 'open b1' 'open data' shutdown
+ok "one client is enough for all" soon last_calls connect 'open b1' 'open data' shutdown
 ok "a time-out refuses no move" on 1 cluster move a2 gw2
+
+rm "${C}/2.conf.late.a1"
+for n in 1 2; do
+	sed -i "/^targets/s|]}]\$|, {lun: 4, name: own, backend: rbd, image: own, size: 1M, ceph_conf: ${C}/${n}.conf, user: second}]}]|" "${D}/${n}.yaml"
+	ok "gateway ${n} gets a LUN with another user" on "${n}" reload
+	ok "gateway 1 serves it" ticks_until cluster_is "${n}" 'any(.luns[]; .name == "own" and .served and .gateway == "gw1")'
+done
+touch "${C}/2.conf.unknown.second"
+ok "which is checked as that user" finds '.checked == 5 and .failing == 1 and (.reason | test("^own: .*wrong one"))'
 
 ok "the gateway stops" gateway_end 2 TERM
 ok "and its result is gone" soon says 1 '^HOLDFAST OK'

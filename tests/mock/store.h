@@ -13,7 +13,7 @@ enum { MOCK_PATH = 512, MOCK_NAME = 256, MOCK_VALUE = 2048 };
 /* Stands for rados_t and rados_ioctx_t. */
 struct mock_client {
 	char conf[MOCK_NAME], dir[MOCK_NAME];
-	char address[32];
+	char address[32], user[64];
 	_Atomic bool denied; /* store_denies() */
 	/* As they were when it connected. */
 	char key[32];
