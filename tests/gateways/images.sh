@@ -86,7 +86,7 @@ renamed() {
 	admin 2 lun online restored
 	ok "the new one is refused" gw_log 2 'name=restored .*does not exist any more'
 	ok "the LUN is offline again" admin 2 lun offline restored
-	ok "and redefined" cluster 2 redefine restored
+	ok "and redefined" soon cluster 2 redefine restored
 	admin 2 lun online restored
 	ok "now it is served" soon lun_state 2 restored ready
 	sessions 2
