@@ -150,6 +150,7 @@ struct backend {
 	bool busy;		    /* atomic: not open, or not locked yet: see backend_retry() */
 	uint32_t troubles;	    /* atomic, 1 << enum trouble: see trouble.h */
 	struct backend_space space; /* each atomic; see backend_space() */
+	bool outdated;		    /* atomic: backend_is_outdated() */
 	bool opened;		    /* close() is needed; another process may have the lock */
 	bool ready;		    /* the store at the bottom: it is locked */
 	const char *args;	    /* arguments of a filter, or NULL */
@@ -213,6 +214,8 @@ int backend_retry(struct backend *be);
  */
 int backend_try(struct backend *be);
 void backend_use(struct backend *be);
+/* Whether it works, but is to be opened again, as with a new key of Ceph. Any thread. */
+bool backend_is_outdated(const struct backend *be);
 /* Whether it is not open, or not locked. Any thread. */
 static inline bool backend_busy(const struct backend *be)
 {

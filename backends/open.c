@@ -387,7 +387,7 @@ void backend_drop(struct backend *be)
 	/* Problems that file_watch.c found in the old store. */
 	const uint32_t seen = 1u << TROUBLE_HUNG | 1u << TROUBLE_SHRUNK | 1u << TROUBLE_DELETED |
 			      1u << TROUBLE_MOVED | 1u << TROUBLE_REPLACED | 1u << TROUBLE_IMAGE |
-			      1u << TROUBLE_SHARED | 1u << TROUBLE_FENCED | 1u << TROUBLE_OLD_KEY;
+			      1u << TROUBLE_SHARED | 1u << TROUBLE_FENCED;
 
 	for (; be; be = be->next) {
 		assert(__atomic_load_n(&be->busy, __ATOMIC_ACQUIRE));
@@ -395,6 +395,7 @@ void backend_drop(struct backend *be)
 			be->ops->close(be);
 		be->opened = be->ready = false;
 		be->caps = (struct io_caps){ .align = 1 };
+		__atomic_store_n(&be->outdated, false, __ATOMIC_RELAXED);
 		__atomic_fetch_and(&be->troubles, ~seen, __ATOMIC_RELAXED);
 	}
 }
@@ -427,6 +428,13 @@ void backend_bind(struct backend *be, const char id[IMAGE_ID_MAX])
 	while (be->next)
 		be = be->next;
 	memcpy(be->plan->o.image_id, id, IMAGE_ID_MAX);
+}
+
+bool backend_is_outdated(const struct backend *be)
+{
+	while (be->next)
+		be = be->next;
+	return __atomic_load_n(&be->outdated, __ATOMIC_ACQUIRE);
 }
 
 const char *backend_image_id(const struct backend *be)

@@ -121,7 +121,7 @@ static void key_check(struct image *m)
 	void (*reopen)(void *) = __atomic_load_n(&m->be->lost, __ATOMIC_ACQUIRE);
 
 	if (!reopen || !m->client || !rbd_client_is_outdated(m->client) ||
-	    !trouble_set(m->be, TROUBLE_OLD_KEY, true))
+	    __atomic_exchange_n(&m->be->outdated, true, __ATOMIC_RELEASE))
 		return;
 	log_info("event=lun_new_key lun=%s image=%s msg=\"it is reopened with the new key\"",
 		 LOG_Q(m->name), LOG_Q(m->label));

@@ -30,7 +30,6 @@ enum trouble {
 	TROUBLE_EXCHANGED,     /* the same, and another file has its name now */
 	TROUBLE_LOST_WRITES,   /* a power failure lost data that hosts had not flushed */
 	TROUBLE_FENCED,	       /* another server has taken it over */
-	TROUBLE_OLD_KEY,       /* no trouble: it is reopened with a new key of Ceph */
 	TROUBLE_ELSEWHERE,     /* no trouble: another gateway serves it */
 	TROUBLES,
 };

@@ -150,8 +150,8 @@ static void lun_stays(struct plan *p, const char *target, const struct config_lu
 	const struct config_lun *l = to->l;
 	const bool open = !backend_busy(lu->be);
 	/* It needs a new client of Ceph: another server has taken it over, or the key is new. */
-	const bool fenced = trouble_of(lu->be) & (1u << TROUBLE_FENCED | 1u << TROUBLE_OLD_KEY) ||
-			    opening_lost(lu->opening);
+	const bool fenced = trouble_of(lu->be) & 1u << TROUBLE_FENCED ||
+			    backend_is_outdated(lu->be) || opening_lost(lu->opening);
 	json_t *keys = keys_of(config_lun_schema(), was, l);
 	char why[8];
 	/* One that did not get its size is asked again. */
