@@ -38,6 +38,7 @@ struct image {
 	void *seize_arg;
 	bool checking; /* for image_check(): it is not going to be served */
 	bool polled;   /* it has no watch, so Ceph announces no change, and lets others remove it */
+	bool fencing;  /* image_reopen_fencing() has replaced its handle */
 	bool fast_diff; /* the object map says at once what is allocated */
 	bool updates;	/* update_handle is valid */
 	uint64_t update_handle;
@@ -78,6 +79,11 @@ int image_grow(struct backend *be, uint64_t size);
  * that is dead is fenced first. On a thread that may block.
  */
 int image_lock(struct image *m);
+/*
+ * For image_lock(): gives a gateway's image a handle with which librbd fences an owner whose lock it
+ * breaks, as that of a single server does. Returns 0, or -errno with a sentence in be->errbuf.
+ */
+int image_reopen_fencing(struct image *m);
 /* Before the image is closed: notes who may take the lock during a restart. May block. */
 void image_unlocking(const struct image *m);
 

@@ -202,6 +202,21 @@ static bool is_alive(const struct image *m, const char *client)
 	return is;
 }
 
+/* As owner_get(), and whether that client is alive. One that has just closed the image is no owner. */
+static int owner_find(const struct image *m, char out[RBD_ADDRESS_MAX], bool *alive)
+{
+	char before[RBD_ADDRESS_MAX] = "";
+	int r;
+
+	while (!(r = owner_get(m, out, RBD_ADDRESS_MAX)) && strcmp(out, before) != 0) {
+		*alive = is_alive(m, out);
+		if (*alive)
+			break;
+		memcpy(before, out, sizeof(before));
+	}
+	return r;
+}
+
 /* ---- clients that took the lock during a move or a restart ----------------------------------- */
 
 void image_unlocking(const struct image *m)
@@ -295,12 +310,19 @@ static int not_fenced(struct image *m, int r)
 			    strerror(-r));
 }
 
-/* asked: the client that is to release it, or NULL. librbd waits for as long as that one lives. */
+/*
+ * asked: the client that is to release it, or NULL. librbd waits for as long as that one lives. If
+ * it dies instead, librbd has to fence it: afterwards it cannot be told from a client that has
+ * closed the image and goes on with others, such as Ceph's manager.
+ */
 static int acquire(struct image *m, const char *asked)
 {
 	const struct ceph *c = m->ceph;
-	int r = c->rbd_lock_acquire(m->image, RBD_LOCK_MODE_EXCLUSIVE);
+	int r = asked ? image_reopen_fencing(m) : 0;
 
+	if (r)
+		return r;
+	r = c->rbd_lock_acquire(m->image, RBD_LOCK_MODE_EXCLUSIVE);
 	if (r == -EROFS && asked)
 		return locked_by(m, asked);
 	if (r == -EROFS || r == -EBUSY || r == -EAGAIN)
@@ -315,12 +337,6 @@ static int acquire(struct image *m, const char *asked)
 		holder_note(m, m->locker);
 	if (!asked)
 		return 0;
-	/* If it died instead, librbd has broken its lock, and for a gateway without a fence. */
-	if (m->gateways && !is_alive(m, asked)) {
-		r = fence(m, asked);
-		r = r ? r : c->rados_wait_for_latest_osdmap(m->cluster);
-		return r ? not_fenced(m, r) : 0;
-	}
 	log_info(
 		"event=lun_lock_returned lun=%s image=%s client=%s msg=\"that client took the lock "
 		"during a move or a restart, as `rbd flatten` does, and was asked for it\"",
@@ -333,16 +349,14 @@ int image_lock(struct image *m)
 	const struct ceph *c = m->ceph;
 	char owner[RBD_ADDRESS_MAX];
 	struct holder last;
-	bool ask = false, noted = false;
-	int r = owner_get(m, owner, sizeof(owner));
+	bool ask = false, noted = false, alive = false;
+	int r = owner_find(m, owner, &alive);
 
 	if (r && r != -ENOENT)
 		return backend_fail(m->be, r, "cannot read the lock of the image %s: %s", m->label,
 				    strerror(-r));
 	holder_get(m, &last);
 	if (!r) {
-		const bool alive = is_alive(m, owner);
-
 		noted = !strcmp(last.address, owner);
 		ask = alive && !noted;
 		if (alive && !(noted ? is_to_go(m, &last) : may_ask(m, &last, owner)))

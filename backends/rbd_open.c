@@ -5,6 +5,7 @@
  * an I/O that timed out may still be carried out later.
  */
 #include <inttypes.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -175,12 +176,40 @@ static const char fences[] = "rbd_blocklist_on_break_lock";
 
 /*
  * Who seizes a lock fences its owner first. A second time by librbd would do no harm, but takes a
- * second with the settings that Ceph's monitors have by default.
+ * second with the settings that Ceph's monitors have by default. librbd reads the option of the
+ * shared client when it opens an image, so it stays on while any image_reopen_fencing() runs.
+ * change: +1 before such a call, -1 after it, otherwise 0.
  */
-static void lock_settings(const struct image *m)
+static void lock_settings(const struct image *m, int change)
 {
-	if (m->gateways)
-		m->ceph->rados_conf_set(m->cluster, fences, "false");
+	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+	static int reopening;
+
+	if (!m->gateways)
+		return;
+	pthread_mutex_lock(&lock);
+	reopening += change;
+	m->ceph->rados_conf_set(m->cluster, fences, reopening ? "true" : "false");
+	pthread_mutex_unlock(&lock);
+}
+
+int image_reopen_fencing(struct image *m)
+{
+	rbd_image_t image = NULL;
+	int r;
+
+	if (!m->gateways || m->fencing)
+		return 0;
+	lock_settings(m, 1);
+	r = m->ceph->rbd_open_by_id(m->pool, m->be->image_id, &image, NULL);
+	lock_settings(m, -1);
+	if (r < 0)
+		return backend_fail(m->be, r, "cannot open the image %s: %s", m->label,
+				    strerror(-r));
+	m->ceph->rbd_close(m->image);
+	m->image = image;
+	m->fencing = true;
+	return 0;
 }
 
 /* A boolean as Ceph reads it (strict_strtob): 1 or 0; -1 if it is none. */
@@ -447,7 +476,7 @@ static int open_once(struct backend *be, const struct backend_options *o)
 	m->ceph = ceph_load(be->errbuf, sizeof(be->errbuf));
 	r = m->ceph ? cluster_connect(m, o) : -ENOPKG;
 	if (!r)
-		lock_settings(m);
+		lock_settings(m, 0);
 	r = r ? r : image_inspect(m, o);
 	r = r ? r : m->readonly ? 0 : image_lock(m);
 	r = r ? r : image_settle(m);

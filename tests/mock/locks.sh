@@ -30,6 +30,12 @@ rejoins() {
 	return "${status}"
 }
 not_fenced() { ! grep -qs "$1" "${C}/blocklist"; }
+# moves_past ADDRESS FATE N: the LUN moves to gateway N, and a command with that fate has the lock in between.
+moves_past() {
+	rounds 1 2 && rounds 2 2 && command_starts "$1" && printf %s "$2" > "${image}@fate" || return
+	on 1 cluster move data "gw$3"
+	becomes "$3" ready && becomes $((3 - $3)) elsewhere && [[ ! -e ${image}@fate ]]
+}
 
 gateway_start 1 single
 ok "a single server serves an image" becomes 1 ready
@@ -60,6 +66,14 @@ on 1 cluster move data gw2
 ok "after a move the command is asked for the lock" asked 2 flatten/2
 ok "and the LUN is served" becomes 2 ready
 ok "its old owner stands by" becomes 1 elsewhere
+ok "a command ends when it is asked for the lock" moves_past '[flatten/4]' closes 1
+ok "and is not fenced" not_fenced flatten/4
+ok "one ends just before that" moves_past '[flatten/5]' 'closes early' 2
+ok "nor is that one" not_fenced flatten/5
+ok "a command dies with the lock" moves_past '[frozen/1]' dies 1
+ok "and is fenced" grep -q frozen/1 "${C}/blocklist"
+ok "another one dies during the move back" moves_past '[frozen/2]' dies 2
+command_starts flatten/2
 rounds 2 2 && rounds 1 2
 gateway_end 2 KILL
 command_locks flatten/3

@@ -23,6 +23,7 @@ struct mock_image {
 	int fd;
 	atomic_uint pending; /* requests, for which rbd_close() waits */
 	bool readonly;
+	bool fences;		       /* as its client said when it was opened */
 	rbd_update_callback_t updated; /* NULL: no thread watches it */
 	void *updated_arg;
 	pthread_t watcher;
@@ -56,6 +57,7 @@ int mock_rbd_open(rados_ioctx_t pool, const char *name, rbd_image_t *image, cons
 
 	store_log(pool, "open", name);
 	m->client = pool;
+	m->fences = m->client->fences;
 	snprintf(m->name, sizeof(m->name), "image.%s", name);
 	m->fd = open(store_path(path, pool, m->name, NULL), O_RDWR | O_CLOEXEC);
 	close(lock);
@@ -133,6 +135,31 @@ static bool is_command(const struct mock_image *m, const char *address)
 	char command[MOCK_VALUE];
 
 	return store_get(m->client, m->name, "command", command) > 0 && !strcmp(command, address);
+}
+
+/* Ends the command if its attribute `fate` has this value. With the lock. */
+static bool command_ends(const struct mock_image *m, const char *fate)
+{
+	char value[MOCK_VALUE];
+
+	if (store_get(m->client, m->name, "fate", value) < 0 || strcmp(value, fate) != 0)
+		return false;
+	store_set(m->client, m->name, "fate", NULL);
+	store_set(m->client, m->name, "command", NULL);
+	store_set(m->client, m->name, "lock", NULL);
+	return true;
+}
+
+/* With the lock. */
+static void command_asked(const struct mock_image *m, const char *address)
+{
+	char list[MOCK_VALUE], longer[2 * MOCK_VALUE];
+
+	if (command_ends(m, "closes") || !command_ends(m, "dies") || !m->fences)
+		return;
+	store_get(m->client, "blocklist", NULL, list);
+	snprintf(longer, sizeof(longer), "%s%s\n", list, address);
+	store_set(m->client, "blocklist", NULL, longer);
 }
 
 int mock_rbd_close(rbd_image_t image)
@@ -300,6 +327,8 @@ int mock_rbd_lock_acquire(rbd_image_t image, rbd_lock_mode_t mode)
 	char owner[MOCK_VALUE];
 	int err = 0;
 
+	if (store_get(m->client, m->name, "lock", owner) >= 0 && is_command(m, owner))
+		command_asked(m, owner);
 	if (store_blocks(m->client))
 		err = -ESHUTDOWN;
 	else if (store_get(m->client, m->name, "lock", owner) >= 0 && !is_command(m, owner))
@@ -353,8 +382,12 @@ void mock_rbd_lock_get_owners_cleanup(char **owners, size_t n)
 int mock_rbd_watchers_list(rbd_image_t image, rbd_image_watcher_t *watchers, size_t *n)
 {
 	const struct mock_image *m = image;
+	const int lock = store_lock(m->client);
 	char owner[MOCK_VALUE];
 
+	if (store_get(m->client, m->name, "lock", owner) >= 0 && is_command(m, owner))
+		command_ends(m, "closes early");
+	close(lock);
 	*n = store_get(m->client, m->name, "lock", owner) >= 0;
 	if (*n)
 		watchers[0] = (rbd_image_watcher_t){ .addr = strdup(owner) };

@@ -15,6 +15,7 @@ struct mock_client {
 	char conf[MOCK_NAME], dir[MOCK_NAME];
 	char address[32], user[64];
 	_Atomic bool denied; /* store_denies() */
+	_Atomic bool fences; /* rbd_blocklist_on_break_lock */
 	/* As they were when it connected. */
 	char key[32];
 	bool readonly, weak;
