@@ -39,6 +39,11 @@ static int connect_fail(const struct text *why, int r, const struct ceph_place *
 			    "get client.%s` in ceph.client.%s.keyring beside %s, or in the file "
 			    "that this names as keyring)",
 			    at->user, at->user, at->user, at->conf);
+	case -EIO: /* KeyRing::load() */
+		return fail(why, r,
+			    "cannot connect to the cluster of %s as client.%s: %s (is its keyring "
+			    "damaged? Expected the output of `ceph auth get client.%s`)",
+			    at->conf, at->user, strerror(-r), at->user);
 	case -ETIMEDOUT:
 		return fail(why, r, "no monitor answers (expected one at mon_host in %s)",
 			    at->conf);

@@ -155,6 +155,13 @@ static int image_find(struct image *m, const struct backend_options *o)
 				"more. To serve another one, take the LUN offline on all gateways "
 				"and use 'holdfast cluster redefine'",
 				m->label, o->image_id);
+		if (r == -EROFS)
+			return backend_fail(
+				m->be, r,
+				"the image that was served before as %s (id %s) is the source of "
+				"an 'rbd migration'. To serve its target, take the LUN offline on "
+				"all gateways and use 'holdfast cluster redefine'",
+				m->label, o->image_id);
 	} else if (r == -ENOENT) {
 		r = image_create(m, o);
 		if (r)
@@ -165,11 +172,12 @@ static int image_find(struct image *m, const struct backend_options *o)
 		return 0;
 	if (r == -ETIMEDOUT)
 		return backend_fail(m->be, r, "the OSDs with the image %s do not answer", m->label);
-	return backend_fail(m->be, r, "cannot open the image %s: %s%s", m->label, strerror(-r),
-			    ceph_denied(r)
-				    ? " (expected a user with the capabilities mon 'profile rbd' "
-				      "and osd 'profile rbd')"
-				    : "");
+	if (ceph_denied(r))
+		return backend_fail(m->be, r,
+				    "cannot open the image %s: %s (expected a user with the "
+				    "capabilities mon 'profile rbd' and osd 'profile rbd pool=%s')",
+				    m->label, strerror(-r), o->pool);
+	return backend_fail(m->be, r, "cannot open the image %s: %s", m->label, strerror(-r));
 }
 
 static const char fences[] = "rbd_blocklist_on_break_lock";

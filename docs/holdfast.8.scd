@@ -517,10 +517,10 @@ what to do.
 :  The saved reservations cannot be read
 :  NOT READY
 |  absent
-:  The file or device is not there; it is tried again
+:  The file, device or image is not there; it is tried again
 :  NOT READY
 |  unfit
-:  The file or device cannot be served as configured; it is tried again
+:  The file, device or image cannot be served as configured; it is tried again
 :  NOT READY
 |  no\_answer
 :  The LUN cannot be opened, because its disk or *state_dir* does not answer

@@ -21,7 +21,8 @@ enum where {
 
 /* One name for both, as programs know it. */
 static const char lost_state[] = "lost_state", offline[] = "offline", deleted[] = "deleted",
-		  replaced[] = "replaced", moved[] = "moved";
+		  absent[] = "absent", unfit[] = "unfit", replaced[] = "replaced",
+		  moved[] = "moved";
 
 /* The first state that applies is the one that is shown: the worse ones come first. */
 static const struct row {
@@ -65,12 +66,22 @@ static const struct row {
 	    "adopt'",
 	    true, true, "critical" } },
 	{ TROUBLE_ABSENT,
-	  { "absent", "its file or device does not exist, and no host is served",
+	  { absent, "its image, pool or ceph.conf does not exist, and no host is served",
+	    "compare its configuration with 'ceph osd pool ls', 'rbd ls' and 'rbd trash ls'; the "
+	    "LUN is served as soon as the image is there",
+	    true, true, "critical" },
+	  CEPH },
+	{ TROUBLE_ABSENT,
+	  { absent, "its file or device does not exist, and no host is served",
 	    "mount its file system or attach the disk ('holdfast lun list --json' shows the path); "
 	    "the LUN is served as soon as it is there",
 	    true, true, "critical" } },
 	{ TROUBLE_UNFIT,
-	  { "unfit", "its file or device cannot be served as configured, and no host is served",
+	  { unfit, "its image cannot be served as configured, and no host is served",
+	    "the log says what is wrong", true, true, "critical" },
+	  CEPH },
+	{ TROUBLE_UNFIT,
+	  { unfit, "its file or device cannot be served as configured, and no host is served",
 	    "the log says what is wrong", true, true, "critical" } },
 	{ TROUBLE_NO_ANSWER,
 	  { "no_answer",

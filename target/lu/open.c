@@ -362,7 +362,9 @@ static int stores_open(struct opening *o, bool early, char *err, size_t errlen)
 	before = served_before(o, state);
 	backend_existing(o->be, before);
 	r = backend_try(o->be);
-	if (r == -ENOENT && before)
+	if (r == -ENOENT && before && o->share) /* its state is in Ceph */
+		snprintf(err, errlen, "%s. For a new one use 'rbd create'", o->be->errbuf);
+	else if (r == -ENOENT && before)
 		snprintf(err, errlen, "%s. For a new one remove %s in state_dir", o->be->errbuf,
 			 state);
 	else if (r)

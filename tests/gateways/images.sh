@@ -70,6 +70,7 @@ thawed() {
 }
 
 renamed() {
+	local n
 	ok "an image" image_with restored 'served'
 	serve 4 restored
 	ok "it is renamed, as for a restore" rbd_admin rename restored before
@@ -95,6 +96,17 @@ renamed() {
 	gw_start 1
 	ok "gateway 1 is back" soon answers 1 '.state == "joined"' cluster status
 	ok "and gets the LUN" lun_add 1 4 restored
+	for n in 1 2; do ok "gateway ${n} closes it" admin "${n}" lun offline restored; done
+	ok "a migration begins" soon rbd_admin migration prepare restored restored
+	admin 2 lun online restored
+	ok "the log says what to do" gw_log 2 "name=restored .*source of an 'rbd migration'.*cluster redefine"
+	ok "the LUN is redefined for it" eval 'admin 2 lun offline restored && cluster 2 redefine restored'
+	admin 2 lun online restored
+	ok "its target is served" soon lun_state 2 restored ready
+	ok "while it completes" eval 'rbd_admin migration execute restored && rbd_admin migration commit restored'
+	sessions 2
+	ok "hosts read the same data" reads 0 4 backup
+	hosts_end
 	lun_gone restored
 	ok "both take part" all_joined 1 2
 }

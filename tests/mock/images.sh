@@ -14,6 +14,7 @@ rename() { # FROM TO
 	done
 }
 reads() { asks "$2" "${READ}" && [[ ${answer} = $1* ]]; } # HEX SESSION
+advises() { becomes 2 absent && on 2 lun list && grep -q "$1" "${out}" "${err}"; } # PATTERN
 size_is() { on 1 --json lun list && json ".luns[0].size == $1"; }
 
 # ---- gateways bind a LUN to the id of its image ----
@@ -34,9 +35,13 @@ ok "the LUN is taken offline" on 2 lun offline data
 mv "${C}/image.old" "${D}/aside" # so that no other file gets its inode
 on 2 lun online data
 ok "an image that is gone is not replaced by one of its name" gateway_logs 2 'event=lun_failed.*does not exist any more.*cluster redefine'
+ok "the advice is for Ceph" advises 'its image, pool or ceph.conf does not exist.*rbd ls'
 ok "the LUN is offline again" on 2 lun offline data
 ok "it is redefined" ticks_until on 2 cluster redefine data
+rename data later
 on 2 lun online data
+ok "a missing image is not created" gateway_logs 2 'event=lun_failed.*No empty disk is created instead.*rbd create'
+rename later data
 ok "and then has the new image" ticks_until lun_is 2 ready
 ok "whose id the table has" soon has_id data
 ok "the dead gateway is forgotten" on 2 cluster forget gw1
