@@ -80,8 +80,8 @@ int image_grow(struct backend *be, uint64_t size);
  */
 int image_lock(struct image *m);
 /*
- * For image_lock(): gives a gateway's image a handle with which librbd fences an owner whose lock it
- * breaks, as that of a single server does. Returns 0, or -errno with a sentence in be->errbuf.
+ * For image_lock(): gives a gateway's image a handle with which librbd fences an owner whose lock
+ * it breaks, as that of a single server does. Returns 0, or -errno with a sentence in be->errbuf.
  */
 int image_reopen_fencing(struct image *m);
 /* Before the image is closed: notes who may take the lock during a restart. May block. */

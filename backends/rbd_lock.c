@@ -202,7 +202,7 @@ static bool is_alive(const struct image *m, const char *client)
 	return is;
 }
 
-/* As owner_get(), and whether that client is alive. One that has just closed the image is no owner. */
+/* As owner_get(), and whether it is alive. A client that has just closed the image is no owner. */
 static int owner_find(const struct image *m, char out[RBD_ADDRESS_MAX], bool *alive)
 {
 	char before[RBD_ADDRESS_MAX] = "";
