@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Rate limits of LUNs and hosts: LIMITS OF SPEED in holdfast.yaml(5). */
+/* Rate limits of LUNs and hosts: RATE LIMITS in holdfast.yaml(5). */
 #include "tests/sim/cases.h"
 
 #define HOST_A(limits) "hosts: [{name: a, initiators: [" IQN "a, " IQN "a2], " limits "}]"
