@@ -12,316 +12,339 @@ holdfastd - iSCSI target for clusters
 
 # DESCRIPTION
 
-*holdfastd* serves files, block devices and memory as disks over iSCSI (RFC 7143),
-for clusters whose nodes share them and arbitrate over them with SCSI-3 persistent
-reservations. What it serves is in its configuration, *holdfast.yaml*(5).
+*holdfastd* exports files, block devices, Ceph RBD images and memory as LUNs over iSCSI
+(RFC 7143). It is designed for clusters whose nodes share LUNs and arbitrate access with
+SCSI-3 persistent reservations. Its configuration is described in *holdfast.yaml*(5).
 
-It stays in the foreground. It logs to standard error, one event a line as key=value
-pairs, and logs *state=ready* when it accepts logins. Under systemd it reports
-readiness with *sd_notify*(3).
+The daemon runs in the foreground. When it accepts logins, it logs *state=ready* and, under
+systemd, reports readiness with *sd_notify*(3).
 
-When the storage under a LUN fails an I/O, the log has *event=io_failed* with the error,
-such as ENOSPC. Look there when virtual machines stand still: hosts often show no more.
-
-Repeated events do not fill the log. The first eight lines about the same event, address,
-initiator, target or LUN, and reason are written at once. After that there is one line
-after a minute, then after two, four, up to sixteen minutes, with *times=* (how often it
-happened since the last line) and *last=* (when it last happened; *ts=* is when the line
-was written). After a quiet time the next event is logged at once again.
-
-With *metrics* in its configuration it also answers Prometheus, and browsers with a page
-for administrators, over HTTP. Clients of that
-server can change nothing and delay no host.
+If *metrics* is enabled, the daemon also serves Prometheus metrics and a status page over HTTP.
+HTTP clients cannot change anything or delay host I/O.
 
 # OPTIONS
 
 *-c*, *--config* _FILE_
-	The configuration. Default: /etc/holdfast/holdfast.yaml.
+	The configuration file. Default: /etc/holdfast/holdfast.yaml.
 
 *-f*, *--failover*
-	Another server goes on with the same configuration and disks when this one fails: see
-	*TWO SERVERS*.
+	Run as one server of an active/passive pair that shares its configuration and backing
+	stores. See *TWO SERVERS*.
 
 *-t*, *--check*
-	Check the configuration and what it names (files, devices, directories, addresses), and
-	exit. Nothing is created or written. A line with "warning:" is about something that is
-	served all the same, or later by itself. Images of *backend: tcmu* get the same checks as
-	when they are opened, also while they are served, and their backing files are listed on
-	standard output.
+	Check the configuration and the files, devices, directories and addresses that it refers
+	to, then exit. Nothing is created or written. Lines with "warning:" report problems that
+	do not prevent service, or only delay it. Images with *backend: tcmu* get the same checks
+	as when they are opened, even while they are being served, and their backing files are
+	listed on standard output.
 
 *-V*, *--version*
 	Print the version.
 
 *-h*, *--help*
-	Print the options.
+	Print a summary of the options.
 
 # SIGNALS
 
 *SIGTERM*, *SIGINT*
-	Stop cleanly, within 5 s; within 12 s when a disk or the log hangs. The daemon asks
-	initiators to log out and serves them until they do, finishes commands in flight and
-	flushes caches.
+	Shut down cleanly. The daemon asks initiators to log out and serves them until they do,
+	completes outstanding commands and flushes caches. This takes at most 5 s, or 12 s if a
+	backing store or the log hangs.
 
 *SIGHUP*
-	Read the configuration again and apply what has changed, as *holdfast reload* does, which
-	also tells whether that worked. Here only the log does.
+	Reload the configuration, like *holdfast reload*. The result is reported only in the log.
 
 # EXIT STATUS
 
 *0*
-	The daemon stopped cleanly; with *--check*, all of the configuration can be served.
+	The daemon shut down cleanly. With *--check*: the whole configuration can be served.
 
 *1*
-	The configuration has errors (one line each on standard error), the daemon could not
-	continue, or a disk could not be flushed at the end. With *--check* also: something
-	could not be served now. A port that another program has is a warning, and so is a
-	portal's address that no interface has.
+	The configuration has errors (printed one per line on standard error), the daemon could
+	not continue, or a LUN could not be flushed at shutdown. *--check* also returns 1 if part
+	of the configuration cannot be served at present. A port in use by another program, or a
+	portal address that is not assigned to any interface, is only a warning.
 
 *2*
-	The command line is wrong.
+	The command line is invalid.
+
+# LOGGING
+
+The daemon logs to standard error, one event per line, as key=value pairs.
+
+Backend I/O errors are logged as *event=io_failed* with the error code, such as ENOSPC. Look
+for this event when virtual machines stall, because hosts often do not show the cause.
+
+Repeated messages are rate-limited. The first eight messages with the same event, subject
+(address, initiator, target or LUN) and reason are logged immediately. After that, one line is
+logged after a minute, and the interval doubles up to sixteen minutes. In these lines,
+*times=* is the number of occurrences since the previous line, *last=* is the time of the latest
+occurrence, and *ts=* is the time when the line was written. After an interval without
+occurrences, messages are logged immediately again.
 
 # NOTES
 
-The daemon locks each disk file and device. The lock of a killed daemon stays until its
-last write has ended in the kernel, and a new daemon serves the disk only when it has the
-lock. So no write of the old daemon lands after one of the new.
+The daemon locks each backing file and device, and serves a LUN only while it holds the lock.
+If the daemon is killed, the lock remains until the kernel has completed its last write. A write
+from an old daemon therefore cannot overwrite a write from its successor.
 
-When the kernel reports that cached data could not be written, the LUN refuses writes and
-flushes until an administrator uses *holdfast lun recover*, also after a restart.
+If the kernel reports a writeback error, the LUN rejects writes and flushes until you run
+*holdfast lun recover*. A restart does not clear this state.
 
-A reservation command that registers other initiator ports (SPEC_I_PT, REGISTER AND MOVE)
-must name each by iSCSI name and ISID. TransportIDs without ISID (format 00b) are refused,
-as SPC-4 allows.
+A reservation command that registers other initiator ports (SPEC_I_PT, REGISTER AND MOVE) must
+identify each port by iSCSI name and ISID. TransportIDs without an ISID (format 00b) are
+rejected, as SPC-4 permits.
 
-An initiator that was disconnected gets a unit attention when it returns, if mode parameters,
-*write_cache*, write protection, the capacity or its list of LUNs changed, or space ran low, also
-over a restart. It must return with the same ISID and portal group. This covers the 1024 I_T nexuses
-of a target that logged in or out last. Not every host acts on MODE PARAMETERS CHANGED: after
-switching the write cache on, rescan the disk on each host.
+An initiator that reconnects gets a unit attention if mode parameters, *write_cache*, write
+protection, the capacity or its LUN list changed while it was disconnected, or if space ran low.
+This also works across a restart of the daemon. The initiator must use the same ISID and portal
+group as before. Each target tracks the 1024 I_T nexuses that logged in or out most recently.
+Some hosts ignore MODE PARAMETERS CHANGED, so rescan the disk on each host after you enable the
+write cache.
 
-An upgrade of the Debian package restarts a running service once, if the new version can serve
-everything: see _/usr/share/doc/holdfast/README.Debian_.
+Upgrading the Debian package restarts a running service once, provided that the new version can
+serve the whole configuration. See _/usr/share/doc/holdfast/README.Debian_.
 
-A daemon whose event loop stands still for 5 s aborts. systemd starts it again, and
-initiators reconnect.
+If an event loop stalls for 5 s, the daemon aborts. systemd restarts it, and initiators
+reconnect.
 
-# WHEN SOMETHING BREAKS
+# FAILURE HANDLING
 
-*holdfast status* shows what is wrong now, and what to do. The log lines begin with event=.
+*holdfast status* shows current problems and how to fix them. Each entry below describes a
+failure, its effect on hosts and the remedy. The name in parentheses is the value of *event=* in
+the log.
 
-[[ *What happens*
-:[ *Hosts see*
-:[ *Log*
-:[ *What to do*
-|  The file or device of a LUN is not there at start
-:  NOT READY on that LUN
-:  lun\_failed, with the path
-:  Mount or attach it. It is served as soon as it is there
-|  The file of a LUN has another size than configured, or there is no space for a preallocated file
-:  NOT READY on that LUN
-:  lun\_failed, with the sizes
-:  Correct *size* or make room. It is tried again
-|  Two hosts have the same initiator name and ISID, as cloned machines do
-:  Each login ends the other host's session
-:  duplicate\_initiator, with both addresses
-:  Give each host its own initiator name
-|  Another process has locked the file or device
-:  BUSY for 10 s, then NOT READY on that LUN
-:  lun\_waiting
-:  End the other process. The LUN is served then
-|  *state\_dir* is not mounted, empty, older than the disk, or another server's
-:  NOT READY on the LUNs concerned
-:  lun\_failed, with the file
-:  See *RESERVATIONS AND THEIR DISKS*
-|  The stored reservations of a LUN cannot be read
-:  NOT READY on that LUN
-:  lun\_failed, with the file
-:  Bring the file back, or move it away and use *holdfast lun adopt*
-|  *state\_dir* is full or its disk fails
-:  Reservation commands fail and change nothing; reads and writes go on
-:  store\_failed
-:  Make room, repair the disk
-|  *state\_dir* hangs
-:  Reservation commands wait; reads and writes go on
-:  journal
-:  Repair its disk. It goes on by itself
-|  A disk hangs
-:  Commands to that LUN wait; the others are served
-:  lun\_hung
-:  Repair the disk or its path. It goes on by itself
-|  A Ceph cluster does not answer
-:  Commands to its LUNs wait; the others are served
-:  lun\_hung
-:  Look at *ceph -s*. It goes on by itself
-|  Another server takes over an image, or Ceph puts this one on its blocklist
-:  BUSY. After some seconds, while the other one has the image, NOT READY, so that they use another path
-:  lun\_fenced
-:  Serve the image from one server only, or from several with *cluster*. This one serves it again when the other closes it
-|  A gateway of a cluster dies, hangs or loses Ceph
-:  A pause: another gateway serves its LUNs after 3 s, with the same reservations, and hosts go on when they have given up the path
-:  seat\_taken, gateway\_cut\_off
-:  *holdfast cluster status*; repair it. No LUN moves back by itself
-|  A gateway of a cluster does not reach some of Ceph's hosts, and another one does
-:  A pause of 9 s: the other one gets the LUNs that hang
-:  seat\_offered, lun\_let\_go
-:  Repair the network between this server and Ceph's hosts
-|  A write or a flush fails
-:  HARDWARE ERROR for that write, then for each write and flush of that LUN
-:  io\_failed
-:  Repair the disk, then *holdfast lun recover*. Check the file systems of the hosts
-|  A plugin of tcmu-runner crashes
-:  BUSY for about a second. If it does not run again within 10 s, HARDWARE ERROR, but for flushes still BUSY
-:  lun\_crashed, lun\_again
-:  Nothing, if it runs again. Otherwise the log says what it needs
-|  A disk shrinks or vanishes, a file is cut
-:  HARDWARE ERROR behind its end
-:  lun\_shrunk
-:  Attach it or make it whole, look at the data, *holdfast lun recover*
-|  The file of a LUN is deleted, moved or replaced while it is served
-:  Nothing yet
-:  lun\_deleted, lun\_moved, lun\_replaced
-:  Do not stop the daemon. Move the file back, or save the data with the command in the log line
-|  The file of a LUN is an image (VHDX, qcow2, VMDK) or an archive
-:  An empty disk, which they offer to initialise
-:  lun\_image
-:  Convert it as the log says. If the disk is meant to have these bytes: *format: raw*
-|  The file system under thin LUNs has less free space than they may need, and less than 20, 10 or 5 %
-:  A warning (unit attention 38/07), once for each of these limits
-:  lun\_space, with the free space
-:  Make room before it is full
-|  The file system under a thin LUN is full
-:  Writes fail, and Windows takes the disk offline; with *on\_full: pause* they wait as long as the host does
-:  lun\_full
-:  Make room
-|  The server loses power, its hosts run on
-:  HARDWARE ERROR at the next flush of each host that may have lost a write, once
-:  writes\_lost, writes\_lost\_told
-:  Check the file systems of these hosts on that disk. Hosts that restarted need nothing
-|  With *--failover*, the volume is lost
-:  The connection breaks, and hosts wait for the other server
-:  volume\_lost, with the error
-:  Nothing: the cluster starts the other server. Then repair this one
-|  The daemon is killed
-:  The connection breaks. Hosts log in again; data and reservations are there
-:  -
-:  Nothing: systemd starts it again
-|  A portal's address is missing or its port taken
-:  No connection there; the other portals work
-:  portal
-:  Free it. It is tried again
-|  The system allows no more threads
-:  Slower answers of disks that are read from the medium
-:  threads\_short, with the limit
-:  Raise that limit
-|  Nobody reads the log
-:  Nothing
-:  log\_dropped, later
-:  Look at journald. *holdfast status* counts the lost lines
+## Backing stores
 
-After a loss of power a host that flushed and wrote nothing since may get that error too, if the
-power failed within moments of the flush (10 s when other hosts write all the time).
+*The file or device is missing at startup* (lun\_failed, with the path)
+	Hosts get NOT READY for the LUN. Mount or attach the storage; the LUN is served as soon as
+	it appears.
 
-QEMU with *werror=stop* pauses the machine at a failed flush and repeats it on *cont*, so the
-guest never learns of a lost write. Its default, *werror=enospc*, reports it.
+*The file has the wrong size or cannot be preallocated* (lun\_failed, with the sizes)
+	Hosts get NOT READY for the LUN. Correct *size* or free some space; the daemon retries.
 
-# RESERVATIONS AND THEIR DISKS
+*Another process has locked the file or device* (lun\_waiting)
+	Hosts get BUSY for 10 s, then NOT READY for the LUN. Stop the other process.
 
-Each disk carries the identity of its LUN and the version of its reservations. When they do
-not fit to what *state_dir* has, a fenced host could write again. So the LUN answers NOT
-READY, the others are served, and the log names the file and the ways on:
+*The file is a VHDX, qcow2 or VMDK image, or an archive* (lun\_image)
+	Hosts see an empty disk and offer to initialise it. Convert the file as described in the
+	log. If the contents are intended, set *format: raw*.
 
-- *state_dir* is not mounted, is empty, or stayed on the old server: mount it, or bring the
-  files _lu-UUID.\*_ back. The LUN is served without a restart.
-- *state_dir* or one file is an older copy, or another LUN's: bring the newest one back.
-- The LUN or its target was renamed: give the LUN the *uuid* that the log names. It stays the
-  same disk for its hosts and keeps its reservations.
-- The disk came from another server with its mark. If it was moved, bring its files _lu-UUID.\*_
-  too, and give the LUN the *uuid* that the log names. If it is a copy, *holdfast lun adopt* _LUN_
-  makes it a disk of its own, without reservations.
-- No host must stay fenced: *holdfast lun adopt* _LUN_.
+*A backing store hangs* (lun\_hung)
+	Commands to the LUN wait; other LUNs are not affected. Repair the disk or the path to it.
+	I/O resumes automatically.
 
-Files carry this mark as the extended attribute _user.holdfast_. The marks of block devices and of
-file systems without attributes are in the directory _STATE\_DIR.disks_; move it with them. A
-copy of a disk that is served under another name is a new disk.
+*A write or flush fails* (io\_failed)
+	The host gets HARDWARE ERROR. After a failed flush, all further writes and flushes on the
+	LUN fail too. Repair the disk, run *holdfast lun recover*, and check the hosts' file systems.
 
-Holdfast does not notice: a change of the last moments before the daemon was killed, if the
-state was replaced as well; a copy without extended attributes on a server that has no state of
-it; a block device that moved without _STATE\_DIR.disks_; a disk and its state that both come from
-the same old backup; LUNs with *readonly*.
+*A device shrinks or disappears, or a file is truncated* (lun\_shrunk)
+	Hosts get HARDWARE ERROR for blocks beyond the new end. Reattach the device or restore its
+	size, check the data, and run *holdfast lun recover*.
 
-A server that was cloned as a whole has the same disks as the first one, and hosts take them
-for one. Stop the clone, remove its *state_dir* and _STATE\_DIR.disks_, give each LUN a new
-*uuid*, start it, and run *holdfast lun adopt* for each LUN that it refuses.
+*The file is deleted, moved or replaced while in use* (lun\_deleted, lun\_moved, lun\_replaced)
+	Hosts are not affected yet. Do not stop the daemon. Move the file back, or save the data
+	with the command given in the log.
 
-When *state\_dir* and the disk files are on one file system that is not mounted at start, a LUN with a
-*size* gets a new, empty file in the empty directory. Put *state\_dir* on the system's disk, or add
-RequiresMountsFor= to the systemd unit.
+*The file system of thin LUNs is nearly full* (lun\_space, with the free space)
+	If the LUNs could need more space than is left, hosts get a unit attention (38/07) when free
+	space falls below 20 %, again below 10 %, and again below 5 %. Free some space.
 
-# LIMITS OF RESERVATIONS
+*The file system of a thin LUN is full* (lun\_full)
+	Writes fail, and Windows takes the disk offline. With *on\_full: pause*, writes wait for as
+	long as the host retries them. Free some space.
 
-A LUN has at most 1024 registrations, and one initiator name at most 256 of them. Further ones
-get INSUFFICIENT REGISTRATION RESOURCES (5/55/04); registered hosts can still change keys and
-preempt. From 80 % of either limit the log and *holdfast status* warn. *holdfast pr prune* removes
-stale registrations. A saved state or an import may exceed the limit for one initiator.
+*A tcmu-runner plugin crashes* (lun\_crashed, lun\_again)
+	Hosts get BUSY for about a second, and no action is needed. If the plugin is not running
+	again after 10 s, hosts get HARDWARE ERROR, except that flushes still get BUSY. The log
+	then says what to fix.
 
-A host with *readonly* may register, which lets it read under exclusive access types 6 and 8.
-It cannot keep other hosts from writing:
+## State directory
 
-- An all-registrants reservation ends when the last registrant that may write leaves.
-- When the table is full, another host's registration replaces the oldest one of a read-only
-  host, which gets REGISTRATIONS PREEMPTED.
-- REGISTER AND MOVE to a read-only host is refused.
-- Its registrations do not conflict with RESERVE(6).
+*state\_dir is unmounted, empty, outdated or from another server* (lun\_failed, with the file)
+	Hosts get NOT READY for the affected LUNs. See *RESERVATION STATE*.
 
-A change of the configuration never lifts a fence. If it makes the holder of a reservation
-read-only, the reservation stays, a reload needs *--force*, and the log warns if nobody can write.
+*A LUN's saved reservations cannot be read* (lun\_failed, with the file)
+	Hosts get NOT READY for the LUN. Restore the file, or move it away and run
+	*holdfast lun adopt*.
 
-With several gateways, the configuration of the one that serves the LUN decides who is read-only.
+*state\_dir is full or its disk fails* (store\_failed)
+	Reservation commands fail without changing anything; reads and writes continue. Free some
+	space or repair the disk.
+
+*state\_dir hangs* (journal)
+	Reservation commands wait; reads and writes continue. Repair the disk. The commands resume
+	automatically.
+
+## Ceph and gateways
+
+*The Ceph cluster does not respond* (lun\_hung)
+	Commands to its LUNs wait; other LUNs are not affected. Check *ceph -s*. I/O resumes
+	automatically.
+
+*Another server takes over an image, or Ceph blocklists this server* (lun\_fenced)
+	Hosts get BUSY. If the other server still has the image after a few seconds, they get
+	NOT READY and switch to another path. This server serves the image again when the other
+	server closes it. Serve an image from several servers only with *cluster*.
+
+*A gateway crashes, hangs or loses its connection to Ceph* (seat\_taken, gateway\_cut\_off)
+	Another gateway takes over its LUNs and their reservations within seconds. I/O pauses
+	until the hosts have switched paths. Check *holdfast cluster status* and repair the
+	gateway. There is no automatic failback.
+
+*A gateway cannot reach some of the Ceph nodes* (seat\_offered, lun\_let\_go)
+	I/O on the affected LUNs pauses until they have failed over to a gateway that can reach
+	those nodes. Repair the network between the gateway and Ceph.
+
+For measured failover times, see _/usr/share/doc/holdfast/docs/performance.md_.
+
+## Server and network
+
+*The server loses power while its hosts keep running* (writes\_lost, writes\_lost\_told)
+	Each host that may have lost a write gets HARDWARE ERROR once, on its next flush. Check
+	those hosts' file systems on the LUN. Hosts that have restarted need no action.
+
+	A host that has not written since its last flush may also get this error, if the power
+	failed just after that flush (within 10 s if other hosts write continuously).
+
+	QEMU with *werror=stop* pauses the virtual machine when a flush fails and retries the flush
+	on *cont*, so the guest never learns of the lost write. The default, *werror=enospc*,
+	reports the error to the guest.
+
+*The shared volume is lost, with --failover* (volume\_lost, with the error)
+	Connections close, and hosts wait while the cluster manager starts the other server.
+	Repair this server afterwards.
+
+*The daemon is killed* (no log entry)
+	Connections close. systemd restarts the daemon, and hosts log in again. Data and
+	reservations are preserved.
+
+*Two hosts have the same IQN and ISID* (duplicate\_initiator, with both addresses)
+	Each login ends the other host's session. This is typical of cloned machines. Give each
+	host its own IQN.
+
+*A portal's address is missing or its port is in use* (portal)
+	Hosts cannot connect to this portal; other portals work. Assign the address or free the
+	port; the daemon retries.
+
+*The system's thread limit is reached* (threads\_short, with the limit)
+	Latency rises for reads that miss the cache. Raise the limit.
+
+*The log is not being read* (log\_dropped, logged later)
+	Hosts are not affected. Check journald. *holdfast status* shows the number of lost lines.
+
+# RESERVATION STATE
+
+Holdfast marks each backing store with the identity of its LUN and the version of its
+reservation state. If this mark does not match the files in *state_dir*, serving the LUN could
+let a fenced host write again. The LUN therefore reports NOT READY, and the log names the state
+file and the remedies. Other LUNs are not affected.
+
+- If *state_dir* is unmounted, empty or still on the old server, mount it or restore the files
+  _lu-UUID.\*_. No restart is needed.
+- If *state_dir* or a file in it is an old copy or belongs to another LUN, restore the latest
+  version.
+- If the LUN or its target was renamed, set the *uuid* given in the log. The LUN keeps its
+  identity and reservations.
+- If the backing store was moved from another server, bring its files _lu-UUID.\*_ too, and set
+  the *uuid* given in the log.
+- If the backing store is a copy from another server, run *holdfast lun adopt* _LUN_. This makes
+  it an independent disk without reservations.
+- If no host needs to stay fenced, run *holdfast lun adopt* _LUN_.
+
+The mark of a file is its extended attribute _user.holdfast_. For block devices, and for file
+systems without extended attributes, the marks are in the directory _STATE\_DIR.disks_; move this
+directory together with the backing stores. A copy of a backing store that is served under
+another LUN name is treated as a new disk.
+
+Holdfast cannot detect a mismatch in these cases:
+
+- The state was replaced by a copy that lacks only the changes made just before the daemon was
+  killed.
+- A file was copied without its extended attributes to a server that has no state for it.
+- A block device was moved without _STATE\_DIR.disks_.
+- The backing store and its state were both restored from the same old backup.
+- The LUN has *readonly* set.
+
+A cloned server presents the same LUN identities as the original, so hosts mistake two disks for
+one. Stop the daemon on the clone, remove its *state_dir* and _STATE\_DIR.disks_, and give each
+LUN a new *uuid*. Then start the daemon and run *holdfast lun adopt* for each LUN that it refuses
+to serve.
+
+If *state\_dir* and the backing files are on the same file system and it is not mounted at
+startup, each LUN with a *size* gets a new, empty file under the mount point. To prevent this,
+put *state\_dir* on the system disk, or add RequiresMountsFor= to the systemd unit.
+
+# RESERVATION LIMITS
+
+A LUN can have 1024 registrations, at most 256 of them for one initiator name. Further
+registrations fail with INSUFFICIENT REGISTRATION RESOURCES (5/55/04); registered hosts can still
+change their keys and preempt. The log and *holdfast status* warn at 80 % of either limit.
+*holdfast pr prune* removes stale registrations. Saved or imported state may exceed the limit for
+one initiator name.
+
+A host with *readonly* may register, which allows it to read under the Exclusive Access
+reservation types 6 and 8. It cannot prevent other hosts from writing:
+
+- An All Registrants reservation is released when the last registrant with write access
+  unregisters.
+- When the registration table is full, a new registration from a host with write access replaces
+  the oldest registration of a read-only host. That host gets REGISTRATIONS PREEMPTED.
+- REGISTER AND MOVE to a read-only host is rejected.
+- Registrations of read-only hosts do not conflict with RESERVE(6).
+
+A configuration change never unfences a host. If a change makes the reservation holder
+read-only, the reservation remains, the reload needs *--force*, and the log warns if no host can
+write.
+
+With several gateways, the configuration of the gateway that owns the LUN determines which hosts
+are read-only.
 
 # TWO SERVERS
 
-With *--failover* two servers serve the same disks in turn, from a volume that moves between
-them. _/usr/share/doc/holdfast/docs/two-servers.md_ shows how Pacemaker does that, with the
-resource agent *ocf:holdfast:server*. What changes:
+With *--failover*, two servers form an active/passive pair and serve the same LUNs from a volume
+that moves between them. _/usr/share/doc/holdfast/docs/two-servers.md_ describes the setup with
+Pacemaker and the resource agent *ocf:holdfast:server*. The option has these effects:
 
-- The configuration file must be on that volume, and so must *state\_dir*, the files of LUNs and
-  secret files. LUNs may also be block devices that both servers see. Otherwise the daemon does
-  not start, so it never serves the empty directory of a volume that is not mounted.
-- *pr\_retain* must be always, and *write\_cache* is off: hosts cannot turn it on, and a saved
-  mode page that has it on does not count. So no reservation and no answered write is lost when a
-  server fails.
-- Portals listen on addresses that the server gets later.
-- When an I/O fails, the daemon writes to the file _server_ in *state\_dir*. If that fails too, the
-  volume is lost: the daemon closes all connections and ends with status 1, and no host gets an
-  I/O error. If it succeeds, only that disk is at fault, and the host gets the error.
+- The configuration file, *state\_dir*, backing files and secret files must be on the shared
+  volume. Otherwise the daemon does not start, so it never serves from an empty mount point. LUNs
+  may also be block devices or RBD images that both servers can access.
+- *pr\_retain* must be always, and *write\_cache* must be off. Hosts cannot enable the write cache,
+  and a saved mode page that enables it is ignored. A server failure therefore loses neither
+  reservations nor acknowledged writes.
+- Portals can listen on floating addresses that are not yet assigned to the server.
+- After an I/O error, the daemon tests the volume by writing to the file _server_ in *state\_dir*.
+  If that write also fails, the volume is considered lost: the daemon closes all connections and
+  exits with status 1, and no host gets an I/O error. If the write succeeds, only the one backing
+  store has failed, and the host gets the error.
 
-Locks of files protect them within one server only. Whoever starts the daemon on one server must
-know that it has ended on the other.
+File locks give protection only within one server. Before the daemon starts on one server, the
+cluster manager or administrator must make sure that it has stopped on the other.
 
 # FILES
 
 _/etc/holdfast/holdfast.yaml_
-	The configuration of the systemd unit.
+	The configuration file used by the systemd unit.
 
 _/var/lib/holdfast_
 	Reservations and saved mode pages (*state_dir*).
 
 _/var/lib/holdfast/lu-\*.uuid_
-	The identity of each LUN that has no *uuid* in the configuration.
+	The UUID of each LUN that has no *uuid* in the configuration.
 
 _/run/holdfast/control.sock_
 	The control socket (*control*).
 
 # EXAMPLES
 
-Check a configuration before the first start. Later changes need only *holdfast reload*,
-which checks them, too:
+Check the configuration before the first start. For later changes, *holdfast reload* performs
+the check itself.
 
 ```
 # holdfastd --check && systemctl start holdfast
 ```
 
-Use a disk from Linux:
+Discover and log in to a target from a Linux host:
 
 ```
 # iscsiadm -m discovery -t sendtargets -p 192.0.2.1

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# What an administrator sees when something is missing, and how to repair it. These are the rows of "When something breaks" in
+# What an administrator sees when something is missing, and how to repair it. These are the entries of FAILURE HANDLING in
 # holdfastd(8) that no other test covers: a missing disk and portal, a disk's file that is deleted, replaced or cut, and lost
 # reservations.
 #
