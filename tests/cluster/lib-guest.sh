@@ -272,9 +272,17 @@ bundle() {
 	chmod +x "$dir/run"
 }
 
-# guide GUIDE BLOCK: prints the lines between "```sh BLOCK" and "```" in docs/GUIDE.md. Scenarios run
-# exactly the commands that a guide shows. The lint checks that a scenario runs each block.
+# guide GUIDE BLOCK: prints the lines between "```sh BLOCK" and "```" in docs/GUIDE.md. Scenarios run the commands that a guide
+# shows, with the guests' initiator and device names in place of those of real hosts. The lint checks that a scenario runs each block.
 guide() {
-	awk -v block="$2" '/^```/ { on = !on && $2 == block; found += on; next } on
-		END { exit !found }' "$HF_TOP/docs/$1.md" || fail "docs/$1.md has no block $2"
+	local debian='\["iqn\.1993-08\.org\.debian:[^]]*\]' names=
+
+	case $1 in
+	hyper-v) names='s/"iqn\.1991-05\.com\.microsoft:[^"]*"/"iqn.2026-11.com.example:[abc]"/' ;;
+	kvm-pacemaker) names="s/$debian/[\"iqn.2026-11.com.example:[ab]\"]/" ;;
+	two-servers) names="s/$debian/[\"iqn.2026-11.com.example:[cd]\"]/" ;;
+	proxmox-libvirt) names='s,/dev/sdb,/dev/lun2,' ;;
+	esac
+	sed "$names" "$HF_TOP/docs/$1.md" | awk -v block="$2" '/^```/ { on = !on && $2 == block; found += on; next } on
+		END { exit !found }' || fail "docs/$1.md has no block $2"
 }
