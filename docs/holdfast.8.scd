@@ -2,629 +2,740 @@ HOLDFAST(8) "Holdfast" "System administration"
 
 # NAME
 
-holdfast - look into a running Holdfast iSCSI target, and change what it serves
+holdfast - monitor and configure a running Holdfast iSCSI target
 
 # SYNOPSIS
 
-*holdfast* [*--socket* _PATH_] [*--json*] *status* [*--check*]
-
-*holdfast* [*--socket* _PATH_] [*--json*] *top* [*--once*]
-
-*holdfast* [*--socket* _PATH_] [*--json*] *session list*
-
-*holdfast* [*--socket* _PATH_] [*--json*] *session close* _INITIATOR_ | _TSIH_ [_TARGET_]
-
-*holdfast* [*--socket* _PATH_] [*--json*] *lun list* [_LUN_]
-
-*holdfast* [*--socket* _PATH_] [*--json*] *lun recover* _LUN_
-
-*holdfast* [*--socket* _PATH_] [*--json*] *lun adopt* _LUN_
-
-*holdfast* [_OPTIONS_] *lun add* _TARGET_[/_NUMBER_] _NAME_ [_KEY_=_VALUE_]...
-
-*holdfast* [_OPTIONS_] *lun resize* _LUN_ [_SIZE_]
-
-*holdfast* [_OPTIONS_] *lun offline* | *lun online* _LUN_
-
-*holdfast* [_OPTIONS_] *lun remove* *--force* _LUN_
-
-*holdfast* [_OPTIONS_] *target add* _TARGET_ [_KEY_=_VALUE_]...
-
-*holdfast* [_OPTIONS_] *target remove* *--force* _TARGET_
-
-*holdfast* [_OPTIONS_] *initiator allow* | *initiator deny* _TARGET_ _INITIATOR_ | _HOST_
-
-*holdfast* [_OPTIONS_] *secret set* [*--user* _NAME_] [*--mutual*] _TARGET_ | _HOST_ | *discovery* [_FILE_]
-
-*holdfast* [_OPTIONS_] *reload*
-
-*holdfast* [*--socket* _PATH_] [*--json*] *pr show* [_LUN_]
-
-*holdfast* [*--socket* _PATH_] [*--json*] *pr history* [*--last* _N_] [_LUN_]
-
-*holdfast* [*--socket* _PATH_] *pr export* _LUN_
-
-*holdfast* [*--socket* _PATH_] [*--json*] *pr import* *--force* _LUN_ [_FILE_]
-
-*holdfast* [*--socket* _PATH_] [*--json*] *pr prune* *--force* | *--dry-run* [*--older-than* _DURATION_] [*--holder*] _LUN_
-
-*holdfast* [*--socket* _PATH_] [*--json*] *pr clear* *--force* _LUN_
-
-*holdfast* [*--socket* _PATH_] [*--json*] *cluster status*
-
-*holdfast* [*--socket* _PATH_] [*--json*] *cluster move* [*--force*] _LUN_ _GATEWAY_
-
-*holdfast* [*--socket* _PATH_] [*--json*] *cluster maintenance* [*--force*] *on* | *off*
-
-*holdfast* [*--socket* _PATH_] [*--json*] *cluster forget* _GATEWAY_ | _LUN_
-
-*holdfast* [*--socket* _PATH_] [*--json*] *cluster redefine* _LUN_
-
-*holdfast* [*--socket* _PATH_] [*--json*] *witness show* [_LUN_]
-
-*holdfast* [*--socket* _PATH_] [*--json*] *witness log* [*--since* _TIME_] [*--last* _N_] [*--follow*] [_LUN_]
-
-*holdfast* [*--socket* _PATH_] [*--json*] *witness explain* [_LUN_]
+*holdfast* [*--socket* _PATH_] [*--json*] [*--wide*] _COMMAND_
 
 *holdfast* *import* *tgt* | *lio* _FILE_
 
-*holdfast* *doctor* ...
+*holdfast* *doctor* [_OPTIONS_] _URL_
 
 *holdfast* *--version* | *--help*
 
+_COMMAND_ is one of:
+
+	*status* [*--check*]++
+*top* [*--once*]++
+*session list*++
+*session close* _INITIATOR_ | _TSIH_ [_TARGET_]
+
+	*lun list* [_LUN_]++
+*lun recover* _LUN_++
+*lun adopt* _LUN_
+
+	*pr show* [_LUN_]++
+*pr history* [*--last* _N_] [_LUN_]++
+*pr export* _LUN_++
+*pr import* *--force* _LUN_ [_FILE_]++
+*pr prune* *--force* | *--dry-run* [*--older-than* _DURATION_] [*--holder*] _LUN_++
+*pr clear* *--force* _LUN_
+
+	*witness show* [_LUN_]++
+*witness log* [*--since* _TIME_] [*--last* _N_] [*--follow*] [_LUN_]++
+*witness explain* [_LUN_]
+
+	*cluster status*++
+*cluster move* [*--force*] _LUN_ _GATEWAY_++
+*cluster maintenance* [*--force*] *on* | *off*++
+*cluster forget* _GATEWAY_ | _LUN_++
+*cluster redefine* _LUN_
+
+The following commands change the configuration, and also accept *--dry-run* and *--force*:
+
+	*lun add* _TARGET_[/_NUMBER_] _NAME_ [_KEY_=_VALUE_]...++
+*lun resize* _LUN_ [_SIZE_]++
+*lun offline* | *lun online* _LUN_++
+*lun remove* *--force* _LUN_++
+*target add* _TARGET_ [_KEY_=_VALUE_]...++
+*target remove* *--force* _TARGET_++
+*initiator allow* | *initiator deny* _TARGET_ _INITIATOR_ | _HOST_++
+*secret set* [*--user* _NAME_] [*--mutual*] _TARGET_ | _HOST_ | *discovery* [_FILE_]++
+*reload*
+
 # DESCRIPTION
 
-*holdfast* sends a command to a running *holdfastd*(8) over its control socket, and
-prints the answer as a table or as JSON. *import* and *doctor* need no daemon.
+*holdfast* sends a command to a running *holdfastd*(8) over its control socket, and prints the
+result as a table or as JSON. *import* and *doctor* work without the daemon.
 
-In a terminal a table has the most important columns that fit its width, and long names lose their
-beginning ("..mple:cluster1"). *--wide* shows everything. In a pipe or a file tables are as wide as
-they need, and their columns stay the same in later versions; those that are marked *new* below are only
-in terminals and with *--wide*.
+_TARGET_ and _INITIATOR_ are iSCSI names (IQNs). _HOST_ is a host that is defined in the
+configuration (*HOSTS* in *holdfast.yaml*(5)). _LUN_ is either the LUN's name in the configuration,
+or the target name, a slash and the LUN number, such as iqn.2026-11.com.example:cluster1/0. Where
+_LUN_ is optional, the default is all LUNs.
 
-_LUN_ is a target's name, a slash and the number of the LUN, such as
-iqn.2026-11.com.example:cluster1/0; or the name the LUN has in the configuration.
+On a terminal, a table shows the most important columns that fit, and long names are truncated on
+the left ("..mple:cluster1"). *--wide* shows everything. Output to a pipe or file is never
+truncated, and its columns will not change in later versions. For that reason, the columns marked
+(+) below appear only on a terminal or with *--wide*.
 
-A question does not slow down I/O. The values are copied from one event loop after the
-other, so they may differ by a few milliseconds of work.
+Queries do not slow down I/O. The daemon collects values from its event loops (reactors) one after
+another, so the values in one result can be a few milliseconds apart.
 
 # COMMANDS
 
-*status*
-	Version, uptime, targets and LUNs; sessions, connections and unfinished logins;
-	commands in flight and the age of the oldest; how long reads, writes and flushes took in
-	the last minute; where thin disks have the least space left; used data buffers; and the
-	work of each event loop (reactor). Disks and hosts that need attention have a line that
-	begins with WARNING. A host that lost all paths but one is named until one of them is back,
-	or until it has logged out of the target.
+## Status and sessions
 
-	With *--check* it is a check for Nagios and Icinga: one line with the state, figures behind
-	'|', and a line for each problem if there are several. The exit status is 0 if all is well;
-	1 if something needs attention: a disk that is nearly full or slow, a warning of a witness,
-	a portal that does not listen, a host that has one path left, two hosts with the same
-	initiator name and ISID, a disk that everybody may
-	write to (see *initiators* in *holdfast.yaml*(5)), 90 % of the sessions in use, 80 % of the
-	registrations of a LUN or of a host in use, a dead gateway;
-	2 if hosts cannot use a disk or may lose data, this gateway takes no part in its cluster, or
-	the daemon does not answer; 3 if this user may not
-	ask the daemon: let the monitoring system run it with sudo.
+*status* [*--check*]
+	Shows the state of the daemon: version, uptime, targets and LUNs; sessions, connections and
+	incomplete logins; commands in flight and the age of the oldest; read, write and flush
+	latency in the last minute; the thin LUN with the least free space; data buffer usage; and
+	the load of each reactor.
 
-*top* [*--once*]
-	What disks and hosts do now, the busiest first, anew each second: reads, writes and
-	flushes a second, data read and written a second, how long the commands took (mean, and
-	the time within which 99 % were answered), and how many are waiting: in the disk, or of
-	the host. LUNs that nobody has used since the daemon started are left out. *q* or Ctrl-C
-	ends it. With *--once* or *--json*, or if the output is no terminal, it measures for a second,
-	prints that, and ends.
-
-	Times are those of an event loop: what is answered within one of its turns shows as "<10us".
-	A write also waits for its data, so a slow network makes it slow, too. What commands wait
-	for a limit (*LIMITS OF SPEED* in *holdfast.yaml*(5)) is not in these times: a host that has a
-	queue, but hardly any latency, is at its limit.
-
-*session list*
-	Each session: target, initiator, ISID, TSIH, portal, portal group, address of the
-	initiator, reactor, login time, digests, commands received, bytes to and from the
-	initiator, commands in flight and the age of the oldest. Discovery sessions have no
+	Each LUN or host that needs attention has a line that begins with WARNING. A host that has
+	lost all paths but one is listed until a path is restored or the host logs out of the
 	target.
 
-*lun list* [_LUN_]
-	Each LUN, or one: number, name, type, size, block size, state, I/O engine, home
-	reactor, write cache, thin, read-only, sessions that have used it, commands that
-	wait for the disk, age of its oldest command; *new*: how long reads, writes and flushes
-	took in the last minute, as a mean and as the time within which 99 % of them were
-	answered, and the space left in the file system of a thin disk; bytes read and written,
-	reservation conflicts, type of the reservation (WE write exclusive, EA exclusive access, -RO
-	registrants only, -AR all registrants; RESERVE6 for one by RESERVE(6); ? if it is not
-	known, as while another gateway serves the disk), number of
-	registrations (likewise ?). An old command means that the disk hangs, or that an initiator does
-	not send the data of its write. Counters start with the daemon. For the states see *STATES*.
-	Below the table is a line for each backing file of a qcow2 image that is open.
+	With *--check*, the command is a plugin for Nagios and Icinga. It prints one status line,
+	with performance data after '|'. If there are several problems, a line for each follows. The
+	exit status is:
+
+	*0* (OK)
+		There is no problem.
+
+	*1* (WARNING)
+		A LUN is nearly full, slow or offline; a witness LUN has a warning; a portal is not
+		listening; a host has only one path left; two hosts use the same initiator name and
+		ISID; any host can write to a target (see *initiators* in *holdfast.yaml*(5)); 90 %
+		of the session limit is in use; 80 % of the registration limit of a LUN or host is
+		in use; or a gateway is dead.
+
+	*2* (CRITICAL)
+		Hosts cannot use a LUN or may lose data; no portal is listening; this gateway is not
+		participating in its cluster or has failed its takeover check; or the daemon does
+		not respond.
+
+	*3* (UNKNOWN)
+		The user has no access to the control socket. Let the monitoring system run the
+		command with sudo.
+
+*top* [*--once*]
+	Shows the current load of LUNs and hosts, busiest first, and refreshes it every second: IOPS
+	(reads, writes and flushes), read and write throughput, mean latency, the 99th percentile of
+	the latency (LUNs only), and queue depth. The queue depth is the number of commands in a
+	LUN's backend, or of a host's commands in flight. LUNs that have not been used since the
+	daemon started are omitted. Press *q* or Ctrl-C to quit.
+
+	With *--once* or *--json*, or if the output is not a terminal, *top* measures for one
+	second, prints the result and exits.
+
+	Latency has the resolution of one event loop iteration: a command that completes within one
+	iteration shows as "<10us". Write latency includes the transfer of the data, so a slow
+	network increases it. Latency excludes delays caused by QoS (see *RATE LIMITS* in
+	*holdfast.yaml*(5)). A host with a queue but very low latency is therefore being
+	throttled.
+
+*session list*
+	Lists the sessions with target, initiator, ISID, TSIH, portal, portal group, initiator
+	address, reactor, login time, digests, commands received, bytes read and written, commands
+	in flight, and the age of the oldest command. Discovery sessions have no target.
 
 *session close* _INITIATOR_ | _TSIH_ [_TARGET_]
-	Ends all sessions of an initiator, or only those with one target; or the session that has
-	this TSIH in *session list*; *session list --wide* shows whole names. The host logs in again
-	by itself, which is what a session that is stuck needs. To keep it out use *initiator deny*.
+	Closes all sessions of an initiator, only its sessions with _TARGET_, or the session with
+	the given TSIH. *session list --wide* shows TSIHs and full names. The host logs in again
+	automatically, so use this command to reset a stuck session. To keep a host out, use
+	*initiator deny*.
+
+## LUNs
+
+*lun list* [_LUN_]
+	Lists LUNs with:
+
+	- target, number, name, type, size, block size and state (see *STATES*);
+	- I/O engine, home reactor, write cache, thin provisioning and read-only setting;
+	- the number of sessions that have used the LUN, the number of commands in its backend, and
+	  the age of its oldest command;
+	- (+) mean and 99th percentile latency of reads, writes and flushes in the last minute;
+	- (+) free space in the file system of a thin LUN;
+	- bytes read, bytes written and reservation conflicts since the daemon started;
+	- the reservation type and the number of registrations.
+
+	The reservation type is WE (write exclusive) or EA (exclusive access), with the suffix -RO
+	(registrants only) or -AR (all registrants), or RESERVE6 for a reservation made with
+	RESERVE(6). Type and registrations show as ? if they are unknown, for example while another
+	gateway serves the LUN.
+
+	An old command means that the backing store is hung, or that an initiator is not sending the
+	data for a write. The backing files of open qcow2 images are listed below the table.
 
 *lun recover* _LUN_
-	Puts a failed LUN back into service. Writes that were in the cache when it failed may
-	be lost, and the error is not reported again. So first repair the storage under the
-	LUN, and stop the machines that use it or check their data. On a LUN that is ready
-	the command does nothing. Afterwards hosts read what the disk has, not what was cached.
+	Returns a *failed* or *shrunk* LUN to service. Writes that were in the cache at the time of
+	the failure may be lost, and the error is not reported again. Therefore repair the backing
+	store first, and stop the machines that use the LUN or check their data. After the command,
+	reads return the data on the backing store, not the previously cached data. The command has
+	no effect on a LUN that is ready.
 
 *lun adopt* _LUN_
-	Serves a LUN whose disk and saved reservations do not belong together (states *lost_state*
-	and *strange_state*) with the reservations that the state directory has now, or without
-	any. Hosts that were fenced can write again, so use it only when no host must be kept out,
-	or when all of them are stopped. If the disk is a copy that came from another server, hosts
-	see a new disk. The log names the other ways: see *holdfastd*(8).
+	Returns a LUN to service whose saved reservations are missing or do not match its backing
+	store (states *lost_state* and *strange_state*). The LUN gets the reservations that are now
+	in *state_dir*, if there are any. Fenced hosts can then write again, so use this command
+	only if no host has to remain fenced, or if all hosts are stopped. If the backing store is a
+	copy from another server, hosts see it as a new disk. The log message for the LUN lists the
+	alternatives; see also *RESERVATION STATE* in
+	*holdfastd*(8).
 
-	On a gateway *lost_state* means that the reservations are not in Ceph, but perhaps in the
-	*state_dir* of the server that served the disk alone before. If a gateway runs there, give it
-	the disk with *cluster move*. Keep *lun adopt* for reservations that are gone for good.
+	On a gateway, *lost_state* means that the reservations are not in Ceph. They may still be in
+	the *state_dir* of the standalone server that served the LUN before. If that server is now a
+	gateway, move the LUN there with *cluster move*. Use *lun adopt* only if the reservations
+	are permanently lost.
+
+## Persistent reservations
 
 *pr show* [_LUN_]
-	The persistent reservation of each LUN, or of one: type, scope, generation,
-	whether the last APTPL bit was 1, and each registrant: key, whether it holds the
-	reservation, whether this I_T nexus is logged in now and from where, initiator,
-	ISID, portal group, and how many sessions the initiator has with the target over
-	all paths. A gateway knows only its own sessions, and names the gateways to ask for the rest.
+	Shows the persistent reservation (type, scope, generation and last APTPL bit) and the
+	registrants. For each registrant it shows the key, whether it holds the reservation, whether
+	its I_T nexus is logged in and from which address, initiator, ISID, portal group, and the
+	initiator's number of sessions with the target over all paths. A gateway knows only its own
+	sessions; for other registrants it names the gateway to ask.
 
 *pr history* [*--last* _N_] [_LUN_]
-	The last _N_ changes of the reservations of each LUN, or of one (default 100), the
-	newest last. At least the last 10,000 changes of a LUN are kept, also over restarts.
-	Each has a sequence number, the time (UTC), the service action, the initiator (name,
-	ISID, portal group) or the administrator's user id, reservation key and service action
-	key, the generation and number of registrants after it, the reservation if it changed,
-	and the registrations that were added (+), removed (-) or got another key (~).
-	RESERVE and RELEASE are listed too, and what changed when the daemon started:
+	Shows the last _N_ reservation changes of each LUN (default 100), oldest first. At least the
+	last 10,000 changes of each LUN are kept, and they survive restarts. Each record has:
+
+	- a sequence number, the time (UTC) and the service action;
+	- the initiator (name, ISID, portal group), or the administrator's user ID;
+	- the reservation key and the service action key;
+	- the resulting generation and number of registrants;
+	- the reservation, if it changed;
+	- the registrations that were added (+), removed (-) or given a new key (~).
+
+	The history also includes RESERVE and RELEASE commands, and these events at daemon startup:
 
 	*power on*
 		The server was rebooted, and the LUN has *pr_retain: standard*.
 
 	*found at start*
-		The reservations differ from the last record. Either the daemon was killed before
-		it recorded the last changes (a change does not wait for its record), or somebody
-		replaced the file.
+		The reservations differ from the last record. Either the daemon was killed before it
+		recorded the last changes (records are written asynchronously), or the file with the
+		reservations was replaced.
 
 	*damaged*
-		See *STATES*.
+		The saved reservations could not be read; see *STATES*.
 
-	When the file system is full, the history shows how many records are missing. The
-	changes themselves need no free space.
+	If the file system is full, records are lost, and the history shows how many. The
+	reservation changes themselves need no free space.
 
 *pr export* _LUN_
-	Prints the reservations of a LUN as a JSON document that you can keep or edit.
+	Prints the reservations of a LUN as a JSON document, for backup or editing.
 
 *pr import* *--force* _LUN_ [_FILE_]
-	Replaces the reservations of a LUN by those of a document, from a file or standard
-	input. It is one change: when the command ends, it is stored and in force, and no
-	write of a removed host is still on its way. A wrong document changes nothing, and the
-	error says what was expected. Initiators get a unit attention: REGISTRATIONS PREEMPTED
-	when they lose their registration, RESERVATIONS PREEMPTED when they lose only the
-	reservation, RESERVATIONS RELEASED when a reservation that they shared ends or changes
-	its type. PRGENERATION becomes one more than the larger of the old one and the
-	document's.
+	Replaces the reservations of a LUN with those in a document, which is read from _FILE_ or
+	standard input. The change is atomic. When the command returns, the new reservations are
+	stored and in effect, and no write from a removed host is still in flight. An invalid
+	document changes nothing, and the error message says what was expected. PRGENERATION becomes
+	the larger of the current value and the document's value, plus one.
+
+	Affected initiators get a unit attention:
+
+	- REGISTRATIONS PREEMPTED if they lose their registration;
+	- RESERVATIONS PREEMPTED if they lose only the reservation;
+	- RESERVATIONS RELEASED if a reservation that they shared ends or changes its type.
 
 *pr prune* *--force* | *--dry-run* [*--older-than* _DURATION_] [*--holder*] _LUN_
-	Removes registrations whose I_T nexus is not logged in; with *--older-than*, only if it
-	has been away for so long. The holder of the reservation stays unless *--holder* is
-	given (under an all registrants type every registrant is a holder); with the last holder
-	the reservation ends. A removed initiator gets a unit attention when it comes back.
-	*--dry-run* shows what would be removed, and what would stay and why: *holder*;
-	*recent*, because of *--older-than*; *unknown*, when no login was recorded; or
-	*gateway*: it uses another gateway, which alone knows whether it is logged in, so
-	have that one serve the LUN and prune there.
+	Removes stale registrations, that is, those whose I_T nexus is not logged in. A removed
+	initiator gets a unit attention when it returns. *--dry-run* shows which registrations would
+	be removed, and for the other stale ones the reason to keep them:
 
-	The last login comes from a journal of logins and logouts. Where the journal has a gap,
-	the latest possible time counts, so nothing is removed too early. An initiator that logs
-	in at the very moment when its registration is removed loses it, and gets a unit
-	attention.
+	*holder*
+		The registrant holds the reservation; with an all registrants type, every registrant
+		does. *--holder* removes holders too. Removing the last holder ends the reservation.
+
+	*recent*
+		The nexus was logged in within the time given by *--older-than*.
+
+	*unknown*
+		*--older-than* was given, and no login of the nexus is on record.
+
+	*gateway*
+		The nexus uses another gateway, and only that gateway knows whether it is logged in.
+		Move the LUN to that gateway and prune there.
+
+	The time of the last session comes from a journal of logins and logouts. If the journal has
+	a gap, the latest possible time is assumed, so no registration is removed too early. An
+	initiator that logs in just as its registration is being removed still loses it, and gets a
+	unit attention.
 
 *pr clear* *--force* _LUN_
-	Removes all registrations and the reservation of a LUN, as the CLEAR service action
-	does. Each registrant gets a unit attention. Afterwards every host can write, also one
-	that was fenced: use it only when the host that holds the disk is gone for good and no
-	other is registered. The log records it with the user's id.
+	Removes all registrations and the reservation of a LUN, like the CLEAR service action. Each
+	registrant gets a unit attention, and the log records the command with the user ID.
+	Afterwards every host can write, including fenced hosts. Use it only if the reservation
+	holder is permanently gone and no other host is registered.
+
+## Witness LUNs
+
+A witness LUN (*type: witness*) is the quorum disk of a cluster of hosts. Its *owner* is the host
+that holds the reservation. An owner *defends* the disk by renewing its reservation regularly.
+Another host *challenges* the owner by trying to take the reservation.
 
 *witness show* [_LUN_]
-	The quorum disks (LUNs of *type: witness*), or one: the owner (the host that holds the
-	reservation), since when, and when it last defended the disk; the cluster software that
-	uses it; warnings; and each host: sessions, registered paths, since when it has no
-	session, when it challenged the owner, its heartbeat.
+	Shows the owner, when it became the owner, when it last defended the disk, the cluster
+	software in use, and any warnings. For each host it shows the sessions, the registered
+	paths, when the last session ended, when the host challenged the owner, and its heartbeat.
+	While the LUN is not ready, for example because another process has locked its file, its
+	reservations are unknown, and the command shows the last known owner from the journal.
 
-	*software* is recognised by what it does: Windows (the owner of a type 5 reservation
-	repeats RESERVE every 3 s), fence_scsi and fence_mpath (keys and service actions), sbd,
-	sanlock and o2cb (sectors that hosts read and write regularly). It is *likely*, *sure*
-	or *unknown*. Holdfast reads no data of the disk for this, and nothing depends on it.
+	The cluster software is detected from its access pattern, with the confidence *sure*,
+	*likely* or *unknown*. Detection does not read the disk's data, and its result is
+	informational only:
 
-	Hosts of *holdfast doctor* are listed only while they have a session or a key. Their
-	commands count neither for the software nor for the counts and *witness explain*, unless
-	they affect another host: remove its key, challenge it, or reserve the disk while it is
-	registered or has a heartbeat. *witness log* and *pr history* always show them.
+	- Windows: the owner of a type 5 reservation repeats RESERVE every 3 s;
+	- fence_scsi and fence_mpath: their keys and service actions;
+	- sbd, sanlock and o2cb: the sectors that hosts read and write regularly.
 
-	*warnings*:
+	The hosts that *holdfast doctor* simulates are listed only while they have a session or a
+	key. Software detection, the counters and *witness explain* ignore their commands, unless a
+	command affects another host: by removing its key, by challenging it, or by reserving the
+	disk while that host is registered or has a heartbeat. *witness log* and *pr history* always
+	show these commands.
 
-	*damaged*, *waiting_for_lock*, *failed*
-		The LUN is not ready: see *STATES*.
+	*holdfast status* also lists the current warnings, and *holdfastd*(8) logs the start and end
+	of each one (event=witness_warning). The warnings are:
+
+	*damaged*, *waiting_for_lock*, *failed* and other LUN states
+		The LUN is in a state that needs attention; see *STATES*.
 
 	*one_registrant*
-		Only one host is registered, and there were more.
+		Only one host is registered, but there used to be more.
 
 	*no_defence*
-		The owner defended its disk regularly, and has not for 10 s.
+		The owner used to defend the disk regularly, but has not done so for 10 s.
 
 	*owner_gone*
-		The owner has had no session for 10 s. With an all registrants reservation: none of
-		the registered hosts has had one.
+		The owner has had no session for 10 s. With an all registrants reservation, no
+		registered host has had one.
 
 	*path_lost*
-		A host that is logged in lost another path 10 s ago, or did not come back on it after
-		a restart of the daemon. The text names all such hosts.
+		A host is still logged in, but one of its paths has been down for 10 s, or did not
+		reconnect after a daemon restart. The message names all such hosts.
 
 	*heartbeat_lost*
-		The heartbeat of a host stopped, and the host did not log out; or it has not come back
-		within 2 minutes after a restart of the daemon.
+		A host's heartbeat stopped without a logout, or did not resume within 2 minutes of a
+		daemon restart.
 
 	*slow*
-		Commands take four times as long as usual, and more than 20 ms.
+		Latency is four times its usual value, and above 20 ms.
 
 	*nearly_full*
-		The file system of the disk or of the state directory has less than 5 % left. The
-		witness and its reservations go on: their space is reserved.
+		The file system of the LUN or of *state_dir* has less than 5 % free. The witness and
+		its reservations keep working, because their space is preallocated.
 
 	*journal_lost*
-		Entries are missing in the journal: they could not be written or read.
+		Journal entries are missing because they could not be written or read.
 
 	*no_lane*
-		The daemon was started without a witness, so this one has no thread of its own until
-		the next restart.
+		The daemon was started without a witness LUN, so this LUN has no dedicated thread
+		until the next restart.
 
 	*not_watched*
-		The disk is served, but its journal does not answer, or there was no memory. The log
-		says why.
-
-	The log of *holdfastd*(8) has a line when a warning begins and when it ends
-	(event=witness_warning). *holdfast status* lists the current ones.
-
-	While the LUN is not ready (another process has locked its file, for example), its
-	reservations are not known. The command then shows the last known owner, from the journal.
+		The LUN is served but not monitored, because its journal does not respond or memory
+		ran out. The log gives the reason.
 
 *witness log* [*--since* _TIME_] [*--last* _N_] [*--follow*] [_LUN_]
-	What happened on the quorum disks, the newest last: starts and stops of the daemon, logins
-	and logouts, registrations, removals and who made them, changes of the owner, challenges,
-	heartbeats that began or stopped, messages of sbd, warnings. Each line has the time when
-	it happened. At least the last 10,000 entries are kept, also over restarts. Regular
-	defences are one entry in 10 minutes. Other events that repeat are logged ever more
-	seldom, with a count. In a flood (more than 2,000 entries at once, or 20 a second for
-	long) some are dropped.
+	Shows the events on witness LUNs with their times, oldest first: daemon starts and stops,
+	logins and logouts, registrations, removed registrations and who removed them, ownership
+	changes, challenges, heartbeats that started or stopped, sbd messages, and warnings. At
+	least the last 10,000 entries are kept, and they survive restarts.
 
-	With several gateways the log says which of them served the disk from when on, and each of
-	them can show it. Sessions and paths are those of the gateway that serves the disk. Where
-	*witness explain* speaks of the start of the daemon, that gateway took the disk.
+	Regular defences are summarised in one entry every 10 minutes. Other repeated events are
+	logged at increasing intervals, with a count. In a flood (a burst of more than 2,000
+	entries, or a sustained 20 per second), some entries are dropped.
 
-	*--follow* goes on when the daemon restarts. What is written late, because it repeats,
-	comes late there, too, with the time when it happened.
+	*--follow* continues across daemon restarts. Rate-limited entries appear late, but show the
+	time of the event.
+
+	With several gateways, any gateway can show the log, and the log records which gateway
+	served the LUN at which time. Sessions and paths are those of the serving gateway.
 
 *witness explain* [_LUN_]
-	The last change of the owner as a short story: who, when and why. If the owner has no
-	session now or does not defend its disk any more, a line that begins with "Now:" says so.
-	Then each heartbeat: when it was last seen, whether the host is still logged in, and
-	whether another host had just written it a message of sbd (probably a poison pill; the
-	message itself is not read).
+	Explains the last ownership change in a few sentences: who took over, when and why. If the
+	owner has no session or has stopped defending the disk, a line that begins with "Now:" says
+	so.
+
+	For each heartbeat, the command then shows when it was last seen, whether the host is still
+	logged in, and whether another host had just sent it an sbd message. Such a message is
+	probably a poison pill; Holdfast does not read its content.
+
+	With several gateways, a daemon start in the explanation is the time at which the serving
+	gateway took over the LUN.
+
+## Gateways
+
+These commands manage a cluster of gateways that serve the same RBD images; see *CLUSTER* in
+*holdfast.yaml*(5).
 
 *cluster status*
-	The gateways that serve disks in Ceph together (section *cluster* of
-	*holdfast.yaml*(5)), and which of them serves which disk. The same on every gateway that
-	reaches Ceph.
+	Lists the gateways, and shows which gateway serves each LUN. The lists are the same on every
+	gateway that can reach Ceph.
 
-	This gateway is *joined*; *waiting*, for a moment; *alone*: it takes no part, and a
-	sentence says why; or *cut_off*: Ceph does not answer it. In the table a gateway is
-	*alive*, in *maintenance*, *dead* (it has shown no sign of life for 2 s; SINCE says since
-	when), or *unknown*, while this one does not reach Ceph.
+	The first line gives the state of this gateway: *joined*; *waiting* (transient); *alone*
+	(not participating in the cluster; a message gives the reason); or *cut_off* (Ceph does not
+	respond).
 
-	Every minute each gateway checks with a new client of Ceph that it could take over each disk.
-	TAKEOVER, on a terminal, shows the result: *ok*, *failing* (a warning says why), or "-" if
-	there is none yet. *reload* repeats the check at once.
+	In the table, a gateway is *alive*, in *maintenance*, *dead* (no heartbeat for 2 s; SINCE
+	gives the time), or *unknown* (this gateway cannot reach Ceph).
+
+	Every minute, each gateway runs a takeover check: it uses a new Ceph client to verify that
+	it could take over each LUN. The TAKEOVER column (+) shows *ok*, *failing* (a warning gives
+	the reason), or "-" if there is no result yet. *reload* repeats the check immediately.
 
 *cluster move* [*--force*] _LUN_ _GATEWAY_
-	Lets another gateway serve a disk, and waits until it does. Hosts go on after a pause of up
-	to a second, with the same reservations. A gateway that is dead or in maintenance gets
-	none; nor, without *--force*, does one that could not open the disk in its takeover check.
-	If it cannot open the disk, another one serves it again. The command waits for 15 s,
-	or for up to 45 s if Ceph stalls meanwhile; the move goes on after that.
+	Moves a LUN to another gateway, with its reservations. I/O pauses for up to a second. The
+	command refuses a destination that is dead or in maintenance. Without *--force*, it also
+	refuses one that failed the takeover check for this LUN. If the destination cannot open the
+	LUN, another gateway serves it again.
+
+	The command waits up to 15 s for the move to complete, or up to 45 s if Ceph stalls. If the
+	wait times out, the move continues in the background.
 
 *cluster maintenance* [*--force*] *on* | *off*
-	With *on* the other gateways get all disks of this one, until you say *off* or it is
-	started again. Refused if there is a disk that no other gateway could take; without
-	*--force* also if the gateway that would get a disk could not open it in its takeover check.
+	*on* moves all LUNs from this gateway to the others. Maintenance mode lasts until you turn
+	it *off* or restart the daemon. The command is refused if there is a LUN that no other
+	gateway can serve. Without *--force*, it is also refused if a LUN would move to a gateway
+	that failed the takeover check for it.
 
 *cluster forget* _GATEWAY_ | _LUN_
-	Removes a gateway that died for good: hosts are not told of its ports any more. One that was
-	stopped needs no such command. Or a disk
-	that you have removed from the configurations of all gateways: if it comes back, hosts know
-	it by the mark in its image only.
+	With _GATEWAY_, removes a gateway that has failed permanently, so that its ports are no
+	longer reported to hosts. Power it off first, because the other gateways then stop
+	maintaining its entry in the Ceph blocklist. A gateway that was stopped cleanly leaves the
+	cluster by itself.
+
+	With _LUN_, removes the cluster's record of a LUN that you have removed from the
+	configuration of every gateway. If you add the LUN again, its identity comes only from the
+	mark in its image.
 
 *cluster redefine* _LUN_
-	Allows another image, or other values for the keys that all gateways must have alike (CLUSTER in
-	*holdfast.yaml*(5)). Take the disk offline on all gateways first. The gateway that serves it
-	next sets the values for all. Its UUID and its reservations stay.
+	Allows a LUN to use a different image, or different values for the keys that must match on
+	all gateways (see *CLUSTER* in *holdfast.yaml*(5)). Take the LUN offline on all gateways
+	first. The next gateway that serves it sets the values for the whole cluster. The LUN keeps
+	its UUID and its reservations.
+
+## Migration and testing
 
 *import tgt* _FILE_, *import lio* _FILE_
-	Prints a configuration for *holdfastd*(8), made from that of another iSCSI target: tgt's
-	_targets.conf_ with the files that it includes, or LIO's _saveconfig.json_ as targetcli
-	writes it. Target names, LUN numbers and what hosts identify disks by stay the same. Run it
-	on the server that has the disks, because tgt's LUN numbers depend on which files are there.
+	Converts the configuration of another iSCSI target, and prints the result for
+	*holdfastd*(8). _FILE_ is tgt's _targets.conf_ (its include files are read too), or LIO's
+	_saveconfig.json_ as written by targetcli. Target names, LUN numbers and disk identifiers
+	are preserved. Run the command on the server that has the backing stores, because tgt's LUN
+	numbers depend on which files exist.
 
-	Standard error has a list of what differs and what you must decide, each with file and line,
-	or with its path in the JSON document. The configuration has the same remarks as comments. A
-	target that hosts would not recognise, or that would be open to more hosts than
-	before, is written as comments. If a target or LUN is left out, the exit status is 4, and
-	the configuration has *import_incomplete: on*, with which *holdfastd --check* fails.
+	Differences, and decisions that you have to make, are listed on standard error with their
+	file and line or their JSON path. They also appear as comments in the output. A target is
+	commented out if hosts would not recognise it, or if it would admit more hosts than before.
+	If a target or LUN is omitted, the exit status is 4, and the output contains
+	*import_incomplete: on*, which makes *holdfastd --check* fail.
 
-	The configuration may contain CHAP secrets, so the file must have mode 0600. Standard error
-	never shows them. If Holdfast does not accept the secret for discovery, a random one stands
-	in its place, and nobody can discover targets until you replace it.
+	The output may contain CHAP secrets, so save it in a file with mode 0600. Secrets never
+	appear on standard error. If Holdfast does not accept the discovery secret, the command
+	substitutes a random one, and discovery fails until you replace it.
 
-	For the whole move see _docs/moving.md_ in the documentation.
+	_docs/moving.md_ in the documentation describes the whole migration.
 
-*doctor* ...
-	Tests whether clusters can use a disk of any iSCSI target: see *holdfast-doctor*(8). It
-	needs no daemon and has its own options.
+*doctor* [_OPTIONS_] _URL_
+	Tests whether a LUN of any iSCSI target is suitable for clusters. It has its own options;
+	see *holdfast-doctor*(8).
 
 # COMMANDS THAT CHANGE THE CONFIGURATION
 
-These commands edit the configuration file as you would, and have the daemon apply it without a
-restart. With several gateways give each command on all of them: it changes the file of one only.
-Only what you asked for changes in the file: comments, order and quotes stay, and new lines
-look like their neighbours. The daemon checks the new file before it replaces the old one. If the
-file has changes that the daemon has not applied yet, the command does nothing and says so.
+These commands edit the configuration file and make the daemon apply it without a restart. They
+change only the local file, so with several gateways, run each command on every gateway.
 
-With *--dry-run* they show the difference in the file and what the daemon would do. All of them
-are subject to the rule in *WHAT A CHANGE DOES TO HOSTS*.
+An edit preserves comments, order and quoting, and formats new lines like their neighbours. The
+daemon validates the new file before it replaces the old one. If the file contains changes that have
+not been applied yet, the command reports this and does nothing.
+
+*--dry-run* shows the diff of the file and what the daemon would do. Every change is subject to the
+rules in *WHAT A CHANGE DOES TO HOSTS*.
 
 *lun add* _TARGET_[/_NUMBER_] _NAME_ [_KEY_=_VALUE_]...
-	Adds a disk, with keys of the section *LUNS* in *holdfast.yaml*(5), such as
-	path=csv2.img size=1T. Without _NUMBER_ it gets the highest number that the target or one of
-	its hosts ever had, plus one. After 4095 come the numbers that were never used, then the one
-	that has been free longest. Windows sees LUNs only up to 254.
+	Adds a LUN. The keys are those of *LUNS* in *holdfast.yaml*(5), such as path=csv2.img
+	size=1T.
 
-	A disk that cannot be opened is refused, and the file stays as it was. *--force* adds it all
-	the same, for a disk that comes later.
+	_NUMBER_ defaults to the highest LUN number that the target or any of its hosts has ever
+	had, plus one. After 4095, numbers that were never used are assigned, and then the number
+	that has been free longest. Windows sees only LUN numbers up to 254.
+
+	If the backing store cannot be opened, the command fails and leaves the configuration
+	unchanged. Use *--force* to add a LUN whose backing store will become available later.
 
 *lun resize* _LUN_ [_SIZE_]
-	Makes a disk larger, such as 2T, while hosts use it. Without _SIZE_ it gets that of its file or
-	device, after you enlarged that yourself; if the configuration has a *size* for it, give the
-	new one. A disk is never made smaller, because only its hosts
-	know what is at its end. To do it yourself take the disk offline, shorten its file or device,
-	give the new size with *--force*, and bring it online. A disk that is offline does not grow.
+	Grows a LUN to _SIZE_, such as 2T, while hosts are using it. If you have already enlarged
+	the file or device, omit _SIZE_ to use its new size; but if the LUN has a *size* in the
+	configuration, you must give _SIZE_. An offline LUN cannot grow. With several gateways,
+	start on the gateway that serves the LUN.
 
-	Of several gateways begin with the one that serves the disk.
+	Holdfast never shrinks a backing store, because only the hosts know whether its end is in
+	use. To shrink a LUN manually, take it offline, truncate its file or device, run
+	*lun resize --force* with the new size, and bring it online.
 
 *lun offline* _LUN_, *lun online* _LUN_
-	Closes a disk, so that its hosts get NOT READY and its file can be moved or repaired; and
-	serves it again. Reservations stay. Of several gateways only this one closes it, and another
-	one takes over: to close it for its hosts, take it offline on all.
+	*lun offline* closes the backing store, so that you can move or repair it. Hosts get NOT
+	READY, and reservations are kept. *lun online* returns the LUN to service. With several
+	gateways, only this gateway closes the LUN, and another one takes over. To make the LUN
+	unavailable to hosts, take it offline on every gateway.
 
-	*lun offline* exits with 1 if the disk has not ended all I/O within 8 s, or if its last flush
-	failed; do not touch the file until the command succeeds. *lun online* exits with 1 if the disk
-	cannot be opened, unless *--force* is given. The configuration keeps the change in both cases.
+	*lun offline* exits with 1 if the backing store has not completed all I/O within 8 s, or if
+	the final flush failed. Do not touch the backing store until the command succeeds. *lun
+	online* exits with 1 if the backing store cannot be opened, unless *--force* is given. In
+	both cases the configuration change remains.
 
 *lun remove* *--force* _LUN_
-	Serves a disk no more. Its data stays. If hosts use it or have reserved it, the command refuses:
-	take it offline first. The same file, added again under the same name, has its identity and
-	its reservations again. Any other file under that name is a new disk.
+	Removes a LUN, but keeps its backing store. A LUN that is in use or reserved must be taken
+	offline first. If you add the same file again under the same LUN name, it regains its
+	identity and its reservations. Any other file under that name is a new disk.
 
 *target add* _TARGET_ [_KEY_=_VALUE_]...
-	Adds a target, with keys of the section *TARGETS* in *holdfast.yaml*(5). Commas separate the
-	names of a list: initiators=NAME,NAME. Without *initiators* and *hosts* every host may log in.
+	Adds a target. The keys are those of *TARGETS* in *holdfast.yaml*(5). Separate list items
+	with commas: initiators=NAME,NAME. Without *initiators* or *hosts*, the target has no ACL,
+	and any host can log in.
 
 *target remove* *--force* _TARGET_
-	Serves a target no more. The same holds for each of its disks as for *lun remove*.
+	Removes a target. The rules of *lun remove* apply to each of its LUNs.
 
-*initiator allow* _TARGET_ _INITIATOR_ | _HOST_, *initiator deny* _TARGET_ _INITIATOR_ | _HOST_
-	Adds an initiator, a pattern for several, or a host or group of the section *HOSTS* to those
-	that may log in to the target, or removes it. If every host may log in, the first *allow*
-	keeps all others out and needs *--force*. The last one cannot be denied, because without any
-	name every host may log in.
+*initiator allow* _TARGET_ _INITIATOR_ | _HOST_
+	Adds an entry to the target's ACL: an initiator name, a pattern of names, or a host or group
+	from *HOSTS* in *holdfast.yaml*(5). The command needs *--force* if the target has no ACL
+	yet, because the first entry locks out all other hosts. It also needs *--force* if the
+	initiator could then log in without the CHAP secret of its entry in *HOSTS*.
 
-	Both evaluate the new configuration as a login would. *deny* refuses if a pattern, a group or
-	another entry would still admit the host. It ends the host's sessions, and needs *--force*
-	only if the host has a registration or a reservation. When it succeeds, no write of that host
-	lands any more. *allow* needs *--force* if the
-	initiator would get in without the secret of its entry in *HOSTS*.
+*initiator deny* _TARGET_ _INITIATOR_ | _HOST_
+	Removes an entry from the target's ACL, and closes the host's sessions. Once the command has
+	succeeded, no write from that host can reach the backing store. It needs *--force* only if
+	the host has a registration or a reservation.
+
+	Like *initiator allow*, the command evaluates the new configuration as a login would. It is
+	refused if a pattern, a group or another entry would still admit the host. The last entry
+	cannot be removed, because a target without an ACL admits any host.
 
 *secret set* [*--user* _NAME_] [*--mutual*] _TARGET_ | _HOST_ | *discovery* [_FILE_]
-	Sets the CHAP secret of a target, of a host in the section *HOSTS*, or of discovery. It is
-	read from a file, from standard input, or from the terminal without showing it. It goes
-	where the old one is: into the configuration, or into its *secret_file*. If other sections
-	name the same file, it needs *--force* and changes their secret, too.
+	Sets the CHAP secret of a target, of a host, or for discovery. The secret is read from
+	_FILE_, from standard input, or from the terminal without echo. It is stored where the old
+	secret was: in the configuration, or in the *secret_file*. If other sections use the same
+	*secret_file*, their secret changes too, and the command needs *--force*.
 
 *reload*
-	Has the daemon apply the configuration file after you edited it, and lists what changed and
-	what needs a restart, and what hosts notice. An error in the file changes nothing. If
-	*--force* is all that is missing, *--dry-run* also lists what would change with it.
+	Applies the configuration file after you have edited it. The command lists the changes, the
+	keys that need a restart, and the effects on hosts. If the file has an error, nothing
+	changes. If a change is refused only because it needs *--force*, *--dry-run* still lists
+	what it would do.
 
-	Commands that wait for a disk while it is closed get BUSY, and hosts repeat them. Only a write
-	that the disk itself has not ended after 3 s gets TASK ABORTED. The same holds for *cluster move*.
+	When a reload or *cluster move* closes a LUN, waiting commands get BUSY, and hosts retry
+	them. Only writes that the backing store has not completed after 3 s get TASK ABORTED.
 
 # WHAT A CHANGE DOES TO HOSTS
 
-Before it applies a change, the daemon works out for each host which disk is behind each LUN
-number, with which rights and credentials, and which registrations and reservations the host can
-still reach. It knows every initiator that has logged in, up to 4096 without a session.
+Before applying a change, the daemon determines its effect on each host: which disk each LUN number
+maps to, the host's access rights and credentials, and which registrations and reservations the host
+can still reach. The daemon considers every initiator that has logged in, and remembers up to 4096
+that currently have no session.
 
-A Linux host keeps its devices when a LUN is removed and over a reconnect, and would write through
-them to whichever disk gets the number. A disk counts as another one if its UUID, *naa*, *serial*,
-*t10_id* or *block_size* differs, or if its backing store changes while it is open.
+LUN numbers matter because a Linux host keeps its block devices after a LUN is removed, and across
+reconnects. It would write through such a device to whichever disk gets the number next. A disk
+counts as different if its UUID, *naa*, *serial*, *t10_id* or *block_size* differs, or if its
+backing store changes while the LUN is open.
+
+A change is refused, needs *--force*, or is applied and listed in the output:
 
 [[ *Change*
-:[ *Verdict*
-|  Another disk behind a number that a host has used, while the host is logged in
+:[ *Result*
+|  A LUN number that a host has used maps to a different disk, and the host is logged in
 :  refused
-|  The same, if the host was disconnected without a logout
+|  The same, but the host disconnected without a logout
 :  *--force*
-|  The same, if it has logged out
+|  The same, but the host has logged out
 :  listed
-|  A LUN that is online is removed, renumbered or replaced, and is in use or reserved
+|  An online LUN that is in use or reserved is removed, renumbered or replaced
 :  refused: take it offline first
-|  The same, if it is not in use
+|  The same, but the LUN is neither in use nor reserved
 :  *--force*
-|  A host that is logged in loses a disk, or a session that it cannot open again
+|  A logged-in host loses a LUN, or loses a session and cannot log in again
 :  *--force*
-|  A host cannot reach its registration or reservation any more, or a RESERVE (6) ends
+|  A host can no longer reach its registration or reservation, or a RESERVE(6) reservation ends
 :  *--force*
-|  The holder of a reservation becomes read-only
+|  The reservation holder becomes read-only
 :  *--force*
-|  A closed LUN that hosts know gets a path without its mark, such as a copy made with *dd*
+|  A closed LUN that hosts have seen gets a backing store that lacks the LUN's mark, such as a copy made with *dd*
 :  *--force*
-|  A disk is closed whose data is in no file
+|  Closing a LUN would lose its data, which is in memory or in a deleted or replaced file
 :  *--force*
-|  A disk would shrink, or grow while it is offline
+|  A LUN would shrink, or would grow while offline
 :  refused
-|  A disk goes offline, becomes read-only or writable, or is added; CHAP changes
+|  A LUN is added, goes offline, or becomes read-only or writable; CHAP settings change
 :  listed
 
-*Rights follow the credentials that a session has proved.* A session that does not satisfy the new
-*auth* goes on, but gets no new LUN and no write access until it logs in again. If only the secret
-of its own *auth* section changes, it counts as having proved the new one.
+The mark is the identity that Holdfast records with each backing store; see *RESERVATION STATE* in
+*holdfastd*(8).
 
-When a host loses write access, the command waits up to 5 s for its writes that are at the disk. If
-they do not end, or a LUN is not closed in that time, the change stays in force, standard error
-names what is unfinished, and *reload*, *initiator deny*, *lun offline* and the *remove* commands
-exit with 1.
+*A session's rights depend on the credentials that it logged in with.* A session that does not
+satisfy the new *auth* settings stays open, but gains no new LUNs and no new write access until it
+logs in again. If only the secret in its own *auth* section changes, the session counts as
+authenticated with the new secret.
 
-*networks* and addresses of portals are judged only for hosts that are logged in. A file that was
-replaced while its LUN was offline is only listed, and another RBD image for a closed LUN counts as
-the same disk.
+When a host loses write access, the command waits up to 5 s for that host's writes in flight. If
+they do not complete, or if a LUN does not close in that time, the change remains in effect, and
+standard error lists the unfinished work. *reload*, *initiator deny*, *lun offline*, *lun remove*
+and *target remove* then exit with 1.
 
-A restart applies the file without this rule. The log then warns when a host finds another disk
-behind a number (event=lun_other_disk). With several gateways, each judges by the hosts that have
-logged in to it.
+These checks have limits:
+
+- Changes to *networks* and to portal addresses are checked only for hosts that are logged in.
+- A file that was replaced while its LUN was offline is only listed.
+- A different RBD image for a closed LUN counts as the same disk.
+- A restart applies the configuration without these checks. The log then warns when a host finds a
+  different disk at a LUN number (event=lun_other_disk).
+- Each gateway considers only the hosts that have logged in to it.
 
 # STATES
 
-When several are true, the first of this list is shown. *status* and *lun list* also say why, and
-what to do.
+*status* and *lun list* show the state of a LUN, with the cause and the recommended action. If
+several states apply, they show the first one in this list.
 
-[[ *State*
-:[ *Meaning*
-:[ *Hosts*
-|  strange\_state, lost\_state
-:  The disk and its saved reservations do not belong together
-:  NOT READY
-|  damaged
-:  The saved reservations cannot be read
-:  NOT READY
-|  absent
-:  The file, device or image is not there; it is tried again
-:  NOT READY
-|  unfit
-:  The file, device or image cannot be served as configured; it is tried again
-:  NOT READY
-|  no\_answer
-:  The LUN cannot be opened, because its disk or *state_dir* does not answer
-:  NOT READY
-|  elsewhere
-:  Another gateway of the cluster serves the LUN
-:  served there; NOT READY for reads and writes here
-|  opening
-:  The LUN is being opened
-:  NOT READY
-|  waiting\_for\_lock
-:  Another process has locked the file or device, or another client of Ceph the image
-:  BUSY, then NOT READY
-|  fenced
-:  Another server has taken over the image, or Ceph denies access to it; the LUN is being opened again
-:  BUSY
-|  shrunk
-:  The disk is smaller than hosts were told
-:  errors behind its end
-|  failed
-:  Cached data could not be written: see *lun recover*
-:  writes fail
-|  exchanged
-:  The same as *crashed*, and another file has taken the name of the LUN's file: move the right one back
-:  BUSY, after 10 s errors
-|  crashed
-:  The process that runs its plugin (*backend: tcmu*) has ended and is started again
-:  BUSY, after 10 s errors
-|  hung
-:  The disk has not answered for seconds
-:  wait
-|  deleted, replaced
-:  The file that is served has lost its name: save the data before the daemon stops. An RBD image was removed, or another one has its name
-:  served; errors if the image was removed
-|  full
-:  The file system is full
-:  writes fail or wait (*on\_full*)
-|  shared
-:  Another LUN has a part of the same data
-:  served
-|  moved
-:  The file or RBD image was moved or renamed, and the next start will not find it (gateways do, by the image's id)
-:  served
-|  nearly\_full
-:  The file system may not have enough space for all thin disks
-:  served
-|  slow
-:  In the last minute more than one of 100 commands took longer than a second
-:  served
-|  image
-:  The file is an image of another format than a raw disk
-:  served
-|  lost\_writes
-:  The server lost power with unflushed data: each host gets one error
-:  served
-|  ready
-:  All is well
-:  served
+*strange_state*
+	The saved reservations belong to another disk, or are older than this disk. Hosts get NOT
+	READY. See *lun adopt*.
+
+*lost_state*
+	The disk had reservations, but they are missing from *state_dir* (on a gateway, from Ceph).
+	Hosts get NOT READY. See *lun adopt*.
+
+*offline*
+	The administrator took the LUN offline. Hosts get NOT READY, but other gateways may still
+	serve the LUN. See *lun online*.
+
+*damaged*
+	The saved reservations cannot be read. Hosts get NOT READY.
+
+*absent*
+	The backing store does not exist. Hosts get NOT READY, and the daemon keeps retrying.
+
+*unfit*
+	The backing store cannot be served as configured. Hosts get NOT READY, and the daemon keeps
+	retrying.
+
+*no_answer*
+	The LUN cannot be opened, because its backing store or *state_dir* does not respond, or
+	because the gateways have not agreed which one serves it. Hosts get NOT READY.
+
+*elsewhere*
+	Another gateway serves the LUN. The paths through this gateway are in the ALUA standby
+	state, so reads and writes on them get NOT READY.
+
+*opening*
+	The LUN is being opened, or the gateways are deciding which one serves it. Hosts get NOT
+	READY.
+
+*waiting_for_lock*
+	Another process has locked the file or device, or another Ceph client has locked the image.
+	Hosts get BUSY at first, then NOT READY.
+
+*fenced*
+	Another server has taken over the RBD image, or Ceph denies access to it. Hosts get BUSY
+	while the LUN is being reopened.
+
+*shrunk*
+	The backing store is smaller than the capacity reported to hosts. I/O beyond its end fails.
+	See *lun recover*.
+
+*failed*
+	Cached data could not be written to the backing store. Writes fail. See *lun recover*.
+
+*exchanged*
+	Like *crashed*, but the LUN's file has also been replaced by another file. Move the original
+	file back.
+
+*crashed*
+	The plugin process (*backend: tcmu*) has exited and is being restarted. Hosts get BUSY, and
+	errors after 10 s.
+
+*hung*
+	The backing store has not responded for several seconds. Commands wait.
+
+*deleted*
+	The LUN's file was deleted. The open file is still served, but its data is lost when the
+	daemon stops, so copy the data first. For an RBD LUN, the image was removed, and hosts get
+	errors.
+
+*replaced*
+	Another file or RBD image now has the configured name. The original is still served, but the
+	next start will serve the new one. Copy the data of a file before the daemon stops.
+
+*full*
+	The file system is full. Writes fail or wait, depending on *on_full*.
+
+*shared*
+	The backing store overlaps that of another LUN. Both LUNs are served, but writes to one can
+	corrupt the other.
+
+*moved*
+	The file or RBD image was moved or renamed. The LUN is served, but the next start will not
+	find it. Gateways are an exception: they find an image by its ID.
+
+*nearly_full*
+	The file system may not have enough space for all thin LUNs. The LUN is served.
+
+*slow*
+	In the last minute, more than 1 % of commands took longer than a second. The LUN is served.
+
+*image*
+	The file is not a raw disk, but an image in another format or an archive. It is served
+	unchanged, so hosts may see an empty disk.
+
+*lost_writes*
+	The server lost power before all data was flushed. The LUN is served, but the next flush
+	from each affected host fails once.
+
+*ready*
+	The LUN is working normally.
 
 # OPTIONS
 
 *-s*, *--socket* _PATH_
-	The control socket, which the daemon's configuration names under *control*. Default:
+	The control socket (*control* in the daemon's configuration). Default:
 	/run/holdfast/control.sock.
 
 *-j*, *--json*
-	Print JSON: see *JSON*.
+	Print JSON; see *JSON*.
 
 *-w*, *--wide*
-	Print all columns of tables, however wide they are.
+	Print all table columns, regardless of the terminal width.
 
 *-f*, *--force*
-	Confirm a command that takes something away, or move disks although a takeover check has failed.
-
-*--last* _N_
-	*pr history*, *witness log*: the number of changes or entries of each LUN. Default: 100
-	and 1000.
-
-*--since* _TIME_
-	*witness log*: nothing older than this. A time in UTC, such as "2026-11-22 03:00" or
-	2026-11-22T03:00:00Z, or an age: a number and a unit (s, m, h, d or w).
-
-*-F*, *--follow*
-	*witness log*: print new entries as they come, until you interrupt it. With *--json*, one
-	entry a line.
-
-*--older-than* _DURATION_
-	*pr prune*: an age: a number and a unit (s, m, h, d or w), such as 30d.
+	Confirm a destructive or disruptive command, or move LUNs despite a failed takeover check.
 
 *-n*, *--dry-run*
-	Show what would change, and change nothing: *pr prune*, *reload* and the commands that
-	change the configuration.
+	Show what would change, without changing anything. Applies to *pr prune*, *reload* and the
+	other commands that change the configuration.
 
-*--user* _NAME_
-	*secret set*: the CHAP name that belongs to the secret. Needed when there is none yet.
-
-*--mutual*
-	*secret set*: the secret that the target proves, not that of the initiators.
+*--check*
+	*status*: run as a Nagios or Icinga plugin.
 
 *--once*
-	*top*: measure for a second, print that, and end.
+	*top*: measure for one second, print the result and exit.
+
+*--last* _N_
+	*pr history*, *witness log*: the number of entries to show for each LUN. Default: 100 for
+	*pr history*, 1000 for *witness log*.
+
+*--since* _TIME_
+	*witness log*: omit older entries. _TIME_ is a time in UTC, such as "2026-11-22 03:00" or
+	2026-11-22T03:00:00Z, or an age in the format of _DURATION_, such as 2h.
+
+*-F*, *--follow*
+	*witness log*: print new entries as they arrive, until interrupted. With *--json*, print one
+	entry per line.
+
+*--older-than* _DURATION_
+	*pr prune*: remove only registrations whose I_T nexus has been absent for at least this
+	long. _DURATION_ is a number and a unit (s, m, h, d or w), such as 30d.
 
 *--holder*
-	*pr prune*: also remove the holder of the reservation.
+	*pr prune*: also remove the reservation holder.
+
+*--user* _NAME_
+	*secret set*: the CHAP user name for the secret. Required if none is configured yet.
+
+*--mutual*
+	*secret set*: set the mutual CHAP secret, with which the target authenticates itself,
+	instead of the initiators' secret.
 
 *-V*, *--version*
 	Print the version.
@@ -638,221 +749,314 @@ what to do.
 	The command succeeded.
 
 *1*
-	The daemon did not answer, or refused, or a file cannot be used. Standard error has the
-	reason and what to do; standard output is empty, but for *reload --dry-run* and for a change
-	that was applied and has not had its full effect.
+	The daemon did not respond or refused the command, or a file cannot be used. Standard error
+	gives the reason and the recommended action. Standard output is empty, except after
+	*reload --dry-run* and after a change that was applied but has not taken full effect.
 
 *2*
-	The command line is wrong.
+	The command line is invalid.
 
 *4*
-	*import* has printed a configuration that lacks a target, a LUN or a secret for discovery.
+	*import* printed a configuration that lacks a target, a LUN or the discovery secret.
 
-*status --check* has its own: see there.
+*status --check* has its own exit statuses; see *status* under *COMMANDS*.
 
 # JSON
 
-With *--json*, *holdfast* prints one object. Later versions may add members; those listed
-here keep their names and meaning. Numbers are integers, except *uptime_s*. Sizes are in
-bytes. ISIDs, NAA ids and serials are hexadecimal digits.
+With *--json*, *holdfast* prints one object. Later versions may add members, but the members listed
+here keep their names and meanings. Numbers are integers, except *uptime_s*. Sizes are in bytes. The
+suffixes *\_s*, *\_ms* and *\_us* mean seconds, milliseconds and microseconds. Times are in UTC,
+such as 2026-11-21T23:04:57.123Z. ISIDs, NAA identifiers and serial numbers are hexadecimal digits.
 
-*status*
-	*version*, *pid*, *state* ("ready" or "stopping"), *uptime_s* (seconds), *config* (its
-	file), *driver* ("io_uring" or "epoll"), *sessions*, *sessions_max*, *connections*,
-	*half_open*, *half_open_max*, *tasks* (commands in flight), *oldest_us* (of them:
-	microseconds since it came, or 0), *logins* (since the daemon started: *admitted*, and
-	*refused*, with how many for each reason: *authentication*, *forbidden*, *not_found*,
-	*limit*, *other*), *buffers* (*used*, *budget*), *log_dropped* (lines), *targets*, *luns*
-	(*total*, and how many are in each state), *troubles* (LUNs that need attention, each
-	*target*, *lun*, *name*, *type*, *state*, *state_text*, *advice*, *why*, *severity*:
-	"critical" or "warning"), *one_path* (hosts that have lost all paths to a target but one:
-	*target*, *initiator*, *had*, and *for_s*, for how many seconds),
-	*duplicate_initiators* (sessions that hosts keep taking from each other: *initiator*, *isid*,
-	*target*, *group*, the last two *addresses*, and the number of *replacements*; listed from
-	the third replacement from another address, until there was none for 60 s), *open_targets* (names of
-	targets that everybody may write to), *registrations* (limits that are 80 % used: *target*,
-	*lun*, *name*, *used*, *max*, and *initiator*: the one with the most, or null for the limit
-	of the LUN), *state_dir* (null, or what is wrong with it: *path*,
-	*state*, "hidden", "deleted" or "full", *severity*, *text*, *advice*), *cluster* (null, or
-	*cluster*, *gateway*, *state*, *trouble*, *age_ms* and *warnings* as in *cluster status*; how
-	many *gateways* there are and are *alive*, and how many are in each of the *states*;
-	*takeover_failing*, LUNs that this one could not take over in its last takeover check;
-	*unserved*, LUNs that no gateway serves; *taken*, how often this gateway has taken a LUN;
-	*let\_go*, LUNs that other gateways got because their disks do not answer this one), *recent* and *space* (as in *lun list*: of all LUNs
-	together, and of the one whose file system has the smallest part left, with its *target*,
-	*lun*, *name*), *portals* (each *name*, *listen*, *group*, *listening*, *why*), *reactors*
-	(each *reactor*, *serves*, *turns*, *sleeps*, *messages*, *ios*, *cpu_us*, *connections*,
-	*sessions*, *tasks*), *load* (of all LUNs since the daemon started: *read* and *write*, each
-	*bytes* and *latency*, as in *lun list*), *witness* (*luns*: how many; *warnings*, each
-	*lun*: its name, *name*, *text*).
+Unless stated otherwise, *target*, *lun* (a number) and *name* identify a LUN, and *initiator*,
+*isid* and *group* (the portal group) identify an I_T nexus.
 
-*top*
-	*seconds* (what was measured), *luns* and *hosts*, each the busiest first: *target*, *lun*,
-	*name*, or *initiator* and *sessions*; *iops*, *read_bytes* and *written_bytes* (a second),
-	*mean_us* and, of LUNs, *p99_us* (null without commands), *tasks* (that wait now).
+## status
 
-*session list*
-	*sessions*, by target, initiator and ISID, each: *target* (null for discovery), *type*
-	("normal" or "discovery"), *initiator*, *alias* (or null), *isid*, *tsih*, *cid*, *portal*,
-	*group*, *peer*, *local*, *reactor*, *connection* (its number in the log), *since* (UTC, as
-	2026-11-21T23:04:57.123Z), *commands*, *bytes_from_initiator*, *bytes_to_initiator*, *timed*
-	and *timed_us* (its reads, writes and flushes that were answered, and the sum of their
-	times), *delayed* (by limits: as in *lun list*), *tasks*, *oldest_us*, *window* (commands it
-	may have in flight), *luns* (that it has used), *params*: *header_digest* and *data_digest*
-	("None" or "CRC32C"), *initial_r2t*, *immediate_data*, *max_recv_data_segment_length*
-	(ours), *initiator_max_recv_data_segment_length*, *max_burst_length*, *first_burst_length*,
-	*max_outstanding_r2t*, *max_connections*, *default_time2wait*, *default_time2retain*,
-	*error_recovery_level*, *task_reporting*. And *missed*: sessions that came while they were
-	counted, and are not listed.
+- *version*, *pid*, *uptime_s*, *config* (file name), *state* ("ready" or "stopping"), *driver*
+  ("io_uring" or "epoll"), *targets* (their number), *log_dropped* (lost log lines).
+- *sessions*, *sessions_max*, *connections*, *half_open* (incomplete logins), *half_open_max*.
+- *tasks*: commands in flight. *oldest_us*: the age of the oldest, or 0.
+- *logins*: counts since the daemon started. It has *admitted*, and *refused* with a count for each
+  reason: *authentication*, *forbidden*, *not_found*, *limit*, *other*.
+- *buffers*: *used* and *budget*.
+- *luns*: *total*, and a count for each state.
+- *troubles*: LUNs that need attention. Each has *target*, *lun*, *name*, *type*, *state*,
+  *state_text*, *advice*, *why* and *severity* ("critical" or "warning").
+- *one_path*: hosts that have lost all paths to a target but one. Each has *target*, *initiator*,
+  *had* (the previous number of paths) and *for_s* (the time since the loss).
+- *duplicate_initiators*: sessions that two hosts keep taking from each other. Each has *initiator*,
+  *isid*, *group*, *target*, the last two *addresses*, and the number of *replacements*. A session
+  is listed from its third replacement from another address until 60 s pass without one.
+- *open_targets*: the names of targets that any host can write to.
+- *registrations*: registration limits that are at least 80 % used. Each has *target*, *lun*,
+  *name*, *used*, *max* and *initiator* (the one with the most registrations, or null for the LUN's
+  limit).
+- *state_dir*: null, or a problem with that directory: *path*, *state* ("hidden", "deleted" or
+  "full"), *severity*, *text* and *advice*.
+- *cluster*: null, except on a gateway. It has:
+	- *cluster*, *gateway*, *state*, *trouble*, *age_ms* and *warnings*, as in *cluster status*;
+	- *gateways*, *alive* and *states*: the number of gateways in total, alive, and in each
+	  state;
+	- *takeover_failing*: the number of LUNs that failed this gateway's last takeover check;
+	- *unserved*: the number of LUNs that no gateway serves;
+	- *taken*: how often this gateway has taken over a LUN;
+	- *let_go*: the number of LUNs that failed over because their images did not respond to this
+	  gateway.
+- *recent*: as in *lun list*, for all LUNs together.
+- *space*: as in *lun list*, for the LUN whose file system has the lowest percentage free. It also
+  has that LUN's *target*, *lun* and *name*.
+- *load*: *read* and *write* totals of all LUNs since the daemon started. Each has *bytes*, and
+  *latency* as in *lun list*.
+- *portals*: each has *name*, *listen*, *group*, *listening* and *why* (the reason if it is not
+  listening).
+- *reactors*: each has *reactor*, *serves*, *turns*, *sleeps*, *messages*, *ios*, *cpu_us*,
+  *connections*, *sessions* and *tasks*.
+- *witness*: *luns* (the number of witness LUNs) and *warnings*. Each warning has *lun* (the LUN's
+  name), *name* and *text*.
 
-*session close*
-	*closed*: the sessions, as in *session list*.
+## top
 
-*reload*, and commands that change the configuration
-	*file*; *changes*, each *what* ("lun", "target", "portal" or "setting"), *name*, *action*
-	("add", "remove", "change" or "replace"), *keys* (that have another value), and of a LUN
-	*target* and *lun*; *restart* (keys that need one), each *key*, *line*, *why*; *warnings*,
-	texts; *unserved*, names of new or reopened LUNs that are not served yet; *unfinished*,
-	texts; *effects* on hosts, each *effect* ("other_disk", "loses_reservation",
-	"loses_registration", "loses_disk", "offline", "read_only", "moved", "writable", "gets_disk",
-	"shut_out", "reconnects", "no_chap", "other_credentials", "withheld"), *target*, *lun* (as
-	these hosts see it) and *name* (both null if it is about the target), *initiators*, *force*
-	(whether it needs that), *text*. The commands also have *dry_run*, *diff* (of the file, without secrets) and *note*
-	(a sentence, or null).
+*seconds* is the length of the measurement. *luns* and *hosts* are lists, busiest first. A LUN has
+*target*, *lun*, *name* and *p99_us*; a host has *initiator* and *sessions*. Both have *iops*,
+*read_bytes* and *written_bytes* (per second), *mean_us*, and *tasks* (the current queue depth). The
+latencies are null if there were no commands.
 
-*lun list*, *lun recover*, *lun adopt*
-	*luns*, each: *target*, *lun*, *name*, *type* ("data" or "witness"), *state*, *state_text*,
-	*advice* (null: nothing to do), *why* (what keeps it from being served, or null), *size*,
-	*block_size*, *physical_block_size*, *uuid*, *naa*, *serial* (these three are null while a
-	new LUN was never served), *backend* ("file", "memory", "null", "rbd", "tcmu"), *path* (or
-	null), *backing* (the backing files of a qcow2 image that is open, nearest first, each
-	*path* and *format*, "raw" or "qcow2"), *engine*, *about* (what opening it found), *home*, *write_cache*, *thin*, *readonly*,
-	*write_protected* (for whatever reason), *sessions*, *tasks* (commands with I/O in the
-	store), *oldest_us* (of all commands for it that sessions have in flight), *recent* (the
-	last 30 to 60 s: *read*, *write*, *flush* and *all*, each *count* and the microseconds
-	*mean_us*, *p50_us* and *p99_us*, which are null without commands), *space* (of a thin disk
-	that can still grow, otherwise null: *free* and *size* of its file system, and *grow*, what
-	it may take), *changes* (of reservations or modes, waiting or in work), *counters*: *read*,
-	*write*, *flush*, *discard*, *zero*, *extent*, *space*, *prefetch*,
-	*query* and *control* (commands that a plugin answers), each *ios* and *bytes*;
-	*conflicts*; *parked* (commands that waited for an atomic one); *delayed_by_lun* and
-	*delayed_by_host* (what waited for the limit of the LUN, and of its host), each *commands*,
-	*us* (how long all of them waited together) and *refused* (commands that got TASK SET FULL,
-	because too many waited); *latency*, see below. *limits*: *iops*, *bandwidth*, *burst*, 0 if
-	there is none. *pr*: *known* (false: the rest may be wrong), *type*, *type_name*,
-	*registrants*, *generation*, *reserve6*.
-	*lun list* also has *one_path*, as *status* has.
+## session list, session close
 
-	*latency* has *read*, *write* and *flush*: how long these commands took from their
-	arrival to their answer, since the daemon started, without refused ones and without what
-	they waited for a limit. Each has *count*, *sum_us* (of all times), and *classes*: how many
-	took less than 8.192 us, then less than 16.384 us, and so on, always twice as long. The 25th
-	class has all that took longer than 68.7 s; empty ones at the end are left out.
+*session list* returns *sessions*, sorted by target, initiator and ISID, and *missed*, the number of
+sessions that logged in during the query and are not listed. *session close* returns the closed
+sessions in *closed*. Each session has:
 
-*pr history*
-	*luns*, each: *target*, *lun*, *name*, *damaged_lines* (of its files, left out),
-	*lost* (records, since the daemon started), *error* (why its files cannot be read,
-	or null), *changes*, each: *seq*, *time* (UTC), and either *lost*, how many are
-	missing before it, or: *by* (null, or *initiator*, *isid*, *group*, or
-	*administrator*, a user id), *action*, *type* (of an action that has one), *key*,
-	*sa_key*, *added*, *removed*, *changed* (registrations: *initiator*, *isid*,
-	*group*, *key*), *more* (how many of these are not listed), *before* and *after*
-	(the reservation, if it changed: null, or *type*, *type_name*, *holder*, which is
-	null when all registrants are), *reserve6* (if it changed), *registrants*,
-	*generation*, *aptpl*, *value* (a checksum of the reservations).
+- *initiator*, *isid*, *group*, *target* (null for discovery), *type* ("normal" or "discovery"),
+  *alias* (or null), *tsih* and *cid*.
+- *portal*, *peer* and *local* (addresses), *reactor*, *connection* (its number in the log) and
+  *since* (login time).
+- *commands*, *bytes_from_initiator* and *bytes_to_initiator*.
+- *timed*: completed reads, writes and flushes. *timed_us*: the sum of their latencies.
+- *delayed*: delays caused by rate limits, in the format of *delayed_by_lun* in *lun list*.
+- *tasks*, *oldest_us*, *window* (the maximum number of commands in flight) and *luns* (the number
+  of LUNs that the session has used).
+- *params*: *header_digest* and *data_digest* ("None" or "CRC32C"), *initial_r2t*, *immediate_data*,
+  *max_recv_data_segment_length* (the target's), *initiator_max_recv_data_segment_length*,
+  *max_burst_length*, *first_burst_length*, *max_outstanding_r2t*, *max_connections*,
+  *default_time2wait*, *default_time2retain*, *error_recovery_level* and *task_reporting*.
 
-*pr export*, and the document of *pr import*
-	*format* ("holdfast-pr"), *version* (1), *uuid* (of the LUN, which must be the
-	one it is imported to), *target*, *lun*, *name*, *exported* (when), *type* (the
-	code of SPC-4, 0 for none), *type_name*, *generation*, *aptpl*, *registrants* in
-	the order of registration, each *initiator*, *isid* (12 hexadecimal digits),
-	*target*, *group* (portal group), *key* (0x and 16 hexadecimal digits), *holder*.
-	An import needs all of it but *target*, *lun*, *name*, *exported* and *type_name*
-	of the LUN, and takes nothing else.
+## lun list, lun recover, lun adopt
 
-	A name that another host has registered (SPEC_I_PT, REGISTER AND MOVE) may not be
-	UTF-8. Then *initiator* has '?' for each byte above 127, and *initiator_hex* has the
-	exact bytes; *pr show*, *pr history* and *pr prune* do the same.
+The result has *luns*; *lun list* also returns *one_path*, as in *status*. Each LUN has:
 
-*cluster status*, *cluster move*, *cluster maintenance*, *cluster forget*, *cluster redefine*
-	*cluster* and *gateway* (names), *state* ("joined"; "waiting", for a moment; "alone": it
-	takes no part; "cut_off": Ceph does not answer), *trouble* (why, or null), *age_ms* (how old
-	the rest is, or null), *warnings* (each *severity*, "critical" or "warning", *text*, *advice*
-	or null), *gateways*, each *name*, *state* ("alive", "maintenance", "dead", "unknown"),
-	*since* (when it died, or null), *luns* (how many it serves), *groups*, *host*,
-	*portals* (as discovery at other gateways names them: "ADDRESS:PORT,GROUP"), *takeover_check*
-	(how many LUNs it has *checked*, how many are *failing*, and one *reason* or null; null if
-	the gateway is dead, has not checked yet, or runs version 0.2.0); *luns*, each
-	*lun* (TARGET/NAME), *name*, *gateway* (that has it or had it last, or null), *alive*
-	(whether that one is, or null), *served* (whether it also has the disk open, or null), *to*
-	(who shall have it next, or null), *takeover_failing_on* (names of gateways; each reports up
-	to 64 LUNs by name), *size*, *epoch* (a number that grows with each gateway
-	that gets it).
+- *target*, *lun*, *name*, *type* ("data" or "witness"), *size*, *block_size* and
+  *physical_block_size*.
+- *state*, *state_text*, *advice* (null if no action is needed) and *why* (the reason that the LUN
+  is not served, or null).
+- *uuid*, *naa* and *serial*: null until a new LUN is served for the first time.
+- *backend* ("file", "memory", "null", "rbd" or "tcmu"), *path* (or null), *engine*, *about*
+  (details found when the backing store was opened) and *home* (reactor).
+- *backing*: the backing files of an open qcow2 image, nearest first. Each has *path* and *format*
+  ("raw" or "qcow2").
+- *write_cache*, *thin*, *readonly* and *write_protected* (for any reason).
+- *sessions*, *tasks* (commands with I/O in the backend), *oldest_us* (the age of the oldest command
+  in flight for this LUN) and *changes* (pending changes of reservations or mode pages).
+- *recent*: latency in the last 30 to 60 s for *read*, *write*, *flush* and *all*. Each has *count*,
+  *mean_us*, *p50_us* and *p99_us*. The latencies are null if there were no commands.
+- *space*: null, except for a thin LUN that can still grow. It has *free* and *size* of the file
+  system, and *grow*, the space that the LUN can still allocate.
+- *limits*: the rate limits *iops*, *bandwidth* and *burst*; 0 means none.
+- *pr*: *known* (if false, the other members may be wrong), *type*, *type_name*, *registrants*,
+  *generation* and *reserve6*.
+- *counters*, since the daemon started:
+	- *read*, *write*, *flush*, *discard*, *zero*, *extent*, *space*, *prefetch*, and for
+	  commands that a plugin answers, *query* and *control*. Each has *ios* and *bytes*.
+	- *conflicts* (reservation conflicts) and *parked* (commands that waited for an atomic
+	  command).
+	- *delayed_by_lun* and *delayed_by_host*: delays caused by the rate limits of the LUN and of
+	  hosts. Each has *commands*, *us* (the total delay) and *refused* (commands that got TASK
+	  SET FULL because too many were waiting).
+	- *latency*: histograms for *read*, *write* and *flush*.
 
-*pr prune*
-	*target*, *lun*, *name*, *dry_run*, *pruned* and *kept* (of those not logged in),
-	each *initiator*, *isid*, *group*, *key*, *holder*, *last_seen* (UTC, at the
-	latest, or null); kept ones *why* ("holder", "recent", "unknown", "gateway").
+The histograms measure the time from the arrival of a command to its response. They exclude refused
+commands and rate limit delays. Each has *count*, *sum_us* and *classes*, the list of buckets. The
+first bucket counts latencies below 8.192 us, the second those from there up to 16.384 us, and the
+bound doubles with each further bucket. The 25th bucket counts everything above 68.7 s. Empty
+buckets at the end are omitted.
 
-*pr show*, *pr import*, *pr clear*
-	*luns*, each: *target*, *lun*, *name*, *state* and *why* (as in *lun list*; "damaged" and
-	"waiting_for_lock": the rest is not known), *type* (the code of SPC-4, 0 for none),
-	*type_name*, *scope* ("LU" or null), *generation*, *aptpl*, *reserve6* (null, or
-	the *initiator*, *isid* and *group* that holds it), *registrants* in the order of
-	registration, each *initiator*, *isid*, *group*, *key* (as 0x0123456789abcdef),
-	*holder*, *logged_in* (null: it uses another gateway), *gateway* (that one, or null), *peer*
-	(or null), *initiator_sessions*.
+## reload and other configuration commands
 
-*witness show*
-	*luns*, each: *target*, *lun*, *name*, *state* (as in *lun list*), *known* (false: the
-	reservations are not known, and *owner* is the last known one), *watched*, *run* (of the
-	daemon, by its journal), *owner* (null, or *initiator*, *everybody* for an all registrants
-	type, *type*, *type_name*, *since*, *for_ms*, *defences*, *in_rhythm*, *defended*,
-	*defended_ms*: how long ago), *nodes*, each *initiator*, *owner* (with an all registrants
-	type true for every registered host), *sessions*, *keys* (registered paths), *gone*,
-	*challenged*, *heartbeat* (null, or *software*, *beats*, *offset*, *since*), *paths*, each
-	*isid*, *group*, *logged_in*, *lost*, *since*, *key* (or null); *software*, each *name*,
-	*confidence* ("likely" or "sure"), *since*; *warnings*, each *name*, *text*, *advice* (what
-	to do, or null); *counts*: *changes* (of ownership), *challenges*, *removals* (of a host by
-	another), *defences*, *no_room* (hosts or paths beyond the 64 and 16 that are kept);
-	*latency* (*usual_us*, *lately_us*: means, *longest_us*: since the daemon started), *space*
-	(*store* and *state*, each null or *free* and *size*), *samples_dropped* (I/O not looked
-	at), *journal_lost*.
+- *file*: the configuration file.
+- *changes*: each has *what* ("lun", "target", "portal" or "setting"), *name*, *action* ("add",
+  "remove", "change" or "replace") and *keys* (those whose value changed). A LUN also has *target*
+  and *lun*.
+- *restart*: keys that need a restart. Each has *key*, *line* and *why*.
+- *warnings* and *unfinished*: lists of messages.
+- *unserved*: the names of new or reopened LUNs that are not served yet.
+- *effects*: the effects on hosts. Each has:
+	- *effect*: "other_disk", "loses_reservation", "loses_registration", "loses_disk",
+	  "offline", "read_only", "moved", "writable", "gets_disk", "shut_out", "reconnects",
+	  "no_chap", "other_credentials" or "withheld";
+	- *target*, *lun* (the number that these hosts see) and *name*; the last two are null if the
+	  effect concerns the whole target;
+	- *initiators*, *force* (whether the effect needs *--force*) and *text*.
 
-*witness log*
-	*luns*, each: *target*, *lun*, *name*, *sequence* (of the last record), *damaged_lines*,
-	*error* (or null), *entries*, each *seq*, *time* (when it happened), *written* (when the
-	journal got it), *kind*, *text* (in words), and as the kind has them *initiator*, *isid*,
-	*group*, *other* (initiator; of "started" and "stopped": gateway), *how*, *type*, *flag*,
-	*count*, *value*; *utc* and *mono* (milliseconds), *run*.
+The commands that edit the file also return *dry_run*, *diff* (of the file, without secrets) and
+*note* (a message, or null).
 
-*witness explain*
-	*luns*, each: *target*, *lun*, *name*, *story*: sentences.
+## pr show, pr import, pr clear
+
+The result has *luns*. Each LUN has:
+
+- *target*, *lun* and *name*; *state* and *why* as in *lun list*.
+- *known*: if false, as in the states "damaged" and "waiting_for_lock", the reservations are
+  unknown.
+- *type* (the SPC-4 code, or 0 for none), *type_name*, *scope* ("LU" or null), *generation* and
+  *aptpl*.
+- *reserve6*: the holder of a RESERVE(6) reservation (*initiator*, *isid*, *group*), or null.
+- *registrants*, in order of registration. Each has *initiator*, *isid*, *group*, *key* (such as
+  0x0123456789abcdef), *holder*, *logged_in* (null if the nexus uses another gateway), *gateway*
+  (that gateway, or null), *peer* (or null) and *initiator_sessions*.
+
+## pr history
+
+The result has *luns*. Each LUN has *target*, *lun*, *name*, *damaged_lines* (lines of the history
+files that were skipped), *lost* (records lost since the daemon started), *error* (the reason that
+the files cannot be read, or null) and *changes*.
+
+Each change has *seq* and *time*. A record that marks a gap has *lost*, the number of records
+missing before it. All other records have:
+
+- *by*: an initiator (*initiator*, *isid*, *group*), *administrator* (a user ID), or null.
+- *action*, *type* (if the action has one), *key* and *sa_key*.
+- *added*, *removed* and *changed*: registrations, each with *initiator*, *isid*, *group* and *key*.
+  *more* is the number of further ones that are not listed.
+- *before* and *after*, if the reservation changed. Each is null, or has *type*, *type_name* and
+  *holder* (null for an all registrants type).
+- *reserve6*, if it changed.
+- *registrants*, *generation*, *aptpl* and *value* (a checksum of the reservations).
+
+## pr export, and the document for pr import
+
+- *format* ("holdfast-pr") and *version* (1).
+- *uuid*: the LUN's UUID. An import requires the UUID of the destination LUN.
+- *type* (the SPC-4 code, or 0 for none), *generation* and *aptpl*.
+- *registrants*, in order of registration. Each has *initiator*, *isid* (12 hexadecimal digits),
+  *target*, *group*, *key* (0x and 16 hexadecimal digits) and *holder*.
+- the LUN's *target*, *lun* and *name*, *exported* (a time) and *type_name*. These members are
+  optional in an import.
+
+An import requires all other members, and rejects unknown ones.
+
+An initiator name that another host has registered (with SPEC_I_PT or REGISTER AND MOVE) may be
+invalid UTF-8. In that case *initiator* has '?' for each byte above 127, and *initiator_hex* has the
+exact bytes. The same applies to *pr show*, *pr history* and *pr prune*.
+
+## pr prune
+
+The result has *target*, *lun*, *name*, *dry_run*, and the stale registrations in two lists,
+*pruned* and *kept*. Each registration has *initiator*, *isid*, *group*, *key*, *holder* and
+*last_seen* (the latest time at which it may have been logged in, or null). Those in *kept* also
+have *why*: "holder", "recent", "unknown" or "gateway".
+
+## witness show
+
+The result has *luns*. Each LUN has:
+
+- *target*, *lun* and *name*; *state* as in *lun list*.
+- *known*: if false, the reservations are unknown, and *owner* is the last known owner.
+- *watched* (whether the LUN is monitored) and *run* (the number of this daemon run in the journal).
+- *owner*: null, or *initiator*, *everybody* (true for an all registrants type), *type*,
+  *type_name*, *since*, *for_ms*, *defences*, *in_rhythm* (whether the defences are regular),
+  *defended* (the time of the last defence) and *defended_ms* (its age).
+- *nodes*: the hosts. Each has:
+	- *initiator*, *sessions*, *keys* (registered paths), *gone* and *challenged* (times, or
+	  null);
+	- *owner*: with an all registrants type, true for every registered host;
+	- *heartbeat*: null, or *software*, *beats*, *offset* and *since*;
+	- *paths*: each has *isid*, *group*, *logged_in*, *lost*, *since* and *key* (or null).
+- *software*: each has *name*, *confidence* ("likely" or "sure") and *since*.
+- *warnings*: each has *name*, *text* and *advice* (or null).
+- *counts*: *changes* (of ownership), *challenges*, *removals* (of one host by another), *defences*
+  and *no_room* (hosts and paths beyond the 64 hosts and 16 paths per host that are tracked).
+- *latency*: the means *usual_us* and *lately_us*, and *longest_us*, the maximum since the daemon
+  started.
+- *space*: *store* (for the backing store) and *state* (for *state_dir*). Each is null, or has
+  *free* and *size*.
+- *samples_dropped* (I/O that was not analysed) and *journal_lost*.
+
+## witness log
+
+The result has *luns*. Each LUN has *target*, *lun*, *name*, *sequence* (of the last record),
+*damaged_lines*, *error* (or null) and *entries*. Each entry has:
+
+- *seq*, *time* (of the event), *written* (when it was written to the journal), *kind* and *text* (a
+  description).
+- *utc* and *mono* (clock values in milliseconds), and *run*.
+- depending on *kind*: *initiator*, *isid*, *group*, *other*, *how*, *type*, *flag*, *count* and
+  *value*. *other* is an initiator name, or a gateway name for the kinds "started" and "stopped".
+
+## witness explain
+
+The result has *luns*. Each LUN has *target*, *lun*, *name* and *story*, a list of sentences.
+
+## cluster status, and the other cluster commands
+
+- *cluster* and *gateway*: the names of the cluster and of this gateway.
+- *state*: "joined", "waiting", "alone" or "cut_off"; see *cluster status* under *COMMANDS*.
+  *trouble* gives the reason, or is null.
+- *age_ms*: the age of the information below, or null.
+- *warnings*: each has *severity* ("critical" or "warning"), *text* and *advice* (or null).
+- *gateways*: a list. Each gateway has:
+	- *name*, *host*, *groups* (portal groups) and *luns* (the number that it serves);
+	- *state* ("alive", "maintenance", "dead" or "unknown") and *since* (when it died, or null);
+	- *portals*: as other gateways report them in discovery, "ADDRESS:PORT,GROUP";
+	- *takeover_check*: the number of LUNs *checked* and *failing*, and one *reason* (or null).
+	  *takeover_check* is null if the gateway is dead, has not run the check yet, or runs
+	  version 0.2.0.
+- *luns*: a list. Each LUN has:
+	- *lun* (TARGET/NAME), *name* and *size*;
+	- *gateway*: the gateway that owns the LUN or owned it last, or null;
+	- *alive* and *served*: whether that gateway is alive, and whether it has the LUN open; null
+	  if unknown;
+	- *to*: the destination of a pending move, or null;
+	- *takeover_failing_on*: the gateways whose takeover check failed for this LUN (each gateway
+	  reports up to 64 LUNs by name);
+	- *epoch*: a number that increases with each change of owner.
 
 # THE SOCKET
 
-Other programs may use the socket themselves. A request is one line with a JSON object of at
-most 2 MiB: *cmd* is the command as above; *lun*, *force*, *last*, *dry_run*, *holder*,
-*older_than* (seconds), *document*, *initiator*, *target*, *tsih*, *since* (seconds since
-1970), *brief* (of *witness log*: true leaves out logins, registrations, defences and clean
-logouts), *after* (an object: of each LUN's name, the sequence to go on behind), *gateway* (of
-*cluster move*, and of *cluster forget* the gateway or LUN) and *away* (true for
-*cluster maintenance on*) are its arguments. The answer is one line: *ok* true and *result*, the object above (of *top* the
-counters from which it is made); or *ok* false, *code* (one of "bad_request",
-"unknown_command", "not_found", "refused", "bad_document", "timeout", "failed", "internal"),
-*error*, a sentence, and perhaps *hint*, another. A connection carries one request after the
-other, and is closed when none has come for 10 s.
+Other programs can use the control socket directly. A request is a JSON object on one line, of at
+most 2 MiB. *cmd* is the command name, and the other members are its arguments:
 
 ```
 {"cmd": "pr show", "lun": "iqn.2026-11.com.example:cluster1/0"}
 ```
 
-A change that a LU cannot make within 10 s, because I/O of the LUN does not end, is
-answered "timeout"; it is made when that I/O has ended.
+- *lun*, *force*, *last*, *dry_run*, *holder*, *initiator*, *target* and *tsih*: as on the command
+  line.
+- *older_than*: seconds. *since*: seconds since 1970.
+- *document*: the document for *pr import*.
+- *brief*: if true, *witness log* omits logins, registrations, defences and clean logouts.
+- *after*: an object that maps LUN names to sequence numbers. *witness log* returns only later
+  entries.
+- *gateway*: the destination for *cluster move*; the gateway or LUN for *cluster forget*.
+- *away*: true for *cluster maintenance on*.
 
-The socket has mode 0600: only the user *holdfastd* runs as, and root, may ask. A
-file beside it, of the same name with .lock, says whose it is; it stays when the
-daemon ends.
+The commands that edit the configuration file are not available on the socket: *holdfast* edits the
+file itself, and then sends *reload*.
+
+The response is also one line. On success, *ok* is true, and *result* is the object described in
+*JSON*; for *top*, it has the raw counters instead of rates. On failure, *ok* is false, *error* is a
+message, *hint* is optional advice, and *code* is "bad_request", "unknown_command", "not_found",
+"refused", "bad_document", "timeout", "failed" or "internal".
+
+If a change to a LUN cannot be made within 10 s because I/O on that LUN has not completed, the code
+is "timeout". The change is still made when the I/O completes.
+
+A client can send several requests on one connection, one after another. The connection is closed
+after 10 s without a request.
+
+The socket has mode 0600, so only root and the user that runs *holdfastd* can connect. A lock file
+with the same name and the suffix .lock identifies the daemon that owns the socket. The lock file
+remains after the daemon exits.
 
 # EXAMPLES
 
@@ -876,22 +1080,22 @@ daemon ends.
 
 # FILES
 
-In *state_dir* of the configuration, besides what the daemon needs to start:
+These files are in *state_dir*, in addition to those that the daemon needs in order to start:
 
 _lu-UUID.history.0_, _lu-UUID.history.1_
-	The history of a LUN's reservations: a line for each change, its CRC32C and a JSON
-	object. They take turns; the older one is removed when the newer one has 10,000.
-	They may be removed while the daemon is stopped.
+	The reservation history of a LUN. Each change is one line with a CRC32C and a JSON object.
+	The two files are used in rotation: the older one is removed when the newer one has 10,000
+	records. You can delete them while the daemon is stopped.
 
 _lu-UUID.witness.0_, _lu-UUID.witness.1_
-	What *witness log* shows, in the same form, and now and then the whole picture as
-	*witness show* has it (kind "picture").
-
-_host-luns_
-	Which disk each host last saw behind each LUN number, and whether it has logged out.
+	The entries of *witness log*, in the same format. Occasional records of the kind "picture"
+	hold the complete state that *witness show* displays.
 
 _sessions.0_, _sessions.1_
-	The journal of logins and logouts, in the same form.
+	The journal of logins and logouts, in the same format.
+
+_host-luns_
+	The disk that each host last saw at each LUN number, and whether the host has logged out.
 
 # SEE ALSO
 
