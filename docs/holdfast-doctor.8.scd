@@ -2,7 +2,7 @@ HOLDFAST-DOCTOR(8) "Holdfast" "System administration"
 
 # NAME
 
-holdfast-doctor - test whether clusters can use a disk of any iSCSI target
+holdfast-doctor - test whether a LUN of any iSCSI target is suitable for clusters
 
 # SYNOPSIS
 
@@ -10,94 +10,107 @@ holdfast-doctor - test whether clusters can use a disk of any iSCSI target
 
 *holdfast doctor* *--list* | *--version* | *--help*
 
-The program is *holdfast-doctor*. Debian's package of that name has it alone, for hosts where
-*holdfast* is not installed. Its options are the same.
-
 _URL_ is iscsi://[_USER_%_PASSWORD_@]_HOST_[:_PORT_]/_TARGET_/_LUN_
+
+*holdfast doctor* runs the program *holdfast-doctor*, which you can also run directly, with the
+same options. The Debian package holdfast-doctor contains only this program, for hosts where
+*holdfast* is not installed.
 
 # DESCRIPTION
 
-*holdfast doctor* tests whether a LUN does what clusters need. The target need not be
-Holdfast. The command logs in as three hosts: A (with a second path, A2), B and C. It
-sends what clusters send:
+*holdfast doctor* tests whether a LUN meets the requirements of Hyper-V and KVM clusters. It
+works with any iSCSI target, not only Holdfast. It logs in as three hosts, A (with a second
+path, A2), B and C, and sends the commands that clusters send:
 
-- the checks of Windows' cluster validation: persistent reservations, page 83h,
-  arbitration, latency, simultaneous failover;
+- the tests of Windows cluster validation: persistent reservations, VPD page 83h, arbitration,
+  latency and simultaneous failover;
 - the command sequences of fence_scsi, fence_mpath, mpathpersist and LVM;
-- writes that are still running when their host is fenced, aborted or reset.
+- writes that are still in flight during fencing, an abort or a LUN reset.
 
-For each check it prints *PASS*, *WARN*, *FAIL*, or *SKIP* with the reason. For a warning
-or a failure it also prints what it received, what it expected, the clause of the
-standard, what this means for a Hyper-V or KVM cluster, and all commands with their
-answers.
+*Run it only on a LUN that is not in use.* It registers keys, holds reservations, drops its own
+connections and resets the LUN, so other hosts would be unable to write during the test. It
+refuses to test a LUN on which other hosts are registered; see *--foreign-ok*.
 
-*Run it only on a LUN that nobody uses.* It registers keys, holds reservations, closes
-its own connections and resets the LUN, so other hosts could not write meanwhile. It
-refuses a LUN on which others are registered: see *--foreign-ok*.
+The result of each check is *PASS*, *WARN*, *FAIL*, or *SKIP* with a reason. For a warning or
+failure, the report includes the actual and the expected response, the clause of the standard,
+the consequence for a Hyper-V or KVM cluster, and all commands with their responses.
 
-At the end, also after Ctrl-C, it removes its registrations (their keys begin with
-484644, "HFD" in ASCII) and reservations, and restores the blocks that it overwrote.
-This is the last check, *cleanup*. Something may stay if the program is killed
-(SIGKILL), or if the target or one of the paths does not answer at that moment. The
-next run reports registrations that stayed.
+Each SCSI command has a timeout. If it expires, the check fails and the session is closed. After
+four timeouts the remaining checks are skipped, so that a hung target cannot block the program.
 
-A witness LUN of Holdfast recognises the sessions by their ISIDs, which end with 4844. The
-run is in *holdfast witness log*, but does not stay in *witness show* or *witness explain*.
+The last check, *cleanup*, also runs after Ctrl-C. It removes the program's registrations and
+reservations, and restores the blocks that were overwritten. Cleanup may be incomplete if the
+program is killed with SIGKILL, or if the target or one of the paths does not respond. If the
+blocks cannot be restored, *cleanup* saves their original content to a file in *TMPDIR* or
+/var/tmp, and prints its name. The next run reports leftover registrations; their keys begin
+with 484644 ("HFD" in ASCII).
 
-Each command has a time limit. If an answer comes too late, the check fails and that
-session ends. After four such failures the remaining checks are skipped, so that a
-target that hangs does not stop *holdfast doctor*.
+On a witness LUN, Holdfast recognises the program's sessions by their ISIDs, which end in 4844.
+The run is recorded in *holdfast witness log*, but does not remain in *witness show* or
+*witness explain*.
 
 # OPTIONS
 
 *-2*, *--second-portal* _HOST_[:_PORT_]
-	Another portal of the same target, for the second path. By default the second path
-	is a second session through the first portal. ALL_TG_PT can be tested only if the
-	two portals are in different portal groups.
+	Use another portal of the same target for the second path. By default, the second path is
+	a second session through the first portal. ALL_TG_PT can be tested only if the two portals
+	are in different portal groups.
 
 *-w*, *--allow-writes*
-	Also test writes. They go to 512 KiB that begin 2 MiB before the end of the LUN. The
-	old content is saved first and restored at the end. Without this option, checks that
-	write are skipped or send a length of 0, and nothing tests whether writes of a fenced
-	host reach the disk.
+	Also test writes. They go to a 512 KiB area that starts 2 MiB before the end of the LUN,
+	which must have at least 8 MiB. The original content is saved first and restored at the
+	end. Without this option, checks that write are skipped or use a transfer length of 0, so
+	no check verifies that a fenced host's writes are kept off the disk.
 
 *-F*, *--foreign-ok*
-	Continue if others are registered, but only with checks that cannot disturb them:
-	what the LUN reports about itself, read latency, and the command's own
-	registrations. The others are skipped.
+	Continue even if other hosts are registered, but run only the checks that cannot disturb
+	them: the information that the LUN reports about itself, read latency, and the program's
+	own registrations. All other checks are skipped.
 
 *-j*, *--json*
-	Print one JSON document, with all commands and answers.
+	Print one JSON document, including all commands and responses.
 
 *-v*, *--verbose*
-	Print all commands and answers, also for checks that passed.
+	Also print the commands and responses of checks that passed.
 
 *-o*, *--only* _NAME_[,_NAME_...]
-	Run only these checks. *cleanup* always runs.
+	Run only the named checks. *cleanup* always runs.
 
 *-l*, *--list*
-	List the names of the checks.
+	List the checks by name.
 
 *-t*, *--time-limit* _SECONDS_
-	The time limit for one command, 1 to 600. Default: 10.
+	The timeout for each SCSI command, 1 to 600. Default: 10.
 
 *-r*, *--real-time*
-	Test arbitration with Windows' times: the owner renews its reservation every 3 s, and
-	the challenger waits 7 s. The default is a tenth of these times. The check prints
-	which times it used.
+	Test arbitration with the timing of Windows: the owner renews its reservation every 3 s,
+	and the challenger waits 7 s. By default, the intervals are a tenth of these. The check
+	prints the intervals that it used.
 
 *-i*, *--initiator* _NAME_
-	Use this initiator name for all hosts, for targets that admit only certain names. The
-	hosts then differ by their ISIDs. By default they have the names
-	iqn.2026-11.io.holdfast:doctor-a to doctor-c.
+	Use this initiator name (IQN) for all three hosts, which then differ only in their ISIDs.
+	Use this option if the target's ACL admits only certain names. The default names are
+	iqn.2026-11.io.holdfast:doctor-a, doctor-b and doctor-c.
 
 *-R*, *--restart* _COMMAND_
-	A shell command that restarts the target. With it, *holdfast doctor* also tests whether
-	reservations survive a restart. The target must be back within 60 s of its end.
+	Also test whether reservations survive a restart of the target. _COMMAND_ is a shell
+	command that restarts it. The target must be available within 60 s after the command exits.
 
-Set passwords in the environment, so that *ps*(1) does not show them:
-*LIBISCSI_CHAP_USERNAME*, *LIBISCSI_CHAP_PASSWORD*, *LIBISCSI_CHAP_TARGET_USERNAME* and
-*LIBISCSI_CHAP_TARGET_PASSWORD*.
+*-V*, *--version*
+	Print the version.
+
+*-h*, *--help*
+	Print a summary of the options.
+
+# ENVIRONMENT
+
+Pass CHAP credentials in the environment instead of the URL, so that *ps*(1) does not show them.
+
+*LIBISCSI_CHAP_USERNAME*, *LIBISCSI_CHAP_PASSWORD*
+	The initiator's user name and secret.
+
+*LIBISCSI_CHAP_TARGET_USERNAME*, *LIBISCSI_CHAP_TARGET_PASSWORD*
+	The target's user name and secret, for mutual CHAP.
 
 # EXIT STATUS
 
@@ -108,26 +121,31 @@ Set passwords in the environment, so that *ps*(1) does not show them:
 	A check failed.
 
 *2*
-	The command line is wrong, the target could not be reached, or others are registered.
+	The command line is invalid, the target is unreachable, or other hosts are registered.
 
 *130*
-	The command was interrupted. It has cleaned up, or printed what it could not clean
-	up.
+	The program was interrupted. It has cleaned up, or has printed what it could not clean up.
 
 # JSON
 
-One object: *version*, *target*, *lun*, *portal*, *second_portal* (or null),
-*allow_writes*, *real_time*, *blocks*, *block_size*, *seconds*, *summary* (*pass*, *warn*,
-*fail*, *skipped*), *error* (null, or why no check ran or what could not be cleaned up)
-and *checks*. Each check has *name*, *title*, *verdict* ("pass", "warn", "fail",
-"skipped"), *text* (what was wrong, why it was skipped, or what was measured), *clause*,
-*asks*, *meaning*, *seconds* and *exchange* (*node*, *sent*, *answer*, *ms*).
+*--json* prints one object with these members:
+
+- *version*, *target*, *lun*, *portal*, *second_portal* (or null), *allow_writes*, *real_time*,
+  *blocks*, *block_size* and *seconds*.
+- *summary*: the counts *pass*, *warn*, *fail* and *skipped*.
+- *error*: null, the reason that no check ran, or a description of an incomplete cleanup.
+- *checks*: a list. Each check has:
+	- *name*, *title*, *seconds* and *verdict* ("pass", "warn", "fail" or "skipped");
+	- *text*: the fault, the reason for skipping, or the measured value;
+	- *clause* (the standard or program that sets the requirement), *asks* (the requirement)
+	  and *meaning* (the consequence of a failure for a cluster);
+	- *exchange*: the commands, each with *node*, *sent*, *answer* and *ms*.
 
 # LIMITS
 
-The command tests what initiators can see. It tests a restart of the target only with
-*--restart*, and never a power failure. Network faults, and how file systems react to
-them, need a test with a real cluster.
+The program tests only behaviour that initiators can observe. It tests a target restart only with
+*--restart*, and never tests a power failure. To test network faults and how file systems react
+to them, use a real cluster.
 
 # EXAMPLES
 
