@@ -1,41 +1,41 @@
 # SPDX-License-Identifier: Apache-2.0
-# An example with every key of holdfast.yaml(5). Keys that are commented out show their default. Check a change with
+# Example with every key of holdfast.yaml(5). Commented-out keys show their default or an example value. Validate changes with
 #	holdfastd --config /etc/holdfast/holdfast.yaml --check
 #
-# As it stands, this file admits nobody: 192.0.2.0/24 is reserved for documentation. In each target, write your storage networks
-# into `networks` and the names of your hosts into `initiators`.
+# Unedited, this file denies all logins, because 192.0.2.0/24 is reserved for documentation. In each target, enter your storage
+# networks in `networks` and the IQNs of your hosts in `initiators`.
 #
-# Sizes are bytes, or whole numbers with K, M, G or T (powers of 1024). on/off, true/false and yes/no mean the same.
+# Sizes are bytes, or whole numbers with K, M, G or T (powers of 1024). on/off, true/false and yes/no are equivalent.
 
-# The directory for what must survive a restart: reservations, saved mode pages, journals.
+# Directory for persistent state: reservations, LUN identities, saved mode pages, journals.
 state_dir: /var/lib/holdfast
 
-# Where relative paths of LUNs start.
+# Base directory for relative LUN paths.
 data_dir: /srv/holdfast                 # default: state_dir
 
-# The socket that holdfast(8) connects to.
+# Control socket for holdfast(8).
 #control: /run/holdfast/control.sock
 
-# Threads that serve initiators (0: one per core), threads for file I/O that may block (0: the daemon chooses), and how the event
-# loops wait: auto, io_uring or epoll.
+# Number of event loop threads (0: one per core), number of threads for blocking file I/O (0: automatic), and the event loop
+# driver: auto, io_uring or epoll.
 #reactors: 0
 #workers: 0
 #driver: auto
 
-# How many microseconds a busy thread may look for more work before it sleeps. 0: never.
+# Microseconds for which a busy event loop polls for more work before it sleeps. 0 disables polling.
 #poll_us: 50
 
 # error, warn, info or debug.
 #log_level: info
 
-# What happens to registrations and reservations made without APTPL when the daemon starts again: always keeps them, standard
-# removes them if the host was rebooted, as SPC-4 demands after a loss of power.
+# Whether registrations and reservations made without APTPL survive a restart. "always" keeps them. "standard" removes them if
+# the server was rebooted, as SPC-4 requires after a power loss.
 #pr_retain: always
 
-# `holdfast import` writes "on" when it has left something out. Then `holdfastd --check` fails until you remove the line.
+# `holdfast import` sets this to on if it has omitted a target or LUN. `holdfastd --check` then fails until you remove the line.
 #import_incomplete: off
 
-# What the target offers when an initiator logs in (RFC 7143 section 13).
+# Parameters that the target offers during login negotiation (RFC 7143 section 13).
 #iscsi:
 #  max_recv_data_segment_length: 256K
 #  max_burst_length: 1M
@@ -46,86 +46,86 @@ data_dir: /srv/holdfast                 # default: state_dir
 #  initial_r2t: off
 #  immediate_data: on
 
-# Who may discover targets. Without this, everybody may. A secret file holds the secret on a single line and has mode 0600. You can
-# write the secret here instead (key secret) if this file has mode 0600.
+# CHAP for discovery sessions; default: no authentication. A secret file contains the secret on one line and must have mode 0600.
+# If this file has mode 0600, you can instead put the secret here, in the key `secret`.
 #discovery_auth:
 #  user: discoverer
 #  secret_file: /etc/holdfast/discovery.secret
 
-# How much initiators may use.
+# Resource limits and timeouts.
 #limits:
 #  login_timeout: 30                    # seconds from connecting to the end of the login
-#  logins: 256                          # connections that are logging in
+#  logins: 256                          # concurrent logins
 #  sessions: 10240
-#  commands: 128                        # of one session at once
-#  lun_commands: 0                      # of one session on one LUN; 0: three quarters if the session uses several LUNs
-#  buffers: 1G                          # data buffers of the whole daemon
-#  nop_interval: 15                     # seconds of silence before the target pings a session
-#  nop_timeout: 15                      # seconds to wait for the answer
+#  commands: 128                        # outstanding commands per session
+#  lun_commands: 0                      # per session and LUN; 0: three quarters of `commands` if the session uses several LUNs
+#  buffers: 1G                          # total memory for data buffers
+#  nop_interval: 15                     # idle seconds before the target pings a session (NOP-In)
+#  nop_timeout: 15                      # seconds to wait for the reply
 
-# How the quorum disks of clusters are served.
+# Witness (quorum) LUNs.
 #witness:
-#  lane: on                             # a thread of their own, for targets that have only LUNs of type witness
+#  lane: on                             # dedicated thread for targets that have only witness LUNs
 
-# Metrics for Prometheus and a page for administrators over HTTP. Everybody who reaches this address can read them.
+# HTTP server for Prometheus metrics and the status page. It has no authentication.
 #metrics:
 #  enabled: off
 #  listen: 127.0.0.1:13260
 
-# Several gateways serve the disks in Ceph together (docs/gateways.md).
+# Failover between several gateways that export the same Ceph RBD images (docs/gateways.md).
 #cluster:
 #  name: hv
-#  gateway: gw1                         # another one on each server
+#  gateway: gw1                         # unique for each gateway
 #  pool: holdfast
 #  ceph_conf: /etc/ceph/ceph.conf
 #  user: admin
 
-# Where the daemon listens. Portals of the same group are one target port: give each network a group of its own.
+# Listen addresses. A target portal group is one SCSI target port, so give each network its own group.
 portals:
   - name: san-a
     listen: 0.0.0.0:3260
     group: 1
-#    address: 203.0.113.5:13260         # what discovery tells hosts behind NAT or a forwarded port; default: that of listen
-#    networks: [192.0.2.0/24, "2001:db8::/64"]   # from where hosts may log in; default: any address
+#    address: 203.0.113.5:13260         # address that discovery returns, for NAT or port forwarding; default: same as listen
+#    networks: [192.0.2.0/24, "2001:db8::/64"]   # allowed source addresses; default: any address
 #  - {name: san-b, listen: "[2001:db8::1]:3260", group: 2, congestion: cubic} # default: the system's
 
-# Hosts that targets can name, each with a secret of its own. A new host of a group needs nothing more than an item here.
+# Hosts, each with its own IQNs, CHAP secret and QoS limits. A new host gets access to every target that lists its group.
 #hosts:
 #  - name: hv1
 #    group: cluster1                    # default: none
 #    initiators: ["iqn.1991-05.com.microsoft:hv1.example.com"]
-#    auth:                              # default: that of the target
+#    auth:                              # default: the target's auth
 #      user: hv1
 #      secret_file: hv1.secret
-#    iops: 5000                         # the most reads and writes a second on all LUNs together; default: no limit
-#    bandwidth: 200M                    # the most bytes a second; default: no limit
+#    iops: 5000                         # QoS: maximum IOPS over all LUNs; default: no limit
+#    bandwidth: 200M                    # QoS: maximum bytes per second; default: no limit
 #    burst: 0                           # seconds, as for a LUN
 
 targets:
-  # Give the quorum disk a target of its own: then no load on the data disks can delay it.
+  # Give the quorum LUN its own target, so that load on the data LUNs cannot delay it.
   - name: iqn.2026-11.com.example:quorum
-#    legacy_name: off                   # on: accept a name that is no valid iSCSI name, as tgt does
+#    legacy_name: off                   # on: accept a name that is not a valid iSCSI name, as tgt does
     alias: quorum of the first cluster  # default: none
     portals: [san-a]                    # default: all
-#    hosts:                             # hosts and groups of the section above
+#    hosts:                             # ACL: hosts and groups from the hosts section above
 #      - cluster1
 #      - {name: backup, readonly: on, luns: [{name: quorum, lun: 5}]}   # default: all LUNs, with their own numbers
-    initiators:                         # names or shell patterns; default: any, or none beside hosts
+    initiators:                         # ACL: IQNs or shell patterns; default: any initiator, or none if `hosts` is set
       - "iqn.1991-05.com.microsoft:hv1.example.com"
       - "iqn.2026-11.com.example:node[0-9]"
     networks: [192.0.2.0/24]            # default: any address
 #    auth:                              # default: no authentication
 #      user: node
-#      secret_file: node.secret         # in the directory of this file
+#      secret_file: node.secret         # relative to the directory of this file
 #      mutual_user: array
 #      mutual_secret_file: array.secret
 #      optional: off                    # on: initiators may skip CHAP, so the secret protects nothing
-#      allow_short_secret: off          # on: accept secrets of less than 12 bytes, with a warning
+#      allow_short_secret: off          # on: accept secrets shorter than 12 bytes, with a warning
     luns:
       - lun: 0                          # unique in the target
         name: quorum                    # unique in this file
         type: witness                   # default: data
-        path: quorum.img                # in data_dir; created if it does not exist
+        path: quorum.img                # relative to data_dir; created if it does not exist
         size: 500M
 
   - name: iqn.2026-11.com.example:cluster1
@@ -137,38 +137,38 @@ targets:
         path: /srv/csv1.img
         size: 1T                        # default: the size of the existing file
 #        backend: file                  # file (also block devices), memory, null, rbd (Ceph), tcmu
-#        handler: qcow                  # with backend: tcmu, a plugin of the package tcmu-runner; also file_optical, file_zbc
-#        config: /srv/csv1.qcow2        # what the plugin opens, instead of path
-#        backing_dir: /srv/templates    # with handler: qcow, where backing files may be, besides the image's directory
-#        format: raw                    # the file is meant to be the disk, even if it looks like an image of another format
+#        handler: qcow                  # tcmu-runner plugin for backend tcmu: qcow, file_optical, file_zbc
+#        config: /srv/csv1.qcow2        # image that the plugin opens; replaces path
+#        backing_dir: /srv/templates    # handler qcow: directory allowed for backing files, besides that of the image
+#        format: raw                    # do not warn if the file looks like a disk image in another format
 #        engine: auto                   # auto, io_uring, libaio, workers
 #        direct: off                    # on: bypass the page cache
 #        write_cache: on                # off for a witness
 #        block_size: 512                # 512 or 4096
 #        physical_block_size: 4096
 #        readonly: off
-#        uuid: 6ba7b810-9dad-41d1-80b4-00c04fd430c8   # WWN and serial derive from it; default: random, kept in state_dir
-#        naa: 60000000000000000e00000000010001   # these five: for a disk that another target served before
+#        uuid: 6ba7b810-9dad-41d1-80b4-00c04fd430c8   # determines the WWN and serial; default: a random UUID, stored in state_dir
+#        naa: 60000000000000000e00000000010001   # naa to product: keep the identity of a LUN migrated from another target
 #        serial: beaf11
 #        t10_id: "00010001"
 #        vendor: IET
 #        product: VIRTUAL-DISK
 #        reserve6: on                   # support RESERVE(6) and RELEASE(6); off for a witness
 #        preallocate: off               # on for a witness
-#        online: on                     # off: the disk is closed, and hosts are told that it is not ready
-#        on_full: error                 # pause: hosts wait with their writes when the file system is full
-#        iops: 5000                     # the most reads and writes a second; default: no limit
-#        bandwidth: 200M                # the most bytes a second; default: no limit
-#        burst: 0                       # seconds: what was not used of them in this time may be used later
-#        pr_retain: always              # default: as above
+#        online: on                     # off: close the backing store; hosts get NOT READY
+#        on_full: error                 # pause: when the file system is full, return BUSY so that hosts retry their writes
+#        iops: 5000                     # QoS: maximum IOPS; default: no limit
+#        bandwidth: 200M                # QoS: maximum bytes per second; default: no limit
+#        burst: 0                       # seconds of unused iops and bandwidth that can be saved up for bursts
+#        pr_retain: always              # default: the global pr_retain
 #        filters: "delay:ms=50"         # for tests only
 
       - {lun: 1, name: scratch, backend: memory, size: 1G}
 #      - lun: 2
 #        name: vms
-#        backend: rbd                   # an image in Ceph, for which librbd1 has to be installed
+#        backend: rbd                   # Ceph RBD image; needs the package librbd1
 #        pool: rbd
 #        namespace: cluster1            # default: none
-#        image: vms                     # created if it does not exist and there is a size
+#        image: vms                     # created if it does not exist and size is set
 #        ceph_conf: /etc/ceph/ceph.conf
 #        user: holdfast                 # default: admin
