@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include <stdarg.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,8 +10,6 @@
 #include "target/control/query_times.h"
 #include "target/net/paths.h"
 #include "target/loop/log.h"
-
-enum { CHANGE_MS = 10000 /* how long a change of a LU may take */ };
 
 static uint64_t started_ms;
 
@@ -36,29 +33,6 @@ void control_look(void)
 uint64_t control_uptime_ms(void)
 {
 	return reactor_now_ms() - started_ms;
-}
-
-/* ---- answers --------------------------------------------------------------------------------- */
-
-json_t *control_error(const char *code, const char *hint, const char *fmt, ...)
-{
-	char text[1024];
-	va_list ap;
-	json_t *j;
-
-	va_start(ap, fmt);
-	vsnprintf(text, sizeof(text), fmt, ap);
-	va_end(ap);
-	j = json_pack("{s:b, s:s, s:o}", "ok", 0, "code", code, "error", json_text(text));
-	if (hint)
-		json_object_set_new(j, "hint", json_text(hint));
-	return j;
-}
-
-json_t *control_answer(json_t *result)
-{
-	return result ? json_pack("{s:b, s:o}", "ok", 1, "result", result)
-		      : control_error("internal", NULL, "out of memory");
 }
 
 /* ---- which LU -------------------------------------------------------------------------------- */
@@ -96,124 +70,6 @@ static struct lu *lu_find(const char *text, json_t **error)
 		*error = control_error("not_found", list_hint, "target %s has no LUN %.20s",
 				       node->name, text + len + 1);
 	return lu;
-}
-
-/* ---- changes --------------------------------------------------------------------------------- */
-
-static void change_put(struct control_change *c)
-{
-	if (__atomic_sub_fetch(&c->refs, 1, __ATOMIC_ACQ_REL))
-		return;
-	free(c->pr);
-	json_decref(c->plan);
-	sem_destroy(&c->over);
-	free(c);
-}
-
-static void change_done(struct lu_change *lc)
-{
-	struct control_change *c = caa_container_of(lc, struct control_change, c);
-
-	__atomic_store_n(&c->ended, true, __ATOMIC_RELEASE);
-	sem_post(&c->over);
-	change_put(c);
-}
-
-/* Waits until the change has ended or the time is up. False: it has not ended. */
-static bool change_wait(struct control_change *c)
-{
-	uint64_t end = reactor_now_ms() + CHANGE_MS;
-	bool ended;
-
-	while (!(ended = __atomic_load_n(&c->ended, __ATOMIC_ACQUIRE)) && reactor_now_ms() < end) {
-		struct timespec t;
-
-		clock_gettime(CLOCK_MONOTONIC, &t);
-		t.tv_sec++;
-		sem_clockwait(&c->over, CLOCK_MONOTONIC, &t);
-		control_job_alive();
-	}
-	return ended;
-}
-
-static json_t *change_answer(struct control_change *c)
-{
-	const char *name = c->c.lu->id.name;
-
-	if (!change_wait(c))
-		return control_error(
-			"timeout", "the change is made when that I/O has ended",
-			"the change waits for I/O of LUN %s that its disk has not finished", name);
-	if (c->c.status != SAM_GOOD)
-		return control_error("failed", "the log says why",
-				     "LUN %s refused the change (SCSI status %02xh)", name,
-				     c->c.status);
-	return control_answer(c->cmd->after(c));
-}
-
-void control_log(const struct control_request *rq)
-{
-	log_info("event=admin cmd=\"%s\" target=%s lun=%u name=%s uid=%d pid=%d", rq->cmd->name,
-		 rq->lu->node->name, rq->lu->id.lun, LOG_Q(rq->lu->id.name), (int)rq->who->uid,
-		 (int)rq->who->pid);
-}
-
-/* This thread is not a reactor, so done() runs at the LU's home. */
-json_t *control_change(struct control_request *rq, enum lu_change_kind kind, bool holders,
-		       struct pr_state *pr, json_t *plan)
-{
-	struct control_change *c = calloc(1, sizeof(*c));
-	json_t *answer;
-
-	if (!c) {
-		free(pr);
-		json_decref(plan);
-		return control_error("internal", NULL, "out of memory");
-	}
-	control_log(rq);
-	c->cmd = rq->cmd;
-	c->refs = 2;
-	c->pr = pr;
-	c->plan = plan;
-	c->c.lu = rq->lu;
-	c->c.rq.kind = kind;
-	c->c.rq.uid = rq->who->uid;
-	c->c.rq.pr = pr;
-	c->c.rq.pr_holders = holders;
-	c->c.done = change_done;
-	sem_init(&c->over, 0, 0);
-	lu_change_submit(rq->lu, &c->c);
-	answer = change_answer(c);
-	change_put(c);
-	return answer;
-}
-
-json_t *control_needs_force(const char *what, const struct lu *lu)
-{
-	return control_error("refused", "add --force (\"force\": true) if you mean it", what,
-			     lu->id.name);
-}
-
-json_t *control_hung_ceph(void)
-{
-	return control_error("timeout", "look at 'ceph -s'", "Ceph does not answer this gateway");
-}
-
-json_t *control_hung(const struct control_request *rq)
-{
-	if (rq->cmd->waits == WAITS_CEPH)
-		return control_hung_ceph();
-	if (rq->cmd->waits == WAITS_STATE)
-		return control_error("timeout",
-				     "look for disk errors in the kernel's log; hosts are served, "
-				     "but changes of reservations wait",
-				     "the file system of state_dir (%s) does not answer",
-				     daemon_state.state_dir);
-	if (rq->cmd->waits == WAITS_DISKS)
-		return control_error("timeout", "the log says how it ends", "%s takes too long",
-				     rq->cmd->name);
-	return control_error("timeout", "look for disk errors in the kernel's log",
-			     "the disk of LUN %s does not answer", rq->lu->id.name);
 }
 
 /* ---- commands -------------------------------------------------------------------------------- */
