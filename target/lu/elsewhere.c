@@ -40,13 +40,15 @@ struct flight {
 
 static uint64_t numbers; /* atomic */
 
-bool elsewhere_goes(const struct lu *lu, const struct lu_change *c)
+static bool elsewhere_goes(const struct lu *lu, const struct lu_change *c)
 {
 	if (c->rq.kind == LU_CHANGE_RELAY)
 		return true;
 	return lu->value->v.away == LU_ELSEWHERE &&
 	       (c->rq.kind == LU_CHANGE_RESET || c->rq.kind == LU_CHANGE_TARGET_RESET);
 }
+
+static void elsewhere_look(struct lu *lu);
 
 bool elsewhere_busy(struct lu *lu)
 {
@@ -281,7 +283,7 @@ static void landed(struct msg *m)
 	free(f);
 }
 
-void elsewhere_pass(struct lu *lu, struct lu_change *c)
+static void elsewhere_pass(struct lu *lu, struct lu_change *c)
 {
 	struct errand *e = is_stale(c) ? NULL : calloc(1, sizeof(*e));
 
@@ -299,7 +301,7 @@ void elsewhere_pass(struct lu *lu, struct lu_change *c)
 	errand_send(e);
 }
 
-void elsewhere_look(struct lu *lu)
+static void elsewhere_look(struct lu *lu)
 {
 	struct errand *e, *tmp;
 
@@ -329,3 +331,9 @@ void elsewhere_bye(struct lu *lu, const struct nexus *n, uint64_t guest, bool lo
 	if (message_send(&owner, p, &q))
 		free(p);
 }
+
+const struct lu_proxy elsewhere_proxy = {
+	.forwards = elsewhere_goes,
+	.forward = elsewhere_pass,
+	.resume = elsewhere_look,
+};

@@ -9,12 +9,8 @@
 
 #include "target/lu/lu.h"
 
-/* Whether home passes on c instead of making the change. */
-bool elsewhere_goes(const struct lu *lu, const struct lu_change *c);
-/* Passes on c, which was taken off the queue. lu_change_decided() or _again() follows. */
-void elsewhere_pass(struct lu *lu, struct lu_change *c);
-/* The LU has another value: it may be served here now. */
-void elsewhere_look(struct lu *lu);
+extern const struct lu_proxy elsewhere_proxy;
+
 /* The session that has passed on commands as this guest has ended. Any reactor. */
 void elsewhere_bye(struct lu *lu, const struct nexus *n, uint64_t guest, bool logged_out);
 /* The LU has no session left and will be freed: ends its forwarded commands and its timers. */

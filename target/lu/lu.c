@@ -10,17 +10,13 @@
 #include "pr/state.h"
 #include "scsi/failure.h"
 #include "target/cluster/cluster.h"
-#include "target/lu/elsewhere.h"
 #include "target/lu/node.h"
-#include "target/lu/history.h"
 #include "target/loop/log.h"
 #include "target/lu/lu.h"
 #include "target/lu/missed_changes.h"
-#include "target/lu/recent.h"
 #include "target/base/mutate.h"
 #include "target/lu/view.h"
 #include "target/state/saved.h"
-#include "target/lu/witness.h"
 
 enum {
 	/* Changes in one new value; each copies the value, so this limits a turn of the reactor. */
@@ -61,15 +57,13 @@ struct lu *lu_new(const struct lu_ident *id, struct node *node, struct lun_map *
 	lu->views = aligned_alloc(64, reactor_count() * sizeof(*lu->views));
 	for (unsigned i = 0; lu->views && i < reactor_count(); i++)
 		lu_view_init(&lu->views[i], lu, reactor_at(i));
-	lu->recent = recent_new();
 	lu->fx.cap = PR_REGISTRANTS_MAX + 1;
 	/* These are large and not cleared: most LUs never touch more than a page of them. */
 	lu->fx.abort = malloc(lu->fx.cap * sizeof(*lu->fx.abort));
 	lu->fx.ua = malloc(lu->fx.cap * sizeof(*lu->fx.ua));
 	lu->fx.pr_cap = (uint32_t)pr_state_max();
 	lu->fx.pr_buf = malloc(lu->fx.pr_cap);
-	if (!lu->recent || !lu->value || !lu->views || !lu->fx.abort || !lu->fx.ua ||
-	    !lu->fx.pr_buf) {
+	if (!lu->value || !lu->views || !lu->fx.abort || !lu->fx.ua || !lu->fx.pr_buf) {
 		lu_free(lu);
 		return NULL;
 	}
@@ -224,7 +218,7 @@ static void change_count(const struct lu *lu, const struct lu_change *c)
  */
 static void changes_answer(struct lu *lu)
 {
-	witness_commit(lu);
+	lu->observer->decided(lu);
 	batch_move(lu, &lu->over);
 	while (!cds_list_empty(&lu->over)) {
 		struct lu_change *c = cds_list_first_entry(&lu->over, struct lu_change, link);
@@ -252,8 +246,7 @@ static void changes_refuse(struct lu *lu, uint8_t status, struct sense sense)
 	struct lu_change *c;
 	unsigned n = 0;
 
-	history_drop(lu);
-	witness_drop(lu);
+	lu->observer->refused(lu);
 	lu_ref_put(lu->next);
 	lu->next = NULL;
 	cds_list_for_each_entry(c, &lu->changes, link) {
@@ -437,13 +430,12 @@ static void publish_done(struct lu *lu)
 {
 	registrants_watch(lu);
 	readonly_holders_watch(lu);
-	history_commit(lu);
-	witness_commit(lu);
+	lu->observer->published(lu);
 	lu_ref_put(lu->value);
 	lu->value = lu->next;
 	lu->next = NULL;
-	if (elsewhere_busy(lu))
-		elsewhere_look(lu);
+	if (!cds_list_empty(&lu->away))
+		lu->proxy->resume(lu);
 	if (!lu->fx.flush) {
 		changes_answer(lu);
 		return;
@@ -534,8 +526,8 @@ static bool change_eval(struct lu *lu, struct lu_change *c)
 	if (!MUTATION(MUT_BURST_LAST))
 		lu->fx.persist |= persist;
 	if (!lu->fx.changed && !lu_fx_reach(&lu->fx)) {
-		witness_note(lu, c, lu->next ? lu->next : lu->value,
-			     lu->next ? lu->next : lu->value);
+		lu->observer->evaluated(lu, c, lu->next ? lu->next : lu->value,
+					lu->next ? lu->next : lu->value);
 		return true;
 	}
 	next.epoch = old->epoch + 1;
@@ -547,8 +539,8 @@ static bool change_eval(struct lu *lu, struct lu_change *c)
 			abort();
 		return false;
 	}
-	history_note(lu, c, old, &next);
-	witness_note(lu, c, lu->next ? lu->next : lu->value, made);
+	lu->observer->changed(lu, c, old, &next);
+	lu->observer->evaluated(lu, c, lu->next ? lu->next : lu->value, made);
 	lu_ref_put(lu->next);
 	lu->next = made;
 	return true;
@@ -656,11 +648,11 @@ static void elsewhere_next(struct lu *lu)
 	struct lu_change *c, *tmp;
 
 	cds_list_for_each_entry_safe(c, tmp, &lu->changes, link) {
-		if (!elsewhere_goes(lu, c))
+		if (!lu->proxy->forwards(lu, c))
 			continue;
 		cds_list_del(&c->link);
 		if (change_fate(c, CHANGE_BEGUN) || lu_change_begun(c)) {
-			elsewhere_pass(lu, c);
+			lu->proxy->forward(lu, c);
 			continue;
 		}
 		c->status = SAM_TASK_ABORTED;

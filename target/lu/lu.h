@@ -310,6 +310,31 @@ enum lu_closing {
 	LU_CLOSING_QUIET, /* hosts cannot begin commands any more */
 };
 
+/*
+ * What a LU reports about its changes (observer.h). All calls: at home; none may wait. Changes are
+ * evaluated in batches, and each batch is then published or refused as a whole.
+ */
+struct lu_observer {
+	/* c makes another value. Precedes evaluated(); the values are valid during the call. */
+	void (*changed)(struct lu *lu, const struct lu_change *c, const struct lu_value *old,
+			const struct lu_value *next);
+	/* For every change. before and after are the same if it has no effect. */
+	void (*evaluated)(struct lu *lu, const struct lu_change *c, struct lu_ref *before,
+			  struct lu_ref *after);
+	void (*published)(struct lu *lu); /* the batch is in force on all reactors */
+	void (*refused)(struct lu *lu);	  /* none of the batch comes into force */
+	void (*decided)(struct lu *lu);	  /* it is answered now, also if it had no effect */
+};
+
+/* How a LU forwards changes to the gateway that owns it (elsewhere.h). All calls: at home. */
+struct lu_proxy {
+	bool (*forwards)(const struct lu *lu, const struct lu_change *c);
+	/* Takes c, which is off the queue. lu_change_decided() or lu_change_again() follows. */
+	void (*forward)(struct lu *lu, struct lu_change *c);
+	/* The LU has another value while changes are forwarded: it may be served here now. */
+	void (*resume)(struct lu *lu);
+};
+
 /* A LU. The fields before `unflushed` never change while it is served; any thread may read them. */
 struct lu {
 	struct lu_ident id;
@@ -320,7 +345,7 @@ struct lu {
 	struct reactor *home;
 	struct saved *saved_state;
 	struct witness_watch *watch; /* NULL: it is no witness, or not watched */
-	struct recent *recent;	     /* recent.h */
+	struct recent *recent;	     /* recent.h; lu_free() frees it */
 	unsigned number;	     /* no other LU of this daemon ever has it */
 
 	struct readonly_hosts readonly_hosts; /* readonly_hosts.h */
@@ -338,6 +363,8 @@ struct lu {
 	unsigned asked[LU_ASKED];
 
 	/* From here on: home's. */
+	const struct lu_observer *observer;
+	const struct lu_proxy *proxy;
 	struct history *history; /* atomic; NULL: none is kept */
 	struct lu_ref *value;
 	struct lun_map *map; /* to which value.target belongs; a reference */
@@ -382,7 +409,8 @@ static inline bool lu_outdated(const struct lu *lu)
 
 /*
  * Makes a LU of a target with its first value. first->id is id, or, while that is not complete, a
- * copy that lives as long as the LU. Any thread. NULL: out of memory.
+ * copy that lives as long as the LU. The caller sets `observer`, `proxy` and `recent` before it
+ * uses the LU. Any thread. NULL: out of memory.
  */
 struct lu *lu_new(const struct lu_ident *id, struct node *node, struct lun_map *map,
 		  struct backend *be, struct saved *store, const struct lu_value *first,

@@ -20,10 +20,13 @@
 #include "target/lu/unflushed.h"
 #include "target/lu/witness.h"
 #include "target/base/mutate.h"
+#include "target/lu/elsewhere.h"
 #include "target/lu/grow.h"
 #include "target/lu/guest.h"
 #include "target/lu/history.h"
+#include "target/lu/observer.h"
 #include "target/lu/readonly_hosts.h"
+#include "target/lu/recent.h"
 #include "target/lu/shown_again.h"
 #include "target/lu/yield.h"
 #include "target/state/identity.h"
@@ -1033,6 +1036,7 @@ static struct lu *lu_make(struct opening *o, const struct config *cfg, struct lu
 	struct lu_modes modes = { .wce = l->write_cache, .tas = true };
 	struct lu_value v;
 	struct lu_ident id;
+	struct lu *lu;
 
 	memset(&id, 0, sizeof(id));
 	ident_make(&id, l);
@@ -1057,7 +1061,16 @@ static struct lu *lu_make(struct opening *o, const struct config *cfg, struct lu
 	v.modes = o->img.has_now ? o->img.now : v.saved;
 	mode_limit(&v);
 	v.pr = o->img.pr;
-	return lu_new(&id, o->node, map, o->be, o->saved_state, &v, lun_home(l));
+	lu = lu_new(&id, o->node, map, o->be, o->saved_state, &v, lun_home(l));
+	if (!lu)
+		return NULL;
+	lu->observer = &journal_observer;
+	lu->proxy = &elsewhere_proxy;
+	lu->recent = recent_new();
+	if (lu->recent)
+		return lu;
+	lu_free(lu);
+	return NULL;
 }
 
 /* Who was slow to get here might fence the next owner. */

@@ -10,7 +10,6 @@
 #ifndef TARGET_WITNESS_H
 #define TARGET_WITNESS_H
 
-#include "target/lu/daemon_state.h"
 #include "target/lu/lu_cmd.h"
 #include "target/state/saved.h"
 #include "witness/watch.h"
