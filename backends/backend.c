@@ -3,6 +3,8 @@
 #include "backends/backend.h"
 
 #include <assert.h>
+#include <stdarg.h>
+#include <stdio.h>
 
 #include "backends/impl.h"
 #include "scsi/limits.h"
@@ -194,4 +196,27 @@ struct io_caps backend_image_caps(uint64_t size, bool readonly)
 		.readonly = readonly,
 		.durable = true, /* there is no cache on the way */
 	};
+}
+
+int backend_fail(struct backend *be, int err, const char *fmt, ...)
+{
+	va_list ap;
+
+	assert(err < 0);
+	va_start(ap, fmt);
+	vsnprintf(be->errbuf, sizeof(be->errbuf), fmt, ap);
+	va_end(ap);
+	return err;
+}
+
+static const char *const op_names[IO_OPS] = {
+	[IO_READ] = "read",	  [IO_WRITE] = "write",	      [IO_FLUSH] = "flush",
+	[IO_DISCARD] = "discard", [IO_ZERO] = "zero",	      [IO_EXTENT] = "extent",
+	[IO_SPACE] = "space",	  [IO_PREFETCH] = "prefetch", [IO_QUERY] = "query",
+	[IO_CONTROL] = "control",
+};
+
+const char *io_op_name(enum io_op op)
+{
+	return op < IO_OPS ? op_names[op] : "?";
 }

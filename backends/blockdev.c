@@ -6,10 +6,12 @@
 #include <linux/fs.h>
 #include <stdio.h>
 #include <sys/ioctl.h>
+#include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
-#include "backends/file.h"
+#include "backends/blockdev.h"
+#include "backends/impl.h"
 
 bool blockdev_line(dev_t dev, const char *what, char *out, size_t size)
 {

@@ -13,7 +13,6 @@
  *	file_durable_direct.c	the same with O_DIRECT: in one step
  *	file_dirty.c	how much is dirty, and where
  *	file_watch.c	whether it is still there, and whole
- *	blockdev.c	properties of a device
  */
 #ifndef BACKENDS_FILE_H
 #define BACKENDS_FILE_H
@@ -22,6 +21,7 @@
 #include <stdatomic.h>
 #include <sys/stat.h>
 
+#include "backends/blockdev.h"
 #include "backends/impl.h"
 #include "backends/place.h"
 
@@ -392,26 +392,5 @@ void file_space_judge(struct file *f, const struct file_space *s);
  * Notes that a write failed with r for lack of space. Returns the result for the host. Any thread.
  */
 int file_full(struct file *f, int r);
-
-/* ---- blockdev.c ---- */
-
-struct blockdev {
-	uint64_t size;	  /* bytes */
-	uint32_t logical; /* bytes */
-	uint32_t
-		discard_granularity; /* bytes; 0: discard does not work, or does not leave zeroes */
-	bool rotational;
-};
-/* Reads the current size in bytes. Returns 0 or -errno. */
-int blockdev_size(int fd, uint64_t *out);
-/* Reads the first line of a file that sysfs has for the device. False: there is none. */
-bool blockdev_line(dev_t dev, const char *what, char *out, size_t size);
-/* Reads the properties of the device fd. Returns 0 or -errno. May block. */
-int blockdev_read(int fd, struct blockdev *out);
-/*
- * Reads a value of the device's request queue in /sys. For a partition it is the queue of its disk.
- * False: not known.
- */
-bool blockdev_queue(dev_t dev, const char *what, uint64_t *out);
 
 #endif

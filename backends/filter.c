@@ -9,13 +9,6 @@
 
 /* ---- arguments ------------------------------------------------------------------------------- */
 
-static const char *const op_names[IO_OPS] = {
-	[IO_READ] = "read",	  [IO_WRITE] = "write",	      [IO_FLUSH] = "flush",
-	[IO_DISCARD] = "discard", [IO_ZERO] = "zero",	      [IO_EXTENT] = "extent",
-	[IO_SPACE] = "space",	  [IO_PREFETCH] = "prefetch", [IO_QUERY] = "query",
-	[IO_CONTROL] = "control",
-};
-
 /* clang-format off */
 static const struct {
 	const char *name;
@@ -30,11 +23,6 @@ static const struct {
 	{ "EOWNERDEAD", EOWNERDEAD },
 };
 /* clang-format on */
-
-const char *io_op_name(enum io_op op)
-{
-	return op < IO_OPS ? op_names[op] : "?";
-}
 
 static bool arg_u64(const char *s, void *out)
 {
@@ -83,7 +71,7 @@ static bool arg_ops(const char *s, void *out)
 
 		len = strcspn(s, "+");
 		for (op = 0; op < IO_OPS; op++)
-			if (strlen(op_names[op]) == len && !memcmp(op_names[op], s, len))
+			if (strlen(io_op_name(op)) == len && !memcmp(io_op_name(op), s, len))
 				break;
 		if (op == IO_OPS)
 			return false;

@@ -5,7 +5,6 @@
  */
 #include <assert.h>
 #include <errno.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -43,17 +42,6 @@ static const size_t option_texts[] = {
 	offsetof(struct backend_options, backing_dir),
 };
 enum { OPTION_TEXTS = sizeof(option_texts) / sizeof(option_texts[0]) };
-
-int backend_fail(struct backend *be, int err, const char *fmt, ...)
-{
-	va_list ap;
-
-	assert(err < 0);
-	va_start(ap, fmt);
-	vsnprintf(be->errbuf, sizeof(be->errbuf), fmt, ap);
-	va_end(ap);
-	return err;
-}
 
 struct backend_space backend_space(const struct backend *be)
 {
