@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "backends/rbd_client.h"
-#include "backends/rbd_fence.h"
+#include "backends/rbd/rbd_client.h"
+#include "backends/rbd/rbd_fence.h"
 #include "target/cluster/post.h"
 #include "target/config/config.h"
 #include "target/loop/log.h"

@@ -7,7 +7,7 @@
 #ifndef TARGET_CLUSTER_CLIENT_H
 #define TARGET_CLUSTER_CLIENT_H
 
-#include "backends/ceph.h"
+#include "backends/rbd/ceph.h"
 #include "target/cluster/connection.h"
 #include "target/cluster/names.h"
 #include "target/cluster/table.h"

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "backends/ceph_key.h"
+#include "backends/rbd/ceph_key.h"
 #include "target/config/config.h"
 #include "target/loop/log.h"
 

@@ -7,7 +7,7 @@
 #ifndef TARGET_CLUSTER_CONNECTION_H
 #define TARGET_CLUSTER_CONNECTION_H
 
-#include "backends/ceph.h"
+#include "backends/rbd/ceph.h"
 
 struct config;
 

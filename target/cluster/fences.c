@@ -7,8 +7,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "backends/rbd_client.h"
-#include "backends/rbd_fence.h"
+#include "backends/rbd/rbd_client.h"
+#include "backends/rbd/rbd_fence.h"
 #include "target/cluster/connection.h"
 #include "target/cluster/keeper.h"
 #include "target/loop/log.h"

@@ -4,7 +4,7 @@
 #include <pthread.h>
 #include <time.h>
 
-#include "backends/rbd_client.h"
+#include "backends/rbd/rbd_client.h"
 #include "target/cluster/connection.h"
 #include "target/cluster/keeper.h"
 #include "target/cluster/takeover_check.h"

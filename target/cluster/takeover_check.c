@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "backends/rbd.h"
+#include "backends/rbd/rbd.h"
 #include "target/cluster/keeper.h"
 #include "target/cluster/takeover.h"
 #include "target/config/config.h"

@@ -2,7 +2,7 @@
 /* Part of config_check.h: the section `cluster`, and what all gateways must have alike. */
 #include <string.h>
 
-#include "backends/ceph.h"
+#include "backends/rbd/ceph.h"
 #include "target/config/config_check.h"
 #include "target/config/config_lookup.h"
 #include "target/config/config_text.h"

@@ -8,8 +8,8 @@
 
 #include "backends/backend.h"
 #include "backends/image.h"
-#include "backends/tcmu.h"
-#include "backends/tcmu_plugin.h"
+#include "backends/tcmu/tcmu.h"
+#include "backends/tcmu/tcmu_plugin.h"
 #include "target/config/config_check.h"
 #include "target/config/config_look.h"
 #include "target/config/config_lookup.h"

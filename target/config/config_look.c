@@ -18,7 +18,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "backends/file_cow.h"
+#include "backends/file/file_cow.h"
 #include "backends/image.h"
 #include "target/config/config_check.h"
 

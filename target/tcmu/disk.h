@@ -9,7 +9,7 @@
 #include <stdint.h>
 
 #include "backends/backing.h"
-#include "backends/tcmu_wire.h"
+#include "backends/tcmu/tcmu_wire.h"
 
 enum { DISK_ERR_MAX = sizeof(((struct tcmu_reply *)0)->text) };
 

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * holdfast-tcmu: runs a plugin of tcmu-runner for one LUN of the daemon, which has started it
- * (backends/tcmu_wire.h). It does one request after the other, since the plugins expect that. When
- * the daemon ends, in whatever way, it finishes the request that it has begun and closes the disk.
+ * (backends/tcmu/tcmu_wire.h). It does one request after the other, since the plugins expect that.
+ * When the daemon ends, in whatever way, it finishes the request that it has begun and closes the
+ * disk.
  */
 #include <errno.h>
 #include <signal.h>

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "backends/tcmu_plugin.h"
+#include "backends/tcmu/tcmu_plugin.h"
 #include "target/tcmu/disk.h"
 #include "target/tcmu/symbols.h"
 

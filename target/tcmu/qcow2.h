@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 #include "backends/backing.h"
-#include "backends/tcmu_wire.h"
+#include "backends/tcmu/tcmu_wire.h"
 
 /* Maps of clusters have a bit for each. */
 static inline bool bit(const uint8_t *map, uint64_t i)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A gateway's part in the cluster: rounds and seats as in target/cluster/round.c and seats.c, and
- * opening and closing LUNs as in target/lu/open.c, close.c and backends/rbd_lock.c. What these
+ * opening and closing LUNs as in target/lu/open.c, close.c and backends/rbd/rbd_lock.c. What these
  * files ask of rules.c, step.c and table.c is answered by the same code here.
  */
 #include <errno.h>
@@ -253,7 +253,7 @@ static void fence_restorer(void *arg)
 
 /* ---- opening and closing a LUN --------------------------------------------------------------- */
 
-/* backends/rbd_lock.c with `seize` */
+/* backends/rbd/rbd_lock.c with `seize` */
 static int image_lock(struct image *m)
 {
 	struct image *owner;
@@ -269,7 +269,7 @@ static int image_lock(struct image *m)
 	return r ? r : lock_take(m);
 }
 
-/* All images of a gateway share one client: backends/rbd_client.c. */
+/* All images of a gateway share one client: backends/rbd/rbd_client.c. */
 static struct client *images_client(struct server *s)
 {
 	if (!s->images) {
@@ -313,7 +313,7 @@ bool lu_sure(const struct lu *l)
 	return is_fresh(l->s) && (!is_lost(l) || bug == BUG_LEASE_ONLY || bug == BUG_NO_LEASE);
 }
 
-/* As in backends/rbd.c. A gateway that is giving the LUN away still owns it. */
+/* As in backends/rbd/rbd.c. A gateway that is giving the LUN away still owns it. */
 bool lu_await_lease(const struct lu *l)
 {
 	const struct share *sh = &l->s->shares[l->lun];

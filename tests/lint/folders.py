@@ -15,8 +15,8 @@ import sys
 
 
 def read_table(path):
-    """What each folder may use, and the circles of files that have a reason."""
-    may, circles = {}, []
+    """What each folder may use, the circles of files that have a reason, and what tables may call."""
+    may, circles, tables = {}, [], {}
     for number, line in enumerate(open(path), 1):
         left, colon, right = line.partition(':')
         if line.startswith('#') or not colon:
@@ -28,13 +28,16 @@ def read_table(path):
         if names[0] == 'circle':
             circles.append({f'{names[1]}/{name}.c' for name in uses})
             continue
+        if names[0] == 'table':
+            tables[names[1]] = set(uses)
+            continue
         for used in uses:
             if used not in may:
                 print(f'{path}:{number}: a circle between folders, or an unknown one: '
                       f'{used} is not above {names[0]}')
         for name in names:
             may[name] = set(uses) | set(names)
-    return may, circles
+    return may, circles, tables
 
 
 def sources(may, ending):
@@ -90,7 +93,7 @@ def find_circles(graph):
     return found
 
 
-def check_calls(may, circles, build):
+def check_calls(may, circles, tables, build):
     symbols = read_symbols(may, build)
     # holdfast-doctor is a program of its own and may define a name that the daemon has, too.
     where = collections.defaultdict(set)
@@ -102,7 +105,7 @@ def check_calls(may, circles, build):
         folder = os.path.dirname(name)
         for symbol in sorted(used & set(where)):
             owners = {os.path.dirname(f) for f in where[symbol]}
-            if not owners & may[folder]:
+            if not owners & (may[folder] | tables.get(name, set())):
                 print(f'{name}: {folder} may not use {symbol}() of {min(owners)}')
             graph[name] |= {f for f in where[symbol] if os.path.dirname(f) == folder}
     for circle in find_circles(graph):
@@ -111,11 +114,11 @@ def check_calls(may, circles, build):
 
 
 def main():
-    may, circles = read_table(sys.argv[1])
+    may, circles, tables = read_table(sys.argv[1])
     if sys.argv[2] == 'includes':
         check_includes(may)
     else:
-        check_calls(may, circles, sys.argv[3])
+        check_calls(may, circles, tables, sys.argv[3])
 
 
 main()

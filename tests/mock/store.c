@@ -10,7 +10,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-/* Takes the place of backends/ceph.c. */
+/* Takes the place of backends/rbd/ceph.c. */
 const struct ceph *ceph_load(char *why, size_t size)
 {
 #define MOCK_MEMBER(result, name, args) .name = mock_##name,

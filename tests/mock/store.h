@@ -6,7 +6,7 @@
 #ifndef TESTS_MOCK_STORE_H
 #define TESTS_MOCK_STORE_H
 
-#include "backends/ceph.h"
+#include "backends/rbd/ceph.h"
 
 enum { MOCK_PATH = 512, MOCK_NAME = 256, MOCK_VALUE = 2048 };
 
@@ -44,7 +44,7 @@ void *mock_new(size_t size);
 /* Runs fn in a detached thread. */
 void mock_thread(void *(*fn)(void *arg), void *arg);
 
-/* mock_NAME() for each function of backends/ceph.h. */
+/* mock_NAME() for each function of backends/rbd/ceph.h. */
 #define MOCK_DECLARE(result, name, args) result mock_##name args;
 CEPH_RADOS_FUNCTIONS(MOCK_DECLARE)
 CEPH_RBD_FUNCTIONS(MOCK_DECLARE)

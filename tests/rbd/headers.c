@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Compiles only if the prototypes in backends/ceph.h are those of Ceph's own headers. */
+/* Compiles only if the prototypes in backends/rbd/ceph.h are those of Ceph's own headers. */
 #define CEPH_HEADERS
-#include "backends/ceph.h"
+#include "backends/rbd/ceph.h"
 
 #define SAME(result, name, args)                                                          \
 	_Static_assert(__builtin_types_compatible_p(__typeof__(&(name)), result(*) args), \

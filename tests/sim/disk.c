@@ -12,7 +12,7 @@
 #include <string.h>
 
 #include "backends/impl.h"
-#include "backends/rbd.h"
+#include "backends/rbd/rbd.h"
 #include "target/lu/daemon_state.h"
 #include "target/lu/unflushed.h"
 #include "target/net/session.h"

@@ -6,7 +6,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "backends/file_cow.h"
+#include "backends/file/file_cow.h"
 #include "tests/unit/backend_suite.h"
 
 enum { MIB = 1 << 20, SIZE = 4 * MIB };

@@ -11,8 +11,8 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-#include "backends/filter.h"
-#include "backends/file.h"
+#include "backends/filter/filter.h"
+#include "backends/file/file.h"
 #include "tests/unit/backend_suite.h"
 
 enum { BLOCK = 4096, MANY = 64, SIZE = 1 << 20 };

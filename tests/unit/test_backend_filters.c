@@ -4,7 +4,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "backends/filter.h"
+#include "backends/filter/filter.h"
 #include "target/loop/rcall.h"
 #include "tests/unit/backend_suite.h"
 #include "tests/unit/clock.h"

@@ -3,7 +3,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "backends/file.h"
+#include "backends/file/file.h"
 #include "tests/unit/backend_media.h"
 #include "tests/unit/backend_suite.h"
 

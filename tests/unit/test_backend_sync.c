@@ -9,7 +9,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "backends/file.h"
+#include "backends/file/file.h"
 #include "target/loop/rcall.h"
 #include "tests/unit/backend_suite.h"
 

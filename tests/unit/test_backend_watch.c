@@ -11,7 +11,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "backends/file.h"
+#include "backends/file/file.h"
 #include "backends/trouble.h"
 #include "tests/unit/backend_media.h"
 #include "tests/unit/backend_suite.h"

@@ -6,7 +6,7 @@
  */
 #include "scsi/gate.h"
 #include "scsi/sense.h"
-#include "backends/rbd_fence.h"
+#include "backends/rbd/rbd_fence.h"
 #include "target/base/hex.h"
 #include "target/cluster/names.h"
 #include "target/cluster/rules.h"

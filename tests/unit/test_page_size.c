@@ -9,7 +9,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-#include "backends/file.h"
+#include "backends/file/file.h"
 #include "backends/image.h"
 #include "tests/unit/backend_suite.h"
 

@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <time.h>
 
-#include "backends/tcmu_plugin.h"
+#include "backends/tcmu/tcmu_plugin.h"
 #include "backends/trouble.h"
 #include "target/loop/rcall.h"
 #include "tests/unit/backend_media.h"

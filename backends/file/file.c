@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The file backend, for regular files and block devices. This file passes each I/O to the right
+ * part.
+ */
+#include "backends/file/file.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+
+#include "backends/image.h"
+#include "backends/trouble.h"
+#include "target/loop/log.h"
+
+static void file_clear_error(struct backend *be)
+{
+	struct file *f = be->priv;
+
+	if (f->fd < 0)
+		return;
+	file_whole_again(f);
+	file_sync_clear(&f->sync);
+}
+
+/* ---- open and close -------------------------------------------------------------------------- */
+
+/* Warns if the file or device has an image in place of a disk. */
+static void image_check(struct file *f)
+{
+	const struct image_kind *kind;
+	char path[32];
+
+	if (f->raw)
+		return;
+	/* Its own descriptor may need aligned buffers. */
+	snprintf(path, sizeof(path), "/proc/self/fd/%d", f->fd);
+	kind = image_look(path);
+	trouble_set(f->be, TROUBLE_IMAGE, kind);
+	if (kind)
+		log_warn("event=lun_image lun=%s path=%s msg=\"it is %s and no raw disk: hosts %s. "
+			 "To serve the disk in it, %s. If its bytes are meant to be the disk, set "
+			 "format: raw\"",
+			 LOG_Q(f->name), LOG_Q(f->path), kind->name, kind->seen, kind->way);
+}
+
+/* After a successful open, looks at the store and starts its regular checks (file_watch.c). */
+static int watched(struct backend *be, int r)
+{
+	struct file *f = be->priv;
+
+	if (r)
+		return r;
+	f->be = be;
+	image_check(f);
+	r = file_watch(f);
+	if (r)
+		log_warn("event=not_watched lun=%s path=%s errno=%d", LOG_Q(f->name),
+			 LOG_Q(f->path), -r);
+	return 0;
+}
+
+static int store_open(struct backend *be, const struct backend_options *o)
+{
+	return watched(be, file_open(be, o));
+}
+
+static int store_retry(struct backend *be)
+{
+	return watched(be, file_retry(be));
+}
+
+static void store_close(struct backend *be)
+{
+	file_unwatch(be->priv);
+	file_close(be);
+}
+
+/* ---- I/O ------------------------------------------------------------------------------------- */
+
+void file_fileio(const struct file *f, struct fileio *r)
+{
+	r->fd = f->fd;
+	r->direct = f->direct;
+	r->may_wait = atomic_load_explicit(&f->cannot, memory_order_relaxed) & FILE_NO_NOWAIT;
+	r->engine = f->engine;
+}
+
+void file_io_ended(struct fileio *r)
+{
+	struct io_req *io = container(r, struct io_req, fileio);
+	struct file *f = io->be->priv;
+
+	/* Set the bit only once, because a write takes the cache line from other reactors. */
+	if (r->may_wait && r->result != -EOPNOTSUPP &&
+	    !(atomic_load_explicit(&f->cannot, memory_order_relaxed) & FILE_NO_NOWAIT))
+		atomic_fetch_or(&f->cannot, FILE_NO_NOWAIT);
+	if (io->op == IO_WRITE && !r->result && !f->direct && file_sync_wrote(&f->sync, io))
+		return;
+	backend_complete(io, file_result(f, io, r->result));
+}
+
+static void file_submit(struct backend *be, struct io_req *io)
+{
+	static const uint8_t fileio_op[IO_OPS] = {
+		[IO_READ] = FILEIO_READ,
+		[IO_WRITE] = FILEIO_WRITE,
+		[IO_PREFETCH] = FILEIO_FADVISE,
+	};
+	struct file *f = be->priv;
+	struct fileio *r = &io->fileio;
+
+	if (atomic_load_explicit(&f->cannot, memory_order_relaxed) & FILE_SHRANK) {
+		backend_complete_later(io, -ENXIO);
+		return;
+	}
+	if (io->op == IO_READ && !f->direct) {
+		file_read(f, io);
+		return;
+	}
+	switch (io->op) {
+	case IO_FLUSH:
+		if (f->readonly)
+			backend_complete_later(io, 0);
+		else
+			file_sync_flush(&f->sync, io);
+		return;
+	case IO_DISCARD:
+		file_discard(f, io);
+		return;
+	case IO_ZERO:
+		file_zero(f, io);
+		return;
+	case IO_EXTENT:
+		file_extent(f, io);
+		return;
+	case IO_SPACE:
+		file_space(f, io);
+		return;
+	case IO_PREFETCH:
+		if (f->direct) { /* there is no cache to read into */
+			backend_complete_later(io, 0);
+			return;
+		}
+		break;
+	default:
+		break;
+	}
+	file_fileio(f, r);
+	r->op = fileio_op[io->op];
+	r->mode = io->op == IO_PREFETCH ? POSIX_FADV_WILLNEED : 0;
+	r->off = io->off;
+	r->len = io->len;
+	r->buf = io->buf;
+	r->done = file_io_ended;
+	if (!(io->flags & IO_F_DURABLE) || !file_durable_submit(f, io))
+		fileio_submit(r);
+}
+
+const struct backend_ops file_ops = {
+	.type = "file",
+	.open = store_open,
+	.close = store_close,
+	.submit = file_submit,
+	.retry = store_retry,
+	.clear_error = file_clear_error,
+	.grow = file_grow,
+};

@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "backends/file/file_cow.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/fiemap.h>
+#include <linux/fs.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+
+enum {
+	EXTENTS = 256, /* for one FS_IOC_FIEMAP */
+	/* Older headers lack STATX_DIO_READ_ALIGN of Linux 6.14, and its field. */
+	READ_ALIGN_MASK = 0x20000,
+	READ_ALIGN_AT = 0xb4,
+};
+
+#define MAGIC_BCACHEFS 0xca451a4eu
+#define MAGIC_BTRFS    0x9123683eu
+#define MAGIC_OCFS2    0x7461636fu
+#define MAGIC_XFS      0x58465342u
+
+static const struct {
+	unsigned magic; /* statfs(2) f_type */
+	const char *name;
+	bool in_place; /* writes in place with FS_NOCOW_FL */
+} cow[] = {
+	{ MAGIC_BTRFS, "btrfs", true },
+	{ 0x2fc12fc1, "ZFS", false },
+	{ MAGIC_BCACHEFS, "bcachefs", false },
+	{ 0x3434, "NILFS", false },
+};
+
+/* Sets FS_NOCOW_FL, which works only for a file without data. Returns whether the file has it. */
+static bool write_in_place(int fd)
+{
+	struct stat st;
+	int flags = 0;
+
+	if (ioctl(fd, FS_IOC_GETFLAGS, &flags) < 0)
+		return false;
+	if (flags & FS_NOCOW_FL)
+		return true;
+	if (fstat(fd, &st) < 0 || st.st_blocks)
+		return false;
+	flags |= FS_NOCOW_FL;
+	return !ioctl(fd, FS_IOC_SETFLAGS, &flags) && !ioctl(fd, FS_IOC_GETFLAGS, &flags) &&
+	       flags & FS_NOCOW_FL;
+}
+
+/* Returns f_type of statfs(2), or 0. */
+static unsigned magic_of(int fd)
+{
+	struct statfs fs;
+
+	return fstatfs(fd, &fs) < 0 ? 0 : (unsigned)fs.f_type;
+}
+
+const char *file_cow(int fd)
+{
+	const unsigned magic = magic_of(fd);
+
+	for (size_t i = 0; i < sizeof(cow) / sizeof(cow[0]); i++)
+		if (magic == cow[i].magic)
+			return cow[i].in_place && write_in_place(fd) ? NULL : cow[i].name;
+	return NULL;
+}
+
+bool file_can_share(int fd)
+{
+	const unsigned magic = magic_of(fd);
+
+	return magic == MAGIC_XFS || magic == MAGIC_BTRFS || magic == MAGIC_BCACHEFS ||
+	       magic == MAGIC_OCFS2;
+}
+
+int64_t file_shared_bytes(int fd, const atomic_bool *stop)
+{
+	struct fiemap *m = calloc(1, sizeof(*m) + EXTENTS * sizeof(m->fm_extents[0]));
+	uint64_t at = 0, shared = 0;
+	int r = 0;
+
+	if (!m)
+		return -ENOMEM;
+	do {
+		*m = (struct fiemap){ .fm_start = at,
+				      .fm_length = FIEMAP_MAX_OFFSET - at,
+				      .fm_extent_count = EXTENTS };
+		r = atomic_load(stop) ? -ECANCELED : ioctl(fd, FS_IOC_FIEMAP, m) < 0 ? -errno : 0;
+		for (unsigned i = 0; !r && i < m->fm_mapped_extents; i++) {
+			const struct fiemap_extent *e = &m->fm_extents[i];
+
+			if (e->fe_flags & FIEMAP_EXTENT_SHARED)
+				shared += e->fe_length;
+			at = e->fe_logical + e->fe_length;
+		}
+	} while (!r && m->fm_mapped_extents == EXTENTS);
+	free(m);
+	return r ? r : (int64_t)shared;
+}
+
+/*
+ * Since Linux 6.14 XFS reports its block size as the alignment of a file that has ever been
+ * reflinked. That is only advice: it still takes writes of single sectors, through the page cache.
+ * The alignment for reads remains the sector size.
+ */
+uint32_t file_direct_align(int fd)
+{
+#ifdef STATX_DIOALIGN
+	struct statx sx;
+	uint32_t align;
+
+	if (statx(fd, "", AT_EMPTY_PATH, STATX_DIOALIGN | READ_ALIGN_MASK, &sx) ||
+	    !(sx.stx_mask & STATX_DIOALIGN) || sx.stx_dio_mem_align > 4096)
+		return 0;
+	memcpy(&align, (const char *)&sx + READ_ALIGN_AT, sizeof(align));
+	if (sx.stx_mask & READ_ALIGN_MASK && align && magic_of(fd) == MAGIC_XFS)
+		return align;
+	return sx.stx_dio_offset_align;
+#else
+	return 0;
+#endif
+}

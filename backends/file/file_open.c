@@ -1,0 +1,500 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Opens and closes the file backend: finds or creates the store, locks it, and reads its
+ * properties.
+ */
+#include "backends/file/file.h"
+
+#include <assert.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <linux/falloc.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+#include "backends/file/file_cow.h"
+#include "backends/trouble.h"
+#include "target/loop/log.h"
+
+typedef unsigned long long ull;
+
+/* ---- one store, one backend ------------------------------------------------------------------ */
+
+/*
+ * The stores that this process has open, identified by device and inode. They prevent that two LUNs
+ * use the same store. flock() would prevent it, too, but then the daemon would wait for the lock,
+ * because it looks the same as the lock of an old daemon that is just ending.
+ */
+static struct file *registry;
+static pthread_mutex_t registry_lock = PTHREAD_MUTEX_INITIALIZER;
+
+/*
+ * Adds f and returns NULL. If another backend has bytes of the same store, returns the name of that
+ * one. *same is set if it has the same file or device; then f is not added.
+ */
+static const char *registry_enter(struct file *f, char name[72], bool *same)
+{
+	struct file *p;
+
+	pthread_mutex_lock(&registry_lock);
+	for (p = registry; p; p = p->next)
+		if (p != f && places_meet(&p->places, &f->places, same))
+			break;
+	if (p)
+		memcpy(name, p->name, sizeof(p->name));
+	if (!p || !*same) {
+		f->next = registry;
+		registry = f;
+	}
+	pthread_mutex_unlock(&registry_lock);
+	return p ? name : NULL;
+}
+
+static void registry_leave(struct file *f)
+{
+	pthread_mutex_lock(&registry_lock);
+	for (struct file **p = &registry; *p; p = &(*p)->next)
+		if (*p == f) {
+			*p = f->next;
+			break;
+		}
+	pthread_mutex_unlock(&registry_lock);
+}
+
+/* ---- open ------------------------------------------------------------------------------------ */
+
+/* Makes the directory entry of a new file durable. */
+static int directory_sync(const char *path)
+{
+	char *copy = strdup(path);
+	int fd, r = 0;
+
+	if (!copy)
+		return -ENOMEM;
+	fd = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (fd < 0 || fsync(fd) < 0)
+		r = -errno;
+	if (fd >= 0)
+		close(fd);
+	free(copy);
+	return r;
+}
+
+static int open_flags(const struct file *f)
+{
+	return (f->readonly ? O_RDONLY : O_RDWR) | (f->direct ? O_DIRECT : 0) | O_CLOEXEC |
+	       O_NOCTTY;
+}
+
+/*
+ * Opens the store with O_NOATIME if possible. Otherwise reads update the access time. That is a
+ * transaction of the file system, and a read from the cache may have to wait for it. Only the owner
+ * of the file and root may use O_NOATIME.
+ */
+static int fd_open(const struct file *f, int flags)
+{
+	int fd = open(f->path, open_flags(f) | flags | O_NOATIME, 0600);
+
+	return fd < 0 && errno == EPERM ? open(f->path, open_flags(f) | flags, 0600) : fd;
+}
+
+/*
+ * Whether path is directly in /dev and not in a file system mounted below it. A file there is in
+ * memory.
+ */
+static bool in_dev(const char *path)
+{
+	char *copy = strdup(path);
+	struct stat st, dev;
+	bool is;
+
+	is = copy && !strncmp(path, "/dev/", 5) && !stat("/dev", &dev) &&
+	     (stat(dirname(copy), &st) || st.st_dev == dev.st_dev);
+	free(copy);
+	return is;
+}
+
+/*
+ * Creates, locks and opens a file. Afterwards it is durable and has its full size, or it does not
+ * exist. Returns 0 or -errno.
+ */
+static int file_create(struct backend *be, struct file *f)
+{
+	int r;
+
+	if (f->existing || f->ino)
+		return backend_fail(be, -ENOENT,
+				    "%s does not exist, but this LUN was served before: is its "
+				    "file system mounted? No empty disk is created instead",
+				    f->path);
+	if (!f->want_size)
+		return backend_fail(be, -ENOENT, "%s does not exist (give a size to create it)",
+				    f->path);
+	if (in_dev(f->path))
+		return backend_fail(be, -ENOENT,
+				    "%s does not exist, and files are not created in /dev",
+				    f->path);
+	if (f->readonly)
+		return backend_fail(be, -ENOENT,
+				    "%s does not exist, and a read-only LUN does not create it",
+				    f->path);
+	f->fd = fd_open(f, O_CREAT | O_EXCL);
+	if (f->fd < 0) {
+		r = -errno;
+		/*
+		 * If the file system does not support direct I/O, it has created the file already.
+		 */
+		if (f->direct && r == -EINVAL)
+			unlink(f->path);
+		return backend_fail(be, r, "cannot create %s: %s%s", f->path, strerror(-r),
+				    f->direct && r == -EINVAL
+					    ? ": does its file system support direct I/O?"
+					    : "");
+	}
+	file_cow(f->fd); /* works only now; file_settle() logs a warning if needed */
+	if (flock(f->fd, LOCK_EX | LOCK_NB) < 0)
+		r = -errno;
+	else if (ftruncate(f->fd, (off_t)f->want_size) < 0)
+		r = -errno;
+	else if (f->preallocate && (r = file_allocate(f->fd, f->want_size)))
+		;
+	else if (fsync(f->fd) < 0)
+		r = -errno;
+	else
+		r = directory_sync(f->path);
+	if (!r)
+		return 0;
+	backend_fail(be, r, "cannot create %s with %llu bytes%s: %s", f->path, (ull)f->want_size,
+		     f->preallocate ? ", all allocated" : "", strerror(-r));
+	unlink(f->path);
+	close(f->fd);
+	f->fd = -1;
+	return r;
+}
+
+/*
+ * Opens and locks an existing file or device. before: its stat(2). Returns 0 or -errno;
+ * -EWOULDBLOCK means that another process uses it. O_EXCL keeps others from mounting or opening a
+ * device in the same way. The lock of a device is shared, because udev handles no events of a disk
+ * that has an exclusive lock. It still stops programs that make partitions or file systems.
+ */
+static int file_open_existing(struct backend *be, struct file *f, const struct stat *before)
+{
+	struct stat st;
+	int r;
+
+	if (!S_ISREG(before->st_mode) && !S_ISBLK(before->st_mode))
+		return backend_fail(be, -EINVAL, "%s is neither a regular file nor a block device",
+				    f->path);
+	f->device = S_ISBLK(before->st_mode);
+	f->fd = fd_open(f, f->device ? O_EXCL : 0);
+	if (f->fd < 0 && f->device && errno == EBUSY)
+		return backend_fail(be, -EWOULDBLOCK,
+				    "%s is in use: mounted, or opened by another process", f->path);
+	if (f->fd < 0 && f->direct && errno == EINVAL)
+		return backend_fail(be, -EINVAL,
+				    "%s: its file system does not do direct I/O (direct: true)",
+				    f->path);
+	if (f->fd < 0)
+		return backend_fail(be, -errno, "cannot open %s: %s", f->path, strerror(errno));
+	if (fstat(f->fd, &st) < 0 || (st.st_mode & S_IFMT) != (before->st_mode & S_IFMT) ||
+	    st.st_rdev != before->st_rdev) {
+		r = backend_fail(be, -ESTALE, "%s was replaced while it was opened", f->path);
+	} else if (flock(f->fd, (f->device ? LOCK_SH : LOCK_EX) | LOCK_NB) < 0) {
+		r = errno == EWOULDBLOCK ? backend_fail(be, -EWOULDBLOCK,
+							"%s is locked by another process", f->path)
+					 : backend_fail(be, -errno, "cannot lock %s: %s", f->path,
+							strerror(errno));
+		if (r == -EWOULDBLOCK)
+			return r;
+	} else {
+		return 0;
+	}
+	close(f->fd);
+	f->fd = -1;
+	return r;
+}
+
+/* ---- properties ------------------------------------------------------------------------------ */
+
+/* Returns the alignment of offsets for direct I/O, bytes. Buffers are always aligned to 4096. */
+static uint32_t direct_align(const struct file *f, int fd, const struct stat *st)
+{
+	const uint32_t align = file_direct_align(fd);
+	uint64_t logical;
+
+	if (is_power_of_two(align))
+		return align;
+	if (blockdev_queue(f->device ? st->st_rdev : st->st_dev, "logical_block_size", &logical) &&
+	    is_power_of_two(logical) && logical <= 65536)
+		return (uint32_t)logical;
+	return 512;
+}
+
+/*
+ * Compares the size with the configured one. The daemon never changes the size of an existing
+ * store.
+ */
+static int size_check(struct backend *be, const struct file *f, uint64_t size)
+{
+	if (f->want_size && size < f->want_size)
+		return backend_fail(be, -EINVAL,
+				    "%s has %llu bytes, fewer than its size of %llu; the daemon "
+				    "does not extend it",
+				    f->path, (ull)size, (ull)f->want_size);
+	if (f->want_size && size > f->want_size)
+		return backend_fail(
+			be, -EINVAL,
+			"%s has %llu bytes, more than its size of %llu, which would hide "
+			"the rest; leave out size to serve all of it",
+			f->path, (ull)size, (ull)f->want_size);
+	if (!size)
+		return backend_fail(be, -EINVAL, "%s is empty", f->path);
+	if (size % f->block_size)
+		return backend_fail(be, -EINVAL,
+				    "%s has %llu bytes, not a whole number of %u-byte blocks",
+				    f->path, (ull)size, f->block_size);
+	return 0;
+}
+
+static uint32_t file_granularity(const struct stat *st)
+{
+	if (st->st_blksize < 4096 || st->st_blksize > 1 << 20 ||
+	    !is_power_of_two((uint64_t)st->st_blksize))
+		return 4096;
+	return (uint32_t)st->st_blksize;
+}
+
+/*
+ * Reads the capabilities of the store. fd may differ from f->fd while another process has the lock.
+ * Does not change the store. Returns 0 or -errno.
+ */
+static int caps_read(struct backend *be, const struct file *f, int fd, struct io_caps *out)
+{
+	struct io_caps caps = { .align = 1, .readonly = f->readonly };
+	struct blockdev dev = { .logical = 512 };
+	uint64_t rotational;
+	struct stat st;
+	int r;
+
+	if (fstat(fd, &st) < 0)
+		return backend_fail(be, -errno, "cannot stat %s: %s", f->path, strerror(errno));
+	r = f->device ? blockdev_read(fd, &dev) : 0;
+	if (r)
+		return backend_fail(be, r, "cannot read the geometry of %s: %s", f->path,
+				    strerror(-r));
+	caps.size = f->device ? dev.size : (uint64_t)st.st_size;
+	r = size_check(be, f, caps.size);
+	if (r)
+		return r;
+	if (f->direct)
+		caps.align = direct_align(f, fd, &st);
+	if (caps.align > f->block_size || dev.logical > f->block_size)
+		return backend_fail(be, -EINVAL, "%s needs blocks of %u bytes, block_size is %u",
+				    f->path, caps.align > dev.logical ? caps.align : dev.logical,
+				    f->block_size);
+	if (f->device) {
+		caps.rotational = dev.rotational;
+		caps.discard_granularity = f->readonly ? 0 : dev.discard_granularity;
+	} else {
+		caps.rotational =
+			blockdev_queue(st.st_dev, "rotational", &rotational) && rotational;
+		caps.extents = !f->preallocate && file_can_extents(fd);
+		if (!f->readonly && !f->preallocate && file_can_punch(fd, caps.size))
+			caps.discard_granularity = file_granularity(&st);
+	}
+	*out = caps;
+	return 0;
+}
+
+/*
+ * Reads the capabilities of a store that another process has locked, without using it exclusively.
+ */
+static int caps_peek(struct backend *be, struct file *f)
+{
+	int fd = f->fd >= 0 ? f->fd : open(f->path, O_RDONLY | O_CLOEXEC), r;
+
+	if (fd < 0)
+		return backend_fail(be, -errno, "cannot open %s: %s", f->path, strerror(errno));
+	r = caps_read(be, f, fd, &be->caps);
+	if (fd != f->fd)
+		close(fd);
+	return r;
+}
+
+/* ---- open and close -------------------------------------------------------------------------- */
+
+/* Sets the identity of the store. Returns -EBUSY if another backend of this process has it. */
+static int identity_read(struct backend *be, struct file *f, const struct stat *st)
+{
+	char other[72];
+	bool same;
+
+	places_find(st, &f->places);
+	f->device = f->places.at[0].device;
+	f->dev = f->places.at[0].dev;
+	f->ino = f->places.at[0].ino;
+	if (!registry_enter(f, other, &same))
+		return 0;
+	if (same)
+		return backend_fail(be, -EBUSY, "%s is already in use by %s", f->path, other);
+	/* Earlier versions served both, and perhaps hosts use one of them only. */
+	trouble_set(be, TROUBLE_SHARED, true);
+	log_warn("event=lun_shared lun=%s path=%s other=%s msg=\"they have data in common: one is "
+		 "a partition or a loop device of the other, or of the same file\"",
+		 LOG_Q(f->name), LOG_Q(f->path), other);
+	return 0;
+}
+
+/*
+ * Finishes opening after the lock was taken. If hosts have seen the capabilities while the daemon
+ * waited for the lock, they must still be the same. Returns 0 or -errno.
+ */
+static int file_settle(struct backend *be, struct file *f)
+{
+	struct io_caps caps = { 0 };
+	int r = caps_read(be, f, f->fd, &caps);
+	const char *cow;
+
+	if (r)
+		return r;
+	if (!be->caps.size)
+		be->caps = caps;
+	if (caps.size != be->caps.size || caps.align != be->caps.align)
+		return backend_fail(be, -ESTALE,
+				    "%s changed its size while the daemon waited for its lock",
+				    f->path);
+	if (f->preallocate && !f->readonly && !f->device) {
+		/* This does not change existing data. It is quick if all blocks are allocated. */
+		cow = file_cow(f->fd);
+		if (cow)
+			log_warn("event=no_promise lun=%s msg=\"%s writes each block to a new "
+				 "place, so writes can fail when it is full, although all of %s "
+				 "is allocated. Use another file system\"",
+				 f->name, cow, f->path);
+		r = file_allocate(f->fd, be->caps.size);
+		if (!r && fsync(f->fd) < 0)
+			r = -errno;
+		if (r)
+			return backend_fail(be, r, "cannot allocate all %llu bytes of %s: %s",
+					    (ull)be->caps.size, f->path, strerror(-r));
+	}
+	if (!be->caps.discard_granularity)
+		atomic_fetch_or(&f->cannot, FILE_NO_PUNCH);
+	r = file_sync_init(&f->sync, f->fd, be->caps.size, f->name);
+	return r ? backend_fail(be, r, "%s: %s", f->path, strerror(-r)) : 0;
+}
+
+/*
+ * Opens and locks the store. Returns 0, -EWOULDBLOCK if another process has the lock (be->caps is
+ * set then, too), or another -errno. f->fd is open only after 0.
+ */
+static int file_attach(struct backend *be, struct file *f)
+{
+	struct stat st;
+	int r, peek;
+
+	if (!stat(f->path, &st)) {
+		r = file_open_existing(be, f, &st);
+	} else {
+		if (errno != ENOENT)
+			return backend_fail(be, -errno, "cannot open %s: %s", f->path,
+					    strerror(errno));
+		r = file_create(be, f);
+		if (!r && fstat(f->fd, &st) < 0)
+			r = -errno;
+	}
+	if (!f->ino && !f->dev && (!r || r == -EWOULDBLOCK)) {
+		/* If another LUN of this daemon has the store, do not wait for the lock. */
+		peek = identity_read(be, f, &st);
+		if (peek)
+			r = peek;
+	} else if (!r && (f->dev != (f->device ? st.st_rdev : st.st_dev) ||
+			  (!f->device && f->ino != st.st_ino))) {
+		r = backend_fail(be, -ESTALE,
+				 "%s was replaced while the daemon waited for its lock", f->path);
+	}
+	if (!r)
+		r = file_settle(be, f);
+	else if (r == -EWOULDBLOCK && !be->caps.size && (peek = caps_peek(be, f)))
+		r = peek;
+	if (r && f->fd >= 0) {
+		close(f->fd);
+		f->fd = -1;
+	}
+	return r;
+}
+
+static void file_free(struct file *f)
+{
+	registry_leave(f);
+	free(f->path);
+	free(f);
+}
+
+int file_open(struct backend *be, const struct backend_options *o)
+{
+	static const char *const engines[] = {
+		[FILEIO_AUTO] = "auto",
+		[FILEIO_URING] = "io_uring",
+		[FILEIO_AIO] = "libaio",
+		[FILEIO_WORKERS] = "workers",
+	};
+	struct file *f = calloc(1, sizeof(*f));
+	const char *why = "";
+	int r;
+
+	if (!f || !(f->path = strdup(o->path ? o->path : ""))) {
+		free(f);
+		return -ENOMEM;
+	}
+	be->priv = f;
+	f->fd = -1;
+	f->want_size = o->size;
+	f->block_size = o->block_size;
+	f->direct = o->direct;
+	f->readonly = o->readonly;
+	f->preallocate = o->preallocate;
+	f->prompt = o->prompt;
+	f->pause_full = o->pause_full;
+	f->existing = o->existing;
+	f->raw = o->raw;
+	snprintf(f->name, sizeof(f->name), "%s", o->name ? o->name : "another LUN");
+	r = fileio_engine(o->engine, o->direct, &f->engine, &why);
+	if (r)
+		backend_fail(be, r, "engine %s: %s", engines[o->engine], why ? why : strerror(-r));
+	else if (!f->path[0])
+		r = backend_fail(be, -EINVAL, "a file backend needs a path");
+	else
+		r = file_attach(be, f);
+	if (r && r != -EWOULDBLOCK) {
+		file_free(f);
+		return r;
+	}
+	f->together = f->engine == FILEIO_URING && !f->prompt;
+	snprintf(be->about, sizeof(be->about), "engine=%s direct=%s kind=%s", engines[f->engine],
+		 f->direct ? "yes" : "no", f->device ? "device" : "file");
+	if (!be->caps.align)
+		be->caps.align = 1;
+	return r;
+}
+
+int file_retry(struct backend *be)
+{
+	return file_attach(be, be->priv);
+}
+
+void file_close(struct backend *be)
+{
+	struct file *f = be->priv;
+
+	if (f->fd >= 0) {
+		file_sync_fini(&f->sync);
+		close(f->fd);
+	}
+	file_free(f);
+}

@@ -1,0 +1,235 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The file backend: discard, zero, extents and space. */
+#include <assert.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/falloc.h>
+#include <string.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "backends/file/file.h"
+#include "scsi/limits.h"
+
+/* A buffer for writing zeroes. Nobody writes to it, so it needs no memory. */
+static char zeroes[IO_UNIT_MAX] __attribute__((aligned(4096)));
+
+bool file_can_punch(int fd, uint64_t size)
+{
+	/*
+	 * Tries a range after the end, which has no data. A file system that cannot punch holes
+	 * reports that first.
+	 */
+	return !fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)size, 4096) ||
+	       errno == EFBIG;
+}
+
+bool file_can_extents(int fd)
+{
+	return lseek(fd, 0, SEEK_HOLE) >= 0;
+}
+
+/* ---- discard and zero ------------------------------------------------------------------------ */
+
+enum range_method { PUNCH, ZERO_RANGE, WRITE_ZEROES, RANGE_METHODS };
+
+static const struct {
+	int mode;	 /* fallocate(2) */
+	uint32_t cannot; /* this FILE_NO_* is set if the store does not support it */
+} range_methods[RANGE_METHODS] = {
+	[PUNCH] = { FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, FILE_NO_PUNCH },
+	[ZERO_RANGE] = { FALLOC_FL_ZERO_RANGE | FALLOC_FL_KEEP_SIZE, FILE_NO_ZERO_RANGE },
+};
+
+/*
+ * The order in which the methods are tried. Each one leaves zeroes in the whole range, also at
+ * unaligned edges.
+ */
+static const uint8_t range_deallocate[RANGE_METHODS] = { PUNCH, ZERO_RANGE, WRITE_ZEROES };
+static const uint8_t range_keep[RANGE_METHODS] = { ZERO_RANGE, PUNCH, WRITE_ZEROES };
+
+static void range_next(struct file *f, struct io_req *io);
+
+static void range_written(struct fileio *r)
+{
+	struct io_req *io = container(r, struct io_req, fileio);
+	uint64_t at = r->off + r->len;
+
+	if (r->result || at == io->off + io->len) {
+		backend_complete(io, r->result);
+		return;
+	}
+	r->off = at;
+	r->len = io->off + io->len - at;
+	if (r->len > IO_UNIT_MAX)
+		r->len = IO_UNIT_MAX;
+	fileio_submit(r);
+}
+
+static void range_ended(struct fileio *r)
+{
+	struct io_req *io = container(r, struct io_req, fileio);
+	struct file *f = io->be->priv;
+
+	if (r->result == -EOPNOTSUPP || r->result == -ENOSYS) {
+		atomic_fetch_or(&f->cannot, r->mode & FALLOC_FL_PUNCH_HOLE ? FILE_NO_PUNCH
+									   : FILE_NO_ZERO_RANGE);
+		range_next(f, io);
+		return;
+	}
+	backend_complete(io, r->result);
+}
+
+/* Starts the next method to clear the range. io->step counts the methods tried. */
+static void range_next(struct file *f, struct io_req *io)
+{
+	bool deallocate = io->op == IO_DISCARD || (io->flags & IO_F_UNMAP);
+	const uint8_t *order = deallocate ? range_deallocate : range_keep;
+	uint32_t cannot = atomic_load_explicit(&f->cannot, memory_order_relaxed);
+	struct fileio *r = &io->fileio;
+	enum range_method how;
+
+	do {
+		assert(io->step < RANGE_METHODS);
+		how = order[io->step++];
+	} while (range_methods[how].cannot & cannot);
+
+	memset(r, 0, sizeof(*r));
+	file_fileio(f, r);
+	r->off = io->off;
+	r->len = io->len;
+	if (how == WRITE_ZEROES) {
+		r->op = FILEIO_WRITE;
+		r->buf = zeroes;
+		if (r->len > IO_UNIT_MAX)
+			r->len = IO_UNIT_MAX;
+		r->done = range_written;
+	} else {
+		r->op = FILEIO_FALLOCATE;
+		r->mode = range_methods[how].mode;
+		r->done = range_ended;
+	}
+	fileio_submit(r);
+}
+
+void file_discard(struct file *f, struct io_req *io)
+{
+	range_next(f, io);
+}
+
+void file_zero(struct file *f, struct io_req *io)
+{
+	range_next(f, io);
+}
+
+/* ---- extents and space ----------------------------------------------------------------------- */
+
+/*
+ * Finds out whether the block at off is mapped, and where that state ends, up to end. A block that
+ * is partly mapped counts as mapped. Returns 0 or -errno. After the last data SEEK_DATA fails with
+ * ENXIO.
+ *
+ * Allocated blocks that were never written count as holes here. So this is not used for
+ * preallocated stores.
+ */
+static int extent_find(const struct file *f, uint64_t off, uint64_t end, uint64_t *upto,
+		       bool *mapped)
+{
+	uint64_t block = f->block_size;
+	off_t data, hole;
+
+	data = lseek(f->fd, (off_t)off, SEEK_DATA);
+	if (data < 0 && errno != ENXIO)
+		return -errno;
+	*mapped = false;
+	*upto = end;
+	if (data < 0 || (uint64_t)data >= end)
+		return 0;
+	*upto = (uint64_t)data - (uint64_t)data % block;
+	if (*upto > off)
+		return 0;
+	*mapped = true;
+	*upto = end;
+	hole = lseek(f->fd, data, SEEK_HOLE);
+	if (hole < 0)
+		return -errno;
+	hole = (off_t)(((uint64_t)hole + block - 1) / block * block);
+	/*
+	 * Another thread may have discarded the data meanwhile. Report at least the first block as
+	 * mapped.
+	 */
+	if ((uint64_t)hole <= off)
+		hole = (off_t)(off + block);
+	if ((uint64_t)hole < end)
+		*upto = (uint64_t)hole;
+	return 0;
+}
+
+static void extent_run(struct work *w)
+{
+	struct io_req *io = container(w, struct io_req, work);
+	const struct file *f = io->be->priv;
+	uint64_t upto = 0;
+
+	io->result = extent_find(f, io->off, io->off + io->len, &upto, &io->answer.extent.mapped);
+	io->answer.extent.len = upto - io->off;
+}
+
+static void space_run(struct work *w)
+{
+	struct io_req *io = container(w, struct io_req, work);
+	const struct file *f = io->be->priv;
+	struct statvfs fs;
+	struct stat st;
+	uint64_t used;
+
+	if (fstat(f->fd, &st) < 0 || fstatvfs(f->fd, &fs) < 0) {
+		io->result = -errno;
+		return;
+	}
+	/* st_blocks also counts metadata of the file system, so it may exceed the size. */
+	used = (uint64_t)st.st_blocks * 512;
+	io->answer.space.used = used < io->be->caps.size ? used : io->be->caps.size;
+	if (__builtin_mul_overflow(fs.f_bavail, fs.f_frsize, &io->answer.space.avail))
+		io->answer.space.avail = UINT64_MAX;
+	io->result = 0;
+}
+
+static void range_worked(struct work *w)
+{
+	struct io_req *io = container(w, struct io_req, work);
+
+	backend_complete(io, io->result);
+}
+
+static void range_work(struct io_req *io, void (*run)(struct work *w))
+{
+	memset(&io->work, 0, sizeof(io->work));
+	io->work.class = WORK_MEDIUM;
+	io->work.about = io->be->priv;
+	io->work.run = run;
+	io->work.done = range_worked;
+	work_submit(&io->work);
+}
+
+void file_extent(struct file *f, struct io_req *io)
+{
+	if (io->be->caps.extents) {
+		range_work(io, extent_run);
+		return;
+	}
+	io->answer.extent.mapped = true;
+	io->answer.extent.len = io->len;
+	backend_complete_later(io, 0);
+}
+
+void file_space(struct file *f, struct io_req *io)
+{
+	if (!f->device) {
+		range_work(io, space_run);
+		return;
+	}
+	io->answer.space.used = io->be->caps.size;
+	io->answer.space.avail = 0;
+	backend_complete_later(io, 0);
+}

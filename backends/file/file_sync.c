@@ -1,0 +1,479 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Flushes of a file, and write-behind, which keeps them short. When half of the limit is dirty, the
+ * thread writes out one part after the other. At the limit, writes are answered only as fast as
+ * parts are written out.
+ */
+#include <assert.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "backends/file/file.h"
+#include "target/loop/log.h"
+
+static const uint64_t clean_ns = FILE_CLEAN_MS * 1000000ull;
+
+/* A part is this fraction of the limit. Two parts are in progress at a time. */
+enum { PARTS = 32 };
+
+enum { CLEAR_S = 2 }; /* how long file_sync_clear() waits */
+
+int file_sync_init(struct file_sync *s, int fd, uint64_t size, const char *name)
+{
+	s->fd = fd;
+	s->serial = file_cache_serial();
+	s->size = size;
+	s->name = name;
+	s->error = 0;
+	s->parked_end = &s->parked;
+	s->one_step = file_durable_one_step(fd);
+	s->limit = FILE_DIRTY_FIRST;
+	s->cleaned = FILE_DIRTY_FIRST / 4;
+	s->took = clean_ns / 4;
+	s->disk = file_disk_find(fd);
+	if (!s->disk || file_dirty_init(&s->dirty, size))
+		return -ENOMEM;
+	/* Switch off the kernel's reading ahead: see file_cache.c. */
+	(void)posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM);
+	pthread_mutex_init(&s->lock, NULL);
+	pthread_cond_init(&s->wake, NULL);
+	return 0;
+}
+
+static void list_complete(struct io_req *io, int result)
+{
+	struct io_req *next;
+
+	for (; io; io = next) {
+		next = io->next;
+		backend_complete_from(io, result);
+	}
+}
+
+/* ---- the thread ------------------------------------------------------------------------------ */
+
+static bool sync_due(const struct file_sync *s)
+{
+	return atomic_load(&s->dirty.bytes) >= atomic_load(&s->limit) / 2;
+}
+
+/* Adapts the limit to the speed of the disk: bytes were written out since s->since. */
+static void sync_learn(struct file_sync *s, uint64_t bytes)
+{
+	uint64_t now = reactor_now(), limit;
+
+	s->took += now - s->since;
+	s->since = now;
+	s->cleaned += bytes;
+	limit = s->cleaned * clean_ns / (s->took + 1);
+	if (limit < FILE_DIRTY_MIN)
+		limit = FILE_DIRTY_MIN;
+	if (limit > FILE_DIRTY_MAX)
+		limit = FILE_DIRTY_MAX;
+	atomic_store(&s->limit, (int64_t)limit);
+	while (s->took > clean_ns || s->cleaned > FILE_DIRTY_MAX) {
+		s->took /= 2;
+		s->cleaned /= 2;
+	}
+}
+
+/*
+ * Starts writing out the next part, if needed, and waits for the previous one. *bytes gets the size
+ * of that one. Returns 0 or -errno.
+ */
+static int sync_part(struct file_sync *s, uint64_t *bytes)
+{
+	uint64_t want = (uint64_t)atomic_load(&s->limit) / PARTS;
+	struct file_slice next = { .bytes = 0 }, last = s->begun;
+	int r = 0;
+
+	if (sync_due(s) && file_dirty_take(&s->dirty, want, &next)) {
+		if (!last.bytes)
+			s->since = reactor_now();
+		if (sync_file_range(s->fd, (off_t)next.off, (off_t)next.len,
+				    SYNC_FILE_RANGE_WRITE) < 0)
+			r = -errno;
+	}
+	if (last.bytes) {
+		if (sync_file_range(s->fd, (off_t)last.off, (off_t)last.len,
+				    SYNC_FILE_RANGE_WAIT_BEFORE) < 0)
+			r = -errno;
+		sync_learn(s, last.bytes);
+	}
+	s->begun = next;
+	*bytes = last.bytes;
+	return r;
+}
+
+/* Writes out all dirty data. Otherwise as sync_part(). */
+static int sync_all(struct file_sync *s, uint64_t *bytes)
+{
+	uint64_t most = (uint64_t)atomic_load(&s->limit) / PARTS;
+	int64_t all = atomic_load(&s->dirty.bytes); /* with the part in progress */
+	struct file_slice part;
+	int r = 0;
+
+	*bytes = s->begun.bytes;
+	if (!s->begun.bytes)
+		s->since = reactor_now();
+	/* Take only as much as is dirty now, not the data written meanwhile. */
+	while ((int64_t)*bytes < all &&
+	       file_dirty_take(&s->dirty, (uint64_t)(all - (int64_t)*bytes), &part))
+		*bytes += part.bytes;
+	s->begun.bytes = 0;
+	if (fdatasync(s->fd) < 0)
+		r = -errno;
+	/* The duration of a small flush says nothing about the speed of the disk. */
+	if (*bytes >= most)
+		sync_learn(s, *bytes);
+	return r;
+}
+
+/*
+ * Carries out a group: the durable write, if there is one, and then a sync for all. Returns 0 or
+ * -errno.
+ */
+static int sync_group(struct file_sync *s, struct io_req *group, uint64_t *bytes)
+{
+	bool synced = s->one_step && !group->next;
+	struct io_req *last = group;
+	int r = 0;
+
+	while (last->next)
+		last = last->next;
+	if (last->op == IO_WRITE)
+		r = file_durable_make(s->fd, last, &synced);
+	else
+		synced = false;
+	if (!r && !synced)
+		r = sync_all(s, bytes);
+	return !r && file_short(s->fd, s->size) ? -ENXIO : r;
+}
+
+static void group_complete(struct io_req *io, int result)
+{
+	struct io_req *next;
+
+	for (; io; io = next) {
+		next = io->next;
+		if (io->op == IO_WRITE)
+			file_durable_end(io, result);
+		else
+			backend_complete_from(io, result);
+	}
+}
+
+/*
+ * Takes the parked writes that may be answered now, after so many bytes were written out. Above the
+ * limit it takes fewer bytes than were written out. Locked.
+ */
+static struct io_req *parked_take(struct file_sync *s, uint64_t bytes)
+{
+	int64_t dirty = atomic_load(&s->dirty.bytes), limit = atomic_load(&s->limit);
+	struct io_req *list = NULL, **end = &list;
+
+	s->leave = dirty <= limit ? INT64_MAX : s->leave + (int64_t)bytes * limit / dirty;
+	while (s->parked && s->leave > 0) {
+		s->leave -= (int64_t)s->parked->len;
+		*end = s->parked;
+		end = &s->parked->next;
+		s->parked = *end;
+	}
+	*end = NULL;
+	if (!s->parked) {
+		s->parked_end = &s->parked;
+		s->leave = 0;
+	}
+	return list;
+}
+
+/*
+ * Empties the cache after a failed flush, when the administrator puts the LUN back into service.
+ * The kernel keeps pages that it could not write and treats them as clean. So hosts would read data
+ * that is not on the disk, until the kernel drops the pages. This function writes what can be
+ * written, and then drops all pages. Returns 0, or -errno if writes still fail.
+ */
+static int sync_forget(const struct file_sync *s)
+{
+	if (fdatasync(s->fd) < 0)
+		return -errno;
+	return -posix_fadvise(s->fd, 0, 0, POSIX_FADV_DONTNEED);
+}
+
+static void sync_failed(struct file_sync *s, int r)
+{
+	if (s->error)
+		return;
+	s->error = r;
+	log_error("event=sync_failed lun=%s errno=%d", LOG_Q(s->name), -r);
+}
+
+bool file_sync_step_begin(struct file_sync *s)
+{
+	bool begin;
+
+	pthread_mutex_lock(&s->lock);
+	begin = !s->waiting && !s->forget && !s->lent && (s->idle || !s->started);
+	s->steps += begin;
+	pthread_mutex_unlock(&s->lock);
+	if (begin)
+		file_disk_begin(s->disk, 2 * FILE_CLEAN_MS);
+	return begin;
+}
+
+bool file_sync_step_end(struct file_sync *s, int err)
+{
+	bool good, wake;
+
+	file_disk_end(s->disk);
+	pthread_mutex_lock(&s->lock);
+	if (err)
+		sync_failed(s, err);
+	good = !s->error;
+	wake = !--s->steps && s->waiting;
+	pthread_mutex_unlock(&s->lock);
+	if (wake)
+		pthread_cond_broadcast(&s->wake);
+	return good;
+}
+
+/*
+ * Does flushes and write-behind. With stay it runs until s->stop, otherwise until there is nothing
+ * to do. Only one thread at a time. Locked.
+ *
+ * A flush covers all writes that ended before it was submitted. So its fdatasync() must start after
+ * it was queued. The kernel reports an error only once, perhaps to a write-behind. So all later
+ * flushes return it, too.
+ */
+static void sync_serve(struct file_sync *s, bool stay)
+{
+	struct io_req *group, *parked;
+	bool forget;
+	uint64_t bytes;
+	int r;
+
+	while (!s->stop) {
+		forget = s->forget;
+		group = forget || s->steps ? NULL : s->waiting;
+		if (!group && !forget && !s->begun.bytes && !sync_due(s)) {
+			atomic_store(&s->behind, false);
+			/*
+			 * A write may have missed this store. But then its bytes are counted, so
+			 * check again.
+			 */
+			if (sync_due(s))
+				continue;
+			if (!stay && !s->waiting)
+				return;
+			s->idle = true;
+			pthread_cond_wait(&s->wake, &s->lock);
+			s->idle = false;
+			continue;
+		}
+		if (group) {
+			s->waiting = NULL;
+			s->alone = !group->next;
+		}
+		pthread_mutex_unlock(&s->lock);
+
+		bytes = 0;
+		file_disk_begin(s->disk, 2 * FILE_CLEAN_MS);
+		r = forget  ? sync_forget(s)
+		    : group ? sync_group(s, group, &bytes)
+			    : sync_part(s, &bytes);
+		file_disk_end(s->disk);
+		atomic_fetch_sub(&s->dirty.bytes, (int64_t)bytes);
+
+		pthread_mutex_lock(&s->lock);
+		if (forget) {
+			s->error = 0;
+			s->forget = false;
+			pthread_cond_broadcast(&s->wake);
+		}
+		if (r)
+			sync_failed(s, r);
+		r = s->error;
+		parked = parked_take(s, bytes);
+		pthread_mutex_unlock(&s->lock);
+		list_complete(parked, 0);
+		group_complete(group, r);
+		pthread_mutex_lock(&s->lock);
+	}
+}
+
+static void *file_sync_thread(void *arg)
+{
+	struct file_sync *s = arg;
+
+	pthread_mutex_lock(&s->lock);
+	sync_serve(s, true);
+	pthread_mutex_unlock(&s->lock);
+	return NULL;
+}
+
+/* Does the work of the thread on this thread, until there is nothing to do. Locked. */
+static void sync_serve_once(struct file_sync *s)
+{
+	s->lent = true;
+	sync_serve(s, false);
+	s->lent = false;
+	pthread_cond_broadcast(&s->wake);
+}
+
+/*
+ * A worker that replaces the thread if the system allows no more threads. s may be freed before
+ * done().
+ */
+struct loan {
+	struct work work;
+	struct file_sync *s;
+};
+
+static void loan_run(struct work *w)
+{
+	struct file_sync *s = container(w, struct loan, work)->s;
+
+	pthread_mutex_lock(&s->lock);
+	sync_serve_once(s);
+	pthread_mutex_unlock(&s->lock);
+}
+
+static void loan_done(struct work *w)
+{
+	free(container(w, struct loan, work));
+}
+
+/* Starts such a worker. Returns 0, or -EAGAIN without memory. Locked. */
+static int loan_take(struct file_sync *s)
+{
+	struct loan *l = calloc(1, sizeof(*l));
+
+	if (!l)
+		return -EAGAIN;
+	l->s = s;
+	l->work.class = WORK_MEDIUM;
+	l->work.about = s;
+	l->work.run = loan_run;
+	l->work.done = loan_done;
+	s->lent = true;
+	work_submit(&l->work);
+	return 0;
+}
+
+/* ---- the reactors ---------------------------------------------------------------------------- */
+
+void file_sync_clear(struct file_sync *s)
+{
+	struct timespec until;
+
+	clock_gettime(CLOCK_REALTIME, &until);
+	until.tv_sec += CLEAR_S;
+	pthread_mutex_lock(&s->lock);
+	s->forget = true;
+	if (!s->started && !s->lent)
+		sync_serve_once(s);
+	pthread_cond_broadcast(&s->wake);
+	while (s->forget && !pthread_cond_timedwait(&s->wake, &s->lock, &until))
+		;
+	pthread_mutex_unlock(&s->lock);
+}
+
+/*
+ * Makes the thread at the first call. Returns 0 or -errno. Locked; on a reactor. Wake the thread
+ * after unlocking: otherwise it would only wait for the lock.
+ */
+static int sync_start(struct file_sync *s)
+{
+	pthread_attr_t attr;
+	int r;
+
+	if (s->started || s->lent)
+		return 0;
+	pthread_attr_init(&attr);
+	pthread_attr_setstacksize(&attr, 128 << 10);
+	r = pthread_create(&s->thread, &attr, file_sync_thread, s);
+	pthread_attr_destroy(&attr);
+	if (r)
+		return loan_take(s);
+	pthread_setname_np(s->thread, "hf-sync");
+	s->started = true;
+	return 0;
+}
+
+void file_sync_fini(struct file_sync *s)
+{
+	pthread_mutex_lock(&s->lock);
+	assert(!s->waiting && !s->parked);
+	s->stop = true;
+	pthread_cond_broadcast(&s->wake);
+	while (s->lent)
+		pthread_cond_wait(&s->wake, &s->lock);
+	pthread_mutex_unlock(&s->lock);
+	if (s->started)
+		pthread_join(s->thread, NULL);
+	pthread_cond_destroy(&s->wake);
+	pthread_mutex_destroy(&s->lock);
+	file_dirty_fini(&s->dirty);
+}
+
+void file_sync_flush(struct file_sync *s, struct io_req *io)
+{
+	int r;
+
+	pthread_mutex_lock(&s->lock);
+	r = sync_start(s);
+	if (!r) {
+		io->next = s->waiting;
+		s->waiting = io;
+	}
+	pthread_mutex_unlock(&s->lock);
+	if (r)
+		backend_complete_later(io, r);
+	else
+		pthread_cond_broadcast(&s->wake);
+}
+
+bool file_sync_write(struct file_sync *s, struct io_req *io)
+{
+	bool take;
+
+	pthread_mutex_lock(&s->lock);
+	take = s->idle && s->alone && !s->waiting && !s->forget;
+	if (take) {
+		io->next = NULL;
+		s->waiting = io;
+	}
+	pthread_mutex_unlock(&s->lock);
+	if (take)
+		pthread_cond_broadcast(&s->wake);
+	return take;
+}
+
+bool file_sync_wrote(struct file_sync *s, struct io_req *io)
+{
+	int64_t dirty = file_dirty_add(&s->dirty, io->off, io->len);
+	int64_t limit = atomic_load(&s->limit);
+	bool park = false;
+
+	if (dirty < limit / 2 || (dirty <= limit && atomic_load(&s->behind)))
+		return false;
+	pthread_mutex_lock(&s->lock);
+	if (!sync_start(s)) {
+		atomic_store(&s->behind, true);
+		/*
+		 * Check the limit again under the lock, because the thread may have written data
+		 * out.
+		 */
+		park = atomic_load(&s->dirty.bytes) > atomic_load(&s->limit);
+		if (park) {
+			io->next = NULL;
+			*s->parked_end = io;
+			s->parked_end = &io->next;
+		}
+	}
+	pthread_mutex_unlock(&s->lock);
+	pthread_cond_broadcast(&s->wake);
+	return park;
+}

@@ -1,0 +1,301 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Checks every two seconds whether the stores are still there and complete. It finds files that
+ * were truncated, deleted, moved or replaced, devices that shrank or disappeared, disks that do not
+ * answer, and file systems that fill up (file_space.c). It notes the problem at the LUN (trouble.h)
+ * and logs one line.
+ *
+ * Each file system has its own thread for this, because the check may hang. All devices share a
+ * thread. A file system with reflinks has a second one, which counts shared blocks: that reads the
+ * disk and may take long, and must not keep the first from noticing that the disk hangs.
+ */
+#include <fcntl.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "backends/file/file.h"
+#include "backends/file/file_cow.h"
+#include "backends/trouble.h"
+#include "target/loop/log.h"
+
+enum {
+	CHECK_S = 2,
+	HUNG_MS = 3000,
+	SCAN_PAUSE = 100, /* times the CPU time of the last scan, so scans take 1 % of a core */
+};
+
+struct watch {
+	dev_t dev;		      /* the file system; 0: all devices */
+	struct file *files, *checked; /* checked: being checked now */
+	struct file *scanned;	      /* its shared blocks are being counted */
+	pthread_t thread, scanner;
+	bool scans;		/* scanner was started */
+	pthread_cond_t changed; /* checked or scanned has changed, or files is empty */
+	struct watch *next;
+};
+
+static struct watch *watches;
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+
+/* ---- size ------------------------------------------------------------------------------------ */
+
+bool file_short(int fd, uint64_t size)
+{
+	struct statx st;
+	uint64_t now;
+
+	/*
+	 * Not fstat(): it also asks for the time of the last change. After that Linux 6.13 gives
+	 * the next write a time of its own, and a durable write then waits for the inode, too.
+	 */
+	if (statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_TYPE | STATX_SIZE, &st) < 0)
+		return false;
+	if (S_ISBLK(st.stx_mode))
+		return !blockdev_size(fd, &now) && now < size;
+	return S_ISREG(st.stx_mode) && st.stx_size < size;
+}
+
+void file_shrank(struct file *f)
+{
+	/* Set the bit first, because a write could extend the file again, with a gap of zeroes. */
+	atomic_fetch_or(&f->cannot, FILE_SHRANK);
+	if (trouble_set(f->be, TROUBLE_SHRUNK, true))
+		log_error("event=lun_shrunk lun=%s path=%s size=%llu effect=\"hosts get errors\" "
+			  "do=\"restore its size and data, then run holdfast lun recover\"",
+			  LOG_Q(f->name), LOG_Q(f->path), (unsigned long long)f->sync.size);
+}
+
+int file_result(struct file *f, const struct io_req *io, int r)
+{
+	if ((r == -ENOSPC || r == -EDQUOT) && !f->device && io_changes_medium(io->op))
+		return file_full(f, r);
+	/* A device reports ENOSPC for I/O after its end. */
+	if ((r != -ENXIO && !(r == -ENOSPC && f->device)) || !file_short(f->fd, f->sync.size))
+		return r;
+	file_shrank(f);
+	return -ENXIO;
+}
+
+void file_whole_again(struct file *f)
+{
+	if (file_short(f->fd, f->sync.size))
+		return;
+	atomic_fetch_and(&f->cannot, ~(uint32_t)FILE_SHRANK);
+	trouble_set(f->be, TROUBLE_SHRUNK, false);
+}
+
+/* ---- name ------------------------------------------------------------------------------------ */
+
+/* Checks the configured name of the store. Returns TROUBLES if it is right or cannot be checked. */
+static enum trouble name_trouble(const struct file *f)
+{
+	struct stat here, named;
+
+	if (fstat(f->fd, &here) < 0)
+		return TROUBLES;
+	if (!f->device && !here.st_nlink)
+		return TROUBLE_DELETED;
+	if (stat(f->path, &named) < 0)
+		return errno == ENOENT && !f->device ? TROUBLE_MOVED : TROUBLES;
+	if (f->device ? S_ISBLK(named.st_mode) && named.st_rdev == here.st_rdev
+		      : named.st_dev == here.st_dev && named.st_ino == here.st_ino)
+		return TROUBLES;
+	return TROUBLE_REPLACED;
+}
+
+static void name_check(struct file *f)
+{
+	static const struct {
+		enum trouble is;
+		const char *event, *effect;
+	} rows[] = {
+		{ TROUBLE_DELETED, "lun_deleted", "its data is lost when the daemon ends" },
+		{ TROUBLE_MOVED, "lun_moved", "the daemon will not find it at the next start" },
+		{ TROUBLE_REPLACED, "lun_replaced",
+		  "the daemon will serve the other file after the next start" },
+	};
+	enum trouble t = name_trouble(f);
+
+	for (unsigned i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
+		if (trouble_set(f->be, rows[i].is, rows[i].is == t) && rows[i].is == t)
+			log_error("event=%s lun=%s path=%s effect=\"%s\" "
+				  "save=\"cp --sparse=always /proc/%d/fd/%d NEWFILE\"",
+				  rows[i].event, LOG_Q(f->name), LOG_Q(f->path), rows[i].effect,
+				  getpid(), f->fd);
+}
+
+/* ---- thread ---------------------------------------------------------------------------------- */
+
+static void store_check(struct file *f, struct file_space *space)
+{
+	bool hung = file_disk_still_ms(f->sync.disk) > HUNG_MS;
+
+	if (trouble_set(f->be, TROUBLE_HUNG, hung))
+		log_warn("event=%s lun=%s path=%s", hung ? "lun_hung" : "lun_answers",
+			 LOG_Q(f->name), LOG_Q(f->path));
+	if (!(atomic_load(&f->cannot) & FILE_SHRANK) && file_short(f->fd, f->sync.size))
+		file_shrank(f);
+	name_check(f);
+	file_space_look(f, space);
+}
+
+/* Waits for so many seconds, or until w has no files. The caller holds the lock. */
+static void watch_pause(struct watch *w, time_t seconds)
+{
+	struct timespec until;
+
+	clock_gettime(CLOCK_MONOTONIC, &until);
+	until.tv_sec += seconds;
+	while (w->files && !pthread_cond_timedwait(&w->changed, &lock, &until))
+		;
+}
+
+static int64_t thread_cpu_ms(void)
+{
+	struct timespec t;
+
+	clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
+	return t.tv_sec * 1000LL + t.tv_nsec / 1000000;
+}
+
+/* Making or removing a copy changes nothing that stat(2) shows, so the scan is repeated. */
+static void *scan_thread(void *arg)
+{
+	struct watch *w = arg;
+
+	pthread_mutex_lock(&lock);
+	while (w->files) {
+		const int64_t began = thread_cpu_ms();
+
+		for (struct file *f = w->files; f; f = f->watch_next) {
+			int64_t shared;
+
+			w->scanned = f;
+			pthread_mutex_unlock(&lock);
+			shared = f->readonly ? 0 : file_shared_bytes(f->fd, &f->unwatched);
+			if (shared >= 0)
+				f->shared = (uint64_t)shared;
+			pthread_mutex_lock(&lock);
+			w->scanned = NULL;
+			pthread_cond_broadcast(&w->changed);
+		}
+		watch_pause(w, CHECK_S + (thread_cpu_ms() - began) * SCAN_PAUSE / 1000);
+	}
+	pthread_mutex_unlock(&lock);
+	return NULL;
+}
+
+static void *watch_thread(void *arg)
+{
+	struct watch *w = arg;
+
+	pthread_mutex_lock(&lock);
+	while (w->files) {
+		struct file_space space = { 0 };
+
+		for (struct file *f = w->files; f; f = f->watch_next) {
+			w->checked = f;
+			pthread_mutex_unlock(&lock);
+			store_check(f, &space);
+			pthread_mutex_lock(&lock);
+			/* file_unwatch() waits for this. */
+			w->checked = NULL;
+			pthread_cond_broadcast(&w->changed);
+		}
+		for (struct file *f = w->files; f && w->dev; f = f->watch_next)
+			file_space_judge(f, &space);
+		watch_pause(w, CHECK_S);
+	}
+	pthread_mutex_unlock(&lock);
+	return NULL;
+}
+
+/* Returns a watch without files and thread, or NULL without memory. */
+static struct watch *watch_new(dev_t dev)
+{
+	struct watch *w = calloc(1, sizeof(*w));
+	pthread_condattr_t attr;
+
+	if (!w)
+		return NULL;
+	w->dev = dev;
+	pthread_condattr_init(&attr);
+	pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
+	pthread_cond_init(&w->changed, &attr);
+	pthread_condattr_destroy(&attr);
+	return w;
+}
+
+int file_watch(struct file *f)
+{
+	dev_t dev = f->device ? 0 : f->dev;
+	const bool shares = !f->device && file_can_share(f->fd);
+	struct watch *w;
+	int r = 0;
+
+	pthread_mutex_lock(&lock);
+	for (w = watches; w && w->dev != dev; w = w->next)
+		;
+	if (w || (w = watch_new(dev))) {
+		f->watch = w;
+		f->watch_next = w->files;
+		w->files = f;
+		if (!f->watch_next)
+			r = -pthread_create(&w->thread, NULL, watch_thread, w);
+	}
+	if (r) {
+		f->watch = NULL;
+		pthread_cond_destroy(&w->changed);
+		free(w);
+	} else if (w && !f->watch_next) {
+		pthread_setname_np(w->thread, "hf-watch");
+		w->next = watches;
+		watches = w;
+	}
+	if (f->watch && shares && !w->scans) {
+		r = -pthread_create(&w->scanner, NULL, scan_thread, w);
+		w->scans = !r;
+		if (!r)
+			pthread_setname_np(w->scanner, "hf-shared");
+	}
+	pthread_mutex_unlock(&lock);
+	return w ? r : -ENOMEM;
+}
+
+void file_unwatch(struct file *f)
+{
+	struct watch *w = f->watch;
+	struct file **at;
+	bool last;
+
+	if (!w)
+		return;
+	atomic_store(&f->unwatched, true);
+	pthread_mutex_lock(&lock);
+	while (w->checked == f || w->scanned == f)
+		pthread_cond_wait(&w->changed, &lock);
+	for (at = &w->files; *at != f; at = &(*at)->watch_next)
+		;
+	*at = f->watch_next;
+	last = !w->files;
+	if (last) {
+		struct watch **p = &watches;
+
+		while (*p != w)
+			p = &(*p)->next;
+		*p = w->next;
+		pthread_cond_broadcast(&w->changed);
+	}
+	pthread_mutex_unlock(&lock);
+	if (!last)
+		return;
+	pthread_join(w->thread, NULL);
+	if (w->scans)
+		pthread_join(w->scanner, NULL);
+	pthread_cond_destroy(&w->changed);
+	free(w);
+}
