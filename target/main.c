@@ -19,7 +19,7 @@
 #include "target/cluster/standby.h"
 #include "target/live/gateways.h"
 #include "target/live/reload.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/lu/openers.h"
 #include "target/lu/reach.h"
 #include "target/lu/visit.h"

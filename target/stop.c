@@ -8,7 +8,7 @@
 #include "target/net/conn.h"
 #include "target/control/control_job.h"
 #include "target/state/journal.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/net/net.h"
 #include "target/state/presence.h"
 #include "target/loop/rcall.h"

@@ -10,7 +10,7 @@
 
 #include "backends/image.h"
 #include "backends/trouble.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 
 static void file_clear_error(struct backend *be)
 {

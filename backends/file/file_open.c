@@ -18,7 +18,7 @@
 
 #include "backends/file/file_cow.h"
 #include "backends/trouble.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 
 typedef unsigned long long ull;
 

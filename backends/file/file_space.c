@@ -11,7 +11,7 @@
 
 #include "backends/file/file.h"
 #include "backends/trouble.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 
 /* Free space, in percent of the file system. There is a warning below each of these values. */
 static const unsigned thresholds[] = { 20, 10, 5 };

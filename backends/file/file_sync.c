@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "backends/file/file.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 
 static const uint64_t clean_ns = FILE_CLEAN_MS * 1000000ull;
 

@@ -20,7 +20,7 @@
 #include "backends/file/file.h"
 #include "backends/file/file_cow.h"
 #include "backends/trouble.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 
 enum {
 	CHECK_S = 2,

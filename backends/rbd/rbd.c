@@ -17,7 +17,7 @@
 
 #include "backends/rbd/rbd.h"
 #include "backends/trouble.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 
 /* ---- the end of an I/O ----------------------------------------------------------------------- */
 

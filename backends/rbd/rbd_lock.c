@@ -26,7 +26,7 @@
 #include <unistd.h>
 
 #include "backends/rbd/rbd.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 
 static const char holder_key[] = "holdfast_holder";
 /* "SECONDS ADDRESS...": when Holdfast last closed the image while others had it open, and who. */

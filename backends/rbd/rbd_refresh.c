@@ -10,7 +10,7 @@
 
 #include "backends/rbd/rbd.h"
 #include "backends/trouble.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 
 /* ---- capabilities ---------------------------------------------------------------------------- */
 

@@ -15,7 +15,7 @@
 
 #include "backends/rbd/rbd.h"
 #include "backends/trouble.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 
 enum {
 	LOOK_MS = 1000,

@@ -24,7 +24,7 @@
 #include "backends/tcmu/tcmu.h"
 #include "backends/trouble.h"
 #include "scsi/limits.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 
 enum {
 	AGAIN_S = 1,	 /* between two starts of the process */

@@ -14,7 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "target/loop/log.h"
+#include "target/log/log.h"
 
 extern char **environ;
 

@@ -10,7 +10,7 @@
 #include "backends/rbd/rbd_fence.h"
 #include "target/cluster/post.h"
 #include "target/config/config.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 
 enum {
 	WATCH_S = 10, /* then Ceph forgets who does not answer */

@@ -16,7 +16,7 @@
 #include "target/cluster/post.h"
 #include "target/cluster/standby.h"
 #include "target/config/config.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/state/state_io.h"
 
 enum {

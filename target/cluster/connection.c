@@ -9,7 +9,7 @@
 
 #include "backends/rbd/ceph_key.h"
 #include "target/config/config.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 
 /* An operation that timed out may still be carried out, so those on objects never do. */
 static const struct ceph_setting settings[] = {

@@ -11,7 +11,7 @@
 #include "backends/rbd/rbd_fence.h"
 #include "target/cluster/connection.h"
 #include "target/cluster/keeper.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 
 enum { CHECK_S = 1 };
 

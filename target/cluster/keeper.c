@@ -8,7 +8,7 @@
 #include "target/cluster/cluster.h"
 #include "target/cluster/keeper.h"
 #include "target/config/config.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 
 struct keeper keeper = { .lock = PTHREAD_MUTEX_INITIALIZER };
 

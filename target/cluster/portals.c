@@ -8,7 +8,7 @@
 #include "target/cluster/announce.h"
 #include "target/cluster/keeper.h"
 #include "target/config/config_lookup.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 
 enum { HASH_LEN = 8 };
 

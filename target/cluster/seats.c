@@ -10,7 +10,7 @@
 #include "target/cluster/keeper.h"
 #include "target/cluster/post.h"
 #include "target/cluster/traits.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/state/identity.h"
 
 void seat_judge(struct share *s)

@@ -7,7 +7,7 @@
 
 #include "target/cluster/keeper.h"
 #include "target/cluster/traits.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 
 /* What the table has said about the traits so far does not count any more. With the lock. */
 static void compare_anew(struct share *s)

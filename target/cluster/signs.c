@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "target/loop/log.h"
+#include "target/log/log.h"
 
 /* What is known of this beat, or NULL. */
 static const struct sign *sign_of(const struct sign signs[GATEWAYS_MAX], const struct gateway *g)

@@ -10,7 +10,7 @@
 #include "target/cluster/keeper.h"
 #include "target/cluster/takeover.h"
 #include "target/config/config.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 
 #define LIMIT "10" /* seconds, for each request */
 

@@ -9,7 +9,7 @@
 #include "target/base/nearest.h"
 #include "target/config/config.h"
 #include "target/config/config_text.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 
 #define FIELD(s, m) .offset = offsetof(struct s, m), .width = sizeof(((struct s *)NULL)->m)
 #define KEYS(k)	    .keys = (k), .nkeys = sizeof(k) / sizeof((k)[0])

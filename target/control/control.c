@@ -19,7 +19,7 @@
 #include "target/base/json.h"
 #include "target/control/control_job.h"
 #include "target/control/control_socket.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/lu/recent.h"
 
 enum {

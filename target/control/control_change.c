@@ -5,7 +5,7 @@
 
 #include "target/control/control_job.h"
 #include "target/control/control_rq.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 
 enum { CHANGE_MS = 10000 /* how long a change of a LU may take */ };
 

@@ -8,7 +8,7 @@
 #include "target/cluster/cluster.h"
 #include "target/cluster/takeover.h"
 #include "target/control/control_job.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/lu/open.h"
 
 enum {

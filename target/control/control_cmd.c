@@ -9,7 +9,7 @@
 #include "target/control/control_rq.h"
 #include "target/control/query_times.h"
 #include "target/net/paths.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 
 static uint64_t started_ms;
 

@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "target/loop/log.h"
+#include "target/log/log.h"
 
 enum {
 	/*

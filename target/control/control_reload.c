@@ -5,7 +5,7 @@
 #include "target/control/control_job.h"
 #include "target/control/control_rq.h"
 #include "target/live/reload.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 
 static const struct {
 	const char *code, *hint;

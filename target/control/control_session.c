@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "target/control/control_rq.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/loop/rcall.h"
 #include "target/net/conn.h"
 

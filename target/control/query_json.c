@@ -16,7 +16,7 @@
 #include "target/net/registry.h"
 #include "target/base/hex.h"
 #include "target/lu/history.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/lu/open.h"
 #include "target/control/query.h"
 #include "target/control/query_times.h"

@@ -8,7 +8,7 @@
 #include "target/cluster/cluster.h"
 #include "target/cluster/post.h"
 #include "target/live/reload.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/loop/rcall.h"
 #include "target/lu/daemon_state.h"
 #include "target/lu/elsewhere.h"

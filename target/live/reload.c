@@ -16,7 +16,7 @@
 #include "target/live/facts.h"
 #include "target/live/impact_report.h"
 #include "target/live/plan.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/loop/rcall.h"
 #include "target/lu/close.h"
 #include "target/lu/open.h"

@@ -10,7 +10,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "target/loop/log.h"
+#include "target/log/log.h"
 
 enum { WAIT_S = 1 };
 

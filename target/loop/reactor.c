@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "target/loop/driver.h"
-#include "target/loop/mailbox.h"
+#include "target/base/mailbox.h"
 #include "target/loop/polling.h"
 #include "target/loop/prompt.h"
 #include "target/loop/reactor_life.h"

@@ -15,6 +15,8 @@
 #include <sys/types.h>
 #include <urcu/wfcqueue.h>
 
+#include "target/base/msg.h"
+
 enum { REACTORS_MAX = 256 };
 
 struct reactor;
@@ -75,16 +77,6 @@ static inline uint64_t reactor_now_ms(void)
 void reactor_earns_nothing(void);
 
 /* ---- messages ------------------------------------------------------------------------------- */
-
-/*
- * A message is a member of the struct that is sent, so sending allocates nothing. Messages from one
- * sender to one receiver stay in order. fn runs on the receiver and then owns the message: it may
- * free it or send it back.
- */
-struct msg {
-	struct cds_wfcq_node node;
-	void (*fn)(struct msg *m);
-};
 
 /*
  * Any thread. Never fails and never blocks. A reactor may send to itself; then fn runs later.

@@ -13,9 +13,9 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "target/loop/direct.h"
+#include "target/io/direct.h"
 #include "target/loop/driver.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/loop/reactor_life.h"
 #include "target/loop/watchdog.h"
 

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "target/loop/driver.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/loop/watchdog.h"
 
 struct watched {

@@ -9,7 +9,7 @@
 #include "target/cluster/portals.h"
 #include "target/config/config_lookup.h"
 #include "target/lu/daemon_state.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/lu/host_rate.h"
 #include "target/lu/open.h"
 #include "target/loop/buf.h"

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/lu/lu.h"
 
 enum { TELL_S = 5 };

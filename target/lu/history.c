@@ -11,7 +11,7 @@
 #include "pr/state.h"
 #include "scsi/wire.h"
 #include "target/state/journal.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/base/json.h"
 #include "target/loop/rcall.h"
 #include "target/state/state_file.h"

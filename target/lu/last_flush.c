@@ -6,7 +6,7 @@
 #include "backends/trouble.h"
 #include "scsi/failure.h"
 #include "target/base/mutate.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/lu/unflushed.h"
 
 enum { AWAY_MS = 5000 }; /* so long it waits for a plugin that does not run */

@@ -11,7 +11,7 @@
 #include "scsi/failure.h"
 #include "target/cluster/cluster.h"
 #include "target/lu/node.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/lu/lu.h"
 #include "target/lu/missed_changes.h"
 #include "target/base/mutate.h"

@@ -8,7 +8,7 @@
 #include "scsi/failure.h"
 #include "scsi/table.h"
 #include "target/base/mutate.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/lu/marks.h"
 #include "target/lu/unflushed.h"
 #include "target/lu/view.h"

@@ -15,7 +15,7 @@
 #include "target/config/config_lookup.h"
 #include "target/config/config_text.h"
 #include "target/base/hex.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/loop/rcall.h"
 #include "target/lu/unflushed.h"
 #include "target/lu/witness.h"

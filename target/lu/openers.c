@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <time.h>
 
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/lu/close.h"
 #include "target/lu/daemon_state.h"
 #include "target/lu/open.h"

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "target/loop/log.h"
+#include "target/log/log.h"
 
 enum {
 	SLOW_BIT = 30, /* 2^30 ns are 1.07 s */

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "scsi/mode.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/iscsi/access.h"
 #include "target/lu/daemon_state.h"
 #include "target/lu/visit.h"

@@ -6,7 +6,7 @@
 
 #include "backends/trouble.h"
 #include "scsi/medium.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/lu/unflushed_home.h"
 #include "target/base/mutate.h"
 

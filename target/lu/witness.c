@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "pr/state.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/loop/rcall.h"
 #include "target/lu/witness_json.h"
 #include "target/lu/witness_notes.h"

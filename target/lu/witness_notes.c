@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/lu/lun_map.h"
 #include "target/lu/witness.h"
 #include "target/lu/witness_story.h"

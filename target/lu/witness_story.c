@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/lu/witness.h"
 #include "target/lu/witness_json.h"
 #include "target/lu/witness_watch.h"

@@ -13,7 +13,7 @@
 #include "target/net/clones.h"
 #include "target/net/conn.h"
 #include "target/net/places.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/lu/witness.h"
 
 /* sessions beyond limits.sessions, for targets that have only witnesses */

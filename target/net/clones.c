@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "target/base/hex.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct clone_conflict table[CLONES_MAX];

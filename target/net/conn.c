@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "target/base/mutate.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/net/address.h"
 #include "target/net/admit.h"
 #include "target/net/conn.h"

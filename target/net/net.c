@@ -15,7 +15,7 @@
 #include "target/config/config_lookup.h"
 #include "target/config/config_look.h"
 #include "target/config/config_read.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/loop/rcall.h"
 #include "target/lu/visit.h"
 #include "target/net/net.h"

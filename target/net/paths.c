@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/loop/reactor.h"
 
 enum {

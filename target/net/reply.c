@@ -6,7 +6,7 @@
 #include "target/net/conn.h"
 #include "target/net/unheard.h"
 #include "target/base/mutate.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 
 /* The residual count (RFC 7143 11.4.5), and whether it is an overflow or an underflow. */
 static uint32_t residual(const struct scsi_cmd *c, uint8_t *flags)

@@ -8,7 +8,7 @@
 #include "target/net/request.h"
 #include "target/net/tmf.h"
 #include "target/net/conn.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/net/unheard.h"
 #include "target/net/xfer.h"
 

@@ -6,7 +6,7 @@
 #include <time.h>
 
 #include "target/net/conn.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/lu/open.h"
 #include "target/state/host_luns.h"
 #include "target/net/paths.h"

@@ -10,7 +10,7 @@
 #include "target/net/reply.h"
 #include "target/net/tmf.h"
 #include "target/net/conn.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/base/mutate.h"
 #include "target/net/xfer.h"
 

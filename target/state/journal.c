@@ -16,7 +16,7 @@
 #include <unistd.h>
 
 #include "target/state/journal_file.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/loop/rcall.h"
 #include "target/loop/reactor.h"
 #include "target/state/state_file.h"

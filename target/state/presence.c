@@ -21,7 +21,7 @@
 
 #include "target/state/journal.h"
 #include "target/state/state_file.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/base/json.h"
 #include "target/loop/rcall.h"
 #include "target/loop/reactor.h"

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "target/base/hex.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/state/state_file.h"
 
 void state_name(char out[STATE_NAME_MAX], const uint8_t uuid[16], const char *kind)

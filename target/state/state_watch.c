@@ -12,7 +12,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/state/saved.h"
 
 enum {

@@ -9,7 +9,7 @@
 
 #include "target/base/hex.h"
 #include "target/base/mutate.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/state/identity.h"
 #include "target/state/state_file.h"
 #include "target/state/state_io.h"

@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "backends/backend.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/tcmu/disk.h"
 
 enum { SECONDS = 3, DEPTH = 32, LEN = 4096 };

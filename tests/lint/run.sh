@@ -51,7 +51,7 @@ fi
 tests/lint/folders_test.sh | rule "the check of folders finds what is planted"
 git ls-files 'pr/*.[ch]' | includes | grep -E '"scsi/' |
 	grep -vE '"scsi/(wire|cursor|sense|nexus|io|gate|limits|lu|change)\.h"' | rule "pr/ sees leaf headers only"
-git ls-files 'backends/*.[ch]' | includes | grep -E '"' | grep -vE '"(backends/[a-z_/]+|target/loop/(reactor|log)|scsi/(io|limits))\.h"' |
+git ls-files 'backends/*.[ch]' | includes | grep -E '"' | grep -vE '"(backends/[a-z_/]+|target/loop/reactor|target/log/log|scsi/(io|limits))\.h"' |
 	rule "backends/ sees the reactor's interface and scsi/io.h only"
 git ls-files 'target/doctor/*.[ch]' | includes | grep -E '"' | grep -vE '"(target/doctor/doctor|scsi/wire)\.h"' |
 	rule "target/doctor/ judges any target and sees nothing of this one but how bytes are put"
@@ -61,7 +61,7 @@ git ls-files 'backends/*.[ch]' | xargs -r grep -nE 'SENSE_|SAM_' | rule "backend
 # And marks.c: a write must find those that overlap it on every reactor, or an old one lands last. Its words are spread so that two
 # reactors seldom meet in one: 85 of the 5,900 instructions of a 4 KiB write to a file. Stores that have written at once need none.
 shared_ok='word_of\(|fetch_(and|or)\(w,|half_open|conn_ids|nsessions|&used\[|m->map\[|d->bytes|s->dirty.bytes|fetch_add_explicit\(cell,|d->cells\[|f->cannot|s->behind'
-git ls-files target/net/{conn,send,request,session,task,task_pool,task_set,reply,xfer}.c target/loop/buf.c target/lu/{view,lu_cmd,range_lock,drain,lun_gate,marks,span}.c target/loop/fileio.c scsi/{step,gate,readwrite,medium}.c \
+git ls-files target/net/{conn,send,request,session,task,task_pool,task_set,reply,xfer}.c target/loop/buf.c target/lu/{view,lu_cmd,range_lock,drain,lun_gate,marks,span}.c target/io/fileio.c scsi/{step,gate,readwrite,medium}.c \
 	backends/{backend,memory,file/file,file/file_sync,file/file_dirty}.c | xargs -r grep -nE '(__atomic_|atomic_)(fetch_|add_|sub_|or_|and_|exchange|compare)|pthread_mutex_lock' |
 	grep -vE "$shared_ok|registry_lock|pthread_mutex_lock\(&s->lock\)" | rule "reads and writes change nothing that reactors share"
 git ls-files 'tests/*.sh' | grep -vx tests/jq.sh | xargs -r grep -nE '\bjq( -[a-z]+)* (-[a-z]*e[a-z]*|--exit-status) ' |

@@ -10,7 +10,7 @@
 #include <string.h>
 #include <urcu/list.h>
 
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/loop/reactor.h"
 #include "target/loop/timers.h"
 #include "tests/sim/hooks.h"
@@ -658,7 +658,7 @@ int fileio_engine(enum fileio_engine asked, bool direct, enum fileio_engine *got
 	abort();
 }
 
-/* ---- target/loop/log.h: into the trace ---- */
+/* ---- target/log/log.h: into the trace ---- */
 
 void log_init(enum log_level level) {}
 

@@ -72,7 +72,7 @@ size_t mem_blocks(void);
  */
 bool mem_leaks(void);
 
-/* ---- reactor.c: target/loop/reactor.h, target/loop/log.h ---- */
+/* ---- reactor.c: target/loop/reactor.h, target/log/log.h ---- */
 
 void sim_reactors_start(unsigned n, bool with_lane);
 void sim_reactors_stop(void); /* the daemon is gone */

@@ -16,7 +16,7 @@
 
 #include "backends/backend.h"
 #include "scsi/limits.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "tests/unit/unit.h"
 
 struct suite_io {

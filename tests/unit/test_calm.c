@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* When a reactor may submit to a file's disk itself. */
-#include "target/loop/calm.h"
+#include "target/io/calm.h"
 #include "tests/unit/unit.h"
 
 static const uint64_t ms = 1000000;

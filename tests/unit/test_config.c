@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tests/unit/config_frame.h"
 
-#include "target/loop/log.h"
+#include "target/log/log.h"
 
 /* ---- good ones ---- */
 

@@ -14,7 +14,7 @@
 #include "target/base/lun_name.h"
 #include "target/control/control.h"
 #include "target/control/control_cmd.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/control/query.h"
 #include "tests/unit/unit.h"
 

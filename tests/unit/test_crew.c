@@ -7,9 +7,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "target/loop/crew.h"
-#include "target/loop/log.h"
-#include "target/loop/thread_limit.h"
+#include "target/io/crew.h"
+#include "target/log/log.h"
+#include "target/io/thread_limit.h"
 #include "tests/unit/unit.h"
 
 enum { SHARED = 16, HUNG = 64, EACH = 40 };

@@ -14,7 +14,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/loop/reactor.h"
 #include "tests/unit/unit.h"
 

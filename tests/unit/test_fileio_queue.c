@@ -3,7 +3,7 @@
 #include <limits.h>
 #include <string.h>
 
-#include "target/loop/fileio_queue.h"
+#include "target/io/fileio_queue.h"
 #include "tests/unit/unit.h"
 
 enum { MANY = 512 };

@@ -8,7 +8,7 @@
 #include "scsi/wire.h"
 #include "target/lu/history.h"
 #include "target/state/journal.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/loop/rcall.h"
 #include "tests/unit/lu_world.h"
 #include "tests/unit/clock.h"

@@ -15,7 +15,7 @@
 
 #include "target/config/config_lookup.h"
 #include "target/live/lun_number.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/loop/rcall.h"
 #include "target/state/host_luns.h"
 #include "target/state/identity.h"

@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "target/state/journal.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/loop/rcall.h"
 #include "target/loop/reactor.h"
 #include "tests/unit/clock.h"

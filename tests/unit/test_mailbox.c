@@ -7,8 +7,9 @@
 #include <string.h>
 #include <time.h>
 
-#include "target/loop/log.h"
-#include "target/loop/mailbox.h"
+#include "target/log/log.h"
+#include "target/base/mailbox.h"
+#include "target/loop/reactor.h"
 #include "tests/unit/unit.h"
 
 enum { SENDERS = 3, EACH = 100000 };

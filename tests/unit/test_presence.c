@@ -9,7 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/lu/missed_changes.h"
 #include "target/state/journal.h"
 #include "target/state/journal_file.h"

@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "target/loop/driver.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/loop/reactor.h"
 #include "tests/figure.h"
 #include "tests/unit/clock.h"

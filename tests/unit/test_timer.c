@@ -4,7 +4,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/loop/timers.h"
 #include "tests/unit/unit.h"
 

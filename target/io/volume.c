@@ -9,7 +9,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "target/loop/log.h"
+#include "target/log/log.h"
 #include "target/loop/reactor.h"
 
 enum { BLOCK = 4096 };

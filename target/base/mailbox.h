@@ -13,7 +13,7 @@
 #include <stdint.h>
 #include <urcu/wfcqueue.h>
 
-#include "target/loop/reactor.h"
+#include "target/base/msg.h"
 
 /*
  * Wakes one thread that sleeps on an eventfd. This needs no system call while that thread is awake.

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "target/loop/logger.h"
+#include "target/log/logger.h"
 
 /* ---- levels ---------------------------------------------------------------------------------- */
 

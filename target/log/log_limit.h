@@ -14,7 +14,7 @@
 #ifndef TARGET_LOG_LIMIT_H
 #define TARGET_LOG_LIMIT_H
 
-#include "target/loop/log.h"
+#include "target/log/log.h"
 
 enum {
 	LOG_AT_ONCE = 8,     /* lines of a series that are written at once */

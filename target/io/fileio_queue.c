@@ -2,7 +2,7 @@
 #include <assert.h>
 #include <limits.h>
 
-#include "target/loop/fileio_queue.h"
+#include "target/io/fileio_queue.h"
 
 void fileio_queue_init(struct fileio_queue *q)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/loop/reads.h"
+#include "target/io/reads.h"
 
 #include <assert.h>
 #include <liburing.h>
@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "target/loop/crew.h"
+#include "target/io/crew.h"
 #include "target/loop/driver.h"
-#include "target/loop/mailbox.h"
+#include "target/base/mailbox.h"
 
 enum {
 	LISTS = 256,	 /* size of the hash table, by descriptor */

@@ -13,8 +13,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "target/loop/logger.h"
-#include "target/loop/mailbox.h"
+#include "target/log/logger.h"
+#include "target/base/mailbox.h"
 
 enum {
 	LOG_SLOTS = 1024, /* lines that can wait for the logger */

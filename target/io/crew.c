@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/loop/crew.h"
+#include "target/io/crew.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -9,8 +9,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "target/loop/log.h"
-#include "target/loop/thread_limit.h"
+#include "target/log/log.h"
+#include "target/io/thread_limit.h"
 
 enum { POSTS = 256 }; /* size of the hash table */
 

@@ -8,8 +8,8 @@
 
 #include <stdarg.h>
 
-#include "target/loop/log.h"
-#include "target/loop/log_limit.h"
+#include "target/log/log.h"
+#include "target/log/log_limit.h"
 
 /* Writes the current time, LOG_TS characters. Any thread. */
 void log_now(char out[LOG_TS + 1]);

@@ -15,11 +15,11 @@
 #include <string.h>
 #include <urcu/list.h>
 
-#include "target/loop/crew.h"
+#include "target/io/crew.h"
 #include "target/loop/driver.h"
-#include "target/loop/log.h"
-#include "target/loop/mailbox.h"
-#include "target/loop/reads.h"
+#include "target/log/log.h"
+#include "target/base/mailbox.h"
+#include "target/io/reads.h"
 
 enum {
 	WORKERS_DEFAULT = 64, /* shared threads for file I/O, beyond one for each descriptor */

@@ -15,9 +15,9 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-#include "target/loop/calm.h"
+#include "target/io/calm.h"
 #include "target/loop/driver.h"
-#include "target/loop/log.h"
+#include "target/log/log.h"
 
 struct aio {
 	io_context_t ctx;

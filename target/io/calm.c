@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/loop/calm.h"
+#include "target/io/calm.h"
 
 #include <stdlib.h>
 

@@ -35,7 +35,7 @@
 #include <urcu/arch.h>
 #include <urcu/wfcqueue.h>
 
-#include "target/loop/mailbox.h"
+#include "target/base/mailbox.h"
 
 static void eventfd_post(int fd)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/loop/thread_limit.h"
+#include "target/io/thread_limit.h"
 
 #include <limits.h>
 #include <stdbool.h>

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "target/loop/log_limit.h"
+#include "target/log/log_limit.h"
 
 enum {
 	TS_AT = 3,     /* offset of the time, after "ts=" */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include <string.h>
 
-#include "target/loop/logger.h"
+#include "target/log/logger.h"
 
 static int log_level = LOG_LEVEL_INFO; /* atomic */
 

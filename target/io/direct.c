@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/loop/direct.h"
+#include "target/io/direct.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -9,11 +9,11 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
-#include "target/loop/calm.h"
-#include "target/loop/crew.h"
+#include "target/io/calm.h"
+#include "target/io/crew.h"
 #include "target/loop/driver.h"
-#include "target/loop/mailbox.h"
-#include "target/loop/fileio_queue.h"
+#include "target/base/mailbox.h"
+#include "target/io/fileio_queue.h"
 
 enum { DESCRIPTORS = 1024 }; /* size of the hash table */
 

@@ -15,7 +15,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-#include "target/loop/direct.h"
+#include "target/io/direct.h"
 #include "target/loop/driver.h"
 
 /*
