@@ -23,7 +23,7 @@ enum trouble {
 	TROUBLE_OFFLINE,       /* the administrator has closed it */
 	TROUBLE_FULL,	       /* its file system is full */
 	TROUBLE_SPACE,	       /* its file system is nearly full */
-	TROUBLE_SLOW,	       /* it answers, but late (target/lu/recent.h) */
+	TROUBLE_SLOW,	       /* it answers, but late (target/observe/recent.h) */
 	TROUBLE_IMAGE,	       /* it has an image or an archive, and hosts see an empty disk */
 	TROUBLE_SHARED,	       /* another LUN has a part of its data */
 	TROUBLE_CRASHED,       /* the process that runs its plugin has ended (tcmu.c) */

@@ -12,8 +12,8 @@
 #include "target/net/net.h"
 #include "target/state/presence.h"
 #include "target/loop/rcall.h"
-#include "target/lu/elsewhere.h"
-#include "target/lu/last_flush.h"
+#include "target/proxy/elsewhere.h"
+#include "target/manage/last_flush.h"
 #include "target/stop.h"
 
 /* Until when, in ms from the beginning: a stage that is quick leaves its time to the next. */

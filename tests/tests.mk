@@ -82,7 +82,7 @@ $(MUTANTS): $(B)/tests/mutants/holdfastd-%: $(MUTATED) $(B)/obj/target/main.o $(
 # The daemon with a mock Ceph, a clock of the test, and allocations that fail. tests/mock/README.md.
 MOCK_CEPH := $(call obj,$(addprefix tests/mock/,store.c rados.c notify.c rbd.c))
 MOCK_BIN := $(addprefix $(B)/tests/mock/,holdfastd test_cluster_admin test_out_of_memory)
-$(B)/obj/tests/mock/daemon.o: $(call obj,$(filter $(addsuffix /%,$(addprefix target/,lu net live state cluster)),$(SHELL_SRC)))
+$(B)/obj/tests/mock/daemon.o: $(call obj,$(filter $(addsuffix /%,$(addprefix target/,qos lu observe proxy manage net live state cluster)),$(SHELL_SRC)))
 $(B)/tests/mock/holdfastd: $(call obj,target/main.c $(addprefix tests/mock/,daemon.c alloc.c clock.c)) $(MOCK_CEPH) $(LIBS)
 $(B)/tests/mock/test_cluster_admin: $(B)/obj/tests/mock/test_cluster_admin.o $(MOCK_CEPH) $(LIBS)
 $(B)/tests/mock/test_out_of_memory: $(call obj,tests/mock/test_out_of_memory.c $(DAEMON_LIB) $(PR_LIB))
@@ -105,9 +105,9 @@ $(FUZZ_BIN): $(B)/%: %.c $(LIBS)
 
 # ---- the simulation ----------------------------------------------------------------------------------
 # The daemon's own object files, but for what touches the kernel. tests/sim/README.md.
-SIM_OUT := $(filter-out target/loop/second_timer.c target/loop/buf.c,$(wildcard target/log/*.c target/loop/*.c target/io/*.c)) \
+SIM_OUT := $(filter-out target/loop/second_timer.c target/loop/buf.c target/loop/visit.c,$(wildcard target/log/*.c target/loop/*.c target/io/*.c)) \
 	$(addprefix target/,base/mailbox.c net/net.c net/address.c stop.c state/journal.c state/journal_read.c state/presence.c \
-	lu/history.c lu/openers.c) \
+	observe/history.c manage/openers.c) \
 	backends/memory.c
 SIM_IN := $(filter-out $(SIM_OUT) target/live/% target/cli/% target/import/% target/control/% target/web/% backends/file/% backends/tcmu/% \
 	backends/rbd/rbd%,$(SHELL_SRC)) backends/file/file_cow.c backends/tcmu/tcmu_helper.c backends/tcmu/tcmu_plugin.c backends/rbd/rbd_client.c \
@@ -147,7 +147,7 @@ $(SIM_BIN): $(call obj,$(SIM_HERE)) $(B)/obj/target/loop/timers.o $(B)/libpure.a
 # Several gateways with their product's pure code; the rest is modelled. tests/gwsim/README.md.
 GWSIM_BIN := $(B)/tests/gwsim/gwsim
 GWSIM_REAL := $(patsubst %.c,$(B)/obj-mutants/%.o,target/cluster/table.c target/cluster/rules.c \
-	target/cluster/step.c target/cluster/once.c target/lu/relay.c)
+	target/cluster/step.c target/cluster/once.c target/proxy/relay.c)
 $(GWSIM_BIN): $(call obj,$(sort $(wildcard tests/gwsim/*.c))) $(GWSIM_REAL) $(B)/libpure.a
 	@mkdir -p $(@D)
 	@echo "  LD      $@"

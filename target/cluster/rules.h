@@ -6,7 +6,7 @@
  * A gateway raises its beat and then reads the table, again and again: a round. For LEASE_MS from
  * the begin of a round it knows that nobody has taken its LUNs, because others wait for DEAD_MS
  * until they call it dead. That makes its answers fresh. It does not make its writes safe: a clock
- * that stands still would break that. Whoever takes a LUN fences its last owner (lu/open.c).
+ * that stands still would break that. Whoever takes a LUN fences its last owner (manage/open.c).
  */
 #ifndef TARGET_CLUSTER_RULES_H
 #define TARGET_CLUSTER_RULES_H

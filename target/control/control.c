@@ -20,7 +20,7 @@
 #include "target/control/control_job.h"
 #include "target/control/control_socket.h"
 #include "target/log/log.h"
-#include "target/lu/recent.h"
+#include "target/observe/recent.h"
 
 enum {
 	CLIENTS_MAX = 64, /* at once; others wait in the backlog */

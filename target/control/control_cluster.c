@@ -9,7 +9,7 @@
 #include "target/cluster/takeover.h"
 #include "target/control/control_job.h"
 #include "target/log/log.h"
-#include "target/lu/open.h"
+#include "target/manage/open.h"
 
 enum {
 	/* Stalls of Ceph do not count against these two. */

@@ -7,8 +7,8 @@
 #include "target/config/config_lookup.h"
 #include "target/control/control_job.h"
 #include "target/live/lun_number.h"
-#include "target/lu/open.h"
-#include "target/lu/openers.h"
+#include "target/manage/open.h"
+#include "target/manage/openers.h"
 #include "target/lu/unflushed.h"
 
 enum {

@@ -6,7 +6,7 @@
 
 #include "pr/state.h"
 #include "target/control/control_rq.h"
-#include "target/lu/history.h"
+#include "target/observe/history.h"
 #include "target/control/pr_doc.h"
 #include "target/state/presence.h"
 

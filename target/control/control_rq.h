@@ -10,7 +10,7 @@
 
 #include "target/control/control_cmd.h"
 #include "target/control/query.h"
-#include "target/lu/visit.h"
+#include "target/loop/visit.h"
 
 struct control_change;
 struct control_cmd;

@@ -4,7 +4,7 @@
 #include "target/cluster/cluster.h"
 #include "target/config/config.h"
 #include "target/lu/lu.h"
-#include "target/lu/open.h"
+#include "target/manage/open.h"
 
 /*
  * States that follow from the LU's value, or from who serves it. Those in enum trouble are noted at

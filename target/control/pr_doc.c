@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "pr/state.h"
-#include "target/lu/history.h"
+#include "target/observe/history.h"
 #include "target/control/query.h"
 
 /* ---- to a document --------------------------------------------------------------------------- */

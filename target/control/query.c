@@ -9,8 +9,8 @@
 #include "target/net/conn.h"
 #include "target/control/query.h"
 #include "target/loop/rcall.h"
-#include "target/lu/open.h"
-#include "target/lu/recent.h"
+#include "target/manage/open.h"
+#include "target/observe/recent.h"
 #include "target/state/journal.h"
 #include "target/state/state_file.h"
 

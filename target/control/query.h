@@ -11,7 +11,7 @@
 #define TARGET_QUERY_H
 
 #include "target/base/json.h"
-#include "target/lu/daemon_state.h"
+#include "target/manage/daemon_state.h"
 #include "target/control/lun_state.h"
 #include "target/iscsi/login.h"
 

@@ -12,7 +12,7 @@
 #include "target/cluster/portals.h"
 #include "target/cluster/takeover.h"
 #include "target/control/query.h"
-#include "target/lu/openers.h"
+#include "target/manage/openers.h"
 
 enum {
 	OLD_MS = 3000, /* after so long nobody knows whether the table still holds */

@@ -9,7 +9,7 @@
 
 #include "pr/state.h"
 #include "target/control/control_job.h"
-#include "target/lu/history.h"
+#include "target/observe/history.h"
 #include "target/state/journal.h"
 #include "target/control/query.h"
 

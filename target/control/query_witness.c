@@ -6,13 +6,13 @@
 #include <string.h>
 
 #include "target/control/control_job.h"
-#include "target/lu/history.h"
-#include "target/lu/open.h"
+#include "target/observe/history.h"
+#include "target/manage/open.h"
 #include "target/state/journal.h"
 #include "target/state/state_file.h"
 #include "target/loop/rcall.h"
-#include "target/lu/witness.h"
-#include "target/lu/witness_json.h"
+#include "target/observe/witness.h"
+#include "target/observe/witness_json.h"
 #include "witness/doctor.h"
 #include "witness/health.h"
 #include "witness/story.h"

@@ -10,7 +10,7 @@
 #include "target/config/config_read.h"
 #include "target/live/probe.h"
 #include "target/loop/rcall.h"
-#include "target/lu/open.h"
+#include "target/manage/open.h"
 #include "target/net/conn.h"
 
 /* ---- LUNs ------------------------------------------------------------------------------------ */

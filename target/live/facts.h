@@ -4,7 +4,7 @@
 #define TARGET_LIVE_FACTS_H
 
 #include "target/live/impact.h"
-#include "target/lu/daemon_state.h"
+#include "target/manage/daemon_state.h"
 
 struct facts {
 	struct impact_input in;

@@ -11,7 +11,7 @@
 #include "target/config/config_diff.h"
 #include "target/config/config_lookup.h"
 #include "target/live/impact.h"
-#include "target/lu/open.h"
+#include "target/manage/open.h"
 
 /* ---- entries --------------------------------------------------------------------------------- */
 

@@ -9,7 +9,7 @@
 
 #include <jansson.h>
 
-#include "target/lu/daemon_state.h"
+#include "target/manage/daemon_state.h"
 
 /* A LUN of the next configuration. */
 struct plan_lun {

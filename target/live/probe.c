@@ -12,7 +12,7 @@
 #include "target/config/config_check.h"
 #include "target/config/config_lookup.h"
 #include "target/config/config_read.h"
-#include "target/lu/open.h"
+#include "target/manage/open.h"
 
 enum { PROBE_MS = 10000, POLL_US = 200, POLL_MAX_US = 20000 };
 

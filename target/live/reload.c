@@ -18,9 +18,9 @@
 #include "target/live/plan.h"
 #include "target/log/log.h"
 #include "target/loop/rcall.h"
-#include "target/lu/close.h"
-#include "target/lu/open.h"
-#include "target/lu/openers.h"
+#include "target/manage/close.h"
+#include "target/manage/open.h"
+#include "target/manage/openers.h"
 #include "target/net/net.h"
 #include "target/net/renew.h"
 

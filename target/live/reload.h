@@ -9,7 +9,7 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-#include "target/lu/visit.h"
+#include "target/loop/visit.h"
 
 enum reload_end {
 	RELOAD_DONE,	/* with dry_run: it could be */

@@ -35,7 +35,7 @@
 #include "target/lu/rare.h"
 #include "target/lu/nexus_ref.h"
 #include "target/lu/overtaken.h"
-#include "target/lu/rate.h"
+#include "target/qos/rate.h"
 #include "target/lu/span.h"
 
 struct guests;

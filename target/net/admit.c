@@ -14,7 +14,7 @@
 #include "target/net/conn.h"
 #include "target/net/places.h"
 #include "target/log/log.h"
-#include "target/lu/witness.h"
+#include "target/observe/witness.h"
 
 /* sessions beyond limits.sessions, for targets that have only witnesses */
 enum { LANE_SESSIONS = 128 };

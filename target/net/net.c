@@ -17,7 +17,7 @@
 #include "target/config/config_read.h"
 #include "target/log/log.h"
 #include "target/loop/rcall.h"
-#include "target/lu/visit.h"
+#include "target/loop/visit.h"
 #include "target/net/net.h"
 #include "target/net/places.h"
 

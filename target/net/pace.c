@@ -5,7 +5,7 @@
 #include "scsi/medium.h"
 #include "target/base/mutate.h"
 #include "target/iscsi/access.h"
-#include "target/lu/host_rate.h"
+#include "target/qos/host_rate.h"
 #include "target/net/pace.h"
 #include "target/net/session.h"
 

@@ -7,7 +7,7 @@
 #include "target/base/mutate.h"
 #include "target/config/config_lookup.h"
 #include "target/loop/rcall.h"
-#include "target/lu/open.h"
+#include "target/manage/open.h"
 #include "target/net/admit.h"
 #include "target/net/conn.h"
 #include "target/net/net.h"

@@ -4,7 +4,7 @@
 #define TARGET_NET_RENEW_H
 
 #include "scsi/nexus.h"
-#include "target/lu/daemon_state.h"
+#include "target/manage/daemon_state.h"
 
 /*
  * After daemon_serve(): sessions see the present LUNs of their targets. Those whose target or

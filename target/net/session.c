@@ -7,12 +7,12 @@
 
 #include "target/net/conn.h"
 #include "target/log/log.h"
-#include "target/lu/open.h"
+#include "target/manage/open.h"
 #include "target/state/host_luns.h"
 #include "target/net/paths.h"
 #include "target/net/session.h"
 #include "target/net/unheard.h"
-#include "target/lu/witness.h"
+#include "target/observe/witness.h"
 
 static unsigned hash_of(uint32_t itt)
 {

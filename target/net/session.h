@@ -8,7 +8,7 @@
 
 #include "scsi/wire.h"
 #include "target/lu/missed_changes.h"
-#include "target/lu/daemon_state.h"
+#include "target/manage/daemon_state.h"
 #include "target/iscsi/login.h"
 #include "target/net/registry.h"
 #include "target/net/task.h"

@@ -8,7 +8,7 @@
 #include "scsi/table.h"
 #include "scsi/wire.h"
 #include "target/base/mutate.h"
-#include "target/lu/witness.h"
+#include "target/observe/witness.h"
 #include "target/net/conn.h"
 #include "target/net/pace.h"
 #include "target/net/reply.h"

@@ -14,7 +14,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "target/lu/daemon_state.h"
+#include "target/manage/daemon_state.h"
 #include "target/loop/reactor.h"
 
 enum { WAIT_MS = 200, CHUNK = 64 << 10 };

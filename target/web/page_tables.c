@@ -7,7 +7,7 @@
 #include "pr/state.h"
 #include "target/base/json.h"
 #include "target/control/query.h"
-#include "target/lu/history.h"
+#include "target/observe/history.h"
 
 struct table {
 	json_t *rows, *row; /* all of them, and the one that is being filled */

@@ -21,7 +21,7 @@
 
 #include "target/log/log.h"
 #include "target/loop/reactor.h"
-#include "target/lu/visit.h"
+#include "target/loop/visit.h"
 #include "target/net/net.h"
 #include "target/web/routes.h"
 

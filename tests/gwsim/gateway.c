@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A gateway's part in the cluster: rounds and seats as in target/cluster/round.c and seats.c, and
- * opening and closing LUNs as in target/lu/open.c, close.c and backends/rbd/rbd_lock.c. What these
- * files ask of rules.c, step.c and table.c is answered by the same code here.
+ * opening and closing LUNs as in target/manage/open.c, close.c and backends/rbd/rbd_lock.c. What
+ * these files ask of rules.c, step.c and table.c is answered by the same code here.
  */
 #include <errno.h>
 #include <stdio.h>

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "scsi/wire.h"
-#include "target/lu/relay.h"
+#include "target/proxy/relay.h"
 #include "tests/gwsim/sim.h"
 
 static struct lu *lu_here(const struct server *s, unsigned lun)

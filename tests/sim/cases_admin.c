@@ -8,7 +8,7 @@
 
 #include "scsi/cmd.h"
 #include "target/live/reload.h"
-#include "target/lu/openers.h"
+#include "target/manage/openers.h"
 #include "tests/sim/admin_oracle.h"
 #include "tests/sim/cases.h"
 

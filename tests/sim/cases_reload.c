@@ -2,7 +2,7 @@
 /* Reloads at moments that the administration worlds hit only rarely. */
 #include "scsi/cmd.h"
 #include "target/live/reload.h"
-#include "target/lu/daemon_state.h"
+#include "target/manage/daemon_state.h"
 #include "tests/sim/cases.h"
 
 #define CONFIG(target_keys, lun_keys)                                                    \

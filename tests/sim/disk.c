@@ -13,7 +13,7 @@
 
 #include "backends/impl.h"
 #include "backends/rbd/rbd.h"
-#include "target/lu/daemon_state.h"
+#include "target/manage/daemon_state.h"
 #include "target/lu/unflushed.h"
 #include "target/net/session.h"
 #include "target/state/mark.h"

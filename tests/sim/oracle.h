@@ -9,7 +9,7 @@
 #include "pr/pr.h"
 #include "pr/state.h"
 #include "scsi/ua.h"
-#include "target/lu/daemon_state.h"
+#include "target/manage/daemon_state.h"
 #include "target/net/session.h"
 #include "tests/sim/hooks.h"
 #include "tests/sim/medium.h"

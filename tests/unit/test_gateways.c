@@ -12,7 +12,7 @@
 #include "target/cluster/rules.h"
 #include "target/cluster/traits.h"
 #include "target/config/config.h"
-#include "target/lu/relay.h"
+#include "target/proxy/relay.h"
 #include "tests/unit/unit.h"
 
 static const uint8_t names[16] = { 1, 2, 3 };

@@ -6,7 +6,7 @@
 
 #include "pr/state.h"
 #include "scsi/wire.h"
-#include "target/lu/history.h"
+#include "target/observe/history.h"
 #include "target/state/journal.h"
 #include "target/log/log.h"
 #include "target/loop/rcall.h"

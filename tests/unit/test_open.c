@@ -5,8 +5,8 @@
  */
 #include <errno.h>
 
-#include "target/lu/close.h"
-#include "target/lu/open.h"
+#include "target/manage/close.h"
+#include "target/manage/open.h"
 #include "tests/unit/lu_world.h"
 #include "tests/unit/unit.h"
 

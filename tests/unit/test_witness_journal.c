@@ -8,7 +8,7 @@
 #include <jansson.h>
 
 #include "target/state/journal.h"
-#include "target/lu/witness_json.h"
+#include "target/observe/witness_json.h"
 
 enum { RECORDS = 2 * WW_ENTRIES };
 

@@ -11,7 +11,7 @@
 #define TARGET_LU_GUEST_H
 
 #include "target/cluster/post.h"
-#include "target/lu/relay.h"
+#include "target/proxy/relay.h"
 
 struct lu;
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/lu/shown_again.h"
+#include "target/manage/shown_again.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,8 +8,8 @@
 #include "scsi/mode.h"
 #include "target/log/log.h"
 #include "target/iscsi/access.h"
-#include "target/lu/daemon_state.h"
-#include "target/lu/visit.h"
+#include "target/manage/daemon_state.h"
+#include "target/loop/visit.h"
 #include "target/state/known_nexus.h"
 #include "target/state/shown.h"
 

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/lu/witness_story.h"
+#include "target/observe/witness_story.h"
 
 #include <stdlib.h>
 #include <time.h>
 
 #include "target/log/log.h"
-#include "target/lu/witness.h"
-#include "target/lu/witness_json.h"
-#include "target/lu/witness_watch.h"
+#include "target/observe/witness.h"
+#include "target/observe/witness_json.h"
+#include "target/observe/witness_watch.h"
 #include "target/state/journal.h"
 #include "witness/health.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/lu/yield.h"
+#include "target/proxy/yield.h"
 
 #include <stdlib.h>
 

@@ -7,7 +7,7 @@
 #ifndef TARGET_LU_OPEN_H
 #define TARGET_LU_OPEN_H
 
-#include "target/lu/daemon_state.h"
+#include "target/manage/daemon_state.h"
 #include "target/state/tie.h"
 
 struct opening;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/lu/host_rate.h"
+#include "target/qos/host_rate.h"
 
 #include <stdlib.h>
 #include <string.h>

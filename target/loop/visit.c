@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/lu/visit.h"
+#include "target/loop/visit.h"
 
 #include <pthread.h>
 #include <stdbool.h>

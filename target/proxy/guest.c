@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/lu/guest.h"
+#include "target/proxy/guest.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -8,9 +8,9 @@
 #include "scsi/table.h"
 #include "target/cluster/cluster.h"
 #include "target/lu/node.h"
-#include "target/lu/relay.h"
+#include "target/proxy/relay.h"
 #include "target/lu/view.h"
-#include "target/lu/yield.h"
+#include "target/proxy/yield.h"
 #include "target/state/known_nexus.h"
 
 enum { GUESTS_MAX = 4096 }; /* of one LU */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/lu/rate.h"
+#include "target/qos/rate.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/lu/recent.h"
+#include "target/observe/recent.h"
 
 #include <pthread.h>
 #include <stdlib.h>

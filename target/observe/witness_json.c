@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/base/hex.h"
 #include "target/base/json.h"
-#include "target/lu/witness_json.h"
+#include "target/observe/witness_json.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/lu/elsewhere.h"
+#include "target/proxy/elsewhere.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -7,9 +7,9 @@
 
 #include "target/cluster/cluster.h"
 #include "target/cluster/post.h"
-#include "target/lu/relay.h"
+#include "target/proxy/relay.h"
 #include "target/lu/view.h"
-#include "target/lu/yield.h"
+#include "target/proxy/yield.h"
 
 enum {
 	AGAIN_MS = 50,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/lu/last_flush.h"
+#include "target/manage/last_flush.h"
 
 #include <string.h>
 

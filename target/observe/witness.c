@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/lu/witness.h"
+#include "target/observe/witness.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -8,12 +8,12 @@
 #include "pr/state.h"
 #include "target/log/log.h"
 #include "target/loop/rcall.h"
-#include "target/lu/witness_json.h"
-#include "target/lu/witness_notes.h"
-#include "target/lu/witness_samples.h"
-#include "target/lu/witness_space.h"
-#include "target/lu/witness_story.h"
-#include "target/lu/witness_watch.h"
+#include "target/observe/witness_json.h"
+#include "target/observe/witness_notes.h"
+#include "target/observe/witness_samples.h"
+#include "target/observe/witness_space.h"
+#include "target/observe/witness_story.h"
+#include "target/observe/witness_watch.h"
 #include "target/state/journal.h"
 #include "target/state/state_file.h"
 

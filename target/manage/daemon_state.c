@@ -8,10 +8,10 @@
 #include "target/cluster/lun_numbers.h"
 #include "target/cluster/portals.h"
 #include "target/config/config_lookup.h"
-#include "target/lu/daemon_state.h"
+#include "target/manage/daemon_state.h"
 #include "target/log/log.h"
-#include "target/lu/host_rate.h"
-#include "target/lu/open.h"
+#include "target/qos/host_rate.h"
+#include "target/manage/open.h"
 #include "target/loop/buf.h"
 #include "target/state/host_luns.h"
 

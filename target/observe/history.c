@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/lu/history.h"
+#include "target/observe/history.h"
 
 #include <inttypes.h>
 #include <isa-l.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/lu/close.h"
+#include "target/manage/close.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -7,13 +7,13 @@
 
 #include "target/log/log.h"
 #include "target/loop/rcall.h"
-#include "target/lu/daemon_state.h"
-#include "target/lu/elsewhere.h"
-#include "target/lu/guest.h"
-#include "target/lu/last_flush.h"
-#include "target/lu/open.h"
+#include "target/manage/daemon_state.h"
+#include "target/proxy/elsewhere.h"
+#include "target/proxy/guest.h"
+#include "target/manage/last_flush.h"
+#include "target/manage/open.h"
 #include "target/lu/unflushed.h"
-#include "target/lu/visit.h"
+#include "target/loop/visit.h"
 #include "target/state/saved.h"
 
 enum {

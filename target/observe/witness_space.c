@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/lu/witness_space.h"
+#include "target/observe/witness_space.h"
 
 #include <sys/statvfs.h>
 
-#include "target/lu/witness_story.h"
-#include "target/lu/witness_watch.h"
+#include "target/observe/witness_story.h"
+#include "target/observe/witness_watch.h"
 
 enum {
 	SPACE_TICKS = 10, /* between two looks at free space */

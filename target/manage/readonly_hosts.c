@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/lu/readonly_hosts.h"
+#include "target/manage/readonly_hosts.h"
 
 #include "target/config/config_lookup.h"
-#include "target/lu/daemon_state.h"
+#include "target/manage/daemon_state.h"
 
 static bool has(const void *arg, const char *initiator)
 {

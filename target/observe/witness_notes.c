@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/lu/witness_notes.h"
+#include "target/observe/witness_notes.h"
 
 #include <stdlib.h>
 
 #include "target/log/log.h"
 #include "target/lu/lun_map.h"
-#include "target/lu/witness.h"
-#include "target/lu/witness_story.h"
-#include "target/lu/witness_watch.h"
+#include "target/observe/witness.h"
+#include "target/observe/witness_story.h"
+#include "target/observe/witness_watch.h"
 
 enum { EARLY_MAX = 1024 }; /* logins and logouts that wait until the journal is open */
 

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/lu/witness_samples.h"
+#include "target/observe/witness_samples.h"
 
 #include <stdlib.h>
 
 #include "scsi/table.h"
-#include "target/lu/witness.h"
-#include "target/lu/witness_story.h"
-#include "target/lu/witness_watch.h"
+#include "target/observe/witness.h"
+#include "target/observe/witness_story.h"
+#include "target/observe/witness_watch.h"
 
 enum {
 	SAMPLES = 64,	   /* samples of I/O of one reactor in 100 ms; more are only counted */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/lu/relay.h"
+#include "target/proxy/relay.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/lu/reach.h"
+#include "target/manage/reach.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -10,9 +10,9 @@
 #include "target/config/config_diff.h"
 #include "target/config/config_read.h"
 #include "target/loop/rcall.h"
-#include "target/lu/daemon_state.h"
+#include "target/manage/daemon_state.h"
 #include "target/lu/lu_cmd.h"
-#include "target/lu/open.h"
+#include "target/manage/open.h"
 #include "target/state/state_file.h"
 
 enum {

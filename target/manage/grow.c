@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/lu/grow.h"
+#include "target/manage/grow.h"
 
 #include <errno.h>
 #include <semaphore.h>

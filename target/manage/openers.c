@@ -12,11 +12,11 @@
 #include <time.h>
 
 #include "target/log/log.h"
-#include "target/lu/close.h"
-#include "target/lu/daemon_state.h"
-#include "target/lu/open.h"
-#include "target/lu/openers.h"
-#include "target/lu/reach.h"
+#include "target/manage/close.h"
+#include "target/manage/daemon_state.h"
+#include "target/manage/open.h"
+#include "target/manage/openers.h"
+#include "target/manage/reach.h"
 #include "target/state/host_luns.h"
 #include "target/state/presence.h"
 

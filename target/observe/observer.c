@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/lu/observer.h"
+#include "target/observe/observer.h"
 
-#include "target/lu/history.h"
-#include "target/lu/witness.h"
+#include "target/observe/history.h"
+#include "target/observe/witness.h"
 
 static void published(struct lu *lu)
 {

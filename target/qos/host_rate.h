@@ -6,7 +6,7 @@
 #ifndef TARGET_HOST_RATE_H
 #define TARGET_HOST_RATE_H
 
-#include "target/lu/rate.h"
+#include "target/qos/rate.h"
 
 /*
  * The limit of a host, which may have none yet. It stays until host_rate_put(). NULL: out of
