@@ -33,7 +33,7 @@ refuses to test a LUN on which other hosts are registered; see *--foreign-ok*.
 
 The result of each check is *PASS*, *WARN*, *FAIL*, or *SKIP* with a reason. For a warning or
 failure, the report includes the actual and the expected response, the clause of the standard,
-the consequence for a Hyper-V or KVM cluster, and all commands with their responses.
+the consequence for a Hyper-V or KVM cluster, and the check's commands with their responses.
 
 Each SCSI command has a timeout. If it expires, the check fails and the session is closed. After
 four timeouts the remaining checks are skipped, so that a hung target cannot block the program.
@@ -46,8 +46,7 @@ blocks cannot be restored, *cleanup* saves their original content to a file in *
 with 484644 ("HFD" in ASCII).
 
 On a witness LUN, Holdfast recognises the program's sessions by their ISIDs, which end in 4844.
-The run is recorded in *holdfast witness log*, but does not remain in *witness show* or
-*witness explain*.
+For their effect on the witness reports, see *witness show* in *holdfast*(8).
 
 # OPTIONS
 
@@ -136,7 +135,7 @@ Pass CHAP credentials in the environment instead of the URL, so that *ps*(1) doe
 - *error*: null, the reason that no check ran, or a description of an incomplete cleanup.
 - *checks*: a list. Each check has:
 	- *name*, *title*, *seconds* and *verdict* ("pass", "warn", "fail" or "skipped");
-	- *text*: the fault, the reason for skipping, or the measured value;
+	- *text*: the problem found, the reason for skipping, or the measured value;
 	- *clause* (the standard or program that sets the requirement), *asks* (the requirement)
 	  and *meaning* (the consequence of a failure for a cluster);
 	- *exchange*: the commands, each with *node*, *sent*, *answer* and *ms*.

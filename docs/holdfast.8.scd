@@ -62,12 +62,13 @@ result as a table or as JSON. *import* and *doctor* work without the daemon.
 _TARGET_ and _INITIATOR_ are iSCSI names (IQNs). _HOST_ is a host that is defined in the
 configuration (*HOSTS* in *holdfast.yaml*(5)). _LUN_ is either the LUN's name in the configuration,
 or the target name, a slash and the LUN number, such as iqn.2026-11.com.example:cluster1/0. Where
-_LUN_ is optional, the default is all LUNs.
+_LUN_ is optional, the default is all LUNs. A _GATEWAY_ is one of several Holdfast servers that
+export the same Ceph RBD images (*CLUSTER* in *holdfast.yaml*(5)).
 
 On a terminal, a table shows the most important columns that fit, and long names are truncated on
 the left ("..mple:cluster1"). *--wide* shows everything. Output to a pipe or file is never
-truncated, and its columns will not change in later versions. For that reason, the columns marked
-(+) below appear only on a terminal or with *--wide*.
+truncated, and keeps the same columns in every version, so that scripts can rely on it. The additional
+columns marked (+) below appear only on a terminal or with *--wide*.
 
 Queries do not slow down I/O. The daemon collects values from its event loops (reactors) one after
 another, so the values in one result can be a few milliseconds apart.
@@ -102,8 +103,8 @@ another, so the values in one result can be a few milliseconds apart.
 
 	*2* (CRITICAL)
 		Hosts cannot use a LUN or may lose data; no portal is listening; this gateway is not
-		participating in its cluster or has failed its takeover check; or the daemon does
-		not respond.
+		participating in its cluster or has failed its takeover check (see *cluster
+		status*); or the daemon does not respond.
 
 	*3* (UNKNOWN)
 		The user has no access to the control socket. Let the monitoring system run the
@@ -112,9 +113,9 @@ another, so the values in one result can be a few milliseconds apart.
 *top* [*--once*]
 	Shows the current load of LUNs and hosts, busiest first, and refreshes it every second: IOPS
 	(reads, writes and flushes), read and write throughput, mean latency, the 99th percentile of
-	the latency (LUNs only), and queue depth. The queue depth is the number of commands in a
-	LUN's backend, or of a host's commands in flight. LUNs that have not been used since the
-	daemon started are omitted. Press *q* or Ctrl-C to quit.
+	the latency (LUNs only), and queue depth. For a LUN, the queue depth counts the commands in
+	its backend; for a host, it counts all commands in flight. LUNs that have not been used
+	since the daemon started are omitted. Press *q* or Ctrl-C to quit.
 
 	With *--once* or *--json*, or if the output is not a terminal, *top* measures for one
 	second, prints the result and exits.
@@ -142,7 +143,8 @@ another, so the values in one result can be a few milliseconds apart.
 	Lists LUNs with:
 
 	- target, number, name, type, size, block size and state (see *STATES*);
-	- I/O engine, home reactor, write cache, thin provisioning and read-only setting;
+	- I/O engine, write cache, thin provisioning and read-only setting;
+	- the home reactor, which applies the LUN's reservation and mode page changes;
 	- the number of sessions that have used the LUN, the number of commands in its backend, and
 	  the age of its oldest command;
 	- (+) mean and 99th percentile latency of reads, writes and flushes in the last minute;
@@ -155,8 +157,9 @@ another, so the values in one result can be a few milliseconds apart.
 	RESERVE(6). Type and registrations show as ? if they are unknown, for example while another
 	gateway serves the LUN.
 
-	An old command means that the backing store is hung, or that an initiator is not sending the
-	data for a write. The backing files of open qcow2 images are listed below the table.
+	If the age of the oldest command keeps growing, the backing store is hung, or an initiator
+	is not sending the data for a write. The backing files of open qcow2 images are listed below
+	the table.
 
 *lun recover* _LUN_
 	Returns a *failed* or *shrunk* LUN to service. Writes that were in the cache at the time of
@@ -166,13 +169,12 @@ another, so the values in one result can be a few milliseconds apart.
 	no effect on a LUN that is ready.
 
 *lun adopt* _LUN_
-	Returns a LUN to service whose saved reservations are missing or do not match its backing
-	store (states *lost_state* and *strange_state*). The LUN gets the reservations that are now
-	in *state_dir*, if there are any. Fenced hosts can then write again, so use this command
-	only if no host has to remain fenced, or if all hosts are stopped. If the backing store is a
-	copy from another server, hosts see it as a new disk. The log message for the LUN lists the
-	alternatives; see also *RESERVATION STATE* in
-	*holdfastd*(8).
+	Serves a LUN although its saved reservations are missing or do not match its backing store
+	(states *lost_state* and *strange_state*). The LUN gets the reservations that are now in
+	*state_dir*, if there are any. Fenced hosts can then write again, so use this command only
+	if no host has to remain fenced, or if all hosts are stopped. If the backing store is a copy
+	from another server, hosts see it as a new disk. For other ways to recover, see the log and
+	*RESERVATION STATE* in *holdfastd*(8).
 
 	On a gateway, *lost_state* means that the reservations are not in Ceph. They may still be in
 	the *state_dir* of the standalone server that served the LUN before. If that server is now a
@@ -213,7 +215,7 @@ another, so the values in one result can be a few milliseconds apart.
 		The saved reservations could not be read; see *STATES*.
 
 	If the file system is full, records are lost, and the history shows how many. The
-	reservation changes themselves need no free space.
+	reservation changes themselves normally succeed; see *State directory* in *holdfastd*(8).
 
 *pr export* _LUN_
 	Prints the reservations of a LUN as a JSON document, for backup or editing.
@@ -233,8 +235,9 @@ another, so the values in one result can be a few milliseconds apart.
 
 *pr prune* *--force* | *--dry-run* [*--older-than* _DURATION_] [*--holder*] _LUN_
 	Removes stale registrations, that is, those whose I_T nexus is not logged in. A removed
-	initiator gets a unit attention when it returns. *--dry-run* shows which registrations would
-	be removed, and for the other stale ones the reason to keep them:
+	initiator gets a unit attention when it returns. *--dry-run* lists the registrations that
+	would be removed, and gives one of these reasons for each stale registration that would be
+	kept:
 
 	*holder*
 		The registrant holds the reservation; with an all registrants type, every registrant
@@ -265,7 +268,8 @@ another, so the values in one result can be a few milliseconds apart.
 
 A witness LUN (*type: witness*) is the quorum disk of a cluster of hosts. Its *owner* is the host
 that holds the reservation. An owner *defends* the disk by renewing its reservation regularly.
-Another host *challenges* the owner by trying to take the reservation.
+Another host *challenges* the owner by trying to take the reservation. A host has a *heartbeat* if
+its cluster software, such as sbd, regularly reads or writes the same sectors.
 
 *witness show* [_LUN_]
 	Shows the owner, when it became the owner, when it last defended the disk, the cluster
@@ -313,7 +317,7 @@ Another host *challenges* the owner by trying to take the reservation.
 		daemon restart.
 
 	*slow*
-		Latency is four times its usual value, and above 20 ms.
+		Latency is above 20 ms, and more than four times its usual value.
 
 	*nearly_full*
 		The file system of the LUN or of *state_dir* has less than 5 % free. The witness and
@@ -400,8 +404,8 @@ These commands manage a cluster of gateways that serve the same RBD images; see 
 	cluster by itself.
 
 	With _LUN_, removes the cluster's record of a LUN that you have removed from the
-	configuration of every gateway. If you add the LUN again, its identity comes only from the
-	mark in its image.
+	configuration of every gateway. If you add the LUN again, it gets the identity that is
+	recorded in its image (the mark; see *RESERVATION STATE* in *holdfastd*(8)).
 
 *cluster redefine* _LUN_
 	Allows a LUN to use a different image, or different values for the keys that must match on
@@ -418,11 +422,9 @@ These commands manage a cluster of gateways that serve the same RBD images; see 
 	are preserved. Run the command on the server that has the backing stores, because tgt's LUN
 	numbers depend on which files exist.
 
-	Differences, and decisions that you have to make, are listed on standard error with their
-	file and line or their JSON path. They also appear as comments in the output. A target is
-	commented out if hosts would not recognise it, or if it would admit more hosts than before.
-	If a target or LUN is omitted, the exit status is 4, and the output contains
-	*import_incomplete: on*, which makes *holdfastd --check* fail.
+	Notes on differences and on decisions that you must make go to standard error with their
+	line or JSON path, and appear as comments in the output. If a target or LUN is omitted, the
+	exit status is 4; see also *import_incomplete* in *holdfast.yaml*(5).
 
 	The output may contain CHAP secrets, so save it in a file with mode 0600. Secrets never
 	appear on standard error. If Holdfast does not accept the discovery secret, the command
@@ -450,18 +452,18 @@ rules in *WHAT A CHANGE DOES TO HOSTS*.
 	Adds a LUN. The keys are those of *LUNS* in *holdfast.yaml*(5), such as path=csv2.img
 	size=1T.
 
-	_NUMBER_ defaults to the highest LUN number that the target or any of its hosts has ever
-	had, plus one. After 4095, numbers that were never used are assigned, and then the number
-	that has been free longest. Windows sees only LUN numbers up to 254.
+	_NUMBER_ defaults to one more than the highest LUN number ever used in the target, including
+	the numbers mapped for individual hosts. Once 4095 has been used, the default is a number
+	that was never used or, failing that, the one that has been free longest. Windows sees only
+	LUN numbers up to 254.
 
 	If the backing store cannot be opened, the command fails and leaves the configuration
 	unchanged. Use *--force* to add a LUN whose backing store will become available later.
 
 *lun resize* _LUN_ [_SIZE_]
-	Grows a LUN to _SIZE_, such as 2T, while hosts are using it. If you have already enlarged
-	the file or device, omit _SIZE_ to use its new size; but if the LUN has a *size* in the
-	configuration, you must give _SIZE_. An offline LUN cannot grow. With several gateways,
-	start on the gateway that serves the LUN.
+	Grows a LUN to _SIZE_, such as 2T, while hosts are using it. If the LUN has no *size* in the
+	configuration and you have already enlarged the file or device, you can omit _SIZE_. An
+	offline LUN cannot grow. With several gateways, start on the gateway that serves the LUN.
 
 	Holdfast never shrinks a backing store, because only the hosts know whether its end is in
 	use. To shrink a LUN manually, take it offline, truncate its file or device, run
@@ -495,16 +497,16 @@ rules in *WHAT A CHANGE DOES TO HOSTS*.
 	Adds an entry to the target's ACL: an initiator name, a pattern of names, or a host or group
 	from *HOSTS* in *holdfast.yaml*(5). The command needs *--force* if the target has no ACL
 	yet, because the first entry locks out all other hosts. It also needs *--force* if the
-	initiator could then log in without the CHAP secret of its entry in *HOSTS*.
+	initiator has its own CHAP secret in *HOSTS*, and the new entry would let it log in without
+	that secret.
 
 *initiator deny* _TARGET_ _INITIATOR_ | _HOST_
 	Removes an entry from the target's ACL, and closes the host's sessions. Once the command has
 	succeeded, no write from that host can reach the backing store. It needs *--force* only if
 	the host has a registration or a reservation.
 
-	Like *initiator allow*, the command evaluates the new configuration as a login would. It is
-	refused if a pattern, a group or another entry would still admit the host. The last entry
-	cannot be removed, because a target without an ACL admits any host.
+	The command is refused if a pattern, a group or another entry would still admit the host.
+	The last entry cannot be removed, because a target without an ACL admits any host.
 
 *secret set* [*--user* _NAME_] [*--mutual*] _TARGET_ | _HOST_ | *discovery* [_FILE_]
 	Sets the CHAP secret of a target, of a host, or for discovery. The secret is read from
@@ -533,7 +535,8 @@ reconnects. It would write through such a device to whichever disk gets the numb
 counts as different if its UUID, *naa*, *serial*, *t10_id* or *block_size* differs, or if its
 backing store changes while the LUN is open.
 
-A change is refused, needs *--force*, or is applied and listed in the output:
+A change is refused, needs *--force*, or is applied and listed in the output. A LUN is closed if the
+daemon does not have its backing store open, for example while the LUN is offline.
 
 [[ *Change*
 :[ *Result*
@@ -553,7 +556,7 @@ A change is refused, needs *--force*, or is applied and listed in the output:
 :  *--force*
 |  The reservation holder becomes read-only
 :  *--force*
-|  A closed LUN that hosts have seen gets a backing store that lacks the LUN's mark, such as a copy made with *dd*
+|  A closed LUN that hosts have seen is pointed to another backing store that lacks the LUN's mark, such as a copy made with *dd*
 :  *--force*
 |  Closing a LUN would lose its data, which is in memory or in a deleted or replaced file
 :  *--force*
@@ -567,8 +570,8 @@ The mark is the identity that Holdfast records with each backing store; see *RES
 
 *A session's rights depend on the credentials that it logged in with.* A session that does not
 satisfy the new *auth* settings stays open, but gains no new LUNs and no new write access until it
-logs in again. If only the secret in its own *auth* section changes, the session counts as
-authenticated with the new secret.
+logs in again. Changing only the secret in the *auth* section that the session used does not
+restrict the session.
 
 When a host loses write access, the command waits up to 5 s for that host's writes in flight. If
 they do not complete, or if a LUN does not close in that time, the change remains in effect, and
@@ -578,7 +581,8 @@ and *target remove* then exit with 1.
 These checks have limits:
 
 - Changes to *networks* and to portal addresses are checked only for hosts that are logged in.
-- A file that was replaced while its LUN was offline is only listed.
+- If a file was replaced at the same path while its LUN was offline, the change is listed but does
+  not need *--force*.
 - A different RBD image for a closed LUN counts as the same disk.
 - A restart applies the configuration without these checks. The log then warns when a host finds a
   different disk at a LUN number (event=lun_other_disk).
@@ -639,8 +643,8 @@ several states apply, they show the first one in this list.
 	Cached data could not be written to the backing store. Writes fail. See *lun recover*.
 
 *exchanged*
-	Like *crashed*, but the LUN's file has also been replaced by another file. Move the original
-	file back.
+	The plugin process has exited (see *crashed*), and the LUN's file has been replaced by
+	another file. Move the original file back.
 
 *crashed*
 	The plugin process (*backend: tcmu*) has exited and is being restarted. Hosts get BUSY, and
@@ -868,8 +872,8 @@ The result has *luns*; *lun list* also returns *one_path*, as in *status*. Each 
 - *counters*, since the daemon started:
 	- *read*, *write*, *flush*, *discard*, *zero*, *extent*, *space*, *prefetch*, and for
 	  commands that a plugin answers, *query* and *control*. Each has *ios* and *bytes*.
-	- *conflicts* (reservation conflicts) and *parked* (commands that waited for an atomic
-	  command).
+	- *conflicts* (reservation conflicts) and *parked* (commands that waited for other commands
+	  on the same blocks).
 	- *delayed_by_lun* and *delayed_by_host*: delays caused by the rate limits of the LUN and of
 	  hosts. Each has *commands*, *us* (the total delay) and *refused* (commands that got TASK
 	  SET FULL because too many were waiting).
@@ -1080,7 +1084,7 @@ remains after the daemon exits.
 
 # FILES
 
-These files are in *state_dir*, in addition to those that the daemon needs in order to start:
+These files are in *state_dir*. For the other files there, see *holdfastd*(8).
 
 _lu-UUID.history.0_, _lu-UUID.history.1_
 	The reservation history of a LUN. Each change is one line with a CRC32C and a JSON object.

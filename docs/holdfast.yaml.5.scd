@@ -26,7 +26,7 @@ Values have these types:
 
 _SWITCH_
 	on or off, without quotes. true, false, yes and no are also accepted, as are
-	capitalized and upper-case forms such as True and OFF.
+	capitalised and upper-case forms such as True and OFF.
 
 _NUMBER_
 	A decimal integer without a sign, leading zeros or quotes.
@@ -43,9 +43,11 @@ _TEXT_, _PATH_
 _WORD_
 	One of the words listed for the key.
 
-Relative paths are resolved against the daemon's working directory for *state_dir*,
-*data_dir* and *control*, against *data_dir* for LUNs, and against the directory of this
-file for secret files.
+The base directory of a relative path depends on the key:
+
+- *state_dir*, *data_dir* and *control*: the daemon's working directory;
+- the paths of LUNs: *data_dir*;
+- secret files: the directory of this file.
 
 # THE FILE
 
@@ -166,9 +168,9 @@ These are the top-level keys.
 
 *logins:* _NUMBER_
 	The maximum number of connections in the login phase, 1 to 65535. At the limit, a new
-	connection replaces one that has been silent for two seconds, or one from an address
-	with more pending logins. If there is no such connection, the new one is closed.
-	Default: 256.
+	connection replaces one that has been silent for two seconds, or one whose source
+	address has more pending logins than that of the new connection. If there is no such
+	connection, the new one is closed. Default: 256.
 
 *sessions:* _NUMBER_
 	The maximum number of sessions, 1 to 65535. Further logins are rejected with the status
@@ -210,9 +212,9 @@ These are the top-level keys.
 Put witness LUNs in a separate target, because the dedicated reactor serves only targets
 that have no data LUNs. If a target has both types of LUN:
 
-- A session with little data traffic is polled more often than the other sessions.
-- In a busy session, witness commands go ahead of that session's data, but still wait for
-  other sessions.
+- A session that carries little data is serviced more often than other sessions.
+- In a busy session, witness commands have priority over that session's data commands, but not
+  over other sessions.
 - FirstBurstLength is limited to 8K, because unsolicited data would delay witness commands.
   This applies if the initiator negotiates FirstBurstLength, as all common initiators do.
 
@@ -238,9 +240,8 @@ _/usr/share/doc/holdfast/docs/monitoring.md_.
 # CLUSTER
 
 This section makes the server a gateway. Gateways with the same *name* and *pool* form a
-cluster that serves the LUNs with *backend: rbd*. One gateway at a time owns each LUN. If the
-owner fails, another gateway takes over within seconds and keeps the reservations. For the
-setup of gateways and hosts, see _/usr/share/doc/holdfast/docs/gateways.md_.
+cluster that serves the LUNs with *backend: rbd*. One gateway at a time owns each LUN. For setup
+and failover, see _/usr/share/doc/holdfast/docs/gateways.md_.
 
 The configuration must be the same on all gateways, except for *gateway*, *portals* and LUNs
 with other backends. A LUN with another backend is local to one gateway: configure it only on
@@ -248,10 +249,10 @@ that gateway, in a separate target.
 
 When a LUN is first served, the cluster records its *pool*, *namespace*, *image*,
 *block_size*, *naa*, *serial* and *t10_id*. A gateway configured with different values does
-not serve the LUN. If *naa*, *serial* or *t10_id* differs, the gateway does not forward
-reservation commands for the LUN either. To change a recorded value, take the LUN offline on
-all gateways and run *holdfast cluster redefine*. The cluster also records the image ID, and
-keeps serving the same image after *rbd rename*.
+not serve the LUN. If *naa*, *serial* or *t10_id* differs, the gateway does not offer a standby
+path to the LUN either. To change a recorded value, take the LUN offline on all gateways and run
+*holdfast cluster redefine*. The cluster also records the image ID, and keeps serving the same
+image after *rbd rename*.
 
 *name:* _TEXT_
 	The cluster name: 1 to 32 letters, digits, '.', '\_' or '-', starting with a letter or
@@ -392,8 +393,8 @@ first host with a matching pattern.
 	status 1. If open access is intended, for example on an isolated network, set
 	*initiators: ["\*"]* to suppress these warnings.
 
-	For this check, an *auth* with *optional* does not count as a restriction. Nor does a
-	broad pattern, here or in a host that the target lists. A pattern is broad if it accepts
+	A target also counts as open if its only restriction is an *auth* with *optional*, or a
+	broad pattern here or in a host that the target lists. A pattern is broad if it accepts
 	anything after the last colon, such as iqn.1991-05.com.microsoft:\*, or if it matches
 	the default IQN of a Windows, Linux or ESXi host.
 
@@ -497,7 +498,7 @@ This file may contain secrets only if it has mode 0600. A secret file must also 
 # LUNS
 
 *lun:* _NUMBER_
-	The logical unit number, 0 to 4095, unique in the target. Windows scans only 0 to 255.
+	The logical unit number, 0 to 4095, unique in the target. Windows sees only 0 to 254.
 	Required.
 
 *name:* _TEXT_
@@ -569,8 +570,8 @@ This file may contain secrets only if it has mode 0600. A secret file must also 
 	memory and null. Default: the size of the backing store.
 
 	If an existing file, device or image has a different size at startup, the daemon leaves
-	it unchanged and does not serve the LUN. The exception is an image that another gateway
-	of the *cluster* has enlarged. To enlarge a LUN, use *holdfast lun resize*. If *size* is
+	it unchanged and does not serve the LUN. However, a gateway does serve an RBD image that
+	another gateway has enlarged. To enlarge a LUN, use *holdfast lun resize*. If *size* is
 	not set, an RBD LUN grows automatically when its image is enlarged in Ceph.
 
 *format:* _WORD_
@@ -592,8 +593,8 @@ This file may contain secrets only if it has mode 0600. A secret file must also 
 	(write-back), a write may be acknowledged before it is durable. Hosts use flushes or
 	FUA writes for data that must survive a power loss, and get an error if the server has
 	lost unflushed writes. When off (write-through), each write is durable before it is
-	acknowledged, which makes it several times slower. Default: on for data, off for a
-	witness.
+	acknowledged, which makes it several times slower. With *holdfastd --failover*, the
+	write cache is always off. Default: on for data, off for a witness.
 
 *block_size:* _WORD_
 	The logical block size in bytes: 512 or 4096. Default: 512.
@@ -622,7 +623,7 @@ This file may contain secrets only if it has mode 0600. A secret file must also 
 	Unique in the file. Default: derived from uuid.
 
 *t10_id:* _TEXT_
-	The part of the T10 vendor ID designator that follows the vendor, 1 to 96 ASCII
+	The vendor-specific part of the T10 vendor ID designator in VPD page 83h, 1 to 96 ASCII
 	characters. Like *naa*, it is meant for migration. Unique in the file for each vendor.
 	Default: the serial.
 
@@ -681,11 +682,10 @@ Holdfast needs neither its daemon nor its kernel module. For Ceph images, use ba
 The plugin handler\_rbd is not supported, because it does not prevent another server from
 writing to the same image.
 
-Each plugin runs in a separate holdfast-tcmu process, so a crash affects only one LUN. Hosts
-retry their commands for about a second while the process restarts. Acknowledged writes and
-reservations are preserved. If the process is not running again after 10 s, hosts get errors.
-*holdfast status* shows the LUN as crashed, and the log gives the reason. On a zoned disk, a
-retried write that had already been executed fails because it is no longer at the write pointer.
+Each plugin runs in a separate holdfast-tcmu process, so a crash affects only one LUN. The
+process is restarted, and hosts retry their commands; see *FAILURE HANDLING* in *holdfastd*(8).
+Acknowledged writes and reservations are preserved. On a zoned disk, a retried write fails if
+the first attempt had already advanced the write pointer.
 
 ## qcow2 images
 
@@ -706,7 +706,8 @@ it refers to another file. To record the format, run *qemu-img rebase -u -b* _FI
 Never record qcow2 for a file that a guest could have written as a raw disk.
 
 A backing file must not be the backing store of another online LUN. *holdfastd --check* rejects
-such a configuration, and *holdfast lun add* rejects the backing file of an open image.
+such a configuration, and *holdfast lun add* refuses to add a LUN for a file that an open image
+uses as its backing file.
 
 # RATE LIMITS
 
@@ -717,15 +718,15 @@ A LUN's limit is shared fairly. Each host is guaranteed an equal share for all i
 together, and unused shares are divided among the other hosts. A host with one command in flight
 therefore does not wait behind a host with a hundred.
 
-A command is charged when it starts. A LUN's limit can thus be exceeded by one command per host,
-and a host's limit by one command per LUN. Later commands wait until the excess is made up.
-Logouts, logins, aborts and reloads do not clear the excess, but raising the limit shortens the
-wait.
+A command counts against a limit in full when it starts. A LUN's limit can therefore be exceeded
+by one command per host, and a host's limit by one command per LUN. Later commands are delayed
+to compensate for this excess. Logouts, logins, aborts and reloads do not clear the excess, but
+raising the limit shortens the wait.
 
-Limits apply to commands that read, write, verify or unmap blocks. UNMAP, and WRITE SAME with
-zeroes, are charged by the number of backend operations that they need, not by bytes. Flushes,
-reservation commands, aborts, resets, commands such as INQUIRY, and all commands to a witness LUN
-are never delayed.
+Limits apply to commands that read, write, verify or unmap blocks. For UNMAP and for WRITE SAME
+with zeroes, the number of backend operations counts, not the number of bytes. Flushes,
+reservation commands, aborts, resets, commands such as INQUIRY, and all commands to a witness
+LUN are never delayed.
 
 When a host's queued commands would take more than about 5 seconds at the limit (15 seconds in a
 session that uses only one LUN), further commands get TASK SET FULL. The host then queues them
@@ -736,8 +737,7 @@ few MiB per second.
 
 # EXAMPLES
 
-A minimal configuration. List the IQNs of your hosts in *initiators*. Without that key, anyone
-who can reach the server can write to the LUN.
+A minimal configuration. List the IQNs of your hosts in *initiators*:
 
 ```
 targets:

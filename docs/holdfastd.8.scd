@@ -72,8 +72,8 @@ HTTP clients cannot change anything or delay host I/O.
 
 The daemon logs to standard error, one event per line, as key=value pairs.
 
-Backend I/O errors are logged as *event=io_failed* with the error code, such as ENOSPC. Look
-for this event when virtual machines stall, because hosts often do not show the cause.
+Backend I/O errors are logged as *event=io_failed* with the error code, such as ENOSPC, which
+hosts often do not show.
 
 Repeated messages are rate-limited. The first eight messages with the same event, subject
 (address, initiator, target or LUN) and reason are logged immediately. After that, one line is
@@ -88,9 +88,6 @@ The daemon locks each backing file and device, and serves a LUN only while it ho
 If the daemon is killed, the lock remains until the kernel has completed its last write. A write
 from an old daemon therefore cannot overwrite a write from its successor.
 
-If the kernel reports a writeback error, the LUN rejects writes and flushes until you run
-*holdfast lun recover*. A restart does not clear this state.
-
 A reservation command that registers other initiator ports (SPEC_I_PT, REGISTER AND MOVE) must
 identify each port by iSCSI name and ISID. TransportIDs without an ISID (format 00b) are
 rejected, as SPC-4 permits.
@@ -102,17 +99,15 @@ group as before. Each target tracks the 1024 I_T nexuses that logged in or out m
 Some hosts ignore MODE PARAMETERS CHANGED, so rescan the disk on each host after you enable the
 write cache.
 
-Upgrading the Debian package restarts a running service once, provided that the new version can
-serve the whole configuration. See _/usr/share/doc/holdfast/README.Debian_.
+For upgrades of the Debian package, see _/usr/share/doc/holdfast/README.Debian_.
 
 If an event loop stalls for 5 s, the daemon aborts. systemd restarts it, and initiators
 reconnect.
 
 # FAILURE HANDLING
 
-*holdfast status* shows current problems and how to fix them. Each entry below describes a
-failure, its effect on hosts and the remedy. The name in parentheses is the value of *event=* in
-the log.
+*holdfast status* shows current problems and how to fix them. Below, the name in parentheses is
+the value of *event=* in the log.
 
 ## Backing stores
 
@@ -135,8 +130,9 @@ the log.
 	I/O resumes automatically.
 
 *A write or flush fails* (io\_failed)
-	The host gets HARDWARE ERROR. After a failed flush, all further writes and flushes on the
-	LUN fail too. Repair the disk, run *holdfast lun recover*, and check the hosts' file systems.
+	The host gets HARDWARE ERROR. After a failed flush or a writeback error in the kernel,
+	all further writes and flushes on the LUN fail too, even after a restart. Repair the
+	disk, run *holdfast lun recover*, and check the hosts' file systems.
 
 *A device shrinks or disappears, or a file is truncated* (lun\_shrunk)
 	Hosts get HARDWARE ERROR for blocks beyond the new end. Reattach the device or restore its
@@ -147,8 +143,9 @@ the log.
 	with the command given in the log.
 
 *The file system of thin LUNs is nearly full* (lun\_space, with the free space)
-	If the LUNs could need more space than is left, hosts get a unit attention (38/07) when free
-	space falls below 20 %, again below 10 %, and again below 5 %. Free some space.
+	If the LUNs could need more space than is left, hosts get the unit attention THIN
+	PROVISIONING SOFT THRESHOLD REACHED (38/07) when free space falls below 20 %, again
+	below 10 %, and again below 5 %. Free some space.
 
 *The file system of a thin LUN is full* (lun\_full)
 	Writes fail, and Windows takes the disk offline. With *on\_full: pause*, writes wait for as
@@ -169,8 +166,9 @@ the log.
 	*holdfast lun adopt*.
 
 *state\_dir is full or its disk fails* (store\_failed)
-	Reservation commands fail without changing anything; reads and writes continue. Free some
-	space or repair the disk.
+	Reservation commands that cannot be saved fail without changing anything; reads and
+	writes continue. A full file system normally does not affect them, because 20 KiB of
+	state are preallocated for each LUN. Free some space or repair the disk.
 
 *state\_dir hangs* (journal)
 	Reservation commands wait; reads and writes continue. Repair the disk. The commands resume
@@ -185,7 +183,8 @@ the log.
 *Another server takes over an image, or Ceph blocklists this server* (lun\_fenced)
 	Hosts get BUSY. If the other server still has the image after a few seconds, they get
 	NOT READY and switch to another path. This server serves the image again when the other
-	server closes it. Serve an image from several servers only with *cluster*.
+	server closes it. To serve an image from several servers, make them gateways (*CLUSTER*
+	in *holdfast.yaml*(5)).
 
 *A gateway crashes, hangs or loses its connection to Ceph* (seat\_taken, gateway\_cut\_off)
 	Another gateway takes over its LUNs and their reservations within seconds. I/O pauses
@@ -204,8 +203,8 @@ For measured failover times, see _/usr/share/doc/holdfast/docs/performance.md_.
 	Each host that may have lost a write gets HARDWARE ERROR once, on its next flush. Check
 	those hosts' file systems on the LUN. Hosts that have restarted need no action.
 
-	A host that has not written since its last flush may also get this error, if the power
-	failed just after that flush (within 10 s if other hosts write continuously).
+	A host that lost no writes may also get this error, if the power failed just after its
+	last flush. While other hosts write continuously, this window is up to 10 s.
 
 	QEMU with *werror=stop* pauses the virtual machine when a flush fails and retries the flush
 	on *cont*, so the guest never learns of the lost write. The default, *werror=enospc*,
@@ -235,10 +234,10 @@ For measured failover times, see _/usr/share/doc/holdfast/docs/performance.md_.
 
 # RESERVATION STATE
 
-Holdfast marks each backing store with the identity of its LUN and the version of its
-reservation state. If this mark does not match the files in *state_dir*, serving the LUN could
-let a fenced host write again. The LUN therefore reports NOT READY, and the log names the state
-file and the remedies. Other LUNs are not affected.
+Holdfast labels each backing store with a _mark_, which records the identity of its LUN and the
+version of its reservation state. If this mark does not match the files in *state_dir*, serving
+the LUN could let a fenced host write again. The LUN therefore reports NOT READY, and the log
+names the state file and the remedies. Other LUNs are not affected.
 
 - If *state_dir* is unmounted, empty or still on the old server, mount it or restore the files
   _lu-UUID.\*_. No restart is needed.
@@ -259,8 +258,8 @@ another LUN name is treated as a new disk.
 
 Holdfast cannot detect a mismatch in these cases:
 
-- The state was replaced by a copy that lacks only the changes made just before the daemon was
-  killed.
+- The daemon was killed just after a reservation change, and the state was then replaced by a
+  copy from just before that change.
 - A file was copied without its extended attributes to a server that has no state for it.
 - A block device was moved without _STATE\_DIR.disks_.
 - The backing store and its state were both restored from the same old backup.
@@ -280,8 +279,8 @@ put *state\_dir* on the system disk, or add RequiresMountsFor= to the systemd un
 A LUN can have 1024 registrations, at most 256 of them for one initiator name. Further
 registrations fail with INSUFFICIENT REGISTRATION RESOURCES (5/55/04); registered hosts can still
 change their keys and preempt. The log and *holdfast status* warn at 80 % of either limit.
-*holdfast pr prune* removes stale registrations. Saved or imported state may exceed the limit for
-one initiator name.
+*holdfast pr prune* removes stale registrations. The limit of 256 is not enforced when saved
+reservations are loaded or imported.
 
 A host with *readonly* may register, which allows it to read under the Exclusive Access
 reservation types 6 and 8. It cannot prevent other hosts from writing:
@@ -309,9 +308,9 @@ Pacemaker and the resource agent *ocf:holdfast:server*. The option has these eff
 - The configuration file, *state\_dir*, backing files and secret files must be on the shared
   volume. Otherwise the daemon does not start, so it never serves from an empty mount point. LUNs
   may also be block devices or RBD images that both servers can access.
-- *pr\_retain* must be always, and *write\_cache* must be off. Hosts cannot enable the write cache,
-  and a saved mode page that enables it is ignored. A server failure therefore loses neither
-  reservations nor acknowledged writes.
+- *pr\_retain* must be always. *write\_cache* defaults to off, and must not be on. Hosts cannot
+  enable the write cache, and a saved mode page that enables it is ignored. A server failure
+  therefore loses neither reservations nor acknowledged writes.
 - Portals can listen on floating addresses that are not yet assigned to the server.
 - After an I/O error, the daemon tests the volume by writing to the file _server_ in *state\_dir*.
   If that write also fails, the volume is considered lost: the daemon closes all connections and
