@@ -352,7 +352,7 @@ static int bring_over(struct opening *o, const struct tie_lun *tie, char *err, s
  */
 static int stores_open(struct opening *o, bool early, char *err, size_t errlen)
 {
-	const struct tie_lun tie = tie_of(o);
+	struct tie_lun tie = tie_of(o);
 	char state[STATE_NAME_MAX];
 	bool before;
 	int r, e;
@@ -364,6 +364,8 @@ static int stores_open(struct opening *o, bool early, char *err, size_t errlen)
 		return r;
 	before = served_before(o, state);
 	backend_existing(o->be, before);
+	/* If a missing file can be opened, the backend has created it. */
+	tie.created = !o->known_as && tie.path && access(tie.path, F_OK) && errno == ENOENT;
 	r = backend_try(o->be);
 	if (r == -ENOENT && before && o->share) /* its state is in Ceph */
 		snprintf(err, errlen, "%s. For a new one use 'rbd create'", o->be->errbuf);

@@ -334,6 +334,11 @@ static void log_new(const struct tie_lun *l, const struct disk_mark *m)
 			 l->name, LOG_Q(m->lun));
 		return;
 	}
+	/* Version 0.1.0 can have served only a file or device that existed before. */
+	if (!l->path || l->created) {
+		log_info("event=lun_new lun=%s msg=\"new LUN; it gets a random UUID\"", l->name);
+		return;
+	}
 	hex_put(old, l->uuid, 16);
 	log_info("event=lun_new lun=%s msg=\"neither its disk nor the state directory has an "
 		 "identity for it, so it gets a new one. If version 0.1.0 served this disk, its "
@@ -423,7 +428,10 @@ int tie_open(const struct tie_lun *l, struct saved **out, struct saved_image *im
 	}
 	if (!has_mark(l) || (l->readonly && !w.copy)) {
 		e = saved_open(l->state_dir, w.uuid, l->standard, out, img, err, errlen);
-		return e ? e : who_keep(l, &w, out, img, err, errlen);
+		e = e ? e : who_keep(l, &w, out, img, err, errlen);
+		if (!e && is_new && !has_mark(l))
+			log_new(l, NULL);
+		return e;
 	}
 	/* A copied disk that is configured as another LUN counts as a new disk. */
 	marked = !e && !(copied && memcmp(m.uuid, w.uuid, 16));

@@ -46,6 +46,7 @@ struct tie_lun {
 	bool standard; /* pr_retain */
 	bool readonly; /* no initiator can write, so the disk is neither checked nor marked */
 	bool adopt;    /* the administrator declares that they belong together from now on */
+	bool created;  /* the file at path did not exist until the backend was opened just now */
 };
 
 /*

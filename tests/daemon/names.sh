@@ -38,6 +38,7 @@ names() {
 	tell ask 0 0 12018300ff00 && [ "${answer:8:8}" = 01030010 ] || return
 	naa=${answer:16:32}
 }
+logged_new() { logs "event=lun_new lun=$1 msg=\"new LUN; it gets a random UUID\"$"; } # NAME
 down() { hosts_stop; finish TERM; }
 state_is() { hf lun list --json csv1 && [ "$(jq -r '.luns[0].state' < "$out")" = "$1" ]; }
 
@@ -45,6 +46,7 @@ state_is() { hf lun list --json csv1 && [ "$(jq -r '.luns[0].state' < "$out")" =
 ok "a server starts" server one ''
 ok "its disk has names" names
 one=$serial/$naa
+ok "a file that the daemon created is logged without advice" logged_new csv1
 ok "the command line shows them" hf lun list --json csv1
 ok "as hosts see them" json ".luns[0] | .serial == \"$serial\" and .naa == \"$naa\" and (.uuid | gsub(\"-\"; \"\")) == .serial"
 down
@@ -103,6 +105,15 @@ ok "a disk that has its state under the hash of its names" server five ''
 ok "has names" names
 ok "that version 0.1.0 gave it" [ "$serial/$naa" = "$old/6${old:1}" ]
 down
+# The same disk without its state directory, on a file system that is mounted after the start.
+mkdir -p "$D/late/volume"
+truncate -s 16M "$D/late/volume/csv1.img"
+ln -s mounted/csv1.img "$D/late/csv1.img"
+ok "a server starts without its disk" server late ''
+ok "the disk cannot be opened" logs "event=lun_failed .*csv1"
+mv "$D/late/volume" "$D/late/mounted"
+ok "an existing file without an identity gets the advice" logs "event=lun_new lun=csv1 .*0\.1\.0.*set uuid: $uuid"
+down
 
 # ---- a new disk that is not there yet -----------------------------------------------------------------
 mkdir "$D/six"
@@ -124,6 +135,7 @@ down
 ok "a server with high numbers starts" server seven '' "
       - {lun: 5, name: five, backend: memory, size: 16M, serial: five}
       - {lun: 300, name: high, backend: memory, size: 16M, serial: high}"
+ok "a memory LUN is logged without advice" logged_new five
 # Linux' first command to a LUN that is added by number (Kubernetes, OpenStack): the LUN stands in the CDB, too.
 tell ask 0 5 12a000002400
 ok "INQUIRY with the LUN in byte 1 is answered" [ "${answer:0:4}" = 0000 ]
