@@ -33,12 +33,13 @@
 
 static const char usage[] =
 	"usage: holdfastd [--config FILE] [--failover] [--check]\n"
-	"  -c, --config FILE  configuration (default /etc/holdfast/holdfast.yaml), see "
-	"holdfast.yaml(5)\n"
-	"  -f, --failover     two servers serve FILE in turn, from a volume that both can have\n"
-	"  -t, --check        read and check it, serve nothing; exit status 1 when it is wrong\n"
+	"  -c, --config FILE  configuration file (default /etc/holdfast/holdfast.yaml);\n"
+	"                     see holdfast.yaml(5)\n"
+	"  -f, --failover     run as one server of an active/passive pair that shares\n"
+	"                     its configuration and backing stores\n"
+	"  -t, --check        check the configuration and exit (status 1 on errors)\n"
 	"  -V, --version      print the version\n"
-	"  -h, --help         print this\n";
+	"  -h, --help         print this help\n";
 
 enum {
 	/*

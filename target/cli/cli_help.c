@@ -32,7 +32,7 @@ static void put_help(FILE *out, const char *left, const char *text)
 void cli_usage(FILE *out)
 {
 	fputs("usage: holdfast [--socket PATH] [--json] COMMAND\n\n"
-	      "commands (LUN is the name of a disk, or TARGET/NUMBER):\n",
+	      "commands (LUN is a LUN's name, or TARGET/NUMBER):\n",
 	      out);
 	for (unsigned i = 0; cli_cmds[i].name; i++) {
 		char left[80];
@@ -48,11 +48,12 @@ void cli_usage(FILE *out)
 					      : "");
 		put_help(out, left, cli_cmds[i].help);
 	}
-	put_help(out, "doctor URL", "test whether clusters can use a disk of any iSCSI target");
+	put_help(out, "doctor URL",
+		 "test whether a LUN of any iSCSI target is suitable for clusters");
 	fputs("\noptions:\n", out);
 	put_help(out, "-s, --socket PATH", "the daemon's control socket (default " CLI_CONTROL ")");
-	put_help(out, "-j, --json", "print JSON, for programs");
-	put_help(out, "-w, --wide", "all columns of tables, however wide they are");
+	put_help(out, "-j, --json", "print JSON");
+	put_help(out, "-w, --wide", "print all table columns, regardless of the terminal width");
 	for (unsigned i = 0; cli_opts[i].name; i++) {
 		char left[80], letter[8] = "    ";
 
