@@ -202,13 +202,13 @@ def test(b, daemon, home, pictures):
     b.open(URL)
     ok("what is wrong comes first", b.until(f"{text('#verdict')} === '✖ 1 critical problem'")
        is not None, b.js(text("#verdict")))
-    for words in "sql: its file or device does not exist", "What to do: mount its file system":
+    for words in "sql: its file or device does not exist", "Action: mount its file system":
         ok("which LUN, why, and what to do", b.until(f"{text('#problems')}.includes('{words}')") is not None,
            b.js(text("#problems")))
-    ok("the owner", b.until(f"{text('.owner')} === 'hv1 owns it'") is not None, b.js(text(".owner")))
+    ok("the owner", b.until(f"{text('.owner')} === 'hv1 (owner)'") is not None, b.js(text(".owner")))
     scroll_through(b)
     ok("reservations that are not known are not shown as none",
-       "2 LUNs. Not known for 1 LUN that" in b.js(text("#reservations")), b.js(text("#reservations")))
+       "2 LUNs. Unknown for 1 LUN that" in b.js(text("#reservations")), b.js(text("#reservations")))
     ok("a hostile alias is text", EVIL in b.js(text("#hosts")), b.js(text("#hosts")))
     ok("and nothing else", b.js("document.images.length") == 0)
     check_search(b)
@@ -218,11 +218,11 @@ def test(b, daemon, home, pictures):
     os.mkdir(f"{home}/elsewhere")
     with open(f"{home}/elsewhere/sql.img", "wb") as f:
         f.truncate(16 << 20)
-    ok("all is well when the disk is there", b.until(f"{text('#verdict')} === '✔ All is well'")
+    ok("all is well when the disk is there", b.until(f"{text('#verdict')} === '✔ Healthy'")
        is not None, b.js(text("#state")))
 
     ok("PREEMPT", hosts.tell("preempt 1 0 0x22 0x11") == "status 00")
-    took = b.until(f"{text('.owner')} === 'hv2 owns it'")
+    took = b.until(f"{text('.owner')} === 'hv2 (owner)'")
     ok("a PREEMPT shows", took is not None, b.js(text(".owner")))
     figure("web page, time until a PREEMPT shows", round((took or HANG_SECONDS) * 1000), "ms", 2000)
     took = b.until(f"{text('#events')}.includes('hv2 removed the registration of hv1')")
@@ -231,18 +231,18 @@ def test(b, daemon, home, pictures):
     ok("no errors", not b.errors, b.errors)
 
     hosts.tell("drop 2")
-    took = b.until(f"{text('#problems')}.includes('long-name-: one path is left to cluster1.')")
+    took = b.until(f"{text('#problems')}.includes('long-name-: only one path left to cluster1.')")
     ok("a host with one path left is a warning", took is not None, b.js(text("#problems")))
 
     hosts.end()
     ok("the daemon ends", daemon.stop())
-    took = b.until(f"{text('#verdict')} === '✖ The daemon does not answer'")
+    took = b.until(f"{text('#verdict')} === '✖ The daemon is not responding'")
     ok("it is told that the daemon does not answer", took is not None, b.js(text("#verdict")))
     b.picture(f"{pictures}/silent.png")
     daemon.start()
-    took = b.until(f"!{text('#verdict')}.includes('answer')")
+    took = b.until(f"!{text('#verdict')}.includes('responding')")
     ok("the page goes on by itself", took is not None, b.js(text("#verdict")))
-    ok("the owner is still known", b.until(f"{text('.owner')} === 'hv2 owns it'") is not None, b.js(text(".owner")))
+    ok("the owner is still known", b.until(f"{text('.owner')} === 'hv2 (owner)'") is not None, b.js(text(".owner")))
     others = [e for e in b.errors if "net::ERR_" not in e]
     ok("no errors over the restart but those of the network", not others, others)
     elsewhere = [url for url in b.requests if not url.startswith(URL) and not url.startswith("data:")]

@@ -10,10 +10,10 @@ const isNews = (lun) => Boolean(lun.owner?.since) && lun.counts.changes > 1 && l
 
 function ownerText(lun) {
 	const owner = lun.owner;
-	if (!lun.known && !owner) return ["Owner not known now", ""];
-	if (!owner) return ["Nobody owns it", ""];
-	const name = owner.everybody ? "Every registered host" : shortName(owner.initiator);
-	return [name, lun.known ? "owns it" : "owned it when it was last known"];
+	if (!lun.known && !owner) return ["Owner unknown", ""];
+	if (!owner) return ["No owner", ""];
+	const name = owner.everybody ? "All registrants" : shortName(owner.initiator);
+	return [name, lun.known ? "(owner)" : "(last known owner)"];
 }
 
 function sinceText(lun, today) {
@@ -30,7 +30,7 @@ function memberText(node, now) {
 	const parts = [node.sessions ? many(node.sessions, "path") : gone || "no session"];
 	if (node.lost && node.sessions) parts.push(`${node.lost} lost`);
 	if (node.heartbeat)
-		parts.push(`${node.heartbeat.software} heartbeat ${node.heartbeat.beats ? "runs" : "stopped"}`);
+		parts.push(`${node.heartbeat.software} heartbeat ${node.heartbeat.beats ? "active" : "stopped"}`);
 	if (node.challenged) parts.push(`challenged the owner at ${clock(node.challenged, now.time)}`);
 	const role = node.owner ? "owner" : node.keys ? "member" : "not registered";
 	const missing = node.keys ? !node.sessions || node.lost : false;

@@ -6,10 +6,10 @@ const WIDTH = 300, HEIGHT = 100; // of the drawing, which is stretched to its pl
 
 // value(): of the differences in sums `d` over `s` seconds; null: there is none. more(): what the last point tells besides.
 const CHARTS = [
-	{ title: "Commands", unit: (n) => `${brief(n)}/s`, value: (d, s) => d.commands / s },
+	{ title: "IOPS", unit: (n) => `${brief(n)}/s`, value: (d, s) => d.commands / s },
 	{ title: "Throughput", unit: (n) => `${bytes(n)}/s`, value: (d, s) => d.bytes / s },
-	{ title: "Time a command takes (mean)", unit: latency, value: (d) => (d.commands ? d.sum_us / d.commands : null),
-		more: (d) => (d.commands ? `, 99 % within ${latency(within(d.classes, 0.99))}` : "") },
+	{ title: "Mean latency", unit: latency, value: (d) => (d.commands ? d.sum_us / d.commands : null),
+		more: (d) => (d.commands ? `, p99 ≤ ${latency(within(d.classes, 0.99))}` : "") },
 ];
 const WAYS = ["read", "write"];
 
@@ -94,7 +94,7 @@ function showChart(figure, chart) {
 	const i = CHARTS.indexOf(chart);
 	const points = load.points.filter((point) => !point.gap);
 	const most = Math.max(...points.flatMap((point) => WAYS.map((way) => point[way][i])));
-	setText(figure.querySelector(".most"), most > 0 ? `most: ${chart.unit(most)}` : "");
+	setText(figure.querySelector(".most"), most > 0 ? `peak: ${chart.unit(most)}` : "");
 	for (const way of WAYS) {
 		const value = points.at(-1)?.[way][i] ?? null;
 		setText(figure.querySelector(`.key.${way}`),

@@ -6,17 +6,17 @@ const daemon = { version: null, time: "", heard: performance.now() };
 function showFacts(now) {
 	const facts = [
 		["Version", now.version],
-		["Runs for", span(now.uptime_s * 1000)],
+		["Uptime", span(now.uptime_s * 1000)],
 		["Configuration", now.config],
-		["Portals", now.portals.map((p) => `${p.name} ${p.listen}${p.listening ? "" : " (does not listen)"}`).join(", ")],
-		["Sessions", `${brief(now.sessions)} of at most ${brief(now.sessions_max)}`],
-		["Data buffers", `${bytes(now.buffers.used)} of at most ${bytes(now.buffers.budget)}`],
-		["Commands in flight", `${brief(now.tasks)}${now.oldest_us ? `, the oldest for ${latency(now.oldest_us)}` : ""}`],
+		["Portals", now.portals.map((p) => `${p.name} ${p.listen}${p.listening ? "" : " (not listening)"}`).join(", ")],
+		["Sessions", `${brief(now.sessions)} (limit ${brief(now.sessions_max)})`],
+		["Data buffers", `${bytes(now.buffers.used)} (limit ${bytes(now.buffers.budget)})`],
+		["Commands in flight", `${brief(now.tasks)}${now.oldest_us ? ` (oldest: ${latency(now.oldest_us)})` : ""}`],
 	];
 	if (now.cluster)
 		facts.push(["Gateway", `${now.cluster.gateway} of ${now.cluster.cluster}, ${now.cluster.state.replace("_", " ")}; ` +
-			(now.cluster.states.unknown ? "the others are not known now"
-				: `${now.cluster.alive} of ${now.cluster.gateways} are alive`)]);
+			(now.cluster.states.unknown ? "state of the other gateways unknown"
+				: `${now.cluster.alive} of ${now.cluster.gateways} gateways alive`)]);
 	keep(byId("facts"), facts.flatMap(([name, value]) => [["dt", name, name], ["dd", name, value]]),
 		([tag, name]) => `${tag} ${name}`, ([tag]) => make(tag), (node, [, , text]) => setText(node, text));
 }
@@ -29,7 +29,7 @@ function gotNow(now) {
 	daemon.time = `${clock(now.time, now.time)} UTC`;
 	document.body.classList.remove("stale");
 	setText(byId("server"), `on ${now.host}`);
-	setText(byId("fresh"), `As of ${daemon.time}`);
+	setText(byId("fresh"), `Updated ${daemon.time}`);
 	showClusters(now);
 	showVerdict(now);
 	noteChanges(now);

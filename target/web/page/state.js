@@ -35,8 +35,8 @@ function portalProblems(now) {
 		key: `portal ${portal.name}`,
 		level: deaf.length === now.portals.length ? "critical" : "warning",
 		what: `Portal ${portal.name}`,
-		text: `it does not listen on ${portal.listen}: ${portal.why}`,
-		todo: "hosts cannot log in there; give this server the address, or correct it in the configuration",
+		text: `not listening on ${portal.listen}: ${portal.why}`,
+		todo: "assign the address to this server, or correct it in the configuration; hosts cannot log in through this portal",
 	}));
 }
 
@@ -46,8 +46,8 @@ function pathProblems(now) {
 		key: `one path ${target}`,
 		level: "warning",
 		what: someOf(now.one_path.filter((host) => host.target === target).map((host) => host.initiator), "host"),
-		text: `one path is left to ${target}`,
-		todo: "look at network cards, cables and iSCSI sessions: without that path the disks are gone",
+		text: `only one path left to ${target}`,
+		todo: "check network adapters, cables and iSCSI sessions; if the last path fails, the host loses access to its LUNs",
 	}));
 }
 
@@ -56,8 +56,8 @@ function duplicateProblems(now) {
 		key: `duplicate ${conflict.initiator} ${conflict.isid} ${conflict.target} ${conflict.group}`,
 		level: "warning",
 		what: conflict.initiator,
-		text: `${conflict.addresses.join(" and ")} take turns logging in to ${conflict.target} with this name`,
-		todo: "give each host its own initiator name",
+		text: `${conflict.addresses.join(" and ")} keep replacing each other's session with ${conflict.target}`,
+		todo: "give each host a unique initiator name (IQN)",
 	}));
 }
 
@@ -66,8 +66,8 @@ function openProblems(now) {
 		key: `open ${target}`,
 		level: "warning",
 		what: target,
-		text: "everybody who reaches this server may write to its disks",
-		todo: "say in the configuration who may, or that this is meant: see 'initiators' in holdfast.yaml(5)",
+		text: "any host that can reach this server can write to the target's LUNs",
+		todo: "configure an ACL, or explicitly allow all hosts; see 'initiators' in holdfast.yaml(5)",
 	}));
 }
 
@@ -77,7 +77,7 @@ function registrationProblems(now) {
 		level: "warning",
 		what: limit.name,
 		text: `${limit.used} of ${limit.max} registrations are in use by ${limit.initiator ?? "all hosts together"}`,
-		todo: "'holdfast pr prune' removes stale ones",
+		todo: "remove stale registrations with 'holdfast pr prune'",
 	}));
 }
 
@@ -105,17 +105,17 @@ function gatewayProblems(now) {
 function daemonProblems(now) {
 	const found = [];
 	if (now.state !== "ready")
-		found.push({ key: "stopping", level: "warning", what: "The daemon", text: "it is stopping",
-			todo: "hosts wait, and reconnect when it is started again" });
+		found.push({ key: "stopping", level: "warning", what: "Daemon", text: "shutting down",
+			todo: "start the daemon again; hosts wait and then reconnect" });
 	if (now.state_dir)
 		found.push({ key: `state_dir ${now.state_dir.state}`, level: now.state_dir.severity,
 			what: `state_dir ${now.state_dir.path}`, text: now.state_dir.text, todo: now.state_dir.advice });
 	if (!now.luns.total)
-		found.push({ key: "no luns", level: "warning", what: "The daemon", text: "it serves no LUN",
-			todo: `add one to ${now.config}` });
+		found.push({ key: "no luns", level: "warning", what: "Daemon", text: "no LUNs are configured",
+			todo: `add a LUN to ${now.config}` });
 	if (now.sessions * 100 >= now.sessions_max * 90)
-		found.push({ key: "sessions", level: "warning", what: "The daemon",
-			text: `${now.sessions} of ${now.sessions_max} sessions are in use, and further hosts will be refused`,
+		found.push({ key: "sessions", level: "warning", what: "Daemon",
+			text: `${now.sessions} of ${now.sessions_max} sessions are in use; logins are refused at the limit`,
 			todo: "raise limits.sessions in the configuration" });
 	return found;
 }
@@ -132,7 +132,7 @@ function makeProblem() {
 	const head = make("p");
 	head.append(make("span", "level"), make("strong", "what"), make("span", "text"));
 	const todo = make("p", "todo");
-	todo.append(make("strong", "", "What to do: "), make("span", "do"));
+	todo.append(make("strong", "", "Action: "), make("span", "do"));
 	item.append(head, todo);
 	return item;
 }
@@ -172,7 +172,7 @@ function showVerdict(now) {
 	const warnings = problems.length - critical;
 	const served = `${many(now.luns.total, "LUN")}, ${many(now.sessions, "session")}.`;
 	if (!problems.length)
-		showState("good", "All is well", served, newsOf(now));
+		showState("good", "Healthy", served, newsOf(now));
 	else
 		showState(critical ? "critical" : "warning",
 			[critical && many(critical, "critical problem"), warnings && many(warnings, "warning")]
@@ -183,13 +183,13 @@ function showVerdict(now) {
 function showSilence(ms, last) {
 	if (ms < SILENT_MS) return;
 	document.body.classList.add("stale");
-	showState("critical", "The daemon does not answer", last ? `Below is what was true at ${last}.` : "", [{
+	showState("critical", "The daemon is not responding", last ? `The data below is from ${last}.` : "", [{
 		key: "silence",
 		level: "critical",
-		what: "No answer",
-		text: `for ${span(ms)}; this page goes on by itself as soon as there is one`,
-		todo: "on the server, look at 'systemctl status holdfast' and 'journalctl -u holdfast'. If the daemon runs, look " +
-			"for what is between it and this browser, such as an SSH tunnel. Hosts wait and reconnect by themselves, " +
-			"and their reservations stay",
+		what: "Daemon",
+		text: `no response for ${span(ms)}; this page resumes automatically when the daemon responds`,
+		todo: "on the server, check 'systemctl status holdfast' and 'journalctl -u holdfast'. If the daemon is running, " +
+			"check the connection from this browser, such as an SSH tunnel. Hosts reconnect automatically " +
+			"and keep their reservations",
 	}]);
 }

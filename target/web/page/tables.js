@@ -69,7 +69,7 @@ function reservationsOf(table) {
 
 function holderText(row) {
 	if (row.holder) return shortName(row.holder);
-	return row.type === "none" ? "nobody" : "every registered host";
+	return row.type === "none" ? "none" : "all registrants";
 }
 
 const registeredText = (row) =>
@@ -85,7 +85,7 @@ const old = (item) => (item.oldest_us ? latency(item.oldest_us) : "–");
 // text(): of a cell, or a list of texts, a line each. by(): what to sort for; numbers begin with the largest.
 const TABLES = [
 	{
-		id: "hosts", path: "page/sessions.json", noun: "host", none: "No host is logged in.",
+		id: "hosts", path: "page/sessions.json", noun: "host", none: "No hosts are logged in.",
 		rows: hostsOf, key: (host) => host.name, counters: ["commands", "read", "written"],
 		columns: [
 			{ title: "Host", text: (host) => [shortName(host.name), host.alias].filter(Boolean),
@@ -100,7 +100,7 @@ const TABLES = [
 	},
 	{
 		id: "reservations", path: "page/reservations.json", noun: "LUN",
-		none: "No host has reserved a LUN, or registered with one.",
+		none: "No reservations or registrations.",
 		rows: reservationsOf, key: lunKey, counters: [],
 		columns: [
 			{ title: "LUN", text: (row) => row.name, by: (row) => row.name },
@@ -110,7 +110,7 @@ const TABLES = [
 		],
 	},
 	{
-		id: "luns", path: "page/luns.json", noun: "LUN", none: "The configuration has no LUN.",
+		id: "luns", path: "page/luns.json", noun: "LUN", none: "No LUNs are configured.",
 		rows: (table) => rowsOf(table, ["target", "type", "state", "severity"]), key: lunKey,
 		counters: ["reads", "read", "writes", "written", "took_us"],
 		columns: [
@@ -124,7 +124,7 @@ const TABLES = [
 				by: (lun) => lun.per_s.read },
 			{ title: "Writes", text: (lun) => [`${brief(lun.per_s.writes)}/s`, `${bytes(lun.per_s.written)}/s`],
 				by: (lun) => lun.per_s.written },
-			{ title: "Takes", text: (lun) => (meanOf(lun) ? latency(meanOf(lun)) : "–"), by: meanOf },
+			{ title: "Latency", text: (lun) => (meanOf(lun) ? latency(meanOf(lun)) : "–"), by: meanOf },
 			{ title: "Oldest command", text: old, by: (lun) => lun.oldest_us, level: (lun) => slow(lun.oldest_us) },
 		],
 	},
@@ -167,7 +167,7 @@ function showTable(table) {
 	found.sort((a, b) => (table.turned ? -1 : 1) * compare(by(a), by(b)) || compare(table.key(a), table.key(b)));
 	keep(table.body, found.slice(0, table.shown), table.key, () => makeRow(table), (node, row) => showRow(node, row, table));
 	const count = table.items.length ? `${many(found.length, table.noun)}${words.length ? " found" : ""}` : "";
-	const unknown = table.unknown ? `Not known for ${many(table.unknown, table.noun)} that this server does not serve.` : "";
+	const unknown = table.unknown ? `Unknown for ${many(table.unknown, table.noun)} that this server does not serve.` : "";
 	setText(table.count, [count, unknown].filter(Boolean).join(". ") || table.none);
 	table.node.hidden = !found.length;
 	table.more.hidden = found.length <= table.shown;

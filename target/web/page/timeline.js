@@ -45,7 +45,7 @@ function showTimeline() {
 	keep(byId("events"), all.slice(0, timeline.shown), (entry) => entry.key, makeEvent, showEvent);
 	byId("more-events").hidden = all.length <= timeline.shown;
 	byId("no-events").hidden = all.length > 0;
-	setText(byId("no-events"), "Nothing has happened on a quorum disk yet, or only what happens all the time.");
+	setText(byId("no-events"), byId("minor").checked ? "No events on witness LUNs." : "No major events on witness LUNs.");
 }
 
 function gotLog(log) {
