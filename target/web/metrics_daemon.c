@@ -18,29 +18,35 @@ struct number {
 
 /* clang-format off */
 static const struct number numbers[] = {
-	{ NULL, "targets", "holdfast_targets", "gauge", "Targets that are served." },
-	{ NULL, "sessions", "holdfast_sessions", "gauge", "Sessions, those for discovery too." },
-	{ NULL, "sessions_max", "holdfast_sessions_max", "gauge", "limits.sessions" },
+	{ NULL, "targets", "holdfast_targets", "gauge", "Number of targets." },
+	{ NULL, "sessions", "holdfast_sessions", "gauge",
+	  "Current sessions, including discovery sessions." },
+	{ NULL, "sessions_max", "holdfast_sessions_max", "gauge",
+	  "Maximum number of sessions (limits.sessions)." },
 	{ NULL, "half_open", "holdfast_half_open_logins", "gauge",
-	  "Connections that have not logged in yet." },
-	{ NULL, "half_open_max", "holdfast_half_open_logins_max", "gauge", "limits.logins" },
-	{ "logins", "admitted", "holdfast_logins_total", "counter", "Logins that succeeded." },
+	  "Connections that have not completed their login." },
+	{ NULL, "half_open_max", "holdfast_half_open_logins_max", "gauge",
+	  "Maximum number of incomplete logins (limits.logins)." },
+	{ "logins", "admitted", "holdfast_logins_total", "counter", "Successful logins." },
 	{ "buffers", "used", "holdfast_buffers_used_bytes", "gauge", "Data buffers in use." },
-	{ "buffers", "budget", "holdfast_buffers_max_bytes", "gauge", "limits.buffers" },
+	{ "buffers", "budget", "holdfast_buffers_max_bytes", "gauge",
+	  "Memory limit for data buffers (limits.buffers)." },
 	{ NULL, "log_dropped", "holdfast_log_dropped_total", "counter",
-	  "Lines that could not be written to the log." },
+	  "Log lines that could not be written." },
 };
 static const struct number reactor_numbers[] = {
 	{ NULL, "ios", "holdfast_reactor_file_requests_total", "counter",
-	  "File I/O that the thread has begun." },
+	  "Requests that the reactor has submitted to files and devices." },
 	{ NULL, "messages", "holdfast_reactor_messages_total", "counter",
-	  "Messages from other threads." },
-	{ NULL, "turns", "holdfast_reactor_turns_total", "counter", "Turns of its event loop." },
+	  "Messages that the reactor has received from other threads." },
+	{ NULL, "turns", "holdfast_reactor_turns_total", "counter",
+	  "Iterations of the reactor's event loop." },
 	{ NULL, "cpu_us", "holdfast_reactor_cpu_seconds_total", "counter",
-	  "Processor time it has used.", 1e-6 },
-	{ NULL, "sessions", "holdfast_reactor_sessions", "gauge", "Sessions that it serves." },
+	  "CPU time of the reactor (event loop thread).", 1e-6 },
+	{ NULL, "sessions", "holdfast_reactor_sessions", "gauge",
+	  "Sessions served by the reactor." },
 	{ NULL, "tasks", "holdfast_reactor_busy_commands", "gauge",
-	  "Their commands that have no answer yet." },
+	  "Outstanding commands of the reactor's sessions." },
 };
 /* clang-format on */
 
@@ -78,10 +84,11 @@ static void daemon_put(FILE *f, json_t *status)
 
 	labels_add(&l, "version", text(status, "version"));
 	labels_add(&l, "driver", text(status, "driver"));
-	metric_family(f, "holdfast_build_info", "gauge", "The version of the daemon; always 1.");
+	metric_family(f, "holdfast_build_info", "gauge",
+		      "Version and event loop driver of the daemon; always 1.");
 	metric_put(f, "holdfast_build_info", &l, 1);
 	metric_family(f, "holdfast_start_time_seconds", "gauge",
-		      "When the daemon started, in seconds since 1970.");
+		      "Start time of the daemon, as Unix time.");
 	metric_put(f, "holdfast_start_time_seconds", NULL, started());
 	for (unsigned i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
 		metric_family(f, numbers[i].name, numbers[i].type, numbers[i].help);
@@ -106,7 +113,7 @@ static void portals_put(FILE *f, json_t *portals)
 	json_t *p;
 	size_t i;
 
-	metric_family(f, name, "gauge", "1: hosts can connect to the portal; 0: they cannot.");
+	metric_family(f, name, "gauge", "1 if the portal is listening, otherwise 0.");
 	json_array_foreach(portals, i, p) {
 		struct labels l = { 0 };
 
@@ -140,11 +147,11 @@ static void reactors_put(FILE *f, json_t *reactors)
 /* Without a cluster they have no lines. */
 static const struct number cluster_numbers[] = {
 	{ NULL, "unserved", "holdfast_unserved_luns", "gauge",
-	  "LUNs that no gateway serves: theirs is dead, or cannot open them." },
+	  "LUNs that no gateway serves, because their owner is dead or cannot open them." },
 	{ NULL, "taken", "holdfast_luns_taken_total", "counter",
-	  "How often this gateway has taken a LUN, also at its start." },
+	  "Times that this gateway has become the owner of a LUN, including at startup." },
 	{ NULL, "let_go", "holdfast_let_go_luns", "gauge",
-	  "LUNs that other gateways got because their disks do not answer this one." },
+	  "LUNs that failed over because this gateway could not reach their images." },
 	{ NULL, "takeover_failing", "holdfast_takeover_failing_luns", "gauge",
 	  "LUNs that this gateway could not take over in its last takeover check." },
 };
@@ -155,14 +162,13 @@ static void cluster_put(FILE *f, json_t *c)
 	struct labels l = { 0 };
 
 	metric_family(f, state, "gauge",
-		      "Whether this gateway takes part, as 'holdfast cluster status' shows it; "
-		      "always 1.");
+		      "State of this gateway, as in 'holdfast cluster status'; always 1.");
 	if (json_is_object(c)) {
 		labels_add(&l, "gateway", text(c, "gateway"));
 		labels_add(&l, "state", text(c, "state"));
 		metric_put(f, state, &l, 1);
 	}
-	metric_family(f, gateways, "gauge", "Gateways of the cluster in each state.");
+	metric_family(f, gateways, "gauge", "Number of gateways in each state.");
 	members_put(f, gateways, "state", json_object_get(c, "states"), NULL);
 	for (unsigned i = 0; i < sizeof(cluster_numbers) / sizeof(cluster_numbers[0]); i++) {
 		const struct number *n = &cluster_numbers[i];
@@ -179,8 +185,7 @@ static void warnings_put(FILE *f, json_t *warnings)
 	json_t *w;
 	size_t i;
 
-	metric_family(f, name, "gauge",
-		      "What 'holdfast witness show' warns of now; always 1, or no line.");
+	metric_family(f, name, "gauge", "1 for each active warning of 'holdfast witness show'.");
 	json_array_foreach(warnings, i, w) {
 		struct labels l = { 0 };
 
@@ -197,10 +202,10 @@ bool metrics_daemon(FILE *f)
 	if (!status)
 		return false;
 	daemon_put(f, status);
-	metric_family(f, "holdfast_refused_logins_total", "counter", "Logins that were refused.");
+	metric_family(f, "holdfast_refused_logins_total", "counter", "Refused logins, by reason.");
 	members_put(f, "holdfast_refused_logins_total", "reason",
 		    json_object_get(json_object_get(status, "logins"), "refused"), NULL);
-	metric_family(f, "holdfast_luns", "gauge", "LUNs in each state.");
+	metric_family(f, "holdfast_luns", "gauge", "Number of LUNs in each state.");
 	members_put(f, "holdfast_luns", "state", json_object_get(status, "luns"), "total");
 	portals_put(f, json_object_get(status, "portals"));
 	reactors_put(f, json_object_get(status, "reactors"));

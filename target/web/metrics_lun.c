@@ -56,43 +56,44 @@ static const struct metric_value refused[] = {
 };
 
 static const struct metric metrics[] = {
-	{ "holdfast_lun_size_bytes", "gauge", "Size of the disk.", NULL,
+	{ "holdfast_lun_size_bytes", "gauge", "Capacity of the LUN.", NULL,
 	  METRIC_ONE(VALUE(caps.size)) },
 	{ "holdfast_lun_ios_total", "counter",
-	  "Reads, writes and other I/O given to the disk.", "op", METRIC_VALUES(ios) },
-	{ "holdfast_lun_bytes_total", "counter", "Bytes that this I/O was about.", "op",
-	  METRIC_VALUES(bytes) },
-	{ "holdfast_lun_failed_ios_total", "counter", "I/O that the disk ended with an error.",
+	  "I/O requests submitted to the backend.", "op", METRIC_VALUES(ios) },
+	{ "holdfast_lun_bytes_total", "counter",
+	  "Bytes covered by I/O requests submitted to the backend.", "op", METRIC_VALUES(bytes) },
+	{ "holdfast_lun_failed_ios_total", "counter", "Backend I/O requests that failed.",
 	  "op", METRIC_VALUES(failed) },
 	{ "holdfast_lun_reservation_commands_total", "counter",
-	  "Changes of reservations that were carried out.", "command",
+	  "Reservation commands carried out.", "command",
 	  METRIC_VALUES(reservations) },
 	{ "holdfast_lun_reservation_conflicts_total", "counter",
-	  "Commands refused because of another host's reservation.", NULL,
+	  "Commands rejected with RESERVATION CONFLICT.", NULL,
 	  METRIC_ONE(VALUE(conflicts)) },
 	{ "holdfast_lun_unit_attentions_total", "counter",
-	  "Unit attentions that hosts were told.", NULL, METRIC_ONE(RARE(UNIT_ATTENTION)) },
+	  "Unit attentions reported to hosts.", NULL, METRIC_ONE(RARE(UNIT_ATTENTION)) },
 	{ "holdfast_lun_task_management_total", "counter",
-	  "Task management: hosts gave up commands, or reset the disk.", "function",
+	  "Task management functions (aborts and resets) requested by hosts.", "function",
 	  METRIC_VALUES(tmfs) },
 	{ "holdfast_lun_drains_total", "counter",
-	  "Fences, aborts and resets that had to wait for I/O in the disk.", NULL,
+	  "Fencing operations, aborts and resets that had to wait for backend I/O.", NULL,
 	  METRIC_ONE(RARE(DRAIN)) },
 	{ "holdfast_lun_parked_total", "counter",
-	  "Commands that had to wait for others which use the same blocks.", NULL,
+	  "Commands that waited for other commands on the same blocks.", NULL,
 	  METRIC_ONE(VALUE(parks)) },
 	{ "holdfast_lun_limited_commands_total", "counter",
-	  "Commands that waited for a limit (iops, bandwidth).", "limit", METRIC_VALUES(delayed) },
+	  "Commands delayed by a QoS limit (iops, bandwidth).", "limit", METRIC_VALUES(delayed) },
 	{ "holdfast_lun_limited_seconds_total", "counter",
-	  "How long all of them waited together.", "limit", METRIC_VALUES(delay) },
+	  "Total delay of commands caused by QoS limits.", "limit", METRIC_VALUES(delay) },
 	{ "holdfast_lun_limited_refused_total", "counter",
-	  "Commands that got TASK SET FULL because too many waited for a limit.", "limit",
-	  METRIC_VALUES(refused) },
+	  "Commands rejected with TASK SET FULL because too many were waiting for a QoS limit.",
+	  "limit", METRIC_VALUES(refused) },
 	{ "holdfast_lun_sessions", "gauge", "Sessions that have used the LUN.", NULL,
 	  METRIC_ONE(VALUE(sessions)) },
-	{ "holdfast_lun_busy_ios", "gauge", "I/O in the disk now.", NULL, METRIC_ONE(VALUE(busy)) },
+	{ "holdfast_lun_busy_ios", "gauge", "I/O requests in flight in the backend.", NULL,
+	  METRIC_ONE(VALUE(busy)) },
 	{ "holdfast_lun_oldest_command_seconds", "gauge",
-	  "Age of the oldest command that has no answer yet.", NULL,
+	  "Age of the LUN's oldest outstanding command.", NULL,
 	  METRIC_ONE(VALUE(oldest_us), 1e-6) },
 };
 
@@ -107,26 +108,29 @@ static const struct metric_value load_bytes[] = {
 	{ "discard", LOAD(bytes[IO_DISCARD]) }, { "zero", LOAD(bytes[IO_ZERO]) },
 };
 static const struct metric loads[] = {
-	{ "holdfast_reactor_ios_total", "counter", "I/O that a thread has given to disks.", "op",
+	{ "holdfast_reactor_ios_total", "counter",
+	  "I/O requests that the reactor has submitted to backends.", "op",
 	  METRIC_VALUES(load_ios) },
-	{ "holdfast_reactor_bytes_total", "counter", "Bytes that this I/O was about.", "op",
+	{ "holdfast_reactor_bytes_total", "counter",
+	  "Bytes covered by I/O requests that the reactor has submitted to backends.", "op",
 	  METRIC_VALUES(load_bytes) },
 };
 
 /* Only where reservations are known: not on a standby gateway. */
 static const struct metric registrants = {
-	"holdfast_lun_registrants", "gauge", "Registrations of persistent reservations.", NULL,
-	METRIC_ONE(VALUE(pr_registrants))
+	"holdfast_lun_registrants", "gauge", "Number of persistent reservation registrations.",
+	NULL, METRIC_ONE(VALUE(pr_registrants))
 };
 
 /* Only of thin disks. */
 static const struct metric spaces[] = {
 	{ "holdfast_lun_space_free_bytes", "gauge",
-	  "Free space in the file system of a thin disk.", NULL, METRIC_ONE(VALUE(space.free)) },
-	{ "holdfast_lun_space_size_bytes", "gauge", "Size of that file system.", NULL,
-	  METRIC_ONE(VALUE(space.size)) },
+	  "Free space in the file system under a thin LUN.", NULL, METRIC_ONE(VALUE(space.free)) },
+	{ "holdfast_lun_space_size_bytes", "gauge",
+	  "Size of the file system under a thin LUN.", NULL, METRIC_ONE(VALUE(space.size)) },
 	{ "holdfast_lun_space_needed_bytes", "gauge",
-	  "Space that this disk may still take there.", NULL, METRIC_ONE(VALUE(space.grow)) },
+	  "Space that a thin LUN may still allocate in its file system.", NULL,
+	  METRIC_ONE(VALUE(space.grow)) },
 };
 /* clang-format on */
 
@@ -160,7 +164,7 @@ static void words_put(FILE *f, const struct query_lu *v, unsigned n)
 {
 	static const char info[] = "holdfast_lun_info", state[] = "holdfast_lun_state";
 
-	metric_family(f, info, "gauge", "The LUNs; always 1.");
+	metric_family(f, info, "gauge", "Target, number and type of the LUN; always 1.");
 	for (unsigned i = 0; i < n; i++) {
 		struct labels l = { 0 };
 		char number[16];
@@ -172,8 +176,7 @@ static void words_put(FILE *f, const struct query_lu *v, unsigned n)
 		labels_add(&l, "type", v[i].lu->id.witness ? "witness" : "data");
 		metric_put(f, info, &l, 1);
 	}
-	metric_family(f, state, "gauge",
-		      "The state of each LUN, as 'holdfast lun list' shows it; always 1.");
+	metric_family(f, state, "gauge", "State of the LUN, as in 'holdfast lun list'; always 1.");
 	for (unsigned i = 0; i < n; i++) {
 		struct labels l = { 0 };
 
@@ -193,7 +196,8 @@ static void latencies_put(FILE *f, const struct query_lu *v, unsigned n)
 	static const char *const ops[OP_DIRS] = { "flush", "read", "write" }; /* by enum op_dir */
 	static const char name[] = "holdfast_lun_latency_seconds";
 
-	metric_family(f, name, "histogram", "From a command's arrival to its answer.");
+	metric_family(f, name, "histogram",
+		      "Command latency from arrival to response, excluding QoS delays.");
 	for (unsigned i = 0; i < OP_DIRS * n; i++) {
 		const struct latency *t = &v[i / OP_DIRS].latency[i % OP_DIRS];
 		unsigned k = i / OP_DIRS < CLASSES_LUNS ? 0 : LATENCY_CLASSES - 1;

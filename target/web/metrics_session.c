@@ -13,16 +13,17 @@
 /* clang-format off */
 #define VALUE(m) METRIC_AT(struct query_session, m)
 static const struct metric metrics[] = {
-	{ "holdfast_session_commands_total", "counter", "SCSI commands of a host over one path.",
+	{ "holdfast_session_commands_total", "counter", "SCSI commands received in the session.",
 	  NULL, METRIC_ONE(VALUE(cmds)) },
-	{ "holdfast_session_received_bytes_total", "counter", "Data that the host has written.",
+	{ "holdfast_session_received_bytes_total", "counter", "Bytes written by the host.",
 	  NULL, METRIC_ONE(VALUE(bytes_in)) },
-	{ "holdfast_session_sent_bytes_total", "counter", "Data that the host has read.",
+	{ "holdfast_session_sent_bytes_total", "counter", "Bytes read by the host.",
 	  NULL, METRIC_ONE(VALUE(bytes_out)) },
-	{ "holdfast_session_busy_commands", "gauge", "Commands that have no answer yet.",
+	{ "holdfast_session_busy_commands", "gauge", "Outstanding commands of the session.",
 	  NULL, METRIC_ONE(VALUE(tasks)) },
-	{ "holdfast_session_oldest_command_seconds", "gauge", "Age of the oldest of them.",
-	  NULL, METRIC_ONE(VALUE(oldest_us), 1e-6) },
+	{ "holdfast_session_oldest_command_seconds", "gauge",
+	  "Age of the session's oldest outstanding command.", NULL,
+	  METRIC_ONE(VALUE(oldest_us), 1e-6) },
 };
 /* clang-format on */
 
@@ -50,7 +51,7 @@ static void infos_put(FILE *f, const struct query_sessions *q)
 {
 	static const char name[] = "holdfast_session_info";
 
-	metric_family(f, name, "gauge", "What the host calls itself, and its address; always 1.");
+	metric_family(f, name, "gauge", "Alias and address of the initiator; always 1.");
 	for (unsigned i = 0; i < q->n; i++) {
 		struct labels l;
 		char address[sizeof(q->v[i].peer)];
@@ -85,7 +86,8 @@ static void paths_put(FILE *f, const struct query_sessions *q)
 {
 	static const char name[] = "holdfast_host_paths";
 
-	metric_family(f, name, "gauge", "Portals over which a host uses a target.");
+	metric_family(f, name, "gauge",
+		      "Number of portals through which a host is logged in to a target.");
 	for (unsigned i = 0, n; i < q->n; i += n) {
 		struct labels l = { 0 };
 
@@ -100,7 +102,7 @@ static void paths_put(FILE *f, const struct query_sessions *q)
 static void times_put(FILE *f, const struct query_sessions *q)
 {
 	metric_family(f, "holdfast_session_latency_seconds", "summary",
-		      "Time of reads, writes and flushes, from their arrival to their answer.");
+		      "Latency of reads, writes and flushes, from arrival to response.");
 	for (unsigned i = 0; i < q->n; i++) {
 		struct labels l;
 

@@ -71,7 +71,7 @@ ok "the dashboard has queries" test "$(wc -l < "$D/queries")" -gt 20
 while read -r q; do
 	ok "data for the dashboard" soon with_load query "$q"
 done < "$D/queries"
-not_ready=$(jq -r '.panels[] | select(.title == "LUNs that are not ready").targets[0].expr' $board)
+not_ready=$(jq -r '.panels[] | select(.title == "LUNs not ready").targets[0].expr' $board)
 ok "the failed LUN is not ready, but those of a standby do not count" soon query "${not_ready//\$instance/.*} == 1"
 evaluated() {
 	run curl -sS "http://127.0.0.1:$prometheus/api/v1/rules"
