@@ -100,12 +100,12 @@ renamed() {
 	ok "a migration begins" soon rbd_admin migration prepare restored restored
 	admin 2 lun online restored
 	ok "the log says what to do" gw_log 2 "name=restored .*source of an 'rbd migration'.*cluster redefine"
-	ok "the LUN is redefined for it" eval 'admin 2 lun offline restored && cluster 2 redefine restored'
+	ok "the LUN is redefined for it" eval 'admin 2 lun offline restored && soon cluster 2 redefine restored'
 	admin 2 lun online restored
 	ok "its target is served" soon lun_state 2 restored ready
 	ok "while it completes" eval 'rbd_admin migration execute restored && rbd_admin migration commit restored'
 	sessions 2
-	ok "hosts read the same data" reads 0 4 backup
+	ok "hosts read the same data" reads_text 0 4 backup
 	hosts_end
 	lun_gone restored
 	ok "both take part" all_joined 1 2
