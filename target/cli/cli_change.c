@@ -9,7 +9,7 @@
 #include "target/cli/cli_prompt.h"
 #include "target/cli/cli_show.h"
 #include "target/cli/cli_table.h"
-#include "target/config/edit_diff.h"
+#include "target/edit/edit_diff.h"
 
 static const char as_before[] = "holdfast: %s is again as it was before this command\n";
 

@@ -11,7 +11,7 @@
 #include <stdbool.h>
 
 #include "target/cli/cli_file.h"
-#include "target/config/edit.h"
+#include "target/edit/edit.h"
 
 /* What is on the command line. */
 struct cli_args {

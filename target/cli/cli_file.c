@@ -11,7 +11,7 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
-#include "target/config/yaml.h"
+#include "target/yaml/yaml.h"
 
 enum { ATTRIBUTE_MAX = 65536 /* bytes of one value, the kernel's limit */ };
 

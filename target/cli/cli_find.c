@@ -6,7 +6,7 @@
 
 #include "target/base/lun_name.h"
 #include "target/config/config_text.h"
-#include "target/config/edit_put.h"
+#include "target/edit/edit_put.h"
 #include "target/iscsi/name.h"
 
 /* ---- in the file ----------------------------------------------------------------------------- */

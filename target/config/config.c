@@ -11,7 +11,7 @@
 #include "target/config/config_check.h"
 #include "target/config/config_read.h"
 #include "target/config/config_schema.h"
-#include "target/config/yaml.h"
+#include "target/yaml/yaml.h"
 
 void config_free(struct config *c)
 {

@@ -3,7 +3,7 @@
 #ifndef TARGET_EDIT_DIFF_H
 #define TARGET_EDIT_DIFF_H
 
-#include "target/config/edit.h"
+#include "target/edit/edit.h"
 
 /*
  * Returns the lines that differ and three lines around them, in the form of diff -u without names;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/config/yaml_out.h"
+#include "target/yaml/yaml_out.h"
 
 #include <stdbool.h>
 #include <stdint.h>

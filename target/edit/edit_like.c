@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/config/edit_like.h"
+#include "target/edit/edit_like.h"
 
 /* The key of pair i in the schema, or NULL. */
 static const struct schema_key *key_of(const struct edit *e, const struct schema *s,

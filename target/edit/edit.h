@@ -11,8 +11,8 @@
 
 #include <jansson.h>
 
-#include "target/config/edit_text.h"
-#include "target/config/yaml.h"
+#include "target/edit/edit_text.h"
+#include "target/yaml/yaml.h"
 
 struct edit {
 	struct edit_text text; /* data, len: the file as it is now */

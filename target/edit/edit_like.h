@@ -4,7 +4,7 @@
 #define TARGET_EDIT_LIKE_H
 
 #include "target/config/config_schema.h"
-#include "target/config/edit.h"
+#include "target/edit/edit.h"
 
 /* The schema of a mapping of the document, or NULL. */
 const struct schema *edit_schema(const struct edit *e, const yaml_node_t *map);

@@ -3,7 +3,7 @@
 #ifndef TARGET_EDIT_PART_H
 #define TARGET_EDIT_PART_H
 
-#include "target/config/edit.h"
+#include "target/edit/edit.h"
 
 /*
  * An item of a list, or a key with its value: characters, without the commas, blanks and comments

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/config/edit_text.h"
+#include "target/edit/edit_text.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/config/edit_diff.h"
+#include "target/edit/edit_diff.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -7,7 +7,7 @@
 #include "target/base/utf8.h"
 #include "target/config/config_read.h"
 #include "target/config/config_schema.h"
-#include "target/config/edit_part.h"
+#include "target/edit/edit_part.h"
 
 enum { AROUND = 3 /* lines */ };
 static const char stars[] = "********";

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/config/yaml.h"
+#include "target/yaml/yaml.h"
 
 #include <assert.h>
 #include <stdint.h>
@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "target/base/utf8.h"
-#include "target/config/yaml_error.h"
+#include "target/yaml/yaml_error.h"
 
 /* ---- reading ---- */
 

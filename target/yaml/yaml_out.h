@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Prints JSON values as YAML that target/config/yaml.c reads back unchanged. Any thread. */
+/* Prints JSON values as YAML that target/yaml/yaml.c reads back unchanged. Any thread. */
 #ifndef TARGET_CONFIG_YAML_OUT_H
 #define TARGET_CONFIG_YAML_OUT_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/config/edit.h"
+#include "target/edit/edit.h"
 
 #include <assert.h>
 #include <stdarg.h>
@@ -7,10 +7,10 @@
 #include <string.h>
 
 #include "target/config/config_read.h"
-#include "target/config/edit_like.h"
-#include "target/config/edit_part.h"
-#include "target/config/edit_put.h"
-#include "target/config/yaml_out.h"
+#include "target/edit/edit_like.h"
+#include "target/edit/edit_part.h"
+#include "target/edit/edit_put.h"
+#include "target/yaml/yaml_out.h"
 
 enum { SPLICES_MAX = 4 };
 

@@ -9,8 +9,8 @@
 #include <jansson.h>
 
 #include "target/config/config_schema.h"
-#include "target/config/edit_text.h"
-#include "target/config/yaml.h"
+#include "target/edit/edit_text.h"
+#include "target/yaml/yaml.h"
 
 /* The schema of a key's section, or of the sections in its list; NULL if it has only values. */
 const struct schema *edit_sections(const struct schema_key *k);

@@ -3,7 +3,7 @@
 #ifndef TARGET_YAML_ERROR_H
 #define TARGET_YAML_ERROR_H
 
-#include "target/config/yaml.h"
+#include "target/yaml/yaml.h"
 
 /* Fills *e. column is from 1, or 0 if the message is about no place in the line. Returns -1. */
 int doc_fail(struct doc_error *e, size_t line, size_t column, const char *fmt, ...)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/config/edit_part.h"
+#include "target/edit/edit_part.h"
 
 #include <string.h>
 
-#include "target/config/edit_put.h"
+#include "target/edit/edit_put.h"
 
 static bool is_space(uint32_t c)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/config/yaml_error.h"
+#include "target/yaml/yaml_error.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/config/edit_put.h"
+#include "target/edit/edit_put.h"
 
 #include <string.h>
 
-#include "target/config/yaml_out.h"
+#include "target/yaml/yaml_out.h"
 
 const struct schema *edit_sections(const struct schema_key *k)
 {
