@@ -47,7 +47,7 @@ $(GATEWAYS_BIN): $(B)/%: $(B)/obj/%.o $(call obj,tests/gateways/paths.c tests/cl
 	@mkdir -p $(@D)
 	@echo "  LD      $@"
 	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ -liscsi
-$(B)/tests/gateways/lease_clock.so: tests/gateways/lease_clock.c target/cluster/rules.h
+$(B)/tests/gateways/lease_clock.so: tests/gateways/lease_clock.c target/cluster/protocol/failover_rules.h
 	@mkdir -p $(@D)
 	@echo "  LD      $@"
 	@$(CC) $(ALL_CFLAGS) -fPIC -shared -o $@ $< -ldl
@@ -146,8 +146,8 @@ $(SIM_BIN): $(call obj,$(SIM_HERE)) $(B)/obj/target/loop/timers.o $(B)/libpure.a
 
 # Several gateways with their product's pure code; the rest is modelled. tests/gwsim/README.md.
 GWSIM_BIN := $(B)/tests/gwsim/gwsim
-GWSIM_REAL := $(patsubst %.c,$(B)/obj-mutants/%.o,target/cluster/table.c target/cluster/rules.c \
-	target/cluster/step.c target/cluster/once.c target/proxy/relay.c)
+GWSIM_REAL := $(patsubst %.c,$(B)/obj-mutants/%.o,target/cluster/protocol/table.c target/cluster/protocol/failover_rules.c \
+	target/cluster/protocol/ownership_step.c target/cluster/protocol/reply_cache.c target/proxy/relay_wire.c)
 $(GWSIM_BIN): $(call obj,$(sort $(wildcard tests/gwsim/*.c))) $(GWSIM_REAL) $(B)/libpure.a
 	@mkdir -p $(@D)
 	@echo "  LD      $@"

@@ -6,9 +6,9 @@
 #include <unistd.h>
 
 #include "target/cluster/announce.h"
-#include "target/cluster/client.h"
-#include "target/cluster/keeper.h"
-#include "target/cluster/post.h"
+#include "target/cluster/table_client.h"
+#include "target/cluster/cluster_state.h"
+#include "target/cluster/message.h"
 
 /* ---- what they see --------------------------------------------------------------------------- */
 

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "target/cluster/keeper.h"
+#include "target/cluster/cluster_state.h"
 
 static const char *const prefixes[ANNOUNCE_KINDS] = {
 	[ANNOUNCE_PORTALS] = "net.",

@@ -7,7 +7,7 @@
 #ifndef TARGET_CLUSTER_ANNOUNCE_H
 #define TARGET_CLUSTER_ANNOUNCE_H
 
-#include "target/cluster/table.h"
+#include "target/cluster/protocol/table.h"
 
 enum announce_kind {
 	ANNOUNCE_PORTALS,  /* net.NAME: portals.h */

@@ -9,11 +9,11 @@
 #include <unistd.h>
 
 #include "target/cluster/announce.h"
-#include "target/cluster/client.h"
+#include "target/cluster/table_client.h"
 #include "target/cluster/fences.h"
-#include "target/cluster/keeper.h"
+#include "target/cluster/cluster_state.h"
 #include "target/cluster/portals.h"
-#include "target/cluster/post.h"
+#include "target/cluster/message.h"
 #include "target/cluster/standby.h"
 #include "target/config/config.h"
 #include "target/log/log.h"

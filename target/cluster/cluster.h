@@ -9,8 +9,8 @@
 
 #include "backends/backend.h"
 #include "scsi/lu.h"
-#include "target/cluster/once.h"
-#include "target/cluster/rules.h"
+#include "target/cluster/protocol/reply_cache.h"
+#include "target/cluster/protocol/failover_rules.h"
 
 struct config;
 struct config_lun;
@@ -85,7 +85,7 @@ struct share_view {
 /*
  * Takes the seat, if this gateway has it: it stays until share_leave(). Returns 0;
  * -EREMOTE: another gateway serves the LUN; -EINPROGRESS: that is not decided yet, or not known,
- * with a sentence in why. If l is not the disk that the gateways serve (traits.h), this one only
+ * with a sentence in why. If l is not the disk that the gateways serve (lun_fingerprint.h), this one only
  * stands by; and not even that if hosts would take it for another disk.
  */
 int share_enter(struct share *s, const struct config_lun *l, struct share_view *v, char *why,
@@ -114,7 +114,7 @@ void share_image_id(const struct share *s, char id[IMAGE_ID_MAX]);
 void share_image_opened(struct share *s, const char *id);
 /* Whether another gateway has served the LUN within the last minute, while it was online here. */
 bool share_in_handover(const struct share *s);
-/* Whether this gateway has configured the disk that the others serve: traits.h. */
+/* Whether this gateway has configured the disk that the others serve: lun_fingerprint.h. */
 bool share_is_alike(const struct share *s);
 /* Whether a LUN that was opened with this epoch has to be closed. */
 bool share_lost(const struct share *s, uint64_t epoch);
@@ -140,7 +140,7 @@ enum offer {
 /* The gateway with this id shall have it. */
 void share_offer(struct share *s, uint64_t gateway, enum offer why);
 
-/* ---- disks that do not answer: doubt.c ------------------------------------------------------- */
+/* ---- disks that do not answer: reach_vote.c -------------------------------------------------- */
 
 enum read_result {
 	READ_NONE, /* not tried, or not to the end */
@@ -159,7 +159,7 @@ void share_read(struct share *s, const struct piece *piece, enum read_result res
 /* This gateway can read what another one has asked: struct cluster_hooks.read. */
 void share_can(struct share *s, const struct piece *piece);
 /*
- * Answers to changes that other gateways passed on: see once.h. share_given() takes also from which
+ * Answers to changes that other gateways passed on: see reply_cache.h. share_given() takes also from which
  * number on that gateway awaits answers, and returns false if the message is new. Any thread.
  */
 bool share_given(struct share *s, uint64_t from, uint64_t lowest, uint64_t number,
@@ -182,7 +182,7 @@ struct cluster_status {
 	uint64_t silent[GATEWAYS_MAX];
 	uint64_t taken;	   /* so often this gateway has taken a LUN since it started */
 	char trouble[256]; /* why this gateway takes no part; "": it does */
-	/* LUNs that it has configured otherwise (traits.h), and a sentence about one of them. */
+	/* LUNs that it has configured otherwise (lun_fingerprint.h), and a sentence about one of them. */
 	unsigned nunlike;
 	char unlike[SEAT_LUN_MAX + 256];
 };

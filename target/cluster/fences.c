@@ -10,7 +10,7 @@
 #include "backends/rbd/rbd_client.h"
 #include "backends/rbd/rbd_fence.h"
 #include "target/cluster/connection.h"
-#include "target/cluster/keeper.h"
+#include "target/cluster/cluster_state.h"
 #include "target/log/log.h"
 
 enum { CHECK_S = 1 };

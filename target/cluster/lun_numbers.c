@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "target/cluster/keeper.h"
+#include "target/cluster/cluster_state.h"
 #include "target/config/config.h"
 
 /* A sum, so that the order in the file does not matter. */

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "target/cluster/announce.h"
-#include "target/cluster/keeper.h"
+#include "target/cluster/cluster_state.h"
 #include "target/config/config_lookup.h"
 #include "target/log/log.h"
 

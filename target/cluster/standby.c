@@ -6,7 +6,7 @@
 
 #include "backends/rbd/rbd_client.h"
 #include "target/cluster/connection.h"
-#include "target/cluster/keeper.h"
+#include "target/cluster/cluster_state.h"
 #include "target/cluster/takeover_check.h"
 #include "target/config/config.h"
 

@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "backends/rbd/rbd.h"
-#include "target/cluster/keeper.h"
-#include "target/cluster/takeover.h"
+#include "target/cluster/cluster_state.h"
+#include "target/cluster/takeover_result.h"
 #include "target/config/config.h"
 #include "target/log/log.h"
 

@@ -12,7 +12,7 @@
 struct config;
 
 /*
- * Checks the LUNs of cfg, and publishes the result (takeover.h). proceed() is called before each
+ * Checks the LUNs of cfg, and publishes the result (takeover_result.h). proceed() is called before each
  * LUN; false ends the check without a result. Returns whether all LUNs were checked and have
  * passed. Blocks. The standby thread only.
  */

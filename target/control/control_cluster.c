@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "target/cluster/cluster.h"
-#include "target/cluster/takeover.h"
+#include "target/cluster/takeover_result.h"
 #include "target/control/control_job.h"
 #include "target/log/log.h"
 #include "target/manage/open.h"

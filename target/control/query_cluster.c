@@ -10,7 +10,7 @@
 #include "target/cluster/connection.h"
 #include "target/cluster/lun_numbers.h"
 #include "target/cluster/portals.h"
-#include "target/cluster/takeover.h"
+#include "target/cluster/takeover_result.h"
 #include "target/control/query.h"
 #include "target/manage/openers.h"
 

@@ -6,13 +6,13 @@
 #include <unistd.h>
 
 #include "target/cluster/cluster.h"
-#include "target/cluster/post.h"
+#include "target/cluster/message.h"
 #include "target/live/reload.h"
 #include "target/log/log.h"
 #include "target/loop/rcall.h"
 #include "target/manage/daemon_state.h"
-#include "target/proxy/elsewhere.h"
-#include "target/proxy/guest.h"
+#include "target/proxy/proxy_client.h"
+#include "target/proxy/proxy_session.h"
 #include "target/manage/open.h"
 #include "target/manage/openers.h"
 #include "target/manage/reach.h"

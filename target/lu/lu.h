@@ -326,7 +326,7 @@ struct lu_observer {
 	void (*decided)(struct lu *lu);	  /* it is answered now, also if it had no effect */
 };
 
-/* How a LU forwards changes to the gateway that owns it (elsewhere.h). All calls: at home. */
+/* How a LU forwards changes to the gateway that owns it (proxy_client.h). All calls: at home. */
 struct lu_proxy {
 	bool (*forwards)(const struct lu *lu, const struct lu_change *c);
 	/* Takes c, which is off the queue. lu_change_decided() or lu_change_again() follows. */
@@ -381,11 +381,12 @@ struct lu {
 	struct lu_fx fx;
 	unsigned acks;		    /* of views, still awaited */
 	struct cds_list_head locks; /* struct range_lock, in the order they came */
-	struct guests *guests;	    /* guest.h; NULL: it has none */
-	struct cds_list_head away;  /* struct errand: what other gateways are asked (elsewhere.c) */
+	struct guests *guests;	    /* proxy_session.h; NULL: it has none */
+	struct cds_list_head
+		away; /* struct errand: what other gateways are asked (proxy_client.c) */
 	struct timer away_again;
 	bool away_over;		  /* it is not armed any more */
-	struct yield *yield;	  /* yield.h */
+	struct yield *yield;	  /* follow_hosts.h */
 	bool kept;		  /* the changes that are decided now have been stored */
 	struct io_req flush;	  /* after a change that turns the write cache off */
 	struct timer flush_again; /* when that flush could not begin */

@@ -20,15 +20,15 @@
 #include "target/lu/unflushed.h"
 #include "target/observe/witness.h"
 #include "target/base/mutate.h"
-#include "target/proxy/elsewhere.h"
+#include "target/proxy/proxy_client.h"
 #include "target/manage/grow.h"
-#include "target/proxy/guest.h"
+#include "target/proxy/proxy_session.h"
 #include "target/observe/history.h"
 #include "target/observe/observer.h"
 #include "target/manage/readonly_hosts.h"
 #include "target/observe/recent.h"
 #include "target/manage/shown_again.h"
-#include "target/proxy/yield.h"
+#include "target/proxy/follow_hosts.h"
 #include "target/state/identity.h"
 #include "target/state/shown.h"
 #include "target/state/state_file.h"
@@ -555,7 +555,7 @@ static int go_elsewhere(struct opening *o)
 }
 
 /*
- * Another gateway had it until now: what hosts ask waits a little (elsewhere.h). To open it may
+ * Another gateway had it until now: what hosts ask waits a little (proxy_client.h). To open it may
  * take a while when Ceph has much to do.
  */
 static bool is_awaited(const struct opening *o)

@@ -5,7 +5,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 
-#include "target/cluster/client.h"
+#include "target/cluster/table_client.h"
 #include "target/cluster/cluster.h"
 #include "target/config/config_diff.h"
 #include "target/config/config_read.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Finds what hangs in the disks of LUs that several gateways serve, and reads pieces of these disks
- * for target/cluster/doubt.c, which decides what that means.
+ * for target/cluster/reach_vote.c, which decides what that means.
  */
 #ifndef TARGET_LU_REACH_H
 #define TARGET_LU_REACH_H

@@ -2,7 +2,7 @@
 /*
  * A library for LD_PRELOAD that keeps gateways from losing their leases by chance.
  *
- * Leases and heartbeats are timed by CLOCK_BOOTTIME (target/cluster/rules.h). This library replaces
+ * Leases and heartbeats are timed by CLOCK_BOOTTIME (target/cluster/protocol/failover_rules.h). This library replaces
  * that clock by one that all processes of a test share. It runs in real time, but pauses while the
  * heartbeat thread of a gateway makes no progress, unless the test has made that gateway fail. So a
  * stall of a gateway, of Ceph or of the machine causes no takeover, and an injected fault does.
@@ -25,7 +25,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "target/cluster/rules.h"
+#include "target/cluster/protocol/failover_rules.h"
 
 enum {
 	NUMBERS = 8,

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A gateway's part in the cluster: rounds and seats as in target/cluster/round.c and seats.c, and
+ * A gateway's part in the cluster: rounds and seats as in target/cluster/heartbeat.c and ownership.c, and
  * opening and closing LUNs as in target/manage/open.c, close.c and backends/rbd/rbd_lock.c. What
- * these files ask of rules.c, step.c and table.c is answered by the same code here.
+ * these files ask of failover_rules.c, ownership_step.c and table.c is answered by the same code here.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -425,7 +425,7 @@ static void lu_live(void *arg)
 	server_hurry(s);
 }
 
-/* ---- disks that do not answer: target/cluster/doubt.c ---------------------------------------- */
+/* ---- disks that do not answer: target/cluster/reach_vote.c ----------------------------------- */
 
 /*
  * As opening_stuck() does. What is under way goes on, and still has the lock, so

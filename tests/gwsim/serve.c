@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Commands at a gateway: by the owner of the LUN as in target/lu/lu.c and lu_cmd.c, by others as in
- * elsewhere.c, and passed-on ones as in guest.c. The messages, the answers that are kept, and what
+ * proxy_client.c, and passed-on ones as in proxy_session.c. The messages, the answers that are kept, and what
  * a command does to reservations are the product's code.
  */
 #include <errno.h>
 #include <string.h>
 
 #include "scsi/wire.h"
-#include "target/proxy/relay.h"
+#include "target/proxy/relay_wire.h"
 #include "tests/gwsim/sim.h"
 
 static struct lu *lu_here(const struct server *s, unsigned lun)
@@ -255,7 +255,7 @@ static bool pass_on(struct server *s, struct cmd *c)
 	bool maybe = false, here = false, over = false;
 	uint64_t epoch = 0;
 
-	/* See is_stale() in elsewhere.c. */
+	/* See is_stale() in proxy_client.c. */
 	over = c->kind == CMD_OUT && !is_fresh(s) && bug != BUG_NO_HASTE;
 	while (!a.done && !here && !over) {
 		here = lu_here(s, c->lun);

@@ -8,9 +8,9 @@
 #include <stdint.h>
 
 #include "scsi/change.h"
-#include "target/cluster/once.h"
-#include "target/cluster/rules.h"
-#include "target/cluster/step.h"
+#include "target/cluster/protocol/reply_cache.h"
+#include "target/cluster/protocol/failover_rules.h"
+#include "target/cluster/protocol/ownership_step.h"
 
 enum { MS = 1000, SEC = 1000 * MS };	    /* of `now` */
 enum { GATEWAYS = 4, HOSTS = 3, LUNS = 2 }; /* at most, per world */

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "target/cluster/announce.h"
-#include "target/cluster/keeper.h"
+#include "target/cluster/cluster_state.h"
 #include "target/cluster/portals.h"
 #include "target/config/config.h"
 #include "target/live/gateways.h"

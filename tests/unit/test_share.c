@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* When a gateway keeps out of a LUN because of its keys: target/cluster/share.c, seats.c. */
+/* When a gateway keeps out of a LUN because of its keys: target/cluster/shared_lu.c, ownership.c. */
 #include <errno.h>
 
-#include "target/cluster/keeper.h"
+#include "target/cluster/cluster_state.h"
 #include "target/config/config.h"
 #include "tests/unit/unit.h"
 

@@ -1,0 +1,140 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * What the files behind cluster.h share: the table as the keeper thread has read it last, and the
+ * seats of this gateway's LUNs.
+ */
+#ifndef TARGET_CLUSTER_CLUSTER_STATE_H
+#define TARGET_CLUSTER_CLUSTER_STATE_H
+
+#include <pthread.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "target/cluster/table_client.h"
+#include "target/cluster/cluster.h"
+#include "target/cluster/protocol/reply_cache.h"
+#include "target/cluster/protocol/failover_rules.h"
+#include "target/cluster/protocol/liveness.h"
+#include "target/cluster/protocol/ownership_step.h"
+#include "target/cluster/protocol/lun_fingerprint.h"
+#include "target/cluster/protocol/table.h"
+
+/* Something hangs here, and others are asked: reach_vote.c. */
+struct doubt {
+	uint64_t key;	  /* of what hangs */
+	struct piece ask; /* len 0: nobody is asked */
+	uint64_t at;	  /* when it was asked */
+	unsigned tries;	  /* questions about this key */
+	bool put;	  /* it is in the table */
+	enum read_result here;
+	bool assumed; /* it was not read here, because another disk was */
+};
+
+struct share {
+	struct share *next;
+	unsigned refs;
+	uint64_t entered;	     /* an opening uses the seat with this epoch; 0: none */
+	uint64_t let_go;	     /* see share_let_go(): the epoch that nobody enters again */
+	uint64_t unreached;	     /* the epoch that had OFFER_DISK, and */
+	uint64_t unreached_at;	     /* when */
+	bool open, failed, outdated; /* see struct seat_here */
+	uint8_t names[16];
+	bool has_uuid;
+	uint8_t uuid[16];
+	char lun[SEAT_LUN_MAX + 1];
+	char text[TABLE_TEXT_MAX]; /* its line in the table; "": none */
+	/* Those of our configuration (lun_fingerprint.h); "": no opening has told them yet. */
+	char traits[TABLE_TEXT_MAX];
+	char image_id[IMAGE_ID_MAX]; /* of the image that is open here, or was last */
+	uint64_t traits_since;	     /* keeper_now() when they changed, or the LUN went online */
+	enum traits_differ unlike;   /* from those in the table: seat_compare() */
+	bool compared;		     /* with a table that was read after traits_since */
+	char numbers[16];	     /* of our configuration (lun_numbers.h); "": not known yet */
+	struct seat seat;
+	enum verdict is;
+	uint64_t valid; /* atomic: epoch of our seat; 0: we do not have it */
+	uint64_t free_since;
+	uint64_t served_at; /* keeper_now() when another gateway was last known to serve it; or 0 */
+	char offer[GATEWAY_NAME_MAX + 1]; /* who shall have it; "": nobody else */
+	struct passed passed;
+	struct doubt doubt;
+	struct { /* the last question of another gateway about it */
+		uint64_t id, number;
+		bool can; /* this gateway can read it, and has not said so yet */
+	} heard;
+	uint64_t size;	   /* as this gateway knows it; 0: not at all */
+	bool told_lost;	   /* hooks->seats was called for that */
+	struct once given; /* answers to changes that others passed on */
+};
+
+extern struct keeper {
+	pthread_mutex_t lock; /* of everything but what is atomic */
+	pthread_cond_t wake, ended;
+	pthread_t keeper, watcher, fences;
+	bool on, stop, hurry;
+	bool over; /* the keeper has ended */
+	const struct config *cfg;
+	const struct cluster_hooks *hooks;
+	struct gateway self;
+	char self_text[TABLE_TEXT_MAX]; /* our line; "": we are not in the table */
+	struct rules rules;
+	uint64_t beat;	/* atomic: the last one that is in the table for sure */
+	uint64_t fresh; /* atomic: begin of the last whole round; 0: none */
+	bool cut;	/* atomic */
+	uint16_t groups[GATEWAYS_MAX * LU_ACTIVE_MAX];
+	unsigned ngroups;
+	struct share *shares;
+	struct row *rows; /* all of the table, as it was read last */
+	unsigned nrows;
+	char trouble[256]; /* see keeper_trouble() */
+	struct sign signs[GATEWAYS_MAX];
+	uint64_t taken; /* see struct cluster_status */
+	uint64_t proof; /* when it was seen last that others reach more of Ceph; 0: never */
+} keeper;
+
+/* Milliseconds; a machine that was suspended notices that. */
+uint64_t keeper_now(void);
+/* Whether nobody can have taken our seats since the last round. */
+bool keeper_is_fresh(void);
+/* The next round begins now. With the lock. */
+void keeper_hurry(void);
+void keeper_look_now(void); /* the same, without the lock */
+/* Says once what keeps this gateway from taking part; "": nothing. With the lock. */
+void keeper_trouble(const char *what);
+/* A line of the table; NULL: there is none. With the lock. */
+const struct row *keeper_row(const char *key);
+int keeper_row_cmp(const void *a, const void *b); /* their order, for qsort() */
+
+/*
+ * heartbeat.c. Reads the table, keeps this gateway alive in it, and takes and gives seats. Returns 0 or
+ * -errno. The keeper thread only.
+ */
+int keeper_round(void);
+
+/* ownership.c. What the table means for this gateway. With the lock. */
+void seat_judge(struct share *s);
+/*
+ * Sets s->unlike, and returns it with a sentence in why; size may be 0. It stays when the table
+ * loses its traits: whoever removed them could not see that this gateway has the LUN, and its
+ * mistake must not become the rule. It does not stay if the table was older than our traits: then
+ * the LUN may have been redefined before it went online here. With the lock.
+ */
+enum traits_differ seat_compare(struct share *s, char *why, size_t size);
+/* The LUN's traits in the table; NULL: it has none. With the lock. */
+const struct row *traits_row(const struct share *s);
+/* Whether this gateway has the LUN in its configuration, as the others do. With the lock. */
+bool seat_wanted(const struct share *s);
+/* Changes the table. Returns 0 or -errno. The keeper thread only. */
+int seats_run(void);
+/*
+ * reach_vote.c. Asks other gateways, and answers them, through the table. Returns 0 or -errno. The
+ * keeper thread only.
+ */
+int doubts_run(void);
+
+/* shared_lu.c: share_offer() with the lock. */
+void seat_offer(struct share *s, uint64_t gateway, enum offer why);
+/* How many seats this gateway has. With the lock. */
+unsigned keeper_seats(void);
+
+#endif

@@ -1,0 +1,223 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Ceph keeps a disk on many hosts, and a gateway may reach only some of them. For the others it
+ * looks alive, so hosts would wait for ever. When something hangs here, the other gateways are
+ * asked whether they can read a piece of what hangs. If one can, this gateway tries to read the
+ * same. If it cannot, and the same thing still hangs after that, the other gateway gets the LUN.
+ * An OSD that is slow, or answers in bursts, is no reason to fence anybody. Once that is proved for
+ * a disk, the others that hang in the next minute are not read here, so that all get on soon.
+ *
+ * They ask through the table, which both reach.
+ */
+#include <errno.h>
+#include <string.h>
+
+#include "target/cluster/table_client.h"
+#include "target/cluster/cluster_state.h"
+
+enum {
+	PIECE = 64 << 10,  /* so much is read: a wrong MTU lets only little pass */
+	OBJECT = 4 << 20,  /* what Ceph keeps in one place, if nobody has chosen another size */
+	ANSWER_MS = 5000,  /* then another piece is tried */
+	GOOD_MS = 10000,   /* the same, if this gateway could read the last one */
+	PROOF_MS = 60000,  /* so long after a proof the next disks need no reading here */
+	AGAIN_MS = 600000, /* so long this gateway does not vouch for a disk that it gave away */
+	OVER_MS = 15000,   /* a question without a next one: it hangs no more */
+};
+
+/* ---- what hangs here ------------------------------------------------------------------------- */
+
+/* The first piece, the last one, and then one of each object. */
+static void ask_anew(struct share *s, uint64_t off, uint64_t len)
+{
+	struct doubt *d = &s->doubt;
+	const uint64_t piece = len < PIECE ? len : PIECE;
+	uint64_t at = d->tries < 2 ? d->tries * len : (uint64_t)(d->tries - 1) * OBJECT % len;
+
+	if (at > len - piece)
+		at = len - piece;
+	d->tries++;
+	d->at = keeper_now();
+	d->put = false;
+	d->here = READ_NONE;
+	d->assumed = false;
+	d->ask = (struct piece){
+		.id = keeper.self.id, .number = d->ask.number + 1, .off = off + at, .len = piece
+	};
+	keeper_hurry();
+}
+
+static void over(struct doubt *d)
+{
+	d->key = 0;
+	d->tries = 0;
+	d->ask.can[0] = '\0';
+	d->ask.len = 0;
+}
+
+/* Another gateway can read it. Returns whether this one is to try. */
+static bool compare(struct share *s)
+{
+	struct doubt *d = &s->doubt;
+	const struct peer *p = rules_peer(&keeper.rules, d->ask.can);
+	const uint64_t now = keeper_now();
+
+	if (d->here == READ_NONE && keeper.proof && now < keeper.proof + PROOF_MS) {
+		d->here = READ_FAILED; /* if it still hangs a second later */
+		d->assumed = true;
+	} else if (d->here == READ_NONE) {
+		d->here = READ_BEGUN;
+		return true;
+	} else if (d->here == READ_FAILED) {
+		if (!d->assumed)
+			keeper.proof = now;
+		if (p)
+			seat_offer(s, p->g.id, OFFER_DISK);
+		over(d);
+	}
+	return false;
+}
+
+bool share_hangs(struct share *s, uint64_t key, uint64_t off, uint64_t len, struct piece *piece)
+{
+	struct doubt *d = &s->doubt;
+	bool try = false;
+
+	pthread_mutex_lock(&keeper.lock);
+	if (s->is != SEAT_MINE || !len) {
+		over(d);
+	} else if (d->key != key) {
+		over(d);
+		d->key = key;
+		ask_anew(s, off, len);
+	} else if (keeper_now() > d->at + (d->here == READ_GOOD ? GOOD_MS : ANSWER_MS) &&
+		   d->here != READ_FAILED && d->here != READ_BEGUN) {
+		ask_anew(s, off, len);
+	} else if (d->ask.can[0]) {
+		try = compare(s);
+	}
+	*piece = d->ask;
+	pthread_mutex_unlock(&keeper.lock);
+	return try;
+}
+
+void share_read(struct share *s, const struct piece *piece, enum read_result result)
+{
+	pthread_mutex_lock(&keeper.lock);
+	if (s->doubt.ask.number == piece->number && s->doubt.here == READ_BEGUN)
+		s->doubt.here = result;
+	pthread_mutex_unlock(&keeper.lock);
+}
+
+/* ---- what others ask ------------------------------------------------------------------------- */
+
+void share_can(struct share *s, const struct piece *piece)
+{
+	pthread_mutex_lock(&keeper.lock);
+	if (s->heard.id == piece->id && s->heard.number == piece->number) {
+		s->heard.can = true;
+		keeper_hurry();
+	}
+	pthread_mutex_unlock(&keeper.lock);
+}
+
+/* With the lock, but not while it is tried. */
+static void hear(struct share *s, const struct piece *piece)
+{
+	bool tried;
+
+	s->heard.id = piece->id;
+	s->heard.number = piece->number;
+	s->heard.can = false;
+	/* If each of two gateways misses another part of Ceph, the disk must not go to and fro. */
+	if (s->unreached && keeper_now() < s->unreached_at + AGAIN_MS)
+		return;
+	pthread_mutex_unlock(&keeper.lock);
+	tried = keeper.hooks->read && keeper.hooks->read(s, piece);
+	pthread_mutex_lock(&keeper.lock);
+	if (!tried)
+		s->heard.id = 0;
+}
+
+/* ---- the table ------------------------------------------------------------------------------- */
+
+/* What this gateway shall write in the place of a line; false: it stays. With the lock. */
+static bool line_next(struct share *s, const char *was, char next[TABLE_TEXT_MAX])
+{
+	struct doubt *d = &s->doubt;
+	struct piece p;
+	const bool known = piece_parse(was, &p);
+	const bool mine = known && p.id == keeper.self.id;
+
+	next[0] = '\0';
+	if (d->ask.len && keeper_now() > d->at + OVER_MS)
+		over(d);
+	if (d->ask.len && mine && p.number == d->ask.number) {
+		memcpy(d->ask.can, p.can, sizeof(p.can));
+		return false;
+	}
+	if (d->ask.len) {
+		piece_text(&d->ask, next);
+		return !d->put;
+	}
+	/* Nobody needs it any more. */
+	if (mine || (known && s->is == SEAT_MINE))
+		return true;
+	if (!known || p.can[0] || p.id != s->seat.id || keeper.self.away || !seat_wanted(s))
+		return false;
+	if (s->heard.id != p.id || s->heard.number != p.number)
+		hear(s, &p);
+	if (!s->heard.can)
+		return false;
+	s->heard.can = false;
+	memcpy(p.can, keeper.self.name, sizeof(p.can));
+	piece_text(&p, next);
+	return true;
+}
+
+/*
+ * Returns 1 if it has tried to change the table, 0, or -errno. With the lock, but not while Ceph
+ * works.
+ */
+static int line_put(struct share *s)
+{
+	char key[TABLE_KEY_MAX], was[TABLE_TEXT_MAX] = "", next[TABLE_TEXT_MAX];
+	const struct row *row;
+	uint64_t number;
+	int err;
+
+	piece_key(s->names, key);
+	row = keeper_row(key);
+	if (row)
+		memcpy(was, row->text, sizeof(was));
+	if (!line_next(s, was, next))
+		return 0;
+	number = s->doubt.ask.number;
+	pthread_mutex_unlock(&keeper.lock);
+	err = next[0] ? client_swap(key, was, next, NULL) : client_remove(key, was);
+	pthread_mutex_lock(&keeper.lock);
+	if (!err && s->doubt.ask.len && s->doubt.ask.number == number)
+		s->doubt.put = true;
+	return !err || err == -ECANCELED ? 1 : err;
+}
+
+int doubts_run(void)
+{
+	bool changed = false;
+	int r = 0;
+
+	if (!keeper.self_text[0])
+		return 0;
+	pthread_mutex_lock(&keeper.lock);
+	for (struct share *s = keeper.shares; s && r >= 0; s = s->next) {
+		/* With many of them this gateway must be seen to live. The next round goes on. */
+		if (changed && keeper_now() > keeper.fresh + BEAT_MS) {
+			keeper.hurry = true;
+			break;
+		}
+		r = line_put(s);
+		changed |= r > 0;
+	}
+	pthread_mutex_unlock(&keeper.lock);
+	return r < 0 ? r : 0;
+}

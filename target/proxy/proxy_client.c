@@ -1,0 +1,339 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/proxy/proxy_client.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "target/cluster/cluster.h"
+#include "target/cluster/message.h"
+#include "target/proxy/relay_wire.h"
+#include "target/lu/view.h"
+#include "target/proxy/follow_hosts.h"
+
+enum {
+	AGAIN_MS = 50,
+	PASS_MS = 4000, /* so long a command is passed on; a dead gateway is replaced earlier */
+};
+
+/* Something that was passed on. */
+struct errand {
+	struct cds_list_head link; /* lu->away */
+	struct lu *lu;
+	struct lu_change *c; /* NULL: a farewell, which awaits nothing */
+	uint64_t number;
+	uint64_t until;	       /* ms of reactor_now_ms() */
+	uint64_t epoch;	       /* of the seat for which it was sent last */
+	struct flight *flight; /* the message under way, or NULL */
+	bool maybe;	       /* an answer got lost: it may have been carried out */
+};
+
+/* A message under way. */
+struct flight {
+	struct post post; /* first: after post_end() it is freed through this */
+	struct errand *e; /* NULL: nobody awaits the answer any more */
+	struct reactor *home;
+	struct msg msg; /* brings the answer home */
+	void *answer;
+	size_t len;
+};
+
+static uint64_t numbers; /* atomic */
+
+static bool elsewhere_goes(const struct lu *lu, const struct lu_change *c)
+{
+	if (c->rq.kind == LU_CHANGE_RELAY)
+		return true;
+	return lu->value->v.away == LU_ELSEWHERE &&
+	       (c->rq.kind == LU_CHANGE_RESET || c->rq.kind == LU_CHANGE_TARGET_RESET);
+}
+
+static void elsewhere_look(struct lu *lu);
+
+bool elsewhere_busy(struct lu *lu)
+{
+	return !cds_list_empty(&lu->away);
+}
+
+static bool is_change(const struct lu_change *c)
+{
+	return c->rq.kind == LU_CHANGE_RELAY && c->rq.param_len;
+}
+
+/* Whether it matters if it is carried out twice. */
+static bool matters(const struct errand *e)
+{
+	return e->c && is_change(e->c);
+}
+
+/*
+ * A gateway that has just stood still finds commands that were sent long ago. Their hosts may have
+ * given up, and have looked over another path whether they were carried out. Who still waits sends
+ * them again.
+ */
+static bool is_stale(const struct lu_change *c)
+{
+	return is_change(c) && !cluster_beat();
+}
+
+static void errand_end(struct errand *e, enum lu_relay_end end)
+{
+	struct lu_change *c = e->c;
+	struct lu *lu = e->lu;
+
+	cds_list_del(&e->link);
+	free(e);
+	if (c->rq.kind != LU_CHANGE_RELAY && end != RELAY_ANSWERED) {
+		lu_change_again(lu, c); /* a reset: our own LU has it, or is asked again */
+		return;
+	}
+	c->relay.end = end;
+	lu_change_decided(lu, c);
+}
+
+/* ---- sending --------------------------------------------------------------------------------- */
+
+static struct relay_request request_of(const struct errand *e)
+{
+	const struct lu_change *c = e->c;
+	const struct lu_relay *r = &c->relay;
+	struct errand *first = cds_list_first_entry(&e->lu->away, struct errand, link);
+	struct relay_request q = {
+		.kind = c->rq.kind == LU_CHANGE_RELAY	? RELAY_COMMAND
+			: c->rq.kind == LU_CHANGE_RESET ? RELAY_RESET
+							: RELAY_TARGET_RESET,
+		.epoch = e->epoch,
+		.from = cluster_id(),
+		.beat = cluster_beat(),
+		.number = e->number,
+		.lowest = first->number,
+		.readonly = c->rq.readonly,
+		.nexus = c->rq.nexus,
+	};
+
+	memcpy(q.uuid, lu_known(e->lu)->uuid, sizeof(q.uuid));
+	if (q.kind != RELAY_COMMAND)
+		return q;
+	q.dir_in = r->dir_in;
+	q.dir_out = r->dir_out;
+	q.fresh = r->fresh;
+	q.guest = r->guest;
+	q.edtl = r->edtl;
+	q.cdb_len = c->rq.cdb_len;
+	memcpy(q.cdb, c->rq.cdb, sizeof(q.cdb));
+	q.out = c->rq.param;
+	q.out_len = c->rq.param_len;
+	return q;
+}
+
+/* Returns 0 or -errno. */
+static int message_send(const struct seat *to, struct post *p, const struct relay_request *q)
+{
+	uint8_t *msg = malloc(RELAY_REQUEST_MAX + q->out_len);
+	int r = msg ? post_send(to->gateway, to->id, p, msg, relay_request_put(q, msg)) : -ENOMEM;
+
+	free(msg);
+	return r;
+}
+
+static void landed(struct msg *m);
+
+/* On a thread of librados. */
+static void answered(struct post *p, const void *answer, size_t len)
+{
+	struct flight *f = caa_container_of(p, struct flight, post);
+
+	f->answer = len ? malloc(len) : NULL;
+	f->len = f->answer ? len : 0;
+	if (f->answer)
+		memcpy(f->answer, answer, len);
+	f->msg.fn = landed;
+	reactor_send(f->home, &f->msg);
+}
+
+/* Returns whether the message is under way. */
+static bool flight_begin(struct errand *e, const struct seat *to)
+{
+	const struct relay_request q = request_of(e);
+	struct flight *f = calloc(1, sizeof(*f));
+
+	if (!f)
+		return false;
+	f->e = e;
+	f->home = e->lu->home;
+	f->post.done = answered;
+	if (message_send(to, &f->post, &q)) {
+		free(f);
+		return false;
+	}
+	e->flight = f;
+	return true;
+}
+
+/* Its answer is not awaited any more. */
+static void flight_forget(struct errand *e)
+{
+	e->flight->e = NULL;
+	e->flight = NULL;
+	e->maybe = true;
+}
+
+static void again(struct timer *t)
+{
+	elsewhere_look(caa_container_of(t, struct lu, away_again));
+}
+
+void elsewhere_end(struct lu *lu)
+{
+	lu->away_over = true;
+	timer_cancel(&lu->away_again);
+	yield_end(lu->yield);
+	elsewhere_look(lu);
+}
+
+static void wait_a_little(struct lu *lu)
+{
+	lu->away_again.fn = again;
+	timer_arm(&lu->away_again, AGAIN_MS);
+}
+
+/*
+ * A host that has given up a command looks over another path whether it was carried out. So that
+ * must not happen later.
+ */
+static bool is_late(const struct errand *e)
+{
+	return reactor_now_ms() > e->until || __atomic_load_n(&e->c->relay.left, __ATOMIC_ACQUIRE);
+}
+
+static void errand_send(struct errand *e)
+{
+	const bool elsewhere = e->lu->value->v.away == LU_ELSEWHERE;
+	struct seat owner;
+	bool known = elsewhere && share_owner(e->lu->share, &owner);
+
+	if (e->lu->away_over) { /* its session has ended, so nobody gets this status */
+		if (e->flight)
+			flight_forget(e);
+		e->c->status = SAM_BUSY;
+		errand_end(e, RELAY_ANSWERED);
+		return;
+	}
+	if (e->flight && elsewhere && (!known || owner.epoch == e->epoch))
+		return;
+	if (e->flight) /* to a gateway that does not have the LU any more */
+		flight_forget(e);
+	if (e->maybe && matters(e) && (!elsewhere || (known && owner.epoch != e->epoch))) {
+		errand_end(e, RELAY_UNKNOWN);
+		return;
+	}
+	if (!elsewhere) {
+		errand_end(e, RELAY_AGAIN);
+		return;
+	}
+	if (is_late(e)) {
+		e->c->status = SAM_BUSY;
+		errand_end(e, e->maybe && matters(e) ? RELAY_UNKNOWN : RELAY_ANSWERED);
+		return;
+	}
+	if (known)
+		e->epoch = owner.epoch;
+	if (!known || !cluster_beat() || !flight_begin(e, &owner))
+		wait_a_little(e->lu);
+}
+
+static void answer_take(struct lu_change *c, const struct relay_answer *a)
+{
+	struct lu_relay *r = &c->relay;
+
+	c->status = a->status;
+	c->sense = a->sense;
+	if (c->rq.kind != LU_CHANGE_RELAY)
+		return;
+	r->told = a->told;
+	r->want = a->want;
+	r->in_len = a->in_len < r->room ? a->in_len : r->room;
+	if (r->in_len)
+		memcpy(r->in, a->in, r->in_len);
+}
+
+static void errand_answered(struct errand *e, const struct relay_answer *a)
+{
+	e->flight = NULL;
+	e->maybe |= !a;
+	if (a && a->done) {
+		answer_take(e->c, a);
+		errand_end(e, RELAY_ANSWERED);
+	} else if (e->lu->value->v.away != LU_ELSEWHERE) {
+		errand_send(e); /* which ends it */
+	} else {
+		wait_a_little(e->lu);
+	}
+}
+
+static void landed(struct msg *m)
+{
+	struct flight *f = caa_container_of(m, struct flight, msg);
+	struct relay_answer a;
+	bool any = f->answer && relay_answer_get(f->answer, f->len, &a);
+
+	if (f->e)
+		errand_answered(f->e, any ? &a : NULL);
+	free(f->answer);
+	free(f);
+}
+
+static void elsewhere_pass(struct lu *lu, struct lu_change *c)
+{
+	struct errand *e = is_stale(c) ? NULL : calloc(1, sizeof(*e));
+
+	if (!e) {
+		c->relay.end = RELAY_ANSWERED;
+		c->status = SAM_BUSY;
+		lu_change_decided(lu, c);
+		return;
+	}
+	e->lu = lu;
+	e->c = c;
+	e->until = reactor_now_ms() + PASS_MS;
+	e->number = __atomic_add_fetch(&numbers, 1, __ATOMIC_RELAXED);
+	cds_list_add_tail(&e->link, &lu->away);
+	errand_send(e);
+}
+
+static void elsewhere_look(struct lu *lu)
+{
+	struct errand *e, *tmp;
+
+	cds_list_for_each_entry_safe(e, tmp, &lu->away, link)
+		errand_send(e);
+}
+
+/* ---- farewells ------------------------------------------------------------------------------- */
+
+void elsewhere_bye(struct lu *lu, const struct nexus *n, uint64_t guest, bool logged_out)
+{
+	struct relay_request q = { .kind = RELAY_BYE,
+				   .from = cluster_id(),
+				   .guest = guest,
+				   .nexus = *n,
+				   .logged_out = logged_out };
+	struct seat owner;
+	struct post *p;
+
+	if (!lu->share || !share_owner(lu->share, &owner))
+		return;
+	q.epoch = owner.epoch;
+	p = calloc(1, sizeof(*p));
+	if (!p)
+		return;
+	memcpy(q.uuid, lu_known(lu)->uuid, sizeof(q.uuid));
+	if (message_send(&owner, p, &q))
+		free(p);
+}
+
+const struct lu_proxy elsewhere_proxy = {
+	.forwards = elsewhere_goes,
+	.forward = elsewhere_pass,
+	.resume = elsewhere_look,
+};

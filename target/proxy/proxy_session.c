@@ -1,0 +1,477 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/proxy/proxy_session.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "scsi/table.h"
+#include "target/cluster/cluster.h"
+#include "target/lu/node.h"
+#include "target/proxy/relay_wire.h"
+#include "target/lu/view.h"
+#include "target/proxy/follow_hosts.h"
+#include "target/state/known_nexus.h"
+
+enum { GUESTS_MAX = 4096 }; /* of one LU */
+
+struct guests {
+	struct cds_list_head all;  /* struct guest */
+	struct cds_list_head cmds; /* struct guest_cmd, under way */
+	unsigned n;
+	bool closed;
+};
+
+struct guest {
+	struct lun_gate gate; /* first: the memory is the gate's */
+	struct cds_list_head link;
+	uint64_t from, number; /* its gateway, and how that calls it */
+};
+
+/* A message on its way to the LU's home, and then the command in it. */
+struct guest_cmd {
+	struct lu_cmd cmd; /* first */
+	struct cds_list_head link;
+	struct msg msg;
+	struct lu *lu;
+	struct letter letter;
+	struct relay_request rq;
+	struct lu_change change;
+	uint8_t *in, *scratch;
+	uint8_t data[]; /* data-out */
+};
+
+/* ---- answers --------------------------------------------------------------------------------- */
+
+static void answer(const struct letter *l, const struct relay_answer *a)
+{
+	uint8_t *msg = malloc(RELAY_ANSWER_MAX + a->in_len);
+
+	/* Without an answer the other gateway asks again. */
+	post_answer(l, msg, msg ? relay_answer_put(a, msg) : 0);
+	free(msg);
+}
+
+void guests_refuse(const struct letter *l)
+{
+	answer(l, &(struct relay_answer){ .done = false });
+}
+
+/* It outlives the LU: a second copy may come when that was closed, or opened again. */
+static void given_keep(const struct guest_cmd *c)
+{
+	share_give(c->lu->share, &(struct once_answer){ .from = c->rq.from,
+							.number = c->rq.number,
+							.status = c->cmd.scsi.status,
+							.sense = c->cmd.scsi.sense,
+							.told = c->cmd.scsi.told,
+							.want = c->cmd.scsi.want });
+}
+
+/* ---- the end of a command -------------------------------------------------------------------- */
+
+static void cmd_free(struct guest_cmd *c)
+{
+	if (c->cmd.gate)
+		lun_gate_put(c->cmd.gate);
+	free(c->in);
+	free(c->scratch);
+	free(c);
+}
+
+/* With a lease that has run out another gateway may know better, unless a change was stored. */
+static bool is_true(const struct guest_cmd *c)
+{
+	return c->rq.out_len || !lu_outdated(c->lu);
+}
+
+/* A host that reads or writes over a standby port has none that is better. */
+static bool wants_disk(const struct scsi_cmd *s)
+{
+	return s->op && s->op->flags & OP_TIMED && s->status == SAM_CHECK_CONDITION &&
+	       s->sense.key == SK_NOT_READY;
+}
+
+static void cmd_end(struct guest_cmd *c)
+{
+	const struct scsi_cmd *s = &c->cmd.scsi;
+	struct relay_answer a = { .done = is_true(c),
+				  .status = s->status,
+				  .sense = s->sense,
+				  .told = s->told,
+				  .want = s->want,
+				  .in = c->in,
+				  .in_len = s->in_len < s->edtl ? s->in_len : s->edtl };
+
+	cds_list_del(&c->link);
+	if (!a.done) {
+		a.in_len = 0;
+		lun_gate_give_back(c->cmd.gate, s->told); /* the host will ask again */
+	}
+	/* What has an effect is kept, also a unit attention that the host must hear. */
+	if (c->rq.out_len || (a.done && s->told && !a.in_len))
+		given_keep(c);
+	/* From here on the other gateway sees to it that the host hears it. */
+	if (a.done)
+		pending_uas_heard(&c->lu->pending_uas, &c->rq.nexus, s->told);
+	answer(&c->letter, &a);
+	if (wants_disk(s) && !c->lu->guests->closed)
+		yield_ask(c->lu, c->rq.from);
+	cmd_free(c);
+}
+
+/* ---- step by step ---------------------------------------------------------------------------- */
+
+static void cmd_run(struct guest_cmd *c, enum scsi_event ev);
+
+static void changed(struct lu_change *ch)
+{
+	struct guest_cmd *c = caa_container_of(ch, struct guest_cmd, change);
+
+	c->cmd.scsi.status = ch->status;
+	c->cmd.scsi.sense = ch->sense;
+	cmd_run(c, SCSI_EV_CHANGED);
+}
+
+static void cmd_change(struct guest_cmd *c)
+{
+	struct lu_request *rq = &c->change.rq;
+
+	memset(&c->change, 0, sizeof(c->change));
+	rq->kind = LU_CHANGE_CMD;
+	rq->has_nexus = true;
+	rq->readonly = c->rq.readonly;
+	rq->nexus = c->rq.nexus;
+	memcpy(rq->cdb, c->cmd.scsi.cdb, sizeof(rq->cdb));
+	rq->cdb_len = c->rq.cdb_len;
+	rq->param = c->data;
+	rq->param_len = c->cmd.scsi.need_out;
+	c->change.done = changed;
+	lu_change_submit(c->lu, &c->change);
+}
+
+static bool need(uint8_t **buf, uint32_t n)
+{
+	if (n && !*buf)
+		*buf = calloc(1, n);
+	return !n || *buf;
+}
+
+static void cmd_run(struct guest_cmd *c, enum scsi_event ev)
+{
+	struct lun_gate *g = c->cmd.gate;
+	struct scsi_cmd *s = &c->cmd.scsi;
+
+	for (;;) {
+		switch (scsi_step(s, &g->view->value->v, &g->g, ev)) {
+		case SCSI_COMPLETE:
+			cmd_end(c);
+			return;
+		case SCSI_BUFFERS:
+		case SCSI_GATHER:
+			if (!need(&c->in, s->need_in) || !need(&c->scratch, s->need_scratch) ||
+			    s->need_out > c->rq.out_len) {
+				scsi_status(s, SAM_BUSY);
+				cmd_end(c);
+				return;
+			}
+			s->in = c->in;
+			s->scratch = c->scratch;
+			s->out = c->data;
+			ev = SCSI_EV_READY;
+			continue;
+		case SCSI_CHANGE:
+			cmd_change(c);
+			return;
+		case SCSI_IO:
+		case SCSI_LOCK:
+		case SCSI_RELAY: /* it went elsewhere this moment */
+			scsi_status(s, SAM_BUSY);
+			cmd_end(c);
+			return;
+		}
+	}
+}
+
+/* As task_set.c does it: the answer must not change a moment later. */
+static void awaited(struct lu_change *ch)
+{
+	cmd_run(caa_container_of(ch, struct guest_cmd, change), SCSI_EV_ARRIVED);
+}
+
+static void cmd_begin(struct guest_cmd *c)
+{
+	if (!c->rq.out_len && lu_change_asked(c->lu, &c->rq.nexus)) {
+		memset(&c->change, 0, sizeof(c->change));
+		c->change.done = awaited;
+		lu_change_await(c->lu, &c->change);
+		return;
+	}
+	cmd_run(c, SCSI_EV_ARRIVED);
+}
+
+/* ---- guests ---------------------------------------------------------------------------------- */
+
+static void turn(struct lu_cmd *cmd)
+{
+	cmd_begin(caa_container_of(cmd, struct guest_cmd, cmd));
+}
+
+/* No I/O of a guest is ever in the backend. */
+static void never(struct lu_cmd *c)
+{
+	assert(!c);
+}
+
+static void opened(struct lun_gate *g) {}
+
+/*
+ * Its commands under way go on: they count as sent after whatever aborts them, and their host has
+ * no answer yet.
+ */
+static void aborted(struct lun_gate *g, bool tell) {}
+
+static const struct lun_gate_ops guest_ops = {
+	.ended = never,
+	.turn = turn,
+	.put = never,
+	.opened = opened,
+	.abort = aborted,
+	.leave = never,
+	.alive = NULL, /* they are not asked */
+};
+
+static void guest_end(struct guests *all, struct guest *g, bool logged_out)
+{
+	cds_list_del(&g->link);
+	all->n--;
+	lun_gate_orphan(&g->gate, logged_out);
+}
+
+static struct guest *guest_find(const struct guests *all, const struct relay_request *rq)
+{
+	struct guest *g;
+
+	cds_list_for_each_entry(g, &all->all, link)
+		if (nexus_eq(&g->gate.nexus->nexus, &rq->nexus))
+			return g;
+	return NULL;
+}
+
+/* Those of gateways that are dead do not say that they have ended. */
+static void guests_sweep(struct guests *all)
+{
+	struct guest *g, *tmp;
+
+	cds_list_for_each_entry_safe(g, tmp, &all->all, link)
+		if (!cluster_lives(g->from))
+			guest_end(all, g, false);
+}
+
+/* NULL: out of memory. */
+static struct guest *guest_get(struct lu *lu, const struct relay_request *rq)
+{
+	struct lu_view *p = lu_view_use(lu);
+	struct guests *all = lu->guests;
+	struct guest *g = guest_find(all, rq);
+	struct nexus_ref *n;
+	uint64_t since;
+
+	if (g && g->number == rq->guest && g->from == rq->from)
+		return g;
+	if (g)
+		guest_end(all, g, false);
+	guests_sweep(all);
+	/* One that has ended may not have said so. */
+	if (all->n >= GUESTS_MAX)
+		guest_end(all, cds_list_first_entry(&all->all, struct guest, link), false);
+	g = calloc(1, sizeof(*g));
+	n = g ? nexus_ref_new(&rq->nexus, NULL, NULL) : NULL;
+	if (!n) {
+		free(g);
+		return NULL;
+	}
+	known_nexus_put(lu->node->name, &rq->nexus, (struct lun_digest){ 0 });
+	g->gate.is_guest = true;
+	g->from = rq->from;
+	g->number = rq->guest;
+	/* A session that is older than our seat is told what has happened since we have it. */
+	since = rq->fresh ? event_seq_now() : lu->value->v.events[UA_ACCESS_CHANGED].seq;
+	lun_gate_open(&g->gate, p, n, since, &guest_ops);
+	nexus_ref_put(n); /* the gate has one */
+	cds_list_add_tail(&g->link, &all->all);
+	all->n++;
+	return g;
+}
+
+/* ---- messages -------------------------------------------------------------------------------- */
+
+static void command(struct guest_cmd *c)
+{
+	struct guests *all = c->lu->guests;
+	struct guest *g = guest_get(c->lu, &c->rq);
+	struct scsi_cmd *s = &c->cmd.scsi;
+
+	if (!g) {
+		answer(&c->letter, &(struct relay_answer){ .done = true, .status = SAM_BUSY });
+		cmd_free(c);
+		return;
+	}
+	lu_cmd_init(&c->cmd);
+	c->cmd.gate = &g->gate;
+	g->gate.refs++;
+	memcpy(s->cdb, c->rq.cdb, sizeof(s->cdb));
+	s->cdb_len = c->rq.cdb_len;
+	s->attr = ATTR_SIMPLE;
+	s->dir_in = c->rq.dir_in;
+	s->dir_out = c->rq.dir_out;
+	s->edtl = c->rq.edtl;
+	s->lun = c->lu->id.lun;
+	s->nexus = &g->gate.nexus->nexus;
+	s->target = c->lu->value->v.target;
+	s->readonly = c->rq.readonly;
+	s->standby = true;
+	cds_list_add_tail(&c->link, &all->cmds);
+	if (g->gate.view->state == VIEW_LIVE)
+		cmd_begin(c);
+	else
+		lu_view_await(&c->cmd);
+}
+
+static void reset_done(struct lu_change *ch)
+{
+	struct guest_cmd *c = caa_container_of(ch, struct guest_cmd, change);
+
+	answer(&c->letter, &(struct relay_answer){ .done = true, .status = ch->status });
+	cmd_free(c);
+}
+
+static void reset(struct guest_cmd *c)
+{
+	c->change.rq.kind = c->rq.kind == RELAY_RESET ? LU_CHANGE_RESET : LU_CHANGE_TARGET_RESET;
+	c->change.rq.has_nexus = true;
+	c->change.rq.nexus = c->rq.nexus;
+	c->change.done = reset_done;
+	lu_change_submit(c->lu, &c->change);
+}
+
+static void bye(struct guest_cmd *c)
+{
+	struct guest *g = guest_find(c->lu->guests, &c->rq);
+
+	if (g && g->number == c->rq.guest && g->from == c->rq.from)
+		guest_end(c->lu->guests, g, c->rq.logged_out);
+	post_answer(&c->letter, NULL, 0);
+	cmd_free(c);
+}
+
+/* Whether it is here for the second time: then it has its answer, or gets that of the first. */
+static bool again(const struct guest_cmd *c)
+{
+	struct guest_cmd *first;
+	struct once_answer a;
+
+	if (c->rq.kind != RELAY_COMMAND)
+		return false;
+	if (share_given(c->lu->share, c->rq.from, c->rq.lowest, c->rq.number, &a)) {
+		answer(&c->letter, &(struct relay_answer){ .done = true,
+							   .status = a.status,
+							   .sense = a.sense,
+							   .told = a.told,
+							   .want = a.want });
+		return true;
+	}
+	if (!c->lu->guests)
+		return false;
+	cds_list_for_each_entry(first, &c->lu->guests->cmds, link)
+		if (first->rq.from == c->rq.from && first->rq.number == c->rq.number) {
+			first->letter = c->letter;
+			return true;
+		}
+	return false;
+}
+
+static bool guests_make(struct lu *lu)
+{
+	if (lu->guests)
+		return !lu->guests->closed;
+	lu->guests = calloc(1, sizeof(*lu->guests));
+	if (!lu->guests)
+		return false;
+	CDS_INIT_LIST_HEAD(&lu->guests->all);
+	CDS_INIT_LIST_HEAD(&lu->guests->cmds);
+	return true;
+}
+
+static bool is_here(const struct lu *lu, const struct relay_request *rq)
+{
+	return !lu->value->v.not_ready &&
+	       __atomic_load_n(&lu->epoch, __ATOMIC_ACQUIRE) == rq->epoch && !lu_outdated(lu) &&
+	       cluster_recent(rq->from, rq->beat);
+}
+
+static void message_here(struct msg *m)
+{
+	struct guest_cmd *c = caa_container_of(m, struct guest_cmd, msg);
+
+	if (again(c)) {
+		cmd_free(c);
+		return;
+	}
+	if (!guests_make(c->lu) || (c->rq.kind != RELAY_BYE && !is_here(c->lu, &c->rq))) {
+		guests_refuse(&c->letter);
+		cmd_free(c);
+		return;
+	}
+	if (c->rq.kind == RELAY_COMMAND)
+		command(c);
+	else if (c->rq.kind == RELAY_BYE)
+		bye(c);
+	else
+		reset(c);
+}
+
+void guests_take(struct lu *lu, const struct letter *l, const struct relay_request *rq)
+{
+	struct guest_cmd *c = calloc(1, sizeof(*c) + rq->out_len);
+
+	if (!c) {
+		guests_refuse(l);
+		return;
+	}
+	c->lu = lu;
+	c->rq = *rq;
+	c->letter = *l;
+	if (rq->out_len)
+		memcpy(c->data, rq->out, rq->out_len);
+	c->rq.out = c->data;
+	c->msg.fn = message_here;
+	reactor_send(lu->home, &c->msg);
+}
+
+void guests_end(struct lu *lu)
+{
+	struct guest *g, *tmp;
+
+	if (!lu->share || !guests_make(lu))
+		return;
+	lu->guests->closed = true;
+	yield_end(lu->yield);
+	cds_list_for_each_entry_safe(g, tmp, &lu->guests->all, link)
+		guest_end(lu->guests, g, false);
+}
+
+void guests_free(struct lu *lu)
+{
+	struct guests *all = lu->guests;
+	struct guest *g, *tmp;
+
+	if (!all)
+		return;
+	cds_list_for_each_entry_safe(g, tmp, &all->all, link) {
+		nexus_ref_put(g->gate.nexus);
+		free(g);
+	}
+	free(all);
+	lu->guests = NULL;
+}

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Hosts that reach a LU of ours through another gateway are guests: that gateway passes on their
+ * commands (proxy_client.h), but for reads and writes. A guest has a gate like any session, at the
+ * LU's home, so unit attentions and reservations are the same for it.
+ *
+ * A message may come twice. What changes something is carried out once: its answer is kept until
+ * the other gateway has it.
+ */
+#ifndef TARGET_PROXY_PROXY_SESSION_H
+#define TARGET_PROXY_PROXY_SESSION_H
+
+#include "target/cluster/message.h"
+#include "target/proxy/relay_wire.h"
+
+struct lu;
+
+/* A message of another gateway. Any thread, while the LU is served. */
+void guests_take(struct lu *lu, const struct letter *l, const struct relay_request *rq);
+/* Answers that nothing was done, because the LU is not served here. Any thread. */
+void guests_refuse(const struct letter *l);
+/* The LU is closed: its guests go. At home. */
+void guests_end(struct lu *lu);
+void guests_free(struct lu *lu); /* when no reactor uses the LU any more */
+
+#endif
