@@ -24,7 +24,7 @@
 #include "target/manage/reach.h"
 #include "target/loop/visit.h"
 #include "target/net/net.h"
-#include "target/net/paths.h"
+#include "target/observe/paths.h"
 #include "target/loop/notify.h"
 #include "target/state/presence.h"
 #include "target/state/state_watch.h"

@@ -8,7 +8,7 @@
 #include "target/control/control_job.h"
 #include "target/control/control_rq.h"
 #include "target/control/query_times.h"
-#include "target/net/paths.h"
+#include "target/observe/paths.h"
 #include "target/log/log.h"
 
 static uint64_t started_ms;

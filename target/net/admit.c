@@ -10,7 +10,7 @@
 #include "target/cluster/cluster.h"
 #include "target/config/config_lookup.h"
 #include "target/net/admit.h"
-#include "target/net/clones.h"
+#include "target/observe/clones.h"
 #include "target/net/conn.h"
 #include "target/net/places.h"
 #include "target/log/log.h"

@@ -12,10 +12,10 @@
 
 #include "target/base/mutate.h"
 #include "target/log/log.h"
-#include "target/net/address.h"
+#include "target/base/address.h"
 #include "target/net/admit.h"
 #include "target/net/conn.h"
-#include "target/net/digest.h"
+#include "target/iscsi/digest.h"
 #include "target/net/mixed.h"
 #include "target/net/places.h"
 #include "target/net/reply.h"

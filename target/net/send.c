@@ -9,7 +9,7 @@
 
 #include "target/base/mutate.h"
 #include "target/net/conn.h"
-#include "target/net/digest.h"
+#include "target/iscsi/digest.h"
 #include "target/net/send.h"
 #include "target/net/unheard.h"
 

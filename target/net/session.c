@@ -9,7 +9,7 @@
 #include "target/log/log.h"
 #include "target/manage/open.h"
 #include "target/state/host_luns.h"
-#include "target/net/paths.h"
+#include "target/observe/paths.h"
 #include "target/net/session.h"
 #include "target/net/unheard.h"
 #include "target/observe/witness.h"

@@ -4,7 +4,7 @@
 
 #include "scsi/io.h"
 #include "target/loop/reactor.h"
-#include "target/net/paths.h"
+#include "target/observe/paths.h"
 #include "tests/sim/hooks.h"
 #include "tests/sim/cases.h"
 

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "target/loop/reactor.h"
-#include "target/net/paths.h"
+#include "target/observe/paths.h"
 #include "tests/unit/clock.h"
 #include "tests/unit/unit.h"
 

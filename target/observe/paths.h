@@ -6,8 +6,8 @@
  *
  * Any thread. Reactors take the mutex at login and logout only.
  */
-#ifndef TARGET_NET_PATHS_H
-#define TARGET_NET_PATHS_H
+#ifndef TARGET_OBSERVE_PATHS_H
+#define TARGET_OBSERVE_PATHS_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/net/address.h"
+#include "target/base/address.h"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/net/clones.h"
+#include "target/observe/clones.h"
 
 #include <pthread.h>
 #include <stdio.h>

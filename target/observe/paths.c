@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/net/paths.h"
+#include "target/observe/paths.h"
 
 #include <pthread.h>
 #include <stdio.h>

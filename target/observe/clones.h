@@ -6,8 +6,8 @@
  *
  * Any thread. Times are reactor_now_ms().
  */
-#ifndef TARGET_NET_CLONES_H
-#define TARGET_NET_CLONES_H
+#ifndef TARGET_OBSERVE_CLONES_H
+#define TARGET_OBSERVE_CLONES_H
 
 #include <stdint.h>
 
