@@ -106,7 +106,7 @@ static void end_forwarded(void *arg)
 {
 	for (unsigned i = 0; i < served()->nlus; i++)
 		if (served()->lus[i]->home == reactor_self())
-			elsewhere_end(served()->lus[i]);
+			proxy_client_end(served()->lus[i]);
 }
 
 static void count_busy(void *arg)

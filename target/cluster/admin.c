@@ -19,24 +19,24 @@ static void unlike_count(struct cluster_status *out)
 
 	out->nunlike = 0;
 	out->unlike[0] = '\0';
-	for (struct share *s = keeper.shares; s; s = s->next)
+	for (struct share *s = cluster_state.shares; s; s = s->next)
 		if (s->refs && s->unlike && seat_compare(s, why, sizeof(why)) && !out->nunlike++)
 			snprintf(out->unlike, sizeof(out->unlike), "%s: %s", s->lun, why);
 }
 
 void cluster_status(struct cluster_status *out)
 {
-	pthread_mutex_lock(&keeper.lock);
-	out->rules = keeper.rules;
+	pthread_mutex_lock(&cluster_state.lock);
+	out->rules = cluster_state.rules;
 	unlike_count(out);
-	out->taken = keeper.taken;
+	out->taken = cluster_state.taken;
 	for (unsigned i = 0; i < GATEWAYS_MAX; i++)
-		out->silent[i] = keeper.signs[i].dead ? keeper.signs[i].since : 0;
-	memcpy(out->trouble, keeper.trouble, sizeof(out->trouble));
-	pthread_mutex_unlock(&keeper.lock);
-	out->fresh = keeper_is_fresh();
+		out->silent[i] = cluster_state.signs[i].dead ? cluster_state.signs[i].since : 0;
+	memcpy(out->trouble, cluster_state.trouble, sizeof(out->trouble));
+	pthread_mutex_unlock(&cluster_state.lock);
+	out->fresh = lease_is_valid();
 	out->cut_off = cluster_is_cut_off();
-	out->now = keeper_now();
+	out->now = cluster_now();
 }
 
 void cluster_seats(void (*fn)(void *arg, const struct seat *s, const struct seat_age *age),
@@ -46,16 +46,16 @@ void cluster_seats(void (*fn)(void *arg, const struct seat *s, const struct seat
 	struct seat s;
 	uint64_t now;
 
-	pthread_mutex_lock(&keeper.lock);
-	now = keeper_now();
-	for (unsigned i = 0; i < keeper.nrows; i++)
-		if (!strncmp(keeper.rows[i].key, TABLE_LUN, strlen(TABLE_LUN)) &&
-		    seat_parse(keeper.rows[i].text, &s)) {
-			age.line = now - keeper.rows[i].since;
-			age.shut = seat_is_open(&s) ? 0 : now - keeper.rows[i].shut;
+	pthread_mutex_lock(&cluster_state.lock);
+	now = cluster_now();
+	for (unsigned i = 0; i < cluster_state.nrows; i++)
+		if (!strncmp(cluster_state.rows[i].key, TABLE_LUN, strlen(TABLE_LUN)) &&
+		    seat_parse(cluster_state.rows[i].text, &s)) {
+			age.line = now - cluster_state.rows[i].since;
+			age.shut = seat_is_open(&s) ? 0 : now - cluster_state.rows[i].shut;
 			fn(arg, &s, &age);
 		}
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 }
 
 /* ---- what they change ------------------------------------------------------------------------ */
@@ -69,15 +69,15 @@ static int fail(int err, char *why, size_t size, const char *fmt, const char *wh
 /* "TARGET/NAME", or only NAME. With the lock. */
 static const struct row *row_of_lun(const char *lun, struct seat *s)
 {
-	for (unsigned i = 0; i < keeper.nrows; i++) {
+	for (unsigned i = 0; i < cluster_state.nrows; i++) {
 		const char *slash;
 
-		if (strncmp(keeper.rows[i].key, TABLE_LUN, strlen(TABLE_LUN)) != 0 ||
-		    !seat_parse(keeper.rows[i].text, s))
+		if (strncmp(cluster_state.rows[i].key, TABLE_LUN, strlen(TABLE_LUN)) != 0 ||
+		    !seat_parse(cluster_state.rows[i].text, s))
 			continue;
 		slash = strrchr(s->lun, '/');
 		if (!strcmp(s->lun, lun) || (slash && !strcmp(slash + 1, lun)))
-			return &keeper.rows[i];
+			return &cluster_state.rows[i];
 	}
 	return NULL;
 }
@@ -85,10 +85,10 @@ static const struct row *row_of_lun(const char *lun, struct seat *s)
 /* Why this gateway shall not get the LUN, with a %s for its name; NULL: it may. With the lock. */
 static const char *unfit(const struct seat *s, const char *gateway)
 {
-	const struct peer *p = rules_peer(&keeper.rules, gateway);
+	const struct peer *p = rules_peer(&cluster_state.rules, gateway);
 
-	return !p					? "there is no gateway %s"
-	       : !rules_live(&keeper.rules, gateway, 0) ? "gateway %s is dead"
+	return !p					       ? "there is no gateway %s"
+	       : !rules_live(&cluster_state.rules, gateway, 0) ? "gateway %s is dead"
 	       : p->g.away ? "gateway %s is in maintenance: say 'holdfast cluster maintenance off' "
 			     "there first"
 	       : !seat_is_able(s, gateway) ? "gateway %s does not have the LUN in its "
@@ -105,12 +105,12 @@ static int move_once(const char *lun, const char *gateway, char *why, size_t siz
 	const char *not_there;
 	int err;
 
-	pthread_mutex_lock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
 	row = row_of_lun(lun, &s);
 	if (row)
 		was = *row;
 	not_there = row ? unfit(&s, gateway) : NULL;
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 	if (!row)
 		return fail(-ENOENT, why, size, "the gateways serve no LUN %s", lun);
 	if (not_there)
@@ -126,8 +126,8 @@ static int move_once(const char *lun, const char *gateway, char *why, size_t siz
 			    err == -ECANCELED ? "its gateway changes all the time"
 					      : strerror(-err));
 	if (s.gateway[0])
-		post_look(s.gateway, s.id);
-	keeper_look_now();
+		message_wake(s.gateway, s.id);
+	heartbeat_wake();
 	return 0;
 }
 
@@ -150,12 +150,13 @@ int cluster_move(const char *lun, const char *gateway, char *why, size_t size)
 static const char *tied(const char **lun)
 {
 	*lun = "";
-	if (!rules_others(&keeper.rules))
+	if (!rules_others(&cluster_state.rules))
 		return "no other gateway could take the LUNs of this one: all are dead or in "
 		       "maintenance%s";
-	for (const struct share *s = keeper.shares; s; s = s->next) {
+	for (const struct share *s = cluster_state.shares; s; s = s->next) {
 		*lun = s->lun;
-		if (s->is == SEAT_MINE && s->refs && !rules_heir(&keeper.rules, &s->seat, s->names))
+		if (s->is == SEAT_MINE && s->refs &&
+		    !rules_heir(&cluster_state.rules, &s->seat, s->names))
 			return "no other gateway could take LUN %s: add it to the configuration of "
 			       "another one that is alive, or take it offline here";
 	}
@@ -166,28 +167,28 @@ int cluster_away(bool away, char *why, size_t size)
 {
 	const char *reason, *lun;
 
-	if (!__atomic_load_n(&keeper.fresh, __ATOMIC_ACQUIRE))
+	if (!__atomic_load_n(&cluster_state.fresh, __ATOMIC_ACQUIRE))
 		return fail(-ENOTCONN, why, size, "%s", "this gateway takes no part yet");
-	pthread_mutex_lock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
 	reason = away ? tied(&lun) : NULL;
 	if (!reason)
-		keeper.self.away = away;
-	pthread_mutex_unlock(&keeper.lock);
+		cluster_state.self.away = away;
+	pthread_mutex_unlock(&cluster_state.lock);
 	if (reason)
 		return fail(-EHOSTDOWN, why, size, reason, lun);
-	keeper_look_now();
+	heartbeat_wake();
 	return 0;
 }
 
 /* Whether a gateway that lives has it, or would take it again. With the lock. */
 static bool is_wanted(const struct seat *s)
 {
-	bool is = s->gateway[0] && rules_live(&keeper.rules, s->gateway, s->id);
+	bool is = s->gateway[0] && rules_live(&cluster_state.rules, s->gateway, s->id);
 
 	for (unsigned i = 0; i < s->nable; i++)
-		is |= rules_live(&keeper.rules, s->able[i], 0);
+		is |= rules_live(&cluster_state.rules, s->able[i], 0);
 
-	for (const struct share *h = keeper.shares; h; h = h->next)
+	for (const struct share *h = cluster_state.shares; h; h = h->next)
 		is |= h->refs && !strcmp(h->lun, s->lun);
 	return is;
 }
@@ -217,9 +218,9 @@ static int forget_once(const char *name, char *why, size_t size)
 	int err;
 
 	snprintf(key, sizeof(key), TABLE_GATEWAY "%s", name);
-	pthread_mutex_lock(&keeper.lock);
-	row = keeper_row(key);
-	live = row && rules_live(&keeper.rules, name, 0);
+	pthread_mutex_lock(&cluster_state.lock);
+	row = table_row(key);
+	live = row && rules_live(&cluster_state.rules, name, 0);
 	is_lun = !row;
 	if (is_lun) {
 		row = row_of_lun(name, &s);
@@ -229,7 +230,7 @@ static int forget_once(const char *name, char *why, size_t size)
 	}
 	if (row)
 		was = *row;
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 	if (!row)
 		return fail(-ENOENT, why, size, "there is no gateway or LUN %s", name);
 	if (live)
@@ -239,7 +240,7 @@ static int forget_once(const char *name, char *why, size_t size)
 		return fail(err, why, size, "%s", strerror(-err));
 	if (gateway_parse(name, was.text, &g))
 		client_box_remove(name, g.id);
-	keeper_look_now();
+	heartbeat_wake();
 	return 0;
 }
 
@@ -251,12 +252,12 @@ static int redefine_once(const char *lun, char *why, size_t size)
 	bool live;
 	int err;
 
-	pthread_mutex_lock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
 	row = row_of_lun(lun, &s);
 	live = row && is_wanted(&s);
 	if (row)
 		was = *row;
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 	if (!row)
 		return fail(-ENOENT, why, size, "the gateways serve no LUN %s", lun);
 	if (live)

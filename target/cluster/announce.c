@@ -13,7 +13,7 @@ static const char *const prefixes[ANNOUNCE_KINDS] = {
 	[ANNOUNCE_TAKEOVER] = "chk.",
 };
 
-static char own[ANNOUNCE_KINDS][ANNOUNCE_MAX]; /* protected by keeper.lock */
+static char own[ANNOUNCE_KINDS][ANNOUNCE_MAX]; /* protected by cluster_state.lock */
 
 static void key_of(const char *prefix, const char *gateway, char out[TABLE_KEY_MAX])
 {
@@ -29,9 +29,9 @@ static size_t line_of(uint64_t id, const char *text, char out[TABLE_TEXT_MAX])
 
 void cluster_announce(enum announce_kind kind, const char *text)
 {
-	pthread_mutex_lock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
 	snprintf(own[kind], sizeof(own[kind]), "%s", text);
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 }
 
 bool cluster_announced(enum announce_kind kind, const struct gateway *g, char out[ANNOUNCE_MAX])
@@ -41,11 +41,11 @@ bool cluster_announced(enum announce_kind kind, const struct gateway *g, char ou
 	const struct row *row;
 
 	key_of(prefixes[kind], g->name, key);
-	pthread_mutex_lock(&keeper.lock);
-	row = keeper_row(key);
+	pthread_mutex_lock(&cluster_state.lock);
+	row = table_row(key);
 	snprintf(out, ANNOUNCE_MAX, "%.*s", ANNOUNCE_MAX - 1,
 		 row && !strncmp(row->text, head, len) ? row->text + len : "");
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 	return out[0];
 }
 
@@ -55,26 +55,26 @@ static int publish(enum announce_kind kind)
 	const struct row *row;
 	struct row self;
 
-	key_of(prefixes[kind], keeper.self.name, key);
-	pthread_mutex_lock(&keeper.lock);
-	row = keeper_row(key);
+	key_of(prefixes[kind], cluster_state.self.name, key);
+	pthread_mutex_lock(&cluster_state.lock);
+	row = table_row(key);
 	snprintf(was, sizeof(was), "%s", row ? row->text : "");
 	if (own[kind][0])
-		line_of(keeper.self.id, own[kind], now);
-	pthread_mutex_unlock(&keeper.lock);
+		line_of(cluster_state.self.id, own[kind], now);
+	pthread_mutex_unlock(&cluster_state.lock);
 	if (!strcmp(was, now))
 		return 0;
 	if (!now[0])
 		return client_remove(key, was);
 	/* A gateway that was forgotten or replaced meanwhile must not leave a line behind. */
-	key_of(TABLE_GATEWAY, keeper.self.name, self.key);
-	memcpy(self.text, keeper.self_text, sizeof(self.text));
+	key_of(TABLE_GATEWAY, cluster_state.self.name, self.key);
+	memcpy(self.text, cluster_state.self_text, sizeof(self.text));
 	return client_swap(key, was, now, &self);
 }
 
 int announce_run(void)
 {
-	for (unsigned kind = 0; keeper.self_text[0] && kind < ANNOUNCE_KINDS; kind++) {
+	for (unsigned kind = 0; cluster_state.self_text[0] && kind < ANNOUNCE_KINDS; kind++) {
 		const int err = publish(kind);
 
 		if (err && err != -ECANCELED)

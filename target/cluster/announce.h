@@ -19,13 +19,13 @@ enum { ANNOUNCE_MAX = 1024 }; /* bytes of a text, with its NUL */
 
 /*
  * Publishes text, which is copied and cut to ANNOUNCE_MAX; "" withdraws it. Does not wait for Ceph.
- * Any thread, without keeper.lock.
+ * Any thread, without cluster_state.lock.
  */
 void cluster_announce(enum announce_kind kind, const char *text);
 /*
  * Copies the announcement of gateway g (alive or dead; this one too) from the table as it was read
  * last. Returns false, with "" in out, if it has none: Holdfast 0.2.0 never has. Does not wait for
- * Ceph. Any thread, without keeper.lock.
+ * Ceph. Any thread, without cluster_state.lock.
  */
 bool cluster_announced(enum announce_kind kind, const struct gateway *g, char out[ANNOUNCE_MAX]);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The keeper thread, and the one that watches its lease. */
+/* The heartbeat thread, and the one that watches its lease. */
 #include <errno.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -20,10 +20,10 @@
 #include "target/state/state_io.h"
 
 enum {
-	CONNECT_MS = 1000,	  /* between two tries */
-	STOP_MS = POST_MS + 1000, /* whole seconds */
-	WATCH_MS = 250,		  /* how often the lease is looked at */
-	LOOK_MS = 1000,		  /* see struct cluster_hooks */
+	CONNECT_MS = 1000,		     /* between two tries */
+	STOP_MS = MESSAGE_TIMEOUT_MS + 1000, /* whole seconds */
+	WATCH_MS = 250,			     /* how often the lease is looked at */
+	LOOK_MS = 1000,			     /* see struct cluster_hooks */
 };
 
 /* ---- the threads ----------------------------------------------------------------------------- */
@@ -36,27 +36,28 @@ static void wait_ms(unsigned ms)
 	until.tv_nsec += (long)ms * 1000000;
 	until.tv_sec += until.tv_nsec / 1000000000;
 	until.tv_nsec %= 1000000000;
-	while (!keeper.hurry &&
-	       !pthread_cond_clockwait(&keeper.wake, &keeper.lock, CLOCK_MONOTONIC, &until))
+	while (!cluster_state.hurry &&
+	       !pthread_cond_clockwait(&cluster_state.wake, &cluster_state.lock, CLOCK_MONOTONIC,
+				       &until))
 		;
-	keeper.hurry = false;
+	cluster_state.hurry = false;
 }
 
 static bool connect_to_ceph(void)
 {
 	char why[256];
-	int r = client_connect(keeper.cfg, keeper.self.id, why, sizeof(why));
+	int r = client_connect(cluster_state.cfg, cluster_state.self.id, why, sizeof(why));
 
-	pthread_mutex_lock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
 	if (r)
-		keeper_trouble(why);
+		cluster_trouble(why);
 	else
 		state_objects = &client_objects;
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 	return !r;
 }
 
-static void *keeper_main(void *arg)
+static void *heartbeat_main(void *arg)
 {
 	bool connected = false, more = true;
 	char what[256];
@@ -66,31 +67,31 @@ static void *keeper_main(void *arg)
 	while (more) {
 		connected = connected || connect_to_ceph();
 		if (connected)
-			err = keeper_round();
+			err = heartbeat_round();
 		if (ceph_denied(err))
 			connection_denied();
-		pthread_mutex_lock(&keeper.lock);
+		pthread_mutex_lock(&cluster_state.lock);
 		if (err) {
 			snprintf(what, sizeof(what), "Ceph does not do what this gateway needs: %s",
 				 strerror(-err));
-			keeper_trouble(err == -EPERM || err == -EACCES ? CEPH_NO_WRITE : what);
+			cluster_trouble(err == -EPERM || err == -EACCES ? CEPH_NO_WRITE : what);
 		}
-		more = !keeper.stop || (connected && !err && keeper_seats());
+		more = !cluster_state.stop || (connected && !err && seats_count());
 		if (more)
 			wait_ms(connected ? BEAT_MS : CONNECT_MS);
-		pthread_mutex_unlock(&keeper.lock);
+		pthread_mutex_unlock(&cluster_state.lock);
 	}
-	pthread_join(keeper.watcher, NULL);
-	pthread_join(keeper.fences, NULL);
-	if (connected && keeper.self_text[0])
-		announce_remove_gateway(keeper.self.name, keeper.self_text);
-	post_drain();
+	pthread_join(cluster_state.watcher, NULL);
+	pthread_join(cluster_state.fences, NULL);
+	if (connected && cluster_state.self_text[0])
+		announce_remove_gateway(cluster_state.self.name, cluster_state.self_text);
+	message_drain();
 	if (connected)
 		client_close();
-	pthread_mutex_lock(&keeper.lock);
-	keeper.over = true;
-	pthread_cond_broadcast(&keeper.ended);
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
+	cluster_state.over = true;
+	pthread_cond_broadcast(&cluster_state.ended);
+	pthread_mutex_unlock(&cluster_state.lock);
 	return NULL;
 }
 
@@ -98,9 +99,9 @@ static bool stopping(void)
 {
 	bool is;
 
-	pthread_mutex_lock(&keeper.lock);
-	is = keeper.stop;
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
+	is = cluster_state.stop;
+	pthread_mutex_unlock(&cluster_state.lock);
 	return is;
 }
 
@@ -118,35 +119,36 @@ static void *watcher_main(void *arg)
 		bool cut;
 
 		usleep(WATCH_MS * 1000);
-		if (keeper.hooks->look && keeper_now() >= next) {
-			next = keeper_now() + LOOK_MS;
-			keeper.hooks->look();
+		if (cluster_state.hooks->look && cluster_now() >= next) {
+			next = cluster_now() + LOOK_MS;
+			cluster_state.hooks->look();
 		}
-		cut = __atomic_load_n(&keeper.fresh, __ATOMIC_ACQUIRE) && !keeper_is_fresh() &&
-		      !client_monitors() && !keeper_is_fresh();
+		cut = __atomic_load_n(&cluster_state.fresh, __ATOMIC_ACQUIRE) &&
+		      !lease_is_valid() && !client_monitors() && !lease_is_valid();
 		if (cut == cluster_is_cut_off())
 			continue;
-		__atomic_store_n(&keeper.cut, cut, __ATOMIC_RELEASE);
+		__atomic_store_n(&cluster_state.cut, cut, __ATOMIC_RELEASE);
 		log_warn("event=%s gateway=%s", cut ? "gateway_cut_off" : "gateway_back",
-			 keeper.self.name);
-		if (keeper.hooks->cut_off)
-			keeper.hooks->cut_off(cut);
+			 cluster_state.self.name);
+		if (cluster_state.hooks->cut_off)
+			cluster_state.hooks->cut_off(cut);
 	}
 	return NULL;
 }
 
 static void own_groups(const struct config *cfg)
 {
-	keeper.self.ngroups = 0;
-	for (unsigned i = 0; i < cfg->nportals && keeper.self.ngroups < LU_ACTIVE_MAX; i++)
-		groups_add(keeper.self.groups, &keeper.self.ngroups, cfg->portals[i].group);
+	cluster_state.self.ngroups = 0;
+	for (unsigned i = 0; i < cfg->nportals && cluster_state.self.ngroups < LU_ACTIVE_MAX; i++)
+		groups_add(cluster_state.self.groups, &cluster_state.self.ngroups,
+			   cfg->portals[i].group);
 }
 
 void cluster_renew(const struct config *cfg)
 {
-	pthread_mutex_lock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
 	own_groups(cfg);
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 	portals_announce(cfg);
 }
 
@@ -155,14 +157,17 @@ static void self_init(const struct config *cfg, uint64_t seed)
 	char table[NAME_TABLE_MAX];
 
 	name_table(cfg->cluster.name, table);
-	keeper.self.id = name_id(table, cfg->cluster.gateway, seed);
-	snprintf(keeper.self.name, sizeof(keeper.self.name), "%s", cfg->cluster.gateway);
-	if (gethostname(keeper.self.host, sizeof(keeper.self.host) - 1) ||
-	    strchr(keeper.self.host, ' '))
-		keeper.self.host[0] = '\0';
+	cluster_state.self.id = name_id(table, cfg->cluster.gateway, seed);
+	snprintf(cluster_state.self.name, sizeof(cluster_state.self.name), "%s",
+		 cfg->cluster.gateway);
+	if (gethostname(cluster_state.self.host, sizeof(cluster_state.self.host) - 1) ||
+	    strchr(cluster_state.self.host, ' '))
+		cluster_state.self.host[0] = '\0';
 	own_groups(cfg);
-	keeper.rules = (struct rules){ .id = keeper.self.id, .started = keeper_now() };
-	snprintf(keeper.rules.me, sizeof(keeper.rules.me), "%s", keeper.self.name);
+	cluster_state.rules =
+		(struct rules){ .id = cluster_state.self.id, .started = cluster_now() };
+	snprintf(cluster_state.rules.me, sizeof(cluster_state.rules.me), "%s",
+		 cluster_state.self.name);
 }
 
 int cluster_start(const struct config *cfg, const struct cluster_hooks *hooks)
@@ -177,19 +182,22 @@ int cluster_start(const struct config *cfg, const struct cluster_hooks *hooks)
 		return -errno;
 	pthread_condattr_init(&a);
 	pthread_condattr_setclock(&a, CLOCK_MONOTONIC);
-	pthread_cond_init(&keeper.wake, &a);
-	pthread_cond_init(&keeper.ended, &a);
+	pthread_cond_init(&cluster_state.wake, &a);
+	pthread_cond_init(&cluster_state.ended, &a);
 	pthread_condattr_destroy(&a);
-	keeper.cfg = config_share(cfg);
-	keeper.hooks = hooks;
+	cluster_state.cfg = config_share(cfg);
+	cluster_state.hooks = hooks;
 	self_init(cfg, seed);
 	portals_announce(cfg);
-	client.look = keeper_look_now;
-	keeper.on = true;
-	err = pthread_create(&keeper.watcher, NULL, watcher_main, NULL);
-	err = err ? err : pthread_create(&keeper.fences, NULL, fences_main, NULL);
-	err = err ? err : pthread_create(&keeper.keeper, NULL, keeper_main, NULL);
-	err = err ? err : pthread_detach(keeper.keeper); /* cluster_stop() waits for keeper.over */
+	client.look = heartbeat_wake;
+	cluster_state.on = true;
+	err = pthread_create(&cluster_state.watcher, NULL, watcher_main, NULL);
+	err = err ? err : pthread_create(&cluster_state.fences, NULL, fences_main, NULL);
+	err = err ? err : pthread_create(&cluster_state.heartbeat, NULL, heartbeat_main, NULL);
+	err = err ? err
+		  : pthread_detach(
+			    cluster_state
+				    .heartbeat); /* cluster_stop() waits for cluster_state.over */
 	return err ? -err : standby_start(cfg);
 }
 
@@ -197,7 +205,7 @@ int cluster_start(const struct config *cfg, const struct cluster_hooks *hooks)
 static bool is_left(const struct share *s)
 {
 	if (s->is == SEAT_MINE || s->is == SEAT_GIVE)
-		return rules_heir(&keeper.rules, &s->seat, s->names);
+		return rules_heir(&cluster_state.rules, &s->seat, s->names);
 	return s->refs && !s->seat.gateway[0] && s->seat.to[0];
 }
 
@@ -205,16 +213,16 @@ unsigned cluster_leave(void)
 {
 	unsigned n = 0;
 
-	if (!keeper.on)
+	if (!cluster_state.on)
 		return 0;
-	pthread_mutex_lock(&keeper.lock);
-	for (const struct share *s = keeper.shares; s; s = s->next)
+	pthread_mutex_lock(&cluster_state.lock);
+	for (const struct share *s = cluster_state.shares; s; s = s->next)
 		n += is_left(s);
-	if (n && !keeper.self.away) {
-		keeper.self.away = true;
-		keeper_hurry();
+	if (n && !cluster_state.self.away) {
+		cluster_state.self.away = true;
+		heartbeat_hurry();
 	}
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 	return n;
 }
 
@@ -222,18 +230,19 @@ void cluster_stop(void)
 {
 	struct timespec until;
 
-	if (!keeper.on)
+	if (!cluster_state.on)
 		return;
 	clock_gettime(CLOCK_MONOTONIC, &until);
 	until.tv_sec += STOP_MS / 1000;
-	pthread_mutex_lock(&keeper.lock);
-	keeper.stop = true;
-	keeper_hurry();
-	while (!keeper.over &&
-	       !pthread_cond_clockwait(&keeper.ended, &keeper.lock, CLOCK_MONOTONIC, &until))
+	pthread_mutex_lock(&cluster_state.lock);
+	cluster_state.stop = true;
+	heartbeat_hurry();
+	while (!cluster_state.over &&
+	       !pthread_cond_clockwait(&cluster_state.ended, &cluster_state.lock, CLOCK_MONOTONIC,
+				       &until))
 		;
-	if (!keeper.over)
+	if (!cluster_state.over)
 		log_warn("event=gateway_stop msg=\"Ceph does not answer: the other gateways take "
 			 "this one for dead in a moment\"");
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 }

@@ -85,8 +85,8 @@ struct share_view {
 /*
  * Takes the seat, if this gateway has it: it stays until share_leave(). Returns 0;
  * -EREMOTE: another gateway serves the LUN; -EINPROGRESS: that is not decided yet, or not known,
- * with a sentence in why. If l is not the disk that the gateways serve (lun_fingerprint.h), this one only
- * stands by; and not even that if hosts would take it for another disk.
+ * with a sentence in why. If l is not the disk that the gateways serve (lun_fingerprint.h), this
+ * one only stands by; and not even that if hosts would take it for another disk.
  */
 int share_enter(struct share *s, const struct config_lun *l, struct share_view *v, char *why,
 		size_t size);
@@ -159,12 +159,13 @@ void share_read(struct share *s, const struct piece *piece, enum read_result res
 /* This gateway can read what another one has asked: struct cluster_hooks.read. */
 void share_can(struct share *s, const struct piece *piece);
 /*
- * Answers to changes that other gateways passed on: see reply_cache.h. share_given() takes also from which
- * number on that gateway awaits answers, and returns false if the message is new. Any thread.
+ * Answers to changes that other gateways passed on: see reply_cache.h. share_given() takes also
+ * from which number on that gateway awaits answers, and returns false if the message is new. Any
+ * thread.
  */
 bool share_given(struct share *s, uint64_t from, uint64_t lowest, uint64_t number,
-		 struct once_answer *out);
-void share_give(struct share *s, const struct once_answer *a);
+		 struct cached_reply *out);
+void share_give(struct share *s, const struct cached_reply *a);
 /* Its key in the table: another name of the same disk has another one. */
 void share_key(const struct share *s, char out[TABLE_KEY_MAX]);
 /* The disk has this size now. */
@@ -182,7 +183,10 @@ struct cluster_status {
 	uint64_t silent[GATEWAYS_MAX];
 	uint64_t taken;	   /* so often this gateway has taken a LUN since it started */
 	char trouble[256]; /* why this gateway takes no part; "": it does */
-	/* LUNs that it has configured otherwise (lun_fingerprint.h), and a sentence about one of them. */
+	/*
+	 * LUNs that it has configured otherwise (lun_fingerprint.h), and a sentence about one of
+	 * them.
+	 */
 	unsigned nunlike;
 	char unlike[SEAT_LUN_MAX + 256];
 };

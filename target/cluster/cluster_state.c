@@ -10,9 +10,9 @@
 #include "target/config/config.h"
 #include "target/log/log.h"
 
-struct keeper keeper = { .lock = PTHREAD_MUTEX_INITIALIZER };
+struct cluster_state cluster_state = { .lock = PTHREAD_MUTEX_INITIALIZER };
 
-uint64_t keeper_now(void)
+uint64_t cluster_now(void)
 {
 	struct timespec t;
 
@@ -22,60 +22,60 @@ uint64_t keeper_now(void)
 
 bool cluster_on(void)
 {
-	return keeper.on;
+	return cluster_state.on;
 }
 
 uint64_t cluster_id(void)
 {
-	return keeper.self.id;
+	return cluster_state.self.id;
 }
 
 bool cluster_lives(uint64_t id)
 {
 	bool lives = false;
 
-	pthread_mutex_lock(&keeper.lock);
-	for (unsigned i = 0; i < keeper.rules.n; i++)
-		lives |= keeper.rules.peers[i].g.id == id &&
-			 rules_live(&keeper.rules, keeper.rules.peers[i].g.name, id);
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
+	for (unsigned i = 0; i < cluster_state.rules.n; i++)
+		lives |= cluster_state.rules.peers[i].g.id == id &&
+			 rules_live(&cluster_state.rules, cluster_state.rules.peers[i].g.name, id);
+	pthread_mutex_unlock(&cluster_state.lock);
 	return lives;
 }
 
 uint64_t cluster_beat(void)
 {
-	return keeper_is_fresh() ? __atomic_load_n(&keeper.beat, __ATOMIC_ACQUIRE) : 0;
+	return lease_is_valid() ? __atomic_load_n(&cluster_state.beat, __ATOMIC_ACQUIRE) : 0;
 }
 
 bool cluster_recent(uint64_t id, uint64_t beat)
 {
 	bool recent;
 
-	pthread_mutex_lock(&keeper.lock);
-	recent = rules_recent(&keeper.rules, id, beat, keeper_now());
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
+	recent = rules_recent(&cluster_state.rules, id, beat, cluster_now());
+	pthread_mutex_unlock(&cluster_state.lock);
 	return recent;
 }
 
-bool keeper_is_fresh(void)
+bool lease_is_valid(void)
 {
-	uint64_t fresh = __atomic_load_n(&keeper.fresh, __ATOMIC_ACQUIRE);
+	uint64_t fresh = __atomic_load_n(&cluster_state.fresh, __ATOMIC_ACQUIRE);
 
-	return fresh && keeper_now() < fresh + LEASE_MS;
+	return fresh && cluster_now() < fresh + LEASE_MS;
 }
 
 bool cluster_is_cut_off(void)
 {
-	return __atomic_load_n(&keeper.cut, __ATOMIC_ACQUIRE);
+	return __atomic_load_n(&cluster_state.cut, __ATOMIC_ACQUIRE);
 }
 
 unsigned cluster_groups(uint16_t *out, unsigned n)
 {
-	pthread_mutex_lock(&keeper.lock);
-	if (n > keeper.ngroups)
-		n = keeper.ngroups;
-	memcpy(out, keeper.groups, n * sizeof(*out));
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
+	if (n > cluster_state.ngroups)
+		n = cluster_state.ngroups;
+	memcpy(out, cluster_state.groups, n * sizeof(*out));
+	pthread_mutex_unlock(&cluster_state.lock);
 	return n;
 }
 
@@ -83,52 +83,53 @@ bool cluster_with_group(uint16_t group, char name[GATEWAY_NAME_MAX + 1])
 {
 	const struct gateway *g;
 
-	pthread_mutex_lock(&keeper.lock);
-	g = rules_with_group(&keeper.rules, group);
+	pthread_mutex_lock(&cluster_state.lock);
+	g = rules_with_group(&cluster_state.rules, group);
 	if (g)
 		memcpy(name, g->name, sizeof(g->name));
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 	return g;
 }
 
-int keeper_row_cmp(const void *a, const void *b)
+int table_row_cmp(const void *a, const void *b)
 {
 	return strcmp(((const struct row *)a)->key, ((const struct row *)b)->key);
 }
 
-const struct row *keeper_row(const char *key)
+const struct row *table_row(const char *key)
 {
 	struct row is;
 
 	snprintf(is.key, sizeof(is.key), "%s", key);
-	return keeper.nrows ? bsearch(&is, keeper.rows, keeper.nrows, sizeof(is), keeper_row_cmp)
-			    : NULL;
+	return cluster_state.nrows ? bsearch(&is, cluster_state.rows, cluster_state.nrows,
+					     sizeof(is), table_row_cmp)
+				   : NULL;
 }
 
-void keeper_trouble(const char *what)
+void cluster_trouble(const char *what)
 {
 	char quoted[512];
 
-	if (!strcmp(what, keeper.trouble))
+	if (!strcmp(what, cluster_state.trouble))
 		return;
-	snprintf(keeper.trouble, sizeof(keeper.trouble), "%s", what);
+	snprintf(cluster_state.trouble, sizeof(cluster_state.trouble), "%s", what);
 	log_quote(quoted, sizeof(quoted), what);
 	if (what[0])
-		log_warn("event=gateway_alone gateway=%s msg=%s", keeper.self.name, quoted);
+		log_warn("event=gateway_alone gateway=%s msg=%s", cluster_state.self.name, quoted);
 	else
-		log_info("event=gateway_joined gateway=%s cluster=%s", keeper.self.name,
-			 keeper.cfg->cluster.name);
+		log_info("event=gateway_joined gateway=%s cluster=%s", cluster_state.self.name,
+			 cluster_state.cfg->cluster.name);
 }
 
-void keeper_hurry(void)
+void heartbeat_hurry(void)
 {
-	keeper.hurry = true;
-	pthread_cond_broadcast(&keeper.wake);
+	cluster_state.hurry = true;
+	pthread_cond_broadcast(&cluster_state.wake);
 }
 
-void keeper_look_now(void)
+void heartbeat_wake(void)
 {
-	pthread_mutex_lock(&keeper.lock);
-	keeper_hurry();
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
+	heartbeat_hurry();
+	pthread_mutex_unlock(&cluster_state.lock);
 }

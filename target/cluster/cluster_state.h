@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * What the files behind cluster.h share: the table as the keeper thread has read it last, and the
- * seats of this gateway's LUNs.
+ * What the files behind cluster.h share: the table as the heartbeat thread has read it last, and
+ * the seats of this gateway's LUNs.
  */
 #ifndef TARGET_CLUSTER_CLUSTER_STATE_H
 #define TARGET_CLUSTER_CLUSTER_STATE_H
@@ -20,7 +20,7 @@
 #include "target/cluster/protocol/table.h"
 
 /* Something hangs here, and others are asked: reach_vote.c. */
-struct doubt {
+struct vote {
 	uint64_t key;	  /* of what hangs */
 	struct piece ask; /* len 0: nobody is asked */
 	uint64_t at;	  /* when it was asked */
@@ -46,33 +46,34 @@ struct share {
 	/* Those of our configuration (lun_fingerprint.h); "": no opening has told them yet. */
 	char traits[TABLE_TEXT_MAX];
 	char image_id[IMAGE_ID_MAX]; /* of the image that is open here, or was last */
-	uint64_t traits_since;	     /* keeper_now() when they changed, or the LUN went online */
-	enum traits_differ unlike;   /* from those in the table: seat_compare() */
-	bool compared;		     /* with a table that was read after traits_since */
-	char numbers[16];	     /* of our configuration (lun_numbers.h); "": not known yet */
+	uint64_t fingerprint_since;  /* cluster_now() when they changed, or the LUN went online */
+	enum fingerprint_differ unlike; /* from those in the table: seat_compare() */
+	bool compared;			/* with a table that was read after fingerprint_since */
+	char numbers[16]; /* of our configuration (lun_numbers.h); "": not known yet */
 	struct seat seat;
 	enum verdict is;
 	uint64_t valid; /* atomic: epoch of our seat; 0: we do not have it */
 	uint64_t free_since;
-	uint64_t served_at; /* keeper_now() when another gateway was last known to serve it; or 0 */
+	uint64_t
+		served_at; /* cluster_now() when another gateway was last known to serve it; or 0 */
 	char offer[GATEWAY_NAME_MAX + 1]; /* who shall have it; "": nobody else */
 	struct passed passed;
-	struct doubt doubt;
+	struct vote vote;
 	struct { /* the last question of another gateway about it */
 		uint64_t id, number;
 		bool can; /* this gateway can read it, and has not said so yet */
 	} heard;
-	uint64_t size;	   /* as this gateway knows it; 0: not at all */
-	bool told_lost;	   /* hooks->seats was called for that */
-	struct once given; /* answers to changes that others passed on */
+	uint64_t size;		  /* as this gateway knows it; 0: not at all */
+	bool told_lost;		  /* hooks->seats was called for that */
+	struct reply_cache given; /* answers to changes that others passed on */
 };
 
-extern struct keeper {
+extern struct cluster_state {
 	pthread_mutex_t lock; /* of everything but what is atomic */
 	pthread_cond_t wake, ended;
-	pthread_t keeper, watcher, fences;
+	pthread_t heartbeat, watcher, fences;
 	bool on, stop, hurry;
-	bool over; /* the keeper has ended */
+	bool over; /* the heartbeat thread has ended */
 	const struct config *cfg;
 	const struct cluster_hooks *hooks;
 	struct gateway self;
@@ -86,30 +87,30 @@ extern struct keeper {
 	struct share *shares;
 	struct row *rows; /* all of the table, as it was read last */
 	unsigned nrows;
-	char trouble[256]; /* see keeper_trouble() */
-	struct sign signs[GATEWAYS_MAX];
+	char trouble[256]; /* see cluster_trouble() */
+	struct liveness signs[GATEWAYS_MAX];
 	uint64_t taken; /* see struct cluster_status */
 	uint64_t proof; /* when it was seen last that others reach more of Ceph; 0: never */
-} keeper;
+} cluster_state;
 
 /* Milliseconds; a machine that was suspended notices that. */
-uint64_t keeper_now(void);
+uint64_t cluster_now(void);
 /* Whether nobody can have taken our seats since the last round. */
-bool keeper_is_fresh(void);
+bool lease_is_valid(void);
 /* The next round begins now. With the lock. */
-void keeper_hurry(void);
-void keeper_look_now(void); /* the same, without the lock */
+void heartbeat_hurry(void);
+void heartbeat_wake(void); /* the same, without the lock */
 /* Says once what keeps this gateway from taking part; "": nothing. With the lock. */
-void keeper_trouble(const char *what);
+void cluster_trouble(const char *what);
 /* A line of the table; NULL: there is none. With the lock. */
-const struct row *keeper_row(const char *key);
-int keeper_row_cmp(const void *a, const void *b); /* their order, for qsort() */
+const struct row *table_row(const char *key);
+int table_row_cmp(const void *a, const void *b); /* their order, for qsort() */
 
 /*
- * heartbeat.c. Reads the table, keeps this gateway alive in it, and takes and gives seats. Returns 0 or
- * -errno. The keeper thread only.
+ * heartbeat.c. Reads the table, keeps this gateway alive in it, and takes and gives seats. Returns
+ * 0 or -errno. The heartbeat thread only.
  */
-int keeper_round(void);
+int heartbeat_round(void);
 
 /* ownership.c. What the table means for this gateway. With the lock. */
 void seat_judge(struct share *s);
@@ -119,22 +120,22 @@ void seat_judge(struct share *s);
  * mistake must not become the rule. It does not stay if the table was older than our traits: then
  * the LUN may have been redefined before it went online here. With the lock.
  */
-enum traits_differ seat_compare(struct share *s, char *why, size_t size);
+enum fingerprint_differ seat_compare(struct share *s, char *why, size_t size);
 /* The LUN's traits in the table; NULL: it has none. With the lock. */
-const struct row *traits_row(const struct share *s);
+const struct row *fingerprint_row(const struct share *s);
 /* Whether this gateway has the LUN in its configuration, as the others do. With the lock. */
 bool seat_wanted(const struct share *s);
-/* Changes the table. Returns 0 or -errno. The keeper thread only. */
+/* Changes the table. Returns 0 or -errno. The heartbeat thread only. */
 int seats_run(void);
 /*
  * reach_vote.c. Asks other gateways, and answers them, through the table. Returns 0 or -errno. The
- * keeper thread only.
+ * heartbeat thread only.
  */
-int doubts_run(void);
+int votes_run(void);
 
 /* shared_lu.c: share_offer() with the lock. */
 void seat_offer(struct share *s, uint64_t gateway, enum offer why);
 /* How many seats this gateway has. With the lock. */
-unsigned keeper_seats(void);
+unsigned seats_count(void);
 
 #endif

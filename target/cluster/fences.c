@@ -29,11 +29,11 @@ static unsigned fences_get(struct fence out[RBD_FENCES_MAX])
 {
 	unsigned n = 0;
 
-	pthread_mutex_lock(&keeper.lock);
-	for (unsigned i = 0; i < keeper.nrows && n < RBD_FENCES_MAX; i++)
-		if (!strncmp(keeper.rows[i].key, TABLE_FENCE, strlen(TABLE_FENCE)))
-			n += fence_parse(keeper.rows[i].text, &out[n]);
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
+	for (unsigned i = 0; i < cluster_state.nrows && n < RBD_FENCES_MAX; i++)
+		if (!strncmp(cluster_state.rows[i].key, TABLE_FENCE, strlen(TABLE_FENCE)))
+			n += fence_parse(cluster_state.rows[i].text, &out[n]);
+	pthread_mutex_unlock(&cluster_state.lock);
 	return n;
 }
 
@@ -45,12 +45,12 @@ static bool is_needed(const struct fence *f, time_t now)
 {
 	bool member, dead;
 
-	if (!strcmp(f->gateway, keeper.self.name))
+	if (!strcmp(f->gateway, cluster_state.self.name))
 		return rbd_client_listed(f->address);
-	pthread_mutex_lock(&keeper.lock);
-	member = rules_peer(&keeper.rules, f->gateway);
-	dead = member && !rules_live(&keeper.rules, f->gateway, 0);
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
+	member = rules_peer(&cluster_state.rules, f->gateway);
+	dead = member && !rules_live(&cluster_state.rules, f->gateway, 0);
+	pthread_mutex_unlock(&cluster_state.lock);
 	return dead || ((member || !f->gateway[0]) && (uint64_t)now < f->since + RBD_FENCE_S);
 }
 
@@ -142,12 +142,13 @@ static bool pause_or_stop(void)
 
 	clock_gettime(CLOCK_MONOTONIC, &until);
 	until.tv_sec += CHECK_S;
-	pthread_mutex_lock(&keeper.lock);
-	while (!keeper.stop &&
-	       !pthread_cond_clockwait(&keeper.wake, &keeper.lock, CLOCK_MONOTONIC, &until))
+	pthread_mutex_lock(&cluster_state.lock);
+	while (!cluster_state.stop &&
+	       !pthread_cond_clockwait(&cluster_state.wake, &cluster_state.lock, CLOCK_MONOTONIC,
+				       &until))
 		;
-	more = !keeper.stop;
-	pthread_mutex_unlock(&keeper.lock);
+	more = !cluster_state.stop;
+	pthread_mutex_unlock(&cluster_state.lock);
 	return more;
 }
 
@@ -163,7 +164,7 @@ void *fences_main(void *arg)
 		int err;
 
 		more = pause_or_stop();
-		if (!keeper_is_fresh())
+		if (!lease_is_valid())
 			continue;
 		k = connection_get();
 		err = fences_check(k->cluster);

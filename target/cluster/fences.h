@@ -9,8 +9,8 @@
 #define TARGET_CLUSTER_FENCES_H
 
 /*
- * The thread that does this, once a second until keeper.stop. It waits for monitors and for the
- * table, which neither the heartbeat nor the watcher of the lease may do.
+ * The thread that does this, once a second until cluster_state.stop. It waits for monitors and for
+ * the table, which neither the heartbeat nor the watcher of the lease may do.
  */
 void *fences_main(void *arg);
 

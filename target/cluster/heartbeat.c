@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A round of the keeper thread: reads the table, and keeps this gateway alive in it. */
+/* A round of the heartbeat thread: reads the table, and keeps this gateway alive in it. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -48,7 +48,7 @@ static void rows_date(struct reading *r, uint64_t begun)
 {
 	for (unsigned i = 0; i < r->n; i++) {
 		struct row *row = &r->rows[i];
-		const struct row *was = keeper_row(row->key);
+		const struct row *was = table_row(row->key);
 
 		row->since = row->shut = begun;
 		if (!was)
@@ -77,13 +77,13 @@ static bool groups_look(void)
 	uint16_t now[GATEWAYS_MAX * LU_ACTIVE_MAX];
 	unsigned n = 0;
 
-	for (unsigned i = 0; i < keeper.rules.n; i++)
-		for (unsigned k = 0; k < keeper.rules.peers[i].g.ngroups; k++)
-			groups_add(now, &n, keeper.rules.peers[i].g.groups[k]);
-	if (n == keeper.ngroups && !memcmp(now, keeper.groups, n * sizeof(*now)))
+	for (unsigned i = 0; i < cluster_state.rules.n; i++)
+		for (unsigned k = 0; k < cluster_state.rules.peers[i].g.ngroups; k++)
+			groups_add(now, &n, cluster_state.rules.peers[i].g.groups[k]);
+	if (n == cluster_state.ngroups && !memcmp(now, cluster_state.groups, n * sizeof(*now)))
 		return false;
-	memcpy(keeper.groups, now, n * sizeof(*now));
-	keeper.ngroups = n;
+	memcpy(cluster_state.groups, now, n * sizeof(*now));
+	cluster_state.ngroups = n;
 	return true;
 }
 
@@ -92,13 +92,13 @@ static bool share_look(struct share *s)
 {
 	const enum verdict was = s->is;
 	const uint64_t epoch = s->seat.epoch;
-	const enum traits_differ unlike = s->unlike;
+	const enum fingerprint_differ unlike = s->unlike;
 	char key[TABLE_KEY_MAX];
 	const struct row *row;
 	bool lost;
 
 	seat_key(s->names, key);
-	row = keeper_row(key);
+	row = table_row(key);
 	if (!row || !seat_parse(row->text, &s->seat))
 		s->seat = (struct seat){ .epoch = 0 };
 	snprintf(s->text, sizeof(s->text), "%s", row ? row->text : "");
@@ -109,7 +109,7 @@ static bool share_look(struct share *s)
 	seat_passed(&s->passed, s->is, &s->seat);
 	/* Not `now`: a gateway that died long ago counts as alive for a moment after our start. */
 	if (s->refs && s->is == SEAT_OTHER && !s->seat.to[0])
-		s->served_at = rules_peer(&keeper.rules, s->seat.gateway)->last[0].after;
+		s->served_at = rules_peer(&cluster_state.rules, s->seat.gateway)->last[0].after;
 	lost = s->entered && s->is != SEAT_MINE;
 	if (lost == s->told_lost && was == s->is && epoch == s->seat.epoch && unlike == s->unlike)
 		return false;
@@ -124,10 +124,10 @@ struct news {
 
 static void tell(const struct news *n)
 {
-	if (n->groups && keeper.hooks->groups)
-		keeper.hooks->groups();
-	if (n->seats && keeper.hooks->seats)
-		keeper.hooks->seats();
+	if (n->groups && cluster_state.hooks->groups)
+		cluster_state.hooks->groups();
+	if (n->seats && cluster_state.hooks->seats)
+		cluster_state.hooks->seats();
 }
 
 /* With the lock. */
@@ -137,15 +137,15 @@ static struct news all_look(struct reading *r, uint64_t begun, uint64_t ended)
 	struct news n = { false };
 
 	if (r->n)
-		qsort(r->rows, r->n, sizeof(*r->rows), keeper_row_cmp);
+		qsort(r->rows, r->n, sizeof(*r->rows), table_row_cmp);
 	rows_date(r, begun);
-	free(keeper.rows);
-	keeper.rows = r->rows;
-	keeper.nrows = r->n;
-	rules_read(&keeper.rules, now, gateways_of(r, now), begun, ended);
-	signs_read(keeper.signs, &keeper.rules);
+	free(cluster_state.rows);
+	cluster_state.rows = r->rows;
+	cluster_state.nrows = r->n;
+	rules_read(&cluster_state.rules, now, gateways_of(r, now), begun, ended);
+	liveness_update(cluster_state.signs, &cluster_state.rules);
 	n.groups = groups_look();
-	for (struct share *s = keeper.shares; s; s = s->next)
+	for (struct share *s = cluster_state.shares; s; s = s->next)
 		n.seats |= share_look(s);
 	return n;
 }
@@ -161,47 +161,50 @@ static int beat(void)
 	char key[TABLE_KEY_MAX], text[TABLE_TEXT_MAX];
 	int r;
 
-	snprintf(key, sizeof(key), TABLE_GATEWAY "%s", keeper.self.name);
-	pthread_mutex_lock(&keeper.lock); /* a reload may be writing our groups */
-	keeper.self.beat++;
-	gateway_text(&keeper.self, text);
-	pthread_mutex_unlock(&keeper.lock);
-	r = client_swap(key, keeper.self_text, text, NULL);
+	snprintf(key, sizeof(key), TABLE_GATEWAY "%s", cluster_state.self.name);
+	pthread_mutex_lock(&cluster_state.lock); /* a reload may be writing our groups */
+	cluster_state.self.beat++;
+	gateway_text(&cluster_state.self, text);
+	pthread_mutex_unlock(&cluster_state.lock);
+	r = client_swap(key, cluster_state.self_text, text, NULL);
 	if (r)
 		return r;
-	memcpy(keeper.self_text, text, sizeof(text));
-	__atomic_store_n(&keeper.beat, keeper.self.beat, __ATOMIC_RELEASE);
+	memcpy(cluster_state.self_text, text, sizeof(text));
+	__atomic_store_n(&cluster_state.beat, cluster_state.self.beat, __ATOMIC_RELEASE);
 	return 0;
 }
 
 /* With the lock. Whether we may take part now; if not, `trouble` says why. */
 static bool may_join(void)
 {
-	const struct peer *p = rules_peer(&keeper.rules, keeper.self.name);
+	const struct peer *p = rules_peer(&cluster_state.rules, cluster_state.self.name);
 	char what[256];
 	const struct row *row;
 
-	for (unsigned i = 0; i < keeper.self.ngroups; i++)
-		if (rules_group_taken(&keeper.rules, keeper.self.groups[i], what, sizeof(what))) {
-			keeper_trouble(what);
+	for (unsigned i = 0; i < cluster_state.self.ngroups; i++)
+		if (rules_group_taken(&cluster_state.rules, cluster_state.self.groups[i], what,
+				      sizeof(what))) {
+			cluster_trouble(what);
 			return false;
 		}
-	if (!p && keeper.rules.n == GATEWAYS_MAX) {
-		keeper_trouble("the cluster has as many gateways as there may be");
+	if (!p && cluster_state.rules.n == GATEWAYS_MAX) {
+		cluster_trouble("the cluster has as many gateways as there may be");
 		return false;
 	}
-	if (p && p->g.id != keeper.self.id && rules_live(&keeper.rules, keeper.self.name, 0)) {
+	if (p && p->g.id != cluster_state.self.id &&
+	    rules_live(&cluster_state.rules, cluster_state.self.name, 0)) {
 		snprintf(what, sizeof(what),
 			 "a gateway %s runs on host %s, and each needs a name of its own",
-			 keeper.self.name, p->g.host);
+			 cluster_state.self.name, p->g.host);
 		/* Without a beat while we look it may be our predecessor, which is dead. */
 		if (p->last[0].after)
-			keeper_trouble(what);
+			cluster_trouble(what);
 		return false;
 	}
-	snprintf(what, sizeof(what), TABLE_GATEWAY "%s", keeper.self.name);
-	row = keeper_row(what);
-	snprintf(keeper.self_text, sizeof(keeper.self_text), "%s", row ? row->text : "");
+	snprintf(what, sizeof(what), TABLE_GATEWAY "%s", cluster_state.self.name);
+	row = table_row(what);
+	snprintf(cluster_state.self_text, sizeof(cluster_state.self_text), "%s",
+		 row ? row->text : "");
 	return true;
 }
 
@@ -209,8 +212,8 @@ static bool may_join(void)
 static int round_run(void)
 {
 	struct reading r = { NULL };
-	const uint64_t begun = keeper_now();
-	const bool joined = keeper.self_text[0];
+	const uint64_t begun = cluster_now();
+	const bool joined = cluster_state.self_text[0];
 	const struct peer *before;
 	struct news n;
 	uint64_t ended, id;
@@ -218,7 +221,7 @@ static int round_run(void)
 
 	if (err == -ECANCELED) {
 		/* Somebody else has our name, or an administrator has removed our line. */
-		keeper.self_text[0] = '\0';
+		cluster_state.self_text[0] = '\0';
 		err = 0;
 	}
 	err = err ? err : client_read(row_read, &r);
@@ -228,32 +231,32 @@ static int round_run(void)
 		free(r.rows);
 		return err;
 	}
-	ended = keeper_now();
-	pthread_mutex_lock(&keeper.lock);
+	ended = cluster_now();
+	pthread_mutex_lock(&cluster_state.lock);
 	n = all_look(&r, begun, ended);
-	if (keeper.self_text[0]) {
+	if (cluster_state.self_text[0]) {
 		/* After the look: from now on nobody uses a seat that was lost. */
-		__atomic_store_n(&keeper.fresh, begun, __ATOMIC_RELEASE);
-		keeper_trouble("");
+		__atomic_store_n(&cluster_state.fresh, begun, __ATOMIC_RELEASE);
+		cluster_trouble("");
 	} else if (may_join()) {
-		before = rules_peer(&keeper.rules, keeper.self.name);
+		before = rules_peer(&cluster_state.rules, cluster_state.self.name);
 		id = before ? before->g.id : 0;
-		pthread_mutex_unlock(&keeper.lock);
+		pthread_mutex_unlock(&cluster_state.lock);
 		err = beat();
-		if (!err && id && id != keeper.self.id)
-			client_box_remove(keeper.self.name, id);
-		pthread_mutex_lock(&keeper.lock);
+		if (!err && id && id != cluster_state.self.id)
+			client_box_remove(cluster_state.self.name, id);
+		pthread_mutex_lock(&cluster_state.lock);
 		if (err)
-			keeper.self_text[0] = '\0';
-		keeper.hurry = !err;
+			cluster_state.self_text[0] = '\0';
+		cluster_state.hurry = !err;
 		err = err == -ECANCELED ? 0 : err;
 	}
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 	tell(&n);
 	return err;
 }
 
-int keeper_round(void)
+int heartbeat_round(void)
 {
 	int err = client_watch();
 
@@ -266,5 +269,5 @@ int keeper_round(void)
 	err = err ? err : round_run();
 	err = err ? err : seats_run();
 	err = err ? err : announce_run();
-	return err ? err : doubts_run();
+	return err ? err : votes_run();
 }

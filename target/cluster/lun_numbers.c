@@ -35,12 +35,12 @@ void lun_numbers_set(struct share *s, const struct config_target *t, const struc
 	if (!s)
 		return;
 	hash = hosts_hash(t, l);
-	pthread_mutex_lock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
 	if (hash)
 		snprintf(s->numbers, sizeof(s->numbers), "%u+%08x", l->lun, hash);
 	else
 		snprintf(s->numbers, sizeof(s->numbers), "%u", l->lun);
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 }
 
 static void why_put(const struct share *s, const char *theirs, char *why, size_t size)
@@ -61,16 +61,16 @@ unsigned lun_numbers_differ(char *why, size_t size)
 {
 	unsigned n = 0;
 
-	pthread_mutex_lock(&keeper.lock);
-	for (const struct share *s = keeper.shares; s; s = s->next) {
+	pthread_mutex_lock(&cluster_state.lock);
+	for (const struct share *s = cluster_state.shares; s; s = s->next) {
 		const bool standby = s->refs && s->is == SEAT_OTHER && seat_is_open(&s->seat);
-		const struct row *row = standby && s->numbers[0] ? traits_row(s) : NULL;
+		const struct row *row = standby && s->numbers[0] ? fingerprint_row(s) : NULL;
 		char theirs[sizeof(s->numbers)];
 
-		if (row && traits_get(row->text, "lun", theirs, sizeof(theirs)) &&
+		if (row && fingerprint_get(row->text, "lun", theirs, sizeof(theirs)) &&
 		    strcmp(theirs, s->numbers) != 0 && !n++)
 			why_put(s, theirs, why, size);
 	}
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 	return n;
 }

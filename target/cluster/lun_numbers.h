@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Whether all gateways give a disk the same LUN numbers. The owner keeps its own in the word `lun`
- * of the LUN's traits (lun_fingerprint.h), and standby gateways compare. A difference draws only a warning,
- * because no data is at risk, and numbers are changed on one gateway after the other.
+ * of the LUN's traits (lun_fingerprint.h), and standby gateways compare. A difference draws only a
+ * warning, because no data is at risk, and numbers are changed on one gateway after the other.
  *
  * The value is NUMBER, or NUMBER+HASH if the target's `hosts` give some hosts other numbers. HASH,
  * 8 hex digits, is the sum of the CRC-32Cs of "HOST NUMBER" for each of them.

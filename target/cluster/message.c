@@ -9,7 +9,7 @@
 
 #include "target/cluster/table_client.h"
 
-void (*post_handler)(const struct letter *l);
+void (*message_handler)(const struct message_in *l);
 
 /* Threads of librados go on when those who are told have ended. */
 static struct {
@@ -19,7 +19,7 @@ static struct {
 
 static unsigned in_flight; /* atomic: posts that librados has */
 
-void post_drain(void)
+void message_drain(void)
 {
 	enum { POLL_US = 5000 };
 
@@ -27,14 +27,14 @@ void post_drain(void)
 		usleep(POLL_US);
 }
 
-void post_end(void)
+void message_end(void)
 {
 	pthread_mutex_lock(&end.lock);
 	end.over = true;
 	pthread_mutex_unlock(&end.lock);
 }
 
-static void tell(struct post *p, const void *answer, size_t len)
+static void tell(struct message_out *p, const void *answer, size_t len)
 {
 	if (!p->done) {
 		free(p);
@@ -53,7 +53,7 @@ static void answered(rados_completion_t done, void *arg)
 	const struct ceph *c = client.ceph;
 	struct notify_timeout_t *late = NULL;
 	struct notify_ack_t *acks = NULL;
-	struct post *p = arg;
+	struct message_out *p = arg;
 	size_t n = 0, nlate = 0;
 	struct connection *k = p->connection;
 	char *reply = p->reply;
@@ -74,7 +74,8 @@ static void answered(rados_completion_t done, void *arg)
 	__atomic_sub_fetch(&in_flight, 1, __ATOMIC_RELEASE);
 }
 
-int post_send(const char *gateway, uint64_t id, struct post *p, const void *data, size_t len)
+int message_send(const char *gateway, uint64_t id, struct message_out *p, const void *data,
+		 size_t len)
 {
 	const struct ceph *c = client.ceph;
 	struct connection *k = connection_get();
@@ -94,7 +95,7 @@ int post_send(const char *gateway, uint64_t id, struct post *p, const void *data
 		return r;
 	}
 	__atomic_add_fetch(&in_flight, 1, __ATOMIC_RELAXED);
-	r = c->rados_aio_notify(k->pool, box, done, data, (int)len, POST_MS, &p->reply,
+	r = c->rados_aio_notify(k->pool, box, done, data, (int)len, MESSAGE_TIMEOUT_MS, &p->reply,
 				&p->reply_len);
 	if (r >= 0)
 		return 0;
@@ -104,25 +105,25 @@ int post_send(const char *gateway, uint64_t id, struct post *p, const void *data
 	return r;
 }
 
-void post_look(const char *gateway, uint64_t id)
+void message_wake(const char *gateway, uint64_t id)
 {
-	struct post *p = calloc(1, sizeof(*p));
+	struct message_out *p = calloc(1, sizeof(*p));
 
-	if (p && post_send(gateway, id, p, "", 0))
+	if (p && message_send(gateway, id, p, "", 0))
 		free(p);
 }
 
-void post_arrived(const struct letter *l)
+void message_arrived(const struct message_in *l)
 {
 	pthread_mutex_lock(&end.lock);
-	if (post_handler && !end.over)
-		post_handler(l);
+	if (message_handler && !end.over)
+		message_handler(l);
 	else
-		post_answer(l, NULL, 0);
+		message_answer(l, NULL, 0);
 	pthread_mutex_unlock(&end.lock);
 }
 
-void post_answer(const struct letter *l, const void *data, size_t len)
+void message_answer(const struct message_in *l, const void *data, size_t len)
 {
 	struct connection *k = connection_get();
 

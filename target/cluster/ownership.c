@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The keeper takes and gives the seats of this gateway's LUNs. What is to be done: ownership_step.h. */
+/*
+ * The heartbeat thread takes and gives the seats of this gateway's LUNs. What is to be done:
+ * ownership_step.h.
+ */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -17,29 +20,29 @@ void seat_judge(struct share *s)
 {
 	bool valid;
 
-	s->is = rules_judge(&keeper.rules, &s->seat, s->names, &s->free_since);
+	s->is = rules_judge(&cluster_state.rules, &s->seat, s->names, &s->free_since);
 	valid = (s->is == SEAT_MINE || s->is == SEAT_GIVE) && s->seat.epoch != s->let_go;
 	__atomic_store_n(&s->valid, valid ? s->seat.epoch : 0, __ATOMIC_RELEASE);
 }
 
-const struct row *traits_row(const struct share *s)
+const struct row *fingerprint_row(const struct share *s)
 {
 	char key[TABLE_KEY_MAX];
 
-	traits_key(s->names, key);
-	return keeper_row(key);
+	fingerprint_key(s->names, key);
+	return table_row(key);
 }
 
-enum traits_differ seat_compare(struct share *s, char *why, size_t size)
+enum fingerprint_differ seat_compare(struct share *s, char *why, size_t size)
 {
 	/* Without a seat nobody could forget traits that an older version has left behind. */
-	const struct row *row = s->seat.epoch ? traits_row(s) : NULL;
+	const struct row *row = s->seat.epoch ? fingerprint_row(s) : NULL;
 
 	if (row) {
-		s->unlike = traits_differ(s->traits, row->text, why, size);
-		s->compared = keeper.rules.begun > s->traits_since;
+		s->unlike = fingerprint_differ(s->traits, row->text, why, size);
+		s->compared = cluster_state.rules.begun > s->fingerprint_since;
 	} else if (!s->compared) {
-		s->unlike = TRAITS_ALIKE;
+		s->unlike = FINGERPRINT_ALIKE;
 	} else if (s->unlike) {
 		snprintf(why, size,
 			 "its keys differed from those that the cluster had; if they are right, "
@@ -77,7 +80,7 @@ static bool seat_next(const struct share *s, struct seat *next)
 		.lun = s->lun,
 		.uuid = s->has_uuid ? s->uuid : NULL,
 		.wanted = seat_wanted(s),
-		.stops = keeper.stop,
+		.stops = cluster_state.stop,
 		.in_use = s->entered,
 		.open = s->open,
 		.failed = s->failed,
@@ -94,7 +97,7 @@ static bool seat_next(const struct share *s, struct seat *next)
 			return false;
 		here.uuid = uuid;
 	}
-	return seat_step(&keeper.rules, &s->seat, &here, next);
+	return seat_step(&cluster_state.rules, &s->seat, &here, next);
 }
 
 /* The line of the seat was changed. With the lock. */
@@ -102,9 +105,9 @@ static void seat_changed(struct share *s, const struct seat *was)
 {
 	const bool taken = was->epoch != s->seat.epoch;
 
-	keeper.taken += taken;
+	cluster_state.taken += taken;
 	if (taken) {
-		seat_passed_back(&s->passed, &keeper.rules, was);
+		seat_passed_back(&s->passed, &cluster_state.rules, was);
 		s->size = 0; /* it may have grown elsewhere */
 		s->open = s->failed = s->outdated = false;
 	}
@@ -127,10 +130,11 @@ static bool last_owner(const struct share *s, struct row *out)
 	const struct row *row;
 	char key[TABLE_KEY_MAX];
 
-	if (s->is != SEAT_TAKE || !s->seat.gateway[0] || !strcmp(s->seat.gateway, keeper.self.name))
+	if (s->is != SEAT_TAKE || !s->seat.gateway[0] ||
+	    !strcmp(s->seat.gateway, cluster_state.self.name))
 		return false;
 	snprintf(key, sizeof(key), TABLE_GATEWAY "%s", s->seat.gateway);
-	row = keeper_row(key);
+	row = table_row(key);
 	if (row)
 		*out = *row;
 	return row;
@@ -139,10 +143,10 @@ static bool last_owner(const struct share *s, struct row *out)
 /* With the lock. */
 static void look_there(const char *gateway)
 {
-	const struct peer *p = rules_peer(&keeper.rules, gateway);
+	const struct peer *p = rules_peer(&cluster_state.rules, gateway);
 
 	if (p)
-		post_look(gateway, p->g.id);
+		message_wake(gateway, p->g.id);
 }
 
 /*
@@ -161,9 +165,9 @@ static int seat_put(struct share *s, const struct seat *next)
 	seat_text(next, now);
 	memcpy(was, s->text, sizeof(was));
 	from = last_owner(s, &owner);
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 	err = client_swap(key, was, now, from ? &owner : NULL);
-	pthread_mutex_lock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
 	if (err)
 		return err;
 	memcpy(s->text, now, sizeof(now));
@@ -171,7 +175,7 @@ static int seat_put(struct share *s, const struct seat *next)
 	seat_judge(s);
 	s->told_lost = s->entered && s->is != SEAT_MINE;
 	seat_changed(s, &before);
-	if (s->seat.to[0] && strcmp(s->seat.to, keeper.self.name) != 0)
+	if (s->seat.to[0] && strcmp(s->seat.to, cluster_state.self.name) != 0)
 		look_there(s->seat.to);
 	return 0;
 }
@@ -185,64 +189,64 @@ static int seats_put(bool takes, bool *told)
 	struct seat next;
 	int err = 0;
 
-	for (struct share *s = keeper.shares; s && !err; s = s->next) {
+	for (struct share *s = cluster_state.shares; s && !err; s = s->next) {
 		if ((s->is == SEAT_TAKE) != takes || !seat_next(s, &next))
 			continue;
 		/*
 		 * A gateway that stood still since it read the table may know an old one. And with
 		 * many seats to take it must be seen to live.
 		 */
-		if (!keeper_is_fresh() || (*told && keeper_now() > keeper.fresh + BEAT_MS))
+		if (!lease_is_valid() || (*told && cluster_now() > cluster_state.fresh + BEAT_MS))
 			return -EAGAIN;
 		err = seat_put(s, &next);
 		*told |= !err;
-		keeper.hurry |= err == -ECANCELED;
+		cluster_state.hurry |= err == -ECANCELED;
 		err = err == -ECANCELED ? 0 : err;
 	}
 	return err;
 }
 
 /* What the table shall have for a LUN that is open here. was: what it has, or "". With the lock. */
-static void traits_next(const struct share *s, const char *was, char next[TABLE_TEXT_MAX])
+static void fingerprint_next(const struct share *s, const char *was, char next[TABLE_TEXT_MAX])
 {
 	char id[IMAGE_ID_MAX];
 
 	snprintf(next, TABLE_TEXT_MAX, "%s", was[0] ? was : s->traits);
-	if (s->image_id[0] && !traits_get(next, "id", id, sizeof(id)))
-		traits_set(next, "id", s->image_id);
+	if (s->image_id[0] && !fingerprint_get(next, "id", id, sizeof(id)))
+		fingerprint_set(next, "id", s->image_id);
 	if (s->numbers[0])
-		traits_set(next, "lun", s->numbers);
+		fingerprint_set(next, "lun", s->numbers);
 }
 
 /*
  * Writes or completes the traits of LUNs that are open here. Those of a LUN that cannot be opened
  * may be a mistake. Results as above. With the lock, but not while Ceph works.
  */
-static int traits_put(void)
+static int fingerprint_put(void)
 {
 	bool any = false;
 	int err = 0;
 
-	for (struct share *s = keeper.shares; s && !err; s = s->next) {
+	for (struct share *s = cluster_state.shares; s && !err; s = s->next) {
 		char was[TABLE_TEXT_MAX];
 		struct row traits, seat;
 		const struct row *row;
 
 		if (s->is != SEAT_MINE || !s->open)
 			continue;
-		row = traits_row(s);
+		row = fingerprint_row(s);
 		snprintf(was, sizeof(was), "%s", row ? row->text : "");
-		traits_next(s, was, traits.text);
+		fingerprint_next(s, was, traits.text);
 		if (!strcmp(was, traits.text))
 			continue;
-		if (any && keeper_now() > keeper.fresh + BEAT_MS)
+		if (any && cluster_now() > cluster_state.fresh + BEAT_MS)
 			return -EAGAIN;
-		traits_key(s->names, traits.key);
+		fingerprint_key(s->names, traits.key);
 		seat_key(s->names, seat.key);
 		memcpy(seat.text, s->text, sizeof(seat.text));
-		pthread_mutex_unlock(&keeper.lock);
+		pthread_mutex_unlock(&cluster_state.lock);
 		err = client_swap(traits.key, was, traits.text, &seat);
-		pthread_mutex_lock(&keeper.lock);
+		pthread_mutex_lock(&cluster_state.lock);
 		err = err == -ECANCELED ? 0 : err;
 		any = true;
 	}
@@ -255,27 +259,27 @@ int seats_run(void)
 	bool told = false;
 	int err;
 
-	if (!keeper.self_text[0])
+	if (!cluster_state.self_text[0])
 		return 0;
-	pthread_mutex_lock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
 	err = seats_put(true, &told);
-	err = err ? err : traits_put();
+	err = err ? err : fingerprint_put();
 	err = err ? err : seats_put(false, &told);
 	if (err == -EAGAIN) {
-		keeper.hurry = true;
+		cluster_state.hurry = true;
 		err = 0;
 	}
-	pthread_mutex_unlock(&keeper.lock);
-	if (told && keeper.hooks->seats)
-		keeper.hooks->seats();
+	pthread_mutex_unlock(&cluster_state.lock);
+	if (told && cluster_state.hooks->seats)
+		cluster_state.hooks->seats();
 	return err;
 }
 
-unsigned keeper_seats(void)
+unsigned seats_count(void)
 {
 	unsigned n = 0;
 
-	for (const struct share *s = keeper.shares; s; s = s->next)
+	for (const struct share *s = cluster_state.shares; s; s = s->next)
 		n += s->is == SEAT_MINE || s->is == SEAT_GIVE;
 	return n;
 }

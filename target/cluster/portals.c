@@ -74,11 +74,11 @@ static unsigned other_gateways(struct gateway out[GATEWAYS_MAX])
 {
 	unsigned n = 0;
 
-	pthread_mutex_lock(&keeper.lock);
-	for (unsigned i = 0; i < keeper.rules.n; i++)
-		if (strcmp(keeper.rules.peers[i].g.name, keeper.self.name) != 0)
-			out[n++] = keeper.rules.peers[i].g;
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
+	for (unsigned i = 0; i < cluster_state.rules.n; i++)
+		if (strcmp(cluster_state.rules.peers[i].g.name, cluster_state.self.name) != 0)
+			out[n++] = cluster_state.rules.peers[i].g;
+	pthread_mutex_unlock(&cluster_state.lock);
 	return n;
 }
 
@@ -90,7 +90,7 @@ static bool is_loopback(const char *address)
 void portals_of(const struct gateway *g, const char *target,
 		void (*fn)(void *arg, const char *address), void *arg)
 {
-	const bool same_server = !strcmp(g->host, keeper.self.host);
+	const bool same_server = !strcmp(g->host, cluster_state.self.host);
 	char text[ANNOUNCE_MAX], hash[HASH_LEN + 1] = "", *rest = text;
 	const char *word;
 

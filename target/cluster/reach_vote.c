@@ -30,24 +30,25 @@ enum {
 /* The first piece, the last one, and then one of each object. */
 static void ask_anew(struct share *s, uint64_t off, uint64_t len)
 {
-	struct doubt *d = &s->doubt;
+	struct vote *d = &s->vote;
 	const uint64_t piece = len < PIECE ? len : PIECE;
 	uint64_t at = d->tries < 2 ? d->tries * len : (uint64_t)(d->tries - 1) * OBJECT % len;
 
 	if (at > len - piece)
 		at = len - piece;
 	d->tries++;
-	d->at = keeper_now();
+	d->at = cluster_now();
 	d->put = false;
 	d->here = READ_NONE;
 	d->assumed = false;
-	d->ask = (struct piece){
-		.id = keeper.self.id, .number = d->ask.number + 1, .off = off + at, .len = piece
-	};
-	keeper_hurry();
+	d->ask = (struct piece){ .id = cluster_state.self.id,
+				 .number = d->ask.number + 1,
+				 .off = off + at,
+				 .len = piece };
+	heartbeat_hurry();
 }
 
-static void over(struct doubt *d)
+static void over(struct vote *d)
 {
 	d->key = 0;
 	d->tries = 0;
@@ -58,11 +59,11 @@ static void over(struct doubt *d)
 /* Another gateway can read it. Returns whether this one is to try. */
 static bool compare(struct share *s)
 {
-	struct doubt *d = &s->doubt;
-	const struct peer *p = rules_peer(&keeper.rules, d->ask.can);
-	const uint64_t now = keeper_now();
+	struct vote *d = &s->vote;
+	const struct peer *p = rules_peer(&cluster_state.rules, d->ask.can);
+	const uint64_t now = cluster_now();
 
-	if (d->here == READ_NONE && keeper.proof && now < keeper.proof + PROOF_MS) {
+	if (d->here == READ_NONE && cluster_state.proof && now < cluster_state.proof + PROOF_MS) {
 		d->here = READ_FAILED; /* if it still hangs a second later */
 		d->assumed = true;
 	} else if (d->here == READ_NONE) {
@@ -70,7 +71,7 @@ static bool compare(struct share *s)
 		return true;
 	} else if (d->here == READ_FAILED) {
 		if (!d->assumed)
-			keeper.proof = now;
+			cluster_state.proof = now;
 		if (p)
 			seat_offer(s, p->g.id, OFFER_DISK);
 		over(d);
@@ -80,45 +81,45 @@ static bool compare(struct share *s)
 
 bool share_hangs(struct share *s, uint64_t key, uint64_t off, uint64_t len, struct piece *piece)
 {
-	struct doubt *d = &s->doubt;
+	struct vote *d = &s->vote;
 	bool try = false;
 
-	pthread_mutex_lock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
 	if (s->is != SEAT_MINE || !len) {
 		over(d);
 	} else if (d->key != key) {
 		over(d);
 		d->key = key;
 		ask_anew(s, off, len);
-	} else if (keeper_now() > d->at + (d->here == READ_GOOD ? GOOD_MS : ANSWER_MS) &&
+	} else if (cluster_now() > d->at + (d->here == READ_GOOD ? GOOD_MS : ANSWER_MS) &&
 		   d->here != READ_FAILED && d->here != READ_BEGUN) {
 		ask_anew(s, off, len);
 	} else if (d->ask.can[0]) {
 		try = compare(s);
 	}
 	*piece = d->ask;
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 	return try;
 }
 
 void share_read(struct share *s, const struct piece *piece, enum read_result result)
 {
-	pthread_mutex_lock(&keeper.lock);
-	if (s->doubt.ask.number == piece->number && s->doubt.here == READ_BEGUN)
-		s->doubt.here = result;
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
+	if (s->vote.ask.number == piece->number && s->vote.here == READ_BEGUN)
+		s->vote.here = result;
+	pthread_mutex_unlock(&cluster_state.lock);
 }
 
 /* ---- what others ask ------------------------------------------------------------------------- */
 
 void share_can(struct share *s, const struct piece *piece)
 {
-	pthread_mutex_lock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
 	if (s->heard.id == piece->id && s->heard.number == piece->number) {
 		s->heard.can = true;
-		keeper_hurry();
+		heartbeat_hurry();
 	}
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 }
 
 /* With the lock, but not while it is tried. */
@@ -130,11 +131,11 @@ static void hear(struct share *s, const struct piece *piece)
 	s->heard.number = piece->number;
 	s->heard.can = false;
 	/* If each of two gateways misses another part of Ceph, the disk must not go to and fro. */
-	if (s->unreached && keeper_now() < s->unreached_at + AGAIN_MS)
+	if (s->unreached && cluster_now() < s->unreached_at + AGAIN_MS)
 		return;
-	pthread_mutex_unlock(&keeper.lock);
-	tried = keeper.hooks->read && keeper.hooks->read(s, piece);
-	pthread_mutex_lock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
+	tried = cluster_state.hooks->read && cluster_state.hooks->read(s, piece);
+	pthread_mutex_lock(&cluster_state.lock);
 	if (!tried)
 		s->heard.id = 0;
 }
@@ -144,13 +145,13 @@ static void hear(struct share *s, const struct piece *piece)
 /* What this gateway shall write in the place of a line; false: it stays. With the lock. */
 static bool line_next(struct share *s, const char *was, char next[TABLE_TEXT_MAX])
 {
-	struct doubt *d = &s->doubt;
+	struct vote *d = &s->vote;
 	struct piece p;
 	const bool known = piece_parse(was, &p);
-	const bool mine = known && p.id == keeper.self.id;
+	const bool mine = known && p.id == cluster_state.self.id;
 
 	next[0] = '\0';
-	if (d->ask.len && keeper_now() > d->at + OVER_MS)
+	if (d->ask.len && cluster_now() > d->at + OVER_MS)
 		over(d);
 	if (d->ask.len && mine && p.number == d->ask.number) {
 		memcpy(d->ask.can, p.can, sizeof(p.can));
@@ -163,14 +164,14 @@ static bool line_next(struct share *s, const char *was, char next[TABLE_TEXT_MAX
 	/* Nobody needs it any more. */
 	if (mine || (known && s->is == SEAT_MINE))
 		return true;
-	if (!known || p.can[0] || p.id != s->seat.id || keeper.self.away || !seat_wanted(s))
+	if (!known || p.can[0] || p.id != s->seat.id || cluster_state.self.away || !seat_wanted(s))
 		return false;
 	if (s->heard.id != p.id || s->heard.number != p.number)
 		hear(s, &p);
 	if (!s->heard.can)
 		return false;
 	s->heard.can = false;
-	memcpy(p.can, keeper.self.name, sizeof(p.can));
+	memcpy(p.can, cluster_state.self.name, sizeof(p.can));
 	piece_text(&p, next);
 	return true;
 }
@@ -187,37 +188,37 @@ static int line_put(struct share *s)
 	int err;
 
 	piece_key(s->names, key);
-	row = keeper_row(key);
+	row = table_row(key);
 	if (row)
 		memcpy(was, row->text, sizeof(was));
 	if (!line_next(s, was, next))
 		return 0;
-	number = s->doubt.ask.number;
-	pthread_mutex_unlock(&keeper.lock);
+	number = s->vote.ask.number;
+	pthread_mutex_unlock(&cluster_state.lock);
 	err = next[0] ? client_swap(key, was, next, NULL) : client_remove(key, was);
-	pthread_mutex_lock(&keeper.lock);
-	if (!err && s->doubt.ask.len && s->doubt.ask.number == number)
-		s->doubt.put = true;
+	pthread_mutex_lock(&cluster_state.lock);
+	if (!err && s->vote.ask.len && s->vote.ask.number == number)
+		s->vote.put = true;
 	return !err || err == -ECANCELED ? 1 : err;
 }
 
-int doubts_run(void)
+int votes_run(void)
 {
 	bool changed = false;
 	int r = 0;
 
-	if (!keeper.self_text[0])
+	if (!cluster_state.self_text[0])
 		return 0;
-	pthread_mutex_lock(&keeper.lock);
-	for (struct share *s = keeper.shares; s && r >= 0; s = s->next) {
+	pthread_mutex_lock(&cluster_state.lock);
+	for (struct share *s = cluster_state.shares; s && r >= 0; s = s->next) {
 		/* With many of them this gateway must be seen to live. The next round goes on. */
-		if (changed && keeper_now() > keeper.fresh + BEAT_MS) {
-			keeper.hurry = true;
+		if (changed && cluster_now() > cluster_state.fresh + BEAT_MS) {
+			cluster_state.hurry = true;
 			break;
 		}
 		r = line_put(s);
 		changed |= r > 0;
 	}
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 	return r < 0 ? r : 0;
 }

@@ -12,8 +12,8 @@
 /* What the table has said about the traits so far does not count any more. With the lock. */
 static void compare_anew(struct share *s)
 {
-	s->traits_since = keeper_now();
-	s->unlike = TRAITS_ALIKE;
+	s->fingerprint_since = cluster_now();
+	s->unlike = FINGERPRINT_ALIKE;
 	s->compared = false;
 }
 
@@ -21,8 +21,8 @@ struct share *share_get(const uint8_t names[16], const char *lun, const uint8_t 
 {
 	struct share *s;
 
-	pthread_mutex_lock(&keeper.lock);
-	for (s = keeper.shares; s; s = s->next)
+	pthread_mutex_lock(&cluster_state.lock);
+	for (s = cluster_state.shares; s; s = s->next)
 		if (!memcmp(s->names, names, 16))
 			break;
 	if (!s) {
@@ -31,9 +31,9 @@ struct share *share_get(const uint8_t names[16], const char *lun, const uint8_t 
 			memcpy(s->names, names, 16);
 			snprintf(s->lun, sizeof(s->lun), "%s", lun);
 			s->is = SEAT_FREE;
-			s->next = keeper.shares;
-			keeper.shares = s;
-			keeper_hurry();
+			s->next = cluster_state.shares;
+			cluster_state.shares = s;
+			heartbeat_hurry();
 		}
 	}
 	if (s) {
@@ -43,22 +43,22 @@ struct share *share_get(const uint8_t names[16], const char *lun, const uint8_t 
 		if (uuid)
 			memcpy(s->uuid, uuid, 16);
 	}
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 	return s;
 }
 
 /*
- * It stays in the list, because the keeper walks through that without the lock: a LUN that was
- * removed from the configuration is few bytes. Its seat is given up.
+ * It stays in the list, because the heartbeat thread walks through that without the lock: a LUN
+ * that was removed from the configuration is few bytes. Its seat is given up.
  */
 void share_put(struct share *s)
 {
 	if (!s)
 		return;
-	pthread_mutex_lock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
 	if (!--s->refs)
 		s->served_at = 0;
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 }
 
 /* Whether this gateway neither serves the LUN nor stands by for it. With the lock. */
@@ -66,13 +66,13 @@ static bool keeps_out(struct share *s, const struct config_lun *l, char *why, si
 {
 	char traits[TABLE_TEXT_MAX];
 
-	traits_text(l, traits);
+	fingerprint_text(l, traits);
 	if (strcmp(traits, s->traits) != 0) {
 		snprintf(s->traits, sizeof(s->traits), "%s", traits);
 		compare_anew(s);
 	}
 	return seat_compare(s, why, size) >
-	       (s->is == SEAT_OTHER ? TRAITS_OTHER_DISK : TRAITS_ALIKE);
+	       (s->is == SEAT_OTHER ? FINGERPRINT_OTHER_DISK : FINGERPRINT_ALIKE);
 }
 
 int share_enter(struct share *s, const struct config_lun *l, struct share_view *v, char *why,
@@ -82,9 +82,9 @@ int share_enter(struct share *s, const struct config_lun *l, struct share_view *
 	int r = -EINPROGRESS;
 
 	memset(v, 0, sizeof(*v));
-	pthread_mutex_lock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
 	v->seat = s->seat;
-	p = s->seat.gateway[0] ? rules_peer(&keeper.rules, s->seat.gateway) : NULL;
+	p = s->seat.gateway[0] ? rules_peer(&cluster_state.rules, s->seat.gateway) : NULL;
 	if (p) {
 		v->active.n = p->g.ngroups;
 		memcpy(v->active.groups, p->g.groups, sizeof(p->g.groups));
@@ -92,17 +92,17 @@ int share_enter(struct share *s, const struct config_lun *l, struct share_view *
 	if (keeps_out(s, l, why, size)) {
 		r = -EINPROGRESS;
 	} else if (s->is == SEAT_MINE && !s->outdated && s->seat.epoch != s->let_go &&
-		   keeper_is_fresh()) {
+		   lease_is_valid()) {
 		s->entered = s->seat.epoch;
 		r = 0;
 	} else if (s->is == SEAT_OTHER) {
 		r = -EREMOTE;
-	} else if (keeper.trouble[0]) {
-		snprintf(why, size, "%s", keeper.trouble);
+	} else if (cluster_state.trouble[0]) {
+		snprintf(why, size, "%s", cluster_state.trouble);
 	} else {
 		snprintf(why, size, "the gateways have not decided yet which of them serves it");
 	}
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 	return r;
 }
 
@@ -111,16 +111,16 @@ static void leave(struct share *s)
 {
 	s->entered = 0;
 	s->open = s->told_lost = false;
-	if (s->is != SEAT_MINE || keeper.stop || s->outdated)
-		keeper_hurry();
+	if (s->is != SEAT_MINE || cluster_state.stop || s->outdated)
+		heartbeat_hurry();
 }
 
 void share_leave(struct share *s, uint64_t epoch)
 {
-	pthread_mutex_lock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
 	if (s->entered == epoch)
 		leave(s);
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 }
 
 /*
@@ -131,7 +131,7 @@ static bool is_unreached(const struct share *s, uint64_t epoch)
 {
 	enum { VALID_MS = 60000 };
 
-	return epoch && s->unreached == epoch && keeper_now() < s->unreached_at + VALID_MS;
+	return epoch && s->unreached == epoch && cluster_now() < s->unreached_at + VALID_MS;
 }
 
 bool share_let_go(struct share *s, uint64_t epoch, uint64_t ms)
@@ -140,7 +140,7 @@ bool share_let_go(struct share *s, uint64_t epoch, uint64_t ms)
 	enum { PATIENCE_MS = 10000 };
 	bool is;
 
-	pthread_mutex_lock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
 	is = s->entered == epoch && epoch &&
 	     (s->seat.epoch != epoch || s->is == SEAT_OTHER ||
 	      (s->is == SEAT_GIVE && (is_unreached(s, epoch) || ms >= PATIENCE_MS)));
@@ -149,14 +149,14 @@ bool share_let_go(struct share *s, uint64_t epoch, uint64_t ms)
 		__atomic_store_n(&s->valid, 0, __ATOMIC_RELEASE);
 		leave(s);
 	}
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 	return is;
 }
 
 bool share_is_fresh(const struct share *s, uint64_t epoch)
 {
 	/* In this order: a round looks at the seats before it renews the lease. */
-	return keeper_is_fresh() && __atomic_load_n(&s->valid, __ATOMIC_ACQUIRE) == epoch;
+	return lease_is_valid() && __atomic_load_n(&s->valid, __ATOMIC_ACQUIRE) == epoch;
 }
 
 enum lease share_lease(const struct share *s, uint64_t epoch)
@@ -170,17 +170,17 @@ void share_image_id(const struct share *s, char id[IMAGE_ID_MAX])
 {
 	const struct row *row;
 
-	pthread_mutex_lock(&keeper.lock);
-	row = traits_row(s);
-	traits_get(row ? row->text : "", "id", id, IMAGE_ID_MAX);
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
+	row = fingerprint_row(s);
+	fingerprint_get(row ? row->text : "", "id", id, IMAGE_ID_MAX);
+	pthread_mutex_unlock(&cluster_state.lock);
 }
 
 void share_image_opened(struct share *s, const char *id)
 {
-	pthread_mutex_lock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
 	snprintf(s->image_id, sizeof(s->image_id), "%s", id);
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 }
 
 bool share_in_handover(const struct share *s)
@@ -188,9 +188,9 @@ bool share_in_handover(const struct share *s)
 	enum { HANDOVER_MS = 60000 };
 	bool is;
 
-	pthread_mutex_lock(&keeper.lock);
-	is = s->served_at && keeper_now() < s->served_at + HANDOVER_MS;
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
+	is = s->served_at && cluster_now() < s->served_at + HANDOVER_MS;
+	pthread_mutex_unlock(&cluster_state.lock);
 	return is;
 }
 
@@ -198,9 +198,9 @@ bool share_is_alike(const struct share *s)
 {
 	bool is;
 
-	pthread_mutex_lock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
 	is = !s->unlike;
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 	return is;
 }
 
@@ -208,9 +208,9 @@ bool share_lost(const struct share *s, uint64_t epoch)
 {
 	bool lost;
 
-	pthread_mutex_lock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
 	lost = s->is != SEAT_MINE || s->seat.epoch != epoch;
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 	return lost;
 }
 
@@ -219,62 +219,62 @@ bool share_regrouped(const struct share *s, const struct lu_active *was)
 	const struct peer *p;
 	bool other;
 
-	pthread_mutex_lock(&keeper.lock);
-	p = s->is == SEAT_MINE ? rules_peer(&keeper.rules, keeper.self.name) : NULL;
+	pthread_mutex_lock(&cluster_state.lock);
+	p = s->is == SEAT_MINE ? rules_peer(&cluster_state.rules, cluster_state.self.name) : NULL;
 	other = p && (p->g.ngroups != was->n ||
 		      memcmp(p->g.groups, was->groups, was->n * sizeof(was->groups[0])) != 0);
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 	return other;
 }
 
 void share_rename(struct share *s, const uint8_t uuid[16])
 {
-	pthread_mutex_lock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
 	memcpy(s->uuid, uuid, sizeof(s->uuid));
 	s->has_uuid = true;
-	keeper_hurry();
-	pthread_mutex_unlock(&keeper.lock);
+	heartbeat_hurry();
+	pthread_mutex_unlock(&cluster_state.lock);
 }
 
 void share_opened(struct share *s, bool open)
 {
-	pthread_mutex_lock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
 	s->open = open;
 	s->failed = !open;
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 }
 
 void share_outdated(struct share *s)
 {
-	pthread_mutex_lock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
 	s->outdated = true;
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 }
 
 void share_pass(struct share *s)
 {
 	const struct gateway *heir = NULL;
 
-	pthread_mutex_lock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
 	if (s->is == SEAT_MINE)
-		heir = seat_pass(&s->passed, &keeper.rules, &s->seat);
+		heir = seat_pass(&s->passed, &cluster_state.rules, &s->seat);
 	if (heir) {
 		log_warn("event=seat_passed lun=%s gateway=%s to=%s msg=\"this gateway cannot open "
 			 "it\"",
-			 s->lun, keeper.self.name, heir->name);
+			 s->lun, cluster_state.self.name, heir->name);
 		snprintf(s->offer, sizeof(s->offer), "%s", heir->name);
-		keeper_hurry();
+		heartbeat_hurry();
 	}
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 }
 
 bool share_unreached(struct share *s, uint64_t epoch)
 {
 	bool is;
 
-	pthread_mutex_lock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
 	is = is_unreached(s, epoch);
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 	return is;
 }
 
@@ -285,48 +285,48 @@ void seat_offer(struct share *s, uint64_t gateway, enum offer why)
 		[OFFER_DISK] = "its disk answers that gateway, and not this one",
 	};
 
-	for (unsigned i = 0; i < keeper.rules.n && s->is == SEAT_MINE; i++) {
-		const struct gateway *g = &keeper.rules.peers[i].g;
+	for (unsigned i = 0; i < cluster_state.rules.n && s->is == SEAT_MINE; i++) {
+		const struct gateway *g = &cluster_state.rules.peers[i].g;
 
 		if (g->id != gateway || g->away || !seat_is_able(&s->seat, g->name))
 			continue;
 		log_warn("event=seat_offered lun=%s gateway=%s to=%s msg=\"%s\"", s->lun,
-			 keeper.self.name, g->name, text[why]);
+			 cluster_state.self.name, g->name, text[why]);
 		if (why == OFFER_DISK) {
 			s->unreached = s->seat.epoch;
-			s->unreached_at = keeper_now();
+			s->unreached_at = cluster_now();
 		}
 		memcpy(s->offer, g->name, sizeof(s->offer));
-		keeper_hurry();
+		heartbeat_hurry();
 	}
 }
 
 void share_offer(struct share *s, uint64_t gateway, enum offer why)
 {
-	pthread_mutex_lock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
 	seat_offer(s, gateway, why);
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 }
 
 bool share_given(struct share *s, uint64_t from, uint64_t lowest, uint64_t number,
-		 struct once_answer *out)
+		 struct cached_reply *out)
 {
-	const struct once_answer *a;
+	const struct cached_reply *a;
 
-	pthread_mutex_lock(&keeper.lock);
-	once_forget(&s->given, from, lowest);
-	a = once_find(&s->given, from, number);
+	pthread_mutex_lock(&cluster_state.lock);
+	reply_cache_forget(&s->given, from, lowest);
+	a = reply_cache_find(&s->given, from, number);
 	if (a)
 		*out = *a;
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 	return a;
 }
 
-void share_give(struct share *s, const struct once_answer *a)
+void share_give(struct share *s, const struct cached_reply *a)
 {
-	pthread_mutex_lock(&keeper.lock);
-	once_keep(&s->given, a);
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
+	reply_cache_keep(&s->given, a);
+	pthread_mutex_unlock(&cluster_state.lock);
 }
 
 void share_key(const struct share *s, char out[TABLE_KEY_MAX])
@@ -336,18 +336,18 @@ void share_key(const struct share *s, char out[TABLE_KEY_MAX])
 
 void share_size(struct share *s, uint64_t size)
 {
-	pthread_mutex_lock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
 	s->size = size;
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 }
 
 bool share_owner(const struct share *s, struct seat *out)
 {
 	bool known;
 
-	pthread_mutex_lock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
 	known = s->is == SEAT_OTHER;
 	*out = s->seat;
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 	return known;
 }

@@ -39,7 +39,7 @@ static bool keys_poll(void)
 	clock_gettime(CLOCK_MONOTONIC, &now);
 	if (!more || now.tv_sec < next)
 		return more;
-	connection_renew(keeper.cfg);
+	connection_renew(cluster_state.cfg);
 	rbd_client_renew();
 	clock_gettime(CLOCK_MONOTONIC, &now);
 	next = now.tv_sec + POLL_S;
@@ -50,7 +50,7 @@ static bool keys_poll(void)
 static struct config *check_wait(uint64_t due)
 {
 	/* The check needs the table. A gateway that has never joined reports why. */
-	const bool joined = __atomic_load_n(&keeper.fresh, __ATOMIC_ACQUIRE);
+	const bool joined = __atomic_load_n(&cluster_state.fresh, __ATOMIC_ACQUIRE);
 	struct config *cfg = NULL;
 	struct timespec until;
 
@@ -59,7 +59,7 @@ static struct config *check_wait(uint64_t due)
 	pthread_mutex_lock(&standby.lock);
 	if (standby.cfg && !(joined && standby.reloaded))
 		pthread_cond_clockwait(&standby.wake, &standby.lock, CLOCK_MONOTONIC, &until);
-	if (standby.cfg && joined && (standby.reloaded || keeper_now() >= due)) {
+	if (standby.cfg && joined && (standby.reloaded || cluster_now() >= due)) {
 		cfg = config_share(standby.cfg);
 		standby.reloaded = false;
 	}
@@ -69,7 +69,7 @@ static struct config *check_wait(uint64_t due)
 
 static void *standby_main(void *arg)
 {
-	uint64_t due = keeper_now() + RECHECK_MS;
+	uint64_t due = cluster_now() + RECHECK_MS;
 
 	pthread_setname_np(pthread_self(), "hf-standby");
 	while (keys_poll()) {
@@ -78,7 +78,7 @@ static void *standby_main(void *arg)
 		if (!cfg)
 			continue;
 		due = takeover_check(cfg, keys_poll) ? CHECK_MS : RECHECK_MS;
-		due += keeper_now();
+		due += cluster_now();
 		config_free(cfg);
 	}
 	return NULL;

@@ -110,7 +110,7 @@ static int object_open(const char *path, int flags, void **out)
 
 int client_reaches(const char *name)
 {
-	const struct config *cfg = keeper.cfg;
+	const struct config *cfg = cluster_state.cfg;
 	char object[256];
 
 	snprintf(object, sizeof(object), "%s/%s", client.name, name);

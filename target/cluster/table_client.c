@@ -88,12 +88,14 @@ void client_close(void)
 static void arrived(void *arg, uint64_t notify, uint64_t cookie, uint64_t from, void *data,
 		    size_t len)
 {
-	const struct letter l = { .notify = notify, .cookie = cookie, .data = data, .len = len };
+	const struct message_in l = {
+		.notify = notify, .cookie = cookie, .data = data, .len = len
+	};
 
 	if (len)
-		post_arrived(&l);
+		message_arrived(&l);
 	else
-		post_answer(&l, NULL, 0);
+		message_answer(&l, NULL, 0);
 	if (!len && client.look)
 		client.look();
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The client of Ceph through which a gateway reaches the others: the table (table.h), the state of
- * LUs (state_objects.c), and messages. All functions may block for as long as Ceph does not answer, but
- * those that say otherwise. Any thread, once client_connect() has returned 0.
+ * LUs (state_objects.c), and messages. All functions may block for as long as Ceph does not answer,
+ * but those that say otherwise. Any thread, once client_connect() has returned 0.
  */
 #ifndef TARGET_CLUSTER_TABLE_CLIENT_H
 #define TARGET_CLUSTER_TABLE_CLIENT_H
@@ -33,7 +33,7 @@ void client_close(void);
 void client_box_remove(const char *gateway, uint64_t id);
 /*
  * Gets messages, or begins anew when `broken` is set. Switches to a new connection if one waits.
- * Returns 0 or -errno. The keeper thread only.
+ * Returns 0 or -errno. The heartbeat thread only.
  */
 int client_watch(void);
 /*

@@ -106,7 +106,7 @@ static int pool_open(const struct check_client *l, const char *name, rados_ioctx
 
 static void cluster_check(struct pass *p)
 {
-	const struct config *cfg = keeper.cfg;
+	const struct config *cfg = cluster_state.cfg;
 	const uint64_t key = check_connect(&p->ceph, cfg->cluster.ceph_conf, cfg->cluster.user);
 	rados_ioctx_t pool;
 
@@ -119,7 +119,7 @@ static void cluster_check(struct pass *p)
 		snprintf(p->cluster_why, WHY_MAX, "%s", CEPH_NO_FENCE);
 		if (!p->before.reason[0])
 			log_error("event=gateway_weak gateway=%s msg=\"" CEPH_NO_FENCE "\"",
-				  keeper.self.name);
+				  cluster_state.self.name);
 	}
 	client.ceph->rados_ioctx_destroy(pool);
 }
@@ -132,14 +132,15 @@ static const struct share *share_to_check(struct pass *p, const struct config_lu
 {
 	const struct share *s;
 
-	pthread_mutex_lock(&keeper.lock);
-	for (s = keeper.shares; s && memcmp(s->names, l->uuid, sizeof(s->names)) != 0; s = s->next)
+	pthread_mutex_lock(&cluster_state.lock);
+	for (s = cluster_state.shares; s && memcmp(s->names, l->uuid, sizeof(s->names)) != 0;
+	     s = s->next)
 		;
 	if (!s || !s->seat.size || s->unlike) {
 		p->incomplete = true;
 		s = NULL;
 	}
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 	return s;
 }
 
@@ -148,7 +149,7 @@ static int image_try(struct pass *p, const struct config_lun *l, const struct sh
 		     char why[WHY_MAX])
 {
 	struct backend_options o = config_store(l);
-	const uint64_t begun = keeper_now();
+	const uint64_t begun = cluster_now();
 	rados_ioctx_t pool;
 	int r;
 
@@ -166,7 +167,7 @@ static int image_try(struct pass *p, const struct config_lun *l, const struct sh
 	client.ceph->rados_ioctx_destroy(pool);
 	if (r == -ETIMEDOUT)
 		p->slow = SLOW_LUNS;
-	else if (keeper_now() - begun >= SLOW_MS)
+	else if (cluster_now() - begun >= SLOW_MS)
 		p->slow++;
 	return r;
 }
@@ -214,8 +215,8 @@ static void lun_check(struct pass *p, const struct item *item)
 
 static bool has_cluster_user(const struct config_lun *l)
 {
-	return !strcmp(l->ceph_conf, keeper.cfg->cluster.ceph_conf) &&
-	       !strcmp(l->user, keeper.cfg->cluster.user);
+	return !strcmp(l->ceph_conf, cluster_state.cfg->cluster.ceph_conf) &&
+	       !strcmp(l->user, cluster_state.cfg->cluster.user);
 }
 
 /* By ceph.conf and user, beginning with that of cluster_check(), then by pool. */

@@ -12,8 +12,8 @@
 struct config;
 
 /*
- * Checks the LUNs of cfg, and publishes the result (takeover_result.h). proceed() is called before each
- * LUN; false ends the check without a result. Returns whether all LUNs were checked and have
+ * Checks the LUNs of cfg, and publishes the result (takeover_result.h). proceed() is called before
+ * each LUN; false ends the check without a result. Returns whether all LUNs were checked and have
  * passed. Blocks. The standby thread only.
  */
 bool takeover_check(const struct config *cfg, bool (*proceed)(void));

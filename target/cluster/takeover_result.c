@@ -10,7 +10,9 @@
 
 enum { HASH_DIGITS = 8 };
 
-/* Also kept here, because this gateway may be unable to write the table. With keeper.lock. */
+/*
+ * Also kept here, because this gateway may be unable to write the table. With cluster_state.lock.
+ */
 static char own[ANNOUNCE_MAX];
 
 static void hash_of(const char *lun, char out[HASH_DIGITS + 1])
@@ -94,9 +96,9 @@ void takeover_publish(const struct takeover *t)
 	char text[ANNOUNCE_MAX];
 
 	takeover_text(t, text);
-	pthread_mutex_lock(&keeper.lock);
+	pthread_mutex_lock(&cluster_state.lock);
 	memcpy(own, text, sizeof(own));
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 	cluster_announce(ANNOUNCE_TAKEOVER, text);
 }
 
@@ -117,16 +119,16 @@ void takeovers_get(struct takeovers *out)
 	unsigned n = 0;
 
 	out->n = 0;
-	pthread_mutex_lock(&keeper.lock);
-	add(out, keeper.self.name, own);
-	for (unsigned i = 0; i < keeper.rules.n; i++) {
-		const struct gateway *g = &keeper.rules.peers[i].g;
+	pthread_mutex_lock(&cluster_state.lock);
+	add(out, cluster_state.self.name, own);
+	for (unsigned i = 0; i < cluster_state.rules.n; i++) {
+		const struct gateway *g = &cluster_state.rules.peers[i].g;
 
-		if (strcmp(g->name, keeper.self.name) != 0 &&
-		    rules_live(&keeper.rules, g->name, g->id))
+		if (strcmp(g->name, cluster_state.self.name) != 0 &&
+		    rules_live(&cluster_state.rules, g->name, g->id))
 			others[n++] = *g;
 	}
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 	for (unsigned i = 0; i < n; i++)
 		if (cluster_announced(ANNOUNCE_TAKEOVER, &others[i], text))
 			add(out, others[i].name, text);
@@ -159,14 +161,15 @@ bool takeover_refuses(const char *lun, const char *gateway, char *why, size_t si
 	bool refuses = false;
 
 	takeovers_get(&all);
-	pthread_mutex_lock(&keeper.lock);
-	for (const struct share *s = keeper.shares; s && !refuses; s = s->next) {
+	pthread_mutex_lock(&cluster_state.lock);
+	for (const struct share *s = cluster_state.shares; s && !refuses; s = s->next) {
 		if (!lun && s->is == SEAT_MINE && s->refs)
-			refuses = is_unfit(&all, s, rules_heir(&keeper.rules, &s->seat, s->names),
+			refuses = is_unfit(&all, s,
+					   rules_heir(&cluster_state.rules, &s->seat, s->names),
 					   why, size);
 		else if (lun && !strcmp(s->lun, lun) && strcmp(s->seat.gateway, gateway) != 0)
 			refuses = is_unfit(&all, s, gateway, why, size);
 	}
-	pthread_mutex_unlock(&keeper.lock);
+	pthread_mutex_unlock(&cluster_state.lock);
 	return refuses;
 }

@@ -43,7 +43,7 @@ struct takeovers {
 	unsigned n;
 };
 
-/* Makes t the result of this gateway. Any thread, without keeper.lock, as the next. */
+/* Makes t the result of this gateway. Any thread, without cluster_state.lock, as the next. */
 void takeover_publish(const struct takeover *t);
 void takeovers_get(struct takeovers *out);
 /* NULL: that gateway has no result. Pure. */
@@ -52,7 +52,7 @@ const struct takeover *takeovers_find(const struct takeovers *all, const char *g
 /*
  * Whether a gateway is unfit for a LUN ("TARGET/NAME") that is to move there, with a sentence in
  * why. With lun NULL: for any LUN of this gateway, and the gateway that would get it in
- * maintenance. Any thread, without keeper.lock.
+ * maintenance. Any thread, without cluster_state.lock.
  */
 bool takeover_refuses(const char *lun, const char *gateway, char *why, size_t size);
 

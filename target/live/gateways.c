@@ -143,7 +143,7 @@ static struct lu *lu_of(const struct served *s, const uint8_t uuid[16])
 }
 
 /* On a thread of librados. */
-static void message(const struct letter *l)
+static void message(const struct message_in *l)
 {
 	struct relay_request rq;
 	struct visit visit;
@@ -161,7 +161,7 @@ static void message(const struct letter *l)
 
 int gateways_start(const struct config *cfg)
 {
-	post_handler = message;
+	message_handler = message;
 	daemon_state.cut = cut;
 	return cluster_start(cfg, &hooks);
 }
@@ -197,12 +197,12 @@ static void still_here(void *arg)
 {
 	for (unsigned i = 0; served() && i < served()->nlus; i++)
 		if (served()->lus[i]->home == reactor_self())
-			elsewhere_end(served()->lus[i]);
+			proxy_client_end(served()->lus[i]);
 }
 
 void gateways_end(void)
 {
-	post_end();
+	message_end();
 	if (cluster_on())
 		rcall_each(still_here, NULL);
 	rcall_flush();

@@ -382,11 +382,10 @@ struct lu {
 	unsigned acks;		    /* of views, still awaited */
 	struct cds_list_head locks; /* struct range_lock, in the order they came */
 	struct guests *guests;	    /* proxy_session.h; NULL: it has none */
-	struct cds_list_head
-		away; /* struct errand: what other gateways are asked (proxy_client.c) */
+	struct cds_list_head away;  /* forwarded commands (proxy_client.c) */
 	struct timer away_again;
-	bool away_over;		  /* it is not armed any more */
-	struct yield *yield;	  /* follow_hosts.h */
+	bool away_over; /* it is not armed any more */
+	struct follow_hosts *follow_hosts;
 	bool kept;		  /* the changes that are decided now have been stored */
 	struct io_req flush;	  /* after a change that turns the write cache off */
 	struct timer flush_again; /* when that flush could not begin */

@@ -62,7 +62,7 @@ struct lun_gate {
 	struct lun_gate *heir; /* the gate of the next session, which counts them now */
 	/* Its number at the gateway that serves the LU; 0: nothing was passed on yet. */
 	uint64_t guest;
-	bool is_guest; /* of a host that uses another gateway (proxy_session.h), without a task set */
+	bool is_guest; /* of a host that uses another gateway (proxy_session.h); no task set */
 	bool orphan;   /* the session is gone, I/O of it may still run */
 	bool closed;
 	bool witness; /* the LU is a quorum disk */

@@ -78,7 +78,7 @@ static void look_here(void *arg)
 	l->busy |= lu->changing || !cds_list_empty(&lu->locks) || unflushed_busy(lu) ||
 		   (lu->saved_state && saved_busy(lu->saved_state));
 	l->used |= !cds_list_empty(&lu->changes) || !cds_list_empty(&lu->unready) ||
-		   elsewhere_busy(lu);
+		   proxy_client_busy(lu);
 }
 
 static void still_here(void *arg)
@@ -86,7 +86,7 @@ static void still_here(void *arg)
 	struct lu *lu = arg;
 
 	if (lu->home == reactor_self())
-		elsewhere_end(lu);
+		proxy_client_end(lu);
 }
 
 static void guests_here(void *arg)

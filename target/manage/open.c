@@ -1003,7 +1003,7 @@ void opening_end(struct opening *o)
 		witness_stop(o->lu);
 		unflushed_close(o->lu);
 		guests_free(o->lu);
-		yield_free(o->lu->yield);
+		follow_hosts_free(o->lu->follow_hosts);
 	}
 	lu_free(o->lu);
 	backend_close(o->be);
@@ -1067,7 +1067,7 @@ static struct lu *lu_make(struct opening *o, const struct config *cfg, struct lu
 	if (!lu)
 		return NULL;
 	lu->observer = &journal_observer;
-	lu->proxy = &elsewhere_proxy;
+	lu->proxy = &proxy_client_ops;
 	lu->recent = recent_new();
 	if (lu->recent)
 		return lu;

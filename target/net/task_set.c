@@ -279,8 +279,8 @@ void task_set_orphan(struct task_set *ts)
 	if (ts->reserve6)
 		lu_tell_nexus_lost(ts->gate.view->lu, &ts->gate.nexus->nexus);
 	if (ts->gate.guest)
-		elsewhere_bye(ts->gate.view->lu, &ts->gate.nexus->nexus, ts->gate.guest,
-			      logged_out);
+		proxy_client_bye(ts->gate.view->lu, &ts->gate.nexus->nexus, ts->gate.guest,
+				 logged_out);
 	ts->session = NULL;
 	pace_free(ts->pace);
 	ts->pace = NULL;

@@ -8,7 +8,7 @@
 
 enum { ANSWER_MS = 1000 }; /* so long hosts have to show that they live */
 
-struct yield {
+struct follow_hosts {
 	struct lu *lu;
 	uint64_t to;
 	bool again;    /* the hosts had their time */
@@ -19,17 +19,17 @@ struct yield {
 	struct timer timer;
 	struct look {
 		struct msg msg;
-		struct yield *y;
+		struct follow_hosts *y;
 		struct lu_view *view;
 		bool alive;
 	} looks[];
 };
 
-static void ask(struct yield *y);
+static void ask(struct follow_hosts *y);
 
 static void waited(struct timer *t)
 {
-	struct yield *y = caa_container_of(t, struct yield, timer);
+	struct follow_hosts *y = caa_container_of(t, struct follow_hosts, timer);
 
 	y->again = true;
 	ask(y);
@@ -38,7 +38,7 @@ static void waited(struct timer *t)
 static void looked(struct msg *m)
 {
 	struct look *l = caa_container_of(m, struct look, msg);
-	struct yield *y = l->y;
+	struct follow_hosts *y = l->y;
 
 	y->alive |= l->alive;
 	if (--y->left)
@@ -69,7 +69,7 @@ static void look_here(struct msg *m)
 	reactor_send(l->view->lu->home, &l->msg);
 }
 
-static void ask(struct yield *y)
+static void ask(struct follow_hosts *y)
 {
 	y->asking = true;
 	y->alive = false;
@@ -82,12 +82,13 @@ static void ask(struct yield *y)
 	}
 }
 
-void yield_ask(struct lu *lu, uint64_t gateway)
+void follow_hosts_ask(struct lu *lu, uint64_t gateway)
 {
-	struct yield *y = lu->yield;
+	struct follow_hosts *y = lu->follow_hosts;
 
 	if (!y)
-		y = lu->yield = calloc(1, sizeof(*y) + reactor_count() * sizeof(y->looks[0]));
+		y = lu->follow_hosts =
+			calloc(1, sizeof(*y) + reactor_count() * sizeof(y->looks[0]));
 	if (!y || y->asking)
 		return;
 	y->lu = lu;
@@ -96,7 +97,7 @@ void yield_ask(struct lu *lu, uint64_t gateway)
 	ask(y);
 }
 
-void yield_end(struct yield *y)
+void follow_hosts_end(struct follow_hosts *y)
 {
 	if (!y)
 		return;
@@ -104,7 +105,7 @@ void yield_end(struct yield *y)
 	timer_cancel(&y->timer);
 }
 
-void yield_free(struct yield *y)
+void follow_hosts_free(struct follow_hosts *y)
 {
 	free(y);
 }

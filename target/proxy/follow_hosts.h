@@ -10,13 +10,13 @@
 #include <stdint.h>
 
 struct lu;
-struct yield;
+struct follow_hosts;
 
 /* A host wants to read or write over the gateway with this id. */
-void yield_ask(struct lu *lu, uint64_t gateway);
+void follow_hosts_ask(struct lu *lu, uint64_t gateway);
 /* The LU is closed: nothing is asked any more. Also NULL. */
-void yield_end(struct yield *y);
+void follow_hosts_end(struct follow_hosts *y);
 /* The LU is closed, and its reactors have nothing to do any more. Also NULL. */
-void yield_free(struct yield *y);
+void follow_hosts_free(struct follow_hosts *y);
 
 #endif

@@ -17,7 +17,7 @@ enum {
 };
 
 /* Something that was passed on. */
-struct errand {
+struct proxy_request {
 	struct cds_list_head link; /* lu->away */
 	struct lu *lu;
 	struct lu_change *c; /* NULL: a farewell, which awaits nothing */
@@ -30,8 +30,8 @@ struct errand {
 
 /* A message under way. */
 struct flight {
-	struct post post; /* first: after post_end() it is freed through this */
-	struct errand *e; /* NULL: nobody awaits the answer any more */
+	struct message_out post; /* first: after message_end() it is freed through this */
+	struct proxy_request *e; /* NULL: nobody awaits the answer any more */
 	struct reactor *home;
 	struct msg msg; /* brings the answer home */
 	void *answer;
@@ -40,7 +40,7 @@ struct flight {
 
 static uint64_t numbers; /* atomic */
 
-static bool elsewhere_goes(const struct lu *lu, const struct lu_change *c)
+static bool must_forward(const struct lu *lu, const struct lu_change *c)
 {
 	if (c->rq.kind == LU_CHANGE_RELAY)
 		return true;
@@ -48,9 +48,9 @@ static bool elsewhere_goes(const struct lu *lu, const struct lu_change *c)
 	       (c->rq.kind == LU_CHANGE_RESET || c->rq.kind == LU_CHANGE_TARGET_RESET);
 }
 
-static void elsewhere_look(struct lu *lu);
+static void resume(struct lu *lu);
 
-bool elsewhere_busy(struct lu *lu)
+bool proxy_client_busy(struct lu *lu)
 {
 	return !cds_list_empty(&lu->away);
 }
@@ -61,7 +61,7 @@ static bool is_change(const struct lu_change *c)
 }
 
 /* Whether it matters if it is carried out twice. */
-static bool matters(const struct errand *e)
+static bool matters(const struct proxy_request *e)
 {
 	return e->c && is_change(e->c);
 }
@@ -76,7 +76,7 @@ static bool is_stale(const struct lu_change *c)
 	return is_change(c) && !cluster_beat();
 }
 
-static void errand_end(struct errand *e, enum lu_relay_end end)
+static void forward_end(struct proxy_request *e, enum lu_relay_end end)
 {
 	struct lu_change *c = e->c;
 	struct lu *lu = e->lu;
@@ -93,11 +93,12 @@ static void errand_end(struct errand *e, enum lu_relay_end end)
 
 /* ---- sending --------------------------------------------------------------------------------- */
 
-static struct relay_request request_of(const struct errand *e)
+static struct relay_request request_of(const struct proxy_request *e)
 {
 	const struct lu_change *c = e->c;
 	const struct lu_relay *r = &c->relay;
-	struct errand *first = cds_list_first_entry(&e->lu->away, struct errand, link);
+	struct proxy_request *first =
+		cds_list_first_entry(&e->lu->away, struct proxy_request, link);
 	struct relay_request q = {
 		.kind = c->rq.kind == LU_CHANGE_RELAY	? RELAY_COMMAND
 			: c->rq.kind == LU_CHANGE_RESET ? RELAY_RESET
@@ -127,10 +128,11 @@ static struct relay_request request_of(const struct errand *e)
 }
 
 /* Returns 0 or -errno. */
-static int message_send(const struct seat *to, struct post *p, const struct relay_request *q)
+static int request_send(const struct seat *to, struct message_out *p, const struct relay_request *q)
 {
 	uint8_t *msg = malloc(RELAY_REQUEST_MAX + q->out_len);
-	int r = msg ? post_send(to->gateway, to->id, p, msg, relay_request_put(q, msg)) : -ENOMEM;
+	int r = msg ? message_send(to->gateway, to->id, p, msg, relay_request_put(q, msg))
+		    : -ENOMEM;
 
 	free(msg);
 	return r;
@@ -139,7 +141,7 @@ static int message_send(const struct seat *to, struct post *p, const struct rela
 static void landed(struct msg *m);
 
 /* On a thread of librados. */
-static void answered(struct post *p, const void *answer, size_t len)
+static void answered(struct message_out *p, const void *answer, size_t len)
 {
 	struct flight *f = caa_container_of(p, struct flight, post);
 
@@ -152,7 +154,7 @@ static void answered(struct post *p, const void *answer, size_t len)
 }
 
 /* Returns whether the message is under way. */
-static bool flight_begin(struct errand *e, const struct seat *to)
+static bool flight_begin(struct proxy_request *e, const struct seat *to)
 {
 	const struct relay_request q = request_of(e);
 	struct flight *f = calloc(1, sizeof(*f));
@@ -162,7 +164,7 @@ static bool flight_begin(struct errand *e, const struct seat *to)
 	f->e = e;
 	f->home = e->lu->home;
 	f->post.done = answered;
-	if (message_send(to, &f->post, &q)) {
+	if (request_send(to, &f->post, &q)) {
 		free(f);
 		return false;
 	}
@@ -171,7 +173,7 @@ static bool flight_begin(struct errand *e, const struct seat *to)
 }
 
 /* Its answer is not awaited any more. */
-static void flight_forget(struct errand *e)
+static void flight_forget(struct proxy_request *e)
 {
 	e->flight->e = NULL;
 	e->flight = NULL;
@@ -180,15 +182,15 @@ static void flight_forget(struct errand *e)
 
 static void again(struct timer *t)
 {
-	elsewhere_look(caa_container_of(t, struct lu, away_again));
+	resume(caa_container_of(t, struct lu, away_again));
 }
 
-void elsewhere_end(struct lu *lu)
+void proxy_client_end(struct lu *lu)
 {
 	lu->away_over = true;
 	timer_cancel(&lu->away_again);
-	yield_end(lu->yield);
-	elsewhere_look(lu);
+	follow_hosts_end(lu->follow_hosts);
+	resume(lu);
 }
 
 static void wait_a_little(struct lu *lu)
@@ -201,12 +203,12 @@ static void wait_a_little(struct lu *lu)
  * A host that has given up a command looks over another path whether it was carried out. So that
  * must not happen later.
  */
-static bool is_late(const struct errand *e)
+static bool is_late(const struct proxy_request *e)
 {
 	return reactor_now_ms() > e->until || __atomic_load_n(&e->c->relay.left, __ATOMIC_ACQUIRE);
 }
 
-static void errand_send(struct errand *e)
+static void forward_send(struct proxy_request *e)
 {
 	const bool elsewhere = e->lu->value->v.away == LU_ELSEWHERE;
 	struct seat owner;
@@ -216,7 +218,7 @@ static void errand_send(struct errand *e)
 		if (e->flight)
 			flight_forget(e);
 		e->c->status = SAM_BUSY;
-		errand_end(e, RELAY_ANSWERED);
+		forward_end(e, RELAY_ANSWERED);
 		return;
 	}
 	if (e->flight && elsewhere && (!known || owner.epoch == e->epoch))
@@ -224,16 +226,16 @@ static void errand_send(struct errand *e)
 	if (e->flight) /* to a gateway that does not have the LU any more */
 		flight_forget(e);
 	if (e->maybe && matters(e) && (!elsewhere || (known && owner.epoch != e->epoch))) {
-		errand_end(e, RELAY_UNKNOWN);
+		forward_end(e, RELAY_UNKNOWN);
 		return;
 	}
 	if (!elsewhere) {
-		errand_end(e, RELAY_AGAIN);
+		forward_end(e, RELAY_AGAIN);
 		return;
 	}
 	if (is_late(e)) {
 		e->c->status = SAM_BUSY;
-		errand_end(e, e->maybe && matters(e) ? RELAY_UNKNOWN : RELAY_ANSWERED);
+		forward_end(e, e->maybe && matters(e) ? RELAY_UNKNOWN : RELAY_ANSWERED);
 		return;
 	}
 	if (known)
@@ -257,15 +259,15 @@ static void answer_take(struct lu_change *c, const struct relay_answer *a)
 		memcpy(r->in, a->in, r->in_len);
 }
 
-static void errand_answered(struct errand *e, const struct relay_answer *a)
+static void forward_answered(struct proxy_request *e, const struct relay_answer *a)
 {
 	e->flight = NULL;
 	e->maybe |= !a;
 	if (a && a->done) {
 		answer_take(e->c, a);
-		errand_end(e, RELAY_ANSWERED);
+		forward_end(e, RELAY_ANSWERED);
 	} else if (e->lu->value->v.away != LU_ELSEWHERE) {
-		errand_send(e); /* which ends it */
+		forward_send(e); /* which ends it */
 	} else {
 		wait_a_little(e->lu);
 	}
@@ -278,14 +280,14 @@ static void landed(struct msg *m)
 	bool any = f->answer && relay_answer_get(f->answer, f->len, &a);
 
 	if (f->e)
-		errand_answered(f->e, any ? &a : NULL);
+		forward_answered(f->e, any ? &a : NULL);
 	free(f->answer);
 	free(f);
 }
 
-static void elsewhere_pass(struct lu *lu, struct lu_change *c)
+static void forward(struct lu *lu, struct lu_change *c)
 {
-	struct errand *e = is_stale(c) ? NULL : calloc(1, sizeof(*e));
+	struct proxy_request *e = is_stale(c) ? NULL : calloc(1, sizeof(*e));
 
 	if (!e) {
 		c->relay.end = RELAY_ANSWERED;
@@ -298,20 +300,20 @@ static void elsewhere_pass(struct lu *lu, struct lu_change *c)
 	e->until = reactor_now_ms() + PASS_MS;
 	e->number = __atomic_add_fetch(&numbers, 1, __ATOMIC_RELAXED);
 	cds_list_add_tail(&e->link, &lu->away);
-	errand_send(e);
+	forward_send(e);
 }
 
-static void elsewhere_look(struct lu *lu)
+static void resume(struct lu *lu)
 {
-	struct errand *e, *tmp;
+	struct proxy_request *e, *tmp;
 
 	cds_list_for_each_entry_safe(e, tmp, &lu->away, link)
-		errand_send(e);
+		forward_send(e);
 }
 
 /* ---- farewells ------------------------------------------------------------------------------- */
 
-void elsewhere_bye(struct lu *lu, const struct nexus *n, uint64_t guest, bool logged_out)
+void proxy_client_bye(struct lu *lu, const struct nexus *n, uint64_t guest, bool logged_out)
 {
 	struct relay_request q = { .kind = RELAY_BYE,
 				   .from = cluster_id(),
@@ -319,7 +321,7 @@ void elsewhere_bye(struct lu *lu, const struct nexus *n, uint64_t guest, bool lo
 				   .nexus = *n,
 				   .logged_out = logged_out };
 	struct seat owner;
-	struct post *p;
+	struct message_out *p;
 
 	if (!lu->share || !share_owner(lu->share, &owner))
 		return;
@@ -328,12 +330,12 @@ void elsewhere_bye(struct lu *lu, const struct nexus *n, uint64_t guest, bool lo
 	if (!p)
 		return;
 	memcpy(q.uuid, lu_known(lu)->uuid, sizeof(q.uuid));
-	if (message_send(&owner, p, &q))
+	if (request_send(&owner, p, &q))
 		free(p);
 }
 
-const struct lu_proxy elsewhere_proxy = {
-	.forwards = elsewhere_goes,
-	.forward = elsewhere_pass,
-	.resume = elsewhere_look,
+const struct lu_proxy proxy_client_ops = {
+	.forwards = must_forward,
+	.forward = forward,
+	.resume = resume,
 };

@@ -34,7 +34,7 @@ struct guest_cmd {
 	struct cds_list_head link;
 	struct msg msg;
 	struct lu *lu;
-	struct letter letter;
+	struct message_in letter;
 	struct relay_request rq;
 	struct lu_change change;
 	uint8_t *in, *scratch;
@@ -43,16 +43,16 @@ struct guest_cmd {
 
 /* ---- answers --------------------------------------------------------------------------------- */
 
-static void answer(const struct letter *l, const struct relay_answer *a)
+static void answer(const struct message_in *l, const struct relay_answer *a)
 {
 	uint8_t *msg = malloc(RELAY_ANSWER_MAX + a->in_len);
 
 	/* Without an answer the other gateway asks again. */
-	post_answer(l, msg, msg ? relay_answer_put(a, msg) : 0);
+	message_answer(l, msg, msg ? relay_answer_put(a, msg) : 0);
 	free(msg);
 }
 
-void guests_refuse(const struct letter *l)
+void guests_refuse(const struct message_in *l)
 {
 	answer(l, &(struct relay_answer){ .done = false });
 }
@@ -60,12 +60,12 @@ void guests_refuse(const struct letter *l)
 /* It outlives the LU: a second copy may come when that was closed, or opened again. */
 static void given_keep(const struct guest_cmd *c)
 {
-	share_give(c->lu->share, &(struct once_answer){ .from = c->rq.from,
-							.number = c->rq.number,
-							.status = c->cmd.scsi.status,
-							.sense = c->cmd.scsi.sense,
-							.told = c->cmd.scsi.told,
-							.want = c->cmd.scsi.want });
+	share_give(c->lu->share, &(struct cached_reply){ .from = c->rq.from,
+							 .number = c->rq.number,
+							 .status = c->cmd.scsi.status,
+							 .sense = c->cmd.scsi.sense,
+							 .told = c->cmd.scsi.told,
+							 .want = c->cmd.scsi.want });
 }
 
 /* ---- the end of a command -------------------------------------------------------------------- */
@@ -116,7 +116,7 @@ static void cmd_end(struct guest_cmd *c)
 		pending_uas_heard(&c->lu->pending_uas, &c->rq.nexus, s->told);
 	answer(&c->letter, &a);
 	if (wants_disk(s) && !c->lu->guests->closed)
-		yield_ask(c->lu, c->rq.from);
+		follow_hosts_ask(c->lu, c->rq.from);
 	cmd_free(c);
 }
 
@@ -361,7 +361,7 @@ static void bye(struct guest_cmd *c)
 
 	if (g && g->number == c->rq.guest && g->from == c->rq.from)
 		guest_end(c->lu->guests, g, c->rq.logged_out);
-	post_answer(&c->letter, NULL, 0);
+	message_answer(&c->letter, NULL, 0);
 	cmd_free(c);
 }
 
@@ -369,7 +369,7 @@ static void bye(struct guest_cmd *c)
 static bool again(const struct guest_cmd *c)
 {
 	struct guest_cmd *first;
-	struct once_answer a;
+	struct cached_reply a;
 
 	if (c->rq.kind != RELAY_COMMAND)
 		return false;
@@ -431,7 +431,7 @@ static void message_here(struct msg *m)
 		reset(c);
 }
 
-void guests_take(struct lu *lu, const struct letter *l, const struct relay_request *rq)
+void guests_take(struct lu *lu, const struct message_in *l, const struct relay_request *rq)
 {
 	struct guest_cmd *c = calloc(1, sizeof(*c) + rq->out_len);
 
@@ -456,7 +456,7 @@ void guests_end(struct lu *lu)
 	if (!lu->share || !guests_make(lu))
 		return;
 	lu->guests->closed = true;
-	yield_end(lu->yield);
+	follow_hosts_end(lu->follow_hosts);
 	cds_list_for_each_entry_safe(g, tmp, &lu->guests->all, link)
 		guest_end(lu->guests, g, false);
 }

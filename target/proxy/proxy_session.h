@@ -16,9 +16,9 @@
 struct lu;
 
 /* A message of another gateway. Any thread, while the LU is served. */
-void guests_take(struct lu *lu, const struct letter *l, const struct relay_request *rq);
+void guests_take(struct lu *lu, const struct message_in *l, const struct relay_request *rq);
 /* Answers that nothing was done, because the LU is not served here. Any thread. */
-void guests_refuse(const struct letter *l);
+void guests_refuse(const struct message_in *l);
 /* The LU is closed: its guests go. At home. */
 void guests_end(struct lu *lu);
 void guests_free(struct lu *lu); /* when no reactor uses the LU any more */

@@ -2,10 +2,11 @@
 /*
  * A library for LD_PRELOAD that keeps gateways from losing their leases by chance.
  *
- * Leases and heartbeats are timed by CLOCK_BOOTTIME (target/cluster/protocol/failover_rules.h). This library replaces
- * that clock by one that all processes of a test share. It runs in real time, but pauses while the
- * heartbeat thread of a gateway makes no progress, unless the test has made that gateway fail. So a
- * stall of a gateway, of Ceph or of the machine causes no takeover, and an injected fault does.
+ * Leases and heartbeats are timed by CLOCK_BOOTTIME (target/cluster/protocol/failover_rules.h).
+ * This library replaces that clock by one that all processes of a test share. It runs in real time,
+ * but pauses while the heartbeat thread of a gateway makes no progress, unless the test has made
+ * that gateway fail. So a stall of a gateway, of Ceph or of the machine causes no takeover, and an
+ * injected fault does.
  *
  *	GW_CLOCK	a file of 4096 bytes, at first zeroes: struct shared_clock
  *	GW_NUMBER	the number of this gateway; not set for hosts
@@ -126,7 +127,7 @@ int clock_gettime(clockid_t id, struct timespec *t)
 	return 0;
 }
 
-/* The heartbeat thread gives itself this name: keeper_main() in target/cluster/cluster.c. */
+/* The heartbeat thread gives itself this name: heartbeat_main() in target/cluster/cluster.c. */
 int pthread_setname_np(pthread_t thread, const char *name)
 {
 	int (*real)(pthread_t, const char *) =

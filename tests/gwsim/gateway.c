@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A gateway's part in the cluster: rounds and seats as in target/cluster/heartbeat.c and ownership.c, and
- * opening and closing LUNs as in target/manage/open.c, close.c and backends/rbd/rbd_lock.c. What
- * these files ask of failover_rules.c, ownership_step.c and table.c is answered by the same code here.
+ * A gateway's part in the cluster: rounds and seats as in target/cluster/heartbeat.c and
+ * ownership.c, and opening and closing LUNs as in target/manage/open.c, close.c and
+ * backends/rbd/rbd_lock.c. What these files ask of failover_rules.c, ownership_step.c and table.c
+ * is answered by the same code here.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -375,7 +376,7 @@ static void lu_close(struct lu *l)
 	while (is_busy(l))
 		await(&l->calm, 0);
 	if (bug == BUG_FORGOTTEN)
-		once_free(&l->s->shares[l->lun].given);
+		reply_cache_free(&l->s->shares[l->lun].given);
 	if (l->s->lus[l->lun] == l)
 		l->s->lus[l->lun] = NULL;
 	lock_leave(&l->image);
@@ -567,7 +568,7 @@ void server_kill(struct server *s)
 	s->life->over = true;
 	s->watched = now + 10 * SEC;
 	for (unsigned i = 0; i < nluns; i++)
-		once_free(&s->shares[i].given);
+		reply_cache_free(&s->shares[i].given);
 }
 
 struct move {

@@ -151,7 +151,10 @@ enum {
 	RESTORED = 3 * SEC, /* a second until the next check, and up to one for the monitors */
 	SETTLED = 10 * SEC,
 	HUNG = 30 * SEC,
-	/* A gateway may seem to have tried to open it in vain: TRIED_MS in cluster/protocol/ownership_step.c. */
+	/*
+	 * A gateway may seem to have tried to open it in vain: TRIED_MS in
+	 * cluster/protocol/ownership_step.c.
+	 */
 	PASSED = 60 * SEC + SETTLED,
 };
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Commands at a gateway: by the owner of the LUN as in target/lu/lu.c and lu_cmd.c, by others as in
- * proxy_client.c, and passed-on ones as in proxy_session.c. The messages, the answers that are kept, and what
- * a command does to reservations are the product's code.
+ * proxy_client.c, and passed-on ones as in proxy_session.c. The messages, the answers that are
+ * kept, and what a command does to reservations are the product's code.
  */
 #include <errno.h>
 #include <string.h>
@@ -299,10 +299,10 @@ static void letter_answer(const struct letter *letter, struct relay_answer a)
 /* Whether it is here for the second time: then it has its answer, or gets that of the first. */
 static bool again(struct share *sh, const struct relay_request *q, const struct letter *letter)
 {
-	const struct once_answer *a;
+	const struct cached_reply *a;
 
-	once_forget(&sh->given, q->from, q->lowest);
-	a = once_find(&sh->given, q->from, q->number);
+	reply_cache_forget(&sh->given, q->from, q->lowest);
+	a = reply_cache_find(&sh->given, q->from, q->number);
 	if (a) {
 		letter_answer(letter, (struct relay_answer){ .done = true,
 							     .status = a->status,
@@ -346,11 +346,11 @@ static void guest_run(struct lu *l, const struct relay_request *q, const struct 
 	a.want = c.version;
 	a.sense.info = c.epoch;
 	if (q->out_len)
-		once_keep(&sh->given, &(struct once_answer){ .from = q->from,
-							     .number = q->number,
-							     .status = a.status,
-							     .sense = a.sense,
-							     .want = a.want });
+		reply_cache_keep(&sh->given, &(struct cached_reply){ .from = q->from,
+								     .number = q->number,
+								     .status = a.status,
+								     .sense = a.sense,
+								     .want = a.want });
 	letter_answer(g.letter, a);
 }
 

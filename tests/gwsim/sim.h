@@ -215,7 +215,7 @@ struct share {
 	struct passed passed;
 	char offer[GATEWAY_NAME_MAX + 1];
 	/* Longer than the LUN is open: a message may come twice, and the second time later. */
-	struct once given;
+	struct reply_cache given;
 	struct guest *guests; /* passed-on changes under way */
 };
 

@@ -29,7 +29,7 @@ int __wrap_clock_gettime(clockid_t id, struct timespec *ts)
 static void round_after(unsigned ms)
 {
 	now_ms += ms;
-	CU_ASSERT_EQUAL(keeper_round(), 0);
+	CU_ASSERT_EQUAL(heartbeat_round(), 0);
 }
 
 /* NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name) */
@@ -133,13 +133,13 @@ static struct share *configure(char lun, uint32_t block_size)
 /* gw1, gw2 and gw3 are alive, and gw4 is dead. There is no LUN. */
 static void begin(void)
 {
-	while (keeper.shares) {
-		struct share *next = keeper.shares->next;
+	while (cluster_state.shares) {
+		struct share *next = cluster_state.shares->next;
 
-		free(keeper.shares);
-		keeper.shares = next;
+		free(cluster_state.shares);
+		cluster_state.shares = next;
 	}
-	keeper.self.away = false;
+	cluster_state.self.away = false;
 	round_after(0);
 	for (const char *lun = "abc"; *lun; lun++)
 		client_remove(key_of(*lun), line(key_of(*lun)));
@@ -244,7 +244,7 @@ static void test_announce(void)
 	CU_ASSERT_STRING_EQUAL(line("net.gw1"), "");
 	CU_ASSERT_STRING_EQUAL(line("chk.gw1"), "1 0000000000000001 c");
 	/* It is forgotten between its heartbeat and the announcement. */
-	CU_ASSERT_EQUAL(announce_remove_gateway("gw1", keeper.self_text), 0);
+	CU_ASSERT_EQUAL(announce_remove_gateway("gw1", cluster_state.self_text), 0);
 	CU_ASSERT(!announce_run() && !*line("chk.gw1"));
 	round_after(0);
 	CU_ASSERT_STRING_EQUAL(line("chk.gw1"), "1 0000000000000001 c");
@@ -350,9 +350,9 @@ static void test_portals_of_others(void)
 	round_after(0);
 	CU_ASSERT(others_have("other", "[::1]:3260,4 [2001:db8::4]:3260,4 "));
 	/* The loopback addresses of another server are of no use to hosts that ask here. */
-	snprintf(keeper.self.host, sizeof(keeper.self.host), "stor1");
+	snprintf(cluster_state.self.host, sizeof(cluster_state.self.host), "stor1");
 	CU_ASSERT(others_have("t", "192.0.2.2:3260,2 [2001:db8::4]:3260,4 "));
-	keeper.self.host[0] = '\0';
+	cluster_state.self.host[0] = '\0';
 }
 
 static void test_maintenance(void)
@@ -362,7 +362,7 @@ static void test_maintenance(void)
 	configure('a', 512);
 	round_after(0);
 	CU_ASSERT(cluster_away(true, why, sizeof(why)) == -EHOSTDOWN && strstr(why, "t/a"));
-	CU_ASSERT(!keeper.self.away);
+	CU_ASSERT(!cluster_state.self.away);
 	seat_set('a', 1, 0, "12");
 	round_after(0);
 	CU_ASSERT_EQUAL(cluster_away(true, why, sizeof(why)), 0);
@@ -462,7 +462,7 @@ static void test_status_of_other_keys(void)
 	for (unsigned n = 1; n <= 2; n++) {
 		const char lun = "ab"[n - 1];
 
-		traits_key((const uint8_t[16]){ (uint8_t)lun }, key);
+		fingerprint_key((const uint8_t[16]){ (uint8_t)lun }, key);
 		line_set(key, "1 block_size=512");
 		seat_set(lun, 2, 0, "2");
 		configure(lun, 4096);
@@ -506,12 +506,13 @@ int main(void)
 	f = fopen(conf, "we");
 	if (!f || fclose(f) || client_connect(&cfg, 1, why, sizeof(why)))
 		abort();
-	client.look = keeper_look_now;
-	keeper.on = true;
-	keeper.cfg = &cfg;
-	keeper.hooks = &hooks;
-	keeper.self = (struct gateway){ .name = "gw1", .id = 1, .groups = { 1 }, .ngroups = 1 };
-	keeper.rules = (struct rules){ .me = "gw1", .id = 1, .started = now_ms };
+	client.look = heartbeat_wake;
+	cluster_state.on = true;
+	cluster_state.cfg = &cfg;
+	cluster_state.hooks = &hooks;
+	cluster_state.self =
+		(struct gateway){ .name = "gw1", .id = 1, .groups = { 1 }, .ngroups = 1 };
+	cluster_state.rules = (struct rules){ .me = "gw1", .id = 1, .started = now_ms };
 	failed = unit_run("cluster admin", tests, sizeof(tests) / sizeof(tests[0]));
 	client_close();
 	snprintf(command, sizeof(command), "rm -r '%s'", dir);

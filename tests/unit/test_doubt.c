@@ -15,9 +15,9 @@ static void begin(void)
 	lun.is = SEAT_MINE;
 	lun.seat.epoch = 7;
 	seat_set_able(&lun.seat, "gw2", true);
-	keeper.rules.n = 1;
-	keeper.rules.peers[0].g = (struct gateway){ .name = "gw2", .id = 2 };
-	keeper.proof = 0;
+	cluster_state.rules.n = 1;
+	cluster_state.rules.peers[0].g = (struct gateway){ .name = "gw2", .id = 2 };
+	cluster_state.proof = 0;
 }
 
 /* A second later the same still hangs. Returns whether this gateway is to read the piece. */
@@ -29,12 +29,12 @@ static bool hangs(uint64_t key, struct piece *p)
 /* As the table says it. */
 static void other_can(void)
 {
-	strcpy(lun.doubt.ask.can, "gw2");
+	strcpy(lun.vote.ask.can, "gw2");
 }
 
 static void later(uint64_t ms)
 {
-	lun.doubt.at -= ms;
+	lun.vote.at -= ms;
 }
 
 static void test_given_away(void)
@@ -131,7 +131,7 @@ static void test_proof(void)
 	struct piece p;
 
 	begin();
-	keeper.proof = keeper_now();
+	cluster_state.proof = cluster_now();
 	hangs(1, &p);
 	other_can();
 	CU_ASSERT(!hangs(1, &p));

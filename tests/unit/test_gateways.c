@@ -68,15 +68,15 @@ static void test_traits_line(void)
 				.serial = "S 1",
 				.t10_id = "a=b" };
 
-	traits_text(&l, text);
+	fingerprint_text(&l, text);
 	CU_ASSERT_STRING_EQUAL(text, line);
 	/* The last letter of a name counts, however long that is. */
 	for (unsigned len = 4; len < sizeof(image); len++) {
 		memset(image, 'a', len);
-		traits_text(&l, text);
+		fingerprint_text(&l, text);
 		image[len - 1] = 'b';
-		traits_text(&l, other);
-		CU_ASSERT(traits_differ(text, other, NULL, 0));
+		fingerprint_text(&l, other);
+		CU_ASSERT(fingerprint_differ(text, other, NULL, 0));
 	}
 }
 
@@ -99,8 +99,8 @@ static void test_traits_differ(void)
 	for (unsigned i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		char why[256] = "";
 
-		CU_ASSERT_EQUAL(traits_differ(rows[i].ours, rows[i].table, why, sizeof(why)),
-				rows[i].why[0] ? TRAITS_OTHER_DISK : TRAITS_ALIKE);
+		CU_ASSERT_EQUAL(fingerprint_differ(rows[i].ours, rows[i].table, why, sizeof(why)),
+				rows[i].why[0] ? FINGERPRINT_OTHER_DISK : FINGERPRINT_ALIKE);
 		CU_ASSERT_NSTRING_EQUAL(why, rows[i].why, strlen(rows[i].why));
 	}
 }
@@ -120,8 +120,8 @@ static void test_traits_other_name(void)
 	for (unsigned i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		char why[256] = "";
 
-		CU_ASSERT_EQUAL(traits_differ(rows[i].ours, table, why, sizeof(why)),
-				TRAITS_OTHER_NAME);
+		CU_ASSERT_EQUAL(fingerprint_differ(rows[i].ours, table, why, sizeof(why)),
+				FINGERPRINT_OTHER_NAME);
 		CU_ASSERT_NSTRING_EQUAL(why, rows[i].why, strlen(rows[i].why));
 	}
 }

@@ -6,67 +6,67 @@
 #include "target/cluster/protocol/failover_rules.h"
 #include "tests/unit/unit.h"
 
-static void answer(struct once *o, uint64_t from, uint64_t number)
+static void answer(struct reply_cache *o, uint64_t from, uint64_t number)
 {
-	const struct once_answer a = { .from = from, .number = number, .want = 100 + number };
+	const struct cached_reply a = { .from = from, .number = number, .want = 100 + number };
 
-	once_keep(o, &a);
+	reply_cache_keep(o, &a);
 }
 
 static void test_given_once(void)
 {
-	struct once o = { 0 };
-	const struct once_answer *a;
+	struct reply_cache o = { 0 };
+	const struct cached_reply *a;
 
-	once_forget(&o, 1, 5);
-	CU_ASSERT_PTR_NULL(once_find(&o, 1, 5));
+	reply_cache_forget(&o, 1, 5);
+	CU_ASSERT_PTR_NULL(reply_cache_find(&o, 1, 5));
 	answer(&o, 1, 5);
 	answer(&o, 1, 6);
 	answer(&o, 2, 5);
-	a = once_find(&o, 1, 5);
+	a = reply_cache_find(&o, 1, 5);
 	CU_ASSERT(a && a->want == 105);
 	/* The gateway has that answer. A late copy of the message is not carried out again. */
-	once_forget(&o, 1, 6);
-	a = once_find(&o, 1, 5);
+	reply_cache_forget(&o, 1, 6);
+	a = reply_cache_find(&o, 1, 5);
 	CU_ASSERT(a && a->status == SAM_BUSY);
-	a = once_find(&o, 1, 6);
+	a = reply_cache_find(&o, 1, 6);
 	CU_ASSERT(a && a->want == 106);
-	CU_ASSERT_PTR_NULL(once_find(&o, 1, 7));
+	CU_ASSERT_PTR_NULL(reply_cache_find(&o, 1, 7));
 	/* A message that was overtaken changes nothing. */
-	once_forget(&o, 1, 2);
-	a = once_find(&o, 1, 5);
+	reply_cache_forget(&o, 1, 2);
+	a = reply_cache_find(&o, 1, 5);
 	CU_ASSERT(a && a->status == SAM_BUSY);
 	/* Each gateway has its own numbers. */
-	a = once_find(&o, 2, 5);
+	a = reply_cache_find(&o, 2, 5);
 	CU_ASSERT(a && a->want == 105);
-	CU_ASSERT_PTR_NULL(once_find(&o, 2, 1));
-	once_free(&o);
+	CU_ASSERT_PTR_NULL(reply_cache_find(&o, 2, 1));
+	reply_cache_free(&o);
 }
 
 static void test_many_askers(void)
 {
-	struct once o = { 0 };
+	struct reply_cache o = { 0 };
 
-	for (uint64_t from = 1; from <= 2 * ONCE_ASKERS; from++) {
-		once_forget(&o, 1, 10);
-		once_forget(&o, 1000 + from, 10);
+	for (uint64_t from = 1; from <= 2 * REPLY_CACHE_SENDERS; from++) {
+		reply_cache_forget(&o, 1, 10);
+		reply_cache_forget(&o, 1000 + from, 10);
 	}
-	CU_ASSERT_PTR_NOT_NULL(once_find(&o, 1, 9));
-	CU_ASSERT_PTR_NOT_NULL(once_find(&o, 1000 + 2 * ONCE_ASKERS, 9));
-	CU_ASSERT_PTR_NULL(once_find(&o, 1001, 9)); /* long ago */
-	once_free(&o);
+	CU_ASSERT_PTR_NOT_NULL(reply_cache_find(&o, 1, 9));
+	CU_ASSERT_PTR_NOT_NULL(reply_cache_find(&o, 1000 + 2 * REPLY_CACHE_SENDERS, 9));
+	CU_ASSERT_PTR_NULL(reply_cache_find(&o, 1001, 9)); /* long ago */
+	reply_cache_free(&o);
 }
 
 static void test_kept_at_most(void)
 {
-	struct once o = { 0 };
+	struct reply_cache o = { 0 };
 
-	for (uint64_t i = 1; i <= ONCE_MAX + 1; i++)
+	for (uint64_t i = 1; i <= REPLY_CACHE_MAX + 1; i++)
 		answer(&o, 1, i);
-	CU_ASSERT_EQUAL(o.n, ONCE_MAX);
-	CU_ASSERT_PTR_NULL(once_find(&o, 1, 1));
-	CU_ASSERT_PTR_NOT_NULL(once_find(&o, 1, 2));
-	once_free(&o);
+	CU_ASSERT_EQUAL(o.n, REPLY_CACHE_MAX);
+	CU_ASSERT_PTR_NULL(reply_cache_find(&o, 1, 1));
+	CU_ASSERT_PTR_NOT_NULL(reply_cache_find(&o, 1, 2));
+	reply_cache_free(&o);
 }
 
 static void read_at(struct rules *r, uint64_t beat, uint64_t at)

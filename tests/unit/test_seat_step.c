@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a gateway, gw1, does next about the seat of a LUN (target/cluster/protocol/ownership_step.h). */
+/*
+ * What a gateway, gw1, does next about the seat of a LUN
+ * (target/cluster/protocol/ownership_step.h).
+ */
 #include "target/cluster/protocol/ownership_step.h"
 #include "tests/unit/unit.h"
 

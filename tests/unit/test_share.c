@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* When a gateway keeps out of a LUN because of its keys: target/cluster/shared_lu.c, ownership.c. */
+/*
+ * When a gateway keeps out of a LUN because of its keys: target/cluster/shared_lu.c, ownership.c.
+ */
 #include <errno.h>
 
 #include "target/cluster/cluster_state.h"
@@ -12,17 +14,20 @@ static const struct config_lun small = { .pool = pool, .image = image, .block_si
 static const struct config_lun large = { .pool = pool, .image = image, .block_size = 4096 };
 static struct share *share;
 
-/* The keeper has read the table in a round that began then. l NULL: the LUN was redefined. */
+/*
+ * The heartbeat thread has read the table in a round that began then. l NULL: the LUN was
+ * redefined.
+ */
 static void table_has(const struct config_lun *l, uint64_t begun)
 {
 	static struct row traits;
 
-	keeper.rows = &traits;
-	keeper.nrows = l ? 1 : 0;
-	keeper.rules.begun = begun;
-	traits_key(names, traits.key);
+	cluster_state.rows = &traits;
+	cluster_state.nrows = l ? 1 : 0;
+	cluster_state.rules.begun = begun;
+	fingerprint_key(names, traits.key);
 	if (l)
-		traits_text(l, traits.text);
+		fingerprint_text(l, traits.text);
 	if (share)
 		seat_compare(share, NULL, 0);
 }
@@ -46,11 +51,11 @@ static void online(const struct config_lun *l)
 /* Whoever redefines the LUN cannot see a gateway that keeps out. Its keys may be a mistake. */
 static void test_redefined_later(void)
 {
-	table_has(&small, keeper_now());
+	table_has(&small, cluster_now());
 	online(&large);
-	table_has(&small, keeper_now() + 1);
+	table_has(&small, cluster_now() + 1);
 	CU_ASSERT(!seat_wanted(share));
-	table_has(NULL, keeper_now() + BEAT_MS);
+	table_has(NULL, cluster_now() + BEAT_MS);
 	CU_ASSERT(!seat_wanted(share));
 	/* The administrator says that they are right. */
 	share_put(share);
@@ -62,13 +67,13 @@ static void test_redefined_later(void)
 /* The steps of the guide, while Ceph is slow: the gateway still knows the table of before. */
 static void test_redefined_before(void)
 {
-	const uint64_t before = keeper_now();
+	const uint64_t before = cluster_now();
 
 	table_has(&small, before);
 	online(&large);
 	CU_ASSERT(!seat_wanted(share));
 	table_has(&small, before); /* a round that was under way */
-	table_has(NULL, keeper_now() + BEAT_MS);
+	table_has(NULL, cluster_now() + BEAT_MS);
 	CU_ASSERT(seat_wanted(share));
 	share_put(share);
 }
@@ -76,10 +81,10 @@ static void test_redefined_before(void)
 /* A reload brings other keys. What the table said about the old ones does not count for them. */
 static void test_other_keys(void)
 {
-	table_has(&small, keeper_now());
+	table_has(&small, cluster_now());
 	online(&large);
-	table_has(&small, keeper_now() + 1);
-	table_has(NULL, keeper_now() + BEAT_MS);
+	table_has(&small, cluster_now() + 1);
+	table_has(NULL, cluster_now() + BEAT_MS);
 	open_as(&small);
 	CU_ASSERT(seat_wanted(share));
 	share_put(share);

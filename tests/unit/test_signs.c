@@ -6,23 +6,23 @@
 #include "tests/unit/unit.h"
 
 static struct rules rules;
-static struct sign signs[GATEWAYS_MAX];
+static struct liveness signs[GATEWAYS_MAX];
 
 /* gw1 is this gateway. It reads the table with this beat of the other one. */
-static const struct sign *round_at(uint64_t at, uint64_t id, uint64_t beat)
+static const struct liveness *round_at(uint64_t at, uint64_t id, uint64_t beat)
 {
 	struct gateway all[] = { { .name = "gw1", .id = 1, .beat = 1 },
 				 { .name = "gw2", .id = id, .beat = beat } };
 
 	rules_read(&rules, all, 2, at, at);
-	signs_read(signs, &rules);
+	liveness_update(signs, &rules);
 	CU_ASSERT(!signs[0].dead); /* its own beat stands still, too: that is for others to say */
 	return &signs[1];
 }
 
 static void test_dead(void)
 {
-	const struct sign *s;
+	const struct liveness *s;
 	uint64_t now = 20000;
 
 	rules = (struct rules){ .me = "gw1", .id = 1 };

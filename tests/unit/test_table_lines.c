@@ -56,7 +56,8 @@ static void traits_of(const char *image, char text[TABLE_TEXT_MAX])
 	char pool[] = "rbd", name[64];
 
 	snprintf(name, sizeof(name), "%s", image);
-	traits_text(&(struct config_lun){ .pool = pool, .image = name, .block_size = 512 }, text);
+	fingerprint_text(&(struct config_lun){ .pool = pool, .image = name, .block_size = 512 },
+			 text);
 }
 
 /* An unusual value is replaced by its checksum, and no other value may look like that. */
@@ -69,19 +70,20 @@ static void test_image_id(void)
 		"1 pool=vms namespace= image=csv1 block_size=512 naa= serial= t10_id=";
 	char value[32];
 
-	CU_ASSERT_EQUAL(traits_differ(ours, stored, NULL, 0), TRAITS_ALIKE);
-	CU_ASSERT(traits_get(stored, "id", value, sizeof(value)));
+	CU_ASSERT_EQUAL(fingerprint_differ(ours, stored, NULL, 0), FINGERPRINT_ALIKE);
+	CU_ASSERT(fingerprint_get(stored, "id", value, sizeof(value)));
 	CU_ASSERT_STRING_EQUAL(value, "10a46b8b4567");
-	CU_ASSERT(!traits_get(ours, "id", value, sizeof(value)) && !value[0]);
-	traits_set(ours, "id", "10a46b8b4567");
+	CU_ASSERT(!fingerprint_get(ours, "id", value, sizeof(value)) && !value[0]);
+	fingerprint_set(ours, "id", "10a46b8b4567");
 	CU_ASSERT_STRING_EQUAL(ours, stored);
 
 	snprintf(ours, sizeof(ours), "1 a=1 b=22 c=3");
-	traits_set(ours, "b", "4");
-	traits_set(ours, "c", "55");
+	fingerprint_set(ours, "b", "4");
+	fingerprint_set(ours, "c", "55");
 	CU_ASSERT_STRING_EQUAL(ours, "1 a=1 b=4 c=55");
 	/* One line being the start of the other does not make their values equal. */
-	CU_ASSERT_EQUAL(traits_differ("1 t10_id=a", "1 t10_id=ab", NULL, 0), TRAITS_OTHER_NAME);
+	CU_ASSERT_EQUAL(fingerprint_differ("1 t10_id=a", "1 t10_id=ab", NULL, 0),
+			FINGERPRINT_OTHER_NAME);
 }
 
 static void test_unusual_traits(void)
@@ -97,7 +99,7 @@ static void test_unusual_traits(void)
 		CU_ASSERT_PTR_NOT_NULL_FATAL(value);
 		snprintf(checksum, sizeof(checksum), "%.9s", value + strlen(" image="));
 		traits_of(checksum, other);
-		CU_ASSERT_EQUAL(traits_differ(ours, other, NULL, 0), TRAITS_OTHER_DISK);
+		CU_ASSERT_EQUAL(fingerprint_differ(ours, other, NULL, 0), FINGERPRINT_OTHER_DISK);
 	}
 }
 

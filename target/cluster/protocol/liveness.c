@@ -6,7 +6,8 @@
 #include "target/log/log.h"
 
 /* What is known of this beat, or NULL. */
-static const struct sign *sign_of(const struct sign signs[GATEWAYS_MAX], const struct gateway *g)
+static const struct liveness *liveness_of(const struct liveness signs[GATEWAYS_MAX],
+					  const struct gateway *g)
 {
 	for (unsigned i = 0; i < GATEWAYS_MAX; i++)
 		if (!strcmp(signs[i].name, g->name) && signs[i].id == g->id &&
@@ -15,17 +16,17 @@ static const struct sign *sign_of(const struct sign signs[GATEWAYS_MAX], const s
 	return NULL;
 }
 
-void signs_read(struct sign signs[GATEWAYS_MAX], const struct rules *r)
+void liveness_update(struct liveness signs[GATEWAYS_MAX], const struct rules *r)
 {
-	struct sign next[GATEWAYS_MAX] = { 0 };
+	struct liveness next[GATEWAYS_MAX] = { 0 };
 
 	for (unsigned i = 0; i < r->n; i++) {
 		const struct peer *p = &r->peers[i];
-		const struct sign *was = sign_of(signs, &p->g);
-		struct sign *s = &next[i];
+		const struct liveness *was = liveness_of(signs, &p->g);
+		struct liveness *s = &next[i];
 
 		*s = was ? *was
-			 : (struct sign){ .id = p->g.id, .beat = p->g.beat, .since = p->since };
+			 : (struct liveness){ .id = p->g.id, .beat = p->g.beat, .since = p->since };
 		memcpy(s->name, p->g.name, sizeof(s->name));
 		/* With our name it is an earlier life of this gateway. */
 		if (s->dead || !strcmp(s->name, r->me) || rules_live(r, s->name, 0))

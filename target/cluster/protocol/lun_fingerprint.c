@@ -24,7 +24,7 @@ static void word_put(char *line, const char *key, const char *value)
 			 ~crc32_iscsi((unsigned char *)(uintptr_t)value, (int)len, ~0u));
 }
 
-void traits_text(const struct config_lun *l, char out[TABLE_TEXT_MAX])
+void fingerprint_text(const struct config_lun *l, char out[TABLE_TEXT_MAX])
 {
 	char block_size[16], naa[sizeof(l->naa)];
 
@@ -62,7 +62,7 @@ static const char *word_find(const char *line, const char *key, struct word *w)
 	return NULL;
 }
 
-bool traits_get(const char *line, const char *key, char *value, size_t size)
+bool fingerprint_get(const char *line, const char *key, char *value, size_t size)
 {
 	struct word w;
 	const bool found = word_find(line, key, &w);
@@ -71,7 +71,7 @@ bool traits_get(const char *line, const char *key, char *value, size_t size)
 	return found;
 }
 
-void traits_set(char line[TABLE_TEXT_MAX], const char *key, const char *value)
+void fingerprint_set(char line[TABLE_TEXT_MAX], const char *key, const char *value)
 {
 	struct word w;
 	const char *at = word_find(line, key, &w);
@@ -97,22 +97,23 @@ static void why_put(const struct word *ours, const struct word *table, char *why
 			 table->value[0] ? table->value : "not set");
 }
 
-static enum traits_differ weight(const char *key)
+static enum fingerprint_differ weight(const char *key)
 {
 	const bool names = !strcmp(key, "naa") || !strcmp(key, "serial") || !strcmp(key, "t10_id");
 
-	return names ? TRAITS_OTHER_NAME : TRAITS_OTHER_DISK;
+	return names ? FINGERPRINT_OTHER_NAME : FINGERPRINT_OTHER_DISK;
 }
 
-enum traits_differ traits_differ(const char *ours, const char *table, char *why, size_t size)
+enum fingerprint_differ fingerprint_differ(const char *ours, const char *table, char *why,
+					   size_t size)
 {
-	enum traits_differ worst = TRAITS_ALIKE;
+	enum fingerprint_differ worst = FINGERPRINT_ALIKE;
 	const size_t len = strlen(ours);
 	struct word a, b;
 
 	/* The usual case, and each round asks for each LUN. */
 	if (!strncmp(ours, table, len) && (!table[len] || table[len] == ' '))
-		return TRAITS_ALIKE;
+		return FINGERPRINT_ALIKE;
 	while (word_next(&ours, &a))
 		for (const char *at = table; word_next(&at, &b);)
 			if (!strcmp(a.key, b.key) && strcmp(a.value, b.value) != 0 &&

@@ -23,26 +23,27 @@
 struct config_lun;
 
 /* The worse ones come later. */
-enum traits_differ {
-	TRAITS_ALIKE,
-	TRAITS_OTHER_DISK, /* reads and writes would go to other places */
+enum fingerprint_differ {
+	FINGERPRINT_ALIKE,
+	FINGERPRINT_OTHER_DISK, /* reads and writes would go to other places */
 	/*
 	 * Hosts would take it for another disk, and a reservation command for that one must not be
 	 * passed on to this one.
 	 */
-	TRAITS_OTHER_NAME,
+	FINGERPRINT_OTHER_NAME,
 };
 
 /* Writes the line, which always fits. */
-void traits_text(const struct config_lun *l, char out[TABLE_TEXT_MAX]);
+void fingerprint_text(const struct config_lun *l, char out[TABLE_TEXT_MAX]);
 /*
  * The worst way in which our line differs from that of the table. why names the key; size may be 0.
  * An empty line differs from none.
  */
-enum traits_differ traits_differ(const char *ours, const char *table, char *why, size_t size);
+enum fingerprint_differ fingerprint_differ(const char *ours, const char *table, char *why,
+					   size_t size);
 /* Copies the value of a key, cut to size bytes. Returns false and "" if the key is missing. */
-bool traits_get(const char *line, const char *key, char *value, size_t size);
+bool fingerprint_get(const char *line, const char *key, char *value, size_t size);
 /* Replaces the value of a key, or appends the key. It is left out if the line has no room. */
-void traits_set(char line[TABLE_TEXT_MAX], const char *key, const char *value);
+void fingerprint_set(char line[TABLE_TEXT_MAX], const char *key, const char *value);
 
 #endif

@@ -6,13 +6,13 @@
 
 #include "target/base/mutate.h"
 
-void once_keep(struct once *o, const struct once_answer *a)
+void reply_cache_keep(struct reply_cache *o, const struct cached_reply *a)
 {
-	if (o->n == ONCE_MAX)
+	if (o->n == REPLY_CACHE_MAX)
 		memmove(o->v, o->v + 1, --o->n * sizeof(*o->v));
 	if (o->n == o->room) {
 		unsigned room = o->room ? 2 * o->room : 16;
-		struct once_answer *more = realloc(o->v, room * sizeof(*more));
+		struct cached_reply *more = realloc(o->v, room * sizeof(*more));
 
 		if (!more)
 			return; /* as good as can be: the answer is on its way */
@@ -22,9 +22,10 @@ void once_keep(struct once *o, const struct once_answer *a)
 	o->v[o->n++] = *a;
 }
 
-const struct once_answer *once_find(const struct once *o, uint64_t from, uint64_t number)
+const struct cached_reply *reply_cache_find(const struct reply_cache *o, uint64_t from,
+					    uint64_t number)
 {
-	static const struct once_answer late = { .status = SAM_BUSY };
+	static const struct cached_reply late = { .status = SAM_BUSY };
 
 	for (unsigned i = 0; i < o->n && !MUTATION(MUT_PASSED_TWICE); i++)
 		if (o->v[i].from == from && o->v[i].number == number)
@@ -35,24 +36,24 @@ const struct once_answer *once_find(const struct once *o, uint64_t from, uint64_
 	return NULL;
 }
 
-static void asker_note(struct once *o, uint64_t from, uint64_t lowest)
+static void asker_note(struct reply_cache *o, uint64_t from, uint64_t lowest)
 {
-	struct once_asker is = { from, lowest };
+	struct reply_cache_sender is = { from, lowest };
 	unsigned at = 0;
 
 	while (at < o->naskers && o->askers[at].from != from)
 		at++;
 	if (at < o->naskers && o->askers[at].lowest > lowest)
 		is = o->askers[at]; /* a message that was overtaken */
-	if (at == o->naskers && at < ONCE_ASKERS)
+	if (at == o->naskers && at < REPLY_CACHE_SENDERS)
 		o->naskers++;
-	else if (at == ONCE_ASKERS)
+	else if (at == REPLY_CACHE_SENDERS)
 		at--;
 	memmove(o->askers + 1, o->askers, at * sizeof(is));
 	o->askers[0] = is;
 }
 
-void once_forget(struct once *o, uint64_t from, uint64_t lowest)
+void reply_cache_forget(struct reply_cache *o, uint64_t from, uint64_t lowest)
 {
 	unsigned kept = 0;
 
@@ -63,8 +64,8 @@ void once_forget(struct once *o, uint64_t from, uint64_t lowest)
 	o->n = kept;
 }
 
-void once_free(struct once *o)
+void reply_cache_free(struct reply_cache *o)
 {
 	free(o->v);
-	*o = (struct once){ 0 };
+	*o = (struct reply_cache){ 0 };
 }

@@ -14,11 +14,11 @@
 #include "scsi/sense.h"
 
 enum {
-	ONCE_MAX = 1024,  /* answers; gateways await fewer */
-	ONCE_ASKERS = 64, /* gateways that asked last; one that starts again counts anew */
+	REPLY_CACHE_MAX = 1024,	  /* answers; gateways await fewer */
+	REPLY_CACHE_SENDERS = 64, /* gateways that asked last; one that starts again counts anew */
 };
 
-struct once_answer {
+struct cached_reply {
 	uint64_t from, number; /* the gateway that asked, and the number of its message */
 	uint8_t status;
 	struct sense sense;
@@ -26,23 +26,24 @@ struct once_answer {
 	uint64_t want;
 };
 
-struct once {
-	struct once_answer *v; /* oldest first */
+struct reply_cache {
+	struct cached_reply *v; /* oldest first */
 	unsigned n, room;
-	struct once_asker {
+	struct reply_cache_sender {
 		uint64_t from, lowest;
-	} askers[ONCE_ASKERS]; /* the last one first */
+	} askers[REPLY_CACHE_SENDERS]; /* the last one first */
 	unsigned naskers;
 };
 
-void once_keep(struct once *o, const struct once_answer *a);
+void reply_cache_keep(struct reply_cache *o, const struct cached_reply *a);
 /*
  * The answer to this message, or NULL: it is new. BUSY, if nobody awaits an answer any more. Valid
  * until the next call of another function.
  */
-const struct once_answer *once_find(const struct once *o, uint64_t from, uint64_t number);
+const struct cached_reply *reply_cache_find(const struct reply_cache *o, uint64_t from,
+					    uint64_t number);
 /* The gateway awaits no answer to messages below this number. */
-void once_forget(struct once *o, uint64_t from, uint64_t lowest);
-void once_free(struct once *o);
+void reply_cache_forget(struct reply_cache *o, uint64_t from, uint64_t lowest);
+void reply_cache_free(struct reply_cache *o);
 
 #endif

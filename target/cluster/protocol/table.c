@@ -219,7 +219,7 @@ void seat_key(const uint8_t names[16], char out[TABLE_KEY_MAX])
 	key_put(TABLE_LUN, names, out);
 }
 
-void traits_key(const uint8_t names[16], char out[TABLE_KEY_MAX])
+void fingerprint_key(const uint8_t names[16], char out[TABLE_KEY_MAX])
 {
 	key_put(TABLE_DISK, names, out);
 }

@@ -15,8 +15,8 @@
  *
  * The last word of a LUN says which gateways have it in their configuration. With the last line,
  * which is there only for a while, the gateway with this ID asks whether another one can read a
- * piece of the LUN's disk (reach_vote.c). Who can writes its name. Lines that a version does not know,
- * it passes over.
+ * piece of the LUN's disk (reach_vote.c). Who can writes its name. Lines that a version does not
+ * know, it passes over.
  *
  * NAMES is the hash of the names of target and LUN by which a single server knows a LUN, too
  * (state/identity.h). Numbers are decimal, but for ID and UUID.
@@ -107,7 +107,7 @@ bool seat_is_able(const struct seat *s, const char *gateway);
 void seat_set_able(struct seat *s, const char *gateway, bool able);
 
 void seat_key(const uint8_t names[16], char out[TABLE_KEY_MAX]);
-void traits_key(const uint8_t names[16], char out[TABLE_KEY_MAX]);
+void fingerprint_key(const uint8_t names[16], char out[TABLE_KEY_MAX]);
 void piece_key(const uint8_t names[16], char out[TABLE_KEY_MAX]);
 
 #endif
