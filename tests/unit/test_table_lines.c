@@ -130,6 +130,34 @@ static void test_start_waits_for_first_choice(void)
 	CU_ASSERT(takes(!first, GRACE_MS));
 }
 
+/* The time from its start until gw1 takes the LUN of gw2, whose last heartbeat is at `dies`. */
+static uint64_t takeover_ms(uint64_t owner_id, uint64_t dies)
+{
+	static const uint8_t names[16] = { 7 };
+	struct gateway all[] = { { .name = "gw1", .id = 1 }, { .name = "gw2", .id = 2 } };
+	struct rules r = { .me = "gw1", .id = 1, .started = 1000 };
+	const struct seat s = { .epoch = 5, .gateway = "gw2", .id = owner_id };
+	uint64_t free_since = 0, ms;
+
+	for (ms = 0; ms < 2 * (uint64_t)GRACE_MS; ms += 100) {
+		all[0].beat++;
+		all[1].beat += ms <= dies;
+		rules_read(&r, all, 2, r.started + ms, r.started + ms);
+		if (rules_judge(&r, &s, names, &free_since) == SEAT_TAKE)
+			break;
+	}
+	return ms;
+}
+
+/* A gateway that has just started waits for owners that may still start, not for one that died. */
+static void test_start_does_not_delay_failover(void)
+{
+	CU_ASSERT_EQUAL(takeover_ms(2, 500), 500 + DEAD_MS);
+	CU_ASSERT_EQUAL(takeover_ms(2, 0), GRACE_MS);
+	/* The owner has been restarted, and will take its LUN back. */
+	CU_ASSERT_EQUAL(takeover_ms(99, 10000), GRACE_MS);
+}
+
 UNIT_MAIN("table lines", UNIT(test_malformed_gateway), UNIT(test_malformed_seat),
 	  UNIT(test_groups_ascend), UNIT(test_unusual_traits), UNIT(test_image_id),
-	  UNIT(test_start_waits_for_first_choice))
+	  UNIT(test_start_waits_for_first_choice), UNIT(test_start_does_not_delay_failover))

@@ -134,6 +134,14 @@ static unsigned rank_of(const struct rules *r, const struct gateway *me, const u
 	return n;
 }
 
+/* Whether a heartbeat of the LUN's owner has been seen, so that it is not merely slow to start. */
+static bool owner_was_alive(const struct rules *r, const struct seat *s)
+{
+	const struct peer *p = rules_peer(r, s->gateway);
+
+	return p && p->g.id == s->id && p->last[0].after;
+}
+
 static bool may_take(const struct rules *r, const struct seat *s, const uint8_t names[16],
 		     uint64_t free_since)
 {
@@ -147,7 +155,7 @@ static bool may_take(const struct rules *r, const struct seat *s, const uint8_t 
 	if (!strcmp(s->gateway, r->me)) /* in an earlier life */
 		return true;
 	/* When all start again, each waits for the others, which had LUNs, too. */
-	if (r->clock < GRACE_MS)
+	if (r->clock < GRACE_MS && !owner_was_alive(r, s))
 		return !s->gateway[0] && !rank_of(r, &me->g, names, true);
 	rank = rank_of(r, &me->g, names, false);
 	return r->clock >= free_since + rank * RANK_MS;
