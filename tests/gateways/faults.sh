@@ -17,6 +17,7 @@ load_start() { # N...: a host and the hammer, over these gateways
 }
 hammer_said_or_gone() { grep -q -- "$1" "$D/hammer" || ! kill -0 "$hammer" 2> /dev/null; }
 hammer_says() { soon hammer_said_or_gone "$1" && grep -q -- "$1" "$D/hammer"; } # PATTERN
+hammer_registered() { [ "$(grep '^register' "$D/hammer" | tail -n 1)" = registered ] || ! kill -0 "$hammer" 2> /dev/null; }
 # load_end N...: both end, and the ledger is compared over these gateways.
 load_end() {
 	local at=() n
@@ -34,7 +35,7 @@ load_end() {
 	wait "$hammer"
 	rc=$?
 	hammer=''
-	grep -v '^waiting\|^stalled' "$D/hammer" > "$out"
+	grep -v '^waiting\|^stalled\|^register' "$D/hammer" > "$out"
 	ok "nothing of the victim was written after its key was taken" [ $rc = 0 ]
 	tail -n 1 "$D/hammer"
 	[[ $(tail -n 1 "$D/hammer") =~ ^([0-9]+)\ rounds ]] && rounds=$((rounds + BASH_REMATCH[1]))
@@ -101,6 +102,9 @@ kills() {
 		times+=("$ms")
 		gw_start "$o"
 		ok "gateway $o is back" all_joined 1 2
+		# A gateway that starts holds the hammer's REGISTER. A kill right after each start would never let it finish.
+		ok "the hammer goes on" soon hammer_registered
+		sleep "0.$((RANDOM % 3))$((RANDOM % 10))"
 	done
 	report "failover after a kill, median" "$(median "${times[@]}")" ms 5000
 	report "failover after a kill, longest" "$(longest "${times[@]}")" ms 10000

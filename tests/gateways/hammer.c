@@ -12,7 +12,9 @@
  * A round has writes in flight if the victim had sent some that were not answered when the node's
  * command was sent.
  *
- * For scripts it prints "running" after the first round, and a line when it waits for a takeover.
+ * For scripts it prints "running" after the first round, a line when it waits for a takeover, and
+ * "registering" and "registered" at the begin of each round. Registering needs a moment without
+ * a fault.
  */
 #include <err.h>
 #include <signal.h>
@@ -366,11 +368,13 @@ static void round_run(bool held)
 	asked_us = fenced_us = 0;
 	conflicts = wrote = 0;
 	end = now_us() + HANG_MS * 1000ull;
+	printf("registering\n");
 	while (!arm(&nodes)) {
 		if (now_us() > end)
 			errx(1, "FAILED: round %u: no way to register", round_no);
 		disks_sleep(50);
 	}
+	printf("registered\n");
 	writing = true;
 	for (unsigned i = 0; i < DEPTH; i++)
 		victim_write(&writer[i], 0);
