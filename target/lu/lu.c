@@ -13,7 +13,7 @@
 #include "target/lu/node.h"
 #include "target/log/log.h"
 #include "target/lu/lu.h"
-#include "target/lu/missed_changes.h"
+#include "target/lu/ua_login.h"
 #include "target/base/mutate.h"
 #include "target/lu/view.h"
 #include "target/state/saved.h"

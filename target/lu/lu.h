@@ -265,7 +265,7 @@ struct lu_view {
 	} __attribute__((aligned(64))) latency[OP_DIRS];
 } __attribute__((aligned(64)));
 
-/* Unit attentions that nexuses are owed (pending_uas.c). All functions: any reactor. */
+/* Unit attentions that nexuses are owed (ua.c). All functions: any reactor. */
 struct owed;
 struct saved;
 struct saved_image;

@@ -4,7 +4,7 @@
 
 #include "target/net/reply.h"
 #include "target/net/conn.h"
-#include "target/net/unheard.h"
+#include "target/net/unacked.h"
 #include "target/base/mutate.h"
 #include "target/log/log.h"
 

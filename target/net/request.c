@@ -9,7 +9,7 @@
 #include "target/net/tmf.h"
 #include "target/net/conn.h"
 #include "target/log/log.h"
-#include "target/net/unheard.h"
+#include "target/net/unacked.h"
 #include "target/net/xfer.h"
 
 enum { OPCODE_PR_IN = 0x5e, OPCODE_PR_OUT = 0x5f };

@@ -11,7 +11,7 @@
 #include "target/net/conn.h"
 #include "target/iscsi/digest.h"
 #include "target/net/send.h"
-#include "target/net/unheard.h"
+#include "target/net/unacked.h"
 
 enum {
 	/* Bytes that one connection sends in a turn, if witness's commands may wait for it. */

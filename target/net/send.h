@@ -34,7 +34,7 @@ struct txd {
 	uint8_t sn; /* enum tx_sn */
 	bool stamped;
 	bool ahead; /* for a witness: goes ahead of data if the session carries both */
-	bool told;  /* its status has news: unheard.h */
+	bool told;  /* its status has news: unacked.h */
 	/* Makes the PDU that follows this one; NULL: there is none. */
 	struct txd *(*more)(struct conn *c, const struct txd *d);
 	struct task *task; /* a reference to it is dropped when sent; data is in its buffers */

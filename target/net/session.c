@@ -11,7 +11,7 @@
 #include "target/state/host_luns.h"
 #include "target/observe/paths.h"
 #include "target/net/session.h"
-#include "target/net/unheard.h"
+#include "target/net/unacked.h"
 #include "target/observe/witness.h"
 
 static unsigned hash_of(uint32_t itt)

@@ -7,7 +7,7 @@
 #define TARGET_SESSION_H
 
 #include "scsi/wire.h"
-#include "target/lu/missed_changes.h"
+#include "target/lu/ua_login.h"
 #include "target/manage/daemon_state.h"
 #include "target/iscsi/login.h"
 #include "target/net/registry.h"
@@ -59,7 +59,7 @@ struct session {
 	unsigned inuse;	 /* non-immediate commands that occupy the window */
 	/* Requests that came before their predecessors: struct early, by CmdSN. */
 	struct cds_list_head early;
-	struct unheard *unheard; /* unheard.h; NULL nearly always */
+	struct unheard *unheard; /* unacked.h; NULL nearly always */
 	unsigned nunheard;
 
 	unsigned ntasks;

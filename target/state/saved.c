@@ -11,7 +11,7 @@
  * The lower half of the byte "modes" has the saved mode values; the upper half has the current ones
  * if bit 3 of the flags is set.
  *
- * The part "owed" (owed.c has its format and version) is there if bit 2 of the flags is set. It has
+ * The part "owed" (ua_saved.c has its format and version) is there if bit 2 of the flags is set. It has
  * a length and a checksum of its own: a version of Holdfast that does not know it reads the rest.
  *
  * A commit record lies in the first 512 bytes of its page, which a disk writes whole or not at all:

@@ -10,7 +10,7 @@
 
 #include "pr/pr.h"
 #include "target/loop/reactor.h"
-#include "target/state/owed.h"
+#include "target/state/ua_saved.h"
 
 struct saved;
 

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "target/log/log.h"
-#include "target/lu/missed_changes.h"
+#include "target/lu/ua_login.h"
 #include "target/state/journal.h"
 #include "target/state/journal_file.h"
 #include "target/state/presence.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/net/unheard.h"
+#include "target/net/unacked.h"
 
 #include <stdlib.h>
 

@@ -8,7 +8,7 @@
  * The length is that of the whole part. A name of length 0 is that of the entry before. Unit
  * attentions that this version does not know are skipped.
  */
-#include "target/state/owed.h"
+#include "target/state/ua_saved.h"
 
 #include <isa-l.h>
 #include <stdlib.h>

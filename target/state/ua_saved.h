@@ -3,8 +3,8 @@
  * Unit attentions that initiators have not heard yet, as the saved state of a LU keeps them over a
  * restart of the daemon. They are written with the change that causes them, in the same write.
  */
-#ifndef TARGET_STATE_OWED_H
-#define TARGET_STATE_OWED_H
+#ifndef TARGET_STATE_UA_SAVED_H
+#define TARGET_STATE_UA_SAVED_H
 
 #include "scsi/change.h"
 

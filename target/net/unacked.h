@@ -7,12 +7,12 @@
  *
  * A session's list is empty nearly always. All functions: the session's reactor.
  */
-#ifndef TARGET_UNHEARD_H
-#define TARGET_UNHEARD_H
+#ifndef TARGET_NET_UNACKED_H
+#define TARGET_NET_UNACKED_H
 
 #include "target/net/session.h"
 
-/* What waits for its acknowledgement; private to unheard.c. */
+/* What waits for its acknowledgement; private to unacked.c. */
 struct unheard;
 
 /*

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/lu/missed_changes.h"
+#include "target/lu/ua_login.h"
 
 #include "target/state/presence.h"
 #include "target/state/state_file.h"
