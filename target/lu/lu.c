@@ -13,7 +13,7 @@
 #include "target/lu/node.h"
 #include "target/log/log.h"
 #include "target/lu/lu.h"
-#include "target/lu/ua_login.h"
+#include "target/lu/ua.h"
 #include "target/base/mutate.h"
 #include "target/lu/view.h"
 #include "target/state/saved.h"
@@ -47,7 +47,7 @@ struct lu *lu_new(const struct lu_ident *id, struct node *node, struct lun_map *
 	CDS_INIT_LIST_HEAD(&lu->over);
 	CDS_INIT_LIST_HEAD(&lu->locks);
 	CDS_INIT_LIST_HEAD(&lu->away);
-	pending_uas_init(&lu->pending_uas);
+	lu->uas = ua_table_new();
 	waiting_changes_init(&lu->waiting);
 	rate_init(&lu->rate);
 	v.id = lu->known = first->id == id ? &lu->id : first->id;
@@ -63,7 +63,7 @@ struct lu *lu_new(const struct lu_ident *id, struct node *node, struct lun_map *
 	lu->fx.ua = malloc(lu->fx.cap * sizeof(*lu->fx.ua));
 	lu->fx.pr_cap = (uint32_t)pr_state_max();
 	lu->fx.pr_buf = malloc(lu->fx.pr_cap);
-	if (!lu->value || !lu->views || !lu->fx.abort || !lu->fx.ua || !lu->fx.pr_buf) {
+	if (!lu->value || !lu->views || !lu->uas || !lu->fx.abort || !lu->fx.ua || !lu->fx.pr_buf) {
 		lu_free(lu);
 		return NULL;
 	}
@@ -79,7 +79,7 @@ void lu_free(struct lu *lu)
 	lu_ref_put(lu->value);
 	free(lu->views);
 	free(lu->recent);
-	pending_uas_free(&lu->pending_uas);
+	ua_table_free(lu->uas);
 	waiting_changes_free(&lu->waiting);
 	lun_map_put(lu->map);
 	node_put(lu->node);
@@ -342,7 +342,7 @@ bool lu_keep_owed(struct lu *lu)
 {
 	struct lu_change *c;
 
-	if (!pending_uas_behind(&lu->pending_uas))
+	if (!ua_unsaved(lu))
 		return false;
 	c = change_new(LU_CHANGE_OWED, NULL);
 	/* A LU that is being closed is not ready, but its saved state is still ours. */
@@ -457,9 +457,7 @@ void lu_publish_acked(struct msg *m)
 
 static void publish(struct lu *lu)
 {
-	pending_uas_put(&lu->pending_uas, lu->fx.ua, lu->fx.nua);
-	if (lu->fx.nua && !lu->fx.persist)
-		pending_uas_unsaved(&lu->pending_uas);
+	ua_change_establish(lu);
 	for (unsigned i = 0; i < reactor_count(); i++) {
 		struct lu_view *p = &lu->views[i];
 
@@ -482,14 +480,14 @@ static void persisted(void *arg, int err)
 	struct lu *lu = arg;
 
 	lu->kept = !err;
+	if (err)
+		ua_change_save_failed(lu);
 	if (err == -ESHUTDOWN && lu->share) { /* another gateway has the LU, and decides */
-		pending_uas_unsaved(&lu->pending_uas);
 		if (lu->fx.refusable) {
 			changes_refuse(lu, SAM_BUSY, sense_of(SENSE_NONE));
 			return;
 		}
 	} else if (err) {
-		pending_uas_unsaved(&lu->pending_uas);
 		log_error("event=store_failed lun=%s err=%d "
 			  "msg=\"a change could not be made durable%s\"",
 			  lu->id.name, -err, lu->fx.refusable ? " and was refused" : "");
@@ -531,8 +529,7 @@ static bool change_eval(struct lu *lu, struct lu_change *c)
 		return true;
 	}
 	next.epoch = old->epoch + 1;
-	missed_changes_order(lu->node->name, old, &next, &lu->fx);
-	made = pending_uas_reserve(&lu->pending_uas, lu->fx.nua) ? lu_ref_new(&next) : NULL;
+	made = ua_change_prepare(lu, old, &next) ? lu_ref_new(&next) : NULL;
 	if (!made) {
 		/* This has happened and cannot be refused. After a restart the daemon finds it. */
 		if (!lu->fx.refusable)
@@ -581,16 +578,14 @@ static void changes_begin(struct lu *lu)
 		 * Only values that differ from the configured ones are saved: the configuration may
 		 * change.
 		 */
-		struct saved_image img = { .saved = v->saved,
-					   .failed = v->failed,
-					   .pr = v->pr,
-					   .owed = { .orders = lu->fx.ua, .norders = lu->fx.nua },
-					   .version = v->stored++ };
+		struct saved_image img = {
+			.saved = v->saved, .failed = v->failed, .pr = v->pr, .version = v->stored++
+		};
 
 		img.has_modes = memcmp(&v->saved, &v->defaults, sizeof(v->saved)) != 0;
 		img.has_now = memcmp(&v->modes, &v->saved, sizeof(v->modes)) != 0;
 		img.now = v->modes;
-		pending_uas_save(&lu->pending_uas, lu->saved_state, &img, persisted, lu);
+		ua_change_save(lu, &img, persisted);
 		return;
 	}
 	publish(lu);

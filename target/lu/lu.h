@@ -48,6 +48,8 @@ struct node;
 struct opening;
 struct lu_cmd;
 struct lu_view;
+struct saved;
+struct ua_table;
 struct unflushed;
 struct witness_watch;
 
@@ -265,42 +267,6 @@ struct lu_view {
 	} __attribute__((aligned(64))) latency[OP_DIRS];
 } __attribute__((aligned(64)));
 
-/* Unit attentions that nexuses are owed (ua.c). All functions: any reactor. */
-struct owed;
-struct saved;
-struct saved_image;
-struct pending_uas {
-	pthread_mutex_t lock;
-	struct owed *v; /* oldest first */
-	uint32_t n, room;
-	bool behind; /* the saved state has another list */
-};
-void pending_uas_init(struct pending_uas *o);
-void pending_uas_free(struct pending_uas *o);
-/* Makes room for n more (at most PR_REGISTRANTS_MAX + 1). False: out of memory. */
-bool pending_uas_reserve(struct pending_uas *o, uint32_t n);
-/* Adds those of a change. Home calls it before it publishes the change. */
-void pending_uas_put(struct pending_uas *o, const struct ua_order *orders, uint32_t n);
-/*
- * The session of `to` has ended, and `ua` is what it was not told, or has not acknowledged. A host
- * that logged out reads the LU's state anew when it comes back: it is only owed what is about
- * itself.
- */
-void pending_uas_return(struct pending_uas *o, const struct nexus *to, uint32_t ua,
-			bool logged_out);
-/* Gives those of a nexus to its gate, once each: a mask of 1 << enum ua. */
-uint32_t pending_uas_take(struct pending_uas *o, const struct nexus *who);
-/* The nexus has acknowledged these. */
-void pending_uas_heard(struct pending_uas *o, const struct nexus *who, uint32_t ua);
-/* Adds what an earlier daemon has saved. Before the LU is ready. */
-void pending_uas_load(struct pending_uas *o, const struct saved_image *img);
-/* Calls saved_put() with the list; img->owed has the orders of the change. Home. */
-void pending_uas_save(struct pending_uas *o, struct saved *s, struct saved_image *img,
-		      void (*done)(void *arg, int err), void *arg);
-/* The saved state lacks entries: pending_uas_save() has failed, or was not called for them. */
-void pending_uas_unsaved(struct pending_uas *o);
-bool pending_uas_behind(struct pending_uas *o);
-
 enum { LU_ASKED = 64 };
 
 /* close.h */
@@ -357,8 +323,8 @@ struct lu {
 	uint8_t closing; /* atomic: enum lu_closing */
 
 	struct lu_view *views; /* reactor_count() of them */
-	struct pending_uas pending_uas;
-	struct rate rate; /* its limits, shared by its hosts; rate_set() from any thread */
+	struct ua_table *uas;  /* ua.h */
+	struct rate rate;      /* its limits, shared by its hosts; rate_set() from any thread */
 	/* Atomic: changes that are not decided, by hash of the initiator. */
 	unsigned asked[LU_ASKED];
 

@@ -85,8 +85,6 @@ static inline void lun_gate_put(struct lun_gate *g)
 }
 /* The session is gone. Drops its reference. logged_out: the initiator has ended it by itself. */
 void lun_gate_orphan(struct lun_gate *g, bool logged_out);
-/* The initiator did not get these unit attentions (struct scsi_cmd.told), and hears them later. */
-void lun_gate_give_back(struct lun_gate *g, uint32_t told);
 
 /* One command on its way through a gate. */
 struct lu_cmd {

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "target/loop/buf.h"
+#include "target/lu/ua.h"
 #include "target/lu/view.h"
 
 /*
@@ -78,7 +79,7 @@ void lun_gate_open(struct lun_gate *g, struct lu_view *p, struct nexus_ref *nexu
 	cds_list_add_tail(&g->link, &p->gates);
 	if (p->state == VIEW_LIVE)
 		gate_derive(&g->g, &p->value->v, &nexus->nexus);
-	g->g.ua |= pending_uas_take(&p->lu->pending_uas, &nexus->nexus);
+	ua_deliver(g, NULL);
 	gate_inherit(g);
 }
 
@@ -98,15 +99,6 @@ void lun_gate_free(struct lun_gate *g)
 void lun_gate_orphan(struct lun_gate *g, bool logged_out)
 {
 	g->orphan = true;
-	pending_uas_return(&g->view->lu->pending_uas, &g->nexus->nexus, g->g.ua, logged_out);
+	ua_gate_close(g, logged_out);
 	lun_gate_put(g);
-}
-
-void lun_gate_give_back(struct lun_gate *g, uint32_t told)
-{
-	told &= ~SCSI_TOLD_LOSS;
-	if (g->orphan)
-		pending_uas_return(&g->view->lu->pending_uas, &g->nexus->nexus, told, false);
-	else
-		g->g.ua |= told;
 }

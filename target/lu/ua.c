@@ -1,210 +1,323 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * Unit attentions that a nexus has not acknowledged yet. Home adds those of a change before it
- * publishes the change. The gate of a nexus takes them when it learns of the change. A nexus that
- * has no gate gets them with its next one (SPC-4 5.13.11). A session that ends gives back those of
- * all kinds that its initiator has not acknowledged.
- *
- * What a gate has taken stays on the list until it is acknowledged. The list is stored with each
- * change of reservations, so that a restart of the daemon forgets nothing.
- *
- * There is a lock. But only changes of a LU and the opening and closing of gates use it, no I/O.
- */
+#include "target/lu/ua.h"
+
 #include <assert.h>
+#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "target/lu/lu.h"
+#include "target/base/mutate.h"
+#include "target/lu/lu_cmd.h"
+#include "target/lu/node.h"
 #include "target/state/saved.h"
 
-enum {
-	/* Those of one change, and as many for nexuses that have not come back. */
-	OWED_MAX = 2 * (PR_REGISTRANTS_MAX + 1),
-	OWED_FIRST = 16,
+enum { UA_ALL = (1 << UA_COUNT) - 1, FIRST_ROOM = 16 };
+
+struct ua_table {
+	pthread_mutex_t lock;
+	struct ua_entry *v; /* oldest first; one for each nexus, and none is empty */
+	uint32_t n, room;
+	bool unsaved;
 };
 
-void pending_uas_init(struct pending_uas *o)
+struct ua_table *ua_table_new(void)
 {
-	pthread_mutex_init(&o->lock, NULL);
+	struct ua_table *t = calloc(1, sizeof(*t));
+
+	if (t)
+		pthread_mutex_init(&t->lock, NULL);
+	return t;
 }
 
-void pending_uas_free(struct pending_uas *o)
+void ua_table_free(struct ua_table *t)
 {
-	pthread_mutex_destroy(&o->lock);
-	free(o->v);
+	if (!t)
+		return;
+	pthread_mutex_destroy(&t->lock);
+	free(t->v);
+	free(t);
 }
 
-/* Locked. Removes the oldest entries, as many as `gone`, of those that have nothing of `but`. */
-static uint32_t give_up(struct pending_uas *o, uint32_t gone, uint32_t but)
+static struct ua_table *lock(const struct lu *lu)
+{
+	pthread_mutex_lock(&lu->uas->lock);
+	return lu->uas;
+}
+
+static void unlock(struct ua_table *t)
+{
+	assert(t->n <= t->room && t->n <= UA_NEXUS_MAX);
+	pthread_mutex_unlock(&t->lock);
+}
+
+/* ---- the table; with its lock ---------------------------------------------------------------- */
+
+/* Drops the n oldest entries that have nothing of `spare`. Returns how many it did not find. */
+static uint32_t evict(struct ua_table *t, uint32_t n, uint32_t spare)
 {
 	uint32_t kept = 0;
 
-	for (uint32_t i = 0; i < o->n; i++) {
-		if (gone && !((o->v[i].ua | o->v[i].out) & but))
-			gone--;
+	for (uint32_t i = 0; i < t->n; i++) {
+		if (n && !((t->v[i].waiting | t->v[i].delivered) & spare))
+			n--;
 		else if (kept++ != i)
-			o->v[kept - 1] = o->v[i];
+			t->v[kept - 1] = t->v[i];
 	}
-	o->n = kept;
-	return gone;
+	t->n = kept;
+	return n;
 }
 
-/* Locked. */
-static bool make_room(struct pending_uas *o, uint32_t n)
+static bool make_room(struct ua_table *t, uint32_t n)
 {
-	uint32_t room = o->room ? o->room : OWED_FIRST;
-	struct owed *v;
+	uint32_t room = t->room ? t->room : FIRST_ROOM;
+	struct ua_entry *v;
 
 	assert(n <= PR_REGISTRANTS_MAX + 1);
-	/* The oldest go: their nexuses have been away for the longest time. */
-	if (o->n + n > OWED_MAX)
-		give_up(o, give_up(o, o->n + n - OWED_MAX, UA_OWN), 0);
-	while (room < o->n + n)
+	if (t->n + n > UA_NEXUS_MAX)
+		evict(t, evict(t, t->n + n - UA_NEXUS_MAX, UA_OWN), 0);
+	while (room < t->n + n)
 		room *= 2;
-	if (room == o->room)
+	if (room == t->room)
 		return true;
-	v = realloc(o->v, room * sizeof(*v));
+	v = realloc(t->v, room * sizeof(*v));
 	if (!v)
 		return false;
-	o->v = v;
-	o->room = room;
+	t->v = v;
+	t->room = room;
 	return true;
 }
 
-bool pending_uas_reserve(struct pending_uas *o, uint32_t n)
+static struct ua_entry *find(const struct ua_table *t, const struct nexus *who)
 {
-	bool ok;
-
-	if (!n)
-		return true;
-	pthread_mutex_lock(&o->lock);
-	ok = make_room(o, n);
-	pthread_mutex_unlock(&o->lock);
-	return ok;
-}
-
-/* Locked. */
-static struct owed *find(struct pending_uas *o, const struct nexus *who)
-{
-	for (uint32_t i = 0; i < o->n; i++)
-		if (nexus_eq(&o->v[i].to, who))
-			return &o->v[i];
+	for (uint32_t i = 0; i < t->n; i++)
+		if (nexus_eq(&t->v[i].to, who))
+			return &t->v[i];
 	return NULL;
 }
 
-/* Locked. A nexus has one entry, and reports each unit attention once (SAM-5 5.14). */
-static void put(struct pending_uas *o, const struct nexus *to, uint32_t ua)
+static void add(struct ua_table *t, const struct nexus *to, uint32_t uas)
 {
-	struct owed *e = find(o, to);
+	struct ua_entry *e = find(t, to);
 
+	assert(uas && !(uas & ~(uint32_t)UA_ALL));
 	if (e)
-		e->ua |= ua;
-	else if (make_room(o, 1))
-		o->v[o->n++] = (struct owed){ .to = *to, .ua = ua };
+		e->waiting |= uas;
+	else if (make_room(t, 1))
+		t->v[t->n++] = (struct ua_entry){ .to = *to, .waiting = uas };
 }
 
-void pending_uas_put(struct pending_uas *o, const struct ua_order *orders, uint32_t n)
+/* The gate of the nexus no longer has these. */
+static void release(struct ua_table *t, const struct nexus *who, uint32_t uas)
 {
-	if (!n)
+	struct ua_entry *e = find(t, who);
+
+	if (!e || !(e->delivered & uas))
 		return;
-	pthread_mutex_lock(&o->lock);
-	for (uint32_t i = 0; i < n; i++)
-		put(o, &orders[i].to, 1u << orders[i].ua);
-	pthread_mutex_unlock(&o->lock);
-}
-
-/* Locked. */
-static void drop_if_empty(struct pending_uas *o, struct owed *e)
-{
-	if (e->ua | e->out)
+	t->unsaved = true;
+	e->delivered &= ~uas;
+	if (e->waiting | e->delivered)
 		return;
-	o->n--;
-	memmove(e, e + 1, (size_t)(o->v + o->n - e) * sizeof(*e));
+	t->n--;
+	memmove(e, e + 1, (size_t)(t->v + t->n - e) * sizeof(*e));
 }
 
-void pending_uas_return(struct pending_uas *o, const struct nexus *to, uint32_t ua, bool logged_out)
-{
-	struct owed *e;
+/* ---- establish, acknowledge, requeue --------------------------------------------------------- */
 
-	pthread_mutex_lock(&o->lock);
-	e = find(o, to);
-	if (e)
-		e->out = 0;
-	if (logged_out)
-		ua &= UA_OWN;
-	if (ua)
-		put(o, to, ua);
-	else if (e)
-		drop_if_empty(o, e);
-	o->behind |= ua || e;
-	pthread_mutex_unlock(&o->lock);
+void ua_establish(struct lun_gate *g, uint32_t uas)
+{
+	assert(!g->orphan);
+	g->g.ua |= uas & UA_ALL;
 }
 
-uint32_t pending_uas_take(struct pending_uas *o, const struct nexus *who)
+void ua_establish_nexus(struct lu *lu, const struct nexus *to, uint32_t uas)
 {
-	struct owed *e;
-	uint32_t ua = 0;
+	struct ua_table *t;
 
-	pthread_mutex_lock(&o->lock);
-	e = find(o, who);
+	if (!(uas & UA_ALL))
+		return;
+	t = lock(lu);
+	add(t, to, uas & UA_ALL);
+	t->unsaved = true;
+	unlock(t);
+}
+
+void ua_acknowledge(struct lun_gate *g, uint32_t uas)
+{
+	struct ua_table *t;
+
+	uas &= UA_ALL & ~g->g.ua;
+	/* What the table counts as delivered now is with the successor of an orphan. */
+	if (!uas || g->orphan)
+		return;
+	t = lock(g->view->lu);
+	release(t, &g->nexus->nexus, uas);
+	unlock(t);
+}
+
+void ua_requeue(struct lun_gate *g, uint32_t uas)
+{
+	struct lun_gate *next;
+
+	if (!g->orphan) {
+		ua_establish(g, uas);
+		return;
+	}
+	if (!(uas & UA_ALL))
+		return;
+	ua_establish_nexus(g->view->lu, &g->nexus->nexus, uas);
+	/* A session that is reinstated stays on its reactor, and may have its gate already. */
+	cds_list_for_each_entry(next, &g->view->gates, link)
+		if (nexus_eq(&next->nexus->nexus, &g->nexus->nexus))
+			ua_deliver(next, NULL);
+}
+
+/* ---- gates ----------------------------------------------------------------------------------- */
+
+static bool has_order(const struct lu_fx *fx, const struct nexus *who)
+{
+	for (uint32_t i = 0; i < fx->nua && !MUTATION(MUT_UA_LOST); i++)
+		if (nexus_eq(&fx->ua[i].to, who))
+			return true;
+	return false;
+}
+
+void ua_deliver(struct lun_gate *g, const struct lu_fx *fx)
+{
+	struct ua_table *t;
+	struct ua_entry *e;
+
+	if (g->orphan || (fx && !has_order(fx, &g->nexus->nexus)))
+		return;
+	t = lock(g->view->lu);
+	e = find(t, &g->nexus->nexus);
 	if (e) {
-		ua = e->ua;
-		e->out |= ua;
-		e->ua = 0;
+		g->g.ua |= e->waiting;
+		e->delivered |= e->waiting;
+		e->waiting = 0;
 	}
-	pthread_mutex_unlock(&o->lock);
-	return ua;
+	unlock(t);
 }
 
-void pending_uas_heard(struct pending_uas *o, const struct nexus *who, uint32_t ua)
+void ua_gate_close(struct lun_gate *g, bool logged_out)
 {
-	struct owed *e;
+	const uint32_t uas = g->g.ua & (logged_out ? UA_OWN : UA_ALL);
+	struct ua_table *t = lock(g->view->lu);
 
-	pthread_mutex_lock(&o->lock);
-	e = find(o, who);
-	if (e && e->out & ua) {
-		e->out &= ~ua;
-		drop_if_empty(o, e);
-		o->behind = true;
+	if (uas) {
+		add(t, &g->nexus->nexus, uas);
+		t->unsaved = true;
 	}
-	pthread_mutex_unlock(&o->lock);
+	release(t, &g->nexus->nexus, UA_ALL);
+	unlock(t);
 }
 
-/* ---- over a restart -------------------------------------------------------------------------- */
+/* ---- changes of a LU ------------------------------------------------------------------------- */
 
-void pending_uas_load(struct pending_uas *o, const struct saved_image *img)
+/* Whether an event matters to a nexus that has no session. */
+static bool outlasts_sessions(enum ua ua, const struct lu_value *old, const struct lu_value *next)
 {
-	pthread_mutex_lock(&o->lock);
-	for (uint32_t i = 0; i < img->owed.n; i++)
-		put(o, &img->owed.v[i].to, img->owed.v[i].ua);
-	o->behind = img->power_on && img->owed.n;
-	pthread_mutex_unlock(&o->lock);
+	switch (ua) {
+	case UA_MODE_CHANGED:
+	case UA_CAPACITY_CHANGED:
+	case UA_THIN_SOFT_THRESHOLD:
+		return true;
+	case UA_BUS_RESET:
+	case UA_LU_RESET: /* it has no commands to lose */
+		return memcmp(&old->modes, &next->modes, sizeof(old->modes)) != 0;
+	default:
+		return false;
+	}
 }
 
-void pending_uas_save(struct pending_uas *o, struct saved *s, struct saved_image *img,
-		      void (*done)(void *arg, int err), void *arg)
+struct broadcast {
+	const struct lu_event *event;
+	enum ua ua;
+	struct lu_fx *fx;
+};
+
+static void broadcast_to(void *arg, const struct nexus *n)
 {
-	pthread_mutex_lock(&o->lock);
-	img->owed.v = o->v;
-	img->owed.n = o->n;
-	saved_put(s, img, done, arg);
-	o->behind = false;
-	pthread_mutex_unlock(&o->lock);
+	const struct broadcast *b = arg;
+
+	assert(b->fx->nua < b->fx->cap);
+	if (!b->event->has_origin || !nexus_eq(&b->event->origin, n))
+		b->fx->ua[b->fx->nua++] = (struct ua_order){ .to = *n, .ua = b->ua };
 }
 
-void pending_uas_unsaved(struct pending_uas *o)
+bool ua_change_prepare(struct lu *lu, const struct lu_value *old, const struct lu_value *next)
 {
-	pthread_mutex_lock(&o->lock);
-	o->behind = true;
-	pthread_mutex_unlock(&o->lock);
+	struct lu_fx *fx = &lu->fx;
+	struct ua_table *t;
+	bool ok;
+
+	/* A LU that is being opened gets its first capacity, which need not be a new one. */
+	for (enum ua ua = 0; ua < UA_COUNT && fx->event && !old->not_ready; ua++) {
+		struct broadcast b = { .event = &next->events[ua], .ua = ua, .fx = fx };
+		const unsigned room = fx->cap - fx->nua;
+
+		if (b.event->seq != old->events[ua].seq && outlasts_sessions(ua, old, next))
+			known_nexus_each(lu->node->name,
+					 room < PR_REGISTRANTS_MAX ? room : PR_REGISTRANTS_MAX,
+					 broadcast_to, &b);
+	}
+	if (!fx->nua)
+		return true;
+	t = lock(lu);
+	ok = make_room(t, fx->nua);
+	unlock(t);
+	return ok;
 }
 
-bool pending_uas_behind(struct pending_uas *o)
+void ua_change_save(struct lu *lu, struct saved_image *img, void (*done)(void *lu, int err))
 {
-	bool behind;
+	struct ua_table *t = lock(lu);
 
-	pthread_mutex_lock(&o->lock);
-	behind = o->behind;
-	pthread_mutex_unlock(&o->lock);
-	return behind;
+	img->uas = (struct ua_saved){
+		.v = t->v, .n = t->n, .orders = lu->fx.ua, .norders = lu->fx.nua
+	};
+	saved_put(lu->saved_state, img, done, lu);
+	t->unsaved = false;
+	unlock(t);
+}
+
+void ua_change_save_failed(struct lu *lu)
+{
+	struct ua_table *t = lock(lu);
+
+	t->unsaved = true;
+	unlock(t);
+}
+
+void ua_change_establish(struct lu *lu)
+{
+	struct ua_table *t;
+
+	if (!lu->fx.nua)
+		return;
+	t = lock(lu);
+	for (uint32_t i = 0; i < lu->fx.nua; i++)
+		add(t, &lu->fx.ua[i].to, 1u << lu->fx.ua[i].ua);
+	t->unsaved |= !lu->fx.persist;
+	unlock(t);
+}
+
+/* ---- restarts -------------------------------------------------------------------------------- */
+
+void ua_load(struct lu *lu, const struct saved_image *img)
+{
+	struct ua_table *t = lock(lu);
+
+	for (uint32_t i = 0; i < img->uas.n; i++)
+		add(t, &img->uas.v[i].to, img->uas.v[i].waiting);
+	t->unsaved = img->power_on && img->uas.n;
+	unlock(t);
+}
+
+bool ua_unsaved(const struct lu *lu)
+{
+	struct ua_table *t = lock(lu);
+	const bool unsaved = t->unsaved;
+
+	unlock(t);
+	return unsaved;
 }

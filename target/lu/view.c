@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "target/base/mutate.h"
+#include "target/lu/ua.h"
 #include "target/lu/view.h"
 
 void lu_view_init(struct lu_view *p, struct lu *lu, struct reactor *r)
@@ -45,7 +46,7 @@ void lu_view_subscribed(struct msg *m)
 	cds_list_for_each_entry(g, &p->gates, link) {
 		gate_derive(&g->g, &p->value->v, &g->nexus->nexus);
 		/* Of a change that was published after the gate was opened, and before this. */
-		g->g.ua |= pending_uas_take(&p->lu->pending_uas, &g->nexus->nexus);
+		ua_deliver(g, NULL);
 	}
 	cds_list_for_each_entry_safe(c, tmp, &p->starting, wait) {
 		cds_list_del_init(&c->wait);
@@ -105,12 +106,8 @@ void lu_view_publish(struct msg *m)
 			(fx->abort_all || in_list(fx->abort, fx->nabort, &c->gate->nexus->nexus));
 	cds_list_for_each_entry(g, &p->gates, link) {
 		gate_derive(&g->g, &p->value->v, &g->nexus->nexus);
-		for (uint32_t i = 0; i < fx->nua && !g->orphan && !MUTATION(MUT_UA_LOST); i++)
-			if (nexus_eq(&fx->ua[i].to, &g->nexus->nexus))
-				g->g.ua |= pending_uas_take(&p->lu->pending_uas, &g->nexus->nexus);
-		/* What an earlier daemon left was read when the gate was there already. */
-		if (old->v.not_ready && !g->orphan)
-			g->g.ua |= pending_uas_take(&p->lu->pending_uas, &g->nexus->nexus);
+		/* A LU that was not ready may have loaded some after the gate was opened. */
+		ua_deliver(g, old->v.not_ready ? NULL : fx);
 		if (!MUTATION(MUT_NO_ABORT) &&
 		    (fx->abort_all || in_list(fx->abort, fx->nabort, &g->nexus->nexus)))
 			gate_abort(g, p->note.rq);

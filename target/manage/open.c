@@ -20,6 +20,7 @@
 #include "target/lu/unflushed.h"
 #include "target/observe/witness.h"
 #include "target/base/mutate.h"
+#include "target/lu/ua.h"
 #include "target/proxy/proxy_client.h"
 #include "target/manage/grow.h"
 #include "target/proxy/proxy_session.h"
@@ -680,7 +681,7 @@ int opening_try(struct opening *o)
 		share_image_opened(o->share, backend_image_id(o->be));
 	}
 	o->lu->saved_state = o->saved_state;
-	pending_uas_load(&o->lu->pending_uas, &o->img);
+	ua_load(o->lu, &o->img);
 	if (o->l->path)
 		unflushed_open(o->lu, daemon_state.state_dir);
 	shown = look(o, false);
@@ -1132,7 +1133,7 @@ struct lu *lun_open(const struct config *cfg, struct node *node, struct lun_map 
 		be->warn_arg = o->lu;
 		__atomic_store_n(&be->warn, lu_tell_space, __ATOMIC_RELEASE);
 	}
-	pending_uas_load(&o->lu->pending_uas, &o->img);
+	ua_load(o->lu, &o->img);
 	o->lu->opening = o;
 	o->lu->readonly_hosts = readonly_hosts_of(o->lu);
 	o->lu->share = o->share;

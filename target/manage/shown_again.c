@@ -10,6 +10,7 @@
 #include "target/iscsi/access.h"
 #include "target/manage/daemon_state.h"
 #include "target/loop/visit.h"
+#include "target/lu/ua.h"
 #include "target/state/known_nexus.h"
 #include "target/state/shown.h"
 
@@ -31,7 +32,7 @@ struct shown_again {
 	struct lu *lu;		    /* until the work begins: then it may be closed */
 	char name[LU_NAME_MAX + 1]; /* of the LU */
 	/* While known_nexus_each() runs. */
-	uint32_t ua; /* 1 << enum ua */
+	uint32_t uas; /* 1 << enum ua */
 	const struct served *served;
 	const struct login_target *target;
 	const struct login_grant *grant; /* NULL: all that see the target's own LUNs */
@@ -72,10 +73,7 @@ static void owe(void *arg, const struct nexus *n)
 		if (access_to(&env, a->target, n->initiator, h).grant != a->grant)
 			return;
 	}
-	for (enum ua ua = 0; ua < UA_COUNT; ua++)
-		if (a->ua & 1u << ua)
-			pending_uas_put(&a->lu->pending_uas,
-					&(struct ua_order){ .to = *n, .ua = ua }, 1);
+	ua_establish_nexus(a->lu, n, a->uas);
 	a->owed = true;
 }
 
@@ -114,19 +112,19 @@ static uint32_t differs(const struct shown *was, const struct shown *is)
 /* Tells hosts what differs from `was`. Returns whether the record has to be written anew. */
 static bool tell(struct shown_again *a, const struct shown *was, uint16_t lun, const char *host)
 {
-	a->ua = differs(was, &a->now);
-	if (!a->ua)
+	a->uas = differs(was, &a->now);
+	if (!a->uas)
 		return !was->flags;
-	if (a->grown && a->ua == 1u << UA_CAPACITY_CHANGED) {
-		a->owed |= pending_uas_behind(&a->lu->pending_uas);
+	if (a->grown && a->uas == 1u << UA_CAPACITY_CHANGED) {
+		a->owed |= ua_unsaved(a->lu);
 		return true;
 	}
 	log_info("event=lun_changed target=%s%s%s lun=%u name=%s what=%s msg=\"hosts that were "
 		 "logged in are told\"",
 		 a->lu->node->name, host ? " host=" : "", host ? host : "", lun, a->lu->id.name,
-		 a->ua & 1u << UA_LUNS_CHANGED	     ? "disk"
-		 : a->ua & 1u << UA_CAPACITY_CHANGED ? "size"
-						     : "mode");
+		 a->uas & 1u << UA_LUNS_CHANGED	      ? "disk"
+		 : a->uas & 1u << UA_CAPACITY_CHANGED ? "size"
+						      : "mode");
 	known_nexus_each(a->lu->node->name, KNOWN_NEXUS_MAX, owe, a);
 	return true;
 }

@@ -65,7 +65,7 @@ static void reply_status(struct task *t)
 		}
 	}
 	if (t->cmd.scsi.told)
-		d->told = unheard_add(t, d->len);
+		d->told = unacked_add(&t->session->unacked, &t->cmd, t->itt, d->len);
 	task_send(t, d);
 }
 
@@ -129,7 +129,7 @@ void reply_task(struct task *t)
 	}
 	s->bytes_out += t->in.len;
 	/* Now, because the connection may end between two of its PDUs. */
-	if (t->cmd.scsi.told && !unheard_add(t, t->in.len))
+	if (t->cmd.scsi.told && !unacked_add(&s->unacked, &t->cmd, t->itt, t->in.len))
 		t->cmd.scsi.told = 0;
 	task_send(t, data_in(s->conn, t));
 }

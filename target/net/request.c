@@ -418,9 +418,10 @@ void request_begin(struct conn *c)
 			begin_buffered(c, buf_need);
 		return;
 	}
-	if (c->session->unheard)
-		unheard_acked(c->session, be32_get(((struct bhs_nop_out *)c->rx.hdr)->expstatsn),
-			      c->statsn);
+	if (c->session->unacked.first)
+		unacked_expstatsn(&c->session->unacked,
+				  be32_get(((struct bhs_nop_out *)c->rx.hdr)->expstatsn),
+				  c->statsn);
 	if (op == OP_SCSI_CMD)
 		cmd_begin(c);
 	else if (op == OP_DATA_OUT)

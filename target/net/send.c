@@ -166,7 +166,7 @@ static void txd_stamp(struct conn *c, struct txd *d)
 	if (d->sn != SN_NONE)
 		h->statsn = be32_of(c->statsn);
 	if (d->told)
-		unheard_sent(c->session, be32_get(h->itt), c->statsn);
+		unacked_sent(&c->session->unacked, be32_get(h->itt), c->statsn);
 	if (d->sn == SN_TAKE)
 		c->statsn++;
 	if (c->session && h->opcode != OP_LOGIN_RSP) {

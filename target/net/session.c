@@ -11,7 +11,6 @@
 #include "target/state/host_luns.h"
 #include "target/observe/paths.h"
 #include "target/net/session.h"
-#include "target/net/unacked.h"
 #include "target/observe/witness.h"
 
 static unsigned hash_of(uint32_t itt)
@@ -90,7 +89,7 @@ struct session *session_new(struct conn *c, const struct login *l, const struct 
 	__atomic_add_fetch(&logins.nsessions, 1, __ATOMIC_RELAXED);
 	if (node) {
 		record_luns(s, true);
-		s->missed = missed_luns_login(map, n, s->tsih);
+		s->missed = ua_login(map, n, s->tsih);
 		path_begins(node->name, n->initiator);
 	}
 	return s;
@@ -114,7 +113,6 @@ void session_free(struct session *s, const char *why)
 	cds_list_for_each_entry_safe(t, tmp, &s->tasks, link)
 		task_orphan(t);
 	assert(cds_list_empty(&s->tasks));
-	unheard_end(s);
 	for (unsigned i = 0; i < SET_PAGES; i++) {
 		if (!s->sets[i])
 			continue;
@@ -131,7 +129,7 @@ void session_free(struct session *s, const char *why)
 		record_luns(s, false);
 		/* A host that logs out because the daemon asks for it keeps its devices. */
 		host_luns_logout(s->host, s->logged_out && !stopping);
-		missed_luns_logout(&s->missed, s->map, &s->nexus->nexus, s->tsih, s->nsets > 0);
+		ua_logout(&s->missed, s->map, &s->nexus->nexus, s->tsih, s->nsets > 0);
 		path_ends(target, s->nexus->nexus.initiator, s->logged_out);
 	}
 	registry_tsih_put(s->tsih);
@@ -230,8 +228,8 @@ struct task_set *session_task_set(struct session *s, uint16_t lun)
 	ts->readonly = lun_map_readonly(s->map, lun);
 	/* SPC-4 6.33. The host may have known another disk behind this number. */
 	if (s->remapped)
-		ts->gate.g.ua |= 1u << UA_LUNS_CHANGED;
-	ts->gate.g.ua |= s->missed.ua;
+		ua_establish(&ts->gate, 1u << UA_LUNS_CHANGED);
+	ua_establish(&ts->gate, s->missed.uas);
 	(*page)[lun % SET_PAGE] = ts;
 	s->nsets++;
 	return ts;
@@ -245,7 +243,6 @@ static void set_leave(struct session *s, struct task_set *ts)
 	if (receiving && receiving->set == ts)
 		receiving->refuse = SAM_BUSY;
 	task_set_turn_away(ts);
-	unheard_leave(s, &ts->gate);
 	s->nsets--;
 	task_set_orphan(ts);
 }
@@ -254,9 +251,9 @@ static void set_leave(struct session *s, struct task_set *ts)
 static void set_stay(struct task_set *ts, bool readonly, bool others)
 {
 	if (ts->readonly != readonly)
-		ts->gate.g.ua |= 1u << UA_MODE_CHANGED; /* the WP bit */
+		ua_establish(&ts->gate, 1u << UA_MODE_CHANGED); /* the WP bit */
 	if (others)
-		ts->gate.g.ua |= 1u << UA_LUNS_CHANGED;
+		ua_establish(&ts->gate, 1u << UA_LUNS_CHANGED);
 	ts->readonly = readonly;
 }
 

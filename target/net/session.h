@@ -7,11 +7,12 @@
 #define TARGET_SESSION_H
 
 #include "scsi/wire.h"
-#include "target/lu/ua_login.h"
+#include "target/lu/ua.h"
 #include "target/manage/daemon_state.h"
 #include "target/iscsi/login.h"
 #include "target/net/registry.h"
 #include "target/net/task.h"
+#include "target/net/unacked.h"
 
 struct conn;
 
@@ -50,7 +51,7 @@ struct session {
 	bool logged_out; /* the initiator has sent a Logout request */
 	uint16_t tsih, cid;
 	char alias[64];
-	struct missed_luns missed;
+	struct ua_login missed;
 	uint64_t login_seq; /* event_seq_now() at login */
 	uint64_t since_ns;  /* wall clock, ns */
 
@@ -59,8 +60,7 @@ struct session {
 	unsigned inuse;	 /* non-immediate commands that occupy the window */
 	/* Requests that came before their predecessors: struct early, by CmdSN. */
 	struct cds_list_head early;
-	struct unheard *unheard; /* unacked.h; NULL nearly always */
-	unsigned nunheard;
+	struct unacked unacked;
 
 	unsigned ntasks;
 	struct cds_list_head tasks;

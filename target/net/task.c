@@ -213,7 +213,7 @@ static void relay_done(struct lu_change *c)
 
 	if (t->cmd.dead) {
 		/* The host does not hear it now, so it hears it with the next command. */
-		lun_gate_give_back(t->cmd.gate, c->relay.told);
+		ua_requeue(t->cmd.gate, c->relay.told);
 		if (t->cmd.deciding) {
 			lu_cmd_decided(&t->cmd);
 			task_complete(t);

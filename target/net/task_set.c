@@ -272,9 +272,10 @@ void task_set_orphan(struct task_set *ts)
 	bool logged_out = ts->session->logged_out &&
 			  !__atomic_load_n(&daemon_state.stopping, __ATOMIC_RELAXED);
 
+	unacked_requeue(&ts->session->unacked, &ts->gate);
 	/* The reservation ends now (SPC-2 5.5.1). Others may write before its holder returns. */
 	if (holds_reserve6(ts) && !logged_out)
-		ts->gate.g.ua |= 1u << UA_NEXUS_LOSS;
+		ua_establish(&ts->gate, 1u << UA_NEXUS_LOSS);
 	/* It comes after a RESERVE that may still be on its way to home. */
 	if (ts->reserve6)
 		lu_tell_nexus_lost(ts->gate.view->lu, &ts->gate.nexus->nexus);

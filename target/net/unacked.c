@@ -1,45 +1,49 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/net/unacked.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 #include "target/base/mutate.h"
+#include "target/lu/ua.h"
 #include "target/lu/unflushed.h"
+#include "target/net/session.h"
 
-/*
- * Answers of one session. An initiator has no more commands under way than its window allows, and
- * acknowledges with each. One that never does is told as if it did after so many.
- */
-enum { UNHEARD_MAX = 1024 };
-
-struct unheard {
-	struct unheard *next;  /* younger */
-	struct lun_gate *gate; /* the session's */
+struct unacked_response {
+	struct unacked_response *next;
+	struct lun_gate *gate; /* the session holds the reference */
 	uint32_t told;	       /* as in struct scsi_cmd */
 	uint32_t itt, statsn;
 	bool sent; /* statsn is valid */
 };
 
-static void heard(const struct session *s, struct lun_gate *g, uint32_t told)
+static void settle(const struct unacked *list, struct lun_gate *g, uint32_t told, bool acked)
 {
-	uint32_t again = g->g.ua; /* the same happened once more */
+	uint32_t again = 0; /* reported once more, by a response that is still listed */
 
-	for (const struct unheard *u = s->unheard; u; u = u->next)
-		if (u->gate == g)
-			again |= u->told;
-	pending_uas_heard(&g->view->lu->pending_uas, &g->nexus->nexus, told & ~again);
+	for (const struct unacked_response *r = list->first; r && acked; r = r->next)
+		if (r->gate == g)
+			again |= r->told;
+	if (acked)
+		ua_acknowledge(g, told & ~again);
+	else
+		ua_requeue(g, told);
 	if (told & SCSI_TOLD_LOSS)
-		unflushed_heard(g->view->lu, &g->nexus->nexus, true);
+		unflushed_heard(g->view->lu, &g->nexus->nexus, acked);
 }
 
-static void give_back(struct lun_gate *g, uint32_t told)
+static void drop(struct unacked *list, struct unacked_response **at, bool acked)
 {
-	g->g.ua |= told & ~SCSI_TOLD_LOSS;
-	if (told & SCSI_TOLD_LOSS)
-		unflushed_heard(g->view->lu, &g->nexus->nexus, false);
+	struct unacked_response *r = *at;
+
+	assert(list->n && !r->gate->orphan);
+	*at = r->next;
+	list->n--;
+	settle(list, r->gate, r->told, acked);
+	free(r);
 }
 
-/* REQUEST SENSE and REPORT LUNS tell by their data, every other command by its sense data. */
+/* REQUEST SENSE and REPORT LUNS report by their data, every other command by its sense data. */
 static bool carries(const struct scsi_cmd *c, uint32_t len)
 {
 	if (c->status == SAM_CHECK_CONDITION)
@@ -47,92 +51,56 @@ static bool carries(const struct scsi_cmd *c, uint32_t len)
 	return len && c->status == SAM_GOOD;
 }
 
-/* Takes it off the list, and gives what it was. */
-static struct unheard drop(struct session *s, struct unheard **at)
+bool unacked_add(struct unacked *list, const struct lu_cmd *c, uint32_t itt, uint32_t len)
 {
-	struct unheard was = **at;
+	const bool carried = carries(&c->scsi, len);
+	struct unacked_response *r = NULL, **at = &list->first;
 
-	free(*at);
-	*at = was.next;
-	s->nunheard--;
-	return was;
-}
-
-bool unheard_add(struct task *t, uint32_t len)
-{
-	struct session *s = t->session;
-	struct unheard *u, **at;
-
-	if (!carries(&t->cmd.scsi, len)) {
-		give_back(t->cmd.gate, t->cmd.scsi.told);
+	/* A command may outlive its LUN. Then its gate goes with it, so the list cannot keep it. */
+	if (carried && !c->gate->orphan && !MUTATION(MUT_TOLD_WHEN_SENT))
+		r = malloc(sizeof(*r));
+	if (!r) {
+		settle(list, c->gate, c->scsi.told, carried);
 		return false;
 	}
-	u = MUTATION(MUT_TOLD_WHEN_SENT) ? NULL : malloc(sizeof(*u));
-	if (!u) { /* As good as can be: it is on its way. */
-		heard(s, t->cmd.gate, t->cmd.scsi.told);
-		return false;
-	}
-	if (s->nunheard == UNHEARD_MAX) {
-		struct unheard old = drop(s, &s->unheard);
-
-		heard(s, old.gate, old.told);
-	}
-	*u = (struct unheard){ .gate = t->cmd.gate, .told = t->cmd.scsi.told, .itt = t->itt };
-	for (at = &s->unheard; *at; at = &(*at)->next)
-		;
-	*at = u;
-	s->nunheard++;
+	*r = (struct unacked_response){ .gate = c->gate, .told = c->scsi.told, .itt = itt };
+	while (*at)
+		at = &(*at)->next;
+	*at = r;
+	if (++list->n > UNACKED_MAX)
+		drop(list, &list->first, true);
 	return true;
 }
 
-void unheard_sent(struct session *s, uint32_t itt, uint32_t statsn)
+void unacked_sent(struct unacked *list, uint32_t itt, uint32_t statsn)
 {
-	for (struct unheard *u = s->unheard; u; u = u->next)
-		if (!u->sent && u->itt == itt) {
-			u->statsn = statsn;
-			u->sent = true;
+	for (struct unacked_response *r = list->first; r; r = r->next)
+		if (!r->sent && r->itt == itt) {
+			r->statsn = statsn;
+			r->sent = true;
 			return;
 		}
 }
 
-void unheard_acked(struct session *s, uint32_t expstatsn, uint32_t next)
+void unacked_expstatsn(struct unacked *list, uint32_t expstatsn, uint32_t next)
 {
-	struct unheard **at = &s->unheard;
-
-	/* It cannot have what was not sent. */
+	/* The initiator cannot have what was not sent. */
 	if (sn_lt(next, expstatsn))
 		return;
-	while (*at) {
-		if ((*at)->sent && sn_lt((*at)->statsn, expstatsn)) {
-			struct unheard was = drop(s, at);
-
-			heard(s, was.gate, was.told);
-		} else {
+	for (struct unacked_response **at = &list->first; *at;) {
+		if ((*at)->sent && sn_lt((*at)->statsn, expstatsn))
+			drop(list, at, true);
+		else
 			at = &(*at)->next;
-		}
 	}
 }
 
-void unheard_leave(struct session *s, const struct lun_gate *g)
+void unacked_requeue(struct unacked *list, const struct lun_gate *g)
 {
-	struct unheard **at = &s->unheard;
-
-	while (*at) {
-		if ((*at)->gate == g) {
-			struct unheard was = drop(s, at);
-
-			give_back(was.gate, was.told);
-		} else {
+	for (struct unacked_response **at = &list->first; *at;) {
+		if ((*at)->gate == g)
+			drop(list, at, false);
+		else
 			at = &(*at)->next;
-		}
-	}
-}
-
-void unheard_end(struct session *s)
-{
-	while (s->unheard) {
-		struct unheard was = drop(s, &s->unheard);
-
-		give_back(was.gate, was.told);
 	}
 }

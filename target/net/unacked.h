@@ -1,33 +1,41 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * News that an initiator gets once: unit attentions, and that writes were lost with the server's
- * power. They count as told when the initiator acknowledges the status that carried them: ExpStatSN
- * of a later PDU has passed its StatSN (RFC 7143 4.2.2.2). What a session leaves unacknowledged
- * goes back, and the next session of the same initiator port is told.
+ * The responses of a session that report something only once (scsi_cmd.told: unit attentions, lost
+ * writes), until the initiator acknowledges them: the ExpStatSN of a later PDU has passed their
+ * StatSN (RFC 7143 4.2.2.2). The outcome goes to lu/ua.h and lu/unflushed.h.
  *
- * A session's list is empty nearly always. All functions: the session's reactor.
+ * An initiator acknowledges with each command, so the list is nearly always empty. Beyond
+ * UNACKED_MAX responses the oldest counts as acknowledged, and without memory the new one does.
+ *
+ * All functions run on the session's reactor.
  */
 #ifndef TARGET_NET_UNACKED_H
 #define TARGET_NET_UNACKED_H
 
-#include "target/net/session.h"
+#include <stdbool.h>
+#include <stdint.h>
 
-/* What waits for its acknowledgement; private to unacked.c. */
-struct unheard;
+struct lu_cmd;
+struct lun_gate;
+
+enum { UNACKED_MAX = 1024 };
+
+/* All zeroes: empty. */
+struct unacked {
+	struct unacked_response *first; /* the oldest */
+	unsigned n;
+};
 
 /*
- * t is answered with a status and so many bytes of sense or parameter data; t->cmd.told is not 0.
- * True: unheard_sent() has to follow when the status gets its number. False: the answer says
- * nothing of it, and the next command is told.
+ * c, whose scsi.told is not 0, is answered with len bytes of sense or parameter data. True: call
+ * unacked_sent() when the response gets its StatSN. False: it is not listed; if the response does
+ * not carry what c took, that has been requeued.
  */
-bool unheard_add(struct task *t, uint32_t len);
-/* The status of this task has this StatSN. */
-void unheard_sent(struct session *s, uint32_t itt, uint32_t statsn);
-/* What came with an ExpStatSN; next: the StatSN that the connection gives next. */
-void unheard_acked(struct session *s, uint32_t expstatsn, uint32_t next);
-/* The session ends. Its gates are still there. */
-void unheard_end(struct session *s);
-/* The session does not use that LU any more. */
-void unheard_leave(struct session *s, const struct lun_gate *g);
+bool unacked_add(struct unacked *list, const struct lu_cmd *c, uint32_t itt, uint32_t len);
+void unacked_sent(struct unacked *list, uint32_t itt, uint32_t statsn);
+/* A PDU has arrived. next: the StatSN that the connection assigns next. */
+void unacked_expstatsn(struct unacked *list, uint32_t expstatsn, uint32_t next);
+/* Requeues what the responses through a gate reported. Call it before the gate is orphaned. */
+void unacked_requeue(struct unacked *list, const struct lun_gate *g);
 
 #endif

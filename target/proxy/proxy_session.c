@@ -8,6 +8,7 @@
 #include "scsi/table.h"
 #include "target/cluster/cluster.h"
 #include "target/lu/node.h"
+#include "target/lu/ua.h"
 #include "target/proxy/relay_wire.h"
 #include "target/lu/view.h"
 #include "target/proxy/follow_hosts.h"
@@ -106,14 +107,14 @@ static void cmd_end(struct guest_cmd *c)
 	cds_list_del(&c->link);
 	if (!a.done) {
 		a.in_len = 0;
-		lun_gate_give_back(c->cmd.gate, s->told); /* the host will ask again */
+		ua_requeue(c->cmd.gate, s->told); /* the host will ask again */
 	}
 	/* What has an effect is kept, also a unit attention that the host must hear. */
 	if (c->rq.out_len || (a.done && s->told && !a.in_len))
 		given_keep(c);
 	/* From here on the other gateway sees to it that the host hears it. */
 	if (a.done)
-		pending_uas_heard(&c->lu->pending_uas, &c->rq.nexus, s->told);
+		ua_acknowledge(c->cmd.gate, s->told);
 	answer(&c->letter, &a);
 	if (wants_disk(s) && !c->lu->guests->closed)
 		follow_hosts_ask(c->lu, c->rq.from);

@@ -82,7 +82,7 @@ struct saved {
 	uint8_t *buf;	     /* one slot, aligned */
 	uint8_t *commit;     /* one page for a commit record, aligned */
 	struct pr_state *pr; /* as loaded, like */
-	struct owed *owed;
+	struct ua_entry *owed;
 	struct work work;
 	size_t len; /* bytes of buf to write */
 	int err;
@@ -171,8 +171,8 @@ static size_t slot_put(struct saved *s, const struct saved_image *img, uint64_t 
 		return 0;
 	memset(s->buf + SLOT_HEADER + n, 0, at - SLOT_HEADER - n);
 	/* Fencing must work when the disk is full: this part alone never needs more space. */
-	owed = owed_put(&img->owed, seq, s->buf + at,
-			(s->whole || at > KEPT ? s->slot_size : KEPT) - at);
+	owed = ua_saved_put(&img->uas, seq, s->buf + at,
+			    (s->whole || at > KEPT ? s->slot_size : KEPT) - at);
 	memset(s->buf, 0, SLOT_HEADER);
 	memcpy(s->buf, slot_magic, 8);
 	put_be64(s->buf + 8, seq);
@@ -221,7 +221,7 @@ static uint64_t slot_get(struct saved *s, unsigned slot, uint32_t *nowed)
 	*nowed = 0;
 	if (s->buf[24] & FLAG_OWED &&
 	    (owed_at(n) > (size_t)got ||
-	     !owed_get(s->buf + owed_at(n), (size_t)got - owed_at(n), seq, &s->owed, nowed)))
+	     !ua_saved_get(s->buf + owed_at(n), (size_t)got - owed_at(n), seq, &s->owed, nowed)))
 		return 0;
 	return seq;
 }
@@ -232,13 +232,13 @@ static uint64_t slot_get(struct saved *s, unsigned slot, uint32_t *nowed)
  */
 static uint32_t owe_registrants(struct saved *s, uint32_t n)
 {
-	struct owed *v = realloc(s->owed, (n + s->pr->nregs) * sizeof(*v));
+	struct ua_entry *v = realloc(s->owed, (n + s->pr->nregs) * sizeof(*v));
 
 	if (!v)
 		return 0;
 	s->owed = v;
 	for (unsigned i = 0; i < s->pr->nregs; i++) {
-		v[n] = (struct owed){ .ua = 1u << UA_RESERVATIONS_PREEMPTED };
+		v[n] = (struct ua_entry){ .waiting = 1u << UA_RESERVATIONS_PREEMPTED };
 		pr_nexus(s->pr, i, &v[n++].to);
 	}
 	return n;
@@ -445,7 +445,7 @@ int saved_reload(struct saved *s, struct saved_image *img)
 	if (img->power_on)
 		pr_power_on(s->pr);
 	img->pr = s->pr;
-	img->owed = (struct owed_list){ .v = s->owed, .n = nowed };
+	img->uas = (struct ua_saved){ .v = s->owed, .n = nowed };
 	img->version = s->seq;
 	return 0;
 }

@@ -28,14 +28,14 @@ struct saved_image {
 	/*
 	 * On reading without orders. A loss of power that took registrations away is in it (2A/03).
 	 */
-	struct owed_list owed;
+	struct ua_saved uas;
 	bool power_on;	  /* on reading: a loss of power has been applied to pr */
 	uint64_t version; /* on reading: of this image; on writing: of the one it replaces */
 };
 
 /*
  * Opens or creates the saved state of a LU in dir. On success *img is the last acknowledged
- * version; img->pr and img->owed point into memory of *out and are valid until saved_close(). If
+ * version; img->pr and img->uas point into memory of *out and are valid until saved_close(). If
  * `standard` is set, a boot id that differs from the saved one counts as a loss of power
  * (pr_power_on()); otherwise all reservations are kept. Returns 0 or -errno. -EBADMSG: an
  * acknowledged version is damaged, and the LU must refuse I/O until the administrator has decided;

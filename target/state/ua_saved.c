@@ -39,7 +39,7 @@ static bool entry_put(struct wcur *c, const struct nexus *to, enum ua ua, const 
 }
 
 /* Writes the unit attentions of these kinds, from the youngest. False: not all of them fit. */
-static bool entries_put(struct wcur *c, const struct owed_list *l, uint32_t kinds,
+static bool entries_put(struct wcur *c, const struct ua_saved *l, uint32_t kinds,
 			const char **before)
 {
 	bool fits = true;
@@ -48,12 +48,13 @@ static bool entries_put(struct wcur *c, const struct owed_list *l, uint32_t kind
 		if (kinds & 1u << l->orders[i].ua)
 			fits = entry_put(c, &l->orders[i].to, l->orders[i].ua, before);
 	for (uint32_t i = l->n; i-- && fits;)
-		for (uint32_t ua = (l->v[i].ua | l->v[i].out) & kinds; ua && fits; ua &= ua - 1)
+		for (uint32_t ua = (l->v[i].waiting | l->v[i].delivered) & kinds; ua && fits;
+		     ua &= ua - 1)
 			fits = entry_put(c, &l->v[i].to, (enum ua)__builtin_ctz(ua), before);
 	return fits;
 }
 
-size_t owed_put(const struct owed_list *l, uint64_t seq, uint8_t *out, size_t cap)
+size_t ua_saved_put(const struct ua_saved *l, uint64_t seq, uint8_t *out, size_t cap)
 {
 	struct wcur c = wcur_of(out, cap);
 	const char *before = NULL;
@@ -80,7 +81,7 @@ static uint32_t ua_of(uint16_t code)
 	return 0;
 }
 
-static bool entries_get(struct rcur *c, struct owed **v, uint32_t *n)
+static bool entries_get(struct rcur *c, struct ua_entry **v, uint32_t *n)
 {
 	struct nexus to = { .tpgt = 0 };
 
@@ -101,19 +102,19 @@ static bool entries_get(struct rcur *c, struct owed **v, uint32_t *n)
 			memcpy(to.initiator, name, len);
 		}
 		if (*n % ROOM == 0) {
-			struct owed *more = realloc(*v, (*n + ROOM) * sizeof(**v));
+			struct ua_entry *more = realloc(*v, (*n + ROOM) * sizeof(**v));
 
 			if (!more)
 				return false;
 			*v = more;
 		}
 		if (ua)
-			(*v)[(*n)++] = (struct owed){ .to = to, .ua = ua };
+			(*v)[(*n)++] = (struct ua_entry){ .to = to, .waiting = ua };
 	}
 	return true;
 }
 
-bool owed_get(const uint8_t *in, size_t len, uint64_t seq, struct owed **v, uint32_t *n)
+bool ua_saved_get(const uint8_t *in, size_t len, uint64_t seq, struct ua_entry **v, uint32_t *n)
 {
 	static const uint8_t zero[4];
 	uint32_t whole = len > HEADER ? get_be32(in + LENGTH_OFF) : 0, crc;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Unit attentions that initiators have not heard yet, as the saved state of a LU keeps them over a
- * restart of the daemon. They are written with the change that causes them, in the same write.
+ * The stored form of unit attentions that initiators have not acknowledged (lu/ua.h). They are part
+ * of a LU's saved state, and are written in the same write as the change that causes them.
+ * ua_saved.c has the format and its version. These functions do no I/O; any thread.
  */
 #ifndef TARGET_STATE_UA_SAVED_H
 #define TARGET_STATE_UA_SAVED_H
@@ -14,16 +15,16 @@ enum {
 		 1 << UA_RESERVATIONS_RELEASED | 1 << UA_REGISTRATIONS_PREEMPTED
 };
 
-/* What one nexus is owed, as 1 << enum ua. */
-struct owed {
+/* The unit attentions of one nexus, as masks of 1 << enum ua. Both kinds are stored alike. */
+struct ua_entry {
 	struct nexus to;
-	uint32_t ua;  /* nobody has told it yet */
-	uint32_t out; /* its session has it: to be reported, or not acknowledged */
+	uint32_t waiting;   /* no session has them */
+	uint32_t delivered; /* its session has them: to be reported, or not acknowledged */
 };
 
-/* A list as it is written: what was owed before, and the orders of the change in hand. */
-struct owed_list {
-	const struct owed *v;
+/* What is stored: the LU's table, oldest first, and the orders of the change that is being saved. */
+struct ua_saved {
+	const struct ua_entry *v;
 	uint32_t n;
 	const struct ua_order *orders;
 	uint32_t norders;
@@ -33,11 +34,11 @@ struct owed_list {
  * Writes the part of a slot with this sequence. Returns its length, or 0 without entries. What does
  * not fit is left out: the oldest first, and those of UA_OWN last.
  */
-size_t owed_put(const struct owed_list *l, uint64_t seq, uint8_t *out, size_t cap);
+size_t ua_saved_put(const struct ua_saved *l, uint64_t seq, uint8_t *out, size_t cap);
 /*
- * Reads such a part into a new array (free() it), with everything in `ua`. Returns false if it is
+ * Reads such a part into a new array (free() it), with everything in `waiting`. Returns false if it is
  * damaged, or memory is out.
  */
-bool owed_get(const uint8_t *in, size_t len, uint64_t seq, struct owed **v, uint32_t *n);
+bool ua_saved_get(const uint8_t *in, size_t len, uint64_t seq, struct ua_entry **v, uint32_t *n);
 
 #endif

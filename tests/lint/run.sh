@@ -64,6 +64,8 @@ shared_ok='word_of\(|fetch_(and|or)\(w,|half_open|conn_ids|nsessions|&used\[|m->
 git ls-files target/net/{conn,send,request,session,task,task_pool,task_set,reply,xfer}.c target/loop/buf.c target/lu/{view,lu_cmd,range_lock,drain,lun_gate,marks,span}.c target/io/fileio.c scsi/{step,gate,readwrite,medium}.c \
 	backends/{backend,memory,file/file,file/file_sync,file/file_dirty}.c | xargs -r grep -nE '(__atomic_|atomic_)(fetch_|add_|sub_|or_|and_|exchange|compare)|pthread_mutex_lock' |
 	grep -vE "$shared_ok|registry_lock|pthread_mutex_lock\(&s->lock\)" | rule "reads and writes change nothing that reactors share"
+git ls-files 'target/*.[ch]' ':!target/lu/ua.c' | xargs -r grep -nE '(\.|->)ua *[|&^]?=[^=]' | grep -vE '\bfx\.ua = malloc\(' |
+	rule "only target/lu/ua.c sets or clears unit attentions"
 git ls-files 'tests/*.sh' | grep -vx tests/jq.sh | xargs -r grep -nE '\bjq( -[a-z]+)* (-[a-z]*e[a-z]*|--exit-status) ' |
 	rule "tests judge JSON with tests/jq.sh, because jq alone accepts empty input"
 grep -L 'SPDX-License-Identifier: Apache-2.0' "${C[@]}" Makefile .ci/run .ci/deps | rule "each file names its license"

@@ -10,13 +10,14 @@
 #include <unistd.h>
 
 #include "target/log/log.h"
-#include "target/lu/ua_login.h"
+#include "target/lu/ua.h"
 #include "target/state/journal.h"
 #include "target/state/journal_file.h"
 #include "target/state/presence.h"
 #include "target/state/state_file.h"
 #include "target/loop/rcall.h"
 #include "target/loop/reactor.h"
+#include "target/lu/lun_map.h"
 #include "tests/unit/clock.h"
 #include "tests/unit/unit.h"
 
@@ -426,7 +427,7 @@ static const char stored[] =
 struct stored_login {
 	const char *target;
 	struct nexus nexus;
-	struct missed_luns missed;
+	struct ua_login missed;
 };
 
 /* The host has the LUNs 0, 9 (read-only) and 4095. */
@@ -439,7 +440,7 @@ static void stored_login(void *arg)
 	if (!map)
 		abort();
 	map->readonly[1] = true;
-	l->missed = missed_luns_login(map, &l->nexus, 2);
+	l->missed = ua_login(map, &l->nexus, 2);
 	lun_map_put(map);
 }
 
@@ -469,8 +470,8 @@ static void test_stored_records(void)
 	/* An upgrade raises no unit attention: the same LUNs still have the same checksums. */
 	rcall_each(stored_login, &old);
 	rcall_each(stored_login, &new);
-	CU_ASSERT_EQUAL(old.missed.ua, 0);
-	CU_ASSERT_EQUAL(new.missed.ua, 0);
+	CU_ASSERT_EQUAL(old.missed.uas, 0);
+	CU_ASSERT_EQUAL(new.missed.uas, 0);
 	presence_stop();
 	remove_files();
 }

@@ -289,9 +289,9 @@ static void test_new_boot(void)
 		CU_ASSERT_FATAL(reopen(&s, &img, true) == 0);
 		CU_ASSERT(pr_any(img.pr) == aptpl);
 		/* Whose registration is gone must be told. */
-		CU_ASSERT(img.owed.n == !aptpl);
-		CU_ASSERT(aptpl || (!strcmp(img.owed.v[0].to.initiator, "iqn.a") &&
-				    img.owed.v[0].ua == 1 << UA_RESERVATIONS_PREEMPTED));
+		CU_ASSERT(img.uas.n == !aptpl);
+		CU_ASSERT(aptpl || (!strcmp(img.uas.v[0].to.initiator, "iqn.a") &&
+				    img.uas.v[0].waiting == 1 << UA_RESERVATIONS_PREEMPTED));
 		saved_close(s);
 	}
 	free(buf);
@@ -341,9 +341,9 @@ static uint32_t is_owed(const struct saved_image *img, const char *name, uint8_t
 	struct nexus n = owed_nexus(name, isid);
 	uint32_t ua = 0;
 
-	for (uint32_t i = 0; i < img->owed.n; i++)
-		if (nexus_eq(&img->owed.v[i].to, &n))
-			ua |= img->owed.v[i].ua;
+	for (uint32_t i = 0; i < img->uas.n; i++)
+		if (nexus_eq(&img->uas.v[i].to, &n))
+			ua |= img->uas.v[i].waiting;
 	return ua;
 }
 
@@ -351,16 +351,18 @@ static uint32_t is_owed(const struct saved_image *img, const char *name, uint8_t
 static void test_owed(void)
 {
 	enum { PRE = 1 << UA_REGISTRATIONS_PREEMPTED, MODE = 1 << UA_MODE_CHANGED };
-	const struct owed old[] = { { .to = owed_nexus("iqn.b", 1), .ua = PRE, .out = MODE },
-				    { .to = owed_nexus("iqn.b", 2), .out = PRE } };
+	const struct ua_entry old[] = {
+		{ .to = owed_nexus("iqn.b", 1), .waiting = PRE, .delivered = MODE },
+		{ .to = owed_nexus("iqn.b", 2), .delivered = PRE }
+	};
 	const struct ua_order now = { .to = owed_nexus("iqn.c", 1), .ua = UA_NEXUS_LOSS };
 	struct saved_image img, a = image(true);
 	struct saved *s = NULL;
 
 	unlink(file);
 	store_file_put(file, &store_file_v1);
-	CU_ASSERT_FATAL(reopen(&s, &img, false) == 0 && !img.owed.n);
-	a.owed = (struct owed_list){ .v = old, .n = 2, .orders = &now, .norders = 1 };
+	CU_ASSERT_FATAL(reopen(&s, &img, false) == 0 && !img.uas.n);
+	a.uas = (struct ua_saved){ .v = old, .n = 2, .orders = &now, .norders = 1 };
 	for (unsigned i = 0; i < 2; i++) {
 		CU_ASSERT(put(s, &a) == 0);
 		CU_ASSERT_FATAL(reopen(&s, &img, false) == 0);
@@ -373,16 +375,16 @@ static void test_owed(void)
 	CU_ASSERT_EQUAL(reopen(&s, &img, false), -EBADMSG);
 	damage(0, 64 + 40 + 24 + 30);
 	CU_ASSERT_FATAL(reopen(&s, &img, false) == 0);
-	a.owed = (struct owed_list){ .n = 0 };
+	a.uas = (struct ua_saved){ .n = 0 };
 	CU_ASSERT(put(s, &a) == 0);
-	CU_ASSERT_FATAL(reopen(&s, &img, false) == 0 && !img.owed.n);
+	CU_ASSERT_FATAL(reopen(&s, &img, false) == 0 && !img.uas.n);
 	saved_close(s);
 }
 
 /* More than fits behind a full table of registrations: the youngest are kept. */
 static void test_owed_too_many(void)
 {
-	static struct owed many[4 * PR_REGISTRANTS_MAX];
+	static struct ua_entry many[4 * PR_REGISTRANTS_MAX];
 	struct saved_image img, a = image(true);
 	struct saved *s = NULL;
 	uint32_t n = sizeof(many) / sizeof(many[0]);
@@ -392,26 +394,26 @@ static void test_owed_too_many(void)
 		memset(many[i].to.initiator, 'a', ISCSI_NAME_MAX);
 		put_be32(many[i].to.isid, i);
 		many[i].to.initiator[0] = (char)('a' + i % 2);
-		many[i].ua = 1 << UA_RESERVATIONS_RELEASED;
+		many[i].waiting = 1 << UA_RESERVATIONS_RELEASED;
 	}
 	unlink(file);
 	CU_ASSERT_FATAL(reopen(&s, &img, false) == 0);
-	a.owed = (struct owed_list){ .v = many, .n = n };
+	a.uas = (struct ua_saved){ .v = many, .n = n };
 	CU_ASSERT_FATAL(!stat(file, &before));
 	CU_ASSERT(put(s, &a) == 0);
 	/* On a full file system this must not be what keeps a host from being fenced. */
 	CU_ASSERT(!stat(file, &after) && after.st_blocks <= before.st_blocks);
 	CU_ASSERT_FATAL(reopen(&s, &img, false) == 0);
-	CU_ASSERT_FATAL(img.owed.n > 50 && img.owed.n < n);
-	for (uint32_t i = 0; i < img.owed.n; i++)
-		CU_ASSERT(nexus_eq(&img.owed.v[i].to, &many[n - 1 - i].to));
+	CU_ASSERT_FATAL(img.uas.n > 50 && img.uas.n < n);
+	for (uint32_t i = 0; i < img.uas.n; i++)
+		CU_ASSERT(nexus_eq(&img.uas.v[i].to, &many[n - 1 - i].to));
 	/* Changes of the LU do not displace the oldest entry about reservations. */
 	for (uint32_t i = 1; i < n; i++)
-		many[i].ua = 1 << UA_MODE_CHANGED;
+		many[i].waiting = 1 << UA_MODE_CHANGED;
 	a.version = img.version;
 	CU_ASSERT(put(s, &a) == 0);
-	CU_ASSERT_FATAL(reopen(&s, &img, false) == 0 && img.owed.n);
-	CU_ASSERT(nexus_eq(&img.owed.v[0].to, &many[0].to));
+	CU_ASSERT_FATAL(reopen(&s, &img, false) == 0 && img.uas.n);
+	CU_ASSERT(nexus_eq(&img.uas.v[0].to, &many[0].to));
 	saved_close(s);
 }
 
