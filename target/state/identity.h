@@ -8,7 +8,10 @@
  * It is kept in state_dir in the file lu-NAMES.uuid, where NAMES is a hash of the names of target
  * and LUN, and in the mark of the disk (mark.h). All other files of a LU are named after its UUID.
  * Version 0.1.0 had that hash itself as the UUID. A LU that it served keeps it: its saved state,
- * lu-NAMES.state, tells.
+ * lu-NAMES.state, tells. After the LUN is removed only the mark counts.
+ *
+ * So the UUID is known only when the disk or state_dir has been read. Until then hosts get BUSY. If
+ * the LU cannot be opened, its VPD pages 80h and 83h are missing (lu_known()).
  *
  * Format 1 of the file, lines of text:
  *

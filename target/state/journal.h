@@ -16,6 +16,10 @@
  * No command ever waits for a journal. Records that cannot be written are lost. As soon as writing
  * works again, the journal gets a record whose member "lost" is the number of lost records.
  *
+ * Journals are for people. Their records have no format version: members are only ever added. The
+ * journals of a LU that several gateways serve are objects in Ceph (state_io.h). Only the gateway
+ * that owns the LU writes them, so the witness knows only the sessions of that gateway.
+ *
  * All functions accept a NULL journal: it drops records and is empty when read.
  */
 #ifndef TARGET_JOURNAL_H

@@ -8,6 +8,8 @@
  * marks are files in the directory STATE_DIR.disks. It lies beside state_dir, and so on another
  * file system if state_dir is a mount point. Such a file is named after the identifier of the
  * device if that is unique (WWID, device mapper, loop), otherwise after its path.
+ *
+ * mark_text() in mark.c defines the text and its version.
  */
 #ifndef TARGET_MARK_H
 #define TARGET_MARK_H

@@ -1,33 +1,24 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The saved state of a LU is one file: two commit records of one page each, then two slots. Both
- * are written alternately and in place, so a full file system cannot stop a change. Only the space
- * for the first KEPT bytes of a slot (some 200 registrations) is allocated from the start, because
- * a daemon may have thousands of LUNs. A slot (sizes in bytes):
+ * The file lu-UUID.state, version 2, is a slot file (slot_file.h) with commit records. Only the
+ * first RESERVED bytes of a slot (some 200 registrations) are allocated from the start, because a
+ * daemon may have thousands of LUNs. A slot (sizes in bytes):
  *
- *	magic "HFSLOT2\n" | sequence (8) | length (4) | CRC32C (4) | flags (1) | modes (1) |
- *	boot id (36) | PR image | zeroes to a multiple of 8 | owed | zeroes
+ *	magic "HFSLOT2\n" | version (8) | length of the PR image (4) | CRC32C (4) | flags (1) |
+ *	modes (1) | boot id (36) | zeroes (2) | PR image | zeroes to a multiple of 8 | unit attentions
  *
  * The lower half of the byte "modes" has the saved mode values; the upper half has the current ones
- * if bit 3 of the flags is set.
+ * if bit 3 of the flags is set. pr/image.c has the format of the PR image.
  *
- * The part "owed" (ua_saved.c has its format and version) is there if bit 2 of the flags is set. It has
- * a length and a checksum of its own: a version of Holdfast that does not know it reads the rest.
+ * The unit attentions (ua_saved.c) are there if bit 2 of the flags is set. They have a length and a
+ * checksum of their own: a version of Holdfast that does not know them reads the rest.
  *
- * A commit record lies in the first 512 bytes of its page, which a disk writes whole or not at all:
- *
- *	magic "HFCMIT2\n" | sequence (8) | CRC32C (4) | zeroes |
- *	tie @32: magic "HFTIE01\n" | LU's UUID (16) | tie (16) | TARGET/NAME, zeroes | CRC32C @508
- *
- * A version of Holdfast without ties reads such a file, too, and writes commit records without a
- * tie.
- *
- * Commit record i holds the last acknowledged sequence of slot i. The newest slot with a valid
- * checksum counts if its commit record confirms it. A newer slot that is torn was never
- * acknowledged, so the older one counts. But if a commit record confirms a sequence that no
- * readable slot has, acknowledged data is damaged: then the file is refused, because older
- * reservations must not silently replace newer ones.
+ * The label of the commit records is the tie: LU's UUID (16) | tie (16) | TARGET/NAME | zeroes. A
+ * version of Holdfast without ties reads such a file, too, and writes commit records without one.
  */
+#include "target/state/saved.h"
+
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
@@ -38,28 +29,12 @@
 #include <unistd.h>
 
 #include "pr/state.h"
-#include "target/base/mutate.h"
-#include "target/state/saved.h"
-#include "target/state/state_file.h"
-#include "target/state/state_io.h"
+#include "target/state/slot_file.h"
 
-enum { FLAG_MODES = 1, FLAG_FAILED = 2, FLAG_OWED = 4, FLAG_NOW = 8 };
-enum {
-	PAGE = 4096,
-	SLOT_HEADER = 64,
-	BOOT_ID_OFF = 26,
-	COMMIT_OFF = 0, /* two commit records of one page each */
-	SLOTS_OFF = 2 * PAGE,
-	KEPT = 5 * PAGE,
-	TIE_OFF = 32, /* offset in a commit record */
-	TIE_UUID = TIE_OFF + 8,
-	TIE_TIE = TIE_UUID + 16,
-	TIE_LUN = TIE_TIE + 16,
-	TIE_CRC = 508,
-};
-_Static_assert(TIE_LUN + STORE_LUN_MAX < TIE_CRC, "a tie is one sector");
-static const char slot_magic[] = "HFSLOT2\n", commit_magic[] = "HFCMIT2\n",
-		  tie_magic[] = "HFTIE01\n";
+enum { FLAG_MODES = 1, FLAG_FAILED = 2, FLAG_UAS = 4, FLAG_NOW = 8 };
+enum { FLAGS_AT = SLOT_USER, MODES_AT, BOOT_AT, RESERVED = 5 * SLOT_PAGE };
+enum { TIE_UUID_AT = 0, TIE_TIE_AT = 16, TIE_LUN_AT = 32 };
+_Static_assert(TIE_LUN_AT + STORE_LUN_MAX < SLOT_LABEL, "a tie fits into the label");
 
 static unsigned modes_put(const struct lu_modes *m)
 {
@@ -74,27 +49,21 @@ static struct lu_modes modes_get(unsigned bits)
 }
 
 struct saved {
-	struct sfile file;
-	uint64_t seq;		      /* of the image on disk */
-	char boot[STATE_BOOT_ID + 1]; /* this boot of the host */
-	bool standard;		      /* pr_retain */
-	size_t slot_size;
-	uint8_t *buf;	     /* one slot, aligned */
-	uint8_t *commit;     /* one page for a commit record, aligned */
-	struct pr_state *pr; /* as loaded, like */
-	struct ua_entry *owed;
+	struct slot_file slots;
+	bool standard; /* pr_retain */
+	/* As loaded: */
+	struct pr_state *pr;
+	struct ua_entry *uas;
+	uint32_t nuas;
+
 	struct work work;
-	size_t len; /* bytes of buf to write */
 	int err;
-	bool whole; /* all of both slots is allocated */
-	bool doubt; /* a commit record may confirm a change that was refused */
 	struct saved_tie tie;
 	struct saved_watch *watch; /* or NULL */
 	void (*done)(void *arg, int err);
 	void *arg;
 	struct saved *next; /* all that are open */
 	bool in_use;	    /* file does not change until saved_close(); under open_lock */
-	char path[];
 };
 
 static pthread_mutex_t open_lock = PTHREAD_MUTEX_INITIALIZER;
@@ -110,7 +79,7 @@ static int open_enter(struct saved *s)
 
 	pthread_mutex_lock(&open_lock);
 	other = all_open;
-	while (other && strcmp(other->path, s->path))
+	while (other && strcmp(other->slots.path, s->slots.path))
 		other = other->next;
 	if (!other) {
 		s->next = all_open;
@@ -138,8 +107,9 @@ bool saved_deleted(void)
 
 	pthread_mutex_lock(&open_lock);
 	for (const struct saved *s = all_open; s && !is; s = s->next)
-		is = s->in_use && s->file.fd >= 0 &&
-		     !statx(s->file.fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_NLINK, &st) &&
+		is = s->in_use && s->slots.file.fd >= 0 &&
+		     !statx(s->slots.file.fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_NLINK,
+			    &st) &&
 		     !st.stx_nlink;
 	pthread_mutex_unlock(&open_lock);
 	return is;
@@ -152,301 +122,105 @@ static void open_done(struct saved *s)
 	pthread_mutex_unlock(&open_lock);
 }
 
-/* Where the part "owed" begins behind a PR image of n bytes. */
-static size_t owed_at(size_t n)
+/* Where the unit attentions begin behind a PR image of n bytes. */
+static size_t uas_at(size_t n)
 {
 	return (SLOT_HEADER + n + 7) & ~(size_t)7;
 }
 
-/*
- * Slot layout, after the magic: sequence @8, length of the PR image @16, CRC @20, flags @24, modes
- * @25, boot id @26, PR image @64.
- */
-static size_t slot_put(struct saved *s, const struct saved_image *img, uint64_t seq)
+static void image_stage(struct slot_file *f, const struct saved_image *img)
 {
-	size_t n = pr_image_put(img->pr, s->buf + SLOT_HEADER, s->slot_size - SLOT_HEADER);
-	size_t at = owed_at(n), owed, whole;
-
-	if (!n)
-		return 0;
-	memset(s->buf + SLOT_HEADER + n, 0, at - SLOT_HEADER - n);
+	const size_t n = pr_image_put(img->pr, f->buf + SLOT_HEADER, f->format.size - SLOT_HEADER);
+	const size_t at = uas_at(n);
 	/* Fencing must work when the disk is full: this part alone never needs more space. */
-	owed = ua_saved_put(&img->uas, seq, s->buf + at,
-			    (s->whole || at > KEPT ? s->slot_size : KEPT) - at);
-	memset(s->buf, 0, SLOT_HEADER);
-	memcpy(s->buf, slot_magic, 8);
-	put_be64(s->buf + 8, seq);
-	put_be32(s->buf + 16, (uint32_t)n);
-	s->buf[24] = (uint8_t)((img->has_modes ? FLAG_MODES : 0) | (img->failed ? FLAG_FAILED : 0) |
-			       (owed ? FLAG_OWED : 0) | (img->has_now ? FLAG_NOW : 0));
-	s->buf[25] =
+	const size_t uas =
+		ua_saved_put(&img->uas, f->version + 1, f->buf + at, slot_file_room(f, at) - at);
+
+	assert(n); /* a slot has room for pr_image_max() */
+	memset(f->buf, 0, SLOT_HEADER);
+	memset(f->buf + SLOT_HEADER + n, 0, at - SLOT_HEADER - n);
+	f->buf[FLAGS_AT] =
+		(uint8_t)((img->has_modes ? FLAG_MODES : 0) | (img->failed ? FLAG_FAILED : 0) |
+			  (uas ? FLAG_UAS : 0) | (img->has_now ? FLAG_NOW : 0));
+	f->buf[MODES_AT] =
 		(uint8_t)(modes_put(&img->saved) | (img->has_now ? modes_put(&img->now) << 4 : 0));
-	memcpy(s->buf + BOOT_ID_OFF, s->boot, STATE_BOOT_ID);
-	whole = (at + owed + PAGE - 1) & ~(size_t)(PAGE - 1);
-	memset(s->buf + at + owed, 0, whole - at - owed);
-	put_be32(s->buf + 20, state_crc(s->buf, SLOT_HEADER + n));
-	return whole;
+	slot_file_stage(f, n, at + uas);
 }
 
-/*
- * Reads a slot into buf, and who is owed what. Returns its sequence, or 0 if the slot is not valid.
- */
-static uint64_t slot_get(struct saved *s, unsigned slot, uint32_t *nowed)
+/* A slot is torn if its unit attentions are, although its own checksum does not cover them. */
+static bool uas_accept(struct slot_file *f, uint64_t version, size_t have)
 {
-	uint64_t off = SLOTS_OFF + slot * s->slot_size;
-	uint32_t n, crc;
-	uint64_t seq;
-	/*
-	 * Most images fit into one page. Reading only that saves time when thousands of LUs are
-	 * opened.
-	 */
-	ssize_t got = sfile_read(&s->file, s->buf, PAGE, off);
+	struct saved *s = caa_container_of(f, struct saved, slots);
+	const size_t at = uas_at(f->body);
 
-	if (got < SLOT_HEADER || memcmp(s->buf, slot_magic, 8))
-		return 0;
-	n = get_be32(s->buf + 16);
-	if (n > PAGE - SLOT_HEADER || s->buf[24] & FLAG_OWED)
-		got = sfile_read(&s->file, s->buf, s->slot_size, off);
-	if (got < SLOT_HEADER)
-		return 0;
-	crc = get_be32(s->buf + 20);
-	if (n > (size_t)got - SLOT_HEADER)
-		return 0;
-	put_be32(s->buf + 20, 0);
-	if (state_crc(s->buf, SLOT_HEADER + n) != crc)
-		return 0;
-	seq = get_be64(s->buf + 8);
-	free(s->owed);
-	s->owed = NULL;
-	*nowed = 0;
-	if (s->buf[24] & FLAG_OWED &&
-	    (owed_at(n) > (size_t)got ||
-	     !ua_saved_get(s->buf + owed_at(n), (size_t)got - owed_at(n), seq, &s->owed, nowed)))
-		return 0;
-	return seq;
+	free(s->uas);
+	s->uas = NULL;
+	s->nuas = 0;
+	return !(f->buf[FLAGS_AT] & FLAG_UAS) ||
+	       (at <= have && ua_saved_get(f->buf + at, have - at, version, &s->uas, &s->nuas));
 }
 
 /*
  * The registrations are lost with the power. Their nexuses learn it as they would after CLEAR.
- * Returns how many are owed something now, or 0 if memory is out.
+ * False: out of memory.
  */
-static uint32_t owe_registrants(struct saved *s, uint32_t n)
+static bool uas_for_registrants(struct saved *s)
 {
-	struct ua_entry *v = realloc(s->owed, (n + s->pr->nregs) * sizeof(*v));
+	struct ua_entry *v = realloc(s->uas, (s->nuas + s->pr->nregs) * sizeof(*v));
 
 	if (!v)
-		return 0;
-	s->owed = v;
-	for (unsigned i = 0; i < s->pr->nregs; i++) {
-		v[n] = (struct ua_entry){ .waiting = 1u << UA_RESERVATIONS_PREEMPTED };
-		pr_nexus(s->pr, i, &v[n++].to);
-	}
-	return n;
-}
-
-#define COMMIT_UNREADABLE UINT64_MAX
-
-/*
- * Returns the sequence that commit record i confirms, 0 if it was never written, or
- * COMMIT_UNREADABLE.
- */
-static uint64_t commit_get(struct saved *s, unsigned i)
-{
-	static const uint8_t blank[20];
-
-	if (sfile_read(&s->file, s->commit, PAGE, (uint64_t)i * PAGE) != PAGE)
-		return COMMIT_UNREADABLE;
-	if (!memcmp(s->commit, blank, sizeof(blank)))
-		return 0;
-	if (memcmp(s->commit, commit_magic, 8) ||
-	    state_crc(s->commit, 16) != get_be32(s->commit + 16))
-		return COMMIT_UNREADABLE;
-	return get_be64(s->commit + 8);
-}
-
-/* Reads the tie from the commit record in s->commit. Returns false if it has none. */
-static bool tie_get(const struct saved *s, struct saved_tie *t)
-{
-	const uint8_t *p = s->commit;
-
-	if (memcmp(p + TIE_OFF, tie_magic, 8) ||
-	    state_crc(p + TIE_OFF, TIE_CRC - TIE_OFF) != get_be32(p + TIE_CRC))
 		return false;
-	t->known = true;
-	memcpy(t->uuid, p + TIE_UUID, 16);
-	memcpy(t->tie, p + TIE_TIE, 16);
-	memcpy(t->lun, p + TIE_LUN, STORE_LUN_MAX);
-	t->lun[STORE_LUN_MAX] = '\0';
+	s->uas = v;
+	for (unsigned i = 0; i < s->pr->nregs; i++) {
+		v[s->nuas] = (struct ua_entry){ .waiting = 1u << UA_RESERVATIONS_PREEMPTED };
+		pr_nexus(s->pr, i, &v[s->nuas++].to);
+	}
 	return true;
 }
 
-static void tie_put(struct saved *s)
+static struct saved_tie tie_of(const struct slot_label *l)
 {
-	uint8_t *p = s->commit;
+	struct saved_tie t = { .known = l->present };
 
-	if (!s->tie.known)
-		return;
-	memcpy(p + TIE_OFF, tie_magic, 8);
-	memcpy(p + TIE_UUID, s->tie.uuid, 16);
-	memcpy(p + TIE_TIE, s->tie.tie, 16);
-	memcpy(p + TIE_LUN, s->tie.lun, strlen(s->tie.lun));
-	put_be32(p + TIE_CRC, state_crc(p + TIE_OFF, TIE_CRC - TIE_OFF));
+	memcpy(t.uuid, l->bytes + TIE_UUID_AT, sizeof(t.uuid));
+	memcpy(t.tie, l->bytes + TIE_TIE_AT, sizeof(t.tie));
+	memcpy(t.lun, l->bytes + TIE_LUN_AT, STORE_LUN_MAX);
+	return t;
 }
 
-static void commit_put(struct saved *s, uint64_t seq)
+static struct slot_label label_of(const struct saved_tie *t)
 {
-	memset(s->commit, 0, PAGE);
-	memcpy(s->commit, commit_magic, 8);
-	put_be64(s->commit + 8, seq);
-	put_be32(s->commit + 16, state_crc(s->commit, 16));
-	tie_put(s);
-}
+	struct slot_label l = { .present = t->known };
 
-/* Writes commit record i so that it confirms sequence seq (0: none). */
-static int commit_write(struct saved *s, unsigned i, uint64_t seq)
-{
-	commit_put(s, seq);
-	return sfile_write(&s->file, s->commit, PAGE, (uint64_t)i * PAGE);
-}
-
-/* An object in Ceph takes a slot and its commit record together. */
-static int store_write_whole(struct saved *s)
-{
-	const unsigned i = s->seq % 2;
-	const struct state_part parts[] = {
-		{ s->buf, s->len, SLOTS_OFF + i * s->slot_size },
-		{ s->commit, PAGE, (uint64_t)i * PAGE },
-	};
-
-	commit_put(s, s->seq);
-	return sfile_write_parts(&s->file, parts, 2);
-}
-
-/*
- * The slot becomes durable before the commit record that confirms it. If writing the commit record
- * fails, it may have reached the disk all the same. It is then reset, so that a refused change does
- * not come into force at the next start. Until the reset succeeds, nothing is written to that slot.
- */
-static int store_write(struct saved *s)
-{
-	unsigned i = s->seq % 2;
-	int err;
-
-	if (sfile_atomic(&s->file))
-		return store_write_whole(s);
-	err = s->doubt ? commit_write(s, i, 0) : 0;
-	if (err)
-		return err;
-	s->doubt = false;
-	if (s->len > KEPT && !s->whole) {
-		err = -posix_fallocate(s->file.fd, 0, (off_t)(SLOTS_OFF + 2 * s->slot_size));
-		if (err)
-			return err;
-		s->whole = true;
-	}
-	err = sfile_write(&s->file, s->buf, s->len, SLOTS_OFF + i * s->slot_size);
-	if (err)
-		return err;
-	err = commit_write(s, i, s->seq);
-	if (err && !MUTATION(MUT_COMMIT_LEFT))
-		s->doubt = commit_write(s, i, 0) != 0;
-	return err;
-}
-
-static int first_write(struct saved *s)
-{
-	struct saved_image img = { .pr = pr_none };
-
-	s->seq = 1;
-	s->len = slot_put(s, &img, s->seq);
-	return store_write(s);
-}
-
-/*
- * Creates a new file under a temporary name and renames it, so that nobody ever sees an incomplete
- * one. An object in Ceph exists from its first write on, which is whole.
- */
-static int store_create(struct saved *s)
-{
-	char tmp[4096];
-	int err, fd;
-
-	if (state_is_shared(s->path)) {
-		err = sfile_open(&s->file, s->path, O_RDWR | O_CREAT | O_EXCL);
-		return err ? err : first_write(s);
-	}
-	snprintf(tmp, sizeof(tmp), "%s.new", s->path);
-	err = sfile_open(&s->file, tmp, O_RDWR | O_CREAT | O_TRUNC);
-	if (err)
-		return err;
-	fd = s->file.fd;
-	if (ftruncate(fd, (off_t)(SLOTS_OFF + 2 * s->slot_size)))
-		return -errno;
-	err = posix_fallocate(fd, 0, SLOTS_OFF + KEPT);
-	if (!err)
-		err = posix_fallocate(fd, (off_t)(SLOTS_OFF + s->slot_size), KEPT);
-	if (err)
-		return -err;
-	err = first_write(s);
-	if (!err && (fsync(fd) || rename(tmp, s->path)))
-		err = -errno;
-	return err ? err : state_sync_dir(s->path);
+	memcpy(l.bytes + TIE_UUID_AT, t->uuid, sizeof(t->uuid));
+	memcpy(l.bytes + TIE_TIE_AT, t->tie, sizeof(t->tie));
+	memcpy(l.bytes + TIE_LUN_AT, t->lun, strnlen(t->lun, STORE_LUN_MAX));
+	return l;
 }
 
 int saved_reload(struct saved *s, struct saved_image *img)
 {
-	uint64_t acked = 0, seq[2], commit[2];
-	struct saved_tie tie;
-	unsigned newest;
-	uint32_t nowed;
+	struct slot_file *f = &s->slots;
+	const int err = slot_file_load(f);
 
-	s->tie = (struct saved_tie){ .known = false };
-	for (unsigned i = 0; i < 2; i++) {
-		commit[i] = commit_get(s, i);
-		/* Both records have the same tie, except while saved_tie_set() runs. */
-		if (commit[i] != COMMIT_UNREADABLE && commit[i] >= acked && tie_get(s, &tie))
-			s->tie = tie;
-		if (commit[i] > acked && commit[i] != COMMIT_UNREADABLE)
-			acked = commit[i];
-		seq[i] = slot_get(s, i, &nowed);
-		/*
-		 * A commit record is written only after its slot is durable, so if both are
-		 * unreadable, the file is damaged.
-		 */
-		if (commit[i] == COMMIT_UNREADABLE && !seq[i])
-			return -EBADMSG;
-	}
-	newest = seq[1] > seq[0];
-	/*
-	 * If the commit record still has an older sequence than its slot, the slot was not
-	 * acknowledged: the daemon died between the two writes, or one of them failed and the
-	 * change was refused. A refused change must not come into force at a restart. If the commit
-	 * record cannot be read, the slot counts, because it may have been acknowledged.
-	 */
-	if (commit[newest] < seq[newest] && !MUTATION(MUT_NEWEST_SLOT))
-		newest = !newest;
-	if (seq[newest] < acked || !seq[newest])
+	s->tie = tie_of(&f->label);
+	if (err)
+		return err;
+	if (!pr_image_get(f->buf + SLOT_HEADER, f->body, s->pr, pr_state_max()))
 		return -EBADMSG;
-	s->seq = slot_get(s, newest, &nowed);
-	if (!pr_image_get(s->buf + SLOT_HEADER, get_be32(s->buf + 16), s->pr, pr_state_max()))
-		return -EBADMSG;
-	img->has_modes = s->buf[24] & FLAG_MODES;
-	img->failed = s->buf[24] & FLAG_FAILED;
-	img->saved = modes_get(s->buf[25]);
-	img->has_now = s->buf[24] & FLAG_NOW;
-	img->now = modes_get(s->buf[25] >> 4);
-	img->power_on = s->standard &&
-			(!s->boot[0] || memcmp(s->buf + BOOT_ID_OFF, s->boot, STATE_BOOT_ID));
-	if (img->power_on && !s->pr->aptpl && s->pr->nregs) {
-		nowed = owe_registrants(s, nowed);
-		if (!nowed)
-			return -ENOMEM;
-	}
+	img->has_modes = f->buf[FLAGS_AT] & FLAG_MODES;
+	img->failed = f->buf[FLAGS_AT] & FLAG_FAILED;
+	img->saved = modes_get(f->buf[MODES_AT]);
+	img->has_now = f->buf[FLAGS_AT] & FLAG_NOW;
+	img->now = modes_get(f->buf[MODES_AT] >> 4);
+	img->power_on = s->standard && !slot_file_same_boot(f);
+	if (img->power_on && !s->pr->aptpl && s->pr->nregs && !uas_for_registrants(s))
+		return -ENOMEM;
 	if (img->power_on)
 		pr_power_on(s->pr);
 	img->pr = s->pr;
-	img->uas = (struct ua_saved){ .v = s->owed, .n = nowed };
-	img->version = s->seq;
+	img->uas = (struct ua_saved){ .v = s->uas, .n = s->nuas };
+	img->version = f->version;
 	return 0;
 }
 
@@ -455,23 +229,16 @@ const struct saved_tie *saved_tie(const struct saved *s)
 	return &s->tie;
 }
 
-/*
- * The commit records keep their sequences. An unreadable one is left for the next change to write.
- */
 int saved_tie_set(struct saved *s, const struct saved_tie *t)
 {
-	struct saved_tie old = s->tie;
-	int err = 0;
+	int err;
 
-	s->tie = *t;
-	for (unsigned i = 0; i < 2 && !err; i++) {
-		uint64_t seq = commit_get(s, i);
-
-		if (seq != COMMIT_UNREADABLE)
-			err = commit_write(s, i, seq);
-	}
+	s->slots.label = label_of(t);
+	err = slot_file_write_label(&s->slots);
 	if (err)
-		s->tie = old;
+		s->slots.label = label_of(&s->tie);
+	else
+		s->tie = *t;
 	return err;
 }
 
@@ -487,31 +254,31 @@ void saved_watch(struct saved *s, struct saved_watch *w)
 
 static void saved_free(struct saved *s)
 {
-	sfile_close(&s->file);
-	free(s->buf);
-	free(s->commit);
+	slot_file_fini(&s->slots);
 	free(s->pr);
-	free(s->owed);
+	free(s->uas);
 	free(s);
 }
 
 /* Without its file. NULL: out of memory. */
 static struct saved *saved_new(const char *dir, const uint8_t uuid[16])
 {
-	size_t path_len = strlen(dir) + 1 + STATE_NAME_MAX;
-	struct saved *s = calloc(1, sizeof(*s) + path_len);
-	char name[STATE_NAME_MAX];
+	const struct slot_format format = {
+		.kind = "state",
+		.magic = "HFSLOT2\n",
+		.size = (SLOT_HEADER + pr_image_max() + SLOT_PAGE - 1) & ~(size_t)(SLOT_PAGE - 1),
+		.reserved = RESERVED,
+		.boot_at = BOOT_AT,
+		.length_at = SLOT_HEADER,
+		.commits = true,
+		.accept = uas_accept,
+	};
+	struct saved *s = calloc(1, sizeof(*s));
 
 	if (!s)
 		return NULL;
-	s->file = SFILE_NONE;
-	state_name(name, uuid, "state");
-	snprintf(s->path, path_len, "%s/%s", dir, name);
-	s->slot_size = (SLOT_HEADER + pr_image_max() + PAGE - 1) & ~(size_t)(PAGE - 1);
-	s->buf = aligned_alloc(PAGE, s->slot_size);
-	s->commit = aligned_alloc(PAGE, PAGE);
 	s->pr = malloc(pr_state_max());
-	if (s->buf && s->commit && s->pr)
+	if (slot_file_init(&s->slots, &format, dir, uuid) && s->pr)
 		return s;
 	saved_free(s);
 	return NULL;
@@ -532,17 +299,6 @@ static void explain(const char *path, int e, char *err, size_t errlen)
 		snprintf(err, errlen, "%s: %s", path, strerror(-e));
 }
 
-/*
- * O_DSYNC, because a change is answered only when it is on stable storage. O_DIRECT if the file
- * system supports it.
- */
-static int file_open(struct saved *s, int flags)
-{
-	int err = sfile_open(&s->file, s->path, flags | O_DIRECT);
-
-	return err == -EINVAL ? sfile_open(&s->file, s->path, flags) : err;
-}
-
 int saved_open(const char *dir, const uint8_t uuid[16], bool standard, struct saved **out,
 	       struct saved_image *img, char *err, size_t errlen)
 {
@@ -555,17 +311,13 @@ int saved_open(const char *dir, const uint8_t uuid[16], bool standard, struct sa
 		return -ENOMEM;
 	}
 	s->standard = standard;
-	state_boot_id(s->boot);
 	e = open_enter(s);
 	if (e)
 		goto fail;
-	e = file_open(s, O_RDWR | O_DSYNC);
+	e = slot_file_open(&s->slots, true);
 	if (e == -ENOENT) {
-		e = store_create(s);
-		if (e)
-			goto fail;
-		sfile_close(&s->file);
-		e = file_open(s, O_RDWR | O_DSYNC);
+		image_stage(&s->slots, img);
+		e = slot_file_create(&s->slots);
 	}
 	e = e ? e : saved_reload(s, img);
 	if (e)
@@ -574,7 +326,7 @@ int saved_open(const char *dir, const uint8_t uuid[16], bool standard, struct sa
 	*out = s;
 	return 0;
 fail:
-	explain(s->path, e, err, errlen);
+	explain(s->slots.path, e, err, errlen);
 	if (e == -EBADMSG)
 		*out = s;
 	else
@@ -594,7 +346,7 @@ int saved_look(const char *dir, const uint8_t uuid[16], struct saved_tie *t, uin
 		explain(dir, e, err, errlen);
 		return e;
 	}
-	e = file_open(s, O_RDONLY);
+	e = slot_file_open(&s->slots, false);
 	e = e ? e : saved_reload(s, &img);
 	/* A daemon may just be writing it. */
 	for (unsigned i = 1; e == -EBADMSG && i < TRIES; i++) {
@@ -604,7 +356,7 @@ int saved_look(const char *dir, const uint8_t uuid[16], struct saved_tie *t, uin
 	*t = s->tie;
 	*version = e ? 0 : img.version;
 	if (e)
-		explain(s->path, e, err, errlen);
+		explain(s->slots.path, e, err, errlen);
 	saved_free(s);
 	return e;
 }
@@ -617,7 +369,7 @@ struct pr_state *saved_look_pr(const char *dir, const uint8_t uuid[16])
 
 	if (!s)
 		return NULL;
-	if (!file_open(s, O_RDONLY) && !saved_reload(s, &img))
+	if (!slot_file_open(&s->slots, false) && !saved_reload(s, &img))
 		pr = malloc(pr_state_size(img.pr));
 	if (pr)
 		memcpy(pr, img.pr, pr_state_size(img.pr));
@@ -640,7 +392,7 @@ static void put_run(struct work *w)
 	struct saved *s = caa_container_of(w, struct saved, work);
 
 	if (!s->err)
-		s->err = store_write(s);
+		s->err = slot_file_write(&s->slots);
 	if (s->err && volume_watched)
 		volume_judge(s->err);
 }
@@ -649,13 +401,8 @@ static void put_done(struct work *w)
 {
 	struct saved *s = caa_container_of(w, struct saved, work);
 
-	/*
-	 * The write failed. The next one uses the same slot again, so the older slot stays intact.
-	 */
-	if (s->err && s->err != -ESTALE)
-		s->seq--;
 	if (!s->err && s->watch)
-		s->watch->stored(s->watch, s->seq);
+		s->watch->stored(s->watch, s->slots.version);
 	s->done(s->arg, s->err);
 }
 
@@ -664,11 +411,9 @@ void saved_put(struct saved *s, const struct saved_image *img, void (*done)(void
 {
 	s->done = done;
 	s->arg = arg;
-	s->err = img->version == s->seq ? 0 : -ESTALE;
-	if (!s->err) {
-		s->seq++;
-		s->len = slot_put(s, img, s->seq);
-	}
+	s->err = img->version == s->slots.version ? 0 : -ESTALE;
+	if (!s->err)
+		image_stage(&s->slots, img);
 	s->work.run = put_run;
 	s->work.done = put_done;
 	work_submit(&s->work);

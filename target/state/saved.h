@@ -1,9 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The saved state of a LU: mode pages, persistent reservations, what initiators have not heard
- * about them yet, and whether a flush failed. Every change writes a new version, asynchronously. It
- * is a preallocated file with two slots that are written alternately in place. The interface would
- * also suit a storage that several hosts share.
+ * The saved state of a LU: mode pages, persistent reservations, unit attentions that are not
+ * acknowledged yet, and whether a flush failed. Every change writes a new version, asynchronously,
+ * and is answered only when that is on stable storage.
+ *
+ * It is the preallocated file lu-UUID.state, with two slots and two commit records that are written
+ * in turn (slot_file.h; saved.c has the format). For a LU that several gateways serve it is an
+ * object in Ceph with the same contents (state_io.h). At the start the newest acknowledged version
+ * counts. If that cannot be read the LU is not served, because an older one could let a fenced host
+ * write. Every later version of Holdfast reads the formats of the earlier ones.
  */
 #ifndef TARGET_SAVED_H
 #define TARGET_SAVED_H

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Which disk hosts found behind a LUN number, and how large it was, kept over a restart of the
- * daemon. A host that stays logged in looks at neither again unless it is told.
+ * daemon, with its cache mode and write protection. A host that stays logged in reads none of them
+ * again unless it gets a unit attention. shown.c has the format and its version.
  */
 #ifndef TARGET_STATE_SHOWN_H
 #define TARGET_STATE_SHOWN_H

@@ -98,6 +98,11 @@ int sfile_truncate(const struct sfile *f, uint64_t size)
 	return ftruncate(f->fd, (off_t)size) ? -errno : 0;
 }
 
+int sfile_allocate(const struct sfile *f, uint64_t off, uint64_t len)
+{
+	return f->object ? 0 : -posix_fallocate(f->fd, (off_t)off, (off_t)len);
+}
+
 int sfile_sync(const struct sfile *f)
 {
 	return f->object || !fdatasync(f->fd) ? 0 : -errno;

@@ -47,6 +47,8 @@ bool sfile_atomic(const struct sfile *f);
 int sfile_write_parts(const struct sfile *f, const struct state_part *parts, unsigned n);
 int sfile_size(const struct sfile *f, uint64_t *size);
 int sfile_truncate(const struct sfile *f, uint64_t size);
+/* Preallocates a range, so that writes to it need no more space. Does nothing for an object. */
+int sfile_allocate(const struct sfile *f, uint64_t off, uint64_t len);
 /* What was written is on stable storage. Objects always are. */
 int sfile_sync(const struct sfile *f);
 int state_remove(const char *path);

@@ -4,7 +4,7 @@
  * same random value, the tie. The disk's mark (mark.h) also holds a version that the saved state
  * has reached. So Holdfast notices when the reservations are not those with which this disk was
  * served last: the state is missing, an older copy, or another LUN's. Serving the disk all the same
- * could let a fenced host write again.
+ * could let a fenced host write again. tie_judge() compares the two when the LU is opened.
  *
  * The version in the mark is updated in the background after each stored change, so it lags a
  * little; no command waits for it. A disk without a mark is a new disk and gets its mark when it is

@@ -1,43 +1,35 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The file lu-UUID.writers has two slots that are written alternately, so that a torn write leaves
- * the previous list. It is preallocated, so that a full file system does not matter. A slot, big
- * endian, sizes in bytes:
+ * The file lu-UUID.writers, version 1, is a slot file (slot_file.h) without commit records. A slot,
+ * big endian, sizes in bytes:
  *
- *	magic "HFWROTE1" | sequence (8) | length (4) | CRC32C (4) | boot id (36) | entries (4)
+ *	magic "HFWROTE1" | version (8) | length (4) | CRC32C (4) | boot id (36) | entries (4)
  *	entries: flags (1) | portal group tag (2) | ISID (6) | length of the name (1) | name
  *
- * Length 0 means the same initiator name as in the entry before.
+ * The length is that of the whole slot. A name of length 0 means the same initiator name as in the entry before.
  */
-#include "target/base/mutate.h"
 #include "target/state/writers.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "scsi/cursor.h"
-#include "target/state/state_file.h"
+#include "target/base/mutate.h"
+#include "target/state/slot_file.h"
 
-enum {
-	SLOT = 64 << 10,
-	PAGE = 4096,
-	CRC_OFF = 20,
-	HEADER = 64,
-	ROOM_STEP = 16,
+enum { SLOT_SIZE = 64 << 10, COUNT_AT = SLOT_USER + STATE_BOOT_ID, ROOM_STEP = 16 };
+
+static const struct slot_format format = {
+	.kind = "writers",
+	.magic = "HFWROTE1",
+	.size = SLOT_SIZE,
+	.reserved = SLOT_SIZE,
+	.boot_at = SLOT_USER,
 };
-static const uint8_t slot_magic[8] = { 'H', 'F', 'W', 'R', 'O', 'T', 'E', '1' };
 
 struct writers_file {
-	int fd;	      /* -1: the file does not exist yet */
-	uint64_t seq; /* of the last slot written */
-	char boot[STATE_BOOT_ID + 1];
-	size_t len; /* bytes of buf to write */
-	uint8_t *buf;
-	char path[];
+	struct slot_file slots; /* not open: the first list creates the file */
 };
 
 /* ---- the list -------------------------------------------------------------------------------- */
@@ -210,21 +202,14 @@ void writers_free(struct writers *w)
 	*w = (struct writers){ .n = 0 };
 }
 
-/* ---- the image ------------------------------------------------------------------------------- */
+/* ---- the file -------------------------------------------------------------------------------- */
 
 bool writers_take(struct writers_file *f, const struct writers *w)
 {
+	struct wcur c = wcur_of(f->slots.buf + SLOT_HEADER, SLOT_SIZE - SLOT_HEADER);
 	const char *before = "";
-	struct wcur c;
 
-	memset(f->buf, 0, SLOT);
-	c = wcur_of(f->buf, SLOT);
-	wcur_put(&c, slot_magic, sizeof(slot_magic));
-	wcur_be64(&c, f->seq + 1);
-	wcur_be32(&c, 0);
-	wcur_be32(&c, 0);
-	wcur_put(&c, f->boot, STATE_BOOT_ID);
-	wcur_be32(&c, w->n);
+	put_be32(f->slots.buf + COUNT_AT, w->n);
 	for (unsigned i = 0; i < w->n; i++) {
 		const struct nexus *n = &w->v[i].nexus;
 		size_t len = strcmp(before, n->initiator) ? strlen(n->initiator) : 0;
@@ -236,34 +221,18 @@ bool writers_take(struct writers_file *f, const struct writers *w)
 		wcur_put(&c, n->initiator, len);
 		before = n->initiator;
 	}
-	if (c.len > SLOT)
+	if (c.len > c.cap)
 		return false;
-	put_be32(f->buf + 16, (uint32_t)c.len);
-	put_be32(f->buf + CRC_OFF, state_crc(f->buf, c.len));
-	f->len = (c.len + PAGE - 1) & ~(size_t)(PAGE - 1);
+	slot_file_stage(&f->slots, c.len, SLOT_HEADER + c.len);
 	return true;
 }
 
-/* Returns the sequence of the slot in buf, or 0 if it is not valid. */
-static uint64_t slot_check(uint8_t *buf)
+static bool list_get(const struct slot_file *slots, struct writers *w)
 {
-	uint32_t len = get_be32(buf + 16), crc = get_be32(buf + CRC_OFF);
-
-	if (memcmp(buf, slot_magic, sizeof(slot_magic)) || len < HEADER || len > SLOT)
-		return 0;
-	put_be32(buf + CRC_OFF, 0);
-	return state_crc(buf, len) == crc ? get_be64(buf + 8) : 0;
-}
-
-/* Reads the list from a valid slot. */
-static bool slot_list(const uint8_t *buf, struct writers *w)
-{
-	struct rcur c = rcur_of(buf, get_be32(buf + 16));
+	struct rcur c = rcur_of(slots->buf + SLOT_HEADER, slots->body);
+	const uint32_t count = get_be32(slots->buf + COUNT_AT);
 	struct nexus n = { .tpgt = 0 };
-	uint32_t count;
 
-	rcur_take(&c, HEADER - 4);
-	count = rcur_be32(&c);
 	for (uint32_t i = 0; i < count; i++) {
 		uint8_t flags = rcur_u8(&c), len;
 		const uint8_t *p;
@@ -290,31 +259,28 @@ static bool slot_list(const uint8_t *buf, struct writers *w)
 	return !c.bad;
 }
 
-/* ---- the file -------------------------------------------------------------------------------- */
-
-static int file_read(struct writers_file *f, struct writers *w, bool *lost)
+int writers_open(const char *dir, const uint8_t uuid[16], struct writers_file **out,
+		 struct writers *w, bool *lost)
 {
-	uint64_t seq[2];
-	bool blank = true;
+	struct writers_file *f = malloc(sizeof(*f));
+	int err;
 
-	for (unsigned i = 0; i < 2; i++) {
-		ssize_t got = pread(f->fd, f->buf, SLOT, (off_t)i * SLOT);
-
-		if (got < 0)
-			return -errno;
-		memset(f->buf + got, 0, SLOT - (size_t)got);
-		blank &= !get_be64(f->buf);
-		seq[i] = slot_check(f->buf);
+	*w = (struct writers){ .n = 0 };
+	*lost = false;
+	*out = NULL;
+	if (!f || !slot_file_init(&f->slots, &format, dir, uuid)) {
+		writers_close(f);
+		return -ENOMEM;
 	}
-	f->seq = seq[seq[1] > seq[0]];
-	if (!f->seq)
-		return blank ? 0 : -EBADMSG;
-	if (pread(f->fd, f->buf, SLOT, (off_t)(f->seq % 2) * SLOT) < HEADER ||
-	    slot_check(f->buf) != f->seq || !slot_list(f->buf, w)) {
+	*out = f;
+	err = slot_file_open(&f->slots, true) ?: slot_file_load(&f->slots);
+	if (err)
+		return err == -ENOENT || err == -ENODATA ? 0 : err;
+	if (!list_get(&f->slots, w)) {
 		writers_free(w);
 		return -EBADMSG;
 	}
-	if (!f->boot[0] || memcmp(f->buf + CRC_OFF + 4, f->boot, STATE_BOOT_ID)) {
+	if (!slot_file_same_boot(&f->slots)) {
 		for (unsigned i = 0; i < w->n; i++)
 			*lost |= (w->v[i].flags & WRITER_NOW) != 0;
 		writers_power_lost(w);
@@ -322,76 +288,18 @@ static int file_read(struct writers_file *f, struct writers *w, bool *lost)
 	return 0;
 }
 
-int writers_open(const char *dir, const uint8_t uuid[16], struct writers_file **out,
-		 struct writers *w, bool *lost)
-{
-	size_t size = strlen(dir) + 1 + STATE_NAME_MAX;
-	struct writers_file *f = calloc(1, sizeof(*f) + size);
-	char name[STATE_NAME_MAX];
-	int err = 0;
-
-	*w = (struct writers){ .n = 0 };
-	*lost = false;
-	*out = f;
-	if (!f)
-		return -ENOMEM;
-	f->buf = aligned_alloc(PAGE, SLOT);
-	if (!f->buf) {
-		free(f);
-		*out = NULL;
-		return -ENOMEM;
-	}
-	state_boot_id(f->boot);
-	state_name(name, uuid, "writers");
-	snprintf(f->path, size, "%s/%s", dir, name);
-	f->fd = open(f->path, O_RDWR | O_DSYNC | O_CLOEXEC);
-	if (f->fd >= 0)
-		err = file_read(f, w, lost);
-	else if (errno != ENOENT)
-		err = -errno;
-	return err;
-}
-
 void writers_close(struct writers_file *f)
 {
 	if (!f)
 		return;
-	if (f->fd >= 0)
-		close(f->fd);
-	free(f->buf);
+	slot_file_fini(&f->slots);
 	free(f);
-}
-
-/* The file is created when the first list is written. */
-static int file_make(struct writers_file *f)
-{
-	int err;
-
-	f->fd = open(f->path, O_RDWR | O_CREAT | O_DSYNC | O_CLOEXEC, 0600);
-	if (f->fd < 0)
-		return -errno;
-	err = -posix_fallocate(f->fd, 0, 2 * SLOT);
-	if (!err && fsync(f->fd))
-		err = -errno;
-	if (!err)
-		err = state_sync_dir(f->path);
-	if (err) {
-		close(f->fd);
-		f->fd = -1;
-	}
-	return err;
 }
 
 int writers_write(struct writers_file *f)
 {
-	uint64_t seq = get_be64(f->buf + 8);
-	int err = f->fd < 0 ? file_make(f) : 0;
+	int err = sfile_is_open(&f->slots.file) ? 0 : slot_file_create(&f->slots);
 
-	if (!err)
-		err = state_write(f->fd, f->buf, f->len, seq % 2 * SLOT);
-	if (MUTATION(MUT_WRITERS_UNSTORED))
-		err = 0;
-	if (!err)
-		f->seq = seq;
-	return err;
+	err = err ?: slot_file_write(&f->slots);
+	return MUTATION(MUT_WRITERS_UNSTORED) ? 0 : err;
 }

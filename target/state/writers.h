@@ -5,6 +5,12 @@
  * are safe even if they were never flushed. So each of them gets one error at its next flush.
  * lu/unflushed.h decides when to add a nexus to this list and when to report the error.
  *
+ * The file lu-UUID.writers has the list with the boot id of the server (writers.c has the format).
+ * Names with another boot id mean that the server lost power. Until a nexus's name is stored, its
+ * writes are flushed before they are answered; after that a write costs one more load. The names
+ * are removed after a flush and a quiet moment. Where others write all the time, the name of an idle
+ * nexus goes after 5 to 10 s.
+ *
  * The list is a plain value of its owner. Only the functions for the file do I/O.
  */
 #ifndef TARGET_STATE_WRITERS_H
@@ -75,7 +81,8 @@ struct writers_file;
 /*
  * Reads the list of a LU, which is empty if there is no file yet. *lost is set if the host was
  * rebooted since (or is another host) and writers may have lost data. Returns 0 or -errno;
- * -EBADMSG: the file is damaged, and *w is empty. May block.
+ * -EBADMSG: the file is damaged. After an error *w is empty, and *out can be used unless it is NULL
+ * (-ENOMEM). dir is a local directory. May block.
  */
 int writers_open(const char *dir, const uint8_t uuid[16], struct writers_file **out,
 		 struct writers *w, bool *lost);
