@@ -69,7 +69,7 @@ $(B)/tests/pr/holdfastd-clock: $(call obj,tests/pr/daemon_clock.c target/main.c)
 	@mkdir -p $(@D)
 	@echo "  LD      $@"
 	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ $(PKG_LIBS)
-$(B)/tests/conformance/holdfastd: $(call obj,tests/conformance/iscsi-test-cu/task_no_deadline.c target/main.c) $(LIBS)
+$(B)/tests/conformance/holdfastd: $(call obj,tests/conformance/iscsi-test-cu/runner_no_deadline.c target/main.c) $(LIBS)
 	@mkdir -p $(@D)
 	@echo "  LD      $@"
 	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ $(PKG_LIBS)

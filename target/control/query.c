@@ -28,7 +28,7 @@ static uint64_t oldest_us(const struct session *s, const struct task_set *ts, un
 {
 	const struct task *t = session_oldest(s, ts, looked);
 
-	return t ? (reactor_now() - t->came_ns) / 1000 : 0;
+	return t ? (reactor_now() - t->run.came_ns) / 1000 : 0;
 }
 
 static void most(uint64_t *of, uint64_t us)
@@ -247,9 +247,9 @@ static unsigned take_port(const struct lu_view *p, struct query_lu *q)
 	q->busy += p->pending;
 	/* The first is the oldest, except for tasks that had to wait for others. */
 	if (p->pending && p->busy.next != &p->busy) {
-		const struct task *t = cds_list_first_entry(&p->busy, struct task, cmd.busy);
+		const struct runner *r = cds_list_first_entry(&p->busy, struct runner, cmd.busy);
 
-		most(&q->stuck_us, (reactor_now() - t->came_ns) / 1000);
+		most(&q->stuck_us, (reactor_now() - r->came_ns) / 1000);
 	}
 	return looked;
 }

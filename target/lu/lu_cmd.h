@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * How commands reach a LU. The caller opens a gate for each session that uses the LU, and embeds a
- * struct lu_cmd in what it keeps of each command. It runs scsi_step(), and hands each unit of I/O
+ * How commands reach a LU. The caller opens a gate for each session that uses the LU, and runs
+ * each command with a runner (runner.h). That has a struct lu_cmd, and hands each unit of I/O
  * to lu_view_submit(), which says at once what happened, or calls back when the unit has ended
  * (struct lun_gate_ops). So this folder knows no connections, tasks and task sets.
  *
@@ -65,8 +65,9 @@ struct lun_gate {
 	bool is_guest; /* of a host that uses another gateway (proxy_session.h); no task set */
 	bool orphan;   /* the session is gone, I/O of it may still run */
 	bool closed;
-	bool witness; /* the LU is a quorum disk */
-	bool watched; /* and watched: witness_ended() is told of its commands */
+	bool reserve6; /* it has sent a RESERVE(6/10), which the end of its session releases */
+	bool witness;  /* the LU is a quorum disk */
+	bool watched;  /* and watched: witness_ended() is told of its commands */
 	/*
 	 * Whether home knows that this nexus writes (unflushed.h). NOTED_IDLE: it has not written
 	 * since the last look.

@@ -56,7 +56,7 @@ static void conn_go_on(struct conn *c)
 		struct task *t = cds_list_first_entry(&c->later, struct task, cmd.wait);
 
 		cds_list_del_init(&t->cmd.wait);
-		task_resume(t);
+		runner_resume(&t->run);
 		if (c->tx_owed >= TX_BATCH)
 			conn_tx_early(c);
 	}

@@ -165,6 +165,7 @@ static void keep_up(struct pace *p)
 
 static void dequeue(struct pace *p, struct task *t)
 {
+	t->paced = false;
 	cds_list_del_init(&t->cmd.wait);
 	for (unsigned k = 0; k < RATE_KINDS; k++)
 		p->queued[k] -= t->cost[k];
@@ -214,13 +215,11 @@ static void pace_run(struct timer *timer)
 			unpay(p);
 		dequeue(p, t);
 		count(p, held, overdue);
-		t->came_ns += held; /* from here on its age says how slow the disk is */
-		if (overdue) {
-			scsi_status(&t->cmd.scsi, SAM_TASK_SET_FULL);
-			task_complete(t);
-		} else {
-			task_run(t, SCSI_EV_ARRIVED);
-		}
+		t->run.came_ns += held; /* from here on its age says how slow the disk is */
+		if (overdue)
+			task_refuse(t, SAM_TASK_SET_FULL);
+		else
+			runner_start(&t->run);
 	}
 }
 
@@ -254,7 +253,7 @@ static bool too_many(const struct pace *p, const struct task *t)
 
 static void enqueue(struct pace *p, struct task *t)
 {
-	t->state = TASK_PACED;
+	t->paced = true;
 	t->held_ns = reactor_now();
 	for (unsigned k = 0; k < RATE_KINDS; k++)
 		p->queued[k] += t->cost[k];
@@ -322,8 +321,7 @@ bool pace_holds(struct task *t)
 		return true;
 	}
 	count(p, 0, true);
-	scsi_status(&t->cmd.scsi, SAM_TASK_SET_FULL);
-	task_complete(t);
+	task_refuse(t, SAM_TASK_SET_FULL);
 	return true;
 }
 

@@ -15,7 +15,7 @@
  * because too many wait. Call it only if there are limits (rate_any()).
  */
 bool pace_holds(struct task *t);
-/* t was aborted while it waited (TASK_PACED). */
+/* t was aborted while it waited (t->paced). */
 void pace_forget(struct task *t);
 /* A unit of an UNMAP or WRITE SAME has ended. */
 void pace_unit(struct task *t);

@@ -109,13 +109,13 @@ static void plan_data_out(struct conn *c, struct task *t)
 	}
 	if (!c->rx.len && !t->out.unsol_open)
 		return;
-	t->bout = task_buf(t, room);
-	if (!t->bout) {
+	t->run.out = runner_buf(&t->run, room);
+	if (!t->run.out) {
 		t->refuse = SAM_TASK_SET_FULL;
 		return;
 	}
-	t->cmd.scsi.out = t->bout->data;
-	c->rx.dst = t->bout->data;
+	t->cmd.scsi.out = t->run.out->data;
+	c->rx.dst = t->run.out->data;
 	c->rx.room = room;
 }
 
@@ -167,8 +167,7 @@ static void cmd_begin(struct conn *c)
 	t->cmd.scsi.target = &s->map->scsi;
 	t->set = session_task_set(s, t->cmd.scsi.lun);
 	if (t->set) {
-		t->cmd.gate = &t->set->gate;
-		t->cmd.gate->refs++;
+		runner_use_gate(&t->run, &t->set->gate);
 		t->cmd.scsi.readonly = t->set->readonly;
 	}
 	if (!take_ahs(c, t)) {
@@ -189,7 +188,7 @@ static void cmd_end(struct conn *c)
 	struct task *t = c->rx.task;
 
 	c->rx.task = NULL;
-	t->out.got = t->out.asked = t->out.bad && !t->bout ? 0 : c->rx.len;
+	t->out.got = t->out.asked = t->out.bad && !t->run.out ? 0 : c->rx.len;
 	s->bytes_in += c->rx.len;
 	s->cmds++;
 	switch (session_take_cmdsn(s, t->cmdsn, t->immediate)) {
@@ -222,9 +221,13 @@ static void data_out_end(struct conn *c, bool data_ok)
 {
 	const char *why = xfer_data_end(c, data_ok);
 
-	if (why)
+	if (why) {
 		conn_close(c, why);
-	else if (c->session->ntmfs && !c->session->dead_tags)
+		return;
+	}
+	if (c->rx.task)
+		task_data(c->rx.task);
+	if (c->session->ntmfs && !c->session->dead_tags)
 		tmf_tags_gone(c->session);
 }
 

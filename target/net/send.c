@@ -335,7 +335,6 @@ bool conn_later(struct conn *c, struct task *t)
 {
 	if (!conn_lends(c))
 		return false;
-	t->state = TASK_IO;
 	cds_list_add_tail(&t->cmd.wait, &c->later);
 	return true;
 }
@@ -346,11 +345,11 @@ static void lent_keep(struct txd *d, struct task *t)
 	const uint8_t *lent = t->lent;
 	size_t at = (size_t)(d->data - lent);
 
-	memcpy(t->bin->data + at, lent + at, t->in.len - at);
+	memcpy(t->run.in->data + at, lent + at, t->in.len - at);
 	for (; d; d = d->next)
 		if (d->task == t)
-			d->data = t->bin->data + (d->data - lent);
-	t->cmd.scsi.in = t->bin->data;
+			d->data = t->run.in->data + (d->data - lent);
+	t->cmd.scsi.in = t->run.in->data;
 	t->lent = NULL;
 }
 

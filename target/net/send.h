@@ -73,7 +73,7 @@ void conn_lent_copy(void);
 void conn_lent_send(void);
 /*
  * True if conn_lend() refused only because the socket is full: what is read now would be copied,
- * and wait in the queue. So t waits, and task_resume() is called when there is room.
+ * and wait in the queue. So t waits, and runner_resume() is called when there is room.
  */
 bool conn_later(struct conn *c, struct task *t);
 

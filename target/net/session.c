@@ -13,11 +13,6 @@
 #include "target/net/session.h"
 #include "target/observe/witness.h"
 
-static unsigned hash_of(uint32_t itt)
-{
-	return (itt ^ itt >> 16) % TASK_HASH;
-}
-
 static void nexus_gone(void *entry)
 {
 	registry_put(entry);
@@ -148,32 +143,6 @@ void session_free(struct session *s, const char *why)
 
 /* ---- tasks ---------------------------------------------------------------------------------- */
 
-struct task *session_find_task(struct session *s, uint32_t itt)
-{
-	struct task *t;
-
-	cds_list_for_each_entry(t, &s->hash[hash_of(itt)], hash)
-		if (t->itt == itt)
-			return t;
-	return NULL;
-}
-
-void session_add_task(struct session *s, struct task *t)
-{
-	t->session = s;
-	cds_list_add_tail(&t->link, &s->tasks);
-	cds_list_add_tail(&t->hash, &s->hash[hash_of(t->itt)]);
-	s->ntasks++;
-	t->counted = true;
-	t->came_ns = reactor_now();
-	if (!t->immediate) {
-		s->inuse++;
-		t->windowed = true;
-	}
-	if (t->set)
-		t->set->ntasks++;
-}
-
 const struct task *session_oldest(const struct session *s, const struct task_set *ts,
 				  unsigned *looked)
 {
@@ -185,21 +154,6 @@ const struct task *session_oldest(const struct session *s, const struct task_set
 			return t;
 	}
 	return NULL;
-}
-
-void session_del_task(struct session *s, struct task *t)
-{
-	if (!t->counted)
-		return;
-	t->counted = false;
-	cds_list_del(&t->link);
-	cds_list_del(&t->hash);
-	s->ntasks--;
-	if (t->windowed)
-		s->inuse--;
-	t->windowed = false;
-	if (t->set)
-		t->set->ntasks--;
 }
 
 /* ---- task sets ------------------------------------------------------------------------------ */

@@ -97,9 +97,43 @@ struct session *session_new(struct conn *c, const struct login *l, const struct 
 /* Aborts its tasks, and frees it. The caller closes the connection. */
 void session_free(struct session *s, const char *why);
 
-struct task *session_find_task(struct session *s, uint32_t itt);
-void session_add_task(struct session *s, struct task *t);
-void session_del_task(struct session *s, struct task *t);
+/* The table of its tasks, by initiator task tag. Immediate ones take no slot of the window. */
+static inline struct cds_list_head *session_bucket(struct session *s, uint32_t itt)
+{
+	return &s->hash[(itt ^ itt >> 16) % TASK_HASH];
+}
+
+static inline struct task *session_find_task(struct session *s, uint32_t itt)
+{
+	struct task *t;
+
+	cds_list_for_each_entry(t, session_bucket(s, itt), hash)
+		if (t->itt == itt)
+			return t;
+	return NULL;
+}
+
+static inline void session_add_task(struct session *s, struct task *t)
+{
+	cds_list_add_tail(&t->link, &s->tasks);
+	cds_list_add_tail(&t->hash, session_bucket(s, t->itt));
+	s->ntasks++;
+	t->run.came_ns = reactor_now();
+	s->inuse += !t->immediate;
+	if (t->set)
+		t->set->ntasks++;
+}
+
+static inline void session_del_task(struct session *s, struct task *t)
+{
+	cds_list_del(&t->link);
+	cds_list_del(&t->hash);
+	s->ntasks--;
+	s->inuse -= !t->immediate;
+	if (t->set)
+		t->set->ntasks--;
+}
+
 /*
  * Its oldest command, of one task set or (NULL) of all. NULL: there is none. *looked grows by the
  * number of tasks looked at.

@@ -13,12 +13,6 @@
 #include "target/net/session.h"
 #include "target/net/xfer.h"
 
-enum {
-	OPCODE_PR_IN = 0x5e,
-	OPCODE_MODE_SENSE = 0x1a, /* (6); with the next bit (10) */
-	OPCODE_MODE_10 = 0x40,
-};
-
 /* SIMPLE and ORDERED tasks wait for older ones of HEAD OF QUEUE too (SAM-4 8.6.1, 8.6.2). */
 static bool is_barrier(const struct task *t)
 {
@@ -30,42 +24,6 @@ static bool may_enable(const struct task_set *ts, const struct task *t)
 	if (ts->gate.closed || (ts->barriers && t->cmd.scsi.attr != ATTR_HEAD_OF_QUEUE))
 		return false;
 	return t->cmd.scsi.attr != ATTR_ORDERED || !ts->running;
-}
-
-/* Whether t reports what changes of the LU's value make: PERSISTENT RESERVE IN and MODE SENSE. */
-static bool tells_value(const struct task *t)
-{
-	uint8_t opcode = t->cmd.scsi.cdb[0];
-
-	return opcode == OPCODE_PR_IN || (opcode & ~OPCODE_MODE_10) == OPCODE_MODE_SENSE;
-}
-
-static void changes_decided(struct lu_change *c)
-{
-	struct task *t = caa_container_of(c, struct task, change);
-
-	if (!t->cmd.dead)
-		task_run(t, SCSI_EV_ARRIVED);
-	task_put(t);
-}
-
-/*
- * An initiator may have given up a change, perhaps with its session, and now asks what became of
- * it, over this path or another one. The answer must not change a moment later. So t waits for the
- * changes that this initiator has asked for.
- */
-static bool behind_own_changes(struct task *t)
-{
-	struct lu *lu = t->cmd.gate->view->lu;
-
-	if (!lu_change_asked(lu, &t->cmd.gate->nexus->nexus) || MUTATION(MUT_LOOK_EARLY))
-		return false;
-	t->state = TASK_CHANGING;
-	memset(&t->change, 0, sizeof(t->change));
-	t->change.done = changes_decided;
-	task_get(t);
-	lu_change_await(lu, &t->change);
-	return true;
 }
 
 static void task_enable(struct task *t)
@@ -80,11 +38,9 @@ static void task_enable(struct task *t)
 	} else if (t->session->mixed) {
 		mixed_data(t);
 	}
-	if (tells_value(t) && behind_own_changes(t))
-		return;
 	if (rate_any() && pace_holds(t))
 		return;
-	task_run(t, SCSI_EV_ARRIVED);
+	runner_start(&t->run);
 }
 
 /* Enables what may begin now. */
@@ -149,18 +105,15 @@ void task_deliver(struct task *t)
 	struct task_set *ts = t->set;
 
 	if (t->refuse) {
-		scsi_status(&t->cmd.scsi, t->refuse);
-		task_complete(t);
+		task_refuse(t, t->refuse);
 		return;
 	}
 	if (!ts) {
-		task_run(t, SCSI_EV_ARRIVED);
+		runner_start(&t->run);
 		return;
 	}
-	if (ts->gate.view->state != VIEW_LIVE) {
-		t->state = TASK_STARTING;
+	if (!runner_ready(&t->run)) {
 		task_watch(t);
-		lu_view_await(&t->cmd);
 		return;
 	}
 	if (ts->gate.closed ? passes_closed(ts, t)
@@ -169,7 +122,6 @@ void task_deliver(struct task *t)
 		task_enable(t);
 		return;
 	}
-	t->state = TASK_DORMANT;
 	task_watch(t);
 	if (t->cmd.scsi.attr == ATTR_HEAD_OF_QUEUE)
 		cds_list_add(&t->cmd.wait, &ts->dormant);
@@ -194,19 +146,19 @@ static void set_end_tasks(struct task_set *ts, void (*end)(struct task *t))
 
 	task_set_freeze(ts);
 	cds_list_for_each_entry_safe(t, tmp, &ts->session->tasks, link)
-		if (t->set == ts && !(t->state == TASK_CHANGING && lu_change_begun(&t->change)))
+		if (t->set == ts && !runner_change_begun(&t->run))
 			end(t);
 	task_set_thaw(ts);
 }
 
 static void abort_told(struct task *t)
 {
-	task_abort(t, true);
+	task_abort(t, SAM_TASK_ABORTED);
 }
 
 static void abort_silent(struct task *t)
 {
-	task_abort(t, false);
+	task_abort(t, 0);
 }
 
 static void set_abort(struct lun_gate *g, bool tell)
@@ -229,12 +181,9 @@ static bool set_alive(struct lun_gate *g)
 }
 
 static const struct lun_gate_ops set_ops = {
-	.ended = task_io_ended,
-	.turn = task_turn,
-	.put = task_cmd_put,
+	RUNNER_GATE_OPS,
 	.opened = set_opened,
 	.abort = set_abort,
-	.leave = task_cmd_leave,
 	.alive = set_alive,
 };
 
@@ -257,7 +206,7 @@ static bool holds_reserve6(const struct task_set *ts)
 {
 	const struct lu_view *p = ts->gate.view;
 
-	return ts->reserve6 && p->state == VIEW_LIVE && p->value->v.reserved6 &&
+	return ts->gate.reserve6 && p->state == VIEW_LIVE && p->value->v.reserved6 &&
 	       nexus_eq(&p->value->v.reserved6_by, &ts->gate.nexus->nexus);
 }
 
@@ -277,7 +226,7 @@ void task_set_orphan(struct task_set *ts)
 	if (holds_reserve6(ts) && !logged_out)
 		ua_establish(&ts->gate, 1u << UA_NEXUS_LOSS);
 	/* It comes after a RESERVE that may still be on its way to home. */
-	if (ts->reserve6)
+	if (ts->gate.reserve6)
 		lu_tell_nexus_lost(ts->gate.view->lu, &ts->gate.nexus->nexus);
 	if (ts->gate.guest)
 		proxy_client_bye(ts->gate.view->lu, &ts->gate.nexus->nexus, ts->gate.guest,

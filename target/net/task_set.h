@@ -21,7 +21,6 @@ struct task_set {
 	unsigned frozen;   /* not 0: no task is enabled */
 	bool kicking;
 	bool readonly;		      /* the host may only read */
-	bool reserve6;		      /* it sent a RESERVE(6/10): the session's end releases it */
 	struct cds_list_head dormant; /* tasks that are not enabled yet, in order */
 	struct pace *pace;	      /* NULL: no limit has concerned it yet */
 };

@@ -105,7 +105,7 @@ static void tmf_drained(struct drain *d);
  */
 static bool is_left(const struct tmf *m, const struct task *t)
 {
-	return t->set && !t->set->session && (!t->cmd.dead || t->tell) &&
+	return t->set && !t->set->session && !runner_is_silent(&t->run) &&
 	       (m->function > TMF_LU_RESET || t->cmd.scsi.lun == m->lun) &&
 	       sn_lt(t->cmdsn, m->cmdsn + 1);
 }
@@ -121,7 +121,7 @@ static bool abort_left(struct tmf *m)
 	cds_list_for_each_entry_safe(t, tmp, &m->session->tasks, link)
 		if (is_left(m, t) && (!p || p == t->cmd.gate->view)) {
 			p = t->cmd.gate->view;
-			task_abort(t, false);
+			task_abort(t, 0);
 		}
 	if (!p)
 		return false;
@@ -250,13 +250,13 @@ static void abort_task(struct conn *c, const struct bhs_tmf_req *h)
 	if (t->set && !MUTATION(MUT_ABORT_NO_DRAIN)) {
 		struct lu_view *p = t->cmd.gate->view;
 
-		task_abort(t, false);
+		task_abort(t, 0);
 		m->drain.kind = DRAIN_CMD;
 		m->drain.cmd = &t->cmd;
 		drain_start_limited(p, &m->drain);
 		return;
 	}
-	task_abort(t, false);
+	task_abort(t, 0);
 	tmf_drained(&m->drain);
 }
 
@@ -271,7 +271,7 @@ static void abort_own(struct session *s, struct task_set *ts, const struct bhs_t
 	task_set_freeze(ts);
 	cds_list_for_each_entry_safe(t, tmp, &s->tasks, link)
 		if (t->set == ts && sn_lt(t->cmdsn, be32_get(h->cmdsn) + 1))
-			task_abort(t, false);
+			task_abort(t, 0);
 	task_set_thaw(ts);
 }
 

@@ -101,27 +101,24 @@ static void want(struct session *s, struct task *t)
 	cds_list_add_tail(&t->cmd.wait, at);
 }
 
-void xfer_ask(struct task *t)
+bool xfer_ask(struct task *t)
 {
 	struct session *s = t->session;
 
-	if (!s || !t->out.wanted || t->out.unsol_open)
-		return;
+	if (!t->out.wanted || t->out.unsol_open)
+		return true;
 	while (t->out.r2ts < s->params.max_outstanding_r2t && t->out.asked < t->cmd.scsi.need_out) {
 		uint32_t left = t->cmd.scsi.need_out - t->out.asked;
 		struct r2t *r = r2t_enough(s, t) ? NULL : r2t_get(s);
 
 		/* Out of memory. No tag is in use, so nothing would wake the command. */
-		if (!r && !s->r2ts) {
-			scsi_status(&t->cmd.scsi, SAM_BUSY);
-			task_complete(t);
-			return;
-		}
+		if (!r && !s->r2ts)
+			return false;
 		/* Other commands use all tags. xfer_wake() comes back when one is free. */
 		if (!r) {
 			if (cds_list_empty(&t->cmd.wait))
 				want(s, t);
-			return;
+			return true;
 		}
 		r->task = t;
 		r->off = r->next = t->out.asked;
@@ -133,6 +130,7 @@ void xfer_ask(struct task *t)
 		reply_r2t(t, r);
 		t->out.r2tsn++;
 	}
+	return true;
 }
 
 void xfer_wake(struct session *s)
@@ -145,7 +143,7 @@ void xfer_wake(struct session *s)
 		if (r2t_enough(s, w) || (w->set && w->set->frozen))
 			return;
 		cds_list_del_init(&w->cmd.wait);
-		xfer_ask(w);
+		(void)xfer_ask(w); /* s->r2ts exists */
 	}
 }
 
@@ -153,8 +151,6 @@ void xfer_forget(struct task *t)
 {
 	struct session *s = t->session;
 
-	if (!s || !t->out.r2ts || !s->r2ts)
-		return;
 	for (unsigned i = 0; i < R2T_SLOTS; i++)
 		if (s->r2ts[i].used && s->r2ts[i].task == t) {
 			s->r2ts[i].task = NULL;
@@ -170,10 +166,10 @@ static void rx_into(struct conn *c, struct task *t, uint32_t off)
 {
 	c->rx.task = t;
 	task_get(t);
-	if (!t->bout || off >= t->bout->size)
+	if (!t->run.out || off >= t->run.out->size)
 		return;
-	c->rx.dst = t->bout->data + off;
-	c->rx.room = t->bout->size - off;
+	c->rx.dst = t->run.out->data + off;
+	c->rx.room = t->run.out->size - off;
 }
 
 /*
@@ -283,6 +279,5 @@ const char *xfer_data_end(struct conn *c, bool data_ok)
 		}
 		t->out.asked = t->out.got;
 	}
-	task_data(t);
 	return NULL;
 }

@@ -10,11 +10,11 @@
 #include "target/net/conn.h"
 
 /*
- * Sends as many R2Ts as are needed, and as MaxOutstandingR2T and MaxBurstLength allow. Without
- * memory for that it completes t with BUSY.
+ * Sends as many R2Ts as are needed, and as MaxOutstandingR2T and MaxBurstLength allow. False: out of
+ * memory.
  */
-void xfer_ask(struct task *t);
-/* Its transfer tags are not valid any more. Data that still comes for them is discarded. */
+bool xfer_ask(struct task *t);
+/* It ends with R2Ts outstanding. Data that still comes for them is discarded. */
 void xfer_forget(struct task *t);
 /* Tasks that wait for a tag, or for data of others, ask for their data if they can now. */
 void xfer_wake(struct session *s);
@@ -25,7 +25,10 @@ void xfer_reap(struct session *s, unsigned ms);
  * (the initiator has broken the protocol), or NULL.
  */
 const char *xfer_data_out(struct conn *c);
-/* The data has come, too (data_ok: its digest was right). Returns the same. */
+/*
+ * The data has come, too (data_ok: its digest was right). Returns the same. The caller then calls
+ * task_data() for c->rx.task.
+ */
 const char *xfer_data_end(struct conn *c, bool data_ok);
 
 #endif

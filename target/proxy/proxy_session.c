@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/proxy/proxy_session.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "scsi/table.h"
 #include "target/cluster/cluster.h"
 #include "target/lu/node.h"
+#include "target/lu/runner.h"
 #include "target/lu/ua.h"
 #include "target/proxy/relay_wire.h"
 #include "target/lu/view.h"
@@ -31,14 +31,15 @@ struct guest {
 
 /* A message on its way to the LU's home, and then the command in it. */
 struct guest_cmd {
-	struct lu_cmd cmd; /* first */
+	union {
+		struct runner run;	/* RELAY_COMMAND */
+		struct lu_change reset; /* RELAY_RESET, RELAY_TARGET_RESET */
+	};
 	struct cds_list_head link;
 	struct msg msg;
 	struct lu *lu;
 	struct message_in letter;
 	struct relay_request rq;
-	struct lu_change change;
-	uint8_t *in, *scratch;
 	uint8_t data[]; /* data-out */
 };
 
@@ -63,21 +64,17 @@ static void given_keep(const struct guest_cmd *c)
 {
 	share_give(c->lu->share, &(struct cached_reply){ .from = c->rq.from,
 							 .number = c->rq.number,
-							 .status = c->cmd.scsi.status,
-							 .sense = c->cmd.scsi.sense,
-							 .told = c->cmd.scsi.told,
-							 .want = c->cmd.scsi.want });
+							 .status = c->run.cmd.scsi.status,
+							 .sense = c->run.cmd.scsi.sense,
+							 .told = c->run.cmd.scsi.told,
+							 .want = c->run.cmd.scsi.want });
 }
 
-/* ---- the end of a command -------------------------------------------------------------------- */
+/* ---- commands -------------------------------------------------------------------------------- */
 
-static void cmd_free(struct guest_cmd *c)
+static struct guest_cmd *cmd_of(struct runner *r)
 {
-	if (c->cmd.gate)
-		lun_gate_put(c->cmd.gate);
-	free(c->in);
-	free(c->scratch);
-	free(c);
+	return caa_container_of(r, struct guest_cmd, run);
 }
 
 /* With a lease that has run out another gateway may know better, unless a change was stored. */
@@ -93,136 +90,59 @@ static bool wants_disk(const struct scsi_cmd *s)
 	       s->sense.key == SK_NOT_READY;
 }
 
-static void cmd_end(struct guest_cmd *c)
+static void cmd_answer(struct runner *r)
 {
-	const struct scsi_cmd *s = &c->cmd.scsi;
+	struct guest_cmd *c = cmd_of(r);
+	const struct scsi_cmd *s = &c->run.cmd.scsi;
 	struct relay_answer a = { .done = is_true(c),
 				  .status = s->status,
 				  .sense = s->sense,
 				  .told = s->told,
 				  .want = s->want,
-				  .in = c->in,
+				  .in = s->in,
 				  .in_len = s->in_len < s->edtl ? s->in_len : s->edtl };
 
 	cds_list_del(&c->link);
 	if (!a.done) {
 		a.in_len = 0;
-		ua_requeue(c->cmd.gate, s->told); /* the host will ask again */
+		ua_requeue(c->run.cmd.gate, s->told); /* the host will ask again */
 	}
 	/* What has an effect is kept, also a unit attention that the host must hear. */
 	if (c->rq.out_len || (a.done && s->told && !a.in_len))
 		given_keep(c);
 	/* From here on the other gateway sees to it that the host hears it. */
 	if (a.done)
-		ua_acknowledge(c->cmd.gate, s->told);
+		ua_acknowledge(c->run.cmd.gate, s->told);
 	answer(&c->letter, &a);
 	if (wants_disk(s) && !c->lu->guests->closed)
 		follow_hosts_ask(c->lu, c->rq.from);
-	cmd_free(c);
 }
 
-/* ---- step by step ---------------------------------------------------------------------------- */
-
-static void cmd_run(struct guest_cmd *c, enum scsi_event ev);
-
-static void changed(struct lu_change *ch)
+/* Its data-out came with the message. */
+static void cmd_gather(struct runner *r)
 {
-	struct guest_cmd *c = caa_container_of(ch, struct guest_cmd, change);
-
-	c->cmd.scsi.status = ch->status;
-	c->cmd.scsi.sense = ch->sense;
-	cmd_run(c, SCSI_EV_CHANGED);
-}
-
-static void cmd_change(struct guest_cmd *c)
-{
-	struct lu_request *rq = &c->change.rq;
-
-	memset(&c->change, 0, sizeof(c->change));
-	rq->kind = LU_CHANGE_CMD;
-	rq->has_nexus = true;
-	rq->readonly = c->rq.readonly;
-	rq->nexus = c->rq.nexus;
-	memcpy(rq->cdb, c->cmd.scsi.cdb, sizeof(rq->cdb));
-	rq->cdb_len = c->rq.cdb_len;
-	rq->param = c->data;
-	rq->param_len = c->cmd.scsi.need_out;
-	c->change.done = changed;
-	lu_change_submit(c->lu, &c->change);
-}
-
-static bool need(uint8_t **buf, uint32_t n)
-{
-	if (n && !*buf)
-		*buf = calloc(1, n);
-	return !n || *buf;
-}
-
-static void cmd_run(struct guest_cmd *c, enum scsi_event ev)
-{
-	struct lun_gate *g = c->cmd.gate;
-	struct scsi_cmd *s = &c->cmd.scsi;
-
-	for (;;) {
-		switch (scsi_step(s, &g->view->value->v, &g->g, ev)) {
-		case SCSI_COMPLETE:
-			cmd_end(c);
-			return;
-		case SCSI_BUFFERS:
-		case SCSI_GATHER:
-			if (!need(&c->in, s->need_in) || !need(&c->scratch, s->need_scratch) ||
-			    s->need_out > c->rq.out_len) {
-				scsi_status(s, SAM_BUSY);
-				cmd_end(c);
-				return;
-			}
-			s->in = c->in;
-			s->scratch = c->scratch;
-			s->out = c->data;
-			ev = SCSI_EV_READY;
-			continue;
-		case SCSI_CHANGE:
-			cmd_change(c);
-			return;
-		case SCSI_IO:
-		case SCSI_LOCK:
-		case SCSI_RELAY: /* it went elsewhere this moment */
-			scsi_status(s, SAM_BUSY);
-			cmd_end(c);
-			return;
-		}
-	}
-}
-
-/* As task_set.c does it: the answer must not change a moment later. */
-static void awaited(struct lu_change *ch)
-{
-	cmd_run(caa_container_of(ch, struct guest_cmd, change), SCSI_EV_ARRIVED);
-}
-
-static void cmd_begin(struct guest_cmd *c)
-{
-	if (!c->rq.out_len && lu_change_asked(c->lu, &c->rq.nexus)) {
-		memset(&c->change, 0, sizeof(c->change));
-		c->change.done = awaited;
-		lu_change_await(c->lu, &c->change);
+	if (r->cmd.scsi.need_out <= cmd_of(r)->rq.out_len) {
+		runner_gathered(r);
 		return;
 	}
-	cmd_run(c, SCSI_EV_ARRIVED);
+	scsi_status(&r->cmd.scsi, SAM_BUSY);
+	runner_complete(r);
 }
+
+static void cmd_free(struct runner *r)
+{
+	runner_destroy(r);
+	free(cmd_of(r));
+}
+
+static const struct runner_ops cmd_ops = {
+	.ready = runner_start,
+	.gather = cmd_gather,
+	.answer = cmd_answer,
+	.free = cmd_free,
+};
 
 /* ---- guests ---------------------------------------------------------------------------------- */
-
-static void turn(struct lu_cmd *cmd)
-{
-	cmd_begin(caa_container_of(cmd, struct guest_cmd, cmd));
-}
-
-/* No I/O of a guest is ever in the backend. */
-static void never(struct lu_cmd *c)
-{
-	assert(!c);
-}
 
 static void opened(struct lun_gate *g) {}
 
@@ -233,13 +153,7 @@ static void opened(struct lun_gate *g) {}
 static void aborted(struct lun_gate *g, bool tell) {}
 
 static const struct lun_gate_ops guest_ops = {
-	.ended = never,
-	.turn = turn,
-	.put = never,
-	.opened = opened,
-	.abort = aborted,
-	.leave = never,
-	.alive = NULL, /* they are not asked */
+	RUNNER_GATE_OPS, .opened = opened, .abort = aborted, .alive = NULL, /* they are not asked */
 };
 
 static void guest_end(struct guests *all, struct guest *g, bool logged_out)
@@ -311,16 +225,17 @@ static void command(struct guest_cmd *c)
 {
 	struct guests *all = c->lu->guests;
 	struct guest *g = guest_get(c->lu, &c->rq);
-	struct scsi_cmd *s = &c->cmd.scsi;
+	struct scsi_cmd *s = &c->run.cmd.scsi;
 
 	if (!g) {
 		answer(&c->letter, &(struct relay_answer){ .done = true, .status = SAM_BUSY });
-		cmd_free(c);
+		free(c);
 		return;
 	}
-	lu_cmd_init(&c->cmd);
-	c->cmd.gate = &g->gate;
-	g->gate.refs++;
+	runner_init(&c->run, &cmd_ops);
+	runner_use_gate(&c->run, &g->gate);
+	c->run.came_ns = reactor_now();
+	s->out = c->data;
 	memcpy(s->cdb, c->rq.cdb, sizeof(s->cdb));
 	s->cdb_len = c->rq.cdb_len;
 	s->attr = ATTR_SIMPLE;
@@ -333,27 +248,25 @@ static void command(struct guest_cmd *c)
 	s->readonly = c->rq.readonly;
 	s->standby = true;
 	cds_list_add_tail(&c->link, &all->cmds);
-	if (g->gate.view->state == VIEW_LIVE)
-		cmd_begin(c);
-	else
-		lu_view_await(&c->cmd);
+	if (runner_ready(&c->run))
+		runner_start(&c->run);
 }
 
 static void reset_done(struct lu_change *ch)
 {
-	struct guest_cmd *c = caa_container_of(ch, struct guest_cmd, change);
+	struct guest_cmd *c = caa_container_of(ch, struct guest_cmd, reset);
 
 	answer(&c->letter, &(struct relay_answer){ .done = true, .status = ch->status });
-	cmd_free(c);
+	free(c);
 }
 
 static void reset(struct guest_cmd *c)
 {
-	c->change.rq.kind = c->rq.kind == RELAY_RESET ? LU_CHANGE_RESET : LU_CHANGE_TARGET_RESET;
-	c->change.rq.has_nexus = true;
-	c->change.rq.nexus = c->rq.nexus;
-	c->change.done = reset_done;
-	lu_change_submit(c->lu, &c->change);
+	c->reset.rq.kind = c->rq.kind == RELAY_RESET ? LU_CHANGE_RESET : LU_CHANGE_TARGET_RESET;
+	c->reset.rq.has_nexus = true;
+	c->reset.rq.nexus = c->rq.nexus;
+	c->reset.done = reset_done;
+	lu_change_submit(c->lu, &c->reset);
 }
 
 static void bye(struct guest_cmd *c)
@@ -363,7 +276,7 @@ static void bye(struct guest_cmd *c)
 	if (g && g->number == c->rq.guest && g->from == c->rq.from)
 		guest_end(c->lu->guests, g, c->rq.logged_out);
 	message_answer(&c->letter, NULL, 0);
-	cmd_free(c);
+	free(c);
 }
 
 /* Whether it is here for the second time: then it has its answer, or gets that of the first. */
@@ -416,12 +329,12 @@ static void message_here(struct msg *m)
 	struct guest_cmd *c = caa_container_of(m, struct guest_cmd, msg);
 
 	if (again(c)) {
-		cmd_free(c);
+		free(c);
 		return;
 	}
 	if (!guests_make(c->lu) || (c->rq.kind != RELAY_BYE && !is_here(c->lu, &c->rq))) {
 		guests_refuse(&c->letter);
-		cmd_free(c);
+		free(c);
 		return;
 	}
 	if (c->rq.kind == RELAY_COMMAND)

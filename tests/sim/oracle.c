@@ -748,7 +748,7 @@ static void say_open(void)
 						if (t->set == ts)
 							TRACE("  task %x state %d%s%s%s: out %u of "
 							      "%u, asked %u, %u R2Ts",
-							      t->itt, t->state,
+							      t->itt, t->run.state,
 							      t->cmd.pending ? ", pending" : "",
 							      t->cmd.dead ? ", dead" : "",
 							      t->enabled ? "" : ", waits",

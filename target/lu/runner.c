@@ -1,0 +1,539 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/lu/runner.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "scsi/table.h"
+#include "target/base/mutate.h"
+#include "target/lu/ua.h"
+
+enum {
+	UNITS_AT_ONCE = 4,	  /* of one command, if the backend is so fast; then others run */
+	LU_BUFS_LITTLE = 1 << 20, /* bytes of buffers that a LU may always have */
+	OPCODE_MODE_SENSE_6 = 0x1a,
+	OPCODE_MODE_SENSE_10 = 0x5a,
+	OPCODE_PR_IN = 0x5e,
+	OPCODE_PR_OUT = 0x5f,
+};
+
+/* runner_ops.recall, if this reactor has lent memory since it last changed a medium. */
+static __thread void (*recall_loans)(void);
+
+static void run(struct runner *r, enum scsi_event ev);
+
+/* ---- buffers -------------------------------------------------------------------------------- */
+
+/*
+ * A LU may take as many buffers as are left. So when many hosts wait for a disk that hangs, half of
+ * the daemon's buffers stay free for the other disks.
+ */
+static inline bool lu_has_too_much(const struct lun_gate *g, uint32_t n)
+{
+	return g->view->bufs + n > LU_BUFS_LITTLE && !g->witness && g->view->bufs + n > buf_left();
+}
+
+/*
+ * A nexus may have a share of the daemon's buffers, so that one that does not read its answers
+ * leaves room for others. It has a second share for witnesses, whose commands do not wait for its
+ * data. PERSISTENT RESERVE OUT gets its page even beyond that.
+ */
+struct buf *runner_buf(struct runner *r, uint32_t n)
+{
+	const bool pr_out = r->cmd.scsi.cdb[0] == OPCODE_PR_OUT;
+	struct lun_gate *g = r->cmd.gate;
+	bool little = n <= BUF_MIN;
+	struct buf *b;
+
+	if (!g)
+		return little && pr_out ? buf_need(n) : buf_get(n);
+	if (little && (g->witness || pr_out)) {
+		if (!pr_out && g->nexus->held[true] + n > buf_share())
+			return NULL;
+		b = buf_need(n);
+	} else {
+		if (g->nexus->held[g->witness] + n > buf_share() || lu_has_too_much(g, n))
+			return NULL;
+		b = buf_get(n);
+	}
+	if (b) {
+		g->nexus->held[g->witness] += b->size;
+		g->view->bufs += b->size;
+	}
+	return b;
+}
+
+static inline void release_buf(struct lun_gate *g, struct buf *b)
+{
+	if (!b)
+		return;
+	if (g) {
+		g->nexus->held[g->witness] -= b->size;
+		g->view->bufs -= b->size;
+	}
+	buf_put(b);
+}
+
+static inline bool need_buf(struct runner *r, struct buf **b, uint8_t **data, uint32_t n)
+{
+	if (!n)
+		return true;
+	if (*data) {
+		assert(!*b || (*b)->size >= n);
+		return true;
+	}
+	*b = runner_buf(r, n);
+	if (!*b)
+		return false;
+	*data = (*b)->data;
+	return true;
+}
+
+static void refuse(struct runner *r, uint8_t status)
+{
+	scsi_status(&r->cmd.scsi, status);
+	runner_complete(r);
+}
+
+/* False: there are none, and the command has ended. */
+static inline bool need_buffers(struct runner *r, bool out)
+{
+	struct scsi_cmd *c = &r->cmd.scsi;
+
+	if (need_buf(r, &r->in, &c->in, c->need_in) &&
+	    need_buf(r, &r->scratch, &c->scratch, c->need_scratch) &&
+	    (!out || need_buf(r, &r->out, &c->out, c->need_out)))
+		return true;
+	refuse(r, SAM_TASK_SET_FULL);
+	return false;
+}
+
+static uint32_t buffer_bytes(const struct runner *r)
+{
+	return (r->in ? r->in->size : 0) + (r->out ? r->out->size : 0) +
+	       (r->scratch ? r->scratch->size : 0);
+}
+
+void runner_free(struct runner *r)
+{
+	struct lun_gate *g = r->cmd.gate;
+
+	assert(!r->cmd.in_busy && !r->cmd.pending);
+	release_buf(g, r->in);
+	release_buf(g, r->out);
+	release_buf(g, r->scratch);
+	if (g)
+		lun_gate_put(g);
+	r->ops->free(r);
+}
+
+void runner_destroy(struct runner *r)
+{
+	free(r->cmd.lock.notes);
+}
+
+void runner_cmd_put(struct lu_cmd *c)
+{
+	runner_put(runner_of(c));
+}
+
+/* ---- I/O ------------------------------------------------------------------------------------ */
+
+static void outcome_lost(struct runner *r, const char *why)
+{
+	r->state = RUNNER_LOST;
+	if (r->ops->lost)
+		r->ops->lost(r, why);
+	else
+		runner_abort(r, SAM_TASK_ABORTED);
+}
+
+static inline enum runner_loan offer_loan(struct runner *r)
+{
+	struct scsi_cmd *c = &r->cmd.scsi;
+	enum runner_loan loan;
+	const uint8_t *data;
+
+	if (c->io.op != IO_READ || c->io.area != AREA_IN || c->io.len != c->need_in)
+		return LOAN_REFUSED;
+	data = lu_view_lend(&r->cmd);
+	if (!data || !r->ops->borrow)
+		return LOAN_REFUSED;
+	loan = r->ops->borrow(r, data);
+	if (loan != LOAN_TAKEN)
+		return loan;
+	recall_loans = r->ops->recall;
+	c->in = (uint8_t *)(uintptr_t)data;
+	c->io.result = 0;
+	lu_view_count(r->cmd.gate->view, IO_READ, c->io.len);
+	return LOAN_TAKEN;
+}
+
+/* Starts the unit in cmd.scsi.io. True, only with at_once: it has ended; SCSI_EV_IO is next. */
+static inline bool submit(struct runner *r, bool at_once)
+{
+	r->state = RUNNER_IO;
+	if (io_changes_medium(r->cmd.scsi.io.op)) {
+		if (recall_loans) {
+			recall_loans();
+			recall_loans = NULL;
+		}
+	} else if (at_once) {
+		const enum runner_loan loan = offer_loan(r);
+
+		if (loan != LOAN_REFUSED)
+			return loan == LOAN_TAKEN;
+	}
+	switch (lu_view_submit(&r->cmd, at_once)) {
+	case LU_IO_ENDED:
+		return true;
+	case LU_IO_REFUSED:
+		runner_complete(r);
+		return false;
+	case LU_IO_PENDING:
+	case LU_IO_WAITS:
+		break;
+	}
+	return false;
+}
+
+void runner_unit_ended(struct lu_cmd *c)
+{
+	struct runner *r = runner_of(c);
+
+	assert(r->state == RUNNER_IO);
+	if (c->dead)
+		runner_complete(r);
+	else if (c->scsi.io.result == -ENOLINK)
+		outcome_lost(r, "another gateway has taken over the LUN");
+	else
+		run(r, SCSI_EV_IO);
+}
+
+void runner_turn(struct lu_cmd *c)
+{
+	struct runner *r = runner_of(c);
+
+	if (r->state == RUNNER_SUBSCRIBING) {
+		r->state = RUNNER_NEW;
+		r->ops->ready(r);
+	} else if (r->state == RUNNER_LOCKING) {
+		run(r, SCSI_EV_LOCKED);
+	} else {
+		assert(r->state == RUNNER_IO);
+		submit(r, false);
+	}
+}
+
+void runner_resume(struct runner *r)
+{
+	assert(r->state == RUNNER_IO && !r->cmd.pending);
+	if (submit(r, true))
+		run(r, SCSI_EV_IO);
+}
+
+/* ---- requests to the LU's home -------------------------------------------------------------- */
+
+static void forward_answered(struct runner *r)
+{
+	const struct lu_change *ch = &r->change;
+	struct scsi_cmd *c = &r->cmd.scsi;
+
+	if (ch->relay.end == RELAY_UNKNOWN) {
+		outcome_lost(r, "the gateway that had the LUN died with a command");
+		return;
+	}
+	if (ch->relay.end == RELAY_AGAIN) {
+		c->relayed = false;
+		if (r->in) { /* executed here, it may need a larger one */
+			release_buf(r->cmd.gate, r->in);
+			r->in = NULL;
+			c->in = NULL;
+		}
+		run(r, SCSI_EV_ARRIVED);
+		return;
+	}
+	c->status = ch->status;
+	c->sense = ch->sense;
+	c->told |= ch->relay.told;
+	c->want = ch->relay.want;
+	c->in_len = ch->relay.in_len;
+	run(r, SCSI_EV_RELAYED);
+}
+
+static void home_answered(struct lu_change *ch)
+{
+	struct runner *r = caa_container_of(ch, struct runner, change);
+
+	if (r->cmd.dead) {
+		/* Unit attentions from another gateway are reported with the next command. */
+		if (ch->rq.kind == LU_CHANGE_RELAY)
+			ua_requeue(r->cmd.gate, ch->relay.told);
+		if (r->cmd.deciding) {
+			lu_cmd_decided(&r->cmd);
+			runner_complete(r);
+		}
+	} else if (r->state == RUNNER_BEHIND_CHANGES) {
+		run(r, SCSI_EV_ARRIVED);
+	} else if (r->state == RUNNER_FORWARDED) {
+		forward_answered(r);
+	} else if (r->state == RUNNER_REPORTING) {
+		runner_complete(r);
+	} else {
+		assert(r->state == RUNNER_CHANGING);
+		r->cmd.scsi.status = ch->status;
+		r->cmd.scsi.sense = ch->sense;
+		run(r, SCSI_EV_CHANGED);
+	}
+	runner_put(r);
+}
+
+/* Prepares an empty request. It holds a reference until home_answered(). */
+static struct lu_change *request_new(struct runner *r, enum runner_state state)
+{
+	r->state = state;
+	memset(&r->change, 0, sizeof(r->change));
+	r->change.done = home_answered;
+	runner_get(r);
+	return &r->change;
+}
+
+static void request_set_command(struct runner *r, enum lu_change_kind kind)
+{
+	const struct scsi_cmd *c = &r->cmd.scsi;
+	struct lu_request *rq = &r->change.rq;
+
+	rq->kind = kind;
+	rq->has_nexus = true;
+	rq->readonly = c->readonly;
+	rq->nexus = r->cmd.gate->nexus->nexus;
+	memcpy(rq->cdb, c->cdb, sizeof(rq->cdb));
+	rq->cdb_len = c->cdb_len;
+	rq->param = c->out;
+	rq->param_len = c->need_out;
+}
+
+__attribute__((noinline)) static void change(struct runner *r)
+{
+	struct lu_change *ch = request_new(r, RUNNER_CHANGING);
+
+	if (r->cmd.scsi.op->pr == PRC_RESERVE)
+		r->cmd.gate->reserve6 = true;
+	request_set_command(r, LU_CHANGE_CMD);
+	lu_change_submit(r->cmd.gate->view->lu, ch);
+}
+
+__attribute__((noinline)) static void forward(struct runner *r)
+{
+	const struct scsi_cmd *c = &r->cmd.scsi;
+	struct lun_gate *g = r->cmd.gate;
+	struct lu_change *ch;
+
+	/* It was forwarded to us, and the LU has just left. Its sender finds the new owner. */
+	if (c->standby) {
+		refuse(r, SAM_BUSY);
+		return;
+	}
+	ch = request_new(r, RUNNER_FORWARDED);
+	request_set_command(r, LU_CHANGE_RELAY);
+	ch->relay = (struct lu_relay){
+		.fresh = !g->guest,
+		.dir_in = c->dir_in,
+		.dir_out = c->dir_out,
+		.edtl = c->edtl,
+		.in = c->in,
+		.room = c->need_in,
+	};
+	if (!g->guest)
+		g->guest = reactor_now() << 8 | reactor_index(reactor_self());
+	ch->relay.guest = g->guest;
+	lu_change_submit(g->view->lu, ch);
+}
+
+/*
+ * Home learns of a failed flush before the initiator does: from the answer on, all writes to the LU
+ * fail, also after a restart.
+ */
+__attribute__((noinline)) static void report_failed_flush(struct runner *r)
+{
+	struct lu_change *ch = request_new(r, RUNNER_REPORTING);
+
+	ch->rq.kind = LU_CHANGE_FAILED;
+	lu_change_submit(r->cmd.gate->view->lu, ch);
+}
+
+/*
+ * An initiator may have given up a change, perhaps with its session, and now asks what became of
+ * it. The answer must not change a moment later. True: r waits for such changes.
+ */
+__attribute__((noinline)) static bool await_own_changes(struct runner *r)
+{
+	const struct lun_gate *g = r->cmd.gate;
+
+	if (!g || !lu_change_asked(g->view->lu, &g->nexus->nexus) || MUTATION(MUT_LOOK_EARLY))
+		return false;
+	lu_change_await(g->view->lu, request_new(r, RUNNER_BEHIND_CHANGES));
+	return true;
+}
+
+/* ---- steps ---------------------------------------------------------------------------------- */
+
+static void long_unit_ended(struct runner *r)
+{
+	r->cmd.scsi.late = reactor_now() - r->came_ns > SCSI_LATE_MS * 1000000ull;
+	if (r->ops->long_unit)
+		r->ops->long_unit(r);
+}
+
+static void run(struct runner *r, enum scsi_event ev)
+{
+	struct lun_gate *g = r->cmd.gate;
+	unsigned units = 0;
+
+	for (;;) {
+		enum scsi_next next;
+
+		if (ev == SCSI_EV_IO && r->cmd.scsi.io.op >= IO_DISCARD)
+			long_unit_ended(r);
+		next = scsi_step(&r->cmd.scsi, g ? &g->view->value->v : NULL, g ? &g->g : NULL, ev);
+		switch (next) {
+		case SCSI_COMPLETE:
+			runner_complete(r);
+			return;
+		case SCSI_BUFFERS:
+			if (!need_buffers(r, false))
+				return;
+			ev = SCSI_EV_READY;
+			continue;
+		case SCSI_GATHER:
+			if (!need_buffers(r, true))
+				return;
+			r->state = RUNNER_GATHERING;
+			r->ops->gather(r);
+			return;
+		case SCSI_IO:
+			assert(g);
+			if (!need_buffers(r, false) || !submit(r, units++ < UNITS_AT_ONCE))
+				return;
+			ev = SCSI_EV_IO;
+			continue;
+		case SCSI_LOCK:
+			r->state = RUNNER_LOCKING;
+			lu_cmd_lock(&r->cmd);
+			return;
+		case SCSI_CHANGE:
+			assert(g);
+			change(r);
+			return;
+		case SCSI_RELAY:
+			assert(g);
+			forward(r);
+			return;
+		}
+	}
+}
+
+void runner_start(struct runner *r)
+{
+	const uint8_t opcode = r->cmd.scsi.cdb[0];
+
+	assert(r->state == RUNNER_NEW);
+	if ((opcode == OPCODE_PR_IN || opcode == OPCODE_MODE_SENSE_6 ||
+	     opcode == OPCODE_MODE_SENSE_10) &&
+	    await_own_changes(r))
+		return;
+	run(r, SCSI_EV_ARRIVED);
+}
+
+void runner_gathered(struct runner *r)
+{
+	assert(r->state == RUNNER_GATHERING);
+	run(r, SCSI_EV_READY);
+}
+
+/* ---- the end -------------------------------------------------------------------------------- */
+
+static inline void answer(struct runner *r)
+{
+	if (r->abort_status) {
+		scsi_status(&r->cmd.scsi, r->abort_status);
+		r->cmd.scsi.in_len = 0;
+	}
+	r->answered = true;
+	r->ops->answer(r);
+}
+
+void runner_complete(struct runner *r)
+{
+	const bool attached = !r->answered;
+
+	assert(r->state != RUNNER_DONE && !r->cmd.pending);
+	if (r->cmd.scsi.flush_failed && r->cmd.gate && r->state != RUNNER_REPORTING) {
+		report_failed_flush(r);
+		if (!r->cmd.dead)
+			return;
+	}
+	if (!cds_list_empty(&r->cmd.wait))
+		cds_list_del_init(&r->cmd.wait);
+	if (attached)
+		answer(r);
+	r->state = RUNNER_DONE;
+	r->cmd.dead = true;
+	if (r->cmd.gate)
+		lu_cmd_end(&r->cmd);
+	if (attached && r->ops->detach)
+		r->ops->detach(r);
+	runner_put(r);
+}
+
+/* The owner is done with an aborted command on which the backend or the LU's home still works. */
+void runner_leave(struct lu_cmd *c)
+{
+	struct runner *r = runner_of(c);
+
+	assert(c->dead && !r->answered);
+	answer(r);
+	if (c->pending)
+		lu_cmd_leave(c, buffer_bytes(r));
+	if (r->ops->detach)
+		r->ops->detach(r);
+}
+
+/* Only what the backend or the LU's home has begun goes on. Returns whether there is any. */
+static bool cancel(struct runner *r)
+{
+	r->cmd.dead = true;
+	if ((r->state == RUNNER_CHANGING || r->state == RUNNER_FORWARDED) && !r->cmd.deciding &&
+	    !lu_change_cancel(&r->change) && !MUTATION(MUT_ABORT_CHANGE))
+		lu_cmd_deciding(&r->cmd);
+	return r->cmd.pending || r->cmd.deciding;
+}
+
+void runner_abort(struct runner *r, uint8_t status)
+{
+	if (r->cmd.dead) {
+		if (!status) /* another nexus aborted it first; its own wants no answer now */
+			r->abort_status = 0;
+		return;
+	}
+	r->abort_status = status;
+	if (!cancel(r)) {
+		runner_complete(r);
+		return;
+	}
+	if (status && (r->cmd.deciding || r->cmd.scsi.op->flags & OP_WRITE))
+		r->abort_status = SAM_TASK_ABORTED;
+	if (!r->cmd.deciding && !io_changes_medium(r->cmd.io.op) && !MUTATION(MUT_ABORT_KEPT))
+		runner_leave(&r->cmd);
+}
+
+void runner_abandon(struct runner *r)
+{
+	assert(!r->answered);
+	r->abort_status = 0;
+	if (cancel(r))
+		runner_leave(&r->cmd);
+	else
+		runner_complete(r);
+}
