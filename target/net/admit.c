@@ -313,17 +313,11 @@ static void login_done(struct conn *c, const struct bhs_login_rsp *rsp, const ch
 		free(a);
 		return;
 	}
-	/* It moves at the end of conn_run(): admit_depart(). */
+	/* It moves at the end of conn_run(). */
 	c->state = CONN_MOVING;
 	c->admission = a;
 	c->move_to = where;
-}
-
-void admit_depart(struct conn *c)
-{
-	conn_detach(c);
 	c->move.fn = moved;
-	reactor_send(c->move_to, &c->move);
 }
 
 void admit_login(struct conn *c)

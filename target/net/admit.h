@@ -17,7 +17,6 @@ void admit_login_env(struct conn *c, const struct served *s, struct login_env *e
  */
 const struct lun_map *admit_luns(const struct conn *c, const struct served *s,
 				 const struct node *node, const char *initiator, struct access *a);
-void admit_login(struct conn *c);  /* a login request is complete */
-void admit_depart(struct conn *c); /* c->state is CONN_MOVING: moves it to c->move_to */
+void admit_login(struct conn *c); /* a login request is complete */
 
 #endif

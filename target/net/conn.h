@@ -31,8 +31,8 @@ struct conn {
 	struct session *session;
 	struct login *login;	      /* until the full feature phase */
 	struct registry_entry *claim; /* of the current login */
-	struct msg move;
-	struct admission *admission; /* with CONN_MOVING */
+	struct msg move;	      /* with CONN_MOVING: conn_run() sends it to move_to */
+	struct admission *admission;  /* with CONN_MOVING */
 	struct reactor *move_to;
 	struct timer timer;	  /* limits the login, or the time until a connection ends */
 	struct second_timer look; /* conn_look(): whether the peer still lives */
@@ -89,10 +89,23 @@ void conn_run(struct conn *c, void (*fn)(struct conn *c));
 
 void conn_full_feature(struct conn *c); /* login is over */
 void conn_attach(struct conn *c);	/* to this reactor */
-void conn_detach(struct conn *c);
 /* Calls fn for each connection of this reactor; fn may close it. */
 void conn_each(void (*fn)(struct conn *c, void *arg), void *arg);
 /* Frees what this reactor keeps for reuse; when it ends. */
 void conn_trim(void);
+
+/* For receive.c, which has conn_new() and conn_trim(). ready() gets the socket's events. */
+void conn_open(int fd, const struct config_portal *portal, struct place *place,
+	       void (*ready)(struct rfd *f, uint32_t events));
+/* Drops what the PDU that is being received refers to. */
+static inline void conn_rx_release(struct conn *c)
+{
+	if (c->rx.task)
+		task_put(c->rx.task);
+	c->rx.task = NULL;
+	c->rx.r2t = NULL;
+	buf_put(c->rx.buf);
+	c->rx.buf = NULL;
+}
 
 #endif
