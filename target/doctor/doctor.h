@@ -3,6 +3,9 @@
  * holdfast doctor sends to a LUN the commands that clusters send, and reports the answers. One
  * thread calls all functions. Data from the target is not trusted: check the length of each answer
  * before you read it.
+ *
+ * Each file calls only files before it in this order: cdb.c, answer.c, print.c, verdict.c; io.c;
+ * expect.c; clean.c; steps.c; checks_*.c; main.c.
  */
 #ifndef TARGET_DOCTOR_H
 #define TARGET_DOCTOR_H
@@ -79,6 +82,9 @@ struct cmd {
 	int64_t start_us;
 	bool done, counted;
 };
+
+/* Ends all waits early, except in the cleanup. Set by a signal, or if the output is closed. */
+extern volatile int doctor_stop;
 
 int64_t now_us(void);
 /* Runs the event loop of all sessions for ms milliseconds. */
@@ -231,9 +237,9 @@ struct doctor {
 	struct result *now;
 };
 
-extern volatile int doctor_stop; /* set by a signal, or if the output is closed */
-
 enum { A, A2, B, C, MAIN_NODES }; /* A2: the second path of host A */
+
+/* ---- results (verdict.c) --------------------------------------------------------------------- */
 
 /*
  * Set the verdict of the current check, unless it is worse already. The first text of the worst
@@ -248,7 +254,7 @@ void check_note(struct doctor *d, const char *fmt, ...) __attribute__((format(pr
 void check_line(struct doctor *d, const char *node, const char *sent, const char *answer,
 		double ms);
 
-/* ---- expected answers (steps.c) -------------------------------------------------------------- */
+/* ---- expected answers (answer.c, expect.c) --------------------------------------------------- */
 
 enum want {
 	GOOD,
@@ -262,6 +268,58 @@ enum want {
 	ATTENTION,	   /* 6h */
 	ANY,
 };
+
+bool answer_is(const struct answer *a, enum want want);
+const char *want_text(enum want want);
+const char *answer_text(const struct answer *a, char out[100]);
+/*
+ * Returns whether the answer is the expected one. If not, the check fails with a text that has the
+ * command, the answer, the expected answer and why (may be NULL).
+ */
+bool expect(struct node *n, const struct cdb *c, const struct answer *a, enum want want,
+	    const char *why);
+/* node_do() and expect(). */
+bool node_expect(struct node *n, const struct cdb *c, enum want want, const char *why);
+uint64_t key_of(const struct doctor *d, char letter);
+bool key_is_ours(const struct doctor *d, uint64_t key);
+
+bool pr_do(struct node *n, enum pr_out sa, uint8_t type, uint64_t key, uint64_t sa_key,
+	   enum want want);
+/* READ KEYS. Stores the keys that are ours in keys[max]. Returns their number, or -1 on failure. */
+int pr_keys(struct node *n, uint64_t *keys, unsigned max, uint32_t *generation);
+bool pr_holder(struct node *n, uint64_t *key, uint8_t *type); /* type 0: no reservation */
+
+/* ---- state of the LUN (clean.c) -------------------------------------------------------------- */
+
+/*
+ * Call before the first check. Logs in and finds out the size of the LUN, the registrations of
+ * others and other LUNs. Returns false with the reason in d->why.
+ */
+bool clean_survey(struct doctor *d);
+/*
+ * Call before each check. Logs in all main nodes, removes our registrations and fetches all unit
+ * attentions. Returns false with the reason in d->why.
+ */
+bool clean_start(struct doctor *d);
+/*
+ * Call at the end, also after Ctrl-C. Unregisters, restores the scratch blocks and logs out, on any
+ * path that works. What cannot be restored is kept in a file. Returns false if something stayed, or
+ * if that is unknown, with the reason in d->why.
+ */
+bool clean_end(struct doctor *d);
+/*
+ * The scratch blocks, which the checks may overwrite. scratch_save() keeps their old content in
+ * memory; scratch_fill() calls it before the first write. Both return false if a command failed,
+ * which also fails the check, and if writes are not allowed.
+ */
+bool scratch_save(struct doctor *d);
+bool scratch_fill(struct node *n, uint8_t pattern);
+/* Returns whether all scratch blocks have this pattern. *found gets the first other byte. */
+bool scratch_is(struct node *n, uint8_t pattern, uint8_t *found);
+/* Returns a checksum of the scratch blocks, or 0 when the check failed. */
+uint64_t scratch_sum(struct node *n);
+
+/* ---- checks that are tables (steps.c) -------------------------------------------------------- */
 
 enum verb { /* rows of a table in steps.c */
 	    V_END,
@@ -293,56 +351,7 @@ struct step {
 	bool soft;	 /* another answer is a warning, not a failure */
 };
 
-bool answer_is(const struct answer *a, enum want want);
-const char *want_text(enum want want);
-const char *answer_text(const struct answer *a, char out[100]);
-/*
- * Returns whether the answer is the expected one. If not, the check fails with a text that has the
- * command, the answer, the expected answer and why (may be NULL).
- */
-bool expect(struct node *n, const struct cdb *c, const struct answer *a, enum want want,
-	    const char *why);
-/* node_do() and expect(). */
-bool node_expect(struct node *n, const struct cdb *c, enum want want, const char *why);
 void steps_run(struct doctor *d, const struct step *s);
-uint64_t key_of(const struct doctor *d, char letter);
-
-bool pr_do(struct node *n, enum pr_out sa, uint8_t type, uint64_t key, uint64_t sa_key,
-	   enum want want);
-/* READ KEYS. Stores the keys that are ours in keys[max]. Returns their number, or -1 on failure. */
-int pr_keys(struct node *n, uint64_t *keys, unsigned max, uint32_t *generation);
-bool pr_holder(struct node *n, uint64_t *key, uint8_t *type); /* type 0: no reservation */
-
-/* ---- state of the LUN (clean.c) -------------------------------------------------------------- */
-
-bool key_is_ours(const struct doctor *d, uint64_t key);
-/*
- * Call before the first check. Logs in and finds out the size of the LUN, the registrations of
- * others and other LUNs. Returns false with the reason in d->why.
- */
-bool clean_survey(struct doctor *d);
-/*
- * Call before each check. Logs in all main nodes, removes our registrations and fetches all unit
- * attentions. Returns false with the reason in d->why.
- */
-bool clean_start(struct doctor *d);
-/*
- * Call at the end, also after Ctrl-C. Unregisters, restores the scratch blocks and logs out, on any
- * path that works. What cannot be restored is kept in a file. Returns false if something stayed, or
- * if that is unknown, with the reason in d->why.
- */
-bool clean_end(struct doctor *d);
-/*
- * The scratch blocks, which the checks may overwrite. scratch_save() keeps their old content in
- * memory; scratch_fill() calls it before the first write. Both return false if a command failed,
- * which also fails the check, and if writes are not allowed.
- */
-bool scratch_save(struct doctor *d);
-bool scratch_fill(struct node *n, uint8_t pattern);
-/* Returns whether all scratch blocks have this pattern. *found gets the first other byte. */
-bool scratch_is(struct node *n, uint8_t pattern, uint8_t *found);
-/* Returns a checksum of the scratch blocks, or 0 when the check failed. */
-uint64_t scratch_sum(struct node *n);
 
 /* ---- output (print.c) ------------------------------------------------------------------------ */
 

@@ -20,6 +20,8 @@
 /* A witness of Holdfast recognises the doctor by ISID_QUALIFIER (witness/doctor.c). */
 enum { TURN_MS = 50, REDIRECTS_MAX = 3, SETTLE_MAX = 16, ISID_QUALIFIER = 0x4844 };
 
+volatile int doctor_stop;
+
 int64_t now_us(void)
 {
 	struct timespec t;
