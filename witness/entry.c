@@ -141,12 +141,12 @@ static void text_owned(const struct witness_entry *e, const char *how, char *buf
 	bool all = e->flag;
 
 	if (!e->who.initiator[0] && !all)
-		snprintf(buf, size, "nobody owns the disk any more: %s%s%s", how,
-			 e->other[0] ? " of " : "", e->other);
+		snprintf(buf, size, "the disk no longer has an owner: %s%s%s", how,
+			 e->other[0] ? " by " : "", e->other);
 	else
 		snprintf(buf, size, "%s owns the disk now: %s%s%s, type %u",
 			 all ? "every registered host" : e->who.initiator, how,
-			 e->other[0] && strcmp(e->other, e->who.initiator) ? " of " : "",
+			 e->other[0] && strcmp(e->other, e->who.initiator) ? " by " : "",
 			 strcmp(e->other, e->who.initiator) ? e->other : "", e->type);
 }
 
@@ -155,10 +155,10 @@ static void text_beat(const struct witness_entry *e, char *buf, size_t size)
 	const char *as = witness_software_name(e->how);
 	int n = snprintf(buf, size, "the heartbeat of %s (%s, at byte %" PRIu64 ") %s",
 			 e->who.initiator, as ? as : "unknown", e->value,
-			 e->flag ? "beats" : "stopped");
+			 e->flag ? "is running" : "stopped");
 
 	if (!e->flag && witness_time_is(&e->when) && n > 0 && (size_t)n < size)
-		snprintf(buf + n, size - (size_t)n, "; the last was %s before",
+		snprintf(buf + n, size - (size_t)n, "; last seen %s before",
 			 witness_span_text(witness_time_between(&e->when, &e->at), (char[48]){ 0 },
 					   48));
 }
@@ -180,10 +180,10 @@ const char *witness_entry_text(const struct witness_entry *e, char *buf, size_t 
 	how = how ? how : "?";
 	switch (e->kind) {
 	case WITNESS_STARTED:
-		snprintf(buf, size, "%s%s started to serve it", server, e->other);
+		snprintf(buf, size, "%s%s started serving it", server, e->other);
 		break;
 	case WITNESS_STOPPED:
-		snprintf(buf, size, "%s%s stops serving it", server, e->other);
+		snprintf(buf, size, "%s%s stopped serving it", server, e->other);
 		break;
 	case WITNESS_LOGGED_IN:
 		snprintf(buf, size, "%s %s%s", nexus,
@@ -199,8 +199,8 @@ const char *witness_entry_text(const struct witness_entry *e, char *buf, size_t 
 		snprintf(buf, size, "%s registered key %016" PRIx64 ": %s", nexus, e->value, how);
 		break;
 	case WITNESS_UNREGISTERED:
-		snprintf(buf, size, "%s is not registered any more: %s%s%s", nexus, how,
-			 e->other[0] && strcmp(e->other, who) ? " of " : "",
+		snprintf(buf, size, "%s is no longer registered: %s%s%s", nexus, how,
+			 e->other[0] && strcmp(e->other, who) ? " by " : "",
 			 strcmp(e->other, who) ? e->other : "");
 		break;
 	case WITNESS_REMOVED:
@@ -211,11 +211,11 @@ const char *witness_entry_text(const struct witness_entry *e, char *buf, size_t 
 		break;
 	case WITNESS_DEFENDED:
 		snprintf(buf, size, "%s defended the disk %u time%s%s", who, e->count,
-			 e->count == 1 ? "" : "s", e->flag ? ", in rhythm" : "");
+			 e->count == 1 ? "" : "s", e->flag ? ", regularly" : "");
 		break;
 	case WITNESS_CHALLENGED:
 		snprintf(more, sizeof(more), " (%u times)", e->count);
-		snprintf(buf, size, "%s challenged %s: %s, a conflict%s", who,
+		snprintf(buf, size, "%s challenged %s: %s, reservation conflict%s", who,
 			 e->other[0] ? e->other : "every registered host", how,
 			 e->count > 1 ? more : "");
 		break;
@@ -224,7 +224,7 @@ const char *witness_entry_text(const struct witness_entry *e, char *buf, size_t 
 		break;
 	case WITNESS_MESSAGE:
 		how = witness_software_name(e->how);
-		snprintf(buf, size, "%s wrote a message of %s to %s", who, how ? how : "unknown",
+		snprintf(buf, size, "%s wrote a message (%s) to %s", who, how ? how : "unknown",
 			 e->other);
 		break;
 	case WITNESS_SOFTWARE:

@@ -242,7 +242,7 @@ const char *witness_warning_text(const struct witness *w, enum witness_warning w
 
 	switch (which) {
 	case WITNESS_ONE_REGISTRANT:
-		snprintf(buf, size, "only one host is registered, of %u that were", p->members);
+		snprintf(buf, size, "only one of %u hosts is still registered", p->members);
 		break;
 	case WITNESS_NO_DEFENCE:
 		witness_span_text(witness_time_between(since_start(w, &w->defended), now), span,
@@ -263,7 +263,7 @@ const char *witness_warning_text(const struct witness *w, enum witness_warning w
 			 n == 1 ? "s" : "ve");
 		break;
 	case WITNESS_SLOW:
-		snprintf(buf, size, "commands take %" PRIu32 " ms, usually %" PRIu32 " ms",
+		snprintf(buf, size, "latency is %" PRIu32 " ms, usually %" PRIu32 " ms",
 			 w->pace.lately_us / 1000, w->pace.usual_us / 1000);
 		break;
 	case WITNESS_FULL:
@@ -272,7 +272,7 @@ const char *witness_warning_text(const struct witness *w, enum witness_warning w
 			 percent_free(w, fullest(w)));
 		break;
 	case WITNESS_JOURNAL_LOST:
-		snprintf(buf, size, "%" PRIu64 " %s missing in the journal", w->journal_lost,
+		snprintf(buf, size, "%" PRIu64 " %s missing from the journal", w->journal_lost,
 			 w->journal_lost == 1 ? "entry is" : "entries are");
 		break;
 	default:
@@ -287,23 +287,21 @@ const char *witness_warning_advice(enum witness_warning which)
 	static const char *const advice[WITNESS_WARNINGS] = {
 		[WITNESS_ONE_REGISTRANT] = "find out why the other hosts have left: if the last "
 					   "one fails, the cluster stops",
-		[WITNESS_NO_DEFENCE] = "look at the cluster service of that host: another host may "
-				       "take the disk from it",
-		[WITNESS_OWNER_GONE] = "look at that host and at its network to this server: until "
-				       "it is back or another "
-				       "host takes the disk, the cluster has no quorum disk",
-		[WITNESS_PATH_LOST] = "look at its network cards, cables and iSCSI sessions: it "
-				      "has no spare path, or "
-				      "one less",
+		[WITNESS_NO_DEFENCE] = "check the cluster service on that host: another host may "
+				       "take over the disk",
+		[WITNESS_OWNER_GONE] =
+			"check that host and its storage network: the cluster has no quorum disk "
+			"until the host reconnects or another host takes over",
+		[WITNESS_PATH_LOST] = "check its network cards, cables and iSCSI sessions: it has "
+				      "less path redundancy, or none",
 		[WITNESS_BEAT_LOST] =
-			"look at the host: the others take it for dead and may fence it",
-		[WITNESS_SLOW] = "look for load on this server and for disk errors in the kernel's "
-				 "log: hosts "
-				 "that wait too long for it leave the cluster",
+			"check the host: the other hosts consider it dead and may fence it",
+		[WITNESS_SLOW] =
+			"check the load on this server, and the kernel log for disk errors: hosts "
+			"leave the cluster if the witness responds too slowly",
 		[WITNESS_FULL] = "free space in that file system or enlarge it",
 		[WITNESS_JOURNAL_LOST] = "check the file system of state_dir: hosts are served, "
-					 "but what happened is not "
-					 "recorded in full",
+					 "but some events are not recorded",
 	};
 
 	return which < WITNESS_WARNINGS ? advice[which] : NULL;

@@ -76,14 +76,14 @@ static void say_before(struct out *o, const struct witness_change *c)
 	say_owned(o, c);
 	/* A daemon that did not stop in order left no entry about the last defences. */
 	if (witness_time_is(&c->defended) && c->defended.run != c->at.run)
-		say(o, ", and defended it%s at least until %s", c->renewed ? " in rhythm" : "",
+		say(o, ", and defended it%s at least until %s", c->renewed ? " regularly" : "",
 		    TIME(&c->defended));
 	else if (witness_time_is(&c->defended))
-		say(o, ", and defended it%s until %s, %s before", c->renewed ? " in rhythm" : "",
+		say(o, ", and defended it%s until %s, %s before", c->renewed ? " regularly" : "",
 		    TIME(&c->defended), SPAN(&c->defended, &c->at));
 	/* If the daemon did not stop in order, its sessions ended some time before c->gone. */
 	if (not_back(c))
-		say(o, "; it had had no session for %s", SPAN(&c->gone, &c->at));
+		say(o, "; it had been disconnected for %s", SPAN(&c->gone, &c->at));
 	else if (witness_time_is(&c->gone))
 		say(o, "; its last session had ended %s before", SPAN(&c->gone, &c->at));
 	say(o, ".\n");
@@ -101,16 +101,16 @@ static void say_why_taken(struct out *o, const struct witness_change *c)
 	bool silent = c->renewed && witness_time_between(since, &c->at) >= SILENT_MS;
 
 	if (!c->from[0])
-		say(o, "Why: by force.\n");
+		say(o, "Why: the reservation was taken by force.\n");
 	else if (not_back(c))
-		say(o, "Why: %s had not come back since the daemon started.\n", c->from);
+		say(o, "Why: %s had not logged in since the daemon started.\n", c->from);
 	else if (witness_time_is(&c->gone) && silent)
-		say(o, "Why: %s was gone, and its reservation was not defended any more.\n",
+		say(o, "Why: %s was disconnected and had stopped defending its reservation.\n",
 		    c->from);
 	else if (witness_time_is(&c->gone))
-		say(o, "Why: %s was gone.\n", c->from);
+		say(o, "Why: %s was disconnected.\n", c->from);
 	else if (silent)
-		say(o, "Why: %s was logged in, but did not defend its reservation any more.\n",
+		say(o, "Why: %s was logged in, but had stopped defending its reservation.\n",
 		    c->from);
 	else if (c->how == WITNESS_PREEMPT_ABORT)
 		say(o, "Why: %s fenced %s, which was logged in.\n", taker(c), c->from);
@@ -120,7 +120,8 @@ static void say_why_taken(struct out *o, const struct witness_change *c)
 		    "had started %s before.\n",
 		    c->from, SPAN(&c->started, &c->at));
 	else
-		say(o, "Why: by force; %s was logged in.\n", c->from);
+		say(o, "Why: the reservation was taken by force while %s was logged in.\n",
+		    c->from);
 }
 
 /* The disk had no owner. Says who gave it up, if that was recent. */
@@ -143,18 +144,18 @@ static void say_free(struct out *o, const struct witness_change *c,
 		    all ? "Every registered host" : owner, SPAN(&was->at, &c->at));
 	else if (all)
 		say(o, "Every registered host had owned it until %s before: %s%s%s.\n",
-		    SPAN(&was->at, &c->at), how_text(was->how), was->by[0] ? " of " : "", was->by);
+		    SPAN(&was->at, &c->at), how_text(was->how), was->by[0] ? " by " : "", was->by);
 	else if (gave)
-		say(o, "%s had given it up %s before, with %s.\n", owner, SPAN(&was->at, &c->at),
+		say(o, "%s had released it %s before, with %s.\n", owner, SPAN(&was->at, &c->at),
 		    how_text(was->how));
 	else
-		say(o, "%s had lost it %s before, by %s%s%s.\n", owner, SPAN(&was->at, &c->at),
-		    how_text(was->how), was->by[0] ? " of " : "", was->by);
+		say(o, "%s had lost it %s before, through %s%s%s.\n", owner, SPAN(&was->at, &c->at),
+		    how_text(was->how), was->by[0] ? " by " : "", was->by);
 	if (gap < 0 || gap > HANDED_MS)
 		say(o, "Why: the disk was free.\n");
 	else if (gave && was->how != WITNESS_FOUND)
 		say(o, strcmp(taker(c), was->by) ? "Why: a planned move; nothing was forced.\n"
-						 : "Why: it took back what it had given up.\n");
+						 : "Why: the same host reserved it again.\n");
 }
 
 /* ---- the last change ------------------------------------------------------------------------- */
@@ -163,12 +164,12 @@ static void say_lost(struct out *o, const struct witness_change *c)
 {
 	if (c->how == WITNESS_FOUND)
 		say(o,
-		    "Nobody owned this disk when the daemon started at %s; how that came about is "
-		    "not in the journal.\n",
+		    "Nobody owned this disk when the daemon started at %s; the journal does not "
+		    "record why.\n",
 		    TIME(&c->at));
 	else
-		say(o, "Nobody owns this disk since %s: %s%s%s.\n", TIME(&c->at), how_text(c->how),
-		    c->by[0] ? " of " : "", c->by);
+		say(o, "This disk has had no owner since %s: %s%s%s.\n", TIME(&c->at),
+		    how_text(c->how), c->by[0] ? " by " : "", c->by);
 	if (owner_before(c)) {
 		say_owned(o, c);
 		say(o, ".\n");
@@ -187,8 +188,8 @@ static void say_taken(struct out *o, const struct witness_change *c,
 {
 	if (c->how == WITNESS_FOUND) {
 		say(o,
-		    "%s owned this disk when the daemon started at %s; how that came about is "
-		    "not in the journal.\n",
+		    "%s owned this disk when the daemon started at %s; the journal does not record "
+		    "why.\n",
 		    c->all ? "Every registered host" : c->to, TIME(&c->at));
 		return;
 	}
@@ -206,7 +207,7 @@ static void say_taken(struct out *o, const struct witness_change *c,
 	}
 	say(o, " from %s at %s, with %s", owner_before(c), TIME(&c->at), how_text(c->how));
 	if (c->removed)
-		say(o, "; %u registration%s went with it", c->removed, c->removed == 1 ? "" : "s");
+		say(o, "; %u registration%s removed", c->removed, c->removed == 1 ? "" : "s");
 	say(o, ".\n");
 	say_before(o, c);
 	say_why_taken(o, c);
@@ -217,7 +218,7 @@ static void say_removal(struct out *o, const struct witness_picture *p)
 	const struct witness_removal *r = &p->removal;
 	const char *owner = p->owner.node == WITNESS_EVERYBODY ? "the others still own the disk"
 			    : p->owner.node == WITNESS_NOBODY  ? "nobody owned the disk"
-							       : "the disk's owner stayed";
+							       : "the owner did not change";
 	char more[32] = "";
 
 	if (!witness_time_is(&r->at) || r->owner ||
@@ -228,7 +229,7 @@ static void say_removal(struct out *o, const struct witness_picture *p)
 		snprintf(more, sizeof(more), " and %u other host%s", r->nodes - 1,
 			 r->nodes == 2 ? "" : "s");
 	say(o, "%s %s %s%s at %s, with %s: %u registration%s removed; %s.\n", r->by,
-	    r->how == WITNESS_PREEMPT_ABORT ? "fenced" : "shut out", r->who, more, TIME(&r->at),
+	    r->how == WITNESS_PREEMPT_ABORT ? "fenced" : "preempted", r->who, more, TIME(&r->at),
 	    how_text(r->how), r->count, r->count == 1 ? "" : "s", owner);
 }
 
@@ -273,10 +274,11 @@ static bool was_shot(const struct witness_node *n)
 
 static void say_stopped(struct out *o, const struct witness_node *n, const struct witness_time *now)
 {
-	say(o, "stopped: the last was at %s, %s ago.\n", TIME(&n->beat_at), SPAN(&n->beat_at, now));
+	say(o, "stopped: it was last seen at %s, %s ago.\n", TIME(&n->beat_at),
+	    SPAN(&n->beat_at, now));
 	if (was_shot(n))
-		say(o, "Why: %s had sent it a message at %s, a poison pill as it looks.\n",
-		    n->mailer, TIME(&n->mailed));
+		say(o, "Why: %s had sent it a message at %s, probably a poison pill.\n", n->mailer,
+		    TIME(&n->mailed));
 	else if (witness_time_is(&n->gone))
 		say(o, "%s lost its last session at %s.\n", n->name, TIME(&n->gone));
 	else if (witness_node_sessions(n))
@@ -293,7 +295,7 @@ static void say_beats(struct out *o, const struct witness_picture *p,
 			continue;
 		say(o, "The %s heartbeat of %s ", witness_software_name(n->beat_as), n->name);
 		if (n->beat == WITNESS_BEATS_ON)
-			say(o, "beats.\n");
+			say(o, "is running.\n");
 		else if (n->beat == WITNESS_BEAT_AWAITED)
 			say(o, "has not been seen since the daemon started.\n");
 		else
@@ -317,7 +319,7 @@ static void say_software(struct out *o, const struct witness_picture *p)
 		if (p->software[i].confidence)
 			say(o, "%s%s (%s)", k++ ? ", " : "This looks like ", names[i],
 			    witness_confidence_name(p->software[i].confidence));
-	say(o, k ? ".\n" : "What software uses it is unknown.\n");
+	say(o, k ? ".\n" : "The cluster software is unknown.\n");
 }
 
 const char *witness_story(const struct witness *w, const struct witness_time *now, char *buf,

@@ -63,7 +63,7 @@ static void show_owner(FILE *out, json_t *l)
 		number(o, "type"));
 	if (number(o, "defences"))
 		fprintf(out, "  defended %lld times%s, last %s ago\n", number(o, "defences"),
-			json_is_true(cli_at(o, "in_rhythm")) ? ", in rhythm" : "",
+			json_is_true(cli_at(o, "in_rhythm")) ? ", regularly" : "",
 			age(o, "defended_ms", ago, sizeof(ago)));
 }
 

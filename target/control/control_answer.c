@@ -34,7 +34,7 @@ json_t *control_needs_force(const char *what, const struct lu *lu)
 
 json_t *control_hung_ceph(void)
 {
-	return control_error("timeout", "look at 'ceph -s'", "Ceph does not answer this gateway");
+	return control_error("timeout", "check 'ceph -s'", "Ceph does not answer this gateway");
 }
 
 json_t *control_hung(const struct control_request *rq)
@@ -43,13 +43,13 @@ json_t *control_hung(const struct control_request *rq)
 		return control_hung_ceph();
 	if (rq->cmd->waits == WAITS_STATE)
 		return control_error("timeout",
-				     "look for disk errors in the kernel's log; hosts are served, "
+				     "check the kernel log for disk errors; hosts are served, "
 				     "but changes of reservations wait",
 				     "the file system of state_dir (%s) does not answer",
 				     daemon_state.state_dir);
 	if (rq->cmd->waits == WAITS_DISKS)
 		return control_error("timeout", "the log says how it ends", "%s takes too long",
 				     rq->cmd->name);
-	return control_error("timeout", "look for disk errors in the kernel's log",
+	return control_error("timeout", "check the kernel log for disk errors",
 			     "the disk of LUN %s does not answer", rq->lu->id.name);
 }

@@ -244,7 +244,7 @@ static void warn_of_check(json_t *list, const struct takeover *t, bool is_own)
 	     "LUN, and 'holdfast reload' there repeats the check");
 }
 
-static const char ceph[] = "look at 'ceph -s'";
+static const char ceph[] = "check 'ceph -s'";
 static const char cut_off[] = "Ceph does not answer this gateway; hosts use the others, if those "
 			      "reach Ceph";
 

@@ -178,9 +178,10 @@ static json_t *software_json(const struct witness_view *v)
 }
 
 /* It is served, but its journal does not answer, or there was no memory for it. */
-static const char not_watched[] = "what happens on it is not recorded, and who owns it is not "
-				  "known here: the log says why, and 'holdfast pr show' has its "
-				  "reservation";
+static const char not_watched[] =
+	"it is not monitored, so its events are not recorded and its owner is not shown: the log "
+	"says why, and 'holdfast pr show' has its "
+	"reservation";
 
 static json_t *warning_json(const char *name, json_t *text, const char *advice)
 {
@@ -202,8 +203,8 @@ static json_t *warnings_json(const struct take *t)
 	if (daemon_cfg()->witness.lane && !reactor_witness())
 		json_array_append_new(
 			a, warning_json("no_lane",
-					json_string("it has no thread of its own, so a busy daemon "
-						    "may answer it late"),
+					json_string("it has no dedicated thread, so its latency "
+						    "may rise under load"),
 					"restart the daemon: it was started without a witness"));
 	for (unsigned i = 0; i < WITNESS_WARNINGS; i++) {
 		enum witness_warning which = (enum witness_warning)i;
@@ -289,8 +290,8 @@ static bool story_begins(const struct take *t, char *buf, size_t size)
 	if (u)
 		snprintf(buf, size, "%s: %s.%s", u->unserved ? "Not ready" : "Warning", u->text,
 			 !u->unknown ? ""
-			 : told	     ? " What follows was known before that."
-				     : " Who has reserved it is not known.");
+			 : told	     ? " The following is the last known state."
+				     : " Its owner is unknown.");
 	else if (!told)
 		snprintf(buf, size, "Warning: %s.", not_watched);
 	return told;

@@ -54,8 +54,8 @@ bool recent_take(struct recent *r, const char *name, uint64_t now_ms,
 	r->slow = slow;
 	pthread_mutex_unlock(&lock);
 	if (slow && !was)
-		log_warn("event=lun_slow lun=%s msg=\"its disk is slow: more than one of 100 "
-			 "commands takes longer than a second\"",
+		log_warn("event=lun_slow lun=%s msg=\"its disk is slow: more than 1 percent of "
+			 "commands take longer than a second\"",
 			 LOG_Q(name));
 	else if (was && !slow)
 		log_info("event=lun_slow lun=%s msg=\"its disk is fast again\"", LOG_Q(name));

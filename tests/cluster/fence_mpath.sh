@@ -54,10 +54,10 @@ guest a 'paths_wait 2
 		fails dd if=/dev/zero of=$(path_dev $f) bs=4k count=1 oflag=direct
 	done'
 pr_is 1 "type 5 of b" "b 1 b1" "b 2 b1"
-took="b took this disk from a at T, with PREEMPT AND ABORT; 2 registrations went with it.
+took="b took this disk from a at T, with PREEMPT AND ABORT; 2 registrations removed.
 a had owned it for S.
 Why: b fenced a, which was logged in.
-b fenced a at T, with PREEMPT AND ABORT: 2 registrations removed; the disk's owner stayed.
+b fenced a at T, with PREEMPT AND ABORT: 2 registrations removed; the owner did not change.
 This looks like Pacemaker with fence_mpath (sure)."
 story_becomes 1 "$took"
 target_stop

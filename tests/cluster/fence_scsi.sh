@@ -52,7 +52,7 @@ guest a "! $fence_scsi -o off -k ${key[a]} -d /dev/shared"	# a node cannot fence
 say "b fences a, which holds the reservation"
 off a b
 guest a 'status=0; /tmp/fence_scsi_check || status=$?; [ $status = 2 ]'
-took="b took this disk from a at T, with PREEMPT AND ABORT; 1 registration went with it.
+took="b took this disk from a at T, with PREEMPT AND ABORT; 1 registration removed.
 a had owned it for S.
 Why: b fenced a, which was logged in."
 looks="This looks like Pacemaker with fence_scsi (sure)."
@@ -67,7 +67,7 @@ say "b, which holds the reservation now, fences a, a registrant"
 off a b
 agent a on "${key[a]}"
 pr_is 1 "type 5 of b" "a 1 ${key[a]}" "b 1 ${key[b]}"
-fenced="b fenced a at T, with PREEMPT AND ABORT: 1 registration removed; the disk's owner stayed."
+fenced="b fenced a at T, with PREEMPT AND ABORT: 1 registration removed; the owner did not change."
 story_is 1 "$took
 $fenced
 $looks"
@@ -107,7 +107,7 @@ software: fence_scsi (sure)
 INITIATOR OWNER SESSIONS KEYS GONE SINCE CHALLENGED HEARTBEAT BEATS
 a no 1 1 - - - -
 b yes 1 1 - - - -"
-log_tells 1 "the daemon started to serve it
+log_tells 1 "the daemon started serving it
 a (ISID I, group 1) registered key 000000004d2a0000: REGISTER AND IGNORE EXISTING KEY
 a owns the disk now: RESERVE, type 5
 it looks like fence_scsi (sure)
@@ -116,7 +116,7 @@ b removed the registration of a (ISID I, group 1): PREEMPT AND ABORT
 b removed the registration of a (ISID I, group 1): PREEMPT AND ABORT
 a (ISID I, group 1) logged out
 a (ISID I, group 1) logged in
-a (ISID I, group 1) is not registered any more: PREEMPT
+a (ISID I, group 1) is no longer registered: PREEMPT
 b (ISID I, group 1) logged out"
 target_stop
 say "done"

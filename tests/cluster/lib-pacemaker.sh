@@ -87,7 +87,7 @@ mon() {
 
 fencing_refused() {
 	local lun=${cluster_luns[0]}
-	HF_NAP=0.5 hf_wait hf_witness_tells log "$lun" "$off challenged $on: PREEMPT AND ABORT, a conflict" ||
+	HF_NAP=0.5 hf_wait hf_witness_tells log "$lun" "$off challenged $on: PREEMPT AND ABORT, reservation conflict" ||
 		fail "$off has not tried to fence $on: $(hf_witness_says log "$lun")"
 	guest "$off" 'fails mountpoint /srv/images
 		fails /hf/guest-vm monitor'
@@ -163,10 +163,10 @@ story_after_split() {
 	if [ "$holder" = "$on" ]; then
 		story_becomes "${cluster_luns[0]}" "$on took this disk at T, with RESERVE.
 Nobody owned it before.
-$on fenced $off at T, with PREEMPT AND ABORT: $2 removed; the disk's owner stayed.
+$on fenced $off at T, with PREEMPT AND ABORT: $2 removed; the owner did not change.
 This looks like Pacemaker with $1 (sure)."
 	else
-		story_becomes "${cluster_luns[0]}" "$on took this disk from $off at T, with PREEMPT AND ABORT; $2 went with it.
+		story_becomes "${cluster_luns[0]}" "$on took this disk from $off at T, with PREEMPT AND ABORT; $2 removed.
 $off had owned it for S.
 Why: $on fenced $off, which was logged in.
 This looks like Pacemaker with $1 (sure)."

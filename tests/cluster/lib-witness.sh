@@ -44,7 +44,7 @@ story_becomes() {
 show_is() {
 	[ "$HF_TARGET" = holdfast ] || return 0
 	hf_same "witness show $1" \
-		"$(hf_witness_says show "$1" | sed -E '/WARNING: commands take/d; 1s/^.*\): //; s/^ +//; s/ +$//' | tr -s ' ')" "$2"
+		"$(hf_witness_says show "$1" | sed -E '/WARNING: latency is/d; 1s/^.*\): //; s/^ +//; s/ +$//' | tr -s ' ')" "$2"
 }
 
 log_tells() {

@@ -57,17 +57,17 @@ crash() {
 }
 crash c 2 1 "a b"
 story_becomes witness/1 "$nobody
-The o2cb heartbeat of a beats.
-The o2cb heartbeat of b beats.
-The o2cb heartbeat of c stopped: the last was at T, S ago.
+The o2cb heartbeat of a is running.
+The o2cb heartbeat of b is running.
+The o2cb heartbeat of c stopped: it was last seen at T, S ago.
 c lost its last session at T.
 This looks like OCFS2's o2cb (sure)."
 crash a 0 2 b
 story_becomes witness/1 "$nobody
-The o2cb heartbeat of a stopped: the last was at T, S ago.
+The o2cb heartbeat of a stopped: it was last seen at T, S ago.
 a lost its last session at T.
-The o2cb heartbeat of b beats.
-The o2cb heartbeat of c stopped: the last was at T, S ago.
+The o2cb heartbeat of b is running.
+The o2cb heartbeat of c stopped: it was last seen at T, S ago.
 c lost its last session at T.
 This looks like OCFS2's o2cb (sure)."
 
@@ -78,9 +78,9 @@ done
 nodes "a c" "o2cb_start $beats; mount -t ocfs2 /dev/ocfs2 /shared
 	stamps_check 1 a b c; stamps_check 2 a b"
 story_is witness/1 "$nobody
-The o2cb heartbeat of a beats.
-The o2cb heartbeat of b beats.
-The o2cb heartbeat of c beats.
+The o2cb heartbeat of a is running.
+The o2cb heartbeat of b is running.
+The o2cb heartbeat of c is running.
 This looks like OCFS2's o2cb (sure)."
 expect "heartbeats of b that stopped" \
 	"$(holdfast witness log | grep -c 'heartbeat of .*:b .* stopped' || :)" 0
@@ -88,13 +88,13 @@ nodes "a b c" o2cb_stop
 node a 'fsck.ocfs2 -fn /dev/ocfs2; fsck.ocfs2 -fn /dev/heartbeat'
 nodes "a b c" 'iscsiadm -m node --logout'
 
-log_tells witness/1 "the daemon started to serve it
-the heartbeat of c (o2cb, at byte 1119232) beats
-the heartbeat of c (o2cb, at byte 1119232) stopped; the last was S before
+log_tells witness/1 "the daemon started serving it
+the heartbeat of c (o2cb, at byte 1119232) is running
+the heartbeat of c (o2cb, at byte 1119232) stopped; last seen S before
 warning begins: heartbeat_lost
-the heartbeat of a (o2cb, at byte 1118208) stopped; the last was S before
+the heartbeat of a (o2cb, at byte 1118208) stopped; last seen S before
 c (ISID I, group 1) logged in
-the heartbeat of c (o2cb, at byte 1119232) beats
+the heartbeat of c (o2cb, at byte 1119232) is running
 warning is over: heartbeat_lost
 b (ISID I, group 1) logged out"
 for n in a c; do

@@ -29,11 +29,11 @@ back() {
 # If the node hung for 30 s, it has lost its session, too. So there are two possible reports.
 story_of_takeover() {
 	local took looks
-	took="$off took this disk from $on at T, with PREEMPT AND ABORT; 1 registration went with it.
+	took="$off took this disk from $on at T, with PREEMPT AND ABORT; 1 registration removed.
 $on had owned it for S"
 	looks="This looks like Pacemaker with fence_scsi (sure)."
 	(story_is quorum/0 "$took; its last session had ended S before.
-Why: $on was gone.
+Why: $on was disconnected.
 $looks") 2>/dev/null || story_is quorum/0 "$took.
 Why: $off fenced $on, which was logged in.
 $looks"

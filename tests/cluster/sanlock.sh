@@ -44,8 +44,8 @@ Nobody is registered.
 $1
 This looks like sanlock (sure)."
 }
-both="The sanlock heartbeat of a beats.
-The sanlock heartbeat of b beats."
+both="The sanlock heartbeat of a is running.
+The sanlock heartbeat of b is running."
 
 guest a "for l in W:quorum D:leases; do
 		sanlock client init -s \${l%:*}:0:/dev/\${l#*:}:0 -o $io
@@ -84,9 +84,9 @@ guest a "wait_for test -s /hf/a.track; writes_wait /dev/shared"
 gone=$SECONDS
 guest_kill a
 guest_start b "until /hf/leased /bin/true; do sleep 1; done"
-story "The sanlock heartbeat of a stopped: the last was at T, S ago.
+story "The sanlock heartbeat of a stopped: it was last seen at T, S ago.
 a lost its last session at T.
-The sanlock heartbeat of b beats."
+The sanlock heartbeat of b is running."
 guest_wait b >/dev/null
 waited=$((SECONDS - gone))
 # The lease expires a fixed time after a's last renewal, which was up to two I/O timeouts before the power loss. b tries every second.
@@ -101,11 +101,11 @@ WARNING: the heartbeat of a has stopped
 INITIATOR OWNER SESSIONS KEYS GONE SINCE CHALLENGED HEARTBEAT BEATS
 a no 0 0 T - sanlock no
 b no 1 0 - - sanlock yes"
-log_tells witness/0 "the daemon started to serve it
+log_tells witness/0 "the daemon started serving it
 it looks like sanlock (sure)
-the daemon started to serve it
-the heartbeat of a (sanlock, at byte 0) beats
-the heartbeat of a (sanlock, at byte 0) stopped; the last was S before
+the daemon started serving it
+the heartbeat of a (sanlock, at byte 0) is running
+the heartbeat of a (sanlock, at byte 0) stopped; last seen S before
 warning begins: heartbeat_lost
 a (ISID I, group 1) lost its connection"
 target_stop

@@ -57,8 +57,8 @@ guest a "sbd -d /dev/quorum -1 $watchdog -4 $((2 * watchdog)) create
 	sbd -d /dev/quorum allocate a; sbd -d /dev/quorum allocate b"
 sbd_start a
 sbd_start b
-story "The sbd heartbeat of a beats.
-The sbd heartbeat of b beats."
+story "The sbd heartbeat of a is running.
+The sbd heartbeat of b is running."
 
 say "sixteen sessions read and write 4 to 256 KiB, 64 deep, for 20 s, and node b writes"
 guest_start b '/hf/stamp-dev run /dev/shared /tmp/ledger fua,flush 4 3600 /tmp/stop'
@@ -82,8 +82,8 @@ quiet b
 say "the target is killed and started again at once: both nodes keep running"
 target_kill
 target_start
-story "The sbd heartbeat of a beats.
-The sbd heartbeat of b beats."
+story "The sbd heartbeat of a is running.
+The sbd heartbeat of b is running."
 sleep $watchdog
 guest_runs a
 guest_runs b
@@ -94,16 +94,16 @@ guest_start a 'sbd -d /dev/quorum message b off'
 hf_wait hf_guest_says b 'sysrq: Power Off' || fail "b ignores the poison pill"
 timed "from the poison pill to the power-off" $(($(now_ms) - begin)) 5000
 guest_ends b 'sysrq: Power Off'
-shot="The sbd heartbeat of b stopped: the last was at T, S ago.
-Why: a had sent it a message at T, a poison pill as it looks."
-story "The sbd heartbeat of a beats.
+shot="The sbd heartbeat of b stopped: it was last seen at T, S ago.
+Why: a had sent it a message at T, probably a poison pill."
+story "The sbd heartbeat of a is running.
 $shot"
 
 say "b boots again and loses its path: it resets itself, and a goes on"
 node_up b
 sbd_start b
-story "The sbd heartbeat of a beats.
-The sbd heartbeat of b beats."
+story "The sbd heartbeat of a is running.
+The sbd heartbeat of b is running."
 reset='sysrq: Resetting\|Initiating system reboot'
 begin=$(now_ms)
 path_cut b 1
@@ -111,8 +111,8 @@ HF_NAP=0.2 hf_wait hf_guest_says b "$reset" || fail "b does not reset itself"
 timed "from the loss of the path to the reset" $(($(now_ms) - begin)) $(((watchdog + 5) * 1000))
 guest_ends b "$reset"
 guest_runs a
-story "The sbd heartbeat of a beats.
-The sbd heartbeat of b stopped: the last was at T, S ago.
+story "The sbd heartbeat of a is running.
+The sbd heartbeat of b stopped: it was last seen at T, S ago.
 b lost its last session at T."
 show_is witness/0 "nobody owns it
 software: sbd (sure)
@@ -120,16 +120,16 @@ WARNING: the heartbeat of b has stopped
 INITIATOR OWNER SESSIONS KEYS GONE SINCE CHALLENGED HEARTBEAT BEATS
 a no 1 0 - - sbd yes
 b no 0 0 T - sbd no"
-log_tells witness/0 "the daemon started to serve it
+log_tells witness/0 "the daemon started serving it
 it looks like sbd (sure)
-the daemon started to serve it
-the heartbeat of b (sbd, at byte 2048) beats
-a wrote a message of sbd to b
-the heartbeat of b (sbd, at byte 2048) stopped; the last was S before
+the daemon started serving it
+the heartbeat of b (sbd, at byte 2048) is running
+a wrote a message (sbd) to b
+the heartbeat of b (sbd, at byte 2048) stopped; last seen S before
 warning begins: heartbeat_lost
-the heartbeat of b (sbd, at byte 2048) beats
+the heartbeat of b (sbd, at byte 2048) is running
 warning is over: heartbeat_lost
-the heartbeat of b (sbd, at byte 2048) stopped; the last was S before
+the heartbeat of b (sbd, at byte 2048) stopped; last seen S before
 b (ISID I, group 1) lost its connection"
 target_stop
 say "done"

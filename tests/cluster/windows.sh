@@ -50,7 +50,7 @@ sleep 7
 disk_is b quorum "register arbitrate owner" "register good arbitrate conflict owner a"
 story_is quorum/0 "a took this disk at T, with RESERVE.
 Nobody owned it before.
-a shut out b at T, with PREEMPT: 2 registrations removed; the disk's owner stayed.
+a preempted b at T, with PREEMPT: 2 registrations removed; the owner did not change.
 This looks like Windows Server failover clustering (sure)."
 say "a loses its power; b and c challenge"
 guest_kill a
@@ -62,17 +62,17 @@ disk_start $won quorum "defend=/tmp/over"
 disk_is $won csv1 "register arbitrate owner" "register good arbitrate good owner $won"
 
 say "the reports that the guide shows"
-story_is quorum/0 "$won took this disk from a at T, with PREEMPT; 2 registrations went with it.
-a had owned it for S, and defended it in rhythm until T, S before.
+story_is quorum/0 "$won took this disk from a at T, with PREEMPT; 2 registrations removed.
+a had owned it for S, and defended it regularly until T, S before.
 $won had challenged it at T, and waited S.
-Why: a was logged in, but did not defend its reservation any more.
-$won shut out $lost at T, with PREEMPT: 2 registrations removed; the disk's owner stayed.
+Why: a was logged in, but had stopped defending its reservation.
+$won preempted $lost at T, with PREEMPT: 2 registrations removed; the owner did not change.
 This looks like Windows Server failover clustering (sure)."
-log_tells quorum/0 "the daemon started to serve it
+log_tells quorum/0 "the daemon started serving it
 a owns the disk now: RESERVE, type 5
-b challenged a: RESERVE, a conflict
+b challenged a: RESERVE, reservation conflict
 a removed the registration of b (ISID I, group 1): PREEMPT
-$won challenged a: RESERVE, a conflict
+$won challenged a: RESERVE, reservation conflict
 $won owns the disk now: PREEMPT, type 5
 $won removed the registration of a (ISID I, group 1): PREEMPT
 $won removed the registration of $lost (ISID I, group 1): PREEMPT"

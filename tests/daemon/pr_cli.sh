@@ -313,7 +313,7 @@ ok "they cannot be exported" says 1 "LUN csv: its reservations cannot be read"
 hf --force pr clear csv
 ok "nor cleared" says 1 "LUN csv: its reservations cannot be read"
 hf --dry-run pr prune csv
-ok "nor pruned" says 1 "bring back a copy of it or move it away"
+ok "nor pruned" says 1 "restore the file that the log names, or move it away"
 ok "it stops" finish TERM
 rm "$f"
 ok "it starts without the store" start "$D/g.yaml"

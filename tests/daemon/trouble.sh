@@ -62,7 +62,7 @@ truncate -s 16M "$D/a.vhdx" "$D/b.vhdx"
 for f in a b; do printf vhdxfile | dd of="$D/$f.vhdx" conv=notrunc status=none; done
 ok "it starts with an image" start "$D/image.yaml"
 ok "status warns" soon asks '[.troubles[] | .name + " " + .state] == ["image image"]' status
-ok "and says what to do" shows_now "WARNING: image: .*initialise: .*'format: raw'" status
+ok "and says what to do" shows_now "WARNING: image: .*initialise it: .*'format: raw'" status
 ok "the log names the format" logs 'event=lun_image lun=image .*VHDX.*qemu-img convert'
 dd if=/dev/zero of="$D/a.vhdx" bs=512 count=1 conv=notrunc status=none
 finish TERM

@@ -23,8 +23,8 @@ restless() {
 
 story() {
 	local n page quorum="- {lun: 3, name: quorum, type: witness, $image, image: quorum}"
-	local tale=("gateway gw1 started to serve it" "h1 owns the disk now" "gateway gw1 stops serving it"
-		"gateway gw2 started to serve it" "h2 owns the disk now" "gateway gw1 started to serve it")
+	local tale=("gateway gw1 started serving it" "h1 owns the disk now" "gateway gw1 stopped serving it"
+		"gateway gw2 started serving it" "h2 owns the disk now" "gateway gw1 started serving it")
 	protected() { say "$1" 3 1a080a00ff00 && [ "${answer:16:2}" = 08 ]; }
 	for n in 1 2; do
 		ok "a quorum disk on gateway $n" lun_add $n 3 quorum type=witness size=64M

@@ -319,14 +319,13 @@ static void test_windows(void)
 	CU_ASSERT(!out('b', 0, PR_PREEMPT, key('b'), key('a')));
 	defends('b', 1);
 	CU_ASSERT(explains(
-		TARGET "  " B " took this disk from " A " at T, with PREEMPT; 2 registrations went "
-		       "with it.\n"
-		       "  " A
-		       " had owned it for S, and defended it in rhythm until T, S before; its last "
-		       "session had ended S before.\n"
-		       "  " B " had challenged it at T, and waited S.\n"
-		       "  Why: " A " was gone, and its reservation was not defended any more.\n"
-		       "  This looks like Windows Server failover clustering (sure).\n"));
+		TARGET
+		"  " B " took this disk from " A " at T, with PREEMPT; 2 registrations removed.\n"
+		"  " A " had owned it for S, and defended it regularly until T, S before; its last "
+		"session had ended S before.\n"
+		"  " B " had challenged it at T, and waited S.\n"
+		"  Why: " A " was disconnected and had stopped defending its reservation.\n"
+		"  This looks like Windows Server failover clustering (sure).\n"));
 	CU_ASSERT(!warns("no_defence"));
 	CU_ASSERT(!warns("owner_gone"));
 	show = ask_json("witness show");
@@ -346,7 +345,7 @@ static void test_windows(void)
 	CU_ASSERT(!out('a', 0, PR_RESERVE, key('a'), 0));
 	CU_ASSERT(explains(TARGET
 			   "  " A " took this disk at T, with RESERVE.\n"
-			   "  " B " had given it up S before, with RELEASE.\n"
+			   "  " B " had released it S before, with RELEASE.\n"
 			   "  Why: a planned move; nothing was forced.\n"
 			   "  This looks like Windows Server failover clustering (sure).\n"));
 	daemon_stop();
@@ -354,7 +353,7 @@ static void test_windows(void)
 	daemon_restart();
 	CU_ASSERT(explains(TARGET
 			   "  " A " took this disk at T, with RESERVE.\n"
-			   "  " B " had given it up S before, with RELEASE.\n"
+			   "  " B " had released it S before, with RELEASE.\n"
 			   "  Why: a planned move; nothing was forced.\n"
 			   "  This looks like Windows Server failover clustering (sure).\n"));
 	show = ask_json("witness show");
@@ -382,11 +381,11 @@ static void test_fence_scsi(void)
 				  "  Nobody owned it before.\n"
 				  "  " B " fenced " C
 				  " at T, with PREEMPT AND ABORT: 2 registrations "
-				  "removed; the disk's owner stayed.\n"
+				  "removed; the owner did not change.\n"
 				  "  This looks like Pacemaker with fence_scsi (sure).\n"));
 	CU_ASSERT(!out('b', 0, PR_PREEMPT_AND_ABORT, 0x4d2a0002, 0x4d2a0001));
 	CU_ASSERT(explains(TARGET "  " B " took this disk from " A " at T, with PREEMPT AND ABORT; "
-				  "2 registrations went with it.\n"
+				  "2 registrations removed.\n"
 				  "  " A " had owned it for S.\n"
 				  "  Why: " B " fenced " A ", which was logged in.\n"
 				  "  This looks like Pacemaker with fence_scsi (sure).\n"));
@@ -426,8 +425,8 @@ static void test_sbd(void)
 	json_decref(show);
 	CU_ASSERT(explains(TARGET "  Nobody has reserved this disk: it has no owner.\n"
 				  "  Nobody is registered.\n"
-				  "  The sbd heartbeat of " A " beats.\n"
-				  "  The sbd heartbeat of " B " beats.\n"
+				  "  The sbd heartbeat of " A " is running.\n"
+				  "  The sbd heartbeat of " B " is running.\n"
 				  "  This looks like sbd (sure).\n"));
 	/* A heartbeat is overdue after more than 5 s. The last one was a second ago. */
 	node_gone('b', B);
@@ -608,16 +607,18 @@ static void test_torn(void)
 		journal_whole();
 		CU_ASSERT(explains(TARGET "  " A " took this disk at T, with RESERVE.\n"
 					  "  Nobody owned it before.\n"
-					  "  What software uses it is unknown.\n"));
+					  "  The cluster software is unknown.\n"));
 		daemon_stop();
 	}
 	/* The journal is gone. The stored reservations are still found. */
 	CU_ASSERT_FATAL(!truncate(name, 0));
 	daemon_restart();
 	same_as_pr();
-	CU_ASSERT(explains(TARGET "  " A " owned this disk when the daemon started at T; how that "
-				  "came about is not in the journal.\n"
-				  "  What software uses it is unknown.\n"));
+	CU_ASSERT(explains(
+		TARGET
+		"  " A
+		" owned this disk when the daemon started at T; the journal does not record why.\n"
+		"  The cluster software is unknown.\n"));
 	daemon_stop();
 }
 
@@ -698,9 +699,9 @@ static void test_full(void)
 	daemon_restart();
 	same_as_pr();
 	CU_ASSERT(explains(TARGET "  " A " took this disk at T, with RESERVE.\n"
-				  "  " A " had given it up S before, with RELEASE.\n"
-				  "  Why: it took back what it had given up.\n"
-				  "  What software uses it is unknown.\n"));
+				  "  " A " had released it S before, with RELEASE.\n"
+				  "  Why: the same host reserved it again.\n"
+				  "  The cluster software is unknown.\n"));
 	daemon_stop();
 	CU_ASSERT(!umount(state));
 }

@@ -73,7 +73,7 @@ static void test_words(void)
 		for (const char *c = s->name; *c; c++)
 			CU_ASSERT(islower((unsigned char)*c) || *c == '_');
 		CU_ASSERT(!s->advice == !s->severity);
-		CU_ASSERT(!s->unserved == !strstr(s->text, "no host is served"));
+		CU_ASSERT(!s->unserved == !strstr(s->text, "hosts cannot use it"));
 		CU_ASSERT(s->text[strlen(s->text) - 1] != '.');
 	}
 	CU_ASSERT(lun_state_at(1) && !lun_state_at(1000));

@@ -75,7 +75,7 @@ static void expect_no_trace(struct nexus a, struct nexus b)
 	CU_ASSERT(listed(nx('a')) && !listed(doctor('a')) && !listed(doctor('b')));
 	CU_ASSERT(p->changes == 2 && !p->challenges && !p->removals && !p->defences);
 	CU_ASSERT(!p->aborted && ww_only(-1) && !witness_health(&ww, &now));
-	CU_ASSERT(story_has("CLEAR of iqn.1991-05.com.example:node-a") && !story_has("doctor"));
+	CU_ASSERT(story_has("CLEAR by iqn.1991-05.com.example:node-a") && !story_has("doctor"));
 	CU_ASSERT(ww_count(WITNESS_OWNED, 0) > 2);
 
 	/* An owner that defends by reading the keys, and begins late. */

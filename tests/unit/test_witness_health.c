@@ -61,7 +61,7 @@ static void test_one_registrant(void)
 	ww_pr(nx('b'), REGISTER, 0, 0xb, 0);
 	ww_wait(1000);
 	CU_ASSERT(warns(WITNESS_ONE_REGISTRANT));
-	CU_ASSERT(says(WITNESS_ONE_REGISTRANT, "only one host is registered, of 2 that were"));
+	CU_ASSERT(says(WITNESS_ONE_REGISTRANT, "only one of 2 hosts is still registered"));
 	ww_pr(nx('b'), REGISTER, 0, 0, 0xb);
 	ww_wait(1000);
 	CU_ASSERT(!warns(WITNESS_ONE_REGISTRANT));
@@ -256,7 +256,7 @@ static void test_slow(void)
 	CU_ASSERT(!warns(WITNESS_SLOW));
 	latency(60000, 20);
 	CU_ASSERT(warns(WITNESS_SLOW));
-	CU_ASSERT(says(WITNESS_SLOW, "commands take 60 ms, usually 2 ms"));
+	CU_ASSERT(says(WITNESS_SLOW, "latency is 60 ms, usually 2 ms"));
 	latency(60000, 600);
 	CU_ASSERT(warns(WITNESS_SLOW));
 	latency(2500, 20);
@@ -292,7 +292,7 @@ static void test_full(void)
 	ww_event((struct witness_event){ .kind = WITNESS_EV_JOURNAL, .journal.lost = 3 });
 	ww_wait(1000);
 	CU_ASSERT(warns(WITNESS_JOURNAL_LOST));
-	CU_ASSERT(says(WITNESS_JOURNAL_LOST, "3 entries are missing in the journal"));
+	CU_ASSERT(says(WITNESS_JOURNAL_LOST, "3 entries are missing from the journal"));
 }
 
 /* What people read. */
@@ -344,39 +344,39 @@ static void test_entries(void)
 		struct witness_entry e;
 		const char *text;
 	} rows[] = {
-		{ { .kind = WITNESS_STARTED }, "the daemon started to serve it" },
-		{ { .kind = WITNESS_STOPPED }, "the daemon stops serving it" },
+		{ { .kind = WITNESS_STARTED }, "the daemon started serving it" },
+		{ { .kind = WITNESS_STOPPED }, "the daemon stopped serving it" },
 		{ { .kind = WITNESS_LOGGED_IN, .who = nx('a') }, A " logged in" },
 		{ { .kind = WITNESS_LOGGED_OUT, .who = nx('a'), .flag = true }, A " logged out" },
 		{ { .kind = WITNESS_LOGGED_OUT, .who = nx('a') }, A " lost its connection" },
 		{ { .kind = WITNESS_REGISTERED, .who = nx('a'), .how = 6, .value = 0xabc },
 		  A " registered key 0000000000000abc: REGISTER AND IGNORE EXISTING KEY" },
 		{ { .kind = WITNESS_UNREGISTERED, .who = nx('a'), .how = 3, .other = B },
-		  A " is not registered any more: CLEAR of " B },
+		  A " is no longer registered: CLEAR by " B },
 		{ { .kind = WITNESS_UNREGISTERED, .who = nx('a'), .how = 0, .other = A },
-		  A " is not registered any more: REGISTER" },
+		  A " is no longer registered: REGISTER" },
 		{ { .kind = WITNESS_REMOVED, .who = nx('a'), .how = 5, .other = B },
 		  B " removed the registration of " A ": PREEMPT AND ABORT" },
 		{ { .kind = WITNESS_OWNED, .who = nx('a'), .how = 4, .other = A, .type = 5 },
 		  A " owns the disk now: PREEMPT, type 5" },
 		{ { .kind = WITNESS_OWNED, .how = 1, .other = A, .type = 7, .flag = true },
-		  "every registered host owns the disk now: RESERVE of " A ", type 7" },
+		  "every registered host owns the disk now: RESERVE by " A ", type 7" },
 		{ { .kind = WITNESS_OWNED, .how = 2, .other = A },
-		  "nobody owns the disk any more: RELEASE of " A },
+		  "the disk no longer has an owner: RELEASE by " A },
 		{ { .kind = WITNESS_DEFENDED, .who = nx('a'), .count = 1 },
 		  A " defended the disk 1 time" },
 		{ { .kind = WITNESS_DEFENDED, .who = nx('a'), .count = 200, .flag = true },
-		  A " defended the disk 200 times, in rhythm" },
+		  A " defended the disk 200 times, regularly" },
 		{ { .kind = WITNESS_CHALLENGED, .who = nx('a'), .how = 1, .other = B },
-		  A " challenged " B ": RESERVE, a conflict" },
+		  A " challenged " B ": RESERVE, reservation conflict" },
 		{ { .kind = WITNESS_CHALLENGED, .who = nx('a'), .how = 4 },
-		  A " challenged every registered host: PREEMPT, a conflict" },
+		  A " challenged every registered host: PREEMPT, reservation conflict" },
 		{ { .kind = WITNESS_BEAT,
 		    .who = nx('a'),
 		    .how = WITNESS_SBD,
 		    .flag = true,
 		    .value = 1024 },
-		  "the heartbeat of " A " (sbd, at byte 1024) beats" },
+		  "the heartbeat of " A " (sbd, at byte 1024) is running" },
 		{ { .kind = WITNESS_BEAT, .who = nx('a'), .how = WITNESS_O2CB },
 		  "the heartbeat of " A " (o2cb, at byte 0) stopped" },
 		{ { .kind = WITNESS_BEAT,
@@ -384,9 +384,9 @@ static void test_entries(void)
 		    .when = { 3000, 3000, 1 },
 		    .who = nx('a'),
 		    .how = WITNESS_O2CB },
-		  "the heartbeat of " A " (o2cb, at byte 0) stopped; the last was 6 s before" },
+		  "the heartbeat of " A " (o2cb, at byte 0) stopped; last seen 6 s before" },
 		{ { .kind = WITNESS_MESSAGE, .who = nx('a'), .how = WITNESS_SBD, .other = B },
-		  A " wrote a message of sbd to " B },
+		  A " wrote a message (sbd) to " B },
 		{ { .kind = WITNESS_SOFTWARE, .how = WITNESS_SANLOCK, .type = WITNESS_LIKELY },
 		  "it looks like sanlock (likely)" },
 		{ { .kind = WITNESS_SOFTWARE, .how = WITNESS_SANLOCK },
@@ -466,9 +466,9 @@ static void test_gateways(void)
 	take_over(&gw2);
 	ww_login(nx_of('a', 3, 3));
 	ww_stop();
-	CU_ASSERT(last_entry_is("gateway gw2 stops serving it"));
+	CU_ASSERT(last_entry_is("gateway gw2 stopped serving it"));
 	take_over(&gw1);
-	CU_ASSERT(last_entry_is("gateway gw1 started to serve it"));
+	CU_ASSERT(last_entry_is("gateway gw1 started serving it"));
 	CU_ASSERT_EQUAL(witness_entry_time(&ww_entry[ww_n - 1])->mono_ms, ww_ms);
 	ww_event((struct witness_event){
 		.kind = WITNESS_EV_LOGIN, .who = &first, .login.already = true });

@@ -375,7 +375,7 @@ static void test_challenges(void)
 	for (unsigned i = 0; i < ww_n; i++)
 		if (ww_entry[i].kind == WITNESS_CHALLENGED && ww_entry[i].count > 1)
 			witness_entry_text(&ww_entry[i], text, sizeof(text));
-	CU_ASSERT(strstr(text, "a conflict (") && strstr(text, " times)"));
+	CU_ASSERT(strstr(text, "reservation conflict (") && strstr(text, " times)"));
 	/* After a long quiet it is news again. */
 	ww_wait(60 * MINUTE);
 	entries = ww_count(WITNESS_CHALLENGED, 'a');

@@ -26,11 +26,11 @@ static void test_owner_dies(void)
 	CU_ASSERT(ww_story_is(
 		B
 		" took this disk from " A " at 2026-11-22 03:02:10 UTC, with PREEMPT; 2 "
-		"registrations went with it.\n" A
-		" had owned it for 2 min, and defended it in rhythm until 2026-11-22 03:01:57 UTC, "
+		"registrations removed.\n" A
+		" had owned it for 2 min, and defended it regularly until 2026-11-22 03:01:57 UTC, "
 		"13 s before; its last session had ended 9 s before.\n" B
 		" had challenged it at 2026-11-22 03:02:03 UTC, and waited 7 s.\n"
-		"Why: " A " was gone, and its reservation was not defended any more.\n"
+		"Why: " A " was disconnected and had stopped defending its reservation.\n"
 		"This looks like Windows Server failover clustering (sure).\n"));
 	CU_ASSERT_EQUAL(ww.picture.changes, 2);
 	CU_ASSERT(ww_replays());
@@ -52,11 +52,11 @@ static void test_owner_hangs(void)
 	CU_ASSERT(ww_story_is(
 		B
 		" took this disk from " A " at 2026-11-22 03:00:21 UTC, with PREEMPT; 2 "
-		"registrations went with it.\n" A
-		" had owned it for 21 s, and defended it in rhythm until 2026-11-22 03:00:09 UTC, "
+		"registrations removed.\n" A
+		" had owned it for 21 s, and defended it regularly until 2026-11-22 03:00:09 UTC, "
 		"12 s before.\n" B
 		" had challenged it at 2026-11-22 03:00:14 UTC, and waited 7 s.\n"
-		"Why: " A " was logged in, but did not defend its reservation any more.\n"
+		"Why: " A " was logged in, but had stopped defending its reservation.\n"
 		"This looks like Windows Server failover clustering (sure).\n"));
 }
 
@@ -73,9 +73,9 @@ static void test_defended(void)
 	CU_ASSERT_EQUAL(ww_pr(nx_of('a', 1, 1), PREEMPT, 5, win_key('a'), win_key('b')), 0);
 	win_defend('a', 2);
 	CU_ASSERT(ww_story_is(A " took this disk at 2026-11-22 03:00:00 UTC, with RESERVE.\n"
-				"Nobody owned it before.\n" A " shut out " B
+				"Nobody owned it before.\n" A " preempted " B
 				" at 2026-11-22 03:00:12 UTC, with PREEMPT: 2 registrations "
-				"removed; the disk's owner stayed.\n"
+				"removed; the owner did not change.\n"
 				"This looks like Windows Server failover clustering (sure).\n"));
 	CU_ASSERT_EQUAL(ww.picture.changes, 1);
 	CU_ASSERT(ww_replays());
@@ -89,15 +89,16 @@ static void test_planned_move(void)
 	win_register('a');
 	win_defend('a', 20);
 	CU_ASSERT_EQUAL(ww_pr(nx_of('a', 1, 1), RELEASE, 5, win_key('a'), 0), 0);
-	CU_ASSERT(ww_story_is("Nobody owns this disk since 2026-11-22 03:01:00 UTC: RELEASE of " A
-			      ".\n" A " had owned it for 60 s.\n"
-			      "Registered: " A ".\n"
-			      "This looks like Windows Server failover clustering (sure).\n"));
+	CU_ASSERT(ww_story_is(
+		"This disk has had no owner since 2026-11-22 03:01:00 UTC: RELEASE by " A ".\n" A
+		" had owned it for 60 s.\n"
+		"Registered: " A ".\n"
+		"This looks like Windows Server failover clustering (sure).\n"));
 	ww_wait(1000);
 	win_register('b');
 	CU_ASSERT_EQUAL(ww_pr(nx_of('b', 1, 1), RESERVE, 5, win_key('b'), 0), 0);
 	CU_ASSERT(ww_story_is(B " took this disk at 2026-11-22 03:01:01 UTC, with RESERVE.\n" A
-				" had given it up 1 s before, with RELEASE.\n"
+				" had released it 1 s before, with RELEASE.\n"
 				"Why: a planned move; nothing was forced.\n"
 				"This looks like Windows Server failover clustering (sure).\n"));
 	CU_ASSERT(ww_replays());
@@ -121,14 +122,14 @@ static void test_fence_scsi(void)
 			      " took this disk at 2026-11-22 03:00:00 UTC, with RESERVE.\n"
 			      "Nobody owned it before.\n" A " fenced " C
 			      " at 2026-11-22 03:10:00 UTC, with PREEMPT AND ABORT: 1 registration "
-			      "removed; the disk's owner stayed.\n"
+			      "removed; the owner did not change.\n"
 			      "This looks like Pacemaker with fence_scsi (sure).\n"));
 	/* The owner: who fences it gets its reservation. */
 	ww_wait(60000);
 	CU_ASSERT_EQUAL(ww_pr(nx('b'), PREEMPT_AND_ABORT, 5, 0x4d2a0001, 0x4d2a0000), 0);
 	CU_ASSERT(ww_story_is(B " took this disk from " A
 				" at 2026-11-22 03:11:00 UTC, with PREEMPT AND ABORT; 1 "
-				"registration went with it.\n" A " had owned it for 11 min.\n"
+				"registration removed.\n" A " had owned it for 11 min.\n"
 				"Why: " B " fenced " A ", which was logged in.\n"
 				"This looks like Pacemaker with fence_scsi (sure).\n"));
 	CU_ASSERT(ww_replays());
@@ -148,17 +149,17 @@ static void test_sbd_only(void)
 	}
 	CU_ASSERT(ww_story_is("Nobody has reserved this disk: it has no owner.\n"
 			      "Nobody is registered.\n"
-			      "The sbd heartbeat of " A " beats.\n"
-			      "The sbd heartbeat of " B " stopped: the last was at 2026-11-22 "
+			      "The sbd heartbeat of " A " is running.\n"
+			      "The sbd heartbeat of " B " stopped: it was last seen at 2026-11-22 "
 			      "03:00:07 UTC, 13 s ago.\n" B " is logged in.\n"
 			      "This looks like sbd (sure).\n"));
 	ww_wait(20000);
 	ww_logout(nx('b'), false);
 	CU_ASSERT(ww_story_is("Nobody has reserved this disk: it has no owner.\n"
 			      "Nobody is registered.\n"
-			      "The sbd heartbeat of " A " stopped: the last was at 2026-11-22 "
+			      "The sbd heartbeat of " A " stopped: it was last seen at 2026-11-22 "
 			      "03:00:19 UTC, 21 s ago.\n" A " is logged in.\n"
-			      "The sbd heartbeat of " B " stopped: the last was at 2026-11-22 "
+			      "The sbd heartbeat of " B " stopped: it was last seen at 2026-11-22 "
 			      "03:00:07 UTC, 33 s ago.\n" B
 			      " lost its last session at 2026-11-22 03:00:40 UTC.\n"
 			      "This looks like sbd (sure).\n"));
@@ -193,22 +194,23 @@ static void test_sbd_pill(void)
 	CU_ASSERT_EQUAL(ww_count(WITNESS_MESSAGE, 'a'), 1);
 	sbd_rounds("ab", 1);
 	sbd_rounds("a", 10);
-	CU_ASSERT(ww_story_is("Nobody has reserved this disk: it has no owner.\n"
-			      "Nobody is registered.\n"
-			      "The sbd heartbeat of " A " beats.\n"
-			      "The sbd heartbeat of " B " stopped: the last was at 2026-11-22 "
-			      "03:00:08 UTC, 11 s ago.\n"
-			      "Why: " A " had sent it a message at 2026-11-22 03:00:08 UTC, a "
-			      "poison pill as it looks.\n"
-			      "This looks like sbd (sure).\n"));
+	CU_ASSERT(ww_story_is(
+		"Nobody has reserved this disk: it has no owner.\n"
+		"Nobody is registered.\n"
+		"The sbd heartbeat of " A " is running.\n"
+		"The sbd heartbeat of " B " stopped: it was last seen at 2026-11-22 "
+		"03:00:08 UTC, 11 s ago.\n"
+		"Why: " A
+		" had sent it a message at 2026-11-22 03:00:08 UTC, probably a poison pill.\n"
+		"This looks like sbd (sure).\n"));
 	CU_ASSERT(ww_replays());
 	/* It is back, stops much later, and nobody told it to. */
 	sbd_rounds("ab", 100);
 	sbd_rounds("a", 10);
 	CU_ASSERT(ww_story_is("Nobody has reserved this disk: it has no owner.\n"
 			      "Nobody is registered.\n"
-			      "The sbd heartbeat of " A " beats.\n"
-			      "The sbd heartbeat of " B " stopped: the last was at 2026-11-22 "
+			      "The sbd heartbeat of " A " is running.\n"
+			      "The sbd heartbeat of " B " stopped: it was last seen at 2026-11-22 "
 			      "03:01:58 UTC, 11 s ago.\n" B " is logged in.\n"
 			      "This looks like sbd (sure).\n"));
 	CU_ASSERT_EQUAL(ww_count(WITNESS_MESSAGE, 0), 1);
@@ -237,8 +239,8 @@ static void test_o2cb_only(void)
 	ww_logout(nx('b'), false);
 	CU_ASSERT(ww_story_is("Nobody has reserved this disk: it has no owner.\n"
 			      "Nobody is registered.\n"
-			      "The o2cb heartbeat of " A " beats.\n"
-			      "The o2cb heartbeat of " B " stopped: the last was at 2026-11-22 "
+			      "The o2cb heartbeat of " A " is running.\n"
+			      "The o2cb heartbeat of " B " stopped: it was last seen at 2026-11-22 "
 			      "03:00:10 UTC, 14 s ago.\n" B
 			      " lost its last session at 2026-11-22 03:00:24 UTC.\n"
 			      "This looks like OCFS2's o2cb (sure).\n"));
@@ -260,7 +262,7 @@ static void test_o2cb_left(void)
 		CU_ASSERT(!(ww.picture.warnings & 1u << WITNESS_BEAT_LOST));
 		CU_ASSERT(ww_story_is("Nobody has reserved this disk: it has no owner.\n"
 				      "Nobody is registered.\n"
-				      "The o2cb heartbeat of " A " beats.\n"
+				      "The o2cb heartbeat of " A " is running.\n"
 				      "This looks like OCFS2's o2cb (sure).\n"));
 		CU_ASSERT(ww_replays());
 		ww_login(nx('b'));
@@ -284,8 +286,9 @@ static void test_sanlock_only(void)
 	}
 	CU_ASSERT(ww_story_is("Nobody has reserved this disk: it has no owner.\n"
 			      "Nobody is registered.\n"
-			      "The sanlock heartbeat of " A " beats.\n"
-			      "The sanlock heartbeat of " B " stopped: the last was at 2026-11-22 "
+			      "The sanlock heartbeat of " A " is running.\n"
+			      "The sanlock heartbeat of " B
+			      " stopped: it was last seen at 2026-11-22 "
 			      "03:01:40 UTC, 2 min ago.\n" B " is logged in.\n"
 			      "This looks like sanlock (sure).\n"));
 	CU_ASSERT(ww_replays());
@@ -310,7 +313,7 @@ static void test_fence_mpath(void)
 	CU_ASSERT(ww_story_is(A " took this disk at 2026-11-22 03:00:00 UTC, with RESERVE.\n"
 				"Nobody owned it before.\n" A " fenced " B
 				" at 2026-11-22 03:00:50 UTC, with PREEMPT AND ABORT: 2 "
-				"registrations removed; the disk's owner stayed.\n"
+				"registrations removed; the owner did not change.\n"
 				"This looks like Pacemaker with fence_mpath (sure).\n"));
 	CU_ASSERT(ww_replays());
 }
@@ -324,7 +327,7 @@ static void test_register_only(void)
 	}
 	CU_ASSERT(ww_story_is("Nobody has reserved this disk: it has no owner.\n"
 			      "Registered: " A ", " B ".\n"
-			      "What software uses it is unknown.\n"));
+			      "The cluster software is unknown.\n"));
 }
 
 static void test_others(void)
@@ -338,17 +341,18 @@ static void test_others(void)
 	ww_pr(nx('a'), RESERVE, 1, 0xa, 0);
 	ww_wait(5000);
 	CU_ASSERT_EQUAL(ww_pr(nx('b'), CLEAR, 0, 0xb, 0), 0);
-	CU_ASSERT(ww_story_is("Nobody owns this disk since 2026-11-22 03:00:05 UTC: CLEAR of " B
-			      ".\n" A " had owned it for 5 s.\n"
-			      "Nobody is registered.\n"
-			      "What software uses it is unknown.\n"));
+	CU_ASSERT(
+		ww_story_is("This disk has had no owner since 2026-11-22 03:00:05 UTC: CLEAR by " B
+			    ".\n" A " had owned it for 5 s.\n"
+			    "Nobody is registered.\n"
+			    "The cluster software is unknown.\n"));
 	ww_pr(nx('b'), REGISTER, 0, 0, 0xb);
 	ww_wait(2000);
 	ww_pr(nx('b'), RESERVE, 7, 0xb, 0);
 	CU_ASSERT(ww_story_is(B " took this disk for every registered host at 2026-11-22 03:00:07 "
-				"UTC, with RESERVE.\n" A " had lost it 2 s before, by CLEAR of " B
-				".\n"
-				"What software uses it is unknown.\n"));
+				"UTC, with RESERVE.\n" A
+				" had lost it 2 s before, through CLEAR by " B ".\n"
+				"The cluster software is unknown.\n"));
 	/* REGISTER AND MOVE */
 	ww_world();
 	ww_login(nx('a'));
@@ -370,7 +374,7 @@ static void test_others(void)
 	}
 	CU_ASSERT(ww_story_is(A " handed this disk to " B " at 2026-11-22 03:00:03 UTC, with "
 				"REGISTER AND MOVE.\n" A " had owned it for 3 s.\n"
-				"What software uses it is unknown.\n"));
+				"The cluster software is unknown.\n"));
 	CU_ASSERT(ww_replays());
 	/* The administrator. */
 	{
@@ -382,10 +386,11 @@ static void test_others(void)
 						 .pr = { .before = before, .after = pr_now } });
 		free(before);
 	}
-	CU_ASSERT(ww_story_is("Nobody owns this disk since 2026-11-22 03:00:03 UTC: a command of "
-			      "the administrator.\n" B " had owned it for 0 ms.\n"
-			      "Nobody is registered.\n"
-			      "What software uses it is unknown.\n"));
+	CU_ASSERT(ww_story_is(
+		"This disk has had no owner since 2026-11-22 03:00:03 UTC: a command of "
+		"the administrator.\n" B " had owned it for 0 ms.\n"
+		"Nobody is registered.\n"
+		"The cluster software is unknown.\n"));
 	CU_ASSERT(ww_replays());
 }
 
@@ -417,18 +422,18 @@ static void test_restart(void)
 	CU_ASSERT_EQUAL(ww_pr(nx_of('b', 1, 1), PREEMPT, 5, win_key('b'), win_key('a')), 0);
 	CU_ASSERT(ww_story_is(
 		B " took this disk from " A " at 2026-11-22 03:01:00 UTC, with PREEMPT; 2 "
-		  "registrations went with it.\n" A
-		  " had owned it for 60 s, and defended it in rhythm at least until 2026-11-22 "
-		  "03:00:09 UTC; it had had no session for 0 ms.\n"
-		  "Why: " A " had not come back since the daemon started.\n"
+		  "registrations removed.\n" A
+		  " had owned it for 60 s, and defended it regularly at least until 2026-11-22 "
+		  "03:00:09 UTC; it had been disconnected for 0 ms.\n"
+		  "Why: " A " had not logged in since the daemon started.\n"
 		  "This looks like Windows Server failover clustering (likely).\n"));
 	CU_ASSERT(ww_replays());
 	witness_init(&ww);
 	ww_n = 0;
 	ww_start();
 	CU_ASSERT(ww_story_is(B " owned this disk when the daemon started at 2026-11-22 03:01:00 "
-				"UTC; how that came about is not in the journal.\n"
-				"What software uses it is unknown.\n"));
+				"UTC; the journal does not record why.\n"
+				"The cluster software is unknown.\n"));
 	CU_ASSERT(ww_replays());
 }
 
@@ -462,11 +467,11 @@ static void test_never_back(void)
 		CU_ASSERT_EQUAL(ww_pr(nx_of('b', 1, 1), PREEMPT, 5, win_key('b'), win_key('a')), 0);
 		CU_ASSERT(ww_story_is(
 			B " took this disk from " A " at 2026-11-22 03:00:53 UTC, with PREEMPT; 2 "
-			  "registrations went with it.\n" A
-			  " had owned it for 53 s, and defended it in rhythm at least until "
-			  "2026-11-22 03:00:%s UTC; it had had no session for %s.\n" B
+			  "registrations removed.\n" A
+			  " had owned it for 53 s, and defended it regularly at least until "
+			  "2026-11-22 03:00:%s UTC; it had been disconnected for %s.\n" B
 			  " had challenged it at 2026-11-22 03:00:46 UTC, and waited 7 s.\n"
-			  "Why: " A " had not come back since the daemon started.\n"
+			  "Why: " A " had not logged in since the daemon started.\n"
 			  "This looks like Windows Server failover clustering (likely).\n",
 			in_order ? "27" : "09", in_order ? "23 s" : "18 s"));
 		CU_ASSERT(ww_replays());
@@ -488,8 +493,8 @@ static void test_restart_race(void)
 	CU_ASSERT_EQUAL(ww_pr(nx_of('b', 1, 1), PREEMPT, 5, win_key('b'), win_key('a')), 0);
 	CU_ASSERT(ww_story_is(
 		B " took this disk from " A " at 2026-11-22 03:00:52 UTC, with PREEMPT; 2 "
-		  "registrations went with it.\n" A
-		  " had owned it for 52 s, and defended it in rhythm at least until 2026-11-22 "
+		  "registrations removed.\n" A
+		  " had owned it for 52 s, and defended it regularly at least until 2026-11-22 "
 		  "03:00:27 UTC.\n"
 		  "Why: " A " was logged in, but had not defended its reservation yet: the daemon "
 		  "had started 2 s before.\n"
@@ -526,7 +531,7 @@ static void test_owner_now(void)
 /* All registrants types: each of them owns the disk. */
 static void test_all_registrants(void)
 {
-	const char *unknown = "What software uses it is unknown.\n";
+	const char *unknown = "The cluster software is unknown.\n";
 
 	for (uint8_t type = 7; type <= 8; type++) {
 		ww_world();
@@ -547,7 +552,7 @@ static void test_all_registrants(void)
 		CU_ASSERT_EQUAL(ww_pr(nx('a'), PREEMPT, type, 'a', 'c'), 0);
 		CU_ASSERT(ww_story_is(A " took this disk for every registered host at 2026-11-22 "
 					"03:00:00 UTC, with RESERVE.\n"
-					"Nobody owned it before.\n" A " shut out " C
+					"Nobody owned it before.\n" A " preempted " C
 					" at 2026-11-22 03:00:05 UTC, with PREEMPT: 1 registration "
 					"removed; the others still own the disk.\n%s",
 				      unknown));
@@ -555,9 +560,9 @@ static void test_all_registrants(void)
 		ww_wait(5000);
 		CU_ASSERT_EQUAL(ww_pr(nx('b'), PREEMPT, 5, 'b', 0), 0);
 		CU_ASSERT(ww_story_is(B " took this disk from every registered host at 2026-11-22 "
-					"03:00:10 UTC, with PREEMPT; 1 registration went with it.\n"
+					"03:00:10 UTC, with PREEMPT; 1 registration removed.\n"
 					"Every registered host had owned it for 10 s.\n"
-					"Why: by force.\n%s",
+					"Why: the reservation was taken by force.\n%s",
 				      unknown));
 		/* It is given up, and taken again. */
 		CU_ASSERT_EQUAL(ww_pr(nx('b'), RELEASE, 5, 'b', 0), 0);
@@ -566,8 +571,8 @@ static void test_all_registrants(void)
 		CU_ASSERT_EQUAL(ww_pr(nx('a'), RESERVE, type, 'a', 0), 0);
 		ww_wait(1000);
 		CU_ASSERT_EQUAL(ww_pr(nx('a'), RELEASE, type, 'a', 0), 0);
-		CU_ASSERT(ww_story_is("Nobody owns this disk since 2026-11-22 03:00:12 UTC: "
-				      "RELEASE of " A ".\n"
+		CU_ASSERT(ww_story_is("This disk has had no owner since 2026-11-22 03:00:12 UTC: "
+				      "RELEASE by " A ".\n"
 				      "Every registered host had owned it for 1 s.\n"
 				      "Registered: " A ", " B ".\n%s",
 				      unknown));
@@ -576,7 +581,7 @@ static void test_all_registrants(void)
 		CU_ASSERT(ww_story_is(B
 				      " took this disk at 2026-11-22 03:00:13 UTC, with RESERVE.\n"
 				      "Every registered host had owned it until 1 s before: "
-				      "RELEASE of " A ".\n"
+				      "RELEASE by " A ".\n"
 				      "Why: a planned move; nothing was forced.\n%s",
 				      unknown));
 		CU_ASSERT(ww_replays());
@@ -593,11 +598,11 @@ static void test_removed_free(void)
 	}
 	CU_ASSERT_EQUAL(ww_pr(nx('a'), PREEMPT, 0, 'a', 'b'), 0);
 	CU_ASSERT_EQUAL(ww.picture.removals, 1);
-	CU_ASSERT(ww_story_is("Nobody has reserved this disk: it has no owner.\n" A " shut out " B
+	CU_ASSERT(ww_story_is("Nobody has reserved this disk: it has no owner.\n" A " preempted " B
 			      " at 2026-11-22 03:00:00 UTC, with PREEMPT: 1 registration removed; "
 			      "nobody owned the disk.\n"
 			      "Registered: " A ".\n"
-			      "What software uses it is unknown.\n"));
+			      "The cluster software is unknown.\n"));
 }
 
 /* Hosts with the same key, on two paths each, are removed by one command. */
@@ -616,10 +621,10 @@ static void test_removed_together(void)
 	CU_ASSERT_EQUAL(ww_pr(nx('a'), PREEMPT, 5, 1, 2), 0);
 	CU_ASSERT_EQUAL(ww.picture.removals, 3);
 	CU_ASSERT(ww_story_is(A " took this disk at 2026-11-22 03:00:00 UTC, with RESERVE.\n"
-				"Nobody owned it before.\n" A " shut out " B
+				"Nobody owned it before.\n" A " preempted " B
 				" and 2 other hosts at 2026-11-22 03:00:01 UTC, with PREEMPT: 6 "
-				"registrations removed; the disk's owner stayed.\n"
-				"What software uses it is unknown.\n"));
+				"registrations removed; the owner did not change.\n"
+				"The cluster software is unknown.\n"));
 	CU_ASSERT(ww_replays());
 }
 
@@ -634,10 +639,10 @@ static void test_not_kept(void)
 	memcpy(pr_now, pr_none, pr_state_size(pr_none));
 	ww_restart(false, 5000);
 	CU_ASSERT(ww_story_is("Nobody owned this disk when the daemon started at 2026-11-22 "
-			      "03:00:10 UTC; how that came about is not in the journal.\n" A
+			      "03:00:10 UTC; the journal does not record why.\n" A
 			      " had owned it for 10 s.\n"
 			      "Nobody is registered.\n"
-			      "What software uses it is unknown.\n"));
+			      "The cluster software is unknown.\n"));
 	ww_login(nx('a'));
 	ww_pr(nx('a'), REGISTER, 0, 0, 0xa);
 	ww_wait(1000);
@@ -645,7 +650,7 @@ static void test_not_kept(void)
 	CU_ASSERT(ww_story_is(A " took this disk at 2026-11-22 03:00:11 UTC, with RESERVE.\n" A
 				" had owned it, but nobody did when the daemon started, 1 s "
 				"before: the reservation was not kept.\n"
-				"What software uses it is unknown.\n"));
+				"The cluster software is unknown.\n"));
 	CU_ASSERT(ww_replays());
 }
 
@@ -669,12 +674,12 @@ static void test_flapping_owner(void)
 	ww_wait(3000);
 	CU_ASSERT(witness_node_sessions(witness_owner_node(&ww.picture)) > 0);
 	ww_pr(nx('b'), PREEMPT, 1, 0xb, 0xa);
-	CU_ASSERT(ww_story_is(B " took this disk from " A
-				" at 2026-11-22 03:00:04 UTC, with PREEMPT; 1 registration went "
-				"with it.\n" A
-				" had owned it for 3 s; its last session had ended 3 s before.\n"
-				"Why: " A " was gone.\n"
-				"What software uses it is unknown.\n"));
+	CU_ASSERT(ww_story_is(
+		B " took this disk from " A
+		  " at 2026-11-22 03:00:04 UTC, with PREEMPT; 1 registration removed.\n" A
+		  " had owned it for 3 s; its last session had ended 3 s before.\n"
+		  "Why: " A " was disconnected.\n"
+		  "The cluster software is unknown.\n"));
 	CU_ASSERT(ww_replays());
 }
 
@@ -700,7 +705,7 @@ static void test_sbd_restart(void)
 	CU_ASSERT_EQUAL(ww.picture.warnings, 1u << WITNESS_BEAT_LOST);
 	CU_ASSERT(ww_story_is("Nobody has reserved this disk: it has no owner.\n"
 			      "Nobody is registered.\n"
-			      "The sbd heartbeat of " A " beats.\n"
+			      "The sbd heartbeat of " A " is running.\n"
 			      "The sbd heartbeat of " B " has not been seen since the daemon "
 			      "started.\n"
 			      "This looks like sbd (sure).\n"));
@@ -722,10 +727,10 @@ static void test_clock_step(void)
 	CU_ASSERT(ww_story_is(
 		B
 		" took this disk from " A " at 2026-11-22 02:00:42 UTC, with PREEMPT; 2 "
-		"registrations went with it.\n" A
-		" had owned it for 42 s, and defended it in rhythm until 2026-11-22 03:00:27 UTC, "
+		"registrations removed.\n" A
+		" had owned it for 42 s, and defended it regularly until 2026-11-22 03:00:27 UTC, "
 		"15 s before.\n"
-		"Why: " A " was logged in, but did not defend its reservation any more.\n"
+		"Why: " A " was logged in, but had stopped defending its reservation.\n"
 		"This looks like Windows Server failover clustering (likely).\n"));
 	CU_ASSERT(ww_replays());
 }
