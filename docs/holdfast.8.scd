@@ -67,8 +67,8 @@ export the same Ceph RBD images (*CLUSTER* in *holdfast.yaml*(5)).
 
 On a terminal, a table shows the most important columns that fit, and long names are truncated on
 the left ("..mple:cluster1"). *--wide* shows everything. Output to a pipe or file is never
-truncated, and keeps the same columns in every version, so that scripts can rely on it. The additional
-columns marked (+) below appear only on a terminal or with *--wide*.
+truncated, and keeps the same columns in every version, so that scripts can rely on it. Columns
+marked (+) below appear only on a terminal or with *--wide*.
 
 Queries do not slow down I/O. The daemon collects values from its event loops (reactors) one after
 another, so the values in one result can be a few milliseconds apart.
@@ -121,10 +121,8 @@ another, so the values in one result can be a few milliseconds apart.
 	second, prints the result and exits.
 
 	Latency has the resolution of one event loop iteration: a command that completes within one
-	iteration shows as "<10us". Write latency includes the transfer of the data, so a slow
-	network increases it. Latency excludes delays caused by QoS (see *RATE LIMITS* in
-	*holdfast.yaml*(5)). A host with a queue but very low latency is therefore being
-	throttled.
+	iteration shows as "<10us". Write latency includes the transfer of the data. Latency
+	excludes delays caused by QoS (see *RATE LIMITS* in *holdfast.yaml*(5)).
 
 *session list*
 	Lists the sessions with target, initiator, ISID, TSIH, portal, portal group, initiator
@@ -157,9 +155,7 @@ another, so the values in one result can be a few milliseconds apart.
 	RESERVE(6). Type and registrations show as ? if they are unknown, for example while another
 	gateway serves the LUN.
 
-	If the age of the oldest command keeps growing, the backing store is hung, or an initiator
-	is not sending the data for a write. The backing files of open qcow2 images are listed below
-	the table.
+	The backing files of open qcow2 images are listed below the table.
 
 *lun recover* _LUN_
 	Returns a *failed* or *shrunk* LUN to service. Writes that were in the cache at the time of
@@ -172,9 +168,8 @@ another, so the values in one result can be a few milliseconds apart.
 	Serves a LUN although its saved reservations are missing or do not match its backing store
 	(states *lost_state* and *strange_state*). The LUN gets the reservations that are now in
 	*state_dir*, if there are any. Fenced hosts can then write again, so use this command only
-	if no host has to remain fenced, or if all hosts are stopped. If the backing store is a copy
-	from another server, hosts see it as a new disk. For other ways to recover, see the log and
-	*RESERVATION STATE* in *holdfastd*(8).
+	if no host has to remain fenced, or if all hosts are stopped. For other ways to recover,
+	see the log and *RESERVATION STATE* in *holdfastd*(8).
 
 	On a gateway, *lost_state* means that the reservations are not in Ceph. They may still be in
 	the *state_dir* of the standalone server that served the LUN before. If that server is now a
@@ -215,7 +210,7 @@ another, so the values in one result can be a few milliseconds apart.
 		The saved reservations could not be read; see *STATES*.
 
 	If the file system is full, records are lost, and the history shows how many. The
-	reservation changes themselves normally succeed; see *State directory* in *holdfastd*(8).
+	reservation changes themselves normally succeed; see *FAILURE HANDLING* in *holdfastd*(8).
 
 *pr export* _LUN_
 	Prints the reservations of a LUN as a JSON document, for backup or editing.
@@ -295,8 +290,8 @@ its cluster software, such as sbd, regularly reads or writes the same sectors.
 	*holdfast status* also lists the current warnings, and *holdfastd*(8) logs the start and end
 	of each one (event=witness_warning). The warnings are:
 
-	*damaged*, *waiting_for_lock*, *failed* and other LUN states
-		The LUN is in a state that needs attention; see *STATES*.
+	*failed* and the other *STATES*
+		The LUN needs attention.
 
 	*one_registrant*
 		Only one host is registered, but there used to be more.
@@ -364,9 +359,6 @@ its cluster software, such as sbd, regularly reads or writes the same sectors.
 
 ## Gateways
 
-These commands manage a cluster of gateways that serve the same RBD images; see *CLUSTER* in
-*holdfast.yaml*(5).
-
 *cluster status*
 	Lists the gateways, and shows which gateway serves each LUN. The lists are the same on every
 	gateway that can reach Ceph.
@@ -378,9 +370,9 @@ These commands manage a cluster of gateways that serve the same RBD images; see 
 	In the table, a gateway is *alive*, in *maintenance*, *dead* (no heartbeat for 2 s; SINCE
 	gives the time), or *unknown* (this gateway cannot reach Ceph).
 
-	Every minute, each gateway runs a takeover check: it uses a new Ceph client to verify that
-	it could take over each LUN. The TAKEOVER column (+) shows *ok*, *failing* (a warning gives
-	the reason), or "-" if there is no result yet. *reload* repeats the check immediately.
+	Every minute, and after *reload*, each gateway checks that it could take over each LUN. The
+	TAKEOVER column (+) shows the result of this takeover check: *ok*, *failing* (a warning gives
+	the reason), or "-" if there is none yet.
 
 *cluster move* [*--force*] _LUN_ _GATEWAY_
 	Moves a LUN to another gateway, with its reservations. I/O pauses for up to a second. The
@@ -423,8 +415,7 @@ These commands manage a cluster of gateways that serve the same RBD images; see 
 	numbers depend on which files exist.
 
 	Notes on differences and on decisions that you must make go to standard error with their
-	line or JSON path, and appear as comments in the output. If a target or LUN is omitted, the
-	exit status is 4; see also *import_incomplete* in *holdfast.yaml*(5).
+	line or JSON path, and appear as comments in the output. See also *EXIT STATUS*.
 
 	The output may contain CHAP secrets, so save it in a file with mode 0600. Secrets never
 	appear on standard error. If Holdfast does not accept the discovery secret, the command
@@ -433,13 +424,12 @@ These commands manage a cluster of gateways that serve the same RBD images; see 
 	_docs/moving.md_ in the documentation describes the whole migration.
 
 *doctor* [_OPTIONS_] _URL_
-	Tests whether a LUN of any iSCSI target is suitable for clusters. It has its own options;
-	see *holdfast-doctor*(8).
+	Tests whether a LUN of any iSCSI target is suitable for clusters; see *holdfast-doctor*(8).
 
 # COMMANDS THAT CHANGE THE CONFIGURATION
 
 These commands edit the configuration file and make the daemon apply it without a restart. They
-change only the local file, so with several gateways, run each command on every gateway.
+change only the local file, so run them on every gateway of a cluster.
 
 An edit preserves comments, order and quoting, and formats new lines like their neighbours. The
 daemon validates the new file before it replaces the old one. If the file contains changes that have
@@ -454,8 +444,7 @@ rules in *WHAT A CHANGE DOES TO HOSTS*.
 
 	_NUMBER_ defaults to one more than the highest LUN number ever used in the target, including
 	the numbers mapped for individual hosts. Once 4095 has been used, the default is a number
-	that was never used or, failing that, the one that has been free longest. Windows sees only
-	LUN numbers up to 254.
+	that was never used or, failing that, the one that has been free longest.
 
 	If the backing store cannot be opened, the command fails and leaves the configuration
 	unchanged. Use *--force* to add a LUN whose backing store will become available later.
@@ -472,8 +461,7 @@ rules in *WHAT A CHANGE DOES TO HOSTS*.
 *lun offline* _LUN_, *lun online* _LUN_
 	*lun offline* closes the backing store, so that you can move or repair it. Hosts get NOT
 	READY, and reservations are kept. *lun online* returns the LUN to service. With several
-	gateways, only this gateway closes the LUN, and another one takes over. To make the LUN
-	unavailable to hosts, take it offline on every gateway.
+	gateways, another gateway takes over unless the LUN is offline on all of them.
 
 	*lun offline* exits with 1 if the backing store has not completed all I/O within 8 s, or if
 	the final flush failed. Do not touch the backing store until the command succeeds. *lun
@@ -487,8 +475,7 @@ rules in *WHAT A CHANGE DOES TO HOSTS*.
 
 *target add* _TARGET_ [_KEY_=_VALUE_]...
 	Adds a target. The keys are those of *TARGETS* in *holdfast.yaml*(5). Separate list items
-	with commas: initiators=NAME,NAME. Without *initiators* or *hosts*, the target has no ACL,
-	and any host can log in.
+	with commas: initiators=NAME,NAME. Without *initiators* or *hosts*, any host can log in.
 
 *target remove* *--force* _TARGET_
 	Removes a target. The rules of *lun remove* apply to each of its LUNs.
@@ -565,8 +552,7 @@ daemon does not have its backing store open, for example while the LUN is offlin
 |  A LUN is added, goes offline, or becomes read-only or writable; CHAP settings change
 :  listed
 
-The mark is the identity that Holdfast records with each backing store; see *RESERVATION STATE* in
-*holdfastd*(8).
+For the mark, see *RESERVATION STATE* in *holdfastd*(8).
 
 *A session's rights depend on the credentials that it logged in with.* A session that does not
 satisfy the new *auth* settings stays open, but gains no new LUNs and no new write access until it
@@ -591,13 +577,14 @@ These checks have limits:
 # STATES
 
 *status* and *lun list* show the state of a LUN, with the cause and the recommended action. If
-several states apply, they show the first one in this list.
+several states apply, they show the first one in this list. The name
+in parentheses is the *event=* in the log, which has the details.
 
-*strange_state*
+*strange_state* (lun\_failed)
 	The saved reservations belong to another disk, or are older than this disk. Hosts get NOT
 	READY. See *lun adopt*.
 
-*lost_state*
+*lost_state* (lun\_failed)
 	The disk had reservations, but they are missing from *state_dir* (on a gateway, from Ceph).
 	Hosts get NOT READY. See *lun adopt*.
 
@@ -605,15 +592,16 @@ several states apply, they show the first one in this list.
 	The administrator took the LUN offline. Hosts get NOT READY, but other gateways may still
 	serve the LUN. See *lun online*.
 
-*damaged*
-	The saved reservations cannot be read. Hosts get NOT READY.
+*damaged* (lun\_failed)
+	The saved reservations cannot be read. Hosts get NOT READY. Restore the file, or move it away
+	and run *lun adopt*.
 
-*absent*
+*absent* (lun\_failed)
 	The backing store does not exist. Hosts get NOT READY, and the daemon keeps retrying.
 
-*unfit*
-	The backing store cannot be served as configured. Hosts get NOT READY, and the daemon keeps
-	retrying.
+*unfit* (lun\_failed)
+	The backing store cannot be served as configured, for example because it has the wrong size
+	or cannot be preallocated. Hosts get NOT READY, and the daemon keeps retrying.
 
 *no_answer*
 	The LUN cannot be opened, because its backing store or *state_dir* does not respond, or
@@ -627,65 +615,71 @@ several states apply, they show the first one in this list.
 	The LUN is being opened, or the gateways are deciding which one serves it. Hosts get NOT
 	READY.
 
-*waiting_for_lock*
+*waiting_for_lock* (lun\_waiting)
 	Another process has locked the file or device, or another Ceph client has locked the image.
-	Hosts get BUSY at first, then NOT READY.
+	Hosts get BUSY for 10 s, then NOT READY.
 
-*fenced*
+*fenced* (lun\_fenced)
 	Another server has taken over the RBD image, or Ceph denies access to it. Hosts get BUSY
-	while the LUN is being reopened.
+	while the LUN is being reopened, and NOT READY if the other server still has the image after
+	a few seconds. The LUN is served again when the other server closes the image.
 
-*shrunk*
-	The backing store is smaller than the capacity reported to hosts. I/O beyond its end fails.
-	See *lun recover*.
+*shrunk* (lun\_shrunk)
+	The backing store is smaller than the capacity reported to hosts. I/O beyond its end gets
+	HARDWARE ERROR. See *lun recover*.
 
-*failed*
-	Cached data could not be written to the backing store. Writes fail. See *lun recover*.
+*failed* (io\_failed)
+	A flush or the kernel's writeback has failed. All further writes and flushes get HARDWARE
+	ERROR, even after a restart. See *lun recover*.
 
 *exchanged*
 	The plugin process has exited (see *crashed*), and the LUN's file has been replaced by
 	another file. Move the original file back.
 
-*crashed*
-	The plugin process (*backend: tcmu*) has exited and is being restarted. Hosts get BUSY, and
-	errors after 10 s.
+*crashed* (lun\_crashed, lun\_again)
+	The plugin process (*backend: tcmu*) has exited and is being restarted. Hosts get BUSY, normally
+	for about a second. After 10 s they get HARDWARE ERROR, except that flushes still get BUSY.
 
-*hung*
-	The backing store has not responded for several seconds. Commands wait.
+*hung* (lun\_hung)
+	The backing store has not responded for several seconds. Commands wait until it responds.
+	Other LUNs are not affected.
 
-*deleted*
+*deleted* (lun\_deleted)
 	The LUN's file was deleted. The open file is still served, but its data is lost when the
 	daemon stops, so copy the data first. For an RBD LUN, the image was removed, and hosts get
 	errors.
 
-*replaced*
+*replaced* (lun\_replaced)
 	Another file or RBD image now has the configured name. The original is still served, but the
 	next start will serve the new one. Copy the data of a file before the daemon stops.
 
-*full*
-	The file system is full. Writes fail or wait, depending on *on_full*.
+*full* (lun\_full)
+	The file system is full. Writes fail, and Windows takes the disk offline; but see *on_full*
+	in *holdfast.yaml*(5).
 
 *shared*
 	The backing store overlaps that of another LUN. Both LUNs are served, but writes to one can
 	corrupt the other.
 
-*moved*
+*moved* (lun\_moved)
 	The file or RBD image was moved or renamed. The LUN is served, but the next start will not
 	find it. Gateways are an exception: they find an image by its ID.
 
-*nearly_full*
-	The file system may not have enough space for all thin LUNs. The LUN is served.
+*nearly_full* (lun\_space)
+	The thin LUNs could need more space than their file system has left. The LUN is served. Hosts
+	get the unit attention THIN PROVISIONING SOFT THRESHOLD REACHED (38/07) when free space
+	falls below 20 %, again below 10 %, and again below 5 %.
 
 *slow*
 	In the last minute, more than 1 % of commands took longer than a second. The LUN is served.
 
-*image*
+*image* (lun\_image)
 	The file is not a raw disk, but an image in another format or an archive. It is served
-	unchanged, so hosts may see an empty disk.
+	unchanged; see *format* in *holdfast.yaml*(5).
 
-*lost_writes*
+*lost_writes* (writes\_lost)
 	The server lost power before all data was flushed. The LUN is served, but the next flush
-	from each affected host fails once.
+	from each affected host fails once; see *FAILURE HANDLING* in *holdfastd*(8).
 
 *ready*
 	The LUN is working normally.
@@ -709,11 +703,8 @@ several states apply, they show the first one in this list.
 	Show what would change, without changing anything. Applies to *pr prune*, *reload* and the
 	other commands that change the configuration.
 
-*--check*
-	*status*: run as a Nagios or Icinga plugin.
-
-*--once*
-	*top*: measure for one second, print the result and exit.
+*--check*, *--once*, *--holder*
+	See *status*, *top* and *pr prune*.
 
 *--last* _N_
 	*pr history*, *witness log*: the number of entries to show for each LUN. Default: 100 for
@@ -730,9 +721,6 @@ several states apply, they show the first one in this list.
 *--older-than* _DURATION_
 	*pr prune*: remove only registrations whose I_T nexus has been absent for at least this
 	long. _DURATION_ is a number and a unit (s, m, h, d or w), such as 30d.
-
-*--holder*
-	*pr prune*: also remove the reservation holder.
 
 *--user* _NAME_
 	*secret set*: the CHAP user name for the secret. Required if none is configured yet.
@@ -1066,17 +1054,11 @@ remains after the daemon exits.
 
 ```
 # holdfast status
-# holdfast top
 # holdfast --socket run/control.sock session list
 # holdfast --json lun list | jq -r '.luns[] | select(.state != "ready") | .name'
 # holdfast lun add iqn.2026-11.com.example:cluster1 csv2 path=csv2.img size=1T --dry-run
-# holdfast lun resize csv 2T
-# holdfast initiator allow iqn.2026-11.com.example:cluster1 iqn.1991-05.com.microsoft:hv3
-# holdfast pr show csv
-# holdfast pr history --last 20 csv
 # holdfast pr export csv > csv.pr && holdfast pr import --force csv csv.pr
 # holdfast pr prune --dry-run --older-than 30d csv
-# holdfast witness explain quorum
 # holdfast witness log --since 2h --follow
 # install -m 600 /dev/null holdfast.yaml && holdfast import tgt /etc/tgt/targets.conf > holdfast.yaml
 # holdfast --json witness show | jq -r '.luns[] | .name as $n | .warnings[] | "\\($n): \\(.text)"'

@@ -244,15 +244,14 @@ cluster that serves the LUNs with *backend: rbd*. One gateway at a time owns eac
 and failover, see _/usr/share/doc/holdfast/docs/gateways.md_.
 
 The configuration must be the same on all gateways, except for *gateway*, *portals* and LUNs
-with other backends. A LUN with another backend is local to one gateway: configure it only on
-that gateway, in a separate target.
+with other backends, which are local to one gateway.
 
 When a LUN is first served, the cluster records its *pool*, *namespace*, *image*,
 *block_size*, *naa*, *serial* and *t10_id*. A gateway configured with different values does
 not serve the LUN. If *naa*, *serial* or *t10_id* differs, the gateway does not offer a standby
-path to the LUN either. To change a recorded value, take the LUN offline on all gateways and run
-*holdfast cluster redefine*. The cluster also records the image ID, and keeps serving the same
-image after *rbd rename*.
+path either, because hosts would see a different disk. To change a recorded value, see
+*cluster redefine* in *holdfast*(8). The cluster also records the image ID, and keeps serving the
+same image after *rbd rename*.
 
 *name:* _TEXT_
 	The cluster name: 1 to 32 letters, digits, '.', '\_' or '-', starting with a letter or
@@ -313,15 +312,7 @@ image after *rbd rename*.
 
 Each entry defines a host by its initiator names (IQNs) and CHAP credentials. Targets refer
 to hosts or host groups in their ACLs. Adding a host to a group, or changing its secret,
-therefore takes a single edit here.
-
-```
-hosts:
-  - name: hv1
-    group: cluster1
-    initiators: ["iqn.1991-05.com.microsoft:hv1.example.com"]
-    auth: {user: hv1, secret_file: hv1.secret}
-```
+therefore takes a single edit here; see *EXAMPLES*.
 
 An initiator belongs to at most one host: the host that lists its exact name, or else the
 first host with a matching pattern.
@@ -430,8 +421,7 @@ An entry for a host overrides the entry for its group.
 	register a persistent reservation key, but cannot reserve, release, preempt or change
 	mode pages. Its resets abort only its own commands. Default: off.
 
-	A read-only host cannot prevent other hosts from writing; see *RESERVATION LIMITS* in
-	*holdfastd*(8).
+	See also *RESERVATION LIMITS* in *holdfastd*(8).
 
 *luns:* _LIST_
 	The LUNs visible to this host (LUN masking), 1 to 4096 names or mappings; see
@@ -683,7 +673,7 @@ The plugin handler\_rbd is not supported, because it does not prevent another se
 writing to the same image.
 
 Each plugin runs in a separate holdfast-tcmu process, so a crash affects only one LUN. The
-process is restarted, and hosts retry their commands; see *FAILURE HANDLING* in *holdfastd*(8).
+process is restarted, and hosts retry their commands; see *STATES* in *holdfast*(8).
 Acknowledged writes and reservations are preserved. On a zoned disk, a retried write fails if
 the first attempt had already advanced the write pointer.
 
@@ -737,16 +727,6 @@ few MiB per second.
 
 # EXAMPLES
 
-A minimal configuration. List the IQNs of your hosts in *initiators*:
-
-```
-targets:
-  - name: iqn.2026-11.com.example:disk
-    initiators: ["iqn.2026-11.com.example:host1"]
-    luns:
-      - {lun: 0, name: disk, path: disk.img, size: 100G}
-```
-
 A quorum disk in a separate target, for two hosts with CHAP:
 
 ```
@@ -777,14 +757,7 @@ targets:
       - {lun: 0, name: csv1, path: /srv/csv1.img, size: 1T}
 ```
 
-A backup host with read-only access to one LUN, which it sees as LUN 0:
-
-```
-    hosts: [cluster1, {name: backup, readonly: on, luns: [{name: csv1, lun: 0}]}]
-```
-
-A server behind a router that forwards port 13260 to it. Discovery advertises the router's
-address, and only hosts in one network may log in:
+A server behind a router that forwards port 13260 to it. Only one network may log in:
 
 ```
 portals:
@@ -796,11 +769,6 @@ portals:
 
 More examples are in _/usr/share/doc/holdfast/examples_ or
 _/usr/local/share/doc/holdfast/examples_.
-
-# FILES
-
-_/etc/holdfast/holdfast.yaml_
-	The configuration file used by the systemd unit.
 
 # SEE ALSO
 

@@ -19,8 +19,8 @@ SCSI-3 persistent reservations. Its configuration is described in *holdfast.yaml
 The daemon runs in the foreground. When it accepts logins, it logs *state=ready* and, under
 systemd, reports readiness with *sd_notify*(3).
 
-If *metrics* is enabled, the daemon also serves Prometheus metrics and a status page over HTTP.
-HTTP clients cannot change anything or delay host I/O.
+If *metrics* is enabled, it also serves Prometheus metrics and a status page over HTTP, which
+cannot delay host I/O.
 
 # OPTIONS
 
@@ -72,9 +72,6 @@ HTTP clients cannot change anything or delay host I/O.
 
 The daemon logs to standard error, one event per line, as key=value pairs.
 
-Backend I/O errors are logged as *event=io_failed* with the error code, such as ENOSPC, which
-hosts often do not show.
-
 Repeated messages are rate-limited. The first eight messages with the same event, subject
 (address, initiator, target or LUN) and reason are logged immediately. After that, one line is
 logged after a minute, and the interval doubles up to sixteen minutes. In these lines,
@@ -99,71 +96,19 @@ group as before. Each target tracks the 1024 I_T nexuses that logged in or out m
 Some hosts ignore MODE PARAMETERS CHANGED, so rescan the disk on each host after you enable the
 write cache.
 
-For upgrades of the Debian package, see _/usr/share/doc/holdfast/README.Debian_.
-
 If an event loop stalls for 5 s, the daemon aborts. systemd restarts it, and initiators
 reconnect.
 
 # FAILURE HANDLING
 
-*holdfast status* shows current problems and how to fix them. Below, the name in parentheses is
-the value of *event=* in the log.
+*holdfast status* shows current problems and how to fix them. Most failures of a backing store or
+of saved reservations put one LUN into a state that is described under *STATES* in *holdfast*(8).
+This section lists the other failures, each with its *event=* in the log. For problems with
+portals, logins and sessions, see _/usr/share/doc/holdfast/docs/troubleshooting.md_.
 
-## Backing stores
-
-*The file or device is missing at startup* (lun\_failed, with the path)
-	Hosts get NOT READY for the LUN. Mount or attach the storage; the LUN is served as soon as
-	it appears.
-
-*The file has the wrong size or cannot be preallocated* (lun\_failed, with the sizes)
-	Hosts get NOT READY for the LUN. Correct *size* or free some space; the daemon retries.
-
-*Another process has locked the file or device* (lun\_waiting)
-	Hosts get BUSY for 10 s, then NOT READY for the LUN. Stop the other process.
-
-*The file is a VHDX, qcow2 or VMDK image, or an archive* (lun\_image)
-	Hosts see an empty disk and offer to initialise it. Convert the file as described in the
-	log. If the contents are intended, set *format: raw*.
-
-*A backing store hangs* (lun\_hung)
-	Commands to the LUN wait; other LUNs are not affected. Repair the disk or the path to it.
-	I/O resumes automatically.
-
-*A write or flush fails* (io\_failed)
-	The host gets HARDWARE ERROR. After a failed flush or a writeback error in the kernel,
-	all further writes and flushes on the LUN fail too, even after a restart. Repair the
-	disk, run *holdfast lun recover*, and check the hosts' file systems.
-
-*A device shrinks or disappears, or a file is truncated* (lun\_shrunk)
-	Hosts get HARDWARE ERROR for blocks beyond the new end. Reattach the device or restore its
-	size, check the data, and run *holdfast lun recover*.
-
-*The file is deleted, moved or replaced while in use* (lun\_deleted, lun\_moved, lun\_replaced)
-	Hosts are not affected yet. Do not stop the daemon. Move the file back, or save the data
-	with the command given in the log.
-
-*The file system of thin LUNs is nearly full* (lun\_space, with the free space)
-	If the LUNs could need more space than is left, hosts get the unit attention THIN
-	PROVISIONING SOFT THRESHOLD REACHED (38/07) when free space falls below 20 %, again
-	below 10 %, and again below 5 %. Free some space.
-
-*The file system of a thin LUN is full* (lun\_full)
-	Writes fail, and Windows takes the disk offline. With *on\_full: pause*, writes wait for as
-	long as the host retries them. Free some space.
-
-*A tcmu-runner plugin crashes* (lun\_crashed, lun\_again)
-	Hosts get BUSY for about a second, and no action is needed. If the plugin is not running
-	again after 10 s, hosts get HARDWARE ERROR, except that flushes still get BUSY. The log
-	then says what to fix.
-
-## State directory
-
-*state\_dir is unmounted, empty, outdated or from another server* (lun\_failed, with the file)
-	Hosts get NOT READY for the affected LUNs. See *RESERVATION STATE*.
-
-*A LUN's saved reservations cannot be read* (lun\_failed, with the file)
-	Hosts get NOT READY for the LUN. Restore the file, or move it away and run
-	*holdfast lun adopt*.
+*A write or flush fails* (io\_failed, with the error code, such as ENOSPC)
+	The host gets HARDWARE ERROR, and often does not show the cause. After a failed flush, the
+	LUN is in the state *failed*.
 
 *state\_dir is full or its disk fails* (store\_failed)
 	Reservation commands that cannot be saved fail without changing anything; reads and
@@ -174,30 +119,9 @@ the value of *event=* in the log.
 	Reservation commands wait; reads and writes continue. Repair the disk. The commands resume
 	automatically.
 
-## Ceph and gateways
-
-*The Ceph cluster does not respond* (lun\_hung)
-	Commands to its LUNs wait; other LUNs are not affected. Check *ceph -s*. I/O resumes
-	automatically.
-
-*Another server takes over an image, or Ceph blocklists this server* (lun\_fenced)
-	Hosts get BUSY. If the other server still has the image after a few seconds, they get
-	NOT READY and switch to another path. This server serves the image again when the other
-	server closes it. To serve an image from several servers, make them gateways (*CLUSTER*
-	in *holdfast.yaml*(5)).
-
-*A gateway crashes, hangs or loses its connection to Ceph* (seat\_taken, gateway\_cut\_off)
-	Another gateway takes over its LUNs and their reservations within seconds. I/O pauses
-	until the hosts have switched paths. Check *holdfast cluster status* and repair the
-	gateway. There is no automatic failback.
-
-*A gateway cannot reach some of the Ceph nodes* (seat\_offered, lun\_let\_go)
-	I/O on the affected LUNs pauses until they have failed over to a gateway that can reach
-	those nodes. Repair the network between the gateway and Ceph.
-
-For measured failover times, see _/usr/share/doc/holdfast/docs/performance.md_.
-
-## Server and network
+*A gateway loses all or part of Ceph, or fails* (gateway\_cut\_off, seat\_offered, lun\_let\_go, seat\_taken)
+	I/O on the affected LUNs pauses until they have failed over to another gateway. See
+	_/usr/share/doc/holdfast/docs/gateways.md_.
 
 *The server loses power while its hosts keep running* (writes\_lost, writes\_lost\_told)
 	Each host that may have lost a write gets HARDWARE ERROR once, on its next flush. Check
@@ -210,21 +134,9 @@ For measured failover times, see _/usr/share/doc/holdfast/docs/performance.md_.
 	on *cont*, so the guest never learns of the lost write. The default, *werror=enospc*,
 	reports the error to the guest.
 
-*The shared volume is lost, with --failover* (volume\_lost, with the error)
-	Connections close, and hosts wait while the cluster manager starts the other server.
-	Repair this server afterwards.
-
 *The daemon is killed* (no log entry)
 	Connections close. systemd restarts the daemon, and hosts log in again. Data and
 	reservations are preserved.
-
-*Two hosts have the same IQN and ISID* (duplicate\_initiator, with both addresses)
-	Each login ends the other host's session. This is typical of cloned machines. Give each
-	host its own IQN.
-
-*A portal's address is missing or its port is in use* (portal)
-	Hosts cannot connect to this portal; other portals work. Assign the address or free the
-	port; the daemon retries.
 
 *The system's thread limit is reached* (threads\_short, with the limit)
 	Latency rises for reads that miss the cache. Raise the limit.
@@ -313,9 +225,9 @@ Pacemaker and the resource agent *ocf:holdfast:server*. The option has these eff
   therefore loses neither reservations nor acknowledged writes.
 - Portals can listen on floating addresses that are not yet assigned to the server.
 - After an I/O error, the daemon tests the volume by writing to the file _server_ in *state\_dir*.
-  If that write also fails, the volume is considered lost: the daemon closes all connections and
-  exits with status 1, and no host gets an I/O error. If the write succeeds, only the one backing
-  store has failed, and the host gets the error.
+  If that write also fails, the volume is considered lost (*event=volume\_lost*): the daemon
+  closes all connections and exits with status 1, and hosts wait for the other server without an
+  I/O error. If the write succeeds, only one backing store has failed, and the host gets the error.
 
 File locks give protection only within one server. Before the daemon starts on one server, the
 cluster manager or administrator must make sure that it has stopped on the other.
@@ -334,22 +246,6 @@ _/var/lib/holdfast/lu-\*.uuid_
 _/run/holdfast/control.sock_
 	The control socket (*control*).
 
-# EXAMPLES
-
-Check the configuration before the first start. For later changes, *holdfast reload* performs
-the check itself.
-
-```
-# holdfastd --check && systemctl start holdfast
-```
-
-Discover and log in to a target from a Linux host:
-
-```
-# iscsiadm -m discovery -t sendtargets -p 192.0.2.1
-# iscsiadm -m node -T iqn.2026-11.com.example:cluster1 --login
-```
-
 # SEE ALSO
 
-*holdfast*(8), *holdfast.yaml*(5), *iscsiadm*(8)
+*holdfast*(8), *holdfast.yaml*(5), _/usr/share/doc/holdfast/README.Debian_

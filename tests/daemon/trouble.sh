@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# What an administrator sees when something is missing, and how to repair it. These are the entries of FAILURE HANDLING in
-# holdfastd(8) that no other test covers: a missing disk and portal, a disk's file that is deleted, replaced or cut, and lost
+# What an administrator sees when something is missing, and how to repair it. These are the failures in the manual
+# that no other test covers: a missing disk and portal, a disk's file that is deleted, replaced or cut, and lost
 # reservations.
 #
 #	tests/daemon/trouble.sh [BUILD]
