@@ -32,7 +32,7 @@
 #include "target/state/slot_file.h"
 
 enum { FLAG_MODES = 1, FLAG_FAILED = 2, FLAG_UAS = 4, FLAG_NOW = 8 };
-enum { FLAGS_AT = SLOT_USER, MODES_AT, BOOT_AT, RESERVED = 5 * SLOT_PAGE };
+enum { FLAGS_AT = SLOT_USER, MODES_AT = FLAGS_AT + 1, BOOT_AT = FLAGS_AT + 2, RESERVED = 5 * SLOT_PAGE };
 enum { TIE_UUID_AT = 0, TIE_TIE_AT = 16, TIE_LUN_AT = 32 };
 _Static_assert(TIE_LUN_AT + STORE_LUN_MAX < SLOT_LABEL, "a tie fits into the label");
 

@@ -136,8 +136,10 @@ static void test_full_table(void)
 	for (unsigned k = 0; k < 2; k++) {
 		begin(kinds[k]);
 		gate_close(&first, false);
-		for (other.tpgt = 0; other.tpgt < UA_NEXUS_MAX; other.tpgt++)
+		for (unsigned i = 0; i < UA_NEXUS_MAX; i++) {
+			other.tpgt = (uint16_t)i;
 			ua_establish_nexus(&lu, &other, MODE);
+		}
 		gate_open(&second);
 		CU_ASSERT_EQUAL(second.g.ua, kinds[k] & PREEMPTED);
 	}
