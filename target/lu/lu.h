@@ -36,7 +36,7 @@
 #include "target/lu/nexus_ref.h"
 #include "target/lu/overtaken.h"
 #include "target/qos/rate.h"
-#include "target/lu/span.h"
+#include "target/order/span.h"
 
 struct guests;
 struct history;

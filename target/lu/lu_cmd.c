@@ -9,7 +9,7 @@
 #include "scsi/table.h"
 #include "target/base/mutate.h"
 #include "target/log/log.h"
-#include "target/lu/marks.h"
+#include "target/order/write_map.h"
 #include "target/lu/unflushed.h"
 #include "target/lu/view.h"
 

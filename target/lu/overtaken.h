@@ -17,7 +17,7 @@
 #include <stdint.h>
 #include <urcu/list.h>
 
-#include "target/lu/span.h"
+#include "target/order/span.h"
 
 struct lu_cmd;
 

@@ -19,7 +19,7 @@ from search import Results, Search
 from trial import Interrupted, Trials
 
 FOLDERS = [f"target/{name}" for name in
-           ("qos", "lu", "observe", "proxy", "manage", "net", "live", "state", "cluster", "iscsi")]
+           ("qos", "order", "lu", "observe", "proxy", "manage", "net", "live", "state", "cluster", "iscsi")]
 # These do not test the daemon's behaviour, need a kernel, or expect a daemon with a planted bug to fail.
 WITHOUT = ["lint*", "kernel*", "mutant/*", "tools/*"]
 TARGETS = ["all", "units", "daemon-tests", "pr-tests", "tools", "bench-tools", "rbd-tests",

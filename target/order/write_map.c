@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/lu/marks.h"
+#include "target/order/write_map.h"
 
 enum { WORDS = 1 << 16 };
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/lu/span.h"
+#include "target/order/span.h"
 
 #include <stdlib.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What is being changed is marked once, and what is elsewhere hardly ever looks like it. */
-#include "target/lu/marks.h"
+#include "target/order/write_map.h"
 #include "tests/unit/unit.h"
 
 static const uint64_t KB = 1 << 10, MB = 1 << 20, GB = 1 << 30;
@@ -47,4 +47,4 @@ static void test_disks_alike(void)
 		marks_clear(3, i * GB + 5 * MB, 4 * KB);
 }
 
-UNIT_MAIN("marks", UNIT(test_overlap_is_refused), UNIT(test_longest), UNIT(test_disks_alike))
+UNIT_MAIN("write_map", UNIT(test_overlap_is_refused), UNIT(test_longest), UNIT(test_disks_alike))
