@@ -116,7 +116,7 @@ static void count_busy(void *arg)
 
 		*(unsigned *)arg += lu->views[reactor_index(reactor_self())].pending;
 		if (lu->home == reactor_self())
-			*(unsigned *)arg += lu->changing || !cds_list_empty(&lu->locks);
+			*(unsigned *)arg += lu->changing || !cds_list_empty(&lu->order.locks);
 	}
 }
 

@@ -246,8 +246,9 @@ static unsigned take_port(const struct lu_view *p, struct query_lu *q)
 	}
 	q->busy += p->pending;
 	/* The first is the oldest, except for tasks that had to wait for others. */
-	if (p->pending && p->busy.next != &p->busy) {
-		const struct runner *r = cds_list_first_entry(&p->busy, struct runner, cmd.busy);
+	if (p->pending && p->order.active.next != &p->order.active) {
+		const struct runner *r =
+			cds_list_first_entry(&p->order.active, struct runner, cmd.order.link);
 
 		most(&q->stuck_us, (reactor_now() - r->came_ns) / 1000);
 	}

@@ -1,58 +1,31 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * Waiting for other commands on a view: for I/O that is in the backend, and for changes that home
- * has begun.
- */
-#include "scsi/table.h"
+#include "target/lu/drain.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
 #include "target/base/mutate.h"
-#include "target/lu/view.h"
+#include "target/lu/lu_cmd.h"
 
-struct spans lu_cmd_spans(const struct lu_cmd *c)
+/* Allocated apart from its drain, because barriers may report after that has ended. */
+struct drain_limit {
+	struct drain *drain; /* NULL: it has ended */
+	struct lu_view *view;
+	struct timer timer;
+	unsigned barriers; /* requested, and not yet enforced by all views */
+};
+
+/* Whether d waits for c. This must not change from the start of d to drains_step() for c. */
+static bool covers(const struct drain *d, const struct lu_cmd *c)
 {
-	uint32_t block_size = c->gate->view->value->v.block_size;
-
-	if (!(c->scsi.op->flags & OP_BLOCK)) /* UNMAP: its descriptors, and it always has a lock */
-		return c->lock.spans;
-	return (struct spans){ .all = { c->scsi.lba * block_size, c->scsi.nblocks * block_size } };
-}
-
-bool lu_cmd_meets(const struct lu_cmd *c, const struct range_lock *l)
-{
-	uint32_t block_size = c->gate->view->value->v.block_size;
-	struct span own = { c->scsi.lba * block_size, c->scsi.nblocks * block_size };
-	struct spans s;
-
-	if (l->reads && !(c->scsi.op->flags & OP_WRITE))
-		return false;
-	/* While there is a range lock, each command comes here, and this nearly always answers. */
-	if (c->scsi.op->flags & OP_BLOCK && !span_meets(&own, &l->spans.all))
-		return false;
-	s = lu_cmd_spans(c);
-	return spans_meet(&s, &l->spans);
-}
-
-bool lu_cmds_meet(const struct lu_cmd *a, const struct lu_cmd *b)
-{
-	struct spans x = lu_cmd_spans(a), y = lu_cmd_spans(b);
-
-	return spans_meet(&x, &y);
-}
-
-bool drain_covers(const struct drain *d, const struct lu_cmd *c)
-{
-	if (d->kind == DRAIN_RANGE)
-		return c->in_busy && c->first_seq <= d->seq && lu_cmd_meets(c, d->lock);
 	if (c->seq > d->seq)
 		return false;
-	if (c->deciding)
-		return d->kind == DRAIN_NEXUS ? nexus_eq(&c->gate->nexus->nexus, d->nexus)
-					      : d->kind == DRAIN_CMD && c == d->cmd;
-	if (!c->pending || !c->in_busy || !io_changes_medium(c->io.op) ||
-	    (MUTATION(MUT_NO_ORPHANS) && c->left))
+	if (c->state != LU_CMD_DECIDING &&
+	    (!lu_cmd_writing(c) || (MUTATION(MUT_NO_ORPHANS) && c->left)))
 		return false;
 	switch (d->kind) {
 	case DRAIN_MARKED:
-		return c->marked;
+		return c->state == LU_CMD_MARKED;
 	case DRAIN_NEXUS:
 		return nexus_eq(&c->gate->nexus->nexus, d->nexus);
 	default:
@@ -60,56 +33,128 @@ bool drain_covers(const struct drain *d, const struct lu_cmd *c)
 	}
 }
 
-void drain_start(struct lu_view *p, struct drain *d)
+/* Returns whether d has to wait. If not, it has ended, and may be gone. */
+static bool begin(struct lu_view *p, struct drain *d)
 {
-	struct lu_cmd *c;
+	const struct lu_cmd *c;
 
 	d->seq = p->seq;
 	d->left = 0;
-	cds_list_for_each_entry(c, &p->busy, busy)
-		d->left += drain_covers(d, c);
-	cds_list_for_each_entry(c, &p->deciding, busy)
-		d->left += drain_covers(d, c);
+	d->limit = NULL;
+	lu_view_for_each_active(c, p)
+		d->left += covers(d, c);
+	cds_list_for_each_entry(c, &p->deciding, deciding_link)
+		d->left += covers(d, c);
 	if (!d->left) {
 		d->done(d);
-		return;
+		return false;
 	}
-	p->rare[LU_RARE_DRAIN] += d->kind != DRAIN_RANGE;
+	p->rare[LU_RARE_DRAIN]++;
 	cds_list_add_tail(&d->link, &p->drains);
+	return true;
 }
 
-void drains_step(struct lu_view *p, const struct lu_cmd *c, bool range)
+static void finish(struct drain *d)
 {
-	struct cds_list_head over;
+	struct drain_limit *l = d->limit;
+
+	cds_list_del(&d->link);
+	if (l) {
+		timer_cancel(&l->timer);
+		l->drain = NULL;
+		if (!l->barriers)
+			free(l);
+	}
+	d->done(d);
+}
+
+void drain_start(struct lu_view *p, struct drain *d)
+{
+	begin(p, d);
+}
+
+void drains_step(struct lu_view *p, const struct lu_cmd *c)
+{
+	struct cds_list_head ended;
 	struct drain *d, *tmp;
 
 	if (cds_list_empty(&p->drains))
 		return;
-	CDS_INIT_LIST_HEAD(&over);
+	/* done() may start another drain. */
+	CDS_INIT_LIST_HEAD(&ended);
 	cds_list_for_each_entry_safe(d, tmp, &p->drains, link) {
-		if ((d->kind == DRAIN_RANGE) != range || !drain_covers(d, c))
-			continue;
-		if (--d->left == 0) {
+		assert(d->left > 0);
+		if (covers(d, c) && !--d->left) {
 			cds_list_del(&d->link);
-			cds_list_add_tail(&d->link, &over);
+			cds_list_add_tail(&d->link, &ended);
 		}
 	}
-	cds_list_for_each_entry_safe(d, tmp, &over, link) {
-		cds_list_del(&d->link);
-		d->done(d);
-	}
+	cds_list_for_each_entry_safe(d, tmp, &ended, link)
+		finish(d);
 }
 
-void lu_view_unpark(struct lu_view *p)
-{
-	struct cds_list_head go;
-	struct lu_cmd *c, *tmp;
+/* ---- the limit ------------------------------------------------------------------------------ */
 
-	CDS_INIT_LIST_HEAD(&go);
-	cds_list_splice(&p->parked, &go);
-	CDS_INIT_LIST_HEAD(&p->parked);
-	cds_list_for_each_entry_safe(c, tmp, &go, wait) {
-		cds_list_del_init(&c->wait);
-		c->gate->ops->turn(c);
+/* Ends the drain if all writes that it waits for have barriers, and tries again later if not. */
+static void limit_end(struct drain_limit *l)
+{
+	struct drain *d = l->drain;
+	struct lu_cmd *c;
+
+	lu_view_for_each_active(c, l->view)
+		if (covers(d, c) && !c->order.barrier) {
+			timer_arm(&l->timer, DRAIN_LIMIT_MS);
+			return;
+		}
+	/* The drain may also cover writes of the same nexus that were not aborted. */
+	lu_view_for_each_active(c, l->view)
+		if (covers(d, c) && c->dead && !c->left)
+			c->gate->ops->leave(c);
+	finish(d);
+}
+
+static void barrier_enforced(void *arg)
+{
+	struct drain_limit *l = arg;
+
+	assert(l->barriers > 0);
+	if (--l->barriers)
+		return;
+	if (l->drain)
+		limit_end(l);
+	else
+		free(l);
+}
+
+static void limit_reached(struct timer *t)
+{
+	struct drain_limit *l = caa_container_of(t, struct drain_limit, timer);
+	struct lu_view *p = l->view;
+	struct lu_cmd *c;
+	bool unlimited = false;
+
+	cds_list_for_each_entry(c, &p->deciding, deciding_link)
+		unlimited |= covers(l->drain, c);
+	lu_view_for_each_active(c, p)
+		unlimited |= covers(l->drain, c) && gate_no_writes(&c->gate->g);
+	if (unlimited) {
+		timer_arm(t, DRAIN_LIMIT_MS);
+		return;
 	}
+	lu_view_for_each_active(c, p)
+		if (covers(l->drain, c) && !c->order.barrier)
+			l->barriers += order_barrier(&c->order, barrier_enforced, l);
+	if (!l->barriers)
+		limit_end(l);
+}
+
+void drain_start_limited(struct lu_view *p, struct drain *d)
+{
+	if (!begin(p, d))
+		return;
+	d->limit = malloc(sizeof(*d->limit));
+	if (!d->limit)
+		return;
+	*d->limit = (struct drain_limit){ .drain = d, .view = p, .timer.fn = limit_reached };
+	timer_arm(&d->limit->timer, DRAIN_LIMIT_MS);
 }

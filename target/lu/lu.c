@@ -32,6 +32,7 @@ struct lu *lu_new(const struct lu_ident *id, struct node *node, struct lun_map *
 	static unsigned numbers;
 	struct lu *lu = calloc(1, sizeof(*lu));
 	struct lu_value v = *first;
+	bool ordered;
 
 	if (!lu)
 		return NULL;
@@ -45,10 +46,9 @@ struct lu *lu_new(const struct lu_ident *id, struct node *node, struct lun_map *
 	CDS_INIT_LIST_HEAD(&lu->changes);
 	CDS_INIT_LIST_HEAD(&lu->unready);
 	CDS_INIT_LIST_HEAD(&lu->over);
-	CDS_INIT_LIST_HEAD(&lu->locks);
 	CDS_INIT_LIST_HEAD(&lu->away);
 	lu->uas = ua_table_new();
-	waiting_changes_init(&lu->waiting);
+	ordered = order_domain_init(&lu->order, lu->number, home);
 	rate_init(&lu->rate);
 	v.id = lu->known = first->id == id ? &lu->id : first->id;
 	v.target = &map->scsi;
@@ -63,7 +63,8 @@ struct lu *lu_new(const struct lu_ident *id, struct node *node, struct lun_map *
 	lu->fx.ua = malloc(lu->fx.cap * sizeof(*lu->fx.ua));
 	lu->fx.pr_cap = (uint32_t)pr_state_max();
 	lu->fx.pr_buf = malloc(lu->fx.pr_cap);
-	if (!lu->value || !lu->views || !lu->uas || !lu->fx.abort || !lu->fx.ua || !lu->fx.pr_buf) {
+	if (!ordered || !lu->value || !lu->views || !lu->uas || !lu->fx.abort || !lu->fx.ua ||
+	    !lu->fx.pr_buf) {
 		lu_free(lu);
 		return NULL;
 	}
@@ -80,7 +81,7 @@ void lu_free(struct lu *lu)
 	free(lu->views);
 	free(lu->recent);
 	ua_table_free(lu->uas);
-	waiting_changes_free(&lu->waiting);
+	order_domain_fini(&lu->order);
 	lun_map_put(lu->map);
 	node_put(lu->node);
 	rate_fini(&lu->rate);
@@ -96,7 +97,6 @@ void lu_subscribe(struct msg *m)
 {
 	struct lu_view *p = caa_container_of(m, struct lu_view, subscribe);
 	struct lu *lu = p->lu;
-	struct range_lock *h;
 
 	/*
 	 * If a publish is under way, it went to the views known before. So this view gets the value
@@ -104,13 +104,7 @@ void lu_subscribe(struct msg *m)
 	 */
 	lu->subscribed[reactor_index(p->reactor)] = true;
 	p->first = lu_ref_get(lu->acks && !MUTATION(MUT_OLD_FIRST) ? lu->next : lu->value);
-	/*
-	 * The view learns of the range locks before it gets the value, so no command can begin
-	 * without them. None has begun yet, so no acknowledgement is needed.
-	 */
-	cds_list_for_each_entry(h, &lu->locks, link)
-		if (!h->leaving)
-			range_lock_tell(h, p, true);
+	order_subscribe(&p->order); /* before the value, without which no command begins */
 	p->subscribe.fn = lu_view_subscribed;
 	reactor_send(p->reactor, &p->subscribe);
 }

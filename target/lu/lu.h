@@ -12,12 +12,8 @@
  *	                     <----------------------- ack
  *	done() <------------ all acks: answer
  *
- * Range locks travel the same way. Home grants them first come, first served, and the views keep
- * back commands that overlap. COMPARE AND WRITE, ORWRITE and WRITE ATOMIC need one. So does a
- * change of blocks that another change still has in the backend (marks.h knows): if an initiator
- * repeats a write over another path, or writes newer data there, the older write never lands last.
- *
- * lu_cmd.h has the gates and commands of initiators.
+ * lu_cmd.h has the gates and commands of initiators, and target/order/ decides which of them wait
+ * for each other.
  */
 #ifndef TARGET_LU_H
 #define TARGET_LU_H
@@ -34,9 +30,9 @@
 #include "target/loop/reactor.h"
 #include "target/lu/rare.h"
 #include "target/lu/nexus_ref.h"
-#include "target/lu/overtaken.h"
+#include "target/lu/drain.h"
 #include "target/qos/rate.h"
-#include "target/order/span.h"
+#include "target/order/order.h"
 
 struct guests;
 struct history;
@@ -144,75 +140,6 @@ void lu_tell_nexus_lost(struct lu *lu, const struct nexus *n);
  */
 bool lu_keep_owed(struct lu *lu);
 
-/*
- * Exclusive use of a range of a LU, on all reactors. With `reads` others may read the range
- * meanwhile, and reads that are under way are not waited for.
- */
-enum range_lock_state {
-	RANGE_LOCK_NONE,
-	RANGE_LOCK_ASKED,
-	RANGE_LOCK_GRANTED,
-	RANGE_LOCK_RELEASED
-};
-struct range_lock {
-	struct msg msg, bye;  /* "ask", "granted"; "release", "released" */
-	struct lu_view *view; /* of the reactor that asks */
-	struct spans spans;
-	bool reads;
-	enum range_lock_state state; /* as the asking reactor knows it */
-	/*
-	 * On the asking reactor, before granted(): from now on all views keep later commands back.
-	 * NULL: not needed.
-	 */
-	void (*known)(struct range_lock *l);
-	void (*granted)(struct range_lock *l);	/* on the asking reactor */
-	void (*released)(struct range_lock *l); /* on the asking reactor: the memory is free now */
-	/* From here on: home's. */
-	struct cds_list_head link;
-	unsigned acks;
-	unsigned unknown;	       /* views that have not said yet that they know it */
-	bool given;		       /* granted */
-	bool leaving;		       /* the views are told to forget it */
-	struct range_lock_note *notes; /* one per reactor */
-};
-/* The caller has set view, spans, reads, granted and released. */
-void range_lock_ask(struct range_lock *l);
-/* Also before granted() was called, which then never is. */
-void range_lock_release(struct range_lock *l);
-
-/*
- * A drain waits for I/O that a view has already handed to the backend. Publishes, task management
- * and range locks use it.
- */
-enum drain_kind {
-	DRAIN_MARKED, /* units that change the medium, of commands marked by the current publish */
-	/*
-	 * Units that change the medium, of one nexus (also of its earlier sessions) or of one
-	 * command. And changes of the LU's value that home had begun when they were aborted.
-	 */
-	DRAIN_NEXUS,
-	DRAIN_CMD,
-	DRAIN_RANGE, /* commands that overlap a range lock, each until all of it has ended */
-};
-struct drain {
-	enum drain_kind kind;
-	uint64_t seq;		       /* only units submitted before the drain count */
-	const struct nexus *nexus;     /* DRAIN_NEXUS */
-	const struct lu_cmd *cmd;      /* DRAIN_CMD: compared, never followed */
-	const struct range_lock *lock; /* DRAIN_RANGE */
-	unsigned left;
-	void (*done)(struct drain *d); /* drain_start() may call it */
-	struct drain_limit *limit;     /* private to drain_limit.c */
-	struct cds_list_head link;
-};
-void drain_start(struct lu_view *p, struct drain *d);
-/*
- * The same for aborted commands whose nexus may still write: it ends after DRAIN_LIMIT_MS at the
- * latest. Then nobody reads or writes the blocks of a write that still hangs, until that has ended.
- */
-enum { DRAIN_LIMIT_MS = 1000 };
-void drain_start_limited(struct lu_view *p, struct drain *d);
-
 /* Whose limits commands to a LU may wait for: that of their host, and then that of the LUN. */
 enum lu_limit { LU_LIMIT_HOST, LU_LIMIT_LUN, LU_LIMITS };
 struct delays {
@@ -223,14 +150,13 @@ struct delays {
 /*
  * One reactor's view of a LU. It belongs to that reactor alone, but for `note` and `subscribe`,
  * which are sent to home and back. It shares no cache line with another view. What a read or write
- * needs is in the first two lines: with thousands of LUNs each line may be a cache miss. `latency`
- * is a third one (a fourth on slow disks), but nothing waits until it is there.
+ * needs is in the first three lines: with thousands of LUNs each line may be a cache miss.
+ * `latency` is a fourth one (a fifth on slow disks), but nothing waits until it is there.
  */
 struct lu_view {
+	struct order_view order;
 	struct backend *be; /* the LU's */
 	struct lu_ref *value;
-	struct cds_list_head busy;  /* struct lu_cmd, from its first unit to the end of its last */
-	struct cds_list_head locks; /* struct range_lock_note: range locks, granted or asked for */
 	struct cds_list_head drains;
 	uint64_t seq;	  /* number of the last unit that was handed to the backend here */
 	unsigned pending; /* units in the backend, of all kinds */
@@ -245,7 +171,6 @@ struct lu_view {
 	struct reactor *reactor;
 	struct cds_list_head gates;    /* struct lun_gate */
 	struct cds_list_head starting; /* struct lu_cmd, until the view has its first value */
-	struct cds_list_head parked;   /* struct lu_cmd: reads that wait for changes */
 	struct cds_list_head deciding; /* struct lu_cmd, aborted when home had begun its change */
 	struct msg subscribe;
 	struct lu_ref *first; /* the value that home sends with the subscription */
@@ -319,7 +244,7 @@ struct lu {
 	struct share *share;	     /* its seat, if several gateways serve it; or NULL */
 	uint64_t epoch;		     /* atomic: of the seat with which it was opened */
 	struct unflushed *unflushed; /* who has unflushed writes; NULL: that is not kept */
-	struct waiting_changes waiting;
+	struct order_domain order;
 	uint8_t closing; /* atomic: enum lu_closing */
 
 	struct lu_view *views; /* reactor_count() of them */
@@ -345,10 +270,9 @@ struct lu {
 	bool evaluating;     /* inside change_next() */
 	struct lu_ref *next; /* being saved or published */
 	struct lu_fx fx;
-	unsigned acks;		    /* of views, still awaited */
-	struct cds_list_head locks; /* struct range_lock, in the order they came */
-	struct guests *guests;	    /* proxy_session.h; NULL: it has none */
-	struct cds_list_head away;  /* forwarded commands (proxy_client.c) */
+	unsigned acks;		   /* of views, still awaited */
+	struct guests *guests;	   /* proxy_session.h; NULL: it has none */
+	struct cds_list_head away; /* forwarded commands (proxy_client.c) */
 	struct timer away_again;
 	bool away_over; /* it is not armed any more */
 	struct follow_hosts *follow_hosts;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Commands on a view: which of them have to wait, and how their I/O goes to the backend. */
+/* How the units of a command pass the gate and target/order/, go to the backend, and end. */
 #include <assert.h>
 #include <errno.h>
 #include <stdio.h>
@@ -9,107 +9,43 @@
 #include "scsi/table.h"
 #include "target/base/mutate.h"
 #include "target/log/log.h"
-#include "target/order/write_map.h"
+#include "target/lu/cmd_range.h"
 #include "target/lu/unflushed.h"
 #include "target/lu/view.h"
 
-/* ---- the range lock of a command ------------------------------------------------------------ */
-
-static void lock_granted(struct range_lock *l)
-{
-	struct lu_cmd *c = caa_container_of(l, struct lu_cmd, lock);
-
-	c->gate->ops->turn(c);
-}
-
-static void lock_released(struct range_lock *l)
-{
-	struct lu_cmd *c = caa_container_of(l, struct lu_cmd, lock);
-
-	l->state = RANGE_LOCK_NONE;
-	spans_free(&l->spans);
-	c->gate->ops->put(c);
-}
-
-static void lock_ask(struct lu_cmd *c, const struct spans *s, bool reads)
-{
-	assert(c->lock.state == RANGE_LOCK_NONE);
-	c->lock = (struct range_lock){
-		.view = c->gate->view,
-		.spans = *s,
-		.reads = reads,
-		.granted = lock_granted,
-		.released = lock_released,
-		.notes = c->lock.notes,
-	};
-	c->refs++; /* until lock_released() */
-	range_lock_ask(&c->lock);
-}
-
-void lu_cmd_lock(struct lu_cmd *c)
-{
-	const struct spans s = { .all = { c->scsi.lock_off, c->scsi.lock_len } };
-
-	lock_ask(c, &s, false);
-}
-
-static inline void lock_give_back(struct lu_cmd *c)
-{
-	if (c->lock.state == RANGE_LOCK_ASKED || c->lock.state == RANGE_LOCK_GRANTED)
-		range_lock_release(&c->lock);
-}
-
 /* ---- the end -------------------------------------------------------------------------------- */
-
-/* It reads and changes nothing more. This may end drains. */
-static void busy_leave(struct lu_cmd *c)
-{
-	if (!c->in_busy)
-		return;
-	drains_step(c->gate->view, c, true);
-	cds_list_del(&c->busy);
-	c->in_busy = false;
-	if (c->in_marks) {
-		uint32_t block_size = c->gate->view->value->v.block_size;
-
-		marks_clear(c->gate->view->lu->number, c->scsi.lba * block_size,
-			    c->scsi.nblocks * block_size);
-		c->in_marks = false;
-	}
-}
 
 void lu_cmd_end(struct lu_cmd *c)
 {
-	if (c->waiting.listed)
-		overtaken_forget(c);
-	busy_leave(c);
-	lock_give_back(c);
+	assert(c->state == LU_CMD_IDLE);
+	order_exit(&c->order);
 }
 
 void lu_cmd_leave(struct lu_cmd *c, uint32_t bytes)
 {
+	assert(lu_cmd_pending(c) && c->dead && !c->left);
 	c->left = bytes + 1;
 	lun_gate_leave(c->gate, c->left);
-	if (io_changes_medium(c->io.op))
-		return;
-	busy_leave(c);
-	lock_give_back(c);
+	if (lu_cmd_writing(c))
+		order_abandon(&c->order);
+	else
+		order_exit(&c->order);
 }
 
 void lu_cmd_deciding(struct lu_cmd *c)
 {
 	struct lu_view *p = c->gate->view;
 
-	c->deciding = true;
+	lu_cmd_move(c, LU_CMD_DECIDING);
 	c->seq = ++p->seq;
-	cds_list_add_tail(&c->busy, &p->deciding);
+	cds_list_add_tail(&c->deciding_link, &p->deciding);
 }
 
 void lu_cmd_decided(struct lu_cmd *c)
 {
-	drains_step(c->gate->view, c, false);
-	cds_list_del(&c->busy);
-	c->deciding = false;
+	drains_step(c->gate->view, c);
+	cds_list_del(&c->deciding_link);
+	lu_cmd_move(c, LU_CMD_IDLE);
 }
 
 /* ---- the end of a unit ---------------------------------------------------------------------- */
@@ -136,10 +72,9 @@ static void unit_ended(struct lu_cmd *c)
 {
 	const struct io_req *io = &c->io;
 
-	drains_step(c->gate->view, c, false);
-	c->pending = false;
+	drains_step(c->gate->view, c);
+	lu_cmd_move(c, LU_CMD_IDLE);
 	c->gate->view->pending--;
-	c->marked = false;
 	c->scsi.io.result = io->result;
 	c->scsi.io.answer = io->answer;
 	if (MUTATION(MUT_DURABLE_ASSUMED) && io->flags & IO_F_DURABLE)
@@ -150,20 +85,16 @@ static void unit_ended(struct lu_cmd *c)
 	else if (io->op == IO_FLUSH && !io->result && !c->dead)
 		c->scsi.io.result = unflushed_flushed(c);
 	/* Between the units of a VERIFY nobody has to wait for it. */
-	if (io->op == IO_READ && c->scsi.io.area == AREA_SCRATCH &&
-	    c->lock.state == RANGE_LOCK_NONE)
-		busy_leave(c);
+	if (io->op == IO_READ && c->scsi.io.area == AREA_SCRATCH && !c->order.lock)
+		order_exit(&c->order);
 }
 
 /* The command was over for its initiator before. */
 static void unit_left(struct lu_cmd *c)
 {
-	struct lu_view *p = c->gate->view;
-
 	lun_gate_left(c->gate, c->left);
 	c->left = 0;
-	busy_leave(c);
-	lu_view_unpark(p);
+	order_exit(&c->order);
 }
 
 static void unit_done(struct io_req *io)
@@ -180,121 +111,70 @@ static void unit_done(struct io_req *io)
 	c->gate->ops->put(c);
 }
 
-/* ---- who waits for whom --------------------------------------------------------------------- */
+/* ---- the beginning of a unit ---------------------------------------------------------------- */
 
-/* Whether a range lock that was asked for before keeps c back. */
-static bool locked_out(const struct lu_view *p, const struct lu_cmd *c)
+void lu_cmd_announce(struct lu_cmd *c, uint32_t received)
 {
-	const struct range_lock_note *n;
+	const struct lu_ref *value = c->gate->view->value;
+	struct span range;
 
-	cds_list_for_each_entry(n, &p->locks, link)
-		if (n->lock != &c->lock && (!c->in_busy || n->drain.seq < c->first_seq) &&
-		    lu_cmd_meets(c, n->lock))
-			return true;
+	if (cmd_range_expected(&range, &c->scsi, received, value ? &value->v : NULL))
+		order_announce(&c->order, &c->gate->order, range);
+}
+
+bool lu_cmd_lock(struct lu_cmd *c)
+{
+	struct order_req *r = &c->order;
+
+	assert(order_is_new(r));
+	r->client = &c->gate->order;
+	r->range = (struct spans){ .all = { c->scsi.lock_off, c->scsi.lock_len } };
+	r->access = ORDER_EXCLUSIVE;
+	if (order_enter(r) == ORDER_WAIT)
+		return true;
+	scsi_status(&c->scsi, SAM_BUSY);
 	return false;
 }
 
-/*
- * Whether an earlier session of the same nexus still changes the same blocks in the backend. After
- * the nexus has logged in again, what it reads must not change once more by itself.
- */
-static bool behind_old_self(struct lu_view *p, const struct lu_cmd *c)
+/* Fills in c->order for all of the command, from its first unit. False: out of memory. */
+static bool describe(struct lu_cmd *c, bool changes)
 {
-	const struct lu_cmd *old;
-
-	cds_list_for_each_entry(old, &p->busy, busy)
-		if (old->left && io_changes_medium(old->io.op) && lu_cmds_meet(old, c) &&
-		    nexus_eq(&old->gate->nexus->nexus, &c->gate->nexus->nexus))
-			return true;
-	return false;
-}
-
-/* Asks for a range lock: c goes on when older changes of the same blocks have ended. */
-static enum lu_io change_waits(struct lu_cmd *c)
-{
+	const struct lu_view *p = c->gate->view;
 	const struct scsi_cmd *s = &c->scsi;
-	uint32_t block_size = c->gate->view->value->v.block_size;
-	struct spans range = { .all = { s->lba * block_size, s->nblocks * block_size } };
+	const uint32_t block_size = p->value->v.block_size;
+	struct order_req *r = &c->order;
 
-	if (!(s->op->flags & OP_BLOCK) &&
-	    !spans_of_unmap(&range, s->out, s->need_out, block_size)) {
-		scsi_status(&c->scsi, SAM_BUSY);
-		return LU_IO_REFUSED;
+	r->client = &c->gate->order;
+	if (!(s->op->flags & OP_BLOCK)) {
+		assert(s->io.op == IO_DISCARD);
+		r->access = ORDER_WRITE_LOCKED;
+		return cmd_range_of_unmap(&r->range, s, block_size);
 	}
-	c->gate->view->parks++;
-	c->parked = true;
-	overtaken_watch(c, &range); /* before the other views know of the lock */
-	lock_ask(c, &range, true);
-	return LU_IO_WAITS;
+	r->range = (struct spans){ .all = { s->lba * block_size, s->nblocks * block_size } };
+	if (!changes)
+		r->access = ORDER_READ;
+	else if (!p->be->caps.prompt)
+		r->access = ORDER_WRITE;
+	else /* the writes of such a backend do not look at the map, so only a lock stops them */
+		r->access = s->io.op == IO_WRITE ? ORDER_WRITE_INLINE : ORDER_WRITE_LOCKED;
+	return true;
 }
 
-/*
- * Marks what c changes, unless another change of the same blocks is in the backend (false): what
- * was sent first must not land last. A store that has written when backend_submit() returns
- * (caps.prompt) needs no marks for writes. Ranges that are too long for marks get a range lock at
- * once, and so does UNMAP, whose descriptors may be anywhere.
- */
-static bool change_alone(struct lu_cmd *c)
+/* Before the first unit that reads or changes the medium. LU_IO_PENDING: it may be submitted. */
+static enum lu_io enter(struct lu_cmd *c, bool changes)
 {
-	struct lu_view *p = c->gate->view;
-	uint32_t block_size = p->value->v.block_size;
-	uint64_t len = c->scsi.nblocks * block_size;
+	const bool first = order_is_new(&c->order);
 
-	if (!(c->scsi.op->flags & OP_BLOCK) || (!cds_list_empty(&p->locks) && locked_out(p, c)))
-		return false;
-	if (p->be->caps.prompt && c->scsi.io.op == IO_WRITE)
-		return true;
-	if (p->be->caps.prompt || len > MARK_MAX)
-		return false;
-	if (MUTATION(MUT_OVERTAKEN))
-		return true;
-	c->in_marks = marks_set(p->lu->number, c->scsi.lba * block_size, len);
-	return c->in_marks;
-}
-
-/*
- * Before the first unit that reads or changes the medium. LU_IO_PENDING: it may go to the backend.
- * A read that has to wait is in `busy` already: later range locks wait for it, so that it cannot be
- * passed over for ever.
- */
-static enum lu_io cmd_enters(struct lu_cmd *c, bool changes)
-{
-	struct lu_view *p = c->gate->view;
-
-	if (changes && c->lock.state != RANGE_LOCK_GRANTED && !change_alone(c))
-		return change_waits(c);
-	if (!c->in_busy) {
-		cds_list_add_tail(&c->busy, &p->busy);
-		c->first_seq = ++p->seq;
-	}
-	if (!changes && (!cds_list_empty(&p->locks) || p->left) &&
-	    c->lock.state != RANGE_LOCK_GRANTED &&
-	    (locked_out(p, c) || (p->left && behind_old_self(p, c)))) {
-		c->in_busy = true;
-		c->parked = true;
-		p->parks++;
-		cds_list_add_tail(&c->wait, &p->parked);
+	switch (first && !describe(c, changes) ? ORDER_REFUSED : order_enter(&c->order)) {
+	case ORDER_GO:
+		return LU_IO_PENDING;
+	case ORDER_WAIT:
+		c->gate->view->parks += first;
 		return LU_IO_WAITS;
-	}
-	c->in_busy = true;
-	if (c->scsi.op->flags & OP_WRITE && overtaken_any(&p->lu->waiting) && overtaken_enter(c)) {
+	default:
 		scsi_status(&c->scsi, SAM_BUSY);
 		return LU_IO_REFUSED;
 	}
-	return LU_IO_PENDING;
-}
-
-/*
- * The data is in the store, and only a flush follows: other changes need not wait for that, however
- * long it takes. COMPARE AND WRITE and the like keep their lock to the end.
- */
-static void changes_over(struct lu_cmd *c)
-{
-	if (!c->in_busy || (c->lock.state == RANGE_LOCK_GRANTED && !c->lock.reads))
-		return;
-	busy_leave(c);
-	if (c->lock.state == RANGE_LOCK_GRANTED)
-		range_lock_release(&c->lock);
 }
 
 enum lu_io lu_view_submit(struct lu_cmd *c, bool at_once)
@@ -309,7 +189,8 @@ enum lu_io lu_view_submit(struct lu_cmd *c, bool at_once)
 						: c->scsi.scratch;
 
 	/* The gate may have changed since the last unit, or while c waited. */
-	if (changes && !MUTATION(MUT_GATE_ONCE) && !(MUTATION(MUT_PARKED_PASS) && c->parked) &&
+	if (changes && !MUTATION(MUT_GATE_ONCE) &&
+	    !(MUTATION(MUT_PARKED_PASS) && c->order.state == ORDER_GRANTED) &&
 	    !scsi_recheck(&c->scsi, &g->g))
 		return LU_IO_REFUSED;
 	if (changes && g->noted != NOTED)
@@ -317,16 +198,17 @@ enum lu_io lu_view_submit(struct lu_cmd *c, bool at_once)
 	/* Who has still to learn that writes were lost is told by a flush. */
 	if (sio->flags & IO_F_DURABLE && !MUTATION(MUT_LOSS_DURABLE) && unflushed_lost(p->lu))
 		c->scsi.io.flags &= ~(uint32_t)IO_F_DURABLE;
-	if (sio->op == IO_FLUSH) {
-		changes_over(c);
-	} else if ((!c->in_busy || c->parked) && (changes || sio->op == IO_READ)) {
-		enum lu_io way = cmd_enters(c, changes);
+	if (c->order.state == ORDER_ACTIVE) {
+		/* Its data is in the backend: other writes need not wait for its flush. */
+		if (sio->op == IO_FLUSH && c->order.access != ORDER_EXCLUSIVE)
+			order_exit(&c->order);
+	} else if (changes || sio->op == IO_READ) {
+		enum lu_io way = enter(c, changes);
 
 		if (way != LU_IO_PENDING)
 			return way;
 	}
-	c->parked = false;
-	c->pending = true;
+	lu_cmd_move(c, LU_CMD_SUBMITTED);
 	p->pending++;
 	c->seq = ++p->seq;
 	lu_view_count(p, sio->op, sio->len);

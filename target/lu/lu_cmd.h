@@ -10,6 +10,8 @@
 #ifndef TARGET_LU_CMD_H
 #define TARGET_LU_CMD_H
 
+#include <assert.h>
+
 #include "scsi/cmd.h"
 #include "target/lu/lu.h"
 
@@ -51,6 +53,7 @@ struct lun_gate {
 	struct lu_view *view;
 	struct nexus_ref *nexus;
 	const struct lun_gate_ops *ops;
+	struct order_client order;
 	struct cds_list_head link; /* view->gates */
 	unsigned refs;		   /* the session's, and one for each command */
 	/*
@@ -87,45 +90,77 @@ static inline void lun_gate_put(struct lun_gate *g)
 /* The session is gone. Drops its reference. logged_out: the initiator has ended it by itself. */
 void lun_gate_orphan(struct lun_gate *g, bool logged_out);
 
+/* What the backend or the LU's home is doing for a command. Drains wait for that. */
+enum lu_cmd_state {
+	LU_CMD_IDLE,
+	LU_CMD_DECIDING,  /* aborted when home had begun its change */
+	LU_CMD_SUBMITTED, /* a unit is in the backend */
+	LU_CMD_MARKED,	  /* the same, and the drain of the last publish covers that unit */
+	LU_CMD_STATES
+};
+
 /* One command on its way through a gate. */
 struct lu_cmd {
-	/*
-	 * These are not cleared: most commands do not use them. In new memory lock.notes has to be
-	 * NULL. It is kept from command to command; the owner frees it with the memory.
-	 */
+	/* These are not cleared: most commands use little of them. */
 	struct io_req io; /* the unit in the backend */
-	struct range_lock lock;
-	struct waiting_change waiting;
+	struct order_req order;
+	struct cds_list_head deciding_link; /* view->deciding */
 
 	struct scsi_cmd scsi;
-	struct lun_gate *gate;	   /* holds a reference; NULL: no such LU, and no I/O */
-	unsigned refs;		   /* the owner frees the memory with the last one */
+	struct lun_gate *gate; /* holds a reference; NULL: no such LU, and no I/O */
+	unsigned refs;	       /* the owner frees the memory with the last one */
+	enum lu_cmd_state state;
 	struct cds_list_head wait; /* a list where it waits: the view's, or one of its owner's */
-	struct cds_list_head busy; /* view->busy, or view->deciding */
-	bool in_busy;
-	bool in_marks;	    /* its range is marked as being changed (marks.h) */
-	bool parked;	    /* waits for its turn among commands that use the same blocks */
-	bool pending;	    /* a unit is in the backend */
-	bool marked;	    /* the drain of the current publish waits for that unit */
-	bool deciding;	    /* aborted when home had begun its change */
-	bool dead;	    /* aborted: no further unit begins */
-	bool through;	    /* has FUA only because home does not know yet that its nexus writes */
-	bool fenced_in;	    /* hangs, and a barrier keeps others from its blocks */
-	uint32_t left;	    /* not 0: over for its initiator; bytes of buffers, plus 1 */
-	uint64_t seq;	    /* number of the unit in the backend */
-	uint64_t first_seq; /* of its first unit */
-	uint64_t begun_ns;  /* when it began; of a watched LU only */
+	bool dead;		   /* aborted: no further unit begins */
+	bool through;	   /* has FUA only because home does not know yet that its nexus writes */
+	uint32_t left;	   /* not 0: over for its initiator; bytes of buffers, plus 1 */
+	uint64_t seq;	   /* number of the unit in the backend */
+	uint64_t begun_ns; /* when it began; of a watched LU only */
 };
 
 /* For each new command; the owner has cleared everything from `scsi` on. */
 static inline void lu_cmd_init(struct lu_cmd *c)
 {
 	c->io.pending = false;
-	c->lock.state = RANGE_LOCK_NONE;
-	c->waiting.listed = false;
+	order_req_init(&c->order);
 	c->refs = 1;
 	CDS_INIT_LIST_HEAD(&c->wait);
 }
+
+/* Only this folder changes the state. */
+static inline void lu_cmd_move(struct lu_cmd *c, enum lu_cmd_state to)
+{
+	static const unsigned sources[LU_CMD_STATES] = {
+		[LU_CMD_IDLE] = ~(1U << LU_CMD_IDLE),
+		[LU_CMD_DECIDING] = 1 << LU_CMD_IDLE,
+		[LU_CMD_SUBMITTED] = 1 << LU_CMD_IDLE | 1 << LU_CMD_MARKED,
+		[LU_CMD_MARKED] = 1 << LU_CMD_SUBMITTED,
+	};
+
+	assert(sources[to] >> c->state & 1);
+	c->state = to;
+}
+
+/* Whether a unit of c is in the backend. */
+static inline bool lu_cmd_pending(const struct lu_cmd *c)
+{
+	return c->state >= LU_CMD_SUBMITTED;
+}
+
+/* The same, and it changes the medium. */
+static inline bool lu_cmd_writing(const struct lu_cmd *c)
+{
+	return lu_cmd_pending(c) && io_changes_medium(c->io.op);
+}
+
+/* The commands of a view that are reading or changing the medium, oldest first. */
+#define lu_view_for_each_active(c, p) cds_list_for_each_entry(c, &(p)->order.active, order.link)
+
+/*
+ * The owner holds c back before scsi_step() has seen it. If it is a write, newer data for its
+ * blocks now makes it end with BUSY (order_announce()). `received` bytes of c->scsi.out are valid.
+ */
+void lu_cmd_announce(struct lu_cmd *c, uint32_t received);
 
 /* The view has no value yet: c waits for turn(). */
 static inline void lu_view_await(struct lu_cmd *c)
@@ -155,13 +190,16 @@ static inline const uint8_t *lu_view_lend(struct lu_cmd *c)
 {
 	struct lu_view *p = c->gate->view;
 
-	if (!cds_list_empty(&p->locks))
+	if (!order_view_unlocked(&p->order))
 		return NULL;
 	return backend_lend(p->be, c->scsi.io.off, c->scsi.io.len);
 }
 
-/* Asks for the range lock that SCSI_LOCK wants; turn() follows. lu_cmd_end() gives it back. */
-void lu_cmd_lock(struct lu_cmd *c);
+/*
+ * Asks for the range lock that SCSI_LOCK wants; turn() follows. lu_cmd_end() gives it back. False:
+ * as LU_IO_REFUSED.
+ */
+__attribute__((warn_unused_result)) bool lu_cmd_lock(struct lu_cmd *c);
 /* The command has ended, and uses the LU no more. */
 void lu_cmd_end(struct lu_cmd *c);
 /*

@@ -65,12 +65,34 @@ void lun_gate_left(struct lun_gate *g, uint64_t bytes)
 	g->ops->opened(g);
 }
 
+static void cmd_resume(struct order_req *r)
+{
+	struct lu_cmd *c = caa_container_of(r, struct lu_cmd, order);
+
+	c->gate->ops->turn(c);
+}
+
+static void cmd_get(struct order_req *r)
+{
+	caa_container_of(r, struct lu_cmd, order)->refs++;
+}
+
+static void cmd_put(struct order_req *r)
+{
+	struct lu_cmd *c = caa_container_of(r, struct lu_cmd, order);
+
+	c->gate->ops->put(c);
+}
+
+static const struct order_ops cmd_ops = { .resume = cmd_resume, .get = cmd_get, .put = cmd_put };
+
 void lun_gate_open(struct lun_gate *g, struct lu_view *p, struct nexus_ref *nexus,
 		   uint64_t login_seq, const struct lun_gate_ops *ops)
 {
 	g->view = p;
 	g->ops = ops;
 	g->nexus = nexus;
+	g->order = (struct order_client){ &p->order, &nexus->nexus, &cmd_ops };
 	g->witness = p->lu->id.witness;
 	g->watched = p->lu->watch != NULL;
 	nexus->refs++;

@@ -119,18 +119,13 @@ void runner_free(struct runner *r)
 {
 	struct lun_gate *g = r->cmd.gate;
 
-	assert(!r->cmd.in_busy && !r->cmd.pending);
+	assert(r->cmd.state == LU_CMD_IDLE && r->cmd.order.state == ORDER_IDLE);
 	release_buf(g, r->in);
 	release_buf(g, r->out);
 	release_buf(g, r->scratch);
 	if (g)
 		lun_gate_put(g);
 	r->ops->free(r);
-}
-
-void runner_destroy(struct runner *r)
-{
-	free(r->cmd.lock.notes);
 }
 
 void runner_cmd_put(struct lu_cmd *c)
@@ -228,7 +223,7 @@ void runner_turn(struct lu_cmd *c)
 
 void runner_resume(struct runner *r)
 {
-	assert(r->state == RUNNER_IO && !r->cmd.pending);
+	assert(r->state == RUNNER_IO && !lu_cmd_pending(&r->cmd));
 	if (submit(r, true))
 		run(r, SCSI_EV_IO);
 }
@@ -270,7 +265,7 @@ static void home_answered(struct lu_change *ch)
 		/* Unit attentions from another gateway are reported with the next command. */
 		if (ch->rq.kind == LU_CHANGE_RELAY)
 			ua_requeue(r->cmd.gate, ch->relay.told);
-		if (r->cmd.deciding) {
+		if (r->cmd.state == LU_CMD_DECIDING) {
 			lu_cmd_decided(&r->cmd);
 			runner_complete(r);
 		}
@@ -420,7 +415,8 @@ static void run(struct runner *r, enum scsi_event ev)
 			continue;
 		case SCSI_LOCK:
 			r->state = RUNNER_LOCKING;
-			lu_cmd_lock(&r->cmd);
+			if (!lu_cmd_lock(&r->cmd))
+				runner_complete(r);
 			return;
 		case SCSI_CHANGE:
 			assert(g);
@@ -468,7 +464,7 @@ void runner_complete(struct runner *r)
 {
 	const bool attached = !r->answered;
 
-	assert(r->state != RUNNER_DONE && !r->cmd.pending);
+	assert(r->state != RUNNER_DONE && !lu_cmd_pending(&r->cmd));
 	if (r->cmd.scsi.flush_failed && r->cmd.gate && r->state != RUNNER_REPORTING) {
 		report_failed_flush(r);
 		if (!r->cmd.dead)
@@ -494,7 +490,7 @@ void runner_leave(struct lu_cmd *c)
 
 	assert(c->dead && !r->answered);
 	answer(r);
-	if (c->pending)
+	if (lu_cmd_pending(c))
 		lu_cmd_leave(c, buffer_bytes(r));
 	if (r->ops->detach)
 		r->ops->detach(r);
@@ -504,10 +500,11 @@ void runner_leave(struct lu_cmd *c)
 static bool cancel(struct runner *r)
 {
 	r->cmd.dead = true;
-	if ((r->state == RUNNER_CHANGING || r->state == RUNNER_FORWARDED) && !r->cmd.deciding &&
-	    !lu_change_cancel(&r->change) && !MUTATION(MUT_ABORT_CHANGE))
+	if ((r->state == RUNNER_CHANGING || r->state == RUNNER_FORWARDED) &&
+	    r->cmd.state != LU_CMD_DECIDING && !lu_change_cancel(&r->change) &&
+	    !MUTATION(MUT_ABORT_CHANGE))
 		lu_cmd_deciding(&r->cmd);
-	return r->cmd.pending || r->cmd.deciding;
+	return r->cmd.state != LU_CMD_IDLE;
 }
 
 void runner_abort(struct runner *r, uint8_t status)
@@ -522,9 +519,10 @@ void runner_abort(struct runner *r, uint8_t status)
 		runner_complete(r);
 		return;
 	}
-	if (status && (r->cmd.deciding || r->cmd.scsi.op->flags & OP_WRITE))
+	if (status && (r->cmd.state == LU_CMD_DECIDING || r->cmd.scsi.op->flags & OP_WRITE))
 		r->abort_status = SAM_TASK_ABORTED;
-	if (!r->cmd.deciding && !io_changes_medium(r->cmd.io.op) && !MUTATION(MUT_ABORT_KEPT))
+	if (r->cmd.state != LU_CMD_DECIDING && !io_changes_medium(r->cmd.io.op) &&
+	    !MUTATION(MUT_ABORT_KEPT))
 		runner_leave(&r->cmd);
 }
 

@@ -115,16 +115,14 @@ struct runner {
 #define RUNNER_CLEAR_FROM offsetof(struct runner, cmd.scsi)
 
 /*
- * Begins a command in memory from calloc(), or in that of a freed command. It has one reference,
- * which the runner drops when the command has ended.
+ * Begins a command in new or reused memory. It has one reference, which the runner drops when the
+ * command has ended.
  */
 static inline void runner_init(struct runner *r, const struct runner_ops *ops)
 {
 	lu_cmd_init(&r->cmd);
 	r->ops = ops;
 }
-/* Frees what is kept from command to command. Call it before the memory of r is freed. */
-void runner_destroy(struct runner *r);
 
 /* Takes a reference to g. A command without a gate addresses a LUN that does not exist. */
 static inline void runner_use_gate(struct runner *r, struct lun_gate *g)

@@ -265,7 +265,7 @@ static bool idle_forget(struct unflushed *u, struct lu_view *p)
 	struct lu_cmd *c;
 	bool told = true;
 
-	cds_list_for_each_entry(c, &p->busy, busy)
+	lu_view_for_each_active(c, p)
 		if (c->scsi.op->flags & OP_WRITE && c->gate->noted &&
 		    !MUTATION(MUT_WRITER_IN_FLIGHT))
 			c->gate->noted = NOTED;
@@ -281,7 +281,7 @@ static bool view_writes(const struct lu_view *p)
 {
 	const struct lu_cmd *c;
 
-	cds_list_for_each_entry(c, &p->busy, busy)
+	lu_view_for_each_active(c, p)
 		if (c->scsi.op->flags & OP_WRITE)
 			return true;
 	return false;

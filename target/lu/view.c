@@ -13,12 +13,10 @@ void lu_view_init(struct lu_view *p, struct lu *lu, struct reactor *r)
 	p->lu = lu;
 	p->be = lu->be;
 	p->reactor = r;
+	order_view_init(&p->order, &lu->order, r);
 	CDS_INIT_LIST_HEAD(&p->gates);
-	CDS_INIT_LIST_HEAD(&p->busy);
 	CDS_INIT_LIST_HEAD(&p->starting);
-	CDS_INIT_LIST_HEAD(&p->parked);
 	CDS_INIT_LIST_HEAD(&p->drains);
-	CDS_INIT_LIST_HEAD(&p->locks);
 	CDS_INIT_LIST_HEAD(&p->deciding);
 }
 
@@ -88,6 +86,15 @@ static void gate_abort(struct lun_gate *g, const struct lu_request *rq)
 				      : g->view->value->v.modes.tas);
 }
 
+/* Whether the drain of this publish waits for c, if that has a write in the backend. */
+static void mark(struct lu_cmd *c, bool wait)
+{
+	const enum lu_cmd_state to = wait ? LU_CMD_MARKED : LU_CMD_SUBMITTED;
+
+	if (lu_cmd_writing(c) && c->state != to)
+		lu_cmd_move(c, to);
+}
+
 void lu_view_publish(struct msg *m)
 {
 	struct lu_view *p = caa_container_of(m, struct lu_view, note.msg);
@@ -100,10 +107,8 @@ void lu_view_publish(struct msg *m)
 	assert(p->state == VIEW_LIVE);
 	p->value = p->note.value;
 	p->note.value = NULL;
-	cds_list_for_each_entry(c, &p->busy, busy)
-		c->marked =
-			c->pending && io_changes_medium(c->io.op) &&
-			(fx->abort_all || in_list(fx->abort, fx->nabort, &c->gate->nexus->nexus));
+	lu_view_for_each_active(c, p)
+		mark(c, fx->abort_all || in_list(fx->abort, fx->nabort, &c->gate->nexus->nexus));
 	cds_list_for_each_entry(g, &p->gates, link) {
 		gate_derive(&g->g, &p->value->v, &g->nexus->nexus);
 		/* A LU that was not ready may have loaded some after the gate was opened. */
@@ -116,9 +121,9 @@ void lu_view_publish(struct msg *m)
 	 * Writes in the backend whose nexus has lost that right end before the change is answered.
 	 * So do all writes if nobody may write any more.
 	 */
-	cds_list_for_each_entry(c, &p->busy, busy)
-		if (c->pending && io_changes_medium(c->io.op) && gate_no_writes(&c->gate->g))
-			c->marked = true;
+	lu_view_for_each_active(c, p)
+		if (gate_no_writes(&c->gate->g))
+			mark(c, true);
 	lu_ref_put(old);
 	p->note.drain.kind = DRAIN_MARKED;
 	p->note.drain.done = publish_drained;

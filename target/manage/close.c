@@ -70,12 +70,12 @@ static void look_here(void *arg)
 	struct lu *lu = l->lu;
 	struct lu_view *p = &lu->views[reactor_index(reactor_self())];
 
-	l->busy |= p->pending || !cds_list_empty(&p->busy) || !cds_list_empty(&p->deciding);
+	l->busy |= p->pending || !cds_list_empty(&p->order.active) || !cds_list_empty(&p->deciding);
 	l->used |=
 		!cds_list_empty(&p->gates) || !cds_list_empty(&p->drains) || p->state == VIEW_ASKED;
 	if (lu->home != reactor_self())
 		return;
-	l->busy |= lu->changing || !cds_list_empty(&lu->locks) || unflushed_busy(lu) ||
+	l->busy |= lu->changing || !cds_list_empty(&lu->order.locks) || unflushed_busy(lu) ||
 		   (lu->saved_state && saved_busy(lu->saved_state));
 	l->used |= !cds_list_empty(&lu->changes) || !cds_list_empty(&lu->unready) ||
 		   proxy_client_busy(lu);

@@ -138,8 +138,8 @@ static const struct lu_cmd *oldest(const struct lu_view *p)
 {
 	const struct lu_cmd *c;
 
-	cds_list_for_each_entry(c, &p->busy, busy)
-		if (c->pending)
+	lu_view_for_each_active(c, p)
+		if (lu_cmd_pending(c))
 			return c;
 	return NULL;
 }

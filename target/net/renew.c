@@ -201,8 +201,8 @@ static void revoked_of(const struct served *now, unsigned target, const struct l
 	const struct nexus_ref *allowed = NULL;
 	struct lu_cmd *c;
 
-	cds_list_for_each_entry(c, &lu->views[reactor_index(reactor_self())].busy, busy) {
-		if (!c->pending || !io_changes_medium(c->io.op) || c->gate->nexus == allowed)
+	lu_view_for_each_active(c, &lu->views[reactor_index(reactor_self())]) {
+		if (!lu_cmd_writing(c) || c->gate->nexus == allowed)
 			continue;
 		if (may_write(now, target, lu, c->gate->nexus)) {
 			allowed = c->gate->nexus;

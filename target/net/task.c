@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "scsi/table.h"
-#include "scsi/wire.h"
 #include "target/net/conn.h"
 #include "target/net/pace.h"
 #include "target/net/reply.h"
@@ -14,7 +13,6 @@
 
 enum {
 	POOL_KEEP = 1024, /* free tasks of a reactor */
-	OPCODE_UNMAP = 0x42,
 };
 
 static __thread struct {
@@ -29,20 +27,9 @@ static struct task *task_of(struct runner *r)
 
 /* ---- waiting -------------------------------------------------------------------------------- */
 
-/*
- * The CDB of an UNMAP does not say what it changes. Its parameter list does, which mostly comes
- * with it. Without that it counts as a change of the whole LU, and any newer write overtakes it.
- */
 void task_watch(struct task *t)
 {
-	const struct scsi_cmd *c = &t->cmd.scsi;
-	const struct lu_ref *ref = t->cmd.gate->view->value;
-	uint32_t len = get_be16(&c->cdb[7]);
-	struct spans range = { .n = 0 };
-	bool known = c->cdb[0] == OPCODE_UNMAP && ref && !t->out.bad && t->out.got >= len &&
-		     span_of_unmap(&range.all, c->out, len, &ref->v);
-
-	overtaken_watch(&t->cmd, known ? &range : NULL);
+	lu_cmd_announce(&t->cmd, t->out.bad ? 0 : t->out.got);
 }
 
 static void view_ready(struct runner *r)
@@ -212,18 +199,12 @@ void task_orphan(struct task *t)
 
 /* ---- memory --------------------------------------------------------------------------------- */
 
-static void destroy(struct task *t)
-{
-	runner_destroy(&t->run);
-	free(t);
-}
-
 static void recycle(struct runner *r)
 {
 	struct task *t = task_of(r);
 
 	if (pool.n >= POOL_KEEP) {
-		destroy(t);
+		free(t);
 		return;
 	}
 	t->session = (struct session *)(void *)pool.free;
@@ -266,7 +247,7 @@ void task_trim(void)
 
 	while ((t = pool.free)) {
 		pool.free = (struct task *)(void *)t->session;
-		destroy(t);
+		free(t);
 	}
 	pool.n = 0;
 }

@@ -78,7 +78,7 @@ static inline void task_put(struct task *t)
 }
 void task_trim(void); /* frees what this reactor keeps for reuse; when it ends */
 
-/* Before it has started, t begins to wait for others or for a limit: overtaken_watch(). */
+/* Before it has started, t begins to wait for others or for a limit: lu_cmd_announce(). */
 void task_watch(struct task *t);
 /* More data-out has come: goes on if it is complete, or asks for more. */
 void task_data(struct task *t);

@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Ranges of bytes of a LU, and sets of them. */
-#ifndef TARGET_SPAN_H
-#define TARGET_SPAN_H
+/* Ranges of bytes of a LU, and sets of them. Any thread. */
+#ifndef TARGET_ORDER_SPAN_H
+#define TARGET_ORDER_SPAN_H
 
 #include <stdbool.h>
 #include <stdint.h>
-
-struct lu_value;
 
 struct span {
 	uint64_t off, len; /* bytes; len is not 0 */
@@ -27,16 +25,8 @@ static inline bool span_meets(const struct span *a, const struct span *b)
 /* Whether they have a byte in common. */
 bool spans_meet(const struct spans *a, const struct spans *b);
 
-/*
- * The ranges in the parameter list of an UNMAP (SBC-3 5.28.2). The list is valid and names at least
- * one block. False: out of memory. spans_free() frees the parts.
- */
-bool spans_of_unmap(struct spans *s, const uint8_t *list, uint32_t len, uint32_t block_size);
-void spans_free(struct spans *s);
-/*
- * From the first to the last block that the parameter list of an UNMAP names. False: it names none,
- * or some that the LU does not have.
- */
-bool span_of_unmap(struct span *s, const uint8_t *list, uint32_t len, const struct lu_value *v);
+/* Makes the set of n > 0 ranges, in any order. It takes over the array, which is from malloc(). */
+void spans_from(struct spans *s, struct span *parts, unsigned n);
+void spans_free(struct spans *s); /* frees the parts, if any */
 
 #endif

@@ -1,53 +1,73 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/order/write_map.h"
 
-enum { WORDS = 1 << 16 };
+enum { SLOTS = 1 << 16, BLOCK = 512, REGION = 64 * BLOCK };
 
-static uint64_t words[WORDS] __attribute__((aligned(64)));
+/* By column, because most writes use only the first. All accesses are atomic. */
+static struct {
+	uint64_t in_flight[SLOTS];
+	uint32_t waiting[SLOTS];
+} map __attribute__((aligned(64)));
 
 /*
- * Neighbouring regions have words that are far apart. So reactors that write one after the other
- * share no cache line. Because the factor is odd, no two regions of one range have the same word.
+ * Neighbouring regions have slots that are far apart. So reactors that write one after the other
+ * share no cache line. Because the factor is odd, no two regions of one range have the same slot.
  * Regions that are whole GiB apart differ, too: virtual disks of the same kind write at such
  * distances.
  */
-static uint64_t *word_of(unsigned lu, uint64_t region)
+static unsigned slot_of(unsigned id, uint64_t region)
 {
-	return &words[((uint32_t)region * 40503u + (uint32_t)(region / WORDS) * 9973u +
-		       lu * 25717u) %
-		      WORDS];
+	return ((uint32_t)region * 40503U + (uint32_t)(region / SLOTS) * 9973U + id * 25717U) %
+	       SLOTS;
 }
 
 /* The bits for blocks [from, to), as far as they are in the region of `from`. */
 static uint64_t bits_of(uint64_t from, uint64_t to)
 {
-	uint64_t bits = ~0ull << from % 64, end = from - from % 64 + 64;
+	uint64_t bits = ~0ULL << from % 64, end = from - from % 64 + 64;
 
-	return to < end ? bits & ~(~0ull << to % 64) : bits;
+	return to < end ? bits & ~(~0ULL << to % 64) : bits;
 }
 
-void marks_clear(unsigned lu, uint64_t off, uint64_t len)
+void write_map_release(unsigned id, struct span range)
 {
-	uint64_t b = off / MARK_BLOCK, end = (off + len + MARK_BLOCK - 1) / MARK_BLOCK;
+	uint64_t b = range.off / BLOCK, end = (range.off + range.len + BLOCK - 1) / BLOCK;
 
-	for (; b < end; b = b - b % 64 + 64)
-		__atomic_fetch_and(word_of(lu, b / 64), ~bits_of(b, end), __ATOMIC_RELEASE);
+	for (; b < end; b = b - b % 64 + 64) {
+		uint64_t *word = &map.in_flight[slot_of(id, b / 64)];
+
+		__atomic_fetch_and(word, ~bits_of(b, end), __ATOMIC_RELEASE);
+	}
 }
 
-bool marks_set(unsigned lu, uint64_t off, uint64_t len)
+bool write_map_claim(unsigned id, struct span range)
 {
-	uint64_t first = off / MARK_BLOCK, end = (off + len + MARK_BLOCK - 1) / MARK_BLOCK;
+	uint64_t first = range.off / BLOCK, end = (range.off + range.len + BLOCK - 1) / BLOCK;
 
 	for (uint64_t b = first; b < end; b = b - b % 64 + 64) {
-		uint64_t bits = bits_of(b, end), *w = word_of(lu, b / 64);
-		uint64_t had = __atomic_fetch_or(w, bits, __ATOMIC_ACQUIRE) & bits;
+		uint64_t bits = bits_of(b, end), *word = &map.in_flight[slot_of(id, b / 64)];
+		uint64_t had = __atomic_fetch_or(word, bits, __ATOMIC_ACQUIRE) & bits;
 
 		if (!had)
 			continue;
-		__atomic_fetch_and(w, ~(bits & ~had), __ATOMIC_RELAXED);
+		__atomic_fetch_and(word, ~(bits & ~had), __ATOMIC_RELAXED);
 		if (b > first)
-			marks_clear(lu, first * MARK_BLOCK, (b - b % 64 - first) * MARK_BLOCK);
+			write_map_release(id, (struct span){ first * BLOCK, (b - first) * BLOCK });
 		return false;
 	}
 	return true;
+}
+
+void write_map_add_waiting(unsigned id, struct span range, int n)
+{
+	for (uint64_t r = range.off / REGION; r <= (range.off + range.len - 1) / REGION; r++)
+		__atomic_add_fetch(&map.waiting[slot_of(id, r)], n, __ATOMIC_RELAXED);
+}
+
+bool write_map_has_waiting(unsigned id, struct span range)
+{
+	for (uint64_t r = range.off / REGION; r <= (range.off + range.len - 1) / REGION; r++)
+		if (__atomic_load_n(&map.waiting[slot_of(id, r)], __ATOMIC_RELAXED))
+			return true;
+	return false;
 }

@@ -1,27 +1,28 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Which bytes of all LUs are being changed, by any reactor: one bit for each 512 bytes, in one
- * table for the daemon. A hash finds the word for a region of a LU. Two regions may have the same
- * word. Then a change may seem to overlap another one, and takes a range lock (lu.h) that it does
- * not need. Any thread.
+ * Where writes are in flight or waiting, on all LUs and reactors: one hash table for the daemon,
+ * without locks. Each region of a LU has a slot, with one bit for each 512 bytes in flight and the
+ * number of waiting writes. Two regions may share a slot. So the map can report an overlap where
+ * there is none, which costs a range lock or a mutex, but it never misses one.
+ *
+ * id identifies the LU. A range has 1 to WRITE_MAP_MAX bytes. Any thread.
  */
-#ifndef TARGET_MARKS_H
-#define TARGET_MARKS_H
-
-#include <stdbool.h>
-#include <stdint.h>
+#ifndef TARGET_ORDER_WRITE_MAP_H
+#define TARGET_ORDER_WRITE_MAP_H
 
 #include "scsi/limits.h"
+#include "target/order/span.h"
 
-enum {
-	MARK_BLOCK = 512,
-	MARK_REGION = 64 * MARK_BLOCK,
-	MARK_MAX = SCSI_XFER_MAX, /* bytes; longer changes take a range lock at once */
-};
+enum { WRITE_MAP_MAX = SCSI_XFER_MAX };
 
-/* Marks [off, off + len) of a LU. False: a part is marked already, and nothing was marked now. */
-bool marks_set(unsigned lu, uint64_t off, uint64_t len);
-/* Removes the marks of a marks_set() that returned true. */
-void marks_clear(unsigned lu, uint64_t off, uint64_t len);
+/* Sets the bits of a range. False: one of them is set already, and nothing has changed. */
+bool write_map_claim(unsigned id, struct span range);
+/* Clears the bits of a claim that succeeded. */
+void write_map_release(unsigned id, struct span range);
+
+/* Counts n more waiting writes for a range, or fewer if n is negative. */
+void write_map_add_waiting(unsigned id, struct span range, int n);
+/* False: no counted write overlaps the range. */
+bool write_map_has_waiting(unsigned id, struct span range);
 
 #endif

@@ -131,7 +131,6 @@ static void cmd_gather(struct runner *r)
 
 static void cmd_free(struct runner *r)
 {
-	runner_destroy(r);
 	free(cmd_of(r));
 }
 

@@ -58,10 +58,11 @@ git ls-files 'target/doctor/*.[ch]' | includes | grep -E '"' | grep -vE '"(targe
 git ls-files 'backends/*.[ch]' | xargs -r grep -nE 'SENSE_|SAM_' | rule "backends/ knows no sense code and no SCSI status"
 # What a read or a write passes through; it scales with the reactors as long as they write to no line in common. What is left:
 # at login and logout, when the pool of buffers is empty, a granule's first write, and the counters of what is dirty in a buffered file.
-# And marks.c: a write must find those that overlap it on every reactor, or an old one lands last. Its words are spread so that two
+# And write_map.c: a write must find those that overlap it on every reactor, or an old one lands last. Its words are spread so that two
 # reactors seldom meet in one: 85 of the 5,900 instructions of a 4 KiB write to a file. Stores that have written at once need none.
-shared_ok='word_of\(|fetch_(and|or)\(w,|half_open|conn_ids|nsessions|&used\[|m->map\[|d->bytes|s->dirty.bytes|fetch_add_explicit\(cell,|d->cells\[|f->cannot|s->behind'
-git ls-files target/net/{conn,receive,send,request,session,task,task_set,reply,xfer}.c target/loop/buf.c target/lu/{runner,view,lu_cmd,range_lock,drain,lun_gate}.c target/order/{write_map,span}.c target/io/fileio.c scsi/{step,gate,readwrite,medium}.c \
+# Its counters change only when a write has to wait.
+shared_ok='fetch_(and|or)\(word,|map\.waiting|half_open|conn_ids|nsessions|&used\[|m->map\[|d->bytes|s->dirty.bytes|fetch_add_explicit\(cell,|d->cells\[|f->cannot|s->behind'
+git ls-files target/net/{conn,receive,send,request,session,task,task_set,reply,xfer}.c target/loop/buf.c target/lu/{runner,view,lu_cmd,drain,lun_gate}.c target/order/{order,range_lock,write_map,span}.c target/io/fileio.c scsi/{step,gate,readwrite,medium}.c \
 	backends/{backend,memory,file/file,file/file_sync,file/file_dirty}.c | xargs -r grep -nE '(__atomic_|atomic_)(fetch_|add_|sub_|or_|and_|exchange|compare)|pthread_mutex_lock' |
 	grep -vE "$shared_ok|registry_lock|pthread_mutex_lock\(&s->lock\)" | rule "reads and writes change nothing that reactors share"
 git ls-files 'target/*.[ch]' ':!target/lu/ua.c' | xargs -r grep -nE '(\.|->)ua *[|&^]?=[^=]' | grep -vE '\bfx\.ua = malloc\(' |

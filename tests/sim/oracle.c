@@ -749,7 +749,8 @@ static void say_open(void)
 							TRACE("  task %x state %d%s%s%s: out %u of "
 							      "%u, asked %u, %u R2Ts",
 							      t->itt, t->run.state,
-							      t->cmd.pending ? ", pending" : "",
+							      lu_cmd_pending(&t->cmd) ? ", pending"
+										      : "",
 							      t->cmd.dead ? ", dead" : "",
 							      t->enabled ? "" : ", waits",
 							      t->out.got, t->cmd.scsi.need_out,

@@ -274,7 +274,6 @@ bool mem_pooled(void *who, char *name, size_t len)
 	} pools[] = {
 		{ (void *)(uintptr_t)task_new, 512 },
 		{ (void *)(uintptr_t)conn_tx, 512 },
-		{ (void *)(uintptr_t)range_lock_ask, 512 },
 	};
 
 	for (unsigned i = 0; i < sizeof(pools) / sizeof(pools[0]); i++)
@@ -505,11 +504,12 @@ void daemon_end(void)
 		for (unsigned k = 0; k < world.reactors; k++) {
 			struct lu_view *p = &served()->lus[i]->views[k];
 
-			if (!cds_list_empty(&p->gates) || !cds_list_empty(&p->busy) ||
-			    !cds_list_empty(&p->starting) || !cds_list_empty(&p->parked) ||
-			    !cds_list_empty(&p->drains) || !cds_list_empty(&p->locks))
+			if (!cds_list_empty(&p->gates) || !cds_list_empty(&p->order.active) ||
+			    !cds_list_empty(&p->starting) || !cds_list_empty(&p->order.parked) ||
+			    !cds_list_empty(&p->drains) || !cds_list_empty(&p->order.locks))
 				fail("lun %u reactor %u: something is left in the port", i, k);
-			if (served()->lus[i]->changing || !cds_list_empty(&served()->lus[i]->locks))
+			if (served()->lus[i]->changing ||
+			    !cds_list_empty(&served()->lus[i]->order.locks))
 				fail("lun %u: something is left at home", i);
 		}
 	for (unsigned i = 0; i < served()->nlus; i++)

@@ -76,7 +76,6 @@ static void cmd_answer(struct runner *r)
 
 static void cmd_free(struct runner *r)
 {
-	runner_destroy(r);
 	cmd_of(r)->freed = true;
 }
 

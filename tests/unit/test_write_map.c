@@ -5,32 +5,42 @@
 
 static const uint64_t KB = 1 << 10, MB = 1 << 20, GB = 1 << 30;
 
+static bool claim(unsigned id, uint64_t off, uint64_t len)
+{
+	return write_map_claim(id, (struct span){ off, len });
+}
+
+static void release(unsigned id, uint64_t off, uint64_t len)
+{
+	write_map_release(id, (struct span){ off, len });
+}
+
 static void test_overlap_is_refused(void)
 {
-	CU_ASSERT(marks_set(1, 64 * KB, 64 * KB));
-	CU_ASSERT(!marks_set(1, 64 * KB, 512) && !marks_set(1, 0, 1 * MB));
-	CU_ASSERT(!marks_set(1, 127 * KB, 4 * KB));
+	CU_ASSERT(claim(1, 64 * KB, 64 * KB));
+	CU_ASSERT(!claim(1, 64 * KB, 512) && !claim(1, 0, 1 * MB));
+	CU_ASSERT(!claim(1, 127 * KB, 4 * KB));
 	/* What was refused left no mark. */
-	CU_ASSERT(marks_set(1, 0, 64 * KB) && marks_set(1, 128 * KB, 1 * MB));
-	marks_clear(1, 0, 64 * KB);
-	marks_clear(1, 64 * KB, 64 * KB);
-	marks_clear(1, 128 * KB, 1 * MB);
-	CU_ASSERT(marks_set(1, 0, 2 * MB));
-	marks_clear(1, 0, 2 * MB);
+	CU_ASSERT(claim(1, 0, 64 * KB) && claim(1, 128 * KB, 1 * MB));
+	release(1, 0, 64 * KB);
+	release(1, 64 * KB, 64 * KB);
+	release(1, 128 * KB, 1 * MB);
+	CU_ASSERT(claim(1, 0, 2 * MB));
+	release(1, 0, 2 * MB);
 }
 
 /* No two regions of one range have the same word, wherever it is. */
 static void test_longest(void)
 {
 	for (uint64_t at = 0; at < 64 * GB; at += 2 * GB)
-		for (uint64_t before = 0; before <= MARK_MAX; before += MARK_MAX / 4) {
+		for (uint64_t before = 0; before <= WRITE_MAP_MAX; before += WRITE_MAP_MAX / 4) {
 			uint64_t off = at + 64 * MB + 512 - before;
 
-			CU_ASSERT(marks_set(2, off, MARK_MAX));
-			marks_clear(2, off, MARK_MAX);
+			CU_ASSERT(claim(2, off, WRITE_MAP_MAX));
+			release(2, off, WRITE_MAP_MAX);
 			off = at + 2 * GB + 512 - before;
-			CU_ASSERT(marks_set(2, off, MARK_MAX));
-			marks_clear(2, off, MARK_MAX);
+			CU_ASSERT(claim(2, off, WRITE_MAP_MAX));
+			release(2, off, WRITE_MAP_MAX);
 		}
 }
 
@@ -41,10 +51,29 @@ static void test_disks_alike(void)
 	unsigned refused = 0;
 
 	for (unsigned i = 0; i < DISKS; i++)
-		refused += !marks_set(3, i * GB + 5 * MB, 4 * KB);
+		refused += !claim(3, i * GB + 5 * MB, 4 * KB);
 	CU_ASSERT_EQUAL(refused, 0);
 	for (unsigned i = 0; i < DISKS; i++)
-		marks_clear(3, i * GB + 5 * MB, 4 * KB);
+		release(3, i * GB + 5 * MB, 4 * KB);
 }
 
-UNIT_MAIN("write_map", UNIT(test_overlap_is_refused), UNIT(test_longest), UNIT(test_disks_alike))
+static void test_waiting_is_counted(void)
+{
+	const struct span a = { 60 * KB, 8 * KB }, first = { 60 * KB, 1 },
+			  last = { 68 * KB - 1, 1 };
+
+	write_map_add_waiting(4, a, 1);
+	write_map_add_waiting(4, a, 1);
+	write_map_add_waiting(4, a, -1);
+	CU_ASSERT(write_map_has_waiting(4, first) && write_map_has_waiting(4, last));
+	CU_ASSERT(write_map_has_waiting(4, (struct span){ 0, 1 * MB }));
+	CU_ASSERT(!write_map_has_waiting(4, (struct span){ 1 * MB, 1 * MB }));
+	CU_ASSERT(!write_map_has_waiting(5, a));
+	CU_ASSERT(claim(4, a.off, a.len)); /* a write that waits is not in flight */
+	release(4, a.off, a.len);
+	write_map_add_waiting(4, a, -1);
+	CU_ASSERT(!write_map_has_waiting(4, a));
+}
+
+UNIT_MAIN("write_map", UNIT(test_overlap_is_refused), UNIT(test_longest), UNIT(test_disks_alike),
+	  UNIT(test_waiting_is_counted))

@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/lu/cmd_range.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "scsi/medium.h"
+#include "scsi/table.h"
+#include "scsi/wire.h"
+
+enum { OPCODE_UNMAP = 0x42, UNMAP_HEADER = 8, UNMAP_DESCRIPTOR = 16 };
+
+static uint32_t descriptor_count(const uint8_t *list, uint32_t len)
+{
+	uint32_t declared, present;
+
+	if (len < UNMAP_HEADER)
+		return 0;
+	declared = get_be16(&list[2]);
+	present = len - UNMAP_HEADER;
+	return (declared < present ? declared : present) / UNMAP_DESCRIPTOR;
+}
+
+/* Returns its number of blocks. */
+static uint64_t descriptor(const uint8_t *list, uint32_t i, uint64_t *lba)
+{
+	const uint8_t *d = list + UNMAP_HEADER + (size_t)i * UNMAP_DESCRIPTOR;
+
+	*lba = get_be64(&d[0]);
+	return get_be32(&d[8]);
+}
+
+/* Narrows range to the first and last block of the list, if that is valid and names any. */
+static void narrow_to_list(struct span *range, const uint8_t *list, uint32_t len,
+			   const struct lu_value *v)
+{
+	uint64_t from = UINT64_MAX, to = 0;
+
+	for (uint32_t i = 0, count = descriptor_count(list, len); i < count; i++) {
+		uint64_t lba, n = descriptor(list, i, &lba);
+
+		if (!medium_inside(v, lba, n))
+			return;
+		if (!n)
+			continue;
+		from = lba < from ? lba : from;
+		to = lba + n > to ? lba + n : to;
+	}
+	if (to)
+		*range = (struct span){ from * v->block_size, (to - from) * v->block_size };
+}
+
+bool cmd_range_expected(struct span *range, const struct scsi_cmd *c, uint32_t received,
+			const struct lu_value *v)
+{
+	struct scsi_cmd copy = { .op = NULL };
+	bool bad_sa;
+
+	memcpy(copy.cdb, c->cdb, sizeof(copy.cdb));
+	copy.op = scsi_op_find(copy.cdb, v, &bad_sa);
+	if (!copy.op || !(copy.op->flags & OP_WRITE))
+		return false;
+	*range = (struct span){ 0, UINT64_MAX };
+	if (!v)
+		return true;
+	if (c->cdb[0] == OPCODE_UNMAP && received >= get_be16(&c->cdb[7]))
+		narrow_to_list(range, c->out, get_be16(&c->cdb[7]), v);
+	if (!(copy.op->flags & OP_BLOCK))
+		return true;
+	if (!medium_span(&copy, v) || !copy.nblocks)
+		return false;
+	*range = (struct span){ copy.lba * v->block_size, copy.nblocks * v->block_size };
+	return true;
+}
+
+bool cmd_range_of_unmap(struct spans *range, const struct scsi_cmd *c, uint32_t block_size)
+{
+	uint32_t count = descriptor_count(c->out, c->need_out), n = 0;
+	struct span *parts = count ? malloc(count * sizeof(*parts)) : NULL;
+
+	if (!parts)
+		return false;
+	for (uint32_t i = 0; i < count; i++) {
+		uint64_t lba, blocks = descriptor(c->out, i, &lba);
+
+		if (blocks)
+			parts[n++] = (struct span){ lba * block_size, blocks * block_size };
+	}
+	spans_from(range, parts, n);
+	return true;
+}
