@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "scsi/medium.h"
+#include "scsi/plans.h"
 #include "scsi/table.h"
 #include "scsi/wire.h"
 
@@ -65,9 +66,14 @@ bool cmd_range_expected(struct span *range, const struct scsi_cmd *c, uint32_t r
 		return true;
 	if (c->cdb[0] == OPCODE_UNMAP && received >= get_be16(&c->cdb[7]))
 		narrow_to_list(range, c->out, get_be16(&c->cdb[7]), v);
-	if (!(copy.op->flags & OP_BLOCK))
+	/* Only the backend knows which blocks a zone command changes. */
+	if (!(copy.op->flags & OP_BLOCK) || copy.op->flags & OP_NO_DATA)
 		return true;
-	if (!medium_span(&copy, v) || !copy.nblocks)
+	if (!medium_span(&copy, v))
+		return false;
+	if (!copy.nblocks && copy.op->plan == plan_write_same) /* up to the end (SBC-3 5.44) */
+		copy.nblocks = lu_blocks(v) - copy.lba;
+	if (!copy.nblocks)
 		return false;
 	*range = (struct span){ copy.lba * v->block_size, copy.nblocks * v->block_size };
 	return true;

@@ -436,6 +436,24 @@ CASE(stale_write_gets_busy)
 	EXPECT(disk_block(0, 8ULL * 9)[0] == 0x22);
 }
 
+/* The same for WRITE SAME with a length of zero, which writes up to the end of the LUN. */
+CASE(stale_write_same_to_the_end_gets_busy)
+{
+	struct client *first, *second;
+	struct request *old;
+
+	server_start((struct setup){ .lun = { "iops: 10" } });
+	first = client_login("a", 1, LUNS);
+	second = client_login("a", 2, LUNS);
+	queue_writes(first, 9);
+	old = send_write_same(first, 0, CASE_BLOCKS - 16, 0, 0x11);
+	sim_run_on(2 * JITTER);
+	expect_good(send_write(second, 0, CASE_BLOCKS - 1, 1, 0x22));
+	EXPECT(!old->done_at);
+	expect_count("status of the stale WRITE SAME", request_wait(old), SAM_BUSY, SAM_BUSY);
+	EXPECT(disk_block(0, CASE_BLOCKS - 1)[0] == 0x22);
+}
+
 /* ---- reloads ---- */
 
 /* Commands that wait already when the limit is lowered get TASK SET FULL after 20 s. */

@@ -35,13 +35,27 @@ static bool expected(struct span *s, uint8_t opcode, uint32_t lba, uint16_t n,
 
 static void test_from_cdb(void)
 {
-	enum { READ = 0x28, WRITE = 0x2a, UNKNOWN = 0xff };
+	enum { READ = 0x28, WRITE = 0x2a, WRITE_SAME = 0x41, UNKNOWN = 0xff };
 	struct span s;
 
 	CU_ASSERT(expected(&s, WRITE, 10, 3, &disk) && is(s, 10, 3));
 	CU_ASSERT(expected(&s, WRITE, 10, 3, NULL) && is_everything(s));
 	CU_ASSERT(!expected(&s, WRITE, BLOCKS - 1, 2, &disk));
+	CU_ASSERT(!expected(&s, WRITE, 10, 0, &disk));
+	CU_ASSERT(expected(&s, WRITE_SAME, 10, 0, &disk) && is(s, 10, BLOCKS - 10));
+	CU_ASSERT(!expected(&s, WRITE_SAME, BLOCKS, 0, &disk));
 	CU_ASSERT(!expected(&s, READ, 10, 3, &disk) && !expected(&s, UNKNOWN, 10, 3, &disk));
+}
+
+static void test_zone_command(void)
+{
+	const struct scsi_cmd reset_write_pointer = { .cdb = { 0x94, 0x04 } };
+	const struct lu_ident id = { .type = LU_TYPE_ZONED };
+	struct lu_value zoned = disk;
+	struct span s;
+
+	zoned.id = &id;
+	CU_ASSERT(cmd_range_expected(&s, &reset_write_pointer, 0, &zoned) && is_everything(s));
 }
 
 static void test_unmap(void)
@@ -70,4 +84,4 @@ static void test_unmap(void)
 	CU_ASSERT(cmd_range_expected(&s, &c, 4, &disk) && is_everything(s));
 }
 
-UNIT_MAIN("cmd_range", UNIT(test_from_cdb), UNIT(test_unmap))
+UNIT_MAIN("cmd_range", UNIT(test_from_cdb), UNIT(test_zone_command), UNIT(test_unmap))
