@@ -86,6 +86,8 @@ enum {
 	MUT_PASSED_TWICE,
 	/* The same, if the second copy comes when the answer to the first is forgotten. */
 	MUT_PASSED_LATE,
+	/* The second copy of a forwarded change is executed after the first was refused. */
+	MUT_REFUSAL_FORGOTTEN,
 	/* ---- Found by tests of the real daemon: tests/jobs.txt names them. ---- */
 	/* Only the home reactor waits for writes in the backend before a change is answered. */
 	MUT_DRAIN_AT_HOME,

@@ -149,13 +149,17 @@ static void message(const struct message_in *l)
 	struct visit visit;
 	struct lu *lu = NULL;
 
+	if (!relay_request_get(l->data, l->len, &rq)) {
+		guests_refuse(l, NULL);
+		return;
+	}
 	visit_begin(&visit);
-	if (!is_stopping() && relay_request_get(l->data, l->len, &rq))
+	if (!is_stopping())
 		lu = lu_of(served(), rq.uuid);
 	if (lu)
 		guests_take(lu, l, &rq);
 	else
-		guests_refuse(l);
+		guests_refuse(l, &rq);
 	visit_end(&visit);
 }
 

@@ -9,6 +9,7 @@
 #include "target/lu/node.h"
 #include "target/lu/runner.h"
 #include "target/lu/ua.h"
+#include "target/proxy/duplicates.h"
 #include "target/proxy/relay_wire.h"
 #include "target/lu/view.h"
 #include "target/proxy/follow_hosts.h"
@@ -43,6 +44,10 @@ struct guest_cmd {
 	uint8_t data[]; /* data-out */
 };
 
+/* For all LUs, because a message may come before its LU is served, or after that. */
+static struct duplicates duplicates;
+static pthread_mutex_t duplicates_lock = PTHREAD_MUTEX_INITIALIZER;
+
 /* ---- answers --------------------------------------------------------------------------------- */
 
 static void answer(const struct message_in *l, const struct relay_answer *a)
@@ -54,9 +59,27 @@ static void answer(const struct message_in *l, const struct relay_answer *a)
 	free(msg);
 }
 
-void guests_refuse(const struct message_in *l)
+void guests_refuse(const struct message_in *l, const struct relay_request *rq)
 {
-	answer(l, &(struct relay_answer){ .done = false });
+	bool untouched;
+
+	pthread_mutex_lock(&duplicates_lock);
+	untouched = !rq || duplicates_refuse(&duplicates, rq);
+	pthread_mutex_unlock(&duplicates_lock);
+	if (untouched)
+		answer(l, &(struct relay_answer){ .done = false });
+	else
+		message_answer(l, NULL, 0);
+}
+
+static bool accepts(const struct relay_request *rq)
+{
+	bool accepted;
+
+	pthread_mutex_lock(&duplicates_lock);
+	accepted = duplicates_accept(&duplicates, rq);
+	pthread_mutex_unlock(&duplicates_lock);
+	return accepted;
 }
 
 /* It outlives the LU: a second copy may come when that was closed, or opened again. */
@@ -227,6 +250,8 @@ static void command(struct guest_cmd *c)
 	struct scsi_cmd *s = &c->run.cmd.scsi;
 
 	if (!g) {
+		s->status = SAM_BUSY;
+		given_keep(c); /* the host repeats the command, so a copy must not execute it */
 		answer(&c->letter, &(struct relay_answer){ .done = true, .status = SAM_BUSY });
 		free(c);
 		return;
@@ -331,8 +356,9 @@ static void message_here(struct msg *m)
 		free(c);
 		return;
 	}
-	if (!guests_make(c->lu) || (c->rq.kind != RELAY_BYE && !is_here(c->lu, &c->rq))) {
-		guests_refuse(&c->letter);
+	if (!guests_make(c->lu) || (c->rq.kind != RELAY_BYE && !is_here(c->lu, &c->rq)) ||
+	    !accepts(&c->rq)) {
+		guests_refuse(&c->letter, &c->rq);
 		free(c);
 		return;
 	}
@@ -349,7 +375,7 @@ void guests_take(struct lu *lu, const struct message_in *l, const struct relay_r
 	struct guest_cmd *c = calloc(1, sizeof(*c) + rq->out_len);
 
 	if (!c) {
-		guests_refuse(l);
+		guests_refuse(l, rq);
 		return;
 	}
 	c->lu = lu;

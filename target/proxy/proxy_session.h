@@ -5,7 +5,7 @@
  * LU's home, so unit attentions and reservations are the same for it.
  *
  * A message may come twice. What changes something is carried out once: its answer is kept until
- * the other gateway has it.
+ * the other gateway has it, and a refusal holds for all copies (duplicates.h).
  */
 #ifndef TARGET_PROXY_PROXY_SESSION_H
 #define TARGET_PROXY_PROXY_SESSION_H
@@ -17,8 +17,8 @@ struct lu;
 
 /* A message of another gateway. Any thread, while the LU is served. */
 void guests_take(struct lu *lu, const struct message_in *l, const struct relay_request *rq);
-/* Answers that nothing was done, because the LU is not served here. Any thread. */
-void guests_refuse(const struct message_in *l);
+/* Refuses a message for a LU that is not served here. rq NULL: it is malformed. Any thread. */
+void guests_refuse(const struct message_in *l, const struct relay_request *rq);
 /* The LU is closed: its guests go. At home. */
 void guests_end(struct lu *lu);
 void guests_free(struct lu *lu); /* when no reactor uses the LU any more */

@@ -567,6 +567,7 @@ void server_kill(struct server *s)
 	s->up = false;
 	s->life->over = true;
 	s->watched = now + 10 * SEC;
+	s->duplicates.count = 0;
 	for (unsigned i = 0; i < nluns; i++)
 		reply_cache_free(&s->shares[i].given);
 }

@@ -360,7 +360,7 @@ void serve_letter(void *arg)
 	struct relay_request q;
 	unsigned lun;
 	struct lu *l;
-	bool here;
+	bool here, found;
 
 	if (!relay_request_get(letter->data, letter->len, &q))
 		broken("a message cannot be read");
@@ -370,15 +370,16 @@ void serve_letter(void *arg)
 	l = lu_here(letter->to, lun);
 	here = l && l->epoch == q.epoch && lu_sure(l) &&
 	       (rules_recent(&l->s->rules, q.from, q.beat, clock_ms(l->s)) || bug == BUG_NO_HASTE);
-	if (q.out_len && (here || bug != BUG_FORGOTTEN) &&
-	    again(&letter->to->shares[lun], &q, letter))
+	/* A daemon that stops, or has removed the LUN, does not get as far as the kept answers. */
+	found = here || (q.number % 2 && bug != BUG_FORGOTTEN);
+	if (q.out_len && found && again(&letter->to->shares[lun], &q, letter))
 		return;
-	/* README.md, "Assumptions": the daemon does not remember this. */
-	letter->post->refused = !here || (letter->post->refused && !strict);
-	if (!letter->post->refused)
+	if (here && duplicates_accept(&letter->to->duplicates, &q))
 		guest_run(l, &q, letter);
-	else
+	else if (duplicates_refuse(&letter->to->duplicates, &q) || bug == BUG_FORGOTTEN)
 		letter_answer(letter, (struct relay_answer){ .done = false });
+	else
+		post_answer(letter->to, letter, letter->data, 0);
 }
 
 /* ---- from hosts ------------------------------------------------------------------------------ */

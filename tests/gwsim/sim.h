@@ -9,6 +9,7 @@
 
 #include "scsi/change.h"
 #include "target/cluster/protocol/reply_cache.h"
+#include "target/proxy/duplicates.h"
 #include "target/cluster/protocol/failover_rules.h"
 #include "target/cluster/protocol/ownership_step.h"
 
@@ -189,7 +190,6 @@ struct post {
 	struct server *from;
 	const uint8_t *answer; /* NULL: there is none */
 	size_t len;
-	bool refused; /* its addressee has answered that it does not carry it out */
 	uint64_t due; /* Ceph waits for a dead gateway's answer, too */
 	struct news news;
 };
@@ -252,6 +252,7 @@ struct server {
 	struct client *c;      /* for the table, reservations and messages */
 	struct client *images; /* for all images; another one after it was fenced */
 	struct rules rules;
+	struct duplicates duplicates;
 	struct table table;
 	uint64_t fresh;
 	bool hurry;
