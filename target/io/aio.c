@@ -15,7 +15,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-#include "target/io/calm.h"
+#include "target/io/inline_submit.h"
 #include "target/loop/driver.h"
 #include "target/log/log.h"
 
@@ -23,7 +23,7 @@ struct aio {
 	io_context_t ctx;
 	struct rfd event;
 	struct fileio *queue, **tail; /* requests to submit */
-	struct calm *calm;	      /* see aio_submit(); may be NULL */
+	struct inline_submit *calm;   /* see aio_submit(); may be NULL */
 	bool changed;		      /* in aio_changed, because queue is not empty */
 	struct aio *next_changed;
 	unsigned handed;  /* atomic; only for the thread sanitizer */
@@ -154,7 +154,7 @@ static long sleeps(void)
 	return ru.ru_nvcsw;
 }
 
-void aio_submit(struct aio *a, struct calm *calm, struct fileio *r)
+void aio_submit(struct aio *a, struct inline_submit *calm, struct fileio *r)
 {
 	a->calm = calm;
 	r->next = NULL;
@@ -196,7 +196,7 @@ static bool aio_flush_one(struct aio *a)
 		before = a->calm ? sleeps() : 0;
 		took = io_submit(a->ctx, n, batch);
 		if (a->calm)
-			calm_submitted(a->calm, sleeps() != before);
+			inline_submit_report(a->calm, sleeps() != before);
 		if (took == -EINTR)
 			return false;
 		/* The kernel refused the first request: complete it with the error and continue. */

@@ -9,8 +9,8 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
-#include "target/io/calm.h"
-#include "target/io/crew.h"
+#include "target/io/inline_submit.h"
+#include "target/io/thread_pool.h"
 #include "target/loop/driver.h"
 #include "target/base/mailbox.h"
 #include "target/io/fileio_queue.h"
@@ -25,7 +25,7 @@ struct mouth {
 	struct pile pile;
 	unsigned busy; /* atomic: a thread submits the requests, or will */
 	struct msg leave;
-	struct post *post;
+	struct job_group *post;
 	struct descriptor *of;
 };
 
@@ -33,10 +33,10 @@ struct descriptor {
 	struct mouth reads, writes;
 	struct fileio_queue queue;
 	int fd;
-	bool waits;	   /* submitting may block */
-	struct calm *calm; /* if waits: says when it does not; NULL: never */
-	bool no_aio;	   /* a context could not be made */
-	struct aio *aio;   /* NULL: none yet */
+	bool waits;		    /* submitting may block */
+	struct inline_submit *calm; /* if waits: says when it does not; NULL: never */
+	bool no_aio;		    /* a context could not be made */
+	struct aio *aio;	    /* NULL: none yet */
 	struct reactor *from;
 	struct descriptor *next_here; /* on this reactor with the same hash */
 	struct descriptor *next;      /* in all */
@@ -54,7 +54,7 @@ static void descriptor_ended(struct descriptor *d)
 {
 	fileio_queue_ended(&d->queue);
 	if (d->calm)
-		calm_ended(d->calm, reactor_now());
+		inline_submit_completed(d->calm, reactor_now());
 }
 
 /* On the reactor, after a thread has done the whole request. */
@@ -114,7 +114,7 @@ static void mouth_put(struct mouth *o, struct fileio *r)
 {
 	pile_put(&o->pile, &r->msg);
 	if (!__atomic_exchange_n(&o->busy, 1, __ATOMIC_SEQ_CST))
-		crew_put(o->post, &o->leave);
+		thread_pool_submit(o->post, &o->leave);
 }
 
 /* ---- descriptors ---------------------------------------------------------------------------- */
@@ -164,7 +164,7 @@ void direct_free(void)
 		all = d->next;
 		descriptor_free(d);
 	}
-	calm_free();
+	inline_submit_free_all();
 }
 
 /*
@@ -174,13 +174,13 @@ void direct_free(void)
  */
 static void descriptor_look(struct descriptor *d)
 {
-	struct calm *calm = NULL;
+	struct inline_submit *calm = NULL;
 	struct statx st;
 
 	d->waits = statx(d->fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_TYPE, &st) ||
 		   !S_ISBLK(st.stx_mode);
 	if (d->waits)
-		calm = calm_of(makedev(st.stx_dev_major, st.stx_dev_minor));
+		calm = inline_submit_of(makedev(st.stx_dev_major, st.stx_dev_minor));
 	d->queue.most = d->waits ? AIO_DEPTH : UINT_MAX;
 	d->calm = calm;
 }
@@ -234,7 +234,8 @@ static void direct_give(struct descriptor *d, struct fileio *r)
 	 * ends before the call returns.
 	 */
 	if (r->may_wait || r->priv[PRIV_WAITS] ||
-	    (d->waits && (fileio_durable(r) || !(d->calm && calm_is(d->calm, reactor_now())))))
+	    (d->waits &&
+	     (fileio_durable(r) || !(d->calm && inline_submit_allowed(d->calm, reactor_now())))))
 		direct_wait(d, r);
 	else if (r->engine == FILEIO_URING && !d->waits)
 		driver->ops->fileio(driver, r);
@@ -250,7 +251,7 @@ static void direct_go(struct descriptor *d)
 
 	while ((r = fileio_queue_take(&d->queue))) {
 		if (d->calm)
-			calm_given(d->calm);
+			inline_submit_started(d->calm);
 		direct_give(d, r);
 	}
 }

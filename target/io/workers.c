@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Threads for jobs that may block. There is a crew (crew.h) for file I/O and one for each class of
- * work. So a disk or a journal that hangs cannot keep reservations from being stored. Within a crew
- * each descriptor, and each thing that work is about, has its own post. The witness's reactor has
- * its own set of crews.
+ * Threads for jobs that may block. There is a pool (thread_pool.h) for file I/O and one for each class of
+ * work. So a disk or a journal that hangs cannot keep reservations from being stored. Within a pool
+ * each descriptor, and each thing that work is about, has its own group. The witness's reactor has
+ * its own set of pools.
  *
  * Waking a thread costs more than a write to the page cache. So each reactor has a queue of
  * requests for each descriptor, and a worker that serves a queue takes one request after the other.
@@ -15,11 +15,11 @@
 #include <string.h>
 #include <urcu/list.h>
 
-#include "target/io/crew.h"
+#include "target/io/thread_pool.h"
 #include "target/loop/driver.h"
 #include "target/log/log.h"
 #include "target/base/mailbox.h"
-#include "target/io/reads.h"
+#include "target/io/async_read.h"
 
 enum {
 	WORKERS_DEFAULT = 64, /* shared threads for file I/O, beyond one for each descriptor */
@@ -44,22 +44,22 @@ enum {
 	LOOK_MS_MAX = 32,
 };
 
-enum { CREW_IO = WORK_RECORD + 1, CREWS };
+enum { POOL_IO = WORK_RECORD + 1, POOLS };
 enum { SET_OTHERS, SET_LANE, SETS };
 
-/* Names of the crews and their shared threads. 0: as configured. */
+/* Names of the pools and their shared threads. 0: as configured. */
 static const struct {
 	const char *name;
 	unsigned shared;
-} kinds[SETS][CREWS] = {
+} kinds[SETS][POOLS] = {
 	[SET_OTHERS] = { [WORK_STORE] = { "s", 16 },
 			 [WORK_MEDIUM] = { "m", 16 },
 			 [WORK_RECORD] = { "j", 16 },
-			 [CREW_IO] = { "w", 0 } },
+			 [POOL_IO] = { "w", 0 } },
 	[SET_LANE] = { [WORK_STORE] = { "ls", 8 },
 		       [WORK_MEDIUM] = { "lm", 8 },
 		       [WORK_RECORD] = { "lj", 8 },
-		       [CREW_IO] = { "lw", 16 } },
+		       [POOL_IO] = { "lw", 16 } },
 };
 
 /* A permit lets one worker serve a queue. */
@@ -72,7 +72,7 @@ struct permit {
 struct queue {
 	struct pile pile; /* requests that no worker has taken yet */
 	int fd;
-	struct post *post;
+	struct job_group *group;
 	struct reactor *from;	/* its reactor; only this one uses the members below */
 	unsigned given;		/* requests that have not ended */
 	unsigned slow;		/* those of them that may be slow: !fileio_quick() */
@@ -88,7 +88,7 @@ struct queue {
 	struct permit mem[PERMITS];
 };
 
-static struct crew *crews[SETS][CREWS];
+static struct thread_pool *pools[SETS][POOLS];
 static unsigned pending;	 /* atomic: see works_pending() */
 static struct queue *queues_all; /* atomic: the queues of all reactors */
 static __thread struct {
@@ -109,11 +109,12 @@ int workers_start(unsigned count, bool lane, const char **why)
 	}
 	*why = "the threads for jobs that may block cannot be made";
 	for (unsigned set = 0; set < (lane ? SETS : SET_LANE); set++) {
-		for (unsigned i = 0; i < CREWS; i++) {
+		for (unsigned i = 0; i < POOLS; i++) {
 			unsigned shared = kinds[set][i].shared;
 
-			crews[set][i] = crew_new(kinds[set][i].name, shared ? shared : count);
-			if (!crews[set][i]) {
+			pools[set][i] =
+				thread_pool_new(kinds[set][i].name, shared ? shared : count);
+			if (!pools[set][i]) {
 				int err = -errno;
 
 				workers_stop();
@@ -128,9 +129,9 @@ void workers_stop(void)
 {
 	struct queue *q;
 
-	for (unsigned i = 0; i < SETS * CREWS; i++) {
-		crew_free(crews[i / CREWS][i % CREWS]);
-		crews[i / CREWS][i % CREWS] = NULL;
+	for (unsigned i = 0; i < SETS * POOLS; i++) {
+		thread_pool_free(pools[i / POOLS][i % POOLS]);
+		pools[i / POOLS][i % POOLS] = NULL;
 	}
 	reads_stop();
 	while ((q = queues_all)) {
@@ -144,26 +145,26 @@ unsigned workers_count(void)
 {
 	unsigned n = 0;
 
-	for (unsigned i = 0; i < SETS * CREWS; i++)
-		if (crews[i / CREWS][i % CREWS])
-			n += crew_threads(crews[i / CREWS][i % CREWS]);
+	for (unsigned i = 0; i < SETS * POOLS; i++)
+		if (pools[i / POOLS][i % POOLS])
+			n += thread_pool_size(pools[i / POOLS][i % POOLS]);
 	return n;
 }
 
 void workers_tick(void)
 {
-	for (unsigned i = 0; i < SETS * CREWS; i++)
-		if (crews[i / CREWS][i % CREWS])
-			crew_tick(crews[i / CREWS][i % CREWS]);
+	for (unsigned i = 0; i < SETS * POOLS; i++)
+		if (pools[i / POOLS][i % POOLS])
+			thread_pool_tick(pools[i / POOLS][i % POOLS]);
 }
 
 /*
- * Returns this reactor's crew. The witness's reactor has its own, so its jobs do not wait for
+ * Returns this reactor's pool. The witness's reactor has its own, so its jobs do not wait for
  * others.
  */
-static struct crew *crew_here(unsigned kind)
+static struct thread_pool *pool_here(unsigned kind)
 {
-	return crews[reactor_self() == reactor_witness() ? SET_LANE : SET_OTHERS][kind];
+	return pools[reactor_self() == reactor_witness() ? SET_LANE : SET_OTHERS][kind];
 }
 
 /* ---- work ----------------------------------------------------------------------------------- */
@@ -193,10 +194,10 @@ static void work_run(struct msg *m)
 void work_submit(struct work *w)
 {
 	w->from = reactor_self();
-	assert(w->from && w->run && w->done && (unsigned)w->class < CREW_IO);
+	assert(w->from && w->run && w->done && (unsigned)w->class < POOL_IO);
 	w->msg.fn = work_run;
 	__atomic_add_fetch(&pending, 1, __ATOMIC_RELAXED);
-	crew_put(crew_post(crew_here(w->class), (uintptr_t)w->about), &w->msg);
+	thread_pool_submit(thread_pool_group(pool_here(w->class), (uintptr_t)w->about), &w->msg);
 }
 
 unsigned works_pending(void)
@@ -240,7 +241,7 @@ static void permit_give(struct queue *q)
 	q->permits = l->next;
 	q->serving++;
 	l->msg.fn = queue_serve;
-	crew_put(q->post, &l->msg);
+	thread_pool_submit(q->group, &l->msg);
 }
 
 static void permit_returned(struct msg *m)
@@ -363,9 +364,9 @@ void workers_flush(void)
 	}
 }
 
-struct post *workers_post(int fd, enum post_use use)
+struct job_group *workers_post(int fd, enum post_use use)
 {
-	return crew_post(crew_here(CREW_IO), (uintptr_t)fd * POST_USES + use + 1);
+	return thread_pool_group(pool_here(POOL_IO), (uintptr_t)fd * POST_USES + use + 1);
 }
 
 static struct queue *queue_new(int fd)
@@ -379,7 +380,7 @@ static struct queue *queue_new(int fd)
 		free(q);
 		return NULL;
 	}
-	q->post = workers_post(fd, POST_BLOCK);
+	q->group = workers_post(fd, POST_BLOCK);
 	q->fd = fd;
 	q->from = reactor_self();
 	for (unsigned i = 0; i < PERMITS; i++) {
@@ -410,7 +411,7 @@ static struct queue *queue_of(int fd)
 	return q;
 }
 
-/* Whether a worker may do many such requests at the same time (reads.c). */
+/* Whether a worker may do many such requests at the same time (async_read.c). */
 static bool fileio_many(const struct fileio *r)
 {
 	return (r->op == FILEIO_READ && r->mode == FILEIO_MANY) ||

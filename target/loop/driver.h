@@ -117,7 +117,7 @@ enum {
 	AIO_BATCH = 64,	 /* most requests in one system call */
 };
 struct aio;
-struct calm;
+struct inline_submit;
 
 int aio_probe(const char **why); /* any thread */
 /*
@@ -128,7 +128,7 @@ struct aio *aio_new(void);
 /*
  * On its reactor: submits r at the end of the turn and reports the duration to calm, if not NULL.
  */
-void aio_submit(struct aio *a, struct calm *calm, struct fileio *r);
+void aio_submit(struct aio *a, struct inline_submit *calm, struct fileio *r);
 /*
  * Any thread that may wait for the disk: submits n requests. Returns how many the kernel took,
  * beginning with the first, or -errno for the first one. Do not use those that it took again.
@@ -148,12 +148,12 @@ void workers_tick(void);      /* call it about once a second */
 /* On a reactor: lets a worker do the whole request. */
 void workers_fileio(struct fileio *r);
 /*
- * Returns the post (crew.h) for jobs of a descriptor. POST_BLOCK: workers do the requests.
+ * Returns the post (thread_pool.h) for jobs of a descriptor. POST_BLOCK: workers do the requests.
  * POST_READ, POST_WRITE: they only submit them. On a reactor.
  */
 enum post_use { POST_BLOCK, POST_READ, POST_WRITE, POST_USES };
-struct post;
-struct post *workers_post(int fd, enum post_use use);
+struct job_group;
+struct job_group *workers_post(int fd, enum post_use use);
 void workers_flush(void); /* at the end of the turn: wakes workers */
 
 #endif

@@ -49,7 +49,7 @@ int io_submit(io_context_t ctx, long nr, struct iocb **ios)
 }
 
 /*
- * Only reactors use RWF_NOWAIT, and they submit only while the disk is calm (calm.h). Here it
+ * Only reactors use RWF_NOWAIT, and they submit only while inline_submit.h allows it. Here it
  * always is after its first request: the clock is stopped, and no thread seems to have slept.
  */
 int getrusage(__rusage_who_t who, struct rusage *usage)

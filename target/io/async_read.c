@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/io/reads.h"
+#include "target/io/async_read.h"
 
 #include <assert.h>
 #include <liburing.h>
@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "target/io/crew.h"
+#include "target/io/thread_pool.h"
 #include "target/loop/driver.h"
 #include "target/base/mailbox.h"
 
@@ -31,7 +31,7 @@ struct queue {
 	struct doorbell bell; /* wakes the worker that serves the queue */
 	struct msg serve;     /* the job for that worker */
 	int fd;
-	struct post *post;
+	struct job_group *post;
 	struct reactor *from; /* its reactor; only this one uses the members below */
 	unsigned given;	      /* reads that have not ended */
 	bool served, changed;
@@ -275,7 +275,7 @@ void reads_flush(void)
 		}
 		q->served = true;
 		q->serve.fn = queue_serve;
-		crew_put(q->post, &q->serve);
+		thread_pool_submit(q->post, &q->serve);
 	}
 }
 

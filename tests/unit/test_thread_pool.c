@@ -7,7 +7,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "target/io/crew.h"
+#include "target/io/thread_pool.h"
 #include "target/log/log.h"
 #include "target/io/thread_limit.h"
 #include "tests/unit/unit.h"
@@ -52,9 +52,9 @@ static void wait_began(unsigned n)
 	CU_ASSERT_FATAL(UNIT_AWAIT(__atomic_load_n(&began, __ATOMIC_RELAXED) >= n));
 }
 
-static struct crew *crew_up(unsigned shared)
+static struct thread_pool *pool_up(unsigned shared)
 {
-	struct crew *c = crew_new("t", shared);
+	struct thread_pool *c = thread_pool_new("t", shared);
 
 	CU_ASSERT_PTR_NOT_NULL_FATAL(c);
 	sem_init(&gate, 0, 0);
@@ -63,12 +63,12 @@ static struct crew *crew_up(unsigned shared)
 	return c;
 }
 
-static unsigned put(struct crew *c, uintptr_t key, struct item *items, unsigned n,
+static unsigned put(struct thread_pool *c, uintptr_t key, struct item *items, unsigned n,
 		    void (*fn)(struct msg *))
 {
 	for (unsigned i = 0; i < n; i++) {
 		items[i].m.fn = fn;
-		crew_put(crew_post(c, key), &items[i].m);
+		thread_pool_submit(thread_pool_group(c, key), &items[i].m);
 	}
 	return n;
 }
@@ -77,7 +77,7 @@ static unsigned put(struct crew *c, uintptr_t key, struct item *items, unsigned 
 static void test_hung_leave_others(void)
 {
 	static struct item items[HUNG][EACH], others[EACH];
-	struct crew *c = crew_up(SHARED);
+	struct thread_pool *c = pool_up(SHARED);
 	unsigned n = 0, bad = 0;
 
 	for (unsigned i = 0; i < HUNG; i++)
@@ -87,7 +87,7 @@ static void test_hung_leave_others(void)
 	wait_ended(EACH);
 	put(c, 0, others, EACH, quick);
 	wait_ended(EACH);
-	CU_ASSERT(crew_threads(c) <= HUNG + SHARED + 1 + 2);
+	CU_ASSERT(thread_pool_size(c) <= HUNG + SHARED + 1 + 2);
 	for (unsigned i = 0; i < n; i++)
 		sem_post(&gate);
 	wait_ended(n);
@@ -96,14 +96,14 @@ static void test_hung_leave_others(void)
 	for (unsigned i = 0; i < EACH; i++)
 		bad += others[i].ran != 2;
 	CU_ASSERT_EQUAL(bad, 0);
-	crew_free(c);
+	thread_pool_free(c);
 }
 
 /* One that hangs alone gets a quarter of what is shared; the next one a quarter of the rest. */
 static void test_shares(void)
 {
 	static struct item first[EACH], second[EACH];
-	struct crew *c = crew_up(SHARED);
+	struct thread_pool *c = pool_up(SHARED);
 
 	put(c, 1, first, EACH, hang);
 	wait_began(5);
@@ -116,7 +116,7 @@ static void test_shares(void)
 	for (unsigned i = 0; i < 2 * EACH; i++)
 		sem_post(&gate);
 	wait_ended(2 * EACH);
-	crew_free(c);
+	thread_pool_free(c);
 }
 
 /* What no thread has begun is forgotten; what is in hand is waited for. */
@@ -130,16 +130,16 @@ static void *open_gate(void *arg)
 static void test_end(void)
 {
 	static struct item items[EACH];
-	struct crew *c = crew_up(1);
+	struct thread_pool *c = pool_up(1);
 	pthread_t opener;
 
 	put(c, 1, items, 1, hang);
 	wait_began(1);
 	CU_ASSERT_EQUAL_FATAL(pthread_create(&opener, NULL, open_gate, NULL), 0);
-	crew_free(c);
+	thread_pool_free(c);
 	CU_ASSERT_EQUAL(items[0].ran, 1);
 	pthread_join(opener, NULL);
-	crew_free(NULL);
+	thread_pool_free(NULL);
 }
 
 static void test_limit_is_named(void)
@@ -160,5 +160,5 @@ int main(void)
 	};
 
 	log_init(LOG_LEVEL_WARN);
-	return unit_run("crew", tests, sizeof(tests) / sizeof(tests[0]));
+	return unit_run("thread_pool", tests, sizeof(tests) / sizeof(tests[0]));
 }
