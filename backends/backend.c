@@ -8,6 +8,7 @@
 
 #include "backends/impl.h"
 #include "scsi/limits.h"
+#include "target/io/volume.h"
 
 /* Nesting of backend_submit() on this thread. done() must not be called there. */
 static _Thread_local unsigned submitting;

@@ -32,6 +32,8 @@
 #include <stdint.h>
 
 #include "scsi/io.h"
+#include "target/io/fileio.h"
+#include "target/io/workers.h"
 #include "target/loop/reactor.h"
 
 struct backend;

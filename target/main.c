@@ -14,6 +14,9 @@
 #include "backends/backing.h"
 #include "target/config/config.h"
 #include "target/control/control.h"
+#include "target/io/runtime.h"
+#include "target/io/volume.h"
+#include "target/io/workers.h"
 #include "target/manage/daemon_state.h"
 #include "target/cluster/cluster.h"
 #include "target/cluster/standby.h"
@@ -174,7 +177,7 @@ static void tear_down(void)
 	cluster_stop();
 	if (waits_for_ceph || works_pending() || reach_busy())
 		stop_now(works_pending());
-	reactors_stop();
+	runtime_stop();
 }
 
 /*
@@ -198,7 +201,6 @@ static int serve(struct config *cfg)
 {
 	struct reactor_options ro = { .count = cfg->reactors,
 				      .driver = cfg->driver,
-				      .workers = cfg->workers,
 				      .poll_us = cfg->poll_us,
 				      .lane = cfg->witness.lane && config_has_witness(cfg) };
 	struct visit visit;
@@ -225,7 +227,7 @@ static int serve(struct config *cfg)
 	}
 	started_ms = reactor_now_ms();
 	net_bind(cfg);
-	if (reactors_start(&ro)) {
+	if (runtime_start(&ro, cfg->workers)) {
 		config_free(cfg);
 		return 1;
 	}

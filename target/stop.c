@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "target/io/workers.h"
 #include "target/net/reply.h"
 #include "target/net/conn.h"
 #include "target/control/control_job.h"

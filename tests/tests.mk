@@ -65,7 +65,7 @@ $(PR_BIN): $(B)/%: $(B)/obj/%.o $(call obj,$(DAEMON_LIB) $(PR_LIB))
 	@echo "  LD      $@"
 	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ -lcunit -lisal -ljansson
 $(B)/tests/pr/witness: | $(B)/tests/pr/holdfastd-clock
-$(B)/tests/pr/holdfastd-clock: ALL_LDFLAGS += -Wl,--wrap=reactors_start,--wrap=reactors_stop
+$(B)/tests/pr/holdfastd-clock: ALL_LDFLAGS += -Wl,--wrap=runtime_start,--wrap=runtime_stop
 $(B)/tests/pr/holdfastd-clock: $(call obj,tests/pr/daemon_clock.c target/main.c) $(LIBS)
 	@mkdir -p $(@D)
 	@echo "  LD      $@"

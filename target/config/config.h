@@ -10,6 +10,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "target/io/fileio.h"
 #include "target/iscsi/login.h"
 #include "target/loop/reactor.h"
 

@@ -1,11 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * The libaio engine. Each descriptor has a context on each reactor, so a device that hangs cannot
- * use up the places of others. The reactor watches the context's eventfd like a socket. It submits
- * the requests of a turn together at its end. Other threads, which may block in io_submit(), can
- * submit, too. This engine is only for O_DIRECT, because io_submit() does other transfers
- * synchronously.
- */
+#include "target/io/aio.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <libaio.h>
@@ -16,18 +11,17 @@
 #include <unistd.h>
 
 #include "target/io/inline_submit.h"
-#include "target/loop/driver.h"
+#include "target/io/transfer.h"
 #include "target/log/log.h"
 
 struct aio {
 	io_context_t ctx;
 	struct rfd event;
 	struct fileio *queue, **tail; /* requests to submit */
-	struct inline_submit *calm;   /* see aio_submit(); may be NULL */
-	bool changed;		      /* in aio_changed, because queue is not empty */
-	struct aio *next_changed;
-	unsigned handed;  /* atomic; only for the thread sanitizer */
-	struct aio *next; /* in aio_all */
+	struct defer flush;	      /* submits them */
+	struct inline_submit *disk;   /* see aio_submit(); may be NULL */
+	void (*completed)(struct fileio *r, int64_t res);
+	unsigned handed; /* atomic; only for the thread sanitizer */
 };
 
 /*
@@ -37,7 +31,7 @@ struct aio {
  */
 enum { ASK = AIO_DEPTH / 2, ASK_LEAST = 8 };
 
-static __thread struct aio *aio_all, *aio_changed;
+static void aio_flush(struct defer *d);
 
 int aio_probe(const char **why)
 {
@@ -57,7 +51,7 @@ int aio_probe(const char **why)
 
 static void aio_event(struct rfd *f, uint32_t ready)
 {
-	struct aio *a = (struct aio *)(void *)((char *)f - offsetof(struct aio, event));
+	struct aio *a = caa_container_of(f, struct aio, event);
 	struct io_event ev[64];
 	uint64_t count;
 	int n;
@@ -71,13 +65,13 @@ static void aio_event(struct rfd *f, uint32_t ready)
 		n = io_getevents(a->ctx, 0, 64, ev, &none);
 		(void)__atomic_load_n(&a->handed, __ATOMIC_ACQUIRE);
 		for (int i = 0; i < n; i++)
-			fileio_completed(ev[i].data, (int64_t)ev[i].res);
+			a->completed(ev[i].data, (int64_t)ev[i].res);
 	} while (n == 64 || n == -EINTR);
 }
 
 /* ---- contexts ------------------------------------------------------------------------------- */
 
-struct aio *aio_new(void)
+struct aio *aio_new(void (*completed)(struct fileio *r, int64_t res))
 {
 	struct aio *a = calloc(1, sizeof(*a));
 	int err;
@@ -98,8 +92,8 @@ struct aio *aio_new(void)
 	if (err)
 		goto no_watch;
 	a->tail = &a->queue;
-	a->next = aio_all;
-	aio_all = a;
+	a->flush.fn = aio_flush;
+	a->completed = completed;
 	return a;
 
 no_watch:
@@ -111,13 +105,6 @@ no_context:
 	log_warn("event=aio_unavailable reactor=%u err=%d instead=workers",
 		 reactor_index(reactor_self()), -err);
 	return NULL;
-}
-
-void aio_stop(void)
-{
-	for (struct aio *a = aio_all; a; a = a->next)
-		rfd_del(&a->event);
-	aio_all = aio_changed = NULL;
 }
 
 void aio_free(struct aio *a)
@@ -133,13 +120,13 @@ void aio_free(struct aio *a)
 
 static void aio_fill(const struct aio *a, struct iocb *cb, struct fileio *r, int flags)
 {
-	void *buf = fileio_place(r);
-	long long at = (long long)(r->off + r->pos);
+	void *buf = transfer_buf(r);
+	long long at = (long long)r->off + (long long)r->pos;
 
 	if (r->op == FILEIO_READ)
-		io_prep_pread(cb, r->fd, buf, fileio_chunk(r), at);
+		io_prep_pread(cb, r->fd, buf, transfer_len(r), at);
 	else
-		io_prep_pwrite(cb, r->fd, buf, fileio_chunk(r), at);
+		io_prep_pwrite(cb, r->fd, buf, transfer_len(r), at);
 	cb->aio_rw_flags = flags;
 	io_set_eventfd(cb, a->event.fd);
 	cb->data = r;
@@ -154,17 +141,13 @@ static long sleeps(void)
 	return ru.ru_nvcsw;
 }
 
-void aio_submit(struct aio *a, struct inline_submit *calm, struct fileio *r)
+void aio_submit(struct aio *a, struct inline_submit *disk, struct fileio *r)
 {
-	a->calm = calm;
+	a->disk = disk;
 	r->next = NULL;
 	*a->tail = r;
 	a->tail = &r->next;
-	if (a->changed)
-		return;
-	a->changed = true;
-	a->next_changed = aio_changed;
-	aio_changed = a;
+	reactor_defer_submit(&a->flush);
 }
 
 static struct fileio *aio_take(struct aio *a)
@@ -177,11 +160,10 @@ static struct fileio *aio_take(struct aio *a)
 	return r;
 }
 
-/*
- * Submits the queue of a context. False: interrupted. The kernel copies the iocbs during the call.
- */
-static bool aio_flush_one(struct aio *a)
+/* Submits the queue of a context. The kernel copies the iocbs during the call. */
+static void aio_flush(struct defer *d)
 {
+	struct aio *a = caa_container_of(d, struct aio, flush);
 	struct iocb cbs[AIO_BATCH], *batch[AIO_BATCH];
 
 	while (a->queue) {
@@ -190,45 +172,31 @@ static bool aio_flush_one(struct aio *a)
 
 		for (struct fileio *r = a->queue; r && n < AIO_BATCH; r = r->next, n++) {
 			/* With RWF_NOWAIT the result is EAGAIN where the call would block. */
-			aio_fill(a, &cbs[n], r, fileio_flags(r));
+			aio_fill(a, &cbs[n], r, transfer_direct_flags(r));
 			batch[n] = &cbs[n];
 		}
-		before = a->calm ? sleeps() : 0;
+		before = a->disk ? sleeps() : 0;
 		took = io_submit(a->ctx, n, batch);
-		if (a->calm)
-			inline_submit_report(a->calm, sleeps() != before);
+		if (a->disk)
+			inline_submit_report(a->disk, sleeps() != before);
 		if (took == -EINTR)
-			return false;
+			continue;
 		/* The kernel refused the first request: complete it with the error and continue. */
 		if (took <= 0)
-			fileio_completed(aio_take(a), took ? took : -EAGAIN);
+			a->completed(aio_take(a), took ? took : -EAGAIN);
 		while (took-- > 0)
 			aio_take(a);
 	}
-	return true;
 }
 
-bool aio_flush(void)
-{
-	struct aio *a;
-
-	while ((a = aio_changed)) {
-		if (!aio_flush_one(a))
-			return false;
-		aio_changed = a->next_changed;
-		a->changed = false;
-	}
-	return true;
-}
-
-int aio_give(struct aio *a, struct fileio *const *rios, unsigned n)
+int aio_submit_blocking(struct aio *a, struct fileio *const *requests, unsigned n)
 {
 	struct iocb cbs[AIO_BATCH], *batch[AIO_BATCH];
 	int took;
 
 	assert(n <= AIO_BATCH);
 	for (unsigned i = 0; i < n; i++) {
-		aio_fill(a, &cbs[i], rios[i], fileio_durable(rios[i]));
+		aio_fill(a, &cbs[i], requests[i], transfer_sync_flag(requests[i]));
 		batch[i] = &cbs[i];
 	}
 	/* From here on the requests belong to the reactor. */

@@ -5,49 +5,42 @@
 #include <liburing.h>
 #include <pthread.h>
 #include <stdlib.h>
-#include <string.h>
 
-#include "target/io/thread_pool.h"
-#include "target/loop/driver.h"
 #include "target/base/mailbox.h"
+#include "target/io/fd_table.h"
+#include "target/io/thread_pool.h"
+#include "target/io/transfer.h"
+#include "target/io/workers.h"
 
 enum {
-	LISTS = 256,	 /* size of the hash table, by descriptor */
-	UNDER_WAY = 256, /* most reads that a worker has in the kernel; a power of two */
+	RING_DEPTH = 256, /* most reads that a worker has in the kernel; a power of two */
 	LINGER_MS = 20, /* an idle worker waits so long for more reads before it leaves the queue */
 };
 
 /* The io_uring of a worker. A worker serves one queue at a time. */
 struct ring {
 	struct io_uring uring;
-	unsigned out;  /* reads in the kernel */
-	bool bell;     /* a read of the queue's doorbell is in the kernel */
-	uint64_t rung; /* buffer for that read */
+	unsigned inflight; /* reads in the kernel */
+	bool bell;	   /* a read of the queue's doorbell is in the kernel */
+	uint64_t rung;	   /* buffer for that read */
 };
 
 /* The reads of one descriptor on one reactor. */
 struct queue {
+	struct fd_entry entry;
 	struct pile pile;     /* reads that no worker has taken yet */
 	struct doorbell bell; /* wakes the worker that serves the queue */
 	struct msg serve;     /* the job for that worker */
-	int fd;
-	struct job_group *post;
-	struct reactor *from; /* its reactor; only this one uses the members below */
-	unsigned given;	      /* reads that have not ended */
-	bool served, changed;
-	struct queue *next_changed;
-	struct queue *next_here; /* on this reactor with the same hash */
-	struct queue *next;	 /* in queues_all */
+	/* Only the reactor uses the members below. */
+	struct job_group *group;
+	struct defer dispatch;
+	unsigned pending; /* reads that have not ended */
+	bool served;	  /* a worker has the job */
 };
 
-static struct queue *queues_all; /* atomic: the queues of all reactors */
-static bool no_rings;		 /* atomic: io_uring is not possible here */
+static bool no_rings; /* atomic: io_uring is not possible here */
 static pthread_key_t ring_key;
 static pthread_once_t ring_once = PTHREAD_ONCE_INIT;
-static __thread struct {
-	struct queue *of[LISTS];
-	struct queue *changed; /* reads_flush() handles these */
-} queues;
 
 /* ---- the worker ------------------------------------------------------------------------------ */
 
@@ -82,7 +75,7 @@ static struct ring *ring_here(void)
 	if (ring || !(ring = calloc(1, sizeof(*ring))))
 		return ring;
 	for (unsigned i = 0; err && i < sizeof(flags) / sizeof(flags[0]); i++)
-		err = io_uring_queue_init(UNDER_WAY, &ring->uring, flags[i]);
+		err = io_uring_queue_init(RING_DEPTH, &ring->uring, flags[i]);
 	if (!err && !pthread_setspecific(ring_key, ring))
 		return ring;
 	if (!err)
@@ -105,7 +98,7 @@ static void read_prepare(struct ring *ring, struct fileio *r)
 {
 	struct io_uring_sqe *sqe = ring_sqe(ring);
 
-	io_uring_prep_read(sqe, r->fd, fileio_place(r), fileio_chunk(r), r->off + r->pos);
+	transfer_prepare(r, sqe, 0);
 	io_uring_sqe_set_data(sqe, r);
 }
 
@@ -116,9 +109,9 @@ static void ahead_begin(struct ring *ring, struct fileio *r, struct queue *q)
 {
 	if (ring && io_uring_sq_ready(&ring->uring))
 		(void)io_uring_submit(&ring->uring);
-	fileio_block(r);
+	transfer_blocking(r);
 	r->msg.fn = read_ended;
-	reactor_send(q->from, &r->msg);
+	reactor_send(q->entry.reactor, &r->msg);
 }
 
 /* Sends all completed reads to the reactor and wakes it once. */
@@ -138,20 +131,21 @@ static void ring_reap(struct ring *ring, struct queue *q)
 		}
 		if (!r) /* the completion of a cancellation */
 			continue;
-		if (!fileio_step(r, res)) {
-			if (!fileio_tired(r)) {
+		if (!transfer_step(r, res)) {
+			if (!transfer_must_block(r)) {
 				read_prepare(ring, r);
 				continue;
 			}
-			fileio_block(r);
+			transfer_blocking(r);
 		}
-		ring->out--;
+		ring->inflight--;
 		r->msg.fn = read_ended;
-		reactor_send_quietly(q->from, &r->msg); /* from here on r belongs to the reactor */
+		reactor_send_quietly(q->entry.reactor,
+				     &r->msg); /* from here on r belongs to the reactor */
 		wake = true;
 	}
 	if (wake)
-		reactor_wake(q->from);
+		reactor_wake(q->entry.reactor);
 }
 
 /* Waits until a read ends or comes. Returns false if there was nothing to do for LINGER_MS. */
@@ -169,14 +163,14 @@ static bool ring_wait(struct ring *ring, struct queue *q)
 		ring->bell = true;
 	}
 	doorbell_doze(&q->bell);
-	if (!pile_empty(&q->pile) && ring->out < UNDER_WAY) {
+	if (!pile_empty(&q->pile) && ring->inflight < RING_DEPTH) {
 		doorbell_awake(&q->bell);
 		return true;
 	}
-	err = io_uring_submit_and_wait_timeout(&ring->uring, &cqe, 1, ring->out ? NULL : &linger,
-					       NULL);
+	err = io_uring_submit_and_wait_timeout(&ring->uring, &cqe, 1,
+					       ring->inflight ? NULL : &linger, NULL);
 	doorbell_awake(&q->bell);
-	return ring->out || err != -ETIME;
+	return ring->inflight || err != -ETIME;
 }
 
 /* Cancels the read of the queue's doorbell. */
@@ -200,27 +194,26 @@ static void queue_returned(struct msg *m);
 /* Runs on a worker until the queue has been empty for LINGER_MS. */
 static void queue_serve(struct msg *m_serve)
 {
-	struct queue *q = (struct queue *)(void *)((char *)m_serve - offsetof(struct queue, serve));
+	struct queue *q = caa_container_of(m_serve, struct queue, serve);
 	struct ring *ring = ring_here();
 	struct msg *m;
 
 	do {
-		while ((!ring || ring->out < UNDER_WAY) && (m = pile_get(&q->pile))) {
-			struct fileio *r =
-				(struct fileio *)(void *)((char *)m - offsetof(struct fileio, msg));
+		while ((!ring || ring->inflight < RING_DEPTH) && (m = pile_get(&q->pile))) {
+			struct fileio *r = fileio_of(m);
 
 			if (r->op == FILEIO_FADVISE) {
 				ahead_begin(ring, r, q);
 				continue;
 			}
 			if (ring) {
-				ring->out++;
+				ring->inflight++;
 				read_prepare(ring, r);
 				continue;
 			}
-			fileio_block(r);
+			transfer_blocking(r);
 			m->fn = read_ended;
-			reactor_send(q->from, m);
+			reactor_send(q->entry.reactor, m);
 		}
 		if (ring)
 			ring_reap(ring, q);
@@ -228,122 +221,76 @@ static void queue_serve(struct msg *m_serve)
 	if (ring)
 		ring_cancel_bell(ring, q);
 	q->serve.fn = queue_returned;
-	reactor_send(q->from, &q->serve);
+	reactor_send(q->entry.reactor, &q->serve);
 }
 
 /* ---- the reactor ----------------------------------------------------------------------------- */
 
-/* Makes reads_flush() look at this queue. */
-static void queue_change(struct queue *q)
-{
-	if (q->changed)
-		return;
-	q->changed = true;
-	q->next_changed = queues.changed;
-	queues.changed = q;
-}
-
 static void queue_returned(struct msg *m)
 {
-	struct queue *q = (struct queue *)(void *)((char *)m - offsetof(struct queue, serve));
+	struct queue *q = caa_container_of(m, struct queue, serve);
 
+	assert(q->served);
 	q->served = false;
-	if (q->given)
-		queue_change(q);
+	if (q->pending)
+		reactor_defer_submit(&q->dispatch);
 }
 
 static void read_ended(struct msg *m)
 {
-	struct fileio *r = (struct fileio *)(void *)((char *)m - offsetof(struct fileio, msg));
-	struct queue *q = (struct queue *)(uintptr_t)r->priv[PRIV_QUEUE];
+	struct fileio *r = fileio_of(m);
+	struct queue *q = r->owner;
 
-	assert(q->given);
-	q->given--;
-	fileio_finish(r);
+	assert(q->pending);
+	q->pending--;
+	transfer_finish(r);
 }
 
-void reads_flush(void)
+/* At the end of the turn: wakes the queue's worker, or starts one. */
+static void queue_dispatch(struct defer *d)
 {
-	struct queue *q;
+	struct queue *q = caa_container_of(d, struct queue, dispatch);
 
-	while ((q = queues.changed)) {
-		queues.changed = q->next_changed;
-		q->changed = false;
-		if (q->served) {
-			doorbell_ring(&q->bell);
-			continue;
-		}
-		q->served = true;
-		q->serve.fn = queue_serve;
-		thread_pool_submit(q->post, &q->serve);
+	if (q->served) {
+		doorbell_ring(&q->bell);
+		return;
 	}
+	q->served = true;
+	q->serve.fn = queue_serve;
+	thread_pool_submit(q->group, &q->serve);
 }
 
-static struct queue *queue_new(int fd)
+static int queue_init(struct fd_entry *e)
 {
-	struct queue *q = aligned_alloc(64, (sizeof(*q) + 63) / 64 * 64);
+	struct queue *q = caa_container_of(e, struct queue, entry);
+	int err = pile_init(&q->pile);
 
-	if (!q)
-		return NULL;
-	memset(q, 0, sizeof(*q));
-	if (pile_init(&q->pile)) {
-		free(q);
-		return NULL;
-	}
-	if (doorbell_init(&q->bell)) {
+	if (!err && (err = doorbell_init(&q->bell)))
 		pile_fini(&q->pile);
-		free(q);
-		return NULL;
-	}
-	q->post = workers_post(fd, POST_READ);
-	q->fd = fd;
-	q->from = reactor_self();
-	q->next = __atomic_load_n(&queues_all, __ATOMIC_RELAXED);
-	while (!__atomic_compare_exchange_n(&queues_all, &q->next, q, true, __ATOMIC_RELEASE,
-					    __ATOMIC_RELAXED))
-		;
-	return q;
+	q->group = workers_io_group(e->fd, IO_JOB_SUBMIT_READS);
+	q->dispatch.fn = queue_dispatch;
+	return err;
 }
 
-/*
- * Returns this reactor's queue for the descriptor, and makes it if needed. NULL: no memory or
- * eventfd.
- */
-static struct queue *queue_of(int fd)
+static void queue_fini(struct fd_entry *e)
 {
-	struct queue **list = &queues.of[(unsigned)fd % LISTS], *q;
+	struct queue *q = caa_container_of(e, struct queue, entry);
 
-	for (q = *list; q && q->fd != fd; q = q->next_here)
-		;
-	if (!q && (q = queue_new(fd))) {
-		q->next_here = *list;
-		*list = q;
-	}
-	return q;
+	pile_fini(&q->pile);
+	doorbell_fini(&q->bell);
 }
 
-bool reads_take(struct fileio *r)
+bool async_read_submit(struct fileio *r)
 {
+	static const struct fd_entry_type type = { sizeof(struct queue), queue_init, queue_fini };
 	struct queue *q;
 
 	assert(!r->direct);
-	if (__atomic_load_n(&no_rings, __ATOMIC_RELAXED) || !(q = queue_of(r->fd)))
+	if (__atomic_load_n(&no_rings, __ATOMIC_RELAXED) || !(q = fd_table_get(&type, r->fd)))
 		return false;
-	r->priv[PRIV_QUEUE] = (uintptr_t)q;
-	q->given++;
+	r->owner = q;
+	q->pending++;
 	pile_put(&q->pile, &r->msg);
-	queue_change(q);
+	reactor_defer_submit(&q->dispatch);
 	return true;
-}
-
-void reads_stop(void)
-{
-	struct queue *q;
-
-	while ((q = queues_all)) {
-		queues_all = q->next;
-		pile_fini(&q->pile);
-		doorbell_fini(&q->bell);
-		free(q);
-	}
 }

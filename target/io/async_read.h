@@ -1,24 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Reads that miss the page cache. A worker with its own io_uring does many of them at the same
- * time, with one system call and one wake-up. Submitting a read can block if the disk hangs. So
- * each descriptor has a worker of its own, and reactors do not submit these reads.
- *
- * Only workers.c calls these functions, on a reactor unless a comment says otherwise.
+ * The engine for buffered reads that miss the page cache. A worker with its own io_uring has many
+ * of them in progress, with one system call and one wake-up for each batch. Submitting a read can
+ * block if the disk hangs, so each descriptor has its own worker, and reactors never submit these
+ * reads.
  */
-#ifndef TARGET_LOOP_READS_H
-#define TARGET_LOOP_READS_H
+#ifndef TARGET_IO_ASYNC_READ_H
+#define TARGET_IO_ASYNC_READ_H
 
-#include <stdbool.h>
-
-struct fileio;
+#include "target/io/fileio.h"
 
 /*
- * Takes r, a FILEIO_READ or FILEIO_FADVISE of a buffered file. Returns false if that is not
- * possible here; then another worker must do it.
+ * Takes r, a FILEIO_READ or FILEIO_FADVISE of a buffered file, and finishes it later. Returns false
+ * if io_uring, memory or an eventfd is not available; then use blocking_io_submit(). On a reactor.
  */
-bool reads_take(struct fileio *r);
-void reads_flush(void); /* at the end of the turn: wakes workers */
-void reads_stop(void);	/* main thread, when all workers and reactors have ended */
+bool async_read_submit(struct fileio *r);
 
 #endif

@@ -4,91 +4,86 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
+#include "target/base/mailbox.h"
+#include "target/io/aio.h"
+#include "target/io/blocking_io.h"
+#include "target/io/fd_table.h"
+#include "target/io/fileio_queue.h"
 #include "target/io/inline_submit.h"
 #include "target/io/thread_pool.h"
-#include "target/loop/driver.h"
-#include "target/base/mailbox.h"
-#include "target/io/fileio_queue.h"
-
-enum { DESCRIPTORS = 1024 }; /* size of the hash table */
+#include "target/io/transfer.h"
+#include "target/io/workers.h"
 
 /*
  * Requests for a thread that submits them. Reads and writes have separate ones, so a write that
  * blocks does not delay reads.
  */
-struct mouth {
+struct submitter {
 	struct pile pile;
 	unsigned busy; /* atomic: a thread submits the requests, or will */
-	struct msg leave;
-	struct job_group *post;
+	struct msg job;
+	struct job_group *group;
 	struct descriptor *of;
 };
 
 struct descriptor {
-	struct mouth reads, writes;
+	struct fd_entry entry;
+	struct submitter reads, writes;
 	struct fileio_queue queue;
-	int fd;
-	bool waits;		    /* submitting may block */
-	struct inline_submit *calm; /* if waits: says when it does not; NULL: never */
+	bool may_block;		    /* submitting may block */
+	struct inline_submit *disk; /* if may_block: says when it does not; NULL: never */
 	bool no_aio;		    /* a context could not be made */
 	struct aio *aio;	    /* NULL: none yet */
-	struct reactor *from;
-	struct descriptor *next_here; /* on this reactor with the same hash */
-	struct descriptor *next;      /* in all */
 };
-
-static struct descriptor *all; /* atomic: of all reactors */
-static __thread struct descriptor *here[DESCRIPTORS];
 
 /* ---- the thread that submits ---------------------------------------------------------------- */
 
-static void direct_go(struct descriptor *d);
+static void submit_queued(struct descriptor *d);
+static void direct_completed(struct fileio *r, int64_t res);
 
 /* Call this when the kernel no longer has a request. */
 static void descriptor_ended(struct descriptor *d)
 {
 	fileio_queue_ended(&d->queue);
-	if (d->calm)
-		inline_submit_completed(d->calm, reactor_now());
+	if (d->disk)
+		inline_submit_completed(d->disk, reactor_now());
 }
 
 /* On the reactor, after a thread has done the whole request. */
-static void direct_blocked(struct msg *m)
+static void worker_finished(struct msg *m)
 {
-	struct fileio *r = (struct fileio *)(void *)((char *)m - offsetof(struct fileio, msg));
-	struct descriptor *d = (struct descriptor *)(uintptr_t)r->priv[PRIV_OWNER];
+	struct fileio *r = fileio_of(m);
+	struct descriptor *d = r->owner;
 
 	descriptor_ended(d);
-	direct_go(d);
-	fileio_finish(r);
+	submit_queued(d);
+	transfer_finish(r);
 }
 
-static unsigned mouth_take(struct mouth *o, struct fileio **batch)
+static unsigned submitter_take(struct submitter *s, struct fileio **batch)
 {
 	unsigned n = 0;
 	struct msg *m;
 
-	while (n < AIO_BATCH && (m = pile_get(&o->pile)))
-		batch[n++] = (struct fileio *)(void *)((char *)m - offsetof(struct fileio, msg));
+	while (n < AIO_BATCH && (m = pile_get(&s->pile)))
+		batch[n++] = fileio_of(m);
 	return n;
 }
 
-static void mouth_submit(struct mouth *o, struct fileio **batch, unsigned n)
+static void submitter_submit(struct submitter *s, struct fileio **batch, unsigned n)
 {
 	while (n) {
-		int took = aio_give(o->of->aio, batch, n);
+		int took = aio_submit_blocking(s->of->aio, batch, n);
 
 		if (took <= 0) {
 			/* The request failed, or libaio has no place for it. Then do it here. */
-			if (!took || took == -EAGAIN || !fileio_step(*batch, took))
-				fileio_block(*batch);
-			(*batch)->msg.fn = direct_blocked;
-			reactor_send(o->of->from, &(*batch)->msg);
+			if (!took || took == -EAGAIN || !transfer_step(*batch, took))
+				transfer_blocking(*batch);
+			(*batch)->msg.fn = worker_finished;
+			reactor_send(s->of->entry.reactor, &(*batch)->msg);
 			took = 1;
 		}
 		batch += took;
@@ -96,75 +91,55 @@ static void mouth_submit(struct mouth *o, struct fileio **batch, unsigned n)
 	}
 }
 
-static void mouth_serve(struct msg *leave)
+static void submitter_serve(struct msg *job)
 {
-	struct mouth *o = (struct mouth *)(void *)((char *)leave - offsetof(struct mouth, leave));
+	struct submitter *s = caa_container_of(job, struct submitter, job);
 	struct fileio *batch[AIO_BATCH];
 	unsigned n;
 
 	do {
-		while ((n = mouth_take(o, batch)))
-			mouth_submit(o, batch, n);
-		__atomic_store_n(&o->busy, 0, __ATOMIC_SEQ_CST);
+		while ((n = submitter_take(s, batch)))
+			submitter_submit(s, batch, n);
+		__atomic_store_n(&s->busy, 0, __ATOMIC_SEQ_CST);
 		/* A request may have come before the store, without a new job. So check again. */
-	} while (!pile_empty(&o->pile) && !__atomic_exchange_n(&o->busy, 1, __ATOMIC_SEQ_CST));
+	} while (!pile_empty(&s->pile) && !__atomic_exchange_n(&s->busy, 1, __ATOMIC_SEQ_CST));
 }
 
-static void mouth_put(struct mouth *o, struct fileio *r)
+static void submitter_put(struct submitter *s, struct fileio *r)
 {
-	pile_put(&o->pile, &r->msg);
-	if (!__atomic_exchange_n(&o->busy, 1, __ATOMIC_SEQ_CST))
-		thread_pool_submit(o->post, &o->leave);
+	pile_put(&s->pile, &r->msg);
+	if (!__atomic_exchange_n(&s->busy, 1, __ATOMIC_SEQ_CST))
+		thread_pool_submit(s->group, &s->job);
 }
 
 /* ---- descriptors ---------------------------------------------------------------------------- */
 
-static int mouth_init(struct mouth *o, struct descriptor *d, enum post_use use)
+static int submitter_init(struct submitter *s, struct descriptor *d, enum io_job kind)
 {
-	o->of = d;
-	o->leave.fn = mouth_serve;
-	o->post = workers_post(d->fd, use);
-	return pile_init(&o->pile);
+	s->of = d;
+	s->job.fn = submitter_serve;
+	s->group = workers_io_group(d->entry.fd, kind);
+	return pile_init(&s->pile);
 }
 
-static void descriptor_free(struct descriptor *d)
+static int descriptor_init(struct fd_entry *e)
 {
+	struct descriptor *d = caa_container_of(e, struct descriptor, entry);
+	int err = submitter_init(&d->reads, d, IO_JOB_SUBMIT_READS);
+
+	if (!err && (err = submitter_init(&d->writes, d, IO_JOB_SUBMIT_WRITES)))
+		pile_fini(&d->reads.pile);
+	fileio_queue_init(&d->queue);
+	return err;
+}
+
+static void descriptor_fini(struct fd_entry *e)
+{
+	struct descriptor *d = caa_container_of(e, struct descriptor, entry);
+
 	aio_free(d->aio);
 	pile_fini(&d->reads.pile);
 	pile_fini(&d->writes.pile);
-	free(d);
-}
-
-static struct descriptor *descriptor_new(int fd)
-{
-	struct descriptor *d = aligned_alloc(64, (sizeof(*d) + 63) / 64 * 64);
-
-	if (!d)
-		return NULL;
-	memset(d, 0, sizeof(*d));
-	d->fd = fd;
-	d->from = reactor_self();
-	if (mouth_init(&d->reads, d, POST_READ) || mouth_init(&d->writes, d, POST_WRITE)) {
-		free(d);
-		return NULL;
-	}
-	fileio_queue_init(&d->queue);
-	d->next = __atomic_load_n(&all, __ATOMIC_RELAXED);
-	while (!__atomic_compare_exchange_n(&all, &d->next, d, true, __ATOMIC_RELEASE,
-					    __ATOMIC_RELAXED))
-		;
-	return d;
-}
-
-void direct_free(void)
-{
-	struct descriptor *d;
-
-	while ((d = all)) {
-		all = d->next;
-		descriptor_free(d);
-	}
-	inline_submit_free_all();
 }
 
 /*
@@ -172,37 +147,24 @@ void direct_free(void)
  * idle time, because the descriptor may have been closed and opened again. Does not ask network
  * file systems.
  */
-static void descriptor_look(struct descriptor *d)
+static void descriptor_classify(struct descriptor *d)
 {
-	struct inline_submit *calm = NULL;
+	struct inline_submit *disk = NULL;
 	struct statx st;
 
-	d->waits = statx(d->fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_TYPE, &st) ||
-		   !S_ISBLK(st.stx_mode);
-	if (d->waits)
-		calm = inline_submit_of(makedev(st.stx_dev_major, st.stx_dev_minor));
-	d->queue.most = d->waits ? AIO_DEPTH : UINT_MAX;
-	d->calm = calm;
-}
-
-/* Returns this reactor's struct for the descriptor, and makes it if needed. NULL: no memory. */
-static struct descriptor *descriptor_of(int fd)
-{
-	struct descriptor **list = &here[(unsigned)fd % DESCRIPTORS], *d;
-
-	for (d = *list; d && d->fd != fd; d = d->next_here)
-		;
-	if (!d && (d = descriptor_new(fd))) {
-		d->next_here = *list;
-		*list = d;
-	}
-	return d;
+	d->may_block =
+		statx(d->entry.fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_TYPE, &st) ||
+		!S_ISBLK(st.stx_mode);
+	if (d->may_block)
+		disk = inline_submit_of(makedev(st.stx_dev_major, st.stx_dev_minor));
+	d->queue.most = d->may_block ? AIO_DEPTH : UINT_MAX;
+	d->disk = disk;
 }
 
 static bool descriptor_aio(struct descriptor *d)
 {
 	if (!d->aio && !d->no_aio) {
-		d->aio = aio_new();
+		d->aio = aio_new(direct_completed);
 		d->no_aio = !d->aio;
 	}
 	return d->aio;
@@ -214,78 +176,105 @@ static bool descriptor_aio(struct descriptor *d)
  * Lets a thread submit r, because that may block. r still counts as given to the kernel, except if
  * a worker does the whole request.
  */
-static void direct_wait(struct descriptor *d, struct fileio *r)
+static void submit_by_worker(struct descriptor *d, struct fileio *r)
 {
-	if (r->priv[PRIV_RETRIES] > FILEIO_RETRIES || !descriptor_aio(d)) {
+	if (transfer_must_block(r) || !descriptor_aio(d)) {
 		descriptor_ended(d);
-		workers_fileio(r);
+		blocking_io_submit(r);
 		return;
 	}
-	r->priv[PRIV_WAITS] = true;
-	mouth_put(r->op == FILEIO_READ ? &d->reads : &d->writes, r);
+	r->by_worker = true;
+	submitter_put(r->op == FILEIO_READ ? &d->reads : &d->writes, r);
 }
 
-static void direct_give(struct descriptor *d, struct fileio *r)
+static void ring_prepare(struct ring_op *op, struct io_uring_sqe *sqe)
 {
-	struct driver *driver = reactor_driver();
+	const struct fileio *r = caa_container_of(op, struct fileio, ring);
 
+	transfer_prepare(r, sqe, transfer_direct_flags(r));
+}
+
+static void ring_done(struct ring_op *op, int res)
+{
+	direct_completed(caa_container_of(op, struct fileio, ring), res);
+}
+
+static void ring_submit(struct fileio *r)
+{
+	r->ring.prepare = ring_prepare;
+	r->ring.done = ring_done;
+	reactor_ring_submit(&r->ring);
+}
+
+/* Whether the reactor could block if it submitted r. */
+static bool needs_worker(const struct descriptor *d, const struct fileio *r)
+{
+	if (r->may_wait || r->by_worker)
+		return true;
 	/*
 	 * For a file the system call itself may carry out the sync of a durable write, if the write
 	 * ends before the call returns.
 	 */
-	if (r->may_wait || r->priv[PRIV_WAITS] ||
-	    (d->waits &&
-	     (fileio_durable(r) || !(d->calm && inline_submit_allowed(d->calm, reactor_now())))))
-		direct_wait(d, r);
-	else if (r->engine == FILEIO_URING && !d->waits)
-		driver->ops->fileio(driver, r);
-	else if (descriptor_aio(d))
-		aio_submit(d->aio, d->calm, r);
-	else
-		direct_wait(d, r);
+	return d->may_block && (transfer_sync_flag(r) || !d->disk ||
+				!inline_submit_allowed(d->disk, reactor_now()));
 }
 
-static void direct_go(struct descriptor *d)
+static void submit_one(struct descriptor *d, struct fileio *r)
+{
+	bool here = !needs_worker(d, r);
+
+	if (here && r->engine == FILEIO_URING && !d->may_block)
+		ring_submit(r);
+	else if (here && descriptor_aio(d))
+		aio_submit(d->aio, d->disk, r);
+	else
+		submit_by_worker(d, r);
+}
+
+static void submit_queued(struct descriptor *d)
 {
 	struct fileio *r;
 
 	while ((r = fileio_queue_take(&d->queue))) {
-		if (d->calm)
-			inline_submit_started(d->calm);
-		direct_give(d, r);
+		if (d->disk)
+			inline_submit_started(d->disk);
+		submit_one(d, r);
 	}
 }
 
 void direct_submit(struct fileio *r)
 {
-	struct descriptor *d = descriptor_of(r->fd);
+	static const struct fd_entry_type type = { sizeof(struct descriptor), descriptor_init,
+						   descriptor_fini };
+	struct descriptor *d = fd_table_get(&type, r->fd);
 
 	if (!d) {
-		workers_fileio(r);
+		blocking_io_submit(r);
 		return;
 	}
 	if (!d->queue.given && !d->queue.first)
-		descriptor_look(d);
-	r->priv[PRIV_OWNER] = (uintptr_t)d;
+		descriptor_classify(d);
+	r->owner = d;
 	fileio_queue_put(&d->queue, r);
-	direct_go(d);
+	submit_queued(d);
 }
 
-void direct_completed(struct fileio *r, int64_t res)
+/* A system call for r has ended with res: bytes or -errno. */
+static void direct_completed(struct fileio *r, int64_t res)
 {
-	struct descriptor *d = (struct descriptor *)(uintptr_t)r->priv[PRIV_OWNER];
+	struct descriptor *d = r->owner;
 
-	if (res == -EOPNOTSUPP && !r->may_wait && !r->priv[PRIV_WAITS]) {
+	if (res == -EOPNOTSUPP && !r->may_wait && !r->by_worker) {
 		r->may_wait = true;
-		direct_give(d, r);
+		submit_one(d, r);
 		return;
 	}
-	if (fileio_step(r, res)) {
-		if (!r->priv[PRIV_WAITS])
+	if (transfer_step(r, res)) {
+		if (!r->by_worker)
 			fileio_queue_fits(&d->queue, r->len);
 		descriptor_ended(d);
-		direct_go(d);
-		fileio_finish(r);
+		submit_queued(d);
+		transfer_finish(r);
 		return;
 	}
 	if (res == -EAGAIN) {
@@ -293,11 +282,10 @@ void direct_completed(struct fileio *r, int64_t res)
 		 * For a file the reason may be a timestamp update, so this says nothing about the
 		 * disk.
 		 */
-		if (d->waits || r->priv[PRIV_WAITS] ||
-		    !fileio_queue_refused(&d->queue, r, r->priv[PRIV_RETRIES]))
-			direct_wait(d, r);
-		direct_go(d);
+		if (d->may_block || r->by_worker || !fileio_queue_refused(&d->queue, r, r->retries))
+			submit_by_worker(d, r);
+		submit_queued(d);
 		return;
 	}
-	direct_give(d, r);
+	submit_one(d, r);
 }

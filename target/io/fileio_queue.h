@@ -18,7 +18,7 @@
 
 #include <stdbool.h>
 
-#include "target/loop/reactor.h"
+#include "target/io/fileio.h"
 
 enum {
 	/* With fewer requests in the kernel a full queue cannot be the reason for a refusal. */

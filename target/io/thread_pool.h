@@ -1,24 +1,24 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A thread pool for jobs that may hang. Each job belongs to a group: the file or medium
- * that it may hang in. A job that hangs delays only its own group, because each group with a job gets
- * a thread at once. Further threads for the same group come from a limited number that all groups
- * share. The more of them are in use, the fewer a single group gets.
+ * A thread pool for jobs that may hang. Each job belongs to a group: the file or medium that it may
+ * hang in. A job that hangs delays only its own group, because each group with a job gets a thread
+ * at once. Further threads for the same group come from a limited number that all groups share. The
+ * more of them are in use, the fewer a single group gets.
  *
- * One thread is always idle. Before it starts a job, the pool makes another one. So there are at
+ * One thread is always idle. Before it starts a job, the pool creates another one. So there are at
  * most as many threads as groups, plus the shared ones, plus one. Threads that are idle for
- * THREAD_POOL_IDLE_S end. If the system allows no more threads, the pool logs this once, continues with
+ * THREAD_POOL_IDLE_S end. At the system's limit of threads the pool logs this once, continues with
  * those it has, and tries again later.
  *
- * Any thread may call these functions, except thread_pool_new() and thread_pool_free(): they are for the main
- * thread. The lock is never held while a job runs or a thread is made.
+ * thread_pool_new() and thread_pool_free() are for the main thread; any thread may call the other
+ * functions. The lock is never held while a job runs or a thread is created.
  */
 #ifndef TARGET_IO_THREAD_POOL_H
 #define TARGET_IO_THREAD_POOL_H
 
 #include <stdint.h>
 
-#include "target/loop/reactor.h"
+#include "target/base/msg.h"
 
 enum { THREAD_POOL_IDLE_S = 10 };
 

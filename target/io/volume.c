@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The volume that another server takes over when this one fails: see reactor.h. */
+#include "target/io/volume.h"
+
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -10,7 +11,6 @@
 #include <unistd.h>
 
 #include "target/log/log.h"
-#include "target/loop/reactor.h"
 
 enum { BLOCK = 4096 };
 

@@ -103,7 +103,7 @@ void log_line_about(enum log_level level, const struct log_about *about, const c
 uint64_t log_dropped(void);
 
 /*
- * Start and stop the logger. reactors_start() and reactors_stop() call them on the main thread. The
+ * Start and stop the logger. runtime_start() and runtime_stop() call them on the main thread. The
  * start returns 0 or -errno. The stop writes the queued lines first. It waits a second at most if
  * nobody reads them, and two if write(2) hangs.
  */

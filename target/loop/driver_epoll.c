@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * The epoll driver, for systems where io_uring is missing or forbidden. File I/O uses libaio and
- * the workers.
- */
+/* The epoll driver, for systems where io_uring is missing or forbidden. */
 #include <assert.h>
 #include <errno.h>
 #include <limits.h>

@@ -33,7 +33,7 @@ enum {
 /*
  * The low bits of user_data say what a completion belongs to. All these structs are aligned to 8.
  */
-enum tag { TAG_NONE, TAG_FILEIO, TAG_READ, TAG_WRITE, TAG_WAKE, TAG_MASK = 7 };
+enum tag { TAG_NONE, TAG_OP, TAG_READ, TAG_WRITE, TAG_WAKE, TAG_MASK = 7 };
 
 struct watch {
 	struct rfd *f; /* NULL: deleted; the watch waits for its polls to end */
@@ -48,9 +48,9 @@ struct watch {
 struct uring {
 	struct driver driver;
 	struct io_uring ring;
-	struct fileio *requests, **requests_tail; /* requests to submit */
-	struct watch *changed, **changed_tail;	  /* watches to arm, cancel or free, in order */
-	struct watch watches;			  /* list head */
+	struct ring_op *requests, **requests_tail; /* requests to submit */
+	struct watch *changed, **changed_tail;	   /* watches to arm, cancel or free, in order */
+	struct watch watches;			   /* list head */
 	int wake_fd;
 	bool wake_armed;
 	bool closing;
@@ -307,20 +307,14 @@ static bool watch_flush(struct uring *u, struct watch *w)
 	return true;
 }
 
-static bool fileio_prepare(struct uring *u, struct fileio *r)
+static bool op_prepare(struct uring *u, struct ring_op *op)
 {
 	struct io_uring_sqe *sqe = uring_sqe(u);
-	void *buf = fileio_place(r);
-	uint64_t at = r->off + r->pos;
 
 	if (!sqe)
 		return false;
-	if (r->op == FILEIO_READ)
-		io_uring_prep_read(sqe, r->fd, buf, fileio_chunk(r), at);
-	else
-		io_uring_prep_write(sqe, r->fd, buf, fileio_chunk(r), at);
-	sqe->rw_flags = fileio_flags(r);
-	io_uring_sqe_set_data64(sqe, tagged(r, TAG_FILEIO));
+	op->prepare(op, sqe);
+	io_uring_sqe_set_data64(sqe, tagged(op, TAG_OP));
 	return true;
 }
 
@@ -350,24 +344,24 @@ static bool uring_flush(struct uring *u)
 			watch_free(w);
 	}
 	while (u->requests && !u->closing) {
-		struct fileio *r = u->requests;
+		struct ring_op *op = u->requests;
 
-		if (!fileio_prepare(u, r))
+		if (!op_prepare(u, op))
 			return false;
-		u->requests = r->next;
+		u->requests = op->next;
 		if (!u->requests)
 			u->requests_tail = &u->requests;
 	}
 	return true;
 }
 
-static void uring_fileio(struct driver *d, struct fileio *r)
+static void uring_submit(struct driver *d, struct ring_op *op)
 {
 	struct uring *u = uring_of(d);
 
-	r->next = NULL;
-	*u->requests_tail = r;
-	u->requests_tail = &r->next;
+	op->next = NULL;
+	*u->requests_tail = op;
+	u->requests_tail = &op->next;
 }
 
 /* ---- the turn ------------------------------------------------------------------------------- */
@@ -430,9 +424,9 @@ static void uring_dispatch(struct driver *d)
 		p = (void *)(data & ~(uintptr_t)TAG_MASK);
 		io_uring_cqe_seen(&u->ring, cqe);
 		switch (data & TAG_MASK) {
-		case TAG_FILEIO:
+		case TAG_OP:
 			if (!u->closing)
-				fileio_completed(p, res);
+				((struct ring_op *)p)->done(p, res);
 			break;
 		case TAG_READ:
 			watch_fired(u, p, FD_READ, res);
@@ -482,7 +476,7 @@ const struct driver_ops driver_uring = {
 	.add = uring_add,
 	.want = uring_want,
 	.del = uring_del,
-	.fileio = uring_fileio,
+	.submit = uring_submit,
 	.wait = uring_wait,
 	.ready = uring_ready,
 	.dispatch = uring_dispatch,

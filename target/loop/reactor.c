@@ -34,6 +34,7 @@ struct reactor {
 	struct timers timers;
 	struct defer *defers, **defers_tail;
 	struct defer *running; /* deferred calls of this round */
+	struct defer *submits; /* reactor_defer_submit() */
 	struct prompt prompt;
 	bool looking;	 /* in reactor_look() */
 	uint64_t looked; /* when its last look ended, clock_ns() */
@@ -93,7 +94,7 @@ void reactor_stats(const struct reactor *r, struct reactor_stats *out)
 	out->cpu_ns = (uint64_t)ts.tv_sec * 1000000000 + (uint64_t)ts.tv_nsec;
 }
 
-void reactor_count_fileio(void)
+void reactor_count_io(void)
 {
 	counter_add(&self->stats.rios, 1);
 }
@@ -142,6 +143,16 @@ void reactor_defer(struct defer *d)
 	d->next = NULL;
 	*self->defers_tail = d;
 	self->defers_tail = &d->next;
+}
+
+void reactor_defer_submit(struct defer *d)
+{
+	if (d->queued)
+		return;
+	assert(self && d->fn);
+	d->queued = true;
+	d->next = self->submits;
+	self->submits = d;
 }
 
 static bool defer_unlink(struct defer **at, struct defer *d)
@@ -212,6 +223,14 @@ void rfd_del(struct rfd *f)
 {
 	assert(self);
 	self->driver->ops->del(self->driver, f);
+}
+
+void reactor_ring_submit(struct ring_op *op)
+{
+	struct driver *d = reactor_driver();
+
+	assert(d->ops->submit);
+	d->ops->submit(d, op);
 }
 
 /* ---- the loop ------------------------------------------------------------------------------- */
@@ -305,12 +324,16 @@ static void loop_messages(struct reactor *r)
 	/* If messages are left, mailbox_sleep() sees them, and the reactor does not sleep. */
 }
 
-/* Submits what goes through libaio and the workers. The driver submits its own when it waits. */
+/* Runs the calls of reactor_defer_submit(). The driver submits its own requests when it waits. */
 static void loop_submit(struct reactor *r)
 {
-	if (!aio_flush())
-		r->again = true;
-	workers_flush();
+	struct defer *d;
+
+	while ((d = r->submits)) {
+		r->submits = d->next;
+		d->queued = false;
+		d->fn(d);
+	}
 }
 
 int rfd_prompt(struct rfd *f, bool on)
@@ -365,7 +388,6 @@ void reactor_run(struct reactor *r)
 		loop_defers(r);
 		loop_submit(r);
 	}
-	aio_stop();
 }
 
 /* ---- its life ------------------------------------------------------------------------------- */

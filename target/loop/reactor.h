@@ -2,7 +2,7 @@
 /*
  * A reactor is a thread with an event loop. A connection, a session and a lu_view each live on one
  * reactor, so they need no locks. Reactors communicate only with reactor_send(). The simulation has
- * another implementation of this header.
+ * another implementation of this header. runtime_start() (io/runtime.h) starts the reactors.
  *
  * Call these functions on the reactor's own thread, unless a comment says otherwise.
  */
@@ -28,23 +28,10 @@ enum reactor_driver { DRIVER_AUTO, DRIVER_URING, DRIVER_EPOLL };
 struct reactor_options {
 	unsigned count;		    /* 0: one per core this process may run on */
 	enum reactor_driver driver; /* DRIVER_AUTO: io_uring if the kernel allows it, else epoll */
-	unsigned workers;	    /* threads for jobs that may block; 0: default */
 	unsigned poll_us;	    /* poll for so long before sleeping, if it pays; 0: never */
 	bool lane;		    /* add a reactor for witnesses: see reactor_witness() */
 	unsigned stall_ms;	    /* abort() if a turn takes longer; 0: 5000 */
 };
-
-/*
- * Starts the reactors and the workers. Main thread. Returns 0, or -errno after a log line with the
- * reason.
- */
-int reactors_start(const struct reactor_options *o);
-
-/*
- * Stops the reactors after their current turn and frees everything. Main thread. The caller must
- * have completed all I/O before.
- */
-void reactors_stop(void);
 
 /*
  * Returns the lane: an extra reactor for witnesses, which must answer in time even if all others
@@ -82,6 +69,12 @@ void reactor_earns_nothing(void);
  * Any thread. Never fails and never blocks. A reactor may send to itself; then fn runs later.
  */
 void reactor_send(struct reactor *to, struct msg *m);
+/*
+ * The same without waking the reactor. It gets the message after reactor_wake(), or when it wakes
+ * up for another reason.
+ */
+void reactor_send_quietly(struct reactor *to, struct msg *m);
+void reactor_wake(struct reactor *r); /* any thread */
 
 /* ---- end of turn ---------------------------------------------------------------------------- */
 
@@ -96,6 +89,11 @@ struct defer {
 };
 void reactor_defer(struct defer *d);
 void reactor_defer_cancel(struct defer *d); /* slow if many calls are queued; for cleanup */
+/*
+ * Like reactor_defer(), but fn runs after all of those calls, and also in reactor_look(). It is for
+ * submitting the requests of a turn as one batch. It cannot be cancelled.
+ */
+void reactor_defer_submit(struct defer *d);
 
 /* ---- timers --------------------------------------------------------------------------------- */
 
@@ -143,106 +141,21 @@ int rfd_prompt(struct rfd *f, bool on);
  */
 bool reactor_look(void);
 
-/* ---- file I/O (the backends' interface) ----------------------------------------------------- */
+/* ---- reads and writes in the reactor's io_uring --------------------------------------------- */
 
-enum fileio_op { FILEIO_READ, FILEIO_WRITE, FILEIO_FDATASYNC, FILEIO_FALLOCATE, FILEIO_FADVISE };
-enum fileio_engine { FILEIO_AUTO, FILEIO_URING, FILEIO_AIO, FILEIO_WORKERS };
-/* fileio.mode of FILEIO_READ */
-enum {
-	/* On workers: one worker may do many such reads at the same time (reads.c). */
-	FILEIO_MANY = 1,
-	/*
-	 * On FILEIO_URING, for a buffered file: read from the page cache without waiting. The
-	 * result is as that of fileio_read_now(), but one system call does many such reads.
-	 */
-	FILEIO_CACHED,
-	/*
-	 * fileio.mode of FILEIO_WRITE, for a file opened with O_DIRECT: it ends when the data is on
-	 * stable storage, as with O_DSYNC.
-	 */
-	FILEIO_DURABLE,
+struct io_uring_sqe;
+
+/* An operation that shares the ring, and so the system call of each turn, with the sockets. */
+struct ring_op {
+	struct ring_op *next; /* private */
+	/* Fills in the submission queue entry, except for its user data. */
+	void (*prepare)(struct ring_op *op, struct io_uring_sqe *sqe);
+	/* res: bytes or -errno. Not called for operations that outlast the reactor. */
+	void (*done)(struct ring_op *op, int res);
 };
-
-/*
- * A request on a descriptor. done() is called on the reactor that submitted it, but never within
- * fileio_submit(). Short transfers are continued automatically. So result is 0 or -errno for the
- * whole length. -ENXIO means that the file or device ends before that.
- */
-struct fileio {
-	enum fileio_op op;
-	int fd;
-	int mode;	   /* FILEIO_FALLOCATE: fallocate(2) mode; FILEIO_READ: see above, or 0 */
-	uint64_t off, len; /* bytes */
-	void *buf;
-	bool direct; /* fd was opened with O_DIRECT */
-	/*
-	 * The file or device does not support RWF_NOWAIT. Also set when a request finds that out.
-	 */
-	bool may_wait;
-	enum fileio_engine engine; /* the result of fileio_engine() */
-	int result;
-	void (*done)(struct fileio *r);
-	struct msg msg; /* private from here on */
-	uint64_t pos;
-	struct fileio *next;
-	uint64_t priv[4];
-};
-void fileio_submit(struct fileio *r);
-/*
- * Reads [off, off + len) of fd from the page cache without waiting. Returns 0; -EAGAIN if not all
- * of it is there, and then fileio_submit() must read all of it; -EOPNOTSUPP if the file system does
- * not support this. Any thread.
- */
-int fileio_read_now(int fd, void *buf, uint64_t off, uint64_t len);
-
-/*
- * Chooses the engine for the requests of a descriptor. FILEIO_AUTO becomes io_uring if the reactors
- * use it, else libaio for O_DIRECT, else the workers. libaio for a buffered file becomes the
- * workers, because io_submit() would block. *why gets a static sentence for the log. Returns 0, or
- * -ENOTSUP if the engine is not available. Any thread, after the start.
- */
-int fileio_engine(enum fileio_engine asked, bool direct, enum fileio_engine *got, const char **why);
-
-/* ---- work that may block -------------------------------------------------------------------- */
-
-/*
- * Each class of work has its own threads, and within a class each object that work is about. So
- * work never waits for other work that hangs.
- */
-enum work_class {
-	WORK_STORE,  /* saving reservations; commands wait for it */
-	WORK_MEDIUM, /* queries and changes of a disk */
-	WORK_RECORD, /* journals; no command waits for them */
-};
-
-/* Calls run() on a worker and then done() on the reactor that submitted the work. */
-struct work {
-	enum work_class class;
-	const void *about; /* the object that it may hang in; all work with NULL counts as one */
-	void (*run)(struct work *w);
-	void (*done)(struct work *w);
-	struct msg msg; /* private from here on */
-	struct reactor *from;
-};
-void work_submit(struct work *w);
-/* Returns how much submitted work has not finished done() yet. Any thread. */
-unsigned works_pending(void);
-
-/* ---- a volume that another server may take over --------------------------------------------- */
-
-/*
- * With holdfastd --failover another server goes on with the volume when this one has lost it. Hosts
- * wait for a server that is gone, but an I/O error makes their file systems read-only. So no error
- * is answered before it is known that the volume is still there.
- */
-extern bool volume_watched; /* does not change once there are reactors */
-/* dir: a directory on the volume. Returns 0 or -errno. Main thread, before reactors_start(). */
-int volume_watch(const char *dir);
-/*
- * Call it with each -errno that an I/O on the volume ended with. Returns if a write to the volume
- * succeeds. Otherwise closes all connections and ends the process. On a thread that may block.
- */
-void volume_judge(int err);
+bool reactor_has_ring(void); /* whether the driver is io_uring; any thread, after start */
+/* Submits op at the end of the turn. It must not block in the kernel, and stay valid until done. */
+void reactor_ring_submit(struct ring_op *op);
 
 /* ---- statistics ----------------------------------------------------------------------------- */
 
@@ -251,5 +164,6 @@ struct reactor_stats {
 };
 void reactor_stats(const struct reactor *r,
 		   struct reactor_stats *out); /* any thread; values may be a turn old */
+void reactor_count_io(void);		       /* adds one to rios, the completed I/O requests */
 
 #endif

@@ -3,17 +3,17 @@
  * The set of all reactors: which there are, and how they start and stop. The thread of each opens
  * its driver and waits until all others have done so, too. Then all run, or none.
  */
+#include "target/loop/reactors.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <pthread.h>
 #include <sched.h>
-#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "target/io/direct.h"
 #include "target/loop/driver.h"
 #include "target/log/log.h"
 #include "target/loop/reactor_life.h"
@@ -24,7 +24,7 @@ enum {
 	LANE_NICE = -10,
 };
 
-/* reactors_start() tells the threads here whether to run. */
+/* reactors_run() tells the threads here whether to run. */
 enum start_verdict { START_WAIT, START_RUN, START_QUIT };
 static struct {
 	pthread_mutex_t lock;
@@ -70,9 +70,9 @@ const char *reactor_driver_name(void)
 	return driver_ops->name;
 }
 
-const struct driver_ops *reactor_driver_ops(void)
+bool reactor_has_ring(void)
 {
-	return driver_ops;
+	return driver_ops->submit;
 }
 
 /* ---- the thread of a reactor ---------------------------------------------------------------- */
@@ -124,7 +124,7 @@ static void *reactor_main(void *arg)
 
 /* ---- start and stop ------------------------------------------------------------------------- */
 
-static void reactors_free(void)
+void reactors_free(void)
 {
 	for (unsigned i = 0; i < reactors_n; i++) {
 		reactor_free(reactors[i]);
@@ -213,18 +213,6 @@ static unsigned cores_allowed(void)
 	return CPU_COUNT(&set) < REACTORS_MAX ? (unsigned)CPU_COUNT(&set) : REACTORS_MAX;
 }
 
-/* Blocks all signals except faults of the thread itself, which handlers of sanitizers need. */
-static void signals_block(sigset_t *old)
-{
-	static const int own[] = { SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGSYS, SIGABRT };
-	sigset_t all;
-
-	sigfillset(&all);
-	for (unsigned i = 0; i < sizeof(own) / sizeof(own[0]); i++)
-		sigdelset(&all, own[i]);
-	pthread_sigmask(SIG_SETMASK, &all, old);
-}
-
 /* Opens the reactors with this driver. DRIVER_AUTO: with the first driver that works. */
 static int reactors_open_driver(enum reactor_driver asked, const char **why)
 {
@@ -251,73 +239,45 @@ static int reactors_open_driver(enum reactor_driver asked, const char **why)
 	return err;
 }
 
-static int reactors_start_parts(const struct reactor_options *o, const char **why)
+int reactors_run(const struct reactor_options *o, void (*tick)(void), const char **why)
 {
+	unsigned count = (o->count ? o->count : cores_allowed()) + o->lane;
 	int err;
 
-	err = workers_start(o->workers, o->lane, why);
-	if (err)
-		return err;
-	err = reactors_open_driver(o->driver, why);
+	assert(!reactors_n && !reactor_self());
+	if (count > REACTORS_MAX) {
+		_Static_assert(REACTORS_MAX == 256, "the message names the limit");
+		*why = "at most 256 reactors";
+		return -EINVAL;
+	}
+	have_lane = o->lane;
+	err = reactors_new(count, o->poll_us * 1000ull);
 	if (err) {
-		workers_stop();
+		*why = "there is not enough memory, or no free file descriptor";
 		return err;
 	}
-	err = watchdog_start(o->stall_ms ? o->stall_ms : STALL_MS_DEFAULT);
+	err = reactors_open_driver(o->driver, why);
+	if (err) {
+		reactors_free();
+		return err;
+	}
+	err = watchdog_start(o->stall_ms ? o->stall_ms : STALL_MS_DEFAULT, tick);
 	if (err) {
 		*why = "the watchdog cannot be started";
 		start_go(START_QUIT);
 		reactors_join(reactors_n);
-		workers_stop();
+		reactors_free();
 		return err;
 	}
 	start_go(START_RUN);
 	return 0;
 }
 
-int reactors_start(const struct reactor_options *o)
-{
-	unsigned count = (o->count ? o->count : cores_allowed()) + o->lane;
-	const char *why = "there is not enough memory, or no free file descriptor";
-	sigset_t old;
-	int err;
-
-	assert(!reactors_n && !reactor_self());
-	if (count > REACTORS_MAX) {
-		log_error("event=reactors_start err=%d why=\"at most %d reactors\"", EINVAL,
-			  REACTORS_MAX);
-		return -EINVAL;
-	}
-	have_lane = o->lane;
-	signals_block(&old);
-	if (log_thread_start())
-		log_warn("event=log_thread_failed effect=\"each thread writes its own log lines\"");
-	err = reactors_new(count, o->poll_us * 1000ull);
-	if (!err) {
-		err = reactors_start_parts(o, &why);
-		if (err)
-			reactors_free();
-	}
-	if (err)
-		log_error("event=reactors_start err=%d why=\"%s\"", -err, why);
-	else
-		log_info("event=reactors_start driver=%s reactors=%u workers=%u why=\"%s\"",
-			 driver_ops->name, reactors_n, workers_count(), why);
-	if (err)
-		log_thread_stop();
-	pthread_sigmask(SIG_SETMASK, &old, NULL);
-	return err;
-}
-
-void reactors_stop(void)
+void reactors_end(void)
 {
 	assert(!reactor_self());
 	watchdog_stop();
 	for (unsigned i = 0; i < reactors_n; i++)
 		reactor_end(reactors[i]);
 	reactors_join(reactors_n);
-	workers_stop();
-	direct_free();
-	reactors_free();
-	log_thread_stop();
 }

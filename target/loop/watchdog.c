@@ -22,6 +22,7 @@ static struct {
 	pthread_t thread;
 	int end; /* eventfd that ends the watchdog */
 	unsigned stall_ms;
+	void (*tick)(void);
 	struct watched *watched;
 } dog;
 
@@ -106,16 +107,17 @@ static void *dog_main(void *arg)
 			return NULL;
 		now = clock_ns() / 1000000;
 		dog_tick(now - last, tick_ms);
-		workers_tick();
+		dog.tick();
 		last = now;
 	}
 }
 
-int watchdog_start(unsigned stall_ms)
+int watchdog_start(unsigned stall_ms, void (*tick)(void))
 {
 	int err;
 
 	dog.stall_ms = stall_ms;
+	dog.tick = tick;
 	dog.watched = calloc(reactor_count(), sizeof(*dog.watched));
 	if (!dog.watched)
 		return -ENOMEM;

@@ -7,7 +7,9 @@
 #ifndef TARGET_WATCHDOG_H
 #define TARGET_WATCHDOG_H
 
-int watchdog_start(unsigned stall_ms); /* main thread, after all reactors were made; 0 or -errno */
-void watchdog_stop(void);	       /* main thread; it need not have been started */
+/* Its thread also calls tick, five times in each stall_ms. */
+int watchdog_start(unsigned stall_ms,
+		   void (*tick)(void)); /* main thread, after all reactors were made; 0 or -errno */
+void watchdog_stop(void);		/* main thread; it need not have been started */
 
 #endif

@@ -4,6 +4,7 @@
 
 #include "scsi/failure.h"
 #include "scsi/table.h"
+#include "target/io/workers.h"
 #include "target/log/log.h"
 #include "target/lu/unflushed_home.h"
 #include "target/base/mutate.h"

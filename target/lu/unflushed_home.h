@@ -3,6 +3,7 @@
 #ifndef TARGET_UNFLUSHED_HOME_H
 #define TARGET_UNFLUSHED_HOME_H
 
+#include "target/io/workers.h"
 #include "target/lu/unflushed.h"
 #include "target/state/writers.h"
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "scsi/mode.h"
+#include "target/io/workers.h"
 #include "target/log/log.h"
 #include "target/iscsi/access.h"
 #include "target/manage/daemon_state.h"

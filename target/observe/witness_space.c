@@ -3,6 +3,7 @@
 
 #include <sys/statvfs.h>
 
+#include "target/io/workers.h"
 #include "target/observe/witness_story.h"
 #include "target/observe/witness_watch.h"
 

@@ -14,6 +14,7 @@
 #ifndef TARGET_WITNESS_WATCH_H
 #define TARGET_WITNESS_WATCH_H
 
+#include "target/io/workers.h"
 #include "target/loop/reactor.h"
 #include "witness/watch.h"
 

@@ -11,6 +11,7 @@
 #include <unistd.h>
 #include <urcu/list.h>
 
+#include "target/io/workers.h"
 #include "target/log/log.h"
 #include "target/loop/reactor.h"
 #include "target/state/state_file.h"

@@ -15,6 +15,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "target/io/workers.h"
 #include "target/state/journal_file.h"
 #include "target/log/log.h"
 #include "target/loop/rcall.h"

@@ -29,6 +29,8 @@
 #include <unistd.h>
 
 #include "pr/state.h"
+#include "target/io/volume.h"
+#include "target/io/workers.h"
 #include "target/state/slot_file.h"
 
 enum { FLAG_MODES = 1, FLAG_FAILED = 2, FLAG_UAS = 4, FLAG_NOW = 8 };

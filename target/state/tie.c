@@ -9,6 +9,7 @@
 
 #include "target/base/hex.h"
 #include "target/base/mutate.h"
+#include "target/io/workers.h"
 #include "target/log/log.h"
 #include "target/state/identity.h"
 #include "target/state/state_file.h"

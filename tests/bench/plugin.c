@@ -13,6 +13,8 @@
 #include <unistd.h>
 
 #include "backends/backend.h"
+#include "target/io/runtime.h"
+#include "target/io/workers.h"
 #include "target/log/log.h"
 #include "target/tcmu/disk.h"
 
@@ -117,7 +119,7 @@ int main(int argc, char **argv)
 	char err[DISK_ERR_MAX];
 
 	log_init(LOG_LEVEL_ERROR);
-	if (argc != 2 || reactors_start(&reactors))
+	if (argc != 2 || runtime_start(&reactors, 0))
 		return 2;
 	for (unsigned i = 0; i < DEPTH; i++)
 		reads[i].io.buf = aligned_alloc(4096, LEN);
@@ -138,6 +140,6 @@ int main(int argc, char **argv)
 	measure("this process", 1);
 	measure("this process", DEPTH);
 	qcow_kind.close();
-	reactors_stop();
+	runtime_stop();
 	return 0;
 }

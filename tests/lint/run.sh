@@ -51,8 +51,8 @@ fi
 tests/lint/folders_test.sh | rule "the check of folders finds what is planted"
 git ls-files 'pr/*.[ch]' | includes | grep -E '"scsi/' |
 	grep -vE '"scsi/(wire|cursor|sense|nexus|io|gate|limits|lu|change)\.h"' | rule "pr/ sees leaf headers only"
-git ls-files 'backends/*.[ch]' | includes | grep -E '"' | grep -vE '"(backends/[a-z_/]+|target/loop/reactor|target/log/log|scsi/(io|limits))\.h"' |
-	rule "backends/ sees the reactor's interface and scsi/io.h only"
+git ls-files 'backends/*.[ch]' | includes | grep -E '"' | grep -vE '"(backends/[a-z_/]+|target/loop/reactor|target/io/(fileio|workers|volume)|target/log/log|scsi/(io|limits))\.h"' |
+	rule "backends/ sees the interfaces of the reactor and of file I/O, and scsi/io.h only"
 git ls-files 'target/doctor/*.[ch]' | includes | grep -E '"' | grep -vE '"(target/doctor/doctor|scsi/wire)\.h"' |
 	rule "target/doctor/ judges any target and sees nothing of this one but how bytes are put"
 git ls-files 'backends/*.[ch]' | xargs -r grep -nE 'SENSE_|SAM_' | rule "backends/ knows no sense code and no SCSI status"
@@ -62,7 +62,7 @@ git ls-files 'backends/*.[ch]' | xargs -r grep -nE 'SENSE_|SAM_' | rule "backend
 # reactors seldom meet in one: 85 of the 5,900 instructions of a 4 KiB write to a file. Stores that have written at once need none.
 # Its counters change only when a write has to wait.
 shared_ok='fetch_(and|or)\(word,|map\.waiting|half_open|conn_ids|nsessions|&used\[|m->map\[|d->bytes|s->dirty.bytes|fetch_add_explicit\(cell,|d->cells\[|f->cannot|s->behind'
-git ls-files target/net/{conn,receive,send,request,session,task,task_set,reply,xfer}.c target/loop/buf.c target/lu/{runner,view,lu_cmd,drain,lun_gate}.c target/order/{order,range_lock,write_map,span}.c target/io/fileio.c scsi/{step,gate,readwrite,medium}.c \
+git ls-files target/net/{conn,receive,send,request,session,task,task_set,reply,xfer}.c target/loop/buf.c target/lu/{runner,view,lu_cmd,drain,lun_gate}.c target/order/{order,range_lock,write_map,span}.c target/io/{fileio,transfer}.c scsi/{step,gate,readwrite,medium}.c \
 	backends/{backend,memory,file/file,file/file_sync,file/file_dirty}.c | xargs -r grep -nE '(__atomic_|atomic_)(fetch_|add_|sub_|or_|and_|exchange|compare)|pthread_mutex_lock' |
 	grep -vE "$shared_ok|registry_lock|pthread_mutex_lock\(&s->lock\)" | rule "reads and writes change nothing that reactors share"
 git ls-files 'target/*.[ch]' ':!target/lu/ua.c' | xargs -r grep -nE '(\.|->)ua *[|&^]?=[^=]' | grep -vE '\bfx\.ua = malloc\(' |

@@ -8,16 +8,18 @@
 #include <pthread.h>
 #include <stdlib.h>
 
+#include "target/io/runtime.h"
+#include "target/io/workers.h"
 #include "tests/unit/clock.h"
 
 static int test_fd;
 static pthread_mutex_t in_use = PTHREAD_MUTEX_INITIALIZER; /* the reactors, by clock_main() */
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): names of ld --wrap */
-int __real_reactors_start(const struct reactor_options *o);
-int __wrap_reactors_start(const struct reactor_options *o);
-void __real_reactors_stop(void);
-void __wrap_reactors_stop(void);
+int __real_runtime_start(const struct reactor_options *o, unsigned workers);
+int __wrap_runtime_start(const struct reactor_options *o, unsigned workers);
+void __real_runtime_stop(void);
+void __wrap_runtime_stop(void);
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
 static void *clock_main(void *arg)
@@ -51,9 +53,9 @@ __attribute__((constructor)) static void clock_init(void)
 }
 
 /* The new thread inherits that the daemon's signals are blocked. */
-int __wrap_reactors_start(const struct reactor_options *o)
+int __wrap_runtime_start(const struct reactor_options *o, unsigned workers)
 {
-	int err = __real_reactors_start(o);
+	int err = __real_runtime_start(o, workers);
 	pthread_t thread;
 
 	if (!err && (pthread_create(&thread, NULL, clock_main, NULL) || pthread_detach(thread)))
@@ -61,9 +63,9 @@ int __wrap_reactors_start(const struct reactor_options *o)
 	return err;
 }
 
-void __wrap_reactors_stop(void)
+void __wrap_runtime_stop(void)
 {
 	pthread_mutex_lock(&in_use);
-	__real_reactors_stop();
+	__real_runtime_stop();
 	pthread_mutex_unlock(&in_use);
 }

@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "backends/trouble.h"
+#include "target/io/runtime.h"
 #include "tests/figure.h"
 #include "tests/unit/backend_contract.h"
 
@@ -176,7 +177,7 @@ int main(int argc, char **argv)
 		return 2;
 	conf = argv[1];
 	log_init(LOG_LEVEL_ERROR);
-	if (reactors_start(&o))
+	if (runtime_start(&o, 0))
 		return 1;
 	ok = true;
 	contract("a512", 512, NULL);

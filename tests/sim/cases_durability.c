@@ -6,6 +6,7 @@
 #include <errno.h>
 
 #include "scsi/io.h"
+#include "target/io/workers.h"
 #include "target/loop/reactor.h"
 #include "tests/sim/cases.h"
 

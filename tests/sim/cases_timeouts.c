@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "scsi/io.h"
+#include "target/io/workers.h"
 #include "target/loop/reactor.h"
 #include "target/observe/paths.h"
 #include "tests/sim/hooks.h"

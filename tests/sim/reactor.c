@@ -10,6 +10,9 @@
 #include <string.h>
 #include <urcu/list.h>
 
+#include "target/io/fileio.h"
+#include "target/io/volume.h"
+#include "target/io/workers.h"
 #include "target/log/log.h"
 #include "target/loop/reactor.h"
 #include "target/loop/timers.h"

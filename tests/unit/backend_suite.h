@@ -16,6 +16,8 @@
 
 #include "backends/backend.h"
 #include "scsi/limits.h"
+#include "target/io/runtime.h"
+#include "target/io/workers.h"
 #include "target/log/log.h"
 #include "tests/unit/unit.h"
 
@@ -185,7 +187,7 @@ static inline void suite_stop(void)
 {
 	while (works_pending())
 		usleep(100);
-	reactors_stop();
+	runtime_stop();
 }
 
 /* unit_run() with reactors around it, and with what SUITE_SKIP counted. */
@@ -197,7 +199,7 @@ static inline int suite_run(const char *name, const struct unit_test *tests, uns
 	CU_pSuite suite;
 
 	log_init(LOG_LEVEL_ERROR);
-	if (reactors_start(&o) || CU_initialize_registry() != CUE_SUCCESS)
+	if (runtime_start(&o, 0) || CU_initialize_registry() != CUE_SUCCESS)
 		abort();
 	suite = CU_add_suite(name, NULL, NULL);
 	for (unsigned i = 0; i < n; i++)

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "target/io/runtime.h"
 #include "tests/unit/backend_contract.h"
 #include "tests/unit/backend_media.h"
 
@@ -167,7 +168,7 @@ static void driver_run(enum reactor_driver driver)
 	struct reactor_options o = { .count = 2, .driver = driver };
 	const struct subject *s;
 
-	if (reactors_start(&o)) {
+	if (runtime_start(&o, 0)) {
 		skipped++;
 		printf("  SKIP driver %d: cannot be had\n", driver);
 		return;

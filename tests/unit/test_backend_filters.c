@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "backends/filter/filter.h"
+#include "target/io/runtime.h"
 #include "target/loop/rcall.h"
 #include "tests/unit/backend_suite.h"
 #include "tests/unit/clock.h"
@@ -530,7 +531,7 @@ static bool dies(void (*how)(void))
 		struct rlimit none = { 0, 0 };
 
 		setrlimit(RLIMIT_CORE, &none);
-		if (!freopen("/dev/null", "w", stderr) || reactors_start(&o))
+		if (!freopen("/dev/null", "w", stderr) || runtime_start(&o, 0))
 			_exit(0);
 		how();
 		_exit(0);

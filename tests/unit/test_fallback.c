@@ -23,6 +23,9 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "target/io/fileio.h"
+#include "target/io/runtime.h"
+#include "target/io/transfer.h"
 #include "target/loop/driver.h"
 #include "target/log/log.h"
 #include "target/loop/reactor.h"
@@ -86,11 +89,9 @@ static void forbid(int nr, int err)
 
 static int up(enum reactor_driver driver, unsigned stall_ms)
 {
-	struct reactor_options o = {
-		.count = 2, .driver = driver, .workers = 2, .stall_ms = stall_ms
-	};
+	struct reactor_options o = { .count = 2, .driver = driver, .stall_ms = stall_ms };
 
-	return reactors_start(&o);
+	return runtime_start(&o, 2);
 }
 
 /* ---- io_uring
@@ -104,7 +105,7 @@ static void no_io_uring(void)
 	CHECK(reactor_count() == 0);
 	CHECK(up(DRIVER_AUTO, 0) == 0);
 	CHECK(!strcmp(reactor_driver_name(), "epoll"));
-	reactors_stop();
+	runtime_stop();
 }
 
 static void test_io_uring_forbidden(void)
@@ -123,10 +124,10 @@ static void few_descriptors(void)
 		CHECK(err == 0 || err == -EMFILE);
 		CHECK(!err == (reactor_count() == 2));
 		if (!err)
-			reactors_stop();
+			runtime_stop();
 	}
 	CHECK(up(DRIVER_AUTO, 0) == 0);
-	reactors_stop();
+	runtime_stop();
 }
 
 static void test_few_descriptors(void)
@@ -185,7 +186,7 @@ static void no_epoll_pwait2(void)
 	CHECK(up(DRIVER_EPOLL, 0) == 0);
 	send_and_wait(timer_start);
 	CHECK(clock_ns() - began >= 20000000);
-	reactors_stop();
+	runtime_stop();
 }
 
 static void test_no_epoll_pwait2(void)
@@ -224,7 +225,7 @@ static void no_io_setup(void)
 	CHECK(strstr(why, "aio-max-nr"));
 	CHECK(fileio_engine(FILEIO_AIO, true, &got, &why) == -ENOTSUP);
 	direct_write();
-	reactors_stop();
+	runtime_stop();
 }
 
 static void no_io_submit(void)
@@ -232,7 +233,7 @@ static void no_io_submit(void)
 	forbid(SYS_io_submit, EAGAIN);
 	CHECK(up(DRIVER_EPOLL, 0) == 0);
 	direct_write();
-	reactors_stop();
+	runtime_stop();
 }
 
 static void test_libaio(void)
@@ -309,7 +310,7 @@ static void no_more_threads(void)
 	}
 	for (unsigned i = 0; i < MANY; i++)
 		CHECK(many[i].result == 0);
-	reactors_stop();
+	runtime_stop();
 }
 
 static void test_no_more_threads(void)
@@ -317,10 +318,10 @@ static void test_no_more_threads(void)
 	in_child(no_more_threads);
 }
 
-/* ---- what fileio_step() makes of the kernel's answers
+/* ---- what transfer_step() makes of the kernel's answers
  * -------------------------------------------------------------------- */
 
-static void test_fileio_step(void)
+static void test_transfer_step(void)
 {
 	char buf[1000], name[] = "/tmp/test_fallback.XXXXXX";
 	struct fileio r = { .op = FILEIO_READ,
@@ -336,27 +337,27 @@ static void test_fileio_step(void)
 	memset(buf, 'x', sizeof(buf));
 	/* Interrupted; no resources, but not for ever; a part; another, up to the end inside a
 	 * block. */
-	CU_ASSERT(!fileio_step(&r, -EINTR) && !fileio_tired(&r));
-	for (unsigned i = 0; i < FILEIO_RETRIES; i++)
-		CU_ASSERT(!fileio_step(&r, -EAGAIN) && !fileio_tired(&r));
-	CU_ASSERT(!fileio_step(&r, -EAGAIN) && fileio_tired(&r));
-	CU_ASSERT(!fileio_step(&r, 512) && !fileio_tired(&r) && fileio_chunk(&r) == 488);
-	CU_ASSERT(!fileio_step(&r, 188) && fileio_chunk(&r) == 300);
-	CU_ASSERT(fileio_step(&r, -EINVAL));
+	CU_ASSERT(!transfer_step(&r, -EINTR) && !transfer_must_block(&r));
+	for (unsigned i = 0; i < TRANSFER_RETRIES; i++)
+		CU_ASSERT(!transfer_step(&r, -EAGAIN) && !transfer_must_block(&r));
+	CU_ASSERT(!transfer_step(&r, -EAGAIN) && transfer_must_block(&r));
+	CU_ASSERT(!transfer_step(&r, 512) && !transfer_must_block(&r) && transfer_len(&r) == 488);
+	CU_ASSERT(!transfer_step(&r, 188) && transfer_len(&r) == 300);
+	CU_ASSERT(transfer_step(&r, -EINVAL));
 	CU_ASSERT_EQUAL(r.result, -ENXIO);
 	/* EINVAL anywhere else is one. */
 	r.pos = 512;
-	CU_ASSERT(fileio_step(&r, -EINVAL) && r.result == -EINVAL);
+	CU_ASSERT(transfer_step(&r, -EINVAL) && r.result == -EINVAL);
 	r.pos = 0;
-	CU_ASSERT(fileio_step(&r, -EINVAL) && r.result == -EINVAL);
+	CU_ASSERT(transfer_step(&r, -EINVAL) && r.result == -EINVAL);
 	r.op = FILEIO_WRITE;
 	r.pos = 700;
-	CU_ASSERT(fileio_step(&r, -EINVAL) && r.result == -EINVAL);
+	CU_ASSERT(transfer_step(&r, -EINVAL) && r.result == -EINVAL);
 	r.pos = 0;
-	CU_ASSERT(fileio_step(&r, 0) && r.result == -EIO);
-	CU_ASSERT(fileio_step(&r, 1000) && r.result == 0);
+	CU_ASSERT(transfer_step(&r, 0) && r.result == -EIO);
+	CU_ASSERT(transfer_step(&r, 1000) && r.result == 0);
 	r.op = FILEIO_FDATASYNC;
-	CU_ASSERT(fileio_step(&r, -EIO) && r.result == -EIO);
+	CU_ASSERT(transfer_step(&r, -EIO) && r.result == -EIO);
 	close(r.fd);
 }
 
@@ -475,7 +476,7 @@ static void rests(void)
 	watched(NULL, true);
 	for (unsigned i = 0; i < 10; i++)
 		pass(TICK_MS);
-	reactors_stop();
+	runtime_stop();
 }
 
 static void is_stopped(void)
@@ -499,7 +500,7 @@ static void others_run(void)
 	for (unsigned i = 0; i < 10; i++)
 		pass(TICK_MS);
 	stalls = false;
-	reactors_stop();
+	runtime_stop();
 }
 
 static void test_watchdog_busy_machine(void)
@@ -515,7 +516,7 @@ int main(void)
 		UNIT(test_no_epoll_pwait2),
 		UNIT(test_libaio),
 		UNIT(test_no_more_threads),
-		UNIT(test_fileio_step),
+		UNIT(test_transfer_step),
 		UNIT(test_watchdog),
 		UNIT(test_watchdog_patience),
 		UNIT(test_watchdog_busy_machine),

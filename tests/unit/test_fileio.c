@@ -14,6 +14,9 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "target/io/fileio.h"
+#include "target/io/runtime.h"
+#include "target/io/workers.h"
 #include "target/log/log.h"
 #include "target/loop/reactor.h"
 #include "tests/unit/unit.h"
@@ -54,9 +57,9 @@ static int open_file(const char *dir, bool direct)
 
 static bool reactors_up(enum reactor_driver driver, unsigned workers)
 {
-	struct reactor_options o = { .count = 1, .driver = driver, .workers = workers };
+	struct reactor_options o = { .count = 1, .driver = driver };
 
-	if (!reactors_start(&o))
+	if (!runtime_start(&o, workers))
 		return true;
 	CU_ASSERT_EQUAL(driver, DRIVER_URING);
 	unit_skip("io_uring is not to be had");
@@ -74,7 +77,7 @@ static void all_ways(void (*fn)(void))
 				continue;
 			if (reactors_up(way->driver, 4)) {
 				fn();
-				reactors_stop();
+				runtime_stop();
 			}
 			close(file);
 		}
@@ -367,7 +370,7 @@ static void test_which_engine(void)
 		check_engine(FILEIO_AIO, false, 0, FILEIO_WORKERS);
 		check_engine(FILEIO_AIO, true, 0, FILEIO_AIO);
 		check_engine(FILEIO_WORKERS, true, 0, FILEIO_WORKERS);
-		reactors_stop();
+		runtime_stop();
 	}
 	if (reactors_up(DRIVER_EPOLL, 1)) {
 		CU_ASSERT_STRING_EQUAL(reactor_driver_name(), "epoll");
@@ -378,7 +381,7 @@ static void test_which_engine(void)
 		check_engine(FILEIO_AIO, true, 0, FILEIO_AIO);
 		check_engine(FILEIO_WORKERS, false, 0, FILEIO_WORKERS);
 		check_engine(77, false, -ENOTSUP, FILEIO_AUTO);
-		reactors_stop();
+		runtime_stop();
 	}
 }
 
@@ -468,9 +471,7 @@ static void hang_and_read(char *page, int uffd, const int fd[], unsigned n)
 
 static void hung_leave_others(unsigned reactor, unsigned workers, unsigned files)
 {
-	struct reactor_options o = {
-		.count = 1, .driver = way->driver, .workers = workers, .lane = true
-	};
+	struct reactor_options o = { .count = 1, .driver = way->driver, .lane = true };
 	char *page = mmap(NULL, ALIGN, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 	int uffd = uffd_open(page), fd[FILES];
 
@@ -482,9 +483,9 @@ static void hung_leave_others(unsigned reactor, unsigned workers, unsigned files
 	close(fd[files - 1]);
 	fd[files - 1] = fd[0] + 1024;
 	if (uffd >= 0) {
-		CU_ASSERT_EQUAL_FATAL(reactors_start(&o), 0);
+		CU_ASSERT_EQUAL_FATAL(runtime_start(&o, workers), 0);
 		hang_and_read(page, uffd, fd, files);
-		reactors_stop();
+		runtime_stop();
 		close(uffd);
 	}
 	for (unsigned i = 0; i < files; i++)
@@ -516,7 +517,7 @@ static void stuck_start(struct msg *m)
  */
 static void test_stuck_write(void)
 {
-	struct reactor_options o = { .count = 1, .driver = DRIVER_EPOLL, .workers = 16 };
+	struct reactor_options o = { .count = 1, .driver = DRIVER_EPOLL };
 	struct uffdio_zeropage zero = { .range = { 0, ALIGN } };
 	char *page = mmap(NULL, ALIGN, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 	char *buf = buffer(ALIGN, 's'), *in = buffer(ALIGN, 0);
@@ -530,7 +531,7 @@ static void test_stuck_write(void)
 		return;
 	descriptors_raise();
 	CU_ASSERT_EQUAL_FATAL(dup2(other, file + 1024), file + 1024);
-	CU_ASSERT_EQUAL_FATAL(reactors_start(&o), 0);
+	CU_ASSERT_EQUAL_FATAL(runtime_start(&o, 16), 0);
 	for (unsigned i = 0; i < MANY; i++) {
 		bool hangs = i && !(i % (MANY / 4));
 
@@ -556,7 +557,7 @@ static void test_stuck_write(void)
 	CU_ASSERT_EQUAL(ioctl(uffd, UFFDIO_ZEROPAGE, &zero), 0);
 	for (unsigned i = MANY / 4; i < MANY; i += MANY / 4)
 		CU_ASSERT_EQUAL(call_end(&many[i]), 0);
-	reactors_stop();
+	runtime_stop();
 	close(uffd);
 	close(file + 1024);
 	close(other);

@@ -6,6 +6,7 @@
 
 #include "pr/state.h"
 #include "scsi/wire.h"
+#include "target/io/runtime.h"
 #include "target/observe/history.h"
 #include "target/state/journal.h"
 #include "target/log/log.h"
@@ -309,12 +310,12 @@ int main(void)
 		UNIT(test_reserve6), UNIT(test_large),	 UNIT(test_other_order),
 		UNIT(test_start),
 	};
-	struct reactor_options o = { .count = 1, .workers = 1 };
+	struct reactor_options o = { .count = 1 };
 	int rc;
 
 	log_init(LOG_LEVEL_ERROR);
 	clock_stop(); /* journal_close() gives up on a slow disk */
-	if (!mkdtemp(dir) || reactors_start(&o))
+	if (!mkdtemp(dir) || runtime_start(&o, 1))
 		return 1;
 	a = nexus_make("iqn.2026-11.com.example:a", 1, 1);
 	b = nexus_make("iqn.2026-11.com.example:b", 2, 2);
@@ -323,7 +324,7 @@ int main(void)
 	lu = calloc(1, sizeof(*lu));
 	lu->home = reactor_at(0);
 	rc = unit_run("history", tests, sizeof(tests) / sizeof(tests[0]));
-	reactors_stop();
+	runtime_stop();
 	json_decref(records);
 	free(lu);
 	free(old);

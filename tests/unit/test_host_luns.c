@@ -14,6 +14,8 @@
 #include <sys/stat.h>
 
 #include "target/config/config_lookup.h"
+#include "target/io/runtime.h"
+#include "target/io/workers.h"
 #include "target/live/lun_number.h"
 #include "target/log/log.h"
 #include "target/loop/rcall.h"
@@ -105,10 +107,10 @@ static void on_reactor(void (*fn)(void *arg))
 {
 	const struct reactor_options o = { .count = 1, .stall_ms = UNIT_HANG_MS };
 
-	CU_ASSERT_FATAL(reactors_start(&o) == 0);
+	CU_ASSERT_FATAL(runtime_start(&o, 0) == 0);
 	rcall_each(fn, NULL);
 	CU_ASSERT_FATAL(UNIT_AWAIT(!works_pending()));
-	reactors_stop();
+	runtime_stop();
 }
 
 static unsigned count(void)

@@ -14,6 +14,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "target/io/runtime.h"
+#include "target/io/workers.h"
 #include "target/state/journal.h"
 #include "target/log/log.h"
 #include "target/loop/rcall.h"
@@ -573,17 +575,17 @@ int main(void)
 		UNIT(test_sync_fails), UNIT(test_sync_fails_at_rotation), UNIT(test_stuck),
 	};
 	/* clang-format on */
-	struct reactor_options o = { .count = 1, .workers = 1 };
+	struct reactor_options o = { .count = 1 };
 	int rc;
 
 	log_init(LOG_LEVEL_ERROR); /* warnings are what is asked for here, by the hundred */
 	clock_stop();
-	if (!mkdtemp(dir) || reactors_start(&o))
+	if (!mkdtemp(dir) || runtime_start(&o, 1))
 		return 1;
 	for (unsigned i = 0; i < 2; i++)
 		snprintf(file[i], sizeof(file[i]), "%s/test.%u", dir, i);
 	rc = unit_run("journal", tests, sizeof(tests) / sizeof(tests[0]));
-	reactors_stop();
+	runtime_stop();
 	unlink(file[0]);
 	unlink(file[1]);
 	rmdir(dir);

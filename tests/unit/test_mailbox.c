@@ -7,6 +7,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "target/io/runtime.h"
 #include "target/log/log.h"
 #include "target/base/mailbox.h"
 #include "target/loop/reactor.h"
@@ -133,9 +134,9 @@ static void send_portion(struct msg *m)
 
 static void between_reactors(enum reactor_driver driver)
 {
-	struct reactor_options o = { .count = SENDERS + 1, .driver = driver, .workers = 1 };
+	struct reactor_options o = { .count = SENDERS + 1, .driver = driver };
 
-	if (reactors_start(&o)) {
+	if (runtime_start(&o, 1)) {
 		CU_ASSERT_EQUAL(driver, DRIVER_URING);
 		unit_skip("io_uring is not to be had");
 		return;
@@ -149,7 +150,7 @@ static void between_reactors(enum reactor_driver driver)
 		reactor_send(reactor_at(i + 1), &senders[i].m);
 	}
 	sem_wait(&finished);
-	reactors_stop();
+	runtime_stop();
 	for (unsigned i = 0; i < SENDERS; i++)
 		free(letters[i]);
 }

@@ -9,6 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "target/io/runtime.h"
 #include "target/log/log.h"
 #include "target/lu/ua.h"
 #include "target/state/journal.h"
@@ -484,15 +485,15 @@ int main(void)
 		UNIT(test_clock_set),	 UNIT(test_other_boots),  UNIT(test_last_to_leave),
 		UNIT(test_known_limits), UNIT(test_long_session), UNIT(test_stored_records),
 	};
-	struct reactor_options o = { .count = 1, .workers = 1 };
+	struct reactor_options o = { .count = 1 };
 	int rc;
 
 	log_init(LOG_LEVEL_ERROR);
 	clock_stop(); /* journal_close() gives up on a slow disk */
-	if (!mkdtemp(dir) || reactors_start(&o))
+	if (!mkdtemp(dir) || runtime_start(&o, 1))
 		return 1;
 	rc = unit_run("presence", tests, sizeof(tests) / sizeof(tests[0]));
-	reactors_stop();
+	runtime_stop();
 	remove_files();
 	rmdir(dir);
 	return rc;

@@ -12,6 +12,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "target/io/runtime.h"
+#include "target/io/workers.h"
 #include "target/loop/driver.h"
 #include "target/log/log.h"
 #include "target/loop/reactor.h"
@@ -29,9 +31,9 @@ static bool lane;
 static bool start(enum reactor_driver driver, unsigned count)
 {
 	struct reactor_options o = {
-		.count = count, .driver = driver, .workers = 2, .poll_us = poll_us, .lane = lane
+		.count = count, .driver = driver, .poll_us = poll_us, .lane = lane
 	};
-	int err = reactors_start(&o);
+	int err = runtime_start(&o, 2);
 
 	if (err && driver == DRIVER_URING) {
 		unit_skip("io_uring: %s", strerror(-err));
@@ -67,7 +69,7 @@ static void on_each_driver(unsigned count, unsigned at, void (*fn)(struct msg *)
 			continue;
 		run_on(at, fn);
 		wait_finished();
-		reactors_stop();
+		runtime_stop();
 	}
 	poll_us = 0;
 }
@@ -91,18 +93,17 @@ static void test_set(void)
 {
 	struct reactor_options o = { .count = 0, .driver = DRIVER_AUTO };
 
-	CU_ASSERT_EQUAL_FATAL(reactors_start(&o), 0);
+	CU_ASSERT_EQUAL_FATAL(runtime_start(&o, 0), 0);
 	CU_ASSERT(reactor_count() >= 1);
 	CU_ASSERT_PTR_NULL(reactor_self());
 	CU_ASSERT(reactor_now() != 0);
-	reactors_stop();
+	runtime_stop();
 	CU_ASSERT_EQUAL(reactor_count(), 0);
 	log_init(-1); /* they complain, as they should */
 	o.count = 100000;
-	CU_ASSERT_EQUAL(reactors_start(&o), -EINVAL);
+	CU_ASSERT_EQUAL(runtime_start(&o, 0), -EINVAL);
 	o.count = 1;
-	o.workers = 100000;
-	CU_ASSERT_EQUAL(reactors_start(&o), -EINVAL);
+	CU_ASSERT_EQUAL(runtime_start(&o, 100000), -EINVAL);
 	CU_ASSERT_EQUAL(reactor_count(), 0);
 	log_init(LOG_LEVEL_WARN);
 	on_each_driver(2, 1, who);
@@ -113,7 +114,7 @@ static void test_restart(void)
 {
 	for (unsigned i = 0; i < 20; i++)
 		if (start(drivers[i % 2], 3))
-			reactors_stop();
+			runtime_stop();
 }
 
 /* ---- messages
@@ -537,7 +538,7 @@ static void test_left_at_stop(void)
 			continue;
 		run_on(0, left_start);
 		wait_finished();
-		reactors_stop();
+		runtime_stop();
 		close(one.f.fd);
 		close(one.peer);
 		close(two.f.fd);
@@ -570,7 +571,7 @@ static void test_port_free_after_stop(void)
 		getsockname(one.f.fd, (struct sockaddr *)&a, &len);
 		run_on(0, watch_start);
 		wait_finished();
-		reactors_stop();
+		runtime_stop();
 		close(one.f.fd);
 		again = socket(AF_INET, SOCK_STREAM, 0);
 		CU_ASSERT_EQUAL(bind(again, (struct sockaddr *)&a, sizeof(a)), 0);
@@ -807,7 +808,7 @@ static void test_hung_work_leaves_others(void)
 		wait_pending(HUNG);
 		hang_end(HUNG);
 	}
-	reactors_stop();
+	runtime_stop();
 	lane = false;
 }
 
@@ -821,6 +822,7 @@ static void idle_start(struct msg *m)
 }
 
 /* A driver that notes how its reactor waits. */
+static const struct driver_ops *real_ops;
 static struct driver_ops noting_ops;
 static atomic_uint timed_waits;
 static atomic_bool waits_for_ever;
@@ -831,14 +833,15 @@ static bool noting_wait(struct driver *d, int64_t ns)
 
 	timed_waits += ns > 0;
 	waits_for_ever = ns < 0;
-	all = reactor_driver_ops()->wait(d, ns);
+	all = real_ops->wait(d, ns);
 	waits_for_ever = false;
 	return all;
 }
 
 static void noting_start(struct msg *m)
 {
-	noting_ops = *reactor_driver_ops();
+	real_ops = reactor_driver()->ops;
+	noting_ops = *real_ops;
 	noting_ops.wait = noting_wait;
 	reactor_driver()->ops = &noting_ops;
 	sem_post(&finished);
@@ -872,7 +875,7 @@ static void test_idle_does_nothing(void)
 		CU_ASSERT(after.turns - before.turns <= SPURIOUS);
 		CU_ASSERT(after.sleeps - before.sleeps <= SPURIOUS);
 		cpu_ns += after.cpu_ns - before.cpu_ns;
-		reactors_stop();
+		runtime_stop();
 	}
 	poll_us = 0;
 	figure("Idle reactor, CPU time in 0.4 s", (double)cpu_ns / 1e6, "ms", FIGURE_MAX, 1);
@@ -908,7 +911,7 @@ static void test_earns_nothing(void)
 			run_on(0, earns_nothing);
 			wait_finished();
 		}
-		reactors_stop();
+		runtime_stop();
 	}
 	poll_us = 0;
 	clock_run();

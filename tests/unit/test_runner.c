@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "scsi/wire.h"
+#include "target/io/runtime.h"
 #include "target/log/log.h"
 #include "target/loop/rcall.h"
 #include "target/lu/runner.h"
@@ -486,7 +487,7 @@ static bool lu_start(void)
 		 dir, hang_file);
 	cfg = config_parse("runner.yaml", yaml, strlen(yaml), stderr);
 	log_init(LOG_LEVEL_ERROR);
-	return cfg && !reactors_start(&(struct reactor_options){ .count = 2 }) &&
+	return cfg && !runtime_start(&(struct reactor_options){ .count = 2 }, 0) &&
 	       !daemon_build(&daemon_state, cfg);
 }
 

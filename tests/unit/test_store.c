@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "pr/state.h"
+#include "target/io/runtime.h"
 #include "target/state/saved.h"
 #include "tests/unit/store_world.h"
 
@@ -456,14 +457,14 @@ int main(void)
 		UNIT(test_owed),
 		UNIT(test_owed_too_many),
 	};
-	struct reactor_options o = { .count = 1, .workers = 1 };
+	struct reactor_options o = { .count = 1 };
 	int rc;
 
-	if (!mkdtemp(dir) || reactors_start(&o))
+	if (!mkdtemp(dir) || runtime_start(&o, 1))
 		return 1;
 	snprintf(file, sizeof(file), "%s/lu-ab010203000000000000000000000000.state", dir);
 	rc = unit_run("store", tests, sizeof(tests) / sizeof(tests[0]));
-	reactors_stop();
+	runtime_stop();
 	unlink(file);
 	rmdir(dir);
 	return rc;

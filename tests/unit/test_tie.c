@@ -11,6 +11,8 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include "target/io/runtime.h"
+#include "target/io/workers.h"
 #include "target/state/tie.h"
 #include "tests/unit/store_world.h"
 
@@ -532,16 +534,16 @@ int main(void)
 		UNIT(test_uuid_of_0_1_0), UNIT(test_image_on_two_servers),
 	};
 	/* clang-format on */
-	struct reactor_options o = { .count = 1, .workers = 1 };
+	struct reactor_options o = { .count = 1 };
 	int rc;
 
-	if (!mkdtemp(top) || reactors_start(&o))
+	if (!mkdtemp(top) || runtime_start(&o, 1))
 		return 1;
 	snprintf(state, sizeof(state), "%s/state", top);
 	snprintf(other, sizeof(other), "%s/other", top);
 	snprintf(disk, sizeof(disk), "%s/disk.img", top);
 	rc = unit_run("tie", tests, sizeof(tests) / sizeof(tests[0]));
-	reactors_stop();
+	runtime_stop();
 	run("rm -r %s", top);
 	return rc;
 }

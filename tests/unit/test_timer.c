@@ -4,6 +4,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "target/io/runtime.h"
 #include "target/log/log.h"
 #include "target/loop/timers.h"
 #include "tests/unit/unit.h"
@@ -179,10 +180,10 @@ static void test_on_reactor(void)
 	static const enum reactor_driver drivers[] = { DRIVER_URING, DRIVER_EPOLL };
 
 	for (unsigned i = 0; i < 2; i++) {
-		struct reactor_options o = { .count = 1, .driver = drivers[i], .workers = 1 };
+		struct reactor_options o = { .count = 1, .driver = drivers[i] };
 		static struct msg m;
 
-		if (reactors_start(&o)) {
+		if (runtime_start(&o, 1)) {
 			CU_ASSERT_EQUAL(drivers[i], DRIVER_URING);
 			unit_skip("io_uring is not to be had");
 			continue;
@@ -193,7 +194,7 @@ static void test_on_reactor(void)
 		m.fn = arm_all;
 		reactor_send(reactor_at(0), &m);
 		sem_wait(&finished);
-		reactors_stop();
+		runtime_stop();
 		CU_ASSERT_STRING_EQUAL(order, "421350");
 		printf("%s: latest timer was %llu us late\n", i ? "epoll" : "io_uring",
 		       (unsigned long long)late_max / 1000);
