@@ -77,14 +77,6 @@ static void store_close(struct backend *be)
 
 /* ---- I/O ------------------------------------------------------------------------------------- */
 
-void file_fileio(const struct file *f, struct fileio *r)
-{
-	r->fd = f->fd;
-	r->direct = f->direct;
-	r->may_wait = atomic_load_explicit(&f->cannot, memory_order_relaxed) & FILE_NO_NOWAIT;
-	r->engine = f->engine;
-}
-
 void file_io_ended(struct fileio *r)
 {
 	struct io_req *io = container(r, struct io_req, fileio);

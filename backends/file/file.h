@@ -135,11 +135,18 @@ struct file {
 	struct file *next; /* registry */
 };
 
+/* Sets all members of r except op, mode, off, len, buf and done. */
+static inline void file_fileio(const struct file *f, struct fileio *r)
+{
+	r->fd = f->fd;
+	r->direct = f->direct;
+	r->may_wait = atomic_load_explicit(&f->cannot, memory_order_relaxed) & FILE_NO_NOWAIT;
+	r->engine = f->engine;
+}
+
 /* ---- file.c ---- */
 
 void file_io_ended(struct fileio *r); /* the end of an ordinary request */
-/* Sets all members of r except op, mode, off, len, buf and done. */
-void file_fileio(const struct file *f, struct fileio *r);
 
 /* ---- file_open.c: of struct backend_ops ---- */
 
