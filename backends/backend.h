@@ -18,6 +18,7 @@
  *    and the flush after it fails.
  *  - IO_QUERY has any len up to IO_UNIT_MAX. off does not count, nor does len of IO_CONTROL.
  *  - After IO_DISCARD and IO_ZERO the whole range reads back as zeroes, also its unaligned edges.
+ *    With caps.discard_is_hint that holds for IO_ZERO only.
  *  - From open to close the descriptor for I/O has a lock, so that no other daemon uses the store.
  *  - I/O that a store cannot do ends with an error, not with an assert: -EROFS (a change of a
  *    read-only store), -EOPNOTSUPP (IO_DISCARD without caps.discard_granularity, IO_QUERY and

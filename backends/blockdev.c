@@ -12,6 +12,7 @@
 
 #include "backends/blockdev.h"
 #include "backends/impl.h"
+#include "scsi/limits.h"
 
 bool blockdev_line(dev_t dev, const char *what, char *out, size_t size)
 {
@@ -41,17 +42,27 @@ bool blockdev_queue(dev_t dev, const char *what, uint64_t *out)
 	return false;
 }
 
+static bool queue_supports(dev_t dev, const char *limit)
+{
+	uint64_t bytes;
+
+	return blockdev_queue(dev, limit, &bytes) && bytes;
+}
+
 /*
  * After a discard (BLKDISCARD) a device may return any data. Only "write zeroes" with permission to
- * unmap guarantees zeroes, and fallocate(PUNCH_HOLE) uses that. So a device counts as thin only if
- * it supports "write zeroes".
+ * unmap guarantees zeroes, and fallocate(PUNCH_HOLE) uses that. LVM thin volumes, ZFS volumes and
+ * many SATA SSDs have only discard.
  */
-static uint32_t discard_granularity(dev_t dev, uint32_t logical)
+static uint32_t discard_granularity(dev_t dev, uint32_t logical, bool write_zeroes)
 {
-	uint64_t zeroes, granularity;
+	uint64_t granularity;
 
-	if (!blockdev_queue(dev, "write_zeroes_max_bytes", &zeroes) || !zeroes ||
+	if ((!write_zeroes && !queue_supports(dev, "discard_max_bytes")) ||
 	    !blockdev_queue(dev, "discard_granularity", &granularity) || !granularity)
+		return 0;
+	/* A discard frees only whole granules, so one request must be able to cover a granule. */
+	if (!write_zeroes && granularity > IO_DISCARD_UNIT_MAX)
 		return 0;
 	if (granularity < 4096)
 		return 4096;
@@ -75,7 +86,8 @@ int blockdev_read(int fd, struct blockdev *out)
 	    ioctl(fd, BLKSSZGET, &logical) < 0)
 		return -errno;
 	out->logical = (uint32_t)logical;
-	out->discard_granularity = discard_granularity(st.st_rdev, out->logical);
+	out->write_zeroes = queue_supports(st.st_rdev, "write_zeroes_max_bytes");
+	out->discard_granularity = discard_granularity(st.st_rdev, out->logical, out->write_zeroes);
 	out->rotational = blockdev_queue(st.st_rdev, "rotational", &rotational) && rotational;
 	return 0;
 }

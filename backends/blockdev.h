@@ -8,10 +8,10 @@
 #include <sys/types.h>
 
 struct blockdev {
-	uint64_t size;	  /* bytes */
-	uint32_t logical; /* bytes */
-	/* Bytes; 0: discard does not work, or does not leave zeroes. */
-	uint32_t discard_granularity;
+	uint64_t size;		      /* bytes */
+	uint32_t logical;	      /* bytes */
+	uint32_t discard_granularity; /* bytes; 0: it cannot deallocate */
+	bool write_zeroes;	      /* it can deallocate a range so that it reads as zeroes */
 	bool rotational;
 };
 /* Reads the current size in bytes. Returns 0 or -errno. */

@@ -52,7 +52,7 @@ static void capacity16_build(const struct scsi_cmd *c, const struct lu_value *v,
 	wcur_u8(w, 0);		 /* P_TYPE, PROT_EN: no protection information */
 	wcur_u8(w, v->phys_exp); /* LOGICAL BLOCKS PER PHYSICAL BLOCK EXPONENT */
 	/* LOWEST ALIGNED LOGICAL BLOCK ADDRESS is 0: a LU starts on a physical block. */
-	wcur_u8(w, lu_thin(v) ? CAPACITY_LBPME | CAPACITY_LBPRZ : 0);
+	wcur_u8(w, (lu_thin(v) ? CAPACITY_LBPME : 0) | (lu_unmap_zeroes(v) ? CAPACITY_LBPRZ : 0));
 	wcur_zero(w, CAPACITY16_LEN - w->len);
 }
 

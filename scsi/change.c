@@ -168,7 +168,7 @@ static bool caps_eq(const struct io_caps *a, const struct io_caps *b)
 	return a->size == b->size && a->discard_granularity == b->discard_granularity &&
 	       a->atomic_max == b->atomic_max && a->align == b->align && a->extents == b->extents &&
 	       a->readonly == b->readonly && a->rotational == b->rotational &&
-	       a->durable == b->durable;
+	       a->durable == b->durable && a->discard_is_hint == b->discard_is_hint;
 }
 
 static bool active_eq(const struct lu_active *a, const struct lu_active *b)
@@ -184,7 +184,8 @@ static bool capacity_changed(const struct lu_value *old, const struct lu_value *
 {
 	if (!old->caps.size && (old->away == LU_ELSEWHERE || next->away == LU_ELSEWHERE))
 		return false;
-	return old->caps.size != next->caps.size || lu_thin(old) != lu_thin(next);
+	return old->caps.size != next->caps.size || lu_thin(old) != lu_thin(next) ||
+	       lu_unmap_zeroes(old) != lu_unmap_zeroes(next);
 }
 
 static void change_caps(const struct lu_value *old, const struct lu_request *rq,

@@ -160,6 +160,12 @@ static inline bool lu_thin(const struct lu_value *v)
 	return v->caps.discard_granularity != 0;
 }
 
+/* Whether unmapped blocks read as zeroes (LBPRZ). Only then can WRITE SAME unmap (LBPWS). */
+static inline bool lu_unmap_zeroes(const struct lu_value *v)
+{
+	return lu_thin(v) && !v->caps.discard_is_hint;
+}
+
 /*
  * OPTIMAL UNMAP GRANULARITY in blocks, 1 if the LU is not thin. Windows calls it a slab, wants at
  * least 32 KiB, and reads GET LBA STATUS in whole slabs.

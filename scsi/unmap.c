@@ -66,8 +66,8 @@ static enum scsi_next unmap_next(struct scsi_cmd *c, const struct lu_value *v)
 {
 	while (c->index < unmap_count(c) && !c->late) {
 		/*
-		 * The range may begin and end between granules: IO_DISCARD makes all of it read as
-		 * zeroes (LBPRZ) and deallocates what it can.
+		 * The range may begin and end between granules: IO_DISCARD deallocates what it
+		 * can, and with LBPRZ makes all of it read as zeroes.
 		 */
 		if (c->pos < c->nblocks * v->block_size)
 			return medium_io(c, v, IO_DISCARD, AREA_NONE, 0, c->nblocks * v->block_size,

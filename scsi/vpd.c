@@ -182,7 +182,8 @@ static void vpd_b2_provisioning(const struct scsi_cmd *c, const struct lu_value 
 	bool thin = lu_thin(v);
 
 	wcur_u8(w, thin ? vpd_threshold_exponent(v) : 0);
-	wcur_u8(w, thin ? 0xe4 : 0); /* LBPU, LBPWS, LBPWS10, LBPRZ */
+	/* LBPU; LBPWS, LBPWS10 and LBPRZ */
+	wcur_u8(w, (thin ? 0x80 : 0) | (lu_unmap_zeroes(v) ? 0x64 : 0));
 	wcur_u8(w, thin ? 0x02 : 0); /* PROVISIONING TYPE: thin */
 	wcur_u8(w, 0);
 }

@@ -300,6 +300,7 @@ static int caps_read(struct backend *be, const struct file *f, int fd, struct io
 	if (f->device) {
 		caps.rotational = dev.rotational;
 		caps.discard_granularity = f->readonly ? 0 : dev.discard_granularity;
+		caps.discard_is_hint = caps.discard_granularity && !dev.write_zeroes;
 	} else {
 		caps.rotational =
 			blockdev_queue(st.st_dev, "rotational", &rotational) && rotational;
@@ -383,7 +384,7 @@ static int file_settle(struct backend *be, struct file *f)
 			return backend_fail(be, r, "cannot allocate all %llu bytes of %s: %s",
 					    (ull)be->caps.size, f->path, strerror(-r));
 	}
-	if (!be->caps.discard_granularity)
+	if (!be->caps.discard_granularity || be->caps.discard_is_hint)
 		atomic_fetch_or(&f->cannot, FILE_NO_PUNCH);
 	r = file_sync_init(&f->sync, f->fd, be->caps.size, f->name);
 	return r ? backend_fail(be, r, "%s: %s", f->path, strerror(-r)) : 0;

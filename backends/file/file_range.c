@@ -112,9 +112,38 @@ static void range_next(struct file *f, struct io_req *io)
 	fileio_submit(r);
 }
 
+static void hint_ended(struct fileio *r)
+{
+	/* A device can lose its support for discard, for example when a thin pool is changed. */
+	backend_complete(container(r, struct io_req, fileio),
+			 r->result == -EOPNOTSUPP ? 0 : r->result);
+}
+
+/*
+ * Discards the whole pages in the range. The kernel would clear part of a page in the cache, but
+ * the device may keep that data. Then two reads without a write between them could differ.
+ */
+static void discard_hint(struct file *f, struct io_req *io)
+{
+	uint64_t page = (uint64_t)sysconf(_SC_PAGESIZE);
+	uint64_t from = (io->off + page - 1) / page * page, to = (io->off + io->len) / page * page;
+
+	io->fileio = (struct fileio){
+		.op = FILEIO_DISCARD,
+		.off = from,
+		.len = to > from ? to - from : 0,
+		.done = hint_ended,
+	};
+	file_fileio(f, &io->fileio);
+	fileio_submit(&io->fileio);
+}
+
 void file_discard(struct file *f, struct io_req *io)
 {
-	range_next(f, io);
+	if (io->be->caps.discard_is_hint)
+		discard_hint(f, io);
+	else
+		range_next(f, io);
 }
 
 void file_zero(struct file *f, struct io_req *io)

@@ -119,7 +119,8 @@ static void check_done(struct io_req *io)
 
 	if (io->op == IO_WRITE && data_sum(io->buf, io->len) != w->sum)
 		check_fail(io, "the buffer changed during a write");
-	if (io->result || !c->verify || !io_changes_medium(io->op) || io->len > IO_UNIT_MAX) {
+	if (io->result || !c->verify || !io_changes_medium(io->op) || io->len > IO_UNIT_MAX ||
+	    (io->op == IO_DISCARD && f->be->caps.discard_is_hint)) {
 		check_end(f, io->result);
 		return;
 	}

@@ -301,9 +301,12 @@ static bool run_piece(struct vol *v)
 		v->io.op = IO_WRITE;
 		v->io.buf = p->data + (size_t)first * v->block;
 	} else {
-		v->io.op = p->hole >> first & 1 && v->be->next->caps.discard_granularity
-				   ? IO_DISCARD
-				   : IO_ZERO;
+		const struct io_caps *caps = &v->be->next->caps;
+
+		v->io.op =
+			p->hole >> first & 1 && caps->discard_granularity && !caps->discard_is_hint
+				? IO_DISCARD
+				: IO_ZERO;
 	}
 	return true;
 }

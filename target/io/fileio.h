@@ -28,6 +28,7 @@ enum fileio_op {
 	FILEIO_FDATASYNC,
 	FILEIO_FALLOCATE,
 	FILEIO_FADVISE,
+	FILEIO_DISCARD, /* BLKDISCARD on a block device */
 };
 enum fileio_engine { FILEIO_AUTO, FILEIO_URING, FILEIO_AIO, FILEIO_WORKERS };
 /* fileio.mode of FILEIO_READ */

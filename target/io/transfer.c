@@ -77,6 +77,7 @@ bool transfer_step(struct fileio *r, int64_t res)
 		break;
 	case FILEIO_FDATASYNC:
 	case FILEIO_FALLOCATE:
+	case FILEIO_DISCARD:
 		return end_with(r, 0);
 	}
 	assert(r->pos <= r->len);
@@ -104,6 +105,9 @@ static int64_t system_call(struct fileio *r)
 		break;
 	case FILEIO_FALLOCATE:
 		res = fallocate(r->fd, r->mode, (off_t)r->off, (off_t)r->len);
+		break;
+	case FILEIO_DISCARD:
+		res = ioctl(r->fd, BLKDISCARD, (uint64_t[]){ r->off, r->len });
 		break;
 	case FILEIO_FADVISE:
 		return -posix_fadvise(r->fd, at, transfer_len(r),

@@ -139,6 +139,10 @@ static void test_capacity_16(void)
 	CU_ASSERT_EQUAL(w.in[13], 3);
 	CU_ASSERT_EQUAL(w.in[14], 0xc0);
 	CU_ASSERT_EQUAL(w.in[15], 0);
+	w.v.caps.discard_is_hint = true;
+	RUN(&w, 0x9e, 0x10, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 32, 0, 0);
+	CU_ASSERT_EQUAL(w.in[14], 0x80); /* LBPME without LBPRZ */
+	w.v.caps.discard_is_hint = false;
 	w.v.caps.discard_granularity = 0;
 	RUN(&w, 0x9e, 0x10, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 32, 0, 0);
 	CU_ASSERT_EQUAL(w.in[14], 0);

@@ -247,6 +247,11 @@ static void test_provisioning(void)
 	w.v.block_size = 4096;
 	page(&w, 0xb2);
 	CU_ASSERT_EQUAL(w.in[4], 8);
+	w.v.caps.discard_is_hint = true;
+	page(&w, 0xb2);
+	CU_ASSERT_EQUAL(w.in[5], 0x80); /* UNMAP only, and no promise of zeroes */
+	CU_ASSERT_EQUAL(w.in[6], 2);
+	w.v.caps.discard_is_hint = false;
 	w.v.caps.discard_granularity = 0;
 	page(&w, 0xb2);
 	CU_ASSERT_EQUAL(get_be32(w.in + 4), 0);
