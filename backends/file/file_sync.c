@@ -2,7 +2,7 @@
 /*
  * Flushes of a file, and write-behind, which keeps them short. When half of the limit is dirty, the
  * thread writes out one part after the other. At the limit, writes are answered only as fast as
- * parts are written out.
+ * parts are written out. The limit is what the disk can write in FILE_CLEAN_MS (file.h).
  */
 #include <assert.h>
 #include <fcntl.h>

@@ -6,6 +6,11 @@
  * socket. One thread for each disk, its keeper, takes the answers and starts the process again
  * after a crash.
  *
+ * Such crashes happen: handler_qcow crashes after two billion commands, when a counter overflows. A
+ * process may also block, and keeps foreign symbols out of the daemon. It is no slower than a
+ * thread of the daemon (docs/performance.md). ZBC and MMC commands go to the plugin as whole CDBs
+ * (scsi/pass.c).
+ *
  * Plugins keep no written data in their memory, so a crash loses nothing that was answered. I/O
  * that was under way ends with -EBUSY, and hosts repeat it.
  */

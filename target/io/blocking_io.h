@@ -4,8 +4,8 @@
  *
  * Waking a thread costs more than a write to the page cache. So each reactor has a queue of
  * requests for each descriptor, and a worker that serves a queue takes one request after the other.
- * Completed requests wait in the reactor's mailbox, and one wake-up covers several of them. Requests
- * that may be slow get a worker each, up to a limit for the queue.
+ * Completed requests wait in the reactor's mailbox, and one wake-up covers several of them.
+ * Requests that may be slow get a worker each, up to a limit for the queue.
  */
 #ifndef TARGET_IO_BLOCKING_IO_H
 #define TARGET_IO_BLOCKING_IO_H

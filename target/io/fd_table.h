@@ -24,7 +24,7 @@ struct fd_entry {
 
 struct fd_entry_type {
 	size_t size; /* of the engine's struct, bytes; it may need an alignment of up to 64 */
-	/* Gets a zeroed struct with e filled in. Returns 0, or -errno and leaves nothing to free. */
+	/* The rest of the struct is zeroed. Returns 0, or -errno and leaves nothing to free. */
 	int (*init)(struct fd_entry *e);
 	void (*fini)(struct fd_entry *e); /* on the main thread */
 };

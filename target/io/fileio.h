@@ -5,10 +5,10 @@
  *
  *  - Buffered reads: the caller first asks whether the data is in the page cache (cachestat or
  *    mincore; backends/file/file_cache.c), and reads it on the reactor only if it is. Otherwise a
- *    worker reads it (async_read.h). RWF_NOWAIT and io_uring are not enough on their own: both start
- *    the read, and wait if the disk's queue is full.
- *  - Buffered writes always go to a worker (blocking_io.h), because no file system keeps the promise
- *    of RWF_NOWAIT for them. So do syncs, fallocate(), and everything with FILEIO_WORKERS.
+ *    worker reads it (async_read.h). RWF_NOWAIT and io_uring are not enough on their own: both
+ *    start the read, and wait if the disk's queue is full.
+ *  - Buffered writes always go to a worker (blocking_io.h), because no file system keeps the
+ *    promise of RWF_NOWAIT for them. So do syncs, fallocate(), and everything with FILEIO_WORKERS.
  *  - Direct reads and writes go to io_uring or libaio, from the reactor if that cannot block and
  *    otherwise from a worker (direct.h).
  *
@@ -33,7 +33,7 @@ enum fileio_op {
 enum fileio_engine { FILEIO_AUTO, FILEIO_URING, FILEIO_AIO, FILEIO_WORKERS };
 /* fileio.mode of FILEIO_READ */
 enum {
-	/* On workers: one worker may do many such reads at the same time (reads.c). */
+	/* On workers: one worker may do many such reads at the same time (async_read.h). */
 	FILEIO_MANY = 1,
 	/*
 	 * On FILEIO_URING, for a buffered file: read from the page cache without waiting. The

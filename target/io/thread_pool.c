@@ -157,7 +157,8 @@ static void ensure_idle_thread(struct thread_pool *pool)
 }
 
 /*
- * Whether this thread may end: more than one thread was idle all the time in the last THREAD_POOL_IDLE_S.
+ * Whether this thread may end: more than one thread was idle all the time in the last
+ * THREAD_POOL_IDLE_S.
  */
 static bool thread_is_surplus(struct thread_pool *pool)
 {

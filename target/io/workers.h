@@ -49,7 +49,7 @@ void workers_stop(void);
 unsigned workers_count(void); /* current number of threads */
 void workers_tick(void);      /* call it about once a second, not on a reactor */
 
-/* Each descriptor has three job groups, so that a job that blocks does not delay the other kinds. */
+/* Each descriptor has three job groups, so a job that blocks does not delay the other kinds. */
 enum io_job {
 	IO_JOB_BLOCKING,      /* carries out whole requests */
 	IO_JOB_SUBMIT_READS,  /* submits asynchronous requests */

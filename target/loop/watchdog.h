@@ -7,9 +7,11 @@
 #ifndef TARGET_WATCHDOG_H
 #define TARGET_WATCHDOG_H
 
-/* Its thread also calls tick, five times in each stall_ms. */
-int watchdog_start(unsigned stall_ms,
-		   void (*tick)(void)); /* main thread, after all reactors were made; 0 or -errno */
-void watchdog_stop(void);		/* main thread; it need not have been started */
+/*
+ * Main thread, after all reactors were made. Returns 0 or -errno. The watchdog's thread also calls
+ * tick, five times in each stall_ms.
+ */
+int watchdog_start(unsigned stall_ms, void (*tick)(void));
+void watchdog_stop(void); /* main thread; it need not have been started */
 
 #endif
