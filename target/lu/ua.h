@@ -66,8 +66,8 @@ void ua_requeue(struct lun_gate *g, uint32_t uas);
 /* ---- gates ----------------------------------------------------------------------------------- */
 
 /*
- * Moves what the table has for the gate's nexus to the gate, unless that is an orphan. With fx, only
- * if that change has a unit attention for this nexus.
+ * Moves what the table has for the gate's nexus to the gate, unless that is an orphan. With fx,
+ * only if that change has a unit attention for this nexus.
  */
 void ua_deliver(struct lun_gate *g, const struct lu_fx *fx);
 /*

@@ -4,8 +4,8 @@
  * keeps what it knows of a disk over a reconnect, so these are the ones to tell of a change.
  * presence.c fills the table from logins, logouts and, at the start, its journal.
  *
- * host_luns.h is a different table: it is by initiator name instead of nexus, has a file of its own,
- * and never drops a host that is logged in.
+ * host_luns.h is a different table: it is by initiator name instead of nexus, has a file of its
+ * own, and never drops a host that is logged in.
  *
  * Any thread. There is one lock, and no I/O.
  */

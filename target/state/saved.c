@@ -5,7 +5,8 @@
  * daemon may have thousands of LUNs. A slot (sizes in bytes):
  *
  *	magic "HFSLOT2\n" | version (8) | length of the PR image (4) | CRC32C (4) | flags (1) |
- *	modes (1) | boot id (36) | zeroes (2) | PR image | zeroes to a multiple of 8 | unit attentions
+ *	modes (1) | boot id (36) | zeroes (2) | PR image | zeroes to a multiple of 8 |
+ *	unit attentions
  *
  * The lower half of the byte "modes" has the saved mode values; the upper half has the current ones
  * if bit 3 of the flags is set. pr/image.c has the format of the PR image.
@@ -34,7 +35,8 @@
 #include "target/state/slot_file.h"
 
 enum { FLAG_MODES = 1, FLAG_FAILED = 2, FLAG_UAS = 4, FLAG_NOW = 8 };
-enum { FLAGS_AT = SLOT_USER, MODES_AT = FLAGS_AT + 1, BOOT_AT = FLAGS_AT + 2, RESERVED = 5 * SLOT_PAGE };
+enum { FLAGS_AT = SLOT_USER, MODES_AT = FLAGS_AT + 1, BOOT_AT = FLAGS_AT + 2 };
+enum { RESERVED = 5 * SLOT_PAGE };
 enum { TIE_UUID_AT = 0, TIE_TIE_AT = 16, TIE_LUN_AT = 32 };
 _Static_assert(TIE_LUN_AT + STORE_LUN_MAX < SLOT_LABEL, "a tie fits into the label");
 

@@ -13,8 +13,8 @@
  * id of the writer's host; the rest of them, the body and the optional trailer are the user's.
  *
  * Without commit records the newest valid slot counts: damage looks like a torn write. With them,
- * two pages precede the slots. Record i is written when slot i is durable, and confirms its version.
- * It lies in the first 512 bytes of its page, which a disk writes whole or not at all:
+ * two pages precede the slots. Record i is written when slot i is durable, and confirms its
+ * version. It lies in the first 512 bytes of its page, which a disk writes whole or not at all:
  *
  *	magic "HFCMIT2\n" | version (8) | CRC32C (4) | zeroes |
  *	optionally @32: magic "HFTIE01\n" | label (468) | CRC32C (4)
@@ -39,14 +39,14 @@ struct slot_format {
 	const char *kind;  /* of the file's name: state_name() */
 	const char *magic; /* 8 bytes */
 	size_t size;	   /* of a slot; a multiple of SLOT_PAGE */
-	size_t reserved; /* bytes of each slot that are allocated at creation; the rest on demand */
+	size_t reserved; /* bytes of each slot allocated at creation; the rest on demand */
 	size_t boot_at;	 /* offset of the boot id in a slot */
 	size_t length_at; /* offset from which the length counts: 0 or SLOT_HEADER */
 	bool commits;	  /* it has commit records */
 	/*
-	 * Optional. Whether a slot with a correct checksum is valid. f->buf has its first `have` bytes;
-	 * if those are only a part, false is followed by a call with all of it. The last call of a
-	 * successful slot_file_load() is for the slot that counts.
+	 * Optional. Whether a slot with a correct checksum is valid. f->buf has its first `have`
+	 * bytes; if those are only a part, false is followed by a call with all of it. The last
+	 * call of a successful slot_file_load() is for the slot that counts.
 	 */
 	bool (*accept)(struct slot_file *f, uint64_t version, size_t have);
 };

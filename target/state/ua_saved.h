@@ -22,7 +22,7 @@ struct ua_entry {
 	uint32_t delivered; /* its session has them: to be reported, or not acknowledged */
 };
 
-/* What is stored: the LU's table, oldest first, and the orders of the change that is being saved. */
+/* What is stored: the LU's table, oldest first, and the orders of the current change. */
 struct ua_saved {
 	const struct ua_entry *v;
 	uint32_t n;
@@ -36,8 +36,8 @@ struct ua_saved {
  */
 size_t ua_saved_put(const struct ua_saved *l, uint64_t seq, uint8_t *out, size_t cap);
 /*
- * Reads such a part into a new array (free() it), with everything in `waiting`. Returns false if it is
- * damaged, or memory is out.
+ * Reads such a part into a new array (free() it), with everything in `waiting`. Returns false if it
+ * is damaged, or memory is out.
  */
 bool ua_saved_get(const uint8_t *in, size_t len, uint64_t seq, struct ua_entry **v, uint32_t *n);
 

@@ -6,7 +6,8 @@
  *	magic "HFWROTE1" | version (8) | length (4) | CRC32C (4) | boot id (36) | entries (4)
  *	entries: flags (1) | portal group tag (2) | ISID (6) | length of the name (1) | name
  *
- * The length is that of the whole slot. A name of length 0 means the same initiator name as in the entry before.
+ * The length is that of the whole slot. A name of length 0 means the same initiator name as in the
+ * entry before.
  */
 #include "target/state/writers.h"
 

@@ -8,8 +8,8 @@
  * The file lu-UUID.writers has the list with the boot id of the server (writers.c has the format).
  * Names with another boot id mean that the server lost power. Until a nexus's name is stored, its
  * writes are flushed before they are answered; after that a write costs one more load. The names
- * are removed after a flush and a quiet moment. Where others write all the time, the name of an idle
- * nexus goes after 5 to 10 s.
+ * are removed after a flush and a quiet moment. Where others write all the time, the name of an
+ * idle nexus goes after 5 to 10 s.
  *
  * The list is a plain value of its owner. Only the functions for the file do I/O.
  */
