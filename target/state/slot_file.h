@@ -39,10 +39,10 @@ struct slot_format {
 	const char *kind;  /* of the file's name: state_name() */
 	const char *magic; /* 8 bytes */
 	size_t size;	   /* of a slot; a multiple of SLOT_PAGE */
-	size_t reserved; /* bytes of each slot allocated at creation; the rest on demand */
-	size_t boot_at;	 /* offset of the boot id in a slot */
-	size_t length_at; /* offset from which the length counts: 0 or SLOT_HEADER */
-	bool commits;	  /* it has commit records */
+	size_t reserved;   /* bytes of each slot allocated at creation; the rest on demand */
+	size_t boot_at;	   /* offset of the boot id in a slot */
+	size_t length_at;  /* offset from which the length counts: 0 or SLOT_HEADER */
+	bool commits;	   /* it has commit records */
 	/*
 	 * Optional. Whether a slot with a correct checksum is valid. f->buf has its first `have`
 	 * bytes; if those are only a part, false is followed by a call with all of it. The last
