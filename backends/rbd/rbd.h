@@ -3,6 +3,11 @@
  * An RBD image that is open, for the files rbd*.c. Each has a librados client of its own: Ceph
  * fences clients, so another server that takes over one image does not take the others with it.
  * Only those of a gateway share one (rbd_client.h).
+ *
+ * The files, each of which calls only later ones: rbd.c (the table of operations), rbd_open.c,
+ * rbd_lock.c (who may write), rbd_watch.c (a thread that checks whether images answer),
+ * rbd_refresh.c (what administrators have changed), rbd_io.c, rbd_events.c. Ceph's libraries are
+ * loaded when the first image needs them (ceph.h).
  */
 #ifndef BACKENDS_RBD_H
 #define BACKENDS_RBD_H
@@ -11,6 +16,9 @@
 #include "backends/impl.h"
 #include "backends/rbd/rbd_client.h"
 #include "backends/rbd/rbd_fence.h"
+
+/* With this option librbd fences a client whose lock it breaks. */
+#define FENCE_OPTION "rbd_blocklist_on_break_lock"
 
 /* What is known after Ceph has denied an I/O for lack of capabilities. */
 enum denial {
@@ -68,24 +76,13 @@ struct image {
 	char label[];		      /* "POOL/IMAGE" or "POOL/NAMESPACE/IMAGE", for messages */
 };
 
+/* ---- rbd_open.c ------------------------------------------------------------------------------ */
+
 /* Opens, creates and locks the image: see struct backend_ops. On a thread that may block. */
 int image_open(struct backend *be, const struct backend_options *o);
 int image_retry(struct backend *be);
 void image_close(struct backend *be);
 int image_grow(struct backend *be, uint64_t size);
-
-/*
- * Takes the exclusive lock. -EWOULDBLOCK with a sentence in be->errbuf: another client has it. One
- * that is dead is fenced first. On a thread that may block.
- */
-int image_lock(struct image *m);
-/*
- * For image_lock(): gives a gateway's image a handle with which librbd fences an owner whose lock
- * it breaks, as that of a single server does. Returns 0, or -errno with a sentence in be->errbuf.
- */
-int image_reopen_fencing(struct image *m);
-/* Before the image is closed: notes who may take the lock during a restart. May block. */
-void image_unlocking(const struct image *m);
 
 /*
  * Whether a gateway with these options could serve the image: makes the checks of an opening, but
@@ -94,6 +91,28 @@ void image_unlocking(const struct image *m);
  */
 int image_check(const struct ceph *c, rados_ioctx_t pool, rados_t cluster,
 		const struct backend_options *o, char *why, size_t size);
+
+/* ---- rbd_lock.c ------------------------------------------------------------------------------ */
+
+/* Sets the options of the client for image_lock(). Call it before the image is opened. */
+void image_lock_prepare(const struct image *m);
+/*
+ * Takes the exclusive lock. -EWOULDBLOCK with a sentence in be->errbuf: another client has it. One
+ * that is dead is fenced first. On a thread that may block.
+ */
+int image_lock(struct image *m);
+/* Before the image is closed: notes who may take the lock during a restart. May block. */
+void image_unlocking(const struct image *m);
+
+/* ---- rbd_watch.c ----------------------------------------------------------------------------- */
+
+/* Looks every second whether the image answers, until image_unwatch(). Returns 0 or -errno. */
+int image_watch(struct image *m);
+void image_unwatch(struct image *m);
+/* After the image was closed: waits until nothing of it is under way any more. */
+void image_unwatched(const struct image *m);
+
+/* ---- rbd_refresh.c --------------------------------------------------------------------------- */
 
 /*
  * Whether Ceph denies this client the I/O that the LUN needs, in the image's data pool or, with
@@ -107,25 +126,28 @@ int image_access(const struct image *m, bool all, char *why, size_t size);
  * Reports it to the LUN. On a thread that may block, one at a time for each image.
  */
 void image_refresh(struct image *m);
-/* Ceph has denied an operation. Returns false while a new client may cure that. Any thread. */
-bool image_denied(struct image *m);
-/* Has image_refresh() called soon. Any thread; does not wait. */
-void image_changed(struct image *m);
 
-/* Looks every second whether the image answers, until image_unwatch(). Returns 0 or -errno. */
-int image_watch(struct image *m);
-void image_unwatch(struct image *m);
-/* After the image was closed: waits until nothing of it is under way any more. */
-void image_unwatched(const struct image *m);
+/* ---- rbd_io.c -------------------------------------------------------------------------------- */
 
-/* Has image_resume() called soon for all images. Any thread; does not wait. */
-void image_watch_wake(void);
+/* See struct backend_ops. */
+void image_submit(struct backend *be, struct io_req *io);
+void image_clear_error(struct backend *be);
 /* Goes on with I/O that waits for the lease. Returns whether some still waits. The watch thread. */
 bool image_resume(struct image *m);
+
+/* ---- rbd_events.c ---------------------------------------------------------------------------- */
 
 /* Ceph refuses this client: notes and reports it, once. Any thread. */
 void image_fenced(struct image *m);
 /* The same for another reason, which the caller logs if the result is true. */
 bool image_needs_client(struct image *m);
+/* Ceph has denied an operation. Returns false while a new client may cure that. Any thread. */
+bool image_denied(struct image *m);
+/* Has image_refresh() called soon. Any thread; does not wait. */
+void image_changed(struct image *m);
+/* Has image_resume() called soon for all images. Any thread; does not wait. */
+void image_events_wake(void);
+/* Waits for image_events_wake(), for at most ms. The watch thread. */
+void image_events_wait(unsigned ms);
 
 #endif

@@ -19,6 +19,7 @@
  * (blocklist), so no old write lands after ours.
  */
 #include <inttypes.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -270,6 +271,53 @@ static bool may_ask(const struct image *m, const struct holder *last, const char
 /* ---- taking the lock ------------------------------------------------------------------------- */
 
 /*
+ * Who seizes a lock fences its owner first. A second time by librbd would do no harm, but takes a
+ * second with the settings that Ceph's monitors have by default. librbd reads the option of the
+ * shared client when it opens an image, so it stays on while any image_reopen_fencing() runs.
+ * change: +1 before such a call, -1 after it, otherwise 0.
+ */
+static void lock_settings(const struct image *m, int change)
+{
+	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+	static int reopening;
+
+	if (!m->gateways)
+		return;
+	pthread_mutex_lock(&lock);
+	reopening += change;
+	m->ceph->rados_conf_set(m->cluster, FENCE_OPTION, reopening ? "true" : "false");
+	pthread_mutex_unlock(&lock);
+}
+
+void image_lock_prepare(const struct image *m)
+{
+	lock_settings(m, 0);
+}
+
+/*
+ * Gives a gateway's image a handle with which librbd fences an owner whose lock it breaks, as that
+ * of a single server does. Returns 0, or -errno with a sentence in be->errbuf.
+ */
+static int image_reopen_fencing(struct image *m)
+{
+	rbd_image_t image = NULL;
+	int r;
+
+	if (!m->gateways || m->fencing)
+		return 0;
+	lock_settings(m, 1);
+	r = m->ceph->rbd_open_by_id(m->pool, m->be->image_id, &image, NULL);
+	lock_settings(m, -1);
+	if (r < 0)
+		return backend_fail(m->be, r, "cannot open the image %s: %s", m->label,
+				    strerror(-r));
+	m->ceph->rbd_close(m->image);
+	m->image = image;
+	m->fencing = true;
+	return 0;
+}
+
+/*
  * A server that was suspended may go on much later, so its client stays fenced for a week. librbd
  * itself does that for an hour only, and does not shorten what is there. Returns 0 or -errno.
  */
@@ -362,7 +410,7 @@ int image_lock(struct image *m)
 		if (alive && !(noted ? is_to_go(m, &last) : may_ask(m, &last, owner)))
 			return locked_by(m, owner);
 		r = ask ? 0 : fence(m, owner);
-		/* Otherwise librbd fences, too: see lock_settings() in rbd_open.c. */
+		/* Otherwise librbd fences, too: see lock_settings(). */
 		if (r && m->gateways)
 			return not_fenced(m, r);
 		/* One that Ceph takes for dead, too, librbd deals with below. */

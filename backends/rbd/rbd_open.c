@@ -5,7 +5,6 @@
  * an I/O that timed out may still be carried out later.
  */
 #include <inttypes.h>
-#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -28,7 +27,7 @@ static const struct ceph_setting settings[] = {
 	{ "rbd_cache", "false", "a write in librbd's cache is lost when this server dies" },
 	{ "rbd_persistent_cache_mode", "disabled",
 	  "a write in a cache of this server is not safe" },
-	{ "rbd_blocklist_on_break_lock", "true", "a server that died must be fenced" },
+	{ FENCE_OPTION, "true", "a server that died must be fenced" },
 	{ "rbd_non_blocking_aio", "true", "a hung cluster would delay other disks" },
 	{ "client_mount_timeout", "5", NULL },
 	{ "rados_mon_op_timeout", OPEN_LIMIT, NULL },
@@ -180,46 +179,6 @@ static int image_find(struct image *m, const struct backend_options *o)
 	return backend_fail(m->be, r, "cannot open the image %s: %s", m->label, strerror(-r));
 }
 
-static const char fences[] = "rbd_blocklist_on_break_lock";
-
-/*
- * Who seizes a lock fences its owner first. A second time by librbd would do no harm, but takes a
- * second with the settings that Ceph's monitors have by default. librbd reads the option of the
- * shared client when it opens an image, so it stays on while any image_reopen_fencing() runs.
- * change: +1 before such a call, -1 after it, otherwise 0.
- */
-static void lock_settings(const struct image *m, int change)
-{
-	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-	static int reopening;
-
-	if (!m->gateways)
-		return;
-	pthread_mutex_lock(&lock);
-	reopening += change;
-	m->ceph->rados_conf_set(m->cluster, fences, reopening ? "true" : "false");
-	pthread_mutex_unlock(&lock);
-}
-
-int image_reopen_fencing(struct image *m)
-{
-	rbd_image_t image = NULL;
-	int r;
-
-	if (!m->gateways || m->fencing)
-		return 0;
-	lock_settings(m, 1);
-	r = m->ceph->rbd_open_by_id(m->pool, m->be->image_id, &image, NULL);
-	lock_settings(m, -1);
-	if (r < 0)
-		return backend_fail(m->be, r, "cannot open the image %s: %s", m->label,
-				    strerror(-r));
-	m->ceph->rbd_close(m->image);
-	m->image = image;
-	m->fencing = true;
-	return 0;
-}
-
 /* A boolean as Ceph reads it (strict_strtob): 1 or 0; -1 if it is none. */
 static int boolean_of(const char *text)
 {
@@ -236,7 +195,7 @@ static bool overrides(const struct image *m, const rbd_config_option_t *o,
 		      const struct ceph_setting *s)
 {
 	if (!s->must || o->source == RBD_CONFIG_SOURCE_CONFIG || strcmp(o->name, s->name) != 0 ||
-	    ((m->gateways || m->checking) && !strcmp(s->name, fences)))
+	    ((m->gateways || m->checking) && !strcmp(s->name, FENCE_OPTION)))
 		return false;
 	/* librbd ignores a value that it cannot read. */
 	if (boolean_of(s->value) >= 0)
@@ -484,7 +443,7 @@ static int open_once(struct backend *be, const struct backend_options *o)
 	m->ceph = ceph_load(be->errbuf, sizeof(be->errbuf));
 	r = m->ceph ? cluster_connect(m, o) : -ENOPKG;
 	if (!r)
-		lock_settings(m, 0);
+		image_lock_prepare(m);
 	r = r ? r : image_inspect(m, o);
 	r = r ? r : m->readonly ? 0 : image_lock(m);
 	r = r ? r : image_settle(m);

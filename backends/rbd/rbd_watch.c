@@ -7,10 +7,8 @@
  */
 #include <errno.h>
 #include <pthread.h>
-#include <semaphore.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "backends/rbd/rbd.h"
@@ -29,26 +27,9 @@ enum {
 
 static struct {
 	pthread_mutex_t lock;
-	sem_t wake; /* no condition variable: reactors and librbd's threads must not wait */
 	bool running;
 	struct image *images;
 } all = { .lock = PTHREAD_MUTEX_INITIALIZER };
-
-__attribute__((constructor)) static void wake_init(void)
-{
-	sem_init(&all.wake, 0, 0);
-}
-
-void image_watch_wake(void)
-{
-	sem_post(&all.wake);
-}
-
-void image_changed(struct image *m)
-{
-	if (!atomic_exchange(&m->changed, true))
-		image_watch_wake();
-}
 
 /* Returns 0 or -errno. */
 static int thread_start(void *(*fn)(void *arg), void *arg)
@@ -195,19 +176,6 @@ static unsigned image_look(struct image *m)
 	return image_resume(m) ? RESUME_MS : due ? REFRESH_MS : LOOK_MS;
 }
 
-static void wake_wait(unsigned ms)
-{
-	struct timespec until;
-
-	clock_gettime(CLOCK_MONOTONIC, &until);
-	until.tv_nsec += (long)ms * 1000000;
-	until.tv_sec += until.tv_nsec / 1000000000;
-	until.tv_nsec %= 1000000000;
-	sem_clockwait(&all.wake, CLOCK_MONOTONIC, &until);
-	while (!sem_trywait(&all.wake))
-		;
-}
-
 static void *look_main(void *arg)
 {
 	pthread_setname_np(pthread_self(), "hf-rbd");
@@ -221,7 +189,7 @@ static void *look_main(void *arg)
 			wait = ms < wait ? ms : wait;
 		}
 		pthread_mutex_unlock(&all.lock);
-		wake_wait(wait);
+		image_events_wait(wait);
 		pthread_mutex_lock(&all.lock);
 	}
 	all.running = false;
@@ -252,7 +220,7 @@ void image_unwatch(struct image *m)
 			break;
 		}
 	pthread_mutex_unlock(&all.lock);
-	image_watch_wake();
+	image_events_wake();
 	name_poll_end(m);
 	while (atomic_load(&m->refreshing))
 		usleep(1000);

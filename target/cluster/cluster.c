@@ -8,6 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "target/base/deadline.h"
 #include "target/cluster/announce.h"
 #include "target/cluster/table_client.h"
 #include "target/cluster/fences.h"
@@ -20,22 +21,18 @@
 #include "target/state/state_io.h"
 
 enum {
-	CONNECT_MS = 1000,		     /* between two tries */
-	STOP_MS = MESSAGE_TIMEOUT_MS + 1000, /* whole seconds */
-	WATCH_MS = 250,			     /* how often the lease is looked at */
-	LOOK_MS = 1000,			     /* see struct cluster_hooks */
+	CONNECT_MS = 1000, /* between two tries */
+	STOP_MS = MESSAGE_TIMEOUT_MS + 1000,
+	WATCH_MS = 250, /* how often the lease is looked at */
+	LOOK_MS = 1000, /* see struct cluster_hooks */
 };
 
 /* ---- the threads ----------------------------------------------------------------------------- */
 
 static void wait_ms(unsigned ms)
 {
-	struct timespec until;
+	const struct timespec until = deadline_in(CLOCK_MONOTONIC, ms);
 
-	clock_gettime(CLOCK_MONOTONIC, &until);
-	until.tv_nsec += (long)ms * 1000000;
-	until.tv_sec += until.tv_nsec / 1000000000;
-	until.tv_nsec %= 1000000000;
 	while (!cluster_state.hurry &&
 	       !pthread_cond_clockwait(&cluster_state.wake, &cluster_state.lock, CLOCK_MONOTONIC,
 				       &until))
@@ -194,10 +191,8 @@ int cluster_start(const struct config *cfg, const struct cluster_hooks *hooks)
 	err = pthread_create(&cluster_state.watcher, NULL, watcher_main, NULL);
 	err = err ? err : pthread_create(&cluster_state.fences, NULL, fences_main, NULL);
 	err = err ? err : pthread_create(&cluster_state.heartbeat, NULL, heartbeat_main, NULL);
-	err = err ? err
-		  : pthread_detach(
-			    cluster_state
-				    .heartbeat); /* cluster_stop() waits for cluster_state.over */
+	/* cluster_stop() waits for `over` instead, with a time limit. */
+	err = err ? err : pthread_detach(cluster_state.heartbeat);
 	return err ? -err : standby_start(cfg);
 }
 
@@ -228,12 +223,10 @@ unsigned cluster_leave(void)
 
 void cluster_stop(void)
 {
-	struct timespec until;
+	const struct timespec until = deadline_in(CLOCK_MONOTONIC, STOP_MS);
 
 	if (!cluster_state.on)
 		return;
-	clock_gettime(CLOCK_MONOTONIC, &until);
-	until.tv_sec += STOP_MS / 1000;
 	pthread_mutex_lock(&cluster_state.lock);
 	cluster_state.stop = true;
 	heartbeat_hurry();

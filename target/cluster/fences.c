@@ -9,11 +9,12 @@
 
 #include "backends/rbd/rbd_client.h"
 #include "backends/rbd/rbd_fence.h"
+#include "target/base/deadline.h"
 #include "target/cluster/connection.h"
 #include "target/cluster/cluster_state.h"
 #include "target/log/log.h"
 
-enum { CHECK_S = 1 };
+enum { CHECK_MS = 1000 };
 
 _Static_assert(sizeof((struct fence){ 0 }.address) == RBD_ADDRESS_MAX &&
 		       sizeof((struct fence){ 0 }.gateway) == RBD_GATEWAY_MAX,
@@ -137,11 +138,9 @@ static int fences_check(rados_t cluster)
 /* Returns false when the gateway stops. */
 static bool pause_or_stop(void)
 {
-	struct timespec until;
+	const struct timespec until = deadline_in(CLOCK_MONOTONIC, CHECK_MS);
 	bool more;
 
-	clock_gettime(CLOCK_MONOTONIC, &until);
-	until.tv_sec += CHECK_S;
 	pthread_mutex_lock(&cluster_state.lock);
 	while (!cluster_state.stop &&
 	       !pthread_cond_clockwait(&cluster_state.wake, &cluster_state.lock, CLOCK_MONOTONIC,

@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "backends/rbd/rbd_client.h"
+#include "target/base/deadline.h"
 #include "target/cluster/connection.h"
 #include "target/cluster/cluster_state.h"
 #include "target/cluster/takeover_check.h"
@@ -12,7 +13,7 @@
 
 enum {
 	POLL_S = 1, /* of the keyrings */
-	STOP_S = 1,
+	STOP_MS = 1000,
 	/* From the end of a check to the next one. The first one waits until the LUNs are open. */
 	CHECK_MS = 60000,
 	RECHECK_MS = 10000,
@@ -51,11 +52,9 @@ static struct config *check_wait(uint64_t due)
 {
 	/* The check needs the table. A gateway that has never joined reports why. */
 	const bool joined = __atomic_load_n(&cluster_state.fresh, __ATOMIC_ACQUIRE);
+	const struct timespec until = deadline_in(CLOCK_MONOTONIC, POLL_S * 1000);
 	struct config *cfg = NULL;
-	struct timespec until;
 
-	clock_gettime(CLOCK_MONOTONIC, &until);
-	until.tv_sec += POLL_S;
 	pthread_mutex_lock(&standby.lock);
 	if (standby.cfg && !(joined && standby.reloaded))
 		pthread_cond_clockwait(&standby.wake, &standby.lock, CLOCK_MONOTONIC, &until);
@@ -119,10 +118,8 @@ void standby_reloaded(const struct config *cfg)
 
 bool standby_stop(void)
 {
-	struct timespec until;
-
 	/* ThreadSanitizer does not know pthread_clockjoin_np(). */
-	clock_gettime(CLOCK_REALTIME, &until);
-	until.tv_sec += STOP_S;
+	const struct timespec until = deadline_in(CLOCK_REALTIME, STOP_MS);
+
 	return !config_set(NULL) || !pthread_timedjoin_np(standby.thread, NULL, &until);
 }
