@@ -228,7 +228,7 @@ struct ceph_place {
 /*
  * Makes a client of a cluster, and opens a pool unless at->pool is NULL. Returns 0 or -errno with a
  * sentence in why. Both results are NULL where there is nothing to be closed. May block for as long
- * as the settings say.
+ * as the settings say. The client never logs to standard error.
  */
 int ceph_connect(const struct ceph *c, const struct ceph_place *at, rados_t *cluster,
 		 rados_ioctx_t *pool, char *why, size_t size);
@@ -246,9 +246,10 @@ int ceph_reaches(const struct ceph_place *at, const char *object);
 
 /*
  * Whether a user may do what gateways need: write to their pool, and fence another gateway that has
- * died. True also if Ceph does not say. Change nothing. May block.
+ * died. True also if Ceph does not say, for the pool within wait_ms. They change nothing, and
+ * block.
  */
-bool ceph_may_write(const struct ceph *c, rados_ioctx_t pool);
+bool ceph_may_write(const struct ceph *c, rados_ioctx_t pool, unsigned wait_ms);
 bool ceph_may_fence(const struct ceph *c, rados_t cluster);
 #define CEPH_NO_WRITE                                                                   \
 	"Ceph does not let this gateway write to the pool (expected osd 'profile rbd' " \

@@ -7,9 +7,11 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "backends/rbd/ceph.h"
 #include "backends/rbd/ceph_key.h"
+#include "target/loop/reactor.h"
 
 struct text {
 	char *at;
@@ -68,6 +70,9 @@ int ceph_connect(const struct ceph *c, const struct ceph_place *at, rados_t *clu
 	if (r < 0)
 		return fail(&t, r == -ENOENT ? -ENODEV : r,
 			    "%s: %s (expected the cluster's ceph.conf)", at->conf, strerror(-r));
+	/* The daemon's log has lines of one form. Ceph's own go to its log_file, if it has one. */
+	c->rados_conf_set(*cluster, "log_to_stderr", "false");
+	c->rados_conf_set(*cluster, "err_to_stderr", "false");
 	for (unsigned i = 0; i < at->nsettings; i++) {
 		const struct ceph_setting *s = &at->settings[i];
 
@@ -96,15 +101,21 @@ int ceph_connect(const struct ceph *c, const struct ceph_place *at, rados_t *clu
 	return 0;
 }
 
-bool ceph_may_write(const struct ceph *c, rados_ioctx_t pool)
+/* An OSD checks capabilities before it looks for the object. */
+bool ceph_may_write(const struct ceph *c, rados_ioctx_t pool, unsigned wait_ms)
 {
-	/* Rights are checked before the object is looked up. */
-	rados_write_op_t op = c->rados_create_write_op();
-	int r;
+	const uint64_t until = reactor_now_ms() + wait_ms;
+	rados_completion_t done = NULL;
+	int r = c->rados_aio_create_completion2(NULL, NULL, &done);
 
-	c->rados_write_op_remove(op);
-	r = c->rados_write_op_operate(op, pool, CEPH_NO_OBJECT, NULL, 0);
-	c->rados_release_write_op(op);
+	if (r < 0)
+		return true;
+	r = c->rados_aio_remove(pool, CEPH_NO_OBJECT, done);
+	while (!r && !c->rados_aio_is_complete(done) && reactor_now_ms() < until)
+		usleep(500);
+	if (!r && c->rados_aio_is_complete(done))
+		r = c->rados_aio_get_return_value(done);
+	c->rados_aio_release(done);
 	return !ceph_denied(r);
 }
 

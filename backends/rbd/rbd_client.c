@@ -11,6 +11,8 @@
 
 #include "backends/rbd/ceph_key.h"
 
+#define PROBE_LIMIT "10" /* seconds: RBD_PROBE_MS */
+
 struct rbd_client {
 	struct rbd_client *next;
 	const struct ceph *ceph;
@@ -146,38 +148,35 @@ bool rbd_client_is_outdated(const struct rbd_client *k)
 	return k->outdated;
 }
 
-void rbd_client_key_works(const char *conf, const char *user, uint64_t key)
-{
-	pthread_mutex_lock(&lock);
-	for (struct rbd_client *k = clients; k; k = k->next)
-		if (k->key != key && is_of(k, conf, user))
-			k->outdated = true;
-	pthread_mutex_unlock(&lock);
-}
-
-static void key_try(const struct ceph *c, const char *conf, const char *user)
+int rbd_client_probe(const struct ceph *c, const char *conf, const char *user, rados_t *cluster,
+		     uint64_t *key, char *why, size_t size)
 {
 	static const struct ceph_setting settings[] = {
-		{ "client_mount_timeout", "5", NULL },
-		{ "log_to_stderr", "false", NULL },
-		{ "err_to_stderr", "false", NULL },
+		{ "client_mount_timeout", PROBE_LIMIT, NULL },
+		{ "rados_mon_op_timeout", PROBE_LIMIT, NULL },
+		{ "rados_osd_op_timeout", PROBE_LIMIT, NULL },
+		{ "rbd_cache", "false", NULL },
+		{ "rbd_persistent_cache_mode", "disabled", NULL },
+		{ "librados_thread_count", "1", NULL },
 	};
-	uint64_t key = 0;
 	const struct ceph_place at = {
 		.conf = conf,
 		.user = user,
 		.settings = settings,
 		.nsettings = sizeof(settings) / sizeof(settings[0]),
-		.key = &key,
+		.key = key,
 	};
-	char why[256];
-	rados_t cluster;
 	rados_ioctx_t none;
+	const int r = ceph_connect(c, &at, cluster, &none, why, size);
 
-	if (!ceph_connect(c, &at, &cluster, &none, why, sizeof(why)))
-		rbd_client_key_works(conf, user, key);
-	if (cluster)
-		c->rados_shutdown(cluster);
+	if (r)
+		return r;
+	pthread_mutex_lock(&lock);
+	for (struct rbd_client *k = clients; k; k = k->next)
+		if (k->key != *key && is_of(k, conf, user))
+			k->outdated = true;
+	pthread_mutex_unlock(&lock);
+	return 0;
 }
 
 /* The lock is not held while Ceph is asked. A client that is missed has its turn next time. */
@@ -186,7 +185,9 @@ void rbd_client_renew(void)
 	for (unsigned n = 0;; n++) {
 		const struct ceph *c = NULL;
 		const struct rbd_client *k;
-		char conf[PATH_MAX], user[256];
+		char conf[PATH_MAX], user[256], why[256];
+		rados_t cluster = NULL;
+		uint64_t key = 0;
 
 		pthread_mutex_lock(&lock);
 		k = clients;
@@ -200,8 +201,11 @@ void rbd_client_renew(void)
 		pthread_mutex_unlock(&lock);
 		if (!k)
 			return;
-		if (c)
-			key_try(c, conf, user);
+		if (!c)
+			continue;
+		rbd_client_probe(c, conf, user, &cluster, &key, why, sizeof(why));
+		if (cluster)
+			c->rados_shutdown(cluster);
 	}
 }
 

@@ -24,16 +24,18 @@ void rbd_client_put(struct rbd_client *k);
 rados_t rbd_client_cluster(const struct rbd_client *k);
 /* Ceph refuses this client: images that are opened from now on get another one. Any thread. */
 void rbd_client_fenced(struct rbd_client *k);
+
+enum { RBD_PROBE_MS = 10000 };
 /*
- * If the keyring of a client has another key now, and Ceph accepts that: rbd_client_key_works().
- * Blocks for up to some seconds.
+ * Connects a new, private client, as a restarted daemon would. Each of its requests times out after
+ * RBD_PROBE_MS. *key gets its ceph_key(). If Ceph accepts that key, the user's shared clients with
+ * another key become outdated: they get no more images, and theirs are reopened as for a planned
+ * move. Blocks. Returns as ceph_connect(); the caller shuts *cluster down unless it is NULL.
  */
+int rbd_client_probe(const struct ceph *c, const char *conf, const char *user, rados_t *cluster,
+		     uint64_t *key, char *why, size_t size);
+/* Calls rbd_client_probe() for each client whose keyring now has another key. Blocks. */
 void rbd_client_renew(void);
-/*
- * Ceph accepts this key (ceph_key.h). Clients of that user with another key become outdated, and
- * get no more images. May block.
- */
-void rbd_client_key_works(const char *conf, const char *user, uint64_t key);
 /* Whether its images have to be reopened with another client. Any thread; does not block. */
 bool rbd_client_is_outdated(const struct rbd_client *k);
 /* Whether one of the clients is in Ceph's blocklist, as `ceph osd blocklist ls` prints it. */

@@ -40,9 +40,6 @@ static const struct ceph_setting settings[] = {
 	 */
 	{ "objecter_inflight_ops", "16777216", NULL },
 	{ "objecter_inflight_op_bytes", "1099511627776", NULL },
-	/* The daemon's log has lines of one form. Ceph's own go to its log_file, if it has one. */
-	{ "log_to_stderr", "false", NULL },
-	{ "err_to_stderr", "false", NULL },
 };
 enum { SETTINGS = sizeof(settings) / sizeof(settings[0]) };
 

@@ -14,8 +14,7 @@
 static const struct ceph_setting settings[] = {
 	{ "client_mount_timeout", LIMIT, NULL }, { "rados_mon_op_timeout", LIMIT, NULL },
 	{ "rados_osd_op_timeout", LIMIT, NULL }, { "rbd_cache", "false", NULL },
-	{ "librados_thread_count", "1", NULL },	 { "log_to_stderr", "false", NULL },
-	{ "err_to_stderr", "false", NULL },
+	{ "librados_thread_count", "1", NULL },
 };
 
 struct client {

@@ -6,7 +6,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "backends/rbd/rbd.h"
 #include "backends/trouble.h"
@@ -14,36 +13,15 @@
 
 /* ---- capabilities ---------------------------------------------------------------------------- */
 
-/*
- * An OSD checks capabilities before it looks for the object, and no image has this one. The wait is
- * limited, because a stalled or full pool must not delay an opening for ever.
- */
-static bool denies_writes(const struct ceph *c, rados_ioctx_t pool)
-{
-	enum { WAIT_MS = 3000 };
-	const uint64_t until = reactor_now_ms() + WAIT_MS;
-	rados_completion_t done = NULL;
-	int r = c->rados_aio_create_completion2(NULL, NULL, &done);
-
-	if (r < 0)
-		return false;
-	r = c->rados_aio_remove(pool, CEPH_NO_OBJECT, done);
-	while (!r && !c->rados_aio_is_complete(done) && reactor_now_ms() < until)
-		usleep(500);
-	if (!r && c->rados_aio_is_complete(done))
-		r = c->rados_aio_get_return_value(done);
-	c->rados_aio_release(done);
-	return ceph_denied(r);
-}
-
 static int pool_access(const struct image *m, rados_ioctx_t pool, char *why, size_t size)
 {
+	enum { WAIT_MS = 3000 }; /* a stalled or full pool must not delay an opening for ever */
 	const struct ceph *c = m->ceph;
 	const bool writes = !m->readonly || m->to_write;
 	char name[128] = "";
 	uint64_t bytes = 0;
 
-	if (writes ? !denies_writes(c, pool)
+	if (writes ? ceph_may_write(c, pool, WAIT_MS)
 		   : !ceph_denied(c->rados_stat(pool, CEPH_NO_OBJECT, &bytes, NULL)))
 		return 0;
 	c->rados_ioctx_get_pool_name(pool, name, sizeof(name) - 1);

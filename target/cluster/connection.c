@@ -16,8 +16,6 @@ static const struct ceph_setting settings[] = {
 	{ "client_mount_timeout", "5", NULL },
 	{ "rados_mon_op_timeout", "2", "a gateway that is cut off must notice it" },
 	{ "rados_osd_op_timeout", "0", "a change that timed out may still happen" },
-	{ "log_to_stderr", "false", NULL },
-	{ "err_to_stderr", "false", NULL },
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* of the pointers, and of refs */

@@ -12,23 +12,10 @@
 #include "target/config/config.h"
 #include "target/log/log.h"
 
-#define LIMIT "10" /* seconds, for each request */
-
 enum {
 	SLOW_MS = 2500, /* image_check() waits longer than this for a full pool, and then passes */
 	SLOW_LUNS = 4,	/* of one pool; then the rest of it is not waited for */
 	WHY_MAX = 280,
-};
-
-static const struct ceph_setting settings[] = {
-	{ "client_mount_timeout", LIMIT, NULL },
-	{ "rados_mon_op_timeout", LIMIT, NULL },
-	{ "rados_osd_op_timeout", LIMIT, NULL },
-	{ "rbd_cache", "false", NULL },
-	{ "rbd_persistent_cache_mode", "disabled", NULL },
-	{ "librados_thread_count", "1", NULL },
-	{ "log_to_stderr", "false", NULL },
-	{ "err_to_stderr", "false", NULL },
 };
 
 struct item {
@@ -67,21 +54,13 @@ static void check_disconnect(struct check_client *l)
 static uint64_t check_connect(struct check_client *l, const char *conf, const char *user)
 {
 	uint64_t key = 0;
-	const struct ceph_place at = {
-		.conf = conf,
-		.user = user,
-		.settings = settings,
-		.nsettings = sizeof(settings) / sizeof(settings[0]),
-		.key = &key,
-	};
-	rados_ioctx_t none;
 
 	check_disconnect(l);
 	*l = (struct check_client){ .conf = conf, .user = user };
-	l->err = ceph_connect(client.ceph, &at, &l->cluster, &none, l->why, sizeof(l->why));
+	l->err = rbd_client_probe(client.ceph, conf, user, &l->cluster, &key, l->why,
+				  sizeof(l->why));
 	if (l->err)
 		return 0;
-	rbd_client_key_works(conf, user, key);
 	l->may_fence = ceph_may_fence(client.ceph, l->cluster);
 	return key;
 }
@@ -113,7 +92,7 @@ static void cluster_check(struct pass *p)
 	if (pool_open(&p->ceph, cfg->cluster.pool, &pool, p->cluster_why))
 		return;
 	connection_key_works(key);
-	if (!ceph_may_write(client.ceph, pool)) {
+	if (!ceph_may_write(client.ceph, pool, RBD_PROBE_MS)) {
 		snprintf(p->cluster_why, WHY_MAX, "%s", CEPH_NO_WRITE);
 	} else if (!p->ceph.may_fence) {
 		snprintf(p->cluster_why, WHY_MAX, "%s", CEPH_NO_FENCE);

@@ -63,9 +63,9 @@ static void check_wildcards(struct check *k)
 static void look_pool(struct check *k, const yaml_node_t *map)
 {
 	static const struct ceph_setting settings[] = {
-		{ "client_mount_timeout", "5", NULL }, { "rados_mon_op_timeout", "5", NULL },
-		{ "rados_osd_op_timeout", "5", NULL }, { "log_to_stderr", "false", NULL },
-		{ "err_to_stderr", "false", NULL },
+		{ "client_mount_timeout", "5", NULL },
+		{ "rados_mon_op_timeout", "5", NULL },
+		{ "rados_osd_op_timeout", "5", NULL },
 	};
 	const struct ceph_place at = { .conf = k->c->cluster.ceph_conf,
 				       .user = k->c->cluster.user,
@@ -79,7 +79,7 @@ static void look_pool(struct check *k, const yaml_node_t *map)
 
 	if (!c || ceph_connect(c, &at, &cluster, &pool, why, sizeof(why)))
 		reader_error_key(k->r, map, "pool", "%s", why);
-	else if (!ceph_may_write(c, pool))
+	else if (!ceph_may_write(c, pool, 5000))
 		reader_error_key(k->r, map, "user", CEPH_NO_WRITE);
 	else if (!ceph_may_fence(c, cluster))
 		reader_error_key(k->r, map, "user", CEPH_NO_FENCE);

@@ -136,7 +136,10 @@ void mock_rados_aio_release(rados_completion_t c)
 /* Only for the object that never exists. It ends at once. */
 int mock_rados_aio_remove(rados_ioctx_t pool, const char *name, rados_completion_t c)
 {
-	((struct notification *)c)->result = store_denies(pool) ? -EPERM : -ENOENT;
+	struct mock_client *client = pool;
+	const bool denied = client->cluster_pool ? client->readonly : store_denies(client);
+
+	((struct notification *)c)->result = denied ? -EPERM : -ENOENT;
 	return 0;
 }
 

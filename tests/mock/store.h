@@ -14,8 +14,9 @@ enum { MOCK_PATH = 512, MOCK_NAME = 256, MOCK_VALUE = 2048 };
 struct mock_client {
 	char conf[MOCK_NAME], dir[MOCK_NAME];
 	char address[32], user[64];
-	_Atomic bool denied; /* store_denies() */
-	_Atomic bool fences; /* rbd_blocklist_on_break_lock */
+	_Atomic bool denied;	   /* store_denies() */
+	_Atomic bool fences;	   /* rbd_blocklist_on_break_lock */
+	_Atomic bool cluster_pool; /* the pool that it opened last is the cluster's, "holdfast" */
 	/* As they were when it connected. */
 	char key[32];
 	bool readonly, weak;
