@@ -39,6 +39,16 @@ void cluster_status(struct cluster_status *out)
 	out->now = cluster_now();
 }
 
+uint64_t cluster_table_clock(void)
+{
+	uint64_t ms;
+
+	pthread_mutex_lock(&cluster_state.lock);
+	ms = cluster_state.rules.clock;
+	pthread_mutex_unlock(&cluster_state.lock);
+	return ms;
+}
+
 void cluster_seats(void (*fn)(void *arg, const struct seat *s, const struct seat_age *age),
 		   void *arg)
 {

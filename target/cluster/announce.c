@@ -34,6 +34,13 @@ void cluster_announce(enum announce_kind kind, const char *text)
 	pthread_mutex_unlock(&cluster_state.lock);
 }
 
+void cluster_announcing(enum announce_kind kind, char out[ANNOUNCE_MAX])
+{
+	pthread_mutex_lock(&cluster_state.lock);
+	memcpy(out, own[kind], ANNOUNCE_MAX);
+	pthread_mutex_unlock(&cluster_state.lock);
+}
+
 bool cluster_announced(enum announce_kind kind, const struct gateway *g, char out[ANNOUNCE_MAX])
 {
 	char key[TABLE_KEY_MAX], head[TABLE_TEXT_MAX];

@@ -22,6 +22,8 @@ enum { ANNOUNCE_MAX = 1024 }; /* bytes of a text, with its NUL */
  * Any thread, without cluster_state.lock.
  */
 void cluster_announce(enum announce_kind kind, const char *text);
+/* Copies the text of the last cluster_announce(), whether or not it is in the table yet. */
+void cluster_announcing(enum announce_kind kind, char out[ANNOUNCE_MAX]);
 /*
  * Copies the announcement of gateway g (alive or dead; this one too) from the table as it was read
  * last. Returns false, with "" in out, if it has none: Holdfast 0.2.0 never has. Does not wait for

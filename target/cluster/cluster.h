@@ -191,6 +191,7 @@ struct cluster_status {
 	char unlike[SEAT_LUN_MAX + 256];
 };
 void cluster_status(struct cluster_status *out);
+uint64_t cluster_table_clock(void); /* struct rules.clock */
 /* For so long, in ms, the line of a LUN has been the same, or the LUN has not been open. */
 struct seat_age {
 	uint64_t line, shut;

@@ -91,6 +91,23 @@ bool cluster_with_group(uint16_t group, char name[GATEWAY_NAME_MAX + 1])
 	return g;
 }
 
+unsigned other_gateways(struct gateway out[GATEWAYS_MAX], bool only_live)
+{
+	const struct rules *r = &cluster_state.rules;
+	unsigned n = 0;
+
+	pthread_mutex_lock(&cluster_state.lock);
+	for (unsigned i = 0; i < r->n; i++) {
+		const struct gateway *g = &r->peers[i].g;
+
+		if (strcmp(g->name, cluster_state.self.name) != 0 &&
+		    (!only_live || rules_live(r, g->name, g->id)))
+			out[n++] = *g;
+	}
+	pthread_mutex_unlock(&cluster_state.lock);
+	return n;
+}
+
 int table_row_cmp(const void *a, const void *b)
 {
 	return strcmp(((const struct row *)a)->key, ((const struct row *)b)->key);

@@ -49,7 +49,8 @@ struct share {
 	uint64_t fingerprint_since;  /* cluster_now() when they changed, or the LUN went online */
 	enum fingerprint_differ unlike; /* from those in the table: seat_compare() */
 	bool compared;			/* with a table that was read after fingerprint_since */
-	char numbers[16]; /* of our configuration (lun_numbers.h); "": not known yet */
+	char numbers[16];      /* of our configuration (lun_numbers.h); "": not known yet */
+	bool fingerprint_done; /* the line in the table has an image id and our `numbers` */
 	struct seat seat;
 	enum verdict is;
 	uint64_t valid; /* atomic: epoch of our seat; 0: we do not have it */
@@ -102,6 +103,8 @@ void heartbeat_hurry(void);
 void heartbeat_wake(void); /* the same, without the lock */
 /* Says once what keeps this gateway from taking part; "": nothing. With the lock. */
 void cluster_trouble(const char *what);
+/* Copies the other gateways of the table, and returns how many. Without the lock. */
+unsigned other_gateways(struct gateway out[GATEWAYS_MAX], bool only_live);
 /* A line of the table; NULL: there is none. With the lock. */
 const struct row *table_row(const char *key);
 int table_row_cmp(const void *a, const void *b); /* their order, for qsort() */

@@ -51,9 +51,10 @@ static void rows_date(struct reading *r, uint64_t begun)
 		const struct row *was = table_row(row->key);
 
 		row->since = row->shut = begun;
+		row->changed = !was || strcmp(was->text, row->text) != 0;
 		if (!was)
 			continue;
-		if (!strcmp(was->text, row->text))
+		if (!row->changed)
 			row->since = was->since;
 		if (row->since == was->since || (is_shut(was) && is_shut(row)))
 			row->shut = was->shut;
@@ -106,6 +107,8 @@ static bool share_look(struct share *s)
 	seat_compare(s, NULL, 0);
 	if (row && !s->seat.epoch)
 		s->is = SEAT_FREE; /* of a later version, which decides */
+	row = fingerprint_row(s);
+	s->fingerprint_done &= row && !row->changed;
 	seat_passed(&s->passed, s->is, &s->seat);
 	/* Not `now`: a gateway that died long ago counts as alive for a moment after our start. */
 	if (s->refs && s->is == SEAT_OTHER && !s->seat.to[0])

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/cluster/lun_numbers.h"
 
-#include <isa-l.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "target/base/crc32c_text.h"
 #include "target/cluster/cluster_state.h"
 #include "target/config/config.h"
 
@@ -22,7 +22,7 @@ static uint32_t hosts_hash(const struct config_target *t, const struct config_lu
 			if (g->luns[i].lun == l->lun || strcmp(g->luns[i].name, l->name) != 0)
 				continue;
 			snprintf(text, sizeof(text), "%s %u", g->name, g->luns[i].lun);
-			sum += ~crc32_iscsi((unsigned char *)text, (int)strlen(text), ~0u);
+			sum += crc32c_text(text);
 		}
 	}
 	return sum;
@@ -40,6 +40,7 @@ void lun_numbers_set(struct share *s, const struct config_target *t, const struc
 		snprintf(s->numbers, sizeof(s->numbers), "%u+%08x", l->lun, hash);
 	else
 		snprintf(s->numbers, sizeof(s->numbers), "%u", l->lun);
+	s->fingerprint_done = false;
 	pthread_mutex_unlock(&cluster_state.lock);
 }
 

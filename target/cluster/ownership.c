@@ -232,12 +232,13 @@ static int fingerprint_put(void)
 		struct row traits, seat;
 		const struct row *row;
 
-		if (s->is != SEAT_MINE || !s->open)
+		if (s->is != SEAT_MINE || !s->open || s->fingerprint_done)
 			continue;
 		row = fingerprint_row(s);
 		snprintf(was, sizeof(was), "%s", row ? row->text : "");
 		fingerprint_next(s, was, traits.text);
-		if (!strcmp(was, traits.text))
+		s->fingerprint_done = !strcmp(was, traits.text);
+		if (s->fingerprint_done)
 			continue;
 		if (any && cluster_now() > cluster_state.fresh + BEAT_MS)
 			return -EAGAIN;

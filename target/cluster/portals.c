@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/cluster/portals.h"
 
-#include <isa-l.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "target/base/crc32c_text.h"
 #include "target/cluster/announce.h"
 #include "target/cluster/cluster_state.h"
 #include "target/config/config_lookup.h"
@@ -14,8 +14,7 @@ enum { HASH_LEN = 8 };
 
 static void hash_of(const char *target, char out[HASH_LEN + 1])
 {
-	snprintf(out, HASH_LEN + 1, "%08x",
-		 ~crc32_iscsi((unsigned char *)(uintptr_t)target, (int)strlen(target), ~0u));
+	snprintf(out, HASH_LEN + 1, "%08x", crc32c_text(target));
 }
 
 /* Writes each portal after a space, and leaves room for the "*". */
@@ -70,18 +69,6 @@ void portals_announce(const struct config *cfg)
 	cluster_announce(ANNOUNCE_PORTALS, text);
 }
 
-static unsigned other_gateways(struct gateway out[GATEWAYS_MAX])
-{
-	unsigned n = 0;
-
-	pthread_mutex_lock(&cluster_state.lock);
-	for (unsigned i = 0; i < cluster_state.rules.n; i++)
-		if (strcmp(cluster_state.rules.peers[i].g.name, cluster_state.self.name) != 0)
-			out[n++] = cluster_state.rules.peers[i].g;
-	pthread_mutex_unlock(&cluster_state.lock);
-	return n;
-}
-
 static bool is_loopback(const char *address)
 {
 	return !strncmp(address, "127.", 4) || !strncmp(address, "[::1]:", 6);
@@ -109,7 +96,7 @@ void portals_of(const struct gateway *g, const char *target,
 void portals_of_others(const char *target, void (*fn)(void *arg, const char *address), void *arg)
 {
 	struct gateway others[GATEWAYS_MAX];
-	const unsigned n = other_gateways(others);
+	const unsigned n = other_gateways(others, false);
 
 	for (unsigned i = 0; i < n; i++)
 		portals_of(&others[i], target, fn, arg);

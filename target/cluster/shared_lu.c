@@ -180,6 +180,7 @@ void share_image_opened(struct share *s, const char *id)
 {
 	pthread_mutex_lock(&cluster_state.lock);
 	snprintf(s->image_id, sizeof(s->image_id), "%s", id);
+	s->fingerprint_done = false;
 	pthread_mutex_unlock(&cluster_state.lock);
 }
 

@@ -50,6 +50,7 @@ struct row {
 	char key[TABLE_KEY_MAX], text[TABLE_TEXT_MAX];
 	/* When the first reading of the table began that had this text, or no open LUN here. */
 	uint64_t since, shut;
+	bool changed; /* the previous read of the table had another text, or none */
 };
 
 /*

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "backends/rbd/rbd.h"
+#include "target/cluster/announce.h"
 #include "target/cluster/cluster_state.h"
 #include "target/cluster/takeover_result.h"
 #include "target/config/config.h"
@@ -235,6 +236,7 @@ bool takeover_check(const struct config *cfg, bool (*proceed)(void))
 {
 	static struct takeover last;
 	struct pass p = { .before = last };
+	char text[ANNOUNCE_MAX];
 	size_t n = 0, done = 0;
 	struct item *items = items_get(cfg, &n);
 
@@ -251,6 +253,7 @@ bool takeover_check(const struct config *cfg, bool (*proceed)(void))
 	if (last.reason[0] && !p.now.reason[0])
 		log_info("event=takeover_check_passed luns=%u", p.now.checked);
 	last = p.now;
-	takeover_publish(&last);
+	takeover_text(&last, text);
+	cluster_announce(ANNOUNCE_TAKEOVER, text);
 	return !p.incomplete && !last.reason[0];
 }

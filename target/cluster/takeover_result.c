@@ -10,11 +10,6 @@
 
 enum { HASH_DIGITS = 8 };
 
-/*
- * Also kept here, because this gateway may be unable to write the table. With cluster_state.lock.
- */
-static char own[ANNOUNCE_MAX];
-
 static void hash_of(const char *lun, char out[HASH_DIGITS + 1])
 {
 	uint32_t hash = UINT32_C(2166136261);
@@ -91,17 +86,6 @@ bool takeover_parse(const char *text, struct takeover *t)
 	return true;
 }
 
-void takeover_publish(const struct takeover *t)
-{
-	char text[ANNOUNCE_MAX];
-
-	takeover_text(t, text);
-	pthread_mutex_lock(&cluster_state.lock);
-	memcpy(own, text, sizeof(own));
-	pthread_mutex_unlock(&cluster_state.lock);
-	cluster_announce(ANNOUNCE_TAKEOVER, text);
-}
-
 static void add(struct takeovers *all, const char *gateway, const char *text)
 {
 	struct takeover *t = &all->of[all->n];
@@ -115,20 +99,13 @@ static void add(struct takeovers *all, const char *gateway, const char *text)
 void takeovers_get(struct takeovers *out)
 {
 	struct gateway others[GATEWAYS_MAX];
+	const unsigned n = other_gateways(others, true);
 	char text[ANNOUNCE_MAX];
-	unsigned n = 0;
 
 	out->n = 0;
-	pthread_mutex_lock(&cluster_state.lock);
-	add(out, cluster_state.self.name, own);
-	for (unsigned i = 0; i < cluster_state.rules.n; i++) {
-		const struct gateway *g = &cluster_state.rules.peers[i].g;
-
-		if (strcmp(g->name, cluster_state.self.name) != 0 &&
-		    rules_live(&cluster_state.rules, g->name, g->id))
-			others[n++] = *g;
-	}
-	pthread_mutex_unlock(&cluster_state.lock);
+	/* Not from the table, which this gateway may be unable to write. */
+	cluster_announcing(ANNOUNCE_TAKEOVER, text);
+	add(out, cluster_state.self.name, text);
 	for (unsigned i = 0; i < n; i++)
 		if (cluster_announced(ANNOUNCE_TAKEOVER, &others[i], text))
 			add(out, others[i].name, text);

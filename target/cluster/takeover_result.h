@@ -43,8 +43,7 @@ struct takeovers {
 	unsigned n;
 };
 
-/* Makes t the result of this gateway. Any thread, without cluster_state.lock, as the next. */
-void takeover_publish(const struct takeover *t);
+/* Any thread, without cluster_state.lock. */
 void takeovers_get(struct takeovers *out);
 /* NULL: that gateway has no result. Pure. */
 const struct takeover *takeovers_find(const struct takeovers *all, const char *gateway);

@@ -100,14 +100,6 @@ static void away_count(void *arg, const struct seat *s, const struct seat_age *a
 	}
 }
 
-static uint64_t table_clock(void)
-{
-	struct cluster_status s;
-
-	cluster_status(&s);
-	return s.rules.clock;
-}
-
 /*
  * Waits until there are none, for `ms` of the table clock. Returns how many are left. A LUN cannot
  * be closed while anybody looks at what is served, so rq->lu may be gone afterwards.
@@ -116,7 +108,7 @@ static unsigned wait_for(const struct control_request *rq, struct where *w, unsi
 {
 	void (*count)(void *arg, const struct seat *s, const struct seat_age *age) =
 		w->lun ? move_count : away_count;
-	const uint64_t begun = reactor_now_ms(), clock_begun = table_clock();
+	const uint64_t begun = reactor_now_ms(), clock_begun = cluster_table_clock();
 	uint64_t elapsed, counted;
 
 	w->since = w->since ? w->since : begun;
@@ -125,7 +117,7 @@ static unsigned wait_for(const struct control_request *rq, struct where *w, unsi
 		usleep(LOOK_US);
 		control_job_alive();
 		elapsed = reactor_now_ms() - begun;
-		counted = table_clock() - clock_begun;
+		counted = cluster_table_clock() - clock_begun;
 		w->stalled = elapsed > counted ? elapsed - counted : 0;
 		w->n = 0;
 		cluster_seats(count, w);

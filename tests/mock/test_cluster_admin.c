@@ -9,6 +9,7 @@
 
 #include "target/cluster/announce.h"
 #include "target/cluster/cluster_state.h"
+#include "target/cluster/lun_numbers.h"
 #include "target/cluster/portals.h"
 #include "target/config/config.h"
 #include "target/live/gateways.h"
@@ -473,6 +474,39 @@ static void test_status_of_other_keys(void)
 	}
 }
 
+/* The owner completes the fingerprint again after each change, here or in the table. */
+static void test_fingerprint_is_kept_complete(void)
+{
+	const struct config_target target = { .nhosts = 0 };
+	char key[TABLE_KEY_MAX], complete[TABLE_TEXT_MAX];
+	struct share *s;
+
+	begin();
+	fingerprint_key((const uint8_t[16]){ 'c' }, key);
+	seat_set('c', 1, 0, "1");
+	s = configure('c', 512);
+	share_opened(s, true);
+	for (unsigned i = 0; i < 3; i++)
+		round_after(1);
+	CU_ASSERT(strstr(line(key), " block_size=512") && !strstr(line(key), " id="));
+	share_image_opened(s, "abc");
+	round_after(1);
+	CU_ASSERT_PTR_NOT_NULL(strstr(line(key), " id=abc"));
+	round_after(1);
+	lun_numbers_set(s, &target, &(const struct config_lun){ .lun = 7 });
+	round_after(1);
+	CU_ASSERT_PTR_NOT_NULL(strstr(line(key), " lun=7"));
+	round_after(1);
+	snprintf(complete, sizeof(complete), "%s", line(key));
+	CU_ASSERT_EQUAL(client_remove(key, complete), 0);
+	round_after(0);
+	CU_ASSERT_STRING_EQUAL(line(key), complete);
+	round_after(0);
+	line_set(key, "1 block_size=512");
+	round_after(0);
+	CU_ASSERT_STRING_EQUAL(line(key), "1 block_size=512 id=abc lun=7");
+}
+
 int main(void)
 {
 	static const struct unit_test tests[] = {
@@ -490,6 +524,7 @@ int main(void)
 		UNIT(test_stop_waits_for_next_owner),
 		UNIT(test_ages),
 		UNIT(test_status_of_other_keys),
+		UNIT(test_fingerprint_is_kept_complete),
 	};
 	static const struct cluster_hooks hooks;
 	static char name[] = "hv", gateway[] = "gw1";

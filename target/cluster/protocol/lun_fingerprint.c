@@ -2,26 +2,25 @@
 #include "target/cluster/protocol/lun_fingerprint.h"
 
 #include <ctype.h>
-#include <isa-l.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "target/base/crc32c_text.h"
 #include "target/config/config.h"
 
 enum { KEY_MAX = 16, VALUE_MAX = 64 }; /* characters, as in the format of word_next() */
 
 static void word_put(char *line, const char *key, const char *value)
 {
-	const size_t at = strlen(line), len = strlen(value);
-	bool plain = len <= VALUE_MAX;
+	const size_t at = strlen(line);
+	bool plain = strlen(value) <= VALUE_MAX;
 
 	for (const char *p = value; *p; p++)
 		plain &= *p > ' ' && *p <= '~' && *p != '#';
 	if (plain)
 		snprintf(line + at, TABLE_TEXT_MAX - at, " %s=%s", key, value);
 	else
-		snprintf(line + at, TABLE_TEXT_MAX - at, " %s=#%08x", key,
-			 ~crc32_iscsi((unsigned char *)(uintptr_t)value, (int)len, ~0u));
+		snprintf(line + at, TABLE_TEXT_MAX - at, " %s=#%08x", key, crc32c_text(value));
 }
 
 void fingerprint_text(const struct config_lun *l, char out[TABLE_TEXT_MAX])
