@@ -13,7 +13,7 @@
 #include "target/net/net.h"
 #include "target/state/presence.h"
 #include "target/loop/rcall.h"
-#include "target/proxy/proxy_client.h"
+#include "target/proxy/proxy.h"
 #include "target/manage/last_flush.h"
 #include "target/stop.h"
 

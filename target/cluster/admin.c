@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What administrators see and change of the table. */
+#include "target/cluster/admin.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -36,6 +37,7 @@ void cluster_status(struct cluster_status *out)
 	pthread_mutex_unlock(&cluster_state.lock);
 	out->fresh = lease_is_valid();
 	out->cut_off = cluster_is_cut_off();
+	out->new_client_waits = connection_waits();
 	out->now = cluster_now();
 }
 
@@ -66,6 +68,73 @@ void cluster_seats(void (*fn)(void *arg, const struct seat *s, const struct seat
 			fn(arg, &s, &age);
 		}
 	pthread_mutex_unlock(&cluster_state.lock);
+}
+
+/* ---- takeover checks ------------------------------------------------------------------------- */
+
+static void takeover_add(struct takeovers *all, const char *gateway, const char *text)
+{
+	struct takeover *t = &all->of[all->n];
+
+	if (!takeover_parse(text, t))
+		return;
+	snprintf(t->gateway, sizeof(t->gateway), "%.*s", GATEWAY_NAME_MAX, gateway);
+	all->n++;
+}
+
+void takeovers_get(struct takeovers *out)
+{
+	struct gateway others[GATEWAYS_MAX];
+	const unsigned n = other_gateways(others, true);
+	char text[ANNOUNCE_MAX];
+
+	out->n = 0;
+	/* Not from the table, which this gateway may be unable to write. */
+	cluster_announcing(ANNOUNCE_TAKEOVER, text);
+	takeover_add(out, cluster_state.self.name, text);
+	for (unsigned i = 0; i < n; i++)
+		if (cluster_announced(ANNOUNCE_TAKEOVER, &others[i], text))
+			takeover_add(out, others[i].name, text);
+}
+
+const struct takeover *takeovers_find(const struct takeovers *all, const char *gateway)
+{
+	for (unsigned i = 0; i < all->n; i++)
+		if (!strcmp(all->of[i].gateway, gateway))
+			return &all->of[i];
+	return NULL;
+}
+
+/* Returns whether that gateway is unfit for the LUN, with a sentence in why. */
+static bool is_unfit(const struct takeovers *all, const struct share *s, const char *gateway,
+		     char *why, size_t size)
+{
+	const struct takeover *t = gateway ? takeovers_find(all, gateway) : NULL;
+
+	if (!t || takeover_verdict(t, s->lun) != TAKEOVER_UNFIT)
+		return false;
+	snprintf(why, size, "gateway %s could not open LUN %s in its takeover check (%s%s)",
+		 gateway, s->lun, t->failing == 1 ? "" : "one of several failures: ", t->reason);
+	return true;
+}
+
+bool takeover_refuses(const char *lun, const char *gateway, char *why, size_t size)
+{
+	struct takeovers all;
+	bool refuses = false;
+
+	takeovers_get(&all);
+	pthread_mutex_lock(&cluster_state.lock);
+	for (const struct share *s = cluster_state.shares; s && !refuses; s = s->next) {
+		if (!lun && s->is == SEAT_MINE && s->refs)
+			refuses = is_unfit(&all, s,
+					   rules_heir(&cluster_state.rules, &s->seat, s->names),
+					   why, size);
+		else if (lun && !strcmp(s->lun, lun) && strcmp(s->seat.gateway, gateway) != 0)
+			refuses = is_unfit(&all, s, gateway, why, size);
+	}
+	pthread_mutex_unlock(&cluster_state.lock);
+	return refuses;
 }
 
 /* ---- what they change ------------------------------------------------------------------------ */
@@ -203,14 +272,14 @@ static bool is_wanted(const struct seat *s)
 	return is;
 }
 
-/* Removes the traits of a LUN, or all its lines in one step. Returns as client_remove(). */
+/* Removes the fingerprint of a LUN, or all its lines in one step. Returns as client_remove(). */
 static int lun_remove(const struct row *lun, bool all)
 {
 	const char *names = lun->key + strlen(TABLE_LUN);
-	char traits[TABLE_KEY_MAX], question[TABLE_KEY_MAX];
-	const char *const keys[] = { traits, question, lun->key };
+	char fingerprint[TABLE_KEY_MAX], question[TABLE_KEY_MAX];
+	const char *const keys[] = { fingerprint, question, lun->key };
 
-	snprintf(traits, sizeof(traits), TABLE_DISK "%.32s", names);
+	snprintf(fingerprint, sizeof(fingerprint), TABLE_DISK "%.32s", names);
 	snprintf(question, sizeof(question), TABLE_ASK "%.32s", names);
 	return client_remove_if(lun->key, lun->text, keys,
 				all ? sizeof(keys) / sizeof(keys[0]) : 1);

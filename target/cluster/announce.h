@@ -15,8 +15,6 @@ enum announce_kind {
 	ANNOUNCE_KINDS,
 };
 
-enum { ANNOUNCE_MAX = 1024 }; /* bytes of a text, with its NUL */
-
 /*
  * Publishes text, which is copied and cut to ANNOUNCE_MAX; "" withdraws it. Does not wait for Ceph.
  * Any thread, without cluster_state.lock.

@@ -211,6 +211,7 @@ unsigned cluster_leave(void)
 	if (!cluster_state.on)
 		return 0;
 	pthread_mutex_lock(&cluster_state.lock);
+	cluster_state.leaving = true;
 	for (const struct share *s = cluster_state.shares; s; s = s->next)
 		n += is_left(s);
 	if (n && !cluster_state.self.away) {

@@ -1,215 +1,212 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Several gateways serve the same LUNs, each LUN through one of them at a time (docs/gateways.md).
- * A thread keeps this gateway alive in the eyes of the others, and decides with them who has which
- * LUN. Whoever opens a LUN asks for its seat, and closes the LUN when it has lost that.
+ * Several gateways serve the same images in Ceph (docs/gateways.md). This header is the daemon's
+ * interface to them. Status and administration are in admin.h, forwarded commands in proxy/proxy.h;
+ * all other headers of cluster/ and proxy/ are private.
+ *
+ * Each LUN has one owner at a time, and is in standby on the other gateways. They agree through one
+ * object in Ceph, the table (protocol/table.h), whose lines change by compare-and-swap. A LUN's
+ * ownership record is its "seat", and has an epoch that grows with each owner. A failover:
+ *
+ *	heartbeat_round	heartbeat.c, every 300 ms: raises our heartbeat, then reads the table
+ *	rules_judge	protocol/failover_rules.c: a gateway whose heartbeat stands still for 2 s is
+ *			dead; the others are ranked for its LUNs
+ *	seat_step	protocol/ownership_step.c: the next record, with a new epoch and owner
+ *	share_enter	the daemon gets that epoch, and opens the LU as any other, except that:
+ *	image_lock	backends/rbd/rbd_lock.c: fences the last owner's client, waits for the
+ *			newest osdmap, and takes the image's lock. It asks a client that took the
+ *			lock during the handover (`rbd flatten`), and waits for any other
+ *	saved_open	state_objects.c: opening an object for writing raises its epoch, and changes
+ *			with a lower epoch fail
+ *
+ * Then our ports become active, and commands that hosts sent meanwhile are carried out. In a
+ * planned move the owner first drains and closes the LU, and then gives it away without a fence.
+ *
+ * Safety needs no clock. Ceph refuses whatever a former owner still sends: its writes, because its
+ * client is fenced (fences.h) before the successor reads anything, and its changes of reservations,
+ * because of the epoch. There is one exception, which no host can observe: a write that a dead
+ * gateway had already sent may land in a block that no successor has read or written since. It
+ * looks like a write before the fence.
+ *
+ * Current answers need a lease. For 1.5 s from the start of a round a gateway knows that nobody has
+ * taken its LUNs. After that, whatever it would answer from memory, such as reservations, becomes
+ * BUSY (lu_outdated()). It also starts and confirms no I/O (backends/rbd/rbd_io.c): the fence may
+ * have been removed, and librbd answers some requests from its own copy of the object map. Leases
+ * use the real clock. Waits for another gateway use the table clock (protocol/failover_rules.h),
+ * which leaves out stalls of Ceph.
+ *
+ * A LUN goes only to gateways that have it in their configuration; each says so in the LUN's line.
+ * One that has configured another disk under that name counts as not having it, and one that cannot
+ * open it passes it on. A LUN is bound to the id of its image, which the first owner records,
+ * because a name in Ceph can pass to another image (protocol/lun_fingerprint.h).
+ *
+ * The saved state and the journals of such a LUN are objects in Ceph, with the same contents as the
+ * files of a single server. The owner writes them, so the witness knows only the owner's sessions.
+ *
+ * Unless its comment says otherwise, a function may be called on any thread, also a reactor, and
+ * does not wait for Ceph.
  */
 #ifndef TARGET_CLUSTER_CLUSTER_H
 #define TARGET_CLUSTER_CLUSTER_H
 
 #include "backends/backend.h"
 #include "scsi/lu.h"
-#include "target/cluster/protocol/reply_cache.h"
-#include "target/cluster/protocol/failover_rules.h"
+#include "target/cluster/protocol/table.h"
 
 struct config;
 struct config_lun;
-struct share;
+struct config_target;
+struct message_in;
 
-/* What the thread tells. Any function may be called at any time, must not wait, and may be NULL. */
+/* ---- this gateway ---------------------------------------------------------------------------- */
+
+/* Callbacks, on threads of the cluster. Each may be NULL, and may be called at any time. */
 struct cluster_hooks {
-	void (*seats)(void);  /* seats have changed: LUNs can be opened, or must be closed */
-	void (*groups)(void); /* the gateways have other port groups */
+	/* Ownership has changed: LUNs can be opened, or must be closed. Must not block. */
+	void (*seats)(void);
+	/* The target portal groups of the gateways have changed. Must not block. */
+	void (*groups)(void);
 	/*
-	 * Neither Ceph's monitors nor its disks answer. Others take over, and hosts shall go to
-	 * them. false: they answer again.
+	 * true: neither Ceph's monitors nor its OSDs answer. Other gateways take over, and hosts
+	 * should fail over to them. false: Ceph answers again. May wait for reactors.
 	 */
 	void (*cut_off)(bool cut);
-	/* Called every second. It may wait for reactors. */
+	/* Called every second, to find I/O that hangs (share_hangs()). May wait for reactors. */
 	void (*look)(void);
-	/*
-	 * Another gateway asks whether this one can read a piece of the LUN's disk: share_can().
-	 * Returns false if that cannot be tried now.
-	 */
-	bool (*read)(struct share *s, const struct piece *piece);
+	/* A message from another gateway, for proxy_receive(). Must not block. */
+	void (*message)(const struct message_in *m);
 };
 
 /*
- * Begins, if the configuration has a section `cluster`. hooks: must stay. Returns 0 or -errno. Main
- * thread, before a LUN is opened. Trouble with Ceph is no error: the thread tries again.
+ * Starts the threads, if the configuration has a section `cluster`. hooks must stay valid. Returns
+ * 0 or -errno; an unreachable Ceph is no error, and is retried. Main thread, before a LUN is
+ * opened.
  */
 int cluster_start(const struct config *cfg, const struct cluster_hooks *hooks);
-/* The portals may have other groups. Any thread. */
+/* Publishes the portals and portal groups of a reloaded configuration. */
 void cluster_renew(const struct config *cfg);
+/* The LUNs of a reloaded configuration are open: repeats the takeover check with it. */
+void standby_reloaded(const struct config *cfg);
+
 /*
- * The daemon ends soon: the others get all seats that this gateway has, if there are others.
- * Returns how many no other gateway has yet. Any thread.
+ * The steps of a shutdown, in this order, on the main thread.
+ *
+ * Starts to hand all LUNs over to other gateways, if there are any. Returns how many have no new
+ * owner yet. May be repeated, on any thread.
  */
 unsigned cluster_leave(void);
-/* Gives up all seats, and waits some seconds for that. When all LUNs are closed. Main thread. */
-void cluster_stop(void);
-bool cluster_on(void);	   /* any thread */
-uint64_t cluster_id(void); /* of this gateway, as in struct gateway; any thread */
-/* Whether the gateway with this id is alive. Any thread. */
-bool cluster_lives(uint64_t id);
-/* The last beat that the table has; 0: others may take this gateway for dead. Any thread. */
-uint64_t cluster_beat(void);
 /*
- * Whether a message that another gateway sent with this beat is so young that its host still waits.
- * Any thread.
+ * Ends the takeover check. Returns false if it still waits for Ceph after a second: then the
+ * process must end without running the destructors of Ceph's libraries.
  */
-bool cluster_recent(uint64_t id, uint64_t beat);
+bool standby_stop(void);
+/* Afterwards no message and no reply of another gateway is delivered. */
+void message_end(void);
+/* When all LUNs are closed: gives up their ownership and leaves the table. Waits for up to 4 s. */
+void cluster_stop(void);
+/* Whether a probe (share_hangs()) still runs. Then Ceph's destructors must not run either. */
+bool reach_busy(void);
 
+/* Whether this daemon is a gateway. */
+bool cluster_on(void);
+/* This gateway's struct gateway.id. */
+uint64_t cluster_id(void);
+/* The last value that cluster_hooks.cut_off was called with. */
 bool cluster_is_cut_off(void);
-/* The port groups of all gateways, ascending. Returns how many, at most n. Any thread. */
+/* Copies up to n portal groups of all gateways, in ascending order. Returns how many. */
 unsigned cluster_groups(uint16_t *out, unsigned n);
-/* Whether another gateway has this port group, and then its name. Any thread. */
-bool cluster_with_group(uint16_t group, char name[GATEWAY_NAME_MAX + 1]);
+/* Whether another gateway, alive or dead, has this portal group. Then why has a sentence. */
+bool cluster_group_taken(uint16_t group, char *why, size_t size);
+/*
+ * Calls fn with the TargetAddress of each portal of the other gateways that have this target. Dead
+ * ones count: open-iscsi drops a portal that discovery no longer names, and would not use it when
+ * the gateway is back.
+ */
+void portals_of_others(const char *target, void (*fn)(void *arg, const char *address), void *arg);
 
-/* ---- the seat of a LUN ----------------------------------------------------------------------- */
+/* ---- a shared LUN ---------------------------------------------------------------------------- */
 
+/* This gateway's record of a LUN that several gateways serve. */
 struct share;
 
 /*
- * names: as the state directory knows the LUN (state/identity.h). lun: "TARGET/NAME". uuid: as
- * configured, or NULL. NULL: out of memory. Any thread, as all that follow.
+ * Returns a reference to the record, or NULL without memory. While one exists, this gateway is a
+ * candidate for the LUN. names: the hash of the target's and the LUN's name (state/identity.h).
+ * lun: "TARGET/NAME". uuid: as configured, or NULL.
  */
 struct share *share_get(const uint8_t names[16], const char *lun, const uint8_t *uuid);
-void share_put(struct share *s); /* also NULL */
+void share_put(struct share *s); /* s may be NULL */
+/* Publishes the LUN numbers that l has in target t, for comparison. s may be NULL. */
+void lun_numbers_set(struct share *s, const struct config_target *t, const struct config_lun *l);
+/* Copies its key in the table. The same disk under another name has another key. */
+void share_key(const struct share *s, char out[TABLE_KEY_MAX]);
 
-/* What a gateway that wants to serve a LUN has to know. */
 struct share_view {
 	struct seat seat;
-	struct lu_active active; /* the port groups of the gateway that has it */
+	struct lu_active active; /* the owner's portal groups */
 };
 /*
- * Takes the seat, if this gateway has it: it stays until share_leave(). Returns 0;
- * -EREMOTE: another gateway serves the LUN; -EINPROGRESS: that is not decided yet, or not known,
- * with a sentence in why. If l is not the disk that the gateways serve (lun_fingerprint.h), this
- * one only stands by; and not even that if hosts would take it for another disk.
+ * Call this before each attempt to open the LUN; it copies l and always fills *v. Returns
+ *
+ *	0		this gateway is the owner. It gives the LUN to no other before share_leave()
+ *	-EREMOTE	another gateway is the owner, and this one stands by
+ *	-EINPROGRESS	neither, with a sentence in why: the owner is undecided or unknown
+ *
+ * If l is not the disk that the gateways serve (protocol/lun_fingerprint.h), this gateway never
+ * becomes the owner. If hosts would take l for another disk, it does not stand by or forward
+ * commands either.
  */
 int share_enter(struct share *s, const struct config_lun *l, struct share_view *v, char *why,
 		size_t size);
 /*
- * The LUN is closed, or could not be opened: another gateway may have it. epoch: of the seat that
- * was entered.
+ * The LUN is closed, or could not be opened, and may go to another gateway. epoch, here and below:
+ * v->seat.epoch of the successful share_enter().
  */
 void share_leave(struct share *s, uint64_t epoch);
 /*
- * The same while something of this gateway still hangs in Ceph, ms until now: the next owner fences
- * it, as if this gateway had died. Returns false, and does nothing, unless another gateway shall
- * have the LUN, and has reached its disk when this one did not, or that lasts too long.
+ * The same while closing has hung in Ceph for ms: the next owner fences this gateway as if it had
+ * died. Does nothing and returns false unless the LUN has another owner already, or is to move and
+ * either its disk answers only the other gateway or ms has reached 10 s.
  */
 bool share_let_go(struct share *s, uint64_t epoch, uint64_t ms);
-/*
- * Whether what this gateway knows of a LUN that it opened with this epoch is what all gateways
- * know. If not, it says nothing about reservations. Any thread, also reactors.
- */
-bool share_is_fresh(const struct share *s, uint64_t epoch);
-/* The same, and whether it can become so again. */
-enum lease share_lease(const struct share *s, uint64_t epoch);
-/* The id of the image that the gateways serve as this LUN; "" if they have recorded none. */
-void share_image_id(const struct share *s, char id[IMAGE_ID_MAX]);
-/* This gateway has opened the image with this id. It is recorded if the table has none. */
-void share_image_opened(struct share *s, const char *id);
-/* Whether another gateway has served the LUN within the last minute, while it was online here. */
-bool share_in_handover(const struct share *s);
-/* Whether this gateway has configured the disk that the others serve: lun_fingerprint.h. */
-bool share_is_alike(const struct share *s);
-/* Whether a LUN that was opened with this epoch has to be closed. */
-bool share_lost(const struct share *s, uint64_t epoch);
-/* Whether this gateway has other port groups now than these, with which the LUN was opened. */
-bool share_regrouped(const struct share *s, const struct lu_active *was);
-/* Hosts know the disk by this UUID. The seat gets it before the LUN is served the first time. */
-void share_rename(struct share *s, const uint8_t uuid[16]);
-/* Whether hosts are served now. Otherwise it could not be opened, or not any more. */
+
+/* Reports whether hosts are served now. false: the LUN could not be opened, or has failed. */
 void share_opened(struct share *s, bool open);
-/* Its saved state is of a later epoch: this gateway takes the seat anew, with one after that. */
+/* Reports the id of the opened image. It is recorded if the table has none. */
+void share_image_opened(struct share *s, const char *id);
+/* Reports the size of the disk in bytes. */
+void share_size(struct share *s, uint64_t size);
+/* Sets the UUID by which hosts know the disk, before the LUN is served for the first time. */
+void share_rename(struct share *s, const uint8_t uuid[16]);
+/* The saved state has a later epoch than ours: ownership is taken again, with a higher one. */
 void share_outdated(struct share *s);
 /*
- * This gateway cannot serve it, and the next one shall try. One that tried in vain is left out for
- * a minute.
+ * This gateway cannot open the LUN, and the next candidate should try. One that has failed is
+ * skipped for a minute.
  */
 void share_pass(struct share *s);
-/* Whether its disk did not answer this gateway in the seat with this epoch, but another one. */
+/*
+ * An operation on len bytes at off hangs; key is not 0, and differs for each operation. Call this
+ * every second while it lasts. If the disk answers only another gateway, that one gets the LUN
+ * (reach_vote.h).
+ */
+void share_hangs(struct share *s, uint64_t key, uint64_t off, uint64_t len);
+
+/* Whether this gateway owns the LUN in this epoch and its lease is valid. Takes no lock. */
+bool share_is_fresh(const struct share *s, uint64_t epoch);
+/* The same, but tells an expired lease, which may become valid again, from a lost one. */
+enum lease share_lease(const struct share *s, uint64_t epoch);
+/* Whether a LUN that was opened in this epoch has to be closed. */
+bool share_lost(const struct share *s, uint64_t epoch);
+/* Whether it was offered in this epoch, within a minute, because its disk did not answer here. */
 bool share_unreached(struct share *s, uint64_t epoch);
-enum offer {
-	OFFER_HOSTS, /* hosts reach only that gateway */
-	OFFER_DISK,  /* that gateway reaches the disk, and this one does not */
-};
-/* The gateway with this id shall have it. */
-void share_offer(struct share *s, uint64_t gateway, enum offer why);
-
-/* ---- disks that do not answer: reach_vote.c -------------------------------------------------- */
-
-enum read_result {
-	READ_NONE, /* not tried, or not to the end */
-	READ_BEGUN,
-	READ_GOOD,
-	READ_FAILED,
-};
-/*
- * Something that this gateway does with its disk hangs, in this range; key: another number for each
- * such thing. To be called every second while it lasts. Returns true if another gateway can read a
- * piece of the range, in *piece, and this one is to try it now: share_read() follows. If that
- * fails, and the same thing still hangs afterwards, the other gateway gets the LUN.
- */
-bool share_hangs(struct share *s, uint64_t key, uint64_t off, uint64_t len, struct piece *piece);
-void share_read(struct share *s, const struct piece *piece, enum read_result result);
-/* This gateway can read what another one has asked: struct cluster_hooks.read. */
-void share_can(struct share *s, const struct piece *piece);
-/*
- * Answers to changes that other gateways passed on: see reply_cache.h. share_given() takes also
- * from which number on that gateway awaits answers, and returns false if the message is new. Any
- * thread.
- */
-bool share_given(struct share *s, uint64_t from, uint64_t lowest, uint64_t number,
-		 struct cached_reply *out);
-void share_give(struct share *s, const struct cached_reply *a);
-/* Its key in the table: another name of the same disk has another one. */
-void share_key(const struct share *s, char out[TABLE_KEY_MAX]);
-/* The disk has this size now. */
-void share_size(struct share *s, uint64_t size);
-/* To which gateway messages about the LUN go, and the epoch of its seat. False: to none now. */
-bool share_owner(const struct share *s, struct seat *out);
-
-/* ---- for administrators ---------------------------------------------------------------------- */
-
-struct cluster_status {
-	struct rules rules;
-	bool fresh, cut_off;
-	uint64_t now;
-	/* When the gateway in the same place of rules.peers was heard last; 0: it lives. */
-	uint64_t silent[GATEWAYS_MAX];
-	uint64_t taken;	   /* so often this gateway has taken a LUN since it started */
-	char trouble[256]; /* why this gateway takes no part; "": it does */
-	/*
-	 * LUNs that it has configured otherwise (lun_fingerprint.h), and a sentence about one of
-	 * them.
-	 */
-	unsigned nunlike;
-	char unlike[SEAT_LUN_MAX + 256];
-};
-void cluster_status(struct cluster_status *out);
-uint64_t cluster_table_clock(void); /* struct rules.clock */
-/* For so long, in ms, the line of a LUN has been the same, or the LUN has not been open. */
-struct seat_age {
-	uint64_t line, shut;
-};
-/* Calls fn for each LUN of the table, also of those that this gateway has not configured. */
-void cluster_seats(void (*fn)(void *arg, const struct seat *s, const struct seat_age *age),
-		   void *arg);
-/*
- * The gateway shall have the LUN; all LUNs of this gateway shall go; a gateway or LUN that is gone
- * for good is forgotten. Return 0 or -errno with a sentence in why. May block.
- */
-int cluster_move(const char *lun, const char *gateway, char *why, size_t size);
-int cluster_away(bool away, char *why, size_t size);
-int cluster_forget(const char *name, char *why, size_t size);
-/*
- * Removes the traits of a LUN that is offline on all gateways: the one that serves it next writes
- * its own. Its identity and reservations stay. The same results.
- */
-int cluster_redefine(const char *lun, char *why, size_t size);
+/* Whether this gateway is the owner, and has other portal groups than when it opened the LUN. */
+bool share_regrouped(const struct share *s, const struct lu_active *was);
+/* Whether another gateway has served the LUN within the last minute, while it was online here. */
+bool share_in_handover(const struct share *s);
+/* Whether this gateway has configured the same disk as the others. */
+bool share_is_alike(const struct share *s);
+/* Copies the id of the image that the LUN is bound to; "" if none is recorded. */
+void share_image_id(const struct share *s, char id[IMAGE_ID_MAX]);
 
 #endif

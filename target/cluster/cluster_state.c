@@ -5,8 +5,10 @@
 #include <string.h>
 #include <time.h>
 
+#include "target/cluster/admin.h"
 #include "target/cluster/cluster.h"
 #include "target/cluster/cluster_state.h"
+#include "target/cluster/message.h"
 #include "target/config/config.h"
 #include "target/log/log.h"
 
@@ -77,6 +79,16 @@ unsigned cluster_groups(uint16_t *out, unsigned n)
 	memcpy(out, cluster_state.groups, n * sizeof(*out));
 	pthread_mutex_unlock(&cluster_state.lock);
 	return n;
+}
+
+bool cluster_group_taken(uint16_t group, char *why, size_t size)
+{
+	bool taken;
+
+	pthread_mutex_lock(&cluster_state.lock);
+	taken = rules_group_taken(&cluster_state.rules, group, why, size);
+	pthread_mutex_unlock(&cluster_state.lock);
+	return taken;
 }
 
 bool cluster_with_group(uint16_t group, char name[GATEWAY_NAME_MAX + 1])

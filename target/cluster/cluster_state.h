@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * What the files behind cluster.h share: the table as the heartbeat thread has read it last, and
- * the seats of this gateway's LUNs.
+ * Private state of target/cluster: the table as the heartbeat thread has read it last, and this
+ * gateway's record of each shared LUN. "With the lock" means that the caller holds
+ * cluster_state.lock. Reactors take it too, so it is never held while Ceph works.
  */
 #ifndef TARGET_CLUSTER_CLUSTER_STATE_H
 #define TARGET_CLUSTER_CLUSTER_STATE_H
@@ -10,29 +11,19 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "target/cluster/table_client.h"
 #include "target/cluster/cluster.h"
-#include "target/cluster/protocol/reply_cache.h"
+#include "target/cluster/message.h"
 #include "target/cluster/protocol/failover_rules.h"
 #include "target/cluster/protocol/liveness.h"
-#include "target/cluster/protocol/ownership_step.h"
 #include "target/cluster/protocol/lun_fingerprint.h"
-#include "target/cluster/protocol/table.h"
-
-/* Something hangs here, and others are asked: reach_vote.c. */
-struct vote {
-	uint64_t key;	  /* of what hangs */
-	struct piece ask; /* len 0: nobody is asked */
-	uint64_t at;	  /* when it was asked */
-	unsigned tries;	  /* questions about this key */
-	bool put;	  /* it is in the table */
-	enum read_result here;
-	bool assumed; /* it was not read here, because another disk was */
-};
+#include "target/cluster/protocol/ownership_step.h"
+#include "target/cluster/reach_vote.h"
+#include "target/cluster/table_client.h"
 
 struct share {
 	struct share *next;
 	unsigned refs;
+	struct config_lun *config;   /* a copy from the last share_enter(), for probes; or NULL */
 	uint64_t entered;	     /* an opening uses the seat with this epoch; 0: none */
 	uint64_t let_go;	     /* see share_let_go(): the epoch that nobody enters again */
 	uint64_t unreached;	     /* the epoch that had OFFER_DISK, and */
@@ -43,20 +34,19 @@ struct share {
 	uint8_t uuid[16];
 	char lun[SEAT_LUN_MAX + 1];
 	char text[TABLE_TEXT_MAX]; /* its line in the table; "": none */
-	/* Those of our configuration (lun_fingerprint.h); "": no opening has told them yet. */
-	char traits[TABLE_TEXT_MAX];
-	char image_id[IMAGE_ID_MAX]; /* of the image that is open here, or was last */
-	uint64_t fingerprint_since;  /* cluster_now() when they changed, or the LUN went online */
-	enum fingerprint_differ unlike; /* from those in the table: seat_compare() */
+	/* Of our configuration (lun_fingerprint.h); "": before the first share_enter(). */
+	char fingerprint[TABLE_TEXT_MAX];
+	char image_id[IMAGE_ID_MAX];	/* of the image that is open here, or was last */
+	uint64_t fingerprint_since;	/* cluster_now() when it changed, or the LUN went online */
+	enum fingerprint_differ unlike; /* from that in the table: seat_compare() */
 	bool compared;			/* with a table that was read after fingerprint_since */
-	char numbers[16];      /* of our configuration (lun_numbers.h); "": not known yet */
-	bool fingerprint_done; /* the line in the table has an image id and our `numbers` */
+	char numbers[16];      /* of our configuration (the word `lun`); "": not known yet */
+	bool fingerprint_done; /* fingerprint_put() has nothing to add to the line */
 	struct seat seat;
 	enum verdict is;
 	uint64_t valid; /* atomic: epoch of our seat; 0: we do not have it */
 	uint64_t free_since;
-	uint64_t
-		served_at; /* cluster_now() when another gateway was last known to serve it; or 0 */
+	uint64_t served_at; /* when another gateway was last known to serve it; or 0 */
 	char offer[GATEWAY_NAME_MAX + 1]; /* who shall have it; "": nobody else */
 	struct passed passed;
 	struct vote vote;
@@ -74,7 +64,8 @@ extern struct cluster_state {
 	pthread_cond_t wake, ended;
 	pthread_t heartbeat, watcher, fences;
 	bool on, stop, hurry;
-	bool over; /* the heartbeat thread has ended */
+	bool leaving; /* cluster_leave() was called */
+	bool over;    /* the heartbeat thread has ended */
 	const struct config *cfg;
 	const struct cluster_hooks *hooks;
 	struct gateway self;
@@ -119,22 +110,17 @@ int heartbeat_round(void);
 void seat_judge(struct share *s);
 /*
  * Sets s->unlike, and returns it with a sentence in why; size may be 0. It stays when the table
- * loses its traits: whoever removed them could not see that this gateway has the LUN, and its
- * mistake must not become the rule. It does not stay if the table was older than our traits: then
- * the LUN may have been redefined before it went online here. With the lock.
+ * loses its fingerprint: whoever removed them could not see that this gateway has the LUN, and its
+ * mistake must not become the rule. It does not stay if the table was older than our fingerprint:
+ * then the LUN may have been redefined before it went online here. With the lock.
  */
 enum fingerprint_differ seat_compare(struct share *s, char *why, size_t size);
-/* The LUN's traits in the table; NULL: it has none. With the lock. */
+/* The LUN's fingerprint in the table; NULL: it has none. With the lock. */
 const struct row *fingerprint_row(const struct share *s);
 /* Whether this gateway has the LUN in its configuration, as the others do. With the lock. */
 bool seat_wanted(const struct share *s);
 /* Changes the table. Returns 0 or -errno. The heartbeat thread only. */
 int seats_run(void);
-/*
- * reach_vote.c. Asks other gateways, and answers them, through the table. Returns 0 or -errno. The
- * heartbeat thread only.
- */
-int votes_run(void);
 
 /* shared_lu.c: share_offer() with the lock. */
 void seat_offer(struct share *s, uint64_t gateway, enum offer why);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/cluster/connection.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <pthread.h>
 #include <stdatomic.h>
@@ -39,6 +40,7 @@ struct connection *connection_get(void)
 void connection_put(struct connection *k)
 {
 	pthread_mutex_lock(&lock);
+	assert(k->refs);
 	k->refs--;
 	pthread_mutex_unlock(&lock);
 }
@@ -125,6 +127,7 @@ void connection_switch(void)
 	bool new_key;
 
 	pthread_mutex_lock(&lock);
+	assert(waiting);
 	new_key = current && current->key != waiting->key;
 	replace(&current, waiting);
 	waiting = NULL;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The librados client behind table_client.h. It keeps the key and the capabilities with which it
- * has connected, so it is replaced when those have changed: the standby thread connects, the
- * heartbeat thread switches between two rounds, and the old client is closed after its last
- * operation.
+ * has connected, so it is replaced when Ceph denies it something, or accepts another key from the
+ * keyring. The standby thread connects, the heartbeat thread switches between two rounds, and the
+ * old client is closed after its last operation.
  */
 #ifndef TARGET_CLUSTER_CONNECTION_H
 #define TARGET_CLUSTER_CONNECTION_H

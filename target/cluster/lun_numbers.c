@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/cluster/lun_numbers.h"
-
+/* Whether all gateways give a disk the same LUN numbers: see `lun` in lun_fingerprint.h. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "target/base/crc32c_text.h"
+#include "target/cluster/admin.h"
 #include "target/cluster/cluster_state.h"
 #include "target/config/config.h"
 

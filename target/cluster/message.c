@@ -7,9 +7,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "target/cluster/cluster_state.h"
 #include "target/cluster/table_client.h"
-
-void (*message_handler)(const struct message_in *l);
 
 /* Threads of librados go on when those who are told have ended. */
 static struct {
@@ -116,8 +115,8 @@ void message_wake(const char *gateway, uint64_t id)
 void message_arrived(const struct message_in *l)
 {
 	pthread_mutex_lock(&end.lock);
-	if (message_handler && !end.over)
-		message_handler(l);
+	if (cluster_state.hooks->message && !end.over)
+		cluster_state.hooks->message(l);
 	else
 		message_answer(l, NULL, 0);
 	pthread_mutex_unlock(&end.lock);

@@ -1,22 +1,24 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Messages from gateway to gateway, through Ceph: no other network connects them. A message may
- * arrive twice, or late, or not at all: who sends it repeats it, and who gets it must know it.
+ * Messages between gateways, and what else target/proxy needs to forward commands. Messages go
+ * through Ceph's watch/notify (protocol/object_names.h): no other network connects gateways. One
+ * may arrive twice, late or not at all, so the sender repeats it and the receiver detects
+ * duplicates. Any thread; nothing blocks but message_drain().
  */
 #ifndef TARGET_CLUSTER_MESSAGE_H
 #define TARGET_CLUSTER_MESSAGE_H
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
+#include "target/cluster/cluster.h"
+#include "target/cluster/protocol/reply_cache.h"
 
 /* ---- sending --------------------------------------------------------------------------------- */
 
+/* From malloc(), at the start of its allocation: after message_end() it is freed without done(). */
 struct message_out {
 	/*
-	 * On a thread of librados; must not block. answer: NULL if there was none in
-	 * MESSAGE_TIMEOUT_MS, which says nothing; freed when done() returns. done NULL: the sender
-	 * awaits no answer, and p, which is from malloc(), is freed instead.
+	 * Called on a thread of librados; must not block. answer is valid during the call. It is
+	 * NULL after a time-out, and then the message may or may not have arrived. If done is NULL,
+	 * p is freed instead.
 	 */
 	void (*done)(struct message_out *p, const void *answer, size_t len);
 	/* Private. */
@@ -27,41 +29,55 @@ struct message_out {
 enum { MESSAGE_TIMEOUT_MS = 3000 };
 
 /*
- * Sends a message and waits for an answer. id: struct gateway.id. data: only for the duration of
- * the call. p belongs to the caller again when done() is called. Returns 0 or -errno; then done()
- * is not called. Any thread; does not block.
+ * Sends a copy of data. id: the receiver's struct gateway.id. Returns 0, and then p belongs to this
+ * module until done() is called; or -errno.
  */
 int message_send(const char *gateway, uint64_t id, struct message_out *p, const void *data,
 		 size_t len);
-/* Asks a gateway to look at the table now. Any thread; does not block. */
+/* Asks a gateway to read the table now. */
 void message_wake(const char *gateway, uint64_t id);
-
 /*
- * From now on no message arrives, and each post is freed instead of calling its done(). The daemon
- * ends. Any thread but one of librados.
- */
-void message_end(void);
-/*
- * Waits until no post is in flight: rados_shutdown() neither completes nor frees them. That takes
- * at most MESSAGE_TIMEOUT_MS while Ceph answers.
+ * Waits until no message is in flight: rados_shutdown() neither completes nor frees them. That
+ * takes at most MESSAGE_TIMEOUT_MS while Ceph answers.
  */
 void message_drain(void);
 
-/* ---- getting --------------------------------------------------------------------------------- */
+/* Copies the LUN's ownership record. Returns whether another gateway is the owner. */
+bool share_owner(const struct share *s, struct seat *out);
+/* This gateway's last heartbeat in the table, which dates a message; 0: the lease has expired. */
+uint64_t cluster_beat(void);
 
+/* ---- receiving ------------------------------------------------------------------------------- */
+
+/* The receiver may copy this structure, and calls message_answer() once, at any time. */
 struct message_in {
-	uint64_t notify, cookie; /* to answer it */
-	const void *data;	 /* only for the duration of the call */
+	uint64_t notify, cookie; /* identify it in the answer */
+	const void *data;	 /* valid only during cluster_hooks.message() */
 	size_t len;
 };
+/* Passes a message to cluster_hooks.message(). On a thread of librados. */
+void message_arrived(const struct message_in *l);
+void message_answer(const struct message_in *l, const void *data, size_t len);
+
+/* Whether the gateway with this id is alive. */
+bool cluster_lives(uint64_t id);
+/* Whether a message that it sent with this heartbeat is so recent that its host still waits. */
+bool cluster_recent(uint64_t id, uint64_t beat);
 
 /*
- * Called for each message, on a thread of librados; must not block. It takes the letter without its
- * data, and calls message_answer() later. Set once, before the gateway gets messages.
+ * Looks a message up in the LUN's reply cache. lowest: the sender awaits no reply below this
+ * number. Returns false if the message is new, and otherwise copies its reply.
  */
-extern void (*message_handler)(const struct message_in *l);
-void message_arrived(const struct message_in *l);
-/* Any thread; does not block. */
-void message_answer(const struct message_in *l, const void *data, size_t len);
+bool share_given(struct share *s, uint64_t from, uint64_t lowest, uint64_t number,
+		 struct cached_reply *out);
+/* Adds a reply to that cache. */
+void share_give(struct share *s, const struct cached_reply *a);
+
+enum offer {
+	OFFER_HOSTS, /* hosts reach only that gateway */
+	OFFER_DISK,  /* that gateway reaches the disk, and this one does not */
+};
+/* Hands the LUN to the gateway with this id, if this one owns it and that one can take it. */
+void share_offer(struct share *s, uint64_t gateway, enum offer why);
 
 #endif

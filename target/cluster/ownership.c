@@ -35,11 +35,13 @@ const struct row *fingerprint_row(const struct share *s)
 
 enum fingerprint_differ seat_compare(struct share *s, char *why, size_t size)
 {
-	/* Without a seat nobody could forget traits that an older version has left behind. */
+	/*
+	 * Without a seat nobody could forget a fingerprint that an older version has left behind.
+	 */
 	const struct row *row = s->seat.epoch ? fingerprint_row(s) : NULL;
 
 	if (row) {
-		s->unlike = fingerprint_differ(s->traits, row->text, why, size);
+		s->unlike = fingerprint_differ(s->fingerprint, row->text, why, size);
 		s->compared = cluster_state.rules.begun > s->fingerprint_since;
 	} else if (!s->compared) {
 		s->unlike = FINGERPRINT_ALIKE;
@@ -211,7 +213,7 @@ static void fingerprint_next(const struct share *s, const char *was, char next[T
 {
 	char id[IMAGE_ID_MAX];
 
-	snprintf(next, TABLE_TEXT_MAX, "%s", was[0] ? was : s->traits);
+	snprintf(next, TABLE_TEXT_MAX, "%s", was[0] ? was : s->fingerprint);
 	if (s->image_id[0] && !fingerprint_get(next, "id", id, sizeof(id)))
 		fingerprint_set(next, "id", s->image_id);
 	if (s->numbers[0])
@@ -219,8 +221,8 @@ static void fingerprint_next(const struct share *s, const char *was, char next[T
 }
 
 /*
- * Writes or completes the traits of LUNs that are open here. Those of a LUN that cannot be opened
- * may be a mistake. Results as above. With the lock, but not while Ceph works.
+ * Writes or completes the fingerprints of LUNs that are open here. That of a LUN that cannot be
+ * opened may be a mistake. Results as above. With the lock, but not while Ceph works.
  */
 static int fingerprint_put(void)
 {
@@ -229,24 +231,24 @@ static int fingerprint_put(void)
 
 	for (struct share *s = cluster_state.shares; s && !err; s = s->next) {
 		char was[TABLE_TEXT_MAX];
-		struct row traits, seat;
+		struct row fingerprint, seat;
 		const struct row *row;
 
 		if (s->is != SEAT_MINE || !s->open || s->fingerprint_done)
 			continue;
 		row = fingerprint_row(s);
 		snprintf(was, sizeof(was), "%s", row ? row->text : "");
-		fingerprint_next(s, was, traits.text);
-		s->fingerprint_done = !strcmp(was, traits.text);
+		fingerprint_next(s, was, fingerprint.text);
+		s->fingerprint_done = !strcmp(was, fingerprint.text);
 		if (s->fingerprint_done)
 			continue;
 		if (any && cluster_now() > cluster_state.fresh + BEAT_MS)
 			return -EAGAIN;
-		fingerprint_key(s->names, traits.key);
+		fingerprint_key(s->names, fingerprint.key);
 		seat_key(s->names, seat.key);
 		memcpy(seat.text, s->text, sizeof(seat.text));
 		pthread_mutex_unlock(&cluster_state.lock);
-		err = client_swap(traits.key, was, traits.text, &seat);
+		err = client_swap(fingerprint.key, was, fingerprint.text, &seat);
 		pthread_mutex_lock(&cluster_state.lock);
 		err = err == -ECANCELED ? 0 : err;
 		any = true;

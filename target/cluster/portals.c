@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "target/base/crc32c_text.h"
+#include "target/cluster/admin.h"
 #include "target/cluster/announce.h"
 #include "target/cluster/cluster_state.h"
 #include "target/config/config_lookup.h"

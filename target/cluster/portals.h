@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The portals of all gateways, for discovery. Each gateway announces its own (announce.h):
+ * Discovery names the portals of all gateways. A reactor answers from the table as it was read last
+ * (portals_of_others() in cluster.h). Each gateway announces its portals and its shared targets in
+ * a line of its own (announce.h):
  *
  *	TARGET,TARGET... ADDRESS:PORT,GROUP ADDRESS:PORT,GROUP...
  *
@@ -13,20 +15,8 @@
 #define TARGET_CLUSTER_PORTALS_H
 
 struct config;
-struct gateway;
 
 /* Announces the portals of this configuration. Any thread. */
 void portals_announce(const struct config *cfg);
-/*
- * Calls fn with the TargetAddress of each portal of g, if g has this target (NULL: any). Loopback
- * addresses of another server are left out. Does not wait for Ceph. Any thread, also reactors.
- */
-void portals_of(const struct gateway *g, const char *target,
-		void (*fn)(void *arg, const char *address), void *arg);
-/*
- * The same for all other gateways. Dead ones count: open-iscsi drops a portal that discovery no
- * longer names, and would not use it when the gateway is back.
- */
-void portals_of_others(const char *target, void (*fn)(void *arg, const char *address), void *arg);
 
 #endif

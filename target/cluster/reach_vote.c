@@ -1,14 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * Ceph keeps a disk on many hosts, and a gateway may reach only some of them. For the others it
- * looks alive, so hosts would wait for ever. When something hangs here, the other gateways are
- * asked whether they can read a piece of what hangs. If one can, this gateway tries to read the
- * same. If it cannot, and the same thing still hangs after that, the other gateway gets the LUN.
- * An OSD that is slow, or answers in bursts, is no reason to fence anybody. Once that is proved for
- * a disk, the others that hang in the next minute are not read here, so that all get on soon.
- *
- * They ask through the table, which both reach.
- */
+#include "target/cluster/reach_vote.h"
+
 #include <errno.h>
 #include <string.h>
 
@@ -79,7 +71,7 @@ static bool compare(struct share *s)
 	return false;
 }
 
-bool share_hangs(struct share *s, uint64_t key, uint64_t off, uint64_t len, struct piece *piece)
+bool vote_hangs(struct share *s, uint64_t key, uint64_t off, uint64_t len, struct piece *piece)
 {
 	struct vote *d = &s->vote;
 	bool try = false;
@@ -102,7 +94,7 @@ bool share_hangs(struct share *s, uint64_t key, uint64_t off, uint64_t len, stru
 	return try;
 }
 
-void share_read(struct share *s, const struct piece *piece, enum read_result result)
+void vote_own_result(struct share *s, const struct piece *piece, enum read_result result)
 {
 	pthread_mutex_lock(&cluster_state.lock);
 	if (s->vote.ask.number == piece->number && s->vote.here == READ_BEGUN)
@@ -110,9 +102,17 @@ void share_read(struct share *s, const struct piece *piece, enum read_result res
 	pthread_mutex_unlock(&cluster_state.lock);
 }
 
+void share_hangs(struct share *s, uint64_t key, uint64_t off, uint64_t len)
+{
+	struct piece piece;
+
+	if (vote_hangs(s, key, off, len, &piece) && !reach_probe(s, &piece, true))
+		vote_own_result(s, &piece, READ_NONE);
+}
+
 /* ---- what others ask ------------------------------------------------------------------------- */
 
-void share_can(struct share *s, const struct piece *piece)
+void vote_readable(struct share *s, const struct piece *piece)
 {
 	pthread_mutex_lock(&cluster_state.lock);
 	if (s->heard.id == piece->id && s->heard.number == piece->number) {
@@ -134,7 +134,7 @@ static void hear(struct share *s, const struct piece *piece)
 	if (s->unreached && cluster_now() < s->unreached_at + AGAIN_MS)
 		return;
 	pthread_mutex_unlock(&cluster_state.lock);
-	tried = cluster_state.hooks->read && cluster_state.hooks->read(s, piece);
+	tried = reach_probe(s, piece, false);
 	pthread_mutex_lock(&cluster_state.lock);
 	if (!tried)
 		s->heard.id = 0;
@@ -164,7 +164,8 @@ static bool line_next(struct share *s, const char *was, char next[TABLE_TEXT_MAX
 	/* Nobody needs it any more. */
 	if (mine || (known && s->is == SEAT_MINE))
 		return true;
-	if (!known || p.can[0] || p.id != s->seat.id || cluster_state.self.away || !seat_wanted(s))
+	if (!known || p.can[0] || p.id != s->seat.id || cluster_state.self.away ||
+	    cluster_state.leaving || !seat_wanted(s))
 		return false;
 	if (s->heard.id != p.id || s->heard.number != p.number)
 		hear(s, &p);

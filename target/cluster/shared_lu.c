@@ -1,20 +1,30 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The seat of a LUN: see cluster.h. */
+/* The functions share_*() of cluster.h and message.h. */
+#include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "target/cluster/cluster_state.h"
+#include "target/cluster/message.h"
 #include "target/cluster/protocol/lun_fingerprint.h"
+#include "target/config/config_diff.h"
 #include "target/log/log.h"
 
-/* What the table has said about the traits so far does not count any more. With the lock. */
+/* What the table has said about the fingerprint so far does not count any more. With the lock. */
 static void compare_anew(struct share *s)
 {
 	s->fingerprint_since = cluster_now();
 	s->unlike = FINGERPRINT_ALIKE;
 	s->compared = false;
+}
+
+/* l may be NULL. With the lock. */
+static void config_keep(struct share *s, const struct config_lun *l)
+{
+	config_section_free(config_lun_schema(), s->config);
+	s->config = l ? config_section_copy(config_lun_schema(), l) : NULL;
 }
 
 struct share *share_get(const uint8_t names[16], const char *lun, const uint8_t *uuid)
@@ -56,19 +66,22 @@ void share_put(struct share *s)
 	if (!s)
 		return;
 	pthread_mutex_lock(&cluster_state.lock);
-	if (!--s->refs)
+	assert(s->refs);
+	if (!--s->refs) {
 		s->served_at = 0;
+		config_keep(s, NULL);
+	}
 	pthread_mutex_unlock(&cluster_state.lock);
 }
 
 /* Whether this gateway neither serves the LUN nor stands by for it. With the lock. */
 static bool keeps_out(struct share *s, const struct config_lun *l, char *why, size_t size)
 {
-	char traits[TABLE_TEXT_MAX];
+	char fingerprint[TABLE_TEXT_MAX];
 
-	fingerprint_text(l, traits);
-	if (strcmp(traits, s->traits) != 0) {
-		snprintf(s->traits, sizeof(s->traits), "%s", traits);
+	fingerprint_text(l, fingerprint);
+	if (strcmp(fingerprint, s->fingerprint) != 0) {
+		snprintf(s->fingerprint, sizeof(s->fingerprint), "%s", fingerprint);
 		compare_anew(s);
 	}
 	return seat_compare(s, why, size) >
@@ -83,6 +96,8 @@ int share_enter(struct share *s, const struct config_lun *l, struct share_view *
 
 	memset(v, 0, sizeof(*v));
 	pthread_mutex_lock(&cluster_state.lock);
+	assert(s->refs);
+	config_keep(s, l);
 	v->seat = s->seat;
 	p = s->seat.gateway[0] ? rules_peer(&cluster_state.rules, s->seat.gateway) : NULL;
 	if (p) {

@@ -9,7 +9,7 @@
 #include "backends/rbd/rbd.h"
 #include "target/cluster/announce.h"
 #include "target/cluster/cluster_state.h"
-#include "target/cluster/takeover_result.h"
+#include "target/cluster/protocol/takeover_result.h"
 #include "target/config/config.h"
 #include "target/log/log.h"
 

@@ -5,8 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "target/cluster/cluster.h"
-#include "target/cluster/takeover_result.h"
+#include "target/cluster/admin.h"
 #include "target/control/control_job.h"
 #include "target/log/log.h"
 #include "target/manage/open.h"

@@ -6,11 +6,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "target/cluster/cluster.h"
-#include "target/cluster/connection.h"
-#include "target/cluster/lun_numbers.h"
-#include "target/cluster/portals.h"
-#include "target/cluster/takeover_result.h"
+#include "target/cluster/admin.h"
 #include "target/control/query.h"
 #include "target/manage/openers.h"
 
@@ -269,7 +265,7 @@ static json_t *warnings_json(const struct listing *l)
 	for (unsigned i = 0; me && !s->trouble[0] && i < me->g.ngroups; i++)
 		if (rules_group_taken(&s->rules, me->g.groups[i], text, sizeof(text)))
 			warn(list, "critical", text, NULL);
-	if (is_old(s) && connection_waits())
+	if (is_old(s) && s->new_client_waits)
 		warn(list, "critical",
 		     "Ceph accepts a new client of this gateway, but the one in use hangs",
 		     "if that lasts while 'ceph -s' shows no problem, restart Holdfast here");

@@ -2,20 +2,16 @@
 #include "target/live/gateways.h"
 
 #include <stdbool.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "target/cluster/cluster.h"
-#include "target/cluster/message.h"
 #include "target/live/reload.h"
 #include "target/log/log.h"
 #include "target/loop/rcall.h"
 #include "target/manage/daemon_state.h"
-#include "target/proxy/proxy_client.h"
-#include "target/proxy/proxy_session.h"
+#include "target/proxy/proxy.h"
 #include "target/manage/open.h"
 #include "target/manage/openers.h"
-#include "target/manage/reach.h"
 #include "target/loop/visit.h"
 #include "target/net/conn.h"
 
@@ -78,28 +74,15 @@ static void cut_off(bool cut)
 
 static void look(void)
 {
+	const struct served *s;
 	struct visit visit;
 
 	if (!is_serving())
 		return;
 	visit_begin(&visit);
-	reach_look(served());
+	s = served();
+	reach_look(s->lus, s->nlus);
 	visit_end(&visit);
-}
-
-/* Another gateway asks. */
-static bool read_there(struct share *s, const struct piece *p)
-{
-	struct visit visit;
-	bool begun = false;
-
-	if (!is_serving())
-		return false;
-	visit_begin(&visit);
-	for (unsigned i = 0; i < served()->nlus && !begun; i++)
-		begun = served()->lus[i]->share == s && reach_answer(served()->lus[i], p);
-	visit_end(&visit);
-	return begun;
 }
 
 static void conn_cut(struct conn *c, void *lu)
@@ -126,46 +109,28 @@ static void cut(const struct lu *lu)
 	rcall_each(cut_here, (void *)(uintptr_t)lu);
 }
 
+/* On a thread of librados. */
+static void message(const struct message_in *m)
+{
+	const struct served *s;
+	struct visit visit;
+
+	visit_begin(&visit);
+	s = is_stopping() ? NULL : served();
+	proxy_receive(m, s ? s->lus : NULL, s ? s->nlus : 0);
+	visit_end(&visit);
+}
+
 static const struct cluster_hooks hooks = {
 	.seats = seats_changed,
 	.groups = groups_changed,
 	.cut_off = cut_off,
 	.look = look,
-	.read = read_there,
+	.message = message,
 };
-
-static struct lu *lu_of(const struct served *s, const uint8_t uuid[16])
-{
-	for (unsigned i = 0; i < s->nlus; i++)
-		if (s->lus[i]->share && !memcmp(lu_known(s->lus[i])->uuid, uuid, 16))
-			return s->lus[i];
-	return NULL;
-}
-
-/* On a thread of librados. */
-static void message(const struct message_in *l)
-{
-	struct relay_request rq;
-	struct visit visit;
-	struct lu *lu = NULL;
-
-	if (!relay_request_get(l->data, l->len, &rq)) {
-		guests_refuse(l, NULL);
-		return;
-	}
-	visit_begin(&visit);
-	if (!is_stopping())
-		lu = lu_of(served(), rq.uuid);
-	if (lu)
-		guests_take(lu, l, &rq);
-	else
-		guests_refuse(l, &rq);
-	visit_end(&visit);
-}
 
 int gateways_start(const struct config *cfg)
 {
-	message_handler = message;
 	daemon_state.cut = cut;
 	return cluster_start(cfg, &hooks);
 }

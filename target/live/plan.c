@@ -111,15 +111,9 @@ static void portals(struct plan *p, const struct config *now, const struct confi
 /* Hosts would take the ports of two gateways for one, and so would reservations. */
 static void groups_free(struct plan *p, const struct config *now, const struct config *next)
 {
-	struct cluster_status s;
-
-	if (!cluster_on())
-		return;
-	cluster_status(&s);
 	for (unsigned i = 0; i < next->nportals; i++)
 		if (!config_has_group(now, next->portals[i].group) &&
-		    rules_group_taken(&s.rules, next->portals[i].group, p->refused,
-				      sizeof(p->refused)))
+		    cluster_group_taken(next->portals[i].group, p->refused, sizeof(p->refused)))
 			return;
 }
 

@@ -11,7 +11,6 @@
 #include "backends/trouble.h"
 #include "target/base/json.h"
 #include "target/cluster/cluster.h"
-#include "target/cluster/standby.h"
 #include "target/config/config_lookup.h"
 #include "target/live/facts.h"
 #include "target/live/impact_report.h"

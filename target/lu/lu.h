@@ -182,7 +182,7 @@ struct lu_view {
 		const struct lu_request *rq; /* the same: the change */
 		struct drain drain;
 	} note;
-	struct { /* what was under way, when reach.c looked last, and for how long */
+	struct { /* what was under way, at the last reach_look(), and since when */
 		uint64_t what, since;
 	} oldest;
 	uint64_t rare[LU_RARES];
@@ -217,7 +217,7 @@ struct lu_observer {
 	void (*decided)(struct lu *lu);	  /* it is answered now, also if it had no effect */
 };
 
-/* How a LU forwards changes to the gateway that owns it (proxy_client.h). All calls: at home. */
+/* How a LU forwards changes to the gateway that owns it (proxy.h). All calls: at home. */
 struct lu_proxy {
 	bool (*forwards)(const struct lu *lu, const struct lu_change *c);
 	/* Takes c, which is off the queue. lu_change_decided() or lu_change_again() follows. */

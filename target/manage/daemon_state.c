@@ -5,8 +5,6 @@
 #include <string.h>
 
 #include "target/cluster/cluster.h"
-#include "target/cluster/lun_numbers.h"
-#include "target/cluster/portals.h"
 #include "target/config/config_lookup.h"
 #include "target/manage/daemon_state.h"
 #include "target/log/log.h"

@@ -21,15 +21,13 @@
 #include "target/observe/witness.h"
 #include "target/base/mutate.h"
 #include "target/lu/ua.h"
-#include "target/proxy/proxy_client.h"
+#include "target/proxy/proxy.h"
 #include "target/manage/grow.h"
-#include "target/proxy/proxy_session.h"
 #include "target/observe/history.h"
 #include "target/observe/observer.h"
 #include "target/manage/readonly_hosts.h"
 #include "target/observe/recent.h"
 #include "target/manage/shown_again.h"
-#include "target/proxy/follow_hosts.h"
 #include "target/state/identity.h"
 #include "target/state/shown.h"
 #include "target/state/state_file.h"
@@ -556,7 +554,7 @@ static int go_elsewhere(struct opening *o)
 }
 
 /*
- * Another gateway had it until now: what hosts ask waits a little (proxy_client.h). To open it may
+ * Another gateway had it until now: what hosts ask waits a little (proxy.h). To open it may
  * take a while when Ceph has much to do.
  */
 static bool is_awaited(const struct opening *o)
@@ -1003,8 +1001,7 @@ void opening_end(struct opening *o)
 		history_stop(o->lu);
 		witness_stop(o->lu);
 		unflushed_close(o->lu);
-		guests_free(o->lu);
-		follow_hosts_free(o->lu->follow_hosts);
+		proxy_free(o->lu);
 	}
 	lu_free(o->lu);
 	backend_close(o->be);

@@ -16,7 +16,7 @@
 #include "target/manage/daemon_state.h"
 #include "target/manage/open.h"
 #include "target/manage/openers.h"
-#include "target/manage/reach.h"
+#include "target/proxy/proxy.h"
 #include "target/state/host_luns.h"
 #include "target/state/presence.h"
 

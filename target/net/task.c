@@ -112,7 +112,7 @@ static inline void task_time(struct task *t)
 
 /*
  * Whether the answer comes from what this gateway knows of a LU that another one may have changed.
- * The backend has confirmed what it did (backends/rbd/rbd.c), and home what it says of a change.
+ * The backend has confirmed what it did (backends/rbd/rbd_io.c), and home what it says of a change.
  */
 __attribute__((noinline)) static bool is_outdated(const struct task *t)
 {

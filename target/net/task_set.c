@@ -5,7 +5,7 @@
 
 #include "scsi/table.h"
 #include "target/base/mutate.h"
-#include "target/proxy/proxy_client.h"
+#include "target/proxy/proxy.h"
 #include "target/net/mixed.h"
 #include "target/net/conn.h"
 #include "target/net/pace.h"

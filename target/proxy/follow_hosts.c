@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "target/cluster/cluster.h"
+#include "target/cluster/message.h"
 #include "target/lu/view.h"
 
 enum { ANSWER_MS = 1000 }; /* so long hosts have to show that they live */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A gateway may be alive for the others, and its hosts may not reach it: they read and write over
- * another one, where our LU is in standby state. If no host has a living session for it here, that
- * gateway shall have it. At home.
+ * Ownership follows the hosts. The owner of a LU may look alive to the other gateways while hosts
+ * cannot reach it: they then try to read and write over a standby path. If no host has a live
+ * session for the LU here, the LU is offered to the gateway of that path. On the LU's home reactor.
  */
 #ifndef TARGET_PROXY_FOLLOW_HOSTS_H
 #define TARGET_PROXY_FOLLOW_HOSTS_H

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/proxy/proxy_client.h"
-
+/* The side of a standby gateway: forwards commands to the owner of a LU (proxy.h). */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "target/cluster/cluster.h"
 #include "target/cluster/message.h"
+#include "target/proxy/proxy.h"
 #include "target/proxy/relay_wire.h"
 #include "target/lu/view.h"
 #include "target/proxy/follow_hosts.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Hosts that reach a LU of ours through another gateway are guests: that gateway passes on their
- * commands (proxy_client.h), but for reads and writes. A guest has a gate like any session, at the
+ * commands (proxy.h), but for reads and writes. A guest has a gate like any session, at the
  * LU's home, so unit attentions and reservations are the same for it.
  *
  * A message may come twice. What changes something is carried out once: its answer is kept until
@@ -11,6 +11,7 @@
 #define TARGET_PROXY_PROXY_SESSION_H
 
 #include "target/cluster/message.h"
+#include "target/proxy/proxy.h"
 #include "target/proxy/relay_wire.h"
 
 struct lu;
@@ -19,8 +20,6 @@ struct lu;
 void guests_take(struct lu *lu, const struct message_in *l, const struct relay_request *rq);
 /* Refuses a message for a LU that is not served here. rq NULL: it is malformed. Any thread. */
 void guests_refuse(const struct message_in *l, const struct relay_request *rq);
-/* The LU is closed: its guests go. At home. */
-void guests_end(struct lu *lu);
 void guests_free(struct lu *lu); /* when no reactor uses the LU any more */
 
 #endif

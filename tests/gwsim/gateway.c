@@ -314,7 +314,7 @@ bool lu_sure(const struct lu *l)
 	return is_fresh(l->s) && (!is_lost(l) || bug == BUG_LEASE_ONLY || bug == BUG_NO_LEASE);
 }
 
-/* As in backends/rbd/rbd.c. A gateway that is giving the LUN away still owns it. */
+/* As in backends/rbd/rbd_io.c. A gateway that is giving the LUN away still owns it. */
 bool lu_await_lease(const struct lu *l)
 {
 	const struct share *sh = &l->s->shares[l->lun];

@@ -35,7 +35,7 @@ static bool result_needs_lease(const struct cmd *c)
 	       bug != BUG_ANY_RESULT;
 }
 
-/* backends/rbd/rbd.c: I/O starts under the lease, and its result is released under the lease. */
+/* backends/rbd/rbd_io.c: I/O starts under the lease, and its result is released under the lease. */
 static void io_run(struct lu *l, struct cmd *c)
 {
 	if (l->fenced || (start_needs_lease(c) && !lu_await_lease(l))) {

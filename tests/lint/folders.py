@@ -15,8 +15,9 @@ import sys
 
 
 def read_table(path):
-    """What each folder may use, the circles of files that have a reason, and what tables may call."""
-    may, circles, tables = {}, [], {}
+    """What each folder may use, the circles of files that have a reason, what tables may call, and
+    the modules: pairs of their folders and their public headers."""
+    may, circles, tables, modules = {}, [], {}, []
     for number, line in enumerate(open(path), 1):
         left, colon, right = line.partition(':')
         if line.startswith('#') or not colon:
@@ -31,13 +32,16 @@ def read_table(path):
         if names[0] == 'table':
             tables[names[1]] = set(uses)
             continue
+        if names[0] == 'public':
+            modules.append((set(names[1:]), set(uses)))
+            continue
         for used in uses:
             if used not in may:
                 print(f'{path}:{number}: a circle between folders, or an unknown one: '
                       f'{used} is not above {names[0]}')
         for name in names:
             may[name] = set(uses) | set(names)
-    return may, circles, tables
+    return may, circles, tables, modules
 
 
 def sources(may, ending):
@@ -47,12 +51,19 @@ def sources(may, ending):
                 yield folder, f'{folder}/{name}'
 
 
-def check_includes(may):
+def check_includes(may, modules):
     for folder, name in sources(may, ('.c', '.h')):
         for number, line in enumerate(open(name), 1):
-            found = re.match(r'#include "(.*)/[^/]*"', line)
-            if found and found[1] not in may[folder]:
-                print(f'{name}:{number}: {folder} may not include {found[1]}')
+            found = re.match(r'#include "((.*)/[^/]*)"', line)
+            if not found:
+                continue
+            header, used = found.groups()
+            if used not in may[folder]:
+                print(f'{name}:{number}: {folder} may not include {used}')
+            for inside, public in modules:
+                if used in inside and folder not in inside and header not in public:
+                    print(f'{name}:{number}: {header} is private '
+                          f'(expected one of {" ".join(sorted(public))})')
 
 
 def read_symbols(may, build):
@@ -114,9 +125,9 @@ def check_calls(may, circles, tables, build):
 
 
 def main():
-    may, circles, tables = read_table(sys.argv[1])
+    may, circles, tables, modules = read_table(sys.argv[1])
     if sys.argv[2] == 'includes':
-        check_includes(may)
+        check_includes(may, modules)
     else:
         check_calls(may, circles, tables, sys.argv[3])
 

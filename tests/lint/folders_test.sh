@@ -43,6 +43,12 @@ tree
 printf 'int high(void);\nint low(void) { return high(); }\n' > low/low.c
 finds 'low/low.c: low may not use high() of high' calls build
 tree
+echo 'public low: low/low.h (a reason)' >> table
+echo '#include "low/private.h"' >> low/low.c
+finds '' includes
+echo '#include "low/private.h"' >> high/high.c
+finds 'high/high.c:4: low/private.h is private' includes
+tree
 printf 'low: high\nhigh: low\n' > table
 finds 'table:1: a circle between folders' includes
 tree

@@ -7,9 +7,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "target/cluster/admin.h"
 #include "target/cluster/announce.h"
 #include "target/cluster/cluster_state.h"
-#include "target/cluster/lun_numbers.h"
 #include "target/cluster/portals.h"
 #include "target/config/config.h"
 #include "target/live/gateways.h"
@@ -137,6 +137,8 @@ static void begin(void)
 	while (cluster_state.shares) {
 		struct share *next = cluster_state.shares->next;
 
+		while (cluster_state.shares->refs)
+			share_put(cluster_state.shares);
 		free(cluster_state.shares);
 		cluster_state.shares = next;
 	}

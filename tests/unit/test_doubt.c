@@ -23,7 +23,7 @@ static void begin(void)
 /* A second later the same still hangs. Returns whether this gateway is to read the piece. */
 static bool hangs(uint64_t key, struct piece *p)
 {
-	return share_hangs(&lun, key, 4096, SIZE, p);
+	return vote_hangs(&lun, key, 4096, SIZE, p);
 }
 
 /* As the table says it. */
@@ -48,7 +48,7 @@ static void test_given_away(void)
 	other_can();
 	CU_ASSERT(hangs(1, &p));
 	CU_ASSERT(!hangs(1, &p)); /* it is being read */
-	share_read(&lun, &p, READ_FAILED);
+	vote_own_result(&lun, &p, READ_FAILED);
 	CU_ASSERT_STRING_EQUAL(lun.offer, "");
 	CU_ASSERT(!hangs(1, &p));
 	CU_ASSERT_STRING_EQUAL(lun.offer, "gw2");
@@ -66,7 +66,7 @@ static void test_bursts(void)
 		CU_ASSERT(!hangs(key, &p));
 		other_can();
 		CU_ASSERT(hangs(key, &p));
-		share_read(&lun, &p, READ_FAILED);
+		vote_own_result(&lun, &p, READ_FAILED);
 	}
 	CU_ASSERT_STRING_EQUAL(lun.offer, "");
 }
@@ -84,7 +84,7 @@ static void test_slow(void)
 		CU_ASSERT_EQUAL(p.off, at[i]);
 		other_can();
 		CU_ASSERT(hangs(1, &p));
-		share_read(&lun, &p, READ_GOOD);
+		vote_own_result(&lun, &p, READ_GOOD);
 		CU_ASSERT(!hangs(1, &p));
 		CU_ASSERT_EQUAL(p.off, at[i]);
 		later(10001);
@@ -119,7 +119,7 @@ static void test_late_reading(void)
 	CU_ASSERT(!hangs(2, &p));
 	other_can();
 	CU_ASSERT(hangs(2, &p));
-	share_read(&lun, &old, READ_FAILED);
+	vote_own_result(&lun, &old, READ_FAILED);
 	CU_ASSERT(!hangs(2, &p));
 	CU_ASSERT(!hangs(2, &p));
 	CU_ASSERT_STRING_EQUAL(lun.offer, "");

@@ -11,7 +11,7 @@
 #include "target/manage/daemon_state.h"
 #include "target/manage/open.h"
 #include "target/manage/openers.h"
-#include "target/manage/reach.h"
+#include "target/proxy/proxy.h"
 #include "target/state/presence.h"
 #include "tests/unit/unit.h"
 

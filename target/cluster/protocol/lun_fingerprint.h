@@ -1,19 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The traits of a LUN: the keys of its configuration that say which disk it is, and that all
- * gateways must have alike. One with another block_size would write to other places after a
- * takeover; with another serial number hosts would take one disk for two. Pure.
+ * The fingerprint of a LUN: the keys of its configuration that identify the disk, and that must be
+ * the same on all gateways. A gateway with another block_size would write to other places after a
+ * takeover; with another serial number, hosts would take one disk for two. Pure.
  *
- * The gateway that serves a LUN first writes them into the table (table.h), where they stay until
- * the LUN is redefined or forgotten. Format 1:
+ * The first gateway that serves a LUN writes the fingerprint into the table (table.h), where it
+ * stays until the LUN is redefined or forgotten. Format 1:
  *
  *	1 KEY=VALUE KEY=VALUE...
  *
- * VALUE is empty if the key is not set. One that is long or has unusual characters stands there as
- * '#' and its CRC-32C. A key that only one of two lines has is not compared.
+ * VALUE is empty if the key is not set. A value that is long or has unusual characters is written
+ * as '#' and its CRC-32C. A key that only one of two lines has is not compared.
  *
- * The owner appends what it has found out to the table's line: `id`, that of the RBD image.
- * It also keeps `lun` up to date: see lun_numbers.h.
+ * The owner adds two keys to the table's line. `id` is the id of the RBD image, and never changes.
+ * `lun` is the owner's LUN number: NUMBER, or NUMBER+HASH if the target's `hosts` give some hosts
+ * other numbers. HASH, 8 hex digits, is the sum of the CRC-32Cs of "HOST NUMBER" for each of them.
+ * A standby with other numbers only warns, because no data is at risk, and numbers are changed on
+ * one gateway after the other.
  */
 #ifndef TARGET_CLUSTER_PROTOCOL_LUN_FINGERPRINT_H
 #define TARGET_CLUSTER_PROTOCOL_LUN_FINGERPRINT_H

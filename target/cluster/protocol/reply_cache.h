@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Answers that one gateway gave others to what they passed on, kept until the others have them: a
- * message may come twice, and a change must be made once. Pure but for memory; one thread.
+ * The replies that the owner of a LUN gave to forwarded commands. A message may arrive twice, but a
+ * change must be carried out once, so a reply is kept until its sender has received it. Pure, but
+ * it allocates memory; one thread at a time.
  *
- * The second copy may come so late that the answer is forgotten. So it is kept from which number on
- * each gateway awaits answers: nothing below that is carried out any more.
+ * A duplicate may arrive after its reply was dropped. So the cache also keeps the lowest number for
+ * which each sender awaits a reply, and refuses everything below it.
  */
 #ifndef TARGET_CLUSTER_PROTOCOL_REPLY_CACHE_H
 #define TARGET_CLUSTER_PROTOCOL_REPLY_CACHE_H

@@ -37,6 +37,7 @@ enum {
 	SEAT_LUN_MAX = ISCSI_NAME_MAX + 1 + LU_NAME_MAX,
 	TABLE_TEXT_MAX = 1100,
 	TABLE_KEY_MAX = 40,
+	ANNOUNCE_MAX = 1024, /* bytes of the TEXT of an announcement, with its NUL */
 };
 #define TABLE_GATEWAY "gw."
 #define TABLE_FENCE   "fence."

@@ -8,11 +8,12 @@
  * CHECKED and FAILING are numbers of LUNs. There is an ENTRY for each of the first TAKEOVER_LISTED
  * LUNs that failed, or "-": the 32-bit FNV-1a hash of TARGET/NAME in 8 hex digits, then `!` for
  * TAKEOVER_UNFIT or `?` for TAKEOVER_DOUBTFUL. REASON is the rest of the line, and may be empty.
+ * Pure.
  */
-#ifndef TARGET_CLUSTER_TAKEOVER_RESULT_H
-#define TARGET_CLUSTER_TAKEOVER_RESULT_H
+#ifndef TARGET_CLUSTER_PROTOCOL_TAKEOVER_RESULT_H
+#define TARGET_CLUSTER_PROTOCOL_TAKEOVER_RESULT_H
 
-#include "target/cluster/announce.h"
+#include "target/cluster/protocol/table.h"
 
 enum { TAKEOVER_LISTED = 64, TAKEOVER_ENTRY = 10 /* bytes, with the comma */ };
 
@@ -29,30 +30,12 @@ struct takeover {
 	char reason[352]; /* of one failure, also if there is no LUN; "": there is none */
 };
 
-/* Counts a LUN that has failed. lun: "TARGET/NAME". why: a sentence. Pure, as the next three. */
+/* Counts a LUN that has failed. lun: "TARGET/NAME". why: a sentence. */
 void takeover_fail(struct takeover *t, const char *lun, enum takeover_verdict verdict,
 		   const char *why);
 enum takeover_verdict takeover_verdict(const struct takeover *t, const char *lun);
 void takeover_text(const struct takeover *t, char out[ANNOUNCE_MAX]);
 /* Returns false if the text has another format. t->gateway is "" afterwards. */
 bool takeover_parse(const char *text, struct takeover *t);
-
-/* The results of this gateway and of the others that are alive, as far as they have one. */
-struct takeovers {
-	struct takeover of[GATEWAYS_MAX + 1];
-	unsigned n;
-};
-
-/* Any thread, without cluster_state.lock. */
-void takeovers_get(struct takeovers *out);
-/* NULL: that gateway has no result. Pure. */
-const struct takeover *takeovers_find(const struct takeovers *all, const char *gateway);
-
-/*
- * Whether a gateway is unfit for a LUN ("TARGET/NAME") that is to move there, with a sentence in
- * why. With lun NULL: for any LUN of this gateway, and the gateway that would get it in
- * maintenance. Any thread, without cluster_state.lock.
- */
-bool takeover_refuses(const char *lun, const char *gateway, char *why, size_t size);
 
 #endif
