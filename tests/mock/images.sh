@@ -40,7 +40,7 @@ ok "the LUN is offline again" on 2 lun offline data
 ok "it is redefined" ticks_until on 2 cluster redefine data
 rename data later
 on 2 lun online data
-ok "a missing image is not created" gateway_logs 2 'event=lun_failed.*No empty disk is created instead.*rbd create'
+ok "a missing image is not created" ticks_until grep -q 'event=lun_failed.*No empty disk is created instead.*rbd create' "${D}/log.2"
 rename later data
 ok "and then has the new image" ticks_until lun_is 2 ready
 ok "whose id the table has" soon has_id data
