@@ -39,7 +39,7 @@ struct impact_session {
 	const struct config_portal *portal; /* through which it logged in */
 	uint8_t peer[16];		    /* its address, as IPv6 */
 	struct login_proof proof;
-	bool restricted; /* it has less than the present configuration allows (net/renew.h) */
+	bool restricted; /* it has less than the present configuration allows (live/renew.h) */
 };
 
 struct impact_host {

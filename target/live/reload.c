@@ -21,7 +21,7 @@
 #include "target/manage/open.h"
 #include "target/manage/openers.h"
 #include "target/net/net.h"
-#include "target/net/renew.h"
+#include "target/live/renew.h"
 
 enum {
 	/* So long the commands for a disk that is closed may go on; then: task_turn_away(). */

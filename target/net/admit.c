@@ -12,7 +12,7 @@
 #include "target/net/admit.h"
 #include "target/observe/clones.h"
 #include "target/net/conn.h"
-#include "target/net/places.h"
+#include "target/qos/places.h"
 #include "target/log/log.h"
 #include "target/observe/witness.h"
 

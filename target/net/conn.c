@@ -14,7 +14,7 @@
 #include "target/base/address.h"
 #include "target/net/conn.h"
 #include "target/net/mixed.h"
-#include "target/net/places.h"
+#include "target/qos/places.h"
 #include "target/net/reply.h"
 #include "target/net/tmf.h"
 

@@ -19,7 +19,7 @@
 #include "target/loop/rcall.h"
 #include "target/loop/visit.h"
 #include "target/net/net.h"
-#include "target/net/places.h"
+#include "target/qos/places.h"
 
 enum {
 	BACKLOG = 1024,

@@ -20,7 +20,7 @@
 #include "target/lu/unflushed.h"
 #include "target/loop/visit.h"
 #include "target/net/net.h"
-#include "target/net/renew.h"
+#include "target/live/renew.h"
 #include "tests/sim/hooks.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/sim.h"

@@ -15,7 +15,7 @@
 #include "target/manage/daemon_state.h"
 #include "target/base/address.h"
 #include "target/observe/paths.h"
-#include "target/net/places.h"
+#include "target/qos/places.h"
 #include "target/manage/open.h"
 #include "target/manage/openers.h"
 #include "target/observe/witness.h"

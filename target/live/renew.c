@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/net/renew.h"
+#include "target/live/renew.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Applies a new configuration to the sessions. All functions: any thread but a reactor's. */
-#ifndef TARGET_NET_RENEW_H
-#define TARGET_NET_RENEW_H
+#ifndef TARGET_LIVE_RENEW_H
+#define TARGET_LIVE_RENEW_H
 
 #include "scsi/nexus.h"
 #include "target/manage/daemon_state.h"

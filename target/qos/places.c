@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/net/places.h"
+#include "target/qos/places.h"
 
 #include <netinet/in.h>
 #include <pthread.h>
