@@ -16,7 +16,7 @@ enum {
 };
 
 static __thread struct {
-	struct task *free; /* linked by ->session, which a free task does not need */
+	struct task *free;
 	unsigned n;
 } pool;
 
@@ -207,7 +207,7 @@ static void recycle(struct runner *r)
 		free(t);
 		return;
 	}
-	t->session = (struct session *)(void *)pool.free;
+	t->next_free = pool.free;
 	pool.free = t;
 	pool.n++;
 }
@@ -229,7 +229,7 @@ struct task *task_new(void)
 	struct task *t = pool.free;
 
 	if (t) {
-		pool.free = (struct task *)(void *)t->session;
+		pool.free = t->next_free;
 		pool.n--;
 	} else {
 		t = calloc(1, sizeof(*t));
@@ -246,7 +246,7 @@ void task_trim(void)
 	struct task *t;
 
 	while ((t = pool.free)) {
-		pool.free = (struct task *)(void *)t->session;
+		pool.free = t->next_free;
 		free(t);
 	}
 	pool.n = 0;

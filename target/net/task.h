@@ -6,7 +6,7 @@
  * outlive the session. All functions: on that reactor.
  *
  * Zero-copy reads: if the backend lends its memory, the task sends from there. The loan lasts until
- * the reactor has processed the connection's input (send.h).
+ * the reactor has processed the connection's input (send.h). With data digests nothing is borrowed.
  */
 #ifndef TARGET_TASK_H
 #define TARGET_TASK_H
@@ -57,9 +57,10 @@ struct task {
 
 	const uint8_t *lent; /* cmd.scsi.in is the store's memory (conn_lend()) */
 
-	/* From here on not cleared; valid while `paced`. */
-	uint64_t cost[RATE_KINDS]; /* what it takes of the limits */
-	uint64_t held_ns;	   /* reactor_now() when it began to wait */
+	/* From here on not cleared. */
+	uint64_t cost[RATE_KINDS]; /* while paced: what it takes of the limits */
+	uint64_t held_ns;	   /* while paced: reactor_now() when it began to wait */
+	struct task *next_free;	   /* in its reactor's pool */
 };
 _Static_assert(offsetof(struct task, cmd) == offsetof(struct task, run.cmd), "one object");
 
