@@ -1,11 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Sessions that use both data LUNs and a witness. They live on an ordinary reactor, so a witness's
- * command could wait for the commands of all data sessions there. Against that:
+ * command could wait for the commands of all data sessions there. A session counts as mixed from
+ * its first command that uses the witness's medium or reservations. From then on:
  *  - Its answers go ahead of the data in its own connection (send.h).
  *  - While a reactor has such sessions, each connection of it has short turns.
  *  - A session that makes little work is prompt: it is looked at between the turns of the
  *    other connections, and its answers leave at once.
+ *
+ * Targets with a witness also offer a small FirstBurstLength, and xfer.c limits the data that R2Ts
+ * ask for, so that little data stands in front of a command to the witness.
  *
  * Everything runs on the reactor of the session.
  */

@@ -2,8 +2,9 @@
 /*
  * The commands of a task set that wait because a LUN or a host has reached its limit (rate.h). They
  * are enabled, but scsi_step() has not seen them: they have no buffers but for data that came with
- * them, hold no range, and no drain waits for them. When they go on, they pass the gate. On the
- * session's reactor.
+ * them, hold no range, and no drain waits for them. So an abort ends them at once, and a fence
+ * does not wait for them. When they go on, they pass the gate like new commands. While the daemon
+ * has no limit at all, this costs a command one load and one branch. On the session's reactor.
  */
 #ifndef TARGET_PACE_H
 #define TARGET_PACE_H

@@ -4,6 +4,9 @@
  * commands (proxy.h), but for reads and writes. A guest has a gate like any session, at the
  * LU's home, so unit attentions and reservations are the same for it.
  *
+ * A message that is older than a host's timeout is refused: the host may already have checked over
+ * another path that nothing was done.
+ *
  * A message may come twice. What changes something is carried out once: its answer is kept until
  * the other gateway has it, and a refusal holds for all copies (duplicates.h).
  */
