@@ -359,7 +359,7 @@ static int change(const struct cli *cli)
 		.v = cli->args,
 		.n = cli->nargs,
 	};
-	int rc = cli_change(&args, cli->cmd->change);
+	int rc = cli->cmd->change(&args);
 
 	return rc ? rc : written();
 }

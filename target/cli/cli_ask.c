@@ -178,8 +178,7 @@ json_t *cli_ask(const char *socket_path, json_t *rq)
 	return answer;
 }
 
-/* Prints a text, which may have several lines. */
-static void print_lines(const char *text)
+void cli_print_lines(const char *text)
 {
 	while (*text) {
 		size_t n = strcspn(text, "\n");
@@ -192,6 +191,13 @@ static void print_lines(const char *text)
 	}
 }
 
+void cli_print_old_daemon(void)
+{
+	fputs("holdfast: that daemon is older than this program: 'systemctl restart holdfast' "
+	      "starts the new one, and hosts reconnect by themselves\n",
+	      stderr);
+}
+
 json_t *cli_result(json_t *answer)
 {
 	const char *code = json_string_value(cli_at(answer, "code"));
@@ -199,11 +205,9 @@ json_t *cli_result(json_t *answer)
 
 	if (json_is_true(cli_at(answer, "ok")) && result)
 		return result;
-	print_lines(json_string_value(cli_at(answer, "error")) ?: "the answer has no result");
-	print_lines(json_string_value(cli_at(answer, "hint")) ?: "");
+	cli_print_lines(json_string_value(cli_at(answer, "error")) ?: "the answer has no result");
+	cli_print_lines(json_string_value(cli_at(answer, "hint")) ?: "");
 	if (code && !strcmp(code, "unknown_command"))
-		fputs("holdfast: that daemon is older than this program: 'systemctl restart "
-		      "holdfast' starts the new one, and hosts reconnect by themselves\n",
-		      stderr);
+		cli_print_old_daemon();
 	return NULL;
 }

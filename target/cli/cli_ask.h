@@ -14,4 +14,9 @@ json_t *cli_ask(const char *socket_path, json_t *rq);
 /* The result in an answer, borrowed; or NULL after the daemon's message on stderr. */
 json_t *cli_result(json_t *answer);
 
+/* Prints each line of a text from the daemon on stderr, without control characters. */
+void cli_print_lines(const char *text);
+/* Says on stderr what to do about a daemon that does not know a command. */
+void cli_print_old_daemon(void);
+
 #endif

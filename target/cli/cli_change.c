@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/cli/cli_change.h"
 
-#include <stdarg.h>
+#include <ctype.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -9,329 +10,249 @@
 #include "target/cli/cli_prompt.h"
 #include "target/cli/cli_show.h"
 #include "target/cli/cli_table.h"
-#include "target/edit/edit_diff.h"
+#include "target/txn/ops.h"
 
-static const char as_before[] = "holdfast: %s is again as it was before this command\n";
+enum { EXIT_REFUSED = 1, EXIT_USAGE = 2 };
 
-void cli_change_note(struct cli_change *c, const char *fmt, ...)
+/* ---- output ---------------------------------------------------------------------------------- */
+
+static void print_result(const struct txn *t, const struct cli_args *a)
 {
-	va_list ap;
-
-	va_start(ap, fmt);
-	vsnprintf(c->note, sizeof(c->note), fmt, ap);
-	va_end(ap);
+	if (a->json) {
+		json_object_set_new(t->result, "dry_run", json_boolean(a->dry_run));
+		json_object_set_new(t->result, "diff", json_string(t->diff));
+		json_object_set_new(t->result, "note",
+				    *t->note ? json_string(t->note) : json_null());
+		cli_show_json(stdout, t->result);
+	} else {
+		if (*t->note)
+			printf("%s\n", t->note);
+		if (a->dry_run && *t->diff)
+			printf("%s\n%s\n", t->file.path, t->diff);
+		if (*t->diff || !*t->note)
+			cli_show_reload(stdout, t->result);
+	}
+	if (!a->dry_run) {
+		fflush(stdout);
+		cli_show_unfinished(t->result);
+	}
 }
 
-bool cli_change_fail(struct cli_change *c, int status, const char *fmt, ...)
+static void print_error(const struct txn_error *e)
 {
-	va_list ap;
-
-	fputs("holdfast: ", stderr);
-	va_start(ap, fmt);
-	vfprintf(stderr, fmt, ap);
-	va_end(ap);
-	fputc('\n', stderr);
-	c->status = status;
-	return false;
-}
-
-bool cli_change_odd(struct cli_change *c)
-{
-	if (!c->edit.line)
-		return cli_change_fail(c, 1, "%s: %s", c->file.path, c->edit.why);
-	return cli_change_fail(c, 1, "%s:%u: %s", c->file.path, c->edit.line, c->edit.why);
-}
-
-/* ---- the daemon ------------------------------------------------------------------------------ */
-
-/* Replaces a file's name in all texts of an answer. */
-static void rename_in(json_t *j, const char *from, const char *to)
-{
-	const char *text = json_string_value(j), *at, *key;
-	json_t *v;
+	const char *first = json_string_value(json_array_get(e->details, 0));
+	json_t *line;
 	size_t i;
 
-	json_object_foreach(j, key, v)
-		rename_in(v, from, to);
-	json_array_foreach(j, i, v)
-		rename_in(v, from, to);
-	while (text && *from && (at = strstr(text, from))) {
-		char *new;
-
-		if (asprintf(&new, "%.*s%s%s", (int)(at - text), text, to, at + strlen(from)) < 0)
-			abort();
-		json_string_set(j, new);
-		free(new);
-		text = json_string_value(j);
-	}
-}
-
-json_t *cli_change_ask(struct cli_change *c, json_t *rq)
-{
-	json_t *answer = cli_ask(c->args->socket, rq), *result = NULL;
-
-	json_decref(rq);
-	snprintf(c->code, sizeof(c->code), "%s", json_string_value(cli_at(answer, "code")) ?: "");
-	/* It is about the new text, which nobody has to correct. */
-	if (*cli_file_new(&c->file) && !strcmp(c->code, "invalid"))
-		json_object_set_new(answer, "hint",
-				    json_string("nothing was changed; the lines are those that the "
-						"file would have had"));
-	if (answer) {
-		rename_in(answer, cli_file_new(&c->file), c->file.path);
-		rename_in(answer, cli_file_new(&c->also), c->also.path);
-		result = cli_result(answer);
-		json_incref(result);
-		json_decref(answer);
-	}
-	if (!result)
-		c->status = 1;
-	return result;
-}
-
-static json_t *reload(struct cli_change *c, bool dry_run, bool force)
-{
-	return cli_change_ask(c, json_pack("{s:s, s:b, s:b}", "cmd", "reload", "dry_run", dry_run,
-					   "force", force));
-}
-
-/* ---- a change -------------------------------------------------------------------------------- */
-
-/* Opens the file that the daemon was started with. */
-static bool open_file(struct cli_change *c)
-{
-	json_t *status = cli_change_ask(c, json_pack("{s:s}", "cmd", "status"));
-	const char *name = json_string_value(cli_at(status, "config"));
-	char path[PATH_MAX];
-
-	if (!name) {
-		json_decref(status);
-		return false;
-	}
-	if (*name == '/')
-		snprintf(path, sizeof(path), "%s", name);
+	/* cli_ask() and cli_show_unfinished() have explained these. */
+	if (e->kind == TXN_OK || e->kind == TXN_UNREACHABLE || e->kind == TXN_UNFINISHED)
+		return;
+	json_array_foreach(e->details, i, line)
+		cli_print_lines(json_string_value(line) ?: "");
+	if (first && !strcmp(first, e->message))
+		cli_print_lines(e->advice ?: "");
+	else if (e->advice)
+		fprintf(stderr, "holdfast: %s%s %s\n", e->message,
+			isupper((unsigned char)*e->advice) ? "." : ":", e->advice);
 	else
-		snprintf(path, sizeof(path), "/proc/%lld/cwd/%s",
-			 (long long)json_integer_value(cli_at(status, "pid")), name);
-	json_decref(status);
-	if (cli_file_open(&c->file, path, true))
-		return true;
-	c->status = 1;
-	return false;
+		fprintf(stderr, "holdfast: %s\n", e->message);
+	if (e->kind == TXN_UNSUPPORTED)
+		cli_print_old_daemon();
 }
 
-/* A reload would also apply what somebody else is still writing. */
-static bool is_applied(struct cli_change *c)
+/* Prints the outcome and ends the transaction. Returns the exit status. */
+static int report(struct txn *t, const struct cli_args *a)
 {
-	json_t *now = reload(c, true, true);
-	bool good = now && !json_array_size(cli_at(now, "changes"));
+	const enum txn_error_kind kind = t->error.kind;
+	const char *path = t->changed->path;
 
-	c->unfinished = json_incref(cli_at(now, "unfinished"));
-	json_decref(now);
-	/* It refuses a file that has no more what hosts use. */
-	if (good || (*c->code && strcmp(c->code, "refused") != 0))
-		return good;
-	return cli_change_fail(
-		c, 1,
-		"%s has changes that the daemon has not applied: see 'holdfast reload "
-		"--dry-run'. Apply them with 'holdfast reload' or undo them, then try "
-		"again",
-		c->file.path);
-}
-
-static void print_texts(json_t *texts)
-{
-	char text[1024];
-	json_t *v;
-	size_t i;
-
-	json_array_foreach(texts, i, v)
-		fprintf(stderr, "holdfast: %s\n", cli_text(v, CLI_TEXT, text, sizeof(text)));
-}
-
-bool cli_change_unserved(const struct cli_change *c, json_t *result)
-{
-	json_t *name;
-	size_t i;
-
-	json_array_foreach(cli_at(result, "unserved"), i, name)
-		if (c->must_serve && !strcmp(json_string_value(name) ?: "", c->must_serve))
-			return true;
-	return false;
-}
-
-/* Takes over the result of a dry run. Returns it, or NULL after a message. */
-static json_t *check_served(struct cli_change *c, json_t *result)
-{
-	if (!cli_change_unserved(c, result))
-		return result;
-	print_texts(cli_at(result, "warnings"));
-	json_decref(result);
-	cli_change_fail(c, 1, "nothing was changed; add --force if the disk comes later");
-	return NULL;
-}
-
-/*
- * The daemon was given --force because the command is meant to end sessions. That covers no other
- * effect. Takes over result. Returns it, or NULL after a message.
- */
-static json_t *check_confirmed(struct cli_change *c, json_t *result)
-{
-	json_t *reasons = json_array(), *e;
-	size_t i;
-
-	json_array_foreach(c->ends_sessions ? cli_at(result, "effects") : NULL, i, e) {
-		if (!strcmp(json_string_value(cli_at(e, "effect")) ?: "", "shut_out"))
-			json_object_set_new(e, "force", json_false());
-		if (json_is_true(cli_at(e, "force")) && !c->args->force && !c->args->dry_run)
-			json_array_append(reasons, cli_at(e, "text"));
-	}
-	print_texts(reasons);
-	if (json_array_size(reasons)) {
-		cli_change_fail(c, 1, "nothing was changed; add --force if you mean it");
-		json_decref(result);
-		result = NULL;
-	}
-	json_decref(reasons);
-	return result;
-}
-
-/* Writes the new text beside the file and has the daemon check it. Returns what it would do. */
-static json_t *try_beside(struct cli_change *c)
-{
-	if (!cli_file_write(&c->file, c->edit.text.data, c->edit.text.len)) {
-		c->status = 1;
-		return NULL;
-	}
-	/* A dry run also shows what needs --force. */
-	return cli_change_ask(c, json_pack("{s:s, s:b, s:b, s:s}", "cmd", "reload", "dry_run", 1,
-					   "force",
-					   c->args->force || c->args->dry_run || c->ends_sessions,
-					   "file", cli_file_new(&c->file)));
-}
-
-/*
- * A disk may not be able to do what the file says now, such as to grow. Then the old text is right.
- * Takes over result. Returns it, or NULL after a message.
- */
-static json_t *check_done(struct cli_change *c, struct cli_file *f, json_t *result)
-{
-	if (!c->done || c->done(c, result))
-		return result;
-	if (!c->must_serve) /* that has said why */
-		print_texts(cli_at(result, "warnings"));
-	json_decref(result);
-	c->status = 1;
-	if (cli_file_undo(f)) {
-		json_decref(reload(c, false, true));
-		fprintf(stderr, as_before, f->path);
-	}
-	return NULL;
-}
-
-/* Gives the new text its name and has the daemon apply it. Returns what it did. */
-static json_t *apply(struct cli_change *c)
-{
-	struct cli_file *f = c->secret_file ? &c->also : &c->file;
-	json_t *result;
-
-	if (!cli_file_replace(f)) {
-		c->status = 1;
-		return NULL;
-	}
-	result = reload(c, false, c->args->force || c->ends_sessions);
-	if (!result && (!*c->code || !strcmp(c->code, "timeout")))
+	if (t->changed->sync_errno)
+		fprintf(stderr, "holdfast: %s: a loss of power may bring the old file back: %s\n",
+			path, strerror(t->changed->sync_errno));
+	if (t->result)
+		print_result(t, a);
+	print_error(&t->error);
+	print_error(&t->undo_error);
+	if (t->state == TXN_UNDONE)
+		fprintf(stderr, "holdfast: %s is again as it was before this command\n", path);
+	if (t->state == TXN_UNCONFIRMED)
 		fprintf(stderr,
 			"holdfast: %s has the change, and 'holdfast reload' applies it if the "
 			"daemon has not done so yet\n",
-			f->path);
-	else if (!result && cli_file_undo(f))
-		fprintf(stderr, as_before, f->path);
-	return result ? check_done(c, f, result) : NULL;
+			path);
+	txn_end(t);
+	return kind == TXN_OK ? 0 : kind == TXN_BAD_ARGUMENT ? EXIT_USAGE : EXIT_REFUSED;
 }
 
-static void show(const struct cli_change *c, json_t *result, const char *diff)
+/* ---- a transaction --------------------------------------------------------------------------- */
+
+static json_t *request(void *socket_path, json_t *rq)
 {
-	if (c->args->json) {
-		json_object_set_new(result, "dry_run", json_boolean(c->args->dry_run));
-		json_object_set_new(result, "diff", json_string(diff));
-		json_object_set_new(result, "note", *c->note ? json_string(c->note) : json_null());
-		cli_show_json(stdout, result);
-		return;
-	}
-	if (*c->note)
-		printf("%s\n", c->note);
-	if (c->args->dry_run && *diff)
-		printf("%s\n%s\n", c->file.path, diff);
-	if (*diff || !*c->note)
-		cli_show_reload(stdout, result);
+	return cli_ask(socket_path, rq);
 }
 
-/* The command has made its change, or found that there is nothing to do. */
-static void finish(struct cli_change *c, const struct edit *before)
+/* Finds the file that the daemon was started with. Returns false after a message. */
+static bool config_path(const char *socket_path, char path[PATH_MAX])
 {
-	char *diff = edit_diff(before, &c->edit);
-	json_t *result;
+	json_t *rq = json_pack("{s:s}", "cmd", "status"), *answer = cli_ask(socket_path, rq);
+	json_t *status = answer ? cli_result(answer) : NULL;
+	const char *name = json_string_value(cli_at(status, "config"));
+	const bool found = name;
 
-	if (*diff)
-		result = check_confirmed(c, check_served(c, try_beside(c)));
-	else
-		result = json_pack("{s:s, s:[], s:[], s:[], s:[], s:[], s:o}", "file", c->file.path,
-				   "changes", "restart", "effects", "warnings", "unserved",
-				   "unfinished", json_incref(c->unfinished) ?: json_array());
-	if (*diff && result && !c->args->dry_run) {
-		json_decref(result);
-		result = apply(c);
-	}
-	if (result)
-		show(c, result, c->secret_file ? "" : diff);
-	if (result && !c->args->dry_run) {
-		fflush(stdout);
-		if (cli_show_unfinished(result) && c->must_finish)
-			c->status = 1;
-		else if (c->verify)
-			c->verify(c);
-	}
-	json_decref(result);
-	free(diff);
+	if (found && *name == '/')
+		snprintf(path, PATH_MAX, "%s", name);
+	else if (found)
+		snprintf(path, PATH_MAX, "/proc/%lld/cwd/%s",
+			 (long long)json_integer_value(cli_at(status, "pid")), name);
+	else if (status)
+		fputs("holdfast: the daemon does not name its configuration file\n", stderr);
+	json_decref(answer);
+	json_decref(rq);
+	return found;
 }
 
-static void attempt(struct cli_change *c, cli_change_fn *fn)
+/* Returns 0 if the transaction has begun, else the exit status. */
+static int begin(struct txn *t, const struct cli_args *a)
 {
-	struct edit before;
+	const struct txn_options options = { .dry_run = a->dry_run,
+					     .force = a->force,
+					     .request = request,
+					     .arg = (void *)a->socket };
+	char path[PATH_MAX];
 
-	c->file.fd = c->file.dir = c->also.fd = c->also.dir = -1;
-	if (open_file(c) && is_applied(c)) {
-		if (!edit_open(&before, c->file.old, c->file.old_len)) {
-			c->edit = before; /* the reason */
-			cli_change_odd(c);
-		} else {
-			edit_open(&c->edit, c->file.old, c->file.old_len);
-			if (fn(c))
-				finish(c, &before);
-			edit_close(&before);
-			edit_close(&c->edit);
+	if (!config_path(a->socket, path))
+		return EXIT_REFUSED;
+	return txn_begin(t, path, &options) ? 0 : report(t, a);
+}
+
+static void block_signals(void)
+{
+	sigset_t stops;
+
+	sigemptyset(&stops);
+	sigaddset(&stops, SIGINT);
+	sigaddset(&stops, SIGTERM);
+	sigaddset(&stops, SIGHUP);
+	sigprocmask(SIG_BLOCK, &stops, NULL);
+}
+
+/* edited: the result of the operation. Returns the exit status. */
+static int finish(struct txn *t, const struct cli_args *a, bool edited)
+{
+	block_signals();
+	if (edited)
+		txn_commit(t);
+	return report(t, a);
+}
+
+/* ---- the commands ---------------------------------------------------------------------------- */
+
+/* Splits the KEY=VALUE arguments from a->v[first] on, in place. Returns 0 or the exit status. */
+static int parse_keys(const struct cli_args *a, int first, struct txn_key *keys)
+{
+	for (int i = first; i < a->n; i++) {
+		char *equals = strchr(a->v[i], '=');
+
+		if (!equals) {
+			fprintf(stderr, "holdfast: unexpected argument '%s' (expected KEY=VALUE)\n",
+				a->v[i]);
+			return EXIT_USAGE;
 		}
+		*equals = '\0';
+		keys[i - first] = (struct txn_key){ a->v[i], equals + 1 };
 	}
-	json_decref(c->unfinished);
-	cli_file_close(&c->file);
-	cli_file_close(&c->also);
+	return 0;
 }
 
-int cli_change(const struct cli_args *args, cli_change_fn *fn)
+int cli_lun_add(const struct cli_args *a)
 {
-	struct cli_change c = { .args = args };
+	struct txn_key keys[CLI_ARGS_MAX];
+	struct txn t;
+
+	return parse_keys(a, 2, keys) ?: begin(&t, a) ?: finish(&t, a, txn_lun_add(&t, a->v[0], a->v[1], keys, (unsigned)a->n - 2));
+}
+
+int cli_lun_resize(const struct cli_args *a)
+{
+	struct txn t;
+
+	return begin(&t, a)
+		       ?: finish(&t, a, txn_lun_resize(&t, a->v[0], a->n > 1 ? a->v[1] : NULL));
+}
+
+int cli_lun_offline(const struct cli_args *a)
+{
+	struct txn t;
+
+	return begin(&t, a) ?: finish(&t, a, txn_lun_set_online(&t, a->v[0], false));
+}
+
+int cli_lun_online(const struct cli_args *a)
+{
+	struct txn t;
+
+	return begin(&t, a) ?: finish(&t, a, txn_lun_set_online(&t, a->v[0], true));
+}
+
+int cli_lun_remove(const struct cli_args *a)
+{
+	struct txn t;
+
+	return begin(&t, a) ?: finish(&t, a, txn_lun_remove(&t, a->v[0]));
+}
+
+int cli_target_add(const struct cli_args *a)
+{
+	struct txn_key keys[CLI_ARGS_MAX];
+	struct txn t;
+
+	return parse_keys(a, 1, keys) ?: begin(&t, a) ?: finish(&t, a, txn_target_add(&t, a->v[0], keys, (unsigned)a->n - 1));
+}
+
+int cli_target_remove(const struct cli_args *a)
+{
+	struct txn t;
+
+	return begin(&t, a) ?: finish(&t, a, txn_target_remove(&t, a->v[0]));
+}
+
+int cli_initiator_allow(const struct cli_args *a)
+{
+	struct txn t;
+
+	return begin(&t, a) ?: finish(&t, a, txn_allow(&t, a->v[0], a->v[1]));
+}
+
+int cli_initiator_deny(const struct cli_args *a)
+{
+	struct txn t;
+
+	return begin(&t, a) ?: finish(&t, a, txn_deny(&t, a->v[0], a->v[1]));
+}
+
+int cli_secret_set(const struct cli_args *a)
+{
+	const struct txn_secret which = { .owner = a->v[0], .user = a->user, .mutual = a->mutual };
+	struct txn t;
+	int status = begin(&t, a);
 	char *secret;
 
-	attempt(&c, fn);
-	if (!c.prompt)
-		return c.status;
-	secret = cli_prompt_secret(args->n > 1 ? args->v[1] : NULL, c.prompt);
+	if (status)
+		return status;
+	if (!txn_secret_check(&t, &which))
+		return report(&t, a);
+	txn_end(&t); /* the file must not stay locked while somebody types */
+	secret = cli_prompt_secret(a->n > 1 ? a->v[1] : NULL,
+				   a->mutual ? "secret of the target (not shown)"
+					     : "secret of the initiators (not shown)");
 	if (!secret)
-		return 1;
-	c = (struct cli_change){ .args = args, .secret = secret };
-	attempt(&c, fn);
+		return EXIT_REFUSED;
+	status = begin(&t, a);
+	if (!status) {
+		block_signals();
+		status = finish(&t, a, txn_secret_set(&t, &which, secret));
+	}
 	explicit_bzero(secret, strlen(secret));
 	free(secret);
-	return c.status;
+	return status;
 }

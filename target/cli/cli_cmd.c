@@ -139,7 +139,7 @@ static bool request_away(json_t *rq, char **v, int n)
 	return (on || !strcmp(v[0], "off")) && !json_object_set_new(rq, "away", json_boolean(on));
 }
 
-enum { CHANGE = OPT_FORCE | OPT_DRY_RUN, ANY = 64 /* arguments */ };
+enum { CHANGE = OPT_FORCE | OPT_DRY_RUN };
 
 const struct cli_cmd cli_cmds[] = {
 	{ "status", LUN_NONE, OPT_CHECK, false, false, "show the state of the daemon",
@@ -155,7 +155,7 @@ const struct cli_cmd cli_cmds[] = {
 	  "serve a LUN whose saved reservations are lost; fenced hosts can write again",
 	  cli_show_recovered, .unsought = true },
 	{ "lun add", .opts = CHANGE, .change = cli_lun_add, .args = "TARGET NAME KEY=VALUE...",
-	  .min = 2, .max = ANY, .help = "add a LUN; example keys: path=csv2.img size=1T" },
+	  .min = 2, .max = CLI_ARGS_MAX, .help = "add a LUN; example keys: path=csv2.img size=1T" },
 	{ "lun resize", .opts = CHANGE, .change = cli_lun_resize, .args = "LUN [SIZE]", .min = 1,
 	  .max = 2, .help = "grow a LUN to SIZE, or to the size of its backing store" },
 	{ "lun offline", .opts = CHANGE, .change = cli_lun_offline, .args = "LUN", .min = 1,
@@ -165,7 +165,8 @@ const struct cli_cmd cli_cmds[] = {
 	{ "lun remove", .opts = CHANGE, .force = true, .change = cli_lun_remove, .args = "LUN",
 	  .min = 1, .max = 1, .help = "remove a LUN, but keep its backing store" },
 	{ "target add", .opts = CHANGE, .change = cli_target_add, .args = "TARGET KEY=VALUE...",
-	  .min = 1, .max = ANY, .help = "add a target; example key: initiators=NAME,NAME" },
+	  .min = 1, .max = CLI_ARGS_MAX,
+	  .help = "add a target; example key: initiators=NAME,NAME" },
 	{ "target remove", .opts = CHANGE, .force = true, .change = cli_target_remove,
 	  .args = "TARGET", .min = 1, .max = 1,
 	  .help = "remove a target and its LUNs, but keep their backing stores" },

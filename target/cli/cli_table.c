@@ -6,6 +6,8 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include "target/base/size_text.h"
+
 /* Shorter times are within one turn of a reactor, which does not measure them. */
 enum { LATENCY_MIN = 10 };
 
@@ -27,23 +29,6 @@ json_t *cli_at(json_t *row, const char *path)
 }
 
 /* ---- one value ------------------------------------------------------------------------------- */
-
-const char *cli_size(uint64_t bytes, char *buf, size_t size)
-{
-	static const char units[] = "\0KMGTPE";
-	uint64_t unit = 1;
-	unsigned u = 0;
-
-	while (u < 6 && bytes / unit >= 1024) {
-		unit *= 1024;
-		u++;
-	}
-	if (bytes % unit == 0)
-		snprintf(buf, size, "%llu%.1s", (unsigned long long)(bytes / unit), &units[u]);
-	else
-		snprintf(buf, size, "%.1f%.1s", (double)bytes / (double)unit, &units[u]);
-	return buf;
-}
 
 const char *cli_duration(uint64_t s, char *buf, size_t size)
 {
@@ -150,7 +135,7 @@ const char *cli_text(json_t *value, enum cli_format format, char *buf, size_t si
 			return buf;
 		/* fall through */
 	case CLI_SIZE:
-		return cli_size((uint64_t)json_integer_value(value), buf, size);
+		return size_text((uint64_t)json_integer_value(value), buf, size);
 	case CLI_CPU:
 		snprintf(buf, size, "%.2f s", (double)json_integer_value(value) / 1e6);
 		return buf;

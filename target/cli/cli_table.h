@@ -51,8 +51,6 @@ json_t *cli_at(json_t *row, const char *path);
 
 /* Writes a value as text, with '?' for control characters. Cuts it to fit. Returns buf. */
 const char *cli_text(json_t *value, enum cli_format format, char *buf, size_t size);
-/* Writes a size such as "512", "4K", "1.5G". Returns buf. */
-const char *cli_size(uint64_t bytes, char *buf, size_t size);
 /* Writes seconds as "3d 04:05:06" or "04:05:06". Returns buf. */
 const char *cli_duration(uint64_t s, char *buf, size_t size);
 

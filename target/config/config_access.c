@@ -254,8 +254,7 @@ static bool is_used(const struct config *c, const struct login_host *h)
 		for (unsigned j = 0; j < c->targets[i].nhosts; j++) {
 			const char *name = c->targets[i].hosts[j].name;
 
-			if (name &&
-			    (!strcmp(name, h->name) || (h->group && !strcmp(name, h->group))))
+			if (name && access_names_host(name, h))
 				return true;
 		}
 	return false;

@@ -50,6 +50,11 @@ const struct login_host *access_host(const struct login_env *env, const char *in
 	return NULL;
 }
 
+bool access_names_host(const char *name, const struct login_host *host)
+{
+	return !strcmp(name, host->name) || (host->group && !strcmp(name, host->group));
+}
+
 const struct login_grant *access_grant(const struct login_grant *grants, unsigned n,
 				       const struct login_host *host)
 {

@@ -19,6 +19,9 @@ bool access_from(const struct login_network *networks, unsigned n, const uint8_t
  */
 const struct login_host *access_host(const struct login_env *env, const char *initiator);
 
+/* Whether this is the name of the host or of its group. */
+bool access_names_host(const char *name, const struct login_host *host);
+
 /*
  * Returns the grant that applies to a host: its own, or else that of its group. Returns NULL if
  * there is neither, or host is NULL.

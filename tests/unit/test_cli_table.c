@@ -2,6 +2,7 @@
 /* What the command line prints. */
 #include <string.h>
 
+#include "target/base/size_text.h"
 #include "target/cli/cli_check.h"
 #include "target/cli/cli_show.h"
 #include "target/cli/cli_table.h"
@@ -33,7 +34,7 @@ static void test_sizes(void)
 	char buf[32];
 
 	for (unsigned i = 0; i < sizeof(t) / sizeof(t[0]); i++)
-		CU_ASSERT_STRING_EQUAL(cli_size(t[i].bytes, buf, sizeof(buf)), t[i].text);
+		CU_ASSERT_STRING_EQUAL(size_text(t[i].bytes, buf, sizeof(buf)), t[i].text);
 }
 
 static void test_durations(void)

@@ -1,23 +1,24 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * `holdfast initiator allow` and `deny`. What they report comes from evaluating the configuration
- * before and after the edit, as a login would.
+ * Part of ops.h: adds to and removes from a target's ACL. The guards and notes come from evaluating
+ * the configuration before and after the edit, as a login would.
  */
 #include <stdlib.h>
 #include <string.h>
 
-#include "target/cli/cli_find.h"
 #include "target/config/config_lookup.h"
 #include "target/config/config_read.h"
 #include "target/iscsi/name.h"
+#include "target/txn/txn_edit.h"
 
 /*
  * Who is allowed or denied: an initiator or a pattern, in the target's `initiators`; or a host or
  * group of the section `hosts`, in the target's `hosts`.
  */
 struct who {
-	const char *name;
+	char *name;
 	bool is_host;
+	const char *target_name;	 /* as the caller wrote it */
 	unsigned target;		 /* its index */
 	struct config *before, *after;	 /* the edit; after is NULL until there is one */
 	char common[ISCSI_NAME_MAX + 1]; /* a name that two patterns match */
@@ -25,8 +26,8 @@ struct who {
 
 /* ---- evaluation ------------------------------------------------------------------------------ */
 
-/* NULL after a message. */
-static struct config *parse(struct cli_change *c)
+/* Returns NULL with t->error set. */
+static struct config *parse(struct txn *t)
 {
 	char *said = NULL;
 	size_t len = 0;
@@ -35,10 +36,10 @@ static struct config *parse(struct cli_change *c)
 
 	if (!errors)
 		abort();
-	cfg = config_parse(c->file.path, c->edit.text.data, c->edit.text.len, errors);
+	cfg = config_parse(t->file.path, t->edit.text.data, t->edit.text.len, errors);
 	(void)fclose(errors);
 	if (!cfg)
-		cli_change_fail(c, 1, "%.*s", (int)len - 1, said);
+		txn_fail_details(&t->error, TXN_INVALID, NULL, txn_lines(said));
 	free(said);
 	return cfg;
 }
@@ -48,18 +49,13 @@ static struct access access_of(const struct config *cfg, const struct who *w, co
 	return config_admit(cfg, &cfg->targets[w->target], name, NULL, NULL);
 }
 
-static bool is_meant(const struct who *w, const struct login_host *h)
-{
-	return !strcmp(h->name, w->name) || (h->group && !strcmp(h->group, w->name));
-}
-
 static bool is_named(const struct who *w, const char *initiator)
 {
 	const struct login_host *h = config_host_of(w->before, initiator);
 
 	if (!w->is_host)
 		return name_match(w->name, initiator);
-	return h && is_meant(w, h);
+	return h && access_names_host(w->name, h);
 }
 
 static bool common_name(const char *a, const char *b, char name[ISCSI_NAME_MAX + 1])
@@ -101,10 +97,11 @@ static bool any_overlap_passes(struct who *w, initiator_test *test)
 	for (const struct login_host *h = w->before->hosts;
 	     h && h < w->before->hosts + w->before->nhosts; h++)
 		for (unsigned i = 0; i < h->ninitiators; i++)
-			if (w->is_host
-				    ? is_meant(w, h) && overlap_passes(w, h->initiators[i], listed,
-								       t->ninitiators, test)
-				    : overlap_passes(w, h->initiators[i], &w->name, 1, test))
+			if (w->is_host ? access_names_host(w->name, h) &&
+						 overlap_passes(w, h->initiators[i], listed,
+								t->ninitiators, test)
+				       : overlap_passes(w, h->initiators[i],
+							(const char *const *)&w->name, 1, test))
 				return true;
 	return !w->is_host && overlap_passes(w, w->name, listed, t->ninitiators, test);
 }
@@ -176,7 +173,7 @@ static bool is_open(const struct config *cfg, const struct who *w)
 	return !cfg->targets[w->target].ninitiators && !cfg->targets[w->target].nhosts;
 }
 
-/* ---- the commands ---------------------------------------------------------------------------- */
+/* ---- operations ------------------------------------------------------------------------------ */
 
 static const char *key_of(const struct who *w)
 {
@@ -194,126 +191,124 @@ static int position(const struct who *w)
 	return -1;
 }
 
-static bool allow(struct cli_change *c, const yaml_node_t *target, struct who *w)
+static bool allow(struct txn *t, const yaml_node_t *target, struct who *w)
 {
 	const char *found;
 	json_t *item;
-	bool good;
 
 	if (!w->is_host &&
-	    !cli_is_initiator(c, w->name, "the section hosts has no such host or group either"))
+	    !txn_check_initiator(t, w->name, "the section hosts has no such host or group either"))
 		return false;
-	if (is_open(w->before, w) && !c->args->force && !c->args->dry_run)
-		return cli_change_fail(
-			c, 1,
-			"every host may log in to %s now. If only %s should, confirm "
-			"it with --force: the others lose their disks",
-			c->args->v[0], w->name);
+	if (is_open(w->before, w) && !t->options.force && !t->options.dry_run) {
+		txn_fail(&t->error, TXN_NEEDS_FORCE, "every host may log in to %s now",
+			 w->target_name);
+		return txn_advise(
+			&t->error,
+			"If only %s should, confirm it with --force: the others lose their disks",
+			w->name);
+	}
 	found = find_initiator(w, is_missing) ? NULL : find_initiator(w, is_admitted);
 	if (position(w) >= 0 || (found && !is_open(w->before, w))) {
-		cli_change_note(c, "%s may log in already: \"%s\" allows it", w->name,
-				position(w) >= 0 ? w->name : admitted_by(w, found));
+		txn_note(t, "%s may log in already: \"%s\" allows it", w->name,
+			 position(w) >= 0 ? w->name : admitted_by(w, found));
 		return true;
 	}
 	item = json_string(w->name);
 	if (!item)
-		return cli_change_fail(c, 2, "the name is not valid UTF-8");
-	good = edit_append(&c->edit, target, key_of(w), item) || cli_change_odd(c);
-	json_decref(item);
-	w->after = good ? parse(c) : NULL;
+		return txn_fail(&t->error, TXN_BAD_ARGUMENT, "the name is not valid UTF-8");
+	w->after = txn_append(t, target, key_of(w), item) ? parse(t) : NULL;
 	found = w->after ? find_initiator(w, bypasses_secret) : NULL;
-	if (found && !c->args->force)
-		return cli_change_fail(
-			c, 1,
-			"%s would log in without the CHAP secret of its entry in the "
-			"section hosts: allow that host by its name, or confirm this "
-			"with --force",
+	if (found && !t->options.force)
+		return txn_fail_advice(
+			&t->error, TXN_NEEDS_FORCE,
+			"allow that host by its name, or confirm this with --force",
+			"%s would log in without the CHAP secret of its entry in the section hosts",
 			found);
 	if (found)
-		cli_change_note(c,
-				"WARNING: %s logs in without the CHAP secret of its entry in the "
-				"section hosts",
-				found);
+		txn_note(t,
+			 "WARNING: %s logs in without the CHAP secret of its entry in the "
+			 "section hosts",
+			 found);
 	return w->after;
 }
 
-static bool drop(struct cli_change *c, const yaml_node_t *target, struct who *w)
+static bool drop(struct txn *t, const yaml_node_t *target, struct who *w)
 {
-	const bool last = doc_count(doc_get(&c->edit.doc, target, key_of(w))) == 1;
+	const bool last = doc_count(doc_get(&t->edit.doc, target, key_of(w))) == 1;
 
-	if (!(last ? edit_unset(&c->edit, target, key_of(w))
-		   : edit_drop(&c->edit, target, key_of(w), (unsigned)position(w))))
-		return cli_change_odd(c);
-	w->after = parse(c);
+	if (!(last ? edit_unset(&t->edit, target, key_of(w))
+		   : edit_drop(&t->edit, target, key_of(w), (unsigned)position(w))))
+		return txn_edited(t, false);
+	w->after = parse(t);
 	if (w->after && is_open(w->after, w))
-		return cli_change_fail(
-			c, 1,
-			"%s is the only one that may log in to %s, and without any name "
-			"every host could: allow another one first, or remove the target",
-			w->name, c->args->v[0]);
+		return txn_fail_advice(&t->error, TXN_REFUSED,
+				       "allow another one first, or remove the target",
+				       "%s is the only one that may log in to %s, and without any "
+				       "name every host could",
+				       w->name, w->target_name);
 	return w->after;
 }
 
-static bool deny(struct cli_change *c, const yaml_node_t *target, struct who *w)
+static bool deny(struct txn *t, const yaml_node_t *target, struct who *w)
 {
 	const char *still, *by;
 
 	if (is_open(w->before, w))
-		return cli_change_fail(c, 1,
-				       "every host may log in to %s: name those that may with "
-				       "'holdfast initiator allow', then the others may not",
-				       c->args->v[0]);
+		return txn_fail_advice(&t->error, TXN_REFUSED,
+				       "name those that may with 'holdfast initiator allow', then "
+				       "the others may not",
+				       "every host may log in to %s", w->target_name);
 	if (position(w) < 0 && !w->is_host &&
-	    !cli_is_initiator(c, w->name, "the section hosts has no such host or group either"))
+	    !txn_check_initiator(t, w->name, "the section hosts has no such host or group either"))
 		return false;
-	if (position(w) >= 0 && !drop(c, target, w))
+	if (position(w) >= 0 && !drop(t, target, w))
 		return false;
-	c->ends_sessions = c->must_finish = true;
+	t->goal.ends_sessions = t->goal.must_finish = true;
 	still = find_initiator(w, is_admitted);
 	by = still ? admitted_by(w, still) : NULL;
 	/* This is how a pattern is replaced by the names of its hosts. */
-	if (still && w->after && !w->is_host && still != w->name)
-		cli_change_note(c, "%s may still log in: \"%s\" allows it", still, by);
-	else if (still)
-		return cli_change_fail(c, 1,
-				       "\"%s\" allows %s, too, and perhaps others: allow those by "
-				       "their names, then deny \"%s\"",
-				       by, still, by);
-	else if (!w->after)
-		cli_change_note(c, "%s may not log in anyway", w->name);
+	if (still && w->after && !w->is_host && still != w->name) {
+		txn_note(t, "%s may still log in: \"%s\" allows it", still, by);
+	} else if (still) {
+		txn_fail(&t->error, TXN_REFUSED, "\"%s\" allows %s, too, and perhaps others", by,
+			 still);
+		return txn_advise(&t->error, "allow those by their names, then deny \"%s\"", by);
+	} else if (!w->after) {
+		txn_note(t, "%s may not log in anyway", w->name);
+	}
 	return true;
 }
 
-static bool run(struct cli_change *c,
-		bool (*command)(struct cli_change *c, const yaml_node_t *target, struct who *w))
+static bool run(struct txn *t, const char *target_name, const char *name,
+		bool (*op)(struct txn *t, const yaml_node_t *target, struct who *w))
 {
-	const struct doc *d = &c->edit.doc;
-	const yaml_node_t *target = cli_find_target(c, c->args->v[0]);
-	struct who w = { .name = c->args->v[1], .before = target ? parse(c) : NULL };
-	bool good;
+	const yaml_node_t *target = txn_find_target(t, target_name);
+	struct who w = { .target_name = target_name, .before = target ? parse(t) : NULL };
+	bool ok;
 
 	if (!w.before)
 		return false;
-	while (doc_item(d, doc_get(d, d->root, "targets"), w.target) != target)
-		w.target++;
+	w.name = must_strdup(name);
+	w.target = txn_target_index(t, target);
 	for (unsigned i = 0; i < w.before->nhosts; i++)
-		w.is_host |= is_meant(&w, &w.before->hosts[i]);
+		w.is_host |= access_names_host(name, &w.before->hosts[i]);
 	/* The daemon compares initiator names in lower case. */
-	for (char *p = c->args->v[1]; *p && !w.is_host; p++)
+	for (char *p = w.name; *p && !w.is_host; p++)
 		if (*p >= 'A' && *p <= 'Z')
 			*p |= 0x20;
-	good = command(c, target, &w);
+	ok = op(t, target, &w);
 	config_free(w.before);
 	config_free(w.after);
-	return good;
+	free(w.name);
+	return ok;
 }
 
-bool cli_initiator_allow(struct cli_change *c)
+bool txn_allow(struct txn *t, const char *target, const char *who)
 {
-	return run(c, allow);
+	return run(t, target, who, allow);
 }
 
-bool cli_initiator_deny(struct cli_change *c)
+bool txn_deny(struct txn *t, const char *target, const char *who)
 {
-	return run(c, deny);
+	return run(t, target, who, deny);
 }

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/cli/cli_file.h"
+#include "target/txn/atomic_file.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,10 +15,9 @@
 
 enum { ATTRIBUTE_MAX = 65536 /* bytes of one value, the kernel's limit */ };
 
-static bool fail(const char *path, const char *what)
+static bool fail(struct txn_error *e, const char *path, const char *what)
 {
-	fprintf(stderr, "holdfast: %s: %s: %s\n", path, what, strerror(errno));
-	return false;
+	return txn_fail(e, TXN_FILE, "%s: %s: %s", path, what, strerror(errno));
 }
 
 /* ---- reading --------------------------------------------------------------------------------- */
@@ -50,43 +49,43 @@ static void dir_of(const char *path, char dir[PATH_MAX])
 	snprintf(dir, PATH_MAX, "%.*s", n ? (int)n : 1, path);
 }
 
-bool cli_file_open(struct cli_file *f, const char *path, bool lock)
+void atomic_file_init(struct atomic_file *f)
+{
+	*f = (struct atomic_file){ .dir = -1, .fd = -1 };
+}
+
+bool atomic_file_open(struct atomic_file *f, const char *path, bool lock, struct txn_error *e)
 {
 	char dir[PATH_MAX];
 
-	memset(f, 0, sizeof(*f));
-	f->dir = f->fd = -1;
+	assert(f->dir < 0 && *path == '/');
 	dir_of(path, dir);
 	if (!realpath(path, f->path) || !realpath(dir, f->home)) {
 		*f->path = '\0';
-		return fail(path, "cannot find it");
+		return fail(e, path, "cannot find it");
 	}
 	dir_of(f->path, dir);
 	f->dir = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (f->dir < 0)
-		return fail(dir, "cannot open it");
+		return fail(e, dir, "cannot open it");
 	/*
 	 * The lock is that of the directory, because the file gets replaced. Some network file
 	 * systems have no such locks; then only the comparison of the text protects the file.
 	 */
-	if (lock)
-		flock(f->dir, LOCK_EX);
+	while (lock && flock(f->dir, LOCK_EX) && errno == EINTR)
+		;
 	f->fd = open(f->path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
 	if (f->fd < 0 || fstat(f->fd, &f->st))
-		return fail(f->path, "cannot open it");
-	if (!S_ISREG(f->st.st_mode)) {
-		fprintf(stderr, "holdfast: %s is not a regular file\n", f->path);
-		return false;
-	}
-	if (f->st.st_nlink > 1) {
-		fprintf(stderr,
-			"holdfast: %s has another name (a hard link), which would keep the old "
-			"text: change the file yourself, then run 'holdfast reload'\n",
+		return fail(e, f->path, "cannot open it");
+	if (!S_ISREG(f->st.st_mode))
+		return txn_fail(e, TXN_FILE, "%s is not a regular file", f->path);
+	if (f->st.st_nlink > 1)
+		return txn_fail_advice(
+			e, TXN_FILE, "change the file yourself, then run 'holdfast reload'",
+			"%s has another name (a hard link), which would keep the old text",
 			f->path);
-		return false;
-	}
 	f->old = read_all(f->fd, &f->old_len);
-	return f->old || fail(f->path, "cannot read it");
+	return f->old || fail(e, f->path, "cannot read it");
 }
 
 /* ---- writing --------------------------------------------------------------------------------- */
@@ -120,21 +119,21 @@ static bool write_all(int fd, const char *data, size_t len)
 	return true;
 }
 
-static void remove_beside(struct cli_file *f)
+static void remove_temp(struct atomic_file *f)
 {
 	if (*f->link)
 		unlink(f->link);
-	if (*f->beside)
-		unlink(f->beside);
-	*f->link = *f->beside = '\0';
+	if (*f->temp)
+		unlink(f->temp);
+	*f->link = *f->temp = '\0';
 }
 
-const char *cli_file_new(const struct cli_file *f)
+const char *atomic_file_staged(const struct atomic_file *f)
 {
-	return *f->link ? f->link : f->beside;
+	return *f->link ? f->link : f->temp;
 }
 
-static void forget(char **data, size_t len)
+static void wipe(char **data, size_t len)
 {
 	if (*data)
 		explicit_bzero(*data, len); /* it may have secrets */
@@ -142,38 +141,26 @@ static void forget(char **data, size_t len)
 	*data = NULL;
 }
 
-static void hold_signals(void)
-{
-	sigset_t stops;
-
-	sigemptyset(&stops);
-	sigaddset(&stops, SIGINT);
-	sigaddset(&stops, SIGTERM);
-	sigaddset(&stops, SIGHUP);
-	sigprocmask(SIG_BLOCK, &stops, NULL);
-}
-
-bool cli_file_write(struct cli_file *f, const void *data, size_t len)
+bool atomic_file_stage(struct atomic_file *f, const void *data, size_t len, struct txn_error *e)
 {
 	const char *name = strrchr(f->path, '/') + 1;
 	char dir[PATH_MAX];
 	bool good;
 	int fd;
 
-	hold_signals();
-	remove_beside(f);
-	forget(&f->new, f->new_len);
+	remove_temp(f);
+	wipe(&f->new, f->new_len);
 	f->new = malloc(len + 1);
 	if (!f->new)
-		return fail(f->path, "cannot change it");
+		return fail(e, f->path, "cannot change it");
 	memcpy(f->new, data, len);
 	f->new_len = len;
 	dir_of(f->path, dir);
-	snprintf(f->beside, sizeof(f->beside), "%s/.%s.XXXXXX", dir, name);
-	fd = mkostemp(f->beside, O_CLOEXEC);
+	snprintf(f->temp, sizeof(f->temp), "%s/.%s.XXXXXX", dir, name);
+	fd = mkostemp(f->temp, O_CLOEXEC);
 	if (fd < 0) {
-		*f->beside = '\0';
-		return fail(f->path, "cannot write a new file beside it");
+		*f->temp = '\0';
+		return fail(e, f->path, "cannot write a new file beside it");
 	}
 	/* The owner first, because that may clear bits of the mode. */
 	good = !fchown(fd, f->st.st_uid, f->st.st_gid) && !fchmod(fd, f->st.st_mode & 07777);
@@ -181,14 +168,14 @@ bool cli_file_write(struct cli_file *f, const void *data, size_t len)
 		copy_attributes(f->fd, fd);
 	good = good && write_all(fd, data, len) && !fsync(fd);
 	if (!good)
-		fail(f->beside, "cannot write it");
+		fail(e, f->temp, "cannot write it");
 	close(fd);
 	if (good && strcmp(dir, f->home)) {
-		snprintf(f->link, sizeof(f->link), "%s%s", f->home, strrchr(f->beside, '/'));
-		good = !symlink(f->beside, f->link) || fail(f->link, "cannot make this link");
+		snprintf(f->link, sizeof(f->link), "%s%s", f->home, strrchr(f->temp, '/'));
+		good = !symlink(f->temp, f->link) || fail(e, f->link, "cannot make this link");
 	}
 	if (!good)
-		remove_beside(f);
+		remove_temp(f);
 	return good;
 }
 
@@ -202,66 +189,63 @@ static bool has(const char *path, const char *data, size_t len)
 
 	if (fd >= 0)
 		close(fd);
-	forget(&now, n);
+	wipe(&now, n);
 	return same;
 }
 
 /*
- * Gives the file beside it its name, if what has that name now still has this text. The two change
- * their names at once, so what somebody else saves at this moment is not lost, either.
+ * Renames the temporary file if the file still has this text. The names are exchanged, so that a
+ * save at this very moment is detected too, and can be put back.
  */
-static bool take_name(struct cli_file *f, const char *data, size_t len)
+static bool take_name(struct atomic_file *f, const char *data, size_t len, struct txn_error *e)
 {
 	bool same = has(f->path, data, len);
 
-	if (same && !renameat2(AT_FDCWD, f->beside, AT_FDCWD, f->path, RENAME_EXCHANGE)) {
-		same = has(f->beside, data, len);
-		if (!same && renameat2(AT_FDCWD, f->beside, AT_FDCWD, f->path, RENAME_EXCHANGE)) {
-			fail(f->path,
+	assert(*f->temp);
+	if (same && !renameat2(AT_FDCWD, f->temp, AT_FDCWD, f->path, RENAME_EXCHANGE)) {
+		same = has(f->temp, data, len);
+		if (!same && renameat2(AT_FDCWD, f->temp, AT_FDCWD, f->path, RENAME_EXCHANGE)) {
+			fail(e, f->path,
 			     "somebody else changed it just now, and his text is beside it");
-			*f->beside = '\0';
+			*f->temp = '\0';
 			return false;
 		}
 	} else if (same) {
 		/* Some file systems cannot exchange names. */
-		if (rename(f->beside, f->path))
-			return fail(f->path, "cannot replace it");
-		*f->beside = '\0';
+		if (rename(f->temp, f->path))
+			return fail(e, f->path, "cannot replace it");
+		*f->temp = '\0';
 	}
-	if (!same) {
-		fprintf(stderr,
-			"holdfast: somebody else changed %s just now, so that stays: try again\n",
-			f->path);
-		return false;
-	}
-	remove_beside(f);
-	if (fsync(f->dir))
-		fail(f->path, "a loss of power may bring the old file back");
+	if (!same)
+		return txn_fail_advice(e, TXN_CONFLICT, "try again",
+				       "somebody else changed %s just now, so that stays", f->path);
+	remove_temp(f);
+	f->sync_errno = fsync(f->dir) ? errno : 0;
 	return true;
 }
 
-bool cli_file_replace(struct cli_file *f)
+bool atomic_file_replace(struct atomic_file *f, struct txn_error *e)
 {
-	return take_name(f, f->old, f->old_len);
+	return take_name(f, f->old, f->old_len, e);
 }
 
-bool cli_file_undo(struct cli_file *f)
+bool atomic_file_restore(struct atomic_file *f, struct txn_error *e)
 {
 	size_t len = f->new_len;
 	char *new = f->new;
 	bool good;
 
 	f->new = NULL;
-	good = cli_file_write(f, f->old, f->old_len) && take_name(f, new, len);
-	forget(&new, len);
+	good = atomic_file_stage(f, f->old, f->old_len, e) && take_name(f, new, len, e);
+	wipe(&new, len);
 	return good;
 }
 
-void cli_file_close(struct cli_file *f)
+void atomic_file_close(struct atomic_file *f)
 {
-	remove_beside(f);
-	forget(&f->old, f->old_len);
-	forget(&f->new, f->new_len);
+	remove_temp(f);
+	wipe(&f->old, f->old_len);
+	wipe(&f->new, f->new_len);
 	if (f->fd >= 0)
 		close(f->fd);
 	if (f->dir >= 0)

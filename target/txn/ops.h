@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The operations of a configuration transaction (txn.h). Call one between txn_begin() and
+ * txn_commit(). It edits the text, or leaves it and says why in t->note, and returns true; or it
+ * returns false with t->error set. holdfast(8) describes each under the command of the same name.
+ *
+ * Arguments are borrowed, and may be any text. `lun` is TARGET/NUMBER or the name of a LUN.
+ */
+#ifndef TARGET_TXN_OPS_H
+#define TARGET_TXN_OPS_H
+
+#include "target/txn/txn.h"
+
+/* A key of holdfast.yaml(5) that is no section. The items of a list are separated by commas. */
+struct txn_key {
+	const char *name, *value;
+};
+
+/* target: TARGET, or TARGET/NUMBER to choose the number. */
+bool txn_lun_add(struct txn *t, const char *target, const char *name, const struct txn_key *keys,
+		 unsigned nkeys);
+/* size: such as "2T". NULL: the daemon adopts the size of the backing store, and the file stays. */
+bool txn_lun_resize(struct txn *t, const char *lun, const char *size);
+bool txn_lun_set_online(struct txn *t, const char *lun, bool online);
+bool txn_lun_remove(struct txn *t, const char *lun);
+
+bool txn_target_add(struct txn *t, const char *name, const struct txn_key *keys, unsigned nkeys);
+bool txn_target_remove(struct txn *t, const char *name);
+
+/* who: the name of an initiator, a pattern, or a host or group of the section `hosts`. */
+bool txn_allow(struct txn *t, const char *target, const char *who);
+bool txn_deny(struct txn *t, const char *target, const char *who);
+
+/* Which CHAP secret is meant. */
+struct txn_secret {
+	const char *owner; /* a target, a host, or "discovery" */
+	const char *user;  /* NULL: the user stays */
+	bool mutual;
+};
+
+/*
+ * Edits nothing, and fails as txn_secret_set() would with any secret. A caller that prompts for the
+ * secret does this in a transaction of its own, so that the file is not locked meanwhile.
+ */
+bool txn_secret_check(struct txn *t, const struct txn_secret *which);
+/*
+ * secret: one line of UTF-8. It goes where the old one is: into the configuration, or into its
+ * secret_file. In the second case this call already writes a temporary file.
+ */
+bool txn_secret_set(struct txn *t, const struct txn_secret *which, const char *secret);
+
+#endif
