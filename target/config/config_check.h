@@ -130,4 +130,10 @@ void check_unique(struct check *k, struct check_unique *u, unsigned n, const cha
  */
 void check_path_lun(struct check *k, unsigned t, unsigned l);
 
+/*
+ * Whether a backing file of the qcow2 image of l is the disk of a LUN that is online, which --check
+ * refuses. False if the image cannot be read. Reads all its tables; any thread that may block.
+ */
+bool config_overlays_lun(const struct config *c, const struct config_lun *l);
+
 #endif

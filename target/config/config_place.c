@@ -9,6 +9,7 @@
 
 #include "backends/backing.h"
 #include "backends/place.h"
+#include "backends/tcmu/tcmu.h"
 #include "target/config/config_check.h"
 
 struct placed {
@@ -83,6 +84,37 @@ static void check_backing_file(struct check *k, const yaml_node_t *map,
 						 "(expected only one of the two to be online)",
 						 f->path, l->name);
 		}
+}
+
+static bool is_disk_of_lun(const struct config *c, const struct backing_file *f)
+{
+	struct places places;
+	struct stat st;
+
+	if (stat(f->path, &st))
+		return false;
+	places_find(&st, &places);
+	for (const struct config_target *t = c->targets; t < c->targets + c->ntargets; t++)
+		for (unsigned i = 0; i < t->nluns; i++)
+			if (t->luns[i].online && t->luns[i].path &&
+			    excludes_readers(&t->luns[i], &places))
+				return true;
+	return false;
+}
+
+bool config_overlays_lun(const struct config *c, const struct config_lun *l)
+{
+	const struct backend_options o = config_store(l);
+	struct backing_chain *chain = must_alloc(1, sizeof(*chain));
+	struct tcmu_opened opened;
+	bool found = false;
+	char err[256];
+
+	if (!tcmu_helper_check(&o, &opened, chain, err, sizeof(err)))
+		for (unsigned i = 0; i < chain->n && !found; i++)
+			found = is_disk_of_lun(c, &chain->files[i]);
+	free(chain);
+	return found;
 }
 
 static void check_backing_files(struct check *k, const yaml_node_t *map, unsigned target,

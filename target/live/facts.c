@@ -137,18 +137,44 @@ static bool stays_online(const struct config *next, const char *name)
 /* The image's lock holds off such a LUN only until the next start, when either may open first. */
 static void find_backing_file(struct probe *p, const struct served *now, const struct config *next)
 {
-	for (unsigned i = 0; p->inode && !p->l->readonly && i < now->nlus; i++) {
+	for (unsigned i = 0; p->inode && i < now->nlus; i++) {
 		struct backing_search s = { .probe = p };
 
 		backing_each(now->lus[i]->be, backing_file_compare, &s);
 		if (s.found && stays_online(next, now->lus[i]->id.name))
-			p->problem =
-				"is the backing file of another LUN, which a write would damage";
+			p->problem = p->l->readonly ? "is the backing file of another LUN "
+						      "(expected only one of the two to be online)"
+						    : "is the backing file of another LUN, which a "
+						      "write would damage";
+	}
+}
+
+/* A second round for the new qcow2 images in p, so that a large one delays no other answer. */
+static void probe_images(struct facts *f, struct probes *p, const struct served *now,
+			 const struct config *next, void (*alive)(void))
+{
+	unsigned n = 0;
+
+	for (unsigned i = 0; i < p->n; i++) {
+		const struct config_lun *l = p->v[i].l;
+
+		if (!(p->v[i].questions & PROBE_FILE) || !l->online || !l->handler ||
+		    strcmp(l->handler, "qcow") != 0)
+			continue;
+		p->v[n] = (struct probe){ .l = l,
+					  .target = p->v[i].target,
+					  .questions = PROBE_BACKING };
+		p->to[n++] = p->to[i];
+	}
+	probes_run(now->cfg, next, p->v, n, alive);
+	for (unsigned i = 0; i < n; i++) {
+		find_backing_file(&p->v[i], now, next);
+		f->problems[p->to[i] - f->next_luns] = p->v[i].problem;
 	}
 }
 
 static void luns_gather(struct facts *f, const struct served *now, const struct config *next,
-			void (*alive)(void))
+			bool dry_run, void (*alive)(void))
 {
 	struct probes p = { .n = 0 };
 	unsigned nnext = 0;
@@ -170,6 +196,8 @@ static void luns_gather(struct facts *f, const struct served *now, const struct 
 		if (p.v[i].questions & PROBE_FILE)
 			f->problems[p.to[i] - f->next_luns] = p.v[i].problem;
 	}
+	if (dry_run)
+		probe_images(f, &p, now, next, alive);
 	free(p.v);
 	free((void *)p.to);
 }
@@ -276,7 +304,7 @@ static bool hosts_gather(struct facts *f)
 /* ---- all of it ------------------------------------------------------------------------------- */
 
 bool facts_gather(struct facts *f, const struct served *now, const struct config *next,
-		  void (*alive)(void))
+		  bool dry_run, void (*alive)(void))
 {
 	*f = (struct facts){ .in = { .now = now->cfg, .next = next },
 			     .sessions = must_alloc(1, sizeof(*f->sessions)),
@@ -285,7 +313,7 @@ bool facts_gather(struct facts *f, const struct served *now, const struct config
 	if (!now->nlus)
 		host_luns_load(daemon_state.state_dir);
 	/* What may block comes first, so that sessions and reservations are up to date. */
-	luns_gather(f, now, next, alive);
+	luns_gather(f, now, next, dry_run, alive);
 	rcall_each(gather_here, f);
 	if (!hosts_gather(f))
 		return false;

@@ -22,10 +22,10 @@ struct facts {
 /*
  * The result points into both arguments, and into the portals. alive: as for probes_run(). False:
  * out of memory; facts_free() is needed all the same. Any thread but a reactor's, within a visit,
- * one reload at a time.
+ * one reload at a time. dry_run: also find the problems that need a scan of qcow2 images.
  */
 bool facts_gather(struct facts *f, const struct served *now, const struct config *next,
-		  void (*alive)(void));
+		  bool dry_run, void (*alive)(void));
 void facts_free(struct facts *f);
 
 #endif

@@ -46,8 +46,10 @@ static void probe_file(const struct config *cfg, struct probe *p)
 		p->problem = "is neither a file nor a block device";
 		return;
 	}
-	p->device = st.st_dev;
-	p->inode = st.st_ino;
+	if (!p->l->readonly || S_ISREG(st.st_mode)) {
+		p->device = st.st_dev;
+		p->inode = st.st_ino;
+	}
 	fd = open(p->l->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	if (fd < 0)
 		return;
@@ -56,6 +58,19 @@ static void probe_file(const struct config *cfg, struct probe *p)
 	p->facts.size = size > 0 ? (uint64_t)size : 0;
 	if (size > 0 && p->l->size && p->l->size != p->facts.size)
 		p->problem = "has another size than the configured one (leave out size)";
+}
+
+static void probe_backing(const struct config *cfg, struct probe *p)
+{
+	struct stat st;
+
+	if (stat(p->l->path, &st))
+		return;
+	p->device = st.st_dev;
+	p->inode = st.st_ino;
+	if (config_overlays_lun(cfg, p->l))
+		p->problem = "has a backing file that is the disk of another LUN (expected only "
+			     "one of the two to be online)";
 }
 
 void probe_answer(const struct config *cfg, struct probe *p)
@@ -69,6 +84,8 @@ void probe_answer(const struct config *cfg, struct probe *p)
 		memset(p->facts.uuid, 0, sizeof(p->facts.uuid));
 	if (p->questions & PROBE_FILE && !strcmp(p->l->backend, "file"))
 		probe_file(cfg, p);
+	if (p->questions & PROBE_BACKING)
+		probe_backing(cfg, p);
 	if (p->questions & PROBE_MARK && p->l->path) {
 		const bool marked = !mark_get(p->l->path, tie.state_dir, &mark, &copied) &&
 				    !memcmp(mark.uuid, p->facts.uuid, sizeof(mark.uuid));

@@ -14,6 +14,7 @@ enum probe_question {
 	PROBE_FILE = 1 << 2,  /* its size, and whether it can be opened */
 	PROBE_MARK = 1 << 3, /* whether its path leads to the disk that has facts.uuid, or a copy */
 	PROBE_PR = 1 << 4,   /* the saved reservations of facts.uuid */
+	PROBE_BACKING = 1 << 5, /* of a qcow2 image: whether a backing file is a LUN; slow */
 };
 
 struct probe {
@@ -21,8 +22,8 @@ struct probe {
 	const struct config_lun *l;
 	unsigned questions;	 /* enum probe_question */
 	struct impact_lun facts; /* gets the answers; the caller frees facts.pr */
-	const char *problem;	 /* with PROBE_FILE: static text that follows its path; or NULL */
-	uint64_t device, inode;	 /* with PROBE_FILE: of its path; inode 0: unknown */
+	const char *problem;	 /* static text that follows its path; or NULL */
+	uint64_t device, inode;	 /* of the file that it would lock; inode 0: none is known */
 };
 
 /* Answers the questions of one probe. cfg: the next configuration. May block. */

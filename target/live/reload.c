@@ -335,7 +335,7 @@ static enum reload_end judge(struct reload *r, struct plan *p, const struct conf
 		return refuse(r, RELOAD_REFUSED, p->refused);
 	if (r->reopen || !json_array_size(p->changes))
 		return RELOAD_DONE;
-	if (!facts_gather(facts, served(), cfg, r->alive))
+	if (!facts_gather(facts, served(), cfg, r->dry_run, r->alive))
 		return refuse(r, RELOAD_FAILED, "out of memory");
 	*report = impact_report(&facts->in);
 	if (report->verdict > (r->force ? IMPACT_FORCE : IMPACT_NAMED))

@@ -224,6 +224,19 @@ ok "lun add refuses a backing file" says 1 "is the backing file of another LUN"
 truncate -s 1M "$V/other"
 hf lun add "$IQN:t" base path=other --dry-run
 ok "but no other file" [ "$rc" = 0 ]
+hf lun add "$IQN:t" base path=sub/raw readonly=on
+ok "not read-only either" says 1 "is the backing file of another LUN"
+hf lun add "$IQN:t" base backend=tcmu handler=qcow config=mid
+ok "nor as an image" says 1 "is the backing file of another LUN"
+set_up over "$V/overlay" raw other
+set_up hf lun add "$IQN:t" base path=other
+cp "$D/a.yaml" "$D/before"
+hf lun add "$IQN:t" overlay backend=tcmu handler=qcow config=overlay
+ok "lun add refuses an overlay whose base is a LUN" says 1 "has a backing file that is the disk of another LUN"
+ok "and changes nothing" cmp -s "$D/a.yaml" "$D/before"
+set_up hf lun offline base
+hf lun add "$IQN:t" overlay backend=tcmu handler=qcow config=overlay
+ok "unless the base is offline" [ "$rc" = 0 ]
 sed -i 's|backing_dir: sub|backing_dir: ../vm2|; s|, backing_dir: /}|}|' "$D/a.yaml"
 hf reload --force
 ok "a reload grants a directory" soon served elsewhere
