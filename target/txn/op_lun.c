@@ -141,13 +141,15 @@ bool txn_lun_add(struct txn *t, const char *target, const char *name, const stru
 
 static bool adopt_backend_size(struct txn *t, const char *lun)
 {
-	json_t *status = txn_request_lun(t, "lun resize", lun, &t->error);
+	const bool dry_run = t->options.dry_run;
+	json_t *status = txn_request_lun(t, dry_run ? "lun list" : "lun resize", lun, &t->error);
 	char size[32];
 
 	if (!status)
 		return false;
-	txn_note(t, "LUN %s has %s", txn_string(status, "name"),
-		 size_text(size_of(status), size, sizeof(size)));
+	txn_note(t, "LUN %s has %s%s", txn_string(status, "name"),
+		 size_text(size_of(status), size, sizeof(size)),
+		 dry_run ? ", and would grow if its backing store has been enlarged" : "");
 	json_decref(status);
 	return true;
 }

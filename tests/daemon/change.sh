@@ -328,6 +328,11 @@ ok "what is said of its file is true" shows 'lost.img is left as it is'
 truncate -s 16M "$D/state/here.img"
 hf lun add "$IQN:new" moves path=here.img
 soon row moves ' moves .* ready '
+truncate -s 32M "$D/state/here.img"
+hf lun resize moves --dry-run
+ok "a dry run does not take the size of an enlarged file" shows '^LUN moves has 16M'
+hf lun resize moves
+ok "lun resize without a size does" shows '^LUN moves has 32M$'
 mv "$D/state/here.img" "$D/state/there.img"
 ok "a file is moved" soon row moves ' moves .* moved '
 sed -i s/here.img/there.img/ "$F"
