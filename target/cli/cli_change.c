@@ -167,9 +167,11 @@ static int parse_keys(const struct cli_args *a, int first, struct txn_key *keys)
 int cli_lun_add(const struct cli_args *a)
 {
 	struct txn_key keys[CLI_ARGS_MAX];
+	const unsigned nkeys = (unsigned)a->n - 2;
 	struct txn t;
+	const int status = parse_keys(a, 2, keys) ?: begin(&t, a);
 
-	return parse_keys(a, 2, keys) ?: begin(&t, a) ?: finish(&t, a, txn_lun_add(&t, a->v[0], a->v[1], keys, (unsigned)a->n - 2));
+	return status ?: finish(&t, a, txn_lun_add(&t, a->v[0], a->v[1], keys, nkeys));
 }
 
 int cli_lun_resize(const struct cli_args *a)
@@ -204,9 +206,11 @@ int cli_lun_remove(const struct cli_args *a)
 int cli_target_add(const struct cli_args *a)
 {
 	struct txn_key keys[CLI_ARGS_MAX];
+	const unsigned nkeys = (unsigned)a->n - 1;
 	struct txn t;
+	const int status = parse_keys(a, 1, keys) ?: begin(&t, a);
 
-	return parse_keys(a, 1, keys) ?: begin(&t, a) ?: finish(&t, a, txn_target_add(&t, a->v[0], keys, (unsigned)a->n - 1));
+	return status ?: finish(&t, a, txn_target_add(&t, a->v[0], keys, nkeys));
 }
 
 int cli_target_remove(const struct cli_args *a)

@@ -20,8 +20,8 @@ struct cli_args {
 };
 
 /*
- * Returns the exit status. Once a file may be written, SIGINT, SIGTERM and SIGHUP stay blocked until
- * the program ends, so that the transaction is completed.
+ * Returns the exit status. Once a file may be written, SIGINT, SIGTERM and SIGHUP stay blocked
+ * until the program ends, so that the transaction is completed.
  */
 typedef int cli_change_fn(const struct cli_args *args);
 

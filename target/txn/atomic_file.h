@@ -47,7 +47,7 @@ bool atomic_file_replace(struct atomic_file *f, struct txn_error *e);
 /* After that: puts the old text back, on the same condition. */
 bool atomic_file_restore(struct atomic_file *f, struct txn_error *e);
 
-/* A name of the temporary file under which its relative paths mean the same; "" if there is none. */
+/* A name of the temporary file under which its relative paths mean the same; or "". */
 const char *atomic_file_staged(const struct atomic_file *f);
 
 #endif

@@ -98,7 +98,7 @@ struct txn {
  */
 bool txn_begin(struct txn *t, const char *path, const struct txn_options *options);
 bool txn_commit(struct txn *t);
-/* Releases the lock, removes temporary files and frees everything. Uncommitted edits are dropped. */
+/* Unlocks, removes temporary files and frees everything. Uncommitted edits are dropped. */
 void txn_end(struct txn *t);
 
 #endif

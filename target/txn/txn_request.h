@@ -5,7 +5,7 @@
 
 #include "target/txn/txn.h"
 
-/* All return a new reference, or NULL with *e set. Temporary files appear under their final names. */
+/* All return a new reference, or NULL with *e set. Temporary files get their final names. */
 
 /* Takes over rq. Returns the result. */
 json_t *txn_request(struct txn *t, json_t *rq, struct txn_error *e);
