@@ -10,8 +10,8 @@
 #include "target/net/conn.h"
 
 /*
- * Sends as many R2Ts as are needed, and as MaxOutstandingR2T and MaxBurstLength allow. False: out of
- * memory.
+ * Sends as many R2Ts as are needed, and as MaxOutstandingR2T and MaxBurstLength allow. False: out
+ * of memory.
  */
 bool xfer_ask(struct task *t);
 /* It ends with R2Ts outstanding. Data that still comes for them is discarded. */
