@@ -507,8 +507,9 @@ rules in *WHAT A CHANGE DOES TO HOSTS*.
 	changes. If a change is refused only because it needs *--force*, *--dry-run* still lists
 	what it would do.
 
-	When a reload or *cluster move* closes a LUN, waiting commands get BUSY, and hosts retry
-	them. Only writes that the backing store has not completed after 3 s get TASK ABORTED.
+	When a reload or *cluster move* closes a LUN, new reads and writes are held until the running
+	ones have ended, for at most 3 s. Then they get BUSY, and hosts retry them.
+	Only writes that the backing store has not completed after 3 s get TASK ABORTED.
 
 # WHAT A CHANGE DOES TO HOSTS
 

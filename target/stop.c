@@ -4,16 +4,17 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "target/io/workers.h"
 #include "target/net/reply.h"
 #include "target/net/conn.h"
 #include "target/control/control_job.h"
+#include "target/io/workers.h"
 #include "target/state/journal.h"
 #include "target/log/log.h"
 #include "target/net/net.h"
 #include "target/state/presence.h"
 #include "target/loop/rcall.h"
-#include "target/proxy/proxy.h"
+#include "target/lu/quiesce.h"
+#include "target/manage/close.h"
 #include "target/manage/last_flush.h"
 #include "target/stop.h"
 
@@ -52,21 +53,12 @@ void stop_guard(void)
 
 /* ---- service --------------------------------------------------------------------------------- */
 
-/*
- * Polls on every reactor until *count is 0 or the time is up. What it says was looked at after
- * that: a daemon that stood still meanwhile must not take for unfinished what has ended.
- */
-static unsigned wait_zero(void (*fn)(void *), unsigned *count, unsigned until_ms)
+/* How long a stage that ends at until_ms still has. */
+static unsigned ms_left(unsigned until_ms)
 {
-	for (;;) {
-		bool last = reactor_now_ms() >= begin_ms + until_ms;
+	const uint64_t now = reactor_now_ms(), end = begin_ms + until_ms;
 
-		*count = 0;
-		rcall_each(fn, count);
-		if (!*count || last)
-			return *count;
-		usleep(POLL_US);
-	}
+	return now < end ? (unsigned)(end - now) : 0;
 }
 
 static void ask_logout(struct conn *c, void *arg)
@@ -102,61 +94,105 @@ static void close_all(void *arg)
 	conn_each(close_conn, arg);
 }
 
-/* A command that was forwarded to another gateway may wait for seconds, and holds its task. */
-static void end_forwarded(void *arg)
+/*
+ * Asks all sessions to log out, and closes the connections that are left. It counts them once more
+ * when the time is up, because the daemon may have stood still until then.
+ */
+static void end_sessions(void)
 {
-	for (unsigned i = 0; i < served()->nlus; i++)
-		if (served()->lus[i]->home == reactor_self())
-			proxy_client_end(served()->lus[i]);
+	unsigned n;
+
+	net_stop();
+	rcall_flush();
+	rcall_each(ask_all, NULL);
+	for (bool last = false; !last; usleep(POLL_US)) {
+		last = reactor_now_ms() >= begin_ms + LOGOUT_MS;
+		n = 0;
+		rcall_each(count_conns, &n);
+		if (!n)
+			return;
+	}
+	log_info("event=stop conns=%u msg=\"closing connections that did not log out\"", n);
+	rcall_each(close_all, NULL);
 }
 
-static void count_busy(void *arg)
+/* For each of served()->lus. It is never freed, because a flush may outlast the stop. */
+static struct lu_stop {
+	bool drained;
+	unsigned ios;  /* units in the backend */
+	bool changing; /* a change of its value is undecided */
+	struct last_flush flush;
+} *lus;
+
+static void count_here(void *arg)
 {
 	for (unsigned i = 0; i < served()->nlus; i++) {
-		struct lu *lu = served()->lus[i];
+		const struct lu *lu = served()->lus[i];
 
-		*(unsigned *)arg += lu->views[reactor_index(reactor_self())].pending;
-		if (lu->home == reactor_self())
-			*(unsigned *)arg += lu->changing || !cds_list_empty(&lu->order.locks);
+		if (lus[i].drained)
+			continue;
+		lus[i].ios += lu->views[reactor_index(reactor_self())].pending;
+		lus[i].changing |= lu->home == reactor_self() && lu->changing;
 	}
 }
 
-/* The same for each LU by itself. */
-static void count_ios(void *arg)
+/*
+ * Waits for the I/O and the changes of all LUs, and notes what is left. A time-out alone proves
+ * nothing: the daemon may have stood still.
+ */
+static void drain(unsigned until_ms)
 {
-	unsigned *ios = arg;
+	struct quiesce *q = quiesce_new(QUIESCE_ALL, served()->nlus);
 
 	for (unsigned i = 0; i < served()->nlus; i++)
-		ios[i] += served()->lus[i]->views[reactor_index(reactor_self())].pending;
-}
-
-static void count_changing(void *arg)
-{
-	for (unsigned i = 0; i < served()->nlus; i++)
-		if (served()->lus[i]->home == reactor_self())
-			*(unsigned *)arg += served()->lus[i]->changing;
-}
-
-static struct last_flush *flushes;
-
-static void flush_here(void *arg)
-{
-	for (unsigned i = 0; i < served()->nlus; i++)
-		*(unsigned *)arg += last_flush_step(&flushes[i]);
-}
-
-/* A disk that hangs leaves nothing unflushed on the others. */
-static void flushes_begin(unsigned busy)
-{
-	unsigned *ios = calloc(served()->nlus + 1, sizeof(*ios));
-
-	if (ios)
-		rcall_each(count_ios, ios);
+		quiesce_add(q, served()->lus[i]);
+	quiesce_start(q, 0, NULL, NULL);
+	quiesce_wait(q, ms_left(until_ms));
 	for (unsigned i = 0; i < served()->nlus; i++) {
-		flushes[i].lu = served()->lus[i];
-		flushes[i].whole = ios ? !ios[i] : !busy;
+		lus[i].drained = quiesce_drained(q, i);
+		lus[i].ios = 0;
+		lus[i].changing = false;
 	}
-	free(ios);
+	quiesce_release_wait(q);
+	rcall_each(count_here, NULL);
+}
+
+/* Returns the number of units of I/O and of changes that did not end. */
+static unsigned end_io(void)
+{
+	unsigned n = 0;
+
+	drain(DRAIN_MS);
+	for (unsigned i = 0; i < served()->nlus; i++)
+		n += lus[i].ios + lus[i].changing;
+	if (n)
+		log_error("event=stop ios=%u msg=\"I/O that did not end is left to the kernel\"", n);
+	return n;
+}
+
+/* Flushes all LUs at once, so that one that hangs delays no other. Returns how many failed. */
+static unsigned flush_all(void)
+{
+	bool changed = false, unsaved = false;
+	unsigned failed = 0;
+
+	for (unsigned i = 0; i < served()->nlus; i++)
+		last_flush_start(&lus[i].flush, served()->lus[i], !lus[i].ios);
+	for (unsigned i = 0; i < served()->nlus; i++)
+		last_flush_wait(&lus[i].flush, ms_left(FLUSH_MS));
+	rcall_flush();
+	for (unsigned i = 0; i < served()->nlus; i++)
+		failed += last_flush_finish(&lus[i].flush, &changed);
+	rcall_flush();
+	if (!changed)
+		return failed;
+	drain(TOLD_MS);
+	for (unsigned i = 0; i < served()->nlus; i++)
+		unsaved |= lus[i].changing;
+	if (unsaved)
+		log_error("event=stop msg=\"a failed flush, or what hosts are still "
+			  "to be told, could not be kept\"");
+	return failed;
 }
 
 /* What this reactor keeps for reuse. */
@@ -169,39 +205,19 @@ static void trim(void *arg)
 
 unsigned stop_service(void)
 {
-	unsigned n, busy, bad = 0;
-	bool told = false;
+	unsigned unfinished;
 
 	begin_ms = reactor_now_ms();
 	__atomic_store_n(&daemon_state.stopping, true, __ATOMIC_RELAXED);
-	net_stop();
-	while (!net_closed())
-		usleep(POLL_US);
-	rcall_each(ask_all, NULL);
-	if (wait_zero(count_conns, &n, LOGOUT_MS)) {
-		log_info("event=stop conns=%u msg=\"closing connections that did not log out\"", n);
-		rcall_each(close_all, NULL);
-	}
-	rcall_each(end_forwarded, NULL);
-	/* What closing sent from reactor to reactor has arrived, and so has what that sent. */
-	rcall_flush();
-	rcall_flush();
-	if (wait_zero(count_busy, &busy, DRAIN_MS))
-		log_error("event=stop ios=%u msg=\"I/O that did not end is left to the kernel\"",
-			  busy);
-	flushes = calloc(served()->nlus + 1, sizeof(*flushes));
-	if (flushes) {
-		flushes_begin(busy);
-		wait_zero(flush_here, &n, FLUSH_MS);
-	}
-	for (unsigned i = 0; flushes && i < served()->nlus; i++)
-		bad += last_flush_over(&flushes[i], &told);
-	rcall_flush();
-	if (told && wait_zero(count_changing, &n, TOLD_MS))
-		log_error("event=stop msg=\"a failed flush, or what hosts are still "
-			  "to be told, could not be kept\"");
+	end_sessions();
+	closing_end_forwarded();
+	lus = calloc(served()->nlus + 1, sizeof(*lus));
+	if (!lus)
+		abort(); /* as the quiesce would; a stop without flushes must not look clean */
+	unfinished = end_io();
+	unfinished += flush_all();
 	rcall_each(trim, NULL);
-	return bad + busy;
+	return unfinished;
 }
 
 /* Threads and jobs that use what is about to be freed. */
@@ -212,13 +228,12 @@ static unsigned threads_busy(void)
 
 unsigned stop_works(void)
 {
-	uint64_t now = reactor_now_ms(), end = begin_ms + WORKS_MS;
 	unsigned n;
 
 	/* What sessions told at their end arrives. */
 	rcall_flush();
-	journals_settle(now < end ? (unsigned)(end - now) : 0);
-	while ((n = threads_busy()) && reactor_now_ms() < end)
+	journals_settle(ms_left(WORKS_MS));
+	while ((n = threads_busy()) && ms_left(WORKS_MS))
 		usleep(POLL_US);
 	if (n)
 		log_error("event=stop works=%u msg=\"a file system stands still: what workers "
@@ -232,14 +247,17 @@ unsigned stop_works(void)
 /* Disks without I/O whose last flush has ended. */
 static void let_go(void)
 {
-	unsigned *ios = calloc(served()->nlus + 1, sizeof(*ios));
-
-	if (!ios || !flushes)
+	if (!lus)
 		return;
-	rcall_each(count_ios, ios);
 	for (unsigned i = 0; i < served()->nlus; i++)
-		if (!ios[i] && flushes[i].started && flushes[i].ended)
+		lus[i].ios = 0;
+	rcall_each(count_here, NULL);
+	for (unsigned i = 0; i < served()->nlus; i++) {
+		const enum last_flush_state flush = last_flush_state(&lus[i].flush);
+
+		if (!lus[i].ios && (flush == LAST_FLUSH_DONE || flush == LAST_FLUSH_FAILED))
 			backend_close(served()->lus[i]->be);
+	}
 }
 
 void stop_now(unsigned unfinished)

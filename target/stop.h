@@ -1,4 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The end of the daemon. Each stage has a deadline, counted from the start of stop_service():
+ *
+ *	1.5 s	sessions log out; the remaining connections are closed
+ *	3 s	a quiesce drains all LUs
+ *	4.5 s	the last flushes end
+ *	5 s	failed flushes and pending unit attentions are in the saved state
+ *	7 s	journals and workers have ended (stop_works())
+ *
+ * If something hangs, stop_now() closes the other disks first, so that the next daemon can lock
+ * them.
+ */
 #ifndef TARGET_STOP_H
 #define TARGET_STOP_H
 

@@ -128,6 +128,10 @@ enum {
 	MUT_WRITERS_UNSTORED,
 	/* The disk mark is not raised again after a change that was stored during its write. */
 	MUT_MARK_BEHIND,
+	/* A quiesce of several LUs calls back when the first of them has drained. */
+	MUT_QUIESCE_FIRST_LU,
+	/* A quiesce before a close does not wait for the flush that ends a write. */
+	MUT_QUIESCE_SKIPS_FLUSH,
 	MUT_COUNT
 };
 

@@ -8,6 +8,7 @@
 #include "target/live/reload.h"
 #include "target/log/log.h"
 #include "target/loop/rcall.h"
+#include "target/manage/close.h"
 #include "target/manage/daemon_state.h"
 #include "target/proxy/proxy.h"
 #include "target/manage/open.h"
@@ -162,18 +163,8 @@ void gateways_leave(void)
 			 left);
 }
 
-static void still_here(void *arg)
-{
-	for (unsigned i = 0; served() && i < served()->nlus; i++)
-		if (served()->lus[i]->home == reactor_self())
-			proxy_client_end(served()->lus[i]);
-}
-
 void gateways_end(void)
 {
 	message_end();
-	if (cluster_on())
-		rcall_each(still_here, NULL);
-	rcall_flush();
-	rcall_flush();
+	closing_end_forwarded();
 }

@@ -131,9 +131,9 @@ static void lane_missing(struct plan *p, const struct config *next)
 
 static void end_add(struct plan *p, struct lu *lu, bool replaced)
 {
-	struct plan_end *e = &p->ends[p->nends++];
+	struct closing *e = &p->ends[p->nends++];
 
-	*e = (struct plan_end){ .lu = lu, .replaced = replaced, .number = lu->number };
+	*e = (struct closing){ .lu = lu, .replaced = replaced, .number = lu->number };
 	memcpy(e->name, lu->id.name, sizeof(e->name));
 }
 

@@ -9,6 +9,7 @@
 
 #include <jansson.h>
 
+#include "target/manage/close.h"
 #include "target/manage/daemon_state.h"
 
 /* A LUN of the next configuration. */
@@ -21,19 +22,10 @@ struct plan_lun {
 	const struct config_lun *l;
 };
 
-/* A LU that is closed. */
-struct plan_end {
-	struct lu *lu;
-	bool replaced; /* another one comes in its place */
-	/* For the time when the LU is gone. */
-	unsigned number;
-	char name[LU_NAME_MAX + 1];
-};
-
 struct plan {
 	struct plan_lun *luns; /* in the order of the next configuration */
 	uint64_t *disks; /* config_disk_id() of each of them, once the change is judged; or NULL */
-	struct plan_end *ends;
+	struct closing *ends;
 	unsigned nluns, nends;
 	json_t *changes; /* as holdfast(8) describes them under `reload` */
 	json_t *restart;

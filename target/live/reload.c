@@ -17,6 +17,7 @@
 #include "target/live/plan.h"
 #include "target/log/log.h"
 #include "target/loop/rcall.h"
+#include "target/lu/quiesce.h"
 #include "target/manage/close.h"
 #include "target/manage/open.h"
 #include "target/manage/openers.h"
@@ -43,32 +44,12 @@ struct keeping {
 	unsigned at;
 };
 
-/* Its disk answers another gateway, and not this one. */
-static bool is_hopeless(const struct lu *lu)
-{
-	return lu->share &&
-	       share_unreached(lu->share, __atomic_load_n(&lu->epoch, __ATOMIC_ACQUIRE));
-}
-
 /* daemon_next() asks in the order of the configuration. */
 static struct lu *keep(void *arg, const struct node *node, const struct config_lun *l)
 {
 	struct keeping *k = arg;
 
 	return k->plan->luns[k->at++].keep;
-}
-
-static void wait_quiet(const struct reload *r, const struct plan *p)
-{
-	const uint64_t until = reactor_now_ms() + QUIET_MS;
-
-	for (unsigned i = 0; i < p->nends; i++)
-		while (!closing_quiet(p->ends[i].lu) && !is_hopeless(p->ends[i].lu) &&
-		       reactor_now_ms() < until) {
-			usleep(POLL_US);
-			if (r->alive)
-				r->alive();
-		}
 }
 
 static void forget(void *old)
@@ -116,19 +97,14 @@ static void apply(const struct reload *r, const struct plan *p, struct served *n
 {
 	struct config *cfg = (struct config *)(uintptr_t)next->cfg;
 	struct served *old = daemon_state.served;
+	struct quiesce *held = closing_begin(p->ends, p->nends, QUIET_MS, r->alive);
 
-	for (unsigned i = 0; i < p->nends; i++)
-		closing_begin(p->ends[i].lu, !p->ends[i].replaced);
-	wait_quiet(r, p);
-	/* Nobody can tell hosts what becomes of these commands, and another path works. */
-	for (unsigned i = 0; i < p->nends; i++)
-		if (is_hopeless(p->ends[i].lu))
-			daemon_state.cut(p->ends[i].lu);
 	daemon_serve(next);
 	log_init((enum log_level)cfg->log_level);
 	net_renew(cfg);
 	cluster_renew(cfg);
 	renew_sessions(p->disks);
+	quiesce_release(held);
 	net_forget();
 	tell_maps(p, next);
 	for (unsigned i = 0; i < p->nends; i++)

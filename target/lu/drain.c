@@ -20,6 +20,8 @@ static bool covers(const struct drain *d, const struct lu_cmd *c)
 {
 	if (c->seq > d->seq)
 		return false;
+	if (d->kind == DRAIN_ALL)
+		return lu_cmd_pending(c);
 	if (c->state != LU_CMD_DECIDING &&
 	    (!lu_cmd_writing(c) || (MUTATION(MUT_NO_ORPHANS) && c->left)))
 		return false;
@@ -45,11 +47,13 @@ static bool begin(struct lu_view *p, struct drain *d)
 		d->left += covers(d, c);
 	cds_list_for_each_entry(c, &p->deciding, deciding_link)
 		d->left += covers(d, c);
+	if (d->kind == DRAIN_ALL) /* flushes are in no list */
+		d->left = p->pending;
 	if (!d->left) {
 		d->done(d);
 		return false;
 	}
-	p->rare[LU_RARE_DRAIN]++;
+	p->rare[LU_RARE_DRAIN] += d->kind != DRAIN_ALL;
 	cds_list_add_tail(&d->link, &p->drains);
 	return true;
 }

@@ -34,6 +34,7 @@ enum drain_kind {
 	 */
 	DRAIN_NEXUS,
 	DRAIN_CMD,
+	DRAIN_ALL, /* all units, also reads and flushes; for a quiesce, and without the limit */
 };
 
 /* The caller owns it, sets the first four fields, and keeps it until done(). */

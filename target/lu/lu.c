@@ -340,7 +340,7 @@ bool lu_keep_owed(struct lu *lu)
 		return false;
 	c = change_new(LU_CHANGE_OWED, NULL);
 	/* A LU that is being closed is not ready, but its saved state is still ours. */
-	c->rq.soon = __atomic_load_n(&lu->closing, __ATOMIC_ACQUIRE) != LU_OPEN;
+	c->rq.soon = __atomic_load_n(&lu->closing, __ATOMIC_ACQUIRE);
 	lu_change_submit(lu, c);
 	return true;
 }

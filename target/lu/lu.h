@@ -194,13 +194,6 @@ struct lu_view {
 
 enum { LU_ASKED = 64 };
 
-/* close.h */
-enum lu_closing {
-	LU_OPEN,
-	LU_CLOSING_BEGUN,
-	LU_CLOSING_QUIET, /* hosts cannot begin commands any more */
-};
-
 /*
  * What a LU reports about its changes (observer.h). All calls: at home; none may wait. Changes are
  * evaluated in batches, and each batch is then published or refused as a whole.
@@ -245,7 +238,8 @@ struct lu {
 	uint64_t epoch;		     /* atomic: of the seat with which it was opened */
 	struct unflushed *unflushed; /* who has unflushed writes; NULL: that is not kept */
 	struct order_domain order;
-	uint8_t closing; /* atomic: enum lu_closing */
+	bool closing;	   /* atomic: closing_begin() was called */
+	unsigned quiesces; /* atomic: how many hold its commands (quiesce.h) */
 
 	struct lu_view *views; /* reactor_count() of them */
 	struct ua_table *uas;  /* ua.h */

@@ -5,32 +5,34 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "target/base/completion.h"
 #include "target/log/log.h"
 #include "target/loop/rcall.h"
+#include "target/loop/visit.h"
+#include "target/lu/quiesce.h"
+#include "target/lu/unflushed.h"
 #include "target/manage/daemon_state.h"
-#include "target/proxy/proxy.h"
 #include "target/manage/last_flush.h"
 #include "target/manage/open.h"
-#include "target/lu/unflushed.h"
-#include "target/loop/visit.h"
+#include "target/proxy/proxy.h"
 #include "target/state/saved.h"
 
 enum {
-	POLL_US = 500,
+	SLICE_MS = 50, /* how often a wait checks whether another gateway has taken over */
+	WARN_MS = 5000,
+	POLL_MIN_US = 500,
 	POLL_MAX_US = 50000,
-	SAY_MS = 5000, /* then the log says that a disk does not let go */
 };
 
 /* ---- no new commands ------------------------------------------------------------------------- */
 
-static void begun(struct lu_change *c)
+static void change_free(struct lu_change *c)
 {
-	__atomic_store_n(&c->lu->closing, LU_CLOSING_QUIET, __ATOMIC_RELEASE);
 	free(c);
 }
 
 /* At home, because the value is there. */
-static void begin_here(struct msg *m)
+static void not_ready_here(struct msg *m)
 {
 	struct lu_change *c = caa_container_of(m, struct lu_change, msg);
 	const enum lu_away away = c->rq.away;
@@ -39,162 +41,186 @@ static void begin_here(struct msg *m)
 	c->rq.not_ready = true;
 	c->rq.away = away;
 	c->rq.soon = away == LU_AWAY;
-	c->done = begun;
+	c->done = change_free;
 	lu_change_submit(c->lu, c);
 }
 
-void closing_begin(struct lu *lu, bool away)
+static void set_not_ready(const struct closing *l)
 {
 	struct lu_change *c = calloc(1, sizeof(*c));
 
 	if (!c)
-		abort(); /* otherwise nobody would know when it can be closed */
-	__atomic_store_n(&lu->closing, LU_CLOSING_BEGUN, __ATOMIC_RELEASE);
-	c->lu = lu;
+		abort(); /* commands could begin on a disk that is being closed */
+	c->lu = l->lu;
 	/* With a disk that is away, no reset waits for its lock. */
-	c->rq.away = away ? LU_AWAY_MANUAL : LU_AWAY;
-	c->msg.fn = begin_here;
-	reactor_send(lu->home, &c->msg);
+	c->rq.away = l->replaced ? LU_AWAY : LU_AWAY_MANUAL;
+	c->msg.fn = not_ready_here;
+	reactor_send(l->lu->home, &c->msg);
 }
 
-struct look {
+/* Its disk answers another gateway, but not this one. */
+static bool is_unreachable(const struct lu *lu)
+{
+	return lu->share &&
+	       share_unreached(lu->share, __atomic_load_n(&lu->epoch, __ATOMIC_ACQUIRE));
+}
+
+static bool may_still_drain(const struct quiesce *q, const struct closing *lus, unsigned n)
+{
+	for (unsigned i = 0; i < n; i++)
+		if (!quiesce_drained(q, i) && !is_unreachable(lus[i].lu))
+			return true;
+	return false;
+}
+
+struct quiesce *closing_begin(const struct closing *lus, unsigned n, unsigned timeout_ms,
+			      void (*alive)(void))
+{
+	struct quiesce *q = quiesce_new(QUIESCE_ALL, n);
+
+	for (const struct closing *l = lus; l < lus + n; l++) {
+		__atomic_store_n(&l->lu->closing, true, __ATOMIC_RELEASE);
+		quiesce_add(q, l->lu);
+		if (l->lu->id.witness)
+			set_not_ready(l);
+	}
+	rcall_flush(); /* the quiesce waits only for changes that home has */
+	quiesce_start(q, timeout_ms, NULL, NULL);
+	do {
+		if (alive)
+			alive();
+	} while (may_still_drain(q, lus, n) && !quiesce_wait(q, SLICE_MS));
+	for (const struct closing *l = lus; l < lus + n; l++) {
+		if (!l->lu->id.witness)
+			set_not_ready(l);
+		/* The outcome of these commands is unknown, and another path works. */
+		if (is_unreachable(l->lu))
+			daemon_state.cut(l->lu);
+	}
+	return q;
+}
+
+/* ---- waiting --------------------------------------------------------------------------------- */
+
+/* A wait without a limit, which is logged once if it takes long. */
+struct wait {
 	struct lu *lu;
-	bool busy, used;
+	const char *reason;
+	uint64_t since_ms;
+	bool logged;
 };
 
-/* What commands still have to do with the disk, and who still has the LU. */
-static void look_here(void *arg)
+static struct wait wait_begin(struct lu *lu, const char *reason)
 {
-	struct look *l = arg;
-	struct lu *lu = l->lu;
-	struct lu_view *p = &lu->views[reactor_index(reactor_self())];
+	return (struct wait){ .lu = lu, .reason = reason, .since_ms = reactor_now_ms() };
+}
 
-	l->busy |= p->pending || !cds_list_empty(&p->order.active) || !cds_list_empty(&p->deciding);
-	l->used |=
-		!cds_list_empty(&p->gates) || !cds_list_empty(&p->drains) || p->state == VIEW_ASKED;
-	if (lu->home != reactor_self())
+static void warn_if_long(struct wait *w)
+{
+	if (w->logged || reactor_now_ms() < w->since_ms + WARN_MS)
 		return;
-	l->busy |= lu->changing || !cds_list_empty(&lu->order.locks) || unflushed_busy(lu) ||
-		   (lu->saved_state && saved_busy(lu->saved_state));
-	l->used |= !cds_list_empty(&lu->changes) || !cds_list_empty(&lu->unready) ||
-		   proxy_client_busy(lu);
+	w->logged = true;
+	log_warn("event=lun_closing lun=%s msg=\"it is served no more, but not closed yet: %s\"",
+		 w->lu->id.name, w->reason);
 }
 
-static void still_here(void *arg)
-{
-	struct lu *lu = arg;
+struct probe {
+	struct lu *lu;
+	bool (*test)(struct lu *lu);
+	bool found;
+};
 
-	if (lu->home == reactor_self())
-		proxy_client_end(lu);
+static void probe_here(void *arg)
+{
+	struct probe *p = arg;
+
+	p->found |= p->test(p->lu);
 }
 
-static void guests_here(void *arg)
+/* Waits until test() is false on all reactors. This is for work that has no callback. */
+static void poll_while(bool (*test)(struct lu *lu), struct wait *w)
 {
-	struct lu *lu = arg;
+	for (unsigned us = POLL_MIN_US;; us = us * 2 < POLL_MAX_US ? us * 2 : POLL_MAX_US) {
+		struct probe p = { .lu = w->lu, .test = test };
 
-	if (lu->home == reactor_self())
-		guests_end(lu);
+		rcall_each(probe_here, &p);
+		if (!p.found)
+			return;
+		warn_if_long(w);
+		usleep(us);
+	}
 }
 
-static struct look look_at(struct lu *lu)
+static void visits_ended(void *completion)
 {
-	struct look l = { .lu = lu };
-
-	rcall_each(look_here, &l);
-	return l;
+	completion_signal(completion);
 }
 
-bool closing_quiet(struct lu *lu)
+/* Queries may still read its journals; with `all` they may still find the LU. */
+static void wait_for_visits(struct lu *lu, bool all)
 {
-	return __atomic_load_n(&lu->closing, __ATOMIC_ACQUIRE) == LU_CLOSING_QUIET &&
-	       !look_at(lu).busy;
+	struct wait w = wait_begin(lu, "a question about it is not answered");
+	struct completion ended;
+
+	completion_init(&ended);
+	visit_retire(visits_ended, &ended, all ? NULL : lu);
+	while (!completion_wait(&ended, WARN_MS))
+		warn_if_long(&w);
 }
 
 /* ---- the disk -------------------------------------------------------------------------------- */
 
-/* Waits a little longer each time. Says once that a LU does not get on. */
-struct patience {
-	const struct lu *lu;
-	const char *for_what;
-	uint64_t since;
-	unsigned us;
-	bool said;
-};
-
-static void wait_on(struct patience *p)
+/* Home writes the list of writers and the disk's mark in the background. */
+static bool home_is_writing(struct lu *lu)
 {
-	p->us = !p->us ? POLL_US : p->us * 2 < POLL_MAX_US ? p->us * 2 : POLL_MAX_US;
-	if (!p->since)
-		p->since = reactor_now_ms();
-	if (!p->said && reactor_now_ms() >= p->since + SAY_MS) {
-		p->said = true;
-		log_warn("event=lun_closing lun=%s msg=\"it is served no more, but not closed yet: "
-			 "%s\"",
-			 p->lu->id.name, p->for_what);
-	}
-	usleep(p->us);
-}
-
-static void unseen(void *arg)
-{
-	__atomic_store_n((bool *)arg, true, __ATOMIC_RELEASE);
-}
-
-/* Questions of people may still read its journals; with `all` they may still find it. */
-static void wait_unseen(const struct lu *lu, bool all)
-{
-	struct patience p = { .lu = lu, .for_what = "a question about it is not answered" };
-	bool over = false;
-
-	visit_retire(unseen, &over, all ? NULL : lu);
-	while (!__atomic_load_n(&over, __ATOMIC_ACQUIRE))
-		wait_on(&p);
+	return lu->home == reactor_self() &&
+	       (lu->changing || unflushed_busy(lu) ||
+		(lu->saved_state && saved_busy(lu->saved_state)));
 }
 
 static void wait_idle(struct lu *lu)
 {
-	struct patience p = { .lu = lu, .for_what = "its disk has not ended all I/O" };
+	struct wait w = wait_begin(lu, "its disk has not ended all I/O");
+	struct quiesce *q = quiesce_new(QUIESCE_ALL, 1);
 	bool cut = false;
 
-	while (look_at(lu).busy) {
-		wait_on(&p);
-		/* Nobody can tell hosts what becomes of their commands, and another path works. */
+	quiesce_add(q, lu);
+	quiesce_start(q, 0, NULL, NULL);
+	while (!quiesce_wait(q, SLICE_MS)) {
+		warn_if_long(&w);
+		/* The outcome of its commands is unknown, and another path works. */
 		if (!cut && opening_is_gone(lu->opening)) {
 			cut = true;
 			daemon_state.cut(lu);
 		}
 	}
-}
-
-struct flushing {
-	struct last_flush f;
-	bool left;
-};
-
-static void flush_here(void *arg)
-{
-	struct flushing *f = arg;
-
-	f->left |= last_flush_step(&f->f);
+	quiesce_release_wait(q);
+	poll_while(home_is_writing, &w);
 }
 
 /* False: it failed. If it could not begin, as without its plugin, the kernel has the data. */
 static bool flush(struct lu *lu)
 {
-	struct patience p = { .lu = lu, .for_what = "its last flush has not ended" };
-	struct flushing f = { .f = { .lu = lu, .whole = true } };
-	bool told = false;
+	struct wait w = wait_begin(lu, "its last flush has not ended");
+	struct last_flush f;
+	bool changed = false;
 
-	do {
-		f.left = false;
-		rcall_each(flush_here, &f);
-		if (f.left)
-			wait_on(&p);
-	} while (f.left);
-	last_flush_over(&f.f, &told);
+	last_flush_start(&f, lu, true);
+	while (!last_flush_wait(&f, WARN_MS))
+		warn_if_long(&w);
+	last_flush_finish(&f, &changed);
 	rcall_flush();
-	wait_idle(lu);
-	return !f.f.ended || !f.f.io.result;
+	w = wait_begin(lu, "its saved state is being written");
+	poll_while(home_is_writing, &w);
+	return last_flush_state(&f) != LAST_FLUSH_FAILED;
+}
+
+static void end_guests_here(void *arg)
+{
+	struct lu *lu = arg;
+
+	if (lu->home == reactor_self())
+		guests_end(lu);
 }
 
 bool closing_run(struct opening *o, bool removed)
@@ -204,13 +230,13 @@ bool closing_run(struct opening *o, bool removed)
 
 	if (removed)
 		opening_retire(o);
-	/* No warning about space comes while its history is closed. */
+	/* No warning about space may come while its history is closed. */
 	for (struct backend *be = lu->be; be; be = be->next) {
 		__atomic_store_n(&be->warn, NULL, __ATOMIC_RELEASE);
 		__atomic_store_n(&be->lost, NULL, __ATOMIC_RELEASE);
 	}
-	wait_unseen(lu, false);
-	rcall_each(guests_here, lu);
+	wait_for_visits(lu, false);
+	rcall_each(end_guests_here, lu);
 	wait_idle(lu);
 	flushed = flush(lu);
 	opening_release(o);
@@ -218,19 +244,55 @@ bool closing_run(struct opening *o, bool removed)
 	return flushed;
 }
 
+/* ---- the end --------------------------------------------------------------------------------- */
+
+/* A gate stays until the last answer of its commands is sent, which a host can delay. */
+static bool is_referenced(struct lu *lu)
+{
+	struct lu_view *p = &lu->views[reactor_index(reactor_self())];
+
+	if (!cds_list_empty(&p->gates) || !cds_list_empty(&p->drains) || p->state == VIEW_ASKED)
+		return true;
+	return lu->home == reactor_self() &&
+	       (!cds_list_empty(&lu->changes) || !cds_list_empty(&lu->unready) ||
+		!cds_list_empty(&lu->order.locks) || proxy_client_busy(lu));
+}
+
+static void end_forwarded_here(void *arg)
+{
+	struct lu *lu = arg;
+
+	if (lu->home == reactor_self())
+		proxy_client_end(lu);
+}
+
 void closing_end(struct opening *o)
 {
 	struct lu *lu = (struct lu *)(uintptr_t)opening_lu(o);
-	struct patience p = { .lu = lu, .for_what = "a session still has commands for it" };
+	struct wait w;
 
-	wait_unseen(lu, true);
-	while (look_at(lu).used)
-		wait_on(&p);
-	rcall_each(still_here, lu);
-	/* What reactors said to each other about it has arrived, and so has what that caused. */
+	wait_for_visits(lu, true);
+	w = wait_begin(lu, "a session still has commands for it");
+	poll_while(is_referenced, &w);
+	rcall_each(end_forwarded_here, lu);
+	/* Messages about it between reactors have arrived, and so have those that they caused. */
 	rcall_flush();
 	rcall_flush();
 	opening_end(o);
+}
+
+static void end_all_forwarded_here(void *arg)
+{
+	for (unsigned i = 0; i < served()->nlus; i++)
+		end_forwarded_here(served()->lus[i]);
+}
+
+void closing_end_forwarded(void)
+{
+	rcall_each(end_all_forwarded_here, NULL);
+	/* As in closing_end(). */
+	rcall_flush();
+	rcall_flush();
 }
 
 static bool same_image(const struct config_lun *a, const struct config_lun *b)

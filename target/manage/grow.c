@@ -2,36 +2,33 @@
 #include "target/manage/grow.h"
 
 #include <errno.h>
-#include <semaphore.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 
+#include "target/base/completion.h"
 #include "target/log/log.h"
 #include "target/lu/lu.h"
 
-enum { TELL_S = 5 };
+enum { TELL_MS = 5000 };
 
 /* Who waits for it gives up if the disk hangs. The last of both frees it. */
 struct growth {
 	struct lu_change c;
-	sem_t over;
+	struct completion over;
 	bool left; /* atomic */
 };
 
 static void part(struct growth *g)
 {
-	if (!__atomic_exchange_n(&g->left, true, __ATOMIC_ACQ_REL))
-		return;
-	sem_destroy(&g->over);
-	free(g);
+	if (__atomic_exchange_n(&g->left, true, __ATOMIC_ACQ_REL))
+		free(g);
 }
 
 static void grown(struct lu_change *c)
 {
 	struct growth *g = caa_container_of(c, struct growth, c);
 
-	sem_post(&g->over);
+	completion_signal(&g->over);
 	part(g);
 }
 
@@ -50,18 +47,14 @@ static void grow_here(struct msg *m)
 static void hosts_tell(struct lu *lu)
 {
 	struct growth *g = calloc(1, sizeof(*g));
-	struct timespec until;
 
 	if (!g)
 		abort(); /* otherwise they would never learn it */
 	g->c.lu = lu;
 	g->c.msg.fn = grow_here;
-	sem_init(&g->over, 0, 0);
+	completion_init(&g->over);
 	reactor_send(lu->home, &g->c.msg);
-	clock_gettime(CLOCK_MONOTONIC, &until);
-	until.tv_sec += TELL_S;
-	while (sem_clockwait(&g->over, CLOCK_MONOTONIC, &until) && errno == EINTR)
-		;
+	completion_wait(&g->over, TELL_MS);
 	part(g);
 }
 

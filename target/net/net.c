@@ -55,7 +55,6 @@ static struct listener *listeners;
 static unsigned next_reactor;
 static struct msg stop_msg;
 static bool listening; /* protected by `lock`: bound sockets accept connections */
-static bool closed;
 
 /* Returns a socket that is bound to the portal, or -errno and what failed. */
 static int portal_bind(const struct config_portal *p, bool ipv4, const char **what)
@@ -468,16 +467,10 @@ static void stop_here(struct msg *m)
 {
 	for (struct listener *l = listeners; l; l = l->next)
 		listener_close(l);
-	__atomic_store_n(&closed, true, __ATOMIC_RELEASE);
 }
 
 void net_stop(void)
 {
 	stop_msg.fn = stop_here;
 	reactor_send(reactor_at(0), &stop_msg);
-}
-
-bool net_closed(void)
-{
-	return __atomic_load_n(&closed, __ATOMIC_ACQUIRE);
 }

@@ -39,8 +39,7 @@ void net_renew(const struct config *cfg);
 bool net_gone(const struct config_portal *portal);
 /* No connection has come through closed portals any more: frees them. */
 void net_forget(void);
-/* Stops accepting: sends a message to reactor 0. net_closed() tells when that has happened. */
+/* Stops accepting: sends a message to reactor 0. rcall_flush() waits for it. */
 void net_stop(void);
-bool net_closed(void);
 
 #endif

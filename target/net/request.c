@@ -78,6 +78,13 @@ static unsigned lun_share(const struct session *s)
 	return s->nsets > 1 ? s->window - s->window / 4 : s->window;
 }
 
+/* Commands that a quiesce holds, on however many LUs, leave room for fences and the witness. */
+static bool held_too_many(const struct session *s, const struct task_set *ts)
+{
+	return s->inuse >= s->window - s->window / 4 && s->nsets > 1 &&
+	       __atomic_load_n(&ts->gate.view->lu->quiesces, __ATOMIC_RELAXED);
+}
+
 /*
  * These are accepted beyond that share: HEAD OF QUEUE, and reservations. Reservations are few, and
  * the cluster's arbitration waits for them.
@@ -175,7 +182,7 @@ static void cmd_begin(struct conn *c)
 		c->rx.skip = true;
 		return;
 	}
-	if (t->set && t->set->ntasks >= lun_share(s) && !beyond_share(t))
+	if (t->set && (t->set->ntasks >= lun_share(s) || held_too_many(s, t->set)) && !beyond_share(t))
 		t->refuse = SAM_TASK_SET_FULL;
 	plan_data_out(c, t);
 }

@@ -155,6 +155,18 @@ enum order_verdict order_enter(struct order_req *r)
 	return ORDER_GO;
 }
 
+bool order_hold(struct order_req *r, bool exclusive)
+{
+	const struct spans all = { .all = { 0, UINT64_MAX } };
+
+	r->lock = range_lock_new(r, &all, exclusive, lock_granted);
+	if (!r->lock)
+		return false;
+	move(r, ORDER_LOCKING);
+	range_lock_request(r->lock);
+	return true;
+}
+
 /* ---- the exit ------------------------------------------------------------------------------- */
 
 void order_exit(struct order_req *r)

@@ -186,6 +186,13 @@ enum order_verdict order_enter(struct order_req *r);
 /* The exit, from any state; r has no I/O left that others have to wait for. It may enter again. */
 void order_exit(struct order_req *r);
 
+/*
+ * The entry of a request without I/O that holds back all later writes to the domain, and with
+ * `exclusive` also reads. The owner sets only r->client. resume() follows when the earlier ones have
+ * exited; r then stays ORDER_GRANTED until order_exit(). False: out of memory.
+ */
+bool order_hold(struct order_req *r, bool exclusive);
+
 /* An active write goes on in the backend, but is over for its initiator: see guarantee 4. */
 void order_abandon(struct order_req *r);
 /*

@@ -91,11 +91,20 @@ void aborted_unit_end(const struct unit *u)
 		cleared[u->lun] = sim_now;
 }
 
+void aborted_quiesce_ends(unsigned luns)
+{
+	for (unsigned i = 0; i < LUNS; i++)
+		if (luns >> i & 1)
+			cleared[i] = sim_now;
+}
+
 void aborted_answer(const struct cmd *c)
 {
 	uint64_t since = c->consumed > cleared[c->lun] ? c->consumed : cleared[c->lun];
 
 	if (!world.hangs || !c->consumed || c->silent || sim_now - since < WAIT_MOST)
+		return;
+	if (reload_lu(c->lun)->quiesces)
 		return;
 	for (const struct unit *u = orc.units; u; u = u->next)
 		if (u->lun == c->lun && in_the_way(u))

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The oracle of the administration worlds: rules 19 to 21 of README.md. It follows what each host
+ * The oracle of the administration worlds: rules 20 to 22 of README.md. It follows what each host
  * believes and what each session may do, and calls fail() when a command breaks a rule.
  */
 #ifndef TESTS_SIM_ADMIN_ORACLE_H

@@ -368,6 +368,8 @@ static void got_pdu(struct client *c, const union header *p, const uint8_t *data
 	struct request **at = &c->pending, *r;
 
 	c->maxcmdsn = be32_get(p->rsp.maxcmdsn);
+	if (p->h.opcode == OP_ASYNC) /* it ignores a request to log out */
+		return;
 	if (p->h.opcode == OP_NOP_IN) {
 		if (be32_get(p->nop.ttt) != ISCSI_TAG_NONE)
 			got_ping(c, &p->nop);

@@ -13,6 +13,7 @@
 
 #include "backends/impl.h"
 #include "backends/rbd/rbd.h"
+#include "target/manage/last_flush.h"
 #include "target/manage/daemon_state.h"
 #include "target/lu/unflushed.h"
 #include "target/net/session.h"
@@ -476,7 +477,7 @@ bool sim_backend_submit(struct backend *be, struct io_req *io)
 		assert(k->to <= disk_at(k->u.lun)->blocks);
 	}
 	/* The last flush of a LU that is closed is nobody's, either. */
-	if (lu && io != &lu->flush && !unflushed_own(lu, io) && !reload_calls()) {
+	if (lu && io != &lu->flush && !unflushed_own(lu, io) && !last_flush_owns(io)) {
 		struct task *t = caa_container_of(io, struct task, cmd.io);
 		int p = path_find(&t->cmd.gate->nexus->nexus);
 

@@ -8,6 +8,7 @@
 #define TESTS_SIM_HOOKS_H
 
 #include <pthread.h>
+#include <semaphore.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -51,6 +52,7 @@ int sim_rand_bytes(unsigned char *buf, int n);
 
 /* reload.c */
 int sim_usleep(useconds_t us);
+int sim_sem_clockwait(sem_t *sem, clockid_t clock, const struct timespec *until);
 
 /* disk.c */
 struct backend;

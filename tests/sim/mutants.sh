@@ -17,7 +17,7 @@ declare -A seeds=(
 	[NO_BARRIER]=19 [OVERTAKEN]=1 [OLD_FIRST]=12 [NO_ABORT]=3 [HOLD_AT_ONCE]=1 [UA_LOST]=5 [RESET_SILENT]=2 [NEWEST_SLOT]=50
 	[BURST_LAST]=28 [RESET_UNREADY]=28 [COMMIT_LEFT]=657 [NOT_AHEAD]=105 [ASK_ALL]=54 [OWN_WAITS]=204 [LONG_TURN]=54 [LANE_SHARED]=3
 	[LOSS_SILENT]=1 [LOSS_DURABLE]=4 [DURABLE_ASSUMED]=1 [NOTE_LATE]=1 [NOTE_EARLY_BACK]=15 [ABORT_CHANGE]=12 [LOOK_EARLY]=5
-	[ABORT_KEPT]=2 [WAITED_TOO_LONG]=13337 [TOLD_WHEN_SENT]=1 [CLOSE_OWED]=76
+	[ABORT_KEPT]=2 [WAITED_TOO_LONG]=13337 [TOLD_WHEN_SENT]=1 [CLOSE_OWED]=76 [QUIESCE_FIRST_LU]=8
 )
 worlds=4000
 
@@ -35,6 +35,7 @@ declare -A cases=(
 	[IDLE_FLUSH_FAILED]="flush_for_idle_writer_fails $loss"
 	[WRITERS_UNSTORED]="list_of_writers_cannot_be_stored $loss"
 	[MARK_BEHIND]='state_from_before_a_fence_is_refused a fenced host writes again'
+	[QUIESCE_SKIPS_FLUSH]='reload_waits_for_flush_of_write the write with its flush'
 	[NUMBER_REUSED]='administration wrong disk'
 	[NUMBER_FORGOTTEN]='administration wrong disk'
 	[UNPROVEN_GAINS]='administration no right'

@@ -78,10 +78,18 @@ int openers_close_result(unsigned number)
 	return 0;
 }
 
+static bool has_io(const struct lu *lu)
+{
+	for (unsigned i = 0; i < reactor_count(); i++)
+		if (lu->views[i].pending)
+			return true;
+	return false;
+}
+
 static bool must_wait(const struct job *j)
 {
 	if (j->task == CLOSE)
-		return !closing_quiet(j->lu);
+		return has_io(j->lu);
 	for (const struct job *o = jobs; o < jobs + njobs; o++) {
 		if (j->task == GROW && o->task == OPEN && o->lu == j->lu)
 			return true;

@@ -454,6 +454,7 @@ void oracle_submit(struct unit *u)
 	if (world.directed)
 		return;
 	check_writer(u, "handed to the backend");
+	quiesces_check(u);
 	ahead_work(u->lun);
 	if (u->cmd)
 		check_order(u->cmd);

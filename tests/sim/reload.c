@@ -8,12 +8,14 @@
  * sometimes shorten the wait for running commands.
  */
 #include <assert.h>
+#include <errno.h>
 #include <setjmp.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "target/live/reload.h"
 #include "target/loop/rcall.h"
+#include "target/lu/quiesce.h"
 #include "target/manage/close.h"
 #include "target/manage/daemon_state.h"
 #include "target/manage/open.h"
@@ -26,7 +28,7 @@
 #include "tests/sim/sim.h"
 
 /* So long the commands for a disk that is closed may go on; then they are aborted. */
-#define QUIET (3 * SEC)
+enum { DRAIN_MS = 3000, SHORT_DRAIN_MS = 30 };
 
 static struct {
 	bool on;
@@ -37,7 +39,6 @@ static struct {
 	/* Replaced: until their successor has the disk, and after that. */
 	struct lu *leaving[LUNS], *gone[LUNS];
 	unsigned offline; /* LUNs whose disk nobody has, as bits */
-	bool calling;
 } now;
 static struct {
 	uint64_t lus, offline, killed;
@@ -86,11 +87,6 @@ struct lu *reload_lu_of(const struct backend *be)
 	return NULL;
 }
 
-bool reload_calls(void)
-{
-	return now.calling;
-}
-
 /* ---- in place of net.c and the configuration file; portals stay ------------------------------ */
 
 bool net_gone(const struct config_portal *portal)
@@ -131,6 +127,25 @@ int sim_usleep(useconds_t us)
 	return 0;
 }
 
+int sim_sem_clockwait(sem_t *sem, clockid_t clock, const struct timespec *until)
+{
+	struct timespec t;
+	int64_t left;
+	uint64_t end;
+
+	sim_clock_gettime(clock, &t);
+	left = (until->tv_sec - t.tv_sec) * (int64_t)SEC + until->tv_nsec - t.tv_nsec;
+	end = sim_now + (uint64_t)(left > 0 ? left : 0);
+	while (sem_trywait(sem)) {
+		if (sim_now >= end) {
+			errno = ETIMEDOUT;
+			return -1;
+		}
+		sim_run_on((event_next() < end ? event_next() : end) - sim_now);
+	}
+	return 0;
+}
+
 /* As a message to each reactor, which comes after all that were sent to it before. */
 void rcall_each(void (*fn)(void *arg), void *arg)
 {
@@ -141,9 +156,7 @@ void rcall_each(void (*fn)(void *arg), void *arg)
 			sim_run_on(rnd_delay(world.msg_mean) + US);
 		while (!sim_letters_read(i, before));
 		reactor_enter(reactor_at(i));
-		now.calling = true;
 		fn(arg);
-		now.calling = false;
 		reactor_leave();
 	}
 }
@@ -165,15 +178,6 @@ static struct lu *keep(void *arg, const struct node *node, const struct config_l
 static void forget(void *old)
 {
 	daemon_forget(old);
-}
-
-static void wait_quiet(void)
-{
-	const uint64_t until = sim_now + (rnd_chance(800) ? QUIET : rnd_below(QUIET / 100));
-
-	for (unsigned i = 0; i < LUNS; i++)
-		while (now.leaving[i] && !closing_quiet(now.leaving[i]) && sim_now < until)
-			sim_usleep(100);
 }
 
 /* One disk goes from the LU that had it to its successor. */
@@ -200,6 +204,11 @@ static void hand_over(unsigned lun, bool offline)
 /* Replaces the LUs in now.which. offline: their successors do not get the disks. */
 static void replace(bool offline)
 {
+	const unsigned ms = rnd_chance(800) ? DRAIN_MS : (unsigned)rnd_between(1, SHORT_DRAIN_MS);
+	struct closing ends[LUNS];
+	struct quiesce *held;
+	unsigned n = 0;
+
 	TRACE("reload: LUNs %x are closed%s", now.which, offline ? ", and stay so" : "");
 	now.old = daemon_state.served;
 	daemon_state.later = true;
@@ -211,11 +220,13 @@ static void replace(bool offline)
 			continue;
 		now.leaving[i] = served()->lus[i];
 		oracle_closes(i);
-		closing_begin(now.leaving[i], offline);
+		ends[n++] = (struct closing){ .lu = now.leaving[i], .replaced = !offline };
 	}
-	wait_quiet();
+	held = closing_begin(ends, n, ms, NULL);
 	daemon_serve(now.next);
 	renew_sessions(NULL);
+	quiesce_release(held);
+	aborted_quiesce_ends(now.which);
 	for (unsigned i = 0; i < LUNS; i++)
 		if (now.which >> i & 1)
 			oracle_renewed(i);

@@ -301,6 +301,13 @@ void witness_stats(void);
 void sim_run_on(uint64_t ns); /* events of so much time */
 uint64_t oracle_answered(unsigned lun);
 
+/* ---- quiesces.c ---- */
+
+void quiesces_reset(void); /* a new world */
+void quiesces_run(void *arg, uint64_t end); /* an event: starts quiesces until the time `end` */
+void quiesces_check(const struct unit *u);  /* u is handed to the backend */
+void quiesces_stats(void);
+
 /* ---- reload.c ---- */
 
 struct lu;
@@ -320,7 +327,6 @@ enum reload_part { RELOAD_THERE, RELOAD_COMES, RELOAD_GONE };
 enum reload_part reload_part(const struct lu *lu);
 bool reload_opens(unsigned lun);  /* its successor has not read the saved state yet */
 void reload_opened(unsigned lun); /* the successor has read the saved state */
-bool reload_calls(void);	  /* a reactor does something for the thread that reloads */
 void reload_check(void);	  /* does not return if that thread has died */
 void reload_stats(void);
 
@@ -393,6 +399,7 @@ struct world {
 	bool regrets;	    /* changes of reservations are aborted, or their session replaced */
 	bool hosts;	    /* hosts with several paths and their own blocks (hosts.c) */
 	unsigned reloads;   /* so many times LUs are replaced while hosts go on */
+	bool quiesces;	    /* LUNs are quiesced and released while hosts go on */
 	unsigned hangs;	    /* per mille of the disks' requests, while others go on */
 	unsigned favourite; /* the LUN where most happens */
 	bool clock_jumps;

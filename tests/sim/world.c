@@ -386,6 +386,8 @@ static void world_make(void)
 	world.limits = !world.crowded && !world.isolation && rnd_chance(250);
 	if (!world.crowded && !world.isolation && rnd_chance(300))
 		world.reloads = 1 + (unsigned)rnd_below(4);
+	/* Not drawn, so that the other seeds keep their meaning. */
+	world.quiesces = !world.crowded && !world.isolation && sim_seed % 8 == 0;
 }
 
 static void restart(void *arg, uint64_t n)
@@ -574,6 +576,7 @@ static void world_run(uint64_t seed)
 	initiators_start();
 	oracle_start(npaths);
 	hosts_start();
+	quiesces_reset();
 	daemon_start();
 	for (unsigned i = 0; i < world.kills && !world.isolation; i++)
 		event_in(rnd_below(world.duration), false, kill_now, NULL, 0);
@@ -582,6 +585,8 @@ static void world_run(uint64_t seed)
 	event_in(rnd_below(10 * MS), false, trouble, NULL, sim_now + world.duration);
 	if (world.isolation)
 		event_in(rnd_below(world.duration / 2), false, stand_still, NULL, 0);
+	if (world.quiesces)
+		quiesces_run(NULL, sim_now + world.duration);
 	run_reloads(sim_now + world.duration);
 	initiators_quiesce(true);
 	run_quiet(quiesced, "commands");
@@ -714,6 +719,7 @@ int main(int argc, char **argv)
 		hosts_stats();
 		loss_stats();
 		reload_stats();
+		quiesces_stats();
 		printf("commands that waited for a limit: %llu\n", (unsigned long long)limited);
 	}
 	printf("%llu worlds, %llu events\n", (unsigned long long)n, (unsigned long long)steps);

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/base/completion.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <time.h>
+
+enum { NS_PER_MS = 1000000, NS_PER_S = 1000000000 };
+
+void completion_init(struct completion *c)
+{
+	c->signaled = c->consumed = false;
+	sem_init(&c->sem, 0, 0);
+}
+
+void completion_signal(struct completion *c)
+{
+	assert(!__atomic_load_n(&c->signaled, __ATOMIC_RELAXED));
+	__atomic_store_n(&c->signaled, true, __ATOMIC_RELEASE);
+	sem_post(&c->sem);
+}
+
+bool completion_wait(struct completion *c, unsigned timeout_ms)
+{
+	struct timespec until;
+
+	clock_gettime(CLOCK_MONOTONIC, &until);
+	until.tv_nsec += (long)(timeout_ms % 1000) * NS_PER_MS;
+	until.tv_sec += timeout_ms / 1000 + until.tv_nsec / NS_PER_S;
+	until.tv_nsec %= NS_PER_S;
+	while (!c->consumed) {
+		c->consumed = !sem_clockwait(&c->sem, CLOCK_MONOTONIC, &until);
+		if (!c->consumed && errno != EINTR)
+			return false;
+	}
+	/* Always true. The load shows the ordering to ThreadSanitizer. */
+	return __atomic_load_n(&c->signaled, __ATOMIC_ACQUIRE);
+}
