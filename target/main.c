@@ -18,9 +18,12 @@
 #include "target/io/volume.h"
 #include "target/io/workers.h"
 #include "target/manage/daemon_state.h"
+#include "target/manage/served_build.h"
 #include "target/cluster/cluster.h"
+#include "target/live/apply.h"
 #include "target/live/gateways.h"
 #include "target/live/reload.h"
+#include "target/live/reopen.h"
 #include "target/log/log.h"
 #include "target/manage/openers.h"
 #include "target/loop/visit.h"
@@ -230,7 +233,7 @@ static int serve(struct config *cfg)
 		return 1;
 	}
 	daemon_state.later = true;
-	daemon_state.reopen = reload_reopen;
+	daemon_state.reopen = reopen_begin;
 	gateways_start(cfg);
 	err = daemon_build(&daemon_state, cfg);
 	if (!err)
@@ -253,7 +256,7 @@ static int serve(struct config *cfg)
 	gateways_leave();
 	web_stop();
 	control_stop();
-	reload_stop();
+	apply_stop();
 	state_watch_end();
 	hung = openers_stop(OPENERS_MS);
 	bad = stop_service();

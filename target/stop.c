@@ -166,7 +166,8 @@ static unsigned end_io(void)
 	for (unsigned i = 0; i < served()->nlus; i++)
 		n += lus[i].ios + lus[i].changing;
 	if (n)
-		log_error("event=stop ios=%u msg=\"I/O that did not end is left to the kernel\"", n);
+		log_error("event=stop ios=%u msg=\"I/O that did not end is left to the kernel\"",
+			  n);
 	return n;
 }
 

@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "target/cluster/cluster.h"
-#include "target/live/reload.h"
+#include "target/live/reopen.h"
 #include "target/log/log.h"
 #include "target/loop/rcall.h"
 #include "target/manage/close.h"
@@ -42,15 +42,15 @@ static void seats_changed(void)
 	visit_end(&visit);
 	openers_hurry();
 	if (lost)
-		reload_reopen();
+		reopen_begin();
 }
 
 static void groups_changed(void)
 {
 	if (!is_serving())
 		return;
-	reload_regroup();
-	seats_changed(); /* those that are served here may have to show other groups */
+	reopen_begin();
+	openers_hurry();
 }
 
 static void conn_leave(struct conn *c, void *arg)

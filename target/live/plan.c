@@ -137,15 +137,31 @@ static void end_add(struct plan *p, struct lu *lu, bool replaced)
 	memcpy(e->name, lu->id.name, sizeof(e->name));
 }
 
+/* It needs a new client of Ceph: another server has taken it over, or the key is new. */
+static bool is_lost(const struct lu *lu)
+{
+	return trouble_of(lu->be) & 1u << TROUBLE_FENCED || backend_is_outdated(lu->be) ||
+	       opening_lost(lu->opening);
+}
+
+/* A new LU takes the place of lu, whose section is `was`. */
+static void lu_replace(struct plan *p, const struct config_lun *was, struct lu *lu,
+		       struct plan_lun *to)
+{
+	end_add(p, lu, true);
+	to->keep = NULL;
+	if (!backend_busy(lu->be) && !lu->share &&
+	    config_backing_id(was) == config_backing_id(to->l))
+		plan_grow_after_open(to, backend_caps(lu->be)->size);
+}
+
 /* was, lu: the present LUN of the same name. */
 static void lun_stays(struct plan *p, const char *target, const struct config_lun *was,
 		      struct lu *lu, struct plan_lun *to)
 {
 	const struct config_lun *l = to->l;
 	const bool open = !backend_busy(lu->be);
-	/* It needs a new client of Ceph: another server has taken it over, or the key is new. */
-	const bool fenced = trouble_of(lu->be) & 1u << TROUBLE_FENCED ||
-			    backend_is_outdated(lu->be) || opening_lost(lu->opening);
+	const bool fenced = is_lost(lu);
 	json_t *keys = keys_of(config_lun_schema(), was, l);
 	char why[8];
 	/* One that did not get its size is asked again. */
@@ -154,13 +170,11 @@ static void lun_stays(struct plan *p, const char *target, const struct config_lu
 	/* One that could not be opened is tried anew, with its new size. */
 	const bool reopen = impact_reopens(was, l) || (resize && !open) || fenced;
 
-	to->keep = reopen ? NULL : lu;
+	to->keep = lu;
 	to->resize = resize && !reopen;
 	to->was_offline = !was->online;
 	if (reopen)
-		end_add(p, lu, true);
-	if (reopen && open && !lu->share && config_backing_id(was) == config_backing_id(l))
-		plan_grow_after_open(to, backend_caps(lu->be)->size);
+		lu_replace(p, was, lu, to);
 	if (json_array_size(keys) || fenced)
 		lun_entry(p, target, l, reopen ? "replace" : "change", keys);
 	else
@@ -275,6 +289,30 @@ bool plan_make(struct plan *p, const struct served *now, struct config *next)
 	for (unsigned i = 0; i < next->ntargets; i++)
 		target_next(p, now, next, &next->targets[i]);
 	targets_removed(p, now, next);
+	return true;
+}
+
+bool plan_reopen(struct plan *p, const struct served *now)
+{
+	memset(p, 0, sizeof(*p));
+	p->luns = calloc(now->nlus + 1, sizeof(*p->luns));
+	p->ends = calloc(now->nlus + 1, sizeof(*p->ends));
+	if (!p->luns || !p->ends) {
+		plan_free(p);
+		return false;
+	}
+	for (unsigned i = 0; i < now->cfg->ntargets; i++) {
+		const struct config_target *t = &now->cfg->targets[i];
+
+		for (unsigned k = 0; k < t->nluns; k++) {
+			struct lu *lu = now->lus[p->nluns];
+			struct plan_lun *to = &p->luns[p->nluns++];
+
+			*to = (struct plan_lun){ .l = &t->luns[k], .keep = lu };
+			if (is_lost(lu))
+				lu_replace(p, to->l, lu, to);
+		}
+	}
 	return true;
 }
 

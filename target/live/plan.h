@@ -34,6 +34,11 @@ struct plan {
 
 /* Any thread but a reactor's, within a visit, one reload at a time. False: out of memory. */
 bool plan_make(struct plan *p, const struct served *now, struct config *next);
+/*
+ * The same for the configuration that is served: it only replaces the LUs that this server has lost
+ * (reopen.h). There are no lists of changes.
+ */
+bool plan_reopen(struct plan *p, const struct served *now);
 void plan_free(struct plan *p);
 /*
  * A new LU opens only a backing store of exactly its size. If that has fewer bytes (0: unknown),

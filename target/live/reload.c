@@ -12,117 +12,24 @@
 #include "target/base/json.h"
 #include "target/cluster/cluster.h"
 #include "target/config/config_lookup.h"
+#include "target/live/apply.h"
 #include "target/live/facts.h"
 #include "target/live/impact_report.h"
 #include "target/live/plan.h"
 #include "target/log/log.h"
-#include "target/loop/rcall.h"
-#include "target/lu/quiesce.h"
-#include "target/manage/close.h"
 #include "target/manage/open.h"
 #include "target/manage/openers.h"
+#include "target/manage/served_build.h"
 #include "target/net/net.h"
 #include "target/live/renew.h"
 
 enum {
-	/* So long the commands for a disk that is closed may go on; then: task_turn_away(). */
-	QUIET_MS = 3000,
 	/* So long the answer waits for disks: it says which of them cannot be opened. */
 	OPEN_MS = 5000,
 	SLICE_MS = 100,
-	POLL_US = 1000,
+	POLL_US = 10000,
 	REASONS_SHOWN = 20,
 };
-
-static pthread_mutex_t one = PTHREAD_MUTEX_INITIALIZER;
-static bool over; /* reload_stop() was called; with the lock */
-
-/* ---- the next state -------------------------------------------------------------------------- */
-
-struct keeping {
-	const struct plan *plan;
-	unsigned at;
-};
-
-/* daemon_next() asks in the order of the configuration. */
-static struct lu *keep(void *arg, const struct node *node, const struct config_lun *l)
-{
-	struct keeping *k = arg;
-
-	return k->plan->luns[k->at++].keep;
-}
-
-static void forget(void *old)
-{
-	daemon_forget(old);
-}
-
-/* The values of LUs that stay refer to the map of their target, and the present one goes. */
-static void tell_maps(const struct plan *p, const struct served *next)
-{
-	unsigned at = 0;
-
-	for (unsigned i = 0; i < next->nnodes; i++)
-		for (unsigned k = 0; k < next->maps[i]->scsi.nluns; k++)
-			if (p->luns[at++].keep)
-				lu_tell_map(next->maps[i]->lus[k], next->maps[i]);
-}
-
-/* Exchanges the sizes of the LUNs that grow after they were opened. */
-static void swap_sizes(const struct plan *p)
-{
-	for (struct plan_lun *l = p->luns; l < p->luns + p->nluns; l++) {
-		const uint64_t size = l->l->size;
-
-		if (!l->open_size)
-			continue;
-		((struct config_lun *)(uintptr_t)l->l)->size = l->open_size;
-		l->open_size = size;
-	}
-}
-
-/* NULL: out of memory. */
-static struct served *next_of(const struct plan *p, struct config *cfg)
-{
-	struct keeping k = { .plan = p };
-	struct served *next;
-
-	swap_sizes(p); /* a new LU copies its section */
-	next = daemon_next(cfg, keep, &k);
-	swap_sizes(p);
-	return next;
-}
-
-static void apply(const struct reload *r, const struct plan *p, struct served *next)
-{
-	struct config *cfg = (struct config *)(uintptr_t)next->cfg;
-	struct served *old = daemon_state.served;
-	struct quiesce *held = closing_begin(p->ends, p->nends, QUIET_MS, r->alive);
-
-	daemon_serve(next);
-	log_init((enum log_level)cfg->log_level);
-	net_renew(cfg);
-	cluster_renew(cfg);
-	renew_sessions(p->disks);
-	quiesce_release(held);
-	net_forget();
-	tell_maps(p, next);
-	for (unsigned i = 0; i < p->nends; i++)
-		openers_close(p->ends[i].lu, !p->ends[i].replaced);
-	for (unsigned i = 0; i < p->nluns; i++) {
-		const struct plan_lun *l = &p->luns[i];
-
-		if (l->added)
-			opening_added(next->lus[i]->opening);
-		if (!l->keep)
-			openers_add(next->lus[i]);
-		if (l->resize)
-			openers_grow(next->lus[i], l->l->size);
-		if (l->look)
-			openers_look(l->keep);
-	}
-	visit_retire(forget, old, NULL);
-}
 
 /* ---- what is said about it ------------------------------------------------------------------- */
 
@@ -276,8 +183,8 @@ static void wait_disks(const struct reload *r)
 
 	while (!openers_wait(SLICE_MS) && may_wait(r, until))
 		;
-	while (!r->reopen && renew_revoked_writes().count && may_wait(r, until))
-		usleep(10 * POLL_US);
+	while (renew_revoked_writes().count && may_wait(r, until))
+		usleep(POLL_US);
 }
 
 /* ---- one reload ------------------------------------------------------------------------------ */
@@ -309,7 +216,7 @@ static enum reload_end judge(struct reload *r, struct plan *p, const struct conf
 {
 	if (p->refused[0])
 		return refuse(r, RELOAD_REFUSED, p->refused);
-	if (r->reopen || !json_array_size(p->changes))
+	if (!json_array_size(p->changes))
 		return RELOAD_DONE;
 	if (!facts_gather(facts, served(), cfg, r->dry_run, r->alive))
 		return refuse(r, RELOAD_FAILED, "out of memory");
@@ -336,18 +243,15 @@ static void carry_out(struct reload *r, const struct plan *p, struct served *nex
 
 	/* What is replaced goes away when all visits have ended: also this one. */
 	visit_end(r->visit);
-	apply(r, p, next);
-	if (!r->reopen) /* a LUN that moves has lines of its own, and no file has changed */
-		log_changes(p, next->cfg->file, json_object_get(r->result, "effects"));
+	apply_plan(p, next, r->alive);
+	log_changes(p, next->cfg->file, json_object_get(r->result, "effects"));
 	wait_disks(r);
-	if (!r->reopen) /* only now, when images have been created and enlarged */
-		standby_reloaded(next->cfg);
+	standby_reloaded(next->cfg); /* only now, when images have been created and enlarged */
 	renew_record_luns();
 	visit_begin(r->visit);
 	unserved_put(p, json_object_get(r->result, "unserved"), warnings);
 	portals_put(warnings);
-	if (!r->reopen)
-		unfinished_put(p, unfinished);
+	unfinished_put(p, unfinished);
 	json_array_foreach(unfinished, i, text)
 		log_warn("event=reload_unfinished msg=%s", LOG_Q(json_string_value(text)));
 }
@@ -365,8 +269,8 @@ static enum reload_end run(struct reload *r, struct config *cfg, char *said)
 	warnings_put(warnings, said);
 	end = plan_make(&p, served(), cfg) ? judge(r, &p, cfg, &facts, &report)
 					   : refuse(r, RELOAD_FAILED, "out of memory");
-	if (end == RELOAD_DONE && (!r->reopen || r->regroup || p.nends)) {
-		next = next_of(&p, cfg);
+	if (end == RELOAD_DONE) {
+		next = apply_prepare(&p, cfg);
 		end = next ? end : refuse(r, RELOAD_FAILED, "out of memory");
 	}
 	if (end == RELOAD_DONE)
@@ -396,10 +300,6 @@ static enum reload_end reload_locked(struct reload *r)
 
 	if (!f)
 		return refuse(r, RELOAD_FAILED, "out of memory");
-	if (r->reopen) {
-		fclose(f);
-		return run(r, config_share(daemon_cfg()), said);
-	}
 	cfg = config_load(r->file ? r->file : daemon_cfg()->file,
 			  daemon_cfg()->failover ? CONFIG_FAILOVER : 0, f);
 	if (cfg)
@@ -414,32 +314,25 @@ static enum reload_end reload_locked(struct reload *r)
 enum reload_end reload_run(struct reload *r)
 {
 	enum reload_end end;
+	bool locked;
 
 	r->result = NULL;
 	r->text = NULL;
 	/* One that waits for its turn must not keep what the other one closes. */
 	visit_end(r->visit);
-	pthread_mutex_lock(&one);
+	locked = apply_lock();
 	visit_begin(r->visit);
-	if (over || __atomic_load_n(&daemon_state.stopping, __ATOMIC_RELAXED))
-		end = refuse(r, RELOAD_FAILED, "the daemon is ending");
-	else
-		end = reload_locked(r);
-	pthread_mutex_unlock(&one);
+	if (!locked)
+		return refuse(r, RELOAD_FAILED, "the daemon is ending");
+	end = reload_locked(r);
+	apply_unlock();
 	return end;
 }
 
-/* What reload_begin() and its sisters give their thread. */
-enum beginning { BEGIN_FILE, BEGIN_REOPEN, BEGIN_REGROUP };
-static enum beginning beginnings[] = { BEGIN_FILE, BEGIN_REOPEN, BEGIN_REGROUP };
-
 static void *begin_main(void *arg)
 {
-	const enum beginning how = *(enum beginning *)arg;
 	struct visit visit;
-	struct reload r = { .visit = &visit,
-			    .reopen = how != BEGIN_FILE,
-			    .regroup = how == BEGIN_REGROUP };
+	struct reload r = { .visit = &visit };
 	enum reload_end end;
 
 	pthread_setname_np(pthread_self(), "hf-reload");
@@ -458,36 +351,7 @@ static void *begin_main(void *arg)
 	return NULL;
 }
 
-static void begin(enum beginning how)
-{
-	pthread_t t;
-	int err = pthread_create(&t, NULL, begin_main, &beginnings[how]);
-
-	if (err)
-		log_error("event=reload_refused msg=\"no thread for it: %s\"", strerror(err));
-	else
-		pthread_detach(t);
-}
-
 void reload_begin(void)
 {
-	begin(BEGIN_FILE);
-}
-
-void reload_reopen(void)
-{
-	begin(BEGIN_REOPEN);
-}
-
-void reload_regroup(void)
-{
-	begin(BEGIN_REGROUP);
-}
-
-void reload_stop(void)
-{
-	__atomic_store_n(&daemon_state.stopping, true, __ATOMIC_RELAXED);
-	pthread_mutex_lock(&one);
-	over = true;
-	pthread_mutex_unlock(&one);
+	apply_spawn(begin_main);
 }

@@ -2,6 +2,14 @@
 /*
  * Another configuration, without a restart. Only what differs is touched: hosts that use the rest
  * notice nothing. A file with any error changes nothing at all.
+ *
+ *	plan_make		plan.h: what differs. The schema says which keys need a restart
+ *				(`restart`), and for which a disk need not be closed (`live`)
+ *	facts_gather		facts.h: sessions, reservations, the LUN numbers that hosts have
+ *				used; probe.h reads disks that are not open
+ *	impact_each		impact.h: the effect on each host, and whether it is allowed
+ *	apply_plan		apply.h: switches to the next served value
+ *	renew_revoked_writes	the answer waits for writes of hosts that may not write any more
  */
 #ifndef TARGET_LIVE_RELOAD_H
 #define TARGET_LIVE_RELOAD_H
@@ -22,9 +30,6 @@ enum reload_end {
 struct reload {
 	const char *file; /* NULL: the one that is served */
 	bool dry_run, force;
-	/* The configuration stays; LUNs whose image another server took are opened anew. */
-	bool reopen;
-	bool regroup;	     /* with reopen: the port groups of other gateways have changed */
 	struct visit *visit; /* the caller's: it is ended for a while, and begun again */
 	void (*alive)(void); /* called while it waits; may be NULL */
 	/* The result. The caller frees both. */
@@ -40,16 +45,5 @@ enum reload_end reload_run(struct reload *r);
 
 /* The same for the file that is served, on a thread of its own; the log has the result. */
 void reload_begin(void);
-
-/*
- * The same with `reopen`: another server has taken over an image. If it still has it, the LUN waits
- * for it, and hosts are told to use another path. Any thread; does not wait.
- */
-void reload_reopen(void);
-/* The same, and targets get the port groups of all gateways. */
-void reload_regroup(void);
-
-/* The daemon ends: no reload begins any more, and this waits for the one that runs. */
-void reload_stop(void);
 
 #endif

@@ -188,11 +188,8 @@ static bool address_admitted(const struct config *cfg, const struct config_targe
 static bool may_write(const struct served *now, unsigned target, const struct lu *lu,
 		      const struct nexus_ref *n)
 {
-	const struct config_target *t = &now->cfg->targets[target];
-	const struct access a = config_admit(now->cfg, t, n->nexus.initiator, NULL, NULL);
-
-	return !a.refused && !n->revoked && address_admitted(now->cfg, t, n) &&
-	       lun_map_right(served_map(now, target, a.grant), lu) == RIGHT_WRITE;
+	return !n->revoked && address_admitted(now->cfg, &now->cfg->targets[target], n) &&
+	       served_right(now, lu, n->nexus.initiator) == RIGHT_WRITE;
 }
 
 static void revoked_of(const struct served *now, unsigned target, const struct lu *lu,

@@ -232,7 +232,7 @@ struct lu {
 	struct recent *recent;	     /* recent.h; lu_free() frees it */
 	unsigned number;	     /* no other LU of this daemon ever has it */
 
-	struct readonly_hosts readonly_hosts; /* readonly_hosts.h */
+	struct readonly_hosts readonly_hosts; /* served_readonly_hosts() */
 
 	struct share *share;	     /* its seat, if several gateways serve it; or NULL */
 	uint64_t epoch;		     /* atomic: of the seat with which it was opened */

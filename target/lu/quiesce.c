@@ -183,7 +183,9 @@ static void lock_put(struct order_req *r)
 
 static void hold(struct member *m)
 {
-	static const struct order_ops ops = { .resume = lock_granted, .get = lock_get, .put = lock_put };
+	static const struct order_ops ops = { .resume = lock_granted,
+					      .get = lock_get,
+					      .put = lock_put };
 
 	m->client = (struct order_client){ .view = &lu_view_use(m->lu)->order, .ops = &ops };
 	m->hold.client = &m->client;

@@ -173,9 +173,8 @@ static void wait_for_visits(struct lu *lu, bool all)
 /* Home writes the list of writers and the disk's mark in the background. */
 static bool home_is_writing(struct lu *lu)
 {
-	return lu->home == reactor_self() &&
-	       (lu->changing || unflushed_busy(lu) ||
-		(lu->saved_state && saved_busy(lu->saved_state)));
+	return lu->home == reactor_self() && (lu->changing || unflushed_busy(lu) ||
+					      (lu->saved_state && saved_busy(lu->saved_state)));
 }
 
 static void wait_idle(struct lu *lu)

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * What the daemon serves: targets with their LUs. It is built from a configuration, and then read
- * by all threads. A reload builds the next one from the next configuration, with the targets and
- * LUs that stay.
+ * What the daemon serves is one immutable value: the configuration, the targets and their LUs. All
+ * threads read it, and served_build.h makes the next one. Reactors use it only within a turn. Other
+ * threads use it within a visit (loop/visit.h), which delays its being freed. LUs, targets and
+ * portals have their own copies of their sections, so each configuration is freed as a whole.
  */
 #ifndef TARGET_DAEMON_STATE_H
 #define TARGET_DAEMON_STATE_H
@@ -67,30 +68,14 @@ static inline const struct config *daemon_cfg(void)
 }
 
 /*
- * Makes nodes and LUs, and serves them. Main thread, reactors started but idle. It takes over cfg,
- * also when it fails. 0, or -1 with messages logged. Unless d->later is set it also opens all
- * stores (the simulation has no threads for that).
+ * The access that s grants an initiator to a LU, whatever its address and credentials. It takes
+ * linear time.
  */
-int daemon_build(struct daemon *d, struct config *cfg);
-void daemon_teardown(struct daemon *d);
-
-/* ---- reload ---------------------------------------------------------------------------------- */
-
+enum lun_right served_right(const struct served *s, const struct lu *lu, const char *initiator);
 /*
- * Whether a LU goes on being served with another section of the configuration. NULL: no; a new one
- * is made.
+ * The initiators that the configuration in force restricts to reading the LU. The result may be
+ * used on any reactor, as long as the LU lives.
  */
-typedef struct lu *daemon_keep(void *arg, const struct node *node, const struct config_lun *l);
-/*
- * The next state, with the targets of the present one that have the same names, and the LUs that
- * keep() returns. It takes over cfg, unless it fails. NULL after a log line.
- */
-struct served *daemon_next(struct config *cfg, daemon_keep *keep, void *arg);
-/* It will not come into force: frees it and its new LUs. The caller has its configuration again. */
-void daemon_take_back(struct served *s);
-/* Puts it in the place of the present one. Reactors may use that until they end their turn. */
-void daemon_serve(struct served *s);
-/* Frees a state that nobody uses any more. Its LUs stay. */
-void daemon_forget(struct served *s);
+struct readonly_hosts served_readonly_hosts(const struct lu *lu);
 
 #endif

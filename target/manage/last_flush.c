@@ -79,7 +79,9 @@ static void start_here(struct msg *m)
 
 void last_flush_start(struct last_flush *f, struct lu *lu, bool idle)
 {
-	*f = (struct last_flush){ .lu = lu, .idle = idle, .start.fn = start_here, .retry.fn = retry };
+	*f = (struct last_flush){
+		.lu = lu, .idle = idle, .start.fn = start_here, .retry.fn = retry
+	};
 	completion_init(&f->over);
 	reactor_send(lu->home, &f->start);
 }

@@ -25,7 +25,6 @@
 #include "target/manage/grow.h"
 #include "target/observe/history.h"
 #include "target/observe/observer.h"
-#include "target/manage/readonly_hosts.h"
 #include "target/observe/recent.h"
 #include "target/manage/shown_again.h"
 #include "target/state/identity.h"
@@ -1132,7 +1131,7 @@ struct lu *lun_open(const struct config *cfg, struct node *node, struct lun_map 
 	}
 	ua_load(o->lu, &o->img);
 	o->lu->opening = o;
-	o->lu->readonly_hosts = readonly_hosts_of(o->lu);
+	o->lu->readonly_hosts = served_readonly_hosts(o->lu);
 	o->lu->share = o->share;
 	o->told = lu_known(o->lu);
 	witness_new(o->lu, opening_state(o), l->path);

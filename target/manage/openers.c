@@ -46,7 +46,8 @@ struct job {
 	struct opening *o; /* NULL with FREE: it may be gone at any moment */
 	struct place *place;
 	enum task task;
-	uint64_t size;	 /* GROW: bytes. CLOSE: whether the LUN was removed */
+	uint64_t size;	 /* GROW: bytes */
+	bool removed;	 /* CLOSE: no LU takes its place */
 	unsigned number; /* of the LU */
 	bool running, witness;
 	unsigned tries;	     /* tries that have ended */
@@ -142,13 +143,17 @@ static void place_put(struct place *p)
 	free(p);
 }
 
-static void job_add(struct lu *lu, enum task task, uint64_t size)
+/* what: the task and its arguments. */
+static void job_add(struct lu *lu, struct job what)
 {
+	const enum task task = what.task;
 	static const char *const done[] = { "opened", "enlarged", "compared", "closed" };
 	struct job *j = calloc(1, sizeof(*j)), **at = &all.jobs;
 
-	if (j)
+	if (j) {
+		*j = what;
 		j->place = place_get(opening_place(lu->opening));
+	}
 	if (!j || !j->place) {
 		log_error("event=openers lun=%s msg=\"out of memory: it is not %s\"", lu->id.name,
 			  done[task]);
@@ -156,8 +161,6 @@ static void job_add(struct lu *lu, enum task task, uint64_t size)
 		return;
 	}
 	j->o = lu->opening;
-	j->task = task;
-	j->size = size;
 	j->number = lu->number;
 	j->witness = lu->id.witness;
 	while (*at && (!j->witness || (*at)->witness))
@@ -303,7 +306,7 @@ static void job_ended(struct job *j, int err)
 static void job_close(struct job *j)
 {
 	struct opening *o = j->o;
-	const bool flushed = closing_run(o, j->size);
+	const bool flushed = closing_run(o, j->removed);
 
 	/* Now others may open its disk. */
 	pthread_mutex_lock(&all.lock);
@@ -421,7 +424,7 @@ void openers_init(void)
 	pthread_condattr_destroy(&a);
 	for (unsigned i = 0; i < served()->nlus; i++) {
 		listen_to(served()->lus[i]);
-		job_add(served()->lus[i], OPEN, 0);
+		job_add(served()->lus[i], (struct job){ .task = OPEN });
 	}
 }
 
@@ -435,13 +438,13 @@ int openers_start(void)
 	return -err;
 }
 
-static void add(struct lu *lu, enum task task, uint64_t size)
+static void add(struct lu *lu, struct job what)
 {
 	pthread_mutex_lock(&all.lock);
-	if (task == CLOSE)
+	if (what.task == CLOSE)
 		jobs_drop(lu->opening);
-	if (task == CLOSE || !is_leaving(lu->opening))
-		job_add(lu, task, size);
+	if (what.task == CLOSE || !is_leaving(lu->opening))
+		job_add(lu, what);
 	pthread_cond_signal(&all.wake);
 	pthread_mutex_unlock(&all.lock);
 }
@@ -449,12 +452,12 @@ static void add(struct lu *lu, enum task task, uint64_t size)
 void openers_add(struct lu *lu)
 {
 	listen_to(lu);
-	add(lu, OPEN, 0);
+	add(lu, (struct job){ .task = OPEN });
 }
 
 void openers_close(struct lu *lu, bool removed)
 {
-	add(lu, CLOSE, removed);
+	add(lu, (struct job){ .task = CLOSE, .removed = removed });
 }
 
 int openers_close_result(unsigned number)
@@ -474,12 +477,12 @@ int openers_close_result(unsigned number)
 
 void openers_grow(struct lu *lu, uint64_t size)
 {
-	add(lu, GROW, size);
+	add(lu, (struct job){ .task = GROW, .size = size });
 }
 
 void openers_look(struct lu *lu)
 {
-	add(lu, LOOK, 0);
+	add(lu, (struct job){ .task = LOOK });
 }
 
 /* LUs that are gone, and are not closed yet. With the lock. */

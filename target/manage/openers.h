@@ -4,6 +4,8 @@
  * those that are served no more. A store that hangs holds up only stores in the same place (a
  * directory; a device is a place of its own): each try has a thread, and the tries in one place are
  * limited.
+ *
+ * At the start, portals listen when all LUs were tried once, or after a second (main.c).
  */
 #ifndef TARGET_LU_OPENERS_H
 #define TARGET_LU_OPENERS_H

@@ -182,7 +182,8 @@ static void cmd_begin(struct conn *c)
 		c->rx.skip = true;
 		return;
 	}
-	if (t->set && (t->set->ntasks >= lun_share(s) || held_too_many(s, t->set)) && !beyond_share(t))
+	if (t->set && (t->set->ntasks >= lun_share(s) || held_too_many(s, t->set)) &&
+	    !beyond_share(t))
 		t->refuse = SAM_TASK_SET_FULL;
 	plan_data_out(c, t);
 }

@@ -18,6 +18,7 @@
 #include "target/lu/quiesce.h"
 #include "target/manage/close.h"
 #include "target/manage/daemon_state.h"
+#include "target/manage/served_build.h"
 #include "target/manage/open.h"
 #include "target/lu/unflushed.h"
 #include "target/loop/visit.h"
@@ -170,9 +171,9 @@ void rcall_flush(void)
 
 /* ---- one reload ------------------------------------------------------------------------------ */
 
-static struct lu *keep(void *arg, const struct node *node, const struct config_lun *l)
+static struct lu_choice keep(const void *arg, unsigned lun)
 {
-	return now.which >> l->lun & 1 ? NULL : served()->lus[l->lun];
+	return (struct lu_choice){ .keep = now.which >> lun & 1 ? NULL : served()->lus[lun] };
 }
 
 static void forget(void *old)

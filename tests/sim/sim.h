@@ -303,7 +303,7 @@ uint64_t oracle_answered(unsigned lun);
 
 /* ---- quiesces.c ---- */
 
-void quiesces_reset(void); /* a new world */
+void quiesces_reset(void);		    /* a new world */
 void quiesces_run(void *arg, uint64_t end); /* an event: starts quiesces until the time `end` */
 void quiesces_check(const struct unit *u);  /* u is handed to the backend */
 void quiesces_stats(void);

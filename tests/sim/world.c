@@ -13,6 +13,7 @@
 #include "target/config/config.h"
 #include "target/net/conn.h"
 #include "target/manage/daemon_state.h"
+#include "target/manage/served_build.h"
 #include "target/base/address.h"
 #include "target/observe/paths.h"
 #include "target/qos/places.h"

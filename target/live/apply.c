@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/live/apply.h"
+
+#include <pthread.h>
+#include <string.h>
+
+#include "target/cluster/cluster.h"
+#include "target/live/renew.h"
+#include "target/log/log.h"
+#include "target/loop/visit.h"
+#include "target/lu/quiesce.h"
+#include "target/manage/open.h"
+#include "target/manage/openers.h"
+#include "target/manage/served_build.h"
+#include "target/net/net.h"
+
+/* How long running commands of a LU that is closed may take. Then: task_turn_away(). */
+enum { DRAIN_MS = 3000 };
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+
+bool apply_lock(void)
+{
+	pthread_mutex_lock(&lock);
+	if (!__atomic_load_n(&daemon_state.stopping, __ATOMIC_RELAXED))
+		return true;
+	apply_unlock();
+	return false;
+}
+
+void apply_unlock(void)
+{
+	pthread_mutex_unlock(&lock);
+}
+
+void apply_stop(void)
+{
+	__atomic_store_n(&daemon_state.stopping, true, __ATOMIC_RELAXED);
+	pthread_mutex_lock(&lock);
+	apply_unlock();
+}
+
+bool apply_spawn(void *(*fn)(void *arg))
+{
+	pthread_t t;
+	const int err = pthread_create(&t, NULL, fn, NULL);
+
+	if (err)
+		log_error("event=reload_refused msg=\"no thread for it: %s\"", strerror(err));
+	else
+		pthread_detach(t);
+	return !err;
+}
+
+static struct lu_choice choose(const void *plan, unsigned index)
+{
+	const struct plan_lun *l = &((const struct plan *)plan)->luns[index];
+
+	return (struct lu_choice){ .keep = l->keep, .size = l->open_size };
+}
+
+struct served *apply_prepare(const struct plan *p, struct config *cfg)
+{
+	return daemon_next(cfg, choose, p);
+}
+
+/* The value of a LU that stays refers to the map of its target. */
+static void tell_maps(const struct plan *p, const struct served *old, const struct served *next)
+{
+	const struct plan_lun *l = p->luns;
+
+	for (unsigned i = 0; i < next->nnodes; i++) {
+		struct lun_map *map = next->maps[i];
+		const bool is_new = i >= old->nnodes || map != old->maps[i];
+
+		for (unsigned k = 0; k < map->scsi.nluns; k++, l++)
+			if (is_new && l->keep)
+				lu_tell_map(l->keep, map);
+	}
+}
+
+static void queue_disk_jobs(const struct plan *p, const struct served *next)
+{
+	for (unsigned i = 0; i < p->nends; i++)
+		openers_close(p->ends[i].lu, !p->ends[i].replaced);
+	for (unsigned i = 0; i < p->nluns; i++) {
+		const struct plan_lun *l = &p->luns[i];
+
+		if (l->added)
+			opening_added(next->lus[i]->opening);
+		if (!l->keep)
+			openers_add(next->lus[i]);
+		if (l->resize)
+			openers_grow(next->lus[i], l->l->size);
+		if (l->look)
+			openers_look(l->keep);
+	}
+}
+
+static void forget(void *old)
+{
+	daemon_forget(old);
+}
+
+void apply_plan(const struct plan *p, struct served *next, void (*alive)(void))
+{
+	struct served *old = daemon_state.served;
+	const bool new_config = next->cfg != old->cfg;
+	struct quiesce *held = closing_begin(p->ends, p->nends, DRAIN_MS, alive);
+
+	daemon_serve(next);
+	if (new_config) {
+		log_init((enum log_level)next->cfg->log_level);
+		net_renew(next->cfg);
+		cluster_renew(next->cfg);
+	}
+	renew_sessions(p->disks);
+	quiesce_release(held);
+	if (new_config)
+		net_forget();
+	tell_maps(p, old, next);
+	queue_disk_jobs(p, next);
+	visit_retire(forget, old, NULL);
+}
