@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/manage/grow.h"
-
+/* A disk gets larger while hosts use it. */
 #include <errno.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "target/base/completion.h"
+#include "target/cluster/cluster.h"
 #include "target/log/log.h"
-#include "target/lu/lu.h"
+#include "target/manage/opening.h"
+#include "target/manage/shown_again.h"
 
 enum { TELL_MS = 5000 };
 
@@ -58,7 +60,8 @@ static void hosts_tell(struct lu *lu)
 	part(g);
 }
 
-int lu_grow(struct lu *lu, uint64_t size, char *err, size_t errlen)
+/* size 0: as many bytes as its file or device has now. Returns 0, or -errno and a sentence. */
+static int lu_grow(struct lu *lu, uint64_t size, char *err, size_t errlen)
 {
 	const struct io_caps *caps = backend_caps(lu->be);
 	const uint64_t had = caps->size;
@@ -79,4 +82,37 @@ int lu_grow(struct lu *lu, uint64_t size, char *err, size_t errlen)
 	log_info("event=lun_grown lun=%s from=%llu to=%llu", lu->id.name, (unsigned long long)had,
 		 (unsigned long long)caps->size);
 	return 0;
+}
+
+void opening_grow(struct opening *o, uint64_t size)
+{
+	char err[WHY_MAX] = "";
+	int r = 0;
+
+	if (size == OPENING_OWN_SIZE)
+		size = __atomic_load_n(&o->l->size, __ATOMIC_RELAXED);
+	/* Another gateway makes it larger. */
+	if (!o->share || !backend_busy(o->be))
+		r = lu_grow(o->lu, size, err, sizeof(err));
+	if (!r) {
+		__atomic_store_n(&o->l->size, size, __ATOMIC_RELAXED);
+		if (o->share && !backend_busy(o->be))
+			share_size(o->share, backend_caps(o->be)->size);
+		shown_again_keep(opening_compare_shown(o, true));
+	} else {
+		log_error("event=lun_not_grown lun=%s msg=%s", o->l->name, LOG_Q(err));
+	}
+	pthread_mutex_lock(&o->lock);
+	snprintf(o->ungrown, sizeof(o->ungrown), "%s", err);
+	pthread_mutex_unlock(&o->lock);
+}
+
+bool lun_grow_why(const struct lu *lu, char *text, size_t size)
+{
+	struct opening *o = lu->opening;
+
+	pthread_mutex_lock(&o->lock);
+	snprintf(text, size, "%s", o->ungrown);
+	pthread_mutex_unlock(&o->lock);
+	return text[0];
 }

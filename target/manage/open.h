@@ -2,7 +2,15 @@
 /*
  * Makes and opens a LU. For hosts it exists from the start, NOT READY. Its store may not be there
  * yet, be too small, be locked by a daemon that is ending, or be on a file system that does not
- * answer. So opening is tried again until it succeeds.
+ * answer. So opening is tried again until it succeeds. An attempt locks the store, reads its saved
+ * state, opens its journals, and then publishes capacity and reservations.
+ *
+ *	lun_create.c	makes and frees the LU, without touching a disk
+ *	open.c		one attempt
+ *	open_shared.c	ownership, if several gateways serve the LUN
+ *	open_status.c	tells hosts and the administrator the result
+ *	lun_identity.c	its UUID and names, and its tie to the saved state
+ *	grow.c		a larger disk
  */
 #ifndef TARGET_LU_OPEN_H
 #define TARGET_LU_OPEN_H
@@ -42,7 +50,8 @@ void opening_adopt(struct opening *o, bool adopt);
 
 /*
  * Gives a LU that is open the size of another section of its configuration, which then counts; or
- * OPENING_OWN_SIZE: that of its own. On a thread that may block, one at a time.
+ * OPENING_OWN_SIZE: that of its own. A file is extended if necessary, and hosts get a unit
+ * attention (2A/09). On a thread that may block, one at a time.
  */
 #define OPENING_OWN_SIZE UINT64_MAX
 void opening_grow(struct opening *o, uint64_t size);
