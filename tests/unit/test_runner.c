@@ -12,7 +12,7 @@
 #include "target/log/log.h"
 #include "target/loop/rcall.h"
 #include "target/lu/runner.h"
-#include "target/manage/daemon_state.h"
+#include "target/manage/served_build.h"
 #include "tests/unit/unit.h"
 
 enum {
