@@ -41,7 +41,7 @@ static void *reopen_main(void *arg)
 	pthread_setname_np(pthread_self(), "hf-reopen");
 	if (!apply_lock())
 		return NULL;
-	/* An exchange, in order to see what was written before each call that relies on this run. */
+	/* An exchange, to see what was written before each call that relies on this run. */
 	(void)__atomic_exchange_n(&queued, false, __ATOMIC_ACQ_REL);
 	reopen();
 	apply_unlock();

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * All quiesces run on one reactor, the coordinator. So every home gets their range locks in the same
- * order, and two of them never wait for each other.
+ * All quiesces run on one reactor, the coordinator. So every home gets their range locks in the
+ * same order, and two of them never wait for each other.
  */
 #include "target/lu/quiesce.h"
 
@@ -45,7 +45,7 @@ struct quiesce {
 	struct completion *unlocked; /* of quiesce_release_wait(), or NULL */
 	unsigned undrained;	     /* members */
 	unsigned locks;		     /* range locks that are not gone yet */
-	/* The owner's until the locks are gone, and one for each step: a step may hang in a disk. */
+	/* The owner's until the locks are gone, and one for each step, which may hang. */
 	unsigned refs;
 	unsigned nmembers, max_members;
 	struct member members[];

@@ -7,9 +7,10 @@
  *	quiesce_start			hold; done() or quiesce_wait() reports the drain
  *	quiesce_release			at any time, so it also cancels; held commands continue
  *
- * The hold is a range lock over all of each LU (order_hold()). So it costs nothing while there is none, it covers
- * every source of commands, and it never waits for an initiator: a command is held just before its
- * first unit of I/O, when it has its data. A command that has begun runs to its end.
+ * The hold is a range lock over all of each LU (order_hold()). So it costs nothing while there is
+ * none, it covers every source of commands, and it never waits for an initiator: a command is held
+ * just before its first unit of I/O, when it has its data. A command that has begun runs to its
+ * end.
  *
  * An abort ends a held command at once, and a fence does not wait for it. After the release a write
  * passes the gate again. If the LU has left the session meanwhile, the command was answered BUSY
@@ -63,7 +64,8 @@ bool quiesce_drained(const struct quiesce *q, unsigned index);
 /* Ends a quiesce that was started, and frees it. Does not block. */
 void quiesce_release(struct quiesce *q);
 /*
- * The same, and returns when no command is held any more. That never takes a disk. Not on a reactor.
+ * The same, and returns when no command is held any more. That never takes a disk. Not on a
+ * reactor.
  */
 void quiesce_release_wait(struct quiesce *q);
 

@@ -15,11 +15,11 @@
 
 enum {
 	/*
-	 * For so long after the start, a store that is absent counts as not there yet: a file system
-	 * may be mounted later, or a path to a device may come up.
+	 * For so long after the start, a store that is absent counts as not there yet: a file
+	 * system may be mounted later, or a path to a device may come up.
 	 */
 	ABSENT_MS = 60000,
-	/* For so long hosts get BUSY if the cause may end by itself. They repeat the command soon. */
+	/* For so long hosts get BUSY, and retry, if the cause may end by itself. */
 	SOON_MS = 10000,
 	AWAITED_MS = 5000,
 };

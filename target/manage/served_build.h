@@ -26,9 +26,9 @@ struct lu_choice {
 typedef struct lu_choice lu_chooser(const void *arg, unsigned index);
 
 /*
- * The next value. It shares the targets of the same name with the present one. If cfg is the present
- * configuration, a target with the same LUs and ports also keeps its map, so that its sessions and
- * LUs have nothing to do. It takes over cfg, unless it fails. NULL after a log line.
+ * The next value. It shares the targets of the same name with the present one. If cfg is the
+ * present configuration, a target with the same LUs and ports also keeps its map, so that its
+ * sessions and LUs have nothing to do. It takes over cfg, unless it fails. NULL after a log line.
  */
 struct served *daemon_next(struct config *cfg, lu_chooser *choose, const void *arg);
 /* It will not come into force: frees it and its new LUs. The caller has its configuration again. */

@@ -188,8 +188,8 @@ void order_exit(struct order_req *r);
 
 /*
  * The entry of a request without I/O that holds back all later writes to the domain, and with
- * `exclusive` also reads. The owner sets only r->client. resume() follows when the earlier ones have
- * exited; r then stays ORDER_GRANTED until order_exit(). False: out of memory.
+ * `exclusive` also reads. The owner sets only r->client. resume() follows when the earlier ones
+ * have exited; r then stays ORDER_GRANTED until order_exit(). False: out of memory.
  */
 bool order_hold(struct order_req *r, bool exclusive);
 
