@@ -12,14 +12,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: no answer from the storage server"
           description: >-
-            Either the daemon has ended, and no host can use its disks, or only its HTTP server cannot be reached.
+            Either the daemon is down, so that no host can use its LUNs, or only its HTTP server is unreachable.
             On the server: systemctl status holdfast; journalctl -u holdfast.
 
       - alert: HoldfastRestarts
         expr: changes(holdfast_start_time_seconds[15m]) > 2
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }}: the daemon ends and starts again and again"
+          summary: "{{ $labels.instance }}: the daemon keeps restarting"
           description: "The log says why: journalctl -u holdfast."
 
       - alert: HoldfastPortalDown
@@ -51,9 +51,9 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }}: hosts wait for LUN {{ $labels.lun }}"
+          summary: "{{ $labels.instance }}: I/O on LUN {{ $labels.lun }} is stalled"
           description: >-
-            A command has had no answer for {{ $value | humanizeDuration }}. Hosts give up after 30 to 60 seconds.
+            A command has been outstanding for {{ $value | humanizeDuration }}. Hosts time out after 30 to 60 seconds.
             Look for disk errors in the kernel's log.
 
       - alert: HoldfastIoErrors
@@ -61,7 +61,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }}: the disk of LUN {{ $labels.lun }} has errors"
-          description: "Hosts got errors for reads or writes. The log has each: journalctl -u holdfast -g io_failed."
+          description: "Hosts got errors for reads or writes. The log lists them: journalctl -u holdfast -g io_failed."
 
       - alert: HoldfastSpaceRunsOut
         expr: >-
@@ -72,7 +72,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: the file system of LUN {{ $labels.lun }} will be full within three days"
           description: >-
-            {{ $value | humanize1024 }}B are free. If it goes on growing as in the last six hours, hosts cannot write in three
+            {{ $value | humanize1024 }}B are free. At the rate of the last six hours, writes will fail within three
             days. Free space in the file system, or enlarge it.
 
       # As many paths as usual in the last three days: a host that never had two is not meant.
@@ -83,18 +83,18 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: {{ $labels.initiator }} has only one path left"
           description: >-
-            It reaches {{ $labels.target }} over one portal, and loses its disks with that. Look at the other network, and
-            at the host's multipathing.
+            It reaches {{ $labels.target }} through one portal only, and loses its LUNs if that path fails. Check the other
+            network and the host's multipath configuration.
 
       - alert: HoldfastGatewayAlone
         expr: max without (state) (holdfast_gateway_state{state!="joined"}) == 1
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }}: gateway {{ $labels.gateway }} takes no part in its cluster"
+          summary: "{{ $labels.instance }}: gateway {{ $labels.gateway }} has not joined its cluster"
           description: >-
-            It serves no disks that gateways share, and cannot take over any. 'holdfast cluster status' there says why; 'ceph -s' says
-            whether Ceph is well.
+            It serves no shared LUNs and cannot take over any. 'holdfast cluster status' there says why; 'ceph -s' says
+            whether Ceph is healthy.
 
       - alert: HoldfastGatewayDead
         expr: holdfast_gateways{state="dead"} > 0
@@ -103,7 +103,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} of the gateways are dead"
           description: >-
-            'holdfast cluster status' says which, and since when. The others serve its disks. Start it, or, if it is gone for good, use
+            'holdfast cluster status' says which, and since when. Other gateways serve its LUNs. Restart it, or remove it permanently with
             'holdfast cluster forget'.
 
       - alert: HoldfastGatewayReach
@@ -111,9 +111,9 @@ groups:
         for: 15s
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} does not reach all of Ceph"
+          summary: "{{ $labels.instance }} cannot reach all Ceph OSDs"
           description: >-
-            Other gateways do, and got {{ $value }} of its LUNs. Look at the network between this server and each of Ceph's hosts: cables,
+            {{ $value }} of its LUNs have failed over to other gateways. Check the network between this server and each Ceph node: cables,
             switches, MTU.
 
       - alert: HoldfastTakeoverFailing
@@ -141,9 +141,9 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }}: the witness {{ $labels.lun }} answers late"
+          summary: "{{ $labels.instance }}: the witness {{ $labels.lun }} has high latency"
           description: >-
-            One of a hundred commands takes {{ $value | humanizeDuration }} or longer. When a cluster waits too long for its quorum
+            The 99th percentile of its latency is {{ $value | humanizeDuration }}. When a cluster waits too long for its quorum
             disk, it stops virtual machines. 'holdfast witness show' and 'holdfast witness explain' say more.
 
       - alert: HoldfastWitnessWarning
