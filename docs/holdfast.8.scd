@@ -447,7 +447,9 @@ rules in *WHAT A CHANGE DOES TO HOSTS*.
 	that was never used or, failing that, the one that has been free longest.
 
 	If the backing store cannot be opened, the command fails and leaves the configuration
-	unchanged. Use *--force* to add a LUN whose backing store will become available later.
+	unchanged. Use *--force* to add a LUN whose backing store will become available later. The
+	command also refuses a backing store that has data in common with another LUN, such as a
+	partition or a loop device of it.
 
 *lun resize* _LUN_ [_SIZE_]
 	Grows a LUN to _SIZE_, such as 2T, while hosts are using it. If the LUN has no *size* in the
@@ -467,6 +469,9 @@ rules in *WHAT A CHANGE DOES TO HOSTS*.
 	the final flush failed. Do not touch the backing store until the command succeeds. *lun
 	online* exits with 1 if the backing store cannot be opened, unless *--force* is given. In
 	both cases the configuration change remains.
+
+	A qcow2 overlay and its base must not both be online. Without *--force*, *lun online*
+	refuses the second one and leaves it offline.
 
 *lun remove* *--force* _LUN_
 	Removes a LUN, but keeps its backing store. A LUN that is in use or reserved must be taken

@@ -135,5 +135,10 @@ void check_path_lun(struct check *k, unsigned t, unsigned l);
  * refuses. False if the image cannot be read. Reads all its tables; any thread that may block.
  */
 bool config_overlays_lun(const struct config *c, const struct config_lun *l);
+/*
+ * Whether the disk of l and that of another LUN of c have data in common through a partition or a
+ * loop device, which --check refuses. Looks up the paths of all LUNs; any thread that may block.
+ */
+bool config_overlaps_lun(const struct config *c, const struct config_lun *l);
 
 #endif

@@ -117,6 +117,29 @@ bool config_overlays_lun(const struct config *c, const struct config_lun *l)
 	return found;
 }
 
+bool config_overlaps_lun(const struct config *c, const struct config_lun *l)
+{
+	struct places own, places;
+	struct stat st;
+	bool same;
+
+	if (stat(l->path, &st))
+		return false;
+	places_find(&st, &own);
+	for (const struct config_target *t = c->targets; t < c->targets + c->ntargets; t++)
+		for (unsigned i = 0; i < t->nluns; i++) {
+			const struct config_lun *other = &t->luns[i];
+
+			if (!other->path || (l->readonly && other->readonly) ||
+			    stat(other->path, &st))
+				continue;
+			places_find(&st, &places);
+			if (places_meet(&own, &places, &same) && !same)
+				return true;
+		}
+	return false;
+}
+
 static void check_backing_files(struct check *k, const yaml_node_t *map, unsigned target,
 				unsigned lun)
 {

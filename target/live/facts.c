@@ -68,6 +68,8 @@ static unsigned lun_next(struct impact_lun *f, const struct config *next,
 		questions |= PROBE_MARK;
 	if (was && !was->online && was->size != l->size)
 		questions |= PROBE_FILE;
+	if (was && !was->online && l->online)
+		questions |= PROBE_ONLINE;
 	return questions;
 }
 
@@ -149,21 +151,26 @@ static void find_backing_file(struct probe *p, const struct served *now, const s
 	}
 }
 
-/* A second round for the new qcow2 images in p, so that a large one delays no other answer. */
-static void probe_images(struct facts *f, struct probes *p, const struct served *now,
-			 const struct config *next, void (*alive)(void))
+/*
+ * Whether the LUNs in p that are new or come online conflict with others. This is a second round,
+ * so that a large image or the hung disk of another LUN delays no other answer.
+ */
+static void probe_conflicts(struct facts *f, struct probes *p, const struct served *now,
+			    const struct config *next, void (*alive)(void))
 {
 	unsigned n = 0;
 
 	for (unsigned i = 0; i < p->n; i++) {
 		const struct config_lun *l = p->v[i].l;
+		const bool comes_online = p->v[i].questions & PROBE_ONLINE;
+		const bool is_new = !comes_online && p->v[i].questions & PROBE_FILE;
 
-		if (!(p->v[i].questions & PROBE_FILE) || !l->online || !l->handler ||
-		    strcmp(l->handler, "qcow") != 0)
+		if ((!is_new && !comes_online) || !l->online || !l->path || p->v[i].problem)
 			continue;
-		p->v[n] = (struct probe){ .l = l,
-					  .target = p->v[i].target,
-					  .questions = PROBE_BACKING };
+		p->v[n] =
+			(struct probe){ .l = l,
+					.target = p->v[i].target,
+					.questions = PROBE_BACKING | (is_new ? PROBE_OVERLAP : 0) };
 		p->to[n++] = p->to[i];
 	}
 	probes_run(now->cfg, next, p->v, n, alive);
@@ -197,7 +204,7 @@ static void luns_gather(struct facts *f, const struct served *now, const struct 
 			f->problems[p.to[i] - f->next_luns] = p.v[i].problem;
 	}
 	if (dry_run)
-		probe_images(f, &p, now, next, alive);
+		probe_conflicts(f, &p, now, next, alive);
 	free(p.v);
 	free((void *)p.to);
 }

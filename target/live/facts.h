@@ -22,7 +22,7 @@ struct facts {
 /*
  * The result points into both arguments, and into the portals. alive: as for probes_run(). False:
  * out of memory; facts_free() is needed all the same. Any thread but a reactor's, within a visit,
- * one reload at a time. dry_run: also find the problems that need a scan of qcow2 images.
+ * one reload at a time. dry_run: also find the problems that need a scan of images or other LUNs.
  */
 bool facts_gather(struct facts *f, const struct served *now, const struct config *next,
 		  bool dry_run, void (*alive)(void));

@@ -32,6 +32,14 @@ static const char *why_not_created(const struct config *cfg, const struct config
 	return l->size ? NULL : "does not exist (give a size to create it)";
 }
 
+static void note_locked_file(struct probe *p, const struct stat *st)
+{
+	if (p->l->readonly && !S_ISREG(st->st_mode))
+		return;
+	p->device = st->st_dev;
+	p->inode = st->st_ino;
+}
+
 static void probe_file(const struct config *cfg, struct probe *p)
 {
 	struct stat st;
@@ -46,10 +54,7 @@ static void probe_file(const struct config *cfg, struct probe *p)
 		p->problem = "is neither a file nor a block device";
 		return;
 	}
-	if (!p->l->readonly || S_ISREG(st.st_mode)) {
-		p->device = st.st_dev;
-		p->inode = st.st_ino;
-	}
+	note_locked_file(p, &st);
 	fd = open(p->l->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	if (fd < 0)
 		return;
@@ -62,13 +67,13 @@ static void probe_file(const struct config *cfg, struct probe *p)
 
 static void probe_backing(const struct config *cfg, struct probe *p)
 {
+	const bool image = p->l->handler && !strcmp(p->l->handler, "qcow");
 	struct stat st;
 
-	if (stat(p->l->path, &st))
+	if ((p->l->handler && !image) || stat(p->l->path, &st))
 		return;
-	p->device = st.st_dev;
-	p->inode = st.st_ino;
-	if (config_overlays_lun(cfg, p->l))
+	note_locked_file(p, &st);
+	if (image && config_overlays_lun(cfg, p->l))
 		p->problem = "has a backing file that is the disk of another LUN (expected only "
 			     "one of the two to be online)";
 }
@@ -86,6 +91,9 @@ void probe_answer(const struct config *cfg, struct probe *p)
 		probe_file(cfg, p);
 	if (p->questions & PROBE_BACKING)
 		probe_backing(cfg, p);
+	if (p->questions & PROBE_OVERLAP && config_overlaps_lun(cfg, p->l))
+		p->problem = "has data in common with another LUN: one is a partition or a loop "
+			     "device of the other (expected a different disk)";
 	if (p->questions & PROBE_MARK && p->l->path) {
 		const bool marked = !mark_get(p->l->path, tie.state_dir, &mark, &copied) &&
 				    !memcmp(mark.uuid, p->facts.uuid, sizeof(mark.uuid));

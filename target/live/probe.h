@@ -14,7 +14,9 @@ enum probe_question {
 	PROBE_FILE = 1 << 2,  /* its size, and whether it can be opened */
 	PROBE_MARK = 1 << 3, /* whether its path leads to the disk that has facts.uuid, or a copy */
 	PROBE_PR = 1 << 4,   /* the saved reservations of facts.uuid */
-	PROBE_BACKING = 1 << 5, /* of a qcow2 image: whether a backing file is a LUN; slow */
+	PROBE_BACKING = 1 << 5, /* the file that it locks; whether a backing file is a LUN; slow */
+	PROBE_OVERLAP = 1 << 6, /* whether it has data in common with another LUN; slow */
+	PROBE_ONLINE = 1 << 7,	/* no question: it is offline now, and would be online */
 };
 
 struct probe {

@@ -253,7 +253,8 @@ bool txn_lun_set_online(struct txn *t, const char *lun, bool online)
 
 	if (!txn_find_lun(t, lun, &l))
 		return false;
-	t->goal = (struct txn_goal){ .lun = must_strdup(lun),
+	t->goal = (struct txn_goal){ .lun = must_strdup(l.name),
+				     .must_serve = online && !t->options.force,
 				     .must_finish = !online,
 				     .verify = online ? verify_served : verify_closed };
 	text = txn_text(t, l.map, "online");

@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Two LUNs with the same data under different names: a file and its loop device, a disk and its partition. --check refuses them. The
-# daemon serves them with a warning. Parts that have nothing in common are served, and so are LUNs that nobody writes.
+# Two LUNs with the same data under different names: a file and its loop device, a disk and its partition. --check and `lun add`
+# refuse them. The daemon serves them with a warning. Parts that have nothing in common are served, and so are LUNs that nobody
+# writes.
 #
 #	tests/daemon/same.sh [BUILD]
 . "$(dirname "$0")/local_lib.sh"
@@ -59,6 +60,11 @@ ok "the log names the other" logs 'event=lun_shared .*other=[ab] .*data in commo
 config "$D/disk.img, readonly: on" "$dev, readonly: on"
 check
 ok "--check: nobody writes" [ $rc = 0 ]
+sed -i '$d' "$D/a.yaml"
+ok "it starts with the file" start "$D/a.yaml"
+hf lun add "$IQN:t" b "path=$dev" readonly=on
+ok "lun add: nobody writes" [ $rc = 0 ]
+ok "it ends with both" finish TERM
 whole=$dev
 loop "$D/disk.img"
 warned "$dev" "$whole" "two loop devices of a file" "ready shared"
@@ -71,6 +77,15 @@ check
 ok "--check: two halves of a file" [ $rc = 0 ]
 ok "it starts" start "$D/a.yaml"
 ok "both are served" soon states "ready ready"
+set_up hf lun remove b --force
+cp "$D/a.yaml" "$D/before"
+hf lun add "$IQN:t" c "path=$whole"
+ok "lun add refuses a loop device with data of a LUN" says 1 "$whole has data in common with another LUN"
+hf lun add "$IQN:t" c "path=$D/disk.img" readonly=on
+ok "and the file of a LUN's loop device" says 1 "disk.img has data in common with another LUN"
+ok "and changes nothing" cmp -s "$D/a.yaml" "$D/before"
+hf lun add "$IQN:t" b "path=$dev"
+ok "but not the other half" [ $rc = 0 ]
 ok "it ends" finish TERM
 
 # One partition: type 83h, from sector 2048, 8192 sectors.

@@ -237,6 +237,19 @@ ok "and changes nothing" cmp -s "$D/a.yaml" "$D/before"
 set_up hf lun offline base
 hf lun add "$IQN:t" overlay backend=tcmu handler=qcow config=overlay
 ok "unless the base is offline" [ "$rc" = 0 ]
+hf lun online base
+ok "lun online refuses the base then" says 1 "is the backing file of another LUN"
+set_up hf lun offline overlay
+hf lun online base
+ok "unless the overlay is offline" [ "$rc" = 0 ]
+cp "$D/a.yaml" "$D/before"
+hf --json lun list overlay
+hf lun online "$IQN:t/$(jq '.luns[0].lun' < "$out")"
+ok "lun online refuses an overlay whose base is a LUN" says 1 "has a backing file that is the disk of another LUN"
+ok "and leaves it offline" cmp -s "$D/a.yaml" "$D/before"
+hf lun online overlay --force
+ok "unless it is forced" [ "$rc" = 0 ]
+set_up hf lun offline base
 sed -i 's|backing_dir: sub|backing_dir: ../vm2|; s|, backing_dir: /}|}|' "$D/a.yaml"
 hf reload --force
 ok "a reload grants a directory" soon served elsewhere
