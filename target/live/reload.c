@@ -108,7 +108,9 @@ static void unfinished_put(const struct plan *p, json_t *list)
 	for (unsigned i = 0; p && i < p->nends; i++) {
 		const int err = openers_close_result(p->ends[i].number);
 
-		if (err == -EINPROGRESS)
+		/* A LUN that is removed may still be closing since it went offline. */
+		if (err == -EINPROGRESS ||
+		    (!p->ends[i].replaced && openers_is_closing(p->ends[i].name)))
 			json_array_append_new(
 				list,
 				json_sprintf("LUN %s is not closed yet: its disk has not ended "

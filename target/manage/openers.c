@@ -475,6 +475,17 @@ int openers_close_result(unsigned number)
 	return result;
 }
 
+bool openers_is_closing(const char *name)
+{
+	bool found = false;
+
+	pthread_mutex_lock(&all.lock);
+	for (const struct job *j = all.jobs; j && !found; j = j->next)
+		found = j->task == CLOSE && !is_gone(j) && !strcmp(opening_lun(j->o)->name, name);
+	pthread_mutex_unlock(&all.lock);
+	return found;
+}
+
 void openers_grow(struct lu *lu, uint64_t size)
 {
 	add(lu, (struct job){ .task = GROW, .size = size });

@@ -35,6 +35,8 @@ void openers_close(struct lu *lu, bool removed);
  * open; -EIO: its last flush failed. Any thread.
  */
 int openers_close_result(unsigned number);
+/* Whether any LU of this name is still closing, and no other gateway has it. Any thread. */
+bool openers_is_closing(const char *name);
 /* Gives a LU that is served another size: opening_grow(). Any thread but a reactor's. */
 void openers_grow(struct lu *lu, uint64_t size);
 /* Hosts may see a LU by other numbers now: opening_look(). Any thread but a reactor's. */

@@ -380,6 +380,12 @@ closing() {
 	hf lun remove --force b
 	step "so does lun remove" says 1 "its last flush failed"
 	rm "$D/noflush"
+
+	hung_luns
+	hf lun offline a
+	hf lun remove --force a
+	step "lun remove fails while the disk of an offline LUN is still closing" says 1 "LUN a is not closed yet"
+	rm "$D/hang"
 }
 
 commands() {

@@ -78,6 +78,14 @@ int openers_close_result(unsigned number)
 	return 0;
 }
 
+bool openers_is_closing(const char *name)
+{
+	for (unsigned i = 0; i < njobs; i++)
+		if (jobs[i].task == CLOSE && !strcmp(jobs[i].lu->id.name, name))
+			return true;
+	return false;
+}
+
 static bool has_io(const struct lu *lu)
 {
 	for (unsigned i = 0; i < reactor_count(); i++)
