@@ -37,7 +37,8 @@ static inline bool lu_has_too_much(const struct lun_gate *g, uint32_t n)
 /*
  * A nexus may have a share of the daemon's buffers, so that one that does not read its answers
  * leaves room for others. It has a second share for witnesses, whose commands do not wait for its
- * data. PERSISTENT RESERVE OUT gets its page even beyond that.
+ * data. PERSISTENT RESERVE OUT gets its page even beyond that. A command from another gateway may
+ * use the reserve: that gateway has applied its limits, and the buffer is freed within the turn.
  */
 struct buf *runner_buf(struct runner *r, uint32_t n)
 {
@@ -48,7 +49,9 @@ struct buf *runner_buf(struct runner *r, uint32_t n)
 
 	if (!g)
 		return little && pr_out ? buf_need(n) : buf_get(n);
-	if (little && (g->witness || pr_out)) {
+	if (g->is_guest) {
+		b = buf_need(n);
+	} else if (little && (g->witness || pr_out)) {
 		if (!pr_out && g->nexus->held[true] + n > buf_share())
 			return NULL;
 		b = buf_need(n);

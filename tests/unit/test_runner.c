@@ -19,6 +19,7 @@ enum {
 	BLOCK = 512,
 	UNIT_BLOCKS = IO_UNIT_MAX / BLOCK,
 	DATA_MAX = 2 * IO_UNIT_MAX,
+	PR_IN_BYTES = 8192,
 	READ_16 = 0x88,
 	COMPARE_AND_WRITE = 0x89,
 	WRITE_16 = 0x8a,
@@ -266,6 +267,14 @@ static struct cmd *pr_out(struct host *h, uint8_t action, uint64_t key, uint64_t
 	return c;
 }
 
+static struct cmd *read_keys(struct host *h)
+{
+	struct cmd *c = cmd_new(h, 0x5e, PR_IN_BYTES, 0);
+
+	put_be16(c->run.cmd.scsi.cdb + 7, PR_IN_BYTES);
+	return c;
+}
+
 static struct cmd *start(struct cmd *c)
 {
 	on(c->host, start_here, c);
@@ -471,6 +480,41 @@ static void test_preempt(void)
 	CU_ASSERT_EQUAL(execute(pr_out(bob, SA_CLEAR, 0xb, 0)), SAM_GOOD);
 }
 
+static void take_buffers_here(void *list)
+{
+	struct buf *b;
+
+	while ((b = buf_get(PR_IN_BYTES))) {
+		b->next = *(struct buf **)list;
+		*(struct buf **)list = b;
+	}
+}
+
+static void return_buffers_here(void *first)
+{
+	for (struct buf *b = first, *next; b; b = next) {
+		next = b->next;
+		buf_put(b);
+	}
+}
+
+/* The load on a LU's owner must not keep the hosts of other gateways from their reservations. */
+static void test_forwarded_without_buffers(void)
+{
+	const uint64_t budget = 4 * buf_share();
+	struct buf *taken = NULL;
+
+	buf_budget(1 << 20);
+	on(alice, take_buffers_here, &taken);
+	CU_ASSERT_EQUAL(execute(read_keys(alice)), SAM_TASK_SET_FULL);
+	alice->gate->is_guest = true;
+	CU_ASSERT_EQUAL(execute(read_keys(alice)), SAM_GOOD);
+	alice->gate->is_guest = false;
+	CU_ASSERT_EQUAL(usage_of(alice).buffer_bytes, 0);
+	on(alice, return_buffers_here, taken);
+	buf_budget(budget);
+}
+
 static bool lu_start(void)
 {
 	struct config *cfg;
@@ -494,9 +538,16 @@ static bool lu_start(void)
 int main(void)
 {
 	static const struct unit_test tests[] = {
-		UNIT(test_first_command),	  UNIT(test_copy),	   UNIT(test_range_lock),
-		UNIT(test_abort_while_gathering), UNIT(test_abort_read),   UNIT(test_abort_write),
-		UNIT(test_abandon_write),	  UNIT(test_abort_change), UNIT(test_preempt),
+		UNIT(test_first_command),
+		UNIT(test_copy),
+		UNIT(test_range_lock),
+		UNIT(test_abort_while_gathering),
+		UNIT(test_abort_read),
+		UNIT(test_abort_write),
+		UNIT(test_abandon_write),
+		UNIT(test_abort_change),
+		UNIT(test_forwarded_without_buffers),
+		UNIT(test_preempt),
 	};
 	char remove[sizeof(dir) + 16];
 	int failed;
