@@ -88,6 +88,25 @@ CASE(quiesce_does_not_wait_for_data)
 	expect_good(r);
 }
 
+CASE(quiesce_waits_for_change)
+{
+	struct client *c = start((struct setup){ 0 });
+	struct request *change;
+	struct quiesce *q;
+
+	sim_works_hold(1U << WORK_STORE);
+	change = send_pr_out(c, 0, REGISTER, 0, 1);
+	sim_run_on(JITTER);
+	q = quiesce(QUIESCE_ALL, 1, 0);
+	sim_run_on(SEC);
+	EXPECT(!report.at);
+	sim_works_hold(0);
+	expect_good(change);
+	sim_run_on(JITTER);
+	EXPECT(report.at && !report.err);
+	quiesce_release(q);
+}
+
 CASE(quiesce_times_out)
 {
 	struct client *c = start((struct setup){ 0 });

@@ -452,6 +452,29 @@ CASE(fence_waits_for_hung_write)
 	}
 }
 
+/* Nor does the abort of a write whose host has been fenced. */
+CASE(abort_waits_for_fenced_write)
+{
+	struct client *a, *b;
+	struct request *write, *tmf;
+
+	server_start((struct setup){ 0 });
+	a = client_login("a", 1, 1);
+	b = client_login("b", 1, 1);
+	expect_good(send_pr_out(a, 0, REGISTER, 0, 0xa));
+	expect_good(send_pr_out(b, 0, REGISTER, 0, 0xb));
+	expect_good(send_pr_out(a, 0, RESERVE, 0xa, 0));
+	disk_hold(0, 1U << IO_WRITE);
+	write = send_write(a, 0, 0, 1, 1);
+	sim_run_on(JITTER);
+	send_pr_out(b, 0, PREEMPT, 0xb, 0xa);
+	sim_run_on(JITTER);
+	tmf = client_tmf(a, TMF_ABORT_TASK, 0, write);
+	sim_run_on(5500 * MS);
+	disk_hold(0, 0);
+	expect_answer("the abort", tmf, TMF_RSP_COMPLETE, 5500 * MS);
+}
+
 /* ---- commands ---- */
 
 /* Returns whether an UNMAP whose first range takes `ns` still unmaps its second range. */

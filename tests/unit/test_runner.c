@@ -7,6 +7,7 @@
 #include <stdatomic.h>
 #include <string.h>
 
+#include "scsi/ua.h"
 #include "scsi/wire.h"
 #include "target/io/runtime.h"
 #include "target/log/log.h"
@@ -515,6 +516,83 @@ static void test_forwarded_without_buffers(void)
 	buf_budget(budget);
 }
 
+/* ---- another gateway has the LU -------------------------------------------------------------- */
+
+static struct lu_change *_Atomic forwarded; /* the command that the other gateway has */
+static atomic_bool moved;
+
+void __real_lu_change_submit(struct lu *lu, struct lu_change *c);
+void __wrap_lu_change_submit(struct lu *lu, struct lu_change *c);
+void __wrap_lu_change_submit(struct lu *lu, struct lu_change *c)
+{
+	if (c->rq.kind != LU_CHANGE_RELAY) {
+		__real_lu_change_submit(lu, c);
+		return;
+	}
+	c->fate = CHANGE_BEGUN;
+	forwarded = c;
+}
+
+static void move_done(struct lu_change *c)
+{
+	moved = true;
+}
+
+static void move_at_home(void *arg)
+{
+	static struct lu_change c = { .done = move_done };
+
+	if (served()->lus[0]->home != reactor_self())
+		return;
+	c.lu = served()->lus[0];
+	lu_change_caps(&c);
+	c.rq.not_ready = true;
+	c.rq.away = LU_ELSEWHERE;
+	lu_change_submit(c.lu, &c);
+}
+
+static void answer_with_attention_here(void *arg)
+{
+	struct lu_change *c = atomic_exchange(&forwarded, NULL);
+
+	c->status = SAM_CHECK_CONDITION;
+	c->sense = sense_of(ua_sense_code(UA_RESERVATIONS_PREEMPTED));
+	c->relay.told = 1u << UA_RESERVATIONS_PREEMPTED;
+	c->done(c);
+}
+
+/* The LU stays with the other gateway from here on. */
+static void test_forwarded_only_once(void)
+{
+	struct cmd *c = read_keys(bob);
+
+	rcall_each(move_at_home, NULL);
+	CU_ASSERT_FATAL(UNIT_AWAIT(moved));
+	bob->gate->g.ua = 0;
+	c->run.cmd.scsi.standby = true;
+	start(c);
+	CU_ASSERT_PTR_NULL_FATAL(forwarded);
+	CU_ASSERT_EQUAL(finish(c), SAM_BUSY);
+}
+
+/* The other gateway has given away a unit attention, so the next command here reports it. */
+static void test_abort_forwarded(void)
+{
+	struct cmd *c = start(read_keys(bob));
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(forwarded);
+	abort_with(c, 0);
+	CU_ASSERT_EQUAL(c->answers, 0);
+	on(bob, answer_with_attention_here, NULL);
+	CU_ASSERT_EQUAL(finish(c), SILENT);
+
+	c = start(read_keys(bob));
+	CU_ASSERT_PTR_NULL_FATAL(forwarded);
+	await_end(c);
+	CU_ASSERT_EQUAL(c->run.cmd.scsi.told, 1u << UA_RESERVATIONS_PREEMPTED);
+	CU_ASSERT_EQUAL(finish(c), SAM_CHECK_CONDITION);
+}
+
 static bool lu_start(void)
 {
 	struct config *cfg;
@@ -548,6 +626,8 @@ int main(void)
 		UNIT(test_abort_change),
 		UNIT(test_forwarded_without_buffers),
 		UNIT(test_preempt),
+		UNIT(test_forwarded_only_once),
+		UNIT(test_abort_forwarded),
 	};
 	char remove[sizeof(dir) + 16];
 	int failed;
