@@ -167,5 +167,16 @@ ok "it starts once more" up
 ok "what was durable is no loss" good write 0 1 512
 
 ok "it ends" finish TERM
+
+# A write that is still in the disk can land after the last flush, so that flush vouches for nothing.
+sed -i "s|csv.img}|csv.img, filters: \"fault:op=write,hang,while=$D/hang\"}|" "$D/a.yaml"
+write_hangs() { touch "$D/hang" && tell write 0 0 512 "&" && logs 'event=fault lun=csv'; }
+ok "it starts with a disk that can hang" up
+ok "a writes to it" writes 0 a 1
+ok "its next write hangs" write_hangs
+hosts_stop
+finish TERM
+ok "the stop fails" [ "$exit_status" = 1 ]
+ok "and keeps the name of the writer" listed a 1
 ok "nothing was found by a sanitizer" clean_log
 result

@@ -417,6 +417,10 @@ commands() {
 	step "force adds a disk that comes later" lun_is later '.state == "absent"'
 	hf lun online later
 	step "lun online does not call it served" says 1 "LUN later cannot be served"
+	truncate -s 1M "$D/state/wrong.img"
+	reload 's/b.img, size: 1M/wrong.img, size: 2M/' --force
+	step "a new path and size take effect together" shows "LUN b is not served yet"
+	step "but another file is not grown" [ "$(stat -c %s "$D/state/wrong.img")" = $((1 << 20)) ]
 
 	login one
 	reload 's/a.img, size: 2M/a.img, size: 3M, write_cache: off/'

@@ -24,6 +24,9 @@ ok "and so does gateway 2" soon discovers 2 "${T}" "${two}" "${one}"
 session 1 a
 ok "also in a normal session" told "${T} ${one} ${two}" targets 0
 ok "the status has the portals" cluster_is 1 "[.gateways[].portals] == [[\"${one}\"], [\"${two}\"]]"
+# REPORT TARGET PORT GROUPS: a header of 4 bytes, then 12 for each group with its one port.
+has_both_groups() { asks 0 a30a00000000000010000000 && [[ ${answer} = 00000018????0001????????????????????0002* ]]; }
+ok "gateway 1 reports the port of the one that joined" soon has_both_groups
 
 # ---- registrations ---------------------------------------------------------------------------------
 ok "a host registers" does 00 register 0 0x11
