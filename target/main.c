@@ -117,9 +117,13 @@ static uint64_t started_ms;
 
 static void say_ready(void)
 {
+	struct visit visit;
+
+	visit_begin(&visit); /* a reload or a failover may be replacing served() */
 	log_info("event=ready state=ready version=%s reactors=%u driver=%s targets=%u luns=%u",
 		 HOLDFAST_VERSION, reactor_count(), reactor_driver_name(), served()->nnodes,
 		 served()->nlus);
+	visit_end(&visit);
 	notify("READY=1");
 }
 
