@@ -182,8 +182,8 @@ static int slot_confirmed(struct slot_file *f, const uint64_t version[2])
 		if (commit[i] == COMMIT_UNREADABLE || commit[i] < acked)
 			continue;
 		acked = commit[i];
-		label_take(
-			f); /* the same in both, unless slot_file_write_label() was interrupted */
+		/* Both have the same, unless slot_file_write_label() was interrupted. */
+		label_take(f);
 	}
 	/*
 	 * A record that is older than its slot: the daemon died between the two writes, or one of
