@@ -44,6 +44,10 @@ cluster_boot() {
 }
 
 cluster_install() {
+	local cib=guest-cib.xml
+	# A real host keeps its configuration over a reset. One that starts without it can be asked to unfence itself before it
+	# knows its fence devices, and Pacemaker then gives up until its next recheck.
+	[ ! -e "$HF_RUN/share/kept-cib.xml" ] || cib=kept-cib.xml
 	[ -e "$HF_RUN/share/authkey" ] ||
 		guest "$1" "$(guide kvm-pacemaker authkey)
 			cp /etc/corosync/authkey /hf/"
@@ -53,7 +57,7 @@ cluster_install() {
 		ln -sf /hf/\$HF_NAME/pacemaker.log /var/log/pacemaker/pacemaker.log
 		$(guide kvm-pacemaker corosync)
 		${cluster_changes:-}
-		install -m 600 -o hacluster -g haclient /hf/guest-cib.xml /var/lib/pacemaker/cib/cib.xml
+		install -m 600 -o hacluster -g haclient /hf/$cib /var/lib/pacemaker/cib/cib.xml
 		$(guide kvm-pacemaker start)"
 }
 
@@ -104,6 +108,7 @@ vm_start() {
 		<op id=\"vm-monitor\" name=\"monitor\" interval=\"5s\" timeout=\"20s\"/>
 		</operations></primitive></group>"'
 	pacemaker_logs 'Result of start operation for vm on [ab]: ok'
+	guest a 'cibadmin --query >/hf/kept-cib.xml'
 	on=$(guest_says a 'crm_resource --resource vm --locate | grep -o "[ab] *$"')
 	on=${on% }
 	off=$([ "$on" = a ] && echo b || echo a)
