@@ -31,6 +31,8 @@ static const char usage_text[] =
 	"  -a ADDR -p PORT    address of the target (127.0.0.1, 3260)\n"
 	"  -l LUN[,LUN...]    logical units, chosen at random per command (0)\n"
 	"  -b SIZE[-SIZE]     bytes per command, 512 to 1M; a range: random lengths (4K)\n"
+	"  --align SIZE       lengths and offsets are multiples of SIZE (the length of -b; with a\n"
+	"                     range, the block size)\n"
 	"  -q DEPTH           commands in flight per session, at most 4096 (1)\n"
 	"  -n SESSIONS        number of sessions (1)\n"
 	"  -r PERCENT         share of reads: 100 only reads, 0 only writes (100)\n"
@@ -104,6 +106,15 @@ static void range_arg(const char *text)
 	g.len_max = (uint32_t)max;
 }
 
+static void align_arg(const char *text)
+{
+	uint64_t align = size_arg(text);
+
+	if (align < 512 || align > LEN_MAX || align % 512)
+		usage("--align: 512 to 1M, a multiple of 512");
+	g.align = (uint32_t)align;
+}
+
 static void luns_arg(char *text)
 {
 	g.nluns = 0; /* the last -l replaces earlier ones */
@@ -144,7 +155,8 @@ enum {
 	L_NOLOGOUT,
 	L_PROBE,
 	L_FUA,
-	L_FLUSH
+	L_FLUSH,
+	L_ALIGN
 };
 
 static const struct option long_options[] = {
@@ -173,6 +185,7 @@ static const struct option long_options[] = {
 	{ "probe", required_argument, NULL, L_PROBE },
 	{ "fua", no_argument, NULL, L_FUA },
 	{ "flush", required_argument, NULL, L_FLUSH },
+	{ "align", required_argument, NULL, L_ALIGN },
 	{ "help", no_argument, NULL, 'h' },
 	{ NULL, 0, NULL, 0 },
 };
@@ -252,6 +265,9 @@ static void option_long(int o)
 		break;
 	case L_FLUSH:
 		g.flush = (unsigned)atoi(optarg);
+		break;
+	case L_ALIGN:
+		align_arg(optarg);
 		break;
 	case L_JSON:
 		run.json = true;
@@ -348,6 +364,8 @@ static void options(int argc, char **argv)
 	if ((!g.qd && !probe.on) || g.qd + probe.on > QD_MAX || !g.sessions ||
 	    g.sessions > 100000 || g.read_pct > 100)
 		usage("-q 1 to 4096, -n 1 to 100000, -r 0 to 100");
+	if (g.align && (g.len_min % g.align || g.len_max % g.align))
+		usage("-b: expected multiples of --align");
 	if (g.rate < 0 || g.rate > 1e8 || (run.idle && !run.pid))
 		usage("--rate: commands a second; --idle needs -P");
 	if (run.seconds <= 0 || run.seconds > 3600 || run.warmup < 0 || run.warmup > 3600 ||
@@ -387,7 +405,7 @@ static bool luns_prepare(void)
 		if (bytes > g.range)
 			bytes = g.range;
 		if (u->block_size < 512 || g.len_min % u->block_size || g.len_max % u->block_size ||
-		    g.len_max > bytes ||
+		    g.align % u->block_size || g.len_max > bytes ||
 		    (g.cdb10 && (u->blocks > 0xffffffffu || g.len_max / u->block_size > 65535))) {
 			fprintf(stderr,
 				"hf-bench: lun %u: %" PRIu64

@@ -82,6 +82,7 @@ static struct {
 	double rate; /* commands per second, however fast the target is; 0: as fast as it answers */
 	unsigned sessions, qd, read_pct, nluns;
 	uint32_t len_min, len_max;
+	uint32_t align; /* bytes; random lengths and offsets are multiples of it. 0: not set */
 	uint64_t range, count,
 		rng; /* count: commands still to issue, ~0 for as long as time allows */
 	struct lun luns[LUNS];
@@ -351,14 +352,15 @@ static bool tag_choose(struct session *s, struct tag *t)
 	for (unsigned tries = 0; tries < 64; tries++) {
 		struct lun *u;
 		uint64_t range, slots;
+		uint32_t step;
 
 		t->lun = g.nluns > 1 ? (uint8_t)rnd_below(g.nluns) : 0;
 		u = &g.luns[t->lun];
 		t->write = g.read_pct == 0 || (g.read_pct < 100 && rnd_below(100) >= g.read_pct);
+		step = g.align ? g.align : g.len_max > g.len_min ? u->block_size : g.len_min;
 		t->len = g.len_min;
 		if (g.len_max > g.len_min)
-			t->len += (uint32_t)rnd_below((g.len_max - g.len_min) / u->block_size + 1) *
-				  u->block_size;
+			t->len += (uint32_t)rnd_below((g.len_max - g.len_min) / step + 1) * step;
 		range = u->blocks * u->block_size;
 		if (range > g.range)
 			range = g.range;
@@ -368,10 +370,8 @@ static bool tag_choose(struct session *s, struct tag *t)
 			t->off = s->cursor;
 			s->cursor += t->len;
 		} else {
-			uint32_t align = g.len_max > g.len_min ? u->block_size : t->len;
-
-			slots = (range - t->len) / align + 1;
-			t->off = rnd_below(slots) * align;
+			slots = (range - t->len) / step + 1;
+			t->off = rnd_below(slots) * step;
 		}
 		if (!g.verify)
 			return true;
