@@ -4,19 +4,20 @@
 #
 #	file, ext4, xfs	a file in the page cache. For ext4 and xfs it is on an image in $work, mounted through a loop device
 #	direct		a loop device with O_DIRECT, which uses direct I/O to its image
+#	disk		a file in $work with O_DIRECT
 #
 # Each server has its own files and its own device, of the same size and with the same content. The mounts are in this script's mount
 # namespace. Loop devices are detached while they are still open. So the kernel removes both when the last process ends, even after a
 # crash.
 
 PATH=$PATH:/usr/sbin:/sbin		# losetup, mkfs
-declare -A media_lun=([file]=2 [ext4]=3 [xfs]=4 [direct]=5 [kept]=6 [through]=7 [buffered]=8) on
+declare -A media_lun=([file]=2 [ext4]=3 [xfs]=4 [direct]=5 [kept]=6 [through]=7 [buffered]=8 [disk]=9) on
 # kept, through, buffered: files in $work for rows with durable writes. tgtd does not use aio there, because that ignores FUA and flushes.
 kept_media="kept through buffered"
 declare -A media_options=([direct]=", direct: on" [kept]=", direct: on" [through]=", direct: on, write_cache: off"
-	[buffered]=", write_cache: off")
+	[buffered]=", write_cache: off" [disk]=", direct: on")
 declare -A media_tgtd=([direct]="--bstype aio" [kept]="--bstype rdwr --bsoflags direct" [through]="--bstype rdwr --bsoflags direct:sync"
-	[buffered]="--bstype rdwr --bsoflags sync")
+	[buffered]="--bstype rdwr --bsoflags sync" [disk]="--bstype rdwr --bsoflags direct")
 media=" file"		# the available media; file: a file directly in $work
 
 # device_make NAME SIZE [direct]: makes a loop device and sets `device`. With `direct` it fails unless the device uses direct I/O to its
@@ -59,7 +60,7 @@ media_up() {
 			rows=$(grep -v -e "-$m-" <<<"$rows")
 		fi
 	done
-	[ $mode = check ] || media="$media $kept_media"
+	[ $mode = check ] || media="$media $kept_media disk"
 	[[ $media = *ext4* ]] || [ $mode = check ] || rows="$rows
 read-file-qd32x8|-r100 -q32 -n8 -l 2|yes
 write-file-qd32x8|-r0 -q32 -n8 -l 2|yes"
@@ -80,17 +81,18 @@ media_warm() {		# media_warm ROW TARGET
 
 # media_make NAME: makes the server's files and device, and sets on[MEDIUM] to them. media_up has found that they are possible.
 media_make() {
-	local m dir device
+	local m dir device bytes
 	on=()
 	for m in $media; do
 		if [ $m = direct ]; then
 			device_make "$1" $file_size direct || { fail "$1: no device for its LUN on $m"; return 1; }
 			on[$m]=$device
 		else
-			dir=$work/$m
-			[[ " file $kept_media " = *" $m "* ]] && dir=$work
+			dir=$work/$m bytes=$file_size
+			[ $m = disk ] && bytes=$disk_size
+			[[ " file $kept_media disk " = *" $m "* ]] && dir=$work
 			on[$m]=$dir/$1-$m.img
-			truncate -s "$file_size" "${on[$m]}" || { fail "$1: no file for its LUN on $m"; return 1; }
+			truncate -s "$bytes" "${on[$m]}" || { fail "$1: no file for its LUN on $m"; return 1; }
 		fi
 	done
 }
@@ -102,45 +104,79 @@ media_luns() {		# media_luns NAME: the LUNs of media_make in holdfastd's configu
 	done
 }
 
+# The ways in which fio submits requests. The rows `disk` try all of them, the other rows use io_uring.
+declare -A fio_engines=([libaio]="--ioengine=libaio --iodepth_batch_submit=1" [libaio-batch]="--ioengine=libaio --iodepth_batch_submit=32"
+	[io_uring]="--ioengine=io_uring --iodepth_batch_submit=32")
+
 # Runs fio on $device_file. Its output is in $work/fio. Its CPU seconds, with all threads, are in $work/fio.cpu.
-device_fio() {		# device_fio OPTIONS...
-	local TIMEFORMAT='%U %S'
-	{ time timeout 60 $pin_target fio --name=device --filename="$device_file" --ioengine=io_uring --direct=1 --thread --group_reporting --norandommap \
-		--iodepth_batch_submit=32 --iodepth_batch_complete_min=1 --iodepth_batch_complete_max=256 --time_based \
+device_fio() {		# device_fio ENGINE OPTIONS...
+	local TIMEFORMAT='%U %S' engine=${fio_engines[$1]}
+	shift
+	{ time timeout 60 $pin_target fio --name=device --filename="$device_file" $engine --direct=1 --thread --group_reporting --norandommap \
+		--iodepth_batch_complete_min=1 --iodepth_batch_complete_max=256 \
 		--percentile_list=50:99:99.9 --output-format=terse --terse-version=3 "$@" >"$work/fio" 2>&1; } 2>"$work/fio.cpu"
 }
 
 device_up() {
-	local device
+	local device device_file
 	if ! command -v fio >/dev/null; then
 		skip "device: cannot be measured alone: no fio (Debian package fio)"
 		return
 	fi
-	device_make device $file_size direct && dd if=/dev/zero of="$device" bs=1M count="$(megabytes $file_size)" oflag=direct 2>/dev/null ||
-		{ fail "device: it cannot be made or filled"; return; }
-	args[device]=$device
-	device_file=$device
-	device_fio --rw=randread --bs=4k --runtime=1ms || { fail "device: $(tail -1 "$work/fio")"; return; }
+	if rows_use direct; then
+		device_make device $file_size direct && dd if=/dev/zero of="$device" bs=1M count="$(megabytes $file_size)" oflag=direct 2>/dev/null ||
+			{ fail "device: it cannot be made or filled"; return; }
+		args[device]=$device
+	fi
+	# Write the files now, because the first write to a block also changes metadata.
+	if rows_use $kept_media; then
+		dd if=/dev/zero of="$work/device-kept.img" bs=1M count="$(megabytes $file_size)" conv=fsync 2>/dev/null || fail "device: no file"
+	fi
+	if rows_use disk; then		# in the same way as the targets' files, and not with zeros, which a virtual disk may not store
+		device_file=$work/device-disk.img
+		truncate -s $disk_size "$device_file" && device_fio libaio --rw=write --bs=256k --iodepth=8 ||
+			{ fail "device: no file: $(tail -1 "$work/fio")"; return; }
+	fi
+	device_file=$work/device-start.img
+	truncate -s 1M "$device_file" && device_fio io_uring --rw=randread --bs=4k --time_based --runtime=1ms ||
+		{ fail "device: $(tail -1 "$work/fio")"; return; }
 	device_start=$(cat "$work/fio.cpu")	# CPU time that fio needs to start and end
 	names="$names device"
-	# Write the file now, because the first write to a block also changes metadata.
-	dd if=/dev/zero of="$work/device-kept.img" bs=1M count="$(megabytes $file_size)" conv=fsync 2>/dev/null || fail "device: no file"
+}
+
+# Measures the baseline of a row. In the rows `disk` each engine has its own result, and table.awk takes the best.
+device_row() {		# device_row ROW OPTIONS
+	local row=$1 engine
+	shift
+	[[ $row = *-disk-* ]] || { device_one $row/device io_uring "$@"; return; }
+	for engine in libaio libaio-batch io_uring; do
+		[[ $engine = *-batch && $row = *-qd1 ]] && continue	# the same as libaio
+		device_one $row/fio-$engine $engine "$@" || return 1
+	done
 }
 
 # Measures the device without a target, with fio on the core of the targets. It has as many requests in flight as all sessions of the row
 # together, up to the length of the device's queue. The result has the format of hf-bench.
-device_one() {		# device_one LABEL OPTIONS: -rPERCENT -qDEPTH -nSESSIONS -bSIZE
-	local label=$1 o rw=randread depth=1 sessions=1 block=4K most device_file=${args[device]} more=
-	shift
+device_one() {		# device_one LABEL ENGINE OPTIONS: -rPERCENT -qDEPTH -nSESSIONS -bSIZE[-SIZE]
+	local label=$1 engine=$2 o reads=100 rw depth=1 sessions=1 block=4K most device_file=${args[device]:-} more= times=8
+	shift 2
 	for o in "$@"; do
 		case $o in
-		-r0) rw=randwrite ;;
+		-r*) reads=${o#-r} ;;
 		-q*) depth=${o#-q} ;;
 		-n*) sessions=${o#-n} ;;
 		-b*) block=${o#-b} ;;
 		esac
 	done
+	case $reads in
+	100) rw=randread ;;
+	0) rw=randwrite ;;
+	*) rw="randrw --rwmixread=$reads --unified_rw_reporting=1" ;;	# the sum is reported in the place of the reads
+	esac
 	case " $* " in
+	*" -l 9 "*)		# the times include the submission, in which the engines differ
+		device_file=$work/device-disk.img depth=$((depth * sessions)) more=--lat_percentiles=1 times=32
+		[[ $* = *--fua* ]] && more="$more --sync=dsync" ;;
 	*" -l "[678]" "*)	# one job for each session of the row
 		device_file=$work/device-kept.img
 		more="--numjobs=$sessions --sync=dsync"
@@ -153,17 +189,18 @@ device_one() {		# device_one LABEL OPTIONS: -rPERCENT -qDEPTH -nSESSIONS -bSIZE
 		most=$(cat "/sys/block/${args[device]#/dev/}/queue/nr_requests")
 		depth=$((depth < most ? depth : most)) ;;
 	esac
-	device_fio --rw=$rw --bs=$block --iodepth=$depth $more --runtime="$(awk "BEGIN { print $seconds * 1000 }")ms" ||
+	# fio aligns lengths and offsets to the lower end of the range.
+	device_fio $engine --rw=$rw --bsrange=${block%-*}-${block#*-} --iodepth=$depth $more --time_based --runtime="$(awk "BEGIN { print $seconds * 1000 }")ms" ||
 		{ tail -3 "$work/fio"; return 1; }
 	# fio's terse format: reads begin at field 6, writes at field 47, with KiB, KiB/s, IOPS, ms. Completion times begin 8 fields later,
-	# percentiles 12 fields later.
-	awk -F';' -v label=$label -v at=$([ $rw = randread ] && echo 6 || echo 47) -v cpu="$(cat "$work/fio.cpu") $device_start" '
+	# percentiles 12 fields later, total times 32 fields later.
+	awk -F';' -v label=$label -v at=$([ $reads = 0 ] && echo 47 || echo 6) -v times=$times -v cpu="$(cat "$work/fio.cpu") $device_start" '
 		function percentile(n,    part) { split($(at + 11 + n), part, "="); return part[2] }
 		$1 == 3 && $(at + 2) > 0 {
 			split(cpu, s, " ")
 			used = s[1] + s[2] - s[3] - s[4]	# may be below 0 if the start took longer when it was measured
 			printf "label=%s iops=%.0f mbs=%.1f mean=%s p50=%s p99=%s p999=%s max=%s cpu=%.3f gen=0 runs=0 fair=1 busy=0\n", label,
-				$(at + 2), $(at + 1) * 1024 / 1e6, $(at + 10), percentile(1), percentile(2), percentile(3), $(at + 9),
+				$(at + 2), $(at + 1) * 1024 / 1e6, $(at + times + 2), percentile(1), percentile(2), percentile(3), $(at + times + 1),
 				(used > 0 ? used : 0) * 1e9 / $(at + 2) / $(at + 3)
 			ok = 1
 		}

@@ -3,7 +3,7 @@
 # Compares Holdfast with the raw TCP floor and with Debian's tgtd and istgt. All targets get the same load in turn, several times,
 # and the tables show medians. tests/bench/README.md explains the columns.
 #
-#	run.sh [bench]		the whole table (about 11 minutes); also written to $B/bench.json and $B/bench.svg
+#	run.sh [bench]		the whole table (about 15 minutes); also written to $B/bench.json and $B/bench.svg
 #	run.sh check [smoke|pr|witness|cost]...	test for `make check-rest` (about 2 minutes): data verification with the generator, the floor and
 #				the targets, and short tables; the last line is "N passed, N failed, N skipped"
 #	run.sh syscalls		system calls per I/O of each target, counted by strace
@@ -23,7 +23,7 @@
 #	BENCH_DRIVERS="io_uring epoll"	drivers of holdfastd
 #	BENCH_TARGETS="floor floor-store device holdfast tgtd istgt"	(check: "floor holdfast tgtd")
 #	BENCH_FLOOR=-H			options of the floors. -H: huge pages, as Holdfast uses them
-#	BENCH_ROWS=PATTERN		run only these rows
+#	BENCH_ROWS=PATTERN		run only these rows. In `bench`, the idle sessions at the end are the row `idle`
 #	BENCH_PLACES="own beside same"		sessions of the probe in `witness`
 #	BENCH_PORT=13270		first of 13 ports
 #	BENCH_SPDK=FILE			SPDK's iscsi_tgt, which becomes the target spdk (bench, check)
@@ -73,8 +73,12 @@ esac
 
 file_size=256M		# size of LUNs on a file system or a device
 [ $mode = check ] && file_size=64M
+disk_size=512M		# size of the LUN of the rows `disk`
 
-# name | options | what to compare with: yes: the floor; device, kept: fio on the device or on a file (media.sh); no: nothing
+# The load of virtual machines. Guests align their I/O: ext4 serialises direct writes to parts of its blocks.
+vm_mix="-r70 -q4 -n8 -b8K-64K --align 8K --fua"
+
+# name | options | what to compare with: yes: the floor; device, kept, disk: fio on the device or on a file (media.sh); no: nothing
 rows="read-qd1|-r100 -q1 -n1|yes
 read-qd32x1|-r100 -q32 -n1|yes
 read-qd32x8|-r100 -q32 -n8|yes
@@ -93,6 +97,13 @@ read-direct-qd32x8|-r100 -q32 -n8 -l 5|device
 write-direct-qd32x8|-r0 -q32 -n8 -l 5|device
 read-direct-64k-qd32|-r100 -q32 -n1 -b64K -l 5|device
 write-direct-64k-qd32|-r0 -q32 -n1 -b64K -l 5|device
+read-disk-qd1|-r100 -q1 -n1 -l 9|disk
+write-disk-qd1|-r0 -q1 -n1 -l 9|disk
+read-disk-qd32x8|-r100 -q32 -n8 -l 9|disk
+write-disk-qd32x8|-r0 -q32 -n8 -l 9|disk
+read-disk-64k-qd8x4|-r100 -q8 -n4 -b64K -l 9|disk
+write-disk-64k-qd8x4|-r0 -q8 -n4 -b64K -l 9|disk
+vm-mix-disk-qd4x8|$vm_mix -l 9|disk
 write-fua-qd1|-r0 -q1 -n1 --fua -l 6|kept
 write-fua-qd32x1|-r0 -q32 -n1 --fua -l 6|kept
 write-fua-qd32x8|-r0 -q32 -n8 --fua -l 6|kept
@@ -211,20 +222,38 @@ floor_up() {		# floor_up NAME PORT OPTIONS...
 #	floor		rows that test features of iSCSI
 #	floor-store	also rows without writes
 #	device		rows with LUNs that are not on a device or file
-#	istgt		rows with more sessions than it supports, and LUNs 2 to 8, which it does not have
-#	spdk		LUNs 2 to 8, which it does not have
-#	polling		all but the 4 KiB rows with one session. With more sessions the daemon does not sleep, so polling changes nothing
-rows_on_files="*-@(file|ext4|xfs|direct|fua|flush32|through|buffered)-*"
+#	istgt		rows with more sessions than it supports, and LUNs 2 to 9, which it does not have
+#	spdk		rows with the page cache or with only durable writes (spdk.sh)
+#	polling		all but the rows `disk` and the 4 KiB rows with one session. With more sessions on memory the daemon does not
+#			sleep, so polling changes nothing
+rows_on_files="*-@(file|ext4|xfs|direct|disk|fua|flush32|through|buffered)-*"
 idle_in() {		# idle_in ROW FLOOR_TOO TARGET
 	case $3 in
 	floor) [ $2 != yes ] ;;
-	device) [[ $2 != @(device|kept) ]] ;;
+	device) [[ $2 != @(device|kept|disk) ]] ;;
 	istgt) [[ $1 = *64 || $1 = $rows_on_files ]] ;;
-	spdk) [[ $1 = $rows_on_files ]] ;;
-	*-polling-*) [[ $2 = kept || $1 != *qd@(1|32x1) ]] ;;
+	spdk) [[ $1 = $rows_on_files && $1 != *-@(direct|disk|flush32)-* ]] ;;
+	*-polling-*) [[ $2 != disk && ($2 = kept || $1 != *qd@(1|32x1)) ]] ;;
 	floor-store) [ $2 != yes ] || [ "${1#write}" = "$1" ] ;;
 	*) return 1 ;;
 	esac
+}
+
+has_medium() {		# has_medium TARGET MEDIUM
+	case $1 in
+	istgt) return 1 ;;
+	spdk) [[ $2 = $spdk_media ]] ;;
+	esac
+}
+
+# rows_use MEDIUM...: whether a row that will run is on one of these media
+rows_use() {
+	local row opts m
+	while IFS='|' read -r row opts _; do
+		case $row in ${BENCH_ROWS:-*}) ;; *) continue ;; esac
+		for m; do [[ $opts = *"-l ${media_lun[$m]}" ]] && return 0; done
+	done <<<"$rows"
+	return 1
 }
 
 # config_knows LINE: whether this holdfastd accepts the line in its configuration
@@ -408,7 +437,7 @@ targets_up() {
 				skip "tgtd: does not start here: $(tail -1 "$work/tgtd")"
 			fi ;;
 		device)
-			[[ $media = *direct* ]] && device_up ;;
+			device_up ;;
 		istgt)
 			if ! command -v istgt >/dev/null; then
 				skip "istgt: not installed (Debian package istgt)"
@@ -425,7 +454,7 @@ targets_up() {
 		case $t in floor* | device) continue ;; esac
 		fill $t -b 256K -q 8
 		for m in $media; do
-			[[ $t = @(istgt|spdk) || $rows != *"-l ${media_lun[$m]}|"* ]] && continue
+			has_medium $t $m && rows_use $m || continue
 			fill $t -l ${media_lun[$m]} $([[ $m = @(file|ext4|xfs) ]] && echo -b 4K -q 128 || echo -b 256K -q 8)
 		done
 		spdk_turn $t STOP
@@ -440,13 +469,14 @@ fill() {		# fill TARGET OPTIONS
 
 # one ROW TARGET OPTIONS: measures a row and appends the result to $work/results.
 one() {
-	local row=$1 t=$2 w=0.2 rc
+	local row=$1 t=$2 label=$1/$2 w=0.2 rc
 	shift 2
-	[ $t = device ] && { device_one $row/$t "$@"; return; }
+	[ $t = device ] && { device_row $row "$@"; return; }
+	[[ $t = spdk && $* = *--fua* ]] && label=$label-no-fua	# it ignores the bit, so it does less than the others
 	media_warm $row $t
 	case $* in *--ddigest*) [ $t = tgtd ] && tgtd_digest CRC32C ;; esac
 	spdk_turn $t CONT
-	timeout $((${seconds%.*} + ${login_patience:-120})) $pin_generator "$tools/hf-bench" --label "$row/$t" ${args[$t]} -P ${pid[$t]} \
+	timeout $((${seconds%.*} + ${login_patience:-120})) $pin_generator "$tools/hf-bench" --label "$label" ${args[$t]} -P ${pid[$t]} \
 		-T $seconds -w $w "$@" ${BENCH_EXTRA:-} >>"$work/results"
 	rc=$?
 	spdk_turn $t STOP
@@ -485,10 +515,18 @@ verify() {
 
 # Tests the generator: it must find each kind of wrong answer, and no error in right answers.
 selftest() {
-	local fault p
+	local fault p pieces align
 	start_floor $((port + 11)) -m 64 -s || { fail "floor -s does not start"; return; }
 	args[self]="--floor -p $((port + 11)) -R 64M"
 	verify "random lengths" self -r50 -q16 -n4 -b512-256K
+	# -V reads back the 512-byte pieces that were written. These writes overlap, so an unaligned length or offset shows in their number.
+	timeout 120 "$tools/hf-bench" ${args[self]} -V -r0 -b64K-256K --align 64K -R 4M -c 20 -T 60 >"$work/self" 2>&1
+	pieces=$(sed -n 's/.* checked=//p' "$work/self")
+	if ((pieces > 0 && pieces % 128 == 0)); then pass; else fail "--align 64K is not kept: $(tail -1 "$work/self")"; fi
+	for align in 0 1000 2M 16K; do
+		timeout 120 "$tools/hf-bench" ${args[self]} -b8K-64K --align $align -c 1 >"$work/self" 2>&1
+		if [ $? = 2 ] && grep -q '^hf-bench: .*--align' "$work/self"; then pass; else fail "-b8K-64K --align $align is not refused"; fi
+	done
 	server_end $p
 	for fault in data status itt short opcode twice lost; do
 		start_floor $((port + 11)) -m 64 -s -x $fault:500 || { fail "floor -x $fault does not start"; continue; }
@@ -512,12 +550,13 @@ smoke() {
 		verify "random lengths" $t -r50 -q16 -n4 -b512-256K
 		verify "solicited data only" $t -r40 -q8 -n2 -b512-64K --no-immediate --initial-r2t --mrdsl 8192 --first 8192 --10 $burst
 		verify "durable writes" $t -r20 -q8 -n2 -b4K --fua --flush 8
+		verify "virtual machine mix" $t $vm_mix
 		verify "unsolicited Data-Out" $t -r40 -q8 -n2 -b512-256K --no-immediate --first 65536 --r2ts 1
 		[ $t = tgtd ] && tgtd_digest CRC32C
 		verify "digests" $t -r40 -q8 -n2 -b512-1M --hdigest --ddigest
 		[ $t = tgtd ] && tgtd_digest None
 		for m in $media; do
-			[[ $t = @(istgt|spdk) ]] && continue	# they have only LUN 0
+			has_medium $t $m || continue
 			verify "LUN on $m" $t -r50 -q8 -n2 -b4K-64K -l ${media_lun[$m]}
 		done
 		[ -n "${luns2[$t]:-}" ] && verify "two LUNs" $t -r50 -q8 -n2 -b4K-64K -l ${luns2[$t]}
@@ -554,6 +593,7 @@ extras() {
 		if one "read-80%-load-64" $t -r100 -q8 -n64 --rate $best; then pass; else fail "80 % load on $t"; fi
 	done
 	grep '^label=read-80%' "$work/results" >"$work/extras" && awk -f "$top/tests/bench/table.awk" "$work/extras"
+	case idle in ${BENCH_ROWS:-*}) ;; *) return ;; esac
 	echo
 	for t in $names; do
 		case $t in floor* | device | istgt) continue ;; esac

@@ -1,12 +1,24 @@
 # SPDX-License-Identifier: Apache-2.0
 # Reads the lines of hf-bench and prints a table of medians. Also writes JSON (-v json=FILE) and a plot (-v svg=FILE). Ratios are
-# relative to the first target in the list -v base="NAME..." that the row has. By default that is the device, or the floor.
+# relative to the first target in the list -v base="NAME..." that the row has. By default that is the device, or the floor. Where fio ran
+# with several engines (targets fio-ENGINE), the one with the highest median IOPS stands for the device.
 
 BEGIN {
 	bases = split(base == "" ? "device floor" : base, base_name, " ")
 }
 
+function best_engine(r,    j, t, best) {
+	for (j = 1; j <= targets; j++) {
+		t = target_name[j]
+		if (t ~ /^fio-/ && count[r, t] && (best == "" || median(r, t, "iops") > median(r, best, "iops")))
+			best = t
+	}
+	return best
+}
+
 function base_of(r,    i) {
+	if (best_engine(r) != "")
+		return best_engine(r)
 	for (i = 1; i < bases; i++)
 		if (count[r, base_name[i]])
 			break
@@ -31,6 +43,8 @@ function base_of(r,    i) {
 		target_name[++targets] = target
 	}
 	n = ++count[row, target]
+	if (n == 1)
+		row_target[row, ++row_targets[row]] = target
 	for (k in v)
 		all[row, target, k, n] = v[k]
 }
@@ -61,19 +75,18 @@ function print_table(    i, j, r, t, short) {
 		"p99.9 us", "CPU us/IO", "CPU/" short, "IOPS/" short, "wakes/IO", "gen us", "fair"
 	for (i = 1; i <= rows; i++) {
 		r = row_name[i]
-		for (j = 1; j <= targets; j++) {
-			t = target_name[j]
-			if (!count[r, t])
-				continue
-			printf "%-22s %-19s %10.0f %8.0f %9.1f %9.1f %9.1f %9.2f %8s %8s %8.3f %7.2f %5.2f\n", r, t,
+		for (j = 1; j <= row_targets[r]; j++) {
+			t = row_target[r, j]
+			printf "%-22s %-19s %10.0f %8.0f %9.1f %9.1f %9.1f %9.2f %8s %8s %8.3f %7.2f %5.2f%s\n", r, t,
 				median(r, t, "iops"), median(r, t, "mbs"), median(r, t, "p50"), median(r, t, "p99"),
 				median(r, t, "p999"), median(r, t, "cpu"), shown(ratio(r, t, "cpu")),
-				shown(ratio(r, t, "iops")), median(r, t, "runs"), median(r, t, "gen"), median(r, t, "fair")
+				shown(ratio(r, t, "iops")), median(r, t, "runs"), median(r, t, "gen"), median(r, t, "fair"),
+				t == best_engine(r) ? "  best engine" : ""
 		}
 	}
 }
 
-function print_json(    i, j, k, r, t, keys, nk, sep) {
+function print_json(    i, j, k, r, t, keys, nk, sep, to) {
 	nk = split("iops mbs mean p50 p99 p999 max cpu gen runs fair busy", keys, " ")
 	print "[" > json
 	for (i = 1; i <= rows; i++)
@@ -85,8 +98,13 @@ function print_json(    i, j, k, r, t, keys, nk, sep) {
 			printf "%s  {\"row\": \"%s\", \"target\": \"%s\", \"runs_made\": %d", sep, r, t, count[r, t] > json
 			for (k = 1; k <= nk; k++)
 				printf ", \"%s\": %.3f", keys[k], median(r, t, keys[k]) > json
-			printf ", \"cpu_to_%s\": %.3f, \"iops_to_%s\": %.3f}", base_of(r), ratio(r, t, "cpu"),
-				base_of(r), ratio(r, t, "iops") > json
+			to = base_of(r)
+			if (to == best_engine(r)) {
+				printf ", \"best_engine\": \"%s\"", to > json
+				to = "device"
+			}
+			printf ", \"cpu_to_%s\": %.3f, \"iops_to_%s\": %.3f}", to, ratio(r, t, "cpu"),
+				to, ratio(r, t, "iops") > json
 			sep = ",\n"
 		}
 	print "\n]" > json
