@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Results of copy commands, kept by initiator name, LU and list identifier, so that a host finds
+ * them over any path. Their number and age are limited. All functions: any reactor.
+ */
+#ifndef TARGET_COPY_RESULTS_H
+#define TARGET_COPY_RESULTS_H
+
+#include "scsi/copy.h"
+
+struct result_key {
+	const char *initiator;
+	unsigned lu; /* struct lu's number, which is never reused */
+	uint32_t list_id;
+};
+
+struct result_slot;
+
+/*
+ * A command begins, and replaces the result of a finished one with the same key. shared: commands
+ * that are running with that key do not refuse it. Returns COPY_DONE and sets *slot, or
+ * COPY_IN_PROGRESS or COPY_NO_RESOURCES; no older result remains then, either.
+ */
+enum copy_end result_begin(const struct result_key *key, enum copy_command command, bool shared,
+			   struct result_slot **slot);
+/* The command has ended; the slot is not the caller's any more. */
+void result_end(struct result_slot *slot, const struct copy_result *r);
+/* False: there is none. */
+bool result_find(const struct result_key *key, struct copy_result *r);
+
+#endif
