@@ -110,6 +110,7 @@ struct lu_value {
 	struct io_caps caps; /* of the disk; caps.size may change (2A/09) */
 	uint32_t block_size; /* bytes: 512 or 4096 */
 	uint8_t phys_exp;    /* log2(physical blocks / logical block), READ CAPACITY(16) */
+	bool copy_offload;   /* as configured: see lu_copies() */
 	/* A flush failed: writes and flushes fail until the administrator repairs the LU. */
 	bool failed;
 	bool failed_stored; /* the saved state has `failed`, too */
@@ -175,6 +176,12 @@ static inline uint32_t lu_unmap_granularity(const struct lu_value *v)
 	uint32_t bytes = v->caps.discard_granularity;
 
 	return !bytes ? 1 : (bytes < 32 << 10 ? 32 << 10 : bytes) / v->block_size;
+}
+
+/* Whether the LU supports copy offload (ODX, EXTENDED COPY), as a source and as a destination. */
+static inline bool lu_copies(const struct lu_value *v)
+{
+	return v->copy_offload;
 }
 
 /* Returns whether the LU is read-only: by configuration, by its disk, or by SWP. */

@@ -21,7 +21,11 @@ enum lu_rare {
 	LU_RARE_TARGET_RESET,
 	LU_RARE_UNIT_ATTENTION, /* a host was told one */
 	LU_RARE_DRAIN,		/* a fence, an abort or a reset had to wait for the disk */
-	LU_RARE_IO_FAILED,	/* plus enum io_op: a unit of I/O ended with an error */
+	/* Copy offload. The bytes are counted on the destination. */
+	LU_RARE_COPY_BYTES,	   /* bytes that copies have written */
+	LU_RARE_COPY_CLONED_BYTES, /* those of them that were written by reflink */
+	LU_RARE_COPY_REFUSED,	   /* a copy command ended with an error other than a short count */
+	LU_RARE_IO_FAILED,	   /* plus enum io_op: a unit of I/O ended with an error */
 	LU_RARES = LU_RARE_IO_FAILED + IO_OPS,
 };
 
