@@ -26,6 +26,8 @@ static int io_refuse(const struct backend *be, const struct io_req *io)
 		return -EBUSY;
 	if (be->caps.readonly && io_changes_medium(io->op))
 		return -EROFS;
+	if (io->op == IO_CLONE && !backend_clone_align(be, io->source))
+		return -EOPNOTSUPP;
 	if (io->op == IO_DISCARD && !be->caps.discard_granularity)
 		return -EOPNOTSUPP;
 	if ((io->op == IO_QUERY || io->op == IO_CONTROL) && !be->caps.commands)
@@ -90,6 +92,11 @@ const uint8_t *backend_lend(struct backend *be, uint64_t off, uint64_t len)
 	if (!be->ops->lend || __atomic_load_n(&be->busy, __ATOMIC_ACQUIRE))
 		return NULL;
 	return be->ops->lend(be, off, len);
+}
+
+uint32_t backend_clone_align(const struct backend *to, const struct backend *from)
+{
+	return 0;
 }
 
 static void io_ended(struct io_req *io, int result)
@@ -214,7 +221,7 @@ static const char *const op_names[IO_OPS] = {
 	[IO_READ] = "read",	  [IO_WRITE] = "write",	      [IO_FLUSH] = "flush",
 	[IO_DISCARD] = "discard", [IO_ZERO] = "zero",	      [IO_EXTENT] = "extent",
 	[IO_SPACE] = "space",	  [IO_PREFETCH] = "prefetch", [IO_QUERY] = "query",
-	[IO_CONTROL] = "control",
+	[IO_CONTROL] = "control", [IO_CLONE] = "clone",
 };
 
 const char *io_op_name(enum io_op op)

@@ -61,6 +61,9 @@ struct io_req {
 	struct io_req *next;
 	uint32_t step;
 	bool pending; /* asserted by backend_submit() */
+	/* CLONE, set by the submitter. Last, because reads and writes do not touch them. */
+	struct backend *source; /* needs to be valid only during backend_submit() */
+	uint64_t source_off;	/* bytes */
 };
 
 enum { IMAGE_ID_MAX = 32 }; /* bytes of the id of an RBD image, with its terminator */
@@ -242,6 +245,11 @@ int backend_grow(struct backend *be, uint64_t size);
  * block.
  */
 int backend_reflink(struct backend *be, int fd, uint64_t off, uint64_t len);
+/*
+ * The alignment in bytes of the offsets and the length of an IO_CLONE, or 0 if these two cannot
+ * clone. They may be the same. The clone may still end with -EOPNOTSUPP. Any reactor; never blocks.
+ */
+uint32_t backend_clone_align(const struct backend *to, const struct backend *from);
 /* Whether the store keeps a mark (target/state/mark.h) itself, and has no path for that. */
 bool backend_has_mark(const struct backend *be);
 /*

@@ -22,6 +22,11 @@ enum io_op {
 	/* A whole CDB for a store that answers it by itself (caps.commands). */
 	IO_QUERY,   /* returns data and changes nothing */
 	IO_CONTROL, /* changes the medium, and has no data */
+	/*
+	 * The range shares the blocks of a range of another backend, or the same (a reflink).
+	 * -EOPNOTSUPP is no failure: the data has to be copied instead.
+	 */
+	IO_CLONE,
 	IO_OPS
 };
 
@@ -45,7 +50,8 @@ enum {
 /* Returns whether the operation can change the medium. A drain waits for these. */
 static inline bool io_changes_medium(enum io_op op)
 {
-	return op == IO_WRITE || op == IO_DISCARD || op == IO_ZERO || op == IO_CONTROL;
+	return op == IO_WRITE || op == IO_DISCARD || op == IO_ZERO || op == IO_CONTROL ||
+	       op == IO_CLONE;
 }
 
 /*

@@ -452,7 +452,7 @@ static json_t *counters_json(const struct query_lu *q)
 {
 	json_t *o = json_object();
 
-	for (unsigned i = 0; i < IO_OPS; i++) {
+	for (unsigned i = 0; i < IO_CLONE; i++) { /* clones are counted with copies */
 		json_t *op = json_object();
 
 		json_put_int(op, "ios", q->ios[i]);

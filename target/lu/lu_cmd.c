@@ -81,7 +81,8 @@ static void unit_ended(struct lu_cmd *c)
 	if (MUTATION(MUT_DURABLE_ASSUMED) && io->flags & IO_F_DURABLE)
 		c->scsi.io.answer.durable = true;
 	/* With -EBADRQC the store has refused what the initiator asked for. */
-	if (io->result && io->result != -EBADRQC)
+	if (io->result && io->result != -EBADRQC &&
+	    (io->op != IO_CLONE || io->result != -EOPNOTSUPP))
 		unit_failed(c);
 	else if (io->op == IO_FLUSH && !io->result && !c->dead)
 		c->scsi.io.result = unflushed_flushed(c);
