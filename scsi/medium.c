@@ -192,6 +192,11 @@ enum scsi_next medium_finish(struct scsi_cmd *c, const struct lu_value *v, uint8
 	return medium_flush(c);
 }
 
+bool medium_all_zero(const uint8_t *p, uint32_t len)
+{
+	return p[0] == 0 && !memcmp(p, p + 1, len - 1);
+}
+
 uint64_t medium_differ(const uint8_t *a, const uint8_t *b, uint64_t len)
 {
 	uint64_t i = 0;

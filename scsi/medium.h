@@ -87,6 +87,9 @@ enum scsi_next medium_sync(struct scsi_cmd *c, const struct lu_value *v);
  */
 enum scsi_next medium_finish(struct scsi_cmd *c, const struct lu_value *v, uint8_t flushing);
 
+/* len is not 0. */
+bool medium_all_zero(const uint8_t *p, uint32_t len);
+
 /* Returns the offset of the first byte that differs between a and b, or len. */
 uint64_t medium_differ(const uint8_t *a, const uint8_t *b, uint64_t len);
 

@@ -14,11 +14,6 @@ static bool cdb_ndob(const struct scsi_cmd *c)
 	return c->cdb[0] == OPCODE_WRITE_SAME_16 && c->cdb[1] & CDB_NDOB;
 }
 
-static bool all_zero(const uint8_t *p, uint32_t len)
-{
-	return p[0] == 0 && !memcmp(p, p + 1, len - 1);
-}
-
 /* Fills scratch with copies of the block in data-out. */
 static void pattern_fill(struct scsi_cmd *c, uint32_t bs)
 {
@@ -79,7 +74,7 @@ enum scsi_next plan_write_same(struct scsi_cmd *c, const struct lu_value *v, enu
 		next = write_same_start(c, v);
 		return next == SCSI_IO ? write_same_next(c, v) : next;
 	case SCSI_EV_READY:
-		if (all_zero(c->out, v->block_size)) {
+		if (medium_all_zero(c->out, v->block_size)) {
 			c->phase = PH_ZEROING;
 		} else {
 			c->phase = PH_WRITING;

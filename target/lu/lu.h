@@ -31,7 +31,7 @@
 #include "target/lu/rare.h"
 #include "target/lu/nexus_ref.h"
 #include "target/lu/drain.h"
-#include "target/qos/rate.h"
+#include "target/qos/rate_client.h"
 #include "target/order/order.h"
 
 struct proxy_sessions;
@@ -142,8 +142,6 @@ void lu_tell_nexus_lost(struct lu *lu, const struct nexus *n);
  */
 bool lu_keep_owed(struct lu *lu);
 
-/* Whose limits commands to a LU may wait for: that of their host, and then that of the LUN. */
-enum lu_limit { LU_LIMIT_HOST, LU_LIMIT_LUN, LU_LIMITS };
 struct delays {
 	uint64_t commands, ns; /* those that had to wait, and for how long together */
 	uint64_t refused;      /* TASK SET FULL, because too many waited */

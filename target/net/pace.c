@@ -5,7 +5,6 @@
 #include "scsi/medium.h"
 #include "target/base/mutate.h"
 #include "target/iscsi/access.h"
-#include "target/qos/host_rate.h"
 #include "target/net/pace.h"
 #include "target/net/session.h"
 
@@ -31,12 +30,10 @@ enum {
 
 struct pace {
 	struct task_set *set;
-	struct rate *host; /* its limit; may be NULL */
-	unsigned edition;  /* of served(), when the host was looked up */
-	struct rate_hand hands[LU_LIMITS];
+	unsigned edition; /* of served(), when the host was looked up */
+	struct rate_client limits;
 	struct cds_list_head queue;  /* struct task, by cmd.wait */
-	unsigned paid;		     /* the first one has paid so many hands */
-	enum lu_limit by;	     /* whom it waits for */
+	enum lu_limit by;	     /* whom the first one waits for */
 	uint64_t queued[RATE_KINDS]; /* what all of them cost */
 	struct timer timer;
 };
@@ -51,7 +48,7 @@ static bool writes_zeroes(const struct task *t, uint32_t block_size)
 	if (cdb[1] & WRITE_SAME_UNMAP ||
 	    (cdb[0] == OPCODE_WRITE_SAME_16 && cdb[1] & WRITE_SAME_NDOB))
 		return true;
-	return t->out.got >= block_size && !out[0] && !memcmp(out, out + 1, block_size - 1);
+	return t->out.got >= block_size && medium_all_zero(out, block_size);
 }
 
 /* False: t reads and changes no data, or ends at once with an error. Then no limit concerns it. */
@@ -93,37 +90,22 @@ static struct task *first(struct pace *p)
 /* As rate_pay(), for all limits that concern the task set. */
 static uint64_t pay(struct pace *p, const uint64_t cost[RATE_KINDS])
 {
-	for (; p->paid < LU_LIMITS; p->paid++) {
-		uint64_t ns = rate_pay(&p->hands[p->paid], cost, reactor_now());
+	const uint64_t ns = rate_client_pay(&p->limits, cost, reactor_now());
 
-		if (ns) {
-			p->by = p->paid;
-			return ns;
-		}
-	}
-	p->paid = 0;
-	return 0;
+	if (ns)
+		p->by = p->limits.paid;
+	return ns;
 }
 
 /* The first task goes, or another one comes before it. */
 static void unpay(struct pace *p)
 {
-	while (p->paid)
-		rate_refund(&p->hands[--p->paid], first(p)->cost);
+	rate_client_refund(&p->limits, first(p)->cost);
 }
 
 /* ---- whose limits they are ------------------------------------------------------------------ */
 
-static void leave(struct pace *p)
-{
-	for (unsigned i = 0; i < LU_LIMITS; i++)
-		rate_leave(&p->hands[i]);
-	host_rate_put(p->host);
-	p->host = NULL;
-}
-
-/* What the configuration calls the host, which may have several initiators; or its initiator. */
-static const char *host_of(const struct nexus *n)
+const char *pace_host(const struct nexus *n)
 {
 	const struct config *cfg = daemon_cfg();
 	const struct login_env env = { .hosts = cfg->hosts, .nhosts = cfg->nhosts };
@@ -139,19 +121,11 @@ static const char *host_of(const struct nexus *n)
 static void join(struct pace *p)
 {
 	struct lu *lu = p->set->gate.view->lu;
-	const char *host = host_of(&p->set->gate.nexus->nexus);
-	struct rate *limit = host_rate_get(host);
 
 	if (first(p))
 		unpay(p);
-	if (limit && p->host && limit != p->host)
-		rate_inherit(limit, p->host);
-	leave(p);
 	p->edition = served()->edition;
-	p->host = limit;
-	if (p->host)
-		(void)rate_join(&p->hands[LU_LIMIT_HOST], p->host, lu->id.name);
-	(void)rate_join(&p->hands[LU_LIMIT_LUN], &lu->rate, host);
+	rate_client_join(&p->limits, pace_host(&p->set->gate.nexus->nexus), &lu->rate, lu->id.name);
 }
 
 /* Call it before paying. Sessions stay logged in when a reload gives their host another limit. */
@@ -171,8 +145,7 @@ static void dequeue(struct pace *p, struct task *t)
 		p->queued[k] -= t->cost[k];
 	if (!cds_list_empty(&p->queue))
 		return;
-	for (unsigned i = 0; i < LU_LIMITS; i++)
-		rate_rest(&p->hands[i]);
+	rate_client_rest(&p->limits);
 	timer_cancel(&p->timer);
 }
 
@@ -246,7 +219,7 @@ static bool too_many(const struct pace *p, const struct task *t)
 	if (s->nsets > 1 && s->inuse > s->window - s->window / 4)
 		return true;
 	for (unsigned i = 0; i < LU_LIMITS; i++)
-		if (rate_ms(&p->hands[i], p->queued) > most)
+		if (rate_ms(&p->limits.hands[i], p->queued) > most)
 			return true;
 	return false;
 }
@@ -274,7 +247,7 @@ void pace_free(struct pace *p)
 	if (!p)
 		return;
 	timer_cancel(&p->timer);
-	leave(p);
+	rate_client_leave(&p->limits);
 	free(p);
 }
 
@@ -304,7 +277,8 @@ bool pace_holds(struct task *t)
 	else
 		keep_up(p);
 	/* Without memory it is not limited. */
-	if (!p || (!rate_on(p->host) && !rate_on(&ts->gate.view->lu->rate)) || !cost_of(t, t->cost))
+	if (!p || (!rate_on(p->limits.host) && !rate_on(&ts->gate.view->lu->rate)) ||
+	    !cost_of(t, t->cost))
 		return false;
 	if (!first(p)) {
 		ns = pay(p, t->cost);
@@ -335,5 +309,5 @@ void pace_unit(struct task *t)
 	    MUTATION(MUT_UNITS_FREE))
 		return;
 	for (unsigned i = 0; i < LU_LIMITS; i++)
-		rate_owe(&t->set->pace->hands[i], one, reactor_now());
+		rate_owe(&t->set->pace->limits.hands[i], one, reactor_now());
 }

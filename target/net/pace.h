@@ -20,6 +20,8 @@ bool pace_holds(struct task *t);
 void pace_forget(struct task *t);
 /* A unit of an UNMAP or WRITE SAME has ended. */
 void pace_unit(struct task *t);
+/* The name that limits know a host by: that in the configuration, or that of its initiator. */
+const char *pace_host(const struct nexus *n);
 /* Its session ends; it has no more tasks. Also NULL. */
 void pace_free(struct pace *p);
 
