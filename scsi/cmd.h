@@ -54,6 +54,8 @@ enum scsi_next {
 	 * SCSI_EV_ARRIVED again if that gateway has not done it.
 	 */
 	SCSI_RELAY,
+	/* The copy manager executes it and sets its results (copy.h); no event follows. */
+	SCSI_COPY,
 };
 
 enum scsi_area { AREA_NONE, AREA_IN, AREA_OUT, AREA_SCRATCH };
@@ -144,7 +146,7 @@ struct scsi_cmd {
 	uint8_t phase;
 	bool fua;
 	bool relayed;
-	uint32_t index; /* of the current descriptor (UNMAP, GET LBA STATUS) */
+	uint32_t index; /* of the current descriptor (UNMAP, GET LBA STATUS); internal: io_op */
 };
 
 /*
@@ -176,6 +178,12 @@ enum scsi_next scsi_step(struct scsi_cmd *c, const struct lu_value *v, struct ga
  * may never send the data.
  */
 bool scsi_recheck(struct scsi_cmd *c, const struct gate *g);
+
+/*
+ * For internal.h: checks the reservation, the LU's state and the range for c->op, as
+ * SCSI_EV_ARRIVED does. False: c is completed.
+ */
+bool scsi_admit(struct scsi_cmd *c, const struct lu_value *v, const struct gate *g);
 
 /* Helpers for the plans. They set status and sense and return SCSI_COMPLETE. */
 enum scsi_next scsi_good(struct scsi_cmd *c);

@@ -196,7 +196,8 @@ static bool cmd_valid(struct scsi_cmd *c)
 }
 
 /* Checks whether the LU can execute such a command now. */
-static bool cmd_possible(struct scsi_cmd *c, const struct lu_value *v)
+static inline __attribute__((always_inline)) bool cmd_possible(struct scsi_cmd *c,
+							       const struct lu_value *v)
 {
 	/* SPC-4 5.13.5.2 lists the commands that work before the reservations can be read. */
 	if (v->not_ready && !(c->op->flags & OP_NOT_READY) && !cmd_starts(c)) {
@@ -216,6 +217,11 @@ static bool cmd_possible(struct scsi_cmd *c, const struct lu_value *v)
 		return false;
 	}
 	return !(c->op->flags & OP_BLOCK) || medium_span(c, v);
+}
+
+bool scsi_admit(struct scsi_cmd *c, const struct lu_value *v, const struct gate *g)
+{
+	return cmd_allowed(c, g) && cmd_possible(c, v);
 }
 
 static enum scsi_next cmd_arrived(struct scsi_cmd *c, const struct lu_value *v, struct gate *g)

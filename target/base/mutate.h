@@ -156,6 +156,16 @@ enum {
 	MUT_HOLE_WHILE_CLAIMED,
 	/* A temporary snapshot's reader trusts a hole in ranges that are preserved. */
 	MUT_NEW_HOLE_READ,
+	/* A copy writes data of a token that was revoked meanwhile. */
+	MUT_COPY_STALE_TOKEN,
+	/* A copy goes on after its host has lost access to the source. */
+	MUT_COPY_SOURCE_GATE,
+	/* A copy goes on after a reset of a LU other than the one that it was sent to. */
+	MUT_COPY_IGNORES_ABORT,
+	/* A copy overwrites what another session has written since it began. */
+	MUT_COPY_OVERWRITES,
+	/* WRITE USING TOKEN answers GOOD although it has written only a part. */
+	MUT_COPY_SHORT_GOOD,
 	MUT_COUNT
 };
 

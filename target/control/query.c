@@ -235,7 +235,7 @@ static unsigned take_port(const struct lu_view *p, struct query_lu *q)
 		q->delays[i].refused += p->delays[i].refused;
 	}
 	cds_list_for_each_entry(g, &p->gates, link) {
-		const struct task_set *ts = g->is_proxy ? NULL : task_set_of(g);
+		const struct task_set *ts = g->is_proxy || g->orphan ? NULL : task_set_of(g);
 
 		looked++;
 		if (!ts || !ts->session)

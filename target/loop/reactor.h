@@ -117,6 +117,10 @@ struct timer {
 void timer_arm(struct timer *t, uint64_t ms_from_now);
 void timer_arm_us(struct timer *t, uint64_t us_from_now);
 void timer_cancel(struct timer *t); /* it need not be armed */
+static inline bool timer_armed(const struct timer *t)
+{
+	return t->slot;
+}
 
 /* ---- sockets and other descriptors: readiness, level triggered ------------------------------ */
 

@@ -13,6 +13,7 @@ struct drain_limit {
 	struct lu_view *view;
 	struct timer timer;
 	unsigned barriers; /* requested, and not yet enforced by all views */
+	bool postponed;	   /* it is reached, but did not apply */
 };
 
 /* Whether d waits for c. This must not change from the start of d to drains_step() for c. */
@@ -88,9 +89,13 @@ void drains_step(struct lu_view *p, const struct lu_cmd *c)
 	CDS_INIT_LIST_HEAD(&ended);
 	cds_list_for_each_entry_safe(d, tmp, &p->drains, link) {
 		assert(d->left > 0);
-		if (covers(d, c) && !--d->left) {
+		if (!covers(d, c))
+			continue;
+		if (!--d->left) {
 			cds_list_del(&d->link);
 			cds_list_add_tail(&d->link, &ended);
+		} else if (c->state == LU_CMD_DECIDING && d->limit && d->limit->postponed) {
+			timer_arm(&d->limit->timer, 0);
 		}
 	}
 	cds_list_for_each_entry_safe(d, tmp, &ended, link)
@@ -141,6 +146,7 @@ static void limit_reached(struct timer *t)
 		unlimited |= covers(l->drain, c);
 	lu_view_for_each_active(c, p)
 		unlimited |= covers(l->drain, c) && gate_no_writes(&c->gate->g);
+	l->postponed = unlimited;
 	if (unlimited) {
 		timer_arm(t, DRAIN_LIMIT_MS);
 		return;

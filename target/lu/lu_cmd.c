@@ -237,6 +237,8 @@ enum lu_io lu_view_submit(struct lu_cmd *c, bool at_once)
 	}
 	if (changes && !hook_admits(p, c))
 		return LU_IO_WAITS;
+	if (changes && c->may_submit && !c->may_submit(c))
+		return LU_IO_REFUSED;
 	lu_cmd_move(c, LU_CMD_SUBMITTED);
 	p->pending++;
 	c->seq = ++p->seq;

@@ -66,7 +66,8 @@ struct lun_gate {
 	/* Identifies its proxy session at the LU's owner; 0: nothing was forwarded yet. */
 	uint64_t proxy_id;
 	bool is_proxy; /* of a host that uses another gateway (proxy_session.h); no task set */
-	bool orphan;   /* the session is gone, I/O of it may still run */
+	bool orphan;   /* the session is gone, I/O of it may still run; or it never had one */
+	bool readonly; /* the host may only read */
 	bool closed;
 	bool reserve6; /* it has sent a RESERVE(6/10), which the end of its session releases */
 	bool witness;  /* the LU is a quorum disk */
@@ -77,8 +78,11 @@ struct lun_gate {
 	 */
 	enum { NOT_NOTED, NOTED_IDLE, NOTED } noted;
 	bool asking;
+	/* How often all its commands were aborted. Copies that were sent to another LU watch it. */
+	unsigned aborts;
 };
 
+/* With g->orphan set, the gate takes nothing from the nexus's session; lun_gate_put() closes it. */
 void lun_gate_open(struct lun_gate *g, struct lu_view *p, struct nexus_ref *nexus,
 		   uint64_t login_seq, const struct lun_gate_ops *ops);
 void lun_gate_free(struct lun_gate *g); /* its last reference is gone */
@@ -93,7 +97,7 @@ void lun_gate_orphan(struct lun_gate *g, bool logged_out);
 /* What the backend or the LU's home is doing for a command. Drains wait for that. */
 enum lu_cmd_state {
 	LU_CMD_IDLE,
-	LU_CMD_DECIDING,  /* aborted when home had begun its change */
+	LU_CMD_DECIDING,  /* aborted when home had begun its change, or while its copy writes */
 	LU_CMD_SUBMITTED, /* a unit is in the backend */
 	LU_CMD_MARKED,	  /* the same, and the drain of the last publish covers that unit */
 	LU_CMD_STATES
@@ -116,6 +120,11 @@ struct lu_cmd {
 	uint32_t left;	   /* not 0: over for its initiator; bytes of buffers, plus 1 */
 	uint64_t seq;	   /* number of the unit in the backend */
 	uint64_t begun_ns; /* when it began; of a watched LU only */
+	/*
+	 * Internal commands of a copy only: the last check before a unit changes the medium. False
+	 * is LU_IO_REFUSED.
+	 */
+	bool (*may_submit)(struct lu_cmd *c);
 };
 
 /* For each new command; the owner has cleared everything from `scsi` on. */
@@ -172,6 +181,13 @@ static inline void lu_view_count(struct lu_view *p, enum io_op op, uint64_t len)
 {
 	p->count[op].ios++;
 	p->count[op].bytes += len;
+}
+
+/* How many units have written, zeroed, discarded or cloned blocks through this view. */
+static inline uint64_t lu_view_changes(const struct lu_view *p)
+{
+	return p->count[IO_WRITE].ios + p->count[IO_DISCARD].ios + p->count[IO_ZERO].ios +
+	       p->count[IO_CLONE].ios;
 }
 
 enum lu_io {

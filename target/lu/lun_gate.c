@@ -22,7 +22,7 @@ static void gate_inherit(struct lun_gate *g)
 {
 	struct lun_gate *old;
 
-	if (!g->view->left)
+	if (!g->view->left || g->orphan)
 		return;
 	cds_list_for_each_entry(old, &g->view->gates, link) {
 		if (!old->left || old == g || !nexus_eq(&old->nexus->nexus, &g->nexus->nexus))

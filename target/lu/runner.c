@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "scsi/internal.h"
 #include "scsi/table.h"
 #include "target/base/mutate.h"
 #include "target/lu/ua.h"
@@ -85,6 +86,21 @@ static void release_in(struct runner *r)
 	release_buf(r->cmd.gate, r->in);
 	r->in = NULL;
 	r->cmd.scsi.in = NULL;
+}
+
+void runner_pass_data(struct runner *from, struct runner *to)
+{
+	struct lun_gate *a = from->cmd.gate, *b = to->cmd.gate;
+	struct buf *data = from->in;
+
+	assert(from->state == RUNNER_DONE && to->state == RUNNER_NEW && !to->out);
+	from->in = NULL;
+	a->nexus->held[a->witness] -= data->size;
+	a->view->bufs -= data->size;
+	b->nexus->held[b->witness] += data->size;
+	b->view->bufs += data->size;
+	to->out = data;
+	to->cmd.scsi.out = data->data;
 }
 
 static inline bool need_buf(struct runner *r, struct buf **b, uint8_t **data, uint32_t n)
@@ -438,6 +454,11 @@ static void run(struct runner *r, enum scsi_event ev)
 			assert(g);
 			forward(r);
 			return;
+		case SCSI_COPY:
+			r->state = RUNNER_COPYING;
+			if (!r->ops->copy(r))
+				runner_complete(r);
+			return;
 		}
 	}
 }
@@ -452,6 +473,25 @@ void runner_start(struct runner *r)
 	    await_own_changes(r))
 		return;
 	run(r, SCSI_EV_ARRIVED);
+}
+
+void runner_start_internal(struct runner *r, enum io_op op, uint64_t off, uint64_t len)
+{
+	const struct lun_gate *g = r->cmd.gate;
+
+	assert(r->state == RUNNER_NEW && g->view->state == VIEW_LIVE);
+	if (scsi_internal_begin(&r->cmd.scsi, &g->view->value->v, &g->g, op, off, len))
+		run(r, SCSI_EV_READY);
+	else
+		runner_complete(r);
+}
+
+void runner_copied(struct runner *r)
+{
+	assert(r->state == RUNNER_COPYING);
+	if (r->cmd.state == LU_CMD_DECIDING)
+		lu_cmd_decided(&r->cmd);
+	runner_complete(r);
 }
 
 void runner_gathered(struct runner *r)
@@ -508,10 +548,29 @@ void runner_leave(struct lu_cmd *c)
 		r->ops->detach(r);
 }
 
+/* Drains wait for an aborted copy while it waits for its writes, which may be on another LU. */
+static void cancel_copy(struct runner *r, bool abandon)
+{
+	const bool deciding = r->cmd.state == LU_CMD_DECIDING;
+
+	if (r->ops->copy_abort(r, abandon) == deciding)
+		return;
+	if (deciding)
+		lu_cmd_decided(&r->cmd);
+	else
+		lu_cmd_deciding(&r->cmd);
+}
+
 /* Only what the backend or the LU's home has begun goes on. Returns whether there is any. */
-static bool cancel(struct runner *r)
+static bool cancel(struct runner *r, bool abandon)
 {
 	r->cmd.dead = true;
+	if (r->state == RUNNER_COPYING) {
+		cancel_copy(r, abandon);
+		/* Its host must not take BUSY to mean that nothing was written. */
+		if (r->abort_status)
+			r->abort_status = SAM_TASK_ABORTED;
+	}
 	if ((r->state == RUNNER_CHANGING || r->state == RUNNER_FORWARDED) &&
 	    r->cmd.state != LU_CMD_DECIDING && !lu_change_cancel(&r->change) &&
 	    !MUTATION(MUT_ABORT_CHANGE))
@@ -527,7 +586,7 @@ void runner_abort(struct runner *r, uint8_t status)
 		return;
 	}
 	r->abort_status = status;
-	if (!cancel(r)) {
+	if (!cancel(r, false)) {
 		runner_complete(r);
 		return;
 	}
@@ -542,7 +601,7 @@ void runner_abandon(struct runner *r)
 {
 	assert(!r->answered);
 	r->abort_status = 0;
-	if (cancel(r))
+	if (cancel(r, true))
 		runner_leave(&r->cmd);
 	else
 		runner_complete(r);

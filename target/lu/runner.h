@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The runner executes one SCSI command on a LU. It is the only caller of scsi_step(), and does what
- * each step asks for: buffers, I/O, a range lock, a change at the LU's home, or forwarding to
- * another gateway. It needs a gate, but no session or connection.
+ * each step asks for: buffers, I/O, a range lock, a change at the LU's home, a copy, or forwarding
+ * to another gateway. It needs a gate, but no session or connection.
  *
  * The command's owner (an iSCSI task, a command from another gateway) embeds a struct runner:
  *
@@ -42,6 +42,7 @@ enum runner_state {
 	RUNNER_LOCKING,	       /* a range lock */
 	RUNNER_CHANGING,       /* its change, at the LU's home */
 	RUNNER_FORWARDED,      /* the gateway that owns the LU */
+	RUNNER_COPYING,	       /* runner_copied() */
 	RUNNER_REPORTING,      /* home, which learns that its flush has failed */
 	RUNNER_LOST,	       /* an abort: see runner_ops.lost */
 	RUNNER_DONE,
@@ -92,6 +93,13 @@ struct runner_ops {
 	 * owner has to abort it. NULL: it ends with TASK ABORTED.
 	 */
 	void (*lost)(struct runner *r, const char *why);
+	/*
+	 * SCSI_COPY, which no forwarded or internal command returns. False: cmd.scsi has the
+	 * results. True: runner_copied() follows.
+	 */
+	bool (*copy)(struct runner *r);
+	/* Aborts that copy, or abandons it. False: it is over, without runner_copied(). */
+	bool (*copy_abort)(struct runner *r, bool abandon);
 };
 
 struct runner {
@@ -169,6 +177,11 @@ static inline bool runner_ready(struct runner *r)
  * MODE SENSE first wait for the changes that their initiator has requested over any path.
  */
 void runner_start(struct runner *r);
+/* Instead of runner_start(), for a gate whose view is live: see scsi_internal_begin(). */
+void runner_start_internal(struct runner *r, enum io_op op, uint64_t off, uint64_t len);
+/* The data that `from` has read becomes the data-out of `to`, which has not started. */
+void runner_pass_data(struct runner *from, struct runner *to);
+void runner_copied(struct runner *r);	/* cmd.scsi has the results */
 void runner_gathered(struct runner *r); /* all data-out is there */
 void runner_resume(struct runner *r);	/* after LOAN_LATER */
 /*

@@ -109,7 +109,7 @@ int unflushed_flushed(struct lu_cmd *c)
 	struct look *l;
 
 	/* Only flushes that the initiator asked for tell it about lost writes. */
-	if (!u || c->dead || c->scsi.op->pr != PRC_WRITE || c->through)
+	if (!u || c->dead || c->scsi.op->pr != PRC_WRITE || c->through || c->may_submit)
 		return 0;
 	if (must_tell(u, &c->gate->nexus->nexus)) {
 		c->scsi.told |= SCSI_TOLD_LOSS;
@@ -118,8 +118,7 @@ int unflushed_flushed(struct lu_cmd *c)
 	l = &u->look[reactor_index(p->reactor)];
 	if (c->gate->noted && !l->told && !__atomic_load_n(&l->on_way, __ATOMIC_ACQUIRE)) {
 		l->told = l->on_way = true;
-		l->writes =
-			p->count[IO_WRITE].ios + p->count[IO_DISCARD].ios + p->count[IO_ZERO].ios;
+		l->writes = lu_view_changes(p);
 		l->flushed.fn = unflushed_told;
 		reactor_send(p->lu->home, &l->flushed);
 	}

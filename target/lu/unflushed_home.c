@@ -292,7 +292,7 @@ static void look_here(struct msg *m)
 {
 	struct look *l = caa_container_of(m, struct look, msg);
 	struct lu_view *p = l->view;
-	uint64_t writes = p->count[IO_WRITE].ios + p->count[IO_DISCARD].ios + p->count[IO_ZERO].ios;
+	uint64_t writes = lu_view_changes(p);
 	struct lun_gate *g;
 
 	l->busy = l->kind == LOOK_IDLE ? !idle_forget(l->u, p)

@@ -175,7 +175,7 @@ static void cmd_begin(struct conn *c)
 	t->set = session_task_set(s, t->cmd.scsi.lun);
 	if (t->set) {
 		runner_use_gate(&t->run, &t->set->gate);
-		t->cmd.scsi.readonly = t->set->readonly;
+		t->cmd.scsi.readonly = t->set->gate.readonly;
 	}
 	if (!take_ahs(c, t)) {
 		reply_reject(c, c->rx.hdr, REJECT_INVALID_FIELD);

@@ -179,7 +179,7 @@ struct task_set *session_task_set(struct session *s, uint16_t lun)
 	ts = *page ? task_set_new(s, lu) : NULL;
 	if (!ts)
 		return NULL;
-	ts->readonly = lun_map_readonly(s->map, lun);
+	ts->gate.readonly = lun_map_readonly(s->map, lun);
 	/* SPC-4 6.33. The host may have known another disk behind this number. */
 	if (s->remapped)
 		ua_establish(&ts->gate, 1u << UA_LUNS_CHANGED);
@@ -204,18 +204,18 @@ static void set_leave(struct session *s, struct task_set *ts)
 /* The same LU as before, but perhaps with other rights. */
 static void set_stay(struct task_set *ts, bool readonly, bool others)
 {
-	if (ts->readonly != readonly)
+	if (ts->gate.readonly != readonly)
 		ua_establish(&ts->gate, 1u << UA_MODE_CHANGED); /* the WP bit */
 	if (others)
 		ua_establish(&ts->gate, 1u << UA_LUNS_CHANGED);
-	ts->readonly = readonly;
+	ts->gate.readonly = readonly;
 }
 
 static void task_remap(struct task *t, const struct lun_map *map)
 {
 	t->cmd.scsi.target = &map->scsi;
 	if (t->set)
-		t->cmd.scsi.readonly = t->set->readonly;
+		t->cmd.scsi.readonly = t->set->gate.readonly;
 }
 
 void session_remap(struct session *s, const struct lun_map *map)

@@ -60,6 +60,7 @@ struct task {
 	/* From here on not cleared. */
 	uint64_t cost[RATE_KINDS]; /* while paced: what it takes of the limits */
 	uint64_t held_ns;	   /* while paced: reactor_now() when it began to wait */
+	struct copy *copy;	   /* in RUNNER_COPYING */
 	struct task *next_free;	   /* in its reactor's pool */
 };
 _Static_assert(offsetof(struct task, cmd) == offsetof(struct task, run.cmd), "one object");

@@ -144,6 +144,7 @@ static void set_end_tasks(struct task_set *ts, void (*end)(struct task *t))
 {
 	struct task *t, *tmp;
 
+	ts->gate.aborts++;
 	task_set_freeze(ts);
 	cds_list_for_each_entry_safe(t, tmp, &ts->session->tasks, link)
 		if (t->set == ts && !runner_change_begun(&t->run))

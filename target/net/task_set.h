@@ -20,7 +20,6 @@ struct task_set {
 	unsigned barriers; /* of them ORDERED and HEAD OF QUEUE: SIMPLE ones wait for these */
 	unsigned frozen;   /* not 0: no task is enabled */
 	bool kicking;
-	bool readonly;		      /* the host may only read */
 	struct cds_list_head dormant; /* tasks that are not enabled yet, in order */
 	struct pace *pace;	      /* NULL: no limit has concerned it yet */
 };

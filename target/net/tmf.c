@@ -268,6 +268,7 @@ static void abort_own(struct session *s, struct task_set *ts, const struct bhs_t
 {
 	struct task *t, *tmp;
 
+	ts->gate.aborts++;
 	task_set_freeze(ts);
 	cds_list_for_each_entry_safe(t, tmp, &s->tasks, link)
 		if (t->set == ts && sn_lt(t->cmdsn, be32_get(h->cmdsn) + 1))
@@ -431,7 +432,7 @@ void tmf_request(struct conn *c, const struct bhs_tmf_req *h)
 		return;
 	case TMF_LU_RESET:
 		lun = session_lun(h->lun);
-		if (ts->readonly) { /* it gets rid of its own commands, and of nobody else's */
+		if (ts->gate.readonly) { /* it gets rid of its own commands, and of nobody else's */
 			abort_set(c, h, ts);
 			return;
 		}

@@ -84,6 +84,16 @@ bool stale_check(struct stale_set *s, struct stale_watch *w, const void *session
 	return stale;
 }
 
+bool stale_marked(struct stale_set *s, const struct stale_watch *w)
+{
+	bool stale;
+
+	pthread_mutex_lock(&s->mutex);
+	stale = w->stale;
+	pthread_mutex_unlock(&s->mutex);
+	return stale;
+}
+
 void stale_forget(struct stale_set *s, struct stale_watch *w)
 {
 	pthread_mutex_lock(&s->mutex);

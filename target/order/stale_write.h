@@ -55,6 +55,8 @@ void stale_watch(struct stale_set *s, struct stale_watch *w, const void *session
  */
 bool stale_check(struct stale_set *s, struct stale_watch *w, const void *session,
 		 const struct spans *range);
+/* Whether w, which is in the set and stays there, is stale. For a copy, which writes many times. */
+bool stale_marked(struct stale_set *s, const struct stale_watch *w);
 /* w is in the set, and leaves it without being done. */
 void stale_forget(struct stale_set *s, struct stale_watch *w);
 

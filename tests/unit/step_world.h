@@ -331,6 +331,10 @@ static inline const char *world_run(struct step_world *w, const uint8_t *cdb, si
 				w->change(w);
 			ev = SCSI_EV_CHANGED;
 			break;
+		case SCSI_COPY:
+			world_say(w, "copy; ");
+			world_end(w);
+			return w->trace;
 		case SCSI_RELAY:
 			world_say(w, "relay %u; ", c->need_out);
 			c->status = SAM_GOOD;
