@@ -126,6 +126,9 @@ another, so the values in one result can be a few milliseconds apart.
 	its backend; for a host, it counts all commands in flight. LUNs that have not been used
 	since the daemon started are omitted. Press *q* or Ctrl-C to quit.
 
+	(+) For a LUN, it also shows the throughput of offloaded copies to it, and the number of
+	copy commands that it refused in that second.
+
 	With *--once* or *--json*, or if the output is not a terminal, *top* measures for one
 	second, prints the result and exits.
 
@@ -157,6 +160,7 @@ another, so the values in one result can be a few milliseconds apart.
 	- (+) mean and 99th percentile latency of reads, writes and flushes in the last minute;
 	- (+) free space in the file system of a thin LUN;
 	- bytes read, bytes written and reservation conflicts since the daemon started;
+	- (+) bytes that offloaded copies have written to the LUN, and refused copy commands;
 	- the reservation type and the number of registrations.
 
 	The reservation type is WE (write exclusive) or EA (exclusive access), with the suffix -RO
@@ -983,7 +987,8 @@ Unless stated otherwise, *target*, *lun* (a number) and *name* identify a LUN, a
 *seconds* is the length of the measurement. *luns* and *hosts* are lists, busiest first. A LUN has
 *target*, *lun*, *name* and *p99_us*; a host has *initiator* and *sessions*. Both have *iops*,
 *read_bytes* and *written_bytes* (per second), *mean_us*, and *tasks* (the current queue depth). The
-latencies are null if there were no commands.
+latencies are null if there were no commands. A LUN also has *copied_bytes* (per second) and
+*copies_refused* (during the measurement).
 
 ## session list, session close
 
@@ -1034,6 +1039,9 @@ The result has *luns*; *lun list* also returns *one_path*, as in *status*. Each 
 	- *warnings*: each has *name* (of the LUN), *kind* ("failed", "overdue" or "no_space"),
 	  *text* and *advice*.
 - *limits*: the rate limits *iops*, *bandwidth* and *burst*; 0 means none.
+- *copy*: *enabled* (the key *copy_offload*), and since the daemon started: *bytes* that offloaded
+  copies have written to the LUN, the *cloned_bytes* among them (by reflink), and *refused*, the
+  number of copy commands to this LUN that ended with an error. A short count is no error.
 - *pr*: *known* (if false, the other members may be wrong), *type*, *type_name*, *registrants*,
   *generation* and *reserve6*.
 - *counters*, since the daemon started:

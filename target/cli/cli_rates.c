@@ -15,7 +15,8 @@ enum { COUNT_BYTES = 65536 /* this much data counts like a command when the busi
 struct load {
 	json_t *of; /* the LUN or the session; borrowed */
 	uint64_t count, time_us, read, written, tasks, sessions;
-	struct latency latency; /* of LUNs only */
+	uint64_t copied, copies_refused; /* of LUNs only */
+	struct latency latency;		 /* of LUNs only */
 };
 
 static uint64_t number(json_t *o, const char *name)
@@ -80,7 +81,9 @@ static void latency_get(struct latency *l, json_t *classes)
 
 static double weight(const struct load *l)
 {
-	return (double)l->count + (double)(l->read + l->written) / COUNT_BYTES + (double)l->tasks;
+	const uint64_t bytes = l->read + l->written + l->copied;
+
+	return (double)l->count + (double)bytes / COUNT_BYTES + (double)l->tasks;
 }
 
 static int by_weight(const void *a, const void *b)
@@ -116,6 +119,8 @@ static json_t *lun_json(const struct load *l, double seconds)
 	copy(o, l->of, "name");
 	load_put(o, l, seconds);
 	json_object_set_new(o, "p99_us", l->count ? json_integer((json_int_t)p99) : json_null());
+	json_put_int(o, "copied_bytes", (uint64_t)((double)l->copied / seconds));
+	json_put_int(o, "copies_refused", l->copies_refused);
 	return o;
 }
 
@@ -167,6 +172,8 @@ static json_t *luns(json_t *before, json_t *after, double seconds)
 		o = json_object_get(old, key);
 		v[i].of = row;
 		load_add(&v[i], o, row);
+		v[i].copied = grown(o, row, "copied_bytes");
+		v[i].copies_refused = grown(o, row, "copies_refused");
 		latency_get(&v[i].latency, json_object_get(row, "classes"));
 		latency_get(&was, json_object_get(o, "classes"));
 		if (number(row, "count") >= number(o, "count"))

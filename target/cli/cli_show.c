@@ -387,6 +387,8 @@ static const struct cli_column lun_cols[] = {
 	{ "LEFT", "space.free", CLI_SIZE, 1, true },
 	{ "READ", "counters.read.bytes", CLI_SIZE, 6 },
 	{ "WRITTEN", "counters.write.bytes", CLI_SIZE, 6 },
+	{ "COPIED", "copy.bytes", CLI_SIZE, 6, true },
+	{ "REFUSED", "copy.refused", CLI_COUNT, 7, true },
 	{ "CONFLICTS", "counters.conflicts", CLI_COUNT, 7 },
 	{ "PR", "pr", CLI_PR, 3 },
 	{ "KEYS", "pr", CLI_KEYS, 3 },

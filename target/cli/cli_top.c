@@ -118,10 +118,16 @@ static void screen_paint(const char *text, unsigned lines)
 /* ---- the tables ------------------------------------------------------------------------------ */
 
 static const struct cli_column lun_cols[] = {
-	{ "LUN", "name", CLI_NAME },	       { "IOPS", "iops", CLI_COUNT },
-	{ "READ/S", "read_bytes", CLI_SIZE },  { "WRITTEN/S", "written_bytes", CLI_SIZE },
-	{ "LATENCY", "mean_us", CLI_LATENCY }, { "99 %", "p99_us", CLI_LATENCY, 1 },
-	{ "QUEUE", "tasks", CLI_COUNT, 1 },    { "TARGET", "target", CLI_NAME, 2 },
+	{ "LUN", "name", CLI_NAME },
+	{ "IOPS", "iops", CLI_COUNT },
+	{ "READ/S", "read_bytes", CLI_SIZE },
+	{ "WRITTEN/S", "written_bytes", CLI_SIZE },
+	{ "LATENCY", "mean_us", CLI_LATENCY },
+	{ "99 %", "p99_us", CLI_LATENCY, 1 },
+	{ "QUEUE", "tasks", CLI_COUNT, 1 },
+	{ "COPIED/S", "copied_bytes", CLI_SIZE, 1, true },
+	{ "REFUSED", "copies_refused", CLI_COUNT, 3, true },
+	{ "TARGET", "target", CLI_NAME, 2 },
 };
 static const struct cli_column host_cols[] = {
 	{ "HOST", "initiator", CLI_NAME },	  { "IOPS", "iops", CLI_COUNT },

@@ -200,6 +200,7 @@ static void take_home(const struct lu *lu, struct query_lu *q)
 	q->state = lun_state_of(lu, v);
 	q->write_protected = lu_write_protected(v);
 	q->thin = lu_thin(v);
+	q->copies = lu_copies(v);
 	q->space = backend_space(lu->be);
 	q->modes = v->modes;
 	q->pr_type = v->pr->type;

@@ -59,7 +59,7 @@ struct query_lu {
 	uint32_t block_size;
 	uint8_t phys_exp;
 	const struct lun_state *state;
-	bool write_protected, thin;
+	bool write_protected, thin, copies;
 	struct backend_space space;
 	struct lu_modes modes;
 	uint8_t pr_type; /* enum pr_type */

@@ -467,6 +467,17 @@ static json_t *counters_json(const struct query_lu *q)
 	return o;
 }
 
+static json_t *copy_json(const struct query_lu *q)
+{
+	json_t *o = json_object();
+
+	json_put_bool(o, "enabled", q->copies);
+	json_put_int(o, "bytes", q->rare[LU_RARE_COPY_BYTES]);
+	json_put_int(o, "cloned_bytes", q->rare[LU_RARE_COPY_CLONED_BYTES]);
+	json_put_int(o, "refused", q->rare[LU_RARE_COPY_REFUSED]);
+	return o;
+}
+
 /* 0: no limit. */
 static json_t *limits_json(const struct lu *lu)
 {
@@ -556,6 +567,7 @@ static json_t *lu_json(const struct query_lu *q)
 	json_put_int(o, "changes", q->changes);
 	json_object_set_new(o, "limits", limits_json(lu));
 	json_object_set_new(o, "counters", counters_json(q));
+	json_object_set_new(o, "copy", copy_json(q));
 	json_object_set_new(o, "pr", lu_pr_json(q));
 	return o;
 }

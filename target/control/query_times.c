@@ -163,13 +163,17 @@ static json_t *top_luns_json(const struct query_lu *v, unsigned n)
 	for (unsigned i = 0; i < n; i++) {
 		struct latency all = all_of(v[i].latency);
 		uint64_t count = latency_count(&all);
+		const uint64_t copied = v[i].rare[LU_RARE_COPY_BYTES];
+		const uint64_t refused = v[i].rare[LU_RARE_COPY_REFUSED];
 		json_t *o;
 
-		if (!count && !v[i].busy)
+		if (!count && !v[i].busy && !copied && !refused)
 			continue;
 		o = query_lu_json(v[i].lu);
 		load_put(o, count, all.sum_ns, v[i].bytes[IO_READ], v[i].bytes[IO_WRITE],
 			 v[i].busy);
+		json_put_int(o, "copied_bytes", copied);
+		json_put_int(o, "copies_refused", refused);
 		json_object_set_new(o, "classes", classes_json(&all));
 		json_array_append_new(a, o);
 	}

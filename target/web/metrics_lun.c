@@ -25,7 +25,7 @@ static const struct metric_value bytes[] = {
 static const struct metric_value failed[] = {
 	{ "read", RARE(IO_FAILED + IO_READ) }, { "write", RARE(IO_FAILED + IO_WRITE) },
 	{ "flush", RARE(IO_FAILED + IO_FLUSH) }, { "discard", RARE(IO_FAILED + IO_DISCARD) },
-	{ "zero", RARE(IO_FAILED + IO_ZERO) },
+	{ "zero", RARE(IO_FAILED + IO_ZERO) }, { "clone", RARE(IO_FAILED + IO_CLONE) },
 };
 static const struct metric_value reservations[] = {
 	{ "register", RARE(PR_OUT) }, { "reserve", RARE(PR_OUT + 1) },
@@ -81,6 +81,15 @@ static const struct metric metrics[] = {
 	{ "holdfast_lun_parked_total", "counter",
 	  "Commands that waited for other commands on the same blocks.", NULL,
 	  METRIC_ONE(VALUE(parks)) },
+	{ "holdfast_lun_copy_bytes_total", "counter",
+	  "Bytes that offloaded copies (ODX, EXTENDED COPY) have written to the LUN.", NULL,
+	  METRIC_ONE(RARE(COPY_BYTES)) },
+	{ "holdfast_lun_copy_cloned_bytes_total", "counter",
+	  "Bytes of offloaded copies that were written by reflink.", NULL,
+	  METRIC_ONE(RARE(COPY_CLONED_BYTES)) },
+	{ "holdfast_lun_copy_refused_total", "counter",
+	  "Copy offload commands that ended with an error.", NULL,
+	  METRIC_ONE(RARE(COPY_REFUSED)) },
 	{ "holdfast_lun_limited_commands_total", "counter",
 	  "Commands delayed by a QoS limit (iops, bandwidth).", "limit", METRIC_VALUES(delayed) },
 	{ "holdfast_lun_limited_seconds_total", "counter",

@@ -71,6 +71,22 @@ static void test_anew(void)
 	json_decref(r);
 }
 
+#define COPIES(n, bytes, refused)                                        \
+	"{\"target\": \"t\", \"lun\": " #n ", \"copied_bytes\": " #bytes \
+	", \"copies_refused\": " #refused "}"
+
+/* A LUN to which only copies write is busy, too. */
+static void test_copies(void)
+{
+	json_t *r = rates(ANSWER(0, LUN(0, 1, 1, "1") "," COPIES(1, 1000, 2), ""),
+			  ANSWER(2000000, LUN(0, 2, 2, "2") "," COPIES(1, 8001000, 5), ""));
+
+	CU_ASSERT_EQUAL(number(r, "luns", 0, "lun"), 1);
+	CU_ASSERT_EQUAL(number(r, "luns", 0, "copied_bytes"), 4000000);
+	CU_ASSERT_EQUAL(number(r, "luns", 0, "copies_refused"), 3);
+	json_decref(r);
+}
+
 /* The paths of a host are added up, whichever of them came or went. */
 static void test_hosts(void)
 {
@@ -101,4 +117,5 @@ static void test_nothing(void)
 	json_decref(rates("{}", "{\"luns\": [{}, 1], \"sessions\": [{}, null]}"));
 }
 
-UNIT_MAIN("cli_rates", UNIT(test_luns), UNIT(test_anew), UNIT(test_hosts), UNIT(test_nothing))
+UNIT_MAIN("cli_rates", UNIT(test_luns), UNIT(test_anew), UNIT(test_copies), UNIT(test_hosts),
+	  UNIT(test_nothing))
