@@ -154,6 +154,7 @@ targets:
 #        vendor: IET
 #        product: VIRTUAL-DISK
 #        reserve6: on                   # support RESERVE(6) and RELEASE(6); off for a witness
+#        copy_offload: on               # ODX and EXTENDED COPY; never for a witness
 #        preallocate: off               # on for a witness
 #        online: on                     # off: close the backing store; hosts get NOT READY
 #        on_full: error                 # pause: when the file system is full, return BUSY so that hosts retry their writes

@@ -638,6 +638,13 @@ This file may contain secrets only if it has mode 0600. A secret file must also 
 	Support SCSI-2 reservations: RESERVE(6) and RELEASE(6). Default: on for data, off for a
 	witness.
 
+*copy_offload:* _SWITCH_
+	Support copies inside the server, with this LUN as their source or destination: ODX
+	(POPULATE TOKEN, WRITE USING TOKEN) and EXTENDED COPY. When off, hosts copy the data
+	themselves. A reload applies the key without closing the backing store, and hosts get the
+	unit attention INQUIRY DATA HAS CHANGED. It cannot be on for a witness, or with the
+	handlers file_optical and file_zbc. Default: on, except for those.
+
 *preallocate:* _SWITCH_
 	Allocate all blocks when the file is created, instead of creating a sparse (thin
 	provisioned) file. Writes then cannot fail on a full file system, unless the file shares

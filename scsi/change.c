@@ -280,6 +280,17 @@ static void change_target(const struct lu_value *old, const struct lu_request *r
 		event_set(next, fx, UA_INQUIRY_CHANGED, rq->seq, NULL);
 }
 
+/* The 3PC bit of the standard INQUIRY data and the list of VPD pages change. */
+static void change_copy_offload(const struct lu_value *old, const struct lu_request *rq,
+				struct lu_value *next, struct lu_fx *fx)
+{
+	next->copy_offload = rq->copy_offload;
+	fx->changed = old->copy_offload != next->copy_offload;
+	fx->refusable = false;
+	if (fx->changed)
+		event_set(next, fx, UA_INQUIRY_CHANGED, rq->seq, NULL);
+}
+
 /* clang-format off */
 static change_fn *const change_kinds[] = {
 	[LU_CHANGE_CMD]			= change_cmd,
@@ -295,6 +306,7 @@ static change_fn *const change_kinds[] = {
 	[LU_CHANGE_PR_PRUNE]		= change_pr_admin,
 	[LU_CHANGE_OWED]		= change_owed,
 	[LU_CHANGE_TARGET]		= change_target,
+	[LU_CHANGE_COPY_OFFLOAD]	= change_copy_offload,
 };
 /* clang-format on */
 

@@ -30,7 +30,9 @@ enum lu_change_kind {
 	/* Who is still to be told something: only saves that. soon: also if it is not ready. */
 	LU_CHANGE_OWED,
 	LU_CHANGE_TARGET, /* its target has other LUNs or ports: rq->target */
-	LU_CHANGE_RELAY,  /* a command for the gateway that serves the LU; never for lu_change() */
+	/* The administrator switches copy offload: rq->copy_offload. */
+	LU_CHANGE_COPY_OFFLOAD,
+	LU_CHANGE_RELAY, /* a command for the gateway that serves the LU; never for lu_change() */
 };
 
 /* Tells which initiators the configuration restricts to reading a LU. has == NULL: none. */
@@ -75,8 +77,9 @@ struct lu_request {
 	struct lu_modes modes;
 	/* LU_CHANGE_TARGET: it lives as long as a published value refers to it. */
 	const struct scsi_target *target;
-	uint32_t uid;	 /* LU_CHANGE_PR_*: user id of the administrator */
-	bool pr_holders; /* LU_CHANGE_PR_PRUNE: may also remove holders */
+	uint32_t uid;	   /* LU_CHANGE_PR_*: user id of the administrator */
+	bool copy_offload; /* LU_CHANGE_COPY_OFFLOAD */
+	bool pr_holders;   /* LU_CHANGE_PR_PRUNE: may also remove holders */
 };
 
 /* A unit attention for one nexus. */

@@ -92,6 +92,8 @@ struct config_lun {
 	char vendor[LU_VENDOR_LEN + 1];
 	char product[LU_PRODUCT_LEN + 1];
 	bool reserve6; /* default: on for data, off for a witness */
+	/* Default: on. Always off for a witness, and for an optical or zoned disk. */
+	bool copy_offload;
 	/* Allocate every block when the file is created. Default: off for data, on for a witness.
 	 */
 	bool preallocate;

@@ -306,6 +306,30 @@ static void lun_witness(struct check *k, const yaml_node_t *map, struct config_l
 		l->preallocate = l->path != NULL;
 }
 
+/* Why a LUN cannot take part in copies, or NULL. */
+static const char *why_no_copies(const struct config_lun *l)
+{
+	if (l->type == LUN_WITNESS)
+		return "a witness, which no copy may delay";
+	if (l->handler && !strcmp(l->handler, "file_optical"))
+		return "a DVD";
+	if (l->handler && !strcmp(l->handler, "file_zbc"))
+		return "a zoned disk, which must be written in sequence";
+	return NULL;
+}
+
+static void lun_copy_offload(struct check *k, const yaml_node_t *map, struct config_lun *l)
+{
+	const char *why = why_no_copies(l);
+
+	if (!why)
+		return;
+	if (l->copy_offload && reader_good(k->r, map, "copy_offload"))
+		reader_error_key(k->r, map, "copy_offload",
+				 "is not supported for %s (expected off)", why);
+	l->copy_offload = false;
+}
+
 static void check_lun(struct check *k, const yaml_node_t *map, const struct config_target *t,
 		      struct config_lun *l)
 {
@@ -316,6 +340,7 @@ static void check_lun(struct check *k, const yaml_node_t *map, const struct conf
 	lun_blocks(k, map, l);
 	lun_filters(k, map, l);
 	lun_rate(k, map, l);
+	lun_copy_offload(k, map, l);
 	check_snapshots(k, map, l);
 	if (l->type == LUN_WITNESS)
 		lun_witness(k, map, l);

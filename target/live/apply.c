@@ -95,7 +95,8 @@ static void queue_disk_jobs(const struct plan *p, const struct served *next)
 			snapshot_set_configure(l->keep->snapshots, l->l);
 		if (l->resize)
 			openers_grow(next->lus[i], l->l->size);
-		if (l->look)
+		if (l->keep &&
+		    (opening_set_copy_offload(l->keep->opening, l->l->copy_offload) || l->look))
 			openers_look(l->keep);
 	}
 }

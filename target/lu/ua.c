@@ -221,6 +221,8 @@ static bool outlasts_sessions(enum ua ua, const struct lu_value *old, const stru
 	case UA_CAPACITY_CHANGED:
 	case UA_THIN_SOFT_THRESHOLD:
 		return true;
+	case UA_INQUIRY_CHANGED:
+		return lu_copies(old) != lu_copies(next);
 	case UA_BUS_RESET:
 	case UA_LU_RESET: /* it has no commands to lose */
 		return memcmp(&old->modes, &next->modes, sizeof(old->modes)) != 0;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A disk gets larger while hosts use it. */
+/* Changes of a LU while hosts use it: its size, copy offload, and its LUN numbers. */
 #include <errno.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -14,21 +14,21 @@
 enum { TELL_MS = 5000 };
 
 /* Who waits for it gives up if the disk hangs. The last of both frees it. */
-struct growth {
+struct waited_change {
 	struct lu_change c;
 	struct completion over;
 	bool left; /* atomic */
 };
 
-static void part(struct growth *g)
+static void part(struct waited_change *g)
 {
 	if (__atomic_exchange_n(&g->left, true, __ATOMIC_ACQ_REL))
 		free(g);
 }
 
-static void grown(struct lu_change *c)
+static void change_done(struct lu_change *c)
 {
-	struct growth *g = caa_container_of(c, struct growth, c);
+	struct waited_change *g = caa_container_of(c, struct waited_change, c);
 
 	completion_signal(&g->over);
 	part(g);
@@ -41,19 +41,30 @@ static void grow_here(struct msg *m)
 
 	lu_change_caps(c);
 	c->rq.caps.size = __atomic_load_n(&backend_caps(c->lu->be)->size, __ATOMIC_ACQUIRE);
-	c->done = grown;
 	lu_change_submit(c->lu, c);
 }
 
-/* Hosts that hang with the disk learn it when that answers. */
-static void hosts_tell(struct lu *lu)
+static void submit_here(struct msg *m)
 {
-	struct growth *g = calloc(1, sizeof(*g));
+	struct lu_change *c = caa_container_of(m, struct lu_change, msg);
+
+	lu_change_submit(c->lu, c);
+}
+
+/*
+ * Makes a change, which `submit` completes and submits at home. Hosts that hang with the disk learn
+ * it when that answers.
+ */
+static void hosts_tell(struct lu *lu, const struct lu_request *rq, void (*submit)(struct msg *m))
+{
+	struct waited_change *g = calloc(1, sizeof(*g));
 
 	if (!g)
 		abort(); /* otherwise they would never learn it */
 	g->c.lu = lu;
-	g->c.msg.fn = grow_here;
+	g->c.rq = *rq;
+	g->c.done = change_done;
+	g->c.msg.fn = submit;
 	completion_init(&g->over);
 	reactor_send(lu->home, &g->c.msg);
 	completion_wait(&g->over, TELL_MS);
@@ -78,7 +89,7 @@ static int lu_grow(struct lu *lu, uint64_t size, char *err, size_t errlen)
 	}
 	if (caps->size == had)
 		return 0;
-	hosts_tell(lu);
+	hosts_tell(lu, &(struct lu_request){ .kind = LU_CHANGE_CAPS }, grow_here);
 	log_info("event=lun_grown lun=%s from=%llu to=%llu", lu->id.name, (unsigned long long)had,
 		 (unsigned long long)caps->size);
 	return 0;
@@ -98,7 +109,7 @@ void opening_grow(struct opening *o, uint64_t size)
 		__atomic_store_n(&o->l->size, size, __ATOMIC_RELAXED);
 		if (o->share && !backend_busy(o->be))
 			share_size(o->share, backend_caps(o->be)->size);
-		shown_again_keep(opening_compare_shown(o, true));
+		shown_again_keep(opening_compare_shown(o, 1u << UA_CAPACITY_CHANGED));
 	} else {
 		log_error("event=lun_not_grown lun=%s msg=%s", o->l->name, LOG_Q(err));
 	}
@@ -115,4 +126,22 @@ bool lun_grow_why(const struct lu *lu, char *text, size_t size)
 	snprintf(text, size, "%s", o->ungrown);
 	pthread_mutex_unlock(&o->lock);
 	return text[0];
+}
+
+bool opening_set_copy_offload(struct opening *o, bool on)
+{
+	return __atomic_exchange_n(&o->l->copy_offload, on, __ATOMIC_RELAXED) != on;
+}
+
+void opening_look(struct opening *o)
+{
+	const bool on = __atomic_load_n(&o->l->copy_offload, __ATOMIC_RELAXED);
+	const struct lu_request rq = { .kind = LU_CHANGE_COPY_OFFLOAD, .copy_offload = on };
+	const uint32_t told = on != o->copy_offload ? 1u << UA_INQUIRY_CHANGED : 0;
+
+	o->copy_offload = on;
+	if (told)
+		hosts_tell(o->lu, &rq, submit_here);
+	if (!backend_busy(o->be))
+		shown_again_keep(opening_compare_shown(o, told));
 }

@@ -91,6 +91,7 @@ static struct opening *opening_new(const struct config *cfg, struct node *node,
 	o->img.pr = pr_none;
 	o->since = reactor_now_ms();
 	o->soon = true;
+	o->copy_offload = l->copy_offload;
 	o->known_as = l->uuid_given;
 	memcpy(o->uuid, l->uuid, sizeof(o->uuid));
 	pthread_mutex_init(&o->lock, NULL);
@@ -192,6 +193,7 @@ static struct lu *lu_make(struct opening *o, const struct config *cfg, struct lu
 	v.caps.readonly |= l->readonly;
 	v.block_size = l->block_size;
 	v.phys_exp = log2u(l->physical_block_size / l->block_size);
+	v.copy_offload = l->copy_offload;
 	v.not_ready = daemon_state.later || r;
 	v.soon = v.not_ready && r != -EBADMSG;
 	v.damaged = r == -EBADMSG;

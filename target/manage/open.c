@@ -110,9 +110,9 @@ static int stay_offline(struct opening *o)
 	return 0;
 }
 
-struct shown_again *opening_compare_shown(struct opening *o, bool grown)
+struct shown_again *opening_compare_shown(struct opening *o, uint32_t told)
 {
-	return shown_again_look(o->lu, daemon_state.state_dir, o->l, grown);
+	return shown_again_look(o->lu, daemon_state.state_dir, o->l, told);
 }
 
 int opening_try(struct opening *o)
@@ -173,7 +173,7 @@ int opening_try(struct opening *o)
 	ua_load(o->lu, &o->img);
 	if (o->l->path)
 		unflushed_open(o->lu, daemon_state.state_dir);
-	shown = opening_compare_shown(o, false);
+	shown = opening_compare_shown(o, 0);
 	__atomic_store_n(&o->known, true, __ATOMIC_RELEASE);
 	opening_start_journals(o, &o->img);
 	opening_serve(o);
@@ -187,10 +187,4 @@ int opening_try(struct opening *o)
 void opening_adopt(struct opening *o, bool adopt)
 {
 	__atomic_store_n(&o->adopt, adopt, __ATOMIC_RELEASE);
-}
-
-void opening_look(struct opening *o)
-{
-	if (!backend_busy(o->be))
-		shown_again_keep(opening_compare_shown(o, false));
 }

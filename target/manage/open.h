@@ -55,17 +55,19 @@ void opening_adopt(struct opening *o, bool adopt);
  */
 #define OPENING_OWN_SIZE UINT64_MAX
 void opening_grow(struct opening *o, uint64_t size);
+/* Returns whether the key changes; the next opening_look() then applies it. Any thread. */
+bool opening_set_copy_offload(struct opening *o, bool on);
 /*
- * Hosts may see the LU by other numbers now: those that are not logged in are told later if there
- * was another disk. One that is not open does this when it is opened. On a thread that may block,
- * one at a time.
+ * Applies copy_offload (3F/03). And hosts may see the LU by other numbers now: those that are not
+ * logged in are told later if there was another disk. One that is not open does this when it is
+ * opened. On a thread that may block, one at a time.
  */
 void opening_look(struct opening *o);
 /* Why the last opening_grow() failed: a sentence. False: it did not. Any thread. */
 bool lun_grow_why(const struct lu *lu, char *text, size_t size);
 
 const struct lu *opening_lu(const struct opening *o);
-/* Its section of the configuration; of its keys only size may change. */
+/* Its section of the configuration; of its keys only size and copy_offload may change. */
 const struct config_lun *opening_lun(const struct opening *o);
 /* config_disk_id() of the disk that hosts find there; 0 until one is open or known. Any thread. */
 uint64_t opening_disk_id(const struct opening *o);

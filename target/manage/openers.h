@@ -39,7 +39,7 @@ int openers_close_result(unsigned number);
 bool openers_is_closing(const char *name);
 /* Gives a LU that is served another size: opening_grow(). Any thread but a reactor's. */
 void openers_grow(struct lu *lu, uint64_t size);
-/* Hosts may see a LU by other numbers now: opening_look(). Any thread but a reactor's. */
+/* A LU has other numbers or copy_offload now: opening_look(). Any thread but a reactor's. */
 void openers_look(struct lu *lu);
 /*
  * Waits until each LU was tried once, and those that were to be closed are; ms at most. False: some

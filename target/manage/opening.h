@@ -30,6 +30,7 @@ struct opening {
 	uint8_t uuid[16];
 	uint64_t disk_id;	 /* atomic: opening_disk_id() */
 	struct lu_ident unknown; /* what hosts are told before */
+	bool copy_offload;	 /* as in the LU's value; l has what the last reload asked for */
 	bool journals;		 /* they are open, too */
 	/* Several gateways serve it, each for a time. NULL: only this server does. */
 	struct share *share;
@@ -123,7 +124,7 @@ int opening_take_seat(struct opening *o);
 int opening_open_stores(struct opening *o, bool early, char *err, size_t errlen);
 /* After that, or for an offline LU. 0, or -errno and a sentence: the store must not be used. */
 int opening_open_snapshots(struct opening *o, char *err, size_t errlen);
-/* Compares what hosts see with what they saw last. */
-struct shown_again *opening_compare_shown(struct opening *o, bool grown);
+/* Compares what hosts see with what they saw last. told: as for shown_again_look(). */
+struct shown_again *opening_compare_shown(struct opening *o, uint32_t told);
 
 #endif

@@ -28,7 +28,7 @@ struct shown_again {
 	const char *state_dir;	 /* the daemon's */
 	struct shown now;
 	struct record *records;
-	bool grown;		    /* the size is known to hosts */
+	uint32_t told;		    /* see shown_again_look() */
 	bool owed;		    /* somebody has to be told */
 	struct lu *lu;		    /* until the work begins: then it may be closed */
 	char name[LU_NAME_MAX + 1]; /* of the LU */
@@ -92,6 +92,8 @@ static struct shown shown_of(const struct lu *lu, const struct config_lun *l)
 		s.flags |= SHOWN_READONLY;
 	if (lu_thin(&v))
 		s.flags |= SHOWN_THIN;
+	if (__atomic_load_n(&l->copy_offload, __ATOMIC_RELAXED))
+		s.flags |= SHOWN_COPY_OFFLOAD;
 	return s;
 }
 
@@ -107,6 +109,9 @@ static uint32_t differs(const struct shown *was, const struct shown *is)
 		ua |= 1u << UA_CAPACITY_CHANGED;
 	if (flags & (SHOWN_WRITE_CACHE | SHOWN_NO_CACHE | SHOWN_READONLY))
 		ua |= 1u << UA_MODE_CHANGED;
+	/* Also without flags: the versions that wrote none had no copy offload. */
+	if ((was->flags ^ is->flags) & SHOWN_COPY_OFFLOAD)
+		ua |= 1u << UA_INQUIRY_CHANGED;
 	return ua;
 }
 
@@ -116,7 +121,7 @@ static bool tell(struct shown_again *a, const struct shown *was, uint16_t lun, c
 	a->uas = differs(was, &a->now);
 	if (!a->uas)
 		return !was->flags;
-	if (a->grown && a->uas == 1u << UA_CAPACITY_CHANGED) {
+	if (a->uas == a->told) {
 		a->owed |= ua_unsaved(a->lu);
 		return true;
 	}
@@ -125,7 +130,8 @@ static bool tell(struct shown_again *a, const struct shown *was, uint16_t lun, c
 		 a->lu->node->name, host ? " host=" : "", host ? host : "", lun, a->lu->id.name,
 		 a->uas & 1u << UA_LUNS_CHANGED	      ? "disk"
 		 : a->uas & 1u << UA_CAPACITY_CHANGED ? "size"
-						      : "mode");
+		 : a->uas & 1u << UA_MODE_CHANGED     ? "mode"
+						      : "copy_offload");
 	known_nexus_each(a->lu->node->name, KNOWN_NEXUS_MAX, owe, a);
 	return true;
 }
@@ -179,7 +185,7 @@ static void look_hosts(struct shown_again *a)
 }
 
 struct shown_again *shown_again_look(struct lu *lu, const char *state_dir,
-				     const struct config_lun *l, bool grown)
+				     const struct config_lun *l, uint32_t told)
 {
 	struct shown_again *a = calloc(1, sizeof(*a));
 	struct shown was;
@@ -189,7 +195,7 @@ struct shown_again *shown_again_look(struct lu *lu, const char *state_dir,
 	a->lu = lu;
 	memcpy(a->name, lu->id.name, sizeof(a->name));
 	a->state_dir = state_dir;
-	a->grown = grown;
+	a->told = told;
 	a->now = shown_of(lu, l);
 	/* First the hosts, because they may have seen what the target showed before. */
 	look_hosts(a);

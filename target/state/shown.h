@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Which disk hosts found behind a LUN number, and how large it was, kept over a restart of the
- * daemon, with its cache mode and write protection. A host that stays logged in reads none of them
- * again unless it gets a unit attention. shown.c has the format and its version.
+ * daemon, with its cache mode, write protection and copy offload. A host that stays logged in reads
+ * none of them again unless it gets a unit attention. shown.c has the format and its version.
  */
 #ifndef TARGET_STATE_SHOWN_H
 #define TARGET_STATE_SHOWN_H
@@ -26,6 +26,7 @@ enum shown_flag {
 	SHOWN_NO_CACHE = 0x04,	  /* WCE is 0, whatever a host has saved */
 	SHOWN_READONLY = 0x08,
 	SHOWN_THIN = 0x10,
+	SHOWN_COPY_OFFLOAD = 0x20,
 };
 
 /* Bytes of "TARGET" or "TARGET/HOST". */

@@ -494,6 +494,12 @@ static void test_backend(void)
 	bad(LUN "backend: tcmu, handler: file_optical, config: a, block_size: 512}\n",
 	    "t.yaml:4: targets[0].luns[0].block_size: has no meaning for a DVD (expected none: it "
 	    "is 2048)\n");
+	bad(LUN "backend: tcmu, handler: file_optical, config: a, copy_offload: on}\n",
+	    "t.yaml:4: targets[0].luns[0].copy_offload: is not supported for a DVD (expected "
+	    "off)\n");
+	bad(LUN "backend: tcmu, handler: file_zbc, config: a, size: 1G, copy_offload: on}\n",
+	    "t.yaml:4: targets[0].luns[0].copy_offload: is not supported for a zoned disk, which "
+	    "must be written in sequence (expected off)\n");
 	c = good(LUN
 		 "backend: tcmu, handler: file_zbc, config: conv-2@smr.img, size: 1G}\n"
 		 "  - {lun: 1, name: b, backend: tcmu, handler: file_optical, config: /a.iso}\n"
@@ -502,6 +508,7 @@ static void test_backend(void)
 	CU_ASSERT_STRING_EQUAL(l[0].path, "/var/lib/holdfast/smr.img");
 	CU_ASSERT_STRING_EQUAL(l[0].config, "conv-2@/var/lib/holdfast/smr.img");
 	CU_ASSERT(l[1].readonly && l[1].block_size == 2048);
+	CU_ASSERT(!l[0].copy_offload && !l[1].copy_offload);
 	config_free(c);
 	bad(LUN "backend: tcmu, handler: qcow, config: a}\n"
 		"  - {lun: 1, name: b, backend: tcmu, handler: qcow, config: a}\n",

@@ -59,6 +59,7 @@ static void test_format_1(void)
 		{ DISK " 5\n", SHOWN_KNOWN | SHOWN_NO_CACHE },
 		{ DISK " d\n", SHOWN_KNOWN | SHOWN_NO_CACHE | SHOWN_READONLY },
 		{ DISK " 13\n", SHOWN_KNOWN | SHOWN_WRITE_CACHE | SHOWN_THIN },
+		{ DISK " 21\n", SHOWN_KNOWN | SHOWN_COPY_OFFLOAD },
 	};
 	char path[128];
 
