@@ -66,6 +66,8 @@ void portals_of(const struct gateway *g, const char *target,
  * about one of them.
  */
 unsigned lun_numbers_differ(char *why, size_t size);
+/* The same for the key copy_offload. */
+unsigned lun_copy_offload_differs(char *why, size_t size);
 
 /* The results of the takeover check of this gateway and of the live others, if they have one. */
 struct takeovers {

@@ -136,8 +136,8 @@ struct share;
  */
 struct share *share_get(const uint8_t names[16], const char *lun, const uint8_t *uuid);
 void share_put(struct share *s); /* s may be NULL */
-/* Publishes the LUN numbers that l has in target t, for comparison. s may be NULL. */
-void lun_numbers_set(struct share *s, const struct config_target *t, const struct config_lun *l);
+/* Publishes l's numbers in target t and its copy_offload, for comparison. s may be NULL. */
+void lun_settings_set(struct share *s, const struct config_target *t, const struct config_lun *l);
 /* Copies its key in the table. The same disk under another name has another key. */
 void share_key(const struct share *s, char out[TABLE_KEY_MAX]);
 

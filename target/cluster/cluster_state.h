@@ -40,8 +40,9 @@ struct share {
 	uint64_t fingerprint_since;	/* cluster_now() when it changed, or the LUN went online */
 	enum fingerprint_differ unlike; /* from that in the table: seat_compare() */
 	bool compared;			/* with a table that was read after fingerprint_since */
-	char numbers[16];      /* of our configuration (the word `lun`); "": not known yet */
-	bool fingerprint_done; /* fingerprint_put() has nothing to add to the line */
+	char numbers[16];	  /* of our configuration (the word `lun`); "": not known yet */
+	const char *copy_offload; /* "on" or "off"; set together with numbers */
+	bool fingerprint_done;	  /* fingerprint_put() has nothing to add to the line */
 	struct seat seat;
 	enum verdict is;
 	uint64_t valid; /* atomic: epoch of our seat; 0: we do not have it */

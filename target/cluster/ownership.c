@@ -216,8 +216,10 @@ static void fingerprint_next(const struct share *s, const char *was, char next[T
 	snprintf(next, TABLE_TEXT_MAX, "%s", was[0] ? was : s->fingerprint);
 	if (s->image_id[0] && !fingerprint_get(next, "id", id, sizeof(id)))
 		fingerprint_set(next, "id", s->image_id);
-	if (s->numbers[0])
+	if (s->numbers[0]) {
 		fingerprint_set(next, "lun", s->numbers);
+		fingerprint_set(next, "copy_offload", s->copy_offload);
+	}
 }
 
 /*

@@ -221,6 +221,19 @@ static void warn_of_numbers(json_t *list)
 	     "finds no disk or another one over some of its paths");
 }
 
+static void warn_of_copy_offload(json_t *list)
+{
+	char why[SEAT_LUN_MAX + 128], text[sizeof(why) + 128];
+	const unsigned n = lun_copy_offload_differs(why, sizeof(why));
+
+	if (!n)
+		return;
+	snprintf(text, sizeof(text), "the gateways differ in copy_offload of %u LUN%s, %s %s", n,
+		 n == 1 ? "" : "s", n == 1 ? "namely" : "such as", why);
+	warn(list, "warning", text,
+	     "use the same value on all gateways: a host may read it over any path");
+}
+
 static void warn_of_check(json_t *list, const struct takeover *t, bool is_own)
 {
 	char who[sizeof("gateway ") + GATEWAY_NAME_MAX] = "this gateway", text[sizeof(*t)];
@@ -299,6 +312,7 @@ static json_t *warnings_json(const struct listing *l)
 	warn_of_luns(list, "warning", "no other gateway could take over", l->single,
 		     "add the LUN to the configurations of the others, with the same values");
 	warn_of_numbers(list);
+	warn_of_copy_offload(list);
 	for (unsigned i = 0; i < s->rules.n; i++) {
 		const struct gateway *g = &s->rules.peers[i].g;
 

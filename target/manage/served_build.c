@@ -268,7 +268,7 @@ static void serve_limits(const struct served *s)
 		log_error("event=limits_failed msg=\"out of memory: some hosts have no limits\"");
 }
 
-static void serve_numbers(const struct served *s)
+static void serve_settings(const struct served *s)
 {
 	unsigned at = 0;
 
@@ -276,7 +276,7 @@ static void serve_numbers(const struct served *s)
 		const struct config_target *t = &s->cfg->targets[i];
 
 		for (unsigned k = 0; k < t->nluns; k++)
-			lun_numbers_set(s->lus[at++]->share, t, &t->luns[k]);
+			lun_settings_set(s->lus[at++]->share, t, &t->luns[k]);
 	}
 }
 
@@ -295,7 +295,7 @@ void daemon_serve(struct served *s)
 	}
 	buf_budget(s->cfg->limits.buffers);
 	serve_limits(s);
-	serve_numbers(s);
+	serve_settings(s);
 	__atomic_store_n(&daemon_state.served, s, __ATOMIC_RELEASE);
 }
 

@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Two gateways: discovery names the portals of both, LUN numbers that differ draw a warning, and a standby does not claim to know registrations.
+# Two gateways: discovery names the portals of both, LUN numbers or a copy_offload that differ draw a warning, and a standby does not
+# claim to know registrations.
 # shellcheck disable=SC2034,SC2154 # variables of the sourced files
 # shellcheck source=/dev/null
 . "$(dirname "$0")/../daemon/cli_lib.sh"
@@ -72,6 +73,15 @@ ok "it gets them, exchanged" map 2 "${b/3/4}, ${c/4/3}"
 ok "and still warns" soon warns 2 "the 'hosts' of its target"
 ok "it gets the same in another order" map 2 "${c}, ${b}"
 ok "and agrees" soon agrees 2
+
+# ---- copy offload ----------------------------------------------------------------------------------
+offloads() { on "$1" --json lun list && json ".luns[0].copy.enabled == $2"; } # N BOOLEAN
+ok "the standby switches copy offload off" edit 2 's/lun: 0, name: data,/& copy_offload: off,/'
+ok "which applies there" soon offloads 2 false
+ok "it warns" soon warns 2 "copy_offload of 1 LUN, namely ${T}/data: it is off here, but on on gateway gw1"
+ok "and still stands by" lun_is 2 elsewhere
+ok "the owner switches it off" edit 1 's/lun: 0, name: data,/& copy_offload: off,/'
+ok "the warning ends" soon cluster_is 2 'all(.warnings[]; .text | test("copy_offload") | not)'
 
 # ---- targets that are not on both gateways ---------------------------------------------------------
 ok "gateway 1 gets a shared target" add_target 1 more "$(image 1 more)"

@@ -515,7 +515,7 @@ static void test_fingerprint_is_kept_complete(void)
 	round_after(1);
 	CU_ASSERT_PTR_NOT_NULL(strstr(line(key), " id=abc"));
 	round_after(1);
-	lun_numbers_set(s, &target, &(const struct config_lun){ .lun = 7 });
+	lun_settings_set(s, &target, &(const struct config_lun){ .lun = 7 });
 	round_after(1);
 	CU_ASSERT_PTR_NOT_NULL(strstr(line(key), " lun=7"));
 	round_after(1);
@@ -526,7 +526,7 @@ static void test_fingerprint_is_kept_complete(void)
 	round_after(0);
 	line_set(key, "1 block_size=512");
 	round_after(0);
-	CU_ASSERT_STRING_EQUAL(line(key), "1 block_size=512 id=abc lun=7");
+	CU_ASSERT_STRING_EQUAL(line(key), "1 block_size=512 id=abc lun=7 copy_offload=off");
 }
 
 static bool is_owner(char lun, const char *gateway)

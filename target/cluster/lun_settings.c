@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Whether all gateways give a disk the same LUN numbers: see `lun` in lun_fingerprint.h. */
+/*
+ * Settings of a LUN that should be the same on all gateways, but change while it is served: see
+ * `lun` and `copy_offload` in lun_fingerprint.h.
+ */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -28,7 +31,7 @@ static uint32_t hosts_hash(const struct config_target *t, const struct config_lu
 	return sum;
 }
 
-void lun_numbers_set(struct share *s, const struct config_target *t, const struct config_lun *l)
+void lun_settings_set(struct share *s, const struct config_target *t, const struct config_lun *l)
 {
 	uint32_t hash;
 
@@ -40,8 +43,19 @@ void lun_numbers_set(struct share *s, const struct config_target *t, const struc
 		snprintf(s->numbers, sizeof(s->numbers), "%u+%08x", l->lun, hash);
 	else
 		snprintf(s->numbers, sizeof(s->numbers), "%u", l->lun);
+	s->copy_offload = l->copy_offload ? "on" : "off";
 	s->fingerprint_done = false;
 	pthread_mutex_unlock(&cluster_state.lock);
+}
+
+/* Whether this is a standby, and the owner has recorded another value for a key. With the lock. */
+static bool owner_differs(const struct share *s, const char *key, const char *ours, char *theirs,
+			  size_t size)
+{
+	const bool standby = s->refs && s->is == SEAT_OTHER && seat_is_open(&s->seat);
+	const struct row *row = standby && s->numbers[0] ? fingerprint_row(s) : NULL;
+
+	return row && fingerprint_get(row->text, key, theirs, size) && strcmp(theirs, ours) != 0;
 }
 
 static void why_put(const struct share *s, const char *theirs, char *why, size_t size)
@@ -64,13 +78,27 @@ unsigned lun_numbers_differ(char *why, size_t size)
 
 	pthread_mutex_lock(&cluster_state.lock);
 	for (const struct share *s = cluster_state.shares; s; s = s->next) {
-		const bool standby = s->refs && s->is == SEAT_OTHER && seat_is_open(&s->seat);
-		const struct row *row = standby && s->numbers[0] ? fingerprint_row(s) : NULL;
 		char theirs[sizeof(s->numbers)];
 
-		if (row && fingerprint_get(row->text, "lun", theirs, sizeof(theirs)) &&
-		    strcmp(theirs, s->numbers) != 0 && !n++)
+		if (owner_differs(s, "lun", s->numbers, theirs, sizeof(theirs)) && !n++)
 			why_put(s, theirs, why, size);
+	}
+	pthread_mutex_unlock(&cluster_state.lock);
+	return n;
+}
+
+unsigned lun_copy_offload_differs(char *why, size_t size)
+{
+	unsigned n = 0;
+
+	pthread_mutex_lock(&cluster_state.lock);
+	for (const struct share *s = cluster_state.shares; s; s = s->next) {
+		char theirs[sizeof("off")];
+
+		if (owner_differs(s, "copy_offload", s->copy_offload, theirs, sizeof(theirs)) &&
+		    !n++)
+			snprintf(why, size, "%s: it is %s here, but %s on gateway %s", s->lun,
+				 s->copy_offload, theirs, s->seat.gateway);
 	}
 	pthread_mutex_unlock(&cluster_state.lock);
 	return n;
