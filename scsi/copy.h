@@ -23,6 +23,17 @@ enum {
 	ODX_TIME_MS = 3000, /* then WRITE USING TOKEN starts no further unit; Windows allows 4 s */
 };
 
+enum {
+	XCOPY_CSCD_TYPE = 0xe4,	   /* identification descriptor */
+	XCOPY_SEGMENT_TYPE = 0x02, /* block device to block device */
+	XCOPY_CSCDS_MAX = 2,
+	XCOPY_SEGMENTS_MAX = 1,
+	XCOPY_BLOCKS_MAX = 0xffff,
+	/* Bytes. More than a valid list has, so that one descriptor too many gets its own error. */
+	XCOPY_DESCRIPTORS_MAX = 1024,
+	COPY_CONCURRENT = 16, /* copies at a time that hosts are told to expect; not enforced */
+};
+
 enum copy_command {
 	COPY_POPULATE_TOKEN,
 	COPY_WRITE_USING_TOKEN,

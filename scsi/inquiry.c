@@ -16,6 +16,7 @@ enum {
 	INQUIRY_HISUP = 0x10, /* REPORT LUNS uses the hierarchical LUN format */
 	INQUIRY_FORMAT = 0x02,
 	INQUIRY_TPGS_IMPLICIT = 0x10,
+	INQUIRY_3PC = 0x08,
 	INQUIRY_MULTIP = 0x10,
 	INQUIRY_CMDQUE = 0x02,
 	INQUIRY_LEN = 96, /* up to the end of the reserved bytes, SPC-4 6.6.2 */
@@ -79,8 +80,9 @@ static void inquiry_standard(const struct scsi_cmd *c, const struct lu_value *v,
 	wcur_u8(w, v && v->id->type == LU_TYPE_OPTICAL ? INQUIRY_RMB : 0);
 	wcur_u8(w, INQUIRY_VERSION_SPC4);
 	wcur_u8(w, INQUIRY_HISUP | INQUIRY_FORMAT);
-	wcur_u8(w, INQUIRY_LEN - 5);		   /* ADDITIONAL LENGTH */
-	wcur_u8(w, v ? INQUIRY_TPGS_IMPLICIT : 0); /* SCCS, ACC, TPGS, 3PC, PROTECT */
+	wcur_u8(w, INQUIRY_LEN - 5); /* ADDITIONAL LENGTH */
+	/* SCCS, ACC, TPGS, 3PC, PROTECT */
+	wcur_u8(w, v ? INQUIRY_TPGS_IMPLICIT | (lu_copies(v) ? INQUIRY_3PC : 0) : 0);
 	wcur_u8(w, multip ? INQUIRY_MULTIP : 0);
 	wcur_u8(w, INQUIRY_CMDQUE);
 	inquiry_ascii(w, inquiry_vendor(v), LU_VENDOR_LEN);

@@ -41,6 +41,16 @@ scsi_plan_fn plan_sync_cache; /* SYNCHRONIZE CACHE(10/16) */
 scsi_plan_fn plan_prefetch;   /* PRE-FETCH(10/16) */
 scsi_plan_fn plan_reassign;   /* REASSIGN BLOCKS */
 
+/* --- copy.c, xcopy.c --- */
+scsi_plan_fn plan_copy;		   /* EXTENDED COPY(LID1), POPULATE TOKEN, WRITE USING TOKEN */
+scsi_plan_fn plan_copy_report;	   /* RECEIVE COPY STATUS(LID1), RECEIVE ROD TOKEN INFORMATION */
+scsi_plan_fn plan_copy_parameters; /* RECEIVE COPY OPERATING PARAMETERS */
+/* For the parsers: fail c because of a field of its list, or of the list's length. Return false. */
+bool copy_refuse(struct scsi_cmd *c, uint32_t code, size_t byte, int bit);
+bool copy_refuse_length(struct scsi_cmd *c);
+/* Writes the CSCD descriptor (32 bytes) that names the LU. */
+void xcopy_cscd_encode(uint8_t *d, const struct lu_value *v);
+
 /* --- pass.c --- */
 scsi_plan_fn plan_query;   /* returns data that the store makes */
 scsi_plan_fn plan_control; /* changes the medium as the store sees fit */

@@ -8,6 +8,10 @@
  * here, because it depends on a bit of the CDB; step.c handles that. Commands for zones and DVDs
  * (pass.c) count as reads and writes, too, unless they only tell what a drive can do.
  *
+ * The RECEIVE commands of copy offload count as reads, so that whoever may create a token can fetch
+ * it. EXTENDED COPY is not OP_WRITE, because it may be sent to its source. The units of a copy pass
+ * the rate limits, not the command itself.
+ *
  * Usage data: the CONTROL byte is zero, because we evaluate neither NACA (NORMACA is 0) nor the
  * vendor bits. The protection fields must be zero, because there is no protection information
  * (SBC-3 4.22). GROUP NUMBER, DPO and, where drafts had them, FUA_NV and SYNC_NV are accepted. They
@@ -145,6 +149,18 @@ const struct scsi_op scsi_ops[] = {
 	{ "PERSISTENT RESERVE OUT, REGISTER AND MOVE",
 	  0x5f, 0x07, 10, OP_DIR_OUT, PRC_PR_OUT, OP_OTHERS,
 	  NULL, plan_change, { 0x5f, 0x07, 0xff, 0, 0, FF4, 0 } },
+	{ "EXTENDED COPY(LID1)", 0x83, 0x00, 16, OP_DIR_OUT, PRC_WRITE, 0,
+	  lu_copies, plan_copy, { 0x83, 0x00, 0, 0, 0, 0, 0, 0, 0, 0, FF4, 0, 0 } },
+	{ "POPULATE TOKEN", 0x83, 0x10, 16, OP_DIR_OUT, PRC_READ, 0,
+	  lu_copies, plan_copy, { 0x83, 0x10, 0, 0, 0, 0, FF4, FF4, 0x3f, 0 } },
+	{ "WRITE USING TOKEN", 0x83, 0x11, 16, OP_DIR_OUT, PRC_WRITE, OP_WRITE | OP_NO_DATA,
+	  lu_copies, plan_copy, { 0x83, 0x11, 0, 0, 0, 0, FF4, FF4, 0x3f, 0 } },
+	{ "RECEIVE COPY STATUS(LID1)", 0x84, 0x00, 16, OP_DIR_IN, PRC_READ, 0,
+	  lu_copies, plan_copy_report, { 0x84, 0x00, 0xff, 0, 0, 0, 0, 0, 0, 0, FF4, 0, 0 } },
+	{ "RECEIVE COPY OPERATING PARAMETERS", 0x84, 0x03, 16, OP_DIR_IN, PRC_READ, 0,
+	  lu_copies, plan_copy_parameters, { 0x84, 0x03, 0xff, 0, 0, 0, 0, 0, 0, 0, FF4, 0, 0 } },
+	{ "RECEIVE ROD TOKEN INFORMATION", 0x84, 0x07, 16, OP_DIR_IN, PRC_READ, 0,
+	  lu_copies, plan_copy_report, { 0x84, 0x07, FF4, 0, 0, 0, 0, FF4, 0, 0 } },
 	{ "READ(16)", 0x88, -1, 16, OP_DIR_IN, PRC_READ, OP_BLOCK | OP_TIMED,
 	  NULL, plan_read, { 0x88, 0x1a, FF8, FF4, 0x3f, 0 } },
 	{ "COMPARE AND WRITE", 0x89, -1, 16, OP_DIR_OUT, PRC_WRITE, OP_BLOCK | OP_TIMED | OP_WRITE,

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "scsi/copy.h"
 #include "scsi/mode.h"
 
 typedef void vpd_fn(const struct scsi_cmd *c, const struct lu_value *v, struct wcur *w);
@@ -128,6 +129,52 @@ static uint32_t blocks_of(const struct lu_value *v, uint64_t bytes)
 	return n > UINT32_MAX ? UINT32_MAX : (uint32_t)n;
 }
 
+/* Third-party copy. Windows only reads the first descriptor, and at most 255 bytes of the page. */
+static void vpd_8f_copy(const struct scsi_cmd *c, const struct lu_value *v, struct wcur *w)
+{
+	/* The list's length; for each opcode the number of service actions, and those; a pad. */
+	static const uint8_t commands[] = { 10,	  0x83, 3,    0x00, 0x10, 0x11,
+					    0x84, 3,	0x00, 0x03, 0x07, 0 };
+	static const uint8_t descriptors[] = { 2, XCOPY_SEGMENT_TYPE, XCOPY_CSCD_TYPE, 0 };
+
+	wcur_be16(w, 0x0000); /* block device ROD token limits */
+	wcur_be16(w, 0x20);
+	wcur_zero(w, 6);
+	wcur_be16(w, ODX_RANGES_MAX);
+	wcur_be32(w, ODX_LIFETIME_MAX_S);
+	wcur_be32(w, ODX_LIFETIME_S);
+	wcur_be64(w, blocks_of(v, ODX_MAX_BYTES));
+	wcur_be64(w, blocks_of(v, ODX_OPTIMAL_BYTES));
+
+	wcur_be16(w, 0x0001); /* supported commands */
+	wcur_be16(w, sizeof(commands));
+	wcur_put(w, commands, sizeof(commands));
+
+	wcur_be16(w, 0x0004); /* parameter data */
+	wcur_be16(w, 0x1c);
+	wcur_zero(w, 4);
+	wcur_be16(w, XCOPY_CSCDS_MAX);
+	wcur_be16(w, XCOPY_SEGMENTS_MAX);
+	wcur_be32(w, XCOPY_DESCRIPTORS_MAX);
+	wcur_zero(w, 16); /* no inline data */
+
+	wcur_be16(w, 0x0008); /* supported descriptors */
+	wcur_be16(w, sizeof(descriptors));
+	wcur_put(w, descriptors, sizeof(descriptors));
+
+	wcur_be16(w, 0x000c); /* supported CSCD descriptor IDs: only indexes into the list */
+	wcur_be16(w, 4);
+	wcur_zero(w, 4);
+
+	wcur_be16(w, 0x8001); /* general copy operations */
+	wcur_be16(w, 0x20);
+	wcur_be32(w, COPY_CONCURRENT);
+	wcur_be32(w, COPY_CONCURRENT);
+	wcur_be32(w, XCOPY_BLOCKS_MAX * v->block_size);
+	wcur_u8(w, (uint8_t)__builtin_ctz(v->block_size)); /* DATA SEGMENT GRANULARITY */
+	wcur_zero(w, 19);
+}
+
 static void vpd_b0_limits(const struct scsi_cmd *c, const struct lu_value *v, struct wcur *w)
 {
 	bool thin = lu_thin(v);
@@ -204,15 +251,18 @@ static const struct vpd_page vpd_pages[] = {
 	{ 0x83, vpd_83_identification },
 	{ 0x86, vpd_86_extended },
 	{ 0x87, vpd_87_mode_policy },
+	{ 0x8f, vpd_8f_copy },
 	{ 0xb0, vpd_b0_limits },
 	{ 0xb1, vpd_b1_characteristics },
 	{ 0xb2, vpd_b2_provisioning },
 	{ 0xb6, vpd_b6_zones },
 };
 
-/* The pages from B0h on belong to the type of the LU. */
+/* The pages from B0h on belong to the type of the LU, and 8Fh to copy offload. */
 static bool vpd_of_type(const struct lu_value *v, uint8_t code)
 {
+	if (code == 0x8f)
+		return v && lu_copies(v);
 	if (code < 0xb0 || !v)
 		return true;
 	return v->id->type != LU_TYPE_OPTICAL && (code != 0xb6 || v->id->type == LU_TYPE_ZONED);

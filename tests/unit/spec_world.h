@@ -137,6 +137,7 @@ static inline struct spec_world *spec_new(void)
 	s->w.v.target = &s->target;
 	s->w.target = s->target;
 	s->w.v.caps.atomic_max = 64 << 10;
+	s->w.v.copy_offload = true;
 	s->w.change = spec_change;
 	s->seq = 1;
 	for (unsigned i = 0; i < SPEC_NEXUSES; i++) {

@@ -41,6 +41,8 @@ struct step_world {
 	void (*between)(struct step_world *w, enum scsi_event ev);
 	/* The LU's home: answers a change in w->c.status and sense. NULL: GOOD, nothing changes. */
 	void (*change)(struct step_world *w);
+	/* The copy manager: answers in w->c. NULL: GOOD. */
+	void (*copy)(struct step_world *w);
 	/* The last command. */
 	struct scsi_cmd c;
 	unsigned nio, steps;
@@ -331,15 +333,18 @@ static inline const char *world_run(struct step_world *w, const uint8_t *cdb, si
 				w->change(w);
 			ev = SCSI_EV_CHANGED;
 			break;
-		case SCSI_COPY:
-			world_say(w, "copy; ");
-			world_end(w);
-			return w->trace;
 		case SCSI_RELAY:
 			world_say(w, "relay %u; ", c->need_out);
 			c->status = SAM_GOOD;
 			ev = SCSI_EV_RELAYED;
 			break;
+		case SCSI_COPY:
+			world_say(w, "copy; ");
+			c->status = SAM_GOOD;
+			if (w->copy)
+				w->copy(w);
+			world_end(w);
+			return w->trace;
 		case SCSI_IO:
 			world_buffers(w);
 			/* It may have to wait for others that use the same blocks. */

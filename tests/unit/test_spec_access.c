@@ -88,6 +88,13 @@ static const struct row rows[] = {
 	{ "WRITE ATOMIC(16)", { 0x9c, BLK(8) }, 4096, "CCACC", 'C' }, /* SBC-4's table */
 	{ "WRITE SAME(10)", { 0x41, [8] = 1 }, 512, "CCACC", 'C' },
 	{ "WRITE SAME(16)", { 0x93, BLK(1) }, 512, "CCACC", 'C' },
+	/* Copy offload. Whoever may create a token may also ask for it, and for the limits. */
+	{ "EXTENDED COPY(LID1)", { 0x83, 0x00, BLK(16) }, 16, "CCACC", 'C' },
+	{ "POPULATE TOKEN", { 0x83, 0x10, BLK(32) }, 32, "ACAAC", 'C' },
+	{ "WRITE USING TOKEN", { 0x83, 0x11, BLK(32) }, 32, "CCACC", 'C' },
+	{ "RECEIVE COPY STATUS(LID1)", { 0x84, 0x00, BLK(12) }, 12, "ACAAC", 'C' },
+	{ "RECEIVE COPY OPERATING PARAMETERS", { 0x84, 0x03, BLK(64) }, 64, "ACAAC", 'C' },
+	{ "RECEIVE ROD TOKEN INFORMATION", { 0x84, 0x07, BLK(64) }, 64, "ACAAC", 'C' },
 	/* Zones: what changes them counts as a write, and their state as data. */
 	{ "CLOSE ZONE", { 0x94, 1 }, 0, "CCACC", 'C', NULL, LU_TYPE_ZONED },
 	{ "FINISH ZONE", { 0x94, 2 }, 0, "CCACC", 'C', NULL, LU_TYPE_ZONED },

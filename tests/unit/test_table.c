@@ -102,6 +102,7 @@ static void world_type(struct step_world *w, const struct scsi_op *op)
 {
 	static const uint8_t types[] = { LU_TYPE_DISK, LU_TYPE_OPTICAL, LU_TYPE_ZONED };
 
+	w->v.copy_offload = true;
 	for (unsigned t = 0; t < sizeof(types); t++) {
 		w->id.type = types[t];
 		if (!op->supported || op->supported(&w->v))
