@@ -64,6 +64,15 @@ enum {
 	 */
 	IO_DISCARD_UNIT_MAX = 32 << 20,
 	IO_ZERO_UNIT_MAX = 16 << 20,
+	/*
+	 * ROD tokens of one initiator name, and of all; 2 KiB each. Windows never deletes one, but
+	 * uses each within milliseconds, so the oldest are evicted (target/lu/host_table.h).
+	 */
+	ODX_HOST_TOKENS_MAX = 512,
+	ODX_TOKENS_MAX = 8192,
+	/* The same for results of copy commands. Windows needs two commands for each token. */
+	COPY_HOST_RESULTS_MAX = 2 * ODX_HOST_TOKENS_MAX,
+	COPY_RESULTS_MAX = 2 * ODX_TOKENS_MAX,
 	/* Most bytes that one PRE-FETCH reads ahead, as it is only a hint. */
 	PREFETCH_MAX = 16 << 20,
 	/* COMPARE AND WRITE: VPD B0h MAXIMUM COMPARE AND WRITE LENGTH is one byte. */

@@ -30,4 +30,22 @@ static inline bool nexus_eq(const struct nexus *a, const struct nexus *b)
 	return a->tpgt == b->tpgt && nexus_same_iport(a, b);
 }
 
+static inline bool nexus_in(const struct nexus *list, uint32_t n, const struct nexus *who)
+{
+	for (uint32_t i = 0; i < n; i++)
+		if (nexus_eq(&list[i], who))
+			return true;
+	return false;
+}
+
+/* A hash of an initiator name (FNV-1a). */
+static inline uint32_t initiator_hash(const char *name)
+{
+	uint32_t h = 2166136261u;
+
+	for (const char *p = name; *p; p++)
+		h = (h ^ (uint8_t)*p) * 16777619u;
+	return h ^ h >> 16;
+}
+
 #endif

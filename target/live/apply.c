@@ -119,6 +119,7 @@ void apply_plan(const struct plan *p, struct served *next, void (*alive)(void))
 		cluster_renew(next->cfg);
 	}
 	renew_sessions(p->disks);
+	renew_tokens();
 	quiesce_release(held);
 	if (new_config)
 		net_forget();

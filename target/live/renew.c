@@ -7,6 +7,7 @@
 #include "target/base/mutate.h"
 #include "target/config/config_lookup.h"
 #include "target/loop/rcall.h"
+#include "target/lu/token.h"
 #include "target/manage/open.h"
 #include "target/net/admit.h"
 #include "target/net/conn.h"
@@ -172,15 +173,14 @@ void renew_record_luns(void)
 
 /* Its session may have ended before the reload, so that only its portal group is known. */
 static bool address_admitted(const struct config *cfg, const struct config_target *t,
-			     const struct nexus_ref *n)
+			     const struct nexus *n, const uint8_t peer[16])
 {
-	static const uint8_t unknown[sizeof(n->peer)];
+	static const uint8_t unknown[16];
 
-	if (!memcmp(n->peer, unknown, sizeof(unknown)))
+	if (!memcmp(peer, unknown, sizeof(unknown)))
 		return true;
 	for (const struct config_portal *p = cfg->portals; p < cfg->portals + cfg->nportals; p++)
-		if (p->group == n->nexus.tpgt &&
-		    !config_admit(cfg, t, n->nexus.initiator, p, n->peer).refused)
+		if (p->group == n->tpgt && !config_admit(cfg, t, n->initiator, p, peer).refused)
 			return true;
 	return false;
 }
@@ -188,7 +188,8 @@ static bool address_admitted(const struct config *cfg, const struct config_targe
 static bool may_write(const struct served *now, unsigned target, const struct lu *lu,
 		      const struct nexus_ref *n)
 {
-	return !n->revoked && address_admitted(now->cfg, &now->cfg->targets[target], n) &&
+	return !n->revoked &&
+	       address_admitted(now->cfg, &now->cfg->targets[target], &n->nexus, n->peer) &&
 	       served_right(now, lu, n->nexus.initiator) == RIGHT_WRITE;
 }
 
@@ -227,4 +228,24 @@ struct revoked_writes renew_revoked_writes(void)
 	if (!MUTATION(MUT_REVOKED_UNAWAITED))
 		rcall_each(revoked_here, &found);
 	return found;
+}
+
+/* ---- tokens ---------------------------------------------------------------------------------- */
+
+static bool creator_lost(const struct token_source *s)
+{
+	const struct served *now = served();
+	const enum lun_right had = s->readonly ? RIGHT_READ : RIGHT_WRITE;
+	const unsigned at = __atomic_load_n(&s->lu->node->at, __ATOMIC_RELAXED);
+
+	return served_right(now, s->lu, s->creator.initiator) < had ||
+	       !address_admitted(now->cfg, &now->cfg->targets[at], &s->creator, s->peer);
+}
+
+void renew_tokens(void)
+{
+	const struct served *now = served();
+
+	for (unsigned i = 0; i < now->nlus; i++)
+		tokens_review(now->lus[i], creator_lost);
 }

@@ -19,6 +19,9 @@
  */
 void renew_sessions(const uint64_t *disks);
 
+/* After that: revokes the tokens of hosts that have lost access to a LU, logged in or not. */
+void renew_tokens(void);
+
 /* Records which disks the hosts see, after new LUNs were opened (state/host_luns.h). */
 void renew_record_luns(void);
 

@@ -12,7 +12,9 @@
 #include "target/cluster/cluster.h"
 #include "target/lu/node.h"
 #include "target/log/log.h"
+#include "target/lu/host_table.h"
 #include "target/lu/lu.h"
+#include "target/lu/token.h"
 #include "target/lu/ua.h"
 #include "target/base/mutate.h"
 #include "target/lu/view.h"
@@ -75,6 +77,8 @@ void lu_free(struct lu *lu)
 {
 	if (!lu)
 		return;
+	tokens_free(lu);
+	host_tables_forget(lu->number);
 	for (unsigned i = 0; lu->views && i < reactor_count(); i++)
 		lu_ref_put(lu->views[i].value);
 	lu_ref_put(lu->value);
@@ -119,11 +123,7 @@ static void change_next(struct lu *lu);
  */
 static unsigned asked_slot(const struct nexus *who)
 {
-	uint32_t h = 2166136261u;
-
-	for (const char *p = who->initiator; *p; p++)
-		h = (h ^ (uint8_t)*p) * 16777619u;
-	return (h ^ h >> 16) % LU_ASKED;
+	return initiator_hash(who->initiator) % LU_ASKED;
 }
 
 /* Whether an initiator asks for a change with it. */

@@ -43,6 +43,7 @@ struct lun_map;
 struct node;
 struct opening;
 struct lu_cmd;
+struct lu_tokens;
 struct lu_view;
 struct saved;
 struct snapshot_set;
@@ -243,9 +244,10 @@ struct lu {
 	bool closing;	   /* atomic: closing_begin() was called */
 	unsigned quiesces; /* atomic: how many hold its commands (quiesce.h) */
 
-	struct lu_view *views; /* reactor_count() of them */
-	struct ua_table *uas;  /* ua.h */
-	struct rate rate;      /* its limits, shared by its hosts; rate_set() from any thread */
+	struct lu_view *views;	  /* reactor_count() of them */
+	struct ua_table *uas;	  /* ua.h */
+	struct lu_tokens *tokens; /* atomic: token.h; NULL: it has never had one */
+	struct rate rate;	  /* its limits, shared by its hosts; rate_set() from any thread */
 	/* Atomic: changes that are not decided, by hash of the initiator. */
 	unsigned asked[LU_ASKED];
 

@@ -10,6 +10,7 @@
 #include "target/base/mutate.h"
 #include "target/log/log.h"
 #include "target/lu/cmd_range.h"
+#include "target/lu/token.h"
 #include "target/lu/unflushed.h"
 #include "target/lu/view.h"
 #include "target/lu/write_hook.h"
@@ -73,6 +74,9 @@ static void unit_ended(struct lu_cmd *c)
 {
 	const struct io_req *io = &c->io;
 
+	/* A token may have been created while the unit was in the backend. */
+	if (io_changes_medium(io->op) && tokens_exist())
+		tokens_revoke_changed(c->gate->view->lu, io);
 	drains_step(c->gate->view, c);
 	lu_cmd_move(c, LU_CMD_IDLE);
 	c->gate->view->pending--;
@@ -251,6 +255,8 @@ enum lu_io lu_view_submit(struct lu_cmd *c, bool at_once)
 	io->buf = sio->area == AREA_NONE ? NULL : area + sio->area_off;
 	io->done = unit_done;
 	io->at_once = at_once;
+	if (changes && tokens_exist())
+		tokens_revoke_changed(p->lu, io);
 	if (!backend_submit(p->be, io)) {
 		c->refs++; /* until unit_done() */
 		return LU_IO_PENDING;

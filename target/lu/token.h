@@ -6,19 +6,24 @@
  * being ready here (offline, rollback, another gateway, removal). A reader therefore checks
  * token_state() after each read.
  *
- * Tokens are in memory only. All functions: any reactor.
+ * Tokens are in memory only. All functions: any reactor, unless a comment says otherwise.
  */
 #ifndef TARGET_LU_TOKEN_H
 #define TARGET_LU_TOKEN_H
 
+#include "backends/backend.h"
 #include "scsi/copy.h"
+#include "target/lu/nexus_ref.h"
 
 struct lu;
+struct lu_fx;
 
 /* What never changes in a token. */
 struct token_source {
 	struct lu *lu; /* valid until the end of a turn in which token_state() was COPY_DONE */
 	struct nexus creator;
+	uint8_t peer[16]; /* its address, as in struct nexus_ref */
+	bool readonly;	  /* the configuration restricted it to reading */
 	struct copy_range ranges[ODX_RANGES_MAX];
 	unsigned nranges;
 	uint64_t bytes;
@@ -28,9 +33,10 @@ struct token;
 
 /*
  * Creates a token for the ranges of `list`, and writes it to `out`. v is the LU's value on this
- * reactor. Returns COPY_DONE or COPY_NO_RESOURCES.
+ * reactor. At a limit an older token is evicted (host_table.h). Returns COPY_DONE or
+ * COPY_NO_RESOURCES.
  */
-enum copy_end token_create(struct lu *lu, const struct lu_value *v, const struct nexus *creator,
+enum copy_end token_create(struct lu *lu, const struct lu_value *v, const struct nexus_ref *creator,
 			   const struct odx_list *list, uint8_t out[ODX_TOKEN_LEN]);
 /*
  * Finds a valid token, and restarts its inactivity timeout. With COPY_DONE, *t is a reference, and
@@ -43,5 +49,31 @@ void token_put(struct token *t, bool delete);
 const struct token_source *token_source(const struct token *t);
 /* COPY_DONE while it is valid, then COPY_TOKEN_REVOKED. Takes no lock. */
 enum copy_end token_state(const struct token *t);
+
+/* ---- revocation ----------------------------------------------------------------------------- */
+
+/* Atomic: the valid tokens of all LUs. Every write reads it, so it has its own cache line. */
+extern struct token_count {
+	unsigned n;
+} __attribute__((aligned(64))) tokens_valid;
+
+/* Whether a change of a medium has to call tokens_revoke_changed(). */
+static inline bool tokens_exist(void)
+{
+	return __builtin_expect(__atomic_load_n(&tokens_valid.n, __ATOMIC_ACQUIRE) != 0, 0);
+}
+
+/* io, which changes the medium, begins or has ended. Takes a lock only near a token's ranges. */
+void tokens_revoke_changed(struct lu *lu, const struct io_req *io);
+/* A view gets the value v, by a change with the effects fx. */
+void tokens_publish(struct lu *lu, const struct lu_value *v, const struct lu_fx *fx);
+/*
+ * Revokes the tokens whose creator has lost access according to lost(), which must not block, and
+ * must judge by creator and peer alone. Any thread.
+ */
+void tokens_review(struct lu *lu, bool (*lost)(const struct token_source *s));
+/* After lu->closing was set, this also covers tokens that are created later. Any thread. */
+void tokens_revoke_all(struct lu *lu);
+void tokens_free(struct lu *lu); /* for lu_free() */
 
 #endif

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "target/base/mutate.h"
+#include "target/lu/token.h"
 #include "target/lu/ua.h"
 #include "target/lu/view.h"
 
@@ -64,14 +65,6 @@ static void publish_drained(struct drain *d)
 	reactor_send(p->lu->home, &p->note.msg);
 }
 
-static bool in_list(const struct nexus *list, uint32_t n, const struct nexus *who)
-{
-	for (uint32_t i = 0; i < n; i++)
-		if (nexus_eq(&list[i], who))
-			return true;
-	return false;
-}
-
 /*
  * Aborts a gate's commands. They answer TASK ABORTED if another nexus did it and TAS says so (SAM-5
  * 5.7). After its own reset a nexus gets that answer, too: tmf.c has already aborted in silence
@@ -107,14 +100,15 @@ void lu_view_publish(struct msg *m)
 	assert(p->state == VIEW_LIVE);
 	p->value = p->note.value;
 	p->note.value = NULL;
+	tokens_publish(p->lu, &p->value->v, fx);
 	lu_view_for_each_active(c, p)
-		mark(c, fx->abort_all || in_list(fx->abort, fx->nabort, &c->gate->nexus->nexus));
+		mark(c, fx->abort_all || nexus_in(fx->abort, fx->nabort, &c->gate->nexus->nexus));
 	cds_list_for_each_entry(g, &p->gates, link) {
 		gate_derive(&g->g, &p->value->v, &g->nexus->nexus);
 		/* A LU that was not ready may have loaded some after the gate was opened. */
 		ua_deliver(g, old->v.not_ready ? NULL : fx);
 		if (!MUTATION(MUT_NO_ABORT) &&
-		    (fx->abort_all || in_list(fx->abort, fx->nabort, &g->nexus->nexus)))
+		    (fx->abort_all || nexus_in(fx->abort, fx->nabort, &g->nexus->nexus)))
 			gate_abort(g, p->note.rq);
 	}
 	/*

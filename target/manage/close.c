@@ -10,6 +10,7 @@
 #include "target/loop/rcall.h"
 #include "target/loop/visit.h"
 #include "target/lu/quiesce.h"
+#include "target/lu/token.h"
 #include "target/lu/unflushed.h"
 #include "target/manage/daemon_state.h"
 #include "target/manage/last_flush.h"
@@ -81,6 +82,7 @@ struct quiesce *closing_begin(const struct closing *lus, unsigned n, unsigned ti
 
 	for (const struct closing *l = lus; l < lus + n; l++) {
 		__atomic_store_n(&l->lu->closing, true, __ATOMIC_RELEASE);
+		tokens_revoke_all(l->lu);
 		quiesce_add(q, l->lu);
 		if (l->lu->id.witness)
 			set_not_ready(l);

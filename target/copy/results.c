@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/copy/results.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "target/lu/host_table.h"
+
+/* One for each key. Each running command has a reference, and the last to end sets the result. */
+struct result_slot {
+	struct host_entry entry;
+	uint32_t list_id;
+	struct copy_result result;
+	char initiator[];
+};
+
+static void release(struct host_entry *e)
+{
+	free(caa_container_of(e, struct result_slot, entry));
+}
+
+static struct host_table table = {
+	.lock = PTHREAD_MUTEX_INITIALIZER,
+	.host_max = COPY_HOST_RESULTS_MAX,
+	.max = COPY_RESULTS_MAX,
+	.expired = host_table_remove,
+	.release = release,
+};
+
+static uint32_t hash_of(const struct result_key *key)
+{
+	return initiator_hash(key->initiator) + key->lu * 2654435761U + key->list_id;
+}
+
+static struct result_slot *find(const struct result_key *key)
+{
+	struct result_slot *s;
+
+	cds_hlist_for_each_entry_2(s, host_table_bucket(&table, hash_of(key)), entry.chain)
+		if (s->list_id == key->list_id && s->entry.lu == key->lu &&
+		    !strcmp(s->initiator, key->initiator))
+			return s;
+	return NULL;
+}
+
+static struct result_slot *slot_new(const struct result_key *key)
+{
+	const size_t size = strlen(key->initiator) + 1;
+	struct result_slot *s = calloc(1, sizeof(*s) + size);
+
+	if (!s)
+		return NULL;
+	s->entry.lu = key->lu;
+	s->list_id = key->list_id;
+	memcpy(s->initiator, key->initiator, size);
+	if (host_table_add(&table, &s->entry, key->initiator, hash_of(key)))
+		return s;
+	free(s);
+	return NULL;
+}
+
+enum copy_end result_begin(const struct result_key *key, enum copy_command command, bool shared,
+			   struct result_slot **slot)
+{
+	enum copy_end end = COPY_DONE;
+	struct result_slot *s;
+
+	pthread_mutex_lock(&table.lock);
+	s = find(key);
+	if (!s) {
+		s = slot_new(key);
+		end = s ? COPY_DONE : COPY_NO_RESOURCES;
+	} else if (s->entry.refs && !shared) {
+		end = COPY_IN_PROGRESS;
+	} else {
+		host_entry_get(&s->entry);
+	}
+	if (end == COPY_DONE) {
+		s->result = (struct copy_result){ .command = command, .running = true };
+		*slot = s;
+	}
+	pthread_mutex_unlock(&table.lock);
+	return end;
+}
+
+void result_end(struct result_slot *slot, const struct copy_result *r)
+{
+	pthread_mutex_lock(&table.lock);
+	if (slot->entry.refs == 1)
+		slot->result = *r;
+	slot->entry.expires_ms = reactor_now_ms() + ODX_LIFETIME_MAX_S * 1000ULL;
+	host_entry_put(&table, &slot->entry);
+	pthread_mutex_unlock(&table.lock);
+}
+
+bool result_find(const struct result_key *key, struct copy_result *r)
+{
+	const struct result_slot *s;
+
+	pthread_mutex_lock(&table.lock);
+	s = find(key);
+	if (s)
+		*r = s->result;
+	pthread_mutex_unlock(&table.lock);
+	return s;
+}
