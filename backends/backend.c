@@ -96,7 +96,11 @@ const uint8_t *backend_lend(struct backend *be, uint64_t off, uint64_t len)
 
 uint32_t backend_clone_align(const struct backend *to, const struct backend *from)
 {
-	return 0;
+	const struct backend_reflinks *a = &to->reflinks, *b = &from->reflinks;
+
+	if (backend_busy(to) || backend_busy(from) || to->caps.readonly)
+		return 0;
+	return a->dev == b->dev && a->align == b->align && a->nocow == b->nocow ? a->align : 0;
 }
 
 static void io_ended(struct io_req *io, int result)

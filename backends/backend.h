@@ -19,6 +19,7 @@
  *  - IO_QUERY has any len up to IO_UNIT_MAX. off does not count, nor does len of IO_CONTROL.
  *  - After IO_DISCARD and IO_ZERO the whole range reads back as zeroes, also its unaligned edges.
  *    With caps.discard_is_hint that holds for IO_ZERO only.
+ *  - IO_CLONE counts as a write of its range, and needs no flush of the source.
  *  - From open to close the descriptor for I/O has a lock, so that no other daemon uses the store.
  *  - I/O that a store cannot do ends with an error, not with an assert: -EROFS (a change of a
  *    read-only store), -EOPNOTSUPP (IO_DISCARD without caps.discard_granularity, IO_QUERY and
@@ -150,6 +151,13 @@ struct backend_space {
 	uint64_t grow; /* what this disk has not allocated yet */
 };
 
+/* Two backends can share blocks if these are equal, and align is not 0. */
+struct backend_reflinks {
+	uint64_t dev;	/* the file system */
+	uint32_t align; /* bytes */
+	bool nocow;	/* btrfs does not mix files with and without checksums */
+};
+
 struct backend {
 	const struct backend_ops *ops;
 	struct backend *next; /* the wrapped backend of a filter */
@@ -177,9 +185,10 @@ struct backend {
 	void *warn_arg;
 	/* Only through backing.h. */
 	const struct backing_chain *backing;
-	char image_id[IMAGE_ID_MAX]; /* of an RBD image that is open; see backend_image_id() */
-	char errbuf[256];	     /* why open failed, for the administrator */
-	char about[128];	     /* properties for the log: "engine=io_uring ..." */
+	struct backend_reflinks reflinks; /* valid unless busy; all 0 in a filter */
+	char image_id[IMAGE_ID_MAX];	  /* of an RBD image that is open; see backend_image_id() */
+	char errbuf[256];		  /* why open failed, for the administrator */
+	char about[128];		  /* properties for the log: "engine=io_uring ..." */
 };
 
 /* "read", "write", ...; never NULL. Any thread. */

@@ -123,6 +123,9 @@ static void file_submit(struct backend *be, struct io_req *io)
 	case IO_ZERO:
 		file_zero(f, io);
 		return;
+	case IO_CLONE:
+		file_clone(f, io);
+		return;
 	case IO_EXTENT:
 		file_extent(f, io);
 		return;
@@ -155,7 +158,7 @@ static int store_reflink(struct backend *be, int fd, uint64_t off, uint64_t len)
 
 	if (atomic_load_explicit(&f->cannot, memory_order_relaxed) & FILE_SHRANK)
 		return -ENXIO;
-	return f->device ? -EOPNOTSUPP : file_reflink(f->fd, fd, off, len);
+	return f->device ? -EOPNOTSUPP : file_reflink(f->fd, off, fd, off, len);
 }
 
 const struct backend_ops file_ops = {

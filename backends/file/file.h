@@ -7,7 +7,7 @@
  *	file_ahead.c	reading ahead
  *	file_cache.c	what is in the page cache, and whether the disk answers
  *	file_grow.c	a store that gets larger
- *	file_range.c	discard, zero, extents, space
+ *	file_range.c	discard, zero, clone, extents, space
  *	file_sync.c	flush and write-behind
  *	file_durable.c	writes that are durable when they are completed: on the thread of the file
  *	file_durable_direct.c	the same with O_DIRECT: in one step
@@ -163,9 +163,10 @@ int file_grow(struct backend *be, uint64_t size);
 
 /* ---- file_range.c ---- */
 
-/* IO_DISCARD, IO_ZERO, IO_EXTENT, IO_SPACE. Reactor. */
+/* IO_DISCARD, IO_ZERO, IO_CLONE, IO_EXTENT, IO_SPACE. Reactor. */
 void file_discard(struct file *f, struct io_req *io);
 void file_zero(struct file *f, struct io_req *io);
+void file_clone(struct file *f, struct io_req *io);
 void file_extent(struct file *f, struct io_req *io);
 void file_space(struct file *f, struct io_req *io);
 /* Whether fd, which has size bytes, supports punching holes. Does not change it. May block. */

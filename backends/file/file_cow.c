@@ -80,6 +80,15 @@ bool file_can_share(int fd)
 	       magic == MAGIC_OCFS2;
 }
 
+uint32_t file_reflink_align(int fd, bool *nocow)
+{
+	struct statfs fs;
+	int flags = 0;
+
+	*nocow = !ioctl(fd, FS_IOC_GETFLAGS, &flags) && flags & FS_NOCOW_FL;
+	return file_can_share(fd) && !fstatfs(fd, &fs) ? (uint32_t)fs.f_bsize : 0;
+}
+
 /*
  * btrfs shares blocks only between files that agree in FS_NOCOW_FL, which only an empty file can
  * change. Returns whether `to` has changed.
@@ -98,10 +107,10 @@ static bool copy_nocow(int from, int to)
 	return !ioctl(to, FS_IOC_SETFLAGS, &have);
 }
 
-int file_reflink(int from, int to, uint64_t off, uint64_t len)
+int file_reflink(int from, uint64_t from_off, int to, uint64_t off, uint64_t len)
 {
 	const struct file_clone_range range = {
-		.src_fd = from, .src_offset = off, .src_length = len, .dest_offset = off
+		.src_fd = from, .src_offset = from_off, .src_length = len, .dest_offset = off
 	};
 	int err;
 

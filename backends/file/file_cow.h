@@ -21,12 +21,18 @@ const char *file_cow(int fd);
 /* Whether the file system of fd has reflinks and reports shared extents. May block. Any thread. */
 bool file_can_share(int fd);
 /*
- * Makes [off, off + len) of the file `to` share its blocks with the same range of `from`; len is
- * not 0. The range is aligned to the file system's blocks, or ends where `from` ends and not before
- * the end of `to`. On btrfs `to` must be empty at the first call. Returns 0, -EOPNOTSUPP if the
- * range has to be copied instead, or another -errno. May block. Any thread.
+ * The alignment in bytes that file_reflink() needs for fd, or 0 if its file system has no reflinks.
+ * *nocow: whether it has FS_NOCOW_FL. May block. Any thread.
  */
-int file_reflink(int from, int to, uint64_t off, uint64_t len);
+uint32_t file_reflink_align(int fd, bool *nocow);
+/*
+ * Makes [off, off + len) of the file `to` share its blocks with those at from_off of `from`; len
+ * is not 0. The range is aligned to the file system's blocks, or ends where `from` ends and not
+ * before the end of `to`. On btrfs `to` must be empty at the first call, or agree with `from` in
+ * FS_NOCOW_FL. Returns 0, -EOPNOTSUPP if the range has to be copied instead, or another -errno. May
+ * block. Any thread.
+ */
+int file_reflink(int from, uint64_t from_off, int to, uint64_t off, uint64_t len);
 /*
  * Returns how many bytes of fd are shared with other files or snapshots, and so need new space when
  * they are overwritten; or -errno. It reads all extents, which may take seconds, and ends early

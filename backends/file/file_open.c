@@ -393,6 +393,10 @@ static int file_settle(struct backend *be, struct file *f)
 	}
 	if (!be->caps.discard_granularity || be->caps.discard_is_hint)
 		atomic_fetch_or(&f->cannot, FILE_NO_PUNCH);
+	/* Shared blocks need new space when they are written, which preallocation rules out. */
+	be->reflinks = (struct backend_reflinks){ .dev = f->dev };
+	if (!f->device && !f->preallocate)
+		be->reflinks.align = file_reflink_align(f->fd, &be->reflinks.nocow);
 	r = file_sync_init(&f->sync, f->fd, be->caps.size, f->name);
 	return r ? backend_fail(be, r, "%s: %s", f->path, strerror(-r)) : 0;
 }

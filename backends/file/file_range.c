@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The file backend: discard, zero, extents and space. */
+/* The file backend: discard, zero, clone, extents and space. */
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "backends/file/file.h"
+#include "backends/file/file_cow.h"
 #include "scsi/limits.h"
 
 /* A buffer for writing zeroes. Nobody writes to it, so it needs no memory. */
@@ -261,4 +262,44 @@ void file_space(struct file *f, struct io_req *io)
 	io->answer.space.used = io->be->caps.size;
 	io->answer.space.avail = 0;
 	backend_complete_later(io, 0);
+}
+
+/* ---- clone ----------------------------------------------------------------------------------- */
+
+/*
+ * The kernel writes out the dirty data of both ranges first, so a clone leaves nothing for
+ * write-behind, and fdatasync() of this file alone makes it durable. io->step is a descriptor of the
+ * source.
+ */
+static void clone_run(struct work *w)
+{
+	struct io_req *io = container(w, struct io_req, work);
+	struct file *f = io->be->priv;
+	int r;
+
+	file_disk_begin(f->sync.disk, 2 * FILE_CLEAN_MS);
+	r = file_reflink((int)io->step, io->source_off, f->fd, io->off, io->len);
+	file_disk_end_unused(f->sync.disk);
+	close((int)io->step);
+	io->result = file_result(f, io, r);
+}
+
+void file_clone(struct file *f, struct io_req *io)
+{
+	const struct file *from = io->source->priv;
+	int fd = -1;
+
+	/* Its own descriptor, because the source may be closed before a worker is free. */
+	if (!(atomic_load_explicit(&from->cannot, memory_order_relaxed) & FILE_SHRANK))
+		fd = fcntl(from->fd, F_DUPFD_CLOEXEC, 0);
+	if (fd < 0) {
+		backend_complete_later(io, -EOPNOTSUPP);
+		return;
+	}
+	io->step = (uint32_t)fd;
+	/* The range leaves the page cache. Other reactors find that out with their next read. */
+	for (uint64_t at = io->off >> FILE_CHUNK_LOG << FILE_CHUNK_LOG; at < io->off + io->len;
+	     at += 1 << FILE_CHUNK_LOG)
+		file_not_cached(f, at);
+	range_work(io, clone_run);
 }

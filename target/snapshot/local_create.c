@@ -508,7 +508,8 @@ static bool can_reflink(const struct snapshot_member *m, int fd)
 
 	if (from < 0)
 		return false;
-	can = !file_reflink(from, fd, 0, m->info.size < CHANGE_BLOCK ? m->info.size : CHANGE_BLOCK);
+	can = !file_reflink(from, 0, fd, 0,
+			    m->info.size < CHANGE_BLOCK ? m->info.size : CHANGE_BLOCK);
 	close(from);
 	return can && !ftruncate(fd, 0);
 }

@@ -138,7 +138,7 @@ static int share(struct run *run, struct snapshot_reader *r, int from, uint64_t 
 
 		err = left ? 0 : r->ops->extent(r, *off, &left, &kind);
 		n = kind == EXTENT_DATA && left > SHARE_MAX ? SHARE_MAX : left;
-		if (err || (kind == EXTENT_DATA && file_reflink(from, run->t->fd, *off, n)))
+		if (err || (kind == EXTENT_DATA && file_reflink(from, *off, run->t->fd, *off, n)))
 			break;
 		run->t->reflink |= kind == EXTENT_DATA;
 		err = kind == EXTENT_DATA ? advance(run, *off + n) : put_range(run, *off, NULL, n);
