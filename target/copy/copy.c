@@ -111,7 +111,7 @@ static void populate(struct runner *r)
 	else if (g->g.unready || !lu_copies(value_of(g)))
 		o.status = SAM_BUSY;
 	else
-		o.end = token_create(g->view->lu, value_of(g), &g->nexus->nexus, &list, token);
+		o.end = token_create(g->view->lu, value_of(g), g->nexus, &list, token);
 	o.bytes = o.end == COPY_DONE ? list.bytes : 0;
 	conclude(r, slot, &o, o.end == COPY_DONE ? token : NULL);
 }
