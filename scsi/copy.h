@@ -89,6 +89,8 @@ struct xcopy_list {
 };
 
 bool xcopy_parse(struct scsi_cmd *c, struct xcopy_list *list);
+/* Whether that end is the LU with this identity. */
+bool xcopy_names(const struct xcopy_end *end, const struct lu_ident *id);
 
 /* Why a copy command has ended. */
 enum copy_end {

@@ -20,6 +20,12 @@ void xcopy_cscd_encode(uint8_t *d, const struct lu_value *v)
 	put_be24(&d[29], v->block_size);
 }
 
+bool xcopy_names(const struct xcopy_end *end, const struct lu_ident *id)
+{
+	/* The first byte has the format, so equal designators have the same length. */
+	return lu_identified(id) && !memcmp(end->naa, id->naa, lu_naa_len(id->naa));
+}
+
 /* Reads the identification descriptor at byte `at`. LU ID TYPE means nothing in this type. */
 static bool parse_cscd(struct scsi_cmd *c, size_t at, struct xcopy_end *end)
 {

@@ -223,12 +223,8 @@ static enum copy_end xcopy_find(struct runner *r, const struct copy_session *s,
 {
 	for (unsigned i = 0; i < s->map->scsi.nluns; i++) {
 		const struct lu_ident *id = lu_known(s->map->lus[i]);
-		uint8_t naa[LU_NAA_LEN] = { 0 };
 
-		if (!lu_identified(id) || id->witness)
-			continue;
-		memcpy(naa, id->naa, lu_naa_len(id->naa));
-		if (!memcmp(naa, end->naa, sizeof(naa))) {
+		if (xcopy_names(end, id) && !id->witness) {
 			*g = s->gate(r, s->map->scsi.luns[i]);
 			return *g ? COPY_DONE : COPY_NO_RESOURCES;
 		}

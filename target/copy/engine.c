@@ -530,8 +530,8 @@ void copy_engine_start(struct copy_engine *e, const char *host)
 	stale_watch(waiting, &e->watch, &e->dst.gate->order,
 		    &(struct spans){ .all = { 0, UINT64_MAX } });
 	/* The parent had a watch of its own if it has waited (lu_cmd_announce()). */
-	if (parent->order.watch.ticket &&
-	    stale_marked(&parent->gate->view->lu->order.waiting, &parent->order.watch))
+	if (parent->gate == e->dst.gate && parent->order.watch.ticket &&
+	    stale_marked(waiting, &parent->order.watch))
 		stop(e, COPY_DESTINATION_FAILED, SAM_BUSY, (struct sense){ 0 });
 	order_exit(&parent->order);
 	if (side_ready(&e->src) && side_ready(&e->dst))

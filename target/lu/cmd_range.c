@@ -4,12 +4,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "scsi/copy.h"
 #include "scsi/medium.h"
 #include "scsi/plans.h"
 #include "scsi/table.h"
 #include "scsi/wire.h"
 
-enum { OPCODE_UNMAP = 0x42, UNMAP_HEADER = 8, UNMAP_DESCRIPTOR = 16 };
+enum { OPCODE_UNMAP = 0x42, UNMAP_HEADER = 8, UNMAP_DESCRIPTOR = 16, BLOCK_SIZE_MAX = 4096 };
 
 static uint32_t descriptor_count(const uint8_t *list, uint32_t len)
 {
@@ -51,17 +52,64 @@ static void narrow_to_list(struct span *range, const uint8_t *list, uint32_t len
 		*range = (struct span){ from * v->block_size, (to - from) * v->block_size };
 }
 
+/* These two are as cmd_range_expected(), for a command that has its whole parameter list. */
+static bool odx_range(struct span *range, struct scsi_cmd *c, const struct lu_value *v)
+{
+	uint64_t from = UINT64_MAX, to = 0;
+	struct odx_list list;
+
+	if (!odx_parse(c, v, &list) || !list.nranges)
+		return false;
+	for (const struct copy_range *r = list.ranges; r < list.ranges + list.nranges; r++) {
+		from = r->off < from ? r->off : from;
+		to = r->off + r->len > to ? r->off + r->len : to;
+	}
+	*range = (struct span){ from, to - from };
+	return true;
+}
+
+static bool xcopy_range(struct span *range, struct scsi_cmd *c, const struct lu_value *v)
+{
+	struct xcopy_list list;
+
+	if (!xcopy_parse(c, &list) || !list.has_segment || !list.blocks ||
+	    !xcopy_names(&list.dst, v->id) || !medium_inside(v, list.dst.lba, 0))
+		return false;
+	/* The count may be of the source's blocks. */
+	*range = (struct span){ list.dst.lba * v->block_size,
+				(uint64_t)list.blocks * (list.dst_blocks       ? v->block_size
+							 : list.src.block_size ? list.src.block_size
+									       : BLOCK_SIZE_MAX) };
+	return true;
+}
+
+/* An EXTENDED COPY to another LU than the addressed one is watched only from its start. */
+static bool copy_range(struct span *range, struct scsi_cmd *c, uint32_t received,
+		       const struct lu_value *v)
+{
+	const enum copy_command command = copy_command_of(c);
+
+	c->need_out = get_be32(&c->cdb[10]);
+	if (command == COPY_POPULATE_TOKEN)
+		return false;
+	if (!v || received < c->need_out)
+		return true;
+	return command == COPY_EXTENDED_COPY ? xcopy_range(range, c, v) : odx_range(range, c, v);
+}
+
 bool cmd_range_expected(struct span *range, const struct scsi_cmd *c, uint32_t received,
 			const struct lu_value *v)
 {
-	struct scsi_cmd copy = { .op = NULL };
+	struct scsi_cmd copy = { .out = c->out };
 	bool bad_sa;
 
 	memcpy(copy.cdb, c->cdb, sizeof(copy.cdb));
 	copy.op = scsi_op_find(copy.cdb, v, &bad_sa);
+	*range = (struct span){ 0, UINT64_MAX };
+	if (copy.op && copy.op->plan == plan_copy)
+		return copy_range(range, &copy, received, v);
 	if (!copy.op || !(copy.op->flags & OP_WRITE))
 		return false;
-	*range = (struct span){ 0, UINT64_MAX };
 	if (!v)
 		return true;
 	if (c->cdb[0] == OPCODE_UNMAP && received >= get_be16(&c->cdb[7]))

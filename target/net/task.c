@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "scsi/table.h"
+#include "target/copy/copy.h"
 #include "target/net/conn.h"
 #include "target/net/pace.h"
 #include "target/net/reply.h"
@@ -86,6 +87,33 @@ static enum runner_loan borrow(struct runner *r, const uint8_t *data)
 		return conn_later(t->session->conn, t, data) ? LOAN_LATER : LOAN_REFUSED;
 	t->lent = data;
 	return LOAN_TAKEN;
+}
+
+/* ---- copies --------------------------------------------------------------------------------- */
+
+static struct lun_gate *session_gate(struct runner *r, uint16_t lun)
+{
+	struct task_set *ts = session_task_set(task_of(r)->session, lun);
+
+	return ts ? &ts->gate : NULL;
+}
+
+static bool start_copy(struct runner *r)
+{
+	struct task *t = task_of(r);
+	const struct copy_session s = {
+		.map = t->session->map,
+		.host = pace_host(&t->session->nexus->nexus),
+		.gate = session_gate,
+	};
+
+	t->copy = copy_start(r, &s);
+	return t->copy;
+}
+
+static bool abort_copy(struct runner *r, bool abandon)
+{
+	return copy_abort(task_of(r)->copy, abandon);
 }
 
 /* ---- the end -------------------------------------------------------------------------------- */
@@ -222,6 +250,8 @@ static const struct runner_ops task_ops = {
 	.recall = conn_lent_copy,
 	.long_unit = long_unit,
 	.lost = lost,
+	.copy = start_copy,
+	.copy_abort = abort_copy,
 };
 
 struct task *task_new(void)
