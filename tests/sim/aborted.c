@@ -62,10 +62,12 @@ void aborted_window(const struct path *p, uint32_t exp, uint32_t max)
 
 /*
  * Whether a unit hangs and others must wait for it, because its command has not ended or it changes
- * the medium.
+ * the medium. A snapshot's read delays only the commands that snapshot_waits.c finds.
  */
 static bool in_the_way(const struct unit *u)
 {
+	if (!u->cmd && (u->op == IO_READ || u->op == IO_EXTENT))
+		return false;
 	return u->hangs &&
 	       (!u->cmd || !u->cmd->over || u->cmd->silent || io_changes_medium((enum io_op)u->op));
 }
@@ -95,11 +97,11 @@ void aborted_over(const struct cmd *c)
 
 /*
  * A disk cannot be closed while it has a request, even an aborted one. So a reload holds the I/O of
- * all its LUNs but witnesses while u hangs in one of them, until its time-out.
+ * all its LUNs but witnesses while a request hangs in one of them, until its time-out.
  */
-static void note_hold(const struct unit *u)
+void aborted_blocks_reload(unsigned lun)
 {
-	if (!u->hangs || !(closing.luns >> u->lun & 1) || closing.boot != sim_boot)
+	if (!(closing.luns >> lun & 1) || closing.boot != sim_boot)
 		return;
 	for (unsigned i = 0; i < LUNS; i++)
 		if (closing.luns >> i & 1 && !reload_lu(i)->id.witness)
@@ -109,7 +111,9 @@ static void note_hold(const struct unit *u)
 static void note_holds(void)
 {
 	for (const struct unit *u = orc.units; u; u = u->next)
-		note_hold(u);
+		if (u->hangs)
+			aborted_blocks_reload(u->lun);
+	snapshot_waits_note();
 }
 
 void aborted_closing(unsigned luns, unsigned timeout_ms)
@@ -122,7 +126,8 @@ void aborted_closing(unsigned luns, unsigned timeout_ms)
 
 void aborted_unit_end(const struct unit *u)
 {
-	note_hold(u);
+	if (u->hangs)
+		aborted_blocks_reload(u->lun);
 	if (in_the_way(u) || (u->hangs && gate_waits(u->lun)))
 		cleared[u->lun] = sim_now;
 }
@@ -130,7 +135,7 @@ void aborted_unit_end(const struct unit *u)
 /* A quiesce holds reads and writes before their first unit, and nothing else. */
 static bool can_be_held(const struct cmd *c)
 {
-	return !c->begun && (c->kind == K_READ || cmd_writes(c));
+	return !c->begun && cmd_uses_medium(c);
 }
 
 /* Whether d was in c's task set at time t. */
@@ -162,12 +167,11 @@ void aborted_answer(const struct cmd *c)
 {
 	uint64_t since = c->consumed > cleared[c->lun] ? c->consumed : cleared[c->lun];
 
-	/* Snapshots add waits of their own, which the cases bound. */
-	if (world.snapshots)
-		return;
 	if (!world.hangs || !c->consumed || c->silent || sim_now - since < WAIT_MOST)
 		return;
 	note_holds();
+	if (c->snapshot_delay && sim_now - c->snapshot_delay < WAIT_MOST)
+		return;
 	if (sim_now - held[c->lun] < WAIT_MOST && was_held(c, sim_now - WAIT_MOST))
 		return;
 	for (const struct unit *u = orc.units; u; u = u->next)

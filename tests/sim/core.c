@@ -309,7 +309,7 @@ bool mem_leaks(void)
 
 		if (!table[i].p || table[i].p == GONE)
 			continue;
-		if (mem_pooled(table[i].who, table[i].n, name, sizeof(name)))
+		if (mem_pooled(table[i].p, table[i].who, table[i].n, name, sizeof(name)))
 			continue;
 		printf("left over: %zu bytes from %s\n", table[i].n, name);
 		bad = true;

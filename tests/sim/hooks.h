@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Functions that the daemon's object files call here instead of the C library, the kernel and two
+ * Functions that the daemon's object files call here instead of the C library, the kernel and a few
  * functions of the daemon. Only the symbol names in the object files are replaced (tests.mk,
  * tests/sim/symbols), so the daemon's code is the same machine code as in the real daemon.
  */
@@ -28,10 +28,10 @@ void *sim_realloc(void *p, size_t n);
 char *sim_strdup(const char *s);
 void sim_free(void *p);
 /*
- * Whether the code at `who` (a return address) belongs to a pool that keeps its memory until the
- * end by design.
+ * Whether the daemon keeps a block until the end by design: in a pool, or as the result of a job.
+ * who: the return address of its allocation.
  */
-bool mem_pooled(void *who, size_t bytes, char *name, size_t len);
+bool mem_pooled(const void *block, void *who, size_t bytes, char *name, size_t len);
 
 /* os.c */
 int sim_open(const char *path, int flags, ...);
@@ -76,6 +76,11 @@ struct config_lun;
 struct lu;
 struct snapshot_set *sim_snapshot_set_new(struct lu *lu, const struct config_lun *l,
 					  const char *data_dir, const char *state_dir);
+
+/* snapshot_waits.c */
+struct quiesce;
+struct tracker *sim_tracker_new(struct lu *lu);
+void sim_quiesce_release_wait(struct quiesce *q);
 
 /* reload.c */
 int sim_usleep(useconds_t us);

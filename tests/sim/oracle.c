@@ -27,6 +27,11 @@ bool cmd_writes(const struct cmd *c)
 	       c->kind == K_ORW;
 }
 
+bool cmd_uses_medium(const struct cmd *c)
+{
+	return c->kind == K_READ || cmd_writes(c);
+}
+
 void oracle_sent(struct cmd *c)
 {
 	c->answered_at_send = (uint64_t)orc.lus[c->lun].answered;
@@ -40,6 +45,7 @@ void cmd_over(struct cmd *c)
 {
 	if (c->over)
 		return;
+	snapshot_waits_note();
 	c->over = true;
 	c->ended = sim_now;
 	path_cmd_over(c->path, c->lun);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Shared by the oracle's files: oracle.c, changes.c, aborted.c, loss.c. */
+/* Shared by the oracle's files: oracle.c, changes.c, aborted.c, snapshot_waits.c, loss.c. */
 #ifndef TESTS_SIM_ORACLE_H
 #define TESTS_SIM_ORACLE_H
 
@@ -121,11 +121,16 @@ void aborted_over(const struct cmd *c);
 void aborted_unit_end(const struct unit *u);
 /* A reload begins to quiesce these LUNs, as bits. With 0 it has released them. */
 void aborted_closing(unsigned luns, unsigned timeout_ms);
+/* A reload that quiesces this LUN now has a good reason to wait. */
+void aborted_blocks_reload(unsigned lun);
 void aborted_answer(const struct cmd *c);
 void aborted_change(struct change *ch, const char *why);
 void aborted_seen(const struct cmd *c);
 void aborted_changes_check(unsigned lun);
 bool aborted_value(unsigned lun, int64_t value);
+
+/* snapshot_waits.c: updates cmd.snapshot_delay. Call it before a command is over. */
+void snapshot_waits_note(void);
 
 /* loss.c */
 void loss_start(void);

@@ -245,6 +245,9 @@ struct cmd {
 	bool must_loss;	    /* had to */
 	int64_t change;	    /* PR OUT and the like: number of its change, or -1 */
 	unsigned running;   /* units in the backend */
+
+	bool waits_for_capture;	 /* the write hook has not admitted its next unit */
+	uint64_t snapshot_delay; /* the last time when a snapshot delayed it; 0: never */
 };
 
 /* A unit of I/O between hand-over and end. */
@@ -270,6 +273,7 @@ struct unit {
 void oracle_start(unsigned paths);
 void oracle_stop(void);
 bool cmd_writes(const struct cmd *c);
+bool cmd_uses_medium(const struct cmd *c); /* it reads or writes */
 void oracle_sent(struct cmd *c);
 void oracle_answer(struct cmd *c); /* the last byte of the answer left the daemon */
 /* only: of ABORT TASK; NULL: the path's task set on the LU, or on all. */

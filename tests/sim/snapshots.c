@@ -163,6 +163,18 @@ bool shot_wait(struct shot *s)
 	return s->state == SHOT_COMPLETE;
 }
 
+bool snapshots_remember(const void *block, size_t bytes)
+{
+	const struct snapshot_job *j = block;
+	struct snapshot_progress progress;
+
+	for (const struct shot *s = shots.v; bytes == sizeof(*j) && s < shots.v + shots.n; s++)
+		if (s->job == j->id)
+			return snapshot_job_progress(s->job, &progress) &&
+			       progress.stage >= SNAPSHOT_DONE;
+	return false;
+}
+
 bool shot_delete(struct shot *s, unsigned lun)
 {
 	struct snapshot_request rq = { .op = SNAPSHOT_DELETE, .sets = { set_of(lun) }, .nsets = 1 };

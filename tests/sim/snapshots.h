@@ -48,6 +48,9 @@ void snapshots_kill(void); /* the daemon has died */
 void snapshots_block(unsigned lun, uint64_t block, const uint8_t *data);
 void snapshots_moment(void);
 
+/* Whether a block of the daemon is the ended job of a shot, whose result it still reports. */
+bool snapshots_remember(const void *block, size_t bytes);
+
 /* Starts a job, and does not wait. */
 struct shot *shot_begin(unsigned luns, bool temporary);
 /* Waits for the end of its job. Returns whether it is complete. */

@@ -20,7 +20,6 @@
 #include "target/manage/open.h"
 #include "target/manage/openers.h"
 #include "target/manage/opening.h"
-#include "target/snapshot/provider.h"
 #include "target/observe/witness.h"
 #include "target/lu/unflushed.h"
 #include "tests/sim/cases.h"
@@ -280,7 +279,7 @@ static const char *function_at(void *who)
 	return known[i].name;
 }
 
-bool mem_pooled(void *who, size_t bytes, char *name, size_t len)
+bool mem_pooled(const void *block, void *who, size_t bytes, char *name, size_t len)
 {
 	static const struct {
 		void *fn;
@@ -290,7 +289,7 @@ bool mem_pooled(void *who, size_t bytes, char *name, size_t len)
 		{ (void *)(uintptr_t)conn_tx, 512 },
 	};
 
-	if (world.snapshots && bytes == sizeof(struct snapshot_job)) /* results are remembered */
+	if (world.snapshots && snapshots_remember(block, bytes))
 		return true;
 	for (unsigned i = 0; i < sizeof(pools) / sizeof(pools[0]); i++)
 		if ((char *)who >= (char *)pools[i].fn &&
