@@ -120,7 +120,7 @@ deb:
 	@ls $(B)/deb/*.deb
 
 clean:
-	rm -rf $(B) $(B)-asan $(B)-tsan $(B)-cover
+	rm -rf $(B) $(B)-asan $(B)-tsan $(B)-cover $(B)-fuzz
 
 include tests/tests.mk
 

@@ -214,11 +214,11 @@ prepare-kernels:
 asan tsan: prepare-san
 	@$(call RUN_JOBS,--shard san $@)
 
-# make fuzz T=60: each fuzzer for so many seconds
+# make fuzz T=60: each fuzzer for so many seconds. Unlike a replay of the corpora, that needs coverage counters in the libraries.
 T ?= 60
 fuzz:
-	@$(MAKE) --no-print-directory CC=clang SAN=address,undefined B=$(B)-asan fuzzers
-	@T=$(T) tests/fuzz/run.sh $(B)-asan
+	@$(MAKE) --no-print-directory CC=clang SAN=address,undefined,fuzzer-no-link B=$(B)-fuzz fuzzers
+	@T=$(T) tests/fuzz/run.sh $(B)-fuzz
 
 # Mutation testing. tests/mutate/README.md describes the variables.
 mutate:

@@ -38,9 +38,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	}
 	if (size < 8)
 		return 0;
-	for (size_t at = 8, end = 8 + (size_t)get_be16(data + 2); at + 16 <= end; at += 16) {
-		assert(at + 16 <= size);
+	/* A descriptor that either length cuts is ignored (SBC-3 5.28.2). */
+	for (size_t at = 8, end = 8 + (size_t)get_be16(data + 2); at + 16 <= end && at + 16 <= size;
+	     at += 16)
 		check_zero(get_be64(data + at), get_be32(data + at + 8));
-	}
 	return 0;
 }
