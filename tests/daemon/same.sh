@@ -66,12 +66,16 @@ hf lun add "$IQN:t" b "path=$dev" readonly=on
 ok "lun add: nobody writes" [ $rc = 0 ]
 ok "it ends with both" finish TERM
 whole=$dev
-loop "$D/disk.img"
+# With the same offset they would have one disk label, and the second LUN would be refused if the first had already written it.
+set_up loop --offset $((4 << 20)) "$D/disk.img"
 warned "$dev" "$whole" "two loop devices of a file" "ready shared"
+ok "it starts when both have their labels" start "$D/a.yaml"
+ok "and they are the same as before" soon states "ready shared"
+ok "it ends again" finish TERM
 
-loop --sizelimit $((8 << 20)) "$D/disk.img"
+set_up loop --sizelimit $((8 << 20)) "$D/disk.img"
 first=$dev
-loop --offset $((8 << 20)) "$D/disk.img"
+set_up loop --offset $((8 << 20)) "$D/disk.img"
 config "$first" "$dev"
 check
 ok "--check: two halves of a file" [ $rc = 0 ]
