@@ -20,6 +20,7 @@
 
 #include "target/base/mutate.h"
 #include "target/log/log.h"
+#include "target/state/state_file.h"
 #include "target/capture/capture_impl.h"
 
 enum {
@@ -77,19 +78,6 @@ static int check_space(const struct capture *c, uint64_t needed)
 	return (uint64_t)fs.f_bavail * fs.f_frsize < c->o.min_free + needed ? -ENOSPC : 0;
 }
 
-static int write_all(int fd, const uint8_t *data, uint64_t len, uint64_t off)
-{
-	for (uint64_t at = 0; at < len;) {
-		const ssize_t n = pwrite(fd, data + at, len - at, (off_t)(off + at));
-
-		if (n > 0)
-			at += (uint64_t)n;
-		else if (!n || errno != EINTR)
-			return n ? -errno : -EIO;
-	}
-	return 0;
-}
-
 /* Returns the end of the pages from `at` on that are all zeroes, or that are not. */
 static uint64_t skip_pages(const uint8_t *data, uint64_t at, uint64_t len, bool zeroes)
 {
@@ -110,7 +98,7 @@ static void write_run(struct work *w)
 	while (at < len && !s->result && capture_is_open(s->capture)) {
 		const uint64_t end = skip_pages(s->buf, at, len, false);
 
-		s->result = write_all(s->capture->o.fd, s->buf + at, end - at, step_off(s) + at);
+		s->result = state_write(s->capture->o.fd, s->buf + at, end - at, step_off(s) + at);
 		s->stored += end - at;
 		at = skip_pages(s->buf, end, len, true);
 	}

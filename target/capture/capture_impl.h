@@ -14,6 +14,7 @@
 #include <errno.h>
 
 #include "target/base/completion.h"
+#include "target/base/min.h"
 #include "target/lu/write_hook.h"
 #include "target/capture/bitmap.h"
 #include "target/capture/capture.h"
@@ -112,11 +113,6 @@ struct capture {
 static inline bool capture_is_open(const struct capture *c)
 {
 	return !__atomic_load_n(&c->outcome, __ATOMIC_ACQUIRE);
-}
-
-static inline uint64_t min_u64(uint64_t a, uint64_t b)
-{
-	return a < b ? a : b;
 }
 
 /* Where a range begins; the size, for the end of the last one. */

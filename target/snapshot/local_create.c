@@ -139,11 +139,11 @@ static uint64_t copy_size(const struct config_lun *l, uint64_t size, uint64_t ro
 	fd = open(l->path, O_RDONLY | O_CLOEXEC);
 	if (fd < 0)
 		return size;
-	for (off_t data, hole = 0; (data = lseek(fd, hole, SEEK_DATA)) >= 0;) {
-		hole = lseek(fd, data, SEEK_HOLE);
-		if (hole <= data)
-			break;
-		bytes += (uint64_t)(hole - data);
+	for (uint64_t off = 0, len; off < size; off += len) {
+		bool zero;
+
+		len = local_extent(fd, off, size, &zero);
+		bytes += zero ? 0 : len;
 	}
 	close(fd);
 	return bytes;

@@ -5,8 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/stat.h>
+#include <unistd.h>
 
+#include "target/base/min.h"
 #include "target/snapshot/local.h"
 
 enum {
@@ -66,25 +67,18 @@ static struct local_reader *local(struct snapshot_reader *r)
 	return caa_container_of(r, struct local_reader, r);
 }
 
-static uint64_t min64(uint64_t a, uint64_t b)
+uint64_t local_extent(int fd, uint64_t off, uint64_t size, bool *zero)
 {
-	return a < b ? a : b;
-}
+	const off_t data = lseek(fd, (off_t)off, SEEK_DATA);
+	uint64_t end = data >= 0 ? (uint64_t)data / ALIGN * ALIGN : errno == ENXIO ? size : off;
 
-/* A device has no holes, and whatever is not known to be one is data. */
-static void file_extent(struct local_reader *l, uint64_t off)
-{
-	const uint64_t size = l->r.info.size;
-	const off_t data = lseek(l->fd, (off_t)off, SEEK_DATA);
-	off_t hole;
+	*zero = end > off;
+	if (!*zero) {
+		const off_t hole = data < 0 ? -1 : lseek(fd, data, SEEK_HOLE);
 
-	l->from = off;
-	l->to = data >= 0 ? (uint64_t)data / ALIGN * ALIGN : errno == ENXIO ? size : off;
-	l->zero = l->to > off;
-	if (l->zero)
-		return;
-	hole = data < 0 ? -1 : lseek(l->fd, data, SEEK_HOLE);
-	l->to = hole > data ? ((uint64_t)hole + ALIGN - 1) / ALIGN * ALIGN : size;
+		end = hole > data ? ((uint64_t)hole + ALIGN - 1) / ALIGN * ALIGN : size;
+	}
+	return min_u64(end, size) - off;
 }
 
 static int extent(struct snapshot_reader *r, uint64_t off, uint64_t *len, enum extent_kind *kind)
@@ -100,17 +94,16 @@ static int extent(struct snapshot_reader *r, uint64_t off, uint64_t *len, enum e
 		uint64_t found = r->info.size - off;
 		int err = 0;
 
-		if (l->temporary) {
+		if (l->temporary)
 			err = capture_extent(l->temporary->capture, off, &found, &l->zero);
-			l->from = off;
-			l->to = err ? off : off + found;
-		} else {
-			file_extent(l, off);
-		}
+		else
+			found = local_extent(l->fd, off, r->info.size, &l->zero);
+		l->from = off;
+		l->to = err ? off : off + found;
 		if (err)
 			return err;
 	}
-	*len = min64(*len, l->to - off);
+	*len = min_u64(*len, l->to - off);
 	*kind = l->zero ? EXTENT_ZERO : EXTENT_DATA;
 	return 0;
 }
@@ -127,13 +120,13 @@ static void read_ahead(struct local_reader *l, uint64_t off, size_t len)
 
 		if (change_map_extent(l->changes, l->ahead, l->r.info.size, &run)) {
 			/* One request reads no more than the device's readahead window. */
-			run = min64(run, 2ULL * CHANGE_BLOCK);
+			run = min_u64(run, 2ULL * CHANGE_BLOCK);
 			posix_fadvise(l->fd, (off_t)l->ahead, (off_t)run, POSIX_FADV_WILLNEED);
 			l->ahead_bytes += run;
 		}
 		l->ahead += run;
 	}
-	l->ahead_bytes -= min64(len, l->ahead_bytes);
+	l->ahead_bytes -= min_u64(len, l->ahead_bytes);
 }
 
 static int read_data(struct snapshot_reader *r, uint64_t off, void *buf, size_t len)

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "target/log/log.h"
+#include "target/snapshot/local.h"
 #include "target/snapshot/restore.h"
 #include "target/state/mark.h"
 
@@ -79,14 +80,10 @@ static int present_extent(struct snapshot_reader *r, uint64_t off, uint64_t *len
 			  enum extent_kind *kind)
 {
 	const int fd = caa_container_of(r, struct present, reader)->store->fd;
-	off_t end = lseek(fd, (off_t)off, SEEK_DATA);
+	bool zero;
 
-	/* Devices do not know SEEK_DATA. */
-	*kind = end > (off_t)off || (end < 0 && errno == ENXIO) ? EXTENT_ZERO : EXTENT_DATA;
-	if (end == (off_t)off)
-		end = lseek(fd, (off_t)off, SEEK_HOLE);
-	*len = (end > (off_t)off && (uint64_t)end < r->info.size ? (uint64_t)end : r->info.size) -
-	       off;
+	*len = local_extent(fd, off, r->info.size, &zero);
+	*kind = zero ? EXTENT_ZERO : EXTENT_DATA;
 	return 0;
 }
 

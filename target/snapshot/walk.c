@@ -5,14 +5,10 @@
 #include <isa-l.h>
 #include <stdlib.h>
 
+#include "target/base/min.h"
 #include "target/snapshot/reader.h"
 
 enum { BLOCK = 64 << 10 };
-
-static uint64_t min(uint64_t a, uint64_t b)
-{
-	return a < b ? a : b;
-}
 
 /* Passes on what was read at off, as runs of blocks that are all zeroes or not. */
 static int split(uint64_t off, uint8_t *buf, size_t len, snapshot_range_fn *fn, void *arg)
@@ -23,7 +19,7 @@ static int split(uint64_t off, uint8_t *buf, size_t len, snapshot_range_fn *fn, 
 	for (size_t at = 0, n; at < len; at += n) {
 		const bool was = zero;
 
-		n = (size_t)min(BLOCK - (off + at) % BLOCK, len - at);
+		n = (size_t)min_u64(BLOCK - (off + at) % BLOCK, len - at);
 		zero = !isal_zero_detect(buf + at, n);
 		if (at && zero != was) {
 			const int err = fn(arg, off + start, was ? NULL : buf + start, at - start);
@@ -49,11 +45,11 @@ int snapshot_walk(struct snapshot_reader *r, uint64_t off, uint64_t end, snapsho
 		if (err)
 			break;
 		assert(left);
-		n = min(left, end - off);
+		n = min_u64(left, end - off);
 		if (kind == EXTENT_ZERO) {
 			err = fn(arg, off, NULL, n);
 		} else if (kind == EXTENT_DATA) {
-			n = min(n, SNAPSHOT_READ_MAX - off % BLOCK);
+			n = min_u64(n, SNAPSHOT_READ_MAX - off % BLOCK);
 			err = r->ops->read(r, off, buf, n) ?: split(off, buf, n, fn, arg);
 		}
 	}
