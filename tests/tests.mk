@@ -130,7 +130,7 @@ $(B)/obj-mutants/%.o: %.c
 # Names are exchanged in two steps: of two functions in target/ only, then of the C library's.
 define sim-daemon
 	@mkdir -p $(@D)
-	@ld -r --wrap=snapshot_set_new -o $@.target $(filter $(1)/target/%,$^)
+	@ld -r --wrap=snapshot_set_new --wrap=tracker_new --wrap=quiesce_release_wait -o $@.target $(filter $(1)/target/%,$^)
 	@objcopy $(SIM_RENAME) $@.target
 	@ld -r -T tests/sim/sections.ld -o $@ $(B)/obj/tests/sim/first.o $@.target $(filter $(B)/obj/backends/%,$^) \
 		$(B)/obj/tests/sim/last.o
@@ -214,11 +214,11 @@ prepare-kernels:
 asan tsan: prepare-san
 	@$(call RUN_JOBS,--shard san $@)
 
-# make fuzz T=60: each fuzzer for so many seconds
+# make fuzz T=60: each fuzzer for so many seconds. Unlike a replay of the corpora, that needs coverage counters in the libraries.
 T ?= 60
 fuzz:
-	@$(MAKE) --no-print-directory CC=clang SAN=address,undefined B=$(B)-asan fuzzers
-	@T=$(T) tests/fuzz/run.sh $(B)-asan
+	@$(MAKE) --no-print-directory CC=clang SAN=address,undefined,fuzzer-no-link B=$(B)-fuzz fuzzers
+	@T=$(T) tests/fuzz/run.sh $(B)-fuzz
 
 # Mutation testing. tests/mutate/README.md describes the variables.
 mutate:
