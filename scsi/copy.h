@@ -104,7 +104,7 @@ enum copy_end {
 	COPY_TOKEN_REVOKED, /* its data has changed, or its creator has lost access */
 	COPY_UNREACHABLE,   /* no such LU for this session, on another gateway, or switched off */
 	COPY_OUT_OF_RANGE,  /* EXTENDED COPY: beyond the end of a LU */
-	COPY_BAD_LAYOUT, /* not whole blocks of both LUs; overlap; an offset beyond the token's data */
+	COPY_BAD_LAYOUT,    /* not whole blocks of both LUs, overlap, or beyond the token */
 	COPY_SOURCE_FAILED,
 	COPY_DESTINATION_FAILED,
 };

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "target/base/min.h"
 #include "target/base/mutate.h"
 #include "target/copy/child.h"
 
@@ -22,11 +23,6 @@ static const struct lu_value *value_of(const struct copy_side *s)
 	return &s->gate->view->value->v;
 }
 
-static uint64_t smaller(uint64_t a, uint64_t b)
-{
-	return a < b ? a : b;
-}
-
 /* The rest of the range that has byte `pos` of the copy. */
 static struct copy_range range_at(const struct copy_side *s, uint64_t pos)
 {
@@ -42,9 +38,9 @@ static struct copy_range range_at(const struct copy_side *s, uint64_t pos)
 /* How many bytes from `pos` on are contiguous on both LUs. */
 static uint64_t contiguous(const struct copy_engine *e, uint64_t pos)
 {
-	const uint64_t len = smaller(range_at(&e->dst, pos).len, e->bytes - pos);
+	const uint64_t len = min_u64(range_at(&e->dst, pos).len, e->bytes - pos);
 
-	return e->src.gate ? smaller(len, range_at(&e->src, pos).len) : len;
+	return e->src.gate ? min_u64(len, range_at(&e->src, pos).len) : len;
 }
 
 /* The larger of the two block sizes. */
@@ -201,7 +197,7 @@ static void probe_ended(struct copy_engine *e, const struct copy_piece *p)
 
 	/* After an error the read tells more. */
 	e->hole = len && !answer->extent.mapped;
-	e->probed = p->pos + smaller(len ? len : IO_UNIT_MAX, p->len);
+	e->probed = p->pos + min_u64(len ? len : IO_UNIT_MAX, p->len);
 }
 
 /*
@@ -279,7 +275,7 @@ static uint64_t clone_len(const struct copy_engine *e, uint64_t len)
 		return 0;
 	if (align < common_block(e))
 		align = common_block(e);
-	return smaller(len, CLONE_MAX) / align * align;
+	return min_u64(len, CLONE_MAX) / align * align;
 }
 
 static struct copy_piece choose(const struct copy_engine *e)
@@ -289,18 +285,18 @@ static struct copy_piece choose(const struct copy_engine *e)
 	uint64_t n;
 
 	if (!e->src.gate)
-		return (struct copy_piece){ e->next, smaller(len, IO_ZERO_UNIT_MAX), IO_ZERO };
+		return (struct copy_piece){ e->next, min_u64(len, IO_ZERO_UNIT_MAX), IO_ZERO };
 	n = clone_len(e, len);
 	if (n)
 		return (struct copy_piece){ e->next, n, IO_CLONE };
 	if (e->probed > e->next) {
-		n = smaller(e->probed - e->next, e->hole ? IO_ZERO_UNIT_MAX : IO_UNIT_MAX);
+		n = min_u64(e->probed - e->next, e->hole ? IO_ZERO_UNIT_MAX : IO_UNIT_MAX);
 		return (struct copy_piece){ e->next, n, e->hole ? IO_ZERO : IO_READ };
 	}
 	src = value_of(&e->src);
 	if (src->caps.extents && lu_unmap_zeroes(src) && source_unlocked(e))
-		return (struct copy_piece){ e->next, smaller(len, ODX_MAX_BYTES), IO_EXTENT };
-	return (struct copy_piece){ e->next, smaller(len, IO_UNIT_MAX), IO_READ };
+		return (struct copy_piece){ e->next, min_u64(len, ODX_MAX_BYTES), IO_EXTENT };
+	return (struct copy_piece){ e->next, min_u64(len, IO_UNIT_MAX), IO_READ };
 }
 
 /*
@@ -488,9 +484,9 @@ static uint64_t step(struct copy_engine *e)
 	if (!stopped(e) && e->deadline_ns && reactor_now() >= e->deadline_ns)
 		stop_for(e, COPY_SHORT);
 	if (!stopped(e))
-		ns = smaller(ns, produce(e));
+		ns = min_u64(ns, produce(e));
 	if (!stopped(e))
-		return e->deadline_ns ? smaller(ns, e->deadline_ns - reactor_now()) : ns;
+		return e->deadline_ns ? min_u64(ns, e->deadline_ns - reactor_now()) : ns;
 	if (wind_down(e, gate_aborted(e), false)) {
 		/* The removal of the source must not wait for the destination's disk. */
 		if (side_aborted(e, &e->src) || !source_valid(e)) {
