@@ -7,8 +7,9 @@
  * - GOOD: all was written.
  * - 0D/04 with COPY ABORTED or ABORTED COMMAND: INFORMATION is the number of blocks written, VALID
  *   or not, and the host goes on from there. So no other answer has that code or INFORMATION.
- * - 5/23/xx, 5/08/04 and B/55/03: the host does not repeat the command, and copies by itself. 7/27/07
- *   would take the disk offline.
+ * - After most other errors it asks RECEIVE ROD TOKEN INFORMATION, and believes the count there.
+ * - 5/23/xx, 5/08/04 and B/55/03: the host does not repeat the command, and copies by itself.
+ *   7/27/07 would take the disk offline.
  */
 #include "scsi/copy.h"
 
@@ -116,14 +117,16 @@ static bool ends_short(const struct copy_outcome *o, uint64_t blocks)
 
 static void odx_answer(struct scsi_cmd *c, const struct lu_value *v, const struct copy_outcome *o)
 {
+	bool write = copy_command_of(c) == COPY_WRITE_USING_TOKEN;
 	uint64_t blocks = o->bytes / v->block_size;
 	uint32_t code = end_codes[o->end].odx;
 
-	if (copy_command_of(c) == COPY_WRITE_USING_TOKEN && ends_short(o, blocks)) {
+	if (write && ends_short(o, blocks)) {
 		scsi_fail(c, sense_info(SENSE_COPY_UNDERRUN, blocks));
 		return;
 	}
-	if (o->end == COPY_DESTINATION_FAILED) {
+	/* The addressed LU answers as for a WRITE or READ. */
+	if (o->end == (write ? COPY_DESTINATION_FAILED : COPY_SOURCE_FAILED)) {
 		if (o->status != SAM_CHECK_CONDITION) {
 			scsi_status(c, o->status);
 			return;
