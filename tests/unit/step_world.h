@@ -230,7 +230,7 @@ static inline void world_buffers(struct step_world *w)
 	struct scsi_cmd *c = &w->c;
 
 	if (!c->in && c->need_in)
-		c->in = malloc(c->need_in);
+		c->in = calloc(1, c->need_in);
 	if (!c->scratch && c->need_scratch)
 		c->scratch = malloc(c->need_scratch);
 	if (c->need_in)
