@@ -232,11 +232,12 @@ cover:
 	@$(PYTHON) tests/check.py --build $(B)-cover unit | tail -n 1
 	@tests/cover.sh $(B)-cover
 
-bench: all bench-tools
+bench: all bench-tools $(B)/tests/tools/odx
 	@B=$(B) tests/bench/run.sh
 	@B=$(B) tests/bench/run.sh start
 	@B=$(B) tests/bench/rbd.sh
 	@B=$(B) tests/bench/snapshot.sh
+	@B=$(B) tests/bench/copy.sh
 	@$(MAKE) --no-print-directory bench-latency
 bench-latency:
 	@for shard in quick ceph rest kernels; do $(MAKE) --no-print-directory prepare-$$shard || exit; done

@@ -5,64 +5,24 @@
 #	tests/bench/snapshot.sh [pause] [increment] [memory]	B=build; BENCH_FS=xfs; BENCH_SECONDS=10: of load during the sweep
 #
 # The last line is "N passed, N failed, N skipped". A missed aim counts as failed.
-set -u
-if [ -z "${BENCH_UNSHARED:-}" ] && [ "$(id -u)" = 0 ] && unshare -m true 2> /dev/null; then
-	BENCH_UNSHARED=1 exec unshare -m bash "$0" "$@"	# mounts are only visible here and end with this process
-fi
-cd "$(dirname "$0")/../.." || exit 1
-B=${B:-build} fs=${BENCH_FS:-xfs} seconds=${BENCH_SECONDS:-10} passed=0 failed=0
-PATH=$PATH:/usr/sbin:/sbin
-skip() { echo "SKIP bench snapshot: $*"; echo "0 passed, 0 failed, 1 skipped"; exit 0; }
-give_up() { echo "bench snapshot: FAILED: $*"; tail -n 5 "$D/log"; echo "$passed passed, $((failed + 1)) failed, 0 skipped"; exit 1; }
-for tool in "mkfs.$fs" qemu-io python3 jq; do command -v "$tool" > /dev/null || skip "no $tool"; done
-{ [ -n "${BENCH_UNSHARED:-}" ] && losetup -f > /dev/null 2>&1; } || skip "needs root, a mount namespace and loop devices"
+# shellcheck disable=SC2034,SC2154 # variables of the sourced file
+bench_name=snapshot fs=${BENCH_FS:-xfs} seconds=${BENCH_SECONDS:-10}
 # shellcheck source=/dev/null
-. tests/ports.sh
-# shellcheck source=/dev/null
-. tests/soon.sh
-# shellcheck source=/dev/null
-. tests/jq.sh
-ports_claim 1
-# shellcheck disable=SC2154
-port=${ports[0]} iqn=iqn.2026-11.com.example:bench D=$(mktemp -d) daemon='' loads=()
-
-# shellcheck disable=SC2317
-leave() {
-	kill "${loads[@]}" $daemon 2> /dev/null
-	wait
-	umount "$D/m" "$D/witness"
-	rm -rf --one-file-system "$D"
-}
-trap leave EXIT
-trap 'exit 1' INT TERM HUP
-
-media() {
-	local loop
-	mkdir "$D/m" "$D/witness" && mount -t tmpfs tmpfs "$D/witness" && truncate -s 64G "$D/fs" && "mkfs.$fs" -q "$D/fs" &&
-		loop=$(losetup -f --show --direct-io=on "$D/fs") && mount "$loop" "$D/m" && losetup -d "$loop"
-}
+. "$(dirname "$0")/loop_lib.sh"
+need "mkfs.$fs" qemu-io
 
 # serve SIZE: starts a daemon, with the LUN `data` in a new file $file.
 serve() {
-	[ -z "$daemon" ] || { kill "$daemon"; wait "$daemon"; }
-	rm -rf "$D/state" "$D/log" "$D/witness/quorum.img"
+	daemon_stop
+	rm -f "$D/witness/quorum.img"
 	file=$D/m/$part.img
-	cat > "$D/conf.yaml" <<-END
-		state_dir: $D/state
-		control: $D/control.sock
-		reactors: 1
-		portals: [{name: a, listen: "127.0.0.1:$port"}]
-		targets:
+	daemon_start <<-END
 		  - name: $iqn
 		    luns: [{lun: 0, name: data, path: $file, size: $1, direct: on}]
 		  - name: $iqn-witness
 		    luns: [{lun: 0, name: quorum, type: witness, path: $D/witness/quorum.img, size: 16M}]
 	END
-	"$B/holdfastd" --config "$D/conf.yaml" 2> "$D/log" &
-	daemon=$!
-	soon grep -qs state=ready "$D/log" || give_up "the daemon does not start"
 }
-holdfast() { "$B/holdfast" --socket "$D/control.sock" --json "$@"; }
 snapshot() { holdfast snapshot "$@" > "$D/out" || give_up "snapshot $*"; }
 all_complete() { holdfast snapshot list data | jq_true 'all(.luns[0].snapshots[]; .state == "complete")'; }
 sweep_wait() {
@@ -71,21 +31,7 @@ sweep_wait() {
 }
 bench() { "$B/tests/bench/hf-bench" -p "$port" -t "$iqn" "$@" > /dev/null || give_up "hf-bench $*"; }
 
-# show WHAT VALUE UNIT [max|min AIM]
-show() {
-	local verdict=
-	if [ $# = 5 ] && awk -v x="$2" -v bound="$4" -v aim="$5" 'BEGIN { exit !(bound == "max" ? x <= aim : x >= aim) }'; then
-		passed=$((passed + 1)) verdict="aim: $4 $5"
-	elif [ $# = 5 ]; then
-		failed=$((failed + 1)) verdict="aim: $4 $5  MISSED"
-	fi
-	printf '%-62s %10.2f %-8s %s\n' "$1" "$2" "$3" "$verdict"
-}
-calc() { jq -n "$1"; }
-median() { jq -s "map($1) | sort | .[length / 2 | floor]" "$D/$2"; }	# FILTER FILE
-most() { jq -s "map($1) | max" "$D/$2"; }
 witness_p99() { sed -n 's/.* probe=all .* p99=\([0-9.]*\) .*/\1/p' "$D/$1.witness" | jq -s 'max / 1000'; }
-now() { echo "${EPOCHREALTIME/,/.}"; }
 
 # load_start NAME OPTION...: random writes and the witness's probe. load_stop has their results appended to NAME.writes and NAME.witness.
 load_start() {
@@ -152,7 +98,6 @@ part_pause() {
 	show "witness latency during the sweep, p99" "$(witness_p99 sweep)" ms max 5
 }
 
-uncache() { dd if="$1" iflag=nocache count=0 status=none; }
 bytes_read() { awk '$1 == "read_bytes:" { print $2 }' "/proc/$daemon/io"; }
 
 part_increment() {
@@ -206,7 +151,7 @@ part_memory() {
 }
 
 [ $# != 0 ] || set -- increment memory pause
-media || skip "cannot mount $fs"
+{ mount_at witness -t tmpfs tmpfs && file_system m "$fs"; } || skip "cannot mount $fs"
 for part; do
 	case $part in
 	pause) part_pause ;;
@@ -215,5 +160,4 @@ for part; do
 	*) give_up "no part $part (expected pause, increment or memory)" ;;
 	esac
 done
-echo "$passed passed, $failed failed, 0 skipped"
-[ $failed = 0 ]
+result
