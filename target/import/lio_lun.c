@@ -211,6 +211,8 @@ json_t *lio_lun(struct import *im, struct import_target *t, const json_t *root, 
 		import_note(im, t, place,
 			    "hosts know a write cache that the disk does not have (write_back is "
 			    "false): they will see none");
+	if (!lio_attribute(store, "emulate_3pc", 1))
+		json_put_bool(new, "copy_offload", false);
 	if (lio_number(store, "readonly", 0))
 		json_put_bool(new, "readonly", true);
 	put_identity(new, store, p);
@@ -237,8 +239,8 @@ void lio_luns_notes(struct import *im)
 	if (im->ntargets)
 		import_note(im, NULL, im->file,
 			    "hosts will see Holdfast's own product revision, transfer limits and "
-			    "port numbers, thin provisioning (UNMAP) where the backend has it, and "
-			    "no EXTENDED COPY. Persistent reservations are not carried over");
+			    "port numbers, and thin provisioning (UNMAP) where the backend has it. "
+			    "Persistent reservations are not carried over");
 	if (block)
 		import_note(
 			im, NULL, im->file,

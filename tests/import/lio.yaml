@@ -1,7 +1,7 @@
 # Made by 'holdfast import lio' from tests/import/lio.json
 # This file contains secrets: it must have mode 0600.
 # tests/import/lio.json: targets[3]: naa.5001405f0c0ffee0 is left out: its fabric is loopback, not iscsi
-# tests/import/lio.json: hosts will see Holdfast's own product revision, transfer limits and port numbers, thin provisioning (UNMAP) where the backend has it, and no EXTENDED COPY. Persistent reservations are not carried over
+# tests/import/lio.json: hosts will see Holdfast's own product revision, transfer limits and port numbers, and thin provisioning (UNMAP) where the backend has it. Persistent reservations are not carried over
 # tests/import/lio.json: block devices: write_cache is off, which is always safe, because the file does not say whether hosts know a write cache. If they do ('write back' in /sys/class/scsi_disk/*/cache_type on an initiator), remove the line: that is faster
 
 import_incomplete: on # remove this line when you have dealt with the remarks

@@ -466,6 +466,9 @@ static void test_lio(void)
 		{ LIO(STORE(", 'attributes': {'emulate_write_cache': 0}"),
 		      TARGET("t", TPG("1", "10.0.0.1", OPEN, HOST))),
 		  "write_cache: off\n", NULL, NULL },
+		{ LIO(STORE(", 'attributes': {'emulate_3pc': 0}"),
+		      TARGET("t", TPG("1", "10.0.0.1", OPEN, HOST))),
+		  "copy_offload: off\n", NULL, NULL },
 		/* The number that hosts know. */
 		{ ONE(OPEN, NODES(NODE("h", "3", ""))), "lun: 3\n", "1 of 1", "lun: 0" },
 		/* All hosts: LIO lets them write only if demo_mode_write_protect is 0. */
