@@ -800,6 +800,9 @@ with zeroes, the number of backend operations counts, not the number of bytes. F
 reservation commands, aborts, resets, commands such as INQUIRY, and all commands to a witness
 LUN are never delayed.
 
+An offloaded copy counts like the reads and writes that it replaces, on both LUNs. A reflink counts
+like WRITE SAME with zeroes.
+
 When a host's queued commands would take more than about 5 seconds at the limit (15 seconds in a
 session that uses only one LUN), further commands get TASK SET FULL. The host then queues them
 itself, so they do not time out. Even so, an operating system is barely usable with less than a

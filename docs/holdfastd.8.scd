@@ -90,10 +90,15 @@ A reservation command that registers other initiator ports (SPEC_I_PT, REGISTER 
 identify each port by iSCSI name and ISID. TransportIDs without an ISID (format 00b) are
 rejected, as SPC-4 permits.
 
-An initiator that reconnects gets a unit attention if mode parameters, *write_cache*, write
-protection, the capacity or its LUN list changed while it was disconnected, or if space ran low.
-This also works across a restart of the daemon. The initiator must use the same ISID and portal
-group as before. Each target tracks the 1024 I_T nexuses that logged in or out most recently.
+Hosts can offload copies between LUNs with ODX and EXTENDED COPY. EXTENDED COPY reaches only the
+LUNs of its own session. An ODX token lets any host that has it copy the token's blocks, until
+they change, the token expires, or its creator loses access to them. See
+_/usr/share/doc/holdfast/docs/copy-offload.md_.
+
+An initiator that reconnects gets a unit attention if mode parameters, *write_cache*,
+*copy_offload*, write protection, the capacity or its LUN list changed while it was disconnected,
+or if space ran low. This also works across a restart of the daemon. The initiator must use the
+same ISID and portal group as before. Each target tracks the 1024 I_T nexuses that logged in or out most recently.
 Some hosts ignore MODE PARAMETERS CHANGED, so rescan the disk on each host after you enable the
 write cache.
 
