@@ -19,7 +19,8 @@ struct result_slot;
 /*
  * A command begins, and replaces the result of a finished one with the same key. shared: commands
  * that are running with that key do not refuse it. Returns COPY_DONE and sets *slot, or
- * COPY_IN_PROGRESS or COPY_NO_RESOURCES; no older result remains then, either.
+ * COPY_IN_PROGRESS or COPY_NO_RESOURCES; no older result remains then, either. Of commands that
+ * share a key, the last to end leaves its result.
  */
 enum copy_end result_begin(const struct result_key *key, enum copy_command command, bool shared,
 			   struct result_slot **slot);

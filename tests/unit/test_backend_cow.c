@@ -4,10 +4,13 @@
  * btrfs is full, one that was only allocated cannot, and that is told before. And reflinks.
  */
 #include <fcntl.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
+#include "backends/file/file.h"
 #include "backends/file/file_cow.h"
 #include "target/capture/capture.h"
+#include "target/loop/rcall.h"
 #include "tests/unit/backend_suite.h"
 
 enum { MIB = 1 << 20, SIZE = 4 * MIB };
@@ -130,21 +133,236 @@ static void check_reflink(void)
 	close(outside);
 }
 
+/* A disk at this path below top. o: its other options. */
+static struct backend *disk_at(const char *name, struct backend_options o)
+{
+	char path[100], err[300];
+	struct backend *be;
+
+	snprintf(path, sizeof(path), "%s/%s", top, name);
+	o.type = "file";
+	o.path = path;
+	o.size = SIZE;
+	o.block_size = 512;
+	o.name = name;
+	if (backend_open(&o, &be, err, sizeof(err))) {
+		fprintf(stderr, "%s\n", err);
+		abort();
+	}
+	return be;
+}
+
+static const struct backend_options buffered;
+static char data[MIB] __attribute__((aligned(4096)));
+
+static int put(struct backend *be, uint64_t off, uint64_t len, unsigned gen)
+{
+	suite_fill(data, off, len, gen);
+	return suite_io(be, IO_WRITE, off, len, data);
+}
+
+/* Whether the range has what put() wrote at `origin`. */
+static bool has(struct backend *be, uint64_t off, uint64_t len, uint64_t origin, unsigned gen)
+{
+	return !suite_io(be, IO_READ, off, len, data) && suite_is(data, origin, len, gen);
+}
+
+static void clone_prepare(struct suite_io *s, struct backend *to, uint64_t off,
+			  struct backend *from, uint64_t from_off, uint64_t len)
+{
+	suite_prepare(s, to, IO_CLONE, off, len, NULL);
+	s->io.source = from;
+	s->io.source_off = from_off;
+}
+
+static int clone_wait(struct suite_io *s)
+{
+	if (!suite_wait(s, UNIT_HANG_MS))
+		abort();
+	return s->io.result;
+}
+
+static int clone_io(struct backend *to, uint64_t off, struct backend *from, uint64_t from_off,
+		    uint64_t len)
+{
+	struct suite_io s;
+
+	clone_prepare(&s, to, off, from, from_off, len);
+	suite_go(&s, 0);
+	return clone_wait(&s);
+}
+
+/* The source has dirty data and a hole; the destination has old data, also in the cache. */
+static void check_clone(bool direct)
+{
+	const struct backend_options o = { .direct = direct };
+	struct backend *from = disk_at("m/from", o), *to = disk_at("m/to", o);
+
+	CU_ASSERT_EQUAL(backend_clone_align(to, from), 4096);
+	CU_ASSERT(!put(from, 0, MIB, 1) && !put(to, MIB, MIB, 2) && !put(to, 2 * MIB, MIB, 2));
+	for (unsigned i = 0; i < 64; i++)
+		CU_ASSERT(has(to, MIB, MIB, MIB, 2));
+	CU_ASSERT_EQUAL(clone_io(to, MIB, from, 4096, 2 * MIB - 8192), 0);
+	for (unsigned i = 0; i < 2; i++) /* on each reactor */
+		CU_ASSERT(has(to, MIB, MIB - 4096, 4096, 1));
+	CU_ASSERT(!suite_io(to, IO_READ, 2 * MIB, 4096, data) && suite_is_zero(data, 4096));
+	CU_ASSERT(has(to, 3 * MIB - 8192, 8192, 3 * MIB - 8192, 2));
+
+	/* Single sectors can still be written, also after a restart, and change only one file. */
+	backend_close(to);
+	to = disk_at("m/to", o);
+	CU_ASSERT(!put(from, 4096, 512, 3) && !put(to, MIB + 512, 512, 4));
+	CU_ASSERT(has(from, 4096, 512, 4096, 3) && has(from, 4608, 512, 4608, 1));
+	CU_ASSERT(has(to, MIB, 512, 4096, 1) && has(to, MIB + 512, 512, MIB + 512, 4));
+
+	CU_ASSERT_EQUAL(clone_io(from, 3 * MIB, from, 8192, 8192), 0);
+	CU_ASSERT(has(from, 3 * MIB, 8192, 8192, 1));
+	CU_ASSERT_EQUAL(clone_io(from, 12288, from, 8192, 8192), -EOPNOTSUPP);
+	CU_ASSERT_EQUAL(clone_io(to, MIB, from, 512, 4096), -EOPNOTSUPP);
+	CU_ASSERT(has(from, 12288, 8192, 12288, 1) && has(to, MIB, 512, 4096, 1));
+	backend_close(from);
+	backend_close(to);
+	CU_ASSERT_EQUAL(shell("rm m/from m/to"), 0);
+}
+
+static void check_no_clone(struct backend *be, const char *name, struct backend_options o)
+{
+	struct backend *other = disk_at(name, o);
+
+	CU_ASSERT(!backend_clone_align(be, other) && !backend_clone_align(other, be));
+	CU_ASSERT_EQUAL(clone_io(be, 0, other, 0, MIB), -EOPNOTSUPP);
+	CU_ASSERT_EQUAL(clone_io(other, 0, be, 0, MIB), -EOPNOTSUPP);
+	backend_close(other);
+}
+
+static void check_clone_partners(bool btrfs)
+{
+	struct backend *be = disk_at("m/one", buffered), *other;
+
+	check_no_clone(be, "outside", buffered);
+	check_no_clone(be, "m/other", (struct backend_options){ .filters = "delay:ms=1" });
+	check_no_clone(be, "m/thick", (struct backend_options){ .preallocate = true });
+	if (btrfs) {
+		CU_ASSERT_EQUAL(shell("head -c 4M /dev/zero >m/checksums && sync -f m"), 0);
+		check_no_clone(be, "m/checksums", buffered);
+	}
+	other = disk_at("m/other", (struct backend_options){ .readonly = true });
+	CU_ASSERT_EQUAL(backend_clone_align(other, be), 0);
+	CU_ASSERT_EQUAL(clone_io(be, 0, other, 0, MIB), 0);
+	file_shrank(other->priv);
+	CU_ASSERT_EQUAL(clone_io(be, 0, other, 0, MIB), -EOPNOTSUPP);
+	backend_unuse(other);
+	CU_ASSERT_EQUAL(backend_clone_align(be, other), 0);
+	backend_close(other);
+	backend_close(be);
+}
+
+static atomic_bool clone_held, clone_full;
+
+int __real_file_reflink(int from, uint64_t from_off, int to, uint64_t off, uint64_t len);
+int __wrap_file_reflink(int from, uint64_t from_off, int to, uint64_t off, uint64_t len);
+int __wrap_file_reflink(int from, uint64_t from_off, int to, uint64_t off, uint64_t len)
+{
+	if (!UNIT_AWAIT(!clone_held))
+		abort();
+	return clone_full ? -ENOSPC : __real_file_reflink(from, from_off, to, off, len);
+}
+
+/* The source is closed before the clone begins. Its lock ends with the clone. */
+static void check_clone_outlives_source(void)
+{
+	struct backend *from = disk_at("m/from", buffered), *to = disk_at("m/to", buffered);
+	struct suite_io s;
+
+	CU_ASSERT_EQUAL(put(from, 0, MIB, 5), 0);
+	clone_held = true;
+	clone_prepare(&s, to, 0, from, 0, MIB);
+	suite_go(&s, 0);
+	rcall_flush();
+	backend_close(from);
+	clone_held = false;
+	CU_ASSERT_EQUAL(clone_wait(&s), 0);
+	CU_ASSERT(has(to, 0, MIB, 0, 5));
+
+	/* The space warning counts the shared blocks of both files. */
+	from = disk_at("m/from", buffered);
+	CU_ASSERT(UNIT_AWAIT(((struct file *)from->priv)->shared >= MIB));
+	CU_ASSERT(UNIT_AWAIT(((struct file *)to->priv)->shared >= MIB));
+	backend_close(from);
+	backend_close(to);
+}
+
+static void check_clone_full(void)
+{
+	struct backend *fails = disk_at("m/from", buffered);
+	struct backend *waits = disk_at("m/to", (struct backend_options){ .pause_full = true });
+
+	clone_full = true;
+	CU_ASSERT_EQUAL(clone_io(fails, 0, waits, 0, MIB), -ENOSPC);
+	CU_ASSERT_EQUAL(clone_io(waits, 0, fails, 0, MIB), -EAGAIN);
+	clone_full = false;
+	backend_close(fails);
+	backend_close(waits);
+}
+
+/* XFS_IOC_GOINGDOWN without a flush of the log: the file system writes nothing any more. */
+static void xfs_shut_down(const struct backend *be)
+{
+	uint32_t no_log_flush = 2;
+
+	CU_ASSERT_EQUAL(
+		ioctl(((struct file *)be->priv)->fd, _IOR('X', 125, uint32_t), &no_log_flush), 0);
+}
+
+/*
+ * A copy of the image is what a loss of power would leave; btrfs is mounted without periodic
+ * commits. Only the destination is flushed.
+ */
+static void check_clone_flushed(bool btrfs)
+{
+	struct backend *from = disk_at("m/from", buffered), *to = disk_at("m/to", buffered);
+
+	CU_ASSERT_EQUAL(put(from, 2 * MIB, MIB, 6), 0);
+	CU_ASSERT_EQUAL(clone_io(to, 3 * MIB, from, 2 * MIB, MIB), 0);
+	CU_ASSERT_EQUAL(suite_io(to, IO_FLUSH, 0, 0, NULL), 0);
+	if (!btrfs)
+		xfs_shut_down(to);
+	CU_ASSERT_EQUAL(shell("cp --sparse=always img crashed"), 0);
+	backend_close(from);
+	backend_close(to);
+	CU_ASSERT_EQUAL(shell("umount m && mv crashed img && mount -o loop img m"), 0);
+	to = disk_at("m/to", buffered);
+	CU_ASSERT(has(to, 3 * MIB, MIB, 2 * MIB, 6));
+	backend_close(to);
+}
+
+static void check_clones(bool btrfs)
+{
+	check_clone(false);
+	check_clone(true);
+	check_clone_partners(btrfs);
+	check_clone_outlives_source();
+	check_clone_full();
+	check_clone_flushed(btrfs);
+}
+
 static void test_reflink_xfs(void)
 {
 	if (shell("mkdir -p m && rm -f img && truncate -s 300M img && mkfs.xfs -q img && "
 		  "mount -o loop img m"))
 		SUITE_SKIP("no XFS (root, mkfs.xfs, and a kernel that has it)");
 	check_reflink();
+	check_clones(false);
 	CU_ASSERT_EQUAL(shell("umount m"), 0);
 }
 
 static void test_reflink_btrfs(void)
 {
 	if (shell("mkdir -p m && rm -f img && truncate -s 128M img && mkfs.btrfs -q img && "
-		  "mount -o loop img m"))
+		  "mount -o loop,commit=86400 img m"))
 		SUITE_SKIP("no btrfs (root, mkfs.btrfs, and a kernel that has it)");
 	check_reflink();
+	check_clones(true);
 	CU_ASSERT_EQUAL(shell("umount m"), 0);
 }
 

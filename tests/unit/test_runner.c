@@ -13,6 +13,7 @@
 #include "target/log/log.h"
 #include "target/loop/rcall.h"
 #include "target/lu/runner.h"
+#include "target/lu/token.h"
 #include "target/manage/served_build.h"
 #include "tests/unit/unit.h"
 
@@ -481,6 +482,81 @@ static void test_preempt(void)
 	CU_ASSERT_EQUAL(execute(pr_out(bob, SA_CLEAR, 0xb, 0)), SAM_GOOD);
 }
 
+struct rod {
+	struct host *host;
+	uint64_t lba;
+	struct token *token;
+};
+
+static void token_here(void *arg)
+{
+	struct rod *r = arg;
+	const struct lun_gate *g = r->host->gate;
+	const struct odx_list list = {
+		.ranges = { { r->lba * BLOCK, BLOCK } },
+		.nranges = 1,
+		.bytes = BLOCK,
+		.lifetime_s = ODX_LIFETIME_MAX_S,
+	};
+	uint8_t bytes[ODX_TOKEN_LEN];
+
+	if (token_create(g->view->lu, &g->view->value->v, g->nexus, &list, bytes) != COPY_DONE ||
+	    token_get(bytes, &r->token) != COPY_DONE)
+		abort();
+}
+
+/* A reference to a new token for one block. */
+static struct token *token_of(struct host *h, uint64_t lba)
+{
+	struct rod r = { h, lba };
+
+	on(h, token_here, &r);
+	return r.token;
+}
+
+/* Deletes it, and returns whether it was valid. */
+static bool survived(struct token *t)
+{
+	const bool valid = token_state(t) == COPY_DONE;
+
+	token_put(t, true);
+	return valid;
+}
+
+/* A write revokes a token before it reaches the disk, and one that is created meanwhile. */
+static void test_write_revokes(void)
+{
+	struct token *before = token_of(bob, 8), *beside = token_of(bob, 9), *meanwhile;
+	struct cmd *write;
+
+	CU_ASSERT_EQUAL(execute(reads(bob, 9, 1)), SAM_GOOD);
+	write = start_hanging(writes(alice, 8, 1, 'g'));
+	CU_ASSERT(!survived(before));
+	meanwhile = token_of(bob, 8);
+	release_disk();
+	CU_ASSERT_EQUAL(finish(write), SAM_GOOD);
+	CU_ASSERT(!survived(meanwhile));
+	CU_ASSERT(survived(beside));
+	CU_ASSERT(!tokens_exist());
+}
+
+/* Write Exclusive takes away only the right to write. A host that never had it loses nothing. */
+static void test_reservation_revokes(void)
+{
+	struct token *of_alice = token_of(alice, 0), *of_bob = token_of(bob, 0), *of_reader;
+
+	clear_unit_attentions(alice);
+	CU_ASSERT_EQUAL(execute(pr_out(alice, SA_REGISTER, 0, 0xa)), SAM_GOOD);
+	CU_ASSERT_EQUAL(token_state(of_bob), COPY_DONE);
+	CU_ASSERT_EQUAL(execute(pr_out(alice, SA_RESERVE, 0xa, 0)), SAM_GOOD);
+	CU_ASSERT(!survived(of_bob));
+	of_reader = token_of(bob, 0);
+	CU_ASSERT_EQUAL(execute(pr_out(alice, SA_REGISTER, 0xa, 0xaa)), SAM_GOOD);
+	CU_ASSERT_EQUAL(execute(pr_out(alice, SA_CLEAR, 0xaa, 0)), SAM_GOOD);
+	CU_ASSERT(survived(of_alice));
+	CU_ASSERT(survived(of_reader));
+}
+
 static void take_buffers_here(void *list)
 {
 	struct buf *b;
@@ -626,6 +702,8 @@ int main(void)
 		UNIT(test_abort_change),
 		UNIT(test_forwarded_without_buffers),
 		UNIT(test_preempt),
+		UNIT(test_write_revokes),
+		UNIT(test_reservation_revokes),
 		UNIT(test_forwarded_only_once),
 		UNIT(test_abort_forwarded),
 	};
