@@ -18,7 +18,6 @@
 #include "scsi/medium.h"
 #include "scsi/plans.h"
 
-enum { OPCODE_COPY_OUT = 0x83 };
 enum { SA_RECEIVE_TOKEN_INFO = 0x07, SA_POPULATE_TOKEN = 0x10, SA_WRITE_USING_TOKEN = 0x11 };
 
 /* Bytes of the longest report: header, sense data, and a ROD token descriptor. */

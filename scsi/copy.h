@@ -34,6 +34,7 @@ enum {
 	COPY_CONCURRENT = 16, /* copies at a time that hosts are told to expect; not enforced */
 };
 
+enum { OPCODE_COPY_OUT = 0x83 }; /* of the first three of these: */
 enum copy_command {
 	COPY_POPULATE_TOKEN,
 	COPY_WRITE_USING_TOKEN,

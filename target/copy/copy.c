@@ -35,7 +35,8 @@ static struct result_key key_of(const struct runner *r, uint32_t list_id)
 {
 	const struct lun_gate *g = r->cmd.gate;
 
-	return (struct result_key){ g->nexus->nexus.initiator, g->view->lu->number, list_id };
+	return (struct result_key){ g->nexus->nexus.initiator, g->view->lu->number, list_id,
+				    g->nexus };
 }
 
 /* Keeps the answer that the command has. token: ODX_TOKEN_LEN bytes, or NULL. */
@@ -317,6 +318,25 @@ static struct copy *begin(struct runner *r, const struct copy_session *s)
 	if (e->src.gate)
 		lun_gate_put(e->src.gate);
 	return c;
+}
+
+void copy_arrived(struct runner *r)
+{
+	struct scsi_cmd c = { .op = NULL };
+	struct result_key key;
+	bool bad_sa;
+
+	memcpy(c.cdb, r->cmd.scsi.cdb, sizeof(c.cdb));
+	c.op = scsi_op_find(c.cdb, NULL, &bad_sa);
+	if (!c.op || copy_command_of(&c) == COPY_EXTENDED_COPY)
+		return;
+	key = key_of(r, copy_list_id(&c));
+	result_forget(&key);
+}
+
+void copy_session_ended(const struct nexus_ref *nexus)
+{
+	results_forget_session(nexus);
 }
 
 struct copy *copy_start(struct runner *r, const struct copy_session *s)

@@ -7,6 +7,7 @@
 #ifndef TARGET_COPY_COPY_H
 #define TARGET_COPY_COPY_H
 
+#include "scsi/copy.h"
 #include "target/lu/runner.h"
 
 struct copy;
@@ -18,6 +19,13 @@ struct copy_session {
 	/* The session's gate for a LUN of the map. NULL: out of memory. */
 	struct lun_gate *(*gate)(struct runner *r, uint16_t lun);
 };
+
+/*
+ * A command with OPCODE_COPY_OUT has arrived and has a gate. And: a session that has sent one has
+ * ended, and so have its commands. Both drop old results; results.h says why.
+ */
+void copy_arrived(struct runner *r);
+void copy_session_ended(const struct nexus_ref *nexus);
 
 /*
  * For runner_ops.copy. Returns NULL if the command has its answer already. Otherwise the copy ends

@@ -10,6 +10,7 @@
 struct result_slot {
 	struct host_entry entry;
 	uint32_t list_id;
+	const void *session;
 	struct copy_result result;
 	char initiator[];
 };
@@ -77,6 +78,7 @@ enum copy_end result_begin(const struct result_key *key, enum copy_command comma
 	}
 	if (end == COPY_DONE) {
 		s->result = (struct copy_result){ .command = command, .running = true };
+		s->session = key->session;
 		*slot = s;
 	}
 	pthread_mutex_unlock(&table.lock);
@@ -103,4 +105,25 @@ bool result_find(const struct result_key *key, struct copy_result *r)
 		*r = s->result;
 	pthread_mutex_unlock(&table.lock);
 	return s;
+}
+
+void result_forget(const struct result_key *key)
+{
+	struct result_slot *s;
+
+	pthread_mutex_lock(&table.lock);
+	s = find(key);
+	if (s && !s->entry.refs)
+		host_table_remove(&table, &s->entry);
+	pthread_mutex_unlock(&table.lock);
+}
+
+static bool is_of_session(const struct host_entry *e, const void *session)
+{
+	return !e->refs && caa_container_of(e, const struct result_slot, entry)->session == session;
+}
+
+void results_forget_session(const void *session)
+{
+	host_table_remove_if(&table, is_of_session, session);
 }

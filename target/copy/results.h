@@ -2,6 +2,10 @@
 /*
  * Results of copy commands, kept by initiator name, LU and list identifier, so that a host finds
  * them over any path. Their number and age are limited. All functions: any reactor.
+ *
+ * Windows asks for the result of most commands that fail or time out, and believes the count of
+ * written blocks. Its list identifiers begin anew after a reboot. So a result must not outlive its
+ * session, nor the arrival of the next command with its key, even if that is never executed.
  */
 #ifndef TARGET_COPY_RESULTS_H
 #define TARGET_COPY_RESULTS_H
@@ -12,6 +16,7 @@ struct result_key {
 	const char *initiator;
 	unsigned lu; /* struct lu's number, which is never reused */
 	uint32_t list_id;
+	const void *session; /* no part of the key; compared, never followed */
 };
 
 struct result_slot;
@@ -28,5 +33,8 @@ enum copy_end result_begin(const struct result_key *key, enum copy_command comma
 void result_end(struct result_slot *slot, const struct copy_result *r);
 /* False: there is none. */
 bool result_find(const struct result_key *key, struct copy_result *r);
+/* These two leave running commands alone. */
+void result_forget(const struct result_key *key);
+void results_forget_session(const void *session);
 
 #endif

@@ -164,16 +164,27 @@ void host_entry_demote(struct host_entry *e)
 		cds_list_move(&e->idle, &e->host->idle);
 }
 
-void host_tables_forget(unsigned lu)
+void host_table_remove_if(struct host_table *t,
+			  bool (*test)(const struct host_entry *e, const void *arg),
+			  const void *arg)
 {
 	struct host_entry *e, *tmp;
 
-	for (struct host_table *t = __atomic_load_n(&tables, __ATOMIC_ACQUIRE); t; t = t->next) {
-		pthread_mutex_lock(&t->lock);
-		for (unsigned i = 0; t->count && i < HOST_TABLE_BUCKETS; i++)
-			cds_hlist_for_each_entry_safe_2(e, tmp, &t->buckets[i], chain)
-				if (e->lu == lu)
-					host_table_remove(t, e);
-		pthread_mutex_unlock(&t->lock);
-	}
+	pthread_mutex_lock(&t->lock);
+	for (unsigned i = 0; t->count && i < HOST_TABLE_BUCKETS; i++)
+		cds_hlist_for_each_entry_safe_2(e, tmp, &t->buckets[i], chain)
+			if (test(e, arg))
+				host_table_remove(t, e);
+	pthread_mutex_unlock(&t->lock);
+}
+
+static bool is_of_lu(const struct host_entry *e, const void *lu)
+{
+	return e->lu == *(const unsigned *)lu;
+}
+
+void host_tables_forget(unsigned lu)
+{
+	for (struct host_table *t = __atomic_load_n(&tables, __ATOMIC_ACQUIRE); t; t = t->next)
+		host_table_remove_if(t, is_of_lu, &lu);
 }

@@ -62,7 +62,11 @@ void host_entry_put(struct host_table *t, struct host_entry *e);
 /* Makes e, if it has no reference, the next one of its host to be evicted. */
 void host_entry_demote(struct host_entry *e);
 
-/* Removes the entries of a LU from all tables. Any thread, without a lock. */
+/* These two: any thread, without a lock. */
+void host_table_remove_if(struct host_table *t,
+			  bool (*test)(const struct host_entry *e, const void *arg),
+			  const void *arg);
+/* Removes the entries of a LU from all tables. */
 void host_tables_forget(unsigned lu);
 
 #endif

@@ -7,6 +7,7 @@
 #include "target/net/reply.h"
 #include "target/net/request.h"
 #include "target/net/tmf.h"
+#include "target/copy/copy.h"
 #include "target/net/conn.h"
 #include "target/log/log.h"
 #include "target/net/unacked.h"
@@ -176,6 +177,10 @@ static void cmd_begin(struct conn *c)
 	if (t->set) {
 		runner_use_gate(&t->run, &t->set->gate);
 		t->cmd.scsi.readonly = t->set->gate.readonly;
+		if (h->cdb[0] == OPCODE_COPY_OUT) {
+			s->copies = true;
+			copy_arrived(&t->run);
+		}
 	}
 	if (!take_ahs(c, t)) {
 		reply_reject(c, c->rx.hdr, REJECT_INVALID_FIELD);

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "target/copy/copy.h"
 #include "target/net/conn.h"
 #include "target/log/log.h"
 #include "target/manage/open.h"
@@ -108,6 +109,8 @@ void session_free(struct session *s, const char *why)
 	cds_list_for_each_entry_safe(t, tmp, &s->tasks, link)
 		task_orphan(t);
 	assert(cds_list_empty(&s->tasks));
+	if (s->copies)
+		copy_session_ended(s->nexus);
 	for (unsigned i = 0; i < SET_PAGES; i++) {
 		if (!s->sets[i])
 			continue;

@@ -48,6 +48,7 @@ struct session {
 	struct conn *conn; /* its only one (MaxConnections=1) */
 	struct iscsi_params params;
 	bool discovery, closing;
+	bool copies;	 /* it has sent a copy command */
 	bool logged_out; /* the initiator has sent a Logout request */
 	uint16_t tsih, cid;
 	char alias[64];
