@@ -161,37 +161,6 @@ const struct task *session_oldest(const struct session *s, const struct task_set
 
 /* ---- task sets ------------------------------------------------------------------------------ */
 
-struct task_set *session_task_set_peek(struct session *s, uint16_t lun)
-{
-	struct task_set **page = lun <= LUN_MAX ? s->sets[lun / SET_PAGE] : NULL;
-
-	return page ? page[lun % SET_PAGE] : NULL;
-}
-
-struct task_set *session_task_set(struct session *s, uint16_t lun)
-{
-	struct task_set *ts = session_task_set_peek(s, lun);
-	struct lu *lu = ts || !s->map ? NULL : lun_map_find(s->map, lun);
-	struct task_set ***page;
-
-	if (!lu)
-		return ts;
-	page = &s->sets[lun / SET_PAGE];
-	if (!*page)
-		*page = calloc(SET_PAGE, sizeof(**page));
-	ts = *page ? task_set_new(s, lu) : NULL;
-	if (!ts)
-		return NULL;
-	ts->gate.readonly = lun_map_readonly(s->map, lun);
-	/* SPC-4 6.33. The host may have known another disk behind this number. */
-	if (s->remapped)
-		ua_establish(&ts->gate, 1u << UA_LUNS_CHANGED);
-	ua_establish(&ts->gate, s->missed.uas);
-	(*page)[lun % SET_PAGE] = ts;
-	s->nsets++;
-	return ts;
-}
-
 /* The LU is not behind that LUN any more. */
 static void set_leave(struct session *s, struct task_set *ts)
 {

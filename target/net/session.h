@@ -148,10 +148,6 @@ const struct task *session_oldest(const struct session *s, const struct task_set
 void session_remap(struct session *s, const struct lun_map *map);
 /* Records which disks its host sees (state/host_luns.h). On its reactor. */
 void session_record_luns(struct session *s);
-/* Its task set on a LU, made on first use. NULL: no such LUN, or out of memory. */
-struct task_set *session_task_set(struct session *s, uint16_t lun);
-/* The same, but NULL if it was not used yet. */
-struct task_set *session_task_set_peek(struct session *s, uint16_t lun);
 /*
  * The LUN in a PDU (SAM-5 4.7): flat space or peripheral device addressing. LIO, libiscsi and QEMU
  * use the second one for numbers above 255, too: its bus identifier, which has no meaning here, has

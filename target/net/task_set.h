@@ -24,8 +24,10 @@ struct task_set {
 	struct pace *pace;	      /* NULL: no limit has concerned it yet */
 };
 
-/* NULL: out of memory. */
-struct task_set *task_set_new(struct session *s, struct lu *lu);
+/* The session's task set on a LU, made on first use. NULL: no such LUN, or out of memory. */
+struct task_set *session_task_set(struct session *s, uint16_t lun);
+/* The same, but NULL if it was not used yet. */
+struct task_set *session_task_set_peek(struct session *s, uint16_t lun);
 /* Its LU is not behind its LUN any more: task_turn_away() for its tasks. */
 void task_set_turn_away(struct task_set *ts);
 /* The session is gone: its set goes when the last I/O has ended. */
