@@ -85,7 +85,7 @@ $(MUTANTS): $(B)/tests/mutants/holdfastd-%: $(MUTATED) $(B)/obj/target/main.o $(
 	@echo 'int mutation_on = MUT_$*;' | $(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ -include target/base/mutate.h -x c - -x none $^ $(PKG_LIBS)
 
 # The daemon with a mock Ceph, a clock of the test, and allocations that fail. tests/mock/README.md.
-MOCK_CEPH := $(call obj,$(addprefix tests/mock/,store.c rados.c notify.c rbd.c))
+MOCK_CEPH := $(call obj,$(addprefix tests/mock/,store.c rados.c notify.c rbd.c snapshots.c))
 MOCK_BIN := $(addprefix $(B)/tests/mock/,holdfastd test_cluster_admin test_out_of_memory)
 $(B)/obj/tests/mock/daemon.o: $(call obj,$(filter $(addsuffix /%,$(addprefix target/,qos lu observe proxy manage net live state cluster)),$(SHELL_SRC)))
 $(B)/tests/mock/holdfastd: $(call obj,target/main.c $(addprefix tests/mock/,daemon.c alloc.c clock.c steps.c)) $(MOCK_CEPH) $(LIBS)

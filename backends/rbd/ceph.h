@@ -71,7 +71,10 @@ typedef struct {
 
 typedef void *rbd_image_options_t;
 typedef int (*librbd_progress_fn_t)(uint64_t offset, uint64_t total, void *arg);
-typedef enum { RBD_SNAP_NAMESPACE_TYPE_USER } rbd_snap_namespace_type_t;
+typedef enum {
+	RBD_SNAP_NAMESPACE_TYPE_USER = 0,
+	RBD_SNAP_NAMESPACE_TYPE_TRASH = 2
+} rbd_snap_namespace_type_t;
 
 typedef struct {
 	uint64_t id, size;

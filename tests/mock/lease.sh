@@ -8,25 +8,6 @@
 
 READ=28000000000000000100
 STATUS=9e120000000000000000000000180000
-calls() { grep -c "^$1 " "${C}/1.conf.calls"; }
-# Gateway 1 cannot write its heartbeat, and more time passes than its lease lasts.
-lease_expires() {
-	local before
-	before=$(calls stalled)
-	touch "${C}/1.conf.stall"
-	awaits 1 called 1 stalled -gt "${before}"
-	echo $(($(< "${MOCK_CLOCK}") + 1600)) > "${MOCK_CLOCK}.new"
-	mv "${MOCK_CLOCK}.new" "${MOCK_CLOCK}"
-}
-# The table says that another gateway has the LUN, which has fenced nobody.
-ownership_lost() {
-	local line words id
-	line=("${C}"/holdfast.hv@lun.*)
-	read -r -a words < "${line[0]}"
-	read -r _ id _ < "${C}/holdfast.hv@gw.gw2"
-	words[1]=$((words[1] + 1)) words[2]=gw2 words[3]=${id}
-	printf %s "${words[*]}" > "${line[0]}"
-}
 sends() { echo "$*" >&"${NEXUS[1]}"; }
 hears() { read -r -t 150 answer <&"${NEXUS[0]}" && [[ ${answer} =~ $1 ]]; }
 # The same, and waits until the LUN is no longer called hung.

@@ -99,6 +99,25 @@ called() {
 	test "${count}" "$3" "$4"
 }
 
+# Gateway 1 cannot write its heartbeat, and more time passes than its lease lasts.
+lease_expires() {
+	local before
+	before=$(grep -c '^stalled ' "${C}/1.conf.calls")
+	touch "${C}/1.conf.stall"
+	awaits 1 called 1 stalled -gt "${before}"
+	echo $(($(< "${MOCK_CLOCK}") + 1600)) > "${MOCK_CLOCK}.new"
+	mv "${MOCK_CLOCK}.new" "${MOCK_CLOCK}"
+}
+# The table says that another gateway has the LUN, which has fenced nobody.
+ownership_lost() {
+	local line words id
+	line=("${C}"/holdfast.hv@lun.*)
+	read -r -a words < "${line[0]}"
+	read -r _ id _ < "${C}/holdfast.hv@gw.gw2"
+	words[1]=$((words[1] + 1)) words[2]=gw2 words[3]=${id}
+	printf %s "${words[*]}" > "${line[0]}"
+}
+
 # rounds N COUNT: waits until gateway N has written its heartbeat so many more times.
 beat_of() { read -r _ _ beat _ < "${C}/holdfast.hv@gw.gw$1"; }
 has_beat() { beat_of "$1"; [[ ${beat} -ge $2 ]]; }

@@ -15,21 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "tests/mock/store.h"
-
-struct mock_image {
-	struct mock_client *client;
-	char name[MOCK_NAME];
-	int fd;
-	atomic_uint pending; /* requests, for which rbd_close() waits */
-	bool readonly;
-	bool fences;		       /* as its client said when it was opened */
-	rbd_update_callback_t updated; /* NULL: no thread watches it */
-	void *updated_arg;
-	pthread_t watcher;
-	atomic_bool unwatch;
-	struct stat seen; /* by that thread */
-};
+#include "tests/mock/image.h"
 
 static _Thread_local bool in_update;
 
@@ -60,6 +46,7 @@ int mock_rbd_open(rados_ioctx_t pool, const char *name, rbd_image_t *image, cons
 	m->fences = m->client->fences;
 	snprintf(m->name, sizeof(m->name), "image.%s", name);
 	m->fd = open(store_path(path, pool, m->name, NULL), O_RDWR | O_CLOEXEC);
+	store_get(pool, m->name, "snapshots", m->snapshots);
 	close(lock);
 	if (m->fd < 0) {
 		free(m);
@@ -293,12 +280,13 @@ int mock_rbd_metadata_set(rbd_image_t image, const char *key, const char *text)
 {
 	const struct mock_image *m = image;
 	const int lock = store_lock(m->client);
-	const bool blocked = store_blocks(m->client);
+	const bool denied = store_fault(m->client, "metadata_denied");
+	const int err = store_blocks(m->client) ? -ESHUTDOWN : denied ? -EPERM : 0;
 
-	if (!blocked)
+	if (!err)
 		store_set(m->client, m->name, key, text);
 	close(lock);
-	return blocked ? -ESHUTDOWN : 0;
+	return err;
 }
 
 int mock_rbd_diff_iterate2(rbd_image_t image, const char *snapshot, uint64_t off, uint64_t len,

@@ -14,8 +14,11 @@
 const struct ceph *ceph_load(char *why, size_t size)
 {
 #define MOCK_MEMBER(result, name, args) .name = mock_##name,
-	static const struct ceph ceph = { CEPH_RADOS_FUNCTIONS(MOCK_MEMBER)
-						  CEPH_RBD_FUNCTIONS(MOCK_MEMBER) };
+#define MOCK_NAMED(name)		.name = mock_##name,
+	static const struct ceph ceph = { .has_snapshots = true,
+					  CEPH_RADOS_FUNCTIONS(MOCK_MEMBER)
+						  CEPH_RBD_FUNCTIONS(MOCK_MEMBER)
+							  MOCK_SNAPSHOT_FUNCTIONS(MOCK_NAMED) };
 
 	return &ceph;
 }
