@@ -696,7 +696,9 @@ or w.
 
 *keep:* _NUMBER_
 	How many scheduled snapshots are kept, 1 to 200. The oldest is deleted after a new one
-	is complete. Manual snapshots are never deleted automatically. Default: 24.
+	is complete. Only names of the form above count, so manual snapshots are never deleted
+	automatically. One that is in use, such as the parent of an RBD clone, stays until a later
+	run finds it unused. Default: 24.
 
 *group:* _TEXT_
 	LUNs with the same group, at most 64, get their scheduled snapshots at the same instant.

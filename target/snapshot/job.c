@@ -110,7 +110,8 @@ static int check_request(const struct snapshot_request *rq, struct snapshot_erro
 	if (!rq->nsets || rq->nsets > max)
 		return snapshot_fail(e, -EINVAL, "bad_request", NULL,
 				     "%u LUNs are given, but 1 to %u are allowed", rq->nsets, max);
-	if (rq->op == SNAPSHOT_CREATE && !rq->scheduled && snapshot_is_scheduled(rq->name))
+	if (rq->op == SNAPSHOT_CREATE && !rq->scheduled &&
+	    !strncmp(rq->name, SNAPSHOT_SCHEDULED_PREFIX, strlen(SNAPSHOT_SCHEDULED_PREFIX)))
 		return snapshot_fail(e, -EINVAL, "bad_request", NULL,
 				     "names that begin with '%s' are reserved for the schedule",
 				     SNAPSHOT_SCHEDULED_PREFIX);

@@ -39,9 +39,13 @@ int snapshot_not_found(const struct snapshot_set *s, const char *name, struct sn
 /* "cannot VERB PATH: error". Returns err. */
 int snapshot_io_error(struct snapshot_error *e, int err, const char *verb, const char *path);
 
+/* The prefix alone does not tell: `rbd snap create` accepts any name. */
 static inline bool snapshot_is_scheduled(const char *name)
 {
-	return !strncmp(name, SNAPSHOT_SCHEDULED_PREFIX, strlen(SNAPSHOT_SCHEDULED_PREFIX));
+	for (const char *form = SNAPSHOT_SCHEDULED_PREFIX "########-######"; *form; form++, name++)
+		if (*form == '#' ? *name < '0' || *name > '9' : *name != *form)
+			return false;
+	return !*name;
 }
 
 /* The bytes that have to stay free in a file system of this size. */

@@ -39,7 +39,7 @@ enum {
 	SNAPSHOT_PATH_MAX = 1024,
 };
 
-/* The schedule names its snapshots like this, and removes no others. */
+/* The schedule names its snapshots with this and YYYYMMDD-HHMMSS, and removes no others. */
 #define SNAPSHOT_SCHEDULED_PREFIX "auto-"
 
 struct snapshot_error {
