@@ -242,6 +242,9 @@ you interrupt *holdfast*, the job continues. *--dry-run* makes the checks and ch
 	*--no-snapshot*. If a rollback does not end, for example after a crash, the LUN is not
 	served until you repeat the command.
 
+	While the rollback runs, this daemon refuses *lun online*, *lun remove* and any other change
+	that would interrupt it, even with *--force*. Stopping the daemon interrupts it.
+
 *snapshot clone* [*--target* _TARGET_[/_NUMBER_]] [*--readonly*] _LUN_@_NAME_ _NEW_ [_KEY_=_VALUE_]...
 	Makes a file or RBD image with the data of the snapshot, and adds it as the LUN _NEW_ (see
 	*COMMANDS THAT CHANGE THE CONFIGURATION*). The clone has its own identity, no reservations,

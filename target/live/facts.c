@@ -12,12 +12,14 @@
 #include "target/loop/rcall.h"
 #include "target/manage/open.h"
 #include "target/net/conn.h"
+#include "target/snapshot/snapshot.h"
 
 /* ---- LUNs ------------------------------------------------------------------------------------ */
 
 static void lun_now(struct impact_lun *f, const struct lu *lu)
 {
 	const uint32_t troubles = trouble_of(lu->be);
+	struct snapshot_summary snapshots;
 
 	if (lu_identified(lu_known(lu)))
 		memcpy(f->uuid, lu_known(lu)->uuid, sizeof(f->uuid));
@@ -27,6 +29,8 @@ static void lun_now(struct impact_lun *f, const struct lu *lu)
 	f->standby = lu->share && troubles & 1U << TROUBLE_ELSEWHERE && share_is_alike(lu->share);
 	f->deleted = troubles & 1U << TROUBLE_DELETED;
 	f->replaced = troubles & 1U << TROUBLE_REPLACED;
+	snapshot_set_summary(lu->snapshots, &snapshots);
+	f->rolling_back = snapshots.rolling_back;
 }
 
 /* The questions for the disks, and where their answers go. */

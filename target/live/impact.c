@@ -315,6 +315,13 @@ static void check_lun(const struct run *r, int at)
 
 	if (a->online && closes)
 		check_data(r, at);
+	if (closes && r->now.facts[at].rolling_back)
+		emit_lun(r, at,
+			 (struct impact){ .kind = IMPACT_DATA_LOST,
+					  .verdict = IMPACT_REFUSED,
+					  .why = "is being rolled back, and this change would "
+						 "interrupt that: wait until 'holdfast snapshot "
+						 "list' shows no running job" });
 	if (a->online)
 		check_taken_away(r, at);
 	if (stays)

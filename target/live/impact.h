@@ -28,6 +28,7 @@ struct impact_lun {
 	bool standby;		   /* another gateway has it open */
 	bool in_use;		   /* a session has sent it a command */
 	bool deleted, replaced;	   /* its open file has no name any more */
+	bool rolling_back;	   /* this daemon is restoring a snapshot of it */
 	const struct pr_state *pr; /* NULL: unknown */
 	bool reserved6;
 	struct nexus reserved6_by;

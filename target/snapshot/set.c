@@ -297,6 +297,7 @@ void snapshot_set_summary(struct snapshot_set *s, struct snapshot_summary *out)
 	pthread_mutex_lock(&s->lock);
 	*out = s->summary;
 	out->running = s->jobs;
+	out->rolling_back = s->changing && !s->l->online;
 	out->below_reserve = out->free < snapshot_reserve(s->latest, out->total);
 	out->every = s->latest->snapshots.every;
 	out->overdue = out->every && s->state == SNAPSHOT_SET_OPEN && s->l->online &&

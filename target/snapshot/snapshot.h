@@ -79,6 +79,7 @@ struct snapshot_info {
 struct snapshot_summary {
 	unsigned count;	      /* complete snapshots */
 	bool running;	      /* a job uses the set */
+	bool rolling_back;    /* that job is a rollback, which closing the LU would cancel */
 	int64_t newest;	      /* time of the newest complete one; 0: none */
 	uint64_t used;	      /* of all */
 	uint64_t free, total; /* of the file system that has them; 0: not known */

@@ -958,6 +958,12 @@ static void test_reopening(void)
 	world_make(&cache, LOGGED_IN);
 	w.now_luns[0].deleted = true;
 	EFFECTS_ARE("the file was deleted", "data_lost!");
+	world_make(&(struct edit)DISK("path: a.img, online: <off|on>"), LOGGED_IN);
+	w.now_luns[0].rolling_back = true;
+	EFFECTS_ARE("a rollback is running", "data_lost!!");
+	world_make(&(struct edit)DISK("path: a.img, online: off"), LOGGED_IN);
+	w.now_luns[0].rolling_back = true;
+	EFFECTS_ARE("which prevents no other change", "");
 	world_make(&(struct edit)DISK("backend: memory, vendor: <A|B>"), LOGGED_IN);
 	EFFECTS_ARE("the data is in memory", "data_lost!");
 	world_make(&(struct edit)DISK("path: <a|b>.img"), HOLDER);
