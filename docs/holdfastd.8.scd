@@ -124,6 +124,10 @@ portals, logins and sessions, see _/usr/share/doc/holdfast/docs/troubleshooting.
 	Its files are removed, for all of its LUNs. Hosts' writes continue, and the next increment
 	includes the changes since the last complete snapshot, unless the daemon has crashed.
 
+*The daemon ends while it deletes a snapshot in Ceph* (snapshot\_purged, snapshot\_left)
+	The snapshot is in the image's trash, and keeps its space. It is removed when the LUN is
+	next opened, here or on another gateway.
+
 *Changed blocks are no longer known* (snapshot\_chain\_broken)
 	The next *holdfast snapshot send --since* sends a full stream. The causes are a crash, a
 	rollback, a failed flush, and a write to the backing store while the LUN was closed. For a

@@ -28,12 +28,13 @@ struct rbd_snap {
 	uint64_t unique; /* also differs from those of other images and clusters */
 	uint64_t size;
 	int64_t time;
+	bool trashed; /* it has a clone, or its removal has not ended; only `id` is set */
 };
 
 /* ---- views (rbd_view.c): one thread at a time ------------------------------------------------ */
 
 struct rbd_view {
-	/* Oldest first. Without those of groups, mirroring and the trash, and longer names. */
+	/* Oldest first. Without those of groups and mirroring, and longer names. */
 	struct rbd_snap *snaps;
 	unsigned n;
 	char image_id[IMAGE_ID_MAX];
@@ -57,7 +58,7 @@ void rbd_view_close(struct rbd_view *v);
 /* Whether any view is open. Then Ceph's destructors must not run. Does not block. */
 bool rbd_views_busy(void);
 
-/* NULL: there is none of that name. Does not block. */
+/* NULL: there is none of that name outside the trash. Does not block. */
 const struct rbd_snap *rbd_view_find(const struct rbd_view *v, const char *name);
 /* Whether a rollback to this snapshot (NULL: any) has not ended by now: 1, 0 or -errno. */
 int rbd_view_rollback_pending(const struct rbd_view *v, const struct rbd_snap *snap);
@@ -109,6 +110,7 @@ bool image_may_have_snaps(const struct image *m);
  */
 int image_snap_create(const struct image *m, const char *name, uint64_t *id);
 int image_snap_rename(const struct image *m, const char *from, const char *to);
+/* Moves it to the trash first. -EBUSY for one that is there already: it has a clone. */
 int image_snap_remove(const struct image *m, uint64_t id);
 
 /*

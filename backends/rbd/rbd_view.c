@@ -31,6 +31,8 @@ static int snap_add(struct rbd_view *v, const rbd_snap_info_t *info)
 	char text[IMAGE_ID_MAX + 64];
 	int r = v->ceph->rbd_snap_get_namespace_type(v->image, info->id, &type);
 
+	if (!r && type == RBD_SNAP_NAMESPACE_TYPE_TRASH)
+		v->snaps[v->n++] = (struct rbd_snap){ .id = info->id, .trashed = true };
 	if (r || type != RBD_SNAP_NAMESPACE_TYPE_USER || strlen(info->name) > RBD_SNAP_NAME_MAX)
 		return r;
 	r = v->ceph->rbd_snap_get_timestamp(v->image, info->id, &time);
@@ -135,7 +137,7 @@ bool rbd_views_busy(void)
 const struct rbd_snap *rbd_view_find(const struct rbd_view *v, const char *name)
 {
 	for (unsigned i = 0; i < v->n; i++)
-		if (!strcmp(v->snaps[i].name, name))
+		if (!v->snaps[i].trashed && !strcmp(v->snaps[i].name, name))
 			return &v->snaps[i];
 	return NULL;
 }

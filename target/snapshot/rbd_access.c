@@ -77,7 +77,7 @@ int rbd_set_infos(const struct rbd_view *v, struct snapshot_info **out, struct s
 	if (!*out)
 		return snapshot_no_memory(e);
 	for (unsigned i = 0; i < v->n; i++)
-		if (is_listed(v->snaps[i].name))
+		if (!v->snaps[i].trashed && is_listed(v->snaps[i].name))
 			rbd_set_describe(&v->snaps[i], &(*out)[n++]);
 	return n;
 }

@@ -265,6 +265,21 @@ static void recover_one(struct snapshot_set *s, const struct rbd_snap *snap)
 	snapshot_set_failed(s, text);
 }
 
+/* Ceph removes a snapshot from the trash only together with its last clone. */
+static void finish_deletion(struct snapshot_set *s, const struct rbd_snap *snap)
+{
+	const int err = remove_by_id(s, snap->id);
+
+	if (!err)
+		log_info("event=snapshot_purged lun=%s id=%" PRIu64
+			 " msg=\"an interrupted deletion was completed\"",
+			 s->l->name, snap->id);
+	else if (err != -EBUSY && err != -ENOENT)
+		log_warn("event=snapshot_left lun=%s id=%" PRIu64 " msg=\"it stays in Ceph's trash "
+			 "until the LUN is opened again: %s\"",
+			 s->l->name, snap->id, strerror(-err));
+}
+
 static bool is_new(struct snapshot_set *s)
 {
 	bool is;
@@ -282,7 +297,10 @@ static void recover_all(void *arg)
 	while (is_new(l->set)) /* until the provider's open() has returned */
 		usleep(1000);
 	for (unsigned i = 0; i < l->n; i++)
-		recover_one(l->set, &l->snaps[i]);
+		if (l->snaps[i].trashed)
+			finish_deletion(l->set, &l->snaps[i]);
+		else
+			recover_one(l->set, &l->snaps[i]);
 	snapshot_set_refresh(l->set);
 	snapshot_set_put(l->set);
 	free(l);
@@ -298,7 +316,7 @@ void rbd_create_recover(struct snapshot_set *s, const struct rbd_view *v)
 	if (!l)
 		return;
 	for (unsigned i = 0; i < v->n; i++)
-		if (name_parse(v->snaps[i].name, &group, &index))
+		if (v->snaps[i].trashed || name_parse(v->snaps[i].name, &group, &index))
 			l->snaps[l->n++] = v->snaps[i];
 	l->set = snapshot_set_get(s);
 	if (l->n && !snapshot_spawn(recover_all, l))

@@ -51,7 +51,8 @@ int rbd_create_commit(struct snapshot_member *m, struct snapshot_error *e);
 void rbd_create_finish(struct snapshot_member *m, bool keep);
 /*
  * For a set that is being opened, with the image's lock: starts a thread that removes the
- * unfinished snapshots of v, or commits them if their group was committed.
+ * unfinished snapshots of v, or commits them if their group was committed. It also completes
+ * interrupted deletions.
  */
 void rbd_create_recover(struct snapshot_set *s, const struct rbd_view *v);
 

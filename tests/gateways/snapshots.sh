@@ -146,14 +146,27 @@ clones() {
 	ok "and gone in Ceph" in_ceph fought '. == ["first", "b"]'
 }
 
+# trashed IMAGE: makes a snapshot, and takes only the first step of its deletion.
+trashed() {
+	rbd_admin snap create --no-progress "$1@doomed" &&
+		timeout 120 /usr/bin/python3 - "${ceph_conf}" "$(rbd_admin info --format json "$1" | jq -r .id)" \
+			"$(rbd_admin snap ls --format json "$1" | jq '.[-1].id')" <<-END
+			import struct, sys, rados
+			with rados.Rados(conffile=sys.argv[1]) as c, c.open_ioctx("rbd") as pool:
+			    pool.execute("rbd_header." + sys.argv[2], "rbd", "snapshot_trash_add", struct.pack("<Q", int(sys.argv[3])))
+		END
+}
+
 interrupted() {
 	local lun
 	ok "a crash has left an unfinished snapshot" rbd_admin snap create --no-progress data@.holdfast-1-0-0-late
 	ok "and one of a committed group" rbd_admin snap create --no-progress data@.holdfast-2-abc-0-whole
 	echo 'holdfast-commit 1 -+' > "${D}/state.2/snapshot-0000000000000abc.commit"
-	ok "neither is listed" listed 1 data 'first a b'
+	ok "and one in the trash" trashed data
+	ok "none is listed" listed 1 data 'first a b'
 	for lun in "${LUNS[@]}"; do ok "${lun} moves" owns "${lun}" 2; done
 	ok "the next owner cleans up" soon none_unfinished data
+	ok "also the trash" soon in_ceph data '. == ["first", "a", "b", "whole"]'
 	ok "it completes the group" listed 2 data 'first a b whole'
 	ok "and reports the other" gw_log 2 'snapshot_failed lun=data snapshot=late'
 	ok "hosts write there" hosts_write 2 50
