@@ -44,6 +44,7 @@ struct rbd_view {
 	rados_ioctx_t pool;
 	rbd_image_t image;
 	const struct rbd_snap *selected, *base;
+	uint64_t size;	  /* of the image */
 	uint64_t overlap; /* so many bytes of the selected snapshot may come from a parent image */
 };
 
@@ -62,6 +63,8 @@ bool rbd_views_busy(void);
 const struct rbd_snap *rbd_view_find(const struct rbd_view *v, const char *name);
 /* Whether a rollback to this snapshot (NULL: any) has not ended by now: 1, 0 or -errno. */
 int rbd_view_rollback_pending(const struct rbd_view *v, const struct rbd_snap *snap);
+/* The size of the image; during a rollback, the size that it will have again. */
+int rbd_view_image_size(const struct rbd_view *v, uint64_t *size);
 /* Chooses the snapshot for the functions below. base is an older one, or NULL. */
 int rbd_view_select(struct rbd_view *v, const struct rbd_snap *snap, const struct rbd_snap *base);
 /*
@@ -76,7 +79,7 @@ int rbd_view_read(const struct rbd_view *v, uint64_t off, void *buf, size_t len)
  * were right, and -ESTALE if the snapshot or its base is gone.
  */
 int rbd_view_verify(const struct rbd_view *v);
-/* -EBUSY, with a sentence in why, if the snapshot has a clone or is protected. */
+/* -EBUSY, with a sentence in why: the snapshot has a clone. -ETXTBSY: it is protected. */
 int rbd_view_check_unused(const struct rbd_view *v, char *why, size_t size);
 /*
  * Makes a clone in the same pool, namespace and data pool, without our metadata. It gets its name

@@ -78,7 +78,7 @@ static int view_load(struct rbd_view *v, const char *id, const char *name)
 	/* Images of format 1 have no id. */
 	if (c->rbd_get_id(image, v->image_id, sizeof(v->image_id)) < 0)
 		v->image_id[0] = '\0';
-	return snaps_read(v);
+	return c->rbd_get_size(image, &v->size) ?: snaps_read(v);
 }
 
 int rbd_view_open(struct rbd_view *v, const struct backend_options *o, char *why, size_t size)
@@ -148,6 +148,15 @@ int rbd_view_rollback_pending(const struct rbd_view *v, const struct rbd_snap *s
 	const int r = image_rollback_intent(v->ceph, v->image, &intent);
 
 	return r > 0 && snap ? !strcmp(intent.snapshot, snap->name) : r;
+}
+
+int rbd_view_image_size(const struct rbd_view *v, uint64_t *size)
+{
+	struct rollback_intent intent;
+	const int r = image_rollback_intent(v->ceph, v->image, &intent);
+
+	*size = r > 0 ? intent.size : v->size;
+	return r < 0 ? r : 0;
 }
 
 /* ---- reading --------------------------------------------------------------------------------- */
@@ -268,10 +277,7 @@ int rbd_view_check_unused(const struct rbd_view *v, char *why, size_t size)
 	if (!r && features & RBD_OPERATION_FEATURE_CLONE_PARENT)
 		r = children_check(v, why, size);
 	r = r ? r : v->ceph->rbd_snap_is_protected(v->image, v->selected->name, &is_protected);
-	if (r || !is_protected)
-		return r;
-	(void)snprintf(why, size, "it is protected ('rbd snap unprotect' ends that)");
-	return -EBUSY;
+	return !r && is_protected ? -ETXTBSY : r;
 }
 
 static int clone_check(const struct rbd_view *v, const char *name)

@@ -175,8 +175,9 @@ static void print_rolled_back(const struct cli_args *a, json_t *job)
 	printf("%s %s back to %s\n", a->dry_run ? "would roll" : "rolled", lun,
 	       TEXT(job, "snapshot", CLI_TEXT));
 	if (a->dry_run) {
-		puts(a->no_snapshot ? "its present data would be lost"
-				    : "its present data would be kept as a snapshot");
+		puts(json_is_string(cli_at(job, "result"))
+			     ? "its present data would be kept as a snapshot"
+			     : "its present data would be lost");
 		return;
 	}
 	if (json_is_string(cli_at(job, "result")))

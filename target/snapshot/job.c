@@ -130,11 +130,11 @@ static int check_set(const struct snapshot_request *rq, const struct snapshot_se
 		return snapshot_fail(e, -ESHUTDOWN, "refused", NULL, "LUN %s is offline",
 				     s->l->name);
 	if (rq->op == SNAPSHOT_ROLLBACK && s->l->online)
-		return snapshot_fail(e, -EBUSY, "refused",
-				     "stop the hosts that use it, and take it offline with "
-				     "'holdfast lun offline'",
-				     "LUN %s is online, and only an offline LUN can be rolled back",
-				     s->l->name);
+		return snapshot_fail(
+			e, -EBUSY, "refused",
+			"stop the hosts that use it, and take it offline with "
+			"'holdfast lun offline' (on each gateway, if there are several)",
+			"LUN %s is online, and only an offline LUN can be rolled back", s->l->name);
 	if (changes_chain(rq) && s->changing)
 		return snapshot_fail(e, -EBUSY, "refused", "wait until that has ended",
 				     "%s of LUN %s is in progress",

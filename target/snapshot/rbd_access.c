@@ -150,11 +150,11 @@ int rbd_set_image(struct snapshot_set *s, struct image **out, struct snapshot_er
 	o = rbd_set_store(s);
 	err = image_take(&o, out, why, sizeof(why));
 	if (err == -EWOULDBLOCK)
-		return snapshot_fail(e, -EBUSY, "refused",
-				     "'rbd lock ls' shows it. Ceph needs about 30 s to notice that "
-				     "a client has died",
-				     "another client has the lock of the image %s/%s", o.pool,
-				     o.image);
+		return snapshot_fail(
+			e, -EBUSY, "refused",
+			"wait if a rollback or deletion is running; 'rbd lock ls' shows "
+			"the client. Ceph needs about 30 s to notice that one has died",
+			"another client has the lock of the image %s/%s", o.pool, o.image);
 	return err ? snapshot_fail(e, err, "failed", NULL, "%s", why) : 0;
 }
 

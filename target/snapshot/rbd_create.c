@@ -81,6 +81,9 @@ int rbd_create_prepare(struct snapshot_member *m, struct snapshot_error *e)
 	struct snapshot_set *s = m->set;
 	const int err = rbd_set_check_owner(s, true, e);
 
+	if (err == -EREMOTE && m->job->rq.nsets > 1)
+		e->hint = "run this command on the owner of all its LUNs; 'holdfast cluster move' "
+			  "gives them one";
 	if (err)
 		return err;
 	if (m->job->rq.temporary)

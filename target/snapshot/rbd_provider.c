@@ -117,6 +117,10 @@ static int remove_selected(struct snapshot_job *j, const struct rbd_view *v,
 				     "the rollback to snapshot %s@%s has not ended", s->l->name,
 				     snap->name);
 	err = err ? err : rbd_view_check_unused(v, why, sizeof(why));
+	if (err == -ETXTBSY)
+		return snapshot_fail(e, -EBUSY, "refused",
+				     "remove or flatten any clones, and run 'rbd snap unprotect'",
+				     "snapshot %s@%s is protected", s->l->name, snap->name);
 	if (*why)
 		return snapshot_fail(
 			e, err, "refused",
@@ -206,8 +210,8 @@ static int rollback_progress(uint64_t done, uint64_t total, void *arg)
 	return r->job->cancel ? -ECANCELED : 0;
 }
 
-static int roll_back(struct snapshot_job *j, const struct image *image, const struct rbd_snap *snap,
-		     struct snapshot_error *e)
+static int roll_back(struct snapshot_job *j, const struct rbd_view *v, const struct image *image,
+		     const struct rbd_snap *snap, struct snapshot_error *e)
 {
 	const struct snapshot_set *s = j->rq.sets[0];
 	struct rollback progress = { j, snap->size };
@@ -215,11 +219,35 @@ static int roll_back(struct snapshot_job *j, const struct image *image, const st
 
 	if (err) {
 		rbd_set_error(s, "roll back to", snap->name, err, e);
-		e->hint = "the LUN is not served until a rollback has been run to its end";
+		if (rbd_view_rollback_pending(v, NULL))
+			e->hint = "the LUN is not served until a rollback has been run to its end";
 		return err;
 	}
 	log_info("event=snapshot_rolled_back lun=%s snapshot=%s", s->l->name, snap->name);
 	return 0;
+}
+
+/*
+ * The image must not outgrow its configured size through the rollback. It may have done so before,
+ * as when another gateway has enlarged it.
+ */
+static int check_size(const struct snapshot_set *s, const struct rbd_view *v,
+		      const struct rbd_snap *snap, struct snapshot_error *e)
+{
+	uint64_t size;
+	int err;
+
+	if (!s->l->size || snap->size <= s->l->size)
+		return 0;
+	err = rbd_view_image_size(v, &size);
+	if (err)
+		return rbd_set_error(s, "roll back to", snap->name, err, e);
+	if (snap->size <= size)
+		return 0;
+	return snapshot_fail(e, -EINVAL, "refused",
+			     "remove the LUN's key 'size', or clone the snapshot",
+			     "LUN %s has %" PRIu64 " bytes, but the snapshot has %" PRIu64,
+			     s->l->name, size, snap->size);
 }
 
 static int rollback_selected(struct snapshot_job *j, const struct rbd_view *v,
@@ -227,13 +255,9 @@ static int rollback_selected(struct snapshot_job *j, const struct rbd_view *v,
 {
 	struct snapshot_set *s = j->rq.sets[0];
 	struct image *image = NULL;
-	int err;
+	int err = check_size(s, v, snap, e);
 
-	if (s->l->size && snap->size > s->l->size)
-		return snapshot_fail(e, -EINVAL, "refused", "raise its size, or clone the snapshot",
-				     "LUN %s has %" PRIu64 " bytes, but the snapshot has %" PRIu64,
-				     s->l->name, s->l->size, snap->size);
-	err = j->rq.dry_run ? 0 : rbd_set_image(s, &image, e);
+	err = err || j->rq.dry_run ? err : rbd_set_image(s, &image, e);
 	if (err)
 		return err;
 	/* After an interrupted rollback the present is a mixture, which is not worth keeping. */
@@ -244,7 +268,7 @@ static int rollback_selected(struct snapshot_job *j, const struct rbd_view *v,
 		err = err || j->rq.no_snapshot ? 0 : keep_present(j, image, e);
 	if (!image)
 		return err;
-	err = err ? err : roll_back(j, image, snap, e);
+	err = err ? err : roll_back(j, v, image, snap, e);
 	image_return(image);
 	return err;
 }
