@@ -86,7 +86,8 @@ under_load() {
 	ok "all are listed, oldest first" listed 1 data 'first a b outside'
 	ok "a standby lists them" listed 2 data 'first a b outside'
 	ok "but creates none" refused 'gateway gw1 serves LUN data' 2 snapshot create data no
-	ok "and deletes none" refused 'gateway gw1 serves LUN data' 2 snapshot delete data@a
+	ok "several LUNs need one owner" refused 'cluster move' 2 snapshot create "${LUNS[@]}" no
+	ok "a standby deletes none" refused 'gateway gw1 serves LUN data' 2 snapshot delete data@a
 	ok "a name is used once" refused 'exists already' 1 snapshot create fought data outside
 	ok "there are no temporary ones" refused 'no temporary' 1 snapshot create data no --temporary
 	ok "the other LUN of a refused group has none" listed 1 fought 'first a b'
@@ -95,9 +96,18 @@ under_load() {
 streams() {
 	local name
 	ok "a full stream" backup 1 data@a '.since == null'
-	ok "an increment, from the standby" backup 2 data@b '.since == "a" and .bytes < 8 * 1048576'
+	ok "an increment, from the standby" backup 2 data@b '.since == "a"'
 	ok "and one up to the snapshot of rbd" backup 1 data@outside '.since == "b"'
 	ok "both copies equal that" copies_equal data@outside
+	sessions 1
+	say 0 2 000000000000
+	ok "a host fills a part of an object" told 'status 00' fill 0 2 0 65536 1
+	ok "before a snapshot" admin 1 snapshot create kept k1
+	ok "and changes 8 KiB" told 'status 00' fill 0 2 16 8192 2
+	ok "before the next" admin 1 snapshot create kept k2
+	hosts_end
+	ok "the increment has only those" answers 2 '.data == 8192 and .zeroes == 0 and .bytes < 8192 + 512' \
+		snapshot send kept@k2 --since k1 "${D}/small"
 	ok "the base must be older" refused 'must be older' 1 snapshot send data@a --since b "${D}/no"
 	ok "a stream of rbd export-diff is received" from_rbd fought@a
 	ok "and an increment" from_rbd --from-snap a fought@b
