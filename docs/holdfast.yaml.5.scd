@@ -510,7 +510,8 @@ This file may contain secrets only if it has mode 0600. A secret file must also 
 	The backing file or block device. Required with backend file, and not allowed with
 	other backends.
 
-	If the file does not exist and *size* is set, the daemon creates it. The daemon does not
+	If the file does not exist and *size* is set, the daemon creates it, as ._NAME_.creating
+	until it is complete. The daemon does not
 	create directories, or files under /dev. Nor does it recreate the file of a LUN that was
 	served before, because the likely cause is an unmounted file system. In that case the
 	error message says what to remove if you do want a new, empty disk.

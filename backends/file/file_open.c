@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "backends/file/file_cow.h"
+#include "backends/file/file_create.h"
 #include "backends/trouble.h"
 #include "target/log/log.h"
 
@@ -74,23 +75,6 @@ static void registry_leave(struct file *f)
 
 /* ---- open ------------------------------------------------------------------------------------ */
 
-/* Makes the directory entry of a new file durable. */
-static int directory_sync(const char *path)
-{
-	char *copy = strdup(path);
-	int fd, r = 0;
-
-	if (!copy)
-		return -ENOMEM;
-	fd = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (fd < 0 || fsync(fd) < 0)
-		r = -errno;
-	if (fd >= 0)
-		close(fd);
-	free(copy);
-	return r;
-}
-
 static int open_flags(const struct file *f)
 {
 	return (f->readonly ? O_RDONLY : O_RDWR) | (f->direct ? O_DIRECT : 0) | O_CLOEXEC |
@@ -104,9 +88,9 @@ static int open_flags(const struct file *f)
  */
 static int fd_open(const struct file *f, int flags)
 {
-	int fd = open(f->path, open_flags(f) | flags | O_NOATIME, 0600);
+	int fd = open(f->path, open_flags(f) | flags | O_NOATIME);
 
-	return fd < 0 && errno == EPERM ? open(f->path, open_flags(f) | flags, 0600) : fd;
+	return fd < 0 && errno == EPERM ? open(f->path, open_flags(f) | flags) : fd;
 }
 
 /*
@@ -129,7 +113,7 @@ static bool in_dev(const char *path)
  * Creates, locks and opens a file. Afterwards it is durable and has its full size, or it does not
  * exist. Returns 0 or -errno.
  */
-static int file_create(struct backend *be, struct file *f)
+static int file_open_new(struct backend *be, struct file *f)
 {
 	int r;
 
@@ -149,38 +133,18 @@ static int file_create(struct backend *be, struct file *f)
 		return backend_fail(be, -ENOENT,
 				    "%s does not exist, and a read-only LUN does not create it",
 				    f->path);
-	f->fd = fd_open(f, O_CREAT | O_EXCL);
-	if (f->fd < 0) {
-		r = -errno;
-		/*
-		 * If the file system does not support direct I/O, it has created the file already.
-		 */
-		if (f->direct && r == -EINVAL)
-			unlink(f->path);
-		return backend_fail(be, r, "cannot create %s: %s%s", f->path, strerror(-r),
-				    f->direct && r == -EINVAL
-					    ? ": does its file system support direct I/O?"
-					    : "");
-	}
-	file_cow(f->fd); /* works only now; file_settle() logs a warning if needed */
-	if (flock(f->fd, LOCK_EX | LOCK_NB) < 0)
-		r = -errno;
-	else if (ftruncate(f->fd, (off_t)f->want_size) < 0)
-		r = -errno;
-	else if (f->preallocate && (r = file_allocate(f->fd, f->want_size)))
-		;
-	else if (fsync(f->fd) < 0)
-		r = -errno;
-	else
-		r = directory_sync(f->path);
-	if (!r)
-		return 0;
-	backend_fail(be, r, "cannot create %s with %llu bytes%s: %s", f->path, (ull)f->want_size,
-		     f->preallocate ? ", all allocated" : "", strerror(-r));
-	unlink(f->path);
-	close(f->fd);
-	f->fd = -1;
-	return r;
+	r = file_create(f->path, open_flags(f), f->want_size, f->preallocate);
+	if (r == -EINVAL && f->direct)
+		return backend_fail(
+			be, r, "cannot create %s: %s: does its file system support direct I/O?",
+			f->path, strerror(-r));
+	if (r < 0)
+		return backend_fail(be, r, "cannot create %s with %llu bytes%s: %s", f->path,
+				    (ull)f->want_size, f->preallocate ? ", all allocated" : "",
+				    strerror(-r));
+	f->fd = r;
+	(void)fcntl(f->fd, F_SETFL, open_flags(f) | O_NOATIME); /* see fd_open() */
+	return 0;
 }
 
 /*
@@ -408,11 +372,14 @@ static int file_attach(struct backend *be, struct file *f)
 
 	if (!stat(f->path, &st)) {
 		r = file_open_existing(be, f, &st);
+		/* A daemon may have been killed after creating it, before this sync. */
+		if (!r && !f->existing && f->want_size && !f->device && !f->readonly)
+			(void)file_sync_name(f->path);
 	} else {
 		if (errno != ENOENT)
 			return backend_fail(be, -errno, "cannot open %s: %s", f->path,
 					    strerror(errno));
-		r = file_create(be, f);
+		r = file_open_new(be, f);
 		if (!r && fstat(f->fd, &st) < 0)
 			r = -errno;
 	}

@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "target/cluster/cluster.h"
@@ -38,7 +37,7 @@ static void data_dir_make(const struct opening *o)
 	const char *dir = o->data_dir;
 
 	if (o->l->path && !strncmp(o->l->path, dir, strlen(dir)))
-		mkdir(dir, 0700);
+		(void)state_make_dir(dir);
 }
 
 int opening_open_stores(struct opening *o, bool early, char *err, size_t errlen)

@@ -20,6 +20,7 @@
 #include "target/proxy/proxy.h"
 #include "target/state/host_luns.h"
 #include "target/state/presence.h"
+#include "target/state/state_file.h"
 
 enum {
 	TRIES = 32,	  /* at once */
@@ -100,9 +101,8 @@ static int state_dir_open(char *err, size_t errlen)
 	int r = 0;
 
 	pthread_mutex_lock(&one);
-	if (!there && mkdir(dir, 0700) && errno != EEXIST) {
-		r = -errno;
-		snprintf(err, errlen, "state_dir: %s cannot be created: %s", dir, strerror(errno));
+	if (!there && (r = state_make_dir(dir))) {
+		snprintf(err, errlen, "state_dir: %s cannot be created: %s", dir, strerror(-r));
 	} else if (!there) {
 		presence_start(dir);
 		host_luns_load(dir);

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "target/base/hex.h"
@@ -101,4 +102,14 @@ int state_sync_dir(const char *path)
 	err = fsync(fd) ? -errno : 0;
 	close(fd);
 	return err;
+}
+
+int state_make_dir(const char *dir)
+{
+	char sibling[4096];
+
+	if (mkdir(dir, 0700))
+		return errno == EEXIST ? 0 : -errno;
+	snprintf(sibling, sizeof(sibling), "%s/../", dir);
+	return state_sync_dir(sibling);
 }

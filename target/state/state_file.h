@@ -32,5 +32,10 @@ int state_replace(const char *file, const char *text, size_t len);
  * may block.
  */
 int state_sync_dir(const char *path);
+/*
+ * Creates a directory for the daemon alone, with a durable name. Returns 0, also if it exists, or
+ * -errno. A thread that may block.
+ */
+int state_make_dir(const char *dir);
 
 #endif

@@ -395,6 +395,23 @@ int tie_check(const struct tie_lun *l, char *err, size_t errlen)
 	return -ESTALE;
 }
 
+/*
+ * saved_open() for tie_open(). A new UUID is stored first: otherwise each failure or crash between
+ * the two would leave a state file that no LUN refers to.
+ */
+static int state_open(const struct tie_lun *l, struct who *w, struct saved **out,
+		      struct saved_image *img, char *err, size_t errlen)
+{
+	if (!w->known) {
+		const int e = who_keep(l, w, out, img, err, errlen);
+
+		if (e)
+			return e;
+		w->kept = true;
+	}
+	return saved_open(l->state_dir, w->uuid, l->standard, out, img, err, errlen);
+}
+
 int tie_open(const struct tie_lun *l, struct saved **out, struct saved_image *img,
 	     enum tie_verdict *verdict, char *err, size_t errlen)
 {
@@ -428,7 +445,7 @@ int tie_open(const struct tie_lun *l, struct saved **out, struct saved_image *im
 		return r;
 	}
 	if (!has_mark(l) || (l->readonly && !w.copy)) {
-		e = saved_open(l->state_dir, w.uuid, l->standard, out, img, err, errlen);
+		e = state_open(l, &w, out, img, err, errlen);
 		e = e ? e : who_keep(l, &w, out, img, err, errlen);
 		if (!e && is_new && !has_mark(l))
 			log_new(l, NULL);
@@ -442,7 +459,7 @@ int tie_open(const struct tie_lun *l, struct saved **out, struct saved_image *im
 	/* Do not create the file before it is clear that the disk is new. */
 	*verdict = judge_disk(e, &w, marked ? &m : NULL, missing);
 	if (*verdict == TIE_GOOD || l->adopt) {
-		e = saved_open(l->state_dir, w.uuid, l->standard, out, img, err, errlen);
+		e = state_open(l, &w, out, img, err, errlen);
 		if (e)
 			return e;
 		*verdict = tie_judge(w.uuid, marked ? &m : NULL, saved_tie(*out), img->version);

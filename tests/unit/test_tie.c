@@ -13,6 +13,7 @@
 
 #include "target/io/runtime.h"
 #include "target/io/workers.h"
+#include "target/state/state_file.h"
 #include "target/state/tie.h"
 #include "tests/unit/store_world.h"
 
@@ -347,6 +348,24 @@ static void refuse_named(const struct tie_lun *l, enum tie_verdict why)
 	refused(tie_open(l, &store, &img, &verdict, err, sizeof(err)), why);
 }
 
+/* The daemon tries again every second, each time with another random UUID. */
+static void test_failed_first_open_leaves_no_state(void)
+{
+	const char *const paths[] = { disk, NULL };
+
+	for (unsigned i = 0; i < 2; i++) {
+		const struct tie_lun l = named_lun(state, paths[i], "a");
+		char name[STATE_NAME_MAX];
+
+		state_name(name, uuid_a, "uuid.new");
+		run("rm -rf %s/*; truncate -s 1M %s; mkdir -p %s/%s", top, disk, state, name);
+		CU_ASSERT(tie_open(&l, &store, &img, &verdict, err, sizeof(err)) == -EISDIR);
+		run("rmdir %s/%s", state, name);
+		serve_named(&l, false);
+		run("test $(ls %s/*.state | wc -l) = 1", state);
+	}
+}
+
 /* Two servers with one configuration: hosts must not take their disks for one. */
 static void test_two_servers(void)
 {
@@ -532,6 +551,7 @@ int main(void)
 		UNIT(test_two_servers), UNIT(test_renamed_keeps_its_uuid),
 		UNIT(test_copy_on_another_server), UNIT(test_one_uuid_for_two),
 		UNIT(test_uuid_of_0_1_0), UNIT(test_image_on_two_servers),
+		UNIT(test_failed_first_open_leaves_no_state),
 	};
 	/* clang-format on */
 	struct reactor_options o = { .count = 1 };
