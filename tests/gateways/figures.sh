@@ -40,6 +40,7 @@ silent() {
 	local pool grace median longest
 	clean() { ceph osd dump -f json | jq_true '.pg_temp == [] and all(.osds[]; .up == 1)'; }
 	ok "another OSD" osd_more || return
+	ok "Ceph's default read lease" eval "ceph tell 'osd.*' config set osd_pool_default_read_lease_ratio 0.8 > '$out'" || return
 	for pool in rbd holdfast; do ceph osd pool set $pool size 2; done
 	ceph config set mon mon_osd_min_down_reporters 1
 	ceph config set mon mon_osd_adjust_heartbeat_grace false

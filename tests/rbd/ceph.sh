@@ -17,6 +17,10 @@ mon_pid='' osd_pid='' osd_more_pid='' osd_more_pids=''
 
 # ceph_conf_make DIR PORT: a quick Paxos, as there is one monitor. A client that died is noticed after 12 s instead of 30, or after
 # $ceph_watch_s if that is set. One that lives renews its watches every second.
+#
+# Read leases last an hour instead of 16 s, so that none expires while an OSD is stopped. In Ceph 16 a placement group with one copy
+# that gets a request after its lease has expired stays `laggy`, and blocks all I/O until it peers again
+# (https://github.com/ceph/ceph/pull/52021). A test in which an OSD is marked down needs the default: the others wait for its leases.
 ceph_conf_make() {
 	cat <<-END
 		[global]
@@ -48,6 +52,7 @@ ceph_conf_make() {
 		admin_socket = $1/\$name.asok
 		osd_objectstore = bluestore
 		osd_client_watch_timeout = ${ceph_watch_s:-12}
+		osd_pool_default_read_lease_ratio = 180
 		bluestore_block_size = 4294967296
 	END
 }
