@@ -510,7 +510,8 @@ This file may contain secrets only if it has mode 0600. A secret file must also 
 	The backing file or block device. Required with backend file, and not allowed with
 	other backends.
 
-	If the file does not exist and *size* is set, the daemon creates it. The daemon does not
+	If the file does not exist and *size* is set, the daemon creates it, as ._NAME_.creating
+	until it is complete. The daemon does not
 	create directories, or files under /dev. Nor does it recreate the file of a LUN that was
 	served before, because the likely cause is an unmounted file system. In that case the
 	error message says what to remove if you do want a new, empty disk.
@@ -703,7 +704,9 @@ or w.
 
 *keep:* _NUMBER_
 	How many scheduled snapshots are kept, 1 to 200. The oldest is deleted after a new one
-	is complete. Manual snapshots are never deleted automatically. Default: 24.
+	is complete. Only names of the form above count, so manual snapshots are never deleted
+	automatically. One that is in use, such as the parent of an RBD clone, stays until a later
+	run finds it unused. Default: 24.
 
 *group:* _TEXT_
 	LUNs with the same group, at most 64, get their scheduled snapshots at the same instant.

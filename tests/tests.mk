@@ -35,6 +35,7 @@ $(B)/tests/unit/test_device_mark: ALL_LDFLAGS += -Wl,--wrap=stat,--wrap=fopen
 $(B)/tests/unit/test_backend_cow: ALL_LDFLAGS += -Wl,--wrap=file_reflink
 $(B)/tests/unit/test_backend_direct: ALL_LDFLAGS += -Wl,--wrap=reactor_count_disk_requests
 $(B)/tests/unit/test_backend_discard: ALL_LDFLAGS += -Wl,--wrap=ioctl,--wrap=fopen
+$(B)/tests/unit/test_file_create: ALL_LDFLAGS += -Wl,--wrap=fsync,--wrap=flock,--wrap=renameat2
 $(BENCH_BIN): $(B)/%: $(B)/obj/%.o
 	@mkdir -p $(@D)
 	@echo "  LD      $@"
@@ -86,7 +87,7 @@ $(MUTANTS): $(B)/tests/mutants/holdfastd-%: $(MUTATED) $(B)/obj/target/main.o $(
 	@echo 'int mutation_on = MUT_$*;' | $(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ -include target/base/mutate.h -x c - -x none $^ $(PKG_LIBS)
 
 # The daemon with a mock Ceph, a clock of the test, and allocations that fail. tests/mock/README.md.
-MOCK_CEPH := $(call obj,$(addprefix tests/mock/,store.c rados.c notify.c rbd.c))
+MOCK_CEPH := $(call obj,$(addprefix tests/mock/,store.c rados.c notify.c rbd.c snapshots.c))
 MOCK_BIN := $(addprefix $(B)/tests/mock/,holdfastd test_cluster_admin test_out_of_memory)
 $(B)/obj/tests/mock/daemon.o: $(call obj,$(filter $(addsuffix /%,$(addprefix target/,qos lu observe proxy manage net live state cluster)),$(SHELL_SRC)))
 $(B)/tests/mock/holdfastd: $(call obj,target/main.c $(addprefix tests/mock/,daemon.c alloc.c clock.c steps.c)) $(MOCK_CEPH) $(LIBS)

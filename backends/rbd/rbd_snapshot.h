@@ -28,12 +28,13 @@ struct rbd_snap {
 	uint64_t unique; /* also differs from those of other images and clusters */
 	uint64_t size;
 	int64_t time;
+	bool trashed; /* it has a clone, or its removal has not ended; only `id` is set */
 };
 
 /* ---- views (rbd_view.c): one thread at a time ------------------------------------------------ */
 
 struct rbd_view {
-	/* Oldest first. Without those of groups, mirroring and the trash, and longer names. */
+	/* Oldest first. Without those of groups and mirroring, and longer names. */
 	struct rbd_snap *snaps;
 	unsigned n;
 	char image_id[IMAGE_ID_MAX];
@@ -43,6 +44,7 @@ struct rbd_view {
 	rados_ioctx_t pool;
 	rbd_image_t image;
 	const struct rbd_snap *selected, *base;
+	uint64_t size;	  /* of the image */
 	uint64_t overlap; /* so many bytes of the selected snapshot may come from a parent image */
 };
 
@@ -57,10 +59,12 @@ void rbd_view_close(struct rbd_view *v);
 /* Whether any view is open. Then Ceph's destructors must not run. Does not block. */
 bool rbd_views_busy(void);
 
-/* NULL: there is none of that name. Does not block. */
+/* NULL: there is none of that name outside the trash. Does not block. */
 const struct rbd_snap *rbd_view_find(const struct rbd_view *v, const char *name);
 /* Whether a rollback to this snapshot (NULL: any) has not ended by now: 1, 0 or -errno. */
 int rbd_view_rollback_pending(const struct rbd_view *v, const struct rbd_snap *snap);
+/* The size of the image; during a rollback, the size that it will have again. */
+int rbd_view_image_size(const struct rbd_view *v, uint64_t *size);
 /* Chooses the snapshot for the functions below. base is an older one, or NULL. */
 int rbd_view_select(struct rbd_view *v, const struct rbd_snap *snap, const struct rbd_snap *base);
 /*
@@ -75,7 +79,7 @@ int rbd_view_read(const struct rbd_view *v, uint64_t off, void *buf, size_t len)
  * were right, and -ESTALE if the snapshot or its base is gone.
  */
 int rbd_view_verify(const struct rbd_view *v);
-/* -EBUSY, with a sentence in why, if the snapshot has a clone or is protected. */
+/* -EBUSY, with a sentence in why: the snapshot has a clone. -ETXTBSY: it is protected. */
 int rbd_view_check_unused(const struct rbd_view *v, char *why, size_t size);
 /*
  * Makes a clone in the same pool, namespace and data pool, without our metadata. It gets its name
@@ -109,6 +113,7 @@ bool image_may_have_snaps(const struct image *m);
  */
 int image_snap_create(const struct image *m, const char *name, uint64_t *id);
 int image_snap_rename(const struct image *m, const char *from, const char *to);
+/* Moves it to the trash first. -EBUSY for one that is there already: it has a clone. */
 int image_snap_remove(const struct image *m, uint64_t id);
 
 /*

@@ -77,7 +77,7 @@ int rbd_set_infos(const struct rbd_view *v, struct snapshot_info **out, struct s
 	if (!*out)
 		return snapshot_no_memory(e);
 	for (unsigned i = 0; i < v->n; i++)
-		if (is_listed(v->snaps[i].name))
+		if (!v->snaps[i].trashed && is_listed(v->snaps[i].name))
 			rbd_set_describe(&v->snaps[i], &(*out)[n++]);
 	return n;
 }
@@ -150,11 +150,11 @@ int rbd_set_image(struct snapshot_set *s, struct image **out, struct snapshot_er
 	o = rbd_set_store(s);
 	err = image_take(&o, out, why, sizeof(why));
 	if (err == -EWOULDBLOCK)
-		return snapshot_fail(e, -EBUSY, "refused",
-				     "'rbd lock ls' shows it. Ceph needs about 30 s to notice that "
-				     "a client has died",
-				     "another client has the lock of the image %s/%s", o.pool,
-				     o.image);
+		return snapshot_fail(
+			e, -EBUSY, "refused",
+			"wait if a rollback or deletion is running; 'rbd lock ls' shows "
+			"the client. Ceph needs about 30 s to notice that one has died",
+			"another client has the lock of the image %s/%s", o.pool, o.image);
 	return err ? snapshot_fail(e, err, "failed", NULL, "%s", why) : 0;
 }
 
