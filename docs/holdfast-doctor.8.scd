@@ -25,7 +25,8 @@ path, A2), B and C, and sends the commands that clusters send:
 - the tests of Windows cluster validation: persistent reservations, VPD page 83h, arbitration,
   latency and simultaneous failover;
 - the command sequences of fence_scsi, fence_mpath, mpathpersist and LVM;
-- writes that are still in flight during fencing, an abort or a LUN reset.
+- writes that are still in flight during fencing, an abort or a LUN reset;
+- copy offload: ODX as Windows uses it, and EXTENDED COPY as QEMU does.
 
 *Run it only on a LUN that is not in use.* It registers keys, holds reservations, drops its own
 connections and resets the LUN, so other hosts would be unable to write during the test. It
@@ -47,6 +48,23 @@ with 484644 ("HFD" in ASCII).
 
 On a witness LUN, Holdfast recognises the program's sessions by their ISIDs, which end in 4844.
 For their effect on the witness reports, see *witness show* in *holdfast*(8).
+
+# COPY OFFLOAD
+
+The checks *vpd-8f*, *odx-\** and *xcopy\** tell whether a target's copy offload is safe to use.
+Except for *vpd-8f* they need *--allow-writes*. They test that:
+
+- the blocks that a copy reports as written have the right data, and no others change;
+- a token is refused after a write to its source, or delivers the old data;
+- a forged token is refused, and the zero token writes zeroes;
+- a fenced host's copies are refused and change nothing.
+
+If the target lacks the commands, the checks are skipped. A refused copy is a warning, because
+hosts then copy by themselves. If one of these checks fails, switch copy offload off on the target.
+
+Each copy has at most 256 KiB and stays within the LUN. Copies between LUNs, and copies that are
+running when their host is fenced, are not tested. EXTENDED COPY names its destination by a
+designator, so its checks are skipped if another LUN of the target has the same one.
 
 # OPTIONS
 

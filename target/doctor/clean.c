@@ -222,7 +222,8 @@ static bool save_some(struct node *n, uint32_t at, uint16_t count, void *arg)
 	struct answer a = node_do(n, &c);
 
 	if (!expect(n, &c, &a, GOOD,
-		    "the old content cannot be saved, so the check does not write"))
+		    d->saved ? NULL
+			     : "the old content cannot be saved, so the check does not write"))
 		return false;
 	if (a.len != c.in) {
 		check_fail(d, "%s: %s: got %u of %u bytes", n->label, c.text, a.len, c.in);
@@ -264,6 +265,25 @@ static bool fill_some(struct node *n, uint32_t at, uint16_t count, void *arg)
 bool scratch_fill(struct node *n, uint8_t pattern)
 {
 	return scratch_save(n->d) && scratch_each(n, fill_some, &pattern);
+}
+
+static bool write_some(struct node *n, uint32_t at, uint16_t count, void *arg)
+{
+	struct doctor *d = n->d;
+	struct cdb c = cdb_write(d->scratch + at, count, d->block,
+				 (uint8_t *)arg + (size_t)at * d->block, false);
+
+	return node_expect(n, &c, GOOD, NULL);
+}
+
+bool scratch_write(struct node *n, uint8_t *data)
+{
+	return scratch_save(n->d) && scratch_each(n, write_some, data);
+}
+
+bool scratch_read(struct node *n, uint8_t *data)
+{
+	return scratch_each(n, save_some, data);
 }
 
 static bool compare_some(struct node *n, uint32_t at, uint16_t count, void *arg)

@@ -4,7 +4,7 @@
  * thread calls all functions. Data from the target is not trusted: check the length of each answer
  * before you read it.
  *
- * Each file calls only files before it in this order: cdb.c, answer.c, print.c, verdict.c; io.c;
+ * Each file calls only files before it in this order: cdb*.c, answer.c, print.c, verdict.c; io.c;
  * expect.c; clean.c; steps.c; checks_*.c; main.c.
  */
 #ifndef TARGET_DOCTOR_H
@@ -22,6 +22,7 @@ enum {
 	SCRATCH_MAX = 512 << 10, /* bytes of the LUN that the checks may overwrite */
 	FOREIGN_MAX = 64,	 /* keys of other initiators that are remembered */
 	NODES = 16,		 /* sessions at most */
+	TOKEN_LEN = 512,	 /* bytes of a ROD token */
 	KEY_MARK = 0x484644,	 /* the first three bytes of each key that we register: "HFD" */
 };
 
@@ -33,7 +34,7 @@ struct cdb {
 	uint8_t len;
 	uint32_t in, out;    /* bytes to receive, bytes to send */
 	const uint8_t *data; /* the bytes to send; cmd_start() copies them */
-	uint8_t param[48];   /* a small parameter list, sent if data is NULL */
+	uint8_t param[552];  /* a parameter list, sent if data is NULL */
 	char text[120];
 };
 
@@ -47,6 +48,7 @@ enum how {
 struct answer {
 	enum how how;
 	uint8_t status, key, asc, ascq; /* SAM-5 5.3.1; sense data only with CHECK CONDITION */
+	uint64_t info;			/* its INFORMATION, valid or not; 0 if there is none */
 	uint32_t len;			/* bytes of data */
 	const uint8_t *data;		/* valid until the node's next command */
 	double ms;
@@ -162,6 +164,15 @@ enum { PR_APTPL = 1, PR_ALL_TG_PT = 4, PR_SPEC_I_PT = 8 }; /* byte 20 of the par
 struct cdb cdb_pr_in(enum pr_in sa, uint16_t len);
 struct cdb cdb_pr_out(enum pr_out sa, uint8_t type, uint64_t key, uint64_t sa_key, uint8_t flags);
 
+/* Copy offload (cdb_copy.c). `offset` is in blocks. */
+struct cdb cdb_populate_token(uint32_t list_id, uint64_t lba, uint32_t blocks);
+struct cdb cdb_write_token(uint32_t list_id, const uint8_t token[TOKEN_LEN], uint32_t offset,
+			   uint64_t lba, uint32_t blocks);
+struct cdb cdb_token_information(uint32_t list_id);
+/* Within one LU. designator: a designation descriptor of VPD page 83h, at most 24 bytes. */
+struct cdb cdb_extended_copy(const uint8_t *designator, uint32_t block, uint64_t from, uint64_t to,
+			     uint16_t blocks);
+
 /* ---- checks ---------------------------------------------------------------------------------- */
 
 enum verdict { PASS, SKIPPED, WARN, FAIL };
@@ -183,7 +194,7 @@ struct check {
 };
 
 /* Each table ends with an empty row. */
-extern const struct check checks_disk[], checks_data[], checks_pr[], checks_fence[];
+extern const struct check checks_disk[], checks_data[], checks_pr[], checks_fence[], checks_copy[];
 extern const struct check checks_arbitration[], checks_abort[], checks_session[], checks_last[];
 
 /* One line of a transcript. */
@@ -314,6 +325,9 @@ bool clean_end(struct doctor *d);
  */
 bool scratch_save(struct doctor *d);
 bool scratch_fill(struct node *n, uint8_t pattern);
+/* Write or read all scratch blocks: SCRATCH_MAX bytes. They fail as scratch_fill() does. */
+bool scratch_write(struct node *n, uint8_t *data);
+bool scratch_read(struct node *n, uint8_t *data);
 /* Returns whether all scratch blocks have this pattern. *found gets the first other byte. */
 bool scratch_is(struct node *n, uint8_t pattern, uint8_t *found);
 /* Returns a checksum of the scratch blocks, or 0 when the check failed. */

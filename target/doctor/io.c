@@ -15,6 +15,7 @@
 #include <iscsi/iscsi.h>
 #include <iscsi/scsi-lowlevel.h>
 
+#include "scsi/wire.h"
 #include "target/doctor/doctor.h"
 
 /* A witness of Holdfast recognises the doctor by ISID_QUALIFIER (witness/doctor.c). */
@@ -301,6 +302,23 @@ static bool is_pr(const struct cdb *c)
 	return c->len && (c->cdb[0] == 0x5e || c->cdb[0] == 0x5f);
 }
 
+/* Returns INFORMATION (SPC-4 4.5). libiscsi leaves the response's data segment in datain. */
+static uint64_t sense_information(const struct scsi_task *t)
+{
+	const uint8_t *s;
+	int len = t->datain.size - 2; /* behind SenseLength */
+
+	if (!t->datain.data || len < 8)
+		return 0;
+	s = t->datain.data + 2;
+	if ((s[0] & 0x7e) == 0x70)
+		return get_be32(s + 3);
+	for (int i = 8; i + 12 <= len; i += 2 + s[i + 1])
+		if (s[i] == 0x00)
+			return get_be64(s + i + 4);
+	return 0;
+}
+
 static void cmd_done(struct iscsi_context *ctx, int status, void *data, void *arg)
 {
 	struct cmd *c = arg;
@@ -320,6 +338,7 @@ static void cmd_done(struct iscsi_context *ctx, int status, void *data, void *ar
 		c->a.key = (uint8_t)t->sense.key;
 		c->a.asc = (uint8_t)(t->sense.ascq >> 8);
 		c->a.ascq = (uint8_t)t->sense.ascq;
+		c->a.info = sense_information(t);
 	} else if (c->in && t->datain.data && t->datain.size > 0) {
 		c->a.len =
 			(uint32_t)t->datain.size < c->cdb.in ? (uint32_t)t->datain.size : c->cdb.in;

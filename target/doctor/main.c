@@ -23,7 +23,7 @@ enum {
 };
 
 static const struct check *const groups[] = {
-	checks_disk,	    checks_data,  checks_pr,	  checks_fence,
+	checks_disk,	    checks_data,  checks_pr,	  checks_fence, checks_copy,
 	checks_arbitration, checks_abort, checks_session, checks_last,
 };
 enum { NGROUPS = sizeof(groups) / sizeof(groups[0]), CHECKS_MAX = 128 };

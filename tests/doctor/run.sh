@@ -5,7 +5,7 @@
 #
 #	tests/doctor/run.sh [BUILD [PART...]]	loopback only; DOCTOR_KEEP=1 keeps the directory with logs
 #
-# The parts, by default all: healthy, refusals, signals, paths, bugs (the planted ones), tgtd.
+# The parts, by default all: healthy, refusals, signals, paths, bugs (the planted ones), copies, tgtd.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 . tests/jq.sh
@@ -178,7 +178,7 @@ part_healthy() {
 	doctor "$URL/0"
 	ok "one portal, without writes" no_failure
 	ok "what writes is skipped, and says why" says '^ +it writes: run it with --allow-writes'
-	ok "the summary" says '[0-9]+ passed, .* '"$(grep -c ^FAIL "$out")"' failed, 9 skipped'
+	ok "the summary" says '[0-9]+ passed, .* '"$(grep -c ^FAIL "$out")"' failed, 17 skipped'
 	ok "the data are as they were" untouched
 	doctor --json --allow-writes "$URL/2"
 	ok "a disk with blocks of 4096 bytes" no_failure
@@ -378,6 +378,49 @@ part_bugs() {
 	}
 }
 
+# finds CHECK VERDICT TEXT RULE...: with these rules of trigger.py, the check has that verdict and text
+finds() {
+	triggered "${ports[0]}" "${@:4}" -- --json --allow-writes --only "$1" "$PROXY/0"
+	ok "$1 finds: $3" json ".checks[0] | .verdict == \"$2\" and (.text | test(\"$3\"))"
+	ok "$1: the data are as they were" untouched
+}
+part_copies() {
+	echo "== copy offload that goes wrong"
+	daemon "$B/holdfastd" '' || return
+	local populate=^8310 token=^8311 xcopy=^8300 page=^12018f tur=@32=00000000000000000000000000000000
+	# Where the lists have the offset into the token, the token, and the low 16 bits of the range's LBA and length.
+	local offset=56 rod=64 lba=590 blocks=594
+	local scribble="dd if=/dev/zero of=$image bs=512 seek=$((28672 + 600)) count=1 conv=notrunc status=none"
+	finds vpd-8f fail 'not that page' $page 1 @34=b0
+	finds vpd-8f warn '3PC is 0' ^120000 1 @35=0005
+	finds vpd-8f skipped 'ODX is not supported' $page 1 @35=0020
+	finds odx-copy fail 'LBA 29695 is reported as written' $token 1 @$blocks=01ff
+	finds odx-copy fail 'offset 128.* is reported as written' $token 2 @$offset=0000000000000000
+	finds odx-copy fail 'LBA 29568 has changed' $token 2 @$blocks=0081
+	finds odx-copy warn 'copy by themselves' $populate 1 @33=1f
+	finds odx-short fail 'LBA 29184 is reported as written' $token 1 @$lba=7201 $token 1 @$blocks=01ff
+	finds odx-short warn 'Windows takes all for written' $token 1 @$blocks=0100
+	# The write reaches the disk, but the tokens do not learn of it.
+	finds odx-source-write fail 'data from before a write: LBA 29440' ^2a0000007100000001 1 \
+		"head -c 512 /dev/zero | tr '\\0' w | dd of=$image bs=512 seek=$((28672 + 256)) conv=notrunc status=none" ^2a0000007100000001 1 $tur
+	finds odx-forged fail 'never made is accepted' $token 1 $tur
+	finds odx-forged fail 'a forged token: LBA 29272 has changed' $token 1 "$scribble"
+	finds odx-forged fail 'an altered token: .* has other data' $token 6 @$rod=ffff0001
+	finds odx-zero fail 'LBA 29185 is reported as written' $token 1 $tur
+	finds odx-zero fail 'LBA 29695 has changed' $token 1 @$blocks=01ff
+	finds odx-fenced fail 'FFFF0001h.* told that it has written' $token 2 $tur
+	finds odx-fenced fail 'fenced node: LBA 29272 has changed' $token 1 "$scribble"
+	finds xcopy fail 'LBA 29695 is reported as written' $xcopy 1 @138=01ff
+	finds xcopy skipped 'not supported' $xcopy 1 @33=1f
+	# LUN 0 answers for LUN 1.
+	finds xcopy skipped 'might write to another' ^120183 2 @8=0000
+	finds xcopy-fenced fail 'told that it has written' $xcopy 1 $tur
+	finds xcopy-fenced fail 'fenced node: LBA 29272 has changed' $xcopy 1 "$scribble"
+	doctor --json --allow-writes --only odx-short "$URL/0"
+	ok "the count comes from the sense data" json '.checks[0] | .text == "256 of 512 blocks reported" and ([.exchange[].sent][-9] | test("^WRITE USING"))'
+	stop
+}
+
 tgtd_up() {
 	local adm="tgtadm -C ${ports[3]} --lld iscsi"
 	mkdir -p /var/run/tgtd
@@ -411,7 +454,7 @@ part_tgtd() {
 	fi
 }
 
-for part in ${parts:-healthy refusals signals paths bugs tgtd}; do
+for part in ${parts:-healthy refusals signals paths bugs copies tgtd}; do
 	if declare -F "part_$part" > /dev/null; then "part_$part"; else ok "there is a part $part" false; fi
 done
 echo "$passed passed, $failed failed, $skipped skipped"

@@ -8,6 +8,9 @@ Before it passes on the N-th SCSI command (counted from 1, over all connections)
 the bash command ACTION and waits for it. If ACTION fails, the target never gets that command. A command is matched as its CDB in
 lower-case hexadecimal digits, a space, and the length of its immediate data. No reservation command overtakes one that waits for its
 ACTION. The proxy prints "ready" when it listens.
+
+An ACTION of the form @OFFSET=HEX changes the command instead: it overwrites the PDU from that byte on. The CDB is at 32, immediate data
+at 48. A correct target then behaves like a faulty one.
 """
 import contextlib
 import re
@@ -27,29 +30,33 @@ class Rule:
         self.pattern, self.left, self.action = re.compile(pattern), int(n), action
         self.lock = threading.Lock()
 
-    def passes(self, command: str) -> bool:
+    def passes(self, command: str, pdu: bytearray) -> bool:
         if not self.pattern.search(command):
             return True
         with self.lock:
             self.left -= 1
             due = self.left == 0
+        if due and (patch := re.fullmatch(r"@(\d+)=(\w+)", self.action)):
+            at, data = int(patch[1]), bytes.fromhex(patch[2])
+            pdu[at:at + len(data)] = data
+            return True
         return not due or subprocess.run(["bash", "-c", self.action], check=False).returncode == 0
 
 
-def pdus(source: socket.socket) -> Iterator[bytes]:
+def pdus(source: socket.socket) -> Iterator[bytearray]:
     """Whole PDUs without digests (RFC 7143 11.2), until the connection ends."""
     with source.makefile("rb") as f:
         while len(bhs := f.read(48)) == 48:
             n = int.from_bytes(bhs[5:8], "big")
-            yield bhs + f.read(4 * bhs[4] + n + -n % 4)
+            yield bytearray(bhs + f.read(4 * bhs[4] + n + -n % 4))
 
 
-def passes(pdu: bytes, rules: list[Rule]) -> bool:
+def passes(pdu: bytearray, rules: list[Rule]) -> bool:
     if pdu[0] & 0x3f != SCSI_COMMAND:
         return True
     command = f"{pdu[32:48].hex()} {int.from_bytes(pdu[5:8], 'big')}"
     with reservation_lock if pdu[32] in PERSISTENT_RESERVE else contextlib.nullcontext():
-        return all(rule.passes(command) for rule in rules)
+        return all(rule.passes(command, pdu) for rule in rules)
 
 
 def forward(source: socket.socket, sink: socket.socket, rules: list[Rule]) -> None:
