@@ -123,7 +123,7 @@ rm -r "$D/six/state" "$D/six/csv1.img"
 mkdir "$D/six/csv1.img"
 ok "a server starts whose disk cannot be opened" server six ''
 ok "hosts find no empty serial number" told 5/24/00 ask 0 0 12018000ff00
-ok "nor is the page listed" told 00000006008687b0b1b2 ask 0 0 12010000ff00
+ok "nor is the page listed" told 000000070086878fb0b1b2 ask 0 0 12010000ff00
 ok "nor does the command line show one" hf lun list --json csv1
 ok "but null" json '.luns[0] | .uuid == null and .naa == null and .serial == null'
 rmdir "$D/six/csv1.img"
