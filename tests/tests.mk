@@ -239,8 +239,8 @@ bench: all bench-tools $(B)/tests/tools/odx
 	@B=$(B) tests/bench/run.sh start
 	@B=$(B) tests/bench/rbd.sh
 	@B=$(B) tests/bench/snapshot.sh
-	@B=$(B) tests/bench/copy.sh
 	@$(MAKE) --no-print-directory bench-latency
+	@B=$(B) tests/bench/copy.sh
 bench-latency:
 	@for shard in quick ceph rest kernels; do $(MAKE) --no-print-directory prepare-$$shard || exit; done
 	@$(call RUN_JOBS,--figures)

@@ -107,8 +107,10 @@ part_bytes() {
 		for ((i = 0; i < rounds; i++)); do bytes_round $how; done
 		show "$moved MiB without reflink, $how" "$(median .odx $how)" MB/s
 		show "cp --reflink=never, $how" "$(median .cp $how)" MB/s
-		show_time "relative speed, $how" "$(median '.odx / .cp' $how)" "x cp" min 0.9
 	done
+	# No aim: write-behind sends most of the LUN's data to the disk meanwhile, and none of cp's.
+	show "relative speed, cached" "$(median '.odx / .cp' cached)" "x cp"
+	show_time "relative speed, synced" "$(median '.odx / .cp' synced)" "x cp" min 0.9
 	counted destination ".bytes == $((4 * rounds * moved << 20)) and .cloned_bytes == 0"
 }
 
