@@ -30,7 +30,7 @@ struct tmf {
 	struct nexus_ref *nexus;
 	unsigned node;	      /* id of the target */
 	struct lun_map *luns; /* that the initiator sees; a reference */
-	unsigned nchanges;
+	unsigned nchanges;    /* not done yet, with the drain of await_copies() */
 	struct lu_change changes[];
 };
 
@@ -128,6 +128,7 @@ static bool abort_left(struct tmf *m)
 	m->draining = true;
 	m->drain.kind = DRAIN_NEXUS;
 	m->drain.nexus = &m->nexus->nexus;
+	m->drain.done = tmf_drained;
 	drain_start_limited(p, &m->drain);
 	return true;
 }
@@ -301,6 +302,14 @@ static void abort_set(struct conn *c, const struct bhs_tmf_req *h, struct task_s
 
 /* ---- everyone ------------------------------------------------------------------------------- */
 
+static void reset_step(struct tmf *m)
+{
+	if (--m->nchanges)
+		return;
+	m->draining = false;
+	tmf_answer(m);
+}
+
 static void reset_done(struct lu_change *ch)
 {
 	/* A reset does not use param, so it has the struct tmf. */
@@ -308,10 +317,31 @@ static void reset_done(struct lu_change *ch)
 
 	/* Otherwise the reset is done, even if its flush failed. */
 	m->refused |= ch->status == SAM_BUSY;
-	if (--m->nchanges)
-		return;
-	m->draining = false;
-	tmf_answer(m);
+	reset_step(m);
+}
+
+static void copies_drained(struct drain *d)
+{
+	reset_step(caa_container_of(d, struct tmf, drain));
+}
+
+/*
+ * The reset of a LU waits only for writes to that LU, because its other changes wait behind it. But
+ * the answer tells the initiator that its own copies are over, also those that write elsewhere.
+ */
+static void await_copies(struct tmf *m, const struct task_set *ts)
+{
+	const struct task *t;
+
+	cds_list_for_each_entry(t, &m->session->tasks, link)
+		if (t->set == ts && t->run.state == RUNNER_COPYING) {
+			m->nchanges++;
+			m->drain.kind = DRAIN_NEXUS;
+			m->drain.nexus = &m->nexus->nexus;
+			m->drain.done = copies_drained;
+			drain_start_limited(ts->gate.view, &m->drain);
+			return;
+		}
 }
 
 static void sets_each(struct session *s, const uint16_t *luns, unsigned n,
@@ -361,6 +391,8 @@ static void reset(struct conn *c, const struct bhs_tmf_req *h, struct lu **lus,
 		if (ts)
 			abort_own(c->session, ts, h);
 	}
+	if (kind == LU_CHANGE_RESET)
+		await_copies(m, session_task_set_peek(c->session, luns[0]));
 	sets_each(c->session, luns, n, task_set_thaw);
 	for (unsigned i = 0; i < n; i++) {
 		struct lu_change *ch = &m->changes[i];
