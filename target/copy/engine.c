@@ -14,6 +14,7 @@ enum {
 	CLONE_MAX = 4 << 20,
 	POLL_MS = 100, /* for the loss of a LU or a token while a disk hangs, and for new limits */
 	RETRY_MS = 1,  /* for a LU's first value, and for buffers */
+	STARVED_MS = 1000, /* commands that wait for the copy may hold all buffers of its session */
 };
 
 static const uint64_t MS = 1000000;
@@ -308,7 +309,8 @@ static uint64_t pay(struct copy_engine *e, const struct copy_piece *p)
 	const uint64_t cost[RATE_KINDS] = { 1, p->op == IO_READ ? p->len : 0 };
 	uint64_t ns;
 
-	if (p->op == IO_EXTENT)
+	/* A piece that has got no buffer has paid before. */
+	if (p->op == IO_EXTENT || e->starved_ns)
 		return 0;
 	if (p->op == IO_READ && !e->src.paid) {
 		ns = rate_client_pay(&e->src.limits, cost, reactor_now());
@@ -340,6 +342,16 @@ static bool must_wait(const struct copy_engine *e)
 	       e->dst.gate->nexus->held[false] > buf_share() / 2;
 }
 
+/* The last piece has got no buffer. */
+static void starve(struct copy_engine *e)
+{
+	last_piece_ended(e);
+	if (!e->starved_ns || e->npieces)
+		e->starved_ns = reactor_now();
+	else if (reactor_now() - e->starved_ns >= STARVED_MS * MS)
+		stop_for(e, COPY_NO_RESOURCES);
+}
+
 /* Begins pieces. Returns after how many ns to try again if none ends before. */
 static uint64_t produce(struct copy_engine *e)
 {
@@ -358,9 +370,10 @@ static uint64_t produce(struct copy_engine *e)
 		e->npieces++;
 		e->next += p->len;
 		if (p->op == IO_READ && p->child->run.cmd.scsi.status == SAM_TASK_SET_FULL) {
-			last_piece_ended(e);
+			starve(e);
 			return RETRY_MS * MS;
 		}
+		e->starved_ns = 0;
 	}
 	return POLL_MS * MS;
 }

@@ -73,6 +73,7 @@ struct copy_engine {
 	bool hole;			      /* and is a hole from `next` on */
 	struct copy_piece pieces[COPY_DEPTH]; /* oldest first */
 	unsigned npieces;
+	uint64_t starved_ns; /* since when the next piece has got no buffer; 0: it is not so */
 	struct stale_watch watch;
 	struct spans watched;
 	struct timer timer;
