@@ -166,6 +166,10 @@ enum {
 	MUT_COPY_OVERWRITES,
 	/* WRITE USING TOKEN answers GOOD although it has written only a part. */
 	MUT_COPY_SHORT_GOOD,
+	/* A write to the ranges of a token does not revoke it. */
+	MUT_COPY_TOKEN_KEPT,
+	/* A write of a copy that has waited does not pass the gate of its destination again. */
+	MUT_COPY_DESTINATION_GATE,
 	MUT_COUNT
 };
 

@@ -150,6 +150,12 @@ static inline bool hook_may_delay(const struct lu_view *p, struct span range)
 	       hook->may_delay(hook, range.off, range.len);
 }
 
+/* Whether c has only IO_WRITE for its range. A piece of a copy may unmap a part of it. */
+static inline bool only_writes(const struct lu_cmd *c, struct span range)
+{
+	return c->scsi.io.op == IO_WRITE && (!c->may_submit || c->scsi.io.len == range.len);
+}
+
 /* Fills in c->order for all of the command, from its first unit. False: out of memory. */
 static bool describe(struct lu_cmd *c, bool changes)
 {
@@ -169,7 +175,7 @@ static bool describe(struct lu_cmd *c, bool changes)
 		r->access = ORDER_READ;
 	else if (!p->be->caps.prompt)
 		r->access = ORDER_WRITE;
-	else if (s->io.op == IO_WRITE && !hook_may_delay(p, r->range.all))
+	else if (only_writes(c, r->range.all) && !hook_may_delay(p, r->range.all))
 		r->access = ORDER_WRITE_INLINE;
 	else /* the writes of such a backend do not look at the map, so only a lock stops them */
 		r->access = ORDER_WRITE_LOCKED;
@@ -222,6 +228,7 @@ enum lu_io lu_view_submit(struct lu_cmd *c, bool at_once)
 	if (changes && !MUTATION(MUT_GATE_ONCE) &&
 	    !(MUTATION(MUT_PARKED_PASS) && c->order.state == ORDER_GRANTED) &&
 	    !(MUTATION(MUT_WAITER_SKIPS_GATE) && p->hook && c->order.state == ORDER_ACTIVE) &&
+	    !(MUTATION(MUT_COPY_DESTINATION_GATE) && c->may_submit) &&
 	    !scsi_recheck(&c->scsi, &g->g))
 		return LU_IO_REFUSED;
 	if (changes && g->noted != NOTED)

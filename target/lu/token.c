@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "target/base/mutate.h"
 #include "target/lu/host_table.h"
 #include "target/lu/lu.h"
 
@@ -303,7 +304,7 @@ void tokens_revoke_changed(struct lu *lu, const struct io_req *io)
 {
 	struct lu_tokens *of = __atomic_load_n(&lu->tokens, __ATOMIC_ACQUIRE);
 
-	if (!of)
+	if (!of || MUTATION(MUT_COPY_TOKEN_KEPT))
 		return;
 	/* Only the backend knows which blocks such a command changes. */
 	if (io->op == IO_CONTROL) {

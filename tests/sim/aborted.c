@@ -4,6 +4,7 @@
  * still has the request: the command's tag, its number in the command window and its place in the
  * task set are free, and the command changes nothing any more.
  */
+#include "tests/sim/copies.h"
 #include "tests/sim/initiator.h"
 #include "tests/sim/oracle.h"
 
@@ -92,7 +93,7 @@ void aborted_over(const struct cmd *c)
 {
 	for (const struct unit *u = orc.units; u; u = u->next)
 		if (u->hangs && u->cmd == c)
-			cleared[c->lun] = sim_now;
+			cleared[u->lun] = sim_now;
 }
 
 /*
@@ -132,10 +133,10 @@ void aborted_unit_end(const struct unit *u)
 		cleared[u->lun] = sim_now;
 }
 
-/* A quiesce holds reads and writes before their first unit, and nothing else. */
+/* A quiesce holds reads and writes before their first unit, copies before any, and nothing else. */
 static bool can_be_held(const struct cmd *c)
 {
-	return !c->begun && cmd_uses_medium(c);
+	return (!c->begun && cmd_uses_medium(c)) || cmd_copies(c);
 }
 
 /* Whether d was in c's task set at time t. */
@@ -163,19 +164,46 @@ static bool was_held(const struct cmd *c, uint64_t t)
 	return holds && barrier;
 }
 
+/* Those of c itself, and of the copies that task attributes may order it behind. */
+unsigned aborted_luns_awaited(const struct cmd *c, uint64_t t)
+{
+	unsigned luns = 0;
+	bool barrier = false;
+
+	for (const struct cmd *d = c->path->cmds; d; d = d->next) {
+		if (d->session != c->session || d->lun != c->lun || (d->over && d->ended < t) ||
+		    (d->id > c->id && d->attr != ATTR_HEAD_OF_QUEUE))
+			continue;
+		luns |= cmd_luns(d);
+		barrier |= d->attr == ATTR_ORDERED || d->attr == ATTR_HEAD_OF_QUEUE;
+	}
+	return cmd_luns(c) | (barrier && c->attr != ATTR_HEAD_OF_QUEUE ? luns : 0);
+}
+
+/* Whether that LUN gave c a good reason to wait within the last WAIT_MOST. */
+static bool delayed_by(const struct cmd *c, unsigned lun)
+{
+	if (sim_now - cleared[lun] < WAIT_MOST ||
+	    (sim_now - held[lun] < WAIT_MOST && was_held(c, sim_now - WAIT_MOST)))
+		return true;
+	for (const struct unit *u = orc.units; u; u = u->next)
+		if (u->lun == lun && in_the_way(u))
+			return true;
+	return false;
+}
+
 void aborted_answer(const struct cmd *c)
 {
-	uint64_t since = c->consumed > cleared[c->lun] ? c->consumed : cleared[c->lun];
+	unsigned luns;
 
-	if (!world.hangs || !c->consumed || c->silent || sim_now - since < WAIT_MOST)
+	if (!world.hangs || !c->consumed || c->silent || sim_now - c->consumed < WAIT_MOST)
 		return;
 	note_holds();
 	if (c->snapshot_delay && sim_now - c->snapshot_delay < WAIT_MOST)
 		return;
-	if (sim_now - held[c->lun] < WAIT_MOST && was_held(c, sim_now - WAIT_MOST))
-		return;
-	for (const struct unit *u = orc.units; u; u = u->next)
-		if (u->lun == c->lun && in_the_way(u))
+	luns = aborted_luns_awaited(c, sim_now - WAIT_MOST);
+	for (unsigned i = 0; i < LUNS; i++)
+		if (luns >> i & 1 && delayed_by(c, i))
 			return;
 	fail("%s itt %x lun %u took %llu ms, and nothing was in its way but what was aborted",
 	     path_name(c->path), c->itt, c->lun,

@@ -24,6 +24,8 @@ static void configure(const struct setup *s)
 	for (unsigned i = 0; i < LUNS; i++) {
 		const char *keys = s->lun[i] ? s->lun[i] : "";
 
+		if (s->removed >> i & 1)
+			continue;
 		n += (size_t)snprintf(
 			text + n, sizeof(text) - n,
 			"  - {lun: %u, name: d%u, uuid: 00000000-0000-4000-8000-%012u, "

@@ -44,6 +44,7 @@ struct setup {
 	const char *lun[LUNS]; /* more keys of a LUN: "iops: 10, burst: 1" */
 	unsigned blocks;       /* of each disk; 0: CASE_BLOCKS, or as before */
 	bool snapshots;	       /* for server_start(): see snapshots.h */
+	unsigned removed;      /* LUNs that the file does not have, as bits */
 	bool force;	       /* for server_reload() */
 };
 void server_start(struct setup s);

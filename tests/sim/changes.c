@@ -3,6 +3,7 @@
  * The values of the LUs in the order in which home makes them, the promises of each change, and
  * unit attentions.
  */
+#include "tests/sim/copies.h"
 #include "tests/sim/oracle.h"
 
 /* ---- values ---- */
@@ -42,6 +43,14 @@ bool access_since(unsigned lun, int64_t since, unsigned p, bool write, bool want
 		if (!v->never && ((write ? v->writers : v->readers) >> p & 1) == want)
 			return true;
 	}
+	return false;
+}
+
+bool cached_since(unsigned lun, int64_t since)
+{
+	for (int64_t i = orc.lus[lun].n - 1; i >= since; i--)
+		if (orc.lus[lun].v[i].wce && !orc.lus[lun].v[i].never)
+			return true;
 	return false;
 }
 
@@ -352,8 +361,8 @@ void change_answered(struct change *ch)
 	aborted_changes_check(ch->lun);
 	own_silent(ch);
 	for (unsigned i = 0; i < ch->ncovers; i++)
-		cover(ch->covers[i], ch->cmd ? ch->path : NULL,
-		      ch->kind == LU_CHANGE_CMD ? "PREEMPT AND ABORT" : "a reset");
+		cover(ch->covers[i], ch->cmd && ch->covers[i]->lun == ch->lun ? ch->path : NULL,
+		      ch->kind == LU_CHANGE_CMD ? "PREEMPT AND ABORT" : "a reset", 1U << ch->lun);
 	ua_answered(ch);
 }
 

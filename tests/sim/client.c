@@ -348,8 +348,10 @@ static bool got_for(struct request *r, const union header *p, const uint8_t *dat
 		return p->h.flags & DATAIN_STATUS;
 	case OP_SCSI_RSP:
 		r->status = p->rsp.status;
-		if (len >= 2 + 14)
-			r->sense = (uint32_t)(data[2 + 2] & 0xf) << 16 | get_be16(data + 2 + 12);
+		if (len < 2 + 14)
+			return true;
+		r->information = get_be32(data + 2 + 3);
+		r->sense = (uint32_t)(data[2 + 2] & 0xf) << 16 | get_be16(data + 2 + 12);
 		return true;
 	case OP_LOGIN_RSP:
 		r->status = p->login.status_class;

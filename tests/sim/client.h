@@ -45,9 +45,10 @@ struct request {
 	uint32_t len;
 
 	uint64_t sent_at, done_at;
-	bool data_sent; /* its last R2T was answered */
-	uint8_t status; /* SCSI status, status class of a login, or response code */
-	uint32_t sense; /* key << 16 | ASC << 8 | ASCQ */
+	bool data_sent;	      /* its last R2T was answered */
+	uint8_t status;	      /* SCSI status, status class of a login, or response code */
+	uint32_t sense;	      /* key << 16 | ASC << 8 | ASCQ */
+	uint32_t information; /* of the sense data */
 	void (*done)(struct request *r); /* may be NULL */
 	void *arg;
 

@@ -5,13 +5,14 @@
 
 #include "pr/transportid.h"
 #include "scsi/wire.h"
+#include "tests/sim/copies.h"
 #include "tests/sim/hosts.h"
 #include "tests/sim/initiator.h"
 #include "tests/sim/medium.h"
 
 static uint64_t ids;
 
-static void *get(size_t n)
+void *command_alloc(size_t n)
 {
 	void *p = calloc(1, n ? n : 1);
 
@@ -39,17 +40,16 @@ void command_stamp(uint8_t *to, uint64_t version, uint64_t block)
 		memset(to, 0, DISK_BLOCK);
 }
 
-/* Blocks that all initiators share. */
-static uint64_t shared_blocks(unsigned lun)
+uint64_t shared_blocks(unsigned lun)
 {
 	return disk_blocks(lun) - (world.hosts && lun == world.favourite ? HOST_BLOCKS : 0);
 }
 
-static void span(struct cmd *c, uint64_t lba, uint64_t n)
+void command_span(struct cmd *c, uint64_t lba, uint64_t n)
 {
 	c->lba = lba;
 	c->nblocks = n;
-	c->effects = get(n);
+	c->effects = command_alloc(n);
 }
 
 /* Chooses a place, usually one that others use, too. */
@@ -67,13 +67,13 @@ static void span_any(struct cmd *c, uint64_t most)
 	lba = rnd_chance(world.snapshots ? 400 : 700) && blocks > 32 + n
 		      ? rnd_below(32)
 		      : rnd_below(blocks - n + 1);
-	span(c, lba, n);
+	command_span(c, lba, n);
 }
 
 static void data_out(struct cmd *c, uint64_t blocks)
 {
 	c->out_len = (uint32_t)(blocks * DISK_BLOCK);
-	c->out = get(c->out_len);
+	c->out = command_alloc(c->out_len);
 	for (uint64_t i = 0; i < blocks; i++)
 		stamp(c->out + i * DISK_BLOCK, c->id, i);
 }
@@ -92,7 +92,7 @@ static void make_read(struct cmd *c)
 	c->fua = rnd_chance(100);
 	cdb16(c, 0x88, c->fua ? 0x08 : 0);
 	c->in_len = (uint32_t)(c->nblocks * DISK_BLOCK);
-	c->in = get(c->in_len);
+	c->in = command_alloc(c->in_len);
 }
 
 static void make_write(struct cmd *c)
@@ -110,8 +110,8 @@ static void make_unmap(struct cmd *c)
 	uint8_t *d;
 
 	c->out_len = 8 + 16 * n;
-	d = c->out = get(c->out_len);
-	span(c, lba, 30);
+	d = c->out = command_alloc(c->out_len);
+	command_span(c, lba, 30);
 	put_be16(d, (uint16_t)(c->out_len - 2));
 	put_be16(d + 2, (uint16_t)(16 * n));
 	for (unsigned i = 0; i < n; i++) {
@@ -141,7 +141,7 @@ static void make_caw(struct cmd *c)
 {
 	uint64_t n = rnd_between(1, 2);
 
-	span(c, rnd_below(8) & ~(n - 1), n);
+	command_span(c, rnd_below(8) & ~(n - 1), n);
 	c->fua = rnd_chance(200);
 	c->cdb[0] = 0x89;
 	c->cdb[1] = c->fua ? 0x08 : 0;
@@ -155,24 +155,24 @@ static void make_caw(struct cmd *c)
 
 static void make_orw(struct cmd *c)
 {
-	span(c, 8 + rnd_below(4), rnd_between(1, 4));
+	command_span(c, 8 + rnd_below(4), rnd_between(1, 4));
 	c->fua = rnd_chance(200);
 	cdb16(c, 0x8b, c->fua ? 0x08 : 0);
 	c->out_len = (uint32_t)(c->nblocks * DISK_BLOCK);
-	c->out = get(c->out_len);
+	c->out = command_alloc(c->out_len);
 	for (unsigned i = 0; i < 8; i++)
 		c->out[rnd_below(c->out_len)] |= (uint8_t)(1u << rnd_below(8));
 }
 
 static void make_sync(struct cmd *c)
 {
-	span(c, 0, 0);
+	command_span(c, 0, 0);
 	c->cdb[0] = 0x91;
 }
 
 static void make_tur(struct cmd *c)
 {
-	span(c, 0, 0);
+	command_span(c, 0, 0);
 }
 
 /* Writes the TransportID of another path's initiator port. Returns its length. */
@@ -209,9 +209,9 @@ static void make_pr_out(struct cmd *c)
 	uint64_t sa_key = p->key;
 	uint8_t *d;
 
-	span(c, 0, 0);
+	command_span(c, 0, 0);
 	c->out_len = 24;
-	d = c->out = get(512);
+	d = c->out = command_alloc(512);
 	if (sa == 0 && rnd_chance(400))
 		put_be64(d, 0);
 	else
@@ -247,20 +247,20 @@ static void make_pr_in(struct cmd *c)
 {
 	static const uint8_t actions[] = { 0, 1, 3 };
 
-	span(c, 0, 0);
+	command_span(c, 0, 0);
 	c->cdb[0] = 0x5e;
 	c->cdb[1] = actions[rnd_below(3)];
 	put_be16(c->cdb + 7, 4096);
 	c->in_len = 4096;
-	c->in = get(c->in_len);
+	c->in = command_alloc(c->in_len);
 }
 
 /* Changes WCE in the caching mode page (SBC-3 6.5.6), with or without saving it. */
 static void make_mode(struct cmd *c)
 {
-	span(c, 0, 0);
+	command_span(c, 0, 0);
 	c->out_len = 24;
-	c->out = get(c->out_len);
+	c->out = command_alloc(c->out_len);
 	c->out[4] = 0x08;
 	c->out[5] = 18;
 	c->out[6] = rnd_chance(500) ? 0x04 : 0;
@@ -271,13 +271,13 @@ static void make_mode(struct cmd *c)
 
 static void make_reserve6(struct cmd *c)
 {
-	span(c, 0, 0);
+	command_span(c, 0, 0);
 	c->cdb[0] = 0x16;
 }
 
 static void make_release6(struct cmd *c)
 {
-	span(c, 0, 0);
+	command_span(c, 0, 0);
 	c->cdb[0] = 0x17;
 }
 
@@ -298,6 +298,8 @@ static enum cmd_kind kind_any(void)
 
 	if (rnd_chance(world.pr_share))
 		return rnd_chance(150) ? K_PR_IN : K_PR_OUT;
+	if (world.copy_share && rnd_chance(world.copy_share))
+		return K_XCOPY; /* or another command of copy offload */
 	if (rnd_chance(world.mode_share))
 		return K_MODE;
 	if (world.reserve6 && rnd_chance(20))
@@ -326,7 +328,7 @@ static void crowd(struct cmd *c)
 
 struct cmd *command_new(struct path *p)
 {
-	struct cmd *c = get(sizeof(*c));
+	struct cmd *c = command_alloc(sizeof(*c));
 
 	c->id = ++ids;
 	c->path = p;
@@ -351,6 +353,9 @@ struct cmd *command_new(struct path *p)
 	case K_RELEASE6:
 		make_release6(c);
 		break;
+	case K_XCOPY:
+		copy_command_make(c);
+		break;
 	default:
 		kinds[c->kind].make(c);
 		break;
@@ -368,7 +373,7 @@ struct cmd *command_new(struct path *p)
 struct cmd *command_host(struct path *p, bool write, unsigned lun, uint64_t lba, uint64_t n,
 			 uint64_t version)
 {
-	struct cmd *c = get(sizeof(*c));
+	struct cmd *c = command_alloc(sizeof(*c));
 
 	c->id = ++ids;
 	c->path = p;
@@ -378,7 +383,7 @@ struct cmd *command_host(struct path *p, bool write, unsigned lun, uint64_t lba,
 	c->host = true;
 	c->attr = rnd_chance(40) ? 2 : (uint8_t)rnd_below(2);
 	c->fua = write && rnd_chance(100);
-	span(c, lba, n);
+	command_span(c, lba, n);
 	if (write) {
 		cdb16(c, 0x8a, c->fua ? 0x08 : 0);
 		data_out(c, n);
@@ -387,7 +392,7 @@ struct cmd *command_host(struct path *p, bool write, unsigned lun, uint64_t lba,
 	} else {
 		cdb16(c, 0x88, 0);
 		c->in_len = (uint32_t)(n * DISK_BLOCK);
-		c->in = get(c->in_len);
+		c->in = command_alloc(c->in_len);
 	}
 	return c;
 }
@@ -405,6 +410,7 @@ void command_free(struct cmd *c)
 	free(c->out);
 	free(c->in);
 	free(c->effects);
+	free(c->copy);
 	free(c);
 }
 

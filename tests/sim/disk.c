@@ -30,7 +30,7 @@ struct disk {
 	uint64_t changes;
 	uint8_t *cache, *stable; /* content that reads return; content that survives a power cut */
 	bool *dirty;
-	bool filtered;
+	bool filtered, open;
 	bool at_once;  /* as fast as memory: a unit ends at once */
 	bool prompt;   /* and each write does, as io_caps.prompt promises */
 	bool no_loans; /* as a file in the page cache */
@@ -87,6 +87,11 @@ uint64_t disk_changes(unsigned lun)
 const uint8_t *disk_block(unsigned lun, uint64_t b)
 {
 	return disk_at(lun)->cache + b * DISK_BLOCK;
+}
+
+bool disk_is_open(unsigned lun)
+{
+	return disk_at(lun)->open;
 }
 
 bool disk_filtered(unsigned lun)
@@ -165,6 +170,14 @@ static struct kio *kio_of(const struct io_req *io)
 	return NULL;
 }
 
+/* The data that a unit reads into or writes, or NULL. A clone reads its source when it writes. */
+static uint8_t *kio_data(const struct kio *k)
+{
+	if (!k->io)
+		return k->copy;
+	return k->u.op == IO_CLONE ? disk_at(k->u.source_lun)->cache + k->u.source_off : k->io->buf;
+}
+
 /* Reads or changes one block of a unit. */
 static void block_do(struct disk *d, enum io_op op, uint8_t *buf, uint64_t first, uint64_t b)
 {
@@ -173,7 +186,7 @@ static void block_do(struct disk *d, enum io_op op, uint8_t *buf, uint64_t first
 	if (op == IO_READ)
 		memcpy(at, d->cache + b * DISK_BLOCK, DISK_BLOCK);
 	else
-		block_put(d, b, op == IO_WRITE ? at : NULL);
+		block_put(d, b, op == IO_WRITE || op == IO_CLONE ? at : NULL);
 }
 
 static void kio_complete(void *arg)
@@ -184,6 +197,14 @@ static void kio_complete(void *arg)
 }
 
 static void kio_piece(void *arg, uint64_t id);
+
+/* As a file system refuses ranges that overlap in one file, and sometimes others. */
+static bool clone_is_refused(const struct unit *u)
+{
+	return (u->source_lun == u->lun && u->source_off < u->off + u->len &&
+		u->off < u->source_off + u->len) ||
+	       (!world.directed && u->id % 16 == 0);
+}
 
 static void kio_pieces(struct kio *k)
 {
@@ -206,7 +227,7 @@ static void kio_pieces(struct kio *k)
 	if (n > 1 && rnd_chance(400))
 		n = 1 + rnd_below(n - 1);
 	for (uint64_t i = 0; i < n; i++, k->from++) {
-		block_do(d, (enum io_op)k->u.op, k->io ? k->io->buf : k->copy, first, k->from);
+		block_do(d, (enum io_op)k->u.op, kio_data(k), first, k->from);
 		if (io_changes_medium((enum io_op)k->u.op))
 			oracle_effect(&k->u, k->from, disk_block(k->u.lun, k->from));
 	}
@@ -263,13 +284,13 @@ static void find_extent(const struct disk *d, struct io_req *io)
 {
 	uint64_t len = DISK_BLOCK;
 
-	io->answer.extent.mapped = !world.snapshots || is_mapped(d, io->off);
+	io->answer.extent.mapped = !world.extents || is_mapped(d, io->off);
 	if (io->answer.extent.mapped && io->flags & IO_F_HOLE)
 		len = io->len < IO_UNIT_MAX ? io->len : IO_UNIT_MAX;
-	while (world.snapshots && len < io->len &&
+	while (world.extents && len < io->len &&
 	       is_mapped(d, io->off + len) == io->answer.extent.mapped)
 		len += DISK_BLOCK;
-	io->answer.extent.len = world.snapshots ? len : io->len;
+	io->answer.extent.len = world.extents ? len : io->len;
 }
 
 static void bottom_submit(struct backend *be, struct io_req *io)
@@ -278,6 +299,11 @@ static void bottom_submit(struct backend *be, struct io_req *io)
 	struct kio *k = kio_of(io);
 	int result = 0;
 
+	if (k && io->op == IO_CLONE && clone_is_refused(&k->u)) {
+		k->to = k->from;
+		backend_complete_later(io, -EOPNOTSUPP);
+		return;
+	}
 	if (k && io->op != IO_SPACE && io->op != IO_EXTENT && io->op != IO_PREFETCH) {
 		kio_pieces(k);
 		return;
@@ -317,14 +343,16 @@ static int bottom_open(struct backend *be, const struct backend_options *o)
 	struct disk *d = disk_at(lun);
 
 	be->priv = d;
+	d->open = true;
 	be->caps = (struct io_caps){
 		.size = d->blocks * DISK_BLOCK,
 		.discard_granularity = 4096,
 		.align = 512,
-		.extents = world.snapshots,
+		.extents = world.extents,
 		.prompt = d->prompt,
 		.readonly = o->readonly,
 	};
+	be->reflinks.align = world.clones ? DISK_CLONE_ALIGN : 0;
 	/* The kernel holds the descriptor, and so the lock, until the dead daemon's requests end.
 	 */
 	return disk_busy(lun) ? backend_fail(be, -EWOULDBLOCK, "locked") : 0;
@@ -335,7 +363,13 @@ static int bottom_retry(struct backend *be)
 	return disk_busy((unsigned)((struct disk *)be->priv - disks)) ? -EWOULDBLOCK : 0;
 }
 
-static void bottom_close(struct backend *be) {}
+static void bottom_close(struct backend *be)
+{
+	struct disk *d = be->priv;
+
+	if (d)
+		d->open = false;
+}
 
 static int no_open(struct backend *be, const struct backend_options *o)
 {
@@ -471,6 +505,8 @@ static void kio_go(void *arg, uint64_t n)
 				      k->u.op == IO_WRITE
 					      ? (uint8_t *)k->io->buf + (b - k->from) * DISK_BLOCK
 					      : NULL);
+	if (k->u.op == IO_CLONE)
+		k->io->source = k->be; /* the real one may be closed by now */
 	k->io->done = kio_back;
 	k->io->pending = false;
 	if (backend_submit(k->be, k->io))
@@ -572,6 +608,10 @@ bool sim_backend_submit(struct backend *be, struct io_req *io)
 	k->u.op = (int)io->op;
 	k->u.off = io->off;
 	k->u.len = io->len;
+	if (io->op == IO_CLONE) {
+		k->u.source_lun = disk_under(io->source);
+		k->u.source_off = io->source_off;
+	}
 	if (io->op != IO_FLUSH && io->op != IO_SPACE) {
 		k->from = io->off / DISK_BLOCK;
 		k->to = (io->off + io->len) / DISK_BLOCK;
@@ -579,12 +619,8 @@ bool sim_backend_submit(struct backend *be, struct io_req *io)
 	}
 	/* The last flush of a LU that is closed is nobody's, and so are a snapshot's reads. */
 	if (lu && io->cdb && io != &lu->flush && !unflushed_own(lu, io) && !last_flush_owns(io)) {
-		struct task *t = caa_container_of(io, struct task, cmd.io);
-		int p = path_find(&t->cmd.gate->nexus->nexus);
-
-		assert(p >= 0);
-		k->u.path = paths[p];
-		k->u.cmd = oracle_cmd(paths[p], t->itt);
+		k->u.cmd = oracle_cmd_of(caa_container_of(io, struct lu_cmd, io));
+		k->u.path = k->u.cmd->path;
 	}
 	delay = way_there(&k->u);
 	TRACE("unit %llu of %s itt %x: op %d, lun %u, blocks %llu+%llu",
@@ -615,11 +651,13 @@ static bool kio_orphan(struct kio *k)
 {
 	if (!io_changes_medium((enum io_op)k->u.op) || k->from == k->to || rnd_chance(300))
 		return false;
-	if (k->u.op == IO_WRITE) {
+	if (k->u.op == IO_CLONE && clone_is_refused(&k->u))
+		return false;
+	if (k->u.op == IO_WRITE || k->u.op == IO_CLONE) {
 		k->copy = malloc(k->u.len);
 		if (!k->copy)
 			abort();
-		memcpy(k->copy, k->io->buf, k->u.len);
+		memcpy(k->copy, kio_data(k), k->u.len);
 	}
 	k->io = NULL;
 	k->held = false;
@@ -709,6 +747,12 @@ void disk_setup(unsigned lun, uint64_t blocks, bool filtered)
 void disk_label(unsigned lun, uint8_t label)
 {
 	disk_at(lun)->cache[0] = disk_at(lun)->stable[0] = label;
+}
+
+void disk_preset(unsigned lun, uint64_t b, const uint8_t *data)
+{
+	memcpy(disk_at(lun)->cache + b * DISK_BLOCK, data, DISK_BLOCK);
+	memcpy(disk_at(lun)->stable + b * DISK_BLOCK, data, DISK_BLOCK);
 }
 
 void disks_stop(void)

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tests/sim/copies.h"
 #include "tests/sim/initiator.h"
 
 struct path *paths[PATHS_MAX];
@@ -608,6 +609,8 @@ static void left_rsp(struct path *p, const struct bhs_scsi_rsp *h, const uint8_t
 	if (h->status == 0x02 && len >= 2 + 18)
 		c->sense = (uint32_t)(data[2 + 2] & 0xf) << 16 | (uint32_t)data[2 + 12] << 8 |
 			   data[2 + 13];
+	if (c->copy && c->sense)
+		rod_short(data + 2, len - 2, &c->copy->short_count);
 	oracle_answer(c);
 }
 

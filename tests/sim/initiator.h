@@ -78,6 +78,9 @@ struct cmd *command_look(struct path *p, unsigned lun, uint64_t lba); /* a read 
 struct cmd *command_host(struct path *p, bool write, unsigned lun, uint64_t lba, uint64_t n,
 			 uint64_t version);
 void command_stamp(uint8_t *to, uint64_t version, uint64_t block);
+void *command_alloc(size_t n); /* zeroed */
+void command_span(struct cmd *c, uint64_t lba, uint64_t n);
+uint64_t shared_blocks(unsigned lun); /* that all initiators use: the first ones */
 void command_free(struct cmd *c);
 
 #endif

@@ -27,15 +27,15 @@ void loss_start(void)
 /* A write is sent. Whether it got far enough to be lost does not matter. */
 void loss_written(const struct cmd *c)
 {
-	state[c->lun][path_no(c->path)].wrote = true;
+	state[c->data_lun][path_no(c->path)].wrote = true;
 }
 
 /* c was answered GOOD, and its data in some block is lost. */
 void loss_found(const struct cmd *c)
 {
-	if (!state[c->lun][path_no(c->path)].must)
-		TRACE("%s itt %x lun %u is lost", path_name(c->path), c->itt, c->lun);
-	state[c->lun][path_no(c->path)].must = true;
+	if (!state[c->data_lun][path_no(c->path)].must)
+		TRACE("%s itt %x lun %u is lost", path_name(c->path), c->itt, c->data_lun);
+	state[c->data_lun][path_no(c->path)].must = true;
 	seen.lost++;
 }
 

@@ -6,11 +6,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tests/sim/copies.h"
 #include "tests/sim/medium.h"
 #include "tests/sim/oracle.h"
 
 struct entry {
 	uint64_t at, hash;
+	uint64_t submitted; /* its unit */
 	struct cmd *cmd;
 };
 
@@ -35,7 +37,7 @@ static uint64_t hash_of(const uint8_t *p)
 	return h;
 }
 
-static void add(struct history *h, uint64_t hash, struct cmd *c)
+static void add(struct history *h, uint64_t hash, const struct unit *u)
 {
 	if (h->n == h->room) {
 		h->room = h->room ? 2 * h->room : 4;
@@ -43,7 +45,7 @@ static void add(struct history *h, uint64_t hash, struct cmd *c)
 		if (!h->v)
 			abort();
 	}
-	h->v[h->n++] = (struct entry){ sim_now, hash, c };
+	h->v[h->n++] = (struct entry){ sim_now, hash, u ? u->since : sim_now, u ? u->cmd : NULL };
 }
 
 static struct history *history_of(unsigned lun, uint64_t block)
@@ -86,24 +88,36 @@ const uint8_t *medium_now(unsigned lun, uint64_t block)
 	return contents[lun] + block * DISK_BLOCK;
 }
 
-void medium_effect(unsigned lun, uint64_t block, const uint8_t *data, struct cmd *c)
+void medium_effect(unsigned lun, uint64_t block, const uint8_t *data, const struct unit *u)
 {
 	struct history *h = history_of(lun, block);
 
 	memcpy(contents[lun] + block * DISK_BLOCK, data, DISK_BLOCK);
-	add(h, hash_of(data), c);
+	add(h, hash_of(data), u);
 }
 
-const struct cmd *medium_newer(const struct cmd *c, uint64_t block, const uint8_t *data)
+/* Whether w is newer than u. The pieces of a copy that have not begun are writes that wait. */
+static bool is_newer(const struct cmd *w, const struct unit *u)
 {
-	const struct history *h = history_of(c->lun, block);
+	const struct cmd *c = u->cmd;
+	const bool same_session = w->path == c->path && w->session == c->session;
 
-	if (!memcmp(medium_now(c->lun, block), data, DISK_BLOCK))
+	if (cmd_copies(c) && (same_session || w->kind == K_CAW || w->kind == K_ORW))
+		return w->consumed > u->since;
+	return w->consumed > c->begun_at;
+}
+
+const struct cmd *medium_newer(const struct unit *u, uint64_t block, const uint8_t *data)
+{
+	const struct cmd *c = u->cmd;
+	const struct history *h = history_of(u->lun, block);
+
+	if (!memcmp(medium_now(u->lun, block), data, DISK_BLOCK))
 		return NULL;
 	for (unsigned i = h->n; i-- > 0 && h->v[i].at > c->begun_at;) {
 		const struct cmd *w = h->v[i].cmd;
 
-		if (w && w != c && w->consumed > c->begun_at && w->answered && !w->status)
+		if (w && w != c && is_newer(w, u) && cmd_acknowledges(w, block))
 			return w;
 	}
 	return NULL;
@@ -131,6 +145,17 @@ bool medium_had(unsigned lun, uint64_t block, const uint8_t *data, uint64_t from
 	return had(history_of(lun, block), data, from, to) >= 0;
 }
 
+bool medium_had_begun(unsigned lun, uint64_t block, const uint8_t *data, uint64_t from, uint64_t to)
+{
+	const struct history *h = history_of(lun, block);
+	const uint64_t hash = hash_of(data);
+
+	for (unsigned i = h->n; i-- > 0 && h->v[i].at > to;)
+		if (h->v[i].hash == hash && h->v[i].submitted <= to)
+			return true;
+	return medium_had(lun, block, data, from, to);
+}
+
 void medium_read_durable(const struct cmd *c)
 {
 	for (uint64_t i = 0; i < c->nblocks; i++) {
@@ -145,10 +170,10 @@ void medium_read_durable(const struct cmd *c)
 void medium_durable(struct cmd *c)
 {
 	for (uint64_t b = c->lba; b < c->lba + c->nblocks; b++) {
-		struct history *h = history_of(c->lun, b);
+		struct history *h = history_of(c->data_lun, b);
 
 		for (unsigned i = h->n; i-- > h->durable;)
-			if (h->v[i].cmd == c) {
+			if (h->v[i].cmd == c && cmd_acknowledges(c, b)) {
 				h->durable = i;
 				break;
 			}
@@ -163,7 +188,7 @@ void medium_flushed(struct cmd *c)
 		for (unsigned i = h->n; i-- > h->durable;) {
 			const struct cmd *w = h->v[i].cmd;
 
-			if (w && w->answered && w->status == 0 && w->ended < c->sent) {
+			if (w && cmd_acknowledges(w, b) && w->ended < c->sent) {
 				h->durable = i;
 				break;
 			}
@@ -181,7 +206,7 @@ void medium_found(unsigned lun, uint64_t block, const uint8_t *data, bool stable
 		if (h->v[i].hash == hash)
 			break;
 	for (unsigned k = i + 1; stable && k && k < h->n; k++)
-		if (h->v[k].cmd && h->v[k].cmd->answered && !h->v[k].cmd->status)
+		if (h->v[k].cmd && cmd_acknowledges(h->v[k].cmd, block))
 			loss_found(h->v[k].cmd);
 	if (i + 1 == h->durable)
 		fail("lun %u block %llu: what was promised to be durable is gone", lun,

@@ -5,6 +5,9 @@
  * each unit of I/O from submission to its effect and its end.
  */
 #include "scsi/failure.h"
+#include "target/copy/child.h"
+#include "target/copy/engine.h"
+#include "tests/sim/copies.h"
 #include "tests/sim/hosts.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/snapshots.h"
@@ -21,10 +24,22 @@ struct cmd *oracle_cmd(struct path *p, uint32_t itt)
 	fail("%s has no command %x", path_name(p), itt);
 }
 
+struct cmd *oracle_cmd_of(struct lu_cmd *c)
+{
+	int p;
+
+	if (c->may_submit)
+		c = &caa_container_of(copy_child_of(c)->wake, struct copy_engine, timer)
+			     ->parent->cmd;
+	p = path_find(&c->gate->nexus->nexus);
+	assert(p >= 0);
+	return oracle_cmd(paths[p], caa_container_of(c, struct task, cmd)->itt);
+}
+
 bool cmd_writes(const struct cmd *c)
 {
 	return c->kind == K_WRITE || c->kind == K_UNMAP || c->kind == K_SAME || c->kind == K_CAW ||
-	       c->kind == K_ORW;
+	       c->kind == K_ORW || cmd_copies(c);
 }
 
 bool cmd_uses_medium(const struct cmd *c)
@@ -37,6 +52,9 @@ void oracle_sent(struct cmd *c)
 	c->answered_at_send = (uint64_t)orc.lus[c->lun].answered;
 	c->boot = sim_boot;
 	c->change = -1;
+	c->data_lun = c->lun;
+	if (c->copy)
+		copy_sent(c);
 	if (cmd_writes(c))
 		loss_written(c);
 }
@@ -70,11 +88,12 @@ static bool may_be_left(const struct unit *u, const char *why)
  * From now on c must have no effect that anybody can see. An initiator that aborts its own commands
  * gets no answer to them.
  */
-void cover(struct cmd *c, const struct path *by, const char *why)
+void cover(struct cmd *c, const struct path *by, const char *why, unsigned luns)
 {
 	if (c->path == by)
 		cmd_over(c);
-	if (c->dead)
+	/* An earlier abort of a copy may not have waited for these LUNs. */
+	if (c->dead && (!cmd_copies(c) || c->dead_by[0] == 'i'))
 		return;
 	c->dead = true;
 	c->dead_by = why;
@@ -83,6 +102,9 @@ void cover(struct cmd *c, const struct path *by, const char *why)
 	orc.seen.aborted++;
 	for (struct unit *u = orc.units; u; u = u->next) {
 		if (u->cmd != c || !io_changes_medium((enum io_op)u->op))
+			continue;
+		u->unawaited = !(luns >> u->lun & 1);
+		if (u->unawaited)
 			continue;
 		if (!may_be_left(u, why))
 			fail("(b) %s was answered, and unit %llu of %s itt %x is still under way",
@@ -102,7 +124,10 @@ void cover(struct cmd *c, const struct path *by, const char *why)
  */
 static bool in_task_set(const struct cmd *c, unsigned lun)
 {
-	return !(c->dead && c->dead_by[0] == 'i') && c->lun == lun && c->consumed &&
+	/* An EXTENDED COPY that runs is aborted with the commands of each of its LUNs. */
+	const unsigned luns = c->kind == K_XCOPY && c->begun ? cmd_luns(c) : 1U << c->lun;
+
+	return !(c->dead && c->dead_by[0] == 'i') && luns >> lun & 1 && c->consumed &&
 	       (!c->over || c->running);
 }
 
@@ -138,15 +163,6 @@ static void check_read(const struct cmd *c)
 		medium_read_durable(c);
 		orc.seen.fua_reads++;
 	}
-}
-
-/* Whether the write cache was on under any value since then. */
-static bool cached_since(unsigned lun, int64_t since)
-{
-	for (int64_t i = orc.lus[lun].n - 1; i >= since; i--)
-		if (orc.lus[lun].v[i].wce && !orc.lus[lun].v[i].never)
-			return true;
-	return false;
 }
 
 /* When it is answered, its data is on the medium. */
@@ -262,7 +278,8 @@ static void check_change(struct cmd *c)
 /* A disk that stands still delays only its own LU, also within one session. */
 static void check_isolation(const struct cmd *c)
 {
-	if (!world.isolation || c->lun == world.stalled_lun || c->starve || !c->consumed)
+	if (!world.isolation || c->starve || !c->consumed ||
+	    aborted_luns_awaited(c, c->consumed) >> world.stalled_lun & 1)
 		return;
 	if (c->consumed >= world.stalled_from && c->consumed < world.stalled_to &&
 	    sim_now - c->consumed > SEC)
@@ -283,7 +300,8 @@ void oracle_answer(struct cmd *c)
 	c->answered = true;
 	if (c->dead && c->dead_by[0] == 'i' && c->status != SAM_ABORTED)
 		fail("%s itt %x: answered after its own abort was", path_name(c->path), c->itt);
-	if (c->mixed && c->status != SAM_ABORTED)
+	/* A copy that fails or ends short aborts its reads, and does not wait for them. */
+	if (c->mixed && c->status != SAM_ABORTED && !(cmd_copies(c) && c->status))
 		fail("%s itt %x lun %u (attribute %u) ran with others that must not run with it",
 		     path_name(c->path), c->itt, c->lun, c->attr);
 	check_attention(c);
@@ -292,9 +310,11 @@ void oracle_answer(struct cmd *c)
 		orc.lus[c->lun].touched[p] = c->session;
 	if (c->change >= 0)
 		check_change(c);
-	if (cmd_writes(c) || c->kind == K_SYNC)
+	if (!c->copy && (cmd_writes(c) || c->kind == K_SYNC))
 		loss_answer(c, flushes(c));
-	if (c->status == 0)
+	if (c->copy)
+		copy_check_answer(c);
+	else if (c->status == 0)
 		check_good(c);
 	else if (c->status == SAM_CONFLICT && (c->kind == K_READ || cmd_writes(c))) {
 		orc.seen.conflicts++;
@@ -353,6 +373,7 @@ void oracle_tmf_consumed(struct path *p, unsigned lun, bool all, struct cmd *onl
 	unsigned i = path_no(p);
 
 	orc.covered[i].n = 0;
+	orc.covered[i].since = sim_now;
 	if (!only) {
 		for (unsigned l = 0; l < LUNS; l++)
 			if (l == lun || all)
@@ -384,13 +405,21 @@ void oracle_tmf_answer(struct path *p, uint8_t function, unsigned lun, uint8_t r
 	for (unsigned i = 0; i < orc.covered[n].n; i++) {
 		struct cmd *c = orc.covered[n].v[i];
 
+		/* A copy that was sent to another LUN is stopped, and still gets its answer. */
+		if (c->lun != lun && function <= TMF_LU_RESET) {
+			cover(c, NULL, "an abort on another of its LUNs", 1U << lun);
+			continue;
+		}
+		if (function == TMF_ABORT_TASK && cmd_copies(c))
+			copy_check_abort(c, orc.covered[n].since);
 		c->freed = !c->answered && !c->silent;
 		if (c->change >= 0 && !c->answered)
 			aborted_change(&orc.changes[c->change], "its abort was answered");
 		cover(orc.covered[n].v[i], p,
 		      function == TMF_ABORT_TASK ? "its ABORT TASK"
 		      : function >= TMF_LU_RESET ? "its own reset"
-						 : "its task set's abort");
+						 : "its task set's abort",
+		      ~0U);
 	}
 	orc.covered[n].n = 0;
 	if (function < TMF_LU_RESET)
@@ -451,8 +480,14 @@ static bool overlap(const struct unit *u, const struct unit *v)
 /* u would read or change what the aborted v may still change. */
 static bool sees_left(const struct unit *u, const struct unit *v)
 {
-	return v->left && u->cmd && u->cmd->sent > v->left &&
-	       (u->op == IO_READ || io_changes_medium((enum io_op)u->op)) &&
+	if (!v->left || !u->cmd || u->cmd->sent <= v->left)
+		return false;
+	if (u->op == IO_CLONE && u->source_lun == v->lun && u->source_off < v->off + v->len &&
+	    v->off < u->source_off + u->len)
+		return true;
+	return u->lun == v->lun &&
+	       (u->op == IO_READ || io_changes_medium((enum io_op)u->op) ||
+		(u->op == IO_EXTENT && u->cmd->copy)) &&
 	       u->off < v->off + v->len && v->off < u->off + u->len;
 }
 
@@ -465,7 +500,13 @@ void oracle_submit(struct unit *u)
 	ahead_work(u->lun);
 	if (u->cmd)
 		check_order(u->cmd);
+	if (u->cmd && u->cmd->copy)
+		copy_check_submit(u);
 	for (struct unit *v = orc.units; v; v = v->next) {
+		if (sees_left(u, v))
+			fail("unit %llu on lun %u uses blocks that unit %llu may still change, "
+			     "whose abort was answered",
+			     (unsigned long long)u->id, u->lun, (unsigned long long)v->id);
 		if (v->lun != u->lun)
 			continue;
 		if (v->orphan)
@@ -473,10 +514,6 @@ void oracle_submit(struct unit *u)
 			     "way",
 			     (unsigned long long)u->id, u->path ? path_name(u->path) : "-", u->lun,
 			     (unsigned long long)v->id);
-		if (sees_left(u, v))
-			fail("unit %llu on lun %u uses blocks that unit %llu may still change, "
-			     "whose abort was answered",
-			     (unsigned long long)u->id, u->lun, (unsigned long long)v->id);
 		if (u->cmd && v->cmd && u->cmd != v->cmd && overlap(u, v))
 			fail("unit %llu of %s itt %x on lun %u may overtake unit %llu of %s itt %x",
 			     (unsigned long long)u->id, path_name(u->path), u->cmd->itt, u->lun,
@@ -542,9 +579,9 @@ static void check_atomic(const struct cmd *c, unsigned lun, uint64_t block, cons
  * Requests that were in the backend when a newer command arrived have ended when that command is
  * answered.
  */
-static void check_newer(const struct cmd *c, uint64_t block, const uint8_t *data)
+static void check_newer(const struct unit *u, uint64_t block, const uint8_t *data)
 {
-	const struct cmd *n = medium_newer(c, block, data);
+	const struct cmd *c = u->cmd, *n = medium_newer(u, block, data);
 
 	if (n)
 		fail("%s itt %x lun %u: block %llu gets old data: it was in the backend when %s "
@@ -568,7 +605,7 @@ void oracle_effect(struct unit *u, uint64_t block, const uint8_t *data)
 		return;
 	check_writer(u, "changes the medium");
 	if (c) {
-		if (c->dead && !u->left)
+		if (c->dead && !u->left && !u->unawaited)
 			fail("(b) %s itt %x changes block %llu after %s was answered",
 			     path_name(c->path), c->itt, (unsigned long long)block, c->dead_by);
 		if (!cmd_writes(c) || block < c->lba || block >= c->lba + c->nblocks)
@@ -578,11 +615,13 @@ void oracle_effect(struct unit *u, uint64_t block, const uint8_t *data)
 		    memcmp(data, c->out + (block - c->lba) * DISK_BLOCK, DISK_BLOCK))
 			fail("%s itt %x: block %llu gets data that is not its own",
 			     path_name(c->path), c->itt, (unsigned long long)block);
+		if (c->copy)
+			copy_check_effect(u, block, data);
 		check_atomic(c, u->lun, block, data);
-		check_newer(c, block, data);
+		check_newer(u, block, data);
 		c->effects[block - c->lba]++;
 	}
-	medium_effect(u->lun, block, data, c);
+	medium_effect(u->lun, block, data, u);
 }
 
 /* ---- deaths ---- */

@@ -80,6 +80,7 @@ extern struct oracle {
 	struct {
 		struct cmd **v;
 		unsigned n;
+		uint64_t since; /* the daemon has read the request */
 	} covered[PATHS_MAX];
 	struct {
 		uint64_t writes, conflicts, aborted, changes, caws, uas, reads, fua_reads;
@@ -93,6 +94,8 @@ uint64_t lu_life(unsigned lun);
 void value_push(unsigned lun, const struct lu_value *v);
 /* Whether p has (want) or lacks access under some value from `since` on. */
 bool access_since(unsigned lun, int64_t since, unsigned p, bool write, bool want);
+/* Whether the write cache was on under any value from `since` on. */
+bool cached_since(unsigned lun, int64_t since);
 /* Rule 1 in README.md: the write must be allowed under the value answered last or a later one. */
 void check_writer(const struct unit *u, const char *when);
 /* Unit attentions that outlive their nexus's session. */
@@ -123,6 +126,8 @@ void aborted_unit_end(const struct unit *u);
 void aborted_closing(unsigned luns, unsigned timeout_ms);
 /* A reload that quiesces this LUN now has a good reason to wait. */
 void aborted_blocks_reload(unsigned lun);
+/* The LUNs whose disks c may have waited for since time t, as bits. */
+unsigned aborted_luns_awaited(const struct cmd *c, uint64_t t);
 void aborted_answer(const struct cmd *c);
 void aborted_change(struct change *ch, const char *why);
 void aborted_seen(const struct cmd *c);
@@ -147,8 +152,11 @@ void oracle_renewed(unsigned lun);
 void oracle_closed(unsigned lun); /* and nobody has its disk */
 void oracle_reopened(unsigned lun, const struct lu_value *v);
 void cmd_over(struct cmd *c);
-/* From now on c has no effect any more. Who aborts his own commands gets no answer to them. */
-void cover(struct cmd *c, const struct path *by, const char *why);
+/*
+ * From now on c has no effect any more. Who aborts his own commands gets no answer to them. luns:
+ * those whose units the abort waits for, as bits.
+ */
+void cover(struct cmd *c, const struct path *by, const char *why, unsigned luns);
 /* Adds the commands of a path's task set on a LU, except for one. */
 void collect(struct cmd ***v, unsigned *n, struct path *p, unsigned lun, const struct cmd *but);
 

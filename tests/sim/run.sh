@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Worlds of the simulation for `make check`: each seed is a test. Then the directed cases, an eighth as many administration
-# worlds, and the planted bugs (mutants.sh). Limits on processor time only guard against hangs.
+# Worlds of the simulation for `make check`: each seed is a test. Then half as many worlds with copies, the directed cases, an
+# eighth as many administration worlds, and the planted bugs (mutants.sh).
+# Limits on processor time only guard against hangs.
 #
 #	tests/sim/run.sh [BUILD] [FIRST] [COUNT]
 set -u
@@ -9,21 +10,25 @@ B=${1:-build}
 first=${2:-1} count=${3:-${SEEDS:-1200}}
 here=$(dirname "$0")
 passed=0 failed=0
-end=$((first + count))
-at=$first
-while [ "$at" -lt "$end" ]; do
-	out=$(ulimit -t 1200; "$B/tests/sim/sim" --seed "$at" --seeds $((end - at)) --stats 2>&1)
-	rc=$?
-	[ $rc != 0 ] || { echo "$out"; passed=$((passed + end - at)); break; }
-	# If it fails or crashes, it prints the seed of the world.
-	bad=$(grep -aoE '^seed [0-9]+' <<< "$out" | tail -n 1 | cut -d' ' -f2)
-	bad=${bad:-$at}
-	echo "== seed $bad, exit status $rc"
-	tail -n 4 <<< "$out"
-	passed=$((passed + bad - at)) failed=$((failed + 1))
-	at=$((bad + 1))
-	[ $failed -lt 10 ] || { echo "and so on"; break; }
-done
+# worlds FIRST COUNT
+worlds() {
+	local at=$1 end=$(($1 + $2)) out rc bad
+	while [ "$at" -lt "$end" ]; do
+		out=$(ulimit -t 1200; "$B/tests/sim/sim" --seed "$at" --seeds $((end - at)) --stats 2>&1)
+		rc=$?
+		[ $rc != 0 ] || { echo "$out"; passed=$((passed + end - at)); break; }
+		# If it fails or crashes, it prints the seed of the world.
+		bad=$(grep -aoE '^seed [0-9]+' <<< "$out" | tail -n 1 | cut -d' ' -f2)
+		bad=${bad:-$at}
+		echo "== seed $bad, exit status $rc"
+		tail -n 4 <<< "$out"
+		passed=$((passed + bad - at)) failed=$((failed + 1))
+		at=$((bad + 1))
+		[ $failed -lt 10 ] || { echo "and so on"; break; }
+	done
+}
+worlds "$first" "$count"
+worlds $((first + 1000000)) $((count / 2 + 1))
 # add COMMAND...: runs it, and adds the counts of its last line.
 add() {
 	local m status=0

@@ -12,6 +12,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
+struct lu_cmd;
 struct reactor;
 
 /* Virtual time, ns. */
@@ -150,16 +151,18 @@ void vsock_watch(int fd, struct reactor *r); /* NULL: nobody */
 
 /* ---- disk.c: the store under the LUs, and what is on its way there ---- */
 
-enum { DISK_BLOCK = 512, LUNS = 3 };
+enum { DISK_BLOCK = 512, LUNS = 3, DISK_CLONE_ALIGN = 4096 };
 
 void disks_start(void); /* a new world */
 void disks_stop(void);
 void disk_setup(unsigned lun, uint64_t blocks, bool filtered);
-void disk_label(unsigned lun, uint8_t label); /* sets its first byte */
+void disk_label(unsigned lun, uint8_t label);			 /* sets its first byte */
+void disk_preset(unsigned lun, uint64_t b, const uint8_t *data); /* durable, unseen by oracles */
 uint64_t disk_blocks(unsigned lun);
 uint64_t disk_room(void);	     /* blocks that no disk can outgrow */
 uint64_t disk_changes(unsigned lun); /* grows with each change of its content */
 const uint8_t *disk_block(unsigned lun, uint64_t b);
+bool disk_is_open(unsigned lun);
 bool disk_filtered(unsigned lun); /* the volatile filter is over it: what it lost is lost */
 void disk_stall(unsigned lun, uint64_t until); /* nothing ends before */
 void disks_kill(bool power);		       /* the daemon died, or all lost power */
@@ -191,6 +194,10 @@ enum cmd_kind {
 	K_RESERVE6,
 	K_RELEASE6,
 	K_MODE,
+	K_POPULATE,
+	K_TOKEN_INFO,
+	K_WRITE_TOKEN,
+	K_XCOPY,
 	K_KINDS
 };
 
@@ -204,6 +211,8 @@ struct cmd {
 	unsigned lun;
 	uint8_t cdb[16];
 	uint64_t lba, nblocks;
+	unsigned data_lun;     /* of those blocks: `lun`, or the destination of a copy */
+	struct copy_cmd *copy; /* copies.h; NULL for other commands */
 	bool fua;
 	uint8_t attr; /* enum scsi_attr */
 	bool immediate;
@@ -246,7 +255,8 @@ struct cmd {
 	int64_t change;	    /* PR OUT and the like: number of its change, or -1 */
 	unsigned running;   /* units in the backend */
 
-	bool waits_for_capture;	 /* the write hook has not admitted its next unit */
+	/* Itself, or its internal commands, while the write hook has not admitted their next unit. */
+	const struct lu_cmd *capture_waiters[4];
 	uint64_t snapshot_delay; /* the last time when a snapshot delayed it; 0: never */
 };
 
@@ -259,6 +269,8 @@ struct unit {
 	uint64_t id;
 	int op;
 	uint64_t off, len;
+	unsigned source_lun; /* of a clone, */
+	uint64_t source_off; /* and where it reads */
 	int result;
 	bool orphan;	/* its daemon is dead */
 	bool hangs;	/* in the disk, for long */
@@ -268,6 +280,7 @@ struct unit {
 	 * before it ends.
 	 */
 	uint64_t left;
+	bool unawaited; /* of a copy that a change of another LU has aborted */
 };
 
 void oracle_start(unsigned paths);
@@ -286,6 +299,7 @@ void oracle_unit_end(struct unit *u);
 void oracle_effect(struct unit *u, uint64_t block,
 		   const uint8_t *data); /* the block's new content */
 struct cmd *oracle_cmd(struct path *p, uint32_t itt);
+struct cmd *oracle_cmd_of(struct lu_cmd *c); /* for an internal command: its copy */
 /* Around deaths. */
 void oracle_kill(bool power);
 void oracle_power_block(unsigned lun, uint64_t block,
@@ -415,15 +429,18 @@ struct world {
 	bool same_keys, reserve6, flush_fails;
 	uint64_t lull_from, lull_to; /* nobody sends anything; then the server loses power */
 	bool limits;		     /* LUNs and a host have limits, which change */
-	bool regrets;	  /* changes of reservations are aborted, or their session replaced */
-	bool hosts;	  /* hosts with several paths and their own blocks (hosts.c) */
-	unsigned reloads; /* so many times LUs are replaced while hosts go on */
-	bool snapshots;	  /* snapshots.h; disks have extents and reflinks, and there are threads */
-	bool prompt;	  /* all disks have io_caps.prompt */
-	uint64_t growth;  /* blocks by which a disk can grow */
-	bool quiesces;	  /* LUNs are quiesced and released while hosts go on */
-	unsigned hangs;	  /* per mille of the disks' requests, while others go on */
-	unsigned favourite; /* the LUN where most happens */
+	bool regrets;	     /* changes of reservations are aborted, or their session replaced */
+	bool hosts;	     /* hosts with several paths and their own blocks (hosts.c) */
+	unsigned reloads;    /* so many times LUs are replaced while hosts go on */
+	bool snapshots;	     /* snapshots.h; disks have reflinks, and there are threads */
+	bool extents;	     /* disks report zeroes as holes */
+	bool clones;	     /* and can clone ranges among each other */
+	unsigned copy_share; /* per mille of the commands: copies.h */
+	bool prompt;	     /* all disks have io_caps.prompt */
+	uint64_t growth;     /* blocks by which a disk can grow */
+	bool quiesces;	     /* LUNs are quiesced and released while hosts go on */
+	unsigned hangs;	     /* per mille of the disks' requests, while others go on */
+	unsigned favourite;  /* the LUN where most happens */
 	bool clock_jumps;
 	uint64_t clock_set; /* how far the calendar was set forward or back, ns */
 };

@@ -4,7 +4,9 @@
  * writes that wait for their old data to be preserved, and commands that must wait for one of them.
  */
 #include "target/capture/capture_impl.h"
+#include "target/copy/engine.h"
 #include "target/lu/quiesce.h"
+#include "tests/sim/copies.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/snapshots.h"
 
@@ -15,6 +17,32 @@ static bool is_in_daemon(const struct cmd *c)
 	return c->consumed && !c->over;
 }
 
+/* Whether it has units to come that have no place in the order of their LU yet. */
+static bool may_wait(const struct cmd *c)
+{
+	return is_in_daemon(c) && (!c->begun || cmd_copies(c));
+}
+
+/* The place of cmd among the waiters of c, or NULL. */
+static const struct lu_cmd **waiter(struct cmd *c, const struct lu_cmd *cmd)
+{
+	_Static_assert(sizeof(c->capture_waiters) == COPY_DEPTH * sizeof(void *),
+		       "one for each piece");
+
+	for (unsigned i = 0; i < COPY_DEPTH; i++)
+		if (c->capture_waiters[i] == cmd)
+			return &c->capture_waiters[i];
+	return NULL;
+}
+
+static bool waits_for_capture(const struct cmd *c)
+{
+	for (unsigned i = 0; i < COPY_DEPTH; i++)
+		if (c->capture_waiters[i])
+			return true;
+	return false;
+}
+
 static bool is_exclusive(const struct cmd *c)
 {
 	return c->kind == K_CAW || c->kind == K_ORW || (c->kind == K_READ && c->fua);
@@ -23,15 +51,18 @@ static bool is_exclusive(const struct cmd *c)
 /* The table in target/order/order.h, for a command d that has nothing in the backend. */
 static bool range_orders(const struct cmd *c, const struct cmd *d)
 {
-	if (!cmd_uses_medium(c) || !cmd_uses_medium(d) || c->lba >= d->lba + d->nblocks ||
-	    d->lba >= c->lba + c->nblocks)
+	if (cmd_copies(c) && is_exclusive(d) && cmd_luns(c) >> d->lun & 1)
+		return true;
+	if (!cmd_uses_medium(c) || !cmd_uses_medium(d) || c->data_lun != d->data_lun ||
+	    c->lba >= d->lba + d->nblocks || d->lba >= c->lba + c->nblocks)
 		return false;
 	return is_exclusive(c) || is_exclusive(d) || (cmd_writes(c) && cmd_writes(d));
 }
 
 static bool attribute_orders(const struct cmd *c, const struct cmd *d)
 {
-	if (c->path != d->path || c->session != d->session || c->attr == ATTR_HEAD_OF_QUEUE)
+	if (c->path != d->path || c->session != d->session || c->lun != d->lun ||
+	    c->attr == ATTR_HEAD_OF_QUEUE)
 		return false;
 	return d->attr == ATTR_HEAD_OF_QUEUE ||
 	       (d->id < c->id && (d->attr == ATTR_ORDERED || c->attr == ATTR_ORDERED));
@@ -45,29 +76,32 @@ static void delay(struct cmd *d)
 	d->snapshot_delay = sim_now;
 	for (unsigned p = 0; p < npaths; p++)
 		for (struct cmd *c = path_cmds(paths[p]); c; c = c->next)
-			if (c->lun == d->lun && is_in_daemon(c) && !c->begun &&
-			    (range_orders(c, d) || attribute_orders(c, d)))
+			if (may_wait(c) && (range_orders(c, d) || attribute_orders(c, d)))
 				delay(c);
-	aborted_blocks_reload(d->lun);
+	aborted_blocks_reload(d->data_lun);
 }
 
 void snapshot_waits_note(void)
 {
 	for (unsigned p = 0; world.snapshots && world.hangs && p < npaths; p++)
 		for (struct cmd *c = path_cmds(paths[p]); c; c = c->next)
-			if (c->waits_for_capture && is_in_daemon(c))
+			if (waits_for_capture(c) && is_in_daemon(c))
 				delay(c);
 }
 
 static bool admit(struct write_hook *h, struct lu_cmd *cmd, uint64_t off, uint64_t len)
 {
-	const struct task *t = caa_container_of(cmd, struct task, cmd);
-	struct cmd *c = oracle_cmd(paths[path_find(&cmd->gate->nexus->nexus)], t->itt);
+	struct cmd *c = oracle_cmd_of(cmd);
+	const struct lu_cmd **place = waiter(c, cmd);
 
-	if (c->waits_for_capture)
+	if (place) {
 		delay(c);
-	c->waits_for_capture = !tracker_admit(h, cmd, off, len);
-	return !c->waits_for_capture;
+		*place = NULL;
+	}
+	if (tracker_admit(h, cmd, off, len))
+		return true;
+	*waiter(c, NULL) = cmd;
+	return false;
 }
 
 struct tracker *sim_tracker_new(struct lu *lu)
@@ -88,8 +122,7 @@ void sim_quiesce_release_wait(struct quiesce *q)
 
 	for (unsigned p = 0; luns && p < npaths; p++)
 		for (struct cmd *c = path_cmds(paths[p]); c; c = c->next)
-			if (luns >> c->lun & 1 && is_in_daemon(c) && !c->begun &&
-			    (cmd_writes(c) || is_exclusive(c)))
+			if (luns & cmd_luns(c) && may_wait(c) && (cmd_writes(c) || is_exclusive(c)))
 				delay(c);
 	quiesce_release_wait(q);
 }

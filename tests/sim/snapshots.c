@@ -403,7 +403,7 @@ struct snapshot_set *sim_snapshot_set_new(struct lu *lu, const struct config_lun
 
 void snapshots_start(void)
 {
-	world.snapshots = true;
+	world.snapshots = world.extents = true;
 	fs_start();
 	present = (struct moment){ 0 };
 	for (unsigned lun = 0; lun < LUNS; lun++)

@@ -23,6 +23,7 @@
 #include "target/observe/witness.h"
 #include "target/lu/unflushed.h"
 #include "tests/sim/cases.h"
+#include "tests/sim/copies.h"
 #include "tests/sim/fs.h"
 #include "tests/sim/hooks.h"
 #include "tests/sim/hosts.h"
@@ -405,6 +406,8 @@ static void world_make(void)
 	world.quiesces = !world.crowded && !world.isolation && sim_seed % 8 == 0;
 	if (!world.crowded && !world.isolation && sim_seed % 16 == 14)
 		snapshot_world_make();
+	if (!world.crowded && sim_seed / 1000000 % 2)
+		copy_world_make();
 }
 
 static void restart(void *arg, uint64_t n)
@@ -596,6 +599,8 @@ static void world_run(uint64_t seed)
 	commands_start();
 	initiators_start();
 	oracle_start(npaths);
+	if (world.copy_share)
+		copy_world_start();
 	hosts_start();
 	quiesces_reset();
 	if (world.snapshots) {
@@ -638,7 +643,7 @@ static const char usage[] =
 	"usage: sim [--seed N] [--seeds N [--step N]] [--trace] [--stats] [--mutation NAME]\n"
 	"           [--try NAME]...\n"
 	"       sim [--seed N] [--seeds N] [--trace] [--mutation NAME] --cases [CASE]...\n"
-	"  --seed N      this world only, or the first of --seeds\n"
+	"  --seed N      this world only, or the first of --seeds; 1000000... have copies\n"
 	"  --seeds N     so many worlds (default 1)\n"
 	"  --step N      between their seeds (default 1); 14, 30, 46... have snapshots\n"
 	"  --trace       print what happens\n"
@@ -756,6 +761,7 @@ int main(int argc, char **argv)
 		reload_stats();
 		quiesces_stats();
 		snapshots_stats();
+		copies_stats();
 		printf("commands that waited for a limit: %llu\n", (unsigned long long)limited);
 	}
 	printf("%llu worlds, %llu events\n", (unsigned long long)n, (unsigned long long)steps);
