@@ -153,7 +153,7 @@ static bool was_held(const struct cmd *c, uint64_t t)
 
 	if (can_be_held(c))
 		return true;
-	if (c->begun || c->attr == ATTR_HEAD_OF_QUEUE)
+	if ((c->begun && c->begun_at <= t) || c->attr == ATTR_HEAD_OF_QUEUE)
 		return false;
 	for (const struct cmd *d = c->path->cmds; d; d = d->next) {
 		if (!in_task_set(d, c, t) || (d->id > c->id && d->attr != ATTR_HEAD_OF_QUEUE))

@@ -369,8 +369,8 @@ static void remove_lun(unsigned lun)
 }
 
 /*
- * The LUN whose disk works is removed. If the copy was sent to it, that aborts the copy, which waits
- * for hung writes as long as any abort.
+ * The LUN whose disk works is removed. If the copy was sent to it, that aborts the copy, which
+ * waits for hung writes as long as any abort.
  */
 static void expect_healthy_removed(struct request *r, unsigned hung)
 {

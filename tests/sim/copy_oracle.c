@@ -4,12 +4,15 @@
  * writes, and its units are those of its internal commands.
  */
 #include "tests/sim/copies.h"
+#include "tests/sim/initiator.h"
 #include "tests/sim/oracle.h"
 
 enum { SENSE_SHORT = 0x0a0d04 };
 
 /* An abort waits for a write until the limit of a drain, and then for its barrier. */
 #define ABORT_MOST (DRAIN_LIMIT_MS * MS + SEC / 2)
+/* Its answer then waits for the data of other aborted commands, if that is late or withheld. */
+#define TAGS_MOST  SEC
 
 static struct {
 	uint64_t good, partial, failed, tokens, clones, spoiled, aborted;
@@ -210,8 +213,10 @@ void copy_check_answer(struct cmd *c)
 /* Rule 31. A write of a nexus that was fenced is waited for without a limit (target/lu/drain.h). */
 void copy_check_abort(const struct cmd *c, uint64_t since)
 {
+	const uint64_t most = ABORT_MOST + (c->path->fast_abort || world.starving ? TAGS_MOST : 0);
+
 	seen.aborted += c->begun;
-	if (sim_now - since > ABORT_MOST && !had_access(c, c->data_lun, true, false) &&
+	if (sim_now - since > most && !had_access(c, c->data_lun, true, false) &&
 	    orc.lus[c->data_lun].renewed < since && !orc.lus[c->data_lun].closes)
 		fail("%s itt %x: the abort of a copy took %llu ms", path_name(c->path), c->itt,
 		     (unsigned long long)((sim_now - since) / MS));

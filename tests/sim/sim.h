@@ -255,7 +255,7 @@ struct cmd {
 	int64_t change;	    /* PR OUT and the like: number of its change, or -1 */
 	unsigned running;   /* units in the backend */
 
-	/* Itself, or its internal commands, while the write hook has not admitted their next unit. */
+	/* Itself, or its internal commands, while the write hook holds their next unit. */
 	const struct lu_cmd *capture_waiters[4];
 	uint64_t snapshot_delay; /* the last time when a snapshot delayed it; 0: never */
 };
