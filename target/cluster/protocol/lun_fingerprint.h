@@ -12,12 +12,12 @@
  * VALUE is empty if the key is not set. A value that is long or has unusual characters is written
  * as '#' and its CRC-32C. A key that only one of two lines has is not compared.
  *
- * The owner adds three keys to the table's line. `id` is the id of the RBD image, and never changes.
- * `lun` is the owner's LUN number: NUMBER, or NUMBER+HASH if the target's `hosts` give some hosts
- * other numbers. HASH, 8 hex digits, is the sum of the CRC-32Cs of "HOST NUMBER" for each of them.
- * `copy_offload` is the owner's key of that name, "on" or "off". A standby that differs in one of
- * these two only warns, because no data is at risk, and they are changed on one gateway after the
- * other.
+ * The owner adds three keys to the table's line. `id` is the id of the RBD image, and never
+ * changes. `lun` is the owner's LUN number: NUMBER, or NUMBER+HASH if the target's `hosts` give
+ * some hosts other numbers. HASH, 8 hex digits, is the sum of the CRC-32Cs of "HOST NUMBER" for
+ * each of them. `copy_offload` is the owner's key of that name, "on" or "off". A standby that
+ * differs in one of these two only warns, because no data is at risk, and they are changed on one
+ * gateway after the other.
  */
 #ifndef TARGET_CLUSTER_PROTOCOL_LUN_FINGERPRINT_H
 #define TARGET_CLUSTER_PROTOCOL_LUN_FINGERPRINT_H
