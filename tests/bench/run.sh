@@ -10,7 +10,7 @@
 #	run.sh pr		cost of reservations: CPU time per I/O, and PR commands under load; also $B/pr.json
 #	run.sh cost		instructions, system calls and copied bytes per I/O, compared with tests/bench/baseline.json (40 s)
 #	run.sh baseline		the same, and writes the results to that file
-#	run.sh profile		CPU time of one I/O by source file and system call, compared with the floor
+#	run.sh profile		CPU time of one I/O by source file and system call, for the rows and targets of `bench`
 #	run.sh scale		cost per I/O with 1 and 4,096 LUNs, 0 and 10,000 idle sessions, 1 and 2 reactors; memory of idle sessions
 #	run.sh start		time to start and to stop a daemon with 9,600 file LUNs
 #	run.sh witness		how soon a witness answers while data LUNs are saturated; also $B/witness.json (7 minutes)
@@ -27,7 +27,7 @@
 #	BENCH_ROWS=PATTERN		run only these rows. In `bench`, the idle sessions at the end are the row `idle`
 #	BENCH_PLACES="own beside same"		sessions of the probe in `witness`
 #	BENCH_PORT=13270		first of 13 ports
-#	BENCH_SPDK=FILE			SPDK's iscsi_tgt, which becomes the target spdk (bench, check)
+#	BENCH_SPDK=FILE			SPDK's iscsi_tgt, which becomes the target spdk (bench, check, profile)
 #	BENCH_HOLDFASTD="FILE [NAME=FILE...]"	the daemon, or several builds to compare
 #	BENCH_CONFIG="KEY: VALUE"	lines to add to holdfastd's configuration
 #	BENCH_EXTRA=OPTIONS		options of hf-bench to add to each row
@@ -66,7 +66,8 @@ check) seconds=${BENCH_SECONDS:-0.5} repeat=1 size=${BENCH_SIZE:-128M}
 syscalls) seconds=10 repeat=1 size=${BENCH_SIZE:-128M} ;;
 pr) seconds=${BENCH_SECONDS:-1} repeat=${BENCH_REPEAT:-5} size=${BENCH_SIZE:-512M} ;;
 witness) seconds=${BENCH_SECONDS:-4} repeat=${BENCH_REPEAT:-1} size=${BENCH_SIZE:-512M} ;;
-profile) seconds=${BENCH_SECONDS:-4} repeat=1 size=${BENCH_SIZE:-1G} ;;
+profile) seconds=${BENCH_SECONDS:-4} repeat=1 size=${BENCH_SIZE:-1G}
+	: "${BENCH_DRIVERS:=io_uring}" "${BENCH_ROWS:=@(read|write)-@(qd32x8|256k-qd8)}" ;;
 scale) seconds=${BENCH_SECONDS:-2} repeat=${BENCH_REPEAT:-3} size=${BENCH_SIZE:-1G} ;;
 cost | baseline | start) seconds=1 repeat=1 size=64M ;;
 *) echo "usage: run.sh [bench|check|syscalls|pr|witness|cost|baseline|profile|scale|start]" >&2; exit 2 ;;
@@ -88,7 +89,7 @@ write-qd32x1|-r0 -q32 -n1|yes
 write-qd32x8|-r0 -q32 -n8|yes
 read-256k-qd8|-r100 -q8 -n1 -b256K -s|yes
 write-256k-qd8|-r0 -q8 -n1 -b256K -s|yes"
-[ $mode = bench ] && rows="$rows
+[[ $mode = @(bench|profile) ]] && rows="$rows
 mixed-qd32x8|-r70 -q32 -n8|yes
 read-ext4-qd32x8|-r100 -q32 -n8 -l 3|yes
 write-ext4-qd32x8|-r0 -q32 -n8 -l 3|yes
@@ -125,6 +126,7 @@ case $mode in
 check) targets="floor holdfast tgtd ${BENCH_SPDK:+spdk}" ;;
 bench) targets="floor floor-store device holdfast tgtd istgt ${BENCH_SPDK:+spdk}" ;;
 syscalls) targets="floor floor-store holdfast tgtd istgt" ;;
+profile) targets="floor holdfast ${BENCH_SPDK:+spdk}" ;;
 *) targets= ;;		# the other modes start their own targets
 esac
 passed=0 failed=0 skipped=0
@@ -412,7 +414,7 @@ istgt_up() {
 
 targets_up() {
 	local t d f m n=1
-	case $mode in bench | check) media_up ;; esac
+	case $mode in bench | check | profile) media_up ;; esac
 	for t in ${BENCH_TARGETS:-$targets}; do
 		case $t in
 		floor)
@@ -427,7 +429,7 @@ targets_up() {
 					n=$((n + 1))
 				done
 			done
-			if [ $mode = bench ] && config_knows "poll_us: 50"; then
+			if [[ $mode = @(bench|profile) ]] && config_knows "poll_us: 50"; then
 				holdfast_up ${d:-io_uring} $((port + 11)) "holdfast-polling=$holdfastd1" ""
 			fi ;;
 		tgtd)

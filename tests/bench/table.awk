@@ -86,6 +86,28 @@ function print_table(    i, j, r, t, short) {
 	}
 }
 
+# Compares Holdfast with SPDK. The polling daemon has the default settings. It skips the rows in which polling changes nothing.
+function print_spdk(    i, j, r, t, own, x, n, logs) {
+	for (i = 1; i <= rows; i++) {
+		r = row_name[i]
+		own = ""
+		for (j = 1; j <= row_targets[r]; j++) {
+			t = row_target[r, j]
+			if (t ~ /^holdfast-polling/ || (own == "" && t ~ /^holdfast/))
+				own = t
+		}
+		if (own == "" || !count[r, "spdk"] || !median(r, "spdk", "iops") || !median(r, "spdk", "p99"))
+			continue
+		if (!n++)
+			printf "\n%-22s %9s %9s\n", "Holdfast / SPDK", "IOPS", "p99"
+		x = median(r, own, "iops") / median(r, "spdk", "iops")
+		logs += log(x)
+		printf "%-22s %9.2f %9.2f\n", r, x, median(r, own, "p99") / median(r, "spdk", "p99")
+	}
+	if (n)
+		printf "%-22s %9.2f\n", "geometric mean", exp(logs / n)
+}
+
 function print_json(    i, j, k, r, t, keys, nk, sep, to) {
 	nk = split("iops mbs mean p50 p99 p999 max cpu gen runs fair busy", keys, " ")
 	print "[" > json
@@ -143,6 +165,7 @@ END {
 	if (!rows)
 		exit
 	print_table()
+	print_spdk()
 	if (json != "")
 		print_json()
 	if (svg != "")
