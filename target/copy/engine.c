@@ -87,14 +87,13 @@ static bool gate_aborted(const struct copy_engine *e)
 /* Whether what was read from the source may still be written. If not, the copy is stopped. */
 static bool source_valid(struct copy_engine *e)
 {
-	const uint32_t medium = 1U << PRC_READ | 1U << PRC_WRITE;
 	const struct lun_gate *g = e->src.gate;
 
 	if (!g)
 		return !e->source_lost;
 	if (e->token && token_state(e->token) != COPY_DONE && !MUTATION(MUT_COPY_STALE_TOKEN))
 		stop_for(e, COPY_TOKEN_REVOKED);
-	else if (e->src.access & ~g->g.access & medium && !MUTATION(MUT_COPY_SOURCE_GATE))
+	else if (g->fences != e->src.fences && !MUTATION(MUT_COPY_SOURCE_GATE))
 		stop(e, COPY_SOURCE_FAILED, SAM_RESERVATION_CONFLICT, (struct sense){ 0 });
 	else if (g->g.unready)
 		stop(e, COPY_SOURCE_FAILED, SAM_BUSY, (struct sense){ 0 });
@@ -110,6 +109,8 @@ static bool may_write(struct copy_engine *e)
 
 	if (gate_aborted(e))
 		stop_for(e, COPY_ABORTED);
+	else if (e->dst.gate->fences != e->dst.fences)
+		stop(e, COPY_DESTINATION_FAILED, SAM_RESERVATION_CONFLICT, (struct sense){ 0 });
 	else if (e->dst.gate->readonly)
 		stop(e, COPY_DESTINATION_FAILED, SAM_CHECK_CONDITION,
 		     sense_of(SENSE_WRITE_PROTECTED));
@@ -416,8 +417,6 @@ static void prepare(struct copy_engine *e)
 	enum copy_end end = COPY_ABORTED;
 
 	e->prepared = true;
-	if (e->src.gate)
-		e->src.access = e->src.gate->g.access;
 	if (!gate_aborted(e) && (!e->token || source_valid(e)))
 		end = e->prepare(e);
 	if (end == COPY_DONE && !whole_blocks(e))
@@ -434,6 +433,7 @@ static void side_open(struct copy_side *s, const char *host)
 
 	s->gate->refs++;
 	s->aborts = s->gate->aborts;
+	s->fences = s->gate->fences;
 	if (rate_any())
 		rate_client_join(&s->limits, host, &lu->rate, lu->id.name);
 }

@@ -32,8 +32,7 @@ struct copy_side {
 	uint64_t skip; /* bytes of the ranges that come before the copy */
 
 	/* The engine's. */
-	unsigned aborts; /* gate->aborts at the start */
-	uint32_t access; /* gate->g.access at the start */
+	unsigned aborts, fences; /* of the gate, at the start */
 	struct rate_client limits;
 	bool paid; /* for the next piece */
 };

@@ -80,6 +80,8 @@ struct lun_gate {
 	bool asking;
 	/* How often all its commands were aborted. Copies that were sent to another LU watch it. */
 	unsigned aborts;
+	/* How often it has lost the right to read or to write. Running copies watch it. */
+	unsigned fences;
 };
 
 /* With g->orphan set, the gate takes nothing from the nexus's session; lun_gate_put() closes it. */

@@ -104,7 +104,10 @@ void lu_view_publish(struct msg *m)
 	lu_view_for_each_active(c, p)
 		mark(c, fx->abort_all || nexus_in(fx->abort, fx->nabort, &c->gate->nexus->nexus));
 	cds_list_for_each_entry(g, &p->gates, link) {
+		const uint32_t rights = g->g.access & (1U << PRC_READ | 1U << PRC_WRITE);
+
 		gate_derive(&g->g, &p->value->v, &g->nexus->nexus);
+		g->fences += (rights & ~g->g.access) != 0;
 		/* A LU that was not ready may have loaded some after the gate was opened. */
 		ua_deliver(g, old->v.not_ready ? NULL : fx);
 		if (!MUTATION(MUT_NO_ABORT) &&
