@@ -6,7 +6,8 @@ FUZZ := $(sort $(wildcard tests/fuzz/fuzz_*.c))
 BENCH := $(filter-out tests/bench/copies.c,$(sort $(wildcard tests/bench/*.c)))
 TOOLS := $(sort $(wildcard tests/tools/*.c))
 DAEMON_TESTS := $(sort $(wildcard tests/daemon/test_*.c))
-DAEMON_LIB := $(filter-out $(DAEMON_TESTS),$(sort $(wildcard tests/daemon/*.c)))
+COPY_LIB := tests/daemon/copy.c
+DAEMON_LIB := $(filter-out $(DAEMON_TESTS) $(COPY_LIB),$(sort $(wildcard tests/daemon/*.c)))
 PR_LIB := tests/pr/prcmd.c
 PR_TESTS := $(filter-out $(PR_LIB) tests/pr/daemon_clock.c,$(sort $(wildcard tests/pr/*.c)))
 
@@ -66,6 +67,7 @@ $(DAEMON_BIN): $(B)/%: $(B)/obj/%.o $(call obj,$(DAEMON_LIB))
 	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ -lcunit -lisal -ljansson
 
 $(addprefix $(B)/tests/daemon/test_,reload_guards readonly_host reports session_share): $(call obj,$(PR_LIB))
+$(addprefix $(B)/tests/daemon/test_,odx xcopy copy_faults) $(B)/tests/pr/hammer: $(call obj,$(COPY_LIB) $(PR_LIB))
 
 $(PR_BIN): $(B)/%: $(B)/obj/%.o $(call obj,$(DAEMON_LIB) $(PR_LIB))
 	@mkdir -p $(@D)

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # A Linux host discovers its disks, logs in with CHAP and digests, writes to ext4 and XFS on them, and reads its data again after
-# a new login. At the end it adds a single disk by its number.
+# a new login. It copies between them with EXTENDED COPY. At the end it adds a single disk by its number.
 . "$(dirname "$0")/lib.sh"
 hf_begin basic
 HF_ROOT_KIND=small
@@ -77,6 +77,17 @@ guest a 'iscsiadm -m node -T $IQN --login
 	umount /ext4 /xfs
 	no_io_errors
 	iscsiadm -m node -T $IQN --logout'
+
+say "sg_xcopy copies between the disks inside the target"
+guest a 'iscsiadm -m node -T $IQN --login
+	from=$(lun_dev $IQN 1) to=$(lun_dev $IQN 2)
+	dd if=/dev/urandom of=/tmp/data bs=1M count=5 status=none
+	dd if=/tmp/data of=$from bs=1M seek=100 oflag=direct status=none
+	sg_xcopy if=$from of=$to bs=512 skip=204800 seek=409600 count=8192
+	sg_xcopy --on_src if=$from of=$to bs=512 skip=212992 seek=417792 count=2048
+	dd if=$to bs=1M skip=200 count=5 iflag=direct status=none | cmp - /tmp/data
+	iscsiadm -m node -T $IQN --logout; wait_for fails lun_find $IQN 1'
+expect "bytes that the target has copied" "$(holdfast --json lun list xfs | jq '.luns[0].copy.bytes')" $((5 << 20))
 
 # As Kubernetes and OpenStack do. The kernel's first INQUIRY then has the LUN in its CDB, too.
 say "a host that adds a single LUN by its number finds that one"

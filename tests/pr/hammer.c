@@ -6,10 +6,12 @@
  *
  *	hammer abort [ROUNDS]	with PREEMPT AND ABORT
  *	hammer preempt [ROUNDS]	with PREEMPT, and now and then with RESERVE
+ *	hammer copy [ROUNDS]	with both in turn; most writes of A are WRITE USING TOKEN or
+ *				EXTENDED COPY from a second LUN
  *	hammer kill [ROUNDS]	the daemon is killed (kill -9) under A's writes and started again;
  *				then B preempts
  *
- * In the first two every write (WRITE, WRITE SAME, UNMAP) lies in the delay filter for 0 to 50 ms
+ * In the first three every write (WRITE, WRITE SAME, UNMAP) lies in the delay filter for 0 to 50 ms
  * between submit and medium. In half of the rounds the disk first holds them until the daemon has
  * read B's command. Of A's writes some wait for data that A withholds until B has its answer, some
  * have brought half of it, some are sent in the very moment of the PREEMPT, some after the answer.
@@ -25,6 +27,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "tests/daemon/copy.h"
 #include "tests/figure.h"
 #include "tests/pr/prcmd.h"
 
@@ -44,7 +47,8 @@ enum {
 struct awrite {
 	struct io io;
 	uint8_t *buf;
-	uint32_t half; /* bytes of the requested data that were sent at once */
+	uint32_t lba, blocks; /* that it changes */
+	uint32_t half;	      /* bytes of the requested data that were sent at once */
 	bool starved, late, counted;
 };
 
@@ -62,19 +66,10 @@ static struct {
 } gone[CONNS * WRITES];
 static unsigned ngone, gone_in;
 
-/* The blocks that a write changes. UNMAP has them in its only descriptor. */
-static uint32_t a_range(const struct awrite *w, uint32_t *n)
-{
-	bool unmap = w->io.cdb[0] == 0x42;
-
-	*n = unmap ? get_be32(w->io.buf + 16) : get_be16(w->io.cdb + 7);
-	return unmap ? (uint32_t)get_be64(w->io.buf + 8) : get_be32(w->io.cdb + 2);
-}
-
 static struct wire *bs[2]; /* B's two sessions, one on each reactor; they take turns */
 static struct wire *b;
 static unsigned rounds = 100, round_no, seq;
-static bool abort_mode;
+static bool abort_mode, copy_mode;
 static unsigned bad; /* what was wrong in this round */
 static unsigned total, good, aborted, conflicts, busy, held_rounds, in_flight_rounds;
 static bool marks;	/* in this round B writes after its command, and does not only read */
@@ -87,10 +82,8 @@ static struct {
 
 static void wrong(const char *what, const struct awrite *w)
 {
-	uint32_t n, lba = a_range(w, &n);
-
 	printf("    round %u (%s): %s: opcode %02x, LBA %u, %u blocks, result %06x\n", round_no,
-	       closing.what, what, w->io.cdb[0], lba, n, io_result(&w->io));
+	       closing.what, what, w->io.cdb[0], w->lba, w->blocks, io_result(&w->io));
 	bad++;
 }
 
@@ -117,6 +110,53 @@ static void a_other(struct io *io, unsigned kind)
 	}
 }
 
+/* LUN 1, in which no two blocks are equal. */
+static struct {
+	struct cscd cscd, destination;
+	struct rod_token token;
+} source;
+
+static void source_prepare(void)
+{
+	static uint8_t data[MIB * BLOCK];
+	struct wire *w = pr_open("node-a", CONNS + 1, 1);
+	struct io io;
+
+	CU_ASSERT_FATAL(tur_good(w, 1));
+	fill_blocks(data, 0, MIB, 0xac000000);
+	io_write(&io, 1, 0, MIB, data);
+	CU_ASSERT_FATAL(io_good(w, &io));
+	CU_ASSERT_FATAL(!copy_populate(w, 1, 600, RANGES({ 0, MIB }), &source.token));
+	cscd_get(w, 1, BLOCK, &source.cscd);
+	cscd_get(w, 0, BLOCK, &source.destination);
+}
+
+/*
+ * Makes a write a copy. WRITE USING TOKEN has more ranges than the daemon writes at a time.
+ * EXTENDED COPY goes to either LUN.
+ */
+static void a_copy(struct awrite *w)
+{
+	const uint32_t from = pr_random(MIB - w->blocks), part = w->blocks / SLOT;
+	struct rod_range ranges[SLOT];
+	struct copy c;
+
+	for (unsigned i = 0; i < SLOT; i++)
+		ranges[i] = (struct rod_range){ w->lba + (SLOT - 1 - i) * part, part };
+	if (pr_random(2))
+		copy_set_write(&c, 0, &source.token, from, ranges, SLOT);
+	else
+		copy_set_xcopy(&c, (uint16_t)pr_random(2), &source.cscd, from, &source.destination,
+			       w->lba, (uint16_t)w->blocks);
+	w->io = c.io;
+	w->io.buf = memcpy(w->buf, c.list, c.io.edtl);
+}
+
+static bool a_is_copy(const struct awrite *w)
+{
+	return w->io.cdb[0] == 0x83;
+}
+
 static struct awrite *a_write(struct aconn *c, bool starved)
 {
 	struct awrite *w = &c->wr[c->n];
@@ -134,9 +174,13 @@ static struct awrite *a_write(struct aconn *c, bool starved)
 	memset(w, 0, sizeof(*w));
 	w->buf = buf;
 	w->starved = starved;
+	w->lba = slot * SLOT;
+	w->blocks = slots * SLOT;
 	fill_blocks(buf, slot * SLOT, slots * SLOT, stamp);
 	io_write(&w->io, 0, slot * SLOT, (uint16_t)(slots * SLOT), buf);
-	if (!starved)
+	if (copy_mode && pr_random(8))
+		a_copy(w);
+	else if (!starved)
 		a_other(&w->io, pr_random(8));
 	w->io.no_imm = w->io.no_unsol = w->io.manual = starved;
 	total++;
@@ -260,8 +304,10 @@ static bool a_lose(void)
 	for (unsigned i = 0; i < CONNS; i++) {
 		if (a[i].idle)
 			continue;
-		for (unsigned k = 0; k < a[i].n; k++, ngone++)
-			gone[ngone].lba = a_range(&a[i].wr[k], &gone[ngone].n);
+		for (unsigned k = 0; k < a[i].n; k++, ngone++) {
+			gone[ngone].lba = a[i].wr[k].lba;
+			gone[ngone].n = a[i].wr[k].blocks;
+		}
 		wire_kill(a[i].w);
 		a[i].w = NULL;
 	}
@@ -272,25 +318,25 @@ static bool a_lose(void)
 static void a_open(unsigned i)
 {
 	a[i].w = pr_open("node-a", (uint8_t)(i + 1), 1 + i / 4);
+	CU_ASSERT_FATAL(!copy_mode || tur_good(a[i].w, 1));
 }
 
 /*
  * Whether the write may have waited in the daemon: a command that waits can lose its access. UNMAP
- * always waits for a range lock, the others if another write of A overlaps them. The region is too
- * small for two of its blocks to share a bit in target/order/write_map.c.
+ * always waits for a range lock, a copy for its source, the others if another write of A overlaps
+ * them. The region is too small for two of its blocks to share a bit in target/order/write_map.c.
  */
 static bool a_waits(const struct awrite *w)
 {
-	uint32_t n, on, lba = a_range(w, &n);
+	const uint32_t lba = w->lba, n = w->blocks;
 
-	if (w->io.cdb[0] == 0x42)
+	if (w->io.cdb[0] == 0x42 || a_is_copy(w))
 		return true;
 	for (unsigned i = 0; i < CONNS; i++)
 		for (unsigned k = 0; k < a[i].n; k++) {
 			const struct awrite *o = &a[i].wr[k];
-			uint32_t at = a_range(o, &on);
 
-			if (o != w && at < lba + n && lba < at + on)
+			if (o != w && o->lba < lba + n && lba < o->lba + o->blocks)
 				return true;
 		}
 	for (unsigned i = 0; i < ngone && round_no <= gone_in + 1; i++)
@@ -309,6 +355,7 @@ static void a_judge(struct awrite *w)
 	busy += r == ST_BUSY;
 	/* A waiting write ends with BUSY when newer data for its blocks comes. */
 	if (r != ST_GOOD && r != RES_CONFLICT && !(r == RES_ABORTED && abort_mode) &&
+	    !(r >> 16 == KEY_COPY_ABORTED && a_is_copy(w)) &&
 	    !(r == ST_BUSY && (marks || a_waits(w))) &&
 	    (r >> 16 != KEY_ATTENTION || w->counted || w->starved))
 		wrong("an answer that cannot be", w);
@@ -474,6 +521,8 @@ static void round_run(void)
 	static uint8_t before[SLOTS * SLOT * BLOCK];
 	bool mark_first, lost = false, held = pr_random(2);
 
+	if (copy_mode)
+		abort_mode = pr_random(2);
 	arm();
 	if (held)
 		daemon_touch("hold");
@@ -521,17 +570,22 @@ static void nodes_open(void)
 static void test_hammer(void)
 {
 	uint32_t *sorted = calloc(rounds, sizeof(*sorted));
-	char lun[WIRE_PATH + 200];
+	char lun[WIRE_PATH + 300];
 
 	times = calloc(rounds, sizeof(*times));
 	CU_ASSERT_FATAL(times && sorted);
 	snprintf(lun, sizeof(lun),
 		 "      - {lun: 0, name: m0, backend: memory, size: 16M, filters: "
 		 "\"fault:op=write+zero+discard,hang,while=%s|"
-		 "delay:op=write+zero+discard,max_us=%u\"}\n",
-		 daemon_path("hold"), DELAY_MS * 1000);
+		 "delay:op=write+zero+discard,max_us=%u\"}\n%s",
+		 daemon_path("hold"), DELAY_MS * 1000,
+		 copy_mode ? "      - {lun: 1, name: m1, backend: memory, size: 1M, "
+			     "filters: \"delay:op=read,max_us=5000\"}\n"
+			   : "");
 	pr_daemon(NULL, lun);
 	nodes_open();
+	if (copy_mode)
+		source_prepare();
 	CU_ASSERT(daemon_log_await("reactor=0", CONNS / 2) >= CONNS / 2);
 	CU_ASSERT(daemon_log_await("reactor=1", CONNS / 2) >= CONNS / 2);
 	for (round_no = 0; round_no < rounds && !bad; round_no++)
@@ -546,9 +600,11 @@ static void test_hammer(void)
 	       sorted[round_no - 1] / 1e3);
 	CU_ASSERT_EQUAL(bad, 0);
 	CU_ASSERT(in_flight_rounds * 100 > held_rounds * 80);
-	figure(abort_mode ? "PREEMPT AND ABORT under writes, maximum latency"
-			  : "PREEMPT under writes, maximum latency",
-	       sorted[round_no - 1] / 1e3, "ms", FIGURE_MAX, AIM_MS);
+	CU_ASSERT(!copy_mode || copy_counter("m0", "bytes") > 0);
+	if (!copy_mode)
+		figure(abort_mode ? "PREEMPT AND ABORT under writes, maximum latency"
+				  : "PREEMPT under writes, maximum latency",
+		       sorted[round_no - 1] / 1e3, "ms", FIGURE_MAX, AIM_MS);
 	free(sorted);
 	free(times);
 	daemon_stop();
@@ -647,8 +703,10 @@ int main(int argc, char **argv)
 		test.fn = test_kill;
 	else if (!strcmp(mode, "abort"))
 		abort_mode = true;
+	else if (!strcmp(mode, "copy"))
+		copy_mode = true;
 	else if (strcmp(mode, "preempt")) {
-		fprintf(stderr, "hammer abort|preempt|kill [ROUNDS]\n");
+		fprintf(stderr, "hammer abort|preempt|copy|kill [ROUNDS]\n");
 		return 2;
 	}
 	if (argc > 2 && atoi(argv[2]) > 0)

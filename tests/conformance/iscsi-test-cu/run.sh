@@ -46,7 +46,7 @@ beds() {
 	memory-uring io_uring {backend: memory, size: 30M, physical_block_size: 512, filters: "check:atomic=128K"} | chap | 2 | -ReadOnly
 	file io_uring {path: file.img, size: 1G} | - | 1 | -ReadOnly,WriteAtomic16,MultipathIO
 	file-epoll epoll {path: file-epoll.img, size: 1G} | - | 2 | CompareAndWrite,GetLBAStatus,OrWrite,Read10,Unmap,Verify10,Write10,WriteSame10,WriteSame16,WriteVerify10,MultipathIO,iSCSITMF
-	file-4k io_uring {path: file4k.img, size: 1G, block_size: 4096} | - | 2 | -ReadOnly,WriteAtomic16,ExtendedCopy,PreventAllow,ReadDefectData10,ReadDefectData12,ReceiveCopyResults,Reserve6,Sanitize,StartStopUnit,iSCSIcmdsn,iSCSIdatasn
+	file-4k io_uring {path: file4k.img, size: 1G, block_size: 4096} | - | 2 | -ReadOnly,WriteAtomic16,PreventAllow,ReadDefectData10,ReadDefectData12,Reserve6,Sanitize,StartStopUnit,iSCSIcmdsn,iSCSIdatasn
 	witness epoll {path: witness.img, size: 100M, type: witness} | - | 2 | CompareAndWrite,Inquiry,Mandatory,ModeSense6,MultipathIO,PrinReadKeys,PrinReportCapabilities,PrinServiceactionRange,ProutClear,ProutPreempt,ProutRegister,ProutReserve,Read10,Read16,ReadCapacity10,ReadCapacity16,ReportSupportedOpcodes,TestUnitReady,Verify10,Write10,Write16,WriteVerify10,iSCSITMF
 	readonly epoll {backend: memory, size: 100M, readonly: on} | - | 1 | Inquiry,Mandatory,Prefetch10,Prefetch16,Read6,Read10,Read12,Read16,ReadCapacity10,ReadCapacity16,ReadOnly,ReportSupportedOpcodes,TestUnitReady,Verify10,Verify12,Verify16
 	T
