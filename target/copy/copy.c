@@ -29,6 +29,11 @@ static const struct lu_value *value_of(const struct lun_gate *g)
 	return &g->view->value->v;
 }
 
+static bool ranges_meet(const struct copy_range *a, const struct copy_range *b)
+{
+	return a->off < b->off + b->len && b->off < a->off + a->len;
+}
+
 /* ---- results -------------------------------------------------------------------------------- */
 
 static struct result_key key_of(const struct runner *r, uint32_t list_id)
@@ -140,6 +145,16 @@ static struct lun_gate *token_gate(const struct token_source *s)
 	return g;
 }
 
+/* Whether the copy would change the token's own blocks. */
+static bool changes_source(const struct odx_list *list, const struct token_source *s)
+{
+	for (const struct copy_range *d = list->ranges; d < list->ranges + list->nranges; d++)
+		for (const struct copy_range *r = s->ranges; r < s->ranges + s->nranges; r++)
+			if (ranges_meet(d, r))
+				return true;
+	return false;
+}
+
 static enum copy_end odx_prepare(struct copy_engine *e)
 {
 	const struct copy *c = copy_of(e);
@@ -151,6 +166,9 @@ static enum copy_end odx_prepare(struct copy_engine *e)
 	if (!s || !e->bytes)
 		return COPY_DONE;
 	if (c->odx.token_off >= s->bytes)
+		return COPY_BAD_LAYOUT;
+	/* Its first write would revoke the token, and the host would copy from a damaged source. */
+	if (e->src.gate->view == e->dst.gate->view && changes_source(&c->odx, s))
 		return COPY_BAD_LAYOUT;
 	e->src.ranges = s->ranges;
 	e->src.nranges = s->nranges;
@@ -209,7 +227,7 @@ static enum copy_end xcopy_prepare(struct copy_engine *e)
 	if (end != COPY_DONE)
 		return end;
 	/* Pieces run side by side, so a source that the copy changes would be read in any state. */
-	if (src == dst && c->from.off < c->to.off + bytes && c->to.off < c->from.off + bytes)
+	if (src == dst && ranges_meet(&c->from, &c->to))
 		return COPY_BAD_LAYOUT;
 	e->src.ranges = &c->from;
 	e->dst.ranges = &c->to;

@@ -15,7 +15,14 @@ enum {
 	POLL_MS = 100, /* for the loss of a LU or a token while a disk hangs, and for new limits */
 	RETRY_MS = 1,  /* for a LU's first value, and for buffers */
 	STARVED_MS = 1000, /* commands that wait for the copy may hold all buffers of its session */
+	/* A reactor may move cached data itself. Copies wait for its next turn after this much. */
+	TURN_BYTES = COPY_DEPTH * IO_UNIT_MAX,
 };
+
+/* What the copies of this reactor have read and written in the turn that began at `now`. */
+static __thread struct {
+	uint64_t now, bytes;
+} turn;
 
 static const uint64_t MS = 1000000;
 
@@ -157,6 +164,20 @@ static bool piece_good(const struct copy_piece *p)
 }
 
 /*
+ * A token's source is read as its creator. Meanwhile the buffer also counts against the share of
+ * the session that has asked for the copy.
+ */
+static void piece_set_op(struct copy_engine *e, struct copy_piece *p, enum io_op op)
+{
+	struct nexus_ref *asker = e->dst.gate->nexus;
+
+	asker->held[false] -= p->charged;
+	p->charged = op == IO_READ && e->token ? (uint32_t)p->len : 0;
+	asker->held[false] += p->charged;
+	p->op = op;
+}
+
+/*
  * Starts an internal command for p, and takes over the buffer of its previous one. False: out of
  * memory, and p is as it was.
  */
@@ -172,7 +193,8 @@ static bool piece_run(struct copy_engine *e, struct copy_piece *p, enum io_op op
 		runner_put(&p->child->run);
 	}
 	p->child = c;
-	p->op = op;
+	piece_set_op(e, p, op);
+	turn.bytes += op == IO_READ || op == IO_WRITE ? p->len : 0;
 	c->run.cmd.may_submit = child_may_submit;
 	if (op == IO_READ) {
 		c->run.cmd.scsi.need_in = (uint32_t)p->len;
@@ -186,6 +208,7 @@ static bool piece_run(struct copy_engine *e, struct copy_piece *p, enum io_op op
 
 static void piece_remove(struct copy_engine *e, unsigned i)
 {
+	e->dst.gate->nexus->held[false] -= e->pieces[i].charged;
 	runner_put(&e->pieces[i].child->run);
 	e->npieces--;
 	memmove(&e->pieces[i], &e->pieces[i + 1], (e->npieces - i) * sizeof(e->pieces[0]));
@@ -343,14 +366,14 @@ static bool must_wait(const struct copy_engine *e)
 	       e->dst.gate->nexus->held[false] > buf_share() / 2;
 }
 
-/* The last piece has got no buffer. */
-static void starve(struct copy_engine *e)
+/* The next piece has got no buffer. Returns as produce(). */
+static uint64_t starve(struct copy_engine *e)
 {
-	last_piece_ended(e);
 	if (!e->starved_ns || e->npieces)
 		e->starved_ns = reactor_now();
 	else if (reactor_now() - e->starved_ns >= STARVED_MS * MS)
 		stop_for(e, COPY_NO_RESOURCES);
+	return RETRY_MS * MS;
 }
 
 /* Begins pieces. Returns after how many ns to try again if none ends before. */
@@ -364,6 +387,9 @@ static uint64_t produce(struct copy_engine *e)
 		ns = pay(e, p);
 		if (ns)
 			return ns;
+		/* The write takes over the buffer, whatever the destination has by then. */
+		if (p->op == IO_READ && !runner_has_room(e->dst.gate, (uint32_t)p->len))
+			return starve(e);
 		if (!piece_run(e, p, p->op)) {
 			stop_for(e, COPY_NO_RESOURCES);
 			return 0;
@@ -371,8 +397,8 @@ static uint64_t produce(struct copy_engine *e)
 		e->npieces++;
 		e->next += p->len;
 		if (p->op == IO_READ && p->child->run.cmd.scsi.status == SAM_TASK_SET_FULL) {
-			starve(e);
-			return RETRY_MS * MS;
+			last_piece_ended(e);
+			return starve(e);
 		}
 		e->starved_ns = 0;
 	}
@@ -517,13 +543,24 @@ static uint64_t step(struct copy_engine *e)
 static void wake(struct timer *t)
 {
 	struct copy_engine *e = caa_container_of(t, struct copy_engine, timer);
-	const uint64_t ns = step(e);
+	uint64_t ns;
 
+	if (turn.now != reactor_now()) {
+		turn.now = reactor_now();
+		turn.bytes = 0;
+	}
+	if (turn.bytes >= TURN_BYTES) {
+		timer_arm_us(t, 1);
+		return;
+	}
+	ns = step(e);
 	if (!ns) {
 		finish(e);
 		e->ended(e);
 	} else if (!timer_armed(t)) {
 		timer_arm_us(t, (ns + 999) / 1000);
+	} else if (turn.bytes >= TURN_BYTES) {
+		timer_arm_us(t, 2); /* behind the copies that this turn has no time for */
 	}
 }
 

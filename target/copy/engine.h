@@ -11,6 +11,7 @@
  *    host may have given up this path (order/stale_write.h).
  *  - A fence on the destination waits for the copy's writes. One on the source stops the copy
  *    before its next write, but does not wait for the other LU's disk.
+ *  - Copies take turns, and together move only a few MiB in one turn of the reactor.
  *  - A gate is released within POLL_MS of the removal of its LU, also if the other disk hangs.
  *
  * Everything runs on the reactor of the gates. ended() comes from the event loop only.
@@ -43,6 +44,7 @@ struct copy_piece {
 	uint64_t pos, len; /* bytes of the copy */
 	enum io_op op;	   /* of its current internal command */
 	struct copy_child *child;
+	uint32_t charged; /* bytes that it has added to nexus_ref.held of the destination's gate */
 };
 
 struct copy_engine {

@@ -35,6 +35,16 @@ static inline bool lu_has_too_much(const struct lun_gate *g, uint32_t n)
 	return g->view->bufs + n > LU_BUFS_LITTLE && !g->witness && g->view->bufs + n > buf_left();
 }
 
+static inline bool has_room(const struct lun_gate *g, uint32_t n)
+{
+	return g->nexus->held[g->witness] + n <= buf_share() && !lu_has_too_much(g, n);
+}
+
+bool runner_has_room(const struct lun_gate *g, uint32_t n)
+{
+	return has_room(g, n);
+}
+
 /*
  * A nexus may have a share of the daemon's buffers, so that one that does not read its answers
  * leaves room for others. It has a second share for witnesses, whose commands do not wait for its
@@ -57,7 +67,7 @@ struct buf *runner_buf(struct runner *r, uint32_t n)
 			return NULL;
 		b = buf_need(n);
 	} else {
-		if (g->nexus->held[g->witness] + n > buf_share() || lu_has_too_much(g, n))
+		if (!has_room(g, n))
 			return NULL;
 		b = buf_get(n);
 	}

@@ -179,6 +179,8 @@ static inline bool runner_ready(struct runner *r)
 void runner_start(struct runner *r);
 /* Instead of runner_start(), for a gate whose view is live: see scsi_internal_begin(). */
 void runner_start_internal(struct runner *r, enum io_op op, uint64_t off, uint64_t len);
+/* Whether the limits of g's nexus and LU allow another buffer of n bytes. */
+bool runner_has_room(const struct lun_gate *g, uint32_t n);
 /* The data that `from` has read becomes the data-out of `to`, which has not started. */
 void runner_pass_data(struct runner *from, struct runner *to);
 void runner_copied(struct runner *r);	/* cmd.scsi has the results */
