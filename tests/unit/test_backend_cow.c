@@ -4,6 +4,7 @@
  * btrfs is full, one that was only allocated cannot, and that is told before. And reflinks.
  */
 #include <fcntl.h>
+#include <sched.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 
@@ -387,6 +388,12 @@ int main(void)
 	int r;
 
 	if (!mkdtemp(top))
+		abort();
+	/*
+	 * Another process's new mount namespace would keep our file systems mounted, and then a
+	 * copy of one cannot be mounted. Without root this fails, and the tests skip.
+	 */
+	if (!unshare(CLONE_NEWNS) && shell("mount --make-rprivate /"))
 		abort();
 	r = suite_run("backend_cow", tests, sizeof(tests) / sizeof(tests[0]), DRIVER_AUTO);
 	snprintf(cmd, sizeof(cmd), "rm -rf --one-file-system %s", top);
