@@ -644,7 +644,8 @@ This file may contain secrets only if it has mode 0600. A secret file must also 
 	(POPULATE TOKEN, WRITE USING TOKEN) and EXTENDED COPY. When off, hosts copy the data
 	themselves. A reload applies the key without closing the backing store, and hosts get the
 	unit attention INQUIRY DATA HAS CHANGED. It cannot be on for a witness, or with the
-	handlers file_optical and file_zbc. Default: on, except for those.
+	handlers file_optical and file_zbc. Default: on; off for a witness, an optical or a zoned
+	disk.
 
 *preallocate:* _SWITCH_
 	Allocate all blocks when the file is created, instead of creating a sparse (thin

@@ -268,8 +268,8 @@ void file_space(struct file *f, struct io_req *io)
 
 /*
  * The kernel writes out the dirty data of both ranges first, so a clone leaves nothing for
- * write-behind, and fdatasync() of this file alone makes it durable. io->step is a descriptor of the
- * source.
+ * write-behind, and fdatasync() of this file alone makes it durable. io->step is a descriptor of
+ * the source.
  */
 static void clone_run(struct work *w)
 {

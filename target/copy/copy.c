@@ -328,7 +328,7 @@ static struct copy *begin(struct runner *r, const struct copy_session *s)
 	e->parent = r;
 	e->ended = engine_ended;
 	e->outcome.end = odx ? odx_open(c) : xcopy_open(c, s);
-	if (e->outcome.end != COPY_DONE || !e->dst.gate) {
+	if (e->outcome.end != COPY_DONE || (!odx && !c->xcopy.has_segment)) {
 		copy_end(c);
 		return NULL;
 	}
