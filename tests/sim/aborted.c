@@ -139,11 +139,22 @@ static bool can_be_held(const struct cmd *c)
 	return (!c->begun && cmd_uses_medium(c)) || cmd_copies(c);
 }
 
+/*
+ * Whether the daemon was done with d before time t. An initiator that preempts itself gives up
+ * commands that are still on their way, and the daemon executes those.
+ */
+static bool gone_before(const struct cmd *d, uint64_t t)
+{
+	if (d->over && d->consumed > d->ended)
+		return d->answered_at && d->answered_at < t;
+	return d->over && d->ended < t;
+}
+
 /* Whether d was in c's task set at time t. */
 static bool in_task_set(const struct cmd *d, const struct cmd *c, uint64_t t)
 {
 	return d->session == c->session && d->lun == c->lun && d->consumed && d->consumed <= t &&
-	       (!d->over || d->ended >= t);
+	       !gone_before(d, t);
 }
 
 /* Whether a reload held c at time t, or a command that task attributes may make c wait for. */
@@ -171,7 +182,7 @@ unsigned aborted_luns_awaited(const struct cmd *c, uint64_t t)
 	bool barrier = false;
 
 	for (const struct cmd *d = c->path->cmds; d; d = d->next) {
-		if (d->session != c->session || d->lun != c->lun || (d->over && d->ended < t) ||
+		if (d->session != c->session || d->lun != c->lun || gone_before(d, t) ||
 		    (d->id > c->id && d->attr != ATTR_HEAD_OF_QUEUE))
 			continue;
 		luns |= cmd_luns(d);

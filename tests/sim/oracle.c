@@ -296,6 +296,7 @@ void oracle_answer(struct cmd *c)
 	      c->lun, c->status, c->sense);
 	if (c->over && !c->silent)
 		fail("%s itt %x: a second answer", path_name(c->path), c->itt);
+	c->answered_at = sim_now;
 	cmd_over(c);
 	c->answered = true;
 	if (c->dead && c->dead_by[0] == 'i' && c->status != SAM_ABORTED)

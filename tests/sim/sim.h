@@ -228,8 +228,9 @@ struct cmd {
 	uint32_t in_got;
 	uint8_t *effects;		/* per block of the span: how often it changed the medium */
 	uint64_t sent, consumed, ended; /* times; 0: not yet */
-	uint64_t boot;			/* the daemon's life it was sent in */
-	uint64_t stream_end;		/* bytes of the connection up to its end */
+	uint64_t answered_at;
+	uint64_t boot;	      /* the daemon's life it was sent in */
+	uint64_t stream_end;  /* bytes of the connection up to its end */
 	uint64_t unasked_end; /* the same, with what comes unasked behind it; 0: it has come */
 	uint64_t go;	      /* bytes that had left the daemon when it could go on (ahead.c) */
 	bool going;
