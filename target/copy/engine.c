@@ -116,7 +116,7 @@ static bool may_write(struct copy_engine *e)
 
 	if (gate_aborted(e))
 		stop_for(e, COPY_ABORTED);
-	else if (e->dst.gate->fences != e->dst.fences)
+	else if (e->dst.gate->fences != e->dst.fences && !MUTATION(MUT_COPY_DESTINATION_GATE))
 		stop(e, COPY_DESTINATION_FAILED, SAM_RESERVATION_CONFLICT, (struct sense){ 0 });
 	else if (e->dst.gate->readonly)
 		stop(e, COPY_DESTINATION_FAILED, SAM_CHECK_CONDITION,

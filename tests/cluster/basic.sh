@@ -81,6 +81,8 @@ guest a 'iscsiadm -m node -T $IQN --login
 say "sg_xcopy copies between the disks inside the target"
 guest a 'iscsiadm -m node -T $IQN --login
 	from=$(lun_dev $IQN 1) to=$(lun_dev $IQN 2)
+	mkdir -p /dev/block # sg_xcopy opens the links that udev makes there
+	for disk in $from $to; do ln -sf $disk /dev/block/$(cat /sys/block/${disk##*/}/dev); done
 	dd if=/dev/urandom of=/tmp/data bs=1M count=5 status=none
 	dd if=/tmp/data of=$from bs=1M seek=100 oflag=direct status=none
 	sg_xcopy if=$from of=$to bs=512 skip=204800 seek=409600 count=8192

@@ -242,17 +242,23 @@ static void test_session_ends(void)
 	each_case(session_ends);
 }
 
+/* disk_remove() closes two LUs: the one that served the disk, and the one that was offline. */
+static bool is_removed(const char *closed)
+{
+	return daemon_log_await(closed, 2) == 2;
+}
+
 static void source_removed(void)
 {
 	start_hung();
 	disk_remove(&disk_a);
 	/* A hung disk holds up only its own LUN. */
 	if (faulty == &disk_b)
-		CU_ASSERT(daemon_log_await("event=lun_closed lun=a", 1) == 1);
+		CU_ASSERT(is_removed("event=lun_closed lun=a"));
 	disk_fault(faulty, "hang", false);
 	copy_wait(&copy.io);
 	check_stopped();
-	CU_ASSERT(daemon_log_await("event=lun_closed lun=a", 1) == 1);
+	CU_ASSERT(is_removed("event=lun_closed lun=a"));
 }
 
 static void test_source_removed(void)
@@ -265,10 +271,10 @@ static void destination_removed(void)
 	start_hung();
 	disk_remove(&disk_b);
 	if (faulty == &disk_a)
-		CU_ASSERT(daemon_log_await("event=lun_closed lun=b", 1) == 1);
+		CU_ASSERT(is_removed("event=lun_closed lun=b"));
 	disk_fault(faulty, "hang", false);
 	CU_ASSERT(copy_wait(&copy.io) != 0);
-	CU_ASSERT(daemon_log_await("event=lun_closed lun=b", 1) == 1);
+	CU_ASSERT(is_removed("event=lun_closed lun=b"));
 	CU_ASSERT(disk_is_right(&disk_a));
 }
 
