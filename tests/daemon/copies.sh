@@ -14,7 +14,7 @@ fi
 . tests/tools/odx.sh
 
 [ -n "${COPIES_UNSHARED:-}" ] || { skip "all of it: needs root and a mount namespace"; result; }
-need mkfs.xfs filefrag qemu-img jq
+need mkfs.xfs filefrag qemu-img jq curl
 have_loop_devices || { skip "all of it: no loop devices"; result; }
 M=$((1 << 20))
 # The template has 12 MiB of data, and more than one token stands for.
@@ -30,6 +30,7 @@ state_dir: $D/state
 data_dir: $D/m
 control: $S
 $LIMITS
+metrics: {enabled: on, listen: "127.0.0.1:${ports[1]}"}
 portals: [{name: net, listen: "127.0.0.1:${ports[0]}"}]
 hosts: [{name: limited, initiators: ["$IQN:limited"], bandwidth: 16M}]
 targets:
@@ -62,6 +63,9 @@ ok "it has the data" cmp "$D/m/template" "$D/m/shared"
 ok "shares its blocks" is_shared "$D/m/shared"
 ok "has the holes" [ "$(mib "$D/m/shared")" -le 12 ]
 ok "and is counted" counted shared ".bytes == 80 * $M and .cloned_bytes >= 12 * $M and .refused == 0"
+cloned=$(jq '.luns[0].copy.cloned_bytes' "$out")
+curl -fsS -m 120 "http://127.0.0.1:${ports[1]}/metrics" > "$out"
+ok "also in the metrics" grep -qx "holdfast_lun_copy_cloned_bytes_total{.*\"shared\".*} $cloned" "$out"
 ok "a copy that is not aligned to blocks of XFS" odx copy "${url[template]}" "${url[shared]}" 512 1024 5M
 ok "has the data" cmp -i 512:1024 -n 5M "$D/m/template" "$D/m/shared"
 ok "a copy within a file" odx copy "${url[shared]}" "${url[shared]}" 0 20M 5M
