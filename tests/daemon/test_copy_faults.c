@@ -317,6 +317,22 @@ static void test_preempted(void)
 	each_case(preempted);
 }
 
+/* The copy ends while its source still hangs, and what is read later is not written. */
+static void test_host_becomes_readonly(void)
+{
+	disks_start();
+	w = host_open("one", NULL);
+	odx = false;
+	faulty = &disk_a;
+	start_hung();
+	daemon_edit("hosts: [one, two,", "hosts: [{name: one, readonly: on}, two,");
+	daemon_reload();
+	CHECK_RESULT(copy_wait(&copy.io), RES_SENSE(7, 0x2700));
+	release();
+	CU_ASSERT(disk_is_right(&disk_b));
+	daemon_stop();
+}
+
 /* The host has given up the path of the copy, and writes its last blocks over another one. */
 static void overtaken(void)
 {
@@ -398,4 +414,5 @@ static void test_opposite_copies(void)
 UNIT_MAIN("daemon copy faults", UNIT(test_short_answer), UNIT(test_io_error), UNIT(test_abort_task),
 	  UNIT(test_reset_destination), UNIT(test_reset_source), UNIT(test_session_ends),
 	  UNIT(test_source_removed), UNIT(test_destination_removed), UNIT(test_preempted),
-	  UNIT(test_overtaken), UNIT(test_source_changes), UNIT(test_opposite_copies))
+	  UNIT(test_host_becomes_readonly), UNIT(test_overtaken), UNIT(test_source_changes),
+	  UNIT(test_opposite_copies))
