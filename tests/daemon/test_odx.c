@@ -519,4 +519,5 @@ UNIT_MAIN("daemon odx", UNIT(test_within_and_between_luns), UNIT(test_block_size
 	  UNIT(test_ranges_and_offsets), UNIT(test_zero_token), UNIT(test_tokens_travel),
 	  UNIT(test_writes_void_tokens), UNIT(test_preempt_voids_tokens),
 	  UNIT(test_reloads_void_tokens), UNIT(test_forged_tokens), UNIT(test_token_limit),
-	  UNIT(test_repeated_list_id), UNIT(test_no_result_of_refused_write), UNIT(test_malformed_lists), UNIT(test_switched_off))
+	  UNIT(test_repeated_list_id), UNIT(test_no_result_of_refused_write),
+	  UNIT(test_malformed_lists), UNIT(test_switched_off))
