@@ -40,13 +40,14 @@ expectations=$(sed -E "s/^${version%.*} //; /^[0-9]/d" "$here/expected")
 # A bed is a LUN of a target of its own, on the daemon with one of the drivers:
 #	name driver LUN-keys | login | paths | suites (all, or a list; a leading - leaves out)
 # login is - or chap. The program offers HeaderDigest=None,CRC32C: the daemon on io_uring requires the latter.
+# ExtendedCopy.Simple writes 2,048 blocks with one command, which on file-4k exceeds MAXIMUM TRANSFER LENGTH.
 beds() {
 	cat <<-'T'
 	memory-epoll epoll {backend: memory, size: 1G} | - | 1 | -ReadOnly,WriteAtomic16,MultipathIO
 	memory-uring io_uring {backend: memory, size: 30M, physical_block_size: 512, filters: "check:atomic=128K"} | chap | 2 | -ReadOnly
 	file io_uring {path: file.img, size: 1G} | - | 1 | -ReadOnly,WriteAtomic16,MultipathIO
 	file-epoll epoll {path: file-epoll.img, size: 1G} | - | 2 | CompareAndWrite,GetLBAStatus,OrWrite,Read10,Unmap,Verify10,Write10,WriteSame10,WriteSame16,WriteVerify10,MultipathIO,iSCSITMF
-	file-4k io_uring {path: file4k.img, size: 1G, block_size: 4096} | - | 2 | -ReadOnly,WriteAtomic16,PreventAllow,ReadDefectData10,ReadDefectData12,Reserve6,Sanitize,StartStopUnit,iSCSIcmdsn,iSCSIdatasn
+	file-4k io_uring {path: file4k.img, size: 1G, block_size: 4096} | - | 2 | -ReadOnly,WriteAtomic16,ExtendedCopy,PreventAllow,ReadDefectData10,ReadDefectData12,Reserve6,Sanitize,StartStopUnit,iSCSIcmdsn,iSCSIdatasn
 	witness epoll {path: witness.img, size: 100M, type: witness} | - | 2 | CompareAndWrite,Inquiry,Mandatory,ModeSense6,MultipathIO,PrinReadKeys,PrinReportCapabilities,PrinServiceactionRange,ProutClear,ProutPreempt,ProutRegister,ProutReserve,Read10,Read16,ReadCapacity10,ReadCapacity16,ReportSupportedOpcodes,TestUnitReady,Verify10,Write10,Write16,WriteVerify10,iSCSITMF
 	readonly epoll {backend: memory, size: 100M, readonly: on} | - | 1 | Inquiry,Mandatory,Prefetch10,Prefetch16,Read6,Read10,Read12,Read16,ReadCapacity10,ReadCapacity16,ReadOnly,ReportSupportedOpcodes,TestUnitReady,Verify10,Verify12,Verify16
 	T
