@@ -35,6 +35,7 @@ $(B)/tests/unit/test_device_mark: ALL_LDFLAGS += -Wl,--wrap=stat,--wrap=fopen
 $(B)/tests/unit/test_backend_direct: ALL_LDFLAGS += -Wl,--wrap=reactor_count_disk_requests
 $(B)/tests/unit/test_backend_discard: ALL_LDFLAGS += -Wl,--wrap=ioctl,--wrap=fopen
 $(B)/tests/unit/test_file_create: ALL_LDFLAGS += -Wl,--wrap=fsync,--wrap=flock,--wrap=renameat2
+$(B)/tests/unit/test_reactor: ALL_LDFLAGS += -Wl,--wrap=sched_yield
 $(BENCH_BIN): $(B)/%: $(B)/obj/%.o
 	@mkdir -p $(@D)
 	@echo "  LD      $@"

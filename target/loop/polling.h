@@ -16,6 +16,8 @@
  * An SSD takes longer than a host's next command. So while the reactor waits for a few direct reads
  * or writes, `most` counts POLLING_DISK_FACTOR times. Slower disks earn no credit. With more than
  * POLLING_DISK_FEW requests the disk has work during a wake-up, and longer polls gain nothing.
+ * While it waits for a disk, the reactor yields between looks: the worker that submits a request,
+ * or the kernel thread that completes it, may be waiting for this core.
  *
  * Each reactor has its own, and only its thread uses it. Times are in ns, of any clock that does
  * not go back.
@@ -29,6 +31,8 @@
 enum {
 	POLLING_CREDIT = 8,
 	POLLING_GAP_NS = 100000, /* if two looks are so far apart, another thread had the core */
+	/* The same after a yield, which invites short work. A time slice is at least 700 us. */
+	POLLING_YIELD_GAP_NS = 500000,
 	/*
 	 * Then do not poll for so many times that gap, up to POLLING_SHARED_MS. A busy process
 	 * takes a time slice of milliseconds, a short interruption much less.
@@ -69,13 +73,19 @@ static inline bool polling_pays(const struct polling *p, uint64_t now)
 	return *p->credit && now >= p->from;
 }
 
+/* Whether to offer the core to other threads between two looks. */
+static inline bool polling_yields(const struct polling *p)
+{
+	return p->disk_requests;
+}
+
 /* A look at `now` found nothing. The one before it was at `last`. */
 static inline void polling_looked(struct polling *p, uint64_t last, uint64_t now)
 {
 	const uint64_t longest = POLLING_SHARED_MS * UINT64_C(1000000);
 	const uint64_t gap = now - last, pause = gap * POLLING_SHARED_FACTOR;
 
-	if (gap > POLLING_GAP_NS)
+	if (gap > (polling_yields(p) ? POLLING_YIELD_GAP_NS : POLLING_GAP_NS))
 		p->from = now + (pause < longest ? pause : longest);
 }
 

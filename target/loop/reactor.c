@@ -7,6 +7,7 @@
 #include <assert.h>
 #include <errno.h>
 #include <pthread.h>
+#include <sched.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -291,7 +292,10 @@ static bool loop_poll(struct reactor *r, uint64_t from, int64_t ns)
 		found = r->again || loop_came(r);
 		if (found)
 			break;
-		loop_pause();
+		if (polling_yields(p))
+			sched_yield();
+		else
+			loop_pause();
 		last = now;
 		now = clock_ns();
 		polling_looked(p, last, now);

@@ -143,12 +143,25 @@ static void test_disk(void)
 	CU_ASSERT_EQUAL(wait_for_disk(0, 1, ssd), 0);
 }
 
+/* A worker's submission is no reason to stop polling, but another process's time slice is. */
+static void test_yield_gap(void)
+{
+	struct polling p = { .most = MOST, .disk_requests = 1 };
+
+	wait_often(&p, 100, 20 * US);
+	polling_begin(&p);
+	polling_looked(&p, now - (uint64_t)300 * US, now);
+	CU_ASSERT(polling_pays(&p, now));
+	polling_looked(&p, now - (uint64_t)700 * US, now);
+	CU_ASSERT(!polling_pays(&p, now));
+}
+
 int main(void)
 {
 	static const struct unit_test tests[] = {
 		UNIT(test_pays),   UNIT(test_does_not_pay),   UNIT(test_takes_turns),
 		UNIT(test_timers), UNIT(test_earned_nothing), UNIT(test_shared_core),
-		UNIT(test_disk),
+		UNIT(test_disk),   UNIT(test_yield_gap),
 	};
 
 	return unit_run("polling", tests, sizeof(tests) / sizeof(tests[0]));

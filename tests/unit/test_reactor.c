@@ -917,6 +917,46 @@ static void test_earns_nothing(void)
 	clock_run();
 }
 
+static unsigned yields; /* atomic */
+
+int wrap_sched_yield(void) __asm__("__wrap_sched_yield");
+int real_sched_yield(void) __asm__("__real_sched_yield");
+
+int wrap_sched_yield(void)
+{
+	if (reactor_self())
+		__atomic_add_fetch(&yields, 1, __ATOMIC_RELAXED);
+	return real_sched_yield();
+}
+
+static void disk_request_begins(struct msg *m)
+{
+	reactor_count_disk_requests(1);
+	sem_post(&finished);
+}
+
+/* Otherwise the worker that submits the request may get the core only when the poll has ended. */
+static void test_yields_while_disk_works(void)
+{
+	clock_stop();
+	for (unsigned i = 0; i < 2; i++) {
+		poll_us = 200;
+		if (!start(drivers[i], 2))
+			continue;
+		__atomic_store_n(&yields, 0, __ATOMIC_RELAXED);
+		for (unsigned k = 0; k < 10; k++) { /* so that polling pays */
+			CU_ASSERT(UNIT_AWAIT(is_asleep(reactor_at(0)) ||
+					     __atomic_load_n(&yields, __ATOMIC_RELAXED)));
+			run_on(0, disk_request_begins);
+			wait_finished();
+		}
+		CU_ASSERT(UNIT_AWAIT(__atomic_load_n(&yields, __ATOMIC_RELAXED)));
+		runtime_stop();
+	}
+	poll_us = 0;
+	clock_run();
+}
+
 int main(void)
 {
 	static const struct unit_test tests[] = {
@@ -939,6 +979,7 @@ int main(void)
 		UNIT(test_hung_work_leaves_others),
 		UNIT(test_idle_does_nothing),
 		UNIT(test_earns_nothing),
+		UNIT(test_yields_while_disk_works),
 	};
 
 	log_init(LOG_LEVEL_WARN);
