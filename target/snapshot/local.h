@@ -197,8 +197,8 @@ void local_tidy(struct snapshot_set *s);
 /* Free and total bytes of the catalog's file system. Returns 0 or -errno. */
 int local_space(const char *dir, uint64_t *avail, uint64_t *total);
 /*
- * Returns the length of the hole (*zero) or of the data at off, in a file or device. Whatever is not
- * known to be a hole is data. The extent ends at a multiple of 4096 bytes, or at size > off.
+ * Returns the length of the hole (*zero) or of the data at off, in a file or device. Whatever is
+ * not known to be a hole is data. The extent ends at a multiple of 4096 bytes, or at size > off.
  */
 uint64_t local_extent(int fd, uint64_t off, uint64_t size, bool *zero);
 
