@@ -159,7 +159,8 @@ uint64_t copy_counter(const char *lun_name, const char *member)
 
 	snprintf(request, sizeof(request), "{\"cmd\": \"lun list\", \"lun\": \"%s\"}", lun_name);
 	answer = ask(request);
-	CU_ASSERT(!json_unpack(answer, "{s:{s:[{s:{s:I}}]}}", "result", "luns", "copy", member, &count));
+	CU_ASSERT(!json_unpack(answer, "{s:{s:[{s:{s:I}}]}}", "result", "luns", "copy", member,
+			       &count));
 	json_decref(answer);
 	return (uint64_t)count;
 }
