@@ -63,6 +63,12 @@ struct token_count tokens_valid;
 
 /* ---- validity ------------------------------------------------------------------------------- */
 
+/* With the lock. It is atomic all the same, because token_state() writes without that. */
+static enum copy_end state_of(const struct token *t)
+{
+	return __atomic_load_n(&t->state, __ATOMIC_RELAXED);
+}
+
 /* The number of counters that a range touches, from that of its first region on. */
 static unsigned regions_of(uint64_t off, uint64_t len)
 {
@@ -106,7 +112,7 @@ static void expired(struct host_table *in, struct host_entry *e)
 {
 	struct token *t = caa_container_of(e, struct token, entry);
 
-	if (t->state == COPY_DONE)
+	if (state_of(t) == COPY_DONE)
 		end(t, COPY_TOKEN_EXPIRED);
 	else
 		host_table_remove(in, e);
@@ -116,7 +122,7 @@ static void release(struct host_entry *e)
 {
 	struct token *t = caa_container_of(e, struct token, entry);
 
-	if (t->state == COPY_DONE)
+	if (state_of(t) == COPY_DONE)
 		invalidate(t, COPY_TOKEN_UNKNOWN);
 	free(t);
 }
@@ -219,13 +225,13 @@ static enum copy_end find(const uint8_t bytes[ODX_TOKEN_LEN], struct token **fou
 	cds_hlist_for_each_entry_2(t, host_table_bucket(&table, secret.hash), entry.chain) {
 		if (CRYPTO_memcmp(t->bytes, bytes, ODX_TOKEN_LEN))
 			continue;
-		if (t->state == COPY_DONE && lease_lost(t->source.lu))
+		if (state_of(t) == COPY_DONE && lease_lost(t->source.lu))
 			end(t, COPY_TOKEN_REVOKED);
-		if (t->state == COPY_DONE && !t->entry.refs &&
+		if (state_of(t) == COPY_DONE && !t->entry.refs &&
 		    reactor_now_ms() >= t->entry.expires_ms)
 			end(t, COPY_TOKEN_EXPIRED);
 		*found = t;
-		return t->state;
+		return state_of(t);
 	}
 	return COPY_TOKEN_UNKNOWN;
 }
@@ -251,7 +257,7 @@ void token_put(struct token *t, bool delete)
 		return;
 	pthread_mutex_lock(&table.lock);
 	t->entry.expires_ms = reactor_now_ms() + t->lifetime_ms;
-	if (t->state != COPY_DONE)
+	if (state_of(t) != COPY_DONE)
 		t->entry.expires_ms += INVALID_MS;
 	/* Other commands may still use it, so writes revoke it until it is released. */
 	if (delete)

@@ -130,18 +130,19 @@ bool lun_grow_why(const struct lu *lu, char *text, size_t size)
 
 bool opening_set_copy_offload(struct opening *o, bool on)
 {
-	return __atomic_exchange_n(&o->l->copy_offload, on, __ATOMIC_RELAXED) != on;
+	return __atomic_exchange_n(&o->copy_offload, on, __ATOMIC_RELAXED) != on;
 }
 
 void opening_look(struct opening *o)
 {
-	const bool on = __atomic_load_n(&o->l->copy_offload, __ATOMIC_RELAXED);
+	const bool on = __atomic_load_n(&o->copy_offload, __ATOMIC_RELAXED);
 	const struct lu_request rq = { .kind = LU_CHANGE_COPY_OFFLOAD, .copy_offload = on };
-	const uint32_t told = on != o->copy_offload ? 1u << UA_INQUIRY_CHANGED : 0;
+	const uint32_t told = on != o->l->copy_offload ? 1u << UA_INQUIRY_CHANGED : 0;
 
-	o->copy_offload = on;
-	if (told)
+	if (told) {
+		__atomic_store_n(&o->l->copy_offload, on, __ATOMIC_RELAXED);
 		hosts_tell(o->lu, &rq, submit_here);
+	}
 	if (!backend_busy(o->be))
 		shown_again_keep(opening_compare_shown(o, told));
 }

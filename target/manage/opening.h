@@ -30,7 +30,7 @@ struct opening {
 	uint8_t uuid[16];
 	uint64_t disk_id;	 /* atomic: opening_disk_id() */
 	struct lu_ident unknown; /* what hosts are told before */
-	bool copy_offload;	 /* as in the LU's value; l has what the last reload asked for */
+	bool copy_offload;	 /* atomic: what the last reload asked for; l has what applies */
 	bool journals;		 /* they are open, too */
 	/* Several gateways serve it, each for a time. NULL: only this server does. */
 	struct share *share;
