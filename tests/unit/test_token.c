@@ -496,6 +496,19 @@ static bool is_not_ready(void)
 	return is;
 }
 
+/* As the daemon's stop does: a LU must not be freed in the middle of a change. */
+static void await_changes(void)
+{
+	struct quiesce *q = quiesce_new(QUIESCE_ALL, 2);
+
+	quiesce_add(q, lu);
+	quiesce_add(q, other_lu);
+	quiesce_start(q, 0, NULL, NULL);
+	CU_ASSERT(quiesce_wait(q, UNIT_HANG_MS));
+	quiesce_release_wait(q);
+	rcall_flush();
+}
+
 /* Comes last. A copy may keep its token for longer than the source lives. */
 static void test_close(void)
 {
@@ -512,7 +525,7 @@ static void test_close(void)
 	CU_ASSERT(!tokens_exist());
 
 	CU_ASSERT(UNIT_AWAIT(is_not_ready()));
-	rcall_flush(); /* the answer to that change */
+	await_changes();
 	runtime_stop();
 	daemon_teardown(&daemon_state, NULL);
 	CU_ASSERT_EQUAL(state(&rods[0]), COPY_TOKEN_UNKNOWN);
