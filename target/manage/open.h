@@ -89,7 +89,7 @@ const char *opening_place(const struct opening *o);
 /* The directory with its saved state and its journals (state/state_io.h). Any thread. */
 const char *opening_state(const struct opening *o);
 /* Whether it is open, but another gateway has it by now, or shall have it. Any thread. */
-bool opening_lost(const struct opening *o);
+bool opening_lost(struct opening *o);
 
 /*
  * To open or to close it takes long, ms until now. If another gateway shall have the LUN, that need

@@ -129,9 +129,20 @@ int opening_take_seat(struct opening *o)
 	return undecided(o, why);
 }
 
-bool opening_lost(const struct opening *o)
+/* Once it is open, its seat does not change. */
+static bool is_open(struct opening *o)
 {
-	return opening_is_gone(o) || (o->share && o->open &&
+	bool open;
+
+	pthread_mutex_lock(&o->lock);
+	open = o->open;
+	pthread_mutex_unlock(&o->lock);
+	return open;
+}
+
+bool opening_lost(struct opening *o)
+{
+	return opening_is_gone(o) || (o->share && is_open(o) &&
 				      (share_lost(o->share, o->seat.seat.epoch) ||
 				       share_regrouped(o->share, &o->seat.active)));
 }
