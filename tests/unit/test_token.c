@@ -526,8 +526,8 @@ static void test_close(void)
 
 	CU_ASSERT(UNIT_AWAIT(is_not_ready()));
 	await_changes();
-	runtime_stop();
 	daemon_teardown(&daemon_state, NULL);
+	runtime_stop();
 	CU_ASSERT_EQUAL(state(&rods[0]), COPY_TOKEN_UNKNOWN);
 	CU_ASSERT_EQUAL(result_of(key), NONE);
 	token_put(t, false);
