@@ -45,6 +45,21 @@ bool txn_target_remove(struct txn *t, const char *name);
 bool txn_allow(struct txn *t, const char *target, const char *who);
 bool txn_deny(struct txn *t, const char *target, const char *who);
 
+/* How a host sees a LUN. */
+struct txn_mapping {
+	const char *lun;
+	const char *host;   /* a host or group of the section `hosts`; else TXN_NOT_FOUND */
+	const char *number; /* decimal; NULL: as it is, at first the LUN's number in its target */
+	enum { TXN_ACCESS_KEEP, TXN_READ_WRITE, TXN_READ_ONLY } access;
+};
+/*
+ * Both can be repeated, and leave the host's other LUNs as they are. A host that the target does
+ * not admit yet is admitted, and sees only this LUN. Unmapping needs force while the host is logged
+ * in; the host can still log in after its last LUN is unmapped.
+ */
+bool txn_lun_map(struct txn *t, const struct txn_mapping *m);
+bool txn_lun_unmap(struct txn *t, const char *lun, const char *host);
+
 /* Which CHAP secret is meant. */
 struct txn_secret {
 	const char *owner; /* a target, a host, or "discovery" */
@@ -62,5 +77,12 @@ bool txn_secret_check(struct txn *t, const struct txn_secret *which);
  * secret_file. In the second case this call already writes a temporary file.
  */
 bool txn_secret_set(struct txn *t, const struct txn_secret *which, const char *secret);
+
+enum { TXN_SECRET_LEN = 16 }; /* the most that Windows accepts */
+/*
+ * Writes a secret with 96 random bits (RFC 7143 9.2.1): letters, digits, '_', '.' and '+'. It needs
+ * no transaction, and aborts if the kernel has no random numbers.
+ */
+void txn_secret_generate(char secret[TXN_SECRET_LEN + 1]);
 
 #endif

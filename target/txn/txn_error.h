@@ -51,6 +51,17 @@ bool txn_fail_details(struct txn_error *e, enum txn_error_kind kind, const char 
 bool txn_advise(struct txn_error *e, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 void txn_error_free(struct txn_error *e);
 
+/*
+ * The fixed word for a kind, on which programs may rely: its name in lower case without TXN_, such
+ * as "not_found". Static.
+ */
+const char *txn_error_code(enum txn_error_kind kind);
+/*
+ * Returns {"error": {"code": ..., "message": ..., "advice": ..., "details": [...]}} as a new
+ * reference. advice is null if there is none. e must be set.
+ */
+json_t *txn_error_json(const struct txn_error *e);
+
 /* Splits a text into details. Returns a new array. */
 json_t *txn_lines(const char *text);
 
