@@ -1,0 +1,342 @@
+# SPDX-License-Identifier: Apache-2.0
+openapi: 3.1.0
+info:
+  title: Holdfast API
+  version: "1"
+  description: |
+    Creates and deletes the disks of one iSCSI target. See docs/api.md.
+
+    A token reaches only its own disks: the LUNs of its target whose data is in its directory or
+    Ceph pool. Sizes are in bytes. A call answers when its work is complete, and can be repeated
+    after any failure. Later versions may add members to responses. Unknown members in a request
+    are refused.
+  license: {name: Apache-2.0, identifier: Apache-2.0}
+security:
+  - token: []
+
+paths:
+  /v1/status:
+    get:
+      operationId: getStatus
+      summary: The token's scope, its free space, and where hosts log in.
+      responses:
+        "200":
+          description: The status.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Status"}}}
+        default: {$ref: "#/components/responses/Error"}
+
+  /v1/disks:
+    get:
+      operationId: listDisks
+      summary: The token's disks.
+      responses:
+        "200":
+          description: A short entry for each disk.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [disks]
+                properties:
+                  disks: {type: array, items: {$ref: "#/components/schemas/DiskEntry"}}
+        default: {$ref: "#/components/responses/Error"}
+
+  /v1/disks/{disk}:
+    parameters:
+      - $ref: "#/components/parameters/disk"
+    get:
+      operationId: getDisk
+      summary: One disk.
+      responses:
+        "200": {$ref: "#/components/responses/Disk"}
+        default: {$ref: "#/components/responses/Error"}
+    put:
+      operationId: createDisk
+      summary: Creates an empty disk, and answers when it is served.
+      description: |
+        If the token has a disk of this name and size, the answer is 200. With another size, or if
+        a LUN outside the token's scope has the name, the error is `exists`.
+      requestBody: {$ref: "#/components/requestBodies/Size"}
+      responses:
+        "200": {$ref: "#/components/responses/Disk"}
+        "201": {$ref: "#/components/responses/Disk"}
+        default: {$ref: "#/components/responses/Error"}
+    delete:
+      operationId: deleteDisk
+      summary: Destroys a disk with its data, snapshots, saved state and identity.
+      description: |
+        Succeeds if the token has no such disk. Refused for a disk that is reserved or has I/O in
+        progress, and for data that Holdfast did not create.
+      responses:
+        "200": {$ref: "#/components/responses/Deleted"}
+        default: {$ref: "#/components/responses/Error"}
+
+  /v1/disks/{disk}/grow:
+    parameters:
+      - $ref: "#/components/parameters/disk"
+    post:
+      operationId: growDisk
+      summary: Grows a disk to the given size. A smaller size is refused.
+      requestBody: {$ref: "#/components/requestBodies/Size"}
+      responses:
+        "200": {$ref: "#/components/responses/Disk"}
+        default: {$ref: "#/components/responses/Error"}
+
+  /v1/disks/{disk}/rename:
+    parameters:
+      - $ref: "#/components/parameters/disk"
+    post:
+      operationId: renameDisk
+      summary: Renames a disk. It keeps its data, snapshots, LUN number and identity.
+      description: |
+        `naa` identifies the disk, so that a repeated call succeeds, and never renames a new disk
+        that has got the old name.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [name, naa]
+              additionalProperties: false
+              properties:
+                name: {$ref: "#/components/schemas/Name"}
+                naa: {$ref: "#/components/schemas/Naa"}
+      responses:
+        "200": {$ref: "#/components/responses/Disk"}
+        default: {$ref: "#/components/responses/Error"}
+
+  /v1/disks/{disk}/hosts/{host}:
+    parameters:
+      - $ref: "#/components/parameters/disk"
+      - name: host
+        in: path
+        required: true
+        description: A host or group in the target's `hosts`. The API never admits new hosts.
+        schema: {$ref: "#/components/schemas/Name"}
+    put:
+      operationId: mapDisk
+      summary: Shows a disk to a host, as `holdfast lun map` does.
+      description: A host without a list of LUNs sees every disk already.
+      responses:
+        "200": {$ref: "#/components/responses/Disk"}
+        default: {$ref: "#/components/responses/Error"}
+    delete:
+      operationId: unmapDisk
+      summary: Hides a disk from a host, as `holdfast lun unmap` does.
+      responses:
+        "200": {$ref: "#/components/responses/Disk"}
+        default: {$ref: "#/components/responses/Error"}
+
+  /v1/disks/{disk}/snapshots:
+    parameters:
+      - $ref: "#/components/parameters/disk"
+    get:
+      operationId: listSnapshots
+      summary: A disk's snapshots, oldest first.
+      responses:
+        "200":
+          description: The snapshots.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [snapshots]
+                properties:
+                  snapshots: {type: array, items: {$ref: "#/components/schemas/Snapshot"}}
+        default: {$ref: "#/components/responses/Error"}
+
+  /v1/disks/{disk}/snapshots/{snapshot}:
+    parameters:
+      - $ref: "#/components/parameters/disk"
+      - $ref: "#/components/parameters/snapshot"
+    put:
+      operationId: createSnapshot
+      summary: Takes a snapshot, and answers when it is complete.
+      description: If the disk has a snapshot of this name, the answer is 200 with that snapshot.
+      responses:
+        "200": {$ref: "#/components/responses/Snapshot"}
+        "201": {$ref: "#/components/responses/Snapshot"}
+        default: {$ref: "#/components/responses/Error"}
+    delete:
+      operationId: deleteSnapshot
+      summary: Deletes a snapshot. Succeeds if the disk has no such snapshot.
+      responses:
+        "200": {$ref: "#/components/responses/Deleted"}
+        default: {$ref: "#/components/responses/Error"}
+
+  /v1/disks/{disk}/snapshots/{snapshot}/rollback:
+    parameters:
+      - $ref: "#/components/parameters/disk"
+      - $ref: "#/components/parameters/snapshot"
+    post:
+      operationId: rollBack
+      summary: Replaces a disk's data with that of a snapshot.
+      description: |
+        Takes the disk offline, restores the data, and brings it online. The present data is lost;
+        the size and all snapshots stay. No host may have the disk mounted. After a failure the
+        disk can stay offline until the call is repeated.
+      responses:
+        "200": {$ref: "#/components/responses/Disk"}
+        default: {$ref: "#/components/responses/Error"}
+
+  /v1/disks/{disk}/snapshots/{snapshot}/clones/{clone}:
+    parameters:
+      - $ref: "#/components/parameters/disk"
+      - $ref: "#/components/parameters/snapshot"
+      - name: clone
+        in: path
+        required: true
+        description: The name of the new disk.
+        schema: {$ref: "#/components/schemas/Name"}
+    put:
+      operationId: cloneSnapshot
+      summary: Creates a disk with the data of a snapshot, and answers when it is served.
+      description: |
+        The clone has its own identity, but the same signatures in its data, so a host must not
+        mount both. If this call has made the disk before, the answer is 200. A template is a disk
+        with a snapshot from which clones are made.
+      responses:
+        "200": {$ref: "#/components/responses/Disk"}
+        "201": {$ref: "#/components/responses/Disk"}
+        default: {$ref: "#/components/responses/Error"}
+
+components:
+  securitySchemes:
+    token:
+      type: http
+      scheme: bearer
+      description: From `holdfast token create`. The role `read` allows only GET.
+
+  parameters:
+    disk:
+      name: disk
+      in: path
+      required: true
+      description: The name of a LUN. It is unique on the server, not only among a token's disks.
+      schema: {$ref: "#/components/schemas/Name"}
+    snapshot:
+      name: snapshot
+      in: path
+      required: true
+      schema: {$ref: "#/components/schemas/Name"}
+
+  requestBodies:
+    Size:
+      required: true
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [size]
+            additionalProperties: false
+            properties:
+              size: {type: integer, minimum: 4096, maximum: 9007199254740992, multipleOf: 4096}
+
+  responses:
+    Disk:
+      description: The disk. 201 means that this call has created it.
+      content: {application/json: {schema: {$ref: "#/components/schemas/Disk"}}}
+    Snapshot:
+      description: The snapshot. 201 means that this call has created it.
+      content: {application/json: {schema: {$ref: "#/components/schemas/Snapshot"}}}
+    Deleted:
+      description: It is gone.
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [deleted]
+            properties:
+              deleted: {type: boolean, description: False if it did not exist.}
+    Error:
+      description: The call has failed. docs/api.md lists the HTTP status of each code.
+      content: {application/json: {schema: {$ref: "#/components/schemas/Error"}}}
+
+  schemas:
+    Name:
+      type: string
+      pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"
+    Naa:
+      type: string
+      pattern: "^([0-9a-f]{16}){1,2}$"
+      description: The NAA designator. Linux shows it as `naa.NAA`, and multipath as `3NAA`.
+    Portals:
+      type: array
+      description: |
+        The target's portals as ADDRESS:PORT. 0.0.0.0 and [::] stand for any address of the server.
+      items: {type: string}
+
+    Status:
+      type: object
+      required: [token, role, target, portals, gateways, disks, quota, provisioned, total, used,
+                 free]
+      properties:
+        token: {type: string, description: The token's name.}
+        role: {enum: [read, provision]}
+        target: {type: string, description: The target's iSCSI name.}
+        portals: {$ref: "#/components/schemas/Portals"}
+        gateways: {type: boolean, description: "The server is a gateway, and refuses changes."}
+        disks: {type: integer, description: The number of the token's disks.}
+        quota: {type: [integer, "null"], description: The limit for `provisioned`.}
+        provisioned:
+          type: integer
+          description: The sum of the disks' sizes. Each snapshot counts like its disk.
+        total:
+          type: integer
+          description: The quota; without one, the size of the file system or pool (0 if unknown).
+        used: {type: integer, description: "`total` minus `free`."}
+        free:
+          type: integer
+          description: The lesser of the unused quota and the free space of the backing store.
+
+    DiskEntry:
+      type: object
+      required: [name, size, lun, naa, state]
+      properties:
+        name: {$ref: "#/components/schemas/Name"}
+        size: {type: integer}
+        lun:
+          type: integer
+          description: The LUN number in the target. Linux adds 16384 to numbers above 255.
+        naa:
+          description: Null until the disk has been opened.
+          anyOf: [{$ref: "#/components/schemas/Naa"}, {type: "null"}]
+        state: {type: string, description: "`ready`, or another of STATES in holdfast(8)."}
+
+    Disk:
+      allOf:
+        - $ref: "#/components/schemas/DiskEntry"
+        - type: object
+          required: [target, portals, hosts]
+          properties:
+            target: {type: string}
+            portals: {$ref: "#/components/schemas/Portals"}
+            hosts:
+              type: array
+              description: The hosts and groups in the target's `hosts` that see the disk.
+              items: {$ref: "#/components/schemas/Name"}
+
+    Snapshot:
+      type: object
+      required: [name, time, size, state]
+      properties:
+        name: {$ref: "#/components/schemas/Name"}
+        time: {type: [string, "null"], format: date-time, description: The instant.}
+        size: {type: integer, description: The size of the disk at that time.}
+        state: {enum: [creating, complete, bookmark]}
+
+    Error:
+      type: object
+      required: [error]
+      properties:
+        error:
+          type: object
+          required: [code, message]
+          properties:
+            code:
+              enum: [bad_argument, not_found, exists, needs_force, refused, invalid, conflict, file,
+                     backend, unfinished, unreachable, timeout, unsupported, failed, unauthorized,
+                     forbidden, quota, gateways, bad_method, too_large, busy]
+            message: {type: string, description: For people; the text may change.}
+            advice: {type: [string, "null"]}
