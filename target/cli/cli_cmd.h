@@ -62,6 +62,8 @@ struct cli_cmd {
 	cli_change_fn *change;
 	bool top;      /* asks again and again: cli_top() */
 	bool unsought; /* never proposed in place of a mistyped one: hosts may lose data */
+	/* A typical use, as it follows "holdfast " in a shell. */
+	const char *example;
 };
 
 /* Both end with a row without a name, which the maximum counts, too. */
