@@ -72,6 +72,14 @@ data_dir: /srv/holdfast                 # default: state_dir
 #  enabled: off
 #  listen: 127.0.0.1:13260
 
+# HTTPS API through which platforms create and delete disks. It is a service of its own: see holdfast-api(8).
+#api:
+#  listen: 192.0.2.1:3261
+#  certificate: /etc/holdfast/api.crt   # default: self-signed
+#  key: /etc/holdfast/api.key
+#  user: nobody                         # of the process that parses TLS and HTTP
+#  rate: 200                            # requests per second and client address
+
 # Failover between several gateways that export the same Ceph RBD images (docs/gateways.md).
 #cluster:
 #  name: hv

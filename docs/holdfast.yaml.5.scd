@@ -20,7 +20,7 @@ holdfast.yaml:31: targets[0].luns[2].size: found "1.5T" (expected a size ...)
 
 To apply a change, run *holdfast reload*. Only these keys need a restart: *state_dir*,
 *control*, *reactors*, *workers*, *driver*, *poll_us*, and the keys under *witness*,
-*metrics* and *cluster*.
+*metrics* and *cluster*. The keys under *api* need a restart of *holdfast-api*(8) only.
 
 Values have these types:
 
@@ -114,6 +114,9 @@ These are the top-level keys.
 
 *metrics:* _MAPPING_
 	The HTTP server for monitoring; see *METRICS*. Default: the defaults of its keys.
+
+*api:* _MAPPING_
+	The management API; see *API*. Default: none (off).
 
 *cluster:* _MAPPING_
 	Makes this server one of several gateways to Ceph; see *CLUSTER*. Default: none
@@ -238,6 +241,31 @@ block scrapes.
 
 For the metrics, alert rules and dashboard, see
 _/usr/share/doc/holdfast/docs/monitoring.md_.
+
+# API
+
+This section configures *holdfast-api*(8), which reads it when it starts. *holdfastd* only
+checks it.
+
+*listen:* _TEXT_
+	The numeric address and TCP port of the HTTPS server, in the same format as for portals,
+	such as 192.0.2.1:3261. Required.
+
+*certificate:* _TEXT_
+	The absolute path of a file with the server's certificate, followed by any intermediate
+	certificates, in PEM format. Default: a self-signed one.
+
+*key:* _TEXT_
+	The absolute path of a file with the private key of *certificate*, in PEM format and
+	without a passphrase. It must not be world-readable. Default: that of the self-signed
+	certificate.
+
+*user:* _TEXT_
+	The user of the process that parses TLS and HTTP. It needs access to no file, and must
+	not be root. Default: nobody.
+
+*rate:* _NUMBER_
+	Requests per second that one client address may send, from 1 to 100000. Default: 200.
 
 # CLUSTER
 

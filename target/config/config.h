@@ -163,6 +163,13 @@ struct config {
 		bool enabled;
 		struct config_portal portal; /* only its address */
 	} metrics;
+	/* section `api:`, which only holdfast-api uses. Without it portal.listen is NULL. */
+	struct {
+		struct config_portal portal; /* only its address */
+		char *certificate, *key;     /* absolute paths; both NULL: self-signed */
+		char *user;
+		unsigned rate; /* requests per second and client address */
+	} api;
 	/* section `cluster:`: several gateways serve the disks in Ceph. Without it name is NULL. */
 	struct {
 		char *name, *gateway, *pool, *ceph_conf, *user;

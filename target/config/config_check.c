@@ -151,7 +151,21 @@ static void check_targets(struct check *k, const yaml_node_t *list)
 
 /* ---- the rest ---- */
 
-/* It must not take the address of a portal. */
+static bool same_address(const struct config_portal *a, const struct config_portal *b)
+{
+	return a->port == b->port && !strcmp(a->host, b->host);
+}
+
+/* Another server must not take the address of a portal. The reader's path is that of its section. */
+static void check_not_portal(struct check *k, const yaml_node_t *map, const struct config_portal *p)
+{
+	for (unsigned i = 0; i < k->c->nportals; i++)
+		if (same_address(&k->c->portals[i], p))
+			reader_error_key(k->r, map, "listen",
+					 "%s is the address of portals[%u] (expected another port)",
+					 p->listen, i);
+}
+
 static void check_metrics(struct check *k, const yaml_node_t *map)
 {
 	struct config_portal *m = &k->c->metrics.portal;
@@ -159,14 +173,27 @@ static void check_metrics(struct check *k, const yaml_node_t *map)
 
 	text_listen(m->listen, m->host, &m->port); /* a wrong one has left the default */
 	m->ipv4 = !strcmp(m->host, "::");
-	for (unsigned i = 0; k->c->metrics.enabled && i < k->c->nportals; i++) {
-		const struct config_portal *p = &k->c->portals[i];
+	if (k->c->metrics.enabled)
+		check_not_portal(k, map, m);
+	path_pop(k->r, mark);
+}
 
-		if (p->port == m->port && !strcmp(p->host, m->host))
+static void check_api(struct check *k, const yaml_node_t *map)
+{
+	const bool certificate = reader_has(k->r, map, "certificate");
+	struct config_portal *a = &k->c->api.portal;
+	size_t mark = path_key(k->r, "api");
+
+	if (a->listen && text_listen(a->listen, a->host, &a->port)) {
+		check_not_portal(k, map, a);
+		if (k->c->metrics.enabled && same_address(&k->c->metrics.portal, a))
 			reader_error_key(k->r, map, "listen",
-					 "%s is the address of portals[%u] (expected another port)",
-					 m->listen, i);
+					 "%s is the address of metrics (expected another port)",
+					 a->listen);
 	}
+	if (certificate != reader_has(k->r, map, "key"))
+		reader_error_key(k->r, map, certificate ? "key" : "certificate",
+				 "missing (expected both certificate and key, or neither)");
 	path_pop(k->r, mark);
 }
 
@@ -247,6 +274,7 @@ void config_check(struct check *k)
 	path_pop(k->r, mark);
 	check_portals(k, doc_get(d, root, "portals"));
 	check_metrics(k, doc_get(d, root, "metrics"));
+	check_api(k, doc_get(d, root, "api"));
 	check_hosts(k);
 	check_targets(k, doc_get(d, root, "targets"));
 	check_secrets(k);

@@ -526,6 +526,31 @@ static const struct schema schema_metrics = { .title = "METRICS",
 					      .line = SCHEMA_NOWHERE,
 					      KEYS(keys_metrics) };
 
+/* `api` is a struct without a name, too. */
+#define API(m)                                                                   \
+	.offset = offsetof(struct config, api.m) - offsetof(struct config, api), \
+	.width = sizeof(((struct config *)NULL)->api.m)
+static const struct schema_key keys_api[] = {
+	{ "listen", SCHEMA_STRING, .required = true, API(portal.listen), .min = 1, .max = 63,
+	  .check = text_is_listen,
+	  .expect = "a numeric address and port such as 192.0.2.1:3261 or [2001:db8::1]:3261",
+	  .doc = "Address and TCP port of the HTTPS server." },
+	{ "certificate", SCHEMA_STRING, API(certificate), .min = 1, .max = 4095,
+	  .check = text_is_absolute, .expect = "an absolute path", .deftext = "a self-signed one",
+	  .doc = "The server's certificate chain, in PEM format." },
+	{ "key", SCHEMA_STRING, API(key), .min = 1, .max = 4095, .check = text_is_absolute,
+	  .expect = "an absolute path", .deftext = "that of the self-signed certificate",
+	  .doc = "The certificate's private key, in PEM format." },
+	{ "user", SCHEMA_STRING, API(user), .min = 1, .max = 255, .expect = "the name of a user",
+	  .def = "nobody", .doc = "The user of the process that parses TLS and HTTP." },
+	{ "rate", SCHEMA_INT, API(rate), .min = 1, .max = 100000, .def = "200",
+	  .doc = "Requests per second that one client address may send." },
+};
+static const struct schema schema_api = { .title = "API",
+					  .size = sizeof(((struct config *)NULL)->api),
+					  .line = SCHEMA_NOWHERE,
+					  KEYS(keys_api) };
+
 /* `cluster` is a struct without a name, too. */
 #define CLUSTER(m)                                                                       \
 	.offset = offsetof(struct config, cluster.m) - offsetof(struct config, cluster), \
@@ -606,6 +631,8 @@ static const struct schema_key keys_config[] = {
 	{ "metrics", SCHEMA_MAP, FIELD(config, metrics), .sub = &schema_metrics,
 	  .deftext = "the defaults of its keys",
 	  .doc = "The HTTP server for monitoring." },
+	{ "api", SCHEMA_MAP, FIELD(config, api), .sub = &schema_api, .deftext = "none (off)",
+	  .doc = "The management API, which holdfast-api serves." },
 	{ "cluster", SCHEMA_MAP, .restart = true, FIELD(config, cluster), .sub = &schema_cluster,
 	  .deftext = "none (standalone server)",
 	  .doc = "Several gateways serve the disks in Ceph together." },
@@ -626,11 +653,11 @@ const struct schema config_schema = { .title = "THE FILE",
 				      .line = SCHEMA_NOWHERE,
 				      KEYS(keys_config) };
 
-static const struct schema *const sections[] = { &config_schema,  &schema_iscsi,    &schema_limits,
-						 &schema_witness, &schema_metrics,  &schema_cluster,
-						 &schema_portal,  &schema_target,   &schema_auth,
-						 &schema_lun,	  &schema_host,	    &schema_grant,
-						 &schema_seen,	  &schema_snapshots };
+static const struct schema *const sections[] = {
+	&config_schema, &schema_iscsi,	 &schema_limits, &schema_witness, &schema_metrics,
+	&schema_api,	&schema_cluster, &schema_portal, &schema_target,  &schema_auth,
+	&schema_lun,	&schema_host,	 &schema_grant,	 &schema_seen,	  &schema_snapshots
+};
 
 /* ---- lookup ---- */
 

@@ -298,6 +298,11 @@ bool text_is_address(const char *text, char *why, size_t size)
 	       text_number(colon + 1, &number) && number >= 1 && number <= 65535;
 }
 
+bool text_is_absolute(const char *text, char *why, size_t size)
+{
+	return *text == '/';
+}
+
 bool text_is_name(const char *text, char *why, size_t size)
 {
 	for (const char *p = text; *p; p++)

@@ -65,6 +65,7 @@ bool text_network(const char *text, struct login_network *out, char *why, size_t
  * is nothing to add to "not what was expected").
  */
 bool text_is_name(const char *text, char *why, size_t size);
+bool text_is_absolute(const char *text, char *why, size_t size); /* a path */
 bool text_is_listen(const char *text, char *why, size_t size);
 /* An address and port that a host can connect to. The address may be a DNS name. */
 bool text_is_address(const char *text, char *why, size_t size);

@@ -52,6 +52,8 @@ static void setting(void *arg, const struct schema_key *k)
 	struct settings *s = arg;
 	char name[128];
 
+	if (!strcmp(k->name, "api")) /* holdfast-api reads it when it starts */
+		return;
 	if (k->type == SCHEMA_MAP && k->sub->nkeys) {
 		struct settings in = { .p = s->p,
 				       .section = k->name,

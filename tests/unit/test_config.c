@@ -186,7 +186,7 @@ static void test_unknown_key(void)
 	    "t.yaml:1: x?y: unknown key (expected one of state_dir, data_dir, control, reactors, "
 	    "workers, driver, poll_us, log_level, pr_retain, import_incomplete, iscsi, "
 	    "discovery_auth, limits, "
-	    "witness, metrics, cluster, portals, hosts, "
+	    "witness, metrics, api, cluster, portals, hosts, "
 	    "targets)\n");
 	bad("? [a]\n: 1\n" NO_TARGETS, "t.yaml:1: found a list as a key (expected a word)\n");
 	bad("'': 1\n" NO_TARGETS, "t.yaml:1: found \"\" as a key (expected a word)\n");

@@ -428,6 +428,28 @@ static void test_portals(void)
 				    "list of 1 to 64 names of portals)\n");
 }
 
+static void test_api(void)
+{
+	struct config *c = good(NO_TARGETS);
+
+	CU_ASSERT_PTR_NULL(c->api.portal.listen);
+	config_free(c);
+	c = good("api: {listen: '[::]:3261'}\n" NO_TARGETS);
+	CU_ASSERT(c->api.portal.port == 3261 && c->api.rate == 200 && !c->api.certificate);
+	CU_ASSERT_STRING_EQUAL(c->api.user, "nobody");
+	config_free(c);
+	bad("api: {listen: '0.0.0.0:3260'}\n" NO_TARGETS,
+	    "t.yaml:1: api.listen: 0.0.0.0:3260 is the address of portals[0] (expected another "
+	    "port)\n");
+	bad("api: {listen: '127.0.0.1:13260'}\nmetrics: {enabled: on}\n" NO_TARGETS,
+	    "t.yaml:1: api.listen: 127.0.0.1:13260 is the address of metrics (expected another "
+	    "port)\n");
+	bad("api: {listen: '[::]:3261', certificate: /c}\n" NO_TARGETS,
+	    "t.yaml:1: api.key: missing (expected both certificate and key, or neither)\n");
+	bad("api: {listen: '[::]:3261', certificate: /c, key: k}\n" NO_TARGETS,
+	    "t.yaml:1: api.key: found \"k\" (expected an absolute path, 1 to 4095 bytes)\n");
+}
+
 static void test_metrics(void)
 {
 	struct config *c = good(NO_TARGETS);
@@ -722,7 +744,7 @@ static void test_all_errors_at_once(void)
 	    "t.yaml:7: log: unknown key (expected one of state_dir, data_dir, control, reactors, "
 	    "workers, driver, poll_us, log_level, "
 	    "pr_retain, import_incomplete, iscsi, discovery_auth, limits, witness, metrics, "
-	    "cluster, portals, hosts, "
+	    "api, cluster, portals, hosts, "
 	    "targets)\n");
 	for (unsigned i = 0; i < 70; i++)
 		sprintf(text + strlen(text), "key%u: 1\n", i);
@@ -735,7 +757,7 @@ static void test_all_errors_at_once(void)
 UNIT_MAIN("config_rules", UNIT(test_lun_unique), UNIT(test_target_name), UNIT(test_initiators),
 	  UNIT(test_impossible_patterns), UNIT(test_networks), UNIT(test_hosts),
 	  UNIT(test_luns_of_hosts), UNIT(test_open), UNIT(test_address), UNIT(test_every_address),
-	  UNIT(test_portals), UNIT(test_metrics), UNIT(test_backend), UNIT(test_image),
-	  UNIT(test_limits), UNIT(test_filters), UNIT(test_auth),
+	  UNIT(test_portals), UNIT(test_metrics), UNIT(test_api), UNIT(test_backend),
+	  UNIT(test_image), UNIT(test_limits), UNIT(test_filters), UNIT(test_auth),
 	  UNIT(test_secret_of_another_target), UNIT(test_secrets_are_not_shown),
 	  UNIT(test_iscsi_limits), UNIT(test_all_errors_at_once))
