@@ -24,8 +24,8 @@ ALL_CFLAGS := -std=gnu11 -D_GNU_SOURCE -DHOLDFAST_VERSION='"$(VERSION)"' -I. $(W
 ALL_LDFLAGS := $(LDFLAGS) $(if $(SAN),-fsanitize=$(SAN))
 
 PURE := $(sort $(wildcard scsi/*.c pr/*.c witness/*.c target/iscsi/*.c))
-MAINS := target/main.c target/cli/cli.c
-SHELL_DIRS := target $(addprefix target/,base log loop io state stream yaml config edit txn cluster/protocol cluster qos order lu observe copy capture snapshot proxy manage net live control web import cli) \
+MAINS := target/main.c target/cli/cli.c target/api/main.c
+SHELL_DIRS := target $(addprefix target/,base log loop io state stream yaml config edit txn cluster/protocol cluster qos order lu observe copy capture snapshot proxy manage net live control web api import cli) \
 	backends $(addprefix backends/,file filter rbd tcmu)
 SHELL_SRC := $(sort $(filter-out $(MAINS),$(wildcard $(SHELL_DIRS:=/*.c))))
 DOCTOR := $(sort $(wildcard target/doctor/*.c))
@@ -33,7 +33,7 @@ TCMU := $(sort $(wildcard target/tcmu/*.c)) backends/tcmu/tcmu_plugin.c
 
 obj = $(patsubst %.c,$(B)/obj/%.o,$(1))
 
-all: $(B)/holdfastd $(B)/holdfast $(B)/holdfast-doctor $(B)/holdfast-tcmu
+all: $(B)/holdfastd $(B)/holdfast $(B)/holdfast-api $(B)/holdfast-doctor $(B)/holdfast-tcmu
 
 $(B)/libpure.a: $(call obj,$(PURE))
 	@rm -f $@; $(AR) rcs $@ $^
@@ -45,6 +45,9 @@ $(B)/holdfastd: $(B)/obj/target/main.o $(LIBS)
 	@echo "  LD      $@"
 	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ $(PKG_LIBS)
 $(B)/holdfast: $(B)/obj/target/cli/cli.o $(LIBS)
+	@echo "  LD      $@"
+	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ $(PKG_LIBS)
+$(B)/holdfast-api: $(B)/obj/target/api/main.o $(LIBS)
 	@echo "  LD      $@"
 	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ $(PKG_LIBS)
 
@@ -94,6 +97,7 @@ man: $(MAN)
 
 install: all man
 	install -D -m 755 $(B)/holdfastd $(DESTDIR)$(PREFIX)/sbin/holdfastd
+	install -D -m 755 $(B)/holdfast-api $(DESTDIR)$(PREFIX)/sbin/holdfast-api
 	install -D -m 755 $(B)/holdfast $(DESTDIR)$(PREFIX)/bin/holdfast
 	install -D -m 755 $(B)/holdfast-doctor $(DESTDIR)$(PREFIX)/bin/holdfast-doctor
 	install -D -m 755 $(B)/holdfast-tcmu $(DESTDIR)$(PREFIX)/lib/holdfast/holdfast-tcmu
@@ -106,6 +110,7 @@ install: all man
 	install -D -m 755 conf/ocf/server $(DESTDIR)/usr/lib/ocf/resource.d/holdfast/server
 	mkdir -p $(DESTDIR)$(PREFIX)/lib/systemd/system
 	sed 's|@PREFIX@|$(PREFIX)|g' conf/holdfast.service > $(DESTDIR)$(PREFIX)/lib/systemd/system/holdfast.service
+	sed 's|@PREFIX@|$(PREFIX)|g' conf/holdfast-api.service > $(DESTDIR)$(PREFIX)/lib/systemd/system/holdfast-api.service
 
 # The packages are in $(B)/deb. They are built in a copy of the tree, because Debian's tools write into the tree and beside it.
 # OBJ=DIR: links these object files instead of compiling with Debian's flags, for tests.

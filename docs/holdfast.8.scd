@@ -50,6 +50,10 @@ _COMMAND_ is one of:
 *cluster forget* _GATEWAY_ | _LUN_++
 *cluster redefine* _LUN_
 
+	*token create* _NAME_ _KEY_=_VALUE_...++
+*token list*++
+*token revoke* _NAME_
+
 The following commands change the configuration, and also accept *--dry-run* and *--force*:
 
 	*lun add* _TARGET_[/_NUMBER_] _NAME_ [_KEY_=_VALUE_]...++
@@ -553,6 +557,29 @@ its cluster software, such as sbd, regularly reads or writes the same sectors.
 	first. The next gateway that serves it sets the values for the whole cluster. The LUN keeps
 	its UUID and its reservations.
 
+## API tokens
+
+*token create* _NAME_ _KEY_=_VALUE_...
+	Creates a token for *holdfast-api*(8) and prints it. Only its hash is stored, so it cannot be
+	shown again. The fingerprint of the server's certificate goes to standard error.
+
+	The token's disks are all LUNs of its target whose data is in its directory or pool,
+	whoever created them. Give each platform a directory or pool of its own. The keys are:
+
+	- *target*: the target. Required.
+	- *directory*: the absolute path of an existing directory. Or *pool*: a Ceph pool, with
+	  *ceph_conf* and *user* if they differ from the defaults of a LUN.
+	- *quota*: the limit for the total size of its disks, such as 10T. Default: none.
+	- *role*: *provision* (the default), or *read* for a token that can change nothing.
+
+	To change a token, create another one for the same disks, and revoke the old one.
+
+*token list*
+	Lists the tokens and what they grant.
+
+*token revoke* _NAME_
+	Revokes a token, with effect for its next request. Its disks stay.
+
 ## Migration and testing
 
 *import tgt* _FILE_, *import lio* _FILE_
@@ -940,7 +967,8 @@ Unless stated otherwise, *target*, *lun* (a number) and *name* identify a LUN, a
 
 ## status
 
-- *version*, *pid*, *uptime_s*, *config* (file name), *state* ("ready" or "stopping"), *driver*
+- *version*, *pid*, *uptime_s*, *config* (file name), *state_path* (the configured *state_dir*),
+  *state* ("ready" or "stopping"), *driver*
   ("io_uring" or "epoll"), *targets* (their number), *log_dropped* (lost log lines).
 - *sessions*, *sessions_max*, *connections*, *half_open* (incomplete logins), *half_open_max*.
 - *tasks*: commands in flight. *oldest_us*: the age of the oldest, or 0.
@@ -1236,6 +1264,15 @@ The result has *luns*. Each LUN has *target*, *lun*, *name* and *story*, a list 
 	  reports up to 64 LUNs by name);
 	- *epoch*: a number that increases with each change of owner.
 
+## token create, token list, token revoke
+
+*token list* prints *tokens*, a list. Each has *name*, *usable*, *target*, *directory*, *pool*,
+*ceph_conf*, *user*, *quota* (bytes), *role* and *created*; a key that was not given is null. If
+*usable* is false, the token's file is damaged or from a later version, and the rest is missing.
+
+*token create* prints one such object, with *token* and *fingerprint* (null if the API is off).
+*token revoke* prints *revoked*, the name.
+
 # THE SOCKET
 
 Other programs can use the control socket directly. A request is a JSON object on one line, of at
@@ -1322,4 +1359,4 @@ _host-luns_
 
 # SEE ALSO
 
-*holdfast-doctor*(8), *holdfastd*(8), *holdfast.yaml*(5)
+*holdfast-api*(8), *holdfast-doctor*(8), *holdfastd*(8), *holdfast.yaml*(5)

@@ -28,6 +28,7 @@ struct api_token {
 	char target[API_TEXT_MAX + 1]; /* its full name; it may have been removed since */
 	char directory[PATH_MAX];      /* absolute, without symbolic links or a final slash */
 	char pool[API_TEXT_MAX + 1];
+	char ceph_conf[PATH_MAX], user[API_TEXT_MAX + 1]; /* for the pool; "": a LUN's default */
 	uint64_t quota; /* bytes, for the sum of the sizes of its disks; 0: no limit */
 	enum api_role role;
 };

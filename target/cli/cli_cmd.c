@@ -10,6 +10,7 @@
 #include "target/cli/cli_show.h"
 #include "target/cli/cli_snapshot.h"
 #include "target/cli/cli_stream.h"
+#include "target/cli/cli_token.h"
 #include "target/cli/cli_witness.h"
 #include "target/import/import.h"
 
@@ -215,6 +216,14 @@ const struct cli_cmd cli_cmds[] = {
 	{ "secret set", .opts = CHANGE | OPT_USER | OPT_MUTUAL, .change = cli_secret_set,
 	  .args = "TARGET|HOST [FILE]", .min = 1, .max = 2,
 	  .help = "set a CHAP secret, from a file, standard input or a prompt" },
+	{ "token create", .change = cli_token_create, .args = "NAME KEY=VALUE...", .min = 1,
+	  .max = CLI_ARGS_MAX,
+	  .help = "create an API token; keys: target, directory or pool, quota, role",
+	  .example = "token create pve target=cluster1 directory=/srv/holdfast/pve quota=10T" },
+	{ "token list", .change = cli_token_list, .args = "", .help = "list the API tokens",
+	  .example = "token list" },
+	{ "token revoke", .change = cli_token_revoke, .args = "TOKEN", .min = 1, .max = 1,
+	  .help = "revoke an API token at once; its disks stay", .example = "token revoke pve" },
 	{ "session close", .request = request_session, .args = "INITIATOR [TARGET]", .min = 1,
 	  .max = 2, .help = "close an initiator's sessions, or one session by its TSIH",
 	  .show = cli_show_closed },

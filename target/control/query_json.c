@@ -162,6 +162,7 @@ static json_t *daemon_json(uint64_t uptime_ms)
 	json_put_string(o, "state", stopping ? "stopping" : "ready");
 	json_object_set_new(o, "uptime_s", json_real((double)uptime_ms / 1000));
 	json_put_string(o, "config", cfg->file);
+	json_put_string(o, "state_path", cfg->state_dir);
 	json_put_string(o, "driver", reactor_driver_name());
 	json_put_int(o, "sessions", __atomic_load_n(&logins.nsessions, __ATOMIC_RELAXED));
 	json_put_int(o, "sessions_max", cfg->limits.sessions);

@@ -83,7 +83,7 @@ arm64() {
 	must "the sources are copied" copy_sources "$root"
 	must "make" root_run "$root" "make -j$(nproc) WERROR=1 CFLAGS=-O2 CC=aarch64-linux-gnu-gcc AR=aarch64-linux-gnu-ar \
 		PKG_CONFIG=aarch64-linux-gnu-pkg-config"
-	for program in holdfastd holdfast holdfast-doctor holdfast-tcmu; do
+	for program in holdfastd holdfast holdfast-api holdfast-doctor holdfast-tcmu; do
 		is "$program is for arm64" grep -q 'Machine: *AArch64' <(LC_ALL=C readelf -h "$root/src/build/$program")
 	done
 }

@@ -1,0 +1,167 @@
+HOLDFAST-API(8) "Holdfast" "System administration"
+
+# NAME
+
+holdfast-api - HTTPS API for the disks of a Holdfast server
+
+# SYNOPSIS
+
+*holdfast-api* [*--config* _FILE_]
+
+*holdfast-api* *--version* | *--help*
+
+# DESCRIPTION
+
+*holdfast-api* lets platforms such as Proxmox VE create, grow, snapshot and delete disks on a
+running *holdfastd*(8). Its changes go through the same transactions and guards as those of
+*holdfast*(8). For the calls, see _/usr/share/doc/holdfast/docs/api.md_.
+
+The API is off by default. To switch it on, add a section to _/etc/holdfast/holdfast.yaml_
+(see *API* in *holdfast.yaml*(5)):
+
+```
+api:
+  listen: 192.0.2.1:3261
+```
+
+Then start the service, and create a token for each client:
+
+```
+# systemctl enable --now holdfast-api
+# mkdir /srv/holdfast/pve
+# holdfast token create pve target=cluster1 directory=/srv/holdfast/pve quota=10T
+```
+
+Clients send the token in the header *Authorization: Bearer* _TOKEN_. It is checked for every
+request, and again when a waiting change gets its turn, so *holdfast token revoke* takes effect
+at once. A change that has already begun is completed.
+
+The server is independent of the daemon: stopping or restarting it does not affect hosts. While
+the daemon is down, calls fail with the code *unreachable*.
+
+# OPTIONS
+
+*-c*, *--config* _FILE_
+	The configuration file of the daemon. Default: /etc/holdfast/holdfast.yaml. If *state_dir*
+	or *control* is a relative path, start the server in the daemon's working directory.
+
+*-V*, *--version*
+	Print the version.
+
+*-h*, *--help*
+	Print a summary of the options.
+
+# CERTIFICATE
+
+The server speaks TLS 1.2 and 1.3, and no plain HTTP.
+
+Unless *certificate* and *key* are configured, it creates a self-signed certificate on first
+use. The certificate does not expire. It names the host name, localhost and the address in
+*listen* (127.0.0.1 for a wildcard address). Clients either trust the file _certificate.pem_,
+or pin its SHA-256 fingerprint, which *holdfast token create* prints and the server logs when
+it starts.
+
+To replace a self-signed certificate, delete _certificate.pem_ and restart the server. A renewed
+certificate of your own needs a restart, too.
+
+# PROCESSES
+
+The main process runs as root. It checks tokens and runs the calls.
+
+TLS, HTTP and JSON are parsed by a child process, *holdfast-http*. It runs as *user*, with a
+lower priority, in an empty root directory, and can reach neither the configuration nor the
+control socket. It does hold the TLS key, and sees the tokens of the requests that it serves.
+If it crashes, its connections are lost and the main process starts a new one within a second.
+
+# LIMITS
+
+[[ *Limit*
+:- *Value*
+:- *Beyond it*
+|  Requests from one address
+:  *rate* per second (200), in bursts of up to 5 s
+:  429 *rate_limited*
+|  New connections from one address
+:  twice that
+:  closed before TLS
+|  Open connections
+:  128 from one address, 512 in all
+:  closed before TLS
+|  Time to send a request, to receive a response, or idle
+:  10 s
+:  closed
+|  Request line and headers
+:  about 16 KiB
+:  414 or 431, without JSON
+|  Body
+:  16 KiB
+:  413 *too_large*
+|  Values in the query and the body
+:  64
+:  413 *too_large*
+|  A string, or a segment of the path
+:  255 bytes
+:  400 *bad_argument*
+|  Changes
+:  1 runs, 63 wait for up to 30 s
+:  503 *busy*
+|  Reads (GET)
+:  8 run, others wait for up to 10 s
+:  503 *busy*
+
+Reads do not wait for changes. A request that is refused with *rate_limited* or *busy* has
+changed nothing, and can be repeated.
+
+Several addresses together can occupy all connections, so let only the management network reach
+the port.
+
+# LOG
+
+The log goes to standard error, in the format of *holdfastd*(8). It does not depend on
+*log_level*, and never contains a token's secret.
+
+*api_ready*
+	The server accepts requests. It has *listen* and *fingerprint*.
+
+*api_begin*, *api_change*
+	A change begins; a change has ended, or was refused for the token's role. Both have *token*
+	(its name), *peer*, *method*, *path* and *body*. *api_change* also has the HTTP *status*,
+	and the *code* of an error.
+
+*api_unauthorized*
+	A request had no valid token. This is logged at most once a second; *total* counts all such
+	requests.
+
+*api_http_started*, *api_http_ended*, *api_http_failed*
+	The child process has started, has crashed, or could not start.
+
+# SIGNALS
+
+*SIGTERM*, *SIGINT*
+	Complete the running change, refuse those that wait, and exit.
+
+# EXIT STATUS
+
+*0*
+	Stopped by a signal.
+
+*1*
+	The server could not start, because of its address, certificate, key or user.
+
+*2*
+	Wrong arguments, errors in the configuration, or no section *api*.
+
+# FILES
+
+These files are in the directory _api_ of *state_dir*.
+
+_NAME.token_
+	The SHA-256 hash of a token, and what the token grants. Deleting the file revokes the token,
+	also while the daemon is down.
+
+_certificate.pem_, _key.pem_
+	The self-signed certificate and its key.
+
+# SEE ALSO
+
+*holdfast*(8), *holdfastd*(8), *holdfast.yaml*(5)
