@@ -63,6 +63,7 @@ inside() {
 	is "it serves nothing" did ""
 	is "it starts with the server" in_root systemctl is-enabled holdfast
 	is "but not without a configuration" fails in_root systemctl start holdfast
+	is "the API does not start with the server" fails in_root systemctl is-enabled holdfast-api
 	mkdir "$root/srv/holdfast"	# its data_dir
 	is "the example passes --check" in_root holdfastd --config /usr/share/doc/holdfast/holdfast.yaml --check
 
@@ -96,8 +97,13 @@ inside() {
 	is "it starts again" in_root systemctl start holdfast
 	is "once" did start
 
+	echo 'api: {listen: "127.0.0.1:3261"}' >> "$root/etc/holdfast/holdfast.yaml"
+	is "the API starts" in_root systemctl start holdfast-api
+	is "an upgrade with the API" apt install --reinstall "$(deb holdfast $version+2)"
+	is "restarts it, too" did "api-start api-stop api-start stop start"
+
 	is "holdfast is removed" apt remove holdfast
-	is "which stops it" did stop
+	is "which stops both" did "api-stop stop"
 	is "the configuration stays" test -s "$root/etc/holdfast/holdfast.yaml"
 	is "it is installed again" apt install "$(deb holdfast $version+2)"
 	is "and started" in_root systemctl start holdfast
@@ -165,7 +171,7 @@ if command -v systemd-analyze > /dev/null; then
 	# Units of systemd that ours refers to.
 	dpkg-deb -x "$B/deb/holdfast_${version}_$arch.deb" "$tmp/unit"
 	find "$tmp/unit" -path '*/systemd/system' -exec cp /lib/systemd/system/*.{target,slice,mount} {} \;
-	is "systemd understands the unit" sh -c "systemd-analyze verify --man=no --root='$tmp/unit' holdfast.service 2>&1 | tee '$tmp/verify'; test ! -s '$tmp/verify'"
+	is "systemd understands the unit" sh -c "systemd-analyze verify --man=no --root='$tmp/unit' holdfast.service holdfast-api.service 2>&1 | tee '$tmp/verify'; test ! -s '$tmp/verify'"
 else
 	skip "the unit: no systemd-analyze"
 fi
