@@ -945,7 +945,7 @@ in parentheses is the *event=* in the log, which has the details.
 	The daemon did not respond or refused the command, or a file cannot be used. Standard error
 	gives the reason and the recommended action. Standard output is empty, except after
 	*reload --dry-run*, after a change that was applied but has not taken full effect, and after
-	a snapshot that failed after its instant.
+	a snapshot that failed after its instant. With *--json* it has the error; see *JSON*.
 
 *2*
 	The command line is invalid.
@@ -964,6 +964,51 @@ such as 2026-11-21T23:04:57.123Z. ISIDs, NAA identifiers and serial numbers are 
 
 Unless stated otherwise, *target*, *lun* (a number) and *name* identify a LUN, and *initiator*,
 *isid* and *group* (the portal group) identify an I_T nexus.
+
+## Errors
+
+A command that exits with 1 or 2 prints its message on standard error, and this line on standard
+output:
+
+```
+{"error": {"code": "not_found", "message": "...", "advice": null, "details": []}}
+```
+
+*message*, *advice* (or null) and *details* (a list of lines) are for people, and may change. If a
+change was applied but has not taken full effect, *error* is a member of its result instead.
+*snapshot send* prints the line on standard error if the stream goes to standard output. *status
+--check* prints no such line. *code* is one of these words, to which later versions may add:
+
+[[ *code*
+:[ *Meaning*
+|  bad_argument
+:  The command line or the input is invalid.
+|  not_found
+:  There is no such target, LUN, host, snapshot or session, or a short name is ambiguous.
+|  exists
+:  The name, number or file is taken.
+|  needs_force
+:  The change is refused, but *--force* would make it.
+|  refused
+:  The command is refused in the present state.
+|  invalid
+:  The configuration would have errors; *details* lists them.
+|  conflict
+:  Somebody has edited the configuration file, and the edit is not applied.
+|  file
+:  A file cannot be read, edited or written.
+|  backend
+:  A backing store cannot be opened, grown or closed.
+|  unfinished
+:  The change is applied, but earlier writes can still land, or a flush failed.
+|  unreachable
+:  There is no connection to the daemon.
+|  timeout
+:  The daemon has no result yet, and may still do what was asked.
+|  unsupported
+:  The running daemon is too old for the command.
+|  failed
+:  Any other error.
 
 ## status
 
@@ -1310,7 +1355,8 @@ file itself, and then sends *reload*.
 The response is also one line. On success, *ok* is true, and *result* is the object described in
 *JSON*; for *top*, it has the raw counters instead of rates. On failure, *ok* is false, *error* is a
 message, *hint* is optional advice, and *code* is "bad_request", "unknown_command", "not_found",
-"refused", "bad_document", "timeout", "failed" or "internal".
+"refused", "bad_document", "timeout", "failed" or "internal". *needs_force* is true if a refused
+*reload* or *pr* command would succeed with *force*.
 
 If a change to a LUN cannot be made within 10 s because I/O on that LUN has not completed, the code
 is "timeout". The change is still made when the I/O completes.

@@ -17,6 +17,7 @@
 #include "target/cli/cli_check.h"
 #include "target/cli/cli_cmd.h"
 #include "target/cli/cli_document.h"
+#include "target/cli/cli_error.h"
 #include "target/cli/cli_help.h"
 #include "target/cli/cli_show.h"
 #include "target/cli/cli_table.h"
@@ -44,9 +45,9 @@ static int take_lun(struct cli *cli, const char *text)
 	json_t *lun = json_string(text);
 
 	if (!lun) {
-		fputs("holdfast: the argument is not valid UTF-8 (expected TARGET/LUN, or the name "
-		      "of a LUN)\n",
-		      stderr);
+		cli_fail(TXN_BAD_ARGUMENT,
+			 "the argument is not valid UTF-8 (expected TARGET/LUN, or the name "
+			 "of a LUN)");
 		return EXIT_USAGE;
 	}
 	json_object_set_new(cli->rq, "lun", lun);
@@ -58,19 +59,20 @@ static int check_options(const struct cli *cli)
 {
 	for (unsigned i = 0; cli_opts[i].name; i++) {
 		if (cli->given & cli_opts[i].bit && !(cli->cmd->opts & cli_opts[i].bit)) {
-			fprintf(stderr, "holdfast: '%s' has no option --%s\n", cli->cmd->name,
-				cli_opts[i].name);
+			cli_fail(TXN_BAD_ARGUMENT, "'%s' has no option --%s", cli->cmd->name,
+				 cli_opts[i].name);
 			return EXIT_USAGE;
 		}
 	}
 	if (cli->cmd->import && cli->json) {
-		fprintf(stderr, "holdfast: '%s' has no option --json\n", cli->cmd->name);
+		cli_fail(TXN_BAD_ARGUMENT, "'%s' has no option --json", cli->cmd->name);
 		return EXIT_USAGE;
 	}
 	if (cli->cmd->force && !(cli->given & (OPT_FORCE | OPT_DRY_RUN))) {
-		fprintf(stderr, "holdfast: '%s' takes something away: confirm it with --force%s\n",
-			cli->cmd->name,
-			cli->cmd->opts & OPT_DRY_RUN ? ", or use --dry-run to see the result" : "");
+		cli_fail(TXN_BAD_ARGUMENT, "'%s' takes something away: confirm it with --force%s",
+			 cli->cmd->name,
+			 cli->cmd->opts & OPT_DRY_RUN ? ", or use --dry-run to see the result"
+						      : "");
 		return EXIT_USAGE;
 	}
 	return -1;
@@ -80,9 +82,9 @@ static int check_options(const struct cli *cli)
 static int take_args(struct cli *cli, int argc, char **argv)
 {
 	if (argc < cli->cmd->min || argc > cli->cmd->max) {
-		fprintf(stderr, "holdfast: '%s' %s (expected: holdfast %s %s)\n", cli->cmd->name,
-			argc < cli->cmd->min ? "needs more arguments" : "takes fewer arguments",
-			cli->cmd->name, cli->cmd->args);
+		cli_fail(TXN_BAD_ARGUMENT, "'%s' %s (expected: holdfast %s %s)", cli->cmd->name,
+			 argc < cli->cmd->min ? "needs more arguments" : "takes fewer arguments",
+			 cli->cmd->name, cli->cmd->args);
 		return EXIT_USAGE;
 	}
 	cli->args = argv;
@@ -95,11 +97,11 @@ static int take_args(struct cli *cli, int argc, char **argv)
 		json_decref(text);
 		if (text)
 			continue;
-		fputs("holdfast: an argument is not valid UTF-8\n", stderr);
+		cli_fail(TXN_BAD_ARGUMENT, "an argument is not valid UTF-8");
 		return EXIT_USAGE;
 	}
-	fprintf(stderr, "holdfast: '%s' does not take that (expected: holdfast %s %s)\n",
-		cli->cmd->name, cli->cmd->name, cli->cmd->args);
+	cli_fail(TXN_BAD_ARGUMENT, "'%s' does not take that (expected: holdfast %s %s)",
+		 cli->cmd->name, cli->cmd->name, cli->cmd->args);
 	return EXIT_USAGE;
 }
 
@@ -126,10 +128,10 @@ static int parse_command(struct cli *cli, int argc, char **argv)
 	if (cli->cmd->args)
 		return take_args(cli, argc, argv);
 	if (cli->cmd->lun == LUN_NEEDED && !argc) {
-		fprintf(stderr,
-			"holdfast: '%s' needs a LUN (expected: holdfast %s TARGET/LUN; 'holdfast "
-			"lun list' shows them)\n",
-			cli->cmd->name, cli->cmd->name);
+		cli_fail(TXN_BAD_ARGUMENT,
+			 "'%s' needs a LUN (expected: holdfast %s TARGET/LUN; 'holdfast "
+			 "lun list' shows them)",
+			 cli->cmd->name, cli->cmd->name);
 		return EXIT_USAGE;
 	}
 	if (cli->cmd->lun != LUN_NONE && argc) {
@@ -140,8 +142,8 @@ static int parse_command(struct cli *cli, int argc, char **argv)
 		argv++;
 	}
 	if (cli->cmd->import && !argc) {
-		fprintf(stderr, "holdfast: '%s' needs a file (expected: holdfast %s FILE)\n",
-			cli->cmd->name, cli->cmd->name);
+		cli_fail(TXN_BAD_ARGUMENT, "'%s' needs a file (expected: holdfast %s FILE)",
+			 cli->cmd->name, cli->cmd->name);
 		return EXIT_USAGE;
 	}
 	if ((cli->cmd->file || cli->cmd->import) && argc) {
@@ -150,8 +152,8 @@ static int parse_command(struct cli *cli, int argc, char **argv)
 		argv++;
 	}
 	if (argc) {
-		fprintf(stderr, "holdfast: unexpected argument '%s' after '%s'\n", argv[0],
-			cli->cmd->name);
+		cli_fail(TXN_BAD_ARGUMENT, "unexpected argument '%s' after '%s'", argv[0],
+			 cli->cmd->name);
 		return EXIT_USAGE;
 	}
 	rc = check_options(cli);
@@ -171,8 +173,8 @@ static int take_value(struct cli *cli, const struct cli_opt *o, const char *text
 	json_t *v = o->value(text);
 
 	if (!v) {
-		fprintf(stderr, "holdfast: --%s: '%s' is not valid (expected %s)\n", o->name, text,
-			o->expected);
+		cli_fail(TXN_BAD_ARGUMENT, "--%s: '%s' is not valid (expected %s)", o->name, text,
+			 o->expected);
 		return EXIT_USAGE;
 	}
 	json_object_set_new(cli->rq, o->member, v);
@@ -236,8 +238,8 @@ static int parse(struct cli *cli, int argc, char **argv)
 
 		if (!dash)
 			continue;
-		fprintf(stderr, "holdfast: '%s' begins with %s (expected --%s)\n", argv[i], dash,
-			word);
+		cli_fail(TXN_BAD_ARGUMENT, "'%s' begins with %s (expected --%s)", argv[i], dash,
+			 word);
 		return EXIT_USAGE;
 	}
 	for (const struct cli_opt *o = cli_opts; o->name; o++) {
@@ -285,7 +287,7 @@ static int written(void)
 {
 	if (!fflush(stdout) && !ferror(stdout))
 		return 0;
-	fprintf(stderr, "holdfast: cannot write the output: %s\n", strerror(errno));
+	cli_fail(TXN_FILE, "cannot write the output: %s", strerror(errno));
 	return EXIT_REFUSED;
 }
 
@@ -304,6 +306,19 @@ static void show_forced(const struct cli *cli)
 	json_decref(answer);
 }
 
+static void attach_unfinished(json_t *result)
+{
+	json_t *unfinished = cli_at(result, "unfinished");
+	struct txn_error e = { .kind = TXN_OK };
+
+	if (!json_array_size(unfinished))
+		return;
+	txn_fail_details(&e, TXN_UNFINISHED, NULL, json_incref(unfinished));
+	cli_error_keep(&e);
+	cli_error_attach(result);
+	txn_error_free(&e);
+}
+
 static int show(const struct cli *cli, json_t *answer)
 {
 	json_t *result = cli_result(answer);
@@ -315,6 +330,8 @@ static int show(const struct cli *cli, json_t *answer)
 			show_forced(cli);
 		return EXIT_REFUSED;
 	}
+	if (!(cli->given & OPT_DRY_RUN))
+		attach_unfinished(result);
 	if (cli->json)
 		cli_show_json(stdout, result);
 	else
@@ -400,6 +417,16 @@ static int import(const struct cli *cli)
 	return result == IMPORT_INCOMPLETE ? EXIT_INCOMPLETE : 0;
 }
 
+/* Whether a failure is reported as JSON. A usage error can stop parse() before it sees --json. */
+static bool wants_json_error(const struct cli *cli, int argc, char **argv)
+{
+	bool json = cli->json;
+
+	for (int i = 1; i < argc && strcmp(argv[i], "--"); i++)
+		json |= !strcmp(argv[i], "--json") || !strcmp(argv[i], "-j");
+	return json && !(cli->given & OPT_CHECK) && !(cli->cmd && cli->cmd->import);
+}
+
 int main(int argc, char **argv)
 {
 	struct cli cli = { .socket = CLI_CONTROL };
@@ -434,6 +461,8 @@ int main(int argc, char **argv)
 			json_decref(answer);
 		}
 	}
+	if (rc && wants_json_error(&cli, argc, argv))
+		cli_error_print_json(rc == EXIT_USAGE ? TXN_BAD_ARGUMENT : TXN_FAILED);
 	json_decref(cli.rq);
 	return rc;
 }

@@ -13,6 +13,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "target/cli/cli_error.h"
 #include "target/cli/cli_table.h"
 
 enum {
@@ -23,28 +24,24 @@ enum {
 
 static int connect_failed(const char *path, int err)
 {
-	fprintf(stderr, "holdfast: %s: %s\n", path, strerror(err));
+	cli_fail(TXN_UNREACHABLE, "%s: %s", path, strerror(err));
 	switch (err) {
 	case ENOENT:
-		fputs("holdfast: is holdfastd running? If its configuration has another 'control', "
-		      "use --socket PATH\n",
-		      stderr);
+		cli_advise("is holdfastd running? If its configuration has another 'control', "
+			   "use --socket PATH");
 		break;
 	case ECONNREFUSED:
-		fputs("holdfast: holdfastd is not running (it was killed, so its socket is still "
-		      "there)\n",
-		      stderr);
+		cli_advise("holdfastd is not running (it was killed, so its socket is still "
+			   "there)");
 		break;
 	case EACCES:
 	case EPERM:
-		fputs("holdfast: only the user that runs holdfastd may use its socket, usually "
-		      "root (try sudo)\n",
-		      stderr);
+		cli_advise("only the user that runs holdfastd may use its socket, usually "
+			   "root (try sudo)");
 		break;
 	case EAGAIN:
-		fputs("holdfast: holdfastd accepts no connection: it hangs, or too many other "
-		      "clients are waiting\n",
-		      stderr);
+		cli_advise("holdfastd accepts no connection: it hangs, or too many other "
+			   "clients are waiting");
 		break;
 	}
 	return -1;
@@ -58,9 +55,8 @@ static int dial(const char *path)
 	int fd;
 
 	if (strlen(path) >= sizeof(sa.sun_path)) {
-		fprintf(stderr,
-			"holdfast: %s: too long for a socket (expected at most %zu bytes)\n", path,
-			sizeof(sa.sun_path) - 1);
+		cli_fail(TXN_UNREACHABLE, "%s: too long for a socket (expected at most %zu bytes)",
+			 path, sizeof(sa.sun_path) - 1);
 		return -1;
 	}
 	memcpy(sa.sun_path, path, strlen(path));
@@ -120,22 +116,22 @@ static char *receive_line(int fd, bool exact, size_t *len)
 			cap = cap ? cap * 2 : 65536;
 			buf = cap > ANSWER_MAX ? NULL : realloc(buf, cap);
 			if (!buf) {
-				fputs("holdfast: the answer is too long\n", stderr);
+				cli_fail(TXN_FAILED, "the answer is too long");
 				return NULL;
 			}
 		}
 		if (left <= 0 || poll(&p, 1, (int)left) == 0) {
-			fprintf(stderr, "holdfast: holdfastd has not answered within %d s\n",
-				ANSWER_MS / 1000);
+			cli_fail(TXN_TIMEOUT, "holdfastd has not answered within %d s",
+				 ANSWER_MS / 1000);
 			break;
 		}
 		n = recv(fd, buf + have, exact ? 1 : cap - have, MSG_DONTWAIT);
 		if (n < 0 && (errno == EINTR || errno == EAGAIN))
 			continue;
 		if (n <= 0) {
-			fputs("holdfast: holdfastd closed the connection without an answer, "
-			      "because it is stopping\n",
-			      stderr);
+			cli_fail(TXN_UNREACHABLE,
+				 "holdfastd closed the connection without an answer, "
+				 "because it is stopping");
 			break;
 		}
 		have += (size_t)n;
@@ -157,8 +153,8 @@ int cli_request(const char *socket_path, json_t *rq)
 		abort();
 	fd = dial(socket_path);
 	if (fd >= 0 && !(send_all(fd, line, strlen(line)) && send_all(fd, "\n", 1))) {
-		fprintf(stderr, "holdfast: cannot send the request to holdfastd: %s\n",
-			strerror(errno));
+		cli_fail(TXN_UNREACHABLE, "cannot send the request to holdfastd: %s",
+			 strerror(errno));
 		close(fd);
 		fd = -1;
 	}
@@ -178,10 +174,10 @@ static json_t *receive_answer(const char *socket_path, int fd, bool exact)
 	answer = json_loadb(buf, len, 0, &err);
 	free(buf);
 	if (!answer)
-		fprintf(stderr,
-			"holdfast: the answer is not valid JSON (%s). Does %s belong to "
-			"holdfastd?\n",
-			err.text, socket_path);
+		cli_fail(TXN_FAILED,
+			 "the answer is not valid JSON (%s). Does %s belong to "
+			 "holdfastd?",
+			 err.text, socket_path);
 	return answer;
 }
 
@@ -217,21 +213,28 @@ void cli_print_lines(const char *text)
 
 void cli_print_old_daemon(void)
 {
-	fputs("holdfast: that daemon is older than this program: 'systemctl restart holdfast' "
-	      "starts the new one, and hosts reconnect by themselves\n",
-	      stderr);
+	cli_advise("that daemon is older than this program: 'systemctl restart holdfast' "
+		   "starts the new one, and hosts reconnect by themselves");
 }
 
 json_t *cli_result(json_t *answer)
 {
-	const char *code = json_string_value(cli_at(answer, "code"));
+	const char *code = json_string_value(cli_at(answer, "code")) ?: "";
+	const char *text = json_string_value(cli_at(answer, "error")) ?: "the answer has no result";
+	const char *hint = json_string_value(cli_at(answer, "hint"));
+	const bool malformed = !strcmp(code, "bad_request") || !strcmp(code, "bad_document");
 	json_t *result = cli_at(answer, "result");
+	struct txn_error e = { .kind = TXN_OK };
 
 	if (json_is_true(cli_at(answer, "ok")) && result)
 		return result;
-	cli_print_lines(json_string_value(cli_at(answer, "error")) ?: "the answer has no result");
-	cli_print_lines(json_string_value(cli_at(answer, "hint")) ?: "");
-	if (code && !strcmp(code, "unknown_command"))
+	txn_fail_details(&e, malformed ? TXN_BAD_ARGUMENT : txn_error_kind_of(answer), hint,
+			 txn_lines(text));
+	cli_error_keep(&e);
+	cli_print_lines(text);
+	cli_print_lines(hint ?: "");
+	if (e.kind == TXN_UNSUPPORTED)
 		cli_print_old_daemon();
+	txn_error_free(&e);
 	return NULL;
 }

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "target/cli/cli_ask.h"
+#include "target/cli/cli_error.h"
 #include "target/cli/cli_prompt.h"
 #include "target/cli/cli_show.h"
 #include "target/cli/cli_table.h"
@@ -23,6 +24,7 @@ static void print_result(const struct txn *t, const struct cli_args *a)
 		json_object_set_new(t->result, "diff", json_string(t->diff));
 		json_object_set_new(t->result, "note",
 				    *t->note ? json_string(t->note) : json_null());
+		cli_error_attach(t->result);
 		cli_show_json(stdout, t->result);
 	} else {
 		if (*t->note)
@@ -69,6 +71,7 @@ static int report(struct txn *t, const struct cli_args *a)
 	if (t->changed->sync_errno)
 		fprintf(stderr, "holdfast: %s: a loss of power may bring the old file back: %s\n",
 			path, strerror(t->changed->sync_errno));
+	cli_error_keep(&t->error);
 	if (t->result)
 		print_result(t, a);
 	print_error(&t->error);
@@ -105,7 +108,7 @@ static bool config_path(const char *socket_path, char path[PATH_MAX])
 		snprintf(path, PATH_MAX, "/proc/%lld/cwd/%s",
 			 (long long)json_integer_value(cli_at(status, "pid")), name);
 	else if (status)
-		fputs("holdfast: the daemon does not name its configuration file\n", stderr);
+		cli_fail(TXN_FAILED, "the daemon does not name its configuration file");
 	json_decref(answer);
 	json_decref(rq);
 	return found;
@@ -153,8 +156,8 @@ int cli_parse_keys(const struct cli_args *a, int first, struct txn_key *keys)
 		char *equals = strchr(a->v[i], '=');
 
 		if (!equals) {
-			fprintf(stderr, "holdfast: unexpected argument '%s' (expected KEY=VALUE)\n",
-				a->v[i]);
+			cli_fail(TXN_BAD_ARGUMENT, "unexpected argument '%s' (expected KEY=VALUE)",
+				 a->v[i]);
 			return EXIT_USAGE;
 		}
 		*equals = '\0';

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "target/base/utf8.h"
+#include "target/cli/cli_error.h"
 
 enum { DOCUMENT_MAX = 16 << 20 }; /* bytes; 1024 registrants with long names need 1 million */
 
@@ -19,20 +20,20 @@ static char *slurp(FILE *f, const char *name, size_t *len)
 	*len = data ? fread(data, 1, DOCUMENT_MAX, f) : 0;
 	if (data && !ferror(f) && *len < DOCUMENT_MAX)
 		return data;
-	fprintf(stderr, "holdfast: %s: %s\n", name,
-		!data	    ? "out of memory"
-		: ferror(f) ? strerror(errno)
-			    : "too long for a document of reservations");
+	cli_fail(TXN_FILE, "%s: %s", name,
+		 !data	     ? "out of memory"
+		 : ferror(f) ? strerror(errno)
+			     : "too long for a document of reservations");
 	free(data);
 	return NULL;
 }
 
 static void document_wrong(const char *name, unsigned line, size_t column, const char *what)
 {
-	fprintf(stderr,
-		"holdfast: %s, line %u, column %zu: %s (expected a document from 'holdfast pr "
-		"export')\n",
-		name, line, column, what);
+	cli_fail(TXN_BAD_ARGUMENT,
+		 "%s, line %u, column %zu: %s (expected a document from 'holdfast pr "
+		 "export')",
+		 name, line, column, what);
 }
 
 /* A chat or a word processor may have put other characters in the place of those of JSON. */
@@ -64,7 +65,7 @@ json_t *cli_document(const char *file)
 	size_t len;
 
 	if (!f) {
-		fprintf(stderr, "holdfast: %s: %s\n", file, strerror(errno));
+		cli_fail(TXN_FILE, "%s: %s", file, strerror(errno));
 		return NULL;
 	}
 	data = slurp(f, name, &len);

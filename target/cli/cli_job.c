@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "target/cli/cli_ask.h"
+#include "target/cli/cli_error.h"
 #include "target/cli/cli_progress.h"
 #include "target/cli/cli_table.h"
 
@@ -77,7 +78,7 @@ bool cli_job_start(struct cli_job *j, json_t *rq)
 	json_decref(j->state);
 	j->state = json_object();
 	if (!rq)
-		cli_print_lines("an argument is not valid UTF-8");
+		cli_fail(TXN_BAD_ARGUMENT, "an argument is not valid UTF-8");
 	return rq && ask(j, rq, &(struct cli_progress){ .what = NULL });
 }
 

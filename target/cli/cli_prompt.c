@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "target/base/utf8.h"
+#include "target/cli/cli_error.h"
 
 enum { SECRET_FILE_MAX = 4096 /* bytes; a secret has 255 at most */ };
 
@@ -72,7 +73,7 @@ static ssize_t ask(const char *what, char *buf, size_t size)
 		return n;
 	m = read_hidden("once more", again, sizeof(again));
 	if (m != n || memcmp(buf, again, (size_t)n)) {
-		fputs("holdfast: that was another one: nothing is changed\n", stderr);
+		cli_fail(TXN_BAD_ARGUMENT, "that was another one: nothing is changed");
 		n = -2;
 	}
 	explicit_bzero(again, sizeof(again));
@@ -109,14 +110,14 @@ char *cli_prompt_secret(const char *file, const char *what)
 	if (text && len && !strchr(text, '\n'))
 		return text;
 	if (n == -1)
-		fprintf(stderr, "holdfast: cannot read the secret from %s: %s\n",
-			name ? name : "standard input", strerror(errno));
+		cli_fail(TXN_FILE, "cannot read the secret from %s: %s",
+			 name ? name : "standard input", strerror(errno));
 	else if (n >= 0)
-		fprintf(stderr, "holdfast: %s: %s (expected one line with the secret)\n",
-			name ? name : "standard input",
-			!text ? why.what
-			: len ? "found several lines"
-			      : "found nothing");
+		cli_fail(TXN_BAD_ARGUMENT, "%s: %s (expected one line with the secret)",
+			 name ? name : "standard input",
+			 !text ? why.what
+			 : len ? "found several lines"
+			       : "found nothing");
 	if (text)
 		explicit_bzero(text, len);
 	free(text);

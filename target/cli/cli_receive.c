@@ -8,6 +8,7 @@
 
 #include "target/base/json.h"
 #include "target/base/size_text.h"
+#include "target/cli/cli_error.h"
 #include "target/cli/cli_show.h"
 #include "target/cli/cli_stream.h"
 #include "target/stream/copy.h"
@@ -20,9 +21,9 @@ static int finish(struct copy *c, bool good)
 		fprintf(stderr, "holdfast: completed the interrupted receive into %s\n",
 			c->path[COPY_FILE]);
 	if (!good)
-		fprintf(stderr, "holdfast: %s\n", c->error);
+		cli_fail(TXN_FAILED, "%s", c->error);
 	if (!good && c->hint)
-		fprintf(stderr, "holdfast: %s\n", c->hint);
+		cli_advise(c->hint);
 	return !good;
 }
 
@@ -87,13 +88,13 @@ int cli_snapshot_receive(const struct cli_args *a)
 	if (a->n > 1 && strcmp(a->v[1], "-") != 0)
 		r.in = open(a->v[1], O_RDONLY | O_CLOEXEC | O_NOCTTY);
 	if (r.in < 0) {
-		fprintf(stderr, "holdfast: cannot open %s: %s\n", a->v[1], strerror(errno));
+		cli_fail(TXN_FILE, "cannot open %s: %s", a->v[1], strerror(errno));
 		return 1;
 	}
 	if (isatty(r.in)) {
-		fputs("holdfast: a stream is not read from a terminal (expected: holdfast snapshot "
-		      "receive FILE STREAM, or a pipe)\n",
-		      stderr);
+		cli_fail(TXN_BAD_ARGUMENT,
+			 "a stream is not read from a terminal (expected: holdfast snapshot "
+			 "receive FILE STREAM, or a pipe)");
 		return 2;
 	}
 	signal(SIGXFSZ, SIG_IGN);

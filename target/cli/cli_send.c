@@ -14,6 +14,7 @@
 
 #include "scsi/wire.h"
 #include "target/cli/cli_ask.h"
+#include "target/cli/cli_error.h"
 #include "target/cli/cli_progress.h"
 #include "target/cli/cli_show.h"
 #include "target/cli/cli_snapshot.h"
@@ -31,8 +32,7 @@ static char partial[PATH_MAX + 16];
 
 static bool fail(const char *verb, const char *file)
 {
-	fprintf(stderr, "holdfast: cannot %s %s: %s\n", verb, file ?: "the output",
-		strerror(errno));
+	cli_fail(TXN_FILE, "cannot %s %s: %s", verb, file ?: "the output", strerror(errno));
 	return false;
 }
 
@@ -87,7 +87,7 @@ static bool may_write(const char *file, bool force)
 		why = "exists; add --force to replace it";
 	else
 		return true;
-	fprintf(stderr, "holdfast: %s %s\n", file, why);
+	cli_fail(TXN_EXISTS, "%s %s", file, why);
 	return false;
 }
 
@@ -131,9 +131,9 @@ static bool take(int conn, uint8_t *buf, size_t len)
 	for (ssize_t n; len; buf += n, len -= (size_t)n) {
 		n = TEMP_FAILURE_RETRY(recv(conn, buf, len, MSG_WAITALL));
 		if (n <= 0) {
-			fputs("holdfast: holdfastd closed the connection: it has stopped, or the "
-			      "output has stalled for an hour\n",
-			      stderr);
+			cli_fail(TXN_UNREACHABLE,
+				 "holdfastd closed the connection: it has stopped, or the "
+				 "output has stalled for an hour");
 			return false;
 		}
 	}
@@ -232,7 +232,7 @@ static json_t *transfer(const struct cli_args *a, json_t *rq, int out, const cha
 		json_decref(result);
 		result = copy_frames(conn, out, file) ? next_result(a->socket, conn) : NULL;
 		if (!result)
-			fputs("holdfast: the stream is incomplete\n", stderr);
+			cli_fail(TXN_FAILED, "the stream is incomplete");
 	}
 	if (result)
 		await_close(conn);
@@ -270,27 +270,29 @@ int cli_snapshot_send(const struct cli_args *a)
 	const bool piped = !file && !a->dry_run;
 	json_t *rq, *result;
 
+	if (piped)
+		cli_error_avoid_stdout();
 	if (!name)
 		return 2;
 	if (piped && isatty(STDOUT_FILENO)) {
-		fputs("holdfast: a stream is not written to a terminal (expected a FILE, a pipe or "
-		      "a redirection)\n",
-		      stderr);
+		cli_fail(TXN_BAD_ARGUMENT,
+			 "a stream is not written to a terminal (expected a FILE, a pipe or "
+			 "a redirection)");
 		return 2;
 	}
 	/* As in ZFS, the base may be written as @NAME, or with the same LUN in front. */
 	if (!strncmp(since, a->v[0], strlen(a->v[0])) && since[strlen(a->v[0])] == '@')
 		since += strlen(a->v[0]);
 	if (*since != '@' && strchr(since, '@')) {
-		fprintf(stderr,
-			"holdfast: --since %s names another LUN (expected a snapshot of %s)\n",
-			since, a->v[0]);
+		cli_fail(TXN_BAD_ARGUMENT,
+			 "--since %s names another LUN (expected a snapshot of %s)", since,
+			 a->v[0]);
 		return 2;
 	}
 	rq = json_pack("{s:s, s:s, s:s, s:s, s:b}", "cmd", "snapshot send", "lun", a->v[0],
 		       "snapshot", name, "base", since + (*since == '@'), "dry_run", a->dry_run);
 	if (!rq) {
-		fputs("holdfast: an argument is not valid UTF-8\n", stderr);
+		cli_fail(TXN_BAD_ARGUMENT, "an argument is not valid UTF-8");
 		return 2;
 	}
 	signal(SIGPIPE, SIG_IGN);

@@ -7,6 +7,7 @@
 
 #include "target/base/json.h"
 #include "target/cli/cli_ask.h"
+#include "target/cli/cli_error.h"
 #include "target/cli/cli_job.h"
 #include "target/cli/cli_show.h"
 #include "target/cli/cli_table.h"
@@ -25,10 +26,10 @@ const char *cli_snapshot_split(char *text)
 	char *at = strchr(text, '@');
 
 	if (!at || at == text || !at[1]) {
-		(void)fprintf(stderr,
-			      "holdfast: '%s' names no snapshot (expected LUN@NAME; 'holdfast "
-			      "snapshot list' shows them)\n",
-			      text);
+		cli_fail(TXN_BAD_ARGUMENT,
+			 "'%s' names no snapshot (expected LUN@NAME; 'holdfast "
+			 "snapshot list' shows them)",
+			 text);
 		return NULL;
 	}
 	*at = '\0';
@@ -124,8 +125,9 @@ int cli_snapshot_create(const struct cli_args *a)
 	bool ok;
 
 	if (a->n == 1 && !strchr(name, '@')) {
-		cli_print_lines("'snapshot create' needs more arguments (expected: holdfast "
-				"snapshot create LUN... NAME)");
+		cli_fail(TXN_BAD_ARGUMENT,
+			 "'snapshot create' needs more arguments (expected: holdfast "
+			 "snapshot create LUN... NAME)");
 		return EXIT_USAGE;
 	}
 	if (a->n == 1)
@@ -220,7 +222,7 @@ static bool snapshot_path(const struct cli_args *a, const char *name, char path[
 	size_t i;
 
 	if (!rq)
-		cli_print_lines("an argument is not valid UTF-8");
+		cli_fail(TXN_BAD_ARGUMENT, "an argument is not valid UTF-8");
 	*path = '\0';
 	json_array_foreach(cli_at(json_array_get(cli_at(result, "luns"), 0), "snapshots"), i, s)
 		if (!strcmp(TEXT(s, "name", CLI_TEXT), name) &&

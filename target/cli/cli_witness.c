@@ -11,6 +11,7 @@
 
 #include "target/base/json.h"
 #include "target/cli/cli_ask.h"
+#include "target/cli/cli_error.h"
 #include "target/cli/cli_table.h"
 
 #define NCOLS(cols) (sizeof(cols) / sizeof((cols)[0]))
@@ -274,13 +275,17 @@ int cli_witness_follow(const char *socket_path, json_t *rq, bool json)
 	bool ok = true, hung = false, begun = false;
 
 	while (ok) {
-		json_t *a = cli_ask(socket_path, rq), *r = cli_at(a, "result");
-		bool answered = a && json_is_true(cli_at(a, "ok")) && r;
+		json_t *a, *r;
+		bool answered;
 
+		cli_error_clear();
+		a = cli_ask(socket_path, rq);
+		r = cli_at(a, "result");
+		answered = a && json_is_true(cli_at(a, "ok")) && r;
 		if (answered)
 			follow_answer(rq, r, reported, json);
 		else if (a && !hung)
-			fprintf(stderr, "holdfast: %s\n", SENTENCE(a, "error"));
+			cli_fail(txn_error_kind_of(a), "%s", SENTENCE(a, "error"));
 		/*
 		 * After a timeout go on: the disk with the journal may recover. Report a series of
 		 * timeouts only once.

@@ -28,8 +28,11 @@ json_t *control_answer(json_t *result)
 
 json_t *control_needs_force(const char *what, const struct lu *lu)
 {
-	return control_error("refused", "add --force (\"force\": true) if you mean it", what,
-			     lu->id.name);
+	json_t *a = control_error("refused", "add --force (\"force\": true) if you mean it", what,
+				  lu->id.name);
+
+	json_put_bool(a, "needs_force", true);
+	return a;
 }
 
 json_t *control_hung_ceph(void)

@@ -41,6 +41,8 @@ json_t *control_reload(struct control_request *rq)
 		return control_answer(r.result);
 	a = control_error(ends[end].code, ends[end].hint, "%s", "");
 	json_object_set_new(a, "error", json_text(r.text)); /* perhaps many lines */
+	if (end == RELOAD_FORCE)
+		json_put_bool(a, "needs_force", true);
 	free(r.text);
 	return a;
 }

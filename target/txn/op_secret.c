@@ -2,6 +2,8 @@
 /* Part of ops.h: sets a CHAP secret. */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/random.h>
+#include <unistd.h>
 
 #include "target/config/config_read.h"
 #include "target/txn/txn_edit.h"
@@ -191,4 +193,18 @@ bool txn_secret_set(struct txn *t, const struct txn_secret *which, const char *s
 	txn_note(t, "the secret is in %s%s%s", t->secret_file.path,
 		 *others.names ? ", and is also that of " : "", others.names);
 	return true;
+}
+
+void txn_secret_generate(char secret[TXN_SECRET_LEN + 1])
+{
+	/* A shell needs no quotes for these. Initiators may read "0x..." as hexadecimal: no '0'. */
+	static const char letters[] =
+		"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz123456789_.+";
+	_Static_assert(sizeof(letters) == 64 + 1, "6 bits for each letter");
+
+	if (TEMP_FAILURE_RETRY(getrandom(secret, TXN_SECRET_LEN, 0)) != TXN_SECRET_LEN)
+		abort();
+	for (unsigned i = 0; i < TXN_SECRET_LEN; i++)
+		secret[i] = letters[secret[i] & 63];
+	secret[TXN_SECRET_LEN] = '\0';
 }

@@ -75,6 +75,61 @@ void txn_error_free(struct txn_error *e)
 	*e = (struct txn_error){ .kind = TXN_OK };
 }
 
+const char *txn_error_code(enum txn_error_kind kind)
+{
+	static const char *const codes[] = {
+		[TXN_OK] = "ok",
+		[TXN_BAD_ARGUMENT] = "bad_argument",
+		[TXN_NOT_FOUND] = "not_found",
+		[TXN_EXISTS] = "exists",
+		[TXN_NEEDS_FORCE] = "needs_force",
+		[TXN_REFUSED] = "refused",
+		[TXN_INVALID] = "invalid",
+		[TXN_CONFLICT] = "conflict",
+		[TXN_FILE] = "file",
+		[TXN_BACKEND] = "backend",
+		[TXN_UNFINISHED] = "unfinished",
+		[TXN_UNREACHABLE] = "unreachable",
+		[TXN_TIMEOUT] = "timeout",
+		[TXN_UNSUPPORTED] = "unsupported",
+		[TXN_FAILED] = "failed",
+	};
+
+	assert(kind < sizeof(codes) / sizeof(codes[0]) && codes[kind]);
+	return codes[kind];
+}
+
+json_t *txn_error_json(const struct txn_error *e)
+{
+	assert(e->kind);
+	return json_pack("{s:{s:s, s:o, s:o, s:o}}", "error", "code", txn_error_code(e->kind),
+			 "message", json_text(e->message), "advice", json_text(e->advice),
+			 "details", json_incref(e->details) ?: json_array());
+}
+
+enum txn_error_kind txn_error_kind_of(const json_t *answer)
+{
+	static const struct {
+		const char *code;
+		enum txn_error_kind kind;
+	} kinds[] = {
+		{ "invalid", TXN_INVALID },
+		{ "refused", TXN_REFUSED },
+		{ "not_found", TXN_NOT_FOUND },
+		{ "unknown_command", TXN_UNSUPPORTED },
+		{ "timeout", TXN_TIMEOUT },
+		{ "", TXN_TIMEOUT }, /* no refusal either, so the outcome is unknown */
+	};
+	const char *code = json_string_value(json_object_get(answer, "code")) ?: "";
+
+	if (json_is_true(json_object_get(answer, "needs_force")))
+		return TXN_NEEDS_FORCE;
+	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
+		if (!strcmp(code, kinds[i].code))
+			return kinds[i].kind;
+	return TXN_FAILED;
+}
+
 json_t *txn_lines(const char *text)
 {
 	char *copy = must_strdup(text), *save;

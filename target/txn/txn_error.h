@@ -11,8 +11,8 @@ enum txn_error_kind {
 	TXN_BAD_ARGUMENT, /* wrong with any configuration */
 	TXN_NOT_FOUND,	  /* no such target, LUN or host */
 	TXN_EXISTS,	  /* the name or number is taken */
-	TXN_NEEDS_FORCE,  /* an operation's own guard, which `force` overrides */
-	TXN_REFUSED,	  /* by the daemon (live/impact.h), or by a guard that has no override */
+	TXN_NEEDS_FORCE,  /* by a guard that `force` overrides, here or in the daemon */
+	TXN_REFUSED,	  /* by a guard that has no override, also in live/impact.h */
 	TXN_INVALID,	  /* the new configuration has errors: they are the details */
 	TXN_CONFLICT,	  /* somebody else has edited the file, or has not applied an edit */
 	TXN_FILE,	  /* the file cannot be read, edited or replaced */
@@ -61,6 +61,8 @@ const char *txn_error_code(enum txn_error_kind kind);
  * reference. advice is null if there is none. e must be set.
  */
 json_t *txn_error_json(const struct txn_error *e);
+/* The kind of an answer of the control socket that is not "ok". */
+enum txn_error_kind txn_error_kind_of(const json_t *answer);
 
 /* Splits a text into details. Returns a new array. */
 json_t *txn_lines(const char *text);

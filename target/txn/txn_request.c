@@ -34,29 +34,9 @@ static void hide_temporary(json_t *j, const struct atomic_file *f)
 	}
 }
 
-static enum txn_error_kind kind_of(const char *code)
-{
-	static const struct {
-		const char *code;
-		enum txn_error_kind kind;
-	} kinds[] = {
-		{ "invalid", TXN_INVALID },
-		{ "refused", TXN_REFUSED },
-		{ "not_found", TXN_NOT_FOUND },
-		{ "unknown_command", TXN_UNSUPPORTED },
-		{ "timeout", TXN_TIMEOUT },
-		{ "", TXN_TIMEOUT }, /* no refusal either, so the outcome is unknown */
-	};
-
-	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
-		if (!strcmp(code, kinds[i].code))
-			return kinds[i].kind;
-	return TXN_FAILED;
-}
-
 static void refusal(const struct txn *t, const json_t *answer, struct txn_error *e)
 {
-	const enum txn_error_kind kind = kind_of(txn_string(answer, "code"));
+	const enum txn_error_kind kind = txn_error_kind_of(answer);
 	const char *text = txn_string(answer, "error");
 	const char *hint = json_string_value(json_object_get(answer, "hint"));
 
