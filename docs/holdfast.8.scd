@@ -21,7 +21,12 @@ _COMMAND_ is one of:
 *session list*++
 *session close* _INITIATOR_ | _TSIH_ [_TARGET_]
 
+	*target list* | *host list* | *portal list*++
+*target show* _TARGET_++
+*host show* _HOST_
+
 	*lun list* [_LUN_]++
+*lun show* _LUN_++
 *lun recover* _LUN_++
 *lun adopt* _LUN_
 
@@ -57,14 +62,21 @@ _COMMAND_ is one of:
 The following commands change the configuration, and also accept *--dry-run* and *--force*:
 
 	*lun add* _TARGET_[/_NUMBER_] _NAME_ [_KEY_=_VALUE_]...++
-*lun resize* _LUN_ [_SIZE_]++
+*lun set* _LUN_ _KEY_=[_VALUE_]...++
+*lun map* _LUN_ _HOST_ [*lun*=_NUMBER_] [*readonly*=*on* | *off*]++
+*lun unmap* _LUN_ _HOST_++
+*lun resize* _LUN_ [[+]_SIZE_]++
 *lun offline* | *lun online* _LUN_++
 *lun remove* *--force* _LUN_++
 *snapshot clone* [*--target* _TARGET_[/_NUMBER_]] [*--readonly*] _LUN_@_NAME_ _NEW_ [_KEY_=_VALUE_]...++
 *target add* _TARGET_ [_KEY_=_VALUE_]...++
+*target set* _TARGET_ _KEY_=[_VALUE_]...++
 *target remove* *--force* _TARGET_++
+*host add* [*--generate*] _NAME_ _KEY_=_VALUE_...++
+*host set* _HOST_ _KEY_=[_VALUE_]...++
+*host remove* _HOST_++
 *initiator allow* | *initiator deny* _TARGET_ _INITIATOR_ | _HOST_++
-*secret set* [*--user* _NAME_] [*--mutual*] _TARGET_ | _HOST_ | *discovery* [_FILE_]++
+*secret set* [*--user* _NAME_] [*--mutual*] _TARGET_ | _HOST_ | *discovery* [_FILE_ | *--generate*]++
 *reload*
 
 # DESCRIPTION
@@ -77,6 +89,10 @@ configuration (*HOSTS* in *holdfast.yaml*(5)). _LUN_ is either the LUN's name in
 or the target name, a slash and the LUN number, such as iqn.2026-11.com.example:cluster1/0. Where
 _LUN_ is optional, the default is all LUNs. A _GATEWAY_ is one of several Holdfast servers that
 export the same Ceph RBD images (*CLUSTER* in *holdfast.yaml*(5)).
+
+A target can also be given by its short name, the part after a colon, if only one target ends in it:
+cluster1, or cluster1/0 for its LUN 0. Scripts should use full names, because a new target can make
+a short one ambiguous. *secret set* prefers a host of that name.
 
 On a terminal, a table shows the most important columns that fit, and long names are truncated on
 the left ("..mple:cluster1"). *--wide* shows everything. Output to a pipe or file is never
@@ -151,6 +167,31 @@ another, so the values in one result can be a few milliseconds apart.
 	automatically, so use this command to reset a stuck session. To keep a host out, use
 	*initiator deny*.
 
+## Targets, hosts and portals
+
+These commands show the configuration that is in force, without secrets. CHAP is *none*, *one-way*,
+*mutual*, or *optional* if a login without it is allowed, too.
+
+*target list*
+	Lists all targets, also empty ones, with their numbers of LUNs and sessions, the kinds of
+	CHAP that their hosts use, their portals, networks and ACL.
+
+*target show* _TARGET_
+	Shows a target's settings; each host of its ACL with its kind of CHAP and its LUNs; and the
+	LUNs with size, state, rate limits and backing store.
+
+*host list*
+	Lists the hosts with group, sessions, the kinds of CHAP that they use, rate limits, the
+	number of targets that admit them, and initiator names.
+
+*host show* _HOST_
+	Shows a host, and each LUN that it sees: under which number, and through which entry of the
+	target's *hosts*. _HOST_ can also be a group, or the name of a host's initiator.
+
+*portal list*
+	Lists the portals with address, portal group, whether they listen, sessions, the address
+	that discovery reports, and the networks that may use them.
+
 ## LUNs
 
 *lun list* [_LUN_]
@@ -165,7 +206,8 @@ another, so the values in one result can be a few milliseconds apart.
 	- (+) free space in the file system of a thin LUN;
 	- bytes read, bytes written and reservation conflicts since the daemon started;
 	- (+) bytes that offloaded copies have written to the LUN, and refused copy commands;
-	- the reservation type and the number of registrations.
+	- the reservation type and the number of registrations;
+	- (+) the rate limits and the backing store.
 
 	The reservation type is WE (write exclusive) or EA (exclusive access), with the suffix -RO
 	(registrants only) or -AR (all registrants), or RESERVE6 for a reservation made with
@@ -173,6 +215,10 @@ another, so the values in one result can be a few milliseconds apart.
 	gateway serves the LUN.
 
 	The backing files of open qcow2 images are listed below the table.
+
+*lun show* _LUN_
+	Shows a LUN's state and identifiers, the ACL entries that see it, and its keys as *lun set*
+	takes them, including defaults.
 
 *lun recover* _LUN_
 	Returns a *failed* or *shrunk* LUN to service. Writes that were in the cache at the time of
@@ -613,6 +659,10 @@ not been applied yet, the command reports this and does nothing.
 *--dry-run* shows the diff of the file and what the daemon would do. Every change is subject to the
 rules in *WHAT A CHANGE DOES TO HOSTS*.
 
+Windows cannot use a CHAP secret of more than 16 bytes, or a LUN number above 254. A command that
+sets one says so. If it affects an initiator whose name contains "com.microsoft", each change and
+*holdfastd --check* warn about it.
+
 *lun add* _TARGET_[/_NUMBER_] _NAME_ [_KEY_=_VALUE_]...
 	Adds a LUN. The keys are those of *LUNS* in *holdfast.yaml*(5), such as path=csv2.img
 	size=1T.
@@ -626,8 +676,29 @@ rules in *WHAT A CHANGE DOES TO HOSTS*.
 	command also refuses a backing store that has data in common with another LUN, such as a
 	partition or a loop device of it.
 
-*lun resize* _LUN_ [_SIZE_]
-	Grows a LUN to _SIZE_, such as 2T, while hosts are using it. If the LUN has no *size* in the
+*lun set* _LUN_ _KEY_=[_VALUE_]...
+	Changes keys of *LUNS* in *holdfast.yaml*(5), except *name*, *size* and *online*, which have
+	their own commands. Write a key of a section as snapshots.every=1h. An empty _VALUE_ removes
+	the key or section, so that its default applies. If the LUN cannot be served with the new
+	keys, nothing changes, unless *--force* is given.
+
+*lun map* _LUN_ _HOST_ [*lun*=_NUMBER_] [*readonly*=*on* | *off*]
+	Lets a host or group see a LUN, or changes its number or access for that host; see *HOSTS OF
+	A TARGET* in *holdfast.yaml*(5). A host that the target does not admit yet is added to its
+	ACL, and sees only this LUN. That needs *--force* if the target has no ACL yet.
+
+*lun unmap* _LUN_ _HOST_
+	Hides a LUN from a host or group. It needs *--force* if the host is logged in, or has a
+	registration. Remove the disk on the host first. The host can still log in, even without any
+	LUN.
+
+	If *lun map* or *lun unmap* changes something for a host that saw all LUNs, or those of its
+	group, the host gets a list of its own. It then sees a new LUN only after *lun map*. A change
+	for a group does not affect such a member. Both commands can be repeated.
+
+*lun resize* _LUN_ [[+]_SIZE_]
+	Grows a LUN to _SIZE_, such as 2T, or by a size, such as +100G, while hosts are using it.
+	If the LUN has no *size* in the
 	configuration and you have already enlarged the file or device, you can omit _SIZE_. An
 	offline LUN cannot grow. With several gateways, start on the gateway that serves the LUN.
 
@@ -660,8 +731,28 @@ rules in *WHAT A CHANGE DOES TO HOSTS*.
 	Adds a target. The keys are those of *TARGETS* in *holdfast.yaml*(5). Separate list items
 	with commas: initiators=NAME,NAME. Without *initiators* or *hosts*, any host can log in.
 
+*target set* _TARGET_ _KEY_=[_VALUE_]...
+	Changes *alias*, *portals*, *networks* or *auth* of a target, in the way of *lun set*. A list
+	is replaced as a whole. auth= removes CHAP; secrets are set with *secret set*.
+
 *target remove* *--force* _TARGET_
 	Removes a target. The rules of *lun remove* apply to each of its LUNs.
+
+*host add* [*--generate*] _NAME_ _KEY_=_VALUE_...
+	Adds a host. The keys are those of *HOSTS* in *holdfast.yaml*(5); initiators=IQN is required.
+	*--generate* gives it a CHAP secret, with _NAME_ as the user. A target admits the host after
+	*initiator allow* or *lun map*, or at once if its ACL has the host's *group*.
+
+	A host without a secret needs *--force* to join a group whose members have one, if it could
+	then log in without CHAP.
+
+*host set* _HOST_ _KEY_=[_VALUE_]...
+	Changes keys of a host, in the way of *target set*.
+
+*host remove* _HOST_
+	Removes a host with its entries in all ACLs, and a group with its last member. It needs
+	*--force* if the host is logged in, or if a pattern or an entry of *initiators* would admit it
+	afterwards. The last entry of an ACL cannot be removed.
 
 *initiator allow* _TARGET_ _INITIATOR_ | _HOST_
 	Adds an entry to the target's ACL: an initiator name, a pattern of names, or a host or group
@@ -678,11 +769,14 @@ rules in *WHAT A CHANGE DOES TO HOSTS*.
 	The command is refused if a pattern, a group or another entry would still admit the host.
 	The last entry cannot be removed, because a target without an ACL admits any host.
 
-*secret set* [*--user* _NAME_] [*--mutual*] _TARGET_ | _HOST_ | *discovery* [_FILE_]
+*secret set* [*--user* _NAME_] [*--mutual*] _TARGET_ | _HOST_ | *discovery* [_FILE_ | *--generate*]
 	Sets the CHAP secret of a target, of a host, or for discovery. The secret is read from
 	_FILE_, from standard input, or from the terminal without echo. It is stored where the old
 	secret was: in the configuration, or in the *secret_file*. If other sections use the same
 	*secret_file*, their secret changes too, and the command needs *--force*.
+
+	*--generate* makes a secret of 16 characters (96 random bits), and prints it once it is in
+	force. If there is no user yet, it defaults to the first argument.
 
 *reload*
 	Applies the configuration file after you have edited it. The command lists the changes, the
@@ -926,6 +1020,9 @@ in parentheses is the *event=* in the log, which has the details.
 *--user* _NAME_
 	*secret set*: the CHAP user name for the secret. Required if none is configured yet.
 
+*--generate*
+	*secret set*, *host add*: make a random CHAP secret, and print it.
+
 *--mutual*
 	*secret set*: set the mutual CHAP secret, with which the target authenticates itself,
 	instead of the initiators' secret.
@@ -976,8 +1073,8 @@ output:
 
 *message*, *advice* (or null) and *details* (a list of lines) are for people, and may change. If a
 change was applied but has not taken full effect, *error* is a member of its result instead.
-*snapshot send* prints the line on standard error if the stream goes to standard output. *status
---check* prints no such line. *code* is one of these words, to which later versions may add:
+*snapshot send* prints the line on standard error if the stream goes to standard output.
+*status --check* prints no such line. *code* is one of these words, to which later versions may add:
 
 [[ *code*
 :[ *Meaning*
@@ -1086,6 +1183,26 @@ sessions in *closed*. Each session has:
   *max_burst_length*, *first_burst_length*, *max_outstanding_r2t*, *max_connections*,
   *default_time2wait*, *default_time2retain*, *error_recovery_level* and *task_reporting*.
 
+## target list, target show, host list, host show, portal list
+
+The results have the list *targets*, *hosts* or *portals*. Each object has *sessions* (a number) and
+the keys of its section in *holdfast.yaml*(5), without secrets and their files. A key without a
+value is null or an empty list; in an entry of a target's *hosts*, *luns* is null for all LUNs.
+Further members are:
+
+- Of a target: *chap* ("none", "one-way", "mutual" or "optional") and *lun_count*. Each entry of its
+  *hosts* has *members*, the hosts to which it applies, with *name* and *chap*. Only *target show*
+  has *luns*; each also has *state* and *backing_store*, and *size* is its actual size.
+- Of a host: *chap* (of its own *auth*) and *targets*, those that admit it. Each has *name*, *chap*,
+  *entry* (in the target's *hosts*, or null), and in *host show* also *luns*, with *name*, *lun* and
+  *readonly*.
+- Of a portal: *listening* and *why*, as in *status*.
+
+## lun show
+
+The result is that of *lun list*. The LUN also has *settings* (its keys, as above) and *access*, the
+ACL entries that see it. Each has *host* or *initiator* ("\*" without an ACL), *lun* and *readonly*.
+
 ## lun list, lun recover, lun adopt
 
 The result has *luns*; *lun list* also returns *one_path*, as in *status*. Each LUN has:
@@ -1097,6 +1214,7 @@ The result has *luns*; *lun list* also returns *one_path*, as in *status*. Each 
 - *uuid*, *naa* and *serial*: null until a new LUN is served for the first time.
 - *backend* ("file", "memory", "null", "rbd" or "tcmu"), *path* (or null), *engine*, *about*
   (details found when the backing store was opened) and *home* (reactor).
+- *backing_store*: the path, POOL/IMAGE, POOL/NAMESPACE/IMAGE, or null.
 - *backing*: the backing files of an open qcow2 image, nearest first. Each has *path* and *format*
   ("raw" or "qcow2").
 - *write_cache*, *thin*, *readonly* and *write_protected* (for any reason).
@@ -1155,7 +1273,7 @@ buckets at the end are omitted.
 	  "same_signature", the initiators can be patterns.
 
 The commands that edit the file also return *dry_run*, *diff* (of the file, without secrets) and
-*note* (a message, or null).
+*note* (a message, or null). With *--generate* they return *user* and *secret*.
 
 ## snapshot list
 
@@ -1329,6 +1447,7 @@ most 2 MiB. *cmd* is the command name, and the other members are its arguments:
 
 - *lun*, *force*, *last*, *dry_run*, *holder*, *initiator*, *target* and *tsih*: as on the command
   line.
+- *host*: for *host show*.
 - *older_than*: seconds. *since*: seconds since 1970.
 - *document*: the document for *pr import*.
 - *brief*: if true, *witness log* omits logins, registrations, defences and clean logouts.

@@ -454,8 +454,8 @@ An entry for a host overrides the entry for its group.
 	See also *RESERVATION LIMITS* in *holdfastd*(8).
 
 *luns:* _LIST_
-	The LUNs visible to this host (LUN masking), 1 to 4096 names or mappings; see
-	*LUNS OF A HOST*. Default: all LUNs of the target.
+	The LUNs visible to this host (LUN masking), 0 to 4096 names or mappings; see
+	*LUNS OF A HOST*. With an empty list, the host can log in but sees no LUN. Default: all LUNs of the target.
 
 # LUNS OF A HOST
 

@@ -308,6 +308,7 @@ int main(int argc, char **argv)
 	if (!cfg)
 		return 1;
 	config_warn_open(cfg, stderr);
+	config_warn_windows(cfg, stderr);
 	log_init((enum log_level)cfg->log_level);
 	if (!o.check)
 		return serve(cfg);

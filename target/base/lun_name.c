@@ -22,3 +22,22 @@ bool lun_name_split(const char *text, size_t *name_len, unsigned *lun)
 	*lun = n;
 	return true;
 }
+
+int target_name_find(const char *text, size_t len, const char *(*name_at)(const void *, unsigned),
+		     const void *targets, unsigned n)
+{
+	int found = TARGET_UNKNOWN;
+
+	for (unsigned i = 0; i < n && len; i++) {
+		const char *name = name_at(targets, i) ?: "";
+		const size_t full = strlen(name);
+
+		if (full < len || strncasecmp(name + full - len, text, len))
+			continue;
+		if (full == len)
+			return (int)i;
+		if (name[full - len - 1] == ':')
+			found = found == TARGET_UNKNOWN ? (int)i : TARGET_AMBIGUOUS;
+	}
+	return found;
+}

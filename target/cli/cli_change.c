@@ -6,11 +6,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "target/base/json.h"
 #include "target/cli/cli_ask.h"
 #include "target/cli/cli_error.h"
 #include "target/cli/cli_prompt.h"
 #include "target/cli/cli_show.h"
 #include "target/cli/cli_table.h"
+#include "target/config/config_text.h"
 #include "target/txn/ops.h"
 
 enum { EXIT_REFUSED = 1, EXIT_USAGE = 2 };
@@ -22,8 +24,7 @@ static void print_result(const struct txn *t, const struct cli_args *a)
 	if (a->json) {
 		json_object_set_new(t->result, "dry_run", json_boolean(a->dry_run));
 		json_object_set_new(t->result, "diff", json_string(t->diff));
-		json_object_set_new(t->result, "note",
-				    *t->note ? json_string(t->note) : json_null());
+		json_object_set_new(t->result, "note", json_text(*t->note ? t->note : NULL));
 		cli_error_attach(t->result);
 		cli_show_json(stdout, t->result);
 	} else {
@@ -33,6 +34,10 @@ static void print_result(const struct txn *t, const struct cli_args *a)
 			printf("%s\n%s\n", t->file.path, t->diff);
 		if (*t->diff || !*t->note)
 			cli_show_reload(stdout, t->result);
+		if (cli_at(t->result, "secret"))
+			printf("CHAP user: %s\nCHAP secret: %s\n",
+			       json_string_value(cli_at(t->result, "user")),
+			       json_string_value(cli_at(t->result, "secret")));
 	}
 	if (!a->dry_run) {
 		fflush(stdout);
@@ -148,6 +153,22 @@ static int finish(struct txn *t, const struct cli_args *a, bool edited)
 	return report(t, a);
 }
 
+/* The same for a generated secret, which is printed once it is in force. user NULL: the
+ * operation has failed. */
+static int finish_generated(struct txn *t, const struct cli_args *a, const char *user,
+			    char secret[TXN_SECRET_LEN + 1])
+{
+	block_signals();
+	if (user)
+		txn_commit(t);
+	if (t->result && !a->dry_run) {
+		json_put_string(t->result, "user", user);
+		json_put_string(t->result, "secret", secret);
+	}
+	explicit_bzero(secret, TXN_SECRET_LEN);
+	return report(t, a);
+}
+
 /* ---- the commands ---------------------------------------------------------------------------- */
 
 int cli_parse_keys(const struct cli_args *a, int first, struct txn_key *keys)
@@ -238,16 +259,6 @@ int cli_lun_remove(const struct cli_args *a)
 	return begin(&t, a) ?: finish(&t, a, txn_lun_remove(&t, a->v[0]));
 }
 
-int cli_target_add(const struct cli_args *a)
-{
-	struct txn_key keys[CLI_ARGS_MAX];
-	const unsigned nkeys = (unsigned)a->n - 1;
-	struct txn t;
-	const int status = cli_parse_keys(a, 1, keys) ?: begin(&t, a);
-
-	return status ?: finish(&t, a, txn_target_add(&t, a->v[0], keys, nkeys));
-}
-
 int cli_target_remove(const struct cli_args *a)
 {
 	struct txn t;
@@ -269,7 +280,125 @@ int cli_initiator_deny(const struct cli_args *a)
 	return begin(&t, a) ?: finish(&t, a, txn_deny(&t, a->v[0], a->v[1]));
 }
 
-int cli_secret_set(const struct cli_args *a)
+/* Runs an operation that takes a name and KEY=VALUE arguments. */
+static int run_with_keys(const struct cli_args *a,
+			 bool (*op)(struct txn *t, const char *name, const struct txn_key *keys,
+				    unsigned nkeys))
+{
+	struct txn_key keys[CLI_ARGS_MAX];
+	struct txn t;
+	const int status = cli_parse_keys(a, 1, keys) ?: begin(&t, a);
+
+	return status ?: finish(&t, a, op(&t, a->v[0], keys, (unsigned)a->n - 1));
+}
+
+int cli_target_add(const struct cli_args *a)
+{
+	return run_with_keys(a, txn_target_add);
+}
+
+int cli_target_set(const struct cli_args *a)
+{
+	return run_with_keys(a, txn_target_set);
+}
+
+int cli_lun_set(const struct cli_args *a)
+{
+	return run_with_keys(a, txn_lun_set);
+}
+
+int cli_host_set(const struct cli_args *a)
+{
+	return run_with_keys(a, txn_host_set);
+}
+
+int cli_host_add(const struct cli_args *a)
+{
+	struct txn_key keys[CLI_ARGS_MAX];
+	const unsigned nkeys = (unsigned)a->n - 1;
+	char secret[TXN_SECRET_LEN + 1];
+	struct txn t;
+	const int status = cli_parse_keys(a, 1, keys) ?: begin(&t, a);
+
+	if (status || !a->generate)
+		return status ?: finish(&t, a, txn_host_add(&t, a->v[0], keys, nkeys, NULL));
+	txn_secret_generate(secret);
+	return finish_generated(
+		&t, a, txn_host_add(&t, a->v[0], keys, nkeys, secret) ? a->v[0] : NULL, secret);
+}
+
+int cli_host_remove(const struct cli_args *a)
+{
+	struct txn t;
+
+	return begin(&t, a) ?: finish(&t, a, txn_host_remove(&t, a->v[0]));
+}
+
+/* Returns 0 or the exit status. */
+static int parse_mapping(const struct cli_args *a, struct txn_mapping *m)
+{
+	struct txn_key keys[CLI_ARGS_MAX];
+	bool readonly;
+
+	if (cli_parse_keys(a, 2, keys))
+		return EXIT_USAGE;
+	for (const struct txn_key *k = keys; k < keys + a->n - 2; k++) {
+		if (!strcmp(k->name, "lun") && !m->number) {
+			m->number = k->value;
+		} else if (!strcmp(k->name, "readonly") && m->access == TXN_ACCESS_KEEP &&
+			   text_bool(k->value, &readonly)) {
+			m->access = readonly ? TXN_READ_ONLY : TXN_READ_WRITE;
+		} else {
+			cli_fail(TXN_BAD_ARGUMENT,
+				 "unexpected argument '%s=%s' (expected lun=NUMBER and "
+				 "readonly=on|off, each at most once)",
+				 k->name, k->value);
+			return EXIT_USAGE;
+		}
+	}
+	return 0;
+}
+
+int cli_lun_map(const struct cli_args *a)
+{
+	struct txn_mapping m = { .lun = a->v[0], .host = a->v[1] };
+	struct txn t;
+	const int status = parse_mapping(a, &m) ?: begin(&t, a);
+
+	return status ?: finish(&t, a, txn_lun_map(&t, &m));
+}
+
+int cli_lun_unmap(const struct cli_args *a)
+{
+	struct txn t;
+
+	return begin(&t, a) ?: finish(&t, a, txn_lun_unmap(&t, a->v[0], a->v[1]));
+}
+
+static int generate_secret(const struct cli_args *a)
+{
+	const struct txn_secret which = {
+		.owner = a->v[0], .user = a->user, .mutual = a->mutual, .owner_is_user = true
+	};
+	char secret[TXN_SECRET_LEN + 1];
+	struct txn t;
+	int status;
+
+	if (a->n > 1) {
+		cli_fail(TXN_BAD_ARGUMENT, "--generate takes no file (found '%s')", a->v[1]);
+		return EXIT_USAGE;
+	}
+	status = begin(&t, a);
+	if (status)
+		return status;
+	txn_secret_generate(secret);
+	block_signals();
+	return finish_generated(
+		&t, a, txn_secret_set(&t, &which, secret) ? txn_secret_user(&t, &which) : NULL,
+		secret);
+}
+
+static int read_secret(const struct cli_args *a)
 {
 	const struct txn_secret which = { .owner = a->v[0], .user = a->user, .mutual = a->mutual };
 	struct txn t;
@@ -294,4 +423,9 @@ int cli_secret_set(const struct cli_args *a)
 	explicit_bzero(secret, strlen(secret));
 	free(secret);
 	return status;
+}
+
+int cli_secret_set(const struct cli_args *a)
+{
+	return a->generate ? generate_secret(a) : read_secret(a);
 }

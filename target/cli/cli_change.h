@@ -16,7 +16,7 @@ enum { CLI_ARGS_MAX = 64 };
 /* What is on the command line. */
 struct cli_args {
 	const char *socket;
-	bool json, dry_run, force, mutual;
+	bool json, dry_run, force, mutual, generate;
 	bool temporary, no_wait, no_snapshot, readonly;
 	const char *user, *target, *since; /* as typed; NULL: not given */
 	char **v;			   /* what follows the name of the command */
@@ -31,7 +31,8 @@ typedef int cli_change_fn(const struct cli_args *args);
 
 cli_change_fn cli_lun_add, cli_lun_resize, cli_lun_offline, cli_lun_online, cli_lun_remove;
 cli_change_fn cli_target_add, cli_target_remove, cli_initiator_allow, cli_initiator_deny;
-cli_change_fn cli_secret_set;
+cli_change_fn cli_lun_set, cli_lun_map, cli_lun_unmap, cli_target_set;
+cli_change_fn cli_host_add, cli_host_set, cli_host_remove, cli_secret_set;
 
 /* Splits the KEY=VALUE arguments from a->v[first] on, in place. Returns 0 or the exit status. */
 int cli_parse_keys(const struct cli_args *a, int first, struct txn_key *keys);

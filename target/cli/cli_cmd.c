@@ -7,6 +7,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "target/cli/cli_config.h"
 #include "target/cli/cli_show.h"
 #include "target/cli/cli_snapshot.h"
 #include "target/cli/cli_stream.h"
@@ -119,6 +120,8 @@ const struct cli_opt cli_opts[] = {
 	  "snapshot clone: where to add the LUN (default: the origin's target)" },
 	{ "readonly", 268, OPT_READONLY, NULL, value_true, NULL, NULL,
 	  "snapshot clone: serve the snapshot read-only, without a copy if it is a file" },
+	{ "generate", 269, OPT_GENERATE, NULL, value_true, NULL, NULL,
+	  "secret set, host add: make a random CHAP secret that Windows accepts, and print it" },
 	{ NULL },
 };
 
@@ -136,6 +139,16 @@ static bool request_session(json_t *rq, char **v, int n)
 	if (n > 1)
 		json_object_set_new(rq, "target", json_string(v[1]));
 	return json_object_size(rq) == (size_t)n;
+}
+
+static bool request_target(json_t *rq, char **v, int n)
+{
+	return !json_object_set_new(rq, "target", json_string(v[0]));
+}
+
+static bool request_host(json_t *rq, char **v, int n)
+{
+	return !json_object_set_new(rq, "host", json_string(v[0]));
 }
 
 static bool request_gateway(json_t *rq, char **v, int n)
@@ -165,6 +178,8 @@ const struct cli_cmd cli_cmds[] = {
 	{ "session list", LUN_NONE, 0, false, false, "list the sessions", cli_show_sessions },
 	{ "lun list", LUN_OPTIONAL, 0, false, false, "list the LUNs with their state and counters",
 	  cli_show_luns },
+	{ "lun show", LUN_NEEDED, .help = "show a LUN's identity and settings, and who sees it",
+	  .show = cli_show_lun, .example = "lun show csv1" },
 	{ "lun recover", LUN_NEEDED, 0, false, false, "return a failed or shrunk LUN to service",
 	  cli_show_recovered, .unsought = true },
 	{ "lun adopt", LUN_NEEDED, 0, false, false,
@@ -172,8 +187,16 @@ const struct cli_cmd cli_cmds[] = {
 	  cli_show_recovered, .unsought = true },
 	{ "lun add", .opts = CHANGE, .change = cli_lun_add, .args = "TARGET NAME KEY=VALUE...",
 	  .min = 2, .max = CLI_ARGS_MAX, .help = "add a LUN; example keys: path=csv2.img size=1T" },
+	{ "lun set", .opts = CHANGE, .change = cli_lun_set, .args = "LUN KEY=VALUE...", .min = 2,
+	  .max = CLI_ARGS_MAX, .help = "change keys of a LUN; KEY= restores the default",
+	  .example = "lun set csv1 iops=5000 snapshots.every=1h" },
+	{ "lun map", .opts = CHANGE, .change = cli_lun_map, .args = "LUN HOST [KEY=VALUE...]",
+	  .min = 2, .max = 4, .help = "let a host or group see a LUN; keys: lun=NUMBER readonly=on",
+	  .example = "lun map csv1 backup lun=0 readonly=on" },
+	{ "lun unmap", .opts = CHANGE, .change = cli_lun_unmap, .args = "LUN HOST", .min = 2,
+	  .max = 2, .help = "hide a LUN from a host or group", .example = "lun unmap csv1 backup" },
 	{ "lun resize", .opts = CHANGE, .change = cli_lun_resize, .args = "LUN [SIZE]", .min = 1,
-	  .max = 2, .help = "grow a LUN to SIZE, or to the size of its backing store" },
+	  .max = 2, .help = "grow a LUN to SIZE, by +SIZE, or to the size of its backing store" },
 	{ "lun offline", .opts = CHANGE, .change = cli_lun_offline, .args = "LUN", .min = 1,
 	  .max = 1, .help = "take a LUN offline and close its backing store" },
 	{ "lun online", .opts = CHANGE, .change = cli_lun_online, .args = "LUN", .min = 1, .max = 1,
@@ -201,20 +224,45 @@ const struct cli_cmd cli_cmds[] = {
 	  .help = "apply a stream to the copy in FILE; needs no daemon" },
 	{ "snapshot base", .change = cli_snapshot_base, .args = "FILE", .min = 1, .max = 1,
 	  .help = "print which snapshot the copy in FILE equals, for --since" },
+	{ "target list", .help = "list the targets with their ACLs and CHAP settings",
+	  .show = cli_show_targets, .example = "target list" },
+	{ "target show", .request = request_target, .args = "TARGET", .min = 1, .max = 1,
+	  .help = "show a target's ACL, and its LUNs with their backing stores",
+	  .show = cli_show_target, .example = "target show cluster1" },
 	{ "target add", .opts = CHANGE, .change = cli_target_add, .args = "TARGET KEY=VALUE...",
 	  .min = 1, .max = CLI_ARGS_MAX,
 	  .help = "add a target; example key: initiators=NAME,NAME" },
+	{ "target set", .opts = CHANGE, .change = cli_target_set, .args = "TARGET KEY=VALUE...",
+	  .min = 2, .max = CLI_ARGS_MAX,
+	  .help = "change keys of a target; KEY= restores the default",
+	  .example = "target set cluster1 networks=192.0.2.0/24" },
 	{ "target remove", .opts = CHANGE, .force = true, .change = cli_target_remove,
 	  .args = "TARGET", .min = 1, .max = 1,
 	  .help = "remove a target and its LUNs, but keep their backing stores" },
+	{ "host list", .help = "list the hosts with their initiators, CHAP settings and limits",
+	  .show = cli_show_hosts, .example = "host list" },
+	{ "host show", .request = request_host, .args = "HOST", .min = 1, .max = 1,
+	  .help = "show a host or the hosts of a group, and the LUNs that they see",
+	  .show = cli_show_host, .example = "host show hv1" },
+	{ "host add", .opts = CHANGE | OPT_GENERATE, .change = cli_host_add,
+	  .args = "NAME KEY=VALUE...", .min = 1, .max = CLI_ARGS_MAX,
+	  .help = "add a host; example keys: initiators=IQN group=NAME",
+	  .example = "host add hv3 initiators=iqn.1991-05.com.microsoft:hv3 --generate" },
+	{ "host set", .opts = CHANGE, .change = cli_host_set, .args = "HOST KEY=VALUE...", .min = 2,
+	  .max = CLI_ARGS_MAX, .help = "change keys of a host; KEY= restores the default",
+	  .example = "host set backup bandwidth=200M" },
+	{ "host remove", .opts = CHANGE, .change = cli_host_remove, .args = "HOST", .min = 1,
+	  .max = 1, .help = "remove a host, also from all ACLs", .example = "host remove hv3" },
+	{ "portal list", .help = "list the addresses on which the daemon listens",
+	  .show = cli_show_portals, .example = "portal list" },
 	{ "initiator allow", .opts = CHANGE, .change = cli_initiator_allow,
 	  .args = "TARGET INITIATOR|HOST", .min = 2, .max = 2,
 	  .help = "add a host to the target's ACL" },
 	{ "initiator deny", .opts = CHANGE, .change = cli_initiator_deny,
 	  .args = "TARGET INITIATOR|HOST", .min = 2, .max = 2,
 	  .help = "remove a host from the target's ACL and close its sessions" },
-	{ "secret set", .opts = CHANGE | OPT_USER | OPT_MUTUAL, .change = cli_secret_set,
-	  .args = "TARGET|HOST [FILE]", .min = 1, .max = 2,
+	{ "secret set", .opts = CHANGE | OPT_USER | OPT_MUTUAL | OPT_GENERATE,
+	  .change = cli_secret_set, .args = "TARGET|HOST [FILE]", .min = 1, .max = 2,
 	  .help = "set a CHAP secret, from a file, standard input or a prompt" },
 	{ "token create", .change = cli_token_create, .args = "NAME KEY=VALUE...", .min = 1,
 	  .max = CLI_ARGS_MAX,

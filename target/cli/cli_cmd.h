@@ -30,6 +30,7 @@ enum cli_opt_bit {
 	OPT_NO_SNAPSHOT = 1 << 13,
 	OPT_TARGET = 1 << 14,
 	OPT_READONLY = 1 << 15,
+	OPT_GENERATE = 1 << 16,
 };
 
 struct cli_opt {
@@ -67,7 +68,7 @@ struct cli_cmd {
 };
 
 /* Both end with a row without a name, which the maximum counts, too. */
-enum { CLI_OPTS_MAX = 32, CLI_CMDS_MAX = 64 };
+enum { CLI_OPTS_MAX = 32, CLI_CMDS_MAX = 96 };
 extern const struct cli_opt cli_opts[];
 extern const struct cli_cmd cli_cmds[];
 

@@ -392,6 +392,9 @@ static const struct cli_column lun_cols[] = {
 	{ "CONFLICTS", "counters.conflicts", CLI_COUNT, 7 },
 	{ "PR", "pr", CLI_PR, 3 },
 	{ "KEYS", "pr", CLI_KEYS, 3 },
+	{ "MAX IOPS", "limits.iops", CLI_LIMIT, 9, true },
+	{ "MAX BANDWIDTH", "limits.bandwidth", CLI_DISK, 9, true },
+	{ "BACKING STORE", "backing_store", CLI_PATH, 9, true },
 };
 
 static void show_backing_files(FILE *out, json_t *l)

@@ -121,6 +121,11 @@ static void put_list(json_t *list, char *buf, size_t size)
 			n += (size_t)snprintf(buf + n, size - n, "%s", i ? ", " : "");
 		cli_text(v, CLI_TEXT, buf + n, size - n);
 		n += strlen(buf + n);
+		/* Say how much is missing, instead of ending within an item. */
+		if (n > size - size / 4 && i + 1 < json_array_size(list)) {
+			snprintf(buf + n, size - n, " and %zu more", json_array_size(list) - i - 1);
+			break;
+		}
 	}
 }
 
@@ -130,6 +135,10 @@ const char *cli_text(json_t *value, enum cli_format format, char *buf, size_t si
 	if (!value || json_is_null(value))
 		return buf;
 	switch (format) {
+	case CLI_LIMIT:
+		if (!json_integer_value(value))
+			return buf;
+		break;
 	case CLI_DISK:
 		if (!json_integer_value(value))
 			return buf;
@@ -191,7 +200,7 @@ static unsigned width_of(const char *s)
 static bool right_aligned(enum cli_format f)
 {
 	return f == CLI_SIZE || f == CLI_DISK || f == CLI_COUNT || f == CLI_KEYS || f == CLI_CPU ||
-	       f == CLI_LATENCY;
+	       f == CLI_LATENCY || f == CLI_LIMIT;
 }
 
 /* Where the character after n others begins. */
@@ -207,14 +216,15 @@ static const char *behind(const char *s, unsigned n)
  * Shortens a text that is wider than its column. In the name of a target or an initiator the part
  * behind the colon says most: "..mple:cluster1", "..hv1.contoso.c..".
  */
-static const char *shorten(const char *s, unsigned width, char *buf, size_t size)
+static const char *shorten(const char *s, enum cli_format format, unsigned width, char *buf,
+			   size_t size)
 {
 	static const char gap[] = "..";
 	const unsigned n = sizeof(gap) - 1;
 	const char *own = strchr(s, ':') ? strchr(s, ':') + 1 : s;
 	const char *from = behind(s, width_of(s) - (width - n));
 
-	if (own > s && own >= from)
+	if (format == CLI_PATH || (own > s && own >= from))
 		snprintf(buf, size, "%s%s", gap, from);
 	else if (own > s)
 		snprintf(buf, size, "%s%.*s%s", gap, (int)(behind(own, width - 2 * n) - own), own,
@@ -262,7 +272,8 @@ bool cli_terminal(unsigned *columns, unsigned *lines)
 
 static unsigned narrowest(const struct cli_column *c, unsigned width)
 {
-	return c->format == CLI_NAME && width > NAME_MIN ? NAME_MIN : width;
+	return (c->format == CLI_NAME || c->format == CLI_PATH) && width > NAME_MIN ? NAME_MIN
+										    : width;
 }
 
 /*
@@ -310,7 +321,7 @@ static void put_row(FILE *out, const char *indent, const struct cli_column *cols
 		if (row)
 			s = cli_text(cli_at(row, cols[c].path), cols[c].format, cell, sizeof(cell));
 		if (width_of(s) > width[c])
-			s = shorten(s, width[c], shorter, sizeof(shorter));
+			s = shorten(s, cols[c].format, width[c], shorter, sizeof(shorter));
 		put_cell(out, s, width[c], right_aligned(cols[c].format), c + 1 == last);
 	}
 }

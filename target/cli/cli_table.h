@@ -14,6 +14,8 @@ enum { CLI_CELL_MAX = 512, CLI_COLUMNS_MAX = 32 };
 enum cli_format {
 	CLI_TEXT,    /* by the type: string, number, yes or no, a list; null is "-" */
 	CLI_NAME,    /* the same; a table may shorten it */
+	CLI_PATH,    /* the same, but it keeps its end */
+	CLI_LIMIT,   /* a number; "-" for 0, which is no limit */
 	CLI_SIZE,    /* bytes: 512, 4K, 1.5G, 1T */
 	CLI_DISK,    /* the size of a disk; "-" for 0, when it is not open */
 	CLI_COUNT,   /* a number, aligned right */

@@ -214,6 +214,9 @@ struct config *config_share(const struct config *c);
 bool config_is_open(const struct config *c, const struct config_target *t);
 /* Prints a line for each target that is open, as config_load() does. */
 void config_warn_open(const struct config *c, FILE *errors);
+enum { WINDOWS_SECRET_MAX = 16 /* bytes */, WINDOWS_LUN_MAX = 254 };
+/* The same for what a Windows host in a target's ACL cannot use. Its name gives it away. */
+void config_warn_windows(const struct config *c, FILE *errors);
 /* The portal of that name, or NULL. */
 const struct config_portal *config_portal_named(const struct config *c, const char *name);
 /* Whether a portal has this group. */

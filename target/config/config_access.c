@@ -109,7 +109,7 @@ static bool may_write(const struct config_target *t, const struct login_grant *g
 {
 	bool writable = false;
 
-	if (g && g->nluns) {
+	if (g && g->luns) {
 		for (unsigned i = 0; i < g->nluns; i++)
 			writable |= !g->luns[i].readonly &&
 				    !t->luns[config_lun_index(t, g->luns[i].name, i)].readonly;
@@ -171,6 +171,81 @@ void config_warn_open(const struct config *c, FILE *errors)
 		fprintf(errors, "networks or auth%s; if everybody is meant: initiators: [\"*\"])\n",
 			t->auth.optional ? " that is not optional" : "");
 	}
+}
+
+/* ---- Windows --------------------------------------------------------------------------------- */
+
+static bool any_windows(char *const *initiators, unsigned n)
+{
+	for (unsigned i = 0; i < n; i++)
+		if (strstr(initiators[i], "com.microsoft"))
+			return true;
+	return false;
+}
+
+/* What the Windows hosts of a target get. */
+struct windows_use {
+	bool any, target_auth;
+	const char *high_lun; /* the name of a LUN whose number is too high for one, or NULL */
+};
+
+static void note_use(struct windows_use *u, const struct config_target *t,
+		     const struct login_grant *g, bool target_auth)
+{
+	u->any = true;
+	u->target_auth |= target_auth;
+	/* Both lists are sorted by number. */
+	if (g && g->nluns && g->luns[g->nluns - 1].lun > WINDOWS_LUN_MAX)
+		u->high_lun = g->luns[g->nluns - 1].name;
+	if (!(g && g->luns) && t->nluns && t->luns[t->nluns - 1].lun > WINDOWS_LUN_MAX)
+		u->high_lun = t->luns[t->nluns - 1].name;
+}
+
+static void warn_secret(const struct config *c, unsigned line, const char *whose,
+			const struct login_auth *auth, FILE *errors)
+{
+	if (strlen(auth->secret) > WINDOWS_SECRET_MAX ||
+	    strlen(auth->mutual_secret) > WINDOWS_SECRET_MAX)
+		fprintf(errors,
+			"%s:%u: warning: Windows hosts cannot use a CHAP secret of %s (expected at "
+			"most %d bytes; 'holdfast secret set --generate' makes one)\n",
+			c->file, line, whose, WINDOWS_SECRET_MAX);
+}
+
+void config_warn_windows(const struct config *c, FILE *errors)
+{
+	bool any = false;
+
+	for (const struct config_target *t = c->targets; t && t < c->targets + c->ntargets; t++) {
+		struct windows_use u = { .any = false };
+
+		if (any_windows(t->initiators, t->ninitiators))
+			note_use(&u, t, NULL, true);
+		for (unsigned i = 0; t->nhosts && i < c->nhosts; i++) {
+			const struct login_host *h = &c->hosts[i];
+			const struct login_grant *g = any_windows(h->initiators, h->ninitiators)
+							      ? access_grant(t->hosts, t->nhosts, h)
+							      : NULL;
+
+			if (g)
+				note_use(&u, t, g, !h->auth.user[0]);
+		}
+		if (u.target_auth)
+			warn_secret(c, t->line, t->name, &t->auth, errors);
+		if (u.high_lun)
+			fprintf(errors,
+				"%s:%u: warning: Windows hosts cannot see LUN %s (expected a "
+				"number "
+				"of at most %d; 'holdfast lun map' gives a host its own)\n",
+				c->file, t->line, u.high_lun, WINDOWS_LUN_MAX);
+		any |= u.any;
+	}
+	for (unsigned i = 0; i < c->nhosts; i++)
+		if (any_windows(c->hosts[i].initiators, c->hosts[i].ninitiators))
+			warn_secret(c, c->hosts[i].line, c->hosts[i].name, &c->hosts[i].auth,
+				    errors);
+	if (any)
+		warn_secret(c, 1, "discovery_auth", &c->discovery_auth, errors);
 }
 
 /* ---- hosts ----------------------------------------------------------------------------------- */

@@ -21,6 +21,8 @@ static void own_list(const struct schema_key *k, void *section)
 	char **list = field(section, k->offset);
 	char *from = *list;
 
+	if (!from)
+		return;
 	*list = must_alloc(n, k->sub->size);
 	if (n)
 		memcpy(*list, from, n * k->sub->size);
@@ -118,7 +120,7 @@ static bool same_list(const struct schema_key *k, const void *a, const void *b)
 	const unsigned n = *(unsigned *)field(a, k->count);
 	const char *x = *(char **)field(a, k->offset), *y = *(char **)field(b, k->offset);
 
-	if (n != *(unsigned *)field(b, k->count))
+	if (n != *(unsigned *)field(b, k->count) || (k->empty_differs && !x != !y))
 		return false;
 	for (unsigned i = 0; i < n; i++) {
 		if (k->type == SCHEMA_STRINGS

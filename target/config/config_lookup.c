@@ -6,6 +6,7 @@
 
 #include "scsi/wire.h"
 #include "target/base/mutate.h"
+#include "target/iscsi/name.h"
 
 const struct config_target *config_target_named(const struct config *c, const char *name,
 						unsigned hint)
@@ -64,6 +65,51 @@ bool config_only_witnesses(const struct config_target *t)
 }
 
 /* ---- access ---------------------------------------------------------------------------------- */
+
+bool config_has_acl(const struct config_target *t)
+{
+	return t->nhosts || t->ninitiators;
+}
+
+unsigned config_initiators_listed(const struct config_target *t, const struct login_host *h)
+{
+	char name[ISCSI_NAME_MAX + 1];
+	unsigned listed = 0;
+
+	for (unsigned i = 0; i < h->ninitiators; i++) {
+		bool matches = false;
+
+		name_sample(h->initiators[i], name);
+		for (unsigned k = 0; k < t->ninitiators && !matches; k++)
+			matches = name_match(t->initiators[k], name);
+		listed += matches;
+	}
+	return listed;
+}
+
+bool config_grant_shows(const struct login_grant *g, const struct config_lun *l,
+			struct login_lun *how)
+{
+	if (!g->luns) {
+		*how = (struct login_lun){ l->name, l->lun, g->readonly };
+		return true;
+	}
+	for (unsigned i = 0; i < g->nluns; i++) {
+		if (!strcmp(g->luns[i].name, l->name)) {
+			*how = g->luns[i];
+			return true;
+		}
+	}
+	return false;
+}
+
+const struct login_host *config_host_named(const struct config *c, const char *name)
+{
+	for (unsigned i = 0; i < c->nhosts; i++)
+		if (!strcmp(c->hosts[i].name, name))
+			return &c->hosts[i];
+	return NULL;
+}
 
 const struct login_host *config_host_of(const struct config *c, const char *initiator)
 {

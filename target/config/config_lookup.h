@@ -24,6 +24,15 @@ bool config_target_is_shared(const struct config *c, const struct config_target 
 /* Whether it has LUNs, and all of them are witnesses. */
 bool config_only_witnesses(const struct config_target *t);
 
+/* Without an ACL, every initiator may log in. */
+bool config_has_acl(const struct config_target *t);
+/* How many of the host's initiator names the target's `initiators` match. */
+unsigned config_initiators_listed(const struct config_target *t, const struct login_host *h);
+/* Whether an entry of a target's `hosts` shows a LUN of that target. Only then *how is written. */
+bool config_grant_shows(const struct login_grant *g, const struct config_lun *l,
+			struct login_lun *how);
+/* The entry of `hosts` with that name, or NULL. */
+const struct login_host *config_host_named(const struct config *c, const char *name);
 /* The entry of `hosts` that an initiator belongs to, or NULL. */
 const struct login_host *config_host_of(const struct config *c, const char *initiator);
 /*

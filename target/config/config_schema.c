@@ -345,7 +345,7 @@ static const struct schema_key keys_grant[] = {
 	{ "readonly", SCHEMA_BOOL, FIELD(login_grant, readonly), .def = "off",
 	  .doc = "Refuse its writes." },
 	{ "luns", SCHEMA_LIST, FIELD(login_grant, luns),
-	  .count = offsetof(struct login_grant, nluns), .min = 1, .max = LUN_MAX + 1,
+	  .count = offsetof(struct login_grant, nluns), .empty_differs = true, .max = LUN_MAX + 1,
 	  .sub = &schema_seen, .expect = "names of LUNs, or mappings",
 	  .deftext = "all LUNs of the target", .doc = "What it sees." },
 };
@@ -660,6 +660,11 @@ static const struct schema *const sections[] = {
 };
 
 /* ---- lookup ---- */
+
+const struct schema *config_host_schema(void)
+{
+	return &schema_host;
+}
 
 const struct schema *config_lun_schema(void)
 {

@@ -52,11 +52,12 @@ struct schema_key {
 	 * not be closed and opened again for it.
 	 */
 	bool restart, live;
-	bool prose;	   /* a text for people: curly quotes and the like may be meant */
-	size_t offset;	   /* of the field in the section's struct, or SCHEMA_NOWHERE */
-	size_t width;	   /* of the field, bytes */
-	size_t count;	   /* SCHEMA_STRINGS, SCHEMA_LIST: offset of the `unsigned` count */
-	uint64_t min, max; /* of a number; bytes of a string; items of a list */
+	bool prose;	    /* a text for people: curly quotes and the like may be meant */
+	bool empty_differs; /* SCHEMA_LIST: an empty list is not the default, which is NULL */
+	size_t offset;	    /* of the field in the section's struct, or SCHEMA_NOWHERE */
+	size_t width;	    /* of the field, bytes */
+	size_t count;	    /* SCHEMA_STRINGS, SCHEMA_LIST: offset of the `unsigned` count */
+	uint64_t min, max;  /* of a number; bytes of a string; items of a list */
 	/* Default as written in the file. NULL: none, or described by deftext. */
 	const char *def;
 	const char *deftext; /* for people: a default that depends on other keys */
@@ -95,7 +96,8 @@ struct schema {
 };
 
 extern const struct schema config_schema; /* the whole file: struct config */
-/* The sections of a LUN, a portal and a target. */
+/* The sections of a host, a LUN, a portal and a target. */
+const struct schema *config_host_schema(void);
 const struct schema *config_lun_schema(void);
 const struct schema *config_portal_schema(void);
 const struct schema *config_target_schema(void);

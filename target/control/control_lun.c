@@ -23,7 +23,8 @@ static const char list_hint[] = "'holdfast lun list' shows targets, LUNs and the
 struct lu *control_lu_find(const char *text, json_t **error)
 {
 	const struct served *now = served();
-	const struct node *node = NULL;
+	const struct config_target *target;
+	const struct node *node;
 	struct lu *lu;
 	size_t len;
 	unsigned lun;
@@ -37,14 +38,10 @@ struct lu *control_lu_find(const char *text, json_t **error)
 			"no LUN \"%.300s\" (expected TARGET/LUN, or the name of a LUN)", text);
 		return NULL;
 	}
-	for (unsigned i = 0; i < now->nnodes && !node; i++)
-		if (strlen(now->nodes[i]->name) == len && !memcmp(now->nodes[i]->name, text, len))
-			node = now->nodes[i];
-	if (!node) {
-		*error = control_error("not_found", list_hint, "no target \"%.*s\"",
-				       len > 300 ? 300 : (int)len, text);
+	target = control_target_find(now->cfg, text, len, error);
+	if (!target)
 		return NULL;
-	}
+	node = served_node(now, target->name, (unsigned)(target - now->cfg->targets));
 	lu = lun_map_find(node_map(node), lun);
 	if (!lu)
 		*error = control_error("not_found", list_hint, "target %s has no LUN %.20s",

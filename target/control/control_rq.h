@@ -30,7 +30,7 @@ struct control_request {
 	json_int_t tsih;       /* 0: not given */
 	const char *initiator; /* names; borrowed, or NULL */
 	const char *target;
-	const char *gateway;
+	const char *gateway, *host;
 	const char *snapshot, *clone, *base;
 	json_int_t job;	  /* 0: not given */
 	json_t *luns;	  /* an array; borrowed */
@@ -75,6 +75,7 @@ enum control_arg {
 	ARG_CLONE = 1 << 20,
 	ARG_JOB = 1 << 21,
 	ARG_BASE = 1 << 22,
+	ARG_HOST = 1 << 28,
 };
 
 struct control_cmd {
@@ -131,6 +132,17 @@ json_t *control_session_list(struct control_request *rq);
 json_t *control_session_close(struct control_request *rq);
 
 json_t *control_reload(struct control_request *rq); /* control_reload.c */
+
+/* About the configuration (control_config.c). */
+json_t *control_target_list(struct control_request *rq);
+json_t *control_target_show(struct control_request *rq);
+json_t *control_host_list(struct control_request *rq);
+json_t *control_host_show(struct control_request *rq);
+json_t *control_portal_list(struct control_request *rq);
+json_t *control_lun_show(struct control_request *rq);
+/* Finds a target by len bytes of its full or short name. NULL: not found, and *error is set. */
+const struct config_target *control_target_find(const struct config *cfg, const char *text,
+						size_t len, json_t **error);
 
 /* About LUNs (control_lun.c). */
 json_t *control_lun_list(struct control_request *rq);

@@ -49,13 +49,22 @@ static bool is_meant(const struct control_request *rq, json_t *session)
 
 json_t *control_session_close(struct control_request *rq)
 {
-	json_t *all, *list, *s, *closed;
+	json_t *all, *list, *s, *closed, *error;
 	struct close_these these = { NULL, 0 };
 	size_t i;
 
 	if (!rq->tsih && !rq->initiator)
 		return control_error("bad_request", NULL,
 				     "session close needs \"initiator\" or \"tsih\"");
+	if (rq->target) {
+		const struct config_target *t =
+			control_target_find(daemon_cfg(), rq->target, strlen(rq->target), &error);
+
+		if (t)
+			rq->target = t->name;
+		else
+			json_decref(error); /* it has no sessions either */
+	}
 	all = query_sessions_json();
 	list = json_object_get(all, "sessions");
 	these.ids = calloc(json_array_size(list) + 1, sizeof(*these.ids));

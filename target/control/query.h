@@ -145,6 +145,8 @@ json_t *query_history_json(const struct lu *only, uint64_t last);
 
 /* Identifies a LU, with the same three members everywhere. A new object. */
 json_t *query_lu_json(const struct lu *lu);
+/* "backing_store": its path, POOL/[NAMESPACE/]IMAGE, or null. l may be NULL. */
+void query_put_store(json_t *o, const struct config_lun *l);
 /* "why": what exactly keeps it from being opened, or null. */
 void query_put_why(json_t *o, const struct lu *lu);
 

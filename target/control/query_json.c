@@ -536,6 +536,15 @@ static json_t *backing_json(const struct backend *be)
 	return a;
 }
 
+void query_put_store(json_t *o, const struct config_lun *l)
+{
+	json_object_set_new(o, "backing_store",
+			    l && l->image
+				    ? json_sprintf("%s/%s%s%s", l->pool, l->rbd_namespace ?: "",
+						   l->rbd_namespace ? "/" : "", l->image)
+				    : json_text(l ? l->path : NULL));
+}
+
 static json_t *lu_json(const struct query_lu *q)
 {
 	const struct lu *lu = q->lu;
@@ -551,6 +560,7 @@ static json_t *lu_json(const struct query_lu *q)
 	put_identity(o, lu_known(lu));
 	json_put_string(o, "backend", l ? l->backend : NULL);
 	json_put_string(o, "path", l ? l->path : NULL);
+	query_put_store(o, l);
 	json_object_set_new(o, "backing", backing_json(lu->be));
 	/* `about` is being written while the LUN is opened. */
 	put_engine(o, __atomic_load_n(&lu->be->busy, __ATOMIC_ACQUIRE) ? "" : lu->be->about);

@@ -111,7 +111,7 @@ struct login_lun {
 struct login_grant {
 	char *name;
 	bool readonly;
-	struct login_lun *luns; /* none: all of the target, with their own numbers */
+	struct login_lun *luns; /* NULL: all of the target, with their own numbers */
 	unsigned nluns;
 	unsigned line;
 };

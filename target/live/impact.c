@@ -56,7 +56,7 @@ static void emit(const struct run *r, struct impact effect)
 
 static void view_make(struct view *v, const struct config_target *t, const struct login_grant *g)
 {
-	const bool own = g && g->nluns;
+	const bool own = g && g->luns;
 	const unsigned n = own ? g->nluns : t->nluns;
 
 	/* Both lists are sorted by number. */

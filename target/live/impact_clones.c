@@ -134,15 +134,13 @@ static const struct access *access_of(struct viewer *v, const struct config_targ
 static int number_for(struct viewer *v, const struct disk *d)
 {
 	const struct access *a = d && d->l->online ? access_of(v, d->t) : NULL;
+	struct login_lun how;
 
 	if (!a || a->refused)
 		return HIDDEN;
-	if (!a->grant || !a->grant->nluns)
+	if (!a->grant)
 		return d->l->lun;
-	for (unsigned i = 0; i < a->grant->nluns; i++)
-		if (!strcmp(a->grant->luns[i].name, d->l->name))
-			return a->grant->luns[i].lun;
-	return HIDDEN;
+	return config_grant_shows(a->grant, d->l, &how) ? how.lun : HIDDEN;
 }
 
 /* A disk that an initiator sees in the next configuration. */

@@ -304,8 +304,10 @@ static enum reload_end reload_locked(struct reload *r)
 		return refuse(r, RELOAD_FAILED, "out of memory");
 	cfg = config_load(r->file ? r->file : daemon_cfg()->file,
 			  daemon_cfg()->failover ? CONFIG_FAILOVER : 0, f);
-	if (cfg)
+	if (cfg) {
 		config_warn_open(cfg, f);
+		config_warn_windows(cfg, f);
+	}
 	fclose(f);
 	if (cfg)
 		return run(r, cfg, said);

@@ -73,19 +73,19 @@ static struct lun_map *map_make(const struct config *cfg, const struct config_ta
 static struct lun_map *view_make(const struct lun_map *all, const struct config_target *t,
 				 const struct login_grant *g)
 {
-	unsigned n = g->nluns ? g->nluns : t->nluns;
+	unsigned n = g->luns ? g->nluns : t->nluns;
 	uint16_t *luns = calloc(n + 1, sizeof(*luns));
 	struct lun_map *m;
 
 	if (!luns)
 		return NULL;
 	for (unsigned i = 0; i < n; i++)
-		luns[i] = g->nluns ? g->luns[i].lun : t->luns[i].lun;
+		luns[i] = g->luns ? g->luns[i].lun : t->luns[i].lun;
 	m = lun_map_new(t->name, all->scsi.tpgts, all->scsi.ntpgts, luns, n);
 	free(luns);
 	for (unsigned i = 0; m && i < n; i++) {
-		m->lus[i] = all->lus[g->nluns ? config_lun_index(t, g->luns[i].name, i) : (int)i];
-		m->readonly[i] = g->nluns ? g->luns[i].readonly : g->readonly;
+		m->lus[i] = all->lus[g->luns ? config_lun_index(t, g->luns[i].name, i) : (int)i];
+		m->readonly[i] = g->luns ? g->luns[i].readonly : g->readonly;
 	}
 	return m;
 }
@@ -99,7 +99,7 @@ static bool views_make(struct lun_map *all, const struct config_target *t)
 	for (all->nhosts = 0; all->nhosts < t->nhosts; all->nhosts++) {
 		const struct login_grant *g = &t->hosts[all->nhosts];
 
-		if (!g->nluns && !g->readonly)
+		if (!g->luns && !g->readonly)
 			continue;
 		all->hosts[all->nhosts] = view_make(all, t, g);
 		if (!all->hosts[all->nhosts])

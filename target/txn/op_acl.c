@@ -26,24 +26,6 @@ struct who {
 
 /* ---- evaluation ------------------------------------------------------------------------------ */
 
-/* Returns NULL with t->error set. */
-static struct config *parse(struct txn *t)
-{
-	char *said = NULL;
-	size_t len = 0;
-	FILE *errors = open_memstream(&said, &len);
-	struct config *cfg;
-
-	if (!errors)
-		abort();
-	cfg = config_parse(t->file.path, t->edit.text.data, t->edit.text.len, errors);
-	(void)fclose(errors);
-	if (!cfg)
-		txn_fail_details(&t->error, TXN_INVALID, NULL, txn_lines(said));
-	free(said);
-	return cfg;
-}
-
 static struct access access_of(const struct config *cfg, const struct who *w, const char *name)
 {
 	return config_admit(cfg, &cfg->targets[w->target], name, NULL, NULL);
@@ -170,7 +152,7 @@ static const char *admitted_by(const struct who *w, const char *pattern)
 /* Whether the target has no list of those who may log in, and so everybody may. */
 static bool is_open(const struct config *cfg, const struct who *w)
 {
-	return !cfg->targets[w->target].ninitiators && !cfg->targets[w->target].nhosts;
+	return !config_has_acl(&cfg->targets[w->target]);
 }
 
 /* ---- operations ------------------------------------------------------------------------------ */
@@ -216,7 +198,7 @@ static bool allow(struct txn *t, const yaml_node_t *target, struct who *w)
 	item = json_string(w->name);
 	if (!item)
 		return txn_fail(&t->error, TXN_BAD_ARGUMENT, "the name is not valid UTF-8");
-	w->after = txn_append(t, target, key_of(w), item) ? parse(t) : NULL;
+	w->after = txn_append(t, target, key_of(w), item) ? txn_parse(t) : NULL;
 	found = w->after ? find_initiator(w, bypasses_secret) : NULL;
 	if (found && !t->options.force)
 		return txn_fail_advice(
@@ -239,7 +221,7 @@ static bool drop(struct txn *t, const yaml_node_t *target, struct who *w)
 	if (!(last ? edit_unset(&t->edit, target, key_of(w))
 		   : edit_drop(&t->edit, target, key_of(w), (unsigned)position(w))))
 		return txn_edited(t, false);
-	w->after = parse(t);
+	w->after = txn_parse(t);
 	if (w->after && is_open(w->after, w))
 		return txn_fail_advice(&t->error, TXN_REFUSED,
 				       "allow another one first, or remove the target",
@@ -283,7 +265,7 @@ static bool run(struct txn *t, const char *target_name, const char *name,
 		bool (*op)(struct txn *t, const yaml_node_t *target, struct who *w))
 {
 	const yaml_node_t *target = txn_find_target(t, target_name);
-	struct who w = { .target_name = target_name, .before = target ? parse(t) : NULL };
+	struct who w = { .target_name = target_name, .before = target ? txn_parse(t) : NULL };
 	bool ok;
 
 	if (!w.before)

@@ -57,8 +57,6 @@ static bool is_unservable(struct txn *t, const char *advice)
 
 /* ---- add ------------------------------------------------------------------------------------- */
 
-enum { WINDOWS_LUN_MAX = 254 };
-
 /* The highest LUN number of the target, plus one. */
 static unsigned after_highest(const struct txn *t, const yaml_node_t *target)
 {
@@ -89,9 +87,6 @@ static bool choose_number(struct txn *t, const yaml_node_t *target, unsigned *nu
 		txn_error_free(&t->error);
 		*number = after_highest(t, target);
 	}
-	if (*number > WINDOWS_LUN_MAX)
-		txn_note(t, "its number is %u; Windows sees LUNs only up to %d", *number,
-			 WINDOWS_LUN_MAX);
 	return !t->error.kind;
 }
 
@@ -130,6 +125,7 @@ bool txn_lun_add(struct txn *t, const char *target, const char *name, const stru
 	}
 	if (!numbered && !choose_number(t, map, &number))
 		return false;
+	txn_note_number(t, number);
 	t->goal = (struct txn_goal){ .lun = must_strdup(name),
 				     .must_serve = !t->options.force,
 				     .keep = t->options.force ? NULL : keep_added };
@@ -215,6 +211,31 @@ bool txn_lun_clone(struct txn *t, const struct txn_clone *c)
 	return added;
 }
 
+/* ---- set ------------------------------------------------------------------------------------- */
+
+bool txn_lun_set(struct txn *t, const char *lun, const struct txn_key *keys, unsigned nkeys)
+{
+	static const struct txn_key fixed[] = {
+		{ "name", "use 'holdfast lun rename'" },
+		{ "size", "use 'holdfast lun resize'" },
+		{ "online", "use 'holdfast lun offline' or 'holdfast lun online'" },
+		{ NULL },
+	};
+	struct txn_lun l;
+	uint64_t number;
+
+	if (!txn_find_lun(t, lun, &l))
+		return false;
+	t->goal = (struct txn_goal){ .lun = must_strdup(l.name),
+				     .must_serve = !t->options.force,
+				     .must_finish = true,
+				     .keep = t->options.force ? NULL : keep_added };
+	for (unsigned i = 0; i < nkeys; i++)
+		if (!strcmp(keys[i].name, "lun") && text_number(keys[i].value, &number))
+			txn_note_number(t, (unsigned)number);
+	return txn_set_keys(t, l.map, fixed, keys, nkeys);
+}
+
 /* ---- resize ---------------------------------------------------------------------------------- */
 
 static bool adopt_backend_size(struct txn *t, const char *lun)
@@ -269,23 +290,51 @@ static bool check_grown_by_owner(struct txn *t, const char *name, uint64_t *ther
 	return !t->error.kind;
 }
 
+/*
+ * Adds the LUN's size to *bytes. The configured size comes first, so that the same command gives
+ * the same result on each gateway.
+ */
+static bool add_present_size(struct txn *t, const struct txn_lun *l, uint64_t *bytes)
+{
+	const char *configured = txn_text(t, l->map, "size");
+	uint64_t now = 0;
+
+	if (!configured || !text_size(configured, &now)) {
+		json_t *status = txn_request_lun(t, "lun list", l->name, &t->error);
+
+		now = size_of(status);
+		json_decref(status);
+	}
+	if (!now)
+		return txn_fail_advice(&t->error, TXN_REFUSED, "give the new size without '+'",
+				       "LUN %s is not open, so its size is not known", l->name);
+	return !__builtin_add_overflow(*bytes, now, bytes) ||
+	       txn_fail(&t->error, TXN_BAD_ARGUMENT, "the size is too large");
+}
+
 bool txn_lun_resize(struct txn *t, const char *lun, const char *size)
 {
 	uint64_t bytes, now, there;
 	const char *configured;
 	struct txn_lun l;
-	char meant[32];
+	char meant[32], sum[32];
+	const bool relative = size && *size == '+';
 
 	if (!size)
 		return adopt_backend_size(t, lun);
+	size += relative;
 	if (!text_size(size, &bytes))
 		return txn_fail(&t->error, TXN_BAD_ARGUMENT, "found size \"%s\" (expected %s)",
 				size,
 				text_size_meant(size, meant, sizeof(meant))
 					? meant
 					: "a number with K, M, G or T, such as 500G");
-	if (!txn_find_lun(t, lun, &l))
+	if (!txn_find_lun(t, lun, &l) || (relative && !add_present_size(t, &l, &bytes)))
 		return false;
+	if (relative) {
+		size = schema_size_text(bytes, sum, sizeof(sum));
+		txn_note(t, "the new size is %s", size);
+	}
 	t->goal = (struct txn_goal){ .lun = must_strdup(lun), .size = bytes, .keep = keep_resized };
 	if (!check_grown_by_owner(t, l.name, &there))
 		return false;
@@ -381,9 +430,10 @@ bool txn_lun_remove(struct txn *t, const char *lun)
 	if (host) {
 		txn_fail(&t->error, TXN_REFUSED, "the target's hosts give LUN %s to %s", l.name,
 			 host);
-		return txn_advise(&t->error,
-				  "take it out there in %s, run 'holdfast reload', then try again",
-				  t->file.path);
+		return txn_advise(
+			&t->error,
+			"take it out there with 'holdfast lun unmap %s %s', then try again", l.name,
+			host);
 	}
 	t->goal.must_finish = true;
 	store = txn_backing_store(t, l.map);

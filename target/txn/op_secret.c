@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Part of ops.h: sets a CHAP secret. */
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
 #include <unistd.h>
 
+#include "target/config/config.h"
 #include "target/config/config_read.h"
 #include "target/txn/txn_edit.h"
 
@@ -130,6 +132,8 @@ static const char *new_user(struct txn *t, const struct txn_secret *which)
 {
 	const char *user = txn_text(t, section(t, which), names[which->mutual].user);
 
+	if (!user && !which->user && which->owner_is_user)
+		return which->owner;
 	return which->user && user && !strcmp(which->user, user) ? NULL : which->user;
 }
 
@@ -144,10 +148,14 @@ static bool check(struct txn *t, const struct txn_secret *which, struct sharers 
 		txn_fail(&t->error, TXN_REFUSED, "%s also names a target", which->owner);
 		return txn_advise(&t->error, "change the secret in %s yourself", t->file.path);
 	}
-	if (!is_target && !is_other)
+	if (!is_other && !txn_check_unambiguous(t, which->owner, strlen(which->owner)))
+		return false;
+	if (!holder(t, which)) {
+		txn_error_free(&t->error);
 		return txn_fail(&t->error, TXN_NOT_FOUND, "%s has no target or host %s",
 				t->file.path, which->owner);
-	if (!which->user && !txn_text(t, section(t, which), n->user))
+	}
+	if (!new_user(t, which) && !txn_text(t, section(t, which), n->user))
 		return txn_fail_advice(&t->error, TXN_BAD_ARGUMENT, "name one with --user",
 				       "there is no %s yet", n->user);
 	if (sharers_find(t, which, others) && !t->options.force && !t->options.dry_run) {
@@ -184,15 +192,23 @@ bool txn_secret_set(struct txn *t, const struct txn_secret *which, const char *s
 	if (!*secret || strchr(secret, '\n'))
 		return txn_fail(&t->error, TXN_BAD_ARGUMENT,
 				"the secret is empty or has several lines (expected one line)");
+	if (strlen(secret) > WINDOWS_SECRET_MAX)
+		txn_note_add(t, "the secret has %zu bytes; Windows accepts only up to %d",
+			     strlen(secret), WINDOWS_SECRET_MAX);
 	file = txn_text(t, section(t, which), n->file);
 	if (!file)
-		return (!new_user(t, which) || set(t, which, n->user, which->user)) &&
+		return (!new_user(t, which) || set(t, which, n->user, new_user(t, which))) &&
 		       set(t, which, n->secret, secret);
 	if (!set_file(t, which, file, secret))
 		return false;
-	txn_note(t, "the secret is in %s%s%s", t->secret_file.path,
-		 *others.names ? ", and is also that of " : "", others.names);
+	txn_note_add(t, "the secret is in %s%s%s", t->secret_file.path,
+		     *others.names ? ", and is also that of " : "", others.names);
 	return true;
+}
+
+const char *txn_secret_user(struct txn *t, const struct txn_secret *which)
+{
+	return txn_text(t, section(t, which), names[which->mutual].user);
 }
 
 void txn_secret_generate(char secret[TXN_SECRET_LEN + 1])

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Part of ops.h: adds and removes targets. */
+/* Part of ops.h: adds, changes and removes targets. */
 #include "target/txn/txn_edit.h"
 
 bool txn_target_add(struct txn *t, const char *name, const struct txn_key *keys, unsigned nkeys)
@@ -27,6 +27,22 @@ bool txn_target_add(struct txn *t, const char *name, const struct txn_key *keys,
 		txn_note(t, "every host that reaches it may log in: 'holdfast initiator allow' "
 			    "restricts it");
 	return txn_append(t, t->edit.doc.root, "targets", item);
+}
+
+bool txn_target_set(struct txn *t, const char *name, const struct txn_key *keys, unsigned nkeys)
+{
+	static const char acl[] = "use 'holdfast initiator allow' and 'holdfast initiator deny'";
+	static const struct txn_key fixed[] = {
+		{ "name", "hosts know their disks by it" },
+		{ "hosts", acl },
+		{ "initiators", acl },
+		{ "luns", "use 'holdfast lun add' and 'holdfast lun remove'" },
+		{ NULL },
+	};
+	const yaml_node_t *target = txn_find_target(t, name);
+
+	t->goal.must_finish = true;
+	return target && txn_set_keys(t, target, fixed, keys, nkeys);
 }
 
 bool txn_target_remove(struct txn *t, const char *name)

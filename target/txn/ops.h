@@ -4,7 +4,8 @@
  * txn_commit(). It edits the text, or leaves it and says why in t->note, and returns true; or it
  * returns false with t->error set. holdfast(8) describes each under the command of the same name.
  *
- * Arguments are borrowed, and may be any text. `lun` is TARGET/NUMBER or the name of a LUN.
+ * Arguments are borrowed, and may be any text. `lun` is TARGET/NUMBER or the name of a LUN. A
+ * target can be given by its short name (base/lun_name.h).
  */
 #ifndef TARGET_TXN_OPS_H
 #define TARGET_TXN_OPS_H
@@ -33,13 +34,30 @@ struct txn_clone {
 /* The LUN gets the origin's block sizes and the key `origin`. */
 bool txn_lun_clone(struct txn *t, const struct txn_clone *c);
 
-/* size: such as "2T". NULL: the daemon adopts the size of the backing store, and the file stays. */
+/*
+ * The operations that set keys also take SECTION.KEY, but no secrets. An empty value removes the
+ * key or section, so that its default applies.
+ */
+bool txn_lun_set(struct txn *t, const char *lun, const struct txn_key *keys, unsigned nkeys);
+
+/*
+ * size: such as "2T", or "+1G". NULL: the daemon adopts the size of the backing store, and the file
+ * stays.
+ */
 bool txn_lun_resize(struct txn *t, const char *lun, const char *size);
 bool txn_lun_set_online(struct txn *t, const char *lun, bool online);
 bool txn_lun_remove(struct txn *t, const char *lun);
 
 bool txn_target_add(struct txn *t, const char *name, const struct txn_key *keys, unsigned nkeys);
+bool txn_target_set(struct txn *t, const char *name, const struct txn_key *keys, unsigned nkeys);
 bool txn_target_remove(struct txn *t, const char *name);
+
+/* secret: its CHAP secret, with its name as the user; or NULL. */
+bool txn_host_add(struct txn *t, const char *name, const struct txn_key *keys, unsigned nkeys,
+		  const char *secret);
+bool txn_host_set(struct txn *t, const char *name, const struct txn_key *keys, unsigned nkeys);
+/* Also removes it from the ACLs of all targets. */
+bool txn_host_remove(struct txn *t, const char *name);
 
 /* who: the name of an initiator, a pattern, or a host or group of the section `hosts`. */
 bool txn_allow(struct txn *t, const char *target, const char *who);
@@ -65,6 +83,7 @@ struct txn_secret {
 	const char *owner; /* a target, a host, or "discovery" */
 	const char *user;  /* NULL: the user stays */
 	bool mutual;
+	bool owner_is_user; /* if there is no user yet, and `user` is NULL */
 };
 
 /*
@@ -77,6 +96,8 @@ bool txn_secret_check(struct txn *t, const struct txn_secret *which);
  * secret_file. In the second case this call already writes a temporary file.
  */
 bool txn_secret_set(struct txn *t, const struct txn_secret *which, const char *secret);
+/* The user of that secret after txn_secret_set(). Valid until the next edit. */
+const char *txn_secret_user(struct txn *t, const struct txn_secret *which);
 
 enum { TXN_SECRET_LEN = 16 }; /* the most that Windows accepts */
 /*

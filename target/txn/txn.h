@@ -79,8 +79,8 @@ struct txn {
 	 * result and an error: then the change stays, but has not had its effect yet.
 	 */
 	json_t *result;
-	char *diff;	/* with a result: as diff -u, without secrets; "" if the text stays */
-	char note[512]; /* for people: why there is nothing to change, or what stays; or "" */
+	char *diff;	 /* with a result: as diff -u, without secrets; "" if the text stays */
+	char note[1024]; /* for people: why there is nothing to change, or what stays; or "" */
 	struct atomic_file file;
 
 	/* For the library. */

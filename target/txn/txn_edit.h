@@ -14,8 +14,11 @@
 /* The text under a key of a mapping, or NULL. */
 const char *txn_text(const struct txn *t, const yaml_node_t *map, const char *key);
 
+/* By its full name only. */
 bool txn_has_target(const struct txn *t, const char *name);
-/* Returns NULL with t->error set. */
+/* Fails if len bytes of name are the short name of several targets. */
+bool txn_check_unambiguous(struct txn *t, const char *name, size_t len);
+/* By its full or short name. Returns NULL with t->error set. */
 const yaml_node_t *txn_find_target(struct txn *t, const char *name);
 /* The position of a target in the file's list. */
 unsigned txn_target_index(const struct txn *t, const yaml_node_t *target);
@@ -35,6 +38,10 @@ bool txn_find_lun(struct txn *t, const char *text, struct txn_lun *l);
 const char *txn_backing_store(const struct txn *t, const yaml_node_t *lun);
 /* Whether the result of a reload lists t->goal.lun as not served. */
 bool txn_is_unserved(const struct txn *t, json_t *result);
+/* The position of the item that is or has this name, in the list under `key`; or -1. */
+int txn_position(const struct txn *t, const yaml_node_t *map, const char *key, const char *name);
+/* The text as it is now, for config_free(). Returns NULL with t->error set. */
+struct config *txn_parse(struct txn *t);
 
 /* ---- edits; on failure they set t->error ----------------------------------------------------- */
 
@@ -50,10 +57,20 @@ bool txn_append(struct txn *t, const yaml_node_t *map, const char *key, json_t *
  */
 json_t *txn_item(struct txn *t, const struct schema *s, json_t *given, const struct txn_key *keys,
 		 unsigned nkeys);
+/*
+ * Changes keys of a LUN, target or host, as ops.h describes. fixed: keys that it refuses, each with
+ * advice as its value; the last one has no name.
+ */
+bool txn_set_keys(struct txn *t, const yaml_node_t *map, const struct txn_key *fixed,
+		  const struct txn_key *keys, unsigned nkeys);
 /* Whether an initiator can have this name or match this pattern. hint ends the error message. */
 bool txn_check_initiator(struct txn *t, const char *name, const char *hint);
 
 /* Sets t->note. */
 void txn_note(struct txn *t, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* Adds a line to it. */
+void txn_note_add(struct txn *t, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* Adds a line if Windows cannot use the LUN number. */
+void txn_note_number(struct txn *t, unsigned lun);
 
 #endif
