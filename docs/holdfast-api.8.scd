@@ -76,38 +76,38 @@ If it crashes, its connections are lost and the main process starts a new one wi
 # LIMITS
 
 [[ *Limit*
-:- *Value*
-:- *Beyond it*
-|  Requests from one address
-:  *rate* per second (200), in bursts of up to 5 s
-:  429 *rate_limited*
-|  New connections from one address
-:  twice that
-:  closed before TLS
-|  Open connections
-:  128 from one address, 512 in all
-:  closed before TLS
-|  Time to send a request, to receive a response, or idle
-:  10 s
-:  closed
-|  Request line and headers
-:  about 16 KiB
-:  414 or 431, without JSON
-|  Body
-:  16 KiB
-:  413 *too_large*
-|  Values in the query and the body
-:  64
-:  413 *too_large*
-|  A string, or a segment of the path
-:  255 bytes
-:  400 *bad_argument*
-|  Changes
-:  1 runs, 63 wait for up to 30 s
-:  503 *busy*
-|  Reads (GET)
-:  8 run, others wait for up to 10 s
-:  503 *busy*
+:[ *Value*
+:[ *Beyond it*
+|[ Requests from one address
+:[ *rate* per second (200), in bursts of up to 5 s
+:[ 429 *rate_limited*
+|[ New connections from one address
+:[ twice that
+:[ closed before TLS
+|[ Open connections
+:[ 128 from one address, 512 in all
+:[ closed before TLS
+|[ Time to send a request, to receive a response, or idle
+:[ 10 s
+:[ closed
+|[ Request line and headers
+:[ about 16 KiB
+:[ 414 or 431, without JSON
+|[ Body
+:[ 16 KiB
+:[ 413 *too_large*
+|[ Values in the query and the body
+:[ 64
+:[ 413 *too_large*
+|[ A string, or a segment of the path
+:[ 255 bytes
+:[ 400 *bad_argument*
+|[ Changes
+:[ 1 runs, 63 wait for up to 30 s
+:[ 503 *busy*
+|[ Reads (GET)
+:[ 8 run, others wait for up to 10 s
+:[ 503 *busy*
 
 Reads do not wait for changes. A request that is refused with *rate_limited* or *busy* has
 changed nothing, and can be repeated.

@@ -69,9 +69,9 @@ bool api_fail(struct api_response *rs, unsigned status, const char *code, const 
 	      const char *fmt, ...) __attribute__((format(printf, 5, 6)));
 
 /*
- * Runs a call and fills *rs, which is zeroed. The arguments are borrowed. It may block. GET requests
- * run on several threads at once, also during a change; all others run one at a time, and the server
- * logs each with its token, path, body and status.
+ * Runs a call and fills *rs, which is zeroed. The arguments are borrowed. It may block. GET
+ * requests run on several threads at once, also during a change; all others run one at a time, and
+ * the server logs each with its token, path, body and status.
  */
 void api_call(const struct api_daemon *d, const struct api_request *rq, struct api_response *rs);
 

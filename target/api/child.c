@@ -152,6 +152,7 @@ void child_main(void)
 	sigset_t none;
 
 	prctl(PR_SET_NAME, "holdfast-http", 0, 0, 0);
+	setsid(); /* it must not be able to type into the terminal of whoever started it */
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);
 	must(channel_receive(STDIN_FILENO, &setup, sizeof(setup)), "read the setup");

@@ -299,7 +299,7 @@ static enum MHD_Result on_request(void *arg, struct MHD_Connection *c, const cha
 	}
 	if (!*len)
 		return complete(c, method, x);
-	/* The library allows no response in the middle of a chunked body, so the rest is dropped. */
+	/* The library allows no response in the middle of a chunked body, so drop the rest. */
 	if (x->body_len + *len <= API_BODY_MAX)
 		memcpy(x->body + x->body_len, data, *len);
 	x->body_len = x->body_len + *len <= API_BODY_MAX ? x->body_len + *len : API_BODY_MAX + 1;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The HTTPS server, in the unprivileged process. libmicrohttpd gives each connection a thread, which
- * applies the limits, passes the request through a channel (channel.h), and waits for the reply.
+ * The HTTPS server, in the unprivileged process. libmicrohttpd gives each connection a thread,
+ * which applies the limits, sends the request through a channel (channel.h), and awaits the reply.
  */
 #ifndef TARGET_API_HTTP_H
 #define TARGET_API_HTTP_H

@@ -112,7 +112,7 @@ static bool open_listener(int *listener, const struct config_portal *p)
 /* Symbolic links stay, because relative names in the file start at the link (atomic_file.h). */
 static char *absolute_path(const char *path)
 {
-	char *cwd = *path == '/' ? NULL : getcwd(NULL, 0), *whole;
+	char *cwd = *path == '/' ? NULL : get_current_dir_name(), *whole;
 
 	if (asprintf(&whole, "%s%s%s", cwd ?: "", cwd ? "/" : "", path) < 0)
 		abort();

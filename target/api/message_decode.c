@@ -8,7 +8,7 @@
 
 const char *const api_method_names[API_METHODS] = { "GET", "POST", "PUT", "PATCH", "DELETE" };
 
-/* *array: the one that takes items, or NULL. Jansson refuses names and strings that are not UTF-8. */
+/* *array: the one that takes items, or NULL. Jansson refuses texts that are not UTF-8. */
 static bool put_value(struct api_request *rq, const struct api_value *v, json_t **array)
 {
 	json_t *open = *array;

@@ -38,7 +38,7 @@ struct daemon_files {
 	char config[PATH_MAX], state_dir[PATH_MAX];
 };
 
-/* Asks the daemon, so that a mistake in the file cannot prevent a revocation. False after a message. */
+/* Asks the daemon, so a mistake in the file cannot prevent a revocation. False after a message. */
 static bool find_files(const struct cli_args *a, struct daemon_files *f)
 {
 	json_t *rq = json_pack("{s:s}", "cmd", "status"), *answer = cli_ask(a->socket, rq);
@@ -171,7 +171,7 @@ static bool resolve_target(struct api_token *t, const struct config *cfg, struct
 	return true;
 }
 
-/* Without --json only the token goes to stdout, for scripts. fingerprint is "" if the API is off. */
+/* Without --json only the token goes to stdout. fingerprint is "" if the API is off. */
 static void show_created(const struct cli_args *a, json_t *token, const char *text,
 			 const char *fingerprint)
 {

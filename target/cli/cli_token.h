@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The commands for the API's tokens (api/token.h). They change the working directory. One thread. */
+/* The commands for API tokens (api/token.h). They may change the working directory. One thread. */
 #ifndef TARGET_CLI_TOKEN_H
 #define TARGET_CLI_TOKEN_H
 

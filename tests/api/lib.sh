@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2034,SC2154
 # local_lib.sh with holdfast-api. Source it with the build directory as $1. The configuration needs the line $API_SECTION, and its
 # state_dir must be $D/state.
 # shellcheck source=../daemon/local_lib.sh
@@ -8,7 +8,6 @@ need curl
 ports_claim 3
 API_PORT=${ports[2]}
 API_URL=https://127.0.0.1:$API_PORT
-# shellcheck disable=SC2034
 API_SECTION="api: {listen: \"127.0.0.1:$API_PORT\", rate: 100000}"
 api_certificate=$D/state/api/certificate.pem
 api_server='' status=''
