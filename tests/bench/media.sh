@@ -144,6 +144,12 @@ device_up() {
 	names="$names device"
 }
 
+# Virtual disks have a rate limit with a burst credit, and SSDs a write cache. Without an idle time the first target of a row would use
+# that up, and the others would get a slower disk.
+media_idle() {		# media_idle ROW
+	[[ $mode != bench || $1 != $rows_on_files ]] || sleep "${BENCH_IDLE:-0.3}"
+}
+
 # Measures the baseline of a row. In the rows `disk` each engine has its own result, and table.awk takes the best.
 device_row() {		# device_row ROW OPTIONS
 	local row=$1 engine
@@ -160,6 +166,7 @@ device_row() {		# device_row ROW OPTIONS
 device_one() {		# device_one LABEL ENGINE OPTIONS: -rPERCENT -qDEPTH -nSESSIONS -bSIZE[-SIZE]
 	local label=$1 engine=$2 o reads=100 rw depth=1 sessions=1 block=4K most device_file=${args[device]:-} more= times=8
 	shift 2
+	media_idle "${label%/*}"
 	for o in "$@"; do
 		case $o in
 		-r*) reads=${o#-r} ;;

@@ -20,6 +20,7 @@
 #	B=build				build directory
 #	BENCH_SECONDS=1			measured time of a row in `bench`. If you set it to 1 and give no argument, the script runs `check`
 #	BENCH_REPEAT=3			repeats of each row
+#	BENCH_IDLE=0.3			seconds without I/O before each run that uses the disk (media.sh)
 #	BENCH_SIZE=1G			size of the memory LUN
 #	BENCH_DRIVERS="io_uring epoll"	drivers of holdfastd
 #	BENCH_TARGETS="floor floor-store device holdfast tgtd istgt"	(check: "floor holdfast tgtd")
@@ -477,6 +478,7 @@ one() {
 	shift 2
 	[ $t = device ] && { device_row $row "$@"; return; }
 	[[ $t = spdk && $* = *--fua* ]] && label=$label-no-fua	# it ignores the bit, so it does less than the others
+	media_idle $row
 	media_warm $row $t
 	case $* in *--ddigest*) [ $t = tgtd ] && tgtd_digest CRC32C ;; esac
 	spdk_turn $t CONT
