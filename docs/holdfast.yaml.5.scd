@@ -191,7 +191,8 @@ These are the top-level keys.
 *buffers:* _SIZE_
 	The daemon's total memory for data buffers, 16M to 1T. Three reserves, each one
 	sixteenth of this size, are added: one for logins and reservations, one for witness
-	LUNs, and one for pings and discovery. Default: 1G.
+	LUNs, and one for pings and discovery. From 256M on, the first LUN with *direct: on*
+	adds another sixteenth, at most 64M, in transparent huge pages. Default: 1G.
 
 *nop_interval:* _NUMBER_
 	How long a session may be silent before the target sends a ping (NOP-In), in seconds,

@@ -20,6 +20,7 @@
 #include "backends/file/file_create.h"
 #include "backends/trouble.h"
 #include "target/log/log.h"
+#include "target/loop/buf.h"
 
 typedef unsigned long long ull;
 
@@ -454,6 +455,8 @@ int file_open(struct backend *be, const struct backend_options *o)
 		file_free(f);
 		return r;
 	}
+	if (f->direct)
+		buf_prepare_direct();
 	f->together = f->engine == FILEIO_URING && !f->prompt;
 	snprintf(be->about, sizeof(be->about), "engine=%s direct=%s kind=%s", engines[f->engine],
 		 f->direct ? "yes" : "no", f->device ? "device" : "file");

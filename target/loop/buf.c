@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "target/loop/buf.h"
+#include "target/loop/huge_buf.h"
 #include "target/loop/reactor.h"
 
 enum { CLASSES = 13 }; /* 4 KiB << 0 .. 12 */
@@ -17,14 +18,16 @@ static _Atomic uint64_t budget = 1ull << 30;
 static _Atomic uint64_t share = 32 << 20; /* bytes of free buffers that a reactor may keep */
 /*
  * The budget, and three reserves in addition to it: see buf_need(), buf_get() on the witness's
- * reactor, and buf_aside(). A buffer is returned to the account that it came from.
+ * reactor, and buf_aside(). A buffer is returned to the account that it came from. Buffers in huge
+ * pages are limited by their region, and a reactor keeps all that it has taken.
  */
-enum buf_account { ACCOUNT_ALL, ACCOUNT_NEED, ACCOUNT_LANE, ACCOUNT_ASIDE, ACCOUNTS };
+enum buf_account { ACCOUNT_ALL, ACCOUNT_NEED, ACCOUNT_LANE, ACCOUNT_ASIDE, ACCOUNT_HUGE, ACCOUNTS };
 static uint64_t used[ACCOUNTS]; /* bytes; atomic */
 static __thread struct {
 	struct buf *free;
 	uint32_t n;
 } pool[CLASSES];
+static __thread struct buf *huge_free[CLASSES];
 static __thread uint64_t kept; /* bytes in pool */
 
 static unsigned class_of(uint32_t n)
@@ -39,7 +42,8 @@ static unsigned class_of(uint32_t n)
 static void buf_drop(struct buf *b)
 {
 	__atomic_sub_fetch(&used[b->account], b->size, __ATOMIC_RELAXED);
-	free(b->data);
+	if (b->account != ACCOUNT_HUGE)
+		free(b->data);
 	free(b);
 }
 
@@ -72,6 +76,26 @@ static struct buf *buf_make(enum buf_account a, uint32_t bytes)
 	return b;
 }
 
+/* Not inlined, to keep the code for 4 KiB small. */
+__attribute__((noinline)) static struct buf *buf_take_huge(unsigned c)
+{
+	const uint32_t bytes = (uint32_t)BUF_MIN << c;
+	struct buf *b = huge_free[c];
+	uint8_t *data;
+
+	if (b) {
+		huge_free[c] = b->next;
+		return b;
+	}
+	data = huge_buf_take(bytes);
+	b = data ? malloc(sizeof(*b)) : NULL;
+	if (b) {
+		*b = (struct buf){ .data = data, .size = bytes, .account = ACCOUNT_HUGE };
+		__atomic_add_fetch(&used[ACCOUNT_HUGE], bytes, __ATOMIC_RELAXED);
+	}
+	return b;
+}
+
 static struct buf *buf_take(uint32_t n, bool need)
 {
 	unsigned c = class_of(n ? n : 1);
@@ -80,6 +104,8 @@ static struct buf *buf_take(uint32_t n, bool need)
 
 	if (c >= CLASSES)
 		return NULL;
+	if (c && (b = buf_take_huge(c)))
+		return b;
 	b = pool[c].free;
 	if (b) {
 		pool[c].free = b->next;
@@ -121,6 +147,11 @@ void buf_put(struct buf *b)
 	if (!b)
 		return;
 	c = class_of(b->size);
+	if (b->account == ACCOUNT_HUGE) {
+		b->next = huge_free[c];
+		huge_free[c] = b;
+		return;
+	}
 	if (b->account != ACCOUNT_ALL || pool[c].n >= pool_keep(c) || kept + b->size > share) {
 		buf_drop(b);
 		return;
@@ -141,6 +172,10 @@ void buf_trim(void)
 			buf_drop(b);
 		}
 		pool[c].n = 0;
+		while ((b = huge_free[c])) {
+			huge_free[c] = b->next;
+			buf_drop(b);
+		}
 	}
 	kept = 0;
 }
@@ -149,6 +184,11 @@ void buf_budget(uint64_t bytes)
 {
 	budget = bytes;
 	share = bytes / 4 / (reactor_count() ? reactor_count() : 1);
+}
+
+void buf_prepare_direct(void)
+{
+	huge_buf_prepare(budget / 16);
 }
 
 uint64_t buf_left(void)

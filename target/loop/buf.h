@@ -35,6 +35,11 @@ struct buf *buf_need(uint32_t n);
  * sessions that use a disk.
  */
 struct buf *buf_aside(uint32_t n);
+/*
+ * From now on, buffers come from huge pages (huge_buf.h) while there are any: another reserve of a
+ * sixteenth of the budget. May block, so not on a reactor.
+ */
+void buf_prepare_direct(void);
 void buf_put(struct buf *b);	 /* on the reactor that got it; NULL is allowed */
 void buf_budget(uint64_t bytes); /* main thread, before start */
 uint64_t buf_share(void); /* any thread: bytes that one nexus may hold, a quarter of the budget */

@@ -14,6 +14,7 @@
 
 #include "backends/file/file.h"
 #include "target/io/inline_submit.h"
+#include "target/loop/huge_buf.h"
 #include "tests/unit/backend_suite.h"
 #include "tests/unit/clock.h"
 
@@ -387,6 +388,16 @@ static void test_written_zeroes(void)
 	lun_close(be);
 }
 
+static void test_open_prepares_huge_pages(void)
+{
+	struct backend *be = lun_open();
+
+	if (!be)
+		SUITE_SKIP("the file system here does not do direct I/O");
+	CU_ASSERT_PTR_NOT_NULL(huge_buf_take(HUGE_BUF_MIN));
+	lun_close(be);
+}
+
 int main(void)
 {
 	static const struct unit_test tests[] = {
@@ -400,6 +411,7 @@ int main(void)
 		UNIT(test_disk_changes),
 		UNIT(test_worker_submits_after_a_sleep),
 		UNIT(test_written_zeroes),
+		UNIT(test_open_prepares_huge_pages),
 	};
 
 	clock_stop();

@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/loop/huge_buf.h"
+
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <sys/mman.h>
+
+#include "target/base/min.h"
+#include "target/loop/buf.h"
+
+enum {
+	HUGE_PAGE = 2 << 20,
+	PARTS = 8,
+};
+_Static_assert(HUGE_BUF_MIN << (PARTS - 1) == HUGE_BUF_MAX, "one part for each size");
+
+static uint8_t *_Atomic region;
+static size_t part_bytes; /* set before `region` */
+static _Atomic size_t taken[PARTS];
+
+void huge_buf_prepare(uint64_t bytes)
+{
+	static atomic_flag called = ATOMIC_FLAG_INIT;
+	const size_t part = min_u64(bytes, HUGE_BUF_REGION_MAX) / PARTS / HUGE_PAGE * HUGE_PAGE;
+	uint8_t *base;
+
+	if (atomic_flag_test_and_set(&called) || !part)
+		return;
+	base = mmap(NULL, PARTS * part + HUGE_PAGE, PROT_READ | PROT_WRITE,
+		    MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	if (base == MAP_FAILED)
+		return;
+	base += -(uintptr_t)base % HUGE_PAGE;
+	/* Without huge pages the region works all the same. */
+	(void)madvise(base, PARTS * part, MADV_HUGEPAGE);
+	/* The page faults must not happen on a reactor. */
+	for (size_t at = 0; at < PARTS * part; at += BUF_MIN)
+		((volatile uint8_t *)base)[at] = 0;
+	part_bytes = part;
+	atomic_store(&region, base);
+}
+
+uint8_t *huge_buf_take(uint32_t size)
+{
+	uint8_t *base = atomic_load(&region);
+	size_t part, at;
+
+	if (!base || size < HUGE_BUF_MIN || size > HUGE_BUF_MAX)
+		return NULL;
+	part = (size_t)__builtin_ctz(size / HUGE_BUF_MIN);
+	/* Once a part is used up, the reactors only read its counter. */
+	if (atomic_load(&taken[part]) >= part_bytes)
+		return NULL;
+	at = atomic_fetch_add(&taken[part], size);
+	return at < part_bytes ? base + part * part_bytes + at : NULL;
+}

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Memory in transparent huge pages for data buffers (buf.h). A buffer there is physically
+ * contiguous, so direct I/O needs one segment for it instead of one for each page. Virtual disks
+ * and controllers take longer for many segments.
+ *
+ * The daemon has one region, with an equal part for each buffer size. Nothing is given back.
+ */
+#ifndef TARGET_LOOP_HUGE_BUF_H
+#define TARGET_LOOP_HUGE_BUF_H
+
+#include <stdint.h>
+
+enum {
+	HUGE_BUF_MIN = 8 << 10, /* bytes of a buffer */
+	HUGE_BUF_MAX = 1 << 20,
+	HUGE_BUF_REGION_MAX = 64 << 20,
+};
+
+/*
+ * Creates a region of at most `bytes`, or none if that is less than 16 MiB or the memory is not
+ * there. Only the first call does anything. Not on a reactor: the kernel may compact memory for
+ * huge pages, and wait for a disk in doing so.
+ */
+void huge_buf_prepare(uint64_t bytes);
+/*
+ * Returns `size` bytes (a power of two), aligned to at least 4 KiB. NULL if there is no region, it
+ * has no part for this size, or that part is used up. Any thread; never blocks.
+ */
+uint8_t *huge_buf_take(uint32_t size);
+
+#endif
