@@ -73,10 +73,14 @@ media_down() {
 
 # Reads the file into the page cache before a row that reads from there, because the kernel may have dropped it.
 media_warm() {		# media_warm ROW TARGET
-	case $1 in
-	read-ext4-*) cat "$work/ext4/$2-ext4.img" 2>/dev/null >/dev/null ;;
-	read-xfs-*) cat "$work/xfs/$2-xfs.img" 2>/dev/null >/dev/null ;;
-	esac
+	local fs=${1#read-}
+	fs=${fs%%-*}
+	[[ $fs = @(ext4|xfs) && -e $work/$fs/$2-$fs.img ]] || return 0
+	# Not by cat: the kernel's readahead makes large folios, in which a 4 KiB write of the next row costs ext4 five times as much.
+	python3 -c 'import os, sys
+fd = os.open(sys.argv[1], os.O_RDONLY)
+os.posix_fadvise(fd, 0, 0, os.POSIX_FADV_RANDOM)
+while os.read(fd, 1 << 20): pass' "$work/$fs/$2-$fs.img"
 }
 
 # media_make NAME: makes the server's files and device, and sets on[MEDIUM] to them. media_up has found that they are possible.
