@@ -27,13 +27,13 @@ offload() { odx "$@" || give_up "odx $*: $(< "$err")"; }
 # counted LUN FILTER: gives up unless the filter holds of the LUN's counters of copies.
 counted() { holdfast lun list "$1" | jq_true ".luns[0].copy | $2" || give_up "the counters of $1 are not: $2"; }
 
-# serve DIRECTORY MIB: LUN 0 is the file `source` there, and LUN 1 a new thin one, `destination`.
+# serve DIRECTORY MIB [DIRECT]: LUN 0 is the file `source` there, and LUN 1 a new thin one, `destination`.
 serve() {
 	daemon_start <<-END
 		  - name: $iqn
 		    luns:
-		      - {lun: 0, name: source, path: $1/source}
-		      - {lun: 1, name: destination, path: $1/destination, size: $2M}
+		      - {lun: 0, name: source, path: $1/source, direct: ${3:-off}}
+		      - {lun: 1, name: destination, path: $1/destination, size: $2M, direct: ${3:-off}}
 	END
 }
 random_file() { head -c "$2M" /dev/urandom > "$1" && sync "$1"; }	# FILE MIB
@@ -69,19 +69,19 @@ part_zero() {
 	show "allocated afterwards" "$(calc "$(stat -c '%b * %B' "$D/m/destination") / 1048576")" MiB max 1
 }
 
-# prepare cached|synced: no dirty data, and the source in the page cache or not.
+# prepare cached|synced|direct: no dirty data, and the source in the page cache or not.
 prepare() {
 	sync -f "$D/plain"
 	if [ "$1" = cached ]; then cat "$D/plain/source" > /dev/null; else uncache "$D/plain/source"; fi
 }
-# sync_seconds cached|synced FILE
+# sync_seconds cached|synced|direct FILE
 sync_seconds() {
 	local began
 	began=$(now)
-	if [ "$1" = synced ]; then sync "$2" && calc "$(now) - $began"; else echo 0; fi
+	if [ "$1" != cached ]; then sync "$2" && calc "$(now) - $began"; else echo 0; fi
 }
 
-# bytes_round cached|synced: appends both speeds in MB/s to the file of that name. The client's own time leaves out its logins.
+# bytes_round cached|synced|direct: appends both speeds in MB/s to the file of that name. The client's own time leaves out its logins.
 bytes_round() {
 	local began ended by_cp by_odx
 	prepare "$1"
@@ -102,16 +102,19 @@ part_bytes() {
 	local how i
 	daemon_stop
 	{ file_system plain xfs -m reflink=0 && random_file "$D/plain/source" "$moved"; } || give_up "cannot make the source"
-	serve "$D/plain" "$moved"
-	for how in cached synced; do
+	for how in cached synced direct; do
+		daemon_stop
+		rm -f "$D/plain/destination"
+		serve "$D/plain" "$moved" "$([ $how = direct ] && echo on)"
 		for ((i = 0; i < rounds; i++)); do bytes_round $how; done
+		counted destination ".bytes == $((2 * rounds * moved << 20)) and .cloned_bytes == 0"
 		show "$moved MiB without reflink, $how" "$(median .odx $how)" MB/s
 		show "cp --reflink=never, $how" "$(median .cp $how)" MB/s
 	done
 	# No aim: write-behind sends most of the LUN's data to the disk meanwhile, and none of cp's.
 	show "relative speed, cached" "$(median '.odx / .cp' cached)" "x cp"
 	show_time "relative speed, synced" "$(median '.odx / .cp' synced)" "x cp" min 0.9
-	counted destination ".bytes == $((4 * rounds * moved << 20)) and .cloned_bytes == 0"
+	show_time "relative speed, direct" "$(median '.odx / .cp' direct)" "x cp" min 0.9
 }
 
 [ $# != 0 ] || set -- reflink zero bytes
