@@ -73,10 +73,14 @@ media_down() {
 
 # Reads the file into the page cache before a row that reads from there, because the kernel may have dropped it.
 media_warm() {		# media_warm ROW TARGET
-	case $1 in
-	read-ext4-*) cat "$work/ext4/$2-ext4.img" 2>/dev/null >/dev/null ;;
-	read-xfs-*) cat "$work/xfs/$2-xfs.img" 2>/dev/null >/dev/null ;;
-	esac
+	local fs=${1#read-}
+	fs=${fs%%-*}
+	[[ $fs = @(ext4|xfs) && -e $work/$fs/$2-$fs.img ]] || return 0
+	# Not by cat: the kernel's readahead makes large folios, in which a 4 KiB write of the next row costs ext4 five times as much.
+	python3 -c 'import os, sys
+fd = os.open(sys.argv[1], os.O_RDONLY)
+os.posix_fadvise(fd, 0, 0, os.POSIX_FADV_RANDOM)
+while os.read(fd, 1 << 20): pass' "$work/$fs/$2-$fs.img"
 }
 
 # media_make NAME: makes the server's files and device, and sets on[MEDIUM] to them. media_up has found that they are possible.
@@ -144,6 +148,12 @@ device_up() {
 	names="$names device"
 }
 
+# Virtual disks have a rate limit with a burst credit, and SSDs a write cache. Without an idle time the first target of a row would use
+# that up, and the others would get a slower disk.
+media_idle() {		# media_idle ROW
+	[[ $mode != bench || $1 != $rows_on_files ]] || sleep "${BENCH_IDLE:-0.3}"
+}
+
 # Measures the baseline of a row. In the rows `disk` each engine has its own result, and table.awk takes the best.
 device_row() {		# device_row ROW OPTIONS
 	local row=$1 engine
@@ -160,6 +170,7 @@ device_row() {		# device_row ROW OPTIONS
 device_one() {		# device_one LABEL ENGINE OPTIONS: -rPERCENT -qDEPTH -nSESSIONS -bSIZE[-SIZE]
 	local label=$1 engine=$2 o reads=100 rw depth=1 sessions=1 block=4K most device_file=${args[device]:-} more= times=8
 	shift 2
+	media_idle "${label%/*}"
 	for o in "$@"; do
 		case $o in
 		-r*) reads=${o#-r} ;;
