@@ -10,7 +10,9 @@
 #include "target/api/certificate.h"
 #include "target/api/token.h"
 #include "target/base/json.h"
+#include "target/base/lun_name.h"
 #include "target/cli/cli_ask.h"
+#include "target/cli/cli_error.h"
 #include "target/cli/cli_show.h"
 #include "target/cli/cli_table.h"
 #include "target/config/config_schema.h"
@@ -25,9 +27,9 @@ static int report(struct txn_error *e)
 	const enum txn_error_kind kind = e->kind;
 
 	if (kind)
-		fprintf(stderr, "holdfast: %s\n", e->message);
+		cli_fail(kind, "%s", e->message);
 	if (e->advice)
-		cli_print_lines(e->advice);
+		cli_advise(e->advice);
 	txn_error_free(e);
 	return kind == TXN_OK ? 0 : kind == TXN_BAD_ARGUMENT ? EXIT_USAGE : EXIT_REFUSED;
 }
@@ -53,10 +55,10 @@ static bool find_files(const struct cli_args *a, struct daemon_files *f)
 	snprintf(cwd, sizeof(cwd), "/proc/%lld/cwd",
 		 (long long)json_integer_value(cli_at(status, "pid")));
 	if (status && !found) {
-		fprintf(stderr, "holdfast: the daemon does not name its state directory\n");
+		cli_fail(TXN_UNSUPPORTED, "the daemon does not name its state directory");
 		cli_print_old_daemon();
 	} else if (found && (*f->config != '/' || *f->state_dir != '/') && chdir(cwd)) {
-		fprintf(stderr, "holdfast: %s: %s\n", cwd, strerror(errno));
+		cli_fail(TXN_FILE, "%s: %s", cwd, strerror(errno));
 		found = false;
 	}
 	json_decref(answer);
@@ -147,27 +149,22 @@ static bool take_keys(struct api_token *t, const struct txn_key *keys, int n, st
 	       txn_fail(e, TXN_BAD_ARGUMENT, "ceph_conf and user need pool=POOL");
 }
 
+static const char *target_name_at(const void *targets, unsigned i)
+{
+	return ((const struct config_target *)targets)[i].name;
+}
+
 /* Replaces a short name by the full one. */
 static bool resolve_target(struct api_token *t, const struct config *cfg, struct txn_error *e)
 {
-	const char *full = NULL;
-	unsigned matches = 0;
+	const int at = target_name_find(t->target, strlen(t->target), target_name_at, cfg->targets,
+					cfg->ntargets);
 
-	for (unsigned i = 0; i < cfg->ntargets; i++) {
-		const char *name = cfg->targets[i].name, *colon = strrchr(name, ':');
-
-		if (!strcmp(name, t->target))
-			return true;
-		if (colon && !strcmp(colon + 1, t->target)) {
-			full = name;
-			matches++;
-		}
-	}
-	if (matches != 1)
-		return txn_fail_advice(e, TXN_NOT_FOUND, "'holdfast target list' shows the names",
-				       "%s named '%s'",
-				       matches ? "several targets are" : "no target is", t->target);
-	snprintf(t->target, sizeof(t->target), "%s", full);
+	if (at < 0)
+		return txn_fail_advice(
+			e, TXN_NOT_FOUND, "'holdfast target list' shows the names", "%s named '%s'",
+			at == TARGET_AMBIGUOUS ? "several targets are" : "no target is", t->target);
+	snprintf(t->target, sizeof(t->target), "%s", cfg->targets[at].name);
 	return true;
 }
 
