@@ -191,6 +191,7 @@ int main(int argc, char **argv)
 	status = parse_options(argc, argv, &file);
 	if (status >= 0)
 		return status;
+	closefrom(STDERR_FILENO + 1); /* the HTTP process would inherit them */
 	cfg = config_load(file, 0, stderr);
 	if (!cfg)
 		return EXIT_USAGE;
