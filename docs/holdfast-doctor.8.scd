@@ -107,7 +107,8 @@ designator, so its checks are skipped if another LUN of the target has the same 
 *-i*, *--initiator* _NAME_
 	Use this initiator name (IQN) for all three hosts, which then differ only in their ISIDs.
 	Use this option if the target's ACL admits only certain names. The default names are
-	iqn.2026-11.io.holdfast:doctor-a, doctor-b and doctor-c.
+	iqn.2026-11.io.holdfast:doctor-a, doctor-b and doctor-c. If each host has its own CHAP
+	secret, as after *holdfast init*, also pass that host's secret; see *ENVIRONMENT*.
 
 *-R*, *--restart* _COMMAND_
 	Also test whether reservations survive a restart of the target. _COMMAND_ is a shell

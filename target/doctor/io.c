@@ -20,6 +20,7 @@
 
 /* A witness of Holdfast recognises the doctor by ISID_QUALIFIER (witness/doctor.c). */
 enum { TURN_MS = 50, REDIRECTS_MAX = 3, SETTLE_MAX = 16, ISID_QUALIFIER = 0x4844 };
+enum { LOGIN_AUTHENTICATION = 0x0201, LOGIN_AUTHORIZATION, LOGIN_NOT_FOUND };
 
 volatile int doctor_stop;
 
@@ -201,6 +202,45 @@ static int login_once(struct node *n, const char *portal)
 	return n->login;
 }
 
+/*
+ * Appends to d->why what a refusal means. libiscsi reports the status class and detail (RFC 7143
+ * 11.13.5) only in its message, which ends with "(DECIMAL)".
+ */
+static void explain_refusal(const struct node *n, const char *message)
+{
+	struct doctor *d = n->d;
+	const char *number = strstr(message, "Status: ") ? strrchr(message, '(') : NULL;
+	const size_t len = strlen(d->why), room = sizeof(d->why) - len;
+	char *end = d->why + len;
+
+	switch (number ? strtol(number + 1, NULL, 10) : 0) {
+	case LOGIN_AUTHENTICATION:
+		if (d->user[0])
+			snprintf(end, room,
+				 ". The target rejects the CHAP user or secret for %s. If they "
+				 "belong "
+				 "to one host, use its IQN with -i",
+				 n->name);
+		else
+			snprintf(end, room,
+				 ". The target requires CHAP: set LIBISCSI_CHAP_USERNAME and "
+				 "LIBISCSI_CHAP_PASSWORD");
+		break;
+	case LOGIN_AUTHORIZATION:
+		snprintf(end, room,
+			 ". The target does not admit %s from this address. Add that name to its "
+			 "ACL, or use the IQN of an admitted host with -i",
+			 n->name);
+		break;
+	case LOGIN_NOT_FOUND:
+		snprintf(end, room,
+			 ". This portal has no such target, or hides it from %s. Check the name in "
+			 "the URL, or use the IQN of an admitted host with -i",
+			 n->name);
+		break;
+	}
+}
+
 bool node_login(struct node *n)
 {
 	char portal[256], why[200];
@@ -221,6 +261,7 @@ bool node_login(struct node *n)
 	snprintf(why, sizeof(why), "%.199s", n->d->why);
 	why[strcspn(why, "\n")] = 0;
 	snprintf(n->d->why, sizeof(n->d->why), "login of %s at %s: %s", n->label, portal, why);
+	explain_refusal(n, why);
 	printable(n->d->why);
 	check_line(n->d, n->label, "login", why, 0);
 	return false;

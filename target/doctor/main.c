@@ -56,6 +56,8 @@ static void usage(FILE *out)
 	      "                                   the shell COMMAND restarts the target\n"
 	      "  -V, --version                    print the version\n"
 	      "  -h, --help                       print this help\n\n"
+	      "example:\n"
+	      "  holdfast doctor iscsi://10.0.1.1/iqn.2026-11.com.example:cluster1/0\n\n"
 	      "Exit status: 0 if no check failed; 1 if a check failed; 2 if the command line is\n"
 	      "invalid, the target is unreachable, or other hosts are registered.\n",
 	      out);

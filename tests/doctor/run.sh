@@ -81,12 +81,16 @@ daemon() { # PROGRAM FILTERS: LUN 0 and 1 of a target behind two portals, and on
 		    auth: {user: node, secret_file: $D/secret}
 		    luns:
 		      - {lun: 0, name: chap, backend: memory, size: 16M}
+		  - name: $IQN-acl
+		    initiators: ["$IQN-host"]
+		    luns:
+		      - {lun: 0, name: acl, backend: memory, size: 16M}
 	END
 	# What an administrator would call: whoever runs is killed, and there is a new one.
 	cat > "$dir/restart" <<-END
 		. "$PWD/tests/soon.sh"
 		ended() { ! grep -qs ') [^Z] ' /proc/"\$1"/task/*/stat; }
-		served() { "$B/holdfast" --socket "$dir/control.sock" status 2> /dev/null | grep -qE '^LUNs +5$' && grep -q state=ready "$dir/log"; }
+		served() { "$B/holdfast" --socket "$dir/control.sock" status 2> /dev/null | grep -qE '^LUNs +6$' && grep -q state=ready "$dir/log"; }
 		served_or_ended() { served || ended "\$1"; }
 		[ ! -s "$dir/pid" ] || { kill -9 \$(cat "$dir/pid"); soon ended \$(cat "$dir/pid"); }
 		ASAN_OPTIONS=$ASAN_OPTIONS:detect_leaks=0 "$1" --config "$dir/conf.yaml" > "$dir/log" 2>&1 &
@@ -199,6 +203,13 @@ part_refusals() {
 	daemon "$B/holdfastd" '' || return
 	doctor --only inquiry "iscsi://node%wrong-secret-1@$one/$IQN-chap/0"
 	ok "a wrong password" status 2
+	ok "is explained" says 'rejects the CHAP user or secret for .*:doctor-a.* with -i$'
+	doctor --only inquiry "iscsi://$one/$IQN-chap/0"
+	ok "no password" says 'requires CHAP: set LIBISCSI_CHAP_USERNAME'
+	doctor --only inquiry "iscsi://$one/$IQN-acl/0"
+	ok "a name that the ACL lacks" says 'does not admit iqn.2026-11.io.holdfast:doctor-a .* with -i$'
+	doctor --only inquiry -i "$IQN-host" "iscsi://$one/$IQN-acl/0"
+	ok "that advice works" status 0
 	doctor
 	ok "no URL" status 2
 	doctor nonsense
@@ -217,7 +228,7 @@ part_refusals() {
 	ok "says so" says 'login of A at'
 	doctor --json "iscsi://$one/$IQN-nobody/0"
 	ok "no such target" status 2
-	ok "in JSON, too" json '.error | test("login of A")'
+	ok "in JSON, too" json '.error | test("login of A.*has no such target.* with -i$")'
 	doctor "$URL/9"
 	ok "no such LUN" status 2
 	background silent python3 -c '
