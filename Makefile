@@ -25,7 +25,7 @@ ALL_LDFLAGS := $(LDFLAGS) $(if $(SAN),-fsanitize=$(SAN))
 
 PURE := $(sort $(wildcard scsi/*.c pr/*.c witness/*.c target/iscsi/*.c))
 MAINS := target/main.c target/cli/cli.c target/api/main.c
-SHELL_DIRS := target $(addprefix target/,base log loop io state stream yaml config edit txn cluster/protocol cluster qos order lu observe copy capture snapshot proxy manage net live control web api import cli) \
+SHELL_DIRS := target $(addprefix target/,base log loop io state stream yaml config edit txn cluster/protocol cluster qos order lu observe copy capture snapshot proxy manage net live control web api import init cli) \
 	backends $(addprefix backends/,file filter rbd tcmu)
 SHELL_SRC := $(sort $(filter-out $(MAINS),$(wildcard $(SHELL_DIRS:=/*.c))))
 DOCTOR := $(sort $(wildcard target/doctor/*.c))
@@ -95,6 +95,8 @@ $(B)/man/%: docs/%.scd
 	@{ printf '%s\n' "'\\\" t" '.ds AD l'; scdoc < $<; } > $@
 man: $(MAN)
 
+# Debian's zsh does not search /usr/share/zsh/site-functions.
+ZSH_DIR ?= $(PREFIX)/share/zsh/$(if $(filter /usr,$(PREFIX)),vendor-completions,site-functions)
 install: all man
 	install -D -m 755 $(B)/holdfastd $(DESTDIR)$(PREFIX)/sbin/holdfastd
 	install -D -m 755 $(B)/holdfast-api $(DESTDIR)$(PREFIX)/sbin/holdfast-api
@@ -107,6 +109,8 @@ install: all man
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/holdfast/examples $(wildcard conf/examples/*.yaml)
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/holdfast/monitoring $(wildcard conf/monitoring/*)
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/holdfast/docs $(wildcard docs/*.md)
+	install -D -m 644 conf/completion/holdfast.bash $(DESTDIR)$(PREFIX)/share/bash-completion/completions/holdfast
+	install -D -m 644 conf/completion/holdfast.zsh $(DESTDIR)$(ZSH_DIR)/_holdfast
 	install -D -m 755 conf/ocf/server $(DESTDIR)/usr/lib/ocf/resource.d/holdfast/server
 	mkdir -p $(DESTDIR)$(PREFIX)/lib/systemd/system
 	sed 's|@PREFIX@|$(PREFIX)|g' conf/holdfast.service > $(DESTDIR)$(PREFIX)/lib/systemd/system/holdfast.service

@@ -8,9 +8,13 @@ holdfast - monitor and configure a running Holdfast iSCSI target
 
 *holdfast* [*--socket* _PATH_] [*--json*] [*--wide*] _COMMAND_
 
+*holdfast* *init* [_OPTIONS_]
+
 *holdfast* *import* *tgt* | *lio* _FILE_
 
 *holdfast* *doctor* [_OPTIONS_] _URL_
+
+*holdfast* *help* [_COMMAND_]
 
 *holdfast* *--version* | *--help*
 
@@ -82,7 +86,7 @@ The following commands change the configuration, and also accept *--dry-run* and
 # DESCRIPTION
 
 *holdfast* sends a command to a running *holdfastd*(8) over its control socket, and prints the
-result as a table or as JSON. *import* and *doctor* work without the daemon.
+result as a table or as JSON. *init*, *import* and *doctor* work without the daemon.
 
 _TARGET_ and _INITIATOR_ are iSCSI names (IQNs). _HOST_ is a host that is defined in the
 configuration (*HOSTS* in *holdfast.yaml*(5)). _LUN_ is either the LUN's name in the configuration,
@@ -103,6 +107,70 @@ Queries do not slow down I/O. The daemon collects values from its event loops (r
 another, so the values in one result can be a few milliseconds apart.
 
 # COMMANDS
+
+## Setup and help
+
+*init* [_OPTIONS_]
+	Creates the first configuration of a server, for one Hyper-V or KVM cluster. On a terminal,
+	it asks for those of the first four options that are missing. It must be the first argument.
+
+	The configuration has two targets: _PREFIX_:quorum with the witness disk, and _PREFIX_:data
+	with the other disks. Each host gets a generated CHAP secret and is in the group *cluster*,
+	which is the ACL of both targets. Each network gets a portal in its own portal group, which
+	accepts logins only from that network.
+
+	For each host, *init* prints the *iscsiadm*(8) or PowerShell commands that log in now and at
+	every boot. It also saves them beside the configuration, as connect-_NAME_.sh or
+	connect-_NAME_.ps1. They contain the host's secret, and later changes do not update them;
+	you can delete them after use. The PowerShell commands have not been tested on Windows.
+
+	*init* makes the checks of *holdfastd --check* first, and creates all files, with mode 0600,
+	or none. It refuses to run if one of them exists or the daemon is running. To start over,
+	stop the daemon and move the files away; disks with the same names keep their data.
+
+	*--platform* *kvm* | *hyper-v*
+		Selects the hosts' commands, and a witness of 64M or 500M.
+
+	*--network* _NETWORK_
+		A storage network, such as 10.0.1.0/24 or fd00:1::/64. Repeat it for multipathing. The
+		portal listens on the server's address in the network. If the server has several, or
+		none yet, write the address in its place: 10.0.1.5/24.
+
+	*--host* _NAME_=_IQN_
+		A host; repeat it for each. A Linux host has its IQN in
+		/etc/iscsi/initiatorname.iscsi. For a Windows host with the default IQN, its full DNS
+		name is enough: hv1.example.com.
+
+	*--disk* _NAME_=_SIZE_ | _NAME_=_PATH_
+		A data LUN; repeat it for each. With a size, the daemon creates the thin file
+		_NAME_.img. An absolute path names an existing block device or file.
+
+	*--data-dir* _DIRECTORY_
+		The directory for these files and the witness. Default: /srv/holdfast.
+
+	*--prefix* _PREFIX_
+		The targets' names up to the colon. Default: "iqn.2026-11.io.holdfast." and the
+		server's host name.
+
+	*--port* _PORT_, *--state-dir* _DIRECTORY_, *--socket* _PATH_
+		The portals' TCP port, and the keys *state_dir* and *control*.
+
+	*--config* _FILE_
+		The file to create. Default: /etc/holdfast/holdfast.yaml.
+
+	*-n*, *--dry-run*
+		Check and print the configuration, without creating a file.
+
+*help* [_COMMAND_]
+	Shows the arguments and options of a command, and an example, as does _COMMAND_ *--help*.
+	With only the first word, such as *help lun*, it lists the commands of that group.
+
+*complete* _WORD_...
+	Prints the completions of the last word of a command line, one per line; exit status 3 means
+	that it is a file name. The installed completion scripts for bash (which needs the package
+	bash-completion) and zsh call it. They complete commands, options and configuration keys,
+	and for a user who may use the socket also LUNs, snapshots, targets, hosts, initiators,
+	gateways and tokens.
 
 ## Status and sessions
 
@@ -1031,7 +1099,7 @@ in parentheses is the *event=* in the log, which has the details.
 	Print the version.
 
 *-h*, *--help*
-	Print a summary of commands and options.
+	Print a summary of commands and options; after a command, the same as *help*.
 
 # EXIT STATUS
 

@@ -119,7 +119,7 @@ static int parse_command(struct cli *cli, int argc, char **argv)
 	for (unsigned i = 0; cli_cmds[i].name && !cli->cmd; i++)
 		if (cli_words_typed(&cli_cmds[i], argc, argv, &words) == words)
 			cli->cmd = &cli_cmds[i];
-	if (!cli->cmd) {
+	if (!cli->cmd || cli->cmd->main) {
 		cli_unknown(argc, argv);
 		return EXIT_USAGE;
 	}
@@ -264,8 +264,7 @@ static int parse(struct cli *cli, int argc, char **argv)
 			printf("holdfast %s\n", HOLDFAST_VERSION);
 			return 0;
 		case 'h':
-			cli_usage(stdout);
-			return 0;
+			return cli_help_option(argc, argv);
 		case '?':
 			fputs("holdfast: 'holdfast --help' shows the options\n", stderr);
 			return EXIT_USAGE;
@@ -356,33 +355,6 @@ static int check(const struct cli *cli, json_t *answer)
 	return cli_check(NULL, result);
 }
 
-/*
- * Runs holdfast-doctor, with its own options. It is a separate program, because only it needs
- * libiscsi. It is in the directory of this program or in PATH. Returns the exit status if it cannot
- * be run.
- */
-static int doctor(char **argv)
-{
-	static char name[] = "holdfast-doctor";
-	char path[PATH_MAX];
-	ssize_t n = readlink("/proc/self/exe", path, sizeof(path) - sizeof(name) - 1);
-	char *slash;
-
-	argv[0] = name;
-	path[n > 0 ? n : 0] = 0;
-	slash = strrchr(path, '/');
-	if (slash) {
-		memcpy(slash + 1, name, sizeof(name));
-		execv(path, argv);
-	}
-	execvp(name, argv);
-	fprintf(stderr,
-		"holdfast: cannot run %s: %s (it must be installed in the directory of this "
-		"program or in PATH)\n",
-		name, strerror(errno));
-	return EXIT_USAGE;
-}
-
 /* Runs a command that makes its own requests. Returns the exit status. */
 static int change(const struct cli *cli)
 {
@@ -430,13 +402,14 @@ static bool wants_json_error(const struct cli *cli, int argc, char **argv)
 
 int main(int argc, char **argv)
 {
+	const struct cli_cmd *first = cli_find(argc - 1, argv + 1);
 	struct cli cli = { .socket = CLI_CONTROL };
 	unsigned columns, lines;
 	json_t *answer;
 	int rc;
 
-	if (argc > 1 && !strcmp(argv[1], "doctor"))
-		return doctor(argv + 1);
+	if (first && first->main)
+		return first->main(argc - 1, argv + 1);
 	cli.rq = json_object();
 	rc = parse(&cli, argc, argv);
 	if (cli.wide)

@@ -45,6 +45,9 @@ struct cli_opt {
 	const char *abbreviation;
 };
 
+/* argv[0] is the command's name. Returns the exit status. */
+typedef int cli_main_fn(int argc, char **argv);
+
 struct cli_cmd {
 	const char *name;
 	enum { LUN_NONE, LUN_OPTIONAL, LUN_NEEDED } lun;
@@ -65,6 +68,9 @@ struct cli_cmd {
 	bool unsought; /* never proposed in place of a mistyped one: hosts may lose data */
 	/* A typical use, as it follows "holdfast " in a shell. */
 	const char *example;
+	/* Runs a command that parses its own options, and so must be the first argument. */
+	cli_main_fn *main;
+	const struct cli_opt *own_opts; /* for help and completion; or NULL */
 };
 
 /* Both end with a row without a name, which the maximum counts, too. */
@@ -76,5 +82,7 @@ extern const struct cli_cmd cli_cmds[];
  * Returns how many words of the command's name the arguments begin with. *words gets their total.
  */
 unsigned cli_words_typed(const struct cli_cmd *c, int argc, char **argv, unsigned *words);
+/* Returns the command that the arguments begin with, or NULL. */
+const struct cli_cmd *cli_find(int argc, char **argv);
 
 #endif

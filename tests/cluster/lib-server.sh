@@ -26,7 +26,7 @@ server_boot() {
 			tgt-admin --update ALL -c /dev/null -f
 			tgtadm --op delete --mode system ;;
 		"kill --signal=KILL tgt") kill -9 "$(cat /run/tgtd.pid)" ;;
-		"start holdfast")
+		"start holdfast" | "enable --now holdfast")
 			mkdir -p /run/holdfast /var/lib/holdfast
 			setsid holdfastd --config /etc/holdfast/holdfast.yaml >/run/holdfastd.log 2>&1 &
 			echo $! >/run/holdfastd.pid

@@ -59,13 +59,25 @@ inside() {
 	is "the doctor is installed alone" apt install "$(deb holdfast-doctor $version)"
 	is "and works" in_root holdfast-doctor --list
 	is "holdfast is installed" apt install "$(deb holdfast $version)"
-	is "and says what to do" said "nothing is served yet. Write /etc/holdfast/holdfast.yaml"
+	is "and says what to do" said "nothing is served yet. Run 'holdfast init'"
 	is "it serves nothing" did ""
 	is "it starts with the server" in_root systemctl is-enabled holdfast
 	is "but not without a configuration" fails in_root systemctl start holdfast
 	is "the API does not start with the server" fails in_root systemctl is-enabled holdfast-api
 	mkdir "$root/srv/holdfast"	# its data_dir
 	is "the example passes --check" in_root holdfastd --config /usr/share/doc/holdfast/holdfast.yaml --check
+	is "completion is installed" in_root ls /usr/share/bash-completion/completions/holdfast /usr/share/zsh/vendor-completions/_holdfast
+
+	is "holdfast init" in_root holdfast init --platform kvm --network 127.0.0.0/8 --host n1=$IQN:n1 --host n2=$IQN:n2 --disk vms=1T --prefix $IQN
+	is "the service starts with its configuration" in_root systemctl start holdfast
+	for host in n1 n2; do
+		is "$host logs in with the secret of its script" in_root LIBISCSI_CHAP_USERNAME=$host \
+			LIBISCSI_CHAP_PASSWORD="$(sed -n "s/.*password -v '\(.*\)'/\1/p" "$root/etc/holdfast/connect-$host.sh")" \
+			holdfast doctor -t 600 --only inquiry -i $IQN:$host iscsi://127.0.0.1/$IQN:data/0
+	done
+	in_root systemctl stop holdfast
+	is "it ran once" did "start stop"
+	rm -r "$root"/etc/holdfast/* "$root"/var/lib/holdfast*
 
 	configure
 	is "it starts" in_root systemctl start holdfast

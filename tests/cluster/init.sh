@@ -1,0 +1,65 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# The three commands of README.md lead from a new server to a disk that two hosts use. Then the same with two storage networks,
+# where the hosts run the lines that `holdfast init` has printed.
+# shellcheck source=/dev/null disable=SC2016,SC2034
+. "$(dirname "$0")/lib.sh"
+. "$HF_DIR/lib-server.sh"
+hf_begin init
+HF_ROOT_KIND=small
+
+server_boot
+for host in a b; do
+	guest_boot $host
+done
+cp "$HF_DIR/guest-systemctl" "$HF_RUN/share/systemctl"
+guests "a b" 'initiator_patient; cp /hf/systemctl /usr/bin/systemctl'
+
+# This ssh only saves what it is to send. `deliver HOST` then runs it there.
+cat >"$HF_RUN/bin/ssh" <<-END
+	#!/bin/sh
+	[ "\$2" = sh ] && cat >"$HF_RUN/share/\${1#root@}.input"
+END
+chmod +x "$HF_RUN/bin/ssh"
+deliver() {
+	guest "$1" "sh </hf/$1.input"
+}
+
+sessions() {
+	holdfast --json session list | jq -r '[.sessions[] | "\(.initiator | sub(".*:"; ""))-\(.target | sub(".*:"; ""))-\(.group)"] |
+		sort | join(" ")'
+}
+# both_use TARGET: b reads from its LUN 0 what a has written.
+both_use() {
+	guest a "head -c 1M /dev/urandom >/hf/data; dd if=/hf/data of=\$(lun_dev $1 0) bs=1M oflag=direct"
+	guest b "dd if=\$(lun_dev $1 0) bs=1M count=1 iflag=direct of=/hf/read"
+	cmp "$HF_RUN/share/data" "$HF_RUN/share/read"
+}
+
+say "the three commands"
+commands=$(awk '/^    holdfast init/ { on = 1 } on && !/^    / { exit } on' "$HF_TOP/README.md")
+expect "commands in README.md" "$(grep -vc '\\$' <<<"$commands")" 3
+server "rm -rf /etc/holdfast/*; $commands"
+deliver a
+deliver b
+expect "sessions" "$(sessions)" "a-data-1 a-quorum-1 b-data-1 b-quorum-1"
+for target in $(holdfast --json lun list | jq -r '.luns[].target'); do
+	both_use "$target"
+done
+
+say "a script can be run again, another host's changes nothing, and the host logs in by itself at its next start"
+deliver a
+guest a 'fails sh </hf/b.input'
+guest a 'iscsiadm -m node --logoutall=all; iscsiadm -m node --loginall=automatic'
+expect "sessions" "$(sessions)" "a-data-1 a-quorum-1 b-data-1 b-quorum-1"
+
+say "starting over with two networks: the printed lines replace the old secrets"
+guests "a b" 'iscsiadm -m node --logoutall=all'
+server 'systemctl stop holdfast; while pgrep -x -r D,R,S holdfastd; do sleep 0.1; done; rm /etc/holdfast/*'
+server "${commands/10.77.1.0\/24/10.77.1.0/24 --network 10.77.2.0/24}"
+for host in a b; do
+	guest $host "$(sed -n "/^# On $host /,/^)/p" "$HF_RUN/server.out")"
+done
+expect "sessions" "$(sessions)" \
+	"a-data-1 a-data-2 a-quorum-1 a-quorum-2 b-data-1 b-data-2 b-quorum-1 b-quorum-2"
+say "done"

@@ -1,0 +1,96 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# Every command has its own help, with an example that the program accepts. No daemon runs.
+#
+#	tests/daemon/help.sh [BUILD]
+# shellcheck source=/dev/null disable=SC2154
+. "$(dirname "$0")/local_lib.sh"
+manual=$PWD/docs/holdfast.8.scd
+cp "$B/holdfast-doctor" "$D"
+mkdir "$D/cwd"
+cd "$D/cwd" || exit 1
+
+# Some commands must be the first argument, so these add no --socket.
+plain() {
+	"$D/holdfast" "$@" > "$out" 2> "$err"
+	rc=$?
+}
+commands() {
+	local first
+	for first in $("$D/holdfast" complete ''); do
+		case $first in
+		help | complete) echo "$first" ;;
+		*) "$D/holdfast" complete "$first" --socket "$S" '' 2> /dev/null |
+			sed "s/^/$first /" | grep . || echo "$first" ;;
+		esac
+	done
+}
+same_as() { [ "$rc" = 0 ] && [ "$(< "$out")" = "$1" ]; }
+lacks() { ! grep -qE -- "$1" "$out"; }
+
+# What an example runs. It gets the test's own socket and files.
+# shellcheck disable=SC2317
+holdfast() {
+	case $1 in
+	complete) "$D/holdfast" "$@" ;;
+	doctor) "$D/holdfast" "$@" --list ;;
+	init) "$D/holdfast" "${@/10.0.1.0/10.0.1.1}" --dry-run --socket "$S" --config "$D/none" \
+		--state-dir "$D/state" --data-dir "$D/data" ;;
+	import) "$D/holdfast" "${@/#\//$D/}" ;;
+	*) "$D/holdfast" --socket "$S" "$@" ;;
+	esac
+}
+accepted() {
+	eval "$1" < /dev/null > "$out" 2> "$err"
+	rc=$?
+	# `status --check` also ends with 2 when no daemon runs.
+	[ $rc -lt 2 ] || grep -q '^HOLDFAST CRITICAL' "$out"
+}
+
+plain --help
+general=$(< "$out")
+mapfile -t all < <(commands)
+ok "the test finds every command of the general help" \
+	test ${#all[@]} = "$(sed -n '/^commands/,/^$/p' "$out" | grep -c '^  [a-z]')"
+
+for command in "${all[@]}"; do
+	read -ra words <<< "$command"
+	plain help "${words[@]}"
+	text=$(< "$out")
+	example=$(sed -n '/^example:/,/^$/p' "$out" | sed 1d)
+	ok "help $command" shows "^usage: holdfast $command( |\$)"
+	ok "help $command fits a terminal" lacks '.{80}'
+	ok "'$command' has an example (.example in cli_cmd.c)" shows "^  holdfast $command( |\$)"
+	ok "the example of '$command' is accepted" accepted "$example"
+	ok "holdfast(8) has '$command'" grep -qF "*$command*" "$manual"
+	[ "$command" != complete ] || continue # there, --help is a word to complete
+	plain "${words[@]}" --help
+	if [ "$command" = doctor ]; then
+		ok "doctor --help has an example" shows '^  holdfast doctor iscsi://'
+	else
+		ok "$command --help" same_as "$text"
+	fi
+done
+
+plain help
+ok "help alone" same_as "$general"
+plain --help nonsense
+ok "--help with no command" same_as "$general"
+plain help pr
+ok "help for a group" shows '^  pr prune '
+ok "has only its commands" lacks '^  lun '
+text=$(< "$out")
+plain pr --help
+ok "the same with --help" same_as "$text"
+hf pr clear csv --force --help
+ok "--help runs nothing" shows '^usage: holdfast pr clear --force LUN$'
+plain help witness log
+ok "only the command's options" lacks '--force|--version'
+ok "only its part of a shared option" shows '--since TIME +omit entries older than TIME$'
+plain help snapshot send
+ok "and the other command's part" shows '--since TIME +send only the changes since'
+plain help lun lst
+ok "help for a misspelt command" says 2 "did you mean 'lun list'?"
+hf init
+ok "init after an option" says 2 "'init' must be the first argument"
+result
