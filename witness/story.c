@@ -93,28 +93,48 @@ static void say_before(struct out *o, const struct witness_change *c)
 		    SPAN(&c->challenged, &c->at));
 }
 
+/* While the daemon was away, nobody could defend the disk. */
+static bool restarted(const struct witness_change *c)
+{
+	return c->defended.run != c->at.run && witness_time_is(&c->started);
+}
+
+static bool was_silent(const struct witness_change *c)
+{
+	const struct witness_time *since = restarted(c) ? &c->started : &c->defended;
+
+	return c->renewed && witness_time_between(since, &c->at) >= SILENT_MS;
+}
+
+/* Why the disk was taken from its owner. */
+static enum witness_cause cause_of_taking(const struct witness_change *c)
+{
+	if (!c->from[0])
+		return WITNESS_CAUSE_FORCED;
+	if (witness_time_is(&c->gone))
+		return WITNESS_CAUSE_DISCONNECTED;
+	if (was_silent(c))
+		return WITNESS_CAUSE_SILENT;
+	return c->how == WITNESS_PREEMPT_ABORT ? WITNESS_CAUSE_FENCED : WITNESS_CAUSE_FORCED;
+}
+
 static void say_why_taken(struct out *o, const struct witness_change *c)
 {
-	/* While the daemon was away, nobody could defend the disk. */
-	bool restarted = c->defended.run != c->at.run && witness_time_is(&c->started);
-	const struct witness_time *since = restarted ? &c->started : &c->defended;
-	bool silent = c->renewed && witness_time_between(since, &c->at) >= SILENT_MS;
+	const enum witness_cause cause = cause_of_taking(c);
 
 	if (!c->from[0])
 		say(o, "Why: the reservation was taken by force.\n");
 	else if (not_back(c))
 		say(o, "Why: %s had not logged in since the daemon started.\n", c->from);
-	else if (witness_time_is(&c->gone) && silent)
-		say(o, "Why: %s was disconnected and had stopped defending its reservation.\n",
-		    c->from);
-	else if (witness_time_is(&c->gone))
-		say(o, "Why: %s was disconnected.\n", c->from);
-	else if (silent)
+	else if (cause == WITNESS_CAUSE_DISCONNECTED)
+		say(o, "Why: %s was disconnected%s.\n", c->from,
+		    was_silent(c) ? " and had stopped defending its reservation" : "");
+	else if (cause == WITNESS_CAUSE_SILENT)
 		say(o, "Why: %s was logged in, but had stopped defending its reservation.\n",
 		    c->from);
-	else if (c->how == WITNESS_PREEMPT_ABORT)
+	else if (cause == WITNESS_CAUSE_FENCED)
 		say(o, "Why: %s fenced %s, which was logged in.\n", taker(c), c->from);
-	else if (c->renewed && restarted)
+	else if (c->renewed && restarted(c))
 		say(o,
 		    "Why: %s was logged in, but had not defended its reservation yet: the daemon "
 		    "had started %s before.\n",
@@ -124,14 +144,61 @@ static void say_why_taken(struct out *o, const struct witness_change *c)
 		    c->from);
 }
 
+/* Who owned the disk until the change `was` left it without an owner, or NULL. */
+static const char *last_owner(const struct witness_change *was)
+{
+	return was->to[0] || was->all ? NULL : owner_before(was);
+}
+
+/* Returns whether that owner gave it up itself. */
+static bool gave_up(const struct witness_change *was)
+{
+	return last_owner(was) && was->by[0] && (!was->from[0] || !strcmp(was->by, was->from));
+}
+
+static bool soon_after(const struct witness_change *was, const struct witness_change *c)
+{
+	const int64_t gap = witness_time_between(&was->at, &c->at);
+
+	return gap >= 0 && gap <= HANDED_MS;
+}
+
+/* Why a disk without an owner got one. */
+static enum witness_cause cause_of_reserving(const struct witness_change *c,
+					     const struct witness_change *was)
+{
+	if (!gave_up(was) || was->how == WITNESS_FOUND || !soon_after(was, c))
+		return WITNESS_CAUSE_FREE;
+	return strcmp(taker(c), was->by) ? WITNESS_CAUSE_PLANNED : WITNESS_CAUSE_AGAIN;
+}
+
+static bool handed_over(const struct witness_change *c)
+{
+	return c->how == WITNESS_MOVE && !strcmp(c->by, c->from);
+}
+
+enum witness_cause witness_cause(const struct witness_picture *p)
+{
+	const struct witness_change *c = &p->change[0];
+
+	if (!witness_time_is(&c->at))
+		return WITNESS_CAUSE_NONE;
+	if (c->how == WITNESS_FOUND)
+		return WITNESS_CAUSE_FOUND;
+	if (!c->to[0] && !c->all)
+		return WITNESS_CAUSE_RELEASED;
+	if (handed_over(c))
+		return WITNESS_CAUSE_PLANNED;
+	return owner_before(c) ? cause_of_taking(c) : cause_of_reserving(c, c + 1);
+}
+
 /* The disk had no owner. Says who gave it up, if that was recent. */
 static void say_free(struct out *o, const struct witness_change *c,
 		     const struct witness_change *was)
 {
-	int64_t gap = witness_time_between(&was->at, &c->at);
-	const char *owner = was->to[0] || was->all ? NULL : owner_before(was);
-	bool all = owner && !was->from[0],
-	     gave = owner && was->by[0] && (all || !strcmp(was->by, was->from));
+	const enum witness_cause cause = cause_of_reserving(c, was);
+	const char *owner = last_owner(was);
+	const bool all = !was->from[0];
 
 	if (!owner) {
 		say(o, "Nobody owned it before.\n");
@@ -145,17 +212,18 @@ static void say_free(struct out *o, const struct witness_change *c,
 	else if (all)
 		say(o, "Every registered host had owned it until %s before: %s%s%s.\n",
 		    SPAN(&was->at, &c->at), how_text(was->how), was->by[0] ? " by " : "", was->by);
-	else if (gave)
+	else if (gave_up(was))
 		say(o, "%s had released it %s before, with %s.\n", owner, SPAN(&was->at, &c->at),
 		    how_text(was->how));
 	else
 		say(o, "%s had lost it %s before, through %s%s%s.\n", owner, SPAN(&was->at, &c->at),
 		    how_text(was->how), was->by[0] ? " by " : "", was->by);
-	if (gap < 0 || gap > HANDED_MS)
+	if (!soon_after(was, c))
 		say(o, "Why: the disk was free.\n");
-	else if (gave && was->how != WITNESS_FOUND)
-		say(o, strcmp(taker(c), was->by) ? "Why: a planned move; nothing was forced.\n"
-						 : "Why: the same host reserved it again.\n");
+	else if (cause == WITNESS_CAUSE_PLANNED)
+		say(o, "Why: a planned move; nothing was forced.\n");
+	else if (cause == WITNESS_CAUSE_AGAIN)
+		say(o, "Why: the same host reserved it again.\n");
 }
 
 /* ---- the last change ------------------------------------------------------------------------- */
@@ -193,7 +261,7 @@ static void say_taken(struct out *o, const struct witness_change *c,
 		    c->all ? "Every registered host" : c->to, TIME(&c->at));
 		return;
 	}
-	if (c->how == WITNESS_MOVE && !strcmp(c->by, c->from)) {
+	if (handed_over(c)) {
 		say(o, "%s handed this disk to %s at %s, with %s.\n", c->from, c->to, TIME(&c->at),
 		    how_text(c->how));
 		say_before(o, c);

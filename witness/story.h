@@ -11,4 +11,19 @@ enum { WITNESS_STORY_MAX = 8192 };
 const char *witness_story(const struct witness *w, const struct witness_time *now, char *buf,
 			  size_t size);
 
+/* The cause of the last change of ownership. The story says the same in its line "Why:". */
+enum witness_cause {
+	WITNESS_CAUSE_NONE,	    /* it never had an owner */
+	WITNESS_CAUSE_FOUND,	    /* the daemon found it so at its start */
+	WITNESS_CAUSE_RELEASED,	    /* it has no owner now */
+	WITNESS_CAUSE_FREE,	    /* it had no owner before */
+	WITNESS_CAUSE_PLANNED,	    /* the owner released it for another host, or handed it over */
+	WITNESS_CAUSE_AGAIN,	    /* the owner released it and reserved it again */
+	WITNESS_CAUSE_DISCONNECTED, /* the old owner had no session */
+	WITNESS_CAUSE_SILENT,	    /* it was logged in, but had stopped defending */
+	WITNESS_CAUSE_FENCED,	    /* PREEMPT AND ABORT, while it was logged in */
+	WITNESS_CAUSE_FORCED,
+};
+enum witness_cause witness_cause(const struct witness_picture *p);
+
 #endif

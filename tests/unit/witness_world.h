@@ -182,6 +182,31 @@ static inline bool ww_only(int s)
 	return ok;
 }
 
+/* Whether the story has the words that go with the cause. */
+static inline bool ww_cause_fits(const char *story)
+{
+	static const char *const words[][4] = {
+		[WITNESS_CAUSE_NONE] = { "Nobody has reserved this disk" },
+		[WITNESS_CAUSE_FOUND] = { "the journal does not record why" },
+		[WITNESS_CAUSE_RELEASED] = { "This disk has had no owner since" },
+		[WITNESS_CAUSE_FREE] = { "Nobody owned it before", "Why: the disk was free",
+					 " had lost it ", "the reservation was not kept" },
+		[WITNESS_CAUSE_PLANNED] = { "Why: a planned move", " handed this disk to " },
+		[WITNESS_CAUSE_AGAIN] = { "Why: the same host" },
+		[WITNESS_CAUSE_DISCONNECTED] = { " was disconnected", " had not logged in since" },
+		[WITNESS_CAUSE_SILENT] = { " was logged in, but had stopped defending" },
+		[WITNESS_CAUSE_FENCED] = { ", which was logged in" },
+		[WITNESS_CAUSE_FORCED] = { " taken by force", " not defended its reservation yet" },
+	};
+	const enum witness_cause cause = witness_cause(&ww.picture);
+
+	for (unsigned i = 0; i < 4 && words[cause][i]; i++)
+		if (strstr(story, words[cause][i]))
+			return true;
+	printf("--- cause %d does not fit\n%s---\n", cause, story);
+	return false;
+}
+
 static inline bool ww_story_is(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 static inline bool ww_story_is(const char *fmt, ...)
 {
@@ -195,7 +220,7 @@ static inline bool ww_story_is(const char *fmt, ...)
 	witness_story(&ww, &now, got, sizeof(got));
 	if (strcmp(got, want))
 		printf("--- wanted\n%s--- got\n%s---\n", want, got);
-	return !strcmp(got, want);
+	return !strcmp(got, want) && ww_cause_fits(got);
 }
 
 /* ---- anything at all: the same for the same ww_seed -------------------------------------------
