@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "pr/state.h"
 #include "scsi/wire.h"
@@ -14,6 +15,7 @@
 #include "target/log/log.h"
 #include "target/base/json.h"
 #include "target/loop/rcall.h"
+#include "target/observe/preempted.h"
 #include "target/state/state_file.h"
 
 enum {
@@ -30,6 +32,7 @@ struct note {
 struct history {
 	struct journal *journal;
 	struct note *notes, **tail;
+	struct preempted *preempted, *preempted_noted; /* in force; with the notes applied */
 };
 
 /* A message to the LU's home that starts the history. */
@@ -273,12 +276,41 @@ static char *change_body(const struct lu_change *c, const struct lu_value *old,
 
 /* ---- changes --------------------------------------------------------------------------------- */
 
+static void preempted_note(struct history *h, const struct lu_request *rq,
+			   const struct pr_state *old, const struct pr_state *next)
+{
+	const uint8_t sa = rq->cdb[1] & 0x1f;
+	const bool preempts =
+		rq->kind == LU_CHANGE_CMD && rq->cdb[0] == 0x5f && (sa == 4 || sa == 5);
+	struct preempted *before = h->preempted_noted;
+	struct preemption how = { .abort = sa == 5 };
+	struct timespec now;
+
+	if (preempts) {
+		clock_gettime(CLOCK_REALTIME, &now);
+		how.time_ns = (uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec;
+		snprintf(how.by, sizeof(how.by), "%s", rq->nexus.initiator);
+	}
+	h->preempted_noted = preempted_next(before, old, next, preempts ? &how : NULL);
+	preempted_put(before);
+}
+
+static void preempted_assign(struct preempted **to, struct preempted *list)
+{
+	struct preempted *before = *to;
+
+	*to = preempted_get(list);
+	preempted_put(before);
+}
+
 void history_note(struct lu *lu, const struct lu_change *c, const struct lu_value *old,
 		  const struct lu_value *next)
 {
 	struct history *h = lu->history;
 	struct note *n;
 
+	if (h && old->pr != next->pr)
+		preempted_note(h, &c->rq, old->pr, next->pr);
 	/* Changes before we had the disk's lock are in the history of the previous owner. */
 	if (!h || c->rq.kind == LU_CHANGE_CAPS || (old->pr == next->pr && same_reserve6(old, next)))
 		return;
@@ -307,8 +339,13 @@ static void notes_end(struct history *h, bool keep)
 		free(n->body);
 		free(n);
 	}
-	if (h)
-		h->tail = &h->notes;
+	if (!h)
+		return;
+	h->tail = &h->notes;
+	if (keep)
+		preempted_assign(&h->preempted, h->preempted_noted);
+	else
+		preempted_assign(&h->preempted_noted, h->preempted);
 }
 
 void history_commit(struct lu *lu)
@@ -319,6 +356,11 @@ void history_commit(struct lu *lu)
 void history_drop(struct lu *lu)
 {
 	notes_end(lu->history, false);
+}
+
+struct preempted *history_preempted(const struct lu *lu)
+{
+	return lu->history ? preempted_get(lu->history->preempted) : NULL;
 }
 
 struct journal *history_journal(const struct lu *lu)
@@ -406,6 +448,8 @@ void history_stop(struct lu *lu)
 	if (!h)
 		return;
 	notes_end(h, false);
+	preempted_put(h->preempted);
+	preempted_put(h->preempted_noted);
 	journal_close(h->journal);
 	free(h);
 	lu->history = NULL;

@@ -29,6 +29,7 @@
 #include "target/state/saved.h"
 
 struct history;
+struct preempted;
 
 /*
  * Starts the history of a LU whose saved state has just been read into img (NULL: it is damaged).
@@ -47,6 +48,9 @@ void history_note(struct lu *lu, const struct lu_change *c, const struct lu_valu
 		  const struct lu_value *next);
 void history_commit(struct lu *lu);
 void history_drop(struct lu *lu);
+
+/* Returns a reference to the LU's list of preempted hosts (preempted.h). At the LU's home. */
+struct preempted *history_preempted(const struct lu *lu);
 
 /* Returns the journal for journal_read(), or NULL. Any thread. */
 struct journal *history_journal(const struct lu *lu);

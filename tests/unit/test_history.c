@@ -8,6 +8,7 @@
 #include "scsi/wire.h"
 #include "target/io/runtime.h"
 #include "target/observe/history.h"
+#include "target/observe/preempted.h"
 #include "target/state/journal.h"
 #include "target/log/log.h"
 #include "target/loop/rcall.h"
@@ -303,12 +304,99 @@ static void test_start(void)
 	end();
 }
 
+static void take_preempted(void *list)
+{
+	*(struct preempted **)list = history_preempted(lu);
+}
+
+/* Whether the list has n hosts, and ends with this one, which a removed. */
+static bool preempted_are(unsigned n, const struct nexus *newest, bool abort)
+{
+	struct preempted *list;
+	bool same;
+
+	rcall_each(take_preempted, &list);
+	if (!list)
+		return !n;
+	same = list->n == n && !strcmp(list->hosts[n - 1].initiator, newest->initiator) &&
+	       !strcmp(list->hosts[n - 1].how.by, a.initiator) &&
+	       list->hosts[n - 1].how.abort == abort;
+	preempted_put(list);
+	return same;
+}
+
+/* a sends a service action that removes the registration of `who`. */
+static void remove_by_a(uint8_t sa, const struct nexus *who, bool keep)
+{
+	pr_copy(old, next);
+	pr_remove(next, (unsigned)pr_find(next, who));
+	out_by(&a, sa, 5, 1, 2);
+	note(keep);
+	if (!keep)
+		pr_copy(next, old);
+}
+
+static void register_as(const struct nexus *who)
+{
+	pr_copy(old, next);
+	pr_add(next, who, 2);
+	out_by(who, 0, 0, 0, 2);
+	note(true);
+}
+
+static void test_preempted_hosts(void)
+{
+	const struct nexus b2 = nexus_make(b.initiator, 3, 3);
+
+	begin();
+	register_as(&a);
+	register_as(&b);
+	register_as(&b2);
+	remove_by_a(5, &b2, true);
+	CU_ASSERT(preempted_are(0, NULL, false)); /* it has another path */
+	remove_by_a(5, &b, false);
+	CU_ASSERT(preempted_are(0, NULL, false)); /* the change was not stored */
+	remove_by_a(5, &b, true);
+	CU_ASSERT(preempted_are(1, &b, true));
+	register_as(&b2);
+	CU_ASSERT(preempted_are(0, NULL, false));
+	remove_by_a(0, &b2, true);
+	CU_ASSERT(preempted_are(0, NULL, false)); /* no PREEMPT */
+	register_as(&b);
+	remove_by_a(4, &b, true);
+	CU_ASSERT(preempted_are(1, &b, false));
+	remove_by_a(0, &a, true);
+	CU_ASSERT(preempted_are(0, NULL, false)); /* the cluster is gone */
+	end();
+}
+
+static void test_preempted_hosts_are_bounded(void)
+{
+	begin();
+	register_as(&a);
+	for (unsigned i = 1; i < PREEMPTED_MAX + 3; i++) {
+		struct nexus host = b;
+
+		snprintf(host.initiator, sizeof(host.initiator), "iqn.2026-11.com.example:%u", i);
+		register_as(&host);
+		remove_by_a(5, &host, true);
+		CU_ASSERT(preempted_are(i < PREEMPTED_MAX ? i : PREEMPTED_MAX, &host, true));
+	}
+	end();
+}
+
 int main(void)
 {
 	static const struct unit_test tests[] = {
-		UNIT(test_register), UNIT(test_preempt), UNIT(test_administrator),
-		UNIT(test_reserve6), UNIT(test_large),	 UNIT(test_other_order),
+		UNIT(test_register),
+		UNIT(test_preempt),
+		UNIT(test_administrator),
+		UNIT(test_reserve6),
+		UNIT(test_large),
+		UNIT(test_other_order),
 		UNIT(test_start),
+		UNIT(test_preempted_hosts),
+		UNIT(test_preempted_hosts_are_bounded),
 	};
 	struct reactor_options o = { .count = 1 };
 	int rc;
