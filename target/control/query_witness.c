@@ -376,8 +376,37 @@ json_t *query_witness_story_json(const struct lu *only)
 	return views_json(only, put_story);
 }
 
+/* The last change of ownership, or null. */
+static json_t *change_json(const struct take *t)
+{
+	static const char *const causes[] = {
+		[WITNESS_CAUSE_FOUND] = "found",   [WITNESS_CAUSE_RELEASED] = "released",
+		[WITNESS_CAUSE_FREE] = "free",	   [WITNESS_CAUSE_PLANNED] = "planned",
+		[WITNESS_CAUSE_AGAIN] = "again",   [WITNESS_CAUSE_DISCONNECTED] = "disconnected",
+		[WITNESS_CAUSE_SILENT] = "silent", [WITNESS_CAUSE_FENCED] = "fenced",
+		[WITNESS_CAUSE_FORCED] = "forced",
+	};
+	const struct witness_picture *p = &t->view->w.picture;
+	const struct witness_change *c = &p->change[0];
+	const enum witness_cause cause = witness_cause(p);
+	/* A planned move is usually two changes: RELEASE, then RESERVE. */
+	const char *from = cause == WITNESS_CAUSE_PLANNED && !c->from[0] ? c[1].from : c->from;
+	json_t *o;
+
+	if (cause == WITNESS_CAUSE_NONE || lun_state_elsewhere(t->state))
+		return json_null();
+	o = json_object();
+	json_put_string(o, "cause", causes[cause]);
+	json_put_string(o, "from", from[0] ? from : NULL);
+	json_put_string(o, "command", witness_how_name(c->how));
+	put_time(o, "time", &c->at);
+	put_age(o, "age_ms", &c->at, &t->view->now);
+	return o;
+}
+
 static void put_all(json_t *o, const struct take *t)
 {
+	json_object_set_new(o, "change", change_json(t));
 	put_show(o, t);
 	put_story(o, t);
 }

@@ -24,13 +24,29 @@ extern char page_policy[];
  *	time		UTC
  *	snapshots	as many "warnings" of each kind; "kinds" has the numbers of all
  *	witness		luns: as `holdfast witness show`, with the "story" of `witness explain`; a
- *			node has "lost", the number of lost paths, instead of "paths"
+ *			node has "lost", the number of lost paths, instead of "paths"; "change"
+ *			is the last change of ownership with its cause (witness/story.h)
+ *	preempted	page_preempted()
  */
 enum { PAGE_TROUBLES = 5 };
 char *page_now(size_t *len);
 
 /*
+ * A new array of the hosts that a PREEMPT has shut out of reserved LUNs: "initiator", "abort",
+ * "luns" (names), and of the latest such command "by" and "time_ms" (since 1970).
+ */
+json_t *page_preempted(void);
+
+/*
+ * The load of the last hour (load_history.h), and "time_ms" (since 1970). page_load_tick() takes a
+ * sample if one is due, and returns the milliseconds until the next.
+ */
+char *page_load(size_t *len);
+int page_load_tick(void);
+
+/*
  * Tables that may have thousands of rows:
+ *	at_ms		when the counters were read, on a monotonic clock
  *	columns		the names of the values in each row
  *	rows		arrays
  *	names		strings that rows share; some columns have their numbers

@@ -31,6 +31,7 @@ static json_t *table_end(struct table *t, const char *const *columns)
 	for (; *columns; columns++)
 		json_array_append_new(a, json_string(*columns));
 	json_decref(t->number);
+	json_put_int(o, "at_ms", reactor_now_ms());
 	json_object_set_new(o, "names", t->names);
 	json_object_set_new(o, "columns", a);
 	json_object_set_new(o, "rows", t->rows);
@@ -93,15 +94,23 @@ static void lun_put(struct table *t, const struct query_lu *q)
 	put_int(t, q->oldest_us);
 	put_int(t, q->conflicts);
 	json_array_append_new(t->row, query_snapshot_summary_json(q->lu));
+	put_int(t, q->block_size);
+	put_int(t, q->thin);
+	put_int(t, q->modes.wce);
+	put_int(t, q->copies);
+	put_int(t, q->rare[LU_RARE_COPY_BYTES]);
+	put_int(t, q->rare[LU_RARE_COPY_CLONED_BYTES]);
+	put_int(t, q->rare[LU_RARE_COPY_REFUSED]);
 }
 
 char *page_luns(size_t *len)
 {
-	static const char *const columns[] = { "target",   "lun",	"name",	     "type",
-					       "state",	   "severity",	"size",	     "reads",
-					       "read",	   "writes",	"written",   "took_us",
-					       "sessions", "oldest_us", "conflicts", "snapshots",
-					       NULL };
+	static const char *const columns[] = {
+		"target",      "lun",	    "name",	 "type",      "state",		"severity",
+		"size",	       "reads",	    "read",	 "writes",    "written",	"took_us",
+		"sessions",    "oldest_us", "conflicts", "snapshots", "block_size",	"thin",
+		"write_cache", "copies",    "copied",	 "cloned",    "copies_refused", NULL
+	};
 	struct table t;
 	unsigned n;
 	struct query_lu *v = query_lus(NULL, &n);

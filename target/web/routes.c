@@ -10,6 +10,7 @@ const struct web_route web_routes[] = {
 	{ "/metrics", "text/plain; version=0.0.4; charset=utf-8", metrics_text, 500 },
 	{ "/", "text/html; charset=utf-8", page_html, 60000, page_policy },
 	{ "/page/now.json", json, page_now, 500 },
+	{ "/page/load.json", json, page_load, 1000 },
 	{ "/page/log.json", json, page_log, 500 },
 	{ "/page/log-full.json", json, page_log_full, 500 },
 	{ "/page/luns.json", json, page_luns, 1000 },

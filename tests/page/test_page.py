@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """test_page.py BUILD ISCSI_PORT HTTP_PORT OTHER_PORT: see run.sh."""
+import json
 import os
 import shutil
 import signal
@@ -7,6 +8,7 @@ import subprocess
 import sys
 import tempfile
 import time
+import urllib.request
 
 from browser import HANG_SECONDS, Browser
 
@@ -69,12 +71,12 @@ class Daemon:
                                         stderr=self.log)
 
     def await_quorum_and_csv(self):
-        """Waits until hosts can log in and use these LUNs."""
+        """Waits until hosts can use these LUNs, and the HTTP server listens: it starts last."""
         end = time.monotonic() + HANG_SECONDS
         while self.process.poll() is None and time.monotonic() < end:
             luns = subprocess.run([f"{BUILD}/holdfast", "--socket", f"{self.home}/control.sock", "lun", "list"],
                                   capture_output=True, text=True).stdout
-            if luns.count(" ready ") == 2 and "state=ready" in self.logged():
+            if luns.count(" ready ") == 2 and "event=metrics listen" in self.logged():
                 return
             time.sleep(0.05)
         raise SystemExit("the daemon does not serve")
@@ -152,16 +154,16 @@ def check_access(b):
     levels = b.js("[...document.querySelectorAll('h1, h2, h3')].map((h) => +h.tagName[1])")
     ok("headings leave out no level",
        levels[0] == 1 and all(n <= m + 1 for m, n in zip(levels, levels[1:])), levels)
-    b.js("document.querySelector('#hosts th button').focus()")
+    b.js("document.querySelector('#hosts thead button').focus()")
     for kind in ("keyDown", "keyUp"):
         b.call("Input.dispatchKeyEvent", type=kind, key="Enter", code="Enter", text="\r",
                windowsVirtualKeyCode=13)
     ok("a table is sorted with the keyboard",
-       b.until("document.querySelector('#hosts th').ariaSort === 'descending'") is not None)
+       b.until("document.querySelector('#hosts th').ariaSort === 'ascending'") is not None)
 
 
 def check_search(b):
-    rows = "document.querySelectorAll('#hosts tbody tr').length"
+    rows = "document.querySelectorAll('#hosts tbody').length"
     for words, n in (("HV2 quorum", 1), ("nobody", 0), ("", 3)):
         b.js(f"""(() => {{
             const search = document.querySelector('#hosts input');
@@ -171,7 +173,7 @@ def check_search(b):
         ok(f"search for '{words}'", b.js(rows) == n, b.js(rows))
 
 
-def check_screens(b, pictures):
+def check_screens(b, pictures, prefix=""):
     """The page as a phone, a desk and a wall show it."""
     for name, width, height, dark in (("phone", 390, 844, True), ("desk", 1280, 800, False),
                                       ("wall", 2560, 1440, True)):
@@ -180,29 +182,95 @@ def check_screens(b, pictures):
         ok(f"{name}: no sideways scrolling", wide <= width, f"{wide} of {width}")
         pale = b.js(PALE)
         ok(f"{name}: text stands out", not pale, pale)
-        b.picture(f"{pictures}/{name}.png")
+        b.picture(f"{pictures}/{prefix}{name}.png")
 
 
-def scroll_through(b):
-    """Tables ask for their data when they are seen."""
-    for part in ("hosts", "reservations", "luns"):
-        b.js(f"document.getElementById('{part}').scrollIntoView({{behavior: 'instant'}})")
-        ok(f"{part} are listed", b.until(f"document.querySelector('#{part} tbody tr') !== null") is not None)
-    b.js("scrollTo({top: 0, behavior: 'instant'})")
+def row(table, name):
+    """An expression for the <tbody> with this name."""
+    return (f"[...document.querySelectorAll('#{table} tbody')]"
+            f".find((row) => row.querySelector('th').textContent === '{name}')")
+
+
+def unfold(b, table, name):
+    b.js(f"{row(table, name)}.querySelector('button').click()")
+
+
+def shows(b, what, node, words):
+    """Waits until a person can read the words in a node, which is an expression."""
+    seen = f"({node}?.innerText ?? '').replace(/\\s+/g, ' ')"
+    ok(what, b.until(f"{seen}.includes({words!r})") is not None, b.js(seen))
+
+
+def write_unobserved(hosts):
+    """Writes until the history has it. No page is open yet."""
+    end = time.monotonic() + HANG_SECONDS
+    while time.monotonic() < end:
+        for lba in range(200):
+            hosts.tell(f"write_at 2 0 {lba * 16} 8192")
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"{URL}page/load.json") as answer:
+            points = [(n, size) for _, _, _, (n, size, _, _) in json.load(answer)["points"] if n]
+        if points:
+            return
+        time.sleep(0.2)
+    raise SystemExit("the history has no writes")
+
+
+def check_charts(b):
+    line = "document.querySelector('#charts path.write')?.getAttribute('d')"
+    b.until("document.querySelector('#charts figure') !== null")
+    b.js("document.querySelector('#ranges').lastChild.click()")
+    heights = b.js(f"[...{line}.matchAll(/ ([0-9.]+)H/g)].map((match) => +match[1])")
+    ok("a chart shows the writes from before the page was opened", heights and 0 <= min(heights) < 100, heights)
+    scales = b.js("[...document.querySelectorAll('.scale')].map((axis) => [...axis.children].map((n) => n.innerText))")
+    top, half = (float(label.replace(",", "")) for label in scales[0][:2])
+    ok("with a scale", top == 2 * half > 0 and scales[1][0].endswith("iB/s") and scales[2][0].endswith("s"), scales)
+    minutes = b.js("[...document.querySelector('.times').children].map((n) => +n.innerText.slice(3))")
+    ok("and the times of an hour", minutes[0] == minutes[2] == (minutes[1] + 30) % 60, minutes)
+    b.js("document.querySelector('#ranges').firstChild.click()")
+
+
+def check_copy_offload(b):
+    url = f"iscsi://127.0.0.1:{ISCSI}/{IQN}:cluster1/1"
+    copy = subprocess.run([f"{BUILD}/tests/tools/odx", "copy", url, url, "0", "8M", "3M"], capture_output=True)
+    ok("an offloaded copy", copy.returncode == 0, copy.stderr)
+    unfold(b, "luns", "sql")
+    shows(b, "its bytes are in the LUN's details", row("luns", "sql"), "Copy offload 3 MiB copied to this LUN")
+    unfold(b, "luns", "sql")
+
+
+def check_fenced(b, hosts, pictures):
+    """hv2 has fenced hv1. On a small screen all tables are far below."""
+    b.screen(390, 300, True)
+    shows(b, "the cause at a glance", "document.querySelector('.change')", "Old owner fenced hv1 → hv2")
+    shows(b, "the top of the page names the host", "document.querySelector('#problems')", "hv1: by hv2 at")
+    shows(b, "so does the cluster", "document.querySelector('.members')", "hv1 fenced by hv2")
+    hosts.tell("drop 0")
+    ok("a fenced host without a session stays in a table that is off the screen",
+       b.until(f"/^hv1fenced.*no session/.test({row('hosts', 'hv1')}?.textContent)") is not None, b.js(text("#hosts")))
+    below = b.js("document.querySelector('#hosts').getBoundingClientRect().top - innerHeight")
+    ok("and far from it", below > 300, below)
+    b.screen(390, 844, True)
+    height = b.js("document.documentElement.scrollHeight")
+    ok("phone: three screens hold the page", height <= 3 * 844, height)
+    unfold(b, "luns", "csv")
+    shows(b, "phone: the details have the other columns", row("luns", "csv"), "Target cluster1/0")
+    check_screens(b, pictures, "fenced-")
+    b.screen(1280, 800)
+    session = int(hosts.tell(f"open {IQN}:quorum {IQN}:hv1 1").split()[1]) - 1
+    ok("it registers again", "status 00" in [hosts.tell(f"register {session} 0 0x11") for _ in range(3)])
+    shows(b, "and is no longer fenced", row("hosts", "hv1"), "hv1 connected")
 
 
 def check_snapshots(b, daemon, pictures):
-    cell = "#luns tbody tr td[data-title=Snapshots].warning"
+    cell = "#luns td.wide.warning"
     ok("a snapshot", daemon.snapshot("one"))
     with open(f"{daemon.home}/fail", "w"):
         ok("and one that fails", not daemon.snapshot("two"))
     ok("the failure is a warning", b.until(f"{text('#problems')}.includes('csv: snapshot failed: ')") is not None,
        b.js(text("#problems")))
-    b.js("document.getElementById('luns').scrollIntoView({behavior: 'instant'})")
     ok("the LUN has its number and age",
-       b.until(f"{text(cell + ' li')}.split(' ')[0] === '1' && {text(cell)}.endsWith(' ago')") is not None,
+       b.until(f"{text(cell)}.split(/[ ,]/)[0] === '1' && {text(cell)}.endsWith(' ago')") is not None,
        b.js(text("#luns")))
-    b.js("scrollTo({top: 0, behavior: 'instant'})")
     b.picture(f"{pictures}/snapshots.png")
     os.unlink(f"{daemon.home}/fail")
     ok("a success ends the warning",
@@ -222,17 +290,22 @@ def test(b, daemon, home, pictures):
     hosts.tell("register 2 0 0x33")
     hosts.tell("reserve 2 0 0x33 5")
 
+    write_unobserved(hosts)
+
     b.screen(1280, 800)
     b.open(URL)
+    check_charts(b)
     ok("what is wrong comes first", b.until(f"{text('#verdict')} === '✖ 1 critical problem'")
        is not None, b.js(text("#verdict")))
     for words in "sql: its file or device does not exist", "Action: mount its file system":
         ok("which LUN, why, and what to do", b.until(f"{text('#problems')}.includes('{words}')") is not None,
            b.js(text("#problems")))
     ok("the owner", b.until(f"{text('.owner')} === 'hv1 (owner)'") is not None, b.js(text(".owner")))
-    scroll_through(b)
+    for part in ("hosts", "luns", "reservations"):
+        ok(f"{part} are listed", b.until(f"document.querySelector('#{part} tbody') !== null") is not None)
     ok("reservations that are not known are not shown as none",
        "2 LUNs. Unknown for 1 LUN that" in b.js(text("#reservations")), b.js(text("#reservations")))
+    unfold(b, "hosts", "hv2")
     ok("a hostile alias is text", EVIL in b.js(text("#hosts")), b.js(text("#hosts")))
     ok("and nothing else", b.js("document.images.length") == 0)
     check_search(b)
@@ -247,6 +320,7 @@ def test(b, daemon, home, pictures):
 
     b.screen(1280, 800)
     check_snapshots(b, daemon, pictures)
+    check_copy_offload(b)
 
     ok("PREEMPT", hosts.tell("preempt 1 0 0x22 0x11") == "status 00")
     took = b.until(f"{text('.owner')} === 'hv2 (owner)'")
@@ -254,7 +328,7 @@ def test(b, daemon, home, pictures):
     figure("web page, time until a PREEMPT shows", round((took or HANG_SECONDS) * 1000), "ms", 2000)
     took = b.until(f"{text('#events')}.includes('hv2 removed the registration of hv1')")
     ok("the timeline tells it", took is not None, b.js(text("#events")))
-    b.picture(f"{pictures}/preempt.png")
+    check_fenced(b, hosts, pictures)
     ok("no errors", not b.errors, b.errors)
 
     hosts.tell("drop 2")

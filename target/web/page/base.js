@@ -4,6 +4,8 @@
 // Initiators choose their names and aliases, and both are in most texts of the daemon. So text from the daemon goes into the page
 // only through setText() and make(): it is never parsed as HTML.
 
+const PHONE = matchMedia("(max-width: 45rem)").matches; // when the page is loaded; lists begin shorter there
+
 const byId = (id) => document.getElementById(id);
 
 // Characters that are not seen, or turn the direction of the text behind them.
@@ -20,6 +22,13 @@ function make(tag, className = "", text = "") {
 	if (className) node.className = className;
 	if (text !== "") setText(node, text);
 	return node;
+}
+
+function makeButton(text, pressed) {
+	const button = make("button", "", text);
+	button.type = "button";
+	button.addEventListener("click", pressed);
+	return button;
 }
 
 function setClass(node, className) {
@@ -47,6 +56,23 @@ function keep(parent, items, keyOf, create, update) {
 		at = next;
 	}
 	kept.set(parent, now);
+}
+
+// Fills a <dl> with [name, value] pairs. A value may be a list of lines.
+function showPairs(list, pairs) {
+	keep(list, pairs, ([name]) => name, () => {
+		const pair = make("div");
+		pair.append(make("dt"), make("dd"));
+		return pair;
+	}, (pair, [name, value, className = ""]) => {
+		setClass(pair, className);
+		setText(pair.firstChild, name);
+		showLines(pair.lastChild, [value].flat());
+	});
+}
+
+function showLines(parent, lines) {
+	keep(parent, [...lines.keys()], (i) => i, () => make("div"), (node, i) => setText(node, lines[i]));
 }
 
 // ---- names --------------------------------------------------------------------------------------------------------------------

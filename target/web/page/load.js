@@ -1,109 +1,120 @@
 // SPDX-License-Identifier: Apache-2.0
-// Charts of the last minutes. The daemon gives sums since its start; a point is the difference of two answers.
+// Charts of the load, from the daemon's history of the last hour (load_history.h).
 
-const CHART_MS = 5 * 60 * 1000;
+const LOAD_MS = 2500;
+const RANGES = [5, 15, 60].map((minutes) => minutes * 60000);
 const WIDTH = 300, HEIGHT = 100; // of the drawing, which is stretched to its place
-
-// value(): of the differences in sums `d` over `s` seconds; null: there is none. more(): what the last point tells besides.
-const CHARTS = [
-	{ title: "IOPS", unit: (n) => `${brief(n)}/s`, value: (d, s) => d.commands / s },
-	{ title: "Throughput", unit: (n) => `${bytes(n)}/s`, value: (d, s) => d.bytes / s },
-	{ title: "Mean latency", unit: latency, value: (d) => (d.commands ? d.sum_us / d.commands : null),
-		more: (d) => (d.commands ? `, p99 ≤ ${latency(within(d.classes, 0.99))}` : "") },
-];
 const WAYS = ["read", "write"];
 
-const load = { last: null, points: [], more: {} };
+// value(): of the sums `d` of `s` seconds; null: there is none. base: of the unit's prefixes. least: the smallest scale.
+const CHARTS = [
+	{ title: "IOPS", unit: brief, base: 1000, least: 10, value: (d, s) => d.commands / s },
+	{ title: "Throughput", unit: (n) => `${bytes(n)}/s`, base: 1024, least: 2 ** 20, value: (d, s) => d.bytes / s },
+	{ title: "Mean latency", unit: latency, base: 1000, least: 100, value: (d) => (d.commands ? d.sum_us / d.commands : null),
+		more: (d) => (d.commands ? ` (p99 ${latency(d.p99_us)})` : "") },
+];
 
-function difference(now, before) {
-	return {
-		bytes: now.bytes - before.bytes,
-		commands: now.latency.count - before.latency.count,
-		sum_us: now.latency.sum_us - before.latency.sum_us,
-		classes: now.latency.classes.map((n, i) => n - (before.latency.classes[i] ?? 0)),
-	};
+// end: the server's time at the right edge, in ms. pointed: the age under the pointer, or null.
+const load = { points: [], step: 0, end: 0, range: RANGES[0], pointed: null };
+
+function gotLoad(history) {
+	const sums = ([commands, size, sum_us, p99_us]) => ({ commands, bytes: size, sum_us, p99_us });
+	load.step = history.step_ms;
+	load.end = history.time_ms;
+	load.points = history.points.map(([age, length, read, write]) => ({ age, length, read: sums(read), write: sums(write) }));
+	showLoad();
 }
 
-// The microseconds within which this part of the commands were answered: where their class ends. Class i ends at 2^(13 + i) ns.
-function within(classes, part) {
-	const enough = part * classes.reduce((sum, n) => sum + n, 0);
-	let sum = 0;
-	const i = classes.findIndex((n) => (sum += n) >= enough);
-	return 2 ** (13 + i) / 1000;
+// The top of the scale: a round number in the unit that is shown, whose half is round, too.
+function scaleOf(chart, peak) {
+	const most = Math.max(peak, chart.least);
+	let unit = 1;
+	while (most >= unit * chart.base) unit *= chart.base;
+	const round = [1, 10, 100].flatMap((n) => [n, 2 * n, 4 * n, 6 * n]).find((n) => n * unit >= most);
+	return (round ?? chart.base) * unit;
 }
 
-function addPoint(now) {
-	const last = load.last;
-	const at = now.uptime_s * 1000 + load.shift;
-	if (last?.pid !== now.pid) {
-		// Another daemon: its sums begin again, and there is a gap in the lines.
-		load.shift = performance.now() - now.uptime_s * 1000;
-		load.points.push({ at: performance.now(), gap: true });
-	} else if (now.uptime_s > last.uptime_s) {
-		const s = now.uptime_s - last.uptime_s;
-		const point = { at };
-		for (const way of WAYS) {
-			const d = difference(now.load[way], last.load[way]);
-			point[way] = CHARTS.map((chart) => chart.value(d, s));
-			load.more[way] = CHARTS.map((chart) => chart.more?.(d) ?? "");
-		}
-		load.points.push(point);
-	}
-	load.last = now;
-	load.points = load.points.filter((point) => point.at > load.points.at(-1).at - CHART_MS);
-}
+const valueOf = (chart, point, way) => chart.value(point[way], point.length / 1000);
+const xOf = (age) => Math.max(WIDTH * (1 - age / load.range), 0).toFixed(1);
 
-// A path through the points of one way; it begins anew behind a gap.
-function lineOf(way, i, most) {
-	const end = load.points.at(-1).at;
-	let line = "", draws = false;
-	for (const point of load.points) {
-		const value = point.gap ? null : point[way][i];
-		if (value !== null) {
-			const x = WIDTH * (1 - (end - point.at) / CHART_MS);
-			const y = HEIGHT * (1 - value / most);
-			line += `${draws ? "L" : "M"}${x.toFixed(1)} ${y.toFixed(1)}`;
-		}
-		draws = value !== null;
+// A point is the mean of an interval, so it is drawn over its whole length. The line breaks where values are missing.
+function lineOf(chart, points, way, top) {
+	let line = "", reached = null;
+	for (const point of points) {
+		const value = valueOf(chart, point, way);
+		if (value === null) continue;
+		const y = (HEIGHT * (1 - value / top)).toFixed(1);
+		line += `${reached === point.age + point.length ? "L" : "M"}${xOf(point.age + point.length)} ${y}H${xOf(point.age)}`;
+		reached = point.age;
 	}
 	return line;
+}
+
+function makeShape(tag, attributes) {
+	const shape = document.createElementNS("http://www.w3.org/2000/svg", tag);
+	for (const [name, value] of Object.entries(attributes)) shape.setAttribute(name, value);
+	return shape;
+}
+
+function pointAt(age) {
+	load.pointed = age;
+	showLoad();
 }
 
 function makeChart(chart) {
 	const figure = make("figure");
 	const caption = make("figcaption");
-	const plot = make("div", "plot");
-	const svg = document.createElementNS("http://www.w3.org/2000/svg", "svg");
-	svg.setAttribute("viewBox", `0 0 ${WIDTH} ${HEIGHT}`);
-	svg.setAttribute("preserveAspectRatio", "none");
-	svg.setAttribute("aria-hidden", "true"); // the caption has the values
-	for (const way of WAYS) {
-		const path = document.createElementNS("http://www.w3.org/2000/svg", "path");
-		path.setAttribute("class", way);
-		svg.append(path);
-	}
+	const [scale, times] = ["scale", "times"].map((name) => make("p", name));
+	// The caption has the values, so screen readers can do without the drawing.
+	const svg = makeShape("svg", { viewBox: `0 0 ${WIDTH} ${HEIGHT}`, preserveAspectRatio: "none", "aria-hidden": true });
+	svg.append(makeShape("path", { class: "grid", d: [0, HEIGHT / 2, HEIGHT].map((y) => `M0 ${y}H${WIDTH}`).join("") }),
+		...[...WAYS, "pointer"].map((name) => makeShape("path", { class: name })));
+	for (const type of ["pointermove", "pointerdown"])
+		svg.addEventListener(type, (event) => {
+			const box = svg.getBoundingClientRect();
+			pointAt(load.range * (box.right - event.clientX) / box.width);
+		});
+	svg.addEventListener("pointerleave", () => pointAt(null));
+	for (const axis of [scale, times]) axis.append(make("span"), make("span"), make("span"));
 	caption.append(make("h3", "", chart.title), ...WAYS.map((way) => make("span", `key ${way}`)));
-	plot.append(svg, make("span", "most"));
-	const ends = make("p", "span");
-	ends.append(make("span", "", `${span(CHART_MS)} ago`), make("span", "", "now"));
-	figure.append(caption, plot, ends);
+	figure.append(caption, scale, svg, times);
 	return figure;
 }
 
-function showChart(figure, chart) {
-	const i = CHARTS.indexOf(chart);
-	const points = load.points.filter((point) => !point.gap);
-	const most = Math.max(...points.flatMap((point) => WAYS.map((way) => point[way][i])));
-	setText(figure.querySelector(".most"), most > 0 ? `peak: ${chart.unit(most)}` : "");
+const timeAt = (age) => new Date(load.end - age).toISOString().slice(11, 19);
+
+function showChart(figure, chart, points, chosen) {
+	const top = scaleOf(chart, Math.max(...points.flatMap((point) => WAYS.map((way) => valueOf(chart, point, way)))));
+	[1, 0.5, 0].forEach((part, i) => {
+		setText(figure.querySelector(".scale").children[i], part ? chart.unit(top * part) : "0");
+		setText(figure.querySelector(".times").children[i], timeAt(load.range * part).slice(0, 5));
+	});
 	for (const way of WAYS) {
-		const value = points.at(-1)?.[way][i] ?? null;
+		const value = chosen ? valueOf(chart, chosen, way) : null;
 		setText(figure.querySelector(`.key.${way}`),
-			`${way} ${value === null ? "–" : chart.unit(value)}${load.more[way]?.[i] ?? ""}`);
-		figure.querySelector(`path.${way}`).setAttribute("d", lineOf(way, i, most || 1));
+			`${way} ${value === null ? "–" : chart.unit(value) + (chart.more?.(chosen[way]) ?? "")}`);
+		figure.querySelector(`path.${way}`).setAttribute("d", lineOf(chart, points, way, top));
 	}
+	figure.querySelector("path.pointer").setAttribute("d", load.pointed === null ? "" : `M${xOf(load.pointed)} 0V${HEIGHT}`);
 }
 
-function showLoad(now) {
-	addPoint(now);
-	keep(byId("charts"), CHARTS, (chart) => chart.title, makeChart, showChart);
+function showLoad() {
+	const points = load.points.filter((point) => point.age < load.range);
+	const chosen = load.pointed === null ? points.at(-1)
+		: points.find((point) => point.age - load.step / 2 <= load.pointed && load.pointed < point.age + point.length);
+	setText(byId("load-at"), load.pointed === null ? "" : `at ${timeAt(load.pointed)}`);
+	keep(byId("charts"), CHARTS, (chart) => chart.title, makeChart, (figure, chart) => showChart(figure, chart, points, chosen));
+	[...byId("ranges").children].forEach((button, i) => {
+		button.ariaPressed = RANGES[i] === load.range;
+	});
+}
+
+function startLoad() {
+	for (const range of RANGES) {
+		byId("ranges").append(makeButton(span(range), () => {
+			load.range = range;
+			showLoad();
+		}));
+	}
+	follow("page/load.json", LOAD_MS, { got: gotLoad });
 }

@@ -17,8 +17,7 @@ function showFacts(now) {
 		facts.push(["Gateway", `${now.cluster.gateway} of ${now.cluster.cluster}, ${now.cluster.state.replace("_", " ")}; ` +
 			(now.cluster.states.unknown ? "state of the other gateways unknown"
 				: `${now.cluster.alive} of ${now.cluster.gateways} gateways alive`)]);
-	keep(byId("facts"), facts.flatMap(([name, value]) => [["dt", name, name], ["dd", name, value]]),
-		([tag, name]) => `${tag} ${name}`, ([tag]) => make(tag), (node, [, , text]) => setText(node, text));
+	showPairs(byId("facts"), facts);
 }
 
 function gotNow(now) {
@@ -29,11 +28,11 @@ function gotNow(now) {
 	daemon.time = `${clock(now.time, now.time)} UTC`;
 	document.body.classList.remove("stale");
 	setText(byId("server"), `on ${now.host}`);
-	setText(byId("fresh"), `Updated ${daemon.time}`);
+	setText(byId("fresh"), daemon.time);
 	showClusters(now);
 	showVerdict(now);
 	noteChanges(now);
-	showLoad(now);
+	noteHosts(now);
 	showFacts(now);
 }
 
@@ -42,6 +41,7 @@ document.addEventListener("visibilitychange", () => {
 	daemon.heard = performance.now();
 });
 startTimeline();
+startLoad();
 startTables();
 follow("page/now.json", 1000, {
 	got: gotNow,

@@ -157,7 +157,7 @@ function showProblem(item, problem) {
 	setText(item.querySelector(".what"), `${shortNames(problem.what)}: `);
 	setText(item.querySelector(".text"), `${shortNames(problem.text).replace(/\.$/u, "")}.`);
 	item.querySelector(".todo").hidden = !problem.todo;
-	setText(item.querySelector(".do"), `${problem.todo}.`);
+	setText(item.querySelector(".do"), problem.todo ? `${problem.todo}.` : "");
 }
 
 function showState(level, verdict, summary, problems) {
@@ -166,18 +166,27 @@ function showState(level, verdict, summary, problems) {
 	setText(byId("verdict"), `${marks[level]} ${verdict}`);
 	setText(byId("summary"), summary);
 	keep(byId("problems"), problems, (p) => p.key, makeProblem, showProblem);
+	setClass(byId("lamp"), level);
+	setText(byId("lamp"), `${marks[level]} ${level === "good" ? verdict : level[0].toUpperCase() + level.slice(1)}`);
 	document.title = `${marks[level]} ${verdict} – Holdfast`;
 }
 
-// The change of an owner is no problem by itself, but it may be why somebody looks. The story ends with what is known for long.
+// A fenced host and the change of an owner are no problems of the server, but they may be why somebody looks.
 function newsOf(now) {
-	return now.witness.luns.filter(isNews).map((lun) => ({
+	const fenced = now.preempted.filter((host) => host.abort);
+	const hosts = fenced.length ? [{
+		key: "fenced",
+		level: "fenced",
+		what: someOf(fenced.map((host) => host.initiator), "host"),
+		text: fenced.length > 1 ? "see Hosts for the LUNs"
+			: `${preemptionText(fenced[0], now)}, on ${someOf(fenced[0].luns, "LUN")}`,
+	}] : [];
+	return [...hosts, ...now.witness.luns.filter(isNews).map((lun) => ({
 		key: `news ${lunKey(lun)}`,
 		level: "news",
 		what: lun.name,
-		text: `${span(lun.owner.for_ms)} ago, ${sentence(lun.story[0], now.time)}`,
-		todo: "",
-	}));
+		text: `${moveText(lun)}, ${span(lun.change.age_ms)} ago (${CAUSES[lun.change.cause].text.toLowerCase()})`,
+	}))];
 }
 
 function showVerdict(now) {

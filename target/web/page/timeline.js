@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What happened on the quorum disks, the newest first.
 
-const EVENTS = 8; // shown at first, and more with each press of the button
+const EVENTS = PHONE ? 3 : 6; // shown at first, and more with each press of the button
 const LOG_MS = 30000;
 const LATE_MS = 2000;
 const BIG = new Set(["owner", "removed", "message"]);
