@@ -233,6 +233,9 @@ struct host_entry *host_luns_login(const char *target, const char *initiator)
 		cds_list_move(&e->link, table.active.prev);
 		table.nidle--;
 		table.dirty |= !e->host.attached;
+		/* Its logout has removed its devices, so its old numbers can be used again. */
+		if (!e->host.attached && e->host.ndisks)
+			memset(e->host.disks, 0, e->host.ndisks * sizeof(*e->host.disks));
 		e->returned = e->host.attached;
 		e->host.attached = true;
 	}

@@ -2,7 +2,7 @@
 /*
  * Which disk each host last saw behind each LUN number of a target. A Linux host keeps its devices
  * when a LUN is removed and over reconnects, so a reload must know this before it gives the number
- * to another disk (live/impact.h).
+ * to another disk (live/impact.h). A host that has logged out starts afresh at its next login.
  *
  * The table is in memory. A worker writes it to the file host-luns in state_dir after each change;
  * nothing waits for that. Format 1, lines of text with single blanks:
