@@ -72,6 +72,8 @@ The following commands change the configuration, and also accept *--dry-run* and
 *lun resize* _LUN_ [[+]_SIZE_]++
 *lun offline* | *lun online* _LUN_++
 *lun remove* *--force* _LUN_++
+*lun delete* _LUN_++
+*lun rename* _LUN_ _NEW_++
 *snapshot clone* [*--target* _TARGET_[/_NUMBER_]] [*--readonly*] _LUN_@_NAME_ _NEW_ [_KEY_=_VALUE_]...++
 *target add* _TARGET_ [_KEY_=_VALUE_]...++
 *target set* _TARGET_ _KEY_=[_VALUE_]...++
@@ -737,7 +739,8 @@ sets one says so. If it affects an initiator whose name contains "com.microsoft"
 
 	_NUMBER_ defaults to one more than the highest LUN number ever used in the target, including
 	the numbers mapped for individual hosts. Once 4095 has been used, the default is a number
-	that was never used or, failing that, the one that has been free longest.
+	that was never used or, failing that, the one that has been free longest. A host that
+	has seen another disk at that number must have logged out since.
 
 	If the backing store cannot be opened, the command fails and leaves the configuration
 	unchanged. Use *--force* to add a LUN whose backing store will become available later. The
@@ -794,6 +797,39 @@ sets one says so. If it affects an initiator whose name contains "com.microsoft"
 
 	Its snapshots stay, too, but are no longer listed or deleted by the schedule. Delete them
 	first if you do not need them.
+
+*lun delete* _LUN_
+	Removes a LUN, also from the lists of its target's *hosts*, and destroys its file or RBD
+	image, its snapshots, its saved state and its identity. A later LUN of that name is an empty
+	disk with another NAA id. The command asks for the LUN's name; *--force* skips the question,
+	and is required without a terminal.
+
+	Hosts may be logged in and may have used the LUN, so remove their devices first. Even with
+	*--force*, the command refuses a LUN that is reserved, has I/O or a snapshot job in
+	progress, or is served by several gateways. It also refuses while a snapshot is served as a
+	LUN, was made by *snapshots.create*, or has a clone in Ceph. Clones of a file are
+	independent, and stay.
+
+	Only data that Holdfast created is deleted, by *lun add*, a reload or *snapshot clone*.
+	Holdfast records that in the file's extended attribute user.holdfast.created, or in the
+	image's metadata key holdfast_created. A copy, a file on a file system without extended
+	attributes, and a disk that version 0.2.0 or a gateway created do not count: use
+	*lun remove*, and delete the data yourself.
+
+	If the command or the daemon is killed, either the LUN is intact, or it is gone from the
+	configuration file. In the second case the next *lun delete* or *lun add* of that name, or
+	the next start of the daemon, deletes the rest. If deleting takes more than 20 s, the command
+	exits with 1, and the daemon continues (event=lun_purged).
+
+*lun rename* _LUN_ _NEW_
+	Gives a LUN another name, also in the lists of *hosts* and in the *origin* of its clones.
+	It keeps its number, backing store, identity, persistent reservations, snapshots and
+	sessions. For that the command adds the key *uuid*. The LUN is closed and opened again, so
+	commands get BUSY for a moment, and its counters restart.
+
+	It needs *--force* if that would end a RESERVE(6) reservation or a temporary snapshot, or
+	lose the data of a memory LUN, and if a snapshot was made by *snapshots.create*. A LUN that
+	several gateways serve cannot be renamed this way.
 
 *target add* _TARGET_ [_KEY_=_VALUE_]...
 	Adds a target. The keys are those of *TARGETS* in *holdfast.yaml*(5). Separate list items
@@ -877,7 +913,7 @@ daemon does not have its backing store open, for example while the LUN is offlin
 :  refused
 |  The same, but the host disconnected without a logout
 :  *--force*
-|  The same, but the host has logged out
+|  The same, but the host has logged out, and has not logged in again
 :  listed
 |  An online LUN that is in use or reserved is removed, renumbered or replaced
 :  refused: take it offline first
@@ -1537,7 +1573,19 @@ frames, each a 32-bit big-endian length and that many bytes. After an empty fram
 says whether the stream is complete.
 
 The commands that edit the configuration file are not available on the socket: *holdfast* edits the
-file itself, and then sends *reload*.
+file itself, and then sends *reload*. For *lun delete* it also sends the internal requests
+*lun delete* and *lun purge*.
+
+Two requests are cheap enough for a program that polls a daemon with thousands of LUNs:
+
+- *lun list* with *brief* true, and optionally *target* or *lun*, returns only *target*, *lun*,
+  *name*, *size*, *block_size*, *state* and *readonly*. Where they apply, it adds *naa*, *snapshots*
+  (their number), *type* ("witness"), *origin*, *path*, *pool*, *namespace*, *image* and
+  *ceph_conf*.
+- *lun space* takes an absolute *directory*, or a *pool* with optional *namespace*, *ceph_conf* and
+  *user*. It returns *total*, *used* and *free* bytes of the file system or pool. For the LUNs
+  there, of all targets or of *target*, it returns their number (*luns*), the sum of their sizes
+  (*provisioned*), and the same sum over their snapshots (*snapshots_provisioned*).
 
 The response is also one line. On success, *ok* is true, and *result* is the object described in
 *JSON*; for *top*, it has the raw counters instead of rates. On failure, *ok* is false, *error* is a

@@ -276,6 +276,9 @@ _/var/lib/holdfast/lu-\*.changes_
 _/var/lib/holdfast/lu-\*.rollback_
 	Marks a rollback that has not ended. The LUN is not served while this file exists.
 
+_/var/lib/holdfast/deleting/_
+	A record for each *holdfast lun delete* that has not ended.
+
 _PATH.snapshots/_, _DATA\_DIR/snapshots/lu-UUID/_
 	The snapshots of a LUN that is a file, and of any other local LUN. With *snapshots.dir* they
 	are in _DIR/lu-UUID/_. Each has a raw image, _NAME.img_, and a record with its changed

@@ -23,6 +23,7 @@
 #include "target/cluster/cluster.h"
 #include "target/live/apply.h"
 #include "target/live/gateways.h"
+#include "target/live/deletion.h"
 #include "target/live/reload.h"
 #include "target/live/reopen.h"
 #include "target/log/log.h"
@@ -257,15 +258,19 @@ static int serve(struct config *cfg)
 	}
 	daemon_state.later = true;
 	daemon_state.reopen = reopen_begin;
+	daemon_state.deleted = deletion_commit;
 	gateways_start(cfg);
 	err = daemon_build(&daemon_state, cfg);
-	if (!err)
+	if (!err) {
 		openers_init();
+		deletions_init();
+	}
 	/* Before anything is opened: another daemon with this configuration may have the socket. */
 	if (err || control_start(cfg) || openers_start()) {
 		tear_down();
 		return 1;
 	}
+	deletions_resume();
 	snapshot_schedule_start();
 	gateways_ready();
 	openers_wait(LISTEN_MS);

@@ -12,6 +12,7 @@
 
 #include "backends/file/file.h"
 #include "backends/file/file_cow.h"
+#include "backends/file/file_delete.h"
 
 enum { NAME_KEPT = 200 }; /* bytes of a name in its temporary name, which must fit NAME_MAX */
 
@@ -60,6 +61,7 @@ static int prepare(int fd, int flags, uint64_t size, bool preallocate)
 	if (flags & O_DIRECT && fcntl(fd, F_SETFL, flags))
 		return -errno;
 	file_cow(fd); /* works only on an empty file; the caller warns later if needed */
+	file_set_created(fd);
 	if (ftruncate(fd, (off_t)size))
 		return -errno;
 	err = preallocate ? file_allocate(fd, size) : 0;

@@ -19,16 +19,23 @@
 #include "backends/rbd/rbd_fence.h"
 
 /* With this option librbd fences a client whose lock it breaks. */
-#define FENCE_OPTION "rbd_blocklist_on_break_lock"
+#define FENCE_OPTION   "rbd_blocklist_on_break_lock"
 
 /* Keys in an image's metadata. A copy of the image has them too; our clones have none. */
-#define MARK_KEY     "holdfast_mark"
-#define HOLDER_KEY   "holdfast_holder"
+#define MARK_KEY       "holdfast_mark"
+#define HOLDER_KEY     "holdfast_holder"
 /* "SECONDS ADDRESS...": when Holdfast last closed the image while others had it open, and who. */
-#define WAITERS_KEY  "holdfast_waiters"
+#define WAITERS_KEY    "holdfast_waiters"
 /* "1 SIZE SNAPSHOT" (version 1): a rollback has not ended, after which the image has SIZE bytes. */
-#define ROLLBACK_KEY "holdfast_rollback"
-#define IMAGE_KEYS   MARK_KEY, HOLDER_KEY, WAITERS_KEY, ROLLBACK_KEY
+#define ROLLBACK_KEY   "holdfast_rollback"
+#define IMAGE_KEYS     MARK_KEY, HOLDER_KEY, WAITERS_KEY, ROLLBACK_KEY
+
+/* "1 ID" (version 1): Holdfast created the image with this id, and so may delete it. */
+#define CREATED_KEY    "holdfast_created"
+#define CREATED_FORMAT "1 %s"
+enum { CREATED_MAX = IMAGE_ID_MAX + 2 }; /* bytes, with the NUL */
+/* Writes that record through a handle of its own. Without it the image is never deleted. Blocks. */
+void image_set_created(const struct ceph *c, rados_ioctx_t pool, const char *name);
 
 /* What is known after Ceph has denied an I/O for lack of capabilities. */
 enum denial {

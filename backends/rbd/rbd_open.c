@@ -78,6 +78,20 @@ static void limit_set(const struct image *m, const char *seconds)
 
 /* ---- the image ------------------------------------------------------------------------------- */
 
+void image_set_created(const struct ceph *c, rados_ioctx_t pool, const char *name)
+{
+	char id[IMAGE_ID_MAX], record[CREATED_MAX];
+	rbd_image_t image = NULL;
+
+	if (c->rbd_open(pool, name, &image, NULL) < 0)
+		return;
+	if (c->rbd_get_id(image, id, sizeof(id)) >= 0) {
+		(void)snprintf(record, sizeof(record), CREATED_FORMAT, id);
+		c->rbd_metadata_set(image, CREATED_KEY, record);
+	}
+	c->rbd_close(image);
+}
+
 static int image_create(struct image *m, const struct backend_options *o)
 {
 	int order = 0, r;
@@ -98,6 +112,9 @@ static int image_create(struct image *m, const struct backend_options *o)
 	if (r < 0 && r != -EEXIST)
 		return backend_fail(m->be, r, "cannot create the image %s: %s", m->label,
 				    strerror(-r));
+	/* librbd takes the lock for it, which gateways must get only by their own rules. */
+	if (r >= 0 && !o->gateways)
+		image_set_created(m->ceph, m->pool, o->image);
 	return 0;
 }
 

@@ -357,6 +357,8 @@ int rbd_view_clone(const struct rbd_view *v, const char *name, const char *tempo
 	if (r)
 		return r;
 	r = metadata_clear(v, temporary);
+	if (!r)
+		image_set_created(v->ceph, v->pool, temporary);
 	r = r ? r : v->ceph->rbd_rename(v->pool, temporary, name);
 	if (r)
 		v->ceph->rbd_remove(v->pool, temporary);

@@ -5,6 +5,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "target/base/json.h"
 #include "target/cli/cli_ask.h"
@@ -13,7 +14,7 @@
 #include "target/cli/cli_show.h"
 #include "target/cli/cli_table.h"
 #include "target/config/config_text.h"
-#include "target/txn/ops.h"
+#include "target/txn/disks.h"
 
 enum { EXIT_REFUSED = 1, EXIT_USAGE = 2 };
 
@@ -257,6 +258,53 @@ int cli_lun_remove(const struct cli_args *a)
 	struct txn t;
 
 	return begin(&t, a) ?: finish(&t, a, txn_lun_remove(&t, a->v[0]));
+}
+
+/* Returns 0 or the exit status. */
+static int confirm_deletion(const char *name)
+{
+	char typed[256];
+
+	if (!isatty(STDIN_FILENO)) {
+		cli_fail(TXN_NEEDS_FORCE, "'lun delete' destroys data: confirm it with --force, or "
+					  "use --dry-run to see the result");
+		return EXIT_USAGE;
+	}
+	fprintf(stderr,
+		"This destroys the data and the snapshots of LUN %s.\nType its name to confirm: ",
+		name);
+	if (fgets(typed, sizeof(typed), stdin) && !strcmp(strtok(typed, "\n") ?: "", name))
+		return 0;
+	cli_fail(TXN_REFUSED, "that is not its name, so nothing was deleted");
+	return EXIT_REFUSED;
+}
+
+int cli_lun_delete(const struct cli_args *a)
+{
+	json_t *rq = json_pack("{s:s, s:s}", "cmd", "lun list", "lun", a->v[0]);
+	json_t *answer = rq ? cli_ask(a->socket, rq) : NULL;
+	json_t *lun = json_array_get(cli_at(answer, "result.luns"), 0);
+	const char *name = json_string_value(cli_at(lun, "name")) ?: a->v[0];
+	const char *code = json_string_value(cli_at(answer, "code")) ?: "";
+	int status = rq && !answer ? EXIT_REFUSED : 0;
+	struct txn t;
+
+	/* The file is not locked while somebody types. Without a LUN, a deletion may be pending. */
+	if (lun && !a->force && !a->dry_run)
+		status = confirm_deletion(name);
+	else if (answer && !lun && strcmp(code, "not_found") != 0 && !cli_result(answer))
+		status = EXIT_REFUSED;
+	status = status ?: begin(&t, a) ?: finish(&t, a, txn_lun_delete(&t, name, false));
+	json_decref(answer);
+	json_decref(rq);
+	return status;
+}
+
+int cli_lun_rename(const struct cli_args *a)
+{
+	struct txn t;
+
+	return begin(&t, a) ?: finish(&t, a, txn_lun_rename(&t, a->v[0], a->v[1]));
 }
 
 int cli_target_remove(const struct cli_args *a)

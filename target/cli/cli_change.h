@@ -30,6 +30,7 @@ struct cli_args {
 typedef int cli_change_fn(const struct cli_args *args);
 
 cli_change_fn cli_lun_add, cli_lun_resize, cli_lun_offline, cli_lun_online, cli_lun_remove;
+cli_change_fn cli_lun_delete, cli_lun_rename;
 cli_change_fn cli_target_add, cli_target_remove, cli_initiator_allow, cli_initiator_deny;
 cli_change_fn cli_lun_set, cli_lun_map, cli_lun_unmap, cli_target_set;
 cli_change_fn cli_host_add, cli_host_set, cli_host_remove, cli_secret_set;

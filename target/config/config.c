@@ -76,25 +76,23 @@ struct config *config_parse(const char *file, const void *text, size_t len, FILE
 }
 
 /*
- * Reads the whole file into malloc'ed memory and sets its mode. Returns NULL after an error
+ * Reads the whole file into malloc'ed memory and fills in st. Returns NULL after an error
  * message.
  */
-static char *config_slurp(const char *file, size_t *len, mode_t *mode, FILE *errors)
+static char *config_slurp(const char *file, size_t *len, struct stat *st, FILE *errors)
 {
 	/* O_NONBLOCK: a FIFO is refused at once instead of waiting for a writer. */
 	int fd = open(file, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
 	char *text = NULL;
-	struct stat st;
 	ssize_t n = 0;
 
-	if (fd < 0 || fstat(fd, &st)) {
+	if (fd < 0 || fstat(fd, st)) {
 		fprintf(errors, "%s: cannot open: %s (expected a configuration file)\n", file,
 			strerror(errno));
-	} else if (!S_ISREG(st.st_mode)) {
+	} else if (!S_ISREG(st->st_mode)) {
 		fprintf(errors, "%s: %s (expected a configuration file)\n", file,
-			S_ISDIR(st.st_mode) ? "is a directory" : "is not a regular file");
+			S_ISDIR(st->st_mode) ? "is a directory" : "is not a regular file");
 	} else {
-		*mode = st.st_mode;
 		*len = 0;
 		/* One byte more than the limit shows that the file is too long. */
 		text = must_alloc(DOC_BYTES_MAX + 1, 1);
@@ -141,6 +139,14 @@ bool config_has_witness(const struct config *c)
 	return false;
 }
 
+uint64_t config_stamp(const struct stat *st)
+{
+	const uint64_t ns = (uint64_t)st->st_mtim.tv_sec * 1000000000U + st->st_mtim.tv_nsec;
+
+	/* The odd factor keeps inode and time from cancelling each other. */
+	return (st->st_ino * 0x9e3779b97f4a7c15U ^ ns) ?: 1;
+}
+
 struct config *config_load(const char *file, unsigned how, FILE *errors)
 {
 	struct check where = { .files = true,
@@ -148,7 +154,8 @@ struct config *config_load(const char *file, unsigned how, FILE *errors)
 			       .failover = how & CONFIG_FAILOVER };
 	struct config *c;
 	size_t len;
-	char *text = config_slurp(file, &len, &where.mode, errors);
+	struct stat st;
+	char *text = config_slurp(file, &len, &st, errors);
 	char *dir, *slash;
 
 	if (!text)
@@ -158,7 +165,10 @@ struct config *config_load(const char *file, unsigned how, FILE *errors)
 	if (slash)
 		slash[slash == dir] = '\0';
 	where.dir = slash ? dir : ".";
+	where.mode = st.st_mode;
 	c = config_build(file, text, len, &where, errors);
+	if (c)
+		c->stamp = config_stamp(&st);
 	explicit_bzero(text, len);
 	free(text);
 	free(dir);

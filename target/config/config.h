@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <sys/stat.h>
 
 #include "target/io/fileio.h"
 #include "target/iscsi/login.h"
@@ -57,6 +58,10 @@ struct config_snapshots {
 	uint32_t timeout;   /* seconds, for each command but `create` */
 	uint32_t max_pause; /* seconds */
 };
+
+/* The defaults of a LUN's keys ceph_conf and user. */
+#define CONFIG_CEPH_CONF "/etc/ceph/ceph.conf"
+#define CONFIG_CEPH_USER "admin"
 
 struct config_lun {
 	uint16_t lun;
@@ -127,6 +132,7 @@ struct config_target {
 
 struct config {
 	char *file;
+	uint64_t stamp;		/* config_stamp() of that file; 0: it was parsed from memory */
 	bool failover;		/* it was read with CONFIG_FAILOVER */
 	bool import_incomplete; /* `holdfast import` has left something out */
 	char *state_dir;
@@ -204,6 +210,8 @@ struct config *config_load(const char *file, unsigned how, FILE *errors);
  */
 struct config *config_parse(const char *file, const void *text, size_t len, FILE *errors);
 void config_free(struct config *c);
+/* Tells a version of a file from all others, even of equal text. Renaming keeps it. Not 0. */
+uint64_t config_stamp(const struct stat *st);
 /* Another owner of the same value: it is freed when each has called config_free(). Any thread. */
 struct config *config_share(const struct config *c);
 /*

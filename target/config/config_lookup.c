@@ -31,6 +31,51 @@ int config_lun_index(const struct config_target *t, const char *name, unsigned h
 	return -1;
 }
 
+static int lun_numbered(const struct config_target *t, uint16_t lun)
+{
+	for (unsigned i = 0; t && i < t->nluns; i++)
+		if (t->luns[i].lun == lun)
+			return (int)i;
+	return -1;
+}
+
+/* Gateways know a LUN by its name, so for them another name is another LUN. */
+static bool is_renamed(const struct config *next, const struct config_target *was, int from,
+		       const struct config_target *is, int to)
+{
+	const struct config_lun *a, *b;
+
+	if (from < 0 || to < 0)
+		return false;
+	a = &was->luns[from];
+	b = &is->luns[to];
+	return b->uuid_given && (!a->uuid_given || !memcmp(a->uuid, b->uuid, sizeof(a->uuid))) &&
+	       config_backing_id(a) == config_backing_id(b) && !config_is_shared(next, b) &&
+	       config_lun_index(is, a->name, 0) < 0 && config_lun_index(was, b->name, 0) < 0;
+}
+
+int config_lun_before(const struct config *next, const struct config_target *was,
+		      const struct config_target *is, unsigned at)
+{
+	int from = config_lun_index(was, is->luns[at].name, at);
+
+	if (from >= 0)
+		return from;
+	from = lun_numbered(was, is->luns[at].lun);
+	return is_renamed(next, was, from, is, (int)at) ? from : -1;
+}
+
+int config_lun_after(const struct config *next, const struct config_target *was,
+		     const struct config_target *is, unsigned at)
+{
+	int to = config_lun_index(is, was->luns[at].name, at);
+
+	if (to >= 0)
+		return to;
+	to = lun_numbered(is, was->luns[at].lun);
+	return is_renamed(next, was, (int)at, is, to) ? to : -1;
+}
+
 bool config_same_listener(const struct config_portal *a, const struct config_portal *b)
 {
 	return !strcmp(a->name, b->name) && !strcmp(a->listen, b->listen) && a->ipv4 == b->ipv4 &&

@@ -14,6 +14,15 @@ const struct config_target *config_target_named(const struct config *c, const ch
  * without a name are skipped.
  */
 int config_lun_index(const struct config_target *t, const char *name, unsigned hint);
+/*
+ * The same LUN in two configurations: `was` and `is` are one target now and in `next`, and may be
+ * NULL. A LUN is found by its name. A renamed one has the same number and backing store, and the
+ * key `uuid`. Both return an index, or -1.
+ */
+int config_lun_before(const struct config *next, const struct config_target *was,
+		      const struct config_target *is, unsigned at); /* at: index in `is` */
+int config_lun_after(const struct config *next, const struct config_target *was,
+		     const struct config_target *is, unsigned at); /* at: index in `was` */
 /* Whether a listening socket, and so its connections, can stay when portal a becomes b. */
 bool config_same_listener(const struct config_portal *a, const struct config_portal *b);
 enum { CONFIG_ADDRESS_MAX = 64 }; /* bytes, with the NUL */

@@ -208,8 +208,8 @@ static void lun_image(struct check *k, const yaml_node_t *map, struct config_lun
 		reader_error_key(k->r, map, "ceph_conf", "%s is relative (expected a path from /)",
 				 l->ceph_conf);
 	text_default(&l->pool, "rbd");
-	text_default(&l->ceph_conf, "/etc/ceph/ceph.conf");
-	text_default(&l->user, "admin");
+	text_default(&l->ceph_conf, CONFIG_CEPH_CONF);
+	text_default(&l->user, CONFIG_CEPH_USER);
 }
 
 static void lun_backend(struct check *k, const yaml_node_t *map, struct config_lun *l)

@@ -31,6 +31,8 @@ struct control_request {
 	const char *initiator; /* names; borrowed, or NULL */
 	const char *target;
 	const char *gateway, *host;
+	const char *name; /* of a LUN that need not exist */
+	const char *directory, *pool, *rbd_namespace, *ceph_conf, *user;
 	const char *snapshot, *clone, *base;
 	json_int_t job;	  /* 0: not given */
 	json_t *luns;	  /* an array; borrowed */
@@ -75,6 +77,8 @@ enum control_arg {
 	ARG_CLONE = 1 << 20,
 	ARG_JOB = 1 << 21,
 	ARG_BASE = 1 << 22,
+	ARG_NAME = 1 << 23,
+	ARG_PLACE = 1 << 24, /* "directory", "pool", "namespace", "ceph_conf" and "user" */
 	ARG_HOST = 1 << 28,
 };
 
@@ -153,6 +157,12 @@ json_t *control_lun_resize(struct control_request *rq);
 json_t *control_lun_after(const struct control_change *c);
 /* The answer to commands about reservations if those of this LU are not known. NULL if they are. */
 json_t *control_lun_unready(const struct lu *lu);
+
+/* For programs that create and delete disks (control_disks.c). */
+json_t *control_lun_brief(struct control_request *rq);
+json_t *control_lun_space(struct control_request *rq);
+json_t *control_lun_delete(struct control_request *rq);
+json_t *control_lun_purge(struct control_request *rq);
 
 /* Commands about reservations (control_pr.c). */
 json_t *control_pr_show(struct control_request *rq);

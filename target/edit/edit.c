@@ -387,6 +387,19 @@ bool edit_set(struct edit *e, const yaml_node_t *map, const char *key, const jso
 	return end(&c);
 }
 
+bool edit_set_item(struct edit *e, const yaml_node_t *map, const char *key, unsigned i,
+		   const json_t *value)
+{
+	const yaml_node_t *list = doc_get(&e->doc, map, key), *old = doc_item(&e->doc, list, i);
+	struct change c = begin(e, old);
+
+	if (asprintf(&c.hand, "change this item of %s", key) < 0)
+		abort();
+	json_array_set_new(wanted(&c, list), i, as_read(value));
+	replace_value(&c, old, value, edit_is_flow(list));
+	return end(&c);
+}
+
 bool edit_unset(struct edit *e, const yaml_node_t *map, const char *key)
 {
 	int i = edit_key(e, map, key);

@@ -83,7 +83,7 @@ static void tell_maps(const struct plan *p, const struct served *old, const stru
 static void queue_disk_jobs(const struct plan *p, const struct served *next)
 {
 	for (unsigned i = 0; i < p->nends; i++)
-		openers_close(p->ends[i].lu, !p->ends[i].replaced);
+		openers_close(p->ends[i].lu, !p->ends[i].replaced || p->ends[i].renamed);
 	for (unsigned i = 0; i < p->nluns; i++) {
 		const struct plan_lun *l = &p->luns[i];
 

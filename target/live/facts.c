@@ -105,7 +105,7 @@ static void ask_next(struct facts *f, struct probes *p, const struct served *now
 		for (const struct config_target *o = now->cfg->targets; was && o < was; o++)
 			first += o->nluns;
 		for (const struct config_lun *l = t->luns; l && l < t->luns + t->nluns; l++, to++) {
-			const int at = config_lun_index(was, l->name, (unsigned)(l - t->luns));
+			const int at = config_lun_before(next, was, t, (unsigned)(l - t->luns));
 
 			ask(p, t, l,
 			    !was || at < 0
@@ -215,14 +215,18 @@ static void luns_gather(struct facts *f, const struct served *now, const struct 
 
 /* ---- on the reactors ------------------------------------------------------------------------- */
 
-static void lu_here(struct impact_lun *f, struct lu *lu)
+static void lu_here(struct impact_lun *f, struct lu *lu, const struct config *next)
 {
 	const struct lu_view *view = &lu->views[reactor_index(reactor_self())];
 	const struct lu_value *v;
 	struct lun_gate *g;
 
-	cds_list_for_each_entry(g, &view->gates, link)
-		f->in_use |= !g->orphan;
+	/* Hosts scan each LUN that they see, which must not keep it from being deleted. */
+	if (opening_is_deleted_by(lu->opening, next))
+		f->in_use |= view->pending != 0;
+	else
+		cds_list_for_each_entry(g, &view->gates, link)
+			f->in_use |= !g->orphan;
 	if (lu->home != reactor_self() || f->pr)
 		return;
 	v = &lu->value->v;
@@ -265,7 +269,7 @@ static void gather_here(void *arg)
 	struct facts *f = arg;
 
 	for (unsigned i = 0; i < f->nnow; i++)
-		lu_here(&f->now_luns[i], served()->lus[i]);
+		lu_here(&f->now_luns[i], served()->lus[i], f->in.next);
 	conn_each(session_take, f);
 }
 

@@ -41,7 +41,7 @@ struct run {
 	void *arg;
 	struct side now, next;
 	struct successor {
-		int at; /* the LUN of the same name in `next`, or NONE */
+		int at; /* the same LUN in `next`, or NONE */
 		enum fate fate;
 	} *successors; /* by index in `now` */
 };
@@ -587,7 +587,7 @@ static void check_target(struct run *r, const struct config_target *was,
 	r->next = side_of(r->in->next, is, r->in->next_luns);
 	r->successors = must_alloc(nluns + 1, sizeof(*r->successors));
 	for (unsigned at = 0; at < nluns; at++) {
-		r->successors[at].at = config_lun_index(is, was->luns[at].name, at);
+		r->successors[at].at = config_lun_after(r->in->next, was, is, at);
 		r->successors[at].fate = fate_of(r, (int)at, r->successors[at].at);
 		check_lun(r, (int)at);
 	}

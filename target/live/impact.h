@@ -24,11 +24,11 @@ struct impact_lun {
 	/* Of the same: its file or device lacks the mark of this LUN, so it may have other data. */
 	bool unmarked;
 	/* The rest is of the present configuration. */
-	bool open;		   /* by this daemon */
-	bool standby;		   /* another gateway has it open */
-	bool in_use;		   /* a session has sent it a command */
-	bool deleted, replaced;	   /* its open file has no name any more */
-	bool rolling_back;	   /* this daemon is restoring a snapshot of it */
+	bool open;		/* by this daemon */
+	bool standby;		/* another gateway has it open */
+	bool in_use;		/* a session has sent it a command; for `lun delete`: it has I/O */
+	bool deleted, replaced; /* its open file has no name any more */
+	bool rolling_back;	/* this daemon is restoring a snapshot of it */
 	const struct pr_state *pr; /* NULL: unknown */
 	bool reserved6;
 	struct nexus reserved6_by;

@@ -80,15 +80,27 @@ static const char *family_of(const struct disks *all, const struct disk *d)
 	return ""; /* the origins form a circle */
 }
 
-static struct disks related_disks(const struct config *next, const struct disks *now)
+/* The disk in the present configuration, also under another name; or NULL. */
+static const struct disk *disk_before(const struct impact_input *in, const struct disks *now,
+				      const struct disk *d)
 {
-	struct disks all = disks_by_name(next);
+	const struct disk *named = disk_named(now, d->l->name);
+	const struct config_target *was =
+		named ? NULL : config_target_named(in->now, d->t->name, 0);
+	const int at = was ? config_lun_before(in->next, was, d->t, d->l - d->t->luns) : -1;
+
+	return at < 0 ? named : disk_named(now, was->luns[at].name);
+}
+
+static struct disks related_disks(const struct impact_input *in, const struct disks *now)
+{
+	struct disks all = disks_by_name(in->next);
 	const char *previous = NULL;
 	size_t kept = 0;
 
 	for (struct disk *d = all.v; d < all.v + all.n; d++) {
 		d->family = family_of(&all, d);
-		d->was = disk_named(now, d->l->name);
+		d->was = disk_before(in, now, d);
 	}
 	qsort(all.v, all.n, sizeof(*all.v), by_family);
 	for (size_t i = 0; i < all.n; i++) {
@@ -267,7 +279,7 @@ static void check_patterns(const struct run *r)
 void impact_clones(const struct impact_input *in, impact_fn *fn, void *arg)
 {
 	struct disks now = disks_by_name(in->now);
-	struct run r = { in, fn, arg, related_disks(in->next, &now) };
+	struct run r = { in, fn, arg, related_disks(in, &now) };
 
 	if (r.related.n)
 		check_patterns(&r);

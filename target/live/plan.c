@@ -151,13 +151,14 @@ static void lu_replace(struct plan *p, const struct config_lun *was, struct lu *
 		       struct plan_lun *to)
 {
 	end_add(p, lu, true);
+	p->ends[p->nends - 1].renamed = strcmp(was->name, to->l->name) != 0;
 	to->keep = NULL;
 	if (!backend_busy(lu->be) && !lu->share &&
 	    config_backing_id(was) == config_backing_id(to->l))
 		plan_grow_after_open(to, backend_caps(lu->be)->size);
 }
 
-/* was, lu: the present LUN of the same name. */
+/* was, lu: the same LUN at present. */
 static void lun_stays(struct plan *p, const char *target, const struct config_lun *was,
 		      struct lu *lu, struct plan_lun *to)
 {
@@ -194,11 +195,11 @@ void plan_grow_after_open(struct plan_lun *to, uint64_t size)
 }
 
 /* was, t: the target in both configurations; one may be NULL. map: the present LUs of was. */
-static void luns_next(struct plan *p, const struct config_target *was, const struct lun_map *map,
-		      const struct config_target *t, bool look)
+static void luns_next(struct plan *p, const struct config *next, const struct config_target *was,
+		      const struct lun_map *map, const struct config_target *t, bool look)
 {
 	for (unsigned i = 0; t && i < t->nluns; i++) {
-		const int at = config_lun_index(was, t->luns[i].name, i);
+		const int at = config_lun_before(next, was, t, i);
 		struct plan_lun *to = &p->luns[p->nluns++];
 
 		*to = (struct plan_lun){ .l = &t->luns[i], .added = at < 0 };
@@ -209,7 +210,7 @@ static void luns_next(struct plan *p, const struct config_target *was, const str
 		to->look = look && to->keep;
 	}
 	for (unsigned i = 0; was && i < was->nluns; i++) {
-		if (config_lun_index(t, was->luns[i].name, i) >= 0)
+		if (config_lun_after(next, was, t, i) >= 0)
 			continue;
 		end_add(p, map->lus[i], false);
 		lun_entry(p, was->name, &was->luns[i], "remove", NULL);
@@ -253,7 +254,7 @@ static void target_next(struct plan *p, const struct served *now, const struct c
 		entry(p->changes, "target", t->name, was ? "change" : "add", keys);
 	else
 		json_decref(keys);
-	luns_next(p, was, was ? now->maps[was - now->cfg->targets] : NULL, t, hosts);
+	luns_next(p, next, was, was ? now->maps[was - now->cfg->targets] : NULL, t, hosts);
 }
 
 static void targets_removed(struct plan *p, const struct served *now, const struct config *next)
@@ -262,7 +263,7 @@ static void targets_removed(struct plan *p, const struct served *now, const stru
 		if (config_target_named(next, now->nodes[i]->name, i))
 			continue;
 		entry(p->changes, "target", now->nodes[i]->name, "remove", NULL);
-		luns_next(p, &now->cfg->targets[i], now->maps[i], NULL, false);
+		luns_next(p, next, &now->cfg->targets[i], now->maps[i], NULL, false);
 	}
 }
 

@@ -241,8 +241,12 @@ static void carry_out(struct reload *r, const struct plan *p, struct served *nex
 {
 	json_t *warnings = json_object_get(r->result, "warnings");
 	json_t *unfinished = json_object_get(r->result, "unfinished"), *text;
+	const char *deleted = NULL;
 	size_t i;
 
+	for (i = 0; i < p->nends; i++)
+		if (opening_is_deleted_by(p->ends[i].lu->opening, next->cfg))
+			deleted = p->ends[i].name;
 	/* What is replaced goes away when all visits have ended: also this one. */
 	visit_end(r->visit);
 	apply_plan(p, next, r->alive);
@@ -251,6 +255,8 @@ static void carry_out(struct reload *r, const struct plan *p, struct served *nex
 	standby_reloaded(next->cfg); /* only now, when images have been created and enlarged */
 	renew_record_luns();
 	visit_begin(r->visit);
+	if (deleted)
+		daemon_state.deleted(deleted);
 	unserved_put(p, json_object_get(r->result, "unserved"), warnings);
 	portals_put(warnings);
 	unfinished_put(p, unfinished);

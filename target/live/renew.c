@@ -44,6 +44,14 @@ static bool loses_protection(const struct lu *had, const struct lu *lu)
 	return had && opening_lun(had->opening)->readonly && !opening_lun(lu->opening)->readonly;
 }
 
+/* A LUN that is renamed keeps its disk. */
+static bool is_same_lun(const struct lu *had, const struct lu *lu)
+{
+	const uint64_t disk = opening_disk_id(had->opening);
+
+	return !strcmp(had->id.name, lu->id.name) || (disk && disk == disk_of(lu));
+}
+
 /* What the session gets of entry i of the map that a new login would get. */
 static enum lun_right right_to(const struct session *s, const struct lun_map *offered, unsigned i,
 			       bool proven)
@@ -51,7 +59,7 @@ static enum lun_right right_to(const struct session *s, const struct lun_map *of
 	const uint16_t lun = offered->scsi.luns[i];
 	const struct lu *had = lun_map_find(s->map, lun), *lu = offered->lus[i];
 
-	if (!had || strcmp(had->id.name, lu->id.name) != 0) {
+	if (!had || !is_same_lun(had, lu)) {
 		if (!proven || has_used_other(s, lun, lu))
 			return RIGHT_NONE;
 	} else if (had != lu && planned_disks && !backend_busy(had->be) &&

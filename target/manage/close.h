@@ -26,6 +26,7 @@ struct quiesce;
 struct closing {
 	struct lu *lu;
 	bool replaced; /* another LU takes its place, so hosts get BUSY instead of NOT READY */
+	bool renamed;  /* that one has another name */
 	/* Copies for the time when the LU is gone. */
 	unsigned number;
 	char name[LU_NAME_MAX + 1];
@@ -42,8 +43,8 @@ struct quiesce *closing_begin(const struct closing *lus, unsigned n, unsigned ti
 
 /*
  * Closes the files of a LU that served() and sessions no longer have. It waits for the disk without
- * a limit, and logs after 5 s what it waits for. removed: no LU takes its place. Returns false if
- * the last flush failed.
+ * a limit, and logs after 5 s what it waits for. removed: no LU of its name takes its place.
+ * Returns false if the last flush failed.
  */
 bool closing_run(struct opening *o, bool removed);
 /* After that: frees the LU, as soon as no command, gate or visit refers to it. */

@@ -167,3 +167,13 @@ void opening_retire(struct opening *o)
 			"new LUN of this name may get its identity and its reservations\"",
 			l->name, daemon_state.state_dir, strerror(-err));
 }
+
+void opening_set_deleted_by(struct opening *o, uint64_t stamp)
+{
+	__atomic_store_n(&o->deleted_by, stamp, __ATOMIC_RELAXED);
+}
+
+bool opening_is_deleted_by(const struct opening *o, const struct config *c)
+{
+	return c->stamp && c->stamp == __atomic_load_n(&o->deleted_by, __ATOMIC_RELAXED);
+}

@@ -83,6 +83,9 @@ void opening_added(struct opening *o);
  * number is the last to be assigned again. On a thread that may block.
  */
 void opening_retire(struct opening *o);
+/* The configuration file with this config_stamp() deletes the LUN. Both: any thread. */
+void opening_set_deleted_by(struct opening *o, uint64_t stamp);
+bool opening_is_deleted_by(const struct opening *o, const struct config *c);
 /* Its directory, or the device itself: if one LU there hangs, others are likely to hang. */
 const char *opening_place(const struct opening *o);
 

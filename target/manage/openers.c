@@ -49,7 +49,7 @@ struct job {
 	struct place *place;
 	enum task task;
 	uint64_t size;	 /* GROW: bytes */
-	bool removed;	 /* CLOSE: no LU takes its place */
+	bool removed;	 /* CLOSE: no LU of its name takes its place */
 	unsigned number; /* of the LU */
 	bool running, witness;
 	unsigned tries;		       /* tries that have ended */

@@ -26,7 +26,7 @@ int openers_start(void);
 void openers_add(struct lu *lu);
 /*
  * Closes a LU that served() does not have any more, and frees it. A LU that is to be opened waits
- * until another one with its name, path or UUID is closed. removed: no LU takes its place. Any
+ * until another one with its name, path or UUID is closed. removed: as for closing_run(). Any
  * thread but a reactor's.
  */
 void openers_close(struct lu *lu, bool removed);

@@ -29,6 +29,7 @@ struct opening {
 	bool known_as;		  /* the next is known, and hosts are told */
 	uint8_t uuid[16];
 	uint64_t disk_id;	 /* atomic: opening_disk_id() */
+	uint64_t deleted_by;	 /* atomic: opening_set_deleted_by(); or 0 */
 	struct lu_ident unknown; /* what hosts are told before */
 	bool copy_offload;	 /* atomic: what the last reload asked for; l has what applies */
 	bool journals;		 /* they are open, too */

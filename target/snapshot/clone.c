@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "backends/file/file_cow.h"
+#include "backends/file/file_delete.h"
 #include "target/log/log.h"
 #include "target/snapshot/restore.h"
 #include "target/state/state_file.h"
@@ -66,6 +67,7 @@ static int fill(struct snapshot_reader *r, struct restore *t, const char *source
 	int err;
 
 	file_cow(t->fd); /* as for the file of any LUN */
+	file_set_created(t->fd);
 	if (ftruncate(t->fd, (off_t)t->size))
 		return snapshot_io_error(e, -errno, "create", t->name);
 	err = snapshot_restore_may_go_on(t, e);

@@ -30,14 +30,8 @@
 
 struct snapshot_job;
 
-/* Fills in e and returns err. code and hint are static. Does not block. */
-int snapshot_fail(struct snapshot_error *e, int err, const char *code, const char *hint,
-		  const char *fmt, ...) __attribute__((format(printf, 5, 6)));
-
 int snapshot_no_memory(struct snapshot_error *e);
 int snapshot_not_found(const struct snapshot_set *s, const char *name, struct snapshot_error *e);
-/* "cannot VERB PATH: error". Returns err. */
-int snapshot_io_error(struct snapshot_error *e, int err, const char *verb, const char *path);
 
 /* The prefix alone does not tell: `rbd snap create` accepts any name. */
 static inline bool snapshot_is_scheduled(const char *name)
@@ -194,8 +188,6 @@ void snapshot_jobs_cancel(const struct snapshot_set *s);
 /* Logs that a job has failed, and counts that if an administrator may not notice it otherwise. */
 void snapshot_job_report(struct snapshot_job *j, const struct snapshot_error *e);
 void snapshot_job_instant(struct snapshot_job *j, int64_t time, uint64_t pause_us);
-/* Runs fn(arg) on a detached thread that snapshot_threads() counts. 0 or -errno. */
-int snapshot_spawn(void (*fn)(void *arg), void *arg);
 int snapshot_create(struct snapshot_job *j, struct snapshot_error *e); /* create.c */
 /* Runs a command of the LUN for at most snapshots.timeout. text and cancel may be NULL. */
 int snapshot_run(const struct config_lun *l, const char *key, const char *text, const char *name,

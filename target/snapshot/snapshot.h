@@ -48,6 +48,12 @@ struct snapshot_error {
 	char text[SNAPSHOT_TEXT_MAX];
 };
 
+/* Fills in e and returns err. code and hint are static. Does not block. */
+int snapshot_fail(struct snapshot_error *e, int err, const char *code, const char *hint,
+		  const char *fmt, ...) __attribute__((format(printf, 5, 6)));
+/* "cannot VERB PATH: error". Returns err. */
+int snapshot_io_error(struct snapshot_error *e, int err, const char *verb, const char *path);
+
 enum snapshot_method {
 	SNAPSHOT_REFLINK,   /* a raw file that shares blocks with the LUN's file */
 	SNAPSHOT_COPY,	    /* a raw file with a copy of all data */
@@ -134,6 +140,14 @@ int snapshot_list(struct snapshot_set *s, struct snapshot_info **out, struct sna
 int snapshot_open(struct snapshot_set *s, const char *name, const char *since,
 		  struct snapshot_reader **out, struct snapshot_error *e);
 
+/* ---- deleting a LUN (purge.c); both may block ------------------------------------------------ */
+
+/* Refuses while a snapshot is in use. dir gets their directory; "" if there can be none. */
+int snapshot_purge_check(struct snapshot_set *s, char dir[SNAPSHOT_PATH_MAX],
+			 struct snapshot_error *e);
+/* Removes the snapshots of the closed LU with this UUID durably, and dir if it is empty then. */
+int snapshot_purge(const char *dir, const uint8_t uuid[16]);
+
 /* ---- jobs ------------------------------------------------------------------------------------ */
 
 enum snapshot_op { SNAPSHOT_CREATE, SNAPSHOT_DELETE, SNAPSHOT_ROLLBACK, SNAPSHOT_CLONE };
@@ -182,6 +196,8 @@ void snapshot_schedule_start(void);
 void snapshot_schedule_stop(void); /* also if it was not started */
 /* Starts no more jobs, and cancels those that run. Does not wait for them. Main thread. */
 void snapshot_stop(void);
+/* Runs fn(arg) on a detached thread that snapshot_threads() counts. 0 or -errno. */
+int snapshot_spawn(void (*fn)(void *arg), void *arg);
 /* How many threads work for jobs and sets. */
 unsigned snapshot_threads(void);
 /* Whether a thread lists or reads snapshots in Ceph. Then Ceph's destructors must not run. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/state/identity.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -101,6 +102,43 @@ int identity_retire(const char *state_dir, const uint8_t names[16], const char *
 		return err == -ENOENT || err == -EIDRM ? 0 : err;
 	snprintf(line, sizeof(line), "removed %016" PRIx64 "\n", backing);
 	return identity_write(state_dir, names, uuid, lun, line);
+}
+
+static bool belongs_to(const char *state_dir, const char *file, const uint8_t uuid[16])
+{
+	uint8_t named[16], stored[16];
+	char digits[33];
+	int kind = 0, err;
+
+	if (sscanf(file, "lu-%32[0-9a-f].%n", digits, &kind) != 1 || !kind ||
+	    strlen(digits) != 32 || !hex_get(digits, named, 16))
+		return false;
+	if (!memcmp(named, uuid, 16))
+		return true;
+	if (strcmp(file + kind, "uuid") != 0)
+		return false;
+	err = identity_get(state_dir, named, stored);
+	return (!err || err == -EIDRM) && !memcmp(stored, uuid, 16);
+}
+
+int identity_purge(const char *state_dir, const uint8_t uuid[16])
+{
+	DIR *dir = opendir(state_dir);
+	const struct dirent *d;
+	char file[FILE_MAX];
+	int err = 0;
+
+	if (!dir)
+		return -errno;
+	for (errno = 0; !err && (d = readdir(dir)); errno = 0) {
+		snprintf(file, sizeof(file), "%s/%s", state_dir, d->d_name);
+		if (belongs_to(state_dir, d->d_name, uuid) && unlink(file) && errno != ENOENT)
+			err = -errno;
+	}
+	err = err ?: -errno;
+	closedir(dir);
+	file_of(file, state_dir, uuid, "state");
+	return err ?: state_sync_dir(file);
 }
 
 int identity_new(uint8_t uuid[16])

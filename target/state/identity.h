@@ -48,6 +48,8 @@ uint64_t identity_backing(const char *state_dir, const uint8_t names[16]);
 /* Keeps it. `lun` is TARGET/NAME, for people. Returns 0 or -errno. */
 int identity_put(const char *state_dir, const uint8_t names[16], const uint8_t uuid[16],
 		 const char *lun);
+/* Removes all files of the LU, and those that give its UUID to a name. Returns 0 or -errno. */
+int identity_purge(const char *state_dir, const uint8_t uuid[16]);
 /* Makes a random UUID (RFC 9562 5.4). Returns 0 or -errno. */
 int identity_new(uint8_t uuid[16]);
 

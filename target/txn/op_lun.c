@@ -134,7 +134,12 @@ bool txn_lun_add(struct txn *t, const char *target, const char *name, const stru
 		return txn_fail(&t->error, TXN_BAD_ARGUMENT,
 				"the name of the LUN is not valid UTF-8");
 	item = txn_item(t, config_lun_schema(), item, keys, nkeys);
-	return item && txn_append(t, map, "luns", item);
+	if (!item || !txn_append(t, map, "luns", item))
+		return false;
+	/* An interrupted deletion may have left the old data under the same path. */
+	if (!t->options.dry_run)
+		txn_request_purge(t, t->goal.lun, &t->error);
+	return !t->error.kind;
 }
 
 /* ---- clone ----------------------------------------------------------------------------------- */

@@ -2,10 +2,13 @@
 #include "target/txn/txn.h"
 
 #include <assert.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "target/base/json.h"
+#include "target/config/config.h"
 #include "target/edit/edit_diff.h"
 #include "target/txn/txn_edit.h"
 #include "target/txn/txn_request.h"
@@ -18,6 +21,57 @@ static json_t *reload(struct txn *t, const char *file, bool dry_run, bool force,
 			   json_pack("{s:s, s:b, s:b, s:s*}", "cmd", "reload", "dry_run", dry_run,
 				     "force", force, "file", file),
 			   e);
+}
+
+/* ---- a transaction that was killed ----------------------------------------------------------- */
+
+/*
+ * From before the file is replaced until the reload has ended, the symbolic link .NAME.applying
+ * beside it has the text "STAMP FORCE": config_stamp() of the new file in hexadecimal, and 0 or 1.
+ * It need not be durable, because after a power failure the daemon starts with the file.
+ */
+enum { MARKER_TEXT_MAX = 32 };
+
+static void marker_name(const struct txn *t, char name[NAME_MAX + 1])
+{
+	snprintf(name, NAME_MAX + 1, ".%.200s.applying", strrchr(t->file.path, '/') + 1);
+}
+
+static void marker_remove(const struct txn *t)
+{
+	char name[NAME_MAX + 1];
+
+	marker_name(t, name);
+	unlinkat(t->file.dir, name, 0);
+}
+
+/* Without it, the change of a killed transaction is left to `holdfast reload`. */
+static bool marker_put(const struct txn *t, bool force)
+{
+	char name[NAME_MAX + 1], text[MARKER_TEXT_MAX];
+	struct stat st;
+
+	if (stat(t->file.temp, &st))
+		return false;
+	marker_name(t, name);
+	snprintf(text, sizeof(text), "%" PRIx64 " %d", config_stamp(&st), force);
+	return !symlinkat(text, t->file.dir, name);
+}
+
+/* If the daemon refuses, the change counts as any other edit that was not applied. */
+static void resume_killed(struct txn *t)
+{
+	char name[NAME_MAX + 1], text[MARKER_TEXT_MAX] = "", *force;
+	struct txn_error e = { TXN_OK };
+
+	marker_name(t, name);
+	if (t->options.dry_run || readlinkat(t->file.dir, name, text, sizeof(text) - 1) < 0)
+		return;
+	if (strtoull(text, &force, 16) == config_stamp(&t->file.st))
+		json_decref(reload(t, NULL, false, !strcmp(force, " 1"), &e));
+	if (e.kind != TXN_UNREACHABLE && e.kind != TXN_TIMEOUT)
+		marker_remove(t);
+	txn_error_free(&e);
 }
 
 /* ---- lock ------------------------------------------------------------------------------------ */
@@ -54,7 +108,10 @@ bool txn_begin(struct txn *t, const char *path, const struct txn_options *option
 	*t = (struct txn){ .options = *options, .changed = &t->file };
 	atomic_file_init(&t->file);
 	atomic_file_init(&t->secret_file);
-	if (!atomic_file_open(&t->file, path, true, &t->error) || !check_no_pending_edit(t))
+	if (!atomic_file_open(&t->file, path, true, &t->error))
+		return false;
+	resume_killed(t);
+	if (!check_no_pending_edit(t))
 		return false;
 	if (!txn_edited(t, edit_open(&t->edit, t->file.old, t->file.old_len)))
 		return false;
@@ -122,6 +179,9 @@ static json_t *check(struct txn *t)
 
 	if (!atomic_file_stage(&t->file, t->edit.text.data, t->edit.text.len, &t->error))
 		return NULL;
+	if (t->goal.prepare && !t->goal.prepare(t))
+		return NULL;
+	t->prepared = t->goal.prepare;
 	result = reload(t, atomic_file_staged(&t->file), true, is_forced(t), &t->error);
 	if (result && check_served(t, result) && check_other_effects(t, result))
 		return result;
@@ -196,9 +256,15 @@ bool txn_commit(struct txn *t)
 	t->diff = edit_diff(&t->before, &t->edit);
 	t->result = *t->diff ? check(t) : result_without_change(t);
 	if (*t->diff && t->result && !t->options.dry_run) {
+		const bool marked = t->changed == &t->file && marker_put(t, is_forced(t));
+
 		json_decref(t->result);
 		t->result = apply(t);
+		if (marked)
+			marker_remove(t);
 	}
+	if (t->prepared && !t->options.dry_run && t->state != TXN_UNCONFIRMED)
+		t->goal.finish(t);
 	/* The edit only made the daemon check the temporary secret file. */
 	if (t->changed != &t->file)
 		*t->diff = '\0';

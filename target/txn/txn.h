@@ -16,9 +16,10 @@
  *    restored. An editor that takes no lock never loses what it saved, at any step.
  *
  * The library does not print, prompt, exit or touch signals, and has no global state; it aborts
- * without memory. A process that is killed in steps 3 to 5 can leave a temporary file behind. Calls
- * block on the lock, on disks and in the callback, so never make them on a reactor or in the
- * control thread. One transaction belongs to one thread.
+ * without memory. A process that is killed in steps 3 to 5 can leave a temporary file behind; if it
+ * has replaced the file, the next transaction first has the daemon apply that. Calls block on the
+ * lock, on disks and in the callback, so never make them on a reactor or in the control thread. One
+ * transaction belongs to one thread.
  */
 #ifndef TARGET_TXN_H
 #define TARGET_TXN_H
@@ -36,8 +37,8 @@ struct txn_options {
 	bool force;
 	/*
 	 * Checks and applies. It gets a borrowed request of the control protocol (holdfast(8)):
-	 * "reload", "lun list", "lun number" or "lun resize". It returns the whole answer as a new
-	 * reference, or NULL if there is none.
+	 * "reload", "lun list" and others. It returns the whole answer as a new reference, or NULL
+	 * if there is none.
 	 */
 	json_t *(*request)(void *arg, json_t *rq);
 	void *arg;
@@ -62,7 +63,11 @@ struct txn_goal {
 	bool planned;	    /* the LUN's file is made later, so it is not reported as missing */
 	bool ends_sessions; /* that is its purpose, so that effect alone needs no force */
 	bool must_finish;   /* fail with TXN_UNFINISHED while revoked writes can still land */
-	/* Both may be NULL, and set the error. After the reload: false undoes the change. */
+	/* These may be NULL, and set the error. Before the check, when the file is staged. */
+	bool (*prepare)(struct txn *t);
+	/* Follows prepare(), unless that fails, this is a dry run, or the outcome is unknown. */
+	void (*finish)(struct txn *t);
+	/* After the reload: false undoes the change. */
 	bool (*keep)(struct txn *t, json_t *result);
 	/* At the end, also if there was nothing to change. An error here undoes nothing. */
 	void (*verify)(struct txn *t);
@@ -89,6 +94,7 @@ struct txn {
 	struct edit before, edit;
 	struct atomic_file secret_file;
 	struct txn_goal goal;
+	bool prepared;	    /* goal.prepare() has succeeded */
 	json_t *unfinished; /* what the daemon reported before the change */
 };
 

@@ -86,3 +86,15 @@ json_t *txn_request_lun(struct txn *t, const char *cmd, const char *lun, struct 
 	json_decref(result);
 	return entry;
 }
+
+bool txn_request_purge(struct txn *t, const char *name, struct txn_error *e)
+{
+	json_t *result =
+		txn_request(t, json_pack("{s:s, s:s}", "cmd", "lun purge", "name", name), e);
+	const bool purged = json_is_true(json_object_get(result, "purged"));
+
+	json_decref(result);
+	if (e->kind == TXN_UNSUPPORTED) /* such a daemon has deleted nothing */
+		txn_error_free(e);
+	return purged;
+}

@@ -98,7 +98,7 @@ int mock_rados_getaddrs(rados_t cluster, char **address)
 	return 0;
 }
 
-/* Knows "osd blocklist add" and "osd blocklist ls". */
+/* Knows "df", "osd blocklist add" and "osd blocklist ls". */
 int mock_rados_mon_command(rados_t cluster, const char **words, size_t nwords, const char *in,
 			   size_t in_len, char **out, size_t *out_len, char **status,
 			   size_t *status_len)
@@ -109,6 +109,12 @@ int mock_rados_mon_command(rados_t cluster, const char **words, size_t nwords, c
 
 	if (store_fault(cluster, "down"))
 		return -ETIMEDOUT;
+	if (strstr(words[0], "\"df\"")) {
+		*out = strdup("{\"pools\": [{\"name\": \"rbd\", \"stats\": "
+			      "{\"stored\": 1000, \"max_avail\": 5000, \"bytes_used\": 3000}}]}");
+		*out_len = strlen(*out);
+		return 0;
+	}
 	if (add && ((struct mock_client *)cluster)->weak)
 		return -EACCES;
 	if (add && strstr(add, "permission-check"))

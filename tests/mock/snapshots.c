@@ -6,6 +6,7 @@
  */
 #include <errno.h>
 #include <inttypes.h>
+#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -265,6 +266,26 @@ int mock_rbd_snap_rollback_with_progress(rbd_image_t image, const char *name,
 		return err;
 	step(image, "snap_rollback");
 	return progress(1, 1, arg);
+}
+
+int mock_rbd_remove(rados_ioctx_t pool, const char *name)
+{
+	char file[MOCK_NAME], path[MOCK_PATH], snapshots[MOCK_VALUE];
+	const int lock = store_lock(pool);
+	glob_t keys;
+	int err;
+
+	(void)snprintf(file, sizeof(file), "image.%s", name);
+	err = store_get(pool, file, "snapshots", snapshots) > 0 ? -ENOTEMPTY
+	      : unlink(store_path(path, pool, file, NULL))	? -errno
+								: 0;
+	if (!err && !glob(store_path(path, pool, file, "*"), 0, NULL, &keys)) {
+		for (size_t i = 0; i < keys.gl_pathc; i++)
+			unlink(keys.gl_pathv[i]);
+		globfree(&keys);
+	}
+	close(lock);
+	return err;
 }
 
 int mock_rbd_metadata_remove(rbd_image_t image, const char *key)

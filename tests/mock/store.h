@@ -59,7 +59,7 @@ CEPH_SNAPSHOT_FUNCTIONS(MOCK_DECLARE)
 	F(rbd_snap_get_timestamp) F(rbd_snap_is_protected) F(rbd_snap_set_by_id)		\
 	F(rbd_snap_create2) F(rbd_snap_rename) F(rbd_snap_remove_by_id)				\
 	F(rbd_snap_rollback_with_progress) F(rbd_list_children3)				\
-	F(rbd_linked_image_spec_list_cleanup)
+	F(rbd_linked_image_spec_list_cleanup) F(rbd_remove)
 /* clang-format on */
 
 #endif

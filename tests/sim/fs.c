@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "backends/file/file_delete.h"
 #include "tests/sim/fs.h"
 
 #include <assert.h>
@@ -672,3 +673,6 @@ void fs_stop(void)
 	now.n = stable.n = nchanges = 0;
 	fs = (struct fs_state){ 0 };
 }
+
+/* Simulated files have no extended attributes. */
+void file_set_created(int fd) {}

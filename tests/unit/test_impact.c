@@ -838,7 +838,11 @@ static void test_rename_with_uuid(void)
 	world_make(&e, OFFLINE_HOLDER);
 	EFFECTS_ARE("offline, with a reservation", "");
 	world_make(&e, LOGGED_IN);
-	EFFECTS_ARE("in use", "taken_away!!");
+	EFFECTS_ARE("in use", "");
+	world_make(&e, HOLDER);
+	EFFECTS_ARE("reserved", "");
+	world_make(&e, RESERVE6);
+	EFFECTS_ARE("with RESERVE (6)", "loses_reservation!");
 	world_make(&elsewhere, OFFLINE);
 	EFFECTS_ARE("offline, with another path", "moved");
 	w.next_luns[0].unmarked = true;

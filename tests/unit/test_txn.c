@@ -8,7 +8,7 @@
 #include <sys/resource.h>
 
 #include "target/config/config.h"
-#include "target/txn/ops.h"
+#include "target/txn/disks.h"
 #include "tests/unit/unit.h"
 
 #define TARGET "iqn.2026-11.com.example:a"
@@ -252,6 +252,43 @@ static void test_commit(void)
 	CU_ASSERT_STRING_EQUAL(w.applied, with_csv2);
 	CU_ASSERT(!w.forced[CHECK] && !w.forced[APPLY]);
 	EXPECT(&t, TXN_OK, TXN_APPLIED, with_csv2);
+}
+
+static void create(const struct txn_disk *d, enum txn_error_kind kind, enum txn_state state)
+{
+	struct txn t;
+
+	CU_ASSERT_EQUAL(begin(&t) && txn_disk_create(&t, d) && txn_commit(&t), !kind);
+	CU_ASSERT_EQUAL(t.error.kind, kind);
+	CU_ASSERT_EQUAL(t.state, state);
+	txn_end(&t);
+}
+
+static void test_create_again(void)
+{
+	const struct txn_disk file = { TARGET, "vm", { .dir = "/srv/vms" }, 1 << 20 };
+	const struct txn_disk image = { TARGET, "img", { .pool = "vms" }, 1 << 20 };
+
+	set_up(original);
+	create(&image, TXN_OK, TXN_APPLIED);
+	CU_ASSERT(has(w.applied, "image: disk-"));
+	create(&image, TXN_OK, TXN_UNCHANGED);
+	create(&(struct txn_disk){ TARGET, "img", { .pool = "rbd" }, 1 << 20 }, TXN_EXISTS,
+	       TXN_UNCHANGED);
+	tear_down();
+
+	set_up(original);
+	create(&file, TXN_OK, TXN_APPLIED);
+	CU_ASSERT(has(w.applied, "path: /srv/vms/disk-"));
+	create(&file, TXN_OK, TXN_UNCHANGED);
+	create(&(struct txn_disk){ TARGET, "vm", file.place, 2 << 20 }, TXN_EXISTS, TXN_UNCHANGED);
+	create(&(struct txn_disk){ TARGET, "vm", { .dir = "/srv" }, 1 << 20 }, TXN_EXISTS,
+	       TXN_UNCHANGED);
+	create(&(struct txn_disk){ TARGET, "a/0", file.place, 1 << 20 }, TXN_BAD_ARGUMENT,
+	       TXN_UNCHANGED);
+	w.lun = "{'state': 'absent', 'why': 'its directory is missing'}";
+	create(&file, TXN_BACKEND, TXN_UNCHANGED);
+	tear_down();
 }
 
 static void test_dry_run(void)
@@ -549,9 +586,9 @@ static void test_secret_file(void)
 	set_secret_file(refuse, TXN_REFUSED, TXN_UNDONE, "old-secret-12\n");
 }
 
-UNIT_MAIN("txn", UNIT(test_commit), UNIT(test_dry_run), UNIT(test_nothing_to_change),
-	  UNIT(test_end_without_commit), UNIT(test_lock_fails), UNIT(test_edit_fails),
-	  UNIT(test_disk_full), UNIT(test_check_fails), UNIT(test_apply_fails),
-	  UNIT(test_undo_after_reload), UNIT(test_undo_fails), UNIT(test_unfinished),
-	  UNIT(test_concurrent_editor), UNIT(test_concurrent_transactions),
+UNIT_MAIN("txn", UNIT(test_commit), UNIT(test_create_again), UNIT(test_dry_run),
+	  UNIT(test_nothing_to_change), UNIT(test_end_without_commit), UNIT(test_lock_fails),
+	  UNIT(test_edit_fails), UNIT(test_disk_full), UNIT(test_check_fails),
+	  UNIT(test_apply_fails), UNIT(test_undo_after_reload), UNIT(test_undo_fails),
+	  UNIT(test_unfinished), UNIT(test_concurrent_editor), UNIT(test_concurrent_transactions),
 	  UNIT(test_deny_confirms_only_ending_sessions), UNIT(test_secret_file))

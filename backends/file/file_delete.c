@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "backends/file/file_delete.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+#include "backends/file/file_create.h"
+
+#define ATTRIBUTE "user.holdfast.created"
+#define VERSION	  "1 "
+
+enum { ID_AT = sizeof(VERSION) - 1, RECORD_MAX = ID_AT + FILE_ID_MAX };
+
+/* The record that this file must have. -ENODATA: it is no regular file. */
+static int record_of(int dir, const char *path, int flags, char record[RECORD_MAX])
+{
+	unsigned long long born = 0;
+	struct statx sx;
+
+	if (statx(dir, path, flags, STATX_TYPE | STATX_INO | STATX_BTIME, &sx))
+		return -errno;
+	if (sx.stx_mask & STATX_BTIME)
+		born = sx.stx_btime.tv_sec * 1000000000ULL + sx.stx_btime.tv_nsec;
+	(void)snprintf(record, RECORD_MAX, VERSION "%llx-%llx", (unsigned long long)sx.stx_ino,
+		       born);
+	return S_ISREG(sx.stx_mode) ? 0 : -ENODATA;
+}
+
+void file_set_created(int fd)
+{
+	char record[RECORD_MAX] = "";
+
+	if (!record_of(fd, "", AT_EMPTY_PATH, record))
+		(void)fsetxattr(fd, ATTRIBUTE, record, strlen(record), 0);
+}
+
+int file_created_id(const char *path, char id[FILE_ID_MAX])
+{
+	char record[RECORD_MAX] = "", stored[RECORD_MAX] = "";
+	const int err = record_of(AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, record);
+
+	if (err)
+		return err;
+	if (lgetxattr(path, ATTRIBUTE, stored, sizeof(stored) - 1) < 0)
+		return errno == EOPNOTSUPP || errno == ERANGE ? -ENODATA : -errno;
+	memcpy(id, record + ID_AT, FILE_ID_MAX);
+	return strcmp(stored, record) != 0 ? -ENODATA : 0;
+}
+
+int file_delete(const char *path, const char *id)
+{
+	char found[FILE_ID_MAX] = "";
+	int fd, err = file_created_id(path, found);
+
+	/* An earlier attempt may not have synced the directory. This fails if that is missing. */
+	if (err == -ENOENT || err == -ENODATA || (!err && strcmp(found, id) != 0))
+		return file_sync_name(path);
+	if (err)
+		return err;
+	fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+	if (fd < 0)
+		return -errno;
+	err = flock(fd, LOCK_SH | LOCK_NB) || unlink(path) ? -errno : file_sync_name(path);
+	close(fd);
+	return err;
+}

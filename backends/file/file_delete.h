@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The record that Holdfast created a file, and the deletion of such a file. The record is the
+ * extended attribute user.holdfast.created. Format 1 is the text "1 ID", where ID is the inode
+ * number and the time of birth (ns; 0 if unknown) in hexadecimal, joined by '-'. A copy of the file
+ * has another ID, so its record does not count. All functions may block.
+ */
+#ifndef BACKENDS_FILE_DELETE_H
+#define BACKENDS_FILE_DELETE_H
+
+enum { FILE_ID_MAX = 40 }; /* bytes, with the NUL */
+
+/* For a new file, before it is synced and gets its name. Without attributes it has no record. */
+void file_set_created(int fd);
+/* Gets the ID. Returns 0; -ENODATA: Holdfast did not create it; or another -errno. */
+int file_created_id(const char *path, char id[FILE_ID_MAX]);
+/*
+ * Deletes the file at path durably, if it has this ID. Returns 0, also if the directory has no such
+ * file; -EWOULDBLOCK: somebody has locked it; or another -errno.
+ */
+int file_delete(const char *path, const char *id);
+
+#endif

@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "backends/rbd/rbd_pool.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "backends/rbd/rbd.h"
+#include "backends/rbd/rbd_snapshot.h"
+
+static int check_created(const struct rbd_view *v)
+{
+	char record[CREATED_MAX] = "", expected[CREATED_MAX];
+	size_t len = sizeof(record);
+	const int r = v->ceph->rbd_metadata_get(v->image, CREATED_KEY, record, &len);
+
+	if (r < 0)
+		return r == -ENOENT || r == -ERANGE ? -ENODATA : r;
+	(void)snprintf(expected, sizeof(expected), CREATED_FORMAT, v->image_id);
+	return strcmp(record, expected) != 0 ? -ENODATA : 0;
+}
+
+static int check_snapshot(struct rbd_view *v, const struct rbd_snap *snap, char *why, size_t size)
+{
+	char clone[256] = "";
+	int r;
+
+	if (snap->trashed) {
+		(void)snprintf(why, size, "a deleted snapshot of it still has a clone");
+		return -EBUSY;
+	}
+	r = rbd_view_select(v, snap, NULL) ?: rbd_view_check_unused(v, clone, sizeof(clone));
+	if (r != -EBUSY && r != -ETXTBSY)
+		return r;
+	(void)snprintf(why, size, "its snapshot %s is %s%s", snap->name,
+		       *clone ? "in use: " : "protected", clone);
+	return -EBUSY;
+}
+
+/* Closes the view. Returns r. */
+static int finish(struct rbd_view *v, const struct backend_options *o, int r, char *why,
+		  size_t size)
+{
+	if (r && !*why)
+		(void)snprintf(why, size, "the image %s/%s: %s", o->pool, o->image, strerror(-r));
+	rbd_view_close(v);
+	return r;
+}
+
+int image_check_deletable(const struct backend_options *o, char id[IMAGE_ID_MAX], char *why,
+			  size_t size)
+{
+	struct rbd_view v;
+	int r;
+
+	*why = '\0';
+	r = rbd_view_open(&v, o, why, size) ?: check_created(&v);
+	for (unsigned i = 0; !r && i < v.n; i++)
+		r = check_snapshot(&v, &v.snaps[i], why, size);
+	memcpy(id, v.image_id, IMAGE_ID_MAX);
+	return finish(&v, o, r, why, size);
+}
+
+static int remove_snapshots(const struct rbd_view *v)
+{
+	rbd_image_t image = NULL;
+	int r = v->ceph->rbd_open_by_id(v->pool, v->image_id, &image, NULL);
+
+	if (r < 0)
+		return r;
+	for (unsigned i = 0; !r && i < v->n; i++)
+		r = v->ceph->rbd_snap_remove_by_id(image, v->snaps[i].id);
+	v->ceph->rbd_close(image);
+	return r;
+}
+
+int image_delete(const struct backend_options *o, const char *id, char *why, size_t size)
+{
+	struct rbd_view v;
+	int r = rbd_view_open(&v, o, why, size);
+
+	/* After an interrupted removal the image cannot be opened, but it still has its name. */
+	if (r && (r != -ENOENT || !v.pool))
+		return finish(&v, o, r, why, size);
+	*why = '\0';
+	if (!r && strcmp(v.image_id, id) != 0)
+		return finish(&v, o, 0, why, size);
+	r = v.n ? remove_snapshots(&v) : 0;
+	if (r)
+		return finish(&v, o, r, why, size);
+	r = v.ceph->rbd_remove(v.pool, o->image);
+	return finish(&v, o, r == -ENOENT ? 0 : r, why, size);
+}
+
+int pool_report(const struct backend_options *o, char **report, char *why, size_t size)
+{
+	static const struct ceph_setting settings[] = { { "client_mount_timeout", "2", NULL },
+							{ "rados_mon_op_timeout", "2", NULL },
+							{ "librados_thread_count", "1", NULL } };
+	const struct ceph_place at = { .conf = o->ceph_conf,
+				       .user = o->user,
+				       .settings = settings,
+				       .nsettings = sizeof(settings) / sizeof(settings[0]) };
+	const char *command = "{\"prefix\": \"df\", \"format\": \"json\"}";
+	const struct ceph *c = ceph_load(why, size);
+	rados_ioctx_t pool = NULL;
+	rados_t cluster = NULL;
+	char *text = NULL;
+	size_t len = 0;
+	int r = c ? ceph_connect(c, &at, &cluster, &pool, why, size) : -ENOPKG;
+
+	*report = NULL;
+	if (!r) {
+		r = c->rados_mon_command(cluster, &command, 1, NULL, 0, &text, &len, NULL, NULL);
+		*report = r < 0 ? NULL : strndup(text ?: "", len);
+		r = r < 0 ? r : *report ? 0 : -ENOMEM;
+		if (r)
+			(void)snprintf(why, size, "'ceph df' fails: %s", strerror(-r));
+	}
+	if (text)
+		c->rados_buffer_free(text);
+	if (cluster)
+		c->rados_shutdown(cluster);
+	return r;
+}

@@ -1,0 +1,438 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/live/deletion.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <jansson.h>
+#include <limits.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include <urcu/list.h>
+
+#include "backends/file/file_delete.h"
+#include "backends/rbd/rbd_pool.h"
+#include "target/base/hex.h"
+#include "target/config/config_lookup.h"
+#include "target/config/config_read.h"
+#include "target/config/config_text.h"
+#include "target/log/log.h"
+#include "target/loop/visit.h"
+#include "target/manage/open.h"
+#include "target/manage/openers.h"
+#include "target/state/identity.h"
+#include "target/state/state_file.h"
+
+#define PREPARED  ".prepared"
+#define COMMITTED ".committed"
+
+enum { VERSION = 1, RECORD_MAX = 4 * PATH_MAX, WAIT_MS = 20000, POLL_US = 2000 };
+
+static const char keep_data[] = "'holdfast lun remove' removes the LUN, and leaves its data";
+
+/* ---- the intent record ----------------------------------------------------------------------- */
+
+struct intent {
+	json_t *json; /* owns the strings */
+	uint64_t stamp, backing;
+	uint8_t uuid[16];
+	const char *id, *snapshots;
+	struct backend_options store;
+};
+
+static void record_path(char out[PATH_MAX], const char *name, const char *suffix)
+{
+	(void)snprintf(out, PATH_MAX, "%s/deleting/%s%s", daemon_state.state_dir, name, suffix);
+}
+
+static bool intent_parse(struct intent *in)
+{
+	struct backend_options *o = &in->store;
+	const char *stamp, *backing, *uuid;
+	int version;
+
+	if (json_unpack(in->json, "{s:i, s:s, s:s, s:s, s:s, s?s, s?s, s?s, s?s, s?s, s?s, s?s}",
+			"version", &version, "stamp", &stamp, "backing", &backing, "uuid", &uuid,
+			"id", &in->id, "snapshots", &in->snapshots, "path", &o->path, "image",
+			&o->image, "pool", &o->pool, "namespace", &o->rbd_namespace, "ceph_conf",
+			&o->ceph_conf, "user", &o->user))
+		return false;
+	in->stamp = strtoull(stamp, NULL, 16);
+	in->backing = strtoull(backing, NULL, 16);
+	return version == VERSION && strlen(uuid) == 2 * sizeof(in->uuid) &&
+	       hex_get(uuid, in->uuid, sizeof(in->uuid)) &&
+	       (o->path || (o->image && o->pool && o->ceph_conf && o->user));
+}
+
+/* Returns 0 or -errno. json_decref(in->json) is due in any case. */
+static int intent_read(const char *path, struct intent *in)
+{
+	char text[RECORD_MAX];
+	const ssize_t n = state_read(path, text, sizeof(text));
+
+	*in = (struct intent){ .json = n < 0 ? NULL : json_loadb(text, (size_t)n, 0, NULL) };
+	return n < 0 ? (int)n : in->json && intent_parse(in) ? 0 : -EBADMSG;
+}
+
+static json_t *hex_json(uint64_t n)
+{
+	return json_sprintf("%016" PRIx64, n);
+}
+
+/* The next daemon may have another working directory. */
+static json_t *absolute_json(const char *path)
+{
+	char here[PATH_MAX];
+
+	if (*path == '/')
+		return json_string(path);
+	return getcwd(here, sizeof(here)) ? json_sprintf("%s/%s", here, path) : NULL;
+}
+
+static int intent_write(const struct lu *lu, uint64_t stamp, const char *id, const char *snapshots)
+{
+	const struct config_lun *l = opening_lun(lu->opening);
+	char path[PATH_MAX], text[RECORD_MAX], uuid[33];
+	size_t len;
+	json_t *j;
+	int err;
+
+	hex_put(uuid, lu_known(lu)->uuid, 16);
+	j = json_pack("{s:i, s:o, s:o, s:s, s:s, s:s*, s:s*, s:s*, s:s*, s:s*}", "version", VERSION,
+		      "stamp", hex_json(stamp), "backing", hex_json(config_backing_id(l)), "uuid",
+		      uuid, "id", id, "image", l->image, "pool", l->pool, "namespace",
+		      l->rbd_namespace, "ceph_conf", l->ceph_conf, "user", l->user);
+	err = l->path && json_object_set_new(j, "path", absolute_json(l->path));
+	err |= *snapshots && json_object_set_new(j, "snapshots", absolute_json(snapshots));
+	len = err ? 0 : json_dumpb(j, text, sizeof(text), 0);
+	json_decref(j);
+	if (!len || len >= sizeof(text))
+		return -EINVAL;
+	text[len++] = '\n';
+	(void)snprintf(path, sizeof(path), "%s/deleting", daemon_state.state_dir);
+	err = state_make_dir(path);
+	record_path(path, l->name, PREPARED);
+	return err ?: state_replace(path, text, len) ?: state_sync_dir(path);
+}
+
+/* ---- prepare --------------------------------------------------------------------------------- */
+
+static int check_store(const struct config_lun *l, char id[FILE_ID_MAX], struct snapshot_error *e)
+{
+	const struct backend_options store = config_store(l);
+	char why[SNAPSHOT_TEXT_MAX] = "";
+	int err = -ENODATA;
+
+	_Static_assert((int)FILE_ID_MAX >= (int)IMAGE_ID_MAX, "id holds both");
+	if (l->image)
+		err = image_check_deletable(&store, id, why, sizeof(why));
+	else if (l->path && !l->handler)
+		err = file_created_id(l->path, id);
+	else if (!l->path && !l->config)
+		return snapshot_fail(e, err, "refused", "use 'holdfast lun remove'",
+				     "LUN %s has no file or image to delete", l->name);
+	if (err == -ENODATA)
+		return snapshot_fail(e, err, "refused", keep_data,
+				     "LUN %s is not deleted: there is no record that Holdfast "
+				     "created %s",
+				     l->name, l->image ?: l->path ?: l->config);
+	if (err == -EBUSY && l->image)
+		return snapshot_fail(e, err, "refused",
+				     "delete or flatten its clones, and unprotect its snapshots",
+				     "LUN %s is not deleted: %s", l->name, why);
+	if (err && !l->image)
+		(void)snprintf(why, sizeof(why), "%s: %s", l->path, strerror(-err));
+	return err ? snapshot_fail(e, err, "refused", keep_data, "LUN %s is not deleted: %s",
+				   l->name, why)
+		   : 0;
+}
+
+int deletion_prepare(struct lu *lu, const char *file, bool dry_run, struct snapshot_error *e)
+{
+	const struct config_lun *l = opening_lun(lu->opening);
+	char id[FILE_ID_MAX] = "", snapshots[SNAPSHOT_PATH_MAX];
+	struct stat st;
+	int err;
+
+	if (config_is_shared(daemon_cfg(), l))
+		return snapshot_fail(e, -EBUSY, "refused",
+				     "run 'holdfast lun remove' on each gateway, and then 'rbd rm'",
+				     "LUN %s is not deleted: other gateways serve it, too",
+				     l->name);
+	err = check_store(l, id, e) ?: snapshot_purge_check(lu->snapshots, snapshots, e);
+	if (err)
+		return err;
+	if (!lu_identified(lu_known(lu)))
+		return snapshot_fail(e, -EBUSY, "refused", keep_data,
+				     "LUN %s is not deleted: it has not been served yet", l->name);
+	if (stat(file, &st))
+		return snapshot_io_error(e, -errno, "read", file);
+	err = dry_run ? 0 : intent_write(lu, config_stamp(&st), id, snapshots);
+	if (err)
+		return snapshot_io_error(e, err, "record the deletion in", daemon_state.state_dir);
+	opening_set_deleted_by(lu->opening, config_stamp(&st));
+	return 0;
+}
+
+/* ---- commit ---------------------------------------------------------------------------------- */
+
+static uint64_t start_stamp; /* of the file that the daemon was started with */
+
+/* Whether the configuration has a LUN of this name, or with the data or state of `in`. */
+static bool is_configured(const char *name, const struct intent *in)
+{
+	const struct config *c = daemon_cfg();
+
+	for (const struct config_target *t = c->targets; t < c->targets + c->ntargets; t++)
+		for (unsigned i = 0; i < t->nluns; i++)
+			if (name ? !strcmp(t->luns[i].name, name)
+				 : config_backing_id(&t->luns[i]) == in->backing ||
+					    !memcmp(t->luns[i].uuid, in->uuid, sizeof(in->uuid)))
+				return true;
+	return false;
+}
+
+/* drop: no transaction is under way, so a record of another file is void. Returns 0 or -errno. */
+static int commit(const char *name, bool drop)
+{
+	char from[PATH_MAX], to[PATH_MAX];
+	struct intent in;
+	int err;
+
+	record_path(from, name, PREPARED);
+	record_path(to, name, COMMITTED);
+	err = intent_read(from, &in);
+	json_decref(in.json);
+	if (err && err != -EBADMSG)
+		return err == -ENOENT ? 0 : err;
+	if (!err && (in.stamp == daemon_cfg()->stamp || in.stamp == start_stamp) &&
+	    !is_configured(name, NULL))
+		return rename(from, to) ? -errno : state_sync_dir(to);
+	return drop && unlink(from) ? -errno : 0;
+}
+
+void deletion_commit(const char *name)
+{
+	(void)commit(name, false);
+}
+
+/* ---- purge ----------------------------------------------------------------------------------- */
+
+static int purge_data(const struct intent *in, struct snapshot_error *e)
+{
+	char why[SNAPSHOT_TEXT_MAX] = "";
+	int err = in->snapshots ? snapshot_purge(in->snapshots, in->uuid) : 0;
+
+	if (err)
+		return snapshot_io_error(e, err, "delete the snapshots in", in->snapshots);
+	if (!in->store.path) {
+		err = image_delete(&in->store, in->id, why, sizeof(why));
+		return err ? snapshot_fail(e, err, "failed", NULL, "%s", why) : 0;
+	}
+	err = file_delete(in->store.path, in->id);
+	if (err == -EWOULDBLOCK)
+		return snapshot_fail(e, err, "failed", NULL, "another process has locked %s",
+				     in->store.path);
+	return err ? snapshot_io_error(e, err, "delete", in->store.path) : 0;
+}
+
+static int purge(const char *name, const struct intent *in, struct snapshot_error *e)
+{
+	struct visit visit;
+	bool wanted;
+	int err;
+
+	while (openers_is_closing(name)) {
+		if (__atomic_load_n(&daemon_state.stopping, __ATOMIC_RELAXED))
+			return snapshot_fail(e, -ESHUTDOWN, "failed", NULL, "the daemon is ending");
+		usleep(POLL_US);
+	}
+	visit_begin(&visit);
+	wanted = is_configured(NULL, in);
+	visit_end(&visit);
+	if (wanted) {
+		log_warn("event=lun_delete_dropped lun=%s msg=\"the configuration has its backing "
+			 "store or its uuid again, so nothing more is deleted\"",
+			 name);
+		return 0;
+	}
+	err = purge_data(in, e);
+	if (err)
+		return err;
+	err = identity_purge(daemon_state.state_dir, in->uuid);
+	if (err)
+		return snapshot_io_error(e, err, "delete its state in", daemon_state.state_dir);
+	log_info("event=lun_purged lun=%s store=%s", name,
+		 LOG_Q(in->store.path ?: in->store.image));
+	return 1;
+}
+
+/* Returns as deletion_purge(). */
+static int complete(const char *name, bool drop, struct snapshot_error *e)
+{
+	char path[PATH_MAX];
+	struct visit visit;
+	struct intent in;
+	int r;
+
+	visit_begin(&visit);
+	r = commit(name, drop);
+	visit_end(&visit);
+	record_path(path, name, r ? PREPARED : COMMITTED);
+	if (r)
+		return snapshot_io_error(e, r, "commit", path);
+	r = intent_read(path, &in);
+	if (r) {
+		json_decref(in.json);
+		return r == -ENOENT ? 0 : snapshot_io_error(e, r, "read", path);
+	}
+	r = purge(name, &in, e);
+	json_decref(in.json);
+	if (r < 0)
+		return r;
+	/* If a crash brings the record back, nothing is left for it to delete. */
+	return unlink(path) ? snapshot_io_error(e, -errno, "remove", path) : r;
+}
+
+/* ---- threads --------------------------------------------------------------------------------- */
+
+/* One attempt. Those who ask for the same name meanwhile share it. */
+struct attempt {
+	struct cds_list_head link;
+	char name[LU_NAME_MAX + 1];
+	bool drop;
+	unsigned refs;
+	bool ended; /* atomic; then the rest is set */
+	int result;
+	struct snapshot_error error;
+};
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* of the list, and of refs */
+static CDS_LIST_HEAD(running);
+
+static void attempt_put(struct attempt *a)
+{
+	bool last;
+
+	pthread_mutex_lock(&lock);
+	last = !--a->refs;
+	pthread_mutex_unlock(&lock);
+	if (last)
+		free(a);
+}
+
+static void attempt_end(struct attempt *a, int result)
+{
+	if (result < 0)
+		log_error("event=lun_delete_failed lun=%s msg=%s do=\"remove the cause, and run "
+			  "'holdfast lun delete' again\"",
+			  a->name, LOG_Q(a->error.text));
+	a->result = result;
+	pthread_mutex_lock(&lock);
+	cds_list_del(&a->link);
+	pthread_mutex_unlock(&lock);
+	__atomic_store_n(&a->ended, true, __ATOMIC_RELEASE);
+	attempt_put(a);
+}
+
+static void attempt_main(void *arg)
+{
+	struct attempt *a = arg;
+
+	attempt_end(a, complete(a->name, a->drop, &a->error));
+}
+
+static struct attempt *attempt_get(const char *name, bool drop)
+{
+	struct attempt *a;
+	int err;
+
+	pthread_mutex_lock(&lock);
+	cds_list_for_each_entry(a, &running, link)
+		if (!strcmp(a->name, name)) {
+			a->refs++;
+			pthread_mutex_unlock(&lock);
+			return a;
+		}
+	a = must_alloc(1, sizeof(*a));
+	(void)snprintf(a->name, sizeof(a->name), "%s", name);
+	a->drop = drop;
+	a->refs = 2;
+	cds_list_add(&a->link, &running);
+	pthread_mutex_unlock(&lock);
+	err = snapshot_spawn(attempt_main, a);
+	if (err)
+		attempt_end(a, snapshot_io_error(&a->error, err, "start", "a thread"));
+	return a;
+}
+
+static bool is_name(const char *name)
+{
+	return strlen(name) <= LU_NAME_MAX && text_is_name(name, NULL, 0);
+}
+
+int deletion_purge(const char *name, void (*alive)(void), struct snapshot_error *e)
+{
+	const uint64_t until = reactor_now_ms() + WAIT_MS;
+	struct attempt *a = is_name(name) ? attempt_get(name, true) : NULL;
+	bool ended;
+	int r;
+
+	if (!a)
+		return 0;
+	while (!(ended = __atomic_load_n(&a->ended, __ATOMIC_ACQUIRE)) &&
+	       reactor_now_ms() < until &&
+	       !__atomic_load_n(&daemon_state.stopping, __ATOMIC_RELAXED)) {
+		usleep(POLL_US);
+		alive();
+	}
+	if (!ended)
+		r = snapshot_fail(e, -ETIMEDOUT, "timeout",
+				  "the log says when that has ended (event=lun_purged)",
+				  "the data of LUN %s is still being deleted", name);
+	else if (a->result < 0)
+		r = snapshot_fail(e, a->result, "failed",
+				  "remove the cause, and run 'holdfast lun delete' again",
+				  "the deletion of LUN %s is not complete: %s", name,
+				  a->error.text);
+	else
+		r = a->result;
+	attempt_put(a);
+	return r;
+}
+
+static void resume_main(void *unused)
+{
+	char path[PATH_MAX];
+	struct dirent *d;
+	DIR *dir;
+
+	record_path(path, "", "");
+	dir = opendir(path);
+	while (dir && (d = readdir(dir))) {
+		char *suffix = strrchr(d->d_name, '.');
+
+		if (!suffix || (strcmp(suffix, PREPARED) != 0 && strcmp(suffix, COMMITTED) != 0))
+			continue;
+		*suffix = '\0';
+		if (is_name(d->d_name))
+			attempt_put(attempt_get(d->d_name, false));
+	}
+	if (dir)
+		closedir(dir);
+}
+
+void deletions_init(void)
+{
+	start_stamp = daemon_cfg()->stamp;
+}
+
+void deletions_resume(void)
+{
+	if (snapshot_spawn(resume_main, NULL))
+		log_warn("event=lun_delete_failed msg=\"no thread for interrupted deletions\"");
+}

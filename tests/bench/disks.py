@@ -1,0 +1,91 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""Times the management of a daemon with 1,000 file LUNs, and prints each median beside its aim.
+
+    tests/bench/disks.py [BUILD]
+
+Changes are timed as whole runs of `holdfast`. Queries are timed on the control socket, from the
+connection to the parsed answer. Exits with 1 if an aim is missed.
+"""
+import json
+import os
+import socket
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+
+LUNS, ROUNDS = 1000, 21
+TARGET = "iqn.2026-11.com.example:bench"
+
+
+def configuration(work):
+    port = int(os.environ.get("BENCH_PORT", 13270))
+    luns = "".join(f"      - {{lun: {i}, name: l{i}, path: {work}/l{i}.img, size: 1G}}\n"
+                   for i in range(LUNS))
+    return (f"state_dir: {work}/state\ncontrol: {work}/sock\n"
+            f"portals: [{{name: net, listen: '127.0.0.1:{port}', group: 1}}]\n"
+            f"targets:\n  - name: {TARGET}\n    initiators: ['*']\n    luns:\n{luns}")
+
+
+def ask(work, **request):
+    with socket.socket(socket.AF_UNIX) as s:
+        s.connect(f"{work}/sock")
+        s.sendall(json.dumps(request).encode() + b"\n")
+        return json.loads(s.makefile().readline())["result"]
+
+
+def wait_served(work, daemon):
+    deadline = time.monotonic() + 300
+    while daemon.poll() is None and time.monotonic() < deadline:
+        time.sleep(0.2)
+        if os.path.exists(f"{work}/sock") and all(
+                lun["state"] != "opening" and "naa" in lun
+                for lun in ask(work, cmd="lun list", brief=True)["luns"]):
+            return
+    sys.exit("the daemon does not serve its LUNs")
+
+
+def measure(name, aim, action):
+    times = []
+    for i in range(ROUNDS):
+        began = time.monotonic()
+        action(i)
+        times.append((time.monotonic() - began) * 1000)
+    median = statistics.median(times)
+    print(f"{name:12} median {median:6.1f} ms, longest {max(times):6.1f} ms"
+          + (f" (aim: {aim})" if aim else ""))
+    return not aim or median < aim
+
+
+def measure_all(build, work):
+    def holdfast(*words):
+        subprocess.run([f"{build}/holdfast", "--socket", f"{work}/sock", *words], check=True,
+                       stdout=subprocess.DEVNULL)
+
+    return all([
+        measure("create", 200, lambda i: holdfast("lun", "add", TARGET, f"n{i}",
+                                                  f"path={work}/n{i}.img", "size=1G")),
+        measure("status poll", 20, lambda i: ask(work, cmd="lun space", directory=work)),
+        measure("brief list", None, lambda i: ask(work, cmd="lun list", brief=True)),
+        measure("rename", None, lambda i: holdfast("lun", "rename", f"n{i}", f"r{i}")),
+        measure("delete", None, lambda i: holdfast("lun", "delete", "--force", f"r{i}")),
+    ])
+
+
+def main():
+    build = sys.argv[1] if len(sys.argv) > 1 else "build"
+    with tempfile.TemporaryDirectory() as work:
+        with open(f"{work}/c.yaml", "w") as f:
+            f.write(configuration(work))
+        with subprocess.Popen([f"{build}/holdfastd", "--config", f"{work}/c.yaml"],
+                              stderr=subprocess.DEVNULL) as daemon:
+            try:
+                wait_served(work, daemon)
+                return 0 if measure_all(build, work) else 1
+            finally:
+                daemon.terminate()
+
+
+sys.exit(main())
