@@ -30,6 +30,7 @@ $(UNIT_BIN) $(RBD_BIN): $(B)/%: $(B)/obj/%.o $(LIBS)
 	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ -lcunit $(PKG_LIBS) -lm
 $(B)/tests/unit/test_page_size: ALL_LDFLAGS += $(foreach f,sysconf syscall mmap mincore madvise posix_fadvise preadv2,-Wl,--wrap=$(f))
 $(B)/tests/unit/test_copy: ALL_LDFLAGS += $(foreach f,pwrite ftruncate fallocate fsync futimens rename fstatvfs,-Wl,--wrap=$(f))
+$(B)/tests/unit/test_buf: ALL_LDFLAGS += -Wl,--wrap=madvise
 $(B)/tests/unit/test_order: ALL_LDFLAGS += -Wl,--wrap=calloc
 $(B)/tests/unit/test_runner: ALL_LDFLAGS += -Wl,--wrap=lu_change_submit
 $(B)/tests/unit/test_device_mark: ALL_LDFLAGS += -Wl,--wrap=stat,--wrap=fopen

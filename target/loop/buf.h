@@ -41,7 +41,7 @@ struct buf *buf_aside(uint32_t n);
  */
 void buf_prepare_direct(void);
 void buf_put(struct buf *b);	 /* on the reactor that got it; NULL is allowed */
-void buf_budget(uint64_t bytes); /* main thread, before start */
+void buf_budget(uint64_t bytes); /* at the start, and for each reload */
 uint64_t buf_share(void); /* any thread: bytes that one nexus may hold, a quarter of the budget */
 uint64_t buf_left(void);  /* any thread: bytes of the budget that are free */
 uint64_t buf_used(void);  /* any thread: bytes allocated, with the free buffers of the reactors */

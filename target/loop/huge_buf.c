@@ -25,7 +25,7 @@ void huge_buf_prepare(uint64_t bytes)
 	const size_t part = min_u64(bytes, HUGE_BUF_REGION_MAX) / PARTS / HUGE_PAGE * HUGE_PAGE;
 	uint8_t *base;
 
-	if (atomic_flag_test_and_set(&called) || !part)
+	if (!part || atomic_flag_test_and_set(&called))
 		return;
 	base = mmap(NULL, PARTS * part + HUGE_PAGE, PROT_READ | PROT_WRITE,
 		    MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
@@ -49,9 +49,9 @@ uint8_t *huge_buf_take(uint32_t size)
 	if (!base || size < HUGE_BUF_MIN || size > HUGE_BUF_MAX)
 		return NULL;
 	part = (size_t)__builtin_ctz(size / HUGE_BUF_MIN);
-	/* Once a part is used up, the reactors only read its counter. */
-	if (atomic_load(&taken[part]) >= part_bytes)
-		return NULL;
-	at = atomic_fetch_add(&taken[part], size);
-	return at < part_bytes ? base + part * part_bytes + at : NULL;
+	at = atomic_load(&taken[part]);
+	while (at < part_bytes)
+		if (atomic_compare_exchange_weak(&taken[part], &at, at + size))
+			return base + part * part_bytes + at;
+	return NULL;
 }

@@ -19,8 +19,8 @@ enum {
 
 /*
  * Creates a region of at most `bytes`, or none if that is less than 16 MiB or the memory is not
- * there. Only the first call does anything. Not on a reactor: the kernel may compact memory for
- * huge pages, and wait for a disk in doing so.
+ * there. Only the first call with at least 16 MiB does anything. Not on a reactor: the kernel may
+ * compact memory for huge pages, and wait for a disk in doing so.
  */
 void huge_buf_prepare(uint64_t bytes);
 /*

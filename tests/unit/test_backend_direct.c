@@ -166,7 +166,10 @@ static void read_block(struct backend *be)
 	free(buf);
 }
 
-/* Without a context workers do the requests, and libaio is tried again later. Must run first. */
+/*
+ * Without a context workers do the requests, and libaio is tried again later. Must run before any
+ * other direct I/O.
+ */
 static void test_no_context(void)
 {
 	struct backend *be;
@@ -388,6 +391,22 @@ static void test_written_zeroes(void)
 	lun_close(be);
 }
 
+/* Must be the first test, because the region stays. */
+static void test_buffered_takes_no_huge_pages(void)
+{
+	const struct backend_options buffered = {
+		.type = "file", .path = path, .size = MIB, .block_size = 4096, .name = "lun"
+	};
+	struct backend *be;
+	char err[256];
+
+	snprintf(path, sizeof(path), "./test_backend_direct.%d", getpid());
+	CU_ASSERT_EQUAL_FATAL(backend_open(&buffered, &be, err, sizeof(err)), 0);
+	CU_ASSERT_PTR_NULL(huge_buf_take(HUGE_BUF_MIN));
+	backend_close(be);
+	unlink(path);
+}
+
 static void test_open_prepares_huge_pages(void)
 {
 	struct backend *be = lun_open();
@@ -401,6 +420,7 @@ static void test_open_prepares_huge_pages(void)
 int main(void)
 {
 	static const struct unit_test tests[] = {
+		UNIT(test_buffered_takes_no_huge_pages),
 		UNIT(test_no_context),
 		UNIT(test_contexts_are_shared),
 		UNIT(test_burst),

@@ -3,12 +3,26 @@
 #include <stdbool.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include "target/loop/buf.h"
 #include "target/loop/huge_buf.h"
 #include "tests/unit/unit.h"
 
 enum { MIB = 1 << 20, BUDGET = 256 * MIB, PART = 2 * MIB };
+
+static size_t advised; /* bytes for which huge pages were requested */
+
+int real_madvise(void *at, size_t bytes, int advice) __asm__("__real_madvise");
+int wrap_madvise(void *at, size_t bytes, int advice) __asm__("__wrap_madvise");
+
+int wrap_madvise(void *at, size_t bytes, int advice)
+{
+	if (advice == MADV_HUGEPAGE)
+		advised += bytes;
+	return real_madvise(at, bytes, advice);
+}
 
 /* Whether a new buffer of this size leaves the budget alone. */
 static bool comes_from_region(uint32_t size)
@@ -29,9 +43,40 @@ static void test_none_without_direct_io(void)
 	buf_trim();
 }
 
+/* Returns the MiB of huge pages that a new process with this budget asks for, or -1. */
+static int region_mib(uint64_t budget)
+{
+	const pid_t pid = fork();
+	int status = 0;
+
+	if (!pid) {
+		buf_budget(budget);
+		buf_prepare_direct();
+		_exit((int)(advised / MIB));
+	}
+	return waitpid(pid, &status, 0) == pid && WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+}
+
+static void test_region_size(void)
+{
+	CU_ASSERT_EQUAL(region_mib(UINT64_C(511) * MIB), 16);
+	CU_ASSERT_EQUAL(region_mib(UINT64_C(512) * MIB), 32);
+	CU_ASSERT_EQUAL(region_mib(UINT64_C(2048) * MIB), 64);
+}
+
+static void test_budget_is_raised(void)
+{
+	buf_budget(BUDGET - 1);
+	buf_prepare_direct();
+	CU_ASSERT_FALSE(comes_from_region(64 << 10));
+	buf_trim();
+	buf_budget(BUDGET);
+	buf_prepare_direct();
+	CU_ASSERT_EQUAL(advised, BUDGET / 16);
+}
+
 static void test_other_sizes(void)
 {
-	buf_prepare_direct();
 	CU_ASSERT_FALSE(comes_from_region(HUGE_BUF_MIN / 2));
 	CU_ASSERT_FALSE(comes_from_region(HUGE_BUF_MAX * 2));
 	buf_trim();
@@ -103,5 +148,6 @@ static void test_trim(void)
 	CU_ASSERT_EQUAL(buf_used(), 0);
 }
 
-UNIT_MAIN("buf", UNIT(test_none_without_direct_io), UNIT(test_other_sizes),
-	  UNIT(test_buffers_are_distinct), UNIT(test_region_is_preferred), UNIT(test_trim))
+UNIT_MAIN("buf", UNIT(test_none_without_direct_io), UNIT(test_region_size),
+	  UNIT(test_budget_is_raised), UNIT(test_other_sizes), UNIT(test_buffers_are_distinct),
+	  UNIT(test_region_is_preferred), UNIT(test_trim))
