@@ -170,6 +170,12 @@ static void other_daemon_finishes(void)
 	CU_ASSERT(create(SIZE) == 0);
 }
 
+static void third_daemon_begins(void)
+{
+	other_daemon_finishes();
+	CU_ASSERT(!close(open(temporary, O_WRONLY | O_CREAT, 0600)));
+}
+
 static void test_two_daemons(void)
 {
 	reset();
@@ -178,14 +184,52 @@ static void test_two_daemons(void)
 	reset();
 	at_lock = other_daemon_finishes;
 	CU_ASSERT(create((uint64_t)2 * SIZE) == -EEXIST && size_of(path) == SIZE);
+	reset();
+	at_lock = third_daemon_begins;
+	CU_ASSERT(create((uint64_t)2 * SIZE) == -EEXIST && size_of(path) == SIZE);
+}
+
+static void leave_temporary(void)
+{
+	const int fd = open(temporary, O_WRONLY | O_CREAT, 0600);
+
+	CU_ASSERT(write(fd, "x", 1) == 1 && !close(fd));
+}
+
+static void test_old_data_is_dropped(void)
+{
+	char first = 1;
+	int fd;
+
+	reset();
+	leave_temporary();
+	fd = file_create(path, O_RDWR, SIZE, false);
+	CU_ASSERT(pread(fd, &first, 1, 0) == 1 && first == 0 && !close(fd));
+}
+
+static void test_links_are_not_emptied(void)
+{
+	static const char other[] = "other.img";
+
+	for (unsigned i = 0; i < 2; i++) {
+		reset();
+		leave_temporary();
+		CU_ASSERT(!rename(temporary, other) && !(i ? symlink : link)(other, temporary));
+		CU_ASSERT(create(SIZE) < 0 && !exists(path) && size_of(other) == 1);
+		CU_ASSERT(!remove(other));
+	}
 }
 
 int main(void)
 {
 	static const struct unit_test tests[] = {
-		UNIT(test_syncs),	UNIT(test_killed),
-		UNIT(test_failed_sync), UNIT(test_replaces_nothing),
+		UNIT(test_syncs),
+		UNIT(test_killed),
+		UNIT(test_failed_sync),
+		UNIT(test_replaces_nothing),
 		UNIT(test_two_daemons),
+		UNIT(test_old_data_is_dropped),
+		UNIT(test_links_are_not_emptied),
 	};
 	int rc;
 

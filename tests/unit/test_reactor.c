@@ -917,7 +917,8 @@ static void test_earns_nothing(void)
 	clock_run();
 }
 
-static unsigned yields; /* atomic */
+enum { DISK_REQUESTS = 10 }; /* enough waits for polling to pay */
+static unsigned yields;	     /* atomic */
 
 int wrap_sched_yield(void) __asm__("__wrap_sched_yield");
 int real_sched_yield(void) __asm__("__real_sched_yield");
@@ -935,6 +936,13 @@ static void disk_request_begins(struct msg *m)
 	sem_post(&finished);
 }
 
+static void disk_requests_end(struct msg *m)
+{
+	reactor_count_disk_requests(-DISK_REQUESTS);
+	__atomic_store_n(&yields, 0, __ATOMIC_RELAXED);
+	sem_post(&finished);
+}
+
 /* Otherwise the worker that submits the request may get the core only when the poll has ended. */
 static void test_yields_while_disk_works(void)
 {
@@ -944,13 +952,19 @@ static void test_yields_while_disk_works(void)
 		if (!start(drivers[i], 2))
 			continue;
 		__atomic_store_n(&yields, 0, __ATOMIC_RELAXED);
-		for (unsigned k = 0; k < 10; k++) { /* so that polling pays */
+		for (unsigned k = 0; k < DISK_REQUESTS; k++) {
 			CU_ASSERT(UNIT_AWAIT(is_asleep(reactor_at(0)) ||
 					     __atomic_load_n(&yields, __ATOMIC_RELAXED)));
 			run_on(0, disk_request_begins);
 			wait_finished();
 		}
 		CU_ASSERT(UNIT_AWAIT(__atomic_load_n(&yields, __ATOMIC_RELAXED)));
+		/* It still polls between these messages, but yields would slow memory LUNs. */
+		run_on(0, disk_requests_end);
+		wait_finished();
+		for (unsigned k = 0; k < 20; k++)
+			clock_advance(0);
+		CU_ASSERT_EQUAL(__atomic_load_n(&yields, __ATOMIC_RELAXED), 0);
 		runtime_stop();
 	}
 	poll_us = 0;
