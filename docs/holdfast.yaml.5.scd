@@ -194,8 +194,11 @@ These are the top-level keys.
 *buffers:* _SIZE_
 	The daemon's total memory for data buffers, 16M to 1T. Three reserves, each one
 	sixteenth of this size, are added: one for logins and reservations, one for witness
-	LUNs, and one for pings and discovery. From 256M on, the first LUN with *direct: on*
-	adds another sixteenth, at most 64M, in transparent huge pages. Default: 1G.
+	LUNs, and one for pings and discovery. Default: 1G.
+
+	When a LUN with *direct: on* first opens, the daemon also allocates 16M of transparent
+	huge pages for each full 256M of this size, at most 64M. This memory is resident at
+	once, also if huge pages are disabled. A reload does not resize or free it.
 
 *nop_interval:* _NUMBER_
 	How long a session may be silent before the target sends a ping (NOP-In), in seconds,
@@ -540,10 +543,11 @@ This file may contain secrets only if it has mode 0600. A secret file must also 
 	other backends.
 
 	If the file does not exist and *size* is set, the daemon creates it, as ._NAME_.creating
-	until it is complete. The daemon does not
-	create directories, or files under /dev. Nor does it recreate the file of a LUN that was
-	served before, because the likely cause is an unmounted file system. In that case the
-	error message says what to remove if you do want a new, empty disk.
+	until it is complete. If the daemon ends meanwhile, it reuses that file at its next
+	start; delete it if you no longer want the LUN. The daemon does not create directories,
+	or files under /dev. Nor does it recreate the file of a LUN that was served before,
+	because the likely cause is an unmounted file system. In that case the error message
+	says what to remove if you do want a new, empty disk.
 
 	Two LUNs must not share storage. This rules out two paths to the same file or device, a
 	file and its loop device, and a disk and one of its partitions.
