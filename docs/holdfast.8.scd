@@ -764,14 +764,14 @@ sets one says so. If it affects an initiator whose name contains "com.microsoft"
 	LUN.
 
 	If *lun map* or *lun unmap* changes something for a host that saw all LUNs, or those of its
-	group, the host gets a list of its own. It then sees a new LUN only after *lun map*. A change
-	for a group does not affect such a member. Both commands can be repeated.
+	group, the host gets a list of its own. It then sees a new LUN only after *lun map*. A
+	change for a group does not affect such a member. Both commands can be repeated.
 
 *lun resize* _LUN_ [[+]_SIZE_]
-	Grows a LUN to _SIZE_, such as 2T, or by a size, such as +100G, while hosts are using it.
-	If the LUN has no *size* in the
-	configuration and you have already enlarged the file or device, you can omit _SIZE_. An
-	offline LUN cannot grow. With several gateways, start on the gateway that serves the LUN.
+	Grows a LUN to _SIZE_, such as 2T, or by a size, such as +100G, while hosts are using it. If
+	the LUN has no *size* in the configuration and you have already enlarged the file or device,
+	you can omit _SIZE_. An offline LUN cannot grow. With several gateways, start on the gateway
+	that serves the LUN.
 
 	Holdfast never shrinks a backing store, because only the hosts know whether its end is in
 	use. To shrink a LUN manually, take it offline, truncate its file or device, run
@@ -836,16 +836,16 @@ sets one says so. If it affects an initiator whose name contains "com.microsoft"
 	with commas: initiators=NAME,NAME. Without *initiators* or *hosts*, any host can log in.
 
 *target set* _TARGET_ _KEY_=[_VALUE_]...
-	Changes *alias*, *portals*, *networks* or *auth* of a target, in the way of *lun set*. A list
-	is replaced as a whole. auth= removes CHAP; secrets are set with *secret set*.
+	Changes *alias*, *portals*, *networks* or *auth* of a target, in the way of *lun set*. A
+	list is replaced as a whole. auth= removes CHAP; secrets are set with *secret set*.
 
 *target remove* *--force* _TARGET_
 	Removes a target. The rules of *lun remove* apply to each of its LUNs.
 
 *host add* [*--generate*] _NAME_ _KEY_=_VALUE_...
-	Adds a host. The keys are those of *HOSTS* in *holdfast.yaml*(5); initiators=IQN is required.
-	*--generate* gives it a CHAP secret, with _NAME_ as the user. A target admits the host after
-	*initiator allow* or *lun map*, or at once if its ACL has the host's *group*.
+	Adds a host. The keys are those of *HOSTS* in *holdfast.yaml*(5); initiators=IQN is
+	required. *--generate* gives it a CHAP secret, with _NAME_ as the user. A target admits the
+	host after *initiator allow* or *lun map*, or at once if its ACL has the host's *group*.
 
 	A host without a secret needs *--force* to join a group whose members have one, if it could
 	then log in without CHAP.
@@ -855,8 +855,8 @@ sets one says so. If it affects an initiator whose name contains "com.microsoft"
 
 *host remove* _HOST_
 	Removes a host with its entries in all ACLs, and a group with its last member. It needs
-	*--force* if the host is logged in, or if a pattern or an entry of *initiators* would admit it
-	afterwards. The last entry of an ACL cannot be removed.
+	*--force* if the host is logged in, or if a pattern or an entry of *initiators* would admit
+	it afterwards. The last entry of an ACL cannot be removed.
 
 *initiator allow* _TARGET_ _INITIATOR_ | _HOST_
 	Adds an entry to the target's ACL: an initiator name, a pattern of names, or a host or group

@@ -459,7 +459,8 @@ An entry for a host overrides the entry for its group.
 
 *luns:* _LIST_
 	The LUNs visible to this host (LUN masking), 0 to 4096 names or mappings; see
-	*LUNS OF A HOST*. With an empty list, the host can log in but sees no LUN. Default: all LUNs of the target.
+	*LUNS OF A HOST*. With an empty list, the host can log in but sees no LUN. Default: all LUNs
+	of the target.
 
 # LUNS OF A HOST
 

@@ -22,6 +22,8 @@ enum { EXIT_REFUSED = 1, EXIT_USAGE = 2 };
 
 static void print_result(const struct txn *t, const struct cli_args *a)
 {
+	const char *chap = a->mutual ? "mutual CHAP" : "CHAP";
+
 	if (a->json) {
 		json_object_set_new(t->result, "dry_run", json_boolean(a->dry_run));
 		json_object_set_new(t->result, "diff", json_string(t->diff));
@@ -36,8 +38,8 @@ static void print_result(const struct txn *t, const struct cli_args *a)
 		if (*t->diff || !*t->note)
 			cli_show_reload(stdout, t->result);
 		if (cli_at(t->result, "secret"))
-			printf("CHAP user: %s\nCHAP secret: %s\n",
-			       json_string_value(cli_at(t->result, "user")),
+			printf("%s user: %s\n%s secret: %s\n", chap,
+			       json_string_value(cli_at(t->result, "user")), chap,
 			       json_string_value(cli_at(t->result, "secret")));
 	}
 	if (!a->dry_run) {

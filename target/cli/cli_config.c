@@ -140,16 +140,23 @@ static json_t *mapped_luns(json_t *entry)
 /* A row for each host that an entry admits, and for each of the target's `initiators`. */
 static json_t *acl_rows(json_t *t)
 {
-	json_t *rows = json_array(), *entry, *h;
-	size_t i, k;
+	json_t *rows = json_array(), *entry;
+	size_t i;
 
-	json_array_foreach(cli_at(t, "hosts"), i, entry)
-		json_array_foreach(cli_at(entry, "members"), k, h)
-			json_array_append_new(rows, json_pack("{s:O, s:O, s:O, s:o}", "entry",
+	json_array_foreach(cli_at(t, "hosts"), i, entry) {
+		json_t *members = cli_at(entry, "members");
+
+		/* A group has a row even if all its members have entries of their own. */
+		for (size_t k = 0; !k || k < json_array_size(members); k++) {
+			json_t *h = json_array_get(members, k);
+
+			json_array_append_new(rows, json_pack("{s:O, s:O*, s:O*, s:o}", "entry",
 							      cli_at(entry, "name"), "host",
 							      cli_at(h, "name"), "chap",
 							      cli_at(h, "chap"), "luns",
 							      mapped_luns(entry)));
+		}
+	}
 	json_array_foreach(cli_at(t, "initiators"), i, entry)
 		json_array_append_new(rows, json_pack("{s:O, s:O, s:s}", "entry", entry, "chap",
 						      cli_at(t, "chap"), "luns", "all"));
@@ -344,7 +351,7 @@ void cli_show_lun(FILE *out, json_t *result)
 		{ "snapshots", "snapshots.count" },
 	};
 	static const struct cli_column access[] = {
-		{ "VISIBLE TO", "who", CLI_NAME },
+		{ "ACL", "who", CLI_NAME },
 		{ "AS LUN", "lun", CLI_COUNT },
 		{ "READONLY", "readonly", CLI_TEXT },
 	};

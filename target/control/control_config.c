@@ -240,7 +240,7 @@ json_t *control_target_show(struct control_request *rq)
 {
 	const struct config *cfg = daemon_cfg();
 	const char *name = rq->target ?: "";
-	json_t *error, *luns, *o;
+	json_t *error = NULL, *luns, *o;
 	const struct config_target *t = control_target_find(cfg, name, strlen(name), &error);
 
 	if (!t)
@@ -322,7 +322,7 @@ json_t *control_host_show(struct control_request *rq)
 	for (unsigned i = 0; i < cfg->nhosts; i++) {
 		const struct login_host *h = &cfg->hosts[i];
 
-		if (h == owner || access_names_host(name, h))
+		if (access_names_host(name, h) || (owner && h == owner))
 			json_object_set_new(all, h->name, host_json(cfg, h, true));
 	}
 	if (json_object_size(all))

@@ -392,11 +392,19 @@ bool edit_set_item(struct edit *e, const yaml_node_t *map, const char *key, unsi
 {
 	const yaml_node_t *list = doc_get(&e->doc, map, key), *old = doc_item(&e->doc, list, i);
 	struct change c = begin(e, old);
+	char *text;
+	size_t size;
+	struct edit_put p = put_open(e, &text, &size, edit_is_flow(list));
 
-	if (asprintf(&c.hand, "change this item of %s", key) < 0)
+	if (doc_is_scalar(old) && json_is_string(value))
+		yaml_scalar(p.out, value, old->data.scalar.style, p.flow);
+	else
+		edit_put_item(&p, list, value);
+	fclose(p.out);
+	if (asprintf(&c.hand, "replace this item of %s by %s", key, text) < 0)
 		abort();
 	json_array_set_new(wanted(&c, list), i, as_read(value));
-	replace_value(&c, old, value, edit_is_flow(list));
+	splice(&c, old->start_mark.index, edit_end(e, old), text);
 	return end(&c);
 }
 

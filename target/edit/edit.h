@@ -35,7 +35,7 @@ bool edit_set(struct edit *e, const yaml_node_t *map, const char *key, const jso
 bool edit_unset(struct edit *e, const yaml_node_t *map, const char *key);
 /* Adds an item at the end of the list `key`, which need not be there yet. */
 bool edit_append(struct edit *e, const yaml_node_t *map, const char *key, const json_t *item);
-/* Gives item i of the list `key`, which is a text, another value. */
+/* Gives item i of the list `key` another value, in a single line. A comment behind it stays. */
 bool edit_set_item(struct edit *e, const yaml_node_t *map, const char *key, unsigned i,
 		   const json_t *value);
 /* Removes item i of the list `key`. Comments above and below it stay. */

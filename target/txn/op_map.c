@@ -14,7 +14,7 @@ struct pair {
 	const struct config_target *target;
 	const struct config_lun *lun;
 	const struct login_grant *own; /* the entry of that name in the target's `hosts`, or NULL */
-	/* What it sees: by its own entry, its group's or the target's `initiators`. NULL: no login. */
+	/* Its own entry, its group's, or one for the target's `initiators`. NULL: no login. */
 	const struct login_grant *view;
 };
 
@@ -110,13 +110,24 @@ static json_t *item_of(const struct pair *p, const struct config_lun *l,
 			 other_access ? json_boolean(how->readonly) : NULL);
 }
 
+/* Replaces item `at` of a list, or appends if that is negative. Takes over item. */
+static bool put(struct txn *t, const yaml_node_t *map, const char *key, int at, json_t *item)
+{
+	const bool ok = at < 0 ? edit_append(&t->edit, map, key, item)
+			       : edit_set_item(&t->edit, map, key, (unsigned)at, item);
+
+	json_decref(item);
+	return txn_edited(t, ok);
+}
+
 static bool edit_list(struct txn *t, const struct pair *p, const struct login_lun *how)
 {
-	const int at = txn_position(t, entry_node(t, p), "luns", p->lun->name);
+	const yaml_node_t *entry = entry_node(t, p);
+	const int at = txn_position(t, entry, "luns", p->lun->name);
 
-	if (at >= 0 && !txn_edited(t, edit_drop(&t->edit, entry_node(t, p), "luns", (unsigned)at)))
-		return false;
-	return !how || txn_append(t, entry_node(t, p), "luns", item_of(p, p->lun, how));
+	if (how)
+		return put(t, entry, "luns", at, item_of(p, p->lun, how));
+	return txn_edited(t, edit_drop(&t->edit, entry, "luns", (unsigned)at));
 }
 
 /* Gives the host a list of its own, with what else it sees now. */
@@ -127,9 +138,12 @@ static bool write_list(struct txn *t, const struct pair *p, const struct login_l
 
 	for (unsigned i = 0; i < p->target->nluns; i++) {
 		const struct config_lun *l = &p->target->luns[i];
+		const struct login_lun *seen = l == p->lun	    ? how
+					       : sees(p, l, &other) ? &other
+								    : NULL;
 
-		if (l == p->lun ? how != NULL : sees(p, l, &other))
-			json_array_append_new(luns, item_of(p, l, l == p->lun ? how : &other));
+		if (seen)
+			json_array_append_new(luns, item_of(p, l, seen));
 	}
 	if (p->view)
 		txn_note_add(t, "%s has its own list of LUNs now: new ones need 'holdfast lun map'",
@@ -138,9 +152,8 @@ static bool write_list(struct txn *t, const struct pair *p, const struct login_l
 		return txn_set(t, entry_node(t, p), "luns", luns);
 	entry = json_pack("{s:s, s:o*, s:o}", "name", p->host, "readonly",
 			  p->view && p->view->readonly ? json_true() : NULL, "luns", luns);
-	return txn_append(t, target_node(t, p), "hosts", entry) &&
-	       (!p->own || txn_edited(t, edit_drop(&t->edit, target_node(t, p), "hosts",
-						   (unsigned)(p->own - p->target->hosts))));
+	return put(t, target_node(t, p), "hosts", p->own ? (int)(p->own - p->target->hosts) : -1,
+		   entry);
 }
 
 /* how NULL: the host does not see the LUN. */

@@ -202,7 +202,10 @@ struct config *txn_parse(struct txn *t)
 	cfg = config_parse(t->file.path, t->edit.text.data, t->edit.text.len, errors);
 	(void)fclose(errors);
 	if (!cfg)
-		txn_fail_details(&t->error, TXN_INVALID, NULL, txn_lines(said));
+		txn_fail_details(
+			&t->error, TXN_INVALID,
+			"nothing was changed; the lines are those that the file would have had",
+			txn_lines(said));
 	free(said);
 	return cfg;
 }
@@ -395,7 +398,7 @@ json_t *txn_item(struct txn *t, const struct schema *s, json_t *given, const str
 
 /* ---- keys of an existing mapping ------------------------------------------------------------- */
 
-/* Nodes are numbered in the order of the text, so a mapping keeps its index over edits inside it. */
+/* Nodes are numbered in the order of the text, so edits inside a mapping keep its index. */
 static const yaml_node_t *node_at(struct txn *t, unsigned index)
 {
 	return yaml_document_get_node(&t->edit.doc.yaml, (int)index + 1);

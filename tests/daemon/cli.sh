@@ -159,7 +159,7 @@ ok "pr show --json" json ".luns == [{\"target\": \"$IQN:cluster1\", \"lun\": 0, 
 	\"type_name\": \"none\", \"scope\": null, \"generation\": 0, \"aptpl\": false, \"reserve6\": null, \"registrants\": []}]"
 hf --json lun list "$IQN:cluster1/9"
 ok "errors with --json are on standard error" says 1 "has no LUN 9"
-ok "and nothing else is printed" [ ! -s "$out" ]
+ok "standard output has only the error" jq_true 'keys == ["error"] and .error.code == "not_found"' < "$out"
 
 # ---- the protocol --------------------------------------------------------------------------------
 raw() { # sends standard input to the socket and prints the answers; fails if the daemon is silent for two minutes
@@ -332,9 +332,9 @@ if have python3; then
 	ok "and what session close takes" shows '^TARGET +INITIATOR +TSIH '
 	ok "and shortened names" shows '^\.\.[^ ]*:cluster1 +\.\.[^ ]*:n1 .* 127'
 	tty 80 --wide lun list
-	ok "--wide" shows '^TARGET +LUN +NAME .*LATENCY .*KEYS$'
+	ok "--wide" shows '^TARGET +LUN +NAME .*LATENCY .*KEYS +MAX IOPS +MAX BANDWIDTH +BACKING STORE$'
 	hf --wide lun list
-	ok "--wide in a pipe" shows '^TARGET +LUN +NAME .*LATENCY .*KEYS$'
+	ok "--wide in a pipe" shows '^TARGET +LUN +NAME .*LATENCY .*KEYS +MAX IOPS +MAX BANDWIDTH +BACKING STORE$'
 	hf lun list
 	ok "scripts find the columns where they were" shows '^TARGET +LUN +NAME +TYPE +SIZE +BLOCK +STATE +ENGINE +HOME +CACHE +THIN +READONLY +SESSIONS +TASKS +OLDEST +READ +WRITTEN +CONFLICTS +PR +KEYS$'
 

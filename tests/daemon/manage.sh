@@ -6,6 +6,7 @@
 # shellcheck source=local_lib.sh
 . "$(dirname "$0")/local_lib.sh"
 F=$D/a.yaml
+port=${ports[0]:?}
 WINDOWS=iqn.1991-05.com.microsoft:hv3
 
 cat > "$F" <<END
@@ -13,7 +14,7 @@ state_dir: $D/state
 control: $S
 $LIMITS
 reactors: 1
-portals: [{name: net, listen: "127.0.0.1:${ports[0]}", networks: [127.0.0.0/8, "2001:db8::/32"]}]
+portals: [{name: net, listen: "127.0.0.1:$port", networks: [127.0.0.0/8, "2001:db8::/32"]}]
 targets: []
 END
 chmod 600 "$F"
@@ -53,7 +54,7 @@ hosts_start
 # ---- targets and hosts -----------------------------------------------------------------------------
 ok "no targets" prints '^no targets$' target list
 ok "no hosts" prints '^no hosts$' host list
-ok "portals" prints "^net +127.0.0.1:${ports[0]} +1 +yes +0 +- +127.0.0.0/8, 2001:db8::/32$" portal list
+ok "portals" prints "^net +127.0.0.1:$port +1 +yes +0 +- +127.0.0.0/8, 2001:db8::/32$" portal list
 ok "a host with a generated secret" query '.user == "hv1" and (.secret | test("^[A-Za-z1-9_.+]{16}$"))' \
 	host add hv1 "initiators=$IQN:HV1" group=cluster --generate
 secret1=$(jq -r .secret "$out")
@@ -205,6 +206,21 @@ ok "a group goes with its last member" good host remove hv2 --force
 ok "also from the ACL" query '.targets[0].hosts | map(.name) == ["backup"]' target show disks
 ok "the last entry of an ACL stays" fails 1 refused "every host could" host remove backup --force
 ok "sessions by a short name" query '.closed | length == 1' session close "$IQN:backup" disks
+
+# ---- the file --------------------------------------------------------------------------------------
+# entries FIRST SECOND: a target with these lines in its hosts
+entries() {
+	printf '  - name: %s\n    hosts:\n      - %b  # first\n      - %b  # second\n' "$IQN:laid-out" "$1" "$2"
+	echo '    luns: [{lun: 0, name: l0, backend: "null", size: 1M}, {lun: 1, name: l1, backend: "null", size: 1M}]'
+}
+ok "one more host" good host add spare "initiators=$IQN:spare"
+cp "$F" "$D/head"
+entries backup 'name: spare\n        luns:\n          - name: l0\n            lun: 4' >> "$F"
+ok "a target with comments" good reload
+ok "a name becomes a mapping" good lun unmap l1 backup
+ok "a mapping becomes a name" good lun map l0 spare lun=0
+ok "both keep their places and comments" \
+	cmp -s "$F" <(cat "$D/head"; entries '{name: backup, luns: [l0]}' 'name: spare\n        luns:\n          - l0')
 
 # ---- other errors ----------------------------------------------------------------------------------
 ok "an unknown command" fails 2 bad_argument "unknown command" frobnicate
