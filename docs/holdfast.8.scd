@@ -119,7 +119,8 @@ another, so the values in one result can be a few milliseconds apart.
 	The configuration has two targets: _PREFIX_:quorum with the witness disk, and _PREFIX_:data
 	with the other disks. Each host gets a generated CHAP secret and is in the group *cluster*,
 	which is the ACL of both targets. Each network gets a portal in its own portal group, which
-	accepts logins only from that network.
+	accepts logins only from that network. To add a host later, use *host add --generate* with
+	group=cluster.
 
 	For each host, *init* prints the *iscsiadm*(8) or PowerShell commands that log in now and at
 	every boot. It also saves them beside the configuration, as connect-_NAME_.sh or

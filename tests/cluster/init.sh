@@ -45,6 +45,7 @@ deliver b
 expect "sessions" "$(sessions)" "a-data-1 a-quorum-1 b-data-1 b-quorum-1"
 for target in $(holdfast --json lun list | jq -r '.luns[].target'); do
 	both_use "$target"
+	kept=$target
 done
 
 say "a script can be run again, another host's changes nothing, and the host logs in by itself at its next start"
@@ -53,7 +54,7 @@ guest a 'fails sh </hf/b.input'
 guest a 'iscsiadm -m node --logoutall=all; iscsiadm -m node --loginall=automatic'
 expect "sessions" "$(sessions)" "a-data-1 a-quorum-1 b-data-1 b-quorum-1"
 
-say "starting over with two networks: the printed lines replace the old secrets"
+say "starting over with two networks: the printed lines replace the old secrets, and the disks keep their data"
 guests "a b" 'iscsiadm -m node --logoutall=all'
 server 'systemctl stop holdfast; while pgrep -x -r D,R,S holdfastd; do sleep 0.1; done; rm /etc/holdfast/*'
 server "${commands/10.77.1.0\/24/10.77.1.0/24 --network 10.77.2.0/24}"
@@ -62,4 +63,6 @@ for host in a b; do
 done
 expect "sessions" "$(sessions)" \
 	"a-data-1 a-data-2 a-quorum-1 a-quorum-2 b-data-1 b-data-2 b-quorum-1 b-quorum-2"
+guest b "dd if=\$(lun_dev $kept 0) bs=1M count=1 iflag=direct of=/hf/kept"
+cmp "$HF_RUN/share/data" "$HF_RUN/share/kept"
 say "done"

@@ -17,7 +17,7 @@ platform=(--platform kvm) network=(--network 127.0.0.0/8) disk=(--disk vms=1G)
 hosts=(--host "a=$IQN:a" --host "b=${IQN^^}:B")
 kvm=("${platform[@]}" "${network[@]}" "${hosts[@]}" "${disk[@]}")
 has() { grep -qF -- "$1" "${2:-$out}"; }
-secret_of() { grep -A 1 "user: $1\$" "$conf" | sed -n 's/.*secret: //p' | tr -d '"'; }
+secret_of() { tr -d '"\n' < "$conf" | sed -nE "s/.*user: $1,? +secret: ([^ }]{16}).*/\1/p"; }
 
 # ---- mistakes
 # refuses STATUS MESSAGE OPTION...
@@ -116,6 +116,11 @@ for target in quorum data; do
 	login c "$a" 127.0.0.1 $target
 	ok "no other host" says 2 "Authorization failure"
 done
+
+hf host add c "initiators=$IQN:c" group=cluster --generate
+ok "a later host needs only the group and a secret" test $rc = 0
+login c "$(secret_of c)" 127.0.0.1 quorum
+ok "and logs in" shows '0 failed'
 
 mv "$D/etc" "$D/away"
 refuses 1 "holdfastd is running" "${kvm[@]}"
