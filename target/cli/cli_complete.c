@@ -114,7 +114,7 @@ static const struct source {
 	const char *member; /* of the result: a list of items, or one item */
 	void (*offer)(struct line *l, json_t *item, json_t *list);
 } sources[] = {
-	{ "LUN", "{\"cmd\": \"lun list\"}", "luns", offer_name },
+	{ "LUN", "{\"cmd\": \"lun list\", \"brief\": true}", "luns", offer_name },
 	{ "LUN@NAME", "{\"cmd\": \"snapshot list\"}", "luns", offer_snapshots },
 	{ "TARGET", "{\"cmd\": \"target list\"}", "targets", offer_target },
 	{ "HOST", "{\"cmd\": \"host list\"}", "hosts", offer_host },
