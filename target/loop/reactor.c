@@ -42,6 +42,7 @@ struct reactor {
 	bool again;	 /* do not sleep before the next turn */
 	bool stopping;
 	struct polling polling;
+	bool lane;
 	struct msg stop;
 	unsigned index;
 	int tid; /* atomic: gettid(2) of its thread, 0 before it runs */
@@ -112,6 +113,9 @@ void reactor_earns_nothing(void)
 
 void reactor_count_disk_requests(int n)
 {
+	/* The lane must not yield: a busy reactor would keep the core for a time slice. */
+	if (self->lane)
+		return;
 	self->polling.disk_requests += n;
 	assert(self->polling.disk_requests >= 0);
 }
@@ -413,7 +417,7 @@ static void reactor_stop(struct msg *m)
 	self->stopping = true;
 }
 
-int reactor_new(struct reactor **out, unsigned index, uint64_t poll_ns)
+int reactor_new(struct reactor **out, unsigned index, uint64_t poll_ns, bool lane)
 {
 	struct reactor *r = aligned_alloc(64, sizeof(*r));
 	int err;
@@ -423,6 +427,7 @@ int reactor_new(struct reactor **out, unsigned index, uint64_t poll_ns)
 	memset(r, 0, sizeof(*r));
 	r->index = index;
 	r->polling.most = poll_ns;
+	r->lane = lane;
 	r->defers_tail = &r->defers;
 	r->stop.fn = reactor_stop;
 	err = mailbox_init(&r->mailbox);

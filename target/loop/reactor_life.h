@@ -13,9 +13,9 @@
 
 /*
  * Makes a reactor, which reactor_free() frees. poll_ns: see reactor_options.poll_us. Main thread.
- * Returns 0 or -errno.
+ * lane: it is the witness's reactor. Returns 0 or -errno.
  */
-int reactor_new(struct reactor **out, unsigned index, uint64_t poll_ns);
+int reactor_new(struct reactor **out, unsigned index, uint64_t poll_ns, bool lane);
 void reactor_free(struct reactor *r); /* main thread; it has no thread any more */
 
 /* Makes this thread the reactor's. Returns 0, or -errno with a static sentence in *why. */

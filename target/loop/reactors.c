@@ -138,7 +138,8 @@ static int reactors_new(unsigned count, uint64_t poll_ns)
 	int err = 0;
 
 	while (!err && reactors_n < count) {
-		err = reactor_new(&reactors[reactors_n], reactors_n, poll_ns);
+		err = reactor_new(&reactors[reactors_n], reactors_n, poll_ns,
+				  have_lane && reactors_n == count - 1);
 		if (!err)
 			reactors_n++;
 	}

@@ -971,6 +971,29 @@ static void test_yields_while_disk_works(void)
 	clock_run();
 }
 
+static void test_lane_does_not_yield(void)
+{
+	clock_stop();
+	poll_us = 200;
+	lane = true;
+	if (start(DRIVER_EPOLL, 1)) {
+		__atomic_store_n(&yields, 0, __ATOMIC_RELAXED);
+		/* While the clock stands, this sleep earns a poll, and the poll does not end. */
+		CU_ASSERT(UNIT_AWAIT(is_asleep(reactor_witness())));
+		for (unsigned k = 0; k < DISK_REQUESTS; k++) {
+			run_on(1, disk_request_begins);
+			wait_finished();
+		}
+		for (unsigned k = 0; k < 20; k++)
+			clock_advance(0);
+		CU_ASSERT_EQUAL(__atomic_load_n(&yields, __ATOMIC_RELAXED), 0);
+		runtime_stop();
+	}
+	lane = false;
+	poll_us = 0;
+	clock_run();
+}
+
 int main(void)
 {
 	static const struct unit_test tests[] = {
@@ -994,6 +1017,7 @@ int main(void)
 		UNIT(test_idle_does_nothing),
 		UNIT(test_earns_nothing),
 		UNIT(test_yields_while_disk_works),
+		UNIT(test_lane_does_not_yield),
 	};
 
 	log_init(LOG_LEVEL_WARN);
