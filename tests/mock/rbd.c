@@ -188,7 +188,7 @@ int mock_rbd_get_size(rbd_image_t image, uint64_t *size)
 
 int mock_rbd_get_features(rbd_image_t image, uint64_t *features)
 {
-	*features = RBD_FEATURE_EXCLUSIVE_LOCK;
+	*features = RBD_FEATURE_EXCLUSIVE_LOCK | RBD_FEATURE_LAYERING;
 	return 0;
 }
 

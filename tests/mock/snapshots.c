@@ -5,6 +5,7 @@
  * t (in the trash). As in librbd, a read-only handle sees them as they were when it was opened.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <glob.h>
 #include <stdio.h>
@@ -268,6 +269,99 @@ int mock_rbd_snap_rollback_with_progress(rbd_image_t image, const char *name,
 	return progress(1, 1, arg);
 }
 
+/* ---- clones: empty images whose attribute `parent` is "SNAPSHOT_ID IMAGE" -------------------- */
+
+/* Sets or clears the flag c of the image's parent, which may have one clone. With the lock. */
+static void flag_parent(struct mock_client *c, const char *image, bool has_clone)
+{
+	struct mock_image parent = { .client = c };
+	char value[MOCK_VALUE], *name;
+	struct list l;
+	struct snap *s;
+	uint64_t id;
+
+	if (store_get(c, image, "parent", value) < 0)
+		return;
+	id = strtoull(value, &name, 10);
+	(void)snprintf(parent.name, sizeof(parent.name), "image.%.200s", name + 1);
+	s = find(&parent, &l, NULL, id);
+	if (!s)
+		abort();
+	(void)snprintf(s->flags, sizeof(s->flags), "%s", has_clone ? "-c" : "-");
+	list_write(&parent, &l);
+}
+
+int mock_rbd_clone3(rados_ioctx_t parent_pool, const char *parent, const char *snapshot,
+		    rados_ioctx_t pool, const char *name, rbd_image_options_t options)
+{
+	struct mock_image m = { .client = parent_pool };
+	char file[MOCK_NAME], value[MOCK_VALUE];
+	const struct snap *s;
+	struct list l;
+	int lock, err;
+
+	(void)snprintf(m.name, sizeof(m.name), "image.%s", parent);
+	s = find(&m, &l, snapshot, 0);
+	err = s ? mock_rbd_create(pool, name, s->size, NULL) : -ENOENT;
+	if (err)
+		return err;
+	(void)snprintf(file, sizeof(file), "image.%s", name);
+	(void)snprintf(value, sizeof(value), "%" PRIu64 " %s", s->id, parent);
+	lock = store_lock(pool);
+	store_set(pool, file, "parent", value);
+	flag_parent(pool, file, true);
+	close(lock);
+	return 0;
+}
+
+void mock_rbd_image_options_create(rbd_image_options_t *options)
+{
+	*options = NULL;
+}
+
+void mock_rbd_image_options_destroy(rbd_image_options_t options) {}
+
+int mock_rbd_image_options_set_string(rbd_image_options_t options, int name, const char *value)
+{
+	return 0;
+}
+
+int mock_rbd_image_options_set_uint64(rbd_image_options_t options, int name, uint64_t value)
+{
+	return 0;
+}
+
+int mock_rbd_get_name(rbd_image_t image, char *name, size_t *size)
+{
+	(void)snprintf(name, *size, "%s", ((struct mock_image *)image)->name + strlen("image."));
+	return 0;
+}
+
+int mock_rbd_rename(rados_ioctx_t pool, const char *from, const char *to)
+{
+	char old[MOCK_NAME], new[MOCK_NAME], path[MOCK_PATH], next[MOCK_PATH];
+	const int lock = store_lock(pool);
+	glob_t keys;
+	int err;
+
+	(void)snprintf(old, sizeof(old), "image.%s", from);
+	(void)snprintf(new, sizeof(new), "image.%s", to);
+	err = renameat2(AT_FDCWD, store_path(path, pool, old, NULL), AT_FDCWD,
+			store_path(next, pool, new, NULL), RENAME_NOREPLACE)
+		      ? -errno
+		      : 0;
+	if (!err && !glob(store_path(path, pool, old, "*"), 0, NULL, &keys)) {
+		for (char **key = keys.gl_pathv; *key; key++)
+			if (rename(*key, store_path(next, pool, new, strrchr(*key, '@') + 1)))
+				abort();
+		globfree(&keys);
+	}
+	close(lock);
+	return err;
+}
+
+/* ---- images ---------------------------------------------------------------------------------- */
+
 int mock_rbd_remove(rados_ioctx_t pool, const char *name)
 {
 	char file[MOCK_NAME], path[MOCK_PATH], snapshots[MOCK_VALUE];
@@ -279,6 +373,8 @@ int mock_rbd_remove(rados_ioctx_t pool, const char *name)
 	err = store_get(pool, file, "snapshots", snapshots) > 0 ? -ENOTEMPTY
 	      : unlink(store_path(path, pool, file, NULL))	? -errno
 								: 0;
+	if (!err)
+		flag_parent(pool, file, false);
 	if (!err && !glob(store_path(path, pool, file, "*"), 0, NULL, &keys)) {
 		for (size_t i = 0; i < keys.gl_pathc; i++)
 			unlink(keys.gl_pathv[i]);

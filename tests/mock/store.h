@@ -51,7 +51,7 @@ CEPH_RADOS_FUNCTIONS(MOCK_DECLARE)
 CEPH_RBD_FUNCTIONS(MOCK_DECLARE)
 CEPH_SNAPSHOT_FUNCTIONS(MOCK_DECLARE)
 
-/* Those of the last list that snapshots.c has. Nothing can be cloned. */
+/* Those of the last list that snapshots.c has. */
 /* clang-format off */
 #define MOCK_SNAPSHOT_FUNCTIONS(F)								\
 	F(rbd_get_op_features) F(rbd_get_overlap) F(rbd_metadata_remove) F(rbd_snap_list)	\
@@ -59,7 +59,9 @@ CEPH_SNAPSHOT_FUNCTIONS(MOCK_DECLARE)
 	F(rbd_snap_get_timestamp) F(rbd_snap_is_protected) F(rbd_snap_set_by_id)		\
 	F(rbd_snap_create2) F(rbd_snap_rename) F(rbd_snap_remove_by_id)				\
 	F(rbd_snap_rollback_with_progress) F(rbd_list_children3)				\
-	F(rbd_linked_image_spec_list_cleanup) F(rbd_remove)
+	F(rbd_linked_image_spec_list_cleanup) F(rbd_remove) F(rbd_rename) F(rbd_get_name)	\
+	F(rbd_clone3) F(rbd_image_options_create) F(rbd_image_options_destroy)			\
+	F(rbd_image_options_set_string) F(rbd_image_options_set_uint64)
 /* clang-format on */
 
 #endif
