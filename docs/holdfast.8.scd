@@ -1553,6 +1553,7 @@ most 2 MiB. *cmd* is the command name, and the other members are its arguments:
 - *lun*, *force*, *last*, *dry_run*, *holder*, *initiator*, *target* and *tsih*: as on the command
   line.
 - *host*: for *host show*.
+- *size*: for *lun resize*, the bytes to which a LUN grows that has no *size* in the configuration.
 - *older_than*: seconds. *since*: seconds since 1970.
 - *document*: the document for *pr import*.
 - *brief*: if true, *witness log* omits logins, registrations, defences and clean logouts.
@@ -1591,7 +1592,8 @@ Two requests are cheap enough for a program that polls a daemon with thousands o
 The response is also one line. On success, *ok* is true, and *result* is the object described in
 *JSON*; for *top*, it has the raw counters instead of rates. On failure, *ok* is false, *error* is a
 message, *hint* is optional advice, and *code* is "bad_request", "unknown_command", "not_found",
-"refused", "bad_document", "timeout", "failed" or "internal". *needs_force* is true if a refused
+"exists", "refused", "bad_document", "timeout", "failed" or "internal".
+*needs_force* is true if a refused
 *reload* or *pr* command would succeed with *force*.
 
 If a change to a LUN cannot be made within 10 s because I/O on that LUN has not completed, the code

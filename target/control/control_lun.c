@@ -112,14 +112,27 @@ json_t *control_lun_after(const struct control_change *c)
 	return query_lus_json(c->c.lu);
 }
 
+/* With another size than the configured one, the LUN would not be served after a restart. */
+static bool may_get_size(const struct lu *lu, uint64_t size)
+{
+	const struct config_target *t = config_target_named(daemon_cfg(), lu->node->name, 0);
+	const int at = config_lun_index(t, lu->id.name, 0);
+
+	return at >= 0 && !t->luns[at].size && size % t->luns[at].block_size == 0;
+}
+
 /* Its file or device was enlarged, or its configuration has no size. */
 json_t *control_lun_resize(struct control_request *rq)
 {
 	const uint64_t end = reactor_now_ms() + ADOPT_MS;
 	char why[900];
 
+	if (rq->size && !may_get_size(rq->lu, (uint64_t)rq->size))
+		return control_error("bad_request", NULL,
+				     "\"size\" must be a multiple of the block size, and is only "
+				     "for a LUN whose configuration has none");
 	control_log(rq);
-	openers_grow(rq->lu, opening_lun(rq->lu->opening)->size);
+	openers_grow(rq->lu, (uint64_t)rq->size ?: opening_lun(rq->lu->opening)->size);
 	while (!openers_wait(LOOK_US / 1000) && reactor_now_ms() < end)
 		control_job_alive();
 	if (lun_grow_why(rq->lu, why, sizeof(why)))

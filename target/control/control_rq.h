@@ -27,6 +27,7 @@ struct control_request {
 	json_int_t last;       /* records; 0: not given */
 	json_int_t older_than; /* seconds */
 	json_int_t since;      /* seconds since 1970, UTC; 0: not given */
+	json_int_t size;       /* bytes; 0: not given */
 	json_int_t tsih;       /* 0: not given */
 	const char *initiator; /* names; borrowed, or NULL */
 	const char *target;
@@ -79,6 +80,7 @@ enum control_arg {
 	ARG_BASE = 1 << 22,
 	ARG_NAME = 1 << 23,
 	ARG_PLACE = 1 << 24, /* "directory", "pool", "namespace", "ceph_conf" and "user" */
+	ARG_SIZE = 1 << 25,
 	ARG_HOST = 1 << 28,
 };
 

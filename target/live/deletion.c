@@ -121,7 +121,14 @@ static int intent_write(const struct lu *lu, uint64_t stamp, const char *id, con
 
 /* ---- prepare --------------------------------------------------------------------------------- */
 
-static int check_store(const struct config_lun *l, char id[FILE_ID_MAX], struct snapshot_error *e)
+/* It was added offline for a clone that has not been completed, so its store may be missing. */
+static bool is_planned(const struct lu *lu, const struct config_lun *l)
+{
+	return !l->online && !l->size && !lu_identified(lu_known(lu));
+}
+
+static int check_store(const struct config_lun *l, bool planned, char id[FILE_ID_MAX],
+		       struct snapshot_error *e)
 {
 	const struct backend_options store = config_store(l);
 	char why[SNAPSHOT_TEXT_MAX] = "";
@@ -135,6 +142,8 @@ static int check_store(const struct config_lun *l, char id[FILE_ID_MAX], struct 
 	else if (!l->path && !l->config)
 		return snapshot_fail(e, err, "refused", "use 'holdfast lun remove'",
 				     "LUN %s has no file or image to delete", l->name);
+	if (err == -ENOENT && planned)
+		return 0;
 	if (err == -ENODATA)
 		return snapshot_fail(e, err, "refused", keep_data,
 				     "LUN %s is not deleted: there is no record that Holdfast "
@@ -154,7 +163,8 @@ static int check_store(const struct config_lun *l, char id[FILE_ID_MAX], struct 
 int deletion_prepare(struct lu *lu, const char *file, bool dry_run, struct snapshot_error *e)
 {
 	const struct config_lun *l = opening_lun(lu->opening);
-	char id[FILE_ID_MAX] = "", snapshots[SNAPSHOT_PATH_MAX];
+	char id[FILE_ID_MAX] = "", snapshots[SNAPSHOT_PATH_MAX] = "";
+	const bool planned = is_planned(lu, l);
 	struct stat st;
 	int err;
 
@@ -163,10 +173,12 @@ int deletion_prepare(struct lu *lu, const char *file, bool dry_run, struct snaps
 				     "run 'holdfast lun remove' on each gateway, and then 'rbd rm'",
 				     "LUN %s is not deleted: other gateways serve it, too",
 				     l->name);
-	err = check_store(l, id, e) ?: snapshot_purge_check(lu->snapshots, snapshots, e);
+	err = check_store(l, planned, id, e);
+	if (!err && !planned)
+		err = snapshot_purge_check(lu->snapshots, snapshots, e);
 	if (err)
 		return err;
-	if (!lu_identified(lu_known(lu)))
+	if (!planned && !lu_identified(lu_known(lu)))
 		return snapshot_fail(e, -EBUSY, "refused", keep_data,
 				     "LUN %s is not deleted: it has not been served yet", l->name);
 	if (stat(file, &st))

@@ -18,7 +18,7 @@
 
 static int exists(struct snapshot_error *e, const char *path)
 {
-	return snapshot_fail(e, -EEXIST, "refused", "choose another name, or remove the file",
+	return snapshot_fail(e, -EEXIST, "exists", "choose another name, or remove the file",
 			     "%s exists already", path);
 }
 

@@ -79,7 +79,7 @@ void snapshot_job_report(struct snapshot_job *j, const struct snapshot_error *e)
 	const struct snapshot_request *rq = &j->rq;
 	/* Whoever made a wrong request has its answer; that is no reason for an alert. */
 	const bool wrong = !strcmp(e->code, "refused") || !strcmp(e->code, "not_found") ||
-			   !strcmp(e->code, "bad_request");
+			   !strcmp(e->code, "bad_request") || !strcmp(e->code, "exists");
 	char text[SNAPSHOT_TEXT_MAX + SNAPSHOT_NAME_MAX + 16], quoted[SNAPSHOT_TEXT_MAX + 16];
 
 	if (j->reported || rq->dry_run || (wrong && !(rq->scheduled && rq->op == SNAPSHOT_CREATE)))

@@ -156,7 +156,7 @@ static int clone_selected(struct snapshot_job *j, const struct rbd_view *v,
 		       snapshot_random(), name);
 	err = rbd_view_clone(v, name, temporary, j->rq.dry_run);
 	if (err == -EEXIST)
-		return snapshot_fail(e, err, "refused", "choose another name",
+		return snapshot_fail(e, err, "exists", "choose another name",
 				     "the image %s/%s exists already", s->l->pool, name);
 	if (err == -ENOSYS)
 		return snapshot_fail(e, err, "refused", "copy the snapshot with 'rbd cp'",

@@ -175,8 +175,9 @@ static unsigned clone_keys(const struct txn *t, const struct txn_clone *c,
 	keys[n++] =
 		image ? (struct txn_key){ "backend", "rbd" } : (struct txn_key){ "format", "raw" };
 	/* A clone of a clone names the first origin, in case the middle one is removed. */
-	keys[n++] =
-		(struct txn_key){ "origin", txn_text(t, origin->map, "origin") ?: origin->name };
+	if (!c->independent)
+		keys[n++] = (struct txn_key){ "origin",
+					      txn_text(t, origin->map, "origin") ?: origin->name };
 	if (c->readonly)
 		keys[n++] = (struct txn_key){ "readonly", "on" };
 	for (size_t i = 0; i < INHERITED; i++)
@@ -214,6 +215,24 @@ bool txn_lun_clone(struct txn *t, const struct txn_clone *c)
 	t->goal.keep = keep_cloned;
 	t->goal.planned = c->planned;
 	return added;
+}
+
+static void verify_cloned(struct txn *t)
+{
+	is_unservable(t, NULL);
+}
+
+bool txn_lun_finish_clone(struct txn *t, const char *lun, const char *size)
+{
+	struct txn_lun l;
+
+	if (!txn_find_lun(t, lun, &l) || !txn_set(t, l.map, "size", json_string(size)) ||
+	    !txn_lun_set_online(t, lun, true))
+		return false;
+	/* The daemon cannot check the size of an image that is closed. */
+	t->options.force = true;
+	t->goal.verify = verify_cloned;
+	return true;
 }
 
 /* ---- set ------------------------------------------------------------------------------------- */
@@ -354,6 +373,14 @@ bool txn_lun_resize(struct txn *t, const char *lun, const char *size)
 			"LUN %s has %s, and hosts lose what is behind %s", l.name, configured,
 			size);
 	return txn_set(t, l.map, "size", json_string(size));
+}
+
+bool txn_lun_unset_size(struct txn *t, const char *lun)
+{
+	struct txn_lun l;
+
+	return txn_find_lun(t, lun, &l) &&
+	       (!txn_text(t, l.map, "size") || txn_edited(t, edit_unset(&t->edit, l.map, "size")));
 }
 
 /* ---- offline, online ------------------------------------------------------------------------- */

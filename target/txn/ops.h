@@ -28,11 +28,14 @@ struct txn_clone {
 	const char *store;  /* an absolute path; or an image, if the origin is one */
 	bool planned;	    /* the store does not exist yet: only for a dry run or txn_check() */
 	bool readonly;
+	bool independent; /* no key `origin`: hosts may see both, and the origin may be deleted */
 	const struct txn_key *keys;
 	unsigned nkeys;
 };
 /* The LUN gets the origin's block sizes and the key `origin`. */
 bool txn_lun_clone(struct txn *t, const struct txn_clone *c);
+/* For a clone that was added offline while its store was planned: sets `size`, and goes online. */
+bool txn_lun_finish_clone(struct txn *t, const char *lun, const char *size);
 
 /*
  * The operations that set keys also take SECTION.KEY, but no secrets. An empty value removes the
@@ -45,6 +48,8 @@ bool txn_lun_set(struct txn *t, const char *lun, const struct txn_key *keys, uns
  * stays.
  */
 bool txn_lun_resize(struct txn *t, const char *lun, const char *size);
+/* Removes the key `size`. The LUN is then served with any size that its backing store has. */
+bool txn_lun_unset_size(struct txn *t, const char *lun);
 bool txn_lun_set_online(struct txn *t, const char *lun, bool online);
 bool txn_lun_remove(struct txn *t, const char *lun);
 

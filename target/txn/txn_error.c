@@ -116,6 +116,7 @@ enum txn_error_kind txn_error_kind_of(const json_t *answer)
 		{ "invalid", TXN_INVALID },
 		{ "refused", TXN_REFUSED },
 		{ "not_found", TXN_NOT_FOUND },
+		{ "exists", TXN_EXISTS },
 		{ "unknown_command", TXN_UNSUPPORTED },
 		{ "timeout", TXN_TIMEOUT },
 		{ "", TXN_TIMEOUT }, /* no refusal either, so the outcome is unknown */
