@@ -109,6 +109,7 @@ install: all man
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/holdfast/examples $(wildcard conf/examples/*.yaml)
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/holdfast/monitoring $(wildcard conf/monitoring/*)
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/holdfast/docs $(wildcard docs/*.md)
+	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/holdfast/api conf/api/openapi.yaml
 	install -D -m 644 conf/completion/holdfast.bash $(DESTDIR)$(PREFIX)/share/bash-completion/completions/holdfast
 	install -D -m 644 conf/completion/holdfast.zsh $(DESTDIR)$(ZSH_DIR)/_holdfast
 	install -D -m 755 conf/ocf/server $(DESTDIR)/usr/lib/ocf/resource.d/holdfast/server

@@ -124,6 +124,11 @@ paths:
     delete:
       operationId: unmapDisk
       summary: Hides a disk from a host, as `holdfast lun unmap` does.
+      parameters:
+        - name: force
+          in: query
+          description: Needed while the host is logged in, or has registered with the disk.
+          schema: {type: boolean, default: false}
       responses:
         "200": {$ref: "#/components/responses/Disk"}
         default: {$ref: "#/components/responses/Error"}
@@ -195,7 +200,8 @@ paths:
       description: |
         The clone has its own identity, but the same signatures in its data, so a host must not
         mount both. If this call has made the disk before, the answer is 200. A template is a disk
-        with a snapshot from which clones are made.
+        with a snapshot from which clones are made. In a Ceph pool, the snapshot and its disk cannot
+        be deleted while a clone exists. Until it is complete, a clone is `offline` with size 0.
       responses:
         "200": {$ref: "#/components/responses/Disk"}
         "201": {$ref: "#/components/responses/Disk"}
@@ -337,6 +343,7 @@ components:
             code:
               enum: [bad_argument, not_found, exists, needs_force, refused, invalid, conflict, file,
                      backend, unfinished, unreachable, timeout, unsupported, failed, unauthorized,
-                     forbidden, quota, gateways, bad_method, too_large, busy]
+                     forbidden, quota, gateways, method_not_allowed, too_large, rate_limited, busy]
             message: {type: string, description: For people; the text may change.}
             advice: {type: [string, "null"]}
+            details: {type: array, items: {type: string}, description: Further lines for people.}

@@ -20,7 +20,7 @@ for f in usr/sbin/holdfastd usr/bin/holdfast usr/bin/holdfast-doctor usr/lib/hol
 	usr/sbin/holdfast-api usr/share/man/man8/holdfast-api.8 usr/lib/systemd/system/holdfast-api.service \
 	usr/share/man/man8/holdfast.8 usr/lib/ocf/resource.d/holdfast/server usr/lib/systemd/system/holdfast.service \
 	usr/share/bash-completion/completions/holdfast usr/share/zsh/vendor-completions/_holdfast \
-	$(cd conf && ls examples/*.yaml monitoring/* | sed 's|^|usr/share/doc/holdfast/|') \
+	$(cd conf && ls api/* examples/*.yaml monitoring/* | sed 's|^|usr/share/doc/holdfast/|') \
 	$(grep -o '](docs/[a-z-]*\.md)' README.md | sort -u | sed 's|](\(.*\))|usr/share/doc/holdfast/\1|'); do
 	is "$f is installed" test -s "$tmp/root/$f"
 done

@@ -1,0 +1,254 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A daemon and its API server in a temporary directory, for calls.py. Every response is checked against the OpenAPI file."""
+import http.client
+import json
+import os
+import pathlib
+import signal
+import socket
+import ssl
+import subprocess
+import tempfile
+import threading
+import time
+import unittest
+import urllib.parse
+
+import openapi
+
+BUILD = os.environ["HF_BUILD"]
+ISCSI_PORT, API_PORT = os.environ["HF_PORTS"].split()
+IQN = "iqn.2026-11.com.example"
+TARGET = f"{IQN}:kvm"
+M = 1 << 20
+HANG_S = 120
+
+
+def soon(condition):
+    end = time.monotonic() + HANG_S
+    while not condition():
+        assert time.monotonic() < end, "the condition has not come true"
+        time.sleep(0.005)
+
+
+class Program:
+    """Runs in a process group of its own. Its log grows over all starts."""
+
+    def __init__(self, log, ready, *command):
+        self.log, self.ready, self.command = log, ready, command
+        self.process = None
+        log.touch()
+
+    def text(self):
+        return self.log.read_text(errors="replace")
+
+    def start(self):
+        before = self.text().count(self.ready)
+        with open(self.log, "ab") as log:
+            self.process = subprocess.Popen(self.command, stderr=log, start_new_session=True)
+        soon(lambda: self.text().count(self.ready) > before or self.process.poll() is not None)
+        assert self.process.poll() is None, self.text()
+
+    def kill(self):
+        """Returns whether it was still running."""
+        process, self.process = self.process, None
+        if not process or process.poll() is not None:
+            return not process
+        os.killpg(process.pid, signal.SIGKILL)
+        process.wait()
+        return True
+
+
+def is_closed(port):
+    with socket.socket() as s:
+        return s.connect_ex(("127.0.0.1", int(port))) != 0
+
+
+class Relay:
+    """Stands at the path of the control socket. hook(request, answered) is called before and after each request; False cuts it off."""
+
+    def __init__(self, path):
+        self.path, self.real, self.own = path, path.with_name("real.sock"), path.with_name("relay.sock")
+        self.hook = lambda request, answered: True
+        self.listener = socket.socket(socket.AF_UNIX)
+        self.listener.bind(str(self.own))
+        self.listener.listen()
+        threading.Thread(target=self.accept, daemon=True).start()
+
+    def insert(self):
+        self.path.replace(self.real)
+        self.path.symlink_to(self.own)
+
+    def close(self):
+        self.listener.shutdown(socket.SHUT_RDWR)
+        self.listener.close()
+
+    def accept(self):
+        try:
+            while True:
+                threading.Thread(target=self.serve, args=self.listener.accept()[:1], daemon=True).start()
+        except OSError:
+            pass
+
+    def serve(self, client):
+        with client, socket.socket(socket.AF_UNIX) as daemon, client.makefile("rb") as requests, daemon.makefile("rb") as answers:
+            try:
+                daemon.connect(str(self.real))
+                for line in requests:
+                    if not self.hook(json.loads(line), False):
+                        return
+                    daemon.sendall(line)
+                    answer = answers.readline()
+                    if not answer or not self.hook(json.loads(line), True):
+                        return
+                    client.sendall(answer)
+            except OSError:
+                pass
+
+
+class Hosts:
+    """Initiators, played by tests/daemon/nexus.py."""
+
+    def __init__(self):
+        self.process = subprocess.Popen(["python3", "tests/daemon/nexus.py", ISCSI_PORT], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                                        text=True)
+        self.sessions = 0
+
+    def close(self):
+        self.process.kill()
+        self.process.communicate()
+
+    def tell(self, *words):
+        print(*words, file=self.process.stdin, flush=True)
+        return self.process.stdout.readline().strip()
+
+    def login(self, host):
+        assert self.tell("open", TARGET, f"{IQN}:{host}", 1).startswith("open")
+        self.sessions += 1
+        return self.sessions - 1
+
+    def ask(self, session, disk, cdb):
+        while (answer := self.tell("ask", session, disk["lun"], cdb)).startswith("6/"):
+            pass
+        return answer
+
+    def does(self, action, session, disk, *arguments):
+        self.ask(session, disk, "00" * 6)
+        answer = self.tell(action, session, disk["lun"], *arguments)
+        assert answer == "status 00", answer
+
+    def write(self, session, disk, value):
+        self.does("fill", session, disk, 0, 512, value)
+
+    def read(self, session, disk):
+        """The value of each byte of block 0, or the sense code."""
+        answer = self.ask(session, disk, "28000000000000000100")
+        return int(answer[:2], 16) if answer == answer[:2] * 512 else answer
+
+
+class Fixture(unittest.TestCase):
+    """The token `self.token` has the directory `self.disks` and the target TARGET. The LUNs of the configuration are not its own."""
+    DAEMON = "holdfastd"
+    maxDiff = None
+
+    def configuration(self):
+        return f"""
+state_dir: {self.dir}/state
+control: {self.dir}/control.sock
+reactors: 1
+limits: {{nop_interval: 3600, login_timeout: 3600}}
+api: {{listen: "127.0.0.1:{API_PORT}", rate: 100000}}
+portals: [{{name: net, listen: "127.0.0.1:{ISCSI_PORT}"}}]
+hosts:
+  - {{name: a, initiators: ["{IQN}:a"]}}
+  - {{name: b, initiators: ["{IQN}:b"]}}
+  - {{name: stranger, initiators: ["{IQN}:stranger"]}}
+targets:
+  - name: {TARGET}
+    hosts: [a, b]
+    luns:
+      - {{lun: 0, name: outside, path: {self.dir}/outside.img, size: 1M}}
+  - name: {IQN}:other
+    hosts: [stranger]
+    luns:
+      - {{lun: 0, name: neighbour, path: {self.disks}/neighbour.img, size: 1M}}
+"""
+
+    def place(self):
+        return [f"directory={self.disks}"]
+
+    def setUp(self):
+        temporary = tempfile.TemporaryDirectory()
+        self.addCleanup(temporary.cleanup)
+        self.dir = pathlib.Path(temporary.name).resolve()
+        self.disks, self.config = self.dir / "disks", self.dir / "holdfast.yaml"
+        self.disks.mkdir()
+        self.config.write_text(self.configuration())
+        self.daemon = Program(self.dir / "daemon.log", "state=ready", f"{BUILD}/{self.DAEMON}", "--config", self.config)
+        self.server = Program(self.dir / "api.log", "event=api_ready", f"{BUILD}/holdfast-api", "--config", self.config)
+        for program in self.daemon, self.server:
+            self.addCleanup(self.end, program)
+            program.start()
+        self.await_luns()
+        self.tls = ssl.create_default_context(cafile=self.dir / "state/api/certificate.pem")
+        self.token = self.new_token("main")
+
+    def end(self, program):
+        self.assertTrue(program.kill(), program.text()[-3000:])
+        self.assertNotRegex(program.text(), "Sanitizer|runtime error")
+        soon(lambda: program is not self.server or is_closed(API_PORT))
+
+    def await_luns(self):
+        soon(lambda: all(lun["state"] != "opening" for lun in json.loads(self.cli("--json", "lun", "list"))["luns"]))
+
+    def hosts(self):
+        hosts = Hosts()
+        self.addCleanup(hosts.close)
+        return hosts
+
+    def cli(self, *arguments):
+        done = subprocess.run([f"{BUILD}/holdfast", "--socket", self.dir / "control.sock", *arguments], capture_output=True, text=True,
+                              timeout=HANG_S, check=False)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return done.stdout
+
+    def new_token(self, name, *keys, target=TARGET, place=None):
+        return self.cli("token", "create", name, f"target={target}", *(place or self.place()), *keys).strip()
+
+    def files(self):
+        return sorted(str(path.relative_to(self.disks)) for path in self.disks.rglob("*") if path.is_file())
+
+    def request(self, method, path, body=None, token=None, name=None):
+        """token "": none. Returns the status and the body."""
+        token = self.token if token is None else token
+        connection = http.client.HTTPSConnection("127.0.0.1", API_PORT, context=self.tls, timeout=HANG_S)
+        headers = {"Content-Type": "application/json", **({"Authorization": f"Bearer {token}"} if token else {})}
+        try:
+            connection.request(method, path, None if body is None else json.dumps(body), headers)
+            response = connection.getresponse()
+            status, answer = response.status, json.load(response)
+        finally:
+            connection.close()
+        openapi.check_response(name, status, answer)
+        return status, answer
+
+    def call(self, name, body=None, token=None, query="", **parameters):
+        """name: an operationId."""
+        method, path = openapi.OPERATIONS[name]
+        path = path.format(**{key: urllib.parse.quote(value, safe="") for key, value in parameters.items()})
+        return self.request(method, path + query, body, token, name)
+
+    def gives(self, expected, name, body=None, **arguments):
+        """expected: a status, or the code of an error. Returns the body."""
+        status, answer = self.call(name, body, **arguments)
+        self.assertEqual(answer["error"]["code"] if status >= 400 else status, expected, (name, body, arguments, answer))
+        return answer
+
+    def create(self, disk, size=M, **arguments):
+        return self.gives(201, "createDisk", {"size": size}, disk=disk, **arguments)
+
+    def names(self, **arguments):
+        return sorted(disk["name"] for disk in self.gives(200, "listDisks", **arguments)["disks"])
+
+    def snapshots(self, disk):
+        return [snapshot["name"] for snapshot in self.gives(200, "listSnapshots", disk=disk)["snapshots"]]
