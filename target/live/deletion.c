@@ -348,7 +348,6 @@ static void attempt_end(struct attempt *a, int result)
 	cds_list_del(&a->link);
 	pthread_mutex_unlock(&lock);
 	__atomic_store_n(&a->ended, true, __ATOMIC_RELEASE);
-	attempt_put(a);
 }
 
 static void attempt_main(void *arg)
@@ -356,6 +355,7 @@ static void attempt_main(void *arg)
 	struct attempt *a = arg;
 
 	attempt_end(a, complete(a->name, a->drop, &a->error));
+	attempt_put(a);
 }
 
 static struct attempt *attempt_get(const char *name, bool drop)
@@ -373,10 +373,10 @@ static struct attempt *attempt_get(const char *name, bool drop)
 	a = must_alloc(1, sizeof(*a));
 	(void)snprintf(a->name, sizeof(a->name), "%s", name);
 	a->drop = drop;
-	a->refs = 2;
 	cds_list_add(&a->link, &running);
-	pthread_mutex_unlock(&lock);
 	err = snapshot_spawn(attempt_main, a);
+	a->refs = err ? 1 : 2;
+	pthread_mutex_unlock(&lock);
 	if (err)
 		attempt_end(a, snapshot_io_error(&a->error, err, "start", "a thread"));
 	return a;
