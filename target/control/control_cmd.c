@@ -47,6 +47,13 @@ static json_t *cmd_top(struct control_request *rq)
 	return control_answer(query_top_json());
 }
 
+static json_t *cmd_lun_list(struct control_request *rq)
+{
+	if (rq->target && !rq->brief)
+		return control_error("bad_request", NULL, "\"target\" needs \"brief\"");
+	return rq->brief ? control_lun_brief(rq) : control_lun_list(rq);
+}
+
 enum {
 	ONE_LUN = ARG_LUN | ARG_LUN_NEEDED | ARG_LUN_READY,
 	ONE_SNAPSHOT = ARG_LUN | ARG_LUN_NEEDED | ARG_SNAPSHOT
@@ -64,7 +71,7 @@ static const struct control_cmd cmds[] = {
 	{ "session list", 0, WAITS_NOT, control_session_list, NULL },
 	{ "session close", ARG_SESSION | ARG_TARGET, WAITS_NOT, control_session_close, NULL },
 	{ "reload", ARG_FILE | ARG_FORCE | ARG_DRY_RUN, WAITS_DISKS, control_reload, NULL },
-	{ "lun list", ARG_LUN | ARG_BRIEF | ARG_TARGET, WAITS_NOT, control_lun_list, NULL },
+	{ "lun list", ARG_LUN | ARG_BRIEF | ARG_TARGET, WAITS_NOT, cmd_lun_list, NULL },
 	{ "lun space", ARG_PLACE | ARG_TARGET, WAITS_DISKS, control_lun_space, NULL },
 	{ "lun delete", ARG_LUN | ARG_LUN_NEEDED | ARG_FILE | ARG_DRY_RUN, WAITS_LUN,
 	  control_lun_delete, NULL },

@@ -51,10 +51,6 @@ struct lu *control_lu_find(const char *text, json_t **error)
 
 json_t *control_lun_list(struct control_request *rq)
 {
-	if (rq->brief)
-		return control_lun_brief(rq);
-	if (rq->target)
-		return control_error("bad_request", NULL, "\"target\" needs \"brief\"");
 	return control_answer(query_lus_json(rq->lu));
 }
 
