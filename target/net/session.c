@@ -22,6 +22,8 @@ static void nexus_gone(void *entry)
 /* login: the disks may have changed while no reload could check it, as over a restart. */
 static void record_luns(struct session *s, bool login)
 {
+	if (login)
+		host_luns_prune(s->host, s->map->scsi.luns, s->map->scsi.nluns);
 	for (unsigned i = 0; i < s->map->scsi.nluns; i++) {
 		const struct lu *lu = s->map->lus[i];
 		const uint64_t disk = opening_disk_id(lu->opening);

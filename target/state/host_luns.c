@@ -233,14 +233,27 @@ struct host_entry *host_luns_login(const char *target, const char *initiator)
 		cds_list_move(&e->link, table.active.prev);
 		table.nidle--;
 		table.dirty |= !e->host.attached;
-		/* Its logout has removed its devices, so its old numbers can be used again. */
-		if (!e->host.attached && e->host.ndisks)
-			memset(e->host.disks, 0, e->host.ndisks * sizeof(*e->host.disks));
 		e->returned = e->host.attached;
 		e->host.attached = true;
 	}
 	unlock_and_write();
 	return e;
+}
+
+void host_luns_prune(struct host_entry *e, const uint16_t *luns, unsigned n)
+{
+	unsigned at = 0;
+
+	pthread_mutex_lock(&table.lock);
+	for (unsigned lun = 0; !e->returned && e->sessions == 1 && lun < e->host.ndisks; lun++) {
+		if (at < n && luns[at] == lun) {
+			at++;
+		} else if (e->host.disks[lun]) {
+			e->host.disks[lun] = 0;
+			table.dirty = true;
+		}
+	}
+	unlock_and_write();
 }
 
 void host_luns_logout(struct host_entry *e, bool logged_out)

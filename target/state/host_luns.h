@@ -2,7 +2,7 @@
 /*
  * Which disk each host last saw behind each LUN number of a target. A Linux host keeps its devices
  * when a LUN is removed and over reconnects, so a reload must know this before it gives the number
- * to another disk (live/impact.h). A host that has logged out starts afresh at its next login.
+ * to another disk (live/impact.h).
  *
  * The table is in memory. A worker writes it to the file host-luns in state_dir after each change;
  * nothing waits for that. Format 1, lines of text with single blanks:
@@ -46,10 +46,15 @@ void host_luns_load(const char *dir);
 /* Frees the table. No session and no work is left. */
 void host_luns_end(void);
 
-/* The entry of a session, valid from its login to its logout. These four: any reactor. */
+/* The entry of a session, valid from its login to its logout. These five: any reactor. */
 struct host_entry;
 /* NULL: out of memory. */
 struct host_entry *host_luns_login(const char *target, const char *initiator);
+/*
+ * After that, with the n numbers that the session sees, ascending. If the host had logged out, it
+ * has no devices, so its other numbers are forgotten and can be used again.
+ */
+void host_luns_prune(struct host_entry *e, const uint16_t *luns, unsigned n);
 /* logged_out: the initiator ended the session by its own decision. */
 void host_luns_logout(struct host_entry *e, bool logged_out);
 /*
