@@ -192,6 +192,8 @@ int main(int argc, char **argv)
 	if (status >= 0)
 		return status;
 	closefrom(STDERR_FILENO + 1); /* the HTTP process would inherit them */
+	/* Reads may outlive main(). It must precede OpenSSL's first use, in config_load(). */
+	OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
 	cfg = config_load(file, 0, stderr);
 	if (!cfg)
 		return EXIT_USAGE;
@@ -202,7 +204,5 @@ int main(int argc, char **argv)
 			file);
 		return EXIT_USAGE;
 	}
-	/* Reads may still be running, so OpenSSL's exit handler must not free its state. */
-	OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
 	return serve(cfg);
 }
