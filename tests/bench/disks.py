@@ -5,7 +5,8 @@
     tests/bench/disks.py [BUILD]
 
 Changes are timed as whole runs of `holdfast`. Queries are timed on the control socket, from the
-connection to the parsed answer. Exits with 1 if an aim is missed.
+connection to the parsed answer. The processor time is that of daemon and client together; on a busy
+machine it says more than the other figures. Exits with 1 if an aim is missed.
 """
 import json
 import os
@@ -47,31 +48,38 @@ def wait_served(work, daemon):
     sys.exit("the daemon does not serve its LUNs")
 
 
-def measure(name, aim, action):
-    times = []
+def cpu_ms(daemon):
+    with open(f"/proc/{daemon.pid}/stat") as f:
+        ticks = sum(int(field) for field in f.read().split()[13:15])
+    return (ticks / os.sysconf("SC_CLK_TCK") + sum(os.times()[:4])) * 1000
+
+
+def measure(daemon, name, aim, action):
+    times, cpu = [], cpu_ms(daemon)
     for i in range(ROUNDS):
         began = time.monotonic()
         action(i)
         times.append((time.monotonic() - began) * 1000)
     median = statistics.median(times)
-    print(f"{name:12} median {median:6.1f} ms, longest {max(times):6.1f} ms"
-          + (f" (aim: {aim})" if aim else ""))
+    print(f"{name:12} median {median:6.1f} ms, longest {max(times):6.1f} ms, "
+          f"processor {(cpu_ms(daemon) - cpu) / ROUNDS:4.0f} ms" + (f" (aim: {aim})" if aim else ""))
     return not aim or median < aim
 
 
-def measure_all(build, work):
+def measure_all(build, work, daemon):
     def holdfast(*words):
         subprocess.run([f"{build}/holdfast", "--socket", f"{work}/sock", *words], check=True,
                        stdout=subprocess.DEVNULL)
 
-    return all([
-        measure("create", 200, lambda i: holdfast("lun", "add", TARGET, f"n{i}",
-                                                  f"path={work}/n{i}.img", "size=1G")),
-        measure("status poll", 20, lambda i: ask(work, cmd="lun space", directory=work)),
-        measure("brief list", None, lambda i: ask(work, cmd="lun list", brief=True)),
-        measure("rename", None, lambda i: holdfast("lun", "rename", f"n{i}", f"r{i}")),
-        measure("delete", None, lambda i: holdfast("lun", "delete", "--force", f"r{i}")),
-    ])
+    rows = [
+        ("create", 200,
+         lambda i: holdfast("lun", "add", TARGET, f"n{i}", f"path={work}/n{i}.img", "size=1G")),
+        ("status poll", 20, lambda i: ask(work, cmd="lun space", directory=work)),
+        ("brief list", None, lambda i: ask(work, cmd="lun list", brief=True)),
+        ("rename", None, lambda i: holdfast("lun", "rename", f"n{i}", f"r{i}")),
+        ("delete", None, lambda i: holdfast("lun", "delete", "--force", f"r{i}")),
+    ]
+    return all([measure(daemon, *row) for row in rows])
 
 
 def main():
@@ -83,7 +91,7 @@ def main():
                               stderr=subprocess.DEVNULL) as daemon:
             try:
                 wait_served(work, daemon)
-                return 0 if measure_all(build, work) else 1
+                return 0 if measure_all(build, work, daemon) else 1
             finally:
                 daemon.terminate()
 
