@@ -34,8 +34,8 @@ hf session
 ok "half a command" says 2 "expected 'session list'"
 hf lun recovr csv
 ok "what may lose data is not proposed for a typo" eval 'says 2 "holdfast --help" && ! grep -q "did you mean" "$err"'
-hf lun delete csv
-ok "a word that a group does not have" says 2 "'lun offline' or 'lun online' or 'lun remove')"
+hf lun destroy csv
+ok "a word that a group does not have" says 2 "'lun offline' or 'lun online' or 'lun remove' or 'lun rename')"
 hf status now
 ok "an argument too many" says 2 "unexpected argument 'now'"
 hf --frob status
