@@ -496,7 +496,6 @@ class Gateway(Pool):
 
 
 if __name__ == "__main__":
-    os.environ["ASAN_OPTIONS"] = os.environ.get("ASAN_OPTIONS", "") + ":detect_leaks=0"
     result = unittest.main(exit=False).result
     failed = len(result.failures + result.errors)
     print(f"{result.testsRun - failed} passed, {failed} failed, 0 skipped")

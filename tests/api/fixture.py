@@ -194,7 +194,12 @@ targets:
         self.token = self.new_token("main")
 
     def end(self, program):
-        self.assertTrue(program.kill(), program.text()[-3000:])
+        """The server stops in order, so that a sanitizer looks for leaks."""
+        if program is self.server and program.process:
+            program.process.terminate()
+            self.assertEqual(program.process.wait(HANG_S), 0, program.text()[-3000:])
+        else:
+            self.assertTrue(program.kill(), program.text()[-3000:])
         self.assertNotRegex(program.text(), "Sanitizer|runtime error")
         soon(lambda: program is not self.server or is_closed(API_PORT))
 
