@@ -219,6 +219,7 @@ bool init_platform(struct init_plan *p, const char *text, struct txn_error *e)
 bool init_host(struct init_plan *p, const char *text, struct txn_error *e)
 {
 	const char *equals = strchr(text, '=');
+	const bool is_iqn_or_address = strchr(text, ':') || !text[strspn(text, "0123456789.")];
 	char name[NAME_BYTES + 1], given[2 * ISCSI_NAME_MAX], iqn[ISCSI_NAME_MAX + 1];
 	char secret[TXN_SECRET_LEN + 1];
 
@@ -229,7 +230,7 @@ bool init_host(struct init_plan *p, const char *text, struct txn_error *e)
 	/* Windows makes its IQN from its full DNS name. */
 	snprintf(given, sizeof(given), "%s%s",
 		 equals ? "" : "iqn.1991-05.com.microsoft:", equals ? equals + 1 : text);
-	if (!take_name(text, equals ? "=" : ".", name) || (!equals && strchr(text, ':')) ||
+	if (!take_name(text, equals ? "=" : ".", name) || (!equals && is_iqn_or_address) ||
 	    !name_normalize(given, iqn))
 		return invalid(e, text,
 			       p->platform == INIT_KVM

@@ -43,6 +43,7 @@ for wrong in "../c=$IQN:c" "=$IQN:c" "c=$IQN:*" "c=$IQN:'" c=; do
 	refuses 2 "expected NAME=IQN" "${kvm[@]}" --host "$wrong"
 done
 refuses 2 "expected a DNS name" "${kvm[@]}" --platform hyper-v --host "$IQN:c"
+refuses 2 "expected a DNS name" "${kvm[@]}" --platform hyper-v --host 192.0.2.5
 refuses 2 "a is given twice" "${kvm[@]}" --host "a=$IQN:c"
 refuses 2 "two hosts have the IQN" "${kvm[@]}" --host "c=$IQN:b"
 refuses 2 "the hosts' group" "${kvm[@]}" --host "cluster=$IQN:c"
