@@ -757,7 +757,8 @@ sets one says so. If it affects an initiator whose name contains "com.microsoft"
 *lun map* _LUN_ _HOST_ [*lun*=_NUMBER_] [*readonly*=*on* | *off*]
 	Lets a host or group see a LUN, or changes its number or access for that host; see *HOSTS OF
 	A TARGET* in *holdfast.yaml*(5). A host that the target does not admit yet is added to its
-	ACL, and sees only this LUN. That needs *--force* if the target has no ACL yet.
+	ACL, and sees only this LUN. That needs *--force* if the target has no ACL yet. The command
+	warns if this host needs no CHAP while others do, as does *initiator allow*.
 
 *lun unmap* _LUN_ _HOST_
 	Hides a LUN from a host or group. It needs *--force* if the host is logged in, or has a
@@ -811,7 +812,7 @@ sets one says so. If it affects an initiator whose name contains "com.microsoft"
 	LUN, was made by *snapshots.create*, or has a clone in Ceph. Clones of a file are
 	independent, and stay.
 
-	Only data that Holdfast created is deleted, by *lun add*, a reload or *snapshot clone*.
+	It deletes only data that Holdfast created through *lun add*, a reload or *snapshot clone*.
 	Holdfast records that in the file's extended attribute user.holdfast.created, or in the
 	image's metadata key holdfast_created. A copy, a file on a file system without extended
 	attributes, and a disk that version 0.2.0 or a gateway created do not count: use
@@ -852,7 +853,9 @@ sets one says so. If it affects an initiator whose name contains "com.microsoft"
 	then log in without CHAP.
 
 *host set* _HOST_ _KEY_=[_VALUE_]...
-	Changes keys of a host, in the way of *target set*.
+	Changes keys of a host, in the way of *target set*. It needs *--force* if the host could then
+	log in without CHAP, or if a pattern or an entry of *initiators* would admit one of its
+	initiators in place of the host's own entry.
 
 *host remove* _HOST_
 	Removes a host with its entries in all ACLs, and a group with its last member. It needs
@@ -1592,9 +1595,8 @@ Two requests are cheap enough for a program that polls a daemon with thousands o
 The response is also one line. On success, *ok* is true, and *result* is the object described in
 *JSON*; for *top*, it has the raw counters instead of rates. On failure, *ok* is false, *error* is a
 message, *hint* is optional advice, and *code* is "bad_request", "unknown_command", "not_found",
-"exists", "refused", "bad_document", "timeout", "failed" or "internal".
-*needs_force* is true if a refused
-*reload* or *pr* command would succeed with *force*.
+"exists", "refused", "bad_document", "timeout", "failed" or "internal". *needs_force* is true if a
+refused *reload* or *pr* command would succeed with *force*.
 
 If a change to a LUN cannot be made within 10 s because I/O on that LUN has not completed, the code
 is "timeout". The change is still made when the I/O completes.

@@ -99,11 +99,6 @@ static const char *broad_pattern(char *const *patterns, unsigned n)
 	return broad;
 }
 
-static bool needs_chap(const struct login_auth *auth)
-{
-	return auth->user[0] && !auth->optional;
-}
-
 /* g is NULL for those that `initiators` admits. */
 static bool may_write(const struct config_target *t, const struct login_grant *g)
 {
@@ -132,14 +127,15 @@ static const char *opened_by(const struct config *c, const struct config_target 
 		everywhere |= is_everywhere(&c->portals[t->portals[i]]);
 	if (!everywhere || t->nnetworks)
 		return NULL;
-	if (!needs_chap(&t->auth) && may_write(t, NULL))
+	if (!config_needs_chap(&t->auth) && may_write(t, NULL))
 		pattern = t->nhosts || t->ninitiators ? broad_pattern(t->initiators, t->ninitiators)
 						      : "";
 	for (unsigned i = 0; !pattern && i < c->nhosts; i++) {
 		const struct login_host *h = &c->hosts[i];
 		const struct login_grant *g = access_grant(t->hosts, t->nhosts, h);
 
-		if (g && !needs_chap(h->auth.user[0] ? &h->auth : &t->auth) && may_write(t, g))
+		if (g && !config_needs_chap(h->auth.user[0] ? &h->auth : &t->auth) &&
+		    may_write(t, g))
 			pattern = broad_pattern(h->initiators, h->ninitiators);
 	}
 	return pattern;

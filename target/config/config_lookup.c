@@ -116,6 +116,11 @@ bool config_has_acl(const struct config_target *t)
 	return t->nhosts || t->ninitiators;
 }
 
+bool config_needs_chap(const struct login_auth *auth)
+{
+	return auth->user[0] && !auth->optional;
+}
+
 unsigned config_initiators_listed(const struct config_target *t, const struct login_host *h)
 {
 	char name[ISCSI_NAME_MAX + 1];

@@ -35,6 +35,8 @@ bool config_only_witnesses(const struct config_target *t);
 
 /* Without an ACL, every initiator may log in. */
 bool config_has_acl(const struct config_target *t);
+/* Whether a login without CHAP is refused. */
+bool config_needs_chap(const struct login_auth *auth);
 /* How many of the host's initiator names the target's `initiators` match. */
 unsigned config_initiators_listed(const struct config_target *t, const struct login_host *h);
 /* Whether an entry of a target's `hosts` shows a LUN of that target. Only then *how is written. */

@@ -211,6 +211,8 @@ static bool allow(struct txn *t, const yaml_node_t *target, struct who *w)
 			 "WARNING: %s logs in without the CHAP secret of its entry in the "
 			 "section hosts",
 			 found);
+	else
+		txn_note_no_chap(t, w->before, &w->before->targets[w->target], w->name);
 	return w->after;
 }
 

@@ -32,64 +32,111 @@ static const struct login_host *peer_of(const struct config *cfg, const struct l
 	return NULL;
 }
 
-/* ---- add and set ----------------------------------------------------------------------------- */
+/* ---- guards ---------------------------------------------------------------------------------- */
 
-static bool has_key(const struct txn_key *keys, unsigned nkeys, const char *name)
+/* The change to one host, which is missing on one side if it is added or removed. */
+struct host_change {
+	const char *name;
+	const struct config *before, *after; /* with the same targets */
+};
+
+static void confirm(struct txn *t, const char *initiator, const struct config_target *target,
+		    const char *how, const char *advice)
 {
-	for (unsigned i = 0; i < nkeys; i++)
-		if (!strcmp(keys[i].name, name))
-			return true;
-	return false;
+	if (t->options.force || t->options.dry_run)
+		txn_note_add(t, "WARNING: %s logs in to %s %s", initiator, target->name, how);
+	else
+		txn_fail_advice(&t->error, TXN_NEEDS_FORCE, advice, "%s would log in to %s %s",
+				initiator, target->name, how);
 }
 
-/* A group whose members have their own secrets must not silently get one that needs none. */
-static bool check_group_secret(struct txn *t, const struct config *cfg, const struct login_host *h)
+/* The host whose entry or group admits the initiator; "" if none does. */
+static const char *granted_as(const struct config *cfg, const struct access *a,
+			      const char *initiator)
 {
-	const struct login_host *peer = h->auth.user[0] ? NULL : peer_of(cfg, h, true);
+	return a->grant ? config_host_of(cfg, initiator)->name : "";
+}
 
-	for (unsigned i = 0; peer && i < cfg->ntargets; i++) {
-		const struct config_target *target = &cfg->targets[i];
+static void check_login(struct txn *t, const struct host_change *c, unsigned at,
+			const char *pattern)
+{
+	const struct config_target *target = &c->after->targets[at];
+	char name[ISCSI_NAME_MAX + 1];
+	const char *was_as, *is_as;
+	struct access was, is;
 
-		if (!access_grant(target->hosts, target->nhosts, h) ||
-		    (target->auth.user[0] && !target->auth.optional))
-			continue;
-		if (t->options.force || t->options.dry_run) {
-			txn_note_add(t, "WARNING: %s logs in to %s without CHAP", h->name,
-				     target->name);
-			return true;
-		}
-		return txn_fail_advice(
-			&t->error, TXN_NEEDS_FORCE,
-			"give it a secret first ('host add --generate' or 'secret set'), or add "
-			"--force",
-			"%s would log in to %s without CHAP, although %s of its group has a secret",
-			h->name, target->name, peer->name);
+	name_sample(pattern, name);
+	was = config_admit(c->before, &c->before->targets[at], name, NULL, NULL);
+	is = config_admit(c->after, target, name, NULL, NULL);
+	if (is.refused)
+		return;
+	was_as = granted_as(c->before, &was, name);
+	is_as = granted_as(c->after, &is, name);
+	if (strcmp(is_as, c->name) != 0 && (was.refused || (*was_as && strcmp(was_as, is_as) != 0)))
+		confirm(t, pattern, target, "through another entry, with its secret and its LUNs",
+			"see 'holdfast target show'; add --force if you mean it");
+	else if (!config_needs_chap(is.auth) &&
+		 (was.refused ? peer_of(c->after, config_host_of(c->after, name), true) != NULL
+			      : config_needs_chap(was.auth)))
+		confirm(t, pattern, target, "without CHAP",
+			"give it a secret ('host add --generate' or 'secret set'), or add --force");
+}
+
+/* Checks the initiators of h, except those that `done` has, too. Either may be NULL. */
+static void check_logins(struct txn *t, const struct host_change *c, const struct login_host *h,
+			 const struct login_host *done)
+{
+	for (unsigned k = 0; h && k < h->ninitiators; k++) {
+		bool checked = false;
+
+		for (unsigned i = 0; done && i < done->ninitiators; i++)
+			checked |= !strcmp(done->initiators[i], h->initiators[k]);
+		for (unsigned i = 0; !checked && i < c->after->ntargets; i++)
+			check_login(t, c, i, h->initiators[k]);
 	}
-	return true;
 }
 
-/* For a host that is new, or has another group now. */
-static bool check_access(struct txn *t, const char *name)
+static void note_unnamed(struct txn *t, const struct config *cfg, const struct login_host *h)
 {
-	struct config *cfg = txn_parse(t);
-	const struct login_host *h = cfg ? config_host_named(cfg, name) : NULL;
-	bool admitted = false, ok = h && check_group_secret(t, cfg, h);
-
-	for (unsigned i = 0; ok && i < cfg->ntargets; i++)
-		admitted |= access_grant(cfg->targets[i].hosts, cfg->targets[i].nhosts, h) != NULL;
-	if (ok && !admitted)
-		txn_note_add(t,
-			     "no target names %s: use 'holdfast initiator allow TARGET %s' for all "
-			     "LUNs, or 'holdfast lun map LUN %s' for one",
-			     name, name, name);
-	config_free(cfg);
-	return ok;
+	for (unsigned i = 0; i < cfg->ntargets; i++)
+		if (access_grant(cfg->targets[i].hosts, cfg->targets[i].nhosts, h))
+			return;
+	txn_note_add(
+		t,
+		"no target names %s: use 'holdfast initiator allow TARGET %s' for all LUNs, or "
+		"'holdfast lun map LUN %s' for one",
+		h->name, h->name, h->name);
 }
+
+/*
+ * After the edit of a host: none of its old or new initiators may silently fall back to a pattern,
+ * lose the need for CHAP, or join a group that uses CHAP without a secret.
+ */
+static bool check_host(struct txn *t, const struct config *before, const char *name)
+{
+	struct config *after = txn_parse(t);
+	const struct host_change c = { name, before, after };
+	const struct login_host *was = config_host_named(before, name), *is;
+
+	if (!after)
+		return false;
+	is = config_host_named(after, name);
+	check_logins(t, &c, was, NULL);
+	check_logins(t, &c, is, was);
+	if (is && (!was || strcmp(was->group ?: "", is->group ?: "") != 0))
+		note_unnamed(t, after, is);
+	config_free(after);
+	return !t->error.kind;
+}
+
+/* ---- add and set ----------------------------------------------------------------------------- */
 
 bool txn_host_add(struct txn *t, const char *name, const struct txn_key *keys, unsigned nkeys,
 		  const char *secret)
 {
+	struct config *before;
 	json_t *item;
+	bool ok;
 
 	if (txn_host(t, name))
 		return txn_fail(&t->error, TXN_EXISTS, "there is a host %s already", name);
@@ -106,7 +153,12 @@ bool txn_host_add(struct txn *t, const char *name, const struct txn_key *keys, u
 		return txn_fail(&t->error, TXN_BAD_ARGUMENT,
 				"a host needs the name of its initiator (expected initiators=IQN)");
 	}
-	return item && txn_append(t, t->edit.doc.root, "hosts", item) && check_access(t, name);
+	before = item ? txn_parse(t) : NULL;
+	ok = before && txn_append(t, t->edit.doc.root, "hosts", json_incref(item)) &&
+	     check_host(t, before, name);
+	json_decref(item);
+	config_free(before);
+	return ok;
 }
 
 bool txn_host_set(struct txn *t, const char *name, const struct txn_key *keys, unsigned nkeys)
@@ -114,10 +166,13 @@ bool txn_host_set(struct txn *t, const char *name, const struct txn_key *keys, u
 	static const struct txn_key fixed[] = { { "name", "remove the host, and add it again" },
 						{ NULL } };
 	const yaml_node_t *map = find_host(t, name);
+	struct config *before = map ? txn_parse(t) : NULL;
+	const bool ok =
+		before && txn_set_keys(t, map, fixed, keys, nkeys) && check_host(t, before, name);
 
 	t->goal.must_finish = true;
-	return map && txn_set_keys(t, map, fixed, keys, nkeys) &&
-	       (!has_key(keys, nkeys, "group") || check_access(t, name));
+	config_free(before);
+	return ok;
 }
 
 /* ---- remove ---------------------------------------------------------------------------------- */
@@ -152,37 +207,6 @@ static bool drop_entries(struct txn *t, const struct config *cfg, const char *na
 	return true;
 }
 
-/* A pattern may admit its initiators afterwards, with other LUNs and another secret. */
-static bool check_shut_out(struct txn *t, const struct config *before, const struct login_host *h)
-{
-	struct config *after = txn_parse(t);
-	char name[ISCSI_NAME_MAX + 1];
-
-	for (unsigned i = 0; after && i < after->ntargets; i++) {
-		const struct config_target *was = &before->targets[i];
-
-		for (unsigned k = 0; k < h->ninitiators; k++) {
-			name_sample(h->initiators[k], name);
-			if (config_admit(after, &after->targets[i], name, NULL, NULL).refused ||
-			    !(config_admit(before, was, name, NULL, NULL).refused ||
-			      access_grant(was->hosts, was->nhosts, h)))
-				continue;
-			if (t->options.force || t->options.dry_run)
-				txn_note_add(t, "WARNING: another entry admits %s to %s",
-					     h->initiators[k], was->name);
-			else
-				txn_fail_advice(&t->error, TXN_NEEDS_FORCE,
-						"see 'holdfast target show'; add --force if you "
-						"mean it",
-						"another entry would admit %s to %s, without the "
-						"secret and the restrictions of %s",
-						h->initiators[k], was->name, h->name);
-		}
-	}
-	config_free(after);
-	return !t->error.kind;
-}
-
 static bool remove_host(struct txn *t, const struct config *cfg, const struct login_host *h)
 {
 	t->goal.must_finish = true;
@@ -191,7 +215,7 @@ static bool remove_host(struct txn *t, const struct config *cfg, const struct lo
 	       (!h->group || peer_of(cfg, h, false) || drop_entries(t, cfg, h->group)) &&
 	       txn_edited(t, edit_drop(&t->edit, t->edit.doc.root, "hosts",
 				       (unsigned)(h - cfg->hosts))) &&
-	       check_shut_out(t, cfg, h);
+	       check_host(t, cfg, h->name);
 }
 
 bool txn_host_remove(struct txn *t, const char *name)

@@ -220,6 +220,8 @@ static bool map(struct txn *t, const struct pair *p, const struct txn_mapping *m
 	t->goal.must_finish = how.readonly;
 	note_exceptions(t, p, true);
 	txn_note_number(t, how.lun);
+	if (!p->view)
+		txn_note_no_chap(t, p->cfg, p->target, p->host);
 	if (!seen || how.lun != was.lun || how.readonly != was.readonly)
 		return edit(t, p, &how);
 	txn_note_add(t, "%s sees %s already, as LUN %u%s", p->host, p->lun->name, how.lun,

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "target/base/lun_name.h"
-#include "target/config/config.h"
+#include "target/config/config_lookup.h"
 #include "target/config/config_read.h"
 #include "target/config/config_text.h"
 #include "target/edit/edit_like.h"
@@ -267,6 +267,27 @@ void txn_note_number(struct txn *t, unsigned lun)
 	if (lun > WINDOWS_LUN_MAX)
 		txn_note_add(t, "its number is %u; Windows sees LUNs only up to %d", lun,
 			     WINDOWS_LUN_MAX);
+}
+
+void txn_note_no_chap(struct txn *t, const struct config *cfg, const struct config_target *target,
+		      const char *who)
+{
+	const char *with = NULL, *without = NULL;
+	bool is_host = false;
+
+	for (unsigned i = 0; i < cfg->nhosts; i++) {
+		const struct login_host *h = &cfg->hosts[i];
+		const bool granted = access_grant(target->hosts, target->nhosts, h);
+
+		is_host |= access_names_host(who, h);
+		if (access_names_host(who, h) && !h->auth.user[0])
+			without = h->name;
+		else if (granted && config_needs_chap(&h->auth))
+			with = h->name;
+	}
+	if (with && (without || !is_host) && !config_needs_chap(&target->auth))
+		txn_note_add(t, "WARNING: %s logs in without CHAP, although %s needs a secret",
+			     without ?: who, with);
 }
 
 bool txn_check_initiator(struct txn *t, const char *name, const char *hint)

@@ -6,6 +6,7 @@
 #ifndef TARGET_TXN_EDIT_H
 #define TARGET_TXN_EDIT_H
 
+#include "target/config/config.h"
 #include "target/config/config_schema.h"
 #include "target/txn/ops.h"
 
@@ -72,5 +73,11 @@ void txn_note(struct txn *t, const char *fmt, ...) __attribute__((format(printf,
 void txn_note_add(struct txn *t, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* Adds a line if Windows cannot use the LUN number. */
 void txn_note_number(struct txn *t, unsigned lun);
+/*
+ * Adds a warning if a new entry of the ACL needs no CHAP, whereas another host of the target does.
+ * cfg: before the edit. who: an initiator, a pattern, a host or a group.
+ */
+void txn_note_no_chap(struct txn *t, const struct config *cfg, const struct config_target *target,
+		      const char *who);
 
 #endif

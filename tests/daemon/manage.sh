@@ -63,7 +63,7 @@ ok "a target" good target add "$IQN:disks" hosts=cluster
 ok "an empty one is listed" prints "^$IQN:disks +0 +0 +one-way +net +any +cluster$" target list
 ok "an open one" good target add "$IQN:site:open"
 ok "is listed as such" prints "^$IQN:site:open +0 +0 +none +net +any +\(everybody\)$" target list
-ok "a member without a secret" fails 1 needs_force "hv2 would log in to $IQN:disks without CHAP" \
+ok "a member without a secret" fails 1 needs_force "$IQN:hv2 would log in to $IQN:disks without CHAP" \
 	host add hv2 "initiators=$IQN:hv2" group=cluster
 ok "outside of the group it is added" good host add hv2 "initiators=$IQN:hv2"
 ok "and cannot join it" fails 1 needs_force "without CHAP" host set hv2 group=cluster
@@ -72,6 +72,10 @@ ok "a secret is printed" prints '^CHAP secret: .{16}$' secret set hv2 --generate
 secret2=$(sed -n 's/^CHAP secret: //p' "$out")
 ok "it is another one" [ "$secret1" != "$secret2" ]
 ok "now it joins" good host set hv2 group=cluster iops=500 bandwidth=20M
+for key in auth= auth.optional=on; do
+	ok "$key lets it in without a secret" fails 1 needs_force "without CHAP" host set hv2 "$key"
+done
+ok "a dry run warns of that" query '.note | test("^WARNING.*without CHAP$")' host set hv2 auth= --dry-run
 ok "hosts are listed" prints "^hv2 +cluster +0 +one-way, none +500 +20M +2 +$IQN:hv2$" host list
 ok "a name twice" fails 1 exists "there is a host hv1" host add hv1 "initiators=$IQN:x"
 ok "an initiator twice" fails 1 invalid "belongs to hosts[0]" host add hv9 "initiators=$IQN:hv1"
@@ -174,7 +178,10 @@ ok "which shows all" sees 2 0 1 2
 ok "a host outside of the ACL" good host add backup "initiators=$IQN:backup"
 ok "is refused" told "refused 0202" login "$IQN:disks" "$IQN:backup"
 ok "has nothing to unmap" keeps lun unmap d1 backup
-ok "gets one LUN" good lun map d1 backup
+for who in backup "$IQN:other"; do
+	ok "$who alone would need no secret" prints "^WARNING: $who logs in without CHAP" initiator allow disks "$who" --dry-run
+done
+ok "gets one LUN" prints '^WARNING: backup logs in without CHAP' lun map d1 backup
 ok "logs in" told "open 4" login "$IQN:disks" "$IQN:backup"
 ok "and sees only that" sees 3 1
 ok "a first ACL entry locks out the others" fails 1 needs_force "every host sees all" lun map whole backup
@@ -198,7 +205,11 @@ ok "a high number without Windows hosts" query '(.note | contains("Windows sees"
 	lun add open/300 high backend=null size=1M
 
 # ---- removal ---------------------------------------------------------------------------------------
-ok "a pattern would admit the host" fails 1 needs_force "another entry would admit $IQN:backup" host remove backup
+for command in "remove backup" "set backup initiators=$IQN:replaced"; do
+	# shellcheck disable=SC2086
+	ok "host $command uncovers an ACL of initiators" fails 1 needs_force "$IQN:backup would log in to $IQN:site:open through another entry" \
+		host $command
+done
 ok "a host that is logged in" fails 1 needs_force "would end" host remove hv1
 ok "is removed by force" good host remove hv1 --force
 ok "and cannot log in" told "refused 0202" login "$IQN:disks" "$IQN:hv1" hv1 "$secret1"
