@@ -67,6 +67,13 @@ paths:
       description: |
         Succeeds if the token has no such disk. Refused for a disk that is reserved or has I/O in
         progress, and for data that Holdfast did not create.
+      parameters:
+        - name: naa
+          in: query
+          description: |
+            Only a disk with this designator is deleted. Without it, a repeated or delayed call
+            also deletes a newer disk of the same name.
+          schema: {$ref: "#/components/schemas/Naa"}
       responses:
         "200": {$ref: "#/components/responses/Deleted"}
         default: {$ref: "#/components/responses/Error"}

@@ -10,7 +10,7 @@
 enum { SIZE_UNIT = 4096 };
 #define DISK_SIZE_MAX (1LL << 53) /* as in the configuration */
 
-enum { TAKES_SIZE = 1, TAKES_NAME_AND_NAA = 2, TAKES_FORCE = 4 };
+enum { TAKES_SIZE = 1, TAKES_NAME_AND_NAA = 2, TAKES_FORCE = 4, TAKES_NAA = 8 };
 
 /* The paths and operations of conf/api/openapi.yaml. */
 static const struct route {
@@ -23,7 +23,7 @@ static const struct route {
 	{ API_GET, "v1/disks", call_list },
 	{ API_GET, "v1/disks/{disk}", call_get },
 	{ API_PUT, "v1/disks/{disk}", call_create, TAKES_SIZE },
-	{ API_DELETE, "v1/disks/{disk}", call_delete },
+	{ API_DELETE, "v1/disks/{disk}", call_delete, TAKES_NAA },
 	{ API_POST, "v1/disks/{disk}/grow", call_grow, TAKES_SIZE },
 	{ API_POST, "v1/disks/{disk}/rename", call_rename, TAKES_NAME_AND_NAA },
 	{ API_PUT, "v1/disks/{disk}/hosts/{host}", call_map },
@@ -146,12 +146,22 @@ static bool take_body(struct call *c, const struct route *r, const json_t *body)
 	       txn_fail(&c->error, TXN_BAD_ARGUMENT, "this call takes no body");
 }
 
+static bool take_naa(struct call *c, const json_t *query)
+{
+	c->naa = json_string_value(json_object_get(query, "naa"));
+	return (json_object_size(query) == 1 && c->naa && is_naa(c->naa)) ||
+	       txn_fail(&c->error, TXN_BAD_ARGUMENT,
+			"expected the query naa=NAA, with the disk's naa");
+}
+
 static bool take_query(struct call *c, const struct route *r, const json_t *query)
 {
 	const char *force = json_string_value(json_object_get(query, "force")) ?: "";
 
 	if (!json_object_size(query))
 		return true;
+	if (r->takes & TAKES_NAA)
+		return take_naa(c, query);
 	if (!(r->takes & TAKES_FORCE))
 		return txn_fail(&c->error, TXN_BAD_ARGUMENT, "this call takes no query");
 	c->force = !strcmp(force, "true");

@@ -166,9 +166,16 @@ static bool edit_delete(struct call *c, struct txn *t, void *found)
 {
 	struct call_disk *d = found;
 
+	if (!call_look_up(c, c->disk, d))
+		return false;
+	if (d->owner == CALL_OWN && c->naa && strcmp(d->naa, c->naa) != 0) {
+		if (!*d->naa)
+			return txn_fail(&c->error, TXN_REFUSED,
+					"disk %s is not open, so its naa is not known", c->disk);
+		d->owner = CALL_FOREIGN; /* a newer disk has got the name */
+	}
 	/* Without a LUN, an interrupted deletion may be left to complete. */
-	return call_look_up(c, c->disk, d) &&
-	       (d->owner == CALL_FOREIGN || txn_lun_delete(t, c->disk, true));
+	return d->owner == CALL_FOREIGN || txn_lun_delete(t, c->disk, true);
 }
 
 json_t *call_delete(struct call *c)

@@ -100,6 +100,17 @@ class Calls(Fixture):
         self.assertEqual(len({d["naa"] for d in (base, again, clone, new)}), 4)
         self.assertEqual(len({d["lun"] for d in (base, again, clone, new)}), 4)
 
+    def test_late_delete(self):
+        query = "?naa=" + self.create("d")["naa"]
+        self.assertEqual(self.gives(200, "deleteDisk", disk="d", query=query), {"deleted": True})
+        newer = self.create("d")
+        self.assertEqual(self.gives(200, "deleteDisk", disk="d", query=query), {"deleted": False})
+        for bad in "?naa=", "?naa=x", query + "&force=true":
+            self.gives("bad_argument", "deleteDisk", disk="d", query=bad)
+        self.assertEqual(self.gives(200, "getDisk", disk="d"), newer)
+        self.cli("lun", "add", TARGET, "closed", f"path={self.disks}/closed.img", "online=off", "--force")
+        self.gives("refused", "deleteDisk", disk="closed", query=query)
+
     def test_map(self):
         disk, hosts = self.create("d"), self.hosts()
         self.assertEqual(self.gives(200, "unmapDisk", disk="d", host="b")["hosts"], ["a"])
