@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Part of call.h: snapshots, rollbacks and clones. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "target/api/call.h"
@@ -171,20 +172,40 @@ static json_t *copy_request(const struct call *c, const struct clone *k, bool dr
 			 "snapshot", c->snapshot, "clone", k->store, "dry_run", dry_run);
 }
 
+/*
+ * The daemon resolves symbolic links in the path of a copy, and puts it elsewhere if the origin is
+ * no regular file. But the clone is the token's only under the token's name for the directory.
+ */
+static bool place_clone(struct call *c, const char *planned, char store[PATH_MAX])
+{
+	const char *dir = c->token->directory, *name = strrchr(planned, '/');
+	char real[PATH_MAX];
+
+	if (!*dir || !name)
+		return snprintf(store, PATH_MAX, "%s", planned) < PATH_MAX;
+	return (snprintf(store, PATH_MAX, "%s%s", dir, name) < PATH_MAX &&
+		(!strcmp(store, planned) ||
+		 (realpath(dir, real) && strlen(real) == (size_t)(name - planned) &&
+		  !strncmp(planned, real, strlen(real))))) ||
+	       txn_fail(&c->error, TXN_REFUSED,
+			"a clone of disk %s would be outside the directory of token %s", c->disk,
+			c->token->name);
+}
+
 static bool add_offline(struct call *c, struct txn *t, struct clone *k)
 {
 	static const struct txn_key offline = { "online", "off" };
-	char random[TXN_STORE_NAME_MAX];
+	char random[TXN_STORE_NAME_MAX], store[PATH_MAX];
 	json_t *plan;
 	bool added;
 
 	txn_store_name(random);
 	(void)snprintf(k->store, sizeof(k->store), "%s%s", random, k->suffix);
 	plan = call_job(c, copy_request(c, k, true));
-	added = plan &&
+	added = plan && place_clone(c, txn_string(plan, "result"), store) &&
 		txn_lun_clone(t, &(const struct txn_clone){ .origin = c->disk,
 							    .name = c->new_name,
-							    .store = txn_string(plan, "result"),
+							    .store = store,
 							    .planned = true,
 							    .independent = true,
 							    .keys = &offline,

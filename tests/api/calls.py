@@ -165,6 +165,20 @@ class Calls(Fixture):
         self.gives("failed", "rollBack", disk="d", snapshot="s")
         self.assertEqual((self.names(), self.files(), self.gives(200, "getDisk", disk="d")), (["d"], files, disk))
 
+    def test_clone_stays_in_scope(self):
+        self.create("d")
+        self.gives(201, "createSnapshot", disk="d", snapshot="s")
+        origin = next(self.disks.glob("disk-*.img"))
+        self.disks.rename(self.dir / "moved")
+        self.disks.symlink_to("moved")
+        self.gives(201, "cloneSnapshot", disk="d", snapshot="s", clone="copy")
+        self.assertEqual((self.names(), self.gives(200, "getStatus")["provisioned"]), (["copy", "d"], 3 * M))
+        # As for a block device, the daemon would now put the copy into its data directory.
+        origin.unlink()
+        before = self.config.read_text()
+        self.gives("refused", "cloneSnapshot", disk="d", snapshot="s", clone="stray")
+        self.assertEqual(self.config.read_text(), before)
+
     def test_store_cannot_grow(self):
         disk = self.create("d")
         resource.prlimit(self.daemon.process.pid, resource.RLIMIT_FSIZE, (8 * M, 8 * M))
