@@ -44,6 +44,8 @@ the daemon is down, calls fail with the code *unreachable*.
 *-c*, *--config* _FILE_
 	The configuration file of the daemon. Default: /etc/holdfast/holdfast.yaml. If *state_dir*
 	or *control* is a relative path, start the server in the daemon's working directory.
+	Restart the server after a change of *state_dir*, *control* or *api*: until then it uses
+	the old values, and the tokens in the old directory.
 
 *-V*, *--version*
 	Print the version.

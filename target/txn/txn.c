@@ -76,11 +76,22 @@ static void resume_killed(struct txn *t)
 
 /* ---- lock ------------------------------------------------------------------------------------ */
 
+/* A reload after the edit of another file would succeed, and change nothing. */
+static void check_same_file(struct txn *t, const char *served)
+{
+	char real[PATH_MAX];
+
+	if (*served == '/' && realpath(served, real) && strcmp(real, t->file.path) != 0)
+		txn_fail(&t->error, TXN_FILE, "the daemon's configuration file is %s, not %s",
+			 served, t->file.path);
+}
+
 static bool check_no_pending_edit(struct txn *t)
 {
 	json_t *now = reload(t, NULL, true, true, &t->error), *reasons = NULL;
 	bool pending = json_array_size(json_object_get(now, "changes"));
 
+	check_same_file(t, txn_string(now, "file"));
 	t->unfinished = json_incref(json_object_get(now, "unfinished"));
 	json_decref(now);
 	/* Even a forced dry run is refused if the pending edit takes away what hosts use. */

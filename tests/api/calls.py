@@ -148,6 +148,20 @@ class Calls(Fixture):
         for name in openapi.OPERATIONS:
             self.gives("unreachable", name, **valid_call(name, disk))
 
+    def test_copy_of_the_configuration(self):
+        self.create("d")
+        self.end(self.server)
+        copy = self.dir / "copy.yaml"
+        copy.write_text(self.config.read_text())
+        self.server.command = (*self.server.command[:-1], copy)
+        self.server.start()
+        self.gives("file", "unmapDisk", disk="d", host="a")
+        self.gives("file", "deleteDisk", disk="d")
+        self.assertEqual(copy.read_text(), self.config.read_text())
+        copy.unlink()
+        copy.symlink_to(self.config)
+        self.assertEqual(self.gives(200, "unmapDisk", disk="d", host="a")["hosts"], ["b"])
+
     def test_failed_copy(self):
         """A clone that fails leaves nothing, and a rollback that cannot begin leaves the disk online."""
         disk = self.create("d")
