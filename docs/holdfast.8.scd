@@ -1588,7 +1588,7 @@ Two requests are cheap enough for a program that polls a daemon with thousands o
   (their number), *type* ("witness"), *origin*, *path*, *pool*, *namespace*, *image* and
   *ceph_conf*.
 - *lun space* takes an absolute *directory*, or a *pool* with optional *namespace*, *ceph_conf* and
-  *user*. It returns *total*, *used* and *free* bytes of the file system or pool. For the LUNs
+  *user*. It returns *total*, *used* and *free* bytes of the file system or pool. For the data LUNs
   there, of all targets or of *target*, it returns their number (*luns*), the sum of their sizes
   (*provisioned*), and the same sum over their snapshots (*snapshots_provisioned*).
 

@@ -165,7 +165,8 @@ static void put_provisioned(json_t *o, const char *target, const struct backend_
 		for (unsigned i = 0; i < t->nluns; i++, at++) {
 			const uint64_t size = size_of(now->lus[at], &t->luns[i]);
 
-			if ((target && strcmp(target, t->name) != 0) || !is_in(&t->luns[i], place))
+			if ((target && strcmp(target, t->name) != 0) ||
+			    t->luns[i].type == LUN_WITNESS || !is_in(&t->luns[i], place))
 				continue;
 			count++;
 			bytes += size;

@@ -139,6 +139,7 @@ class Calls(Fixture):
 
         self.cli("lun", "add", TARGET, "quorum", "type=witness", f"path={self.disks}/quorum.img", "size=1M")
         self.assertEqual(self.names(), ["d", "precious"])
+        self.assertEqual([self.gives(200, "getStatus")[key] for key in ("disks", "provisioned")], [2, 2 * M])
 
         text = self.config.read_text()
         self.config.write_text(text.replace("hosts: [a, b]", "hosts: [a, b, stranger]"))
