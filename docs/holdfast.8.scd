@@ -681,7 +681,8 @@ its cluster software, such as sbd, regularly reads or writes the same sectors.
 	shown again. The fingerprint of the server's certificate goes to standard error.
 
 	The token's disks are all LUNs of its target whose data is in its directory or pool,
-	whoever created them. Give each platform a directory or pool of its own. The keys are:
+	whoever created them; a warning says if there are any. Give each platform a directory or
+	pool of its own. The keys are:
 
 	- *target*: the target. Required.
 	- *directory*: the absolute path of an existing directory. Or *pool*: a Ceph pool, with

@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "target/api/call.h"
+#include "target/api/token.h"
 #include "target/base/json.h"
 #include "target/base/size_text.h"
-#include "target/config/config.h"
 #include "target/txn/txn_request.h"
 
 static const char *or_null(const char *text)
@@ -32,24 +32,6 @@ static bool member_is(const json_t *object, const char *member, const char *text
 	return !strcmp(txn_string(object, member), text);
 }
 
-/* lun: an entry of the brief list. Returns the name of its file or image, or NULL if foreign. */
-static const char *own_store(const struct api_token *k, const json_t *lun)
-{
-	const char *path = txn_string(lun, "path"), *slash = strrchr(path, '/');
-	const size_t len = strlen(k->directory);
-
-	if (!member_is(lun, "target", k->target) || member_is(lun, "type", "witness"))
-		return NULL;
-	if (len)
-		return slash && (size_t)(slash - path) == len && !memcmp(path, k->directory, len)
-			       ? slash + 1
-			       : NULL;
-	if (!member_is(lun, "pool", k->pool) || !member_is(lun, "namespace", "") ||
-	    !member_is(lun, "ceph_conf", or_null(k->ceph_conf) ?: CONFIG_CEPH_CONF))
-		return NULL;
-	return txn_string(lun, "image");
-}
-
 /* The entry of a LUN in the brief list, as a new reference; NULL if there is none, or an error. */
 static json_t *brief_entry(struct call *c, const char *name)
 {
@@ -65,7 +47,7 @@ static json_t *brief_entry(struct call *c, const char *name)
 bool call_look_up(struct call *c, const char *name, struct call_disk *d)
 {
 	json_t *lun = brief_entry(c, name);
-	const char *store = lun ? own_store(c->token, lun) : NULL;
+	const char *store = lun ? api_token_store(c->token, lun) : NULL;
 
 	*d = (struct call_disk){ .owner = store ? CALL_OWN : lun ? CALL_FOREIGN : CALL_NO_LUN };
 	if (store) {
@@ -113,7 +95,7 @@ json_t *call_disks_json(struct call *c)
 	size_t i;
 
 	json_array_foreach(json_object_get(result, "luns"), i, lun)
-		if (own_store(c->token, lun))
+		if (api_token_store(c->token, lun))
 			json_array_append_new(disks, entry_json(lun));
 	json_decref(result);
 	return disks;
@@ -209,7 +191,7 @@ json_t *call_disk_json(struct call *c, const char *name)
 {
 	json_t *lun = brief_entry(c, name), *o = NULL;
 
-	if (own_store(c->token, lun))
+	if (api_token_store(c->token, lun))
 		o = call_with_target(c, entry_json(lun), name);
 	else
 		no_disk(c, name);

@@ -42,4 +42,10 @@ json_t *api_token_list(const char *state_dir, struct txn_error *e);
 /* text may be anything. Returns whether it is a valid token, and then fills *t. */
 bool api_token_verify(const char *state_dir, const char *text, struct api_token *t);
 
+/*
+ * lun: an entry of the daemon's brief "lun list". Returns the name of its file or image, borrowed
+ * from it; or NULL if it is not one of the token's disks.
+ */
+const char *api_token_store(const struct api_token *k, const json_t *lun);
+
 #endif

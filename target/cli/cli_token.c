@@ -190,6 +190,29 @@ static void show_created(const struct cli_args *a, json_t *token, const char *te
 		      stderr);
 }
 
+/* A directory that holds the disks of others is an easy mistake. */
+static void warn_of_disks(const struct cli_args *a, const struct api_token *t)
+{
+	json_t *rq = json_pack("{s:s, s:b}", "cmd", "lun list", "brief", 1);
+	json_t *answer = cli_ask(a->socket, rq), *lun;
+	json_t *luns = cli_at(answer ? cli_result(answer) : NULL, "luns");
+	const char *first = NULL;
+	unsigned n = 0;
+	size_t i;
+
+	json_array_foreach(luns, i, lun)
+		if (api_token_store(t, lun) && !n++)
+			first = json_string_value(cli_at(lun, "name"));
+	if (first)
+		fprintf(stderr,
+			"holdfast: warning: the token can overwrite or delete %u existing LUN%s "
+			"%s; "
+			"revoke it if that is a mistake\n",
+			n, n == 1 ? "," : "s, such as", first);
+	json_decref(answer);
+	json_decref(rq);
+}
+
 int cli_token_create(const struct cli_args *a)
 {
 	struct api_token t = { .role = API_ROLE_PROVISION };
@@ -216,6 +239,8 @@ int cli_token_create(const struct cli_args *a)
 		token = api_token_create(files.state_dir, &t, text, &e);
 	if (token)
 		show_created(a, token, text, certificate.fingerprint);
+	if (token && t.role == API_ROLE_PROVISION)
+		warn_of_disks(a, &t);
 	json_decref(token);
 	config_free(cfg);
 	return report(&e);

@@ -45,6 +45,13 @@ hf token list
 ok "the table" shows "^pve.1 +provision +$IQN:pve +$D/disks +- +1T +20"
 ok "only root can read the files" test "$(stat -c %a "$D/state/api" "$D/state/api/"{pve.1.token,key.pem} | xargs)" = "700 600 600"
 
+mkdir "$D/used"
+hf token create first target=pve "directory=$D/used"
+ok "no warning for an empty directory" test "$(grep -c warning "$err")" = 0
+hf lun add pve csv "path=$D/used/csv.img" size=1M
+hf token create second target=pve "directory=$D/used"
+ok "a warning for one with LUNs" says 0 'can overwrite or delete 1 existing LUN, csv'
+
 # mistake STATUS TEXT ARGUMENT...
 mistake() {
 	hf token "${@:3}"
