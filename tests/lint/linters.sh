@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Runs one linter on the files of its language in the current git work tree, committed or not, and prints its findings. No output is a pass.
 #
-#	linters.sh LINTER EXEMPT_LIST		LINTER: clang-tidy-19, shellcheck, flake8, mypy, eslint, or license (the SPDX line)
+#	linters.sh LINTER EXEMPT_LIST		LINTER: clang-tidy-19, shellcheck, flake8, mypy, eslint, perlcritic, or license (the SPDX line)
 set -u
 top=$(cd "$(dirname "$0")/../.." && pwd)
 linter=$1 exempt=$2
@@ -19,11 +19,13 @@ files() {
 			*.sh) language=shell ;;
 			*.py) language=python ;;
 			*.js | *.mjs) language=javascript ;;
+			*.pm) language=perl ;;
 			*)
 				read -r -n 80 first < "$file"
 				case $first in
 				'#!'*sh) language=shell ;;
 				'#!'*python*) language=python ;;
+				'#!'*perl*) language=perl ;;
 				*) continue ;;
 				esac
 				;;
@@ -54,6 +56,7 @@ eslint)
 	files javascript | grep -v '^target/web/page/' |
 		NODE_PATH=/usr/share/nodejs check eslint --no-eslintrc -c "$top/tests/lint/eslint.json" -f unix
 	;;
+perlcritic) files perl | check perlcritic --quiet --profile "$top/.perlcriticrc" ;;
 license) files any | xargs -r -d '\n' grep -L 'SPDX-License-Identifier: Apache-2.0' ;;
 *) echo "unknown linter: $linter" ;;
 esac

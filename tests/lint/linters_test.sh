@@ -24,6 +24,7 @@ echo '#define TWICE(x) x * 2' > new.h
 printf '#!/bin/sh\necho "\x60date\x60"\n' | tee moved_exempt.sh old.sh > script
 printf 'import os\n\n\ndef f(x):\n    return x\n' | tee tests/untyped.py > new.py
 echo 'eval("1");' > new.js
+printf '#!/usr/bin/perl\nopen F, "name";\n' | tee New.pm > program
 git add new.c script || exit 1	# files count whether git knows them or not
 
 finds clang-tidy-19 'new.c:.*NullDereference' 'cleaned.c:.*NullDereference' 'new.h:.*macro-parentheses'
@@ -33,5 +34,6 @@ mv tests/untyped.py tests/exempt_from_mypy.py
 finds mypy '^new.py:.*no-untyped-def'
 rm tests/exempt_from_mypy.py
 finds eslint 'new.js:.*no-eval'
+finds perlcritic '^New.pm:.*TwoArgOpen' '^program:.*TwoArgOpen'
 finds license '^new.c$' '^script$'
 finds not-a-linter 'is not installed'

@@ -28,7 +28,7 @@ result() {
 	exit
 }
 
-for linter in clang-tidy-19 shellcheck flake8 mypy eslint license; do
+for linter in clang-tidy-19 shellcheck flake8 mypy eslint perlcritic license; do
 	tests/lint/linters.sh $linter tests/lint/exempt.txt 2>&1 | rule "new files pass the check: $linter"
 done
 awk '!/^#/ { print $1 }' tests/lint/exempt.txt | cksum | grep -vx '3631980539 20393' | rule "the first column of tests/lint/exempt.txt never changes (its head says what to do instead)"
