@@ -13,6 +13,7 @@ HF_DISKS=()
 HF_DISKS_OF=			# target of the next disks; empty: $HF_IQN
 HF_AUTH=()
 HF_LIMITS=
+HF_API=				# ADDRESS:PORT of the section `api`
 HF_STARTS=0
 HF_PORTALS=("$HF_PORTAL" 10.77.2.1:3260)	# where Holdfast listens
 
@@ -46,6 +47,7 @@ target_config() {
 	echo "driver: $HF_DRIVER"
 	echo "reactors: 2"
 	[ -z "$HF_LIMITS" ] || echo "limits: {$HF_LIMITS}"
+	[ -z "$HF_API" ] || echo "api: {listen: \"$HF_API\"}"
 	echo "portals:"
 	for ((i = 1; i < $#; i++)); do
 		echo "  - {name: fabric$i, listen: \"${*:i+1:1}\", group: $i}"

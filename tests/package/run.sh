@@ -169,6 +169,10 @@ rooted=$!
 # Object files that are there already are linked, because compiling takes longer than all the rest.
 is "make deb" env DEB_BUILD_OPTIONS="nocheck noautodbgsym" make B="$B" OBJ="$B/obj" deb
 is "lintian finds nothing" lintian --allow-root --fail-on error,warning "$B"/deb/*.deb
+# Its dependency on Proxmox VE cannot be met here.
+dpkg-deb -R "$B/deb/holdfast-proxmox_${version}_all.deb" "$tmp/proxmox"
+is "the packaged plugin loads" perl -T -I "$tmp/proxmox/usr/share/perl5" -I tests/proxmox/lib -MPVE::Storage -e 1
+is "and makes Proxmox reload" grep -qx 'activate-noawait pve-api-updates' "$tmp/proxmox/DEBIAN/triggers"
 mkdir "$tmp/debs"
 cp "$B"/deb/*.deb "$tmp/debs"
 # Packages with higher versions and the same files.

@@ -1,0 +1,77 @@
+# SPDX-License-Identifier: Apache-2.0
+# This node's iSCSI sessions (open-iscsi). They scan no LUN by themselves; Devices.pm does.
+package PVE::Storage::Custom::Holdfast::Sessions;
+
+use v5.36;
+
+use Exporter qw(import);
+use IO::Socket::IP;
+use PVE::Storage::Custom::Holdfast::System qw(entries locked read_line run);
+
+our @EXPORT_OK = qw(log_in sessions);
+
+# Seconds for a TCP connection. iscsiadm would wait much longer for a portal that is down.
+our $PROBE_TIMEOUT = 3;
+
+# Returns the sessions with a target, each as {host => SCSI host number, portal, up}.
+sub sessions ($target) {
+	my @sessions;
+	for my $id (entries('/sys/class/iscsi_session', qr/session(\d+)/)) {
+		my $session = "/sys/class/iscsi_session/session$id";
+		next if read_line("$session/targetname") ne $target;
+		my ($host) = (readlink($session) // '') =~ m{/host(\d+)/} or next;
+		my $connection = "/sys/class/iscsi_connection/connection$id:0";
+		my $address = read_line("$connection/persistent_address");
+		$address = "[$address]" if $address =~ /:/;
+		push @sessions, {
+			host => $host,
+			portal => "$address:" . read_line("$connection/persistent_port"),
+			up => read_line("$session/state") eq 'LOGGED_IN',
+		};
+	}
+	return @sessions;
+}
+
+my sub has_session ($target, $portal) {
+	return scalar grep { lc $_->{portal} eq lc $portal } sessions($target);
+}
+
+# The new node record has the values of iscsid.conf for all other settings.
+my sub log_in_at ($target, $portal, $chap) {
+	my @node = ('iscsiadm', '-m', 'node', '-T', $target, '-p', $portal);
+	my %settings = (
+		'node.startup' => 'manual',
+		'node.session.scan' => 'manual',
+		'node.session.initial_login_retry_max' => 1,
+	);
+	if ($chap) {
+		$settings{'node.session.auth.authmethod'} = 'CHAP';
+		$settings{"node.session.auth.$_"} = $chap->{$_} for qw(username password);
+	}
+	run(@node, '-o', 'new');
+	run(@node, '-o', 'update', map { ('-n', $_, '-v', $settings{$_}) } sort keys %settings);
+	run(@node, '--login');
+	return;
+}
+
+# Logs in at each portal (ADDRESS:PORT) that has no session. One session is enough for success;
+# other failures are warnings. $chap is {username, password} or false.
+sub log_in ($target, $portals, $chap) {
+	my @errors;
+	for my $portal (grep { !has_session($target, $_) } @$portals) {
+		eval {
+			IO::Socket::IP->new(PeerAddr => $portal, Timeout => $PROBE_TIMEOUT)
+			  or die "$@\n";
+			locked('sessions', sub {
+				return if has_session($target, $portal);
+				log_in_at($target, $portal, $chap);
+			});
+			1;
+		} or push @errors, "cannot log in to $target at $portal: $@";
+	}
+	die join('', @errors) || "$target has no portal\n" if !sessions($target);
+	warn $_ for @errors;
+	return;
+}
+
+1;

@@ -1,0 +1,36 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# Runs storage.t against a daemon and its API.
+#
+#	tests/proxmox/run.sh [BUILD_DIR]
+# shellcheck source=../api/lib.sh
+. "$(dirname "$0")/../api/lib.sh"
+need perl
+
+mkdir "$D/pve"
+cat > "$D/holdfast.yaml" <<END
+state_dir: $D/state
+control: $S
+$LIMITS
+$API_SECTION
+portals: [{name: net, listen: "127.0.0.1:${ports[0]}"}]
+targets:
+  - name: $IQN:pve
+END
+chmod 600 "$D/holdfast.yaml"
+set_up start "$D/holdfast.yaml"
+set_up api_start "$D/holdfast.yaml"
+
+tokens=()
+for role in provision read; do
+	hf --json token create "$role" "target=$IQN:pve" "directory=$D/pve" quota=256M "role=$role"
+	ok "a token" json .token
+	tokens+=("$(jq -r .token "$out")")
+done
+fingerprint=$(jq -r .fingerprint "$out")
+
+run_perl() { perl -T -I conf/proxmox -I tests/proxmox/lib "$@" > "$out" 2> "$err"; }
+ok "storage.t" run_perl tests/proxmox/storage.t "$D" "$API_PORT" "$fingerprint" "${tokens[@]}"
+passed=$((passed + $(grep -c '^ok' "$out")))
+ok "no data is left" test -z "$(find "$D/pve" -type f)"
+result

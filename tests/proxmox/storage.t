@@ -1,0 +1,172 @@
+#!/usr/bin/perl -T
+# SPDX-License-Identifier: Apache-2.0
+# The plugin against a real daemon and API, without iSCSI. run.sh starts them.
+#
+#	storage.t DIRECTORY PORT FINGERPRINT TOKEN READ_TOKEN
+use v5.36;
+
+use PVE::API2::Storage::Config;
+use PVE::Storage;
+use Test::More;
+
+my ($dir, $port, $fingerprint, $token, $read_token) = map { /\A(.*)\z/s } @ARGV;
+my $api = 'PVE::API2::Storage::Config';
+my $plugin = 'PVE::Storage::Custom::HoldfastPlugin';
+my $MIB = 1 << 20;
+my @login;
+
+local $SIG{__WARN__} = sub ($text) { fail("warning: $text") };
+local $PVE::Storage::CONFIG_FILE = "$dir/storage.cfg";
+local $PVE::Storage::Custom::HoldfastPlugin::SECRET_DIR = "$dir/priv";
+local $PVE::Storage::Custom::Holdfast::Client::TIMEOUT{query} = 120;
+undef &PVE::Storage::Custom::HoldfastPlugin::log_in;
+local *PVE::Storage::Custom::HoldfastPlugin::log_in = sub (@arguments) { @login = @arguments };
+
+sub pve ($function, @arguments) {
+	return PVE::Storage->can($function)->(PVE::Storage::config(), @arguments);
+}
+
+sub add ($id, %options) {
+	%options = (server => '127.0.0.1', port => $port, fingerprint => $fingerprint,
+		'holdfast-token' => $token, %options);
+	delete @options{ grep { !defined $options{$_} } keys %options };
+	return $api->create({ type => 'holdfast', storage => $id, %options });
+}
+
+sub refused ($name, $pattern, $function, @arguments) {
+	return like(eval { $function->(@arguments); 'it succeeded' } // $@, $pattern, $name);
+}
+
+sub volumes ($id, @filter) {
+	return join ' ', map { $_->{volid} } pve(vdisk_list => $id, @filter)->{$id}->@*;
+}
+
+sub text_of ($file) {
+	return PVE::Storage::Custom::Holdfast::System::read_line($file);
+}
+
+sub lun_count () {
+	my $client = PVE::Storage::Custom::Holdfast::Client->new(
+		server => '127.0.0.1', port => $port, fingerprint => $fingerprint, token => $token);
+	return $client->call(GET => ['status'])->{disks};
+}
+
+# ---- definition
+
+for my $case ([10, 11], [11, 11], [13, 13], [15, 15], [16, 15]) {
+	local $SIG{__WARN__} = sub (@) { };    # in Proxmox, this redefines a constant
+	local *PVE::Storage::APIVER = sub (@) { $case->[0] };
+	is($plugin->api, $case->[1], "the version for a Proxmox with API $case->[0]");
+}
+is_deeply([$plugin->parse_volname('base-7-disk-1')],
+	['images', 'base-7-disk-1', 7, undef, undef, 1, 'raw'], 'the name of a template');
+for my $name ('vm-1-../x', 'vm-1-a b', "vm-1-a\n", 'vm-1-', 'vm-01-a', 'vm-1-a@b', 'view-1-2', '') {
+	refused('a bad volume name', qr/unable to parse/, sub { $plugin->parse_volname($name) });
+}
+is_deeply([$plugin->portals({ server => 'nas' }, ['0.0.0.0:3260', '[::]:3260', '[fd00::1]:1'])],
+	['nas:3260', '[fd00::1]:1'], 'wildcard portals stand for the server');
+is_deeply([$plugin->portals({ server => 'fd00::2' }, ['[::]:3260'])], ['[fd00::2]:3260'], 'IPv6');
+is_deeply([$plugin->portals({ server => 'nas', 'holdfast-portals' => 'a,[fd00::1],b:1' }, ['c:2'])],
+	['a:3260', '[fd00::1]:3260', 'b:1'], 'configured portals');
+refused('a bad portal', qr/invalid portal/, sub { $plugin->portals({ server => 'a' }, ['a b:1']) });
+
+# ---- adding a storage
+
+my $other_fingerprint = join ':', ('00') x 32;
+refused('no token', qr/missing option 'holdfast-token'/, \&add, 'one', 'holdfast-token' => undef);
+refused('a wrong token', qr/\(unauthorized\)/, \&add, 'one', 'holdfast-token' => 'wrong');
+refused('a read token', qr/role provision/, \&add, 'one', 'holdfast-token' => $read_token);
+refused('a wrong fingerprint', qr/check the storage's fingerprint/,
+	\&add, 'one', fingerprint => $other_fingerprint);
+refused('no fingerprint', qr/check the storage's fingerprint/, \&add, 'one', fingerprint => undef);
+{
+	local $ENV{SSL_CERT_FILE} = "$dir/state/api/certificate.pem";
+	refused('a wrong fingerprint of a trusted certificate', qr/check the storage's fingerprint/,
+		\&add, 'one', server => 'localhost', fingerprint => $other_fingerprint);
+	add('trusted', server => 'localhost', fingerprint => undef);
+	ok(pve('storage_info')->{trusted}{active}, 'a trusted certificate needs no fingerprint');
+	$api->delete({ storage => 'trusted' });
+}
+refused('half of CHAP', qr/both 'username' and 'password'/, \&add, 'one', username => 'pve');
+refused('a long ID', qr/set 'holdfast-prefix'/, \&add, 'a' x 25);
+is_deeply([glob "$dir/priv/*"], [], 'no secret is left');
+
+add('one', username => 'pve', password => 'a secret of CHAP');
+is_deeply($login[2], { username => 'pve', password => 'a secret of CHAP' }, 'the login has CHAP');
+unlike(text_of("$dir/storage.cfg"), qr/\Q$token\E|a secret/, 'storage.cfg has no secret');
+is((stat "$dir/priv/one.token")[2] & oct 777, oct 600, "the token's file is private");
+$api->update({ storage => 'one', password => 'another secret' });
+is_deeply([@{ pve('storage_info')->{one} }{qw(active shared total used avail)}],
+	[1, 1, 256 * $MIB, 0, 256 * $MIB], 'the status has the quota');
+is($login[2]{password}, 'another secret', 'a new password is used, and the token has stayed');
+add('two', 'holdfast-prefix' => 'one.two');
+ok(!$login[2], 'a storage without CHAP');
+
+# ---- volumes
+
+my $disk = 'one:vm-100-disk-0';
+is(pve(vdisk_alloc => 'one', 100, 'raw', undef, 1025), $disk, 'the first name');
+is(scalar pve(volume_size_info => $disk), $MIB + 4096, 'sizes are rounded up');
+is(pve(vdisk_alloc => 'one', 100, 'raw', undef, 1024), 'one:vm-100-disk-1', 'the next name');
+is(pve(vdisk_alloc => 'two', 100, 'raw', undef, 1024), 'two:vm-100-disk-0', 'another storage');
+my $state = 'vm-1000-state-Before_Up-1';
+is(pve(vdisk_alloc => 'one', 1000, 'raw', $state, 1024), "one:$state", 'a given name');
+refused('the same name and size again', qr/already exists/,
+	\&pve, vdisk_alloc => 'one', 1000, 'raw', $state, 1024);
+refused("another machine's name", qr/illegal name/,
+	\&pve, vdisk_alloc => 'one', 100, 'raw', $state, 4);
+refused('a long name', qr/at most 64/,
+	\&pve, vdisk_alloc => 'one', 1, 'raw', 'vm-1-' . 'x' x 58, 4);
+refused('qcow2', qr/unsupported format/, \&pve, vdisk_alloc => 'one', 100, 'qcow2', undef, 1024);
+refused('over the quota', qr/\(quota\)/,
+	\&pve, vdisk_alloc => 'one', 100, 'raw', undef, 256 * 1024);
+is(volumes('one'), "$disk one:vm-100-disk-1 one:$state",
+	"the list has only this storage's volumes");
+is(volumes('one', 100), "$disk one:vm-100-disk-1", 'the list of a machine');
+is(volumes('one', undef, [$disk]), $disk, 'the list of given volumes');
+is_deeply([pve(path => $disk)], ['/dev/holdfast/one/vm-100-disk-0', 100, 'images'], 'the path');
+refused('a missing volume', qr/does not exist/, \&pve, volume_size_info => 'one:vm-1-cloudinit');
+
+pve(volume_resize => $disk, 2 * $MIB + 1024, 0);
+is(scalar pve(volume_size_info => $disk), 2 * $MIB + 4096, 'it grows');
+refused('it does not shrink', qr/\AHoldfast: /, \&pve, volume_resize => $disk, $MIB, 0);
+refused("a snapshot's size", qr/cannot be resized/,
+	\&pve, volume_resize => $disk, 3 * $MIB, 0, 's1');
+is(pve(rename_volume => 'one:vm-100-disk-1', 101), 'one:vm-101-disk-0',
+	'it moves to another machine');
+refused('to a name that is taken', qr/\(exists\)/,
+	\&pve, rename_volume => 'one:vm-101-disk-0', 100, 'vm-100-disk-0');
+
+# ---- snapshots, templates and clones
+
+pve(volume_snapshot => $disk, 'Before_1');
+refused('the same snapshot again', qr/already exists/, \&pve, volume_snapshot => $disk, 'Before_1');
+refused('a missing snapshot', qr/has no snapshot/, \&pve, volume_snapshot_rollback => $disk, 's2');
+pve(volume_resize => $disk, 4 * $MIB, 0);
+pve(volume_snapshot_rollback => $disk, 'Before_1');
+is(pve(vdisk_clone => $disk, 102, 'Before_1'), 'one:vm-102-disk-0', 'a clone of a snapshot');
+is(scalar pve(volume_size_info => 'one:vm-102-disk-0'), 2 * $MIB + 4096, 'with its size');
+pve(volume_snapshot_delete => $disk, 'Before_1');
+refused('it is gone', qr/has no snapshot/, \&pve, volume_snapshot_rollback => $disk, 'Before_1');
+
+my $base = 'one:base-100-disk-0';
+refused('a clone of a disk', qr/only a template/, \&pve, vdisk_clone => $disk, 103);
+is(pve(vdisk_create_base => $disk), $base, 'a template');
+refused('a template of it', qr/template already/, \&pve, vdisk_create_base => $base);
+is(pve(vdisk_clone => $base, 103), 'one:vm-103-disk-0', 'its clone');
+is(join('', map { pve(volume_has_feature => @$_) } [clone => $base], [clone => $disk],
+	[clone => $disk, 's1'], [snapshot => $disk], [snapshot => $base], [replicate => $disk]),
+	'101100', 'features');
+
+# ---- removal
+
+pve(vdisk_free => $_) for $base, $base;
+is(scalar pve(volume_size_info => 'one:vm-103-disk-0'), 4 * $MIB, 'a clone outlives its template');
+pve(vdisk_free => $_) for split ' ', volumes('one');
+is(volumes('two'), 'two:vm-100-disk-0', 'the other storage has kept its volume');
+pve(vdisk_free => 'two:vm-100-disk-0');
+is(lun_count(), 0, 'no LUN is left');
+$api->delete({ storage => $_ }) for qw(one two);
+is_deeply([glob "$dir/priv/*"], [], 'and no secret');
+
+done_testing();
