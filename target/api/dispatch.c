@@ -183,6 +183,7 @@ int dispatch_start(const struct api_daemon *d, int fd)
 void dispatch_stop(void)
 {
 	__atomic_store_n(&stopping, true, __ATOMIC_RELAXED);
+	log_info("event=api_stopping");
 	pthread_mutex_lock(&change_lock);
 	pthread_mutex_unlock(&change_lock);
 }

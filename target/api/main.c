@@ -174,7 +174,6 @@ static int serve(const struct config *cfg)
 		 cfg->api.portal.listen, setup.http.certificate.fingerprint);
 	notify("READY=1");
 	supervise(&child, &setup, &daemon, &signals);
-	log_info("event=api_stopping");
 	dispatch_stop();
 	child_stop(&child);
 	return 0;

@@ -180,6 +180,31 @@ class Calls(Fixture):
         self.gives("failed", "rollBack", disk="d", snapshot="s")
         self.assertEqual((self.names(), self.files(), self.gives(200, "getDisk", disk="d")), (["d"], files, disk))
 
+    def test_changes_during_a_clone(self):
+        self.token = self.new_token("small", "quota=3M")
+        self.create("d")
+        self.gives(201, "createSnapshot", disk="d", snapshot="s")
+        relay = Relay(self.dir / "control.sock")
+        self.addCleanup(relay.close)
+        relay.insert()
+
+        def is_copy(request):
+            return request["cmd"] == "snapshot clone" and not request["dry_run"]
+        relay.hook = lambda request, answered: not is_copy(request)
+        self.gives("unreachable", "cloneSnapshot", disk="d", snapshot="s", clone="copy")
+        self.create("e")
+        self.gives("quota", "cloneSnapshot", disk="d", snapshot="s", clone="copy")
+        self.gives(200, "deleteDisk", disk="e")
+
+        def replace(request, answered):
+            if is_copy(request) and not answered:
+                self.cli("lun", "remove", "copy", "--force")
+                self.cli("lun", "add", TARGET, "copy", f"path={self.disks}/other.img", "online=off", "--force")
+            return True
+        relay.hook = replace
+        self.gives("exists", "cloneSnapshot", disk="d", snapshot="s", clone="copy")
+        self.assertEqual(self.gives(200, "getDisk", disk="copy")["state"], "offline")
+
     def test_clone_stays_in_scope(self):
         self.create("d")
         self.gives(201, "createSnapshot", disk="d", snapshot="s")
@@ -217,6 +242,7 @@ class Calls(Fixture):
         self.gives("quota", "growDisk", {"size": 3 * M + 4096}, disk="d")
         self.gives(200, "growDisk", {"size": 3 * M}, disk="d")
         self.cli("lun", "offline", "copy")
+        self.gives("refused", "growDisk", {"size": 3 * M}, disk="copy")
         self.assertEqual(space(), [8, 8, 8, 8, 0])
         self.gives("quota", "createDisk", {"size": 4096}, disk="e")
         self.gives("quota", "createSnapshot", disk="d", snapshot="t")

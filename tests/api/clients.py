@@ -117,6 +117,10 @@ def interrupt(name, pid, signal_name, event):
     client = connect()
     client.request("PUT", f"/v1/disks/{name}", json.dumps({"size": 1 << 20}), {"Authorization": f"Bearer {TOKEN}"})
     until(lambda: logged(f"path=/v1/disks/{name}"))
+    if signal_name == "SIGTERM":
+        waiting = connect()
+        waiting.request("DELETE", "/v1/disks/waiting", None, {"Authorization": f"Bearer {TOKEN}"})
+        assert call(connect()) == 200
     os.kill(int(pid), signal.Signals[signal_name])
     until(lambda: logged(event))
     os.close(lock)

@@ -107,6 +107,7 @@ ok "a change survives a crash of the HTTP process" clients interrupt "$token" b 
 ok "and a new one serves" serves
 ok "a stop waits for the running change" clients interrupt "$token" c "$api_server" SIGTERM event=api_stopping
 ok "and is clean" stops_cleanly
+ok "a change that waited has not run" test "$(grep -c /v1/disks/waiting "$D/api.log")" = 0
 
 cp "$api_certificate" "$D/first.pem"
 settings 'rate: 1'

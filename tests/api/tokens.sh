@@ -114,7 +114,8 @@ cp "$D/v1" "$file"
 ok "version 1" accepted "$stored"
 hf token list --json
 ok "and what it grants" json '.tokens[] | select(.name == "v1") | .role == "read" and .quota == 1073741824'
-for damage in '.version = 2' '.role = "root"' '.quota = -1' 'del(.quota)' '.pool = "rbd"' '.directory = null' '.sha256 = ""' '.target'; do
+for damage in '.version = 2' '.role = "root"' '.quota = -1' 'del(.quota)' '.pool = "rbd"' '.directory = null' '.sha256 = ""' \
+	'.sha256 |= .[:56] + "00000000"' '.target'; do
 	jq "$damage" "$D/v1" > "$file"
 	ok "a file with $damage" rejected "$stored"
 done
