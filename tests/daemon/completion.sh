@@ -26,6 +26,8 @@ set_up "$D/holdfast" --socket "$S" snapshot create csv1 monday
 set_up "$D/holdfast" --socket "$S" token create pve target=cluster1 "directory=$D"
 hosts_start
 set_up tell open "$IQN:cluster1" "$IQN:node" 1
+# A valid name, but with a character that is never offered.
+set_up tell open "$IQN:cluster1" "$IQN:nöde" 2
 
 # offers "WORD..." TYPED...: exactly these are offered for the last word.
 offers() {

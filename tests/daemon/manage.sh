@@ -213,6 +213,7 @@ done
 ok "a host that is logged in" fails 1 needs_force "would end" host remove hv1
 ok "is removed by force" good host remove hv1 --force
 ok "and cannot log in" told "refused 0202" login "$IQN:disks" "$IQN:hv1" hv1 "$secret1"
+ok "its group stays" query '.targets[0].hosts | map(.name) == ["cluster", "backup"]' target show disks
 ok "a group goes with its last member" good host remove hv2 --force
 ok "also from the ACL" query '.targets[0].hosts | map(.name) == ["backup"]' target show disks
 ok "the last entry of an ACL stays" fails 1 refused "every host could" host remove backup --force
@@ -232,6 +233,25 @@ ok "a name becomes a mapping" good lun unmap l1 backup
 ok "a mapping becomes a name" good lun map l0 spare lun=0
 ok "both keep their places and comments" \
 	cmp -s "$F" <(cat "$D/head"; entries '{name: backup, luns: [l0]}' 'name: spare\n        luns:\n          - l0')
+
+# ---- a member's own list starts from the restrictions of its group ---------------------------------
+ok "a member" good host add reader "initiators=$IQN:reader" group=readers
+ok "a host with two initiators" good host add pair "initiators=$IQN:left,$IQN:right"
+cat >> "$F" <<END
+  - name: $IQN:narrow
+    initiators: ["$IQN:left"]
+    hosts: [{name: readers, readonly: on, luns: [n0, n1]}]
+    luns:
+END
+for n in 0 1 2; do echo "      - {lun: $n, name: n$n, backend: \"null\", size: 1M}"; done >> "$F"
+ok "a group that reads two of three LUNs" good reload
+# reads LUN...: the member sees these, and can write to none.
+reads() { query "[.hosts[0].targets[] | select(.entry) | .luns[] | select(.readonly).name] | join(\" \") == \"$*\"" host show reader; }
+ok "the member loses one" good lun unmap n0 reader
+ok "and gains nothing" reads n1
+ok "it gets the third" good lun map n2 reader
+ok "read-only, too" reads n1 n2
+ok "a list would admit the other initiator" fails 1 refused "only some initiators of pair" lun unmap n0 pair
 
 # ---- other errors ----------------------------------------------------------------------------------
 ok "an unknown command" fails 2 bad_argument "unknown command" frobnicate

@@ -350,6 +350,8 @@ revoked() {
 	step "after it has waited for it" [ $((SECONDS - began)) -ge 4 ]
 	hf initiator deny "$T" one
 	step "also the second time" says 1 "$IQN:one may not write to LUN a any more"
+	hf lun unmap a one
+	step "and so does lun unmap" says 1 "$IQN:one may not write to LUN a any more"
 	rm "$D/hang"
 	soon lun_is a '.tasks == 0'
 	hf initiator deny "$T" one
