@@ -154,7 +154,7 @@ static const char *target_name_at(const void *cfg, unsigned i)
 const struct config_target *control_target_find(const struct config *cfg, const char *text,
 						size_t len, json_t **error)
 {
-	const int at = target_name_find(text, len, target_name_at, cfg, cfg->ntargets);
+	const int at = target_name_find(text, len, target_name_at, cfg, cfg ? cfg->ntargets : 0);
 
 	if (at >= 0)
 		return &cfg->targets[at];
