@@ -20,7 +20,6 @@
 #include "backends/file/file_create.h"
 #include "backends/trouble.h"
 #include "target/log/log.h"
-#include "target/loop/buf.h"
 
 typedef unsigned long long ull;
 
@@ -456,7 +455,7 @@ int file_open(struct backend *be, const struct backend_options *o)
 		return r;
 	}
 	if (f->direct)
-		buf_prepare_direct();
+		fileio_prepare_direct();
 	f->together = f->engine == FILEIO_URING && !f->prompt;
 	snprintf(be->about, sizeof(be->about), "engine=%s direct=%s kind=%s", engines[f->engine],
 		 f->direct ? "yes" : "no", f->device ? "device" : "file");

@@ -10,6 +10,7 @@
 #include "target/io/blocking_io.h"
 #include "target/io/direct.h"
 #include "target/io/transfer.h"
+#include "target/loop/buf.h"
 
 /* Returns the result of a read of len bytes with RWF_NOWAIT: n is bytes or -errno. */
 static int cached_result(int64_t n, uint64_t len)
@@ -124,4 +125,9 @@ int fileio_engine(enum fileio_engine asked, bool direct, enum fileio_engine *got
 	}
 	*why = "unknown engine";
 	return -ENOTSUP;
+}
+
+void fileio_prepare_direct(void)
+{
+	buf_prepare_direct();
 }

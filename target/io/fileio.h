@@ -94,5 +94,7 @@ int fileio_read_now(int fd, void *buf, uint64_t off, uint64_t len);
  * -ENOTSUP if the engine is not available. Any thread, after the start.
  */
 int fileio_engine(enum fileio_engine asked, bool direct, enum fileio_engine *got, const char **why);
+/* Call this when a descriptor is opened with O_DIRECT. It may block: see buf_prepare_direct(). */
+void fileio_prepare_direct(void);
 
 #endif
