@@ -275,7 +275,10 @@ static int confirm_deletion(const char *name)
 	fprintf(stderr,
 		"This destroys the data and the snapshots of LUN %s.\nType its name to confirm: ",
 		name);
-	if (fgets(typed, sizeof(typed), stdin) && !strcmp(strtok(typed, "\n") ?: "", name))
+	if (!fgets(typed, sizeof(typed), stdin))
+		typed[0] = '\0';
+	typed[strcspn(typed, "\n")] = '\0';
+	if (*typed && !strcmp(typed, name))
 		return 0;
 	cli_fail(TXN_REFUSED, "that is not its name, so nothing was deleted");
 	return EXIT_REFUSED;

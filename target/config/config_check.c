@@ -156,7 +156,7 @@ static bool same_address(const struct config_portal *a, const struct config_port
 	return a->port == b->port && !strcmp(a->host, b->host);
 }
 
-/* Another server must not take the address of a portal. The reader's path is that of its section. */
+/* Another server must not take the address of a portal. The reader is at that server's section. */
 static void check_not_portal(struct check *k, const yaml_node_t *map, const struct config_portal *p)
 {
 	for (unsigned i = 0; i < k->c->nportals; i++)

@@ -105,7 +105,8 @@ logged_in_is() {
 
 move() {	# HOST
 	local commands
-	commands=$(guide proxmox-libvirt migrate | sed "s/kvm1/FROM/g; s/kvm2/$1/g; s/FROM/$here/g")
+	commands=$(guide proxmox-libvirt migrate)
+	commands=$(sed "s/kvm1/FROM/g; s/kvm2/$1/g; s/FROM/$here/g" <<< "$commands")
 	(cd "$HF_RUN" && eval "$commands")
 	expect "machines left on $here" "$(virsh list --all --name)" ""
 	here=$1

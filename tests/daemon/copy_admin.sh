@@ -65,7 +65,8 @@ ok "a copy" odx copy "$url/0" "$url/1" 0 0 3M
 odx copy "$url/1" "$url/1" 0 1M 2M
 ok "one onto its own source is refused" says 1 "sense 5/26/00"
 hf --wide lun list to
-ok "lun list shows both" [ "$(awk 'NR == 2 { print $(NF - 4), $(NF - 3) }' "$out")" = "3M 1" ]
+end=$(awk 'NR == 1 { print index($0, "REFUSED") + 6 }' "$out")
+ok "lun list shows both" [ "$(cut -c "-$end" "$out" | awk '{ print $(NF - 1), $NF }' | xargs)" = "COPIED REFUSED 3M 1" ]
 ok "the metrics have the bytes" metric bytes_total to $((3 * M))
 ok "the refusal" metric refused_total to 1
 ok "and nothing for the source" metric bytes_total from 0
