@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Runs storage.t against a daemon and its API.
+# Runs storage.t against a daemon and its API, and devices.t.
 #
 #	tests/proxmox/run.sh [BUILD_DIR]
 # shellcheck source=../api/lib.sh
@@ -33,4 +33,6 @@ run_perl() { perl -T -I conf/proxmox -I tests/proxmox/lib "$@" > "$out" 2> "$err
 ok "storage.t" run_perl tests/proxmox/storage.t "$D" "$API_PORT" "$fingerprint" "${tokens[@]}"
 passed=$((passed + $(grep -c '^ok' "$out")))
 ok "no data is left" test -z "$(find "$D/pve" -type f)"
+ok "devices.t" run_perl tests/proxmox/devices.t "$D"
+passed=$((passed + $(grep -c '^ok' "$out")))
 result

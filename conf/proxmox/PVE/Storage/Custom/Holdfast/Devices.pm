@@ -23,18 +23,18 @@ use Time::HiRes qw(sleep);
 
 our @EXPORT_OK = qw(active attach detach link_path tidy);
 
-my $LINK_DIR = '/dev/holdfast';
-my $SCSI_DIR = '/sys/bus/scsi/devices';
+# A test sets this before it loads the module.
+our $ROOT;
+$ROOT //= '';
+
+my $LINK_DIR = "$ROOT/dev/holdfast";
+my $SCSI_DIR = "$ROOT/sys/bus/scsi/devices";
 my $NAME = qr/(\w[\w.@-]*)/a;
 
 # Seconds that udev and multipathd may take to set up a device.
 our $TIMEOUT = 60;
 
 # ---- what the kernel has. A path is a SCSI device, named HOST:CHANNEL:TARGET:LUN.
-
-my sub uses_multipath () {
-	return -x '/sbin/multipathd';
-}
 
 my sub naa_of ($path) {
 	return read_line("$SCSI_DIR/$path/wwid") =~ /\Anaa\.([0-9a-f]+)\z/ ? $1 : '';
@@ -45,7 +45,7 @@ my sub block_device ($path) {
 }
 
 my sub size_of ($device) {
-	return 512 * (read_line("/sys/block/$device/size") || 0);
+	return 512 * (read_line("$ROOT/sys/block/$device/size") || 0);
 }
 
 my sub paths_of ($naa) {
@@ -54,9 +54,9 @@ my sub paths_of ($naa) {
 
 # Returns the device (dm-N) and the name of a disk's multipath map, or nothing.
 my sub map_of ($naa) {
-	for my $device (entries('/sys/block', qr/(dm-\d+)/)) {
-		next if read_line("/sys/block/$device/dm/uuid") ne "mpath-3$naa";
-		return ($device, $1) if read_line("/sys/block/$device/dm/name") =~ /\A(\S+)\z/;
+	for my $device (entries("$ROOT/sys/block", qr/(dm-\d+)/)) {
+		next if read_line("$ROOT/sys/block/$device/dm/uuid") ne "mpath-3$naa";
+		return ($device, $1) if read_line("$ROOT/sys/block/$device/dm/name") =~ /\A(\S+)\z/;
 	}
 	return;
 }
@@ -102,6 +102,18 @@ my sub is_ours ($naa) {
 	return -e "$RUN_DIR/3$naa";
 }
 
+# An active disk stays as it is when multipath-tools is installed: a machine may have its path open.
+my sub uses_multipath ($naa) {
+	return is_ours($naa) ? -e "$RUN_DIR/mpath-3$naa" : -x "$ROOT/sbin/multipathd";
+}
+
+my sub mark ($naa) {
+	my ($for_paths, $for_map) = markers($naa);
+	write_line($for_map, '') if uses_multipath($naa);
+	write_line($for_paths, '');
+	return;
+}
+
 # ---- removal
 
 my sub delete_path ($path) {
@@ -111,10 +123,11 @@ my sub delete_path ($path) {
 
 # O_EXCL finds mounts and stacked devices, but QEMU opens a disk without it.
 my sub is_open ($device) {
-	sysopen(my $handle, "/dev/$device", O_RDONLY | O_EXCL) or return $!{EBUSY};
+	my $file = "$ROOT/dev/$device";
+	sysopen(my $handle, $file, O_RDONLY | O_EXCL) or return $!{EBUSY};
 	close $handle;
 	for my $pid (entries('/proc', qr/(\d+)/)) {
-		return 1 if any { (readlink("/proc/$pid/fd/$_") // '') =~ m{\A/dev/$device\d*\z} }
+		return 1 if any { (readlink("/proc/$pid/fd/$_") // '') =~ /\A\Q$file\E\d*\z/ }
 		  entries("/proc/$pid/fd", qr/(\d+)/);
 	}
 	return 0;
@@ -124,7 +137,7 @@ my sub is_open ($device) {
 my sub remove_unless_open ($naa) {
 	my ($map_device, $map) = map_of($naa);
 	my @paths = paths_of($naa);
-	my @devices = uses_multipath() ? $map_device : map { block_device($_) } @paths;
+	my @devices = uses_multipath($naa) ? $map_device : map { block_device($_) } @paths;
 	for my $device (grep { $_ } @devices) {
 		die "/dev/$device is in use\n" if is_open($device);
 	}
@@ -144,7 +157,7 @@ my sub remove_devices ($naa) {
 		sleep 0.2;
 		eval { run('udevadm', 'settle', '--timeout=10'); 1 } or warn $@;
 	}
-	run('multipath', '-w', "3$naa") if uses_multipath();
+	run('multipath', '-w', "3$naa") if uses_multipath($naa);
 	unlink markers($naa);
 	return;
 }
@@ -179,7 +192,7 @@ my sub scan_path ($disk, $session) {
 		  if !is_ours($found);
 		remove_devices($found);
 	}
-	write_line("/sys/class/scsi_host/host$session->{host}/scan", "0 0 $lun");
+	write_line("$ROOT/sys/class/scsi_host/host$session->{host}/scan", "0 0 $lun");
 	die "$where is not visible to this node; check the target's hosts\n"
 	  if !-e "$SCSI_DIR/$path";
 
@@ -225,16 +238,16 @@ my sub update_size ($disk) {
 
 my sub leads_to ($name, @devices) {
 	my $real = realpath($name) // '';
-	return any { $real eq "/dev/$_" } @devices;
+	return any { $real eq "$ROOT/dev/$_" } @devices;
 }
 
 # Sets up the disk's devices, and returns its name in /dev/disk/by-id.
 my sub add_devices ($disk) {
 	my $naa = $disk->{naa};
 
-	write_line($_, '') for markers($naa);
-	if (!uses_multipath()) {
-		my $name = "/dev/disk/by-id/scsi-3$naa";
+	mark($naa);
+	if (!uses_multipath($naa)) {
+		my $name = "$ROOT/dev/disk/by-id/scsi-3$naa";
 		my @devices = map { block_device($_) } scan($disk);
 		wait_until(sub { leads_to($name, @devices) }) or die "udev has not created $name\n";
 		return $name;
@@ -245,11 +258,12 @@ my sub add_devices ($disk) {
 		delete_path($_) for paths_of($naa);
 		run('multipath', '-a', "3$naa");
 	}
-	my $name = "/dev/disk/by-id/dm-uuid-mpath-3$naa";
+	my $name = "$ROOT/dev/disk/by-id/dm-uuid-mpath-3$naa";
 	my @devices = map { block_device($_) } scan($disk);
 	wait_until(sub {
 		my ($map) = map_of($naa);
-		$map && leads_to($name, $map) && all { -e "/sys/block/$map/slaves/$_" } @devices;
+		$map && leads_to($name, $map)
+		  && all { -e "$ROOT/sys/block/$map/slaves/$_" } @devices;
 	}) or die "multipathd has not made a map of @devices; check its state and blacklist\n";
 	return $name;
 }
