@@ -13,7 +13,7 @@ my ($dir, $port, $fingerprint, $token, $read_token) = map { /\A(.*)\z/s } @ARGV;
 my $api = 'PVE::API2::Storage::Config';
 my $plugin = 'PVE::Storage::Custom::HoldfastPlugin';
 my $MIB = 1 << 20;
-my @login;
+my (@login, $attached);
 
 local $SIG{__WARN__} = sub ($text) { fail("warning: $text") };
 local $PVE::Storage::CONFIG_FILE = "$dir/storage.cfg";
@@ -21,6 +21,8 @@ local $PVE::Storage::Custom::HoldfastPlugin::SECRET_DIR = "$dir/priv";
 local $PVE::Storage::Custom::Holdfast::Client::TIMEOUT{query} = 120;
 undef &PVE::Storage::Custom::HoldfastPlugin::log_in;
 local *PVE::Storage::Custom::HoldfastPlugin::log_in = sub (@arguments) { @login = @arguments };
+undef &PVE::Storage::Custom::HoldfastPlugin::attach;
+local *PVE::Storage::Custom::HoldfastPlugin::attach = sub ($link, $disk) { $attached = $disk };
 
 sub pve ($function, @arguments) {
 	return PVE::Storage->can($function)->(PVE::Storage::config(), @arguments);
@@ -45,10 +47,18 @@ sub text_of ($file) {
 	return PVE::Storage::Custom::Holdfast::System::read_line($file);
 }
 
-sub lun_count () {
-	my $client = PVE::Storage::Custom::Holdfast::Client->new(
+sub client () {
+	return PVE::Storage::Custom::Holdfast::Client->new(
 		server => '127.0.0.1', port => $port, fingerprint => $fingerprint, token => $token);
-	return $client->call(GET => ['status'])->{disks};
+}
+
+sub lun_count () {
+	return client()->call(GET => ['status'])->{disks};
+}
+
+sub attached_naa ($volid, $snapname = undef) {
+	pve(activate_volumes => [$volid], $snapname);
+	return $attached->{naa};
 }
 
 # ---- definition
@@ -75,6 +85,10 @@ refused('a bad portal', qr/invalid portal/, sub { $plugin->portals({ server => '
 my $other_fingerprint = join ':', ('00') x 32;
 refused('no token', qr/missing option 'holdfast-token'/, \&add, 'one', 'holdfast-token' => undef);
 refused('a wrong token', qr/\(unauthorized\)/, \&add, 'one', 'holdfast-token' => 'wrong');
+refused('a token from a file with CRLF', qr/\A(?!.*\Q$token\E).*not one word/s,
+	\&add, 'one', 'holdfast-token' => "$token\r");
+refused('a password of two lines', qr/'password' must be one line/,
+	\&add, 'one', username => 'pve', password => "first\nsecond");
 refused('a read token', qr/role provision/, \&add, 'one', 'holdfast-token' => $read_token);
 refused('a wrong fingerprint', qr/check the storage's fingerprint/,
 	\&add, 'one', fingerprint => $other_fingerprint);
@@ -96,6 +110,13 @@ is_deeply($login[2], { username => 'pve', password => 'a secret of CHAP' }, 'the
 unlike(text_of("$dir/storage.cfg"), qr/\Q$token\E|a secret/, 'storage.cfg has no secret');
 is((stat "$dir/priv/one.token")[2] & oct 777, oct 600, "the token's file is private");
 $api->update({ storage => 'one', password => 'another secret' });
+refused('a bad token does not replace the good one', qr/must be one line/,
+	sub { $api->update({ storage => 'one', 'holdfast-token' => "$token\r" }) });
+{
+	local *PVE::Tools::run_command = sub ($command, @) { die "'@$command': got timeout\n" };
+	refused("an error does not quote a program's arguments", qr/\Aiscsiadm (?!.*secret)/s,
+		\&PVE::Storage::Custom::Holdfast::System::run, iscsiadm => 'secret');
+}
 is_deeply([@{ pve('storage_info')->{one} }{qw(active shared total used avail)}],
 	[1, 1, 256 * $MIB, 0, 256 * $MIB], 'the status has the quota');
 is($login[2]{password}, 'another secret', 'a new password is used, and the token has stayed');
@@ -146,7 +167,17 @@ pve(volume_resize => $disk, 4 * $MIB, 0);
 pve(volume_snapshot_rollback => $disk, 'Before_1');
 is(pve(vdisk_clone => $disk, 102, 'Before_1'), 'one:vm-102-disk-0', 'a clone of a snapshot');
 is(scalar pve(volume_size_info => 'one:vm-102-disk-0'), 2 * $MIB + 4096, 'with its size');
+
+# Proxmox reads a snapshot through a view.
+my $luns = lun_count();
+my $view = attached_naa($disk, 'Before_1');
+isnt($view, attached_naa($disk), 'a view is not its disk');
+is(attached_naa($disk, 'Before_1'), $view, 'nodes share it');
+client()->call(DELETE => [qw(disks one.vm-100-disk-0 snapshots Before_1)]);
+pve(volume_snapshot => $disk, 'Before_1');
+isnt(attached_naa($disk, 'Before_1'), $view, 'a new snapshot of that name has a new view');
 pve(volume_snapshot_delete => $disk, 'Before_1');
+is(lun_count(), $luns, 'the view goes with its snapshot');
 refused('it is gone', qr/has no snapshot/, \&pve, volume_snapshot_rollback => $disk, 'Before_1');
 
 my $base = 'one:base-100-disk-0';
@@ -159,6 +190,29 @@ is(join('', map { pve(volume_has_feature => @$_) } [clone => $base], [clone => $
 	'101100', 'features');
 
 # ---- removal
+
+{
+	# The name gets another disk while the request is on its way.
+	my $request = \&HTTP::Tiny::request;
+	my $lun = [qw(disks one.vm-102-disk-0)];
+	local $SIG{__WARN__} = sub (@) { };    # this redefines a function
+	local *HTTP::Tiny::request = sub ($http, $method, @more) {
+		if ($method eq 'DELETE') {
+			local *HTTP::Tiny::request = $request;
+			client()->call(DELETE => $lun);
+			client()->create($lun, { size => $MIB });
+		}
+		return $http->$request($method, @more);
+	};
+	pve(vdisk_free => 'one:vm-102-disk-0');
+}
+is(volumes('one', 102), 'one:vm-102-disk-0', 'a delayed deletion spares a newer disk');
+
+pve(volume_snapshot => $_, 's1') for 'one:vm-102-disk-0', 'one:vm-103-disk-0';
+attached_naa('one:vm-102-disk-0', 's1');
+$view = attached_naa('one:vm-103-disk-0', 's1');
+pve(vdisk_free => 'one:vm-102-disk-0');
+is(attached_naa('one:vm-103-disk-0', 's1'), $view, "a deletion spares another disk's view");
 
 pve(vdisk_free => $_) for $base, $base;
 is(scalar pve(volume_size_info => 'one:vm-103-disk-0'), 4 * $MIB, 'a clone outlives its template');

@@ -96,6 +96,10 @@ my sub secret ($storeid, $key) {
 
 # An undefined value deletes the secret.
 my sub store_secrets ($storeid, %values) {
+	for my $key (grep { defined $values{$_} } sort keys %SECRETS) {
+		die "'$key' must be one line without control characters\n"
+		  if $values{$key} !~ /\A[^[:cntrl:]]+\z/a;
+	}
 	for my $key (grep { exists $values{$_} } keys %SECRETS) {
 		my $file = secret_file($storeid, $key);
 		if (defined $values{$key}) {
@@ -336,7 +340,7 @@ sub free_image ($class, $storeid, $scfg, $volname, @) {
 	my $disks = disks($storeid, $scfg);
 	my $disk = $disks->{$volname} or return;
 	my @views = $disk->{naa} ? grep { index($_, view_name($disk)) == 0 } keys %$disks : ();
-	$client->call(DELETE => resource($storeid, $scfg, $_)) for @views, $volname;
+	$client->delete_disk($disks->{$_}) for @views, $volname;
 	return;
 }
 

@@ -28,7 +28,7 @@ my sub tls_options ($fingerprint) {
 }
 
 # Returns the HTTP status and the decoded body. $path has the segments after /v1.
-my sub request ($self, $method, $path, $body = undef) {
+my sub request ($self, $method, $path, $body = undef, $query = '') {
 	for my $name (@$path) {
 		die "'$name' is not a valid name for Holdfast (at most 64 of A-Z a-z 0-9 . _ -)\n"
 		  if $name !~ /\A[A-Za-z0-9][A-Za-z0-9._-]{0,63}\z/;
@@ -43,12 +43,16 @@ my sub request ($self, $method, $path, $body = undef) {
 		max_redirect => 0,
 		map { $_ => undef } qw(proxy http_proxy https_proxy),
 	);
+
+	# HTTP::Tiny would quote such a token in its error, which goes to logs and to users.
+	die "the token is not one word of ASCII characters\n" if $self->{token} !~ /\A[!-~]+\z/;
 	my %message = (headers => { Authorization => "Bearer $self->{token}" });
 	if ($body) {
 		$message{headers}{'Content-Type'} = 'application/json';
 		$message{content} = encode_json($body);
 	}
-	my $response = $http->request($method, join('/', $origin, 'v1', @$path), \%message);
+	my $url = join('/', $origin, 'v1', @$path) . $query;
+	my $response = $http->request($method, $url, \%message);
 
 	# HTTP::Tiny reports its own errors as status 599.
 	if ($response->{status} == 599) {
@@ -86,6 +90,12 @@ sub create ($self, $path, $body = undef) {
 	my ($status, $answer) = request($self, 'PUT', $path, $body);
 	die "'$path->[-1]' already exists\n" if $status == 200;
 	return checked($status, $answer);
+}
+
+# Deletes a disk from the API's list. A delayed or repeated request spares a newer one of that name.
+sub delete_disk ($self, $disk) {
+	my $query = $disk->{naa} ? "?naa=$disk->{naa}" : '';
+	return checked(request($self, 'DELETE', ['disks', $disk->{name}], undef, $query));
 }
 
 1;

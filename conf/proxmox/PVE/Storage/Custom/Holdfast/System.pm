@@ -39,8 +39,12 @@ sub write_line ($file, $line) {
 # Runs a program silently. The exception has its output but not its arguments, which may be secret.
 sub run (@command) {
 	my @output;
-	my $status = PVE::Tools::run_command(\@command, noerr => 1,
-		logfunc => sub ($line) { push @output, $line });
+
+	# If a caller's alarm goes off, run_command dies with the command line in spite of noerr.
+	my $status = eval {
+		PVE::Tools::run_command(\@command, noerr => 1,
+			logfunc => sub ($line) { push @output, $line });
+	} // die "$command[0] has not finished\n";
 	die "$command[0] failed: " . (join('; ', @output) || "status $status") . "\n" if $status;
 	return;
 }
