@@ -244,6 +244,7 @@ bench: all bench-tools $(B)/tests/tools/odx
 	@B=$(B) tests/bench/rbd.sh
 	@B=$(B) tests/bench/snapshot.sh
 	@$(MAKE) --no-print-directory bench-latency
+	@tests/bench/disks.py $(B)
 	@B=$(B) tests/bench/copy.sh
 bench-latency:
 	@for shard in quick ceph rest kernels; do $(MAKE) --no-print-directory prepare-$$shard || exit; done

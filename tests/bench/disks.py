@@ -5,12 +5,14 @@
     tests/bench/disks.py [BUILD]
 
 Changes are timed as whole runs of `holdfast`. Queries are timed on the control socket, from the
-connection to the parsed answer. The processor time is that of daemon and client together; on a busy
-machine it says more than the other figures. Exits with 1 if an aim is missed.
+connection to the parsed answer. API calls are timed with a new TLS connection each. The processor
+time is that of daemon and client, without holdfast-api. Exits with 1 if an aim is missed.
 """
+import http.client
 import json
 import os
 import socket
+import ssl
 import statistics
 import subprocess
 import sys
@@ -18,15 +20,16 @@ import tempfile
 import time
 
 LUNS, ROUNDS = 1000, 21
+PORT = int(os.environ.get("BENCH_PORT", 13270))
 TARGET = "iqn.2026-11.com.example:bench"
 
 
 def configuration(work):
-    port = int(os.environ.get("BENCH_PORT", 13270))
     luns = "".join(f"      - {{lun: {i}, name: l{i}, path: {work}/l{i}.img, size: 1G}}\n"
                    for i in range(LUNS))
     return (f"state_dir: {work}/state\ncontrol: {work}/sock\n"
-            f"portals: [{{name: net, listen: '127.0.0.1:{port}', group: 1}}]\n"
+            f"portals: [{{name: net, listen: '127.0.0.1:{PORT}', group: 1}}]\n"
+            f"api: {{listen: '127.0.0.1:{PORT + 1}'}}\n"
             f"targets:\n  - name: {TARGET}\n    initiators: ['*']\n    luns:\n{luns}")
 
 
@@ -82,6 +85,36 @@ def measure_all(build, work, daemon):
     return all([measure(daemon, *row) for row in rows])
 
 
+def measure_api(build, work, daemon):
+    token = subprocess.check_output(
+        [f"{build}/holdfast", "--socket", f"{work}/sock", "token", "create", "bench",
+         f"target={TARGET}", f"directory={work}"], text=True, stderr=subprocess.DEVNULL).strip()
+
+    def call(method, path, body=None):
+        connection = http.client.HTTPSConnection("127.0.0.1", PORT + 1, context=tls)
+        connection.request(method, "/v1/" + path, body, {"Authorization": "Bearer " + token})
+        response = connection.getresponse()
+        text = response.read()
+        connection.close()
+        if response.status >= 300:
+            sys.exit(f"{method} {path}: {response.status} {text}")
+
+    rows = [
+        ("API create", 200, lambda i: call("PUT", f"disks/a{i}", b'{"size": 1073741824}')),
+        ("API status", 20, lambda i: call("GET", "status")),
+        ("API list", None, lambda i: call("GET", "disks")),
+    ]
+    with subprocess.Popen([f"{build}/holdfast-api", "--config", f"{work}/c.yaml"],
+                          stderr=subprocess.PIPE, text=True) as server:
+        try:
+            if not any("event=api_ready" in line for line in server.stderr):
+                sys.exit("holdfast-api does not start")
+            tls = ssl.create_default_context(cafile=f"{work}/state/api/certificate.pem")
+            return all([measure(daemon, *row) for row in rows])
+        finally:
+            server.terminate()
+
+
 def main():
     build = sys.argv[1] if len(sys.argv) > 1 else "build"
     with tempfile.TemporaryDirectory() as work:
@@ -91,7 +124,8 @@ def main():
                               stderr=subprocess.DEVNULL) as daemon:
             try:
                 wait_served(work, daemon)
-                return 0 if measure_all(build, work, daemon) else 1
+                met = [part(build, work, daemon) for part in (measure_all, measure_api)]
+                return 0 if all(met) else 1
             finally:
                 daemon.terminate()
 
