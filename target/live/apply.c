@@ -82,8 +82,11 @@ static void tell_maps(const struct plan *p, const struct served *old, const stru
 
 static void queue_disk_jobs(const struct plan *p, const struct served *next)
 {
-	for (unsigned i = 0; i < p->nends; i++)
+	for (unsigned i = 0; i < p->nends; i++) {
+		if (p->ends[i].renamed)
+			opening_renamed(p->ends[i].lu->opening);
 		openers_close(p->ends[i].lu, !p->ends[i].replaced || p->ends[i].renamed);
+	}
 	for (unsigned i = 0; i < p->nluns; i++) {
 		const struct plan_lun *l = &p->luns[i];
 

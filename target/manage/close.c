@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "target/base/completion.h"
+#include "target/config/config_lookup.h"
 #include "target/log/log.h"
 #include "target/loop/rcall.h"
 #include "target/loop/visit.h"
@@ -306,7 +307,10 @@ static bool same_image(const struct config_lun *a, const struct config_lun *b)
 
 bool closing_holds(const struct config_lun *old, const struct config_lun *next)
 {
-	return !strcmp(old->name, next->name) ||
+	const bool renamed = next->uuid_given && old->lun == next->lun &&
+			     config_backing_id(old) == config_backing_id(next);
+
+	return renamed || !strcmp(old->name, next->name) ||
 	       !memcmp(old->uuid, next->uuid, sizeof(old->uuid)) ||
 	       (old->path && next->path && !strcmp(old->path, next->path)) || same_image(old, next);
 }

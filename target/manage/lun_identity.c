@@ -131,13 +131,18 @@ void opening_added(struct opening *o)
 	o->added = config_has_mark(o->l) && !o->l->uuid_given && !o->shared;
 }
 
+void opening_renamed(struct opening *o)
+{
+	o->renamed = true;
+}
+
 static int names_retire(const struct opening *o)
 {
 	char lun[STORE_LUN_MAX + 1];
 
 	snprintf(lun, sizeof(lun), "%s/%s", o->node->name, o->l->name);
 	return identity_retire(daemon_state.state_dir, o->l->uuid, lun,
-			       config_has_mark(o->l) ? 0 : config_backing_id(o->l));
+			       config_has_mark(o->l) || o->renamed ? 0 : config_backing_id(o->l));
 }
 
 int opening_retire_predecessor(struct opening *o, char *err, size_t errlen)

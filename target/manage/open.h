@@ -83,6 +83,8 @@ void opening_added(struct opening *o);
  * number is the last to be assigned again. On a thread that may block.
  */
 void opening_retire(struct opening *o);
+/* Before it is closed: its UUID goes on under another name, so this name never gets it again. */
+void opening_renamed(struct opening *o);
 /* The configuration file with this config_stamp() deletes the LUN. Both: any thread. */
 void opening_set_deleted_by(struct opening *o, uint64_t stamp);
 bool opening_is_deleted_by(const struct opening *o, const struct config *c);

@@ -30,6 +30,7 @@ struct opening {
 	uint8_t uuid[16];
 	uint64_t disk_id;	 /* atomic: opening_disk_id() */
 	uint64_t deleted_by;	 /* atomic: opening_set_deleted_by(); or 0 */
+	bool renamed;		 /* opening_renamed() */
 	struct lu_ident unknown; /* what hosts are told before */
 	bool copy_offload;	 /* atomic: what the last reload asked for; l has what applies */
 	bool journals;		 /* they are open, too */
