@@ -243,9 +243,12 @@ struct host_entry *host_luns_login(const char *target, const char *initiator)
 void host_luns_prune(struct host_entry *e, const uint16_t *luns, unsigned n)
 {
 	unsigned at = 0;
+	bool fresh;
 
 	pthread_mutex_lock(&table.lock);
-	for (unsigned lun = 0; !e->returned && e->sessions == 1 && lun < e->host.ndisks; lun++) {
+	/* Another session may have been lost since this one logged in. */
+	fresh = !e->returned && !e->lost && e->sessions == 1;
+	for (unsigned lun = 0; fresh && lun < e->host.ndisks; lun++) {
 		if (at < n && luns[at] == lun) {
 			at++;
 		} else if (e->host.disks[lun]) {
