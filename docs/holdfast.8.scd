@@ -813,6 +813,11 @@ sets one says so. If it affects an initiator whose name contains "com.microsoft"
 	LUN, was made by *snapshots.create*, or has a clone in Ceph. Clones of a file are
 	independent, and stay.
 
+	A file is not deleted if another LUN needs it, under any name or as a backing file, if it
+	has another LUN's mark, or if another process has locked it. The image of an offline LUN is
+	not deleted while another Ceph client has it open. Holdfast does not know of qcow2 images
+	that are no LUNs.
+
 	It deletes only data that Holdfast created through *lun add*, a reload or *snapshot clone*.
 	Holdfast records that in the file's extended attribute user.holdfast.created, or in the
 	image's metadata key holdfast_created. A copy, a file on a file system without extended
@@ -822,7 +827,9 @@ sets one says so. If it affects an initiator whose name contains "com.microsoft"
 	If the command or the daemon is killed, either the LUN is intact, or it is gone from the
 	configuration file. In the second case the next *lun delete* or *lun add* of that name, or
 	the next start of the daemon, deletes the rest. If deleting takes more than 20 s, the command
-	exits with 1, and the daemon continues (event=lun_purged).
+	exits with 1, and the daemon continues (event=lun_purged). The rest stays if the
+	configuration has the backing store again, or if a host has reserved the LUN meanwhile
+	(event=lun_delete_dropped).
 
 *lun rename* _LUN_ _NEW_
 	Gives a LUN another name, also in the lists of *hosts* and in the *origin* of its clones.

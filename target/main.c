@@ -258,7 +258,7 @@ static int serve(struct config *cfg)
 	}
 	daemon_state.later = true;
 	daemon_state.reopen = reopen_begin;
-	daemon_state.deleted = deletion_commit;
+	daemon_state.reloaded = deletions_reloaded;
 	gateways_start(cfg);
 	err = daemon_build(&daemon_state, cfg);
 	if (!err) {

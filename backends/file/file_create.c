@@ -84,15 +84,35 @@ static int rename_new(const char *from, const char *to)
 	return errno != ENOENT || rename(from, to) ? -errno : 0;
 }
 
-int file_create(const char *path, int flags, uint64_t size, bool preallocate)
+static bool temporary_name(char out[PATH_MAX], const char *path)
 {
 	const int dir = dir_length(path);
+
+	return snprintf(out, PATH_MAX, "%.*s.%.*s.creating", dir, path, NAME_KEPT, path + dir) <
+	       PATH_MAX;
+}
+
+void file_create_abandon(const char *path)
+{
+	char temporary[PATH_MAX];
+	const int fd = temporary_name(temporary, path)
+			       ? open(temporary, O_RDWR | O_NOFOLLOW | O_CLOEXEC)
+			       : -1;
+
+	if (fd < 0)
+		return;
+	if (!temporary_take(fd, temporary))
+		unlink(temporary);
+	close(fd);
+}
+
+int file_create(const char *path, int flags, uint64_t size, bool preallocate)
+{
 	char temporary[PATH_MAX];
 	const char *name = temporary;
 	int fd, err;
 
-	if (snprintf(temporary, sizeof(temporary), "%.*s.%.*s.creating", dir, path, NAME_KEPT,
-		     path + dir) >= (int)sizeof(temporary))
+	if (!temporary_name(temporary, path))
 		return -ENAMETOOLONG;
 	fd = open(temporary, (flags & ~O_DIRECT) | O_CREAT | O_NOFOLLOW, 0600);
 	if (fd < 0)

@@ -16,6 +16,8 @@
  * file; -EEXIST also means that another thread or process is creating it.
  */
 int file_create(const char *path, int flags, uint64_t size, bool preallocate);
+/* Removes the temporary file that a crash has left for path, if there is one. */
+void file_create_abandon(const char *path);
 /* Makes the directory entry of path durable. Returns 0 or -errno. */
 int file_sync_name(const char *path);
 

@@ -53,20 +53,47 @@ int file_created_id(const char *path, char id[FILE_ID_MAX])
 	return strcmp(stored, record) != 0 ? -ENODATA : 0;
 }
 
+/* Returns a descriptor that holds the lock, or -errno. Over NFS that lock needs O_RDWR. */
+static int lock_file(const char *path)
+{
+	int fd = open(path, O_RDWR | O_NOFOLLOW | O_CLOEXEC), err;
+
+	if (fd < 0 && errno == EACCES)
+		fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+	if (fd < 0)
+		return -errno;
+	if (!flock(fd, LOCK_EX | LOCK_NB))
+		return fd;
+	err = -errno;
+	close(fd);
+	return err;
+}
+
+int file_check_unlocked(const char *path)
+{
+	const int fd = lock_file(path);
+
+	if (fd < 0)
+		return fd;
+	close(fd);
+	return 0;
+}
+
 int file_delete(const char *path, const char *id)
 {
 	char found[FILE_ID_MAX] = "";
 	int fd, err = file_created_id(path, found);
 
+	file_create_abandon(path);
 	/* An earlier attempt may not have synced the directory. This fails if that is missing. */
 	if (err == -ENOENT || err == -ENODATA || (!err && strcmp(found, id) != 0))
 		return file_sync_name(path);
 	if (err)
 		return err;
-	fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+	fd = lock_file(path);
 	if (fd < 0)
-		return -errno;
-	err = flock(fd, LOCK_SH | LOCK_NB) || unlink(path) ? -errno : file_sync_name(path);
+		return fd;
+	err = unlink(path) ? -errno : file_sync_name(path);
 	close(fd);
 	return err;
 }

@@ -14,6 +14,8 @@ enum { FILE_ID_MAX = 40 }; /* bytes, with the NUL */
 void file_set_created(int fd);
 /* Gets the ID. Returns 0; -ENODATA: Holdfast did not create it; or another -errno. */
 int file_created_id(const char *path, char id[FILE_ID_MAX]);
+/* Returns 0; -EWOULDBLOCK: somebody has locked the file, if only to read it; or another -errno. */
+int file_check_unlocked(const char *path);
 /*
  * Deletes the file at path durably, if it has this ID. Returns 0, also if the directory has no such
  * file; -EWOULDBLOCK: somebody has locked it; or another -errno.

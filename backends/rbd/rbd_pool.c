@@ -37,6 +37,21 @@ static int check_snapshot(struct rbd_view *v, const struct rbd_snap *snap, char 
 	return -EBUSY;
 }
 
+/* A client that can write to the image watches it, such as another server. A view does not. */
+static int check_unwatched(const struct rbd_view *v, char *why, size_t size)
+{
+	rbd_image_watcher_t watchers[4];
+	size_t n = sizeof(watchers) / sizeof(watchers[0]);
+	const int r = v->ceph->rbd_watchers_list(v->image, watchers, &n);
+
+	if (r >= 0)
+		v->ceph->rbd_watchers_list_cleanup(watchers, n);
+	if (r != -ERANGE && (r < 0 || !n))
+		return r;
+	(void)snprintf(why, size, "another client has its image open (see 'rbd status')");
+	return -EWOULDBLOCK;
+}
+
 /* Closes the view. Returns r. */
 static int finish(struct rbd_view *v, const struct backend_options *o, int r, char *why,
 		  size_t size)
@@ -47,14 +62,16 @@ static int finish(struct rbd_view *v, const struct backend_options *o, int r, ch
 	return r;
 }
 
-int image_check_deletable(const struct backend_options *o, char id[IMAGE_ID_MAX], char *why,
-			  size_t size)
+int image_check_deletable(const struct backend_options *o, bool is_open, char id[IMAGE_ID_MAX],
+			  char *why, size_t size)
 {
 	struct rbd_view v;
 	int r;
 
 	*why = '\0';
 	r = rbd_view_open(&v, o, why, size) ?: check_created(&v);
+	if (!r && !is_open)
+		r = check_unwatched(&v, why, size);
 	for (unsigned i = 0; !r && i < v.n; i++)
 		r = check_snapshot(&v, &v.snaps[i], why, size);
 	memcpy(id, v.image_id, IMAGE_ID_MAX);

@@ -10,10 +10,11 @@
 
 /*
  * Checks that the image can be deleted, and gets its id. -ENODATA: Holdfast did not create it.
- * -EBUSY: a snapshot has a clone, or is protected.
+ * -EBUSY: a snapshot has a clone, or is protected. -EWOULDBLOCK: a client has it open, which is
+ * checked only if this daemon does not.
  */
-int image_check_deletable(const struct backend_options *o, char id[IMAGE_ID_MAX], char *why,
-			  size_t size);
+int image_check_deletable(const struct backend_options *o, bool is_open, char id[IMAGE_ID_MAX],
+			  char *why, size_t size);
 /* Deletes o->image with its snapshots, if it has this id. Also 0 if there is no such image. */
 int image_delete(const struct backend_options *o, const char *id, char *why, size_t size);
 

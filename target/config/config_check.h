@@ -138,6 +138,11 @@ void check_path_lun(struct check *k, unsigned t, unsigned l);
  */
 bool config_overlays_lun(const struct config *c, const struct config_lun *l);
 /*
+ * Whether l needs this file: under any name, or through a loop device; with `chain` also as a
+ * backing file of its qcow2 image, which reads all its tables. Any thread that may block.
+ */
+bool config_lun_needs(const struct config_lun *l, bool chain, dev_t device, ino_t inode);
+/*
  * Whether the disk of l and that of another LUN of c have data in common through a partition or a
  * loop device, which --check refuses. Looks up the paths of all LUNs; any thread that may block.
  */

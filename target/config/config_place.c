@@ -117,6 +117,40 @@ bool config_overlays_lun(const struct config *c, const struct config_lun *l)
 	return found;
 }
 
+static bool path_meets(const char *path, const struct places *places)
+{
+	struct places own;
+	struct stat st;
+	bool same;
+
+	if (stat(path, &st))
+		return false;
+	places_find(&st, &own);
+	return places_meet(&own, places, &same);
+}
+
+bool config_lun_needs(const struct config_lun *l, bool chain, dev_t device, ino_t inode)
+{
+	const struct backend_options o = config_store(l);
+	struct backing_chain *backing;
+	struct tcmu_opened opened;
+	struct places places;
+	char err[256];
+	bool found;
+
+	places_find(&(struct stat){ .st_mode = S_IFREG, .st_dev = device, .st_ino = inode },
+		    &places);
+	found = path_meets(l->path, &places);
+	if (found || !chain || strcmp(l->handler ?: "", "qcow") != 0)
+		return found;
+	backing = must_alloc(1, sizeof(*backing));
+	if (!tcmu_helper_check(&o, &opened, backing, err, sizeof(err)))
+		for (unsigned i = 0; i < backing->n && !found; i++)
+			found = path_meets(backing->files[i].path, &places);
+	free(backing);
+	return found;
+}
+
 bool config_overlaps_lun(const struct config *c, const struct config_lun *l)
 {
 	struct places own, places;

@@ -133,7 +133,8 @@ static json_t *pool_space(const struct backend_options *place, json_t **error)
 		    !strcmp(name, place->pool))
 			space = space_json((uint64_t)stored + avail, stored, avail);
 	if (!space)
-		*error = control_error("failed", NULL, "Ceph reports no pool %.300s", place->pool);
+		*error = control_error("failed", "check the name, and that a Ceph manager runs",
+				       "Ceph reports no pool %.300s", place->pool);
 	json_decref(report);
 	free(text);
 	return space;
@@ -251,7 +252,7 @@ json_t *control_lun_delete(struct control_request *rq)
 	error = check_idle(rq->lu);
 	if (error)
 		return error;
-	if (deletion_prepare(rq->lu, rq->file, rq->dry_run, &e))
+	if (deletion_prepare(rq->lu, rq->file, rq->dry_run, control_job_alive, &e))
 		return control_snapshot_error(&e);
 	if (!rq->dry_run)
 		control_log(rq);

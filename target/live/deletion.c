@@ -16,15 +16,19 @@
 
 #include "backends/file/file_delete.h"
 #include "backends/rbd/rbd_pool.h"
+#include "pr/state.h"
 #include "target/base/hex.h"
 #include "target/config/config_lookup.h"
 #include "target/config/config_read.h"
 #include "target/config/config_text.h"
+#include "target/live/probe.h"
 #include "target/log/log.h"
 #include "target/loop/visit.h"
 #include "target/manage/open.h"
 #include "target/manage/openers.h"
 #include "target/state/identity.h"
+#include "target/state/mark.h"
+#include "target/state/saved.h"
 #include "target/state/state_file.h"
 
 #define PREPARED  ".prepared"
@@ -43,6 +47,14 @@ struct intent {
 	const char *id, *snapshots;
 	struct backend_options store;
 };
+
+/* Atomic. Until then a reload need not wait for state_dir on their account. */
+static bool had_records;
+
+static bool is_name(const char *name)
+{
+	return strlen(name) <= LU_NAME_MAX && text_is_name(name, NULL, 0);
+}
 
 static void record_path(char out[PATH_MAX], const char *name, const char *suffix)
 {
@@ -113,30 +125,94 @@ static int intent_write(const struct lu *lu, uint64_t stamp, const char *id, con
 	if (!len || len >= sizeof(text))
 		return -EINVAL;
 	text[len++] = '\n';
+	__atomic_store_n(&had_records, true, __ATOMIC_RELAXED);
 	(void)snprintf(path, sizeof(path), "%s/deleting", daemon_state.state_dir);
 	err = state_make_dir(path);
 	record_path(path, l->name, PREPARED);
 	return err ?: state_replace(path, text, len) ?: state_sync_dir(path);
 }
 
-/* ---- prepare --------------------------------------------------------------------------------- */
+/* ---- other users of the data ----------------------------------------------------------------- */
 
-/* It was added offline for a clone that has not been completed, so its store may be missing. */
-static bool is_planned(const struct lu *lu, const struct config_lun *l)
+/*
+ * The name of a LUN other than `own` that needs the file at path, or NULL. A disk that hangs ends
+ * the search; then only locks protect the file.
+ */
+static const char *file_user(const char *path, const struct lu *own, void (*alive)(void))
 {
-	return !l->online && !l->size && !lu_identified(lu_known(lu));
+	const struct served *now = served();
+	const char *name = NULL;
+	struct probe *probes;
+	unsigned n = 0, at = 0;
+	struct stat st;
+
+	if (stat(path, &st))
+		return NULL;
+	probes = must_alloc(now->nlus + 1, sizeof(*probes));
+	for (const struct config_target *t = now->cfg->targets;
+	     t < now->cfg->targets + now->cfg->ntargets; t++)
+		for (unsigned i = 0; i < t->nluns; i++, at++) {
+			/* An open image has locked its backing files. */
+			const unsigned chain = backend_busy(now->lus[at]->be) ? PROBE_CHAIN : 0;
+
+			if (t->luns[i].path && now->lus[at] != own)
+				probes[n++] = (struct probe){ .target = t->name,
+							      .l = &t->luns[i],
+							      .questions = PROBE_NEEDS | chain,
+							      .device = st.st_dev,
+							      .inode = st.st_ino };
+		}
+	probes_run(now->cfg, now->cfg, probes, n, alive);
+	for (unsigned i = 0; i < n; i++)
+		if (probes[i].problem)
+			name = probes[i].l->name;
+	free(probes);
+	return name;
 }
 
-static int check_store(const struct config_lun *l, bool planned, char id[FILE_ID_MAX],
+/* For a file that Holdfast created: it may have done so for another LUN. */
+static int check_file_is_own(const struct lu *lu, const char *path, void (*alive)(void),
+			     struct snapshot_error *e)
+{
+	const char *user = file_user(path, lu, alive);
+	struct disk_mark mark;
+	bool copied;
+
+	if (user)
+		return snapshot_fail(e, -EBUSY, "refused", keep_data,
+				     "LUN %s is not deleted: LUN %s needs %s, too", lu->id.name,
+				     user, path);
+	if (!mark_get(path, daemon_state.state_dir, &mark, &copied) &&
+	    memcmp(mark.uuid, lu_known(lu)->uuid, sizeof(mark.uuid)) != 0)
+		return snapshot_fail(e, -EBUSY, "refused", keep_data,
+				     "LUN %s is not deleted: %s is the disk of %s", lu->id.name,
+				     path, mark.lun);
+	if (backend_busy(lu->be) && file_check_unlocked(path) == -EWOULDBLOCK)
+		return snapshot_fail(e, -EBUSY, "refused", keep_data,
+				     "LUN %s is not deleted: another process has locked %s",
+				     lu->id.name, path);
+	return 0;
+}
+
+/* ---- prepare --------------------------------------------------------------------------------- */
+
+/* It is offline and was never served, like an incomplete clone, so its store may be missing. */
+static bool is_planned(const struct lu *lu, const struct config_lun *l)
+{
+	return !l->online && !lu_identified(lu_known(lu));
+}
+
+static int check_store(const struct lu *lu, bool planned, char id[FILE_ID_MAX],
 		       struct snapshot_error *e)
 {
+	const struct config_lun *l = opening_lun(lu->opening);
 	const struct backend_options store = config_store(l);
 	char why[SNAPSHOT_TEXT_MAX] = "";
 	int err = -ENODATA;
 
 	_Static_assert((int)FILE_ID_MAX >= (int)IMAGE_ID_MAX, "id holds both");
 	if (l->image)
-		err = image_check_deletable(&store, id, why, sizeof(why));
+		err = image_check_deletable(&store, !backend_busy(lu->be), id, why, sizeof(why));
 	else if (l->path && !l->handler)
 		err = file_created_id(l->path, id);
 	else if (!l->path && !l->config)
@@ -160,7 +236,8 @@ static int check_store(const struct config_lun *l, bool planned, char id[FILE_ID
 		   : 0;
 }
 
-int deletion_prepare(struct lu *lu, const char *file, bool dry_run, struct snapshot_error *e)
+int deletion_prepare(struct lu *lu, const char *file, bool dry_run, void (*alive)(void),
+		     struct snapshot_error *e)
 {
 	const struct config_lun *l = opening_lun(lu->opening);
 	char id[FILE_ID_MAX] = "", snapshots[SNAPSHOT_PATH_MAX] = "";
@@ -173,7 +250,9 @@ int deletion_prepare(struct lu *lu, const char *file, bool dry_run, struct snaps
 				     "run 'holdfast lun remove' on each gateway, and then 'rbd rm'",
 				     "LUN %s is not deleted: other gateways serve it, too",
 				     l->name);
-	err = check_store(l, planned, id, e);
+	err = check_store(lu, planned, id, e);
+	if (!err && l->path)
+		err = check_file_is_own(lu, l->path, alive, e);
 	if (!err && !planned)
 		err = snapshot_purge_check(lu->snapshots, snapshots, e);
 	if (err)
@@ -227,9 +306,56 @@ static int commit(const char *name, bool drop)
 	return drop && unlink(from) ? -errno : 0;
 }
 
-void deletion_commit(const char *name)
+/* Calls fn with the name of each record. */
+static void records_each(void (*fn)(const char *name))
 {
-	(void)commit(name, false);
+	char path[PATH_MAX];
+	struct dirent *d;
+	DIR *dir;
+
+	record_path(path, "", "");
+	dir = opendir(path);
+	while (dir && (d = readdir(dir))) {
+		char *suffix = strrchr(d->d_name, '.');
+
+		if (!suffix || (strcmp(suffix, PREPARED) != 0 && strcmp(suffix, COMMITTED) != 0))
+			continue;
+		*suffix = '\0';
+		if (is_name(d->d_name))
+			fn(d->d_name);
+	}
+	if (dir)
+		closedir(dir);
+}
+
+static bool is_wanted(const char *name, const struct intent *in)
+{
+	if (!is_configured(NULL, in) && !(in->store.path && file_user(in->store.path, NULL, NULL)))
+		return false;
+	log_warn("event=lun_delete_dropped lun=%s msg=\"the configuration has its backing store or "
+		 "its uuid again, so nothing more is deleted\"",
+		 name);
+	return true;
+}
+
+/* Otherwise the record would delete the data once that LUN is merely removed. */
+static void drop_if_wanted(const char *name)
+{
+	char path[PATH_MAX];
+	struct intent in;
+
+	record_path(path, name, COMMITTED);
+	if (!intent_read(path, &in) && is_wanted(name, &in) && !unlink(path))
+		(void)state_sync_dir(path);
+	json_decref(in.json);
+}
+
+void deletions_reloaded(const char *deleted)
+{
+	if (__atomic_load_n(&had_records, __ATOMIC_RELAXED))
+		records_each(drop_if_wanted);
+	if (deleted)
+		(void)commit(deleted, false);
 }
 
 /* ---- purge ----------------------------------------------------------------------------------- */
@@ -252,6 +378,21 @@ static int purge_data(const struct intent *in, struct snapshot_error *e)
 	return err ? snapshot_io_error(e, err, "delete", in->store.path) : 0;
 }
 
+/* A host can reserve the LUN until it is closed, which is much later if the command was killed. */
+static bool was_reserved(const char *name, const struct intent *in)
+{
+	struct pr_state *saved = saved_look_pr(daemon_state.state_dir, in->uuid);
+	const bool reserved = saved && saved->type;
+
+	free(saved);
+	if (reserved)
+		log_warn(
+			"event=lun_delete_dropped lun=%s msg=\"a host has reserved it since, so it "
+			"is only removed, and %s stays\"",
+			name, in->store.path ?: in->store.image);
+	return reserved;
+}
+
 static int purge(const char *name, const struct intent *in, struct snapshot_error *e)
 {
 	struct visit visit;
@@ -264,14 +405,10 @@ static int purge(const char *name, const struct intent *in, struct snapshot_erro
 		usleep(POLL_US);
 	}
 	visit_begin(&visit);
-	wanted = is_configured(NULL, in);
+	wanted = is_wanted(name, in);
 	visit_end(&visit);
-	if (wanted) {
-		log_warn("event=lun_delete_dropped lun=%s msg=\"the configuration has its backing "
-			 "store or its uuid again, so nothing more is deleted\"",
-			 name);
+	if (wanted || was_reserved(name, in))
 		return 0;
-	}
 	err = purge_data(in, e);
 	if (err)
 		return err;
@@ -306,8 +443,12 @@ static int complete(const char *name, bool drop, struct snapshot_error *e)
 	json_decref(in.json);
 	if (r < 0)
 		return r;
-	/* If a crash brings the record back, nothing is left for it to delete. */
-	return unlink(path) ? snapshot_io_error(e, -errno, "remove", path) : r;
+	if (unlink(path) && errno != ENOENT)
+		return snapshot_io_error(e, -errno, "remove", path);
+	/* A crash may bring the record back only if nothing is left for it to delete. */
+	if (!r)
+		(void)state_sync_dir(path);
+	return r;
 }
 
 /* ---- threads --------------------------------------------------------------------------------- */
@@ -382,11 +523,6 @@ static struct attempt *attempt_get(const char *name, bool drop)
 	return a;
 }
 
-static bool is_name(const char *name)
-{
-	return strlen(name) <= LU_NAME_MAX && text_is_name(name, NULL, 0);
-}
-
 int deletion_purge(const char *name, void (*alive)(void), struct snapshot_error *e)
 {
 	const uint64_t until = reactor_now_ms() + WAIT_MS;
@@ -417,25 +553,15 @@ int deletion_purge(const char *name, void (*alive)(void), struct snapshot_error 
 	return r;
 }
 
+static void resume(const char *name)
+{
+	__atomic_store_n(&had_records, true, __ATOMIC_RELAXED);
+	attempt_put(attempt_get(name, false));
+}
+
 static void resume_main(void *unused)
 {
-	char path[PATH_MAX];
-	struct dirent *d;
-	DIR *dir;
-
-	record_path(path, "", "");
-	dir = opendir(path);
-	while (dir && (d = readdir(dir))) {
-		char *suffix = strrchr(d->d_name, '.');
-
-		if (!suffix || (strcmp(suffix, PREPARED) != 0 && strcmp(suffix, COMMITTED) != 0))
-			continue;
-		*suffix = '\0';
-		if (is_name(d->d_name))
-			attempt_put(attempt_get(d->d_name, false));
-	}
-	if (dir)
-		closedir(dir);
+	records_each(resume);
 }
 
 void deletions_init(void)

@@ -7,7 +7,8 @@
  * 2. Commit. The daemon serves that very file, after a reload or a start, and renames the record to
  *    NAME.committed. No other file commits it, so a later `lun remove` never destroys data.
  * 3. Purge. Snapshots, data, saved state and identity are removed, and then the record. The next
- *    start, or the next request for that name, repeats this step.
+ *    start, or the next request for that name, repeats this step. Nothing is removed if the LUN was
+ *    reserved in the end, or if the configuration has its data again.
  *
  * Format 1 of the record is a JSON object of strings, but for "version":
  *
@@ -27,12 +28,16 @@
 #include "target/snapshot/snapshot.h"
 
 /*
- * Step 1. file: the staged configuration. With dry_run nothing is written. Returns 0 or -errno, and
- * fills in e.
+ * Step 1. file: the staged configuration. With dry_run nothing is written. alive is called while it
+ * waits. Returns 0 or -errno, and fills in e.
  */
-int deletion_prepare(struct lu *lu, const char *file, bool dry_run, struct snapshot_error *e);
-/* Step 2, after a reload has removed the LUN. A failure is left to deletion_purge(). */
-void deletion_commit(const char *name);
+int deletion_prepare(struct lu *lu, const char *file, bool dry_run, void (*alive)(void),
+		     struct snapshot_error *e);
+/*
+ * After each reload. Drops the records whose data is configured again. Step 2 for the LUN that the
+ * reload has deleted, or NULL; a failure is left to deletion_purge().
+ */
+void deletions_reloaded(const char *deleted);
 /*
  * Steps 2 and 3, on a thread that outlives the call if necessary. Drops a record that can no longer
  * be committed. alive is called while it waits. Returns 1; 0 if no deletion of this name was

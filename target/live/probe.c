@@ -94,6 +94,9 @@ void probe_answer(const struct config *cfg, struct probe *p)
 	if (p->questions & PROBE_OVERLAP && config_overlaps_lun(cfg, p->l))
 		p->problem = "has data in common with another LUN: one is a partition or a loop "
 			     "device of the other (expected a different disk)";
+	if (p->questions & PROBE_NEEDS &&
+	    config_lun_needs(p->l, p->questions & PROBE_CHAIN, p->device, p->inode))
+		p->problem = "needs the file";
 	if (p->questions & PROBE_MARK && p->l->path) {
 		const bool marked = !mark_get(p->l->path, tie.state_dir, &mark, &copied) &&
 				    !memcmp(mark.uuid, p->facts.uuid, sizeof(mark.uuid));

@@ -17,6 +17,8 @@ enum probe_question {
 	PROBE_BACKING = 1 << 5, /* the file that it locks; whether a backing file is a LUN; slow */
 	PROBE_OVERLAP = 1 << 6, /* whether it has data in common with another LUN; slow */
 	PROBE_ONLINE = 1 << 7,	/* no question: it is offline now, and would be online */
+	PROBE_NEEDS = 1 << 8,	/* whether it needs the file of `device` and `inode` */
+	PROBE_CHAIN = 1 << 9,	/* with PROBE_NEEDS: also as a backing file; slow */
 };
 
 struct probe {

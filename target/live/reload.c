@@ -255,8 +255,8 @@ static void carry_out(struct reload *r, const struct plan *p, struct served *nex
 	standby_reloaded(next->cfg); /* only now, when images have been created and enlarged */
 	renew_record_luns();
 	visit_begin(r->visit);
-	if (deleted)
-		daemon_state.deleted(deleted);
+	if (daemon_state.reloaded)
+		daemon_state.reloaded(deleted);
 	unserved_put(p, json_object_get(r->result, "unserved"), warnings);
 	portals_put(warnings);
 	unfinished_put(p, unfinished);

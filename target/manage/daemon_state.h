@@ -39,8 +39,8 @@ struct daemon {
 	 * if several gateways serve LUNs.
 	 */
 	void (*cut)(const struct lu *lu);
-	/* A reload has removed a LUN for `lun delete`: deletion_commit() of live/deletion.h. */
-	void (*deleted)(const char *name);
+	/* deletions_reloaded() of live/deletion.h, or NULL. */
+	void (*reloaded)(const char *deleted);
 };
 extern struct daemon daemon_state;
 extern const struct served served_nothing; /* before the start, and after the end */

@@ -73,6 +73,15 @@ hf() { timeout 90 "$D/holdfast" --socket "$S" "$@" > "$out" 2> "$err"; rc=$?; }
 says() { [ "$rc" = "$1" ] && grep -qF -- "$2" "$err"; }
 shows() { [ "$rc" = 0 ] && grep -qE -- "$1" "$out"; }
 json() { [ "$rc" = 0 ] && jq_true "$1" < "$out"; }
+# request JSON: $out gets the answer of the control socket.
+request() {
+	python3 -c 'import socket, sys
+s = socket.socket(socket.AF_UNIX)
+s.connect(sys.argv[1])
+s.sendall(sys.argv[2].encode() + b"\n")
+print(s.makefile().readline())' "$S" "$1" > "$out"
+	rc=$?
+}
 
 # ---- ports and daemons ---------------------------------------------------------------------------
 . tests/ports.sh

@@ -61,15 +61,6 @@ only_keep() {
 	} > "$err"
 	[ ! -s "$err" ]
 }
-# request JSON: $out gets the answer of the control socket.
-request() {
-	python3 -c 'import socket, sys
-s = socket.socket(socket.AF_UNIX)
-s.connect(sys.argv[1])
-s.sendall(sys.argv[2].encode() + b"\n")
-print(s.makefile().readline())' "$S" "$1" > "$out"
-	rc=$?
-}
 # types TEXT ARGUMENT...: runs the command with a terminal as its input.
 types() {
 	timeout 90 python3 -c 'import os, pty, subprocess, sys
@@ -174,6 +165,70 @@ guards() {
 	step "a path is no name" json '.result.purged == false'
 }
 
+# Files that are not this LUN's alone.
+sharing() {
+	local holdfastd=$B/holdfastd # it finds holdfast-tcmu
+	serve
+	add a
+	does snapshot create a s
+	does lun offline a
+	ln -s a.img "$DATA/link.img"
+	does lun add "$T" link path=link.img readonly=on online=off
+	step "another LUN has it under another name" refuses "LUN link needs" lun delete a --force
+	does lun remove link --force
+	exec 8< "$DATA/a.img" && flock -s 8
+	step "another process reads it" refuses "is not deleted: another process" lun delete a --force
+	exec 8<&-
+	set_up qemu-img create -f qcow2 -F raw -b a.img "$DATA/top.qcow2"
+	step "it gets an overlay" does lun add "$T" top backend=tcmu handler=qcow config=top.qcow2
+	step "which keeps it" refuses "is not deleted" lun delete a --force
+	does lun offline top
+	step "also when that is offline" refuses "LUN top needs" lun delete a --force
+	does lun remove top --force
+	step "without them it is deleted" does lun delete a --force
+
+	add a && add b
+	does lun remove b --force
+	mv "$DATA/b.img" "$DATA/a.img"
+	step "the file of another LUN in its place" refuses "is the disk of $T/b" lun delete a --force
+
+	add never online=off
+	touch "$DATA/.never.img.creating"
+	step "a LUN whose creation was interrupted is deleted" does lun delete never --force
+	step "with its temporary file" [ ! -e "$DATA/.never.img.creating" ]
+}
+
+# A deletion is interrupted, and then overtaken.
+overtaken() {
+	local path n
+	serve
+	for path in a.img "$DATA/../data/a.img"; do
+		login one
+		step "$path: a disk" doomed
+		echo "1 fail" > "$MOCK_STEPS"
+		step "$path: its deletion fails" refuses "is not complete" lun delete a --force
+		echo "      - {lun: 99, name: a, path: $path}" >> "$F"
+		step "$path: an editor brings it back" does reload --force
+		step "$path: it is removed" does lun remove a --force
+		step "$path: no deletion is pending" refuses "has no LUN a" lun delete a --force
+		step "$path: it returns" add a
+		step "$path: with its data" reads "$s" "$(field a lun)" 07
+		does lun delete a --force
+		serve
+	done
+
+	login one
+	doomed
+	for ((n = 7; n < 20; n++)); do in_file && killed_at $n lun delete a --force; done
+	n=$(field a lun)
+	status_is 00 register "$s" "$n" 1
+	step "a host reserves a LUN that only the daemon still has" status_is 00 reserve "$s" "$n" 1 1
+	restart TERM
+	step "the start drops the deletion" logs "event=lun_delete_dropped lun=a"
+	step "and the LUN can return" add a
+	step "with its reservation" [ "$(field a pr.type)" = 1 ]
+}
+
 renaming() {
 	local naa one
 	serve 'hosts: [{name: one, luns: [a, keep]}, {name: two, luns: [{name: a, lun: 5}]}]' \
@@ -219,6 +274,12 @@ renaming() {
 	does snapshot create keep s
 	does snapshot clone keep@s clone --force
 	step "a host that sees a clone and its origin needs no new confirmation" does lun rename clone c
+
+	does lun add "$T" m backend=memory size=1M
+	does lun rename m n --force
+	step "a LUN without a file is served at once under its new name" [ "$(field n state)" = ready ]
+	step "its old name is used again" does lun add "$T" m backend=memory size=1M
+	step "for another disk" [ "$(field m naa)" != "$(field n naa)" ]
 }
 
 killed_at() { python3 tests/daemon/control_proxy.py "$S" "$1" "$D/holdfast" "${@:2}" > "$out" 2> "$err"; }

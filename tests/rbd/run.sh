@@ -111,6 +111,43 @@ ok "removing a LUN leaves its image" grep -q 'grows is left as it is' "$out" "$e
 rbd resize --size 16M rbd/grows
 ok "hosts see that an image has grown" soon size_is grows $((16 << 20))
 
+# ---- lun show, resize and delete; the space of a pool ----------------------------------------------
+does() { hf "$@" < /dev/null; [ $rc = 0 ]; }
+refuses() { hf "${@:2}" < /dev/null; says 1 "$1"; } # TEXT ARGUMENT...
+add() { does lun add "$IQN:ceph" "$1" backend=rbd user=holdfast ceph_conf="$ceph_conf" image="$1" size=8M; }
+no_image() { rbd ls && ! grep -qx "$1" "$out"; }
+ok "an image is created" add doomed
+hf lun show doomed
+ok "lun show names it" shows 'rbd/doomed'
+ok "it grows by a size" does lun resize doomed +4M
+rbd info --format json rbd/doomed
+ok "in Ceph, too" json ".size == $((12 << 20))"
+ok "an image that existed is not deleted" refuses "no record that Holdfast created" lun delete grows --force
+rbd cp --no-progress rbd/doomed rbd/copy
+ok "a copy is served" does lun add "$IQN:ceph" copy backend=rbd user=holdfast ceph_conf="$ceph_conf" image=copy
+ok "but not deleted" refuses "no record that Holdfast created" lun delete copy --force
+does lun remove copy --force
+ok "a snapshot" does snapshot create doomed s
+ok "and its clone" does snapshot clone doomed@s child --force
+ok "which keeps the image" refuses "is a clone of it" lun delete doomed --force
+ok "the clone is deleted" does lun delete child --force
+ok "with its image" no_image child
+ok "the LUN is renamed" does lun rename doomed old
+ok "and taken offline" does lun offline old
+watched() { rbd status --format json rbd/doomed && json ".watchers | length == $1"; }
+exec 8> >(command rbd -c "$ceph_conf" watch rbd/doomed > /dev/null 2>&1)
+ok "another client opens its image" soon watched 1
+ok "which keeps it" refuses "another client has its image open" lun delete old --force
+exec 8>&-
+ok "that client ends" soon watched 0
+ok "without that it is deleted" does lun delete old --force
+ok "with its image and snapshot" no_image doomed
+ok "its name is free" add doomed
+ok "a LUN that is online is deleted" does lun delete doomed --force
+ok "with its image" no_image doomed
+request "{\"cmd\": \"lun space\", \"pool\": \"rbd\", \"user\": \"holdfast\", \"ceph_conf\": \"$ceph_conf\"}"
+ok "a pool's space needs a manager, which this cluster lacks" json '.hint | test("Ceph manager")'
+
 # What was acknowledged survives a daemon that is killed, and the next one need not wait for Ceph to notice.
 ok "the image is served" soon state_is account ready
 ok "a program that keeps account" gcc -O1 -o "$D/stamp" tests/cluster/stamp-iscsi.c tests/cluster/stamp.c -liscsi
