@@ -111,6 +111,12 @@ deleting() {
 
 	step "a session that saw the old disk keeps its number from coming back" \
 		refuses "logged in" lun add "$T/$number" n path=n.img size=1M --force
+	hosts_stop
+	soon sessions 0
+	hosts_start
+	login one
+	step "so does a host that returns without a logout" \
+		refuses "logged in" lun add "$T/$number" n path=n.img size=1M --force
 	tell logout "$s"
 	soon sessions 0
 	login one
@@ -156,7 +162,10 @@ guards() {
 	step "and is no disk to delete" refuses "$foreign" lun delete view --force
 	does lun remove view --force
 	echo notes > "$DATA/a.img.snapshots/notes.img"
+	does snapshot create keep k
+	cp "$DATA"/keep.img.snapshots/k.* "$DATA/a.img.snapshots"
 	step "then it is deleted" does lun delete a --force
+	step "but not another LUN's snapshot" rm "$DATA"/a.img.snapshots/k.{img,record}
 	step "but not a foreign file among its snapshots" [ "$(ls "$DATA/a.img.snapshots")" = notes.img ]
 	login two
 	says_to "$s" 0 $READ
@@ -227,6 +236,31 @@ overtaken() {
 	step "the start drops the deletion" logs "event=lun_delete_dropped lun=a"
 	step "and the LUN can return" add a
 	step "with its reservation" [ "$(field a pr.type)" = 1 ]
+
+	serve
+	login one
+	doomed
+	echo "1 fail" > "$MOCK_STEPS"
+	hf lun delete a --force
+	echo "      - {lun: 99, name: a, path: a.img}" >> "$F"
+	restart TERM
+	step "a start with a restored file drops it, too" logs "event=lun_delete_dropped lun=a"
+
+	serve '' "{lun: 1, name: a, path: a.img, size: 1M, filters: \"fault:op=write,hang,while=$D/hang\"}"
+	login one
+	status_is 00 fill "$s" 1 0 512 7
+	for ((n = 7; n < 20; n++)); do in_file && killed_at $n lun delete a --force; done
+	touch "$D/hang"
+	tell write "$s" 1 512 '&'
+	soon eval "[ \"\$(field a tasks)\" = 1 ]"
+	step "the next command does not complete it during I/O" refuses "has not applied" lun offline keep
+	rm "$D/hang"
+
+	serve
+	add a
+	for ((n = 7; n < 20; n++)); do in_file && killed_at $n lun delete a --force; done
+	echo "      - {lun: 99, name: edit, backend: memory, size: 1M}" >> "$F"
+	step "nor does it apply a later edit" refuses "has not applied" lun offline keep
 }
 
 renaming() {
@@ -416,6 +450,9 @@ ceph() {
 	step "without one it is" does lun delete b --force
 	step "with its snapshot" [ -z "$(find "$C" -name 'image.a*')" ]
 	truncate -s 1M "$C/image.stored"
+	intent image.committed 0
+	does lun delete image
+	step "a record of another image of that name deletes nothing" [ -e "$C/image.stored" ]
 	intent image.committed "$(printf %x "$(stat -c %i "$C/image.stored")")"
 	step "a stored deletion is completed" does lun delete image
 	step "and its image is gone" [ ! -e "$C/image.stored" ]
