@@ -156,7 +156,7 @@ const struct config_target *control_target_find(const struct config *cfg, const 
 {
 	const int at = target_name_find(text, len, target_name_at, cfg, cfg ? cfg->ntargets : 0);
 
-	if (at >= 0)
+	if (cfg && at >= 0)
 		return &cfg->targets[at];
 	*error = control_error("not_found", "'holdfast target list' shows the targets",
 			       at == TARGET_AMBIGUOUS
