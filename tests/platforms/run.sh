@@ -63,6 +63,7 @@ debian() {
 	# This root has none of the libraries, so the packages must depend on them.
 	mkdir "$server/src"
 	cp "$builder"/src/build/deb/*.deb "$server/src"
+	rm "$server"/src/holdfast-proxmox_*.deb	# it depends on Proxmox VE, which Debian does not have
 	cp -a "$builder/var/lib/apt/lists" "$server/var/lib/apt"
 	must "the packages are installed" root_run "$server" 'apt-get -qy install ./*.deb'
 	is "holdfast-doctor starts" root_run "$server" 'holdfast doctor --list'
