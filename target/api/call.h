@@ -38,6 +38,8 @@ call_fn call_snapshot_list, call_snapshot_create, call_snapshot_delete, call_rol
 
 /* Takes over a request of the control protocol. Returns its result as a new reference. */
 json_t *call_ask(struct call *c, json_t *rq);
+/* Returns a LUN's entry in "snapshot list" as a new reference. */
+json_t *call_snapshots_of(struct call *c, const char *lun);
 /* Forgets the error if it is of this kind. Returns whether no error is left. */
 bool call_tolerate(struct call *c, enum txn_error_kind kind);
 /* A member of an object that is a size or a count; 0 if there is none. */
@@ -105,8 +107,6 @@ bool call_space(struct call *c, struct call_space *s);
 /* Whether the quota allows so many more bytes. */
 bool call_check_quota(struct call *c, uint64_t more);
 
-enum { CALL_SIZE_TEXT_MAX = 32 };
-/* Writes an exact size for the configuration, with a unit if possible. Returns `text`. */
-const char *call_size_text(uint64_t bytes, char text[CALL_SIZE_TEXT_MAX]);
+enum { CALL_SIZE_TEXT_MAX = 32 }; /* bytes for a size as text */
 
 #endif

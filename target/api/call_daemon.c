@@ -28,6 +28,13 @@ json_t *call_ask(struct call *c, json_t *rq)
 	return txn_request(&t, rq, &c->error);
 }
 
+json_t *call_snapshots_of(struct call *c, const char *lun)
+{
+	struct txn t = { .options = options_of(c) };
+
+	return txn_request_lun(&t, "snapshot list", lun, &c->error);
+}
+
 bool call_tolerate(struct call *c, enum txn_error_kind kind)
 {
 	if (c->error.kind == kind)
@@ -106,11 +113,8 @@ json_t *call_await_jobs(struct call *c, const char *lun)
 	uint64_t waited_us = 0;
 
 	do {
-		json_t *result =
-			call_ask(c, json_pack("{s:s, s:s}", "cmd", "snapshot list", "lun", lun));
-		json_t *entry = json_incref(json_array_get(json_object_get(result, "luns"), 0));
+		json_t *entry = call_snapshots_of(c, lun);
 
-		json_decref(result);
 		if (!json_is_true(json_object_get(json_object_get(entry, "summary"), "running")))
 			return entry;
 		json_decref(entry);

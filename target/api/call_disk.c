@@ -7,6 +7,7 @@
 #include "target/base/json.h"
 #include "target/base/min.h"
 #include "target/base/size_text.h"
+#include "target/config/config_schema.h"
 #include "target/txn/txn_request.h"
 
 /* ---- reading --------------------------------------------------------------------------------- */
@@ -106,7 +107,7 @@ static bool edit_end_grow(struct call *c, struct txn *t, void *has)
 	if (d.size != *(uint64_t *)has)
 		return txn_fail_advice(&c->error, TXN_TIMEOUT, "repeat the call later",
 				       "disk %s has not grown yet", c->disk);
-	return txn_lun_resize(t, c->disk, call_size_text(d.size, size));
+	return txn_lun_resize(t, c->disk, schema_size_text(d.size, size, sizeof(size)));
 }
 
 json_t *call_grow(struct call *c)

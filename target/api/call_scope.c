@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Part of call.h: which LUNs are a token's disks, what the API says about them, and the quota. */
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -243,11 +242,4 @@ bool call_check_quota(struct call *c, uint64_t more)
 			size_text(more, text[0], sizeof(text[0])), c->token->name,
 			size_text(s.provisioned, text[1], sizeof(text[1])),
 			size_text(quota, text[2], sizeof(text[2])));
-}
-
-const char *call_size_text(uint64_t bytes, char text[CALL_SIZE_TEXT_MAX])
-{
-	if (strchr(size_text(bytes, text, CALL_SIZE_TEXT_MAX), '.') || bytes >> 50)
-		(void)snprintf(text, CALL_SIZE_TEXT_MAX, "%" PRIu64, bytes);
-	return text;
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "target/api/call.h"
+#include "target/config/config_schema.h"
 #include "target/snapshot/snapshot.h"
 #include "target/txn/txn_request.h"
 
@@ -62,21 +63,19 @@ static bool run_job(struct call *c, json_t *rq)
 
 json_t *call_snapshot_list(struct call *c)
 {
-	json_t *result, *list, *s;
+	json_t *entry, *list, *s;
 	struct call_disk d;
 	size_t i;
 
 	if (!call_own_disk(c, c->disk, &d))
 		return NULL;
-	result = call_ask(c, json_pack("{s:s, s:s}", "cmd", "snapshot list", "lun", c->disk));
-	if (!result)
+	entry = call_snapshots_of(c, c->disk);
+	if (!entry)
 		return NULL;
 	list = json_array();
-	json_array_foreach(
-		json_object_get(json_array_get(json_object_get(result, "luns"), 0), "snapshots"), i,
-		s)
+	json_array_foreach(json_object_get(entry, "snapshots"), i, s)
 		json_array_append_new(list, snapshot_json(s));
-	json_decref(result);
+	json_decref(entry);
 	return json_pack("{s:o}", "snapshots", list);
 }
 
@@ -253,7 +252,7 @@ static bool edit_finish_clone(struct call *c, struct txn *t, void *clone)
 	char size[CALL_SIZE_TEXT_MAX];
 
 	return check_same_clone(c, k) &&
-	       txn_lun_finish_clone(t, c->new_name, call_size_text(k->size, size));
+	       txn_lun_finish_clone(t, c->new_name, schema_size_text(k->size, size, sizeof(size)));
 }
 
 static bool edit_drop_clone(struct call *c, struct txn *t, void *clone)

@@ -116,13 +116,12 @@ static int parse_command(struct cli *cli, int argc, char **argv)
 		cli_usage(stderr);
 		return EXIT_USAGE;
 	}
-	for (unsigned i = 0; cli_cmds[i].name && !cli->cmd; i++)
-		if (cli_words_typed(&cli_cmds[i], argc, argv, &words) == words)
-			cli->cmd = &cli_cmds[i];
+	cli->cmd = cli_find(argc, argv);
 	if (!cli->cmd || cli->cmd->main) {
 		cli_unknown(argc, argv);
 		return EXIT_USAGE;
 	}
+	cli_words_typed(cli->cmd, argc, argv, &words);
 	argc -= (int)words;
 	argv += words;
 	if (cli->cmd->args)

@@ -145,7 +145,7 @@ static const struct schema *schema_of(const struct cli_cmd *c)
 		return config_lun_schema();
 	if (!strncmp(c->name, "target ", 7))
 		return config_target_schema();
-	return strncmp(c->name, "host ", 5) ? NULL : schema_find(&config_schema, "hosts")->sub;
+	return strncmp(c->name, "host ", 5) ? NULL : config_host_schema();
 }
 
 static void offer_keys(struct line *l, const struct schema *s)

@@ -132,20 +132,21 @@ struct mapping {
 static bool find_mapping(struct txn *t, const char *name, struct mapping *m)
 {
 	const struct doc *d = &t->edit.doc;
-	const yaml_node_t *hosts, *luns;
+	const yaml_node_t *hosts;
 	struct txn_lun l;
 
 	if (!txn_find_lun(t, name, &l))
 		return false;
 	hosts = doc_get(d, l.target, "hosts");
 	for (unsigned i = 0; i < doc_count(hosts); i++) {
-		m->host = doc_item(d, hosts, i);
-		luns = doc_get(d, m->host, "luns");
-		for (m->at = 0; m->at < doc_count(luns); m->at++) {
-			m->item = doc_item(d, luns, m->at);
-			if (same(doc_text(m->item) ?: txn_text(t, m->item, "name"), name))
-				return true;
-		}
+		const yaml_node_t *host = doc_item(d, hosts, i);
+		const int at = txn_position(t, host, "luns", name);
+
+		if (at < 0)
+			continue;
+		*m = (struct mapping){ host, doc_item(d, doc_get(d, host, "luns"), (unsigned)at),
+				       (unsigned)at };
+		return true;
 	}
 	return false;
 }
