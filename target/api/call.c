@@ -98,9 +98,7 @@ static const struct route *find_route(struct call *c, const struct api_request *
 
 static bool check_name(struct call *c, const char *name, const char *of)
 {
-	char why[128];
-
-	return !name || (strlen(name) <= LU_NAME_MAX && text_is_name(name, why, sizeof(why))) ||
+	return !name || text_is_lun_name(name) ||
 	       txn_fail(&c->error, TXN_BAD_ARGUMENT,
 			"the name of the %s is not valid (expected 1 to %d letters, digits, '.', "
 			"'_' and '-', first a letter or digit)",

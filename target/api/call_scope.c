@@ -26,11 +26,6 @@ struct txn_place call_place(const struct call *c)
 
 /* ---- disks ----------------------------------------------------------------------------------- */
 
-static bool member_is(const json_t *object, const char *member, const char *text)
-{
-	return !strcmp(txn_string(object, member), text);
-}
-
 /* The entry of a LUN in the brief list, as a new reference; NULL if there is none, or an error. */
 static json_t *brief_entry(struct call *c, const char *name)
 {
@@ -53,7 +48,7 @@ bool call_look_up(struct call *c, const char *name, struct call_disk *d)
 		const char *dot = *c->token->directory ? strrchr(store, '.') : NULL;
 
 		d->size = call_number(lun, "size");
-		d->ready = member_is(lun, "state", "ready");
+		d->ready = txn_string_is(lun, "state", "ready");
 		d->snapshots = (unsigned)call_number(lun, "snapshots");
 		(void)snprintf(d->naa, sizeof(d->naa), "%s", txn_string(lun, "naa"));
 		(void)snprintf(d->store, sizeof(d->store), "%.*s", dot ? (int)(dot - store) : -1,
@@ -108,7 +103,7 @@ static json_t *named(json_t *list, const char *name)
 	size_t i;
 
 	json_array_foreach(list, i, item)
-		if (member_is(item, "name", name))
+		if (txn_string_is(item, "name", name))
 			return item;
 	return NULL;
 }

@@ -247,24 +247,19 @@ bool api_token_verify(const char *state_dir, const char *text, struct api_token 
 	return !CRYPTO_memcmp(stored, given, sizeof(given));
 }
 
-static bool member_is(const json_t *object, const char *member, const char *text)
-{
-	return !strcmp(txn_string(object, member), text);
-}
-
 const char *api_token_store(const struct api_token *k, const json_t *lun)
 {
 	const char *path = txn_string(lun, "path"), *slash = strrchr(path, '/');
 	const size_t len = strlen(k->directory);
 
-	if (!member_is(lun, "target", k->target) || member_is(lun, "type", "witness"))
+	if (!txn_string_is(lun, "target", k->target) || txn_string_is(lun, "type", "witness"))
 		return NULL;
 	if (len)
 		return slash && (size_t)(slash - path) == len && !memcmp(path, k->directory, len)
 			       ? slash + 1
 			       : NULL;
-	if (!member_is(lun, "pool", k->pool) || !member_is(lun, "namespace", "") ||
-	    !member_is(lun, "ceph_conf", *k->ceph_conf ? k->ceph_conf : CONFIG_CEPH_CONF))
+	if (!txn_string_is(lun, "pool", k->pool) || !txn_string_is(lun, "namespace", "") ||
+	    !txn_string_is(lun, "ceph_conf", *k->ceph_conf ? k->ceph_conf : CONFIG_CEPH_CONF))
 		return NULL;
 	return txn_string(lun, "image");
 }

@@ -298,6 +298,15 @@ bool text_is_address(const char *text, char *why, size_t size)
 	       text_number(colon + 1, &number) && number >= 1 && number <= 65535;
 }
 
+int text_of_network(const struct login_network *n, char text[INET6_ADDRSTRLEN])
+{
+	static const uint8_t mapped[12] = { [10] = 0xff, 0xff };
+	const bool ipv4 = n->bits >= 96 && !memcmp(n->address, mapped, sizeof(mapped));
+
+	inet_ntop(ipv4 ? AF_INET : AF_INET6, n->address + (ipv4 ? 12 : 0), text, INET6_ADDRSTRLEN);
+	return n->bits - (ipv4 ? 96 : 0);
+}
+
 bool text_is_absolute(const char *text, char *why, size_t size)
 {
 	return *text == '/';
@@ -310,6 +319,11 @@ bool text_is_name(const char *text, char *why, size_t size)
 		    (p == text || !strchr("._-", *p)))
 			return false;
 	return *text;
+}
+
+bool text_is_lun_name(const char *text)
+{
+	return strlen(text) <= LU_NAME_MAX && text_is_name(text, NULL, 0);
 }
 
 /*

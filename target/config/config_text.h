@@ -6,6 +6,7 @@
 #ifndef TARGET_CONFIG_TEXT_H
 #define TARGET_CONFIG_TEXT_H
 
+#include <netinet/in.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -59,6 +60,10 @@ bool text_listen(const char *text, char host[TEXT_HOST_MAX], uint16_t *port);
  * and writes to why what to write instead.
  */
 bool text_network(const char *text, struct login_network *out, char *why, size_t size);
+/* Writes the address of a network. Returns the length of its prefix in the terms of its family. */
+int text_of_network(const struct login_network *n, char text[INET6_ADDRSTRLEN]);
+/* As text_is_name(), and at most LU_NAME_MAX bytes. */
+bool text_is_lun_name(const char *text);
 
 /*
  * Checks of the type schema_check. They return true, or false with the reason in why ("" if there

@@ -3,13 +3,13 @@
  * Commands that show the configuration in force: targets, hosts, portals, and who sees which LUN.
  * The members of their results are the keys of holdfast.yaml(5), without secrets.
  */
-#include <arpa/inet.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "target/base/lun_name.h"
 #include "target/config/config_lookup.h"
 #include "target/config/config_schema.h"
+#include "target/config/config_text.h"
 #include "target/control/control_rq.h"
 #include "target/iscsi/name.h"
 #include "target/net/net.h"
@@ -37,12 +37,10 @@ static json_t *word_json(const struct schema_key *k, const void *field)
 
 static json_t *network_json(const struct login_network *n)
 {
-	static const uint8_t mapped[12] = { [10] = 0xff, [11] = 0xff };
-	const bool ipv4 = n->bits >= 96 && !memcmp(n->address, mapped, sizeof(mapped));
 	char text[INET6_ADDRSTRLEN];
+	const int bits = text_of_network(n, text);
 
-	inet_ntop(ipv4 ? AF_INET : AF_INET6, n->address + (ipv4 ? 12 : 0), text, sizeof(text));
-	return json_sprintf("%s/%d", text, n->bits - (ipv4 ? 96 : 0));
+	return json_sprintf("%s/%d", text, bits);
 }
 
 static json_t *value_json(const struct schema_key *k, const char *section);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/init/plan.h"
 
-#include <arpa/inet.h>
 #include <assert.h>
 #include <ctype.h>
 #include <ifaddrs.h>
@@ -120,16 +119,6 @@ static bool address_of(const struct ifaddrs *i, struct login_network *out)
 	return true;
 }
 
-/* Writes an address as text. Returns the length of the prefix in the terms of its family. */
-static int address_text(const struct login_network *n, char text[INET6_ADDRSTRLEN])
-{
-	static const uint8_t mapped[12] = { [10] = 0xff, 0xff };
-	const bool ipv4 = !memcmp(n->address, mapped, sizeof(mapped));
-
-	inet_ntop(ipv4 ? AF_INET : AF_INET6, n->address + (ipv4 ? 12 : 0), text, INET6_ADDRSTRLEN);
-	return n->bits - (ipv4 ? MAPPED_BITS : 0);
-}
-
 void init_print_addresses(FILE *out)
 {
 	struct ifaddrs *all = NULL;
@@ -139,7 +128,7 @@ void init_print_addresses(FILE *out)
 	getifaddrs(&all);
 	for (const struct ifaddrs *i = all; i; i = i->ifa_next) {
 		if (!(i->ifa_flags & IFF_LOOPBACK) && address_of(i, &own)) {
-			const int bits = address_text(&own, text);
+			const int bits = text_of_network(&own, text);
 
 			fprintf(out, " %s/%d", text, bits);
 		}
@@ -170,7 +159,7 @@ bool init_network(struct init_plan *p, const char *text, struct txn_error *e)
 	char address[INET6_ADDRSTRLEN], first[INET6_ADDRSTRLEN], why[200] = "";
 	struct login_network network, own;
 	const bool whole = text_network(text, &network, why, sizeof(why));
-	const int bits = whole || *why ? address_text(&network, first) : 0;
+	const int bits = whole || *why ? text_of_network(&network, first) : 0;
 	unsigned n;
 
 	if (bits <= 0 || network.bits == 128)
@@ -186,7 +175,7 @@ bool init_network(struct init_plan *p, const char *text, struct txn_error *e)
 		snprintf(address, sizeof(address), "%.*s", (int)strcspn(text, "/"), text);
 		text_network(address, &own, why, sizeof(why));
 	}
-	address_text(&own, address);
+	text_of_network(&own, address);
 	if (has(p->networks, "address", address))
 		return twice(e, address);
 	json_array_append_new(p->networks, json_pack("{s:s, s:o}", "address", address, "network",

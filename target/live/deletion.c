@@ -51,11 +51,6 @@ struct intent {
 /* Atomic. Until then a reload need not wait for state_dir on their account. */
 static bool had_records;
 
-static bool is_name(const char *name)
-{
-	return strlen(name) <= LU_NAME_MAX && text_is_name(name, NULL, 0);
-}
-
 static void record_path(char out[PATH_MAX], const char *name, const char *suffix)
 {
 	(void)snprintf(out, PATH_MAX, "%s/deleting/%s%s", daemon_state.state_dir, name, suffix);
@@ -321,7 +316,7 @@ static void records_each(void (*fn)(const char *name))
 		if (!suffix || (strcmp(suffix, PREPARED) != 0 && strcmp(suffix, COMMITTED) != 0))
 			continue;
 		*suffix = '\0';
-		if (is_name(d->d_name))
+		if (text_is_lun_name(d->d_name))
 			fn(d->d_name);
 	}
 	if (dir)
@@ -526,7 +521,7 @@ static struct attempt *attempt_get(const char *name, bool drop)
 int deletion_purge(const char *name, void (*alive)(void), struct snapshot_error *e)
 {
 	const uint64_t until = reactor_now_ms() + WAIT_MS;
-	struct attempt *a = is_name(name) ? attempt_get(name, true) : NULL;
+	struct attempt *a = text_is_lun_name(name) ? attempt_get(name, true) : NULL;
 	bool ended;
 	int r;
 

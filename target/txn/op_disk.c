@@ -103,7 +103,7 @@ static void verify_created(struct txn *t)
 
 static bool check_name(struct txn *t, const char *name)
 {
-	return (strlen(name) <= LU_NAME_MAX && text_is_name(name, NULL, 0)) ||
+	return text_is_lun_name(name) ||
 	       txn_fail(&t->error, TXN_BAD_ARGUMENT,
 			"found the name \"%s\" (expected a letter or digit, and then letters, "
 			"digits, '.', '_' and '-'; %d at most)",

@@ -177,18 +177,11 @@ bool txn_host_set(struct txn *t, const char *name, const struct txn_key *keys, u
 
 /* ---- remove ---------------------------------------------------------------------------------- */
 
-static const yaml_node_t *target_node(const struct txn *t, unsigned at)
-{
-	const struct doc *d = &t->edit.doc;
-
-	return doc_item(d, doc_get(d, d->root, "targets"), at);
-}
-
 /* Removes a host or group from the ACL of each target. */
 static bool drop_entries(struct txn *t, const struct config *cfg, const char *name)
 {
 	for (unsigned i = 0; i < cfg->ntargets; i++) {
-		const yaml_node_t *target = target_node(t, i);
+		const yaml_node_t *target = txn_target_at(t, i);
 		const int at = txn_position(t, target, "hosts", name);
 		const bool last = doc_count(doc_get(&t->edit.doc, target, "hosts")) == 1;
 

@@ -83,17 +83,11 @@ static bool sees(const struct pair *p, const struct config_lun *l, struct login_
 
 /* ---- edits ----------------------------------------------------------------------------------- */
 
-static const yaml_node_t *target_node(const struct txn *t, const struct pair *p)
-{
-	const struct doc *d = &t->edit.doc;
-
-	return doc_item(d, doc_get(d, d->root, "targets"), p->target_at);
-}
-
 /* Only if p->own is set. */
 static const yaml_node_t *entry_node(const struct txn *t, const struct pair *p)
 {
-	return doc_item(&t->edit.doc, doc_get(&t->edit.doc, target_node(t, p), "hosts"),
+	return doc_item(&t->edit.doc,
+			doc_get(&t->edit.doc, txn_target_at(t, p->target_at), "hosts"),
 			(unsigned)(p->own - p->target->hosts));
 }
 
@@ -152,8 +146,8 @@ static bool write_list(struct txn *t, const struct pair *p, const struct login_l
 		return txn_set(t, entry_node(t, p), "luns", luns);
 	entry = json_pack("{s:s, s:o*, s:o}", "name", p->host, "readonly",
 			  p->view && p->view->readonly ? json_true() : NULL, "luns", luns);
-	return put(t, target_node(t, p), "hosts", p->own ? (int)(p->own - p->target->hosts) : -1,
-		   entry);
+	return put(t, txn_target_at(t, p->target_at), "hosts",
+		   p->own ? (int)(p->own - p->target->hosts) : -1, entry);
 }
 
 /* how NULL: the host does not see the LUN. */

@@ -26,11 +26,16 @@ static const yaml_node_t *targets_of(const struct txn *t)
 	return doc_get(&t->edit.doc, t->edit.doc.root, "targets");
 }
 
+const yaml_node_t *txn_target_at(const struct txn *t, unsigned at)
+{
+	return doc_item(&t->edit.doc, targets_of(t), at);
+}
+
 static const char *target_name_at(const void *txn, unsigned i)
 {
 	const struct txn *t = txn;
 
-	return txn_text(t, doc_item(&t->edit.doc, targets_of(t), i), "name");
+	return txn_text(t, txn_target_at(t, i), "name");
 }
 
 /* As target_name_find(). */
@@ -43,7 +48,7 @@ static const yaml_node_t *find_target(const struct txn *t, const char *name, siz
 {
 	const int at = target_index(t, name, len);
 
-	return at < 0 ? NULL : doc_item(&t->edit.doc, targets_of(t), (unsigned)at);
+	return at < 0 ? NULL : txn_target_at(t, (unsigned)at);
 }
 
 bool txn_has_target(const struct txn *t, const char *name)

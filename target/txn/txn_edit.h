@@ -23,6 +23,8 @@ bool txn_check_unambiguous(struct txn *t, const char *name, size_t len);
 const yaml_node_t *txn_find_target(struct txn *t, const char *name);
 /* The position of a target in the file's list. */
 unsigned txn_target_index(const struct txn *t, const yaml_node_t *target);
+/* The target at that position, which stays the same over edits. */
+const yaml_node_t *txn_target_at(const struct txn *t, unsigned at);
 /* An item of the section `hosts`, or NULL. */
 const yaml_node_t *txn_host(const struct txn *t, const char *name);
 

@@ -98,3 +98,8 @@ bool txn_request_purge(struct txn *t, const char *name, struct txn_error *e)
 		txn_error_free(e);
 	return purged;
 }
+
+bool txn_string_is(const json_t *object, const char *member, const char *text)
+{
+	return !strcmp(txn_string(object, member), text);
+}
