@@ -21,9 +21,7 @@ struct txn_place {
 struct txn_disk {
 	const char *target, *name;
 	struct txn_place place;
-	uint64_t size;		    /* bytes */
-	const struct txn_key *keys; /* further keys of the LUN */
-	unsigned nkeys;
+	uint64_t size; /* bytes */
 };
 
 /*

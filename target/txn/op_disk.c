@@ -71,24 +71,17 @@ static bool create_new(struct txn *t, const struct txn_disk *d)
 				       { "namespace", p->rbd_namespace },
 				       { "ceph_conf", p->ceph_conf },
 				       { "user", p->user } };
-	const size_t nown = sizeof(own) / sizeof(own[0]);
-	struct txn_key *keys;
+	struct txn_key keys[sizeof(own) / sizeof(own[0])];
 	unsigned n = 0;
-	bool added;
 
 	txn_store_name(store);
 	(void)snprintf(size, sizeof(size), "%" PRIu64, d->size);
 	if (p->dir && snprintf(path, sizeof(path), "%s/%s.img", p->dir, store) >= PATH_MAX)
 		return txn_fail(&t->error, TXN_BAD_ARGUMENT, "the directory's path is too long");
-	keys = must_alloc(nown + d->nkeys, sizeof(*keys));
-	for (size_t i = 0; i < nown; i++)
+	for (size_t i = 0; i < sizeof(own) / sizeof(own[0]); i++)
 		if (own[i].value)
 			keys[n++] = own[i];
-	for (unsigned i = 0; i < d->nkeys; i++)
-		keys[n++] = d->keys[i];
-	added = txn_lun_add(t, d->target, d->name, keys, n);
-	free(keys);
-	return added;
+	return txn_lun_add(t, d->target, d->name, keys, n);
 }
 
 static void verify_created(struct txn *t)
