@@ -11,7 +11,7 @@
 #	path_session NODE FABRIC	prints "PEER SINCE COMMANDS" of its session, as Holdfast reports it
 #	path_used NODE FABRIC N		waits until one session there has carried N more commands
 #	target_healthy			checks that Holdfast has one session on each fabric, no other
-#					connections, no commands, and no warnings in its log
+#					connections, no commands, and no false warnings in its log
 
 # The aim for the longest pause in ms when a path is lost. The guide's timeouts add up to 10 s: a ping every 2 s,
 # 3 s for its answer, 5 s for a new login. A slow machine may need twice as long.
@@ -85,7 +85,25 @@ hf_path_used() {
 
 target_healthy() {
 	hf_wait hf_sessions_two || fail "Holdfast has old sessions, connections or commands"
-	! grep -E 'level=(warn|error)' "$HF_RUN/target.$HF_STARTS.log" || fail "Holdfast logged warnings"
+	! hf_false_warnings <"$HF_RUN/target.$HF_STARTS.log" | grep . || fail "Holdfast logged warnings"
+}
+
+# Prints the warnings and errors of a log that have no cause in it. The daemon looks every 30 s for hosts that have
+# lacked a path for 10 s, so whether it reports such an outage depends on when that began.
+hf_false_warnings() {
+	local line ms lost=
+	while read -r line; do
+		ms=${line%% *}
+		ms=$(date -d "${ms#ts=}" +%s%3N)
+		case $line in
+		*' target=- '*' type=discovery' | *' event=logout '*' target=- '*) ;;
+		*' event=login '*) lost= ;;
+		*' event=logout '*) lost=$ms ;;
+		# The outage begins just before its line is written, and the clocks differ.
+		*' event=path_lost '*) [ -n "$lost" ] && [ $((ms - lost)) -gt 9000 ] || echo "$line" ;;
+		*) echo "$line" ;;
+		esac
+	done < <(grep -E 'level=(warn|error)| event=log(in|out) ')
 }
 
 hf_sessions_two() {
