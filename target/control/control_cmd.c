@@ -16,7 +16,18 @@ static uint64_t started_ms;
 void control_cmd_init(int wake)
 {
 	control_job_init(wake);
-	started_ms = reactor_now_ms();
+	if (!started_ms)
+		started_ms = reactor_now_ms();
+}
+
+uint64_t control_started_ms(void)
+{
+	return started_ms;
+}
+
+void control_set_started_ms(uint64_t ms)
+{
+	started_ms = ms;
 }
 
 void control_look(void)

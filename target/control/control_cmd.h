@@ -27,6 +27,9 @@ void control_cmd_init(int wake);
 void control_look(void);
 /* How long the daemon serves. Any thread, once it does. */
 uint64_t control_uptime_ms(void);
+/* Since when, as reactor_now_ms(). A handover sets it, before control_cmd_init(). */
+uint64_t control_started_ms(void);
+void control_set_started_ms(uint64_t ms);
 
 /*
  * Runs one request. Returns the answer, which belongs to the caller. Returns NULL and sets *job if

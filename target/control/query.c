@@ -213,6 +213,13 @@ static void take_home(const struct lu *lu, struct query_lu *q)
 		q->changes++;
 }
 
+static void delays_plus(struct delays *a, const struct delays *b)
+{
+	a->commands += b->commands;
+	a->ns += b->ns;
+	a->refused += b->refused;
+}
+
 /* Returns how many list entries it visited. */
 static unsigned take_port(const struct lu_view *p, struct query_lu *q)
 {
@@ -221,20 +228,17 @@ static unsigned take_port(const struct lu_view *p, struct query_lu *q)
 	unsigned looked = p->state == VIEW_NONE ? 1 : 8;
 
 	for (unsigned op = 0; op < IO_OPS; op++) {
-		q->ios[op] += p->count[op].ios;
-		q->bytes[op] += p->count[op].bytes;
+		q->totals.ios[op] += p->count[op].ios;
+		q->totals.bytes[op] += p->count[op].bytes;
 	}
 	for (unsigned i = 0; i < LU_RARES; i++)
-		q->rare[i] += p->rare[i];
+		q->totals.rare[i] += p->rare[i];
 	for (unsigned dir = 0; dir < OP_DIRS && p->state != VIEW_NONE; dir++)
-		latency_plus(&q->latency[dir], &p->latency[dir].times);
-	q->conflicts += p->conflicts;
-	q->parks += p->parks;
-	for (unsigned i = 0; i < LU_LIMITS; i++) {
-		q->delays[i].commands += p->delays[i].commands;
-		q->delays[i].ns += p->delays[i].ns;
-		q->delays[i].refused += p->delays[i].refused;
-	}
+		latency_plus(&q->totals.latency[dir], &p->latency[dir].times);
+	q->totals.conflicts += p->conflicts;
+	q->totals.parks += p->parks;
+	for (unsigned i = 0; i < LU_LIMITS; i++)
+		delays_plus(&q->totals.delays[i], &p->delays[i]);
 	cds_list_for_each_entry(g, &p->gates, link) {
 		const struct task_set *ts = g->is_proxy || g->orphan ? NULL : task_set_of(g);
 
@@ -284,11 +288,27 @@ static void take_lus(void *arg)
 /* What follows from the sums over all reactors. */
 static void judge(struct query_lu *q)
 {
-	memcpy(q->recent, q->latency, sizeof(q->recent));
+	memcpy(q->recent, q->totals.latency, sizeof(q->recent));
 	if (recent_take(q->lu->recent, q->lu->id.name, reactor_now_ms(), q->recent))
 		q->state = lun_state_worse(q->lu, q->state, TROUBLE_SLOW);
 	if (q->stuck_us > HUNG_US)
 		q->state = lun_state_worse(q->lu, q->state, TROUBLE_HUNG);
+}
+
+static void totals_plus(struct lu_totals *a, const struct lu_totals *b)
+{
+	for (unsigned op = 0; op < IO_OPS; op++) {
+		a->ios[op] += b->ios[op];
+		a->bytes[op] += b->bytes[op];
+	}
+	a->conflicts += b->conflicts;
+	a->parks += b->parks;
+	for (unsigned i = 0; i < LU_RARES; i++)
+		a->rare[i] += b->rare[i];
+	for (unsigned dir = 0; dir < OP_DIRS; dir++)
+		latency_plus(&a->latency[dir], &b->latency[dir]);
+	for (unsigned i = 0; i < LU_LIMITS; i++)
+		delays_plus(&a->delays[i], &b->delays[i]);
 }
 
 static struct query_lu *walk_lus(const struct lu *only, unsigned *n, struct query_load *loads)
@@ -311,8 +331,11 @@ static struct query_lu *walk_lus(const struct lu *only, unsigned *n, struct quer
 		rcall_each(take_lus, &w);
 	} while (w.more);
 	free(w.next);
-	for (unsigned i = 0; i < w.n; i++)
-		judge(&w.v[i]);
+	for (unsigned i = 0; i < w.n; i++) {
+		judge(&w.v[i]); /* first: what was inherited is not recent */
+		if (w.v[i].lu->inherited)
+			totals_plus(&w.v[i].totals, w.v[i].lu->inherited);
+	}
 	return w.v;
 }
 

@@ -73,15 +73,8 @@ struct query_lu {
 	bool changing;	  /* a change is being made durable or published */
 	unsigned changes; /* waiting or being made */
 	/* Sums over the reactors. */
-	uint64_t ios[IO_OPS], bytes[IO_OPS], conflicts, parks;
-	uint64_t rare[LU_RARES];
-	/*
-	 * How long commands took, from their arrival to their answer: OP_DIR_NONE flushes,
-	 * OP_DIR_IN reads, OP_DIR_OUT writes. Since the daemon started.
-	 */
-	struct latency latency[OP_DIRS];
-	struct delays delays[LU_LIMITS];
-	struct latency recent[OP_DIRS]; /* the same, of the last 30 to 60 s (recent.h) */
+	struct lu_totals totals;
+	struct latency recent[OP_DIRS]; /* totals.latency of the last 30 to 60 s (recent.h) */
 	unsigned sessions;		/* sessions that have used it since their login */
 	unsigned busy;			/* commands with I/O in the backend */
 	uint64_t stuck_us;		/* age of the oldest of them */

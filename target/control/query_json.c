@@ -456,15 +456,15 @@ static json_t *counters_json(const struct query_lu *q)
 	for (unsigned i = 0; i < IO_CLONE; i++) { /* clones are counted with copies */
 		json_t *op = json_object();
 
-		json_put_int(op, "ios", q->ios[i]);
-		json_put_int(op, "bytes", q->bytes[i]);
+		json_put_int(op, "ios", q->totals.ios[i]);
+		json_put_int(op, "bytes", q->totals.bytes[i]);
 		json_object_set_new(o, io_op_name((enum io_op)i), op);
 	}
-	json_object_set_new(o, "latency", query_latency_json(q->latency));
-	json_put_int(o, "conflicts", q->conflicts);
-	json_put_int(o, "parked", q->parks);
-	json_object_set_new(o, "delayed_by_lun", delays_json(&q->delays[LU_LIMIT_LUN]));
-	json_object_set_new(o, "delayed_by_host", delays_json(&q->delays[LU_LIMIT_HOST]));
+	json_object_set_new(o, "latency", query_latency_json(q->totals.latency));
+	json_put_int(o, "conflicts", q->totals.conflicts);
+	json_put_int(o, "parked", q->totals.parks);
+	json_object_set_new(o, "delayed_by_lun", delays_json(&q->totals.delays[LU_LIMIT_LUN]));
+	json_object_set_new(o, "delayed_by_host", delays_json(&q->totals.delays[LU_LIMIT_HOST]));
 	return o;
 }
 
@@ -473,9 +473,9 @@ static json_t *copy_json(const struct query_lu *q)
 	json_t *o = json_object();
 
 	json_put_bool(o, "enabled", q->copies);
-	json_put_int(o, "bytes", q->rare[LU_RARE_COPY_BYTES]);
-	json_put_int(o, "cloned_bytes", q->rare[LU_RARE_COPY_CLONED_BYTES]);
-	json_put_int(o, "refused", q->rare[LU_RARE_COPY_REFUSED]);
+	json_put_int(o, "bytes", q->totals.rare[LU_RARE_COPY_BYTES]);
+	json_put_int(o, "cloned_bytes", q->totals.rare[LU_RARE_COPY_CLONED_BYTES]);
+	json_put_int(o, "refused", q->totals.rare[LU_RARE_COPY_REFUSED]);
 	return o;
 }
 

@@ -83,8 +83,8 @@ static json_t *way_json(const struct query_lu *v, unsigned n, enum io_op op, enu
 	json_t *o = json_object();
 
 	for (unsigned i = 0; i < n; i++) {
-		bytes += v[i].bytes[op];
-		latency_plus(&latency, &v[i].latency[dir]);
+		bytes += v[i].totals.bytes[op];
+		latency_plus(&latency, &v[i].totals.latency[dir]);
 	}
 	json_put_int(o, "bytes", bytes);
 	json_object_set_new(o, "latency", latency_json(&latency));
@@ -161,17 +161,17 @@ static json_t *top_luns_json(const struct query_lu *v, unsigned n)
 	json_t *a = json_array();
 
 	for (unsigned i = 0; i < n; i++) {
-		struct latency all = all_of(v[i].latency);
+		struct latency all = all_of(v[i].totals.latency);
 		uint64_t count = latency_count(&all);
-		const uint64_t copied = v[i].rare[LU_RARE_COPY_BYTES];
-		const uint64_t refused = v[i].rare[LU_RARE_COPY_REFUSED];
+		const uint64_t copied = v[i].totals.rare[LU_RARE_COPY_BYTES];
+		const uint64_t refused = v[i].totals.rare[LU_RARE_COPY_REFUSED];
 		json_t *o;
 
 		if (!count && !v[i].busy && !copied && !refused)
 			continue;
 		o = query_lu_json(v[i].lu);
-		load_put(o, count, all.sum_ns, v[i].bytes[IO_READ], v[i].bytes[IO_WRITE],
-			 v[i].busy);
+		load_put(o, count, all.sum_ns, v[i].totals.bytes[IO_READ],
+			 v[i].totals.bytes[IO_WRITE], v[i].busy);
 		json_put_int(o, "copied_bytes", copied);
 		json_put_int(o, "copies_refused", refused);
 		json_object_set_new(o, "classes", classes_json(&all));

@@ -84,6 +84,7 @@ void lu_free(struct lu *lu)
 	lu_ref_put(lu->value);
 	free(lu->views);
 	free(lu->recent);
+	free(lu->inherited);
 	ua_table_free(lu->uas);
 	order_domain_fini(&lu->order);
 	lun_map_put(lu->map);

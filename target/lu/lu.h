@@ -148,6 +148,18 @@ struct delays {
 	uint64_t refused;      /* TASK SET FULL, because too many waited */
 };
 
+/* The counters of all views of a LU, since the daemon started. */
+struct lu_totals {
+	uint64_t ios[IO_OPS], bytes[IO_OPS], conflicts, parks;
+	uint64_t rare[LU_RARES];
+	/*
+	 * How long commands took, from their arrival to their answer: OP_DIR_NONE flushes,
+	 * OP_DIR_IN reads, OP_DIR_OUT writes.
+	 */
+	struct latency latency[OP_DIRS];
+	struct delays delays[LU_LIMITS];
+};
+
 /*
  * One reactor's view of a LU. It belongs to that reactor alone, but for `note` and `subscribe`,
  * which are sent to home and back. It shares no cache line with another view. What a read or write
@@ -232,6 +244,7 @@ struct lu {
 	struct saved *saved_state;
 	struct witness_watch *watch;	/* NULL: it is no witness, or not watched */
 	struct recent *recent;		/* recent.h; lu_free() frees it */
+	struct lu_totals *inherited;	/* counted before a handover, or NULL; lu_free() frees it */
 	struct snapshot_set *snapshots; /* a reference */
 	unsigned number;		/* no other LU of this daemon ever has it */
 

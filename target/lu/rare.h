@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Rare events on a LU, which are counted for monitoring. Each view has a counter for each
- * (lu_view.rare), and only its reactor changes them.
+ * (lu_view.rare), and only its reactor changes them. The handover record has them by their
+ * numbers, which therefore must not change.
  */
 #ifndef TARGET_LU_RARE_H
 #define TARGET_LU_RARE_H

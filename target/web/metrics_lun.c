@@ -10,17 +10,18 @@ enum { CLASSES_LUNS = 1000 };
 
 #define VALUE(m) METRIC_AT(struct query_lu, m)
 #define LOAD(m)	 METRIC_AT(struct query_load, m)
-#define RARE(i)	 VALUE(rare[LU_RARE_##i])
+#define TOTAL(m) VALUE(totals.m)
+#define RARE(i)	 TOTAL(rare[LU_RARE_##i])
 
 /* clang-format off */
 static const struct metric_value ios[] = {
-	{ "read", VALUE(ios[IO_READ]) }, { "write", VALUE(ios[IO_WRITE]) },
-	{ "flush", VALUE(ios[IO_FLUSH]) }, { "discard", VALUE(ios[IO_DISCARD]) },
-	{ "zero", VALUE(ios[IO_ZERO]) },
+	{ "read", TOTAL(ios[IO_READ]) }, { "write", TOTAL(ios[IO_WRITE]) },
+	{ "flush", TOTAL(ios[IO_FLUSH]) }, { "discard", TOTAL(ios[IO_DISCARD]) },
+	{ "zero", TOTAL(ios[IO_ZERO]) },
 };
 static const struct metric_value bytes[] = {
-	{ "read", VALUE(bytes[IO_READ]) }, { "write", VALUE(bytes[IO_WRITE]) },
-	{ "discard", VALUE(bytes[IO_DISCARD]) }, { "zero", VALUE(bytes[IO_ZERO]) },
+	{ "read", TOTAL(bytes[IO_READ]) }, { "write", TOTAL(bytes[IO_WRITE]) },
+	{ "discard", TOTAL(bytes[IO_DISCARD]) }, { "zero", TOTAL(bytes[IO_ZERO]) },
 };
 static const struct metric_value failed[] = {
 	{ "read", RARE(IO_FAILED + IO_READ) }, { "write", RARE(IO_FAILED + IO_WRITE) },
@@ -43,16 +44,16 @@ static const struct metric_value tmfs[] = {
 
 /* Whose limit it was. */
 static const struct metric_value delayed[] = {
-	{ "lun", VALUE(delays[LU_LIMIT_LUN].commands) },
-	{ "host", VALUE(delays[LU_LIMIT_HOST].commands) },
+	{ "lun", TOTAL(delays[LU_LIMIT_LUN].commands) },
+	{ "host", TOTAL(delays[LU_LIMIT_HOST].commands) },
 };
 static const struct metric_value delay[] = {
-	{ "lun", VALUE(delays[LU_LIMIT_LUN].ns), 1e-9 },
-	{ "host", VALUE(delays[LU_LIMIT_HOST].ns), 1e-9 },
+	{ "lun", TOTAL(delays[LU_LIMIT_LUN].ns), 1e-9 },
+	{ "host", TOTAL(delays[LU_LIMIT_HOST].ns), 1e-9 },
 };
 static const struct metric_value refused[] = {
-	{ "lun", VALUE(delays[LU_LIMIT_LUN].refused) },
-	{ "host", VALUE(delays[LU_LIMIT_HOST].refused) },
+	{ "lun", TOTAL(delays[LU_LIMIT_LUN].refused) },
+	{ "host", TOTAL(delays[LU_LIMIT_HOST].refused) },
 };
 
 static const struct metric metrics[] = {
@@ -69,7 +70,7 @@ static const struct metric metrics[] = {
 	  METRIC_VALUES(reservations) },
 	{ "holdfast_lun_reservation_conflicts_total", "counter",
 	  "Commands rejected with RESERVATION CONFLICT.", NULL,
-	  METRIC_ONE(VALUE(conflicts)) },
+	  METRIC_ONE(TOTAL(conflicts)) },
 	{ "holdfast_lun_unit_attentions_total", "counter",
 	  "Unit attentions reported to hosts.", NULL, METRIC_ONE(RARE(UNIT_ATTENTION)) },
 	{ "holdfast_lun_task_management_total", "counter",
@@ -80,7 +81,7 @@ static const struct metric metrics[] = {
 	  METRIC_ONE(RARE(DRAIN)) },
 	{ "holdfast_lun_parked_total", "counter",
 	  "Commands that waited for other commands on the same blocks.", NULL,
-	  METRIC_ONE(VALUE(parks)) },
+	  METRIC_ONE(TOTAL(parks)) },
 	{ "holdfast_lun_copy_bytes_total", "counter",
 	  "Bytes that offloaded copies (ODX, EXTENDED COPY) have written to the LUN.", NULL,
 	  METRIC_ONE(RARE(COPY_BYTES)) },
@@ -208,7 +209,7 @@ static void latencies_put(FILE *f, const struct query_lu *v, unsigned n)
 	metric_family(f, name, "histogram",
 		      "Command latency from arrival to response, excluding QoS delays.");
 	for (unsigned i = 0; i < OP_DIRS * n; i++) {
-		const struct latency *t = &v[i / OP_DIRS].latency[i % OP_DIRS];
+		const struct latency *t = &v[i / OP_DIRS].totals.latency[i % OP_DIRS];
 		unsigned k = i / OP_DIRS < CLASSES_LUNS ? 0 : LATENCY_CLASSES - 1;
 		struct labels l = { 0 };
 		uint64_t sum = 0;

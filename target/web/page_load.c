@@ -20,10 +20,10 @@ static void sample(void)
 		return;
 	s.at_ms = reactor_now_ms();
 	for (const struct query_lu *q = v; q < v + s.luns; q++) {
-		s.bytes[LOAD_READ] += q->bytes[IO_READ];
-		s.bytes[LOAD_WRITE] += q->bytes[IO_WRITE];
-		latency_plus(&s.latency[LOAD_READ], &q->latency[OP_DIR_IN]);
-		latency_plus(&s.latency[LOAD_WRITE], &q->latency[OP_DIR_OUT]);
+		s.bytes[LOAD_READ] += q->totals.bytes[IO_READ];
+		s.bytes[LOAD_WRITE] += q->totals.bytes[IO_WRITE];
+		latency_plus(&s.latency[LOAD_READ], &q->totals.latency[OP_DIR_IN]);
+		latency_plus(&s.latency[LOAD_WRITE], &q->totals.latency[OP_DIR_OUT]);
 	}
 	free(v);
 	load_history_add(&history, &s);

@@ -85,22 +85,23 @@ static void lun_put(struct table *t, const struct query_lu *q)
 	put_name(t, q->state->name);
 	put_name(t, q->state->severity);
 	put_int(t, q->caps.size);
-	put_int(t, latency_count(&q->latency[OP_DIR_IN]));
-	put_int(t, q->bytes[IO_READ]);
-	put_int(t, latency_count(&q->latency[OP_DIR_OUT]));
-	put_int(t, q->bytes[IO_WRITE]);
-	put_int(t, (q->latency[OP_DIR_IN].sum_ns + q->latency[OP_DIR_OUT].sum_ns) / 1000);
+	put_int(t, latency_count(&q->totals.latency[OP_DIR_IN]));
+	put_int(t, q->totals.bytes[IO_READ]);
+	put_int(t, latency_count(&q->totals.latency[OP_DIR_OUT]));
+	put_int(t, q->totals.bytes[IO_WRITE]);
+	put_int(t, (q->totals.latency[OP_DIR_IN].sum_ns + q->totals.latency[OP_DIR_OUT].sum_ns) /
+			   1000);
 	put_int(t, q->sessions);
 	put_int(t, q->oldest_us);
-	put_int(t, q->conflicts);
+	put_int(t, q->totals.conflicts);
 	json_array_append_new(t->row, query_snapshot_summary_json(q->lu));
 	put_int(t, q->block_size);
 	put_int(t, q->thin);
 	put_int(t, q->modes.wce);
 	put_int(t, q->copies);
-	put_int(t, q->rare[LU_RARE_COPY_BYTES]);
-	put_int(t, q->rare[LU_RARE_COPY_CLONED_BYTES]);
-	put_int(t, q->rare[LU_RARE_COPY_REFUSED]);
+	put_int(t, q->totals.rare[LU_RARE_COPY_BYTES]);
+	put_int(t, q->totals.rare[LU_RARE_COPY_CLONED_BYTES]);
+	put_int(t, q->totals.rare[LU_RARE_COPY_REFUSED]);
 }
 
 char *page_luns(size_t *len)

@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/upgrade/counters.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "target/control/control_cmd.h"
+#include "target/control/query.h"
+#include "target/manage/daemon_state.h"
+#include "target/net/registry.h"
+
+static const struct record_member login_members[] = {
+	RECORD_NUMBER(struct logins, admitted),
+	RECORD_ARRAY(struct logins, refused),
+	{ 0 },
+};
+
+static const struct record_member lu_members[] = {
+	RECORD_ARRAY(struct lu_totals, ios),
+	RECORD_ARRAY(struct lu_totals, bytes),
+	RECORD_NUMBER(struct lu_totals, conflicts),
+	RECORD_NUMBER(struct lu_totals, parks),
+	RECORD_ARRAY(struct lu_totals, rare),
+	RECORD_NUMBER(struct lu_totals, latency[0].sum_ns),
+	RECORD_ARRAY(struct lu_totals, latency[0].n),
+	RECORD_NUMBER(struct lu_totals, latency[1].sum_ns),
+	RECORD_ARRAY(struct lu_totals, latency[1].n),
+	RECORD_NUMBER(struct lu_totals, latency[2].sum_ns),
+	RECORD_ARRAY(struct lu_totals, latency[2].n),
+	RECORD_NUMBER(struct lu_totals, delays[0].commands),
+	RECORD_NUMBER(struct lu_totals, delays[0].ns),
+	RECORD_NUMBER(struct lu_totals, delays[0].refused),
+	RECORD_NUMBER(struct lu_totals, delays[1].commands),
+	RECORD_NUMBER(struct lu_totals, delays[1].ns),
+	RECORD_NUMBER(struct lu_totals, delays[1].refused),
+	{ 0 },
+};
+_Static_assert(OP_DIRS == 3 && LU_LIMITS == 2, "lu_members has each element");
+
+void counters_save(struct record_out *out)
+{
+	static const struct lu_totals unused;
+	unsigned n;
+	struct query_lu *lus = query_lus(NULL, &n);
+
+	record_begin(out, "counters");
+	/* The monotonic clock goes on over an exec. */
+	record_put_u64(out, "started_ms", control_started_ms());
+	record_put_members(out, login_members, &logins);
+	for (unsigned i = 0; lus && i < n; i++) {
+		if (memcmp(&lus[i].totals, &unused, sizeof(unused)) == 0)
+			continue;
+		record_begin(out, "lu_counters");
+		record_put_text(out, "lun", lus[i].lu->id.name);
+		record_put_members(out, lu_members, &lus[i].totals);
+	}
+	free(lus);
+}
+
+/* Searches from *at on, because the record has the LUs in their order. NULL: there is none. */
+static struct lu *lu_named(const char *name, unsigned *at)
+{
+	const struct served *now = served();
+
+	for (unsigned i = 0; i < now->nlus; i++, *at = (*at + 1) % now->nlus)
+		if (strcmp(now->lus[*at]->id.name, name) == 0)
+			return now->lus[*at];
+	return NULL;
+}
+
+void counters_restore(const struct record *rec)
+{
+	struct record_entry e = { 0 };
+	unsigned at = 0;
+
+	if (record_next(rec, "counters", &e)) {
+		control_set_started_ms(record_u64(&e, "started_ms", reactor_now_ms()));
+		record_get_members(&e, login_members, &logins);
+	}
+	for (e = (struct record_entry){ 0 }; record_next(rec, "lu_counters", &e);) {
+		struct lu *lu = lu_named(record_text(&e, "lun"), &at);
+
+		if (!lu || lu->inherited)
+			continue;
+		lu->inherited = malloc(sizeof(*lu->inherited));
+		if (lu->inherited)
+			record_get_members(&e, lu_members, lu->inherited);
+	}
+}
