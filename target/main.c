@@ -152,6 +152,8 @@ static void wait_for_signal(const sigset_t *set)
 		sig = sigtimedwait(set, NULL, &tick);
 		if (sig == SIGTERM || sig == SIGINT) {
 			log_info("event=signal name=%s", sig == SIGTERM ? "SIGTERM" : "SIGINT");
+			if (sig == SIGINT) /* the unit's RestartKillSignal= */
+				net_expect_restart();
 			return;
 		}
 		if (sig == SIGHUP)
@@ -308,6 +310,8 @@ int main(int argc, char **argv)
 
 	if (rc >= 0)
 		return rc;
+	if (!o.check)
+		net_inherit();
 	cfg = config_load(o.config,
 			  (o.check ? CONFIG_LOOK : 0) | (o.failover ? CONFIG_FAILOVER : 0), stderr);
 	if (!cfg)

@@ -15,6 +15,8 @@
 #include "target/iscsi/login.h"
 #include "target/loop/reactor.h"
 
+enum { CONFIG_PORTALS_MAX = 64 };
+
 struct config_portal {
 	char *name;
 	char *listen;  /* as written: "0.0.0.0:3260", "[::]:3260" */

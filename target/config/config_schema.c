@@ -637,7 +637,7 @@ static const struct schema_key keys_config[] = {
 	  .deftext = "none (standalone server)",
 	  .doc = "Several gateways serve the disks in Ceph together." },
 	{ "portals", SCHEMA_LIST, FIELD(config, portals),
-	  .count = offsetof(struct config, nportals), .min = 1, .max = 64,
+	  .count = offsetof(struct config, nportals), .min = 1, .max = CONFIG_PORTALS_MAX,
 	  .sub = &schema_portal, .deftext = "one named default on 0.0.0.0:3260 in group 1",
 	  .doc = "Where the daemon listens." },
 	{ "hosts", SCHEMA_LIST, FIELD(config, hosts),

@@ -16,6 +16,8 @@
 #include "target/config/config_look.h"
 #include "target/config/config_read.h"
 #include "target/log/log.h"
+#include "target/loop/inherit.h"
+#include "target/loop/notify.h"
 #include "target/loop/rcall.h"
 #include "target/loop/visit.h"
 #include "target/net/net.h"
@@ -37,6 +39,9 @@ enum {
 	FILES_KEPT = 64,
 };
 
+/* The name of every listening socket, in a handover and in the service manager's store. */
+#define SOCKET_NAME "portal"
+
 struct listener {
 	struct rfd rfd;		      /* fd is -1 until it is bound */
 	struct config_portal *portal; /* a copy, also for the connections that come through it */
@@ -55,9 +60,23 @@ static struct listener *listeners;
 static unsigned next_reactor;
 static struct msg stop_msg;
 static bool listening; /* protected by `lock`: bound sockets accept connections */
+/* Protected by `lock`, too: */
+static bool use_store; /* the service manager shall keep the sockets */
+static bool stored;    /* it has all that are bound */
 
-/* Returns a socket that is bound to the portal, or -errno and what failed. */
-static int portal_bind(const struct config_portal *p, bool ipv4, const char **what)
+static bool restarting; /* main thread: the service manager will start the daemon again */
+/* Sockets of the previous daemon, from net_inherit() until net_bind(). */
+static int inherited[CONFIG_PORTALS_MAX];
+static unsigned ninherited;
+
+struct endpoint {
+	struct sockaddr_storage address;
+	socklen_t len;
+};
+
+/* Returns an unbound socket for the portal and its address, or -errno and what failed. */
+static int portal_socket(const struct config_portal *p, bool ipv4, struct endpoint *at,
+			 const char **what)
 {
 	struct sockaddr_in6 a6 = { .sin6_family = AF_INET6, .sin6_port = htons(p->port) };
 	struct sockaddr_in a4 = { .sin_family = AF_INET, .sin_port = htons(p->port) };
@@ -90,13 +109,61 @@ static int portal_bind(const struct config_portal *p, bool ipv4, const char **wh
 			"allows";
 		return err;
 	}
-	if (bind(fd, v6 ? (struct sockaddr *)&a6 : (struct sockaddr *)&a4,
-		 v6 ? sizeof(a6) : sizeof(a4))) {
+	at->len = v6 ? sizeof(a6) : sizeof(a4);
+	memcpy(&at->address, v6 ? (void *)&a6 : (void *)&a4, at->len);
+	return fd;
+}
+
+/* Returns a socket that is bound to the portal, or -errno and what failed. */
+static int portal_bind(const struct config_portal *p, bool ipv4, const char **what)
+{
+	struct endpoint at;
+	int fd = portal_socket(p, ipv4, &at, what), err;
+
+	if (fd >= 0 && bind(fd, (struct sockaddr *)&at.address, at.len)) {
 		err = -errno;
 		close(fd);
 		return err;
 	}
 	return fd;
+}
+
+/* Also true if neither socket has the option. */
+static bool same_option(int a, int b, int level, int option)
+{
+	char of_a[32] = "", of_b[32] = "";
+	socklen_t len_a = sizeof(of_a), len_b = sizeof(of_b);
+
+	getsockopt(a, level, option, of_a, &len_a);
+	getsockopt(b, level, option, of_b, &len_b);
+	return !memcmp(of_a, of_b, sizeof(of_a));
+}
+
+/* Whether fd listens as a new socket for the portal would. */
+static bool socket_fits(int fd, const struct config_portal *p)
+{
+	struct endpoint want, has = { .len = sizeof(has.address) };
+	const char *what;
+	int model = portal_socket(p, p->ipv4, &want, &what), accepts = 0;
+	socklen_t len = sizeof(accepts);
+	bool fits;
+
+	if (model < 0)
+		return false;
+	fits = !getsockopt(fd, SOL_SOCKET, SO_ACCEPTCONN, &accepts, &len) && accepts &&
+	       !getsockname(fd, (struct sockaddr *)&has.address, &has.len) && has.len == want.len &&
+	       !memcmp(&has.address, &want.address, want.len) &&
+	       same_option(fd, model, IPPROTO_IPV6, IPV6_V6ONLY) &&
+	       same_option(fd, model, IPPROTO_TCP, TCP_CONGESTION);
+	close(model);
+	return fits;
+}
+
+/* Frees the port at once, even while the service manager or io_uring has the socket, too. */
+static void socket_end(int fd)
+{
+	shutdown(fd, SHUT_RDWR);
+	close(fd);
 }
 
 static const char *bind_hint(int err)
@@ -288,6 +355,32 @@ static struct listener *listener_of(const struct config_portal *p)
 	return l;
 }
 
+/* Replaces the service manager's sockets by those that are bound now. */
+static void store_update(void)
+{
+	int fds[CONFIG_PORTALS_MAX];
+	unsigned n = 0;
+
+	if (!use_store || !listening)
+		return;
+	for (const struct listener *l = listeners; l && n < CONFIG_PORTALS_MAX; l = l->next)
+		if (l->rfd.fd >= 0)
+			fds[n++] = l->rfd.fd;
+	stored = notify_store(SOCKET_NAME, fds, n);
+}
+
+static struct listener *listener_new(const struct config_portal *p, int fd)
+{
+	struct listener *l = must_alloc(1, sizeof(*l));
+
+	l->portal = config_section_copy(config_portal_schema(), p);
+	l->rfd.fn = accept_ready;
+	l->rfd.fd = fd;
+	l->next = listeners;
+	listeners = l;
+	return l;
+}
+
 /* Opens the portals that have no listener yet. Returns how many are bound. */
 static unsigned listeners_add(const struct config *cfg, uint64_t until)
 {
@@ -297,12 +390,7 @@ static unsigned listeners_add(const struct config *cfg, uint64_t until)
 		struct listener *l = listener_of(&cfg->portals[i]);
 
 		if (!l) {
-			l = must_alloc(1, sizeof(*l));
-			l->portal = config_section_copy(config_portal_schema(), &cfg->portals[i]);
-			l->rfd.fn = accept_ready;
-			l->rfd.fd = -1;
-			l->next = listeners;
-			listeners = l;
+			l = listener_new(&cfg->portals[i], -1);
 			listener_try(l, until);
 		}
 		bound += l->rfd.fd >= 0;
@@ -310,12 +398,45 @@ static unsigned listeners_add(const struct config *cfg, uint64_t until)
 	return bound;
 }
 
+void net_inherit(void)
+{
+	int fd;
+
+	notify_inherit();
+	while (ninherited < CONFIG_PORTALS_MAX && (fd = inherit_take(SOCKET_NAME)) >= 0)
+		inherited[ninherited++] = fd;
+	/*
+	 * They return to the store when they accept. Otherwise a daemon that fails at each start
+	 * would leave hosts waiting at an open port for ever.
+	 */
+	if (ninherited)
+		notify_store(SOCKET_NAME, NULL, 0);
+}
+
+/* Gives an inherited socket to its portal, or closes it: another portal may need the port. */
+static void listener_inherit(const struct config *cfg, int fd)
+{
+	for (unsigned i = 0; i < cfg->nportals; i++) {
+		if (!listener_of(&cfg->portals[i]) && socket_fits(fd, &cfg->portals[i])) {
+			listener_new(&cfg->portals[i], fd);
+			return;
+		}
+	}
+	socket_end(fd);
+}
+
 void net_bind(const struct config *cfg)
 {
+	/* A daemon that has left sockets holds no other port, and its hosts are waiting. */
+	const uint64_t until = ninherited ? 0 : reactor_now_ms() + DEATH_MS;
 	unsigned bound;
 
 	pthread_mutex_lock(&lock);
-	bound = listeners_add(cfg, reactor_now_ms() + DEATH_MS);
+	/* The cluster manager may start the other server instead. */
+	use_store = !cfg->failover;
+	while (ninherited)
+		listener_inherit(cfg, inherited[--ninherited]);
+	bound = listeners_add(cfg, until);
 	pthread_mutex_unlock(&lock);
 	if (!bound)
 		log_error("event=portal msg=\"no portal listens: no host can log in until one "
@@ -360,9 +481,14 @@ bool net_retry(void)
 	bool all = true;
 
 	pthread_mutex_lock(&lock);
-	for (struct listener *l = listeners; l; l = l->next)
-		if (!l->gone && l->rfd.fd < 0 && (now < l->due || !listener_try(l, 0)))
+	for (struct listener *l = listeners; l; l = l->next) {
+		if (l->gone || l->rfd.fd >= 0)
+			continue;
+		if (now >= l->due && listener_try(l, 0))
+			store_update();
+		else
 			all = false;
+	}
 	pthread_mutex_unlock(&lock);
 	return all;
 }
@@ -385,18 +511,25 @@ void net_listen(void)
 	for (struct listener *l = listeners; l; l = l->next)
 		if (l->rfd.fd >= 0)
 			listener_start(l);
+	store_update();
 	pthread_mutex_unlock(&lock);
 }
 
 /* ---- another configuration ------------------------------------------------------------------- */
 
-static void listener_close(struct listener *l)
+/* New connections wait in the socket's queue from now on. */
+static void listener_pause(struct listener *l)
 {
 	if (l->accepts)
 		rfd_del(&l->rfd);
-	if (l->rfd.fd >= 0)
-		close(l->rfd.fd);
 	l->accepts = false;
+}
+
+static void listener_close(struct listener *l)
+{
+	listener_pause(l);
+	if (l->rfd.fd >= 0)
+		socket_end(l->rfd.fd);
 	l->rfd.fd = -1;
 }
 
@@ -422,6 +555,7 @@ void net_renew(const struct config *cfg)
 	/* The port of one that is gone may be that of another one now. */
 	rcall_each(gone_here, NULL);
 	listeners_add(cfg, 0);
+	store_update();
 	pthread_mutex_unlock(&lock);
 }
 
@@ -463,14 +597,43 @@ void net_forget(void)
 
 /* ---- the end --------------------------------------------------------------------------------- */
 
+static void pause_here(struct msg *m)
+{
+	for (struct listener *l = listeners; l; l = l->next)
+		listener_pause(l);
+}
+
 static void stop_here(struct msg *m)
 {
 	for (struct listener *l = listeners; l; l = l->next)
 		listener_close(l);
 }
 
-void net_stop(void)
+void net_give_listeners(void)
 {
-	stop_msg.fn = stop_here;
+	pthread_mutex_lock(&lock);
+	stop_msg.fn = pause_here;
 	reactor_send(reactor_at(0), &stop_msg);
+	rcall_flush();
+	for (const struct listener *l = listeners; l; l = l->next)
+		if (l->rfd.fd >= 0)
+			inherit_give(SOCKET_NAME, l->rfd.fd);
+	pthread_mutex_unlock(&lock);
+}
+
+void net_expect_restart(void)
+{
+	restarting = true;
+}
+
+bool net_stop(void)
+{
+	bool stay_open;
+
+	pthread_mutex_lock(&lock);
+	stay_open = restarting && stored;
+	pthread_mutex_unlock(&lock);
+	stop_msg.fn = stay_open ? pause_here : stop_here;
+	reactor_send(reactor_at(0), &stop_msg);
+	return stay_open;
 }

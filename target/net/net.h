@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Portals: listening sockets. */
+/*
+ * Portals: listening sockets. They outlive the program in a handover, and in the service manager's
+ * descriptor store, so that hosts wait in the socket's queue instead of being refused.
+ */
 #ifndef TARGET_NET_H
 #define TARGET_NET_H
 
@@ -7,7 +10,15 @@
 
 #include "target/config/config.h"
 
-/* Binds the portals, and logs why one cannot be bound. Main thread, before net_listen(). */
+/*
+ * Takes the sockets of the previous daemon. Before any other thread exists, and before anything can
+ * make the start fail: the ports then close with the process.
+ */
+void net_inherit(void);
+/*
+ * Gives each portal the inherited socket that fits it, closes the rest, and binds the other
+ * portals. Logs why one cannot be bound. Main thread, before net_listen().
+ */
 void net_bind(const struct config *cfg);
 /*
  * For --check: writes a line for each portal that could not listen now, in the form of
@@ -39,7 +50,17 @@ void net_renew(const struct config *cfg);
 bool net_gone(const struct config_portal *portal);
 /* No connection has come through closed portals any more: frees them. */
 void net_forget(void);
-/* Stops accepting: sends a message to reactor 0. rcall_flush() waits for it. */
-void net_stop(void);
+/*
+ * For a handover, instead of net_stop(): stops accepting, and gives the sockets to the next program
+ * (inherit.h). Main thread.
+ */
+void net_give_listeners(void);
+/* The coming stop is part of a restart by the service manager. Main thread. */
+void net_expect_restart(void);
+/*
+ * Stops accepting: sends a message to reactor 0. rcall_flush() waits for it. Returns true if the
+ * ports stay open for the next daemon; otherwise they are closed. Main thread.
+ */
+bool net_stop(void);
 
 #endif

@@ -14,7 +14,10 @@
 #include "tests/sim/sim.h"
 
 /* There are no listening sockets. */
-void net_stop(void) {}
+bool net_stop(void)
+{
+	return false;
+}
 
 #define NOT_SIMULATED(declaration)                       \
 	declaration                                      \

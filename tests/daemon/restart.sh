@@ -1,0 +1,111 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# The portals' sockets in the descriptor store of a service manager (service_manager.py, with the settings of conf/holdfast.service).
+#
+#	tests/daemon/restart.sh [BUILD_DIR]
+# shellcheck disable=SC2317,SC2154 # functions are called through ok; cli_lib.sh sets ports
+# shellcheck source=tests/daemon/local_lib.sh
+. "$(dirname "$0")/local_lib.sh"
+need ss
+manager=''
+trap '[ -z "$manager" ] || kill "$manager"; cleanup' EXIT
+first="{name: a, listen: '127.0.0.1:${ports[0]}'}"
+second="{name: b, listen: '127.0.0.1:${ports[1]}'}"
+
+# configure PORTALS
+configure() {
+	cat > "$D/a.yaml" <<-END
+		state_dir: $D/state
+		control: $S
+		reactors: 2
+		$LIMITS
+		portals: [$1]
+		targets:
+		  - name: $IQN:cluster1
+		    luns: [{lun: 0, name: csv, path: $D/csv.img, size: 16M}]
+	END
+}
+events() { grep -c "^$1" "$D/events"; }
+more_than() { [ "$(events "$2")" -gt "$1" ]; }
+# after EVENT COMMAND...: runs the command, and waits until the manager reports this event once more.
+after() {
+	local before
+	before=$(events "$1")
+	"${@:2}" && soon more_than "$before" "$1" && daemon=$(< "$D/pid")
+}
+spawn() {
+	ASAN_OPTIONS=$ASAN_OPTIONS:detect_leaks=0 python3 tests/daemon/service_manager.py --pid-file "$D/pid" "$@" >> "$D/events" 2> "$D/log" &
+	manager=$!
+}
+# service_start UNIT [OPTION...]
+service_start() {
+	: > "$D/events"
+	after ready spawn --unit "$1" "$B/holdfastd" --config "$D/a.yaml" "${@:2}"
+}
+service_restart() { after ready kill -USR1 "$manager"; }
+service_stop() { kill "$manager" && service_ended; }
+service_ended() {
+	await_end "$daemon" 2> /dev/null
+	wait "$manager"
+	exit_status=$? manager='' daemon=''
+	stopped_well "$exit_status" "$D/log"
+}
+# socket N: prints the inode of the socket that listens at that port of the test.
+socket() { ss -Htlne "sport = :${ports[$1]}" | grep -o 'ino:[0-9]*'; }
+kept() { [ -n "$2" ] && [ "$(socket "$1")" = "$2" ]; }
+replaced() { socket "$1" > "$out" && ! kept "$@"; }
+closed() { ! socket "$1"; }
+holds() { [ "$(grep ^store "$D/events" | tail -n 1)" = "store $1" ]; }
+serves() { printf '%s\n' "open $IQN:cluster1 $IQN:probe 1" | python3 tests/daemon/nexus.py "${ports[$1]}" > "$out" 2> "$err"; }
+no_portal_errors() { ! grep event=portal "$D/log"; }
+unit=conf/holdfast.service
+
+# ---- restarts and crashes --------------------------------------------------------------------------
+configure "$first, $second"
+set_up service_start $unit
+a=$(socket 0) b=$(socket 1)
+ok "the store has both sockets when the daemon is ready" holds 2
+ok "a restart" service_restart
+ok "keeps the first socket" kept 0 "$a"
+ok "and the second" kept 1 "$b"
+ok "which serves" serves 1
+ok "the store has each socket once" holds 2
+ok "a crash" after ready kill -KILL "$daemon"
+ok "keeps the socket, too" kept 0 "$a"
+ok "which serves" serves 0
+
+# ---- another configuration -------------------------------------------------------------------------
+configure "$first"
+hf reload --force
+ok "a reload closes the port of a removed portal" closed 1
+ok "and takes it out of the store" soon holds 1
+configure "$first, $second"
+hf reload
+ok "a new portal goes into the store" soon holds 2
+b=$(socket 1)
+configure "${second/name: b/name: c}"
+ok "a restart without the first portal, and with another name for the second" service_restart
+ok "closes the first port" closed 0
+ok "keeps the second socket" kept 1 "$b"
+ok "and only that is stored" holds 1
+configure "${second/\}/, congestion: reno\}}"
+if [ "$(< /proc/sys/net/ipv4/tcp_congestion_control)" = reno ]; then
+	skip "another congestion control: reno is the default"
+else
+	ok "a restart with another congestion control" service_restart
+	ok "makes a new socket" replaced 1 "$b"
+fi
+b=$(socket 1)
+configure "${second/127.0.0.1/127.0.0.2}"
+ok "a restart with another address" service_restart
+ok "makes a new socket" replaced 1 "$b"
+ok "no port was found in use" no_portal_errors
+
+# ---- a daemon that cannot start --------------------------------------------------------------------
+echo nonsense >> "$D/a.yaml"
+ok "a restart with a wrong configuration fails" after "ended 1" kill -USR1 "$manager"
+ok "and leaves no port open" soon closed 1
+ok "it starts when the configuration is repaired" after ready configure "$first"
+ok "and stops" service_stop
+ok "no sanitizer report" clean_log
+result
