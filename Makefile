@@ -25,7 +25,7 @@ ALL_LDFLAGS := $(LDFLAGS) $(if $(SAN),-fsanitize=$(SAN))
 
 PURE := $(sort $(wildcard scsi/*.c pr/*.c witness/*.c target/iscsi/*.c))
 MAINS := target/main.c target/cli/cli.c target/api/main.c
-SHELL_DIRS := target $(addprefix target/,base log loop io state stream yaml config edit txn cluster/protocol cluster qos order lu observe copy capture snapshot proxy manage net live control web api import init cli) \
+SHELL_DIRS := target $(addprefix target/,base log loop io state stream yaml config edit txn cluster/protocol cluster qos order lu observe copy capture snapshot proxy manage net live control web upgrade api import init cli) \
 	backends $(addprefix backends/,file filter rbd tcmu)
 SHELL_SRC := $(sort $(filter-out $(MAINS),$(wildcard $(SHELL_DIRS:=/*.c))))
 DOCTOR := $(sort $(wildcard target/doctor/*.c))

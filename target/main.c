@@ -28,6 +28,7 @@
 #include "target/live/reopen.h"
 #include "target/log/log.h"
 #include "target/manage/openers.h"
+#include "target/loop/inherit.h"
 #include "target/loop/visit.h"
 #include "target/net/net.h"
 #include "target/observe/paths.h"
@@ -36,6 +37,10 @@
 #include "target/state/presence.h"
 #include "target/state/state_watch.h"
 #include "target/stop.h"
+#include "target/upgrade/check.h"
+#include "target/upgrade/program.h"
+#include "target/upgrade/resume.h"
+#include "target/upgrade/upgrade.h"
 #include "target/web/server.h"
 
 static const char usage[] =
@@ -62,16 +67,20 @@ enum {
 
 struct options {
 	const char *config;
-	bool check, failover;
+	bool check, failover, upgrade_check;
 };
 
 /* -1: go on; else the exit status. */
 static int parse_options(int argc, char **argv, struct options *o)
 {
 	static const struct option longs[] = {
-		{ "config", required_argument, NULL, 'c' }, { "failover", no_argument, NULL, 'f' },
-		{ "check", no_argument, NULL, 't' },	    { "version", no_argument, NULL, 'V' },
-		{ "help", no_argument, NULL, 'h' },	    { 0 },
+		{ "config", required_argument, NULL, 'c' },
+		{ "failover", no_argument, NULL, 'f' },
+		{ CHECK_OPTION, no_argument, NULL, 'u' },
+		{ "check", no_argument, NULL, 't' },
+		{ "version", no_argument, NULL, 'V' },
+		{ "help", no_argument, NULL, 'h' },
+		{ 0 },
 	};
 	int c;
 
@@ -85,6 +94,9 @@ static int parse_options(int argc, char **argv, struct options *o)
 			break;
 		case 't':
 			o->check = true;
+			break;
+		case 'u':
+			o->upgrade_check = true;
 			break;
 		case 'V':
 			printf("holdfastd %s\n", HOLDFAST_VERSION);
@@ -148,6 +160,10 @@ static void wait_for_signal(const sigset_t *set)
 			say_ready();
 			ready = true;
 			continue;
+		}
+		if (ready && upgrade_settle()) {
+			stop_guard();
+			upgrade_hand_over();
 		}
 		sig = sigtimedwait(set, NULL, &tick);
 		if (sig == SIGTERM || sig == SIGINT) {
@@ -222,13 +238,20 @@ static bool volume_taken(const struct config *cfg)
 	return !err;
 }
 
+static int start_threads(const struct config *cfg)
+{
+	const struct reactor_options ro = { .count = cfg->reactors,
+					    .driver = cfg->driver,
+					    .poll_us = cfg->poll_us,
+					    .lane = cfg->witness.lane && config_has_witness(cfg) };
+
+	return runtime_start(&ro, cfg->workers);
+}
+
 /* Takes over cfg. */
 static int serve(struct config *cfg)
 {
-	struct reactor_options ro = { .count = cfg->reactors,
-				      .driver = cfg->driver,
-				      .poll_us = cfg->poll_us,
-				      .lane = cfg->witness.lane && config_has_witness(cfg) };
+	const bool handover = inherit_record();
 	struct visit visit;
 	sigset_t set;
 	unsigned bad, hung;
@@ -241,6 +264,7 @@ static int serve(struct config *cfg)
 	sigaddset(&set, SIGTERM);
 	sigaddset(&set, SIGINT);
 	sigaddset(&set, SIGHUP);
+	sigaddset(&set, UPGRADE_SIGNAL);
 	sigaddset(&set, SIGPIPE);
 	sigaddset(&set, SIGXFSZ); /* a limit on file sizes is that write's error */
 	pthread_sigmask(SIG_BLOCK, &set, NULL);
@@ -254,33 +278,43 @@ static int serve(struct config *cfg)
 	}
 	started_ms = reactor_now_ms();
 	net_bind(cfg);
-	if (runtime_start(&ro, cfg->workers)) {
+	if (start_threads(cfg)) {
 		config_free(cfg);
 		return 1;
 	}
 	daemon_state.later = true;
 	daemon_state.reopen = reopen_begin;
 	daemon_state.reloaded = deletions_reloaded;
+	daemon_state.upgrade = upgrade_begin;
 	gateways_start(cfg);
 	err = daemon_build(&daemon_state, cfg);
 	if (!err) {
+		if (handover)
+			resume_state();
 		openers_init();
 		deletions_init();
 	}
 	/* Before anything is opened: another daemon with this configuration may have the socket. */
-	if (err || control_start(cfg) || openers_start()) {
+	if (err || (!handover && control_start(cfg)) || openers_start()) {
 		tear_down();
 		return 1;
 	}
 	deletions_resume();
 	snapshot_schedule_start();
 	gateways_ready();
-	openers_wait(LISTEN_MS);
+	if (handover)
+		resume_sessions();
+	else
+		openers_wait(LISTEN_MS);
 	state_watch(daemon_state.state_dir);
 	net_listen();
 	visit_begin(&visit); /* a reload may have come already */
+	/* Its clients have waited in the socket, so that no reload came before the sessions. */
+	if (handover && control_start(daemon_cfg()))
+		stop_now(1);
 	web_start(daemon_cfg());
 	visit_end(&visit);
+	resume_end();
 	wait_for_signal(&set);
 	stop_guard();
 	notify("STOPPING=1");
@@ -290,7 +324,7 @@ static int serve(struct config *cfg)
 	control_stop();
 	apply_stop();
 	state_watch_end();
-	hung = openers_stop(OPENERS_MS);
+	hung = upgrade_stop() + openers_stop(OPENERS_MS);
 	bad = stop_service();
 	bad += stop_works();
 	if (bad || hung)
@@ -305,17 +339,25 @@ static int serve(struct config *cfg)
 int main(int argc, char **argv)
 {
 	struct options o = { .config = "/etc/holdfast/holdfast.yaml" };
+	const char *unreadable = inherit_begin();
 	struct config *cfg;
 	int rc = parse_options(argc, argv, &o);
 
 	if (rc >= 0)
 		return rc;
-	if (!o.check)
+	if (unreadable) {
+		fprintf(stderr, "holdfastd: %s\n", unreadable);
+		return CHECK_NEEDS_RESTART;
+	}
+	program_init(argv);
+	if (!o.check && !o.upgrade_check)
 		net_inherit();
-	cfg = config_load(o.config,
-			  (o.check ? CONFIG_LOOK : 0) | (o.failover ? CONFIG_FAILOVER : 0), stderr);
+	cfg = resume_config(o.config,
+			    (o.check ? CONFIG_LOOK : 0) | (o.failover ? CONFIG_FAILOVER : 0));
 	if (!cfg)
 		return 1;
+	if (o.upgrade_check)
+		check_answer(cfg, start_threads);
 	config_warn_open(cfg, stderr);
 	config_warn_windows(cfg, stderr);
 	log_init((enum log_level)cfg->log_level);

@@ -233,7 +233,7 @@ json_t *cli_result(json_t *answer)
 	cli_error_keep(&e);
 	cli_print_lines(text);
 	cli_print_lines(hint ?: "");
-	if (e.kind == TXN_UNSUPPORTED)
+	if (!strcmp(code, "unknown_command"))
 		cli_print_old_daemon();
 	txn_error_free(&e);
 	return NULL;

@@ -16,6 +16,7 @@
 #include "target/cli/cli_snapshot.h"
 #include "target/cli/cli_stream.h"
 #include "target/cli/cli_token.h"
+#include "target/cli/cli_upgrade.h"
 #include "target/cli/cli_witness.h"
 #include "target/import/import.h"
 
@@ -309,6 +310,9 @@ const struct cli_cmd cli_cmds[] = {
 	  .example = "session close iqn.1991-05.com.microsoft:hv1.example.com" },
 	{ "reload", .opts = CHANGE, .help = "apply the configuration file without a restart",
 	  .show = cli_show_reload, .example = "reload --dry-run" },
+	{ "upgrade", .opts = CHANGE, .change = cli_upgrade, .args = "",
+	  .help = "switch to the installed holdfastd; hosts stay connected",
+	  .example = "upgrade --dry-run" },
 	{ "pr show", LUN_OPTIONAL, 0, false, false,
 	  "show persistent reservations and registrations", cli_show_pr,
 	  .example = "pr show csv1" },

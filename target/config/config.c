@@ -147,30 +147,54 @@ uint64_t config_stamp(const struct stat *st)
 	return (st->st_ino * 0x9e3779b97f4a7c15U ^ ns) ?: 1;
 }
 
-struct config *config_load(const char *file, unsigned how, FILE *errors)
+bool config_read(const char *file, struct config_text *t, FILE *errors)
+{
+	struct stat st;
+
+	t->bytes = config_slurp(file, &t->len, &st, errors);
+	if (!t->bytes)
+		return false;
+	t->mode = st.st_mode;
+	t->stamp = config_stamp(&st);
+	return true;
+}
+
+void config_text_free(struct config_text *t)
+{
+	if (t->bytes)
+		explicit_bzero((void *)t->bytes, t->len);
+	free((void *)t->bytes);
+	t->bytes = NULL;
+}
+
+struct config *config_load_text(const char *file, const struct config_text *t, unsigned how,
+				FILE *errors)
 {
 	struct check where = { .files = true,
 			       .look = how & CONFIG_LOOK,
-			       .failover = how & CONFIG_FAILOVER };
+			       .failover = how & CONFIG_FAILOVER,
+			       .mode = t->mode };
+	char *dir = must_strdup(file), *slash = strrchr(dir, '/');
 	struct config *c;
-	size_t len;
-	struct stat st;
-	char *text = config_slurp(file, &len, &st, errors);
-	char *dir, *slash;
 
-	if (!text)
-		return NULL;
-	dir = must_strdup(file);
-	slash = strrchr(dir, '/');
 	if (slash)
 		slash[slash == dir] = '\0';
 	where.dir = slash ? dir : ".";
-	where.mode = st.st_mode;
-	c = config_build(file, text, len, &where, errors);
+	c = config_build(file, t->bytes, t->len, &where, errors);
 	if (c)
-		c->stamp = config_stamp(&st);
-	explicit_bzero(text, len);
-	free(text);
+		c->stamp = t->stamp;
 	free(dir);
+	return c;
+}
+
+struct config *config_load(const char *file, unsigned how, FILE *errors)
+{
+	struct config_text t;
+	struct config *c;
+
+	if (!config_read(file, &t, errors))
+		return NULL;
+	c = config_load_text(file, &t, how, errors);
+	config_text_free(&t);
 	return c;
 }

@@ -206,6 +206,17 @@ enum {
  * ...)". how: CONFIG_* joined by '|'. Main thread.
  */
 struct config *config_load(const char *file, unsigned how, FILE *errors);
+/* The two halves of config_load(), for a text that is read by one program and used by another. */
+struct config_text {
+	const void *bytes;
+	size_t len;
+	unsigned mode;	/* of the file */
+	uint64_t stamp; /* config_stamp() */
+};
+bool config_read(const char *file, struct config_text *t, FILE *errors);
+void config_text_free(struct config_text *t); /* after config_read(); wipes the secrets */
+struct config *config_load_text(const char *file, const struct config_text *t, unsigned how,
+				FILE *errors);
 /*
  * The same from memory, for tests and fuzzers. No other file is read, and `file` is only used in
  * messages. Secrets in separate files stay empty, so the result must not be served.

@@ -53,6 +53,7 @@ static struct {
 	pthread_t thread;
 	bool running;
 	bool stop;	    /* atomic */
+	uint64_t leave_at;  /* atomic, ms: the limit of control_hand_over(); or 0 */
 	sem_t over;	    /* posted by the thread at its end */
 	uint64_t accept_at; /* ms: not before */
 	uint64_t look_at;   /* ms: control_look() */
@@ -274,9 +275,9 @@ static short client_events(const struct client *c)
 }
 
 /* Milliseconds until the first deadline. */
-static int next_deadline(uint64_t now)
+static int next_deadline(uint64_t now, uint64_t leave_at)
 {
-	uint64_t at = control.look_at;
+	uint64_t at = leave_at ?: control.look_at;
 
 	if (control.accept_at > now && control.accept_at < at)
 		at = control.accept_at;
@@ -291,11 +292,11 @@ static int next_deadline(uint64_t now)
 	return at <= now ? 0 : (int)(at - now);
 }
 
-static void control_turn(void)
+static void control_turn(uint64_t leave_at)
 {
 	struct pollfd p[CLIENTS_MAX + 2];
 	uint64_t now = reactor_now_ms(), count;
-	bool room = client_slot() && now >= control.accept_at;
+	bool room = !leave_at && client_slot() && now >= control.accept_at;
 
 	p[0] = (struct pollfd){ .fd = wake_fd, .events = POLLIN };
 	p[1] = (struct pollfd){ .fd = room ? control.socket.listen_fd : -1, .events = POLLIN };
@@ -305,7 +306,7 @@ static void control_turn(void)
 		p[i + 2] = (struct pollfd){ .fd = c->state == CLIENT_FREE ? -1 : c->fd,
 					    .events = client_events(c) };
 	}
-	if (poll(p, CLIENTS_MAX + 2, next_deadline(now)) < 0)
+	if (poll(p, CLIENTS_MAX + 2, next_deadline(now, leave_at)) < 0)
 		return;
 	/* Read this before checking the jobs, so that a job that ends now wakes the next turn. */
 	if (p[0].revents && read(wake_fd, &count, sizeof(count)) < 0)
@@ -323,14 +324,30 @@ static void control_turn(void)
 	}
 }
 
+static bool control_idle(void)
+{
+	for (unsigned i = 0; i < CLIENTS_MAX; i++)
+		if (control.clients[i].state != CLIENT_FREE)
+			return false;
+	return !control_jobs_running();
+}
+
 static void *control_main(void *arg)
 {
-	while (!__atomic_load_n(&control.stop, __ATOMIC_ACQUIRE))
-		control_turn();
+	uint64_t leave_at = 0;
+
+	while (!__atomic_load_n(&control.stop, __ATOMIC_ACQUIRE)) {
+		leave_at = __atomic_load_n(&control.leave_at, __ATOMIC_RELAXED);
+		if (leave_at && (control_idle() || reactor_now_ms() >= leave_at))
+			break;
+		control_turn(leave_at);
+	}
 	for (unsigned i = 0; i < CLIENTS_MAX; i++)
 		if (control.clients[i].state != CLIENT_FREE)
 			client_close(&control.clients[i]);
 	control_sends_cancel();
+	if (leave_at)
+		return NULL;
 	/* This may wait for a disk. All clients are gone, so it delays nobody. */
 	control_socket_close(&control.socket);
 	sem_post(&control.over);
@@ -364,16 +381,31 @@ int control_start(const struct config *cfg)
 	return 0;
 }
 
-void control_stop(void)
+static void control_wake(void)
 {
 	uint64_t one = 1;
+
+	if (write(wake_fd, &one, sizeof(one)) < 0)
+		log_debug("event=control msg=\"wake-up pending already\"");
+}
+
+unsigned control_hand_over(unsigned ms)
+{
+	__atomic_store_n(&control.leave_at, reactor_now_ms() + ms, __ATOMIC_RELAXED);
+	control_wake();
+	pthread_join(control.thread, NULL);
+	control_socket_give(&control.socket);
+	return control_jobs_running();
+}
+
+void control_stop(void)
+{
 	struct timespec until;
 
 	if (!control.running)
 		return;
 	__atomic_store_n(&control.stop, true, __ATOMIC_RELEASE);
-	if (write(wake_fd, &one, sizeof(one)) < 0)
-		log_debug("event=control msg=\"wake-up pending already\"");
+	control_wake();
 	clock_gettime(CLOCK_MONOTONIC, &until);
 	until.tv_sec += REMOVE_MS / 1000;
 	while (sem_clockwait(&control.over, CLOCK_MONOTONIC, &until))

@@ -15,5 +15,11 @@ int control_start(const struct config *cfg);
  * not answer.
  */
 void control_stop(void);
+/*
+ * In place of control_stop(), before a handover: accepts no more clients, serves those that are
+ * connected for at most ms, and ends the thread. New clients wait in the socket, which is given to
+ * the next program. Returns how many jobs still run (control_job.h).
+ */
+unsigned control_hand_over(unsigned ms);
 
 #endif

@@ -82,6 +82,7 @@ static const struct control_cmd cmds[] = {
 	{ "session list", 0, WAITS_NOT, control_session_list, NULL },
 	{ "session close", ARG_SESSION | ARG_TARGET, WAITS_NOT, control_session_close, NULL },
 	{ "reload", ARG_FILE | ARG_FORCE | ARG_DRY_RUN, WAITS_DISKS, control_reload, NULL },
+	{ "upgrade", ARG_FORCE | ARG_DRY_RUN, WAITS_NOT, control_upgrade, NULL },
 	{ "lun list", ARG_LUN | ARG_BRIEF | ARG_TARGET, WAITS_NOT, cmd_lun_list, NULL },
 	{ "lun space", ARG_PLACE | ARG_TARGET, WAITS_DISKS, control_lun_space, NULL },
 	{ "lun delete", ARG_LUN | ARG_LUN_NEEDED | ARG_FILE | ARG_DRY_RUN, WAITS_LUN,

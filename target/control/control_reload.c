@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The command `reload`. */
+/* The commands `reload` and `upgrade`. */
 #include <stdlib.h>
 
 #include "target/control/control_job.h"
@@ -45,4 +45,20 @@ json_t *control_reload(struct control_request *rq)
 		json_put_bool(a, "needs_force", true);
 	free(r.text);
 	return a;
+}
+
+/* The answer comes from another thread, or from the next program. */
+json_t *control_upgrade(struct control_request *rq)
+{
+	const char *refused = "this daemon cannot be upgraded";
+
+	if (!rq->dry_run)
+		log_info("event=admin cmd=upgrade uid=%d pid=%d", (int)rq->who->uid,
+			 (int)rq->who->pid);
+	if (daemon_state.upgrade)
+		refused = daemon_state.upgrade(*rq->fd, rq->dry_run, rq->force);
+	if (refused)
+		return control_error("refused", NULL, "%s", refused);
+	*rq->fd = -1;
+	return NULL;
 }

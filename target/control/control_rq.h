@@ -137,7 +137,9 @@ json_t *control_hung_ceph(void); /* or Ceph */
 json_t *control_session_list(struct control_request *rq);
 json_t *control_session_close(struct control_request *rq);
 
-json_t *control_reload(struct control_request *rq); /* control_reload.c */
+/* control_reload.c */
+json_t *control_reload(struct control_request *rq);
+json_t *control_upgrade(struct control_request *rq);
 
 /* About the configuration (control_config.c). */
 json_t *control_target_list(struct control_request *rq);

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "target/log/log.h"
+#include "target/loop/inherit.h"
 
 enum {
 	BACKLOG = 64,
@@ -160,6 +161,20 @@ static int socket_bind(struct control_socket *s)
 	return 0;
 }
 
+static bool socket_take(struct control_socket *s)
+{
+	s->listen_fd = inherit_take("control");
+	if (s->listen_fd >= 0)
+		s->lock_fd = inherit_take("control lock");
+	return s->listen_fd >= 0;
+}
+
+void control_socket_give(const struct control_socket *s)
+{
+	inherit_give("control", s->listen_fd);
+	inherit_give("control lock", s->lock_fd);
+}
+
 static void release(struct control_socket *s)
 {
 	if (s->listen_fd >= 0)
@@ -175,7 +190,7 @@ int control_socket_open(struct control_socket *s, const char *path)
 	*s = (struct control_socket){ .listen_fd = -1, .lock_fd = -1, .path = strdup(path) };
 	if (!s->path)
 		log_error("event=control msg=\"out of memory\"");
-	if (s->path && !socket_bind(s))
+	if (s->path && (socket_take(s) || !socket_bind(s)))
 		return 0;
 	release(s);
 	return -1;

@@ -8,8 +8,13 @@ struct control_socket {
 	char *path;
 };
 
-/* Binds path (mode 0600) and listens. 0 or -1 with a log line. May wait for a disk. */
+/*
+ * Binds path (mode 0600) and listens, or takes the socket that the previous program gave. 0 or -1
+ * with a log line. May wait for a disk.
+ */
 int control_socket_open(struct control_socket *s, const char *path);
+/* Gives the socket and its lock to the next program (loop/inherit.h). */
+void control_socket_give(const struct control_socket *s);
 /* Closes the socket and removes its name. May wait for a disk. */
 void control_socket_close(struct control_socket *s);
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "target/base/deadline.h"
 #include "target/live/apply.h"
 
 #include <pthread.h>
@@ -20,13 +21,25 @@ enum { DRAIN_MS = 3000 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 
-bool apply_lock(void)
+static bool keep_unless_stopping(void)
 {
-	pthread_mutex_lock(&lock);
 	if (!__atomic_load_n(&daemon_state.stopping, __ATOMIC_RELAXED))
 		return true;
 	apply_unlock();
 	return false;
+}
+
+bool apply_lock(void)
+{
+	pthread_mutex_lock(&lock);
+	return keep_unless_stopping();
+}
+
+bool apply_lock_within(unsigned ms)
+{
+	const struct timespec until = deadline_in(CLOCK_REALTIME, ms);
+
+	return !pthread_mutex_timedlock(&lock, &until) && keep_unless_stopping();
 }
 
 void apply_unlock(void)

@@ -26,6 +26,8 @@
  * stopping. Do not wait for it within a visit, which would keep what the holder closes.
  */
 bool apply_lock(void);
+/* The same, but also false if the lock is not free within ms. */
+bool apply_lock_within(unsigned ms);
 void apply_unlock(void);
 /* The daemon stops: waits for the holder, and apply_lock() fails from now on. */
 void apply_stop(void);

@@ -321,6 +321,13 @@ static enum reload_end reload_locked(struct reload *r)
 	return RELOAD_INVALID;
 }
 
+static bool suspended; /* atomic */
+
+void reload_suspend(bool suspend)
+{
+	__atomic_store_n(&suspended, suspend, __ATOMIC_RELAXED);
+}
+
 enum reload_end reload_run(struct reload *r)
 {
 	enum reload_end end;
@@ -328,6 +335,8 @@ enum reload_end reload_run(struct reload *r)
 
 	r->result = NULL;
 	r->text = NULL;
+	if (__atomic_load_n(&suspended, __ATOMIC_RELAXED))
+		return refuse(r, RELOAD_FAILED, "the daemon is being upgraded: try again");
 	/* One that waits for its turn must not keep what the other one closes. */
 	visit_end(r->visit);
 	locked = apply_lock();

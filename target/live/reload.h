@@ -46,4 +46,7 @@ enum reload_end reload_run(struct reload *r);
 /* The same for the file that is served, on a thread of its own; the log has the result. */
 void reload_begin(void);
 
+/* While the daemon is being upgraded, reloads fail at once. Any thread. */
+void reload_suspend(bool suspend);
+
 #endif

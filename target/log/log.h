@@ -109,6 +109,8 @@ uint64_t log_dropped(void);
  */
 int log_thread_start(void);
 void log_thread_stop(void);
+/* Whether the logger did not stop, because it hangs in write(2). */
+bool log_thread_hangs(void);
 
 /* Sets the descriptor for lines (default 2), for tests. Call it before log_thread_start(). */
 void log_set_fd(int fd);

@@ -313,3 +313,8 @@ void log_thread_stop(void)
 	pthread_join(logger, NULL);
 	__atomic_store_n(&logger_stop, false, __ATOMIC_RELAXED);
 }
+
+bool log_thread_hangs(void)
+{
+	return __atomic_load_n(&logger_stuck, __ATOMIC_RELAXED);
+}

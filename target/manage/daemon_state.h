@@ -41,6 +41,8 @@ struct daemon {
 	void (*cut)(const struct lu *lu);
 	/* deletions_reloaded() of live/deletion.h, or NULL. */
 	void (*reloaded)(const char *deleted);
+	/* upgrade_begin() of upgrade/upgrade.h, or NULL. */
+	const char *(*upgrade)(int client, bool dry_run, bool force);
 };
 extern struct daemon daemon_state;
 extern const struct served served_nothing; /* before the start, and after the end */

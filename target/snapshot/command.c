@@ -141,8 +141,7 @@ static void *reap(void *arg)
 	return NULL;
 }
 
-/* A killed process may stay in the kernel for as long as its disk hangs. */
-static void kill_and_forget(pid_t pid)
+void command_kill(pid_t pid)
 {
 	pid_t *copy = malloc(sizeof(*copy));
 	pthread_t thread;
@@ -167,7 +166,7 @@ static int await_exit(const struct snapshot_command *c, pid_t pid, struct output
 		const bool cancelled = c->cancel && atomic_load(c->cancel);
 
 		if (cancelled || reactor_now_ms() >= deadline) {
-			kill_and_forget(pid);
+			command_kill(pid);
 			return cancelled ? -ECANCELED : -ETIMEDOUT;
 		}
 		poll(fds, 2, fds[0].fd < 0 && fds[1].fd < 0 ? CLOSED_POLL_MS : POLL_MS);

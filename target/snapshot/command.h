@@ -7,6 +7,7 @@
 #define TARGET_SNAPSHOT_COMMAND_H
 
 #include <stdatomic.h>
+#include <sys/types.h>
 
 #include "target/snapshot/snapshot.h"
 
@@ -27,5 +28,11 @@ struct snapshot_command {
  * not waited for.
  */
 int snapshot_command_run(struct snapshot_command *c, struct snapshot_error *e);
+
+/*
+ * Kills a child that leads a process group, and reaps it on another thread: a killed process may
+ * stay in the kernel for as long as its disk hangs.
+ */
+void command_kill(pid_t pid);
 
 #endif

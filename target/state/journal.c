@@ -439,18 +439,27 @@ static void settle_all_here(void *arg)
 		settle_here(j);
 }
 
-unsigned journals_settle(unsigned ms)
+unsigned journals_wait(unsigned ms)
 {
 	uint64_t until = reactor_now_ms() + ms;
 	unsigned stuck = 0;
 	struct journal *j;
 
+	pthread_mutex_lock(&journals_lock);
+	cds_list_for_each_entry(j, &journals, link)
+		stuck += !settled(j, until);
+	pthread_mutex_unlock(&journals_lock);
+	return stuck;
+}
+
+unsigned journals_settle(unsigned ms)
+{
+	struct journal *j;
+
 	cds_list_for_each_entry(j, &journals, link)
 		__atomic_store_n(&j->final, true, __ATOMIC_RELAXED);
 	rcall_each(settle_all_here, NULL);
-	cds_list_for_each_entry(j, &journals, link)
-		stuck += !settled(j, until);
-	return stuck;
+	return journals_wait(ms);
 }
 
 void journal_close(struct journal *j)

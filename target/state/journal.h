@@ -64,6 +64,8 @@ void journal_close(struct journal *j);
  * for each. The journals must still be closed. Main thread, while the reactors run.
  */
 unsigned journals_settle(unsigned ms);
+/* The same without the sync, which would lengthen the pause of a handover. */
+unsigned journals_wait(unsigned ms);
 
 /*
  * Adds a record. `body` is a JSON object, "{...}", of at most JOURNAL_BODY_MAX bytes without

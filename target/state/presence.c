@@ -23,6 +23,7 @@
 #include "target/state/state_file.h"
 #include "target/log/log.h"
 #include "target/base/json.h"
+#include "target/loop/inherit.h"
 #include "target/loop/rcall.h"
 #include "target/loop/reactor.h"
 
@@ -199,6 +200,9 @@ static bool lock_take(const char *dir)
 {
 	char path[4096];
 
+	presence.lock_fd = inherit_take("sessions lock");
+	if (presence.lock_fd >= 0)
+		return true;
 	snprintf(path, sizeof(path), "%s/sessions.lock", dir);
 	presence.lock_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
 	for (unsigned i = 0; presence.lock_fd >= 0 && i < LOCK_TRIES; i++) {
@@ -248,6 +252,12 @@ void presence_stop(void)
 	presence.live = NULL;
 	known_nexus_clear();
 	lock_drop();
+}
+
+void presence_give(void)
+{
+	if (__atomic_load_n(&presence.journal, __ATOMIC_ACQUIRE))
+		inherit_give("sessions lock", presence.lock_fd);
 }
 
 bool presence_busy(void)

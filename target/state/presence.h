@@ -26,6 +26,8 @@ struct presence;
  */
 void presence_start(const char *dir);
 void presence_stop(void);
+/* In place of the stop: gives the journal's lock to the next program (loop/inherit.h). */
+void presence_give(void);
 
 /*
  * Records a login (in) or logout on a target, also in known_nexus.h, with the LUNs that the nexus

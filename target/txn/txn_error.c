@@ -118,6 +118,7 @@ enum txn_error_kind txn_error_kind_of(const json_t *answer)
 		{ "not_found", TXN_NOT_FOUND },
 		{ "exists", TXN_EXISTS },
 		{ "unknown_command", TXN_UNSUPPORTED },
+		{ "needs_restart", TXN_UNSUPPORTED },
 		{ "timeout", TXN_TIMEOUT },
 		{ "", TXN_TIMEOUT }, /* no refusal either, so the outcome is unknown */
 	};

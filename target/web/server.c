@@ -20,6 +20,7 @@
 #include <unistd.h>
 
 #include "target/log/log.h"
+#include "target/loop/inherit.h"
 #include "target/loop/reactor.h"
 #include "target/loop/visit.h"
 #include "target/net/net.h"
@@ -34,6 +35,7 @@ enum {
 	BACKLOG = 512,	       /* a full one is worked off in 3.2 s: CONNS_MAX each GRACE_MS */
 	RETRY_MS = 1000,       /* between two tries to listen */
 	NICE = 5,	       /* the reactors go first */
+	NAME_SIZE = 80,	       /* of the listening socket in a handover */
 };
 
 struct conn_slot {
@@ -50,17 +52,17 @@ static struct {
 	bool running;
 	bool stop; /* atomic */
 	int wake_fd;
+	int listen_fd; /* atomic; -1: none. Once http runs, that owns it */
 	/* From here on: the server's thread's. */
 	struct MHD_Daemon *http;
-	int listen_fd; /* http owns it */
-	bool closed;   /* a connection, in the last MHD_run() */
+	bool closed; /* a connection, in the last MHD_run() */
 	struct conn_slot conns[CONNS_MAX];
 	/* The last answer of each route, and until when it is used again. */
 	struct {
 		struct MHD_Response *response;
 		uint64_t until;
 	} answers[WEB_ROUTES_MAX];
-} web = { .wake_fd = -1 };
+} web = { .wake_fd = -1, .listen_fd = -1 };
 
 /* ---- answers --------------------------------------------------------------------------------- */
 
@@ -240,9 +242,11 @@ static int conns_expire(void)
 
 static struct MHD_Daemon *http_start(char *why, size_t size)
 {
-	int fd = net_bind_other(&web.portal, why, size);
+	int fd = __atomic_exchange_n(&web.listen_fd, -1, __ATOMIC_RELAXED);
 	struct MHD_Daemon *d;
 
+	if (fd < 0)
+		fd = net_bind_other(&web.portal, why, size);
 	if (fd < 0)
 		return NULL;
 	if (listen(fd, BACKLOG)) {
@@ -250,7 +254,6 @@ static struct MHD_Daemon *http_start(char *why, size_t size)
 		close(fd);
 		return NULL;
 	}
-	web.listen_fd = fd;
 	d = MHD_start_daemon(MHD_USE_EPOLL, 0, NULL, NULL, request, NULL, MHD_OPTION_LISTEN_SOCKET,
 			     fd, MHD_OPTION_CONNECTION_LIMIT, (unsigned)CONNS_MAX,
 			     MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)REQUEST_MAX,
@@ -258,7 +261,9 @@ static struct MHD_Daemon *http_start(char *why, size_t size)
 	if (!d) {
 		snprintf(why, size, "cannot start the HTTP server");
 		close(fd);
+		return NULL;
 	}
+	__atomic_store_n(&web.listen_fd, fd, __ATOMIC_RELAXED);
 	return d;
 }
 
@@ -337,14 +342,32 @@ static void *web_main(void *arg)
 	return NULL;
 }
 
+static const char *listener_name(char name[NAME_SIZE])
+{
+	snprintf(name, NAME_SIZE, "metrics %s", web.listen);
+	return name;
+}
+
+void web_give(void)
+{
+	const int fd = __atomic_load_n(&web.listen_fd, __ATOMIC_RELAXED);
+	char name[NAME_SIZE];
+
+	if (fd >= 0)
+		inherit_give(listener_name(name), fd);
+}
+
 void web_start(const struct config *cfg)
 {
+	char name[NAME_SIZE];
 	int err;
 
 	if (!cfg->metrics.enabled)
 		return;
 	web.portal = cfg->metrics.portal;
 	snprintf(web.listen, sizeof(web.listen), "%s", web.portal.listen);
+	web.listen_fd = inherit_take(listener_name(name));
+	inherit_close("metrics "); /* another address may have the same port */
 	web.wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	err = web.wake_fd < 0 ? errno : pthread_create(&web.thread, NULL, web_main, NULL);
 	if (err) {

@@ -16,5 +16,7 @@
 void web_start(const struct config *cfg);
 /* Closes all connections and ends the thread. Main thread, while the reactors still run. */
 void web_stop(void);
+/* In place of that: gives the listening socket to the next program (loop/inherit.h). */
+void web_give(void);
 
 #endif

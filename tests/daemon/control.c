@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -102,4 +103,20 @@ void daemon_reload(void)
 
 	CU_ASSERT_STRING_EQUAL_FATAL(ask_code(a), "ok");
 	json_decref(a);
+}
+
+const json_t *daemon_upgrade(void)
+{
+	static json_t *a;
+	const json_t *result;
+
+	prctl(PR_SET_CHILD_SUBREAPER, 1); /* a new process becomes our child */
+	json_decref(a);
+	a = ask("{\"cmd\": \"upgrade\", \"force\": true}");
+	result = json_object_get(a, "result");
+	if (!result)
+		json_dumpf(a, stdout, 0);
+	CU_ASSERT_PTR_NOT_NULL_FATAL(result);
+	wire_daemon.pid = (int)json_integer_value(json_object_get(result, "pid"));
+	return result;
 }

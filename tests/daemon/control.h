@@ -27,6 +27,11 @@ void daemon_edit(const char *from, const char *to);
 /* Reloads the configuration with force, and asserts success. */
 void daemon_reload(void);
 /*
+ * Hands over to the same program with force, and asserts success. Returns the result (holdfast(8)),
+ * which is valid until the next call. wire_daemon.pid follows a new process.
+ */
+const json_t *daemon_upgrade(void);
+/*
  * Returns when the reactors have handled the messages that are on their way between them, and two
  * generations of messages that these cause. It does not wait for disks or timers. To cover a PDU,
  * call wire_alive() on its connection first.

@@ -45,6 +45,13 @@ finish() {
 	stopped_well "$exit_status" "$D/log"
 }
 
+# upgrade [OPTION...]: hands over to the installed program; $out gets the result as JSON. If a disk hangs, $daemon becomes a new process,
+# which is not the shell's child: `finish` cannot learn its exit status then.
+upgrade() {
+	hf --json upgrade "$@"
+	[ "$rc" = 0 ] && daemon=$(jq ".pid // $daemon" < "$out")
+}
+
 # need TOOL...: ends the test with a skip if one is missing.
 need() {
 	local tool

@@ -1,0 +1,171 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/upgrade/check.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "target/log/log.h"
+#include "target/loop/inherit.h"
+#include "target/snapshot/command.h"
+#include "target/upgrade/program.h"
+#include "target/upgrade/resume.h"
+
+#define PASSED " can take over\n"
+
+enum {
+	CHECK_MS = 10000,
+	POLL_MS = 2,
+	OUTPUT_MAX = 3072, /* bytes */
+};
+
+/* Keys that say where the state of the running daemon is. They cannot change under its sessions. */
+static const struct {
+	const char *key;
+	size_t at; /* of a string in struct config, which may be NULL */
+} fixed[] = {
+	{ "state_dir", offsetof(struct config, state_dir) },
+	{ "control", offsetof(struct config, control) },
+	{ "cluster.name", offsetof(struct config, cluster.name) },
+	{ "cluster.gateway", offsetof(struct config, cluster.gateway) },
+	{ "cluster.pool", offsetof(struct config, cluster.pool) },
+};
+enum { FIXED = sizeof(fixed) / sizeof(fixed[0]) };
+
+static const char *fixed_value(const struct config *cfg, unsigned i)
+{
+	return *(char *const *)((const char *)cfg + fixed[i].at) ?: "";
+}
+
+/* ---- the child ------------------------------------------------------------------------------- */
+
+void check_answer(const struct config *cfg, int (*start_threads)(const struct config *))
+{
+	struct record_entry e = { 0 };
+
+	if (!record_next(inherit_record(), "fixed keys", &e)) {
+		fputs("holdfastd: --" CHECK_OPTION " is only for 'holdfast upgrade'\n", stderr);
+		_exit(CHECK_FAILED);
+	}
+	for (unsigned i = 0; i < FIXED; i++) {
+		if (!strcmp(record_text(&e, fixed[i].key), fixed_value(cfg, i)))
+			continue;
+		fprintf(stderr, "%s: %s has changed, which needs a restart\n", cfg->file,
+			fixed[i].key);
+		_exit(CHECK_NEEDS_RESTART);
+	}
+	log_init(LOG_LEVEL_ERROR);
+	if (start_threads(cfg))
+		_exit(CHECK_FAILED);
+	/* No LU opens while this file system hangs. Then the check had better hang. */
+	(void)open(cfg->state_dir, O_TMPFILE | O_RDWR, 0600);
+	dprintf(STDOUT_FILENO, "holdfastd " HOLDFAST_VERSION PASSED);
+	_exit(CHECK_PASSED);
+}
+
+/* ---- the daemon ------------------------------------------------------------------------------ */
+
+static int record_new(const struct check_run *c)
+{
+	struct record_out out = { 0 };
+
+	program_save(&out);
+	resume_save_config(&out, c->text);
+	record_begin(&out, "fixed keys");
+	for (unsigned i = 0; i < FIXED; i++)
+		record_put_text(&out, fixed[i].key, fixed_value(c->running, i));
+	return inherit_write(&out);
+}
+
+/* A file that cannot grow: unlike a pipe, it needs no reader while the child runs. */
+static int output_new(void)
+{
+	const int fd = memfd_create("holdfast-check", MFD_CLOEXEC | MFD_ALLOW_SEALING);
+
+	if (fd < 0)
+		return -errno;
+	if (!ftruncate(fd, 1 << 20))
+		fcntl(fd, F_ADD_SEALS, F_SEAL_GROW);
+	return fd;
+}
+
+/* It counts its polls, so the time in which the whole machine stands still does not count. */
+static int await_exit(const struct check_run *c, pid_t pid, int *status)
+{
+	for (unsigned ms = 0; waitpid(pid, status, WNOHANG) != pid; ms += POLL_MS) {
+		if (ms >= CHECK_MS || atomic_load(c->cancel)) {
+			command_kill(pid);
+			return -ETIMEDOUT;
+		}
+		usleep(POLL_MS * 1000);
+	}
+	return 0;
+}
+
+/* Returns 0 with the wait status and the start of the child's output, or -errno. */
+static int run(const struct check_run *c, int *status, char said[OUTPUT_MAX])
+{
+	const int record = record_new(c), output = output_new();
+	int err = record < 0 ? record : output < 0 ? output : 0;
+	pid_t pid = 0;
+
+	err = err ?: program_spawn(c->program, "--" CHECK_OPTION, record, output, &pid);
+	err = err ?: await_exit(c, pid, status);
+	if (!err && pread(output, said, OUTPUT_MAX - 1, 0) < 0)
+		err = -errno;
+	if (record >= 0)
+		close(record);
+	if (output >= 0)
+		close(output);
+	return err;
+}
+
+static bool take_version(struct check_run *c, const char *said)
+{
+	const char *end = strstr(said, PASSED), *at = end;
+
+	while (at && at > said && at[-1] != ' ')
+		at--;
+	if (end)
+		snprintf(c->version, sizeof(c->version), "%.*s", (int)(end - at), at);
+	return end;
+}
+
+enum check_result check_program(struct check_run *c)
+{
+	char said[OUTPUT_MAX] = "", how[200];
+	int status = 0;
+	const int err = run(c, &status, said);
+	const int code = !err && WIFEXITED(status) ? WEXITSTATUS(status) : CHECK_FAILED;
+	enum check_result result = CHECK_FAILED;
+
+	if (code == CHECK_PASSED && take_version(c, said))
+		return CHECK_PASSED;
+	if (err == -ETIMEDOUT) {
+		snprintf(how, sizeof(how),
+			 "did not end its check within %d s: it hangs, or state_dir does",
+			 CHECK_MS / 1000);
+	} else if (err) {
+		snprintf(how, sizeof(how), "cannot be started: %s", strerror(-err));
+	} else if (WIFSIGNALED(status)) {
+		snprintf(how, sizeof(how), "crashed in its check: %s", strsignal(WTERMSIG(status)));
+	} else if (code == CHECK_TOO_OLD && strstr(said, "usage: holdfastd")) {
+		snprintf(how, sizeof(how), "is too old for a handover");
+		*said = 0;
+		result = CHECK_TOO_OLD;
+	} else if (code == CHECK_NEEDS_RESTART) {
+		snprintf(how, sizeof(how), "cannot take over");
+		result = CHECK_NEEDS_RESTART;
+	} else if (code == CHECK_PASSED) {
+		snprintf(how, sizeof(how), "is not holdfastd");
+	} else {
+		snprintf(how, sizeof(how), "failed its check with exit status %d", code);
+	}
+	snprintf(c->why, sizeof(c->why), "%.500s %s%s%s", program_path(), how, *said ? ":\n" : "",
+		 said);
+	return result;
+}

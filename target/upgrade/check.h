@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The check before a handover. The daemon runs the installed program as a child, with the option
+ * CHECK_OPTION and a record that has no sessions. The child reads the record and the configuration
+ * in it, starts its threads, and prints "holdfastd VERSION can take over".
+ *
+ * Option, line and exit statuses are an interface between versions.
+ */
+#ifndef TARGET_UPGRADE_CHECK_H
+#define TARGET_UPGRADE_CHECK_H
+
+#include <stdatomic.h>
+
+#include "target/config/config.h"
+
+#define CHECK_OPTION "upgrade-check"
+
+/* The child's exit status. */
+enum check_result {
+	CHECK_PASSED,
+	CHECK_FAILED,
+	CHECK_TOO_OLD, /* a usage error: it does not know the option */
+	CHECK_NEEDS_RESTART,
+};
+
+struct check_run {
+	int program;			/* a descriptor of the installed program */
+	const struct config *running;	/* the configuration in force */
+	const struct config_text *text; /* the one for the new program */
+	const atomic_bool *cancel;
+	/* The result: the program's version, or for people why it cannot take over. */
+	char version[64], why[4096];
+};
+
+/* Runs the child, for 10 s at most. Any thread that may block. */
+enum check_result check_program(struct check_run *c);
+
+/* The child's part. start_threads returns 0, or -errno after a log line. */
+_Noreturn void check_answer(const struct config *cfg, int (*start_threads)(const struct config *));
+
+#endif

@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/upgrade/program.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <semaphore.h>
+#include <signal.h>
+#include <spawn.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/auxv.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include "target/loop/inherit.h"
+#include "target/loop/notify.h"
+#include "target/loop/reactor.h"
+
+#define ERROR_VARIABLE "HOLDFAST_HANDOVER_ERRNO"
+
+static char path[2 * PATH_MAX];
+static char **arguments;
+static int exec_error;
+
+void program_init(char **argv)
+{
+	/* NOLINTNEXTLINE(performance-no-int-to-ptr): the kernel's interface */
+	const char *started = (const char *)getauxval(AT_EXECFN) ?: argv[0];
+	const char *error = getenv(ERROR_VARIABLE);
+	struct record_entry e = { 0 };
+	char cwd[PATH_MAX];
+
+	arguments = argv;
+	exec_error = error ? (int)strtol(error, NULL, 10) : 0;
+	unsetenv(ERROR_VARIABLE);
+	/* Symbolic links stay, because an installation may switch versions by changing one. */
+	if (record_next(inherit_record(), "program", &e)) {
+		snprintf(path, sizeof(path), "%s", record_text(&e, "path"));
+		/* The kernel names a process after the descriptor from which it was executed. */
+		prctl(PR_SET_NAME, basename(path));
+	} else if (*started != '/' && getcwd(cwd, sizeof(cwd))) {
+		snprintf(path, sizeof(path), "%s/%s", cwd, started);
+	} else {
+		snprintf(path, sizeof(path), "%s", started);
+	}
+}
+
+const char *program_path(void)
+{
+	return path;
+}
+
+void program_save(struct record_out *out)
+{
+	record_begin(out, "program");
+	record_put_text(out, "path", path);
+}
+
+int program_exec_error(void)
+{
+	return exec_error;
+}
+
+/* A copy of a list that ends with NULL, with two more elements, which may be NULL. */
+static char **list_with(char **list, const char *first, const char *second)
+{
+	size_t n = 0;
+	char **copy;
+
+	while (list[n])
+		n++;
+	copy = calloc(n + 3, sizeof(*copy));
+	if (!copy)
+		abort();
+	memcpy(copy, list, n * sizeof(*copy));
+	copy[n] = (char *)first;
+	copy[n + 1] = (char *)second;
+	return copy;
+}
+
+int program_spawn(int fd, const char *option, int record_fd, int output, pid_t *pid)
+{
+	/* The child's descriptors. A detour over higher numbers keeps one from replacing another. */
+	const int wanted[] = { output, output, fd, record_fd }, count = 4;
+	const int above = (fd > record_fd ? fd : record_fd) + output + count + 1;
+	char **argv = list_with(arguments, option, NULL);
+	char **env = list_with(environ, INHERIT_VARIABLE "=4", NULL);
+	posix_spawn_file_actions_t files;
+	posix_spawnattr_t attr;
+	int err = 0;
+
+	posix_spawnattr_init(&attr);
+	posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETPGROUP);
+	posix_spawn_file_actions_init(&files);
+	for (int i = 0; i < count; i++)
+		err = err ?: posix_spawn_file_actions_adddup2(&files, wanted[i], above + i);
+	for (int i = 0; i < count; i++)
+		err = err ?: posix_spawn_file_actions_adddup2(&files, above + i, 1 + i);
+	/* A child that hangs must not keep a disk locked. */
+	err = err ?: posix_spawn_file_actions_addclosefrom_np(&files, 1 + count);
+	err = err ?: posix_spawn(pid, "/proc/self/fd/3", &files, &attr, argv, env);
+	posix_spawn_file_actions_destroy(&files);
+	posix_spawnattr_destroy(&attr);
+	free(argv);
+	free(env);
+	return -err;
+}
+
+/* ---- the exec -------------------------------------------------------------------------------- */
+
+struct parking {
+	struct msg msg;
+	sem_t parked;
+};
+
+static void park_here(struct msg *m)
+{
+	sem_post(&caa_container_of(m, struct parking, msg)->parked);
+	for (;;)
+		pause();
+}
+
+/* The reactors must not notice that their descriptors are closed. */
+static void park_reactors(void)
+{
+	for (unsigned i = 0; i < reactor_count(); i++) {
+		struct parking p = { .msg.fn = park_here };
+
+		sem_init(&p.parked, 0, 0);
+		reactor_send(reactor_at(i), &p.msg);
+		while (sem_wait(&p.parked))
+			;
+	}
+}
+
+/* Unlike an exec, a fork does not keep pending signals. */
+static void forward_signals(pid_t child)
+{
+	static const int kept[] = { SIGTERM, SIGINT, SIGHUP };
+	sigset_t pending;
+
+	sigpending(&pending);
+	for (unsigned i = 0; i < sizeof(kept) / sizeof(kept[0]); i++)
+		if (sigismember(&pending, kept[i]))
+			kill(child, kept[i]);
+}
+
+/* Returns in the child, once the service manager knows it; or here, if there can be no child. */
+static void continue_in_child(void)
+{
+	char main_pid[32];
+	int told[2];
+	pid_t child;
+
+	park_reactors();
+	child = pipe2(told, O_CLOEXEC) ? -1 : fork();
+	if (child < 0)
+		return;
+	if (!child) {
+		close(told[1]);
+		while (read(told[0], main_pid, 1) < 0 && errno == EINTR)
+			;
+		return;
+	}
+	snprintf(main_pid, sizeof(main_pid), "MAINPID=%d", (int)child);
+	notify(main_pid);
+	forward_signals(child);
+	close(told[1]);
+	/* The thread that hangs would keep them open, and with them the disks' locks. */
+	inherit_close_given();
+	_exit(0);
+}
+
+void program_exec(int fd, int record_fd, bool thread_hangs)
+{
+	char record[64] = "", error[64] = ERROR_VARIABLE "=0";
+	char **env = list_with(environ, record, error);
+
+	snprintf(record, sizeof(record), INHERIT_VARIABLE "=%d", record_fd);
+	if (thread_hangs)
+		continue_in_child();
+	alarm(0); /* stop_guard()'s would survive the exec */
+	fexecve(fd, arguments, env);
+	snprintf(error, sizeof(error), ERROR_VARIABLE "=%d", errno);
+	execve("/proc/self/exe", arguments, env);
+	_exit(1);
+}

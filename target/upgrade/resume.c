@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/upgrade/resume.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "target/base/json.h"
+#include "target/control/control_rq.h"
+#include "target/log/log.h"
+#include "target/loop/driver.h"
+#include "target/loop/inherit.h"
+#include "target/manage/openers.h"
+#include "target/upgrade/counters.h"
+#include "target/upgrade/program.h"
+
+enum { OPEN_MS = 5000 };
+
+static const struct record_member text_members[] = {
+	RECORD_NUMBER(struct config_text, mode),
+	RECORD_NUMBER(struct config_text, stamp),
+	{ 0 },
+};
+
+static const struct record_member report_members[] = {
+	RECORD_NUMBER(struct resume_report, held_ns),
+	RECORD_NUMBER(struct resume_report, sessions),
+	{ 0 },
+};
+
+static unsigned restored;   /* sessions */
+static uint64_t resumed_ns; /* the pause ended */
+
+void resume_save_config(struct record_out *out, const struct config_text *text)
+{
+	record_begin(out, "configuration");
+	record_put_bytes(out, "text", text->bytes, text->len);
+	record_put_members(out, text_members, text);
+}
+
+struct config *resume_config(const char *file, unsigned how)
+{
+	struct record_entry e = { 0 };
+	struct config_text text;
+
+	if (!record_next(inherit_record(), "configuration", &e))
+		return config_load(file, how, stderr);
+	text.bytes = record_bytes(&e, "text", &text.len) ?: (const uint8_t *)"";
+	record_get_members(&e, text_members, &text);
+	return config_load_text(file, &text, how, stderr);
+}
+
+void resume_state(void)
+{
+	counters_restore(inherit_record());
+}
+
+void resume_sessions(void)
+{
+	openers_wait(OPEN_MS);
+	resumed_ns = clock_ns();
+}
+
+/* ---- the answer ------------------------------------------------------------------------------ */
+
+void resume_answer(int client, json_t *answer)
+{
+	char *line = answer ? json_line(answer, JSON_COMPACT) : NULL;
+
+	if (line) {
+		const size_t len = strlen(line);
+
+		line[len] = '\n';
+		/* It fits into the socket's buffer. The client may be gone. */
+		(void)send(client, line, len + 1, MSG_NOSIGNAL | MSG_DONTWAIT);
+	}
+	free(line);
+	json_decref(answer);
+	close(client);
+}
+
+json_t *resume_result(const char *old_version, const char *new_version, bool dry_run)
+{
+	json_t *o = json_object();
+
+	json_put_string(o, "program", program_path());
+	json_put_string(o, "old_version", old_version);
+	json_put_string(o, "new_version", new_version);
+	json_put_bool(o, "dry_run", dry_run);
+	return o;
+}
+
+void resume_save_report(struct record_out *out, const struct resume_report *report, int client)
+{
+	record_begin(out, "upgrade");
+	record_put_text(out, "version", HOLDFAST_VERSION);
+	record_put_members(out, report_members, report);
+	inherit_give("upgrade client", client);
+}
+
+static json_t *report_success(struct record_entry *e)
+{
+	const char *old_version = record_text(e, "version");
+	json_t *o = resume_result(old_version, HOLDFAST_VERSION, false);
+	struct resume_report r;
+	uint64_t pause_us;
+	unsigned ended;
+
+	record_get_members(e, report_members, &r);
+	pause_us = (resumed_ns - r.held_ns) / 1000;
+	ended = r.sessions > restored ? r.sessions - restored : 0;
+	json_put_int(o, "pid", (uint64_t)getpid());
+	json_put_int(o, "handed_over", restored);
+	json_put_int(o, "logged_out", ended);
+	json_put_int(o, "pause_us", pause_us);
+	log_info("event=upgraded from=%s version=%s pid=%d handed_over=%u logged_out=%u "
+		 "pause_us=%llu",
+		 LOG_Q(old_version), HOLDFAST_VERSION, (int)getpid(), restored, ended,
+		 (unsigned long long)pause_us);
+	return control_answer(o);
+}
+
+static json_t *report_exec_error(int err)
+{
+	log_error("event=upgrade_failed program=%s msg=\"cannot be executed: %s\"",
+		  LOG_Q(program_path()), strerror(err));
+	return control_error("failed", "the old program has taken its sessions back",
+			     "%s cannot be executed: %s", program_path(), strerror(err));
+}
+
+void resume_end(void)
+{
+	const int client = inherit_take("upgrade client"), err = program_exec_error();
+	struct record_entry e = { 0 };
+	json_t *answer = NULL;
+
+	if (record_next(inherit_record(), "upgrade", &e))
+		answer = err ? report_exec_error(err) : report_success(&e);
+	inherit_end();
+	if (client >= 0)
+		resume_answer(client, answer);
+	else
+		json_decref(answer);
+}

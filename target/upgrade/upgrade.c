@@ -1,0 +1,341 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/upgrade/upgrade.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
+#include <poll.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include "target/base/json.h"
+#include "target/control/control.h"
+#include "target/control/control_rq.h"
+#include "target/io/workers.h"
+#include "target/live/apply.h"
+#include "target/live/reload.h"
+#include "target/log/log.h"
+#include "target/loop/driver.h"
+#include "target/loop/inherit.h"
+#include "target/loop/notify.h"
+#include "target/loop/rcall.h"
+#include "target/manage/openers.h"
+#include "target/net/net.h"
+#include "target/state/journal.h"
+#include "target/state/presence.h"
+#include "target/upgrade/check.h"
+#include "target/upgrade/counters.h"
+#include "target/upgrade/program.h"
+#include "target/upgrade/resume.h"
+#include "target/web/server.h"
+
+/* How long the upgrade waits, in ms. */
+enum {
+	CHANGE_MS = 10000, /* for a change of the configuration that is under way; then it fails */
+	CLIENTS_MS = 2000, /* for clients of the control socket */
+	OPENERS_MS = 1000, /* for LUs that are being opened or closed */
+	WORKS_MS = 500,	   /* in the pause, for journals; and again for other workers */
+	STOP_MS = 1000,	   /* at a stop, for the check's thread */
+	POLL_MS = 10,
+};
+
+#define OLD_SERVES "the old program still serves"
+#define RESTART	   OLD_SERVES "; use 'systemctl restart holdfast', after which hosts reconnect"
+
+/* Who owns `upgrade`: nobody, the check's thread, or the main thread. */
+static _Atomic enum { IDLE, CHECKING, CHECKED } phase;
+static atomic_bool stopping;
+
+static struct upgrade {
+	int client;
+	bool dry_run, force;
+	int program;	 /* the one that was checked is executed, whatever is installed by then */
+	int config_lock; /* the lock of configuration changes (txn/txn.h); or -1 */
+	struct config_text text;
+	uint64_t served_stamp; /* of the configuration that was in force before `text` was read */
+} upgrade;
+
+/* Ends an upgrade that leaves the old program running. Takes over the answer. */
+static void finish(json_t *answer)
+{
+	const char *error = json_string_value(json_object_get(answer, "error"));
+	const int client = upgrade.client;
+
+	if (error && !upgrade.dry_run)
+		log_error("event=upgrade_failed msg=%s", log_quote((char[900]){ 0 }, 900, error));
+	if (upgrade.program >= 0)
+		close(upgrade.program);
+	if (upgrade.config_lock >= 0)
+		close(upgrade.config_lock);
+	config_text_free(&upgrade.text);
+	phase = IDLE;
+	resume_answer(client, answer);
+}
+
+/* text may have many lines. */
+static json_t *failure(const char *code, const char *hint, const char *text)
+{
+	json_t *a = control_error(code, hint, "%s", "");
+
+	json_object_set_new(a, "error", json_text(text));
+	return a;
+}
+
+static json_t *failure_stopping(void)
+{
+	return failure("failed", NULL, "the daemon is stopping");
+}
+
+static json_t *failure_busy(void)
+{
+	return failure("refused", OLD_SERVES "; try again",
+		       "a change of the configuration is under way");
+}
+
+/* ---- the check; its steps return NULL, or the answer that ends the upgrade -------------------- */
+
+/* A transaction that lost its daemon would undo a change that the new program has read. */
+static json_t *lock_config(const char *file)
+{
+	char real[PATH_MAX];
+
+	if (realpath(file, real))
+		upgrade.config_lock = open(dirname(real), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	for (unsigned ms = 0; flock(upgrade.config_lock, LOCK_EX | LOCK_NB) && errno == EWOULDBLOCK;
+	     ms += POLL_MS) {
+		if (ms >= CHANGE_MS || stopping)
+			return failure_busy();
+		usleep(POLL_MS * 1000);
+	}
+	return NULL;
+}
+
+static json_t *read_config(const char *file)
+{
+	char errors[1024] = "out of memory";
+	FILE *f = fmemopen(errors, sizeof(errors), "w");
+	const bool read = f && config_read(file, &upgrade.text, f);
+
+	if (f)
+		(void)fclose(f);
+	return read ? NULL : failure("invalid", OLD_SERVES, errors);
+}
+
+static json_t *try_program(struct check_run *c)
+{
+	upgrade.program = c->program = open(program_path(), O_PATH | O_CLOEXEC);
+	if (c->program < 0)
+		return control_error("failed", OLD_SERVES, "%s cannot be opened: %s",
+				     program_path(), strerror(errno));
+	switch (check_program(c)) {
+	case CHECK_PASSED:
+		return NULL;
+	case CHECK_FAILED:
+		return failure("failed", OLD_SERVES, c->why);
+	default:
+		return failure("needs_restart", RESTART, c->why);
+	}
+}
+
+/*
+ * The new program applies edits that nobody has reloaded, so they get the guards of a reload. A
+ * file that only the new program understands cannot be judged.
+ */
+static json_t *judge_edits(void)
+{
+	struct visit visit;
+	struct reload r = { .dry_run = true, .visit = &visit };
+	enum reload_end end;
+	json_t *a = NULL;
+
+	if (upgrade.force || upgrade.text.stamp == upgrade.served_stamp)
+		return NULL;
+	visit_begin(&visit);
+	end = reload_run(&r);
+	visit_end(&visit);
+	if (end == RELOAD_REFUSED || end == RELOAD_FORCE) {
+		a = failure("refused",
+			    "the upgrade would apply these edits of the configuration file: undo "
+			    "them, or add --force; " OLD_SERVES,
+			    r.text ?: "");
+		json_put_bool(a, "needs_force", true);
+	} else if (end == RELOAD_FAILED) {
+		a = failure("failed", OLD_SERVES, r.text ?: "");
+	}
+	json_decref(r.result);
+	free(r.text);
+	return a;
+}
+
+static void *check_main(void *arg)
+{
+	struct config *running = arg;
+	struct check_run c = { .running = running, .text = &upgrade.text, .cancel = &stopping };
+	struct visit visit;
+	json_t *a;
+
+	pthread_setname_np(pthread_self(), "hf-upgrade");
+	a = lock_config(running->file);
+	visit_begin(&visit);
+	upgrade.served_stamp = daemon_cfg()->stamp;
+	visit_end(&visit);
+	a = a ?: read_config(running->file);
+	a = a ?: try_program(&c);
+	a = a ?: judge_edits();
+	config_free(running);
+	if (stopping) {
+		json_decref(a);
+		finish(failure_stopping());
+	} else if (a || upgrade.dry_run) {
+		finish(a ?: control_answer(resume_result(HOLDFAST_VERSION, c.version, true)));
+	} else {
+		log_info("event=upgrade program=%s version=%s", LOG_Q(program_path()),
+			 LOG_Q(c.version));
+		phase = CHECKED;
+		kill(getpid(), UPGRADE_SIGNAL);
+	}
+	return NULL;
+}
+
+const char *upgrade_begin(int client, bool dry_run, bool force)
+{
+	struct config *running;
+	pthread_t thread;
+
+	if (phase != IDLE)
+		return "another upgrade is under way";
+	upgrade = (struct upgrade){ .client = client,
+				    .dry_run = dry_run,
+				    .force = force,
+				    .program = -1,
+				    .config_lock = -1 };
+	running = config_share(daemon_cfg());
+	phase = CHECKING;
+	if (!pthread_create(&thread, NULL, check_main, running)) {
+		pthread_detach(thread);
+		return NULL;
+	}
+	phase = IDLE;
+	config_free(running);
+	return "cannot start a thread for the upgrade";
+}
+
+unsigned upgrade_stop(void)
+{
+	stopping = true;
+	for (unsigned ms = 0; phase == CHECKING && ms < STOP_MS; ms += POLL_MS)
+		usleep(POLL_MS * 1000);
+	if (phase == CHECKED)
+		finish(failure_stopping());
+	return phase != IDLE;
+}
+
+/* ---- settle ---------------------------------------------------------------------------------- */
+
+/* Returns the answer if the upgrade is not wanted any more. */
+static json_t *withdrawn(void)
+{
+	struct pollfd client = { .fd = upgrade.client };
+	sigset_t pending;
+
+	sigpending(&pending);
+	if (sigismember(&pending, SIGTERM) || sigismember(&pending, SIGINT))
+		return failure_stopping();
+	return poll(&client, 1, 0) > 0 ? failure("failed", NULL, "its client has gone") : NULL;
+}
+
+/* Returns NULL with apply_lock(). */
+static json_t *freeze_config(void)
+{
+	if (!apply_lock_within(CHANGE_MS))
+		return failure_busy();
+	/* The new program would take back a reload that came after the text was read. */
+	if (daemon_cfg()->stamp == upgrade.served_stamp ||
+	    daemon_cfg()->stamp == upgrade.text.stamp)
+		return NULL;
+	apply_unlock();
+	return failure_busy();
+}
+
+static json_t *settle(void)
+{
+	json_t *a = freeze_config();
+
+	if (a)
+		return a;
+	a = withdrawn();
+	if (a)
+		apply_unlock();
+	return a;
+}
+
+bool upgrade_settle(void)
+{
+	char reloading[64];
+	json_t *a;
+
+	if (phase != CHECKED)
+		return false;
+	snprintf(reloading, sizeof(reloading), "RELOADING=1\nMONOTONIC_USEC=%llu",
+		 (unsigned long long)(clock_ns() / 1000));
+	notify(reloading);
+	reload_suspend(true);
+	a = withdrawn() ?: settle();
+	if (!a)
+		return true;
+	reload_suspend(false);
+	notify("READY=1");
+	finish(a);
+	return false;
+}
+
+/* ---- hold, save and exec --------------------------------------------------------------------- */
+
+static unsigned works_wait(unsigned ms)
+{
+	const uint64_t until = reactor_now_ms() + ms;
+
+	while (works_pending() && reactor_now_ms() < until)
+		usleep(200);
+	return works_pending();
+}
+
+void upgrade_hand_over(void)
+{
+	struct resume_report report = { 0 };
+	struct record_out out = { 0 };
+	unsigned hanging;
+	int record;
+
+	hanging = control_hand_over(CLIENTS_MS) + openers_stop(OPENERS_MS);
+	web_give();
+	presence_give();
+	program_save(&out);
+	resume_save_config(&out, &upgrade.text);
+
+	report.held_ns = clock_ns();
+	net_give_listeners();
+	counters_save(&out);
+	resume_save_report(&out, &report, upgrade.client);
+	if (!journals_wait(WORKS_MS))
+		works_wait(WORKS_MS);
+	hanging += works_pending();
+	if (hanging)
+		log_warn("event=upgrade unfinished=%u msg=\"I/O or a thread hangs, so the new "
+			 "program gets a new process\"",
+			 hanging);
+	log_thread_stop();
+	record = inherit_write(&out);
+	if (record < 0) {
+		log_last_words("event=stopped state=stopped msg=\"no handover record: %s\"",
+			       strerror(-record));
+		_exit(1);
+	}
+	/* A child would share the lock with this process, which may linger. */
+	flock(upgrade.config_lock, LOCK_UN);
+	program_exec(upgrade.program, record, hanging || log_thread_hangs());
+}
