@@ -83,7 +83,8 @@ The following commands change the configuration, and also accept *--dry-run* and
 *host remove* _HOST_++
 *initiator allow* | *initiator deny* _TARGET_ _INITIATOR_ | _HOST_++
 *secret set* [*--user* _NAME_] [*--mutual*] _TARGET_ | _HOST_ | *discovery* [_FILE_ | *--generate*]++
-*reload*
+*reload*++
+*upgrade*
 
 # DESCRIPTION
 
@@ -904,6 +905,16 @@ sets one says so. If it affects an initiator whose name contains "com.microsoft"
 	ones have ended, for at most 3 s. Then they get BUSY, and hosts retry them.
 	Only writes that the backing store has not completed after 3 s get TASK ABORTED.
 
+*upgrade*
+	Replaces the running daemon by the program that is now installed under the path from which it
+	was started. Connections stay open, and hosts only see a short pause. The new program applies
+	the configuration file, also most keys that a reload cannot apply. It is checked first; if it
+	fails, the old one goes on. The command prints both versions, the number of sessions that
+	were handed over and logged out, and the pause.
+
+	*--dry-run* only runs the check. Edits of the file that *reload* would refuse need *--force*.
+	See *EXIT STATUS* and _/usr/share/doc/holdfast/docs/upgrade.md_.
+
 # WHAT A CHANGE DOES TO HOSTS
 
 Before applying a change, the daemon determines its effect on each host: which disk each LUN number
@@ -1163,8 +1174,16 @@ in parentheses is the *event=* in the log, which has the details.
 *2*
 	The command line is invalid.
 
+*3*
+	*upgrade* got no answer: the daemon does not run, or ended during the handover. After 0 the
+	new program serves, and after 1 or 5 the old one.
+
 *4*
 	*import* printed a configuration that lacks a target, a LUN or the discovery secret.
+
+*5*
+	*upgrade* is not possible without a restart: the running or the installed program is too old,
+	or a key such as *state_dir* has changed.
 
 *status --check* has its own exit statuses; see *status* under *COMMANDS*.
 
@@ -1180,8 +1199,8 @@ Unless stated otherwise, *target*, *lun* (a number) and *name* identify a LUN, a
 
 ## Errors
 
-A command that exits with 1 or 2 prints its message on standard error, and this line on standard
-output:
+A command that exits with 1 or 2, or *upgrade* with 3 or 5, prints its message on standard error,
+and this line on standard output:
 
 ```
 {"error": {"code": "not_found", "message": "...", "advice": null, "details": []}}
@@ -1219,7 +1238,7 @@ change was applied but has not taken full effect, *error* is a member of its res
 |  timeout
 :  The daemon has no result yet, and may still do what was asked.
 |  unsupported
-:  The running daemon is too old for the command.
+:  The running daemon is too old for the command, or *upgrade* needs a restart.
 |  failed
 :  Any other error.
 
@@ -1390,6 +1409,12 @@ buckets at the end are omitted.
 
 The commands that edit the file also return *dry_run*, *diff* (of the file, without secrets) and
 *note* (a message, or null). With *--generate* they return *user* and *secret*.
+
+## upgrade
+
+*program* (its path), *old_version*, *new_version* and *dry_run*. Unless it is a dry run, also *pid*,
+the numbers of sessions *handed_over* and *logged_out*, and *pause_us*: the time from the hold of the
+first session until the last one was served again.
 
 ## snapshot list
 
@@ -1584,6 +1609,10 @@ response is the job's error. For *snapshot create*, *instant* is set as soon as 
 request on its connection. Unless it fails or is a dry run, the stream follows its response in
 frames, each a 32-bit big-endian length and that many bytes. After an empty frame, a second response
 says whether the stream is complete.
+
+*upgrade* takes *dry_run* and *force*, and is also the last request on its connection. It may fail
+with the code "needs_restart". Other connections are closed before the handover; new ones wait for
+the new program.
 
 The commands that edit the configuration file are not available on the socket: *holdfast* edits the
 file itself, and then sends *reload*. For *lun delete* it also sends the internal requests

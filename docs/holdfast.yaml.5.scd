@@ -20,7 +20,9 @@ holdfast.yaml:31: targets[0].luns[2].size: found "1.5T" (expected a size ...)
 
 To apply a change, run *holdfast reload*. Only these keys need a restart: *state_dir*,
 *control*, *reactors*, *workers*, *driver*, *poll_us*, and the keys under *witness*,
-*metrics* and *cluster*. The keys under *api* need a restart of *holdfast-api*(8) only.
+*metrics* and *cluster*. *holdfast upgrade* applies them without disconnecting hosts, except
+*state_dir*, *control* and the cluster's *name*, *gateway* and *pool*. The keys under *api* need a
+restart of *holdfast-api*(8) only.
 
 Values have these types:
 

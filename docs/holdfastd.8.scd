@@ -38,6 +38,9 @@ cannot delay host I/O.
 	as when they are opened, even while they are being served, and their backing files are
 	listed on standard output.
 
+*--upgrade-check*
+	Internal: *holdfast upgrade* has the running daemon test the installed program with it.
+
 *-V*, *--version*
 	Print the version.
 
@@ -163,6 +166,10 @@ portals, logins and sessions, see _/usr/share/doc/holdfast/docs/troubleshooting.
 *The daemon is killed* (no log entry)
 	Connections close. systemd restarts the daemon, and hosts log in again. Data and
 	reservations are preserved.
+
+*The installed program fails its check* (upgrade\_failed)
+	*holdfast upgrade* ends, and the old program goes on. See
+	_/usr/share/doc/holdfast/docs/upgrade.md_.
 
 *The system's thread limit is reached* (threads\_short, with the limit)
 	Latency rises for reads that miss the cache. Raise the limit.
