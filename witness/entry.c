@@ -180,7 +180,8 @@ const char *witness_entry_text(const struct witness_entry *e, char *buf, size_t 
 	how = how ? how : "?";
 	switch (e->kind) {
 	case WITNESS_STARTED:
-		snprintf(buf, size, "%s%s started serving it", server, e->other);
+		snprintf(buf, size, "%s%s %s", server, e->other,
+			 e->type ? "was upgraded and kept its sessions" : "started serving it");
 		break;
 	case WITNESS_STOPPED:
 		snprintf(buf, size, "%s%s stopped serving it", server, e->other);

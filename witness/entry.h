@@ -15,11 +15,12 @@
  *
  *	STARTED		the daemon; at.run is its new run; when: the time of its start, if this
  *			LUN had to wait; other: its name, if it is a gateway; flag: the paths
- *			so far were those of another gateway
+ *			so far were those of another gateway; type 1: it has taken over the
+ *			sessions of the last run
  *	STOPPED		the daemon, in order; all sessions end with it; other: as for STARTED
  *	LOGGED_IN	who; count: earlier logins and logouts without an entry; when: the time
  *			of the login, if the entry was written later; flag: it was logged in
- *			already when this gateway took the LUN
+ *			already when this daemon took the LUN
  *	LOGGED_OUT	who; flag: by a logout, otherwise the connection broke; count and when
  *			as for LOGGED_IN
  *	REGISTERED	who; value: the key; how

@@ -45,15 +45,16 @@ enum witness_event_kind {
 	WITNESS_EV_START, /* the daemon has started; pr.after: saved state, NULL: unreadable */
 	WITNESS_EV_LOGIN, /* of nexus `who` */
 	WITNESS_EV_LOGOUT,
-	WITNESS_EV_PR,	    /* a PERSISTENT RESERVE OUT ended, or the administrator's change */
-	WITNESS_EV_LOOK,    /* a PERSISTENT RESERVE IN ended with GOOD */
-	WITNESS_EV_IO,	    /* a READ or WRITE ended with GOOD */
-	WITNESS_EV_LATENCY, /* totals of many commands */
-	WITNESS_EV_SPACE,   /* free space of a file system that the witness needs */
-	WITNESS_EV_JOURNAL, /* the number of entries that the journal lost */
-	WITNESS_EV_BLIND,   /* too much I/O: some was not reported (who: of this nexus) */
-	WITNESS_EV_TICK,    /* only time has passed; about once a second */
-	WITNESS_EV_STOP,    /* the daemon begins to stop: all sessions end, by no fault of hosts */
+	WITNESS_EV_PR,	     /* a PERSISTENT RESERVE OUT ended, or the administrator's change */
+	WITNESS_EV_LOOK,     /* a PERSISTENT RESERVE IN ended with GOOD */
+	WITNESS_EV_IO,	     /* a READ or WRITE ended with GOOD */
+	WITNESS_EV_LATENCY,  /* totals of many commands */
+	WITNESS_EV_SPACE,    /* free space of a file system that the witness needs */
+	WITNESS_EV_JOURNAL,  /* the number of entries that the journal lost */
+	WITNESS_EV_BLIND,    /* too much I/O: some was not reported (who: of this nexus) */
+	WITNESS_EV_TICK,     /* only time has passed; about once a second */
+	WITNESS_EV_STOP,     /* the daemon begins to stop: all sessions end, by no fault of hosts */
+	WITNESS_EV_HANDOVER, /* another program takes over the sessions; its START follows */
 };
 
 enum witness_space { WITNESS_SPACE_STORE, WITNESS_SPACE_STATE, WITNESS_SPACES };
@@ -69,11 +70,12 @@ struct witness_event {
 	uint64_t utc_ms, mono_ms;
 	const struct nexus *who; /* PR: NULL means the administrator */
 	uint64_t begun_ms;	 /* START: when the daemon itself started, monotonic; 0: now */
+	bool continues;		 /* START: it follows a HANDOVER, so the sessions have not ended */
 	/* START: the gateway that takes the LUN; NULL: it has only this server. */
 	const struct witness_gateway *gateway;
 	union {
 		struct {
-			bool already; /* the session is older than this gateway's START */
+			bool already; /* the session is older than this daemon's START */
 		} login;
 		struct {
 			bool clean; /* by a logout request; otherwise the connection broke */

@@ -234,10 +234,14 @@ static bool given_up(const struct witness_picture *p, const struct witness_time 
 static void apply_started(struct witness_picture *p, const struct witness_entry *e)
 {
 	/* If the last run did not end in order, its sessions ended before this time. */
-	sessions_end(p, witness_entry_time(e));
+	if (!e->type)
+		sessions_end(p, witness_entry_time(e));
 	for (unsigned i = 0; i < WITNESS_NODES; i++) {
 		struct witness_node *n = &p->node[i];
 
+		/* Also after a handover: the new program has yet to see the rhythm. */
+		if (n->beat == WITNESS_BEATS_ON)
+			n->beat = WITNESS_BEAT_AWAITED;
 		if (given_up(p, &n->gone, e))
 			n->beat = WITNESS_BEAT_NONE;
 		for (unsigned k = 0; k < WITNESS_PATHS; k++) {

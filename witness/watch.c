@@ -300,7 +300,7 @@ static bool has_other_ports(const struct witness_picture *p, const struct lu_act
 static void step_start(struct step *s)
 {
 	const struct pr_state *st = s->ev->pr.after;
-	struct witness_entry e = { .kind = WITNESS_STARTED };
+	struct witness_entry e = { .kind = WITNESS_STARTED, .type = s->ev->continues };
 	const struct witness_gateway *g = s->ev->gateway;
 	/* A gateway may have stood by for months, while others served the LUN. */
 	uint64_t begun = g ? 0 : s->ev->begun_ms;
@@ -516,16 +516,22 @@ static void step_blind(struct step *s)
 			s->w->blind_ms[i] = s->at.mono_ms;
 }
 
+/* Writes the entries for all events that have none so far. */
+static void step_flush(struct step *s)
+{
+	step_tell_defences(s, false);
+	repeat_challenges(s);
+	for (unsigned i = 0; i < WITNESS_NODES && !s->w->stopping; i++)
+		repeat_sessions(s, i);
+}
+
 static void step_stop(struct step *s)
 {
 	struct witness_entry e = { .kind = WITNESS_STOPPED };
 
-	step_tell_defences(s, false);
-	repeat_challenges(s);
+	step_flush(s);
 	if (s->w->stopping)
 		return;
-	for (unsigned i = 0; i < WITNESS_NODES; i++)
-		repeat_sessions(s, i);
 	memcpy(e.other, s->w->gateway, sizeof(e.other));
 	step_tell(s, &e);
 	s->w->stopping = true;
@@ -541,6 +547,7 @@ void witness_step(struct witness *w, const struct witness_event *ev, witness_emi
 		[WITNESS_EV_LATENCY] = step_latency, [WITNESS_EV_SPACE] = step_space,
 		[WITNESS_EV_JOURNAL] = step_journal, [WITNESS_EV_BLIND] = step_blind,
 		[WITNESS_EV_TICK] = step_tick,	     [WITNESS_EV_STOP] = step_stop,
+		[WITNESS_EV_HANDOVER] = step_flush,
 	};
 	struct step s = { .w = w,
 			  .ev = ev,

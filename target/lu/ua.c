@@ -6,7 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "scsi/ua.h"
 #include "target/base/mutate.h"
+#include "target/base/record.h"
 #include "target/lu/lu_cmd.h"
 #include "target/lu/node.h"
 #include "target/state/saved.h"
@@ -18,6 +20,7 @@ struct ua_table {
 	struct ua_entry *v; /* oldest first; one for each nexus, and none is empty */
 	uint32_t n, room;
 	bool unsaved;
+	bool inherited; /* it is newer than the saved state */
 };
 
 struct ua_table *ua_table_new(void)
@@ -309,9 +312,9 @@ void ua_load(struct lu *lu, const struct saved_image *img)
 {
 	struct ua_table *t = lock(lu);
 
-	for (uint32_t i = 0; i < img->uas.n; i++)
+	for (uint32_t i = 0; i < img->uas.n && !t->inherited; i++)
 		add(t, &img->uas.v[i].to, img->uas.v[i].waiting);
-	t->unsaved = img->power_on && img->uas.n;
+	t->unsaved = t->inherited || (img->power_on && img->uas.n);
 	unlock(t);
 }
 
@@ -322,4 +325,111 @@ bool ua_unsaved(const struct lu *lu)
 
 	unlock(t);
 	return unsaved;
+}
+
+/* ---- handovers ------------------------------------------------------------------------------- */
+
+void ua_mask_put(struct wcur *c, uint32_t uas)
+{
+	uas &= UA_ALL;
+	wcur_u8(c, (uint8_t)__builtin_popcount(uas));
+	for (; uas; uas &= uas - 1)
+		wcur_be16(c, (uint16_t)ua_sense_code((enum ua)__builtin_ctz(uas)));
+}
+
+uint32_t ua_mask_get(struct rcur *c)
+{
+	uint32_t uas = 0;
+
+	for (unsigned n = rcur_u8(c); n; n--) {
+		const uint16_t code = rcur_be16(c);
+
+		for (enum ua ua = 0; ua < UA_COUNT; ua++)
+			uas |= (uint32_t)((uint16_t)ua_sense_code(ua) == code) << ua;
+	}
+	return uas;
+}
+
+void ua_record_put(struct record_out *out, const char *name, uint32_t uas)
+{
+	uint8_t bytes[UA_MASK_MAX];
+	struct wcur c = wcur_of(bytes, sizeof(bytes));
+
+	ua_mask_put(&c, uas);
+	record_put_bytes(out, name, bytes, c.len);
+}
+
+uint32_t ua_record_get(struct record_entry *e, const char *name)
+{
+	size_t len;
+	const uint8_t *bytes = record_bytes(e, name, &len);
+	struct rcur c = rcur_of(bytes, len);
+	const uint32_t uas = len ? ua_mask_get(&c) : 0;
+
+	e->bad |= c.bad;
+	return uas;
+}
+
+uint32_t ua_pending(const struct gate *g, const struct lu_value *v, const struct nexus *who)
+{
+	struct gate now = *g;
+
+	gate_derive(&now, v, who);
+	return now.ua;
+}
+
+static const struct record_member entry_members[] = {
+	RECORD_TEXT(struct ua_entry, to.initiator),
+	RECORD_BYTES(struct ua_entry, to.isid),
+	RECORD_NUMBER(struct ua_entry, to.tpgt),
+	{ 0 },
+};
+
+void ua_table_save(const struct lu *lu, struct record_out *out)
+{
+	struct ua_table *t = lock(lu);
+
+	if (t->n || t->unsaved) {
+		record_begin(out, "ua_table");
+		record_put_text(out, "lun", lu->id.name);
+		record_put_u64(out, "entries", t->n);
+		record_put_u64(out, "loaded", !lu->value->v.not_ready);
+	}
+	for (uint32_t i = 0; i < t->n; i++) {
+		record_begin(out, "ua_entry");
+		record_put_members(out, entry_members, &t->v[i]);
+		ua_record_put(out, "waiting", t->v[i].waiting);
+		ua_record_put(out, "delivered", t->v[i].delivered);
+	}
+	unlock(t);
+}
+
+bool ua_entry_decode(struct record_entry *e, struct ua_entry *entry)
+{
+	*entry = (struct ua_entry){ .waiting = ua_record_get(e, "waiting"),
+				    .delivered = ua_record_get(e, "delivered") };
+	record_get_members(e, entry_members, entry);
+	return !e->bad && entry->to.initiator[0] && entry->waiting | entry->delivered;
+}
+
+void ua_table_restore(struct lu *lu, const struct record *rec, struct record_entry e)
+{
+	struct ua_table *t = lock(lu);
+	struct ua_entry entry;
+
+	t->unsaved = true;
+	t->inherited = record_u64(&e, "loaded", 1);
+	for (uint64_t n = record_u64(&e, "entries", UA_NEXUS_MAX);
+	     n && record_next(rec, "ua_entry", &e); n--)
+		if (ua_entry_decode(&e, &entry) && !find(t, &entry.to) && make_room(t, 1))
+			t->v[t->n++] = entry;
+	unlock(t);
+}
+
+void ua_handover_end(struct lu *lu)
+{
+	struct ua_table *t = lock(lu);
+
+	t->inherited = false;
+	unlock(t);
 }

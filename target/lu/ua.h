@@ -35,12 +35,17 @@
 #define TARGET_LU_UA_H
 
 #include "scsi/change.h"
+#include "scsi/cursor.h"
 #include "target/state/known_nexus.h"
 
 struct lu;
 struct lun_gate;
 struct lun_map;
+struct record;
+struct record_entry;
+struct record_out;
 struct saved_image;
+struct ua_entry;
 struct ua_table;
 
 /* Those of one change, and as many for nexuses that have not come back. */
@@ -96,6 +101,34 @@ void ua_load(struct lu *lu, const struct saved_image *img);
 /* Whether the table may differ from the saved one. LU_CHANGE_OWED saves it. */
 bool ua_unsaved(const struct lu *lu);
 
+/* ---- handovers ------------------------------------------------------------------------------- */
+
+/*
+ * A mask in a form that does not depend on enum ua: a byte with the count, then ASC and ASCQ of
+ * each. Unknown ones are skipped. The second pair has it in a field of the record's current entry.
+ */
+enum { UA_MASK_MAX = 1 + 2 * UA_COUNT }; /* bytes */
+void ua_mask_put(struct wcur *c, uint32_t uas);
+uint32_t ua_mask_get(struct rcur *c);
+void ua_record_put(struct record_out *out, const char *name, uint32_t uas);
+uint32_t ua_record_get(struct record_entry *e, const char *name);
+
+/* What a gate has to report if v is the LU's value: for ua_establish() in the next program. */
+uint32_t ua_pending(const struct gate *g, const struct lu_value *v, const struct nexus *who);
+
+/*
+ * Writes the table as an entry "ua_table", with the LU's name in "lun", and an "ua_entry" for each
+ * nexus; or nothing, if it is empty and the saved state says so, too. At home.
+ */
+void ua_table_save(const struct lu *lu, struct record_out *out);
+bool ua_entry_decode(struct record_entry *e, struct ua_entry *entry); /* false: invalid */
+/*
+ * Takes the table of the entry e, before the LU is opened. The saved state may still have some that
+ * were acknowledged since, so ua_load() ignores it until ua_handover_end().
+ */
+void ua_table_restore(struct lu *lu, const struct record *rec, struct record_entry e);
+void ua_handover_end(struct lu *lu);
+
 /* ---- logins (ua_login.c) --------------------------------------------------------------------- */
 
 /* A nexus that returns may see other LUNs, or have other rights, than in its last session. */
@@ -106,6 +139,8 @@ struct ua_login {
 
 /* Both record the event with presence_tell(). used: the session has sent a command to a LUN. */
 struct ua_login ua_login(const struct lun_map *map, const struct nexus *n, uint16_t tsih);
+/* Instead of ua_login(), for a session that the previous program has handed over. */
+void ua_resume(const struct lun_map *map, const struct nexus *n, uint16_t tsih);
 void ua_logout(const struct ua_login *login, const struct lun_map *map, const struct nexus *n,
 	       uint16_t tsih, bool used);
 

@@ -34,6 +34,11 @@ struct ua_login ua_login(const struct lun_map *map, const struct nexus *n, uint1
 	return login;
 }
 
+void ua_resume(const struct lun_map *map, const struct nexus *n, uint16_t tsih)
+{
+	presence_resume(map->scsi.name, n, tsih, digest_of(map));
+}
+
 void ua_logout(const struct ua_login *login, const struct lun_map *map, const struct nexus *n,
 	       uint16_t tsih, bool used)
 {

@@ -13,6 +13,7 @@
 #include "target/log/log.h"
 #include "target/base/address.h"
 #include "target/net/conn.h"
+#include "target/net/hold.h"
 #include "target/net/mixed.h"
 #include "target/qos/places.h"
 #include "target/net/reply.h"
@@ -169,10 +170,31 @@ static void conn_begin(struct conn *c)
 		timer_arm(&c->timer, daemon_cfg()->limits.login_timeout * 1000ull);
 }
 
+static struct conn *conn_alloc(int fd, const struct config_portal *portal,
+			       void (*ready)(struct rfd *f, uint32_t events))
+{
+	struct conn *c = calloc(1, sizeof(*c));
+
+	if (!c)
+		return NULL;
+	c->rfd.fd = fd;
+	c->rfd.fn = ready;
+	c->portal = portal;
+	CDS_INIT_LIST_HEAD(&c->link);
+	conn_tx_init(c);
+	c->flush.fn = conn_flush;
+	c->timer.fn = conn_timer;
+	c->look.fn = conn_look;
+	address_names(fd, c->peer, c->local, sizeof(c->peer), c->from);
+	c->rx.state = RX_HEADER;
+	c->rx.need = BHS_LEN;
+	return c;
+}
+
 void conn_open(int fd, const struct config_portal *portal, struct place *place,
 	       void (*ready)(struct rfd *f, uint32_t events))
 {
-	struct conn *c = calloc(1, sizeof(*c));
+	struct conn *c = conn_alloc(fd, portal, ready);
 	int one = 1;
 
 	if (c)
@@ -185,23 +207,36 @@ void conn_open(int fd, const struct config_portal *portal, struct place *place,
 		return;
 	}
 	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof(one));
-	c->rfd.fd = fd;
-	c->rfd.fn = ready;
-	c->portal = portal;
 	c->id = __atomic_add_fetch(&conn_ids, 1, __ATOMIC_RELAXED);
 	c->half_open = true;
 	c->place = place;
 	c->state = CONN_LOGIN;
-	conn_tx_init(c);
-	c->flush.fn = conn_flush;
-	c->timer.fn = conn_timer;
-	c->look.fn = conn_look;
 	c->max_data_in = LOGIN_PDU_TEXT_MAX;
-	address_names(fd, c->peer, c->local, sizeof(c->peer), c->from);
 	login_init(c->login);
-	c->rx.state = RX_HEADER;
-	c->rx.need = BHS_LEN;
 	conn_run(c, conn_begin);
+}
+
+struct conn *conn_reopen(int fd, const struct config_portal *portal, unsigned id,
+			 void (*ready)(struct rfd *f, uint32_t events))
+{
+	struct conn *c = conn_alloc(fd, portal, ready);
+
+	if (!c) {
+		close(fd);
+		return NULL;
+	}
+	c->id = id;
+	/* No portal accepts yet, and reactors restore their sessions one after the other. */
+	if (id > __atomic_load_n(&conn_ids, __ATOMIC_RELAXED))
+		__atomic_store_n(&conn_ids, id, __ATOMIC_RELAXED);
+	conn_full_feature(c);
+	return c;
+}
+
+void conn_abandon(struct conn *c)
+{
+	conn_detach(c);
+	c->state = CONN_MOVING;
 }
 
 static void conn_end(struct conn *c)
@@ -224,6 +259,7 @@ static void conn_end(struct conn *c)
 	close(c->rfd.fd);
 	free(c->login);
 	free(c->admission);
+	hold_free(c->hold);
 	free(c);
 }
 

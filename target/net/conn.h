@@ -47,10 +47,11 @@ struct conn {
 	bool hdigest, ddigest; /* in force */
 	uint32_t max_data_in;  /* data segment we accept */
 	uint32_t statsn;
-	uint32_t ttt; /* of our pings */
+	uint32_t ttt;	   /* of our pings */
+	struct hold *hold; /* hold.h; NULL: requests are executed as they come */
 
 	struct {
-		enum { RX_HEADER, RX_DATA, RX_TAIL } state;
+		enum { RX_HEADER, RX_DATA, RX_TAIL, RX_HELD } state;
 		uint8_t hdr[BHS_LEN + AHS_MAX + 4];
 		uint32_t have, need; /* of hdr, bytes */
 		uint8_t tail[8];     /* padding and digest */
@@ -83,6 +84,16 @@ struct conn {
  * (places.h, may be NULL).
  */
 void conn_new(int fd, const struct config_portal *portal, struct place *place);
+/*
+ * The same for a socket in the full feature phase that the previous program has handed over, with
+ * the number that it had there. The caller adds the session, and then runs conn_attach(). NULL:
+ * out of memory, and the socket is closed.
+ */
+struct conn *conn_inherit(int fd, const struct config_portal *portal, unsigned id);
+/* Ends the hold of such a connection, and executes its kept requests. For conn_run(). */
+void conn_release(struct conn *c);
+/* Leaves the socket to the next program: this one neither reads, writes nor closes it any more. */
+void conn_abandon(struct conn *c);
 /* Ends it, at once or at the end of conn_run(). The log says why. */
 void conn_close(struct conn *c, const char *why);
 /* Calls fn, which may close or move the connection, and go on using it. Then c may be gone. */
@@ -98,6 +109,8 @@ void conn_trim(void);
 /* For receive.c, which has conn_new() and conn_trim(). ready() gets the socket's events. */
 void conn_open(int fd, const struct config_portal *portal, struct place *place,
 	       void (*ready)(struct rfd *f, uint32_t events));
+struct conn *conn_reopen(int fd, const struct config_portal *portal, unsigned id,
+			 void (*ready)(struct rfd *f, uint32_t events));
 /* Whether enough data is queued for conn_tx_early(). */
 static inline bool conn_tx_due(const struct conn *c)
 {

@@ -504,6 +504,16 @@ bool net_listening(const struct config_portal *portal, char *why, size_t size)
 	return !why[0];
 }
 
+const struct config_portal *net_portal(const struct config_portal *portal)
+{
+	const struct listener *l;
+
+	pthread_mutex_lock(&lock);
+	l = listener_of(portal);
+	pthread_mutex_unlock(&lock);
+	return l ? l->portal : NULL;
+}
+
 void net_listen(void)
 {
 	pthread_mutex_lock(&lock);

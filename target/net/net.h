@@ -38,6 +38,8 @@ bool net_retry(void);
  * thread.
  */
 void net_listen(void);
+/* What connections through a portal of the configuration refer to, or NULL. Not on a reactor. */
+const struct config_portal *net_portal(const struct config_portal *portal);
 /* Whether a portal of the configuration is bound; if not, why. Any thread but a reactor's. */
 bool net_listening(const struct config_portal *portal, char *why, size_t size);
 

@@ -168,16 +168,16 @@ static void count(const struct pace *p, uint64_t ns, bool refused)
 	}
 }
 
-static void pace_run(struct timer *timer)
+/* Starts the commands whose time has come, or all. */
+static void pace_start(struct pace *p, bool all)
 {
-	struct pace *p = caa_container_of(timer, struct pace, timer);
 	struct task *t;
 
 	keep_up(p);
 	while ((t = first(p))) {
 		uint64_t held = reactor_now() - t->held_ns, now[RATE_KINDS];
 		/* It may have lost its reservation meanwhile: then it ends without any I/O. */
-		bool costs = cost_of(t, now), overdue = held > OVERDUE_MS * 1000000ull;
+		bool costs = !all && cost_of(t, now), overdue = held > OVERDUE_MS * 1000000ull;
 		uint64_t ns = costs && !overdue ? pay(p, t->cost) : 0;
 
 		if (ns) {
@@ -193,6 +193,21 @@ static void pace_run(struct timer *timer)
 			task_refuse(t, SAM_TASK_SET_FULL);
 		else
 			runner_start(&t->run);
+	}
+}
+
+static void pace_run(struct timer *timer)
+{
+	pace_start(caa_container_of(timer, struct pace, timer), false);
+}
+
+void pace_release(struct session *s)
+{
+	for (unsigned i = 0; s->ntasks && s->map && i < s->map->scsi.nluns; i++) {
+		struct task_set *ts = session_task_set_peek(s, s->map->scsi.luns[i]);
+
+		if (ts && ts->pace && first(ts->pace))
+			pace_start(ts->pace, true);
 	}
 }
 

@@ -16,6 +16,8 @@
  * because too many wait. Call it only if there are limits (rate_any()).
  */
 bool pace_holds(struct task *t);
+/* Starts all commands of the session that wait, whatever the limits are. For a handover. */
+void pace_release(struct session *s);
 /* t was aborted while it waited (t->paced). */
 void pace_forget(struct task *t);
 /* A unit of an UNMAP or WRITE SAME has ended. */

@@ -8,6 +8,7 @@
 
 #include "target/iscsi/digest.h"
 #include "target/net/conn.h"
+#include "target/net/hold.h"
 #include "target/net/mixed.h"
 #include "target/net/request.h"
 
@@ -87,6 +88,8 @@ static void rx_header(struct conn *c)
 		conn_close(c, "a data segment longer than MaxRecvDataSegmentLength");
 		return;
 	}
+	if (c->hold && hold_takes(c))
+		return;
 	request_begin(c);
 	if (c->state == CONN_CLOSING)
 		return;
@@ -136,6 +139,9 @@ static void conn_input(struct conn *c, const uint8_t *p, size_t n)
 			take = take < n ? take : (uint32_t)n;
 			rx_data(c, p, take);
 			break;
+		case RX_HELD:
+			take = hold_input(c, p, n);
+			break;
 		case RX_TAIL:
 		default:
 			take = c->rx.tail_need - c->rx.tail_have;
@@ -167,6 +173,11 @@ static void conn_readable(struct conn *c)
 	     i++) {
 		if (c->tx_count > TX_HIGH) {
 			rfd_want(&c->rfd, FD_WRITE);
+			return;
+		}
+		/* Each R2T that is sent makes the connection want input again. */
+		if (c->hold && !hold_awaits_input(c)) {
+			rfd_want(&c->rfd, c->rfd.want & FD_WRITE);
 			return;
 		}
 		struct iovec iov[2] = { { NULL, 0 }, { scratch, SCRATCH } };
@@ -228,6 +239,21 @@ static void conn_ready(struct rfd *f, uint32_t ready)
 void conn_new(int fd, const struct config_portal *portal, struct place *place)
 {
 	conn_open(fd, portal, place, conn_ready);
+}
+
+struct conn *conn_inherit(int fd, const struct config_portal *portal, unsigned id)
+{
+	return conn_reopen(fd, portal, id, conn_ready);
+}
+
+void conn_release(struct conn *c)
+{
+	struct hold *hold = c->hold;
+
+	c->hold = NULL;
+	rfd_want(&c->rfd, c->rfd.want | FD_READ);
+	conn_input(c, hold->data, hold->len);
+	hold_free(hold);
 }
 
 void conn_trim(void)

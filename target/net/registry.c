@@ -135,6 +135,23 @@ void registry_tsih_put(uint16_t t)
 	pthread_mutex_unlock(&lock);
 }
 
+uint16_t registry_tsih_last(void)
+{
+	uint16_t t;
+
+	pthread_mutex_lock(&lock);
+	t = tsih_last;
+	pthread_mutex_unlock(&lock);
+	return t;
+}
+
+void registry_tsih_continue(uint16_t last)
+{
+	pthread_mutex_lock(&lock);
+	tsih_last = last;
+	pthread_mutex_unlock(&lock);
+}
+
 bool registry_has_tsih(unsigned node, const struct nexus *n, uint16_t tsih)
 {
 	struct registry_entry *e;

@@ -47,6 +47,9 @@ void registry_set(struct registry_entry *e, struct session *s);
  */
 uint16_t registry_tsih(uint16_t again);
 void registry_tsih_put(uint16_t tsih);
+/* The handle that was assigned last; and setting it, so that a handover reuses none early. */
+uint16_t registry_tsih_last(void);
+void registry_tsih_continue(uint16_t last);
 /* Whether a session of this target, nexus and TSIH exists. */
 bool registry_has_tsih(unsigned node, const struct nexus *n, uint16_t tsih);
 

@@ -277,8 +277,6 @@ static bool tmf_req(struct conn *c, const uint8_t *hdr, struct buf *buf, uint32_
 	return true;
 }
 
-enum { TEXT_OUT_CAP = 64 << 10 }; /* at least one target with all its portals */
-
 static bool text_req(struct conn *c, const uint8_t *hdr, struct buf *buf, uint32_t len)
 {
 	struct session *s = c->session;
@@ -294,14 +292,10 @@ static bool text_req(struct conn *c, const uint8_t *hdr, struct buf *buf, uint32
 		reply_reject(c, hdr, REJECT_LONG_OPERATION);
 		return false;
 	}
-	if (!s->text_out) {
-		s->text_out = malloc(TEXT_OUT_CAP);
-		if (!s->text_out) {
-			buf_put(buf);
-			conn_close(c, "out of memory");
-			return true;
-		}
-		text_init(&s->text, s->text_out, TEXT_OUT_CAP);
+	if (!session_text_init(s)) {
+		buf_put(buf);
+		conn_close(c, "out of memory");
+		return true;
 	}
 	admit_login_env(c, served(), &env);
 	memset(&rsp, 0, sizeof(rsp));
@@ -350,7 +344,7 @@ static bool logout_req(struct conn *c, const uint8_t *hdr, struct buf *buf, uint
 	reply_logout(c, be32_get(h->itt), rsp);
 	if (rsp == LOGOUT_RSP_OK) {
 		c->why = "logout";
-		c->session->logged_out = true;
+		c->session->logged_out = !c->session->dismissed;
 		c->close_after_tx = true;
 		/* This closes the connection if the initiator does not take the answer. */
 		timer_arm(&c->timer, 2000);

@@ -330,6 +330,52 @@ void conn_tx_early(struct conn *c)
 		conn_tx_blocked(c);
 }
 
+/* ---- handover ------------------------------------------------------------------------------- */
+
+size_t conn_tx_unsent(const struct conn *c)
+{
+	size_t n = 0;
+
+	for (const struct txd *d = c->tx_head; d; d = d->next) {
+		n += d->stamped ? txd_size(d) : BHS_LEN + d->len;
+		if (!d->stamped && d->more)
+			n += d->task->in.len - d->task->in.pos;
+	}
+	return n - c->tx_off;
+}
+
+void conn_tx_copy(const struct conn *c, uint8_t *to)
+{
+	size_t skip = c->tx_off;
+
+	for (const struct txd *d = c->tx_head; d; d = d->next) {
+		struct iovec iov[3];
+		unsigned n = add_iov(iov, 0, d->bhs, d->bhs_len, &skip);
+
+		n = add_iov(iov, n, d->data, d->len, &skip);
+		n = add_iov(iov, n, d->tail, d->tail_len, &skip);
+		for (unsigned i = 0; i < n; i++)
+			to = (uint8_t *)memcpy(to, iov[i].iov_base, iov[i].iov_len) +
+			     iov[i].iov_len;
+	}
+}
+
+bool conn_tx_restore(struct conn *c, const uint8_t *bytes, uint32_t len)
+{
+	struct buf *b = len ? buf_need(len) : NULL;
+	struct txd *d;
+
+	if (!b)
+		return !len;
+	d = conn_tx(c, SN_NONE);
+	d->stamped = true;
+	d->buf = b;
+	d->data = memcpy(b->data, bytes, len);
+	d->len = len;
+	conn_send(c, d);
+	return true;
+}
+
 /* ---- lent memory ---------------------------------------------------------------------------- */
 
 /*

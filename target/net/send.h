@@ -78,6 +78,13 @@ void conn_lent_send(void);
  */
 bool conn_later(struct conn *c, struct task *t, bool lendable);
 
+/* For a handover: about how many bytes are still to be sent; after conn_stamp(), exactly. */
+size_t conn_tx_unsent(const struct conn *c);
+/* After conn_stamp(): copies these bytes. */
+void conn_tx_copy(const struct conn *c, uint8_t *to);
+/* Queues such bytes, at most BUF_MAX, before anything else. False: out of memory. */
+bool conn_tx_restore(struct conn *c, const uint8_t *bytes, uint32_t len);
+
 /* For conn.c. */
 void conn_tx_init(struct conn *c);
 /*

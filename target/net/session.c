@@ -42,11 +42,11 @@ void session_record_luns(struct session *s)
 	record_luns(s, false);
 }
 
-struct session *session_new(struct conn *c, const struct login *l, const struct nexus *n,
-			    struct node *node, const struct lun_map *map, struct registry_entry *e)
+struct session *session_alloc(struct conn *c, uint16_t tsih, const struct nexus *n,
+			      struct node *node, const struct lun_map *map,
+			      struct registry_entry *e)
 {
 	struct session *s = calloc(1, sizeof(*s));
-	struct timespec now;
 
 	if (!s)
 		return NULL;
@@ -64,18 +64,8 @@ struct session *session_new(struct conn *c, const struct login *l, const struct 
 	s->node = node ? node_get(node) : NULL;
 	s->map = map;
 	s->conn = c;
-	s->params = l->params;
-	s->proof = l->proof;
-	s->discovery = l->discovery;
-	s->tsih = registry_tsih(l->tsih);
-	s->cid = l->cid;
-	memcpy(s->alias, l->alias, sizeof(s->alias) - 1);
+	s->tsih = registry_tsih(tsih);
 	s->login_seq = event_seq_now();
-	clock_gettime(CLOCK_REALTIME, &now);
-	s->since_ns = (uint64_t)now.tv_sec * 1000000000u + (uint64_t)now.tv_nsec;
-	s->window = daemon_cfg()->limits.commands;
-	s->expcmdsn = l->cmdsn;
-	s->maxcmdsn = s->expcmdsn + s->window - 1;
 	CDS_INIT_LIST_HEAD(&s->early);
 	CDS_INIT_LIST_HEAD(&s->tasks);
 	CDS_INIT_LIST_HEAD(&s->want_r2t);
@@ -85,12 +75,43 @@ struct session *session_new(struct conn *c, const struct login *l, const struct 
 	if (e)
 		registry_set(e, s);
 	__atomic_add_fetch(&logins.nsessions, 1, __ATOMIC_RELAXED);
+	return s;
+}
+
+struct session *session_new(struct conn *c, const struct login *l, const struct nexus *n,
+			    struct node *node, const struct lun_map *map, struct registry_entry *e)
+{
+	struct session *s = session_alloc(c, l->tsih, n, node, map, e);
+	struct timespec now;
+
+	if (!s)
+		return NULL;
+	s->params = l->params;
+	s->proof = l->proof;
+	s->discovery = l->discovery;
+	s->cid = l->cid;
+	memcpy(s->alias, l->alias, sizeof(s->alias) - 1);
+	clock_gettime(CLOCK_REALTIME, &now);
+	s->since_ns = (uint64_t)now.tv_sec * 1000000000u + (uint64_t)now.tv_nsec;
+	s->window = daemon_cfg()->limits.commands;
+	s->expcmdsn = l->cmdsn;
+	s->maxcmdsn = s->expcmdsn + s->window - 1;
 	if (node) {
 		record_luns(s, true);
 		s->missed = ua_login(map, n, s->tsih);
 		path_begins(node->name, n->initiator);
 	}
 	return s;
+}
+
+bool session_text_init(struct session *s)
+{
+	if (s->text_out)
+		return true;
+	s->text_out = malloc(TEXT_OUT_CAP);
+	if (s->text_out)
+		text_init(&s->text, s->text_out, TEXT_OUT_CAP);
+	return s->text_out;
 }
 
 void session_free(struct session *s, const char *why)
@@ -141,6 +162,7 @@ void session_free(struct session *s, const char *why)
 	node_put(s->node);
 	lun_map_put(s->restricted);
 	explicit_bzero(&s->proof, sizeof(s->proof));
+	free(s->inherited_uas);
 	free(s->r2ts);
 	free(s->text_out);
 	free(s);

@@ -20,8 +20,9 @@ enum {
 	TASK_HASH = 64,
 	SET_PAGE = 64, /* LUNs per page of the table of task sets */
 	SET_PAGES = (LUN_MAX + SET_PAGE) / SET_PAGE,
-	R2T_SLOTS = 256, /* outstanding R2Ts of one session */
-	TMFS_MAX = 16,	 /* task management functions of one session at once */
+	R2T_SLOTS = 256,	 /* outstanding R2Ts of one session */
+	TEXT_OUT_CAP = 64 << 10, /* bytes: at least one target with all its portals */
+	TMFS_MAX = 16,		 /* task management functions of one session at once */
 };
 
 struct r2t {
@@ -50,9 +51,12 @@ struct session {
 	bool discovery, closing;
 	bool copies;	 /* it has sent a copy command */
 	bool logged_out; /* the initiator has sent a Logout request */
+	bool dismissed; /* it could not be handed over, so its Logout request is not its own wish */
 	uint16_t tsih, cid;
 	char alias[64];
 	struct ua_login missed;
+	/* By LUN: unit attentions from before a handover, until it uses that LUN; or NULL. */
+	uint32_t *inherited_uas;
 	uint64_t login_seq; /* event_seq_now() at login */
 	uint64_t since_ns;  /* wall clock, ns */
 
@@ -95,6 +99,15 @@ struct session {
  */
 struct session *session_new(struct conn *c, const struct login *l, const struct nexus *n,
 			    struct node *node, const struct lun_map *map, struct registry_entry *e);
+/*
+ * The first part of that, which tells nobody of a login. tsih: as for registry_tsih(). The caller
+ * sets the negotiated values and the window.
+ */
+struct session *session_alloc(struct conn *c, uint16_t tsih, const struct nexus *n,
+			      struct node *node, const struct lun_map *map,
+			      struct registry_entry *e);
+/* Prepares s->text at its first use. False: out of memory. */
+bool session_text_init(struct session *s);
 /* Aborts its tasks, and frees it. The caller closes the connection. */
 void session_free(struct session *s, const char *why);
 

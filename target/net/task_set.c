@@ -228,6 +228,10 @@ struct task_set *session_task_set(struct session *s, uint16_t lun)
 	if (s->remapped)
 		ua_establish(&ts->gate, 1u << UA_LUNS_CHANGED);
 	ua_establish(&ts->gate, s->missed.uas);
+	if (s->inherited_uas) {
+		ua_establish(&ts->gate, s->inherited_uas[lun]);
+		s->inherited_uas[lun] = 0;
+	}
 	(*page)[lun % SET_PAGE] = ts;
 	s->nsets++;
 	return ts;

@@ -9,14 +9,6 @@
 #include "target/lu/unflushed.h"
 #include "target/net/session.h"
 
-struct unacked_response {
-	struct unacked_response *next;
-	struct lun_gate *gate; /* the session holds the reference */
-	uint32_t told;	       /* as in struct scsi_cmd */
-	uint32_t itt, statsn;
-	bool sent; /* statsn is valid */
-};
-
 static void settle(const struct unacked *list, struct lun_gate *g, uint32_t told, bool acked)
 {
 	uint32_t again = 0; /* reported once more, by a response that is still listed */
@@ -51,10 +43,21 @@ static bool carries(const struct scsi_cmd *c, uint32_t len)
 	return len && c->status == SAM_GOOD;
 }
 
+static void append(struct unacked *list, struct unacked_response *r)
+{
+	struct unacked_response **at = &list->first;
+
+	while (*at)
+		at = &(*at)->next;
+	*at = r;
+	if (++list->n > UNACKED_MAX)
+		drop(list, &list->first, true);
+}
+
 bool unacked_add(struct unacked *list, const struct lu_cmd *c, uint32_t itt, uint32_t len)
 {
 	const bool carried = carries(&c->scsi, len);
-	struct unacked_response *r = NULL, **at = &list->first;
+	struct unacked_response *r = NULL;
 
 	/* A command may outlive its LUN. Then its gate goes with it, so the list cannot keep it. */
 	if (carried && !c->gate->orphan && !MUTATION(MUT_TOLD_WHEN_SENT))
@@ -64,12 +67,20 @@ bool unacked_add(struct unacked *list, const struct lu_cmd *c, uint32_t itt, uin
 		return false;
 	}
 	*r = (struct unacked_response){ .gate = c->gate, .told = c->scsi.told, .itt = itt };
-	while (*at)
-		at = &(*at)->next;
-	*at = r;
-	if (++list->n > UNACKED_MAX)
-		drop(list, &list->first, true);
+	append(list, r);
 	return true;
+}
+
+void unacked_restore(struct unacked *list, struct lun_gate *g, uint32_t told, uint32_t statsn)
+{
+	struct unacked_response *r = malloc(sizeof(*r));
+
+	if (!r) {
+		settle(list, g, told, true);
+		return;
+	}
+	*r = (struct unacked_response){ .gate = g, .told = told, .statsn = statsn, .sent = true };
+	append(list, r);
 }
 
 void unacked_sent(struct unacked *list, uint32_t itt, uint32_t statsn)

@@ -20,6 +20,14 @@ struct lun_gate;
 
 enum { UNACKED_MAX = 1024 };
 
+struct unacked_response {
+	struct unacked_response *next;
+	struct lun_gate *gate; /* the session holds the reference */
+	uint32_t told;	       /* as in struct scsi_cmd */
+	uint32_t itt, statsn;
+	bool sent; /* statsn is valid */
+};
+
 /* All zeroes: empty. */
 struct unacked {
 	struct unacked_response *first; /* the oldest */
@@ -33,6 +41,8 @@ struct unacked {
  */
 bool unacked_add(struct unacked *list, const struct lu_cmd *c, uint32_t itt, uint32_t len);
 void unacked_sent(struct unacked *list, uint32_t itt, uint32_t statsn);
+/* Lists a response that the previous program has sent. */
+void unacked_restore(struct unacked *list, struct lun_gate *g, uint32_t told, uint32_t statsn);
 /* A PDU has arrived. next: the StatSN that the connection assigns next. */
 void unacked_expstatsn(struct unacked *list, uint32_t expstatsn, uint32_t next);
 /* Requeues what the responses through a gate reported. Call it before the gate is orphaned. */

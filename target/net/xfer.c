@@ -39,18 +39,32 @@ void xfer_reap(struct session *s, unsigned ms)
 	}
 }
 
+static bool r2ts_new(struct session *s)
+{
+	s->r2ts = calloc(R2T_SLOTS, sizeof(*s->r2ts));
+	if (!s->r2ts)
+		return false;
+	for (unsigned i = 0; i < R2T_SLOTS; i++)
+		s->r2ts[i].free_next = (uint16_t)(i + 1);
+	s->r2t_free = 0;
+	return true;
+}
+
+bool xfer_restore_tag(struct session *s, uint32_t ttt)
+{
+	if (!s->r2ts && !r2ts_new(s))
+		return false;
+	s->r2ts[ttt & (R2T_SLOTS - 1)].ttt = ttt;
+	s->r2ts[ttt & (R2T_SLOTS - 1)].gen = ttt >> 8;
+	return true;
+}
+
 static struct r2t *r2t_get(struct session *s)
 {
 	struct r2t *r;
 
-	if (!s->r2ts) {
-		s->r2ts = calloc(R2T_SLOTS, sizeof(*s->r2ts));
-		if (!s->r2ts)
-			return NULL;
-		for (unsigned i = 0; i < R2T_SLOTS; i++)
-			s->r2ts[i].free_next = (uint16_t)(i + 1);
-		s->r2t_free = 0;
-	}
+	if (!s->r2ts && !r2ts_new(s))
+		return NULL;
 	if (s->r2t_free == R2T_SLOTS && s->dead_tags)
 		xfer_reap(s, 0);
 	if (s->r2t_free == R2T_SLOTS)

@@ -21,6 +21,11 @@ void xfer_wake(struct session *s);
 /* Frees the tags of tasks that have been gone for so many milliseconds. */
 void xfer_reap(struct session *s, unsigned ms);
 /*
+ * The previous program has used this target transfer tag last in its slot. Late data for it is
+ * discarded, because new R2Ts get later tags. False: out of memory.
+ */
+bool xfer_restore_tag(struct session *s, uint32_t ttt);
+/*
  * A Data-Out header has come: prepares c->rx for its data. Returns why the connection has to end
  * (the initiator has broken the protocol), or NULL.
  */

@@ -81,19 +81,28 @@ static void forget_away(void)
 	away = 0;
 }
 
-void path_begins(const char *target, const char *initiator)
+/* Adds a path; returns its host, or NULL. The caller has the lock. */
+static struct host *path_add(const char *target, const char *initiator)
 {
-	struct host **at, *h;
-	bool back = false;
+	struct host **at = find(target, initiator), *h = *at;
 
-	pthread_mutex_lock(&lock);
-	at = find(target, initiator);
-	h = *at;
 	if (!h)
 		h = *at = host_new(target, initiator);
 	if (h) {
 		away -= !h->paths && h->lost;
 		h->paths++;
+	}
+	return h;
+}
+
+void path_begins(const char *target, const char *initiator)
+{
+	struct host *h;
+	bool back = false;
+
+	pthread_mutex_lock(&lock);
+	h = path_add(target, initiator);
+	if (h) {
 		h->lost -= h->lost != 0;
 		back = h->logged;
 		h->logged = false;
@@ -121,6 +130,33 @@ void path_ends(const char *target, const char *initiator, bool logged_out)
 			forget(at);
 		else if (!h->paths && ++away > AWAY_MAX)
 			forget_away();
+	}
+	pthread_mutex_unlock(&lock);
+}
+
+struct paths_lost paths_lost(const char *target, const char *initiator)
+{
+	struct paths_lost lost = { 0 };
+	const struct host *h;
+
+	pthread_mutex_lock(&lock);
+	h = *find(target, initiator);
+	if (h)
+		lost = (struct paths_lost){ h->lost, h->since_ms, h->logged };
+	pthread_mutex_unlock(&lock);
+	return lost;
+}
+
+void path_resumes(const char *target, const char *initiator, struct paths_lost lost)
+{
+	struct host *h;
+
+	pthread_mutex_lock(&lock);
+	h = path_add(target, initiator);
+	if (h) {
+		h->lost = lost.count;
+		h->since_ms = lost.since_ms;
+		h->logged = lost.logged;
 	}
 	pthread_mutex_unlock(&lock);
 }

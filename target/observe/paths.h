@@ -18,6 +18,16 @@ void path_begins(const char *target, const char *initiator);
 /* logged_out: the host did so. Then it does not miss the path. */
 void path_ends(const char *target, const char *initiator, bool logged_out);
 
+/* The paths that a host misses. A handover passes them on with each of its sessions. */
+struct paths_lost {
+	unsigned count;
+	uint64_t since_ms; /* reactor_now_ms() when it lost the last of them */
+	bool logged;
+};
+struct paths_lost paths_lost(const char *target, const char *initiator);
+/* Instead of path_begins(), for a session that the previous program has handed over. */
+void path_resumes(const char *target, const char *initiator, struct paths_lost lost);
+
 struct path_left {
 	char target[ISCSI_NAME_MAX + 1], initiator[ISCSI_NAME_MAX + 1];
 	unsigned had;	   /* paths */

@@ -75,6 +75,7 @@ static void started(struct msg *m)
 
 	witness_story_open(x, s->journal, s->replay);
 	x->started = true;
+	ev.continues = x->continues;
 	ev.gateway = s->gateway.name[0] ? &s->gateway : NULL;
 	/*
 	 * The reservations in force. As long as the LU waits for its store's lock, its value does
@@ -181,6 +182,22 @@ void witness_peek(struct lu *lu)
 	s->lu = lu;
 	s->msg.fn = peeked;
 	reactor_send(lu->home, &s->msg);
+}
+
+bool witness_hand_over(struct lu *lu)
+{
+	struct witness_watch *x = lu->watch;
+
+	if (!x || !x->started || x->stopping)
+		return false;
+	witness_story_step(x, &(struct witness_event){ .kind = WITNESS_EV_HANDOVER });
+	return true;
+}
+
+void witness_continue(struct lu *lu, bool on)
+{
+	if (lu->watch && !lu->watch->started)
+		lu->watch->continues = on;
 }
 
 /* Nothing of it is armed any more; on each reactor. */

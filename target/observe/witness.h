@@ -39,6 +39,14 @@ void witness_peek(struct lu *lu);
 /* Main thread; nobody is logged in any more, the reactors still run. */
 void witness_stop(struct lu *lu);
 
+/*
+ * A handover; both at the LU's home. The old program writes what has no entry yet, and returns
+ * whether the journal has its sessions. If so, the new one says `on` before the LU is opened, and
+ * revokes that if it is still not open when the sessions go on.
+ */
+bool witness_hand_over(struct lu *lu);
+void witness_continue(struct lu *lu, bool on);
+
 /* ---- what happens: witness_notes.c, witness_samples.c ---------------------------------------- */
 
 /*
@@ -57,6 +65,9 @@ void witness_drop(struct lu *lu);
  */
 void witness_login(const struct lun_map *map, const struct nexus *who);
 void witness_logout(const struct lun_map *map, const struct nexus *who, bool clean, bool stop);
+
+/* Instead of witness_login(), for a session that the previous program has handed over. */
+void witness_resume(const struct lun_map *map, const struct nexus *who);
 
 /* A session sees other LUs now: it counts as logged in to those that are new. Its reactor. */
 void witness_remap(const struct lun_map *was, const struct lun_map *is, const struct nexus *who);

@@ -146,6 +146,13 @@ static void session_told(struct msg *m)
 	struct note *n = caa_container_of(m, struct note, msg);
 	struct witness_watch *x = n->lu->watch;
 
+	if (n->ev.kind == WITNESS_EV_LOGIN && n->ev.login.already) {
+		x->continues &= x->started;
+		if (x->continues) {
+			free(n);
+			return;
+		}
+	}
 	if (!x->started && !x->stopping) {
 		early_add(x, n);
 		return;
@@ -155,15 +162,18 @@ static void session_told(struct msg *m)
 	free(n);
 }
 
+/* flag: login.already or logout.clean. */
 static void tell_one(struct lu *lu, enum witness_event_kind kind, const struct nexus *who,
-		     bool clean)
+		     bool flag)
 {
 	struct note *n = lu->watch ? note_new(lu, kind, who) : NULL;
 
 	if (!n)
 		return;
 	if (kind == WITNESS_EV_LOGOUT)
-		n->ev.logout.clean = clean;
+		n->ev.logout.clean = flag;
+	if (kind == WITNESS_EV_LOGIN)
+		n->ev.login.already = flag;
 	/* The event may wait until the journal is open, so it has its own time. */
 	n->ev.mono_ms = reactor_now_ms();
 	n->msg.fn = session_told;
@@ -171,10 +181,10 @@ static void tell_one(struct lu *lu, enum witness_event_kind kind, const struct n
 }
 
 static void session_tell(const struct lun_map *map, enum witness_event_kind kind,
-			 const struct nexus *who, bool clean)
+			 const struct nexus *who, bool flag)
 {
 	for (unsigned i = 0; i < map->scsi.nluns; i++)
-		tell_one(map->lus[i], kind, who, clean);
+		tell_one(map->lus[i], kind, who, flag);
 }
 
 static bool has_lu(const struct lun_map *map, const struct lu *lu)
@@ -195,6 +205,11 @@ void witness_remap(const struct lun_map *was, const struct lun_map *is, const st
 void witness_login(const struct lun_map *map, const struct nexus *who)
 {
 	session_tell(map, WITNESS_EV_LOGIN, who, false);
+}
+
+void witness_resume(const struct lun_map *map, const struct nexus *who)
+{
+	session_tell(map, WITNESS_EV_LOGIN, who, true);
 }
 
 void witness_logout(const struct lun_map *map, const struct nexus *who, bool clean, bool stop)

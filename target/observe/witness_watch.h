@@ -32,9 +32,10 @@ struct witness_watch {
 	bool peek_done;	       /* of the thread that opens the LU */
 
 	/* From here on: home's. */
-	bool started;  /* it has a journal */
-	bool peeked;   /* w is what the journal had before we may write it */
-	bool stopping; /* nothing is noted any more */
+	bool started;	/* it has a journal */
+	bool peeked;	/* w is what the journal had before we may write it */
+	bool continues; /* the sessions in the journal have been handed over */
+	bool stopping;	/* nothing is noted any more */
 	struct timer tick;
 	unsigned ticks;	  /* seconds since the start */
 	uint64_t dropped; /* samples that were not looked at */

@@ -299,6 +299,24 @@ uint64_t host_luns_get(const struct host_entry *e, uint16_t lun)
 	return disk;
 }
 
+struct host_sessions host_luns_sessions(const struct host_entry *e)
+{
+	struct host_sessions now;
+
+	pthread_mutex_lock(&table.lock);
+	now = (struct host_sessions){ .lost = e->lost, .returned = e->returned };
+	pthread_mutex_unlock(&table.lock);
+	return now;
+}
+
+void host_luns_resume(struct host_entry *e, struct host_sessions was)
+{
+	pthread_mutex_lock(&table.lock);
+	e->lost = was.lost;
+	e->returned = was.returned;
+	pthread_mutex_unlock(&table.lock);
+}
+
 /* ---- reading --------------------------------------------------------------------------------- */
 
 /* What sessions have recorded before the file was read is newer. Returns whether it is whole. */

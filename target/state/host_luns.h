@@ -67,4 +67,12 @@ uint64_t host_luns_get(const struct host_entry *e, uint16_t lun);
 /* A copy of the table with *n hosts, in one block for free(). NULL: out of memory. Any thread. */
 struct host_luns *host_luns_copy(unsigned *n);
 
+/* What the file does not have of a host with sessions. A handover passes it on. Any reactor. */
+struct host_sessions {
+	unsigned lost; /* sessions that ended without a logout, and have not come back */
+	bool returned; /* it was still attached when its present sessions began */
+};
+struct host_sessions host_luns_sessions(const struct host_entry *e);
+void host_luns_resume(struct host_entry *e, struct host_sessions was); /* after host_luns_login() */
+
 #endif

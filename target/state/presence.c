@@ -40,6 +40,7 @@ enum {
 static struct {
 	struct journal *journal; /* atomic */
 	int lock_fd;
+	bool continues; /* the sessions in the journal have not ended */
 	char boot[STATE_BOOT_ID + 1];
 	/*
 	 * Of the first reactor: the login records of all sessions, by key. The journal drops old
@@ -79,6 +80,7 @@ static struct moment moment_now(void)
 struct event {
 	struct msg msg;
 	bool start, in;
+	bool resumed; /* its login is in the journal already */
 	uint16_t tsih;
 	char target[ISCSI_NAME_MAX + 1];
 	struct nexus nexus;
@@ -161,7 +163,8 @@ static void event_arrived(struct msg *m)
 	struct event *e = caa_container_of(m, struct event, msg);
 	json_t *o = event_json(e);
 
-	record(o);
+	if (!e->resumed)
+		record(o);
 	if (!e->start)
 		live_note(e, o);
 	if (++presence.others == JOURNAL_KEEP / 2)
@@ -183,15 +186,31 @@ static void event_send(const struct event *e)
 	reactor_send(reactor_at(0), &copy->msg);
 }
 
+static struct lun_digest tell(const char *target, struct event *e)
+{
+	snprintf(e->target, sizeof(e->target), "%s", target);
+	if (__atomic_load_n(&presence.journal, __ATOMIC_ACQUIRE))
+		event_send(e);
+	return known_nexus_put(target, &e->nexus, e->seen);
+}
+
 struct lun_digest presence_tell(const char *target, const struct nexus *n, uint16_t tsih, bool in,
 				struct lun_digest seen)
 {
-	struct event e = { .in = in, .tsih = tsih, .nexus = *n, .seen = seen };
+	return tell(target, &(struct event){ .in = in, .tsih = tsih, .nexus = *n, .seen = seen });
+}
 
-	snprintf(e.target, sizeof(e.target), "%s", target);
-	if (__atomic_load_n(&presence.journal, __ATOMIC_ACQUIRE))
-		event_send(&e);
-	return known_nexus_put(target, n, seen);
+void presence_continue(void)
+{
+	presence.continues = true;
+}
+
+void presence_resume(const char *target, const struct nexus *n, uint16_t tsih,
+		     struct lun_digest seen)
+{
+	struct event e = { .in = true, .resumed = true, .tsih = tsih, .nexus = *n, .seen = seen };
+
+	tell(target, &e);
 }
 
 /* ---- start and stop -------------------------------------------------------------------------- */
@@ -237,7 +256,8 @@ void presence_start(const char *dir)
 	presence.others = 0;
 	__atomic_store_n(&presence.journal, j, __ATOMIC_RELEASE);
 	known_load();
-	event_send(&e);
+	if (!presence.continues)
+		event_send(&e);
 }
 
 void presence_stop(void)

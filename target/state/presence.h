@@ -36,6 +36,12 @@ void presence_give(void);
 struct lun_digest presence_tell(const char *target, const struct nexus *n, uint16_t tsih, bool in,
 				struct lun_digest seen);
 
+/* After a handover, before presence_start(): this start has ended no session. */
+void presence_continue(void);
+/* As presence_tell() for a login, but the previous program has recorded it. */
+void presence_resume(const char *target, const struct nexus *n, uint16_t tsih,
+		     struct lun_digest seen);
+
 /* Returns whether events are not in the journal yet. Any thread but a reactor. */
 bool presence_busy(void);
 

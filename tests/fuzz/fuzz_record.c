@@ -5,6 +5,8 @@
 
 #include "scsi/wire.h"
 #include "target/base/record.h"
+#include "target/net/handover_entry.h"
+#include "target/state/ua_saved.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -20,6 +22,26 @@ static void decode_descriptors(const struct record *rec)
 	}
 }
 
+static void decode_sessions(const struct record *rec)
+{
+	struct saved_session v;
+	struct ua_entry entry;
+
+	for (struct record_entry e = { 0 }; record_next(rec, "ua_entry", &e);)
+		if (ua_entry_decode(&e, &entry) && (entry.waiting | entry.delivered) >> UA_COUNT)
+			abort();
+	for (struct record_entry e = { 0 }; record_next(rec, "session", &e);) {
+		struct session s = { .text_out = NULL };
+
+		if (!saved_session_decode(&e, &v))
+			continue;
+		if (!saved_session_apply(&v, &s) || !s.window || !s.params.max_recv_dsl ||
+		    s.text.in_len > sizeof(s.text.in) || s.text.out_len > s.text.out_cap)
+			abort();
+		free(s.text_out);
+	}
+}
+
 static void decode(const uint8_t *data, size_t size)
 {
 	struct record rec;
@@ -27,6 +49,7 @@ static void decode(const uint8_t *data, size_t size)
 	if (record_parse(&rec, data, size))
 		return;
 	decode_descriptors(&rec);
+	decode_sessions(&rec);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -19,6 +19,11 @@ void history_commit(struct lu *lu) {}
 
 void history_drop(struct lu *lu) {}
 
+void presence_resume(const char *target, const struct nexus *n, uint16_t tsih,
+		     struct lun_digest seen)
+{
+}
+
 struct lun_digest presence_tell(const char *target, const struct nexus *n, uint16_t tsih, bool in,
 				struct lun_digest seen)
 {

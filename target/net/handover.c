@@ -1,0 +1,173 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Brings the sessions to rest for a handover. */
+#include "target/net/handover.h"
+
+#include <unistd.h>
+
+#include "target/loop/rcall.h"
+#include "target/net/conn.h"
+#include "target/net/handover_entry.h"
+#include "target/net/hold.h"
+#include "target/net/pace.h"
+#include "target/net/reply.h"
+
+enum {
+	POLL_US = 300,
+	STALL_NS = 20000000, /* a longer round counts as this: the daemon has stood still */
+};
+
+static const char stuck_reason[] = "its commands did not end in time for an upgrade";
+
+/* reactor_now() when sessions_settle() began to wait; 0: it was not called. */
+static uint64_t settle_ns;
+
+/* One visit of all connections. */
+struct round {
+	/* Returns why the step has to wait for c; NULL if not, or if it has closed c. */
+	const char *(*waits)(struct conn *c);
+	bool close; /* those that it waits for */
+	unsigned left;
+};
+
+static void round_conn(struct conn *c, void *arg)
+{
+	struct round *r = arg;
+	const char *why = r->waits(c);
+
+	r->left += why != NULL;
+	if (why && r->close)
+		conn_close(c, why);
+}
+
+static void round_here(void *arg)
+{
+	conn_each(round_conn, arg);
+}
+
+static unsigned round_run(const char *(*waits)(struct conn *c), bool close)
+{
+	struct round r = { .waits = waits, .close = close };
+
+	rcall_each(round_here, &r);
+	return r.left;
+}
+
+/* Repeats rounds until nothing is left, or for ms. Returns what is left. */
+static unsigned step(const char *(*waits)(struct conn *c), unsigned ms)
+{
+	uint64_t waited = 0, last = reactor_now();
+	unsigned left;
+
+	while ((left = round_run(waits, false)) && waited < ms * 1000000ULL) {
+		uint64_t now;
+
+		usleep(POLL_US);
+		now = reactor_now();
+		waited += now - last < STALL_NS ? now - last : STALL_NS;
+		last = now;
+	}
+	return left;
+}
+
+static void step_or_close(const char *(*waits)(struct conn *c), unsigned ms)
+{
+	if (step(waits, ms))
+		round_run(waits, true);
+}
+
+/* ---- settle ---------------------------------------------------------------------------------- */
+
+static const char *start_paced(struct conn *c)
+{
+	if (c->session)
+		pace_release(c->session);
+	return NULL;
+}
+
+static bool has_old_output(const struct conn *c)
+{
+	for (const struct txd *d = c->tx_head; d; d = d->next)
+		if (d->task && d->task->run.came_ns <= settle_ns)
+			return conn_tx_unsent(c) > SESSION_OUTPUT_MAX;
+	return false;
+}
+
+static bool has_old_task(const struct session *s)
+{
+	const struct task *t;
+
+	cds_list_for_each_entry(t, &s->tasks, link)
+		if (t->run.came_ns <= settle_ns)
+			return true;
+	return false;
+}
+
+static const char *unsettled(struct conn *c)
+{
+	if (!c->session)
+		return NULL;
+	if (!has_old_task(c->session))
+		return has_old_output(c) ? "it did not read its data in time for an upgrade" : NULL;
+	/* The task may stand behind an ORDERED one that waits for a limit. */
+	pace_release(c->session);
+	return stuck_reason;
+}
+
+unsigned sessions_settle(unsigned ms)
+{
+	/* First, because the time behind a limit is added to a command's arrival. */
+	round_run(start_paced, false);
+	settle_ns = reactor_now();
+	return step(unsettled, ms);
+}
+
+/* ---- hold ------------------------------------------------------------------------------------ */
+
+static const char *unfinished(struct conn *c)
+{
+	struct session *s = c->session;
+	const char *why = s ? unsettled(c) : "its login did not end in time for an upgrade";
+
+	if (s && why && !s->dismissed) {
+		s->dismissed = true;
+		reply_async(c, ASYNC_LOGOUT, 0, 0, 1); /* within 1 s (RFC 7143 11.9.1) */
+	}
+	return s && s->dismissed && !why ? stuck_reason : why;
+}
+
+bool sessions_at_rest(const struct conn *c)
+{
+	return c->state == CONN_FULL && c->hold && !c->close_after_tx && !c->session->ntasks &&
+	       !c->session->ntmfs && !hold_awaits_input(c) &&
+	       conn_tx_unsent(c) <= SESSION_OUTPUT_MAX;
+}
+
+static const char *restless(struct conn *c)
+{
+	if (!c->session)
+		return "its login did not end in time for an upgrade";
+	if ((!c->hold && !hold_begin(c)) || c->hold->failed) {
+		conn_close(c, c->hold ? c->hold->failed : "out of memory");
+		return NULL;
+	}
+	pace_release(c->session);
+	if (sessions_at_rest(c))
+		return NULL;
+	return c->close_after_tx ? c->why ?: stuck_reason : stuck_reason;
+}
+
+static const char *restless_off_lane(struct conn *c)
+{
+	return c->reactor == reactor_witness() ? NULL : restless(c);
+}
+
+void sessions_hold(unsigned ms)
+{
+	/* Connections that were accepted last are on their way to their reactors. */
+	rcall_flush();
+	step_or_close(unfinished, ms);
+	/* So are some whose logins have just ended. */
+	rcall_flush();
+	step_or_close(restless_off_lane, ms);
+	step_or_close(restless, ms);
+}
