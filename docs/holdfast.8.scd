@@ -200,7 +200,8 @@ another, so the values in one result can be a few milliseconds apart.
 		listening; a host has only one path left; two hosts use the same initiator name and
 		ISID; any host can write to a target (see *initiators* in *holdfast.yaml*(5)); 90 %
 		of the session limit is in use; 80 % of the registration limit of a LUN or host is
-		in use; a snapshot has failed, is overdue or has no space; or a gateway is dead.
+		in use; a snapshot has failed, is overdue or has no space; a gateway is dead; or a
+		DRBD replica is disconnected or out of date.
 
 	*2* (CRITICAL)
 		Hosts cannot use a LUN or may lose data; no portal is listening; this gateway is not
@@ -1266,6 +1267,10 @@ change was applied but has not taken full effect, *error* is a member of its res
   limit).
 - *state_dir*: null, or a problem with that directory: *path*, *state* ("hidden", "deleted" or
   "full"), *severity*, *text* and *advice*.
+- *replicas*: with *holdfastd --failover*, the DRBD 8.4 devices for which this server is primary.
+  Each has *device*, *state* ("in_sync", "disconnected", "out_of_date", "disk_failed",
+  "peer_disk_failed" or "asynchronous"), DRBD's own states *connection*, *disk* and *peer_disk*,
+  and *text* and *advice* (null for "in_sync").
 - *cluster*: null, except on a gateway. It has:
 	- *cluster*, *gateway*, *state*, *trouble*, *age_ms* and *warnings*, as in *cluster status*;
 	- *gateways*, *alive* and *states*: the number of gateways in total, alive, and in each

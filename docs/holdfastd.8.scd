@@ -261,6 +261,8 @@ Pacemaker and the resource agent *ocf:holdfast:server*. The option has these eff
   If that write also fails, the volume is considered lost (*event=volume\_lost*): the daemon
   closes all connections and exits with status 1, and hosts wait for the other server without an
   I/O error. If the write succeeds, only one backing store has failed, and the host gets the error.
+- *holdfast status* warns about each DRBD 8.4 device for which this server is primary, while its
+  replica is disconnected or out of date.
 
 File locks give protection only within one server. Before the daemon starts on one server, the
 cluster manager or administrator must make sure that it has stopped on the other.

@@ -160,6 +160,14 @@ groups:
           summary: "{{ $labels.instance }}: no gateway serves {{ $value }} of the LUNs"
           description: "Their gateway is dead, or cannot open them. 'holdfast cluster status' says which, and what to do."
 
+      - alert: HoldfastReplicaDegraded
+        expr: holdfast_replica_in_sync == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: the replica of {{ $labels.device }} is not in sync"
+          description: "The other server cannot take over safely. 'holdfast status' says why, and what to do."
+
       - alert: HoldfastWitnessSlow
         expr: >-
           histogram_quantile(0.99, sum without (op) (rate(holdfast_lun_latency_seconds_bucket[5m])))

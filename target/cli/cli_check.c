@@ -188,6 +188,21 @@ static void check_state_dir(struct found *f, json_t *d)
 	      "state_dir %s: %s", path, what);
 }
 
+static void check_replicas(struct found *f, json_t *replicas)
+{
+	char device[CLI_CELL_MAX], what[CLI_CELL_MAX];
+	json_t *r;
+	size_t i;
+
+	json_array_foreach(replicas, i, r) {
+		if (!json_is_string(cli_at(r, "text")))
+			continue;
+		text_of(r, "device", device);
+		text_of(r, "text", what);
+		found(f, WARNING, "%s: %s", device, what);
+	}
+}
+
 static bool is_critical(json_t *o)
 {
 	return !strcmp(json_string_value(cli_at(o, "severity")) ?: "", "critical");
@@ -238,6 +253,7 @@ static void check_status(struct found *f, json_t *s)
 	check_registrations(f, cli_at(s, "registrations"));
 	check_snapshots(f, cli_at(s, "snapshots.warnings"));
 	check_state_dir(f, cli_at(s, "state_dir"));
+	check_replicas(f, cli_at(s, "replicas"));
 	check_cluster(f, cli_at(s, "cluster.warnings"));
 	if (sessions * 100 >= most * SESSIONS_PERCENT)
 		found(f, WARNING, "%lld of %lld sessions are in use (limits.sessions)",

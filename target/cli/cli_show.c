@@ -139,6 +139,10 @@ static void show_warnings(FILE *out, const char *indent, json_t *r)
 		fprintf(out, "%sWARNING: state_dir %s: %s: %s\n", indent, TEXT(o, "path", CLI_TEXT),
 			TEXT(o, "text", CLI_TEXT), TEXT(o, "advice", CLI_TEXT));
 
+	json_array_foreach(cli_at(r, "replicas"), i, o)
+		if (json_is_string(cli_at(o, "text")))
+			fprintf(out, "%sWARNING: %s: %s: %s\n", indent, TEXT(o, "device", CLI_TEXT),
+				TEXT(o, "text", CLI_TEXT), TEXT(o, "advice", CLI_TEXT));
 	json_array_foreach(cli_at(r, "duplicate_initiators"), i, o)
 		fprintf(out,
 			"%sWARNING: %s and %s both log in to %s as %s, and replace each other's "

@@ -123,6 +123,19 @@ static void portals_put(FILE *f, json_t *portals)
 	}
 }
 
+static void replicas_put(FILE *f, json_t *replicas)
+{
+	static const char name[] = "holdfast_replica_in_sync";
+	json_t *r;
+	size_t i;
+
+	metric_family(f, name, "gauge",
+		      "1 if both servers have every acknowledged write of a DRBD device, else 0.");
+	json_array_foreach(replicas, i, r)
+		metric_put_one(f, name, NULL, "device", text(r, "device"),
+			       !strcmp(text(r, "state"), "in_sync"));
+}
+
 static void reactors_put(FILE *f, json_t *reactors)
 {
 	json_t *r;
@@ -208,6 +221,7 @@ bool metrics_daemon(FILE *f)
 	metric_family(f, "holdfast_luns", "gauge", "Number of LUNs in each state.");
 	members_put(f, "holdfast_luns", "state", json_object_get(status, "luns"), "total");
 	portals_put(f, json_object_get(status, "portals"));
+	replicas_put(f, json_object_get(status, "replicas"));
 	reactors_put(f, json_object_get(status, "reactors"));
 	cluster_put(f, json_object_get(status, "cluster"));
 	warnings_put(f, json_object_get(json_object_get(status, "witness"), "warnings"));

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # holdfastd --failover: two servers serve a volume in turn. What the other server would not have is refused before the start. The
 # daemon listens on an address that the server gets later. When the volume is lost, hosts get no error but a closed connection; when
-# only one disk fails, they get that error. The volume is an ext4 on a loop device, in a mount and network namespace of its own.
+# only one disk fails, they get that error. The status warns about a DRBD replica that is not in sync. The volume is an ext4 on a loop
+# device, in a mount and network namespace of its own.
 #
 #	tests/daemon/failover.sh [BUILD]	WIRE_DRIVER: the driver of the event loops (auto)
 if [ -z "${OVER_UNSHARED:-}" ] && [ "$(id -u)" = 0 ] && unshare -mn true 2> /dev/null; then
@@ -11,7 +12,7 @@ fi
 . "$(dirname "$0")/local_lib.sh"
 
 [ -n "${OVER_UNSHARED:-}" ] || { skip "all of it: needs root, a mount and a network namespace"; result; }
-need mkfs.ext4 xfs_io ip python3 jq
+need mkfs.ext4 xfs_io ip python3 jq curl
 have_loop_devices || { skip "all of it: no loop devices"; result; }
 media() { mkdir "$D/m" "$D/run" && truncate -s 64M "$D/fs" && mkfs.ext4 -q "$D/fs" && mount -o loop "$D/fs" "$D/m"; }
 set_up ip link set lo up
@@ -88,6 +89,58 @@ ok "--check finds no fault with addresses that the server does not have" test $r
 check_config "$D/m/a.yaml"
 ok "without --failover it warns" says 0 "no interface has this address"
 
+# ---- DRBD ----------------------------------------------------------------------------------------
+export HOLDFAST_PROC_DRBD=$D/drbd
+# proc_drbd STATE...: writes the file as DRBD 8.4 does, with a device for each state
+proc_drbd() {
+	local state minor=9
+	printf 'version: 8.4.11 (api:1/proto:86-101)\nsrcversion: 0123456789ABCDEF0123456\n\n'
+	for state; do
+		printf '%2d: %s\n' $((minor++)) "$state"
+		echo '    ns:8452 nr:0 dw:9100 dr:20817 al:6 bm:0 lo:0 pe:0 ua:0 ap:0 ep:1 wo:f oos:648'
+		[[ $state != cs:Sync* ]] || printf "\t[===>................] sync'ed: 21.0%% (648/820)K\n"
+	done
+} > "$HOLDFAST_PROC_DRBD"
+# replica NAME TEXT STATE: for this state of DRBD, the status has this name, and warns with this text
+replica() {
+	proc_drbd "$3"
+	hf --json status
+	ok "$3: JSON" json "[.replicas[] | .device, .state] == [\"/dev/drbd9\", \"$1\"]"
+	hf status
+	ok "$3: status" shows "WARNING: /dev/drbd9: .*$2.*: ."
+	hf status --check
+	ok "$3: --check" test "$rc/$(grep -c "^HOLDFAST WARNING: /dev/drbd9: .*$2" "$out")" = 1/1
+}
+well() { hf status --check && shows '^HOLDFAST OK' && hf status && ! shows WARNING; }
+has_metric() { curl -sS -m 120 "http://127.0.0.1:${ports[1]}/metrics" > "$out" && grep -qxF "$1" "$out"; }
+in_sync='cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate C r-----'
+alone='cs:WFConnection ro:Primary/Unknown ds:UpToDate/Outdated C r-----'
+
+config "$D/m/drbd.yaml" "metrics: {enabled: on, listen: \"127.0.0.1:${ports[1]}\"}"
+sed -i 's/size: 8M/size: 1M/; s/\.img/-drbd.img/; s/name: csv/name: drbd/; /name: bad/d' "$D/m/drbd.yaml"
+ok "it starts without DRBD" start "$D/m/drbd.yaml" --failover
+ok "and does not warn" well
+printf 'version: 9.2.8 (api:2/proto:86-122)\nTransports (api:20): tcp (9.2.8)\n' > "$HOLDFAST_PROC_DRBD"
+hf --json status
+ok "DRBD 9 lists no devices" json '.replicas == []'
+proc_drbd "$in_sync" cs:Unconfigured "${alone/Primary/Secondary}" "${in_sync/Connected/VerifyS}"
+ok "no warning for devices that are in sync, or not in use here" well
+hf --json status
+ok "those in use are listed" json '[.replicas[] | .device, .state] == ["/dev/drbd9", "in_sync", "/dev/drbd12", "in_sync"]'
+replica disconnected "is disconnected," "$alone"
+replica disconnected "is disconnected," 'cs:NetworkFailure ro:Primary/Unknown ds:UpToDate/DUnknown C s---d--'
+replica disconnected "does not try to reconnect" 'cs:StandAlone ro:Primary/Unknown ds:UpToDate/DUnknown   r-----'
+replica out_of_date "out of date" 'cs:SyncSource ro:Primary/Secondary ds:UpToDate/Inconsistent C r-----'
+replica out_of_date "out of date" 'cs:SyncTarget ro:Primary/Secondary ds:Inconsistent/UpToDate C r-----'
+replica out_of_date "out of date" 'cs:WFBitMapS ro:Primary/Secondary ds:UpToDate/Consistent C r-----'
+replica disk_failed "this server's disk" 'cs:Connected ro:Primary/Secondary ds:Diskless/UpToDate C r-----'
+replica peer_disk_failed "other server's disk" 'cs:Connected ro:Primary/Secondary ds:UpToDate/Failed C r-----'
+replica asynchronous "can lose them" "${in_sync/ C / A }"
+proc_drbd "$in_sync" "$alone"
+ok "the metric of a device that is in sync" soon has_metric 'holdfast_replica_in_sync{device="/dev/drbd9"} 1'
+ok "and of one that is not" soon has_metric 'holdfast_replica_in_sync{device="/dev/drbd10"} 0'
+finish TERM
+
 # ---- a write cache that a host turned on before --------------------------------------------------
 # caching PC: sets $answer to the caching page of LUN 0: current (0), changeable (1) or saved (3) values
 caching() {
@@ -98,6 +151,8 @@ cache_on() { caching 0 && tell modes 0 0 "08${answer:2:2}04${answer:6}"; }
 keys=", write_cache: off" config "$D/alone.yaml"
 sed -i '/name: floats/d' "$D/alone.yaml"
 ok "a server that is alone starts" start "$D/alone.yaml"
+hf --json status
+ok "DRBD devices of that server are not its business" json '.replicas == []'
 ok "a host logs in there" hosts
 cache_on
 ok "it turns the cache on" test "$answer" = "status 00"

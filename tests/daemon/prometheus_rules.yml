@@ -116,6 +116,19 @@ tests:
           - {labels: 'ALERTS{alertname="HoldfastSnapshotSpace",alertstate="firing",severity="warning",instance="a",lun="sql"}', value: 1}
       - {expr: 'ALERTS', eval_time: 11m}
 
+  - name: a replica
+    interval: 15s
+    input_series:
+      - {series: 'holdfast_replica_in_sync{instance="a",device="/dev/drbd0"}', values: '1x4 0x20 1x9'}
+      - {series: 'holdfast_replica_in_sync{instance="a",device="/dev/drbd1"}', values: '1x8 0x4 1x20'}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 3m}
+      - expr: 'ALERTS{alertstate="firing"}'
+        eval_time: 4m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="HoldfastReplicaDegraded",alertstate="firing",severity="warning",instance="a",device="/dev/drbd0"}', value: 1}
+      - {expr: 'ALERTS', eval_time: 7m}
+
   - name: the witness, and logins
     interval: 15s
     input_series:

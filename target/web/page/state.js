@@ -116,6 +116,16 @@ function gatewayProblems(now) {
 	}));
 }
 
+function replicaProblems(now) {
+	return now.replicas.filter((replica) => replica.text).map((replica) => ({
+		key: `replica ${replica.device}`,
+		level: "warning",
+		what: replica.device,
+		text: replica.text,
+		todo: replica.advice,
+	}));
+}
+
 function daemonProblems(now) {
 	const found = [];
 	if (now.state !== "ready")
@@ -136,7 +146,7 @@ function daemonProblems(now) {
 
 function problemsOf(now) {
 	const all = [lunProblems, gatewayProblems, portalProblems, witnessProblems, duplicateProblems, pathProblems,
-		openProblems, registrationProblems, snapshotProblems, daemonProblems]
+		openProblems, registrationProblems, snapshotProblems, replicaProblems, daemonProblems]
 		.flatMap((find) => find(now));
 	return [...all.filter((p) => p.level === "critical"), ...all.filter((p) => p.level !== "critical")];
 }

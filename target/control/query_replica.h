@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The state of the DRBD devices under a pair of servers (docs/two-servers.md). */
+#ifndef TARGET_CONTROL_QUERY_REPLICA_H
+#define TARGET_CONTROL_QUERY_REPLICA_H
+
+#include <jansson.h>
+
+/*
+ * Returns a new array, "replicas" of holdfast(8), with each device for which this server is the
+ * primary. It is empty without DRBD, and with DRBD 9, which lists no devices in /proc/drbd.
+ * HOLDFAST_PROC_DRBD in the environment names another file, for tests.
+ *
+ * Any thread. The kernel makes that file without waiting for a disk, the peer or a handler.
+ */
+json_t *query_replicas_json(void);
+
+#endif
