@@ -39,6 +39,7 @@
 #include "target/loop/reactor.h"
 
 struct backend;
+struct backend_handover;
 
 /* An I/O and its buffer. The submitter owns it before submit and after done. */
 struct io_req {
@@ -140,6 +141,9 @@ struct backend_ops {
 	int (*mark_put)(struct backend *be, const char *text);
 	/* See backend_reflink(). NULL if the store is no file. */
 	int (*reflink)(struct backend *be, int fd, uint64_t off, uint64_t len);
+	/* See handover.h. NULL: it has no background work; it is opened anew. */
+	bool (*rest)(struct backend *be);
+	void (*save)(struct backend *be, bool at_rest, struct backend_handover *h);
 };
 
 struct backend_plan;
@@ -185,6 +189,12 @@ struct backend {
 	void *warn_arg;
 	/* Only through backing.h. */
 	const struct backing_chain *backing;
+	/*
+	 * From backend_inherit(), or NULL. If open() takes its descriptors, it sets them to -1, and
+	 * sets `inherited`. Those that it leaves are closed.
+	 */
+	struct backend_handover *handover;
+	bool inherited;
 	struct backend_reflinks reflinks; /* valid unless busy; all 0 in a filter */
 	char image_id[IMAGE_ID_MAX];	  /* of an RBD image that is open; see backend_image_id() */
 	char errbuf[256];		  /* why open failed, for the administrator */

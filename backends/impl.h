@@ -14,6 +14,7 @@
 #include <stdatomic.h>
 
 #include "backends/backend.h"
+#include "backends/handover.h"
 
 #define container(ptr, type, member) ((type *)((char *)(ptr) - offsetof(type, member)))
 

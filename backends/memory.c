@@ -6,6 +6,10 @@
  * access the memory, which would allocate page tables, and IO_EXTENT can report holes. The bits are
  * exact for accesses that do not overlap in time. For overlapping ones any order is correct, as on
  * any disk.
+ *
+ * The memory is private, because shared memory has no huge pages by default. The first handover
+ * moves it into a memfd, where it then stays. Format 1: the data, zeroes up to a multiple of
+ * MAP_ALIGN, and the map.
  */
 #include <assert.h>
 #include <stdio.h>
@@ -27,7 +31,10 @@ enum {
 	LOAD_AHEAD = 2 * LOAD_PIECE, /* bytes to prefetch before the copy */
 	LEND_AHEAD = 512,	     /* bytes to prefetch of lent memory; no block is shorter */
 	LINE = 64,
-	BITS = 64
+	BITS = 64,
+	FORMAT = 1,
+	MAP_ALIGN = 2 << 20, /* bytes; a multiple of every page size */
+	MOVE_GRANULES = 256, /* at a time, so that the data is never in memory twice */
 };
 
 struct memory {
@@ -35,6 +42,7 @@ struct memory {
 	_Atomic uint64_t *map; /* one bit per granule */
 	size_t map_bytes;
 	uint64_t size;
+	int fd; /* the memfd that is mapped; -1: the memory is private */
 };
 
 /*
@@ -249,7 +257,9 @@ static int memory_clear(struct memory *m, uint64_t off, uint64_t len)
 	/*
 	 * After this the pages read as zeroes. The rest of the last page is not part of the store.
 	 */
-	return madvise(m->base + from, to - from, MADV_DONTNEED) < 0 ? -errno : 0;
+	return madvise(m->base + from, to - from, m->fd < 0 ? MADV_DONTNEED : MADV_REMOVE) < 0
+		       ? -errno
+		       : 0;
 }
 
 static void clear_run(struct work *w)
@@ -344,26 +354,45 @@ static void memory_submit(struct backend *be, struct io_req *io)
 
 /* ---- open and close -------------------------------------------------------------------------- */
 
+static uint64_t map_offset(const struct memory *m)
+{
+	return (m->size + MAP_ALIGN - 1) / MAP_ALIGN * MAP_ALIGN;
+}
+
+/* fd -1: private memory. */
+static void *map_memory(int fd, uint64_t off, size_t len)
+{
+	const int kind = fd < 0 ? MAP_PRIVATE | MAP_ANONYMOUS : MAP_SHARED;
+
+	return mmap(NULL, len, PROT_READ | PROT_WRITE, kind | MAP_NORESERVE, fd,
+		    fd < 0 ? 0 : (off_t)off);
+}
+
 static int memory_open(struct backend *be, const struct backend_options *o)
 {
+	struct backend_handover *h = be->handover;
 	struct memory *m;
 
+	/* Hosts must not find zeroes in place of their data. */
+	if (h && (h->fd < 0 || h->format != FORMAT))
+		return backend_fail(be, -ENODATA,
+				    "its data was lost in the upgrade. For an empty disk use "
+				    "'holdfast lun offline' and 'holdfast lun online'");
 	if (!o->size)
 		return backend_fail(be, -EINVAL, "a memory backend needs a size");
 	m = calloc(1, sizeof(*m));
 	if (!m)
 		return -ENOMEM;
-	m->size = o->size;
-	m->map_bytes = ((o->size - 1) / GRANULE / BITS + 1) * sizeof(*m->map);
-	m->base = mmap(NULL, o->size, PROT_READ | PROT_WRITE,
-		       MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-	m->map = mmap(NULL, m->map_bytes, PROT_READ | PROT_WRITE,
-		      MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+	m->size = h ? h->caps.size : o->size;
+	m->fd = h ? h->fd : -1;
+	m->map_bytes = ((m->size - 1) / GRANULE / BITS + 1) * sizeof(*m->map);
+	m->base = map_memory(m->fd, 0, m->size);
+	m->map = map_memory(m->fd, map_offset(m), m->map_bytes);
 	if (m->base == MAP_FAILED || m->map == MAP_FAILED) {
 		int err = errno;
 
 		if (m->base != MAP_FAILED)
-			munmap(m->base, o->size);
+			munmap(m->base, m->size);
 		free(m);
 		return backend_fail(be, -err, "cannot map %llu bytes of memory: %s",
 				    (unsigned long long)o->size, strerror(err));
@@ -372,11 +401,14 @@ static int memory_open(struct backend *be, const struct backend_options *o)
 	 * With huge pages random writes of 4 KiB take 690 ns instead of 950. But a written block
 	 * may then use 2 MiB. So use them only if the store is at most a quarter of the memory.
 	 */
-	if (o->size <= (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE) / 4)
-		madvise(m->base, o->size, MADV_HUGEPAGE);
+	if (m->size <= (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE) / 4)
+		madvise(m->base, m->size, MADV_HUGEPAGE);
+	be->inherited = h;
+	if (h)
+		h->fd = -1;
 	be->priv = m;
 	be->caps = (struct io_caps){
-		.size = o->size,
+		.size = m->size,
 		.discard_granularity = GRANULE,
 		.align = 1,
 		.extents = true,
@@ -393,7 +425,72 @@ static void memory_close(struct backend *be)
 
 	munmap(m->base, m->size);
 	munmap(m->map, m->map_bytes);
+	if (m->fd >= 0)
+		close(m->fd);
 	free(m);
+}
+
+/* ---- handover -------------------------------------------------------------------------------- */
+
+static bool write_all(int fd, const void *from, size_t len, uint64_t off)
+{
+	for (size_t done = 0; done < len;) {
+		const ssize_t n =
+			pwrite(fd, (const char *)from + done, len - done, (off_t)(off + done));
+
+		if (n <= 0)
+			return false;
+		done += (size_t)n;
+	}
+	return true;
+}
+
+/* Moves the granules [g, end), and the words of the map that have their bits. */
+static bool granules_move(const struct memory *m, int fd, uint64_t g, uint64_t end)
+{
+	const uint64_t off = g * GRANULE, stop = end * GRANULE < m->size ? end * GRANULE : m->size;
+	const uint64_t word = g / BITS, words = (end - 1) / BITS + 1 - word;
+	const uint64_t whole = off / MAP_ALIGN * MAP_ALIGN;
+
+	if (!write_all(fd, m->base + off, stop - off, off))
+		return false;
+	/* All granules before `stop` have been moved. */
+	madvise(m->base + whole, stop / MAP_ALIGN * MAP_ALIGN - whole, MADV_DONTNEED);
+	return write_all(fd, (const void *)&m->map[word], words * sizeof(*m->map),
+			 map_offset(m) + word * sizeof(*m->map));
+}
+
+/* Returns a memfd with the data, or -1. */
+static int memory_move(const struct memory *m)
+{
+	const uint64_t count = (m->size - 1) / GRANULE + 1;
+	const int fd = memfd_create("holdfast-memory", MFD_CLOEXEC);
+	bool good = fd >= 0 && !ftruncate(fd, (off_t)(map_offset(m) + m->map_bytes));
+
+	for (uint64_t g = 0, end; good && (g = granule_run_end(m, g, count, false)) < count;
+	     g = end) {
+		end = granule_run_end(m, g + 1,
+				      count - g > MOVE_GRANULES ? g + MOVE_GRANULES : count, true);
+		good = granules_move(m, fd, g, end);
+	}
+	if (!good && fd >= 0)
+		close(fd);
+	return good ? fd : -1;
+}
+
+/* Unfinished I/O is no obstacle: it ends in private memory, which the next program lacks. */
+static void memory_save(struct backend *be, bool at_rest, struct backend_handover *h)
+{
+	const int private = MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE | MAP_FIXED;
+	const struct memory *m = be->priv;
+
+	h->format = FORMAT;
+	if (m->fd < 0)
+		h->fd = memory_move(m);
+	else if (at_rest ||
+		 (mmap(m->base, m->size, PROT_READ | PROT_WRITE, private, -1, 0) != MAP_FAILED &&
+		  mmap(m->map, m->map_bytes, PROT_READ | PROT_WRITE, private, -1, 0) != MAP_FAILED))
+		h->fd = m->fd;
 }
 
 const struct backend_ops memory_ops = {
@@ -402,4 +499,5 @@ const struct backend_ops memory_ops = {
 	.close = memory_close,
 	.submit = memory_submit,
 	.lend = memory_lend,
+	.save = memory_save,
 };

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "backends/impl.h"
 #include "backends/trouble.h"
@@ -23,6 +24,7 @@ struct backend_plan {
 	struct backend_options o;
 	char *filters;	       /* o.filters, to be split */
 	uint64_t since, tried; /* ms: the first and the last try to lock it, after it was opened */
+	struct backend_handover handover;
 };
 
 /* The strings in struct backend_options. */
@@ -204,7 +206,10 @@ static int link_open(struct backend *be, const struct backend_options *o)
 	be->caps.prompt = false;
 	if (be->next)
 		memcpy(be->about, be->next->about, sizeof(be->about));
+	be->inherited = false;
 	r = be->ops->open(be, o);
+	if (be->handover)
+		backend_handover_close(be->handover);
 	if (r && !be->errbuf[0])
 		snprintf(be->errbuf, sizeof(be->errbuf), "%s", strerror(-r));
 	be->opened = !r || r == -EWOULDBLOCK;
@@ -455,7 +460,62 @@ void backend_close(struct backend *be)
 		next = be->next;
 		if (be->opened)
 			be->ops->close(be);
+		if (be->handover)
+			backend_handover_close(be->handover);
 		plan_free(be->plan);
 		free(be);
 	}
+}
+
+/* ---- handover -------------------------------------------------------------------------------- */
+
+const char *backend_handover_obstacle(const struct backend *be)
+{
+	if (trouble_of(be) & 1u << TROUBLE_EXCHANGED)
+		return "its plugin has ended, and other files have the names of its image";
+	for (; be; be = be->next)
+		if (be->ops == &volatile_ops)
+			return "the filter volatile would lose the data that is not flushed";
+	return NULL;
+}
+
+bool backend_rest(struct backend *be)
+{
+	be = bottom_of(be);
+	return !be->ops->rest || be->ops->rest(be);
+}
+
+void backend_save(struct backend *be, bool at_rest, struct backend_handover *h)
+{
+	be = bottom_of(be);
+	*h = BACKEND_HANDOVER_NONE;
+	h->caps = be->caps;
+	if (be->ops->save)
+		be->ops->save(be, at_rest, h);
+}
+
+void backend_inherit(struct backend *be, struct backend_handover *h)
+{
+	be = bottom_of(be);
+	be->handover = &be->plan->handover;
+	*be->handover = *h;
+	h->fd = h->memory = -1;
+	if (be->ops->save && be->plan->o.size && !h->reconfigured)
+		be->plan->o.size = h->caps.size;
+}
+
+bool backend_is_inherited(const struct backend *be)
+{
+	while (be->next)
+		be = be->next;
+	return be->inherited;
+}
+
+void backend_handover_close(struct backend_handover *h)
+{
+	if (h->fd >= 0)
+		close(h->fd);
+	if (h->memory >= 0)
+		close(h->memory);
+	h->fd = h->memory = -1;
 }

@@ -52,7 +52,10 @@ static int watched(struct backend *be, int r)
 	if (r)
 		return r;
 	f->be = be;
-	image_check(f);
+	if (be->handover)
+		file_restore(f, be->handover);
+	if (!be->inherited || be->handover->reconfigured)
+		image_check(f);
 	r = file_watch(f);
 	if (r)
 		log_warn("event=not_watched lun=%s path=%s errno=%d", LOG_Q(f->name),
@@ -170,4 +173,6 @@ const struct backend_ops file_ops = {
 	.clear_error = file_clear_error,
 	.grow = file_grow,
 	.reflink = store_reflink,
+	.rest = file_rest,
+	.save = file_save,
 };

@@ -13,6 +13,7 @@
  *	file_durable_direct.c	the same with O_DIRECT: in one step
  *	file_dirty.c	how much is dirty, and where
  *	file_watch.c	whether it is still there, and whole
+ *	file_handover.c	what it keeps over a handover
  */
 #ifndef BACKENDS_FILE_H
 #define BACKENDS_FILE_H
@@ -94,11 +95,12 @@ struct file_sync {
 	pthread_cond_t wake;
 	pthread_t thread;
 	bool started, stop;
-	bool idle;   /* the thread waits for requests */
-	bool alone;  /* the last group had only one request */
-	bool lent;   /* another thread does its work now */
-	bool last;   /* IO_F_LAST: the thread ends when it has nothing to do */
-	bool forget; /* forget the error and empty the cache */
+	bool idle;    /* the thread waits for requests */
+	bool syncing; /* it is in a flush or a write-behind */
+	bool alone;   /* the last group had only one request */
+	bool lent;    /* another thread does its work now */
+	bool last;    /* IO_F_LAST: the thread ends when it has nothing to do */
+	bool forget;  /* forget the error and empty the cache */
 	/* Flushes for the next fdatasync, and at most one durable write, which is the last. */
 	struct io_req *waiting;
 	/* Completed writes that wait because of the limit, the oldest first. */
@@ -127,7 +129,8 @@ struct file {
 	/* Used by file_space.c. */
 	bool pause_full;	 /* configured: hosts wait while the file system is full */
 	atomic_bool full;	 /* a write failed for this reason since the last check */
-	unsigned space_level;	 /* how many thresholds the free space is below */
+	atomic_uint space_level; /* how many thresholds the free space is below */
+	bool space_inherited;	 /* that level is the previous program's */
 	uint64_t grows;		 /* bytes that it may still grow */
 	_Atomic uint64_t shared; /* bytes that it shares with reflink copies, at the last scan */
 	atomic_bool unwatched;	 /* ends a scan early */
@@ -160,6 +163,13 @@ void file_close(struct backend *be);
 /* ---- file_grow.c: of struct backend_ops ---- */
 
 int file_grow(struct backend *be, uint64_t size);
+
+/* ---- file_handover.c ---- */
+
+bool file_rest(struct backend *be);
+void file_save(struct backend *be, bool at_rest, struct backend_handover *h);
+/* When f is open and has its `be`, before it is used or watched. */
+void file_restore(struct file *f, const struct backend_handover *h);
 
 /* ---- file_range.c ---- */
 

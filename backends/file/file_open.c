@@ -322,6 +322,21 @@ static int identity_read(struct backend *be, struct file *f, const struct stat *
 	return 0;
 }
 
+/* Prepares a store for I/O, when be->caps is known. Returns 0 or -errno. */
+static int file_ready(struct backend *be, struct file *f)
+{
+	int r;
+
+	if (!be->caps.discard_granularity || be->caps.discard_is_hint)
+		atomic_fetch_or(&f->cannot, FILE_NO_PUNCH);
+	/* Shared blocks need new space when they are written, which preallocation rules out. */
+	be->reflinks = (struct backend_reflinks){ .dev = f->dev };
+	if (!f->device && !f->preallocate)
+		be->reflinks.align = file_reflink_align(f->fd, &be->reflinks.nocow);
+	r = file_sync_init(&f->sync, f->fd, be->caps.size, f->name);
+	return r ? backend_fail(be, r, "%s: %s", f->path, strerror(-r)) : 0;
+}
+
 /*
  * Finishes opening after the lock was taken. If hosts have seen the capabilities while the daemon
  * waited for the lock, they must still be the same. Returns 0 or -errno.
@@ -355,14 +370,7 @@ static int file_settle(struct backend *be, struct file *f)
 			return backend_fail(be, r, "cannot allocate all %llu bytes of %s: %s",
 					    (ull)be->caps.size, f->path, strerror(-r));
 	}
-	if (!be->caps.discard_granularity || be->caps.discard_is_hint)
-		atomic_fetch_or(&f->cannot, FILE_NO_PUNCH);
-	/* Shared blocks need new space when they are written, which preallocation rules out. */
-	be->reflinks = (struct backend_reflinks){ .dev = f->dev };
-	if (!f->device && !f->preallocate)
-		be->reflinks.align = file_reflink_align(f->fd, &be->reflinks.nocow);
-	r = file_sync_init(&f->sync, f->fd, be->caps.size, f->name);
-	return r ? backend_fail(be, r, "%s: %s", f->path, strerror(-r)) : 0;
+	return file_ready(be, f);
 }
 
 /*
@@ -408,6 +416,39 @@ static int file_attach(struct backend *be, struct file *f)
 	return r;
 }
 
+/* Gives the inherited descriptor the configured flags. False: the store must be opened anew. */
+static bool inherited_fits(const struct file *f, struct backend_handover *h)
+{
+	const int flags = fcntl(h->fd, F_GETFL);
+
+	if (flags >= 0 && (f->readonly || (flags & O_ACCMODE) == O_RDWR) &&
+	    !fcntl(h->fd, F_SETFL, (flags & ~O_DIRECT) | (f->direct ? O_DIRECT : 0)))
+		return true;
+	backend_handover_close(h); /* for its lock */
+	return false;
+}
+
+/*
+ * Continues with the descriptor of the previous program, whatever the path leads to by now. Hosts
+ * wait meanwhile, so nothing is probed or synced unless the options differ. Returns 0 or -errno.
+ */
+static int file_inherit(struct backend *be, struct file *f, struct backend_handover *h)
+{
+	struct stat st;
+	int r;
+
+	if (fstat(h->fd, &st) < 0)
+		return backend_fail(be, -errno, "cannot stat %s: %s", f->path, strerror(errno));
+	f->fd = h->fd;
+	if (!h->reconfigured)
+		be->caps = h->caps;
+	r = identity_read(be, f, &st) ?: h->reconfigured ? file_settle(be, f) : file_ready(be, f);
+	be->inherited = !r;
+	if (!r)
+		h->fd = -1;
+	return r;
+}
+
 static void file_free(struct file *f)
 {
 	registry_leave(f);
@@ -448,6 +489,8 @@ int file_open(struct backend *be, const struct backend_options *o)
 		backend_fail(be, r, "engine %s: %s", engines[o->engine], why ? why : strerror(-r));
 	else if (!f->path[0])
 		r = backend_fail(be, -EINVAL, "a file backend needs a path");
+	else if (be->handover && be->handover->fd >= 0 && inherited_fits(f, be->handover))
+		r = file_inherit(be, f, be->handover);
 	else
 		r = file_attach(be, f);
 	if (r && r != -EWOULDBLOCK) {

@@ -66,7 +66,8 @@ static unsigned level_of(const struct file_space *s, unsigned old)
 
 void file_space_judge(struct file *f, const struct file_space *s)
 {
-	unsigned old = f->space_level;
+	const unsigned old = f->space_level;
+	unsigned level = f->grows ? level_of(s, old) : 0;
 	void (*warn)(void *arg);
 
 	if (s->free && !atomic_exchange(&f->full, false) && trouble_set(f->be, TROUBLE_FULL, false))
@@ -75,9 +76,13 @@ void file_space_judge(struct file *f, const struct file_space *s)
 	__atomic_store_n(&f->be->space.size, f->grows ? s->all : 0, __ATOMIC_RELAXED);
 	__atomic_store_n(&f->be->space.free, f->grows ? s->free : 0, __ATOMIC_RELAXED);
 	__atomic_store_n(&f->be->space.grow, f->grows, __ATOMIC_RELAXED);
-	f->space_level = f->grows ? level_of(s, old) : 0;
-	trouble_set(f->be, TROUBLE_SPACE, f->space_level);
-	if (f->space_level <= old)
+	/* The first check may lack files that are still being opened. The next would warn again. */
+	if (f->space_inherited && level < old)
+		level = old;
+	f->space_inherited = false;
+	f->space_level = level;
+	trouble_set(f->be, TROUBLE_SPACE, level);
+	if (level <= old)
 		return;
 	log_warn("event=lun_space lun=%s path=%s free=%llu of=%llu grow=%llu "
 		 "msg=\"its file system is nearly full; writes fail when it is full\"",

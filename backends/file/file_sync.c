@@ -276,6 +276,7 @@ static void sync_serve(struct file_sync *s, bool stay)
 			s->waiting = NULL;
 			s->alone = !group->next;
 		}
+		s->syncing = true;
 		pthread_mutex_unlock(&s->lock);
 
 		bytes = 0;
@@ -287,6 +288,7 @@ static void sync_serve(struct file_sync *s, bool stay)
 		atomic_fetch_sub(&s->dirty.bytes, (int64_t)bytes);
 
 		pthread_mutex_lock(&s->lock);
+		s->syncing = false;
 		if (forget) {
 			s->error = 0;
 			s->forget = false;

@@ -64,6 +64,7 @@ struct tcmu {
 	} slots[TCMU_SLOTS];
 	struct io_req *first, **last; /* they wait for a slot */
 	bool lost;		      /* atomic: a flush failed, so later ones fail, too */
+	bool given;		      /* atomic: the process belongs to the next program */
 };
 
 /* ---- requests -------------------------------------------------------------------------------- */
@@ -233,7 +234,7 @@ static void serve(struct tcmu *t)
 	struct tcmu_reply r;
 	bool waited = false; /* something was under way at the last look */
 
-	for (;;) {
+	while (!__atomic_load_n(&t->given, __ATOMIC_RELAXED)) {
 		/* An answer that is there already costs one system call. */
 		ssize_t n = recv(p.fd, &r, sizeof(r), MSG_DONTWAIT);
 
@@ -371,6 +372,8 @@ static void *keeper_main(void *arg)
 
 	do {
 		serve(t);
+		if (__atomic_load_n(&t->given, __ATOMIC_RELAXED))
+			break;
 		closing = set_down(t);
 		tcmu_helper_end(&t->helper, !closing, why, sizeof(why));
 		if (!closing) {
@@ -398,12 +401,15 @@ static void tcmu_free(struct tcmu *t)
 	free(t);
 }
 
-static struct tcmu *tcmu_new(struct backend *be, const struct backend_options *o)
+/* memory: an inherited descriptor, which it takes over; or -1. */
+static struct tcmu *tcmu_new(struct backend *be, const struct backend_options *o, int memory)
 {
 	const size_t size = (size_t)TCMU_SLOTS * TCMU_SLOT_SIZE;
 	struct tcmu *t = calloc(1, sizeof(*t));
 	pthread_condattr_t attr;
 
+	if (!t && memory >= 0)
+		close(memory);
 	if (!t)
 		return NULL;
 	t->be = be;
@@ -417,7 +423,7 @@ static struct tcmu *tcmu_new(struct backend *be, const struct backend_options *o
 	pthread_condattr_destroy(&attr);
 	snprintf(t->name, sizeof(t->name), "%s", o->name ? o->name : "a LUN");
 	t->ask = tcmu_request_open(o);
-	t->helper.memory = tcmu_memory_new();
+	t->helper.memory = memory >= 0 ? memory : tcmu_memory_new();
 	if (t->helper.memory >= 0)
 		t->memory =
 			mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED, t->helper.memory, 0);
@@ -428,21 +434,43 @@ static struct tcmu *tcmu_new(struct backend *be, const struct backend_options *o
 	return NULL;
 }
 
+/* The process runs, and be->caps is known. */
+static int keeper_start(struct tcmu *t)
+{
+	char why[128];
+	int r;
+
+	set_up(t);
+	r = pthread_create(&t->keeper, NULL, keeper_main, t);
+	t->kept = !r;
+	if (!r) {
+		backing_publish(t->be, &t->chain);
+		return 0;
+	}
+	set_down(t);
+	tcmu_helper_end(&t->helper, true, why, sizeof(why));
+	return backend_fail(t->be, -r, "no thread for the plugin: %s", strerror(r));
+}
+
+/* From now on hosts get the same file or none. */
+static void bind_file(struct tcmu *t, uint64_t device, uint64_t inode)
+{
+	t->ask.existing = true;
+	t->ask.device = device;
+	t->ask.inode = inode;
+}
+
 /* Starts the process for the first time, or after another process had the disk. */
 static int tcmu_attach(struct backend *be)
 {
 	struct tcmu *t = be->priv;
 	struct tcmu_opened opened;
-	char why[128];
 	int r = tcmu_helper_start(&t->helper, t->name, &t->ask, &opened, &t->chain, be->errbuf,
 				  sizeof(be->errbuf));
 
 	if (r)
 		return r;
-	/* After a crash hosts get the same file or none. */
-	t->ask.existing = true;
-	t->ask.device = opened.device;
-	t->ask.inode = opened.inode;
+	bind_file(t, opened.device, opened.inode);
 	be->caps = (struct io_caps){
 		.size = opened.size,
 		.align = 512,
@@ -450,32 +478,70 @@ static int tcmu_attach(struct backend *be)
 		.commands = opened.commands,
 		.open_zones = opened.open_zones,
 	};
-	set_up(t);
-	r = pthread_create(&t->keeper, NULL, keeper_main, t);
-	t->kept = !r;
-	if (!r) {
-		backing_publish(be, &t->chain);
-		return 0;
-	}
-	set_down(t);
-	tcmu_helper_end(&t->helper, true, why, sizeof(why));
-	return backend_fail(be, -r, "no thread for the plugin: %s", strerror(r));
+	return keeper_start(t);
+}
+
+/* Returns whether the process of the previous program goes on. Otherwise it has ended. */
+static bool helper_inherit(struct tcmu *t, struct backend_handover *h)
+{
+	char why[128];
+
+	t->lost = h->error;
+	bind_file(t, h->device, h->inode);
+	if (h->fd < 0 || !h->pid)
+		return false;
+	t->helper.sock = h->fd;
+	t->helper.pid = (pid_t)h->pid;
+	h->fd = -1;
+	if (h->format == TCMU_PROTOCOL && !h->reconfigured &&
+	    tcmu_chain_read(&t->helper, &t->chain))
+		return true;
+	shutdown(t->helper.sock, SHUT_WR);
+	tcmu_helper_end(&t->helper, false, why, sizeof(why));
+	return false;
 }
 
 static int tcmu_open(struct backend *be, const struct backend_options *o)
 {
-	struct tcmu *t = tcmu_new(be, o);
+	struct backend_handover *h = be->handover;
+	const int memory = h && h->format == TCMU_PROTOCOL ? h->memory : -1;
+	struct tcmu *t = tcmu_new(be, o, memory);
 	int r;
 
+	if (memory >= 0)
+		h->memory = -1;
 	if (!t)
 		return -ENOMEM;
 	be->priv = t;
 	be->caps.align = 512;
 	snprintf(be->about, sizeof(be->about), "engine=tcmu handler=%.32s", t->ask.handler);
-	r = tcmu_attach(be);
+	be->inherited = h && helper_inherit(t, h);
+	if (be->inherited)
+		be->caps = h->caps;
+	r = be->inherited ? keeper_start(t) : tcmu_attach(be);
 	if (r && r != -EWOULDBLOCK)
 		tcmu_free(t);
 	return r;
+}
+
+/* A process that is being started again is not handed over: the next program starts its own. */
+static void tcmu_save(struct backend *be, bool at_rest, struct backend_handover *h)
+{
+	struct tcmu *t = be->priv;
+
+	h->format = TCMU_PROTOCOL;
+	h->error = __atomic_load_n(&t->lost, __ATOMIC_RELAXED) ? EIO : 0;
+	h->device = t->ask.device;
+	h->inode = t->ask.inode;
+	pthread_mutex_lock(&t->lock);
+	if (at_rest && t->up) {
+		__atomic_store_n(&t->given, true, __ATOMIC_RELAXED);
+		memcpy(t->memory, &t->chain, sizeof(t->chain));
+		h->fd = t->helper.sock;
+		h->memory = t->helper.memory;
+		h->pid = (uint32_t)t->helper.pid;
+	}
+	pthread_mutex_unlock(&t->lock);
 }
 
 static void tcmu_close(struct backend *be)
@@ -511,4 +577,5 @@ const struct backend_ops tcmu_ops = {
 	.retry = tcmu_attach,
 	.retry_costs = true,
 	.clear_error = tcmu_clear_error,
+	.save = tcmu_save,
 };

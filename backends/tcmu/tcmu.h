@@ -45,6 +45,9 @@ int tcmu_helper_check(const struct backend_options *o, struct tcmu_opened *opene
  */
 void tcmu_helper_end(struct tcmu_helper *h, bool now, char *why, size_t size);
 
+/* Reads the chain with which the shared memory begins. False: it is not valid. */
+bool tcmu_chain_read(const struct tcmu_helper *h, struct backing_chain *chain);
+
 /* Logs what a plugin has to say. */
 void tcmu_helper_text(const char *name, const struct tcmu_reply *r);
 

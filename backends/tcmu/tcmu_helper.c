@@ -182,7 +182,7 @@ static ssize_t open_reply(const struct tcmu_helper *h, const char *name, bool ch
 }
 
 /* The process runs foreign code, so the count and the strings are not trusted. */
-static bool chain_read(const struct tcmu_helper *h, struct backing_chain *chain)
+bool tcmu_chain_read(const struct tcmu_helper *h, struct backing_chain *chain)
 {
 	if (pread(h->memory, chain, sizeof(*chain), 0) != sizeof(*chain) || chain->n > BACKING_MAX)
 		return false;
@@ -204,7 +204,7 @@ int tcmu_helper_start(struct tcmu_helper *h, const char *name, const struct tcmu
 		return result;
 	if (send(h->sock, o, sizeof(*o), MSG_NOSIGNAL) == sizeof(*o))
 		n = open_reply(h, name, o->check, &r);
-	if (n == sizeof(r) && r.slot == TCMU_OPENED && !r.result && chain_read(h, chain)) {
+	if (n == sizeof(r) && r.slot == TCMU_OPENED && !r.result && tcmu_chain_read(h, chain)) {
 		*opened = r.opened;
 		return 0;
 	}
@@ -260,10 +260,13 @@ void tcmu_helper_end(struct tcmu_helper *h, bool now, char *why, size_t size)
 		kill(h->pid, SIGKILL);
 	while ((pid = waitpid(h->pid, &status, 0)) < 0 && errno == EINTR)
 		;
+	/* After a handover it may be another process's child. Its socket closes when it ends. */
+	while (pid < 0 && recv(h->sock, &status, sizeof(status), 0) > 0)
+		;
 	close(h->sock);
 	h->sock = -1;
 	if (pid < 0)
-		snprintf(why, size, "%s", strerror(errno));
+		snprintf(why, size, "unknown");
 	else if (WIFSIGNALED(status))
 		snprintf(why, size, "signal %d (%s)", WTERMSIG(status),
 			 strsignal(WTERMSIG(status)));

@@ -2,7 +2,8 @@
 /*
  * What the daemon and holdfast-tcmu say to each other. holdfast-tcmu runs one plugin of tcmu-runner
  * for one LUN. It has a socket (SOCK_SEQPACKET, so each message is whole) and shared memory with a
- * place for the data of each request. Both sides come from the same build.
+ * place for the data of each request. Both sides come from the same build when the disk is opened.
+ * After a handover the daemon may be a later one, and keeps the process if TCMU_PROTOCOL is equal.
  *
  *	daemon				holdfast-tcmu
  *	tcmu_open		->
@@ -20,6 +21,8 @@
 #include <stdint.h>
 
 enum {
+	/* Rises with any change of requests, replies, slots or struct backing_chain. */
+	TCMU_PROTOCOL = 1,
 	TCMU_FD_SOCKET = 3, /* descriptors of holdfast-tcmu when it starts */
 	TCMU_FD_MEMORY = 4,
 	TCMU_SLOTS = 32,

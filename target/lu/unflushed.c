@@ -14,6 +14,19 @@ enum { NAMES_LOGGED = 16 };
 
 /* ---- views ----------------------------------------------------------------------------------- */
 
+/* Whether the file still has the nexus from before a handover. */
+static bool is_inherited(struct unflushed *u, const struct lun_gate *g)
+{
+	bool inherited;
+
+	if (!__atomic_load_n(&u->inherited, __ATOMIC_RELAXED))
+		return false;
+	pthread_mutex_lock(&u->lock);
+	inherited = writers_is_inherited(&u->list, &g->nexus->nexus);
+	pthread_mutex_unlock(&u->lock);
+	return inherited;
+}
+
 void unflushed_write(struct lu_cmd *c)
 {
 	struct lun_gate *g = c->gate;
@@ -21,7 +34,7 @@ void unflushed_write(struct lu_cmd *c)
 	struct unflushed *u = p->lu->unflushed;
 	struct ask *a;
 
-	if (!u || g->noted) {
+	if (!u || g->noted || is_inherited(u, g)) {
 		g->noted = NOTED;
 		return;
 	}
@@ -116,7 +129,8 @@ int unflushed_flushed(struct lu_cmd *c)
 		return -EOWNERDEAD;
 	}
 	l = &u->look[reactor_index(p->reactor)];
-	if (c->gate->noted && !l->told && !__atomic_load_n(&l->on_way, __ATOMIC_ACQUIRE)) {
+	if (!l->told && (c->gate->noted || is_inherited(u, c->gate)) &&
+	    !__atomic_load_n(&l->on_way, __ATOMIC_ACQUIRE)) {
 		l->told = l->on_way = true;
 		l->writes = lu_view_changes(p);
 		l->flushed.fn = unflushed_told;
@@ -160,15 +174,49 @@ static void loss_log(const struct unflushed *u)
 			  hosts);
 }
 
-void unflushed_open(struct lu *lu, const char *state_dir)
+/* Without its file and list. NULL: out of memory. */
+static struct unflushed *unflushed_new(struct lu *lu)
 {
 	struct unflushed *u = calloc(1, sizeof(*u) + reactor_count() * sizeof(u->look[0]));
+
+	if (!u)
+		return NULL;
+	u->lu = lu;
+	unflushed_home_init(u);
+	for (unsigned i = 0; i < reactor_count(); i++) {
+		u->look[i].u = u;
+		u->look[i].view = &lu->views[i];
+	}
+	return u;
+}
+
+/* look: home flushes the disk after a quiet moment, and removes the names. */
+static void unflushed_start(struct unflushed *u, bool look)
+{
+	struct look *l = &u->look[reactor_index(u->lu->home)];
+
+	pthread_mutex_init(&u->lock, NULL);
+	u->lost = writers_lost(&u->list);
+	if (u->lost) {
+		trouble_set(u->lu->be, TROUBLE_LOST_WRITES, true);
+		loss_log(u);
+	}
+	u->lu->unflushed = u;
+	if (!look)
+		return;
+	l->on_way = true;
+	l->flushed.fn = unflushed_told;
+	reactor_send(u->lu->home, &l->flushed);
+}
+
+void unflushed_open(struct lu *lu, const char *state_dir)
+{
+	struct unflushed *u = unflushed_new(lu);
 	bool lost = false;
 	int err;
 
 	if (!u)
 		return;
-	u->lu = lu;
 	err = writers_open(state_dir, lu->id.uuid, &u->file, &u->list, &lost);
 	if (!u->file) {
 		free(u);
@@ -178,26 +226,41 @@ void unflushed_open(struct lu *lu, const char *state_dir)
 		log_warn("event=writers_unread lun=%s err=%d msg=\"who wrote last cannot be read: "
 			 "after a loss of power nobody is told of lost writes\"",
 			 lu->id.name, -err);
-	pthread_mutex_init(&u->lock, NULL);
-	unflushed_home_init(u);
-	for (unsigned i = 0; i < reactor_count(); i++) {
-		u->look[i].u = u;
-		u->look[i].view = &lu->views[i];
-	}
-	u->lost = writers_lost(&u->list);
-	if (u->lost) {
-		trouble_set(lu->be, TROUBLE_LOST_WRITES, true);
-		loss_log(u);
-	}
-	lu->unflushed = u;
-	/* Names that a killed daemon has left: home flushes the disk, and removes them. */
-	if (u->list.n > u->lost) {
-		struct look *l = &u->look[reactor_index(lu->home)];
+	/* A killed daemon may have left names. */
+	unflushed_start(u, u->list.n > writers_lost(&u->list));
+}
 
-		l->on_way = true;
-		l->flushed.fn = unflushed_told;
-		reactor_send(lu->home, &l->flushed);
+void unflushed_hand_over(const struct lu *lu, struct unflushed_handover *h)
+{
+	const struct unflushed *u = lu->unflushed;
+
+	*h = (struct unflushed_handover){ .kept = u, .file.fd = -1 };
+	if (!u)
+		return;
+	h->file = writers_save(u->file);
+	h->list = u->list;
+	h->behind = u->behind;
+	h->looking = u->looking;
+}
+
+void unflushed_inherit(struct lu *lu, const char *state_dir, struct unflushed_handover *h)
+{
+	struct unflushed *u = unflushed_new(lu);
+
+	if (u)
+		u->file = writers_inherit(state_dir, lu->id.uuid, &h->file);
+	if (!u || !u->file) {
+		free(u);
+		return;
 	}
+	u->list = h->list;
+	h->list = (struct writers){ .n = 0 };
+	u->behind = h->behind;
+	u->inherited = !h->behind;
+	writers_set_inherited(&u->list, u->inherited);
+	if (h->looking) /* the pause of the handover is no quiet moment */
+		u->moment_ms = MOMENT_MAX_MS;
+	unflushed_start(u, h->looking);
 }
 
 static void stop_here(struct msg *m)

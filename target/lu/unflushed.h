@@ -19,12 +19,14 @@
  * writes, flushes the disk, and removes the names of the others.
  *
  * An orderly stop removes all names. After kill -9 the kernel still has the written data: the boot
- * is the same, and no flush fails.
+ * is the same, and no flush fails. A handover keeps the list as it is, and the nexuses in it go on
+ * writing without a flush.
  */
 #ifndef TARGET_UNFLUSHED_H
 #define TARGET_UNFLUSHED_H
 
 #include "target/lu/lu_cmd.h"
+#include "target/state/writers.h"
 
 struct unflushed;
 
@@ -39,6 +41,18 @@ void unflushed_stop(struct lu *lu, bool flushed);
 bool unflushed_busy(const struct lu *lu);
 /* When it is not busy, and after unflushed_stop(). On a thread that may block. */
 void unflushed_close(struct lu *lu);
+
+struct unflushed_handover {
+	bool kept; /* the LU has a list; otherwise the rest does not count */
+	struct slot_handover file;
+	struct writers list;
+	bool behind;  /* the file may lack some of it */
+	bool looking; /* a host has flushed, so names are to be removed */
+};
+/* After unflushed_stop(), when it is not busy. h->list remains the LU's. On the LU's home. */
+void unflushed_hand_over(const struct lu *lu, struct unflushed_handover *h);
+/* In place of unflushed_open(). Takes the list and the descriptor out of h. No I/O. */
+void unflushed_inherit(struct lu *lu, const char *state_dir, struct unflushed_handover *h);
 
 /*
  * c is about to change the medium, and its gate is not NOTED. Has c flushed before its answer, and

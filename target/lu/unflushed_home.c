@@ -10,7 +10,6 @@
 #include "target/base/mutate.h"
 
 enum {
-	MOMENT_MAX_MS = 2000, /* after moments that were too short */
 	SOON_MS = 1000,
 	IDLE_MS = 5000, /* between two LOOK_IDLE, on a LU that is always written to */
 };
@@ -320,8 +319,19 @@ static void idle_begin(struct unflushed *u)
 	pthread_mutex_unlock(&u->lock);
 }
 
+/* A gate that has used an inherited name did so before the next look reaches its view. */
+static void inherited_forget(struct unflushed *u)
+{
+	pthread_mutex_lock(&u->lock);
+	writers_set_inherited(&u->list, false);
+	__atomic_store_n(&u->inherited, false, __ATOMIC_RELAXED);
+	pthread_mutex_unlock(&u->lock);
+}
+
 static void look_begin(struct unflushed *u, enum look_kind kind)
 {
+	if (kind != LOOK_QUIET && u->inherited)
+		inherited_forget(u);
 	u->kind = kind;
 	u->asked = u->busy = false;
 	if (kind == LOOK_IDLE)

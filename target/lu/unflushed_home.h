@@ -7,7 +7,10 @@
 #include "target/lu/unflushed.h"
 #include "target/state/writers.h"
 
-enum { MOMENT_MS = 20 /* without a write, before names are removed */ };
+enum {
+	MOMENT_MS = 20,	      /* without a write, before names are removed */
+	MOMENT_MAX_MS = 2000, /* after moments that were too short */
+};
 
 /* What home asks the views. */
 enum look_kind {
@@ -42,7 +45,8 @@ struct unflushed {
 	struct lu *lu;
 	pthread_mutex_t lock; /* of list: views remove the nexuses that they have told */
 	struct writers list;
-	unsigned lost; /* atomic: nexuses whose next flush fails */
+	unsigned lost;	/* atomic: nexuses whose next flush fails */
+	bool inherited; /* atomic: the list may have entries for writers_is_inherited() */
 
 	/* Home's. */
 	struct writers_file *file;

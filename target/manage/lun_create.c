@@ -14,6 +14,7 @@
 #include "target/loop/rcall.h"
 #include "target/lu/ua.h"
 #include "target/lu/unflushed.h"
+#include "target/manage/handover_entry.h"
 #include "target/manage/opening.h"
 #include "target/state/state_io.h"
 #include "target/observe/history.h"
@@ -147,6 +148,7 @@ void opening_end(struct opening *o)
 		snapshot_set_close(o->lu->snapshots, false);
 		snapshot_set_put(o->lu->snapshots);
 	}
+	lu_handover_free(o->handover);
 	lu_free(o->lu);
 	backend_close(o->be);
 	saved_close(o->saved_state);

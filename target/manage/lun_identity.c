@@ -61,6 +61,16 @@ void lun_ident_make(struct lu_ident *id, const struct config_lun *l)
 	memcpy(id->product, l->product, sizeof(id->product));
 }
 
+void opening_set_identity(struct opening *o, const uint8_t uuid[16])
+{
+	memcpy(o->uuid, uuid, sizeof(o->uuid));
+	o->known_as = true;
+	if (o->lu) {
+		lun_ident_name(&o->lu->id, o->l, uuid);
+		__atomic_store_n(&o->lu->known, &o->lu->id, __ATOMIC_RELEASE);
+	}
+}
+
 int opening_find_identity(struct opening *o, const struct tie_lun *tie, char *err, size_t errlen)
 {
 	uint8_t uuid[16];
@@ -75,14 +85,8 @@ int opening_find_identity(struct opening *o, const struct tie_lun *tie, char *er
 		snprintf(err, errlen, "hosts know it by another uuid: restart the daemon");
 		return -EEXIST;
 	}
-	if (o->known_as)
-		return 0;
-	memcpy(o->uuid, uuid, sizeof(uuid));
-	o->known_as = true;
-	if (o->lu) {
-		lun_ident_name(&o->lu->id, o->l, uuid);
-		__atomic_store_n(&o->lu->known, &o->lu->id, __ATOMIC_RELEASE);
-	}
+	if (!o->known_as)
+		opening_set_identity(o, uuid);
 	return 0;
 }
 

@@ -9,6 +9,7 @@
 #include "target/loop/rcall.h"
 #include "target/lu/ua.h"
 #include "target/lu/unflushed.h"
+#include "target/manage/handover_entry.h"
 #include "target/manage/opening.h"
 #include "target/manage/shown_again.h"
 #include "target/snapshot/snapshot.h"
@@ -47,8 +48,13 @@ int opening_open_stores(struct opening *o, bool early, char *err, size_t errlen)
 	bool before;
 	int r, e;
 
-	data_dir_make(o);
 	o->verdict = TIE_GOOD;
+	if (opening_may_inherit(o)) {
+		backend_existing(o->be, true);
+		if (!backend_try(o->be) && backend_is_inherited(o->be))
+			return opening_inherit_state(o, err, errlen);
+	}
+	data_dir_make(o);
 	r = opening_is_first(o) ? 0 : opening_find_identity(o, &tie, err, errlen);
 	if (r)
 		return r;
@@ -114,7 +120,7 @@ struct shown_again *opening_compare_shown(struct opening *o, uint32_t told)
 	return shown_again_look(o->lu, daemon_state.state_dir, o->l, told);
 }
 
-int opening_try(struct opening *o)
+static int attempt(struct opening *o)
 {
 	struct shown_again *shown;
 	char err[WHY_MAX] = "";
@@ -170,7 +176,9 @@ int opening_try(struct opening *o)
 	}
 	o->lu->saved_state = o->saved_state;
 	ua_load(o->lu, &o->img);
-	if (o->l->path)
+	if (o->handover && o->handover->state_inherited && o->handover->writers.kept)
+		unflushed_inherit(o->lu, daemon_state.state_dir, &o->handover->writers);
+	else if (o->l->path)
 		unflushed_open(o->lu, daemon_state.state_dir);
 	shown = opening_compare_shown(o, 0);
 	__atomic_store_n(&o->known, true, __ATOMIC_RELEASE);
@@ -181,6 +189,15 @@ int opening_try(struct opening *o)
 	if (opening_lost(o) && daemon_state.reopen)
 		daemon_state.reopen();
 	return 0;
+}
+
+int opening_try(struct opening *o)
+{
+	const int r = attempt(o);
+
+	if (o->handover)
+		opening_inherit_tried(o, r);
+	return r;
 }
 
 void opening_adopt(struct opening *o, bool adopt)

@@ -8,6 +8,7 @@
  *	lun_create.c	makes and frees the LU, without touching a disk
  *	open.c		one attempt
  *	open_shared.c	ownership, if several gateways serve the LUN
+ *	open_inherit.c	continues with what the previous program has handed over
  *	open_status.c	tells hosts and the administrator the result
  *	lun_identity.c	its UUID and names, and its tie to the saved state
  *	grow.c		a larger disk

@@ -27,6 +27,7 @@ enum {
 	PLACE_TRIES = 8,  /* at once in one place */
 	PLACE_STUCK = 32, /* that take long in one place; with more, none is begun there */
 	LONG_MS = 1000,
+	HALT_MS = 3000,	 /* a handover does not wait for a job that takes longer */
 	LOOK_MS = 50,	 /* between two looks at the tries under way */
 	LOCK_MS = 100,	 /* between two tries for a lock, which a daemon that ends releases soon */
 	AGAIN_MS = 1000, /* between two other tries */
@@ -593,6 +594,30 @@ unsigned openers_gone(void)
 	n = gone();
 	pthread_mutex_unlock(&all.lock);
 	return n;
+}
+
+unsigned openers_halt(void)
+{
+	const struct job *j;
+	uint64_t until;
+	unsigned left;
+
+	pthread_mutex_lock(&all.lock);
+	all.stop = true;
+	for (;;) {
+		until = left = 0;
+		cds_list_for_each_entry(j, &all.running, run_link) {
+			if (j->task == FREE) /* it has no disk any more */
+				continue;
+			left++;
+			until = j->since + HALT_MS > until ? j->since + HALT_MS : until;
+		}
+		if (reactor_now_ms() >= until)
+			break;
+		wait_until(&all.ended, until);
+	}
+	pthread_mutex_unlock(&all.lock);
+	return left;
 }
 
 unsigned openers_stop(unsigned ms)

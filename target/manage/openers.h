@@ -59,6 +59,11 @@ void openers_hurry(void);
  */
 unsigned openers_stop(unsigned ms);
 /*
+ * For a handover: begins no further job, and waits for those under way unless they hang. Returns
+ * how many are left. Main thread.
+ */
+unsigned openers_halt(void);
+/*
  * How many LUs other gateways have got because their disks do not answer this one, and still do
  * not. Any thread.
  */

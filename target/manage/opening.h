@@ -10,6 +10,7 @@
 #include "target/cluster/cluster.h"
 #include "target/manage/open.h"
 
+struct lu_handover;
 struct shown_again;
 
 enum {
@@ -48,8 +49,9 @@ struct opening {
 	char state[32];		/* the directory of a shared LUN's state: state_io.h */
 	/* Atomic: the administrator says that the disk and its state belong together. */
 	bool adopt;
-	bool added; /* opening_added() */
-	bool soon;  /* hosts were told that it may be there soon, or */
+	struct lu_handover *handover; /* from lus_restore(), until the LU is open; or NULL */
+	bool added;		      /* opening_added() */
+	bool soon;		      /* hosts were told that it may be there soon, or */
 	enum lu_away away;
 	/* With LU_ELSEWHERE: of its seat. */
 	uint64_t told_epoch, told_size;
@@ -73,6 +75,8 @@ void lun_ident_make(struct lu_ident *id, const struct config_lun *l);
  * it yet; or -errno and a sentence.
  */
 int opening_find_identity(struct opening *o, const struct tie_lun *tie, char *err, size_t errlen);
+/* Tells hosts by which UUID the LU is known. Once. */
+void opening_set_identity(struct opening *o, const uint8_t uuid[16]);
 struct tie_lun opening_tie(const struct opening *o);
 void opening_set_disk_id(struct opening *o);
 /* Retires an earlier LUN of its name that a restart has removed. 0, or -errno and a sentence. */
@@ -115,6 +119,19 @@ int opening_import_state(struct opening *o, const struct tie_lun *tie, char *err
 void opening_leave_seat(struct opening *o);
 /* Whether this gateway may open it now: 0, or -errno. */
 int opening_take_seat(struct opening *o);
+
+/* ---- open_inherit.c -------------------------------------------------------------------------- */
+
+/* Takes over h, which describes the LU's disk in the previous program. Before the first try. */
+void opening_inherit(struct opening *o, struct lu_handover *h);
+/* Whether the saved state and the identity may be inherited, if the disk is. */
+bool opening_may_inherit(const struct opening *o);
+/* In place of tie_open(), when the disk is inherited. 0, or -errno and a sentence. */
+int opening_inherit_state(struct opening *o, char *err, size_t errlen);
+/* A try of a LU with o->handover has ended with r. */
+void opening_inherit_tried(struct opening *o, int r);
+/* As lus_wait_restored(). */
+bool opening_inherit_wait(bool witnesses_only, unsigned ms);
 
 /* ---- open.c ---------------------------------------------------------------------------------- */
 

@@ -79,22 +79,34 @@ void rate_set(struct rate *r, const struct rate_limits *l)
 	pthread_mutex_unlock(&r->lock);
 }
 
-void rate_inherit(struct rate *r, struct rate *from)
+struct rate_debt rate_debt(struct rate *r)
 {
-	uint64_t paid[RATE_KINDS], priced[RATE_KINDS];
+	struct rate_debt d;
 
-	pthread_mutex_lock(&from->lock);
-	memcpy(paid, from->paid, sizeof(paid));
-	memcpy(priced, from->priced, sizeof(priced));
-	pthread_mutex_unlock(&from->lock);
+	pthread_mutex_lock(&r->lock);
+	memcpy(d.paid, r->paid, sizeof(d.paid));
+	memcpy(d.priced, r->priced, sizeof(d.priced));
+	pthread_mutex_unlock(&r->lock);
+	return d;
+}
+
+void rate_assume(struct rate *r, const struct rate_debt *d)
+{
 	pthread_mutex_lock(&r->lock);
 	for (unsigned k = 0; k < RATE_KINDS; k++)
-		if (paid[k] > r->paid[k]) {
-			r->paid[k] = paid[k];
-			r->priced[k] = priced[k];
+		if (d->paid[k] > r->paid[k]) {
+			r->paid[k] = d->paid[k];
+			r->priced[k] = d->priced[k];
 			r->fresh = true;
 		}
 	pthread_mutex_unlock(&r->lock);
+}
+
+void rate_inherit(struct rate *r, struct rate *from)
+{
+	const struct rate_debt d = rate_debt(from);
+
+	rate_assume(r, &d);
 }
 
 void rate_get(const struct rate *r, struct rate_limits *l)

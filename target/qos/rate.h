@@ -53,6 +53,13 @@ void rate_init(struct rate *r);
 void rate_fini(struct rate *r); /* nobody uses it any more */
 /* Sets the limits, in force at once. Any thread, as long as what has the limit exists. */
 void rate_set(struct rate *r, const struct rate_limits *l);
+/* The debt and the spent burst of a limit, as in struct rate. */
+struct rate_debt {
+	uint64_t paid[RATE_KINDS], priced[RATE_KINDS];
+};
+struct rate_debt rate_debt(struct rate *r); /* any thread */
+/* Takes over a debt, unless its own is greater. Any thread. */
+void rate_assume(struct rate *r, const struct rate_debt *d);
 /* r replaces `from` and takes over its debt and its spent burst. Any thread. */
 void rate_inherit(struct rate *r, struct rate *from);
 void rate_get(const struct rate *r, struct rate_limits *l); /* any thread */

@@ -263,6 +263,11 @@ void saved_watch(struct saved *s, struct saved_watch *w)
 	s->watch = w;
 }
 
+const struct saved_watch *saved_watcher(const struct saved *s)
+{
+	return s->watch;
+}
+
 static void saved_free(struct saved *s)
 {
 	slot_file_fini(&s->slots);
@@ -343,6 +348,31 @@ fail:
 	else
 		saved_close(s);
 	return e;
+}
+
+struct slot_handover saved_save(const struct saved *s)
+{
+	return slot_file_save(&s->slots);
+}
+
+int saved_inherit(const char *dir, const uint8_t uuid[16], struct slot_handover *file,
+		  const struct saved_tie *t, struct saved **out, struct saved_image *img)
+{
+	struct saved *s = saved_new(dir, uuid);
+	const int err = s ? open_enter(s) : -ENOMEM;
+
+	if (err) {
+		saved_close(s);
+		return err;
+	}
+	slot_file_inherit(&s->slots, file);
+	s->tie = *t;
+	s->slots.label = label_of(t);
+	img->pr = memcpy(s->pr, img->pr, pr_state_size(img->pr));
+	img->version = s->slots.version;
+	open_done(s);
+	*out = s;
+	return 0;
 }
 
 int saved_look(const char *dir, const uint8_t uuid[16], struct saved_tie *t, uint64_t *version,

@@ -15,6 +15,7 @@
 
 #include "pr/pr.h"
 #include "target/loop/reactor.h"
+#include "target/state/slot_file.h"
 #include "target/state/ua_saved.h"
 
 struct saved;
@@ -96,6 +97,16 @@ struct saved_watch {
 /* Whether its watcher works. On the reactor that calls saved_put(). */
 bool saved_busy(const struct saved *s);
 void saved_watch(struct saved *s, struct saved_watch *w);
+const struct saved_watch *saved_watcher(const struct saved *s); /* or NULL */
+
+/* Of a local file, while no saved_put() is under way. On the reactor that calls that. */
+struct slot_handover saved_save(const struct saved *s);
+/*
+ * Like saved_open(), but continues with the file of the previous program, and does not read it. The
+ * caller sets *img to what the file has; img->pr then points to a copy. Returns 0 or -errno.
+ */
+int saved_inherit(const char *dir, const uint8_t uuid[16], struct slot_handover *file,
+		  const struct saved_tie *t, struct saved **out, struct saved_image *img);
 
 /*
  * Writes a new version in place of version img->version (compare and swap). Calls done(arg, err) on

@@ -355,3 +355,20 @@ int slot_file_create(struct slot_file *f)
 	sfile_close(&f->file);
 	return err ?: open_direct(f, O_RDWR | O_DSYNC);
 }
+
+/* ---- handover -------------------------------------------------------------------------------- */
+
+struct slot_handover slot_file_save(const struct slot_file *f)
+{
+	return (struct slot_handover){ .fd = f->file.fd, .version = f->version, .doubt = f->doubt };
+}
+
+void slot_file_inherit(struct slot_file *f, struct slot_handover *h)
+{
+	assert(!sfile_is_open(&f->file));
+	state_boot_id(f->boot);
+	f->file.fd = h->fd;
+	f->version = h->version;
+	f->doubt = h->doubt;
+	h->fd = -1;
+}

@@ -93,6 +93,17 @@ int slot_file_load(struct slot_file *f);
 /* Whether the loaded version was written since this host booted. False if that is unknown. */
 bool slot_file_same_boot(const struct slot_file *f);
 
+/* What the next program needs to go on writing a local file without reading it. */
+struct slot_handover {
+	int fd; /* -1: the file does not exist yet */
+	uint64_t version;
+	bool doubt;
+};
+/* No write is under way. The descriptor remains f's. No I/O. */
+struct slot_handover slot_file_save(const struct slot_file *f);
+/* In place of opening and loading; the user sets the label. Takes h->fd, and sets it to -1. */
+void slot_file_inherit(struct slot_file *f, struct slot_handover *h);
+
 /* The offset up to which a slot that needs `used` bytes can grow without needing more space. */
 size_t slot_file_room(const struct slot_file *f, size_t used);
 /*

@@ -265,6 +265,31 @@ static void state_closed(struct saved_watch *w)
 	free(t);
 }
 
+/* NULL: out of memory. */
+static struct tie *tie_new(const struct tie_lun *l, const uint8_t uuid[16], uint64_t version)
+{
+	struct tie *t = calloc(1, sizeof(*t));
+
+	if (!t)
+		return NULL;
+	if ((l->path && !(t->path = strdup(l->path))) || !(t->state_dir = strdup(l->state_dir))) {
+		state_closed(&t->watch);
+		return NULL;
+	}
+	t->home = l->home;
+	lun_name(l, t->mark.lun);
+	memcpy(t->mark.uuid, uuid, 16);
+	mark_keeper(t->mark.keeper, l->state_dir);
+	t->mark.version = t->stored = version;
+	t->work.class = WORK_RECORD;
+	t->work.about = t; /* a queue of its own, because this disk may hang */
+	t->work.run = raise_run;
+	t->work.done = raise_done;
+	t->watch.stored = state_stored;
+	t->watch.closed = state_closed;
+	return t;
+}
+
 /* ---- open ------------------------------------------------------------------------------------ */
 
 /*
@@ -275,16 +300,11 @@ static int tie_make(const struct tie_lun *l, const uint8_t uuid[16], struct save
 		    const struct saved_image *img, const struct disk_mark *m)
 {
 	struct saved_tie st = *saved_tie(s);
-	struct tie *t = calloc(1, sizeof(*t));
+	struct tie *t = tie_new(l, uuid, img->version);
 	int err = 0;
 
-	if (!t || (l->path && !(t->path = strdup(l->path))) ||
-	    !(t->state_dir = strdup(l->state_dir))) {
-		err = -ENOMEM;
-		goto fail;
-	}
-	t->home = l->home;
-	lun_name(l, t->mark.lun);
+	if (!t)
+		return -ENOMEM;
 	if (l->adopt || !st.known || strcmp(st.lun, t->mark.lun)) {
 		/*
 		 * An adopted disk gets a new tie, so that no older copy of the state matches it any
@@ -298,30 +318,19 @@ static int tie_make(const struct tie_lun *l, const uint8_t uuid[16], struct save
 		memcpy(st.lun, t->mark.lun, sizeof(st.lun));
 		st.known = true;
 		err = err ? err : saved_tie_set(s, &st);
-		if (err)
-			goto fail;
+		if (err) {
+			state_closed(&t->watch);
+			return err;
+		}
 	}
-	memcpy(t->mark.uuid, uuid, 16);
 	memcpy(t->mark.tie, st.tie, 16);
-	mark_keeper(t->mark.keeper, l->state_dir);
-	t->mark.version = t->stored = img->version;
 	t->err = tie_mark(t);
 	if (t->err)
 		log_warn("event=lun_unmarked lun=%s path=%s msg=\"the disk cannot be marked: %s. "
 			 "If its reservations get lost, nobody will notice\"",
 			 l->name, LOG_Q(l->path ?: ""), strerror(-t->err));
-	t->work.class = WORK_RECORD;
-	t->work.about = t; /* a queue of its own, because this disk may hang */
-	t->work.run = raise_run;
-	t->work.done = raise_done;
-	t->watch.stored = state_stored;
-	t->watch.closed = state_closed;
 	saved_watch(s, &t->watch);
 	return 0;
-fail:
-	if (t)
-		state_closed(&t->watch);
-	return err;
 }
 
 /* The disk is served by a new UUID. m: the mark of the disk that it is a copy of, or NULL. */
@@ -485,4 +494,37 @@ int tie_open(const struct tie_lun *l, struct saved **out, struct saved_image *im
 		log_new(l, copied ? &m : NULL);
 	}
 	return e;
+}
+
+/* ---- handover -------------------------------------------------------------------------------- */
+
+void tie_save(const struct saved *s, struct tie_handover *h)
+{
+	const struct saved_watch *w = saved_watcher(s);
+
+	*h = (struct tie_handover){ .file = saved_save(s), .tie = *saved_tie(s), .marked = w };
+	if (!w)
+		return;
+	h->ino = caa_container_of(w, const struct tie, watch)->mark.ino;
+	h->born = caa_container_of(w, const struct tie, watch)->mark.born;
+}
+
+int tie_inherit(const struct tie_lun *l, const uint8_t uuid[16], struct tie_handover *h,
+		struct saved **out, struct saved_image *img)
+{
+	struct tie *t = h->marked ? tie_new(l, uuid, h->file.version) : NULL;
+	int err;
+
+	if (h->marked && !t)
+		return -ENOMEM;
+	err = saved_inherit(l->state_dir, uuid, &h->file, &h->tie, out, img);
+	if (t && err)
+		state_closed(&t->watch);
+	if (!t || err)
+		return err;
+	memcpy(t->mark.tie, h->tie.tie, 16);
+	t->mark.ino = h->ino;
+	t->mark.born = h->born;
+	saved_watch(*out, &t->watch);
+	return 0;
 }

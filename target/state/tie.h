@@ -71,4 +71,20 @@ int tie_check(const struct tie_lun *l, char *err, size_t errlen);
 int tie_open(const struct tie_lun *l, struct saved **out, struct saved_image *img,
 	     enum tie_verdict *verdict, char *err, size_t errlen);
 
+/* A saved state and the mark of its disk, for the next program. */
+struct tie_handover {
+	struct slot_handover file;
+	struct saved_tie tie;
+	bool marked;	    /* the mark follows the state's version */
+	uint64_t ino, born; /* as in struct disk_mark */
+};
+/* When neither the state nor the mark is being written. On the reactor that calls saved_put(). */
+void tie_save(const struct saved *s, struct tie_handover *h);
+/*
+ * In place of tie_open(), if the disk has stayed locked since tie_save(): checks and writes
+ * nothing. Otherwise as saved_inherit().
+ */
+int tie_inherit(const struct tie_lun *l, const uint8_t uuid[16], struct tie_handover *h,
+		struct saved **out, struct saved_image *img);
+
 #endif

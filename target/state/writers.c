@@ -203,14 +203,26 @@ void writers_free(struct writers *w)
 	*w = (struct writers){ .n = 0 };
 }
 
+void writers_set_inherited(struct writers *w, bool inherited)
+{
+	for (unsigned i = 0; i < w->n; i++)
+		w->v[i].inherited = inherited && w->v[i].flags & WRITER_NOW;
+}
+
+bool writers_is_inherited(const struct writers *w, const struct nexus *n)
+{
+	const struct writer *e = find(w, n);
+
+	return e && e->inherited;
+}
+
 /* ---- the file -------------------------------------------------------------------------------- */
 
-bool writers_take(struct writers_file *f, const struct writers *w)
+size_t writers_put(const struct writers *w, uint8_t *out, size_t cap)
 {
-	struct wcur c = wcur_of(f->slots.buf + SLOT_HEADER, SLOT_SIZE - SLOT_HEADER);
+	struct wcur c = wcur_of(out, cap);
 	const char *before = "";
 
-	put_be32(f->slots.buf + COUNT_AT, w->n);
 	for (unsigned i = 0; i < w->n; i++) {
 		const struct nexus *n = &w->v[i].nexus;
 		size_t len = strcmp(before, n->initiator) ? strlen(n->initiator) : 0;
@@ -222,19 +234,26 @@ bool writers_take(struct writers_file *f, const struct writers *w)
 		wcur_put(&c, n->initiator, len);
 		before = n->initiator;
 	}
-	if (c.len > c.cap)
+	return c.len;
+}
+
+bool writers_take(struct writers_file *f, const struct writers *w)
+{
+	const size_t len = writers_put(w, f->slots.buf + SLOT_HEADER, SLOT_SIZE - SLOT_HEADER);
+
+	if (len > SLOT_SIZE - SLOT_HEADER)
 		return false;
-	slot_file_stage(&f->slots, c.len, SLOT_HEADER + c.len);
+	put_be32(f->slots.buf + COUNT_AT, w->n);
+	slot_file_stage(&f->slots, len, SLOT_HEADER + len);
 	return true;
 }
 
-static bool list_get(const struct slot_file *slots, struct writers *w)
+bool writers_get(const uint8_t *in, size_t size, struct writers *w)
 {
-	struct rcur c = rcur_of(slots->buf + SLOT_HEADER, slots->body);
-	const uint32_t count = get_be32(slots->buf + COUNT_AT);
+	struct rcur c = rcur_of(in, size);
 	struct nexus n = { .tpgt = 0 };
 
-	for (uint32_t i = 0; i < count; i++) {
+	while (c.left) {
 		uint8_t flags = rcur_u8(&c), len;
 		const uint8_t *p;
 		struct writer *e;
@@ -260,24 +279,47 @@ static bool list_get(const struct slot_file *slots, struct writers *w)
 	return !c.bad;
 }
 
+static struct writers_file *file_new(const char *dir, const uint8_t uuid[16])
+{
+	struct writers_file *f = malloc(sizeof(*f));
+
+	if (f && slot_file_init(&f->slots, &format, dir, uuid))
+		return f;
+	writers_close(f);
+	return NULL;
+}
+
+struct writers_file *writers_inherit(const char *dir, const uint8_t uuid[16],
+				     struct slot_handover *file)
+{
+	struct writers_file *f = file_new(dir, uuid);
+
+	if (f)
+		slot_file_inherit(&f->slots, file);
+	return f;
+}
+
+struct slot_handover writers_save(const struct writers_file *f)
+{
+	return slot_file_save(&f->slots);
+}
+
 int writers_open(const char *dir, const uint8_t uuid[16], struct writers_file **out,
 		 struct writers *w, bool *lost)
 {
-	struct writers_file *f = malloc(sizeof(*f));
+	struct writers_file *f = file_new(dir, uuid);
 	int err;
 
 	*w = (struct writers){ .n = 0 };
 	*lost = false;
-	*out = NULL;
-	if (!f || !slot_file_init(&f->slots, &format, dir, uuid)) {
-		writers_close(f);
-		return -ENOMEM;
-	}
 	*out = f;
+	if (!f)
+		return -ENOMEM;
 	err = slot_file_open(&f->slots, true) ?: slot_file_load(&f->slots);
 	if (err)
 		return err == -ENOENT || err == -ENODATA ? 0 : err;
-	if (!list_get(&f->slots, w)) {
+	if (!writers_get(f->slots.buf + SLOT_HEADER, f->slots.body, w) ||
+	    w->n != get_be32(f->slots.buf + COUNT_AT)) {
 		writers_free(w);
 		return -EBADMSG;
 	}

@@ -21,6 +21,7 @@
 #include <stdint.h>
 
 #include "scsi/nexus.h"
+#include "target/state/slot_file.h"
 
 enum { WRITERS_MAX = 1024 };
 
@@ -41,6 +42,7 @@ struct writers {
 		 * reads the file tells it again.
 		 */
 		bool telling;
+		bool inherited; /* the previous program has stored it as WRITER_NOW; not stored */
 	} *v;
 };
 
@@ -73,6 +75,14 @@ void writers_forgive(struct writers *w);
 /* Returns how many entries have WRITER_LOST. */
 unsigned writers_lost(const struct writers *w);
 void writers_free(struct writers *w);
+/* Sets or clears `inherited` of all entries with WRITER_NOW. */
+void writers_set_inherited(struct writers *w, bool inherited);
+bool writers_is_inherited(const struct writers *w, const struct nexus *n);
+
+/* The entries as in the file. Returns their length in bytes; it writes at most cap. */
+size_t writers_put(const struct writers *w, uint8_t *out, size_t cap);
+/* Adds such entries to w. False: they are damaged, or memory is out. */
+bool writers_get(const uint8_t *in, size_t size, struct writers *w);
 
 /* ---- the file -------------------------------------------------------------------------------- */
 
@@ -86,6 +96,11 @@ struct writers_file;
  */
 int writers_open(const char *dir, const uint8_t uuid[16], struct writers_file **out,
 		 struct writers *w, bool *lost);
+/* In place of writers_open(): as slot_file_inherit(). NULL: out of memory. */
+struct writers_file *writers_inherit(const char *dir, const uint8_t uuid[16],
+				     struct slot_handover *file);
+/* Not while writers_write() runs. */
+struct slot_handover writers_save(const struct writers_file *f);
 void writers_close(struct writers_file *f);
 /*
  * Copies the list for the next writers_write(). Returns false if it is too long. Not while

@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Opens a LU with what the previous program has handed over (handover.h). */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "target/base/completion.h"
+#include "target/manage/handover_entry.h"
+#include "target/manage/opening.h"
+
+/* LUs that lus_wait_restored() waits for: [0] all, [1] witnesses. */
+static struct awaited {
+	bool any;
+	unsigned left; /* atomic once LUs are being opened */
+	struct completion over;
+} awaited[2];
+
+static void await(struct awaited *a)
+{
+	if (!a->any)
+		completion_init(&a->over);
+	a->any = true;
+	a->left++;
+}
+
+static void await_end(struct awaited *a)
+{
+	if (!__atomic_sub_fetch(&a->left, 1, __ATOMIC_ACQ_REL))
+		completion_signal(&a->over);
+}
+
+bool opening_inherit_wait(bool witnesses_only, unsigned ms)
+{
+	struct awaited *a = &awaited[witnesses_only];
+
+	return !a->any || completion_wait(&a->over, ms);
+}
+
+/*
+ * No reactor has the value yet. With the former capacity, hosts get no unit attention if the LU is
+ * opened late. The holder of a RESERVE(6) may log out before that, so it is in force from now on.
+ */
+static void value_inherit(struct lu *lu, const struct lu_handover *h, bool was_open)
+{
+	struct lu_value *v = &lu->value->v;
+
+	v->reserved6 = h->reserved6;
+	v->reserved6_by = h->reserved6_by;
+	if (!was_open || h->disk.reconfigured)
+		return;
+	v->caps.size = h->disk.caps.size;
+	v->caps.discard_granularity = h->disk.caps.discard_granularity;
+	v->caps.discard_is_hint = h->disk.caps.discard_is_hint;
+}
+
+void opening_inherit(struct opening *o, struct lu_handover *h)
+{
+	const bool was_open = h->was == LU_WAS_OPEN || h->was == LU_WAS_UNFINISHED;
+
+	o->handover = h;
+	h->awaited = h->was == LU_WAS_OPEN || h->was == LU_WAS_STANDBY || h->disk.fd >= 0;
+	if (h->awaited)
+		await(&awaited[false]);
+	if (h->awaited && o->lu->id.witness)
+		await(&awaited[true]);
+	if (h->same_lu) {
+		value_inherit(o->lu, h, was_open);
+		rate_assume(&o->lu->rate, &h->debt);
+	}
+	if (h->same_lu && h->was == LU_WAS_CLOSED && h->since < o->since)
+		o->since = h->since;
+	if (!was_open)
+		return;
+	/* As in a reload, another size applies when the disk is served. */
+	if (h->disk.fd >= 0 && !h->disk.reconfigured && o->l->size &&
+	    o->l->size != h->disk.caps.size) {
+		h->size = o->l->size;
+		o->l->size = h->disk.caps.size;
+	}
+	backend_inherit(o->be, &h->disk);
+}
+
+bool opening_may_inherit(const struct opening *o)
+{
+	const struct lu_handover *h = o->handover;
+
+	return h && h->same_lu && !h->disk.reconfigured && h->state.file.fd >= 0;
+}
+
+int opening_inherit_state(struct opening *o, char *err, size_t errlen)
+{
+	struct lu_handover *h = o->handover;
+	const struct tie_lun tie = opening_tie(o);
+	const int r = tie_inherit(&tie, h->uuid, &h->state, &o->saved_state, &h->img);
+
+	if (r) {
+		snprintf(err, errlen, "its saved state cannot be taken over: %s", strerror(-r));
+		return r;
+	}
+	h->state_inherited = true;
+	o->img = h->img;
+	if (!o->known_as)
+		opening_set_identity(o, h->uuid);
+	backend_use(o->be);
+	return 0;
+}
+
+/* At home, after all that the try has submitted. */
+static void published(struct lu_change *c)
+{
+	if (c->lu->id.witness)
+		await_end(&awaited[true]);
+	await_end(&awaited[false]);
+	free(c);
+}
+
+void opening_inherit_tried(struct opening *o, int r)
+{
+	struct lu_handover *h = o->handover;
+	/* Another gateway has had the LU meanwhile, or has it now. */
+	const bool moved = o->share && (r == -EREMOTE || (!r && o->lu->epoch != h->epoch));
+
+	if (moved && h->reserved6) {
+		lu_tell_nexus_lost(o->lu, &h->reserved6_by);
+		h->reserved6 = false;
+	}
+	if (!r && !moved && h->same_lu && h->failed && !o->img.failed)
+		lu_tell_failed(o->lu);
+	/* Ceph may take a moment to release the lock of the previous program. */
+	if (h->awaited && r != -EWOULDBLOCK) {
+		struct lu_change *c = caps_change_new();
+
+		h->awaited = false;
+		c->done = published;
+		lu_change_await(o->lu, c);
+	}
+	/* The lock has been released, so another daemon may change the state. */
+	if (r && h->state.file.fd >= 0) {
+		close(h->state.file.fd);
+		h->state.file.fd = -1;
+	}
+	h->state_inherited = false;
+	if (r)
+		return;
+	if (h->size)
+		opening_grow(o, h->size);
+	o->handover = NULL;
+	lu_handover_free(h);
+}
