@@ -10,14 +10,14 @@
  * the debt of rate limits. Unit attentions go with the sessions (net/handover.h). No write waits at
  * a handover, so order/ has nothing to keep.
  *
- * All functions: main thread.
+ * All functions but lus_check(): main thread.
  */
 #ifndef TARGET_MANAGE_HANDOVER_H
 #define TARGET_MANAGE_HANDOVER_H
 
 #include "target/base/record.h"
 
-/* Whether all LUs can be handed over. If not, why has a sentence. Changes nothing. */
+/* Whether all LUs can be handed over. If not, why has a sentence. Not on a reactor. */
 bool lus_check(char *why, size_t size);
 /*
  * Saves all LUs, when no session and no job submits I/O any more. They cannot be served again:

@@ -11,7 +11,7 @@
 #include "target/log/log.h"
 #include "target/loop/driver.h"
 #include "target/loop/inherit.h"
-#include "target/manage/openers.h"
+#include "target/manage/handover.h"
 #include "target/upgrade/counters.h"
 #include "target/upgrade/program.h"
 
@@ -53,12 +53,13 @@ struct config *resume_config(const char *file, unsigned how)
 
 void resume_state(void)
 {
+	lus_restore(inherit_record());
 	counters_restore(inherit_record());
 }
 
 void resume_sessions(void)
 {
-	openers_wait(OPEN_MS);
+	lus_wait_restored(false, OPEN_MS);
 	resumed_ns = clock_ns();
 }
 

@@ -23,6 +23,7 @@
 #include "target/loop/inherit.h"
 #include "target/loop/notify.h"
 #include "target/loop/rcall.h"
+#include "target/manage/handover.h"
 #include "target/manage/openers.h"
 #include "target/net/net.h"
 #include "target/state/journal.h"
@@ -171,6 +172,13 @@ static json_t *judge_edits(void)
 	return a;
 }
 
+static json_t *check_lus(void)
+{
+	char why[256];
+
+	return lus_check(why, sizeof(why)) ? NULL : failure("needs_restart", RESTART, why);
+}
+
 static void *check_main(void *arg)
 {
 	struct config *running = arg;
@@ -186,6 +194,7 @@ static void *check_main(void *arg)
 	a = a ?: read_config(running->file);
 	a = a ?: try_program(&c);
 	a = a ?: judge_edits();
+	a = a ?: check_lus();
 	config_free(running);
 	if (stopping) {
 		json_decref(a);
@@ -311,7 +320,8 @@ void upgrade_hand_over(void)
 	unsigned hanging;
 	int record;
 
-	hanging = control_hand_over(CLIENTS_MS) + openers_stop(OPENERS_MS);
+	hanging = control_hand_over(CLIENTS_MS);
+	openers_wait(OPENERS_MS);
 	web_give();
 	presence_give();
 	program_save(&out);
@@ -319,6 +329,7 @@ void upgrade_hand_over(void)
 
 	report.held_ns = clock_ns();
 	net_give_listeners();
+	hanging += lus_save(&out);
 	counters_save(&out);
 	resume_save_report(&out, &report, upgrade.client);
 	if (!journals_wait(WORKS_MS))
