@@ -12,7 +12,7 @@ PREFIX ?= /usr/local
 DESTDIR ?=
 WERROR ?= $(if $(CI),1)
 VERSION := 0.2.0
-PKGS := liburing liburcu-qsbr libisal yaml-0.1 jansson libcrypto libmicrohttpd
+PKGS := liburing liburcu-qsbr libisal yaml-0.1 jansson libcrypto libmicrohttpd libcap-ng
 
 PKG_CFLAGS := $(shell $(PKG_CONFIG) --cflags $(PKGS) 2>/dev/null)
 PKG_LIBS := $(shell $(PKG_CONFIG) --libs $(PKGS) 2>/dev/null) -laio -lpthread
@@ -25,7 +25,7 @@ ALL_LDFLAGS := $(LDFLAGS) $(if $(SAN),-fsanitize=$(SAN))
 
 PURE := $(sort $(wildcard scsi/*.c pr/*.c witness/*.c target/iscsi/*.c))
 MAINS := target/main.c target/cli/cli.c target/api/main.c
-SHELL_DIRS := target $(addprefix target/,base log loop io state stream yaml config edit txn cluster/protocol cluster qos order lu observe copy capture snapshot proxy manage net live control web upgrade api import init cli) \
+SHELL_DIRS := target $(addprefix target/,base log loop io state stream yaml config user edit txn cluster/protocol cluster qos order lu observe copy capture snapshot proxy manage net live control web upgrade api import init cli) \
 	backends $(addprefix backends/,file filter rbd tcmu)
 SHELL_SRC := $(sort $(filter-out $(MAINS),$(wildcard $(SHELL_DIRS:=/*.c))))
 DOCTOR := $(sort $(wildcard target/doctor/*.c))
@@ -116,6 +116,8 @@ install: all man
 	mkdir -p $(DESTDIR)$(PREFIX)/lib/systemd/system
 	sed 's|@PREFIX@|$(PREFIX)|g' conf/holdfast.service > $(DESTDIR)$(PREFIX)/lib/systemd/system/holdfast.service
 	sed 's|@PREFIX@|$(PREFIX)|g' conf/holdfast-api.service > $(DESTDIR)$(PREFIX)/lib/systemd/system/holdfast-api.service
+	install -D -m 644 conf/holdfast.sysusers $(DESTDIR)$(PREFIX)/lib/sysusers.d/holdfast.conf
+	$(if $(DESTDIR),,systemd-sysusers $(PREFIX)/lib/sysusers.d/holdfast.conf || echo "The user holdfast was not created: see holdfastd(8).")
 
 # The packages are in $(B)/deb. They are built in a copy of the tree, because Debian's tools write into the tree and beside it.
 # OBJ=DIR: links these object files instead of compiling with Debian's flags, for tests.

@@ -16,6 +16,9 @@ data_dir: /srv/holdfast                 # default: state_dir
 # Control socket for holdfast(8).
 #control: /run/holdfast/control.sock
 
+# The user that the daemon runs as; see USER in holdfastd(8). Default: the user that starts it.
+#user: holdfast
+
 # Number of event loop threads (0: one per core), number of threads for blocking file I/O (0: automatic), and the event loop
 # driver: auto, io_uring or epoll.
 #reactors: 0

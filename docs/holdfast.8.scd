@@ -132,6 +132,9 @@ another, so the values in one result can be a few milliseconds apart.
 	or none. It refuses to run if one of them exists or the daemon is running. To start over,
 	stop the daemon and move the files away; disks with the same names keep their data.
 
+	Unless the daemon is to run as root, its group may read the configuration, and it gets
+	those of its directories that are missing or empty.
+
 	*--platform* *kvm* | *hyper-v*
 		Selects the hosts' commands, and a witness of 64M or 500M.
 
@@ -151,6 +154,11 @@ another, so the values in one result can be a few milliseconds apart.
 
 	*--data-dir* _DIRECTORY_
 		The directory for these files and the witness. Default: /srv/holdfast.
+
+	*--user* _USER_
+		The user that the daemon runs as. Default: holdfast. If that user does not exist, or
+		could not use a disk or directory, the default is root; in the second case a warning
+		names the path.
 
 	*--prefix* _PREFIX_
 		The targets' names up to the colon. Default: "iqn.2026-11.io.holdfast." and the

@@ -19,10 +19,10 @@ holdfast.yaml:31: targets[0].luns[2].size: found "1.5T" (expected a size ...)
 ```
 
 To apply a change, run *holdfast reload*. Only these keys need a restart: *state_dir*,
-*control*, *reactors*, *workers*, *driver*, *poll_us*, and the keys under *witness*,
+*control*, *user*, *reactors*, *workers*, *driver*, *poll_us*, and the keys under *witness*,
 *metrics* and *cluster*. *holdfast upgrade* applies them without disconnecting hosts, except
-*state_dir*, *control* and the cluster's *name*, *gateway* and *pool*. The keys under *api* need a
-restart of *holdfast-api*(8) only.
+*state_dir*, *control*, *user* and the cluster's *name*, *gateway* and *pool*. The keys under *api*
+need a restart of *holdfast-api*(8) only.
 
 Values have these types:
 
@@ -65,6 +65,10 @@ These are the top-level keys.
 *control:* _PATH_
 	The control socket that *holdfast*(8) connects to. The path may be at most 107 bytes
 	long. The daemon creates the socket with mode 0600. Default: /run/holdfast/control.sock.
+
+*user:* _TEXT_
+	The user that the daemon runs as. It must be able to use the configured files and
+	directories; see *USER* in *holdfastd*(8). Default: the user that starts it.
 
 *reactors:* _NUMBER_
 	The number of reactors (event loop threads that serve initiators), 0 to 256. 0 means
@@ -490,7 +494,8 @@ secret. For mutual CHAP, also set *mutual_user* and a mutual secret; the target 
 authenticates itself to initiators that request it.
 
 This file may contain secrets only if it has mode 0600. A secret file must also have mode
-0600, and contains the secret on a single line.
+0600, and contains the secret on a single line. With the top-level key *user*, both may
+also have mode 0640 and that user's primary group.
 
 *user:* _TEXT_
 	The initiator's CHAP name, 1 to 255 bytes.

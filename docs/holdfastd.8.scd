@@ -36,7 +36,7 @@ cannot delay host I/O.
 	to, then exit. Nothing is created or written. Lines with "warning:" report problems that
 	do not prevent service, or only delay it. Images with *backend: tcmu* get the same checks
 	as when they are opened, even while they are being served, and their backing files are
-	listed on standard output.
+	listed on standard output. With *user*, it also checks that user's permissions.
 
 *--upgrade-check*
 	Internal: *holdfast upgrade* has the running daemon test the installed program with it.
@@ -107,6 +107,57 @@ write cache.
 
 If an event loop stalls for 5 s, the daemon aborts. systemd restarts it, and initiators
 reconnect.
+
+# USER
+
+With *user* in the configuration, root starts the daemon, which changes to that user and its
+groups before it opens a disk or a port. The package and *make install* create the user
+*holdfast*, and *holdfast init* sets the key. Without the key the daemon stays root.
+
+The daemon keeps at most two capabilities, and passes neither to snapshot commands or plugins:
+
+- CAP_NET_BIND_SERVICE, if a portal or *metrics* has a port below 1024;
+- CAP_SYS_NICE, if there is a witness LUN, for the priority of its reactor.
+
+*holdfast upgrade* keeps them, but only a restart can add one. A reload or an upgrade that adds
+the first port below 1024 is refused. The first witness is served without the higher priority.
+
+The user must be able to:
+
+- read the configuration, secret files, and Ceph's configuration and keyring. Give them to root
+  and the user's group, with mode 0640. A user that can change the configuration can become root.
+- write to *state_dir*, _STATE\_DIR.disks_, *data_dir* and the directories of snapshots.
+- read and write each backing file and device. Snapshots, clones and *holdfast lun delete* also
+  write to the directory of the file.
+
+The daemon gives the control socket's directory to the user if it has no other files. It changes
+no other owner. For each path that the user cannot use, *holdfastd --check* prints the command
+that repairs it. *holdfast lun add* refuses a file or device that the user cannot open.
+
+To convert a server that runs as root:
+
+. Add *user: holdfast* to the configuration, and run *holdfastd --check* to see what must change.
+. Stop the daemon, so that it creates no more files as root.
+. Run the printed commands, until *holdfastd --check* passes. Then start the daemon.
+
+To go back, remove the key, give the configuration and secret files mode 0600, and restart.
+
+A block device loses its owner at each boot. Add a rule to _/etc/udev/rules.d/99-holdfast.rules_,
+with a property from *udevadm info* _DEVICE_. The group *disk* would open all disks to the user.
+
+```
+SUBSYSTEM=="block", ENV{DM_NAME}=="vg0-csv1", OWNER="holdfast"
+```
+
+With *user*, these limits apply:
+
+- The commands under *snapshots* run as that user. LVM and ZFS commands need root, so a server
+  that uses them must not set the key.
+- *congestion* can name only the algorithms that the kernel allows to all users.
+- The blocks that a file system reserves for root are not available.
+- With *--failover*, the user and its group must have the same IDs on both servers.
+- The user can still change all disks and the API's tokens, and *holdfast* and *holdfast-api*
+  trust the daemon's answers.
 
 # FAILURE HANDLING
 

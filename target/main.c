@@ -41,6 +41,8 @@
 #include "target/upgrade/program.h"
 #include "target/upgrade/resume.h"
 #include "target/upgrade/upgrade.h"
+#include "target/user/access.h"
+#include "target/user/user.h"
 #include "target/web/server.h"
 
 static const char usage[] =
@@ -360,6 +362,10 @@ int main(int argc, char **argv)
 		check_answer(cfg, start_threads);
 	config_warn_open(cfg, stderr);
 	config_warn_windows(cfg, stderr);
+	if (o.check ? !user_check_access(cfg, stderr) : !user_switch(cfg, stderr)) {
+		config_free(cfg);
+		return 1;
+	}
 	log_init((enum log_level)cfg->log_level);
 	if (!o.check)
 		return serve(cfg);

@@ -20,6 +20,7 @@
  */
 #include <inttypes.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -99,10 +100,13 @@ static void holder_get(const struct image *m, struct holder *h)
 /* Whether it was a process of this host that has ended. */
 static bool has_ended(const struct holder *h)
 {
+	const uint64_t start = process_start(h->pid);
+	/* /proc may hide the processes of other users. */
+	const bool hidden = !start && kill((pid_t)h->pid, 0) && errno == EPERM;
 	char here[160];
 
-	return place_text(here, sizeof(here)) && !strcmp(h->place, here) &&
-	       process_start(h->pid) != h->start;
+	return place_text(here, sizeof(here)) && !strcmp(h->place, here) && !hidden &&
+	       start != h->start;
 }
 
 /* Whether it is a gateway of our cluster. */

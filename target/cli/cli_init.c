@@ -28,6 +28,7 @@ enum {
 	PREFIX,
 	PORT,
 	STATE,
+	USER,
 	FILE_NAME,
 };
 
@@ -47,6 +48,8 @@ const struct cli_opt cli_init_opts[] = {
 	{ "state-dir", STATE, .arg = "DIRECTORY",
 	  .help = "where reservations are saved (default /var/lib/holdfast)" },
 	{ "socket", 's', .arg = "PATH", .help = "the control socket (default " CLI_CONTROL ")" },
+	{ "user", USER, .arg = "USER",
+	  .help = "the user that the daemon runs as (default " INIT_USER " if it can, else root)" },
 	{ "config", FILE_NAME, .arg = "FILE", .help = "the file to create (default " CONFIG ")" },
 	{ "dry-run", 'n', .help = "check and print the configuration, without creating a file" },
 	{ "help", 'h', .help = "print this help" },
@@ -69,6 +72,7 @@ static const struct question {
 	{ init_port },
 	{ init_state_dir },
 	{ init_control },
+	{ init_user },
 };
 enum { QUESTIONS = sizeof(questions) / sizeof(questions[0]) };
 
@@ -243,16 +247,17 @@ static void print_next_steps(const struct options *o, const json_t *files)
 		       init_text(json_array_get(files, i), "text"));
 }
 
-static bool create(const struct init_plan *p, const struct options *o, struct txn_error *e)
+static bool create(struct init_plan *p, const struct options *o, struct txn_error *e)
 {
-	json_t *files = init_files(p, o->config), *warnings;
+	json_t *files, *warnings;
+	struct config *c = init_check(p, o->config, &files, &warnings, e);
 	sigset_t all, before;
 
-	if (init_check(files, &warnings, e) && !o->dry_run) {
+	if (c && !o->dry_run) {
 		/* Ctrl-C must not leave half a configuration. */
 		sigfillset(&all);
 		sigprocmask(SIG_BLOCK, &all, &before);
-		init_create(files, e);
+		init_create(files, c, e);
 		sigprocmask(SIG_SETMASK, &before, NULL);
 	}
 	print_lines(warnings);
@@ -260,6 +265,7 @@ static bool create(const struct init_plan *p, const struct options *o, struct tx
 		fputs(init_text(json_array_get(files, 0), "text"), stdout);
 	else if (!e->kind)
 		print_next_steps(o, files);
+	config_free(c);
 	json_decref(warnings);
 	json_decref(files);
 	if (fflush(stdout) || ferror(stdout))

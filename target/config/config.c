@@ -23,6 +23,9 @@ void config_free(struct config *c)
 		for (unsigned k = 0; k < c->targets[i].nluns; k++)
 			free(c->targets[i].luns[k].backing);
 	}
+	for (unsigned i = 0; i < c->nsecret_files; i++)
+		free(c->secret_files[i]);
+	free(c->secret_files);
 	reader_free_section(&config_schema, c);
 	free(c->file);
 	free(c);
@@ -155,6 +158,7 @@ bool config_read(const char *file, struct config_text *t, FILE *errors)
 	if (!t->bytes)
 		return false;
 	t->mode = st.st_mode;
+	t->gid = st.st_gid;
 	t->stamp = config_stamp(&st);
 	return true;
 }
@@ -173,7 +177,8 @@ struct config *config_load_text(const char *file, const struct config_text *t, u
 	struct check where = { .files = true,
 			       .look = how & CONFIG_LOOK,
 			       .failover = how & CONFIG_FAILOVER,
-			       .mode = t->mode };
+			       .mode = t->mode,
+			       .gid = t->gid };
 	char *dir = must_strdup(file), *slash = strrchr(dir, '/');
 	struct config *c;
 

@@ -140,6 +140,11 @@ struct config {
 	char *state_dir;
 	char *data_dir; /* base directory of relative paths; default: state_dir */
 	char *control;
+	char *user; /* NULL: the daemon keeps the user that starts it */
+	uid_t uid;  /* of that user; 0 without one, or after config_parse() */
+	gid_t gid;
+	char **secret_files; /* the paths of those that were read */
+	unsigned nsecret_files;
 	unsigned reactors, workers;
 	unsigned poll_us;
 	enum reactor_driver driver;
@@ -210,8 +215,8 @@ struct config *config_load(const char *file, unsigned how, FILE *errors);
 struct config_text {
 	const void *bytes;
 	size_t len;
-	unsigned mode;	/* of the file */
-	uint64_t stamp; /* config_stamp() */
+	unsigned mode, gid; /* of the file */
+	uint64_t stamp;	    /* config_stamp() */
 };
 bool config_read(const char *file, struct config_text *t, FILE *errors);
 void config_text_free(struct config_text *t); /* after config_read(); wipes the secrets */

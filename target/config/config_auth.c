@@ -51,6 +51,17 @@ static const char *secret_odd(const char *secret)
 	return NULL;
 }
 
+static void secret_file_add(struct config *c, const char *path)
+{
+	char **v = must_alloc(c->nsecret_files + 1, sizeof(*v));
+
+	if (c->nsecret_files)
+		memcpy(v, c->secret_files, c->nsecret_files * sizeof(*v));
+	v[c->nsecret_files++] = must_strdup(path);
+	free(c->secret_files);
+	c->secret_files = v;
+}
+
 /* Reads a secret from its own file, which gets the same checks as the configuration file. */
 static void secret_read(struct check *k, const yaml_node_t *map, const char *key, int min,
 			char *secret)
@@ -77,11 +88,12 @@ static void secret_read(struct check *k, const yaml_node_t *map, const char *key
 		reader_error_key(k->r, map, key,
 				 "%s is not a regular file (expected a file that holds the secret)",
 				 path);
-	} else if (st.st_mode & 077) {
+	} else if (!check_private(k, st.st_mode, st.st_gid)) {
 		reader_error_key(k->r, map, key,
-				 "%s has mode %04o: others can read the secret (expected 0600)",
-				 path, (unsigned)st.st_mode & 07777);
+				 "%s has mode %04o: others can read the secret (expected %s)", path,
+				 (unsigned)st.st_mode & 07777, check_private_modes(k));
 	} else {
+		secret_file_add(k->c, path);
 		check_on_volume(k, map, key, path);
 		len = secret_line(text, read(fd, text, sizeof(text)), sizeof(text));
 		wrong = len < 0				  ? "not readable"
@@ -130,11 +142,11 @@ static void check_credentials(struct check *k, const yaml_node_t *map, const cha
 	if (!reader_has(r, map, user) && (inside || apart))
 		reader_error_key(r, map, user, "missing (expected a name, as %s is given)",
 				 inside ? secret : secret_file);
-	if (inside && k->files && (k->mode & 077))
+	if (inside && k->files && !check_private(k, k->mode, k->gid))
 		reader_error_key(r, map, secret,
 				 "a secret in a file of mode %04o, which others can read (expected "
-				 "mode 0600, or %s)",
-				 (unsigned)k->mode & 07777, secret_file);
+				 "mode %s, or %s)",
+				 (unsigned)k->mode & 07777, check_private_modes(k), secret_file);
 	if (k->files && !inside && reader_good(r, map, secret_file))
 		secret_read(k, map, secret_file, allow_short ? 1 : CHAP_SECRET_MIN, value);
 	if (*value && strlen(value) < CHAP_SECRET_MIN)

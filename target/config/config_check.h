@@ -18,6 +18,7 @@ struct check {
 	bool look;	 /* check that paths and addresses exist */
 	bool failover;	 /* check that another server can go on; only with `files` */
 	mode_t mode;	 /* of the configuration file; only with `files` */
+	gid_t gid;	 /* likewise */
 	const char *dir; /* directory of the configuration file; only with `files` */
 	/*
 	 * Only with `look`: the process that serves this control socket now, and the space that the
@@ -39,6 +40,11 @@ void config_check(struct check *k);
 
 /* The functions below are parts of config_check() in other files. */
 
+/* Looks up the key `user`. The reader's path is empty. */
+void check_user(struct check *k);
+/* After check_user(): whether a file may have secrets, and the modes that allow it, for errors. */
+bool check_private(const struct check *k, mode_t mode, gid_t gid);
+const char *check_private_modes(const struct check *k);
 /*
  * Checks an `auth` section. map is NULL if there is none. The reader's path is that of the section.
  */

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -12,6 +13,9 @@
 #include "target/config/config_check.h"
 #include "target/config/config_look.h"
 #include "target/init/connect.h"
+#include "target/state/mark.h"
+#include "target/user/access.h"
+#include "target/user/directory.h"
 
 #define CHANGE_ADVICE "change the running server with 'holdfast host add' or 'holdfast lun add'"
 
@@ -58,7 +62,7 @@ static json_t *text_of(const struct init_plan *p, const json_t *host)
 	return string;
 }
 
-json_t *init_files(const struct init_plan *p, const char *config)
+static json_t *files_of(const struct init_plan *p, const char *config)
 {
 	json_t *files = json_pack("[{s:s, s:o}]", "path", config, "text", text_of(p, NULL)), *host;
 	const char *slash = strrchr(config, '/');
@@ -75,9 +79,11 @@ json_t *init_files(const struct init_plan *p, const char *config)
 	return files;
 }
 
-static bool write_text(int fd, const json_t *file)
+/* readers: a group that may read the file, or 0. */
+static bool write_text(int fd, const json_t *file, gid_t readers)
 {
-	return !fchmod(fd, 0600) && dprintf(fd, "%s", init_text(file, "text")) >= 0 && !fsync(fd);
+	return (!readers || !fchown(fd, -1, readers)) && !fchmod(fd, readers ? 0640 : 0600) &&
+	       dprintf(fd, "%s", init_text(file, "text")) >= 0 && !fsync(fd);
 }
 
 /* Drops "FILE:LINE: " from the messages about a file that nobody can look at. */
@@ -98,43 +104,76 @@ static json_t *without_places(const char *messages, const char *file)
 	return lines;
 }
 
-static bool check_config(const json_t *file, json_t **warnings, struct txn_error *e)
+/* Returns the configuration, or NULL. *lines gets the errors and warnings. */
+static struct config *check_config(const json_t *file, json_t **lines)
 {
 	const int fd = memfd_create("holdfast.yaml", MFD_CLOEXEC);
-	char path[32], *messages = NULL;
+	char path[32], *messages = NULL, *dir = path_dir(init_text(file, "path"));
 	size_t len = 0;
 	FILE *errors = open_memstream(&messages, &len);
 	struct config *c;
 
-	if (!errors || fd < 0 || !write_text(fd, file))
+	if (!errors || fd < 0 || !write_text(fd, file, 0))
 		abort();
 	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
 	c = config_load(path, CONFIG_LOOK, errors);
 	close(fd);
+	if (c && c->user && !user_check_new_server(c, dir, errors)) {
+		config_free(c);
+		c = NULL;
+	}
 	if (fclose(errors))
 		abort();
-	if (c)
-		*warnings = without_places(messages, path);
-	else
-		txn_fail_details(e, TXN_INVALID, "nothing was written",
-				 without_places(messages, path));
-	config_free(c);
+	*lines = without_places(messages, path);
 	free(messages);
-	return !e->kind;
+	free(dir);
+	return c;
 }
 
-bool init_check(const json_t *files, json_t **warnings, struct txn_error *e)
+/* After the default user has failed with these errors: checks the plan without it. */
+static struct config *check_as_root(struct init_plan *p, const char *config, json_t **files,
+				    json_t **lines)
 {
-	json_t *file;
+	json_t *errors = *lines;
+	struct config *c;
+
+	json_object_del(p->paths, "user");
+	json_decref(*files);
+	*files = files_of(p, config);
+	c = check_config(json_array_get(*files, 0), lines);
+	if (!c) {
+		json_decref(errors);
+		return NULL;
+	}
+	json_decref(*lines);
+	*lines = errors;
+	json_array_append_new(errors, json_string("warning: the daemon will therefore run as root "
+						  "(to change that, see USER in holdfastd(8))"));
+	return c;
+}
+
+struct config *init_check(struct init_plan *p, const char *config, json_t **files,
+			  json_t **warnings, struct txn_error *e)
+{
+	json_t *file, *lines;
+	struct config *c;
 	size_t i;
 
+	*files = files_of(p, config);
 	*warnings = NULL;
-	json_array_foreach(files, i, file) {
+	json_array_foreach(*files, i, file) {
 		if (!check_absent(init_text(file, "path"),
 				  "remove the connect-* scripts of an earlier 'init'", e))
-			return false;
+			return NULL;
 	}
-	return check_config(json_array_get(files, 0), warnings, e);
+	c = check_config(json_array_get(*files, 0), &lines);
+	if (!c && !p->user_given && json_object_get(p->paths, "user"))
+		c = check_as_root(p, config, files, &lines);
+	if (c)
+		*warnings = lines;
+	else
+		txn_fail_details(e, TXN_INVALID, "nothing was written", lines);
+	return c;
 }
 
 static bool cannot_create(struct txn_error *e, const char *path)
@@ -142,7 +181,23 @@ static bool cannot_create(struct txn_error *e, const char *path)
 	return txn_fail(e, TXN_FILE, "cannot create %s: %s", path, strerror(errno));
 }
 
-bool init_create(const json_t *files, struct txn_error *e)
+static void give_directories(const struct config *c, const char *config_dir, struct txn_error *e)
+{
+	char marks[PATH_MAX];
+	/* One of the two may be in the other. */
+	const bool data_first = strlen(c->data_dir) < strlen(c->state_dir);
+	const char *const dirs[] = { data_first ? c->data_dir : c->state_dir,
+				     data_first ? c->state_dir : c->data_dir, marks };
+
+	mark_dir(marks, sizeof(marks), c->state_dir);
+	if (!directory_give(config_dir, geteuid(), c->gid, 0750))
+		cannot_create(e, config_dir);
+	for (unsigned i = 0; !e->kind && i < sizeof(dirs) / sizeof(dirs[0]); i++)
+		if (!directory_give(dirs[i], c->uid, c->gid, 0700))
+			cannot_create(e, dirs[i]);
+}
+
+bool init_create(const json_t *files, const struct config *c, struct txn_error *e)
 {
 	char *dir = path_dir(init_text(json_array_get(files, 0), "path"));
 	size_t created = 0;
@@ -150,11 +205,13 @@ bool init_create(const json_t *files, struct txn_error *e)
 
 	if (mkdir(dir, 0700) && errno != EEXIST)
 		cannot_create(e, dir);
+	else if (c->user)
+		give_directories(c, dir, e);
 	while (!e->kind && created < json_array_size(files)) {
 		const json_t *file = json_array_get(files, created);
 
 		fd = open(init_text(file, "path"), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-		if (fd < 0 || !write_text(fd, file))
+		if (fd < 0 || !write_text(fd, file, created ? 0 : c->gid))
 			cannot_create(e, init_text(file, "path"));
 		if (fd >= 0) {
 			created++;

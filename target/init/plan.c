@@ -5,6 +5,7 @@
 #include <ctype.h>
 #include <ifaddrs.h>
 #include <net/if.h>
+#include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -77,6 +78,8 @@ void init_plan_begin(struct init_plan *p)
 				 .networks = json_array(),
 				 .hosts = json_array(),
 				 .data_luns = json_array() };
+	if (!geteuid() && getpwnam(INIT_USER))
+		json_object_set_new(p->paths, "user", json_string(INIT_USER));
 	/* Hosts take targets of the same name on two servers for one target. */
 	gethostname(host, NAME_BYTES);
 	for (; isalnum((unsigned char)host[len]) || host[len] == '-'; len++)
@@ -321,6 +324,16 @@ bool init_control(struct init_plan *p, const char *text, struct txn_error *e)
 	return set_path(p, "control", text, e);
 }
 
+bool init_user(struct init_plan *p, const char *text, struct txn_error *e)
+{
+	if (!strcmp(text, "root"))
+		json_object_del(p->paths, "user");
+	else if (!getpwnam(text) || json_object_set_new(p->paths, "user", json_string(text)))
+		return invalid(e, text, "a user of this server");
+	p->user_given = true;
+	return true;
+}
+
 /* ---- the configuration ----------------------------------------------------------------------- */
 
 static void print_section(FILE *out, const char *comment, const char *key, json_t *value)
@@ -360,7 +373,7 @@ void init_print_config(FILE *out, const struct init_plan *p)
 				    p->platform == INIT_KVM ? "64M" : "500M");
 
 	fputs("# Written by 'holdfast init'. holdfast.yaml(5) describes every key.\n"
-	      "# This file contains CHAP secrets, so it must keep mode 0600.\n\n",
+	      "# This file contains CHAP secrets, so only root and the daemon may read it.\n\n",
 	      out);
 	yaml_members(out, "", p->paths);
 	print_section(out, "Each network has its own portal group, so that it is a separate path.",

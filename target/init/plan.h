@@ -13,6 +13,7 @@
 #include "target/txn/txn_error.h"
 
 #define INIT_DATA_DIR "/srv/holdfast"
+#define INIT_USER     "holdfast"
 
 enum init_platform { INIT_NO_PLATFORM, INIT_KVM, INIT_HYPER_V };
 
@@ -24,7 +25,8 @@ struct init_plan {
 	enum init_platform platform;
 	unsigned port;
 	char prefix[200];  /* of the targets' names, up to the colon */
-	json_t *paths;	   /* the configuration's keys data_dir, state_dir and control */
+	json_t *paths;	   /* the configuration's keys data_dir, state_dir, control and user */
+	bool user_given;   /* otherwise the user is left out where it could not serve */
 	json_t *networks;  /* each has "address", the server's, and "network" */
 	json_t *hosts;	   /* the section `hosts`, with the secrets */
 	json_t *data_luns; /* the list `luns` of the data target */
@@ -40,7 +42,7 @@ void init_plan_free(struct init_plan *p);
  */
 typedef bool init_answer_fn(struct init_plan *p, const char *text, struct txn_error *e);
 init_answer_fn init_platform, init_network, init_host, init_disk, init_prefix, init_port;
-init_answer_fn init_data_dir, init_state_dir, init_control;
+init_answer_fn init_data_dir, init_state_dir, init_control, init_user;
 
 /* Prints the addresses of this server that hosts could reach, as " ADDRESS/BITS" each. */
 void init_print_addresses(FILE *out);

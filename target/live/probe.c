@@ -23,12 +23,16 @@ static const char *why_not_created(const struct config *cfg, const struct config
 	char *dir = path_dir(l->path);
 	/* The daemon creates data_dir. */
 	const bool no_dir = access(dir, F_OK) && strcmp(dir, cfg->data_dir) != 0;
+	const bool denied = access(dir, W_OK) && errno == EACCES;
 
 	free(dir);
 	if (no_dir)
 		return "does not exist, nor does its directory";
 	if (l->readonly)
 		return "does not exist, and a read-only file is not created";
+	if (denied && l->size)
+		return "cannot be created, because the daemon's user may not write to its "
+		       "directory";
 	return l->size ? NULL : "does not exist (give a size to create it)";
 }
 
@@ -46,6 +50,11 @@ static void probe_file(const struct config *cfg, struct probe *p)
 	off_t size;
 	int fd;
 
+	if (access(p->l->path, p->l->readonly ? R_OK : R_OK | W_OK) && errno == EACCES) {
+		p->problem = "may not be opened by the daemon's user (chown it to that user, who "
+			     "must also be able to enter its directories)";
+		return;
+	}
 	if (stat(p->l->path, &st)) {
 		p->problem = errno == ENOENT ? why_not_created(cfg, p->l) : "cannot be reached";
 		return;

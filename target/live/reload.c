@@ -22,6 +22,7 @@
 #include "target/manage/served_build.h"
 #include "target/net/net.h"
 #include "target/live/renew.h"
+#include "target/user/user.h"
 
 enum {
 	/* So long the answer waits for disks: it says which of them cannot be opened. */
@@ -310,6 +311,10 @@ static enum reload_end reload_locked(struct reload *r)
 		return refuse(r, RELOAD_FAILED, "out of memory");
 	cfg = config_load(r->file ? r->file : daemon_cfg()->file,
 			  daemon_cfg()->failover ? CONFIG_FAILOVER : 0, f);
+	if (cfg && !user_check_capabilities(cfg, f)) {
+		config_free(cfg);
+		cfg = NULL;
+	}
 	if (cfg) {
 		config_warn_open(cfg, f);
 		config_warn_windows(cfg, f);

@@ -130,6 +130,15 @@ static void disk_name(const char *path, const struct stat *st, char *out, size_t
 	snprintf(out, size, "path%s", path);
 }
 
+void mark_dir(char *dir, size_t size, const char *state_dir)
+{
+	size_t len = strlen(state_dir);
+
+	while (len > 1 && state_dir[len - 1] == '/')
+		len--;
+	snprintf(dir, size, "%.*s.disks", (int)len, state_dir);
+}
+
 /*
  * Writes the directory and the full name of the file that holds the mark of a disk that cannot
  * carry it.
@@ -137,13 +146,10 @@ static void disk_name(const char *path, const struct stat *st, char *out, size_t
 static void record_path(const char *path, const char *state_dir, const struct stat *st, char *dir,
 			char *file, size_t size)
 {
-	size_t len = strlen(state_dir);
 	char name[320];
 	uint32_t crc;
 
-	while (len > 1 && state_dir[len - 1] == '/')
-		len--;
-	snprintf(dir, size, "%.*s.disks", (int)len, state_dir);
+	mark_dir(dir, size, state_dir);
 	disk_name(path, st, name, sizeof(name));
 	crc = state_crc(name, strlen(name));
 	for (char *p = name; *p; p++)

@@ -76,4 +76,7 @@ struct mark_home {
 int mark_home_get(const struct mark_home *h, struct disk_mark *m, bool *copied);
 int mark_home_put(const struct mark_home *h, struct disk_mark *m);
 
+/* Writes the directory that has the marks of disks that cannot carry one. */
+void mark_dir(char *dir, size_t size, const char *state_dir);
+
 #endif

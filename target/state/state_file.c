@@ -77,7 +77,8 @@ int state_replace(const char *file, const char *text, size_t len)
 	int fd, err;
 
 	snprintf(tmp, sizeof(tmp), "%s.new", file);
-	fd = open(tmp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	/* O_NOFOLLOW: root writes the API's files below a directory of the daemon's user. */
+	fd = open(tmp, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
 	if (fd < 0)
 		return -errno;
 	err = state_write(fd, text, len, 0);

@@ -14,6 +14,7 @@
 #include "target/snapshot/command.h"
 #include "target/upgrade/program.h"
 #include "target/upgrade/resume.h"
+#include "target/user/user.h"
 
 #define PASSED " can take over\n"
 
@@ -30,6 +31,7 @@ static const struct {
 } fixed[] = {
 	{ "state_dir", offsetof(struct config, state_dir) },
 	{ "control", offsetof(struct config, control) },
+	{ "user", offsetof(struct config, user) },
 	{ "cluster.name", offsetof(struct config, cluster.name) },
 	{ "cluster.gateway", offsetof(struct config, cluster.gateway) },
 	{ "cluster.pool", offsetof(struct config, cluster.pool) },
@@ -58,6 +60,8 @@ void check_answer(const struct config *cfg, int (*start_threads)(const struct co
 			fixed[i].key);
 		_exit(CHECK_NEEDS_RESTART);
 	}
+	if (!user_check_capabilities(cfg, stderr) || !user_switch(cfg, stderr))
+		_exit(CHECK_NEEDS_RESTART);
 	log_init(LOG_LEVEL_ERROR);
 	if (start_threads(cfg))
 		_exit(CHECK_FAILED);

@@ -17,6 +17,7 @@
 #include "target/loop/inherit.h"
 #include "target/loop/notify.h"
 #include "target/loop/reactor.h"
+#include "target/user/user.h"
 
 #define ERROR_VARIABLE "HOLDFAST_HANDOVER_ERRNO"
 
@@ -182,6 +183,7 @@ void program_exec(int fd, int record_fd, bool thread_hangs)
 	if (thread_hangs)
 		continue_in_child();
 	alarm(0); /* stop_guard()'s would survive the exec */
+	user_before_exec();
 	fexecve(fd, arguments, env);
 	snprintf(error, sizeof(error), ERROR_VARIABLE "=%d", errno);
 	execve("/proc/self/exe", arguments, env);

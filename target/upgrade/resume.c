@@ -19,6 +19,7 @@ enum { OPEN_MS = 5000 };
 
 static const struct record_member text_members[] = {
 	RECORD_NUMBER(struct config_text, mode),
+	RECORD_NUMBER(struct config_text, gid),
 	RECORD_NUMBER(struct config_text, stamp),
 	{ 0 },
 };

@@ -8,7 +8,7 @@
 . "$(dirname "$0")/local_lib.sh"
 
 conf=$D/etc/holdfast.yaml
-own=(--config "$conf" --socket "$S" --state-dir "$D/state" --port "${ports[0]}" --prefix "$IQN")
+own=(--config "$conf" --socket "$S" --state-dir "$D/state" --port "${ports[0]}" --prefix "$IQN" --user root)
 init() {
 	"$D/holdfast" init "${own[@]}" --data-dir "$D/data" "$@" < /dev/null > "$out" 2> "$err"
 	rc=$?

@@ -70,6 +70,7 @@ inside() {
 
 	is "holdfast init" in_root holdfast init --platform kvm --network 127.0.0.0/8 --host n1=$IQN:n1 --host n2=$IQN:n2 --disk vms=1T --prefix $IQN
 	is "the service starts with its configuration" in_root systemctl start holdfast
+	is "as its own user" test "$(in_root stat -c %U "/proc/$(< "$root/pid")")" = holdfast
 	for host in n1 n2; do
 		is "$host logs in with the secret of its script" in_root LIBISCSI_CHAP_USERNAME=$host \
 			LIBISCSI_CHAP_PASSWORD="$(sed -n "s/.*password -v '\(.*\)'/\1/p" "$root/etc/holdfast/connect-$host.sh")" \
@@ -163,7 +164,7 @@ is "CHANGES.md has it, too" grep -qx "## $version" CHANGES.md
 is "make" make -s B="$B"
 needs=$(ldd "$B"/holdfastd "$B"/holdfast "$B"/holdfast-doctor | awk '$3 ~ "^/" { sub(".*/", "*/", $3); print $3 }' | sort -u |
 	xargs dpkg -S | sed 's/:.*//' | sort -u | paste -sd,)
-root_make "$root" "$(host_suite)" --include="$needs" > "$tmp/mmdebstrap" 2>&1 &
+root_make "$root" "$(host_suite)" --include="$needs,passwd" > "$tmp/mmdebstrap" 2>&1 &
 rooted=$!
 
 # Object files that are there already are linked, because compiling takes longer than all the rest.

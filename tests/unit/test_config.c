@@ -183,7 +183,8 @@ static void test_unknown_key(void)
 	    "t.yaml:2: portals[0].tpgt: unknown key (expected one of name, listen, "
 	    "address, networks, group, congestion)\n");
 	bad("\"x\\ty\": 1\n" NO_TARGETS,
-	    "t.yaml:1: x?y: unknown key (expected one of state_dir, data_dir, control, reactors, "
+	    "t.yaml:1: x?y: unknown key (expected one of state_dir, data_dir, control, user, "
+	    "reactors, "
 	    "workers, driver, poll_us, log_level, pr_retain, import_incomplete, iscsi, "
 	    "discovery_auth, limits, "
 	    "witness, metrics, api, cluster, portals, hosts, "

@@ -534,6 +534,7 @@ static const struct row {
 	{ "reactors", TOP("reactors: <1|2>"), nothing },
 	{ "workers", TOP("workers: <1|2>"), nothing },
 	{ "driver", TOP("driver: <auto|epoll>"), nothing },
+	{ "user", TOP("user: <a|b>"), nothing },
 	{ "poll_us", TOP("poll_us: <1|2>"), nothing },
 	{ "log_level", TOP("log_level: <info|debug>"), nothing },
 	{ "pr_retain", TOP("pr_retain: <always|standard>"), nothing },

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Checks that the configuration's `user` can use the files and directories of the configuration.
+ * For each that it cannot, prints an error that ends with the command that repairs it.
+ *
+ * c must have passed CONFIG_LOOK, so that its file systems answer. These functions change the IDs
+ * of the process while they run: call them from the main thread, and not in a daemon that serves.
+ */
+#ifndef TARGET_USER_ACCESS_H
+#define TARGET_USER_ACCESS_H
+
+#include "target/config/config.h"
+
+/* For --check. Returns false after an error; true if c has no user. */
+bool user_check_access(const struct config *c, FILE *errors);
+
+/*
+ * For `holdfast init`, which will create the configuration file in config_dir, and give new
+ * directories to the user (directory.h).
+ */
+bool user_check_new_server(const struct config *c, const char *config_dir, FILE *errors);
+
+#endif

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Root gives a directory to the daemon's user only if it is new: missing, or empty but for
+ * lost+found. The owner of other files is the administrator's decision. These functions block.
+ */
+#ifndef TARGET_USER_DIRECTORY_H
+#define TARGET_USER_DIRECTORY_H
+
+#include "target/config/config.h"
+
+bool directory_is_new(const char *dir);
+/*
+ * If dir is new, creates its last component and sets its owner and mode. Returns false, with errno
+ * set, if that fails.
+ */
+bool directory_give(const char *dir, uid_t uid, gid_t gid, mode_t mode);
+
+/*
+ * The same for the directory of the control socket, which is lost at each boot. It may also have
+ * the socket and the lock file of an earlier daemon. Errors show when the socket is created.
+ */
+bool control_directory_is_new(const struct config *c);
+void control_directory_give(const struct config *c);
+
+#endif

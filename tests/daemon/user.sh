@@ -1,0 +1,212 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# The key `user`: the daemon's IDs and capabilities, the repairs that --check prints, and the
+# commands with which root changes such a server. It has its own network and its own users.
+#
+#	tests/daemon/user.sh [BUILD]
+# shellcheck source=/dev/null disable=SC2154,SC2034
+if [ "$(id -u)" = 0 ] && [ "${2:-}" != inside ]; then
+	exec unshare --net --mount "$0" "${1:-build}" inside
+fi
+. "$(dirname "$0")/local_lib.sh"
+[ "$(id -u)" = 0 ] || { skip "all of it: needs root"; result; }
+need ip setpriv
+ip link set lo up
+umask 022
+printf '%s\n' root:x:0:0::/:/bin/sh holdfast:x:901:902::/:/bin/false other:x:904:904::/:/bin/false > "$D/passwd"
+printf '%s\n' root:x:0: holdfast:x:902: ceph:x:903:holdfast other:x:904: > "$D/group"
+set_up mount --bind "$D/passwd" /etc/passwd
+set_up mount --bind "$D/group" /etc/group
+
+# The daemon starts with the restrictions of its unit, from a place that its user can reach.
+cp "$B/holdfastd" "$D/holdfastd"
+bounds=$(sed -n 's/^CapabilityBoundingSet=//p' conf/holdfast.service | xargs | sed 's/CAP_/,+/g; s/ //g')
+holdfastd=as_unit
+as_unit() { exec setpriv --no-new-privs --bounding-set "-all${bounds,,}" "$D/holdfastd" "$@"; }
+
+NONE=0 BIND=$((1 << 10)) NICE=$((1 << 23))
+# runs_with CAPABILITIES STATUS_FILE...: each has the user's IDs, and none of them is ambient.
+runs_with() {
+	local caps
+	caps=$(printf %016x "$1")
+	diff <(grep -hE '^(Uid|Gid|Groups|CapPrm|CapEff|CapAmb):' "${@:2}" | sort -u | xargs) - <<< \
+		"CapAmb: 0000000000000000 CapEff: $caps CapPrm: $caps Gid: 902 902 902 902 Groups: 902 903 Uid: 901 901 901 901"
+}
+threads_have() { runs_with "$1" /proc/"$daemon"/task/*/status; }
+lanes_raised() { [ "$(grep -c 'event=lane .*nice=-10$' "$D/log")" = "$1" ]; }
+all_ready() { hf --json lun list && json 'all(.luns[]; .state == "ready")'; }
+owners() { (cd "$D" && stat -c '%U:%G %a' "$@" | xargs); }
+
+# ---- a new server
+conf=$D/etc/holdfast.yaml
+init() {
+	"$D/holdfast" init --config "$conf" --socket "$S" --state-dir "$D/state" --data-dir "$D/data" \
+		--port "${ports[0]}" --prefix "$IQN" --platform kvm --network 127.0.0.0/8 \
+		--host "a=$IQN:a" --disk vms=16M "$@" < /dev/null > "$out" 2> "$err"
+	rc=$?
+}
+truncate -s 8M "$D/old.img"
+init --user nosuch
+ok "init refuses a user that does not exist" says 2 "expected a user of this server"
+init --user holdfast --disk "old=$D/old.img"
+ok "and one that cannot use a disk" says 1 "cannot write to $D/old.img; to repair: chown holdfast"
+ok "it has created nothing" test ! -e "$D/etc" -a ! -e "$D/state"
+init --disk "old=$D/old.img" --dry-run
+ok "the default is then root" says 0 "will therefore run as root"
+ok "without the key" test "$(grep -c '^user:' "$out")" = 0
+mkdir -m 700 "$D/etc" "$D/data" "$D/data/lost+found"
+init
+ok "init" test $rc = 0 -a ! -s "$err"
+ok "writes the key" grep -qx 'user: holdfast' "$conf"
+ok "the user can read only the configuration" test \
+	"$(owners etc etc/holdfast.yaml etc/connect-a.sh)" = "root:holdfast 750 root:holdfast 640 root:root 600"
+ok "and has its directories" test "$(owners state state.disks data)" = \
+	"holdfast:holdfast 700 holdfast:holdfast 700 holdfast:holdfast 700"
+check_config "$conf"
+ok "--check passes" test $rc = 0 -a ! -s "$err"
+set_up start "$conf"
+ok "the daemon keeps only CAP_SYS_NICE" threads_have $NICE
+ok "which the witness uses" logs 'event=lane .*nice=-10$'
+ok "its files in /proc are its own" test "$(stat -c %U "/proc/$daemon/fd")" = holdfast
+ok "it serves" all_ready
+for round in first second; do
+	hf upgrade
+	ok "the $round upgrade" test $rc = 0
+	ok "keeps the user and the capability" threads_have $NICE
+done
+ok "and the witness's priority" soon lanes_raised 3
+
+hf lun add "$IQN:data" new path=new.img size=8M
+ok "lun add" test $rc = 0
+ok "keeps the configuration's owner" test "$(owners etc/holdfast.yaml)" = "root:holdfast 640"
+hf snapshot create new one
+ok "a snapshot" test $rc = 0
+hf snapshot clone new@one copy --force
+ok "a clone" test $rc = 0
+ok "all are served" all_ready
+hf lun delete copy --force
+ok "lun delete" test $rc = 0
+hf lun add "$IQN:data" old "path=$D/old.img"
+ok "lun add refuses root's file" says 1 "may not be opened by the daemon's user"
+hf lun add "$IQN:data" old "path=$D/none.img" size=8M
+ok "and root's directory" says 1 "may not write to its directory"
+
+# reload_with SED_SCRIPT: reloads an edited configuration, and takes the edit back.
+reload_with() {
+	cp -p "$conf" "$D/before"
+	sed -i "$1" "$conf"
+	hf "${2:-reload}"
+	cp -p "$D/before" "$conf"
+}
+reload_with "s/:${ports[0]}/:860/"
+ok "a reload cannot add a privileged port" says 1 "port 860 needs CAP_NET_BIND_SERVICE"
+reload_with "s/^user: .*/&\nmetrics: {enabled: on, listen: '127.0.0.1:80'}/" upgrade
+ok "nor can an upgrade" test $rc != 0 -a -n "$(grep "port 80 needs CAP_NET_BIND_SERVICE" "$err")"
+reload_with "s/^user: .*/user: daemon/"
+ok "an unknown user" says 1 "'daemon' does not exist"
+reload_with "s/^user: .*/user: root/"
+ok "root is not a value" says 1 "has the user or group ID of root"
+reload_with "s/^user: .*/user: other/"
+ok "only the daemon's group may read secrets" says 1 "or 0640 with the group of the daemon's user"
+chmod g+w "$conf"
+hf reload
+ok "and it may not write them" says 1 "a secret in a file of mode 0660"
+chmod g-w "$conf"
+ok "the daemon stops" finish TERM
+ok "without a sanitizer's report" clean_log
+
+# ---- a server that has run as root
+rm -r "$D"/{etc,state,state.disks,data,run}
+mkdir -m 700 "$D/etc" "$D/it's closed"
+(umask 077 && echo 0123456789abcdef > "$D/etc/secret" && cat > "$conf") <<END
+state_dir: $D/state
+data_dir: $D/data
+control: $S
+reactors: 1
+$LIMITS
+portals: [{name: net, listen: "127.0.0.1:860"}]
+discovery_auth: {user: a, secret_file: secret}
+targets:
+  - name: $IQN:data
+    initiators: ["*"]
+    luns:
+      - {lun: 0, name: csv, path: csv.img, size: 8M, snapshots: {before: "cat /proc/self/status > $D/data/hook"}}
+      - {lun: 1, name: far, path: "$D/it's closed/far.img", size: 8M}
+END
+if have_loop_devices; then
+	device=$(losetup -f --show "$D/old.img")
+	trap 'end_programs; losetup -d "$device"; cleanup' EXIT
+	# A node of its own, because the test changes the owner.
+	cp -a "$device" "$D/device"
+	echo "      - {lun: 2, name: device, path: $D/device}" >> "$conf"
+else
+	skip "a block device: no loop devices"
+fi
+ports[0]=860
+set_up start "$conf"
+ok "without the key the daemon stays root" grep -qP '^Uid:\t0\t0\t0\t0' "/proc/$daemon/status"
+hosts_start
+set_up tell open "$IQN:data" "$IQN:a" 1
+tell ask 0 0 000000000000
+set_up told "status 00" register 0 0 0x1234
+set_up told "status 00" reserve 0 0 0x1234 5
+hosts_stop
+hf snapshot create csv one
+echo "user: holdfast" >> "$conf"
+hf reload
+ok "a reload does not change the user" grep -q 'user.*restart\|restart.*user' "$out" "$err"
+hf upgrade
+ok "nor does an upgrade" says 5 "user has changed, which needs a restart"
+finish KILL
+rm "$D/data/hook"
+chmod 400 "$D/data/csv.img"
+
+check_config "$conf"
+for what in "enter $D/etc" "read $conf" "read $D/etc/secret" "use all files in $D/state" \
+	"create files in $D/data" "write to $D/data/csv.img" "use all files in $D/data/csv.img.snapshots" \
+	"enter $D/it's closed" "write to $D/it's closed/far.img"; do
+	ok "--check: cannot $what" says 1 "holdfast cannot $what; to repair: "
+done
+sed -n 's/.*; to repair: //p' "$err" > "$D/repair"
+set_up sh -e "$D/repair"
+check_config "$conf"
+ok "one round of repairs is enough" test $rc = 0 -a ! -s "$err"
+set_up start "$conf"
+ok "the daemon keeps only CAP_NET_BIND_SERVICE" threads_have $BIND
+ok "it serves all LUNs" all_ready
+hf pr show csv
+ok "with their reservations" shows "0x0*1234 .*$IQN:a"
+hf lun add "$IQN:data" quorum type=witness path=quorum.img size=16M
+hf upgrade
+ok "an upgrade with a privileged port" test $rc = 0
+ok "keeps that capability, and gains none for a new witness" threads_have $BIND
+ok "which the log says" logs 'event=lane .*nice=0 why='
+hf snapshot create csv two
+ok "a snapshot command gets no capability" runs_with $NONE "$D/data/hook"
+hf snapshot delete csv@one
+ok "root's snapshot can be deleted" test $rc = 0
+hf secret set discovery --generate
+ok "root replaces a secret file" test $rc = 0 -a "$(owners etc/secret)" = "root:holdfast 640"
+ok "the daemon stops" finish TERM
+ok "without a sanitizer's report" clean_log
+
+# ---- mistakes
+chown holdfast "$conf"
+check_config "$conf"
+ok "the user should not own the configuration" says 0 "holdfast can change this file"
+sed "s|^control: .*|control: $D/control.sock|" "$conf" > "$D/etc/other.yaml"
+check_config "$D/etc/other.yaml"
+ok "a shared directory is not given away" says 1 "cannot create the control socket in $D "
+timeout 60 "$D/holdfastd" --config "$D/etc/other.yaml" 2> "$err"
+ok "nor at a start" test $? = 1 -a "$(owners .)" = "root:root 711"
+timeout 60 setpriv --bounding-set -setuid "$D/holdfastd" --config "$conf" 2> "$err"
+rc=$?
+ok "the daemon does not serve as root instead" says 1 "cannot become holdfast"
+chown root "$conf"
+chmod 600 "$conf"
+sed -i 's/:860/:3260/; $a witness: {lane: off}' "$conf"
+set_up start "$conf"
+ok "an ordinary port needs no capability" threads_have $NONE
+ok "a start warns of a configuration that it cannot reload" logs "cannot read this file"
+ok "the daemon stops" finish TERM
+result
