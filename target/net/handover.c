@@ -4,6 +4,7 @@
 
 #include <unistd.h>
 
+#include "target/log/log.h"
 #include "target/loop/rcall.h"
 #include "target/net/conn.h"
 #include "target/net/handover_entry.h"
@@ -21,6 +22,21 @@ static const char stuck_reason[] = "its commands did not end in time for an upgr
 /* reactor_now() when sessions_settle() began to wait; 0: it was not called. */
 static uint64_t settle_ns;
 
+static unsigned dismissed; /* sessions; only one reactor at a time runs a round */
+
+static void dismiss(struct session *s)
+{
+	if (!s || s->dismissed || s->logged_out)
+		return;
+	s->dismissed = true;
+	dismissed++;
+}
+
+unsigned sessions_dismissed(void)
+{
+	return dismissed;
+}
+
 /* One visit of all connections. */
 struct round {
 	/* Returns why the step has to wait for c; NULL if not, or if it has closed c. */
@@ -35,8 +51,10 @@ static void round_conn(struct conn *c, void *arg)
 	const char *why = r->waits(c);
 
 	r->left += why != NULL;
-	if (why && r->close)
-		conn_close(c, why);
+	if (!why || !r->close)
+		return;
+	dismiss(c->session);
+	conn_close(c, why);
 }
 
 static void round_here(void *arg)
@@ -53,7 +71,7 @@ static unsigned round_run(const char *(*waits)(struct conn *c), bool close)
 }
 
 /* Repeats rounds until nothing is left, or for ms. Returns what is left. */
-static unsigned step(const char *(*waits)(struct conn *c), unsigned ms)
+static unsigned step(const char *name, const char *(*waits)(struct conn *c), unsigned ms)
 {
 	uint64_t waited = 0, last = reactor_now();
 	unsigned left;
@@ -61,6 +79,8 @@ static unsigned step(const char *(*waits)(struct conn *c), unsigned ms)
 	while ((left = round_run(waits, false)) && waited < ms * 1000000ULL) {
 		uint64_t now;
 
+		if (!waited)
+			log_info("event=upgrade_waits step=%s connections=%u", name, left);
 		usleep(POLL_US);
 		now = reactor_now();
 		waited += now - last < STALL_NS ? now - last : STALL_NS;
@@ -69,9 +89,9 @@ static unsigned step(const char *(*waits)(struct conn *c), unsigned ms)
 	return left;
 }
 
-static void step_or_close(const char *(*waits)(struct conn *c), unsigned ms)
+static void step_or_close(const char *name, const char *(*waits)(struct conn *c), unsigned ms)
 {
-	if (step(waits, ms))
+	if (step(name, waits, ms))
 		round_run(waits, true);
 }
 
@@ -118,7 +138,7 @@ unsigned sessions_settle(unsigned ms)
 	/* First, because the time behind a limit is added to a command's arrival. */
 	round_run(start_paced, false);
 	settle_ns = reactor_now();
-	return step(unsettled, ms);
+	return step("settle", unsettled, ms);
 }
 
 /* ---- hold ------------------------------------------------------------------------------------ */
@@ -128,8 +148,8 @@ static const char *unfinished(struct conn *c)
 	struct session *s = c->session;
 	const char *why = s ? unsettled(c) : "its login did not end in time for an upgrade";
 
-	if (s && why && !s->dismissed) {
-		s->dismissed = true;
+	if (s && why && !s->dismissed && !s->logged_out) {
+		dismiss(s);
 		reply_async(c, ASYNC_LOGOUT, 0, 0, 1); /* within 1 s (RFC 7143 11.9.1) */
 	}
 	return s && s->dismissed && !why ? stuck_reason : why;
@@ -147,6 +167,7 @@ static const char *restless(struct conn *c)
 	if (!c->session)
 		return "its login did not end in time for an upgrade";
 	if ((!c->hold && !hold_begin(c)) || c->hold->failed) {
+		dismiss(c->session);
 		conn_close(c, c->hold ? c->hold->failed : "out of memory");
 		return NULL;
 	}
@@ -161,13 +182,17 @@ static const char *restless_off_lane(struct conn *c)
 	return c->reactor == reactor_witness() ? NULL : restless(c);
 }
 
-void sessions_hold(unsigned ms)
+uint64_t sessions_hold(unsigned ms)
 {
+	uint64_t held_ns;
+
 	/* Connections that were accepted last are on their way to their reactors. */
 	rcall_flush();
-	step_or_close(unfinished, ms);
+	step_or_close("logout", unfinished, ms);
 	/* So are some whose logins have just ended. */
 	rcall_flush();
-	step_or_close(restless_off_lane, ms);
-	step_or_close(restless, ms);
+	held_ns = reactor_now();
+	step_or_close("hold", restless_off_lane, ms);
+	step_or_close("hold_lane", restless, ms);
+	return held_ns;
 }

@@ -31,13 +31,19 @@ unsigned sessions_settle(unsigned ms);
  * The portals accept no more. First, while service goes on, logins may finish, and sessions that
  * are still stuck are asked to log out. Then sessions are held and come to rest, those on the
  * witnesses' lane last. Each of the three steps closes the connections that need more than ms.
+ * Returns reactor_now() when the pause began.
  */
-void sessions_hold(unsigned ms);
-/* Saves the sessions and gives their sockets (loop/inherit.h). May append to witness journals. */
-void sessions_save(struct record_out *out);
+uint64_t sessions_hold(unsigned ms);
+/*
+ * Saves the sessions and gives their sockets (loop/inherit.h). May append to witness journals.
+ * Returns how many sessions there were: those saved, and those that the handover has ended.
+ */
+unsigned sessions_save(struct record_out *out);
 
 /* For handover_save.c: whether a connection can be saved now. On its reactor. */
 bool sessions_at_rest(const struct conn *c);
+/* For the same: how many sessions the hold has ended. */
+unsigned sessions_dismissed(void);
 
 /* ---- the new program; rec may be NULL -------------------------------------------------------- */
 

@@ -211,8 +211,9 @@ static void conns_save(struct record_out *out, const struct served *now)
 	free(x);
 }
 
-void sessions_save(struct record_out *out)
+unsigned sessions_save(struct record_out *out)
 {
+	const unsigned sessions = __atomic_load_n(&logins.nsessions, __ATOMIC_RELAXED);
 	struct visit visit;
 
 	visit_begin(&visit);
@@ -222,4 +223,5 @@ void sessions_save(struct record_out *out)
 	rcall_each(lus_here, out);
 	record_begin(out, "sessions");
 	record_put_u64(out, "last_tsih", registry_tsih_last());
+	return sessions + sessions_dismissed();
 }

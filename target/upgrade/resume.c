@@ -8,10 +8,13 @@
 
 #include "target/base/json.h"
 #include "target/control/control_rq.h"
+#include "target/live/apply.h"
+#include "target/live/renew.h"
 #include "target/log/log.h"
 #include "target/loop/driver.h"
 #include "target/loop/inherit.h"
 #include "target/manage/handover.h"
+#include "target/net/handover.h"
 #include "target/upgrade/counters.h"
 #include "target/upgrade/program.h"
 
@@ -56,11 +59,26 @@ void resume_state(void)
 {
 	lus_restore(inherit_record());
 	counters_restore(inherit_record());
+	sessions_prepare(inherit_record());
+}
+
+/* The configuration may have changed, which concerns the sessions as a reload does. */
+static void restore_sessions(bool lane_only)
+{
+	lus_wait_restored(lane_only, OPEN_MS);
+	if (!apply_lock())
+		return;
+	sessions_restore(inherit_record(), lane_only);
+	renew_sessions(NULL);
+	restored += sessions_resume();
+	apply_unlock();
 }
 
 void resume_sessions(void)
 {
-	lus_wait_restored(false, OPEN_MS);
+	if (reactor_witness())
+		restore_sessions(true);
+	restore_sessions(false);
 	resumed_ns = clock_ns();
 }
 

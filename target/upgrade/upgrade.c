@@ -25,6 +25,7 @@
 #include "target/loop/rcall.h"
 #include "target/manage/handover.h"
 #include "target/manage/openers.h"
+#include "target/net/handover.h"
 #include "target/net/net.h"
 #include "target/state/journal.h"
 #include "target/state/presence.h"
@@ -37,6 +38,8 @@
 /* How long the upgrade waits, in ms. */
 enum {
 	CHANGE_MS = 10000, /* for a change of the configuration that is under way; then it fails */
+	SETTLE_MS = 3000,  /* for running commands; then their sessions are logged out */
+	HOLD_MS = 1000, /* for logins and logouts; and in the pause, for sessions to come to rest */
 	CLIENTS_MS = 2000, /* for clients of the control socket */
 	OPENERS_MS = 1000, /* for LUs that are being opened or closed */
 	WORKS_MS = 500,	   /* in the pause, for journals; and again for other workers */
@@ -276,6 +279,7 @@ static json_t *settle(void)
 
 	if (a)
 		return a;
+	sessions_settle(SETTLE_MS);
 	a = withdrawn();
 	if (a)
 		apply_unlock();
@@ -327,8 +331,9 @@ void upgrade_hand_over(void)
 	program_save(&out);
 	resume_save_config(&out, &upgrade.text);
 
-	report.held_ns = clock_ns();
 	net_give_listeners();
+	report.held_ns = sessions_hold(HOLD_MS);
+	report.sessions = sessions_save(&out);
 	hanging += lus_save(&out);
 	counters_save(&out);
 	resume_save_report(&out, &report, upgrade.client);
