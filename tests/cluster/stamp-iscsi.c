@@ -2,12 +2,16 @@
 /*
  * Stamps (stamp.h) through libiscsi. All lanes share one session.
  *
- *	stamp-iscsi run URL LEDGER MODES LANES SECONDS
+ *	stamp-iscsi run|stay|hold URL LEDGER MODES LANES SECONDS
  *	stamp-iscsi check URL LEDGER
  *
  * run ends after SECONDS, at SIGTERM, or when the session is lost, which is no error: the tests cut
  * the target's power. The ledger then has all writes that were acknowledged. Exit status 1: the
  * disk reported an error. Status 3: the login failed. After 100 writes it creates LEDGER.writing.
+ *
+ * stay is like run, for a target that is replaced meanwhile. It lets libiscsi reconnect, as QEMU
+ * does, uses header digests, reads each write back, and waits for its last commands. A session
+ * that stays lost is an error. hold is like stay, with a reservation (Write Exclusive).
  *
  * check also flushes. If acknowledged writes were lost, that must fail, and the flush after it must
  * not: otherwise a host that stayed up believes that its data is safe, or never gets on.
@@ -22,10 +26,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { KEY = 0x57a3 };
+
 static struct iscsi_context *iscsi;
 static int lun;
 static volatile sig_atomic_t stopped;
-static bool lost, refused;
+static bool stay, lost, refused;
 static unsigned int running;
 static uint8_t *lane_data[STAMP_LANES_MAX];
 
@@ -53,6 +59,31 @@ static bool answer_good(struct iscsi_context *ctx, int status, const char *what)
 	return false;
 }
 
+static void read_done(struct iscsi_context *ctx, int status, void *command_data, void *private_data)
+{
+	struct scsi_task *task = command_data;
+	struct stamp_lane *lane = private_data;
+	const size_t len = (size_t)lane->count * STAMP_SECTOR;
+
+	if (answer_good(ctx, status, "read")) {
+		if ((size_t)task->datain.size != len ||
+		    memcmp(task->datain.data, lane_data[lane->index], len) != 0)
+			errx(1, "lane %u: write %u is not read back", lane->index, lane->gen);
+		lane_next(lane);
+	}
+	scsi_free_scsi_task(task);
+}
+
+static void lane_read_back(struct stamp_lane *lane)
+{
+	if (iscsi_read16_task(iscsi, lun, (uint64_t)lane->index * STAMP_LANE_SECTORS + lane->start,
+			      lane->count * STAMP_SECTOR, STAMP_SECTOR, 0, 0, 0, 0, 0, read_done,
+			      lane))
+		running++;
+	else
+		lost = true;
+}
+
 static void write_done(struct iscsi_context *ctx, int status, void *command_data,
 		       void *private_data)
 {
@@ -61,7 +92,10 @@ static void write_done(struct iscsi_context *ctx, int status, void *command_data
 
 	if (answer_good(ctx, status, "write")) {
 		stamp_write_done(lane);
-		lane_next(lane);
+		if (stay)
+			lane_read_back(lane);
+		else
+			lane_next(lane);
 	}
 	scsi_free_scsi_task(task);
 }
@@ -151,15 +185,30 @@ static void disk_open(const char *text)
 	if (!url)
 		errx(2, "%s", iscsi_get_error(iscsi));
 	lun = url->lun;
-	iscsi_set_noautoreconnect(iscsi, 1);
+	iscsi_set_noautoreconnect(iscsi, !stay);
 	iscsi_set_session_type(iscsi, ISCSI_SESSION_NORMAL);
-	iscsi_set_header_digest(iscsi, ISCSI_HEADER_DIGEST_NONE_CRC32C);
+	iscsi_set_header_digest(iscsi, stay ? ISCSI_HEADER_DIGEST_CRC32C
+					    : ISCSI_HEADER_DIGEST_NONE_CRC32C);
 	if (url->user[0])
 		iscsi_set_initiator_username_pwd(iscsi, url->user, url->passwd);
 	if (iscsi_set_targetname(iscsi, url->target) ||
 	    iscsi_full_connect_sync(iscsi, url->portal, lun))
 		errx(3, "%s: %s", text, iscsi_get_error(iscsi));
 	iscsi_destroy_url(url);
+}
+
+static void pr_out(int action, uint64_t key, uint64_t new_key)
+{
+	struct scsi_persistent_reserve_out_basic list = { .reservation_key = key,
+							  .service_action_reservation_key =
+								  new_key };
+	struct scsi_task *task = iscsi_persistent_reserve_out_sync(
+		iscsi, lun, action, SCSI_PERSISTENT_RESERVE_SCOPE_LU,
+		SCSI_PERSISTENT_RESERVE_TYPE_WRITE_EXCLUSIVE, &list);
+
+	if (!task || task->status != SCSI_STATUS_GOOD)
+		errx(1, "PERSISTENT RESERVE OUT %d: %s", action, iscsi_get_error(iscsi));
+	scsi_free_scsi_task(task);
 }
 
 /* Creates the file LEDGER.writing and returns true, if enough writes have been acknowledged. */
@@ -192,7 +241,7 @@ static void lanes_run(struct stamp_ledger *l, const char *ledger, uint64_t stop_
 			err(1, "buffer");
 		lane_next(&l->lane[i]);
 	}
-	while (running && !lost && !stopped) {
+	while (running && !lost && (stay || !stopped)) {
 		struct pollfd p = { .fd = iscsi_get_fd(iscsi),
 				    .events = (short)iscsi_which_events(iscsi) };
 
@@ -208,11 +257,15 @@ int main(int argc, char **argv)
 {
 	static struct stamp_ledger l;
 	uint64_t forgotten, bad;
-	bool run = argc == 7 && !strcmp(argv[1], "run");
+	bool hold = argc == 7 && !strcmp(argv[1], "hold"), run;
 
+	stay = hold || (argc == 7 && !strcmp(argv[1], "stay"));
+	run = stay || (argc == 7 && !strcmp(argv[1], "run"));
 	if (!run && !(argc == 4 && !strcmp(argv[1], "check")))
-		errx(2, "usage: stamp-iscsi run URL LEDGER MODES LANES SECONDS | check URL LEDGER");
+		errx(2, "usage: stamp-iscsi run|stay|hold URL LEDGER MODES LANES SECONDS | "
+			"check URL LEDGER");
 	signal(SIGTERM, on_term);
+	signal(SIGPIPE, SIG_IGN);
 	disk_open(argv[2]);
 	stamp_open(&l, argv[3], run ? (unsigned int)atoi(argv[5]) : 0, run ? argv[4] : "fua");
 	if (!run) {
@@ -223,8 +276,12 @@ int main(int argc, char **argv)
 		iscsi_logout_sync(iscsi);
 		return bad != 0;
 	}
+	if (hold) {
+		pr_out(SCSI_PERSISTENT_RESERVE_REGISTER, 0, KEY);
+		pr_out(SCSI_PERSISTENT_RESERVE_RESERVE, KEY, 0);
+	}
 	lanes_run(&l, argv[3], stamp_now_ms() + 1000 * (uint64_t)atoi(argv[6]));
 	stamp_save(&l, argv[3]);
 	stamp_report(&l, stdout);
-	return refused;
+	return refused || (stay && lost);
 }

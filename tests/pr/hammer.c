@@ -10,6 +10,10 @@
  *				EXTENDED COPY from a second LUN
  *	hammer kill [ROUNDS]	the daemon is killed (kill -9) under A's writes and started again;
  *				then B preempts
+ *	hammer attach PORT TARGET
+ *				with both in turn until SIGTERM, against a daemon that another
+ *				program runs and upgrades. No data is withheld and no connection
+ *				is lost, so every session can drain at any time
  *
  * In the first three every write (WRITE, WRITE SAME, UNMAP) lies in the delay filter for 0 to 50 ms
  * between submit and medium. In half of the rounds the disk first holds them until the daemon has
@@ -69,7 +73,7 @@ static unsigned ngone, gone_in;
 static struct wire *bs[2]; /* B's two sessions, one on each reactor; they take turns */
 static struct wire *b;
 static unsigned rounds = 100, round_no, seq;
-static bool abort_mode, copy_mode;
+static bool abort_mode, copy_mode, attached;
 static unsigned bad; /* what was wrong in this round */
 static unsigned total, good, aborted, conflicts, busy, held_rounds, in_flight_rounds;
 static bool marks;	/* in this round B writes after its command, and does not only read */
@@ -240,7 +244,7 @@ static void a_burst(void)
 	for (unsigned i = 0; i < CONNS; i++) {
 		unsigned n = 2 + pr_random(3);
 
-		a_write(&a[i], true);
+		a_write(&a[i], !attached);
 		while (n--)
 			a_write(&a[i], false);
 	}
@@ -249,7 +253,7 @@ static void a_burst(void)
 	for (unsigned i = 0; i < CONNS; i++) {
 		for (unsigned k = 0; k < a[i].n; k++)
 			a[i].wr[k].counted = !a[i].wr[k].starved;
-		CU_ASSERT(a[i].idle || a[i].wr[0].io.nr2t == 1);
+		CU_ASSERT(a[i].idle || attached || a[i].wr[0].io.nr2t == 1);
 		if (a[i].n && pr_random(2))
 			a_half(&a[i].wr[0]);
 	}
@@ -506,9 +510,11 @@ static void shut_out(bool held, bool lost)
 	a_pump();
 	held_rounds += held;
 	in_flight_rounds += held && (lost || a_unanswered());
-	daemon_remove("hold");
+	if (held)
+		daemon_remove("hold");
 	CU_ASSERT_FATAL(io_wait(&p.io, WIRE_MS));
-	times[round_no] = (uint32_t)(pr_us() - start);
+	if (times)
+		times[round_no] = (uint32_t)(pr_us() - start);
 	if (io_result(&p.io)) {
 		printf("    round %u (%s): B's command: %06x\n", round_no, closing.what,
 		       io_result(&p.io));
@@ -519,9 +525,9 @@ static void shut_out(bool held, bool lost)
 static void round_run(void)
 {
 	static uint8_t before[SLOTS * SLOT * BLOCK];
-	bool mark_first, lost = false, held = pr_random(2);
+	bool mark_first, lost = false, held = !attached && pr_random(2);
 
-	if (copy_mode)
+	if (copy_mode || attached)
 		abort_mode = pr_random(2);
 	arm();
 	if (held)
@@ -530,7 +536,7 @@ static void round_run(void)
 	a_burst();
 	wire_sleep(pr_random(8));
 	a_more(8, false);
-	if (round_no % 4 == 3)
+	if (round_no % 4 == 3 && !attached)
 		lost = a_lose();
 	shut_out(held, lost);
 	/* B's writes wait for A's writes in the backend, and would hide them. Reads do not wait. */
@@ -608,6 +614,17 @@ static void test_hammer(void)
 	free(sorted);
 	free(times);
 	daemon_stop();
+}
+
+static void test_attached(void)
+{
+	nodes_open();
+	for (round_no = 0; !bad && pr_next_round(); round_no++)
+		round_run();
+	printf("    %u rounds; of %u writes %u good, %u aborted, %u conflicts, %u busy\n", round_no,
+	       total, good, aborted, conflicts, busy);
+	CU_ASSERT_EQUAL(bad, 0);
+	CU_ASSERT(good && conflicts);
 }
 
 /* ---- kill -9 --------------------------------------------------------------------------------- */
@@ -699,6 +716,12 @@ int main(int argc, char **argv)
 	static struct unit_test test = { "hammer", test_hammer };
 	const char *mode = argc > 1 ? argv[1] : "";
 
+	if (!strcmp(mode, "attach") && argc == 4) {
+		attached = true;
+		pr_attach(argv[2], argv[3]);
+		test.fn = test_attached;
+		return unit_run(mode, &test, 1);
+	}
 	if (!strcmp(mode, "kill"))
 		test.fn = test_kill;
 	else if (!strcmp(mode, "abort"))
@@ -706,7 +729,7 @@ int main(int argc, char **argv)
 	else if (!strcmp(mode, "copy"))
 		copy_mode = true;
 	else if (strcmp(mode, "preempt")) {
-		fprintf(stderr, "hammer abort|preempt|copy|kill [ROUNDS]\n");
+		fprintf(stderr, "hammer abort|preempt|copy|kill [ROUNDS] | attach PORT TARGET\n");
 		return 2;
 	}
 	if (argc > 2 && atoi(argv[2]) > 0)

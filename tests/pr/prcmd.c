@@ -328,12 +328,39 @@ void pr_daemon(const char *top, const char *luns)
 	daemon_restart();
 }
 
+static const char *attached_target;
+
+void pr_attach(const char *port, const char *target)
+{
+	sigset_t term;
+
+	wire_daemon.port = (uint16_t)atoi(port);
+	attached_target = target;
+	setvbuf(stdout, NULL, _IOLBF, 0);
+	sigemptyset(&term);
+	sigaddset(&term, SIGTERM);
+	sigprocmask(SIG_BLOCK, &term, NULL);
+}
+
+bool pr_next_round(void)
+{
+	static unsigned round;
+	sigset_t pending;
+
+	sigpending(&pending);
+	if (sigismember(&pending, SIGTERM) || CU_get_number_of_failures())
+		return false;
+	printf("round %u\n", ++round);
+	return true;
+}
+
 struct wire *pr_open(const char *name, uint8_t isid, unsigned group)
 {
 	char ini[128];
-	struct login_opts o = { .initiator = ini, .isid = isid };
+	struct login_opts o = { .initiator = ini, .target = attached_target, .isid = isid };
 	struct wire *w;
 
+	o.digests = attached_target != NULL;
 	snprintf(ini, sizeof(ini), "iqn.1991-05.com.example:%s", name);
 	if (pr_far())
 		w = wire_connect_to(far_address[group - 1], 3260);

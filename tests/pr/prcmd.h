@@ -137,6 +137,14 @@ void pr_daemon_restart(void);
  */
 bool pr_far(void);
 
+/*
+ * In place of pr_daemon(): pr_open() logs in to this target of a daemon that another program runs,
+ * with the same two portals, and uses digests. Keeps the pointer to `target`, and blocks SIGTERM.
+ */
+void pr_attach(const char *port, const char *target);
+/* Prints "round N" for that program. False after SIGTERM, or if an assertion has failed. */
+bool pr_next_round(void);
+
 /* A random number (xorshift). The seed is PR_SEED or comes from the clock, and is printed once. */
 uint32_t pr_random(uint32_t below);
 

@@ -7,6 +7,10 @@
  * nobody defends.
  *
  *	windows [--real] [--nodes N]
+ *	windows --attach PORT TARGET
+ *
+ * --attach: only arbitration, until SIGTERM, against a daemon that another program runs and
+ * upgrades. No node closes a session.
  *
  * The daemon's answers depend only on the order of the commands, so nodes wait only with --real.
  * The latencies of PR commands, also while eight sessions saturate the LUN, are figures.
@@ -30,6 +34,7 @@ static struct {
 	struct wire *w[PATHS];
 } node[NODES];
 static unsigned most = 16, second; /* ms that a second of the rules takes */
+static bool attached;
 
 static uint32_t times[TIMES];
 static unsigned ntimes;
@@ -374,7 +379,8 @@ static unsigned deserted(unsigned owning, unsigned n)
 	static struct prout p[NODES];
 	unsigned winner = n;
 
-	node_close(owning);
+	if (!attached)
+		node_close(owning);
 	for (unsigned i = 0; i < n; i++)
 		if (i != owning)
 			CU_ASSERT_EQUAL(challenge(i), node[owning].key);
@@ -399,22 +405,25 @@ static unsigned deserted(unsigned owning, unsigned n)
 	for (unsigned i = 0; i < n; i++)
 		if (i != owning)
 			CU_ASSERT_EQUAL(owner(i, 1), node[winner].key);
-	node_open(owning);
+	if (attached) {
+		CU_ASSERT_EQUAL(sector(owning, 0, true), UA_REG_PREEMPTED);
+	} else {
+		node_open(owning);
+	}
 	CU_ASSERT_EQUAL(sector(owning, 0, true), RES_CONFLICT);
 	CU_ASSERT_EQUAL(out(owning, 0, PR_RESERVE, node[owning].key, 0), RES_CONFLICT);
 	return winner;
 }
 
-static void test_arbitration(void)
+static void arbitrate(unsigned n)
 {
-	unsigned n = most < 8 ? most : 8, owning = 0;
+	unsigned owning = 0;
 
-	pr_daemon(NULL, NULL);
 	nodes_open(n);
 	for (unsigned k = 0; k < PATHS; k++)
 		CU_ASSERT(!out(0, k, PR_REGISTER_AND_IGNORE, 0, node[0].key));
 	CU_ASSERT(!out(0, 0, PR_RESERVE, node[0].key, 0));
-	for (unsigned i = 0; i < 4; i++) {
+	for (unsigned i = 0; attached ? pr_next_round() : i < 4; i++) {
 		/* The owner defends through its first path, which holds the reservation. */
 		defended(owning, (owning + 1) % n);
 		defended(owning, (owning + 1 + i % (n - 1)) % n);
@@ -425,8 +434,19 @@ static void test_arbitration(void)
 			for (unsigned k = 0; k < PATHS; k++)
 				CU_ASSERT(tur_good(node[j].w[k], 0));
 	}
+}
+
+static void test_arbitration(void)
+{
+	pr_daemon(NULL, NULL);
+	arbitrate(most < 8 ? most : 8);
 	report_times("arbitration");
 	daemon_stop();
+}
+
+static void test_attached(void)
+{
+	arbitrate(3);
 }
 
 /* ---- under load ------------------------------------------------------------------------------ */
@@ -556,7 +576,14 @@ int main(int argc, char **argv)
 		UNIT(test_arbitration),
 		UNIT(test_load),
 	};
+	static const struct unit_test attach = UNIT(test_attached);
 
+	if (argc == 4 && !strcmp(argv[1], "--attach")) {
+		attached = true;
+		second = 10;
+		pr_attach(argv[2], argv[3]);
+		return unit_run("windows", &attach, 1);
+	}
 	for (int i = 1; i < argc; i++) {
 		if (!strcmp(argv[i], "--real"))
 			second = 1000;
