@@ -53,6 +53,12 @@ $(TOOLS_BIN): $(B)/%: $(B)/obj/%.o
 	@mkdir -p $(@D)
 	@echo "  LD      $@"
 	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ -liscsi $(PKG_LIBS)
+$(B)/tests/cluster/stamp-iscsi: $(call obj,tests/cluster/stamp-iscsi.c tests/cluster/stamp.c)
+	@mkdir -p $(@D)
+	@echo "  LD      $@"
+	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ -liscsi
+tools bench-tools: $(B)/tests/cluster/stamp-iscsi
+tools: $(B)/tests/bench/hf-bench
 $(GATEWAYS_BIN): $(B)/%: $(B)/obj/%.o $(call obj,tests/gateways/paths.c tests/cluster/stamp.c)
 	@mkdir -p $(@D)
 	@echo "  LD      $@"
@@ -243,6 +249,7 @@ bench: all bench-tools $(B)/tests/tools/odx
 	@B=$(B) tests/bench/run.sh start
 	@B=$(B) tests/bench/rbd.sh
 	@B=$(B) tests/bench/snapshot.sh
+	@B=$(B) tests/bench/upgrade.sh
 	@$(MAKE) --no-print-directory bench-latency
 	@tests/bench/disks.py $(B)
 	@B=$(B) tests/bench/copy.sh
