@@ -1552,6 +1552,7 @@ The result has *luns*. Each LUN has *target*, *lun*, *name*, *sequence* (of the 
 - *utc* and *mono* (clock values in milliseconds), and *run*.
 - depending on *kind*: *initiator*, *isid*, *group*, *other*, *how*, *type*, *flag*, *count* and
   *value*. *other* is an initiator name, or a gateway name for the kinds "started" and "stopped".
+  A "started" with *type* 1 is an upgrade that kept the sessions.
 
 ## witness explain
 

@@ -73,7 +73,7 @@ $(DAEMON_BIN): $(B)/%: $(B)/obj/%.o $(call obj,$(DAEMON_LIB))
 	@echo "  LD      $@"
 	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ -lcunit -lisal -ljansson
 
-$(addprefix $(B)/tests/daemon/test_,reload_guards readonly_host reports session_share): $(call obj,$(PR_LIB))
+$(addprefix $(B)/tests/daemon/test_,handover reload_guards readonly_host reports session_share): $(call obj,$(PR_LIB))
 $(addprefix $(B)/tests/daemon/test_,odx xcopy copy_faults copy_limits) $(B)/tests/pr/hammer: $(call obj,$(COPY_LIB) $(PR_LIB))
 
 $(PR_BIN): $(B)/%: $(B)/obj/%.o $(call obj,$(DAEMON_LIB) $(PR_LIB))

@@ -99,7 +99,7 @@ static struct lu *saved_lu(const struct lun_map *all, const struct saved_lun *l)
 static struct lun_map *map_restore(const struct saved_session *v, const struct lun_map *all,
 				   bool *shrunk)
 {
-	uint16_t luns[LUN_MAX + 1];
+	uint16_t luns[LUN_MAX + 1] = { 0 };
 	struct lun_map *m;
 	struct saved_lun l;
 	unsigned n = 0;

@@ -104,4 +104,16 @@ static void test_many(void)
 	CU_ASSERT_EQUAL(had("stays"), 2);
 }
 
-UNIT_MAIN("paths", UNIT(test_one_left), UNIT(test_logged_out), UNIT(test_away), UNIT(test_many))
+/* "after" stands for the same host in the next program. */
+static void test_handover(void)
+{
+	login("before", 2);
+	path_ends(T, "before", false);
+	path_resumes(T, "after", paths_lost(T, "before"));
+	CU_ASSERT_EQUAL(had("after"), 2);
+	login("after", 1);
+	CU_ASSERT_EQUAL(had("after"), 0);
+}
+
+UNIT_MAIN("paths", UNIT(test_one_left), UNIT(test_logged_out), UNIT(test_away), UNIT(test_many),
+	  UNIT(test_handover))

@@ -423,6 +423,27 @@ static void test_order(void)
 	free(other);
 }
 
+/* The next program has only the entries, so the last logout of a flapping host must get one. */
+static void test_handover(void)
+{
+	ww_world();
+	for (unsigned i = 0; i < 20; i++) {
+		ww_login(nx('a'));
+		ww_logout(nx('a'), false);
+	}
+	ww_login(nx('b'));
+	CU_ASSERT_EQUAL(witness_node_sessions(&ww.picture.node[0]), 1);
+	ww_event((struct witness_event){ .kind = WITNESS_EV_HANDOVER });
+	ww_event((struct witness_event){
+		.kind = WITNESS_EV_START, .continues = true, .pr.after = pr_now });
+	CU_ASSERT_EQUAL(witness_node_sessions(&ww.picture.node[0]), 0);
+	CU_ASSERT_EQUAL(witness_node_sessions(&ww.picture.node[1]), 1);
+	CU_ASSERT(ww_replays());
+	ww_restart(false, 1000);
+	CU_ASSERT_EQUAL(witness_node_sessions(&ww.picture.node[1]), 0);
+}
+
 UNIT_MAIN("witness repeat", UNIT(test_flapping), UNIT(test_late), UNIT(test_strangers),
 	  UNIT(test_cluster), UNIT(test_new_path), UNIT(test_any_paths), UNIT(test_challenges),
-	  UNIT(test_order), UNIT(test_stop), UNIT(test_waited), UNIT(test_settle))
+	  UNIT(test_order), UNIT(test_stop), UNIT(test_waited), UNIT(test_settle),
+	  UNIT(test_handover))
