@@ -56,17 +56,19 @@ static bool give(const char *dir, const char *socket, uid_t uid, gid_t gid, mode
 	const struct dirent *e;
 	bool ok;
 	DIR *d;
+	int fd;
 
 	if (mkdir(dir, 0700) && errno != EEXIST)
 		return false;
 	d = open_if_new(dir, socket);
 	if (!d)
 		return true;
-	ok = !fchmod(dirfd(d), mode) && !fchown(dirfd(d), uid, gid);
+	fd = dirfd(d);
+	ok = fd >= 0 && !fchmod(fd, mode) && !fchown(fd, uid, gid);
 	rewinddir(d);
 	while (ok && (e = readdir(d)))
 		if (is_socket_file(e->d_name, socket))
-			ok = !fchownat(dirfd(d), e->d_name, uid, gid, AT_SYMLINK_NOFOLLOW);
+			ok = !fchownat(fd, e->d_name, uid, gid, AT_SYMLINK_NOFOLLOW);
 	closedir(d);
 	return ok;
 }

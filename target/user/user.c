@@ -44,6 +44,8 @@ static bool has(capng_type_t set, unsigned capability)
 	return !capng_get_caps_process() && capng_have_capability(set, capability);
 }
 
+/* NOLINTBEGIN(clang-analyzer-optin.core.EnumCastOutOfRange): libcap-ng's enums are bit masks */
+
 /* Prepares the capabilities that c needs, as far as this process has them. */
 static void select_capabilities(const struct config *c)
 {
@@ -58,6 +60,14 @@ static void select_capabilities(const struct config *c)
 		capng_update(CAPNG_ADD, sets, CAP_SYS_NICE);
 }
 
+static bool drop_capabilities(const struct config *c)
+{
+	select_capabilities(c);
+	return !capng_apply(CAPNG_SELECT_CAPS | CAPNG_SELECT_AMBIENT);
+}
+
+/* NOLINTEND(clang-analyzer-optin.core.EnumCastOutOfRange) */
+
 static bool leave_root(const struct config *c)
 {
 	const struct rlimit unlimited = { RLIM_INFINITY, RLIM_INFINITY };
@@ -69,12 +79,6 @@ static bool leave_root(const struct config *c)
 	/* The change of user turns off core dumps, and gives the files in /proc/self to root. */
 	return !capng_change_id((int)c->uid, (int)c->gid, CAPNG_INIT_SUPP_GRP) &&
 	       !prctl(PR_SET_DUMPABLE, 1UL, 0UL, 0UL, 0UL);
-}
-
-static bool drop_capabilities(const struct config *c)
-{
-	select_capabilities(c);
-	return !capng_apply(CAPNG_SELECT_CAPS | CAPNG_SELECT_AMBIENT);
 }
 
 bool user_switch(const struct config *c, FILE *errors)

@@ -116,7 +116,7 @@ ok "the daemon stops" finish TERM
 ok "without a sanitizer's report" clean_log
 
 # ---- a server that has run as root
-rm -r "$D"/{etc,state,state.disks,data,run}
+rm -r "${D:?}"/{etc,state,state.disks,data,run}
 mkdir -m 700 "$D/etc" "$D/it's closed"
 (umask 077 && echo 0123456789abcdef > "$D/etc/secret" && cat > "$conf") <<END
 state_dir: $D/state
