@@ -248,8 +248,12 @@ static void check_store(struct audit *a, const struct config_lun *l)
 		check_file(a, l->path, &to_read);
 	else
 		check_file(a, l->path, S_ISBLK(st.st_mode) ? &to_write_device : &to_write);
-	for (unsigned i = 0; l->backing && i < l->backing->n; i++)
-		check_file(a, l->backing->files[i].path, &to_read);
+	for (unsigned i = 0; l->backing && i < l->backing->n; i++) {
+		const struct backing_file *f = &l->backing->files[i];
+
+		/* The plugin takes an image that it may not write to for a raw disk. */
+		check_file(a, f->path, strcmp(backing_format(f), "raw") ? &to_write : &to_read);
+	}
 	(void)snprintf(snapshots, sizeof(snapshots), "%s.snapshots", l->path);
 	check_tree(a, snapshots);
 	if (l->snapshots.dir)

@@ -142,6 +142,14 @@ if have_loop_devices; then
 else
 	skip "a block device: no loop devices"
 fi
+if have qemu-img && compgen -G '/usr/lib/*/tcmu-runner/handler_qcow.so' > /dev/null; then
+	cp "$B/holdfast-tcmu" "$D"
+	set_up qemu-img create -f qcow2 "$D/base.qcow2" 8M
+	set_up qemu-img create -f qcow2 -b "$D/base.qcow2" -F qcow2 "$D/top.qcow2"
+	echo "      - {lun: 3, name: qcow, backend: tcmu, handler: qcow, config: $D/top.qcow2}" >> "$conf"
+else
+	skip "a plugin: needs qemu-img and tcmu-runner"
+fi
 ports[0]=860
 set_up start "$conf"
 ok "without the key the daemon stays root" grep -qP '^Uid:\t0\t0\t0\t0' "/proc/$daemon/status"
@@ -174,6 +182,9 @@ ok "one round of repairs is enough" test $rc = 0 -a ! -s "$err"
 set_up start "$conf"
 ok "the daemon keeps only CAP_NET_BIND_SERVICE" threads_have $BIND
 ok "it serves all LUNs" all_ready
+if grep -q qcow "$conf"; then
+	ok "a plugin gets no capability" runs_with $NONE "/proc/$(pgrep -P "$daemon")/status"
+fi
 hf pr show csv
 ok "with their reservations" shows "0x0*1234 .*$IQN:a"
 hf lun add "$IQN:data" quorum type=witness path=quorum.img size=16M
@@ -189,6 +200,27 @@ hf secret set discovery --generate
 ok "root replaces a secret file" test $rc = 0 -a "$(owners etc/secret)" = "root:holdfast 640"
 ok "the daemon stops" finish TERM
 ok "without a sanitizer's report" clean_log
+
+# ---- Ceph: tests/mock/README.md
+mkdir "$D/ceph"
+touch "$D/ceph/a.conf"
+printf key > "$D/ceph/key"
+printf '[client.admin]\n\tkey = key\n' > "$D/ceph/a.conf.keyring"
+cat > "$D/etc/ceph.yaml" <<END
+$(grep -E '^(state_dir|control):' "$conf")
+targets: [{name: "$IQN:data", initiators: ["*"], luns: [{lun: 0, name: rbd, backend: rbd, ceph_conf: $D/ceph/a.conf, image: a, size: 1M}]}]
+END
+check_ceph() { B=$B/tests/mock check_config "$D/etc/ceph.yaml"; }
+check_ceph # creates the files of the mock cluster
+echo "user: holdfast" >> "$D/etc/ceph.yaml"
+chown -R holdfast "$D/ceph"
+chown root:ceph "$D/ceph/a.conf.keyring"
+chmod 600 "$D/ceph/a.conf.keyring"
+check_ceph
+ok "a keyring that only root can read" says 1 "expected a keyring that holdfast can read"
+chmod g+r "$D/ceph/a.conf.keyring"
+check_ceph
+ok "any group of the user will do" test $rc = 0
 
 # ---- mistakes
 chown holdfast "$conf"
