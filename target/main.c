@@ -38,6 +38,7 @@
 #include "target/state/state_watch.h"
 #include "target/stop.h"
 #include "target/upgrade/check.h"
+#include "target/upgrade/jobs.h"
 #include "target/upgrade/program.h"
 #include "target/upgrade/resume.h"
 #include "target/upgrade/upgrade.h"
@@ -288,6 +289,7 @@ static int serve(struct config *cfg)
 	daemon_state.reopen = reopen_begin;
 	daemon_state.reloaded = deletions_reloaded;
 	daemon_state.upgrade = upgrade_begin;
+	jobs_inherit(inherit_record(), cfg);
 	gateways_start(cfg);
 	err = daemon_build(&daemon_state, cfg);
 	if (!err) {

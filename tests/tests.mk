@@ -74,7 +74,7 @@ $(DAEMON_BIN): $(B)/%: $(B)/obj/%.o $(call obj,$(DAEMON_LIB))
 	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ -lcunit -lisal -ljansson
 
 $(addprefix $(B)/tests/daemon/test_,handover reload_guards readonly_host reports session_share): $(call obj,$(PR_LIB))
-$(addprefix $(B)/tests/daemon/test_,odx xcopy copy_faults copy_limits) $(B)/tests/pr/hammer: $(call obj,$(COPY_LIB) $(PR_LIB))
+$(addprefix $(B)/tests/daemon/test_,odx xcopy copy_faults copy_limits copy_upgrade) $(B)/tests/pr/hammer: $(call obj,$(COPY_LIB) $(PR_LIB))
 
 $(PR_BIN): $(B)/%: $(B)/obj/%.o $(call obj,$(DAEMON_LIB) $(PR_LIB))
 	@mkdir -p $(@D)
@@ -125,7 +125,7 @@ $(FUZZ_BIN): $(B)/%: %.c $(LIBS)
 # The daemon's own object files, but for what touches the kernel. tests/sim/README.md.
 SIM_OUT := $(filter-out target/loop/second_timer.c target/loop/buf.c target/loop/huge_buf.c target/loop/visit.c target/loop/inherit.c,$(wildcard target/log/*.c target/loop/*.c target/io/*.c)) \
 	$(addprefix target/,base/mailbox.c net/net.c net/handover.c net/handover_save.c net/handover_restore.c base/address.c state/journal.c state/journal_read.c state/presence.c \
-	observe/history.c manage/openers.c manage/handover.c snapshot/schedule.c snapshot/reserve.c) \
+	observe/history.c manage/openers.c manage/handover.c snapshot/schedule.c snapshot/reserve.c snapshot/handover.c) \
 	backends/memory.c
 SIM_IN := $(filter-out $(SIM_OUT) target/api/% target/init/% target/live/% target/cli/% target/edit/% target/txn/% target/import/% target/control/% target/web/% target/upgrade/% backends/file/% backends/tcmu/% \
 	backends/rbd/rbd% target/snapshot/rbd_%,$(SHELL_SRC)) backends/file/file_cow.c backends/tcmu/tcmu_helper.c backends/tcmu/tcmu_plugin.c backends/rbd/rbd_client.c \

@@ -28,6 +28,7 @@
 #include <unistd.h>
 
 #include "backends/rbd/rbd.h"
+#include "backends/rbd/rbd_snapshot.h"
 #include "target/log/log.h"
 
 enum { HOLDER_MAX = 480, GATEWAYS_TEXT = 192, OWNERS = 4, WAITERS_MAX = 1024, RESTART_S = 60 };
@@ -216,6 +217,22 @@ static int owner_find(const struct image *m, char out[RBD_ADDRESS_MAX], bool *al
 		memcpy(before, out, sizeof(before));
 	}
 	return r;
+}
+
+bool image_other_client(const struct image *m, char *address, size_t size)
+{
+	rbd_image_watcher_t *w;
+	bool found = false;
+	size_t n;
+
+	if (!m->locker[0] || watchers_get(m, &w, &n))
+		return false;
+	for (size_t i = 0; i < n && !found; i++) {
+		found = strcmp(w[i].addr, m->locker) != 0;
+		snprintf(address, size, "%s", w[i].addr);
+	}
+	watchers_free(m, w, n);
+	return found;
 }
 
 /* ---- clients that took the lock during a move or a restart ----------------------------------- */

@@ -105,6 +105,8 @@ void image_return(struct image *m);
 
 /* LEASE_VALID: no other gateway has had the image since it was opened. Does not block. */
 enum lease image_lease(const struct image *m);
+/* Whether we have its lock, and another client has it open, whose address is then copied. */
+bool image_other_client(const struct image *m, char *address, size_t size);
 /* False only if it has no snapshot. Usually this needs no request to Ceph. */
 bool image_may_have_snaps(const struct image *m);
 /*

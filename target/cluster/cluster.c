@@ -154,7 +154,8 @@ static void self_init(const struct config *cfg, uint64_t seed)
 	char table[NAME_TABLE_MAX];
 
 	name_table(cfg->cluster.name, table);
-	cluster_state.self.id = name_id(table, cfg->cluster.gateway, seed);
+	if (!cluster_state.self.id) /* cluster_inherit() */
+		cluster_state.self.id = name_id(table, cfg->cluster.gateway, seed);
 	snprintf(cluster_state.self.name, sizeof(cluster_state.self.name), "%s",
 		 cfg->cluster.gateway);
 	if (gethostname(cluster_state.self.host, sizeof(cluster_state.self.host) - 1) ||

@@ -57,6 +57,8 @@ struct config;
 struct config_lun;
 struct config_target;
 struct message_in;
+struct record;
+struct record_out;
 
 /* ---- this gateway ---------------------------------------------------------------------------- */
 
@@ -106,6 +108,28 @@ void message_end(void);
 void cluster_stop(void);
 /* Whether a probe (share_hangs()) still runs. Then Ceph's destructors must not run either. */
 bool reach_busy(void);
+
+/*
+ * An upgrade (handover.c). The new program continues as the same gateway, with the same id and
+ * epochs, so no LUN moves. If it takes longer than DEAD_MS to write its first heartbeat, the others
+ * take over as after a crash. Main thread.
+ *
+ * Whether one of this gateway's LUNs is between two owners. Then its name is in lun.
+ */
+bool cluster_moving(char lun[SEAT_LUN_MAX + 1]);
+/*
+ * From now on the heartbeat thread changes no ownership and receives no message. Senders repeat
+ * theirs. Returns whether that is in force; may be repeated.
+ */
+bool cluster_suspend(void);
+/* A LUN that is still entered (share_leave()) gets a new epoch, which fences its late changes. */
+void cluster_save(struct record_out *out);
+/* Before cluster_start(), which then starts suspended. Ignores the record of another gateway. */
+void cluster_inherit(const struct record *rec, const struct config *cfg);
+/* Ownership may change again: all configured LUNs have had their share_get(). */
+void cluster_resume_seats(void);
+/* Messages are received again. */
+void cluster_resume_messages(void);
 
 /* Whether this daemon is a gateway. */
 bool cluster_on(void);

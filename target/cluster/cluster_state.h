@@ -67,6 +67,8 @@ extern struct cluster_state {
 	bool on, stop, hurry;
 	bool leaving; /* cluster_leave() was called */
 	bool over;    /* the heartbeat thread has ended */
+	/* Atomic: cluster_suspend(), and whether the heartbeat thread has complied. */
+	bool seats_suspended, messages_suspended, suspended;
 	const struct config *cfg;
 	const struct cluster_hooks *hooks;
 	struct gateway self;
@@ -123,7 +125,9 @@ bool seat_wanted(const struct share *s);
 /* Changes the table. Returns 0 or -errno. The heartbeat thread only. */
 int seats_run(void);
 
-/* shared_lu.c: share_offer() with the lock. */
+/* shared_lu.c. Finds or adds the record, without a reference. NULL: no memory. With the lock. */
+struct share *share_find(const uint8_t names[16], const char *lun);
+/* share_offer() with the lock. */
 void seat_offer(struct share *s, uint64_t gateway, enum offer why);
 /* How many seats this gateway has. With the lock. */
 unsigned seats_count(void);

@@ -261,8 +261,14 @@ static int round_run(void)
 
 int heartbeat_round(void)
 {
-	int err = client_watch();
+	const bool unwatched = __atomic_load_n(&cluster_state.messages_suspended, __ATOMIC_ACQUIRE);
+	const bool frozen = __atomic_load_n(&cluster_state.seats_suspended, __ATOMIC_ACQUIRE);
+	int err = unwatched ? 0 : client_watch();
 
+	/* Ceph would make each message wait for the watch of a program that is gone. */
+	if (unwatched)
+		client_unwatch();
+	__atomic_store_n(&cluster_state.suspended, unwatched && frozen, __ATOMIC_RELEASE);
 	/*
 	 * The object for messages was removed before it was watched. The next round tries again.
 	 * Hosts and disks do not need it, so the heartbeat must go on.
@@ -270,6 +276,8 @@ int heartbeat_round(void)
 	if (err == -ENOENT)
 		err = 0;
 	err = err ? err : round_run();
+	if (frozen)
+		return err;
 	err = err ? err : seats_run();
 	err = err ? err : announce_run();
 	return err ? err : votes_run();

@@ -27,25 +27,32 @@ static void config_keep(struct share *s, const struct config_lun *l)
 	s->config = l ? config_section_copy(config_lun_schema(), l) : NULL;
 }
 
+struct share *share_find(const uint8_t names[16], const char *lun)
+{
+	struct share *s;
+
+	for (s = cluster_state.shares; s; s = s->next)
+		if (!memcmp(s->names, names, 16))
+			return s;
+	s = calloc(1, sizeof(*s));
+	if (!s)
+		return NULL;
+	memcpy(s->names, names, 16);
+	snprintf(s->lun, sizeof(s->lun), "%s", lun);
+	s->is = SEAT_FREE;
+	s->next = cluster_state.shares;
+	cluster_state.shares = s;
+	if (cluster_state.on)
+		heartbeat_hurry();
+	return s;
+}
+
 struct share *share_get(const uint8_t names[16], const char *lun, const uint8_t *uuid)
 {
 	struct share *s;
 
 	pthread_mutex_lock(&cluster_state.lock);
-	for (s = cluster_state.shares; s; s = s->next)
-		if (!memcmp(s->names, names, 16))
-			break;
-	if (!s) {
-		s = calloc(1, sizeof(*s));
-		if (s) {
-			memcpy(s->names, names, 16);
-			snprintf(s->lun, sizeof(s->lun), "%s", lun);
-			s->is = SEAT_FREE;
-			s->next = cluster_state.shares;
-			cluster_state.shares = s;
-			heartbeat_hurry();
-		}
-	}
+	s = share_find(names, lun);
 	if (s) {
 		if (!s->refs++) /* it was offline here, as for an intended change of its keys */
 			compare_anew(s);

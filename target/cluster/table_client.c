@@ -60,8 +60,7 @@ int client_connect(const struct config *cfg, uint64_t id, char *why, size_t size
 	return r;
 }
 
-/* No callback of the watch runs afterwards. */
-static void unwatch(void)
+void client_unwatch(void)
 {
 	struct connection *k = connection_get();
 
@@ -76,7 +75,7 @@ static void unwatch(void)
 void client_close(void)
 {
 	if (client.watching) {
-		unwatch();
+		client_unwatch();
 		box_remove(client.box);
 	}
 	connection_close();
@@ -117,12 +116,12 @@ int client_watch(void)
 
 	/* A message that is not answered by then is lost, and its sender repeats it. */
 	if (connection_waits()) {
-		unwatch();
+		client_unwatch();
 		connection_switch();
 	}
 	if (client.watching && !__atomic_load_n(&client.broken, __ATOMIC_ACQUIRE))
 		return 0;
-	unwatch();
+	client_unwatch();
 	__atomic_store_n(&client.broken, false, __ATOMIC_RELEASE);
 	op = c->rados_create_write_op();
 	c->rados_write_op_create(op, LIBRADOS_CREATE_IDEMPOTENT, NULL);

@@ -36,6 +36,8 @@ void client_box_remove(const char *gateway, uint64_t id);
  * Returns 0 or -errno. The heartbeat thread only.
  */
 int client_watch(void);
+/* No callback of the watch runs afterwards. */
+void client_unwatch(void);
 /*
  * Whether a monitor answers within some seconds, and does not say that another gateway has fenced
  * this one.

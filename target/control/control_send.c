@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <poll.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -29,12 +30,14 @@ struct send {
 	struct snapshot_set *set;
 	char lun[LU_NAME_MAX + 1], name[SNAPSHOT_NAME_MAX + 1], base[STREAM_NAME_MAX + 1];
 	bool dry_run;
-	int lost; /* -errno: why the connection has failed */
+	atomic_bool interrupted; /* by an upgrade */
+	int lost;		 /* -errno: why the connection has failed */
 	struct stream_writer writer;
 };
 
 static struct send *sends[SENDS_MAX];
 static pthread_mutex_t sends_lock = PTHREAD_MUTEX_INITIALIZER;
+static atomic_bool refusing;
 
 /* ---- the connection -------------------------------------------------------------------------- */
 
@@ -91,6 +94,8 @@ static int put_range(void *arg, uint64_t off, const void *data, uint64_t len)
 	struct send *s = arg;
 	struct pollfd p = { .fd = s->fd };
 
+	if (s->interrupted)
+		return -ECANCELED;
 	/* Zeroes are not sent at once, so no failed write would show that the client is gone. */
 	if (!data && poll(&p, 1, 0) > 0)
 		s->lost = -EPIPE;
@@ -123,6 +128,9 @@ static json_t *answer(const struct send *s, const struct snapshot_reader *r,
 {
 	json_t *o;
 
+	if (err && s->interrupted)
+		return control_error("failed", "run the command again",
+				     "cancelled by an upgrade of the daemon");
 	if (err == -ESTALE)
 		return control_error(
 			"refused", NULL,
@@ -162,7 +170,10 @@ static void send_stream(struct send *s, struct snapshot_reader *r)
 	if (err)
 		log_warn("event=snapshot_send lun=%s snapshot=%s bytes=%" PRIu64 " msg=\"%s: %s\"",
 			 LOG_Q(s->lun), s->name, s->writer.bytes,
-			 s->lost ? "the connection has ended" : "cannot read it", strerror(-err));
+			 s->interrupted ? "the daemon is being upgraded"
+			 : s->lost	? "the connection has ended"
+					: "cannot read it",
+			 strerror(-err));
 	else
 		log_info("event=snapshot_send lun=%s snapshot=%s since=%s bytes=%" PRIu64,
 			 LOG_Q(s->lun), s->name, *h.from ? r->base.name : "-", s->writer.bytes);
@@ -260,6 +271,9 @@ json_t *control_snapshot_send(struct control_request *rq)
 			SNAPSHOT_NAME_MAX);
 	if (!rq->lu->snapshots)
 		return control_error("not_found", NULL, "LUN %s has no snapshots", rq->lu->id.name);
+	if (refusing)
+		return control_error("refused", "try again in a moment",
+				     "the daemon is being upgraded");
 	s = malloc(sizeof(*s));
 	if (!s)
 		return control_answer(NULL);
@@ -291,6 +305,20 @@ void control_sends_cancel(void)
 	for (unsigned i = 0; i < SENDS_MAX; i++)
 		if (sends[i])
 			shutdown(sends[i]->fd, SHUT_RDWR);
+	pthread_mutex_unlock(&sends_lock);
+}
+
+void control_sends_refuse(bool refuse)
+{
+	refusing = refuse;
+}
+
+void control_sends_interrupt(void)
+{
+	pthread_mutex_lock(&sends_lock);
+	for (unsigned i = 0; i < SENDS_MAX; i++)
+		if (sends[i])
+			sends[i]->interrupted = true;
 	pthread_mutex_unlock(&sends_lock);
 }
 

@@ -16,6 +16,12 @@
 json_t *control_snapshot_send(struct control_request *rq);
 /* Shuts their connections down, which ends the sends. Does not wait. Any thread. */
 void control_sends_cancel(void);
+/*
+ * For an upgrade. While `refuse` is set no send begins; control_sends_interrupt() ends the running
+ * ones with an error for their clients. Neither waits. Any thread.
+ */
+void control_sends_refuse(bool refuse);
+void control_sends_interrupt(void);
 /* How many threads still send. Any thread. */
 unsigned control_sends_running(void);
 

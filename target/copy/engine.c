@@ -505,11 +505,21 @@ static void finish(struct copy_engine *e)
 	side_close(&e->dst);
 }
 
+static uint64_t limit_ns; /* atomic: copy_engines_limit() */
+
+void copy_engines_limit(uint64_t deadline_ns)
+{
+	__atomic_store_n(&limit_ns, deadline_ns, __ATOMIC_RELAXED);
+}
+
 /* Does all that is possible now. Returns after how many ns to look again; 0: the copy is over. */
 static uint64_t step(struct copy_engine *e)
 {
+	const uint64_t limit = __atomic_load_n(&limit_ns, __ATOMIC_RELAXED);
 	uint64_t ns = POLL_MS * MS;
 
+	if (limit && (!e->deadline_ns || limit < e->deadline_ns))
+		e->deadline_ns = limit;
 	if (!e->prepared) {
 		if (!side_ready(&e->src) || !side_ready(&e->dst))
 			return RETRY_MS * MS;

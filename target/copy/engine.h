@@ -89,4 +89,10 @@ void copy_engine_start(struct copy_engine *e, const char *host);
  */
 bool copy_engine_abort(struct copy_engine *e, bool abandon);
 
+/*
+ * From this reactor_now() on all copies end short, as at their own deadline; 0: they do not. Any
+ * thread.
+ */
+void copy_engines_limit(uint64_t deadline_ns);
+
 #endif

@@ -19,6 +19,9 @@ struct result_key {
 	const void *session; /* no part of the key; compared, never followed */
 };
 
+struct lun_map;
+struct record_entry;
+struct record_out;
 struct result_slot;
 
 /*
@@ -36,5 +39,18 @@ bool result_find(const struct result_key *key, struct copy_result *r);
 /* These two leave running commands alone. */
 void result_forget(const struct result_key *key);
 void results_forget_session(const void *session);
+
+/* ---- upgrades: a session is known by its TSIH meanwhile -------------------------------------- */
+
+/* Writes an entry "copy_result" for each ended command of a session, which has that map. */
+void results_save(struct record_out *out, const void *session, uint16_t tsih,
+		  const struct lun_map *map);
+/* Keeps the result of an entry for the LU with this number, which has the entry's "uuid". */
+void result_restore(unsigned lu, struct record_entry *e);
+/*
+ * Gives a restored session its results, and returns whether it has any. Afterwards
+ * results_forget_session(NULL) drops those of the sessions that were not restored.
+ */
+bool results_adopt(const void *session, uint16_t tsih);
 
 #endif

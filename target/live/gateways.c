@@ -141,7 +141,38 @@ void gateways_ready(void)
 	if (!cluster_on())
 		return;
 	__atomic_store_n(&ready, true, __ATOMIC_RELEASE);
+	cluster_resume_seats();
 	groups_changed();
+}
+
+static void drain_here(void *arg)
+{
+	bool *busy = arg;
+
+	for (unsigned i = 0; i < served()->nlus; i++) {
+		struct lu *lu = served()->lus[i];
+
+		if (lu->home != reactor_self())
+			continue;
+		/* Between commands, so that each acknowledges the unit attentions it reports. */
+		if (proxy_sessions_busy(lu))
+			*busy = true;
+		else
+			proxy_sessions_end(lu);
+	}
+}
+
+void gateways_drain(unsigned ms)
+{
+	enum { LOOK_US = 1000 };
+	const uint64_t until = reactor_now_ms() + ms;
+
+	if (!cluster_on())
+		return;
+	for (bool busy = true; busy && reactor_now_ms() < until; usleep(busy ? LOOK_US : 0)) {
+		busy = false;
+		rcall_each(drain_here, &busy);
+	}
 }
 
 void gateways_leave(void)

@@ -15,6 +15,12 @@ void gateways_ready(void);
  */
 void gateways_leave(void);
 /*
+ * For an upgrade, after the sessions are held: waits up to ms for the commands that other gateways
+ * have forwarded, and ends the proxy sessions. Their unit attentions go to the tables of the LUs.
+ * Later commands are refused, and sent again. Main thread, with apply_lock().
+ */
+void gateways_drain(unsigned ms);
+/*
  * Nothing of the others reaches reactors any more; the seats stay. Main thread, before the reactors
  * are stopped. cluster_stop() follows when all LUNs are closed.
  */

@@ -164,6 +164,17 @@ void host_entry_demote(struct host_entry *e)
 		cds_list_move(&e->idle, &e->host->idle);
 }
 
+void host_table_each(struct host_table *t, void (*fn)(struct host_entry *e, void *arg), void *arg)
+{
+	struct host_entry *e;
+
+	pthread_mutex_lock(&t->lock);
+	for (unsigned i = 0; t->count && i < HOST_TABLE_BUCKETS; i++)
+		cds_hlist_for_each_entry_2(e, &t->buckets[i], chain)
+			fn(e, arg);
+	pthread_mutex_unlock(&t->lock);
+}
+
 void host_table_remove_if(struct host_table *t,
 			  bool (*test)(const struct host_entry *e, const void *arg),
 			  const void *arg)

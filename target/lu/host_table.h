@@ -62,7 +62,8 @@ void host_entry_put(struct host_table *t, struct host_entry *e);
 /* Makes e, if it has no reference, the next one of its host to be evicted. */
 void host_entry_demote(struct host_entry *e);
 
-/* These two: any thread, without a lock. */
+/* These three: any thread, without a lock. fn must not remove an entry. */
+void host_table_each(struct host_table *t, void (*fn)(struct host_entry *e, void *arg), void *arg);
 void host_table_remove_if(struct host_table *t,
 			  bool (*test)(const struct host_entry *e, const void *arg),
 			  const void *arg);

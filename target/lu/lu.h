@@ -256,6 +256,9 @@ struct lu {
 	struct order_domain order;
 	bool closing;	   /* atomic: closing_begin() was called */
 	unsigned quiesces; /* atomic: how many hold its commands (quiesce.h) */
+	/* Upgrades (manage/handover.h). */
+	bool continued;	  /* the previous program served it under this name, with this disk */
+	bool handed_over; /* lus_save() has found it open and at rest */
 
 	struct lu_view *views;	  /* reactor_count() of them */
 	struct ua_table *uas;	  /* ua.h */

@@ -7,7 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backends/handover.h"
+#include "scsi/wire.h"
 #include "target/base/mutate.h"
+#include "target/base/record.h"
 #include "target/lu/host_table.h"
 #include "target/lu/lu.h"
 
@@ -145,19 +148,16 @@ static bool lu_tokens_make(struct lu *lu)
 	return lu->tokens;
 }
 
-/* Names this run in the secret, and enters t with it. False: t is still the caller's. */
-static bool enter(struct token *t, const struct lu_value *v, struct secret *secret)
+/* Enters t, which has its bytes. False: t is still the caller's. */
+static bool enter(struct token *t, const struct lu_value *v)
 {
 	struct lu *lu = t->source.lu;
+	struct secret secret;
 
+	memcpy(&secret, odx_token_secret(t->bytes), sizeof(secret));
 	if (!lu_tokens_make(lu) ||
-	    !host_table_add(&table, &t->entry, t->source.creator.initiator, secret->hash))
+	    !host_table_add(&table, &t->entry, t->source.creator.initiator, secret.hash))
 		return false;
-	if (!has_run)
-		memcpy(ours.run, secret->run, sizeof(ours.run));
-	has_run = true;
-	memcpy(secret, &ours, offsetof(struct secret, hash));
-	odx_token_encode(t->bytes, v, t->source.bytes, (const uint8_t *)secret);
 	cds_list_add_tail(&t->link, &lu->tokens->valid);
 	count(t, 1);
 	/* These may have changed while the command waited for its parameter list. */
@@ -194,7 +194,12 @@ enum copy_end token_create(struct lu *lu, const struct lu_value *v, const struct
 	t->source.bytes = list->bytes;
 
 	pthread_mutex_lock(&table.lock);
-	entered = enter(t, v, &secret);
+	if (!has_run)
+		memcpy(ours.run, secret.run, sizeof(ours.run));
+	has_run = true;
+	memcpy(&secret, &ours, offsetof(struct secret, hash));
+	odx_token_encode(t->bytes, v, t->source.bytes, (const uint8_t *)&secret);
+	entered = enter(t, v);
 	if (entered) {
 		memcpy(out, t->bytes, ODX_TOKEN_LEN);
 		host_entry_put(&table, &t->entry);
@@ -385,4 +390,104 @@ void tokens_free(struct lu *lu)
 {
 	tokens_revoke_all(lu);
 	free(lu->tokens);
+}
+
+/* ---- upgrades -------------------------------------------------------------------------------- */
+
+static const struct record_member token_members[] = {
+	RECORD_BYTES(struct token, bytes),
+	RECORD_UP_TO(struct token, lifetime_ms, ODX_LIFETIME_MAX_S * 1000ULL),
+	RECORD_NUMBER(struct token, access),
+	RECORD_NUMBER(struct token, entry.expires_ms),
+	RECORD_TEXT(struct token, source.creator.initiator),
+	RECORD_BYTES(struct token, source.creator.isid),
+	RECORD_NUMBER(struct token, source.creator.tpgt),
+	RECORD_BYTES(struct token, source.peer),
+	RECORD_NUMBER(struct token, source.readonly),
+	{ 0 },
+};
+
+enum { RANGE_LEN = 16 }; /* in the field "ranges": offset and length, big endian */
+
+static void token_save(struct host_entry *e, void *out)
+{
+	const struct token *t = caa_container_of(e, struct token, entry);
+	const struct token_source *s = &t->source;
+	uint8_t ranges[ODX_RANGES_MAX][RANGE_LEN];
+
+	if (state_of(t) != COPY_DONE)
+		return;
+	for (unsigned i = 0; i < s->nranges; i++) {
+		put_be64(ranges[i], s->ranges[i].off);
+		put_be64(ranges[i] + 8, s->ranges[i].len);
+	}
+	record_begin(out, "token");
+	record_put_bytes(out, "uuid", lu_known(s->lu)->uuid, sizeof(s->lu->id.uuid));
+	record_put_members(out, token_members, t);
+	record_put_bytes(out, "ranges", ranges, s->nranges * sizeof(ranges[0]));
+}
+
+void tokens_save(struct record_out *out)
+{
+	pthread_mutex_lock(&table.lock);
+	if (has_run) {
+		record_begin(out, "tokens");
+		record_put_bytes(out, "run", ours.run, sizeof(ours.run));
+	}
+	pthread_mutex_unlock(&table.lock);
+	host_table_each(&table, token_save, out);
+}
+
+void tokens_continue(const struct record *rec)
+{
+	struct record_entry e = { 0 };
+	size_t len = 0;
+	const uint8_t *run = record_next(rec, "tokens", &e) ? record_bytes(&e, "run", &len) : NULL;
+
+	has_run = run && len == sizeof(ours.run);
+	if (has_run)
+		memcpy(ours.run, run, len);
+}
+
+/* False: they are not whole blocks within the LU. */
+static bool ranges_get(struct token_source *s, struct record_entry *e, const struct lu_value *v)
+{
+	const uint64_t size = lu_blocks(v) * v->block_size;
+	size_t len;
+	const uint8_t *p = record_bytes(e, "ranges", &len);
+
+	if (!v->block_size || len % RANGE_LEN || len / RANGE_LEN > ODX_RANGES_MAX)
+		return false;
+	for (; len; len -= RANGE_LEN, p += RANGE_LEN) {
+		const struct copy_range r = { get_be64(p), get_be64(p + 8) };
+
+		if (!r.len || r.off > size || r.len > size - r.off ||
+		    (r.off | r.len) % v->block_size)
+			return false;
+		s->ranges[s->nranges++] = r;
+		s->bytes += r.len;
+	}
+	return true;
+}
+
+void token_restore(struct lu *lu, struct record_entry *e)
+{
+	const struct lu_value *v = &lu->value->v;
+	const bool unchanged = lu->continued && !v->not_ready && backend_is_inherited(lu->be);
+	struct token *t = unchanged ? calloc(1, sizeof(*t)) : NULL;
+
+	if (!t)
+		return;
+	record_get_members(e, token_members, t);
+	t->state = COPY_DONE;
+	t->epoch = v->epoch;
+	t->entry.lu = lu->number;
+	t->source.lu = lu;
+	pthread_mutex_lock(&table.lock);
+	if (ranges_get(&t->source, e, v) && !e->bad &&
+	    !(t->access & ~lu_access(v, &t->source.creator)) && enter(t, v))
+		host_entry_put(&table, &t->entry);
+	else
+		free(t);
+	pthread_mutex_unlock(&table.lock);
 }

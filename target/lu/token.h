@@ -6,7 +6,8 @@
  * being ready here (offline, rollback, another gateway, removal). A reader therefore checks
  * token_state() after each read.
  *
- * Tokens are in memory only. All functions: any reactor, unless a comment says otherwise.
+ * Tokens are in memory only, and in the record of an upgrade. All functions: any reactor, unless a
+ * comment says otherwise.
  */
 #ifndef TARGET_LU_TOKEN_H
 #define TARGET_LU_TOKEN_H
@@ -17,6 +18,9 @@
 
 struct lu;
 struct lu_fx;
+struct record;
+struct record_entry;
+struct record_out;
 
 /* What never changes in a token. */
 struct token_source {
@@ -75,5 +79,17 @@ void tokens_review(struct lu *lu, bool (*lost)(const struct token_source *s));
 /* After lu->closing was set, this also covers tokens that are created later. Any thread. */
 void tokens_revoke_all(struct lu *lu);
 void tokens_free(struct lu *lu); /* for lu_free() */
+
+/* ---- upgrades -------------------------------------------------------------------------------- */
+
+/* Writes an entry "token" for each valid one. No write may begin any more. Any thread. */
+void tokens_save(struct record_out *out);
+/* Makes the previous program's tokens count as ours, valid or not. Before any is created. */
+void tokens_continue(const struct record *rec);
+/*
+ * Makes the token of an entry valid again, unless the LU's store was closed meanwhile or its
+ * creator has lost access. lu has the entry's "uuid", and has served no write yet. At its home.
+ */
+void token_restore(struct lu *lu, struct record_entry *e);
 
 #endif

@@ -256,6 +256,7 @@ unsigned lus_save(struct record_out *out)
 	for (unsigned i = 0; i < served()->nlus; i++) {
 		lu_save(out, served()->lus[i], &all[i]);
 		unfinished += !all[i].at_rest;
+		served()->lus[i]->handed_over = all[i].h.was == LU_WAS_OPEN;
 	}
 	host_rates_save(out);
 	free(all);

@@ -65,6 +65,7 @@ void opening_inherit(struct opening *o, struct lu_handover *h)
 		await(&awaited[false]);
 	if (h->awaited && o->lu->id.witness)
 		await(&awaited[true]);
+	o->lu->continued = h->same_lu;
 	if (h->same_lu) {
 		value_inherit(o->lu, h, was_open);
 		rate_assume(&o->lu->rate, &h->debt);

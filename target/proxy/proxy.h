@@ -21,6 +21,9 @@
 
 #include "target/lu/lu.h"
 
+struct record;
+struct record_out;
+
 /* ---- on a standby ---------------------------------------------------------------------------- */
 
 extern const struct lu_proxy proxy_client_ops;
@@ -35,6 +38,13 @@ bool proxy_client_busy(struct lu *lu);
  */
 void proxy_client_end(struct lu *lu);
 
+/*
+ * An upgrade keeps the gateway's id, so its messages must not begin at 1 again. Main thread, while
+ * no command is forwarded.
+ */
+void proxy_client_save(struct record_out *out);
+void proxy_client_inherit(const struct record *rec);
+
 /* ---- on the owner ---------------------------------------------------------------------------- */
 
 /*
@@ -42,6 +52,8 @@ void proxy_client_end(struct lu *lu);
  * the n LUs, it is refused. Any thread, while the LUs cannot be freed; does not block.
  */
 void proxy_receive(const struct message_in *m, struct lu *const *lus, unsigned n);
+/* Whether a forwarded command is being executed. On the LU's home reactor. */
+bool proxy_sessions_busy(const struct lu *lu);
 /* The LU is closed: ends its proxy sessions. On its home reactor. */
 void proxy_sessions_end(struct lu *lu);
 /* Frees what this folder keeps for the LU, when no reactor uses it any more. */

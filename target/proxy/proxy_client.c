@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "target/base/record.h"
 #include "target/cluster/cluster.h"
 #include "target/cluster/message.h"
 #include "target/proxy/proxy.h"
@@ -332,6 +333,22 @@ void proxy_client_bye(struct lu *lu, const struct nexus *n, uint64_t proxy_id, b
 	memcpy(q.uuid, lu_known(lu)->uuid, sizeof(q.uuid));
 	if (request_send(&owner, p, &q))
 		free(p);
+}
+
+/* ---- upgrades -------------------------------------------------------------------------------- */
+
+void proxy_client_save(struct record_out *out)
+{
+	record_begin(out, "proxy");
+	record_put_u64(out, "number", __atomic_load_n(&numbers, __ATOMIC_RELAXED));
+}
+
+void proxy_client_inherit(const struct record *rec)
+{
+	struct record_entry e = { 0 };
+
+	if (record_next(rec, "proxy", &e))
+		numbers = record_u64(&e, "number", INT64_MAX);
 }
 
 const struct lu_proxy proxy_client_ops = {

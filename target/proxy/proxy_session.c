@@ -391,6 +391,11 @@ void proxy_sessions_receive(struct lu *lu, const struct message_in *l,
 	reactor_send(lu->home, &c->msg);
 }
 
+bool proxy_sessions_busy(const struct lu *lu)
+{
+	return lu->proxy_sessions && !cds_list_empty(&lu->proxy_sessions->cmds);
+}
+
 void proxy_sessions_end(struct lu *lu)
 {
 	struct proxy_session *g, *tmp;

@@ -6,6 +6,9 @@
  * file system must not delay opening the LU. The file is a record (record.c) whose text is a
  * fingerprint of the store; with chain 0 it only says why the chain is broken. It is removed
  * durably before the LU serves a write, so after a crash there is none.
+ *
+ * An upgrade passes them on in memory, without a flush. They stay valid if the store was never
+ * closed.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -14,6 +17,7 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
+#include "backends/handover.h"
 #include "target/base/mutate.h"
 #include "target/log/log.h"
 #include "target/loop/rcall.h"
@@ -143,17 +147,10 @@ static void set_unsaved(struct snapshot_set *s, bool unsaved)
 }
 
 /* Takes over map, which is NULL if it could not be read. */
-static void resume(struct snapshot_set *s, const struct record *r, struct change_map *map)
+static void track(struct snapshot_set *s, const struct record *r, struct change_map *map)
 {
 	struct chain *c = chain_of(s);
-	/* That of a device also differs after a reboot. */
-	const bool comparable = r->text[0] == 'f' && s->fingerprint[0] == 'f';
 
-	if (map && (!r->text[0] || strcmp(r->text, s->fingerprint) != 0)) {
-		chain_break(s, comparable ? BREAK_OUTSIDE : BREAK_UNKNOWN);
-		change_map_free(map);
-		return;
-	}
 	c->tracker = map ? tracker_new(s->lu) : NULL;
 	if (!c->tracker) {
 		chain_break(s, BREAK_MAP_LOST);
@@ -168,7 +165,73 @@ static void resume(struct snapshot_set *s, const struct record *r, struct change
 	tracker_switch(c->tracker, map);
 }
 
-void chain_open(struct snapshot_set *s)
+/* As track(), if the store has not changed since it was closed. */
+static void resume(struct snapshot_set *s, const struct record *r, struct change_map *map)
+{
+	/* That of a device also differs after a reboot. */
+	const bool comparable = r->text[0] == 'f' && s->fingerprint[0] == 'f';
+
+	if (map && (!r->text[0] || strcmp(r->text, s->fingerprint) != 0)) {
+		chain_break(s, comparable ? BREAK_OUTSIDE : BREAK_UNKNOWN);
+		change_map_free(map);
+		return;
+	}
+	track(s, r, map);
+}
+
+/* The chains of the previous program that no set has taken yet. */
+static struct inherited {
+	struct inherited *next;
+	struct chain_state state;
+} *inherited;
+static pthread_mutex_t inherited_lock = PTHREAD_MUTEX_INITIALIZER;
+
+void chain_inherit(const struct chain_state *state)
+{
+	struct inherited *i = state->began < BREAKS ? malloc(sizeof(*i)) : NULL;
+
+	if (!i) {
+		free(state->map);
+		return;
+	}
+	*i = (struct inherited){ .next = inherited, .state = *state };
+	inherited = i;
+}
+
+static struct inherited *inherited_take(const uint8_t uuid[16])
+{
+	struct inherited **at = &inherited, *i;
+
+	pthread_mutex_lock(&inherited_lock);
+	while (*at && memcmp((*at)->state.uuid, uuid, sizeof((*at)->state.uuid)) != 0)
+		at = &(*at)->next;
+	i = *at;
+	if (i)
+		*at = i->next;
+	pthread_mutex_unlock(&inherited_lock);
+	return i;
+}
+
+static void resume_inherited(struct snapshot_set *s, const struct chain_state *state)
+{
+	const struct record r = {
+		.chain = state->id, .began = state->began, .seq = state->seq, .from = state->from
+	};
+	struct change_map *map = NULL;
+
+	set_unsaved(s, true);
+	if (!state->id) {
+		chain_of(s)->began = r.began;
+	} else if (!s->lu->continued || !backend_is_inherited(s->lu->be)) {
+		chain_break(s, BREAK_UNKNOWN);
+	} else {
+		(void)change_map_decode(state->map, state->map_len, &map);
+		track(s, &r, map);
+		chain_of(s)->failed_flushes = state->failed_flushes;
+	}
+}
+
+static void resume_stored(struct snapshot_set *s)
 {
 	struct change_map *map = NULL;
 	struct record r = { 0 };
@@ -189,6 +252,20 @@ void chain_open(struct snapshot_set *s)
 		chain_of(s)->began = r.began;
 	else
 		resume(s, &r, map);
+}
+
+void chain_open(struct snapshot_set *s)
+{
+	struct inherited *i = inherited_take(s->uuid);
+
+	/* A stored one is newer: the LUN was rolled back, or served by another daemon. */
+	if (i && !chain_is_stored(s))
+		resume_inherited(s, &i->state);
+	else
+		resume_stored(s);
+	if (i)
+		free(i->state.map);
+	free(i);
 }
 
 struct flush_count {
@@ -226,6 +303,13 @@ static void end_tracker(struct tracker *t)
 static void put_temporary(void *t)
 {
 	temporary_put(t);
+}
+
+/* Closing its file may hang, and the caller must not wait for that. */
+static void temporary_put_later(struct temporary *t)
+{
+	if (t && snapshot_spawn(put_temporary, t))
+		temporary_put(t);
 }
 
 static void store_at_close(struct snapshot_set *s, bool flushed)
@@ -268,9 +352,26 @@ void chain_close(struct snapshot_set *s, bool flushed)
 	t = c->temporary;
 	c->temporary = NULL;
 	pthread_mutex_unlock(&c->lock);
-	/* Closing its file may hang, and the LU must not wait for that. */
-	if (t && snapshot_spawn(put_temporary, t))
-		temporary_put(t);
+	temporary_put_later(t);
+}
+
+bool chain_export(struct snapshot_set *s, struct chain_state *out)
+{
+	struct chain *c = chain_of(s);
+
+	sleep_lock(&c->lock);
+	if (c->id)
+		check_flushes(s);
+	*out = (struct chain_state){ .id = c->id,
+				     .seq = c->seq,
+				     .from = c->from,
+				     .failed_flushes = c->failed_flushes,
+				     .began = c->began };
+	memcpy(out->uuid, s->uuid, sizeof(out->uuid));
+	if (c->id)
+		out->map = change_map_encode(c->live, &out->map_len);
+	pthread_mutex_unlock(&c->lock);
+	return out->id || out->began != BREAK_CRASH;
 }
 
 static void chain_stop(struct snapshot_set *s)
@@ -420,4 +521,16 @@ bool chain_end_temporary(struct snapshot_set *s, uint64_t id)
 		return false;
 	temporary_put(t);
 	return true;
+}
+
+void chain_drop_temporary(struct snapshot_set *s)
+{
+	struct chain *c = chain_of(s);
+	struct temporary *t;
+
+	sleep_lock(&c->lock);
+	t = c->temporary;
+	c->temporary = NULL;
+	pthread_mutex_unlock(&c->lock);
+	temporary_put_later(t);
 }

@@ -40,8 +40,10 @@ static uint64_t now_us(void)
 
 static int cancelled(struct snapshot_error *e)
 {
-	return snapshot_fail(e, -ECANCELED, "failed", NULL,
-			     "cancelled, because the LUN is being closed or the daemon stops");
+	return snapshot_fail(
+		e, -ECANCELED, "failed", NULL,
+		"cancelled, because the LUN is being closed, or the daemon stops or is "
+		"upgraded");
 }
 
 /* Shows the snapshot in the list of its set, or ends that. */

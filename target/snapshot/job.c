@@ -14,7 +14,7 @@ static CDS_LIST_HEAD(running);
 static CDS_LIST_HEAD(ended); /* oldest first */
 static unsigned nrunning, nended;
 static uint64_t last_id;
-static bool stopping;
+static bool stopping, upgrading;
 
 /* ---- progress -------------------------------------------------------------------------------- */
 
@@ -179,6 +179,9 @@ static int admit(struct snapshot_job *j, struct snapshot_error *e)
 {
 	if (stopping)
 		return snapshot_fail(e, -ESHUTDOWN, "refused", NULL, "the daemon is stopping");
+	if (upgrading)
+		return snapshot_fail(e, -EAGAIN, "refused", "try again in a moment",
+				     "the daemon is being upgraded");
 	if (nrunning >= SNAPSHOT_JOBS_MAX)
 		return snapshot_fail(e, -EAGAIN, "refused", "wait until one has ended",
 				     "%d snapshot jobs are running, which is the limit",
@@ -257,6 +260,18 @@ static int run(struct snapshot_job *j, struct snapshot_error *e)
 	return err;
 }
 
+/* With the lock. Returns the job that gives way, or NULL. */
+static struct snapshot_job *remember(struct snapshot_job *j)
+{
+	cds_list_add_tail(&j->link, &ended);
+	if (++nended <= SNAPSHOT_JOBS_MAX)
+		return NULL;
+	j = cds_list_first_entry(&ended, struct snapshot_job, link);
+	cds_list_del(&j->link);
+	nended--;
+	return j;
+}
+
 /* e: NULL if it has succeeded. out: gets its result; without it the job is remembered. */
 static void job_end(struct snapshot_job *j, const struct snapshot_error *e,
 		    struct snapshot_progress *out)
@@ -269,18 +284,16 @@ static void job_end(struct snapshot_job *j, const struct snapshot_error *e,
 	j->progress.stage = e ? SNAPSHOT_FAILED : SNAPSHOT_DONE;
 	if (e)
 		j->progress.error = *e;
+	if (e && j->cancel && upgrading)
+		snapshot_fail(&j->progress.error, 0, "failed", NULL,
+			      "cancelled by an upgrade of the daemon: run the command again");
 	cds_list_del(&j->link);
 	nrunning--;
 	if (out) {
 		*out = j->progress;
 		forget = j;
 	} else {
-		cds_list_add_tail(&j->link, &ended);
-		if (++nended > SNAPSHOT_JOBS_MAX) {
-			forget = cds_list_first_entry(&ended, struct snapshot_job, link);
-			cds_list_del(&forget->link);
-			nended--;
-		}
+		forget = remember(j);
 	}
 	pthread_mutex_unlock(&lock);
 	free(forget);
@@ -339,13 +352,55 @@ void snapshot_jobs_cancel(const struct snapshot_set *s)
 	pthread_mutex_unlock(&lock);
 }
 
-void snapshot_stop(void)
+void snapshot_jobs_cancel_all(void)
 {
 	struct snapshot_job *j;
 
 	pthread_mutex_lock(&lock);
-	stopping = true;
 	cds_list_for_each_entry(j, &running, link)
 		j->cancel = true;
 	pthread_mutex_unlock(&lock);
+}
+
+void snapshot_stop(void)
+{
+	pthread_mutex_lock(&lock);
+	stopping = true;
+	pthread_mutex_unlock(&lock);
+	snapshot_jobs_cancel_all();
+}
+
+/* ---- upgrades -------------------------------------------------------------------------------- */
+
+void snapshot_jobs_refuse(bool refuse)
+{
+	pthread_mutex_lock(&lock);
+	upgrading = refuse;
+	pthread_mutex_unlock(&lock);
+}
+
+void snapshot_jobs_each(bool active, void (*fn)(const struct snapshot_job *j, void *arg), void *arg)
+{
+	struct cds_list_head *list = active ? &running : &ended;
+	const struct snapshot_job *j;
+
+	pthread_mutex_lock(&lock);
+	cds_list_for_each_entry(j, list, link)
+		fn(j, arg);
+	pthread_mutex_unlock(&lock);
+}
+
+void snapshot_job_inherit(uint64_t id, const struct snapshot_progress *progress)
+{
+	struct snapshot_job *j = calloc(1, sizeof(*j));
+
+	if (!j)
+		return;
+	j->id = id;
+	j->progress = *progress;
+	pthread_mutex_lock(&lock);
+	last_id = id > last_id ? id : last_id;
+	j = remember(j);
+	pthread_mutex_unlock(&lock);
+	free(j);
 }

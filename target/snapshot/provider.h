@@ -7,6 +7,7 @@
  *	job.c		admission and progress of jobs
  *	create.c	the steps of creating a snapshot of one or several LUNs
  *	group.c		the commit point of several LUNs
+ *	handover.c	what an upgrade of the daemon keeps (handover.h)
  *	local.c		the providers `copy` and `command` (local.h)
  *	rbd_provider.c	the provider `rbd` (rbd_provider.h)
  *
@@ -185,6 +186,14 @@ int snapshot_job_run(const struct snapshot_request *rq, struct snapshot_progress
 
 /* Sets `cancel` of the jobs that use s. Does not block. */
 void snapshot_jobs_cancel(const struct snapshot_set *s);
+/* While `refuse` is set, no job starts. These four do not block. */
+void snapshot_jobs_refuse(bool refuse);
+void snapshot_jobs_cancel_all(void);
+/* Calls fn, which must not block, for each job that runs; or for each remembered one. */
+void snapshot_jobs_each(bool active, void (*fn)(const struct snapshot_job *j, void *arg),
+			void *arg);
+/* Remembers a job that has ended in the previous program. */
+void snapshot_job_inherit(uint64_t id, const struct snapshot_progress *progress);
 /* Logs that a job has failed, and counts that if an administrator may not notice it otherwise. */
 void snapshot_job_report(struct snapshot_job *j, const struct snapshot_error *e);
 void snapshot_job_instant(struct snapshot_job *j, int64_t time, uint64_t pause_us);
@@ -274,6 +283,30 @@ struct snapshot_provider {
 
 extern const struct snapshot_provider snapshot_local_provider;
 extern const struct snapshot_provider snapshot_rbd_provider;
+
+/* ---- the local provider in an upgrade (chain.c) ---------------------------------------------- */
+
+/* The members of struct chain (local.h) that the next program needs. */
+struct chain_state {
+	uint8_t uuid[16]; /* of the LU */
+	uint64_t id, seq, from, failed_flushes;
+	unsigned began;
+	uint8_t *map; /* change_map_encode(), from malloc(); NULL if id is 0 */
+	size_t map_len;
+};
+
+/* Ends the set's temporary snapshot, if it has one. Does not block. */
+void chain_drop_temporary(struct snapshot_set *s);
+/*
+ * Fills in *out, whose map the caller frees. False: there is nothing to keep. No job may run, and
+ * no write may begin any more. Waits for the reactors.
+ */
+bool chain_export(struct snapshot_set *s, struct chain_state *out);
+/*
+ * Keeps it for the first set with that UUID that is opened, and takes over its map. Before any is
+ * opened.
+ */
+void chain_inherit(const struct chain_state *state);
 
 /* ---- rollback and clone with the local provider ---------------------------------------------- */
 

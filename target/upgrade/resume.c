@@ -16,6 +16,7 @@
 #include "target/manage/handover.h"
 #include "target/net/handover.h"
 #include "target/upgrade/counters.h"
+#include "target/upgrade/jobs.h"
 #include "target/upgrade/program.h"
 
 enum { OPEN_MS = 5000 };
@@ -68,8 +69,12 @@ static void restore_sessions(bool lane_only)
 	lus_wait_restored(lane_only, OPEN_MS);
 	if (!apply_lock())
 		return;
+	if (!lane_only)
+		jobs_restore(inherit_record());
 	sessions_restore(inherit_record(), lane_only);
 	renew_sessions(NULL);
+	if (!lane_only)
+		jobs_restored(inherit_record());
 	restored += sessions_resume();
 	apply_unlock();
 }

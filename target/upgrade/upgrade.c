@@ -31,6 +31,7 @@
 #include "target/state/presence.h"
 #include "target/upgrade/check.h"
 #include "target/upgrade/counters.h"
+#include "target/upgrade/jobs.h"
 #include "target/upgrade/program.h"
 #include "target/upgrade/resume.h"
 #include "target/web/server.h"
@@ -182,6 +183,13 @@ static json_t *check_lus(void)
 	return lus_check(why, sizeof(why)) ? NULL : failure("needs_restart", RESTART, why);
 }
 
+static json_t *check_jobs(void)
+{
+	char why[512];
+
+	return jobs_check(why, sizeof(why)) ? NULL : failure("refused", OLD_SERVES, why);
+}
+
 static void *check_main(void *arg)
 {
 	struct config *running = arg;
@@ -198,6 +206,7 @@ static void *check_main(void *arg)
 	a = a ?: try_program(&c);
 	a = a ?: judge_edits();
 	a = a ?: check_lus();
+	a = a ?: check_jobs();
 	config_free(running);
 	if (stopping) {
 		json_decref(a);
@@ -275,14 +284,19 @@ static json_t *freeze_config(void)
 
 static json_t *settle(void)
 {
-	json_t *a = freeze_config();
+	char why[512];
+	json_t *a = jobs_settle(why, sizeof(why)) ? freeze_config()
+						  : failure("refused", OLD_SERVES, why);
 
+	if (!a) {
+		jobs_limit_copies(SETTLE_MS);
+		sessions_settle(SETTLE_MS);
+		a = withdrawn();
+		if (a)
+			apply_unlock();
+	}
 	if (a)
-		return a;
-	sessions_settle(SETTLE_MS);
-	a = withdrawn();
-	if (a)
-		apply_unlock();
+		jobs_resume();
 	return a;
 }
 
@@ -332,13 +346,16 @@ void upgrade_hand_over(void)
 	resume_save_config(&out, &upgrade.text);
 
 	net_give_listeners();
+	jobs_limit_copies(HOLD_MS);
 	report.held_ns = sessions_hold(HOLD_MS);
+	jobs_save_sessions(&out);
 	report.sessions = sessions_save(&out);
 	hanging += lus_save(&out);
 	counters_save(&out);
 	resume_save_report(&out, &report, upgrade.client);
 	if (!journals_wait(WORKS_MS))
 		works_wait(WORKS_MS);
+	hanging += jobs_save(&out);
 	hanging += works_pending();
 	if (hanging)
 		log_warn("event=upgrade unfinished=%u msg=\"I/O or a thread hangs, so the new "

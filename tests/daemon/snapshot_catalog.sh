@@ -325,6 +325,53 @@ sweep() {
 }
 release() { rm "$D/hold"; }
 
+refuses_jobs() { hf snapshot delete --dry-run a@base; failed_with "the daemon is being upgraded"; }
+sends() { grep -qs '^hf-send' /proc/"$daemon"/task/*/comm; }
+
+part_upgrade() {
+	local held="filters: \"fault:op=read,hang,while=$D/hold\"" other job
+	head -c 16M /dev/urandom > "$D/data/big.img"
+	configure "$held" '' '- {lun: 2, name: ram, backend: memory, size: 1M, snapshots: {reserve: 0}}
+      - {lun: 3, name: big, path: big.img, snapshots: {reserve: 0}}'
+	set_up eval 'up && snap a base && snap b base && snap big base && put 0 1 && hf snapshot create ram base && put 2 3'
+	ok "changes before and after upgrades are in one increment" eval 'upgrade && put 0 2 && upgrade && put 0 3 && snap a s1 && exact a base s1 3'
+	ok "also of a LUN in memory" eval 'hf snapshot create ram s1 && hf --json snapshot send ram@s1 --since base --dry-run "$D/none" && json ".since and .data + .zeroes == 65536"'
+	ok "nothing says that a chain broke" eval '! grep snapshot_chain_broken "$D/log"'
+
+	ok "a temporary snapshot" eval 'put 0 4 && snap a brief --temporary && first_backup a brief && put 0 5 6'
+	ok "becomes a bookmark" eval 'upgrade && listed a ".snapshots[-1].state == \"bookmark\""'
+	ok "which is a base" eval 'snap a s2 && increment a brief s2 2'
+
+	ok "a sweep" eval 'put 0 7 && sweep s3'
+	"$D/holdfast" --socket "$S" upgrade > /dev/null &
+	other=$!
+	ok "makes an upgrade wait, which refuses new jobs" soon refuses_jobs
+	release
+	ok "it completes" eval 'client_succeeds && wait "$other" && whole a s3 && exact a s2 s3 1'
+
+	request '{"cmd": "snapshot create", "luns": ["b"], "snapshot": "polled"}'
+	job=$(jq .result.job "$out")
+	ok "the result of a job is still known" eval 'upgrade && request "{\"cmd\": \"snapshot job\", \"job\": $job}" && json ".result.stage == \"done\""'
+
+	mkfifo "$D/unread"
+	exec {unread}<> "$D/unread"
+	"$D/holdfast" --socket "$S" snapshot send big@base > "$D/unread" 2> "$D/send.err" {unread}<&- &
+	other=$!
+	ok "a send and a sweep that do not end" eval 'soon sends && put 0 8 && sweep lost'
+	ok "do not prevent an upgrade" upgrade
+	ok "the job's client is told why" client_fails "cancelled by an upgrade"
+	release
+	timeout 120 cat "$D/unread" > /dev/null {unread}<&- &
+	ok "and so is the sender" eval '! wait "$other" && grep -q "the stream is incomplete" "$D/send.err"'
+	exec {unread}<&-
+	ok "the status keeps the failure" listed a '.summary.failures == 1'
+	ok "no change is lost" eval '! compgen -G "$A/lost*" && put 0 9 && snap a s4 && exact a s3 s4 2'
+
+	ok "a stop after an upgrade stores the changes" eval 'put 0 10 && upgrade && down && up && snap a s5 && exact a s4 s5 1'
+	ok "a crash after one does not" eval 'put 0 11 && upgrade && put 0 12 && crash && up && snap a s6 && full a s5 s6 "as in a crash"'
+	ok "it stops" down
+}
+
 part_changes() {
 	local held="filters: \"fault:op=read,hang,while=$D/hold\""
 	configure "$held" "reserve: 0, $HOOKS"

@@ -16,7 +16,7 @@
 . tests/gateways/figures.sh
 . tests/gateways/upgrade.sh
 
-only=${ONLY:-wire admin stalled_move upgrade fences faults}
+only=${ONLY:-wire admin stalled_move handover upgrade fences faults}
 only=${only/admin/warned story discovery rotation checked mistakes unlike stalled groups}
 only=${only/fences/cleared expired flatten}
 only=${only/faults/kills stop move all three unseen deaf quiet partly}

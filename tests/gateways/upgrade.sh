@@ -28,6 +28,26 @@ stalled_move() {
 	ok "the destination serves the disk" serves data "${to}"
 }
 
+# Lines of the gateways' logs that a handover must not cause: a LUN moves, a client is fenced, or a host logs in.
+disturbances() { cat "${D}"/log.* | grep -cE 'event=(seat_taken|seat_given|lun_taken|gateway_dead|login) '; }
+# `holdfast upgrade` of the owner and of the standby, while hosts write and fence each other over both.
+handover() {
+	local n lun before times=()
+	for lun in data fought kept; do ok "gateway 1 gets ${lun}" moved "${lun}" 1; done
+	hold=0 load_start 1 2
+	before=$(disturbances)
+	for n in 1 2 1 1 2 1; do
+		mark
+		ok "gateway ${n} is upgraded" admin "${n}" upgrade
+		ok "hosts go on" writes_on
+		[[ ${n} = 2 ]] || times+=("${ms}")
+		ok "both gateways take part" all_joined 1 2
+	done
+	ok "no LUN has moved, nobody was fenced, and no host has logged in again" [ "$(disturbances)" = "${before}" ]
+	report "pause in an upgrade of the owner, longest" "$(longest "${times[@]}")" ms 1500
+	load_end 1 2
+}
+
 # The earlier version with which this one must serve together: 0.2.0.
 old_commit=344b674
 old_build=${B%-asan}/old-${old_commit}

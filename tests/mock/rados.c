@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "tests/mock/store.h"
@@ -17,9 +18,12 @@ int mock_rados_create(rados_t *cluster, const char *user)
 {
 	static unsigned count;
 	struct mock_client *c = mock_new(sizeof(*c));
+	struct timespec now;
 
-	snprintf(c->address, sizeof(c->address), "[%d/%u]", (int)getpid(),
-		 __atomic_add_fetch(&count, 1, __ATOMIC_RELAXED));
+	/* The time tells it from a client of the program before an exec. */
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	snprintf(c->address, sizeof(c->address), "[%d/%u.%ld]", (int)getpid(),
+		 __atomic_add_fetch(&count, 1, __ATOMIC_RELAXED), now.tv_nsec);
 	snprintf(c->user, sizeof(c->user), "%s", user);
 	*cluster = c;
 	return 0;
