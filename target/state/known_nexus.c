@@ -6,6 +6,7 @@
 #include <urcu/hlist.h>
 #include <urcu/list.h>
 
+#include "target/base/record.h"
 #include "target/state/state_file.h"
 
 enum { BUCKETS = 1024 };
@@ -104,6 +105,39 @@ void known_nexus_each(const char *target, unsigned max,
 		if (is_of(k, target, crc) && left-- <= max)
 			fn(arg, &k->nexus);
 	pthread_mutex_unlock(&lock);
+}
+
+static const struct record_member members[] = {
+	RECORD_TEXT(struct known, nexus.initiator), RECORD_BYTES(struct known, nexus.isid),
+	RECORD_NUMBER(struct known, nexus.tpgt),    RECORD_NUMBER(struct known, seen.luns),
+	RECORD_NUMBER(struct known, seen.readonly), { 0 },
+};
+
+void known_nexus_save(struct record_out *out)
+{
+	const struct known *k;
+
+	pthread_mutex_lock(&lock);
+	cds_list_for_each_entry(k, &all, by_age) {
+		record_begin(out, "known nexus");
+		record_put_text(out, "target", k->target);
+		record_put_members(out, members, k);
+	}
+	pthread_mutex_unlock(&lock);
+}
+
+void known_nexus_restore(const struct record *rec)
+{
+	struct record_entry e = { 0 };
+
+	while (record_next(rec, "known nexus", &e)) {
+		const char *target = record_text(&e, "target");
+		struct known k = { 0 };
+
+		record_get_members(&e, members, &k);
+		if (!e.bad)
+			known_nexus_put(target, &k.nexus, k.seen);
+	}
 }
 
 void known_nexus_clear(void)

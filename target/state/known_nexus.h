@@ -14,6 +14,9 @@
 
 #include "scsi/nexus.h"
 
+struct record;
+struct record_out;
+
 /* Of all targets. Beyond it, the one that logged in or out longest ago is forgotten. */
 enum { KNOWN_NEXUS_MAX = 16384 };
 
@@ -36,6 +39,10 @@ struct lun_digest known_nexus_put(const char *target, const struct nexus *n,
  */
 void known_nexus_each(const char *target, unsigned max,
 		      void (*fn)(void *arg, const struct nexus *n), void *arg);
+
+/* Over a handover, for whose pause the journal is too long to read. */
+void known_nexus_save(struct record_out *out);
+void known_nexus_restore(const struct record *rec);
 
 /* Forgets all, and frees their memory. */
 void known_nexus_clear(void);

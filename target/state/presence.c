@@ -219,9 +219,6 @@ static bool lock_take(const char *dir)
 {
 	char path[4096];
 
-	presence.lock_fd = inherit_take("sessions lock");
-	if (presence.lock_fd >= 0)
-		return true;
 	snprintf(path, sizeof(path), "%s/sessions.lock", dir);
 	presence.lock_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
 	for (unsigned i = 0; presence.lock_fd >= 0 && i < LOCK_TRIES; i++) {
@@ -242,8 +239,12 @@ static void lock_drop(void)
 void presence_start(const char *dir)
 {
 	struct event e = { .start = true };
-	struct journal *j = lock_take(dir) ? journal_open(dir, "sessions") : NULL;
+	struct journal *j;
+	bool inherited;
 
+	presence.lock_fd = inherit_take("sessions lock");
+	inherited = presence.lock_fd >= 0;
+	j = inherited || lock_take(dir) ? journal_open(dir, "sessions") : NULL;
 	if (!j) {
 		log_warn("event=presence path=%s/sessions.0 msg=\"logins and logouts are not kept: "
 			 "another daemon uses this state_dir, or it cannot be written\"",
@@ -255,7 +256,8 @@ void presence_start(const char *dir)
 	presence.live = json_object();
 	presence.others = 0;
 	__atomic_store_n(&presence.journal, j, __ATOMIC_RELEASE);
-	known_load();
+	if (!inherited) /* otherwise known_nexus_restore() has them */
+		known_load();
 	if (!presence.continues)
 		event_send(&e);
 }

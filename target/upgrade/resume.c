@@ -15,6 +15,7 @@
 #include "target/loop/inherit.h"
 #include "target/manage/handover.h"
 #include "target/net/handover.h"
+#include "target/state/known_nexus.h"
 #include "target/upgrade/counters.h"
 #include "target/upgrade/jobs.h"
 #include "target/upgrade/program.h"
@@ -60,6 +61,7 @@ void resume_state(void)
 {
 	lus_restore(inherit_record());
 	counters_restore(inherit_record());
+	known_nexus_restore(inherit_record());
 	sessions_prepare(inherit_record());
 }
 

@@ -351,6 +351,7 @@ void upgrade_hand_over(void)
 	jobs_save_sessions(&out);
 	report.sessions = sessions_save(&out);
 	hanging += lus_save(&out);
+	known_nexus_save(&out);
 	counters_save(&out);
 	resume_save_report(&out, &report, upgrade.client);
 	if (!journals_wait(WORKS_MS))
