@@ -165,7 +165,7 @@ static void wait_for_signal(const sigset_t *set)
 			continue;
 		}
 		if (ready && upgrade_settle()) {
-			stop_guard();
+			stop_guard_within(UPGRADE_GUARD_MS);
 			upgrade_hand_over();
 		}
 		sig = sigtimedwait(set, NULL, &tick);

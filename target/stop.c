@@ -60,12 +60,17 @@ static void *guard_main(void *arg)
 
 void stop_guard(void)
 {
+	stop_guard_within(GUARD_MS);
+}
+
+void stop_guard_within(unsigned ms)
+{
 	pthread_t t;
 
-	guard_ms = reactor_now_ms() + GUARD_MS;
+	guard_ms = reactor_now_ms() + ms;
 	guard_is_alarm = pthread_create(&t, NULL, guard_main, NULL);
 	if (guard_is_alarm)
-		alarm(GUARD_MS / 1000); /* no thread to be had: the signal ends the process */
+		alarm(ms / 1000); /* no thread to be had: the signal ends the process */
 	else
 		pthread_detach(t);
 }

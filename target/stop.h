@@ -22,6 +22,7 @@
  * of, and for file systems in which even close(2) waits. Main thread, as are all others here.
  */
 void stop_guard(void);
+void stop_guard_within(unsigned ms); /* the same with another time, for a handover */
 /* A part of the stop has ended. Postpones the guard, and the service manager's time-out. */
 void stop_progress(void);
 

@@ -22,6 +22,9 @@
 /* Wakes the main thread for upgrade_settle(). All threads must block it. */
 #define UPGRADE_SIGNAL SIGUSR2
 
+/* More than all waits of upgrade_hand_over() together. After it the process must be ended. */
+enum { UPGRADE_GUARD_MS = 25000 };
+
 /*
  * Begins an upgrade, and takes over the connection of the control socket's client, which gets the
  * answer. Returns NULL, or why not; then the caller keeps the connection. dry_run: only the check.
