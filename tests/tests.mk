@@ -7,7 +7,7 @@ BENCH := $(filter-out tests/bench/copies.c,$(sort $(wildcard tests/bench/*.c)))
 TOOLS := $(sort $(wildcard tests/tools/*.c))
 DAEMON_TESTS := $(sort $(wildcard tests/daemon/test_*.c))
 COPY_LIB := tests/daemon/copy.c
-DAEMON_LIB := $(filter-out $(DAEMON_TESTS) $(COPY_LIB),$(sort $(wildcard tests/daemon/*.c)))
+DAEMON_LIB := $(filter-out $(DAEMON_TESTS) tests/daemon/upgrade_steps.c $(COPY_LIB),$(sort $(wildcard tests/daemon/*.c)))
 PR_LIB := tests/pr/prcmd.c
 PR_TESTS := $(filter-out $(PR_LIB) tests/pr/daemon_clock.c,$(sort $(wildcard tests/pr/*.c)))
 
@@ -83,6 +83,12 @@ $(PR_BIN): $(B)/%: $(B)/obj/%.o $(call obj,$(DAEMON_LIB) $(PR_LIB))
 $(B)/tests/pr/witness: | $(B)/tests/pr/holdfastd-clock
 $(B)/tests/pr/holdfastd-clock: ALL_LDFLAGS += -Wl,--wrap=runtime_start,--wrap=runtime_stop
 $(B)/tests/pr/holdfastd-clock: $(call obj,tests/pr/daemon_clock.c target/main.c) $(LIBS)
+	@mkdir -p $(@D)
+	@echo "  LD      $@"
+	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ $(PKG_LIBS)
+daemon-tests: $(B)/tests/daemon/holdfastd-steps
+$(B)/tests/daemon/holdfastd-steps: ALL_LDFLAGS += $(shell sed -n 's/^STEP(\(.*\))$$/-Wl,--wrap=\1/p' tests/daemon/upgrade_steps.c)
+$(B)/tests/daemon/holdfastd-steps: $(call obj,tests/daemon/upgrade_steps.c target/main.c) $(LIBS)
 	@mkdir -p $(@D)
 	@echo "  LD      $@"
 	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ $(PKG_LIBS)

@@ -1,0 +1,434 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# The sequence of `holdfast upgrade`: its check, what happens at the same time, and a kill or a hung disk. The daemon is holdfastd-steps
+# (upgrade_steps.c), which the test can hold before each step.
+#
+#	tests/daemon/upgrade.sh BUILD_DIR PART...	PART: programs, edits, concurrent, killed, hanging_program, hung_disk, agent
+# shellcheck disable=SC2317,SC2154 # functions are called through ok; cli_lib.sh sets ports
+if [[ $* =~ hung_disk|agent ]] && [ -z "${UNSHARED:-}" ] && [ "$(id -u)" = 0 ] && unshare -m true 2> /dev/null; then
+	UNSHARED=1 exec unshare -m bash "$0" "$@"	# mounts end with this process
+fi
+# shellcheck source=tests/daemon/local_lib.sh
+. "$(dirname "$0")/local_lib.sh"
+need flock curl
+manager=''
+trap 'thaw; [ -z "$manager" ] || kill -9 "$manager"; cleanup' EXIT
+real=$(realpath "$B/tests/daemon/holdfastd-steps")
+holdfastd=$D/bin/holdfastd
+export UPGRADE_STEPS=$D/steps
+mkdir "$D/bin" "$D/steps" "$D/etc"
+file=$D/etc/a.yaml
+mapfile -t STEPS < <(sed -n 's/^STEP(\(.*\))$/\1/p' tests/daemon/upgrade_steps.c)
+
+# configure [LUN]: another LUN, in a target of its own
+configure() {
+	cat > "$file" <<-END
+		state_dir: $D/state
+		control: $S
+		reactors: 1
+		$LIMITS
+		portals: [{name: a, listen: '127.0.0.1:${ports[0]}'}]
+		targets:
+		  - name: $IQN:cluster1
+		    initiators: ["*"]
+		    luns:
+		      - {lun: 0, name: csv, path: $D/csv.img, size: 16M}
+		      - {lun: 1, name: spare, path: $D/spare.img, size: 16M}
+		  - {name: "$IQN:other", initiators: ["*"], luns: [${1:-}]}
+	END
+}
+install_real() { ln -sfn "$real" "$holdfastd"; }
+# install_script TEXT: like a package, it replaces the inode.
+install_script() { printf '#!/bin/sh\n%s\n' "$1" > "$D/bin/new" && chmod +x "$D/bin/new" && mv "$D/bin/new" "$holdfastd"; }
+
+# Session 0 holds a reservation of LUN 0, and has no unit attention left.
+log_in() {
+	hosts_start
+	tell open "$IQN:cluster1" "$IQN:host" 1 && tell ready 0 0 && tell ready 0 1 && tell ready 0 0
+}
+begin() {
+	rm -rf "$D/state" "$D"/*.img
+	install_real
+	configure
+	set_up start "$file"
+	set_up log_in
+	set_up told 'status 00' register 0 0 77
+	set_up told 'status 00' reserve 0 0 77 1
+}
+end() {
+	hosts_stop
+	ok "it stops cleanly" finish TERM
+	ok "no sanitizer has spoken" clean_log
+}
+undisturbed() { told 'status 00' ready 0 0 && told 'status 00' write 0 0 512; }
+count() { grep -c "$1" "$D/log"; }
+# refused STATUS TEXT [OPTION...]: nothing was executed, and the host goes on.
+refused() {
+	local before
+	before=$(count event=reactors_start)
+	hf upgrade "${@:3}"
+	says "$1" "$2" && undisturbed && [ "$(count event=reactors_start)" = "$before" ]
+}
+upgraded() { upgrade "$@" && json '.handed_over == 1 and .logged_out == 0' && undisturbed; }
+status_has() { hf --json status && json "$1"; }
+
+begin_upgrade() {
+	"$D/holdfast" --socket "$S" upgrade > "$D/client.out" 2> "$D/client.err" &
+	client=$!
+}
+# hold_at STEP: begins an upgrade, and waits until it stands before the step.
+hold_at() {
+	: > "$D/steps/$1"
+	begin_upgrade
+	soon test -e "$D/steps/held"
+}
+# release: lets it go on, and sets rc, $out and $err as hf does.
+release() {
+	rm -f "$D/steps/held"
+	wait "$client"
+	rc=$?
+	cp "$D/client.out" "$out" && cp "$D/client.err" "$err"
+}
+succeeds() { release && shows 'sessions: 1 handed over, 0 logged out'; }
+
+programs() {
+	local pid fds
+	begin
+	pid=$daemon
+	hf upgrade --dry-run
+	ok "a dry run names both versions" shows "^would upgrade from [0-9.]+ to [0-9.]+ \($holdfastd\)$"
+	ok "and executes nothing" test "$(count event=reactors_start)" = 1
+
+	cp "$real" "$D/bin/new" && mv "$D/bin/new" "$holdfastd"
+	ok "an upgrade keeps the session" upgraded
+	ok "and the process" json ".pid == $pid and .program == \"$holdfastd\" and .old_version == .new_version and .pause_us > 0"
+	ok "which runs the new file" test "/proc/$pid/exe" -ef "$holdfastd"
+	ok "under its name" test "$(< "/proc/$pid/comm")" = holdfastd
+	ok "the old program's last line is in the log" logs "event=upgrade program="
+	ok "and the new one's report" logs "event=upgraded .* handed_over=1 logged_out=0"
+	fds=$(descriptors)
+	install_real
+	ok "the next upgrade uses the same path" upgraded
+	ok "and follows a symbolic link" test "/proc/$pid/exe" -ef "$real"
+	ok "no descriptor is left over" soon has_descriptors "$fds"
+
+	rm "$holdfastd"
+	ok "a program that is missing" refused 1 "$holdfastd cannot be opened: No such file"
+	echo garbage > "$holdfastd"
+	ok "not executable" refused 1 "cannot be started: Permission denied"
+	head -c 8192 "$real" > "$holdfastd" && chmod +x "$holdfastd"
+	ok "cut short" refused 1 "the old program still serves"
+	install_script 'kill -KILL $$'
+	ok "killed in its check" refused 1 "crashed in its check: Killed"
+	install_script 'echo "libnew.so: cannot open shared object file" >&2; exit 127'
+	ok "without a library" refused 1 "libnew.so: cannot open"
+	install_script 'exec yes'
+	ok "printing without end" refused 1 "failed its check"
+	install_script 'exit 0'
+	ok "another program" refused 1 "is not holdfastd"
+	ok "a dry run fails, too" refused 1 "is not holdfastd" --dry-run
+	# The answer of 0.1.0 and 0.2.0.
+	install_script 'echo "usage: holdfastd [--config FILE]" >&2; exit 2'
+	ok "too old" refused 5 "is too old for a handover"
+	ok "which the JSON says, too" refused 5 "systemctl restart holdfast" --json
+	ok "with its code" jq_true '.error.code == "unsupported"' < "$out"
+	install_script "printf 'HFRECORD\\377\\0\\0\\0\\0\\0\\0\\0' >/proc/self/fd/4; exec $real \"\$@\""
+	ok "one that cannot read the record" refused 5 "cannot take over"
+
+	# The kernel cannot run a script from a descriptor that the exec closes.
+	install_script "exec $real \"\$@\""
+	hf upgrade
+	ok "the exec fails" says 1 "cannot be executed"
+	ok "and the old program has the session again" undisturbed
+	install_real
+	ok "after all that, an upgrade works" upgraded
+	ok "and still no descriptor is left over" soon has_descriptors "$fds"
+	end
+
+	hf upgrade
+	ok "no daemon" says 3 "is holdfastd running?"
+	python3 -c 'import socket, sys
+s = socket.socket(socket.AF_UNIX)
+s.bind(sys.argv[1] + ".new")
+s.listen()
+__import__("os").rename(sys.argv[1] + ".new", sys.argv[1])
+c = s.accept()[0].makefile("rw")
+c.readline()
+print("""{"ok": false, "code": "unknown_command", "error": "holdfastd 0.2.0 does not know the command"}""", file=c, flush=True)' "$S" &
+	soon test -S "$S"
+	hf upgrade
+	ok "a daemon that does not know the command" says 5 "systemctl restart holdfast"
+	wait $!
+	rm "$S"
+}
+descriptors() { find "/proc/$daemon/fd" -mindepth 1 2> /dev/null | wc -l; }
+has_descriptors() { [ "$(descriptors)" -le "$1" ]; }
+
+metrics_answer() { curl -sf -m 60 "http://127.0.0.1:${ports[1]}/metrics" > "$out"; }
+lun_list_changed() {
+	local attentions=''
+	tell open "$IQN:cluster1" "$IQN:away" 1
+	while tell ask 2 0 000000000000 && [[ $answer = 6/* ]]; do attentions+=$answer; done
+	[[ $attentions = *6/3f/0e* ]]
+}
+edits() {
+	local scrape
+	begin
+	echo 'nonsense: 1' >> "$file"
+	ok "an error in the configuration" refused 1 "a.yaml:13: nonsense"
+	rm "$file"
+	ok "no configuration" refused 1 "a.yaml: cannot open"
+	configure && sed -i "s|^state_dir: .*|&2|" "$file"
+	ok "another state_dir" refused 5 "state_dir has changed" --force
+	configure && sed -i "s|^control: .*|&2|" "$file"
+	ok "another control socket" refused 5 "control has changed"
+
+	configure && sed -i 's/^reactors: 1/reactors: 3/' "$file"
+	echo "metrics: {enabled: on, listen: '127.0.0.1:${ports[1]}'}" >> "$file"
+	ok "keys that a reload cannot apply" upgraded
+	ok "reactors" status_has '.reactors | length == 3'
+	ok "metrics" soon metrics_answer
+	hold_at net_inherit
+	metrics_answer &
+	scrape=$!
+	ok "the next upgrade" succeeds
+	ok "lets a scrape wait" wait $scrape
+	configure
+	ok "and back" upgraded
+	ok "the port of the metrics is closed" eval '! metrics_answer'
+
+	hold_at reload_suspend
+	echo 'nonsense: 1' >> "$file"
+	install_script 'exit 1'
+	ok "configuration and program are those that were checked" succeeds
+	install_real
+
+	configure
+	tell open "$IQN:cluster1" "$IQN:away" 1 && tell ask 1 0 a00000000000000001000000 && tell logout 1
+	sed -i "/name: spare/{p;s/lun: 1/lun: 2/;s/spare/third/g}" "$file"
+	ok "a new LUN" upgrade
+	ok "is announced to a host that was away" lun_list_changed
+	ok "and to one that stayed" told 6/3f/0e ask 0 0 000000000000
+
+	configure && sed -i '/name: csv/d' "$file"
+	ok "an edit that takes a disk from a host" refused 1 "add --force"
+	ok "is applied with --force" upgrade --force
+	ok "the disk is gone" status_has '.luns.total == 1'
+	end
+}
+
+locked() { [ -e "$1" ] && ! flock -n 0 < "$1"; }
+nothing_is_free() { locked "$S.lock" && locked "$D/state/sessions.lock" && locked "$D/csv.img" && [ -S "$S" ]; }
+ended_cleanly() { await_end "$daemon" 2> /dev/null && { wait "$daemon"; stopped_well $? "$D/log"; } && daemon='' && [ ! -e "$S" ]; }
+append_target() { echo "  - {name: '$IQN:$1', luns: [{lun: 0, name: $1, backend: memory, size: 1M}]}" >> "$file"; }
+gone() { ! kill -0 "$1" 2> /dev/null; }
+install_hanging() { install_script "echo \$\$ >$D/child; exec sleep 3600"; }
+history_has() { hf --json pr history --last 1000 spare && json ".luns[0].changes | length == $1"; }
+concurrent() {
+	local step other
+	begin
+	for step in "${STEPS[@]}"; do
+		hold_at "$step"
+		ok "$step: the locks are held" nothing_is_free
+		ok "$step: the upgrade goes on" succeeds
+	done
+	ok "the host has noticed nothing" undisturbed
+
+	hold_at sessions_hold
+	echo "storm 0 1 100 1" >&"${NEXUS[1]}"
+	ok "an upgrade between registrations" succeeds
+	read -r -t 150 answer <&"${NEXUS[0]}"
+	ok "loses no record of them" soon history_has 100
+
+	hold_at check_program
+	ok "a second upgrade" refused 1 "another upgrade is under way"
+	"$D/holdfast" --socket "$S" lun add other late backend=memory size=1M > "$D/add.out" 2>&1 &
+	other=$!
+	ok "the first one succeeds" succeeds
+	ok "a change of the configuration has waited for it" wait $other
+	ok "and is applied" status_has '.luns.total == 3'
+
+	hold_at sessions_settle
+	hf reload
+	ok "a reload while sessions settle" says 1 "is being upgraded"
+	ok "the host is served meanwhile" undisturbed
+	kill "$client" && release 2> /dev/null
+	ok "an upgrade whose client has gone is given up" logs "event=upgrade_failed .*client has gone"
+	hf reload
+	ok "and reloads work again" shows .
+
+	hold_at reload_suspend
+	kill -HUP "$daemon"
+	append_target third
+	ok "SIGHUP during an upgrade" succeeds
+	ok "is for the new program" soon status_has '.luns.total == 4'
+
+	hold_at check_program
+	append_target fourth
+	set_up hf reload
+	release
+	ok "an upgrade does not take back a reload that overtook it" says 1 "a change of the configuration is under way"
+
+	hold_at program_exec
+	"$D/holdfast" --socket "$S" status > "$D/status.out" 2>&1 &
+	other=$!
+	ok "a command during the pause" succeeds
+	ok "is answered by the new program" wait $other
+	end
+
+	set_up start "$file"
+	install_hanging
+	hold_at check_program
+	rm "$D/steps/held" && soon test -s "$D/child"
+	kill -TERM "$daemon"
+	release
+	ok "SIGTERM during the check cancels the upgrade" says 1 "the daemon is stopping"
+	ok "the daemon stops" ended_cleanly
+	install_real
+	for step in sessions_settle sessions_hold net_inherit; do
+		set_up start "$file"
+		hold_at $step
+		kill -TERM "$daemon"
+		release
+		case $step in
+		sessions_settle) ok "SIGTERM at $step cancels the upgrade" says 1 "the daemon is stopping" ;;
+		*) ok "SIGTERM at $step waits for the new program" shows "^upgraded" ;;
+		esac
+		ok "and the daemon stops" ended_cleanly
+	done
+
+	: > "$D/steps/resume_end"
+	ASAN_OPTIONS=$ASAN_OPTIONS:detect_leaks=0 "$holdfastd" --config "$file" 2> "$D/log" &
+	daemon=$!
+	soon test -e "$D/steps/held"
+	begin_upgrade
+	logs "event=upgrade program="
+	release
+	ok "an upgrade during the start waits for it" shows "^upgraded"
+	end
+}
+
+# written VALUE: the first block of the LUN.
+written() { tell ask 0 0 28000000000000000100 && [[ $answer =~ ^($(printf %02x "$1"))+$ ]]; }
+reserved() { hf --json pr show csv && json '.luns[0].type == 1 and (.luns[0].registrants | length == 1)'; }
+killed() {
+	local step value=0
+	begin
+	for step in "${STEPS[@]}"; do
+		value=$((value + 1))
+		set_up told 'status 00' fill 0 0 0 512 $value
+		hold_at "$step"
+		finish KILL
+		release
+		ok "killed at $step: the client does not know the outcome" says 3 "the outcome is not known"
+		hosts_stop
+		ok "$step: a plain start" start "$file"
+		ok "$step: has the reservation" reserved
+		set_up log_in
+		ok "$step: and the last write" written $value
+	done
+	end
+}
+
+hanging_program() {
+	begin
+	install_hanging
+	ok "a program that hangs" refused 1 "did not end its check within 10 s"
+	ok "is killed" soon gone "$(< "$D/child")"
+	end
+}
+
+state_is() { hf --json lun list "$1" && json ".luns[0].state | test(\"^($2)$\")"; }
+in_backend() { hf --json lun list hung && json '.luns[0].tasks > 0'; }
+# Mounts a file system at $D/m.
+volume() {
+	install_real
+	mountpoint -q "$D/m" && return
+	if [ -z "${UNSHARED:-}" ] || ! have_loop_devices; then
+		skip "a hung disk: needs root, a mount namespace and loop devices"
+		return 1
+	fi
+	need mkfs.ext4 fsfreeze
+	mkdir "$D/m" && truncate -s 64M "$D/fs"
+	set_up mkfs.ext4 -q "$D/fs"
+	set_up mount -o loop "$D/fs" "$D/m"
+}
+hung_disk() {
+	local old
+	volume || return
+	rm -rf "$D/state" "$D"/*.img
+	configure "{lun: 0, name: hung, path: $D/m/hung.img, size: 16M}"
+	ASAN_OPTIONS=$ASAN_OPTIONS:detect_leaks=0 python3 tests/daemon/service_manager.py --pid-file "$D/pid" "$holdfastd" --config "$file" \
+		> "$D/events" 2> "$D/log" &
+	manager=$!
+	set_up soon grep -q ready "$D/events"
+	daemon=$(< "$D/pid") old=$daemon
+	set_up soon all_tried
+	set_up log_in
+	tell open "$IQN:other" "$IQN:unlucky" 1 && tell ready 1 0
+	freeze
+	tell fill 1 0 0 512 9 '&'
+	set_up soon in_backend
+
+	ok "the other session is handed over" upgrade
+	ok "that of the hung disk is logged out" json ".handed_over == 1 and .logged_out == 1 and .pid != $old"
+	ok "the other host is served" undisturbed
+	ok "the service manager follows the new process" soon grep -q "^ready $daemon$" "$D/events"
+	ok "the hung disk stays locked while the old write may land" locked "$D/m/hung.img"
+	ok "and is not served" state_is hung "no_answer|waiting_for_lock"
+	ok "another upgrade meanwhile" upgraded
+	hf lun offline --force spare
+	ok "the old process keeps no other disk locked" soon flock -n "$D/spare.img" true
+	thaw
+	ok "the disk is served when the write has ended" soon state_is hung ready
+	ok "the old process ends" soon gone "$old"
+	hosts_stop
+	kill "$manager"
+	await_end "$daemon" 2> /dev/null
+	wait "$manager"
+	ok "the service stops cleanly" stopped_well $? "$D/log"
+	ok "and was never restarted" test "$(grep -c ended "$D/events")" = 1
+	manager='' daemon=''
+}
+
+# server ACTION STATUS: the resource agent, with stand-ins for Pacemaker's library and for syslog.
+server() {
+	PATH=$D/bin:$D:$PATH OCF_FUNCTIONS_DIR=$D/bin OCF_RESKEY_config=$D/m/a.yaml OCF_RESKEY_control=$S OCF_RESKEY_CRM_meta_timeout=120000 \
+		ASAN_OPTIONS=$ASAN_OPTIONS:detect_leaks=0 conf/ocf/server "$1" > "$out" 2> "$err"
+	rc=$?
+	[ $rc = "$2" ]
+}
+agent() {
+	local old
+	volume || return
+	cat > "$D/bin/ocf-shellfuncs" <<-END
+		__OCF_ACTION=\$1 HA_RSCTMP=$D/agent OCF_RESOURCE_INSTANCE=test OCF_SUCCESS=0 OCF_ERR_GENERIC=1 OCF_NOT_RUNNING=7
+		ocf_exit_reason() { echo "\$*" >&2; }
+		ocf_log() { :; }
+		have_binary() { :; }
+	END
+	printf '#!/bin/sh\nexec cat >%s\n' "$D/log" > "$D/bin/logger" && chmod +x "$D/bin/logger"
+	configure "{lun: 0, name: hung, path: $D/hung.img, size: 1M, filters: 'fault:op=write,hang,while=$D/hang'}"
+	sed -E "s,$D/(state|[a-z]*\.img),$D/m/agent-\1," "$file" > "$D/m/a.yaml"
+	ok "the agent starts the daemon" server start 0
+	read -r daemon _ < "$D/agent/holdfast-test.pid"
+	old=$daemon
+	set_up upgrade
+	ok "and finds it after an upgrade" server monitor 0
+	hosts_start
+	tell open "$IQN:other" "$IQN:unlucky" 1 && tell ready 0 0
+	touch "$D/hang"
+	tell fill 0 0 0 512 9 '&'
+	set_up soon in_backend
+	set_up upgrade
+	ok "a hung disk leads to a new process" test "$daemon" != "$old"
+	ok "which the monitor finds" server monitor 0
+	hosts_stop
+	ok "and the stop ends" server stop 0
+	ok "cleanly" logs "event=stopped .*failed_flushes=0"
+	ok "nothing runs then" server monitor 7
+	daemon=''
+}
+
+for part in "${@:2}"; do "$part"; done
+result

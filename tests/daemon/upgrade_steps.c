@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Linked into holdfastd-steps, it holds an upgrade before one of its steps. If the directory
+ * $UPGRADE_STEPS has a file with the name of the step's function, that file is renamed to "held",
+ * and the step waits while "held" exists. tests.mk reads the list of steps from here.
+ */
+#include <limits.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+static void hold(const char *step)
+{
+	const char *dir = getenv("UPGRADE_STEPS");
+	char armed[PATH_MAX], held[PATH_MAX];
+
+	if (!dir)
+		return;
+	(void)snprintf(armed, sizeof(armed), "%s/%s", dir, step);
+	(void)snprintf(held, sizeof(held), "%s/held", dir);
+	if (rename(armed, held))
+		return;
+	while (!access(held, F_OK))
+		usleep(2000);
+}
+
+/* It passes on the registers of up to three arguments and of the result, whatever their types. */
+#define STEP(name)                                                      \
+	uintptr_t __real_##name(uintptr_t a, uintptr_t b, uintptr_t c); \
+	uintptr_t __wrap_##name(uintptr_t a, uintptr_t b, uintptr_t c); \
+	uintptr_t __wrap_##name(uintptr_t a, uintptr_t b, uintptr_t c)  \
+	{                                                               \
+		hold(#name);                                            \
+		return __real_##name(a, b, c);                          \
+	}
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names */
+STEP(check_program)
+STEP(reload_suspend)
+STEP(sessions_settle)
+STEP(control_hand_over)
+STEP(sessions_hold)
+STEP(sessions_save)
+STEP(lus_save)
+STEP(journals_wait)
+STEP(program_exec)
+STEP(net_inherit)
+STEP(resume_state)
+STEP(resume_sessions)
+STEP(resume_end)
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
