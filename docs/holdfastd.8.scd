@@ -55,8 +55,27 @@ cannot delay host I/O.
 	backing store or the log hangs. It takes longer only while LUNs keep finishing, as with
 	thousands of slow disks; the daemon then extends the stop timeout of systemd.
 
+	If the service manager has a descriptor store, *SIGINT* announces a restart. See *RESTARTS*.
+
 *SIGHUP*
 	Reload the configuration, like *holdfast reload*. The result is reported only in the log.
+
+# RESTARTS
+
+The systemd unit keeps the portals' listening sockets in systemd's descriptor store. During
+*systemctl restart* and after a crash the ports stay open, and new connections wait for the next
+daemon. They close with *systemctl stop*, and when the daemon cannot start.
+
+For a restart the unit sends *SIGINT*. The daemon then answers the commands that are running, and
+drops each connection with Async Message event 2 and Time2Wait 0, so hosts reconnect at once. A
+connection whose commands take more than 0.5 s is closed without this message. Its host, and every
+host after a crash, waits as long as it is configured to: 2 s on Linux.
+
+The daemon uses the store only if *FDSTORE* in its environment gives the store's size, and never
+with *--failover*. To turn it off, set FileDescriptorStoreMax=0 and Environment=FDSTORE=0 in a
+drop-in.
+
+*holdfast upgrade* replaces the program without closing any connection.
 
 # EXIT STATUS
 

@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include <limits.h>
+#include <linux/sockios.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "target/net/reply.h"
 #include "target/net/conn.h"
+#include "target/net/handover.h"
 #include "target/control/control_job.h"
 #include "target/control/control_send.h"
 #include "target/io/workers.h"
@@ -33,6 +36,9 @@ enum {
 	POLL_MS = 5,
 	POLL_US = POLL_MS * 1000,
 };
+
+/* For each step of sessions_hold(). Together they leave time before LOGOUT_MS. */
+enum { HOLD_MS = 500 };
 
 enum {
 	GUARD_MS = 12000,      /* from stop_guard(): less than TimeoutStopSec= */
@@ -136,6 +142,43 @@ static void ask_all(void *arg)
 	conn_each(ask_logout, arg);
 }
 
+static void close_login(struct conn *c, void *arg)
+{
+	if (c->state != CONN_FULL)
+		conn_close(c, "restarting");
+}
+
+static void close_logins(void *arg)
+{
+	conn_each(close_login, arg);
+}
+
+/* Time2Wait 0 (RFC 7143 11.9.1). After a logout, Linux would wait DefaultTime2Wait. */
+static void announce_drop(struct conn *c, void *arg)
+{
+	if (c->state == CONN_FULL)
+		reply_async(c, ASYNC_DROP_CONN, c->session->cid, 0, 0);
+}
+
+static void announce_drops(void *arg)
+{
+	conn_each(announce_drop, arg);
+}
+
+/* A close with unread requests resets the connection, and discards what has not been sent. */
+static void drop_sent(struct conn *c, void *arg)
+{
+	int unsent = 0;
+
+	if (!c->tx_head && (ioctl(c->rfd.fd, SIOCOUTQNSD, &unsent) || !unsent))
+		conn_close(c, "restarting");
+}
+
+static void drop_all_sent(void *arg)
+{
+	conn_each(drop_sent, arg);
+}
+
 static void count_conn(struct conn *c, void *arg)
 {
 	(*(unsigned *)arg)++;
@@ -159,16 +202,25 @@ static void close_all(void *arg)
 /*
  * Asks all sessions to log out, and closes the connections that are left. It counts them once more
  * when the time is up, because the daemon may have stood still until then.
+ *
+ * If the ports stay open, it answers the commands that run, and tells hosts to reconnect at once.
+ * At a closed port that would make them wait longer than a logout does.
  */
 static void end_sessions(void)
 {
+	const bool ports_stay_open = net_stop();
 	unsigned n;
 
-	net_stop();
 	rcall_flush();
-	rcall_each(ask_all, NULL);
+	if (ports_stay_open) {
+		rcall_each(close_logins, NULL);
+		sessions_hold(HOLD_MS);
+	}
+	rcall_each(ports_stay_open ? announce_drops : ask_all, NULL);
 	for (bool last = false; !last; usleep(POLL_US)) {
 		last = reactor_now_ms() >= begin_ms + LOGOUT_MS;
+		if (ports_stay_open)
+			rcall_each(drop_all_sent, NULL);
 		n = 0;
 		rcall_each(count_conns, &n);
 		if (!n)

@@ -17,7 +17,7 @@ enum {
 	STALL_NS = 20000000, /* a longer round counts as this: the daemon has stood still */
 };
 
-static const char stuck_reason[] = "its commands did not end in time for an upgrade";
+static const char stuck_reason[] = "its commands did not end in time for an upgrade or restart";
 
 /* reactor_now() when sessions_settle() began to wait; 0: it was not called. */
 static uint64_t settle_ns;

@@ -33,6 +33,8 @@ answers each with a line. At the end of its input it goes away without logging o
     ask_many S LUN CDB N            sends N of them at once: how many were GOOD without data
     drop S                          closes its connection without a logout
     logout S                        logs out, and waits until the target has closed the connection
+    rest S                          the responses and Async Messages (event, parameters 2 and 3) that come
+                                    until the target closes the connection
     reset S LUN                     LOGICAL UNIT RESET: its response, 0 for complete
     warm S                          TARGET WARM RESET
     ... &                           do not wait for the answer
@@ -200,6 +202,16 @@ def logout(s):
     return "logged out"
 
 
+def rest(s: Session) -> str:
+    seen = []
+    try:
+        while True:
+            bhs, _ = s.receive()
+            seen.append("async %d %d %d" % struct.unpack_from(">B3xHH", bhs, 36) if bhs[0] == 0x32 else f"status {bhs[3]:02x}")
+    except (SystemExit, ConnectionResetError):
+        return ", ".join(seen)
+
+
 def stall(s: Session, lun: int) -> str:
     cdb, _ = COMMANDS["write"](0)
     s.s.sendall(struct.pack(">BBxx4x8sIIII16s", 0x01, 0xa1, struct.pack(">H6x", lun), s.itt, 512,
@@ -301,6 +313,8 @@ def run(words):
         return "dropped"
     if words[0] == "logout":
         return logout(session)
+    if words[0] == "rest":
+        return rest(session)
     if words[0] == "storm":
         return storm(session, int(words[2]), int(words[3]), int(words[4]))
     if words[0] == "stall":

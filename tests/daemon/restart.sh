@@ -8,21 +8,25 @@
 . "$(dirname "$0")/local_lib.sh"
 need ss
 manager=''
-trap '[ -z "$manager" ] || kill "$manager"; cleanup' EXIT
+volume=$(mktemp -d -p /dev/shm) # --failover refuses the root file system
+trap '[ -z "$manager" ] || kill "$manager"; cleanup; rm -r "$volume"' EXIT
 first="{name: a, listen: '127.0.0.1:${ports[0]}'}"
 second="{name: b, listen: '127.0.0.1:${ports[1]}'}"
 
 # configure PORTALS
 configure() {
-	cat > "$D/a.yaml" <<-END
-		state_dir: $D/state
+	cat > "$volume/a.yaml" <<-END
+		state_dir: $volume/state
 		control: $S
 		reactors: 2
 		$LIMITS
 		portals: [$1]
 		targets:
 		  - name: $IQN:cluster1
-		    luns: [{lun: 0, name: csv, path: $D/csv.img, size: 16M}]
+		    luns:
+		      - {lun: 0, name: csv, path: $volume/csv.img, size: 16M}
+		      - {lun: 1, name: slow, path: $volume/slow.img, size: 16M, filters: "delay:ms=200"}
+		      - {lun: 2, name: hung, path: $volume/hung.img, size: 16M, filters: "fault:op=write,hang,while=$D/hang"}
 	END
 }
 events() { grep -c "^$1" "$D/events"; }
@@ -40,7 +44,7 @@ spawn() {
 # service_start UNIT [OPTION...]
 service_start() {
 	: > "$D/events"
-	after ready spawn --unit "$1" "$B/holdfastd" --config "$D/a.yaml" "${@:2}"
+	after ready spawn --unit "$1" "$B/holdfastd" --config "$volume/a.yaml" "${@:2}"
 }
 service_restart() { after ready kill -USR1 "$manager"; }
 service_stop() { kill "$manager" && service_ended; }
@@ -58,6 +62,13 @@ closed() { ! socket "$1"; }
 holds() { [ "$(grep ^store "$D/events" | tail -n 1)" = "store $1" ]; }
 serves() { printf '%s\n' "open $IQN:cluster1 $IQN:probe 1" | python3 tests/daemon/nexus.py "${ports[$1]}" > "$out" 2> "$err"; }
 no_portal_errors() { ! grep event=portal "$D/log"; }
+# session HOST: the host logs in and clears its unit attentions; sets $s to the session's number.
+session() {
+	local lun
+	tell open "$IQN:cluster1" "$IQN:$1" 1 && s=$((${answer#open } - 1)) || return
+	for lun in 0 1 2; do soon told "status 00" ready "$s" "$lun" || return; done
+}
+LOGOUT="async 1 0 1" RECONNECT="async 2 0 0"
 unit=conf/holdfast.service
 
 # ---- restarts and crashes --------------------------------------------------------------------------
@@ -71,6 +82,68 @@ ok "and the second" kept 1 "$b"
 ok "which serves" serves 1
 ok "the store has each socket once" holds 2
 ok "a crash" after ready kill -KILL "$daemon"
+ok "keeps the socket, too" kept 0 "$a"
+ok "which serves" serves 0
+
+# ---- what hosts are told ---------------------------------------------------------------------------
+hosts_start
+set_up session n1
+ok "a host registers" told "status 00" register "$s" 0 0x1234
+ok "and reserves a disk" told "status 00" reserve "$s" 0 0x1234 1
+tell write "$s" 1 512 '&'
+tell ready "$s" 0 # so the write has arrived
+ok "a restart during a write" service_restart
+ok "answers it, and then tells the host to reconnect at once" told "status 00, $RECONNECT" rest "$s"
+set_up session n2
+ok "the reservation holds" told "status 18" write "$s" 0 512
+healthy=$s
+set_up session n1
+touch "$D/hang"
+tell write "$s" 2 512 '&'
+tell ready "$s" 0
+starts=$(events ready)
+kill -USR1 "$manager"
+ok "a write that hangs does not keep that message from another host" told "$RECONNECT" rest "$healthy"
+ok "and gets no answer" told "" rest "$s"
+rm "$D/hang"
+ok "the daemon returns" soon more_than "$starts" ready
+daemon=$(< "$D/pid")
+
+set_up session n1
+kill "$manager"
+ok "a stop asks for a logout" told "$LOGOUT" rest "$s"
+ok "and ends cleanly" service_ended
+
+# A manager that keeps the store after a stop must not keep the port open.
+set_up service_start $unit
+kill -STOP "$manager"
+kill "$daemon"
+ok "SIGTERM closes the port, though the store has the socket" soon closed 0
+kill -CONT "$manager"
+ok "and the daemon ends cleanly" service_ended
+
+# restart_without_store WHAT UNIT [OPTION...]
+restart_without_store() {
+	set_up service_start "${@:2}"
+	ok "$1: nothing is stored" [ "$(events store)" = 0 ]
+	set_up session n1
+	ok "$1: a restart" service_restart
+	ok "$1: asks for a logout" told "$LOGOUT" rest "$s"
+	ok "$1: the stop" service_stop
+}
+grep -v 'FileDescriptorStoreMax=\|FDSTORE=' $unit > "$D/unit"
+restart_without_store "no store" "$D/unit"
+restart_without_store "--failover" $unit --failover
+hosts_stop
+
+# ---- a handover ------------------------------------------------------------------------------------
+set_up service_start $unit
+set_up service_restart
+a=$(socket 0)
+ok "a handover of a daemon with sockets from the store" after ready hf upgrade
+ok "keeps the socket" kept 0 "$a"
+ok "the store has each once" holds 2
+ok "a crash after it" after ready kill -KILL "$daemon"
 ok "keeps the socket, too" kept 0 "$a"
 ok "which serves" serves 0
 
@@ -102,7 +175,7 @@ ok "makes a new socket" replaced 1 "$b"
 ok "no port was found in use" no_portal_errors
 
 # ---- a daemon that cannot start --------------------------------------------------------------------
-echo nonsense >> "$D/a.yaml"
+echo nonsense >> "$volume/a.yaml"
 ok "a restart with a wrong configuration fails" after "ended 1" kill -USR1 "$manager"
 ok "and leaves no port open" soon closed 1
 ok "it starts when the configuration is repaired" after ready configure "$first"

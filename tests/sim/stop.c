@@ -8,6 +8,7 @@
 #include "target/log/log.h"
 #include "target/io/workers.h"
 #include "target/loop/notify.h"
+#include "target/net/handover.h"
 #include "target/net/net.h"
 #include "target/state/journal.h"
 #include "target/state/presence.h"
@@ -29,6 +30,7 @@ NOT_SIMULATED(unsigned control_jobs_running(void))
 NOT_SIMULATED(unsigned control_sends_running(void))
 NOT_SIMULATED(unsigned works_pending(void))
 NOT_SIMULATED(unsigned journals_settle(unsigned ms))
+NOT_SIMULATED(uint64_t sessions_hold(unsigned ms))
 NOT_SIMULATED(void notify(const char *state))
 NOT_SIMULATED(bool presence_busy(void))
 NOT_SIMULATED(void presence_stop(void))
