@@ -39,11 +39,24 @@ configure() {
 	mkdir -p "$root/etc/holdfast"
 	cat > "$root/etc/holdfast/holdfast.yaml" <<-END
 		portals: [{name: a, listen: "127.0.0.1:3260"}]
+		limits: {nop_interval: 3600}	# nexus.py answers no pings
 		targets:
 		  - name: $IQN:cluster1
 		    luns: [{lun: 0, name: csv, path: /srv/csv.img, size: 64M}]
 	END
 }
+# A session of n1 that lives beside the commands that follow: session_open, then session_told ANSWER COMMAND.
+session_open() {
+	coproc NEXUS { exec python3 tests/daemon/nexus.py 3260; }
+	session_told "open 1" "open $IQN:cluster1 $IQN:n1 1" && session_told "" "ask 0 0 000000000000" > /dev/null
+	session_told "status 00" "write 0 0 512"
+}
+session_told() {
+	local answer=
+	echo "$2" >&"${NEXUS[1]}" && read -r -t 150 answer <&"${NEXUS[0]}" && [ "$answer" = "$1" ] || { echo "answer: $answer"; return 1; }
+}
+session_end() { kill "$NEXUS_PID"; wait "$NEXUS_PID"; } 2> /dev/null
+runs_installed() { [ "$root/proc/$(< "$root/pid")/exe" -ef "$root/usr/sbin/holdfastd" ]; }
 deb() { echo "/debs/$1_$2_$arch.deb"; }
 
 inside() {
@@ -86,16 +99,35 @@ inside() {
 	is "another one cannot write" told "status 18" n2 "write 0 0 512"
 	is "the service was started once" did start
 
+	is "the first host has a session" session_open
 	is "an upgrade" apt install "$(deb holdfast $version+1)"
-	is "is one clean stop and one start" did "stop start"
-	is "no error at the stop" grep -q 'event=stopped .*failed_flushes=0' "$root/holdfastd.log"
+	is "needs no restart" did ""
+	is "the new program runs" runs_installed
+	is "the session goes on, without a unit attention" session_told "status 00" "write 0 0 512"
 	is "the reservation is still there" reserved
 	is "the other host still cannot write" told "status 18" n2 "write 0 0 512"
+
+	sed -i 's/lun: 0/lun: 1/' "$root/etc/holdfast/holdfast.yaml"
+	is "an upgrade with an edit that would take the disk from the host" apt install --reinstall "$(deb holdfast $version+1)"
+	is "says that the service goes on as it was" said "When this is repaired: holdfast upgrade"
+	is "and does not restart it" did ""
+	is "the old program runs" fails runs_installed
+	configure
+	printf '#!/bin/sh\nexit 101\n' | install /dev/stdin "$root/usr/sbin/policy-rc.d"
+	is "an upgrade that the policy postpones" apt install --reinstall "$(deb holdfast $version+1)"
+	is "says so" said "as /usr/sbin/policy-rc.d demands"
+	is "the old program still runs" fails runs_installed
+	rm "$root/usr/sbin/policy-rc.d"
+	is "the command that it names" in_root holdfast upgrade
+	is "changes over" runs_installed
+	is "the session has outlived all that" session_told "status 00" "write 0 0 512"
+	session_end
 
 	mv "$root/srv/csv.img" "$root/srv/away"
 	is "an upgrade while the disk has lost its name" apt install "$(deb holdfast $version+2)"
 	is "says why the service goes on as it was" said "/srv/csv.img does not exist"
 	is "and does not stop it" did ""
+	is "or replace it" fails runs_installed
 	mv "$root/srv/away" "$root/srv/csv.img"
 
 	is "the service is stopped" in_root systemctl stop holdfast
@@ -113,7 +145,7 @@ inside() {
 	echo 'api: {listen: "127.0.0.1:3261"}' >> "$root/etc/holdfast/holdfast.yaml"
 	is "the API starts" in_root systemctl start holdfast-api
 	is "an upgrade with the API" apt install --reinstall "$(deb holdfast $version+2)"
-	is "restarts it, too" did "api-start api-stop api-start stop start"
+	is "restarts only that" did "api-start api-stop api-start"
 
 	is "holdfast is removed" apt remove holdfast
 	is "which stops both" did "api-stop stop"
@@ -128,11 +160,29 @@ inside() {
 	is "and apt says so" said "/var/lib/holdfast stays"
 	is "nothing else stays" test -z "$(cd "$root" && find etc usr var -name '*holdfast*' ! -path 'var/lib/holdfast*' ! -path 'var/cache/apt/*')"
 
+	if [ -e "$root$(deb holdfast old)" ]; then
+		is "0.2.0 is installed" apt install "$(deb holdfast-doctor $version)" "$(deb holdfast old)"
+		rm -r "$root"/var/lib/holdfast* "$root/srv/csv.img"
+		configure
+		is "and started" in_root systemctl start holdfast
+		is "a host reserves its disk" told "status 00 status 00" n1 "register 0 0 0x1234" "reserve 0 0 0x1234 5"
+		: > "$root/holdfastd.log"
+		is "an upgrade from 0.2.0" apt install "$(deb holdfast $version+1)"
+		is "is one stop and one start" did "start stop start"
+		is "no error at the stop" grep -q 'event=stopped .*failed_flushes=0' "$root/holdfastd.log"
+		is "the new program runs" runs_installed
+		is "with the reservation" reserved
+		is "the other host cannot write" told "status 18" n2 "write 0 0 512"
+		is "purged again" apt purge holdfast holdfast-doctor
+		is "and stopped" did stop
+	fi
+
 	is "make install" make -s B="$B" DESTDIR="$root" PREFIX=/usr install
 	configure
 	is "that copy starts, on the same disk" in_root systemctl start holdfast
 	is "the package is installed over it" apt install "$(deb holdfast $version)"
-	is "and takes over" did "start stop start"
+	is "and takes over" runs_installed
+	is "without a restart" did start
 	is "with the reservation" reserved
 	install -D /dev/null "$own"
 	is "removed beside a copy in /usr/local" apt remove holdfast
@@ -176,6 +226,14 @@ is "the packaged plugin loads" perl -T -I "$tmp/proxmox/usr/share/perl5" -I test
 is "and makes Proxmox reload" grep -qx 'activate-noawait pve-api-updates' "$tmp/proxmox/DEBIAN/triggers"
 mkdir "$tmp/debs"
 cp "$B"/deb/*.deb "$tmp/debs"
+old=$B/old-344b674	# 0.2.0, which has no handover
+tests/gateways/build_old.sh 344b674 "$old" deb > "$tmp/old" 2>&1
+if [ $? = 77 ]; then
+	skip "the upgrade from 0.2.0: needs git, and the commit 344b674 in the history"
+else
+	is "the package of 0.2.0 is built" cp "$old/holdfast.deb" "$tmp/debs/holdfast_old_$arch.deb"
+	[ -e "$old/holdfast.deb" ] || tail "$tmp/old"
+fi
 # Packages with higher versions and the same files.
 for n in 1 2; do
 	dpkg-deb -R "$B/deb/holdfast_${version}_$arch.deb" "$tmp/new"
