@@ -543,7 +543,7 @@ also have mode 0640 and that user's primary group.
 
 *backend:* _WORD_
 	The type of backing store: file (a file or block device), memory (lost when the daemon
-	stops), null (discards writes and reads as zeroes), rbd (a Ceph image; see *image*) or
+	stops, but not in an upgrade), null (discards writes and reads as zeroes), rbd (a Ceph image; see *image*) or
 	tcmu (a tcmu-runner plugin; see *handler*). Default: file.
 
 *path:* _PATH_

@@ -202,6 +202,8 @@ static void lu_save(struct record_out *out, struct lu *lu, struct resting *r)
 	h->debt = rate_debt(&lu->rate);
 	if (r->open)
 		backend_save(lu->be, r->at_rest, &h->disk);
+	else
+		opening_inherit_pass_on(lu->opening, h);
 	if (h->disk.fd < 0) /* its state may change while it has no lock */
 		h->state.file.fd = h->writers.file.fd = -1;
 	lu_handover_put(out, h);

@@ -115,11 +115,6 @@ static int stay_offline(struct opening *o)
 	return 0;
 }
 
-struct shown_again *opening_compare_shown(struct opening *o, uint32_t told)
-{
-	return shown_again_look(o->lu, daemon_state.state_dir, o->l, told);
-}
-
 static int attempt(struct opening *o)
 {
 	struct shown_again *shown;

@@ -38,17 +38,22 @@ bool opening_inherit_wait(bool witnesses_only, unsigned ms)
 	return !a->any || completion_wait(&a->over, ms);
 }
 
+static bool was_open(const struct lu_handover *h)
+{
+	return h->was == LU_WAS_OPEN || h->was == LU_WAS_UNFINISHED;
+}
+
 /*
  * No reactor has the value yet. With the former capacity, hosts get no unit attention if the LU is
  * opened late. The holder of a RESERVE(6) may log out before that, so it is in force from now on.
  */
-static void value_inherit(struct lu *lu, const struct lu_handover *h, bool was_open)
+static void value_inherit(struct lu *lu, const struct lu_handover *h)
 {
 	struct lu_value *v = &lu->value->v;
 
 	v->reserved6 = h->reserved6;
 	v->reserved6_by = h->reserved6_by;
-	if (!was_open || h->disk.reconfigured)
+	if (!was_open(h) || h->disk.reconfigured)
 		return;
 	v->caps.size = h->disk.caps.size;
 	v->caps.discard_granularity = h->disk.caps.discard_granularity;
@@ -57,7 +62,7 @@ static void value_inherit(struct lu *lu, const struct lu_handover *h, bool was_o
 
 void opening_inherit(struct opening *o, struct lu_handover *h)
 {
-	const bool was_open = h->was == LU_WAS_OPEN || h->was == LU_WAS_UNFINISHED;
+	const bool local = o->l->path || o->l->handler || h->disk.fd >= 0;
 
 	o->handover = h;
 	h->awaited = h->was == LU_WAS_OPEN || h->was == LU_WAS_STANDBY || h->disk.fd >= 0;
@@ -67,16 +72,15 @@ void opening_inherit(struct opening *o, struct lu_handover *h)
 		await(&awaited[true]);
 	o->lu->continued = h->same_lu;
 	if (h->same_lu) {
-		value_inherit(o->lu, h, was_open);
+		value_inherit(o->lu, h);
 		rate_assume(&o->lu->rate, &h->debt);
 	}
 	if (h->same_lu && h->was == LU_WAS_CLOSED && h->since < o->since)
 		o->since = h->since;
-	if (!was_open)
+	if (!was_open(h))
 		return;
 	/* As in a reload, another size applies when the disk is served. */
-	if (h->disk.fd >= 0 && !h->disk.reconfigured && o->l->size &&
-	    o->l->size != h->disk.caps.size) {
+	if (local && !h->disk.reconfigured && o->l->size && o->l->size != h->disk.caps.size) {
 		h->size = o->l->size;
 		o->l->size = h->disk.caps.size;
 	}
@@ -130,7 +134,7 @@ void opening_inherit_tried(struct opening *o, int r)
 	if (!r && !moved && h->same_lu && h->failed && !o->img.failed)
 		lu_tell_failed(o->lu);
 	/* Ceph may take a moment to release the lock of the previous program. */
-	if (h->awaited && r != -EWOULDBLOCK) {
+	if (h->awaited && (r != -EWOULDBLOCK || !o->l->image)) {
 		struct lu_change *c = caps_change_new();
 
 		h->awaited = false;
@@ -147,6 +151,20 @@ void opening_inherit_tried(struct opening *o, int r)
 		return;
 	if (h->size)
 		opening_grow(o, h->size);
+	pthread_mutex_lock(&o->lock);
 	o->handover = NULL;
+	pthread_mutex_unlock(&o->lock);
 	lu_handover_free(h);
+}
+
+void opening_inherit_pass_on(struct opening *o, struct lu_handover *h)
+{
+	pthread_mutex_lock(&o->lock);
+	if (o->handover && was_open(o->handover) && h->was == LU_WAS_CLOSED) {
+		h->was = LU_WAS_UNFINISHED;
+		h->options = o->handover->options;
+		h->disk = o->handover->disk; /* the backend has taken its descriptors */
+		h->failed |= o->handover->same_lu && o->handover->failed;
+	}
+	pthread_mutex_unlock(&o->lock);
 }

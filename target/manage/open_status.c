@@ -10,6 +10,7 @@
 #include "target/cluster/cluster.h"
 #include "target/log/log.h"
 #include "target/manage/opening.h"
+#include "target/manage/shown_again.h"
 #include "target/observe/history.h"
 #include "target/observe/witness.h"
 
@@ -116,6 +117,11 @@ bool opening_serve(struct opening *o)
 	c->rq.active = o->seat.active;
 	lu_change_submit(o->lu, c);
 	return true;
+}
+
+struct shown_again *opening_compare_shown(struct opening *o, uint32_t told)
+{
+	return shown_again_look(o->lu, daemon_state.state_dir, o->l, told);
 }
 
 bool opening_is_new(const struct opening *o)

@@ -49,9 +49,8 @@ struct opening {
 	char state[32];		/* the directory of a shared LUN's state: state_io.h */
 	/* Atomic: the administrator says that the disk and its state belong together. */
 	bool adopt;
-	struct lu_handover *handover; /* from lus_restore(), until the LU is open; or NULL */
-	bool added;		      /* opening_added() */
-	bool soon;		      /* hosts were told that it may be there soon, or */
+	bool added; /* opening_added() */
+	bool soon;  /* hosts were told that it may be there soon, or */
 	enum lu_away away;
 	/* With LU_ELSEWHERE: of its seat. */
 	uint64_t told_epoch, told_size;
@@ -63,6 +62,7 @@ struct opening {
 	pthread_mutex_t lock;  /* of soon, away, told, open and what follows */
 	char why[WHY_MAX];     /* "": the LU is open */
 	char ungrown[WHY_MAX]; /* "": it has the size that was asked for last */
+	struct lu_handover *handover; /* from lus_restore(), until the LU is open; or NULL */
 	char place[];
 };
 
@@ -98,6 +98,8 @@ void opening_set_trouble(struct opening *o, enum trouble is);
 bool opening_set_open(struct opening *o);
 /* We have the store and its state: serves the LU. Any thread. False: it was served already. */
 bool opening_serve(struct opening *o);
+/* Compares what hosts see with what they saw last. told: as for shown_again_look(). */
+struct shown_again *opening_compare_shown(struct opening *o, uint32_t told);
 bool opening_is_new(const struct opening *o);
 /*
  * Another gateway had it until now: what hosts ask waits a little (proxy.h). To open it may
@@ -130,6 +132,8 @@ bool opening_may_inherit(const struct opening *o);
 int opening_inherit_state(struct opening *o, char *err, size_t errlen);
 /* A try of a LU with o->handover has ended with r. */
 void opening_inherit_tried(struct opening *o, int r);
+/* Adds to h what a LU that is not open still has from the last handover. Any thread. */
+void opening_inherit_pass_on(struct opening *o, struct lu_handover *h);
 /* As lus_wait_restored(). */
 bool opening_inherit_wait(bool witnesses_only, unsigned ms);
 
@@ -143,7 +147,5 @@ bool opening_inherit_wait(bool witnesses_only, unsigned ms);
 int opening_open_stores(struct opening *o, bool early, char *err, size_t errlen);
 /* After that, or for an offline LU. 0, or -errno and a sentence: the store must not be used. */
 int opening_open_snapshots(struct opening *o, char *err, size_t errlen);
-/* Compares what hosts see with what they saw last. told: as for shown_again_look(). */
-struct shown_again *opening_compare_shown(struct opening *o, uint32_t told);
 
 #endif

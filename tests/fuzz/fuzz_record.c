@@ -5,6 +5,7 @@
 
 #include "scsi/wire.h"
 #include "target/base/record.h"
+#include "target/manage/handover_entry.h"
 #include "target/net/handover_entry.h"
 #include "target/state/ua_saved.h"
 
@@ -42,6 +43,36 @@ static void decode_sessions(const struct record *rec)
 	}
 }
 
+/* An entry that was accepted can be written, and is accepted again. */
+static void lu_again(const struct lu_handover *h)
+{
+	struct record_out out = { 0 };
+	struct record_entry e = { 0 };
+	struct lu_handover *again;
+	struct record rec;
+
+	lu_handover_put(&out, h);
+	if (!record_finish(&out) || record_parse(&rec, out.data, out.len) ||
+	    !record_next(&rec, "lu", &e))
+		abort();
+	again = lu_handover_get(&e);
+	if (!again || pr_state_size(again->img.pr) != pr_state_size(h->img.pr))
+		abort();
+	lu_handover_free(again);
+	free(out.data);
+}
+
+static void decode_lus(const struct record *rec)
+{
+	for (struct record_entry e = { 0 }; record_next(rec, "lu", &e);) {
+		struct lu_handover *h = lu_handover_get(&e);
+
+		if (h)
+			lu_again(h);
+		lu_handover_free(h);
+	}
+}
+
 static void decode(const uint8_t *data, size_t size)
 {
 	struct record rec;
@@ -50,6 +81,7 @@ static void decode(const uint8_t *data, size_t size)
 		return;
 	decode_descriptors(&rec);
 	decode_sessions(&rec);
+	decode_lus(&rec);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -1,0 +1,196 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# What hosts can observe of a LUN stays over a handover. upgrade_media.sh has the cases that need root.
+#
+#	tests/daemon/upgrade_luns.sh [BUILD]
+# shellcheck disable=SC2154 # variables of the sourced files
+# shellcheck source=tests/daemon/upgrade_disks_lib.sh
+. "$(dirname "$0")/upgrade_disks_lib.sh"
+CACHING=1a080800ff00 CACHE_OFF=0812000000000000000000000000000000000000
+descriptors() { find /proc/"$daemon"/fd -lname "$D/*.img" -o -lname '*.state' -o -lname '*.writers' -o -lname '*holdfast-memory*' | wc -l; }
+
+# ---- reservations, mode pages, failures, and the lock --------------------------------------------
+serve "
+      - {lun: 0, name: pr, path: $D/pr.img, size: 1M, pr_retain: standard}
+      - {lun: 1, name: old, path: $D/old.img, size: 1M}
+      - {lun: 2, name: failed, path: $D/failed.img, size: 1M, filters: \"fault:op=flush,while=$D/noflush\"}
+      - {lun: 3, name: memory, backend: memory, size: 1T}
+      - {lun: 4, name: none, backend: \"null\", size: 1M}
+      - {lun: 5, name: off, path: $D/pr.img.off, size: 1M, online: off}"
+set_up ready 0 1 2 3 4
+tell register 0 0 0xa
+tell reserve 0 0 0xa 1
+tell modes_now 0 0 $CACHE_OFF
+tell reserve6 0 1
+tell reserve6 0 4
+touch "$D/noflush"
+tell sync 0 2
+rm "$D/noflush"
+set_up soon state_is failed failed
+tell fill 0 3 0 512 1
+tell fill 0 3 2147483647 512 2
+tell fill 0 3 4160 65536 3
+set_up ready 0
+tell ask 0 0 $READ_KEYS
+keys=$answer
+tell ask 0 0 $CACHING
+caching=$answer
+tell ask 0 3 9e120000000000001040000000400000
+extents=$answer
+set_up covet "$D/pr.img"
+for round in first second; do
+	ok "the $round upgrade" upgrade
+	ok "no unit attention" told "" ask 1 0 $TUR
+	ok "the keys and their generation" told "$keys" ask 1 0 $READ_KEYS
+	ok "the reservation, without APTPL" conflicts write 1 0 512
+	ok "current mode pages" told "$caching" ask 1 0 $CACHING
+	ok "RESERVE(6)" conflicts write 1 1 512
+	ok "its holder writes" good write 0 1 512
+	ok "RESERVE(6) of a LUN that is opened anew" conflicts write 1 4 512
+	ok "a failed LUN" told "status 02" write 0 2 512
+	ok "a LUN that is offline" state_is off offline
+	ok "data in memory: the first block" reads 1 3 0 01
+	ok "the last one" reads 1 3 2147483647 02
+	ok "one in between" reads 1 3 4287 03
+	ok "a hole" reads 1 3 4288 00
+	ok "the extents" told "$extents" ask 0 3 9e120000000000001040000000400000
+	[ $round = second ] || count=$(descriptors)
+done
+ok "no descriptor is left over" [ "$(descriptors)" = "$count" ]
+ok "no other process gets the disk" never_taken
+covet_end
+tell fill 0 3 8192 512 4
+ok "a third upgrade" upgrade
+ok "data that was written to inherited memory" reads 1 3 8192 04
+hf lun recover failed
+ok "the failed LUN can be recovered" good write 0 2 512
+tell drop 0
+ok "RESERVE(6) ends with its session" soon good write 1 1 512
+ok "a change after the handover" good register 1 0 0xb
+end_daemon KILL
+ok "a start after it" start "$D/a.yaml"
+hf --json pr show pr
+ok "has that change" grep -q 0x000000000000000b "$out"
+ok "and the recovery" state_is failed ready
+finish TERM
+
+# ---- unflushed writes ----------------------------------------------------------------------------
+power_fails() {
+	end_daemon KILL
+	HOLDFAST_BOOT_ID=$1 set_up start "$D/a.yaml"
+	log_in
+	set_up ready 0
+}
+writers() { cat "$D"/state/*.writers | cksum; }
+writers_changed() { [ "$(writers)" != "$1" ]; }
+serve "      - {lun: 0, name: cached, path: $D/cached.img, size: 1M, filters: \"fault:op=flush,while=$D/noflush\"}"
+set_up ready 0
+tell write 0 0 512
+touch "$D/noflush"
+ok "an upgrade with unflushed writes" upgrade
+ok "neither it nor the next write of that host flushes" good write 0 0 512
+rm "$D/noflush"
+ok "another host begins to write" good write 1 0 512
+ok "an upgrade with both" upgrade
+power_fails second
+ok "an upgrade while lost writes are to be reported" upgrade
+ok "the status says so" state_is cached lost_writes
+ok "the first host is told" told "status 02" sync 0 0
+ok "an upgrade before it has acknowledged that" upgrade
+ok "it is told once" good sync 0 0
+ok "the second host is told" told "status 02" sync 1 0
+ok "once" good sync 1 0
+ok "then all is well" soon state_is cached ready
+tell write 0 0 512
+ok "an upgrade between a write and its flush" upgrade
+before=$(writers)
+tell sync 0 0
+ok "the flush removes the host's name" soon writers_changed "$before"
+ok "and after one more upgrade" upgrade
+power_fails third
+ok "no loss is reported" good sync 0 0
+end_daemon
+
+# ---- the debt of rate limits ---------------------------------------------------------------------
+# 30 writes spend the burst, and 12 more take 1.2 s less the last one and some slack.
+writes() { for ((i = 0; i < $2; i++)); do good write "$1" 512 || return; done; }
+serve "
+      - {lun: 0, name: limited, backend: \"null\", size: 1M, iops: 10, burst: 3}
+      - {lun: 1, name: free, backend: \"null\", size: 1M}" \
+	"hosts: [{name: b, initiators: [\"$IQN:b\"], iops: 10, burst: 3}]"
+set_up ready 0 1
+for path in "0 0" "1 1"; do
+	began=${EPOCHREALTIME/./}
+	set_up writes "$path" 30
+	ok "an upgrade with a debt" upgrade
+	ok "the next writes of session and LUN $path" writes "$path" 12
+	ok "wait for the limit" [ $((${EPOCHREALTIME/./} - began)) -ge 1000000 ]
+done
+end_daemon
+
+# ---- edits of the configuration, and files that were changed -------------------------------------
+serve "
+      - {lun: 0, name: grows, path: $D/grows.img, size: 1M}
+      - {lun: 1, name: prealloc, path: $D/prealloc.img, size: 1M}
+      - {lun: 2, name: removed, path: $D/removed.img, size: 1M}
+      - {lun: 3, name: deleted, path: $D/deleted.img, size: 1M}
+      - {lun: 4, name: cut, path: $D/cut.img, size: 1M}
+      - {lun: 5, name: writable, path: $D/cached.img.2, readonly: on}
+      - {lun: 6, name: moved, path: $D/here.img, size: 1M}$(truncate -s 1M "$D/cached.img.2")"
+set_up ready 0 1 2 3 4 5 6
+tell fill 0 3 0 512 5
+tell fill 0 6 0 512 6
+rm "$D/deleted.img"
+truncate -s 512K "$D/cut.img"
+set_up soon state_is cut shrunk
+truncate -s 1M "$D/cut.img" "$D/there.img"
+edit '/name: grows/s/1M/2M/; /name: prealloc/s/}/, preallocate: on}/; /name: removed/d; s/readonly: on/readonly: off/; s/here.img/there.img/'
+set_up covet "$D/prealloc.img"
+ok "an upgrade with edits" upgrade --force
+attention() { tell ask 0 "$1" $TUR; [ "$answer" = "$2" ]; }
+ok "a larger size is announced" soon attention 0 6/2a/09
+ok "and applies" soon told 00000fff00000200 ask 0 0 $CAPACITY
+ok "other options apply" [ "$(stat -c %b "$D/prealloc.img")" -ge 2048 ]
+ok "without releasing the lock" never_taken
+covet_end
+ok "a removed LUN's disk is free" flock -n "$D/removed.img" true
+set_up ready 3 4 5 6
+ok "a deleted file is still served" reads 0 3 0 05
+ok "with its warning" soon state_is deleted deleted
+ok "a file that was cut stays out of service" state_is cut shrunk
+ok "a read-only LUN becomes writable" good write 0 5 512
+ok "another path is another file" reads 0 6 0 00
+ok "and the former one is free" flock -n "$D/here.img" true
+end_daemon
+
+serve "      - {lun: 0, name: lossy, path: $D/lossy.img, size: 1M, filters: volatile}"
+hf upgrade
+ok "a cache in the daemon's memory prevents an upgrade" says 5 "LUN lossy cannot be handed over: the filter volatile"
+end_daemon
+
+# ---- a plugin ------------------------------------------------------------------------------------
+plugin() { pgrep -f "holdfast-tcmu vm\$" -P "$daemon"; }
+qemu-img create -q -f qcow2 -F raw -b "$D/there.img" "$D/vm.qcow2"
+serve "      - {lun: 0, name: vm, backend: tcmu, handler: qcow, config: $D/vm.qcow2}"
+set_up ready 0
+tell fill 0 0 0 512 7
+pid=$(plugin)
+set_up covet "$D/vm.qcow2"
+ok "an upgrade with a plugin" upgrade
+ok "its process goes on" [ "$(plugin)" = "$pid" ]
+ok "with its data" reads 0 0 0 07
+ok "and its lock" never_taken
+covet_end
+hf --json lun show vm
+ok "its backing file is known" grep -q "$D/there.img" "$out"
+kill -9 "$pid"
+ok "it is started again after a crash" logs event=lun_again
+ok "and has the data" soon reads 0 0 0 07
+edit 's/handler: qcow/&, readonly: on/'
+ok "an upgrade with other options" upgrade --force
+set_up ready 0
+ok "they apply" told "status 02" write 0 0 512
+ok "to the same data" reads 0 0 0 07
+end_daemon
+ok "the image is sound" qemu-img check -q "$D/vm.qcow2"
+result

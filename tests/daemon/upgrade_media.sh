@@ -1,0 +1,102 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# Handovers with block devices, errors of write-back, a file system that fills up, and one that hangs. It needs root.
+#
+#	tests/daemon/upgrade_media.sh [BUILD]
+if [ -z "${MEDIA_UNSHARED:-}" ] && [ "$(id -u)" = 0 ] && unshare -m true 2> /dev/null; then
+	MEDIA_UNSHARED=1 exec unshare -m bash "$0" "$@"	# mounts are only visible here and end with this process
+fi
+# shellcheck source=tests/daemon/upgrade_disks_lib.sh
+. "$(dirname "$0")/upgrade_disks_lib.sh"
+[ -n "${MEDIA_UNSHARED:-}" ] || { skip "all of it: needs root and a mount namespace"; result; }
+need losetup mkfs.ext4 fsfreeze
+have_loop_devices || { skip "all of it: no loop devices"; result; }
+devices=()
+release() {
+	thaw
+	end_programs
+	[ ${#devices[@]} = 0 ] || losetup -d "${devices[@]}"
+	cleanup
+}
+trap release EXIT
+media() {
+	mkdir "$D/full" "$D/m" && mount -t tmpfs -o size=4M none "$D/full" && truncate -s 64M "$D"/full/{a,b}.img "$D/fs.img" &&
+		devices+=("$(losetup -f --show "$D/full/a.img")") && devices+=("$(losetup -f --show "$D/full/b.img")") &&
+		mkfs.ext4 -q "$D/fs.img" && mount -o loop "$D/fs.img" "$D/m" && truncate -s 1M "$D/m/hung.img" &&
+		devices+=("$(losetup -f --show "$D/m/hung.img")")
+}
+set_up media
+
+# ---- errors of write-back that no flush has reported, and a warning about space ------------------
+serve "
+      - {lun: 0, name: kernel, path: ${devices[0]}}
+      - {lun: 1, name: behind, path: ${devices[1]}}
+      - {lun: 2, name: thin, path: $D/full/thin.img, size: 64M}"
+set_up ready 0 1 2
+tell write 0 0 512
+tell write 0 1 512
+set_up upgrade	# so that these hosts' names are stored, and their writes are not flushed
+cat /dev/zero > "$D/full/filler" 2> /dev/null
+set_up logs 'event=lun_space lun=thin'
+set_up soon told 6/38/07 ask 0 2 $TUR
+# The kernel has this error for the daemon's descriptor. It would not report it to a new one.
+tell write_at 0 0 8192 65536
+set_up eval "! sync ${devices[0]}"
+# The daemon's write-behind gets this one.
+for ((lba = 128; lba < 131072; lba += 128)); do
+	tell write_at 0 1 $lba 65536
+	[ $((lba % 8192)) != 0 ] || ! grep -q 'event=sync_failed lun=behind' "$D/log" || break
+done
+set_up logs 'event=sync_failed lun=behind'
+sync "${devices[1]}" 2> /dev/null
+exclusive() { python3 -c 'import os, sys; os.open(sys.argv[1], os.O_RDONLY | os.O_EXCL)' "$1" 2> /dev/null; }
+set_up covet "${devices[0]}"
+ok "an upgrade with devices" upgrade
+ok "their locks stay" never_taken
+covet_end
+ok "and so does O_EXCL" eval "! exclusive ${devices[0]}"
+ok "the warning about space stays" soon state_is thin nearly_full
+ok "and hosts do not get it again" told "" ask 0 2 $TUR
+rm "$D/full/filler"
+ok "an error that the kernel has kept is reported" told "status 02" sync 0 0
+ok "and one that write-behind has got" told "status 02" sync 0 1
+end_daemon KILL
+
+# ---- I/O that does not end -----------------------------------------------------------------------
+serve "
+      - {lun: 0, name: hung, path: ${devices[2]}, direct: on}
+      - {lun: 1, name: memory, backend: memory, size: 1M, filters: \"fault:op=write,hang,while=$D/hang\"}
+      - {lun: 2, name: other, path: $D/other.img, size: 1M}"
+set_up ready 0 1 2
+tell fill 0 1 0 512 1
+set_up upgrade	# the memory is shared from now on
+tell register 1 0 0xb
+tell reserve6 1 2
+old=$daemon
+touch "$D/hang"
+freeze
+tell fill 0 0 0 512 2 "&"
+tell fill 0 1 0 512 2 "&"
+tell ask 0 0 $TUR	# so the writes have arrived
+ok "an upgrade beside a frozen file system" upgrade
+ok "gives a new process" [ "$daemon" != "$old" ]
+ok "another disk is served" good write 1 2 512
+ok "the hung one waits for its lock" soon state_is hung waiting_for_lock
+tell preempt 1 0 0xb 0xb
+ok "so no fence is completed" [ "$answer" != "status 00" ]
+rm "$D/hang"
+ok "another upgrade meanwhile" upgrade
+ok "memory has its data, without the write that hung" reads 1 1 0 01
+thaw
+wait "$old" 2> /dev/null
+ok "the disk is served when its I/O has ended" soon state_is hung ready
+set_up soon told "" ask 1 0 $TUR
+ok "after that write" reads 1 0 0 02
+tell ask 1 0 $READ_KEYS
+ok "with its registration" [ "${answer: -16}" = 000000000000000b ]
+hosts_stop
+kill "$daemon"
+await_end "$daemon" 2> /dev/null
+daemon=
+ok "nothing was found" clean_log
+result
