@@ -223,7 +223,7 @@ static void test_partial_pdus(void)
 	enum { N = sizeof(cuts) / sizeof(cuts[0]) };
 	static uint8_t bytes[N][WHOLE];
 	struct wire *w[N];
-	struct io io[N];
+	struct io io[N], check;
 
 	daemon_start(NULL, LUN_0, NULL);
 	for (unsigned i = 0; i < N; i++) {
@@ -238,8 +238,8 @@ static void test_partial_pdus(void)
 	for (unsigned i = 0; i < N; i++)
 		CU_ASSERT(wire_send_raw(w[i], bytes[i] + cuts[i], WHOLE - cuts[i]) &&
 			  ends_good(&io[i]));
-	io_read(&io[0], 0, 0, 2 * N, data[0]);
-	CU_ASSERT(io_good(w[0], &io[0]) && same_blocks(data[0], 0, 2 * N, 5));
+	io_read(&check, 0, 0, 2 * N, data[0]);
+	CU_ASSERT(io_good(w[0], &check) && same_blocks(data[0], 0, 2 * N, 5));
 	daemon_stop();
 }
 
