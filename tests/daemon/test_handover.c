@@ -80,15 +80,18 @@ static struct {
 	struct io blocker;
 	uint8_t buf[BLOCKS * BLOCK];
 	uint64_t asked, released; /* wire_now() before the steps began */
+	bool missed; /* the upgrade has ended without the step that the test waited for */
 } steps;
 
 static void await_step(const char *text)
 {
-	CU_ASSERT_FATAL(daemon_log_await(text, 1) >= 1);
+	CU_ASSERT_FATAL(UNIT_AWAIT(daemon_log_count(text) || daemon_log_count("event=upgraded")));
+	steps.missed |= !daemon_log_count(text);
 }
 
 static void upgrade_ask(void)
 {
+	steps.missed = false;
 	steps.asked = steps.released = wire_now();
 	ask_begin(&steps.ask, "{\"cmd\": \"upgrade\"}");
 }
@@ -110,8 +113,8 @@ static void enter_hold(void)
 }
 
 /*
- * The test has done its part. Asserts that so many sessions were logged out. False: there were
- * others, because the test has missed a bound of the daemon.
+ * The test has done its part. Asserts that so many sessions were logged out. False: it went
+ * otherwise, because the test has missed a bound of the daemon. Then the daemon is stopped.
  */
 static bool upgrade_ends(unsigned logged_out)
 {
@@ -126,9 +129,12 @@ static bool upgrade_ends(unsigned logged_out)
 		wire_sleep(2);
 	}
 	CU_ASSERT_STRING_EQUAL_FATAL(ask_code(answer), "ok");
-	expected = number(json_object_get(answer, "result"), "logged_out") == logged_out;
+	expected = number(json_object_get(answer, "result"), "logged_out") == logged_out &&
+		   !steps.missed;
 	json_decref(answer);
 	CU_ASSERT_FATAL(expected || late);
+	if (!expected)
+		daemon_stop();
 	return expected;
 }
 
@@ -329,23 +335,31 @@ static void test_unsent_output(void)
 
 /* ---- sessions at work ------------------------------------------------------------------------ */
 
-/* The data of a running write stands behind new requests, which only the new program executes. */
+/* The data of running writes stands behind new requests, which only the new program executes. */
 static void test_requests_in_hold(void)
 {
-	struct io running, kept[2], refused;
+	enum { COMMAND = BHS_LEN + 4 };
+	static uint8_t bytes[2 * BLOCKS * BLOCK];
+	struct io running, unsolicited, kept[2], refused;
 	struct wire *w;
 	struct pdu p;
+	size_t len;
 
 	daemon_start(NULL, LUN_0, NULL);
-	w = path(1, 1);
+	w = wire_open(&(struct login_opts){ .digests = true, .keys = "InitialR2T=No\n" }, 1);
+	CU_ASSERT_FATAL(!w->initial_r2t);
 	enter_settle();
+	write_set(&unsolicited, 3 * BLOCKS, data[0], false);
+	unsolicited.no_imm = true;
+	len = capture(w, &unsolicited, bytes, sizeof(bytes));
+	wire_send_raw(w, bytes, COMMAND);
 	write_waits(w, &running, 0, data[0]);
 	enter_hold();
 	write_set(&kept[0], BLOCKS, data[1], false);
 	kept[0].no_imm = true;
 	w->max_send = 4098; /* many Data-Out PDUs, with padding */
 	io_start(w, &kept[0]);
-	write_set(&refused, 3 * BLOCKS, data[2], false);
+	write_set(&refused, 4 * BLOCKS, data[2], false);
 	refused.immediate = refused.no_unsol = w->break_ddigest = true;
 	io_start(w, &refused);
 	io_forget(&refused);
@@ -353,14 +367,16 @@ static void test_requests_in_hold(void)
 	write_set(&kept[1], 2 * BLOCKS, data[2], false);
 	kept[1].no_unsol = true;
 	io_start(w, &kept[1]);
+	wire_send_raw(w, bytes + COMMAND, len - COMMAND);
 	io_answer(&running, &running.r2t[0]);
 	if (!upgrade_ends(0))
 		return;
 	CU_ASSERT(wire_expect(w, OP_REJECT, &p, WIRE_MS) && p.reject.reason == REJECT_DATA_DIGEST);
 	CU_ASSERT(running.done && running.status == ST_GOOD);
+	CU_ASSERT(unsolicited.done && unsolicited.status == ST_GOOD);
 	CU_ASSERT(wire_expect(w, OP_TMF_RSP, &p, WIRE_MS) && p.tmf_rsp.response == TMF_RSP_NO_TASK);
 	CU_ASSERT(ends_good(&kept[0]) && ends_good(&kept[1]));
-	for (unsigned i = 0; i < 3; i++)
+	for (unsigned i = 0; i < 4; i++)
 		CU_ASSERT(is_written(w, i * BLOCKS));
 	daemon_stop();
 }
@@ -430,8 +446,9 @@ static void test_login_under_way(void)
 	await_step("step=logout");
 	status = wire_login(w, &(struct login_opts){ .isid = 1 });
 	CU_ASSERT(!status || wire_now() - steps.asked >= HOLD_MS - MARGIN_MS);
-	if (upgrade_ends(0) && !status)
-		CU_ASSERT_EQUAL(tur(w, 0), 0);
+	if (!upgrade_ends(0))
+		return;
+	CU_ASSERT(status || !tur(w, 0));
 	daemon_stop();
 }
 
@@ -493,7 +510,7 @@ static void test_stuck_session(void)
 	CU_ASSERT_EQUAL(tur(other, 1), 0);
 	CU_ASSERT(wire_expect(stuck, OP_ASYNC, &p, WIRE_MS) && p.async.event == ASYNC_LOGOUT);
 	wire_logout(stuck, LOGOUT_SESSION, 0);
-	CU_ASSERT(upgrade_ends(1));
+	CU_ASSERT_FATAL(upgrade_ends(1));
 	CU_ASSERT_EQUAL(tur(other, 0), 0);
 	CU_ASSERT_EQUAL(tur(path(1, 0), 0), RES_SENSE(6, 0x2907));
 	daemon_stop();
