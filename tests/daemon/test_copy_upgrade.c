@@ -83,5 +83,26 @@ static void test_creator_loses_access(void)
 	daemon_stop();
 }
 
+/* At this rate the copy would take 15 s, and its session would be logged out. */
+static void test_slow_copy_ends_with_an_error(void)
+{
+	static struct copy copy;
+	struct wire *w;
+
+	disks_start();
+	disk_configure(&disk_b, "bandwidth: 1M");
+	w = host_open("one", NULL);
+	copy_set_xcopy(&copy, disk_b.lun, &disk_a.cscd, 0, &disk_b.cscd, 0, DISK_BLOCKS);
+	CU_ASSERT_FATAL(io_start(w, &copy.io) && wire_alive(w));
+	daemon_upgrade();
+	CU_ASSERT_EQUAL(copy_wait(&copy.io) >> 16, KEY_COPY_ABORTED);
+	CU_ASSERT(wire_alive(w));
+	daemon_edit(" bandwidth: 1M,", "");
+	daemon_reload();
+	CU_ASSERT(disk_accept_part(&disk_b, &disk_a) < DISK_BLOCKS);
+	daemon_stop();
+}
+
 UNIT_MAIN("daemon copy upgrade", UNIT(test_tokens_stay_valid), UNIT(test_changes_revoke_tokens),
-	  UNIT(test_results_stay_with_their_session), UNIT(test_creator_loses_access))
+	  UNIT(test_results_stay_with_their_session), UNIT(test_creator_loses_access),
+	  UNIT(test_slow_copy_ends_with_an_error))

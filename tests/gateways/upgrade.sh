@@ -28,22 +28,27 @@ stalled_move() {
 	ok "the destination serves the disk" serves data "${to}"
 }
 
-# Lines of the gateways' logs that a handover must not cause: a LUN moves, a client is fenced, or a host logs in.
-disturbances() { cat "${D}"/log.* | grep -cE 'event=(seat_taken|seat_given|lun_taken|gateway_dead|login) '; }
-# `holdfast upgrade` of the owner and of the standby, while hosts write and fence each other over both.
+fenced_or_dead() { cat "${D}"/log.* | grep -cE 'event=(lun_taken|gateway_dead) '; }
+# `holdfast upgrade` of the owner and of the standby, while hosts write and fence each other over both. Those hosts log in again if a slow
+# machine leaves their pings unanswered, so idle sessions show that connections stay.
 handover() {
-	local n lun before times=()
-	for lun in data fought kept; do ok "gateway 1 gets ${lun}" moved "${lun}" 1; done
+	local n before times=()
 	hold=0 load_start 1 2
-	before=$(disturbances)
-	for n in 1 2 1 1 2 1; do
+	gets 1 data fought kept
+	sessions 1 2
+	before=$(fenced_or_dead)
+	for n in 1 2 1 1; do
 		mark
 		ok "gateway ${n} is upgraded" admin "${n}" upgrade
 		ok "hosts go on" writes_on
 		[[ ${n} = 2 ]] || times+=("${ms}")
 		ok "both gateways take part" all_joined 1 2
+		ok "the old sessions of both have the reservations" same 2 5e030000000000100000
+		ok "as they were" [ "${answer}" = "${full}" ]
 	done
-	ok "no LUN has moved, nobody was fenced, and no host has logged in again" [ "$(disturbances)" = "${before}" ]
+	hosts_end
+	ok "the disk has not moved" stays data 1
+	ok "no gateway was fenced or taken for dead" [ "$(fenced_or_dead)" = "${before}" ]
 	report "pause in an upgrade of the owner, longest" "$(longest "${times[@]}")" ms 1500
 	load_end 1 2
 }

@@ -33,6 +33,10 @@ ok "and counts only that" copied 2 64
 ok "the LUN moves back" move_to 2 1
 odx write "${D}/token" "${url[1]}" 128K 64K
 ok "the token is void, because its data may have changed" says 1 "WRITE USING TOKEN: sense 5/23/"
+ok "a new token" odx populate "${D}/token" "${url[1]}" 0 64K
+ok "and an upgrade, which closes the image" on 1 upgrade
+odx write "${D}/token" "${url[1]}" 128K 64K
+ok "that token is void, too" says 1 "WRITE USING TOKEN: sense 5/23/"
 ok "no refused copy has written" cmp -i 0:128K -n 64K /dev/zero "${C}/image.data"
 ok "gateway 2 stops" gateway_end 2 TERM
 ok "gateway 1 stops" gateway_end 1 TERM

@@ -171,6 +171,7 @@ single_server() {
 	ok "a rollback that cannot begin has another hint" refused "'profile rbd'" 1 snapshot rollback --force --no-snapshot data@old
 	rm "${C}/1.conf.metadata_denied"
 	ok "a rollback begins" held 1 snap_rollback snapshot rollback --force --no-snapshot data@old
+	ok "no upgrade meanwhile" refused 'a rollback of LUN data is in progress' 1 upgrade
 	gateway_end 1 KILL
 	rm "${C}/1.conf.snap_rollback"
 	gateway_run 1

@@ -1,6 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # `holdfast upgrade` with RBD images: of a single server, an owner, a standby and the last gateway.
+#
+#	tests/mock/upgrade.sh BUILD PART	PART: one of the functions part_* below
 # shellcheck disable=SC2034,SC2154,SC2317 # variables of the sourced files; functions that `ok` calls
 # shellcheck disable=SC2016 # eval expands them
 # shellcheck source=/dev/null
@@ -19,102 +21,143 @@ forwarded() { python3 tests/mock/forward.py "${C}" "${@:2}" > "${out}" 2> "${err
 successor() { on "$1" --json status && gateways[$1]=$(jq .pid "${out}"); }
 ends() { kill "${gateways[$1]}" && soon has_ended "$1" && gateways[$1]=''; } # N, which is no child
 
-# ---- a single server -----------------------------------------------------------------------------
-gateway_start 1 single
-ok "a single server serves an image" becomes 1 ready
-[[ ${failed} = 0 ]] || result
-hosts_start 2> "${D}/hosts"
-session 1 a && session 1 b
-ok "a host reserves it" does 00 reserve6 0
-asks 1 "${READY}"
-client=$(< "${image}@lock")
-ok "it is upgraded" upgraded 1
-ok "the holder writes, without a unit attention" told "status 00" write 0 0 512
-ok "and the other host cannot" told "status 18" write 1 0 512
-ok "a new client has the lock" test "$(< "${image}@lock")" != "${client}"
-ok "the old one has released it" nobody_fenced
+single_starts() {
+	gateway_start 1 single
+	ok "a single server serves an image" becomes 1 ready
+	[[ ${failed} = 0 ]] || result
+	hosts_start 2> "${D}/hosts"
+	session 1 a && session 1 b
+	ok "a host reserves it" does 00 reserve6 0
+	asks 1 "${READY}"
+	client=$(< "${image}@lock")
+}
 
-printf machine/1 > "${image}@command"
-ok "no upgrade while another client could take the lock" refused 1 "another client of Ceph (machine/1) has the image of LUN data open"
-rm "${image}@command"
+# Sessions 0 and 1 are those of host a, which holds the reservation; 2 and 3 those of host b.
+pair_starts() {
+	ok "two gateways start" gateways_start
+	[[ ${failed} = 0 ]] || result
+	hosts_start 2> "${D}/hosts"
+	session 1 a && session 2 a && session 1 b && session 2 b
+	ok "hosts register over the standby" eval 'does 00 register 1 0x11 && does 00 register 3 0x22'
+	ok "and reserve at the owner" eval 'does 00 register 0 0x11 && does 00 reserve 0 0x11 5'
+	asks 2 "${READY}"
+	before=$(ownership) client=$(< "${image}@lock")
+}
 
-client=$(< "${image}@lock")
-starts=$(grep -c '^start ' "${C}/1.conf.calls")
-touch "${C}/1.conf.hang"
-tell write 0 0 512 '&'
-awaits 1 called 1 start -gt "${starts}"
-ok "a write that hangs does not prevent an upgrade" upgraded 1
-successor 1
-rm "${C}/1.conf.hang"
-ok "the image is served again, without Ceph's time-out" awaits 1 lun_is 1 ready
-ok "and the client with that write is fenced" grep -qF "${client}" "${C}/blocklist"
-hosts_stop
-ok "the server stops" ends 1
+upgrade_with_hung_write() {
+	local starts
+	starts=$(grep -c '^start ' "${C}/1.conf.calls")
+	touch "${C}/1.conf.hang"
+	tell write 0 0 512 '&'
+	awaits 1 called 1 start -gt "${starts}"
+	ok "a write that hangs does not prevent an upgrade" upgraded 1
+	successor 1
+	rm "${C}/1.conf.hang"
+	ok "the image is served again, without Ceph's time-out" awaits 1 lun_is 1 ready
+	ok "and the client with that write is fenced" grep -qF "${client}" "${C}/blocklist"
+}
 
-# ---- gateways ------------------------------------------------------------------------------------
-rm -r "${C:?}"/* "${D}/state.1"
-ok "two gateways start" gateways_start
-[[ ${failed} = 0 ]] || result
-hosts_start 2> "${D}/hosts"
-session 1 a && session 2 a && session 1 b && session 2 b
-ok "hosts register over the standby" eval 'does 00 register 1 0x11 && does 00 register 3 0x22'
-ok "and reserve at the owner" eval 'does 00 register 0 0x11 && does 00 reserve 0 0x11 5'
-asks 2 "${READY}"
-ok "one path is preempted" eval 'does 00 preempt 0 0x11 0x22'
-before=$(ownership)
-for n in 1 2; do
-	ok "gateway ${n} is upgraded" upgraded "${n}"
-	ok "the LUN has not moved" owned_as "${before}"
+part_single() {
+	single_starts
+	ok "it is upgraded" upgraded 1
 	ok "the holder writes, without a unit attention" told "status 00" write 0 0 512
-	ok "and gets none over its standby path" told "${STANDBY}" ask 1 0 "${READY}"
-	ok "the other host cannot write" told "status 18" write 2 0 512
-done
-ok "the preempted path still gets its unit attention" told 6/2a/05 ask 3 0 "${READY}"
-ok "once" told "${STANDBY}" ask 3 0 "${READY}"
-ok "a new message of the standby is not taken for an old one" eval 'does 00 register 3 0x33 && has_keys 0 0x11 0x11 0x33'
-tick && tick && tick && tick
-ok "neither counts as dead later" owned_as "${before}"
-ok "nobody was fenced" nobody_fenced
+	ok "and the other host cannot" told "status 18" write 1 0 512
+	ok "a new client has the lock" test "$(< "${image}@lock")" != "${client}"
+	ok "the old one has released it" nobody_fenced
+	printf machine/1 > "${image}@command"
+	ok "no upgrade while another client could take the lock" refused 1 "another client of Ceph (machine/1) has the image of LUN data open"
+	rm "${image}@command"
+	hosts_stop
+	ok "the server stops" gateway_end 1 TERM
+}
 
-rounds 2 2 && gateway_freeze 2 && rounds 1 2 && beat_of 2
-forwarded "status 02" 1000 "${beat}" 0x44
-ok "two forwarded changes" eval 'forwarded "status 00" 1001 "${beat}" 0x44 && forwarded "status 00" 1002 "${beat}" 0x55'
-ok "and an upgrade" upgraded 1
-gateways[2]=${frozen} frozen=''
-kill -CONT "${gateways[2]}"
-rounds 2 2 && rounds 1 2 && beat_of 2
-ok "a repetition of the first gets its answer" forwarded "status 00" 1001 "${beat}" 0x44
-ok "and is not executed" has_keys 0 0x11 0x11 0x33 0x55
+part_single_hung() {
+	single_starts
+	upgrade_with_hung_write
+	hosts_stop
+	ok "the server stops" ends 1
+}
 
-on 2 cluster maintenance on
-ok "maintenance mode stays" eval 'upgraded 2 && rounds 2 2 && grep -q " away " "${C}/holdfast.hv@gw.gw2"'
-on 2 cluster maintenance off
-rounds 2 2 && rounds 1 2
+part_pair() {
+	local n
+	pair_starts
+	ok "one path is preempted" does 00 preempt 0 0x11 0x22
+	for n in 1 2; do
+		ok "gateway ${n} is upgraded" upgraded "${n}"
+		ok "the LUN has not moved" owned_as "${before}"
+		ok "the holder writes, without a unit attention" told "status 00" write 0 0 512
+		ok "and gets none over its standby path" told "${STANDBY}" ask 1 0 "${READY}"
+		ok "the other host cannot write" told "status 18" write 2 0 512
+	done
+	ok "the preempted path still gets its unit attention" told 6/2a/05 ask 3 0 "${READY}"
+	ok "once" told "${STANDBY}" ask 3 0 "${READY}"
+	ok "a new message of the standby is not taken for an old one" eval 'does 00 register 3 0x33 && has_keys 0 0x11 0x11 0x33'
+	tick && tick && tick
+	ok "neither counts as dead later" owned_as "${before}"
+	ok "nobody was fenced" nobody_fenced
 
-lease_expires
-ok "no upgrade of a gateway without a lease" refused 1 "not in contact with its cluster"
-rm "${C}/1.conf.stall"
-rounds 1 2 && rounds 2 2
+	ok "the standby stops" gateway_end 2 TERM
+	ok "hosts are told that its ports are gone" soon told 6/3f/03 ask 0 0 "${READY}"
+	ok "the last gateway is upgraded" upgraded 1
+	ok "and keeps its LUN" owned_as "${before}"
+	ok "the holder still writes" told "status 00" write 0 0 512
+	hosts_stop
+	ok "it stops" gateway_end 1 TERM
+}
 
-ok "the standby stops" gateway_end 2 TERM
-ok "hosts are told that its ports are gone" soon told 6/3f/03 ask 0 0 "${READY}"
-asks 0 "${READY}"
-ok "the last gateway is upgraded" upgraded 1
-ok "and keeps its LUN" owned_as "${before}"
-ok "the holder still writes" told "status 00" write 0 0 512
+part_states() {
+	pair_starts
+	rounds 2 2 && gateway_freeze 2 && rounds 1 2 && beat_of 2
+	forwarded "status 02" 1000 "${beat}" 0x44
+	ok "two forwarded changes" eval 'forwarded "status 00" 1001 "${beat}" 0x44 && forwarded "status 00" 1002 "${beat}" 0x55'
+	ok "and an upgrade" upgraded 1
+	gateways[2]=${frozen} frozen=''
+	kill -CONT "${gateways[2]}"
+	rounds 2 2 && rounds 1 2 && beat_of 2
+	ok "a repetition of the first gets its answer" forwarded "status 00" 1001 "${beat}" 0x44
+	ok "and is not executed" has_keys 0 0x11 0x22 0x11 0x55
 
-client=$(< "${image}@lock")
-starts=$(grep -c '^start ' "${C}/1.conf.calls")
-touch "${C}/1.conf.hang"
-tell write 0 0 512 '&'
-awaits 1 called 1 start -gt "${starts}"
-ok "a write that hangs does not prevent an upgrade" upgraded 1
-successor 1
-rm "${C}/1.conf.hang"
-ok "the LUN is served again" awaits 1 lun_is 1 ready
-ok "in a new epoch" test "$(ownership | cut -d ' ' -f 1)" -gt "${before%% *}"
-ok "and the client with that write is fenced" grep -qF "${client}" "${C}/blocklist"
-ok "the reservation stays" does 18 write 2 512
-hosts_stop
-ok "the gateway stops" ends 1
+	on 2 cluster maintenance on
+	ok "maintenance mode stays" eval 'upgraded 2 && rounds 2 2 && grep -q " away " "${C}/holdfast.hv@gw.gw2"'
+	on 2 cluster maintenance off
+	rounds 2 2 && rounds 1 2
+
+	lease_expires
+	ok "no upgrade of a gateway without a lease" refused 1 "not in contact with its cluster"
+	rm "${C}/1.conf.stall"
+	rounds 1 2 && rounds 2 2
+
+	sed -i 's/image: data, /&online: off, /' "${D}/1.yaml"
+	ok "an upgrade takes the LUN offline at its owner" on 1 upgrade --force
+	ok "which gives it away" ticks_until lun_is 2 ready
+	ok "with its reservation" does 00 write 1 512
+	ok "nobody was fenced" nobody_fenced
+}
+
+part_faults() {
+	local upgrade
+	pair_starts
+	upgrade_with_hung_write
+	ok "in a new epoch" test "$(ownership | cut -d ' ' -f 1)" -gt "${before%% *}"
+	ok "the reservation stays" does 18 write 2 512
+
+	touch "${C}/1.conf.down"
+	: > "${D}/log.1"
+	timeout 120 "${D}/holdfast" --socket "${D}/1.sock" upgrade > /dev/null &
+	upgrade=$!
+	ok "the next program cannot reach Ceph" gateway_logs 1 event=gateway_alone
+	frozen=${gateways[1]} gateways[1]='' # tick() must not wait for its heartbeat
+	ok "the other gateway takes over" ticks_until lun_is 2 ready
+	ok "with the reservation" does 00 write 1 512
+	gateways[1]=${frozen} frozen=''
+	rm "${C}/1.conf.down"
+	ok "the upgrade ends" wait "${upgrade}"
+	ok "and the gateway stands by" awaits 1 lun_is 1 elsewhere
+	ok "its host still cannot write" does 18 write 2 512
+	ok "and gets the new owner's answers" has_keys 2 0x11 0x22 0x11
+	hosts_stop
+	ok "it stops" ends 1
+}
+
+"part_${2:?which part?}"
 result
