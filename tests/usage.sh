@@ -1,35 +1,26 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# Checks that a process under load does not use more and more memory or descriptors.
+# Checks that upgrades leave no descriptors or memory behind. Both depend on the commands in flight, so the daemon must be idle.
 
-# usage_sample PID: prints its number of descriptors, and its resident memory without mapped files in KiB.
+# usage_sample PID COMMAND...: runs the command eight times, and after each prints the process's number of descriptors and its
+# anonymous resident memory in KiB. Single samples may catch a file or a buffer that is needed only for the start.
 usage_sample() {
-	local fds=("/proc/$1/fd"/*) key value kib=0
-	while read -r key value _; do
-		[[ $key != @(RssAnon|RssShmem): ]] || kib=$((kib + value))
-	done <<< "$(< "/proc/$1/status")"
-	echo "${#fds[@]} $kib"
+	local fds
+	for _ in {1..8}; do
+		"${@:2}" > /dev/null || return
+		fds=("/proc/$1/fd"/*)
+		awk -v fds=${#fds[@]} '$1 == "RssAnon:" { print fds, $2 }' "/proc/$1/status"
+	done
 }
 
-# usage_flat FILE descriptors|memory: prints the range of the first and the last third of the samples in FILE. Single samples
-# depend on the commands in flight, so it fails only if all of the last third are above all of the first: by one descriptor, or by
-# a tenth of the memory.
+# usage_flat descriptors|memory BEFORE AFTER: prints the ranges of two such outputs. Fails if all samples AFTER are above all BEFORE.
+# Memory may grow by a tenth and 1 MiB, for the bounded records of the hosts that came in between.
 usage_flat() {
-	awk -v what="$2" '
-		function range(from, to, i) {
-			min = max = v[from]
-			for (i = from; i <= to; i++) {
-				min = v[i] < min ? v[i] : min
-				max = v[i] > max ? v[i] : max
-			}
-			return min " to " max
-		}
-		{ v[NR] = what == "memory" ? $2 : $1 }
-		END {
-			n = int(NR / 3)
-			first = range(1, n)
-			limit = what == "memory" ? max * 1.1 : max
-			print what (what == "memory" ? " in KiB" : "") ": at first " first ", at last " range(NR - n + 1, NR)
-			exit !(n && min > 0 && min <= limit)
-		}' "$1"
+	local field=1 before after limit
+	[ "$1" = descriptors ] || field=2
+	mapfile -t before < <(cut -d ' ' -f $field <<< "$2" | sort -n)
+	mapfile -t after < <(cut -d ' ' -f $field <<< "$3" | sort -n)
+	echo "    $1: ${before[0]} to ${before[-1]} before, ${after[0]} to ${after[-1]} after"
+	limit=$((field == 1 ? before[-1] : before[-1] * 11 / 10 + 1024))
+	[ "${after[0]}" -le $limit ]
 }

@@ -32,7 +32,7 @@ guests "a b" 'initiator_patient
 expect "sessions with both digests" "$(holdfast --json session list |
 	jq '[.sessions[].params | select(.header_digest == "CRC32C" and .data_digest == "CRC32C")] | length')" 8
 for lun in csv1 sql quorum; do
-	disk_is a $lun "register reserve" "register good reserve good"
+	disk_is a $lun "register reserve write" "register good reserve good write good"
 done
 
 connections() { holdfast --json session list | jq -c '[.sessions[] | [.initiator, .isid, .tsih, .peer, .params]] | sort'; }
@@ -43,7 +43,6 @@ upgrades() {
 	local i
 	for ((i = 0; i < count; i++)); do
 		holdfast upgrade >/dev/null
-		usage_sample "$HF_TARGET_PID" >>"$HF_RUN/usage"
 		sleep 0.$((RANDOM % 3))
 	done
 }
@@ -81,8 +80,9 @@ all_logged_in() { [ "$(connections | jq length)" = 8 ]; }
 say "$count upgrades"
 guests "a b" 'dmesg -C'
 before=$(connections)
+used_before=$(usage_sample "$HF_TARGET_PID" holdfast upgrade)
 guest_start a 'background
-	/hf/stamp-dev -w 10 run /dev/sql /tmp/sql fua,flush 2 3600 /tmp/over &
+	/hf/stamp-dev -l 1 -w 10 run /dev/sql /tmp/sql fua,flush 2 3600 /tmp/over &
 	while ! [ -e /tmp/over ]; do
 		fio --name=sql --filename=/dev/sql --offset=16M --size=8M --direct=1 --ioengine=libaio --iodepth=4 --rw=randwrite \
 			--bsrange=4k-512k --loops=4 --rate=8m --verify=crc32c --verify_fatal=1 --verify_state_save=0 --minimal >/tmp/fio.said
@@ -114,16 +114,17 @@ said=$(hf_job_wait a "$writers")
 say "a: $said"
 expect "a's defence" "$(hf_job_wait a "$defender" | tail -n 1)" defended
 guest a '/hf/stamp-dev check /dev/sql /tmp/sql | grep " 0 bad, 0 lost"; no_io_errors'
+used_after=$(usage_sample "$HF_TARGET_PID" holdfast upgrade)
 expect "the connections" "$(connections)" "$before"
 for n in a b; do
 	kernel_quiet $n || fail "the kernel of $n has noticed an upgrade"
 done
 expect "upgrades that kept the pid and all sessions" \
-	"$(grep -c "event=upgraded .* pid=$HF_TARGET_PID handed_over=8 logged_out=0 " "$HF_RUN/target.1.log")" $count
+	"$(grep -c "event=upgraded .* pid=$HF_TARGET_PID handed_over=8 logged_out=0 " "$HF_RUN/target.1.log")" $((count + 16))
 pr_of cluster1/2 "type 5 of a" a
 pr_of quorum/0 "type 5 of a" a
 for what in descriptors memory; do
-	usage_flat "$HF_RUN/usage" $what || fail "$what: not flat"
+	usage_flat $what "$used_before" "$used_after" || fail "$what: not flat"
 done
 pr_latency 50
 

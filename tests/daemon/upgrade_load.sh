@@ -37,7 +37,7 @@ targets:
     luns: [{lun: 0, name: holder, path: holder.img, size: 16M}]
   - name: $IQN:load
     luns:
-      - {lun: 0, name: file, path: file.img, size: 8M}
+      - {lun: 0, name: file, path: file.img, size: 16M}
       - {lun: 1, name: memory, backend: memory, size: 8M}
   - name: $IQN:hammer
     luns: [{lun: 0, name: hammer, path: hammer.img, size: 16M, filters: "delay:op=write+zero+discard,max_us=10000"}]
@@ -81,9 +81,9 @@ beyond() { # PROGRESS...
 	[ $# = 0 ]
 }
 all_go_on() {
-	local before
-	mapfile -t before < <(progress)
-	soon beyond "${before[@]}" && hosts_run
+	local so_far
+	mapfile -t so_far < <(progress)
+	soon beyond "${so_far[@]}" && hosts_run
 }
 
 connections() {
@@ -98,7 +98,7 @@ logins() {
 all_logins_logged() { [ "$(logins | tee "$D/logins" | grep -c 'logged in')" = 6 ]; }
 no_new_logins() { ! logins | grep -vxFf "$D/logins" > "$D/new" && [ "$rc" = 0 ] || ! cp "$D/new" "$out"; }
 holder_data_stays() {
-	"$B/tests/cluster/stamp-iscsi" check "$url" "$D/ledger" > "$out" 2> "$err"
+	"$B/tests/cluster/stamp-iscsi" check "$url" "$D/holder.ledger" > "$out" 2> "$err"
 	grep -q ' 0 bad, 0 lost' "$out"
 }
 
@@ -113,7 +113,6 @@ upgrades() {
 	for ((i = 1; i <= count; i++)); do
 		hf upgrade
 		{ [ "$rc" = 0 ] && hosts_run; } || { echo "    upgrade $i"; return 1; }
-		usage_sample "$daemon" >> "$D/usage"
 		((i % 10)) || all_go_on || return
 	done
 }
@@ -121,8 +120,13 @@ all_logged() { [ "$(grep -c "event=upgraded .* pid=$daemon handed_over=19 logged
 restart() { finish TERM && start "$D/conf.yaml"; }
 
 set_up start "$D/conf.yaml"
-host_start holder "$B/tests/cluster/stamp-iscsi" hold "$url" "$D/ledger" fua,flush,volatile 4 3600
-host_start load "$B/tests/bench/hf-bench" -p "$port" -t "$IQN:load" -l 0,1 -n 2 -q 4 -b 512-1M --align 512 -r 50 -V \
+# A file LUN opens one more file at its first write (state/writers.h).
+for name in holder load hammer; do
+	set_up "$B/tests/cluster/stamp-iscsi" stay "${url/%holder*/$name/0}" "$D/$name.ledger" volatile,flush,fua 4 0
+done
+before=$(usage_sample "$daemon" upgrade)
+host_start holder "$B/tests/cluster/stamp-iscsi" hold "$url" "$D/holder.ledger" volatile,flush,fua 4 3600
+host_start load "$B/tests/bench/hf-bench" -p "$port" -t "$IQN:load" -l 0,1 -R 8M -n 2 -q 4 -b 512-1M --align 512 -r 50 -V \
 	--hdigest --ddigest --first 64K --burst 256K -w 0 -T 3600
 host_start hammer "$B/tests/pr/hammer" attach "$port" "$IQN:hammer"
 host_start windows "$B/tests/pr/windows" --attach "$port" "$IQN:quorum"
@@ -139,8 +143,6 @@ if [ "$count" = restart ]; then
 else
 	ok "$count upgrades, and all hosts go on" upgrades
 	[ "$failed" != 0 ] || ok "each one kept the pid and all sessions" soon all_logged
-	ok "descriptors are flat" usage_flat "$D/usage" descriptors
-	ok "memory is flat" usage_flat "$D/usage" memory
 fi
 unnoticed "the TCP connections are the same" same_connections
 unnoticed "the witness has seen no login" no_new_logins
@@ -149,6 +151,9 @@ unnoticed "the load has seen no error" host_ends_well load
 unnoticed "no write of a fenced host was late" host_ends_well hammer
 unnoticed "each arbitration had the right winner" host_ends_well windows
 ok "the holder's data is on the disk" holder_data_stays
+after=$(usage_sample "$daemon" upgrade)
+ok "descriptors are flat" usage_flat descriptors "$before" "$after"
+ok "memory is flat" usage_flat memory "$before" "$after"
 ok "the daemon stops" finish TERM
 ok "no sanitizer has reported anything" clean_log
 result
