@@ -44,7 +44,7 @@ static void prepare_here(void *rec)
 			ua_table_restore(lu, rec, e);
 	for (struct record_entry e = { 0 }; record_next(rec, "witness", &e);)
 		if ((lu = lu_of(&e)))
-			witness_continue(lu, true);
+			witness_continue(lu, &e);
 }
 
 void sessions_prepare(const struct record *rec)
@@ -69,7 +69,7 @@ static void prepare_end_here(void *arg)
 		if (now->lus[i]->home != reactor_self())
 			continue;
 		ua_handover_end(now->lus[i]);
-		witness_continue(now->lus[i], false);
+		witness_continue(now->lus[i], NULL);
 	}
 }
 

@@ -184,10 +184,7 @@ static void lus_here(void *arg)
 		if (lu->home != reactor_self())
 			continue;
 		ua_table_save(lu, out);
-		if (witness_hand_over(lu)) {
-			record_begin(out, "witness");
-			record_put_text(out, "lun", lu->id.name);
-		}
+		witness_hand_over(lu, out);
 	}
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/observe/witness.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -97,6 +98,33 @@ static bool replay_take(void *arg, const struct journal_record *r)
 	return true;
 }
 
+struct inherited_picture {
+	char journal[STATE_NAME_MAX]; /* its name */
+	struct witness_replay replay;
+};
+
+static struct inherited_picture *inherited_swap(struct witness_watch *x,
+						struct inherited_picture *p)
+{
+	return __atomic_exchange_n(&x->inherited, p, __ATOMIC_ACQ_REL);
+}
+
+/* False: there is none for this journal, or another gateway may have written to it since. */
+static bool inherited_take(struct witness_watch *x, const char *journal, bool shared,
+			   struct witness_replay *r)
+{
+	struct inherited_picture *p = inherited_swap(x, NULL);
+	const bool fits = p && !shared && strcmp(p->journal, journal) == 0;
+
+	if (fits) {
+		r->picture = p->replay.picture;
+		r->entries = p->replay.entries;
+		r->gap = p->replay.gap;
+	}
+	free(p);
+	return fits;
+}
+
 void witness_start(struct lu *lu, const struct saved_image *img,
 		   const struct witness_gateway *gateway)
 {
@@ -104,7 +132,7 @@ void witness_start(struct lu *lu, const struct saved_image *img,
 	struct start *s;
 	char name[STATE_NAME_MAX];
 	unsigned bad = 0;
-	int err;
+	int err = 0;
 
 	if (!x)
 		return;
@@ -128,7 +156,8 @@ void witness_start(struct lu *lu, const struct saved_image *img,
 	witness_replay_init(s->replay);
 	s->lu = lu;
 	s->journal = journal_open(x->state_dir, name);
-	err = journal_read(s->journal, 0, replay_take, s->replay, &bad);
+	if (!inherited_take(x, name, gateway != NULL, s->replay))
+		err = journal_read(s->journal, 0, replay_take, s->replay, &bad);
 	if (err || bad)
 		log_warn("event=witness lun=%s bad=%u err=%d msg=\"the journal could not be read "
 			 "completely\"",
@@ -184,20 +213,37 @@ void witness_peek(struct lu *lu)
 	reactor_send(lu->home, &s->msg);
 }
 
-bool witness_hand_over(struct lu *lu)
+void witness_hand_over(struct lu *lu, struct record_out *out)
 {
 	struct witness_watch *x = lu->watch;
+	char name[STATE_NAME_MAX];
 
 	if (!x || !x->started || x->stopping)
-		return false;
+		return;
 	witness_story_step(x, &(struct witness_event){ .kind = WITNESS_EV_HANDOVER });
-	return true;
+	state_name(name, lu->id.uuid, "witness");
+	record_begin(out, "witness");
+	record_put_text(out, "lun", lu->id.name);
+	record_put_text(out, "journal", name);
+	witness_story_save(x, out);
 }
 
-void witness_continue(struct lu *lu, bool on)
+void witness_continue(struct lu *lu, struct record_entry *e)
 {
-	if (lu->watch && !lu->watch->started)
-		lu->watch->continues = on;
+	struct witness_watch *x = lu->watch;
+	struct inherited_picture *p;
+
+	if (!x || x->started)
+		return;
+	x->continues = e != NULL;
+	p = e ? malloc(sizeof(*p)) : NULL;
+	if (p && witness_story_load(e, &p->replay)) {
+		snprintf(p->journal, sizeof(p->journal), "%s", record_text(e, "journal"));
+		p = inherited_swap(x, p);
+	} else {
+		free(inherited_swap(x, NULL));
+	}
+	free(p);
 }
 
 /* Nothing of it is armed any more; on each reactor. */
@@ -255,6 +301,7 @@ void witness_stop(struct lu *lu)
 	witness_notes_forget(x);
 	journal_close(x->journal);
 	lu->watch = NULL;
+	free(x->inherited);
 	free(x->batches);
 	free(x->path);
 	free(x);

@@ -15,6 +15,8 @@
 #include "witness/watch.h"
 
 struct journal;
+struct record_entry;
+struct record_out;
 struct witness_watch;
 
 /* ---- start and stop: witness.c --------------------------------------------------------------- */
@@ -40,12 +42,13 @@ void witness_peek(struct lu *lu);
 void witness_stop(struct lu *lu);
 
 /*
- * A handover; both at the LU's home. The old program writes what has no entry yet, and returns
- * whether the journal has its sessions. If so, the new one says `on` before the LU is opened, and
- * revokes that if it is still not open when the sessions go on.
+ * A handover; both at the LU's home. The old program writes what the journal does not have yet. If
+ * the journal has its sessions, it adds an entry "witness" with "lun" and the picture, so that no
+ * host waits for a replay. The new one passes that entry before the LU is opened, and revokes it
+ * with NULL if the LU is still not open when the sessions go on.
  */
-bool witness_hand_over(struct lu *lu);
-void witness_continue(struct lu *lu, bool on);
+void witness_hand_over(struct lu *lu, struct record_out *out);
+void witness_continue(struct lu *lu, struct record_entry *e);
 
 /* ---- what happens: witness_notes.c, witness_samples.c ---------------------------------------- */
 

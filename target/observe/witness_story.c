@@ -137,6 +137,31 @@ void witness_story_open(struct witness_watch *x, struct journal *j, const struct
 	__atomic_store_n(&x->journal, j, __ATOMIC_RELEASE);
 }
 
+void witness_story_save(const struct witness_watch *x, struct record_out *out)
+{
+	uint8_t *image = malloc(WITNESS_IMAGE_MAX);
+	struct wcur c = wcur_of(image, WITNESS_IMAGE_MAX);
+
+	if (!image)
+		return;
+	witness_picture_put(&x->w.picture, &c);
+	record_put_bytes(out, "picture", image, wcur_stored(&c));
+	record_put_u64(out, "since_picture", x->since_picture);
+	record_put_u64(out, "gap", lost(x) != 0);
+	free(image);
+}
+
+bool witness_story_load(struct record_entry *e, struct witness_replay *r)
+{
+	size_t len = 0;
+	const uint8_t *image = record_bytes(e, "picture", &len);
+	struct rcur in = rcur_of(image, len);
+
+	r->entries = record_u64(e, "since_picture", UINT64_MAX);
+	r->gap = record_u64(e, "gap", 1);
+	return image && !e->bad && witness_picture_get(&in, &r->picture);
+}
+
 /*
  * When no more entries are lost, a whole picture replaces those that were. If it cannot be written
  * either, that is tried again later.

@@ -9,6 +9,7 @@
 #ifndef TARGET_WITNESS_STORY_H
 #define TARGET_WITNESS_STORY_H
 
+#include "target/base/record.h"
 #include "witness/watch.h"
 
 struct journal;
@@ -27,5 +28,9 @@ void witness_story_open(struct witness_watch *x, struct journal *j, const struct
  */
 void witness_story_step(struct witness_watch *x, struct witness_event *ev);
 void witness_story_tick(struct witness_watch *x); /* once a second */
+/* For a handover: adds the picture to the current entry. Without memory it adds nothing. */
+void witness_story_save(const struct witness_watch *x, struct record_out *out);
+/* Sets what witness_story_open() needs of r. False: e has no picture that this version reads. */
+bool witness_story_load(struct record_entry *e, struct witness_replay *r);
 
 #endif

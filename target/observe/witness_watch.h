@@ -19,6 +19,7 @@
 #include "witness/watch.h"
 
 struct batch;
+struct inherited_picture;
 struct journal;
 struct lu;
 struct note;
@@ -30,6 +31,8 @@ struct witness_watch {
 	struct batch *batches; /* reactor_count() of them, one for each reactor */
 	uint64_t begun_ms;     /* when it was made, monotonic */
 	bool peek_done;	       /* of the thread that opens the LU */
+	/* Atomic: the previous program's picture, until that thread takes it; or NULL. */
+	struct inherited_picture *inherited;
 
 	/* From here on: home's. */
 	bool started;	/* it has a journal */

@@ -97,6 +97,11 @@ logins() {
 }
 all_logins_logged() { [ "$(logins | tee "$D/logins" | grep -c 'logged in')" = 6 ]; }
 no_new_logins() { ! logins | grep -vxFf "$D/logins" > "$D/new" && [ "$rc" = 0 ] || ! cp "$D/new" "$out"; }
+last_takeover() { hf witness explain quorum && grep -m 1 ' took this disk from ' "$out"; }
+story_stays() {
+	local story
+	story=$(last_takeover) && rm "$D"/m/state/*.witness.? && upgrade && [ "$(last_takeover)" = "$story" ]
+}
 holder_data_stays() {
 	"$B/tests/cluster/stamp-iscsi" check "$url" "$D/holder.ledger" > "$out" 2> "$err"
 	grep -q ' 0 bad, 0 lost' "$out"
@@ -154,6 +159,7 @@ ok "the holder's data is on the disk" holder_data_stays
 after=$(usage_sample "$daemon" upgrade)
 ok "descriptors are flat" usage_flat descriptors "$before" "$after"
 ok "memory is flat" usage_flat memory "$before" "$after"
+ok "the witness keeps its story without a replay of the journal" story_stays
 ok "the daemon stops" finish TERM
 ok "no sanitizer has reported anything" clean_log
 result

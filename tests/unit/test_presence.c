@@ -9,6 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "target/base/record.h"
 #include "target/io/runtime.h"
 #include "target/log/log.h"
 #include "target/lu/ua.h"
@@ -316,6 +317,30 @@ static void test_known_limits(void)
 	known_nexus_clear();
 }
 
+static void test_known_handed_over(void)
+{
+	const struct lun_digest seen = { 1, 2 }, unknown = { 0 };
+	struct nexus host = nexus("host"), other = nexus("other");
+	struct record_out out = { 0 };
+	struct found f = { 0 };
+	struct lun_digest got;
+	struct record rec;
+
+	known_nexus_put(target, &host, seen);
+	known_nexus_put(target, &other, unknown);
+	known_nexus_put(target, &host, unknown);
+	known_nexus_save(&out);
+	known_nexus_clear();
+	CU_ASSERT_FATAL(record_finish(&out) && !record_parse(&rec, out.data, out.len));
+	known_nexus_restore(&rec);
+	known_nexus_each(target, KNOWN_NEXUS_MAX, found, &f);
+	CU_ASSERT(f.n == 2 && f.host == 2);
+	got = known_nexus_put(target, &host, unknown);
+	CU_ASSERT(got.luns == 1 && got.readonly == 2);
+	known_nexus_clear();
+	free(out.data);
+}
+
 /* The journal drops old records, but not what they say about a session that still lasts. */
 static void test_long_session(void)
 {
@@ -480,10 +505,19 @@ static void test_stored_records(void)
 int main(void)
 {
 	static const struct unit_test tests[] = {
-		UNIT(test_not_started),	 UNIT(test_logout),	  UNIT(test_killed),
-		UNIT(test_replaced),	 UNIT(test_lost),	  UNIT(test_two_daemons),
-		UNIT(test_clock_set),	 UNIT(test_other_boots),  UNIT(test_last_to_leave),
-		UNIT(test_known_limits), UNIT(test_long_session), UNIT(test_stored_records),
+		UNIT(test_not_started),
+		UNIT(test_logout),
+		UNIT(test_killed),
+		UNIT(test_replaced),
+		UNIT(test_lost),
+		UNIT(test_two_daemons),
+		UNIT(test_clock_set),
+		UNIT(test_other_boots),
+		UNIT(test_last_to_leave),
+		UNIT(test_known_limits),
+		UNIT(test_known_handed_over),
+		UNIT(test_long_session),
+		UNIT(test_stored_records),
 	};
 	struct reactor_options o = { .count = 1 };
 	int rc;
