@@ -83,8 +83,18 @@ pause() { # WHAT FILE [AIM]
 	show "$1, maximum" "$(most . "$2")" ms ${3:+max "$3"}
 }
 
+# A daemon that has run for months has full journals. This makes 19,000 logins and logouts on the witness. Its own journal takes
+# 2,000 entries after each start.
+age() {
+	for _ in {1..10}; do
+		"$B/tests/bench/hf-bench" -p "$port" -t "$iqn-witness" -n 950 -c 1 > /dev/null || give_up "hf-bench"
+		serve
+	done
+}
+
 file_system m ext4 || give_up "cannot make a file system"
 daemon_start <<< "$(targets)"
+age
 [ $# != 0 ] || set -- none upgrade restart store
 for part; do
 	if [ "$part" = store ]; then serve python3 tests/daemon/service_manager.py; else serve; fi
