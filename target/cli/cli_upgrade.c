@@ -55,5 +55,8 @@ int cli_upgrade(const struct cli_args *a)
 	else
 		show(result);
 	json_decref(answer);
+	/* Output that cannot be written must not turn the status into "the old program serves". */
+	if (!a->dry_run && fflush(stdout))
+		clearerr(stdout);
 	return status;
 }

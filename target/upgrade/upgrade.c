@@ -39,6 +39,7 @@
 /* How long the upgrade waits, in ms. */
 enum {
 	CHANGE_MS = 10000, /* for a change of the configuration that is under way; then it fails */
+	CHECKS_MS = 25000, /* for all checks: more than CHANGE_MS and the child's limit together */
 	SETTLE_MS = 3000,  /* for running commands; then their sessions are logged out */
 	HOLD_MS = 1000, /* for logins and logouts; and in the pause, for sessions to come to rest */
 	CLIENTS_MS = 2000, /* for clients of the control socket */
@@ -53,10 +54,12 @@ enum {
 
 /* Who owns `upgrade`: nobody, the check's thread, or the main thread. */
 static _Atomic enum { IDLE, CHECKING, CHECKED } phase;
-static atomic_bool stopping;
+/* The main thread can end an upgrade whose check hangs, with these. */
+static atomic_int client = -1; /* -1: it has its answer */
+static atomic_bool cancelled;
+static _Atomic uint64_t checked_by; /* reactor_now_ms() */
 
 static struct upgrade {
-	int client;
 	bool dry_run, force;
 	int program;	 /* the one that was checked is executed, whatever is installed by then */
 	int config_lock; /* the lock of configuration changes (txn/txn.h); or -1 */
@@ -64,21 +67,39 @@ static struct upgrade {
 	uint64_t served_stamp; /* of the configuration that was in force before `text` was read */
 } upgrade;
 
+/* Takes over the answer. fd -1: the client has had one. */
+static void answer_client(int fd, json_t *answer)
+{
+	const char *error = json_string_value(json_object_get(answer, "error"));
+
+	if (fd < 0) {
+		json_decref(answer);
+		return;
+	}
+	if (error)
+		log_error("event=upgrade_failed msg=%s", log_quote((char[900]){ 0 }, 900, error));
+	resume_answer(fd, answer);
+}
+
 /* Ends an upgrade that leaves the old program running. Takes over the answer. */
 static void finish(json_t *answer)
 {
-	const char *error = json_string_value(json_object_get(answer, "error"));
-	const int client = upgrade.client;
+	const int fd = atomic_exchange(&client, -1);
 
-	if (error && !upgrade.dry_run)
-		log_error("event=upgrade_failed msg=%s", log_quote((char[900]){ 0 }, 900, error));
 	if (upgrade.program >= 0)
 		close(upgrade.program);
 	if (upgrade.config_lock >= 0)
 		close(upgrade.config_lock);
 	config_text_free(&upgrade.text);
-	phase = IDLE;
-	resume_answer(client, answer);
+	phase = IDLE; /* before the answer, after which the client may try again */
+	answer_client(fd, answer);
+}
+
+/* Answers at once, because the check's thread may hang in a file system. */
+static void cancel(json_t *answer)
+{
+	cancelled = true;
+	answer_client(atomic_exchange(&client, -1), answer);
 }
 
 /* text may have many lines. */
@@ -112,7 +133,7 @@ static json_t *lock_config(const char *file)
 		upgrade.config_lock = open(dirname(real), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	for (unsigned ms = 0; flock(upgrade.config_lock, LOCK_EX | LOCK_NB) && errno == EWOULDBLOCK;
 	     ms += POLL_MS) {
-		if (ms >= CHANGE_MS || stopping)
+		if (ms >= CHANGE_MS || cancelled)
 			return failure_busy();
 		usleep(POLL_MS * 1000);
 	}
@@ -193,7 +214,7 @@ static json_t *check_jobs(void)
 static void *check_main(void *arg)
 {
 	struct config *running = arg;
-	struct check_run c = { .running = running, .text = &upgrade.text, .cancel = &stopping };
+	struct check_run c = { .running = running, .text = &upgrade.text, .cancel = &cancelled };
 	struct visit visit;
 	json_t *a;
 
@@ -208,10 +229,7 @@ static void *check_main(void *arg)
 	a = a ?: check_lus();
 	a = a ?: check_jobs();
 	config_free(running);
-	if (stopping) {
-		json_decref(a);
-		finish(failure_stopping());
-	} else if (a || upgrade.dry_run) {
+	if (a || upgrade.dry_run) {
 		finish(a ?: control_answer(resume_result(HOLDFAST_VERSION, c.version, true)));
 	} else {
 		log_info("event=upgrade program=%s version=%s", LOG_Q(program_path()),
@@ -222,24 +240,26 @@ static void *check_main(void *arg)
 	return NULL;
 }
 
-const char *upgrade_begin(int client, bool dry_run, bool force)
+const char *upgrade_begin(int fd, bool dry_run, bool force)
 {
 	struct config *running;
 	pthread_t thread;
 
 	if (phase != IDLE)
 		return "another upgrade is under way";
-	upgrade = (struct upgrade){ .client = client,
-				    .dry_run = dry_run,
-				    .force = force,
-				    .program = -1,
-				    .config_lock = -1 };
+	upgrade = (struct upgrade){
+		.dry_run = dry_run, .force = force, .program = -1, .config_lock = -1
+	};
+	checked_by = reactor_now_ms() + CHECKS_MS;
+	cancelled = false;
+	client = fd;
 	running = config_share(daemon_cfg());
 	phase = CHECKING;
 	if (!pthread_create(&thread, NULL, check_main, running)) {
 		pthread_detach(thread);
 		return NULL;
 	}
+	client = -1;
 	phase = IDLE;
 	config_free(running);
 	return "cannot start a thread for the upgrade";
@@ -247,11 +267,11 @@ const char *upgrade_begin(int client, bool dry_run, bool force)
 
 unsigned upgrade_stop(void)
 {
-	stopping = true;
+	cancel(failure_stopping());
 	for (unsigned ms = 0; phase == CHECKING && ms < STOP_MS; ms += POLL_MS)
 		usleep(POLL_MS * 1000);
 	if (phase == CHECKED)
-		finish(failure_stopping());
+		finish(NULL);
 	return phase != IDLE;
 }
 
@@ -260,13 +280,15 @@ unsigned upgrade_stop(void)
 /* Returns the answer if the upgrade is not wanted any more. */
 static json_t *withdrawn(void)
 {
-	struct pollfd client = { .fd = upgrade.client };
+	struct pollfd p = { .fd = client };
 	sigset_t pending;
 
 	sigpending(&pending);
 	if (sigismember(&pending, SIGTERM) || sigismember(&pending, SIGINT))
 		return failure_stopping();
-	return poll(&client, 1, 0) > 0 ? failure("failed", NULL, "its client has gone") : NULL;
+	if (p.fd < 0 || poll(&p, 1, 0) > 0)
+		return failure("failed", NULL, "its client has gone");
+	return NULL;
 }
 
 /* Returns NULL with apply_lock(). */
@@ -305,6 +327,12 @@ bool upgrade_settle(void)
 	char reloading[64];
 	json_t *a;
 
+	if (phase == CHECKING && !cancelled && reactor_now_ms() >= checked_by)
+		cancel(control_error(
+			"failed", OLD_SERVES,
+			"the check has not ended within %d s: a file system hangs that "
+			"has the program, the configuration or a disk",
+			CHECKS_MS / 1000));
 	if (phase != CHECKED)
 		return false;
 	snprintf(reloading, sizeof(reloading), "RELOADING=1\nMONOTONIC_USEC=%llu",
@@ -353,7 +381,7 @@ void upgrade_hand_over(void)
 	hanging += lus_save(&out);
 	known_nexus_save(&out);
 	counters_save(&out);
-	resume_save_report(&out, &report, upgrade.client);
+	resume_save_report(&out, &report, client);
 	if (!journals_wait(WORKS_MS))
 		works_wait(WORKS_MS);
 	hanging += jobs_save(&out);

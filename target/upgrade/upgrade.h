@@ -30,10 +30,11 @@ enum { UPGRADE_GUARD_MS = 25000 };
  * answer. Returns NULL, or why not; then the caller keeps the connection. dry_run: only the check.
  * force: also with changes of the configuration that a reload would refuse. Does not block.
  */
-const char *upgrade_begin(int client, bool dry_run, bool force);
+const char *upgrade_begin(int fd, bool dry_run, bool force);
 /*
  * Goes on with an upgrade that has passed its check. False: there is none, or it was given up.
- * Otherwise upgrade_hand_over() must follow. Main thread, once the daemon is ready.
+ * Otherwise upgrade_hand_over() must follow. Main thread, about once a second at least
+ * from the time that the daemon is ready.
  */
 bool upgrade_settle(void);
 _Noreturn void upgrade_hand_over(void);

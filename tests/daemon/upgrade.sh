@@ -3,7 +3,8 @@
 # The sequence of `holdfast upgrade`: its check, what happens at the same time, and a kill or a hung disk. The daemon is holdfastd-steps
 # (upgrade_steps.c), which the test can hold before each step.
 #
-#	tests/daemon/upgrade.sh BUILD_DIR PART...	PART: programs, edits, concurrent, killed, hanging_program, hung_disk, agent
+#	tests/daemon/upgrade.sh BUILD_DIR PART...	PART: programs, edits, concurrent, killed, hanging_program, hanging_check,
+#							hung_disk, agent
 # shellcheck disable=SC2317,SC2154 # functions are called through ok; cli_lib.sh sets ports
 if [[ $* =~ hung_disk|agent ]] && [ -z "${UNSHARED:-}" ] && [ "$(id -u)" = 0 ] && unshare -m true 2> /dev/null; then
 	UNSHARED=1 exec unshare -m bash "$0" "$@"	# mounts end with this process
@@ -142,6 +143,8 @@ programs() {
 	ok "and the old program has the session again" undisturbed
 	install_real
 	ok "after all that, an upgrade works" upgraded
+	"$D/holdfast" --socket "$S" upgrade > /dev/full
+	ok "the exit status is that of the upgrade, even without output" test $? = 0
 	ok "and still no descriptor is left over" soon has_descriptors "$fds"
 	end
 
@@ -164,7 +167,7 @@ print("""{"ok": false, "code": "unknown_command", "error": "holdfastd 0.2.0 does
 descriptors() { find "/proc/$daemon/fd" -mindepth 1 2> /dev/null | wc -l; }
 has_descriptors() { [ "$(descriptors)" -le "$1" ]; }
 
-metrics_answer() { curl -sf -m 60 "http://127.0.0.1:${ports[1]}/metrics" > "$out"; }
+metrics_answer() { curl -sf -m 60 "http://127.0.0.1:${ports[1]}/metrics" > "$D/scraped"; }
 lun_list_changed() {
 	local attentions=''
 	tell open "$IQN:cluster1" "$IQN:away" 1
@@ -335,6 +338,19 @@ hanging_program() {
 	install_hanging
 	ok "a program that hangs" refused 1 "did not end its check within 10 s"
 	ok "is killed" soon gone "$(< "$D/child")"
+	end
+}
+
+hanging_check() {
+	begin
+	hold_at check_program
+	wait "$client"
+	rc=$? && cp "$D/client.err" "$err"
+	ok "a check that hangs in the daemon gets an answer" says 1 "the check has not ended within"
+	ok "no other upgrade begins" refused 1 "another upgrade is under way"
+	rm "$D/steps/held"
+	ok "until that check has ended" soon upgraded
+	ok "which has executed nothing" test "$(count event=reactors_start)" = 2
 	end
 }
 
