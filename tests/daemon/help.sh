@@ -43,8 +43,8 @@ holdfast() {
 accepted() {
 	eval "$1" < /dev/null > "$out" 2> "$err"
 	rc=$?
-	# `status --check` also ends with 2 when no daemon runs.
-	[ $rc -lt 2 ] || grep -q '^HOLDFAST CRITICAL' "$out"
+	# When no daemon runs, `status --check` also ends with 2, and `upgrade` with 3.
+	[ $rc -lt 2 ] || [ $rc = 3 ] || grep -q '^HOLDFAST CRITICAL' "$out"
 }
 
 plain --help
