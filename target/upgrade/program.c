@@ -83,7 +83,7 @@ static char **list_with(char **list, const char *first, const char *second)
 
 int program_spawn(int fd, const char *option, int record_fd, int output, pid_t *pid)
 {
-	/* The child's descriptors. A detour over higher numbers keeps one from replacing another. */
+	/* The child's descriptors. They go via higher numbers, so that none replaces another. */
 	const int wanted[] = { output, output, fd, record_fd }, count = 4;
 	const int above = (fd > record_fd ? fd : record_fd) + output + count + 1;
 	char **argv = list_with(arguments, option, NULL);

@@ -18,7 +18,7 @@
 struct config *resume_config(const char *file, unsigned how);
 /* Gives the LUs their state. After daemon_build(), before any is opened. */
 void resume_state(void);
-/* Waits, within a bound, until the LUs that were open are open again; then restores the sessions. */
+/* Waits, within a bound, until the LUs that were open are so again; then restores the sessions. */
 void resume_sessions(void);
 /* Every start ends with this. It answers the client of a handover, and calls inherit_end(). */
 void resume_end(void);

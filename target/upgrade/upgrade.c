@@ -122,7 +122,7 @@ static json_t *failure_busy(void)
 		       "a change of the configuration is under way");
 }
 
-/* ---- the check; its steps return NULL, or the answer that ends the upgrade -------------------- */
+/* ---- the check; its steps return NULL, or the answer that ends the upgrade ------------------- */
 
 /* A transaction that lost its daemon would undo a change that the new program has read. */
 static json_t *lock_config(const char *file)
