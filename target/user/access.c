@@ -252,7 +252,7 @@ static void check_store(struct audit *a, const struct config_lun *l)
 		const struct backing_file *f = &l->backing->files[i];
 
 		/* The plugin takes an image that it may not write to for a raw disk. */
-		check_file(a, f->path, strcmp(backing_format(f), "raw") ? &to_write : &to_read);
+		check_file(a, f->path, f->qcow2 ? &to_write : &to_read);
 	}
 	(void)snprintf(snapshots, sizeof(snapshots), "%s.snapshots", l->path);
 	check_tree(a, snapshots);
