@@ -25,7 +25,8 @@ cat >"$HF_RUN/share/server.sh" <<-'END'
 		[ "$1" = restart ] || return 0
 		[ ! -e /run/pid ] || { kill "$(</run/pid)"; wait_for ended "$(</run/pid)"; }
 		rm -f /hf/a/target.log
-		setsid unshare --mount sh -ec 'for dir in $0 /etc; do mount --rbind $dir $dir; done; mount -o remount,bind,ro /etc; exec "$@"' \
+		setsid unshare --mount sh -ec 'for dir in $0 /etc; do [ ! -d $dir ] || mount --rbind $dir $dir; done
+			mount -o remount,bind,ro /etc; exec "$@"' \
 			"$(setting ReadWritePaths)" setpriv --no-new-privs \
 			--bounding-set "-all$(setting CapabilityBoundingSet | xargs printf ,%s | tr A-Z a-z | sed s/cap_/+/g)" \
 			/hf/holdfastd/run --config /data/holdfast.yaml >/hf/a/target.log 2>&1 &
