@@ -32,6 +32,8 @@ cat >"$HF_RUN/share/server.sh" <<-'END'
 			/hf/holdfastd/run --config /data/holdfast.yaml >/hf/a/target.log 2>&1 &
 		echo $! >/run/pid
 		wait_for grep -q state=ready /hf/a/target.log
+		# The daemon says "ready" after 5 s even if it is still opening the LUN.
+		wait_for grep -q 'event=lun ' /hf/a/target.log
 	}
 END
 on_server() { guest a ". /hf/server.sh; $1"; }
