@@ -8,12 +8,13 @@
 if [ "$(id -u)" = 0 ] && [ "${2:-}" != inside ]; then
 	exec unshare --net --mount "$0" "${1:-build}" inside
 fi
-. "$(dirname "$0")/local_lib.sh"
+. "$(dirname "$0")/../api/lib.sh"
 [ "$(id -u)" = 0 ] || { skip "all of it: needs root"; result; }
 need ip setpriv
 ip link set lo up
 umask 022
-printf '%s\n' root:x:0:0::/:/bin/sh holdfast:x:901:902::/:/bin/false other:x:904:904::/:/bin/false > "$D/passwd"
+printf '%s\n' root:x:0:0::/:/bin/sh holdfast:x:901:902::/:/bin/false other:x:904:904::/:/bin/false \
+	nobody:x:905:905::/:/bin/false > "$D/passwd"
 printf '%s\n' root:x:0: holdfast:x:902: ceph:x:903:holdfast other:x:904: > "$D/group"
 set_up mount --bind "$D/passwd" /etc/passwd
 set_up mount --bind "$D/group" /etc/group
@@ -29,7 +30,7 @@ NONE=0 BIND=$((1 << 10)) NICE=$((1 << 23))
 runs_with() {
 	local caps
 	caps=$(printf %016x "$1")
-	diff <(grep -hE '^(Uid|Gid|Groups|CapPrm|CapEff|CapAmb):' "${@:2}" | sort -u | xargs) - <<< \
+	diff <(grep -shE '^(Uid|Gid|Groups|CapPrm|CapEff|CapAmb):' "${@:2}" | sort -u | xargs) - <<< \
 		"CapAmb: 0000000000000000 CapEff: $caps CapPrm: $caps Gid: 902 902 902 902 Groups: 902 903 Uid: 901 901 901 901"
 }
 threads_have() { runs_with "$1" /proc/"$daemon"/task/*/status; }
@@ -90,6 +91,19 @@ hf lun add "$IQN:data" old "path=$D/old.img"
 ok "lun add refuses root's file" says 1 "may not be opened by the daemon's user"
 hf lun add "$IQN:data" old "path=$D/none.img" size=8M
 ok "and root's directory" says 1 "may not write to its directory"
+
+echo "$API_SECTION" >> "$conf"
+hf reload
+set_up api_start "$conf"
+hf token create pve target=data "directory=$D/data"
+token=$(< "$out")
+api "$token" PUT /v1/disks/vm '{"size": 8388608}'
+ok "root's API creates a disk" test "$status" = 201
+api "$token" DELETE /v1/disks/vm
+ok "and deletes it" test "${status:0:2}" = 20
+ok "the API stops" api_stop
+check_config "$conf"
+ok "root's files in state_dir are no error" test $rc = 0 -a ! -s "$err"
 
 # reload_with SED_SCRIPT: reloads an edited configuration, and takes the edit back.
 reload_with() {
