@@ -295,11 +295,20 @@ static bool get_member(struct record_entry *e, const struct record_member *m, ui
 
 void record_get_members(struct record_entry *e, const struct record_member *table, void *object)
 {
+	const uint8_t *next = e->at; /* fields usually have the order of the table */
+
 	for (const struct record_member *m = table; m->name; m++) {
 		uint8_t *to = (uint8_t *)object + m->offset;
+		struct record_entry one = { 0 };
+		struct item field;
 
 		memset(to, 0, m->size);
-		if (get_member(e, m, to))
+		if (!item_find(&field, m->name, next, e->end) &&
+		    !item_find(&field, m->name, e->at, e->end))
+			continue;
+		one.at = (const uint8_t *)field.name;
+		one.end = next = field.end;
+		if (get_member(&one, m, to) && !one.bad)
 			continue;
 		memset(to, 0, m->size);
 		e->bad = true;
