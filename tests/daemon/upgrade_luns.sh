@@ -62,6 +62,9 @@ covet_end
 tell fill 0 3 8192 512 4
 ok "a third upgrade" upgrade
 ok "data that was written to inherited memory" reads 1 3 8192 04
+timeout 120 qemu-io -d unmap -f raw "iscsi://127.0.0.1:${ports[0]}/$IQN:t/3" -c "discard 4M 32k" > "$out" 2>&1
+tell fill 0 3 8193 512 5
+ok "a discard clears it" reads 1 3 8192 00
 hf lun recover failed
 ok "the failed LUN can be recovered" good write 0 2 512
 tell drop 0
