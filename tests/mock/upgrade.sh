@@ -82,6 +82,7 @@ part_pair() {
 	local n
 	pair_starts
 	ok "one path is preempted" does 00 preempt 0 0x11 0x22
+	repeated=0
 	for n in 1 2; do
 		ok "gateway ${n} is upgraded" upgraded "${n}"
 		ok "the LUN has not moved" owned_as "${before}"
@@ -91,7 +92,8 @@ part_pair() {
 	done
 	ok "the preempted path still gets its unit attention" told 6/2a/05 ask 3 0 "${READY}"
 	ok "once" told "${STANDBY}" ask 3 0 "${READY}"
-	ok "a new message of the standby is not taken for an old one" eval 'does 00 register 3 0x33 && has_keys 0 0x11 0x11 0x33'
+	ok "no new message of the standby is taken for an old one, which would get BUSY" test "${repeated}" = 0
+	ok "it forwards a change" eval 'does 00 register 3 0x33 && has_keys 0 0x11 0x11 0x33'
 	tick && tick && tick
 	ok "neither counts as dead later" owned_as "${before}"
 	ok "nobody was fenced" nobody_fenced
