@@ -2,13 +2,14 @@
 # SPDX-License-Identifier: Apache-2.0
 # How long hosts wait during an upgrade and during restarts, with 64 busy sessions and 100 LUNs. README.md describes the method.
 #
-#	tests/bench/upgrade.sh [none] [upgrade] [restart] [store]	B=build; BENCH_REPEAT=10: rounds of each part
+#	tests/bench/upgrade.sh [age] [none] [upgrade] [restart] [store]	B=build; BENCH_REPEAT=10: rounds of each part
 #
 # The last line is "N passed, N failed, N skipped". A missed aim counts as failed.
 # shellcheck disable=SC2034,SC2154,SC2317 # variables of the sourced file, and functions that are called by name
 bench_name=upgrade repeat=${BENCH_REPEAT:-10} luns=100 sessions=64
 # shellcheck source=/dev/null
 . "$(dirname "$0")/loop_lib.sh"
+trap 'kill -9 "${loads[@]}" 2> /dev/null; leave' EXIT # libiscsi would wait for the daemon
 
 targets() {
 	local i
@@ -94,9 +95,9 @@ age() {
 
 file_system m ext4 || give_up "cannot make a file system"
 daemon_start <<< "$(targets)"
-age
-[ $# != 0 ] || set -- none upgrade restart store
+[ $# != 0 ] || set -- age none upgrade restart store
 for part; do
+	[ "$part" != age ] || { age; continue; }
 	if [ "$part" = store ]; then serve python3 tests/daemon/service_manager.py; else serve; fi
 	for ((n = 0; n < repeat; n++)); do round "$part"; done
 	case $part in

@@ -26,7 +26,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { KEY = 0x57a3 };
+enum { KEY = 0x57a3, HANG_MS = 60000 };
 
 static struct iscsi_context *iscsi;
 static int lun;
@@ -232,6 +232,7 @@ static bool tell_writing(const struct stamp_ledger *l, const char *ledger)
 
 static void lanes_run(struct stamp_ledger *l, const char *ledger, uint64_t stop_ms)
 {
+	uint64_t running_ms = stamp_now_ms();
 	bool told = false;
 	unsigned int i;
 
@@ -245,11 +246,18 @@ static void lanes_run(struct stamp_ledger *l, const char *ledger, uint64_t stop_
 		struct pollfd p = { .fd = iscsi_get_fd(iscsi),
 				    .events = (short)iscsi_which_events(iscsi) };
 
-		if (poll(&p, 1, 100) >= 0 && iscsi_service(iscsi, p.revents) < 0)
+		/* Between two tries to reconnect, the socket would report its error. */
+		if (poll(&p, p.events ? 1 : 0, p.events ? 100 : 10) >= 0 &&
+		    iscsi_service(iscsi, p.revents) < 0)
 			lost = true;
 		told = told || tell_writing(l, ledger);
 		if (stamp_now_ms() >= stop_ms)
 			stopped = 1;
+		/* libiscsi would try to reconnect for ever. */
+		if (!stopped)
+			running_ms = stamp_now_ms();
+		else if (stamp_now_ms() > running_ms + HANG_MS)
+			errx(1, "no answer within %d s", HANG_MS / 1000);
 	}
 }
 
