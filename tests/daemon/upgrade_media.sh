@@ -20,35 +20,26 @@ release() {
 }
 trap release EXIT
 media() {
-	mkdir "$D/full" "$D/m" && mount -t tmpfs -o size=4M none "$D/full" && truncate -s 64M "$D"/full/{a,b}.img "$D/fs.img" &&
-		devices+=("$(losetup -f --show "$D/full/a.img")") && devices+=("$(losetup -f --show "$D/full/b.img")") &&
+	mkdir "$D/full" "$D/m" && mount -t tmpfs -o size=4M none "$D/full" && truncate -s 64M "$D/full/a.img" "$D/fs.img" &&
+		devices+=("$(losetup -f --show "$D/full/a.img")") &&
 		mkfs.ext4 -q "$D/fs.img" && mount -o loop "$D/fs.img" "$D/m" && truncate -s 1M "$D/m/hung.img" &&
 		devices+=("$(losetup -f --show "$D/m/hung.img")")
 }
 set_up media
 
-# ---- errors of write-back that no flush has reported, and a warning about space ------------------
+# ---- an error of write-back that no flush has reported, and a warning about space ----------------
 serve "
       - {lun: 0, name: kernel, path: ${devices[0]}}
-      - {lun: 1, name: behind, path: ${devices[1]}}
-      - {lun: 2, name: thin, path: $D/full/thin.img, size: 64M}"
-set_up ready 0 1 2
+      - {lun: 1, name: thin, path: $D/full/thin.img, size: 64M}"
+set_up ready 0 1
 tell write 0 0 512
-tell write 0 1 512
-set_up upgrade	# so that these hosts' names are stored, and their writes are not flushed
+set_up upgrade	# so that the host's name is stored, and its writes are not flushed
 cat /dev/zero > "$D/full/filler" 2> /dev/null
 set_up logs 'event=lun_space lun=thin'
-set_up soon told 6/38/07 ask 0 2 $TUR
+set_up soon told 6/38/07 ask 0 1 $TUR
 # The kernel has this error for the daemon's descriptor. It would not report it to a new one.
 tell write_at 0 0 8192 65536
 set_up eval "! sync ${devices[0]}"
-# The daemon's write-behind gets this one.
-for ((lba = 128; lba < 131072; lba += 128)); do
-	tell write_at 0 1 $lba 65536
-	[ $((lba % 8192)) != 0 ] || ! grep -q 'event=sync_failed lun=behind' "$D/log" || break
-done
-set_up logs 'event=sync_failed lun=behind'
-sync "${devices[1]}" 2> /dev/null
 exclusive() { python3 -c 'import os, sys; os.open(sys.argv[1], os.O_RDONLY | os.O_EXCL)' "$1" 2> /dev/null; }
 set_up covet "${devices[0]}"
 ok "an upgrade with devices" upgrade
@@ -56,15 +47,14 @@ ok "their locks stay" never_taken
 covet_end
 ok "and so does O_EXCL" eval "! exclusive ${devices[0]}"
 ok "the warning about space stays" soon state_is thin nearly_full
-ok "and hosts do not get it again" told "" ask 0 2 $TUR
+ok "and hosts do not get it again" told "" ask 0 1 $TUR
 rm "$D/full/filler"
 ok "an error that the kernel has kept is reported" told "status 02" sync 0 0
-ok "and one that write-behind has got" told "status 02" sync 0 1
 end_daemon KILL
 
 # ---- I/O that does not end -----------------------------------------------------------------------
 serve "
-      - {lun: 0, name: hung, path: ${devices[2]}, direct: on}
+      - {lun: 0, name: hung, path: ${devices[1]}, direct: on}
       - {lun: 1, name: memory, backend: memory, size: 1M, filters: \"fault:op=write,hang,while=$D/hang\"}
       - {lun: 2, name: other, path: $D/other.img, size: 1M}"
 set_up ready 0 1 2

@@ -613,6 +613,45 @@ static void test_no_space(void)
 	free(buf);
 }
 
+/* Replaces be as a handover does. Unless it is at rest, the file is opened anew. */
+static struct backend *hand_over(struct backend *be, const struct backend_options *o, bool at_rest)
+{
+	struct backend_handover h;
+
+	backend_unuse(be);
+	while (!backend_rest(be))
+		usleep(1000);
+	backend_save(be, at_rest, &h);
+	CU_ASSERT_EQUAL(h.fd >= 0, at_rest);
+	if (h.fd >= 0)
+		h.fd = dup(h.fd);
+	backend_close(be);
+	CU_ASSERT_EQUAL_FATAL(backend_new(o, &be, err, sizeof(err)), 0);
+	backend_inherit(be, &h);
+	CU_ASSERT_EQUAL_FATAL(backend_retry(be), 0);
+	CU_ASSERT_EQUAL(backend_is_inherited(be), at_rest);
+	return be;
+}
+
+/* The kernel has reported it to write-behind, and will not report it again. */
+static void test_error_is_handed_over(void)
+{
+	const struct backend_options o = options(in_dir("handed"), MIB);
+	struct backend *be = open_as(&o, 0, NULL);
+	struct file_sync *sync = &((struct file *)be->priv)->sync;
+
+	CU_ASSERT_FATAL(file_sync_step_begin(sync));
+	file_sync_step_end(sync, -ENOSPC);
+	be = hand_over(be, &o, true);
+	CU_ASSERT_EQUAL(suite_io(be, IO_FLUSH, 0, 0, NULL), -ENOSPC);
+	be = hand_over(be, &o, false);
+	CU_ASSERT_EQUAL(suite_io(be, IO_FLUSH, 0, 0, NULL), -ENOSPC);
+	backend_clear_error(be);
+	be = hand_over(be, &o, true);
+	CU_ASSERT_EQUAL(suite_io(be, IO_FLUSH, 0, 0, NULL), 0);
+	backend_close(be);
+}
+
 int main(int argc, char **argv)
 {
 	/* clang-format off */
@@ -633,6 +672,7 @@ int main(int argc, char **argv)
 		UNIT(test_device_hangs),
 		UNIT(test_buffered_write_not_on_reactor),
 		UNIT(test_no_space),
+		UNIT(test_error_is_handed_over),
 	};
 	/* clang-format on */
 	int r;
