@@ -264,7 +264,7 @@ static bool get_numbers(struct record_entry *e, const struct record_member *m, u
 
 uint64_t record_u64(struct record_entry *e, const char *name, uint64_t max)
 {
-	uint64_t value;
+	uint64_t value = 0;
 	const struct record_member table[] = {
 		{ .name = name, .size = sizeof(value), .width = sizeof(value), .max = max },
 		{ 0 },
