@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "target/log/log.h"
+#include "target/loop/inherit.h"
 
 enum { BLOCK = 4096 };
 
@@ -36,11 +37,21 @@ int volume_watch(const char *dir)
 	char path[4096 + 16];
 	int err;
 
+	volume_fd = inherit_take("volume");
+	volume_watched = volume_fd >= 0;
+	if (volume_watched)
+		return 0;
 	snprintf(path, sizeof(path), "%s/server", dir);
 	volume_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	err = volume_fd < 0 ? -errno : volume_write();
 	volume_watched = !err;
 	return err;
+}
+
+void volume_give(void)
+{
+	if (volume_watched)
+		inherit_give("volume", volume_fd);
 }
 
 /* Whether an I/O can end like this although the volume is there. */

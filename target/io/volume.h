@@ -12,8 +12,13 @@
 #include <stdbool.h>
 
 extern bool volume_watched; /* does not change once there are reactors */
-/* dir: a directory on the volume. Returns 0 or -errno. Main thread, before runtime_start(). */
+/*
+ * dir: a directory on the volume. Writes to it, except after a handover, in which hosts would wait
+ * for that. Returns 0 or -errno. Main thread, before runtime_start().
+ */
 int volume_watch(const char *dir);
+/* For the next program, in a handover (loop/inherit.h). Main thread. */
+void volume_give(void);
 /*
  * Call it with each -errno that an I/O on the volume ended with. Returns if a write to the volume
  * succeeds. Otherwise closes all connections and ends the process. On a thread that may block.

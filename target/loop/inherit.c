@@ -66,7 +66,7 @@ void inherit_give(const char *name, int fd)
 
 static int write_memfd(const uint8_t *data, size_t len)
 {
-	const int fd = memfd_create("holdfast-handover", 0);
+	const int fd = memfd_create("holdfast-handover", MFD_CLOEXEC);
 
 	if (fd < 0)
 		return -errno;

@@ -20,9 +20,10 @@
 /* Notes a descriptor for the next program. The caller must keep it open. Any thread. */
 void inherit_give(const char *name, int fd);
 /*
- * Adds the given descriptors to the record, finishes it, and writes it to a memfd. All these then
- * stay open over an exec, which should follow at once. Returns the memfd, whose number the caller
- * puts into the new environment as INHERIT_VARIABLE, or -errno. Frees out->data. Main thread.
+ * Adds the given descriptors to the record, finishes it, and writes it to a memfd. They then stay
+ * open over an exec, which should follow at once. Returns the memfd, whose number the caller puts
+ * into the new environment as INHERIT_VARIABLE, or -errno. The memfd has FD_CLOEXEC, because the
+ * record has secrets. Frees out->data. Any thread.
  */
 int inherit_write(struct record_out *out);
 /* Closes the given descriptors, in a process that has forked the new program. Main thread. */

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <sched.h>
 #include <semaphore.h>
 #include <signal.h>
 #include <spawn.h>
@@ -11,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/auxv.h>
+#include <sys/param.h>
 #include <sys/prctl.h>
 #include <unistd.h>
 
@@ -20,6 +22,8 @@
 #include "target/user/user.h"
 
 #define ERROR_VARIABLE "HOLDFAST_HANDOVER_ERRNO"
+
+enum { STACK_BYTES = 256 << 10 }; /* of a new process, until its exec */
 
 static char path[2 * PATH_MAX];
 static char **arguments;
@@ -85,7 +89,7 @@ int program_spawn(int fd, const char *option, int record_fd, int output, pid_t *
 {
 	/* The child's descriptors. They go via higher numbers, so that none replaces another. */
 	const int wanted[] = { output, output, fd, record_fd }, count = 4;
-	const int above = (fd > record_fd ? fd : record_fd) + output + count + 1;
+	const int above = MAX(MAX(fd, record_fd), MAX(output, count)) + 1;
 	char **argv = list_with(arguments, option, NULL);
 	char **env = list_with(environ, INHERIT_VARIABLE "=4", NULL);
 	posix_spawn_file_actions_t files;
@@ -136,8 +140,8 @@ static void park_reactors(void)
 	}
 }
 
-/* Unlike an exec, a fork does not keep pending signals. */
-static void forward_signals(pid_t child)
+/* Unlike an exec, a new process does not keep pending signals. */
+static void forward_signals(pid_t pid)
 {
 	static const int kept[] = { SIGTERM, SIGINT, SIGHUP };
 	sigset_t pending;
@@ -145,47 +149,72 @@ static void forward_signals(pid_t child)
 	sigpending(&pending);
 	for (unsigned i = 0; i < sizeof(kept) / sizeof(kept[0]); i++)
 		if (sigismember(&pending, kept[i]))
-			kill(child, kept[i]);
+			kill(pid, kept[i]);
 }
 
-/* Returns in the child, once the service manager knows it; or here, if there can be no child. */
-static void continue_in_child(void)
+struct exec {
+	int program;
+	char **env;
+	char error[64]; /* an element of env */
+	int told[2];	/* a pipe that ends when the service manager knows the new process */
+};
+
+static _Noreturn void exec_here(struct exec *e)
 {
+	alarm(0); /* stop_guard()'s would survive the exec */
+	user_before_exec();
+	fexecve(e->program, arguments, e->env);
+	snprintf(e->error, sizeof(e->error), ERROR_VARIABLE "=%d", errno);
+	execve("/proc/self/exe", arguments, e->env);
+	_exit(1);
+}
+
+static int exec_when_told(void *arg)
+{
+	struct exec *e = arg;
+	char none;
+
+	close(e->told[1]);
+	while (read(e->told[0], &none, 1) < 0 && errno == EINTR)
+		;
+	exec_here(e);
+}
+
+/*
+ * Returns only if there can be no new process. That is a sibling: a child would stay the child of
+ * the thread that hangs, and the service manager would not learn of its end.
+ */
+static void exec_in_new_process(struct exec *e)
+{
+	_Alignas(max_align_t) char stack[STACK_BYTES];
 	char main_pid[32];
-	int told[2];
-	pid_t child;
+	pid_t pid;
 
 	park_reactors();
-	child = pipe2(told, O_CLOEXEC) ? -1 : fork();
-	if (child < 0)
+	if (pipe2(e->told, O_CLOEXEC))
 		return;
-	if (!child) {
-		close(told[1]);
-		while (read(told[0], main_pid, 1) < 0 && errno == EINTR)
-			;
+	pid = clone(exec_when_told, stack + sizeof(stack), CLONE_PARENT | SIGCHLD, e);
+	if (pid < 0)
 		return;
-	}
-	snprintf(main_pid, sizeof(main_pid), "MAINPID=%d", (int)child);
+	snprintf(main_pid, sizeof(main_pid), "MAINPID=%d", (int)pid);
 	notify(main_pid);
-	forward_signals(child);
-	close(told[1]);
+	forward_signals(pid);
+	close(e->told[1]);
 	/* The thread that hangs would keep them open, and with them the disks' locks. */
 	inherit_close_given();
-	_exit(0);
+	/* A service manager that has missed the message must start the service again. */
+	_exit(1);
 }
 
 void program_exec(int fd, int record_fd, bool thread_hangs)
 {
-	char record[64] = "", error[64] = ERROR_VARIABLE "=0";
-	char **env = list_with(environ, record, error);
+	struct exec e = { .program = fd, .error = ERROR_VARIABLE "=0" };
+	char record[64];
 
 	snprintf(record, sizeof(record), INHERIT_VARIABLE "=%d", record_fd);
+	e.env = list_with(environ, record, e.error);
+	fcntl(record_fd, F_SETFD, 0);
 	if (thread_hangs)
-		continue_in_child();
-	alarm(0); /* stop_guard()'s would survive the exec */
-	user_before_exec();
-	fexecve(fd, arguments, env);
-	snprintf(error, sizeof(error), ERROR_VARIABLE "=%d", errno);
-	execve("/proc/self/exe", arguments, env);
-	_exit(1);
+		exec_in_new_process(&e);
+	exec_here(&e);
 }

@@ -27,8 +27,8 @@ int program_spawn(int fd, const char *option, int record_fd, int output, pid_t *
 
 /*
  * Executes the program that `fd` has open with the record, or the running one again if that fails.
- * An exec waits until all other threads have ended. So if one may hang, a child executes the
- * program, and this process exits. Main thread, after inherit_write().
+ * An exec waits until all other threads have ended. So if one may hang, a new process executes the
+ * program, and this one exits with status 1. Main thread, after inherit_write().
  */
 _Noreturn void program_exec(int fd, int record_fd, bool thread_hangs);
 

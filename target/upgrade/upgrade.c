@@ -15,6 +15,7 @@
 #include "target/base/json.h"
 #include "target/control/control.h"
 #include "target/control/control_rq.h"
+#include "target/io/volume.h"
 #include "target/io/workers.h"
 #include "target/live/apply.h"
 #include "target/live/reload.h"
@@ -29,6 +30,7 @@
 #include "target/net/net.h"
 #include "target/state/journal.h"
 #include "target/state/presence.h"
+#include "target/upgrade/blocked.h"
 #include "target/upgrade/check.h"
 #include "target/upgrade/counters.h"
 #include "target/upgrade/jobs.h"
@@ -44,7 +46,7 @@ enum {
 	HOLD_MS = 1000, /* for logins and logouts; and in the pause, for sessions to come to rest */
 	CLIENTS_MS = 2000, /* for clients of the control socket */
 	OPENERS_MS = 1000, /* for LUs that are being opened or closed */
-	WORKS_MS = 500,	   /* in the pause, for journals; and again for other workers */
+	WORKS_MS = 500,	   /* in the pause: for journals, for other workers, for any thread */
 	STOP_MS = 1000,	   /* at a stop, for the check's thread */
 	POLL_MS = 10,
 };
@@ -55,14 +57,14 @@ enum {
 /* Who owns `upgrade`: nobody, the check's thread, or the main thread. */
 static _Atomic enum { IDLE, CHECKING, CHECKED } phase;
 /* The main thread can end an upgrade whose check hangs, with these. */
-static atomic_int client = -1; /* -1: it has its answer */
+static atomic_int client = -1;	    /* -1: it has its answer */
+static atomic_int config_lock = -1; /* that of configuration changes (txn/txn.h), while held */
 static atomic_bool cancelled;
 static _Atomic uint64_t checked_by; /* reactor_now_ms() */
 
 static struct upgrade {
 	bool dry_run, force;
-	int program;	 /* the one that was checked is executed, whatever is installed by then */
-	int config_lock; /* the lock of configuration changes (txn/txn.h); or -1 */
+	int program; /* the one that was checked is executed, whatever is installed by then */
 	struct config_text text;
 	uint64_t served_stamp; /* of the configuration that was in force before `text` was read */
 } upgrade;
@@ -81,6 +83,16 @@ static void answer_client(int fd, json_t *answer)
 	resume_answer(fd, answer);
 }
 
+static void unlock_config(void)
+{
+	const int fd = atomic_exchange(&config_lock, -1);
+
+	if (fd < 0)
+		return;
+	flock(fd, LOCK_UN); /* a child may have a copy */
+	close(fd);
+}
+
 /* Ends an upgrade that leaves the old program running. Takes over the answer. */
 static void finish(json_t *answer)
 {
@@ -88,8 +100,7 @@ static void finish(json_t *answer)
 
 	if (upgrade.program >= 0)
 		close(upgrade.program);
-	if (upgrade.config_lock >= 0)
-		close(upgrade.config_lock);
+	unlock_config();
 	config_text_free(&upgrade.text);
 	phase = IDLE; /* before the answer, after which the client may try again */
 	answer_client(fd, answer);
@@ -99,6 +110,7 @@ static void finish(json_t *answer)
 static void cancel(json_t *answer)
 {
 	cancelled = true;
+	unlock_config();
 	answer_client(atomic_exchange(&client, -1), answer);
 }
 
@@ -128,15 +140,19 @@ static json_t *failure_busy(void)
 static json_t *lock_config(const char *file)
 {
 	char real[PATH_MAX];
+	const int fd =
+		realpath(file, real) ? open(dirname(real), O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
 
-	if (realpath(file, real))
-		upgrade.config_lock = open(dirname(real), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	for (unsigned ms = 0; flock(upgrade.config_lock, LOCK_EX | LOCK_NB) && errno == EWOULDBLOCK;
-	     ms += POLL_MS) {
-		if (ms >= CHANGE_MS || cancelled)
+	if (fd < 0)
+		return NULL; /* read_config() reports it */
+	for (unsigned ms = 0; flock(fd, LOCK_EX | LOCK_NB) && errno == EWOULDBLOCK; ms += POLL_MS) {
+		if (ms >= CHANGE_MS || cancelled) {
+			close(fd);
 			return failure_busy();
+		}
 		usleep(POLL_MS * 1000);
 	}
+	config_lock = fd;
 	return NULL;
 }
 
@@ -219,6 +235,7 @@ static void *check_main(void *arg)
 	json_t *a;
 
 	pthread_setname_np(pthread_self(), "hf-upgrade");
+	blocked_files_wait();
 	a = lock_config(running->file);
 	visit_begin(&visit);
 	upgrade.served_stamp = daemon_cfg()->stamp;
@@ -247,9 +264,7 @@ const char *upgrade_begin(int fd, bool dry_run, bool force)
 
 	if (phase != IDLE)
 		return "another upgrade is under way";
-	upgrade = (struct upgrade){
-		.dry_run = dry_run, .force = force, .program = -1, .config_lock = -1
-	};
+	upgrade = (struct upgrade){ .dry_run = dry_run, .force = force, .program = -1 };
 	checked_by = reactor_now_ms() + CHECKS_MS;
 	cancelled = false;
 	client = fd;
@@ -370,6 +385,7 @@ void upgrade_hand_over(void)
 	openers_wait(OPENERS_MS);
 	web_give();
 	presence_give();
+	volume_give();
 	program_save(&out);
 	resume_save_config(&out, &upgrade.text);
 
@@ -386,6 +402,8 @@ void upgrade_hand_over(void)
 		works_wait(WORKS_MS);
 	hanging += jobs_save(&out);
 	hanging += works_pending();
+	/* Threads that poll files and file systems are not counted anywhere. */
+	hanging = hanging ?: blocked_threads_wait(WORKS_MS);
 	if (hanging)
 		log_warn("event=upgrade unfinished=%u msg=\"I/O or a thread hangs, so the new "
 			 "program gets a new process\"",
@@ -397,7 +415,6 @@ void upgrade_hand_over(void)
 			       strerror(-record));
 		_exit(1);
 	}
-	/* A child would share the lock with this process, which may linger. */
-	flock(upgrade.config_lock, LOCK_UN);
+	unlock_config(); /* this process may linger */
 	program_exec(upgrade.program, record, hanging || log_thread_hangs());
 }

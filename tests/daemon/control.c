@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -110,7 +109,6 @@ const json_t *daemon_upgrade(void)
 	static json_t *a;
 	const json_t *result;
 
-	prctl(PR_SET_CHILD_SUBREAPER, 1); /* a new process becomes our child */
 	json_decref(a);
 	a = ask("{\"cmd\": \"upgrade\", \"force\": true}");
 	result = json_object_get(a, "result");

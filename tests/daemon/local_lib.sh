@@ -46,7 +46,7 @@ finish() {
 }
 
 # upgrade [OPTION...]: hands over to the installed program; $out gets the result as JSON. If a disk hangs, $daemon becomes a new process,
-# which is not the shell's child: `finish` cannot learn its exit status then.
+# which the shell did not start: `finish` cannot learn its exit status then.
 upgrade() {
 	hf --json upgrade "$@"
 	[ "$rc" = 0 ] && daemon=$(jq ".pid // $daemon" < "$out")

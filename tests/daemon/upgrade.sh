@@ -3,10 +3,10 @@
 # The sequence of `holdfast upgrade`: its check, what happens at the same time, and a kill or a hung disk. The daemon is holdfastd-steps
 # (upgrade_steps.c), which the test can hold before each step.
 #
-#	tests/daemon/upgrade.sh BUILD_DIR PART...	PART: programs, edits, concurrent, killed, hanging_program, hanging_check,
-#							hung_disk, agent
+#	tests/daemon/upgrade.sh BUILD_DIR PART...	PART: programs, counters, edits, concurrent, killed, hanging_program,
+#							hanging_check, hung_disk, hung_thread, hung_close, agent
 # shellcheck disable=SC2317,SC2154 # functions are called through ok; cli_lib.sh sets ports
-if [[ $* =~ hung_disk|agent ]] && [ -z "${UNSHARED:-}" ] && [ "$(id -u)" = 0 ] && unshare -m true 2> /dev/null; then
+if [[ $* =~ hung_|agent ]] && [ -z "${UNSHARED:-}" ] && [ "$(id -u)" = 0 ] && unshare -m true 2> /dev/null; then
 	UNSHARED=1 exec unshare -m bash "$0" "$@"	# mounts end with this process
 fi
 # shellcheck source=tests/daemon/local_lib.sh
@@ -93,7 +93,9 @@ release() {
 succeeds() { release && shows 'sessions: 1 handed over, 0 logged out'; }
 
 programs() {
-	local pid fds
+	local pid fds unused
+	# shellcheck disable=SC2034 # the daemon inherits them, so that its own have high numbers
+	for _ in {1..100}; do exec {unused}< /dev/null; done
 	begin
 	pid=$daemon
 	hf upgrade --dry-run
@@ -146,6 +148,8 @@ programs() {
 	"$D/holdfast" --socket "$S" upgrade > /dev/full
 	ok "the exit status is that of the upgrade, even without output" test $? = 0
 	ok "and still no descriptor is left over" soon has_descriptors "$fds"
+	prlimit --pid "$daemon" --nofile=$((fds + 20))
+	ok "a check near the limit of descriptors" upgrade --dry-run
 	end
 
 	hf upgrade
@@ -166,6 +170,32 @@ print("""{"ok": false, "code": "unknown_command", "error": "holdfastd 0.2.0 does
 }
 descriptors() { find "/proc/$daemon/fd" -mindepth 1 2> /dev/null | wc -l; }
 has_descriptors() { [ "$(descriptors)" -le "$1" ]; }
+
+# counted: prints the counters of the LUNs and of the logins.
+counted() {
+	hf --json lun list && jq -c '[.luns[] | {name, counters}]' "$out"
+	hf --json status && jq -c '{logins, load}' "$out"
+}
+counters() {
+	local before uptime round
+	begin
+	for round in 1 2; do
+		tell open "$IQN:cluster1" "$IQN:rival" 1 && tell ready "$round" 0
+		set_up told 'status 18' write "$round" 0 512
+		set_up told 'status 00' write 0 0 512
+		set_up written 0
+		set_up told 'status 00' sync 0 0
+		tell login "$IQN:unknown" "$IQN:rival"
+		before=$(counted)
+		ok "round $round: there is something to keep" jq_true -s "(.[0][0].counters | .conflicts == $round and .write.bytes == 512 * $round
+			and .latency.read.count == $round) and (.[1].logins | .admitted == 1 + $round and .refused.not_found == $round)" <<< "$before"
+		soon status_has '.uptime_s > 1' && uptime=$(jq .uptime_s "$out")
+		set_up upgrade
+		ok "round $round: the uptime goes on" status_has ".uptime_s >= $uptime"
+		ok "round $round: the counters stay" test "$(counted)" = "$before"
+	done
+	end
+}
 
 metrics_answer() { curl -sf -m 60 "http://127.0.0.1:${ports[1]}/metrics" > "$D/scraped"; }
 lun_list_changed() {
@@ -347,6 +377,7 @@ hanging_check() {
 	wait "$client"
 	rc=$? && cp "$D/client.err" "$err"
 	ok "a check that hangs in the daemon gets an answer" says 1 "the check has not ended within"
+	ok "and leaves the configuration unlocked" flock -n "$D/etc" true
 	ok "no other upgrade begins" refused 1 "another upgrade is under way"
 	rm "$D/steps/held"
 	ok "until that check has ended" soon upgraded
@@ -407,6 +438,61 @@ hung_disk() {
 	manager='' daemon=''
 }
 
+blocked() { grep -qs ') D ' "/proc/$1"/task/*/stat; }
+# It stands for the threads that poll files and file systems.
+hung_thread() {
+	local old
+	volume || return
+	UPGRADE_STRAY=$D/m/stray begin
+	old=$daemon
+	freeze
+	kill -RTMIN "$daemon"
+	set_up soon blocked "$daemon"
+	hold_at program_exec
+	kill -HUP "$daemon"
+	append_target third
+	ok "an upgrade beside a thread that hangs" succeeds
+	daemon=$(sed -n 's/.* process \([0-9]*\))$/\1/p' "$out")
+	ok "gives a new process, whose end the service manager would see" grep -qx "PPid:.$$" "/proc/$daemon/status"
+	thaw
+	wait "$old"
+	ok "the old one ends as a failure" test $? = 1
+	ok "the host has noticed nothing" undisturbed
+	ok "a pending signal has reached the new process" soon status_has '.luns.total == 3'
+	hosts_stop
+	kill "$daemon"
+	ok "which stops" logs "event=stopped .*failed_flushes=0"
+	daemon=''
+}
+
+hung_close() {
+	local server
+	if [ -z "${UNSHARED:-}" ] || [ ! -w /dev/fuse ]; then
+		skip "a close that hangs: needs root, a mount namespace and FUSE"
+		return
+	fi
+	: > "$D/fuse"
+	timeout 600 python3 tests/daemon/fuse_file.py "$D/fuse" "$D/no-close" &
+	server=$!
+	set_up soon grep -q " $D/fuse " /proc/self/mounts
+	install_real
+	configure
+	start "$file" 3< "$D/fuse"
+	touch "$D/no-close"
+	begin_upgrade
+	set_up soon test -s "$D/no-close"
+	ok "a check that waits for a close leaves the configuration unlocked" flock -n "$D/etc" true
+	hf lun offline --force spare
+	ok "and keeps no disk locked" soon flock -n "$D/spare.img" true
+	kill "$client"
+	rm "$D/no-close"
+	ok "an upgrade when the file system answers again" soon upgrade
+	ok "the daemon stops cleanly" finish TERM
+	kill $server
+	wait $server
+	umount "$D/fuse"
+}
+
 # server ACTION STATUS: the resource agent, with stand-ins for Pacemaker's library and for syslog.
 server() {
 	PATH=$D/bin:$D:$PATH OCF_FUNCTIONS_DIR=$D/bin OCF_RESKEY_config=$D/m/a.yaml OCF_RESKEY_control=$S OCF_RESKEY_CRM_meta_timeout=120000 \
@@ -429,8 +515,10 @@ agent() {
 	ok "the agent starts the daemon" server start 0
 	read -r daemon _ < "$D/agent/holdfast-test.pid"
 	old=$daemon
+	echo unchanged > "$D/m/agent-state/server"
 	set_up upgrade
 	ok "and finds it after an upgrade" server monitor 0
+	ok "in which no host waits for a write to the volume" grep -qx unchanged "$D/m/agent-state/server"
 	hosts_start
 	tell open "$IQN:other" "$IQN:unlucky" 1 && tell ready 0 0
 	touch "$D/hang"

@@ -3,12 +3,45 @@
  * Linked into holdfastd-steps, it holds an upgrade before one of its steps. If the directory
  * $UPGRADE_STEPS has a file with the name of the step's function, that file is renamed to "held",
  * and the step waits while "held" exists. tests.mk reads the list of steps from here.
+ *
+ * SIGRTMIN makes a thread that the daemon does not know create the file $UPGRADE_STRAY.
  */
+#include <fcntl.h>
 #include <limits.h>
+#include <pthread.h>
+#include <signal.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
+
+static void *stray_main(void *path)
+{
+	sigset_t set;
+	int number;
+
+	sigemptyset(&set);
+	sigaddset(&set, SIGRTMIN);
+	if (!sigwait(&set, &number))
+		close(open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+	return NULL;
+}
+
+__attribute__((constructor)) static void stray_start(void)
+{
+	char *path = getenv("UPGRADE_STRAY");
+	sigset_t all, before;
+	pthread_t thread;
+
+	if (!path)
+		return;
+	sigfillset(&all);
+	pthread_sigmask(SIG_BLOCK, &all, &before);
+	if (pthread_create(&thread, NULL, stray_main, path))
+		abort();
+	sigaddset(&before, SIGRTMIN);
+	pthread_sigmask(SIG_SETMASK, &before, NULL);
+}
 
 static void hold(const char *step)
 {

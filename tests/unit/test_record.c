@@ -155,13 +155,15 @@ static void test_descriptors(void)
 {
 	struct record_out out = { 0 };
 	char number[16];
-	int fds[3];
+	int fds[3], record;
 
 	for (unsigned i = 0; i < 3; i++) {
 		fds[i] = open("/dev/null", O_RDONLY | O_CLOEXEC);
 		inherit_give(i < 2 ? "disk" : "portal", fds[i]);
 	}
-	snprintf(number, sizeof(number), "%d", inherit_write(&out));
+	record = inherit_write(&out);
+	snprintf(number, sizeof(number), "%d", record);
+	CU_ASSERT_EQUAL(fcntl(record, F_GETFD), FD_CLOEXEC);
 	CU_ASSERT_EQUAL(fcntl(fds[0], F_GETFD), 0);
 	CU_ASSERT_PTR_NULL(inherit_record());
 	setenv(INHERIT_VARIABLE, number, 1);
