@@ -35,10 +35,16 @@ unsigned sessions_settle(unsigned ms);
  */
 uint64_t sessions_hold(unsigned ms);
 /*
- * Saves the sessions and gives their sockets (loop/inherit.h). May append to witness journals.
- * Returns how many sessions there were: those saved, and those that the handover has ended.
+ * Stops using the sockets, so that no session ends any more. Returns how many sessions there were:
+ * those that will be saved, and those that the handover has ended.
  */
-unsigned sessions_save(struct record_out *out);
+unsigned sessions_detach(void);
+/*
+ * Saves the sessions and gives their sockets (loop/inherit.h). May append to witness journals. Call
+ * it when the LUs' values are frozen: a PREEMPT or reset outlasts a session that the hold has
+ * closed, and the others must get its unit attentions.
+ */
+void sessions_save(struct record_out *out);
 
 /* For handover_save.c: whether a connection can be saved now. On its reactor. */
 bool sessions_at_rest(const struct conn *c);

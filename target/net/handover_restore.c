@@ -10,6 +10,7 @@
 #include "target/loop/rcall.h"
 #include "target/loop/visit.h"
 #include "target/manage/open.h"
+#include "target/manage/openers.h"
 #include "target/net/conn.h"
 #include "target/net/handover.h"
 #include "target/net/handover_entry.h"
@@ -18,6 +19,8 @@
 #include "target/net/xfer.h"
 #include "target/observe/witness.h"
 #include "target/state/presence.h"
+
+enum { IDENTITY_MS = 5000 }; /* then a session loses a LUN whose disk is still unknown */
 
 /* For sessions that are made only to be closed, so that their reservations and paths end. */
 static const struct config_portal removed_portal = { .name = (char[]){ "-" } };
@@ -75,11 +78,20 @@ static void prepare_end_here(void *arg)
 
 /* ---- the LUNs of a session ------------------------------------------------------------------- */
 
+/* Whether only its first opening tells if lu has the disk that the session saw. */
+static bool is_undecided(const struct lu *lu, const struct saved_lun *l)
+{
+	return l->disk && !lu->continued && !opening_disk_id(lu->opening);
+}
+
+/* The name alone is no proof: an edit may have put another disk behind it. */
 static bool is_saved_lu(const struct lu *lu, const struct saved_lun *l)
 {
 	const uint64_t disk = opening_disk_id(lu->opening);
 
-	return disk && l->disk ? disk == l->disk : !strcmp(lu->id.name, l->name);
+	if (disk && l->disk)
+		return disk == l->disk;
+	return (lu->continued || !l->disk) && !strcmp(lu->id.name, l->name);
 }
 
 /* The target's LU that the session saw behind l->lun, or NULL. */
@@ -280,6 +292,30 @@ static const struct config_portal *portal_of(const struct served *now,
 	return net_portal(p) ?: &removed_portal;
 }
 
+static bool has_undecided(const struct arrival *a)
+{
+	struct saved_lun l;
+
+	for (struct rcur c = a->saved.luns; saved_lun_next(&c, &l);) {
+		const struct lu *lu = lun_map_find(node_map(a->node), l.lun);
+
+		if (lu && is_undecided(lu, &l))
+			return true;
+	}
+	return false;
+}
+
+/* A LUN that is offline, or was edited, may still have the same disk. */
+static void await_disks(const struct arrivals *all)
+{
+	const uint64_t until = reactor_now_ms() + IDENTITY_MS;
+
+	for (const struct arrival *a = all->v; a < all->v + all->n; a++)
+		while (has_undecided(a) && reactor_now_ms() < until)
+			if (openers_wait(1))
+				return;
+}
+
 /* Fills *a. False: the entry makes no session now. */
 static bool arrival_of(const struct served *now, struct record_entry *e, bool lane_only,
 		       struct arrival *a)
@@ -341,6 +377,7 @@ void sessions_restore(const struct record *rec, bool lane_only)
 	visit_begin(&visit);
 	for (struct record_entry e = { 0 }; all.v && record_next(rec, "session", &e);)
 		all.n += arrival_of(served(), &e, lane_only, &all.v[all.n]);
+	await_disks(&all);
 	rcall_each(arrive_here, &all);
 	visit_end(&visit);
 	free(all.v);

@@ -28,6 +28,9 @@ struct saving {
 	uint8_t tags[R2T_SLOTS * 4];
 };
 
+/* Connections between sessions_detach() and the exec. One reactor at a time uses the list. */
+static CDS_LIST_HEAD(detached);
+
 static int by_lu(const void *a, const void *b)
 {
 	const uintptr_t x = (uintptr_t)((const struct home_value *)a)->lu;
@@ -43,8 +46,11 @@ static void values_here(void *arg)
 	for (unsigned i = 0; i < x->served->nlus; i++) {
 		const struct lu *lu = x->served->lus[i];
 
-		if (lu->home == reactor_self())
-			x->values[i] = (struct home_value){ lu, lu_ref_get(lu->value) };
+		if (lu->home != reactor_self())
+			continue;
+		/* A change that waits for unfinished I/O is in force already. */
+		x->values[i] =
+			(struct home_value){ lu, lu_ref_get(lu->acks ? lu->next : lu->value) };
 	}
 }
 
@@ -145,32 +151,58 @@ static void session_save(struct saving *x, struct conn *c, struct rcur output)
 	inherit_give(name, c->rfd.fd);
 }
 
-static void conn_save(struct conn *c, void *arg)
+static void detach(struct conn *c, void *arg)
+{
+	if (!sessions_at_rest(c)) {
+		conn_close(c, c->why ?: "it could not be saved for an upgrade");
+		return;
+	}
+	hold_finish(c);
+	if (c->hold->failed) {
+		conn_close(c, c->hold->failed);
+		return;
+	}
+	conn_abandon(c);
+	cds_list_add_tail(&c->link, &detached);
+}
+
+static void detach_here(void *arg)
+{
+	conn_each(detach, arg);
+}
+
+unsigned sessions_detach(void)
+{
+	const unsigned sessions = __atomic_load_n(&logins.nsessions, __ATOMIC_RELAXED);
+
+	rcall_each(detach_here, NULL);
+	return sessions + sessions_dismissed();
+}
+
+static void conn_save(struct saving *x, struct conn *c)
 {
 	uint8_t *output;
 	size_t len;
 
-	if (!arg || !sessions_at_rest(c)) {
-		conn_close(c, c->why ?: "it could not be saved for an upgrade");
-		return;
-	}
 	conn_stamp(c);
-	hold_finish(c);
 	len = conn_tx_unsent(c);
 	output = malloc(len + 1);
-	if (output && !c->hold->failed) {
-		conn_tx_copy(c, output);
-		session_save(arg, c, rcur_of(output, len));
-		conn_abandon(c);
-	} else {
-		conn_close(c, "out of memory");
+	if (!output) {
+		x->out->failed = true;
+		return;
 	}
+	conn_tx_copy(c, output);
+	session_save(x, c, rcur_of(output, len));
 	free(output);
 }
 
 static void conns_here(void *arg)
 {
-	conn_each(conn_save, arg);
+	struct conn *c;
+
+	cds_list_for_each_entry(c, &detached, link)
+		if (c->reactor == reactor_self())
+			conn_save(arg, c);
 }
 
 static void lus_here(void *arg)
@@ -199,26 +231,24 @@ static void conns_save(struct record_out *out, const struct served *now)
 		x->values = values;
 		rcall_each(values_here, x);
 		qsort(values, now->nlus, sizeof(*values), by_lu);
+		rcall_each(conns_here, x);
+	} else {
+		out->failed = true;
 	}
-	/* Without memory the sessions end in order. */
-	rcall_each(conns_here, values ? x : NULL);
 	for (unsigned i = 0; values && i < now->nlus; i++)
 		lu_ref_put(values[i].value);
 	free(values);
 	free(x);
 }
 
-unsigned sessions_save(struct record_out *out)
+void sessions_save(struct record_out *out)
 {
-	const unsigned sessions = __atomic_load_n(&logins.nsessions, __ATOMIC_RELAXED);
 	struct visit visit;
 
 	visit_begin(&visit);
 	conns_save(out, served());
 	visit_end(&visit);
-	/* The homes learn of the sessions that have ended last before they handle this. */
 	rcall_each(lus_here, out);
 	record_begin(out, "sessions");
 	record_put_u64(out, "last_tsih", registry_tsih_last());
-	return sessions + sessions_dismissed();
 }

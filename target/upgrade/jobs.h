@@ -31,7 +31,7 @@ void jobs_resume(void);
  * their sessions are not logged out.
  */
 void jobs_limit_copies(unsigned ms);
-/* Before sessions_save(): saves the results of copies, and ends the proxy sessions. */
+/* Before sessions_detach(): saves the results of copies, and ends the proxy sessions. */
 void jobs_save_sessions(struct record_out *out);
 /*
  * After the LUs are saved, and the journals are written. Closes the RBD images, so the daemon

@@ -14,13 +14,14 @@
 #include "target/loop/driver.h"
 #include "target/loop/inherit.h"
 #include "target/manage/handover.h"
+#include "target/manage/openers.h"
 #include "target/net/handover.h"
 #include "target/state/known_nexus.h"
 #include "target/upgrade/counters.h"
 #include "target/upgrade/jobs.h"
 #include "target/upgrade/program.h"
 
-enum { OPEN_MS = 5000 };
+enum { OPEN_MS = 5000, NEW_LUNS_MS = 1000 };
 
 static const struct record_member text_members[] = {
 	RECORD_NUMBER(struct config_text, mode),
@@ -162,6 +163,11 @@ void resume_end(void)
 	struct record_entry e = { 0 };
 	json_t *answer = NULL;
 
+	if (inherit_record()) {
+		/* Sessions may have gained LUNs, whose disks are known when they are open. */
+		openers_wait(NEW_LUNS_MS);
+		renew_record_luns();
+	}
 	if (record_next(inherit_record(), "upgrade", &e))
 		answer = err ? report_exec_error(err) : report_success(&e);
 	inherit_end();

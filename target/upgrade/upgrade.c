@@ -393,8 +393,9 @@ void upgrade_hand_over(void)
 	jobs_limit_copies(HOLD_MS);
 	report.held_ns = sessions_hold(HOLD_MS);
 	jobs_save_sessions(&out);
-	report.sessions = sessions_save(&out);
+	report.sessions = sessions_detach();
 	hanging += lus_save(&out);
+	sessions_save(&out);
 	known_nexus_save(&out);
 	counters_save(&out);
 	resume_save_report(&out, &report, client);

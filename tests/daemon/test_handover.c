@@ -22,6 +22,7 @@ enum {
 	HOLD_MS = 1000,
 	MARGIN_MS = 100,
 	BLOCKS = 64,
+	MODE_SELECT_6 = 0x15,
 	RESERVE_6 = 0x16,
 };
 
@@ -129,6 +130,7 @@ static bool upgrade_ends(unsigned logged_out)
 		wire_sleep(2);
 	}
 	CU_ASSERT_STRING_EQUAL_FATAL(ask_code(answer), "ok");
+	wire_daemon.pid = (int)number(json_object_get(answer, "result"), "pid");
 	expected = number(json_object_get(answer, "result"), "logged_out") == logged_out &&
 		   !steps.missed;
 	json_decref(answer);
@@ -452,19 +454,18 @@ static void test_login_under_way(void)
 	daemon_stop();
 }
 
-static void test_input_limit(void)
+static void flood_hold(const char *limits, unsigned pings)
 {
-	enum { PINGS = 256 }; /* 8 MiB */
 	struct wire *flood, *other;
 	struct io running;
 
-	daemon_start("limits: {commands: 4}\n", LUN_0, NULL);
+	daemon_start(limits, LUN_0, NULL);
 	flood = path(1, 1);
 	other = path(2, 1);
 	enter_settle();
 	write_waits(flood, &running, 0, data[0]);
 	enter_hold();
-	for (unsigned i = 0; i < PINGS; i++) {
+	for (unsigned i = 0; i < pings; i++) {
 		struct pdu p = { .nop_out = { .opcode = OP_NOP_OUT | PDU_IMMEDIATE,
 					      .flags = PDU_FINAL,
 					      .itt = be32_of(ISCSI_TAG_NONE),
@@ -479,6 +480,12 @@ static void test_input_limit(void)
 	CU_ASSERT(wire_closed(flood, WIRE_MS));
 	CU_ASSERT_EQUAL(tur(other, 0), 0);
 	daemon_stop();
+}
+
+static void test_input_limits(void)
+{
+	flood_hold("limits: {commands: 4}\n", 256);		     /* 8 MiB */
+	flood_hold("limits: {commands: 1024, buffers: 16M}\n", 576); /* 18 MiB */
 }
 
 /* ---- unit attentions and reservations -------------------------------------------------------- */
@@ -554,13 +561,24 @@ static void test_pending_attentions(void)
 	daemon_stop();
 }
 
+/* LUN 0 is a new file. */
+static void start_with_file(const char *more)
+{
+	char luns[3 * WIRE_PATH + 300];
+
+	(void)remove(daemon_path("a.img"));
+	(void)snprintf(luns, sizeof(luns), "      - {lun: 0, name: a, path: %s, size: 16M}\n%s",
+		       daemon_path("a.img"), more);
+	daemon_start(NULL, luns, NULL);
+}
+
 /* Each of these was stored with the PREEMPT, and is still in the saved state. */
-static void test_stored_attentions(void)
+static void stored_attentions(const char *edit)
 {
 	enum { PENDING, ACKED, ACKED_AFTER, UNACKED, AWAY, N };
 	struct wire *w[N], *winner;
 
-	daemon_start(NULL, NULL, NULL);
+	start_with_file("");
 	winner = path(9, 1);
 	CU_ASSERT_EQUAL(prout(winner, PR_REGISTER, 0, 0, 9, 0), 0);
 	for (unsigned i = 0; i < N; i++) {
@@ -573,6 +591,7 @@ static void test_stored_attentions(void)
 	for (unsigned i = ACKED; i <= UNACKED; i++)
 		CU_ASSERT_EQUAL(tur(w[i], 0), UA_REG_PREEMPTED);
 	CU_ASSERT(wire_alive(w[ACKED]));
+	daemon_edit("size: 16M", edit);
 	upgrade_keeps(N);
 	CU_ASSERT_EQUAL(tur(w[PENDING], 0), UA_REG_PREEMPTED);
 	for (unsigned i = PENDING; i <= ACKED_AFTER; i++)
@@ -580,6 +599,114 @@ static void test_stored_attentions(void)
 	for (unsigned i = 0; i < N; i++)
 		CU_ASSERT_EQUAL(tur(path((uint8_t)(i + 1), 0), 0),
 				i >= UNACKED ? UA_REG_PREEMPTED : 0);
+	daemon_stop();
+}
+
+static void test_stored_attentions(void)
+{
+	stored_attentions("size: 16M");
+	/* With other options the new program reads the saved state. */
+	stored_attentions("size: 16M, format: raw");
+}
+
+/* The writes of the victim reach the daemon before the fence, and are executed after it. */
+static void test_fence_in_hold(void)
+{
+	struct io running, kept[2], check;
+	struct wire *winner, *victim;
+	struct prout fence;
+
+	daemon_start(NULL, LUN_0, NULL);
+	winner = path(1, 1);
+	victim = path(2, 1);
+	CU_ASSERT_EQUAL(prout(winner, PR_REGISTER, 0, 0, 1, 0), 0);
+	CU_ASSERT_EQUAL(prout(victim, PR_REGISTER, 0, 0, 2, 0), 0);
+	enter_settle();
+	CU_ASSERT_EQUAL(prout(winner, PR_RESERVE, TYPE_WERO, 1, 0, 0), 0);
+	write_waits(victim, &running, 0, data[0]);
+	prout_set(&fence, 0, PR_PREEMPT_AND_ABORT, TYPE_WERO, 1, 2, 0);
+	fence.io.no_imm = fence.io.no_unsol = fence.io.manual = true;
+	CU_ASSERT_FATAL(io_start(winner, &fence.io) && io_await_r2ts(&fence.io, 1));
+	enter_hold();
+	for (unsigned i = 0; i < 2; i++) {
+		write_set(&kept[i], (i + 1) * BLOCKS, data[i + 1], false);
+		io_start(victim, &kept[i]);
+	}
+	io_answer(&fence.io, &fence.io.r2t[0]);
+	io_wait(&fence.io, WIRE_MS);
+	io_answer(&running, &running.r2t[0]);
+	if (!upgrade_ends(0))
+		return;
+	CU_ASSERT_EQUAL(io_result(&fence.io), 0);
+	CU_ASSERT(io_wait(&kept[0], WIRE_MS) && io_result(&kept[0]) >> 16 == 6);
+	CU_ASSERT(io_wait(&kept[1], WIRE_MS) && kept[1].status != ST_GOOD);
+	CU_ASSERT(tur_good(victim, 0) && write_one(victim) == RES_CONFLICT);
+	memset(data[1], 0, sizeof(data[1]));
+	for (unsigned i = 0; i < 3; i++) {
+		io_read(&check, 0, i * BLOCKS, BLOCKS, data[0]);
+		CU_ASSERT(io_good(winner, &check) && !memcmp(data[0], data[1], sizeof(data[0])));
+	}
+	daemon_stop();
+}
+
+/* A reset waits behind a slow change of the LU, and happens after its session was closed. */
+static void test_late_reset(void)
+{
+	enum { SAVE_MS = 200 }; /* for the daemon to go on after the hold */
+	uint8_t cache_off[24] = { [4] = 0x08, [5] = 18 };
+	struct wire *selects, *resets, *stays;
+	char lun[2 * WIRE_PATH + 150];
+	struct io select;
+
+	(void)snprintf(lun, sizeof(lun),
+		       "      - {lun: 1, name: b, path: %s.img, size: 1M, filters: "
+		       "\"fault:op=flush,hang,err=EIO,while=%s\"}\n",
+		       daemon_path("slow"), daemon_path("slow"));
+	start_with_file(lun);
+	selects = path(1, 2);
+	resets = path(2, 2);
+	stays = path(3, 2);
+	daemon_touch("slow");
+	enter_settle();
+	io_tur(&select, 1);
+	memcpy(select.cdb, (uint8_t[]){ MODE_SELECT_6, 0x10, 0, 0, sizeof(cache_off) }, 5);
+	select.wr = true;
+	select.buf = cache_off;
+	select.edtl = sizeof(cache_off);
+	CU_ASSERT(io_start(selects, &select));
+	io_forget(&select);
+	CU_ASSERT(UNIT_AWAIT(tur(stays, 1) == UA_MODES));
+	wire_tmf_send(resets, TMF_LU_RESET, 1, ISCSI_TAG_NONE, 0);
+	CU_ASSERT(wire_alive(resets));
+	enter_hold();
+	if (!steps.missed)
+		CU_ASSERT(wire_closed(selects, WIRE_MS) && wire_closed(resets, WIRE_MS));
+	wire_sleep(SAVE_MS);
+	daemon_remove("slow");
+	if (!upgrade_ends(2))
+		return;
+	CU_ASSERT_EQUAL(tur(stays, 1), UA_LUN_RESET);
+	daemon_stop();
+}
+
+/* A session learns of other LUNs from each LUN, also from those that it first uses later. */
+static void test_attentions_of_unused_luns(void)
+{
+	struct wire *remapped, *returned;
+
+	daemon_start(NULL, LUN_0, NULL);
+	remapped = path(1, 1);
+	returned = path(2, 1);
+	CU_ASSERT_EQUAL(wire_logout(returned, LOGOUT_SESSION, 0), LOGOUT_RSP_OK);
+	CU_ASSERT(wire_closed(returned, WIRE_MS));
+	daemon_edit(LUN_0, LUN_0 LUN_1);
+	daemon_reload();
+	returned = path(2, 0);
+	CU_ASSERT(daemon_log_await("event=lun ", 2) >= 2);
+	upgrade_keeps(2);
+	/* The first capacity of the new LUN may be reported before. */
+	CU_ASSERT(tur(remapped, 1) == UA_LUNS || tur(remapped, 1) == UA_LUNS);
+	CU_ASSERT_EQUAL(tur(returned, 0), UA_LUNS);
 	daemon_stop();
 }
 
@@ -592,6 +719,8 @@ static void test_other_luns(void)
 	daemon_start(NULL, LUN_0 LUN_1, NULL);
 	w = path(1, 2);
 	daemon_edit(LUN_1, "");
+	/* Nothing waits for this file, so it may lack what the session has seen. */
+	(void)remove(daemon_path("state/host-luns"));
 	upgrade_keeps(1);
 	CU_ASSERT_EQUAL(tur(w, 0), UA_LUNS);
 	CU_ASSERT_EQUAL(tur(w, 0), 0);
@@ -607,6 +736,75 @@ static void test_other_luns(void)
 	CU_ASSERT_EQUAL(tur(w, 0), 0);
 	CU_ASSERT_EQUAL(tur(w, 1), NO_LUN);
 	daemon_stop();
+}
+
+static bool host_luns_has(const char *text)
+{
+	FILE *f = fopen(daemon_path("state/host-luns"), "r");
+	char all[1024] = "";
+
+	if (f) {
+		all[fread(all, 1, sizeof(all) - 1, f)] = '\0';
+		(void)fclose(f);
+	}
+	return strstr(all, text);
+}
+
+/* A number that a host gains in an upgrade counts as used, as after a reload. */
+static void test_gained_lun(void)
+{
+	daemon_start(NULL, LUN_0 LUN_1, NULL);
+	path(1, 2);
+	daemon_edit("lun: 1", "lun: 5");
+	upgrade_keeps(1);
+	CU_ASSERT(UNIT_AWAIT(host_luns_has(" 5=")));
+	daemon_stop();
+}
+
+/* The new program does not know the disks of these LUNs when it restores the session. */
+static void test_unknown_disks(void)
+{
+	struct wire *w;
+
+	start_with_file(LUN_1);
+	w = path(1, 2);
+	daemon_edit("name: b,", "name: b, online: off,");
+	daemon_reload();
+	CU_ASSERT(UNIT_AWAIT(tur(w, 1) >> 16 == 2));
+	upgrade_keeps(1);
+	CU_ASSERT_EQUAL(tur(w, 0), 0);
+	CU_ASSERT_EQUAL(tur(w, 1) >> 16, 2);
+	/* Another disk under the same name, which cannot be opened yet. */
+	daemon_edit("a.img", "later/a.img, uuid: 11111111-2222-4333-8444-555555555555");
+	upgrade_keeps(1);
+	CU_ASSERT_EQUAL(tur(w, 0), NO_LUN);
+	daemon_stop();
+}
+
+/* The edit lifts a protection, of a host or of a LUN, and asks for a secret. */
+static void test_no_gain_without_secret(void)
+{
+	static const char *const luns[] = {
+		LUN_0 "    hosts: [{name: h, readonly: on}]\n",
+		"      - {lun: 0, name: a, backend: \"null\", size: 1M, readonly: on}\n"
+		"    hosts: [{name: h}]\n",
+	};
+
+	for (unsigned i = 0; i < 2; i++) {
+		struct wire *w;
+
+		daemon_start("hosts: [{name: h, initiators: [" WIRE_INITIATOR "]}]\n", luns[i],
+			     "#edit\n");
+		w = path(1, 1);
+		CU_ASSERT(!chmod(wire_daemon.config, 0600));
+		daemon_edit("readonly: on", "readonly: off");
+		daemon_edit("#edit", "    auth: {user: u, secret: \"a secret of some length\"}");
+		upgrade_keeps(1);
+		upgrade_keeps(1);
+		CU_ASSERT(tur_good(w, 0));
+		CU_ASSERT_EQUAL(write_one(w) >> 16, 7); /* DATA PROTECT */
+		daemon_stop();
+	}
 }
 
 /* One host is not admitted any more. The other one has not proved the new secret. */
@@ -643,6 +841,9 @@ static void test_other_portals(void)
 	CU_ASSERT(wire_closed(goes, WIRE_MS));
 	CU_ASSERT_EQUAL(tur(stays, 0), RES_SENSE(6, 0x3f03));
 	CU_ASSERT_EQUAL(tur(stays, 0), 0);
+	daemon_edit("127.0.0.1:", "127.0.0.3:");
+	CU_ASSERT_EQUAL(number(daemon_upgrade(), "logged_out"), 1);
+	CU_ASSERT(wire_closed(stays, WIRE_MS));
 	daemon_stop();
 }
 
@@ -696,6 +897,8 @@ static void test_witness(void)
 UNIT_MAIN("daemon handover", UNIT(test_idle), UNIT(test_partial_pdus), UNIT(test_old_transfer_tag),
 	  UNIT(test_text_exchange), UNIT(test_unsent_output), UNIT(test_requests_in_hold),
 	  UNIT(test_gap_and_abort), UNIT(test_rate_limit), UNIT(test_login_under_way),
-	  UNIT(test_input_limit), UNIT(test_stuck_session), UNIT(test_reserve6),
-	  UNIT(test_pending_attentions), UNIT(test_stored_attentions), UNIT(test_other_luns),
+	  UNIT(test_input_limits), UNIT(test_stuck_session), UNIT(test_reserve6),
+	  UNIT(test_pending_attentions), UNIT(test_stored_attentions), UNIT(test_fence_in_hold),
+	  UNIT(test_late_reset), UNIT(test_attentions_of_unused_luns), UNIT(test_other_luns),
+	  UNIT(test_gained_lun), UNIT(test_unknown_disks), UNIT(test_no_gain_without_secret),
 	  UNIT(test_other_access), UNIT(test_other_portals), UNIT(test_witness))
