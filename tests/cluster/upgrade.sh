@@ -9,7 +9,7 @@
 # shellcheck source=/dev/null
 . "$HF_TOP/tests/usage.sh"
 hf_begin upgrade
-count=200
+count=200 lane=8
 
 disks_of cluster1
 disk 0 csv1 64M direct: on
@@ -50,7 +50,7 @@ upgrades() {
 # pause_of WHAT AIM COMMAND...: reports the longest pause of a writer on an otherwise idle host.
 pause_of() {
 	guest a 'rm -f /tmp/stop /tmp/paused'
-	guest_start a '/hf/stamp-dev -l 12 run /dev/sql /tmp/paused volatile 2 3600 /tmp/stop'
+	guest_start a "/hf/stamp-dev -l $((lane += 2)) run /dev/sql /tmp/paused volatile 2 3600 /tmp/stop"
 	guest a 'writes_wait /dev/sql'
 	"${@:3}"
 	guest a 'writes_wait /dev/sql; touch /tmp/stop'
