@@ -296,6 +296,7 @@ static int serve(struct config *cfg)
 		if (handover)
 			resume_state();
 		openers_init();
+		openers_favor_witnesses(handover && reactor_witness());
 		deletions_init();
 	}
 	/* Before anything is opened: another daemon with this configuration may have the socket. */

@@ -449,6 +449,19 @@ void openers_init(void)
 	}
 }
 
+void openers_favor_witnesses(bool on)
+{
+	const uint64_t due = on ? reactor_now_ms() + LOOK_MS : 0;
+	struct job *j;
+
+	pthread_mutex_lock(&all.lock);
+	cds_list_for_each_entry(j, &all.jobs, link)
+		if (!j->witness && !j->running && !j->tries)
+			j->due = due;
+	pthread_cond_signal(&all.wake);
+	pthread_mutex_unlock(&all.lock);
+}
+
 int openers_start(void)
 {
 	int err = pthread_create(&all.thread, NULL, look_main, NULL);

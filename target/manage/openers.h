@@ -20,6 +20,11 @@ struct lu;
  * that a reload may come.
  */
 void openers_init(void);
+/*
+ * In a handover, before openers_start(): other LUs leave the processors to the witnesses, until
+ * this is called with false, or for 50 ms. Main thread.
+ */
+void openers_favor_witnesses(bool on);
 /* Starts to open LUs. Main thread, reactors started. 0 or -errno. */
 int openers_start(void);
 /* Opens another LU. Any thread but a reactor's. */

@@ -86,6 +86,7 @@ void resume_sessions(void)
 {
 	if (reactor_witness())
 		restore_sessions(true);
+	openers_favor_witnesses(false);
 	restore_sessions(false);
 	resumed_ns = clock_ns();
 }
