@@ -36,8 +36,11 @@ for lun in csv1 sql quorum; do
 done
 
 connections() { holdfast --json session list | jq -c '[.sessions[] | [.initiator, .isid, .tsih, .peer, .params]] | sort'; }
-# kernel_quiet GUEST: it has logged no lost connection, unit attention or error.
-kernel_quiet() { [ -z "$(guest_says "$1" 'dmesg | grep -E "connection[0-9]|session[0-9]|Power-on|Unit Attention" || :')" ]; }
+# noticed GUEST: prints what it has logged about connections and unit attentions. Only iscsid logs a logout that the target asked for.
+noticed() {
+	guest_says "$1" 'dmesg | grep -E "connection[0-9]|session[0-9]|Power-on|Unit Attention" || :
+		grep "after recovery" /hf/$HF_NAME/iscsid.log || :'
+}
 
 upgrades() {
 	local i
@@ -117,7 +120,7 @@ guest a '/hf/stamp-dev check /dev/sql /tmp/sql | grep " 0 bad, 0 lost"; no_io_er
 used_after=$(usage_sample "$HF_TARGET_PID" holdfast upgrade)
 expect "the connections" "$(connections)" "$before"
 for n in a b; do
-	kernel_quiet $n || fail "the kernel of $n has noticed an upgrade"
+	expect "what $n has noticed" "$(noticed $n)" ""
 done
 expect "upgrades that kept the pid and all sessions" \
 	"$(grep -c "event=upgraded .* pid=$HF_TARGET_PID handed_over=8 logged_out=0 " "$HF_RUN/target.1.log")" $((count + 16))
@@ -126,13 +129,13 @@ pr_of quorum/0 "type 5 of a" a
 for what in descriptors memory; do
 	usage_flat $what "$used_before" "$used_after" || fail "$what: not flat"
 done
-pr_latency 50
+pr_latency 30
 
 say "the pause of a host"
 count=10 pause_of "upgrade, Linux host" 100 upgrades
 pause_of "restart, Linux host" 2500 restart
 [ "$(connections)" != "$before" ] || fail "the check of the connections does not detect a restart"
-! kernel_quiet a || fail "the check of the kernel's log does not detect a restart"
+[ -n "$(noticed a)" ] || fail "the check of the host's logs does not detect a restart"
 pause_of "restart with systemd's descriptor store, Linux host" 400 restart_with_store
 in_net_stop manager
 say "done"
