@@ -327,6 +327,7 @@ Pacemaker and the resource agent *ocf:holdfast:server*. The option has these eff
   enable the write cache, and a saved mode page that enables it is ignored. A server failure
   therefore loses neither reservations nor acknowledged writes.
 - Portals can listen on floating addresses that are not yet assigned to the server.
+- A stop waits only 0.1 s for hosts to log out, because that address is usually gone by then.
 - After an I/O error, the daemon tests the volume by writing to the file _server_ in *state\_dir*.
   If that write also fails, the volume is considered lost (*event=volume\_lost*): the daemon
   closes all connections and exits with status 1, and hosts wait for the other server without an

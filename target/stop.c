@@ -40,6 +40,12 @@ enum {
 /* For each step of sessions_hold(). Together they leave time before LOGOUT_MS. */
 enum { HOLD_MS = 500 };
 
+/*
+ * Replaces LOGOUT_MS with --failover. The cluster manager has usually removed the floating address
+ * before, so no host gets the request, and all of them wait for the other server meanwhile.
+ */
+enum { FAILOVER_LOGOUT_MS = 100 };
+
 enum {
 	GUARD_MS = 12000,      /* from stop_guard(): less than TimeoutStopSec= */
 	GUARD_AGAIN_MS = 7000, /* from the last progress: enough for all later stages */
@@ -209,6 +215,7 @@ static void close_all(void *arg)
 static void end_sessions(void)
 {
 	const bool ports_stay_open = net_stop();
+	const unsigned wait_ms = daemon_cfg()->failover ? FAILOVER_LOGOUT_MS : LOGOUT_MS;
 	unsigned n;
 
 	rcall_flush();
@@ -218,7 +225,7 @@ static void end_sessions(void)
 	}
 	rcall_each(ports_stay_open ? announce_drops : ask_all, NULL);
 	for (bool last = false; !last; usleep(POLL_US)) {
-		last = reactor_now_ms() >= begin_ms + LOGOUT_MS;
+		last = reactor_now_ms() >= begin_ms + wait_ms;
 		if (ports_stay_open)
 			rcall_each(drop_all_sent, NULL);
 		n = 0;

@@ -3,6 +3,7 @@
  * The end of the daemon. Each stage has a deadline, counted from the start of stop_service():
  *
  *	1.5 s	sessions log out, or are dropped in a restart; the remaining connections are closed
+ *		(0.1 s with --failover)
  *	3 s	a quiesce drains all LUs
  *	4.5 s	the last flushes end
  *	5 s	failed flushes and pending unit attentions are in the saved state
