@@ -12,75 +12,9 @@
 hf_begin two-servers
 pair_begin
 cuts=${HF_CUTS:-$([ "${HF_LONG:-0}" = 1 ] && echo 10 || echo 1)}
-# cluster_install uses it. The transport knet takes a guest 6 s more when corosync starts.
-# shellcheck disable=SC2034
-cluster_changes="$(guide two-servers token)
-	sed -i 's/transport: knet/transport: udpu/; /crypto_/d' /etc/corosync/corosync.conf"
 aim=30000	# for the longest pause of a host, in ms
 
-cp "$HF_DIR/guest-fence" "$HF_DIR/guest-systemctl" "$HF_DIR/guest-cib.xml" "$HF_RUN/share/"
 truncate -s 1G "$HF_RUN/shared.disk"
-
-# server_up NODE: boots a server with the shared disk, ready for the cluster.
-server_up() {
-	guest_boot "$1" shared "$HF_RUN/shared.disk"
-	holdfast_install "$1"
-	guest "$1" 'cp /hf/guest-systemctl /usr/bin/systemctl
-		install /hf/guest-fence /usr/sbin/fence_guest
-		mkdir -p /dev/disk/by-id
-		ln -s /dev/ubda /dev/disk/by-id/wwn-0x5000c500a1b2c3d4'
-}
-
-# processor NODE own|shared: with `own` the guest need not share a processor with other tests, as a real server does not. For one guest
-# at a time, and only while a pause is measured as a figure.
-processor() {
-	local pid policy=(--other --pid 0)
-	[ -n "${HF_FIGURES:-}" ] || return 0
-	[ "$2" = shared ] || policy=(--rr --pid 1)
-	for pid in $(ps -o pid= -s "$(cut -d' ' -f1 "$HF_RUN/procs/guest-$1")"); do
-		chrt --all-tasks "${policy[@]}" "$pid" 2>/dev/null || :
-	done
-}
-
-# power_switch: does what the fence agents ask for. A server whose power is off asks for nothing.
-power_switch() {
-	local victim by
-	for victim in a b; do
-		[ -e "$HF_RUN/share/fence.$victim" ] || continue
-		by=$(cat "$HF_RUN/share/fence.$victim")
-		rm "$HF_RUN/share/fence.$victim"
-		! hf_guest_gone "$by" || continue
-		hf_guest_gone "$victim" || guest_kill "$victim"
-		touch "$HF_RUN/share/fenced.$victim"
-		say "$by fenced $victim"
-	done
-}
-
-# one_fenced: waits until a fence agent has cut a server's power. Sets off to that server and on to the other one.
-one_fenced() {
-	local end=$((SECONDS + HF_GUARD))
-	rm -f "$HF_RUN"/share/fenced.*
-	until off=$(cd "$HF_RUN/share" && compgen -G "fenced.*"); do
-		[ $SECONDS -lt $end ] || fail "no server was fenced"
-		power_switch
-		sleep 0.1
-	done
-	off=${off#fenced.}
-	on=$([ "$off" = a ] && echo b || echo a)
-}
-
-# logged NODE TEXT: waits until Pacemaker has logged this on the server since its last boot. To ask Pacemaker would take a guest
-# seconds.
-logged() {
-	local end=$((SECONDS + HF_GUARD))
-	until grep -qF "$2" "$HF_RUN/share/$1/pacemaker.log"; do
-		[ $SECONDS -lt $end ] || fail "$1: Pacemaker did not log '$2': $(guest_says "$1" 'crm_mon -1')"
-		power_switch
-		sleep 0.1
-	done
-}
-serves() { logged "$1" "Result of start operation for address on $1: ok"; }
-joined() { logged "$1" "Result of probe operation for address on $1: not running"; }
 
 # located NODE: checks that Pacemaker has the address there.
 located() {
@@ -96,27 +30,16 @@ somebody_serves() {
 	return 1
 }
 
-server_up a
-# The module of the guests' kernel is DRBD 8.4. Without it drbdadm takes the configuration for DRBD 9, and says what it would do.
-guest a "mount -t tmpfs tmpfs /lib/modules
-	$(guide two-servers drbd)
-	$(guide two-servers drbd-create)
-	drbdadm --dry-run up holdfast | grep -e '--quorum=majority --on-no-quorum=io-error'
-	umount /lib/modules"
+server_up a shared "$HF_RUN/shared.disk"
 configuration=$(guide two-servers configuration)
 guest a "$(guide two-servers volume)
 	${configuration//500G/256M}"
 say "the volume is made with the commands of the guide"
 
 # ---- the cluster
-server_up b
-cluster_install a b
-logged a 'b is now member'
-guest a 'cibadmin --modify --allow-create --scope resources --xml-text "<resources>
-		<primitive id=\"power\" class=\"stonith\" type=\"fence_guest\"><instance_attributes id=\"power-parameters\">
-		<nvpair id=\"power-hosts\" name=\"pcmk_host_list\" value=\"a b\"/></instance_attributes></primitive></resources>"'
-guest a "$(guide two-servers delay)
-	$(guide two-servers resources)"
+server_up b shared "$HF_RUN/shared.disk"
+pair_form
+guest a "$(guide two-servers enable)"
 joined a
 joined b
 hf_wait somebody_serves || fail "no server serves: $(guest_says a 'crm_mon -1')"
@@ -134,7 +57,7 @@ for host in c d; do
 done
 
 say "the service moves from $on to $off"
-guest $on "$(guide two-servers move)"
+guest $on "$(move_to $off)"
 serves $off
 : >"$HF_RUN/share/$on/pacemaker.log"	# it serves no more
 read -r on off <<<"$off $on"
@@ -154,7 +77,7 @@ reserved() {
 
 # server_back NODE: it boots, and could take over again.
 server_back() {
-	server_up "$1"
+	server_up "$1" shared "$HF_RUN/shared.disk"
 	cluster_install "$1"
 	joined "$1"
 }

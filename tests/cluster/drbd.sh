@@ -1,0 +1,245 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# docs/two-servers.md with DRBD 8.4, block by block: servers a and b have a disk each, and replicate over network 2. Host c holds a
+# reservation and writes verified data during each event. It sees no error, no acknowledged write and no change of its reservation is
+# lost, and there are never two primaries. After each event both disks become equal again.
+#
+#	HF_EVENTS="switch ..."	only these of the functions event_*, in this order
+# The variables in single quotes are those of the guests.
+# shellcheck disable=SC2016
+. "$(dirname "$0")/lib.sh"
+. "$HF_DIR/lib-pacemaker.sh"
+. "$HF_DIR/lib-pair.sh"
+hf_begin drbd
+pair_begin
+events=${HF_EVENTS:-switch active_lost failback standby_lost link_split stale_standby all_split both_lost}
+share=$HF_RUN/share
+data_mib=191 # the disks have one more, for DRBD's metadata
+key=1        # of the reservation
+stop=/hf/stop-writer
+
+peer() { [ "$1" = a ] && echo b || echo a; }
+
+# on_server NODE COMMANDS: like guest, with the functions of guest-drbd.sh.
+on_server() {
+	guest "$1" ". /hf/guest-drbd.sh; $2"
+}
+
+# powered COMMAND...: waits until the command succeeds, and is the fence device meanwhile.
+powered() {
+	hf_wait switch_and "$@" || fail "waited too long for: $*"
+}
+
+switch_and() {
+	power_switch
+	"$@"
+}
+
+replica_boot() {
+	server_up "$1" ubd "$HF_RUN/$1.disk"
+	rm -f "$share/fenced.$1"
+	guest "$1" 'modprobe drbd'
+	guest_start "$1" ". /hf/guest-drbd.sh; watch_role $(peer "$1")"
+}
+
+# servers_back NODE...: they boot and join the cluster. Guests forget their files, so they get the guide's resource file again.
+servers_back() {
+	local node
+	for node; do
+		replica_boot "$node"
+		guest "$node" "$(guide two-servers drbd | sed '/^END$/q')"
+	done
+	cluster_install "$@"
+	for node; do
+		logged "$node" "Result of start operation for drbd on $node: ok"
+	done
+}
+
+# primary_is NODE: checks that it is the only primary that runs, and sets on to it and off to the other server.
+primary_is() {
+	on=$1 off=$(peer "$1")
+	[ ! -e "$share/two-primaries" ] || fail "there were two primaries"
+	[ -e "$share/$on/primary" ] || fail "$on is not primary"
+	[ ! -e "$share/$off/primary" ] || hf_guest_gone "$off" || fail "$off is primary, too"
+}
+
+# redundant: waits until `off` could take over, and checks that it has the same data.
+redundant() {
+	on_server "$on" 'wait_for drbd_says "cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate"
+		wait_for unconstrained'
+	HF_NAP=0.5 hf_wait cmp -n "${data_mib}M" "$HF_RUN/a.disk" "$HF_RUN/b.disk" || fail "the disks differ after the resync"
+	primary_is "$on"
+	guest "$on" 'holdfast --json status | tr -d " \n" | grep -F "\"device\":\"/dev/drbd0\",\"state\":\"in_sync\""'
+	say "$on serves, $off is up to date"
+}
+
+# writer_start: c changes the key of its reservation, and begins to write. The job's last write, elsewhere, makes it outlast the event
+# even if the writer has missed that.
+writer_start() {
+	guest c "sg_persist --out --register --param-rk=$key --param-sark=$((key + 1)) /dev/csv1
+		rm -f $stop"
+	key=$((key + 1))
+	guest_start c "background; /hf/stamp-dev -w 30 run /dev/csv1 /tmp/ledger through 2 3600 $stop
+		dd if=/dev/zero of=/dev/csv1 bs=4k seek=8k count=1 oflag=direct status=none"
+	guest c 'writes_wait /dev/csv1 20'
+}
+
+# writer_check [WHAT AIM]: call it when the event has stalled the host. The writer ends after the writes that are waiting now, because
+# later ones could overwrite a lost write and hide it. Reports the pause, and checks data and reservation.
+writer_check() {
+	local said
+	sleep 0.5
+	: >"$share/${stop##*/}"
+	powered test -s "$share/c/${HF_BACK[c]}.rc"
+	said=$(guest_wait c)
+	[[ $said =~ pause\ ([0-9]+) ]]
+	[ $# = 0 ] || timed "$1, longest pause" "${BASH_REMATCH[1]}" "$2"
+	guest c "/hf/stamp-dev check /dev/csv1 /tmp/ledger
+		sg_persist --in --read-reservation /dev/csv1 | grep -x ' *Key=0x$key'"
+}
+
+# diverge: c writes while only `on` gets the data, and its status says so.
+diverge() {
+	writer_start
+	writer_check
+	guest "$on" 'holdfast status | grep "WARNING: /dev/drbd0: the replica is disconnected, so"'
+}
+
+# switch_over WHAT: moves the service to `off`.
+switch_over() {
+	local stops
+	stops=$(address_stops)
+	writer_start
+	guest_start "$on" "$(move_to "$off")"
+	powered address_stopped "$stops"
+	writer_check "$1" 3000
+	guest_wait "$on" >/dev/null
+	primary_is "$off"
+}
+
+address_stops() { grep -cF "Result of stop operation for address on $on: ok" "$share/$on/pacemaker.log" || :; }
+address_stopped() { [ "$(address_stops)" -gt "$1" ]; }
+
+event_switch() { switch_over "planned switch"; }
+
+event_failback() { switch_over "failback"; }
+
+event_active_lost() {
+	writer_start
+	guest_kill "$on"
+	writer_check "power cut of the active server" 15000
+	primary_is "$off"
+	diverge
+	servers_back "$off"
+}
+
+event_standby_lost() {
+	writer_start
+	guest_kill "$off"
+	writer_check "power cut of the standby" 15000
+	powered test -e "$share/fenced.$off"
+	diverge
+	servers_back "$off"
+}
+
+# Both servers stay in the cluster, and the active one goes on alone.
+link_cut() {
+	writer_start
+	path_cut "$off" 2
+	writer_check "$@"
+	diverge
+	guest_runs "$off"
+	primary_is "$on"
+}
+
+# A move to the server with old data must not even interrupt the service.
+event_link_split() {
+	local stops
+	stops=$(address_stops)
+	link_cut "split of the replication link" 15000
+	guest "$on" "$(move_to "$off")"
+	expect "stops of the address" "$(address_stops)" "$stops"
+	path_mend "$off" 2
+}
+
+# The active server loses its power while it has the only current data. The standby must not take over: the host waits until the lost
+# server is back.
+event_stale_standby() {
+	link_cut
+	writer_start
+	guest_kill "$on"
+	path_mend "$off" 2
+	powered test -e "$share/fenced.$on"
+	guest "$off" 'crm_resource --wait'
+	[ ! -e "$share/$off/primary" ] || fail "$off was promoted with old data"
+	servers_back "$on"
+	writer_check
+	primary_is "$on"
+}
+
+# The hosts still reach both servers. The active one should win, but the data must be safe with either.
+event_all_split() {
+	local cut=$off
+	writer_start
+	path_cut "$cut" 2
+	path_cut "$cut" 3
+	writer_check "split of all links" 15000
+	powered compgen -G "$share/fenced.?"
+	if [ -e "$share/fenced.$on" ]; then primary_is "$off"; else primary_is "$on"; fi
+	diverge
+	path_mend "$cut" 2
+	path_mend "$cut" 3
+	servers_back "$off"
+}
+
+# Either server may take over. Real ones keep Pacemaker's configuration on their own disks.
+event_both_lost() {
+	guest "$on" 'cibadmin --query >/hf/kept-cib.xml'
+	writer_start
+	guest_kill "$on"
+	guest_kill "$off"
+	rm -f "$share/$on/primary" "$share"/fence.?
+	servers_back a b
+	rm "$share/kept-cib.xml"
+	writer_check
+	if [ -e "$share/a/primary" ]; then primary_is a; else primary_is b; fi
+}
+
+# ---- the servers
+cp "$HF_DIR/guest-drbd.sh" "$share/"
+truncate -s "$((data_mib + 1))M" "$HF_RUN/a.disk" "$HF_RUN/b.disk"
+replica_boot a
+replica_boot b
+guests "a b" "$(guide two-servers drbd)"
+volume=$(guide two-servers volume)
+configuration=$(guide two-servers configuration)
+guest a "$(guide two-servers drbd-primary)
+	${volume//\/dev\/disk\/by-id\/wwn-0x5000c500a1b2c3d4//dev/drbd0}
+	${configuration//500G/64M}"
+say "the volume is made with the commands of the guide"
+pair_form /dev/drbd0
+guest a "$(guide two-servers drbd-resources)
+	$(guide two-servers enable)"
+
+# ---- the host
+HF_GUEST_MEMORY=192M guest_boot c
+# It must wait for a server that boots, however slow the machine is.
+guest c "$(guide two-servers timeouts)
+	sed -i \"s/replacement_timeout = .*/replacement_timeout = \$GUARD/\" /etc/iscsi/iscsid.conf
+	initiator_start"
+serves a
+primary_is a
+guest a "$(guide two-servers status)"
+guest c "$(guide two-servers login)
+	ln -s \$(lun_dev \$IQN 1) /dev/csv1
+	sg_persist --out --register --param-sark=$key /dev/csv1
+	sg_persist --out --reserve --param-rk=$key --prout-type=5 /dev/csv1"
+redundant
+
+for event in $events; do
+	say "event: $event"
+	"event_$event"
+	redundant
+done
+guest c no_io_errors
+say "done"
