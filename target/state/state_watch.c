@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "target/log/log.h"
+#include "target/loop/inherit.h"
 #include "target/state/saved.h"
 
 enum {
@@ -91,7 +92,9 @@ void state_watch(const char *path)
 	dir = strdup(path);
 	if (!dir)
 		return;
-	dir_fd = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	dir_fd = inherit_take("state_dir");
+	if (dir_fd < 0)
+		dir_fd = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	err = dir_fd < 0 ? errno : pthread_create(&t, NULL, watch_thread, NULL);
 	if (err) {
 		log_warn("event=not_watched path=%s errno=%d", LOG_Q(path), err);
@@ -99,6 +102,12 @@ void state_watch(const char *path)
 	}
 	pthread_setname_np(t, "hf-state");
 	pthread_detach(t);
+}
+
+void state_watch_give(void)
+{
+	if (dir_fd >= 0)
+		inherit_give("state_dir", dir_fd);
 }
 
 enum state_trouble state_trouble(void)

@@ -20,6 +20,8 @@ enum state_trouble {
  */
 void state_watch(const char *dir);
 void state_watch_end(void); /* nothing is logged any more */
+/* The files stay open over a handover, so the next program watches the same directory. */
+void state_watch_give(void);
 /* The worst of them now. Any thread. */
 enum state_trouble state_trouble(void);
 /* A descriptor of the directory as it was at the start, for people who save its files; or -1. */

@@ -30,6 +30,7 @@
 #include "target/net/net.h"
 #include "target/state/journal.h"
 #include "target/state/presence.h"
+#include "target/state/state_watch.h"
 #include "target/upgrade/blocked.h"
 #include "target/upgrade/check.h"
 #include "target/upgrade/counters.h"
@@ -385,6 +386,7 @@ void upgrade_hand_over(void)
 	openers_wait(OPENERS_MS);
 	web_give();
 	presence_give();
+	state_watch_give();
 	volume_give();
 	program_save(&out);
 	resume_save_config(&out, &upgrade.text);
