@@ -6,11 +6,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "target/log/log.h"
 #include "target/loop/inherit.h"
+#include "target/loop/reactor.h"
 #include "target/snapshot/command.h"
 #include "target/upgrade/program.h"
 #include "target/upgrade/resume.h"
@@ -21,6 +23,7 @@
 enum {
 	CHECK_MS = 10000,
 	POLL_MS = 2,
+	POLL_MAX_MS = 500, /* in a longer poll the machine has stood still, and the child, too */
 	OUTPUT_MAX = 3072, /* bytes */
 };
 
@@ -97,15 +100,19 @@ static int output_new(void)
 	return fd;
 }
 
-/* It counts its polls, so the time in which the whole machine stands still does not count. */
 static int await_exit(const struct check_run *c, pid_t pid, int *status)
 {
-	for (unsigned ms = 0; waitpid(pid, status, WNOHANG) != pid; ms += POLL_MS) {
-		if (ms >= CHECK_MS || atomic_load(c->cancel)) {
+	uint64_t waited_ms = 0;
+
+	for (uint64_t before = reactor_now_ms(), now; waitpid(pid, status, WNOHANG) != pid;
+	     before = now) {
+		if (waited_ms >= CHECK_MS || atomic_load(c->cancel)) {
 			command_kill(pid);
 			return -ETIMEDOUT;
 		}
 		usleep(POLL_MS * 1000);
+		now = reactor_now_ms();
+		waited_ms += MIN(now - before, POLL_MAX_MS);
 	}
 	return 0;
 }
