@@ -143,9 +143,28 @@ a=$(socket 0)
 ok "a handover of a daemon with sockets from the store" after ready hf upgrade
 ok "keeps the socket" kept 0 "$a"
 ok "the store has each once" holds 2
+ok "the service was reloading meanwhile" [ "$(events reloading)" = 1 ]
+# The daemon is stopped until its client has gone.
+abandon_upgrade() {
+	kill -STOP "$daemon"
+	python3 -c 'import socket, sys
+s = socket.socket(socket.AF_UNIX)
+s.connect(sys.argv[1])
+s.sendall(b"""{"cmd": "upgrade"}\n""")' "$S"
+	kill -CONT "$daemon"
+}
+ok "it is ready again after an upgrade that is given up" after ready abandon_upgrade
+ok "as the log says" logs "event=upgrade_failed .*client has gone"
 ok "a crash after it" after ready kill -KILL "$daemon"
 ok "keeps the socket, too" kept 0 "$a"
 ok "which serves" serves 0
+
+# ---- descriptors for another process ---------------------------------------------------------------
+set_up service_stop
+LISTEN_PID=$$ LISTEN_FDS=1 LISTEN_FDNAMES=portal start "$volume/a.yaml" 3< /dev/zero
+ok "the daemon leaves descriptors alone that are not meant for it" [ "/proc/$daemon/fd/3" -ef /dev/zero ]
+ok "and stops" finish TERM
+set_up service_start $unit
 
 # ---- another configuration -------------------------------------------------------------------------
 configure "$first"

@@ -6,7 +6,8 @@
 
 SIGUSR1 is `systemctl restart`. SIGTERM is `systemctl stop`. A service that fails is started again.
 When it has ended for good, this program exits with its status. Standard output gets "ready PID" for
-each READY=1, "store N" for each change of the descriptor store, and "ended STATUS" for each end.
+each READY=1, "reloading" for RELOADING=1, "store N" for each change of the descriptor store, and
+"ended STATUS" for each end.
 """
 import argparse
 import ctypes
@@ -77,6 +78,8 @@ class Service:
         name = state.get("FDNAME", "stored")
         if "MAINPID" in state:
             self.set_pid(int(state["MAINPID"]))
+        if "RELOADING" in state:
+            print("reloading", flush=True)
         if "READY" in state:
             print("ready", self.pid, flush=True)
         if "FDSTOREREMOVE" in state:

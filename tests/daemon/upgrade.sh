@@ -4,7 +4,7 @@
 # (upgrade_steps.c), which the test can hold before each step.
 #
 #	tests/daemon/upgrade.sh BUILD_DIR PART...	PART: programs, counters, edits, concurrent, killed, hanging_program,
-#							hanging_check, hung_disk, hung_thread, hung_close, agent
+#							hanging_check, hung_disk, hung_thread, hung_state, hung_close, agent
 # shellcheck disable=SC2317,SC2154 # functions are called through ok; cli_lib.sh sets ports
 if [[ $* =~ hung_|agent ]] && [ -z "${UNSHARED:-}" ] && [ "$(id -u)" = 0 ] && unshare -m true 2> /dev/null; then
 	UNSHARED=1 exec unshare -m bash "$0" "$@"	# mounts end with this process
@@ -247,6 +247,16 @@ edits() {
 	ok "an edit that takes a disk from a host" refused 1 "add --force"
 	ok "is applied with --force" upgrade --force
 	ok "the disk is gone" status_has '.luns.total == 1'
+
+	mv "$D/state" "$D/moved" && mkdir "$D/state"
+	set_up upgrade
+	ok "the warning about a hidden state_dir stays" soon status_has '.state_dir.state == "hidden"'
+	rm -r "$D/state" && mv "$D/moved" "$D/state"
+
+	sed -i 's/^reactors: 1/reactors: 60/' "$file"
+	prlimit --pid "$daemon" --nofile=80
+	hf upgrade
+	ok "threads that cannot be started" says 1 "failed its check"
 	end
 }
 
@@ -256,6 +266,7 @@ ended_cleanly() { await_end "$daemon" 2> /dev/null && { wait "$daemon"; stopped_
 append_target() { echo "  - {name: '$IQN:$1', luns: [{lun: 0, name: $1, backend: memory, size: 1M}]}" >> "$file"; }
 gone() { ! kill -0 "$1" 2> /dev/null; }
 install_hanging() { install_script "echo \$\$ >$D/child; exec sleep 3600"; }
+child_has() { [ "$(cd "/proc/$(< "$D/child")/fd" && echo *)" = "$1" ]; }
 history_has() { hf --json pr history --last 1000 spare && json ".luns[0].changes | length == $1"; }
 concurrent() {
 	local step other
@@ -289,6 +300,8 @@ concurrent() {
 	ok "an upgrade whose client has gone is given up" logs "event=upgrade_failed .*client has gone"
 	hf reload
 	ok "and reloads work again" shows .
+	hf snapshot delete --dry-run csv@none
+	ok "as do snapshot jobs" says 1 "no snapshot"
 
 	hold_at reload_suspend
 	kill -HUP "$daemon"
@@ -313,6 +326,7 @@ concurrent() {
 	install_hanging
 	hold_at check_program
 	rm "$D/steps/held" && soon test -s "$D/child"
+	ok "the child has only its output, the program and the record" soon child_has "0 1 2 3 4"
 	kill -TERM "$daemon"
 	release
 	ok "SIGTERM during the check cancels the upgrade" says 1 "the daemon is stopping"
@@ -463,6 +477,19 @@ hung_thread() {
 	kill "$daemon"
 	ok "which stops" logs "event=stopped .*failed_flushes=0"
 	daemon=''
+}
+
+hung_state() {
+	volume || return
+	configure && sed -i "s|^state_dir: .*|state_dir: $D/m/state|" "$file"
+	rm -f "$D"/*.img
+	set_up start "$file"
+	freeze
+	hf upgrade
+	thaw
+	ok "no upgrade while state_dir hangs" says 1 "it hangs, or state_dir does"
+	ok "but afterwards" upgrade
+	ok "the daemon stops cleanly" finish TERM
 }
 
 hung_close() {

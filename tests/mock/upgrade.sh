@@ -124,6 +124,12 @@ part_states() {
 	on 2 cluster maintenance off
 	rounds 2 2 && rounds 1 2
 
+	for key in name gateway pool; do
+		sed -i "/^cluster:/s/${key}: /&other/" "${D}/1.yaml"
+		ok "another cluster.${key} needs a restart" refused 1 "cluster.${key} has changed"
+		sed -i "/^cluster:/s/${key}: other/${key}: /" "${D}/1.yaml"
+	done
+
 	lease_expires
 	ok "no upgrade of a gateway without a lease" refused 1 "not in contact with its cluster"
 	rm "${C}/1.conf.stall"
