@@ -88,6 +88,8 @@ drop-in.
 	of the configuration cannot be served at present. A port in use by another program, or a
 	portal address that is not assigned to any interface, is only a warning.
 
+	A process that has handed over to a new one because a disk hangs also exits with 1.
+
 *2*
 	The command line is invalid.
 
