@@ -424,7 +424,8 @@ snapshot of the same name.
 *snapshot receive* _FILE_ [_STREAM_]
 	Applies a stream from the file _STREAM_ or from standard input to the copy _FILE_, a sparse
 	raw image. It needs no daemon and no configuration. *--dry-run* verifies the stream and
-	checks it against the copy, without changing the copy.
+	checks it against the copy, without changing the copy. _FILE_ may be a symbolic link that
+	belongs to you or to root.
 
 	The whole stream is stored and verified before the copy is touched, so a truncated or damaged
 	stream leaves the copy as it was. A full stream needs free space for its data beside the old

@@ -153,7 +153,8 @@ The user must be able to:
 
 The daemon gives the control socket's directory to the user if it has no other files. It changes
 no other owner. For each path that the user cannot use, *holdfastd --check* prints the command
-that repairs it. *holdfast lun add* refuses a file or device that the user cannot open.
+that repairs it, unless that would give away a system directory such as _/var/lib_.
+*holdfast lun add* refuses a file or device that the user cannot open.
 
 To convert a server that runs as root:
 
@@ -163,8 +164,9 @@ To convert a server that runs as root:
 
 To go back, remove the key, give the configuration and secret files mode 0600, and restart.
 
-A block device loses its owner at each boot. Add a rule to _/etc/udev/rules.d/99-holdfast.rules_,
-with a property from *udevadm info* _DEVICE_. The group *disk* would open all disks to the user.
+A block device loses its owner at each boot and at each event of udev. Add a rule to
+_/etc/udev/rules.d/99-holdfast.rules_, with a property from *udevadm info* _DEVICE_, and run
+*udevadm trigger --settle* _DEVICE_. The group *disk* would open all disks to the user.
 
 ```
 SUBSYSTEM=="block", ENV{DM_NAME}=="vg0-csv1", OWNER="holdfast"

@@ -35,7 +35,12 @@ enum { HOLDER_MAX = 480, GATEWAYS_TEXT = 192, OWNERS = 4, WAITERS_MAX = 1024, RE
 
 /* ---- which process has it -------------------------------------------------------------------- */
 
-/* When a process began, in ticks since the host's start. 0: it has ended. */
+#define START_HIDDEN UINT64_MAX
+
+/*
+ * When a process began, in ticks since the host's start. 0: it has ended. /proc may hide a process
+ * that has another user or more capabilities than this one.
+ */
 static uint64_t process_start(long pid)
 {
 	enum { STATE = 3, START = 22 }; /* fields, proc(5) */
@@ -46,7 +51,7 @@ static uint64_t process_start(long pid)
 	snprintf(path, sizeof(path), "/proc/%ld/stat", pid);
 	f = fopen(path, "re");
 	if (!f)
-		return 0;
+		return kill((pid_t)pid, 0) && errno == ESRCH ? 0 : START_HIDDEN;
 	n = fread(text, 1, sizeof(text) - 1, f);
 	fclose(f);
 	text[n] = '\0';
@@ -102,11 +107,9 @@ static void holder_get(const struct image *m, struct holder *h)
 static bool has_ended(const struct holder *h)
 {
 	const uint64_t start = process_start(h->pid);
-	/* /proc may hide the processes of other users. */
-	const bool hidden = !start && kill((pid_t)h->pid, 0) && errno == EPERM;
 	char here[160];
 
-	return place_text(here, sizeof(here)) && !strcmp(h->place, here) && !hidden &&
+	return place_text(here, sizeof(here)) && !strcmp(h->place, here) && start != START_HIDDEN &&
 	       start != h->start;
 }
 

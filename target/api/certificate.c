@@ -59,16 +59,16 @@ static bool fill(X509 *x, EVP_PKEY *key, const char *address)
 	       X509_sign(x, key, EVP_sha256());
 }
 
-static bool write_pem(const char *path, BIO *pem, struct txn_error *e)
+static bool write_pem(int lock, const char *path, BIO *pem, struct txn_error *e)
 {
 	char *text;
 	const long len = BIO_get_mem_data(pem, &text);
 
-	return api_file_write(path, text, (size_t)len, e);
+	return api_file_write(lock, path, text, (size_t)len, e);
 }
 
 /* The certificate is written last: a key without one is left from a crash, and is replaced. */
-static bool generate(const char *chain_path, const char *key_path, const char *address,
+static bool generate(int lock, const char *chain_path, const char *key_path, const char *address,
 		     struct txn_error *e)
 {
 	BIO *chain_pem = BIO_new(BIO_s_mem()), *key_pem = BIO_new(BIO_s_secmem());
@@ -79,7 +79,8 @@ static bool generate(const char *chain_path, const char *key_path, const char *a
 		  PEM_write_bio_PrivateKey(key_pem, key, NULL, NULL, 0, NULL, NULL);
 
 	if (ok)
-		ok = write_pem(key_path, key_pem, e) && write_pem(chain_path, chain_pem, e);
+		ok = write_pem(lock, key_path, key_pem, e) &&
+		     write_pem(lock, chain_path, chain_pem, e);
 	else
 		txn_fail(e, TXN_FAILED, "OpenSSL cannot create a certificate");
 	X509_free(x);
@@ -174,7 +175,7 @@ bool certificate_load(struct certificate *c, const struct config *cfg, struct tx
 	api_file_path(chain_path, cfg->state_dir, "certificate", ".pem");
 	api_file_path(key_path, cfg->state_dir, "key", ".pem");
 	if (access(chain_path, F_OK) && errno == ENOENT)
-		ok = generate(chain_path, key_path, cfg->api.portal.host, e);
+		ok = generate(lock, chain_path, key_path, cfg->api.portal.host, e);
 	ok = ok && load_pair(c, chain_path, key_path, e);
 	close(lock);
 	return ok;

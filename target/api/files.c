@@ -22,10 +22,12 @@ int api_files_lock(const char *state_dir, struct txn_error *e)
 	char dir[PATH_MAX];
 	int err, fd;
 
-	api_file_path(dir, state_dir, "", "");
+	if (snprintf(dir, sizeof(dir), "%s/api", state_dir) >= PATH_MAX)
+		*dir = '\0';
 	/* The daemon creates state_dir only when it opens its first LUN. */
 	err = state_make_dir(state_dir) ?: state_make_dir(dir);
-	fd = err ? -1 : open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	/* The daemon's user owns state_dir, and must not choose where root writes. */
+	fd = err ? -1 : open(dir, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 	if (fd < 0)
 		txn_fail(e, TXN_FILE, "%s: %s", dir, strerror(err ? -err : errno));
 	while (fd >= 0 && flock(fd, LOCK_EX) && errno == EINTR)
@@ -33,9 +35,13 @@ int api_files_lock(const char *state_dir, struct txn_error *e)
 	return fd;
 }
 
-bool api_file_write(const char *path, const char *text, size_t len, struct txn_error *e)
+bool api_file_write(int lock, const char *path, const char *text, size_t len, struct txn_error *e)
 {
-	const int err = state_replace(path, text, len) ?: state_sync_dir(path);
+	char in_locked[PATH_MAX];
+	int err;
 
+	(void)snprintf(in_locked, sizeof(in_locked), "/proc/self/fd/%d%s", lock,
+		       strrchr(path, '/') ?: "/");
+	err = state_replace(in_locked, text, len) ?: state_sync_dir(in_locked);
 	return !err || txn_fail(e, TXN_FILE, "%s: cannot write it: %s", path, strerror(-err));
 }

@@ -146,7 +146,7 @@ static bool store(const char *state_dir, const char *name, const json_t *o, stru
 	if (!text)
 		abort();
 	if (access(api_file_path(path, state_dir, name, SUFFIX), F_OK))
-		ok = api_file_write(path, text, strlen(text), e);
+		ok = api_file_write(lock, path, text, strlen(text), e);
 	else
 		ok = txn_fail_advice(e, TXN_EXISTS, "choose another name, or revoke it first",
 				     "a token named '%s' exists", name);

@@ -90,8 +90,8 @@ static char *config_slurp(const char *file, size_t *len, struct stat *st, FILE *
 	ssize_t n = 0;
 
 	if (fd < 0 || fstat(fd, st)) {
-		fprintf(errors, "%s: cannot open: %s (expected a configuration file)\n", file,
-			strerror(errno));
+		fprintf(errors, "%s: cannot open: %s (expected %s)\n", file, strerror(errno),
+			errno == EACCES ? EXPECT_READABLE : "a configuration file");
 	} else if (!S_ISREG(st->st_mode)) {
 		fprintf(errors, "%s: %s (expected a configuration file)\n", file,
 			S_ISDIR(st->st_mode) ? "is a directory" : "is not a regular file");

@@ -77,9 +77,9 @@ static void secret_read(struct check *k, const yaml_node_t *map, const char *key
 		 name);
 	fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
 	if (fd < 0 || fstat(fd, &st)) {
-		reader_error_key(k->r, map, key,
-				 "cannot open %s: %s (expected a file that holds the secret)", path,
-				 strerror(errno));
+		reader_error_key(
+			k->r, map, key, "cannot open %s: %s (expected %s)", path, strerror(errno),
+			errno == EACCES ? EXPECT_READABLE : "a file that holds the secret");
 		if (fd >= 0)
 			close(fd);
 		return;

@@ -42,6 +42,8 @@ void config_check(struct check *k);
 
 /* Looks up the key `user`. The reader's path is empty. */
 void check_user(struct check *k);
+/* For EACCES. The administrator can read the file, and may not think of the daemon's user. */
+#define EXPECT_READABLE "a file that the daemon's user can read: see USER in holdfastd(8)"
 /* After check_user(): whether a file may have secrets, and the modes that allow it, for errors. */
 bool check_private(const struct check *k, mode_t mode, gid_t gid);
 const char *check_private_modes(const struct check *k);

@@ -51,8 +51,12 @@ static void probe_file(const struct config *cfg, struct probe *p)
 	int fd;
 
 	if (access(p->l->path, p->l->readonly ? R_OK : R_OK | W_OK) && errno == EACCES) {
-		p->problem = "may not be opened by the daemon's user (chown it to that user, who "
-			     "must also be able to enter its directories)";
+		p->problem =
+			!stat(p->l->path, &st) && S_ISBLK(st.st_mode)
+				? "may not be opened by the daemon's user (a device needs a udev "
+				  "rule, because chown does not last: see USER in holdfastd(8))"
+				: "may not be opened by the daemon's user (chown it to that user, "
+				  "who must also be able to enter its directories)";
 		return;
 	}
 	if (stat(p->l->path, &st)) {

@@ -51,7 +51,10 @@ bool copy_errno(struct copy *c, const char *verb, enum copy_file file)
 
 /* ---- names and locks ------------------------------------------------------------------------- */
 
-/* Also follows a link whose target is missing, as the copy is while an increment is applied. */
+/*
+ * Also follows a link whose target is missing, as the copy is while an increment is applied. Stops at
+ * the link of another user, such as the daemon's, who must not choose where root writes.
+ */
 static bool follow_links(char path[PATH_MAX])
 {
 	char to[PATH_MAX];
@@ -59,9 +62,10 @@ static bool follow_links(char path[PATH_MAX])
 	for (int links = 0; links < 40; links++) {
 		const ssize_t n = readlink(path, to, sizeof(to));
 		const char *slash = strrchr(path, '/');
+		struct stat st;
 		size_t keep;
 
-		if (n <= 0)
+		if (n <= 0 || lstat(path, &st) || (st.st_uid && st.st_uid != geteuid()))
 			return true;
 		keep = slash && *to != '/' ? (size_t)(slash + 1 - path) : 0;
 		if (keep + (size_t)n >= PATH_MAX)
@@ -79,8 +83,10 @@ bool copy_init(struct copy *c, const char *path)
 	*c = (struct copy){ .dir = -1, .lock = -1, .fd = -1 };
 	if (!*path || snprintf(name, sizeof(name), "%s", path) >= PATH_MAX || !follow_links(name))
 		return copy_fail(c, NULL, "the copy's path is empty, too long, or a loop of links");
-	if (!stat(name, &st) && !S_ISREG(st.st_mode))
-		return copy_fail(c, NULL, "%s is not a regular file", name);
+	if (!lstat(name, &st) && !S_ISREG(st.st_mode))
+		return copy_fail(c, NULL, "%s is %s", name,
+				 S_ISLNK(st.st_mode) ? "a link of another user"
+						     : "not a regular file");
 	for (int i = 0; i < COPY_FILES; i++)
 		snprintf(c->path[i], sizeof(c->path[i]), "%s%s", name, suffixes[i]);
 	c->dir = open(dirname(name), O_RDONLY | O_DIRECTORY | O_CLOEXEC);

@@ -75,6 +75,20 @@ static void print_command(const struct audit *a, const char *command, const char
 	}
 }
 
+/* The owner of such a directory can replace the files of other programs. */
+static bool is_system_directory(const char *path)
+{
+	static const char *const all[] = { "/",		 "/boot",     "/etc",	    "/home",
+					   "/opt",	 "/root",     "/run",	    "/usr",
+					   "/usr/local", "/var",      "/var/cache", "/var/lib",
+					   "/var/log",	 "/var/spool" };
+
+	for (unsigned i = 0; i < sizeof(all) / sizeof(all[0]); i++)
+		if (!strcmp(path, all[i]))
+			return true;
+	return false;
+}
+
 static void report(struct audit *a, const char *given, const struct need *n)
 {
 	char real[PATH_MAX];
@@ -85,8 +99,13 @@ static void report(struct audit *a, const char *given, const struct need *n)
 		return;
 	json_object_set_new_nocheck(a->reported, path, json_true());
 	a->failed |= !n->warning;
-	(void)fprintf(a->out, "%s: %suser: %s cannot %s %s; to repair: ", a->c->file,
+	(void)fprintf(a->out, "%s: %suser: %s cannot %s %s", a->c->file,
 		      n->warning ? "warning: " : "", a->c->user, n->verb, path);
+	if (n->mode & W_OK && is_system_directory(path)) {
+		(void)fputs(" (expected a directory for Holdfast alone)\n", a->out);
+		return;
+	}
+	(void)fputs("; to repair: ", a->out);
 	if (!stat(path, &st) && n->mode & ~(st.st_mode >> 6)) /* not even its owner can */
 		print_command(a, "chmod u+rwX %p && ", path);
 	print_command(a, n->command, path);
@@ -192,21 +211,50 @@ static void check_directory(struct audit *a, const char *given, bool with_files)
 
 /* ---- the configuration ----------------------------------------------------------------------- */
 
+static bool is_same_path(const char *path, const char *given)
+{
+	char *normal = path_join(".", given);
+	const bool is = !strcmp(path, normal);
+
+	free(normal);
+	return is;
+}
+
+/* Whether the user can change this file or replace the entries of this directory. */
+static bool can_change(const struct audit *a, const char *path)
+{
+	struct stat st;
+
+	if (a->config_dir && directory_is_new(path))
+		return is_same_path(path, a->c->data_dir) || is_same_path(path, a->c->state_dir);
+	return !stat(path, &st) &&
+	       (st.st_uid == a->c->uid || (!(st.st_mode & S_ISVTX) && !access(path, W_OK)));
+}
+
+/* Reports the first of path and its parents that the user can change. */
+static void check_only_root_changes(struct audit *a, const char *given)
+{
+	char *path = realpath(given, NULL) ?: path_join(".", given), *slash;
+
+	while (!can_change(a, path) && (slash = strrchr(path, '/')) && slash != path)
+		*slash = '\0';
+	if (can_change(a, path)) {
+		a->failed |= a->config_dir != NULL;
+		(void)fprintf(a->out,
+			      "%s: %suser: %s can change the configuration, and so be root after "
+			      "the next start (expected only root to own and write to %s)\n",
+			      a->c->file, a->config_dir ? "" : "warning: ", a->c->user, path);
+	}
+	free(path);
+}
+
 static void check_config_file(struct audit *a)
 {
 	const struct config *c = a->c;
-	char *dir = path_dir(c->file);
 
 	check_file(a, c->file, &to_read);
 	for (unsigned i = 0; i < c->nsecret_files; i++)
 		check_file(a, c->secret_files[i], &to_read);
-	if (!denied(c->file, W_OK) || !denied(dir, W_OK))
-		(void)fprintf(
-			a->out,
-			"%s: warning: user: %s can change this file, and so be root after the "
-			"next start (expected only root to write to it and to %s)\n",
-			c->file, c->user, dir);
-	free(dir);
 }
 
 /* A command that gives a directory such as /run to the user would be bad advice. */
@@ -333,6 +381,7 @@ static void check_all(struct audit *a)
 	} else {
 		check_config_file(a);
 	}
+	check_only_root_changes(a, a->config_dir ?: a->c->file);
 	if (check_paths(a) && !a->failed)
 		check_ceph(a);
 }

@@ -54,6 +54,7 @@ static bool is_new(const char *dir, const char *socket)
 static bool give(const char *dir, const char *socket, uid_t uid, gid_t gid, mode_t mode)
 {
 	const struct dirent *e;
+	struct stat st;
 	bool ok;
 	DIR *d;
 	int fd;
@@ -64,7 +65,9 @@ static bool give(const char *dir, const char *socket, uid_t uid, gid_t gid, mode
 	if (!d)
 		return true;
 	fd = dirfd(d);
-	ok = fd >= 0 && !fchmod(fd, mode) && !fchown(fd, uid, gid);
+	/* Others must still get through a directory such as /srv. */
+	ok = fd >= 0 && !fstat(fd, &st) && !fchmod(fd, (st.st_mode & ALLPERMS) | mode) &&
+	     !fchown(fd, uid, gid);
 	rewinddir(d);
 	while (ok && (e = readdir(d)))
 		if (is_socket_file(e->d_name, socket))

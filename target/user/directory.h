@@ -10,8 +10,8 @@
 
 bool directory_is_new(const char *dir);
 /*
- * If dir is new, creates its last component and sets its owner and mode. Returns false, with errno
- * set, if that fails.
+ * If dir is new, creates its last component, sets its owner and adds mode to its permissions.
+ * Returns false, with errno set, if that fails.
  */
 bool directory_give(const char *dir, uid_t uid, gid_t gid, mode_t mode);
 

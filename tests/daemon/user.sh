@@ -55,14 +55,17 @@ ok "it has created nothing" test ! -e "$D/etc" -a ! -e "$D/state"
 init --disk "old=$D/old.img" --dry-run
 ok "the default is then root" says 0 "will therefore run as root"
 ok "without the key" test "$(grep -c '^user:' "$out")" = 0
+conf=$D/data/holdfast.yaml init --user holdfast
+ok "init does not give the configuration to the user" says 1 "only root to own and write to $D/data)"
 mkdir -m 700 "$D/etc" "$D/data" "$D/data/lost+found"
+chmod 755 "$D/data"
 init
 ok "init" test $rc = 0 -a ! -s "$err"
 ok "writes the key" grep -qx 'user: holdfast' "$conf"
 ok "the user can read only the configuration" test \
 	"$(owners etc etc/holdfast.yaml etc/connect-a.sh)" = "root:holdfast 750 root:holdfast 640 root:root 600"
-ok "and has its directories" test "$(owners state state.disks data)" = \
-	"holdfast:holdfast 700 holdfast:holdfast 700 holdfast:holdfast 700"
+ok "and has its directories, which others can enter as before" test "$(owners state state.disks data)" = \
+	"holdfast:holdfast 700 holdfast:holdfast 700 holdfast:holdfast 755"
 check_config "$conf"
 ok "--check passes" test $rc = 0 -a ! -s "$err"
 set_up start "$conf"
@@ -91,6 +94,27 @@ hf lun add "$IQN:data" old "path=$D/old.img"
 ok "lun add refuses root's file" says 1 "may not be opened by the daemon's user"
 hf lun add "$IQN:data" old "path=$D/none.img" size=8M
 ok "and root's directory" says 1 "may not write to its directory"
+mknod -m 600 "$D/node" b 0 0
+hf lun add "$IQN:data" old "path=$D/node"
+ok "and root's device" says 1 "a device needs a udev rule"
+
+# plant LINK TARGET: a link as the daemon's user would make it.
+plant() { ln -s "$2" "$1" && chown -h holdfast "$1"; }
+mkdir "$D/foreign"
+hf snapshot send new@one "$D/stream"
+plant "$D/data/restored.img" "$D/foreign/file"
+hf snapshot receive "$D/data/restored.img" "$D/stream"
+ok "root receives no stream through the user's link" says 1 "is a link of another user"
+plant "$D/state/api" "$D/foreign"
+hf token create pve target=data "directory=$D/data"
+ok "and writes no token through one" says 1 "$D/state/api: "
+rm "$D/state/api"
+mkdir "$D/state/api"
+plant "$D/state/api/pve.token.new" "$D/foreign/file"
+hf token create pve target=data "directory=$D/data"
+ok "nor through its temporary file" says 1 "pve.token: cannot write it"
+ok "nothing was created there" rmdir "$D/foreign"
+rm -r "$D/state/api"
 
 echo "$API_SECTION" >> "$conf"
 hf reload
@@ -125,7 +149,10 @@ ok "only the daemon's group may read secrets" says 1 "or 0640 with the group of 
 chmod g+w "$conf"
 hf reload
 ok "and it may not write them" says 1 "a secret in a file of mode 0660"
-chmod g-w "$conf"
+chmod g-rw "$conf"
+hf reload
+ok "a reload says who cannot read" says 1 "a file that the daemon's user can read"
+chmod g+r "$conf"
 ok "the daemon stops" finish TERM
 ok "without a sanitizer's report" clean_log
 
@@ -236,10 +263,45 @@ chmod g+r "$D/ceph/a.conf.keyring"
 check_ceph
 ok "any group of the user will do" test $rc = 0
 
+# A lock is broken at once only if its holder has ended, not if /proc hides it (ProtectProc=).
+cp "$B/tests/mock/holdfastd" "$D/mock"
+install -d -o holdfast "$D/first"
+sed "s|^state_dir: .*|state_dir: $D/first/state|; s|^control: .*|control: $D/first/control.sock|" \
+	"$D/etc/ceph.yaml" > "$D/etc/first.yaml"
+for name in first:3261 ceph:3260; do
+	echo "portals: [{name: net, listen: '127.0.0.1:${name#*:}'}]" >> "$D/etc/${name%:*}.yaml"
+done
+for owner in holdfast root; do
+	[ $owner != root ] || sed -i '/^user:/d' "$D/etc/first.yaml"
+	sed -i -E "s/(0, name|image): [a-z]+/\1: $owner/g" "$D"/etc/{first,ceph}.yaml
+	holdfastd=$D/mock set_up start "$D/etc/first.yaml"
+	ok "a daemon of $owner has an image" eval "S=$D/first/control.sock all_ready"
+	first=$daemon
+	chown -R holdfast "$D/ceph"
+	set_up mount -t tmpfs hidden "/proc/$first"
+	holdfastd=$D/mock set_up start "$D/etc/ceph.yaml"
+	hf --json lun list
+	ok "another one that cannot see it waits" json '.luns[0].state == "waiting_for_lock"'
+	umount "/proc/$first"
+	{ kill -9 "$first" && wait "$first"; } 2> /dev/null
+	ok "until it has ended" soon all_ready
+	ok "the daemon stops" finish TERM
+done
+
 # ---- mistakes
+can_change() { check_config "$conf" && says 0 "expected only root to own and write to $1)"; }
+chown holdfast "$D"
+ok "the user should not own a directory above the configuration" can_change "$D"
+chown root "$D"
+chmod g+w "$D/etc"
+ok "nor write to one" can_change "$D/etc"
+chmod g-w "$D/etc"
 chown holdfast "$conf"
-check_config "$conf"
-ok "the user should not own the configuration" says 0 "holdfast can change this file"
+chmod 400 "$conf"
+ok "nor own the file" can_change "$conf"
+sed '1i data_dir: /var/lib' "$D/etc/ceph.yaml" > "$D/etc/other.yaml"
+B=$B/tests/mock check_config "$D/etc/other.yaml"
+ok "no repair gives away a system directory" says 1 "in /var/lib (expected a directory for Holdfast"
 sed "s|^control: .*|control: $D/control.sock|" "$conf" > "$D/etc/other.yaml"
 check_config "$D/etc/other.yaml"
 ok "a shared directory is not given away" says 1 "cannot create the control socket in $D "
