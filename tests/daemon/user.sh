@@ -14,7 +14,7 @@ need ip setpriv
 ip link set lo up
 umask 022
 printf '%s\n' root:x:0:0::/:/bin/sh holdfast:x:901:902::/:/bin/false other:x:904:904::/:/bin/false \
-	nobody:x:905:905::/:/bin/false > "$D/passwd"
+	nobody:x:905:905::/:/bin/false wheel:x:906:0::/:/bin/false > "$D/passwd"
 printf '%s\n' root:x:0: holdfast:x:902: ceph:x:903:holdfast other:x:904: > "$D/group"
 set_up mount --bind "$D/passwd" /etc/passwd
 set_up mount --bind "$D/group" /etc/group
@@ -144,6 +144,12 @@ reload_with "s/^user: .*/user: daemon/"
 ok "an unknown user" says 1 "'daemon' does not exist"
 reload_with "s/^user: .*/user: root/"
 ok "root is not a value" says 1 "has the user or group ID of root"
+reload_with "s/^user: .*/user: wheel/"
+ok "nor is a user of root's group" says 1 "has the user or group ID of root"
+(umask 027 && echo 0123456789abcdef > "$D/etc/secret")
+chgrp ceph "$D/etc/secret"
+reload_with "s/^user: .*/&\ndiscovery_auth: {user: a, secret_file: secret}/"
+ok "no other group may read a secret file" says 1 "secret has mode 0640: others can read"
 reload_with "s/^user: .*/user: other/"
 ok "only the daemon's group may read secrets" says 1 "or 0640 with the group of the daemon's user"
 chmod g+w "$conf"
@@ -172,7 +178,7 @@ targets:
     initiators: ["*"]
     luns:
       - {lun: 0, name: csv, path: csv.img, size: 8M, snapshots: {before: "cat /proc/self/status > $D/data/hook"}}
-      - {lun: 1, name: far, path: "$D/it's closed/far.img", size: 8M}
+      - {lun: 1, name: far, path: "$D/it's closed/far.img", size: 8M, snapshots: {dir: $D/far}}
 END
 if have_loop_devices; then
 	device=$(losetup -f --show "$D/old.img")
@@ -213,7 +219,7 @@ chmod 400 "$D/data/csv.img"
 check_config "$conf"
 for what in "enter $D/etc" "read $conf" "read $D/etc/secret" "use all files in $D/state" \
 	"create files in $D/data" "write to $D/data/csv.img" "use all files in $D/data/csv.img.snapshots" \
-	"enter $D/it's closed" "write to $D/it's closed/far.img"; do
+	"create $D/far" "enter $D/it's closed" "write to $D/it's closed/far.img"; do
 	ok "--check: cannot $what" says 1 "holdfast cannot $what; to repair: "
 done
 sed -n 's/.*; to repair: //p' "$err" > "$D/repair"
@@ -302,7 +308,20 @@ ok "nor own the file" can_change "$conf"
 sed '1i data_dir: /var/lib' "$D/etc/ceph.yaml" > "$D/etc/other.yaml"
 B=$B/tests/mock check_config "$D/etc/other.yaml"
 ok "no repair gives away a system directory" says 1 "in /var/lib (expected a directory for Holdfast"
-sed "s|^control: .*|control: $D/control.sock|" "$conf" > "$D/etc/other.yaml"
+control_in() { sed "s|^control: .*|control: $1/control.sock|" "$conf" > "$D/etc/other.yaml"; }
+mkdir "$D/empty"
+plant "$D/data/run" "$D/empty"
+mkdir -m 1755 "$D/sticky"
+for dir in data/run sticky; do
+	control_in "$D/$dir"
+	check_config "$D/etc/other.yaml"
+	ok "an empty directory is not given away: $dir" says 1 "cannot create the control socket"
+done
+control_in "$D/empty"
+plant "$D/empty/control.sock.lock" "$D/passwd"
+timeout 60 "$D/holdfastd" --config "$D/etc/other.yaml" 2> "$err"
+ok "nor is the file behind a link in it" test $? = 1 -a "$(owners passwd)" = "root:root 644"
+control_in "$D"
 check_config "$D/etc/other.yaml"
 ok "a shared directory is not given away" says 1 "cannot create the control socket in $D "
 timeout 60 "$D/holdfastd" --config "$D/etc/other.yaml" 2> "$err"
@@ -310,11 +329,15 @@ ok "nor at a start" test $? = 1 -a "$(owners .)" = "root:root 711"
 timeout 60 setpriv --bounding-set -setuid "$D/holdfastd" --config "$conf" 2> "$err"
 rc=$?
 ok "the daemon does not serve as root instead" says 1 "cannot become holdfast"
+sed '1i user: other' "$D/etc/first.yaml" > "$D/first/other.yaml"
+timeout 60 setpriv --reuid 901 --regid 902 --init-groups "$D/mock" --config "$D/first/other.yaml" 2> "$err"
+rc=$?
+ok "nor as the wrong user" says 1 "cannot become other"
 chown root "$conf"
 chmod 600 "$conf"
-sed -i 's/:860/:3260/; $a witness: {lane: off}' "$conf"
+sed -i 's/:860/:1024/; $a witness: {lane: off}' "$conf"
 set_up start "$conf"
-ok "an ordinary port needs no capability" threads_have $NONE
+ok "the first ordinary port needs no capability" threads_have $NONE
 ok "a start warns of a configuration that it cannot reload" logs "cannot read this file"
 ok "the daemon stops" finish TERM
 result
