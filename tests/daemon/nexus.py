@@ -28,6 +28,7 @@ answers each with a line. At the end of its input it goes away without logging o
     reserve6 S LUN                  RESERVE(6)
     modes S LUN PAGE                MODE SELECT(6) of a page in hex, to be saved
     modes_now S LUN PAGE            the same, not to be saved
+    populate S LUN BLOCKS           POPULATE TOKEN from block 1 on, for 600 s
     ready S LUN                     TEST UNIT READY
     ask S LUN CDB                   any command that reads, in hex: its data, "busy", or KEY/ASC/ASCQ
     ask_many S LUN CDB N            sends N of them at once: how many were GOOD without data
@@ -248,6 +249,8 @@ COMMANDS = {
                            bytes(4) + bytes.fromhex(page)),
     "modes_now": lambda page: (struct.pack(">BBxxBx", 0x15, 0x10, 4 + len(page) // 2),
                            bytes(4) + bytes.fromhex(page)),
+    "populate": lambda blocks: (struct.pack(">BB4xIIxx", 0x83, 0x10, 1, 32),
+                                struct.pack(">HxxI6xHQI4x", 30, 600, 16, 1, int(blocks))),
     "ready": lambda: (bytes(6), b""),
     "reserve6": lambda: (struct.pack(">B5x", 0x16), b""),
 }
