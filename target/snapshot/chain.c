@@ -227,7 +227,6 @@ static void resume_inherited(struct snapshot_set *s, const struct chain_state *s
 	} else {
 		(void)change_map_decode(state->map, state->map_len, &map);
 		track(s, &r, map);
-		chain_of(s)->failed_flushes = state->failed_flushes;
 	}
 }
 
@@ -362,11 +361,9 @@ bool chain_export(struct snapshot_set *s, struct chain_state *out)
 	sleep_lock(&c->lock);
 	if (c->id)
 		check_flushes(s);
-	*out = (struct chain_state){ .id = c->id,
-				     .seq = c->seq,
-				     .from = c->from,
-				     .failed_flushes = c->failed_flushes,
-				     .began = c->began };
+	*out = (struct chain_state){
+		.id = c->id, .seq = c->seq, .from = c->from, .began = c->began
+	};
 	memcpy(out->uuid, s->uuid, sizeof(out->uuid));
 	if (c->id)
 		out->map = change_map_encode(c->live, &out->map_len);

@@ -93,8 +93,7 @@ static const struct record_member chain_members[] = {
 	RECORD_NUMBER(struct chain_state, id),
 	RECORD_NUMBER(struct chain_state, seq),
 	RECORD_NUMBER(struct chain_state, from),
-	RECORD_NUMBER(struct chain_state, failed_flushes),
-	RECORD_NUMBER(struct chain_state, began),
+	RECORD_UP_TO(struct chain_state, began, UINT8_MAX),
 	{ 0 },
 };
 

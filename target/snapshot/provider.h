@@ -289,7 +289,7 @@ extern const struct snapshot_provider snapshot_rbd_provider;
 /* The members of struct chain (local.h) that the next program needs. */
 struct chain_state {
 	uint8_t uuid[16]; /* of the LU */
-	uint64_t id, seq, from, failed_flushes;
+	uint64_t id, seq, from;
 	unsigned began;
 	uint8_t *map; /* change_map_encode(), from malloc(); NULL if id is 0 */
 	size_t map_len;

@@ -372,6 +372,24 @@ part_upgrade() {
 	ok "it stops" down
 }
 
+flush_fails() { put 0 1 && touch "$D/fail.flush" && told "status 02" sync 0 0 && rm "$D/fail.flush" && hf lun recover a; }
+
+part_upgrade_breaks() {
+	configure "filters: \"fault:op=flush,while=$D/fail.flush\""
+	set_up eval 'up && snap a s1 && snap b s1'
+	ok "a failed flush before an upgrade" eval 'flush_fails && upgrade && snap a s2'
+	ok "breaks the chain" full a s1 s2 flush
+	ok "and so does one after it" eval 'flush_fails && snap a s3 && upgrade && flush_fails && snap a s4 && full a s3 s4 flush'
+	ok "but not a later chain" eval 'put 0 2 && upgrade && snap a s5 && exact a s4 s5 1'
+
+	sed -i 's/name: b,/& readonly: on,/' "$F"
+	ok "a disk that stays locked keeps its chain" eval 'put 1 3 && upgrade && snap b s2 && exact b s1 s2 1'
+	set_up eval 'down && up'
+	sed -i 's/ readonly: on,//' "$F"
+	ok "one that is opened anew does not" eval 'upgrade && snap b s3 && full b s2 s3 "may have changed"'
+	ok "it stops" down
+}
+
 part_changes() {
 	local held="filters: \"fault:op=read,hang,while=$D/hold\""
 	configure "$held" "reserve: 0, $HOOKS"
