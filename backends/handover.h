@@ -21,6 +21,9 @@ struct backend_handover {
 	bool shrunk, full, image; /* enum trouble */
 	uint32_t space_level;	  /* hosts have been warned so often that its space runs out */
 
+	/* An RBD image, which is opened anew: it is the same one, whatever has its name by then. */
+	char image_id[IMAGE_ID_MAX];
+
 	/* A plugin. */
 	uint32_t pid;
 	uint64_t device, inode; /* of its file */
@@ -45,8 +48,8 @@ void backend_save(struct backend *be, bool at_rest, struct backend_handover *h);
 /* ---- the new program ------------------------------------------------------------------------- */
 
 /*
- * Before the first backend_try(), which then continues from h, with the size that h has. Takes over
- * the descriptors.
+ * Before the first backend_try(), which then continues from h. Takes over the descriptors. A store
+ * with data keeps its size; if another one is configured, the caller uses backend_grow().
  */
 void backend_inherit(struct backend *be, struct backend_handover *h);
 /*

@@ -490,18 +490,24 @@ void backend_save(struct backend *be, bool at_rest, struct backend_handover *h)
 	be = bottom_of(be);
 	*h = BACKEND_HANDOVER_NONE;
 	h->caps = be->caps;
+	memcpy(h->image_id, be->image_id, IMAGE_ID_MAX);
 	if (be->ops->save)
 		be->ops->save(be, at_rest, h);
 }
 
 void backend_inherit(struct backend *be, struct backend_handover *h)
 {
+	struct backend_options *o;
+
 	be = bottom_of(be);
 	be->handover = &be->plan->handover;
 	*be->handover = *h;
 	h->fd = h->memory = -1;
-	if (be->ops->save && be->plan->o.size && !h->reconfigured)
-		be->plan->o.size = h->caps.size;
+	backend_bind(be, h->image_id);
+	o = &be->plan->o;
+	/* The administrator may have enlarged a file, device or image already, or not. */
+	if (o->size && o->size != h->caps.size && be->ops != &null_ops)
+		o->size = o->path || o->image ? 0 : h->caps.size;
 }
 
 bool backend_is_inherited(const struct backend *be)

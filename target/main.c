@@ -27,6 +27,7 @@
 #include "target/live/reload.h"
 #include "target/live/reopen.h"
 #include "target/log/log.h"
+#include "target/manage/handover.h"
 #include "target/manage/openers.h"
 #include "target/loop/inherit.h"
 #include "target/loop/visit.h"
@@ -165,7 +166,7 @@ static void wait_for_signal(const sigset_t *set)
 			continue;
 		}
 		if (ready && upgrade_settle()) {
-			stop_guard_within(UPGRADE_GUARD_MS);
+			stop_guard_within(UPGRADE_GUARD_MS + lus_copy_ms());
 			upgrade_hand_over();
 		}
 		sig = sigtimedwait(set, NULL, &tick);

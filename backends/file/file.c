@@ -49,12 +49,14 @@ static int watched(struct backend *be, int r)
 {
 	struct file *f = be->priv;
 
+	if (r == -EWOULDBLOCK && be->handover)
+		file_observe(f);
 	if (r)
 		return r;
 	f->be = be;
 	if (be->handover)
 		file_restore(f, be->handover);
-	if (!be->inherited || be->handover->reconfigured)
+	if (!be->handover || !be->inherited || be->handover->reconfigured)
 		image_check(f);
 	r = file_watch(f);
 	if (r)
@@ -115,7 +117,7 @@ static void file_submit(struct backend *be, struct io_req *io)
 	}
 	switch (io->op) {
 	case IO_FLUSH:
-		if (f->readonly)
+		if (!f->flushes)
 			backend_complete_later(io, 0);
 		else
 			file_sync_flush(&f->sync, io);

@@ -118,7 +118,10 @@ struct file {
 	bool device, direct, readonly, preallocate, prompt, existing, raw;
 	enum fileio_engine engine;
 	bool together; /* io_uring does its short cached reads, many at the end of a turn */
-	dev_t dev;     /* identity: st_dev and st_ino, or st_rdev and 0 */
+	bool flushes;  /* it is writable, or was so before a handover */
+	/* Reports errors of write-back while the previous program still has the lock; or -1. */
+	int observer;
+	dev_t dev; /* identity: st_dev and st_ino, or st_rdev and 0 */
 	ino_t ino;
 	struct places places;	 /* for the registry */
 	char name[72];		 /* the LUN's, for others' error sentences */
@@ -168,6 +171,8 @@ int file_grow(struct backend *be, uint64_t size);
 
 bool file_rest(struct backend *be);
 void file_save(struct backend *be, bool at_rest, struct backend_handover *h);
+/* While f waits for the lock after a handover. May block. */
+void file_observe(struct file *f);
 /* When f is open and has its `be`, before it is used or watched. */
 void file_restore(struct file *f, const struct backend_handover *h);
 

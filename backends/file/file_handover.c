@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a file or device keeps over a handover besides its descriptor (backends/handover.h). */
+#include <fcntl.h>
+#include <unistd.h>
+
 #include "backends/file/file.h"
 #include "backends/trouble.h"
 
@@ -36,9 +39,33 @@ void file_save(struct backend *be, bool at_rest, struct backend_handover *h)
 	h->image = troubles & 1U << TROUBLE_IMAGE;
 }
 
+/*
+ * A flush that hangs in the previous program may still fail. The kernel then takes the error for
+ * reported, and repeats it only to descriptors that were open before.
+ */
+void file_observe(struct file *f)
+{
+	if (f->observer < 0)
+		f->observer = open(f->path, O_RDONLY | O_CLOEXEC | O_NOCTTY);
+}
+
+/* Returns 0, or -errno of a write-back that has failed since file_observe(). */
+static int observed_error(struct file *f)
+{
+	int r;
+
+	if (f->observer < 0)
+		return 0;
+	r = sync_file_range(f->observer, 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE) < 0 ? -errno : 0;
+	close(f->observer);
+	f->observer = -1;
+	return r;
+}
+
 void file_restore(struct file *f, const struct backend_handover *h)
 {
-	f->sync.error = -(int)h->error;
+	f->sync.error = observed_error(f) ?: -(int)h->error;
+	f->flushes |= (fcntl(f->fd, F_GETFL) & O_ACCMODE) == O_RDWR;
 	f->space_level = h->space_level;
 	f->space_inherited = true;
 	if (!f->be->inherited)

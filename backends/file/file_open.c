@@ -451,6 +451,8 @@ static int file_inherit(struct backend *be, struct file *f, struct backend_hando
 
 static void file_free(struct file *f)
 {
+	if (f->observer >= 0)
+		close(f->observer);
 	registry_leave(f);
 	free(f->path);
 	free(f);
@@ -473,11 +475,12 @@ int file_open(struct backend *be, const struct backend_options *o)
 		return -ENOMEM;
 	}
 	be->priv = f;
-	f->fd = -1;
+	f->fd = f->observer = -1;
 	f->want_size = o->size;
 	f->block_size = o->block_size;
 	f->direct = o->direct;
 	f->readonly = o->readonly;
+	f->flushes = !o->readonly;
 	f->preallocate = o->preallocate;
 	f->prompt = o->prompt;
 	f->pause_full = o->pause_full;

@@ -25,6 +25,7 @@ enum {
 	/* For I/O of sessions, which have been waited for already. All hosts wait meanwhile. */
 	UNITS_MS = 20,
 	BACKGROUND_MS = 3000, /* for flushes, write-behind and files in state_dir */
+	COPY_MS_PER_MIB = 10, /* ten times what it takes on an idle machine */
 	POLL_US = 200,
 	FD_NAME_MAX = 32,
 };
@@ -70,6 +71,20 @@ bool lus_check(char *why, size_t size)
 	}
 	visit_end(&visit);
 	return !obstacle;
+}
+
+unsigned lus_copy_ms(void)
+{
+	const uint64_t most = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
+	uint64_t bytes = 0;
+
+	for (unsigned i = 0; i < served()->nlus && bytes < most; i++) {
+		const struct config_lun *l = opening_lun(served()->lus[i]->opening);
+
+		if (l->online && !strcmp(l->backend, "memory"))
+			bytes += l->size;
+	}
+	return (unsigned)((bytes < most ? bytes : most) >> 20) * COPY_MS_PER_MIB;
 }
 
 /* ---- coming to rest -------------------------------------------------------------------------- */
@@ -297,6 +312,24 @@ static struct lu *heir_find(const struct lu_handover *h, unsigned *at)
 	return NULL;
 }
 
+/* The inherited reservations of RESERVE(6), until the sessions are restored. */
+static struct holder {
+	struct holder *next;
+	unsigned lu; /* its number */
+	struct nexus nexus;
+	bool has_session;
+} *holders;
+
+static void holder_add(const struct lu *lu, const struct nexus *nexus)
+{
+	struct holder *holder = malloc(sizeof(*holder));
+
+	if (!holder)
+		return;
+	*holder = (struct holder){ .next = holders, .lu = lu->number, .nexus = *nexus };
+	holders = holder;
+}
+
 static void lu_restore(struct record_entry *e, bool same_state_dir, unsigned *at)
 {
 	struct lu_handover *h = lu_handover_get(e);
@@ -318,6 +351,8 @@ static void lu_restore(struct record_entry *e, bool same_state_dir, unsigned *at
 	}
 	h->same_lu = same_state_dir && is_same_lu(lu, h);
 	h->disk.reconfigured = options_id(opening_lun(lu->opening)) != h->options;
+	if (h->same_lu && h->reserved6)
+		holder_add(lu, &h->reserved6_by);
 	opening_inherit(lu->opening, h);
 }
 
@@ -351,4 +386,46 @@ void lus_restore(const struct record *rec)
 bool lus_wait_restored(bool witnesses_only, unsigned ms)
 {
 	return opening_inherit_wait(witnesses_only, ms);
+}
+
+/* NULL: it is not served any more. */
+static struct lu *holder_lu(const struct holder *holder)
+{
+	for (unsigned i = 0; i < served()->nlus; i++)
+		if (served()->lus[i]->number == holder->lu)
+			return served()->lus[i];
+	return NULL;
+}
+
+static void find_sessions_here(void *arg)
+{
+	for (struct holder *holder = holders; holder; holder = holder->next) {
+		const struct lu *lu = holder_lu(holder);
+		const struct lun_gate *g;
+
+		if (!lu)
+			continue;
+		cds_list_for_each_entry(g, &lu->views[reactor_index(reactor_self())].gates, link)
+			holder->has_session |=
+				g->reserve6 && nexus_eq(&g->nexus->nexus, &holder->nexus);
+	}
+}
+
+/*
+ * The end of the holder's session may have waited behind a change that hung, or the session may
+ * have lost the LU through an edit. Nothing else would end such a reservation.
+ */
+void lus_end_orphaned_reservations(void)
+{
+	if (holders)
+		rcall_each(find_sessions_here, NULL);
+	while (holders) {
+		struct holder *holder = holders;
+		struct lu *lu = holder_lu(holder);
+
+		if (lu && !holder->has_session)
+			lu_tell_nexus_lost(lu, &holder->nexus);
+		holders = holder->next;
+		free(holder);
+	}
 }

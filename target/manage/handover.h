@@ -17,8 +17,12 @@
 
 #include "target/base/record.h"
 
+enum { LUS_RESTORE_MS = 5000 }; /* how long sessions wait for their LUs to be open again */
+
 /* Whether all LUs can be handed over. If not, why has a sentence. Not on a reactor. */
 bool lus_check(char *why, size_t size);
+/* How many ms lus_save() may need to copy the data of LUs in memory, besides its waits. */
+unsigned lus_copy_ms(void);
 /*
  * Saves all LUs, when no session and no job submits I/O any more. They cannot be served again:
  * backends refuse I/O, values do not change, and nothing is opened or closed. It waits for
@@ -36,5 +40,10 @@ void lus_restore(const struct record *rec);
  * failed. It does not wait for a disk with unfinished I/O. False: ms have passed.
  */
 bool lus_wait_restored(bool witnesses_only, unsigned ms);
+/*
+ * Ends each RESERVE(6) that no restored session holds. When all sessions are restored, and no host
+ * can log in yet. With apply_lock().
+ */
+void lus_end_orphaned_reservations(void);
 
 #endif

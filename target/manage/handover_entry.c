@@ -40,6 +40,7 @@ static const struct record_member members[] = {
 	NUMBER(disk.full),
 	NUMBER(disk.image),
 	NUMBER(disk.space_level),
+	TEXT(disk.image_id),
 	UP_TO(disk.pid, INT_MAX),
 	NUMBER(disk.device),
 	NUMBER(disk.inode),

@@ -47,6 +47,11 @@ struct lu_handover {
 	uint64_t size;	      /* configured bytes, if the disk has to grow to them; or 0 */
 };
 
+static inline bool lu_was_open(const struct lu_handover *h)
+{
+	return h->was == LU_WAS_OPEN || h->was == LU_WAS_UNFINISHED;
+}
+
 enum { LU_HANDOVER_FDS = 4 };
 /* Its descriptor number i, and a word for it. */
 int *lu_handover_fd(struct lu_handover *h, unsigned i, const char **word);

@@ -191,7 +191,7 @@ static struct lu *lu_make(struct opening *o, const struct config *cfg, struct lu
 		lun_ident_name(&id, l, o->uuid);
 	o->unknown = id;
 	memset(&v, 0, sizeof(v));
-	v.caps = daemon_state.later ? lun_caps_unknown(l) : *backend_caps(o->be);
+	v.caps = daemon_state.later ? opening_caps_closed(o) : *backend_caps(o->be);
 	v.caps.readonly |= l->readonly;
 	v.block_size = l->block_size;
 	v.phys_exp = log2u(l->physical_block_size / l->block_size);

@@ -38,31 +38,24 @@ bool opening_inherit_wait(bool witnesses_only, unsigned ms)
 	return !a->any || completion_wait(&a->over, ms);
 }
 
-static bool was_open(const struct lu_handover *h)
-{
-	return h->was == LU_WAS_OPEN || h->was == LU_WAS_UNFINISHED;
-}
-
 /*
- * No reactor has the value yet. With the former capacity, hosts get no unit attention if the LU is
- * opened late. The holder of a RESERVE(6) may log out before that, so it is in force from now on.
+ * No reactor has the value yet. The holder of a RESERVE(6) may log out before the LU is open, so it
+ * is in force from now on.
  */
 static void value_inherit(struct lu *lu, const struct lu_handover *h)
 {
 	struct lu_value *v = &lu->value->v;
 
-	v->reserved6 = h->reserved6;
-	v->reserved6_by = h->reserved6_by;
-	if (!was_open(h) || h->disk.reconfigured)
-		return;
-	v->caps.size = h->disk.caps.size;
-	v->caps.discard_granularity = h->disk.caps.discard_granularity;
-	v->caps.discard_is_hint = h->disk.caps.discard_is_hint;
+	if (h->reserved6 && lu->id.reserve6) {
+		v->reserved6 = true;
+		v->reserved6_by = h->reserved6_by;
+	}
+	v->caps = opening_caps_closed(lu->opening);
 }
 
 void opening_inherit(struct opening *o, struct lu_handover *h)
 {
-	const bool local = o->l->path || o->l->handler || h->disk.fd >= 0;
+	const bool has_data = strcmp(o->l->backend, "null") != 0;
 
 	o->handover = h;
 	h->awaited = h->was == LU_WAS_OPEN || h->was == LU_WAS_STANDBY || h->disk.fd >= 0;
@@ -77,13 +70,15 @@ void opening_inherit(struct opening *o, struct lu_handover *h)
 	}
 	if (h->same_lu && h->was == LU_WAS_CLOSED && h->since < o->since)
 		o->since = h->since;
-	if (!was_open(h))
+	if (!lu_was_open(h))
 		return;
 	/* As in a reload, another size applies when the disk is served. */
-	if (local && !h->disk.reconfigured && o->l->size && o->l->size != h->disk.caps.size) {
+	if (has_data && o->l->size && o->l->size != h->disk.caps.size) {
 		h->size = o->l->size;
 		o->l->size = h->disk.caps.size;
 	}
+	/* An edit has turned the write cache off, so no host will flush what is left in it. */
+	h->writers.looking |= !o->l->write_cache && h->writers.list.n;
 	backend_inherit(o->be, &h->disk);
 }
 
@@ -160,7 +155,7 @@ void opening_inherit_tried(struct opening *o, int r)
 void opening_inherit_pass_on(struct opening *o, struct lu_handover *h)
 {
 	pthread_mutex_lock(&o->lock);
-	if (o->handover && was_open(o->handover) && h->was == LU_WAS_CLOSED) {
+	if (o->handover && lu_was_open(o->handover) && h->was == LU_WAS_CLOSED) {
 		h->was = LU_WAS_UNFINISHED;
 		h->options = o->handover->options;
 		h->disk = o->handover->disk; /* the backend has taken its descriptors */

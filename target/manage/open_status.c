@@ -9,6 +9,8 @@
 #include "backends/trouble.h"
 #include "target/cluster/cluster.h"
 #include "target/log/log.h"
+#include "target/manage/handover.h"
+#include "target/manage/handover_entry.h"
 #include "target/manage/opening.h"
 #include "target/manage/shown_again.h"
 #include "target/observe/history.h"
@@ -135,9 +137,29 @@ bool opening_is_awaited(const struct opening *o)
 	       reactor_now_ms() - o->free_since < AWAITED_MS;
 }
 
-struct io_caps lun_caps_unknown(const struct config_lun *l)
+/* With the former capacity, hosts get no unit attention if the LU is opened late. */
+struct io_caps opening_caps_closed(const struct opening *o)
 {
-	return (struct io_caps){ .align = 1, .readonly = l->readonly };
+	const struct lu_handover *h = o->handover;
+	struct io_caps caps = { .align = 1, .readonly = o->l->readonly };
+
+	if (!h || !h->same_lu || !lu_was_open(h) || h->disk.reconfigured)
+		return caps;
+	caps.size = h->disk.caps.size;
+	caps.discard_granularity = h->disk.caps.discard_granularity;
+	caps.discard_is_hint = h->disk.caps.discard_is_hint;
+	return caps;
+}
+
+/* Whether sessions still wait for it, as it was served until the handover. */
+static bool is_resuming(struct opening *o)
+{
+	bool was_served;
+
+	pthread_mutex_lock(&o->lock);
+	was_served = o->handover && o->handover->was == LU_WAS_OPEN;
+	pthread_mutex_unlock(&o->lock);
+	return was_served && reactor_now_ms() - o->since < LUS_RESTORE_MS;
 }
 
 static enum trouble trouble_of_error(enum tie_verdict verdict, int err)
@@ -189,7 +211,7 @@ static void hosts_told(struct opening *o, bool soon, enum lu_away away, bool dam
 		o->told = lu_known(o->lu);
 		c = caps_change_new();
 		c->rq.id = o->told;
-		c->rq.caps = lun_caps_unknown(o->l);
+		c->rq.caps = opening_caps_closed(o);
 		c->rq.not_ready = true;
 		c->rq.soon = soon;
 		c->rq.damaged = damaged;
@@ -251,7 +273,7 @@ void opening_hangs(struct opening *o)
 				 o->l->name, o->share ? "Ceph" : daemon_state.state_dir);
 		return;
 	}
-	if (opening_is_awaited(o))
+	if (opening_is_awaited(o) || is_resuming(o))
 		return;
 	snprintf(what, sizeof(what), "%s, or the file system of %s, does not answer",
 		 o->l->path    ? o->l->path

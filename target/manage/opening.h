@@ -106,8 +106,8 @@ bool opening_is_new(const struct opening *o);
  * take a while when Ceph has much to do.
  */
 bool opening_is_awaited(const struct opening *o);
-/* What hosts are told of the store until it is open. */
-struct io_caps lun_caps_unknown(const struct config_lun *l);
+/* What hosts are told of the store until it is open. With o->lock, once tries have begun. */
+struct io_caps opening_caps_closed(const struct opening *o);
 
 /* ---- open_shared.c --------------------------------------------------------------------------- */
 

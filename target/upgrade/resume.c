@@ -21,7 +21,7 @@
 #include "target/upgrade/jobs.h"
 #include "target/upgrade/program.h"
 
-enum { OPEN_MS = 5000, NEW_LUNS_MS = 1000 };
+enum { NEW_LUNS_MS = 1000 };
 
 static const struct record_member text_members[] = {
 	RECORD_NUMBER(struct config_text, mode),
@@ -69,15 +69,17 @@ void resume_state(void)
 /* The configuration may have changed, which concerns the sessions as a reload does. */
 static void restore_sessions(bool lane_only)
 {
-	lus_wait_restored(lane_only, OPEN_MS);
+	lus_wait_restored(lane_only, LUS_RESTORE_MS);
 	if (!apply_lock())
 		return;
 	if (!lane_only)
 		jobs_restore(inherit_record());
 	sessions_restore(inherit_record(), lane_only);
 	renew_sessions(NULL);
-	if (!lane_only)
+	if (!lane_only) {
+		lus_end_orphaned_reservations();
 		jobs_restored(inherit_record());
+	}
 	restored += sessions_resume();
 	apply_unlock();
 }

@@ -3,8 +3,8 @@
 # What upgrade_luns.sh and upgrade_media.sh share.
 # shellcheck source=/dev/null
 . "$(dirname "${BASH_SOURCE[0]}")/local_lib.sh"
-need python3 jq flock
-TUR=00 SYNC=35 READ_KEYS=5e000000000000100000 CAPACITY=25
+need python3 jq flock prlimit
+TUR=00 SYNC=35 READ_KEYS=5e000000000000100000 CAPACITY=25 CACHE_OFF=0812000000000000000000000000000000000000
 
 # conf LUNS [TOP]: writes the configuration.
 conf() {

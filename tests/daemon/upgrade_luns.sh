@@ -6,7 +6,8 @@
 # shellcheck disable=SC2154 # variables of the sourced files
 # shellcheck source=tests/daemon/upgrade_disks_lib.sh
 . "$(dirname "$0")/upgrade_disks_lib.sh"
-CACHING=1a080800ff00 CACHE_OFF=0812000000000000000000000000000000000000
+CACHING=1a080800ff00 CACHE_ON=0812040000000000000000000000000000000000
+is_unreserved() { hf --json pr show "$1" && json '.reserve6 == null'; }
 descriptors() { find /proc/"$daemon"/fd -lname "$D/*.img" -o -lname '*.state' -o -lname '*.writers' -o -lname '*holdfast-memory*' | wc -l; }
 
 # ---- reservations, mode pages, failures, and the lock --------------------------------------------
@@ -114,6 +115,39 @@ power_fails third
 ok "no loss is reported" good sync 0 0
 end_daemon
 
+# A write may reach the cache after the flush that removes the inherited names has begun.
+flushes() { [ "$(grep -c 'event=fault lun=held' "$D/log")" -ge "$1" ]; }
+serve "      - {lun: 0, name: held, path: $D/held.img, size: 1M, write_cache: off, filters: \"fault:op=flush,hang,while=$D/hold\"}"
+set_up ready 0
+set_up good modes_now 0 0 $CACHE_ON
+tell write 0 0 512
+touch "$D/hold"
+ok "an upgrade, after which the daemon flushes" eval 'upgrade && soon flushes 1'
+tell write 0 0 512 "&"
+ok "a write meanwhile has a flush of its own" soon flushes 2
+rm "$D/hold"
+end_daemon
+
+# ---- a failure that could not be stored, and the mark of the disk --------------------------------
+serve "      - {lun: 0, name: marked, path: $D/marked.img, size: 1M, filters: \"fault:op=flush,while=$D/noflush\"}"
+set_up ready 0
+tell register 0 0 0xa
+touch "$D/noflush"
+set_up prlimit --pid "$daemon" --fsize=1:
+tell sync 0 0
+set_up soon state_is marked failed
+set_up prlimit --pid "$daemon" --fsize=unlimited:
+rm "$D/noflush"
+ok "a failure that is only in memory stays" eval 'upgrade && state_is marked failed'
+hf lun recover marked
+cp "$D"/state/*.state "$D/older"
+tell register 1 0 0xb
+end_daemon
+cp "$D/older" "$D"/state/*.state
+set_up start "$D/a.yaml"
+ok "a copy of the state that lacks a change after the handover is refused" state_is marked strange_state
+finish TERM
+
 # ---- the debt of rate limits ---------------------------------------------------------------------
 # 30 writes spend the burst, and 12 more take 1.2 s less the last one and some slack.
 writes() { for ((i = 0; i < $2; i++)); do good write "$1" 512 || return; done; }
@@ -164,6 +198,39 @@ ok "a file that was cut stays out of service" state_is cut shrunk
 ok "a read-only LUN becomes writable" good write 0 5 512
 ok "another path is another file" reads 0 6 0 00
 ok "and the former one is free" flock -n "$D/here.img" true
+end_daemon
+
+serve "
+      - {lun: 0, name: both, path: $D/both.img, size: 1M}
+      - {lun: 1, name: enlarged, path: $D/enlarged.img, size: 1M}
+      - {lun: 2, name: through, path: $D/through.img, size: 1M}
+      - {lun: 3, name: serial, path: $D/serial.img, size: 1M}
+      - {lun: 4, name: plain, path: $D/plain.img, size: 1M}
+      - {lun: 5, name: left, path: $D/left.img, size: 1M}
+      - {lun: 6, name: right, path: $D/right.img, size: 1M}
+      - {lun: 7, name: offline, path: $D/offline.img, size: 1M}
+      - {lun: 8, name: uuid, path: $D/uuid.img, size: 1M}"
+set_up ready 0 1 2 3 4 5 6
+tell write 0 2 512
+tell reserve6 0 3
+tell reserve6 0 4
+tell register 0 5 0xa
+set_up upgrade	# so that the writer's name is stored
+before=$(writers)
+truncate -s 2M "$D/enlarged.img"
+edit '/name: \(both\|enlarged\)/s/1M/2M, preallocate: on/; /name: through/s/}/, write_cache: off}/
+	/name: serial/s/}/, serial: other}/; /name: plain/s/}/, reserve6: off}/
+	/name: left/s/left.img/right.img/; /name: right/s/right.img/left.img/
+	/name: offline/s/}/, online: off}/; /name: uuid/s/}/, uuid: 11111111-2222-4333-8444-555555555555}/'
+ok "an upgrade with more edits" upgrade --force
+ok "a larger size applies together with other options" soon told 00000fff00000200 ask 0 0 $CAPACITY
+ok "also if the file has it already" soon told 00000fff00000200 ask 0 1 $CAPACITY
+ok "a write cache that is turned off is flushed" soon writers_changed "$before"
+ok "RESERVE(6) ends if its holder sees another disk" soon is_unreserved serial
+ok "or cannot release it any more" soon good write 1 4 512
+ok "exchanged disks do not get each other's state" eval 'soon state_is left strange_state && soon state_is right strange_state'
+ok "nor does a disk get its state under another UUID" soon state_is uuid strange_state
+ok "the disk of a LUN that goes offline is free" flock -n "$D/offline.img" true
 end_daemon
 
 serve "      - {lun: 0, name: lossy, path: $D/lossy.img, size: 1M, filters: volatile}"

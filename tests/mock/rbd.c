@@ -39,8 +39,11 @@ int mock_rbd_open(rados_ioctx_t pool, const char *name, rbd_image_t *image, cons
 {
 	struct mock_image *m = mock_new(sizeof(*m));
 	char path[MOCK_PATH];
-	const int lock = store_lock(pool);
+	int lock;
 
+	while (store_fault(pool, "open"))
+		usleep(2000);
+	lock = store_lock(pool);
 	store_log(pool, "open", name);
 	m->client = pool;
 	m->fences = m->client->fences;

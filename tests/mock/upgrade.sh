@@ -32,12 +32,17 @@ single_starts() {
 	client=$(< "${image}@lock")
 }
 
-# Sessions 0 and 1 are those of host a, which holds the reservation; 2 and 3 those of host b.
-pair_starts() {
+# Sessions 0 and 1 are those of host a; 2 and 3 those of host b.
+pair_connects() {
 	ok "two gateways start" gateways_start
 	[[ ${failed} = 0 ]] || result
 	hosts_start 2> "${D}/hosts"
 	session 1 a && session 2 a && session 1 b && session 2 b
+}
+
+# Host a holds the reservation.
+pair_starts() {
+	pair_connects
 	ok "hosts register over the standby" eval 'does 00 register 1 0x11 && does 00 register 3 0x22'
 	ok "and reserve at the owner" eval 'does 00 register 0 0x11 && does 00 reserve 0 0x11 5'
 	asks 2 "${READY}"
@@ -67,6 +72,52 @@ part_single() {
 	printf machine/1 > "${image}@command"
 	ok "no upgrade while another client could take the lock" refused 1 "another client of Ceph (machine/1) has the image of LUN data open"
 	rm "${image}@command"
+	hosts_stop
+	ok "the server stops" gateway_end 1 TERM
+}
+
+has_size() { on 1 --json lun list && json ".luns[0].size == $1 and .luns[0].state == \"ready\""; }
+reads() { asks 0 28000000000000000100 && [[ ${answer} = $1* ]]; } # HEX
+
+part_edits() {
+	single_starts
+	sed -i 's/size: 1M/size: 2M/' "${D}/1.yaml"
+	ok "an upgrade with a larger size" upgraded 1
+	ok "enlarges the image" soon has_size $((2 << 20))
+
+	printf served 1<> "${image}"
+	mv "${image}" "${C}/image.old"
+	truncate -s 2M "${image}"
+	ok "an upgrade when another image has the name" upgraded 1
+	ok "serves the same one" reads 736572766564
+	ok "with a warning" becomes 1 replaced
+	hosts_stop
+	ok "the server stops" gateway_end 1 TERM
+
+	rm -rf "${C:?}"/* "${D}"/state.*
+	pair_starts
+	sed -i 's/size: 1M/size: 2M/' "${D}"/[12].yaml
+	ok "gateways are upgraded with a larger size" eval 'upgraded 2 && upgraded 1'
+	ok "the owner enlarges the image" soon has_size $((2 << 20))
+	ok "and keeps the LUN" owned_as "${before}"
+}
+
+has_opened() { tell ask "$1" 0 "${READY}" && [[ ${answer} != 2/* ]]; } # SESSION
+
+part_slow() {
+	local began upgrade
+	single_starts
+	touch "${C}/1.conf.open"
+	began=${EPOCHREALTIME/[.,]/}
+	timeout 120 "${D}/holdfast" --socket "${D}/1.sock" upgrade > /dev/null &
+	upgrade=$!
+	ok "an image that the new program cannot open is reported" gateway_logs 1 'event=lun_failed.*does not answer'
+	ok "but not while the sessions wait for it" test $((${EPOCHREALTIME/[.,]/} - began)) -ge 4900000
+	ok "the upgrade ends without it" wait "${upgrade}"
+	rm "${C}/1.conf.open"
+	ok "it is opened late" awaits 1 lun_is 1 ready
+	ok "without a unit attention" eval 'soon has_opened 0 && [[ -z ${answer} ]]'
+	ok "and is still reserved" told "status 18" write 1 0 512
 	hosts_stop
 	ok "the server stops" gateway_end 1 TERM
 }
@@ -142,13 +193,8 @@ part_states() {
 	ok "nobody was fenced" nobody_fenced
 }
 
-part_faults() {
+upgrade_without_ceph() {
 	local upgrade
-	pair_starts
-	upgrade_with_hung_write
-	ok "in a new epoch" test "$(ownership | cut -d ' ' -f 1)" -gt "${before%% *}"
-	ok "the reservation stays" does 18 write 2 512
-
 	touch "${C}/1.conf.down"
 	: > "${D}/log.1"
 	timeout 120 "${D}/holdfast" --socket "${D}/1.sock" upgrade > /dev/null &
@@ -156,11 +202,29 @@ part_faults() {
 	ok "the next program cannot reach Ceph" gateway_logs 1 event=gateway_alone
 	frozen=${gateways[1]} gateways[1]='' # tick() must not wait for its heartbeat
 	ok "the other gateway takes over" ticks_until lun_is 2 ready
-	ok "with the reservation" does 00 write 1 512
 	gateways[1]=${frozen} frozen=''
 	rm "${C}/1.conf.down"
 	ok "the upgrade ends" wait "${upgrade}"
 	ok "and the gateway stands by" awaits 1 lun_is 1 elsewhere
+}
+
+part_moved() {
+	pair_connects
+	ok "a host reserves with RESERVE(6)" does 00 reserve6 0
+	upgrade_without_ceph
+	ok "the LUN returns" eval 'rounds 1 2 && rounds 2 2 && ticks_until on 2 cluster move data gw1 && awaits 1 lun_is 1 ready'
+	ok "without that reservation, which has not held meanwhile" does 00 write 2 512
+	hosts_stop
+}
+
+part_faults() {
+	pair_starts
+	upgrade_with_hung_write
+	ok "in a new epoch" test "$(ownership | cut -d ' ' -f 1)" -gt "${before%% *}"
+	ok "the reservation stays" does 18 write 2 512
+
+	upgrade_without_ceph
+	ok "the reservation has moved, too" does 00 write 1 512
 	ok "its host still cannot write" does 18 write 2 512
 	ok "and gets the new owner's answers" has_keys 2 0x11 0x22 0x11
 	hosts_stop
