@@ -15,7 +15,7 @@ const char *api_file_path(char out[PATH_MAX], const char *state_dir, const char 
  * which unlocks when it is closed, or -1 with *e set.
  */
 int api_files_lock(const char *state_dir, struct txn_error *e);
-/* Writes a file in the locked directory atomically and durably, with mode 0600. False with *e set. */
+/* Writes a file in the locked directory, atomically, durably, with mode 0600. False sets *e. */
 bool api_file_write(int lock, const char *path, const char *text, size_t len, struct txn_error *e);
 
 #endif

@@ -52,8 +52,8 @@ bool copy_errno(struct copy *c, const char *verb, enum copy_file file)
 /* ---- names and locks ------------------------------------------------------------------------- */
 
 /*
- * Also follows a link whose target is missing, as the copy is while an increment is applied. Stops at
- * the link of another user, such as the daemon's, who must not choose where root writes.
+ * Also follows a link whose target is missing, as the copy is while an increment is applied. Stops
+ * at the link of another user, such as the daemon's, who must not choose where root writes.
  */
 static bool follow_links(char path[PATH_MAX])
 {
