@@ -200,11 +200,11 @@ static bool entries_whole(const uint8_t *from, const uint8_t *end)
 	return true;
 }
 
-const char *record_parse(struct record *rec, const void *data, size_t len)
+const char *record_parse(struct record_in *rec, const void *data, size_t len)
 {
 	const uint8_t *p = data;
 
-	*rec = (struct record){ 0 };
+	*rec = (struct record_in){ 0 };
 	if (len < HEADER_LEN || memcmp(p, magic, sizeof(magic)) != 0)
 		return "it is not a handover record";
 	rec->version = get_be32(p + VERSION_AT);
@@ -218,7 +218,7 @@ const char *record_parse(struct record *rec, const void *data, size_t len)
 	return NULL;
 }
 
-bool record_next(const struct record *rec, const char *kind, struct record_entry *e)
+bool record_next(const struct record_in *rec, const char *kind, struct record_entry *e)
 {
 	struct item entry;
 

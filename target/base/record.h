@@ -76,7 +76,7 @@ bool record_finish(struct record_out *out);
 /* ---- reading --------------------------------------------------------------------------------- */
 
 /* It and its entries point into the caller's bytes, as do the texts and bytes of fields. */
-struct record {
+struct record_in {
 	const uint8_t *at, *end;
 	unsigned version;
 };
@@ -87,9 +87,9 @@ struct record_entry {
 };
 
 /* Checks the version and all lengths. Returns NULL, or what is wrong; then rec has no entries. */
-const char *record_parse(struct record *rec, const void *data, size_t len);
+const char *record_parse(struct record_in *rec, const void *data, size_t len);
 /* Goes on to the next entry of a kind; e starts as { 0 }. False: there is none, or rec is NULL. */
-bool record_next(const struct record *rec, const char *kind, struct record_entry *e);
+bool record_next(const struct record_in *rec, const char *kind, struct record_entry *e);
 
 /* A missing field gives 0, "" or NULL. So does a wrong one, which sets e->bad. */
 uint64_t record_u64(struct record_entry *e, const char *name, uint64_t max);

@@ -57,7 +57,7 @@ struct config;
 struct config_lun;
 struct config_target;
 struct message_in;
-struct record;
+struct record_in;
 struct record_out;
 
 /* ---- this gateway ---------------------------------------------------------------------------- */
@@ -125,7 +125,7 @@ bool cluster_suspend(void);
 /* A LUN that is still entered (share_leave()) gets a new epoch, which fences its late changes. */
 void cluster_save(struct record_out *out);
 /* Before cluster_start(), which then starts suspended. Ignores the record of another gateway. */
-void cluster_inherit(const struct record *rec, const struct config *cfg);
+void cluster_inherit(const struct record_in *rec, const struct config *cfg);
 /* Ownership may change again: all configured LUNs have had their share_get(). */
 void cluster_resume_seats(void);
 /* Messages are received again. */

@@ -109,7 +109,7 @@ static struct share *share_of(struct record_entry *e)
 }
 
 /* No other thread of the cluster exists yet. */
-void cluster_inherit(const struct record *rec, const struct config *cfg)
+void cluster_inherit(const struct record_in *rec, const struct config *cfg)
 {
 	struct record_entry self = { 0 };
 

@@ -22,7 +22,7 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static CDS_LIST_HEAD(given);	 /* protected by `lock` */
 static CDS_LIST_HEAD(inherited); /* likewise */
 
-static struct record record;
+static struct record_in record;
 static void *mapped; /* the record's bytes; NULL: there is none */
 static size_t mapped_len;
 
@@ -162,7 +162,7 @@ void inherit_add(const char *name, int fd)
 	add(&inherited, name, fd);
 }
 
-const struct record *inherit_record(void)
+const struct record_in *inherit_record(void)
 {
 	return mapped ? &record : NULL;
 }

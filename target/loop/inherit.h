@@ -39,7 +39,7 @@ const char *inherit_begin(void);
 /* Adds a descriptor from another source, such as the service manager, and owns it. Any thread. */
 void inherit_add(const char *name, int fd);
 /* The record, until inherit_end(). NULL: this start is no handover. Main thread. */
-const struct record *inherit_record(void);
+const struct record_in *inherit_record(void);
 /* A descriptor of that name, which the caller then owns. -1: there is none (left). Any thread. */
 int inherit_take(const char *name);
 /* Closes the descriptors that nobody has taken and whose names begin with prefix. Any thread. */

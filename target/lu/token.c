@@ -438,7 +438,7 @@ void tokens_save(struct record_out *out)
 	host_table_each(&table, token_save, out);
 }
 
-void tokens_continue(const struct record *rec)
+void tokens_continue(const struct record_in *rec)
 {
 	struct record_entry e = { 0 };
 	size_t len = 0;

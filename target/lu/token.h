@@ -18,7 +18,7 @@
 
 struct lu;
 struct lu_fx;
-struct record;
+struct record_in;
 struct record_entry;
 struct record_out;
 
@@ -85,7 +85,7 @@ void tokens_free(struct lu *lu); /* for lu_free() */
 /* Writes an entry "token" for each valid one. No write may begin any more. Any thread. */
 void tokens_save(struct record_out *out);
 /* Makes the previous program's tokens count as ours, valid or not. Before any is created. */
-void tokens_continue(const struct record *rec);
+void tokens_continue(const struct record_in *rec);
 /*
  * Makes the token of an entry valid again, unless the LU's store was closed meanwhile or its
  * creator has lost access. lu has the entry's "uuid", and has served no write yet. At its home.

@@ -412,7 +412,7 @@ bool ua_entry_decode(struct record_entry *e, struct ua_entry *entry)
 	return !e->bad && entry->to.initiator[0] && entry->waiting | entry->delivered;
 }
 
-void ua_table_restore(struct lu *lu, const struct record *rec, struct record_entry e)
+void ua_table_restore(struct lu *lu, const struct record_in *rec, struct record_entry e)
 {
 	struct ua_table *t = lock(lu);
 	struct ua_entry entry;

@@ -41,7 +41,7 @@
 struct lu;
 struct lun_gate;
 struct lun_map;
-struct record;
+struct record_in;
 struct record_entry;
 struct record_out;
 struct saved_image;
@@ -126,7 +126,7 @@ bool ua_entry_decode(struct record_entry *e, struct ua_entry *entry); /* false: 
  * Takes the table of the entry e, before the LU is opened. The saved state may still have some that
  * were acknowledged since, so ua_load() ignores it until ua_handover_end().
  */
-void ua_table_restore(struct lu *lu, const struct record *rec, struct record_entry e);
+void ua_table_restore(struct lu *lu, const struct record_in *rec, struct record_entry e);
 void ua_handover_end(struct lu *lu);
 
 /* ---- logins (ua_login.c) --------------------------------------------------------------------- */

@@ -356,7 +356,7 @@ static void lu_restore(struct record_entry *e, bool same_state_dir, unsigned *at
 	opening_inherit(lu->opening, h);
 }
 
-static void host_rates_restore(const struct record *rec)
+static void host_rates_restore(const struct record_in *rec)
 {
 	for (struct record_entry e = { 0 }; record_next(rec, "host_rate", &e);) {
 		struct rate *rate = host_rate_get(record_text(&e, "host"));
@@ -369,7 +369,7 @@ static void host_rates_restore(const struct record *rec)
 	}
 }
 
-void lus_restore(const struct record *rec)
+void lus_restore(const struct record_in *rec)
 {
 	struct record_entry e = { 0 };
 	const bool same_state_dir =

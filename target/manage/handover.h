@@ -34,7 +34,7 @@ unsigned lus_save(struct record_out *out);
  * Gives the served LUs what the record has for them, and closes the descriptors of all others.
  * Right after daemon_build(), before any reactor uses a LU. rec may be NULL.
  */
-void lus_restore(const struct record *rec);
+void lus_restore(const struct record_in *rec);
 /*
  * Waits until the LUs that were open, or in standby, have published that they are so again, or have
  * failed. It does not wait for a disk with unfinished I/O. False: ms have passed.

@@ -54,13 +54,13 @@ unsigned sessions_dismissed(void);
 /* ---- the new program; rec may be NULL -------------------------------------------------------- */
 
 /* The LUs exist, and none is being opened yet. */
-void sessions_prepare(const struct record *rec);
+void sessions_prepare(const struct record_in *rec);
 /*
  * The LUs are open, and no portal accepts yet. Makes the sessions, or first only those of the
  * witnesses' lane. They are held, and see the LUNs that they saw before, as far as these still
  * exist. So renew_sessions() has to follow, which applies the configuration as a reload does.
  */
-void sessions_restore(const struct record *rec, bool lane_only);
+void sessions_restore(const struct record_in *rec, bool lane_only);
 /* The sessions go on. After each sessions_restore(). Returns how many. */
 unsigned sessions_resume(void);
 

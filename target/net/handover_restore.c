@@ -50,10 +50,10 @@ static void prepare_here(void *rec)
 			witness_continue(lu, &e);
 }
 
-void sessions_prepare(const struct record *rec)
+void sessions_prepare(const struct record_in *rec)
 {
 	struct record_entry e = { 0 };
-	struct record copy;
+	struct record_in copy;
 
 	if (!record_next(rec, "sessions", &e))
 		return;
@@ -361,7 +361,7 @@ static void close_here(void *arg)
 	conn_each(close_portalless, arg);
 }
 
-void sessions_restore(const struct record *rec, bool lane_only)
+void sessions_restore(const struct record_in *rec, bool lane_only)
 {
 	struct arrivals all = { .n = 0 };
 	struct visit visit;

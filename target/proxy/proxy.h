@@ -21,7 +21,7 @@
 
 #include "target/lu/lu.h"
 
-struct record;
+struct record_in;
 struct record_out;
 
 /* ---- on a standby ---------------------------------------------------------------------------- */
@@ -43,7 +43,7 @@ void proxy_client_end(struct lu *lu);
  * no command is forwarded.
  */
 void proxy_client_save(struct record_out *out);
-void proxy_client_inherit(const struct record *rec);
+void proxy_client_inherit(const struct record_in *rec);
 
 /* ---- on the owner ---------------------------------------------------------------------------- */
 

@@ -343,7 +343,7 @@ void proxy_client_save(struct record_out *out)
 	record_put_u64(out, "number", __atomic_load_n(&numbers, __ATOMIC_RELAXED));
 }
 
-void proxy_client_inherit(const struct record *rec)
+void proxy_client_inherit(const struct record_in *rec)
 {
 	struct record_entry e = { 0 };
 

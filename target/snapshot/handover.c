@@ -162,7 +162,7 @@ static const char *error_code(const char *text)
 	return "failed";
 }
 
-void snapshots_inherit(const struct record *rec)
+void snapshots_inherit(const struct record_in *rec)
 {
 	for (struct record_entry e = { 0 }; record_next(rec, "snapshot_chain", &e);) {
 		struct chain_state chain = { 0 };
@@ -209,9 +209,9 @@ static void set_restore(struct snapshot_set *s, void *rec)
 	}
 }
 
-void snapshots_restore(const struct record *rec)
+void snapshots_restore(const struct record_in *rec)
 {
-	struct record copy = *rec;
+	struct record_in copy = *rec;
 
 	each_set(set_restore, &copy);
 }

@@ -10,7 +10,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-struct record;
+struct record_in;
 struct record_out;
 
 /* ---- the old program ------------------------------------------------------------------------- */
@@ -32,8 +32,8 @@ void snapshots_save(struct record_out *out);
 /* ---- the new program ------------------------------------------------------------------------- */
 
 /* Before any LU is opened. */
-void snapshots_inherit(const struct record *rec);
+void snapshots_inherit(const struct record_in *rec);
 /* When the LUs are open. */
-void snapshots_restore(const struct record *rec);
+void snapshots_restore(const struct record_in *rec);
 
 #endif

@@ -126,7 +126,7 @@ void known_nexus_save(struct record_out *out)
 	pthread_mutex_unlock(&lock);
 }
 
-void known_nexus_restore(const struct record *rec)
+void known_nexus_restore(const struct record_in *rec)
 {
 	struct record_entry e = { 0 };
 

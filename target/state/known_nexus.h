@@ -14,7 +14,7 @@
 
 #include "scsi/nexus.h"
 
-struct record;
+struct record_in;
 struct record_out;
 
 /* Of all targets. Beyond it, the one that logged in or out longest ago is forgotten. */
@@ -42,7 +42,7 @@ void known_nexus_each(const char *target, unsigned max,
 
 /* Over a handover, for whose pause the journal is too long to read. */
 void known_nexus_save(struct record_out *out);
-void known_nexus_restore(const struct record *rec);
+void known_nexus_restore(const struct record_in *rec);
 
 /* Forgets all, and frees their memory. */
 void known_nexus_clear(void);

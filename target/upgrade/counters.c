@@ -68,7 +68,7 @@ static struct lu *lu_named(const char *name, unsigned *at)
 	return NULL;
 }
 
-void counters_restore(const struct record *rec)
+void counters_restore(const struct record_in *rec)
 {
 	struct record_entry e = { 0 };
 	unsigned at = 0;

@@ -11,6 +11,6 @@
 /* When the sessions are held. */
 void counters_save(struct record_out *out);
 /* After daemon_build(), before control_start(). LUs are matched by name. rec may be NULL. */
-void counters_restore(const struct record *rec);
+void counters_restore(const struct record_in *rec);
 
 #endif

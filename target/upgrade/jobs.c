@@ -201,7 +201,7 @@ unsigned jobs_save(struct record_out *out)
 
 /* ---- restore --------------------------------------------------------------------------------- */
 
-void jobs_inherit(const struct record *rec, const struct config *cfg)
+void jobs_inherit(const struct record_in *rec, const struct config *cfg)
 {
 	if (!rec)
 		return;
@@ -244,9 +244,9 @@ static void restore_copies_here(void *rec)
 	}
 }
 
-void jobs_restore(const struct record *rec)
+void jobs_restore(const struct record_in *rec)
 {
-	struct record copy;
+	struct record_in copy;
 
 	if (!rec)
 		return;
@@ -269,7 +269,7 @@ static void adopt_results_here(void *arg)
 	conn_each(adopt_results, arg);
 }
 
-void jobs_restored(const struct record *rec)
+void jobs_restored(const struct record_in *rec)
 {
 	if (!rec)
 		return;

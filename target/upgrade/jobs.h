@@ -11,7 +11,7 @@
 #include <stddef.h>
 
 struct config;
-struct record;
+struct record_in;
 struct record_out;
 
 /* ---- the old program ------------------------------------------------------------------------- */
@@ -42,10 +42,10 @@ unsigned jobs_save(struct record_out *out);
 /* ---- the new program; each does nothing if rec is NULL --------------------------------------- */
 
 /* Before gateways_start(). */
-void jobs_inherit(const struct record *rec, const struct config *cfg);
+void jobs_inherit(const struct record_in *rec, const struct config *cfg);
 /* The LUs are open, and no session of theirs is restored yet. */
-void jobs_restore(const struct record *rec);
+void jobs_restore(const struct record_in *rec);
 /* All sessions are restored, and still held. */
-void jobs_restored(const struct record *rec);
+void jobs_restored(const struct record_in *rec);
 
 #endif

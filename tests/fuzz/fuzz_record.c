@@ -11,7 +11,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static void decode_descriptors(const struct record *rec)
+static void decode_descriptors(const struct record_in *rec)
 {
 	struct record_entry e = { 0 };
 
@@ -23,7 +23,7 @@ static void decode_descriptors(const struct record *rec)
 	}
 }
 
-static void decode_sessions(const struct record *rec)
+static void decode_sessions(const struct record_in *rec)
 {
 	struct saved_session v;
 	struct ua_entry entry;
@@ -49,7 +49,7 @@ static void lu_again(const struct lu_handover *h)
 	struct record_out out = { 0 };
 	struct record_entry e = { 0 };
 	struct lu_handover *again;
-	struct record rec;
+	struct record_in rec;
 
 	lu_handover_put(&out, h);
 	if (!record_finish(&out) || record_parse(&rec, out.data, out.len) ||
@@ -62,7 +62,7 @@ static void lu_again(const struct lu_handover *h)
 	free(out.data);
 }
 
-static void decode_lus(const struct record *rec)
+static void decode_lus(const struct record_in *rec)
 {
 	for (struct record_entry e = { 0 }; record_next(rec, "lu", &e);) {
 		struct lu_handover *h = lu_handover_get(&e);
@@ -75,7 +75,7 @@ static void decode_lus(const struct record *rec)
 
 static void decode(const uint8_t *data, size_t size)
 {
-	struct record rec;
+	struct record_in rec;
 
 	if (record_parse(&rec, data, size))
 		return;

@@ -56,7 +56,7 @@ static void session_set(void)
 static bool decodes(void)
 {
 	struct record_entry e = { 0 };
-	struct record rec;
+	struct record_in rec;
 
 	free(out.data);
 	out = (struct record_out){ 0 };

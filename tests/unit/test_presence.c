@@ -324,7 +324,7 @@ static void test_known_handed_over(void)
 	struct record_out out = { 0 };
 	struct found f = { 0 };
 	struct lun_digest got;
-	struct record rec;
+	struct record_in rec;
 
 	known_nexus_put(target, &host, seen);
 	known_nexus_put(target, &other, unknown);

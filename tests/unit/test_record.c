@@ -53,7 +53,7 @@ static void test_format(void)
 static void test_fields(void)
 {
 	struct record_entry e = { 0 };
-	struct record rec;
+	struct record_in rec;
 
 	CU_ASSERT_PTR_NULL_FATAL(record_parse(&rec, version1, sizeof(version1)));
 	CU_ASSERT_FALSE(record_next(NULL, "k", &e));
@@ -75,7 +75,7 @@ static void test_damage(void)
 {
 	char copy[sizeof(version1)];
 	struct record_entry e = { 0 };
-	struct record rec;
+	struct record_in rec;
 
 	for (size_t len = 0; len < sizeof(version1); len++)
 		CU_ASSERT_PTR_NOT_NULL(record_parse(&rec, version1, len));
@@ -92,7 +92,7 @@ static void test_damage(void)
 static bool read_back(struct record_out *out, struct sample *s)
 {
 	struct record_entry e = { 0 };
-	struct record rec;
+	struct record_in rec;
 
 	memset(s, 0xff, sizeof(*s));
 	CU_ASSERT_FATAL(record_finish(out));
