@@ -93,10 +93,11 @@ release() {
 succeeds() { release && shows 'sessions: 1 handed over, 0 logged out'; }
 
 programs() {
-	local pid fds unused
-	# shellcheck disable=SC2034 # the daemon inherits them, so that its own have high numbers
-	for _ in {1..100}; do exec {unused}< /dev/null; done
+	local pid fds fd unused=()
+	# The daemon inherits them, so that its own have high numbers.
+	for _ in {1..100}; do exec {fd}< /dev/null && unused+=("$fd"); done
 	begin
+	for fd in "${unused[@]}"; do exec {fd}<&-; done
 	pid=$daemon
 	hf upgrade --dry-run
 	ok "a dry run names both versions" shows "^would upgrade from [0-9.]+ to [0-9.]+ \($holdfastd\)$"
