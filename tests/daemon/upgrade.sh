@@ -297,7 +297,8 @@ concurrent() {
 	hf reload
 	ok "a reload while sessions settle" says 1 "is being upgraded"
 	ok "the host is served meanwhile" undisturbed
-	kill "$client" && release 2> /dev/null
+	kill "$client" && wait "$client" 2> /dev/null
+	rm "$D/steps/held"
 	ok "an upgrade whose client has gone is given up" logs "event=upgrade_failed .*client has gone"
 	hf reload
 	ok "and reloads work again" shows .
