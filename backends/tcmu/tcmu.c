@@ -188,9 +188,12 @@ static void slot_next(struct tcmu *t, unsigned i)
 static bool answered(struct tcmu *t, const struct tcmu_reply *r)
 {
 	struct slot *s = &t->slots[r->slot % TCMU_SLOTS];
-	struct io_req *io = s->io;
 	int result = r->result;
+	struct io_req *io;
 
+	pthread_mutex_lock(&t->lock);
+	io = s->io;
+	pthread_mutex_unlock(&t->lock);
 	if (r->slot >= TCMU_SLOTS || !io || result > 0 || result <= -4096)
 		return false;
 	if (io->op == IO_READ && !result)
