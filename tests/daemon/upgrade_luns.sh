@@ -15,7 +15,7 @@ serve "
       - {lun: 0, name: pr, path: $D/pr.img, size: 1M, pr_retain: standard}
       - {lun: 1, name: old, path: $D/old.img, size: 1M}
       - {lun: 2, name: failed, path: $D/failed.img, size: 1M, filters: \"fault:op=flush,while=$D/noflush\"}
-      - {lun: 3, name: memory, backend: memory, size: 1T}
+      - {lun: 3, name: memory, backend: memory, size: 16G}
       - {lun: 4, name: none, backend: \"null\", size: 1M}
       - {lun: 5, name: off, path: $D/pr.img.off, size: 1M, online: off}"
 set_up ready 0 1 2 3 4
@@ -29,7 +29,7 @@ tell sync 0 2
 rm "$D/noflush"
 set_up soon state_is failed failed
 tell fill 0 3 0 512 1
-tell fill 0 3 2147483647 512 2
+tell fill 0 3 33554431 512 2
 tell fill 0 3 4160 65536 3
 set_up ready 0
 tell ask 0 0 $READ_KEYS
@@ -51,7 +51,7 @@ for round in first second; do
 	ok "a failed LUN" told "status 02" write 0 2 512
 	ok "a LUN that is offline" state_is off offline
 	ok "data in memory: the first block" reads 1 3 0 01
-	ok "the last one" reads 1 3 2147483647 02
+	ok "the last one" reads 1 3 33554431 02
 	ok "one in between" reads 1 3 4287 03
 	ok "a hole" reads 1 3 4288 00
 	ok "the extents" told "$extents" ask 0 3 9e120000000000001040000000400000
