@@ -162,20 +162,16 @@ static int image_find(struct image *m, const struct backend_options *o)
 
 	if (o->image_id[0] && r != -ETIMEDOUT && strcmp(m->be->image_id, o->image_id) != 0) {
 		r = image_open_as(m, o->image_id);
-		if (r == -ENOENT && !o->gateways)
-			return backend_fail(
-				m->be, -ENODEV,
-				"the image that was served before as %s (id %s) does not "
-				"exist any more. To serve another one, use 'holdfast lun "
-				"offline' and 'holdfast lun online'",
-				m->label, o->image_id);
 		if (r == -ENOENT)
 			return backend_fail(
 				m->be, -ENODEV,
 				"the image that was served before as %s (id %s) does not exist any "
-				"more. To serve another one, take the LUN offline on all gateways "
-				"and use 'holdfast cluster redefine'",
-				m->label, o->image_id);
+				"more. To serve another one, %s",
+				m->label, o->image_id,
+				o->gateways
+					? "take the LUN offline on all gateways and use "
+					  "'holdfast cluster redefine'"
+					: "use 'holdfast lun offline' and 'holdfast lun online'");
 		if (r == -EROFS)
 			return backend_fail(
 				m->be, r,

@@ -51,17 +51,6 @@ static const char *secret_odd(const char *secret)
 	return NULL;
 }
 
-static void secret_file_add(struct config *c, const char *path)
-{
-	char **v = must_alloc(c->nsecret_files + 1, sizeof(*v));
-
-	if (c->nsecret_files)
-		memcpy(v, c->secret_files, c->nsecret_files * sizeof(*v));
-	v[c->nsecret_files++] = must_strdup(path);
-	free(c->secret_files);
-	c->secret_files = v;
-}
-
 /* Reads a secret from its own file, which gets the same checks as the configuration file. */
 static void secret_read(struct check *k, const yaml_node_t *map, const char *key, int min,
 			char *secret)
@@ -93,7 +82,7 @@ static void secret_read(struct check *k, const yaml_node_t *map, const char *key
 				 "%s has mode %04o: others can read the secret (expected %s)", path,
 				 (unsigned)st.st_mode & 07777, check_private_modes(k));
 	} else {
-		secret_file_add(k->c, path);
+		must_append(&k->c->secret_files, &k->c->nsecret_files, must_strdup(path));
 		check_on_volume(k, map, key, path);
 		len = secret_line(text, read(fd, text, sizeof(text)), sizeof(text));
 		wrong = len < 0				  ? "not readable"

@@ -236,23 +236,12 @@ bool check_silent(const struct check *k, const char *path)
 	return is;
 }
 
-static void silent_add(struct check *k, const char *path)
-{
-	char **v = must_alloc(k->nsilent + 1, sizeof(*v));
-
-	if (k->nsilent)
-		memcpy(v, k->silent, k->nsilent * sizeof(*v));
-	v[k->nsilent++] = path_dir(path);
-	free(k->silent);
-	k->silent = v;
-}
-
 /* Returns false, after an error about the key, if the file system does not answer. */
 static bool look(struct check *k, const yaml_node_t *map, const char *key,
 		 const struct config_lun *l, struct look *f)
 {
 	if (!check_silent(k, l->path) && !look_at(l, f))
-		silent_add(k, l->path);
+		must_append(&k->silent, &k->nsilent, path_dir(l->path));
 	if (!check_silent(k, l->path))
 		return true;
 	reader_error_key(k->r, map, key,
@@ -363,7 +352,7 @@ void check_image(struct check *k, const yaml_node_t *map, const struct config_ta
 		return;
 	}
 	if (r == -ETIMEDOUT && !check_silent(k, l->ceph_conf))
-		silent_add(k, l->ceph_conf);
+		must_append(&k->silent, &k->nsilent, path_dir(l->ceph_conf));
 	if (r != -ENOENT || !l->size || l->readonly) /* otherwise it will be created */
 		reader_error_key(k->r, map, "image", "%s", err);
 }

@@ -31,6 +31,17 @@ char *must_strdup(const char *s)
 	return copy;
 }
 
+void must_append(char ***list, unsigned *n, char *s)
+{
+	char **v = must_alloc(*n + 1, sizeof(*v));
+
+	if (*n)
+		memcpy(v, *list, *n * sizeof(*v));
+	v[(*n)++] = s;
+	free(*list);
+	*list = v;
+}
+
 /* ---- the current path ---- */
 
 __attribute__((format(printf, 2, 3))) static size_t path_push(struct reader *r, const char *fmt,

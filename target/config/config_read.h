@@ -82,5 +82,7 @@ void reader_free(struct reader *r); /* frees everything but the document */
  */
 void *must_alloc(size_t n, size_t size);
 char *must_strdup(const char *s);
+/* Likewise: appends a string to the *n in *list, which takes it over. */
+void must_append(char ***list, unsigned *n, char *s);
 
 #endif

@@ -30,9 +30,9 @@ struct lu *control_lu_find(const char *text, json_t **error)
 	unsigned lun;
 
 	if (!lun_name_split(text, &len, &lun)) {
-		for (unsigned i = 0; i < now->nlus; i++)
-			if (!strcmp(now->lus[i]->id.name, text))
-				return now->lus[i];
+		lu = served_lu(now, text, &(unsigned){ 0 });
+		if (lu)
+			return lu;
 		*error = control_error(
 			"not_found", list_hint,
 			"no LUN \"%.300s\" (expected TARGET/LUN, or the name of a LUN)", text);

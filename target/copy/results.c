@@ -150,7 +150,6 @@ struct of_session {
 	uint16_t tsih;
 	const struct lun_map *map;
 	struct record_out *out;
-	bool any;
 };
 
 static void result_save(struct host_entry *e, void *arg)
@@ -207,18 +206,15 @@ void result_restore(unsigned lu, struct record_entry *e)
 static void result_adopt(struct host_entry *e, void *arg)
 {
 	struct result_slot *s = caa_container_of(e, struct result_slot, entry);
-	struct of_session *of = arg;
+	const struct of_session *of = arg;
 
-	if (s->session || s->tsih != of->tsih)
-		return;
-	s->session = of->session;
-	of->any = true;
+	if (!s->session && s->tsih == of->tsih)
+		s->session = of->session;
 }
 
-bool results_adopt(const void *session, uint16_t tsih)
+void results_adopt(const void *session, uint16_t tsih)
 {
 	struct of_session of = { .session = session, .tsih = tsih };
 
 	host_table_each(&table, result_adopt, &of);
-	return of.any;
 }

@@ -48,9 +48,9 @@ void results_save(struct record_out *out, const void *session, uint16_t tsih,
 /* Keeps the result of an entry for the LU with this number, which has the entry's "uuid". */
 void result_restore(unsigned lu, struct record_entry *e);
 /*
- * Gives a restored session its results, and returns whether it has any. Afterwards
- * results_forget_session(NULL) drops those of the sessions that were not restored.
+ * Gives a restored session its results. Afterwards results_forget_session(NULL) drops those of the
+ * sessions that were not restored.
  */
-bool results_adopt(const void *session, uint16_t tsih);
+void results_adopt(const void *session, uint16_t tsih);
 
 #endif

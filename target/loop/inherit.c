@@ -67,21 +67,15 @@ void inherit_give(const char *name, int fd)
 static int write_memfd(const uint8_t *data, size_t len)
 {
 	const int fd = memfd_create("holdfast-handover", MFD_CLOEXEC);
+	/* One call takes RECORD_MAX, and is short only if memory is out. */
+	const ssize_t n = fd < 0 ? -1 : write(fd, data, len);
+	const int err = n < 0 ? -errno : -ENOMEM;
 
-	if (fd < 0)
-		return -errno;
-	for (size_t done = 0; done < len;) {
-		const ssize_t n = write(fd, data + done, len - done);
-
-		if (n < 0) {
-			const int err = -errno;
-
-			close(fd);
-			return err;
-		}
-		done += (size_t)n;
-	}
-	return fd;
+	if (n == (ssize_t)len)
+		return fd;
+	if (fd >= 0)
+		close(fd);
+	return err;
 }
 
 int inherit_write(struct record_out *out)

@@ -301,6 +301,12 @@ static inline const struct lu_ident *lu_known(const struct lu *lu)
 	return __atomic_load_n(&lu->known, __ATOMIC_ACQUIRE);
 }
 
+/* The newest value that is decided: one that waits only for views cannot be refused. At home. */
+static inline struct lu_ref *lu_decided(const struct lu *lu)
+{
+	return lu->acks ? lu->next : lu->value;
+}
+
 /*
  * Whether another gateway may have the LU by now, so that its value may be an old one: then nothing
  * is said about it. Any thread.

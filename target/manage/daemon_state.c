@@ -19,6 +19,19 @@ struct node *served_node(const struct served *s, const char *name, unsigned at)
 	return NULL;
 }
 
+struct lu *served_lu(const struct served *s, const char *name, unsigned *next)
+{
+	for (unsigned i = 0; i < s->nlus; i++) {
+		const unsigned at = (*next + i) % s->nlus;
+
+		if (!strcmp(s->lus[at]->id.name, name)) {
+			*next = at + 1;
+			return s->lus[at];
+		}
+	}
+	return NULL;
+}
+
 enum lun_right served_right(const struct served *s, const struct lu *lu, const char *initiator)
 {
 	const unsigned at = __atomic_load_n(&lu->node->at, __ATOMIC_RELAXED);

@@ -56,6 +56,8 @@ static inline const struct served *served(void)
 
 /* The target of that name, or NULL. at: where it probably is in s->nodes. */
 struct node *served_node(const struct served *s, const char *name, unsigned at);
+/* The LU of that name, or NULL. The search starts at *next, which is then set behind the match. */
+struct lu *served_lu(const struct served *s, const char *name, unsigned *next);
 
 /* The LUNs that a grant of target `at` gives; NULL: what the target's `initiators` get. */
 static inline const struct lun_map *served_map(const struct served *s, unsigned at,

@@ -185,8 +185,7 @@ static void values_save_here(void *arg)
 
 		if (lu->home != reactor_self())
 			continue;
-		/* A change that waits for unfinished I/O cannot be refused any more. */
-		v = lu->acks ? &lu->next->v : &lu->value->v;
+		v = &lu_decided(lu)->v;
 		r->h.failed = v->failed;
 		r->h.reserved6 = v->reserved6;
 		r->h.reserved6_by = v->reserved6_by;

@@ -234,20 +234,6 @@ struct served *daemon_next(struct config *cfg, lu_chooser *choose, const void *a
 	return s;
 }
 
-/* The LU of that name, or NULL. The search starts at *next, which is then set behind the match. */
-static struct lu *served_lu(const struct served *s, const char *name, unsigned *next)
-{
-	for (unsigned i = 0; i < s->nlus; i++) {
-		const unsigned at = (*next + i) % s->nlus;
-
-		if (!strcmp(s->lus[at]->id.name, name)) {
-			*next = at + 1;
-			return s->lus[at];
-		}
-	}
-	return NULL;
-}
-
 /* New limits hold for LUs and hosts that stay, too. */
 static void serve_limits(const struct served *s)
 {

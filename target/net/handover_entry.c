@@ -174,8 +174,7 @@ void saved_socket_name(const struct saved_session *v, char name[SESSION_SOCKET_N
 
 static void put_list(struct record_out *out, const char *name, struct rcur list)
 {
-	if (list.left)
-		record_put_bytes(out, name, list.p, list.left);
+	record_put_bytes(out, name, list.p, list.left);
 }
 
 static struct rcur get_list(struct record_entry *e, const char *name, size_t max)

@@ -27,26 +27,24 @@ static const struct config_portal removed_portal = { .name = (char[]){ "-" } };
 
 /* ---- LUs ------------------------------------------------------------------------------------- */
 
-static struct lu *lu_of(struct record_entry *e)
+/* The entry's LU if this reactor is its home, or NULL. *next: see served_lu(). */
+static struct lu *lu_of(struct record_entry *e, unsigned *next)
 {
-	const struct served *now = served();
-	const char *name = record_text(e, "lun");
+	struct lu *lu = served_lu(served(), record_text(e, "lun"), next);
 
-	for (unsigned i = 0; i < now->nlus; i++)
-		if (now->lus[i]->home == reactor_self() && !strcmp(now->lus[i]->id.name, name))
-			return now->lus[i];
-	return NULL;
+	return lu && lu->home == reactor_self() ? lu : NULL;
 }
 
 static void prepare_here(void *rec)
 {
+	unsigned next = 0;
 	struct lu *lu;
 
 	for (struct record_entry e = { 0 }; record_next(rec, "ua_table", &e);)
-		if ((lu = lu_of(&e)))
+		if ((lu = lu_of(&e, &next)))
 			ua_table_restore(lu, rec, e);
 	for (struct record_entry e = { 0 }; record_next(rec, "witness", &e);)
-		if ((lu = lu_of(&e)))
+		if ((lu = lu_of(&e, &next)))
 			witness_continue(lu, &e);
 }
 

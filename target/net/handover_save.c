@@ -46,11 +46,8 @@ static void values_here(void *arg)
 	for (unsigned i = 0; i < x->served->nlus; i++) {
 		const struct lu *lu = x->served->lus[i];
 
-		if (lu->home != reactor_self())
-			continue;
-		/* A change that waits for unfinished I/O is in force already. */
-		x->values[i] =
-			(struct home_value){ lu, lu_ref_get(lu->acks ? lu->next : lu->value) };
+		if (lu->home == reactor_self())
+			x->values[i] = (struct home_value){ lu, lu_ref_get(lu_decided(lu)) };
 	}
 }
 

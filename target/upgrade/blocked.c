@@ -3,15 +3,10 @@
 
 #include <dirent.h>
 #include <fcntl.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-#include "target/loop/reactor.h"
-
-enum { POLL_US = 500 };
 
 /* Calls fn for each number in a directory of /proc. Returns how often it was true. */
 static unsigned count_in(const char *path, bool (*fn)(int number))
@@ -56,16 +51,7 @@ static bool is_blocked(int tid)
 	return end && !strncmp(end, ") D", 3);
 }
 
-unsigned blocked_threads_wait(unsigned ms)
+bool blocked_threads_none(void)
 {
-	const uint64_t until = reactor_now_ms() + ms;
-
-	for (;; usleep(POLL_US)) {
-		/* The last count begins after the limit: the process may have stood still. */
-		const bool last = reactor_now_ms() >= until;
-		const unsigned n = count_in("/proc/self/task", is_blocked);
-
-		if (!n || last)
-			return n;
-	}
+	return !count_in("/proc/self/task", is_blocked);
 }

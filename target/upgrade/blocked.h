@@ -3,6 +3,8 @@
 #ifndef TARGET_UPGRADE_BLOCKED_H
 #define TARGET_UPGRADE_BLOCKED_H
 
+#include <stdbool.h>
+
 /*
  * Closes a copy of each descriptor, one at a time, and so blocks while close(2) does in some file
  * system (FUSE, NFS). A child would block there with its copies of all others, and keep their locks
@@ -10,10 +12,7 @@
  */
 void blocked_files_wait(void);
 
-/*
- * Waits up to ms until no thread of this process is in uninterruptible sleep, for which an exec
- * would wait. Returns how many are.
- */
-unsigned blocked_threads_wait(unsigned ms);
+/* Whether no thread of this process is in uninterruptible sleep, for which an exec would wait. */
+bool blocked_threads_none(void);
 
 #endif

@@ -57,17 +57,6 @@ void counters_save(struct record_out *out)
 	free(lus);
 }
 
-/* Searches from *at on, because the record has the LUs in their order. NULL: there is none. */
-static struct lu *lu_named(const char *name, unsigned *at)
-{
-	const struct served *now = served();
-
-	for (unsigned i = 0; i < now->nlus; i++, *at = (*at + 1) % now->nlus)
-		if (strcmp(now->lus[*at]->id.name, name) == 0)
-			return now->lus[*at];
-	return NULL;
-}
-
 void counters_restore(const struct record_in *rec)
 {
 	struct record_entry e = { 0 };
@@ -78,7 +67,7 @@ void counters_restore(const struct record_in *rec)
 		record_get_members(&e, login_members, &logins);
 	}
 	for (e = (struct record_entry){ 0 }; record_next(rec, "lu_counters", &e);) {
-		struct lu *lu = lu_named(record_text(&e, "lun"), &at);
+		struct lu *lu = served_lu(served(), record_text(&e, "lun"), &at);
 
 		if (!lu || lu->inherited)
 			continue;

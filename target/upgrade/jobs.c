@@ -3,7 +3,6 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "target/base/record.h"
 #include "target/cluster/admin.h"
@@ -20,6 +19,7 @@
 #include "target/snapshot/handover.h"
 #include "target/snapshot/snapshot.h"
 #include "target/upgrade/images.h"
+#include "target/upgrade/wait.h"
 
 enum {
 	/* While hosts are served. */
@@ -29,21 +29,7 @@ enum {
 	REMOVE_MS = 5000,   /* the files of temporary snapshots are removed */
 	/* For Ceph, in the check and in the pause. */
 	CEPH_MS = 2000,
-	POLL_US = 500,
 };
-
-/* Returns whether done() has become true within ms. */
-static bool await(bool (*done)(void), unsigned ms)
-{
-	const uint64_t until = reactor_now_ms() + ms;
-
-	for (bool last = false; !last; usleep(POLL_US)) {
-		last = reactor_now_ms() >= until;
-		if (done())
-			return true;
-	}
-	return false;
-}
 
 /* ---- check and settle ------------------------------------------------------------------------ */
 
@@ -110,7 +96,7 @@ static bool settle_moves(char *why, size_t size)
 {
 	char lun[SEAT_LUN_MAX + 1];
 
-	if (await(no_moves, COMPLETE_MS) || !cluster_moving(lun))
+	if (wait_until(no_moves, COMPLETE_MS) || !cluster_moving(lun))
 		return true;
 	(void)snprintf(why, size,
 		       "LUN %s is moving between gateways: wait until 'holdfast cluster status' "
@@ -124,10 +110,10 @@ static bool end_jobs(char *why, size_t size)
 {
 	char what[128];
 
-	if (await(no_jobs_or_sends, COMPLETE_MS))
+	if (wait_until(no_jobs_or_sends, COMPLETE_MS))
 		return true;
 	snapshots_cancel();
-	if (!await(no_jobs, CANCEL_MS) && snapshots_busy(false, what, sizeof(what))) {
+	if (!wait_until(no_jobs, CANCEL_MS) && snapshots_busy(false, what, sizeof(what))) {
 		(void)snprintf(why, size,
 			       "%s was cancelled, but still waits for a command or a disk: wait "
 			       "until it has ended, or restart the service instead",
@@ -135,7 +121,7 @@ static bool end_jobs(char *why, size_t size)
 		return false;
 	}
 	control_sends_interrupt();
-	if (!await(no_sends, ANSWER_MS))
+	if (!wait_until(no_sends, ANSWER_MS))
 		control_sends_cancel();
 	return true;
 }
@@ -148,7 +134,7 @@ bool jobs_settle(char *why, size_t size)
 		return false;
 	/* Otherwise the exec would free their blocks, in the pause. */
 	snapshots_end_temporary();
-	await(no_threads, REMOVE_MS);
+	wait_until(no_threads, REMOVE_MS);
 	return true;
 }
 
@@ -193,7 +179,7 @@ unsigned jobs_save(struct record_out *out)
 	snapshots_save(out);
 	tokens_save(out);
 	open = images_close(CEPH_MS);
-	await(cluster_suspend, CEPH_MS);
+	wait_until(cluster_suspend, CEPH_MS);
 	cluster_save(out);
 	proxy_client_save(out);
 	return open;
@@ -258,10 +244,10 @@ void jobs_restore(const struct record_in *rec)
 
 static void adopt_results(struct conn *c, void *arg)
 {
-	struct session *s = c->session;
+	const struct session *s = c->session;
 
-	if (s)
-		s->copies |= results_adopt(s->nexus, s->tsih);
+	if (s && s->copies)
+		results_adopt(s->nexus, s->tsih);
 }
 
 static void adopt_results_here(void *arg)

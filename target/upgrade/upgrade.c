@@ -37,6 +37,7 @@
 #include "target/upgrade/jobs.h"
 #include "target/upgrade/program.h"
 #include "target/upgrade/resume.h"
+#include "target/upgrade/wait.h"
 #include "target/web/server.h"
 
 /* How long the upgrade waits, in ms. */
@@ -366,13 +367,9 @@ bool upgrade_settle(void)
 
 /* ---- hold, save and exec --------------------------------------------------------------------- */
 
-static unsigned works_wait(unsigned ms)
+static bool no_works(void)
 {
-	const uint64_t until = reactor_now_ms() + ms;
-
-	while (works_pending() && reactor_now_ms() < until)
-		usleep(200);
-	return works_pending();
+	return !works_pending();
 }
 
 void upgrade_hand_over(void)
@@ -402,11 +399,11 @@ void upgrade_hand_over(void)
 	counters_save(&out);
 	resume_save_report(&out, &report, client);
 	if (!journals_wait(WORKS_MS))
-		works_wait(WORKS_MS);
+		wait_until(no_works, WORKS_MS);
 	hanging += jobs_save(&out);
 	hanging += works_pending();
 	/* Threads that poll files and file systems are not counted anywhere. */
-	hanging = hanging ?: blocked_threads_wait(WORKS_MS);
+	hanging = hanging ?: !wait_until(blocked_threads_none, WORKS_MS);
 	if (hanging)
 		log_warn("event=upgrade unfinished=%u msg=\"I/O or a thread hangs, so the new "
 			 "program gets a new process\"",
