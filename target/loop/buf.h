@@ -7,6 +7,7 @@
 #ifndef TARGET_BUF_H
 #define TARGET_BUF_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 enum { BUF_MIN = 4096, BUF_MAX = 16 << 20 };
@@ -40,6 +41,11 @@ struct buf *buf_aside(uint32_t n);
  * sixteenth of the budget. May block, so not on a reactor.
  */
 void buf_prepare_direct(void);
+/*
+ * While on, buf_prepare_direct() returns at once; the call that turns it off does that work. The
+ * kernel needs 10 to 100 ms for it, which hosts should not wait for. Not on a reactor.
+ */
+void buf_postpone_direct(bool on);
 void buf_put(struct buf *b);	 /* on the reactor that got it; NULL is allowed */
 void buf_budget(uint64_t bytes); /* at the start, and for each reload */
 uint64_t buf_share(void); /* any thread: bytes that one nexus may hold, a quarter of the budget */

@@ -64,6 +64,28 @@ static void test_region_size(void)
 	CU_ASSERT_EQUAL(region_mib(UINT64_C(2048) * MIB), 64);
 }
 
+static void test_postponed(void)
+{
+	const pid_t pid = fork();
+	int status = 0;
+
+	if (!pid) {
+		size_t early;
+
+		buf_budget(BUDGET);
+		buf_postpone_direct(true);
+		buf_postpone_direct(false); /* nobody has asked */
+		buf_postpone_direct(true);
+		buf_prepare_direct();
+		buf_prepare_direct();
+		early = advised;
+		buf_postpone_direct(false);
+		_exit(early ? 1 : (int)(advised / MIB));
+	}
+	CU_ASSERT_EQUAL(waitpid(pid, &status, 0), pid);
+	CU_ASSERT_EQUAL(WEXITSTATUS(status), BUDGET / 16 / MIB);
+}
+
 static void test_budget_is_raised(void)
 {
 	buf_budget(BUDGET - 1);
@@ -148,6 +170,6 @@ static void test_trim(void)
 	CU_ASSERT_EQUAL(buf_used(), 0);
 }
 
-UNIT_MAIN("buf", UNIT(test_none_without_direct_io), UNIT(test_region_size),
+UNIT_MAIN("buf", UNIT(test_none_without_direct_io), UNIT(test_region_size), UNIT(test_postponed),
 	  UNIT(test_budget_is_raised), UNIT(test_other_sizes), UNIT(test_buffers_are_distinct),
 	  UNIT(test_region_is_preferred), UNIT(test_trim))
