@@ -69,6 +69,7 @@ set_up ready 0 1 2 3 4
 tell fill 0 1 0 512 1
 tell write 0 3 512
 set_up upgrade	# the memory is shared from now on, and that host's writes are not flushed
+ok "the new program has the buffers for direct I/O" [ "$(awk '$1 == "RssAnon:" { print $2 }' "/proc/$daemon/status")" -gt 65536 ]
 cat /dev/zero > "$D/m/filler" 2> /dev/null
 tell reserve6 0 3
 tell register 1 0 0xb
