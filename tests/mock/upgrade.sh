@@ -122,6 +122,25 @@ part_slow() {
 	ok "the server stops" gateway_end 1 TERM
 }
 
+# Only the opening of a renamed LUN shows that it has the disk that the sessions know.
+part_renamed() {
+	local began upgrade
+	lun_keys='size: 1M, uuid: 11111111-2222-4333-8444-555555555555' single_starts
+	sed -i 's/name: data/name: renamed/' "${D}/1.yaml"
+	touch "${C}/1.conf.open"
+	: > "${D}/log.1"
+	began=${SECONDS}
+	timeout 120 "${D}/holdfast" --socket "${D}/1.sock" upgrade --force > /dev/null &
+	upgrade=$!
+	ok "the new program starts" gateway_logs 1 event=reactors_start
+	sleep 0.5 # for it to get to the sessions
+	rm "${C}/1.conf.open"
+	ok "the upgrade ends" wait "${upgrade}"
+	ok "a session keeps the LUN, unless it opens too late" eval 'answers "" 0 "${READY}" || ((SECONDS - began >= 5))'
+	hosts_stop
+	ok "the server stops" gateway_end 1 TERM
+}
+
 part_single_hung() {
 	single_starts
 	upgrade_with_hung_write
