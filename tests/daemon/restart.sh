@@ -4,9 +4,13 @@
 #
 #	tests/daemon/restart.sh [BUILD_DIR]
 # shellcheck disable=SC2317,SC2154 # functions are called through ok; cli_lib.sh sets ports
+if [ -z "${UNSHARED:-}" ] && [ "$(id -u)" = 0 ] && unshare -n true 2> /dev/null; then
+	UNSHARED=1 exec unshare -n bash "$0" "$@"	# for a portal on every address
+fi
 # shellcheck source=tests/daemon/local_lib.sh
 . "$(dirname "$0")/local_lib.sh"
-need ss
+need ss ip
+[ -z "${UNSHARED:-}" ] || set_up ip link set lo up
 manager=''
 volume=$(mktemp -d -p /dev/shm) # --failover refuses the root file system
 trap '[ -z "$manager" ] || kill "$manager"; cleanup; rm -r "$volume"' EXIT
@@ -191,6 +195,19 @@ b=$(socket 1)
 configure "${second/127.0.0.1/127.0.0.2}"
 ok "a restart with another address" service_restart
 ok "makes a new socket" replaced 1 "$b"
+if [ -z "${UNSHARED:-}" ] || [ ! -e /proc/net/if_inet6 ]; then
+	skip "IPV6_V6ONLY: needs root, a network namespace and IPv6"
+else
+	every="{name: every, listen: '[::]:${ports[1]}'}"
+	configure "$every, ${second/127.0.0.1/127.0.0.2}"
+	set_up service_restart
+	configure "$every"
+	ok "a restart without the portal that had IPv4 on the port of [::]" service_restart
+	ok "leaves IPv4 to that one" serves 1
+	configure "$every, $second"
+	ok "a restart with such a portal again" service_restart
+	ok "gives each a socket" holds 2
+fi
 ok "no port was found in use" no_portal_errors
 
 # ---- a daemon that cannot start --------------------------------------------------------------------
