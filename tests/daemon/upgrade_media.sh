@@ -22,8 +22,8 @@ trap release EXIT
 media() {
 	mkdir "$D/full" "$D/m" && mount -t tmpfs -o size=4M none "$D/full" && truncate -s 64M "$D"/full/{a,b}.img "$D/fs.img" &&
 		mkfs.ext4 -q "$D/fs.img" && mount -o loop "$D/fs.img" "$D/m" && head -c 1M /dev/zero > "$D/m/hung.img" &&
-		truncate -s 64M "$D/m/late.img" || return
-	for file in full/a m/hung full/b m/late; do devices+=("$(losetup -f --show "$D/$file.img")") || return; done
+		truncate -s 64M "$D"/m/{late,behind}.img || return
+	for file in full/a m/hung full/b m/late m/behind; do devices+=("$(losetup -f --show "$D/$file.img")") || return; done
 }
 set_up media
 
@@ -64,10 +64,17 @@ serve "
       - {lun: 1, name: memory, backend: memory, size: 1M, filters: \"fault:op=write,hang,while=$D/hang\"}
       - {lun: 2, name: other, path: $D/other.img, size: 1M}
       - {lun: 3, name: late, path: ${devices[3]}}
-      - {lun: 4, name: change, path: $D/change.img, size: 1M, filters: \"fault:op=flush,hang,while=$D/hang\"}"
-set_up ready 0 1 2 3 4
+      - {lun: 4, name: change, path: $D/change.img, size: 1M, filters: \"fault:op=flush,hang,while=$D/hang\"}
+      - {lun: 5, name: behind, path: ${devices[4]}}"
+# Half of FILE_DIRTY_FIRST starts the write-behind, for which no command waits.
+write_behind() {
+	for ((i = 0; i < 512; i++)); do good write_at 0 5 $((i * 128)) 65536 || return; done
+	soon grep -q '[1-9][0-9]*$' "/sys/block/${devices[4]#/dev/}/inflight"
+}
+set_up ready 0 1 2 3 4 5
 tell fill 0 1 0 512 1
 tell write 0 3 512
+tell write 0 5 512
 set_up upgrade	# the memory is shared from now on, and that host's writes are not flushed
 ok "the new program has the buffers for direct I/O" [ "$(awk '$1 == "RssAnon:" { print $2 }' "/proc/$daemon/status")" -gt 65536 ]
 cat /dev/zero > "$D/m/filler" 2> /dev/null
@@ -77,6 +84,7 @@ tell reserve6 1 2
 old=$daemon
 touch "$D/hang"
 freeze
+set_up write_behind
 tell write_at 0 3 8192 65536
 tell modes_now 0 3 $CACHE_OFF "&"	# its flush hangs, and then fails in the old program
 tell modes_now 0 4 $CACHE_OFF "&"
@@ -86,6 +94,7 @@ tell ask 0 0 $TUR	# so the writes have arrived
 ok "an upgrade beside a frozen file system" upgrade
 ok "gives a new process" [ "$daemon" != "$old" ]
 ok "a LUN with a change under way is not handed over" logs 'event=lun_unfinished lun=change'
+ok "nor is one in a write-behind" grep -q 'event=lun_unfinished lun=behind' "$D/log"
 ok "another disk is served" good write 1 2 512
 ok "the hung one waits for its lock" soon state_is hung waiting_for_lock
 tell preempt 1 0 0xb 0xb
@@ -101,6 +110,7 @@ ok "after that write" reads 1 0 0 02
 tell ask 1 0 $READ_KEYS
 ok "with its registration" [ "${answer: -16}" = 000000000000000b ]
 ok "a flush that has failed in the old program is reported" soon state_is late failed
+ok "and so is a write-behind" soon state_is behind failed
 rm "$D/m/filler"
 hf lun recover late
 ok "a RESERVE(6) has ended with its session, although a change hung" soon good write 1 3 512
