@@ -115,6 +115,18 @@ power_fails third
 ok "no loss is reported" good sync 0 0
 end_daemon
 
+serve "      - {lun: 0, name: unnamed, path: $D/unnamed.img, size: 1M}"
+set_up ready 0
+obstacle=$(echo "$D"/state/*.state) obstacle=${obstacle%.state}.writers.new
+set_up mkdir "$obstacle"
+tell write 0 0 512
+set_up logs event=writers_unsaved
+rmdir "$obstacle"
+ok "an upgrade when a host's name could not be stored" upgrade
+ok "its next write" good write 0 0 512
+ok "stores it" soon grep -qsF "$IQN:a" "${obstacle%.new}"
+end_daemon
+
 # A write may reach the cache after the flush that removes the inherited names has begun.
 flushes() { [ "$(grep -c 'event=fault lun=held' "$D/log")" -ge "$1" ]; }
 serve "      - {lun: 0, name: held, path: $D/held.img, size: 1M, write_cache: off, filters: \"fault:op=flush,hang,while=$D/hold\"}"
