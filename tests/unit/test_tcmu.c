@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <time.h>
 
+#include "backends/handover.h"
 #include "backends/tcmu/tcmu_plugin.h"
 #include "backends/trouble.h"
 #include "target/loop/rcall.h"
@@ -597,6 +598,37 @@ static void test_full(void)
 	free(buf);
 }
 
+/* The plugin reports a failed flush only once. */
+static void test_error_is_handed_over(void)
+{
+	char config[160], err[256];
+	const struct backend_options o = { .type = "tcmu",
+					   .handler = "qcow",
+					   .config = config,
+					   .block_size = SECTOR,
+					   .name = "top" };
+	struct backend_handover h;
+	struct backend *be;
+
+	CU_ASSERT_EQUAL(sh("rm -f top; qemu-img create -f qcow2 top 1M"), 0);
+	snprintf(config, sizeof(config), "%s/top", dir);
+	be = disk("top");
+	for (unsigned round = 0; round < 3; round++) {
+		backend_unuse(be);
+		backend_save(be, false, &h);
+		backend_close(be);
+		if (!round)
+			h.error = EIO;
+		CU_ASSERT_EQUAL_FATAL(backend_new(&o, &be, err, sizeof(err)), 0);
+		backend_inherit(be, &h);
+		CU_ASSERT_EQUAL_FATAL(backend_retry(be), 0);
+		CU_ASSERT_EQUAL(suite_io(be, IO_FLUSH, 0, 0, NULL), round < 2 ? -EIO : 0);
+		if (round == 1)
+			backend_clear_error(be);
+	}
+	backend_close(be);
+}
+
 /* ---- plugins that take whole CDBs ------------------------------------------------------------ */
 
 /* Returns 0, -errno, or the sense data of the plugin. buf: 4 KiB for data, or NULL. */
@@ -723,13 +755,21 @@ static void test_zoned(void)
 }
 
 static const struct unit_test tests[] = {
-	UNIT(test_backing),	    UNIT(test_killed),
-	UNIT(test_crash),	    UNIT(test_exchanged),
-	UNIT(test_counts),	    UNIT(test_refusals),
-	UNIT(test_locks),	    UNIT(test_waiting),
-	UNIT(test_plugins),	    UNIT(test_full),
-	UNIT(test_optical),	    UNIT(test_zoned),
-	UNIT(test_recorded_format), UNIT(test_backing_changes),
+	UNIT(test_backing),
+	UNIT(test_killed),
+	UNIT(test_crash),
+	UNIT(test_exchanged),
+	UNIT(test_counts),
+	UNIT(test_refusals),
+	UNIT(test_locks),
+	UNIT(test_waiting),
+	UNIT(test_plugins),
+	UNIT(test_full),
+	UNIT(test_optical),
+	UNIT(test_zoned),
+	UNIT(test_recorded_format),
+	UNIT(test_backing_changes),
+	UNIT(test_error_is_handed_over),
 };
 
 int main(void)
