@@ -652,6 +652,46 @@ static void test_error_is_handed_over(void)
 	backend_close(be);
 }
 
+/* Returns the heir of a memory backend, which stays open as in a process that lingers. */
+static struct backend *memory_heir(struct backend *be, const struct backend_options *o)
+{
+	struct backend_handover h;
+
+	backend_save(be, false, &h);
+	if (backend_is_inherited(be))
+		h.fd = dup(h.fd);
+	CU_ASSERT_EQUAL_FATAL(backend_new(o, &be, err, sizeof(err)), 0);
+	backend_inherit(be, &h);
+	CU_ASSERT_EQUAL_FATAL(backend_retry(be), 0);
+	return be;
+}
+
+/* Unfinished I/O changes neither the data nor the map, before the memory is shared and after. */
+static void test_late_io_misses_memory(void)
+{
+	const struct backend_options o = { .type = "memory", .size = MIB, .block_size = 512 };
+	const uint64_t half = MIB / 2;
+	char *buf = suite_buf(MIB), *back = suite_buf(MIB);
+	struct backend *be = open_as(&o, 0, NULL);
+
+	suite_fill(buf, 0, MIB, 1);
+	CU_ASSERT_EQUAL(suite_io(be, IO_WRITE, 0, MIB, buf), 0);
+	for (unsigned round = 0; round < 2; round++) {
+		struct backend *old = be;
+
+		be = memory_heir(old, &o);
+		suite_fill(back, 0, half, 2);
+		CU_ASSERT_EQUAL(suite_io(old, IO_WRITE, 0, half, back), 0);
+		suite_io(old, IO_DISCARD, half, half, NULL); /* it may fail */
+		backend_close(old);
+		CU_ASSERT_EQUAL(suite_io(be, IO_READ, 0, MIB, back), 0);
+		CU_ASSERT(!memcmp(buf, back, MIB));
+	}
+	backend_close(be);
+	free(buf);
+	free(back);
+}
+
 int main(int argc, char **argv)
 {
 	/* clang-format off */
@@ -673,6 +713,7 @@ int main(int argc, char **argv)
 		UNIT(test_buffered_write_not_on_reactor),
 		UNIT(test_no_space),
 		UNIT(test_error_is_handed_over),
+		UNIT(test_late_io_misses_memory),
 	};
 	/* clang-format on */
 	int r;
