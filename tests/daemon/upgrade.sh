@@ -3,7 +3,7 @@
 # The sequence of `holdfast upgrade`: its check, what happens at the same time, and a kill or a hung disk. The daemon is holdfastd-steps
 # (upgrade_steps.c), which the test can hold before each step.
 #
-#	tests/daemon/upgrade.sh BUILD_DIR PART...	PART: programs, counters, edits, concurrent, killed, hanging_program,
+#	tests/daemon/upgrade.sh BUILD_DIR PART...	PART: programs, counters, edits, concurrent, killed, guard, hanging_program,
 #							hanging_check, hung_disk, hung_thread, hung_state, hung_close, agent
 # shellcheck disable=SC2317,SC2154 # functions are called through ok; cli_lib.sh sets ports
 if [[ $* =~ hung_|agent ]] && [ -z "${UNSHARED:-}" ] && [ "$(id -u)" = 0 ] && unshare -m true 2> /dev/null; then
@@ -378,6 +378,22 @@ killed() {
 	done
 	end
 }
+
+# guard_is MS: that of the next upgrade.
+guard_is() { upgrade && [ "$(sed -n 's/^guard_ms=//p' "$D/log" | tail -n 1)" = "$1" ]; }
+guard() {
+	local base=25000 per_mib=10 memory='backend: memory, size:'
+	begin
+	ok "the time for a handover, whatever the size of files" guard_is $base
+	configure "{lun: 0, name: a, $memory 100M}, {lun: 1, name: b, $memory 20M}, {lun: 2, name: c, $memory 8M, online: off}"
+	set_up hf reload
+	ok "grows with the memory that may have to be copied" guard_is $((base + 120 * per_mib))
+	configure "{lun: 3, name: huge, $memory $(($(memory_mib) * 2))M}"
+	set_up hf reload --force
+	ok "which is no more than the machine has" guard_is $((base + $(memory_mib) * per_mib))
+	end
+}
+memory_mib() { echo $(($(getconf _PHYS_PAGES) * $(getconf PAGESIZE) >> 20)); }
 
 hanging_program() {
 	begin

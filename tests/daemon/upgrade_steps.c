@@ -4,6 +4,8 @@
  * $UPGRADE_STEPS has a file with the name of the step's function, that file is renamed to "held",
  * and the step waits while "held" exists. tests.mk reads the list of steps from here.
  *
+ * The time that the guard against hangs allows a handover is printed to standard error.
+ *
  * SIGRTMIN makes a thread that the daemon does not know create the file $UPGRADE_STRAY.
  */
 #include <fcntl.h>
@@ -82,4 +84,13 @@ STEP(net_inherit)
 STEP(resume_state)
 STEP(resume_sessions)
 STEP(resume_end)
+
+void __real_stop_guard_within(unsigned ms);
+void __wrap_stop_guard_within(unsigned ms);
+
+void __wrap_stop_guard_within(unsigned ms)
+{
+	(void)fprintf(stderr, "guard_ms=%u\n", ms);
+	__real_stop_guard_within(ms);
+}
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
