@@ -4,9 +4,9 @@
 # (upgrade_steps.c), which the test can hold before each step.
 #
 #	tests/daemon/upgrade.sh BUILD_DIR PART...	PART: programs, counters, edits, concurrent, killed, guard, hanging_program,
-#							hanging_check, hung_disk, hung_thread, hung_state, hung_close, agent
+#							hanging_check, hung_disk, hung_thread, hung_state, hung_close
 # shellcheck disable=SC2317,SC2154 # functions are called through ok; cli_lib.sh sets ports
-if [[ $* =~ hung_|agent ]] && [ -z "${UNSHARED:-}" ] && [ "$(id -u)" = 0 ] && unshare -m true 2> /dev/null; then
+if [[ $* =~ hung_ ]] && [ -z "${UNSHARED:-}" ] && [ "$(id -u)" = 0 ] && unshare -m true 2> /dev/null; then
 	UNSHARED=1 exec unshare -m bash "$0" "$@"	# mounts end with this process
 fi
 # shellcheck source=tests/daemon/local_lib.sh
@@ -536,47 +536,6 @@ hung_close() {
 	kill $server
 	wait $server
 	umount "$D/fuse"
-}
-
-# server ACTION STATUS: the resource agent, with stand-ins for Pacemaker's library and for syslog.
-server() {
-	PATH=$D/bin:$D:$PATH OCF_FUNCTIONS_DIR=$D/bin OCF_RESKEY_config=$D/m/a.yaml OCF_RESKEY_control=$S OCF_RESKEY_CRM_meta_timeout=120000 \
-		ASAN_OPTIONS=$ASAN_OPTIONS:detect_leaks=0 conf/ocf/server "$1" > "$out" 2> "$err"
-	rc=$?
-	[ $rc = "$2" ]
-}
-agent() {
-	local old
-	volume || return
-	cat > "$D/bin/ocf-shellfuncs" <<-END
-		__OCF_ACTION=\$1 HA_RSCTMP=$D/agent OCF_RESOURCE_INSTANCE=test OCF_SUCCESS=0 OCF_ERR_GENERIC=1 OCF_NOT_RUNNING=7
-		ocf_exit_reason() { echo "\$*" >&2; }
-		ocf_log() { :; }
-		have_binary() { :; }
-	END
-	printf '#!/bin/sh\nexec cat >%s\n' "$D/log" > "$D/bin/logger" && chmod +x "$D/bin/logger"
-	configure "{lun: 0, name: hung, path: $D/hung.img, size: 1M, filters: 'fault:op=write,hang,while=$D/hang'}"
-	sed -E "s,$D/(state|[a-z]*\.img),$D/m/agent-\1," "$file" > "$D/m/a.yaml"
-	ok "the agent starts the daemon" server start 0
-	read -r daemon _ < "$D/agent/holdfast-test.pid"
-	old=$daemon
-	echo unchanged > "$D/m/agent-state/server"
-	set_up upgrade
-	ok "and finds it after an upgrade" server monitor 0
-	ok "in which no host waits for a write to the volume" grep -qx unchanged "$D/m/agent-state/server"
-	hosts_start
-	tell open "$IQN:other" "$IQN:unlucky" 1 && tell ready 0 0
-	touch "$D/hang"
-	tell fill 0 0 0 512 9 '&'
-	set_up soon in_backend
-	set_up upgrade
-	ok "a hung disk leads to a new process" test "$daemon" != "$old"
-	ok "which the monitor finds" server monitor 0
-	hosts_stop
-	ok "and the stop ends" server stop 0
-	ok "cleanly" logs "event=stopped .*failed_flushes=0"
-	ok "nothing runs then" server monitor 7
-	daemon=''
 }
 
 for part in "${@:2}"; do "$part"; done

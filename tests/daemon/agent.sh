@@ -1,0 +1,132 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# The resource agent conf/ocf/server, with stand-ins for Pacemaker's library and for syslog: what it
+# refuses, which processes it takes for its daemon, and upgrades. tests/cluster/ocf-agent.sh tests
+# it with a disk that hangs in the kernel, and drbd.sh there under Pacemaker.
+#
+#	tests/daemon/agent.sh [BUILD]
+# shellcheck disable=SC2317,SC2154 # functions are called through ok; cli_lib.sh sets ports
+if [ -z "${UNSHARED:-}" ] && [ "$(id -u)" = 0 ] && unshare -m true 2> /dev/null; then
+	UNSHARED=1 exec unshare -m bash "$0" "$@"	# mounts end with this process
+fi
+# shellcheck source=tests/daemon/local_lib.sh
+. "$(dirname "$0")/local_lib.sh"
+if [ -z "${UNSHARED:-}" ] || ! have_loop_devices; then
+	skip "all of it: needs root, a mount namespace and loop devices"
+	result
+fi
+need mkfs.ext4 flock
+mkdir "$D/m" "$D/bin" "$D/agent"
+truncate -s 64M "$D/fs"
+set_up mkfs.ext4 -q "$D/fs"
+set_up mount -o loop "$D/fs" "$D/m"
+pid_file=$D/agent/holdfast-test.pid
+
+ln -s "$(realpath "$B/holdfastd")" "$D/holdfast" "$D/bin/"
+printf '#!/bin/sh\nexec cat >%s\n' "$D/log" | install /dev/stdin "$D/bin/logger"
+cat > "$D/bin/ocf-shellfuncs" <<-END
+	__OCF_ACTION=\$1 HA_RSCTMP=$D/agent OCF_RESOURCE_INSTANCE=test
+	OCF_SUCCESS=0 OCF_ERR_GENERIC=1 OCF_ERR_CONFIGURED=6 OCF_NOT_RUNNING=7
+	ocf_exit_reason() { echo "\$*" >&2; }
+	ocf_log() { :; }
+	have_binary() { :; }
+END
+cat > "$D/m/a.yaml" <<-END
+	state_dir: $D/m/state
+	control: $S
+	reactors: 1
+	$LIMITS
+	portals: [{name: a, listen: '127.0.0.1:${ports[0]}'}]
+	targets:
+	  - name: $IQN:t
+	    initiators: ["*"]
+	    luns:
+	      - {lun: 0, name: csv, path: $D/m/csv.img, size: 1M,
+	         filters: 'fault:op=write,hang,while=$D/hang'}
+END
+
+# server ACTION STATUS [REASON]: checks the exit status, and the text that Pacemaker would show.
+server() {
+	PATH=$D/bin:$PATH OCF_FUNCTIONS_DIR=$D/bin CIB_file=$D/cib.xml \
+		OCF_RESKEY_config=$D/m/a.yaml OCF_RESKEY_control=$S \
+		OCF_RESKEY_CRM_meta_timeout=${timeout_ms:-120000} \
+		ASAN_OPTIONS=$ASAN_OPTIONS:detect_leaks=0 conf/ocf/server "$1" > "$out" 2> "$err"
+	rc=$?
+	[ $rc = "$2" ] && { [ $# = 2 ] || says "$2" "$3"; }
+}
+start_time() { cut -d ' ' -f 22 "/proc/$1/stat"; }
+
+# ---- without fencing, in each spelling that Pacemaker takes
+for value in false False OFF no N 0; do
+	echo "<nvpair id=\"x\" name=\"stonith-enabled\" value=\"$value\"/>" > "$D/cib.xml"
+	ok "no start with stonith-enabled=$value" server start 6 "fencing is off"
+done
+echo '<nvpair value="false" id="x" name="stonith-enabled"/>' > "$D/cib.xml"
+ok "nor with the value before the name" server start 6 "fencing is off"
+cat > "$D/cib.xml" <<-END
+	<nvpair id="x" name="stonith-enabled" value="true"/>
+	<nvpair id="y" name="have-watchdog" value="false"/>
+END
+
+# ---- what an earlier start has left
+# A lock that outlives its process, as that of a disk does while an I/O is in the kernel. The parent
+# keeps the descriptor, and never collects the child.
+mkfifo "$D/go"
+sh -c '(read -r _ < "$0/go"; exec flock 9) & echo $! > "$0/locker"; exec sleep 600' "$D" \
+	9> "$D/lock" &
+storm=$!	# cleanup ends it
+set_up soon grep -qx sleep "/proc/$storm/comm"
+locker=$(< "$D/locker")
+echo > "$D/go"
+set_up soon grep -q '^State:.Z' "/proc/$locker/status"
+echo "$locker $(start_time "$locker")" > "$pid_file"
+ok "an I/O that has not ended fails the monitor" server monitor 1 "an I/O that it began has not"
+ok "and a start" server start 1 "of an earlier start has not ended"
+timeout_ms=3000 ok "and the stop" server stop 1 "this server must be fenced"
+
+echo "$storm $(($(start_time "$storm") - 1))" > "$pid_file"
+ok "a later process with the daemon's ID is not the daemon" server monitor 7
+ok "there is nothing to stop" server stop 0
+ok "and that process goes on" kill "$storm"
+storm=''
+
+# ---- upgrades
+ok "the agent starts the daemon" server start 0
+read -r daemon _ < "$pid_file"
+old=$daemon
+echo unchanged > "$D/m/state/server"
+monitors_pass() {
+	local out=$D/monitor.out err=$D/monitor.err
+	while server monitor 0; do
+		[ ! -e "$D/enough" ] || return 0
+	done
+	cat "$err"
+	return 1
+}
+monitors_pass &
+monitors=$!
+for _ in {1..30}; do set_up upgrade; done
+touch "$D/enough"
+ok "no monitor fails during upgrades" wait $monitors
+ok "in which no host waits for a write to the volume" grep -qx unchanged "$D/m/state/server"
+
+# ---- the only disk hangs
+hosts_start
+tell open "$IQN:t" "$IQN:unlucky" 1 && tell ready 0 0
+touch "$D/hang"
+tell fill 0 0 0 512 9 '&'
+is_hung() { hf --json status && json '.luns.hung == 1'; }
+set_up soon is_hung
+OCF_RESKEY_hung_after=3600 ok "the monitor waits for hung_after" server monitor 0
+OCF_RESKEY_hung_after=1 ok "and then fails" server monitor 1 "cannot use any of its 1 disks"
+set_up upgrade
+ok "an upgrade now leads to a new process" test "$daemon" != "$old"
+is_served() { hf --json status && json '.luns.ready == 1'; }
+set_up soon is_served
+ok "which the monitor finds" server monitor 0
+hosts_stop
+ok "and the stop ends" server stop 0
+ok "cleanly" logs "event=stopped .*failed_flushes=0"
+ok "nothing runs then" server monitor 7
+daemon=''
+result
