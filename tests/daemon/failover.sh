@@ -133,12 +133,15 @@ replica disconnected "does not try to reconnect" 'cs:StandAlone ro:Primary/Unkno
 replica out_of_date "out of date" 'cs:SyncSource ro:Primary/Secondary ds:UpToDate/Inconsistent C r-----'
 replica out_of_date "out of date" 'cs:SyncTarget ro:Primary/Secondary ds:Inconsistent/UpToDate C r-----'
 replica out_of_date "out of date" 'cs:WFBitMapS ro:Primary/Secondary ds:UpToDate/Consistent C r-----'
+replica out_of_date "out of date" 'cs:WFBitMapT ro:Primary/Secondary ds:Outdated/UpToDate C r-----'
 replica disk_failed "this server's disk" 'cs:Connected ro:Primary/Secondary ds:Diskless/UpToDate C r-----'
 replica peer_disk_failed "other server's disk" 'cs:Connected ro:Primary/Secondary ds:UpToDate/Failed C r-----'
 replica asynchronous "can lose them" "${in_sync/ C / A }"
-proc_drbd "$in_sync" "$alone"
+replica asynchronous "can lose them" "${in_sync/ C / B }"
+proc_drbd "$in_sync" "$alone" 'cs:SyncSource ro:Primary/Secondary ds:UpToDate/Inconsistent C r-----'
 ok "the metric of a device that is in sync" soon has_metric 'holdfast_replica_in_sync{device="/dev/drbd9"} 1'
 ok "and of one that is not" soon has_metric 'holdfast_replica_in_sync{device="/dev/drbd10"} 0'
+ok "also during a resync" soon has_metric 'holdfast_replica_in_sync{device="/dev/drbd11"} 0'
 finish TERM
 
 # ---- a write cache that a host turned on before --------------------------------------------------
