@@ -65,6 +65,7 @@ These are the top-level keys.
 *control:* _PATH_
 	The control socket that *holdfast*(8) connects to. The path may be at most 107 bytes
 	long. The daemon creates the socket with mode 0600. Default: /run/holdfast/control.sock.
+	With another path, *systemctl reload* needs a drop-in that adds *--socket* to ExecReload=.
 
 *user:* _TEXT_
 	The user that the daemon runs as. It must be able to use the configured files and

@@ -64,7 +64,9 @@ cannot delay host I/O.
 
 The systemd unit keeps the portals' listening sockets in systemd's descriptor store. During
 *systemctl restart* and after a crash the ports stay open, and new connections wait for the next
-daemon. They close with *systemctl stop*, and when the daemon cannot start.
+daemon. They close with *systemctl stop*, and when the daemon rejects its configuration or fails
+later in its start. If the program is missing or its options are wrong, they stay open, and logins
+time out. systemd repeats a failed start until it succeeds, so a repair takes effect by itself.
 
 For a restart the unit sends *SIGINT*. The daemon then answers the commands that are running, and
 drops each connection with Async Message event 2 and Time2Wait 0, so hosts reconnect at once. A
@@ -345,7 +347,9 @@ cluster manager or administrator must make sure that it has stopped on the other
 # FILES
 
 _/etc/holdfast/holdfast.yaml_
-	The configuration file used by the systemd unit.
+	The configuration file used by the systemd unit. That unit makes _/usr_, _/boot_ and the rest
+	of _/etc_ read-only for the daemon, which *--check* does not detect. To keep disks there, add
+	ReadWritePaths= in a drop-in.
 
 _/var/lib/holdfast_
 	Reservations and saved mode pages (*state_dir*).
