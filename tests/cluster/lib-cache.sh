@@ -4,7 +4,7 @@
 
 # Guests are Debian 12 on every host: the guides describe its programs, and uml-shim.c its kernel.
 HF_SUITE=bookworm
-# `full`, or `small` for scenarios that need only guest-packages-small. A scenario sets it before its first guest boots.
+# `full` (guest-packages), or `small` or `systemd` (guest-packages-KIND). A scenario sets it before its first guest boots.
 HF_ROOT_KIND=full
 
 # hf_cached NAME BUILD INPUT: sets HF_CACHED to the directory NAME-HASH in the cache, where HASH is that of the text INPUT and of
@@ -119,6 +119,10 @@ hf_root_build_full() {
 	unshare --mount mmdebstrap --variant=minbase --mode=root --include="user-mode-linux $(hf_root_packages)" "${thin[@]}" \
 		"$HF_SUITE" "$1" "$(hf_sources_write "$1.apt")"
 	hf_root_finish "$1"
+}
+
+hf_root_build_systemd() {
+	hf_root_build_full "$1"
 }
 
 # The packages are only unpacked, which takes a fraction of the processor time. Most dependencies of fence-agents are for other agents

@@ -1,0 +1,134 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# conf/holdfast.service under Debian's systemd in guest a, as root and then with `user`, while the host b writes and verifies.
+# shellcheck disable=SC2016,SC2034 # guests expand their commands; lib.sh reads the variables
+# shellcheck source=/dev/null
+. "$(dirname "$0")/lib.sh"
+hf_begin systemd
+[ "$HF_TARGET" = holdfast ] || skip "needs holdfastd as the target"
+! grep -qE '__(asan|tsan)_init' "$HF_DAEMON" || skip "sanitizer builds do not run in a guest"
+HF_ROOT_KIND=systemd config=/etc/holdfast/holdfast.yaml
+
+bundle "$HF_DAEMON"
+bundle "$(dirname "$HF_DAEMON")/holdfast"
+sed 's,@PREFIX@,/usr,' "$HF_TOP/conf/holdfast.service" >"$HF_RUN/share/holdfast.service"
+cp "$HF_TOP/conf/holdfast.sysusers" "$HF_RUN/share/"
+# The disk is where PrivateTmp= would lose it. The witness needs CAP_SYS_NICE.
+cat >"$HF_RUN/share/holdfast.yaml" <<-END
+	portals: [{name: a, listen: "10.77.1.11:3260"}]
+	targets:
+	  - name: $HF_IQN
+	    luns:
+	      - {lun: 0, name: data, path: /var/tmp/disks/data.img, size: 32M}
+	      - {lun: 1, name: quorum, path: quorum.img, size: 16M, type: witness}
+END
+
+cat >"$HF_RUN/share/server.sh" <<-'END'
+	. /hf/guest-lib.sh
+	running() { [ "$(systemctl is-active holdfast)" = active ]; }
+	closed() { [ -z "$(ss -Htln sport = :3260)" ]; }
+END
+
+# server COMMANDS: runs them in the namespaces in which systemd is process 1.
+server_says() { guest_says a "nsenter -t \$(pgrep -xo systemd) -p -m -r -w bash -c $(printf %q ". /hf/server.sh; GUARD=$HF_GUARD; $1")"; }
+server() { server_says "$1" >/dev/null; }
+unit() { server_says "systemctl show holdfast -p $1" | sort | cut -d= -f2 | xargs; }
+process() { guest_says a 'cat /proc/$(pgrep -x holdfastd)/status' | sed -En 's/^(Uid|CapEff|NoNewPrivs|Seccomp):\s0*(\w+).*/\2/p' | xargs; }
+socket() { guest_says a 'ss -Htlne sport = :3260' | sed -n 's/.* ino:\([0-9]*\).*/\1/p'; }
+session() { guest_says a 'holdfast --json session list' | jq -ce '.sessions[] | [.isid, .tsih, .peer]'; }
+
+# under_load COMMANDS: runs them on the server while the host writes. Sets $report to the writer's report.
+under_load() {
+	guest b 'rm -f /tmp/stop'
+	guest_start b "/hf/stamp-dev -w 5 run /dev/data /tmp/ledger fua,flush 2 3600 /tmp/stop"
+	guest b 'writes_wait /dev/data 20'
+	server "$1"
+	guest b 'writes_wait /dev/data; touch /tmp/stop'
+	report=$(guest_wait b)
+	guest b '/hf/stamp-dev check /dev/data /tmp/ledger | tee /dev/stderr | grep " 0 bad, 0 lost"; no_io_errors'
+	server 'wait_for running'
+}
+
+# life_cycle WHO "UID CAPABILITIES": an upgrade, a reload, a restart and a crash.
+life_cycle() {
+	local state=InvocationID,MainPID,NFileDescriptorStore before port
+
+	say "$1: holdfast upgrade"
+	port=$(socket)
+	[ -n "$port" ] || fail "the port is closed"
+	expect "uid, capabilities and sandbox" "$(process)" "$2 1 2"
+	before=$(unit $state && session)
+	under_load 'systemctl reload holdfast
+		install /hf/holdfastd/program /usr/sbin/holdfastd
+		holdfast upgrade
+		wait_for running
+		systemctl reload holdfast
+		test /proc/$(pgrep -x holdfastd)/exe -ef /usr/sbin/holdfastd'
+	expect "service and session" "$(unit $state && session)" "$before"
+	expect "uid, capabilities and sandbox" "$(process)" "$2 1 2"
+
+	say "$1: systemctl restart"
+	under_load 'systemctl restart holdfast'
+	writer_paused "restart as $1, Linux host" "$report" 400
+	[ "$(unit $state)" != "$(head -n 1 <<<"$before")" ] || fail "the check of the service does not detect a restart"
+	expect "the listening socket" "$(socket)" "$port"
+
+	say "$1: kill -9"
+	under_load 'kill -9 $(pgrep -x holdfastd)'
+	writer_paused "crash as $1, Linux host" "$report" 2500
+	expect "stored sockets and restarts" "$(unit NFileDescriptorStore,NRestarts)" "1 1"
+	expect "the listening socket" "$(socket)" "$port"
+	expect "uid, capabilities and sandbox" "$(process)" "$2 1 2"
+}
+
+guest_boot a
+guest_boot b
+guest a 'cp -n /hf/holdfast*/lib/* /usr/lib/x86_64-linux-gnu/ || :
+	install /hf/holdfastd/program /usr/sbin/holdfastd
+	install /hf/holdfast/program /usr/bin/holdfast
+	install -D -m 600 -t /etc/holdfast /hf/holdfast.yaml
+	cp /hf/holdfast.service /lib/systemd/system/
+	cp /hf/holdfast.sysusers /usr/lib/sysusers.d/holdfast.conf
+	mkdir /var/tmp/disks
+	systemctl enable holdfast
+	systemctl mask iscsid.socket {iscsid,open-iscsi,e2scrub_reap,systemd-{udevd,udev-trigger}}.service {getty,timers}.target
+	mount -t cgroup2 none /sys/fs/cgroup
+	container=other setsid unshare --pid --fork --mount-proc /lib/systemd/systemd --unit=multi-user.target --show-status=no &
+	wait_for test -S /run/systemd/journal/stdout'
+server 'wait_for running
+	setsid journalctl -f -n all -u holdfast -o short-monotonic >/hf/a/journal.log 2>&1 &'
+guest b 'initiator_patient; initiator_start
+	iscsiadm -m discovery -t sendtargets -p 10.77.1.11:3260
+	iscsiadm -m node -T $IQN --login
+	ln -s $(lun_dev $IQN 0) /dev/data'
+life_cycle root "0 18244cf" # all of CapabilityBoundingSet=
+
+say "a restart with a bad configuration closes the port, and the repair is enough to start the service"
+under_load "echo 'colour: red' >>$config
+	fails systemctl reload holdfast
+	running
+	fails systemctl restart holdfast
+	wait_for closed
+	wait_for grep 'colour: unknown key' /hf/a/journal.log
+	sed -i /colour/d $config"
+
+say "the change to a user, as in holdfastd(8)"
+under_load "echo 'user: holdfast' >>$config
+	systemctl stop holdfast
+	fails holdfastd --check 2>/tmp/errors
+	sed -n 's/.*to repair: //p' /tmp/errors | sh -e
+	holdfastd --check
+	systemctl start holdfast"
+life_cycle holdfast "$(server_says 'id -u holdfast') 800000" # CAP_SYS_NICE
+
+say "systemctl stop after an upgrade"
+server 'holdfast upgrade; systemctl stop holdfast; closed'
+expect "the service" "$(unit ActiveState,NFileDescriptorStore,Result)" "inactive 0 success"
+
+say "the service does not take the control socket from a daemon that was started by hand"
+server 'holdfastd 2>/hf/a/by-hand.log &
+	wait_for grep state=ready /hf/a/by-hand.log
+	fails systemctl start holdfast
+	systemctl stop holdfast
+	holdfast status | grep -x "pid *$!"'
+say "done"
