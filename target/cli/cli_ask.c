@@ -31,8 +31,7 @@ static int connect_failed(const char *path, int err)
 			   "use --socket PATH");
 		break;
 	case ECONNREFUSED:
-		cli_advise("holdfastd is not running (it was killed, so its socket is still "
-			   "there)");
+		cli_advise("holdfastd is not running (only its socket is still there)");
 		break;
 	case EACCES:
 	case EPERM:

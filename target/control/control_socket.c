@@ -98,11 +98,10 @@ static enum claim claim_name(const struct control_socket *s, const struct sockad
 		return CLAIM_OURS;
 	errno = err;
 	if (err != ECONNREFUSED || unlink(s->path)) {
-		fail_errno(s, "cannot remove the socket of a daemon that was killed");
+		fail_errno(s, "cannot remove a stale socket");
 		return CLAIM_FAILED;
 	}
-	log_info("event=control path=%s msg=\"removed the socket of a daemon that was killed\"",
-		 LOG_Q(s->path));
+	log_info("event=control path=%s msg=\"removed a stale socket\"", LOG_Q(s->path));
 	return CLAIM_OURS;
 }
 

@@ -480,7 +480,7 @@ ok "killed, it leaves its socket" [ -S "$S" ]
 hf status
 ok "a killed daemon is reported" says 1 "holdfastd is not running"
 ok "a new daemon replaces what was left" start "$D/a.yaml"
-ok "and says so" logs 'removed the socket of a daemon that was killed'
+ok "and says so" logs 'removed a stale socket'
 hf status
 ok "and answers" shows '^LUNs +5$'
 # A failure of the last flush at the end is remembered, too.
