@@ -29,6 +29,7 @@ answers each with a line. At the end of its input it goes away without logging o
     modes S LUN PAGE                MODE SELECT(6) of a page in hex, to be saved
     modes_now S LUN PAGE            the same, not to be saved
     populate S LUN BLOCKS           POPULATE TOKEN from block 1 on, for 600 s
+    use_token S LUN HEX LBA BLOCKS  WRITE USING TOKEN
     ready S LUN                     TEST UNIT READY
     ask S LUN CDB                   any command that reads, in hex: its data, "busy", or KEY/ASC/ASCQ
     ask_many S LUN CDB N            sends N of them at once: how many were GOOD without data
@@ -251,6 +252,9 @@ COMMANDS = {
                            bytes(4) + bytes.fromhex(page)),
     "populate": lambda blocks: (struct.pack(">BB4xIIxx", 0x83, 0x10, 1, 32),
                                 struct.pack(">HxxI6xHQI4x", 30, 600, 16, 1, int(blocks))),
+    "use_token": lambda token, lba, blocks: (
+        struct.pack(">BB4xIIxx", 0x83, 0x11, 2, 552),
+        struct.pack(">H14x512s6xHQI4x", 550, bytes.fromhex(token), 16, int(lba), int(blocks))),
     "ready": lambda: (bytes(6), b""),
     "reserve6": lambda: (struct.pack(">B5x", 0x16), b""),
 }
