@@ -101,17 +101,23 @@ static bool tracker_admit(struct write_hook *h, struct lu_cmd *cmd, uint64_t off
 	return !has_captures(t) || captures_admit(t, cmd, off, len);
 }
 
-static bool tracker_may_delay(struct write_hook *h, uint64_t off, uint64_t len)
+__attribute__((noinline)) static bool captures_delay(const struct tracker *t, uint64_t off,
+						     uint64_t len)
 {
 	uint64_t first, end;
 
 	for (unsigned kind = 0; kind < CAPTURE_KINDS; kind++) {
-		const struct capture *c = tracker_capture(tracker_of(h), kind);
+		const struct capture *c = tracker_capture(t, kind);
 
 		if (c && must_wait(c, off, len, &first, &end))
 			return true;
 	}
 	return false;
+}
+
+static bool tracker_may_delay(struct write_hook *h, uint64_t off, uint64_t len)
+{
+	return has_captures(tracker_of(h)) && captures_delay(tracker_of(h), off, len);
 }
 
 /* ---- the tracker ----------------------------------------------------------------------------- */

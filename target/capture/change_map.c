@@ -66,10 +66,16 @@ void change_map_free(struct change_map *m)
 
 void change_map_mark(struct change_map *m, uint64_t off, uint64_t len)
 {
+	const uint64_t block = off >> CHANGE_BLOCK_SHIFT;
+
 	if (!len || off >= m->size)
 		return;
-	bitmap_set(m->words, off >> CHANGE_BLOCK_SHIFT,
-		   blocks_of(len < m->size - off ? off + len : m->size));
+	/* Small writes, for which the cost of tracking counts, need no loop. */
+	if (len <= CHANGE_BLOCK - off % CHANGE_BLOCK)
+		bitmap_set_word(&m->words[block / BITMAP_WORD_BITS],
+				UINT64_C(1) << block % BITMAP_WORD_BITS);
+	else
+		bitmap_set(m->words, block, blocks_of(len < m->size - off ? off + len : m->size));
 }
 
 void change_map_merge(struct change_map *into, const struct change_map *from)
