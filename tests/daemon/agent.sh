@@ -63,6 +63,7 @@ for value in false False OFF no N 0; do
 done
 echo '<nvpair value="false" id="x" name="stonith-enabled"/>' > "$D/cib.xml"
 ok "nor with the value before the name" server start 6 "fencing is off"
+set_up server stop 0	# in case one of these has started it
 cat > "$D/cib.xml" <<-END
 	<nvpair id="x" name="stonith-enabled" value="true"/>
 	<nvpair id="y" name="have-watchdog" value="false"/>
