@@ -12,7 +12,7 @@
 . "$HF_DIR/lib-pair.sh"
 hf_begin drbd
 pair_begin
-events=${HF_EVENTS:-switch active_lost failback standby_lost link_split stale_standby all_split both_lost}
+events=${HF_EVENTS:-upgrade switch active_lost failback standby_lost link_split stale_standby all_split both_lost last_resort}
 share=$HF_RUN/share
 data_mib=191 # the disks have one more, for DRBD's metadata
 key=1        # of the reservation
@@ -47,8 +47,15 @@ servers_back() {
 	local node
 	for node; do
 		replica_boot "$node"
-		guest "$node" "$(guide two-servers drbd | sed '/^END$/q')"
+		guest "$node" "$(resource_file)"
 	done
+	servers_join "$@"
+}
+
+resource_file() { guide two-servers drbd | sed '/^END$/q'; }
+
+servers_join() {
+	local node
 	cluster_install "$@"
 	for node; do
 		logged "$node" "Result of start operation for drbd on $node: ok"
@@ -94,6 +101,10 @@ writer_check() {
 	said=$(guest_wait c)
 	[[ $said =~ pause\ ([0-9]+) ]]
 	[ $# = 0 ] || timed "$1, longest pause" "${BASH_REMATCH[1]}" "$2"
+	data_check
+}
+
+data_check() {
 	guest c "/hf/stamp-dev check /dev/csv1 /tmp/ledger
 		sg_persist --in --read-reservation /dev/csv1 | grep -x ' *Key=0x$key'"
 }
@@ -119,6 +130,30 @@ switch_over() {
 
 address_stops() { grep -cF "Result of stop operation for address on $on: ok" "$share/$on/pacemaker.log" || :; }
 address_stopped() { [ "$(address_stops)" -gt "$1" ]; }
+
+# One upgrade follows the other while Pacemaker runs three monitor operations, each of which ends by writing the agent's list of devices.
+# The daemon gets priority, because a pause of 2 s in a guest with one busy processor would let the host's ping time out.
+event_upgrade() {
+	local stops before said
+	stops=$(address_stops)
+	before=$(reconnects)
+	writer_start
+	said=$(guest_says "$on" "renice -n -5 -p \$(pidof holdfastd)
+		for monitor in 1 2 3; do
+			touch /tmp/before
+			until [ /run/resource-agents/holdfast-target.devices -nt /tmp/before ]; do
+				$(guide two-servers upgrade)
+			done
+		done")
+	writer_check upgrade 100
+	expect "failed monitor operations" "$(grep -cE 'Unexpected result .* of target' "$share"/[ab]/pacemaker.log | cut -d: -f2 | xargs)" "0 0"
+	expect "stops of the address" "$(address_stops)" "$stops"
+	expect "reconnects" "$(reconnects)" "$before"
+	expect "sessions" "$(grep ^sessions <<<"$said" | sort -u)" "sessions: 1 handed over, 0 logged out"
+	say "$(grep -c ^upgraded <<<"$said") upgrades, $(grep ^upgraded <<<"$said" | sort -u | wc -l) processes"
+}
+
+reconnects() { grep -c "after recovery" "$share/c/iscsid.log" || :; }
 
 event_switch() { switch_over "planned switch"; }
 
@@ -203,6 +238,30 @@ event_both_lost() {
 	rm "$share/kept-cib.xml"
 	writer_check
 	if [ -e "$share/a/primary" ]; then primary_is a; else primary_is b; fi
+}
+
+# The server with the only current data never returns, and the other one knows that its copy is old, as after `pcs node standby`.
+# The host then finds the data and the reservation from before the link was cut.
+event_last_resort() {
+	writer_start
+	writer_check
+	guest c 'cp /tmp/ledger /tmp/old-ledger'
+	path_cut "$off" 2
+	diverge
+	guest "$off" 'drbdadm outdate holdfast'
+	guest_kill "$on"
+	path_mend "$off" 2
+	powered test -e "$share/fenced.$on"
+	guest "$off" "$(guide two-servers last-resort)"
+	key=$((key - 1))
+	guest c 'mv /tmp/old-ledger /tmp/ledger'
+	data_check
+	primary_is "$off"
+	on_server "$on" 'fails unconstrained'
+	replica_boot "$off"
+	guest "$off" "$(resource_file)
+		$(guide two-servers discard)"
+	servers_join "$off"
 }
 
 # ---- the servers
