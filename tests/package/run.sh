@@ -135,6 +135,14 @@ inside() {
 	is "an upgrade of a stopped service" apt install --reinstall "$(deb holdfast $version+2)"
 	is "does not start it" did ""
 	is "and says so" said "the service does not run"
+	in_root systemctl start holdfast
+	mv "$root/pid" "$root/pid.hidden"	# as if Pacemaker had started it
+	is "an upgrade beside a daemon that systemd does not know" apt install --reinstall "$(deb holdfast $version+2)"
+	is "says how to change over" said "systemd has not started it. To change over: holdfast upgrade"
+	mv "$root/pid.hidden" "$root/pid"
+	is "and leaves it alone" fails runs_installed
+	in_root systemctl stop holdfast
+	is "until it is stopped" did "start stop"
 	install -D /dev/null "$own"
 	is "an upgrade beside a copy in /usr/local" apt install --reinstall "$(deb holdfast $version+2)"
 	is "warns of it" said "/usr/local has another copy"
