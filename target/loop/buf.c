@@ -187,22 +187,9 @@ void buf_budget(uint64_t bytes)
 	share = bytes / 4 / (reactor_count() ? reactor_count() : 1);
 }
 
-enum { DIRECT_AT_ONCE, DIRECT_POSTPONED, DIRECT_WANTED };
-static atomic_int direct;
-
 void buf_prepare_direct(void)
 {
-	int was = DIRECT_POSTPONED;
-
-	atomic_compare_exchange_strong(&direct, &was, DIRECT_WANTED);
-	if (was == DIRECT_AT_ONCE)
-		huge_buf_prepare(budget / 16);
-}
-
-void buf_postpone_direct(bool on)
-{
-	if (atomic_exchange(&direct, on ? DIRECT_POSTPONED : DIRECT_AT_ONCE) == DIRECT_WANTED)
-		buf_prepare_direct();
+	huge_buf_prepare(budget / 16);
 }
 
 uint64_t buf_left(void)

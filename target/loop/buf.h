@@ -41,11 +41,6 @@ struct buf *buf_aside(uint32_t n);
  * sixteenth of the budget. May block, so not on a reactor.
  */
 void buf_prepare_direct(void);
-/*
- * While on, buf_prepare_direct() returns at once; the call that turns it off does that work. The
- * kernel needs 10 to 100 ms for it, which hosts should not wait for. Not on a reactor.
- */
-void buf_postpone_direct(bool on);
 void buf_put(struct buf *b);	 /* on the reactor that got it; NULL is allowed */
 void buf_budget(uint64_t bytes); /* at the start, and for each reload */
 uint64_t buf_share(void); /* any thread: bytes that one nexus may hold, a quarter of the budget */

@@ -2,7 +2,6 @@
 #include "target/loop/huge_buf.h"
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/mman.h>
 
@@ -19,7 +18,10 @@ static uint8_t *_Atomic region;
 static size_t part_bytes; /* set before `region` */
 static _Atomic size_t taken[PARTS];
 
-void huge_buf_prepare(uint64_t bytes)
+static atomic_bool postponed;
+static _Atomic uint64_t wanted; /* bytes, from the last call of huge_buf_prepare() */
+
+static void region_create(uint64_t bytes)
 {
 	static atomic_flag called = ATOMIC_FLAG_INIT;
 	const size_t part = min_u64(bytes, HUGE_BUF_REGION_MAX) / PARTS / HUGE_PAGE * HUGE_PAGE;
@@ -39,6 +41,20 @@ void huge_buf_prepare(uint64_t bytes)
 		((volatile uint8_t *)base)[at] = 0;
 	part_bytes = part;
 	atomic_store(&region, base);
+}
+
+void huge_buf_prepare(uint64_t bytes)
+{
+	wanted = bytes; /* before the test, so that one of two racing calls sees the other */
+	if (!postponed)
+		region_create(bytes);
+}
+
+void huge_buf_postpone(bool on)
+{
+	postponed = on;
+	if (!on)
+		region_create(wanted);
 }
 
 uint8_t *huge_buf_take(uint32_t size)

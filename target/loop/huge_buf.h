@@ -9,6 +9,7 @@
 #ifndef TARGET_LOOP_HUGE_BUF_H
 #define TARGET_LOOP_HUGE_BUF_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 enum {
@@ -23,6 +24,11 @@ enum {
  * compact memory for huge pages, and wait for a disk in doing so.
  */
 void huge_buf_prepare(uint64_t bytes);
+/*
+ * While on, huge_buf_prepare() returns at once; the call that turns it off does that work. The
+ * kernel needs 10 to 100 ms for it, which hosts should not wait for. Not on a reactor.
+ */
+void huge_buf_postpone(bool on);
 /*
  * Returns `size` bytes (a power of two), aligned to at least 4 KiB. NULL if there is no region, it
  * has no part for this size, or that part is used up. Any thread; never blocks.

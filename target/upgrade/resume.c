@@ -11,8 +11,8 @@
 #include "target/live/apply.h"
 #include "target/live/renew.h"
 #include "target/log/log.h"
-#include "target/loop/buf.h"
 #include "target/loop/driver.h"
+#include "target/loop/huge_buf.h"
 #include "target/loop/inherit.h"
 #include "target/manage/handover.h"
 #include "target/manage/openers.h"
@@ -61,7 +61,7 @@ struct config *resume_config(const char *file, unsigned how)
 
 void resume_state(void)
 {
-	buf_postpone_direct(true);
+	huge_buf_postpone(true);
 	lus_restore(inherit_record());
 	counters_restore(inherit_record());
 	known_nexus_restore(inherit_record());
@@ -172,7 +172,7 @@ void resume_end(void)
 		/* Sessions may have gained LUNs, whose disks are known when they are open. */
 		openers_wait(NEW_LUNS_MS);
 		renew_record_luns();
-		buf_postpone_direct(false);
+		huge_buf_postpone(false);
 	}
 	if (record_next(inherit_record(), "upgrade", &e))
 		answer = err ? report_exec_error(err) : report_success(&e);

@@ -35,7 +35,7 @@ server() { server_says "$1" >/dev/null; }
 unit() { server_says "systemctl show holdfast -p $1" | sort | cut -d= -f2 | xargs; }
 process() { guest_says a 'cat /proc/$(pgrep -x holdfastd)/status' | sed -En 's/^(Uid|CapEff|NoNewPrivs|Seccomp):\s0*(\w+).*/\2/p' | xargs; }
 socket() { guest_says a 'ss -Htlne sport = :3260' | sed -n 's/.* ino:\([0-9]*\).*/\1/p'; }
-session() { guest_says a 'holdfast --json session list' | jq -ce '.sessions[] | [.isid, .tsih, .peer]'; }
+session() { guest_says a 'holdfast --json session list' | jq_value -c '.sessions[] | [.isid, .tsih, .peer]'; }
 
 # under_load COMMANDS: runs them on the server while the host writes. Sets $report to the writer's report.
 under_load() {

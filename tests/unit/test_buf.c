@@ -73,13 +73,13 @@ static void test_postponed(void)
 		size_t early;
 
 		buf_budget(BUDGET);
-		buf_postpone_direct(true);
-		buf_postpone_direct(false); /* nobody has asked */
-		buf_postpone_direct(true);
+		huge_buf_postpone(true);
+		huge_buf_postpone(false); /* nobody has asked */
+		huge_buf_postpone(true);
 		buf_prepare_direct();
 		buf_prepare_direct();
 		early = advised;
-		buf_postpone_direct(false);
+		huge_buf_postpone(false);
 		_exit(early ? 1 : (int)(advised / MIB));
 	}
 	CU_ASSERT_EQUAL(waitpid(pid, &status, 0), pid);
