@@ -5,6 +5,7 @@
 # lost, and there are never two primaries. After each event both disks become equal again.
 #
 #	HF_EVENTS="switch ..."	only these of the functions event_*, in this order
+#	HF_OUTAGE=620		seconds for which the fence device is silent; 620 also outlasts the default limit of drbdadm
 # The variables in single quotes are those of the guests.
 # shellcheck disable=SC2016
 . "$(dirname "$0")/lib.sh"
@@ -12,7 +13,7 @@
 . "$HF_DIR/lib-pair.sh"
 hf_begin drbd
 pair_begin
-events=${HF_EVENTS:-upgrade switch active_lost failback standby_lost link_split stale_standby all_split both_lost last_resort}
+events=${HF_EVENTS:-upgrade switch active_lost failback standby_lost fencing_fails link_split stale_standby all_split both_lost last_resort}
 share=$HF_RUN/share
 data_mib=191 # the disks have one more, for DRBD's metadata
 key=1        # of the reservation
@@ -52,7 +53,7 @@ servers_back() {
 	servers_join "$@"
 }
 
-resource_file() { guide two-servers drbd | sed '/^END$/q'; }
+resource_file() { guide two-servers drbd | sed '/^modprobe/,$d'; }
 
 servers_join() {
 	local node
@@ -176,6 +177,28 @@ event_standby_lost() {
 	diverge
 	servers_back "$off"
 }
+
+# The active server cannot tell a dead standby from one that will fence it and take over. So no write may end before the administrator
+# confirms that the standby is off, not even after the 90 s for which DRBD's handler waits by default.
+event_fencing_fails() {
+	local outage=${HF_OUTAGE:-105} ended confirm
+	guest c "echo $((outage + HF_GUARD)) >/sys/dev/block/\$(stat -L -c %Hr:%Lr /dev/csv1)/device/timeout"
+	writer_start
+	guest_kill "$off"
+	hf_wait test -e "$share/fence.$off" || fail "$on did not try to fence $off"
+	ended=$(writes_ended)
+	sleep "$outage"
+	expect "writes that have ended" "$(writes_ended)" "$ended"
+	confirm=$(guide two-servers confirm)
+	guest "$on" "${confirm/--confirm b/--confirm $off}"
+	guest c 'writes_wait /dev/csv1 20
+		echo 30 >/sys/dev/block/$(stat -L -c %Hr:%Lr /dev/csv1)/device/timeout'
+	writer_check
+	diverge
+	servers_back "$off"
+}
+
+writes_ended() { guest_says c 'read -r _ _ _ _ ended _ </sys/dev/block/$(stat -L -c %Hr:%Lr /dev/csv1)/stat; echo $ended'; }
 
 # Both servers stay in the cluster, and the active one goes on alone.
 link_cut() {
