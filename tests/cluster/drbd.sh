@@ -179,9 +179,10 @@ event_standby_lost() {
 }
 
 # The active server cannot tell a dead standby from one that will fence it and take over. So no write may end before the administrator
-# confirms that the standby is off, not even after the 90 s for which DRBD's handler waits by default.
+# confirms that the standby is off, not even after the 90 s for which DRBD's handler waits by default. The service keeps running.
 event_fencing_fails() {
-	local outage=${HF_OUTAGE:-105} ended confirm
+	local outage=${HF_OUTAGE:-105} ended confirm stops
+	stops=$(address_stops)
 	guest c "echo $((outage + HF_GUARD)) >/sys/dev/block/\$(stat -L -c %Hr:%Lr /dev/csv1)/device/timeout"
 	writer_start
 	guest_kill "$off"
@@ -195,6 +196,7 @@ event_fencing_fails() {
 		echo 30 >/sys/dev/block/$(stat -L -c %Hr:%Lr /dev/csv1)/device/timeout'
 	writer_check
 	diverge
+	expect "stops of the address" "$(address_stops)" "$stops"
 	servers_back "$off"
 }
 

@@ -120,6 +120,14 @@ is_hung() { hf --json status && json '.luns.hung == 1'; }
 set_up soon is_hung
 OCF_RESKEY_hung_after=3600 ok "the monitor waits for hung_after" server monitor 0
 OCF_RESKEY_hung_after=1 ok "and then fails" server monitor 1 "cannot use any of its 1 disks"
+# monitor_beside STATE STATUS: the monitor's result if /proc/drbd shows a device in this state.
+monitor_beside() {
+	echo " 0: $1" > "$D/drbd"
+	HOLDFAST_PROC_DRBD=$D/drbd OCF_RESKEY_hung_after=1 server monitor "$2"
+}
+ok "but not while DRBD waits for fencing" monitor_beside 'cs:WFConnection ro:Primary/Unknown ds:UpToDate/DUnknown C s---d-' 0
+ok "only until DRBD resumes I/O" monitor_beside 'cs:WFConnection ro:Primary/Unknown ds:UpToDate/Outdated C r----s' 1
+ok "and not if its peer could take over" monitor_beside 'cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate C s-----' 1
 set_up upgrade
 ok "an upgrade now leads to a new process" test "$daemon" != "$old"
 is_served() { hf --json status && json '.luns.ready == 1'; }
