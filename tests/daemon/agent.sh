@@ -26,10 +26,10 @@ ln -s "$(realpath "$B/holdfastd")" "$D/holdfast" "$D/bin/"
 printf '#!/bin/sh\nexec cat >%s\n' "$D/log" | install /dev/stdin "$D/bin/logger"
 cat > "$D/bin/ocf-shellfuncs" <<-END
 	__OCF_ACTION=\$1 HA_RSCTMP=$D/agent OCF_RESOURCE_INSTANCE=test
-	OCF_SUCCESS=0 OCF_ERR_GENERIC=1 OCF_ERR_CONFIGURED=6 OCF_NOT_RUNNING=7
+	OCF_SUCCESS=0 OCF_ERR_GENERIC=1 OCF_ERR_INSTALLED=5 OCF_ERR_CONFIGURED=6 OCF_NOT_RUNNING=7
 	ocf_exit_reason() { echo "\$*" >&2; }
 	ocf_log() { :; }
-	have_binary() { :; }
+	have_binary() { [ "\$1" != "\${missing:-}" ]; }
 END
 cat > "$D/m/a.yaml" <<-END
 	state_dir: $D/m/state
@@ -55,6 +55,12 @@ server() {
 	[ $rc = "$2" ] && { [ $# = 2 ] || says "$2" "$3"; }
 }
 start_time() { cut -d ' ' -f 22 "/proc/$1/stat"; }
+
+# ---- parameters and programs
+OCF_RESKEY_hung_after=60s ok "hung_after takes no unit" server validate-all 6 "hung_after is '60s'"
+for program in holdfastd holdfast; do
+	missing=$program ok "$program is needed" server validate-all 5 "$program is not installed"
+done
 
 # ---- without fencing, in each spelling that Pacemaker takes
 for value in false False OFF no N 0; do
@@ -128,6 +134,7 @@ monitor_beside() {
 ok "but not while DRBD waits for fencing" monitor_beside 'cs:WFConnection ro:Primary/Unknown ds:UpToDate/DUnknown C s---d-' 0
 ok "only until DRBD resumes I/O" monitor_beside 'cs:WFConnection ro:Primary/Unknown ds:UpToDate/Outdated C r----s' 1
 ok "and not if its peer could take over" monitor_beside 'cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate C s-----' 1
+ok "nor for a secondary" monitor_beside 'cs:WFConnection ro:Secondary/Unknown ds:UpToDate/DUnknown C s-----' 1
 set_up upgrade
 ok "an upgrade now leads to a new process" test "$daemon" != "$old"
 is_served() { hf --json status && json '.luns.ready == 1'; }
@@ -137,5 +144,38 @@ hosts_stop
 ok "and the stop ends" server stop 0
 ok "cleanly" logs "event=stopped .*failed_flushes=0"
 ok "nothing runs then" server monitor 7
+daemon=''
+
+# ---- a daemon that the agent has not started
+rm "$D/hang"
+set_up start "$D/m/a.yaml" --failover
+ok "another daemon on the socket fails the start" server start 1
+ok "and the stop succeeds" server stop 0
+hf --json status
+ok "without ending that daemon" json ".pid == $daemon"
+finish TERM
+
+# ---- offline LUNs
+set_up server start 0
+read -r daemon _ < "$pid_file"
+hf lun offline csv
+set_up test "$rc" = 0
+ok "the monitor passes if all LUNs are offline" server monitor 0
+set_up server stop 0
+echo "      - {lun: 1, name: locked, path: $D/m/locked.img}" >> "$D/m/a.yaml"
+truncate -s 1M "$D/m/locked.img"
+exec 8< "$D/m/locked.img"
+set_up flock 8
+timeout_ms=3000 server start 1 8<&-	# does not wait for the lock, and leaves the daemon running
+read -r daemon _ < "$pid_file"
+is_locked() { hf --json status && json '.luns.waiting_for_lock == 1 and .luns.offline == 1'; }
+set_up soon is_locked
+ok "but they do not count as usable" server monitor 1 "cannot use any of its 1 disks"
+exec 8<&-
+
+# ---- a device that cannot be flushed
+ln -s /bin/false "$D/bin/blockdev"
+findmnt -no SOURCE "$D/m" > "$D/agent/holdfast-test.devices"
+ok "a failed flush fails the stop" server stop 1 "cannot be flushed"
 daemon=''
 result
