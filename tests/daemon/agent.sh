@@ -132,7 +132,9 @@ monitor_beside() {
 	HOLDFAST_PROC_DRBD=$D/drbd OCF_RESKEY_hung_after=1 server monitor "$2"
 }
 ok "but not while DRBD waits for fencing" monitor_beside 'cs:WFConnection ro:Primary/Unknown ds:UpToDate/DUnknown C s---d-' 0
-ok "only until DRBD resumes I/O" monitor_beside 'cs:WFConnection ro:Primary/Unknown ds:UpToDate/Outdated C r----s' 1
+resumed='cs:WFConnection ro:Primary/Unknown ds:UpToDate/Outdated C r----s'
+ok "nor right after DRBD has resumed I/O" monitor_beside "$resumed" 0
+ok "but only once" monitor_beside "$resumed" 1
 ok "and not if its peer could take over" monitor_beside 'cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate C s-----' 1
 ok "nor for a secondary" monitor_beside 'cs:WFConnection ro:Secondary/Unknown ds:UpToDate/DUnknown C s-----' 1
 set_up upgrade
