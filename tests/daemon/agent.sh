@@ -48,7 +48,7 @@ END
 # server ACTION STATUS [REASON]: checks the exit status, and the text that Pacemaker would show.
 server() {
 	PATH=$D/bin:$PATH OCF_FUNCTIONS_DIR=$D/bin CIB_file=$D/cib.xml \
-		OCF_RESKEY_config=$D/m/a.yaml OCF_RESKEY_control=$S \
+		OCF_RESKEY_config=$D/m/a.yaml OCF_RESKEY_control=${control:-$S} \
 		OCF_RESKEY_CRM_meta_timeout=${timeout_ms:-120000} \
 		ASAN_OPTIONS=$ASAN_OPTIONS:detect_leaks=0 conf/ocf/server "$1" > "$out" 2> "$err"
 	rc=$?
@@ -156,6 +156,10 @@ ok "and the stop succeeds" server stop 0
 hf --json status
 ok "without ending that daemon" json ".pid == $daemon"
 finish TERM
+
+# ---- a wrong control socket
+control=$D/wrong timeout_ms=3000 ok "the start names it" server start 1 "in time on $D/wrong"
+control=$D/wrong ok "the stop does not need it" server stop 0
 
 # ---- offline LUNs
 set_up server start 0
