@@ -1258,7 +1258,8 @@ change was applied but has not taken full effect, *error* is a member of its res
   *state* ("ready" or "stopping"), *driver*
   ("io_uring" or "epoll"), *targets* (their number), *log_dropped* (lost log lines).
 - *sessions*, *sessions_max*, *connections*, *half_open* (incomplete logins), *half_open_max*.
-- *tasks*: commands in flight. *oldest_us*: the age of the oldest, or 0.
+- *tasks*: commands in flight. *oldest_us*: the age of the oldest, or 0. That includes a command
+  whose session has ended while its I/O is still in the backend.
 - *logins*: counts since the daemon started. It has *admitted*, and *refused* with a count for each
   reason: *authentication*, *forbidden*, *not_found*, *limit*, *other*.
 - *buffers*: *used* and *budget*.

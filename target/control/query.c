@@ -291,6 +291,7 @@ static void judge(struct query_lu *q)
 	memcpy(q->recent, q->totals.latency, sizeof(q->recent));
 	if (recent_take(q->lu->recent, q->lu->id.name, reactor_now_ms(), q->recent))
 		q->state = lun_state_worse(q->lu, q->state, TROUBLE_SLOW);
+	most(&q->oldest_us, q->stuck_us); /* I/O in the backend outlives its session */
 	if (q->stuck_us > HUNG_US)
 		q->state = lun_state_worse(q->lu, q->state, TROUBLE_HUNG);
 }

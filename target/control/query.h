@@ -78,7 +78,7 @@ struct query_lu {
 	unsigned sessions;		/* sessions that have used it since their login */
 	unsigned busy;			/* commands with I/O in the backend */
 	uint64_t stuck_us;		/* age of the oldest of them */
-	uint64_t oldest_us;		/* age of the oldest command in flight of any session */
+	uint64_t oldest_us;		/* age of the oldest command, also of ended sessions */
 };
 
 /*

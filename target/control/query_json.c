@@ -317,6 +317,9 @@ json_t *query_status_with(uint64_t uptime_ms, json_t *witness)
 			oldest = q.reactors[i].oldest_us;
 		json_array_append_new(reactors, reactor_json(i, &q.reactors[i]));
 	}
+	for (unsigned i = 0; i < nlus; i++)
+		if (lus[i].oldest_us > oldest)
+			oldest = lus[i].oldest_us;
 	json_put_int(o, "connections", conns);
 	json_put_int(o, "tasks", tasks);
 	json_put_int(o, "oldest_us", oldest);

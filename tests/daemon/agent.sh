@@ -148,8 +148,25 @@ ok "cleanly" logs "event=stopped .*failed_flushes=0"
 ok "nothing runs then" server monitor 7
 daemon=''
 
-# ---- a daemon that the agent has not started
+# ---- the disk still hangs after the host has given up its session
+set_up server start 0
+read -r daemon _ < "$pid_file"
+hosts_start
+tell open "$IQN:t" "$IQN:impatient" 1 && tell ready 0 0
+tell fill 0 0 0 512 9 '&'
+set_up soon is_hung
+hosts_stop
+is_disconnected() { hf --json status && json '.connections == 0'; }
+set_up soon is_disconnected
+OCF_RESKEY_hung_after=1 ok "the monitor still fails" server monitor 1 "cannot use any of its 1 disks"
+hf --json lun list csv
+ok "and the LUN shows the age of the write" json '.luns[0].oldest_us > 5000000'
 rm "$D/hang"
+set_up soon is_served
+ok "which counts only until it ends" json '.oldest_us == 0'
+set_up server stop 0
+
+# ---- a daemon that the agent has not started
 set_up start "$D/m/a.yaml" --failover
 ok "another daemon on the socket fails the start" server start 1
 ok "and the stop succeeds" server stop 0
