@@ -55,6 +55,7 @@ enum {
 
 #define OLD_SERVES "the old program still serves"
 #define RESTART	   OLD_SERVES "; use 'systemctl restart holdfast', after which hosts reconnect"
+#define MOVE	   OLD_SERVES "; move the service to the other server, after which hosts reconnect"
 
 /* Who owns `upgrade`: nobody, the check's thread, or the main thread. */
 static _Atomic enum { IDLE, CHECKING, CHECKED } phase;
@@ -69,6 +70,7 @@ static struct upgrade {
 	int program; /* the one that was checked is executed, whatever is installed by then */
 	struct config_text text;
 	uint64_t served_stamp; /* of the configuration that was in force before `text` was read */
+	bool failover;	       /* Pacemaker runs the daemon, not systemd */
 } upgrade;
 
 /* Takes over the answer. fd -1: the client has had one. */
@@ -130,6 +132,11 @@ static json_t *failure_stopping(void)
 	return failure("failed", NULL, "the daemon is stopping");
 }
 
+static json_t *failure_needs_restart(const char *why)
+{
+	return failure("needs_restart", upgrade.failover ? MOVE : RESTART, why);
+}
+
 static json_t *failure_busy(void)
 {
 	return failure("refused", OLD_SERVES "; try again",
@@ -181,7 +188,7 @@ static json_t *try_program(struct check_run *c)
 	case CHECK_FAILED:
 		return failure("failed", OLD_SERVES, c->why);
 	default:
-		return failure("needs_restart", RESTART, c->why);
+		return failure_needs_restart(c->why);
 	}
 }
 
@@ -219,7 +226,7 @@ static json_t *check_lus(void)
 {
 	char why[256];
 
-	return lus_check(why, sizeof(why)) ? NULL : failure("needs_restart", RESTART, why);
+	return lus_check(why, sizeof(why)) ? NULL : failure_needs_restart(why);
 }
 
 static json_t *check_jobs(void)
@@ -241,6 +248,7 @@ static void *check_main(void *arg)
 	a = lock_config(running->file);
 	visit_begin(&visit);
 	upgrade.served_stamp = daemon_cfg()->stamp;
+	upgrade.failover = daemon_cfg()->failover;
 	visit_end(&visit);
 	a = a ?: read_config(running->file);
 	a = a ?: try_program(&c);

@@ -116,6 +116,10 @@ for _ in {1..30}; do set_up upgrade; done
 touch "$D/enough"
 ok "no monitor fails during upgrades" wait $monitors
 ok "in which no host waits for a write to the volume" grep -qx unchanged "$D/m/state/server"
+sed -i 's/^control: .*/&.new/' "$D/m/a.yaml"
+upgrade
+ok "one that needs a restart does not refer to systemd" says 5 "move the service to the other server"
+sed -i '/^control: /s/\.new$//' "$D/m/a.yaml"
 
 # ---- the only disk hangs
 hosts_start
