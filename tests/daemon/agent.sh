@@ -117,7 +117,7 @@ touch "$D/enough"
 ok "no monitor fails during upgrades" wait $monitors
 ok "in which no host waits for a write to the volume" grep -qx unchanged "$D/m/state/server"
 sed -i 's/^control: .*/&.new/' "$D/m/a.yaml"
-upgrade
+hf upgrade
 ok "one that needs a restart does not refer to systemd" says 5 "move the service to the other server"
 sed -i '/^control: /s/\.new$//' "$D/m/a.yaml"
 
