@@ -39,7 +39,8 @@ both_use() {
 say "the three commands"
 commands=$(awk '/^    holdfast init/ { on = 1 } on && !/^    / { exit } on' "$HF_TOP/README.md")
 expect "commands in README.md" "$(grep -vc '\\$' <<<"$commands")" 3
-server "systemd-sysusers '$HF_TOP/conf/holdfast.sysusers'; rm -rf /etc/holdfast/*; $commands"
+server "systemd-sysusers -" <"$HF_TOP/conf/holdfast.sysusers"
+server "rm -rf /etc/holdfast/*; $commands"
 expect "the daemon's user" "$(server_says 'stat -c %U /proc/$(cat /run/holdfastd.pid)')" holdfast
 deliver a
 deliver b

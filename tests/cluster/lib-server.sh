@@ -2,14 +2,18 @@
 # shellcheck shell=bash
 # Sourced by scenarios that run an administrator's commands on a storage server. The server is a set of namespaces with the
 # target's addresses and its own /etc, /run, /var/lib and /srv (the scenario's disks). Its systemctl is a script that does the
-# same as Debian's unit of tgt and our own. All its processes end with it.
+# same as Debian's unit of tgt and our own. All its processes end with it. Its commands must not name files of the source tree,
+# which may be under one of those directories.
 #
 #	server_boot		starts the server
 #	server COMMANDS		runs them there in bash; an error ends the scenario
 #	server_says COMMANDS	the same, but prints their output
 
 server_boot() {
-	mkdir -p "$HF_RUN/bin" "$HF_RUN/run"
+	case $(realpath "$HF_RUN") in
+	/srv/* | /run/*) fail "the storage server cannot see $HF_RUN (expected a TMPDIR outside /srv and /run)" ;;
+	esac
+	mkdir -p "$HF_RUN"/{bin,overlay,run/build}
 	cat >"$HF_RUN/bin/systemctl" <<-'EOF'
 		#!/bin/bash
 		ready() { for _ in $(seq 4800); do "$@" 2>/dev/null >&2 && return; sleep 0.05; done; return 1; }
@@ -39,12 +43,15 @@ server_boot() {
 	chmod +x "$HF_RUN/bin/systemctl"
 	# The loop in the last line is process 1 of the server's pid namespace. When it ends, all others end.
 	in_net_start server unshare --mount --pid --fork --kill-child --mount-proc bash -c "
-		mount -t tmpfs tmpfs /mnt
+		set -e
+		mount --bind '$HF_BUILD' '$HF_RUN/run/build'
+		o='$HF_RUN/overlay'
+		mount -t tmpfs tmpfs \$o
 		for d in etc var/lib; do
-			mkdir -p /mnt/up/\$d /mnt/work/\$d
-			mount -t overlay -o lowerdir=/\$d,upperdir=/mnt/up/\$d,workdir=/mnt/work/\$d overlay /\$d
+			mkdir -p \$o/up/\$d \$o/work/\$d
+			mount -t overlay -o lowerdir=/\$d,upperdir=\$o/up/\$d,workdir=\$o/work/\$d overlay /\$d
 		done
-		mount --bind '$HF_RUN/run' /run
+		mount --rbind '$HF_RUN/run' /run
 		mount --bind '$HF_RUN/disks' /srv
 		mkdir -p /etc/holdfast
 		touch '$HF_RUN/server.up'
@@ -61,6 +68,6 @@ server() {
 }
 
 server_says() {
-	nsenter -t "${HF_SERVER_PID% }" -m -n -p env PATH="$HF_RUN/bin:$HF_BUILD:/usr/sbin:/usr/bin:/sbin:/bin" \
+	nsenter -t "${HF_SERVER_PID% }" -m -n -p env PATH="$HF_RUN/bin:/run/build:/usr/sbin:/usr/bin:/sbin:/bin" \
 		bash -euo pipefail -c "$1"
 }
