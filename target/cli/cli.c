@@ -82,9 +82,9 @@ static int check_options(const struct cli *cli)
 static int take_args(struct cli *cli, int argc, char **argv)
 {
 	if (argc < cli->cmd->min || argc > cli->cmd->max) {
-		cli_fail(TXN_BAD_ARGUMENT, "'%s' %s (expected: holdfast %s %s)", cli->cmd->name,
+		cli_fail(TXN_BAD_ARGUMENT, "'%s' %s (expected: holdfast %s%s%s)", cli->cmd->name,
 			 argc < cli->cmd->min ? "needs more arguments" : "takes fewer arguments",
-			 cli->cmd->name, cli->cmd->args);
+			 cli->cmd->name, *cli->cmd->args ? " " : "", cli->cmd->args);
 		return EXIT_USAGE;
 	}
 	cli->args = argv;

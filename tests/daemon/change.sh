@@ -151,6 +151,8 @@ hf lun remove csv
 ok "removing asks for --force" says 2 "--force"
 hf lun add "$A"
 ok "an argument missing" says 2 "expected: holdfast lun add TARGET NAME KEY=VALUE..."
+hf upgrade now
+ok "an argument too many" says 2 "(expected: holdfast upgrade)"
 hf lun add "$A" csv2 pth=x
 ok "a key misspelt" says 2 "expected perhaps path"
 hf lun add "$A" csv2 direct=perhaps
