@@ -182,8 +182,12 @@ finish TERM
 control=$D/wrong timeout_ms=3000 ok "the start names it" server start 1 "in time on $D/wrong"
 control=$D/wrong ok "the stop does not need it" server stop 0
 
-# ---- offline LUNs
+# ---- a monitor that gets no answer
 set_up server start 0
+control=$D/wrong ok "it names the socket" server monitor 1 "does not answer on $D/wrong"
+control=$D/wrong missing=holdfast ok "or the program" server monitor 1 "holdfast is not installed"
+
+# ---- offline LUNs
 read -r daemon _ < "$pid_file"
 hf lun offline csv
 set_up test "$rc" = 0
