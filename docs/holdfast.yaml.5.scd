@@ -605,9 +605,9 @@ also have mode 0640 and that user's primary group.
 	memory and null. Default: the size of the backing store.
 
 	If an existing file, device or image has a different size at startup, the daemon leaves
-	it unchanged and does not serve the LUN. However, a gateway does serve an RBD image that
-	another gateway has enlarged. To enlarge a LUN, use *holdfast lun resize*. If *size* is
-	not set, an RBD LUN grows automatically when its image is enlarged in Ceph.
+	it unchanged and does not serve the LUN. However, a disk that the LUN has served before
+	and that has grown since is served whole. To enlarge a LUN, use *holdfast lun resize*. If
+	*size* is not set, an RBD LUN grows automatically when its image is enlarged in Ceph.
 
 *format:* _WORD_
 	Set this to raw to confirm that the file is a raw disk, whatever its contents.

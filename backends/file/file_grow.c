@@ -70,7 +70,8 @@ int file_grow(struct backend *be, uint64_t size)
 
 	if (r)
 		return backend_fail(be, r, "cannot read the size of %s: %s", f->path, strerror(-r));
-	want = size ? size : has;
+	/* With an unchanged `size`, a restart would serve all of a larger store, too. */
+	want = !size || (size == f->want_size && has > size) ? has : size;
 	be->errbuf[0] = '\0';
 	r = grow_check(be, f, has, want);
 	if (!r && has < want)

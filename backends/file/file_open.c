@@ -217,7 +217,8 @@ static int size_check(struct backend *be, const struct file *f, uint64_t size)
 				    "%s has %llu bytes, fewer than its size of %llu; the daemon "
 				    "does not extend it",
 				    f->path, (ull)size, (ull)f->want_size);
-	if (f->want_size && size > f->want_size)
+	/* A disk that has grown under its LUN is served whole, which hides nothing. */
+	if (f->want_size && size > f->want_size && !f->existing)
 		return backend_fail(
 			be, -EINVAL,
 			"%s has %llu bytes, more than its size of %llu, which would hide "

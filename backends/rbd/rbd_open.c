@@ -266,7 +266,8 @@ static bool may_be_larger(const struct image *m)
 /* Compares the size with the configured one. Only image_grow() changes that of an image. */
 static int size_check(struct image *m, uint64_t size)
 {
-	if (m->want_size && size != m->want_size && !(size > m->want_size && may_be_larger(m)))
+	if (m->want_size && size != m->want_size &&
+	    !(size > m->want_size && (m->existing || may_be_larger(m))))
 		return backend_fail(m->be, -EINVAL,
 				    "the image %s has %llu bytes, not its size of %llu (expected "
 				    "that, or no size: the whole image is served)",
@@ -368,7 +369,7 @@ int image_grow(struct backend *be, uint64_t size)
 			"the image %s has %llu bytes now, and hosts were told of %llu; a "
 			"disk that is served does not get smaller",
 			m->label, (ull)want, (ull)be->caps.size);
-	if (has > want && may_be_larger(m))
+	if (has > want && (size == m->want_size || may_be_larger(m)))
 		want = has;
 	if (has > want)
 		return backend_fail(
@@ -400,6 +401,7 @@ static struct image *image_new(struct backend *be, const struct backend_options 
 		return NULL;
 	m->be = be;
 	m->want_size = o->size;
+	m->existing = o->existing;
 	m->block_size = o->block_size;
 	m->readonly = o->readonly;
 	m->to_write = o->to_write;

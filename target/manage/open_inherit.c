@@ -73,7 +73,8 @@ void opening_inherit(struct opening *o, struct lu_handover *h)
 	if (!lu_was_open(h))
 		return;
 	/* As in a reload, another size applies when the disk is served. */
-	if (has_data && o->l->size && o->l->size != h->disk.caps.size) {
+	if (has_data && o->l->size && o->l->size != h->disk.caps.size &&
+	    (o->l->size > h->disk.caps.size || o->l->handler || !(o->l->path || o->l->image))) {
 		h->size = o->l->size;
 		o->l->size = h->disk.caps.size;
 	}
