@@ -783,8 +783,7 @@ sets one says so. If it affects an initiator whose name contains "com.microsoft"
 
 *lun resize* _LUN_ [[+]_SIZE_]
 	Grows a LUN to _SIZE_, such as 2T, or by a size, such as +100G, while hosts are using it. If
-	the LUN has no *size* in the configuration and you have already enlarged the file or device,
-	you can omit _SIZE_. An offline LUN cannot grow. With several gateways, start on the gateway
+	you have already enlarged the file or device, you can omit _SIZE_. An offline LUN cannot grow. With several gateways, start on the gateway
 	that serves the LUN.
 
 	Holdfast never shrinks a backing store, because only the hosts know whether its end is in
@@ -909,7 +908,7 @@ sets one says so. If it affects an initiator whose name contains "com.microsoft"
 	Applies the configuration file after you have edited it. The command lists the changes, the
 	keys that need a restart, and the effects on hosts. If the file has an error, nothing
 	changes. If a change is refused only because it needs *--force*, *--dry-run* still lists
-	what it would do.
+	what it would do. It exits with 1 if a disk has not grown in spite of the check.
 
 	When a reload or *cluster move* closes a LUN, new reads and writes are held until the running
 	ones have ended, for at most 3 s. Then they get BUSY, and hosts retry them.
@@ -922,7 +921,7 @@ sets one says so. If it affects an initiator whose name contains "com.microsoft"
 	fails, the old one goes on. The command prints both versions, the number of sessions that
 	were handed over and logged out, and the pause.
 
-	*--dry-run* only runs the check. Edits of the file that *reload* would refuse need *--force*.
+	*--dry-run* only runs the check. Edits of the file get the verdict and the report of *reload*.
 	See *EXIT STATUS* and _/usr/share/doc/holdfast/docs/upgrade.md_.
 
 # WHAT A CHANGE DOES TO HOSTS
@@ -964,12 +963,15 @@ daemon does not have its backing store open, for example while the LUN is offlin
 :  *--force*
 |  Closing a LUN would lose its data, which is in memory or in a deleted or replaced file
 :  *--force*
-|  A LUN would shrink, or would grow while offline
+|  A LUN that is being served could not be opened with its new keys
+:  *--force*
+|  A LUN would shrink, would grow while offline, or its backing store cannot have the new size
 :  refused
 |  A LUN is added, goes offline, or becomes read-only or writable; CHAP settings change
 :  listed
 
-For the mark, see *RESERVATION STATE* in *holdfastd*(8).
+Backing stores get the checks of *holdfastd --check* before any of them is closed, so hosts notice
+nothing of a change that is refused. For the mark, see *RESERVATION STATE* in *holdfastd*(8).
 
 The rule for clones follows the key *origin*. It covers all initiators that the ACLs admit, even if
 they have never logged in, and ignores *networks* and CHAP. A target without an ACL shows its LUNs
@@ -992,7 +994,8 @@ These checks have limits:
 - If a file was replaced at the same path while its LUN was offline, the change is listed but does
   not need *--force*.
 - A different RBD image for a closed LUN counts as the same disk.
-- A restart applies the configuration without these checks. The log then warns when a host finds a
+- A restart applies the file without these checks, so *status* warns while it differs from the
+  configuration in force. For a failover see *TWO SERVERS* in *holdfastd*(8). The log then warns when a host finds a
   different disk at a LUN number (event=lun_other_disk).
 - Each gateway considers only the hosts that have logged in to it.
 
@@ -1277,6 +1280,8 @@ change was applied but has not taken full effect, *error* is a member of its res
   limit).
 - *state_dir*: null, or a problem with that directory: *path*, *state* ("hidden", "deleted" or
   "full"), *severity*, *text* and *advice*.
+- *config_file*: null, or why the next start would not serve the configuration in force: *path*,
+  *state* ("invalid", "changed", "needs_restart", "not_grown" or "not_stored"), *text* and *advice*.
 - *replicas*: with *holdfastd --failover*, the DRBD 8.4 devices for which this server is primary.
   Each has *device*, *state* ("in_sync", "disconnected", "out_of_date", "disk_failed",
   "peer_disk_failed" or "asynchronous"), DRBD's own states *connection*, *disk* and *peer_disk*,
@@ -1427,7 +1432,8 @@ The commands that edit the file also return *dry_run*, *diff* (of the file, with
 
 ## upgrade
 
-*program* (its path), *old_version*, *new_version* and *dry_run*. Unless it is a dry run, also *pid*,
+*program* (its path), *old_version*, *new_version*, *dry_run*, and *edits*: the result of *reload
+--dry-run* for the file, or null after a handover from 0.3.0. Unless it is a dry run, also *pid*,
 the numbers of sessions *handed_over* and *logged_out*, and *pause_us*: the time from the hold of the
 first session until the last one was served again.
 
@@ -1649,7 +1655,8 @@ The response is also one line. On success, *ok* is true, and *result* is the obj
 *JSON*; for *top*, it has the raw counters instead of rates. On failure, *ok* is false, *error* is a
 message, *hint* is optional advice, and *code* is "bad_request", "unknown_command", "not_found",
 "exists", "refused", "bad_document", "timeout", "failed" or "internal". *needs_force* is true if a
-refused *reload* or *pr* command would succeed with *force*.
+refused *reload* or *pr* command would succeed with *force*, and *backend* if only backing stores
+prevent a *reload*.
 
 If a change to a LUN cannot be made within 10 s because I/O on that LUN has not completed, the code
 is "timeout". The change is still made when the I/O completes.

@@ -328,7 +328,13 @@ Pacemaker and the resource agent *ocf:holdfast:server*. The option has these eff
 
 - The configuration file, *state\_dir*, backing files and secret files must be on the shared
   volume. Otherwise the daemon does not start, so it never serves from an empty mount point. LUNs
-  may also be block devices or RBD images that both servers can access.
+  may also be block devices or RBD images that both servers can access. A missing device costs
+  only its LUN.
+- A start serves the last applied configuration instead of the file, if the file has errors, or has
+  changes that no reload has accepted (*event=config\_fallback*). *holdfast status* warns until you
+  reload or undo them. A start does apply the file if only keys that need a restart differ, if the
+  file was saved after a clean stop, or if the same server restarts after a clean stop and no reload
+  has refused the file. To force it, remove _applied.yaml_ from *state\_dir*.
 - *pr\_retain* must be always. *write\_cache* defaults to off, and must not be on. Hosts cannot
   enable the write cache, and a saved mode page that enables it is ignored. A server failure
   therefore loses neither reservations nor acknowledged writes.
@@ -353,6 +359,10 @@ _/etc/holdfast/holdfast.yaml_
 
 _/var/lib/holdfast_
 	Reservations and saved mode pages (*state_dir*).
+
+_/var/lib/holdfast/applied.yaml_
+	A copy of the configuration in force, including its secrets. With *--failover*, the file
+	_.NAME.failover_ beside the configuration file says where it is.
 
 _/var/lib/holdfast/lu-\*.uuid_
 	The UUID of each LUN that has no *uuid* in the configuration.

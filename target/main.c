@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "backends/backing.h"
+#include "target/config/applied.h"
 #include "target/config/config.h"
 #include "target/control/control.h"
 #include "target/io/runtime.h"
@@ -22,8 +23,10 @@
 #include "target/manage/served_build.h"
 #include "target/cluster/cluster.h"
 #include "target/live/apply.h"
+#include "target/live/config_watch.h"
 #include "target/live/gateways.h"
 #include "target/live/deletion.h"
+#include "target/live/probe.h"
 #include "target/live/reload.h"
 #include "target/live/reopen.h"
 #include "target/log/log.h"
@@ -221,7 +224,8 @@ static void tear_down(void)
 	gateways_end();
 	daemon_teardown(&daemon_state, stop_progress);
 	cluster_stop();
-	if (waits_for_ceph || works_pending() || reach_busy() || snapshot_uses_ceph())
+	if (waits_for_ceph || works_pending() || reach_busy() || snapshot_uses_ceph() ||
+	    probes_hang())
 		stop_now(works_pending());
 	runtime_stop();
 }
@@ -250,6 +254,16 @@ static int start_threads(const struct config *cfg)
 					    .lane = cfg->witness.lane && config_has_witness(cfg) };
 
 	return runtime_start(&ro, cfg->workers);
+}
+
+/* With the lock, because the control socket may have brought a reload already. */
+static void store_at_start(void)
+{
+	if (!apply_lock())
+		return;
+	if (daemon_cfg()->failover)
+		applied_started(daemon_cfg());
+	apply_unlock();
 }
 
 /* Takes over cfg. */
@@ -305,6 +319,7 @@ static int serve(struct config *cfg)
 		tear_down();
 		return 1;
 	}
+	store_at_start();
 	deletions_resume();
 	snapshot_schedule_start();
 	gateways_ready();
@@ -313,6 +328,7 @@ static int serve(struct config *cfg)
 	else
 		openers_wait(LISTEN_MS);
 	state_watch(daemon_state.state_dir);
+	config_watch_start();
 	net_listen();
 	visit_begin(&visit); /* a reload may have come already */
 	/* Its clients have waited in the socket, so that no reload came before the sessions. */
@@ -330,11 +346,14 @@ static int serve(struct config *cfg)
 	control_stop();
 	apply_stop();
 	state_watch_end();
+	config_watch_end();
 	hung = upgrade_stop() + openers_stop(OPENERS_MS);
 	bad = stop_service();
 	bad += stop_works();
 	if (bad || hung)
 		stop_now(bad + openers_closing());
+	if (daemon_cfg()->failover)
+		applied_stopped(daemon_cfg());
 	presence_stop();
 	/* The reactors idle by now; stores may still ring them while they are closed. */
 	tear_down();

@@ -168,6 +168,14 @@ groups:
           summary: "{{ $labels.instance }}: the replica of {{ $labels.device }} is not in sync"
           description: "The other server cannot take over safely. 'holdfast status' says why, and what to do."
 
+      - alert: HoldfastConfigNotApplied
+        expr: holdfast_config_applied == 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: the configuration file is not the one in force"
+          description: "The next start would fail, or serve something else. 'holdfast status' says why, and what to do."
+
       - alert: HoldfastWitnessSlow
         expr: >-
           histogram_quantile(0.99, sum without (op) (rate(holdfast_lun_latency_seconds_bucket[5m])))

@@ -188,6 +188,17 @@ static void check_state_dir(struct found *f, json_t *d)
 	      "state_dir %s: %s", path, what);
 }
 
+static void check_config_file(struct found *f, json_t *c)
+{
+	char path[CLI_CELL_MAX], what[CLI_CELL_MAX];
+
+	if (!json_is_object(c))
+		return;
+	text_of(c, "path", path);
+	text_of(c, "text", what);
+	found(f, WARNING, "%s: %s", path, what);
+}
+
 static void check_replicas(struct found *f, json_t *replicas)
 {
 	char device[CLI_CELL_MAX], what[CLI_CELL_MAX];
@@ -253,6 +264,7 @@ static void check_status(struct found *f, json_t *s)
 	check_registrations(f, cli_at(s, "registrations"));
 	check_snapshots(f, cli_at(s, "snapshots.warnings"));
 	check_state_dir(f, cli_at(s, "state_dir"));
+	check_config_file(f, cli_at(s, "config_file"));
 	check_replicas(f, cli_at(s, "replicas"));
 	check_cluster(f, cli_at(s, "cluster.warnings"));
 	if (sessions * 100 >= most * SESSIONS_PERCENT)

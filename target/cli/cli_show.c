@@ -138,7 +138,11 @@ static void show_warnings(FILE *out, const char *indent, json_t *r)
 	if (json_is_object(o))
 		fprintf(out, "%sWARNING: state_dir %s: %s: %s\n", indent, TEXT(o, "path", CLI_TEXT),
 			TEXT(o, "text", CLI_TEXT), TEXT(o, "advice", CLI_TEXT));
-
+	o = cli_at(r, "config_file");
+	if (json_is_object(o))
+		fprintf(out, "%sWARNING: %s: %s: %s\n", indent, TEXT(o, "path", CLI_TEXT),
+			cli_text(cli_at(o, "text"), CLI_TEXT, (char[2048]){ 0 }, 2048),
+			TEXT(o, "advice", CLI_TEXT));
 	json_array_foreach(cli_at(r, "replicas"), i, o)
 		if (json_is_string(cli_at(o, "text")))
 			fprintf(out, "%sWARNING: %s: %s: %s\n", indent, TEXT(o, "device", CLI_TEXT),

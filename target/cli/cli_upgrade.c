@@ -17,6 +17,10 @@ static void show(json_t *result)
 	cli_text(cli_at(result, "program"), CLI_TEXT, program, sizeof(program));
 	cli_text(cli_at(result, "old_version"), CLI_TEXT, from, sizeof(from));
 	cli_text(cli_at(result, "new_version"), CLI_TEXT, to, sizeof(to));
+	if (json_array_size(cli_at(result, "edits.changes"))) {
+		json_array_clear(cli_at(result, "edits.restart")); /* the upgrade applies them */
+		cli_show_reload(stdout, cli_at(result, "edits"));
+	}
 	if (json_is_true(cli_at(result, "dry_run"))) {
 		printf("would upgrade from %s to %s (%s)\n", from, to, program);
 		return;

@@ -27,6 +27,7 @@ void config_free(struct config *c)
 		free(c->secret_files[i]);
 	free(c->secret_files);
 	reader_free_section(&config_schema, c);
+	config_text_free(&c->text);
 	free(c->file);
 	free(c);
 }
@@ -186,8 +187,11 @@ struct config *config_load_text(const char *file, const struct config_text *t, u
 		slash[slash == dir] = '\0';
 	where.dir = slash ? dir : ".";
 	c = config_build(file, t->bytes, t->len, &where, errors);
-	if (c)
+	if (c) {
 		c->stamp = t->stamp;
+		c->text = *t;
+		c->text.bytes = memcpy(must_alloc(t->len, 1), t->bytes, t->len);
+	}
 	free(dir);
 	return c;
 }

@@ -132,10 +132,20 @@ struct config_target {
 	unsigned line;
 };
 
+/* The contents of a configuration file. */
+struct config_text {
+	const void *bytes;
+	size_t len;
+	unsigned mode, gid; /* of the file */
+	uint64_t stamp;	    /* config_stamp() */
+};
+
 struct config {
 	char *file;
-	uint64_t stamp;		/* config_stamp() of that file; 0: it was parsed from memory */
-	bool failover;		/* it was read with CONFIG_FAILOVER */
+	uint64_t stamp;		 /* config_stamp() of that file; 0: it was parsed from memory */
+	bool failover;		 /* it was read with CONFIG_FAILOVER */
+	struct config_text text; /* a copy; empty if it was parsed from memory */
+	bool fallback; /* the text is the last applied one instead of the file's (applied.h) */
 	bool import_incomplete; /* `holdfast import` has left something out */
 	char *state_dir;
 	char *data_dir; /* base directory of relative paths; default: state_dir */
@@ -212,12 +222,6 @@ enum {
  */
 struct config *config_load(const char *file, unsigned how, FILE *errors);
 /* The two halves of config_load(), for a text that is read by one program and used by another. */
-struct config_text {
-	const void *bytes;
-	size_t len;
-	unsigned mode, gid; /* of the file */
-	uint64_t stamp;	    /* config_stamp() */
-};
 bool config_read(const char *file, struct config_text *t, FILE *errors);
 void config_text_free(struct config_text *t); /* after config_read(); wipes the secrets */
 struct config *config_load_text(const char *file, const struct config_text *t, unsigned how,

@@ -282,13 +282,13 @@ void config_check(struct check *k)
 	k->look = k->look && dirs_answer(k);
 	if (k->look) {
 		check_dirs(k);
-		k->daemon = look_daemon(k->c->control);
+		k->disks = (struct disk_check){ .c = k->c, .daemon = look_daemon(k->c->control) };
 	}
 	if (k->failover)
 		check_failover(k);
 	check_luns(k);
 	check_cluster(k);
-	free(k->spaces);
+	disk_check_free(&k->disks);
 	for (unsigned i = 0; i < k->nsilent; i++)
 		free(k->silent[i]);
 	free(k->silent);

@@ -10,26 +10,18 @@
 
 #include "target/config/config.h"
 #include "target/config/config_read.h"
+#include "target/config/disk_check.h"
 
 struct check {
 	struct reader *r; /* collects the errors; its document is still open */
 	struct config *c;
-	bool files;	 /* read the files that hold secrets */
-	bool look;	 /* check that paths and addresses exist */
-	bool failover;	 /* check that another server can go on; only with `files` */
-	mode_t mode;	 /* of the configuration file; only with `files` */
-	gid_t gid;	 /* likewise */
-	const char *dir; /* directory of the configuration file; only with `files` */
-	/*
-	 * Only with `look`: the process that serves this control socket now, and the space that the
-	 * LUNs will allocate on each file system.
-	 */
-	pid_t daemon;
-	struct check_space {
-		dev_t fs;
-		uint64_t bytes;
-	} *spaces;
-	unsigned nspaces;
+	bool files;		 /* read the files that hold secrets */
+	bool look;		 /* check that paths and addresses exist */
+	bool failover;		 /* check that another server can go on; only with `files` */
+	mode_t mode;		 /* of the configuration file; only with `files` */
+	gid_t gid;		 /* likewise */
+	const char *dir;	 /* directory of the configuration file; only with `files` */
+	struct disk_check disks; /* only with `look` */
 	/* With look: directories whose file systems do not answer. They are asked once. */
 	char **silent;
 	unsigned nsilent;
@@ -77,16 +69,11 @@ void check_luns(struct check *k);
  */
 void check_places(struct check *k);
 /*
- * Checks whether the daemon could serve the file or device of a LUN now, as far as another process
- * can tell. Only with `look`.
+ * Checks whether the daemon could serve the backing store of a LUN now, as far as another process
+ * can tell. Sets l->backing. Only with `look`.
  */
 void check_disk(struct check *k, const yaml_node_t *map, const struct config_target *t,
-		const struct config_lun *l);
-/* The same for backend: tcmu, and whether its plugin is installed. Sets l->backing. */
-void check_plugin(struct check *k, const yaml_node_t *map, struct config_lun *l);
-/* The same for an image in Ceph. */
-void check_image(struct check *k, const yaml_node_t *map, const struct config_target *t,
-		 const struct config_lun *l);
+		struct config_lun *l);
 /* Returns whether check_disk() found that the file system of path does not answer. */
 bool check_silent(const struct check *k, const char *path);
 /*
@@ -113,7 +100,12 @@ void check_dirs(struct check *k);
  */
 char *path_join(const char *dir, const char *path);
 char *path_dir(const char *path);
-bool dir_will_be(const struct check *k, const char *dir);
+bool dir_will_be(const struct config *c, const char *dir);
+/*
+ * Returns whether dir is part of /dev itself and not of another file system below it. A file that
+ * is created there would be kept in memory.
+ */
+bool dir_of_devices(const char *dir);
 
 /* Sets a text that the file does not have. */
 void text_default(char **text, const char *value);

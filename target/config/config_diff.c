@@ -161,3 +161,45 @@ void config_section_diff(const struct schema *s, const void *a, const void *b,
 		if (!same_key(s, &s->keys[i], a, b))
 			differs(arg, &s->keys[i]);
 }
+
+bool config_same_portals(const struct config *a, const struct config_target *ta,
+			 const struct config *b, const struct config_target *tb)
+{
+	if (ta->nportals != tb->nportals)
+		return false;
+	for (unsigned i = 0; i < ta->nportals; i++)
+		if (strcmp(a->portals[ta->portals[i]].name, b->portals[tb->portals[i]].name) != 0)
+			return false;
+	return true;
+}
+
+struct comparison {
+	const void *a, *b; /* the sections */
+	enum config_difference worst;
+};
+
+static void compare_key(void *arg, const struct schema_key *k)
+{
+	struct comparison *c = arg;
+	struct comparison in = { .worst = k->restart ? CONFIG_NEEDS_RESTART : CONFIG_CHANGED };
+
+	if (!strcmp(k->name, "api"))
+		return;
+	if (k->type == SCHEMA_MAP && !k->restart) {
+		in = (struct comparison){ field(c->a, k->offset), field(c->b, k->offset) };
+		config_section_diff(k->sub, in.a, in.b, compare_key, &in);
+	}
+	if (in.worst > c->worst)
+		c->worst = in.worst;
+}
+
+enum config_difference config_compare(const struct config *a, const struct config *b)
+{
+	struct comparison c = { a, b };
+
+	config_section_diff(&config_schema, a, b, compare_key, &c);
+	for (unsigned i = 0; c.worst != CONFIG_CHANGED && i < a->ntargets; i++)
+		if (!config_same_portals(a, &a->targets[i], b, &b->targets[i]))
+			return CONFIG_CHANGED;
+	return c.worst;
+}

@@ -23,4 +23,15 @@ void config_key_copy(const struct schema_key *k, void *to, const void *from);
 void config_section_diff(const struct schema *s, const void *a, const void *b,
 			 void (*differs)(void *arg, const struct schema_key *k), void *arg);
 
+/* Whether two targets have portals of the same names, which config_section_diff() does not see. */
+bool config_same_portals(const struct config *a, const struct config_target *ta,
+			 const struct config *b, const struct config_target *tb);
+
+enum config_difference {
+	CONFIG_SAME,	      /* for the daemon, which does not use the section `api` */
+	CONFIG_NEEDS_RESTART, /* only in keys that a reload cannot apply */
+	CONFIG_CHANGED,
+};
+enum config_difference config_compare(const struct config *a, const struct config *b);
+
 #endif

@@ -64,17 +64,32 @@ void check_failover(struct check *k)
 	k->c->metrics.portal.floating = true;
 }
 
-void check_failover_lun(struct check *k, const yaml_node_t *map, struct config_lun *l)
+/*
+ * Whether path is a block device, or the name of one that is missing. The daemon creates no file
+ * there, so only this LUN is not served.
+ */
+static bool names_device(const char *path)
 {
 	struct stat st;
+	char *dir;
+	bool is;
 
+	if (!stat(path, &st))
+		return S_ISBLK(st.st_mode);
+	dir = path_dir(path);
+	is = dir_of_devices(dir) || !lstat(path, &st);
+	free(dir);
+	return is;
+}
+
+void check_failover_lun(struct check *k, const yaml_node_t *map, struct config_lun *l)
+{
 	if (strcmp(l->backend, "file") && strcmp(l->backend, "rbd"))
 		reader_error_key(k->r, map, "backend",
 				 "%s: the other server would not have the data (expected file or "
 				 "rbd)",
 				 l->backend);
-	else if (l->path && reader_good(k->r, map, "path") &&
-		 (stat(l->path, &st) || !S_ISBLK(st.st_mode)))
+	else if (l->path && reader_good(k->r, map, "path") && !names_device(l->path))
 		check_on_volume(k, map, "path", l->path);
 	if (l->pr_retain == CONFIG_PR_RETAIN_STANDARD)
 		reader_error_key(k->r, map, "pr_retain",

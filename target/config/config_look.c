@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/statvfs.h>
 #include <sys/sysmacros.h>
@@ -29,7 +30,7 @@ struct asked {
 	const char *path;
 	char *dir;
 	uint64_t size;
-	bool direct;
+	bool direct, readonly;
 };
 
 static bool no_direct(const char *path)
@@ -66,12 +67,23 @@ static bool claimed(const char *path)
 	return busy;
 }
 
+/* lseek() refuses an offset beyond the limit of the file system. */
+static bool too_large(int fd, uint64_t size)
+{
+	struct rlimit limit;
+
+	return lseek(fd, (off_t)size, SEEK_SET) < 0 ||
+	       (!getrlimit(RLIMIT_FSIZE, &limit) && size > limit.rlim_cur);
+}
+
 static void look_file(struct asked *a)
 {
 	struct look *f = &a->found;
 	int fd = open(a->path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
 	uint64_t have = (uint64_t)f->st.st_blocks * 512;
 
+	if (faccessat(AT_FDCWD, a->path, a->readonly ? R_OK : R_OK | W_OK, AT_EACCESS))
+		f->denied = errno;
 	if (S_ISREG(f->st.st_mode)) {
 		f->size = (uint64_t)f->st.st_size;
 		f->missing = have < f->size ? f->size - have : 0;
@@ -84,6 +96,7 @@ static void look_file(struct asked *a)
 	if (fd < 0)
 		return;
 	f->block = smallest_block(fd, a->direct);
+	f->too_large = S_ISREG(f->st.st_mode) && a->size > f->size && too_large(fd, a->size);
 	close(fd);
 	f->claimed = S_ISBLK(f->st.st_mode) && claimed(a->path);
 	f->no_direct = a->direct && no_direct(a->path);
@@ -91,8 +104,8 @@ static void look_file(struct asked *a)
 }
 
 /*
- * Checks whether a new file of that size is possible: lseek() refuses an offset beyond the limit of
- * the file system. The test file has no name and vanishes when it is closed.
+ * Checks whether a new file of that size is possible. The test file has no name and vanishes when
+ * it is closed.
  */
 static void look_new(struct asked *a)
 {
@@ -105,7 +118,7 @@ static void look_new(struct asked *a)
 		return;
 	}
 	f->cow = file_cow(fd);
-	f->too_large = a->size && lseek(fd, (off_t)a->size, SEEK_SET) < 0;
+	f->too_large = too_large(fd, a->size);
 	f->block = smallest_block(fd, a->direct);
 	snprintf(again, sizeof(again), "/proc/self/fd/%d", fd);
 	f->no_direct = a->direct && no_direct(again);
@@ -143,15 +156,32 @@ static void look_apart(struct asked *a, int to)
 	_exit(write(to, &a->found, sizeof(a->found)) != sizeof(a->found));
 }
 
+static struct asked asked_about(const struct config_lun *l)
+{
+	return (struct asked){ .path = l->path,
+			       .dir = path_dir(l->path),
+			       .size = l->size,
+			       .direct = l->direct,
+			       .readonly = l->readonly };
+}
+
+void look_here(const struct config_lun *l, struct look *out)
+{
+	struct asked a = asked_about(l);
+
+	look_all(&a);
+	free(a.dir);
+	*out = a.found;
+}
+
 bool look_at(const struct config_lun *l, struct look *out)
 {
-	struct asked a = { .path = l->path, .size = l->size, .direct = l->direct };
+	struct asked a = asked_about(l);
 	int fds[2] = { -1, -1 };
 	struct pollfd p;
 	bool answers = true;
 	pid_t pid;
 
-	a.dir = path_dir(l->path);
 	pid = pipe2(fds, O_CLOEXEC) ? -1 : fork();
 	if (!pid)
 		look_apart(&a, fds[1]);

@@ -16,6 +16,7 @@
 struct look {
 	int err; /* errno of stat(2) on the path; 0: it exists */
 	struct stat st;
+	int denied;	  /* errno if this process may not use it as the LUN needs; 0: it may */
 	uint64_t size;	  /* bytes of the file or device; 0: unknown */
 	uint64_t missing; /* bytes of a file that are not allocated */
 	uint32_t block;	  /* smallest block that it reads and writes, bytes; 0: unknown */
@@ -33,6 +34,8 @@ struct look {
 
 /* Returns false if the file system does not answer within 3 s. Main thread. */
 bool look_at(const struct config_lun *l, struct look *out);
+/* The same in the calling thread, which may hang. */
+void look_here(const struct config_lun *l, struct look *out);
 
 /* Returns the process that has a lock on the file, or 0 if none is known. */
 pid_t look_locked(const struct stat *st);

@@ -344,12 +344,8 @@ static void check_lun(struct check *k, const yaml_node_t *map, const struct conf
 	check_snapshots(k, map, l);
 	if (l->type == LUN_WITNESS)
 		lun_witness(k, map, l);
-	if (k->look && l->path && !strcmp(l->backend, "file") && reader_good(k->r, map, "path"))
+	if (k->look)
 		check_disk(k, map, t, l);
-	if (k->look && l->path && !strcmp(l->backend, "tcmu"))
-		check_plugin(k, map, l);
-	if (k->look && l->image && reader_good(k->r, map, "image"))
-		check_image(k, map, t, l);
 	if (!reader_has(k->r, map, "pr_retain"))
 		l->pr_retain = k->c->pr_retain;
 	if (k->failover)

@@ -57,9 +57,18 @@ char *path_dir(const char *path)
 	return dir;
 }
 
-bool dir_will_be(const struct check *k, const char *dir)
+bool dir_of_devices(const char *dir)
 {
-	const char *const made[] = { k->c->state_dir, k->c->data_dir };
+	struct stat st, dev;
+
+	if (strncmp(dir, "/dev", 4) || (dir[4] && dir[4] != '/'))
+		return false;
+	return stat(dir, &st) || stat("/dev", &dev) || st.st_dev == dev.st_dev;
+}
+
+bool dir_will_be(const struct config *c, const char *dir)
+{
+	const char *const made[] = { c->state_dir, c->data_dir };
 	struct stat st;
 	bool will = !stat(dir, &st) && S_ISDIR(st.st_mode);
 
@@ -89,7 +98,7 @@ static void check_own(struct check *k, const char *key, const char *path)
 	} else if (errno != ENOENT && errno != EACCES) {
 		reader_error_key(k->r, root, key, "%s: %s (expected a directory)", own,
 				 strerror(errno));
-	} else if (errno == ENOENT && !dir_will_be(k, dir)) {
+	} else if (errno == ENOENT && !dir_will_be(k->c, dir)) {
 		reader_error_key(k->r, root, key,
 				 "%s cannot be created, as there is no directory %s (expected "
 				 "one: is the file system mounted?)",

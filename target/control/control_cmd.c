@@ -8,6 +8,7 @@
 #include "target/control/control_rq.h"
 #include "target/control/control_send.h"
 #include "target/control/query_times.h"
+#include "target/live/config_watch.h"
 #include "target/observe/paths.h"
 #include "target/log/log.h"
 
@@ -50,6 +51,7 @@ uint64_t control_uptime_ms(void)
 
 static json_t *cmd_status(struct control_request *rq)
 {
+	config_watch_refresh();
 	return control_answer(query_status_json(control_uptime_ms()));
 }
 

@@ -43,6 +43,8 @@ json_t *control_reload(struct control_request *rq)
 	json_object_set_new(a, "error", json_text(r.text)); /* perhaps many lines */
 	if (end == RELOAD_FORCE)
 		json_put_bool(a, "needs_force", true);
+	if (r.backend)
+		json_put_bool(a, "backend", true);
 	free(r.text);
 	return a;
 }

@@ -23,6 +23,7 @@
 #include "target/control/query_snapshot.h"
 #include "target/control/query_times.h"
 #include "target/control/query_witness.h"
+#include "target/live/config_watch.h"
 #include "target/state/state_watch.h"
 
 /* ---- status ---------------------------------------------------------------------------------- */
@@ -329,6 +330,7 @@ json_t *query_status_with(uint64_t uptime_ms, json_t *witness)
 	json_object_set_new(o, "one_path", one_path_json());
 	json_object_set_new(o, "open_targets", open_json(daemon_cfg()));
 	json_object_set_new(o, "state_dir", state_dir_json());
+	json_object_set_new(o, "config_file", config_watch_json());
 	json_object_set_new(o, "replicas",
 			    daemon_cfg()->failover ? query_replicas_json() : json_array());
 	json_object_set_new(o, "registrations", registrations_json(lus, nlus));

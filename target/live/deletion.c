@@ -159,7 +159,7 @@ static const char *file_user(const char *path, const struct lu *own, void (*aliv
 		}
 	probes_run(now->cfg, now->cfg, probes, n, alive);
 	for (unsigned i = 0; i < n; i++)
-		if (probes[i].problem)
+		if (*probes[i].problem)
 			name = probes[i].l->name;
 	free(probes);
 	return name;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/live/facts.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -51,19 +52,43 @@ static void ask(struct probes *p, const struct config_target *t, const struct co
 	p->to[p->n++] = facts;
 }
 
-/* was, lu, uuid: of the present LUN of the same name, or NULL. Returns the open questions. */
+static bool is_served(const struct impact_lun *f)
+{
+	return f && (f->open || f->standby);
+}
+
+/* How the disk of l is checked. was, now: the present LUN of the same name, or NULL. */
+static unsigned check_questions(const struct config_lun *l, const struct config_lun *was,
+				const struct impact_lun *now, bool dry_run)
+{
+	const bool reopens = !was || impact_reopens(was, l);
+	const bool other_size = was && l->size && l->size != was->size;
+	const bool resized = other_size && config_backing_id(was) == config_backing_id(l) &&
+			     (is_served(now) || !was->online);
+
+	if (!l->online || (!l->path && !l->image) || (!reopens && !other_size) ||
+	    (!is_served(now) && !dry_run))
+		return 0;
+	/* Only Ceph can tell whether an image can grow. */
+	if (!reopens && is_served(now))
+		return l->image ? 0 : PROBE_CHECK | PROBE_RESIZED | PROBE_STAYS_OPEN;
+	return PROBE_CHECK | (resized ? PROBE_RESIZED : 0);
+}
+
+/* was, lu, now: of the present LUN of the same name, or NULL. Returns the open questions. */
 static unsigned lun_next(struct impact_lun *f, const struct config *next,
 			 const struct config_lun *l, const struct config_lun *was,
-			 const struct lu *lu, const uint8_t *uuid)
+			 const struct lu *lu, const struct impact_lun *now, bool dry_run)
 {
-	unsigned questions = was ? 0 : PROBE_FILE;
+	unsigned questions =
+		(was ? 0 : PROBE_FILE | PROBE_ADDED) | check_questions(l, was, now, dry_run);
 
 	if (l->uuid_given)
 		memcpy(f->uuid, l->uuid, sizeof(f->uuid));
 	else if (was && (!was->uuid_given || config_is_shared(next, l)))
-		memcpy(f->uuid, uuid, sizeof(f->uuid));
+		memcpy(f->uuid, now->uuid, sizeof(f->uuid));
 	else if (!config_is_shared(next, l))
-		questions |= was ? PROBE_UUID : PROBE_UUID | PROBE_ADDED;
+		questions |= PROBE_UUID;
 	/* Until the probe answers, nothing vouches for the file. */
 	f->unmarked = was && l->path && backend_busy(lu->be) &&
 		      (config_backing_id(was) != config_backing_id(l) ||
@@ -93,7 +118,7 @@ static void ask_now(struct facts *f, struct probes *p, const struct served *now)
 }
 
 static void ask_next(struct facts *f, struct probes *p, const struct served *now,
-		     const struct config *next)
+		     const struct config *next, bool dry_run)
 {
 	struct impact_lun *to = f->next_luns;
 
@@ -109,9 +134,9 @@ static void ask_next(struct facts *f, struct probes *p, const struct served *now
 
 			ask(p, t, l,
 			    !was || at < 0
-				    ? lun_next(to, next, l, NULL, NULL, NULL)
+				    ? lun_next(to, next, l, NULL, NULL, NULL, dry_run)
 				    : lun_next(to, next, l, &was->luns[at], now->lus[first + at],
-					       f->now_luns[first + at].uuid),
+					       &f->now_luns[first + at], dry_run),
 			    to);
 		}
 	}
@@ -148,19 +173,29 @@ static void find_backing_file(struct probe *p, const struct served *now, const s
 
 		backing_each(now->lus[i]->be, backing_file_compare, &s);
 		if (s.found && stays_online(next, now->lus[i]->id.name))
-			p->problem = p->l->readonly ? "is the backing file of another LUN "
-						      "(expected only one of the two to be online)"
-						    : "is the backing file of another LUN, which a "
-						      "write would damage";
+			probe_fail(p, p->l->readonly
+					      ? "is the backing file of another LUN "
+						"(expected only one of the two to be online)"
+					      : "is the backing file of another LUN, which a "
+						"write would damage");
 	}
+}
+
+static void take_problem(struct impact_lun *to, const struct probe *p)
+{
+	if (!*p->problem)
+		return;
+	free((void *)to->problem);
+	to->problem = must_strdup(p->problem);
+	to->advisory = (p->questions & (PROBE_ONLINE | PROBE_FILE)) == PROBE_ONLINE;
 }
 
 /*
  * Whether the LUNs in p that are new or come online conflict with others. This is a second round,
  * so that a large image or the hung disk of another LUN delays no other answer.
  */
-static void probe_conflicts(struct facts *f, struct probes *p, const struct served *now,
-			    const struct config *next, void (*alive)(void))
+static void probe_conflicts(struct probes *p, const struct served *now, const struct config *next,
+			    void (*alive)(void))
 {
 	unsigned n = 0;
 
@@ -169,7 +204,8 @@ static void probe_conflicts(struct facts *f, struct probes *p, const struct serv
 		const bool comes_online = p->v[i].questions & PROBE_ONLINE;
 		const bool is_new = !comes_online && p->v[i].questions & PROBE_FILE;
 
-		if ((!is_new && !comes_online) || !l->online || !l->path || p->v[i].problem)
+		if ((!is_new && !comes_online) || !l->online || !l->path ||
+		    (p->to[i]->problem && !p->to[i]->advisory))
 			continue;
 		p->v[n] =
 			(struct probe){ .l = l,
@@ -180,7 +216,7 @@ static void probe_conflicts(struct facts *f, struct probes *p, const struct serv
 	probes_run(now->cfg, next, p->v, n, alive);
 	for (unsigned i = 0; i < n; i++) {
 		find_backing_file(&p->v[i], now, next);
-		f->problems[p->to[i] - f->next_luns] = p->v[i].problem;
+		take_problem(p->to[i], &p->v[i]);
 	}
 }
 
@@ -188,27 +224,31 @@ static void luns_gather(struct facts *f, const struct served *now, const struct 
 			bool dry_run, void (*alive)(void))
 {
 	struct probes p = { .n = 0 };
-	unsigned nnext = 0;
+	unsigned nnext = 0, answered;
 
 	for (unsigned i = 0; i < next->ntargets; i++)
 		nnext += next->targets[i].nluns;
 	f->nnow = now->nlus;
+	f->nnext = nnext;
 	f->now_luns = must_alloc(now->nlus + 1, sizeof(*f->now_luns));
 	f->next_luns = must_alloc(nnext + 1, sizeof(*f->next_luns));
-	f->problems = (const char **)must_alloc(nnext + 1, sizeof(*f->problems));
 	p.v = must_alloc(now->nlus + nnext + 1, sizeof(*p.v));
 	p.to = (struct impact_lun **)must_alloc(now->nlus + nnext + 1, sizeof(*p.to));
 	ask_now(f, &p, now);
-	ask_next(f, &p, now, next);
-	probes_run(now->cfg, next, p.v, p.n, alive);
+	ask_next(f, &p, now, next, dry_run);
+	answered = probes_run(now->cfg, next, p.v, p.n, alive);
 	for (unsigned i = 0; i < p.n; i++) {
 		*p.to[i] = p.v[i].facts;
-		find_backing_file(&p.v[i], now, next);
 		if (p.v[i].questions & PROBE_FILE)
-			f->problems[p.to[i] - f->next_luns] = p.v[i].problem;
+			find_backing_file(&p.v[i], now, next);
+		if (i >= answered && p.v[i].questions & PROBE_CHECK)
+			(void)snprintf(p.v[i].problem, sizeof(p.v[i].problem),
+				       "its disk, another disk of this change or state_dir does "
+				       "not answer");
+		take_problem(p.to[i], &p.v[i]);
 	}
 	if (dry_run)
-		probe_conflicts(f, &p, now, next, alive);
+		probe_conflicts(&p, now, next, alive);
 	free(p.v);
 	free((void *)p.to);
 }
@@ -343,11 +383,12 @@ void facts_free(struct facts *f)
 {
 	for (unsigned i = 0; i < f->nnow; i++)
 		free((void *)f->now_luns[i].pr);
+	for (unsigned i = 0; i < f->nnext; i++)
+		free((void *)f->next_luns[i].problem);
 	if (f->sessions)
 		explicit_bzero(f->sessions, f->nsessions * sizeof(*f->sessions));
 	free(f->now_luns);
 	free(f->next_luns);
-	free((void *)f->problems);
 	free(f->sessions);
 	free(f->seen);
 	free(f->hosts);

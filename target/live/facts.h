@@ -8,11 +8,9 @@
 
 struct facts {
 	struct impact_input in;
-	/* For each LUN of the next configuration: probe.problem if it is added, otherwise NULL. */
-	const char **problems;
 	/* The memory of `in`. */
 	struct impact_lun *now_luns, *next_luns;
-	unsigned nnow;
+	unsigned nnow, nnext;
 	struct impact_session *sessions;
 	unsigned nsessions, room;
 	struct host_luns *seen;
@@ -22,7 +20,8 @@ struct facts {
 /*
  * The result points into both arguments, and into the portals. alive: as for probes_run(). False:
  * out of memory; facts_free() is needed all the same. Any thread but a reactor's, within a visit,
- * one reload at a time. dry_run: also find the problems that need a scan of images or other LUNs.
+ * one reload at a time. The disks of served LUNs are checked if the change would reopen or resize
+ * them. dry_run: also check all others that it would open; a real reload just tries them.
  */
 bool facts_gather(struct facts *f, const struct served *now, const struct config *next,
 		  bool dry_run, void (*alive)(void));

@@ -233,8 +233,11 @@ static void check_data(const struct run *r, int at)
 		emit_lun(r, at, effect);
 }
 
-/* A backend whose size differs from the configured one is not served, and only open ones grow. */
-static void check_size(const struct run *r, int at)
+/*
+ * A backend that is smaller than configured is not served, and only open ones grow. Returns whether
+ * it has reported something.
+ */
+static bool check_size(const struct run *r, int at)
 {
 	const struct successor *s = &r->successors[at];
 	const struct config_lun *a = &r->now.t->luns[at], *b = &r->next.t->luns[s->at];
@@ -242,7 +245,7 @@ static void check_size(const struct run *r, int at)
 	struct impact effect = { .kind = IMPACT_CANNOT_GROW, .verdict = IMPACT_REFUSED };
 
 	if (!b->size || a->size == b->size || (a->online ? !stays_open : !b->path && !b->image))
-		return;
+		return false;
 	effect.size = a->online ? r->now.facts[at].size : r->next.facts[s->at].size;
 	if (!effect.size) {
 		effect.kind = IMPACT_SIZE_UNKNOWN;
@@ -255,9 +258,22 @@ static void check_size(const struct run *r, int at)
 		   impact_reopens(a, b)) {
 		effect.why = "while it is reopened: change the size by itself first";
 	} else {
-		return;
+		return false;
 	}
 	emit_lun(r, at, effect);
+	return true;
+}
+
+/* Hosts would lose a disk that works: at once if it is reopened, or else at the next start. */
+static void check_servable(const struct run *r, int at, bool closes)
+{
+	const char *problem = r->next.facts[r->successors[at].at].problem;
+
+	if (problem && is_served(&r->now.facts[at]))
+		emit_lun(r, at,
+			 (struct impact){ .kind = IMPACT_UNSERVED,
+					  .verdict = closes ? IMPACT_FORCE : IMPACT_REFUSED,
+					  .why = problem });
 }
 
 /* The LUN of `next` that has the saved state of LUN `at`, or NONE. */
@@ -324,8 +340,8 @@ static void check_lun(const struct run *r, int at)
 						 "list' shows no running job" });
 	if (a->online)
 		check_taken_away(r, at);
-	if (stays)
-		check_size(r, at);
+	if (stays && !check_size(r, at))
+		check_servable(r, at, closes);
 	check_reservations(r, at, closes);
 }
 

@@ -126,6 +126,10 @@ static void lun_sentence(FILE *f, const struct impact *e)
 			"shorten it, take it offline, shorten its file or device yourself, and "
 			"bring it online",
 			size);
+	else if (e->kind == IMPACT_UNSERVED)
+		(void)fprintf(f, "%s: %s",
+			      e->verdict == IMPACT_FORCE ? "would not be served" : "cannot grow",
+			      e->why);
 	else if (e->kind == IMPACT_CANNOT_GROW)
 		(void)fprintf(f, "has size: %llu, and cannot grow %s", size, e->why);
 	else
@@ -226,8 +230,11 @@ struct impact_report impact_report(const struct impact_input *in)
 				continue;
 			if (one->effect.initiator)
 				json_array_append_new(r.effects, effect_json(one));
-			if (g.worst != IMPACT_NAMED && one->effect.verdict == g.worst)
+			if (g.worst != IMPACT_NAMED && one->effect.verdict == g.worst) {
+				r.backend = kind == IMPACT_UNSERVED &&
+					    (r.backend || !json_array_size(r.reasons));
 				json_array_append_new(r.reasons, sentence(one, true));
+			}
 			json_decref(one->initiators);
 		}
 	json_decref(g.index);

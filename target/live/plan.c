@@ -225,17 +225,6 @@ static void target_key(void *arg, const struct schema_key *k)
 		key_add(arg, k);
 }
 
-static bool same_portals(const struct config *a, const struct config_target *ta,
-			 const struct config *b, const struct config_target *tb)
-{
-	if (ta->nportals != tb->nportals)
-		return false;
-	for (unsigned i = 0; i < ta->nportals; i++)
-		if (strcmp(a->portals[ta->portals[i]].name, b->portals[tb->portals[i]].name) != 0)
-			return false;
-	return true;
-}
-
 static void target_next(struct plan *p, const struct served *now, const struct config *next,
 			const struct config_target *t)
 {
@@ -248,7 +237,7 @@ static void target_next(struct plan *p, const struct served *now, const struct c
 		config_section_diff(config_target_schema(), was, t, target_key, keys);
 	for (size_t k = 0; k < json_array_size(keys); k++)
 		hosts |= !strcmp(json_string_value(json_array_get(keys, k)), "hosts");
-	if (was && !same_portals(now->cfg, was, next, t))
+	if (was && !config_same_portals(now->cfg, was, next, t))
 		json_array_append_new(keys, json_string("portals"));
 	if (!was || json_array_size(keys))
 		entry(p->changes, "target", t->name, was ? "change" : "add", keys);

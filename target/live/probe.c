@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -18,22 +19,10 @@ enum { PROBE_MS = 10000, POLL_US = 200, POLL_MAX_US = 20000 };
 
 /* ---- one LUN --------------------------------------------------------------------------------- */
 
-static const char *why_not_created(const struct config *cfg, const struct config_lun *l)
+void probe_fail(struct probe *p, const char *text)
 {
-	char *dir = path_dir(l->path);
-	/* The daemon creates data_dir. */
-	const bool no_dir = access(dir, F_OK) && strcmp(dir, cfg->data_dir) != 0;
-	const bool denied = access(dir, W_OK) && errno == EACCES;
-
-	free(dir);
-	if (no_dir)
-		return "does not exist, nor does its directory";
-	if (l->readonly)
-		return "does not exist, and a read-only file is not created";
-	if (denied && l->size)
-		return "cannot be created, because the daemon's user may not write to its "
-		       "directory";
-	return l->size ? NULL : "does not exist (give a size to create it)";
+	if (!*p->problem)
+		(void)snprintf(p->problem, sizeof(p->problem), "%s %s", p->l->path, text);
 }
 
 static void note_locked_file(struct probe *p, const struct stat *st)
@@ -44,29 +33,14 @@ static void note_locked_file(struct probe *p, const struct stat *st)
 	p->inode = st->st_ino;
 }
 
-static void probe_file(const struct config *cfg, struct probe *p)
+static void probe_file(struct probe *p)
 {
 	struct stat st;
 	off_t size;
 	int fd;
 
-	if (access(p->l->path, p->l->readonly ? R_OK : R_OK | W_OK) && errno == EACCES) {
-		p->problem =
-			!stat(p->l->path, &st) && S_ISBLK(st.st_mode)
-				? "may not be opened by the daemon's user (a device needs a udev "
-				  "rule, because chown does not last: see USER in holdfastd(8))"
-				: "may not be opened by the daemon's user (chown it to that user, "
-				  "who must also be able to enter its directories)";
+	if (stat(p->l->path, &st) || (!S_ISREG(st.st_mode) && !S_ISBLK(st.st_mode)))
 		return;
-	}
-	if (stat(p->l->path, &st)) {
-		p->problem = errno == ENOENT ? why_not_created(cfg, p->l) : "cannot be reached";
-		return;
-	}
-	if (!S_ISREG(st.st_mode) && !S_ISBLK(st.st_mode)) {
-		p->problem = "is neither a file nor a block device";
-		return;
-	}
 	note_locked_file(p, &st);
 	fd = open(p->l->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	if (fd < 0)
@@ -74,8 +48,35 @@ static void probe_file(const struct config *cfg, struct probe *p)
 	size = lseek(fd, 0, SEEK_END);
 	close(fd);
 	p->facts.size = size > 0 ? (uint64_t)size : 0;
-	if (size > 0 && p->l->size && p->l->size != p->facts.size)
-		p->problem = "has another size than the configured one (leave out size)";
+}
+
+static void keep_first_error(void *arg, const char *key, bool warning, const char *text)
+{
+	struct probe *p = arg;
+	/* A plugin reports everything about `config`. */
+	const bool matters = !(p->questions & PROBE_STAYS_OPEN) || !strcmp(key, "size") ||
+			     !strcmp(key, "config");
+
+	if (!warning && matters && !*p->problem)
+		(void)snprintf(p->problem, sizeof(p->problem), "%s: %s", key, text);
+}
+
+static void probe_check(struct disk_check *d, struct probe *p)
+{
+	const unsigned change = (p->questions & PROBE_ADDED ? DISK_ADDED : 0) |
+				(p->questions & PROBE_RESIZED ? DISK_RESIZED : 0);
+	struct look f;
+
+	d->arg = p;
+	if (p->l->image) {
+		disk_check_image(d, p->target, p->l, change);
+	} else if (p->l->path) {
+		look_here(p->l, &f);
+		if (p->l->handler)
+			free(disk_check_plugin(d, p->l, &f));
+		else
+			disk_check_file(d, p->target, p->l, &f, change);
+	}
 }
 
 static void probe_backing(const struct config *cfg, struct probe *p)
@@ -87,12 +88,13 @@ static void probe_backing(const struct config *cfg, struct probe *p)
 		return;
 	note_locked_file(p, &st);
 	if (image && config_overlays_lun(cfg, p->l))
-		p->problem = "has a backing file that is the disk of another LUN (expected only "
-			     "one of the two to be online)";
+		probe_fail(p, "has a backing file that is the disk of another LUN (expected only "
+			      "one of the two to be online)");
 }
 
-void probe_answer(const struct config *cfg, struct probe *p)
+static void probe_answer(struct disk_check *d, struct probe *p)
 {
+	const struct config *cfg = d->c;
 	struct tie_lun tie = lun_tie(p->target, p->l);
 	struct disk_mark mark;
 	bool copied;
@@ -101,15 +103,17 @@ void probe_answer(const struct config *cfg, struct probe *p)
 	if (p->questions & PROBE_UUID && tie_identity(&tie, p->facts.uuid) <= 0)
 		memset(p->facts.uuid, 0, sizeof(p->facts.uuid));
 	if (p->questions & PROBE_FILE && !strcmp(p->l->backend, "file"))
-		probe_file(cfg, p);
+		probe_file(p);
+	if (p->questions & PROBE_CHECK)
+		probe_check(d, p);
 	if (p->questions & PROBE_BACKING)
 		probe_backing(cfg, p);
 	if (p->questions & PROBE_OVERLAP && config_overlaps_lun(cfg, p->l))
-		p->problem = "has data in common with another LUN: one is a partition or a loop "
-			     "device of the other (expected a different disk)";
+		probe_fail(p, "has data in common with another LUN: one is a partition or a loop "
+			      "device of the other (expected a different disk)");
 	if (p->questions & PROBE_NEEDS &&
 	    config_lun_needs(p->l, p->questions & PROBE_CHAIN, p->device, p->inode))
-		p->problem = "needs the file";
+		probe_fail(p, "needs the file");
 	if (p->questions & PROBE_MARK && p->l->path) {
 		const bool marked = !mark_get(p->l->path, tie.state_dir, &mark, &copied) &&
 				    !memcmp(mark.uuid, p->facts.uuid, sizeof(mark.uuid));
@@ -131,6 +135,8 @@ struct job {
 	struct probe probes[];
 };
 
+static unsigned answering; /* atomic: threads within a probe */
+
 static void job_put(struct job *j)
 {
 	if (__atomic_sub_fetch(&j->refs, 1, __ATOMIC_ACQ_REL))
@@ -144,10 +150,15 @@ static void job_put(struct job *j)
 
 static void job_run(struct job *j)
 {
+	struct disk_check d = { .c = j->next, .daemon = getpid(), .report = keep_first_error };
+
 	for (unsigned i = 0; i < j->n; i++) {
-		probe_answer(j->next, &j->probes[i]);
+		__atomic_fetch_add(&answering, 1, __ATOMIC_RELAXED);
+		probe_answer(&d, &j->probes[i]);
+		__atomic_fetch_sub(&answering, 1, __ATOMIC_RELEASE);
 		__atomic_store_n(&j->answered, i + 1, __ATOMIC_RELEASE);
 	}
+	disk_check_free(&d);
 }
 
 static void *job_main(void *j)
@@ -157,8 +168,13 @@ static void *job_main(void *j)
 	return NULL;
 }
 
-void probes_run(const struct config *now, const struct config *next, struct probe *probes,
-		unsigned n, void (*alive)(void))
+bool probes_hang(void)
+{
+	return __atomic_load_n(&answering, __ATOMIC_ACQUIRE);
+}
+
+unsigned probes_run(const struct config *now, const struct config *next, struct probe *probes,
+		    unsigned n, void (*alive)(void))
 {
 	uint64_t since = reactor_now_ms();
 	unsigned taken = 0, us = POLL_US;
@@ -166,7 +182,7 @@ void probes_run(const struct config *now, const struct config *next, struct prob
 	struct job *j;
 
 	if (!n)
-		return;
+		return 0;
 	j = must_alloc(1, sizeof(*j) + n * sizeof(*probes));
 	*j = (struct job){
 		.now = config_share(now), .next = config_share(next), .refs = 2, .n = n
@@ -190,4 +206,5 @@ void probes_run(const struct config *now, const struct config *next, struct prob
 		}
 	}
 	job_put(j);
+	return taken;
 }

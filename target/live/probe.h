@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Reads what a reload must know of LUNs that are not open, from their files and from state_dir. It
+ * Reads what a reload must know of the LUNs that it changes, from their files and from state_dir. It
  * changes nothing. A thread of its own does it, so that a hung disk cannot block all later reloads.
  */
 #ifndef TARGET_LIVE_PROBE_H
@@ -10,15 +10,18 @@
 
 enum probe_question {
 	PROBE_UUID = 1 << 0,  /* which UUID it would get */
-	PROBE_ADDED = 1 << 1, /* with PROBE_UUID: the present configuration has no such LUN */
-	PROBE_FILE = 1 << 2,  /* its size, and whether it can be opened */
+	PROBE_ADDED = 1 << 1, /* no question: the present configuration has no such LUN */
+	PROBE_FILE = 1 << 2,  /* its size, and the file that it locks */
 	PROBE_MARK = 1 << 3, /* whether its path leads to the disk that has facts.uuid, or a copy */
 	PROBE_PR = 1 << 4,   /* the saved reservations of facts.uuid */
-	PROBE_BACKING = 1 << 5, /* the file that it locks; whether a backing file is a LUN; slow */
-	PROBE_OVERLAP = 1 << 6, /* whether it has data in common with another LUN; slow */
-	PROBE_ONLINE = 1 << 7,	/* no question: it is offline now, and would be online */
-	PROBE_NEEDS = 1 << 8,	/* whether it needs the file of `device` and `inode` */
-	PROBE_CHAIN = 1 << 9,	/* with PROBE_NEEDS: also as a backing file; slow */
+	PROBE_BACKING = 1 << 5,	 /* the file that it locks; whether a backing file is a LUN; slow */
+	PROBE_OVERLAP = 1 << 6,	 /* whether it has data in common with another LUN; slow */
+	PROBE_ONLINE = 1 << 7,	 /* no question: it is offline now, and would be online */
+	PROBE_NEEDS = 1 << 8,	 /* whether it needs the file of `device` and `inode` */
+	PROBE_CHAIN = 1 << 9,	 /* with PROBE_NEEDS: also as a backing file; slow */
+	PROBE_CHECK = 1 << 10,	 /* whether it could be served (config/disk_check.h) */
+	PROBE_RESIZED = 1 << 11, /* no question: the daemon would give it another size */
+	PROBE_STAYS_OPEN = 1 << 12, /* with PROBE_CHECK: so only its size matters */
 };
 
 struct probe {
@@ -26,18 +29,21 @@ struct probe {
 	const struct config_lun *l;
 	unsigned questions;	 /* enum probe_question */
 	struct impact_lun facts; /* gets the answers; the caller frees facts.pr */
-	const char *problem;	 /* static text that follows its path; or NULL */
+	char problem[1024];	 /* the first one, for people; or "" */
 	uint64_t device, inode;	 /* of the file that it would lock; inode 0: none is known */
 };
 
-/* Answers the questions of one probe. cfg: the next configuration. May block. */
-void probe_answer(const struct config *cfg, struct probe *p);
+/* Sets p->problem, if it is empty, to the LUN's path and this text. */
+void probe_fail(struct probe *p, const char *text);
 
 /*
  * Answers all, which point into `now` or `next`. When one takes 10 s, it and the later ones stay
- * unanswered. alive is called meanwhile, and may be NULL. Any thread but a reactor's.
+ * unanswered. Returns how many were answered. alive is called meanwhile, and may be NULL. Any
+ * thread but a reactor's.
  */
-void probes_run(const struct config *now, const struct config *next, struct probe *probes,
-		unsigned n, void (*alive)(void));
+unsigned probes_run(const struct config *now, const struct config *next, struct probe *probes,
+		    unsigned n, void (*alive)(void));
+/* Whether a probe that was given up still waits for a disk or for Ceph. Any thread. */
+bool probes_hang(void);
 
 #endif

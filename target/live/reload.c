@@ -11,6 +11,7 @@
 #include "backends/trouble.h"
 #include "target/base/json.h"
 #include "target/cluster/cluster.h"
+#include "target/config/applied.h"
 #include "target/config/config_lookup.h"
 #include "target/live/apply.h"
 #include "target/live/facts.h"
@@ -44,7 +45,7 @@ static void warnings_put(json_t *list, char *text)
 }
 
 /* New LUNs that are not served yet, and those that did not get their new size. */
-static void unserved_put(const struct plan *p, json_t *unserved, json_t *list)
+static void unserved_put(const struct plan *p, json_t *unserved, json_t *list, json_t *unfinished)
 {
 	const struct served *now = served();
 	char why[900];
@@ -70,6 +71,11 @@ static void unserved_put(const struct plan *p, json_t *unserved, json_t *list)
 		if (p->luns[i].resize && lun_grow_why(lu, why, sizeof(why)))
 			json_array_append_new(
 				list, json_sprintf("LUN %s keeps its size: %s", lu->id.name, why));
+		if (p->luns[i].resize && lun_not_grown(lu, p->luns[i].l, why, sizeof(why)))
+			json_array_append_new(unfinished,
+					      json_sprintf("LUN %s has not grown, and the next "
+							   "start would not serve it",
+							   lu->id.name));
 	}
 }
 
@@ -85,18 +91,20 @@ static void portals_put(json_t *list)
 							   cfg->portals[i].name, why));
 }
 
-/* What a dry run can tell of new LUNs that would not be served. */
-static void problems_put(const struct plan *p, const struct facts *f, json_t *unserved,
+/* What a dry run can tell of LUNs that would not be served. */
+static void problems_put(const struct facts *f, const struct plan *p, json_t *unserved,
 			 json_t *warnings)
 {
-	for (unsigned i = 0; f->problems && i < p->nluns; i++) {
+	for (unsigned i = 0; i < f->nnext; i++) {
+		const struct impact_lun *facts = &f->next_luns[i];
 		const struct config_lun *l = p->luns[i].l;
 
-		if (!f->problems[i] || !l->online || p->luns[i].open_size)
+		if (!facts->problem || !l->online)
 			continue;
-		json_array_append_new(unserved, json_string(l->name));
-		json_array_append_new(warnings, json_sprintf("LUN %s would not be served: %s %s",
-							     l->name, l->path, f->problems[i]));
+		if (!facts->advisory)
+			json_array_append_new(unserved, json_string(l->name));
+		json_array_append_new(warnings, json_sprintf("LUN %s would not be served: %s",
+							     l->name, facts->problem));
 	}
 }
 
@@ -210,6 +218,7 @@ static enum reload_end refuse_for(struct reload *r, const struct impact_report *
 					json_string_value(json_array_get(report->reasons, i)));
 	if (i < n)
 		snprintf(text + len, sizeof(text) - len, "\nand %zu more", n - i);
+	r->backend = report->backend;
 	return refuse(r, report->verdict == IMPACT_FORCE ? RELOAD_FORCE : RELOAD_REFUSED, text);
 }
 
@@ -250,6 +259,9 @@ static void carry_out(struct reload *r, const struct plan *p, struct served *nex
 			deleted = p->ends[i].name;
 	/* What is replaced goes away when all visits have ended: also this one. */
 	visit_end(r->visit);
+	/* First, so that a failover cannot bring back what this change has revoked. */
+	if (next->cfg->failover)
+		applied_store(next->cfg);
 	apply_plan(p, next, r->alive);
 	log_changes(p, next->cfg->file, json_object_get(r->result, "effects"));
 	wait_disks(r);
@@ -258,7 +270,7 @@ static void carry_out(struct reload *r, const struct plan *p, struct served *nex
 	visit_begin(r->visit);
 	if (daemon_state.reloaded)
 		daemon_state.reloaded(deleted);
-	unserved_put(p, json_object_get(r->result, "unserved"), warnings);
+	unserved_put(p, json_object_get(r->result, "unserved"), warnings, unfinished);
 	portals_put(warnings);
 	unfinished_put(p, unfinished);
 	json_array_foreach(unfinished, i, text)
@@ -269,7 +281,7 @@ static void carry_out(struct reload *r, const struct plan *p, struct served *nex
 static enum reload_end run(struct reload *r, struct config *cfg, char *said)
 {
 	struct impact_report report = { .effects = NULL };
-	struct facts facts = { .problems = NULL };
+	struct facts facts = { .nnow = 0 };
 	json_t *warnings = json_array();
 	struct served *next = NULL;
 	enum reload_end end;
@@ -278,6 +290,8 @@ static enum reload_end run(struct reload *r, struct config *cfg, char *said)
 	warnings_put(warnings, said);
 	end = plan_make(&p, served(), cfg) ? judge(r, &p, cfg, &facts, &report)
 					   : refuse(r, RELOAD_FAILED, "out of memory");
+	if ((end == RELOAD_REFUSED || end == RELOAD_FORCE) && !r->dry_run)
+		applied_refuse(cfg->stamp);
 	if (end == RELOAD_DONE) {
 		next = apply_prepare(&p, cfg);
 		end = next ? end : refuse(r, RELOAD_FAILED, "out of memory");
@@ -286,7 +300,7 @@ static enum reload_end run(struct reload *r, struct config *cfg, char *said)
 		r->result = result_new(r, &p, cfg->file, report.effects, json_incref(warnings));
 	if (next && r->dry_run) {
 		daemon_take_back(next);
-		problems_put(&p, &facts, json_object_get(r->result, "unserved"), warnings);
+		problems_put(&facts, &p, json_object_get(r->result, "unserved"), warnings);
 		unfinished_put(NULL, json_object_get(r->result, "unfinished"));
 	} else if (next) {
 		carry_out(r, &p, next);
@@ -302,6 +316,8 @@ static enum reload_end run(struct reload *r, struct config *cfg, char *said)
 
 static enum reload_end reload_locked(struct reload *r)
 {
+	const char *file = r->file ?: daemon_cfg()->file;
+	const unsigned how = daemon_cfg()->failover ? CONFIG_FAILOVER : 0;
 	char *said = NULL;
 	size_t len;
 	FILE *f = open_memstream(&said, &len);
@@ -309,8 +325,7 @@ static enum reload_end reload_locked(struct reload *r)
 
 	if (!f)
 		return refuse(r, RELOAD_FAILED, "out of memory");
-	cfg = config_load(r->file ? r->file : daemon_cfg()->file,
-			  daemon_cfg()->failover ? CONFIG_FAILOVER : 0, f);
+	cfg = r->source ? config_load_text(file, r->source, how, f) : config_load(file, how, f);
 	if (cfg && !user_check_capabilities(cfg, f)) {
 		config_free(cfg);
 		cfg = NULL;

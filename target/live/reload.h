@@ -17,6 +17,7 @@
 #include <jansson.h>
 #include <stdbool.h>
 
+#include "target/config/config.h"
 #include "target/loop/visit.h"
 
 enum reload_end {
@@ -28,13 +29,15 @@ enum reload_end {
 };
 
 struct reload {
-	const char *file; /* NULL: the one that is served */
+	const char *file;		  /* NULL: the one that is served */
+	const struct config_text *source; /* its contents; NULL: they are read */
 	bool dry_run, force;
 	struct visit *visit; /* the caller's: it is ended for a while, and begun again */
 	void (*alive)(void); /* called while it waits; may be NULL */
 	/* The result. The caller frees both. */
 	json_t *result; /* with RELOAD_DONE: as holdfast(8) describes it */
 	char *text;	/* otherwise: messages for people, a line each */
+	bool backend;	/* the only reasons of a refusal are backing stores */
 };
 
 /*

@@ -128,6 +128,13 @@ bool lun_grow_why(const struct lu *lu, char *text, size_t size)
 	return text[0];
 }
 
+bool lun_not_grown(const struct lu *lu, const struct config_lun *l, char *text, size_t size)
+{
+	return (l->path || l->image) && !backend_busy(lu->be) &&
+	       l->size > __atomic_load_n(&backend_caps(lu->be)->size, __ATOMIC_ACQUIRE) &&
+	       lun_grow_why(lu, text, size);
+}
+
 bool opening_set_copy_offload(struct opening *o, bool on)
 {
 	return __atomic_exchange_n(&o->copy_offload, on, __ATOMIC_RELAXED) != on;

@@ -66,6 +66,8 @@ bool opening_set_copy_offload(struct opening *o, bool on);
 void opening_look(struct opening *o);
 /* Why the last opening_grow() failed: a sentence. False: it did not. Any thread. */
 bool lun_grow_why(const struct lu *lu, char *text, size_t size);
+/* The same, but only if that keeps a start with the section l from serving the LUN. */
+bool lun_not_grown(const struct lu *lu, const struct config_lun *l, char *text, size_t size);
 
 const struct lu *opening_lu(const struct opening *o);
 /* Its section of the configuration; of its keys only size and copy_offload may change. */

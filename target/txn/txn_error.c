@@ -124,6 +124,8 @@ enum txn_error_kind txn_error_kind_of(const json_t *answer)
 	};
 	const char *code = json_string_value(json_object_get(answer, "code")) ?: "";
 
+	if (json_is_true(json_object_get(answer, "backend")))
+		return TXN_BACKEND;
 	if (json_is_true(json_object_get(answer, "needs_force")))
 		return TXN_NEEDS_FORCE;
 	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)

@@ -48,6 +48,25 @@ static const char *fixed_value(const struct config *cfg, unsigned i)
 
 /* ---- the child ------------------------------------------------------------------------------- */
 
+/* The daemon's check of the edits knows only its own `driver`. */
+static bool engines_exist(const struct config *cfg)
+{
+	enum fileio_engine engine;
+	const char *why;
+
+	for (unsigned t = 0; t < cfg->ntargets; t++)
+		for (unsigned i = 0; i < cfg->targets[t].nluns; i++) {
+			const struct config_lun *l = &cfg->targets[t].luns[i];
+
+			if (!l->online || !fileio_engine(l->engine, l->direct, &engine, &why))
+				continue;
+			fprintf(stderr, "%s:%u: LUN %s would not be served: engine: %s\n",
+				cfg->file, l->line, l->name, why);
+			return false;
+		}
+	return true;
+}
+
 void check_answer(const struct config *cfg, int (*start_threads)(const struct config *))
 {
 	struct record_entry e = { 0 };
@@ -67,6 +86,8 @@ void check_answer(const struct config *cfg, int (*start_threads)(const struct co
 		_exit(CHECK_NEEDS_RESTART);
 	log_init(LOG_LEVEL_ERROR);
 	if (start_threads(cfg))
+		_exit(CHECK_FAILED);
+	if (!engines_exist(cfg))
 		_exit(CHECK_FAILED);
 	/* No LU opens while this file system hangs. Then the check had better hang. */
 	(void)open(cfg->state_dir, O_TMPFILE | O_RDWR, 0600);

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "target/base/json.h"
+#include "target/config/applied.h"
 #include "target/control/control_rq.h"
 #include "target/live/apply.h"
 #include "target/live/renew.h"
@@ -53,7 +54,8 @@ struct config *resume_config(const char *file, unsigned how)
 	struct config_text text;
 
 	if (!record_next(inherit_record(), "configuration", &e))
-		return config_load(file, how, stderr);
+		return how == CONFIG_FAILOVER ? applied_choose(file, stderr)
+					      : config_load(file, how, stderr);
 	text.bytes = record_bytes(&e, "text", &text.len) ?: (const uint8_t *)"";
 	record_get_members(&e, text_members, &text);
 	return config_load_text(file, &text, how, stderr);
@@ -113,7 +115,7 @@ void resume_answer(int client, json_t *answer)
 	close(client);
 }
 
-json_t *resume_result(const char *old_version, const char *new_version, bool dry_run)
+json_t *resume_result(const char *old_version, const char *new_version, bool dry_run, json_t *edits)
 {
 	json_t *o = json_object();
 
@@ -121,12 +123,19 @@ json_t *resume_result(const char *old_version, const char *new_version, bool dry
 	json_put_string(o, "old_version", old_version);
 	json_put_string(o, "new_version", new_version);
 	json_put_bool(o, "dry_run", dry_run);
+	json_object_set(o, "edits", edits ?: json_null());
+	json_object_del(edits, "dry_run");
 	return o;
 }
 
-void resume_save_report(struct record_out *out, const struct resume_report *report, int client)
+void resume_save_report(struct record_out *out, const struct resume_report *report,
+			const json_t *edits, int client)
 {
+	char *text = edits ? json_dumps(edits, JSON_COMPACT) : NULL;
+
 	record_begin(out, "upgrade");
+	record_put_text(out, "edits", text ?: "");
+	free(text);
 	record_put_text(out, "version", HOLDFAST_VERSION);
 	record_put_members(out, report_members, report);
 	inherit_give("upgrade client", client);
@@ -135,11 +144,13 @@ void resume_save_report(struct record_out *out, const struct resume_report *repo
 static json_t *report_success(struct record_entry *e)
 {
 	const char *old_version = record_text(e, "version");
-	json_t *o = resume_result(old_version, HOLDFAST_VERSION, false);
+	json_t *edits = json_loads(record_text(e, "edits"), 0, NULL);
+	json_t *o = resume_result(old_version, HOLDFAST_VERSION, false, edits);
 	struct resume_report r;
 	uint64_t pause_us;
 	unsigned ended;
 
+	json_decref(edits);
 	record_get_members(e, report_members, &r);
 	pause_us = (resumed_ns - r.held_ns) / 1000;
 	ended = r.sessions > restored ? r.sessions - restored : 0;

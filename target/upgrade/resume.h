@@ -32,11 +32,13 @@ struct resume_report {
 	uint64_t held_ns;  /* CLOCK_MONOTONIC: the pause began */
 	unsigned sessions; /* before any was logged out for the handover */
 };
-void resume_save_report(struct record_out *out, const struct resume_report *report, int client);
+void resume_save_report(struct record_out *out, const struct resume_report *report,
+			const json_t *edits, int client);
 
 /* Sends an answer of the control socket, frees it, and closes the connection. Any thread. */
 void resume_answer(int client, json_t *answer);
 /* The members that the result of a dry run has, too. Any thread. */
-json_t *resume_result(const char *old_version, const char *new_version, bool dry_run);
+json_t *resume_result(const char *old_version, const char *new_version, bool dry_run,
+		      json_t *edits);
 
 #endif

@@ -69,6 +69,7 @@ static struct upgrade {
 	bool dry_run, force;
 	int program; /* the one that was checked is executed, whatever is installed by then */
 	struct config_text text;
+	json_t *edits;	       /* what a reload of that text would report; or NULL */
 	uint64_t served_stamp; /* of the configuration that was in force before `text` was read */
 	bool failover;	       /* Pacemaker runs the daemon, not systemd */
 } upgrade;
@@ -106,6 +107,7 @@ static void finish(json_t *answer)
 		close(upgrade.program);
 	unlock_config();
 	config_text_free(&upgrade.text);
+	json_decref(upgrade.edits);
 	phase = IDLE; /* before the answer, after which the client may try again */
 	answer_client(fd, answer);
 }
@@ -192,32 +194,39 @@ static json_t *try_program(struct check_run *c)
 	}
 }
 
+#define EDITS "the upgrade would apply these edits of the configuration file: "
+
 /*
- * The new program applies edits that nobody has reloaded, so they get the guards of a reload. A
- * file that only the new program understands cannot be judged.
+ * The new program applies edits that nobody has reloaded, so they get the verdict and the report of
+ * a reload.
  */
 static json_t *judge_edits(void)
 {
 	struct visit visit;
-	struct reload r = { .dry_run = true, .visit = &visit };
+	struct reload r = {
+		.source = &upgrade.text, .dry_run = true, .force = upgrade.force, .visit = &visit
+	};
 	enum reload_end end;
 	json_t *a = NULL;
 
-	if (upgrade.force || upgrade.text.stamp == upgrade.served_stamp)
-		return NULL;
 	visit_begin(&visit);
 	end = reload_run(&r);
 	visit_end(&visit);
-	if (end == RELOAD_REFUSED || end == RELOAD_FORCE) {
-		a = failure("refused",
-			    "the upgrade would apply these edits of the configuration file: undo "
-			    "them, or add --force; " OLD_SERVES,
+	if (end == RELOAD_REFUSED) {
+		a = failure("refused", EDITS "undo them; " OLD_SERVES, r.text ?: "");
+	} else if (end == RELOAD_FORCE) {
+		a = failure("refused", EDITS "undo them, or add --force; " OLD_SERVES,
 			    r.text ?: "");
 		json_put_bool(a, "needs_force", true);
+	} else if (end == RELOAD_INVALID) {
+		a = failure("invalid",
+			    "the running program cannot check these edits: undo them, upgrade, "
+			    "and then make them; " OLD_SERVES,
+			    r.text ?: "");
 	} else if (end == RELOAD_FAILED) {
 		a = failure("failed", OLD_SERVES, r.text ?: "");
 	}
-	json_decref(r.result);
+	upgrade.edits = r.result;
 	free(r.text);
 	return a;
 }
@@ -257,7 +266,9 @@ static void *check_main(void *arg)
 	a = a ?: check_jobs();
 	config_free(running);
 	if (a || upgrade.dry_run) {
-		finish(a ?: control_answer(resume_result(HOLDFAST_VERSION, c.version, true)));
+		finish(a
+			       ?: control_answer(resume_result(HOLDFAST_VERSION, c.version, true,
+							       upgrade.edits)));
 	} else {
 		log_info("event=upgrade program=%s version=%s", LOG_Q(program_path()),
 			 LOG_Q(c.version));
@@ -405,7 +416,7 @@ void upgrade_hand_over(void)
 	sessions_save(&out);
 	known_nexus_save(&out);
 	counters_save(&out);
-	resume_save_report(&out, &report, client);
+	resume_save_report(&out, &report, upgrade.edits, client);
 	if (!journals_wait(WORKS_MS))
 		wait_until(no_works, WORKS_MS);
 	hanging += jobs_save(&out);

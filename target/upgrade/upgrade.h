@@ -28,7 +28,7 @@ enum { UPGRADE_GUARD_MS = 25000 };
 /*
  * Begins an upgrade, and takes over the connection of the control socket's client, which gets the
  * answer. Returns NULL, or why not; then the caller keeps the connection. dry_run: only the check.
- * force: also with changes of the configuration that a reload would refuse. Does not block.
+ * force: also with changes of the configuration for which a reload needs it. Does not block.
  */
 const char *upgrade_begin(int fd, bool dry_run, bool force);
 /*

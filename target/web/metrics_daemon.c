@@ -136,6 +136,15 @@ static void replicas_put(FILE *f, json_t *replicas)
 			       !strcmp(text(r, "state"), "in_sync"));
 }
 
+static void config_file_put(FILE *f, json_t *warning)
+{
+	static const char name[] = "holdfast_config_applied";
+
+	metric_family(f, name, "gauge",
+		      "1 if the next start would serve the configuration in force, else 0.");
+	metric_put(f, name, NULL, !json_is_object(warning));
+}
+
 static void reactors_put(FILE *f, json_t *reactors)
 {
 	json_t *r;
@@ -222,6 +231,7 @@ bool metrics_daemon(FILE *f)
 	members_put(f, "holdfast_luns", "state", json_object_get(status, "luns"), "total");
 	portals_put(f, json_object_get(status, "portals"));
 	replicas_put(f, json_object_get(status, "replicas"));
+	config_file_put(f, json_object_get(status, "config_file"));
 	reactors_put(f, json_object_get(status, "reactors"));
 	cluster_put(f, json_object_get(status, "cluster"));
 	warnings_put(f, json_object_get(json_object_get(status, "witness"), "warnings"));

@@ -129,6 +129,18 @@ tests:
           - {labels: 'ALERTS{alertname="HoldfastReplicaDegraded",alertstate="firing",severity="warning",instance="a",device="/dev/drbd0"}', value: 1}
       - {expr: 'ALERTS', eval_time: 7m}
 
+  - name: the configuration file
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_config_applied{instance="a"}', values: '1 0x17 1x9'}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 15m}
+      - expr: 'ALERTS{alertstate="firing"}'
+        eval_time: 17m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="HoldfastConfigNotApplied",alertstate="firing",severity="warning",instance="a"}', value: 1}
+      - {expr: 'ALERTS', eval_time: 21m}
+
   - name: the witness, and logins
     interval: 15s
     input_series:

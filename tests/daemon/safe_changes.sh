@@ -405,13 +405,17 @@ commands() {
 	END
 	for option in --json --dry-run; do
 		hf lun add "$T" b path="$D/none/b.img" size=1M $option
-		step "lun add $option refuses a wrong directory" needs_force "nor does its directory"
+		step "lun add $option refuses a wrong directory" needs_force "there is no directory $D/none"
 		hf lun add "$T" b path=b.img $option
-		step "and a new file without a size" needs_force "give a size"
+		step "and a new file without a size" needs_force "or a size to create a file"
 	done
 	truncate -s 1000 "$D/odd.img"
 	hf lun add "$T" b path="$D/odd.img"
-	step "and whatever else cannot be opened" needs_force "LUN b cannot be served"
+	step "and a file of an odd size" needs_force "whole"
+	mkdir "$D/state/.b.img.creating"
+	hf lun add "$T" b path=b.img size=1M
+	step "what no check foresees is undone" needs_force "LUN b cannot be served"
+	rmdir "$D/state/.b.img.creating"
 	step "the file is as it was" unchanged
 	hf lun add "$T" b path=b.img size=1M
 	step "the corrected command works, with the next number" lun_is b '.state == "ready" and .lun == 1'

@@ -178,6 +178,9 @@ done
 end_daemon
 
 # ---- edits of the configuration, and files that were changed -------------------------------------
+# Version 0.3.0 hands over with edits that are refused today.
+export UPGRADE_UNCHECKED=1
+holdfastd=$B/tests/daemon/holdfastd-steps
 serve "
       - {lun: 0, name: grows, path: $D/grows.img, size: 1M}
       - {lun: 1, name: prealloc, path: $D/prealloc.img, size: 1M}
@@ -245,6 +248,7 @@ ok "nor does a disk get its state under another UUID" soon state_is uuid strange
 ok "the disk of a LUN that goes offline is free" flock -n "$D/offline.img" true
 end_daemon
 
+holdfastd=
 serve "      - {lun: 0, name: lossy, path: $D/lossy.img, size: 1M, filters: volatile}"
 hf upgrade
 ok "a cache in the daemon's memory prevents an upgrade" says 5 "LUN lossy cannot be handed over: the filter volatile"

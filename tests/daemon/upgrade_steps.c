@@ -6,6 +6,8 @@
  *
  * The time that the guard against hangs allows a handover is printed to standard error.
  *
+ * With $UPGRADE_UNCHECKED, `upgrade --force` applies any edit, as it does in version 0.3.0.
+ *
  * SIGRTMIN makes a thread that the daemon does not know create the file $UPGRADE_STRAY.
  */
 #include <fcntl.h>
@@ -16,6 +18,17 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
+
+#include "target/live/reload.h"
+
+enum reload_end __real_reload_run(struct reload *r);
+enum reload_end __wrap_reload_run(struct reload *r);
+enum reload_end __wrap_reload_run(struct reload *r)
+{
+	const bool unchecked = r->source && r->force && getenv("UPGRADE_UNCHECKED");
+
+	return unchecked ? RELOAD_DONE : __real_reload_run(r);
+}
 
 static void *stray_main(void *path)
 {

@@ -109,9 +109,14 @@ inside() {
 
 	sed -i 's/lun: 0/lun: 1/' "$root/etc/holdfast/holdfast.yaml"
 	is "an upgrade with an edit that would take the disk from the host" apt install --reinstall "$(deb holdfast $version+1)"
-	is "says that the service goes on as it was" said "When this is repaired: holdfast upgrade"
+	is "says that the service goes on as it was" said "has changes that it has not applied"
 	is "and does not restart it" did ""
 	is "the old program runs" fails runs_installed
+	configure
+	sed -i 's/lun: 0/lun: 0, readonly: on/' "$root/etc/holdfast/holdfast.yaml"
+	is "an upgrade with an edit that a reload would accept" apt install --reinstall "$(deb holdfast $version+1)"
+	is "does not apply it unasked" said "has changes that it has not applied"
+	is "so the host still writes" session_told "status 00" "write 0 0 512"
 	configure
 	printf '#!/bin/sh\nexit 101\n' | install /dev/stdin "$root/usr/sbin/policy-rc.d"
 	is "an upgrade that the policy postpones" apt install --reinstall "$(deb holdfast $version+1)"

@@ -245,25 +245,16 @@ static void world_make(const struct edit *e, enum situation s)
 /* ---- effects as text ------------------------------------------------------------------------- */
 
 static const char *const kind_names[] = {
-	"taken_away",
-	"data_lost",
-	"smaller",
-	"cannot_grow",
-	"size_unknown",
-	"other_disk",
-	"same_signature",
-	"loses_reservation",
-	"loses_registration",
-	"loses_disk",
-	"offline",
-	"read_only",
-	"moved",
-	"writable",
-	"gets_disk",
-	"shut_out",
-	"reconnects",
-	"no_chap",
-	"other_credentials",
+	"taken_away",	     "data_lost",
+	"smaller",	     "cannot_grow",
+	"size_unknown",	     "unserved",
+	"other_disk",	     "same_signature",
+	"loses_reservation", "loses_registration",
+	"loses_disk",	     "offline",
+	"read_only",	     "moved",
+	"writable",	     "gets_disk",
+	"shut_out",	     "reconnects",
+	"no_chap",	     "other_credentials",
 	"withheld",
 };
 _Static_assert(sizeof(kind_names) / sizeof(kind_names[0]) == IMPACT_KINDS, "a name for each kind");
@@ -982,6 +973,17 @@ static void test_reopening(void)
 	world_make(&(struct edit)DISK("path: <a|b>.img"), HOLDER);
 	w.next_luns[0].moved = true;
 	EFFECTS_ARE("the path follows a file that was renamed", "");
+	world_make(&cache, LOGGED_IN);
+	w.next_luns[0].problem = "it cannot be opened";
+	EFFECTS_ARE("the disk would not open again", "unserved!");
+	w.now_luns[0].open = false;
+	EFFECTS_ARE("nor is it open now", "");
+	w.now_luns[0].standby = true;
+	EFFECTS_ARE("another gateway has it open", "unserved!");
+	world_make(&(struct edit){ .lun = "lun: 0, name: a, path: a.img, size: <2M|4M>" },
+		   LOGGED_IN);
+	w.next_luns[0].problem = "it cannot grow";
+	EFFECTS_ARE("the disk would keep its size", "unserved!!");
 	world_free();
 }
 

@@ -134,6 +134,9 @@ function daemonProblems(now) {
 	if (now.state_dir)
 		found.push({ key: `state_dir ${now.state_dir.state}`, level: now.state_dir.severity,
 			what: `state_dir ${now.state_dir.path}`, text: now.state_dir.text, todo: now.state_dir.advice });
+	if (now.config_file)
+		found.push({ key: `config_file ${now.config_file.state}`, level: "warning",
+			what: now.config_file.path, text: now.config_file.text, todo: now.config_file.advice });
 	if (!now.luns.total)
 		found.push({ key: "no luns", level: "warning", what: "Daemon", text: "no LUNs are configured",
 			todo: `add a LUN to ${now.config}` });

@@ -1,0 +1,280 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/live/config_watch.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include "target/base/deadline.h"
+#include "target/base/json.h"
+#include "target/config/applied.h"
+#include "target/config/config_diff.h"
+#include "target/log/log.h"
+#include "target/loop/visit.h"
+#include "target/manage/daemon_state.h"
+#include "target/manage/open.h"
+
+enum { POLL_MS = 2000, REFRESH_MS = 1000, WHY_MAX = 1024 };
+
+struct verdict {
+	struct config *running; /* a share of the one that was compared; NULL: none yet */
+	uint64_t signature;	/* of its files at that time */
+	enum config_difference difference;
+	char error[WHY_MAX]; /* the first one in the file, or "" */
+};
+
+static struct {
+	pthread_mutex_t lock;
+	pthread_cond_t wake, done;
+	bool running;
+	unsigned asked, answered; /* requests of config_watch_refresh() */
+	uint64_t busy_since;	  /* reactor_now_ms(); 0: the thread sleeps */
+	struct verdict last;	  /* only the thread writes it */
+} watch = { .lock = PTHREAD_MUTEX_INITIALIZER,
+	    .wake = PTHREAD_COND_INITIALIZER,
+	    .done = PTHREAD_COND_INITIALIZER };
+
+/* ---- the comparison -------------------------------------------------------------------------- */
+
+/* Changes when a file is written or replaced, and with its mode or owner. */
+static uint64_t signature_of(const struct config *c)
+{
+	uint64_t sum = 0;
+
+	for (unsigned i = 0; i <= c->nsecret_files; i++) {
+		struct stat st = { 0 };
+
+		(void)stat(i ? c->secret_files[i - 1] : c->file, &st);
+		sum = sum * 31 + config_stamp(&st) + (uint64_t)st.st_ctim.tv_nsec +
+		      (uint64_t)st.st_size;
+	}
+	return sum;
+}
+
+/* A transaction (txn/txn.h) replaces the file a moment before it has it applied. */
+static bool is_being_changed(const char *file)
+{
+	char real[PATH_MAX];
+	const int fd =
+		realpath(file, real) ? open(dirname(real), O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+	bool locked;
+
+	if (fd < 0)
+		return false;
+	locked = flock(fd, LOCK_SH | LOCK_NB) && errno == EWOULDBLOCK;
+	flock(fd, LOCK_UN); /* a child may have a copy */
+	close(fd);
+	return locked;
+}
+
+static void keep_first_error(char *lines, char error[WHY_MAX])
+{
+	const char *first = "it cannot be read";
+
+	for (char *save, *line = strtok_r(lines, "\n", &save); line;
+	     line = strtok_r(NULL, "\n", &save))
+		if (!strstr(line, ": warning: ")) {
+			first = line;
+			break;
+		}
+	(void)snprintf(error, WHY_MAX, "%s", first);
+}
+
+/* Completes v. Returns false if there is no result this time. */
+static bool compare(struct verdict *v)
+{
+	const struct config *running = v->running;
+	char *said = NULL;
+	size_t len;
+	FILE *f = open_memstream(&said, &len);
+	struct config *next;
+
+	if (!f)
+		return false;
+	next = config_load(running->file, running->failover ? CONFIG_FAILOVER : 0, f);
+	(void)fclose(f);
+	v->difference = next ? config_compare(running, next) : CONFIG_CHANGED;
+	if (!next && said)
+		keep_first_error(said, v->error);
+	config_free(next);
+	free(said);
+	return v->difference != CONFIG_CHANGED ||
+	       (!is_being_changed(running->file) && signature_of(running) == v->signature);
+}
+
+/* Takes over running. */
+static void poll_file(struct config *running)
+{
+	struct verdict v = { .running = running, .signature = signature_of(running) };
+	/* An error may be in a file that only the edited text names. */
+	const bool known = running == watch.last.running && v.signature == watch.last.signature &&
+			   !*watch.last.error;
+
+	if (!known && compare(&v)) {
+		pthread_mutex_lock(&watch.lock);
+		running = watch.last.running;
+		watch.last = v;
+		pthread_mutex_unlock(&watch.lock);
+	}
+	config_free(running);
+}
+
+/* ---- the thread ------------------------------------------------------------------------------ */
+
+static void store_text(void)
+{
+	static struct config *stored; /* a share */
+	const struct config *c = watch.last.running;
+
+	if (!c || c->failover || c == stored || applied_store(c))
+		return;
+	config_free(stored);
+	stored = config_share(c);
+}
+
+static void *watch_main(void *arg)
+{
+	pthread_mutex_lock(&watch.lock);
+	while (watch.running) {
+		const unsigned asked = watch.asked;
+		struct config *running;
+		struct timespec until;
+		struct visit visit;
+
+		visit_begin(&visit);
+		running = config_share(daemon_cfg());
+		visit_end(&visit);
+		watch.busy_since = reactor_now_ms();
+		pthread_mutex_unlock(&watch.lock);
+		poll_file(running);
+		pthread_mutex_lock(&watch.lock);
+		watch.answered = asked;
+		pthread_cond_broadcast(&watch.done);
+		pthread_mutex_unlock(&watch.lock);
+		store_text();
+		until = deadline_in(CLOCK_MONOTONIC, POLL_MS);
+		pthread_mutex_lock(&watch.lock);
+		watch.busy_since = 0;
+		while (watch.asked == watch.answered &&
+		       !pthread_cond_clockwait(&watch.wake, &watch.lock, CLOCK_MONOTONIC, &until))
+			;
+	}
+	pthread_mutex_unlock(&watch.lock);
+	return NULL;
+}
+
+void config_watch_start(void)
+{
+	pthread_t thread;
+	int err;
+
+	pthread_mutex_lock(&watch.lock);
+	err = pthread_create(&thread, NULL, watch_main, NULL);
+	watch.running = !err;
+	pthread_mutex_unlock(&watch.lock);
+	if (err) {
+		log_warn("event=not_watched path=configuration errno=%d", err);
+		return;
+	}
+	pthread_setname_np(thread, "hf-config");
+	pthread_detach(thread);
+}
+
+void config_watch_end(void)
+{
+	pthread_mutex_lock(&watch.lock);
+	watch.running = false;
+	pthread_mutex_unlock(&watch.lock);
+}
+
+void config_watch_refresh(void)
+{
+	const struct timespec until = deadline_in(CLOCK_MONOTONIC, REFRESH_MS);
+
+	pthread_mutex_lock(&watch.lock);
+	if (watch.running &&
+	    (!watch.busy_since || reactor_now_ms() < watch.busy_since + REFRESH_MS)) {
+		const unsigned ticket = ++watch.asked;
+
+		pthread_cond_signal(&watch.wake);
+		while ((int)(watch.answered - ticket) < 0 &&
+		       !pthread_cond_clockwait(&watch.done, &watch.lock, CLOCK_MONOTONIC, &until))
+			;
+	}
+	pthread_mutex_unlock(&watch.lock);
+}
+
+/* ---- the status ------------------------------------------------------------------------------ */
+
+static json_t *warning(const char *state, const char *text, const char *why, const char *advice)
+{
+	char sentence[2 * WHY_MAX];
+	json_t *o = json_object();
+
+	(void)snprintf(
+		sentence, sizeof(sentence), "%s%s%s%s",
+		daemon_cfg()->fallback ? "the last applied configuration is served; the file " : "",
+		text, *why ? ": " : "", why);
+	json_put_string(o, "path", daemon_cfg()->file);
+	json_put_string(o, "state", state);
+	json_put_string(o, "text", sentence);
+	json_put_string(o, "advice", advice);
+	return o;
+}
+
+static json_t *difference_json(const struct verdict *v)
+{
+	if (v->running != daemon_cfg() || v->difference == CONFIG_SAME)
+		return NULL;
+	if (*v->error)
+		return warning("invalid",
+			       v->running->failover ? "has errors"
+						    : "has errors, so the next start would fail",
+			       v->error,
+			       "correct it; " APPLIED_NAME " in state_dir has the text in force");
+	if (v->difference == CONFIG_CHANGED)
+		return warning("changed", "has changes that the daemon has not applied", "",
+			       "see 'holdfast reload --dry-run', then apply or undo them");
+	return warning("needs_restart", "has changes that a reload cannot apply", "",
+		       "'holdfast reload --dry-run' lists them, and 'holdfast upgrade' applies "
+		       "most of them");
+}
+
+static json_t *not_grown_json(const struct served *s)
+{
+	struct lu *const *lu = s->lus;
+	char why[WHY_MAX / 2], text[WHY_MAX];
+
+	for (unsigned t = 0; t < s->cfg->ntargets; t++)
+		for (unsigned i = 0; i < s->cfg->targets[t].nluns; i++, lu++) {
+			if (!lun_not_grown(*lu, &s->cfg->targets[t].luns[i], why, sizeof(why)))
+				continue;
+			(void)snprintf(text, sizeof(text), "LUN %s: %s", (*lu)->id.name, why);
+			return warning("not_grown",
+				       "has a size that a disk has not got, so the next start "
+				       "would not serve it",
+				       text, "make room and reload, or restore the former size");
+		}
+	return NULL;
+}
+
+json_t *config_watch_json(void)
+{
+	json_t *o;
+
+	pthread_mutex_lock(&watch.lock);
+	o = difference_json(&watch.last);
+	pthread_mutex_unlock(&watch.lock);
+	o = o ?: not_grown_json(served());
+	if (!o && daemon_cfg()->failover && applied_error())
+		o = warning("not_stored",
+			    "has no copy in state_dir, so a failover would apply any edit",
+			    strerror(-applied_error()), "repair state_dir, then reload");
+	return o ?: json_null();
+}
