@@ -18,6 +18,7 @@ enum trouble {
 	TROUBLE_MOVED,	       /* the file no longer has the configured name */
 	TROUBLE_REPLACED,      /* another file has the configured name */
 	TROUBLE_STRANGE_STATE, /* state_dir has the state of another disk, or an old one */
+	TROUBLE_WRONG_DISK,    /* its path leads to another device than the one that was served */
 	TROUBLE_LOST_STATE,    /* the disk had reservations, but state_dir has no state for it */
 	TROUBLE_OPENING,       /* it is being opened */
 	TROUBLE_NO_ANSWER,     /* opening it takes long: its disk or state_dir does not answer */

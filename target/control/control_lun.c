@@ -139,7 +139,8 @@ json_t *control_lun_resize(struct control_request *rq)
 
 json_t *control_lun_adopt(struct control_request *rq)
 {
-	const uint32_t strange = 1u << TROUBLE_STRANGE_STATE | 1u << TROUBLE_LOST_STATE;
+	const uint32_t strange =
+		1u << TROUBLE_STRANGE_STATE | 1u << TROUBLE_LOST_STATE | 1u << TROUBLE_WRONG_DISK;
 	uint64_t end = reactor_now_ms() + ADOPT_MS;
 	const uint32_t cannot = 1u << TROUBLE_ABSENT | 1u << TROUBLE_UNFIT | 1u << TROUBLE_ROLLBACK;
 	const struct lun_state *s;

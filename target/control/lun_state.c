@@ -30,6 +30,13 @@ static const struct row {
 	struct lun_state state;
 	enum where where;
 } rows[] = {
+	{ TROUBLE_WRONG_DISK,
+	  { "wrong_disk",
+	    "its path leads to another disk than the one that was served, so hosts cannot use it",
+	    "attach the right disk or correct the path; the log names both disks. Use 'holdfast "
+	    "lun "
+	    "adopt' only if this disk has the LUN's data",
+	    true, true, "critical" } },
 	{ TROUBLE_STRANGE_STATE,
 	  { "strange_state",
 	    "its reservations in state_dir belong to another disk or are outdated, so hosts cannot "

@@ -33,7 +33,8 @@ static uint64_t size_of(const json_t *status)
 static bool is_unservable(struct txn *t, const char *advice)
 {
 	static const char *const states[] = { "absent",	    "unfit",   "strange_state",
-					      "lost_state", "damaged", "rollback_incomplete" };
+					      "lost_state", "damaged", "rollback_incomplete",
+					      "wrong_disk" };
 	enum { POLLS = 100, POLL_US = 50000 };
 	json_t *status = lun_status(t);
 	bool unservable = false;
