@@ -32,6 +32,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/stat.h>
 
 #include "scsi/io.h"
 #include "target/io/fileio.h"
@@ -141,6 +142,8 @@ struct backend_ops {
 	int (*mark_put)(struct backend *be, const char *text);
 	/* See backend_reflink(). NULL if the store is no file. */
 	int (*reflink)(struct backend *be, int fd, uint64_t off, uint64_t len);
+	/* See backend_stat(). NULL if the store has no path. */
+	int (*status)(struct backend *be, const char *path, struct stat *st);
 	/* See handover.h. NULL: it has no background work; it is opened anew. */
 	bool (*rest)(struct backend *be);
 	void (*save)(struct backend *be, bool at_rest, struct backend_handover *h);
@@ -264,6 +267,12 @@ int backend_grow(struct backend *be, uint64_t size);
  * block.
  */
 int backend_reflink(struct backend *be, int fd, uint64_t off, uint64_t len);
+/*
+ * stat(2) of the file or device that is open, whatever its path leads to by now; of the path if
+ * none is open. Returns 0 or -errno; -ESTALE: a plugin has it, and it has lost that name. On a
+ * thread that may block.
+ */
+int backend_stat(struct backend *be, const char *path, struct stat *st);
 /*
  * The alignment in bytes of the offsets and the length of an IO_CLONE, or 0 if these two cannot
  * clone. They may be the same. The clone may still end with -EOPNOTSUPP. Any reactor; never blocks.

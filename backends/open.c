@@ -350,6 +350,14 @@ int backend_reflink(struct backend *be, int fd, uint64_t off, uint64_t len)
 	return backend_busy(be) ? -EBUSY : be->ops->reflink(be, fd, off, len);
 }
 
+int backend_stat(struct backend *be, const char *path, struct stat *st)
+{
+	be = bottom_of(be);
+	if (be->ready && be->ops->status)
+		return be->ops->status(be, path, st);
+	return stat(path, st) ? -errno : 0;
+}
+
 int backend_grow(struct backend *be, uint64_t size)
 {
 	struct backend *bottom = bottom_of(be);

@@ -175,6 +175,7 @@ const struct backend_ops file_ops = {
 	.clear_error = file_clear_error,
 	.grow = file_grow,
 	.reflink = store_reflink,
+	.status = file_status,
 	.rest = file_rest,
 	.save = file_save,
 };

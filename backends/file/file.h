@@ -162,6 +162,7 @@ void file_io_ended(struct fileio *r); /* the end of an ordinary request */
 int file_open(struct backend *be, const struct backend_options *o);
 int file_retry(struct backend *be);
 void file_close(struct backend *be);
+int file_status(struct backend *be, const char *path, struct stat *st);
 
 /* ---- file_grow.c: of struct backend_ops ---- */
 

@@ -515,6 +515,14 @@ int file_retry(struct backend *be)
 	return file_attach(be, be->priv);
 }
 
+int file_status(struct backend *be, const char *path, struct stat *st)
+{
+	const struct file *f = be->priv;
+
+	(void)path;
+	return fstat(f->fd, st) ? -errno : 0;
+}
+
 void file_close(struct backend *be)
 {
 	struct file *f = be->priv;

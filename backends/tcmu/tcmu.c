@@ -463,6 +463,16 @@ static void bind_file(struct tcmu *t, uint64_t device, uint64_t inode)
 	t->ask.inode = inode;
 }
 
+/* Only the process has a descriptor. */
+static int tcmu_status(struct backend *be, const char *path, struct stat *st)
+{
+	const struct tcmu *t = be->priv;
+
+	if (stat(path, st))
+		return -errno;
+	return st->st_dev == t->ask.device && st->st_ino == t->ask.inode ? 0 : -ESTALE;
+}
+
 /* Starts the process for the first time, or after another process had the disk. */
 static int tcmu_attach(struct backend *be)
 {
@@ -580,5 +590,6 @@ const struct backend_ops tcmu_ops = {
 	.retry = tcmu_attach,
 	.retry_costs = true,
 	.clear_error = tcmu_clear_error,
+	.status = tcmu_status,
 	.save = tcmu_save,
 };
