@@ -120,6 +120,11 @@ struct tie_lun opening_tie(const struct opening *o)
 	return tie;
 }
 
+void opening_tie_store(const struct opening *o, struct tie_lun *tie, struct stat *st)
+{
+	tie->store = o->l->path && !backend_stat(o->be, o->l->path, st) ? st : NULL;
+}
+
 void opening_set_disk_id(struct opening *o)
 {
 	__atomic_store_n(&o->disk_id, config_disk_id(o->l, o->lu->id.uuid), __ATOMIC_RELAXED);

@@ -45,6 +45,7 @@ int opening_open_stores(struct opening *o, bool early, char *err, size_t errlen)
 {
 	struct tie_lun tie = opening_tie(o);
 	char state[STATE_NAME_MAX];
+	struct stat st;
 	bool before;
 	int r, e;
 
@@ -56,6 +57,12 @@ int opening_open_stores(struct opening *o, bool early, char *err, size_t errlen)
 	}
 	data_dir_make(o);
 	r = opening_is_first(o) ? 0 : opening_find_identity(o, &tie, err, errlen);
+	if (r)
+		return r;
+	/* Somebody else's disk is not even opened. An inherited one does not depend on the path. */
+	r = o->handover && lu_was_open(o->handover)
+		    ? 0
+		    : tie_check_device(&tie, &o->verdict, err, errlen);
 	if (r)
 		return r;
 	before = served_before(o, state);
@@ -79,6 +86,7 @@ int opening_open_stores(struct opening *o, bool early, char *err, size_t errlen)
 		if (r)
 			return r;
 	}
+	opening_tie_store(o, &tie, &st);
 	e = tie_open(&tie, &o->saved_state, &o->img, &o->verdict, err, errlen);
 	e = e ? e : opening_find_identity(o, &tie, err, errlen);
 	if (!r && (!e || early))
@@ -186,12 +194,27 @@ static int attempt(struct opening *o)
 	return 0;
 }
 
+/* The previous program may not have recorded its device. */
+static void bind_inherited(const struct opening *o)
+{
+	struct tie_lun tie = opening_tie(o);
+	struct stat st;
+
+	opening_tie_store(o, &tie, &st);
+	if (tie.store && S_ISBLK(st.st_mode))
+		tie_bind(&tie, o->uuid);
+}
+
 int opening_try(struct opening *o)
 {
 	const int r = attempt(o);
+	const bool inherited = !r && o->handover && o->handover->state_inherited;
 
 	if (o->handover)
 		opening_inherit_tried(o, r);
+	/* Last, because hosts wait until then. */
+	if (inherited)
+		bind_inherited(o);
 	return r;
 }
 

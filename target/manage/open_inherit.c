@@ -92,9 +92,14 @@ bool opening_may_inherit(const struct opening *o)
 int opening_inherit_state(struct opening *o, char *err, size_t errlen)
 {
 	struct lu_handover *h = o->handover;
-	const struct tie_lun tie = opening_tie(o);
-	const int r = tie_inherit(&tie, h->uuid, &h->state, &o->saved_state, &h->img);
+	struct tie_lun tie = opening_tie(o);
+	struct stat st;
+	int r;
 
+	/* The path of a plugin's file may hang, and hosts are waiting. */
+	if (!o->l->handler)
+		opening_tie_store(o, &tie, &st);
+	r = tie_inherit(&tie, h->uuid, &h->state, &o->saved_state, &h->img);
 	if (r) {
 		snprintf(err, errlen, "its saved state cannot be taken over: %s", strerror(-r));
 		return r;

@@ -73,9 +73,9 @@ struct lu_active opening_no_ports(const struct opening *o)
 void opening_set_trouble(struct opening *o, enum trouble is)
 {
 	static const enum trouble kept[] = {
-		TROUBLE_ABSENT,	    TROUBLE_UNFIT,     TROUBLE_STRANGE_STATE,
-		TROUBLE_LOST_STATE, TROUBLE_OPENING,   TROUBLE_NO_ANSWER,
-		TROUBLE_OFFLINE,    TROUBLE_ELSEWHERE, TROUBLE_ROLLBACK,
+		TROUBLE_ABSENT,	  TROUBLE_UNFIT,      TROUBLE_STRANGE_STATE, TROUBLE_LOST_STATE,
+		TROUBLE_OPENING,  TROUBLE_NO_ANSWER,  TROUBLE_OFFLINE,	     TROUBLE_ELSEWHERE,
+		TROUBLE_ROLLBACK, TROUBLE_WRONG_DISK,
 	};
 
 	for (unsigned i = 0; i < sizeof(kept) / sizeof(kept[0]); i++)
@@ -182,6 +182,8 @@ static enum trouble trouble_of_error(enum tie_verdict verdict, int err)
 	case -ENOMEDIUM:
 		return TROUBLE_ABSENT;
 	case -ESTALE:
+		if (verdict == TIE_OTHER_DEVICE)
+			return TROUBLE_WRONG_DISK;
 		return verdict == TIE_GOOD   ? TROUBLE_UNFIT
 		       : verdict == TIE_LOST ? TROUBLE_LOST_STATE
 					     : TROUBLE_STRANGE_STATE;

@@ -78,6 +78,8 @@ int opening_find_identity(struct opening *o, const struct tie_lun *tie, char *er
 /* Tells hosts by which UUID the LU is known. Once. */
 void opening_set_identity(struct opening *o, const uint8_t uuid[16]);
 struct tie_lun opening_tie(const struct opening *o);
+/* Makes tie refer to the disk that is open, if that can be found. st: room for it. May block. */
+void opening_tie_store(const struct opening *o, struct tie_lun *tie, struct stat *st);
 void opening_set_disk_id(struct opening *o);
 /* Retires an earlier LUN of its name that a restart has removed. 0, or -errno and a sentence. */
 int opening_retire_predecessor(struct opening *o, char *err, size_t errlen);

@@ -16,27 +16,46 @@
 #include "target/log/log.h"
 #include "target/snapshot/local.h"
 #include "target/snapshot/restore.h"
+#include "target/state/binding.h"
 #include "target/state/mark.h"
 
 /* ---- the backing store ----------------------------------------------------------------------- */
 
+static const char wrong_disk_hint[] = "correct the LUN's path, or clone the snapshot instead";
+
 /* While the LUN was offline, its path may have come to name another disk, as /dev/sdb can. */
 static int check_mark(const struct snapshot_set *s, bool device, struct snapshot_error *e)
 {
-	static const char hint[] = "correct the LUN's path, or clone the snapshot instead";
 	struct disk_mark mark;
 	bool copied;
 	const int err = mark_get(s->l->path, s->state_dir, &mark, &copied);
 
 	if (!err && memcmp(mark.uuid, s->uuid, sizeof(s->uuid)) != 0)
-		return snapshot_fail(e, -ESTALE, "refused", hint,
+		return snapshot_fail(e, -ESTALE, "refused", wrong_disk_hint,
 				     "%s is the disk of another LUN (%s)", s->l->path, mark.lun);
 	if (err == -ENODATA && device)
-		return snapshot_fail(e, -ESTALE, "refused", hint,
+		return snapshot_fail(e, -ESTALE, "refused", wrong_disk_hint,
 				     "%s is not the device with which LUN %s was served",
 				     s->l->path, s->l->name);
 	return err && err != -ENODATA ? snapshot_io_error(e, err, "read the mark of", s->l->path)
 				      : 0;
+}
+
+static int check_binding(const struct snapshot_set *s, int fd, struct snapshot_error *e)
+{
+	struct stat st;
+	const struct binding b = { s->state_dir, s->uuid, s->l->name, s->l->path, &st };
+	char why[SNAPSHOT_TEXT_MAX];
+	int err;
+
+	if (fstat(fd, &st))
+		return snapshot_io_error(e, -errno, "identify", b.path);
+	err = binding_check(&b, why, sizeof(why));
+	if (err == -EMEDIUMTYPE)
+		return snapshot_fail(e, -ESTALE, "refused", wrong_disk_hint,
+				     "%s is not the device with which LUN %s was served", b.path,
+				     b.name);
+	return err ? snapshot_fail(e, err, "failed", NULL, "%s", why) : 0;
 }
 
 /* Opens and locks the store as the file backend does. t->fd may be open after an error. */
@@ -65,7 +84,7 @@ static int store_open(const struct snapshot_set *s, struct restore *t, struct sn
 	if (size < 0)
 		return snapshot_io_error(e, -errno, "read the size of", path);
 	t->size = (uint64_t)size;
-	return check_mark(s, t->device, e);
+	return check_binding(s, t->fd, e) ?: check_mark(s, t->device, e);
 }
 
 /* ---- the snapshot of the present ------------------------------------------------------------- */

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "target/base/hex.h"
+#include "target/state/device_id.h"
 #include "target/state/state_file.h"
 
 static const char attribute[] = "user.holdfast";
@@ -54,24 +55,6 @@ bool mark_parse(const char *text, size_t len, struct disk_mark *m)
 
 /* ---- where the mark of a device is kept ------------------------------------------------------ */
 
-/* Reads the first line of a sysfs file of this device. Returns false if there is none. */
-static bool sys_line(unsigned major, unsigned minor, const char *what, char *out, size_t size)
-{
-	char path[128];
-	FILE *f;
-	bool got;
-
-	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u/%s", major, minor, what);
-	f = fopen(path, "re");
-	if (!f)
-		return false;
-	got = fgets(out, (int)size, f) != NULL;
-	fclose(f);
-	if (got)
-		out[strcspn(out, "\n")] = '\0';
-	return got && *out;
-}
-
 /*
  * Writes an identifier of the device that is unique in the world or on this host. Returns false if
  * there is none. The t10. WWIDs are not used: virtual disks without a serial number all have the
@@ -95,14 +78,14 @@ static bool device_id(dev_t dev, const char *prefix, char *out, size_t size)
 	char line[200], at[32];
 
 	for (unsigned i = 0; i < sizeof(tells) / sizeof(tells[0]); i++) {
-		if (!sys_line(major(dev), minor(dev), tells[i].file, line, sizeof(line)) ||
+		if (!device_attribute(dev, tells[i].file, line, sizeof(line)) ||
 		    strncmp(line, tells[i].begins, strlen(tells[i].begins)))
 			continue;
 		snprintf(out, size, "%s%s", prefix, line);
 		return true;
 	}
-	if (!sys_line(major(dev), minor(dev), "loop/backing_file", line, sizeof(line)) ||
-	    !sys_line(major(dev), minor(dev), "loop/offset", at, sizeof(at)))
+	if (!device_attribute(dev, "loop/backing_file", line, sizeof(line)) ||
+	    !device_attribute(dev, "loop/offset", at, sizeof(at)))
 		return false;
 	snprintf(out, size, "%sloop%s+%s", prefix, line, at);
 	return true;
@@ -120,8 +103,8 @@ static void disk_name(const char *path, const struct stat *st, char *out, size_t
 	if (device_id(st->st_rdev, "", out, size))
 		return;
 	/* A partition is named after its disk and its number. */
-	if (sys_line(major(st->st_rdev), minor(st->st_rdev), "partition", number, sizeof(number)) &&
-	    sys_line(major(st->st_rdev), minor(st->st_rdev), "../dev", disk, sizeof(disk)) &&
+	if (device_attribute(st->st_rdev, "partition", number, sizeof(number)) &&
+	    device_attribute(st->st_rdev, "../dev", disk, sizeof(disk)) &&
 	    sscanf(disk, "%u:%u", &ma, &mi) == 2) {
 		snprintf(prefix, sizeof(prefix), "part%s-", number);
 		if (device_id(makedev(ma, mi), prefix, out, size))

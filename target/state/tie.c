@@ -11,6 +11,7 @@
 #include "target/base/mutate.h"
 #include "target/io/workers.h"
 #include "target/log/log.h"
+#include "target/state/binding.h"
 #include "target/state/identity.h"
 #include "target/state/state_file.h"
 #include "target/state/state_io.h"
@@ -205,6 +206,55 @@ int tie_identity(const struct tie_lun *l, uint8_t uuid[16])
 	return w.known && !w.copy;
 }
 
+/* ---- the device ------------------------------------------------------------------------------ */
+
+/* False: the LU has no file or device, or opening it will say why not. st: room for b->store. */
+static bool binding_of(const struct tie_lun *l, const uint8_t uuid[16], struct stat *st,
+		       struct binding *b)
+{
+	*b = (struct binding){ .state_dir = l->state_dir,
+			       .uuid = uuid,
+			       .name = l->name,
+			       .path = l->path,
+			       .store = l->store ?: st };
+	return l->path && (l->store || !stat(l->path, st));
+}
+
+static int judge_device(const struct tie_lun *l, const struct who *w, enum tie_verdict *verdict,
+			char *err, size_t errlen)
+{
+	struct binding b;
+	struct stat st;
+	int e;
+
+	if (l->adopt || !w->known || !binding_of(l, w->uuid, &st, &b))
+		return 0;
+	e = binding_check(&b, err, errlen);
+	if (e != -EMEDIUMTYPE)
+		return e;
+	*verdict = TIE_OTHER_DEVICE;
+	return -ESTALE;
+}
+
+int tie_check_device(const struct tie_lun *l, enum tie_verdict *verdict, char *err, size_t errlen)
+{
+	struct who w;
+
+	/* A UUID that only the mark has is not bound: its record would be in state_dir, too. */
+	if (!l->path || who_find(l, NULL, false, &w))
+		return 0;
+	return judge_device(l, &w, verdict, err, errlen);
+}
+
+void tie_bind(const struct tie_lun *l, const uint8_t uuid[16])
+{
+	struct binding b;
+	struct stat st;
+
+	if (binding_of(l, uuid, &st, &b))
+		binding_keep(&b);
+}
+
 /* ---- updating the mark after each change of the state ---------------------------------------- */
 
 struct tie {
@@ -214,11 +264,17 @@ struct tie {
 	uint64_t stored; /* the newest version on stable storage */
 	int err;	 /* result of the last write */
 	char *path, *state_dir;
+	dev_t device;	       /* that is served; 0: a file, or not known */
 	struct mark_home home; /* without a path */
 };
 
 static int tie_mark(struct tie *t)
 {
+	struct stat st;
+
+	/* Otherwise the device that has the name by now would get the mark. */
+	if (t->device && (stat(t->path, &st) || st.st_rdev != t->device))
+		return -ESTALE;
 	return t->path ? mark_put(t->path, t->state_dir, &t->mark)
 		       : mark_home_put(&t->home, &t->mark);
 }
@@ -277,6 +333,7 @@ static struct tie *tie_new(const struct tie_lun *l, const uint8_t uuid[16], uint
 		return NULL;
 	}
 	t->home = l->home;
+	t->device = l->path && l->store ? l->store->st_rdev : 0;
 	lun_name(l, t->mark.lun);
 	memcpy(t->mark.uuid, uuid, 16);
 	mark_keeper(t->mark.keeper, l->state_dir);
@@ -382,8 +439,11 @@ int tie_check(const struct tie_lun *l, char *err, size_t errlen)
 	enum tie_verdict v;
 	bool copied = false, marked, missing;
 	struct who w;
-	int e = disk_mark(l, &m, &copied);
+	int e = tie_check_device(l, &v, err, errlen);
 
+	if (e)
+		return e;
+	e = disk_mark(l, &m, &copied);
 	/* What else is wrong will be said when the disk is opened. */
 	if (l->readonly || who_find(l, e ? NULL : &m, copied, &w) || !w.known)
 		return 0;
@@ -453,11 +513,16 @@ int tie_open(const struct tie_lun *l, struct saved **out, struct saved_image *im
 		snprintf(err, errlen, "%s/%s: %s", l->state_dir, name, strerror(-r));
 		return r;
 	}
+	r = judge_device(l, &w, verdict, err, errlen);
+	if (r)
+		return r;
 	if (!has_mark(l) || (l->readonly && !w.copy)) {
 		e = state_open(l, &w, out, img, err, errlen);
 		e = e ? e : who_keep(l, &w, out, img, err, errlen);
 		if (!e && is_new && !has_mark(l))
 			log_new(l, NULL);
+		if (!e)
+			tie_bind(l, w.uuid);
 		return e;
 	}
 	/* A copied disk that is configured as another LUN counts as a new disk. */
@@ -485,15 +550,22 @@ int tie_open(const struct tie_lun *l, struct saved **out, struct saved_image *im
 	e = who_keep(l, &w, out, img, err, errlen);
 	if (e)
 		return e;
+	if (!marked && saved_tie(*out)->known && l->store && S_ISREG(l->store->st_mode))
+		log_warn("event=lun_rebound lun=%s path=%s msg=\"the file lacks the LUN's mark. It "
+			 "is "
+			 "taken for a copy of the one that was served\"",
+			 l->name, LOG_Q(l->path));
 	e = tie_make(l, w.uuid, *out, img, marked ? &m : NULL);
 	if (e) {
 		snprintf(err, errlen, "%s: %s", file, strerror(-e));
 		saved_close(*out);
 		*out = NULL;
-	} else if (is_new && (copied || !marked)) {
-		log_new(l, copied ? &m : NULL);
+		return e;
 	}
-	return e;
+	if (is_new && (copied || !marked))
+		log_new(l, copied ? &m : NULL);
+	tie_bind(l, w.uuid);
+	return 0;
 }
 
 /* ---- handover -------------------------------------------------------------------------------- */

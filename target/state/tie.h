@@ -8,10 +8,12 @@
  *
  * The version in the mark is updated in the background after each stored change, so it lags a
  * little; no command waits for it. A disk without a mark is a new disk and gets its mark when it is
- * served.
+ * served. A block device cannot carry its mark, so the LU is also bound to it (binding.h).
  */
 #ifndef TARGET_TIE_H
 #define TARGET_TIE_H
+
+#include <sys/stat.h>
 
 #include "target/state/mark.h"
 #include "target/state/saved.h"
@@ -25,6 +27,7 @@ enum tie_verdict {
 	TIE_OTHER_DISK,	 /* the disk is another LUN's, or the LUN was renamed */
 	TIE_NO_SENSE,	 /* the disk's mark cannot be understood */
 	TIE_COPY,	 /* the disk came from another server, which may still serve the original */
+	TIE_OTHER_DEVICE, /* the path leads to another device than before */
 };
 
 /*
@@ -36,15 +39,16 @@ enum tie_verdict tie_judge(const uint8_t uuid[16], const struct disk_mark *m,
 
 struct tie_lun {
 	const char *state_dir;
-	const char *path;      /* of the disk; NULL: it has none */
-	struct mark_home home; /* without a path; get NULL: the disk is in memory */
-	uint64_t backing;      /* config_backing_id(); 0: not known */
+	const char *path;	  /* of the disk; NULL: it has none */
+	const struct stat *store; /* of the disk that is open; NULL: whatever path leads to */
+	struct mark_home home;	  /* without a path; get NULL: the disk is in memory */
+	uint64_t backing;	  /* config_backing_id(); 0: not known */
 	const char *target, *name;
 	const uint8_t *uuid; /* as configured; with `derived` the hash of the names (identity.h) */
 	bool derived;
 	bool added; /* with derived: an earlier LUN of these names counts as removed (identity.h) */
 	bool standard; /* pr_retain */
-	bool readonly; /* no initiator can write, so the disk is neither checked nor marked */
+	bool readonly; /* no initiator can write, so the mark is neither checked nor made */
 	bool adopt;    /* the administrator declares that they belong together from now on */
 	bool created;  /* the file at path did not exist until the backend was opened just now */
 };
@@ -61,6 +65,14 @@ int tie_identity(const struct tie_lun *l, uint8_t uuid[16]);
  * block.
  */
 int tie_check(const struct tie_lun *l, char *err, size_t errlen);
+
+/*
+ * The part of tie_check() that tells whether the path leads to the LU's device, for use before the
+ * disk is opened. Sets *verdict as tie_open() does.
+ */
+int tie_check_device(const struct tie_lun *l, enum tie_verdict *verdict, char *err, size_t errlen);
+/* Binds the LU to its disk, as tie_open() does and tie_inherit() does not. May block. */
+void tie_bind(const struct tie_lun *l, const uint8_t uuid[16]);
 
 /*
  * Checks that the disk and its state belong together and then does the same as saved_open(). Call

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Binds a LU to its block device. A device cannot carry a mark (mark.h), and its path may lead to
+ * another disk after a reboot, or on the standby server. So the LU records the identity of the
+ * device with which it is served, and its path.
+ *
+ * The same path must lead to the same device. Another path is the administrator's statement that
+ * the data has moved, and binds the LU anew. A LU on a regular file has no record.
+ *
+ * Format 1 of lu-UUID.device in state_dir, lines of text:
+ *
+ *	holdfast device 1
+ *	path PATH, as device_value() writes it
+ *	the lines of device_id.h
+ *	crc 8 HEXADECIMAL DIGITS, state_crc() of all lines above
+ *
+ * All functions may block.
+ */
+#ifndef TARGET_STATE_BINDING_H
+#define TARGET_STATE_BINDING_H
+
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/stat.h>
+
+struct binding {
+	const char *state_dir;
+	const uint8_t *uuid;
+	const char *name;	  /* of the LUN */
+	const char *path;	  /* as configured */
+	const struct stat *store; /* what it has led to */
+};
+
+/*
+ * Whether the LU may be served with this store. Changes nothing. Returns 0, or -errno with a
+ * sentence in err. -EMEDIUMTYPE: it is another disk, or the record is damaged; `lun adopt` helps.
+ */
+int binding_check(const struct binding *b, char *err, size_t errlen);
+/* Binds the LU to this store. A failure is logged, and does not keep the LU from being served. */
+void binding_keep(const struct binding *b);
+
+#endif

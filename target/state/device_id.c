@@ -1,0 +1,413 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/state/device_id.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+#include "target/state/state_file.h"
+
+enum { DRBD_MAJOR = 147, SECTOR = 512, KIND_MAX = 80, LOOPS_MAX = 4, ZVOL_NAME_MAX = 256 };
+
+/* BLKZNAME of OpenZFS. */
+#define ZVOL_GET_NAME _IOR(0x12, 125, char[ZVOL_NAME_MAX])
+
+/* Returns the rest of text, or NULL if it does not begin with prefix. */
+static const char *after(const char *text, const char *prefix)
+{
+	return strncmp(text, prefix, strlen(prefix)) != 0 ? NULL : text + strlen(prefix);
+}
+
+/* ---- sysfs and udev -------------------------------------------------------------------------- */
+
+/* Writes the rest of the first line that begins with prefix. False: it is missing or empty. */
+static bool file_line(const char *file, const char *prefix, char *out, size_t size)
+{
+	FILE *f = fopen(file, "re");
+	const char *rest = NULL;
+	char line[PATH_MAX];
+
+	if (!f)
+		return false;
+	while (!rest && fgets(line, sizeof(line), f))
+		rest = after(line, prefix);
+	(void)fclose(f);
+	if (rest)
+		(void)snprintf(out, size, "%.*s", (int)strcspn(rest, "\n"), rest);
+	return rest && *out;
+}
+
+static bool sysfs_line(dev_t dev, const char *name, const char *prefix, char *out, size_t size)
+{
+	char file[128];
+
+	(void)snprintf(file, sizeof(file), "/sys/dev/block/%u:%u/%s", major(dev), minor(dev), name);
+	return file_line(file, prefix, out, size);
+}
+
+bool device_attribute(dev_t dev, const char *name, char *out, size_t size)
+{
+	return sysfs_line(dev, name, "", out, size);
+}
+
+/* udev has "E:KEY=VALUE" for each property, and "S:NAME" for each link in /dev. */
+static bool udev_line(dev_t dev, const char *prefix, char *out, size_t size)
+{
+	char file[64];
+
+	(void)snprintf(file, sizeof(file), "/run/udev/data/b%u:%u", major(dev), minor(dev));
+	return file_line(file, prefix, out, size);
+}
+
+static unsigned long long number_attribute(dev_t dev, const char *name)
+{
+	char text[32];
+
+	return device_attribute(dev, name, text, sizeof(text)) ? strtoull(text, NULL, 10) : 0;
+}
+
+/* ---- the text -------------------------------------------------------------------------------- */
+
+void device_value(char out[DEVICE_VALUE_MAX], const char *text)
+{
+	if (snprintf(out, DEVICE_VALUE_MAX, "%s", text) >= DEVICE_VALUE_MAX)
+		(void)snprintf(out, DEVICE_VALUE_MAX, "%.200s#%08x", text,
+			       state_crc(text, strlen(text)));
+	for (; *out; out++)
+		if ((unsigned char)*out < ' ')
+			*out = '?';
+}
+
+struct line {
+	char kind[KIND_MAX], value[DEVICE_VALUE_MAX];
+};
+
+/* Reads the line at *at, and advances that. False: there is none. */
+static bool next_line(const char **at, struct line *l)
+{
+	const char *end = strchr(*at, '\n');
+
+	if (!end || sscanf(*at, "%79s %255[^\n]", l->kind, l->value) != 2)
+		return false;
+	*at = end + 1;
+	return true;
+}
+
+static bool find_line(const struct device_id *id, const char *kind, struct line *l)
+{
+	for (const char *at = id->text; next_line(&at, l);)
+		if (!strcmp(l->kind, kind))
+			return true;
+	return false;
+}
+
+/* Does nothing if id has that kind, or is full. */
+static void add_line(struct device_id *id, const char *kind, const char *value)
+{
+	const size_t len = strlen(id->text), room = sizeof(id->text) - len;
+	struct line l;
+
+	if (find_line(id, kind, &l))
+		return;
+	device_value(l.value, value);
+	if ((size_t)snprintf(id->text + len, room, "%s %s\n", kind, l.value) >= room)
+		id->text[len] = '\0';
+}
+
+bool device_id_same(const struct device_id *was, const struct device_id *now)
+{
+	struct line a, b;
+
+	if (find_line(was, "start", &a) && find_line(now, "start", &b) &&
+	    strcmp(a.value, b.value) != 0)
+		return false;
+	for (const char *at = now->text; next_line(&at, &b);) {
+		if (!strcmp(b.kind, "start") || !find_line(was, b.kind, &a))
+			continue;
+		if (!strcmp(b.kind, "size"))
+			return strtoull(b.value, NULL, 10) >= strtoull(a.value, NULL, 10);
+		return !strcmp(a.value, b.value);
+	}
+	return false;
+}
+
+void device_id_merge(struct device_id *id, const struct device_id *was)
+{
+	struct line l;
+
+	for (const char *at = was->text; next_line(&at, &l);)
+		add_line(id, l.kind, l.value);
+}
+
+/* ---- reading --------------------------------------------------------------------------------- */
+
+struct reading {
+	struct device_id *id;
+	dev_t disk;		  /* the device, or what it is a part of */
+	char part[24];		  /* "partN-", or "" */
+	unsigned long long start; /* bytes in disk */
+};
+
+static void add(struct reading *r, const char *kind, const char *value)
+{
+	char text[sizeof(r->part) + PATH_MAX];
+
+	(void)snprintf(text, sizeof(text), "%s%s", r->part, value);
+	add_line(r->id, kind, text);
+}
+
+static void leave_partition(struct reading *r)
+{
+	const unsigned number = (unsigned)number_attribute(r->disk, "partition");
+	char text[32], *colon;
+	unsigned ma;
+
+	if (!number || !device_attribute(r->disk, "../dev", text, sizeof(text)))
+		return;
+	ma = (unsigned)strtoul(text, &colon, 10);
+	if (*colon != ':')
+		return;
+	r->start += number_attribute(r->disk, "start") * SECTOR;
+	(void)snprintf(r->part, sizeof(r->part), "part%u-", number);
+	r->disk = makedev(ma, (unsigned)strtoul(colon + 1, NULL, 10));
+}
+
+/* Returns true if the loop device lies on another device, which is r->disk then. */
+static bool read_loop(struct reading *r)
+{
+	static const char deleted[] = " (deleted)";
+	char file[PATH_MAX], *end;
+	struct stat st;
+
+	if (!device_attribute(r->disk, "loop/backing_file", file, sizeof(file)))
+		return false;
+	r->start += number_attribute(r->disk, "loop/offset");
+	if (after(file, "/dev/") && !stat(file, &st) && S_ISBLK(st.st_mode)) {
+		r->disk = st.st_rdev;
+		return true;
+	}
+	end = strstr(file, deleted);
+	if (end && !strcmp(end, deleted))
+		*end = '\0';
+	add(r, "loop", file);
+	return false;
+}
+
+static bool add_unique_wwid(struct reading *r, const char *wwid)
+{
+	static const char *const kinds[] = { "naa", "eui", "uuid" };
+
+	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+		const char *rest = after(wwid, kinds[i]);
+
+		if (rest && *rest == '.' && rest[1]) {
+			add(r, kinds[i], rest + 1);
+			return true;
+		}
+	}
+	return false;
+}
+
+/*
+ * One server may see a disk through multipath and the other directly. The UUID of such a map is
+ * "mpath-WWID", and that of its partition "partN-mpath-WWID". The WWID of a SCSI disk begins with
+ * the type of its designator.
+ */
+static void read_multipath(struct reading r, const char *uuid)
+{
+	const char *map = strstr(uuid, "mpath-"), *wwid = map ? after(map, "mpath-") : NULL;
+
+	if (!map || (map != uuid && !after(uuid, "part")) || strlen(wwid) < 2)
+		return;
+	if (map != uuid)
+		(void)snprintf(r.part, sizeof(r.part), "%.*s", (int)(map - uuid), uuid);
+	if (*wwid == '2' || *wwid == '3')
+		add(&r, *wwid == '2' ? "eui" : "naa", wwid + 1);
+	else
+		add_unique_wwid(&r, wwid);
+}
+
+static void read_mapping(struct reading *r)
+{
+	enum { LUKS_UUID_END = sizeof("CRYPT-LUKS2-") - 1 + 32 };
+	char text[DEVICE_VALUE_MAX];
+
+	if (device_attribute(r->disk, "dm/uuid", text, sizeof(text))) {
+		read_multipath(*r, text);
+		/* The name under which it was unlocked follows. */
+		if (after(text, "CRYPT-LUKS"))
+			text[LUKS_UUID_END] = '\0';
+		add(r, "dm", text);
+	} else if (device_attribute(r->disk, "dm/name", text, sizeof(text))) {
+		add(r, "dm-name", text);
+	}
+}
+
+static void read_drbd(struct reading *r)
+{
+	char text[DEVICE_VALUE_MAX];
+
+	if (major(r->disk) != DRBD_MAJOR)
+		return;
+	if (udev_line(r->disk, "S:drbd/by-res/", text, sizeof(text))) {
+		/* Without a `volume` section, older tools leave out the number. */
+		if (!strchr(text, '/'))
+			(void)snprintf(text + strlen(text), sizeof(text) - strlen(text), "/0");
+		add(r, "drbd-resource", text);
+	}
+	(void)snprintf(text, sizeof(text), "%u", minor(r->disk));
+	add(r, "drbd", text);
+}
+
+/* dev may be a partition: the daemon's user may not be allowed to open its disk. */
+static int read_zvol(struct reading *r, dev_t dev)
+{
+	char number[32], node[48], name[ZVOL_NAME_MAX + 1] = "";
+	int fd, err;
+
+	if (!sysfs_line(dev, "uevent", "DEVNAME=zd", number, sizeof(number)))
+		return 0;
+	(void)snprintf(node, sizeof(node), "/dev/zd%s", number);
+	fd = open(node, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	if (fd < 0)
+		return -errno;
+	err = ioctl(fd, ZVOL_GET_NAME, name) ? -errno : 0;
+	close(fd);
+	if (!err)
+		add(r, "zvol", name);
+	return err;
+}
+
+static void read_attributes(struct reading *r)
+{
+	/* clang-format off */
+	static const struct {
+		const char *file, *kind;
+	} sources[] = {
+		{ "md/uuid", "md" },
+		{ "bcache/backing_dev_uuid", "bcache" },
+		{ "device/image_id", "rbd" },
+		{ "serial", "serial" },
+		{ "device/serial", "serial" },
+	};
+	/* clang-format on */
+	char wwid[DEVICE_VALUE_MAX] = "", text[DEVICE_VALUE_MAX], value[2 * DEVICE_VALUE_MAX];
+	const unsigned long long nsid = number_attribute(r->disk, "nsid");
+
+	if (!device_attribute(r->disk, "wwid", wwid, sizeof(wwid)))
+		device_attribute(r->disk, "device/wwid", wwid, sizeof(wwid));
+	if (add_unique_wwid(r, wwid))
+		*wwid = '\0';
+	for (size_t i = 0; i < sizeof(sources) / sizeof(sources[0]); i++) {
+		/* An array with external metadata has a UUID of zeroes. */
+		if (!device_attribute(r->disk, sources[i].file, text, sizeof(text)) ||
+		    !text[strspn(text, "0- ")])
+			continue;
+		/* The namespaces of an NVMe drive share its serial number. */
+		(void)snprintf(value, sizeof(value), "%s/%llu", text, nsid);
+		add(r, sources[i].kind, nsid ? value : text);
+	}
+	if (*wwid)
+		add(r, "wwid", wwid);
+}
+
+static void read_anonymous(struct reading *r, dev_t dev)
+{
+	char text[DEVICE_VALUE_MAX], kind[KIND_MAX] = "port@";
+
+	if (udev_line(dev, "E:ID_PART_ENTRY_UUID=", text, sizeof(text)) ||
+	    sysfs_line(dev, "uevent", "PARTUUID=", text, sizeof(text)))
+		add_line(r->id, "partuuid", text);
+	if (udev_line(r->disk, "E:ID_PATH=", text, sizeof(text)) &&
+	    !gethostname(kind + strlen(kind), HOST_NAME_MAX + 1) && !strpbrk(kind, " \t\n"))
+		add(r, kind, text);
+	(void)snprintf(text, sizeof(text), "%llu", number_attribute(dev, "size"));
+	add_line(r->id, "size", text);
+}
+
+int device_id_read(dev_t dev, struct device_id *id)
+{
+	struct reading r = { .id = id, .disk = dev };
+	char start[24], mapping[8];
+	int err;
+
+	id->text[0] = '\0';
+	leave_partition(&r);
+	for (unsigned i = 0; i < LOOPS_MAX && read_loop(&r); i++)
+		leave_partition(&r);
+	read_mapping(&r);
+	read_drbd(&r);
+	err = read_zvol(&r, dev);
+	if (err)
+		return err;
+	read_attributes(&r);
+	if (!id->text[0])
+		read_anonymous(&r, dev);
+	(void)snprintf(start, sizeof(start), "%llu", r.start);
+	/* For a partition of a mapping it is not known. */
+	if (r.start || !device_attribute(dev, "dm/name", mapping, sizeof(mapping)))
+		add_line(id, "start", start);
+	return 0;
+}
+
+/* ---- names ----------------------------------------------------------------------------------- */
+
+static bool is_unstable(const char *path, dev_t dev)
+{
+	/* Hosts decide what is on the disk, and with that its UUID and label. */
+	static const char *const dirs[] = { "block/", "disk/by-diskseq/", "disk/by-uuid/",
+					    "disk/by-label/" };
+	const char *name = after(path, "/dev/");
+	char kernel[64];
+
+	/* The configuration of DRBD chooses its numbers. */
+	if (!name || major(dev) == DRBD_MAJOR)
+		return false;
+	for (size_t i = 0; i < sizeof(dirs) / sizeof(dirs[0]); i++)
+		if (after(name, dirs[i]))
+			return true;
+	return sysfs_line(dev, "uevent", "DEVNAME=", kernel, sizeof(kernel)) &&
+	       !strcmp(name, kernel);
+}
+
+bool device_name_is_unstable(const char *path, dev_t dev, char *advice, size_t size)
+{
+	/* The best first. */
+	static const char *const links[] = {
+		"S:zvol/",
+		"S:disk/by-id/dm-uuid-mpath-",
+		"S:mapper/",
+		"S:disk/by-id/md-uuid-",
+		"S:disk/by-id/wwn-",
+		"S:disk/by-id/nvme-eui.",
+		"S:disk/by-id/nvme-",
+		"S:disk/by-id/scsi-",
+		"S:disk/by-id/ata-",
+		"S:disk/by-id/virtio-",
+		"S:disk/by-id/usb-",
+		"S:rbd/",
+		"S:disk/by-partuuid/",
+		"S:disk/by-path/",
+	};
+	char rest[DEVICE_VALUE_MAX], use[DEVICE_VALUE_MAX + 64] = "a link that does not change";
+
+	if (!is_unstable(path, dev))
+		return false;
+	if (device_attribute(dev, "loop/backing_file", rest, sizeof(rest)))
+		(void)snprintf(use, sizeof(use), "a link that does not change, or %s itself", rest);
+	for (size_t i = 0; i < sizeof(links) / sizeof(links[0]); i++) {
+		if (udev_line(dev, links[i], rest, sizeof(rest))) {
+			(void)snprintf(use, sizeof(use), "/dev/%s%s", after(links[i], "S:"), rest);
+			break;
+		}
+	}
+	(void)snprintf(advice, size, "%s may be another disk after a reboot: use %s", path, use);
+	return true;
+}
