@@ -13,6 +13,7 @@
 #include "target/config/config_check.h"
 #include "target/config/config_look.h"
 #include "target/config/config_lookup.h"
+#include "target/state/device_id.h"
 #include "target/state/identity.h"
 #include "target/state/state_file.h"
 #include "target/state/tie.h"
@@ -105,7 +106,7 @@ static void lun_file_found(struct check *k, const yaml_node_t *map, const struct
 			   const struct config_lun *l, const struct look *f)
 {
 	struct reader *r = k->r;
-	char have[32], want[32];
+	char have[32], want[32], advice[512];
 	bool file = S_ISREG(f->st.st_mode);
 	pid_t by;
 
@@ -147,6 +148,9 @@ static void lun_file_found(struct check *k, const yaml_node_t *map, const struct
 				"%s is %s: hosts %s (expected a raw disk; to serve the disk in it, "
 				"%s; if its bytes are meant to be the disk, set format: raw)",
 				l->path, f->image->name, f->image->seen, f->image->way);
+	if (S_ISBLK(f->st.st_mode) &&
+	    device_name_is_unstable(l->path, f->st.st_rdev, advice, sizeof(advice)))
+		reader_warn_key(r, map, "path", "%s", advice);
 	by = look_locked(&f->st);
 	if (by && by != k->daemon)
 		reader_warn_key(r, map, "path",
