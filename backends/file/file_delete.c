@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "backends/file/file_create.h"
+#include "backends/qemu_lock.h"
 
 #define ATTRIBUTE "user.holdfast.created"
 #define VERSION	  "1 "
@@ -62,9 +63,12 @@ static int lock_file(const char *path)
 		fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
 	if (fd < 0)
 		return -errno;
-	if (!flock(fd, LOCK_EX | LOCK_NB))
+	if (flock(fd, LOCK_EX | LOCK_NB))
+		err = -errno;
+	else if (qemu_lock_conflicts(fd, true))
+		err = -EWOULDBLOCK;
+	else
 		return fd;
-	err = -errno;
 	close(fd);
 	return err;
 }

@@ -18,6 +18,7 @@
 
 #include "backends/file/file_cow.h"
 #include "backends/file/file_create.h"
+#include "backends/qemu_lock.h"
 #include "backends/trouble.h"
 #include "target/log/log.h"
 
@@ -395,6 +396,9 @@ static int file_attach(struct backend *be, struct file *f)
 		if (!r && fstat(f->fd, &st) < 0)
 			r = -errno;
 	}
+	if (!r && !qemu_lock_raw(f->fd, !f->readonly))
+		r = backend_fail(be, -EWOULDBLOCK, "%s is locked by QEMU or one of its tools",
+				 f->path);
 	if (!f->ino && !f->dev && (!r || r == -EWOULDBLOCK)) {
 		/* If another LUN of this daemon has the store, do not wait for the lock. */
 		peek = identity_read(be, f, &st);
@@ -444,9 +448,16 @@ static int file_inherit(struct backend *be, struct file *f, struct backend_hando
 		be->caps = h->caps;
 	r = identity_read(be, f, &st) ?: h->reconfigured ? file_settle(be, f) : file_ready(be, f);
 	be->inherited = !r;
-	if (!r)
-		h->fd = -1;
-	return r;
+	if (r)
+		return r;
+	h->fd = -1;
+	/* Version 0.3.0 did not take these locks. Hosts keep their disk in any case. */
+	if (qemu_lock(f->fd, !f->readonly) == -EWOULDBLOCK)
+		log_error("event=lun_shared lun=%s path=%s msg=\"QEMU or one of its tools has it "
+			  "open, "
+			  "too: stop that process\"",
+			  LOG_Q(f->name), LOG_Q(f->path));
+	return 0;
 }
 
 static void file_free(struct file *f)

@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "backends/qemu_lock.h"
 #include "target/log/log.h"
 #include "target/snapshot/local.h"
 #include "target/snapshot/restore.h"
@@ -80,6 +81,9 @@ static int store_open(const struct snapshot_set *s, struct restore *t, struct sn
 			       ? snapshot_fail(e, -EBUSY, "refused", NULL,
 					       "%s is in use: served, mounted or locked", path)
 			       : snapshot_io_error(e, -errno, "open", path);
+	if (!qemu_lock_raw(t->fd, true))
+		return snapshot_fail(e, -EBUSY, "refused", NULL,
+				     "%s is in use by QEMU or one of its tools", path);
 	size = lseek(t->fd, 0, SEEK_END);
 	if (size < 0)
 		return snapshot_io_error(e, -errno, "read the size of", path);
