@@ -29,7 +29,7 @@ SHELL_DIRS := target $(addprefix target/,base log loop io state stream yaml conf
 	backends $(addprefix backends/,file filter rbd tcmu)
 SHELL_SRC := $(sort $(filter-out $(MAINS),$(wildcard $(SHELL_DIRS:=/*.c))))
 DOCTOR := $(sort $(wildcard target/doctor/*.c))
-TCMU := $(sort $(wildcard target/tcmu/*.c)) backends/tcmu/tcmu_plugin.c
+TCMU := $(sort $(wildcard target/tcmu/*.c)) backends/tcmu/tcmu_plugin.c backends/qemu_lock.c
 
 obj = $(patsubst %.c,$(B)/obj/%.o,$(1))
 

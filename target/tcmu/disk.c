@@ -9,6 +9,8 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 
+#include "backends/qemu_lock.h"
+
 uint32_t disk_sense;
 struct backing_chain disk_chain;
 
@@ -51,7 +53,10 @@ int disk_lock(int fd, int how, const char *path, const struct tcmu_open *o, stru
 	      char *err)
 {
 	int r = flock(fd, how | LOCK_NB) ? -errno : 0;
+	const bool writes = how == LOCK_EX;
 
+	if (!r && (o->check ? qemu_lock_conflicts(fd, writes) : !qemu_lock_raw(fd, writes)))
+		r = -EWOULDBLOCK;
 	if (o->check && (!r || r == -EWOULDBLOCK)) {
 		out->locked = r != 0;
 		flock(fd, LOCK_UN);

@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "backends/qemu_lock.h"
 #include "target/tcmu/disk.h"
 
 #define MAGIC			 0x514649fbu
@@ -69,21 +70,6 @@ static bool write_all(int fd, const void *buf, size_t len, uint64_t off)
 /* ---- locks ----------------------------------------------------------------------------------- */
 
 /*
- * QEMU says with shared locks of single bytes what it does with an image (byte 100 + i) and what
- * others may not do (200 + i). i is 0 for reading, 1 for writing and 3 for another size.
- */
-enum { QEMU_DOES = 100, QEMU_FORBIDS = 200, QEMU_WRITE = 1, QEMU_RESIZE = 3 };
-
-static int byte_lock(int fd, int cmd, short type, off_t at)
-{
-	struct flock l = { .l_type = type, .l_whence = SEEK_SET, .l_start = at, .l_len = 1 };
-
-	if (fcntl(fd, cmd, &l))
-		return -errno;
-	return cmd == F_OFD_GETLK && l.l_type != F_UNLCK ? -EWOULDBLOCK : 0;
-}
-
-/*
  * Nobody else may write, and if we write, nobody may forbid it. flock() keeps other daemons away,
  * as it does for files that are raw disks.
  */
@@ -91,14 +77,7 @@ static int image_lock(int fd, bool writes)
 {
 	int r = flock(fd, (writes ? LOCK_EX : LOCK_SH) | LOCK_NB) ? -errno : 0;
 
-	r = r ? r : byte_lock(fd, F_OFD_SETLK, F_RDLCK, QEMU_DOES);
-	r = r ? r : byte_lock(fd, F_OFD_SETLK, F_RDLCK, QEMU_FORBIDS + QEMU_WRITE);
-	r = r ? r : byte_lock(fd, F_OFD_SETLK, F_RDLCK, QEMU_FORBIDS + QEMU_RESIZE);
-	if (writes) {
-		r = r ? r : byte_lock(fd, F_OFD_SETLK, F_RDLCK, QEMU_DOES + QEMU_WRITE);
-		r = r ? r : byte_lock(fd, F_OFD_GETLK, F_WRLCK, QEMU_FORBIDS + QEMU_WRITE);
-	}
-	return r ? r : byte_lock(fd, F_OFD_GETLK, F_WRLCK, QEMU_DOES + QEMU_WRITE);
+	return r ? r : qemu_lock(fd, writes);
 }
 
 /* Whether image_lock() would have to wait. Keeps no lock. */
@@ -107,8 +86,7 @@ static bool image_locked(int fd, bool writes)
 	bool locked = flock(fd, (writes ? LOCK_EX : LOCK_SH) | LOCK_NB) && errno == EWOULDBLOCK;
 
 	flock(fd, LOCK_UN);
-	return locked || byte_lock(fd, F_OFD_GETLK, F_WRLCK, QEMU_DOES + QEMU_WRITE) ||
-	       (writes && byte_lock(fd, F_OFD_GETLK, F_WRLCK, QEMU_FORBIDS + QEMU_WRITE));
+	return locked || qemu_lock_conflicts(fd, writes);
 }
 
 /* ---- the header ------------------------------------------------------------------------------ */
