@@ -157,6 +157,11 @@ static void lun_file_found(struct check *k, const yaml_node_t *map, const struct
 				"%s is locked by process %d: it is served as soon as that process "
 				"releases the lock",
 				l->path, (int)by);
+	if (f->qemu && !by)
+		reader_warn_key(r, map, "path",
+				"%s is locked by QEMU or one of its tools: it is served as soon as "
+				"that process ends",
+				l->path);
 	if (f->claimed && !by)
 		reader_error_key(
 			r, map, "path",

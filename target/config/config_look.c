@@ -20,6 +20,7 @@
 
 #include "backends/file/file_cow.h"
 #include "backends/image.h"
+#include "backends/qemu_lock.h"
 #include "target/config/config_check.h"
 
 enum { ANSWER_MS = 3000 };
@@ -29,7 +30,7 @@ struct asked {
 	const char *path;
 	char *dir;
 	uint64_t size;
-	bool direct;
+	bool direct, readonly;
 };
 
 static bool no_direct(const char *path)
@@ -84,6 +85,7 @@ static void look_file(struct asked *a)
 	if (fd < 0)
 		return;
 	f->block = smallest_block(fd, a->direct);
+	f->qemu = qemu_lock_conflicts(fd, !a->readonly);
 	close(fd);
 	f->claimed = S_ISBLK(f->st.st_mode) && claimed(a->path);
 	f->no_direct = a->direct && no_direct(a->path);
@@ -145,7 +147,9 @@ static void look_apart(struct asked *a, int to)
 
 bool look_at(const struct config_lun *l, struct look *out)
 {
-	struct asked a = { .path = l->path, .size = l->size, .direct = l->direct };
+	struct asked a = {
+		.path = l->path, .size = l->size, .direct = l->direct, .readonly = l->readonly
+	};
 	int fds[2] = { -1, -1 };
 	struct pollfd p;
 	bool answers = true;

@@ -20,6 +20,7 @@ struct look {
 	uint64_t missing; /* bytes of a file that are not allocated */
 	uint32_t block;	  /* smallest block that it reads and writes, bytes; 0: unknown */
 	bool claimed; /* a device that is mounted, part of another device, or opened exclusively */
+	bool qemu;    /* it has locks of QEMU, or of a daemon, that the LUN would wait for */
 	bool no_direct;	 /* its file system does not support direct I/O */
 	const char *cow; /* file system that does not keep allocated space free; or NULL */
 	const struct image_kind *image; /* NULL: a raw disk, as far as can be told */
