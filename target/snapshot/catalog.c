@@ -9,6 +9,10 @@
  *	ID.deleted	the record of a deleted snapshot, until its map is folded into the next one
  *
  * Files without a valid record of this LU are never changed or removed.
+ *
+ * By default the directory follows from the LUN's path. So that it is found after that has changed,
+ * lu-UUID.snapshots in state_dir names it. Format 1 has two lines: "holdfast snapshots 1", and the
+ * directory.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -54,25 +58,118 @@ static bool is_file(const struct config_lun *l)
 	return stat(l->path, &st) ? strncmp(l->path, "/dev/", 5) != 0 : !S_ISBLK(st.st_mode);
 }
 
-static int find_dir(struct snapshot_set *s, struct snapshot_error *e)
+/* False: the name is too long. */
+static bool configured_dir(const struct snapshot_set *s, char dir[CATALOG_DIR_MAX])
 {
-	struct catalog *c = catalog_of(s);
 	char uuid[33];
 	int len;
 
 	hex_put(uuid, s->uuid, sizeof(s->uuid));
 	if (s->l->snapshots.dir)
-		len = snprintf(c->dir, sizeof(c->dir), "%s/lu-%s", s->l->snapshots.dir, uuid);
+		len = snprintf(dir, CATALOG_DIR_MAX, "%s/lu-%s", s->l->snapshots.dir, uuid);
 	else if (is_file(s->l))
-		len = snprintf(c->dir, sizeof(c->dir), "%s.snapshots", s->l->path);
+		len = snprintf(dir, CATALOG_DIR_MAX, "%s.snapshots", s->l->path);
 	else
-		len = snprintf(c->dir, sizeof(c->dir), "%s/snapshots/lu-%s", s->data_dir, uuid);
-	if ((size_t)len < sizeof(c->dir))
-		return 0;
-	c->dir[0] = '\0';
-	return snapshot_fail(e, -ENAMETOOLONG, "refused", "set snapshots.dir",
-			     "the directory for the snapshots of %s has more than %d bytes",
-			     s->l->name, CATALOG_DIR_MAX - 1);
+		len = snprintf(dir, CATALOG_DIR_MAX, "%s/snapshots/lu-%s", s->data_dir, uuid);
+	return len < CATALOG_DIR_MAX;
+}
+
+static const char pointer_head[] = "holdfast snapshots 1\n";
+enum { POINTER_HEAD = sizeof(pointer_head) - 1 };
+
+/* False: the directory does not depend on the LUN's path. */
+static bool pointer_path(const struct snapshot_set *s, char out[PATH_MAX])
+{
+	char name[STATE_NAME_MAX];
+
+	state_name(name, s->uuid, "snapshots");
+	snprintf(out, PATH_MAX, "%s/%s", s->state_dir, name);
+	return s->l->path && !s->l->snapshots.dir;
+}
+
+/* False: none is recorded. */
+static bool recorded_dir(const struct snapshot_set *s, char dir[CATALOG_DIR_MAX])
+{
+	char path[PATH_MAX], text[POINTER_HEAD + CATALOG_DIR_MAX];
+	const ssize_t len = pointer_path(s, path) ? state_read(path, text, sizeof(text)) : 0;
+
+	if (len <= POINTER_HEAD + 1 || memcmp(text, pointer_head, POINTER_HEAD) != 0 ||
+	    text[len - 1] != '\n')
+		return false;
+	text[len - 1] = '\0';
+	memcpy(dir, text + POINTER_HEAD, (size_t)len - POINTER_HEAD);
+	return true;
+}
+
+static void record_dir(const struct snapshot_set *s)
+{
+	char path[PATH_MAX], text[POINTER_HEAD + CATALOG_DIR_MAX + 1];
+	const char *dir = catalog_of(s)->dir;
+	int err;
+
+	if (!pointer_path(s, path) || (recorded_dir(s, text) && !strcmp(text, dir)))
+		return;
+	snprintf(text, sizeof(text), "%s%s\n", pointer_head, dir);
+	err = state_replace(path, text, strlen(text)) ?: state_sync_dir(path);
+	if (err)
+		log_warn(
+			"event=snapshot_directory lun=%s file=%s msg=\"cannot write it: %s. If the "
+			"LUN's file is moved, move its snapshots, too\"",
+			s->l->name, LOG_Q(path), strerror(-err));
+}
+
+bool catalog_has_moved(const struct snapshot_set *s)
+{
+	char was[CATALOG_DIR_MAX], now[CATALOG_DIR_MAX];
+
+	return recorded_dir(s, was) && configured_dir(s, now) && strcmp(was, now) != 0;
+}
+
+/* Returns 1 if dir has a record of this LU, 0 if not, or -errno. */
+static int has_records(const struct snapshot_set *s, const char *dir)
+{
+	DIR *list = opendir(dir);
+	const struct dirent *d;
+	char path[PATH_MAX];
+	struct record r;
+	bool found = false;
+
+	if (!list)
+		return errno == ENOENT || errno == ENOTDIR ? 0 : -errno;
+	while (!found && (d = readdir(list))) {
+		const char *suffix = strrchr(d->d_name, '.') ?: "";
+
+		snprintf(path, sizeof(path), "%s/%s", dir, d->d_name);
+		found = (!strcmp(suffix, ".record") || !strcmp(suffix, ".pending")) &&
+			!record_read(path, &r, NULL) && !memcmp(r.uuid, s->uuid, sizeof(s->uuid));
+	}
+	closedir(list);
+	return found;
+}
+
+/*
+ * Snapshots that were not moved with the LUN's file stay where they are: other LUNs and programs
+ * may use them by their paths.
+ */
+static int find_dir(struct snapshot_set *s, struct snapshot_error *e)
+{
+	char was[CATALOG_DIR_MAX], now[CATALOG_DIR_MAX];
+	int stays = 0;
+
+	if (!configured_dir(s, now))
+		return snapshot_fail(e, -ENAMETOOLONG, "refused", "set snapshots.dir",
+				     "the directory for the snapshots of %s has more than %d bytes",
+				     s->l->name, CATALOG_DIR_MAX - 1);
+	if (recorded_dir(s, was) && strcmp(was, now) != 0 && has_records(s, now) <= 0)
+		stays = has_records(s, was);
+	if (stays < 0)
+		return snapshot_io_error(e, stays, "read", was);
+	if (stays)
+		log_info("event=snapshot_directory lun=%s dir=%s expected=%s msg=\"its snapshots "
+			 "stay beside its former path. They can be moved while it is offline\"",
+			 s->l->name, LOG_Q(was), LOG_Q(now));
+	memcpy(catalog_of(s)->dir, stays ? was : now, CATALOG_DIR_MAX);
+	return 0;
 }
 
 /* False: it has no parent but the root. */
@@ -182,6 +279,7 @@ int catalog_begin(struct snapshot_set *s, const struct entry *n, bool dry_run,
 	if (err)
 		return err;
 	c->loaded = true;
+	record_dir(s);
 	err = record_write(path, &n->r, NULL);
 	err = err ? err : state_sync_dir(path);
 	if (!err)
@@ -522,8 +620,10 @@ static int load_dir(struct snapshot_set *s, DIR *dir, struct snapshot_error *e)
 		c->n = 0;
 		return err;
 	}
-	if (c->n)
+	if (c->n) {
 		leave_group(s, &c->entries[c->n - 1]);
+		record_dir(s);
+	}
 	c->loaded = true;
 	catalog_tidy(c, 0);
 	return 0;

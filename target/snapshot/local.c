@@ -123,7 +123,8 @@ static int local_open(struct snapshot_set *s, struct snapshot_error *e)
 	else if (!chain_is_stored(s))
 		return 0; /* it probably has no snapshots, and its disk may hang */
 	/* Whatever may take long is loaded in the background, or else by the first list. */
-	if (!s->l->online || s->l->snapshots.dir || snapshot_set_has_predecessor(s)) {
+	if (!s->l->online || s->l->snapshots.dir || snapshot_set_has_predecessor(s) ||
+	    catalog_has_moved(s)) {
 		if (snapshot_spawn(load_and_put, snapshot_set_get(s)))
 			snapshot_set_put(s);
 		return 0;

@@ -91,6 +91,8 @@ struct catalog {
 /* Locks the catalog, and loads it if necessary. After an error it is not locked. */
 int catalog_lock(struct snapshot_set *s, struct snapshot_error *e);
 void catalog_unlock(struct snapshot_set *s);
+/* Whether the snapshots were last kept in another directory than the one for the LUN's path. */
+bool catalog_has_moved(const struct snapshot_set *s);
 /* The path of a snapshot's file with a suffix such as ".img". Does not block. */
 void catalog_path(const struct catalog *c, const char *name, const char *suffix,
 		  char out[SNAPSHOT_PATH_MAX]);
@@ -139,14 +141,17 @@ struct chain {
 	struct change_map *live;       /* in use by the tracker */
 	const struct change_map *held; /* the part of them that an unfinished snapshot has taken */
 	struct temporary *temporary;
-	uint64_t failed_flushes; /* of the LU, when it was checked last */
-	bool creating;		 /* between chain_prepare() and chain_settle() */
+	uint64_t failed_flushes;  /* of the LU, when it was checked last */
+	struct timespec modified; /* of a read-only file, when it was checked last */
+	bool creating;		  /* between chain_prepare() and chain_settle() */
 };
 
 /* Resumes the chain that the last close has stored, and makes the stored one void. */
 void chain_open(struct snapshot_set *s);
 void chain_close(struct snapshot_set *s, bool flushed);
 bool chain_is_stored(const struct snapshot_set *s);
+/* Whether the LUN's path, if it has one, leads to the store that is open. The set is entered. */
+bool chain_store_is_at_path(const struct snapshot_set *s);
 /* For an offline LUN whose store is about to change. */
 int chain_break_stored(struct snapshot_set *s, enum chain_break why, struct snapshot_error *e);
 /*
