@@ -4,7 +4,7 @@
  *
  * A clean close stores them as lu-UUID.changes in state_dir, and not beside the snapshots, whose
  * file system must not delay opening the LU. The file is a record (record.c) whose text is a
- * fingerprint of the store; with chain 0 it only says why the chain is broken. It is removed
+ * fingerprint of the store that was open; with chain 0 it only says why the chain is broken. It is removed
  * durably before the LU serves a write, so after a crash there is none.
  *
  * An upgrade passes them on in memory, without a flush. They stay valid if the store was never
@@ -23,11 +23,17 @@
 #include "target/loop/rcall.h"
 #include "target/lu/lu.h"
 #include "target/snapshot/local.h"
+#include "target/state/device_id.h"
+#include "target/state/saved.h"
 #include "target/state/state_file.h"
 
 typedef unsigned long long ull;
 
 /* ---- fingerprints ---------------------------------------------------------------------------- */
+
+/* The last part of the fingerprint of a file, with a checksum of its path; and of a loop device. */
+static const char ctime_part[] = " ctime ", loop_part[] = " loop ";
+enum { CRC_DIGITS = 8, MARK_POLL_US = 1000 };
 
 static void read_attribute(dev_t dev, const char *name, char *text, size_t size)
 {
@@ -62,28 +68,91 @@ static void device_fingerprint(dev_t dev, char out[SNAPSHOT_FINGERPRINT_MAX])
 			 (ull)dev, strtoull(disk, NULL, 10), field[6], field[13]);
 }
 
-/* It differs after a write to the store. "": there is none. Not ctime: the mark changes that. */
-static void fingerprint(const struct config_lun *l, char out[SNAPSHOT_FINGERPRINT_MAX])
+/* Writes to the file of a loop device do not pass the device. */
+static void add_loop_file(dev_t dev, char out[SNAPSHOT_FINGERPRINT_MAX])
 {
+	const size_t len = strlen(out);
+	char file[PATH_MAX];
 	struct stat st;
 
+	if (len &&
+	    (device_attribute(dev, "loop/backing_file", file, sizeof(file)) ||
+	     device_attribute(dev, "../loop/backing_file", file, sizeof(file))) &&
+	    !stat(file, &st) && S_ISREG(st.st_mode))
+		snprintf(out + len, SNAPSHOT_FINGERPRINT_MAX - len, "%s%lld.%09ld", loop_part,
+			 (long long)st.st_mtim.tv_sec, st.st_mtim.tv_nsec);
+}
+
+/*
+ * It differs after a write to the store st. "": there is none. A program can restore the mtime of a
+ * file, but not its ctime.
+ */
+static void fingerprint(const struct config_lun *l, const struct stat *st,
+			char out[SNAPSHOT_FINGERPRINT_MAX])
+{
 	out[0] = '\0';
-	if (!l->path || stat(l->path, &st))
+	if (!S_ISBLK(st->st_mode)) {
+		snprintf(out, SNAPSHOT_FINGERPRINT_MAX,
+			 "file %llu %llu %lld.%09ld%s%08x %lld.%09ld", (ull)st->st_ino,
+			 (ull)st->st_size, (long long)st->st_mtim.tv_sec, st->st_mtim.tv_nsec,
+			 ctime_part, state_crc(l->path, strlen(l->path)),
+			 (long long)st->st_ctim.tv_sec, st->st_ctim.tv_nsec);
 		return;
+	}
 	/* A volume manager can roll a volume back without a write to its device, as ZFS does. */
-	if (S_ISBLK(st.st_mode) && l->snapshots.create)
+	if (l->snapshots.create)
 		return;
-	if (S_ISBLK(st.st_mode))
-		device_fingerprint(st.st_rdev, out);
-	else
-		snprintf(out, SNAPSHOT_FINGERPRINT_MAX, "file %llu %llu %lld.%09ld", (ull)st.st_ino,
-			 (ull)st.st_size, (long long)st.st_mtim.tv_sec, st.st_mtim.tv_nsec);
+	device_fingerprint(st->st_rdev, out);
+	add_loop_file(st->st_rdev, out);
+}
+
+/* The length of a fingerprint up to a part that it may lack. */
+static size_t length_before(const char *text, const char *part)
+{
+	return (size_t)((strstr(text, part) ?: strchr(text, '\0')) - text);
+}
+
+/* Whether the store is unchanged. Version 0.3.0 stored neither of the two last parts. */
+static bool fingerprints_match(const char *was, const char *now)
+{
+	const char *part = now[0] == 'f' ? ctime_part : loop_part;
+	const size_t len = length_before(was, part);
+
+	if (!len || len != length_before(now, part) || strncmp(was, now, len) != 0)
+		return false;
+	/* A rename changes the ctime, so that counts only under the same path. */
+	if (part == ctime_part && strncmp(was, now, len + strlen(part) + CRC_DIGITS) != 0)
+		return true;
+	return !was[len] || !strcmp(was, now);
+}
+
+static bool same_store(const struct stat *a, const struct stat *b)
+{
+	if (S_ISBLK(a->st_mode))
+		return S_ISBLK(b->st_mode) && a->st_rdev == b->st_rdev;
+	return a->st_dev == b->st_dev && a->st_ino == b->st_ino;
+}
+
+/* The store that is open, which may have lost its name. False: it has none, or is not known. */
+static bool store_stat(const struct snapshot_set *s, struct stat *st)
+{
+	return s->l->path && !backend_stat(s->lu->be, s->l->path, st);
 }
 
 void snapshot_set_opening(struct snapshot_set *s)
 {
-	if (s->provider && !s->l->image)
-		fingerprint(s->l, s->fingerprint);
+	s->found = s->provider && s->l->path && !stat(s->l->path, &s->before);
+	s->fingerprint[0] = '\0';
+	if (s->found)
+		fingerprint(s->l, &s->before, s->fingerprint);
+}
+
+bool chain_store_is_at_path(const struct snapshot_set *s)
+{
+	struct stat opened, named;
+
+	return !s->l->path ||
+	       (store_stat(s, &opened) && !stat(s->l->path, &named) && same_store(&opened, &named));
 }
 
 /* ---- open and close -------------------------------------------------------------------------- */
@@ -170,8 +239,11 @@ static void resume(struct snapshot_set *s, const struct record *r, struct change
 {
 	/* That of a device also differs after a reboot. */
 	const bool comparable = r->text[0] == 'f' && s->fingerprint[0] == 'f';
+	struct stat st;
 
-	if (map && (!r->text[0] || strcmp(r->text, s->fingerprint) != 0)) {
+	/* The path may have changed between snapshot_set_opening() and the open. */
+	if (map && (!fingerprints_match(r->text, s->fingerprint) || !store_stat(s, &st) ||
+		    !same_store(&st, &s->before))) {
 		chain_break(s, comparable ? BREAK_OUTSIDE : BREAK_UNKNOWN);
 		change_map_free(map);
 		return;
@@ -257,6 +329,7 @@ void chain_open(struct snapshot_set *s)
 {
 	struct inherited *i = inherited_take(s->uuid);
 
+	chain_of(s)->modified = s->before.st_mtim;
 	/* A stored one is newer: the LUN was rolled back, or served by another daemon. */
 	if (i && !chain_is_stored(s))
 		resume_inherited(s, &i->state);
@@ -292,6 +365,44 @@ static void check_flushes(struct snapshot_set *s)
 	c->failed_flushes = count.n;
 }
 
+/* No host writes to a read-only file, so any change is one that was not tracked. */
+static void check_readonly(struct snapshot_set *s)
+{
+	struct chain *c = chain_of(s);
+	struct stat st;
+
+	if (!s->l->readonly || !s->found || !store_stat(s, &st) || !S_ISREG(st.st_mode))
+		return;
+	sleep_lock(&c->lock);
+	if (c->id &&
+	    (st.st_mtim.tv_sec != c->modified.tv_sec || st.st_mtim.tv_nsec != c->modified.tv_nsec))
+		chain_break(s, BREAK_UNKNOWN);
+	c->modified = st.st_mtim;
+	pthread_mutex_unlock(&c->lock);
+}
+
+struct mark_query {
+	const struct lu *lu;
+	bool busy;
+};
+
+static void ask_mark(void *arg)
+{
+	struct mark_query *q = arg;
+
+	if (q->lu->home == reactor_self())
+		q->busy = q->lu->saved_state && saved_busy(q->lu->saved_state);
+}
+
+/* The mark follows the saved state in the background, and changes the ctime of the file. */
+static void wait_for_mark(const struct snapshot_set *s)
+{
+	struct mark_query q = { .lu = s->lu };
+
+	for (rcall_each(ask_mark, &q); q.busy; rcall_each(ask_mark, &q))
+		usleep(MARK_POLL_US);
+}
+
 static void end_tracker(struct tracker *t)
 {
 	if (t)
@@ -316,6 +427,7 @@ static void store_at_close(struct snapshot_set *s, bool flushed)
 	struct chain *c = chain_of(s);
 	struct snapshot_error e;
 	struct record r;
+	struct stat st;
 
 	if (c->id)
 		check_flushes(s);
@@ -326,7 +438,10 @@ static void store_at_close(struct snapshot_set *s, bool flushed)
 		if (c->held)
 			change_map_merge(c->live, c->held);
 		r.size = c->live->size;
-		fingerprint(s->l, r.text);
+		if (s->fingerprint[0] == 'f')
+			wait_for_mark(s);
+		if (store_stat(s, &st))
+			fingerprint(s->l, &st, r.text);
 	}
 	if ((c->id || c->began != BREAK_CRASH) && store(s, &r, c->id ? c->live : NULL, &e))
 		log_warn("event=snapshot_chain_broken lun=%s msg=%s", s->l->name, LOG_Q(e.text));
@@ -344,6 +459,8 @@ void chain_close(struct snapshot_set *s, bool flushed)
 	pthread_mutex_unlock(&c->lock);
 	/* Without the lock, so that a cancelled job can end while the store hangs. */
 	end_tracker(tracker);
+	if (tracker)
+		check_readonly(s);
 	sleep_lock(&c->lock);
 	store_at_close(s, flushed);
 	change_map_free(c->live);
@@ -418,6 +535,7 @@ int chain_prepare(struct snapshot_set *s)
 	struct chain *c = chain_of(s);
 	int err;
 
+	check_readonly(s);
 	sleep_lock(&c->lock);
 	if (!c->tracker)
 		c->tracker = tracker_new(s->lu);

@@ -287,7 +287,14 @@ int local_prepare(struct snapshot_member *m, struct snapshot_error *e)
 		return closed(m, e);
 	m->info.size = __atomic_load_n(&backend_caps(s->lu->be)->size, __ATOMIC_RELAXED);
 	o.reflink = d->fd >= 0 && capture_prepare(s->lu->be, d->fd);
+	/* The command would take another disk, to which the changed blocks do not apply. */
+	if (m->info.method == SNAPSHOT_COMMAND && !chain_store_is_at_path(s))
+		err = snapshot_fail(e, -ESTALE, "refused", "'holdfast status' says what to do",
+				    "%s is no longer the disk that LUN %s serves", s->l->path,
+				    s->l->name);
 	snapshot_set_leave(s);
+	if (err)
+		return err;
 	if (o.reflink && !o.temporary)
 		m->info.method = SNAPSHOT_REFLINK;
 	if (m->info.method != SNAPSHOT_COMMAND)

@@ -79,7 +79,10 @@ struct snapshot_set {
 	/* These do not change once the set is open. */
 	uint8_t uuid[16]; /* all zeroes: an offline LUN that was never served */
 	void *priv;	  /* the provider's */
-	char fingerprint[SNAPSHOT_FINGERPRINT_MAX]; /* of the store, before it was opened */
+	/* What the LUN's path led to before it was opened, which may change its times. */
+	bool found;
+	struct stat before;
+	char fingerprint[SNAPSHOT_FINGERPRINT_MAX];
 
 	/* Protects the rest. Never held across I/O, because the status and reloads take it. */
 	pthread_mutex_t lock;
