@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -165,6 +166,9 @@ static struct inode *create(const char *path, bool dir)
 
 bool fs_has_path(const char *path)
 {
+	/* The name of a LU's directory outlasts its snapshots, like the rest of state_dir. */
+	if (!fnmatch("/sim/lu-*.snapshots*", path, 0))
+		return false;
 	return world.snapshots &&
 	       (!strncmp(path, "/data", strlen("/data")) || !strcmp(path, "/sim") ||
 		strstr(path, "snapshot") || strstr(path, ".changes"));
