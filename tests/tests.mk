@@ -34,6 +34,7 @@ $(B)/tests/unit/test_buf: ALL_LDFLAGS += -Wl,--wrap=madvise
 $(B)/tests/unit/test_order: ALL_LDFLAGS += -Wl,--wrap=calloc
 $(B)/tests/unit/test_runner: ALL_LDFLAGS += -Wl,--wrap=lu_change_submit
 $(B)/tests/unit/test_device_mark: ALL_LDFLAGS += -Wl,--wrap=stat,--wrap=fopen
+$(B)/tests/unit/test_device_id: ALL_LDFLAGS += $(foreach f,fopen open ioctl gethostname,-Wl,--wrap=$(f))
 $(B)/tests/unit/test_backend_cow: ALL_LDFLAGS += -Wl,--wrap=file_reflink
 $(B)/tests/unit/test_backend_direct: ALL_LDFLAGS += -Wl,--wrap=reactor_count_disk_requests
 $(B)/tests/unit/test_backend_discard: ALL_LDFLAGS += -Wl,--wrap=ioctl,--wrap=fopen

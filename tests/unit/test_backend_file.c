@@ -14,6 +14,8 @@
 #include <unistd.h>
 
 #include "backends/file/file.h"
+#include "backends/file/file_delete.h"
+#include "backends/qemu_lock.h"
 #include "tests/unit/backend_media.h"
 #include "tests/unit/backend_suite.h"
 
@@ -652,6 +654,25 @@ static void test_error_is_handed_over(void)
 	backend_close(be);
 }
 
+/* The descriptor of version 0.3.0 has only its flock(). Hosts keep the disk also beside QEMU. */
+static void test_heir_takes_qemu_locks(void)
+{
+	const struct backend_options o = options(in_dir("heir"), MIB);
+	struct backend *be = open_as(&o, 0, NULL);
+	const int qemu = open(o.path, O_RDWR);
+
+	CU_ASSERT(qemu_lock_conflicts(qemu, true));
+	CU_ASSERT(!fcntl(((struct file *)be->priv)->fd, F_OFD_SETLK,
+			 &(struct flock){ .l_type = F_UNLCK }));
+	CU_ASSERT_EQUAL(qemu_lock(qemu, true), 0);
+	be = hand_over(be, &o, true);
+	CU_ASSERT(qemu_lock_conflicts(qemu, true));
+	backend_close(be);
+	CU_ASSERT_EQUAL(file_check_unlocked(o.path), -EWOULDBLOCK);
+	close(qemu);
+	CU_ASSERT_EQUAL(file_check_unlocked(o.path), 0);
+}
+
 /* Returns the heir of a memory backend, which stays open as in a process that lingers. */
 static struct backend *memory_heir(struct backend *be, const struct backend_options *o)
 {
@@ -713,6 +734,7 @@ int main(int argc, char **argv)
 		UNIT(test_buffered_write_not_on_reactor),
 		UNIT(test_no_space),
 		UNIT(test_error_is_handed_over),
+		UNIT(test_heir_takes_qemu_locks),
 		UNIT(test_late_io_misses_memory),
 	};
 	/* clang-format on */

@@ -661,6 +661,7 @@ static void test_optical(void)
 	refused("odd", -EINVAL, "is no image of a DVD");
 	be = disk("dvd");
 	other = disk("dvd"); /* for another host */
+	CU_ASSERT_NOT_EQUAL(sh("qemu-io -f raw -c 'write 0 512' dvd"), 0);
 	CU_ASSERT(backend_caps(be)->size == 8 * MIB && backend_caps(be)->readonly);
 	CU_ASSERT_EQUAL(suite_io(be, IO_READ, 5 * MIB + 2048, MIB, buf), 0);
 	CU_ASSERT(!memcmp(buf, "y\ny\n", 4) && !memcmp(buf, buf + 2, MIB - 2));
@@ -710,6 +711,7 @@ static void test_zoned(void)
 	refused("other", -EINVAL, "is no disk of handler_file_zbc");
 	CU_ASSERT_EQUAL(sh("yes | head -c 20M | cmp - other"), 0);
 	be = disk("smr");
+	CU_ASSERT_NOT_EQUAL(sh("qemu-io -f raw -c 'write 0 512' smr"), 0);
 	CU_ASSERT_EQUAL(backend_caps(be)->open_zones, 4);
 	suite_fill(buf, 0, MIB, 1);
 	/* Conventional zones take any write, the others only one at the write pointer. */
