@@ -315,6 +315,9 @@ These commands show the configuration that is in force, without secrets. CHAP is
 	if no host has to remain fenced, or if all hosts are stopped. For other ways to recover,
 	see the log and *RESERVATION STATE* in *holdfastd*(8).
 
+	In the state *wrong_disk*, it binds the LUN to the device to which its path leads now. Hosts
+	take that for their disk and write to it, so it must have the LUN's data.
+
 	On a gateway, *lost_state* means that the reservations are not in Ceph. They may still be in
 	the *state_dir* of the standalone server that served the LUN before. If that server is now a
 	gateway, move the LUN there with *cluster move*. Use *lun adopt* only if the reservations
@@ -1001,6 +1004,10 @@ These checks have limits:
 *status* and *lun list* show the state of a LUN, with the cause and the recommended action. If
 several states apply, they show the first one in this list. The name
 in parentheses is the *event=* in the log, which has the details.
+
+*wrong_disk* (lun\_failed)
+	The path leads to another disk than the one with which the LUN was served. Hosts get NOT
+	READY. See *BLOCK DEVICES* in *holdfastd*(8).
 
 *strange_state* (lun\_failed)
 	The saved reservations belong to another disk, or are older than this disk. Hosts get NOT

@@ -109,6 +109,8 @@ occurrences, messages are logged immediately again.
 # NOTES
 
 The daemon locks each backing file and device, and serves a LUN only while it holds the lock.
+It also takes and respects QEMU's locks: *qemu-img* cannot write to a served file, and needs *-U*
+to read one that hosts can write.
 If the daemon is killed, the lock remains until the kernel has completed its last write. A write
 from an old daemon therefore cannot overwrite a write from its successor.
 
@@ -253,6 +255,29 @@ portals, logins and sessions, see _/usr/share/doc/holdfast/docs/troubleshooting.
 *The log is not being read* (log\_dropped, logged later)
 	Hosts are not affected. Check journald. *holdfast status* shows the number of lost lines.
 
+# BLOCK DEVICES
+
+A path such as _/dev/sdb_ can lead to another disk after a reboot, or on the standby server. A LUN
+therefore records the identity of its device when it is first served. If the same path later leads
+to another disk, that disk is not opened: the LUN reports NOT READY, its state is *wrong_disk*,
+and *--check* fails. This also applies to read-only LUNs.
+
+- SCSI, NVMe and virtio disks are recognized by their WWID or serial number, with or without
+  multipath. A partition is recognized by its disk, number and start.
+- Device mapper (LVM) and md devices are recognized by their UUID.
+- DRBD devices are recognized by their resource and volume, whatever disk is below them.
+- ZFS volumes are recognized by their name, and loop devices by their file.
+- A disk without any identifier is recognized by its partition UUID or its bus address. Without
+  these, only a smaller disk is refused. Give virtual disks a serial number.
+
+Attach the right disk, or set *path* to its stable name; the log and *--check* suggest one for a
+name that can change. If the data was copied to the disk that has the path now, run *holdfast lun
+adopt* _LUN_. The LUN keeps its identity and reservations.
+
+A change of *path* states that the data is there, so the LUN accepts another disk then, and logs
+*event=lun_rebound*. A regular file may be replaced by a copy, as in a restore; if that lacks the
+LUN's mark, the same event is logged.
+
 # RESERVATION STATE
 
 Holdfast labels each backing store with a _mark_, which records the identity of its LUN and the
@@ -356,6 +381,13 @@ _/var/lib/holdfast_
 
 _/var/lib/holdfast/lu-\*.uuid_
 	The UUID of each LUN that has no *uuid* in the configuration.
+
+_/var/lib/holdfast/lu-\*.device_
+	The identity of a LUN's block device.
+
+_/var/lib/holdfast/lu-\*.snapshots_
+	The name of the directory with a LUN's snapshots, by which they are found after a change of
+	*path*.
 
 _/var/lib/holdfast/lu-\*.changes_
 	The blocks that have changed since a LUN's newest snapshot. It exists while the LUN is
