@@ -21,6 +21,7 @@
 
 #include "backends/file/file_cow.h"
 #include "backends/image.h"
+#include "backends/qemu_lock.h"
 #include "target/config/config_check.h"
 
 enum { ANSWER_MS = 3000 };
@@ -97,6 +98,7 @@ static void look_file(struct asked *a)
 		return;
 	f->block = smallest_block(fd, a->direct);
 	f->too_large = S_ISREG(f->st.st_mode) && a->size > f->size && too_large(fd, a->size);
+	f->qemu = qemu_lock_conflicts(fd, !a->readonly);
 	close(fd);
 	f->claimed = S_ISBLK(f->st.st_mode) && claimed(a->path);
 	f->no_direct = a->direct && no_direct(a->path);

@@ -15,6 +15,7 @@
 #include "backends/tcmu/tcmu_plugin.h"
 #include "target/config/config_check.h"
 #include "target/config/config_lookup.h"
+#include "target/state/device_id.h"
 #include "target/state/identity.h"
 #include "target/state/state_file.h"
 #include "target/state/tie.h"
@@ -210,6 +211,7 @@ static void lun_file_found(struct disk_check *d, const char *target, const struc
 {
 	const bool file = S_ISREG(f->st.st_mode);
 	const uint64_t growth = change & DISK_RESIZED && l->size > f->size ? l->size - f->size : 0;
+	char advice[512];
 	pid_t by;
 
 	if (S_ISDIR(f->st.st_mode))
@@ -239,7 +241,15 @@ static void lun_file_found(struct disk_check *d, const char *target, const struc
 			"%s is %s: hosts %s (expected a raw disk; to serve the disk in it, "
 			"%s; if its bytes are meant to be the disk, set format: raw)",
 			l->path, f->image->name, f->image->seen, f->image->way);
+	if (S_ISBLK(f->st.st_mode) &&
+	    device_name_is_unstable(l->path, f->st.st_rdev, advice, sizeof(advice)))
+		warning(d, "path", "%s", advice);
 	by = look_locked(&f->st);
+	if (f->qemu && !by)
+		warning(d, "path",
+			"%s is locked by QEMU or one of its tools: it is served as soon as that "
+			"process ends",
+			l->path);
 	if (by && by != d->daemon)
 		warning(d, "path",
 			"%s is locked by process %d: it is served as soon as that process "
