@@ -31,6 +31,8 @@ enum trouble {
 	TROUBLE_EXCHANGED,     /* the same, and another file has its name now */
 	TROUBLE_LOST_WRITES,   /* a power failure lost data that hosts had not flushed */
 	TROUBLE_FENCED,	       /* another server has taken it over */
+	TROUBLE_IO_ERRORS,     /* it fails reads or writes (target/lu/io_errors.h) */
+	TROUBLE_NO_SPACE,      /* the same, because its thin pool is full */
 	TROUBLE_ELSEWHERE,     /* no trouble: another gateway serves it */
 	TROUBLES,
 };

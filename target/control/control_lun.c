@@ -100,6 +100,7 @@ json_t *control_lun_recover(struct control_request *rq)
 		return s ? refused(rq->lu, s) : control_error("internal", NULL, "out of memory");
 	}
 	unflushed_forgive(rq->lu);
+	io_errors_clear(rq->lu);
 	return control_change(rq, LU_CHANGE_REPAIRED, false, NULL, NULL);
 }
 

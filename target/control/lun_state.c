@@ -11,6 +11,7 @@
  * its backend.
  */
 enum { IS_DAMAGED = TROUBLES, IS_NOT_READY, IS_FAILED, IS_SERVED };
+_Static_assert(IS_SERVED < 32, "lun_state_of() has a bit for each");
 
 /* What is told of some LUNs only. */
 enum where {
@@ -22,7 +23,7 @@ enum where {
 /* One name for both, as programs know it. */
 static const char lost_state[] = "lost_state", offline[] = "offline", deleted[] = "deleted",
 		  absent[] = "absent", unfit[] = "unfit", replaced[] = "replaced",
-		  moved[] = "moved";
+		  moved[] = "moved", no_space[] = "no_space", io_errors[] = "io_errors";
 
 /* The first state that applies is the one that is shown: the worse ones come first. */
 static const struct row {
@@ -181,6 +182,27 @@ static const struct row {
 	  { "full", "its file system is full, and hosts cannot write",
 	    "free space in the file system or enlarge it; the LUN then works again", false, false,
 	    "critical" } },
+	{ TROUBLE_NO_SPACE,
+	  { no_space, "its pool in Ceph is full or has reached its quota, and hosts' writes fail",
+	    "check 'ceph df'; the state ends 30 s after the last error, once a write has succeeded",
+	    false, false, "critical" },
+	  CEPH },
+	{ TROUBLE_NO_SPACE,
+	  { no_space, "its backing store is out of space, and hosts' writes fail",
+	    "extend the thin pool ('lvs', 'zpool list') or free space in it; the state ends 30 s "
+	    "after the last error, once a write has succeeded",
+	    false, false, "critical" } },
+	{ TROUBLE_IO_ERRORS,
+	  { io_errors, "Ceph fails reads or writes, and hosts get errors",
+	    "check 'ceph -s'; the state ends 30 s after the last error, once such a request has "
+	    "succeeded, or with 'holdfast lun recover'",
+	    false, false, "critical" },
+	  CEPH },
+	{ TROUBLE_IO_ERRORS,
+	  { io_errors, "its backing store fails reads or writes, and hosts get errors",
+	    "check the kernel log for disk errors; the state ends 30 s after the last error, once "
+	    "such a request has succeeded, or with 'holdfast lun recover'",
+	    false, false, "critical" } },
 	{ TROUBLE_SHARED,
 	  { "shared",
 	    "its backing store overlaps that of another LUN, so writes to one can corrupt the "
@@ -271,6 +293,14 @@ const struct lun_state *lun_state_worse(const struct lu *lu, const struct lun_st
 	while (&rows[i].state != s && (rows[i].when != t || !applies(&rows[i], where)))
 		i++;
 	return &rows[i].state;
+}
+
+const struct lun_state *lun_state_with_errors(const struct lu *lu, const struct lun_state *s,
+					      const struct io_errors_evidence *e)
+{
+	const enum trouble t = io_errors_judge((struct lu *)lu, e, reactor_now_ms());
+
+	return t == TROUBLES ? s : lun_state_worse(lu, s, t);
 }
 
 bool lun_state_elsewhere(const struct lun_state *s)

@@ -12,6 +12,7 @@
 
 #include "backends/trouble.h"
 
+struct io_errors_evidence;
 struct lu;
 struct lu_value;
 
@@ -34,6 +35,10 @@ const struct lun_state *lun_state_of(const struct lu *lu, const struct lu_value 
 /* The state of a LU in state s that also has this trouble: the worse one. */
 const struct lun_state *lun_state_worse(const struct lu *lu, const struct lun_state *s,
 					enum trouble t);
+
+/* The same with the LU's I/O errors, given the evidence of all its views. Any thread. */
+const struct lun_state *lun_state_with_errors(const struct lu *lu, const struct lun_state *s,
+					      const struct io_errors_evidence *e);
 
 /* Whether all is well, but another gateway serves it. lun_open_why() tells which one. */
 bool lun_state_elsewhere(const struct lun_state *s);

@@ -279,6 +279,7 @@ static void take_lus(void *arg)
 		if (q->lu->home == reactor_self())
 			take_home(q->lu, q);
 		looked += take_port(&q->lu->views[self], q);
+		io_errors_collect(&q->lu->views[self], &q->io_errors);
 		if (w->loads)
 			take_load(&q->lu->views[self], &w->loads[self]);
 	}
@@ -288,6 +289,7 @@ static void take_lus(void *arg)
 /* What follows from the sums over all reactors. */
 static void judge(struct query_lu *q)
 {
+	q->state = lun_state_with_errors(q->lu, q->state, &q->io_errors);
 	memcpy(q->recent, q->totals.latency, sizeof(q->recent));
 	if (recent_take(q->lu->recent, q->lu->id.name, reactor_now_ms(), q->recent))
 		q->state = lun_state_worse(q->lu, q->state, TROUBLE_SLOW);

@@ -75,10 +75,11 @@ struct query_lu {
 	/* Sums over the reactors. */
 	struct lu_totals totals;
 	struct latency recent[OP_DIRS]; /* totals.latency of the last 30 to 60 s (recent.h) */
-	unsigned sessions;		/* sessions that have used it since their login */
-	unsigned busy;			/* commands with I/O in the backend */
-	uint64_t stuck_us;		/* age of the oldest of them */
-	uint64_t oldest_us;		/* age of the oldest command, also of ended sessions */
+	struct io_errors_evidence io_errors;
+	unsigned sessions;  /* sessions that have used it since their login */
+	unsigned busy;	    /* commands with I/O in the backend */
+	uint64_t stuck_us;  /* age of the oldest of them */
+	uint64_t oldest_us; /* age of the oldest command, also of ended sessions */
 };
 
 /*
@@ -140,7 +141,7 @@ json_t *query_history_json(const struct lu *only, uint64_t last);
 json_t *query_lu_json(const struct lu *lu);
 /* "backing_store": its path, POOL/[NAMESPACE/]IMAGE, or null. l may be NULL. */
 void query_put_store(json_t *o, const struct config_lun *l);
-/* "why": what exactly keeps it from being opened, or null. */
+/* "why": what exactly keeps it from being opened, or its last I/O error, or null. */
 void query_put_why(json_t *o, const struct lu *lu);
 
 #endif

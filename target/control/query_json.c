@@ -79,8 +79,10 @@ static json_t *lu_counts_json(const struct query_lu *v, unsigned n)
 void query_put_why(json_t *o, const struct lu *lu)
 {
 	char why[512];
+	const bool known =
+		lun_open_why(lu, why, sizeof(why)) || io_errors_why(lu, why, sizeof(why));
 
-	json_put_string(o, "why", lun_open_why(lu, why, sizeof(why)) ? why : NULL);
+	json_put_string(o, "why", known ? why : NULL);
 }
 
 /* The LUNs for which an administrator should do something. */

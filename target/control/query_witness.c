@@ -23,6 +23,7 @@ struct take {
 	const struct lu *lu;
 	const struct lun_state *state;
 	struct witness_view *view;
+	struct io_errors_evidence io_errors;
 };
 
 /* So many are copied in one turn of a reactor. One takes it some 20 us. */
@@ -44,6 +45,7 @@ static void take_here(void *arg)
 
 	for (struct take *t = r->take; t < r->take + r->n; t++) {
 		witness_view_take(t->lu, t->view);
+		io_errors_collect(&t->lu->views[reactor_index(reactor_self())], &t->io_errors);
 		if (t->lu->home == reactor_self())
 			t->state = lun_state_of(t->lu, &t->lu->value->v);
 	}
@@ -323,12 +325,14 @@ static void round_json(json_t *a, struct round *r, put_fn *fn)
 	for (struct take *t = r->take; t < r->take + r->n; t++) {
 		memset(t->view, 0, sizeof(*t->view));
 		witness_init(&t->view->w);
+		t->io_errors = (struct io_errors_evidence){ 0 };
 	}
 	if (r->n)
 		rcall_each(take_here, r);
-	for (const struct take *t = r->take; t < r->take + r->n; t++) {
+	for (struct take *t = r->take; t < r->take + r->n; t++) {
 		json_t *l = query_lu_json(t->lu);
 
+		t->state = lun_state_with_errors(t->lu, t->state, &t->io_errors);
 		/* Entries about what repeats itself may be a minute late. */
 		if (t->view->started || t->view->peeked)
 			witness_settle(&t->view->w, &t->view->now);

@@ -28,6 +28,7 @@
 #include "target/base/latency.h"
 #include "target/cluster/cluster.h"
 #include "target/loop/reactor.h"
+#include "target/lu/io_errors.h"
 #include "target/lu/rare.h"
 #include "target/lu/nexus_ref.h"
 #include "target/lu/drain.h"
@@ -200,6 +201,7 @@ struct lu_view {
 		uint64_t what, since;
 	} oldest;
 	uint64_t rare[LU_RARES];
+	struct io_errors_mark error_marks[IO_ERRORS_DIRS];
 	/* By the command's direction: flushes, reads, writes. From its arrival to its answer. */
 	struct {
 		struct latency times;
@@ -266,6 +268,7 @@ struct lu {
 	struct rate rate;	  /* its limits, shared by its hosts; rate_set() from any thread */
 	/* Atomic: changes that are not decided, by hash of the initiator. */
 	unsigned asked[LU_ASKED];
+	uint64_t io_errors[IO_ERRORS_DIRS]; /* atomic: the last errors (io_errors.h), or 0 */
 
 	/* From here on: home's. */
 	const struct lu_observer *observer;

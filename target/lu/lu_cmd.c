@@ -61,6 +61,7 @@ static void unit_failed(const struct lu_cmd *c)
 	char why[48];
 
 	c->gate->view->rare[LU_RARE_IO_FAILED + io->op]++;
+	io_errors_note(c->gate->view, io, reactor_now_ms());
 	/* Failed writes must not be lost among reads that have failed for long. */
 	snprintf(why, sizeof(why), "%s %s", io_op_name(io->op), err ? err : "?");
 	log_about(LOG_LEVEL_WARN, (NULL, NULL, lu->id.name, why),
