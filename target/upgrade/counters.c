@@ -37,6 +37,11 @@ static const struct record_member lu_members[] = {
 };
 _Static_assert(OP_DIRS == 3 && LU_LIMITS == 2, "lu_members has each element");
 
+static const struct record_member error_members[] = {
+	RECORD_ARRAY(struct io_errors_handover, last_errors),
+	{ 0 },
+};
+
 void counters_save(struct record_out *out)
 {
 	static const struct lu_totals unused;
@@ -48,11 +53,14 @@ void counters_save(struct record_out *out)
 	record_put_u64(out, "started_ms", control_started_ms());
 	record_put_members(out, login_members, &logins);
 	for (unsigned i = 0; lus && i < n; i++) {
+		const struct io_errors_handover errors = io_errors_save(lus[i].lu);
+
 		if (memcmp(&lus[i].totals, &unused, sizeof(unused)) == 0)
 			continue;
 		record_begin(out, "lu_counters");
 		record_put_text(out, "lun", lus[i].lu->id.name);
 		record_put_members(out, lu_members, &lus[i].totals);
+		record_put_members(out, error_members, &errors);
 	}
 	free(lus);
 }
@@ -68,9 +76,13 @@ void counters_restore(const struct record_in *rec)
 	}
 	for (e = (struct record_entry){ 0 }; record_next(rec, "lu_counters", &e);) {
 		struct lu *lu = served_lu(served(), record_text(&e, "lun"), &at);
+		struct io_errors_handover errors = { 0 };
 
 		if (!lu || lu->inherited)
 			continue;
+		record_get_members(&e, error_members, &errors);
+		if (lu->continued)
+			io_errors_restore(lu, &errors);
 		lu->inherited = malloc(sizeof(*lu->inherited));
 		if (lu->inherited)
 			record_get_members(&e, lu_members, lu->inherited);
