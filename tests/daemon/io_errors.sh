@@ -13,7 +13,7 @@ cat > "$D/a.yaml" <<-END
 	control: $S
 	reactors: 2
 	$LIMITS
-	metrics: {listen: '127.0.0.1:${ports[1]}'}
+	metrics: {enabled: on, listen: '127.0.0.1:${ports[1]}'}
 	portals: [{name: a, listen: '127.0.0.1:${ports[0]}'}]
 	targets:
 	  - name: $IQN:t
@@ -22,7 +22,7 @@ cat > "$D/a.yaml" <<-END
 	      - {lun: 0, name: thin, path: $D/thin.img, size: 1M,
 	         filters: 'fault:op=write,err=ENOSPC,while=$D/full'}
 	      - {lun: 1, name: dead, backend: memory, size: 1M, filters: 'fault:while=$D/dead'}
-	      - {lun: 2, name: busy, backend: memory, size: 1M, filters: 'fault:err=EAGAIN'}
+	      - {lun: 2, name: busy, backend: memory, size: 1M, filters: 'fault:op=read,err=EAGAIN'}
 	      - {lun: 3, name: quorum, type: witness, path: $D/quorum.img, size: 1M,
 	         filters: 'fault:op=read,while=$D/dead'}
 END
@@ -43,7 +43,7 @@ ok "a write to a full pool fails" told "status 02" write 0 0 512
 ok "status --check" checked 2 '^HOLDFAST CRITICAL: thin: .* out of space.*: a write failed: No space'
 ok "lun list" state thin no_space
 ok "the metrics" soon served /metrics '^holdfast_lun_state.*"thin".*"no_space",severity="critical"'
-ok "the page" soon served /page/now '"no_space"'
+ok "the page" soon served /page/now.json '"no_space"'
 ok "the log" logs 'level=error event=lun_io_errors lun=thin op=write'
 
 touch "$D/dead"
