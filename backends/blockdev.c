@@ -5,6 +5,8 @@
 #include <inttypes.h>
 #include <linux/fs.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
@@ -80,14 +82,93 @@ int blockdev_read(int fd, struct blockdev *out)
 {
 	uint64_t rotational;
 	struct stat st;
-	int logical;
+	int logical, readonly;
+	char line[32];
 
 	if (fstat(fd, &st) < 0 || blockdev_size(fd, &out->size) ||
-	    ioctl(fd, BLKSSZGET, &logical) < 0)
+	    ioctl(fd, BLKSSZGET, &logical) < 0 || ioctl(fd, BLKROGET, &readonly) < 0 ||
+	    ioctl(fd, BLKPBSZGET, &out->physical) < 0 || ioctl(fd, BLKIOMIN, &out->io_min) < 0 ||
+	    ioctl(fd, BLKIOOPT, &out->io_opt) < 0 ||
+	    ioctl(fd, BLKALIGNOFF, &out->alignment_offset) < 0)
 		return -errno;
 	out->logical = (uint32_t)logical;
 	out->write_zeroes = queue_supports(st.st_rdev, "write_zeroes_max_bytes");
 	out->discard_granularity = discard_granularity(st.st_rdev, out->logical, out->write_zeroes);
 	out->rotational = blockdev_queue(st.st_rdev, "rotational", &rotational) && rotational;
+	out->readonly = readonly;
+	out->discards = queue_supports(st.st_rdev, "discard_max_bytes");
+	out->sequential = blockdev_line(st.st_rdev, "queue/zoned", line, sizeof(line)) &&
+			  !strcmp(line, "host-managed\n");
+	out->discard_alignment = blockdev_line(st.st_rdev, "discard_alignment", line, sizeof(line))
+					 ? (uint32_t)strtoul(line, NULL, 10)
+					 : 0;
 	return 0;
+}
+
+/* ---- what hosts are told --------------------------------------------------------------------- */
+
+/*
+ * Linux checks the alignment of existing partitions and logical volumes against the minimum I/O
+ * size. They begin at multiples of 1 MiB, so only its divisors are harmless.
+ */
+static bool chunk_fits(const struct blockdev *dev)
+{
+	return !dev->alignment_offset && dev->io_min && IO_UNIT_MAX % dev->io_min == 0;
+}
+
+/* Some adapters and USB bridges report their transfer limit here, which is no stripe. */
+static bool stripe_fits(const struct blockdev *dev)
+{
+	return chunk_fits(dev) && dev->io_opt <= SCSI_XFER_MAX && dev->io_opt % dev->io_min == 0;
+}
+
+void blockdev_caps(const struct blockdev *dev, uint32_t block_size, struct io_caps *caps)
+{
+	caps->readonly |= dev->readonly;
+	caps->rotational = dev->rotational;
+	caps->discard_granularity = caps->readonly ? 0 : dev->discard_granularity;
+	caps->discard_is_hint = caps->discard_granularity && !dev->write_zeroes;
+	if (caps->discard_granularity && dev->discard_alignment % block_size == 0)
+		caps->discard_alignment = dev->discard_alignment % caps->discard_granularity;
+	/* Of a plain disk, the LUN's physical_block_size says what hosts are told. */
+	caps->io_min = chunk_fits(dev) && dev->io_min > 4096 ? dev->io_min : 0;
+	caps->io_opt = stripe_fits(dev) ? dev->io_opt : 0;
+}
+
+void blockdev_remarks(const struct blockdev *dev, uint32_t physical, bool readonly,
+		      void (*say)(void *arg, const char *text), void *arg)
+{
+	char text[256];
+
+	if (dev->readonly && !readonly)
+		say(arg, "is read-only, so hosts get a write-protected disk (expected a writable "
+			 "device, or readonly: on)");
+	if (dev->sequential && !readonly)
+		say(arg, "is a host-managed zoned device, on which random writes fail (expected a "
+			 "conventional device)");
+	if (dev->discards && !dev->discard_granularity && !dev->readonly && !readonly)
+		say(arg, "has a discard granularity that UNMAP cannot cover, so hosts cannot "
+			 "return space (expected at most 32M)");
+	if (dev->physical > physical) {
+		snprintf(text, sizeof(text),
+			 "has physical blocks of %u bytes, but hosts are told %u, so small writes "
+			 "may be slow (expected that physical_block_size for a new disk; Windows "
+			 "supports at most 4096)",
+			 dev->physical, physical);
+		say(arg, text);
+	}
+	if (dev->alignment_offset) {
+		snprintf(text, sizeof(text),
+			 "is not aligned to its physical blocks or stripes (alignment_offset is "
+			 "%d). Hosts are not told, so writes are slow (expected an aligned device)",
+			 dev->alignment_offset);
+		say(arg, text);
+	} else if (dev->io_min > 4096 && !stripe_fits(dev)) {
+		snprintf(text, sizeof(text),
+			 "has chunks of %u and stripes of %u bytes, of which hosts are told %s: "
+			 "pass them to mkfs there (expected chunks that divide 1M, and stripes of "
+			 "at most 4M)",
+			 dev->io_min, dev->io_opt, chunk_fits(dev) ? "only the chunk" : "nothing");
+		say(arg, text);
+	}
 }

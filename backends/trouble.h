@@ -33,6 +33,7 @@ enum trouble {
 	TROUBLE_FENCED,	       /* another server has taken it over */
 	TROUBLE_IO_ERRORS,     /* it fails reads or writes (target/lu/io_errors.h) */
 	TROUBLE_NO_SPACE,      /* the same, because its thin pool is full */
+	TROUBLE_READONLY,      /* its device is read-only, but the LUN is not configured so */
 	TROUBLE_ELSEWHERE,     /* no trouble: another gateway serves it */
 	TROUBLES,
 };

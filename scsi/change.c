@@ -168,7 +168,9 @@ static bool caps_eq(const struct io_caps *a, const struct io_caps *b)
 	return a->size == b->size && a->discard_granularity == b->discard_granularity &&
 	       a->atomic_max == b->atomic_max && a->align == b->align && a->extents == b->extents &&
 	       a->readonly == b->readonly && a->rotational == b->rotational &&
-	       a->durable == b->durable && a->discard_is_hint == b->discard_is_hint;
+	       a->durable == b->durable && a->discard_is_hint == b->discard_is_hint &&
+	       a->io_min == b->io_min && a->io_opt == b->io_opt &&
+	       a->discard_alignment == b->discard_alignment;
 }
 
 static bool active_eq(const struct lu_active *a, const struct lu_active *b)

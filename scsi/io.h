@@ -88,6 +88,10 @@ struct io_caps {
 	bool prompt;	     /* a write is done as soon as it has been submitted */
 	bool commands;	     /* IO_QUERY and IO_CONTROL are supported */
 	uint32_t open_zones; /* of a zoned disk: how many may be open at a time */
+	/* Hints of a block device, in bytes; 0: none. */
+	uint32_t io_min;	    /* a RAID chunk: a power of two, at most IO_UNIT_MAX */
+	uint32_t io_opt;	    /* a RAID stripe, at most SCSI_XFER_MAX */
+	uint32_t discard_alignment; /* the offset of the first whole granule */
 };
 
 #endif

@@ -175,21 +175,42 @@ static void vpd_8f_copy(const struct scsi_cmd *c, const struct lu_value *v, stru
 	wcur_zero(w, 19);
 }
 
+uint32_t vpd_minimum_io(const struct io_caps *caps, uint32_t physical)
+{
+	return caps->io_min > physical ? caps->io_min : physical;
+}
+
+/*
+ * Linux 6.1 sends no longer commands than this. So it is not the stripe itself if that is short,
+ * but as many whole stripes as fill our own unit.
+ */
+uint32_t vpd_optimal_io(const struct io_caps *caps, uint32_t physical)
+{
+	const uint32_t stripe = caps->io_opt;
+
+	if (!stripe || stripe % vpd_minimum_io(caps, physical))
+		return IO_UNIT_MAX;
+	return (IO_UNIT_MAX + stripe - 1) / stripe * stripe;
+}
+
 static void vpd_b0_limits(const struct scsi_cmd *c, const struct lu_value *v, struct wcur *w)
 {
+	const uint32_t physical = v->block_size << v->phys_exp;
 	bool thin = lu_thin(v);
 	uint32_t atomic = v->caps.atomic_max < IO_UNIT_MAX ? v->caps.atomic_max : IO_UNIT_MAX;
 
 	wcur_u8(w, 0); /* WSNZ=0: see WRITE_SAME_BLOCKS_MAX */
 	wcur_u8(w, CAW_BLOCKS_MAX);
-	wcur_be16(w, (uint16_t)(1u << v->phys_exp)); /* OPTIMAL TRANSFER LENGTH GRANULARITY */
-	wcur_be32(w, blocks_of(v, SCSI_XFER_MAX));   /* MAXIMUM TRANSFER LENGTH */
-	wcur_be32(w, blocks_of(v, IO_UNIT_MAX));     /* OPTIMAL TRANSFER LENGTH: our own unit */
-	wcur_be32(w, 0);			     /* MAXIMUM PREFETCH LENGTH: no limit */
+	/* OPTIMAL TRANSFER LENGTH GRANULARITY, MAXIMUM and OPTIMAL TRANSFER LENGTH */
+	wcur_be16(w, (uint16_t)blocks_of(v, vpd_minimum_io(&v->caps, physical)));
+	wcur_be32(w, blocks_of(v, SCSI_XFER_MAX));
+	wcur_be32(w, blocks_of(v, vpd_optimal_io(&v->caps, physical)));
+	wcur_be32(w, 0); /* MAXIMUM PREFETCH LENGTH: no limit */
 	wcur_be32(w, thin ? blocks_of(v, UNMAP_MAX) : 0);
 	wcur_be32(w, thin ? UNMAP_DESCRIPTORS_MAX : 0);
 	wcur_be32(w, thin ? lu_unmap_granularity(v) : 0);
-	wcur_be32(w, thin ? 0x80000000 : 0); /* UGAVALID, alignment 0 */
+	/* UGAVALID and UNMAP GRANULARITY ALIGNMENT */
+	wcur_be32(w, thin ? 0x80000000 | blocks_of(v, v->caps.discard_alignment) : 0);
 	wcur_be64(w, WRITE_SAME_BLOCKS_MAX);
 	/*
 	 * Atomic writes may start and end at any block and have no inner boundaries (SBC-4 4.29).

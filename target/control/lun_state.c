@@ -227,6 +227,11 @@ static const struct row {
 	{ TROUBLE_MOVED,
 	  { moved, "its file was moved while in use, and will not be found after a restart",
 	    "move it back, or change its path in the configuration", false, false, "warning" } },
+	{ TROUBLE_READONLY,
+	  { "device_readonly", "its device is read-only, so hosts see a write-protected disk",
+	    "make the device writable, then use 'holdfast lun offline' and 'holdfast lun online'; "
+	    "or set 'readonly: on' for the LUN",
+	    false, false, "warning" } },
 	{ TROUBLE_SPACE,
 	  { "nearly_full", "its file system is nearly full, and writes will fail when it fills up",
 	    "free space in the file system or enlarge it", false, false, "warning" } },

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "backends/backing.h"
+#include "scsi/inquiry.h"
 #include "target/loop/buf.h"
 #include "target/net/net.h"
 #include "target/observe/paths.h"
@@ -557,6 +558,7 @@ static json_t *lu_json(const struct query_lu *q)
 {
 	const struct lu *lu = q->lu;
 	const struct config_lun *l = opening_lun(lu->opening);
+	const uint32_t physical = q->block_size << q->phys_exp;
 	json_t *o = query_lu_json(lu);
 
 	json_put_string(o, "type", lu->id.witness ? "witness" : "data");
@@ -564,7 +566,10 @@ static json_t *lu_json(const struct query_lu *q)
 	query_put_why(o, lu);
 	json_put_int(o, "size", q->caps.size);
 	json_put_int(o, "block_size", q->block_size);
-	json_put_int(o, "physical_block_size", (uint64_t)q->block_size << q->phys_exp);
+	json_put_int(o, "physical_block_size", physical);
+	json_put_int(o, "minimum_io_size", vpd_minimum_io(&q->caps, physical));
+	json_put_int(o, "optimal_io_size", vpd_optimal_io(&q->caps, physical));
+	json_put_bool(o, "rotational", q->caps.rotational);
 	put_identity(o, lu_known(lu));
 	json_put_string(o, "backend", l ? l->backend : NULL);
 	json_put_string(o, "path", l ? l->path : NULL);

@@ -203,6 +203,29 @@ static void test_extended_and_policy(void)
 	lu_world_fini(&w);
 }
 
+static void test_limits_of_raid(void)
+{
+	static const struct {
+		uint32_t chunk, stripe, minimum, optimal; /* KiB */
+	} table[] = {
+		{ 512, 1536, 512, 1536 }, { 64, 192, 64, 1152 }, { 64, 64, 64, 1024 },
+		{ 512, 0, 512, 1024 },	  { 0, 6, 4, 1024 },	 { 1024, 4096, 1024, 4096 },
+	};
+	struct lu_world w;
+
+	lu_world_init(&w);
+	w.v.caps.discard_alignment = 3072;
+	for (unsigned i = 0; i < sizeof(table) / sizeof(table[0]); i++) {
+		w.v.caps.io_min = table[i].chunk << 10;
+		w.v.caps.io_opt = table[i].stripe << 10;
+		page(&w, 0xb0);
+		CU_ASSERT_EQUAL(get_be16(w.in + 6), table[i].minimum * 2);
+		CU_ASSERT_EQUAL(get_be32(w.in + 12), table[i].optimal * 2);
+		CU_ASSERT_EQUAL(get_be32(w.in + 32), 0x80000006);
+	}
+	lu_world_fini(&w);
+}
+
 static void test_limits_thin(void)
 {
 	struct lu_world w;
@@ -280,4 +303,4 @@ static void test_rotation_rate_is_told(void)
 UNIT_MAIN("vpd", UNIT(test_list_is_sorted_and_true), UNIT(test_truncation_keeps_page_length),
 	  UNIT(test_serial), UNIT(test_unknown), UNIT(test_identification),
 	  UNIT(test_longest_names), UNIT(test_extended_and_policy), UNIT(test_limits_thin),
-	  UNIT(test_provisioning), UNIT(test_rotation_rate_is_told))
+	  UNIT(test_limits_of_raid), UNIT(test_provisioning), UNIT(test_rotation_rate_is_told))
