@@ -155,6 +155,7 @@ static int file_open_new(struct backend *be, struct file *f)
  */
 static int file_open_existing(struct backend *be, struct file *f, const struct stat *before)
 {
+	char holder[BLOCKDEV_HOLDER_MAX];
 	struct stat st;
 	int r;
 
@@ -164,8 +165,8 @@ static int file_open_existing(struct backend *be, struct file *f, const struct s
 	f->device = S_ISBLK(before->st_mode);
 	f->fd = fd_open(f, f->device ? O_EXCL : 0);
 	if (f->fd < 0 && f->device && errno == EBUSY)
-		return backend_fail(be, -EWOULDBLOCK,
-				    "%s is in use: mounted, or opened by another process", f->path);
+		return backend_fail(be, -EWOULDBLOCK, "%s is in use: %s", f->path,
+				    blockdev_holder(before->st_rdev, holder, sizeof(holder)));
 	if (f->fd < 0 && f->direct && errno == EINVAL)
 		return backend_fail(be, -EINVAL,
 				    "%s: its file system does not do direct I/O (direct: true)",
@@ -269,9 +270,7 @@ static int caps_read(struct backend *be, const struct file *f, int fd, struct io
 				    f->path, caps.align > dev.logical ? caps.align : dev.logical,
 				    f->block_size);
 	if (f->device) {
-		caps.rotational = dev.rotational;
-		caps.discard_granularity = f->readonly ? 0 : dev.discard_granularity;
-		caps.discard_is_hint = caps.discard_granularity && !dev.write_zeroes;
+		blockdev_caps(&dev, f->block_size, &caps);
 	} else {
 		caps.rotational =
 			blockdev_queue(st.st_dev, "rotational", &rotational) && rotational;
@@ -327,6 +326,7 @@ static int file_ready(struct backend *be, struct file *f)
 {
 	int r;
 
+	trouble_set(be, TROUBLE_READONLY, be->caps.readonly && !f->readonly);
 	if (!be->caps.discard_granularity || be->caps.discard_is_hint)
 		atomic_fetch_or(&f->cannot, FILE_NO_PUNCH);
 	/* Shared blocks need new space when they are written, which preallocation rules out. */

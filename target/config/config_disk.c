@@ -101,11 +101,24 @@ static void lun_tied(struct check *k, const yaml_node_t *map, const struct confi
 				 why);
 }
 
+struct remark {
+	struct reader *r;
+	const yaml_node_t *map;
+	const char *path;
+};
+
+static void device_remark(void *arg, const char *text)
+{
+	const struct remark *at = arg;
+
+	reader_warn_key(at->r, at->map, "path", "%s %s", at->path, text);
+}
+
 static void lun_file_found(struct check *k, const yaml_node_t *map, const struct config_target *t,
 			   const struct config_lun *l, const struct look *f)
 {
 	struct reader *r = k->r;
-	char have[32], want[32];
+	char have[32], want[32], holder[BLOCKDEV_HOLDER_MAX];
 	bool file = S_ISREG(f->st.st_mode);
 	pid_t by;
 
@@ -154,11 +167,11 @@ static void lun_file_found(struct check *k, const yaml_node_t *map, const struct
 				"releases the lock",
 				l->path, (int)by);
 	if (f->claimed && !by)
-		reader_error_key(
-			r, map, "path",
-			"%s is in use: mounted, or part of another device (expected a disk "
-			"that nobody else has)",
-			l->path);
+		reader_error_key(r, map, "path",
+				 "%s is in use: %s (expected a disk that nobody else has)", l->path,
+				 blockdev_holder(f->st.st_rdev, holder, sizeof(holder)));
+	blockdev_remarks(&f->dev, l->physical_block_size, l->readonly, device_remark,
+			 &(struct remark){ r, map, l->path });
 }
 
 /*

@@ -84,6 +84,8 @@ static void look_file(struct asked *a)
 	if (fd < 0)
 		return;
 	f->block = smallest_block(fd, a->direct);
+	if (S_ISBLK(f->st.st_mode))
+		(void)blockdev_read(fd, &f->dev);
 	close(fd);
 	f->claimed = S_ISBLK(f->st.st_mode) && claimed(a->path);
 	f->no_direct = a->direct && no_direct(a->path);

@@ -11,6 +11,7 @@
 #include <stdint.h>
 #include <sys/stat.h>
 
+#include "backends/blockdev.h"
 #include "target/config/config.h"
 
 struct look {
@@ -23,6 +24,7 @@ struct look {
 	bool no_direct;	 /* its file system does not support direct I/O */
 	const char *cow; /* file system that does not keep allocated space free; or NULL */
 	const struct image_kind *image; /* NULL: a raw disk, as far as can be told */
+	struct blockdev dev;		/* all 0 unless it is a block device */
 	/* The file system on which the file is or will be. */
 	bool dir;	/* the directory exists */
 	int create_err; /* errno if no file can be created there; 0: it can, or unknown */
