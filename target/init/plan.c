@@ -10,6 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "target/config/config_look.h"
 #include "target/config/config_schema.h"
 #include "target/config/config_text.h"
 #include "target/iscsi/access.h"
@@ -22,7 +23,7 @@
 #define WITNESS	    "quorum"
 #define MAPPED_BITS 96 /* in front of an IPv4 address in struct login_network */
 
-enum { NAME_BYTES = 64, SECTOR = 512, SIZE_MIN = 1 << 20 };
+enum { NAME_BYTES = 64, SECTOR = 512, SECTOR_4KN = 4096, SIZE_MIN = 1 << 20 };
 
 const char *const init_targets[INIT_TARGETS] = { WITNESS, "data" };
 
@@ -258,6 +259,18 @@ static json_t *thin_lun(const char *name, const char *size, struct txn_error *e)
 	return NULL;
 }
 
+/* The check of the configuration reports the other properties of a device, and all errors. */
+static json_t *existing_lun(const char *path)
+{
+	const struct config_lun l = { .path = (char *)path };
+	json_t *store = json_pack("{s:s}", "path", path);
+	struct look found;
+
+	if (store && look_at(&l, &found) && found.dev.logical == SECTOR_4KN)
+		json_object_set_new(store, "block_size", json_integer(SECTOR_4KN));
+	return store;
+}
+
 bool init_disk(struct init_plan *p, const char *text, struct txn_error *e)
 {
 	const char *value = strchr(text, '=');
@@ -272,7 +285,7 @@ bool init_disk(struct init_plan *p, const char *text, struct txn_error *e)
 	if (has(p->data_luns, "name", name))
 		return twice(e, name);
 	value++;
-	store = *value == '/' ? json_pack("{s:s}", "path", value) : thin_lun(name, value, e);
+	store = *value == '/' ? existing_lun(value) : thin_lun(name, value, e);
 	if (!store)
 		return invalid(e, text, "UTF-8");
 	lun = json_pack("{s:i, s:s}", "lun", (int)json_array_size(p->data_luns), "name", name);
