@@ -4,10 +4,12 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <linux/fs.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include "target/base/json.h"
@@ -66,6 +68,29 @@ uint64_t disk_device_physical(const char *path)
 		bytes = 0;
 	close(fd);
 	return bytes;
+}
+
+int disk_device_cache(const char *path)
+{
+	char name[96], line[32];
+	struct stat st;
+	FILE *in;
+	bool got;
+
+	if (stat(path, &st) || !S_ISBLK(st.st_mode))
+		return -1;
+	/* A partition has the queue of its disk. */
+	for (unsigned up = 0; up < 2; up++) {
+		snprintf(name, sizeof(name), "/sys/dev/block/%u:%u/%squeue/write_cache",
+			 major(st.st_rdev), minor(st.st_rdev), up ? "../" : "");
+		in = fopen(name, "re");
+		if (!in)
+			continue;
+		got = fgets(line, sizeof(line), in);
+		fclose(in);
+		return got ? !strcmp(line, "write back\n") : -1;
+	}
+	return -1;
 }
 
 void disk_physical(struct import *im, struct import_target *t, const char *place, json_t *lun,

@@ -22,6 +22,9 @@ void disk_ceph_options(json_t *lun, const char *options);
 /* Returns the physical block size of a block device in bytes, or 0 if it cannot be asked. */
 uint64_t disk_device_physical(const char *path);
 
+/* Returns whether a block device has a volatile write cache, or -1 if it cannot be asked. */
+int disk_device_cache(const char *path);
+
 /*
  * Keeps the physical block size that hosts know, in bytes, or adds a remark if Holdfast cannot.
  * 0 stands for an unknown size. lun must have its `block_size` already.

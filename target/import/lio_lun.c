@@ -36,6 +36,10 @@ static const struct {
 } attributes[] = {
 	{ "emulate_pr", 1, "hosts can use persistent reservations now" },
 	{ "pi_prot_type", 0, "Holdfast has no protection information (T10 PI)" },
+	{ "emulate_caw", 1, "hosts can use COMPARE AND WRITE now" },
+	{ "emulate_tas", 1, "hosts get TASK ABORTED for commands that another host aborts" },
+	{ "emulate_ua_intlck_ctrl", 0, "Holdfast clears a unit attention when it reports it" },
+	{ "force_pr_aptpl", 0, "see pr_retain in holdfast.yaml(5) for reservations without APTPL" },
 };
 
 static const struct plugin *plugin_find(const json_t *store)
@@ -132,17 +136,34 @@ static void check_size(struct import *im, struct import_target *t, const json_t 
 			    size, path, (long long)st.st_size);
 }
 
-/* Whether hosts know a disk without a write cache, or may know it so. */
-static bool is_cache_off(const json_t *store)
+/*
+ * Keeps the cache mode that hosts know. One that knows no cache sends no flushes, so off is the safe
+ * choice. Of a block device LIO reports what the device has; tcmu-runner's rbd never has a cache.
+ */
+static void put_cache(struct import *im, struct import_target *t, const char *place, json_t *lun,
+		      const json_t *store)
 {
-	/*
-	 * Of a block device LIO tells hosts what the device itself has, which the file does not
-	 * say. tcmu-runner's rbd never reports a cache.
-	 */
-	if (strcmp(lio_text(store, "plugin"), "fileio") != 0)
-		return true;
-	return !lio_number(store, "write_back", 0) ||
-	       !lio_attribute(store, "emulate_write_cache", 1);
+	const char *plugin = lio_text(store, "plugin");
+	int cache = 0;
+
+	if (!strcmp(plugin, "block")) {
+		cache = disk_device_cache(lio_text(store, "dev"));
+	} else if (!strcmp(plugin, "fileio")) {
+		cache = lio_number(store, "write_back", 0) &&
+			lio_attribute(store, "emulate_write_cache", 1);
+		if (!cache && lio_attribute(store, "emulate_write_cache", 0))
+			import_note(im, t, place,
+				    "hosts know a write cache that the disk does not have "
+				    "(write_back is false): they will see none");
+	}
+	if (cache < 0)
+		import_note(
+			im, t, place,
+			"cannot ask the device whether it has a write cache: write_cache is off, "
+			"which is safe. If hosts know one ('write back' in "
+			"/sys/class/scsi_disk/*/cache_type), remove that line: it is faster");
+	if (cache <= 0)
+		json_put_bool(lun, "write_cache", false);
 }
 
 static void put_rbd(json_t *lun, const json_t *store)
@@ -204,13 +225,7 @@ json_t *lio_lun(struct import *im, struct import_target *t, const json_t *root, 
 	disk_physical(im, t, place, new,
 		      strcmp(p->name, "block") != 0 ? (uint64_t)block
 						    : disk_device_physical(lio_text(store, "dev")));
-	if (is_cache_off(store))
-		json_put_bool(new, "write_cache", false);
-	if (!strcmp(p->name, "fileio") && is_cache_off(store) &&
-	    lio_attribute(store, "emulate_write_cache", 0))
-		import_note(im, t, place,
-			    "hosts know a write cache that the disk does not have (write_back is "
-			    "false): they will see none");
+	put_cache(im, t, place, new, store);
 	if (!lio_attribute(store, "emulate_3pc", 1))
 		json_put_bool(new, "copy_offload", false);
 	if (lio_number(store, "readonly", 0))
@@ -229,23 +244,10 @@ json_t *lio_lun(struct import *im, struct import_target *t, const json_t *root, 
 
 void lio_luns_notes(struct import *im)
 {
-	bool block = false;
-	const json_t *lun;
-	size_t i;
-
-	for (unsigned t = 0; t < im->ntargets; t++)
-		json_array_foreach(json_object_get(im->targets[t].keys, "luns"), i, lun)
-			block |= !strcmp(lio_text(lun, "product"), "IBLOCK");
 	if (im->ntargets)
 		import_note(im, NULL, im->file,
 			    "hosts will see Holdfast's own product revision, transfer limits and "
-			    "port numbers, and thin provisioning (UNMAP) where the backend has it. "
+			    "port numbers, and the backend's rotation rate and thin provisioning "
+			    "(UNMAP). "
 			    "Persistent reservations are not carried over");
-	if (block)
-		import_note(
-			im, NULL, im->file,
-			"block devices: write_cache is off, which is always safe, because the "
-			"file does not say whether hosts know a write cache. If they do ('write "
-			"back' in /sys/class/scsi_disk/*/cache_type on an initiator), remove the "
-			"line: that is faster");
 }

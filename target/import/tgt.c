@@ -201,11 +201,12 @@ static void read_all(struct reader *r)
 			"LUN numbers, serials and NAA names are those that tgt gives when it "
 			"starts with this file. If targets were changed since, compare them with "
 			"'tgtadm --lld iscsi --op show --mode target'");
-		import_note(r->im, NULL, r->im->file,
-			    "hosts will see Holdfast's own product revision and transfer limits, "
-			    "ALUA, thin provisioning (UNMAP) where the backend has it, serials "
-			    "without tgt's leading blanks, no controller at LUN 0, and no second "
-			    "NAA name (scsi-33...). Persistent reservations are not carried over");
+		import_note(
+			r->im, NULL, r->im->file,
+			"hosts will see Holdfast's own product revision and transfer limits, "
+			"ALUA, the backend's rotation rate and thin provisioning (UNMAP), serials "
+			"without tgt's leading blanks, no controller at LUN 0, and no second "
+			"NAA name (scsi-33...). Persistent reservations are not carried over");
 	} else {
 		import_note(r->im, NULL, r->im->file, "no targets (expected <target NAME>)");
 	}

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/import/tgt_lun.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -135,13 +136,14 @@ static void put_naa(json_t *lun, const char *id)
  */
 static void put_t10(const struct lun *l, json_t *lun, const char *id, const char *vendor)
 {
-	size_t len = strcspn(id, " ");
+	const char *rest = id + strnlen(id, VENDOR_LEN);
+	char padded[VENDOR_LEN + 1];
 
-	if (strlen(id) <= VENDOR_LEN)
-		return;
-	json_put_string(lun, "t10_id", id + VENDOR_LEN + strspn(id + VENDOR_LEN, " "));
-	len = len < VENDOR_LEN ? len : VENDOR_LEN;
-	if (vendor && (strlen(vendor) != len || memcmp(vendor, id, len)))
+	if (*rest)
+		json_put_string(lun, "t10_id", rest + strspn(rest, " "));
+	snprintf(padded, sizeof(padded), "%-*s", VENDOR_LEN, vendor ?: id);
+	/* udev takes several blanks for one. */
+	if (!*rest || strncmp(padded, id, VENDOR_LEN) || (*rest == ' ' && rest[-1] != ' '))
 		import_note(
 			l->im, l->t, l->s->place,
 			"LUN %s gets another T10 name (/dev/disk/by-id/scsi-1...), because that "
@@ -258,6 +260,11 @@ static void put_cache(const struct lun *l, json_t *lun)
 			"LUN %s: hosts may know a write cache, and will see none, because of %s",
 			l->s->number,
 			off ? "settings that contradict each other" : "bsoflags sync");
+	else if (!off && is_rbd(l))
+		import_note(l->im, l->t, l->s->place,
+			    "LUN %s: hosts know a write cache, and will see none, because Ceph has "
+			    "stored each write when it ends",
+			    l->s->number);
 	if (flags && strstr(flags, "direct") && !is_rbd(l))
 		json_put_bool(lun, "direct", true);
 }

@@ -1,8 +1,7 @@
 # Made by 'holdfast import lio' from tests/import/lio.json
 # This file contains secrets: it must have mode 0600.
 # tests/import/lio.json: targets[3]: naa.5001405f0c0ffee0 is left out: its fabric is loopback, not iscsi
-# tests/import/lio.json: hosts will see Holdfast's own product revision, transfer limits and port numbers, and thin provisioning (UNMAP) where the backend has it. Persistent reservations are not carried over
-# tests/import/lio.json: block devices: write_cache is off, which is always safe, because the file does not say whether hosts know a write cache. If they do ('write back' in /sys/class/scsi_disk/*/cache_type on an initiator), remove the line: that is faster
+# tests/import/lio.json: hosts will see Holdfast's own product revision, transfer limits and port numbers, and the backend's rotation rate and thin provisioning (UNMAP). Persistent reservations are not carried over
 
 import_incomplete: on # remove this line when you have dealt with the remarks
 discovery_auth:
@@ -24,6 +23,7 @@ hosts:
     initiators: ["iqn.1994-05.com.redhat:web2"]
 targets:
   # tests/import/lio.json: targets[0].tpgs[0].luns[1]: cannot ask the device for its physical block size: hosts will see 4096 bytes, unless you set physical_block_size
+  # tests/import/lio.json: targets[0].tpgs[0].luns[1]: cannot ask the device whether it has a write cache: write_cache is off, which is safe. If hosts know one ('write back' in /sys/class/scsi_disk/*/cache_type), remove that line: it is faster
   # tests/import/lio.json: targets[0].tpgs[0].luns[2]: /backstores/ramdisk/swap is left out: its data is in the kernel's memory and ends with LIO: copy it to a file first
   # tests/import/lio.json: targets[0].tpgs[0].node_acls[2]: iqn.1991-05.com.microsoft:hv0.example.com is left out: it has no mapped LUN
   # tests/import/lio.json: targets[0].tpgs[0].portals[1]: Holdfast has no iSER: hosts must use TCP
@@ -58,6 +58,7 @@ targets:
         product: IBLOCK
         readonly: on
   # tests/import/lio.json: targets[1].tpgs[0].luns[0]: cannot ask the device for its physical block size: hosts will see 4096 bytes, unless you set physical_block_size
+  # tests/import/lio.json: targets[1].tpgs[0].luns[0]: cannot ask the device whether it has a write cache: write_cache is off, which is safe. If hosts know one ('write back' in /sys/class/scsi_disk/*/cache_type), remove that line: it is faster
   # tests/import/lio.json: targets[1].tpgs[0].luns[0]: emulate_pr: hosts can use persistent reservations now
   - name: "iqn.2003-01.org.linux-iscsi.san2.x8664:sn.iso"
     portals: [portal1]

@@ -3,7 +3,7 @@
 # tests/import/tgt.conf:60: iqn.2014-03.com.example:san1.fast is left out: its driver is iser, not iscsi
 # tests/import/tgt.conf: it does not say where tgtd listens. Compare 'portals:' with 'tgtadm --lld iscsi --op show --mode portal', and keep group 1
 # tests/import/tgt.conf: LUN numbers, serials and NAA names are those that tgt gives when it starts with this file. If targets were changed since, compare them with 'tgtadm --lld iscsi --op show --mode target'
-# tests/import/tgt.conf: hosts will see Holdfast's own product revision and transfer limits, ALUA, thin provisioning (UNMAP) where the backend has it, serials without tgt's leading blanks, no controller at LUN 0, and no second NAA name (scsi-33...). Persistent reservations are not carried over
+# tests/import/tgt.conf: hosts will see Holdfast's own product revision and transfer limits, ALUA, the backend's rotation rate and thin provisioning (UNMAP), serials without tgt's leading blanks, no controller at LUN 0, and no second NAA name (scsi-33...). Persistent reservations are not carried over
 # Targets behind '#' are not served. Do what the lines above them say, then remove the '#'.
 
 import_incomplete: on # remove this line when you have dealt with the remarks
@@ -49,6 +49,7 @@ targets:
 #        product: VIRTUAL-DISK
   # tests/import/tgt.conf:56: LUN 1: tgt-admin skips an image unless the whole target has 'bs-type rbd': check that hosts know this LUN, and its number
   # tests/import/tgt.conf:56: hosts know the image's object size as the physical block size, and will see 4096 bytes
+  # tests/import/tgt.conf:56: LUN 1: hosts know a write cache, and will see none, because Ceph has stored each write when it ends
 #  - name: "iqn.2014-03.com.example:san1.ceph"
 #    luns:
 #      - lun: 1

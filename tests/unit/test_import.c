@@ -274,6 +274,13 @@ static void test_tgt(void)
 		{ T("a", "readonly 1\nvendor_id All\n<backing-store /nowhere/a>\nreadonly 0\n"
 			 "vendor_id One\n</backing-store>\n"),
 		  "vendor: One\n", "another T10 name", "readonly" },
+		{ T("a", "backing-store /nowhere/a\nscsi_id disk1\n"), NULL, "another T10 name",
+		  "t10_id" },
+		{ T("a", "backing-store /nowhere/a\nscsi_id \"IET 1234 a\"\n"), NULL,
+		  "another T10 name", NULL },
+		{ T("a", "backing-store /nowhere/a\nscsi_id \"IET     a\"\n"), "t10_id: a\n", NULL,
+		  "another T10 name" },
+		{ T("a", "bs-type rbd\nbacking-store p/i\n"), NULL, "and will see none", NULL },
 		{ T("a", "backing-store /nowhere/a\nreadonly 1\n"), "readonly: on\n", NULL, NULL },
 		{ T("a", "backing-store /nowhere/a\nreadonly yes\n"), "\n#  - name", "for 0",
 		  NULL },
@@ -515,6 +522,14 @@ static void test_lio(void)
 		      "'attributes': {'emulate_write_cache': 1}}",
 		      AT_OPEN("fileio/a")),
 		  "write_cache: off\n", "they will see none", NULL },
+		{ LIO("{'name': 'a', 'plugin': 'block', 'dev': '/nowhere/a', 'wwn': '1', "
+		      "'attributes': {'emulate_model_alias': 1}}",
+		      AT_OPEN("block/a")),
+		  "write_cache: off\n", "whether it has a write cache", NULL },
+		{ LIO("{'name': 'a', 'plugin': 'fileio', 'dev': '/nowhere/a', 'wwn': '1', "
+		      "'attributes': {'force_pr_aptpl': 1}}",
+		      AT_OPEN("fileio/a")),
+		  NULL, "reservations without APTPL", NULL },
 		{ LIO("{'name': 'name-of-16-bytes', 'plugin': 'fileio', 'dev': '/nowhere/a', "
 		      "'wwn': '1', "
 		      "'attributes': {'emulate_model_alias': 1}}",
