@@ -11,6 +11,7 @@ hf_begin thin-volume
 
 disk 0 thin 64M
 bundle "$HF_DAEMON"
+bundle "$(dirname "$HF_DAEMON")/holdfast"
 target_config /data 10.77.1.11:3260 | sed 's,path: thin.img,path: /dev/mapper/thin,' >"$HF_RUN/share/holdfast.yaml"
 truncate -s 128M "$HF_RUN/array.disk"
 guest_boot a ubd "$HF_RUN/array.disk"
@@ -53,4 +54,49 @@ guest b 'blkdiscard -f -z -o 4K -l 8K $(lun_dev $IQN 0)
 guest a 'blockdev --flushbufs /dev/mapper/thin'
 guest b 'dd if=$(lun_dev $IQN 0) bs=1M count=2 iflag=direct | cmp -n 2M - /tmp/data
 	no_io_errors'
+
+say "a host sees the chunk and the stripe of a device, and the holder of a busy device is named"
+guest a 'holdfast() { /hf/holdfast/run --socket $(sed -n "s/^control: *//p" /etc/holdfast.yaml) "$@"; }
+	declare -f holdfast >/tmp/holdfast.sh
+	dmsetup create --noudevsync raid --table \
+		"0 24576 striped 3 1024 /dev/ubda 212992 /dev/ubda 221184 /dev/ubda 229376"
+	dmsetup mknodes
+	. /tmp/holdfast.sh
+	in_use() {
+		(umask 077; sed "s,/dev/mapper/thin,$1," /etc/holdfast.yaml >/tmp/other.yaml)
+		fails /hf/holdfastd/run --check --config /tmp/other.yaml 2>/tmp/error
+		grep "is in use: $2" /tmp/error
+	}
+	in_use /dev/mapper/data "part of /dev/mapper/pool"
+	mkswap /dev/mapper/raid && swapon /dev/mapper/raid
+	in_use /dev/mapper/raid ".* is swap space"
+	swapoff /dev/mapper/raid
+	holdfast lun add $IQN raid path=/dev/mapper/raid'
+guest b 'iscsiadm -m session --rescan'
+for sizes in "0 65536 1048576" "1 524288 1572864"; do
+	expect "I/O sizes of LUN ${sizes%% *}" \
+		"$(guest_says b "blockdev --getiomin --getioopt \$(lun_dev \$IQN ${sizes%% *}) | xargs")" "${sizes#* }"
+done
+
+say "a full pool is critical, and the LUN recovers when there is space again"
+guest a '. /tmp/holdfast.sh
+	holdfast lun offline --force thin
+	holdfast lun set thin direct=on
+	holdfast lun online thin
+	dmsetup reload pool --table "0 196608 thin-pool /dev/mapper/meta /dev/mapper/data 128 0 2 no_discard_passdown error_if_no_space"
+	dmsetup resume --noudevsync pool
+	dmsetup message pool 0 "create_thin 1"
+	dmsetup create --noudevsync other --table "0 196608 thin /dev/mapper/pool 1"
+	dmsetup mknodes
+	fails dd if=/dev/zero of=/dev/mapper/other bs=1M count=96 oflag=direct'
+guest b 'fails dd if=/tmp/data of=$(lun_dev $IQN 0) bs=1M seek=16 oflag=direct'
+guest a '. /tmp/holdfast.sh
+	fails holdfast status --check >/tmp/check
+	grep "^HOLDFAST CRITICAL: thin: its backing store is out of space" /tmp/check
+	dmsetup remove --noudevsync other
+	dmsetup message pool 0 "delete 1"'
+guest b 'dd if=/tmp/data of=$(lun_dev $IQN 0) bs=1M seek=16 oflag=direct conv=fsync'
+guest a '. /tmp/holdfast.sh
+	recovered() { holdfast --json lun list thin | grep -q "\"state\": *\"ready\""; }
+	wait_for recovered'
 say "done"
