@@ -112,6 +112,14 @@ void log_thread_stop(void);
 /* Whether the logger did not stop, because it hangs in write(2). */
 bool log_thread_hangs(void);
 
+/*
+ * Replaces the stream stderr by one whose lines have a priority in systemd's journal: warning if
+ * they contain ": warning: ", else error. Before any other thread exists.
+ */
+void log_take_stderr(void);
+/* The first error on that stream, without its newline, or "". Before any other thread exists. */
+const char *log_first_error(void);
+
 /* Sets the descriptor for lines (default 2), for tests. Call it before log_thread_start(). */
 void log_set_fd(int fd);
 

@@ -67,7 +67,7 @@ __attribute__((format(printf, 3, 4))) static uint32_t log_format(char *buf, enum
  * the reader has gone. While *in_a_hurry, *waited counts the ms in which nobody reads. At
  * LOG_STOP_MS it returns false.
  */
-static bool log_write(const char *buf, size_t len, int *waited, const bool *in_a_hurry)
+static bool log_write_raw(const char *buf, size_t len, int *waited, const bool *in_a_hurry)
 {
 	while (len) {
 		struct pollfd p = { .fd = log_fd, .events = POLLOUT };
@@ -90,6 +90,31 @@ static bool log_write(const char *buf, size_t len, int *waited, const bool *in_a
 		}
 	}
 	return true;
+}
+
+/* The same for whole lines. The journal gets each with its priority. */
+static bool log_write(const char *buf, size_t len, int *waited, const bool *in_a_hurry)
+{
+	char batch[LOG_BATCH];
+	size_t n = 0;
+
+	if (!log_is_journal(log_fd))
+		return log_write_raw(buf, len, waited, in_a_hurry);
+	for (const char *end = buf + len; buf < end; buf += len) {
+		const char *newline = memchr(buf, '\n', (size_t)(end - buf));
+
+		assert(newline && newline - buf < LOG_LINE_MAX);
+		len = (size_t)(newline + 1 - buf);
+		if (n + LOG_PREFIX + len > sizeof(batch)) {
+			if (!log_write_raw(batch, n, waited, in_a_hurry))
+				return false;
+			n = 0;
+		}
+		memcpy(batch + n, log_prefix(buf, len), LOG_PREFIX);
+		memcpy(batch + n + LOG_PREFIX, buf, len);
+		n += LOG_PREFIX + len;
+	}
+	return log_write_raw(batch, n, waited, in_a_hurry);
 }
 
 /* Writes a line on the caller's thread, while the logger does not run. */
@@ -141,10 +166,10 @@ static struct {
 
 static void *last_main(void *arg)
 {
-	struct pollfd p = { .fd = log_fd, .events = POLLOUT };
+	static const bool yes = true;
+	int waited = LOG_STOP_MS - LAST_WORDS_MS;
 
-	if (poll(&p, 1, LAST_WORDS_MS) > 0 && write(log_fd, words.line, words.len) < 0)
-		(void)0;
+	log_write(words.line, words.len, &waited, &yes);
 	sem_post(&words.written);
 	return NULL;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Inside the log: log.c makes the lines, log_text.c formats them, and logger.c writes them. Only
+ * Inside the log: log.c makes the lines, log_text.c and log_priority.c format them, and logger.c writes them. Only
  * these files include this header.
  */
 #ifndef TARGET_LOGGER_H
@@ -18,6 +18,12 @@ void log_now(char out[LOG_TS + 1]);
  * length. Any thread.
  */
 uint32_t log_vformat(char *buf, enum log_level level, const char *fmt, va_list args);
+
+enum { LOG_PREFIX = 3 }; /* characters of "<N>" */
+/* Whether fd leads to systemd's journal. */
+bool log_is_journal(int fd);
+/* Returns the journal's prefix for a line of log_vformat(). Any thread. */
+const char *log_prefix(const char *line, size_t len);
 
 /*
  * Any thread. Passes a line to the logger thread, or writes it directly if that does not run. key:
