@@ -28,7 +28,7 @@ cat > "$D/bin/ocf-shellfuncs" <<-END
 	__OCF_ACTION=\$1 HA_RSCTMP=$D/agent OCF_RESOURCE_INSTANCE=test
 	OCF_SUCCESS=0 OCF_ERR_GENERIC=1 OCF_ERR_INSTALLED=5 OCF_ERR_CONFIGURED=6 OCF_NOT_RUNNING=7
 	ocf_exit_reason() { echo "\$*" >&2; }
-	ocf_log() { :; }
+	ocf_log() { echo "\$*"; }
 	have_binary() { [ "\$1" != "\${missing:-}" ]; }
 END
 cat > "$D/m/a.yaml" <<-END
@@ -42,7 +42,7 @@ cat > "$D/m/a.yaml" <<-END
 	    initiators: ["*"]
 	    luns:
 	      - {lun: 0, name: csv, path: $D/m/csv.img, size: 1M,
-	         filters: 'fault:op=write,hang,while=$D/hang'}
+	         filters: 'fault:op=write,hang,while=$D/hang|fault:op=read,while=$D/bad'}
 END
 
 # server ACTION STATUS [REASON]: checks the exit status, and the text that Pacemaker would show.
@@ -168,6 +168,21 @@ ok "and the LUN shows the age of the write" json '.luns[0].oldest_us > 5000000'
 rm "$D/hang"
 set_up soon is_served
 ok "which counts only until it ends" json '.oldest_us == 0'
+set_up server stop 0
+
+# ---- a disk that fails commands
+set_up server start 0
+hosts_start
+tell open "$IQN:t" "$IQN:reader" 1 && tell ready 0 0
+touch "$D/bad"
+set_up told 3/11/00 ask 0 0 28000000000000000100
+ok "a bad sector moves nothing to the other server" server monitor 0
+ok "but is logged" shows "^warn 1 of 1 disks fail commands: csv: "
+for priority in '<30>ts=.* level=info' '<28>ts=.* level=warn' 'ts=.* level=error'; do
+	ok "syslog gets priorities" logs "^$priority"
+done
+rm "$D/bad"
+hosts_stop
 set_up server stop 0
 
 # ---- a daemon that the agent has not started
