@@ -381,6 +381,11 @@ int control_start(const struct config *cfg)
 	return 0;
 }
 
+const char *control_bad_path(void)
+{
+	return control_socket_bad_path();
+}
+
 static void control_wake(void)
 {
 	uint64_t one = 1;

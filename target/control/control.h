@@ -10,6 +10,8 @@
 
 /* Binds cfg->control (mode 0600) and starts the thread. 0 or -1 with a log line. Main thread. */
 int control_start(const struct config *cfg);
+/* If that has failed because cfg->control cannot be used: the reason. Otherwise NULL. */
+const char *control_bad_path(void);
 /*
  * Ends the thread and removes the socket. Waits at most a second if the socket's file system does
  * not answer.

@@ -28,12 +28,28 @@ static int fail(const struct control_socket *s, const char *what)
 	return -1;
 }
 
+static char bad_path[400];
+
+/* For a failure that another attempt would repeat. */
+static int fail_path(const struct control_socket *s, const char *what)
+{
+	snprintf(bad_path, sizeof(bad_path), "control: %.120s: %s", s->path, what);
+	return fail(s, what);
+}
+
+const char *control_socket_bad_path(void)
+{
+	return *bad_path ? bad_path : NULL;
+}
+
 static int fail_errno(const struct control_socket *s, const char *doing)
 {
+	const bool lasting =
+		errno == ENOENT || errno == ENOTDIR || errno == EACCES || errno == EROFS;
 	char text[200];
 
 	snprintf(text, sizeof(text), "%s: %s", doing, strerror(errno));
-	return fail(s, text);
+	return lasting ? fail_path(s, text) : fail(s, text);
 }
 
 /* Makes the socket's directory if only that is missing, because /run is empty after a boot. */
@@ -84,7 +100,9 @@ static enum claim claim_name(const struct control_socket *s, const struct sockad
 		return CLAIM_FAILED;
 	}
 	if (!S_ISSOCK(st.st_mode)) {
-		fail(s, "a file that is not a socket has this name, and was not changed (expected "
+		fail_path(
+			s,
+			"a file that is not a socket has this name, and was not changed (expected "
 			"a free name for control:)");
 		return CLAIM_FAILED;
 	}
@@ -136,7 +154,7 @@ static int socket_bind(struct control_socket *s)
 	int err;
 
 	if (strlen(s->path) >= sizeof(sa.sun_path))
-		return fail(s, "too long for a socket (expected at most 107 bytes)");
+		return fail_path(s, "too long for a socket (expected at most 107 bytes)");
 	memcpy(sa.sun_path, s->path, strlen(s->path) + 1);
 	make_dir(s);
 	if (lock_open(s) || claim_wait(s, &sa))

@@ -18,4 +18,7 @@ void control_socket_give(const struct control_socket *s);
 /* Closes the socket and removes its name. May wait for a disk. */
 void control_socket_close(struct control_socket *s);
 
+/* See control_bad_path(). */
+const char *control_socket_bad_path(void);
+
 #endif

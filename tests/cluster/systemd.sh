@@ -103,14 +103,19 @@ guest b 'initiator_patient; initiator_start
 	ln -s $(lun_dev $IQN 0) /dev/data'
 life_cycle root "0 18244cf" # all of CapabilityBoundingSet=
 
-say "a restart with a bad configuration closes the port, and the repair is enough to start the service"
+say "a restart with a bad configuration closes the port, and the service stays failed and shows the cause"
 under_load "echo 'colour: red' >>$config
 	fails systemctl reload holdfast
 	running
 	fails systemctl restart holdfast
 	wait_for closed
 	wait_for grep 'colour: unknown key' /hf/a/journal.log
-	sed -i /colour/d $config"
+	wait_for systemctl is-failed holdfast
+	{ systemctl status -n 0 holdfast || :; } | grep 'Status: .*colour: unknown key'
+	journalctl -p err -t holdfastd | grep 'colour: unknown key'
+	journalctl -p info..info -t holdfastd | grep event=ready
+	sed -i /colour/d $config
+	systemctl start holdfast"
 
 say "the change to a user, as in holdfastd(8)"
 under_load "echo 'user: holdfast' >>$config
@@ -124,6 +129,12 @@ life_cycle holdfast "$(server_says 'id -u holdfast') 800000" # CAP_SYS_NICE
 say "systemctl stop after an upgrade"
 server 'holdfast upgrade; systemctl stop holdfast; closed'
 expect "the service" "$(unit ActiveState,NFileDescriptorStore,Result)" "inactive 0 success"
+
+say "a user that does not exist is awaited for a while, but not for ever"
+server "sed -i 's/^user: holdfast/user: holdfsat/' $config
+	fails systemctl start holdfast
+	sed -i 's/^user: holdfsat/user: holdfast/' $config"
+expect "the service" "$(unit ActiveState,ExecMainStatus)" "failed 78"
 
 say "the service does not take the control socket from a daemon that was started by hand"
 server 'holdfastd 2>/hf/a/by-hand.log &

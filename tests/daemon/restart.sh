@@ -140,6 +140,58 @@ restart_without_store "no store" "$D/unit"
 restart_without_store "--failover" $unit --failover
 hosts_stop
 
+# ---- starts that fail ------------------------------------------------------------------------------
+# journaled COMMAND...: its standard error, $D/log, counts as the journal.
+journaled() { JOURNAL_STREAM=$(stat -c %d:%i "$D/log") "$@"; }
+# refused CAUSE
+refused() {
+	: > "$D/events"
+	journaled spawn --unit $unit "$B/holdfastd" --config "$volume/a.yaml"
+	soon more_than 0 ended && grep -qx "ended 78" "$D/events" || return
+	wait "$manager"
+	manager=''
+	grep -q "^status $volume/a.yaml:.*$1" "$D/events" && grep -q "^<3>$volume/a.yaml:.*$1" "$D/log"
+}
+for wrong in "colour: red" "["; do
+	echo "$wrong" >> "$volume/a.yaml"
+	ok "no restart, and the cause is shown: $wrong" refused "${wrong//[:[]*/}"
+	[ -z "$manager" ] || service_stop
+	HOLDFAST_CONFIG_EXIT_STATUS=78 check_config "$volume/a.yaml"
+	ok "--check still exits with 1" [ $rc = 1 ]
+	"$B/holdfastd" --config "$volume/a.yaml" 2> "$err"
+	ok "and so does a start without the unit" [ $? = 1 ]
+	configure "$first, $second"
+done
+sed -i "s,^control: .*,control: $D/no/such/control.sock," "$volume/a.yaml"
+: > "$D/events"
+spawn --unit $unit "$B/holdfastd" --config "$volume/a.yaml"
+set_up soon more_than 0 ended
+ok "nor with a wrong path for the control socket" grep -qx "ended 78" "$D/events"
+ok "which is shown" grep -q "^status control: $D/no/such" "$D/events"
+grep -qx "ended 78" "$D/events" || kill "$manager"
+wait "$manager"
+configure "$first, $second"
+echo "import_incomplete: on" >> "$volume/a.yaml" # for a warning
+JOURNAL_STREAM=1:1 set_up start "$volume/a.yaml"
+ok "a log that is not the journal has no priorities" grep -q '^ts=.* event=ready' "$D/log"
+: > "$D/events"
+rm "$D/log" && touch "$D/log"
+journaled spawn --unit $unit "$B/holdfastd" --config "$volume/a.yaml"
+ok "a start beside another daemon is repeated" soon more_than 1 "ended 1"
+ok "until that one has ended" after ready finish TERM
+ok "an error has its priority" grep -q '^<3>ts=[^ ]* level=error ' "$D/log"
+ok "a warning about the configuration, too" grep -q "^<4>$volume/a.yaml.*: warning: " "$D/log"
+ok "and information" logs '^<6>ts=[^ ]* level=info event=ready'
+set_up service_stop
+
+configure "$first, $second"
+mv "$volume/a.yaml" "$volume/late.yaml"
+: > "$D/events"
+spawn --unit $unit "$B/holdfastd" --config "$volume/a.yaml"
+ok "a file that is not mounted yet is reported" soon more_than 0 "status .*cannot open"
+ok "and awaited" after ready mv "$volume/late.yaml" "$volume/a.yaml"
+set_up service_stop
+
 # ---- a handover ------------------------------------------------------------------------------------
 set_up service_start $unit
 set_up service_restart
@@ -212,9 +264,11 @@ ok "no port was found in use" no_portal_errors
 
 # ---- a daemon that cannot start --------------------------------------------------------------------
 echo nonsense >> "$volume/a.yaml"
-ok "a restart with a wrong configuration fails" after "ended 1" kill -USR1 "$manager"
+ok "a restart with a wrong configuration fails" after "ended 78" kill -USR1 "$manager"
 ok "and leaves no port open" soon closed 1
-ok "it starts when the configuration is repaired" after ready configure "$first"
+wait "$manager"
+configure "$first"
+ok "it starts when the configuration is repaired" service_start $unit
 ok "and stops" service_stop
 ok "no sanitizer report" clean_log
 result

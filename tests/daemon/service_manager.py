@@ -6,8 +6,8 @@
 
 SIGUSR1 is `systemctl restart`. SIGTERM is `systemctl stop`. A service that fails is started again.
 When it has ended for good, this program exits with its status. Standard output gets "ready PID" for
-each READY=1, "reloading" for RELOADING=1, "store N" for each change of the descriptor store, and
-"ended STATUS" for each end.
+each READY=1, "reloading" for RELOADING=1, "store N" for each change of the descriptor store,
+"status TEXT" for STATUS=, and "ended STATUS" for each end.
 """
 import argparse
 import ctypes
@@ -78,6 +78,8 @@ class Service:
         name = state.get("FDNAME", "stored")
         if "MAINPID" in state:
             self.set_pid(int(state["MAINPID"]))
+        if "STATUS" in state:
+            print("status", state["STATUS"], flush=True)
         if "RELOADING" in state:
             print("reloading", flush=True)
         if "READY" in state:
@@ -140,7 +142,8 @@ def main():
         if status is None:
             continue
         print("ended", status, flush=True)
-        if service.job == "stop" or (not service.job and not status):
+        final = ["0"] + service.unit.get("RestartPreventExitStatus", "").split()
+        if service.job == "stop" or (not service.job and str(status) in final):
             sys.exit(status)
         if not service.job:
             time.sleep(service.restart_delay())
