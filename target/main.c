@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "backends/backing.h"
+#include "target/bad_config.h"
 #include "target/config/config.h"
 #include "target/control/control.h"
 #include "target/io/runtime.h"
@@ -282,9 +283,14 @@ static int serve(struct config *cfg)
 	}
 	started_ms = reactor_now_ms();
 	net_bind(cfg);
-	if (start_threads(cfg)) {
+	err = start_threads(cfg);
+	if (err) {
+		const bool forbidden =
+			cfg->driver == DRIVER_URING && (err == -EPERM || err == -ENOSYS);
+
 		config_free(cfg);
-		return 1;
+		return forbidden ? bad_config_status("driver: the kernel does not allow io_uring")
+				 : 1;
 	}
 	daemon_state.later = true;
 	daemon_state.reopen = reopen_begin;
@@ -303,7 +309,7 @@ static int serve(struct config *cfg)
 	/* Before anything is opened: another daemon with this configuration may have the socket. */
 	if (err || (!handover && control_start(cfg)) || openers_start()) {
 		tear_down();
-		return 1;
+		return control_bad_path() ? bad_config_status(control_bad_path()) : 1;
 	}
 	deletions_resume();
 	snapshot_schedule_start();
@@ -342,11 +348,18 @@ static int serve(struct config *cfg)
 	return bad ? 1 : 0;
 }
 
+/* A handover is none: if it fails, hosts need the restart. */
+static bool is_start(const struct options *o)
+{
+	return !o->check && !o->upgrade_check && !inherit_record();
+}
+
 int main(int argc, char **argv)
 {
 	struct options o = { .config = "/etc/holdfast/holdfast.yaml" };
 	const char *unreadable = inherit_begin();
 	struct config *cfg;
+	unsigned how;
 	int rc = parse_options(argc, argv, &o);
 
 	if (rc >= 0)
@@ -356,19 +369,21 @@ int main(int argc, char **argv)
 		return CHECK_NEEDS_RESTART;
 	}
 	program_init(argv);
-	if (!o.check && !o.upgrade_check)
+	if (!o.check && !o.upgrade_check) {
+		log_take_stderr();
 		net_inherit();
-	cfg = resume_config(o.config,
-			    (o.check ? CONFIG_LOOK : 0) | (o.failover ? CONFIG_FAILOVER : 0));
+	}
+	how = (o.check ? CONFIG_LOOK : 0) | (o.failover ? CONFIG_FAILOVER : 0);
+	cfg = resume_config(o.config, how);
 	if (!cfg)
-		return 1;
+		return is_start(&o) ? bad_config_await(o.config, how) : 1;
 	if (o.upgrade_check)
 		check_answer(cfg, start_threads);
 	config_warn_open(cfg, stderr);
 	config_warn_windows(cfg, stderr);
 	if (o.check ? !user_check_access(cfg, stderr) : !user_switch(cfg, stderr)) {
 		config_free(cfg);
-		return 1;
+		return is_start(&o) ? bad_config_status(log_first_error()) : 1;
 	}
 	log_init((enum log_level)cfg->log_level);
 	if (!o.check)
