@@ -150,7 +150,8 @@ another, so the values in one result can be a few milliseconds apart.
 
 	*--disk* _NAME_=_SIZE_ | _NAME_=_PATH_
 		A data LUN; repeat it for each. With a size, the daemon creates the thin file
-		_NAME_.img. An absolute path names an existing block device or file.
+		_NAME_.img. An absolute path names an existing block device or file. A 4Kn device
+		gets *block_size: 4096*.
 
 	*--data-dir* _DIRECTORY_
 		The directory for these files and the witness. Default: /srv/holdfast.
@@ -307,6 +308,7 @@ These commands show the configuration that is in force, without secrets. CHAP is
 	store first, and stop the machines that use the LUN or check their data. After the command,
 	reads return the data on the backing store, not the previously cached data. The command has
 	no effect on a LUN that is ready. It fails while the backing store is still too small.
+	It also ends the states *io_errors* and *no_space* at once.
 
 *lun adopt* _LUN_
 	Serves a LUN although its saved reservations are missing or do not match its backing store
@@ -1083,6 +1085,12 @@ in parentheses is the *event=* in the log, which has the details.
 	The file system is full. Writes fail, and Windows takes the disk offline; but see *on_full*
 	in *holdfast.yaml*(5).
 
+*no_space*, *io_errors* (lun\_io\_errors, lun\_io\_recovered)
+	The backing store fails reads or writes, and hosts get errors. With *no_space* its thin pool
+	is full. The state ends when a later read or write, whichever had failed, has succeeded, and
+	30 s have passed since the last error. If hosts no longer use the LUN, end it with *lun
+	recover*. If cached data was lost, the state is *failed* instead.
+
 *shared*
 	The backing store overlaps that of another LUN. Both LUNs are served, but writes to one can
 	corrupt the other.
@@ -1090,6 +1098,10 @@ in parentheses is the *event=* in the log, which has the details.
 *moved* (lun\_moved)
 	The file or RBD image was moved or renamed. The LUN is served, but the next start will not
 	find it. Gateways are an exception: they find an image by its ID.
+
+*device_readonly*
+	The block device was read-only when it was opened, but the LUN has no *readonly: on*. Hosts
+	see a write-protected disk.
 
 *nearly_full* (lun\_space)
 	The thin LUNs could need more space than their file system has left. The LUN is served. Hosts
@@ -1357,10 +1369,10 @@ ACL entries that see it. Each has *host* or *initiator* ("\*" without an ACL), *
 
 The result has *luns*; *lun list* also returns *one_path*, as in *status*. Each LUN has:
 
-- *target*, *lun*, *name*, *type* ("data" or "witness"), *size*, *block_size* and
-  *physical_block_size*.
+- *target*, *lun*, *name*, *type* ("data" or "witness"), *size*, *block_size*,
+  *physical_block_size*, *minimum_io_size*, *optimal_io_size* and *rotational*, as hosts are told.
 - *state*, *state_text*, *advice* (null if no action is needed) and *why* (the reason that the LUN
-  is not served, or null).
+  is not served, its last I/O error, or null).
 - *uuid*, *naa* and *serial*: null until a new LUN is served for the first time.
 - *backend* ("file", "memory", "null", "rbd" or "tcmu"), *path* (or null), *engine*, *about*
   (details found when the backing store was opened) and *home* (reactor).

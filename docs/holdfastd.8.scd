@@ -66,7 +66,10 @@ The systemd unit keeps the portals' listening sockets in systemd's descriptor st
 *systemctl restart* and after a crash the ports stay open, and new connections wait for the next
 daemon. They close with *systemctl stop*, and when the daemon rejects its configuration or fails
 later in its start. If the program is missing or its options are wrong, they stay open, and logins
-time out. systemd repeats a failed start until it succeeds, so a repair takes effect by itself.
+time out. systemd repeats a failed start until it succeeds, unless the configuration is wrong. Then
+the service stays failed with status 78, *systemctl status holdfast* shows the first error, and the
+repair needs *systemctl start holdfast*. If the cause may be temporary (the file, a *secret_file* or
+the *user* is not available), the daemon first waits up to 30 s for it.
 
 For a restart the unit sends *SIGINT*. The daemon then answers the commands that are running, and
 drops each connection with Async Message event 2 and Time2Wait 0, so hosts reconnect at once. A
@@ -95,9 +98,13 @@ drop-in.
 *2*
 	The command line is invalid.
 
+If *HOLDFAST_CONFIG_EXIT_STATUS* is set in the environment, a start that fails because of the
+configuration exits with that status instead of 1. The systemd unit sets it to 78.
+
 # LOGGING
 
-The daemon logs to standard error, one event per line, as key=value pairs.
+The daemon logs to standard error, one event per line, as key=value pairs. In the journal, and in
+syslog under Pacemaker, each line has its priority: *journalctl -p warning* shows the problems.
 
 Repeated messages are rate-limited. The first eight messages with the same event, subject
 (address, initiator, target or LUN) and reason are logged immediately. After that, one line is
