@@ -42,9 +42,9 @@ static enum verdict config_verdict(const char *file, unsigned how, FILE *errors)
 	return verdict;
 }
 
-int bad_config_await(const char *file, unsigned how)
+int bad_config_await(const char *error, const char *file, unsigned how)
 {
-	const int status = bad_config_status(log_first_error());
+	const int status = bad_config_status(error);
 	FILE *silent = status == 1 ? NULL : fopen("/dev/null", "we");
 	enum verdict verdict = WRONG_ENVIRONMENT;
 

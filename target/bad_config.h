@@ -10,10 +10,10 @@
 /* Sends the error, one line, to the service manager, and returns the exit status. */
 int bad_config_status(const char *error);
 /*
- * The same with the first error on stderr, after config_load() has failed with these arguments. If the cause may be outside of the
- * file's text, such as a file system that is still being mounted, it waits up to 30 s for that to
- * end, and then returns 1 for a restart.
+ * The same after config_load() has failed with this file and these flags. If the cause may be
+ * outside of the file's text, such as a file system that is still being mounted, it waits up to
+ * 30 s for that to end, and then returns 1 for a restart.
  */
-int bad_config_await(const char *file, unsigned how);
+int bad_config_await(const char *error, const char *file, unsigned how);
 
 #endif

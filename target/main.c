@@ -376,7 +376,7 @@ int main(int argc, char **argv)
 	how = (o.check ? CONFIG_LOOK : 0) | (o.failover ? CONFIG_FAILOVER : 0);
 	cfg = resume_config(o.config, how);
 	if (!cfg)
-		return is_start(&o) ? bad_config_await(o.config, how) : 1;
+		return is_start(&o) ? bad_config_await(log_first_error(), o.config, how) : 1;
 	if (o.upgrade_check)
 		check_answer(cfg, start_threads);
 	config_warn_open(cfg, stderr);

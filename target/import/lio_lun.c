@@ -137,8 +137,8 @@ static void check_size(struct import *im, struct import_target *t, const json_t 
 }
 
 /*
- * Keeps the cache mode that hosts know. One that knows no cache sends no flushes, so off is the safe
- * choice. Of a block device LIO reports what the device has; tcmu-runner's rbd never has a cache.
+ * Keeps the cache mode that hosts know. One that knows no cache sends no flushes, so off is safe.
+ * Of a block device LIO reports what the device has; tcmu-runner's rbd never has a cache.
  */
 static void put_cache(struct import *im, struct import_target *t, const char *place, json_t *lun,
 		      const json_t *store)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Inside the log: log.c makes the lines, log_text.c and log_priority.c format them, and logger.c writes them. Only
- * these files include this header.
+ * Inside the log: log.c makes the lines, log_text.c and log_priority.c format them, and logger.c
+ * writes them. Only these files include this header.
  */
 #ifndef TARGET_LOGGER_H
 #define TARGET_LOGGER_H
