@@ -99,6 +99,8 @@ static void look_file(struct asked *a)
 	f->block = smallest_block(fd, a->direct);
 	f->too_large = S_ISREG(f->st.st_mode) && a->size > f->size && too_large(fd, a->size);
 	f->qemu = qemu_lock_conflicts(fd, !a->readonly);
+	if (S_ISBLK(f->st.st_mode))
+		(void)blockdev_read(fd, &f->dev);
 	close(fd);
 	f->claimed = S_ISBLK(f->st.st_mode) && claimed(a->path);
 	f->no_direct = a->direct && no_direct(a->path);

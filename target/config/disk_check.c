@@ -206,12 +206,24 @@ static void lun_denied(struct disk_check *d, const struct config_lun *l, const s
 				"directories");
 }
 
+struct remark {
+	struct disk_check *d;
+	const char *path;
+};
+
+static void device_remark(void *arg, const char *text)
+{
+	const struct remark *at = arg;
+
+	warning(at->d, "path", "%s %s", at->path, text);
+}
+
 static void lun_file_found(struct disk_check *d, const char *target, const struct config_lun *l,
 			   const struct look *f, unsigned change)
 {
 	const bool file = S_ISREG(f->st.st_mode);
 	const uint64_t growth = change & DISK_RESIZED && l->size > f->size ? l->size - f->size : 0;
-	char advice[512];
+	char advice[512], holder[BLOCKDEV_HOLDER_MAX];
 	pid_t by;
 
 	if (S_ISDIR(f->st.st_mode))
@@ -256,10 +268,10 @@ static void lun_file_found(struct disk_check *d, const char *target, const struc
 			"releases the lock",
 			l->path, (int)by);
 	if (f->claimed && !by)
-		error(d, "path",
-		      "%s is in use: mounted, or part of another device (expected a disk "
-		      "that nobody else has)",
-		      l->path);
+		error(d, "path", "%s is in use: %s (expected a disk that nobody else has)", l->path,
+		      blockdev_holder(f->st.st_rdev, holder, sizeof(holder)));
+	blockdev_remarks(&f->dev, l->physical_block_size, l->readonly, device_remark,
+			 &(struct remark){ d, l->path });
 }
 
 /*
