@@ -92,9 +92,8 @@ struct scsi_cmd {
 	/* It came over a port of another gateway, which is in standby state. */
 	bool standby;
 	/*
-	 * Set by the caller before SCSI_EV_IO of IO_DISCARD and IO_EXTENT: the command is older
-	 * than SCSI_LATE_MS. UNMAP then leaves the rest mapped, and GET LBA STATUS answers with
-	 * what it has.
+	 * Set by the caller before SCSI_EV_IO of IO_EXTENT: the command is older than
+	 * SCSI_LATE_MS. GET LBA STATUS then answers with what it has.
 	 */
 	bool late;
 

@@ -41,10 +41,7 @@ enum {
 	 * to 3 s for 1 GiB, and Windows wants an answer within a second.
 	 */
 	UNMAP_MAX = 256 << 20,
-	/*
-	 * Milliseconds after which a command leaves out what the standard allows it to leave out:
-	 * see `late` in struct scsi_cmd.
-	 */
+	/* Milliseconds after which a command counts as slow: see `late` in struct scsi_cmd. */
 	SCSI_LATE_MS = 500,
 	/*
 	 * WRITE SAME: MAXIMUM WRITE SAME LENGTH in VPD B0h, in blocks. That is 64 MiB or 512 MiB,

@@ -64,7 +64,7 @@ static bool unmap_valid(struct scsi_cmd *c, const struct lu_value *v)
 /* Submits the next unit, from this descriptor or the next one with blocks left. */
 static enum scsi_next unmap_next(struct scsi_cmd *c, const struct lu_value *v)
 {
-	while (c->index < unmap_count(c) && !c->late) {
+	while (c->index < unmap_count(c)) {
 		/*
 		 * The range may begin and end between granules: IO_DISCARD deallocates what it
 		 * can, and with LBPRZ makes all of it read as zeroes.
@@ -80,10 +80,9 @@ static enum scsi_next unmap_next(struct scsi_cmd *c, const struct lu_value *v)
 }
 
 /*
- * UNMAP (SBC-3 5.28). An LBA "may remain mapped", so a command that takes too long leaves the rest
- * as it is. More than MAXIMUM UNMAP LBA COUNT is no error, although the standard says so: hosts
- * that read VPD B0h from version 0.1.0 know no limit, and Linux stops discarding after such an
- * error.
+ * UNMAP (SBC-3 5.28). More than MAXIMUM UNMAP LBA COUNT is no error, although the standard says so:
+ * hosts that read VPD B0h from version 0.1.0 know no limit, and Linux stops discarding after such
+ * an error.
  */
 enum scsi_next plan_unmap(struct scsi_cmd *c, const struct lu_value *v, enum scsi_event ev)
 {

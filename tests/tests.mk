@@ -93,11 +93,6 @@ $(B)/tests/daemon/holdfastd-steps: $(call obj,tests/daemon/upgrade_steps.c targe
 	@mkdir -p $(@D)
 	@echo "  LD      $@"
 	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ $(PKG_LIBS)
-$(B)/tests/conformance/holdfastd: $(call obj,tests/conformance/iscsi-test-cu/runner_no_deadline.c target/main.c) $(LIBS)
-	@mkdir -p $(@D)
-	@echo "  LD      $@"
-	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ $(PKG_LIBS)
-tools: $(B)/tests/conformance/holdfastd
 $(MUTANTS): $(B)/tests/mutants/holdfastd-%: $(MUTATED) $(B)/obj/target/main.o $(LIBS)
 	@mkdir -p $(@D)
 	@echo "  LD      $@"

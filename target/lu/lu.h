@@ -32,6 +32,7 @@
 #include "target/lu/nexus_ref.h"
 #include "target/lu/drain.h"
 #include "target/qos/rate_client.h"
+#include "target/lu/unmap_queue.h"
 #include "target/order/order.h"
 
 struct proxy_sessions;
@@ -186,6 +187,7 @@ struct lu_view {
 	struct cds_list_head gates;    /* struct lun_gate */
 	struct cds_list_head starting; /* struct lu_cmd, until the view has its first value */
 	struct cds_list_head deciding; /* struct lu_cmd, aborted when home had begun its change */
+	struct unmap_queue unmaps;
 	struct msg subscribe;
 	struct lu_ref *first; /* the value that home sends with the subscription */
 	struct delays delays[LU_LIMITS];

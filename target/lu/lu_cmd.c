@@ -20,6 +20,8 @@
 void lu_cmd_end(struct lu_cmd *c)
 {
 	assert(c->state == LU_CMD_IDLE);
+	if (c->unmap_place != UNMAP_NOT_QUEUED)
+		unmap_queue_leave(c);
 	order_exit(&c->order);
 }
 
@@ -245,6 +247,13 @@ enum lu_io lu_view_submit(struct lu_cmd *c, bool at_once)
 
 		if (way != LU_IO_PENDING)
 			return way;
+	}
+	/* A copy has a deadline of its own. */
+	if ((sio->op == IO_DISCARD || sio->op == IO_ZERO) && !c->may_submit) {
+		const enum unmap_verdict verdict = unmap_queue_admit(c);
+
+		if (verdict != UNMAP_GO)
+			return verdict == UNMAP_WAIT ? LU_IO_WAITS : LU_IO_REFUSED;
 	}
 	if (changes && !hook_admits(p, c))
 		return LU_IO_WAITS;

@@ -111,6 +111,7 @@ struct lu_cmd {
 	struct io_req io; /* the unit in the backend */
 	struct order_req order;
 	struct cds_list_head deciding_link; /* view->deciding */
+	struct cds_list_head unmap_link;    /* view->unmaps */
 
 	struct scsi_cmd scsi;
 	struct lun_gate *gate; /* holds a reference; NULL: no such LU, and no I/O */
@@ -118,10 +119,11 @@ struct lu_cmd {
 	enum lu_cmd_state state;
 	struct cds_list_head wait; /* a list where it waits: the view's, or one of its owner's */
 	bool dead;		   /* aborted: no further unit begins */
-	bool through;	   /* has FUA only because home does not know yet that its nexus writes */
-	uint32_t left;	   /* not 0: over for its initiator; bytes of buffers, plus 1 */
-	uint64_t seq;	   /* number of the unit in the backend */
-	uint64_t begun_ns; /* when it began; of a watched LU only */
+	bool through;	     /* has FUA only because home does not know yet that its nexus writes */
+	uint8_t unmap_place; /* enum unmap_place */
+	uint32_t left;	     /* not 0: over for its initiator; bytes of buffers, plus 1 */
+	uint64_t seq;	     /* number of the unit in the backend */
+	uint64_t begun_ns;   /* when it began; of a watched LU only */
 	/*
 	 * Internal commands of a copy only: the last check before a unit changes the medium. False
 	 * is LU_IO_REFUSED.

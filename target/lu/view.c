@@ -19,6 +19,7 @@ void lu_view_init(struct lu_view *p, struct lu *lu, struct reactor *r)
 	CDS_INIT_LIST_HEAD(&p->starting);
 	CDS_INIT_LIST_HEAD(&p->drains);
 	CDS_INIT_LIST_HEAD(&p->deciding);
+	unmap_queue_init(&p->unmaps);
 }
 
 struct lu_view *lu_view_use(struct lu *lu)

@@ -162,9 +162,20 @@ bool order_hold(struct order_req *r, bool exclusive)
 	r->lock = range_lock_new(r, &all, exclusive, lock_granted);
 	if (!r->lock)
 		return false;
+	r->lock->hold = true;
 	move(r, ORDER_LOCKING);
 	range_lock_request(r->lock);
 	return true;
+}
+
+bool order_view_held(const struct order_view *v)
+{
+	const struct lock_note *n;
+
+	cds_list_for_each_entry(n, &v->locks, link)
+		if (n->lock->hold)
+			return true;
+	return false;
 }
 
 /* ---- the exit ------------------------------------------------------------------------------- */

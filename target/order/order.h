@@ -192,6 +192,8 @@ void order_exit(struct order_req *r);
  * have exited; r then stays ORDER_GRANTED until order_exit(). False: out of memory.
  */
 bool order_hold(struct order_req *r, bool exclusive);
+/* Whether such a request holds v, or waits for earlier ones. */
+bool order_view_held(const struct order_view *v);
 
 /* An active write goes on in the backend, but is over for its initiator: see guarantee 4. */
 void order_abandon(struct order_req *r);

@@ -37,6 +37,7 @@ struct range_lock {
 	struct order_view *view; /* the requester's */
 	struct spans range;
 	bool exclusive; /* otherwise it does not conflict with reads */
+	bool hold;	/* from order_hold() */
 	void (*granted)(struct range_lock *l);
 	void (*enforced)(struct range_lock *l); /* optional; always before granted() */
 	struct {

@@ -141,6 +141,7 @@ bool jobs_settle(char *why, size_t size)
 void jobs_resume(void)
 {
 	copy_engines_limit(0);
+	unmap_queues_yield(false);
 	control_sends_refuse(false);
 	snapshots_pause(false);
 }
@@ -150,6 +151,7 @@ void jobs_resume(void)
 void jobs_limit_copies(unsigned ms)
 {
 	copy_engines_limit(reactor_now() + ms / 2 * 1000000ULL);
+	unmap_queues_yield(true);
 }
 
 static void save_results(struct conn *c, void *out)

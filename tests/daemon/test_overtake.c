@@ -81,7 +81,6 @@ static void old_lands_first(enum kind old, enum kind new)
 	static uint8_t want[N * BLOCK], gone[N * BLOCK];
 	struct io first, again, other, r;
 	struct wire *a, *b;
-	uint64_t t;
 
 	start();
 	a = path(1);
@@ -90,7 +89,6 @@ static void old_lands_first(enum kind old, enum kind new)
 	io_start(a, &first);
 	CU_ASSERT(wire_alive(a)); /* now it is in the backend */
 	io_change(&again, new, 0, data[1], 2, want);
-	t = wire_now();
 	io_start(b, &again);
 	/* Commands for other blocks, and reads of the same blocks, do not wait. */
 	io_write(&other, 0, 1000, N, data[2]);
@@ -105,10 +103,6 @@ static void old_lands_first(enum kind old, enum kind new)
 		  (first.status == ST_GOOD || (old == UNMAP && first.status == ST_BUSY)));
 	io_read(&r, 0, 0, N, back);
 	CU_ASSERT(io_good(b, &r));
-	/* An UNMAP that takes long leaves its second range, the first half, as it is. */
-	if (new == UNMAP && again.ended - t >= SCSI_LATE_MS &&
-	    !memcmp(back, gone, sizeof(gone) / 2))
-		memcpy(want, gone, sizeof(gone) / 2);
 	CU_ASSERT(!memcmp(back, want, sizeof(want)));
 	daemon_stop();
 }

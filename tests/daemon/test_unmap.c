@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* UNMAP and the range locks of COMPARE AND WRITE: which command waits for which. */
+/* UNMAP: which command waits for which, and that a slow one frees all its ranges. */
 #include <string.h>
+#include <sys/stat.h>
 
 #include "scsi/limits.h"
 #include "tests/daemon/wire.h"
@@ -50,7 +51,6 @@ static void test_unmap(void)
 		uint8_t list[64], data[2 * BLOCK], block[BLOCK];
 		struct io unmap, caw, wr;
 		struct wire *w;
-		uint64_t t;
 
 		start_hung("discard");
 		w = wire_open(NULL, 1);
@@ -58,7 +58,6 @@ static void test_unmap(void)
 		io_write(&wr, 0, 0, 1, block);
 		CU_ASSERT(io_good(w, &wr));
 		io_unmap(&unmap, list, lbas[i], 2);
-		t = wire_now();
 		CU_ASSERT(io_start(w, &unmap));
 		/* compares with what the UNMAP leaves there, and writes new content */
 		memset(data, 0, BLOCK);
@@ -71,11 +70,37 @@ static void test_unmap(void)
 		CU_ASSERT(io_wait(&unmap, WIRE_MS));
 		CU_ASSERT_EQUAL(unmap.status, ST_GOOD);
 		CU_ASSERT(io_wait(&caw, WIRE_MS));
-		/* An UNMAP that takes long leaves its further ranges as they are. */
-		CU_ASSERT(caw.status == ST_GOOD || (lbas[i][0] && io_key(&caw) == KEY_MISCOMPARE &&
-						    unmap.ended - t >= SCSI_LATE_MS));
+		CU_ASSERT_EQUAL(caw.status, ST_GOOD);
 		daemon_stop();
 	}
 }
 
-UNIT_MAIN("daemon unmap", UNIT(test_unmap))
+static void test_slow_unmap_frees_all(void)
+{
+	static const uint32_t lbas[] = { 0, FAR };
+	uint8_t list[64], data[8 * BLOCK];
+	struct stat before, after;
+	char luns[1024];
+	struct wire *w;
+	struct io io;
+
+	snprintf(luns, sizeof(luns),
+		 "      - {lun: 0, name: f0, path: %s, size: 4M, preallocate: off, filters: "
+		 "\"delay:op=discard,ms=%d\"}\n",
+		 daemon_path("f0.img"), SCSI_LATE_MS + 50);
+	daemon_start("reactors: 1\n", luns, NULL);
+	w = wire_open(NULL, 1);
+	CU_ASSERT_EQUAL(stat(daemon_path("f0.img"), &before), 0);
+	for (unsigned i = 0; i < 2; i++) {
+		fill_blocks(data, lbas[i], 8, 1);
+		io_write(&io, 0, lbas[i], 8, data);
+		CU_ASSERT(io_good(w, &io));
+	}
+	io_unmap(&io, list, lbas, 2);
+	CU_ASSERT(io_good(w, &io));
+	CU_ASSERT_EQUAL(stat(daemon_path("f0.img"), &after), 0);
+	CU_ASSERT_EQUAL(after.st_blocks, before.st_blocks);
+	daemon_stop();
+}
+
+UNIT_MAIN("daemon unmap", UNIT(test_unmap), UNIT(test_slow_unmap_frees_all))

@@ -531,6 +531,23 @@ void disk_hold(unsigned lun, unsigned ops)
 		}
 }
 
+static void kio_release(struct kio *k)
+{
+	assert(k);
+	k->held = false;
+	k->let_go = true;
+	event_in(0, true, kio_go, k, 0);
+}
+
+void disk_release_newest(unsigned lun)
+{
+	struct kio *k = kios;
+
+	while (k && !(k->held && k->u.lun == lun))
+		k = k->next;
+	kio_release(k);
+}
+
 void disk_release_oldest(unsigned lun)
 {
 	struct kio *oldest = NULL;
@@ -538,10 +555,7 @@ void disk_release_oldest(unsigned lun)
 	for (struct kio *k = kios; k; k = k->next)
 		if (k->held && k->u.lun == lun)
 			oldest = k;
-	assert(oldest);
-	oldest->held = false;
-	oldest->let_go = true;
-	event_in(0, true, kio_go, oldest, 0);
+	kio_release(oldest);
 }
 
 /* A disk as fast as memory: the unit has ended when the call returns. */

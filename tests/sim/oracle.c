@@ -174,11 +174,8 @@ static bool flushes(const struct cmd *c)
 
 static void check_write(struct cmd *c)
 {
-	/* An UNMAP that takes long may leave the rest mapped. */
-	bool late = c->kind == K_UNMAP && sim_now - c->consumed > SCSI_LATE_MS * (uint64_t)MS;
-
 	for (uint64_t i = 0; i < c->nblocks; i++) {
-		if (c->kind == K_UNMAP && (late || !(c->effects[i] & 0x80)))
+		if (c->kind == K_UNMAP && !(c->effects[i] & 0x80))
 			continue;
 		if (!(c->effects[i] & 0x7f))
 			fail("%s itt %x lun %u: answered GOOD, and block %llu was not written",

@@ -171,6 +171,7 @@ bool disk_busy(unsigned lun);		       /* writes of a dead daemon still on their 
 /* Requests of these kinds (enum io_op, as bits) do not begin until their bit is cleared. */
 void disk_hold(unsigned lun, unsigned ops);
 void disk_release_oldest(unsigned lun); /* of those that are held */
+void disk_release_newest(unsigned lun);
 /* From now on its units end at once. lends: it also lends its memory to most reads. */
 void disk_in_memory(unsigned lun, bool lends);
 /* Flushes end with this -errno and make nothing durable. 0: they work again. */

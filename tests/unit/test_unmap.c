@@ -308,7 +308,7 @@ static void takes_long(struct step_world *world, enum scsi_event ev)
 	world->c.late = ev == SCSI_EV_IO;
 }
 
-/* A command that takes too long answers GOOD and leaves out what it may leave out. */
+/* When they take long, UNMAP still does all ranges, and GET LBA STATUS answers with what it has. */
 static void test_late(void)
 {
 	uint8_t p[64];
@@ -316,10 +316,8 @@ static void test_late(void)
 
 	BEGIN();
 	w.between = takes_long;
-	UNMAP(p, len, "gather 40; discard 4096+4096; GOOD want=40");
-	CU_ASSERT_EQUAL(w.disk[51200], 0xaa);
-	w.v.modes.wce = false; /* what was done is durable even so */
-	UNMAP(p, len, "gather 40; discard 4096+4096; flush; GOOD want=40");
+	UNMAP(p, len, "gather 40; discard 4096+4096; discard 51200+1536; GOOD want=40");
+	CU_ASSERT_EQUAL(w.disk[51200], 0);
 	memset(w.mapped, true, sizeof(w.mapped));
 	memset(w.mapped, false, SLAB);
 	TRACE(&w, IN, 4096, NULL, "buffers 4096; extent 0+8388608; GOOD in=24 want=24", 0x9e, 0x12,

@@ -30,7 +30,7 @@ give_up() {
 	exit 1
 }
 command -v iscsi-test-cu >/dev/null || give_up "not installed (Debian: libiscsi-bin)"
-holdfastd=$build/tests/conformance/holdfastd	# runner_no_deadline.c says why
+holdfastd=$build/holdfastd
 [ -x "$holdfastd" ] || give_up "no $holdfastd (make tools)"
 
 # The lines of `expected` for this version of libiscsi.

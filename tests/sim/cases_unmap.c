@@ -1,0 +1,201 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* UNMAP and WRITE SAME on a slow disk (target/lu/unmap_queue.h). */
+#include <string.h>
+
+#include "scsi/limits.h"
+#include "target/lu/lu.h"
+#include "target/lu/quiesce.h"
+#include "target/manage/daemon_state.h"
+#include "tests/sim/cases.h"
+
+enum {
+	COMMANDS = 32,
+	RANGES = 8,
+	SPAN = 16 * RANGES, /* blocks from one command to the next */
+	LINUX_TIMEOUT_S = 30,
+};
+
+static struct request *unmaps[COMMANDS];
+
+static struct client *start(unsigned blocks)
+{
+	uint8_t ones[DISK_BLOCK];
+
+	server_start((struct setup){ .blocks = blocks });
+	memset(ones, 1, sizeof(ones));
+	for (uint64_t b = 0; b < disk_blocks(0); b++)
+		disk_preset(0, b, ones);
+	disk_hold(0, 1U << IO_DISCARD | 1U << IO_ZERO);
+	return client_login("a", 1, LUNS);
+}
+
+static unsigned units_in_disk(void)
+{
+	unsigned n = 0;
+
+	for (unsigned i = 0; i < reactor_count(); i++)
+		n += served()->lus[0]->views[i].pending;
+	return n;
+}
+
+/* The disk does one unit at a time, as ext4 punches holes in one file. */
+static void disk_works(unsigned units, uint64_t unit_ns)
+{
+	while (units--) {
+		sim_run_on(unit_ns);
+		if (units_in_disk())
+			disk_release_oldest(0);
+	}
+	sim_run_on(JITTER);
+}
+
+static void send_unmaps(struct client *c)
+{
+	for (unsigned i = 0; i < COMMANDS; i++)
+		unmaps[i] = send_unmap(c, 0, i * SPAN, RANGES);
+}
+
+/* Afterwards each command has done one unit, and most wait for their turn. */
+static struct client *start_queued(void)
+{
+	struct client *c = start(0);
+
+	send_unmaps(c);
+	sim_run_on(SEC);
+	disk_works(COMMANDS, 10 * MS);
+	expect_count("units in the disk", units_in_disk(), UNMAP_QUEUE_DEPTH, UNMAP_QUEUE_DEPTH);
+	return c;
+}
+
+static void expect_unmapped(unsigned i)
+{
+	expect_good(unmaps[i]);
+	for (unsigned b = 0; b < SPAN; b++)
+		EXPECT(disk_block(0, i * SPAN + b)[0] == (b % 16 >= 8));
+}
+
+static void expect_all_busy(void)
+{
+	for (unsigned i = 0; i < COMMANDS; i++)
+		EXPECT(unmaps[i]->done_at && unmaps[i]->status == SAM_BUSY);
+}
+
+CASE(slow_unmaps_do_all_ranges)
+{
+	struct client *c = start_queued();
+
+	expect_answer("another LUN's UNMAP", send_unmap(c, 1, 0, 1), SAM_GOOD, 0);
+	expect_answer("a write between the ranges", send_write(c, 0, 8, 1, 1), SAM_GOOD, 0);
+	disk_works(COMMANDS * RANGES, 10 * MS);
+	for (unsigned i = 0; i < COMMANDS; i++)
+		expect_unmapped(i);
+}
+
+CASE(write_does_not_pass_queued_unmap)
+{
+	const uint32_t last = COMMANDS * SPAN - 16;
+	struct client *c = start_queued();
+	struct request *same = send_write(c, 0, last, 1, 2);
+	struct request *other = send_write(client_login("a", 2, LUNS), 0, last - SPAN, 1, 3);
+
+	disk_works(COMMANDS * RANGES, 10 * MS);
+	expect_good(same);
+	expect_good(other);
+	EXPECT(disk_block(0, last)[0] == 2 && disk_block(0, last - SPAN)[0] == 3);
+}
+
+/* This disk needs 77 s for them, and is no quicker for ranges that it has done before. */
+CASE(unmaps_beyond_the_timeout_complete_when_repeated)
+{
+	unsigned good = 0, busy = 0;
+	uint64_t since;
+
+	send_unmaps(start(0));
+	since = sim_now;
+	while (good < COMMANDS) {
+		EXPECT(sim_now - since < 600 * SEC);
+		disk_works(1, 300 * MS);
+		good = 0;
+		for (unsigned i = 0; i < COMMANDS; i++) {
+			struct request *r = unmaps[i];
+
+			EXPECT((r->done_at ?: sim_now) - r->sent_at < LINUX_TIMEOUT_S * SEC);
+			if (r->done_at && r->status == SAM_BUSY) {
+				busy++;
+				request_send(r);
+			} else if (r->done_at) {
+				expect_unmapped(i);
+				good++;
+			}
+		}
+	}
+	EXPECT(busy);
+}
+
+CASE(long_write_same_ends_before_the_timeout)
+{
+	const uint16_t blocks = IO_ZERO_UNIT_MAX / DISK_BLOCK + 8;
+	struct request *r = send_write_same(start(blocks), 0, 0, blocks, 0);
+
+	disk_works(1, UNMAP_RUN_MS * MS + JITTER);
+	EXPECT(r->done_at && r->status == SAM_BUSY);
+	request_send(r);
+	disk_works(2, SEC);
+	expect_good(r);
+	EXPECT(!disk_block(0, blocks - 1)[0]);
+}
+
+CASE(queued_unmaps_yield_to_quiesce)
+{
+	struct quiesce *q = quiesce_new(QUIESCE_WRITES, 1);
+
+	start_queued();
+	quiesce_add(q, served()->lus[0]);
+	quiesce_start(q, 0, NULL, NULL);
+	disk_works(UNMAP_QUEUE_DEPTH, 20 * MS);
+	expect_all_busy();
+	EXPECT(quiesce_drained(q, 0));
+	quiesce_release(q);
+}
+
+CASE(queued_unmaps_yield_to_upgrade)
+{
+	start_queued();
+	unmap_queues_yield(true);
+	disk_works(UNMAP_QUEUE_DEPTH, 20 * MS);
+	expect_all_busy();
+}
+
+CASE(fence_does_not_wait_for_queued_unmaps)
+{
+	struct client *a = start_queued(), *b = client_login("b", 1, LUNS);
+	struct request *preempt;
+	uint64_t changes;
+
+	expect_good(send_pr_out(a, 0, REGISTER, 0, 1));
+	expect_good(send_pr_out(b, 0, REGISTER, 0, 2));
+	expect_good(send_pr_out(b, 0, RESERVE, 2, 0));
+	preempt = send_pr_out(b, 0, PREEMPT, 2, 1);
+	disk_works(UNMAP_QUEUE_DEPTH, 20 * MS);
+	EXPECT(preempt->done_at && preempt->status == SAM_GOOD);
+	changes = disk_changes(0);
+	disk_hold(0, 0);
+	for (unsigned i = 0; i < COMMANDS; i++)
+		EXPECT(request_wait(unmaps[i]) == SAM_RESERVATION_CONFLICT);
+	EXPECT(disk_changes(0) == changes);
+}
+
+CASE(aborted_unmaps_that_hang_give_up_their_turn)
+{
+	struct client *c = start_queued();
+
+	EXPECT(!request_wait(client_tmf(c, TMF_ABORT_TASK_SET, 0, NULL)));
+	unmaps[0] = send_unmap(c, 0, COMMANDS * SPAN, RANGES);
+	sim_run_on(SEC);
+	/* It must go on to its second unit while the aborted ones are in the disk. */
+	disk_release_newest(0);
+	sim_run_on(JITTER);
+	EXPECT(units_in_disk() == UNMAP_QUEUE_DEPTH + 1);
+	disk_hold(0, 0);
+	expect_good(unmaps[0]);
+}
