@@ -39,7 +39,7 @@ static enum scsi_next write_next(struct scsi_cmd *c, const struct lu_value *v)
 	const uint64_t total = c->nblocks * v->block_size;
 	uint64_t end = total, next;
 
-	if (lu_unmap_zeroes(v)) {
+	if (lu_thin(v)) {
 		const bool hole = in_hole(c, v, c->pos, &end);
 
 		while (end < total && in_hole(c, v, end, &next) == hole)

@@ -15,7 +15,7 @@ enum io_op {
 	IO_FLUSH, /* makes everything durable that was completed before it */
 	/* From here on a unit may be longer than IO_UNIT_MAX. */
 	IO_DISCARD, /* deallocate; the range then reads as zeroes, unless caps.discard_is_hint */
-	IO_ZERO,    /* write zeroes; IO_F_UNMAP: may deallocate */
+	IO_ZERO,    /* write zeroes; may deallocate with IO_F_UNMAP, or on an LVM thin volume */
 	IO_EXTENT, /* whether the data at off is allocated, and how far that extends (within len) */
 	IO_SPACE,  /* used and free space for the LU */
 	IO_PREFETCH, /* a hint: read into the cache */
@@ -80,7 +80,7 @@ struct io_caps {
 	uint32_t atomic_max;
 	uint32_t align; /* required alignment of offsets, lengths and buffers in bytes (1: none) */
 	bool extents;	/* IO_EXTENT is supported; otherwise everything counts as mapped */
-	/* IO_DISCARD may leave any data in its range, and IO_ZERO never deallocates. */
+	/* IO_DISCARD may leave any data in its range, and IO_F_UNMAP has no effect. */
 	bool discard_is_hint;
 	bool readonly;
 	bool rotational;

@@ -8,6 +8,7 @@
  *	file_cache.c	what is in the page cache, and whether the disk answers
  *	file_grow.c	a store that gets larger
  *	file_range.c	discard, zero, clone, extents, space
+ *	file_thin.c	zeroes on LVM thin volumes
  *	file_sync.c	flush and write-behind
  *	file_durable.c	writes that are durable when they are completed: on the thread of the file
  *	file_durable_direct.c	the same with O_DIRECT: in one step

@@ -10,6 +10,7 @@
 
 #include "backends/file/file.h"
 #include "backends/file/file_cow.h"
+#include "backends/file/file_thin.h"
 #include "scsi/limits.h"
 
 /* A buffer for writing zeroes. Nobody writes to it, so it needs no memory. */
@@ -147,9 +148,40 @@ void file_discard(struct file *f, struct io_req *io)
 		range_next(f, io);
 }
 
+static void range_worked(struct work *w)
+{
+	struct io_req *io = container(w, struct io_req, work);
+
+	if (io->op == IO_ZERO && io->result == -EOPNOTSUPP)
+		range_next(io->be->priv, io);
+	else
+		backend_complete(io, io->result);
+}
+
+static void range_work(struct io_req *io, void (*run)(struct work *w))
+{
+	memset(&io->work, 0, sizeof(io->work));
+	io->work.class = WORK_MEDIUM;
+	io->work.about = io->be->priv;
+	io->work.run = run;
+	io->work.done = range_worked;
+	work_submit(&io->work);
+}
+
+static void thin_zero_run(struct work *w)
+{
+	struct io_req *io = container(w, struct io_req, work);
+	const struct file *f = io->be->priv;
+
+	io->result = file_thin_zero(f->fd, io->off, io->len);
+}
+
 void file_zero(struct file *f, struct io_req *io)
 {
-	range_next(f, io);
+	if (f->device && atomic_load_explicit(&f->cannot, memory_order_relaxed) & FILE_NO_PUNCH)
+		range_work(io, thin_zero_run);
+	else
+		range_next(f, io);
 }
 
 /* ---- extents and space ----------------------------------------------------------------------- */
@@ -223,23 +255,6 @@ static void space_run(struct work *w)
 	if (__builtin_mul_overflow(fs.f_bavail, fs.f_frsize, &io->answer.space.avail))
 		io->answer.space.avail = UINT64_MAX;
 	io->result = 0;
-}
-
-static void range_worked(struct work *w)
-{
-	struct io_req *io = container(w, struct io_req, work);
-
-	backend_complete(io, io->result);
-}
-
-static void range_work(struct io_req *io, void (*run)(struct work *w))
-{
-	memset(&io->work, 0, sizeof(io->work));
-	io->work.class = WORK_MEDIUM;
-	io->work.about = io->be->priv;
-	io->work.run = run;
-	io->work.done = range_worked;
-	work_submit(&io->work);
 }
 
 void file_extent(struct file *f, struct io_req *io)
