@@ -130,7 +130,7 @@ SIM_OUT := $(filter-out target/loop/second_timer.c target/loop/buf.c target/loop
 	observe/history.c manage/openers.c manage/handover.c snapshot/schedule.c snapshot/reserve.c snapshot/handover.c) \
 	backends/memory.c
 SIM_IN := $(filter-out $(SIM_OUT) target/api/% target/init/% target/live/% target/cli/% target/edit/% target/txn/% target/import/% target/control/% target/web/% target/upgrade/% backends/file/% backends/tcmu/% \
-	backends/rbd/rbd% target/snapshot/rbd_%,$(SHELL_SRC)) backends/file/file_cow.c backends/tcmu/tcmu_helper.c backends/tcmu/tcmu_plugin.c backends/rbd/rbd_client.c \
+	backends/rbd/rbd% target/snapshot/rbd_%,$(SHELL_SRC)) backends/file/file_cow.c backends/file/file_thin.c backends/tcmu/tcmu_helper.c backends/tcmu/tcmu_plugin.c backends/rbd/rbd_client.c \
 	backends/rbd/rbd_fence.c backends/rbd/rbd_reach.c $(patsubst %,target/live/%.c,apply reload renew plan facts impact impact_clones impact_report probe)
 SIM_HERE := $(filter-out tests/sim/first.c tests/sim/last.c,$(sort $(wildcard tests/sim/*.c)))
 SIM_RENAME := --redefine-sym backend_submit=sim_backend_submit --redefine-sym lu_change=sim_lu_change \

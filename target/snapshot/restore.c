@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "backends/file/file_cow.h"
+#include "backends/file/file_thin.h"
 #include "target/state/state_file.h"
 
 enum {
@@ -109,6 +110,21 @@ static int update(struct run *run, uint64_t off, const uint8_t *data, uint64_t l
 	return err;
 }
 
+/* Zeroes that update() writes would take new chunks of a thin pool. */
+static int zero_device(struct run *run, uint64_t off, uint64_t len)
+{
+	int err = 0;
+
+	for (uint64_t n; len && !err; off += n, len -= n) {
+		n = len < SETTLE_MAX ? len : SETTLE_MAX;
+		err = file_thin_zero(run->t->fd, off, n);
+		if (err == -EOPNOTSUPP)
+			return update(run, off, NULL, len);
+		err = err ? write_error(run, err) : advance(run, off + n);
+	}
+	return err;
+}
+
 static int put_range(void *arg, uint64_t off, const void *data, uint64_t len)
 {
 	struct run *run = arg;
@@ -120,7 +136,9 @@ static int put_range(void *arg, uint64_t off, const void *data, uint64_t len)
 		if (err)
 			return write_error(run, err);
 		run->cached += len;
-	} else if (!t->fresh && (data || t->device || !deallocate(t, off, len))) {
+	} else if (t->device && !data) {
+		return zero_device(run, off, len);
+	} else if (!t->fresh && (data || !deallocate(t, off, len))) {
 		return update(run, off, data, len);
 	}
 	return advance(run, off + len);

@@ -12,6 +12,7 @@ hf_begin snapshot-lvm
 bundle "$HF_DAEMON"
 bundle "$(dirname "$HF_DAEMON")/holdfast"
 cp "$HF_TOP/conf/holdfast.service" "$HF_RUN/share/unit"
+cp "$HF_TOP/conf/69-holdfast-thin.rules" "$HF_RUN/share"
 {
 	target_config /data 10.77.1.11:3260
 	hf_target_head "$HF_IQN"
@@ -44,6 +45,7 @@ say "a thin volume"
 # The guest has neither dmeventd nor thin_check.
 on_server 'modprobe dm-thin-pool
 	printf "global { thin_check_executable = \"\" }\nactivation { monitoring = 0 }\n" >/etc/lvm/lvmlocal.conf
+	cp /hf/69-holdfast-thin.rules /etc/udev/rules.d
 	/lib/systemd/systemd-udevd --daemon
 	vgcreate -q vg0 /dev/ubda
 	lvcreate -q -T -L 192M -V 32M -n csv1 vg0/pool
@@ -66,6 +68,7 @@ on_server 'holdfast snapshot create csv1 one'
 host_writes 2
 on_server 'holdfast snapshot create csv1 two'
 host_writes 3
+guest a 'dd if=/tmp/data3 of=$(lun_dev $IQN 0) bs=1M seek=8 oflag=direct'
 on_server 'cmp -n 2M /dev/vg0/csv1-one /tmp/data1
 	cmp -n 2M /dev/vg0/csv1-two /tmp/data2
 	grep -q csv1-two /etc/lvm/backup/vg0
@@ -79,4 +82,5 @@ on_server 'cmp -n 2M /dev/vg0/csv1-one /tmp/data1
 	cmp -n 2M /dev/vg0/csv1-before-rollback-* /tmp/data3
 	holdfast snapshot delete csv1@one
 	fails lvs vg0/csv1-one'
+expect "KiB mapped after the rollback" "$(guest_says a 'dmsetup status vg0-csv1 | awk "{ print \$4 / 2 }"')" 2048
 say "done"
