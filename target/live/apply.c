@@ -105,6 +105,8 @@ static void queue_disk_jobs(const struct plan *p, const struct served *next)
 
 		if (l->added)
 			opening_added(next->lus[i]->opening);
+		if (l->was_served)
+			opening_was_served(next->lus[i]->opening);
 		if (!l->keep)
 			openers_add(next->lus[i]);
 		else

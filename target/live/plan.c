@@ -176,6 +176,7 @@ static void lun_stays(struct plan *p, const char *target, const struct config_lu
 	to->keep = lu;
 	to->resize = resize && !reopen;
 	to->was_offline = !was->online;
+	to->was_served = reopen && open && !fenced && l->online;
 	if (reopen)
 		lu_replace(p, was, lu, to);
 	if (json_array_size(keys) || fenced)

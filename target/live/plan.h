@@ -17,6 +17,7 @@ struct plan_lun {
 	struct lu *keep; /* it goes on being served; NULL: a new one is opened */
 	bool resize;	 /* it has another size */
 	bool added, was_offline;
+	bool was_served;    /* without keep: its disk is open now, and is to be opened again */
 	uint64_t open_size; /* without keep, with resize: bytes that it has until it has grown */
 	bool look;	    /* with keep: hosts may see it by other numbers */
 	const struct config_lun *l;

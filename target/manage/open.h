@@ -82,6 +82,11 @@ struct tie_lun lun_tie(const char *target, const struct config_lun *l);
  */
 void opening_added(struct opening *o);
 /*
+ * A reload reopens the LUN. If that fails, hosts get BUSY instead of an error for the first 10 s,
+ * in which the change can be undone. Before the first try.
+ */
+void opening_was_served(struct opening *o);
+/*
  * The LUN was removed from the configuration: a later one of its name is another disk, and its
  * number is the last to be assigned again. On a thread that may block.
  */

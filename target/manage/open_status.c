@@ -126,6 +126,11 @@ struct shown_again *opening_compare_shown(struct opening *o, uint32_t told)
 	return shown_again_look(o->lu, daemon_state.state_dir, o->l, told);
 }
 
+void opening_was_served(struct opening *o)
+{
+	o->was_served = true;
+}
+
 bool opening_is_new(const struct opening *o)
 {
 	return reactor_now_ms() - o->since < SOON_MS;
@@ -249,13 +254,16 @@ static void why_set(struct opening *o, int err, const char *what)
 
 int opening_fail(struct opening *o, int err, const char *what)
 {
+	const bool soon = (err == -EWOULDBLOCK || o->was_served) && opening_is_new(o);
+
 	why_set(o, err, what);
 	opening_set_trouble(o, trouble_of_error(o->verdict, err));
 	if (err == -EBADMSG && lu_identified(lu_known(o->lu)))
 		opening_start_journals(o, NULL);
 	if (!opening_is_awaited(o) || (err != -EWOULDBLOCK && o->failures >= OPEN_FAILURES))
-		hosts_told(o, err == -EWOULDBLOCK && opening_is_new(o),
-			   opening_away(o->verdict, err, reactor_now_ms() - o->since),
+		hosts_told(o, soon,
+			   soon ? LU_HERE
+				: opening_away(o->verdict, err, reactor_now_ms() - o->since),
 			   err == -EBADMSG);
 	if (!o->journals)
 		witness_peek(o->lu);

@@ -49,8 +49,9 @@ struct opening {
 	char state[32];		/* the directory of a shared LUN's state: state_io.h */
 	/* Atomic: the administrator says that the disk and its state belong together. */
 	bool adopt;
-	bool added; /* opening_added() */
-	bool soon;  /* hosts were told that it may be there soon, or */
+	bool added;	 /* opening_added() */
+	bool was_served; /* opening_was_served() */
+	bool soon;	 /* hosts were told that it may be there soon, or */
 	enum lu_away away;
 	/* With LU_ELSEWHERE: of its seat. */
 	uint64_t told_epoch, told_size;

@@ -97,6 +97,18 @@ hf reload
 ok "a repeat completes it" test "$rc/$(stat -c %s "$D/m/vms.img")" = 0/2147483648
 ok "and ends the warning" state null
 
+# ---- a disk that cannot be reopened in spite of the check -----------------------------------------
+set_up ready 0
+chattr +a "$D/m/vms.img"
+edit '/name: vms/s/}/, engine: workers}/'
+hf reload
+set_up soon grep -q 'event=lun_failed .* name=vms' "$D/log"
+ok "hosts are asked to retry, so that an undo fails no command" soon told busy ask 0 0 $TUR
+not_ready() { tell ask 0 0 $TUR && [[ $answer =~ 0?2.04.03 ]]; }
+ok "but not for ever" soon not_ready
+chattr -a "$D/m/vms.img"
+ok "it is served after the repair" ready 0
+
 # ---- a disk that grows beyond its `size` ---------------------------------------------------------
 size_is() { hf --json lun list "$1" && json ".luns[0] | .size == $2 * 1048576 and .state == \"ready\""; }
 enlarge() { truncate -s "$1" "$D/device" "$D/small.img" && losetup -c "$loop"; }
