@@ -28,7 +28,7 @@ end_programs() {
 }
 cleanup() {
 	end_programs
-	for at in full m; do ! mountpoint -q "$D/$at" || umount "$D/$at"; done
+	for at in full m ram; do ! mountpoint -q "$D/$at" || umount "$D/$at"; done
 	rm -rf "$D"
 }
 trap cleanup EXIT

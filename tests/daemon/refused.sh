@@ -15,10 +15,13 @@ WIRE_DRIVER=epoll
 need mkfs.ext4 chattr
 
 loops=()
-trap 'cleanup; losetup -d "${loops[@]}"' EXIT
+trap 'losetup -d "${loops[@]}"; cleanup' EXIT
 # attach FILE SIZE [OPTION...]: sets $loop
 attach() { truncate -s "$2" "$1" && loop=$(losetup -f --show "${@:3}" "$1") && loops+=("$loop"); }
-set_up attach "$D/fs" 64M -b 4096
+# In memory, because a reload waits only seconds for a growth, whose sync takes longer on a busy disk.
+mkdir "$D/ram"
+set_up mount -t tmpfs ram "$D/ram"
+set_up attach "$D/ram/fs" 64M -b 4096
 set_up mkfs.ext4 -q -b 4096 "$loop"
 mkdir "$D/m"
 set_up mount "$loop" "$D/m"
