@@ -317,17 +317,20 @@ static bool check_grown_by_owner(struct txn *t, const char *name, uint64_t *ther
 
 /*
  * Adds the LUN's size to *bytes. The configured size comes first, so that the same command gives
- * the same result on each gateway.
+ * the same result on each gateway. But a file or device may have grown beyond it.
  */
 static bool add_present_size(struct txn *t, const struct txn_lun *l, uint64_t *bytes)
 {
 	const char *configured = txn_text(t, l->map, "size");
 	uint64_t now = 0;
 
-	if (!configured || !text_size(configured, &now)) {
+	if (!configured || !text_size(configured, &now) || txn_text(t, l->map, "path")) {
 		json_t *status = txn_request_lun(t, "lun list", l->name, &t->error);
 
-		now = size_of(status);
+		if (!status)
+			return false;
+		if (size_of(status) > now)
+			now = size_of(status);
 		json_decref(status);
 	}
 	if (!now)

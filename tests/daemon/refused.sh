@@ -115,6 +115,8 @@ ok "and the whole file" size_is small 6
 set_up upgrade
 ok "so does an upgrade" size_is device 6
 ok "without an error" eval '! grep level=error "$D/log"'
+hf lun resize small +5M
+ok "a growth is added to the size that hosts see" size_is small 11
 truncate -s 2M "$D/new.img"
 hf lun add t new path="$D/new.img" size=1M
 ok "a new LUN must still have its size" says 1 "has 2M"
