@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <jansson.h>
 #include <limits.h>
+#include <pwd.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
@@ -120,6 +121,33 @@ static bool has_locator(const struct config *c, const json_t *locator)
 	return same;
 }
 
+static void replace_string(char **value, const char *text)
+{
+	free(*value);
+	*value = text ? must_strdup(text) : NULL;
+}
+
+/* Gives c the values of the locator, as a reload keeps those in force. False: they are unusable. */
+static bool take_locator(struct config *c, json_t *locator)
+{
+	const char *state_dir, *control;
+	const char *user = json_string_value(json_object_get(locator, "user"));
+	struct passwd entry, *found = NULL;
+	char strings[16384];
+
+	if (user)
+		(void)getpwnam_r(user, &entry, strings, sizeof(strings), &found);
+	if ((user && !found) ||
+	    json_unpack(locator, "{s:s, s:s}", "state_dir", &state_dir, "control", &control))
+		return false;
+	replace_string(&c->state_dir, state_dir);
+	replace_string(&c->control, control);
+	replace_string(&c->user, user);
+	c->uid = found ? found->pw_uid : 0;
+	c->gid = found ? found->pw_gid : 0;
+	return has_locator(c, locator);
+}
+
 static void locator_path(const char *file, char path[PATH_MAX + 16])
 {
 	char real[PATH_MAX];
@@ -162,20 +190,18 @@ static bool is_deliberate(const char *state_dir, uint64_t stamp)
 }
 
 /*
- * Returns the last applied configuration if it is to be served instead of `given`, which is NULL if
- * the file has errors. Otherwise NULL.
+ * Returns the configuration of the last applied text if it is to be served instead of `given`,
+ * which is NULL if the file has errors. Otherwise NULL.
  */
-static struct config *fallback(const char *file, const char *state_dir, const struct config *given)
+static struct config *fallback(const char *file, const struct config_text *text,
+			       const struct config *given)
 {
-	char *path = path_join(state_dir, APPLIED_NAME), ignored[256];
+	char ignored[256];
 	FILE *f = fmemopen(ignored, sizeof(ignored), "w");
-	struct config_text text = { 0 };
 	struct config *c = NULL;
 
-	if (f && read_quietly(path, &text) &&
-	    (!given ||
-	     (!same_text(&text, &given->text) && !is_deliberate(state_dir, given->stamp))))
-		c = config_load_text(file, &text, CONFIG_FAILOVER, f);
+	if (f && (!given || !same_text(text, &given->text)))
+		c = config_load_text(file, text, CONFIG_FAILOVER, f);
 	/* A move of the service is the documented way to apply keys that need a restart. */
 	if (c && given && config_compare(c, given) != CONFIG_CHANGED) {
 		config_free(c);
@@ -183,41 +209,57 @@ static struct config *fallback(const char *file, const char *state_dir, const st
 	}
 	if (f)
 		(void)fclose(f);
-	config_text_free(&text);
-	free(path);
 	return c;
 }
 
-struct config *applied_choose(const char *file, FILE *errors)
+/* For a start that is not deliberate. Takes over `given`, which is NULL if the file has errors. */
+static struct config *as_before(const char *file, const struct config_text *text,
+				struct config *given, json_t *locator, FILE *errors)
 {
-	struct config *given = config_load(file, CONFIG_FAILOVER, errors), *c;
-	json_t *own = given ? locator_of(given) : NULL, *last;
-	char path[PATH_MAX + 16];
-	const char *state_dir;
+	struct config *c = fallback(file, text, given);
 	struct stat st;
 
-	locator_path(file, path);
-	last = json_load_file(path, 0, NULL);
-	state_dir = json_string_value(json_object_get(last ?: own, "state_dir"));
-	c = state_dir ? fallback(file, state_dir, given) : NULL;
-	if (!c) {
-		c = given;
-	} else if (has_locator(c, last) || has_locator(c, own)) {
+	if (c) {
 		c->fallback = true;
 		applied_refuse(stat(file, &st) ? 0 : config_stamp(&st));
 		config_free(given);
 	} else {
-		(void)fprintf(errors,
-			      "%s: not applied, and %s/" APPLIED_NAME " has another state_dir, "
-			      "control or user than the last start (expected the same; remove that "
-			      "file to start with this one)\n",
-			      file, state_dir);
-		config_free(given);
-		config_free(c);
-		c = NULL;
+		c = given;
 	}
+	/* No reload has tried these keys, and with a wrong one no server would start. */
+	if (!c || has_locator(c, locator))
+		return c;
+	c->fallback = true;
+	if (take_locator(c, locator))
+		return c;
+	(void)fprintf(
+		errors,
+		"%s: the state_dir, control and user of the last start cannot be used "
+		"(expected that user on this server; to start with this file, remove " APPLIED_NAME
+		" from state_dir)\n",
+		file);
+	config_free(c);
+	return NULL;
+}
+
+struct config *applied_choose(const char *file, FILE *errors)
+{
+	struct config *c = config_load(file, CONFIG_FAILOVER, errors);
+	json_t *own = c ? locator_of(c) : NULL, *last;
+	struct config_text text = { 0 };
+	char path[PATH_MAX + 16], *applied;
+	const char *state_dir;
+
+	locator_path(file, path);
+	last = json_load_file(path, 0, NULL);
+	state_dir = json_string_value(json_object_get(last ?: own, "state_dir"));
+	applied = state_dir ? path_join(state_dir, APPLIED_NAME) : NULL;
+	if (applied && read_quietly(applied, &text) && (!c || !is_deliberate(state_dir, c->stamp)))
+		c = as_before(file, &text, c, last ?: own, errors);
 	if (c && !has_locator(c, last))
 		locator_store(c, path, errors);
+	config_text_free(&text);
+	free(applied);
 	json_decref(own);
 	json_decref(last);
 	return c;

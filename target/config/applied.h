@@ -13,8 +13,9 @@
  *	DIR/.NAME.failover	   With --failover, beside the configuration file DIR/NAME: a JSON
  *				   object with "version" and the values of "state_dir", "control"
  *				   and "user" at the last start. It locates state_dir if the file
- *				   cannot be parsed. Root writes it, so the daemon's user cannot
- *				   gain rights by changing applied.yaml.
+ *				   cannot be parsed. Only a deliberate restart changes these values.
+ *				   Root writes it, so the daemon's user cannot gain rights by
+ *				   changing applied.yaml.
  *
  * Functions may block unless they say otherwise. One thread at a time may store.
  */

@@ -14,6 +14,7 @@
 #include "target/base/deadline.h"
 #include "target/base/json.h"
 #include "target/config/applied.h"
+#include "target/config/config_check.h"
 #include "target/config/config_diff.h"
 #include "target/log/log.h"
 #include "target/loop/visit.h"
@@ -232,6 +233,10 @@ static json_t *difference_json(const struct verdict *v)
 {
 	if (v->running != daemon_cfg() || v->difference == CONFIG_SAME)
 		return NULL;
+	/* A start reads its files as root. */
+	if (v->running->user && strstr(v->error, EXPECT_READABLE))
+		return warning("invalid", "cannot be checked or reloaded", v->error,
+			       "'holdfastd --check' shows the repair");
 	if (*v->error)
 		return warning("invalid",
 			       v->running->failover ? "has errors"

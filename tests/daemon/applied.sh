@@ -84,6 +84,15 @@ set_up start "$file"
 ok "without --failover a start applies the file" luns_are "two one"
 finish TERM
 
+configure
+edit 's/^discovery_auth.*/user: nobody/'
+chown -R nobody "$D/m/state" "$D/run"
+chmod 600 "$file"
+set_up start "$file"
+ok "a file that only root can read would still start" warns invalid "cannot be checked or reloaded: .*Permission denied"
+finish TERM
+chown -R root "$D/m/state" "$D/run"
+
 # ---- two servers ---------------------------------------------------------------------------------
 on() { HOLDFAST_BOOT_ID=$1 start "$file" --failover; }
 # anew: server a serves the first configuration
@@ -158,12 +167,31 @@ rm "$file"
 ok "so it does without any file" on a
 finish TERM
 sed -i "s,^control: .*,control: $D/other.sock," "$D/m/state/applied.yaml"
-ok "the daemon's own copy cannot choose another control socket" eval '! on a && grep -q "has another state_dir, control or user" "$D/log"'
-daemon=
-echo "user: nobody" > "$file"
+ok "the daemon's own copy cannot choose another control socket" eval 'on a && fell_back && [ ! -e "$D/other.sock" ]'
+finish TERM
 configure && cp "$file" "$D/m/state/applied.yaml" && echo "user: nobody" >> "$D/m/state/applied.yaml" && rm "$file"
-ok "nor another user" eval '! on a && grep -q "has another state_dir, control or user" "$D/log"'
-daemon=
+ok "nor another user" eval 'on a && [ "$(stat -c %u "/proc/$daemon/task/$daemon")" = 0 ] && fell_back'
+
+# A reload accepts these keys without trying them.
+for wrong in "s,^control: .*,control: $D/no/such.sock," "\$a user: nobody" "s,^state_dir: .*,state_dir: $D/m/stat\ndata_dir: $D/m/state,"; do
+	for command in status reload; do
+		anew
+		edit "$wrong"
+		hf $command
+		finish KILL
+		ok "the other server starts after '$wrong' and $command" on b
+		ok "as the last one did" eval 'fell_back && [ ! -e "$D/m/stat" ]'
+		ok "and warns" warns needs_restart "the last applied configuration is served"
+	done
+done
+anew
+edit "s,^control: .*,control: $D/other.sock,"
+hf reload
+finish KILL
+set_up on b
+finish TERM
+ok "a deliberate restart applies such a key" eval 'on b && [ -S "$D/other.sock" ]'
+finish TERM
 
 anew
 mkdir "$D/m/state/applied.yaml.new"
