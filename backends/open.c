@@ -396,7 +396,8 @@ void backend_drop(struct backend *be)
 	/* Problems that file_watch.c found in the old store. */
 	const uint32_t seen = 1u << TROUBLE_HUNG | 1u << TROUBLE_SHRUNK | 1u << TROUBLE_DELETED |
 			      1u << TROUBLE_MOVED | 1u << TROUBLE_REPLACED | 1u << TROUBLE_IMAGE |
-			      1u << TROUBLE_SHARED | 1u << TROUBLE_FENCED;
+			      1u << TROUBLE_SHARED | 1u << TROUBLE_FENCED |
+			      1u << TROUBLE_INACCESSIBLE;
 
 	for (; be; be = be->next) {
 		assert(__atomic_load_n(&be->busy, __ATOMIC_ACQUIRE));

@@ -35,6 +35,7 @@ enum trouble {
 	TROUBLE_IO_ERRORS,     /* it fails reads or writes (target/lu/io_errors.h) */
 	TROUBLE_NO_SPACE,      /* the same, because its thin pool is full */
 	TROUBLE_READONLY,      /* its device is read-only, but the LUN is not configured so */
+	TROUBLE_INACCESSIBLE,  /* it is served, but could not be opened again by its path */
 	TROUBLE_ELSEWHERE,     /* no trouble: another gateway serves it */
 	TROUBLES,
 };

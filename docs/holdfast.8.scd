@@ -1109,6 +1109,10 @@ in parentheses is the *event=* in the log, which has the details.
 	The file or RBD image was moved or renamed. The LUN is served, but the next start will not
 	find it. Gateways are an exception: they find an image by its ID.
 
+*inaccessible* (lun\_inaccessible)
+	The device no longer has the configured name, or the daemon's user may no longer open the
+	file or device. The LUN is served, but the next start will not serve it.
+
 *device_readonly*
 	The block device was read-only when it was opened, but the LUN has no *readonly: on*. Hosts
 	see a write-protected disk.

@@ -99,12 +99,19 @@ static enum trouble name_trouble(const struct file *f)
 		return TROUBLES;
 	if (!f->device && !here.st_nlink)
 		return TROUBLE_DELETED;
-	if (stat(f->path, &named) < 0)
-		return errno == ENOENT && !f->device ? TROUBLE_MOVED : TROUBLES;
-	if (f->device ? S_ISBLK(named.st_mode) && named.st_rdev == here.st_rdev
-		      : named.st_dev == here.st_dev && named.st_ino == here.st_ino)
-		return TROUBLES;
-	return TROUBLE_REPLACED;
+	if (stat(f->path, &named) < 0) {
+		if (errno == ENOENT && !f->device)
+			return TROUBLE_MOVED;
+		return errno == ENOENT || errno == EACCES ? TROUBLE_INACCESSIBLE : TROUBLES;
+	}
+	if (f->device ? !S_ISBLK(named.st_mode) || named.st_rdev != here.st_rdev
+		      : named.st_dev != here.st_dev || named.st_ino != here.st_ino)
+		return TROUBLE_REPLACED;
+	/* udev undoes a chown of a device at its next event. */
+	if (faccessat(AT_FDCWD, f->path, f->readonly ? R_OK : R_OK | W_OK, AT_EACCESS) &&
+	    errno == EACCES)
+		return TROUBLE_INACCESSIBLE;
+	return TROUBLES;
 }
 
 static void name_check(struct file *f)
@@ -126,6 +133,12 @@ static void name_check(struct file *f)
 				  "save=\"cp --sparse=always /proc/%d/fd/%d NEWFILE\"",
 				  rows[i].event, LOG_Q(f->name), LOG_Q(f->path), rows[i].effect,
 				  getpid(), f->fd);
+	if (trouble_set(f->be, TROUBLE_INACCESSIBLE, t == TROUBLE_INACCESSIBLE) &&
+	    t == TROUBLE_INACCESSIBLE)
+		log_warn("event=lun_inaccessible lun=%s path=%s effect=\"the daemon cannot open it "
+			 "at "
+			 "the next start\"",
+			 LOG_Q(f->name), LOG_Q(f->path));
 }
 
 /* ---- thread ---------------------------------------------------------------------------------- */

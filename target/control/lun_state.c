@@ -11,7 +11,7 @@
  * its backend.
  */
 enum { IS_DAMAGED = TROUBLES, IS_NOT_READY, IS_FAILED, IS_SERVED };
-_Static_assert(IS_SERVED < 32, "lun_state_of() has a bit for each");
+_Static_assert(TROUBLES <= 32 && IS_SERVED < 64, "lun_state_of() has a bit for each");
 
 /* What is told of some LUNs only. */
 enum where {
@@ -234,6 +234,10 @@ static const struct row {
 	{ TROUBLE_MOVED,
 	  { moved, "its file was moved while in use, and will not be found after a restart",
 	    "move it back, or change its path in the configuration", false, false, "warning" } },
+	{ TROUBLE_INACCESSIBLE,
+	  { "inaccessible",
+	    "its path is gone or closed to the daemon's user, so the next start will not serve it",
+	    "'holdfastd --check' says what to repair", false, false, "warning" } },
 	{ TROUBLE_READONLY,
 	  { "device_readonly", "its device is read-only, so hosts see a write-protected disk",
 	    "make the device writable, then use 'holdfast lun offline' and 'holdfast lun online'; "
@@ -286,11 +290,11 @@ static bool applies(const struct row *row, unsigned where)
 const struct lun_state *lun_state_of(const struct lu *lu, const struct lu_value *v)
 {
 	const unsigned where = where_is(lu);
-	uint32_t is = trouble_of(lu->be) | 1u << IS_SERVED;
+	uint64_t is = trouble_of(lu->be) | 1ULL << IS_SERVED;
 	unsigned i = 0;
 
-	is |= (uint32_t)v->damaged << IS_DAMAGED | (uint32_t)v->not_ready << IS_NOT_READY |
-	      (uint32_t)v->failed << IS_FAILED;
+	is |= (uint64_t)v->damaged << IS_DAMAGED | (uint64_t)v->not_ready << IS_NOT_READY |
+	      (uint64_t)v->failed << IS_FAILED;
 	while (!(is >> rows[i].when & 1) || !applies(&rows[i], where))
 		i++;
 	return &rows[i].state;

@@ -88,6 +88,13 @@ ok "a snapshot" test $rc = 0
 hf snapshot clone new@one copy --force
 ok "a clone" test $rc = 0
 ok "all are served" all_ready
+warns() { hf status --check; [ $rc = 1 ] && grep -q "WARNING: new: .*the next start will not serve it" "$out"; }
+for change in "chown root:chown holdfast" "chmod u-w:chmod u+w"; do
+	${change%:*} "$D/data/new.img"
+	ok "the status warns after ${change%:*} of a served file" soon warns
+	${change#*:} "$D/data/new.img"
+	ok "until that is undone" soon all_ready
+done
 hf lun delete copy --force
 ok "lun delete" test $rc = 0
 hf lun add "$IQN:data" old "path=$D/old.img"
