@@ -125,6 +125,8 @@ static void lun_tied(struct disk_check *d, const char *target, const struct conf
 
 	if (target && tie_check(&tie, why, sizeof(why)))
 		error(d, image ? "image" : "path", "no host would be served: %s", why);
+	else if (target && tie_would_rebind(&tie, why, sizeof(why)))
+		warning(d, "path", "%s", why);
 }
 
 /* Returns the file of the LUN's saved state if it was served before, or NULL. Free it. */

@@ -113,6 +113,23 @@ int binding_check(const struct binding *b, char *err, size_t errlen)
 	return -EMEDIUMTYPE;
 }
 
+bool binding_would_move(const struct binding *b, char *text, size_t size)
+{
+	char file[PATH_MAX], is[DEVICE_VALUE_MAX], before[DEVICE_VALUE_MAX];
+	struct bound was, now;
+
+	record_path(b, file);
+	if (record_read(file, &was) || identify(b, &now) || device_id_same(&was.id, &now.id))
+		return false;
+	describe(&now.id, is);
+	describe(&was.id, before);
+	(void)snprintf(text, size,
+		       "%s is another disk than %s was: hosts would get it under the same identity "
+		       "(expected a copy of the LUN's data; found %s; before %s)",
+		       b->path, was.path, is, before);
+	return true;
+}
+
 static int record_replace(const char *file, const struct bound *now)
 {
 	char text[TEXT_MAX];

@@ -246,6 +246,16 @@ int tie_check_device(const struct tie_lun *l, enum tie_verdict *verdict, char *e
 	return judge_device(l, &w, verdict, err, errlen);
 }
 
+bool tie_would_rebind(const struct tie_lun *l, char *text, size_t size)
+{
+	struct binding b;
+	struct stat st;
+	struct who w;
+
+	return l->path && !who_find(l, NULL, false, &w) && w.known &&
+	       binding_of(l, w.uuid, &st, &b) && binding_would_move(&b, text, size);
+}
+
 void tie_bind(const struct tie_lun *l, const uint8_t uuid[16])
 {
 	struct binding b;

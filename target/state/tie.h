@@ -71,6 +71,8 @@ int tie_check(const struct tie_lun *l, char *err, size_t errlen);
  * disk is opened. Sets *verdict as tie_open() does.
  */
 int tie_check_device(const struct tie_lun *l, enum tie_verdict *verdict, char *err, size_t errlen);
+/* After tie_check() has passed: whether a new path leads to another device, with a sentence. */
+bool tie_would_rebind(const struct tie_lun *l, char *text, size_t size);
 /* Binds the LU to its disk, as tie_open() does and tie_inherit() does not. May block. */
 void tie_bind(const struct tie_lun *l, const uint8_t uuid[16]);
 

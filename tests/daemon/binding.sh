@@ -44,6 +44,10 @@ set_up good reserve 0 0 0xa 1
 set_up hf snapshot create data one
 check_config "$D/a.yaml"
 ok "--check has no objection" eval "[ $rc = 0 ] && ! grep -q 'another disk' '$err'"
+rm "$D/sdb"
+ok "a device that loses its name is reported" eval 'soon state_is data inaccessible && reads 0 0 0 01'
+leads sdb data
+ok "until it has it again" serves data 0 01
 
 # ---- another disk under the same path ---------------------------------------------------------------
 down
@@ -127,6 +131,12 @@ leads sdb copy
 ok "and the adopted one is served" serves data 0 04
 
 hf lun offline data --force
+sed "s,path: $D/sdb,path: ${dev[strange]},; s/online: off/online: on/" "$D/a.yaml" > "$D/typo.yaml"
+check_config "$D/typo.yaml"
+ok "--check warns of a new path to another disk" says 0 "${dev[strange]} is another disk than $D/sdb was"
+sed -i "s,path: ${dev[strange]},path: ${dev[copy]}," "$D/typo.yaml"
+check_config "$D/typo.yaml"
+ok "but not to the same one" eval '[ $rc = 0 ] && ! grep -q "another disk than" "$err"'
 hf lun set data "path=${dev[strange]}" --force
 hf lun online data
 ok "another path is a move" serves data 0 03
