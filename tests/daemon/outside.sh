@@ -137,5 +137,22 @@ wait "$storm"
 storm=''
 ok "until QEMU has ended" soon state_is a ready
 ok "whose write is in the next backup" backup "$FULL"
+
+hf lun offline a --force
+# As for the read-only disk of a virtual machine: QEMU writes nothing, and forbids others to write.
+python3 -c 'import fcntl, sys
+disk = open(sys.argv[1])
+fcntl.lockf(disk, fcntl.LOCK_SH, 1, 201)
+print("locked", flush=True)
+sys.stdin.read()' "$file" < "$D/commands" > "$D/said" &
+storm=$!
+exec {commands}> "$D/commands"
+set_up soon grep -q locked "$D/said"
+hf lun online a --force
+ok "hosts cannot write to a file that QEMU only reads" state_is a waiting_for_lock
+exec {commands}>&-
+wait "$storm"
+storm=''
+ok "until that has ended, too" soon state_is a ready
 end_daemon
 result

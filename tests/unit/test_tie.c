@@ -539,6 +539,24 @@ static void test_state_without_tie(void)
 	stop();
 }
 
+/* The path may lead to the right device when it is checked, and to another store when it is opened. */
+static void test_open_store_is_judged(void)
+{
+	struct stat st = { .st_mode = S_IFBLK };
+	const struct tie_lun l = { .state_dir = state,
+				   .path = disk,
+				   .store = &st,
+				   .target = "iqn.t",
+				   .name = "a",
+				   .uuid = uuid_a };
+
+	served();
+	tie_bind(&l, uuid_a);
+	CU_ASSERT(tie_check_device(&l, &verdict, err, sizeof(err)) == 0);
+	CU_ASSERT_FATAL(stat(disk, &st) == 0);
+	refused(tie_open(&l, &store, &img, &verdict, err, sizeof(err)), TIE_OTHER_DEVICE);
+}
+
 int main(void)
 {
 	/* clang-format off */
@@ -551,7 +569,7 @@ int main(void)
 		UNIT(test_two_servers), UNIT(test_renamed_keeps_its_uuid),
 		UNIT(test_copy_on_another_server), UNIT(test_one_uuid_for_two),
 		UNIT(test_uuid_of_0_1_0), UNIT(test_image_on_two_servers),
-		UNIT(test_failed_first_open_leaves_no_state),
+		UNIT(test_failed_first_open_leaves_no_state), UNIT(test_open_store_is_judged),
 	};
 	/* clang-format on */
 	struct reactor_options o = { .count = 1 };
