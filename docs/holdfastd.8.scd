@@ -282,8 +282,8 @@ name that can change. If the data was copied to the disk that has the path now, 
 adopt* _LUN_. The LUN keeps its identity and reservations.
 
 A change of *path* states that the data is there, so the LUN accepts another disk then, and logs
-*event=lun_rebound*; *--check* warns of it. A regular file may be replaced by a copy, as in a restore; if that lacks the
-LUN's mark, the same event is logged.
+*event=lun_rebound*; *--check* warns of it. A regular file may be replaced by a copy, as in a
+restore; if that lacks the LUN's mark, the same event is logged.
 
 # RESERVATION STATE
 

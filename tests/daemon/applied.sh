@@ -4,7 +4,7 @@
 # is broken or was not accepted. The volume is a tmpfs in a mount namespace of its own; a server is a boot id.
 #
 #	tests/daemon/applied.sh [BUILD]
-# shellcheck disable=SC2154 # variables of the sourced files
+# shellcheck disable=SC2016,SC2154 # variables of the sourced files
 if [ -z "${APPLIED_UNSHARED:-}" ] && [ "$(id -u)" = 0 ] && unshare -m true 2> /dev/null; then
 	APPLIED_UNSHARED=1 exec unshare -m bash "$0" "$@"
 fi

@@ -4,7 +4,7 @@
 # tests/unit/test_device_id.c has the kinds of devices.
 #
 #	tests/daemon/binding.sh [BUILD]
-# shellcheck disable=SC2154,SC2317
+# shellcheck disable=SC2016,SC2154,SC2317
 # shellcheck source=/dev/null
 . "$(dirname "$0")/upgrade_disks_lib.sh"
 have_loop_devices || { skip "all of it: no loop devices"; result; }
