@@ -5,6 +5,10 @@
 #
 #	tests/daemon/devices.sh [BUILD]
 # shellcheck disable=SC2317,SC2154 # functions are called through ok; cli_lib.sh sets ports
+# A mount namespace that another test makes meanwhile would copy the mount, and keep its device busy.
+if [ -z "${DEVICES_UNSHARED:-}" ] && [ "$(id -u)" = 0 ] && unshare -m true 2> /dev/null; then
+	DEVICES_UNSHARED=1 exec unshare -m bash "$0" "$@"
+fi
 # shellcheck source=tests/daemon/local_lib.sh
 . "$(dirname "$0")/local_lib.sh"
 have_loop_devices || { skip "all of it: needs root and loop devices"; result; }
