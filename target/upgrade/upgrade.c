@@ -145,6 +145,13 @@ static json_t *failure_busy(void)
 		       "a change of the configuration is under way");
 }
 
+/* Whether a reload came after the text was read. The new program would take it back. */
+static bool is_overtaken(void)
+{
+	return daemon_cfg()->stamp != upgrade.served_stamp &&
+	       daemon_cfg()->stamp != upgrade.text.stamp;
+}
+
 /* ---- the check; its steps return NULL, or the answer that ends the upgrade ------------------- */
 
 /* A transaction that lost its daemon would undo a change that the new program has read. */
@@ -208,11 +215,15 @@ static json_t *judge_edits(void)
 	};
 	enum reload_end end;
 	json_t *a = NULL;
+	bool overtaken;
 
 	visit_begin(&visit);
 	end = reload_run(&r);
+	overtaken = is_overtaken();
 	visit_end(&visit);
-	if (end == RELOAD_REFUSED) {
+	if (overtaken) {
+		a = failure_busy();
+	} else if (end == RELOAD_REFUSED) {
 		a = failure("refused", EDITS "undo them; " OLD_SERVES, r.text ?: "");
 	} else if (end == RELOAD_FORCE) {
 		a = failure("refused", EDITS "undo them, or add --force; " OLD_SERVES,
@@ -332,9 +343,7 @@ static json_t *freeze_config(void)
 {
 	if (!apply_lock_within(CHANGE_MS))
 		return failure_busy();
-	/* The new program would take back a reload that came after the text was read. */
-	if (daemon_cfg()->stamp == upgrade.served_stamp ||
-	    daemon_cfg()->stamp == upgrade.text.stamp)
+	if (!is_overtaken())
 		return NULL;
 	apply_unlock();
 	return failure_busy();
