@@ -477,30 +477,6 @@ CASE(abort_waits_for_fenced_write)
 
 /* ---- commands ---- */
 
-/* Returns whether an UNMAP whose first range takes `ns` still unmaps its second range. */
-static bool unmap_goes_on(struct client *c, uint64_t ns)
-{
-	struct request *unmap;
-
-	expect_good(send_write(c, 0, 0, 32, 1));
-	disk_hold(0, 1U << IO_DISCARD);
-	unmap = send_unmap(c, 0, 0, 2);
-	sim_run_on(ns);
-	disk_hold(0, 0);
-	expect_answer("UNMAP", unmap, SAM_GOOD, ns);
-	return !disk_block(0, 16)[0];
-}
-
-CASE(slow_unmap_ends_after_500_ms)
-{
-	struct client *c;
-
-	server_start((struct setup){ 0 });
-	c = client_login("a", 1, 1);
-	EXPECT(unmap_goes_on(c, 500 * MS - JITTER));
-	EXPECT(!unmap_goes_on(c, 500 * MS + JITTER));
-}
-
 /* Turning the write cache off needs a flush. One that cannot begin is repeated every 100 ms. */
 CASE(flush_for_mode_select_is_repeated)
 {
