@@ -123,17 +123,17 @@ ok "lun resize takes the new size" size_is device 4
 set_up enlarge 6M
 check_config "$D/a.yaml"
 ok "--check only warns" says 0 "warning: targets[0].luns[2].size: 2M, but $loop has 6M"
-end_daemon
+end_daemon TERM
 set_up start "$D/a.yaml"
 ok "the next start serves the whole device" size_is device 6
 ok "and the whole file" size_is small 6
 set_up upgrade
 ok "so does an upgrade" size_is device 6
-ok "without an error" eval '! grep level=error "$D/log"'
+ok "without an error" test -z "$(grep level=error "$D/log")"
 hf lun resize small +5M
 ok "a growth is added to the size that hosts see" size_is small 11
 truncate -s 2M "$D/new.img"
 hf lun add t new path="$D/new.img" size=1M
 ok "a new LUN must still have its size" says 1 "has 2M"
-end_daemon
+end_daemon TERM
 result

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Sessions over an upgrade (target/net/handover.h), in each state that they may be in. */
+#include <libgen.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -44,6 +46,20 @@ static void upgrade_keeps(unsigned sessions)
 
 	CU_ASSERT_EQUAL_FATAL(number(result, "logged_out"), 0);
 	CU_ASSERT_EQUAL_FATAL(number(result, "handed_over"), sessions);
+}
+
+/*
+ * Version 0.3.0 hands over with edits that are refused today, and the new program must cope with
+ * them. This lasts, so its tests come last.
+ */
+static void allow_any_edit(void)
+{
+	char self[PATH_MAX], program[PATH_MAX + 32];
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(realpath("/proc/self/exe", self));
+	(void)snprintf(program, sizeof(program), "%s/holdfastd-steps", dirname(self));
+	setenv("HOLDFASTD", program, 1);
+	setenv("UPGRADE_UNCHECKED", "1", 1);
 }
 
 static void write_set(struct io *io, uint32_t lba, uint8_t *buf, bool solicited)
@@ -716,6 +732,7 @@ static void test_other_luns(void)
 {
 	struct wire *w;
 
+	allow_any_edit();
 	daemon_start(NULL, LUN_0 LUN_1, NULL);
 	w = path(1, 2);
 	daemon_edit(LUN_1, "");
@@ -753,6 +770,7 @@ static bool host_luns_has(const char *text)
 /* A number that a host gains in an upgrade counts as used, as after a reload. */
 static void test_gained_lun(void)
 {
+	allow_any_edit();
 	daemon_start(NULL, LUN_0 LUN_1, NULL);
 	path(1, 2);
 	daemon_edit("lun: 1", "lun: 5");
@@ -793,6 +811,7 @@ static void test_no_gain_without_secret(void)
 	for (unsigned i = 0; i < 2; i++) {
 		struct wire *w;
 
+		allow_any_edit();
 		daemon_start("hosts: [{name: h, initiators: [" WIRE_INITIATOR "]}]\n", luns[i],
 			     "#edit\n");
 		w = path(1, 1);
@@ -812,6 +831,7 @@ static void test_other_access(void)
 {
 	struct wire *stays, *goes, *removed;
 
+	allow_any_edit();
 	daemon_start(NULL, LUN_0,
 		     "#edit\n  - name: " WIRE_TARGET2
 		     "\n    luns:\n      - {lun: 0, name: n, backend: \"null\", size: 1M}\n");
@@ -899,6 +919,7 @@ UNIT_MAIN("daemon handover", UNIT(test_idle), UNIT(test_partial_pdus), UNIT(test
 	  UNIT(test_gap_and_abort), UNIT(test_rate_limit), UNIT(test_login_under_way),
 	  UNIT(test_input_limits), UNIT(test_stuck_session), UNIT(test_reserve6),
 	  UNIT(test_pending_attentions), UNIT(test_stored_attentions), UNIT(test_fence_in_hold),
-	  UNIT(test_late_reset), UNIT(test_attentions_of_unused_luns), UNIT(test_other_luns),
-	  UNIT(test_gained_lun), UNIT(test_unknown_disks), UNIT(test_no_gain_without_secret),
-	  UNIT(test_other_access), UNIT(test_other_portals), UNIT(test_witness))
+	  UNIT(test_late_reset), UNIT(test_attentions_of_unused_luns),
+	  UNIT(test_no_gain_without_secret), UNIT(test_other_portals), UNIT(test_witness),
+	  UNIT(test_other_luns), UNIT(test_gained_lun), UNIT(test_unknown_disks),
+	  UNIT(test_other_access))

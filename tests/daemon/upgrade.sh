@@ -245,9 +245,11 @@ edits() {
 	ok "and to one that stayed" told 6/3f/0e ask 0 0 000000000000
 
 	configure && sed -i '/name: csv/d' "$file"
-	ok "an edit that takes a disk from a host" refused 1 "add --force"
+	ok "an edit that takes a reserved disk is refused as by a reload" refused 1 "a host has a reservation on it" --force
+	configure
+	ok "an edit that takes an unused disk from a host" refused 1 "add --force"
 	ok "is applied with --force" upgrade --force
-	ok "the disk is gone" status_has '.luns.total == 1'
+	ok "the disk is gone" status_has '.luns.total == 2'
 
 	mv "$D/state" "$D/moved" && mkdir "$D/state"
 	set_up upgrade
