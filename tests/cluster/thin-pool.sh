@@ -120,7 +120,7 @@ say "after lvextend the direct LUN recovers by itself; the other has lost cached
 on_server 'lvextend -q -L +128M vg0/pool'
 on_host 'dd if=/tmp/data of=$(lun_dev $IQN 1) bs=1M seek=100 oflag=direct conv=fsync
 	fails put 0 1'
-on_server 'holdfast lun recover --force big'
+on_server 'holdfast lun recover big'
 on_host 'put 0 1'
 on_server 'wait_for checks 0'
 
