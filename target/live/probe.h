@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Reads what a reload must know of the LUNs that it changes, from their files and from state_dir. It
- * changes nothing. A thread of its own does it, so that a hung disk cannot block all later reloads.
+ * Reads what a reload must know of the LUNs that it changes, from their files and from state_dir.
+ * It changes nothing. A thread of its own does it, so that a hung disk cannot block all later
+ * reloads.
  */
 #ifndef TARGET_LIVE_PROBE_H
 #define TARGET_LIVE_PROBE_H

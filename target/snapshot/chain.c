@@ -4,8 +4,8 @@
  *
  * A clean close stores them as lu-UUID.changes in state_dir, and not beside the snapshots, whose
  * file system must not delay opening the LU. The file is a record (record.c) whose text is a
- * fingerprint of the store that was open; with chain 0 it only says why the chain is broken. It is removed
- * durably before the LU serves a write, so after a crash there is none.
+ * fingerprint of the store that was open; with chain 0 it only says why the chain is broken. It is
+ * removed durably before the LU serves a write, so after a crash there is none.
  *
  * An upgrade passes them on in memory, without a flush. They stay valid if the store was never
  * closed.

@@ -37,7 +37,9 @@ struct binding {
  * sentence in err. -EMEDIUMTYPE: it is another disk, or the record is damaged; `lun adopt` helps.
  */
 int binding_check(const struct binding *b, char *err, size_t errlen);
-/* After binding_check() has passed: whether the store is another disk. Then text gets a sentence. */
+/*
+ * After binding_check() has passed: whether the store is another disk. Then text gets a sentence.
+ */
 bool binding_would_move(const struct binding *b, char *text, size_t size);
 /* Binds the LU to this store. A failure is logged, and does not keep the LU from being served. */
 void binding_keep(const struct binding *b);

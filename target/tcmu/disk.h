@@ -50,8 +50,8 @@ int disk_fail(char *err, int result, const char *fmt, ...) __attribute__((format
 int disk_same(int fd, const char *path, const struct tcmu_open *o, struct tcmu_opened *out,
 	      char *err);
 /*
- * Takes the flock() `how` and QEMU's locks of fd, which is open at path. Returns -EWOULDBLOCK if another process
- * has it. With o->check it only sets out->locked then, and keeps no lock.
+ * Takes the flock() `how` and QEMU's locks of fd, which is open at path. Returns -EWOULDBLOCK if
+ * another process has it. With o->check it only sets out->locked then, and keeps no lock.
  */
 int disk_lock(int fd, int how, const char *path, const struct tcmu_open *o, struct tcmu_opened *out,
 	      char *err);

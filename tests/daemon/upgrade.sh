@@ -309,13 +309,13 @@ concurrent() {
 	cp "$file" "$D/before"
 	sed -i '/name: spare/a\      - {lun: 2, name: slow, backend: memory, size: 32M, filters: "delay:op=zero,ms=550"}' "$file"
 	hf reload
-	set_up test $rc = 0
+	set_up test "$rc" = 0
 	set_up soon told "" ask 0 2 00
 	ok "a slow WRITE SAME no longer yields to it" told "" ask 0 2 93010000000000000000000100000000
 	hf lun offline slow --force
 	cp "$D/before" "$file"
 	hf reload --force
-	set_up test $rc = 0
+	set_up test "$rc" = 0
 	set_up soon undisturbed
 
 	hold_at reload_suspend

@@ -180,6 +180,7 @@ end_daemon
 # ---- edits of the configuration, and files that were changed -------------------------------------
 # Version 0.3.0 hands over with edits that are refused today.
 export UPGRADE_UNCHECKED=1
+# shellcheck disable=SC2034 # cli_lib.sh reads it
 holdfastd=$B/tests/daemon/holdfastd-steps
 serve "
       - {lun: 0, name: grows, path: $D/grows.img, size: 1M}
@@ -248,7 +249,7 @@ ok "nor does a disk get its state under another UUID" soon state_is uuid strange
 ok "the disk of a LUN that goes offline is free" flock -n "$D/offline.img" true
 end_daemon
 
-holdfastd=
+unset holdfastd
 serve "      - {lun: 0, name: lossy, path: $D/lossy.img, size: 1M, filters: volatile}"
 hf upgrade
 ok "a cache in the daemon's memory prevents an upgrade" says 5 "LUN lossy cannot be handed over: the filter volatile"

@@ -539,7 +539,9 @@ static void test_state_without_tie(void)
 	stop();
 }
 
-/* The path may lead to the right device when it is checked, and to another store when it is opened. */
+/*
+ * The path may lead to the right device when it is checked, and to another store when it is opened.
+ */
 static void test_open_store_is_judged(void)
 {
 	struct stat st = { .st_mode = S_IFBLK };
