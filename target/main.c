@@ -14,6 +14,7 @@
 
 #include "backends/backing.h"
 #include "target/bad_config.h"
+#include "target/base/job.h"
 #include "target/config/applied.h"
 #include "target/config/config.h"
 #include "target/control/control.h"
@@ -27,7 +28,6 @@
 #include "target/live/config_watch.h"
 #include "target/live/gateways.h"
 #include "target/live/deletion.h"
-#include "target/live/probe.h"
 #include "target/live/reload.h"
 #include "target/live/reopen.h"
 #include "target/log/log.h"
@@ -226,7 +226,7 @@ static void tear_down(void)
 	daemon_teardown(&daemon_state, stop_progress);
 	cluster_stop();
 	if (waits_for_ceph || works_pending() || reach_busy() || snapshot_uses_ceph() ||
-	    probes_hang())
+	    jobs_running(JOB_PROBE))
 		stop_now(works_pending());
 	runtime_stop();
 }

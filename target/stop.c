@@ -8,6 +8,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include "target/base/job.h"
 #include "target/net/reply.h"
 #include "target/net/conn.h"
 #include "target/net/handover.h"
@@ -374,8 +375,8 @@ unsigned stop_service(void)
 /* Threads and jobs that use what is about to be freed. */
 static unsigned threads_busy(void)
 {
-	return works_pending() + control_jobs_running() + snapshot_threads() +
-	       control_sends_running();
+	return works_pending() + control_jobs_running() + jobs_running(JOB_SNAPSHOT) +
+	       jobs_running(JOB_PURGE) + control_sends_running();
 }
 
 static unsigned threads_left(void *arg)
@@ -393,12 +394,12 @@ unsigned stop_works(void)
 	rcall_flush();
 	journals_settle(ms_left(WORKS_MS));
 	n = stage_wait(TOLD_MS, WORKS_MS, threads_left, NULL);
-	if (snapshot_threads())
+	if (jobs_running(JOB_SNAPSHOT))
 		log_error(
 			"event=stop snapshots=%u msg=\"work for snapshots has not ended: it waits "
 			"for a command or a file system\"",
-			snapshot_threads());
-	if (n > snapshot_threads())
+			jobs_running(JOB_SNAPSHOT));
+	if (n > jobs_running(JOB_SNAPSHOT))
 		log_error("event=stop works=%u msg=\"a file system stands still: what workers "
 			  "have in hand is left to the kernel\"",
 			  n);

@@ -32,6 +32,7 @@ $(B)/tests/unit/test_page_size: ALL_LDFLAGS += $(foreach f,sysconf syscall mmap 
 $(B)/tests/unit/test_copy: ALL_LDFLAGS += $(foreach f,pwrite ftruncate fallocate fsync futimens rename fstatvfs,-Wl,--wrap=$(f))
 $(B)/tests/unit/test_buf: ALL_LDFLAGS += -Wl,--wrap=madvise
 $(B)/tests/unit/test_order: ALL_LDFLAGS += -Wl,--wrap=calloc
+$(B)/tests/unit/test_job: ALL_LDFLAGS += -Wl,--wrap=pthread_create
 $(B)/tests/unit/test_runner: ALL_LDFLAGS += -Wl,--wrap=lu_change_submit
 $(B)/tests/unit/test_device_mark: ALL_LDFLAGS += -Wl,--wrap=stat,--wrap=fopen
 $(B)/tests/unit/test_device_id: ALL_LDFLAGS += $(foreach f,fopen open ioctl gethostname,-Wl,--wrap=$(f))

@@ -6,11 +6,11 @@
  */
 #include "target/control/control_job.h"
 
-#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "target/base/job.h"
 #include "target/log/log.h"
 
 enum {
@@ -83,34 +83,26 @@ static void job_over(struct control_job *j)
 		(void)0;
 }
 
-static void *job_main(void *arg)
+static void job_main(void *arg)
 {
 	self = arg;
-	pthread_setname_np(pthread_self(), "hf-question");
 	self->answer = self->rq.cmd->run(&self->rq);
 	job_over(self);
-	return NULL;
 }
 
 /* ---- the control thread ---------------------------------------------------------------------- */
 
-/* The thread is detached, because a thread that hangs cannot be joined. */
-static void job_start(struct control_job *j)
+static void start_thread(struct control_job *j)
 {
-	pthread_attr_t attr;
-	pthread_t t;
 	int err;
 
 	j->running = true;
 	j->seen_at = reactor_now_ms();
-	pthread_attr_init(&attr);
-	pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
-	err = pthread_create(&t, &attr, job_main, j);
-	pthread_attr_destroy(&attr);
+	err = job_spawn(JOB_CONTROL, job_main, j);
 	if (!err)
 		return;
 	j->answer = control_error("internal", "check the limits of threads (TasksMax) and memory",
-				  "cannot start a thread for the command: %s", strerror(err));
+				  "cannot start a thread for the command: %s", strerror(-err));
 	job_over(j);
 }
 
@@ -134,7 +126,7 @@ void control_job_turn(void)
 		if (j->abandoned && (!j->running || control_job_ended(j)))
 			job_free(j);
 		else if (!j->running && job_fits(j))
-			job_start(j);
+			start_thread(j);
 	}
 }
 

@@ -5,6 +5,7 @@
 #include <pthread.h>
 #include <string.h>
 
+#include "target/base/job.h"
 #include "target/cluster/cluster.h"
 #include "target/live/renew.h"
 #include "target/log/log.h"
@@ -54,15 +55,12 @@ void apply_stop(void)
 	apply_unlock();
 }
 
-bool apply_spawn(void *(*fn)(void *arg))
+bool apply_spawn(void (*fn)(void *arg))
 {
-	pthread_t t;
-	const int err = pthread_create(&t, NULL, fn, NULL);
+	const int err = job_spawn(JOB_RELOAD, fn, NULL);
 
 	if (err)
-		log_error("event=reload_refused msg=\"no thread for it: %s\"", strerror(err));
-	else
-		pthread_detach(t);
+		log_error("event=reload_refused msg=\"no thread for it: %s\"", strerror(-err));
 	return !err;
 }
 

@@ -31,8 +31,8 @@ bool apply_lock_within(unsigned ms);
 void apply_unlock(void);
 /* The daemon stops: waits for the holder, and apply_lock() fails from now on. */
 void apply_stop(void);
-/* Runs fn(NULL) on a detached thread. False after a log line. Any thread; does not block. */
-bool apply_spawn(void *(*fn)(void *arg));
+/* Runs fn(NULL) as a job. False after a log line. Any thread; does not block. */
+bool apply_spawn(void (*fn)(void *arg));
 
 /* daemon_next() with the LUs of the plan. With the lock. */
 struct served *apply_prepare(const struct plan *p, struct config *cfg);

@@ -18,6 +18,7 @@
 #include "backends/rbd/rbd_pool.h"
 #include "pr/state.h"
 #include "target/base/hex.h"
+#include "target/base/job.h"
 #include "target/config/config_lookup.h"
 #include "target/config/config_read.h"
 #include "target/config/config_text.h"
@@ -34,7 +35,7 @@
 #define PREPARED  ".prepared"
 #define COMMITTED ".committed"
 
-enum { VERSION = 1, RECORD_MAX = 4 * PATH_MAX, WAIT_MS = 20000, POLL_US = 2000 };
+enum { VERSION = 1, RECORD_MAX = 4 * PATH_MAX, WAIT_MS = 20000, SLICE_MS = 100, POLL_US = 2000 };
 
 static const char keep_data[] = "'holdfast lun remove' removes the LUN, and leaves its data";
 
@@ -446,54 +447,46 @@ static int complete(const char *name, bool drop, struct snapshot_error *e)
 	return r;
 }
 
-/* ---- threads --------------------------------------------------------------------------------- */
+/* ---- jobs ------------------------------------------------------------------------------------ */
 
 /* One attempt. Those who ask for the same name meanwhile share it. */
 struct attempt {
+	struct job job; /* first */
 	struct cds_list_head link;
 	char name[LU_NAME_MAX + 1];
 	bool drop;
-	unsigned refs;
-	bool ended; /* atomic; then the rest is set */
 	int result;
 	struct snapshot_error error;
 };
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* of the list, and of refs */
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* of the list */
 static CDS_LIST_HEAD(running);
 
-static void attempt_put(struct attempt *a)
+static void attempt_free(struct job *job)
 {
-	bool last;
-
-	pthread_mutex_lock(&lock);
-	last = !--a->refs;
-	pthread_mutex_unlock(&lock);
-	if (last)
-		free(a);
+	free(job);
 }
 
-static void attempt_end(struct attempt *a, int result)
+static void attempt_set_result(struct attempt *a, int result)
 {
 	if (result < 0)
 		log_error("event=lun_delete_failed lun=%s msg=%s do=\"remove the cause, and run "
 			  "'holdfast lun delete' again\"",
 			  a->name, LOG_Q(a->error.text));
 	a->result = result;
+}
+
+static void attempt_run(struct job *job)
+{
+	struct attempt *a = (struct attempt *)job;
+
+	attempt_set_result(a, complete(a->name, a->drop, &a->error));
 	pthread_mutex_lock(&lock);
 	cds_list_del(&a->link);
 	pthread_mutex_unlock(&lock);
-	__atomic_store_n(&a->ended, true, __ATOMIC_RELEASE);
 }
 
-static void attempt_main(void *arg)
-{
-	struct attempt *a = arg;
-
-	attempt_end(a, complete(a->name, a->drop, &a->error));
-	attempt_put(a);
-}
-
+/* Returns a reference. */
 static struct attempt *attempt_get(const char *name, bool drop)
 {
 	struct attempt *a;
@@ -502,19 +495,19 @@ static struct attempt *attempt_get(const char *name, bool drop)
 	pthread_mutex_lock(&lock);
 	cds_list_for_each_entry(a, &running, link)
 		if (!strcmp(a->name, name)) {
-			a->refs++;
+			job_get(&a->job);
 			pthread_mutex_unlock(&lock);
 			return a;
 		}
 	a = must_alloc(1, sizeof(*a));
+	*a = (struct attempt){ .job = { JOB_PURGE, attempt_run, attempt_free }, .drop = drop };
 	(void)snprintf(a->name, sizeof(a->name), "%s", name);
-	a->drop = drop;
-	cds_list_add(&a->link, &running);
-	err = snapshot_spawn(attempt_main, a);
-	a->refs = err ? 1 : 2;
-	pthread_mutex_unlock(&lock);
+	err = job_start(&a->job);
 	if (err)
-		attempt_end(a, snapshot_io_error(&a->error, err, "start", "a thread"));
+		attempt_set_result(a, snapshot_io_error(&a->error, err, "start", "a thread"));
+	else
+		cds_list_add(&a->link, &running);
+	pthread_mutex_unlock(&lock);
 	return a;
 }
 
@@ -527,12 +520,9 @@ int deletion_purge(const char *name, void (*alive)(void), struct snapshot_error 
 
 	if (!a)
 		return 0;
-	while (!(ended = __atomic_load_n(&a->ended, __ATOMIC_ACQUIRE)) &&
-	       reactor_now_ms() < until &&
-	       !__atomic_load_n(&daemon_state.stopping, __ATOMIC_RELAXED)) {
-		usleep(POLL_US);
+	while (!(ended = job_wait(&a->job, SLICE_MS)) && reactor_now_ms() < until &&
+	       !__atomic_load_n(&daemon_state.stopping, __ATOMIC_RELAXED))
 		alive();
-	}
 	if (!ended)
 		r = snapshot_fail(e, -ETIMEDOUT, "timeout",
 				  "the log says when that has ended (event=lun_purged)",
@@ -544,14 +534,14 @@ int deletion_purge(const char *name, void (*alive)(void), struct snapshot_error 
 				  a->error.text);
 	else
 		r = a->result;
-	attempt_put(a);
+	job_put(&a->job);
 	return r;
 }
 
 static void resume(const char *name)
 {
 	__atomic_store_n(&had_records, true, __ATOMIC_RELAXED);
-	attempt_put(attempt_get(name, false));
+	job_put(&attempt_get(name, false)->job);
 }
 
 static void resume_main(void *unused)
@@ -566,6 +556,6 @@ void deletions_init(void)
 
 void deletions_resume(void)
 {
-	if (snapshot_spawn(resume_main, NULL))
+	if (job_spawn(JOB_PURGE, resume_main, NULL))
 		log_warn("event=lun_delete_failed msg=\"no thread for interrupted deletions\"");
 }

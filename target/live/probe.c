@@ -3,19 +3,19 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "target/base/job.h"
 #include "target/config/config_check.h"
 #include "target/config/config_lookup.h"
 #include "target/config/config_read.h"
 #include "target/manage/open.h"
 
-enum { PROBE_MS = 10000, POLL_US = 200, POLL_MAX_US = 20000 };
+enum { PROBE_MS = 10000, SLICE_MS = 100 };
 
 /* ---- one LUN --------------------------------------------------------------------------------- */
 
@@ -125,22 +125,20 @@ static void probe_answer(struct disk_check *d, struct probe *p)
 		p->facts.pr = saved_look_pr(tie.state_dir, p->facts.uuid);
 }
 
-/* ---- the thread ------------------------------------------------------------------------------ */
+/* ---- the job --------------------------------------------------------------------------------- */
 
-/* The caller may give up before the thread ends. The last of both frees it. */
-struct job {
+struct probe_job {
+	struct job job;		   /* first */
 	struct config *now, *next; /* shares */
-	unsigned refs, answered;   /* atomic */
+	unsigned answered;	   /* atomic */
 	unsigned n;
 	struct probe probes[];
 };
 
-static unsigned answering; /* atomic: threads within a probe */
-
-static void job_put(struct job *j)
+static void probe_job_free(struct job *job)
 {
-	if (__atomic_sub_fetch(&j->refs, 1, __ATOMIC_ACQ_REL))
-		return;
+	struct probe_job *j = (struct probe_job *)job;
+
 	for (unsigned i = 0; i < j->n; i++)
 		free((void *)j->probes[i].facts.pr);
 	config_free(j->now);
@@ -148,55 +146,38 @@ static void job_put(struct job *j)
 	free(j);
 }
 
-static void job_run(struct job *j)
+static void probe_job_run(struct job *job)
 {
+	struct probe_job *j = (struct probe_job *)job;
 	struct disk_check d = { .c = j->next, .daemon = getpid(), .report = keep_first_error };
 
 	for (unsigned i = 0; i < j->n; i++) {
-		__atomic_fetch_add(&answering, 1, __ATOMIC_RELAXED);
 		probe_answer(&d, &j->probes[i]);
-		__atomic_fetch_sub(&answering, 1, __ATOMIC_RELEASE);
 		__atomic_store_n(&j->answered, i + 1, __ATOMIC_RELEASE);
 	}
 	disk_check_free(&d);
-}
-
-static void *job_main(void *j)
-{
-	job_run(j);
-	job_put(j);
-	return NULL;
-}
-
-bool probes_hang(void)
-{
-	return __atomic_load_n(&answering, __ATOMIC_ACQUIRE);
 }
 
 unsigned probes_run(const struct config *now, const struct config *next, struct probe *probes,
 		    unsigned n, void (*alive)(void))
 {
 	uint64_t since = reactor_now_ms();
-	unsigned taken = 0, us = POLL_US;
-	pthread_t thread;
-	struct job *j;
+	struct probe_job *j;
+	unsigned taken = 0;
+	bool ended = false;
 
 	if (!n)
 		return 0;
 	j = must_alloc(1, sizeof(*j) + n * sizeof(*probes));
-	*j = (struct job){
-		.now = config_share(now), .next = config_share(next), .refs = 2, .n = n
-	};
+	*j = (struct probe_job){ .job = { JOB_PROBE, probe_job_run, probe_job_free },
+				 .now = config_share(now),
+				 .next = config_share(next),
+				 .n = n };
 	memcpy(j->probes, probes, n * sizeof(*probes));
-	if (!pthread_create(&thread, NULL, job_main, j)) {
-		pthread_detach(thread);
-	} else {
-		j->refs = 1;
-		job_run(j);
-	}
-	while (taken < n && reactor_now_ms() < since + PROBE_MS) {
-		usleep(us);
-		us = us < POLL_MAX_US ? 2 * us : us;
+	if (job_start(&j->job))
+		probe_job_run(&j->job);
+	while (!ended && reactor_now_ms() < since + PROBE_MS) {
+		ended = job_wait(&j->job, SLICE_MS);
 		if (alive)
 			alive();
 		for (; taken < __atomic_load_n(&j->answered, __ATOMIC_ACQUIRE); taken++) {
@@ -205,6 +186,6 @@ unsigned probes_run(const struct config *now, const struct config *next, struct 
 			since = reactor_now_ms();
 		}
 	}
-	job_put(j);
+	job_put(&j->job);
 	return taken;
 }

@@ -44,7 +44,5 @@ void probe_fail(struct probe *p, const char *text);
  */
 unsigned probes_run(const struct config *now, const struct config *next, struct probe *probes,
 		    unsigned n, void (*alive)(void));
-/* Whether a probe that was given up still waits for a disk or for Ceph. Any thread. */
-bool probes_hang(void);
 
 #endif

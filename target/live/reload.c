@@ -368,13 +368,12 @@ enum reload_end reload_run(struct reload *r)
 	return end;
 }
 
-static void *begin_main(void *arg)
+static void begin_main(void *arg)
 {
 	struct visit visit;
 	struct reload r = { .visit = &visit };
 	enum reload_end end;
 
-	pthread_setname_np(pthread_self(), "hf-reload");
 	visit_begin(&visit);
 	end = reload_run(&r);
 	if (end != RELOAD_DONE)
@@ -387,7 +386,6 @@ static void *begin_main(void *arg)
 	visit_end(&visit);
 	json_decref(r.result);
 	free(r.text);
-	return NULL;
 }
 
 void reload_begin(void)

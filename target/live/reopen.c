@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/live/reopen.h"
 
-#include <pthread.h>
 #include <string.h>
 
 #include "target/live/apply.h"
@@ -36,16 +35,14 @@ static void reopen(void)
 	config_free(cfg);
 }
 
-static void *reopen_main(void *arg)
+static void reopen_main(void *arg)
 {
-	pthread_setname_np(pthread_self(), "hf-reopen");
 	if (!apply_lock())
-		return NULL;
+		return;
 	/* An exchange, to see what was written before each call that relies on this run. */
 	(void)__atomic_exchange_n(&queued, false, __ATOMIC_ACQ_REL);
 	reopen();
 	apply_unlock();
-	return NULL;
 }
 
 void reopen_begin(void)

@@ -22,6 +22,7 @@
 #include <sys/stat.h>
 
 #include "target/base/hex.h"
+#include "target/base/job.h"
 #include "target/log/log.h"
 #include "target/snapshot/local.h"
 #include "target/state/state_file.h"
@@ -531,7 +532,7 @@ static void undo_command(struct snapshot_set *s, const char *name)
 		return;
 	u->l = snapshot_set_config(s);
 	memcpy(u->name, name, sizeof(u->name));
-	if (snapshot_spawn(undo_main, u))
+	if (job_spawn(JOB_SNAPSHOT, undo_main, u))
 		undo_main(u);
 }
 

@@ -18,6 +18,7 @@
 #include <sys/sysmacros.h>
 
 #include "backends/handover.h"
+#include "target/base/job.h"
 #include "target/base/mutate.h"
 #include "target/log/log.h"
 #include "target/loop/rcall.h"
@@ -418,7 +419,7 @@ static void put_temporary(void *t)
 /* Closing its file may hang, and the caller must not wait for that. */
 static void temporary_put_later(struct temporary *t)
 {
-	if (t && snapshot_spawn(put_temporary, t))
+	if (t && job_spawn(JOB_SNAPSHOT, put_temporary, t))
 		temporary_put(t);
 }
 

@@ -24,7 +24,7 @@ void snapshots_pause(bool pause);
 bool snapshots_busy(bool rollback, char *what, size_t size);
 /* Cancels all jobs, and does not wait for them. */
 void snapshots_cancel(void);
-/* When no job runs: ends the temporary snapshots. snapshot_threads() counts their removal. */
+/* When no job runs: ends the temporary snapshots. Their removal is a JOB_SNAPSHOT. */
 void snapshots_end_temporary(void);
 /* When no job runs, and no write can begin any more. */
 void snapshots_save(struct record_out *out);

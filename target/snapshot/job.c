@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "target/base/job.h"
 #include "target/log/log.h"
 #include "target/snapshot/provider.h"
 
@@ -316,7 +317,7 @@ int snapshot_job_start(const struct snapshot_request *rq, uint64_t *id, struct s
 	if (!j)
 		return err;
 	*id = j->id;
-	err = snapshot_spawn(job_main, j);
+	err = job_spawn(JOB_SNAPSHOT, job_main, j);
 	if (err) {
 		snapshot_fail(e, err, "internal", NULL, "no thread for the job: %s",
 			      strerror(-err));

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "target/base/job.h"
 #include "target/log/log.h"
 #include "target/snapshot/provider.h"
 
@@ -61,7 +62,7 @@ void snapshot_set_close_start(struct snapshot_set *s, bool flushed)
 	unsaved = s->unsaved;
 	pthread_mutex_unlock(&s->lock);
 	/* The LU's reference stays until the thread has ended. */
-	if (unsaved && snapshot_spawn(flushed ? close_flushed : close_unflushed, s))
+	if (unsaved && job_spawn(JOB_SNAPSHOT, flushed ? close_flushed : close_unflushed, s))
 		log_warn("event=stop lun=%s msg=\"no thread to store its changed blocks\"",
 			 s->l->name);
 }

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/file.h>
 
+#include "target/base/job.h"
 #include "target/log/log.h"
 #include "target/snapshot/local.h"
 
@@ -125,7 +126,7 @@ static int local_open(struct snapshot_set *s, struct snapshot_error *e)
 	/* Whatever may take long is loaded in the background, or else by the first list. */
 	if (!s->l->online || s->l->snapshots.dir || snapshot_set_has_predecessor(s) ||
 	    catalog_has_moved(s)) {
-		if (snapshot_spawn(load_and_put, snapshot_set_get(s)))
+		if (job_spawn(JOB_SNAPSHOT, load_and_put, snapshot_set_get(s)))
 			snapshot_set_put(s);
 		return 0;
 	}

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "target/base/completion.h"
+#include "target/base/job.h"
 #include "target/log/log.h"
 #include "target/loop/reactor.h"
 #include "target/lu/lu.h"
@@ -139,7 +140,7 @@ int rbd_create_instant(struct snapshot_member *m, struct snapshot_error *e)
 	if (err)
 		return err;
 	atomic_store(&priv->creating, true);
-	err = snapshot_spawn(request_run, rq);
+	err = job_spawn(JOB_SNAPSHOT, request_run, rq);
 	if (!err)
 		return 0;
 	atomic_store(&priv->creating, false);
@@ -322,7 +323,7 @@ void rbd_create_recover(struct snapshot_set *s, const struct rbd_view *v)
 		if (v->snaps[i].trashed || name_parse(v->snaps[i].name, &group, &index))
 			l->snaps[l->n++] = v->snaps[i];
 	l->set = snapshot_set_get(s);
-	if (l->n && !snapshot_spawn(recover_all, l))
+	if (l->n && !job_spawn(JOB_SNAPSHOT, recover_all, l))
 		return;
 	snapshot_set_put(s);
 	free(l);

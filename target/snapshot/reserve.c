@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "backends/file/file_reclaim.h"
+#include "target/base/job.h"
 #include "target/log/log.h"
 #include "target/loop/reactor.h"
 #include "target/snapshot/provider.h"
@@ -154,7 +155,7 @@ static void start_check(struct snapshot_set **sets, unsigned n)
 		at->sets[at->n] = snapshot_set_get(sets[at->n]);
 		atomic_store(&sets[at->n]->schedule.checking, true);
 	}
-	if (snapshot_spawn(check_location, at))
+	if (job_spawn(JOB_SNAPSHOT, check_location, at))
 		location_free(at);
 }
 

@@ -11,6 +11,7 @@
 #include <time.h>
 
 #include "target/base/deadline.h"
+#include "target/base/job.h"
 #include "target/log/log.h"
 #include "target/snapshot/provider.h"
 
@@ -142,7 +143,7 @@ static void run_start(const struct snapshot_request *members, time_t now)
 		atomic_store(&rq->sets[i]->schedule.creating, true);
 	}
 	atomic_fetch_add(&runs, 1);
-	if (snapshot_spawn(run, rq))
+	if (job_spawn(JOB_SNAPSHOT, run, rq))
 		run_end(rq, true);
 }
 

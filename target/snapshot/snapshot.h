@@ -121,7 +121,7 @@ int snapshot_set_open(struct snapshot_set *s, const uint8_t uuid[16], struct sna
  */
 void snapshot_set_close(struct snapshot_set *s, bool flushed);
 /*
- * The same for the daemon's stop. It does not wait: snapshot_threads() tells when it has ended. A
+ * The same for the daemon's stop. It does not wait: a job of class JOB_SNAPSHOT does it. A
  * set with nothing to store is left to snapshot_set_close().
  */
 void snapshot_set_close_start(struct snapshot_set *s, bool flushed);
@@ -196,10 +196,6 @@ void snapshot_schedule_start(void);
 void snapshot_schedule_stop(void); /* also if it was not started */
 /* Starts no more jobs, and cancels those that run. Does not wait for them. Main thread. */
 void snapshot_stop(void);
-/* Runs fn(arg) on a detached thread that snapshot_threads() counts. 0 or -errno. */
-int snapshot_spawn(void (*fn)(void *arg), void *arg);
-/* How many threads work for jobs and sets. */
-unsigned snapshot_threads(void);
 /* Whether a thread lists or reads snapshots in Ceph. Then Ceph's destructors must not run. */
 bool snapshot_uses_ceph(void);
 

@@ -1,27 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/upgrade/images.h"
 
-#include <pthread.h>
-#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "backends/rbd/rbd_fence.h"
 #include "backends/rbd/rbd_snapshot.h"
+#include "target/base/job.h"
 #include "target/cluster/cluster.h"
 #include "target/config/config.h"
 #include "target/loop/visit.h"
 #include "target/lu/lu.h"
 #include "target/manage/open.h"
 
-enum { POLL_US = 500 };
-
-/* Work for one image. It has a thread, which may outlast the wait for it. */
+/* Work for one image. */
 struct image_task {
+	struct job job; /* first */
 	struct image_task *next;
-	void (*run)(struct image_task *t);
-	atomic_uint refs; /* 2 while its thread runs */
 	struct lu *lu;
 	bool closed;
 	struct image *image;
@@ -45,7 +40,6 @@ static struct image_task *tasks_new(bool (*chosen)(const struct lu *lu), unsigne
 		if (!t)
 			continue;
 		t->next = tasks;
-		t->refs = 1;
 		t->lu = now->lus[i];
 		(void)snprintf(t->name, sizeof(t->name), "%s", t->lu->id.name);
 		tasks = t;
@@ -53,40 +47,22 @@ static struct image_task *tasks_new(bool (*chosen)(const struct lu *lu), unsigne
 	return tasks;
 }
 
-static void task_put(struct image_task *t)
+static void task_free(struct job *job)
 {
-	if (!--t->refs)
-		free(t);
+	free(job);
 }
 
-static void *task_main(void *arg)
+static bool task_start(struct image_task *t, void (*run)(struct job *job))
 {
-	struct image_task *t = arg;
-
-	t->run(t);
-	task_put(t);
-	return NULL;
+	t->job = (struct job){ JOB_IMAGE, run, task_free };
+	return !job_start(&t->job);
 }
 
-static bool task_start(struct image_task *t, void (*run)(struct image_task *t))
+static bool task_wait(struct image_task *t, uint64_t until_ms)
 {
-	pthread_t thread;
+	const uint64_t now = reactor_now_ms();
 
-	t->run = run;
-	t->refs++;
-	if (pthread_create(&thread, NULL, task_main, t)) {
-		t->refs--;
-		return false;
-	}
-	pthread_detach(thread);
-	return true;
-}
-
-static bool task_wait(const struct image_task *t, uint64_t until_ms)
-{
-	while (t->refs > 1 && reactor_now_ms() < until_ms)
-		usleep(POLL_US);
-	return t->refs == 1;
+	return job_wait(&t->job, now < until_ms ? (unsigned)(until_ms - now) : 0);
 }
 
 static bool is_open(const struct lu *lu)
@@ -94,8 +70,12 @@ static bool is_open(const struct lu *lu)
 	return !backend_busy(lu->be) && opening_disk_id(lu->opening);
 }
 
-static void find_other_client(struct image_task *t)
+static void find_other_client(struct job *job)
 {
+	struct image_task *t = (struct image_task *)job;
+
+	if (!t->image)
+		return;
 	if (!image_other_client(t->image, t->other, sizeof(t->other)))
 		t->other[0] = '\0';
 	image_return(t->image);
@@ -113,7 +93,7 @@ bool images_check(unsigned ms, char *why, size_t size)
 	tasks = tasks_new(is_open, &missing);
 	for (struct image_task *t = tasks; t; t = t->next) {
 		t->image = image_borrow(t->lu->be);
-		if (t->image && !task_start(t, find_other_client))
+		if (!task_start(t, find_other_client) && t->image)
 			image_return(t->image);
 	}
 	visit_end(&visit);
@@ -128,7 +108,7 @@ bool images_check(unsigned ms, char *why, size_t size)
 				"closed the image, or restart the service instead",
 				t->other, t->name);
 		}
-		task_put(t);
+		job_put(&t->job);
 	}
 	return alone;
 }
@@ -138,8 +118,9 @@ static bool is_handed_over(const struct lu *lu)
 	return lu->handed_over;
 }
 
-static void close_image(struct image_task *t)
+static void close_image(struct job *job)
 {
+	struct image_task *t = (struct image_task *)job;
 	struct lu *lu = t->lu;
 
 	backend_drop(lu->be);
@@ -159,7 +140,7 @@ unsigned images_close(unsigned ms)
 	for (struct image_task *t = tasks, *next; t; t = next) {
 		next = t->next;
 		open += !task_wait(t, until_ms) || !t->closed;
-		task_put(t);
+		job_put(&t->job);
 	}
 	return open;
 }

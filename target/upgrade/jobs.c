@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "target/base/job.h"
 #include "target/base/record.h"
 #include "target/cluster/admin.h"
 #include "target/control/control_send.h"
@@ -89,7 +90,7 @@ static bool no_jobs_or_sends(void)
 
 static bool no_threads(void)
 {
-	return !snapshot_threads() && no_sends();
+	return !jobs_running(JOB_SNAPSHOT) && !jobs_running(JOB_PURGE) && no_sends();
 }
 
 static bool settle_moves(char *why, size_t size)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Interrupts a snapshot job at one of its calls of fsync(). The file $MOCK_STEPS has a number and
- * "kill", "fail" or "hang". When a job gets to that call, the file is renamed to FILE.hit; the job
- * hangs while that exists.
+ * Interrupts a snapshot job or a deletion at one of its calls of fsync(). The file $MOCK_STEPS has
+ * a number and "kill", "fail" or "hang". When a job gets to that call, the file is renamed to
+ * FILE.hit; the job hangs while that exists.
  */
 #include <errno.h>
 #include <limits.h>
@@ -25,7 +25,8 @@ int __wrap_fsync(int fd)
 	FILE *f;
 
 	pthread_getname_np(pthread_self(), text, sizeof(text));
-	f = path && !strcmp(text, "hf-snapshot") ? fopen(path, "re") : NULL;
+	f = path && (!strcmp(text, "hf-snapshot") || !strcmp(text, "hf-purge")) ? fopen(path, "re")
+										: NULL;
 	if (!f)
 		return __real_fsync(fd);
 	if (!fgets(text, sizeof(text), f))

@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/base/job.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <pthread.h>
+#include <stdlib.h>
+
+#include "target/base/deadline.h"
+
+static const char *const thread_names[JOB_CLASSES] = {
+	[JOB_SNAPSHOT] = "hf-snapshot", [JOB_PURGE] = "hf-purge", [JOB_CONTROL] = "hf-question",
+	[JOB_RELOAD] = "hf-reload",	[JOB_PROBE] = "hf-probe", [JOB_IMAGE] = "hf-image",
+};
+
+static unsigned running[JOB_CLASSES]; /* atomic */
+
+void job_get(struct job *j)
+{
+	__atomic_add_fetch(&j->refs, 1, __ATOMIC_RELAXED);
+}
+
+void job_put(struct job *j)
+{
+	assert(__atomic_load_n(&j->refs, __ATOMIC_RELAXED));
+	if (!__atomic_sub_fetch(&j->refs, 1, __ATOMIC_ACQ_REL))
+		j->release(j);
+}
+
+static void mark_ended(struct job *j)
+{
+	__atomic_sub_fetch(&running[j->class], 1, __ATOMIC_RELEASE);
+	__atomic_store_n(&j->ended, true, __ATOMIC_RELEASE);
+	sem_post(&j->end);
+}
+
+static void *job_main(void *arg)
+{
+	struct job *j = arg;
+
+	pthread_setname_np(pthread_self(), thread_names[j->class]);
+	j->run(j);
+	mark_ended(j);
+	job_put(j);
+	return NULL;
+}
+
+int job_start(struct job *j)
+{
+	pthread_attr_t attr;
+	pthread_t thread;
+	int err;
+
+	j->refs = 2;
+	j->ended = false;
+	sem_init(&j->end, 0, 0);
+	__atomic_add_fetch(&running[j->class], 1, __ATOMIC_RELAXED);
+	pthread_attr_init(&attr);
+	pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
+	err = pthread_create(&thread, &attr, job_main, j);
+	pthread_attr_destroy(&attr);
+	if (err) {
+		j->refs = 1;
+		mark_ended(j);
+	}
+	return -err;
+}
+
+bool job_wait(struct job *j, unsigned timeout_ms)
+{
+	const struct timespec until = deadline_in(CLOCK_MONOTONIC, timeout_ms);
+
+	while (!__atomic_load_n(&j->ended, __ATOMIC_ACQUIRE)) {
+		if (!sem_clockwait(&j->end, CLOCK_MONOTONIC, &until))
+			sem_post(&j->end); /* for the next waiter */
+		else if (errno != EINTR)
+			return false;
+	}
+	return true;
+}
+
+unsigned jobs_running(enum job_class class)
+{
+	return __atomic_load_n(&running[class], __ATOMIC_ACQUIRE);
+}
+
+struct spawned {
+	struct job job; /* first */
+	void (*fn)(void *arg);
+	void *arg;
+};
+
+static void spawned_run(struct job *j)
+{
+	const struct spawned *s = (struct spawned *)j;
+
+	s->fn(s->arg);
+}
+
+static void spawned_free(struct job *j)
+{
+	free(j);
+}
+
+int job_spawn(enum job_class class, void (*fn)(void *arg), void *arg)
+{
+	struct spawned *s = malloc(sizeof(*s));
+	int err;
+
+	if (!s)
+		return -ENOMEM;
+	*s = (struct spawned){ { class, spawned_run, spawned_free }, fn, arg };
+	err = job_start(&s->job);
+	job_put(&s->job);
+	return err;
+}

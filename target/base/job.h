@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Background work that may block for an unlimited time, as on a hung disk. Each job has a thread of
+ * its own, which is never joined: a caller waits with a time-out, and may abandon the job. The job
+ * and its callers each hold a reference, and the last one releases it.
+ *
+ * All functions: any thread. Only job_wait() blocks.
+ */
+#ifndef TARGET_BASE_JOB_H
+#define TARGET_BASE_JOB_H
+
+#include <semaphore.h>
+#include <stdbool.h>
+
+/* Gives the thread its name. A stop and an upgrade wait for some classes. */
+enum job_class {
+	JOB_SNAPSHOT,
+	JOB_PURGE,   /* deletes the data of a LUN */
+	JOB_CONTROL, /* a command of the control socket */
+	JOB_RELOAD,
+	JOB_PROBE, /* reads disks for the check of a change */
+	JOB_IMAGE, /* checks or closes an RBD image for an upgrade */
+	JOB_CLASSES,
+};
+
+/* A member of the caller's structure. The caller sets the first three members. */
+struct job {
+	enum job_class class;
+	void (*run)(struct job *j);
+	void (*release)(struct job *j); /* frees the structure; on any thread */
+	unsigned refs;			/* atomic */
+	bool ended;			/* atomic */
+	sem_t end;
+};
+
+/* Gives the caller a reference. Returns 0, or -errno: then the job has ended without running. */
+int job_start(struct job *j);
+/* Returns whether run() has ended within timeout_ms. Then the caller sees all that it wrote. */
+bool job_wait(struct job *j, unsigned timeout_ms);
+void job_get(struct job *j);
+void job_put(struct job *j);
+
+/* Starts fn(arg) as a job for which nobody waits. Returns 0 or -errno. */
+int job_spawn(enum job_class class, void (*fn)(void *arg), void *arg);
+/* Includes abandoned jobs, but none for which job_wait() has returned true. */
+unsigned jobs_running(enum job_class class);
+
+#endif
