@@ -74,56 +74,25 @@ json_t *call_create(struct call *c)
 	return call_change(c, edit_create, NULL) ? call_get(c) : NULL;
 }
 
-/*
- * A daemon that starts with a configured size above that of the backing store does not serve the
- * LUN. So the configuration has no size while the store grows. *had gets the present size.
- */
-static bool edit_begin_grow(struct call *c, struct txn *t, void *had)
+static bool edit_grow(struct call *c, struct txn *t, void *unused)
 {
 	char size[CALL_SIZE_TEXT_MAX];
 	struct call_disk d;
 
 	if (!call_own_disk(c, c->disk, &d))
 		return false;
-	*(uint64_t *)had = d.size;
-	if (c->size == d.size)
-		return true;
 	if (c->size < d.size)
 		return txn_fail(&c->error, TXN_REFUSED, "disk %s has %s, and cannot shrink",
 				c->disk, size_text(d.size, size, sizeof(size)));
-	if (!d.ready)
+	if (c->size > d.size && !d.ready)
 		return txn_fail(&c->error, TXN_REFUSED, "disk %s is not ready", c->disk);
-	return call_check_quota(c, (c->size - d.size) * (1 + d.snapshots)) &&
-	       txn_lun_unset_size(t, c->disk);
-}
-
-static bool edit_end_grow(struct call *c, struct txn *t, void *has)
-{
-	char size[CALL_SIZE_TEXT_MAX];
-	struct call_disk d;
-
-	if (!call_own_disk(c, c->disk, &d))
-		return false;
-	if (d.size != *(uint64_t *)has)
-		return txn_fail_advice(&c->error, TXN_TIMEOUT, "repeat the call later",
-				       "disk %s has not grown yet", c->disk);
-	return txn_lun_resize(t, c->disk, schema_size_text(d.size, size, sizeof(size)));
+	return (c->size == d.size || call_check_quota(c, (c->size - d.size) * (1 + d.snapshots))) &&
+	       txn_lun_resize(t, c->disk, schema_size_text(c->size, size, sizeof(size)));
 }
 
 json_t *call_grow(struct call *c)
 {
-	uint64_t had;
-
-	if (!call_change(c, edit_begin_grow, &had))
-		return NULL;
-	if (had != c->size)
-		json_decref(call_ask(c, json_pack("{s:s, s:s, s:I}", "cmd", "lun resize", "lun",
-						  c->disk, "size", (json_int_t)c->size)));
-	if (c->error.kind == TXN_REFUSED) {
-		c->error.kind = TXN_BACKEND;
-		call_undo(c, edit_end_grow, &had);
-	}
-	return !c->error.kind && call_change(c, edit_end_grow, &c->size) ? call_get(c) : NULL;
+	return call_change(c, edit_grow, NULL) ? call_get(c) : NULL;
 }
 
 static bool edit_rename(struct call *c, struct txn *t, void *unused)

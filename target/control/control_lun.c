@@ -109,16 +109,18 @@ json_t *control_lun_after(const struct control_change *c)
 	return query_lus_json(c->c.lu);
 }
 
-/* With another size than the configured one, the LUN would not be served after a restart. */
+/* After a restart, only a file, device or image is served with more than its configured size. */
 static bool may_get_size(const struct lu *lu, uint64_t size)
 {
 	const struct config_target *t = config_target_named(daemon_cfg(), lu->node->name, 0);
 	const int at = config_lun_index(t, lu->id.name, 0);
+	const struct config_lun *l = at < 0 ? NULL : &t->luns[at];
 
-	return at >= 0 && !t->luns[at].size && size % t->luns[at].block_size == 0;
+	return l && size % l->block_size == 0 &&
+	       (!l->size || (size >= l->size && (l->path || l->image) && !l->handler));
 }
 
-/* Its file or device was enlarged, or its configuration has no size. */
+/* Its file or device was enlarged, or is to be. */
 json_t *control_lun_resize(struct control_request *rq)
 {
 	const uint64_t end = reactor_now_ms() + ADOPT_MS;
@@ -126,8 +128,9 @@ json_t *control_lun_resize(struct control_request *rq)
 
 	if (rq->size && !may_get_size(rq->lu, (uint64_t)rq->size))
 		return control_error("bad_request", NULL,
-				     "\"size\" must be a multiple of the block size, and is only "
-				     "for a LUN whose configuration has none");
+				     "\"size\" must be a multiple of the block size. If the LUN "
+				     "has a configured size, it must be at least that, and is only "
+				     "for a file, device or image");
 	control_log(rq);
 	openers_grow(rq->lu, (uint64_t)rq->size ?: opening_lun(rq->lu->opening)->size);
 	while (!openers_wait(LOOK_US / 1000) && reactor_now_ms() < end)

@@ -278,6 +278,30 @@ static bool adopt_backend_size(struct txn *t, const char *lun)
 	return true;
 }
 
+/*
+ * The disk grows before the configuration gets its size. After a crash between both it is served
+ * whole, whereas a disk below its configured size would not be served.
+ */
+static bool grow_disk(struct txn *t)
+{
+	struct txn_error e = { TXN_OK };
+	json_t *status = lun_status(t);
+	const uint64_t size = has_state(status, "elsewhere") ? 0 : size_of(status);
+
+	json_decref(status);
+	if (size && size < t->goal.size)
+		json_decref(txn_request(t,
+					json_pack("{s:s, s:s, s:I}", "cmd", "lun resize", "lun",
+						  t->goal.lun, "size", (json_int_t)t->goal.size),
+					&e));
+	/* Version 0.3.0 rejects the request, and grows the disk in the reload. */
+	if (e.kind == TXN_REFUSED || e.kind == TXN_UNREACHABLE || e.kind == TXN_TIMEOUT)
+		txn_fail_advice(&t->error, e.kind == TXN_REFUSED ? TXN_BACKEND : e.kind, e.advice,
+				"%s", e.message);
+	txn_error_free(&e);
+	return !t->error.kind;
+}
+
 /* Some backing stores cannot grow, which is a warning of the reload. A closed one has no size. */
 static bool keep_resized(struct txn *t, json_t *result)
 {
@@ -364,6 +388,8 @@ bool txn_lun_resize(struct txn *t, const char *lun, const char *size)
 		txn_note(t, "the new size is %s", size);
 	}
 	t->goal = (struct txn_goal){ .lun = must_strdup(lun), .size = bytes, .keep = keep_resized };
+	if (txn_text(t, l.map, "path") || txn_text(t, l.map, "image"))
+		t->goal.before_apply = grow_disk;
 	if (!check_grown_by_owner(t, l.name, &there))
 		return false;
 	/* The daemon allows it for a disk that is offline and was shortened. */
@@ -377,14 +403,6 @@ bool txn_lun_resize(struct txn *t, const char *lun, const char *size)
 			"LUN %s has %s, and hosts lose what is behind %s", l.name, configured,
 			size);
 	return txn_set(t, l.map, "size", json_string(size));
-}
-
-bool txn_lun_unset_size(struct txn *t, const char *lun)
-{
-	struct txn_lun l;
-
-	return txn_find_lun(t, lun, &l) &&
-	       (!txn_text(t, l.map, "size") || txn_edited(t, edit_unset(&t->edit, l.map, "size")));
 }
 
 /* ---- offline, online ------------------------------------------------------------------------- */

@@ -48,8 +48,6 @@ bool txn_lun_set(struct txn *t, const char *lun, const struct txn_key *keys, uns
  * stays.
  */
 bool txn_lun_resize(struct txn *t, const char *lun, const char *size);
-/* Removes the key `size`. The LUN is then served with any size that its backing store has. */
-bool txn_lun_unset_size(struct txn *t, const char *lun);
 bool txn_lun_set_online(struct txn *t, const char *lun, bool online);
 bool txn_lun_remove(struct txn *t, const char *lun);
 

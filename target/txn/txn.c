@@ -227,7 +227,8 @@ static json_t *apply(struct txn *t)
 	json_t *result;
 
 	assert(t->state == TXN_UNCHANGED && !t->options.dry_run);
-	if (!atomic_file_replace(f, &t->error))
+	if ((t->goal.before_apply && !t->goal.before_apply(t)) ||
+	    !atomic_file_replace(f, &t->error))
 		return NULL;
 	t->state = TXN_UNCONFIRMED;
 	result = reload(t, NULL, false, is_forced(t), &t->error);

@@ -67,6 +67,8 @@ struct txn_goal {
 	bool (*prepare)(struct txn *t);
 	/* Follows prepare(), unless that fails, this is a dry run, or the outcome is unknown. */
 	void (*finish)(struct txn *t);
+	/* After the check, before the file is replaced: false leaves the file as it is. */
+	bool (*before_apply)(struct txn *t);
 	/* After the reload: false undoes the change. */
 	bool (*keep)(struct txn *t, json_t *result);
 	/* At the end, also if there was nothing to change. An error here undoes nothing. */
