@@ -104,6 +104,7 @@ install: all man
 	install -D -m 755 $(B)/holdfast-doctor $(DESTDIR)$(PREFIX)/bin/holdfast-doctor
 	install -D -m 755 $(B)/holdfast-tcmu $(DESTDIR)$(PREFIX)/lib/holdfast/holdfast-tcmu
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/man/man5 $(filter %.5,$(MAN))
+	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/man/man7 $(filter %.7,$(MAN))
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/man/man8 $(filter %.8,$(MAN))
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/holdfast conf/holdfast.yaml README.md CHANGES.md LICENSE
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/holdfast/examples $(wildcard conf/examples/*.yaml)

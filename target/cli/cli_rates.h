@@ -6,8 +6,8 @@
 #include <jansson.h>
 
 /*
- * Returns a new object with the members that holdfast(8) describes under `top`: the busiest LUNs
- * and hosts come first. What began between the answers, or began anew because the daemon was
+ * Returns a new object with the members that holdfast-control(7) describes under `top`: the busiest
+ * LUNs and hosts come first. What began between the answers, or began anew because the daemon was
  * restarted, counts from then on.
  */
 json_t *cli_rates(json_t *before, json_t *after);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The reservations of a LU as a document for `pr export` and `pr import`. It is complete, has a
- * version, and people can read and edit it. holdfast(8) describes it. No I/O; any thread.
+ * version, and people can read and edit it. holdfast-control(7) describes it. No I/O; any thread.
  */
 #ifndef TARGET_PR_DOC_H
 #define TARGET_PR_DOC_H

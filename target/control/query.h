@@ -115,7 +115,7 @@ struct query_pr {
 struct query_pr *query_prs(const struct lu *only, unsigned *n);
 void query_prs_free(struct query_pr *v, unsigned n);
 
-/* ---- as JSON, as holdfast(8) describes it. NULL: out of memory ------------------------------- */
+/* ---- as JSON, as holdfast-control(7) describes it. NULL: out of memory ----------------------- */
 
 json_t *query_status_json(uint64_t uptime_ms);
 /* The same with another member "witness", which it takes over. */

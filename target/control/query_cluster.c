@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The gateways of a cluster as JSON. holdfast(8) promises these member names: add new ones, but do
- * not rename or remove any.
+ * The gateways of a cluster as JSON. holdfast-control(7) promises these member names: add new ones,
+ * but do not rename or remove any.
  */
 #include <string.h>
 #include <time.h>

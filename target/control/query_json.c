@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The collected data as JSON. holdfast(8) promises these member names: add new ones, but never
- * rename them.
+ * The collected data as JSON. holdfast-control(7) promises these member names: add new ones, but
+ * never rename them.
  */
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Reservations and their history as JSON. holdfast(8) promises these member names: add new ones,
- * but never rename them.
+ * Reservations and their history as JSON. holdfast-control(7) promises these member names: add new
+ * ones, but never rename them.
  */
 #include <errno.h>
 #include <stdlib.h>

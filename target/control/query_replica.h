@@ -6,8 +6,8 @@
 #include <jansson.h>
 
 /*
- * Returns a new array, "replicas" of holdfast(8), with each device for which this server is the
- * primary. It is empty without DRBD, and with DRBD 9, which lists no devices in /proc/drbd.
+ * Returns a new array, "replicas" of holdfast-control(7), with each device for which this server is
+ * the primary. It is empty without DRBD, and with DRBD 9, which lists no devices in /proc/drbd.
  * HOLDFAST_PROC_DRBD in the environment names another file, for tests.
  *
  * Any thread. The kernel makes that file without waiting for a disk, the peer or a handler.

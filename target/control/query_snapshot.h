@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Snapshots for the status, the metrics and the page. JSON is as holdfast(8) describes it, and each
- * function returns a new reference. Any thread but a reactor's, within a visit; none waits for a
- * disk.
+ * Snapshots for the status, the metrics and the page. JSON is as holdfast-control(7) describes it,
+ * and each function returns a new reference. Any thread but a reactor's, within a visit; none waits
+ * for a disk.
  */
 #ifndef TARGET_CONTROL_QUERY_SNAPSHOT_H
 #define TARGET_CONTROL_QUERY_SNAPSHOT_H

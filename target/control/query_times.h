@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * How fast disks are, and how much space thin ones have, as JSON (holdfast(8)). All functions: new
- * objects; any thread.
+ * How fast disks are, and how much space thin ones have, as JSON (holdfast-control(7)). All
+ * functions: new objects; any thread.
  */
 #ifndef TARGET_QUERY_TIMES_H
 #define TARGET_QUERY_TIMES_H

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * What is known about witness LUNs, as JSON. holdfast(8) promises these member names: add new ones,
- * but never rename them. `only`: one witness LU, or NULL for all. Returns a new object; NULL: out
- * of memory. The control thread, or any other thread that may block.
+ * What is known about witness LUNs, as JSON. holdfast-control(7) promises these member names: add
+ * new ones, but never rename them. `only`: one witness LU, or NULL for all. Returns a new object;
+ * NULL: out of memory. The control thread, or any other thread that may block.
  */
 #ifndef TARGET_QUERY_WITNESS_H
 #define TARGET_QUERY_WITNESS_H

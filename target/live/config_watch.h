@@ -16,8 +16,8 @@ void config_watch_end(void);
 /* Has the file compared now, and waits up to a second for that, unless the thread hangs. */
 void config_watch_refresh(void);
 /*
- * The member "config_file" of the status as holdfast(8) describes it, as a new reference; JSON null
- * if all is well. Any thread but a reactor's, within a visit. Does not block.
+ * The member "config_file" of the status as holdfast-control(7) describes it, as a new reference;
+ * JSON null if all is well. Any thread but a reactor's, within a visit. Does not block.
  */
 json_t *config_watch_json(void);
 

@@ -9,7 +9,7 @@
 
 struct impact_report {
 	enum impact_verdict verdict; /* the worst */
-	json_t *effects;	     /* on hosts, as holdfast(8) describes them under `reload` */
+	json_t *effects;	     /* on hosts; see `reload` in holdfast-control(7) */
 	json_t *reasons;	     /* a sentence for each effect that has this verdict */
 	bool backend;		     /* all of them are about backing stores */
 };

@@ -28,7 +28,7 @@ struct plan {
 	uint64_t *disks; /* config_disk_id() of each of them, once the change is judged; or NULL */
 	struct closing *ends;
 	unsigned nluns, nends;
-	json_t *changes; /* as holdfast(8) describes them under `reload` */
+	json_t *changes; /* as holdfast-control(7) describes them under `reload` */
 	json_t *restart;
 	char refused[512]; /* why other gateways do not allow it; or "" */
 };

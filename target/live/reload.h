@@ -35,7 +35,7 @@ struct reload {
 	struct visit *visit; /* the caller's: it is ended for a while, and begun again */
 	void (*alive)(void); /* called while it waits; may be NULL */
 	/* The result. The caller frees both. */
-	json_t *result; /* with RELOAD_DONE: as holdfast(8) describes it */
+	json_t *result; /* with RELOAD_DONE: as holdfast-control(7) describes it */
 	char *text;	/* otherwise: messages for people, a line each */
 	bool backend;	/* the only reasons of a refusal are backing stores */
 };

@@ -7,7 +7,7 @@
  * resulting reservations. At the next start the daemon compares it, and records that changes are
  * missing.
  *
- * Members of a record besides those of the journal (holdfast(8), "pr history"):
+ * Members of a record besides those of the journal (holdfast-control(7), "pr history"):
  *
  *	by		{"initiator", "isid", "group"}, {"administrator": uid}, or null: the daemon
  *	action		"REGISTER", ..., "administrator: clear", "power on", ...

@@ -3,7 +3,7 @@
  * Operations for disks whose data Holdfast creates and deletes. They are used like those of ops.h,
  * and can be repeated after any failure or crash.
  *
- * Two requests of the control protocol (holdfast(8)) go with them, and need no transaction:
+ * Two requests of the control protocol (holdfast-control(7)) go with them, and need no transaction:
  * "lun list" with "brief", and "lun space".
  */
 #ifndef TARGET_TXN_DISKS_H

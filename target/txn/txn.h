@@ -36,9 +36,9 @@ struct txn_options {
 	bool dry_run; /* stop after the check; the result includes what would need force */
 	bool force;
 	/*
-	 * Checks and applies. It gets a borrowed request of the control protocol (holdfast(8)):
-	 * "reload", "lun list" and others. It returns the whole answer as a new reference, or NULL
-	 * if there is none.
+	 * Checks and applies. It gets a borrowed request of the control protocol
+	 * (holdfast-control(7)): "reload", "lun list" and others. It returns the whole answer as a
+	 * new reference, or NULL if there is none.
 	 */
 	json_t *(*request)(void *arg, json_t *rq);
 	void *arg;

@@ -4,8 +4,8 @@
  * struct web_route (routes.h): each returns a new text and its length, or NULL: out of memory. Only
  * the server's thread calls them.
  *
- * The data is for the page alone and may change with it; holdfast(8) describes what others can
- * read.
+ * The data is for the page alone and may change with it; holdfast-control(7) describes what others
+ * can read.
  */
 #ifndef TARGET_WEB_PAGE_H
 #define TARGET_WEB_PAGE_H

@@ -27,8 +27,8 @@ void daemon_edit(const char *from, const char *to);
 /* Reloads the configuration with force, and asserts success. */
 void daemon_reload(void);
 /*
- * Hands over to the same program with force, and asserts success. Returns the result (holdfast(8)),
- * which is valid until the next call. wire_daemon.pid follows a new process.
+ * Hands over to the same program with force, and asserts success. Returns the result
+ * (holdfast-control(7)), which is valid until the next call. wire_daemon.pid follows a new process.
  */
 const json_t *daemon_upgrade(void);
 /*
