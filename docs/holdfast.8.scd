@@ -18,78 +18,11 @@ holdfast - monitor and configure a running Holdfast iSCSI target
 
 *holdfast* *--version* | *--help*
 
-_COMMAND_ is one of:
-
-	*status* [*--check*]++
-*top* [*--once*]++
-*session list*++
-*session close* _INITIATOR_ | _TSIH_ [_TARGET_]
-
-	*target list* | *host list* | *portal list*++
-*target show* _TARGET_++
-*host show* _HOST_
-
-	*lun list* [_LUN_]++
-*lun show* _LUN_++
-*lun recover* _LUN_++
-*lun adopt* _LUN_
-
-	*snapshot create* [*--dry-run*] [*--temporary*] [*--no-wait*] _LUN_... _NAME_++
-*snapshot list* [_LUN_]++
-*snapshot delete* [*--dry-run*] _LUN_@_NAME_++
-*snapshot rollback* *--force* | *--dry-run* [*--no-snapshot*] _LUN_@_NAME_++
-*snapshot send* [*--dry-run*] [*--force*] [*--since* _OLDER_] _LUN_@_NAME_ [_FILE_]++
-*snapshot receive* [*--dry-run*] [*--force*] _FILE_ [_STREAM_]++
-*snapshot base* _FILE_
-
-	*pr show* [_LUN_]++
-*pr history* [*--last* _N_] [_LUN_]++
-*pr export* _LUN_++
-*pr import* *--force* _LUN_ [_FILE_]++
-*pr prune* *--force* | *--dry-run* [*--older-than* _DURATION_] [*--holder*] _LUN_++
-*pr clear* *--force* _LUN_
-
-	*witness show* [_LUN_]++
-*witness log* [*--since* _TIME_] [*--last* _N_] [*--follow*] [_LUN_]++
-*witness explain* [_LUN_]
-
-	*cluster status*++
-*cluster move* [*--force*] _LUN_ _GATEWAY_++
-*cluster maintenance* [*--force*] *on* | *off*++
-*cluster forget* _GATEWAY_ | _LUN_++
-*cluster redefine* _LUN_
-
-	*token create* _NAME_ _KEY_=_VALUE_...++
-*token list*++
-*token revoke* _NAME_
-
-The following commands change the configuration, and also accept *--dry-run* and *--force*:
-
-	*lun add* _TARGET_[/_NUMBER_] _NAME_ [_KEY_=_VALUE_]...++
-*lun set* _LUN_ _KEY_=[_VALUE_]...++
-*lun map* _LUN_ _HOST_ [*lun*=_NUMBER_] [*readonly*=*on* | *off*]++
-*lun unmap* _LUN_ _HOST_++
-*lun resize* _LUN_ [[+]_SIZE_]++
-*lun offline* | *lun online* _LUN_++
-*lun remove* *--force* _LUN_++
-*lun delete* _LUN_++
-*lun rename* _LUN_ _NEW_++
-*snapshot clone* [*--target* _TARGET_[/_NUMBER_]] [*--readonly*] _LUN_@_NAME_ _NEW_ [_KEY_=_VALUE_]...++
-*target add* _TARGET_ [_KEY_=_VALUE_]...++
-*target set* _TARGET_ _KEY_=[_VALUE_]...++
-*target remove* *--force* _TARGET_++
-*host add* [*--generate*] _NAME_ _KEY_=_VALUE_...++
-*host set* _HOST_ _KEY_=[_VALUE_]...++
-*host remove* _HOST_++
-*initiator allow* | *initiator deny* _TARGET_ _INITIATOR_ | _HOST_++
-*secret set* [*--user* _NAME_] [*--mutual*] _TARGET_ | _HOST_ | *discovery* [_FILE_ | *--generate*]++
-*reload*++
-*upgrade*
-
 # DESCRIPTION
 
 *holdfast* sends a command to a running *holdfastd*(8) over its control socket, and prints the
-result as a table or as JSON. *init*, *import* and *doctor* work without the daemon.
+result as a table or as JSON (*holdfast-control*(7)). *init*, *import* and *doctor* work without the
+daemon. *holdfast --help* lists all commands.
 
 _TARGET_ and _INITIATOR_ are iSCSI names (IQNs). _HOST_ is a host that is defined in the
 configuration (*HOSTS* in *holdfast.yaml*(5)). _LUN_ is either the LUN's name in the configuration,
@@ -106,8 +39,7 @@ the left ("..mple:cluster1"). *--wide* shows everything. Output to a pipe or fil
 truncated, and keeps the same columns in every version, so that scripts can rely on it. Columns
 marked (+) below appear only on a terminal or with *--wide*.
 
-Queries do not slow down I/O. The daemon collects values from its event loops (reactors) one after
-another, so the values in one result can be a few milliseconds apart.
+Queries do not slow down I/O. The values in one result can be a few milliseconds apart.
 
 # COMMANDS
 
@@ -180,22 +112,16 @@ another, so the values in one result can be a few milliseconds apart.
 
 *complete* _WORD_...
 	Prints the completions of the last word of a command line, one per line; exit status 3 means
-	that it is a file name. The installed completion scripts for bash (which needs the package
-	bash-completion) and zsh call it. They complete commands, options and configuration keys,
-	and for a user who may use the socket also LUNs, snapshots, targets, hosts, initiators,
-	gateways and tokens.
+	that it is a file name. The completion scripts for bash (with the package bash-completion)
+	and zsh call it. Names of LUNs, hosts and other objects need access to the socket.
 
 ## Status and sessions
 
 *status* [*--check*]
-	Shows the state of the daemon: version, uptime, targets and LUNs; sessions, connections and
-	incomplete logins; commands in flight and the age of the oldest; read, write and flush
-	latency in the last minute; the thin LUN with the least free space; the number, age, space
-	and failures of snapshots; data buffer usage; and the load of each reactor.
-
-	Each LUN or host that needs attention has a line that begins with WARNING. A host that has
-	lost all paths but one is listed until a path is restored or the host logs out of the
-	target.
+	Shows the daemon's version, uptime, targets, LUNs, sessions, commands in flight, latency in
+	the last minute, free space, snapshots, buffers and reactor load. Each LUN or host that needs
+	attention has a line that begins with WARNING. A host that has lost all paths but one is
+	listed until a path is restored or the host logs out of the target.
 
 	With *--check*, the command is a plugin for Nagios and Icinga. It prints one status line,
 	with performance data after '|'. If there are several problems, a line for each follows. The
@@ -209,8 +135,8 @@ another, so the values in one result can be a few milliseconds apart.
 		listening; a host has only one path left; two hosts use the same initiator name and
 		ISID; any host can write to a target (see *initiators* in *holdfast.yaml*(5)); 90 %
 		of the session limit is in use; 80 % of the registration limit of a LUN or host is
-		in use; a snapshot has failed, is overdue or has no space; a gateway is dead; or a
-		DRBD replica is disconnected or out of date.
+		in use; a snapshot has failed, is overdue or has no space; a gateway is dead; a DRBD
+		replica is disconnected or out of date; or the configuration file is not applied.
 
 	*2* (CRITICAL)
 		Hosts cannot use a LUN or may lose data; no portal is listening; this gateway is not
@@ -222,14 +148,10 @@ another, so the values in one result can be a few milliseconds apart.
 		command with sudo.
 
 *top* [*--once*]
-	Shows the current load of LUNs and hosts, busiest first, and refreshes it every second: IOPS
-	(reads, writes and flushes), read and write throughput, mean latency, the 99th percentile of
-	the latency (LUNs only), and queue depth. For a LUN, the queue depth counts the commands in
-	its backend; for a host, it counts all commands in flight. LUNs that have not been used
-	since the daemon started are omitted. Press *q* or Ctrl-C to quit.
-
-	(+) For a LUN, it also shows the throughput of offloaded copies to it, and the number of
-	copy commands that it refused in that second.
+	Shows the load of LUNs and hosts every second, busiest first: IOPS (reads, writes and
+	flushes), throughput, latency and queue depth, and for LUNs the 99th percentile and offloaded
+	copies (+). A LUN's queue depth counts the commands in its backend, a host's all commands in
+	flight. LUNs unused since the daemon started are omitted. Press *q* or Ctrl-C to quit.
 
 	With *--once* or *--json*, or if the output is not a terminal, *top* measures for one
 	second, prints the result and exits.
@@ -239,9 +161,8 @@ another, so the values in one result can be a few milliseconds apart.
 	excludes delays caused by QoS (see *RATE LIMITS* in *holdfast.yaml*(5)).
 
 *session list*
-	Lists the sessions with target, initiator, ISID, TSIH, portal, portal group, initiator
-	address, reactor, login time, digests, commands received, bytes read and written, commands
-	in flight, and the age of the oldest command. Discovery sessions have no target.
+	Lists the sessions with their I_T nexus, addresses, digests, counters and commands in flight.
+	Discovery sessions have no target.
 
 *session close* _INITIATOR_ | _TSIH_ [_TARGET_]
 	Closes all sessions of an initiator, only its sessions with _TARGET_, or the session with
@@ -255,8 +176,8 @@ These commands show the configuration that is in force, without secrets. CHAP is
 *mutual*, or *optional* if a login without it is allowed, too.
 
 *target list*
-	Lists all targets, also empty ones, with their numbers of LUNs and sessions, the kinds of
-	CHAP that their hosts use, their portals, networks and ACL.
+	Lists all targets, also empty ones, with their LUN and session counts, CHAP, portals, networks
+	and ACL.
 
 *target show* _TARGET_
 	Shows a target's settings; each host of its ACL with its kind of CHAP and its LUNs; and the
@@ -277,19 +198,11 @@ These commands show the configuration that is in force, without secrets. CHAP is
 ## LUNs
 
 *lun list* [_LUN_]
-	Lists LUNs with:
-
-	- target, number, name, type, size, block size and state (see *STATES*);
-	- I/O engine, write cache, thin provisioning and read-only setting;
-	- the home reactor, which applies the LUN's reservation and mode page changes;
-	- the number of sessions that have used the LUN, the number of commands in its backend, and
-	  the age of its oldest command;
-	- (+) mean and 99th percentile latency of reads, writes and flushes in the last minute;
-	- (+) free space in the file system of a thin LUN;
-	- bytes read, bytes written and reservation conflicts since the daemon started;
-	- (+) bytes that offloaded copies have written to the LUN, and refused copy commands;
-	- the reservation type and the number of registrations;
-	- (+) the rate limits and the backing store.
+	Lists LUNs with their settings, state (see *STATES*), sessions, commands in the backend, age
+	of the oldest command, and reservation. Counters run from the daemon's start. HOME is the
+	reactor that applies the LUN's reservation and mode page changes. Further columns (+) have the
+	latency in the last minute, the free space under a thin LUN (LEFT), offloaded copies, rate
+	limits and the backing store.
 
 	The reservation type is WE (write exclusive) or EA (exclusive access), with the suffix -RO
 	(registrants only) or -AR (all registrants), or RESERVE6 for a reservation made with
@@ -327,9 +240,8 @@ These commands show the configuration that is in force, without secrets. CHAP is
 
 ## Snapshots
 
-A snapshot has the data of a LUN at one instant. It is crash-consistent: it has what the disk would
-have after a power failure. Witness LUNs have no snapshots. Schedules and storage are configured
-under *SNAPSHOTS* in *holdfast.yaml*(5), and _docs/snapshots.md_ is a guide to backups.
+A snapshot is a crash-consistent image of a data LUN at one instant. See *SNAPSHOTS* in
+*holdfast.yaml*(5) for schedules and storage, and _docs/snapshots.md_ for backups.
 
 _NAME_ has up to 64 letters, digits, '.', '\_' and '-', and begins with a letter or digit. Names
 that begin with "auto-" are reserved for the schedule. A LUN can have 256 snapshots.
@@ -355,16 +267,10 @@ you interrupt *holdfast*, the job continues. *--dry-run* makes the checks and ch
 	backup.
 
 *snapshot list* [_LUN_]
-	Lists the snapshots, oldest first, with their instant (UTC), state (*creating*, *complete*
-	or *bookmark*), method, the size of the LUN, allocated space and path. Blocks that are
-	shared with the LUN or other snapshots count for each snapshot. Running jobs and warnings
-	follow the table. The methods are:
-
-	- *reflink*: a raw file that shares blocks with the LUN's file (XFS, btrfs);
-	- *copy*: a sparse raw file with a copy of the data;
-	- *temporary*: see *snapshot create*;
-	- *rbd*: a snapshot in Ceph;
-	- *command*: made by the *create* command of the configuration, as with LVM or ZFS.
+	Lists the snapshots, oldest first, with their instant (UTC), state (*creating*, *complete* or
+	*bookmark*), method (*reflink*, *copy*, *temporary*, *rbd* or *command*; see
+	_docs/snapshots.md_), size, allocated space and path. Shared blocks count for each snapshot.
+	Running jobs and warnings follow the table.
 
 	Do not write to a snapshot's file, and mount it only read-only. *snapshot send*, *rollback*
 	and a writable *clone* refuse a file whose modification time has changed.
@@ -391,9 +297,8 @@ you interrupt *holdfast*, the job continues. *--dry-run* makes the checks and ch
 	the block sizes of _LUN_, and the key *origin*. Other keys are given as for *lun add*, except
 	those that describe the backing store. The default target is that of _LUN_.
 
-	A cluster identifies a disk by the signature in its data, so it cannot tell a clone from its
-	origin. The command therefore needs *--force* if a host would see both. Normally, use
-	*--target* with a target whose ACL has only the backup or test host.
+	The command needs *--force* if a host would see both the clone and its origin, whose data has
+	the same signature. Normally, use *--target* with a target for the backup or test host.
 
 	The configuration change is checked before any data is copied. If it fails later, or if you
 	interrupt the command, standard error names the file or image that remains.
@@ -412,7 +317,7 @@ A stream names a snapshot by its *label*: the name, a hash of the LUN's identity
 *id*, such as nightly-5c1e07aa-8f3b2d90c4e6a711. An increment is therefore never applied to another
 snapshot of the same name.
 
-*snapshot send* [*--since* _OLDER_] _LUN_@_NAME_ [_FILE_]
+*snapshot send* [*--force*] [*--since* _OLDER_] _LUN_@_NAME_ [_FILE_]
 	Writes a stream to _FILE_, or to standard output unless that is a terminal. _FILE_ appears
 	only when it is complete, and replaces only an older stream, with *--force*. The exit status
 	is 0 only if the stream is complete. Standard error says what was sent. *--dry-run* estimates
@@ -426,7 +331,7 @@ snapshot of the same name.
 	The daemon sends up to 16 streams at a time. It ends a stream whose output has stalled for an
 	hour.
 
-*snapshot receive* _FILE_ [_STREAM_]
+*snapshot receive* [*--force*] _FILE_ [_STREAM_]
 	Applies a stream from the file _STREAM_ or from standard input to the copy _FILE_, a sparse
 	raw image. It needs no daemon and no configuration. *--dry-run* verifies the stream and
 	checks it against the copy, without changing the copy. _FILE_ may be a symbolic link that
@@ -451,33 +356,21 @@ snapshot of the same name.
 
 *snapshot base* _FILE_
 	Prints the label of the snapshot that the copy equals. If there is no such copy, it prints
-	nothing and exits with 1. This backup therefore sends an increment whenever it can:
-
-```
-base=$(ssh backup holdfast snapshot base /backup/csv1.img)
-holdfast snapshot send csv1@nightly --since "$base" |
-    ssh backup holdfast snapshot receive /backup/csv1.img
-```
+	nothing and exits with 1. Pass its output to *snapshot send --since*.
 
 ## Persistent reservations
 
 *pr show* [_LUN_]
-	Shows the persistent reservation (type, scope, generation and last APTPL bit) and the
-	registrants. For each registrant it shows the key, whether it holds the reservation, whether
-	its I_T nexus is logged in and from which address, initiator, ISID, portal group, and the
-	initiator's number of sessions with the target over all paths. A gateway knows only its own
-	sessions; for other registrants it names the gateway to ask.
+	Shows the persistent reservation (type, scope, generation and last APTPL bit), and each
+	registrant's key, I_T nexus and sessions. A gateway knows only its own sessions; for other
+	registrants it names the gateway to ask.
 
 *pr history* [*--last* _N_] [_LUN_]
 	Shows the last _N_ reservation changes of each LUN (default 100), oldest first. At least the
-	last 10,000 changes of each LUN are kept, and they survive restarts. Each record has:
-
-	- a sequence number, the time (UTC) and the service action;
-	- the initiator (name, ISID, portal group), or the administrator's user ID;
-	- the reservation key and the service action key;
-	- the resulting generation and number of registrants;
-	- the reservation, if it changed;
-	- the registrations that were added (+), removed (-) or given a new key (~).
+	last 10,000 changes of each LUN are kept, and they survive restarts. A record has the time
+	(UTC), the service action, the initiator or the administrator's user ID, the keys, the
+	resulting reservation, and the registrations that were added (+), removed (-) or given a new
+	key (~).
 
 	The history also includes RESERVE and RELEASE commands, and these events at daemon startup:
 
@@ -522,7 +415,8 @@ holdfast snapshot send csv1@nightly --since "$base" |
 		does. *--holder* removes holders too. Removing the last holder ends the reservation.
 
 	*recent*
-		The nexus was logged in within the time given by *--older-than*.
+		The nexus was logged in within _DURATION_: a number and a unit (s, m, h, d or w), such
+		as 30d.
 
 	*unknown*
 		*--older-than* was given, and no login of the nexus is on record.
@@ -550,9 +444,8 @@ Another host *challenges* the owner by trying to take the reservation. A host ha
 its cluster software, such as sbd, regularly reads or writes the same sectors.
 
 *witness show* [_LUN_]
-	Shows the owner, when it became the owner, when it last defended the disk, the cluster
-	software in use, and any warnings. For each host it shows the sessions, the registered
-	paths, when the last session ended, when the host challenged the owner, and its heartbeat.
+	Shows the owner and its last defence, the cluster software in use, warnings, and each host's
+	sessions, registered paths, challenges and heartbeat.
 	While the LUN is not ready, for example because another process has locked its file, its
 	reservations are unknown, and the command shows the last known owner from the journal.
 
@@ -606,7 +499,7 @@ its cluster software, such as sbd, regularly reads or writes the same sectors.
 
 	*no_lane*
 		The daemon was started without a witness LUN, so this LUN has no dedicated thread
-		until the next restart.
+		until the next *upgrade* or restart.
 
 	*not_watched*
 		The LUN is served but not monitored, because its journal does not respond or memory
@@ -618,12 +511,15 @@ its cluster software, such as sbd, regularly reads or writes the same sectors.
 	changes, challenges, heartbeats that started or stopped, sbd messages, and warnings. At
 	least the last 10,000 entries are kept, and they survive restarts.
 
+	*--last* defaults to 1000 entries for each LUN. _TIME_ is a time in UTC, such as
+	"2026-11-22 03:00" or 2026-11-22T03:00:00Z, or an age, such as 2h.
+
 	Regular defences are summarised in one entry every 10 minutes. Other repeated events are
 	logged at increasing intervals, with a count. In a flood (a burst of more than 2,000
 	entries, or a sustained 20 per second), some entries are dropped.
 
-	*--follow* continues across daemon restarts. Rate-limited entries appear late, but show the
-	time of the event.
+	*--follow* (*-F*) prints new entries as they arrive, with *--json* one per line, and continues
+	across daemon restarts. Rate-limited entries appear late, but show the time of the event.
 
 	With several gateways, any gateway can show the log, and the log records which gateway
 	served the LUN at which time. Sessions and paths are those of the serving gateway.
@@ -653,9 +549,8 @@ its cluster software, such as sbd, regularly reads or writes the same sectors.
 	In the table, a gateway is *alive*, in *maintenance*, *dead* (no heartbeat for 2 s; SINCE
 	gives the time), or *unknown* (this gateway cannot reach Ceph).
 
-	Every minute, and after *reload*, each gateway checks that it could take over each LUN. The
-	TAKEOVER column (+) shows the result of this takeover check: *ok*, *failing* (a warning gives
-	the reason), or "-" if there is none yet.
+	TAKEOVER (+) is the result of the gateway's last check that it could take over each LUN: *ok*,
+	*failing* (a warning gives the reason), or "-" if there is none yet.
 
 *cluster move* [*--force*] _LUN_ _GATEWAY_
 	Moves a LUN to another gateway, with its reservations. I/O pauses for up to a second. The
@@ -717,20 +612,14 @@ its cluster software, such as sbd, regularly reads or writes the same sectors.
 ## Migration and testing
 
 *import tgt* _FILE_, *import lio* _FILE_
-	Converts the configuration of another iSCSI target, and prints the result for
-	*holdfastd*(8). _FILE_ is tgt's _targets.conf_ (its include files are read too), or LIO's
-	_saveconfig.json_ as written by targetcli. Target names, LUN numbers and disk identifiers
-	are preserved. Run the command on the server that has the backing stores, because tgt's LUN
-	numbers depend on which files exist.
-
-	Notes on differences and on decisions that you must make go to standard error with their
-	line or JSON path, and appear as comments in the output. See also *EXIT STATUS*.
+	Converts tgt's _targets.conf_ with its include files, or LIO's _saveconfig.json_, and prints
+	a configuration for *holdfastd*(8). Run it on the server that has the backing stores. Notes
+	on differences go to standard error, and appear as comments in the output. See *EXIT STATUS*,
+	and _docs/moving.md_ for the whole migration.
 
 	The output may contain CHAP secrets, so save it in a file with mode 0600. Secrets never
 	appear on standard error. If Holdfast does not accept the discovery secret, the command
 	substitutes a random one, and discovery fails until you replace it.
-
-	_docs/moving.md_ in the documentation describes the whole migration.
 
 *doctor* [_OPTIONS_] _URL_
 	Tests whether a LUN of any iSCSI target is suitable for clusters; see *holdfast-doctor*(8).
@@ -744,8 +633,8 @@ An edit preserves comments, order and quoting, and formats new lines like their 
 daemon validates the new file before it replaces the old one. If the file contains changes that have
 not been applied yet, the command reports this and does nothing.
 
-*--dry-run* shows the diff of the file and what the daemon would do. Every change is subject to the
-rules in *WHAT A CHANGE DOES TO HOSTS*.
+All accept *--force*, and *--dry-run*, which shows the diff of the file and what the daemon would
+do. Every change is subject to the rules in *WHAT A CHANGE DOES TO HOSTS*.
 
 Windows cannot use a CHAP secret of more than 16 bytes, or a LUN number above 254. A command that
 sets one says so. If it affects an initiator whose name contains "com.microsoft", each change and
@@ -788,8 +677,8 @@ sets one says so. If it affects an initiator whose name contains "com.microsoft"
 
 *lun resize* _LUN_ [[+]_SIZE_]
 	Grows a LUN to _SIZE_, such as 2T, or by a size, such as +100G, while hosts are using it. If
-	you have already enlarged the file or device, you can omit _SIZE_. An offline LUN cannot grow. With several gateways, start on the gateway
-	that serves the LUN.
+	you have already enlarged the file or device, you can omit _SIZE_. An offline LUN cannot
+	grow. With several gateways, start on the gateway that serves the LUN.
 
 	Holdfast never shrinks a backing store, because only the hosts know whether its end is in
 	use. To shrink a LUN manually, take it offline, truncate its file or device, run
@@ -907,27 +796,27 @@ sets one says so. If it affects an initiator whose name contains "com.microsoft"
 	*secret_file*, their secret changes too, and the command needs *--force*.
 
 	*--generate* makes a secret of 16 characters (96 random bits), and prints it once it is in
-	force. If there is no user yet, it defaults to the first argument.
+	force. *--user* sets the CHAP user. It is required if there is none yet, except that with
+	*--generate* it defaults to the first argument. *--mutual* sets the secret with which the
+	target authenticates itself.
 
 *reload*
-	Applies the configuration file after you have edited it. The command lists the changes, the
-	keys that need a restart, and the effects on hosts. If the file has an error, nothing
-	changes. If a change is refused only because it needs *--force*, *--dry-run* still lists
-	what it would do. It exits with 1 if a disk has not grown in spite of the check.
+	Applies the configuration file after you have edited it. The command lists the changes and
+	their effects on hosts. It lists the keys that it cannot apply as "needs a restart"; for most
+	of them *upgrade* is enough (see *holdfast.yaml*(5)). If the file has an error, nothing
+	changes. If a change is refused only because it needs *--force*, *--dry-run* still lists what
+	it would do. It exits with 1 if a disk has not grown in spite of the check.
 
 	When a reload or *cluster move* closes a LUN, new reads and writes are held until the running
 	ones have ended, for at most 3 s. Then they get BUSY, and hosts retry them.
 	Only writes that the backing store has not completed after 3 s get TASK ABORTED.
 
 *upgrade*
-	Replaces the running daemon by the program that is now installed under the path from which it
-	was started. Connections stay open, and hosts only see a short pause. The new program applies
-	the configuration file, also most keys that a reload cannot apply. It is checked first; if it
-	fails, the old one goes on. The command prints both versions, the number of sessions that
-	were handed over and logged out, and the pause.
-
-	*--dry-run* only runs the check. Edits of the file get the verdict and the report of *reload*.
-	See *EXIT STATUS* and _/usr/share/doc/holdfast/docs/upgrade.md_.
+	Replaces the running daemon by the installed program, without closing a connection. It also
+	applies the configuration file, with the checks of *reload* and including most keys that a
+	reload cannot apply. If the new program fails its check, the old one keeps running.
+	*--dry-run* only runs the check. See *EXIT STATUS* and
+	_/usr/share/doc/holdfast/docs/upgrade.md_.
 
 # WHAT A CHANGE DOES TO HOSTS
 
@@ -1000,8 +889,8 @@ These checks have limits:
   not need *--force*.
 - A different RBD image for a closed LUN counts as the same disk.
 - A restart applies the file without these checks, so *status* warns while it differs from the
-  configuration in force. For a failover see *TWO SERVERS* in *holdfastd*(8). The log then warns when a host finds a
-  different disk at a LUN number (event=lun_other_disk).
+  configuration in force. The log then warns when a host finds a different disk at a LUN number
+  (event=lun_other_disk). For a failover, see *TWO SERVERS* in *holdfastd*(8).
 - Each gateway considers only the hosts that have logged in to it.
 
 # STATES
@@ -1155,46 +1044,13 @@ in parentheses is the *event=* in the log, which has the details.
 	Show what would change, without changing anything. Applies to *pr prune*, the *snapshot*
 	commands, *reload* and the other commands that change the configuration.
 
-*--check*, *--once*, *--holder*
-	See *status*, *top* and *pr prune*.
-
-*--temporary*, *--no-wait*, *--no-snapshot*, *--target*, *--readonly*
-	See *snapshot create*, *snapshot rollback* and *snapshot clone*.
-
-*--last* _N_
-	*pr history*, *witness log*: the number of entries to show for each LUN. Default: 100 for
-	*pr history*, 1000 for *witness log*.
-
-*--since* _TIME_
-	*witness log*: omit older entries. _TIME_ is a time in UTC, such as "2026-11-22 03:00" or
-	2026-11-22T03:00:00Z, or an age in the format of _DURATION_, such as 2h.
-
-*--since* _OLDER_
-	*snapshot send*: the base of an increment.
-
-*-F*, *--follow*
-	*witness log*: print new entries as they arrive, until interrupted. With *--json*, print one
-	entry per line.
-
-*--older-than* _DURATION_
-	*pr prune*: remove only registrations whose I_T nexus has been absent for at least this
-	long. _DURATION_ is a number and a unit (s, m, h, d or w), such as 30d.
-
-*--user* _NAME_
-	*secret set*: the CHAP user name for the secret. Required if none is configured yet.
-
-*--generate*
-	*secret set*, *host add*: make a random CHAP secret, and print it.
-
-*--mutual*
-	*secret set*: set the mutual CHAP secret, with which the target authenticates itself,
-	instead of the initiators' secret.
-
 *-V*, *--version*
 	Print the version.
 
 *-h*, *--help*
 	Print a summary of commands and options; after a command, the same as *help*.
+
+The other options are described with their commands.
 
 # EXIT STATUS
 
@@ -1227,16 +1083,13 @@ in parentheses is the *event=* in the log, which has the details.
 # EXAMPLES
 
 ```
-# holdfast status
 # holdfast --socket run/control.sock session list
 # holdfast --json lun list | jq -r '.luns[] | select(.state != "ready") | .name'
 # holdfast lun add iqn.2026-11.com.example:cluster1 csv2 path=csv2.img size=1T --dry-run
 # holdfast snapshot create csv1 csv2 nightly | { read -r; thaw-guests; cat; }
-# holdfast snapshot clone csv1@nightly restore --target iqn.2026-11.com.example:backup
 # holdfast pr export csv > csv.pr && holdfast pr import --force csv csv.pr
 # holdfast pr prune --dry-run --older-than 30d csv
 # holdfast witness log --since 2h --follow
-# install -m 600 /dev/null holdfast.yaml && holdfast import tgt /etc/tgt/targets.conf > holdfast.yaml
 # holdfast --json witness show | jq -r '.luns[] | .name as $n | .warnings[] | "\\($n): \\(.text)"'
 ```
 
