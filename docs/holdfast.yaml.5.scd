@@ -7,8 +7,9 @@ holdfast.yaml - configuration of the Holdfast iSCSI target
 # DESCRIPTION
 
 *holdfastd*(8) reads this file at startup. The file is a YAML mapping of the keys below,
-encoded in UTF-8 or in UTF-16 as written by Windows, and at most 1 MiB long. Anchors,
-aliases, tags and multiple documents are not allowed.
+encoded in UTF-8 or in UTF-16 as written by Windows, and at most 1 MiB long. That size limits
+the total number of targets, LUNs and hosts, whatever the ranges of the lists below allow. The
+benchmarks have run 9,600 LUNs. Anchors, aliases, tags and multiple documents are not allowed.
 
 The daemon does not start if the file has an unknown key, a value of the wrong type or out
 of range, a duplicate key or a duplicate name. It reports all errors at once, each with the
@@ -18,11 +19,12 @@ file, line and key, the value found and the value expected:
 holdfast.yaml:31: targets[0].luns[2].size: found "1.5T" (expected a size ...)
 ```
 
-To apply a change, run *holdfast reload*. Only these keys need a restart: *state_dir*,
-*control*, *user*, *reactors*, *workers*, *driver*, *poll_us*, and the keys under *witness*,
-*metrics* and *cluster*. *holdfast upgrade* applies them without disconnecting hosts, except
-*state_dir*, *control*, *user* and the cluster's *name*, *gateway* and *pool*. The keys under *api*
-need a restart of *holdfast-api*(8) only.
+To apply a change, run *holdfast reload*. These keys are exceptions:
+
+- *reactors*, *workers*, *driver*, *poll_us*, and the keys under *witness*, *metrics* and *cluster*
+  need *holdfast upgrade*, which disconnects no host.
+- *state_dir*, *control*, *user* and the cluster's *name*, *gateway* and *pool* need a restart.
+- The keys under *api* need a restart of *holdfast-api*(8) only.
 
 Values have these types:
 
@@ -789,9 +791,9 @@ or w.
 	writes continue and the snapshot fails. A snapshot of several LUNs uses their lowest
 	value. Default: 5s.
 
-The daemon runs commands with /bin/sh and its own privileges, and kills them at their time
-limit. Their environment has HOLDFAST\_LUN, HOLDFAST\_SNAPSHOT and HOLDFAST\_PATH, the LUN's
-file or device. Each command is one line of at most 4095 bytes.
+The daemon runs commands with /bin/sh as its own user (the top-level *user*), and kills them at
+their time limit. Their environment has HOLDFAST\_LUN, HOLDFAST\_SNAPSHOT and HOLDFAST\_PATH, the
+LUN's file or device. Each command is one line of at most 4095 bytes.
 
 # TCMU PLUGINS
 
@@ -823,9 +825,8 @@ therefore treated as data. If no format is recorded, the backing file is probed,
 it refers to another file. To record the format, run *qemu-img rebase -u -b* _FILE_ *-F* _FORMAT_.
 Never record qcow2 for a file that a guest could have written as a raw disk.
 
-A backing file must not be the backing store of another online LUN. *holdfastd --check* rejects
-such a configuration, and *holdfast lun add* refuses to add a LUN for a file that an open image
-uses as its backing file.
+A backing file must not be the backing store of another online LUN; *holdfastd --check* and
+*holdfast lun add* refuse that.
 
 # RATE LIMITS
 
@@ -858,18 +859,7 @@ few MiB per second.
 
 # EXAMPLES
 
-A quorum disk in a separate target, for two hosts with CHAP:
-
-```
-targets:
-  - name: iqn.2026-11.com.example:quorum
-    initiators: ["iqn.1991-05.com.microsoft:hv[12].example.com"]
-    auth: {user: node, secret_file: node.secret}
-    luns:
-      - {lun: 0, name: quorum, type: witness, path: quorum.img, size: 500M}
-```
-
-Two hosts with mutual CHAP and separate secrets. To add a host, add an entry to *hosts*:
+Two hosts with mutual CHAP and separate secrets:
 
 ```
 hosts:
