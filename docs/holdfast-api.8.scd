@@ -16,21 +16,8 @@ holdfast-api - HTTPS API for the disks of a Holdfast server
 running *holdfastd*(8). Its changes go through the same transactions and guards as those of
 *holdfast*(8). For the calls, see _/usr/share/doc/holdfast/docs/api.md_.
 
-The API is off by default. To switch it on, add a section to _/etc/holdfast/holdfast.yaml_
-(see *API* in *holdfast.yaml*(5)):
-
-```
-api:
-  listen: 192.0.2.1:3261
-```
-
-Then start the service, and create a token for each client:
-
-```
-# systemctl enable --now holdfast-api
-# mkdir /srv/holdfast/pve
-# holdfast token create pve target=cluster1 directory=/srv/holdfast/pve quota=10T
-```
+The API is off until the configuration has a section *api* (see *API* in *holdfast.yaml*(5)). Then
+run *systemctl enable --now holdfast-api*, and *holdfast token create* for each client.
 
 Clients send the token in the header *Authorization: Bearer* _TOKEN_. It is checked for every
 request, and again when a waiting change gets its turn, so *holdfast token revoke* takes effect
