@@ -125,11 +125,6 @@ A reservation command that registers other initiator ports (SPEC_I_PT, REGISTER 
 identify each port by iSCSI name and ISID. TransportIDs without an ISID (format 00b) are
 rejected, as SPC-4 permits.
 
-Hosts can offload copies between LUNs with ODX and EXTENDED COPY. EXTENDED COPY reaches only the
-LUNs of its own session. An ODX token lets any host that has it copy the token's blocks, until
-they change, the token expires, or its creator loses access to them. See
-_/usr/share/doc/holdfast/docs/copy-offload.md_.
-
 An initiator that reconnects gets a unit attention if mode parameters, *write_cache*,
 *copy_offload*, write protection, the capacity or its LUN list changed while it was disconnected,
 or if space ran low. This also works across a restart of the daemon. The initiator must use the
@@ -137,8 +132,7 @@ same ISID and portal group as before. Each target tracks the 1024 I_T nexuses th
 Some hosts ignore MODE PARAMETERS CHANGED, so rescan the disk on each host after you enable the
 write cache.
 
-If an event loop stalls for 5 s, the daemon aborts. systemd restarts it, and initiators
-reconnect.
+If an event loop stalls for 5 s, the daemon aborts, and systemd restarts it.
 
 # USER
 
@@ -253,8 +247,7 @@ portals, logins and sessions, see _/usr/share/doc/holdfast/docs/troubleshooting.
 	reservations are preserved.
 
 *The installed program fails its check* (upgrade\_failed)
-	*holdfast upgrade* ends, and the old program goes on. See
-	_/usr/share/doc/holdfast/docs/upgrade.md_.
+	*holdfast upgrade* ends, and the old program keeps running.
 
 *The system's thread limit is reached* (threads\_short, with the limit)
 	Latency rises for reads that miss the cache. Raise the limit.
@@ -427,4 +420,4 @@ _/run/holdfast/control.sock_
 
 # SEE ALSO
 
-*holdfast*(8), *holdfast.yaml*(5), _/usr/share/doc/holdfast/README.Debian_
+*holdfast*(8), *holdfast-control*(7), *holdfast.yaml*(5), _/usr/share/doc/holdfast/README.Debian_
