@@ -166,6 +166,7 @@ Further members are:
 
 The result is that of *lun list*. The LUN also has *settings* (its keys, as above) and *access*, the
 ACL entries that see it. Each has *host* or *initiator* ("\*" without an ACL), *lun* and *readonly*.
+For *direct: auto*, *settings* has *direct* false and *direct_auto* true.
 
 ## lun list, lun recover, lun adopt
 
@@ -178,6 +179,7 @@ The result has *luns*; *lun list* also returns *one_path*, as in *status*. Each 
 - *uuid*, *naa* and *serial*: null until a new LUN is served for the first time.
 - *backend* ("file", "memory", "null", "rbd" or "tcmu"), *path* (or null), *engine*, *about*
   (details found when the backing store was opened) and *home* (reactor).
+- *direct_io*: whether I/O bypasses the page cache; null unless a file or device is open.
 - *backing_store*: the path, POOL/IMAGE, POOL/NAMESPACE/IMAGE, or null.
 - *backing*: the backing files of an open qcow2 image, nearest first. Each has *path* and *format*
   ("raw" or "qcow2").
