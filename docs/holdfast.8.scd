@@ -18,78 +18,11 @@ holdfast - monitor and configure a running Holdfast iSCSI target
 
 *holdfast* *--version* | *--help*
 
-_COMMAND_ is one of:
-
-	*status* [*--check*]++
-*top* [*--once*]++
-*session list*++
-*session close* _INITIATOR_ | _TSIH_ [_TARGET_]
-
-	*target list* | *host list* | *portal list*++
-*target show* _TARGET_++
-*host show* _HOST_
-
-	*lun list* [_LUN_]++
-*lun show* _LUN_++
-*lun recover* _LUN_++
-*lun adopt* _LUN_
-
-	*snapshot create* [*--dry-run*] [*--temporary*] [*--no-wait*] _LUN_... _NAME_++
-*snapshot list* [_LUN_]++
-*snapshot delete* [*--dry-run*] _LUN_@_NAME_++
-*snapshot rollback* *--force* | *--dry-run* [*--no-snapshot*] _LUN_@_NAME_++
-*snapshot send* [*--dry-run*] [*--force*] [*--since* _OLDER_] _LUN_@_NAME_ [_FILE_]++
-*snapshot receive* [*--dry-run*] [*--force*] _FILE_ [_STREAM_]++
-*snapshot base* _FILE_
-
-	*pr show* [_LUN_]++
-*pr history* [*--last* _N_] [_LUN_]++
-*pr export* _LUN_++
-*pr import* *--force* _LUN_ [_FILE_]++
-*pr prune* *--force* | *--dry-run* [*--older-than* _DURATION_] [*--holder*] _LUN_++
-*pr clear* *--force* _LUN_
-
-	*witness show* [_LUN_]++
-*witness log* [*--since* _TIME_] [*--last* _N_] [*--follow*] [_LUN_]++
-*witness explain* [_LUN_]
-
-	*cluster status*++
-*cluster move* [*--force*] _LUN_ _GATEWAY_++
-*cluster maintenance* [*--force*] *on* | *off*++
-*cluster forget* _GATEWAY_ | _LUN_++
-*cluster redefine* _LUN_
-
-	*token create* _NAME_ _KEY_=_VALUE_...++
-*token list*++
-*token revoke* _NAME_
-
-The following commands change the configuration, and also accept *--dry-run* and *--force*:
-
-	*lun add* _TARGET_[/_NUMBER_] _NAME_ [_KEY_=_VALUE_]...++
-*lun set* _LUN_ _KEY_=[_VALUE_]...++
-*lun map* _LUN_ _HOST_ [*lun*=_NUMBER_] [*readonly*=*on* | *off*]++
-*lun unmap* _LUN_ _HOST_++
-*lun resize* _LUN_ [[+]_SIZE_]++
-*lun offline* | *lun online* _LUN_++
-*lun remove* *--force* _LUN_++
-*lun delete* _LUN_++
-*lun rename* _LUN_ _NEW_++
-*snapshot clone* [*--target* _TARGET_[/_NUMBER_]] [*--readonly*] _LUN_@_NAME_ _NEW_ [_KEY_=_VALUE_]...++
-*target add* _TARGET_ [_KEY_=_VALUE_]...++
-*target set* _TARGET_ _KEY_=[_VALUE_]...++
-*target remove* *--force* _TARGET_++
-*host add* [*--generate*] _NAME_ _KEY_=_VALUE_...++
-*host set* _HOST_ _KEY_=[_VALUE_]...++
-*host remove* _HOST_++
-*initiator allow* | *initiator deny* _TARGET_ _INITIATOR_ | _HOST_++
-*secret set* [*--user* _NAME_] [*--mutual*] _TARGET_ | _HOST_ | *discovery* [_FILE_ | *--generate*]++
-*reload*++
-*upgrade*
-
 # DESCRIPTION
 
 *holdfast* sends a command to a running *holdfastd*(8) over its control socket, and prints the
-result as a table or as JSON. *init*, *import* and *doctor* work without the daemon.
+result as a table or as JSON (*holdfast-control*(7)). *init*, *import* and *doctor* work without the
+daemon. *holdfast --help* lists all commands.
 
 _TARGET_ and _INITIATOR_ are iSCSI names (IQNs). _HOST_ is a host that is defined in the
 configuration (*HOSTS* in *holdfast.yaml*(5)). _LUN_ is either the LUN's name in the configuration,
@@ -106,8 +39,7 @@ the left ("..mple:cluster1"). *--wide* shows everything. Output to a pipe or fil
 truncated, and keeps the same columns in every version, so that scripts can rely on it. Columns
 marked (+) below appear only on a terminal or with *--wide*.
 
-Queries do not slow down I/O. The daemon collects values from its event loops (reactors) one after
-another, so the values in one result can be a few milliseconds apart.
+Queries do not slow down I/O. The values in one result can be a few milliseconds apart.
 
 # COMMANDS
 
@@ -180,22 +112,16 @@ another, so the values in one result can be a few milliseconds apart.
 
 *complete* _WORD_...
 	Prints the completions of the last word of a command line, one per line; exit status 3 means
-	that it is a file name. The installed completion scripts for bash (which needs the package
-	bash-completion) and zsh call it. They complete commands, options and configuration keys,
-	and for a user who may use the socket also LUNs, snapshots, targets, hosts, initiators,
-	gateways and tokens.
+	that it is a file name. The completion scripts for bash (with the package bash-completion)
+	and zsh call it. Names of LUNs, hosts and other objects need access to the socket.
 
 ## Status and sessions
 
 *status* [*--check*]
-	Shows the state of the daemon: version, uptime, targets and LUNs; sessions, connections and
-	incomplete logins; commands in flight and the age of the oldest; read, write and flush
-	latency in the last minute; the thin LUN with the least free space; the number, age, space
-	and failures of snapshots; data buffer usage; and the load of each reactor.
-
-	Each LUN or host that needs attention has a line that begins with WARNING. A host that has
-	lost all paths but one is listed until a path is restored or the host logs out of the
-	target.
+	Shows the daemon's version, uptime, targets, LUNs, sessions, commands in flight, latency in
+	the last minute, free space, snapshots, buffers and reactor load. Each LUN or host that needs
+	attention has a line that begins with WARNING. A host that has lost all paths but one is
+	listed until a path is restored or the host logs out of the target.
 
 	With *--check*, the command is a plugin for Nagios and Icinga. It prints one status line,
 	with performance data after '|'. If there are several problems, a line for each follows. The
@@ -209,8 +135,8 @@ another, so the values in one result can be a few milliseconds apart.
 		listening; a host has only one path left; two hosts use the same initiator name and
 		ISID; any host can write to a target (see *initiators* in *holdfast.yaml*(5)); 90 %
 		of the session limit is in use; 80 % of the registration limit of a LUN or host is
-		in use; a snapshot has failed, is overdue or has no space; a gateway is dead; or a
-		DRBD replica is disconnected or out of date.
+		in use; a snapshot has failed, is overdue or has no space; a gateway is dead; a DRBD
+		replica is disconnected or out of date; or the configuration file is not applied.
 
 	*2* (CRITICAL)
 		Hosts cannot use a LUN or may lose data; no portal is listening; this gateway is not
@@ -222,14 +148,10 @@ another, so the values in one result can be a few milliseconds apart.
 		command with sudo.
 
 *top* [*--once*]
-	Shows the current load of LUNs and hosts, busiest first, and refreshes it every second: IOPS
-	(reads, writes and flushes), read and write throughput, mean latency, the 99th percentile of
-	the latency (LUNs only), and queue depth. For a LUN, the queue depth counts the commands in
-	its backend; for a host, it counts all commands in flight. LUNs that have not been used
-	since the daemon started are omitted. Press *q* or Ctrl-C to quit.
-
-	(+) For a LUN, it also shows the throughput of offloaded copies to it, and the number of
-	copy commands that it refused in that second.
+	Shows the load of LUNs and hosts every second, busiest first: IOPS (reads, writes and
+	flushes), throughput, latency and queue depth, and for LUNs the 99th percentile and offloaded
+	copies (+). A LUN's queue depth counts the commands in its backend, a host's all commands in
+	flight. LUNs unused since the daemon started are omitted. Press *q* or Ctrl-C to quit.
 
 	With *--once* or *--json*, or if the output is not a terminal, *top* measures for one
 	second, prints the result and exits.
@@ -239,9 +161,8 @@ another, so the values in one result can be a few milliseconds apart.
 	excludes delays caused by QoS (see *RATE LIMITS* in *holdfast.yaml*(5)).
 
 *session list*
-	Lists the sessions with target, initiator, ISID, TSIH, portal, portal group, initiator
-	address, reactor, login time, digests, commands received, bytes read and written, commands
-	in flight, and the age of the oldest command. Discovery sessions have no target.
+	Lists the sessions with their I_T nexus, addresses, digests, counters and commands in flight.
+	Discovery sessions have no target.
 
 *session close* _INITIATOR_ | _TSIH_ [_TARGET_]
 	Closes all sessions of an initiator, only its sessions with _TARGET_, or the session with
@@ -255,8 +176,8 @@ These commands show the configuration that is in force, without secrets. CHAP is
 *mutual*, or *optional* if a login without it is allowed, too.
 
 *target list*
-	Lists all targets, also empty ones, with their numbers of LUNs and sessions, the kinds of
-	CHAP that their hosts use, their portals, networks and ACL.
+	Lists all targets, also empty ones, with their LUN and session counts, CHAP, portals, networks
+	and ACL.
 
 *target show* _TARGET_
 	Shows a target's settings; each host of its ACL with its kind of CHAP and its LUNs; and the
@@ -277,19 +198,11 @@ These commands show the configuration that is in force, without secrets. CHAP is
 ## LUNs
 
 *lun list* [_LUN_]
-	Lists LUNs with:
-
-	- target, number, name, type, size, block size and state (see *STATES*);
-	- I/O engine, write cache, thin provisioning and read-only setting;
-	- the home reactor, which applies the LUN's reservation and mode page changes;
-	- the number of sessions that have used the LUN, the number of commands in its backend, and
-	  the age of its oldest command;
-	- (+) mean and 99th percentile latency of reads, writes and flushes in the last minute;
-	- (+) free space in the file system of a thin LUN;
-	- bytes read, bytes written and reservation conflicts since the daemon started;
-	- (+) bytes that offloaded copies have written to the LUN, and refused copy commands;
-	- the reservation type and the number of registrations;
-	- (+) the rate limits and the backing store.
+	Lists LUNs with their settings, state (see *STATES*), sessions, commands in the backend, age
+	of the oldest command, and reservation. Counters run from the daemon's start. HOME is the
+	reactor that applies the LUN's reservation and mode page changes. Further columns (+) have the
+	latency in the last minute, the free space under a thin LUN (LEFT), offloaded copies, rate
+	limits and the backing store.
 
 	The reservation type is WE (write exclusive) or EA (exclusive access), with the suffix -RO
 	(registrants only) or -AR (all registrants), or RESERVE6 for a reservation made with
@@ -327,9 +240,8 @@ These commands show the configuration that is in force, without secrets. CHAP is
 
 ## Snapshots
 
-A snapshot has the data of a LUN at one instant. It is crash-consistent: it has what the disk would
-have after a power failure. Witness LUNs have no snapshots. Schedules and storage are configured
-under *SNAPSHOTS* in *holdfast.yaml*(5), and _docs/snapshots.md_ is a guide to backups.
+A snapshot is a crash-consistent image of a data LUN at one instant. See *SNAPSHOTS* in
+*holdfast.yaml*(5) for schedules and storage, and _docs/snapshots.md_ for backups.
 
 _NAME_ has up to 64 letters, digits, '.', '\_' and '-', and begins with a letter or digit. Names
 that begin with "auto-" are reserved for the schedule. A LUN can have 256 snapshots.
@@ -355,16 +267,10 @@ you interrupt *holdfast*, the job continues. *--dry-run* makes the checks and ch
 	backup.
 
 *snapshot list* [_LUN_]
-	Lists the snapshots, oldest first, with their instant (UTC), state (*creating*, *complete*
-	or *bookmark*), method, the size of the LUN, allocated space and path. Blocks that are
-	shared with the LUN or other snapshots count for each snapshot. Running jobs and warnings
-	follow the table. The methods are:
-
-	- *reflink*: a raw file that shares blocks with the LUN's file (XFS, btrfs);
-	- *copy*: a sparse raw file with a copy of the data;
-	- *temporary*: see *snapshot create*;
-	- *rbd*: a snapshot in Ceph;
-	- *command*: made by the *create* command of the configuration, as with LVM or ZFS.
+	Lists the snapshots, oldest first, with their instant (UTC), state (*creating*, *complete* or
+	*bookmark*), method (*reflink*, *copy*, *temporary*, *rbd* or *command*; see
+	_docs/snapshots.md_), size, allocated space and path. Shared blocks count for each snapshot.
+	Running jobs and warnings follow the table.
 
 	Do not write to a snapshot's file, and mount it only read-only. *snapshot send*, *rollback*
 	and a writable *clone* refuse a file whose modification time has changed.
@@ -391,9 +297,8 @@ you interrupt *holdfast*, the job continues. *--dry-run* makes the checks and ch
 	the block sizes of _LUN_, and the key *origin*. Other keys are given as for *lun add*, except
 	those that describe the backing store. The default target is that of _LUN_.
 
-	A cluster identifies a disk by the signature in its data, so it cannot tell a clone from its
-	origin. The command therefore needs *--force* if a host would see both. Normally, use
-	*--target* with a target whose ACL has only the backup or test host.
+	The command needs *--force* if a host would see both the clone and its origin, whose data has
+	the same signature. Normally, use *--target* with a target for the backup or test host.
 
 	The configuration change is checked before any data is copied. If it fails later, or if you
 	interrupt the command, standard error names the file or image that remains.
@@ -412,7 +317,7 @@ A stream names a snapshot by its *label*: the name, a hash of the LUN's identity
 *id*, such as nightly-5c1e07aa-8f3b2d90c4e6a711. An increment is therefore never applied to another
 snapshot of the same name.
 
-*snapshot send* [*--since* _OLDER_] _LUN_@_NAME_ [_FILE_]
+*snapshot send* [*--force*] [*--since* _OLDER_] _LUN_@_NAME_ [_FILE_]
 	Writes a stream to _FILE_, or to standard output unless that is a terminal. _FILE_ appears
 	only when it is complete, and replaces only an older stream, with *--force*. The exit status
 	is 0 only if the stream is complete. Standard error says what was sent. *--dry-run* estimates
@@ -426,7 +331,7 @@ snapshot of the same name.
 	The daemon sends up to 16 streams at a time. It ends a stream whose output has stalled for an
 	hour.
 
-*snapshot receive* _FILE_ [_STREAM_]
+*snapshot receive* [*--force*] _FILE_ [_STREAM_]
 	Applies a stream from the file _STREAM_ or from standard input to the copy _FILE_, a sparse
 	raw image. It needs no daemon and no configuration. *--dry-run* verifies the stream and
 	checks it against the copy, without changing the copy. _FILE_ may be a symbolic link that
@@ -451,33 +356,21 @@ snapshot of the same name.
 
 *snapshot base* _FILE_
 	Prints the label of the snapshot that the copy equals. If there is no such copy, it prints
-	nothing and exits with 1. This backup therefore sends an increment whenever it can:
-
-```
-base=$(ssh backup holdfast snapshot base /backup/csv1.img)
-holdfast snapshot send csv1@nightly --since "$base" |
-    ssh backup holdfast snapshot receive /backup/csv1.img
-```
+	nothing and exits with 1. Pass its output to *snapshot send --since*.
 
 ## Persistent reservations
 
 *pr show* [_LUN_]
-	Shows the persistent reservation (type, scope, generation and last APTPL bit) and the
-	registrants. For each registrant it shows the key, whether it holds the reservation, whether
-	its I_T nexus is logged in and from which address, initiator, ISID, portal group, and the
-	initiator's number of sessions with the target over all paths. A gateway knows only its own
-	sessions; for other registrants it names the gateway to ask.
+	Shows the persistent reservation (type, scope, generation and last APTPL bit), and each
+	registrant's key, I_T nexus and sessions. A gateway knows only its own sessions; for other
+	registrants it names the gateway to ask.
 
 *pr history* [*--last* _N_] [_LUN_]
 	Shows the last _N_ reservation changes of each LUN (default 100), oldest first. At least the
-	last 10,000 changes of each LUN are kept, and they survive restarts. Each record has:
-
-	- a sequence number, the time (UTC) and the service action;
-	- the initiator (name, ISID, portal group), or the administrator's user ID;
-	- the reservation key and the service action key;
-	- the resulting generation and number of registrants;
-	- the reservation, if it changed;
-	- the registrations that were added (+), removed (-) or given a new key (~).
+	last 10,000 changes of each LUN are kept, and they survive restarts. A record has the time
+	(UTC), the service action, the initiator or the administrator's user ID, the keys, the
+	resulting reservation, and the registrations that were added (+), removed (-) or given a new
+	key (~).
 
 	The history also includes RESERVE and RELEASE commands, and these events at daemon startup:
 
@@ -522,7 +415,8 @@ holdfast snapshot send csv1@nightly --since "$base" |
 		does. *--holder* removes holders too. Removing the last holder ends the reservation.
 
 	*recent*
-		The nexus was logged in within the time given by *--older-than*.
+		The nexus was logged in within _DURATION_: a number and a unit (s, m, h, d or w), such
+		as 30d.
 
 	*unknown*
 		*--older-than* was given, and no login of the nexus is on record.
@@ -550,9 +444,8 @@ Another host *challenges* the owner by trying to take the reservation. A host ha
 its cluster software, such as sbd, regularly reads or writes the same sectors.
 
 *witness show* [_LUN_]
-	Shows the owner, when it became the owner, when it last defended the disk, the cluster
-	software in use, and any warnings. For each host it shows the sessions, the registered
-	paths, when the last session ended, when the host challenged the owner, and its heartbeat.
+	Shows the owner and its last defence, the cluster software in use, warnings, and each host's
+	sessions, registered paths, challenges and heartbeat.
 	While the LUN is not ready, for example because another process has locked its file, its
 	reservations are unknown, and the command shows the last known owner from the journal.
 
@@ -606,7 +499,7 @@ its cluster software, such as sbd, regularly reads or writes the same sectors.
 
 	*no_lane*
 		The daemon was started without a witness LUN, so this LUN has no dedicated thread
-		until the next restart.
+		until the next *upgrade* or restart.
 
 	*not_watched*
 		The LUN is served but not monitored, because its journal does not respond or memory
@@ -618,12 +511,15 @@ its cluster software, such as sbd, regularly reads or writes the same sectors.
 	changes, challenges, heartbeats that started or stopped, sbd messages, and warnings. At
 	least the last 10,000 entries are kept, and they survive restarts.
 
+	*--last* defaults to 1000 entries for each LUN. _TIME_ is a time in UTC, such as
+	"2026-11-22 03:00" or 2026-11-22T03:00:00Z, or an age, such as 2h.
+
 	Regular defences are summarised in one entry every 10 minutes. Other repeated events are
 	logged at increasing intervals, with a count. In a flood (a burst of more than 2,000
 	entries, or a sustained 20 per second), some entries are dropped.
 
-	*--follow* continues across daemon restarts. Rate-limited entries appear late, but show the
-	time of the event.
+	*--follow* (*-F*) prints new entries as they arrive, with *--json* one per line, and continues
+	across daemon restarts. Rate-limited entries appear late, but show the time of the event.
 
 	With several gateways, any gateway can show the log, and the log records which gateway
 	served the LUN at which time. Sessions and paths are those of the serving gateway.
@@ -653,9 +549,8 @@ its cluster software, such as sbd, regularly reads or writes the same sectors.
 	In the table, a gateway is *alive*, in *maintenance*, *dead* (no heartbeat for 2 s; SINCE
 	gives the time), or *unknown* (this gateway cannot reach Ceph).
 
-	Every minute, and after *reload*, each gateway checks that it could take over each LUN. The
-	TAKEOVER column (+) shows the result of this takeover check: *ok*, *failing* (a warning gives
-	the reason), or "-" if there is none yet.
+	TAKEOVER (+) is the result of the gateway's last check that it could take over each LUN: *ok*,
+	*failing* (a warning gives the reason), or "-" if there is none yet.
 
 *cluster move* [*--force*] _LUN_ _GATEWAY_
 	Moves a LUN to another gateway, with its reservations. I/O pauses for up to a second. The
@@ -717,20 +612,14 @@ its cluster software, such as sbd, regularly reads or writes the same sectors.
 ## Migration and testing
 
 *import tgt* _FILE_, *import lio* _FILE_
-	Converts the configuration of another iSCSI target, and prints the result for
-	*holdfastd*(8). _FILE_ is tgt's _targets.conf_ (its include files are read too), or LIO's
-	_saveconfig.json_ as written by targetcli. Target names, LUN numbers and disk identifiers
-	are preserved. Run the command on the server that has the backing stores, because tgt's LUN
-	numbers depend on which files exist.
-
-	Notes on differences and on decisions that you must make go to standard error with their
-	line or JSON path, and appear as comments in the output. See also *EXIT STATUS*.
+	Converts tgt's _targets.conf_ with its include files, or LIO's _saveconfig.json_, and prints
+	a configuration for *holdfastd*(8). Run it on the server that has the backing stores. Notes
+	on differences go to standard error, and appear as comments in the output. See *EXIT STATUS*,
+	and _docs/moving.md_ for the whole migration.
 
 	The output may contain CHAP secrets, so save it in a file with mode 0600. Secrets never
 	appear on standard error. If Holdfast does not accept the discovery secret, the command
 	substitutes a random one, and discovery fails until you replace it.
-
-	_docs/moving.md_ in the documentation describes the whole migration.
 
 *doctor* [_OPTIONS_] _URL_
 	Tests whether a LUN of any iSCSI target is suitable for clusters; see *holdfast-doctor*(8).
@@ -744,8 +633,8 @@ An edit preserves comments, order and quoting, and formats new lines like their 
 daemon validates the new file before it replaces the old one. If the file contains changes that have
 not been applied yet, the command reports this and does nothing.
 
-*--dry-run* shows the diff of the file and what the daemon would do. Every change is subject to the
-rules in *WHAT A CHANGE DOES TO HOSTS*.
+All accept *--force*, and *--dry-run*, which shows the diff of the file and what the daemon would
+do. Every change is subject to the rules in *WHAT A CHANGE DOES TO HOSTS*.
 
 Windows cannot use a CHAP secret of more than 16 bytes, or a LUN number above 254. A command that
 sets one says so. If it affects an initiator whose name contains "com.microsoft", each change and
@@ -788,8 +677,8 @@ sets one says so. If it affects an initiator whose name contains "com.microsoft"
 
 *lun resize* _LUN_ [[+]_SIZE_]
 	Grows a LUN to _SIZE_, such as 2T, or by a size, such as +100G, while hosts are using it. If
-	you have already enlarged the file or device, you can omit _SIZE_. An offline LUN cannot grow. With several gateways, start on the gateway
-	that serves the LUN.
+	you have already enlarged the file or device, you can omit _SIZE_. An offline LUN cannot
+	grow. With several gateways, start on the gateway that serves the LUN.
 
 	Holdfast never shrinks a backing store, because only the hosts know whether its end is in
 	use. To shrink a LUN manually, take it offline, truncate its file or device, run
@@ -907,27 +796,27 @@ sets one says so. If it affects an initiator whose name contains "com.microsoft"
 	*secret_file*, their secret changes too, and the command needs *--force*.
 
 	*--generate* makes a secret of 16 characters (96 random bits), and prints it once it is in
-	force. If there is no user yet, it defaults to the first argument.
+	force. *--user* sets the CHAP user. It is required if there is none yet, except that with
+	*--generate* it defaults to the first argument. *--mutual* sets the secret with which the
+	target authenticates itself.
 
 *reload*
-	Applies the configuration file after you have edited it. The command lists the changes, the
-	keys that need a restart, and the effects on hosts. If the file has an error, nothing
-	changes. If a change is refused only because it needs *--force*, *--dry-run* still lists
-	what it would do. It exits with 1 if a disk has not grown in spite of the check.
+	Applies the configuration file after you have edited it. The command lists the changes and
+	their effects on hosts. It lists the keys that it cannot apply as "needs a restart"; for most
+	of them *upgrade* is enough (see *holdfast.yaml*(5)). If the file has an error, nothing
+	changes. If a change is refused only because it needs *--force*, *--dry-run* still lists what
+	it would do. It exits with 1 if a disk has not grown in spite of the check.
 
 	When a reload or *cluster move* closes a LUN, new reads and writes are held until the running
 	ones have ended, for at most 3 s. Then they get BUSY, and hosts retry them.
 	Only writes that the backing store has not completed after 3 s get TASK ABORTED.
 
 *upgrade*
-	Replaces the running daemon by the program that is now installed under the path from which it
-	was started. Connections stay open, and hosts only see a short pause. The new program applies
-	the configuration file, also most keys that a reload cannot apply. It is checked first; if it
-	fails, the old one goes on. The command prints both versions, the number of sessions that
-	were handed over and logged out, and the pause.
-
-	*--dry-run* only runs the check. Edits of the file get the verdict and the report of *reload*.
-	See *EXIT STATUS* and _/usr/share/doc/holdfast/docs/upgrade.md_.
+	Replaces the running daemon by the installed program, without closing a connection. It also
+	applies the configuration file, with the checks of *reload* and including most keys that a
+	reload cannot apply. If the new program fails its check, the old one keeps running.
+	*--dry-run* only runs the check. See *EXIT STATUS* and
+	_/usr/share/doc/holdfast/docs/upgrade.md_.
 
 # WHAT A CHANGE DOES TO HOSTS
 
@@ -1000,8 +889,8 @@ These checks have limits:
   not need *--force*.
 - A different RBD image for a closed LUN counts as the same disk.
 - A restart applies the file without these checks, so *status* warns while it differs from the
-  configuration in force. For a failover see *TWO SERVERS* in *holdfastd*(8). The log then warns when a host finds a
-  different disk at a LUN number (event=lun_other_disk).
+  configuration in force. The log then warns when a host finds a different disk at a LUN number
+  (event=lun_other_disk). For a failover, see *TWO SERVERS* in *holdfastd*(8).
 - Each gateway considers only the hosts that have logged in to it.
 
 # STATES
@@ -1143,7 +1032,7 @@ in parentheses is the *event=* in the log, which has the details.
 	/run/holdfast/control.sock.
 
 *-j*, *--json*
-	Print JSON; see *JSON*.
+	Print JSON; see *holdfast-control*(7).
 
 *-w*, *--wide*
 	Print all table columns, regardless of the terminal width.
@@ -1155,46 +1044,13 @@ in parentheses is the *event=* in the log, which has the details.
 	Show what would change, without changing anything. Applies to *pr prune*, the *snapshot*
 	commands, *reload* and the other commands that change the configuration.
 
-*--check*, *--once*, *--holder*
-	See *status*, *top* and *pr prune*.
-
-*--temporary*, *--no-wait*, *--no-snapshot*, *--target*, *--readonly*
-	See *snapshot create*, *snapshot rollback* and *snapshot clone*.
-
-*--last* _N_
-	*pr history*, *witness log*: the number of entries to show for each LUN. Default: 100 for
-	*pr history*, 1000 for *witness log*.
-
-*--since* _TIME_
-	*witness log*: omit older entries. _TIME_ is a time in UTC, such as "2026-11-22 03:00" or
-	2026-11-22T03:00:00Z, or an age in the format of _DURATION_, such as 2h.
-
-*--since* _OLDER_
-	*snapshot send*: the base of an increment.
-
-*-F*, *--follow*
-	*witness log*: print new entries as they arrive, until interrupted. With *--json*, print one
-	entry per line.
-
-*--older-than* _DURATION_
-	*pr prune*: remove only registrations whose I_T nexus has been absent for at least this
-	long. _DURATION_ is a number and a unit (s, m, h, d or w), such as 30d.
-
-*--user* _NAME_
-	*secret set*: the CHAP user name for the secret. Required if none is configured yet.
-
-*--generate*
-	*secret set*, *host add*: make a random CHAP secret, and print it.
-
-*--mutual*
-	*secret set*: set the mutual CHAP secret, with which the target authenticates itself,
-	instead of the initiators' secret.
-
 *-V*, *--version*
 	Print the version.
 
 *-h*, *--help*
 	Print a summary of commands and options; after a command, the same as *help*.
+
+The other options are described with their commands.
 
 # EXIT STATUS
 
@@ -1205,7 +1061,8 @@ in parentheses is the *event=* in the log, which has the details.
 	The daemon did not respond or refused the command, or a file cannot be used. Standard error
 	gives the reason and the recommended action. Standard output is empty, except after
 	*reload --dry-run*, after a change that was applied but has not taken full effect, and after
-	a snapshot that failed after its instant. With *--json* it has the error; see *JSON*.
+	a snapshot that failed after its instant. With *--json* it has the error;
+	see *holdfast-control*(7).
 
 *2*
 	The command line is invalid.
@@ -1223,487 +1080,16 @@ in parentheses is the *event=* in the log, which has the details.
 
 *status --check* has its own exit statuses; see *status* under *COMMANDS*.
 
-# JSON
-
-With *--json*, *holdfast* prints one object. Later versions may add members, but the members listed
-here keep their names and meanings. Numbers are integers, except *uptime_s*. Sizes are in bytes. The
-suffixes *\_s*, *\_ms* and *\_us* mean seconds, milliseconds and microseconds. Times are in UTC,
-such as 2026-11-21T23:04:57.123Z. ISIDs, NAA identifiers and serial numbers are hexadecimal digits.
-
-Unless stated otherwise, *target*, *lun* (a number) and *name* identify a LUN, and *initiator*,
-*isid* and *group* (the portal group) identify an I_T nexus.
-
-## Errors
-
-A command that exits with 1 or 2, or *upgrade* with 3 or 5, prints its message on standard error,
-and this line on standard output:
-
-```
-{"error": {"code": "not_found", "message": "...", "advice": null, "details": []}}
-```
-
-*message*, *advice* (or null) and *details* (a list of lines) are for people, and may change. If a
-change was applied but has not taken full effect, *error* is a member of its result instead.
-*snapshot send* prints the line on standard error if the stream goes to standard output.
-*status --check* prints no such line. *code* is one of these words, to which later versions may add:
-
-[[ *code*
-:[ *Meaning*
-|  bad_argument
-:  The command line or the input is invalid.
-|  not_found
-:  There is no such target, LUN, host, snapshot or session, or a short name is ambiguous.
-|  exists
-:  The name, number or file is taken.
-|  needs_force
-:  The change is refused, but *--force* would make it.
-|  refused
-:  The command is refused in the present state.
-|  invalid
-:  The configuration would have errors; *details* lists them.
-|  conflict
-:  Somebody has edited the configuration file, and the edit is not applied.
-|  file
-:  A file cannot be read, edited or written.
-|  backend
-:  A backing store cannot be opened, grown or closed.
-|  unfinished
-:  The change is applied, but earlier writes can still land, or a flush failed.
-|  unreachable
-:  There is no connection to the daemon.
-|  timeout
-:  The daemon has no result yet, and may still do what was asked.
-|  unsupported
-:  The running daemon is too old for the command, or *upgrade* needs a restart.
-|  failed
-:  Any other error.
-
-## status
-
-- *version*, *pid*, *uptime_s*, *config* (file name), *state_path* (the configured *state_dir*),
-  *state* ("ready" or "stopping"), *driver*
-  ("io_uring" or "epoll"), *targets* (their number), *log_dropped* (lost log lines).
-- *sessions*, *sessions_max*, *connections*, *half_open* (incomplete logins), *half_open_max*.
-- *tasks*: commands in flight. *oldest_us*: the age of the oldest, or 0. That includes a command
-  whose session has ended while its I/O is still in the backend.
-- *logins*: counts since the daemon started. It has *admitted*, and *refused* with a count for each
-  reason: *authentication*, *forbidden*, *not_found*, *limit*, *other*.
-- *buffers*: *used* and *budget*.
-- *luns*: *total*, and a count for each state.
-- *troubles*: LUNs that need attention. Each has *target*, *lun*, *name*, *type*, *state*,
-  *state_text*, *advice*, *why* and *severity* ("critical" or "warning").
-- *one_path*: hosts that have lost all paths to a target but one. Each has *target*, *initiator*,
-  *had* (the previous number of paths) and *for_s* (the time since the loss).
-- *duplicate_initiators*: sessions that two hosts keep taking from each other. Each has *initiator*,
-  *isid*, *group*, *target*, the last two *addresses*, and the number of *replacements*. A session
-  is listed from its third replacement from another address until 60 s pass without one.
-- *open_targets*: the names of targets that any host can write to.
-- *registrations*: registration limits that are at least 80 % used. Each has *target*, *lun*,
-  *name*, *used*, *max* and *initiator* (the one with the most registrations, or null for the LUN's
-  limit).
-- *state_dir*: null, or a problem with that directory: *path*, *state* ("hidden", "deleted" or
-  "full"), *severity*, *text* and *advice*.
-- *config_file*: null, or why the next start would not serve the configuration in force: *path*,
-  *state* ("invalid", "changed", "needs_restart", "not_grown" or "not_stored"), *text* and *advice*.
-- *replicas*: with *holdfastd --failover*, the DRBD 8.4 devices for which this server is primary.
-  Each has *device*, *state* ("in_sync", "disconnected", "out_of_date", "disk_failed",
-  "peer_disk_failed" or "asynchronous"), DRBD's own states *connection*, *disk* and *peer_disk*,
-  and *text* and *advice* (null for "in_sync").
-- *cluster*: null, except on a gateway. It has:
-	- *cluster*, *gateway*, *state*, *trouble*, *age_ms* and *warnings*, as in *cluster status*;
-	- *gateways*, *alive* and *states*: the number of gateways in total, alive, and in each
-	  state;
-	- *takeover_failing*: the number of LUNs that failed this gateway's last takeover check;
-	- *unserved*: the number of LUNs that no gateway serves;
-	- *taken*: how often this gateway has taken over a LUN;
-	- *let_go*: the number of LUNs that failed over because their images did not respond to this
-	  gateway.
-- *recent*: as in *lun list*, for all LUNs together.
-- *space*: as in *lun list*, for the LUN whose file system has the lowest percentage free. It also
-  has that LUN's *target*, *lun* and *name*.
-- *snapshots*: null if no LUN has *snapshots* in *lun list*. Otherwise *count*, *newest*, *age_s*,
-  *used*, *failures* and *warnings* as there, for all LUNs together; and the numbers of LUNs that
-  have snapshots (*luns*), a schedule (*scheduled*) and a job (*running*).
-- *load*: *read* and *write* totals of all LUNs since the daemon started. Each has *bytes*, and
-  *latency* as in *lun list*.
-- *portals*: each has *name*, *listen*, *group*, *listening* and *why* (the reason if it is not
-  listening).
-- *reactors*: each has *reactor*, *serves*, *turns*, *sleeps*, *messages*, *ios*, *cpu_us*,
-  *connections*, *sessions* and *tasks*.
-- *witness*: *luns* (the number of witness LUNs) and *warnings*. Each warning has *lun* (the LUN's
-  name), *name* and *text*.
-
-## top
-
-*seconds* is the length of the measurement. *luns* and *hosts* are lists, busiest first. A LUN has
-*target*, *lun*, *name* and *p99_us*; a host has *initiator* and *sessions*. Both have *iops*,
-*read_bytes* and *written_bytes* (per second), *mean_us*, and *tasks* (the current queue depth). The
-latencies are null if there were no commands. A LUN also has *copied_bytes* (per second) and
-*copies_refused* (during the measurement).
-
-## session list, session close
-
-*session list* returns *sessions*, sorted by target, initiator and ISID, and *missed*, the number of
-sessions that logged in during the query and are not listed. *session close* returns the closed
-sessions in *closed*. Each session has:
-
-- *initiator*, *isid*, *group*, *target* (null for discovery), *type* ("normal" or "discovery"),
-  *alias* (or null), *tsih* and *cid*.
-- *portal*, *peer* and *local* (addresses), *reactor*, *connection* (its number in the log) and
-  *since* (login time).
-- *commands*, *bytes_from_initiator* and *bytes_to_initiator*.
-- *timed*: completed reads, writes and flushes. *timed_us*: the sum of their latencies.
-- *delayed*: delays caused by rate limits, in the format of *delayed_by_lun* in *lun list*.
-- *tasks*, *oldest_us*, *window* (the maximum number of commands in flight) and *luns* (the number
-  of LUNs that the session has used).
-- *params*: *header_digest* and *data_digest* ("None" or "CRC32C"), *initial_r2t*, *immediate_data*,
-  *max_recv_data_segment_length* (the target's), *initiator_max_recv_data_segment_length*,
-  *max_burst_length*, *first_burst_length*, *max_outstanding_r2t*, *max_connections*,
-  *default_time2wait*, *default_time2retain*, *error_recovery_level* and *task_reporting*.
-
-## target list, target show, host list, host show, portal list
-
-The results have the list *targets*, *hosts* or *portals*. Each object has *sessions* (a number) and
-the keys of its section in *holdfast.yaml*(5), without secrets and their files. A key without a
-value is null or an empty list; in an entry of a target's *hosts*, *luns* is null for all LUNs.
-Further members are:
-
-- Of a target: *chap* ("none", "one-way", "mutual" or "optional") and *lun_count*. Each entry of its
-  *hosts* has *members*, the hosts to which it applies, with *name* and *chap*. Only *target show*
-  has *luns*; each also has *state* and *backing_store*, and *size* is its actual size.
-- Of a host: *chap* (of its own *auth*) and *targets*, those that admit it. Each has *name*, *chap*,
-  *entry* (in the target's *hosts*, or null), and in *host show* also *luns*, with *name*, *lun* and
-  *readonly*.
-- Of a portal: *listening* and *why*, as in *status*.
-
-## lun show
-
-The result is that of *lun list*. The LUN also has *settings* (its keys, as above) and *access*, the
-ACL entries that see it. Each has *host* or *initiator* ("\*" without an ACL), *lun* and *readonly*.
-
-## lun list, lun recover, lun adopt
-
-The result has *luns*; *lun list* also returns *one_path*, as in *status*. Each LUN has:
-
-- *target*, *lun*, *name*, *type* ("data" or "witness"), *size*, *block_size*,
-  *physical_block_size*, *minimum_io_size*, *optimal_io_size* and *rotational*, as hosts are told.
-- *state*, *state_text*, *advice* (null if no action is needed) and *why* (the reason that the LUN
-  is not served, its last I/O error, or null).
-- *uuid*, *naa* and *serial*: null until a new LUN is served for the first time.
-- *backend* ("file", "memory", "null", "rbd" or "tcmu"), *path* (or null), *engine*, *about*
-  (details found when the backing store was opened) and *home* (reactor).
-- *backing_store*: the path, POOL/IMAGE, POOL/NAMESPACE/IMAGE, or null.
-- *backing*: the backing files of an open qcow2 image, nearest first. Each has *path* and *format*
-  ("raw" or "qcow2").
-- *write_cache*, *thin*, *readonly* and *write_protected* (for any reason).
-- *sessions*, *tasks* (commands with I/O in the backend), *oldest_us* (the age of the oldest command
-  in flight for this LUN) and *changes* (pending changes of reservations or mode pages).
-- *recent*: latency in the last 30 to 60 s for *read*, *write*, *flush* and *all*. Each has *count*,
-  *mean_us*, *p50_us* and *p99_us*. The latencies are null if there were no commands.
-- *space*: null, except for a thin LUN that can still grow. It has *free* and *size* of the file
-  system, and *grow*, the space that the LUN can still allocate.
-- *snapshots*: null, unless the LUN has snapshots, a schedule, a snapshot job or failures. It has:
-	- *count* (complete snapshots), *newest* (a time, or null) and its *age_s*;
-	- *used* (allocated to them), and *free* and *total* of their file system (or null);
-	- *every_s* (the schedule's interval, or null) and *running* (whether a job runs);
-	- *failures* since the daemon started, and *failed_at* (the time of the last one, or null if
-	  a snapshot has succeeded since);
-	- *warnings*: each has *name* (of the LUN), *kind* ("failed", "overdue" or "no_space"),
-	  *text* and *advice*.
-- *limits*: the rate limits *iops*, *bandwidth* and *burst*; 0 means none.
-- *copy*: *enabled* (the key *copy_offload*), and since the daemon started: *bytes* that offloaded
-  copies have written to the LUN, the *cloned_bytes* among them (by reflink), and *refused*, the
-  number of copy commands to this LUN that ended with an error. A short count is no error.
-- *pr*: *known* (if false, the other members may be wrong), *type*, *type_name*, *registrants*,
-  *generation* and *reserve6*.
-- *counters*, since the daemon started:
-	- *read*, *write*, *flush*, *discard*, *zero*, *extent*, *space*, *prefetch*, and for
-	  commands that a plugin answers, *query* and *control*. Each has *ios* and *bytes*.
-	- *conflicts* (reservation conflicts) and *parked* (commands that waited for other commands
-	  on the same blocks).
-	- *delayed_by_lun* and *delayed_by_host*: delays caused by the rate limits of the LUN and of
-	  hosts. Each has *commands*, *us* (the total delay) and *refused* (commands that got TASK
-	  SET FULL because too many were waiting).
-	- *latency*: histograms for *read*, *write* and *flush*.
-
-The histograms measure the time from the arrival of a command to its response. They exclude refused
-commands and rate limit delays. Each has *count*, *sum_us* and *classes*, the list of buckets. The
-first bucket counts latencies below 8.192 us, the second those from there up to 16.384 us, and the
-bound doubles with each further bucket. The 25th bucket counts everything above 68.7 s. Empty
-buckets at the end are omitted.
-
-## reload and other configuration commands
-
-- *file*: the configuration file.
-- *changes*: each has *what* ("lun", "target", "portal" or "setting"), *name*, *action* ("add",
-  "remove", "change" or "replace") and *keys* (those whose value changed). A LUN also has *target*
-  and *lun*.
-- *restart*: keys that need a restart. Each has *key*, *line* and *why*.
-- *warnings* and *unfinished*: lists of messages.
-- *unserved*: the names of new or reopened LUNs that are not served yet.
-- *effects*: the effects on hosts. Each has:
-	- *effect*: "other_disk", "same_signature", "loses_reservation", "loses_registration",
-	  "loses_disk", "offline", "read_only", "moved", "writable", "gets_disk", "shut_out",
-	  "reconnects", "no_chap", "other_credentials" or "withheld";
-	- *target*, *lun* (the number that these hosts see) and *name*; the last two are null if the
-	  effect concerns the whole target;
-	- *initiators*, *force* (whether the effect needs *--force*) and *text*. For
-	  "same_signature", the initiators can be patterns.
-
-The commands that edit the file also return *dry_run*, *diff* (of the file, without secrets) and
-*note* (a message, or null). With *--generate* they return *user* and *secret*.
-
-## upgrade
-
-*program* (its path), *old_version*, *new_version*, *dry_run*, and *edits*: the result of
-*reload --dry-run* for the file, or null after a handover from 0.3.0. Unless it is a dry run, also *pid*,
-the numbers of sessions *handed_over* and *logged_out*, and *pause_us*: the time from the hold of the
-first session until the last one was served again.
-
-## snapshot list
-
-The result has *luns*. Each LUN has *target*, *lun*, *name*, *summary* (as *snapshots* in *lun
-list*), *why* (the reason that its snapshots cannot be listed, or null) and *snapshots*. Each has:
-
-- *name*, *id* (16 hexadecimal digits, unique even if a name is reused), *state* and *method*.
-- *time* (the instant), *size*, *used* (or null) and *path* (or null).
-- *chain_break*: why no incremental backup can reach back beyond this snapshot, or null.
-
-## snapshot create, snapshot delete, snapshot rollback
-
-*snapshot create* prints two objects, each on one line: the first at the instant, the second at the
-end. With *--no-wait* it prints only the first, and with *--dry-run* only the second. *snapshot
-clone* prints the result of a configuration command.
-
-- *luns* (a list of names), *snapshot*, *dry_run* and *job* (a number).
-- *stage*: "instant" or "done". *done* and *total*: the progress in bytes; *total* is 0 if unknown.
-- *instant* (a time, or null) and *pause_us*, for which writes were held.
-- *result*: for *rollback*, the snapshot with the previous data, or null.
-- *warning*: a message, for example about a failed *after* command, or null.
-
-## snapshot send, snapshot receive, snapshot base
-
-If *snapshot send* writes the stream to standard output, it prints the JSON on standard error.
-
-- All three: *snapshot* (its name), *label*, and *size* (of the disk).
-- *send* and *receive*: *since* (the base, or null for a full stream), *dry_run*, *bytes* (of the
-  stream), and the bytes of the disk that it has as *data* and as *zeroes*.
-- *send*: *lun*, and *full_reason* (why *--since* gave no increment, or null).
-- *receive* and *base*: *file*, and *resumed* (an interrupted receive was completed first).
-- *receive*: *checksum* (the stream had one) and *up_to_date* (the copy had this increment already).
-
-## pr show, pr import, pr clear
-
-The result has *luns*. Each LUN has:
-
-- *target*, *lun* and *name*; *state* and *why* as in *lun list*.
-- *known*: if false, as in the states "damaged" and "waiting_for_lock", the reservations are
-  unknown.
-- *type* (the SPC-4 code, or 0 for none), *type_name*, *scope* ("LU" or null), *generation* and
-  *aptpl*.
-- *reserve6*: the holder of a RESERVE(6) reservation (*initiator*, *isid*, *group*), or null.
-- *registrants*, in order of registration. Each has *initiator*, *isid*, *group*, *key* (such as
-  0x0123456789abcdef), *holder*, *logged_in* (null if the nexus uses another gateway), *gateway*
-  (that gateway, or null), *peer* (or null) and *initiator_sessions*.
-
-## pr history
-
-The result has *luns*. Each LUN has *target*, *lun*, *name*, *damaged_lines* (lines of the history
-files that were skipped), *lost* (records lost since the daemon started), *error* (the reason that
-the files cannot be read, or null) and *changes*.
-
-Each change has *seq* and *time*. A record that marks a gap has *lost*, the number of records
-missing before it. All other records have:
-
-- *by*: an initiator (*initiator*, *isid*, *group*), *administrator* (a user ID), or null.
-- *action*, *type* (if the action has one), *key* and *sa_key*.
-- *added*, *removed* and *changed*: registrations, each with *initiator*, *isid*, *group* and *key*.
-  *more* is the number of further ones that are not listed.
-- *before* and *after*, if the reservation changed. Each is null, or has *type*, *type_name* and
-  *holder* (null for an all registrants type).
-- *reserve6*, if it changed.
-- *registrants*, *generation*, *aptpl* and *value* (a checksum of the reservations).
-
-## pr export, and the document for pr import
-
-- *format* ("holdfast-pr") and *version* (1).
-- *uuid*: the LUN's UUID. An import requires the UUID of the destination LUN.
-- *type* (the SPC-4 code, or 0 for none), *generation* and *aptpl*.
-- *registrants*, in order of registration. Each has *initiator*, *isid* (12 hexadecimal digits),
-  *target*, *group*, *key* (0x and 16 hexadecimal digits) and *holder*.
-- the LUN's *target*, *lun* and *name*, *exported* (a time) and *type_name*. These members are
-  optional in an import.
-
-An import requires all other members, and rejects unknown ones.
-
-An initiator name that another host has registered (with SPEC_I_PT or REGISTER AND MOVE) may be
-invalid UTF-8. In that case *initiator* has '?' for each byte above 127, and *initiator_hex* has the
-exact bytes. The same applies to *pr show*, *pr history* and *pr prune*.
-
-## pr prune
-
-The result has *target*, *lun*, *name*, *dry_run*, and the stale registrations in two lists,
-*pruned* and *kept*. Each registration has *initiator*, *isid*, *group*, *key*, *holder* and
-*last_seen* (the latest time at which it may have been logged in, or null). Those in *kept* also
-have *why*: "holder", "recent", "unknown" or "gateway".
-
-## witness show
-
-The result has *luns*. Each LUN has:
-
-- *target*, *lun* and *name*; *state* as in *lun list*.
-- *known*: if false, the reservations are unknown, and *owner* is the last known owner.
-- *watched* (whether the LUN is monitored) and *run* (the number of this daemon run in the journal).
-- *owner*: null, or *initiator*, *everybody* (true for an all registrants type), *type*,
-  *type_name*, *since*, *for_ms*, *defences*, *in_rhythm* (whether the defences are regular),
-  *defended* (the time of the last defence) and *defended_ms* (its age).
-- *nodes*: the hosts. Each has:
-	- *initiator*, *sessions*, *keys* (registered paths), *gone* and *challenged* (times, or
-	  null);
-	- *owner*: with an all registrants type, true for every registered host;
-	- *heartbeat*: null, or *software*, *beats*, *offset* and *since*;
-	- *paths*: each has *isid*, *group*, *logged_in*, *lost*, *since* and *key* (or null).
-- *software*: each has *name*, *confidence* ("likely" or "sure") and *since*.
-- *warnings*: each has *name*, *text* and *advice* (or null).
-- *counts*: *changes* (of ownership), *challenges*, *removals* (of one host by another), *defences*
-  and *no_room* (hosts and paths beyond the 64 hosts and 16 paths per host that are tracked).
-- *latency*: the means *usual_us* and *lately_us*, and *longest_us*, the maximum since the daemon
-  started.
-- *space*: *store* (for the backing store) and *state* (for *state_dir*). Each is null, or has
-  *free* and *size*.
-- *samples_dropped* (I/O that was not analysed) and *journal_lost*.
-
-## witness log
-
-The result has *luns*. Each LUN has *target*, *lun*, *name*, *sequence* (of the last record),
-*damaged_lines*, *error* (or null) and *entries*. Each entry has:
-
-- *seq*, *time* (of the event), *written* (when it was written to the journal), *kind* and *text* (a
-  description).
-- *utc* and *mono* (clock values in milliseconds), and *run*.
-- depending on *kind*: *initiator*, *isid*, *group*, *other*, *how*, *type*, *flag*, *count* and
-  *value*. *other* is an initiator name, or a gateway name for the kinds "started" and "stopped".
-  A "started" with *type* 1 is an upgrade that kept the sessions.
-
-## witness explain
-
-The result has *luns*. Each LUN has *target*, *lun*, *name* and *story*, a list of sentences.
-
-## cluster status, and the other cluster commands
-
-- *cluster* and *gateway*: the names of the cluster and of this gateway.
-- *state*: "joined", "waiting", "alone" or "cut_off"; see *cluster status* under *COMMANDS*.
-  *trouble* gives the reason, or is null.
-- *age_ms*: the age of the information below, or null.
-- *warnings*: each has *severity* ("critical" or "warning"), *text* and *advice* (or null).
-- *gateways*: a list. Each gateway has:
-	- *name*, *host*, *groups* (portal groups) and *luns* (the number that it serves);
-	- *state* ("alive", "maintenance", "dead" or "unknown") and *since* (when it died, or null);
-	- *portals*: as other gateways report them in discovery, "ADDRESS:PORT,GROUP";
-	- *takeover_check*: the number of LUNs *checked* and *failing*, and one *reason* (or null).
-	  *takeover_check* is null if the gateway is dead, has not run the check yet, or runs
-	  version 0.2.0.
-- *luns*: a list. Each LUN has:
-	- *lun* (TARGET/NAME), *name* and *size*;
-	- *gateway*: the gateway that owns the LUN or owned it last, or null;
-	- *alive* and *served*: whether that gateway is alive, and whether it has the LUN open; null
-	  if unknown;
-	- *to*: the destination of a pending move, or null;
-	- *takeover_failing_on*: the gateways whose takeover check failed for this LUN (each gateway
-	  reports up to 64 LUNs by name);
-	- *epoch*: a number that increases with each change of owner.
-
-## token create, token list, token revoke
-
-*token list* prints *tokens*, a list. Each has *name*, *usable*, *target*, *directory*, *pool*,
-*ceph_conf*, *user*, *quota* (bytes), *role* and *created*; a key that was not given is null. If
-*usable* is false, the token's file is damaged or from a later version, and the rest is missing.
-
-*token create* prints one such object, with *token* and *fingerprint* (null if the API is off).
-*token revoke* prints *revoked*, the name.
-
-# THE SOCKET
-
-Other programs can use the control socket directly. A request is a JSON object on one line, of at
-most 2 MiB. *cmd* is the command name, and the other members are its arguments:
-
-```
-{"cmd": "pr show", "lun": "iqn.2026-11.com.example:cluster1/0"}
-```
-
-- *lun*, *force*, *last*, *dry_run*, *holder*, *initiator*, *target* and *tsih*: as on the command
-  line.
-- *host*: for *host show*.
-- *size*: for *lun resize*, the bytes to which a LUN grows that has no *size* in the configuration.
-- *older_than*: seconds. *since*: seconds since 1970.
-- *document*: the document for *pr import*.
-- *brief*: if true, *witness log* omits logins, registrations, defences and clean logouts.
-- *after*: an object that maps LUN names to sequence numbers. *witness log* returns only later
-  entries.
-- *gateway*: the destination for *cluster move*; the gateway or LUN for *cluster forget*.
-- *away*: true for *cluster maintenance on*.
-- *snapshot*: the name of a snapshot. *luns* (a list) and *temporary*: for *snapshot create*.
-  *no_snapshot*: for *snapshot rollback*. *clone*: the new LUN's name for *snapshot clone*.
-
-*snapshot create*, *delete*, *rollback* and *clone* respond at once with a *job*. Send it with the
-command *snapshot job* until *stage* has gone from "preparing" and "working" to "done", or the
-response is the job's error. For *snapshot create*, *instant* is set as soon as it has passed.
-*snapshot clone* only makes the file or image, and names it in *result*.
-
-*snapshot send* takes *lun*, *snapshot*, *dry_run* and *base* (for *--since*), and is the last
-request on its connection. Unless it fails or is a dry run, the stream follows its response in
-frames, each a 32-bit big-endian length and that many bytes. After an empty frame, a second response
-says whether the stream is complete.
-
-*upgrade* takes *dry_run* and *force*, and is also the last request on its connection. It may fail
-with the code "needs_restart". Other connections are closed before the handover; new ones wait for
-the new program.
-
-The commands that edit the configuration file are not available on the socket: *holdfast* edits the
-file itself, and then sends *reload*. For *lun delete* it also sends the internal requests
-*lun delete* and *lun purge*.
-
-Two requests are cheap enough for a program that polls a daemon with thousands of LUNs:
-
-- *lun list* with *brief* true, and optionally *target* or *lun*, returns only *target*, *lun*,
-  *name*, *size*, *block_size*, *state* and *readonly*. Where they apply, it adds *naa*, *snapshots*
-  (their number), *type* ("witness"), *origin*, *path*, *pool*, *namespace*, *image* and
-  *ceph_conf*.
-- *lun space* takes an absolute *directory*, or a *pool* with optional *namespace*, *ceph_conf* and
-  *user*. It returns *total*, *used* and *free* bytes of the file system or pool. For the data LUNs
-  there, of all targets or of *target*, it returns their number (*luns*), the sum of their sizes
-  (*provisioned*), and the same sum over their snapshots (*snapshots_provisioned*).
-
-The response is also one line. On success, *ok* is true, and *result* is the object described in
-*JSON*; for *top*, it has the raw counters instead of rates. On failure, *ok* is false, *error* is a
-message, *hint* is optional advice, and *code* is "bad_request", "unknown_command", "not_found",
-"exists", "refused", "bad_document", "timeout", "failed" or "internal". *needs_force* is true if a
-refused *reload* or *pr* command would succeed with *force*, and *backend* if only backing stores
-prevent a *reload*.
-
-If a change to a LUN cannot be made within 10 s because I/O on that LUN has not completed, the code
-is "timeout". The change is still made when the I/O completes.
-
-A client can send several requests on one connection, one after another. The connection is closed
-after 10 s without a request.
-
-The socket has mode 0600, so only root and the user that runs *holdfastd* can connect. A lock file
-with the same name and the suffix .lock identifies the daemon that owns the socket. The lock file
-remains after the daemon exits.
-
 # EXAMPLES
 
 ```
-# holdfast status
 # holdfast --socket run/control.sock session list
 # holdfast --json lun list | jq -r '.luns[] | select(.state != "ready") | .name'
 # holdfast lun add iqn.2026-11.com.example:cluster1 csv2 path=csv2.img size=1T --dry-run
 # holdfast snapshot create csv1 csv2 nightly | { read -r; thaw-guests; cat; }
-# holdfast snapshot clone csv1@nightly restore --target iqn.2026-11.com.example:backup
 # holdfast pr export csv > csv.pr && holdfast pr import --force csv csv.pr
 # holdfast pr prune --dry-run --older-than 30d csv
 # holdfast witness log --since 2h --follow
-# install -m 600 /dev/null holdfast.yaml && holdfast import tgt /etc/tgt/targets.conf > holdfast.yaml
 # holdfast --json witness show | jq -r '.luns[] | .name as $n | .warnings[] | "\\($n): \\(.text)"'
 ```
 
@@ -1728,4 +1114,4 @@ _host-luns_
 
 # SEE ALSO
 
-*holdfast-api*(8), *holdfast-doctor*(8), *holdfastd*(8), *holdfast.yaml*(5)
+*holdfast-api*(8), *holdfast-control*(7), *holdfast-doctor*(8), *holdfastd*(8), *holdfast.yaml*(5)
