@@ -422,7 +422,8 @@ most 2 MiB. *cmd* is the command name, and the other members are its arguments:
 - *lun*, *force*, *last*, *dry_run*, *holder*, *initiator*, *target* and *tsih*: as on the command
   line.
 - *host*: for *host show*.
-- *size*: for *lun resize*, the bytes to which a LUN grows that has no *size* in the configuration.
+- *size*: for *lun resize*, the bytes to which a LUN grows. If it has a configured *size*, it must be
+  a file, device or image, and the bytes must be at least that.
 - *older_than*: seconds. *since*: seconds since 1970.
 - *document*: the document for *pr import*.
 - *brief*: if true, *witness log* omits logins, registrations, defences and clean logouts.
