@@ -22,7 +22,7 @@ from pathlib import Path
 import figures
 
 TOP = Path(__file__).resolve().parent.parent
-SHARDS = ("quick", "san", "ceph", "rest", "kernels")
+SHARDS = ("quick", "lint", "san", "ceph", "rest", "kernels")
 BUILDS = ("plain", "asan", "tsan")
 FLAGS = ("figures", "online")
 SLOTS_PER_CORE = 4

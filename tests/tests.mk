@@ -196,13 +196,14 @@ JOBS = $(if $(filter -j%,$(MAKEFLAGS)),,-j$(shell nproc))
 
 # The shards of tests/jobs.txt. ONLY="JOB...": only these jobs, by name or pattern.
 $(if $(filter command line,$(origin PART)),$(error PART= is not known; choose jobs with ONLY=, see tests/check.py --list))
-CHECK_SHARDS := quick san ceph rest kernels
+CHECK_SHARDS := quick lint san ceph rest kernels
 RUN_JOBS = set -f; $(PYTHON) tests/check.py --build $(B) $(1) $(ONLY)
 PYTHON := $(firstword $(wildcard /usr/bin/python3) python3)
 # A second make, because pkg-config answers differently once the packages are there.
 BUILD_FOR_TESTS = $(MAKE) --no-print-directory $(JOBS) WERROR=1
 
 check: check-quick
+lint: check-lint
 $(CHECK_SHARDS:%=check-%): check-%: prepare-%
 	@$(call RUN_JOBS,--shard $*)
 check-all:
@@ -212,6 +213,8 @@ check-all:
 # The packages and programs that the jobs of a shard need.
 prepare-quick: test-deps
 	@$(BUILD_FOR_TESTS) all units bench-tools tools daemon-tests pr-tests pr-mutants sims
+prepare-lint: test-deps
+	@$(BUILD_FOR_TESTS) all
 prepare-san:
 	@.ci/deps build test san
 	@$(BUILD_FOR_TESTS) CC=clang SAN=address,undefined B=$(B)-asan all units fuzzers tools daemon-tests pr-tests $(B)-asan/tests/sim/sim
@@ -266,5 +269,5 @@ bench-witness: all bench-tools
 cluster: prepare-kernels
 	@HF_BUILD=$(B) tests/cluster/run.sh
 
-.PHONY: sim sims units rbd-tests fuzzers bench-tools tools daemon-tests pr-tests pr-mutants check check-all \
+.PHONY: sim sims units rbd-tests fuzzers bench-tools tools daemon-tests pr-tests pr-mutants check lint check-all \
 	$(CHECK_SHARDS:%=check-%) $(CHECK_SHARDS:%=prepare-%) asan tsan fuzz cover bench bench-latency bench-witness cluster

@@ -21,7 +21,7 @@ from trial import Interrupted, Trials
 FOLDERS = [f"target/{name}" for name in
            ("qos", "order", "lu", "observe", "proxy", "manage", "net", "live", "state", "cluster", "iscsi")]
 # These do not test the daemon's behaviour, need a kernel, or expect a daemon with a planted bug to fail.
-WITHOUT = ["lint*", "kernel*", "mutant/*", "tools/*"]
+WITHOUT = ["kernel*", "mutant/*", "tools/*"]
 TARGETS = ["all", "units", "daemon-tests", "pr-tests", "tools", "bench-tools", "rbd-tests",
            f"{tree.BUILD}/tests/sim/sim", f"{tree.BUILD}/tests/gwsim/gwsim"]
 
