@@ -90,7 +90,7 @@ struct backend_options {
 	uint64_t size;		      /* bytes; 0: the size of the file, device or image */
 	uint32_t block_size;
 	enum fileio_engine engine;
-	bool direct;
+	enum direct_mode direct;
 	bool readonly;
 	bool to_write;	      /* with readonly: it is only checked now, and will be written */
 	bool preallocate;     /* allocate all blocks */

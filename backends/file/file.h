@@ -3,6 +3,7 @@
  * The file backend's parts: regular files and block devices.
  *	file.c		submit
  *	file_open.c	find or create, lock, measure, close
+ *	file_mode.c	direct or buffered I/O, and the engine
  *	file_read.c	reads through the page cache
  *	file_ahead.c	reading ahead
  *	file_cache.c	what is in the page cache, and whether the disk answers
@@ -117,7 +118,8 @@ struct file {
 	uint64_t want_size; /* the configured size, or 0 */
 	uint32_t block_size;
 	bool device, direct, readonly, preallocate, prompt, existing, raw;
-	enum fileio_engine engine;
+	bool direct_auto; /* file_mode_choose() sets `direct` */
+	enum fileio_engine want_engine, engine;
 	bool together; /* io_uring does its short cached reads, many at the end of a turn */
 	bool flushes;  /* it is writable, or was so before a handover */
 	/* Reports errors of write-back while the previous program still has the lock; or -1. */
@@ -164,6 +166,18 @@ int file_open(struct backend *be, const struct backend_options *o);
 int file_retry(struct backend *be);
 void file_close(struct backend *be);
 int file_status(struct backend *be, const char *path, struct stat *st);
+
+/* ---- file_mode.c ---- */
+
+/*
+ * Takes the options `direct` and `engine`, before the store is opened. Returns 0, or -errno with a
+ * sentence in be->errbuf.
+ */
+int file_mode_init(struct backend *be, struct file *f, const struct backend_options *o);
+/* With f->direct_auto: sets f->direct, and O_DIRECT of fd, a descriptor of the store. May block. */
+void file_mode_choose(struct file *f, int fd);
+/* Prepares for I/O as f->direct says, and describes it in be->about. May block. */
+void file_mode_apply(struct backend *be, struct file *f);
 
 /* ---- file_grow.c: of struct backend_ops ---- */
 

@@ -23,6 +23,7 @@ enum {
 
 #define MAGIC_BCACHEFS 0xca451a4eu
 #define MAGIC_BTRFS    0x9123683eu
+#define MAGIC_EXT4     0xef53u
 #define MAGIC_OCFS2    0x7461636fu
 #define MAGIC_XFS      0x58465342u
 
@@ -78,6 +79,13 @@ bool file_can_share(int fd)
 
 	return magic == MAGIC_XFS || magic == MAGIC_BTRFS || magic == MAGIC_BCACHEFS ||
 	       magic == MAGIC_OCFS2;
+}
+
+bool file_on_ext4_or_xfs(int fd)
+{
+	const unsigned magic = magic_of(fd);
+
+	return magic == MAGIC_EXT4 || magic == MAGIC_XFS;
 }
 
 uint32_t file_reflink_align(int fd, bool *nocow)

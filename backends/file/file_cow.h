@@ -44,5 +44,7 @@ int64_t file_shared_bytes(int fd, const atomic_bool *stop);
  * not say. A reflink copy does not change it. May block. Any thread.
  */
 uint32_t file_direct_align(int fd);
+/* Whether fd is on ext2, ext3, ext4 or XFS. May block. Any thread. */
+bool file_on_ext4_or_xfs(int fd);
 
 #endif

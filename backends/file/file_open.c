@@ -78,8 +78,8 @@ static void registry_leave(struct file *f)
 
 static int open_flags(const struct file *f)
 {
-	return (f->readonly ? O_RDONLY : O_RDWR) | (f->direct ? O_DIRECT : 0) | O_CLOEXEC |
-	       O_NOCTTY;
+	return (f->readonly ? O_RDONLY : O_RDWR) | (f->direct && !f->direct_auto ? O_DIRECT : 0) |
+	       O_CLOEXEC | O_NOCTTY;
 }
 
 /*
@@ -293,6 +293,7 @@ static int caps_peek(struct backend *be, struct file *f)
 
 	if (fd < 0)
 		return backend_fail(be, -errno, "cannot open %s: %s", f->path, strerror(errno));
+	file_mode_choose(f, fd);
 	r = caps_read(be, f, fd, &be->caps);
 	if (fd != f->fd)
 		close(fd);
@@ -328,6 +329,7 @@ static int file_ready(struct backend *be, struct file *f)
 {
 	int r;
 
+	file_mode_apply(be, f);
 	trouble_set(be, TROUBLE_READONLY, be->caps.readonly && !f->readonly);
 	if (!be->caps.discard_granularity || be->caps.discard_is_hint)
 		atomic_fetch_or(&f->cannot, FILE_NO_PUNCH);
@@ -346,9 +348,11 @@ static int file_ready(struct backend *be, struct file *f)
 static int file_settle(struct backend *be, struct file *f)
 {
 	struct io_caps caps = { 0 };
-	int r = caps_read(be, f, f->fd, &caps);
 	const char *cow;
+	int r;
 
+	file_mode_choose(f, f->fd);
+	r = caps_read(be, f, f->fd, &caps);
 	if (r)
 		return r;
 	if (!be->caps.size)
@@ -421,11 +425,16 @@ static int file_attach(struct backend *be, struct file *f)
 	return r;
 }
 
-/* Gives the inherited descriptor the configured flags. False: the store must be opened anew. */
-static bool inherited_fits(const struct file *f, struct backend_handover *h)
+/*
+ * Gives the inherited descriptor the configured flags. False: the store must be opened anew.
+ * `direct: auto` keeps the mode, so that hosts neither lose a warm cache nor wait for dirty pages.
+ */
+static bool inherited_fits(struct file *f, struct backend_handover *h)
 {
 	const int flags = fcntl(h->fd, F_GETFL);
 
+	if (f->direct_auto)
+		f->direct = flags >= 0 && flags & O_DIRECT;
 	if (flags >= 0 && (f->readonly || (flags & O_ACCMODE) == O_RDWR) &&
 	    !fcntl(h->fd, F_SETFL, (flags & ~O_DIRECT) | (f->direct ? O_DIRECT : 0)))
 		return true;
@@ -472,14 +481,7 @@ static void file_free(struct file *f)
 
 int file_open(struct backend *be, const struct backend_options *o)
 {
-	static const char *const engines[] = {
-		[FILEIO_AUTO] = "auto",
-		[FILEIO_URING] = "io_uring",
-		[FILEIO_AIO] = "libaio",
-		[FILEIO_WORKERS] = "workers",
-	};
 	struct file *f = calloc(1, sizeof(*f));
-	const char *why = "";
 	int r;
 
 	if (!f || !(f->path = strdup(o->path ? o->path : ""))) {
@@ -490,7 +492,6 @@ int file_open(struct backend *be, const struct backend_options *o)
 	f->fd = f->observer = -1;
 	f->want_size = o->size;
 	f->block_size = o->block_size;
-	f->direct = o->direct;
 	f->readonly = o->readonly;
 	f->flushes = !o->readonly;
 	f->preallocate = o->preallocate;
@@ -499,10 +500,12 @@ int file_open(struct backend *be, const struct backend_options *o)
 	f->existing = o->existing;
 	f->raw = o->raw;
 	snprintf(f->name, sizeof(f->name), "%s", o->name ? o->name : "another LUN");
-	r = fileio_engine(o->engine, o->direct, &f->engine, &why);
-	if (r)
-		backend_fail(be, r, "engine %s: %s", engines[o->engine], why ? why : strerror(-r));
-	else if (!f->path[0])
+	r = file_mode_init(be, f, o);
+	if (r) {
+		file_free(f);
+		return r;
+	}
+	if (!f->path[0])
 		r = backend_fail(be, -EINVAL, "a file backend needs a path");
 	else if (be->handover && be->handover->fd >= 0 && inherited_fits(f, be->handover))
 		r = file_inherit(be, f, be->handover);
@@ -512,11 +515,8 @@ int file_open(struct backend *be, const struct backend_options *o)
 		file_free(f);
 		return r;
 	}
-	if (f->direct)
-		fileio_prepare_direct();
-	f->together = f->engine == FILEIO_URING && !f->prompt;
-	snprintf(be->about, sizeof(be->about), "engine=%s direct=%s kind=%s", engines[f->engine],
-		 f->direct ? "yes" : "no", f->device ? "device" : "file");
+	if (r) /* filters copy be->about while the lock is awaited */
+		file_mode_apply(be, f);
 	if (!be->caps.align)
 		be->caps.align = 1;
 	return r;

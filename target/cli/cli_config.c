@@ -318,6 +318,9 @@ static void settings(FILE *out, const char *prefix, const struct schema *s, json
 					   ? schema_seconds_text(n, text, sizeof(text))
 					   : NULL;
 
+		snprintf(label, sizeof(label), "%s_auto", k->name);
+		if (json_is_true(json_object_get(section, label)))
+			word = "auto";
 		if (word) {
 			json_decref(value);
 			value = json_string(word);
@@ -341,6 +344,7 @@ void cli_show_lun(FILE *out, json_t *result)
 		{ "advice", "advice" },
 		{ "capacity", "size", CLI_DISK },
 		{ "backing store", "backing_store" },
+		{ "direct I/O", "direct_io" },
 		{ "thin", "thin" },
 		{ "UUID", "uuid" },
 		{ "NAA", "naa" },

@@ -83,7 +83,8 @@ struct config_lun {
 	struct backing_chain *backing;
 	uint64_t size; /* bytes; 0: size of the file, device or image */
 	enum fileio_engine engine;
-	bool direct, write_cache, readonly;
+	enum direct_mode direct;
+	bool write_cache, readonly;
 	bool raw; /* format: raw is given, so an image of another format is meant to be the disk */
 	uint32_t block_size, physical_block_size;
 	/*

@@ -165,7 +165,7 @@ static struct asked asked_about(const struct config_lun *l)
 	return (struct asked){ .path = l->path,
 			       .dir = path_dir(l->path),
 			       .size = l->size,
-			       .direct = l->direct,
+			       .direct = l->direct == DIRECT_ON,
 			       .readonly = l->readonly };
 }
 

@@ -120,7 +120,7 @@ static void lun_file(struct check *k, const yaml_node_t *map, struct config_lun 
 	joined = path_join(k->c->data_dir, l->path);
 	free(l->path);
 	l->path = joined;
-	if (reader_good(r, map, "engine") && l->engine == FILEIO_AIO && !l->direct)
+	if (reader_good(r, map, "engine") && l->engine == FILEIO_AIO && l->direct != DIRECT_ON)
 		reader_error_key(r, map, "engine",
 				 "libaio without direct (expected direct: on beside it, or "
 				 "another engine)");

@@ -276,8 +276,8 @@ static bool value_word(const struct schema_key *k, const char *text, void *secti
 	bool on;
 
 	/* Programs that read and write YAML 1.1 turn the word off into false. */
-	if (k->type == SCHEMA_WORD && text_bool(text, &on) && !on)
-		text = "off";
+	if (k->type == SCHEMA_WORD && text_bool(text, &on) && (!on || k->is_switch))
+		text = on ? "on" : "off";
 	for (const struct schema_word *w = k->words; w->word; w++) {
 		if (strcmp(w->word, text))
 			continue;

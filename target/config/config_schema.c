@@ -37,6 +37,10 @@ static const struct schema_word words_engine[] = { { "auto", FILEIO_AUTO },
 						   { "workers", FILEIO_WORKERS },
 						   { NULL, 0 } };
 
+static const struct schema_word words_direct[] = {
+	{ "auto", DIRECT_AUTO }, { "on", DIRECT_ON }, { "off", DIRECT_OFF }, { NULL, 0 }
+};
+
 static const struct schema_word words_pr_retain[] = { { "always", CONFIG_PR_RETAIN_ALWAYS },
 						      { "standard", CONFIG_PR_RETAIN_STANDARD },
 						      { NULL, 0 } };
@@ -212,8 +216,9 @@ static const struct schema_key keys_lun[] = {
 	  .doc = "That the file is the disk, byte by byte, whatever it looks like." },
 	{ "engine", SCHEMA_WORD, FIELD(config_lun, engine), .words = words_engine, .def = "auto",
 	  .doc = "How the kernel is asked for file I/O." },
-	{ "direct", SCHEMA_BOOL, FIELD(config_lun, direct), .def = "off",
-	  .doc = "Bypass the page cache (O_DIRECT)." },
+	{ "direct", SCHEMA_WORD, FIELD(config_lun, direct), .words = words_direct,
+	  .is_switch = true, .def = "auto",
+	  .doc = "Bypass the page cache (O_DIRECT); auto: if that suits the backing store." },
 	{ "write_cache", SCHEMA_BOOL, FIELD(config_lun, write_cache), .def = "on",
 	  .deftext = "on for data, off for a witness",
 	  .doc = "WCE at start: a write may be answered before it is durable." },

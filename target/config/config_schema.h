@@ -52,6 +52,8 @@ struct schema_key {
 	 * not be closed and opened again for it.
 	 */
 	bool restart, live;
+	/* SCHEMA_WORD with the words on (1), off (0) and auto. JSON has it as two booleans. */
+	bool is_switch;
 	bool prose;	    /* a text for people: curly quotes and the like may be meant */
 	bool empty_differs; /* SCHEMA_LIST: an empty list is not the default, which is NULL */
 	size_t offset;	    /* of the field in the section's struct, or SCHEMA_NOWHERE */

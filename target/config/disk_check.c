@@ -321,7 +321,8 @@ static void lun_engine(struct disk_check *d, const struct config_lun *l)
 	enum fileio_engine engine;
 	const char *why = NULL;
 
-	if (d->daemon == getpid() && !fileio_engine(l->engine, l->direct, &engine, &why))
+	if (d->daemon == getpid() &&
+	    !fileio_engine(l->engine, l->direct == DIRECT_ON, &engine, &why))
 		return;
 	if (!why && l->engine == FILEIO_URING && d->c->driver == DRIVER_EPOLL)
 		why = "io_uring was asked for, but the reactors run on epoll";

@@ -89,6 +89,22 @@ static json_t *value_json(const struct schema_key *k, const char *section)
 	}
 }
 
+/* A switch that has gained the value auto remains a boolean, and NAME_auto says the rest. */
+static void put_key(json_t *o, const struct schema_key *k, const char *section)
+{
+	char name[64];
+	uint64_t value;
+
+	if (!k->is_switch) {
+		json_object_set_new(o, k->name, value_json(k, section));
+		return;
+	}
+	value = number_at(section + k->offset, k->width);
+	snprintf(name, sizeof(name), "%s_auto", k->name);
+	json_put_bool(o, k->name, value == 1);
+	json_put_bool(o, name, value > 1);
+}
+
 /* The configuration's `uuid` is left out, too: it need not be the one that hosts see. */
 static json_t *section_json(const struct schema *s, const void *section, const char *omit)
 {
@@ -97,7 +113,7 @@ static json_t *section_json(const struct schema *s, const void *section, const c
 	for (const struct schema_key *k = s->keys; k < s->keys + s->nkeys; k++)
 		if (!k->secret && k->offset != SCHEMA_NOWHERE && k->type != SCHEMA_UUID &&
 		    strcmp(k->name, omit) != 0)
-			json_object_set_new(o, k->name, value_json(k, section));
+			put_key(o, k, section);
 	return o;
 }
 

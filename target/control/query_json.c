@@ -436,7 +436,7 @@ json_t *query_sessions_json(void)
 
 /* ---- LUs ------------------------------------------------------------------------------------- */
 
-/* "engine=io_uring direct=off kind=..." -> io_uring */
+/* "engine=io_uring direct=no kind=..." -> io_uring, false */
 static void put_engine(json_t *o, const char *about)
 {
 	const char *at = strstr(about, "engine=");
@@ -447,6 +447,9 @@ static void put_engine(json_t *o, const char *about)
 		snprintf(word, sizeof(word), "%.*s", (int)strcspn(at, " "), at);
 	}
 	json_put_string(o, "engine", at ? word : NULL);
+	json_object_set_new(o, "direct_io",
+			    strstr(about, " direct=") ? json_boolean(strstr(about, " direct=yes"))
+						      : json_null());
 	json_put_string(o, "about", about);
 }
 

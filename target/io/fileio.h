@@ -31,6 +31,8 @@ enum fileio_op {
 	FILEIO_DISCARD, /* BLKDISCARD on a block device */
 };
 enum fileio_engine { FILEIO_AUTO, FILEIO_URING, FILEIO_AIO, FILEIO_WORKERS };
+/* Whether a descriptor is to have O_DIRECT. DIRECT_AUTO: backends/file/file_mode.c decides. */
+enum direct_mode { DIRECT_OFF, DIRECT_ON, DIRECT_AUTO };
 /* fileio.mode of FILEIO_READ */
 enum {
 	/* On workers: one worker may do many such reads at the same time (async_read.h). */
@@ -60,7 +62,8 @@ struct fileio {
 	void *buf;
 	bool direct; /* fd was opened with O_DIRECT */
 	/*
-	 * The file or device does not support RWF_NOWAIT. Also set when a request finds that out.
+	 * The file or device does not support RWF_NOWAIT, or is not trusted to keep it. Also set
+	 * when a request finds that out.
 	 */
 	bool may_wait;
 	bool device;		   /* with direct: fd is a block device, not a file */

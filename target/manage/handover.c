@@ -50,8 +50,8 @@ static uint32_t options_id(const struct config_lun *l)
 {
 	char text[4200];
 
-	snprintf(text, sizeof(text), "%u %d %d %d %d %s", l->block_size, l->direct, l->readonly,
-		 l->preallocate, l->raw, l->backing_dir ? l->backing_dir : "");
+	snprintf(text, sizeof(text), "%u %d %d %d %d %s", l->block_size, l->direct == DIRECT_ON,
+		 l->readonly, l->preallocate, l->raw, l->backing_dir ? l->backing_dir : "");
 	return state_crc(text, strlen(text));
 }
 

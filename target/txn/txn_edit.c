@@ -345,6 +345,8 @@ static json_t *value_of(const struct schema_key *k, const char *text)
 	uint64_t n;
 	bool on;
 
+	if (k->is_switch && strcmp(text, "auto") != 0)
+		return text_bool(text, &on) ? json_boolean(on) : NULL;
 	switch (k->type) {
 	case SCHEMA_BOOL:
 		return text_bool(text, &on) ? json_boolean(on) : NULL;

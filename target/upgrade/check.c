@@ -58,7 +58,8 @@ static bool engines_exist(const struct config *cfg)
 		for (unsigned i = 0; i < cfg->targets[t].nluns; i++) {
 			const struct config_lun *l = &cfg->targets[t].luns[i];
 
-			if (!l->online || !fileio_engine(l->engine, l->direct, &engine, &why))
+			if (!l->online ||
+			    !fileio_engine(l->engine, l->direct == DIRECT_ON, &engine, &why))
 				continue;
 			fprintf(stderr, "%s:%u: LUN %s would not be served: engine: %s\n",
 				cfg->file, l->line, l->name, why);

@@ -28,7 +28,7 @@ cost_luns() {		# cost_luns NAME
 		  - name: $iqn
 		    luns:
 		      - {lun: 0, name: memory, backend: memory, size: 64M, snapshots: {reserve: 0}}
-		      - {lun: 1, name: file, path: $work/cost-$1.img, size: 64M}
+		      - {lun: 1, name: file, path: $work/cost-$1.img, size: 64M, direct: off}
 	END
 }
 

@@ -15,11 +15,11 @@ targets() {
 	local i
 	printf '  - name: %s\n    luns:\n' "$iqn"
 	for ((i = 0; i < luns; i++)); do
-		echo "      - {lun: $i, name: l$i, path: $D/m/l$i.img, size: 4M}"
+		echo "      - {lun: $i, name: l$i, path: $D/m/l$i.img, size: 4M, direct: off}"
 	done
 	cat <<-END
 		  - name: $iqn-libiscsi
-		    luns: [{lun: 0, name: libiscsi, path: $D/m/libiscsi.img, size: 4M}]
+		    luns: [{lun: 0, name: libiscsi, path: $D/m/libiscsi.img, size: 4M, direct: off}]
 		  - name: $iqn-witness
 		    luns: [{lun: 0, name: quorum, type: witness, path: $D/m/quorum.img, size: 16M}]
 	END

@@ -9,9 +9,9 @@ hf_begin powercut
 [ "$HF_TARGET" = holdfast ] || skip "needs holdfastd as the target"
 ! grep -qE '__(asan|tsan)_init' "$HF_DAEMON" || skip "sanitizer builds do not run in a guest"
 
-disk 0 cached 64M write_cache: on
-disk 1 through 64M write_cache: off
-disk 2 unflushed 64M write_cache: on
+disk 0 cached 64M write_cache: on, direct: off
+disk 1 through 64M write_cache: off, direct: off
+disk 2 unflushed 64M write_cache: on, direct: off
 array=10.77.1.11:3260
 
 bundle "$HF_DAEMON"

@@ -18,12 +18,12 @@ cp "$HF_TOP/conf/69-holdfast-thin.rules" "$HF_RUN/share"
 	target_config /data 10.77.1.11:3260
 	hf_target_head "$HF_IQN"
 	cat <<-'END' | sed 's/^/      /'
-		- {lun: 0, name: big, path: /dev/vg0/big}
+		- {lun: 0, name: big, path: /dev/vg0/big, direct: off}
 		- {lun: 1, name: source, path: /dev/vg0/source, direct: on}
-		- {lun: 2, name: sparse, path: sparse.img, size: 128M, preallocate: off}
-		- {lun: 3, name: unzeroed, path: /dev/vg0/unzeroed}
-		- {lun: 4, name: ignoring, path: /dev/vg0/ignoring}
-		- {lun: 5, name: overlay, path: /dev/vg0/overlay}
+		- {lun: 2, name: sparse, path: sparse.img, size: 128M, preallocate: off, direct: off}
+		- {lun: 3, name: unzeroed, path: /dev/vg0/unzeroed, direct: off}
+		- {lun: 4, name: ignoring, path: /dev/vg0/ignoring, direct: off}
+		- {lun: 5, name: overlay, path: /dev/vg0/overlay, direct: off}
 	END
 } >"$HF_RUN/share/holdfast.yaml"
 cat >"$HF_RUN/share/both.sh" <<-'END'

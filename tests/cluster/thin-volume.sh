@@ -9,7 +9,7 @@ hf_begin thin-volume
 [ "$HF_TARGET" = holdfast ] || skip "needs holdfastd as the target"
 ! grep -qE '__(asan|tsan)_init' "$HF_DAEMON" || skip "sanitizer builds do not run in a guest"
 
-disk 0 thin 64M
+disk 0 thin 64M direct: off
 bundle "$HF_DAEMON"
 bundle "$(dirname "$HF_DAEMON")/holdfast"
 target_config /data 10.77.1.11:3260 | sed 's,path: thin.img,path: /dev/mapper/thin,' >"$HF_RUN/share/holdfast.yaml"

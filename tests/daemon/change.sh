@@ -156,7 +156,7 @@ ok "an argument too many" says 2 "(expected: holdfast upgrade)"
 hf lun add "$A" csv2 pth=x
 ok "a key misspelt" says 2 "expected perhaps path"
 hf lun add "$A" csv2 direct=perhaps
-ok "a value of another type" says 2 'found "perhaps" (expected on or off)'
+ok "a value of another type" says 2 'found "perhaps" (expected auto, on or off)'
 hf lun add "$IQN:b" csv2 path=x
 ok "no such target" says 1 "has no target $IQN:b"
 hf target add "$A"

@@ -30,8 +30,8 @@ portals: [{name: net, listen: "127.0.0.1:${ports[0]}", group: 1}]
 targets:
   - name: $IQN:t
     luns:
-      - {lun: 0, name: csv, path: $D/m/csv.img}
-      - {lun: 1, name: safe, path: $D/m/safe.img, write_cache: off}
+      - {lun: 0, name: csv, path: $D/m/csv.img, direct: off}
+      - {lun: 1, name: safe, path: $D/m/safe.img, write_cache: off, direct: off}
       - {lun: 2, name: hangs, backend: memory, size: 1M, filters: "fault:op=read,hang"}
 END
 
@@ -169,7 +169,7 @@ ok "what was durable is no loss" good write 0 1 512
 ok "it ends" finish TERM
 
 # A write that is still in the disk can land after the last flush, so that flush vouches for nothing.
-sed -i "s|csv.img}|csv.img, filters: \"fault:op=write,hang,while=$D/hang\"}|" "$D/a.yaml"
+sed -i "s|csv.img,|csv.img, filters: \"fault:op=write,hang,while=$D/hang\",|" "$D/a.yaml"
 write_hangs() { touch "$D/hang" && tell write 0 0 512 "&" && logs 'event=fault lun=csv'; }
 ok "it starts with a disk that can hang" up
 ok "a writes to it" writes 0 a 1

@@ -29,9 +29,9 @@ set_up media
 
 # ---- an error of write-back that no flush has reported, and a warning about space ----------------
 serve "
-      - {lun: 0, name: kernel, path: ${devices[0]}}
+      - {lun: 0, name: kernel, path: ${devices[0]}, direct: off}
       - {lun: 1, name: thin, path: $D/full/thin.img, size: 64M}
-      - {lun: 2, name: protected, path: ${devices[2]}}"
+      - {lun: 2, name: protected, path: ${devices[2]}, direct: off}"
 set_up ready 0 1 2
 tell write 0 0 512
 tell write 0 2 512
@@ -44,7 +44,7 @@ tell write_at 0 0 8192 65536
 set_up eval "! sync ${devices[0]}"
 tell write_at 0 2 8192 65536
 set_up eval "! sync ${devices[2]}"
-edit '/name: protected/s/}/, readonly: on}/'
+edit '/name: protected/s/}$/, readonly: on}/'
 exclusive() { python3 -c 'import os, sys; os.open(sys.argv[1], os.O_RDONLY | os.O_EXCL)' "$1" 2> /dev/null; }
 set_up covet "${devices[0]}"
 ok "an upgrade with devices" upgrade
@@ -63,9 +63,9 @@ serve "
       - {lun: 0, name: hung, path: ${devices[1]}, direct: on}
       - {lun: 1, name: memory, backend: memory, size: 1M, filters: \"fault:op=write,hang,while=$D/hang\"}
       - {lun: 2, name: other, path: $D/other.img, size: 1M}
-      - {lun: 3, name: late, path: ${devices[3]}}
+      - {lun: 3, name: late, path: ${devices[3]}, direct: off}
       - {lun: 4, name: change, path: $D/change.img, size: 1M, filters: \"fault:op=flush,hang,while=$D/hang\"}
-      - {lun: 5, name: behind, path: ${devices[4]}}"
+      - {lun: 5, name: behind, path: ${devices[4]}, direct: off}"
 # Half of FILE_DIRTY_FIRST starts the write-behind, for which no command waits.
 write_behind() {
 	for ((i = 0; i < 512; i++)); do good write_at 0 5 $((i * 128)) 65536 || return; done

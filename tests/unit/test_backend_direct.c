@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "backends/file/file.h"
+#include "backends/file/file_cow.h"
 #include "target/io/inline_submit.h"
 #include "target/loop/huge_buf.h"
 #include "tests/unit/backend_suite.h"
@@ -35,7 +36,8 @@ static struct {
 	_Atomic(io_context_t) held_in, last_in; /* contexts of that and of the last request */
 } kernel;
 
-static _Atomic int disk_requests; /* of all reactors */
+static _Atomic unsigned reactor_submits; /* requests */
+static _Atomic int disk_requests;	 /* of all reactors */
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 void __real_reactor_count_disk_requests(int n);
@@ -70,6 +72,7 @@ static int kernel_submit(io_context_t ctx, struct iocb *cb)
 
 	atomic_fetch_add(&kernel.asked, 1);
 	atomic_fetch_add(&kernel.nowait, nowait);
+	atomic_fetch_add(&reactor_submits, reactor_self() != NULL);
 	kernel.last_in = ctx;
 	if (atomic_exchange(&kernel.hold, false)) {
 		kernel.held = *cb;
@@ -113,7 +116,7 @@ int getrusage(__rusage_who_t who, struct rusage *usage)
 static char path[64];
 
 /* A LUN of 8 MiB, all written; NULL: no O_DIRECT here. */
-static struct backend *lun_open(void)
+static struct backend *lun_open_as(enum direct_mode direct)
 {
 	struct backend_options o = {
 		.type = "file",
@@ -121,7 +124,7 @@ static struct backend *lun_open(void)
 		.size = 8 * MIB,
 		.block_size = 4096,
 		.name = "lun",
-		.direct = true,
+		.direct = direct,
 		.engine = FILEIO_AIO,
 	};
 	char err[256] = "", *buf = suite_buf(MIB);
@@ -146,6 +149,11 @@ static struct backend *lun_open(void)
 	free(buf);
 	CU_ASSERT_EQUAL(kernel.asked > 0, !kernel.no_contexts);
 	return be;
+}
+
+static struct backend *lun_open(void)
+{
+	return lun_open_as(DIRECT_ON);
 }
 
 static void lun_close(struct backend *be)
@@ -307,6 +315,29 @@ static void test_reactor_submits_no_write(void)
 	lun_close(be);
 }
 
+/* With `direct: auto` it submits no read of a file either, because that may wait for the disk. */
+static void test_auto_reactor_submits_no_read(void)
+{
+	struct backend *be = lun_open();
+
+	if (!be)
+		SUITE_SKIP("the file system here does not do direct I/O");
+	read_block(be);
+	CU_ASSERT_EQUAL(kernel.nowait, 1);
+	if (!file_on_ext4_or_xfs(((struct file *)be->priv)->fd)) {
+		lun_close(be);
+		SUITE_SKIP("the file system here is neither ext4 nor XFS");
+	}
+	lun_close(be);
+	be = lun_open_as(DIRECT_AUTO);
+	kernel.asked = 0;
+	reactor_submits = 0;
+	read_block(be);
+	CU_ASSERT_EQUAL(kernel.asked, 1);
+	CU_ASSERT_EQUAL(reactor_submits, 0);
+	lun_close(be);
+}
+
 /* A LUN keeps its context while a request hangs, also when others of its requests complete. */
 static void test_hung_context_is_not_shared(void)
 {
@@ -427,6 +458,7 @@ int main(void)
 		UNIT(test_nowait_unknown),
 		UNIT(test_not_supported),
 		UNIT(test_reactor_submits_no_write),
+		UNIT(test_auto_reactor_submits_no_read),
 		UNIT(test_hung_context_is_not_shared),
 		UNIT(test_disk_changes),
 		UNIT(test_worker_submits_after_a_sleep),

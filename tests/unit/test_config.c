@@ -41,8 +41,8 @@ static void test_defaults(void)
 	CU_ASSERT(l->lun == 7 && l->type == LUN_DATA && l->size == 1 << 30 && l->line == 3);
 	CU_ASSERT_STRING_EQUAL(l->backend, "file");
 	CU_ASSERT_STRING_EQUAL(l->path, "/var/lib/holdfast/a.img");
-	CU_ASSERT(l->engine == FILEIO_AUTO && !l->direct && l->write_cache && !l->readonly &&
-		  l->reserve6);
+	CU_ASSERT(l->engine == FILEIO_AUTO && l->direct == DIRECT_AUTO && l->write_cache &&
+		  !l->readonly && l->reserve6);
 	CU_ASSERT(!l->preallocate && l->block_size == 512 && l->physical_block_size == 4096);
 	CU_ASSERT(!l->uuid_given && !l->filters && l->pr_retain == CONFIG_PR_RETAIN_ALWAYS);
 	config_free(c);
@@ -118,7 +118,7 @@ static void test_everything(void)
 		  l[1].type == LUN_WITNESS);
 	CU_ASSERT_STRING_EQUAL(l[2].backend, "null");
 	CU_ASSERT(!l[3].path && !l[3].preallocate);
-	CU_ASSERT(l[4].lun == 4095 && l[4].engine == FILEIO_AIO && l[4].direct &&
+	CU_ASSERT(l[4].lun == 4095 && l[4].engine == FILEIO_AIO && l[4].direct == DIRECT_ON &&
 		  !l[4].write_cache && l[4].readonly);
 	CU_ASSERT(l[4].block_size == 4096 && l[4].physical_block_size == 65536 && !l[4].reserve6 &&
 		  l[4].preallocate);
@@ -256,9 +256,14 @@ static void test_switch(void)
 	c = good("iscsi: {header_digest: False}\ntargets: []\n");
 	CU_ASSERT(!c->offer.header_digest && c->offer.data_digest);
 	config_free(c);
-#define SWITCH(value, found)     \
-	one(frame, value, "}\n", \
-	    "t.yaml:4: targets[0].luns[0].direct: found " found " (expected on or off)\n")
+	c = good(LUN "path: a, direct: auto}\n");
+	CU_ASSERT_EQUAL(c->targets[0].luns[0].direct, DIRECT_AUTO);
+	config_free(c);
+	one(frame, "maybe", "}\n",
+	    "t.yaml:4: targets[0].luns[0].direct: found \"maybe\" (expected auto, on or off)\n");
+#define SWITCH(value, found)                         \
+	one(LUN "path: a, readonly: ", value, "}\n", \
+	    "t.yaml:4: targets[0].luns[0].readonly: found " found " (expected on or off)\n")
 	SWITCH("maybe", "\"maybe\"");
 	SWITCH("1", "\"1\"");
 	SWITCH("oN", "\"oN\"");

@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Chooses between direct and buffered I/O for `direct: auto`, and the engine that goes with it.
+ *
+ * A LUN is usually far larger than memory, and its hosts have caches of their own. So direct I/O is
+ * chosen where it is asynchronous and takes every block of the LUN: for block devices, and for
+ * files on ext4 and XFS. Other file systems keep the page cache: tmpfs has nothing else, ZFS and
+ * btrfs fall back to their caches for much of the I/O, and on NFS each write would be a round trip.
+ * A witness keeps it, so that its reads do not wait for a busy disk.
+ *
+ * The kernel's flag `rotational` is not used, because virtual disks and RAID controllers set it
+ * whatever is behind them.
+ */
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "backends/file/file.h"
+#include "backends/file/file_cow.h"
+
+static const char *const engines[] = {
+	[FILEIO_AUTO] = "auto",
+	[FILEIO_URING] = "io_uring",
+	[FILEIO_AIO] = "libaio",
+	[FILEIO_WORKERS] = "workers",
+};
+
+int file_mode_init(struct backend *be, struct file *f, const struct backend_options *o)
+{
+	const char *why = NULL;
+	int r;
+
+	f->direct = o->direct == DIRECT_ON;
+	f->direct_auto = o->direct == DIRECT_AUTO && !o->prompt;
+	f->want_engine = o->engine;
+	r = fileio_engine(o->engine, f->direct, &f->engine, &why);
+	if (r)
+		return backend_fail(be, r, "engine %s: %s", engines[o->engine],
+				    why ? why : strerror(-r));
+	return 0;
+}
+
+/*
+ * The kernel reports no alignment before Linux 6.1, and for files on which ext4 ignores O_DIRECT
+ * (data=journal, fs-verity). A later reflink does not change it: see file_direct_align().
+ */
+static bool suits_direct(const struct file *f, int fd)
+{
+	uint32_t align;
+
+	if (f->device)
+		return true;
+	align = file_direct_align(fd);
+	return align && align <= f->block_size && file_on_ext4_or_xfs(fd);
+}
+
+void file_mode_choose(struct file *f, int fd)
+{
+	int flags;
+
+	if (!f->direct_auto)
+		return;
+	flags = fcntl(fd, F_GETFL);
+	f->direct = suits_direct(f, fd) && !fcntl(fd, F_SETFL, flags | O_DIRECT);
+	if (!f->direct && flags & O_DIRECT)
+		(void)fcntl(fd, F_SETFL, flags & ~O_DIRECT);
+}
+
+void file_mode_apply(struct backend *be, struct file *f)
+{
+	const char *why;
+
+	if (f->direct_auto && fileio_engine(f->want_engine, f->direct, &f->engine, &why))
+		f->engine = FILEIO_WORKERS;
+	/*
+	 * Even with RWF_NOWAIT a read of a file may wait: for the disk's queue, and on ext4 for
+	 * the extent tree. inline_submit.h only makes that unlikely, so the default does without.
+	 */
+	if (f->direct_auto && f->direct && !f->device)
+		atomic_fetch_or(&f->cannot, FILE_NO_NOWAIT);
+	if (f->direct)
+		fileio_prepare_direct();
+	f->together = f->engine == FILEIO_URING && !f->prompt;
+	snprintf(be->about, sizeof(be->about), "engine=%s direct=%s kind=%s", engines[f->engine],
+		 f->direct ? "yes" : "no", f->device ? "device" : "file");
+}
