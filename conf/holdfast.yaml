@@ -153,7 +153,7 @@ targets:
 #        backing_dir: /srv/templates    # handler qcow: directory allowed for backing files, besides that of the image
 #        format: raw                    # do not warn if the file looks like a disk image in another format
 #        engine: auto                   # auto, io_uring, libaio, workers
-#        direct: off                    # on: bypass the page cache
+#        direct: auto                   # on: bypass the page cache; off: use it
 #        write_cache: on                # off for a witness
 #        block_size: 512                # 512 or 4096
 #        physical_block_size: 4096

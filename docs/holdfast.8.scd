@@ -299,8 +299,8 @@ These commands show the configuration that is in force, without secrets. CHAP is
 	The backing files of open qcow2 images are listed below the table.
 
 *lun show* _LUN_
-	Shows a LUN's state and identifiers, the ACL entries that see it, and its keys as *lun set*
-	takes them, including defaults.
+	Shows a LUN's state and identifiers, whether it uses direct I/O, the ACL entries that see it,
+	and its keys as *lun set* takes them, including defaults.
 
 *lun recover* _LUN_
 	Returns a *failed* or *shrunk* LUN to service. Writes that were in the cache at the time of
@@ -1376,6 +1376,7 @@ Further members are:
 
 The result is that of *lun list*. The LUN also has *settings* (its keys, as above) and *access*, the
 ACL entries that see it. Each has *host* or *initiator* ("\*" without an ACL), *lun* and *readonly*.
+For *direct: auto*, *settings* has *direct* false and *direct_auto* true.
 
 ## lun list, lun recover, lun adopt
 
@@ -1388,6 +1389,7 @@ The result has *luns*; *lun list* also returns *one_path*, as in *status*. Each 
 - *uuid*, *naa* and *serial*: null until a new LUN is served for the first time.
 - *backend* ("file", "memory", "null", "rbd" or "tcmu"), *path* (or null), *engine*, *about*
   (details found when the backing store was opened) and *home* (reactor).
+- *direct_io*: whether I/O bypasses the page cache; null unless a file or device is open.
 - *backing_store*: the path, POOL/IMAGE, POOL/NAMESPACE/IMAGE, or null.
 - *backing*: the backing files of an open qcow2 image, nearest first. Each has *path* and *format*
   ("raw" or "qcow2").

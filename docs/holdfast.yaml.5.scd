@@ -203,7 +203,7 @@ These are the top-level keys.
 	sixteenth of this size, are added: one for logins and reservations, one for witness
 	LUNs, and one for pings and discovery. Default: 1G.
 
-	When a LUN with *direct: on* first opens, the daemon also allocates 16M of transparent
+	When a LUN with direct I/O first opens, the daemon also allocates 16M of transparent
 	huge pages for each full 256M of this size, at most 64M. This memory is resident at
 	once, also if huge pages are disabled. A reload does not resize or free it.
 
@@ -618,18 +618,31 @@ also have mode 0640 and that user's primary group.
 
 *engine:* _WORD_
 	The file I/O engine: auto, io_uring, libaio or workers (threads). auto selects the best
-	available engine and logs its choice. libaio requires *direct*. io_uring requires that
+	available engine and logs its choice. libaio requires *direct: on*. io_uring requires that
 	the event loops use it (*driver*); otherwise the LUN fails when it is opened, which
 	*holdfastd --check* does not predict. Default: auto.
 
-	With *direct*, all engines but workers may use a libaio context for each busy LUN and
+	With direct I/O, all engines but workers may use a libaio context for each busy LUN and
 	reactor. If the sysctl _fs.aio-max-nr_ allows no more, the log has *aio\_unavailable*, and
 	slower worker threads do the I/O until you raise it. No restart is needed.
 
-*direct:* _SWITCH_
-	Bypass the page cache (O_DIRECT). Turn it on for SSDs, for RAID controllers with a cache,
-	and for ZFS volumes: writes then run in parallel, and flushes stay short. Leave it off
-	for hard disks, and if the server's memory holds most of the data in use. Default: off.
+*direct:* _WORD_
+	Whether I/O bypasses the page cache (O_DIRECT): auto, on or off. With direct I/O, writes
+	run in parallel and flushes stay short. Default: auto.
+
+	auto chooses when the backing store is opened, and *holdfast lun show* prints the choice.
+	Block devices get direct I/O. So do files on ext4 and XFS with Linux 6.1 or later, unless
+	the disk's sectors are larger than *block_size*. Other files (tmpfs, ZFS, btrfs, NFS) and
+	witness LUNs use the page cache. *holdfast upgrade* keeps the mode of an open LUN.
+
+	With direct I/O the server's memory is no cache: each read goes to the disk, nothing is read
+	ahead, and each write waits for the disk. Set off if the memory holds most of the data in
+	use, such as a template from which many hosts boot. Also try off for hard disks without a
+	caching controller, and for hosts that write less than 4 KiB at a time to a thin file.
+
+	on differs from auto for files: an event loop submits reads itself while the disk responds.
+	That saves a thread switch, but if the disk hangs at that moment, the event loop's other
+	LUNs may wait, too.
 
 *write_cache:* _SWITCH_
 	The initial state of the write cache (WCE in the caching mode page). When on
