@@ -36,8 +36,8 @@ void fileio_queue_ended(struct fileio_queue *q)
 {
 	assert(q->given);
 	q->given--;
-	/* Raise the limit only while requests wait. */
-	if (!q->first || ++q->ended < FILEIO_QUEUE_STEP)
+	/* Raise the limit only if there is one, and while requests wait. */
+	if (!q->first || q->limit == UINT_MAX || ++q->ended < FILEIO_QUEUE_STEP)
 		return;
 	q->ended = 0;
 	q->limit++;

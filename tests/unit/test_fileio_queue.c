@@ -281,6 +281,23 @@ static void test_shares(void)
 	CU_ASSERT(b.ended > 60000);
 }
 
+/* Requests that wait only for the owner's limit do not create another one. */
+static void test_no_limit_stays_none(void)
+{
+	struct fileio_queue q;
+	struct fileio r;
+
+	fileio_queue_init(&q);
+	q.most = 1;
+	fileio_queue_put(&q, &r);
+	for (unsigned i = 0; i < 2 * FILEIO_QUEUE_STEP; i++) {
+		CU_ASSERT_PTR_EQUAL_FATAL(fileio_queue_take(&q), &r);
+		fileio_queue_put(&q, &r);
+		fileio_queue_ended(&q);
+	}
+	CU_ASSERT_EQUAL(q.limit, UINT_MAX);
+}
+
 int main(void)
 {
 	/* clang-format off */
@@ -291,6 +308,7 @@ int main(void)
 		UNIT(test_finds_the_places),
 		UNIT(test_leaves_room),
 		UNIT(test_shares),
+		UNIT(test_no_limit_stays_none),
 	};
 	/* clang-format on */
 
