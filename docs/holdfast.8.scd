@@ -1453,8 +1453,8 @@ The commands that edit the file also return *dry_run*, *diff* (of the file, with
 
 ## upgrade
 
-*program* (its path), *old_version*, *new_version*, *dry_run*, and *edits*: the result of *reload
---dry-run* for the file, or null after a handover from 0.3.0. Unless it is a dry run, also *pid*,
+*program* (its path), *old_version*, *new_version*, *dry_run*, and *edits*: the result of
+*reload --dry-run* for the file, or null after a handover from 0.3.0. Unless it is a dry run, also *pid*,
 the numbers of sessions *handed_over* and *logged_out*, and *pause_us*: the time from the hold of the
 first session until the last one was served again.
 
