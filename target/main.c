@@ -33,6 +33,7 @@
 #include "target/log/log.h"
 #include "target/manage/handover.h"
 #include "target/manage/openers.h"
+#include "target/loop/huge_buf.h"
 #include "target/loop/inherit.h"
 #include "target/loop/visit.h"
 #include "target/net/net.h"
@@ -313,6 +314,7 @@ static int serve(struct config *cfg)
 	jobs_inherit(inherit_record(), cfg);
 	gateways_start(cfg);
 	err = daemon_build(&daemon_state, cfg);
+	huge_buf_postpone(true); /* until resume_end(), so that no LUN opens late for it */
 	if (!err) {
 		if (handover)
 			resume_state();

@@ -63,7 +63,6 @@ struct config *resume_config(const char *file, unsigned how)
 
 void resume_state(void)
 {
-	huge_buf_postpone(true);
 	lus_restore(inherit_record());
 	counters_restore(inherit_record());
 	known_nexus_restore(inherit_record());
@@ -183,8 +182,8 @@ void resume_end(void)
 		/* Sessions may have gained LUNs, whose disks are known when they are open. */
 		openers_wait(NEW_LUNS_MS);
 		renew_record_luns();
-		huge_buf_postpone(false);
 	}
+	huge_buf_postpone(false);
 	if (record_next(inherit_record(), "upgrade", &e))
 		answer = err ? report_exec_error(err) : report_success(&e);
 	inherit_end();
