@@ -11,7 +11,11 @@
 #include "backends/file/file_cow.h"
 #include "backends/image.h"
 #include "backends/trouble.h"
+#include "target/io/bulk_window.h"
 #include "target/log/log.h"
+
+/* Long requests yield for YIELD_MS after a short one. Its time is stored every NOTE_MS at most. */
+enum { YIELD_MS = 250, NOTE_MS = 20 };
 
 static void file_clear_error(struct backend *be)
 {
@@ -97,6 +101,19 @@ void file_io_ended(struct fileio *r)
 	backend_complete(io, file_result(f, io, r->result));
 }
 
+/* Notes a direct request of len bytes, and returns fileio.yields for it. */
+static bool yields(struct file *f, uint64_t len)
+{
+	const uint64_t now = reactor_now();
+	const uint64_t at = atomic_load_explicit(&f->short_at, memory_order_relaxed);
+
+	if (len >= BULK_MIN)
+		return now < at + YIELD_MS * UINT64_C(1000000);
+	if (now > at + NOTE_MS * UINT64_C(1000000))
+		atomic_store_explicit(&f->short_at, now, memory_order_relaxed);
+	return false;
+}
+
 static void file_submit(struct backend *be, struct io_req *io)
 {
 	static const uint8_t fileio_op[IO_OPS] = {
@@ -152,6 +169,7 @@ static void file_submit(struct backend *be, struct io_req *io)
 	r->off = io->off;
 	r->len = io->len;
 	r->buf = io->buf;
+	r->yields = f->direct && yields(f, io->len);
 	r->done = file_io_ended;
 	if (!(io->flags & IO_F_DURABLE) || !file_durable_submit(f, io))
 		fileio_submit(r);

@@ -35,6 +35,12 @@ enum {
 	 * more than FILE_DIRTY_MAX, in case the estimate is wrong.
 	 */
 	FILE_CLEAN_MS = 250,
+	/*
+	 * A flush waits for all dirty data, also for that of a host that copies a file. So while
+	 * flushes come less than FILE_FLUSH_GAP_MS apart, the limit is divided by FILE_FLUSH_CUT.
+	 */
+	FILE_FLUSH_GAP_MS = 500,
+	FILE_FLUSH_CUT = 16,
 	FILE_DIRTY_MIN = 4 << 20,
 	FILE_DIRTY_FIRST = 64 << 20, /* before the speed of the disk is known */
 	FILE_DIRTY_MAX = 256 << 20,
@@ -89,6 +95,9 @@ struct file_sync {
 	/* Used by the thread only: the amount written out lately, and how long it took. */
 	uint64_t cleaned, took;	 /* bytes, ns */
 	uint64_t since;		 /* when the last write-out ended */
+	uint64_t part;		 /* bytes to write out at a time */
+	uint64_t flushed_at;	 /* when the last flush or durable write began */
+	uint64_t cut_until;	 /* FILE_FLUSH_CUT applies until then */
 	struct file_slice begun; /* the part that is being written out */
 	bool one_step;		 /* file_durable_one_step() */
 
@@ -126,10 +135,11 @@ struct file {
 	int observer;
 	dev_t dev; /* identity: st_dev and st_ino, or st_rdev and 0 */
 	ino_t ino;
-	struct places places;	 /* for the registry */
-	char name[72];		 /* the LUN's, for others' error sentences */
-	_Atomic uint32_t cannot; /* FILE_NO_* */
-	atomic_uint durable;	 /* durable writes with O_DIRECT that are under way */
+	struct places places;	   /* for the registry */
+	char name[72];		   /* the LUN's, for others' error sentences */
+	_Atomic uint32_t cannot;   /* FILE_NO_* */
+	atomic_uint durable;	   /* durable writes with O_DIRECT that are under way */
+	_Atomic uint64_t short_at; /* ns: about when the last short direct request came */
 	struct file_sync sync;
 	struct backend *be;
 	/* Used by file_space.c. */
@@ -150,6 +160,7 @@ static inline void file_fileio(const struct file *f, struct fileio *r)
 {
 	r->fd = f->fd;
 	r->direct = f->direct;
+	r->yields = false;
 	r->device = f->device;
 	r->disk = (uint32_t)f->dev;
 	r->may_wait = atomic_load_explicit(&f->cannot, memory_order_relaxed) & FILE_NO_NOWAIT;

@@ -7,6 +7,7 @@
 #include "target/base/mailbox.h"
 #include "target/io/aio.h"
 #include "target/io/blocking_io.h"
+#include "target/io/bulk_window.h"
 #include "target/io/fd_table.h"
 #include "target/io/fileio_queue.h"
 #include "target/io/inline_submit.h"
@@ -30,6 +31,7 @@ struct submitter {
 struct descriptor {
 	struct fd_entry entry;
 	struct submitter reads, writes;
+	struct bulk_window bulk; /* long requests pass it before the queue */
 	struct fileio_queue queue;
 	bool may_block;		    /* submitting may block */
 	struct inline_submit *disk; /* if may_block: says when it does not; NULL: never */
@@ -46,9 +48,24 @@ static bool descriptor_idle(const struct descriptor *d)
 	return !d->queue.given && !d->queue.first;
 }
 
-/* Call this when the kernel no longer has a request. completed: false if a worker takes over. */
-static void descriptor_ended(struct descriptor *d, bool completed)
+static void queue_bulk(struct descriptor *d)
 {
+	struct fileio *r;
+
+	while ((r = bulk_window_take(&d->bulk)))
+		fileio_queue_put(&d->queue, r);
+}
+
+/*
+ * Call this when the kernel no longer has r, and then submit_queued(). completed: false if a worker
+ * takes over.
+ */
+static void descriptor_ended(struct descriptor *d, const struct fileio *r, bool completed)
+{
+	if (r->len >= BULK_MIN) {
+		bulk_window_ended(&d->bulk, r->len, reactor_now());
+		queue_bulk(d);
+	}
 	fileio_queue_ended(&d->queue);
 	reactor_count_disk_requests(-1);
 	if (d->disk && completed)
@@ -67,7 +84,7 @@ static void worker_finished(struct msg *m)
 	struct fileio *r = fileio_of(m);
 	struct descriptor *d = r->owner;
 
-	descriptor_ended(d, true);
+	descriptor_ended(d, r, true);
 	submit_queued(d);
 	transfer_finish(r);
 }
@@ -189,7 +206,7 @@ static bool descriptor_aio(struct descriptor *d)
 static void submit_by_worker(struct descriptor *d, struct fileio *r)
 {
 	if (transfer_must_block(r) || !descriptor_aio(d)) {
-		descriptor_ended(d, false);
+		descriptor_ended(d, r, false);
 		blocking_io_submit(r);
 		return;
 	}
@@ -291,7 +308,12 @@ void direct_submit(struct fileio *r)
 	if (descriptor_idle(d))
 		descriptor_classify(d, r);
 	r->owner = d;
-	fileio_queue_put(&d->queue, r);
+	if (r->len >= BULK_MIN) {
+		bulk_window_put(&d->bulk, r, reactor_now());
+		queue_bulk(d);
+	} else {
+		fileio_queue_put(&d->queue, r);
+	}
 	submit_queued(d);
 }
 
@@ -303,12 +325,13 @@ static void direct_completed(struct fileio *r, int64_t res)
 	if (res == -EOPNOTSUPP && !r->may_wait && !r->by_worker) {
 		r->may_wait = true;
 		submit_one(d, r);
+		submit_queued(d);
 		return;
 	}
 	if (transfer_step(r, res)) {
 		if (!r->by_worker)
 			fileio_queue_fits(&d->queue, r->len);
-		descriptor_ended(d, true);
+		descriptor_ended(d, r, true);
 		submit_queued(d);
 		transfer_finish(r);
 		return;
@@ -326,4 +349,5 @@ static void direct_completed(struct fileio *r, int64_t res)
 		return;
 	}
 	submit_one(d, r);
+	submit_queued(d);
 }

@@ -66,6 +66,7 @@ struct fileio {
 	 * when a request finds that out.
 	 */
 	bool may_wait;
+	bool yields;		   /* with direct: the LUN has short requests (bulk_window.h) */
 	bool device;		   /* with direct: fd is a block device, not a file */
 	uint32_t disk;		   /* with direct: st_dev of a file; see inline_submit.h */
 	enum fileio_engine engine; /* the result of fileio_engine() */

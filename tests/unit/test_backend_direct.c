@@ -14,6 +14,7 @@
 
 #include "backends/file/file.h"
 #include "backends/file/file_cow.h"
+#include "target/io/bulk_window.h"
 #include "target/io/inline_submit.h"
 #include "target/loop/huge_buf.h"
 #include "tests/unit/backend_suite.h"
@@ -364,6 +365,48 @@ static void test_hung_context_is_not_shared(void)
 	free(buf);
 }
 
+static void hold_long_read(struct backend *be, struct suite_io *s, char *buf)
+{
+	kernel.held_in = NULL;
+	kernel.hold = true;
+	suite_start(s, 0, be, IO_READ, 0, 0, MIB, buf);
+	CU_ASSERT_FATAL(UNIT_AWAIT(kernel.held_in != NULL));
+}
+
+/* After a short request, long ones wait for each other, and a short one passes them. */
+static void test_long_requests_yield(void)
+{
+	struct backend *be = lun_open();
+	struct iocb *held = &kernel.held;
+	struct suite_io s[2];
+	char *buf;
+
+	if (!be)
+		SUITE_SKIP("the file system here does not do direct I/O");
+	buf = suite_buf((size_t)2 * MIB);
+	/* Until the window has shrunk to one request: each takes 10 ms. */
+	for (unsigned i = 0; i < 64; i++) {
+		read_block(be);
+		hold_long_read(be, &s[0], buf);
+		clock_advance(10);
+		CU_ASSERT_EQUAL(syscall(SYS_io_submit, kernel.held_in, 1, &held), 1);
+		CU_ASSERT_FATAL(suite_wait(&s[0], UNIT_HANG_MS));
+	}
+	while (bulk_window_lifted(clock_read()))
+		clock_advance(10);
+	read_block(be);
+	hold_long_read(be, &s[0], buf);
+	kernel.asked = 0;
+	suite_start(&s[1], 0, be, IO_READ, 0, MIB, MIB, buf + MIB);
+	read_block(be);
+	CU_ASSERT_EQUAL(kernel.asked, 1);
+	CU_ASSERT_EQUAL(syscall(SYS_io_submit, kernel.held_in, 1, &held), 1);
+	CU_ASSERT_FATAL(suite_wait(&s[0], UNIT_HANG_MS) && suite_wait(&s[1], UNIT_HANG_MS));
+	CU_ASSERT(suite_is(buf, 0, (uint64_t)2 * MIB, 1));
+	lun_close(be);
+	free(buf);
+}
+
 /* Moves a LUN to a disk that has had no request, and returns the state of that disk. */
 static struct inline_submit *lun_move(struct backend *be)
 {
@@ -460,6 +503,7 @@ int main(void)
 		UNIT(test_reactor_submits_no_write),
 		UNIT(test_auto_reactor_submits_no_read),
 		UNIT(test_hung_context_is_not_shared),
+		UNIT(test_long_requests_yield),
 		UNIT(test_disk_changes),
 		UNIT(test_worker_submits_after_a_sleep),
 		UNIT(test_written_zeroes),
