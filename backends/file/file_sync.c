@@ -15,7 +15,7 @@
 
 static const uint64_t clean_ns = FILE_CLEAN_MS * 1000000ull;
 
-/* A part is this fraction of the limit. Two parts are in progress at a time. */
+/* A part is this fraction of the uncut limit. Two parts are in progress at a time. */
 enum { PARTS = 32 };
 
 enum { CLEAR_S = 2 }; /* how long file_sync_clear() waits */
@@ -30,6 +30,7 @@ int file_sync_init(struct file_sync *s, int fd, uint64_t size, const char *name)
 	s->parked_end = &s->parked;
 	s->one_step = file_durable_one_step(fd);
 	s->limit = FILE_DIRTY_FIRST;
+	s->part = FILE_DIRTY_FIRST / PARTS;
 	s->cleaned = FILE_DIRTY_FIRST / 4;
 	s->took = clean_ns / 4;
 	s->disk = file_disk_find(fd);
@@ -72,6 +73,10 @@ static void sync_learn(struct file_sync *s, uint64_t bytes)
 		limit = FILE_DIRTY_MIN;
 	if (limit > FILE_DIRTY_MAX)
 		limit = FILE_DIRTY_MAX;
+	s->part = limit / PARTS;
+	if (now < s->cut_until)
+		limit = limit / FILE_FLUSH_CUT > FILE_DIRTY_MIN ? limit / FILE_FLUSH_CUT
+								: FILE_DIRTY_MIN;
 	atomic_store(&s->limit, (int64_t)limit);
 	while (s->took > clean_ns || s->cleaned > FILE_DIRTY_MAX) {
 		s->took /= 2;
@@ -85,11 +90,10 @@ static void sync_learn(struct file_sync *s, uint64_t bytes)
  */
 static int sync_part(struct file_sync *s, uint64_t *bytes)
 {
-	uint64_t want = (uint64_t)atomic_load(&s->limit) / PARTS;
 	struct file_slice next = { .bytes = 0 }, last = s->begun;
 	int r = 0;
 
-	if (sync_due(s) && file_dirty_take(&s->dirty, want, &next)) {
+	if (sync_due(s) && file_dirty_take(&s->dirty, s->part, &next)) {
 		if (!last.bytes)
 			s->since = reactor_now();
 		if (sync_file_range(s->fd, (off_t)next.off, (off_t)next.len,
@@ -110,7 +114,6 @@ static int sync_part(struct file_sync *s, uint64_t *bytes)
 /* Writes out all dirty data. Otherwise as sync_part(). */
 static int sync_all(struct file_sync *s, uint64_t *bytes)
 {
-	uint64_t most = (uint64_t)atomic_load(&s->limit) / PARTS;
 	int64_t all = atomic_load(&s->dirty.bytes); /* with the part in progress */
 	struct file_slice part;
 	int r = 0;
@@ -126,7 +129,7 @@ static int sync_all(struct file_sync *s, uint64_t *bytes)
 	if (fdatasync(s->fd) < 0)
 		r = -errno;
 	/* The duration of a small flush says nothing about the speed of the disk. */
-	if (*bytes >= most)
+	if (*bytes >= s->part)
 		sync_learn(s, *bytes);
 	return r;
 }
@@ -138,9 +141,13 @@ static int sync_all(struct file_sync *s, uint64_t *bytes)
 static int sync_group(struct file_sync *s, struct io_req *group, uint64_t *bytes)
 {
 	bool synced = s->one_step && !group->next;
+	const uint64_t now = reactor_now(), gap = FILE_FLUSH_GAP_MS * 1000000ull;
 	struct io_req *last = group;
 	int r = 0;
 
+	if (now - s->flushed_at < gap)
+		s->cut_until = now + gap;
+	s->flushed_at = now;
 	while (last->next)
 		last = last->next;
 	if (last->op == IO_WRITE)

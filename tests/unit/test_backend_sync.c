@@ -281,6 +281,24 @@ static void test_limit_follows_disk(void)
 	store_down();
 }
 
+/* While flushes are frequent, each finds little of another host's writes. Then that ends. */
+static void test_frequent_flushes_cut_limit(void)
+{
+	store_up(400ull * MIB);
+	store_write(MIB, FOREVER, 300);
+	CU_ASSERT(file.limit >= 80 * MIB);
+	for (unsigned i = 0; i < 4; i++) {
+		store_write(64 << 10, FOREVER, 600);
+		atomic_store(&disk.flushed, 0);
+		CU_ASSERT_EQUAL(suite_io(&store, IO_FLUSH, 0, 0, NULL), 0);
+	}
+	CU_ASSERT(file.limit <= 8 * MIB);
+	CU_ASSERT(atomic_load(&disk.flushed) <= 16 * MIB);
+	store_write(MIB, FOREVER, 400);
+	CU_ASSERT(file.limit >= 80 * MIB);
+	store_down();
+}
+
 /* On a disk that hangs writes end up to the limit; then as many as parts, the oldest first. */
 static void test_writes_wait_in_turn(void)
 {
@@ -372,6 +390,7 @@ int main(void)
 		UNIT(test_hot_data),
 		UNIT(test_nothing_forgotten),
 		UNIT(test_limit_follows_disk),
+		UNIT(test_frequent_flushes_cut_limit),
 		UNIT(test_writes_wait_in_turn),
 		UNIT(test_thread_ends_after_last_flush),
 		UNIT(test_last_flush_behind_durable_write),
