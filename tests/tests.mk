@@ -249,6 +249,7 @@ cover:
 
 bench: all bench-tools $(B)/tests/tools/odx
 	@B=$(B) tests/bench/run.sh
+	@B=$(B) tests/bench/run.sh defaults
 	@B=$(B) tests/bench/run.sh start
 	@B=$(B) tests/bench/rbd.sh
 	@B=$(B) tests/bench/snapshot.sh

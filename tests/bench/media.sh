@@ -14,8 +14,9 @@ PATH=$PATH:/usr/sbin:/sbin		# losetup, mkfs
 declare -A media_lun=([file]=2 [ext4]=3 [xfs]=4 [direct]=5 [kept]=6 [through]=7 [buffered]=8 [disk]=9) on
 # kept, through, buffered: files in $work for rows with durable writes. tgtd does not use aio there, because that ignores FUA and flushes.
 kept_media="kept through buffered"
-declare -A media_options=([direct]=", direct: on" [kept]=", direct: on" [through]=", direct: on, write_cache: off"
-	[buffered]=", write_cache: off" [disk]=", direct: on")
+media_direct=${BENCH_DIRECT:+, direct: $BENCH_DIRECT}
+declare -A media_options=([file]=", direct: off" [ext4]=", direct: off" [xfs]=", direct: off" [direct]=$media_direct [kept]=$media_direct
+	[through]="$media_direct, write_cache: off" [buffered]=", direct: off, write_cache: off" [disk]=$media_direct)
 declare -A media_tgtd=([direct]="--bstype aio" [kept]="--bstype rdwr --bsoflags direct" [through]="--bstype rdwr --bsoflags direct:sync"
 	[buffered]="--bstype rdwr --bsoflags sync" [disk]="--bstype rdwr --bsoflags direct")
 media=" file"		# the available media; file: a file directly in $work

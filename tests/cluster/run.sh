@@ -16,7 +16,7 @@ limit=1800			# seconds for one scenario: a guard against hangs
 all=(drbd two-servers pacemaker_scsi pacemaker_mpath gateways gateways-migrate migrate-kernel proxmox sanlock mtu network ocfs2 gateways-alua
 	gateways-windows windows upgrade sbd multipath alua gfs2 powercut ocf-agent migrate-restart migrate mpathpersist moving operate
 	ocfs2-restart pr-powercut snapshot lvm fence_mpath restart fence_scsi basic sg_persist errors snapshot-lvm stale-device thin-pool thin-volume
-	swapped-disks refused systemd init libvirt qemu-img)
+	swapped-disks speed refused systemd init libvirt qemu-img)
 
 HF_BUILD=$(realpath -m "${HF_BUILD:-$(dirname "$0")/../../build}")
 export HF_BUILD
