@@ -640,6 +640,10 @@ also have mode 0640 and that user's primary group.
 	use, such as a template from which many hosts boot. Also try off for hard disks without a
 	caching controller, and for hosts that write less than 4 KiB at a time to a thin file.
 
+	While a LUN with direct I/O has commands shorter than 128 KiB, it gives the disk only as many
+	longer ones at a time as they need for about 85 % of their throughput. So a file copy delays
+	a database less.
+
 	on differs from auto for files: an event loop submits reads itself while the disk responds.
 	That saves a thread switch, but if the disk hangs at that moment, the event loop's other
 	LUNs may wait, too.
