@@ -212,8 +212,8 @@ These commands show the configuration that is in force, without secrets. CHAP is
 	The backing files of open qcow2 images are listed below the table.
 
 *lun show* _LUN_
-	Shows a LUN's state and identifiers, the ACL entries that see it, and its keys as *lun set*
-	takes them, including defaults.
+	Shows a LUN's state and identifiers, whether it uses direct I/O, the ACL entries that see it,
+	and its keys as *lun set* takes them, including defaults.
 
 *lun recover* _LUN_
 	Returns a *failed* or *shrunk* LUN to service. Writes that were in the cache at the time of

@@ -85,6 +85,7 @@ void lu_free(struct lu *lu)
 	free(lu->views);
 	free(lu->recent);
 	free(lu->inherited);
+	free(lu->preempted_before);
 	ua_table_free(lu->uas);
 	order_domain_fini(&lu->order);
 	lun_map_put(lu->map);

@@ -246,11 +246,12 @@ struct lu {
 	struct backend *be;
 	struct reactor *home;
 	struct saved *saved_state;
-	struct witness_watch *watch;	/* NULL: it is no witness, or not watched */
-	struct recent *recent;		/* recent.h; lu_free() frees it */
-	struct lu_totals *inherited;	/* counted before a handover, or NULL; lu_free() frees it */
-	struct snapshot_set *snapshots; /* a reference */
-	unsigned number;		/* no other LU of this daemon ever has it */
+	struct witness_watch *watch; /* NULL: it is no witness, or not watched */
+	struct recent *recent;	     /* recent.h; lu_free() frees it */
+	struct lu_totals *inherited; /* counted before a handover, or NULL; lu_free() frees it */
+	struct preempted *preempted_before; /* likewise: observe/preempted.h */
+	struct snapshot_set *snapshots;	    /* a reference */
+	unsigned number;		    /* no other LU of this daemon ever has it */
 
 	struct readonly_hosts readonly_hosts; /* served_readonly_hosts() */
 

@@ -429,6 +429,9 @@ void history_start(struct lu *lu, const char *dir, const struct saved_image *img
 		return;
 	}
 	h->tail = &h->notes;
+	if (img)
+		h->preempted = preempted_next(lu->preempted_before, img->pr, img->pr, NULL);
+	h->preempted_noted = preempted_get(h->preempted);
 	s->lu = lu;
 	s->h = h;
 	s->body = start_body(h->journal, img);

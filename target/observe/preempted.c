@@ -63,6 +63,20 @@ struct preempted *preempted_next(const struct preempted *list, const struct pr_s
 	return made;
 }
 
+struct preempted *preempted_append(struct preempted *list, const struct preempted_host *host)
+{
+	const unsigned n = list ? list->n : 0;
+	struct preempted *longer =
+		n < PREEMPTED_MAX ? realloc(list, sizeof(*list) + (n + 1) * sizeof(*host)) : NULL;
+
+	if (!longer)
+		return list;
+	longer->refs = 1;
+	longer->n = n + 1;
+	longer->hosts[n] = *host;
+	return longer;
+}
+
 struct preempted *preempted_get(struct preempted *list)
 {
 	if (list)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The hosts that lost all their registrations on a LU to a PREEMPT, and have not registered since.
- * The list only informs administrators. It is in memory, so a restart of the daemon empties it.
+ * The list only informs administrators. A restart of the daemon empties it; an upgrade does not.
  *
  * A list is an immutable value with a reference count. NULL is the empty list. Any thread.
  */
@@ -35,6 +35,12 @@ struct preempted {
  */
 struct preempted *preempted_next(const struct preempted *list, const struct pr_state *old,
 				 const struct pr_state *next, const struct preemption *how);
+
+/*
+ * Returns a longer list in place of one that has a single reference. Without room or memory it
+ * returns that one.
+ */
+struct preempted *preempted_append(struct preempted *list, const struct preempted_host *host);
 
 /* Take and drop a reference. preempted_get() returns its argument. */
 struct preempted *preempted_get(struct preempted *list);

@@ -6,8 +6,11 @@
 
 #include "target/control/control_cmd.h"
 #include "target/control/query.h"
+#include "target/loop/rcall.h"
 #include "target/manage/daemon_state.h"
 #include "target/net/registry.h"
+#include "target/observe/history.h"
+#include "target/observe/preempted.h"
 
 static const struct record_member login_members[] = {
 	RECORD_NUMBER(struct logins, admitted),
@@ -42,6 +45,57 @@ static const struct record_member error_members[] = {
 	{ 0 },
 };
 
+static const struct record_member preempted_members[] = {
+	RECORD_TEXT(struct preempted_host, initiator),
+	RECORD_TEXT(struct preempted_host, how.by),
+	RECORD_NUMBER(struct preempted_host, how.abort),
+	RECORD_NUMBER(struct preempted_host, how.time_ns),
+	{ 0 },
+};
+
+/* On each reactor; lists has room for all served LUs. */
+static void take_preempted(void *lists)
+{
+	const struct served *now = served();
+
+	for (unsigned i = 0; i < now->nlus; i++)
+		if (now->lus[i]->home == reactor_self())
+			((struct preempted **)lists)[i] = history_preempted(now->lus[i]);
+}
+
+static void preempted_save(struct record_out *out)
+{
+	const struct served *now = served();
+	struct preempted **lists = (struct preempted **)calloc(now->nlus + 1, sizeof(*lists));
+
+	if (!lists)
+		return;
+	rcall_each(take_preempted, (void *)lists);
+	for (unsigned i = 0; i < now->nlus; i++) {
+		for (unsigned k = 0; lists[i] && k < lists[i]->n; k++) {
+			record_begin(out, "preempted");
+			record_put_text(out, "lun", now->lus[i]->id.name);
+			record_put_members(out, preempted_members, &lists[i]->hosts[k]);
+		}
+		preempted_put(lists[i]);
+	}
+	free((void *)lists);
+}
+
+static void preempted_restore(const struct record_in *rec)
+{
+	unsigned at = 0;
+
+	for (struct record_entry e = { 0 }; record_next(rec, "preempted", &e);) {
+		struct lu *lu = served_lu(served(), record_text(&e, "lun"), &at);
+		struct preempted_host host;
+
+		record_get_members(&e, preempted_members, &host);
+		if (lu && lu->continued && !e.bad)
+			lu->preempted_before = preempted_append(lu->preempted_before, &host);
+	}
+}
+
 void counters_save(struct record_out *out)
 {
 	static const struct lu_totals unused;
@@ -63,6 +117,7 @@ void counters_save(struct record_out *out)
 		record_put_members(out, error_members, &errors);
 	}
 	free(lus);
+	preempted_save(out);
 }
 
 void counters_restore(const struct record_in *rec)
@@ -87,4 +142,5 @@ void counters_restore(const struct record_in *rec)
 		if (lu->inherited)
 			record_get_members(&e, lu_members, lu->inherited);
 	}
+	preempted_restore(rec);
 }

@@ -3,7 +3,7 @@
 # The sequence of `holdfast upgrade`: its check, what happens at the same time, and a kill or a hung disk. The daemon is holdfastd-steps
 # (upgrade_steps.c), which the test can hold before each step.
 #
-#	tests/daemon/upgrade.sh BUILD_DIR PART...	PART: programs, counters, edits, concurrent, killed, guard, hanging_program,
+#	tests/daemon/upgrade.sh BUILD_DIR PART...	PART: programs, counters, shown, edits, concurrent, killed, guard, hanging_program,
 #							hanging_check, hung_disk, hung_thread, hung_state, hung_close
 # shellcheck disable=SC2317,SC2154 # functions are called through ok; cli_lib.sh sets ports
 if [[ $* =~ hung_ ]] && [ -z "${UNSHARED:-}" ] && [ "$(id -u)" = 0 ] && unshare -m true 2> /dev/null; then
@@ -195,6 +195,42 @@ counters() {
 		ok "round $round: the uptime goes on" status_has ".uptime_s >= $uptime"
 		ok "round $round: the counters stay" test "$(counted)" = "$before"
 	done
+	end
+}
+
+# outputs: prints all that administrators are shown, one value a line, without what depends on time or belongs to the process.
+outputs() {
+	local command path
+	local varying='_(s|ms|us|ns)(\.|=)|\.(pid|reactors|recent|buffers|space|free|used)(\.|=)|^now\.time='
+	{
+		for command in status 'lun list' 'lun show csv' 'session list' 'target list' 'host list' 'portal list' 'pr show' 'pr history' \
+			'snapshot list'; do
+			# shellcheck disable=SC2086 # its words
+			hf --json $command && jq --arg name "$command" '{($name): .}' "$out"
+		done
+		for path in now luns reservations sessions; do
+			curl -sf -m 60 "http://127.0.0.1:${ports[1]}/page/$path.json" | jq --arg name "$path" '{($name): .}'
+		done
+	} | jq -r 'paths(type != "object" and type != "array") as $p | "\($p | join("."))=\(getpath($p))"' | grep -vE "$varying"
+	curl -sf -m 60 "http://127.0.0.1:${ports[1]}/metrics" | grep -E '^holdfast_\w+_total' | grep -vE '^holdfast_reactor_'
+}
+outputs_have() { outputs > "$D/before" && grep -q "$1" "$D/before"; }
+outputs_stay() { outputs > "$D/after" && diff "$D/before" "$D/after" > "$out"; }
+shown() {
+	begin
+	echo "metrics: {enabled: on, listen: '127.0.0.1:${ports[1]}'}" >> "$file"
+	set_up upgrade
+	tell open "$IQN:cluster1" "$IQN:rival" 1 && tell ready 1 0
+	set_up told 'status 00' register 1 0 88
+	set_up told 'status 00' preempt 0 0 77 88
+	set_up told 'status 00' write 0 0 512
+	set_up told 'status 00' sync 0 0
+	hf snapshot create spare one
+	ok "the page shows a fenced host" soon outputs_have "preempted.0.initiator=$IQN:rival"
+	set_up upgrade
+	ok "an upgrade changes no output" soon outputs_stay
+	set_up upgrade
+	ok "nor does the next one" soon outputs_stay
 	end
 }
 
