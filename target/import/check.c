@@ -244,9 +244,12 @@ static void check_files(struct import *im, struct import_target *t, json_t *take
 
 void import_check(struct import *im)
 {
+	const unsigned max = (unsigned)schema_find(&config_schema, "targets")->max;
 	json_t *taken;
 	bool *take;
 
+	if (im->ntargets > max)
+		import_fail(im, im->file, "%u targets (expected at most %u)", im->ntargets, max);
 	if (im->failed)
 		return;
 	taken = json_object();

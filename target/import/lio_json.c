@@ -24,7 +24,12 @@ static void wrong(struct import *im, const char *text, json_error_t *e)
 	l = stray(text, e->line, &column);
 	if (near)
 		*near = '\0'; /* it may be a secret */
-	if (l)
+	if (json_error_code(e) == json_error_stack_overflow)
+		import_fail(im, place,
+			    "column %d: lists or objects more than %d deep (expected the file that "
+			    "'targetcli saveconfig' writes)",
+			    e->column, JSON_PARSER_MAX_DEPTH);
+	else if (l)
 		import_fail(im, place, "column %zu: %s in place of %s", column, l->name,
 			    l->expected);
 	else

@@ -11,11 +11,13 @@
 #include "target/config/config_text.h"
 
 enum { LUN_NAME_MAX = 64 }; /* bytes (holdfast.yaml(5)) */
+enum { FAILURES_MAX = 100 };
 
 void import_begin(struct import *im, const char *file)
 {
 	*im = (struct import){ .file = file,
 			       .remarks = json_array(),
+			       .seen = json_object(),
 			       .notes = json_array(),
 			       .portals = json_array(),
 			       .hosts = json_array() };
@@ -30,6 +32,7 @@ void import_free(struct import *im)
 	}
 	free(im->targets);
 	json_decref(im->remarks);
+	json_decref(im->seen);
 	json_decref(im->notes);
 	json_decref(im->portals);
 	json_decref(im->discovery);
@@ -62,18 +65,17 @@ char *import_text(const char *fmt, ...)
 static void remark(struct import *im, json_t *notes, const char *place, const char *fmt, va_list ap)
 {
 	char *text = text_new(fmt, ap), *line = import_text("%s: %s", place, text);
-	json_t *j = json_text(line), *there;
-	bool twice = false;
-	size_t i;
+	json_t *j = json_text(line);
+	char *key = import_text("%p %s", (void *)notes, json_string_value(j));
 
-	json_array_foreach(notes ? notes : im->remarks, i, there)
-		twice |= json_equal(there, j);
-	if (!twice) {
+	if (!json_object_get(im->seen, key)) {
+		json_object_set_new(im->seen, key, json_true());
 		json_array_append(im->remarks, j);
 		if (notes)
 			json_array_append(notes, j);
 	}
 	json_decref(j);
+	free(key);
 	free(line);
 	free(text);
 }
@@ -85,6 +87,12 @@ void import_fail(struct import *im, const char *place, const char *fmt, ...)
 	if (!im->failed)
 		json_array_clear(im->remarks);
 	im->failed = true;
+	if (json_array_size(im->remarks) == FAILURES_MAX)
+		json_array_append_new(im->remarks,
+				      json_sprintf("more than %d errors; the others are not shown",
+						   FAILURES_MAX));
+	if (json_array_size(im->remarks) > FAILURES_MAX)
+		return;
 	va_start(ap, fmt);
 	remark(im, NULL, place, fmt, ap);
 	va_end(ap);

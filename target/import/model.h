@@ -24,6 +24,7 @@ struct import {
 	bool failed;	   /* the source cannot be used */
 	bool incomplete;   /* hosts would miss something that the source serves */
 	json_t *remarks;   /* all of them in order; if it failed, the reasons */
+	json_t *seen;	   /* a set of the remarks, each with the list that it is in */
 	json_t *notes;	   /* remarks about no single target */
 	json_t *portals;   /* `portals:` */
 	json_t *discovery; /* `discovery_auth:`, or NULL */
@@ -40,7 +41,7 @@ char *import_text(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 /* Returns a hexadecimal digit in lower case, or 0 if c is none. */
 char import_digit(char c);
 
-/* Reports why the source cannot be used. Reading may go on, to find more. */
+/* Reports why the source cannot be used. Reading may go on, to find more; 100 are shown. */
 void import_fail(struct import *im, const char *place, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 

@@ -28,6 +28,7 @@ struct parser {
 	unsigned depth; /* blocks that are open, with the outermost */
 	json_t *read;	/* files that were read */
 	unsigned nested;
+	bool too_deep; /* reading has stopped: no later end of a block would match */
 };
 
 /* ---- the tree -------------------------------------------------------------------------------- */
@@ -136,8 +137,10 @@ static void block_open(struct parser *p, char *text, const char *place)
 	json_t *outer = p->open[p->depth - 1].block, *same;
 
 	if (p->depth == DEPTH_MAX) {
-		import_fail(p->im, place, "blocks more than %d deep (expected fewer)",
-			    DEPTH_MAX - 1);
+		import_fail(p->im, place,
+			    "blocks more than %d deep (expected at most %d; a target needs 2)",
+			    DEPTH_MAX - 1, DEPTH_MAX - 1);
+		p->too_deep = true;
 		return;
 	}
 	if (*name)
@@ -232,7 +235,7 @@ static void statement(struct parser *p, char *text, const char *place)
 	text[n - 1 - empty] = '\0';
 	trim(text + 1);
 	block_open(p, text + 1, place);
-	if (empty && p->depth > 1)
+	if (empty && !p->too_deep)
 		block_close(p, p->open[p->depth - 1].kind, place);
 }
 
@@ -374,11 +377,12 @@ static bool goes_on(char *line)
 
 static void read_text(struct parser *p, const char *file, char *text)
 {
-	char *whole = must_strdup(""), *place = NULL, *next;
+	char *whole = must_alloc(strlen(text) + 1, 1), *place = NULL, *next;
+	size_t len = 0; /* of the lines that are joined in whole */
 	bool inside = false, more = false;
 
-	for (unsigned n = 1; text; n++, text = next) {
-		char *joined, *other;
+	for (unsigned n = 1; text && !p->too_deep; n++, text = next) {
+		char *other;
 
 		next = strchr(text, '\n');
 		if (next)
@@ -390,9 +394,8 @@ static void read_text(struct parser *p, const char *file, char *text)
 		if (!uncomment(p, text, &inside, place))
 			continue;
 		more = goes_on(text);
-		joined = import_text("%s%s", whole, text + (*whole ? strspn(text, BLANKS) : 0));
-		source_free(whole);
-		whole = joined;
+		len = (size_t)(stpcpy(whole + len, text + (len ? strspn(text, BLANKS) : 0)) -
+			       whole);
 		if (more)
 			continue;
 		trim(whole);
@@ -405,7 +408,8 @@ static void read_text(struct parser *p, const char *file, char *text)
 			include(p, other, place);
 		else
 			statement(p, whole, place);
-		*whole = '\0';
+		explicit_bzero(whole, len);
+		len = 0;
 	}
 	source_free(whole);
 	free(place);
@@ -439,9 +443,12 @@ json_t *tgt_tree(struct import *im)
 	read_file(&p, im->file, im->file);
 	while (p.depth > 1) {
 		p.depth--;
-		import_fail(im, json_string_value(json_object_get(p.open[p.depth].block, "place")),
-			    "<%s> has no end (expected </%s>)", p.open[p.depth].kind,
-			    p.open[p.depth].kind);
+		if (!p.too_deep)
+			import_fail(
+				im,
+				json_string_value(json_object_get(p.open[p.depth].block, "place")),
+				"<%s> has no end (expected </%s>)", p.open[p.depth].kind,
+				p.open[p.depth].kind);
 		free(p.open[p.depth].kind);
 	}
 	json_decref(p.read);
