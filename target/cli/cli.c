@@ -23,6 +23,7 @@
 #include "target/cli/cli_table.h"
 #include "target/cli/cli_top.h"
 #include "target/cli/cli_witness.h"
+#include "target/config/config_text.h"
 
 enum { EXIT_REFUSED = 1, EXIT_USAGE = 2, EXIT_UNKNOWN = 3, EXIT_INCOMPLETE = 4 };
 
@@ -35,7 +36,9 @@ struct cli {
 	const char *file;  /* of a command that imports one */
 	char **args;	   /* of a command that has names for them */
 	int nargs;
-	json_t *rq; /* the request */
+	json_t *rq;		      /* the request */
+	char size[1 + TEXT_SIZE_MAX]; /* replaces the argument SIZE or +SIZE */
+	char flaw[CLI_FLAW_MAX];      /* of an argument: shown if the command fails */
 };
 
 /* ---- command line ---------------------------------------------------------------------------- */
@@ -78,6 +81,20 @@ static int check_options(const struct cli *cli)
 	return -1;
 }
 
+/* Gives a size its canonical spelling. The command itself refuses what is no size at all. */
+static bool take_size(struct cli *cli, char **arg)
+{
+	const bool relative = **arg == '+';
+	char why[TEXT_WHY_MAX];
+
+	cli->size[0] = '+';
+	if (text_size_typed(*arg + relative, cli->size + 1, why) == cli->size + 1)
+		*arg = cli->size + !relative;
+	if (*why)
+		cli_fail(TXN_BAD_ARGUMENT, "found size \"%s\": %s", *arg + relative, why);
+	return !*why;
+}
+
 /* Takes all arguments of a command that has names for them. */
 static int take_args(struct cli *cli, int argc, char **argv)
 {
@@ -89,6 +106,8 @@ static int take_args(struct cli *cli, int argc, char **argv)
 	}
 	cli->args = argv;
 	cli->nargs = argc;
+	if (cli->cmd->sized && argc == cli->cmd->max && !take_size(cli, &argv[argc - 1]))
+		return EXIT_USAGE;
 	if (!cli->cmd->request || cli->cmd->request(cli->rq, argv, argc))
 		return check_options(cli);
 	for (int i = 0; i < argc; i++) {
@@ -124,6 +143,7 @@ static int parse_command(struct cli *cli, int argc, char **argv)
 	cli_words_typed(cli->cmd, argc, argv, &words);
 	argc -= (int)words;
 	argv += words;
+	cli_find_flaw(cli->cmd, argc, argv, cli->flaw);
 	if (cli->cmd->args)
 		return take_args(cli, argc, argv);
 	if (cli->cmd->lun == LUN_NEEDED && !argc) {
@@ -183,6 +203,7 @@ static int take_value(struct cli *cli, const struct cli_opt *o, const char *text
 static int take_option(struct cli *cli, int c)
 {
 	const struct cli_opt *o = cli_opts;
+	json_t *utf8;
 
 	while (o->c != c)
 		o++;
@@ -190,7 +211,12 @@ static int take_option(struct cli *cli, int c)
 	if (o->bit != OPT_SINCE)
 		return take_value(cli, o, optarg);
 	cli->since = optarg;
-	return -1;
+	utf8 = json_string(optarg);
+	json_decref(utf8);
+	if (utf8)
+		return -1;
+	cli_fail(TXN_BAD_ARGUMENT, "--since is not valid UTF-8 (expected a time or a snapshot)");
+	return EXIT_USAGE;
 }
 
 /* For a command that sends --since to the daemon as a time. */
@@ -382,8 +408,10 @@ static int change(const struct cli *cli)
 /* Converts another target's configuration. Returns the exit status. */
 static int import(const struct cli *cli)
 {
-	enum import_result result = cli->cmd->import(cli->file, stdout, stderr);
+	enum import_result result;
 
+	setlinebuf(stderr); /* remarks are printed character by character */
+	result = cli->cmd->import(cli->file, stdout, stderr);
 	if (result == IMPORT_FAILED || written())
 		return EXIT_REFUSED;
 	return result == IMPORT_INCOMPLETE ? EXIT_INCOMPLETE : 0;
@@ -434,6 +462,8 @@ int main(int argc, char **argv)
 			json_decref(answer);
 		}
 	}
+	if (rc && *cli.flaw)
+		cli_advise(cli.flaw);
 	if (rc && wants_json_error(&cli, argc, argv))
 		cli_error_print_json(rc == EXIT_USAGE ? TXN_BAD_ARGUMENT : TXN_FAILED);
 	json_decref(cli.rq);

@@ -53,6 +53,11 @@ static int dial(const char *path)
 	struct sockaddr_un sa = { .sun_family = AF_UNIX };
 	int fd;
 
+	if (!*path) { /* it would be an address in the abstract namespace */
+		cli_fail(TXN_UNREACHABLE,
+			 "--socket is empty (expected the path of the control socket)");
+		return -1;
+	}
 	if (strlen(path) >= sizeof(sa.sun_path)) {
 		cli_fail(TXN_UNREACHABLE, "%s: too long for a socket (expected at most %zu bytes)",
 			 path, sizeof(sa.sun_path) - 1);

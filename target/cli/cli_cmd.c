@@ -209,7 +209,8 @@ const struct cli_cmd cli_cmds[] = {
 	{ "lun unmap", .opts = CHANGE, .change = cli_lun_unmap, .args = "LUN HOST", .min = 2,
 	  .max = 2, .help = "hide a LUN from a host or group", .example = "lun unmap csv1 backup" },
 	{ "lun resize", .opts = CHANGE, .change = cli_lun_resize, .args = "LUN [SIZE]", .min = 1,
-	  .max = 2, .help = "grow a LUN to SIZE, by +SIZE, or to the size of its backing store",
+	  .max = 2, .sized = true,
+	  .help = "grow a LUN to SIZE, by +SIZE, or to the size of its backing store",
 	  .example = "lun resize csv1 2T" },
 	{ "lun offline", .opts = CHANGE, .change = cli_lun_offline, .args = "LUN", .min = 1,
 	  .max = 1, .help = "take a LUN offline and close its backing store",
@@ -374,16 +375,33 @@ const struct cli_cmd cli_cmds[] = {
 _Static_assert(sizeof(cli_opts) / sizeof(cli_opts[0]) <= CLI_OPTS_MAX, "room for all options");
 _Static_assert(sizeof(cli_cmds) / sizeof(cli_cmds[0]) <= CLI_CMDS_MAX, "room for all commands");
 
+/* Only for words of commands that take nothing away: "rm" could mean "remove" or "delete". */
+static const struct {
+	const char *typed, *word;
+} synonyms[] = { { "ls", "list" }, { "create", "add" }, { "add", "create" } };
+
+/* name: the rest of a command's name. */
+static bool is_first_word(const char *typed, const char *name)
+{
+	const size_t n = strcspn(name, " ");
+
+	for (unsigned i = 0; i < sizeof(synonyms) / sizeof(synonyms[0]); i++)
+		if (!strcmp(typed, synonyms[i].typed) && !strcmp(name, synonyms[i].word))
+			return true;
+	return strlen(typed) == n && !memcmp(typed, name, n);
+}
+
 unsigned cli_words_typed(const struct cli_cmd *c, int argc, char **argv, unsigned *words)
 {
 	const char *name = c->name;
 	unsigned hit = 0;
 
+	if (argc > 0 && !strcmp(argv[0], "ls") && !strcmp(name, "lun list"))
+		name = "list";
 	for (*words = 0; *name; (*words)++) {
 		size_t n = strcspn(name, " ");
 
-		if (hit == *words && (int)hit < argc && strlen(argv[hit]) == n &&
-		    !memcmp(argv[hit], name, n))
+		if (hit == *words && (int)hit < argc && is_first_word(argv[hit], name))
 			hit++;
 		name += n + (name[n] == ' ');
 	}

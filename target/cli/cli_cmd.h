@@ -64,7 +64,8 @@ struct cli_cmd {
 	/* Puts them into the request; or runs the whole command with them. */
 	bool (*request)(json_t *rq, char **v, int n);
 	cli_change_fn *change;
-	bool top;      /* asks again and again: cli_top() */
+	bool sized; /* its last possible argument is SIZE or +SIZE, which it gets as text_size() */
+	bool top;   /* asks again and again: cli_top() */
 	bool unsought; /* never proposed in place of a mistyped one: hosts may lose data */
 	/* A typical use, as it follows "holdfast " in a shell. */
 	const char *example;
@@ -80,6 +81,7 @@ extern const struct cli_cmd cli_cmds[];
 
 /*
  * Returns how many words of the command's name the arguments begin with. *words gets their total.
+ * A synonym, such as "ls" for "list", counts as the word.
  */
 unsigned cli_words_typed(const struct cli_cmd *c, int argc, char **argv, unsigned *words);
 /* Returns the command that the arguments begin with, or NULL. */

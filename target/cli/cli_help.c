@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/cli/cli_help.h"
 
+#include <limits.h>
 #include <string.h>
 
 #include "target/base/nearest.h"
@@ -141,7 +142,8 @@ static void put_options(FILE *out, const struct cli_cmd *c)
 	}
 }
 
-static const char more[] = "\n'holdfast help COMMAND' shows a command's options and an example.\n";
+static const char more[] = "\n'holdfast help COMMAND' shows a command's options and an example.\n"
+			   "'ls' stands for 'list'; 'add' and 'create' stand for each other.\n";
 
 void cli_usage(FILE *out)
 {
@@ -279,4 +281,38 @@ void cli_unknown(int argc, char **argv)
 	else
 		cli_fail(TXN_BAD_ARGUMENT,
 			 "unknown command '%s'; 'holdfast --help' shows the commands", typed);
+}
+
+/* name: a word of a synopsis. */
+static void describe_flaw(const char *name, const char *value, char flaw[CLI_FLAW_MAX])
+{
+	const bool path = strstr(name, "FILE") || strstr(name, "STREAM");
+	json_t *utf8 = json_string(value);
+	const char *is = NULL;
+
+	if (!*value)
+		is = "empty (expected a value; is a shell variable not set?)";
+	else if (strlen(value) >= PATH_MAX && !strchr(name, '=')) /* a list may be long */
+		is = path ? "too long (expected a path)" : "too long (expected a name or number)";
+	else if (!utf8 && !path)
+		is = "in another encoding (expected UTF-8)";
+	json_decref(utf8);
+	name += *name == '[';
+	if (is)
+		snprintf(flaw, CLI_FLAW_MAX, "the argument %.*s is %s", (int)strcspn(name, "]."),
+			 name, is);
+}
+
+void cli_find_flaw(const struct cli_cmd *c, int argc, char **argv, char flaw[CLI_FLAW_MAX])
+{
+	char synopsis[CLI_SYNOPSIS_MAX], *rest;
+	const char *name = strtok_r(cli_arguments(c, synopsis), " ", &rest);
+
+	*flaw = '\0';
+	for (int i = 0; i < argc && name && !*flaw; i++) {
+		describe_flaw(name, argv[i], flaw);
+		/* A repeated argument leaves the last one to the word that follows it. */
+		if (!strstr(name, "...") || (*rest && i == argc - 2))
+			name = strtok_r(NULL, " ", &rest);
+	}
 }

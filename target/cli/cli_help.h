@@ -27,4 +27,11 @@ const struct cli_opt *cli_option(const struct cli_cmd *c, unsigned i);
 /* Reports an unknown, incomplete or misplaced command on stderr. argc: 1 or more. */
 void cli_unknown(int argc, char **argv);
 
+enum { CLI_FLAW_MAX = 256 };
+/*
+ * Describes the first argument that is empty, too long or not UTF-8, by its name in the synopsis.
+ * Writes "" if there is none. argv: what follows the command's name.
+ */
+void cli_find_flaw(const struct cli_cmd *c, int argc, char **argv, char flaw[CLI_FLAW_MAX]);
+
 #endif

@@ -12,6 +12,7 @@
 #include "target/cli/cli_ask.h"
 #include "target/cli/cli_help.h"
 #include "target/config/config_read.h"
+#include "target/config/config_text.h"
 #include "target/init/files.h"
 
 #define CONFIG "/etc/holdfast/holdfast.yaml"
@@ -57,6 +58,25 @@ const struct cli_opt cli_init_opts[] = {
 };
 enum { OPTIONS = sizeof(cli_init_opts) / sizeof(cli_init_opts[0]) };
 
+/* init_disk() for a size in any spelling. */
+static bool take_disk(struct init_plan *p, const char *text, struct txn_error *e)
+{
+	char buf[TEXT_SIZE_MAX], why[TEXT_WHY_MAX] = "", *canonical;
+	const char *equals = strchr(text, '=');
+	const char *size = equals ? text_size_typed(equals + 1, buf, why) : NULL;
+	bool taken;
+
+	if (*why)
+		return txn_fail(e, TXN_BAD_ARGUMENT, "'%s' is not a size: %s", equals + 1, why);
+	if (!size)
+		return init_disk(p, text, e);
+	if (asprintf(&canonical, "%.*s=%s", (int)(equals - text), text, size) < 0)
+		abort();
+	taken = init_disk(p, canonical, e);
+	free(canonical);
+	return taken;
+}
+
 /* One for each of the first rows of cli_init_opts[]. */
 static const struct question {
 	init_answer_fn *take;
@@ -66,7 +86,7 @@ static const struct question {
 	{ init_platform, "Platform of the hosts (kvm or hyper-v)" },
 	{ init_network, "Storage network (such as 10.0.1.0/24)", true },
 	{ init_host, "Host (NAME=IQN, or the full DNS name of a Hyper-V host)", true },
-	{ init_disk, "Disk (NAME=SIZE such as vms=1T, or NAME=PATH of a device)", true },
+	{ take_disk, "Disk (NAME=SIZE such as vms=1T, or NAME=PATH of a device)", true },
 	{ init_data_dir },
 	{ init_prefix },
 	{ init_port },
@@ -138,6 +158,10 @@ static int parse(struct options *o, int argc, char **argv)
 			"holdfast: unexpected argument '%s' after 'init' (expected an option in "
 			"front of each value)\n",
 			argv[optind]);
+		return EXIT_USAGE;
+	}
+	if (!*o->socket) {
+		fputs("holdfast: --socket is empty (expected a path)\n", stderr);
 		return EXIT_USAGE;
 	}
 	config = json_string(o->config);

@@ -525,9 +525,22 @@ static const struct cli_column reload_cols[] = {
 	{ "LUN", "lun", CLI_COUNT },	  { "KEYS", "keys", CLI_TEXT },
 };
 
+/* Whether `holdfast upgrade` applies a key that a reload does not. upgrade/check.c decides. */
+static bool upgrade_applies(const char *key)
+{
+	static const char *const fixed[] = { "state_dir",    "control",		"user",
+					     "cluster.name", "cluster.gateway", "cluster.pool" };
+
+	for (unsigned i = 0; i < sizeof(fixed) / sizeof(fixed[0]); i++)
+		if (!strcmp(key, fixed[i]))
+			return false;
+	return true;
+}
+
 void cli_show_reload(FILE *out, json_t *r)
 {
 	json_t *changes = cli_at(r, "changes"), *v;
+	bool upgrade = true; /* it refuses the whole file for one key that it cannot apply */
 	char text[1024];
 	size_t i;
 
@@ -535,8 +548,11 @@ void cli_show_reload(FILE *out, json_t *r)
 		cli_table(out, "", reload_cols, NCOLS(reload_cols), changes);
 	else
 		fputs("nothing changes\n", out);
+	json_array_foreach(cli_at(r, "restart"), i, v)
+		upgrade &= upgrade_applies(TEXT(v, "key", CLI_TEXT));
 	json_array_foreach(cli_at(r, "restart"), i, v) {
-		fprintf(out, "needs a restart: %s", TEXT(v, "key", CLI_TEXT));
+		fprintf(out, "needs %s: %s", upgrade ? "'holdfast upgrade'" : "a restart",
+			TEXT(v, "key", CLI_TEXT));
 		if (number(v, "line"))
 			fprintf(out, " in line %lld", number(v, "line"));
 		if (json_is_string(cli_at(v, "why")))

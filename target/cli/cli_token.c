@@ -103,6 +103,17 @@ static bool take_directory(struct api_token *t, const struct txn_key *k, struct 
 			 NULL, "UTF-8", e);
 }
 
+static bool take_quota(struct api_token *t, const struct txn_key *k, struct txn_error *e)
+{
+	char buf[TEXT_SIZE_MAX], why[TEXT_WHY_MAX];
+	const char *size = text_size_typed(k->value, buf, why);
+
+	if (*why)
+		return txn_fail(e, TXN_BAD_ARGUMENT, "quota: '%s' is not valid: %s", k->value, why);
+	return (size && text_size(size, &t->quota) && t->quota && t->quota <= INT64_MAX) ||
+	       invalid(k, "a size above 0, such as 500G or 10T", e);
+}
+
 static bool take_key(struct api_token *t, const struct txn_key *k, struct txn_error *e)
 {
 	if (!strcmp(k->name, "target"))
@@ -119,8 +130,7 @@ static bool take_key(struct api_token *t, const struct txn_key *k, struct txn_er
 		return take_text(t->user, sizeof(t->user), k, text_is_ceph_user,
 				 "a Ceph user, without 'client.'", e);
 	if (!strcmp(k->name, "quota"))
-		return (text_size(k->value, &t->quota) && t->quota && t->quota <= INT64_MAX) ||
-		       invalid(k, "a size above 0, such as 500G or 10T", e);
+		return take_quota(t, k, e);
 	if (!strcmp(k->name, "role"))
 		return api_token_parse_role(k->value, &t->role) ||
 		       invalid(k, "read or provision", e);

@@ -143,6 +143,58 @@ bool text_size_meant(const char *text, char *buf, size_t size)
 	return strcmp(buf, text) != 0; /* else it is too large */
 }
 
+/* Writes a size with the largest unit that divides it. */
+static const char *size_write(uint64_t bytes, char buf[TEXT_SIZE_MAX])
+{
+	static const char *const units[] = { "", "K", "M", "G", "T" };
+	unsigned power = 0;
+
+	for (; power < 4 && bytes && bytes % 1024 == 0; power++)
+		bytes /= 1024;
+	snprintf(buf, TEXT_SIZE_MAX, "%" PRIu64 "%s", bytes, units[power]);
+	return buf;
+}
+
+const char *text_size_typed(const char *text, char buf[TEXT_SIZE_MAX], char why[TEXT_WHY_MAX])
+{
+	static const char units[] = "KkMmGgTtPp";
+	unsigned __int128 part = 0, scale = 1;
+	uint64_t bytes, factor = 1;
+	const char *p, *unit;
+	bool decimal;
+
+	*why = '\0';
+	if (text_size(text, &bytes))
+		return text;
+	if (!text_digits(text, &p, &bytes))
+		return NULL;
+	if (*p == '.' && is_digit(p[1]))
+		for (p++; is_digit(*p) && scale < UINT64_MAX; p++, scale *= 10)
+			part = part * 10 + (unsigned)(*p - '0');
+	p += *p == ' ' && p[1];
+	unit = *p ? strchr(units, *p) : NULL;
+	if (unit) {
+		factor <<= 10 * ((unit - units) / 2 + 1);
+		p++;
+	}
+	decimal = unit && !strcasecmp(p, "b");
+	/* A lone "b" means blocks of 512 bytes to dd. */
+	if (*p && !decimal && (unit ? strcasecmp(p, "i") && strcasecmp(p, "ib") : strcmp(p, "B")))
+		return NULL;
+	if (__builtin_mul_overflow(bytes, factor, &bytes) ||
+	    __builtin_add_overflow(bytes, part * factor / scale, &bytes))
+		return NULL;
+	if (part * factor % scale)
+		snprintf(why, TEXT_WHY_MAX,
+			 "write %s, for example, which is a whole number of bytes",
+			 size_write(bytes - bytes % (factor / 1024 ?: 1), buf));
+	else if (decimal)
+		snprintf(why, TEXT_WHY_MAX,
+			 "write %s for powers of 1024; %cB can also mean powers of 1000",
+			 size_write(bytes, buf), units[(unit - units) & ~1]);
+	return *why ? NULL : size_write(bytes, buf);
+}
+
 bool text_hex(const char *text, uint8_t *bytes)
 {
 	for (; text[0]; text += 2) {

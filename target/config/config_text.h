@@ -30,6 +30,14 @@ bool text_size(const char *text, uint64_t *value);
  */
 bool text_size_meant(const char *text, char *buf, size_t size);
 
+enum { TEXT_SIZE_MAX = 32, TEXT_WHY_MAX = 128 }; /* bytes */
+/*
+ * Converts a size from the command line, such as "10g", "1.5T" or "2 PiB", to one that text_size()
+ * of every version takes. Returns text itself, buf, or NULL. With NULL, why is "" unless the text
+ * is a size that is ambiguous ("1TB") or no whole number of bytes: then it says what to write.
+ */
+const char *text_size_typed(const char *text, char buf[TEXT_SIZE_MAX], char why[TEXT_WHY_MAX]);
+
 /* The units of durations, shortest first, each a multiple of the last. The end has no letter. */
 struct time_unit {
 	char letter;

@@ -13,6 +13,7 @@
 #include "target/edit/edit_like.h"
 #include "target/edit/edit_put.h"
 #include "target/iscsi/name.h"
+#include "target/txn/txn_invalid.h"
 
 /* ---- lookups --------------------------------------------------------------------------------- */
 
@@ -207,10 +208,7 @@ struct config *txn_parse(struct txn *t)
 	cfg = config_parse(t->file.path, t->edit.text.data, t->edit.text.len, errors);
 	(void)fclose(errors);
 	if (!cfg)
-		txn_fail_details(
-			&t->error, TXN_INVALID,
-			"nothing was changed; the lines are those that the file would have had",
-			txn_lines(said));
+		txn_fail_invalid(t, &t->error, said);
 	free(said);
 	return cfg;
 }
@@ -295,8 +293,19 @@ void txn_note_no_chap(struct txn *t, const struct config *cfg, const struct conf
 			     without ?: who, with);
 }
 
+/* name_possible() gives up on long patterns, and so on long names. */
+static bool check_initiator_length(struct txn *t, const char *name)
+{
+	return strlen(name) <= NAME_PATTERN_MAX || strpbrk(name, "*?[") ||
+	       txn_fail(&t->error, TXN_BAD_ARGUMENT,
+			"found an initiator name of %zu bytes (expected at most %d)", strlen(name),
+			ISCSI_NAME_MAX);
+}
+
 bool txn_check_initiator(struct txn *t, const char *name, const char *hint)
 {
+	if (!check_initiator_length(t, name))
+		return false;
 	return name_possible(name) ||
 	       txn_fail(&t->error, TXN_BAD_ARGUMENT,
 			"no initiator has the name %s (expected one that begins with iqn., "
@@ -375,9 +384,16 @@ static const struct schema_key *find_key(struct txn *t, const struct schema *s, 
 /* Returns a new reference, or NULL with t->error set. */
 static json_t *parse_value(struct txn *t, const struct schema_key *k, const char *text)
 {
-	json_t *value = edit_sections(k) ? NULL : value_of(k, text);
-	char expect[256];
+	char expect[256], size[TEXT_SIZE_MAX], why[TEXT_WHY_MAX] = "";
+	json_t *value;
 
+	if (k->type == SCHEMA_SIZE)
+		text = text_size_typed(text, size, why) ?: text;
+	if (*why) {
+		txn_fail(&t->error, TXN_INVALID, "%s: found \"%s\": %s", k->name, text, why);
+		return NULL;
+	}
+	value = edit_sections(k) ? NULL : value_of(k, text);
 	if (edit_sections(k))
 		txn_fail_advice(&t->error, TXN_BAD_ARGUMENT,
 				k->type == SCHEMA_MAP ? "the command 'set' takes its keys as "
@@ -387,6 +403,12 @@ static json_t *parse_value(struct txn *t, const struct schema_key *k, const char
 	else if (!value)
 		txn_fail(&t->error, TXN_BAD_ARGUMENT, "%s: found \"%s\" (expected %s)", k->name,
 			 text, schema_expect(k, expect, sizeof(expect)));
+	for (size_t i = 0; !strcmp(k->name, "initiators") && i < json_array_size(value); i++) {
+		if (!check_initiator_length(t, json_string_value(json_array_get(value, i)))) {
+			json_decref(value);
+			return NULL;
+		}
+	}
 	return value;
 }
 

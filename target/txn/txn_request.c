@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "target/txn/txn_invalid.h"
+
 const char *txn_string(const json_t *object, const char *member)
 {
 	return json_string_value(json_object_get(object, member)) ?: "";
@@ -42,8 +44,10 @@ static void refusal(const struct txn *t, const json_t *answer, struct txn_error 
 
 	/* The daemon asks to correct the file, but the errors are in the temporary one. */
 	if (kind == TXN_INVALID && *atomic_file_staged(&t->file))
-		hint = "nothing was changed; the lines are those that the file would have had";
-	txn_fail_details(e, kind, hint, txn_lines(*text ? text : "the answer has no result"));
+		txn_fail_invalid(t, e, text);
+	else
+		txn_fail_details(e, kind, hint,
+				 txn_lines(*text ? text : "the answer has no result"));
 }
 
 json_t *txn_request(struct txn *t, json_t *rq, struct txn_error *e)

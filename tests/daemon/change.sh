@@ -168,8 +168,8 @@ hf secret set hv7 /dev/null
 ok "a secret for nobody" says 1 "has no target or host hv7"
 hf secret set "$A" --mutual /dev/null
 ok "a secret without a user" says 2 "there is no mutual_user yet"
-hf lun resize csv 1.5T
-ok "a size as people say it" says 2 "expected 1536G"
+hf lun resize csv 1.5TB
+ok "an ambiguous size" says 2 "write 1536G"
 hf lun offline disk
 ok "no such disk" says 1 "has no LUN disk"
 hf initiator allow "$A" IQN.x:a
@@ -265,7 +265,7 @@ for n in 4096 99999 99999999999999999999999; do
 	ok "the number $n is too large" says 1 "found LUN number $n (expected 0 to 4095)"
 done
 hf lun add "$IQN:many" csv2 backend=memory size=5000
-ok "what --check finds is refused" says 1 "$F:"
+ok "what --check finds is refused" says 1 "holdfast: size: found 5000 bytes"
 ok "and the file is as it was" says 1 "nothing was changed"
 ok "nobody has to correct the file" eval '! grep -q "correct the file" "$err"'
 ok "with the name and line of the file" eval '! grep -qF "/.served" "$err"'

@@ -466,7 +466,7 @@ commands() {
 
 	hf lun remove --force later
 	hf lun add "$T" quorum type=witness path=quorum.img size=16M
-	step "the first witness says that its thread needs a restart" shows "needs a restart: witness.lane"
+	step "the first witness says that its thread needs an upgrade" shows "needs .holdfast upgrade.: witness.lane"
 	hf status --check
 	step "and so does status" grep -q "quorum: .*thread" "$out"
 }

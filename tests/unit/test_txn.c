@@ -408,8 +408,8 @@ static void test_check_fails(void)
 	set_up(original);
 	CU_ASSERT(begin(&t) && txn_lun_add(&t, TARGET, "b", keys, 3) && !txn_commit(&t));
 	CU_ASSERT_EQUAL(json_array_size(t.error.details), 2);
-	CU_ASSERT(has(t.error.message, "/holdfast.yaml:7: ") &&
-		  has(t.error.advice, "would have had"));
+	CU_ASSERT(!strncmp(t.error.message, "size: found \"big\"", 17) &&
+		  has(t.error.advice, "nothing was changed"));
 	CU_ASSERT(!t.result && !w.asked[APPLY]);
 	EXPECT(&t, TXN_INVALID, TXN_UNCHANGED, original);
 
