@@ -1,0 +1,154 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The fixture of command tests: each test gets a daemon in a temporary directory, and runs `holdfast` there. run.sh starts them."""
+import dataclasses
+import json
+import os
+import pathlib
+import socket
+import subprocess
+import sys
+import tempfile
+import unittest
+
+from fixture import BUILD, HANG_S, IQN, ISCSI_PORT, TARGET, Hosts, Program, soon
+
+__all__ = ["IQN", "ISCSI_PORT", "TARGET", "CommandTest", "GatewayTest", "main", "soon"]
+PROGRAMS = pathlib.Path(BUILD).resolve()
+
+
+@dataclasses.dataclass
+class Outcome:
+    status: int
+    out: str
+    err: str
+
+    def json(self):
+        """Fails unless the output is one document in UTF-8."""
+        return json.loads(self.out.encode())
+
+
+class CommandTest(unittest.TestCase):
+    """The target `kvm` has the LUN `disk`, which the host `a` sees. Commands run in `self.dir`."""
+    DAEMON = "holdfastd"
+    maxDiff = None
+
+    def configuration(self):
+        return f"""\
+state_dir: {self.dir}/state
+control: {self.socket}
+reactors: 1
+limits: {{nop_interval: 3600, login_timeout: 3600}}
+portals: [{{name: net, listen: "127.0.0.1:{ISCSI_PORT}"}}]
+hosts:
+  - {{name: a, initiators: ["{IQN}:a"]}}
+  - {{name: b, initiators: ["{IQN}:b"]}}
+targets:
+  - name: {TARGET}
+    hosts: [a]
+    luns:
+      - {{lun: 0, name: disk, path: {self.dir}/disk.img, size: 1M}}
+"""
+
+    def setUp(self):
+        temporary = tempfile.TemporaryDirectory()
+        self.addCleanup(temporary.cleanup)
+        self.dir = pathlib.Path(temporary.name).resolve()
+        self.config, self.socket = self.dir / "holdfast.yaml", self.dir / "control.sock"
+        self.config.write_text(self.configuration())
+        self.config.chmod(0o600)
+        # Reactors do not free their pools at the end.
+        self.daemon = Program(self.dir / "daemon.log", "state=ready", "env", f"ASAN_OPTIONS={os.getenv('ASAN_OPTIONS', '')}:detect_leaks=0",
+                              PROGRAMS / self.DAEMON, "--config", self.config)
+        self.addCleanup(self.end_daemon)
+        self.daemon.start()
+        soon(lambda: all(lun["state"] != "opening" for lun in self.luns().values()))
+
+    def end_daemon(self):
+        self.assertTrue(self.daemon.kill(), self.daemon.text()[-3000:])
+        self.assertNotRegex(self.daemon.text(), "Sanitizer|runtime error")
+
+    def hosts(self):
+        hosts = Hosts()
+        self.addCleanup(hosts.close)
+        return hosts
+
+    def bare(self, *arguments, stdin="", stdout=subprocess.PIPE):
+        """Runs `holdfast` with only these arguments. Surrogates stand for bytes that are not UTF-8, in both directions."""
+        done = subprocess.run([PROGRAMS / "holdfast", *arguments], input=stdin, stdout=stdout, stderr=subprocess.PIPE, cwd=self.dir,
+                              encoding="utf-8", errors="surrogateescape", timeout=HANG_S, check=False)
+        self.assertGreaterEqual(done.returncode, 0, done.stderr[-3000:])
+        self.assertNotRegex(done.stderr, "Sanitizer|runtime error")
+        return Outcome(done.returncode, done.stdout, done.stderr)
+
+    def holdfast(self, *arguments, **streams):
+        return self.bare("--socket", self.socket, *arguments, **streams)
+
+    def text(self, *arguments, **streams):
+        """The output of a command that must succeed."""
+        done = self.holdfast(*arguments, **streams)
+        self.assertEqual(done.status, 0, (arguments, done))
+        return done.out
+
+    def json(self, *arguments):
+        return json.loads(self.text("--json", *arguments))
+
+    def refused(self, status, code, *arguments):
+        """Runs a command that must fail and change nothing. Returns its standard error."""
+        before = self.state()
+        done = self.holdfast("--json", *arguments)
+        self.assertEqual((done.status, done.json().get("error", {}).get("code")), (status, code), (arguments, done))
+        self.assertEqual(self.state(), before, arguments)
+        return done.err
+
+    def request(self, **request):
+        """The result of a request to the control socket, which is cheaper than a command."""
+        with socket.socket(socket.AF_UNIX) as s, s.makefile("rb") as answers:
+            s.settimeout(HANG_S)
+            s.connect(str(self.socket))
+            s.sendall(json.dumps(request).encode() + b"\n")
+            return json.loads(answers.readline())["result"]
+
+    def luns(self):
+        return {lun["name"]: lun for lun in self.request(cmd="lun list")["luns"]}
+
+    def state(self):
+        """What a refused command must not change: the configuration, the LUNs, and the names of all files."""
+        luns = {name: [lun[member] for member in ("target", "lun", "state", "size", "readonly")] for name, lun in self.luns().items()}
+        # The mock Ceph replaces its files all the time.
+        paths = [os.path.join(at, name) for at, dirs, files in os.walk(self.dir) if at != f"{self.dir}/ceph" for name in dirs + files]
+        return self.config.read_text(), luns, sorted(paths)
+
+
+class GatewayTest(CommandTest):
+    """The only gateway, `gw`, of a cluster on the mock Ceph (tests/mock)."""
+    DAEMON = "tests/mock/holdfastd"
+
+    def configuration(self):
+        (self.dir / "ceph").mkdir()
+        (self.dir / "ceph/1.conf").touch()
+        ceph = f"ceph_conf: {self.dir}/ceph/1.conf, user: holdfast"
+        return (super().configuration().replace(f"path: {self.dir}/disk.img", f"backend: rbd, pool: rbd, image: disk, {ceph}")
+                + f"cluster: {{name: hv, gateway: gw, {ceph}}}\n")
+
+    def setUp(self):
+        super().setUp()
+        soon(lambda: self.luns()["disk"]["state"] == "ready")
+
+
+class Counts(unittest.TextTestResult):
+    """Counts each subtest as a test."""
+    passed = 0
+
+    def addSuccess(self, test):
+        super().addSuccess(test)
+        self.passed += 1
+
+    def addSubTest(self, test, subtest, err):
+        super().addSubTest(test, subtest, err)
+        self.passed += err is None
+
+
+def main():
+    result = unittest.main(exit=False, testRunner=unittest.TextTestRunner(resultclass=Counts)).result
+    print(f"{result.passed} passed, {len(result.failures + result.errors)} failed, {len(result.skipped)} skipped")
+    sys.exit(not result.wasSuccessful())
