@@ -34,6 +34,10 @@ A target can also be given by its short name, the part after a colon, if only on
 cluster1, or cluster1/0 for its LUN 0. Scripts should use full names, because a new target can make
 a short one ambiguous. *secret set* prefers a host of that name.
 
+A size can be lower case or have a fraction, such as 10g or 1.5T, if it is a whole number of bytes.
+Units count in powers of 1024, so 1TB is refused as ambiguous. *ls* stands for *list*, and alone for
+*lun list*; *add* and *create* are interchangeable.
+
 On a terminal, a table shows the most important columns that fit, and long names are truncated on
 the left ("..mple:cluster1"). *--wide* shows everything. Output to a pipe or file is never
 truncated, and keeps the same columns in every version, so that scripts can rely on it. Columns
@@ -621,6 +625,8 @@ its cluster software, such as sbd, regularly reads or writes the same sectors.
 	appear on standard error. If Holdfast does not accept the discovery secret, the command
 	substitutes a random one, and discovery fails until you replace it.
 
+	The input can have 4096 targets, and 7 levels of tgt blocks or 2048 of JSON.
+
 *doctor* [_OPTIONS_] _URL_
 	Tests whether a LUN of any iSCSI target is suitable for clusters; see *holdfast-doctor*(8).
 
@@ -802,8 +808,8 @@ sets one says so. If it affects an initiator whose name contains "com.microsoft"
 
 *reload*
 	Applies the configuration file after you have edited it. The command lists the changes and
-	their effects on hosts. It lists the keys that it cannot apply as "needs a restart"; for most
-	of them *upgrade* is enough (see *holdfast.yaml*(5)). If the file has an error, nothing
+	their effects on hosts. It lists the keys that it cannot apply, and says whether *upgrade* or
+	only a restart applies them (see *holdfast.yaml*(5)). If the file has an error, nothing
 	changes. If a change is refused only because it needs *--force*, *--dry-run* still lists what
 	it would do. It exits with 1 if a disk has not grown in spite of the check.
 
