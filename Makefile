@@ -24,12 +24,13 @@ ALL_CFLAGS := -std=gnu11 -D_GNU_SOURCE -DHOLDFAST_VERSION='"$(VERSION)"' -I. $(W
 ALL_LDFLAGS := $(LDFLAGS) $(if $(SAN),-fsanitize=$(SAN))
 
 PURE := $(sort $(wildcard scsi/*.c pr/*.c witness/*.c target/iscsi/*.c))
-MAINS := target/main.c target/cli/cli.c target/api/main.c
-SHELL_DIRS := target $(addprefix target/,base log loop io state stream yaml config user edit txn cluster/protocol cluster qos order lu observe copy capture snapshot proxy manage net live control web upgrade api import init cli) \
+MAINS := target/main.c target/tools/cli/cli.c target/tools/api/main.c
+SHELL_DIRS := target $(addprefix target/,base log loop io state stream yaml config user cluster/protocol cluster qos order lu observe copy capture snapshot proxy manage net live control web upgrade) \
+	$(addprefix target/tools/,edit txn api import init cli) \
 	backends $(addprefix backends/,file filter rbd tcmu)
 SHELL_SRC := $(sort $(filter-out $(MAINS),$(wildcard $(SHELL_DIRS:=/*.c))))
-DOCTOR := $(sort $(wildcard target/doctor/*.c))
-TCMU := $(sort $(wildcard target/tcmu/*.c)) backends/tcmu/tcmu_plugin.c backends/qemu_lock.c
+DOCTOR := $(sort $(wildcard target/tools/doctor/*.c))
+TCMU := $(sort $(wildcard target/tools/tcmu/*.c)) backends/tcmu/tcmu_plugin.c backends/qemu_lock.c
 
 obj = $(patsubst %.c,$(B)/obj/%.o,$(1))
 
@@ -44,10 +45,10 @@ LIBS = $(B)/libshell.a $(B)/libpure.a
 $(B)/holdfastd: $(B)/obj/target/main.o $(LIBS)
 	@echo "  LD      $@"
 	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ $(PKG_LIBS)
-$(B)/holdfast: $(B)/obj/target/cli/cli.o $(LIBS)
+$(B)/holdfast: $(B)/obj/target/tools/cli/cli.o $(LIBS)
 	@echo "  LD      $@"
 	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ $(PKG_LIBS)
-$(B)/holdfast-api: $(B)/obj/target/api/main.o $(LIBS)
+$(B)/holdfast-api: $(B)/obj/target/tools/api/main.o $(LIBS)
 	@echo "  LD      $@"
 	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ $(PKG_LIBS)
 
@@ -56,7 +57,7 @@ $(B)/holdfast-doctor: $(call obj,$(DOCTOR))
 	@echo "  LD      $@"
 	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ -liscsi -ljansson
 
-# The plugins find tcmu-runner's functions in this program, and some of the C library's (target/tcmu/qcow.c).
+# The plugins find tcmu-runner's functions in this program, and some of the C library's (target/tools/tcmu/qcow.c).
 TCMU_LDFLAGS := -rdynamic $(foreach f,fallocate fdatasync pread pwrite pwritev,-Wl,--defsym=$(f)=qcow_$(f)) \
 	-Wl,--defsym=__pread_chk=qcow_pread -Wl,--defsym=ftruncate=zoned_ftruncate -Wl,--defsym=preadv=optical_preadv
 $(B)/holdfast-tcmu: $(call obj,$(TCMU))

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "witness/doctor.h"
 
-/* The random format of RFC 7143 11.12.5 with the qualifier "HD", as in target/doctor/io.c. */
+/* The random format of RFC 7143 11.12.5 with the qualifier "HD", as in target/tools/doctor/io.c. */
 bool witness_doctor_isid(const uint8_t isid[6])
 {
 	return isid[0] == 0x80 && isid[4] == 'H' && isid[5] == 'D';

@@ -33,7 +33,7 @@ class Calls(Fixture):
             jsonschema.Draft202012Validator.check_schema(schema)
         codes = openapi.SPEC["components"]["schemas"]["Error"]["properties"]["error"]["properties"]["code"]["enum"]
         self.assertEqual(sorted(codes), sorted(openapi.STATUS_OF_CODE))
-        with open("target/api/call.c", encoding="utf-8") as source:
+        with open("target/tools/api/call.c", encoding="utf-8") as source:
             self.assertEqual(sorted(re.findall(r'\{ API_(\w+), "(v1[^"]*)"', source.read())),
                              sorted((method, path[1:]) for method, path in openapi.OPERATIONS.values()))
         for method, path in openapi.OPERATIONS.values():

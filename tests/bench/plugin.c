@@ -16,7 +16,7 @@
 #include "target/io/runtime.h"
 #include "target/io/workers.h"
 #include "target/log/log.h"
-#include "target/tcmu/disk.h"
+#include "target/tools/tcmu/disk.h"
 
 enum { SECONDS = 3, DEPTH = 32, LEN = 4096 };
 

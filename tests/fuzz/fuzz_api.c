@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "target/api/message.h"
+#include "target/tools/api/message.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "target/edit/edit.h"
-#include "target/edit/edit_diff.h"
+#include "target/tools/edit/edit.h"
+#include "target/tools/edit/edit_diff.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

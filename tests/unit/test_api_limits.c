@@ -2,8 +2,8 @@
 /* The API's bounds: rates on a virtual clock, and messages between its two processes. */
 #include <string.h>
 
-#include "target/api/message.h"
-#include "target/api/rate_limit.h"
+#include "target/tools/api/message.h"
+#include "target/tools/api/rate_limit.h"
 #include "tests/unit/unit.h"
 
 #define SECOND 1000000000ULL

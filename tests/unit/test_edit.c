@@ -3,9 +3,9 @@
 #include <string.h>
 
 #include "target/base/utf8.h"
-#include "target/edit/edit.h"
-#include "target/edit/edit_diff.h"
-#include "target/edit/edit_put.h"
+#include "target/tools/edit/edit.h"
+#include "target/tools/edit/edit_diff.h"
+#include "target/tools/edit/edit_put.h"
 #include "tests/unit/unit.h"
 
 static struct edit edit;

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "target/config/config.h"
-#include "target/import/import.h"
+#include "target/tools/import/import.h"
 #include "tests/unit/unit.h"
 
 typedef enum import_result import_fn(const char *file, FILE *out, FILE *errors);

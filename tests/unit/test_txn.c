@@ -8,7 +8,7 @@
 #include <sys/resource.h>
 
 #include "target/config/config.h"
-#include "target/txn/disks.h"
+#include "target/tools/txn/disks.h"
 #include "tests/unit/unit.h"
 
 #define TARGET "iqn.2026-11.com.example:a"

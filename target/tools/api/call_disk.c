@@ -1,0 +1,188 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Part of call.h: the status, and the calls for disks and their hosts. */
+#include <stdio.h>
+#include <string.h>
+
+#include "target/tools/api/call.h"
+#include "target/base/json.h"
+#include "target/base/min.h"
+#include "target/base/size_text.h"
+#include "target/config/config_schema.h"
+#include "target/tools/txn/txn_request.h"
+
+/* ---- reading --------------------------------------------------------------------------------- */
+
+static void put_space(json_t *o, const struct call_space *s, uint64_t quota)
+{
+	const uint64_t total = quota ?: s->total;
+	const uint64_t unused = quota ? quota - min_u64(s->provisioned, quota) : total;
+	const uint64_t available = min_u64(unused, s->free);
+
+	json_put_int(o, "disks", s->disks);
+	json_object_set_new(o, "quota", quota ? json_integer((json_int_t)quota) : json_null());
+	json_put_int(o, "provisioned", s->provisioned);
+	json_put_int(o, "total", total);
+	json_put_int(o, "used", total - available);
+	json_put_int(o, "free", available);
+}
+
+json_t *call_status(struct call *c)
+{
+	struct call_space space;
+	bool gateway;
+	json_t *o;
+
+	if (!call_space(c, &space) || !call_is_gateway(c, &gateway))
+		return NULL;
+	o = json_object();
+	json_put_string(o, "token", c->token->name);
+	json_put_string(o, "role", c->token->role == API_ROLE_READ ? "read" : "provision");
+	json_put_bool(o, "gateways", gateway);
+	put_space(o, &space, c->token->quota);
+	return call_with_target(c, o, NULL);
+}
+
+json_t *call_list(struct call *c)
+{
+	return json_pack("{s:o}", "disks", call_disks_json(c));
+}
+
+json_t *call_get(struct call *c)
+{
+	return call_disk_json(c, c->disk);
+}
+
+/* ---- create, grow, rename -------------------------------------------------------------------- */
+
+static bool edit_create(struct call *c, struct txn *t, void *unused)
+{
+	const struct txn_disk disk = { c->token->target, c->disk, call_place(c), c->size };
+	struct call_disk d;
+
+	if (!call_check_target(c, NULL) || !call_look_up(c, c->disk, &d))
+		return false;
+	if (d.owner == CALL_FOREIGN)
+		return call_name_taken(c, c->disk);
+	if (d.owner == CALL_NO_LUN && !call_check_quota(c, c->size))
+		return false;
+	c->rs->status = d.owner == CALL_NO_LUN ? 201 : 200;
+	return txn_disk_create(t, &disk);
+}
+
+json_t *call_create(struct call *c)
+{
+	return call_change(c, edit_create, NULL) ? call_get(c) : NULL;
+}
+
+static bool edit_grow(struct call *c, struct txn *t, void *unused)
+{
+	char size[CALL_SIZE_TEXT_MAX];
+	struct call_disk d;
+
+	if (!call_own_disk(c, c->disk, &d))
+		return false;
+	if (c->size < d.size)
+		return txn_fail(&c->error, TXN_REFUSED, "disk %s has %s, and cannot shrink",
+				c->disk, size_text(d.size, size, sizeof(size)));
+	if (c->size > d.size && !d.ready)
+		return txn_fail(&c->error, TXN_REFUSED, "disk %s is not ready", c->disk);
+	return (c->size == d.size || call_check_quota(c, (c->size - d.size) * (1 + d.snapshots))) &&
+	       txn_lun_resize(t, c->disk, schema_size_text(c->size, size, sizeof(size)));
+}
+
+json_t *call_grow(struct call *c)
+{
+	return call_change(c, edit_grow, NULL) ? call_get(c) : NULL;
+}
+
+static bool edit_rename(struct call *c, struct txn *t, void *unused)
+{
+	struct call_disk d, other;
+
+	if (!call_look_up(c, c->new_name, &other))
+		return false;
+	if (other.owner == CALL_OWN && !strcmp(other.naa, c->naa))
+		return true;
+	if (!call_own_disk(c, c->disk, &d))
+		return false;
+	if (strcmp(d.naa, c->naa) != 0)
+		return txn_fail(&c->error, TXN_NOT_FOUND, "disk %s has another naa", c->disk);
+	if (other.owner != CALL_NO_LUN)
+		return call_name_taken(c, c->new_name);
+	return txn_lun_rename(t, c->disk, c->new_name);
+}
+
+json_t *call_rename(struct call *c)
+{
+	return call_change(c, edit_rename, NULL) ? call_disk_json(c, c->new_name) : NULL;
+}
+
+/* ---- delete ---------------------------------------------------------------------------------- */
+
+/* The job of an interrupted clone may still run, on its origin, and would leave its copy behind. */
+static bool await_copy(struct call *c)
+{
+	json_t *disks = call_disks_json(c), *disk;
+	size_t i;
+
+	json_array_foreach(disks, i, disk)
+		if (!c->error.kind && !strcmp(txn_string(disk, "state"), "ready"))
+			json_decref(call_await_jobs(c, txn_string(disk, "name")));
+	json_decref(disks);
+	return !c->error.kind;
+}
+
+static bool edit_delete(struct call *c, struct txn *t, void *found)
+{
+	struct call_disk *d = found;
+
+	if (!call_look_up(c, c->disk, d))
+		return false;
+	if (d->owner == CALL_OWN && c->naa && strcmp(d->naa, c->naa) != 0) {
+		if (!*d->naa)
+			return txn_fail(&c->error, TXN_REFUSED,
+					"disk %s is not open, so its naa is not known", c->disk);
+		d->owner = CALL_FOREIGN; /* a newer disk has got the name */
+	}
+	/* Without a LUN, an interrupted deletion may be left to complete. */
+	return d->owner == CALL_FOREIGN || txn_lun_delete(t, c->disk, true);
+}
+
+json_t *call_delete(struct call *c)
+{
+	struct call_disk d;
+
+	if (!call_look_up(c, c->disk, &d) || (call_is_incomplete(&d) && !await_copy(c)) ||
+	    !call_change(c, edit_delete, &d))
+		return NULL;
+	return json_pack("{s:b}", "deleted", d.owner == CALL_OWN);
+}
+
+/* ---- map, unmap ------------------------------------------------------------------------------ */
+
+/* txn_lun_map() alone would admit any host of the server to the target. */
+static bool edit_map(struct call *c, struct txn *t, void *unused)
+{
+	struct call_disk d;
+
+	return call_own_disk(c, c->disk, &d) && call_check_target(c, c->host) &&
+	       txn_lun_map(t, &(const struct txn_mapping){ .lun = c->disk, .host = c->host });
+}
+
+json_t *call_map(struct call *c)
+{
+	return call_change(c, edit_map, NULL) ? call_get(c) : NULL;
+}
+
+static bool edit_unmap(struct call *c, struct txn *t, void *unused)
+{
+	struct call_disk d;
+
+	return call_own_disk(c, c->disk, &d) && call_check_target(c, c->host) &&
+	       txn_lun_unmap(t, c->disk, c->host);
+}
+
+json_t *call_unmap(struct call *c)
+{
+	return call_change(c, edit_unmap, NULL) ? call_get(c) : NULL;
+}

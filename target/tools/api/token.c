@@ -1,0 +1,265 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/tools/api/token.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <openssl/crypto.h>
+#include <openssl/sha.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "target/tools/api/files.h"
+#include "target/base/hex.h"
+#include "target/base/json.h"
+#include "target/config/config.h"
+#include "target/config/config_text.h"
+#include "target/state/state_file.h"
+#include "target/tools/txn/txn_request.h"
+
+#define PREFIX "holdfast."
+#define SUFFIX ".token"
+
+enum { VERSION = 1, SECRET_BYTES = 32, FILE_MAX = 64 << 10 };
+
+static const char *const role_names[] = { "read", "provision" };
+
+static bool is_name(const char *name)
+{
+	char why[128] = "";
+
+	return *name && strlen(name) <= API_TOKEN_NAME_MAX && text_is_name(name, why, sizeof(why));
+}
+
+bool api_token_check_name(const char *name, struct txn_error *e)
+{
+	return is_name(name) ||
+	       txn_fail(
+		       e, TXN_BAD_ARGUMENT,
+		       "'%s' is not a valid name for a token (expected at most %d letters, digits, "
+		       "'.', '_' and '-', first a letter or digit)",
+		       name, API_TOKEN_NAME_MAX);
+}
+
+bool api_token_parse_role(const char *word, enum api_role *role)
+{
+	*role = strcmp(word, role_names[API_ROLE_PROVISION]) ? API_ROLE_READ : API_ROLE_PROVISION;
+	return !strcmp(word, role_names[*role]);
+}
+
+/* ---- the stored format ----------------------------------------------------------------------- */
+
+static json_t *encode(const struct api_token *t, const char *text)
+{
+	uint8_t hash[SHA256_DIGEST_LENGTH];
+	char hex[2 * sizeof(hash) + 1];
+	json_t *o = json_object();
+
+	hex_put(hex, SHA256((const uint8_t *)text, strlen(text), hash), sizeof(hash));
+	json_put_int(o, "version", VERSION);
+	json_put_string(o, "sha256", hex);
+	json_put_string(o, "target", t->target);
+	json_put_string(o, "directory", *t->directory ? t->directory : NULL);
+	json_put_string(o, "pool", *t->pool ? t->pool : NULL);
+	json_put_string(o, "ceph_conf", *t->ceph_conf ? t->ceph_conf : NULL);
+	json_put_string(o, "user", *t->user ? t->user : NULL);
+	json_object_set_new(o, "quota",
+			    t->quota ? json_integer((json_int_t)t->quota) : json_null());
+	json_put_string(o, "role", role_names[t->role]);
+	json_put_time(o, "created", (uint64_t)time(NULL) * 1000000000);
+	return o;
+}
+
+/* null gives "". */
+static bool get_text(const json_t *o, const char *member, char *out, size_t size)
+{
+	const json_t *v = json_object_get(o, member);
+
+	return (json_is_string(v) || json_is_null(v)) &&
+	       (size_t)snprintf(out, size, "%s", json_string_value(v) ?: "") < size;
+}
+
+static bool decode(const json_t *o, struct api_token *t, uint8_t hash[SHA256_DIGEST_LENGTH])
+{
+	const json_t *quota = json_object_get(o, "quota");
+	char hex[2 * SHA256_DIGEST_LENGTH + 1], role[16];
+
+	t->quota = (uint64_t)json_integer_value(quota);
+	return json_integer_value(json_object_get(o, "version")) == VERSION &&
+	       (json_is_null(quota) || json_integer_value(quota) > 0) &&
+	       get_text(o, "sha256", hex, sizeof(hex)) &&
+	       hex_get(hex, hash, SHA256_DIGEST_LENGTH) &&
+	       get_text(o, "role", role, sizeof(role)) && api_token_parse_role(role, &t->role) &&
+	       get_text(o, "target", t->target, sizeof(t->target)) && *t->target &&
+	       get_text(o, "directory", t->directory, sizeof(t->directory)) &&
+	       get_text(o, "pool", t->pool, sizeof(t->pool)) &&
+	       get_text(o, "ceph_conf", t->ceph_conf, sizeof(t->ceph_conf)) &&
+	       get_text(o, "user", t->user, sizeof(t->user)) &&
+	       (*t->pool ? !*t->directory : *t->directory == '/');
+}
+
+/* Fills *t from the file of t->name. Returns the file's object, or NULL if it is not usable. */
+static json_t *load(const char *state_dir, struct api_token *t, uint8_t hash[SHA256_DIGEST_LENGTH])
+{
+	char path[PATH_MAX], text[FILE_MAX];
+	ssize_t n;
+	json_t *o;
+
+	if (!is_name(t->name))
+		return NULL;
+	n = state_read(api_file_path(path, state_dir, t->name, SUFFIX), text, sizeof(text));
+	o = n < 0 ? NULL : json_loadb(text, (size_t)n, JSON_REJECT_DUPLICATES, NULL);
+	if (decode(o, t, hash))
+		return o;
+	json_decref(o);
+	return NULL;
+}
+
+/* Takes over stored, which may be NULL. */
+static json_t *describe(const char *name, json_t *stored)
+{
+	json_t *o = json_object();
+
+	json_put_string(o, "name", name);
+	json_put_bool(o, "usable", stored);
+	json_object_update_missing(o, stored);
+	json_object_del(o, "version");
+	json_object_del(o, "sha256");
+	json_decref(stored);
+	return o;
+}
+
+/* ---- administration -------------------------------------------------------------------------- */
+
+static bool store(const char *state_dir, const char *name, const json_t *o, struct txn_error *e)
+{
+	const int lock = api_files_lock(state_dir, e);
+	char path[PATH_MAX], *text;
+	bool ok;
+
+	if (lock < 0)
+		return false;
+	text = json_dumps(o, JSON_INDENT(2));
+	if (!text)
+		abort();
+	if (access(api_file_path(path, state_dir, name, SUFFIX), F_OK))
+		ok = api_file_write(lock, path, text, strlen(text), e);
+	else
+		ok = txn_fail_advice(e, TXN_EXISTS, "choose another name, or revoke it first",
+				     "a token named '%s' exists", name);
+	free(text);
+	close(lock);
+	return ok;
+}
+
+json_t *api_token_create(const char *state_dir, const struct api_token *t,
+			 char text[API_TOKEN_TEXT_MAX + 1], struct txn_error *e)
+{
+	uint8_t secret[SECRET_BYTES];
+	char hex[2 * SECRET_BYTES + 1];
+	json_t *o;
+
+	if (!api_token_check_name(t->name, e))
+		return NULL;
+	if (getrandom(secret, sizeof(secret), 0) != sizeof(secret)) {
+		txn_fail(e, TXN_FAILED, "no random numbers: %s", strerror(errno));
+		return NULL;
+	}
+	hex_put(hex, secret, sizeof(secret));
+	snprintf(text, API_TOKEN_TEXT_MAX + 1, PREFIX "%s.%s", t->name, hex);
+	o = encode(t, text);
+	if (store(state_dir, t->name, o, e))
+		return describe(t->name, o);
+	json_decref(o);
+	return NULL;
+}
+
+bool api_token_revoke(const char *state_dir, const char *name, struct txn_error *e)
+{
+	char path[PATH_MAX];
+	int err;
+
+	if (!api_token_check_name(name, e))
+		return false;
+	err = unlink(api_file_path(path, state_dir, name, SUFFIX)) ? -errno : state_sync_dir(path);
+	if (err == -ENOENT)
+		return txn_fail_advice(e, TXN_NOT_FOUND, "'holdfast token list' shows them",
+				       "no token is named '%s'", name);
+	return !err || txn_fail(e, TXN_FILE, "%s: cannot remove it: %s", path, strerror(-err));
+}
+
+static int is_token_file(const struct dirent *d)
+{
+	const char *dot = strrchr(d->d_name, '.');
+
+	return dot && !strcmp(dot, SUFFIX) && dot - d->d_name <= API_TOKEN_NAME_MAX;
+}
+
+json_t *api_token_list(const char *state_dir, struct txn_error *e)
+{
+	struct dirent **files = NULL;
+	char dir[PATH_MAX];
+	const int n =
+		scandir(api_file_path(dir, state_dir, "", ""), &files, is_token_file, alphasort);
+	json_t *list;
+
+	if (n < 0 && errno != ENOENT) {
+		txn_fail(e, TXN_FILE, "%s: %s", dir, strerror(errno));
+		return NULL;
+	}
+	list = json_array();
+	for (int i = 0; i < n; i++) {
+		uint8_t hash[SHA256_DIGEST_LENGTH];
+		struct api_token t = { 0 };
+
+		memcpy(t.name, files[i]->d_name, strlen(files[i]->d_name) - strlen(SUFFIX));
+		json_array_append_new(list, describe(t.name, load(state_dir, &t, hash)));
+		free(files[i]);
+	}
+	free(files);
+	return list;
+}
+
+/* ---- requests -------------------------------------------------------------------------------- */
+
+bool api_token_verify(const char *state_dir, const char *text, struct api_token *t)
+{
+	uint8_t stored[SHA256_DIGEST_LENGTH], given[SHA256_DIGEST_LENGTH];
+	const char *name, *end;
+	json_t *o;
+
+	if (strncmp(text, PREFIX, strlen(PREFIX)))
+		return false;
+	name = text + strlen(PREFIX);
+	end = strrchr(name, '.');
+	if (!end || end - name > API_TOKEN_NAME_MAX)
+		return false;
+	*t = (struct api_token){ 0 };
+	memcpy(t->name, name, (size_t)(end - name));
+	o = load(state_dir, t, stored);
+	if (!o)
+		return false;
+	json_decref(o);
+	SHA256((const uint8_t *)text, strlen(text), given);
+	return !CRYPTO_memcmp(stored, given, sizeof(given));
+}
+
+const char *api_token_store(const struct api_token *k, const json_t *lun)
+{
+	const char *path = txn_string(lun, "path"), *slash = strrchr(path, '/');
+	const size_t len = strlen(k->directory);
+
+	if (!txn_string_is(lun, "target", k->target) || txn_string_is(lun, "type", "witness"))
+		return NULL;
+	if (len)
+		return slash && (size_t)(slash - path) == len && !memcmp(path, k->directory, len)
+			       ? slash + 1
+			       : NULL;
+	if (!txn_string_is(lun, "pool", k->pool) || !txn_string_is(lun, "namespace", "") ||
+	    !txn_string_is(lun, "ceph_conf", *k->ceph_conf ? k->ceph_conf : CONFIG_CEPH_CONF))
+		return NULL;
+	return txn_string(lun, "image");
+}

@@ -1,0 +1,484 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/tools/cli/cli_change.h"
+
+#include <ctype.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "target/base/json.h"
+#include "target/tools/cli/cli_ask.h"
+#include "target/tools/cli/cli_error.h"
+#include "target/tools/cli/cli_prompt.h"
+#include "target/tools/cli/cli_show.h"
+#include "target/tools/cli/cli_table.h"
+#include "target/config/config_text.h"
+#include "target/tools/txn/disks.h"
+
+enum { EXIT_REFUSED = 1, EXIT_USAGE = 2 };
+
+/* ---- output ---------------------------------------------------------------------------------- */
+
+static void print_result(const struct txn *t, const struct cli_args *a)
+{
+	const char *chap = a->mutual ? "mutual CHAP" : "CHAP";
+
+	if (a->json) {
+		json_object_set_new(t->result, "dry_run", json_boolean(a->dry_run));
+		json_object_set_new(t->result, "diff", json_string(t->diff));
+		json_object_set_new(t->result, "note", json_text(*t->note ? t->note : NULL));
+		cli_error_attach(t->result);
+		cli_show_json(stdout, t->result);
+	} else {
+		if (*t->note)
+			printf("%s\n", t->note);
+		if (a->dry_run && *t->diff)
+			printf("%s\n%s\n", t->file.path, t->diff);
+		if (*t->diff || !*t->note)
+			cli_show_reload(stdout, t->result);
+		if (cli_at(t->result, "secret"))
+			printf("%s user: %s\n%s secret: %s\n", chap,
+			       json_string_value(cli_at(t->result, "user")), chap,
+			       json_string_value(cli_at(t->result, "secret")));
+	}
+	if (!a->dry_run) {
+		fflush(stdout);
+		cli_show_unfinished(t->result);
+	}
+}
+
+static void print_error(const struct txn_error *e)
+{
+	const char *first = json_string_value(json_array_get(e->details, 0));
+	json_t *line;
+	size_t i;
+
+	/* cli_ask() and cli_show_unfinished() have explained these. */
+	if (e->kind == TXN_OK || e->kind == TXN_UNREACHABLE || e->kind == TXN_UNFINISHED)
+		return;
+	json_array_foreach(e->details, i, line)
+		cli_print_lines(json_string_value(line) ?: "");
+	if (first && !strcmp(first, e->message))
+		cli_print_lines(e->advice ?: "");
+	else if (e->advice)
+		fprintf(stderr, "holdfast: %s%s %s\n", e->message,
+			isupper((unsigned char)*e->advice) ? "." : ":", e->advice);
+	else
+		fprintf(stderr, "holdfast: %s\n", e->message);
+	if (e->kind == TXN_UNSUPPORTED)
+		cli_print_old_daemon();
+}
+
+/* Prints the outcome and ends the transaction. Returns the exit status. */
+static int report(struct txn *t, const struct cli_args *a)
+{
+	const enum txn_error_kind kind = t->error.kind;
+	const char *path = t->changed->path;
+
+	if (t->changed->sync_errno)
+		fprintf(stderr, "holdfast: %s: a loss of power may bring the old file back: %s\n",
+			path, strerror(t->changed->sync_errno));
+	cli_error_keep(&t->error);
+	if (t->result)
+		print_result(t, a);
+	print_error(&t->error);
+	print_error(&t->undo_error);
+	if (t->state == TXN_UNDONE)
+		fprintf(stderr, "holdfast: %s is again as it was before this command\n", path);
+	if (t->state == TXN_UNCONFIRMED)
+		fprintf(stderr,
+			"holdfast: %s has the change, and 'holdfast reload' applies it if the "
+			"daemon has not done so yet\n",
+			path);
+	txn_end(t);
+	return kind == TXN_OK ? 0 : kind == TXN_BAD_ARGUMENT ? EXIT_USAGE : EXIT_REFUSED;
+}
+
+/* ---- a transaction --------------------------------------------------------------------------- */
+
+static json_t *request(void *socket_path, json_t *rq)
+{
+	return cli_ask(socket_path, rq);
+}
+
+/* Finds the file that the daemon was started with. Returns false after a message. */
+static bool config_path(const char *socket_path, char path[PATH_MAX])
+{
+	json_t *rq = json_pack("{s:s}", "cmd", "status"), *answer = cli_ask(socket_path, rq);
+	json_t *status = answer ? cli_result(answer) : NULL;
+	const char *name = json_string_value(cli_at(status, "config"));
+	const bool found = name;
+
+	if (found && *name == '/')
+		snprintf(path, PATH_MAX, "%s", name);
+	else if (found)
+		snprintf(path, PATH_MAX, "/proc/%lld/cwd/%s",
+			 (long long)json_integer_value(cli_at(status, "pid")), name);
+	else if (status)
+		cli_fail(TXN_FAILED, "the daemon does not name its configuration file");
+	json_decref(answer);
+	json_decref(rq);
+	return found;
+}
+
+/* Returns 0 if the transaction has begun, else the exit status. */
+static int begin(struct txn *t, const struct cli_args *a)
+{
+	const struct txn_options options = { .dry_run = a->dry_run,
+					     .force = a->force,
+					     .request = request,
+					     .arg = (void *)a->socket };
+	char path[PATH_MAX];
+
+	if (!config_path(a->socket, path))
+		return EXIT_REFUSED;
+	return txn_begin(t, path, &options) ? 0 : report(t, a);
+}
+
+static void block_signals(void)
+{
+	sigset_t stops;
+
+	sigemptyset(&stops);
+	sigaddset(&stops, SIGINT);
+	sigaddset(&stops, SIGTERM);
+	sigaddset(&stops, SIGHUP);
+	sigprocmask(SIG_BLOCK, &stops, NULL);
+}
+
+/* edited: the result of the operation. Returns the exit status. */
+static int finish(struct txn *t, const struct cli_args *a, bool edited)
+{
+	block_signals();
+	if (edited)
+		txn_commit(t);
+	return report(t, a);
+}
+
+/* The same for a generated secret, which is printed once it is in force. user NULL: the
+ * operation has failed. */
+static int finish_generated(struct txn *t, const struct cli_args *a, const char *user,
+			    char secret[TXN_SECRET_LEN + 1])
+{
+	block_signals();
+	if (user)
+		txn_commit(t);
+	if (t->result && !a->dry_run) {
+		json_put_string(t->result, "user", user);
+		json_put_string(t->result, "secret", secret);
+	}
+	explicit_bzero(secret, TXN_SECRET_LEN);
+	return report(t, a);
+}
+
+/* ---- the commands ---------------------------------------------------------------------------- */
+
+int cli_parse_keys(const struct cli_args *a, int first, struct txn_key *keys)
+{
+	for (int i = first; i < a->n; i++) {
+		char *equals = strchr(a->v[i], '=');
+
+		if (!equals) {
+			cli_fail(TXN_BAD_ARGUMENT, "unexpected argument '%s' (expected KEY=VALUE)",
+				 a->v[i]);
+			return EXIT_USAGE;
+		}
+		*equals = '\0';
+		keys[i - first] = (struct txn_key){ a->v[i], equals + 1 };
+	}
+	return 0;
+}
+
+int cli_lun_add(const struct cli_args *a)
+{
+	struct txn_key keys[CLI_ARGS_MAX];
+	const unsigned nkeys = (unsigned)a->n - 2;
+	struct txn t;
+	const int status = cli_parse_keys(a, 2, keys) ?: begin(&t, a);
+
+	return status ?: finish(&t, a, txn_lun_add(&t, a->v[0], a->v[1], keys, nkeys));
+}
+
+int cli_clone_add(const struct cli_args *a, const struct txn_clone *c, bool *added)
+{
+	struct txn t;
+	const int status = begin(&t, a);
+
+	*added = false;
+	if (status)
+		return status;
+	block_signals();
+	if (txn_lun_clone(&t, c))
+		txn_commit(&t);
+	*added = t.state != TXN_UNCHANGED && t.state != TXN_UNDONE;
+	return report(&t, a);
+}
+
+int cli_clone_check(const struct cli_args *a, const struct txn_clone *c)
+{
+	struct txn t;
+	int status = begin(&t, a);
+	sigset_t blocked;
+
+	if (status)
+		return status;
+	sigprocmask(SIG_BLOCK, NULL, &blocked);
+	block_signals();
+	if (txn_lun_clone(&t, c) && txn_check(&t))
+		txn_end(&t);
+	else
+		status = report(&t, a);
+	sigprocmask(SIG_SETMASK, &blocked, NULL);
+	return status;
+}
+
+int cli_lun_resize(const struct cli_args *a)
+{
+	struct txn t;
+
+	return begin(&t, a)
+		       ?: finish(&t, a, txn_lun_resize(&t, a->v[0], a->n > 1 ? a->v[1] : NULL));
+}
+
+int cli_lun_offline(const struct cli_args *a)
+{
+	struct txn t;
+
+	return begin(&t, a) ?: finish(&t, a, txn_lun_set_online(&t, a->v[0], false));
+}
+
+int cli_lun_online(const struct cli_args *a)
+{
+	struct txn t;
+
+	return begin(&t, a) ?: finish(&t, a, txn_lun_set_online(&t, a->v[0], true));
+}
+
+int cli_lun_remove(const struct cli_args *a)
+{
+	struct txn t;
+
+	return begin(&t, a) ?: finish(&t, a, txn_lun_remove(&t, a->v[0]));
+}
+
+/* Returns 0 or the exit status. */
+static int confirm_deletion(const char *name)
+{
+	char typed[256];
+
+	if (!isatty(STDIN_FILENO)) {
+		cli_fail(TXN_NEEDS_FORCE, "'lun delete' destroys data: confirm it with --force, or "
+					  "use --dry-run to see the result");
+		return EXIT_USAGE;
+	}
+	fprintf(stderr,
+		"This destroys the data and the snapshots of LUN %s.\nType its name to confirm: ",
+		name);
+	if (!fgets(typed, sizeof(typed), stdin))
+		typed[0] = '\0';
+	typed[strcspn(typed, "\n")] = '\0';
+	if (*typed && !strcmp(typed, name))
+		return 0;
+	cli_fail(TXN_REFUSED, "that is not its name, so nothing was deleted");
+	return EXIT_REFUSED;
+}
+
+int cli_lun_delete(const struct cli_args *a)
+{
+	json_t *rq = json_pack("{s:s, s:s}", "cmd", "lun list", "lun", a->v[0]);
+	json_t *answer = rq ? cli_ask(a->socket, rq) : NULL;
+	json_t *lun = json_array_get(cli_at(answer, "result.luns"), 0);
+	const char *name = json_string_value(cli_at(lun, "name")) ?: a->v[0];
+	const char *code = json_string_value(cli_at(answer, "code")) ?: "";
+	int status = rq && !answer ? EXIT_REFUSED : 0;
+	struct txn t;
+
+	/* The file is not locked while somebody types. Without a LUN, a deletion may be pending. */
+	if (lun && !a->force && !a->dry_run)
+		status = confirm_deletion(name);
+	else if (answer && !lun && strcmp(code, "not_found") != 0 && !cli_result(answer))
+		status = EXIT_REFUSED;
+	status = status ?: begin(&t, a) ?: finish(&t, a, txn_lun_delete(&t, name, false));
+	json_decref(answer);
+	json_decref(rq);
+	return status;
+}
+
+int cli_lun_rename(const struct cli_args *a)
+{
+	struct txn t;
+
+	return begin(&t, a) ?: finish(&t, a, txn_lun_rename(&t, a->v[0], a->v[1]));
+}
+
+int cli_target_remove(const struct cli_args *a)
+{
+	struct txn t;
+
+	return begin(&t, a) ?: finish(&t, a, txn_target_remove(&t, a->v[0]));
+}
+
+int cli_initiator_allow(const struct cli_args *a)
+{
+	struct txn t;
+
+	return begin(&t, a) ?: finish(&t, a, txn_allow(&t, a->v[0], a->v[1]));
+}
+
+int cli_initiator_deny(const struct cli_args *a)
+{
+	struct txn t;
+
+	return begin(&t, a) ?: finish(&t, a, txn_deny(&t, a->v[0], a->v[1]));
+}
+
+/* Runs an operation that takes a name and KEY=VALUE arguments. */
+static int run_with_keys(const struct cli_args *a,
+			 bool (*op)(struct txn *t, const char *name, const struct txn_key *keys,
+				    unsigned nkeys))
+{
+	struct txn_key keys[CLI_ARGS_MAX];
+	struct txn t;
+	const int status = cli_parse_keys(a, 1, keys) ?: begin(&t, a);
+
+	return status ?: finish(&t, a, op(&t, a->v[0], keys, (unsigned)a->n - 1));
+}
+
+int cli_target_add(const struct cli_args *a)
+{
+	return run_with_keys(a, txn_target_add);
+}
+
+int cli_target_set(const struct cli_args *a)
+{
+	return run_with_keys(a, txn_target_set);
+}
+
+int cli_lun_set(const struct cli_args *a)
+{
+	return run_with_keys(a, txn_lun_set);
+}
+
+int cli_host_set(const struct cli_args *a)
+{
+	return run_with_keys(a, txn_host_set);
+}
+
+int cli_host_add(const struct cli_args *a)
+{
+	struct txn_key keys[CLI_ARGS_MAX];
+	const unsigned nkeys = (unsigned)a->n - 1;
+	char secret[TXN_SECRET_LEN + 1];
+	struct txn t;
+	const int status = cli_parse_keys(a, 1, keys) ?: begin(&t, a);
+
+	if (status || !a->generate)
+		return status ?: finish(&t, a, txn_host_add(&t, a->v[0], keys, nkeys, NULL));
+	txn_secret_generate(secret);
+	return finish_generated(
+		&t, a, txn_host_add(&t, a->v[0], keys, nkeys, secret) ? a->v[0] : NULL, secret);
+}
+
+int cli_host_remove(const struct cli_args *a)
+{
+	struct txn t;
+
+	return begin(&t, a) ?: finish(&t, a, txn_host_remove(&t, a->v[0]));
+}
+
+/* Returns 0 or the exit status. */
+static int parse_mapping(const struct cli_args *a, struct txn_mapping *m)
+{
+	struct txn_key keys[CLI_ARGS_MAX];
+	bool readonly;
+
+	if (cli_parse_keys(a, 2, keys))
+		return EXIT_USAGE;
+	for (const struct txn_key *k = keys; k < keys + a->n - 2; k++) {
+		if (!strcmp(k->name, "lun") && !m->number) {
+			m->number = k->value;
+		} else if (!strcmp(k->name, "readonly") && m->access == TXN_ACCESS_KEEP &&
+			   text_bool(k->value, &readonly)) {
+			m->access = readonly ? TXN_READ_ONLY : TXN_READ_WRITE;
+		} else {
+			cli_fail(TXN_BAD_ARGUMENT,
+				 "unexpected argument '%s=%s' (expected lun=NUMBER and "
+				 "readonly=on|off, each at most once)",
+				 k->name, k->value);
+			return EXIT_USAGE;
+		}
+	}
+	return 0;
+}
+
+int cli_lun_map(const struct cli_args *a)
+{
+	struct txn_mapping m = { .lun = a->v[0], .host = a->v[1] };
+	struct txn t;
+	const int status = parse_mapping(a, &m) ?: begin(&t, a);
+
+	return status ?: finish(&t, a, txn_lun_map(&t, &m));
+}
+
+int cli_lun_unmap(const struct cli_args *a)
+{
+	struct txn t;
+
+	return begin(&t, a) ?: finish(&t, a, txn_lun_unmap(&t, a->v[0], a->v[1]));
+}
+
+static int generate_secret(const struct cli_args *a)
+{
+	const struct txn_secret which = {
+		.owner = a->v[0], .user = a->user, .mutual = a->mutual, .owner_is_user = true
+	};
+	char secret[TXN_SECRET_LEN + 1];
+	struct txn t;
+	int status;
+
+	if (a->n > 1) {
+		cli_fail(TXN_BAD_ARGUMENT, "--generate takes no file (found '%s')", a->v[1]);
+		return EXIT_USAGE;
+	}
+	status = begin(&t, a);
+	if (status)
+		return status;
+	txn_secret_generate(secret);
+	block_signals();
+	return finish_generated(
+		&t, a, txn_secret_set(&t, &which, secret) ? txn_secret_user(&t, &which) : NULL,
+		secret);
+}
+
+static int read_secret(const struct cli_args *a)
+{
+	const struct txn_secret which = { .owner = a->v[0], .user = a->user, .mutual = a->mutual };
+	struct txn t;
+	int status = begin(&t, a);
+	char *secret;
+
+	if (status)
+		return status;
+	if (!txn_secret_check(&t, &which))
+		return report(&t, a);
+	txn_end(&t); /* the file must not stay locked while somebody types */
+	secret = cli_prompt_secret(a->n > 1 ? a->v[1] : NULL,
+				   a->mutual ? "secret of the target (not shown)"
+					     : "secret of the initiators (not shown)");
+	if (!secret)
+		return EXIT_REFUSED;
+	status = begin(&t, a);
+	if (!status) {
+		block_signals();
+		status = finish(&t, a, txn_secret_set(&t, &which, secret));
+	}
+	explicit_bzero(secret, strlen(secret));
+	free(secret);
+	return status;
+}
+
+int cli_secret_set(const struct cli_args *a)
+{
+	return a->generate ? generate_secret(a) : read_secret(a);
+}

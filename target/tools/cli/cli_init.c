@@ -1,0 +1,333 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/tools/cli/cli_init.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <getopt.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "target/tools/cli/cli_ask.h"
+#include "target/tools/cli/cli_help.h"
+#include "target/config/config_read.h"
+#include "target/config/config_text.h"
+#include "target/tools/init/files.h"
+
+#define CONFIG "/etc/holdfast/holdfast.yaml"
+
+enum { EXIT_REFUSED = 1, EXIT_USAGE = 2 };
+
+/* The answers are taken in this order. */
+enum {
+	PLATFORM = 256,
+	NETWORK,
+	HOST,
+	DISK,
+	DATA,
+	PREFIX,
+	PORT,
+	STATE,
+	USER,
+	FILE_NAME,
+};
+
+const struct cli_opt cli_init_opts[] = {
+	{ "platform", PLATFORM, .arg = "kvm|hyper-v", .help = "what the hosts run" },
+	{ "network", NETWORK, .arg = "NETWORK",
+	  .help = "a storage network of this server, such as 10.0.1.0/24; once for each path" },
+	{ "host", HOST, .arg = "NAME=IQN",
+	  .help = "a host of the cluster; once for each. For Hyper-V its full DNS name is enough" },
+	{ "disk", DISK, .arg = "NAME=SIZE",
+	  .help = "a new thin disk, or with NAME=PATH an existing device or file; once for each" },
+	{ "data-dir", DATA, .arg = "DIRECTORY",
+	  .help = "where new disks are created (default " INIT_DATA_DIR ")" },
+	{ "prefix", PREFIX, .arg = "IQN",
+	  .help = "the targets' names up to the colon (default: from the server's name)" },
+	{ "port", PORT, .arg = "PORT", .help = "the portals' TCP port (default 3260)" },
+	{ "state-dir", STATE, .arg = "DIRECTORY",
+	  .help = "where reservations are saved (default /var/lib/holdfast)" },
+	{ "socket", 's', .arg = "PATH", .help = "the control socket (default " CLI_CONTROL ")" },
+	{ "user", USER, .arg = "USER",
+	  .help = "the user that the daemon runs as (default " INIT_USER " if it can, else root)" },
+	{ "config", FILE_NAME, .arg = "FILE", .help = "the file to create (default " CONFIG ")" },
+	{ "dry-run", 'n', .help = "check and print the configuration, without creating a file" },
+	{ "help", 'h', .help = "print this help" },
+	{ NULL },
+};
+enum { OPTIONS = sizeof(cli_init_opts) / sizeof(cli_init_opts[0]) };
+
+/* init_disk() for a size in any spelling. */
+static bool take_disk(struct init_plan *p, const char *text, struct txn_error *e)
+{
+	char buf[TEXT_SIZE_MAX], why[TEXT_WHY_MAX] = "", *canonical;
+	const char *equals = strchr(text, '=');
+	const char *size = equals ? text_size_typed(equals + 1, buf, why) : NULL;
+	bool taken;
+
+	if (*why)
+		return txn_fail(e, TXN_BAD_ARGUMENT, "'%s' is not a size: %s", equals + 1, why);
+	if (!size)
+		return init_disk(p, text, e);
+	if (asprintf(&canonical, "%.*s=%s", (int)(equals - text), text, size) < 0)
+		abort();
+	taken = init_disk(p, canonical, e);
+	free(canonical);
+	return taken;
+}
+
+/* One for each of the first rows of cli_init_opts[]. */
+static const struct question {
+	init_answer_fn *take;
+	const char *text; /* NULL: it has a default */
+	bool several;
+} questions[] = {
+	{ init_platform, "Platform of the hosts (kvm or hyper-v)" },
+	{ init_network, "Storage network (such as 10.0.1.0/24)", true },
+	{ init_host, "Host (NAME=IQN, or the full DNS name of a Hyper-V host)", true },
+	{ take_disk, "Disk (NAME=SIZE such as vms=1T, or NAME=PATH of a device)", true },
+	{ init_data_dir },
+	{ init_prefix },
+	{ init_port },
+	{ init_state_dir },
+	{ init_control },
+	{ init_user },
+};
+enum { QUESTIONS = sizeof(questions) / sizeof(questions[0]) };
+
+struct options {
+	struct given {
+		int c;
+		const char *text;
+	} *given; /* ends with a zeroed one */
+	const char *config, *socket;
+	bool dry_run;
+};
+
+static void print_lines(const json_t *lines)
+{
+	json_t *line;
+	size_t i;
+
+	json_array_foreach(lines, i, line)
+		cli_print_lines(json_string_value(line) ?: "");
+}
+
+/* Prints and frees the error. option: the one that it is about, or NULL. */
+static void report(struct txn_error *e, const char *option)
+{
+	if (e->details)
+		print_lines(e->details);
+	else if (option)
+		fprintf(stderr, "holdfast: --%s: %s\n", option, e->message);
+	else
+		fprintf(stderr, "holdfast: %s\n", e->message);
+	cli_print_lines(e->advice ?: "");
+	txn_error_free(e);
+}
+
+/* ---- answers --------------------------------------------------------------------------------- */
+
+/* Returns -1 on success, else the exit status. */
+static int parse(struct options *o, int argc, char **argv)
+{
+	struct option longs[OPTIONS] = { { 0 } };
+	json_t *config;
+	int c, n = 0;
+
+	for (unsigned i = 0; cli_init_opts[i].name; i++)
+		longs[i] = (struct option){ cli_init_opts[i].name, !!cli_init_opts[i].arg, NULL,
+					    cli_init_opts[i].c };
+	while ((c = getopt_long(argc, argv, "s:nh", longs, NULL)) != -1) {
+		if (c == 'h')
+			return cli_help_words(1, argv);
+		if (c == '?') {
+			fputs("holdfast: 'holdfast help init' shows the options\n", stderr);
+			return EXIT_USAGE;
+		}
+		o->config = c == FILE_NAME ? optarg : o->config;
+		o->socket = c == 's' ? optarg : o->socket;
+		if (c == 'n')
+			o->dry_run = true;
+		else
+			o->given[n++] = (struct given){ c, optarg };
+	}
+	if (optind < argc) {
+		fprintf(stderr,
+			"holdfast: unexpected argument '%s' after 'init' (expected an option in "
+			"front of each value)\n",
+			argv[optind]);
+		return EXIT_USAGE;
+	}
+	if (!*o->socket) {
+		fputs("holdfast: --socket is empty (expected a path)\n", stderr);
+		return EXIT_USAGE;
+	}
+	config = json_string(o->config);
+	json_decref(config);
+	if (config && *o->config)
+		return -1;
+	fputs("holdfast: --config is not valid (expected a path in UTF-8)\n", stderr);
+	return EXIT_USAGE;
+}
+
+/* Returns the line without blanks around it, inside *buffer; or NULL at the end of the input. */
+static char *read_answer(char **buffer, size_t *size)
+{
+	ssize_t n = getline(buffer, size, stdin);
+
+	if (n < 0) {
+		fputs("\nholdfast: no answer, so nothing was written\n", stderr);
+		return NULL;
+	}
+	while (n && isspace((unsigned char)(*buffer)[n - 1]))
+		(*buffer)[--n] = '\0';
+	return *buffer + strspn(*buffer, " \t");
+}
+
+/* Asks until it has valid answers. optional: none is needed. Returns false after a message. */
+static bool ask(struct init_plan *p, const struct question *q, bool optional)
+{
+	struct txn_error e = { 0 };
+	char *buffer = NULL, *answer;
+	bool taken = false;
+	size_t size = 0;
+
+	if (q->take == init_network) {
+		fputs("Addresses of this server:", stderr);
+		init_print_addresses(stderr);
+		fputc('\n', stderr);
+	}
+	do {
+		fprintf(stderr, "%s: ", taken ? "Another one (Enter for none)" : q->text);
+		answer = read_answer(&buffer, &size);
+		if (!answer || (!*answer && (taken || optional)))
+			break;
+		if (*answer && q->take(p, answer, &e))
+			taken = true;
+		else if (*answer)
+			report(&e, NULL);
+	} while (!taken || q->several);
+	taken = answer != NULL;
+	free(buffer);
+	return taken;
+}
+
+static bool is_given(const struct options *o, int c)
+{
+	for (const struct given *g = o->given; g->c; g++)
+		if (g->c == c)
+			return true;
+	return false;
+}
+
+/* Fills the plan from the options, and asks for what they lack. Returns false after a message. */
+static bool take_answers(struct init_plan *p, const struct options *o)
+{
+	static const struct question data_dir = {
+		init_data_dir, "Directory for new disks (Enter for " INIT_DATA_DIR ")"
+	};
+	struct txn_error e = { 0 };
+	bool asked = false;
+
+	for (unsigned i = 0; i < QUESTIONS; i++) {
+		const struct cli_opt *opt = &cli_init_opts[i];
+
+		for (const struct given *g = o->given; g->c; g++) {
+			if (g->c == opt->c && !questions[i].take(p, g->text, &e)) {
+				report(&e, opt->name);
+				return false;
+			}
+		}
+		if (!questions[i].text || is_given(o, opt->c))
+			continue;
+		if (!isatty(STDIN_FILENO)) {
+			fprintf(stderr,
+				"holdfast: 'init' needs --%s %s, or a terminal to ask for it "
+				"('holdfast help init' has an example)\n",
+				opt->name, opt->arg);
+			return false;
+		}
+		if (!ask(p, &questions[i], false))
+			return false;
+		asked = true;
+	}
+	return !asked || is_given(o, DATA) || ask(p, &data_dir, true);
+}
+
+/* ---- files ----------------------------------------------------------------------------------- */
+
+static void print_next_steps(const struct options *o, const json_t *files)
+{
+	printf("Created %s. Start the target with:\n\n", o->config);
+	if (strcmp(o->config, CONFIG))
+		printf("holdfastd --config %s\n\n", o->config);
+	else
+		puts("systemctl enable --now holdfast\n");
+	puts("Then run these lines on each host. They contain its CHAP secret.");
+	for (size_t i = 1; i < json_array_size(files); i++)
+		printf("\n# Saved as %s\n%s", init_text(json_array_get(files, i), "path"),
+		       init_text(json_array_get(files, i), "text"));
+}
+
+static bool create(struct init_plan *p, const struct options *o, struct txn_error *e)
+{
+	json_t *files, *warnings;
+	struct config *c = init_check(p, o->config, &files, &warnings, e);
+	sigset_t all, before;
+
+	if (c && !o->dry_run) {
+		/* Ctrl-C must not leave half a configuration. */
+		sigfillset(&all);
+		sigprocmask(SIG_BLOCK, &all, &before);
+		init_create(files, c, e);
+		sigprocmask(SIG_SETMASK, &before, NULL);
+	}
+	print_lines(warnings);
+	if (!e->kind && o->dry_run)
+		fputs(init_text(json_array_get(files, 0), "text"), stdout);
+	else if (!e->kind)
+		print_next_steps(o, files);
+	config_free(c);
+	json_decref(warnings);
+	json_decref(files);
+	if (fflush(stdout) || ferror(stdout))
+		txn_fail(e, TXN_FILE, "cannot write the output: %s", strerror(errno));
+	return !e->kind;
+}
+
+static int run(const struct options *o)
+{
+	struct txn_error e = { 0 };
+	struct init_plan plan;
+	int status = 0;
+
+	init_plan_begin(&plan);
+	/* Before the questions, so that nobody answers them in vain. */
+	if (init_check_unused(o->config, o->socket, &e)) {
+		if (take_answers(&plan, o))
+			create(&plan, o, &e);
+		else
+			status = EXIT_USAGE;
+	}
+	if (e.kind) {
+		report(&e, NULL);
+		status = EXIT_REFUSED;
+	}
+	init_plan_free(&plan);
+	return status;
+}
+
+int cli_init(int argc, char **argv)
+{
+	struct options o = { .config = CONFIG, .socket = CLI_CONTROL };
+	int status;
+
+	o.given = must_alloc((size_t)argc, sizeof(*o.given));
+	status = parse(&o, argc, argv);
+	if (status < 0)
+		status = run(&o);
+	free(o.given);
+	return status;
+}

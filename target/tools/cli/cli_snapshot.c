@@ -1,0 +1,349 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/tools/cli/cli_snapshot.h"
+
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "target/base/json.h"
+#include "target/tools/cli/cli_ask.h"
+#include "target/tools/cli/cli_error.h"
+#include "target/tools/cli/cli_job.h"
+#include "target/tools/cli/cli_show.h"
+#include "target/tools/cli/cli_table.h"
+#include "target/tools/txn/ops.h"
+
+enum { EXIT_REFUSED = 1, EXIT_USAGE = 2, TEXT_MAX = 1024 };
+
+/* A member of an object as text. It is valid until the end of the enclosing block. */
+#define TEXT(o, path, format) \
+	cli_text(cli_at((o), (path)), (format), (char[TEXT_MAX]){ 0 }, TEXT_MAX)
+
+static const char see_list[] = "'holdfast snapshot list' shows its outcome";
+
+const char *cli_snapshot_split(char *text)
+{
+	char *at = strchr(text, '@');
+
+	if (!at || at == text || !at[1]) {
+		cli_fail(TXN_BAD_ARGUMENT,
+			 "'%s' names no snapshot (expected LUN@NAME; 'holdfast "
+			 "snapshot list' shows them)",
+			 text);
+		return NULL;
+	}
+	*at = '\0';
+	return at + 1;
+}
+
+/* The request for a job on one snapshot. NULL: an argument is not UTF-8. */
+static json_t *job_request(const char *cmd, const char *lun, const char *name, bool dry_run)
+{
+	return json_pack("{s:s, s:s, s:s, s:b}", "cmd", cmd, "lun", lun, "snapshot", name,
+			 "dry_run", dry_run);
+}
+
+/* Adds a member, and takes over its value. Returns NULL if either is NULL. */
+static json_t *with(json_t *rq, const char *member, json_t *value)
+{
+	if (!json_object_set_new(rq, member, value))
+		return rq;
+	json_decref(rq);
+	return NULL;
+}
+
+static bool run(struct cli_job *j, json_t *rq)
+{
+	return cli_job_start(j, rq) && cli_job_wait(j, UNTIL_DONE);
+}
+
+/* Prints "LUN@NAME" for each LUN of a job. */
+static void print_names(json_t *job)
+{
+	json_t *lun;
+	size_t i;
+
+	json_array_foreach(cli_at(job, "luns"), i, lun)
+		printf("%s%s@%s", i ? ", " : "", TEXT(lun, NULL, CLI_TEXT),
+		       TEXT(job, "snapshot", CLI_TEXT));
+}
+
+/* ---- create ---------------------------------------------------------------------------------- */
+
+static void print_json_line(json_t *job, const char *stage)
+{
+	json_t *o = json_copy(job);
+	char *text;
+
+	json_put_string(o, "stage", stage);
+	text = json_line(o, JSON_COMPACT);
+	puts(text ?: "");
+	free(text);
+	json_decref(o);
+}
+
+static void print_instant(const struct cli_args *a, json_t *job)
+{
+	if (a->json) {
+		print_json_line(job, "instant");
+	} else {
+		printf("instant taken at %s (writes paused for %s): guests can be thawed\n",
+		       TEXT(job, "instant", CLI_TIME), TEXT(job, "pause_us", CLI_LATENCY));
+	}
+	(void)fflush(stdout);
+}
+
+static void print_created(const struct cli_args *a, json_t *job)
+{
+	if (a->json) {
+		print_json_line(job, "done");
+		return;
+	}
+	printf("%s ", a->dry_run ? "would create" : "created");
+	print_names(job);
+	putchar('\n');
+}
+
+static json_t *create_request(const struct cli_args *a, int nluns, const char *name)
+{
+	json_t *luns = json_array();
+
+	for (int i = 0; luns && i < nluns; i++)
+		if (json_array_append_new(luns, json_string(a->v[i]))) {
+			json_decref(luns);
+			luns = NULL;
+		}
+	return with(json_pack("{s:s, s:s, s:b, s:b}", "cmd", "snapshot create", "snapshot", name,
+			      "temporary", a->temporary, "dry_run", a->dry_run),
+		    "luns", luns);
+}
+
+int cli_snapshot_create(const struct cli_args *a)
+{
+	struct cli_job j = { a->socket, "copying", a->dry_run ? NULL : see_list };
+	const char *name = a->v[a->n - 1];
+	bool ok;
+
+	if (a->n == 1 && !strchr(name, '@')) {
+		cli_fail(TXN_BAD_ARGUMENT,
+			 "'snapshot create' needs more arguments (expected: holdfast "
+			 "snapshot create LUN... NAME)");
+		return EXIT_USAGE;
+	}
+	if (a->n == 1)
+		name = cli_snapshot_split(a->v[0]);
+	if (!name)
+		return EXIT_USAGE;
+	ok = cli_job_start(&j, create_request(a, a->n == 1 ? 1 : a->n - 1, name)) &&
+	     cli_job_wait(&j, UNTIL_INSTANT);
+	if (ok && !a->dry_run)
+		print_instant(a, j.state);
+	if (ok && (a->dry_run || !a->no_wait)) {
+		ok = cli_job_wait(&j, UNTIL_DONE);
+		if (ok)
+			print_created(a, j.state);
+	}
+	cli_job_end(&j);
+	return ok ? 0 : EXIT_REFUSED;
+}
+
+/* ---- delete and rollback --------------------------------------------------------------------- */
+
+int cli_snapshot_delete(const struct cli_args *a)
+{
+	struct cli_job j = { a->socket, "deleting", a->dry_run ? NULL : see_list };
+	const char *name = cli_snapshot_split(a->v[0]);
+	bool ok;
+
+	if (!name)
+		return EXIT_USAGE;
+	ok = run(&j, job_request("snapshot delete", a->v[0], name, a->dry_run));
+	if (ok && a->json) {
+		cli_show_json(stdout, j.state);
+	} else if (ok) {
+		printf("%s ", a->dry_run ? "would delete" : "deleted");
+		print_names(j.state);
+		putchar('\n');
+	}
+	cli_job_end(&j);
+	return ok ? 0 : EXIT_REFUSED;
+}
+
+static void print_rolled_back(const struct cli_args *a, json_t *job)
+{
+	char lun[TEXT_MAX];
+
+	cli_text(json_array_get(cli_at(job, "luns"), 0), CLI_TEXT, lun, sizeof(lun));
+	printf("%s %s back to %s\n", a->dry_run ? "would roll" : "rolled", lun,
+	       TEXT(job, "snapshot", CLI_TEXT));
+	if (a->dry_run) {
+		puts(json_is_string(cli_at(job, "result"))
+			     ? "its present data would be kept as a snapshot"
+			     : "its present data would be lost");
+		return;
+	}
+	if (json_is_string(cli_at(job, "result")))
+		printf("its previous data is in %s@%s\n", lun, TEXT(job, "result", CLI_TEXT));
+	printf("Make sure that no host still has it mounted, then run 'holdfast lun online %s'.\n",
+	       lun);
+}
+
+int cli_snapshot_rollback(const struct cli_args *a)
+{
+	struct cli_job j = { a->socket, "rolling back",
+			     a->dry_run ? NULL
+					: "the LUN is not served until the rollback has ended; see "
+					  "'holdfast snapshot list'" };
+	const char *name = cli_snapshot_split(a->v[0]);
+	json_t *rq;
+	bool ok;
+
+	if (!name)
+		return EXIT_USAGE;
+	rq = job_request("snapshot rollback", a->v[0], name, a->dry_run);
+	rq = with(rq, "no_snapshot", json_boolean(a->no_snapshot));
+	ok = run(&j, with(rq, "force", json_boolean(a->force)));
+	if (ok && a->json)
+		cli_show_json(stdout, j.state);
+	else if (ok)
+		print_rolled_back(a, j.state);
+	cli_job_end(&j);
+	return ok ? 0 : EXIT_REFUSED;
+}
+
+/* ---- clone ----------------------------------------------------------------------------------- */
+
+/* Gets the path of a complete snapshot, or "" if it has none. Returns false after a message. */
+static bool snapshot_path(const struct cli_args *a, const char *name, char path[PATH_MAX])
+{
+	json_t *rq = json_pack("{s:s, s:s}", "cmd", "snapshot list", "lun", a->v[0]);
+	json_t *answer = rq ? cli_ask(a->socket, rq) : NULL, *s;
+	json_t *result = answer ? cli_result(answer) : NULL;
+	size_t i;
+
+	if (!rq)
+		cli_fail(TXN_BAD_ARGUMENT, "an argument is not valid UTF-8");
+	*path = '\0';
+	json_array_foreach(cli_at(json_array_get(cli_at(result, "luns"), 0), "snapshots"), i, s)
+		if (!strcmp(TEXT(s, "name", CLI_TEXT), name) &&
+		    !strcmp(TEXT(s, "state", CLI_TEXT), "complete"))
+			(void)snprintf(path, PATH_MAX, "%s",
+				       json_string_value(cli_at(s, "path")) ?: "");
+	json_decref(answer);
+	json_decref(rq);
+	return result != NULL;
+}
+
+/*
+ * Runs the job that makes the clone's file or image, and gets the name of that. unattended: as in
+ * struct cli_job; NULL for a dry run.
+ */
+static bool make_store(const struct cli_args *a, const char *name, const char *unattended,
+		       char store[PATH_MAX])
+{
+	struct cli_job j = { a->socket, "copying", unattended };
+	json_t *rq = job_request("snapshot clone", a->v[0], name, !unattended);
+	const bool ok = run(&j, with(rq, "clone", json_string(a->v[1])));
+
+	(void)snprintf(store, PATH_MAX, "%s", json_string_value(cli_at(j.state, "result")) ?: "");
+	cli_job_end(&j);
+	return ok;
+}
+
+static const char *advise(const char *store, const char *verb, char *buf, size_t size)
+{
+	(void)snprintf(buf, size,
+		       "the clone %s %s not served: delete it, or add it with 'holdfast lun add', "
+		       "giving origin=LUN and that LUN's block sizes",
+		       store, verb);
+	return buf;
+}
+
+/* The configuration is checked before the copy, and stays unlocked during it. */
+static int copy_and_add(const struct cli_args *a, const char *name, struct txn_clone c)
+{
+	char store[PATH_MAX], advice[PATH_MAX + 256];
+	bool added;
+	int status;
+
+	c.store = store;
+	c.planned = true;
+	if (!make_store(a, name, NULL, store))
+		return EXIT_REFUSED;
+	status = a->dry_run ? cli_clone_add(a, &c, &added) : cli_clone_check(a, &c);
+	if (status || a->dry_run)
+		return status;
+	if (!make_store(a, name, advise(store, "may be left, and is", advice, sizeof(advice)),
+			store))
+		return EXIT_REFUSED;
+	c.planned = false;
+	status = cli_clone_add(a, &c, &added);
+	if (!added)
+		cli_print_lines(advise(store, "is", advice, sizeof(advice)));
+	return status;
+}
+
+int cli_snapshot_clone(const struct cli_args *a)
+{
+	const char *name = cli_snapshot_split(a->v[0]);
+	struct txn_key keys[CLI_ARGS_MAX];
+	char path[PATH_MAX] = "";
+	struct txn_clone c = { .origin = a->v[0],
+			       .name = a->v[1],
+			       .target = a->target,
+			       .store = path,
+			       .readonly = a->readonly,
+			       .keys = keys,
+			       .nkeys = (unsigned)a->n - 2 };
+	bool added;
+
+	if (!name || cli_parse_keys(a, 2, keys))
+		return EXIT_USAGE;
+	if (a->readonly && !snapshot_path(a, name, path))
+		return EXIT_REFUSED;
+	return *path ? cli_clone_add(a, &c, &added) : copy_and_add(a, name, c);
+}
+
+/* ---- list ------------------------------------------------------------------------------------ */
+
+static const struct cli_column snapshot_cols[] = {
+	{ "LUN", "lun", CLI_NAME },	     { "SNAPSHOT", "name", CLI_TEXT },
+	{ "TIME", "time", CLI_TIME, 1 },     { "STATE", "state", CLI_TEXT },
+	{ "METHOD", "method", CLI_TEXT, 3 }, { "SIZE", "size", CLI_DISK, 4 },
+	{ "USED", "used", CLI_SIZE, 2 },     { "PATH", "path", CLI_TEXT, 5 },
+};
+
+static void show_notes(FILE *out, json_t *l)
+{
+	json_t *w;
+	size_t i;
+
+	if (json_is_true(cli_at(l, "summary.running")))
+		(void)fprintf(out, "%s: a snapshot job is running\n", TEXT(l, "name", CLI_TEXT));
+	if (json_is_string(cli_at(l, "why")))
+		(void)fprintf(out, "WARNING: %s: its snapshots cannot be listed: %s\n",
+			      TEXT(l, "name", CLI_TEXT), TEXT(l, "why", CLI_TEXT));
+	json_array_foreach(cli_at(l, "summary.warnings"), i, w)
+		(void)fprintf(out, "WARNING: %s: %s\n", TEXT(l, "name", CLI_TEXT),
+			      TEXT(w, "text", CLI_TEXT));
+}
+
+void cli_show_snapshots(FILE *out, json_t *result)
+{
+	json_t *luns = cli_at(result, "luns"), *rows = json_array(), *l, *s;
+	size_t i, k;
+
+	json_array_foreach(luns, i, l)
+		json_array_foreach(cli_at(l, "snapshots"), k, s) {
+			json_object_set(s, "lun", cli_at(l, "name"));
+			json_array_append(rows, s);
+		}
+	if (json_array_size(rows))
+		cli_table(out, "", snapshot_cols, sizeof(snapshot_cols) / sizeof(snapshot_cols[0]),
+			  rows);
+	else
+		(void)fputs("no snapshots\n", out);
+	json_decref(rows);
+	json_array_foreach(luns, i, l)
+		show_notes(out, l);
+}

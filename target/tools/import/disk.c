@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/tools/import/disk.h"
+
+#include <fcntl.h>
+#include <inttypes.h>
+#include <linux/fs.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+#include "target/base/json.h"
+
+enum { PHYSICAL_DEFAULT = 4096, PHYSICAL_MAX = 65536 }; /* physical_block_size, bytes */
+
+void disk_rbd(json_t *lun, const char *spec)
+{
+	const char *slash = strchr(spec, '/');
+
+	json_put_string(lun, "backend", "rbd");
+	json_object_set_new(lun, "pool",
+			    slash ? json_stringn(spec, (size_t)(slash - spec))
+				  : json_string("rbd"));
+	json_put_string(lun, "image", slash ? slash + 1 : spec);
+}
+
+char *disk_option(const char *options, const char *name)
+{
+	const char *value = NULL;
+	size_t len = strlen(name);
+
+	while (*options) {
+		if (!strncmp(options, name, len) && options[len] == '=')
+			value = options + len + 1;
+		options += strcspn(options, ";");
+		options += *options == ';';
+	}
+	return value ? import_text("%.*s", (int)strcspn(value, ";"), value) : NULL;
+}
+
+void disk_ceph_options(json_t *lun, const char *options)
+{
+	char *conf = disk_option(options, "conf"), *id = disk_option(options, "id");
+
+	if (conf)
+		json_put_string(lun, "ceph_conf", conf);
+	if (id)
+		json_put_string(lun, "user", id);
+	free(conf);
+	free(id);
+}
+
+uint64_t disk_device_physical(const char *path)
+{
+	unsigned bytes = 0;
+	struct stat st;
+	int fd;
+
+	if (stat(path, &st) || !S_ISBLK(st.st_mode))
+		return 0;
+	fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	if (fd < 0)
+		return 0;
+	if (ioctl(fd, BLKPBSZGET, &bytes))
+		bytes = 0;
+	close(fd);
+	return bytes;
+}
+
+int disk_device_cache(const char *path)
+{
+	char name[96], line[32];
+	struct stat st;
+	FILE *in;
+	bool got;
+
+	if (stat(path, &st) || !S_ISBLK(st.st_mode))
+		return -1;
+	/* A partition has the queue of its disk. */
+	for (unsigned up = 0; up < 2; up++) {
+		snprintf(name, sizeof(name), "/sys/dev/block/%u:%u/%squeue/write_cache",
+			 major(st.st_rdev), minor(st.st_rdev), up ? "../" : "");
+		in = fopen(name, "re");
+		if (!in)
+			continue;
+		got = fgets(line, sizeof(line), in);
+		fclose(in);
+		return got ? !strcmp(line, "write back\n") : -1;
+	}
+	return -1;
+}
+
+void disk_physical(struct import *im, struct import_target *t, const char *place, json_t *lun,
+		   uint64_t bytes)
+{
+	uint64_t logical = (uint64_t)json_integer_value(json_object_get(lun, "block_size"));
+
+	if (!bytes)
+		import_note(im, t, place,
+			    "cannot ask the device for its physical block size: hosts will see %d "
+			    "bytes, unless you set physical_block_size",
+			    PHYSICAL_DEFAULT);
+	else if (bytes > PHYSICAL_MAX)
+		import_note(im, t, place,
+			    "hosts know physical blocks of %" PRIu64 " bytes, and will see %d",
+			    bytes, PHYSICAL_DEFAULT);
+	else if (bytes != PHYSICAL_DEFAULT && bytes >= logical)
+		json_put_int(lun, "physical_block_size", bytes);
+}

@@ -1,0 +1,230 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/tools/init/files.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "target/config/config_check.h"
+#include "target/config/config_look.h"
+#include "target/tools/init/connect.h"
+#include "target/state/mark.h"
+#include "target/user/access.h"
+#include "target/user/directory.h"
+
+#define CHANGE_ADVICE "change the running server with 'holdfast host add' or 'holdfast lun add'"
+
+static bool check_absent(const char *path, const char *advice, struct txn_error *e)
+{
+	struct stat st;
+
+	if (!lstat(path, &st))
+		return txn_fail_advice(e, TXN_EXISTS, advice,
+				       "%s exists, and 'init' replaces no file", path);
+	return errno == ENOENT || txn_fail_advice(e, TXN_FILE, errno == EACCES ? "try sudo" : NULL,
+						  "%s: %s", path, strerror(errno));
+}
+
+bool init_check_unused(const char *config, const char *control, struct txn_error *e)
+{
+	/* Its file may have been moved away, and its next reload would take the new one. */
+	if (look_daemon(control))
+		return txn_fail_advice(e, TXN_EXISTS, CHANGE_ADVICE, "holdfastd is running on %s",
+				       control);
+	return check_absent(
+		config, "to start over, move it and the connect-* scripts away; or " CHANGE_ADVICE,
+		e);
+}
+
+/* host NULL: the configuration. */
+static json_t *text_of(const struct init_plan *p, const json_t *host)
+{
+	char *text = NULL;
+	size_t len = 0;
+	FILE *out = open_memstream(&text, &len);
+	json_t *string;
+
+	if (!out)
+		abort();
+	if (host)
+		init_print_script(out, p, host);
+	else
+		init_print_config(out, p);
+	if (fclose(out))
+		abort();
+	string = json_string(text);
+	free(text);
+	return string;
+}
+
+static json_t *files_of(const struct init_plan *p, const char *config)
+{
+	json_t *files = json_pack("[{s:s, s:o}]", "path", config, "text", text_of(p, NULL)), *host;
+	const char *slash = strrchr(config, '/');
+	const int dir_len = slash ? (int)(slash + 1 - config) : 0;
+	size_t i;
+
+	json_array_foreach(p->hosts, i, host) {
+		json_t *path = json_sprintf("%.*sconnect-%s.%s", dir_len, config,
+					    init_text(host, "name"), init_script_extension(p));
+
+		json_array_append_new(
+			files, json_pack("{s:o, s:o}", "path", path, "text", text_of(p, host)));
+	}
+	return files;
+}
+
+/* readers: a group that may read the file, or 0. */
+static bool write_text(int fd, const json_t *file, gid_t readers)
+{
+	return (!readers || !fchown(fd, -1, readers)) && !fchmod(fd, readers ? 0640 : 0600) &&
+	       dprintf(fd, "%s", init_text(file, "text")) >= 0 && !fsync(fd);
+}
+
+/* Drops "FILE:LINE: " from the messages about a file that nobody can look at. */
+static json_t *without_places(const char *messages, const char *file)
+{
+	json_t *lines = txn_lines(messages), *line;
+	size_t i;
+
+	json_array_foreach(lines, i, line) {
+		const char *text = json_string_value(line);
+
+		if (!strncmp(text, file, strlen(file))) {
+			text += strlen(file);
+			json_array_set_new(lines, i,
+					   json_string(text + strspn(text, ":0123456789 ")));
+		}
+	}
+	return lines;
+}
+
+/* Returns the configuration, or NULL. *lines gets the errors and warnings. */
+static struct config *check_config(const json_t *file, json_t **lines)
+{
+	const int fd = memfd_create("holdfast.yaml", MFD_CLOEXEC);
+	char path[32], *messages = NULL, *dir = path_dir(init_text(file, "path"));
+	size_t len = 0;
+	FILE *errors = open_memstream(&messages, &len);
+	struct config *c;
+
+	if (!errors || fd < 0 || !write_text(fd, file, 0))
+		abort();
+	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
+	c = config_load(path, CONFIG_LOOK, errors);
+	close(fd);
+	if (c && c->user && !user_check_new_server(c, dir, errors)) {
+		config_free(c);
+		c = NULL;
+	}
+	if (fclose(errors))
+		abort();
+	*lines = without_places(messages, path);
+	free(messages);
+	free(dir);
+	return c;
+}
+
+/* After the default user has failed with these errors: checks the plan without it. */
+static struct config *check_as_root(struct init_plan *p, const char *config, json_t **files,
+				    json_t **lines)
+{
+	json_t *errors = *lines;
+	struct config *c;
+
+	json_object_del(p->paths, "user");
+	json_decref(*files);
+	*files = files_of(p, config);
+	c = check_config(json_array_get(*files, 0), lines);
+	if (!c) {
+		json_decref(errors);
+		return NULL;
+	}
+	json_decref(*lines);
+	*lines = errors;
+	json_array_append_new(errors, json_string("warning: the daemon will therefore run as root "
+						  "(to change that, see USER in holdfastd(8))"));
+	return c;
+}
+
+struct config *init_check(struct init_plan *p, const char *config, json_t **files,
+			  json_t **warnings, struct txn_error *e)
+{
+	json_t *file, *lines;
+	struct config *c;
+	size_t i;
+
+	*files = files_of(p, config);
+	*warnings = NULL;
+	json_array_foreach(*files, i, file) {
+		if (!check_absent(init_text(file, "path"),
+				  "remove the connect-* scripts of an earlier 'init'", e))
+			return NULL;
+	}
+	c = check_config(json_array_get(*files, 0), &lines);
+	if (!c && !p->user_given && json_object_get(p->paths, "user"))
+		c = check_as_root(p, config, files, &lines);
+	if (c)
+		*warnings = lines;
+	else
+		txn_fail_details(e, TXN_INVALID, "nothing was written", lines);
+	return c;
+}
+
+static bool cannot_create(struct txn_error *e, const char *path)
+{
+	return txn_fail(e, TXN_FILE, "cannot create %s: %s", path, strerror(errno));
+}
+
+static void give_directories(const struct config *c, const char *config_dir, struct txn_error *e)
+{
+	char marks[PATH_MAX];
+	/* One of the two may be in the other. */
+	const bool data_first = strlen(c->data_dir) < strlen(c->state_dir);
+	const char *const dirs[] = { data_first ? c->data_dir : c->state_dir,
+				     data_first ? c->state_dir : c->data_dir, marks };
+
+	mark_dir(marks, sizeof(marks), c->state_dir);
+	if (!directory_give(config_dir, geteuid(), c->gid, 0750))
+		cannot_create(e, config_dir);
+	for (unsigned i = 0; !e->kind && i < sizeof(dirs) / sizeof(dirs[0]); i++)
+		if (!directory_give(dirs[i], c->uid, c->gid, 0700))
+			cannot_create(e, dirs[i]);
+}
+
+bool init_create(const json_t *files, const struct config *c, struct txn_error *e)
+{
+	char *dir = path_dir(init_text(json_array_get(files, 0), "path"));
+	size_t created = 0;
+	int fd;
+
+	if (mkdir(dir, 0700) && errno != EEXIST)
+		cannot_create(e, dir);
+	else if (c->user)
+		give_directories(c, dir, e);
+	while (!e->kind && created < json_array_size(files)) {
+		const json_t *file = json_array_get(files, created);
+
+		fd = open(init_text(file, "path"), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+		if (fd < 0 || !write_text(fd, file, created ? 0 : c->gid))
+			cannot_create(e, init_text(file, "path"));
+		if (fd >= 0) {
+			created++;
+			close(fd);
+		}
+	}
+	fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (fd < 0 || fsync(fd))
+		cannot_create(e, dir);
+	if (fd >= 0)
+		close(fd);
+	while (e->kind && created--)
+		unlink(init_text(json_array_get(files, created), "path"));
+	free(dir);
+	return !e->kind;
+}

@@ -1,0 +1,400 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/tools/init/plan.h"
+
+#include <assert.h>
+#include <ctype.h>
+#include <ifaddrs.h>
+#include <net/if.h>
+#include <pwd.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "target/config/config_look.h"
+#include "target/config/config_schema.h"
+#include "target/config/config_text.h"
+#include "target/iscsi/access.h"
+#include "target/iscsi/name.h"
+#include "target/tools/txn/ops.h"
+#include "target/yaml/yaml_out.h"
+
+/* Of all hosts, so that a host that is added later needs no entry in the targets. */
+#define GROUP	    "cluster"
+#define WITNESS	    "quorum"
+#define MAPPED_BITS 96 /* in front of an IPv4 address in struct login_network */
+
+enum { NAME_BYTES = 64, SECTOR = 512, SECTOR_4KN = 4096, SIZE_MIN = 1 << 20 };
+
+const char *const init_targets[INIT_TARGETS] = { WITNESS, "data" };
+
+const char *init_text(const json_t *object, const char *member)
+{
+	const char *text = json_string_value(json_object_get(object, member));
+
+	assert(text);
+	return text;
+}
+
+static bool has(const json_t *list, const char *member, const char *text)
+{
+	json_t *item;
+	size_t i;
+
+	json_array_foreach(list, i, item) {
+		json_t *value = json_object_get(item, member);
+
+		if (!strcmp(json_string_value(json_array_get(value, 0) ?: value), text))
+			return true;
+	}
+	return false;
+}
+
+static bool invalid(struct txn_error *e, const char *text, const char *expected)
+{
+	return txn_fail(e, TXN_BAD_ARGUMENT, "'%s' is not valid (expected %s)", text, expected);
+}
+
+static bool twice(struct txn_error *e, const char *text)
+{
+	return txn_fail(e, TXN_BAD_ARGUMENT, "%s is given twice", text);
+}
+
+/* Copies the start of text, up to one of the delimiters, if it is a name for a host or a LUN. */
+static bool take_name(const char *text, const char *delimiters, char name[NAME_BYTES + 1])
+{
+	const size_t len = strcspn(text, delimiters);
+	char why[200];
+
+	snprintf(name, NAME_BYTES + 1, "%.*s", (int)len, text);
+	return len && len <= NAME_BYTES && text_is_name(name, why, sizeof(why));
+}
+
+void init_plan_begin(struct init_plan *p)
+{
+	char host[NAME_BYTES + 1] = "";
+	size_t len = 0;
+
+	*p = (struct init_plan){ .port = 3260,
+				 .paths = json_pack("{s:s}", "data_dir", INIT_DATA_DIR),
+				 .networks = json_array(),
+				 .hosts = json_array(),
+				 .data_luns = json_array() };
+	if (!geteuid() && getpwnam(INIT_USER))
+		json_object_set_new(p->paths, "user", json_string(INIT_USER));
+	/* Hosts take targets of the same name on two servers for one target. */
+	gethostname(host, NAME_BYTES);
+	for (; isalnum((unsigned char)host[len]) || host[len] == '-'; len++)
+		host[len] = (char)tolower((unsigned char)host[len]);
+	host[len] = '\0';
+	snprintf(p->prefix, sizeof(p->prefix), "iqn.2026-11.io.holdfast.%s", len ? host : "server");
+}
+
+void init_plan_free(struct init_plan *p)
+{
+	json_decref(p->paths);
+	json_decref(p->networks);
+	json_decref(p->hosts);
+	json_decref(p->data_luns);
+}
+
+/* ---- networks -------------------------------------------------------------------------------- */
+
+/* Converts an interface's IP address. A link-local IPv6 address cannot be a portal. */
+static bool address_of(const struct ifaddrs *i, struct login_network *out)
+{
+	const int family = i->ifa_addr && i->ifa_netmask ? i->ifa_addr->sa_family : AF_UNSPEC;
+	const uint8_t *mask;
+	size_t len = 16;
+
+	*out = (struct login_network){ .address = { [10] = 0xff, 0xff } };
+	if (family == AF_INET) {
+		len = 4;
+		out->bits = MAPPED_BITS;
+		memcpy(out->address + 12, &((struct sockaddr_in *)i->ifa_addr)->sin_addr, len);
+		mask = (const uint8_t *)&((struct sockaddr_in *)i->ifa_netmask)->sin_addr;
+	} else if (family == AF_INET6 && !((struct sockaddr_in6 *)i->ifa_addr)->sin6_scope_id) {
+		memcpy(out->address, &((struct sockaddr_in6 *)i->ifa_addr)->sin6_addr, len);
+		mask = ((struct sockaddr_in6 *)i->ifa_netmask)->sin6_addr.s6_addr;
+	} else {
+		return false;
+	}
+	while (len--)
+		out->bits += __builtin_popcount(mask[len]);
+	return true;
+}
+
+void init_print_addresses(FILE *out)
+{
+	struct ifaddrs *all = NULL;
+	struct login_network own;
+	char text[INET6_ADDRSTRLEN];
+
+	getifaddrs(&all);
+	for (const struct ifaddrs *i = all; i; i = i->ifa_next) {
+		if (!(i->ifa_flags & IFF_LOOPBACK) && address_of(i, &own)) {
+			const int bits = text_of_network(&own, text);
+
+			fprintf(out, " %s/%d", text, bits);
+		}
+	}
+	freeifaddrs(all);
+}
+
+/* Returns how many addresses this server has in the network. *found gets one of them. */
+static unsigned own_addresses(const struct login_network *network, struct login_network *found)
+{
+	struct ifaddrs *all = NULL;
+	struct login_network own;
+	unsigned n = 0;
+
+	getifaddrs(&all);
+	for (const struct ifaddrs *i = all; i; i = i->ifa_next) {
+		if (address_of(i, &own) && access_from(network, 1, own.address)) {
+			*found = own;
+			n++;
+		}
+	}
+	freeifaddrs(all);
+	return n;
+}
+
+bool init_network(struct init_plan *p, const char *text, struct txn_error *e)
+{
+	char address[INET6_ADDRSTRLEN], first[INET6_ADDRSTRLEN], why[200] = "";
+	struct login_network network, own;
+	const bool whole = text_network(text, &network, why, sizeof(why));
+	const int bits = whole || *why ? text_of_network(&network, first) : 0;
+	unsigned n;
+
+	if (bits <= 0 || network.bits == 128)
+		return invalid(e, text, "a network such as 10.0.1.0/24");
+	if (whole) {
+		n = own_addresses(&network, &own);
+		if (n != 1)
+			return txn_fail(e, TXN_BAD_ARGUMENT,
+					"this server has %s in %s (expected one; or write the "
+					"portal's address in front of the /%d)",
+					n ? "several addresses" : "no address", text, bits);
+	} else {
+		snprintf(address, sizeof(address), "%.*s", (int)strcspn(text, "/"), text);
+		text_network(address, &own, why, sizeof(why));
+	}
+	text_of_network(&own, address);
+	if (has(p->networks, "address", address))
+		return twice(e, address);
+	json_array_append_new(p->networks, json_pack("{s:s, s:o}", "address", address, "network",
+						     json_sprintf("%s/%d", first, bits)));
+	return true;
+}
+
+const char *init_portal(const struct init_plan *p, const json_t *network, char buf[INIT_PORTAL_MAX])
+{
+	const char *address = init_text(network, "address");
+
+	snprintf(buf, INIT_PORTAL_MAX, strchr(address, ':') ? "[%s]:%u" : "%s:%u", address,
+		 p->port);
+	return buf;
+}
+
+/* ---- the other answers ----------------------------------------------------------------------- */
+
+bool init_platform(struct init_plan *p, const char *text, struct txn_error *e)
+{
+	if (!strcasecmp(text, "kvm"))
+		p->platform = INIT_KVM;
+	else if (!strcasecmp(text, "hyper-v") || !strcasecmp(text, "hyperv"))
+		p->platform = INIT_HYPER_V;
+	else
+		return invalid(e, text, "kvm or hyper-v");
+	return true;
+}
+
+bool init_host(struct init_plan *p, const char *text, struct txn_error *e)
+{
+	const char *equals = strchr(text, '=');
+	const bool is_iqn_or_address = strchr(text, ':') || !text[strspn(text, "0123456789.")];
+	char name[NAME_BYTES + 1], given[2 * ISCSI_NAME_MAX], iqn[ISCSI_NAME_MAX + 1];
+	char secret[TXN_SECRET_LEN + 1];
+
+	assert(p->platform);
+	if (!equals && p->platform == INIT_KVM)
+		return invalid(e, text,
+			       "NAME=IQN; the host has its IQN in /etc/iscsi/initiatorname.iscsi");
+	/* Windows makes its IQN from its full DNS name. */
+	snprintf(given, sizeof(given), "%s%s",
+		 equals ? "" : "iqn.1991-05.com.microsoft:", equals ? equals + 1 : text);
+	if (!take_name(text, equals ? "=" : ".", name) || (!equals && is_iqn_or_address) ||
+	    !name_normalize(given, iqn))
+		return invalid(e, text,
+			       p->platform == INIT_KVM
+				       ? "NAME=IQN, such as a=iqn.1993-08.org.debian:01:5c1f0a7e"
+				       : "a DNS name such as hv1.example.com, or NAME=IQN");
+	if (!strcmp(name, GROUP))
+		return txn_fail(e, TXN_BAD_ARGUMENT, GROUP " is the name of the hosts' group");
+	if (has(p->hosts, "name", name))
+		return twice(e, name);
+	if (has(p->hosts, "initiators", iqn))
+		return txn_fail(e, TXN_BAD_ARGUMENT,
+				"two hosts have the IQN %s (expected a new one on a cloned host)",
+				iqn);
+	txn_secret_generate(secret);
+	json_array_append_new(p->hosts, json_pack("{s:s, s:s, s:[s], s:{s:s, s:s}}", "name", name,
+						  "group", GROUP, "initiators", iqn, "auth", "user",
+						  name, "secret", secret));
+	return true;
+}
+
+static json_t *thin_lun(const char *name, const char *size, struct txn_error *e)
+{
+	const uint64_t max = schema_find(config_lun_schema(), "size")->max;
+	char meant[32];
+	uint64_t bytes;
+
+	if (text_size(size, &bytes) && bytes >= SIZE_MIN && bytes <= max && bytes % SECTOR == 0)
+		return json_pack("{s:o, s:s}", "path", json_sprintf("%s.img", name), "size", size);
+	if (text_size_meant(size, meant, sizeof(meant)))
+		txn_fail(e, TXN_BAD_ARGUMENT, "'%s' is not a size: write %s", size, meant);
+	else
+		invalid(e, size, "a size from 1M to 8192T, or an absolute path");
+	return NULL;
+}
+
+/* The check of the configuration reports the other properties of a device, and all errors. */
+static json_t *existing_lun(const char *path)
+{
+	const struct config_lun l = { .path = (char *)path };
+	json_t *store = json_pack("{s:s}", "path", path);
+	struct look found;
+
+	if (store && look_at(&l, &found) && found.dev.logical == SECTOR_4KN)
+		json_object_set_new(store, "block_size", json_integer(SECTOR_4KN));
+	return store;
+}
+
+bool init_disk(struct init_plan *p, const char *text, struct txn_error *e)
+{
+	const char *value = strchr(text, '=');
+	char name[NAME_BYTES + 1];
+	json_t *lun, *store;
+
+	if (!value || !take_name(text, "=", name))
+		return invalid(e, text, "NAME=SIZE or NAME=PATH, such as vms=1T");
+	if (!strcmp(name, WITNESS))
+		return txn_fail(e, TXN_BAD_ARGUMENT,
+				"the witness disk, " WITNESS ", is added by itself");
+	if (has(p->data_luns, "name", name))
+		return twice(e, name);
+	value++;
+	store = *value == '/' ? existing_lun(value) : thin_lun(name, value, e);
+	if (!store)
+		return invalid(e, text, "UTF-8");
+	lun = json_pack("{s:i, s:s}", "lun", (int)json_array_size(p->data_luns), "name", name);
+	json_object_update_new(lun, store);
+	json_array_append_new(p->data_luns, lun);
+	return true;
+}
+
+bool init_prefix(struct init_plan *p, const char *text, struct txn_error *e)
+{
+	char why[200];
+
+	if (strlen(text) >= sizeof(p->prefix) || strncmp(text, "iqn.", 4) || strchr(text, ':') ||
+	    !text_is_iscsi_name(text, why, sizeof(why)))
+		return invalid(e, text, "an IQN up to its colon, such as iqn.2026-11.com.example");
+	snprintf(p->prefix, sizeof(p->prefix), "%s", text);
+	return true;
+}
+
+bool init_port(struct init_plan *p, const char *text, struct txn_error *e)
+{
+	uint64_t port;
+
+	if (!text_number(text, &port) || !port || port > UINT16_MAX)
+		return invalid(e, text, "a number from 1 to 65535");
+	p->port = (unsigned)port;
+	return true;
+}
+
+/* The service starts in another directory, so a relative path would change its meaning. */
+static bool set_path(struct init_plan *p, const char *key, const char *text, struct txn_error *e)
+{
+	return (*text == '/' && !json_object_set_new(p->paths, key, json_string(text))) ||
+	       invalid(e, text, "an absolute path in UTF-8");
+}
+
+bool init_data_dir(struct init_plan *p, const char *text, struct txn_error *e)
+{
+	return set_path(p, "data_dir", text, e);
+}
+
+bool init_state_dir(struct init_plan *p, const char *text, struct txn_error *e)
+{
+	return set_path(p, "state_dir", text, e);
+}
+
+bool init_control(struct init_plan *p, const char *text, struct txn_error *e)
+{
+	return set_path(p, "control", text, e);
+}
+
+bool init_user(struct init_plan *p, const char *text, struct txn_error *e)
+{
+	if (!strcmp(text, "root"))
+		json_object_del(p->paths, "user");
+	else if (!getpwnam(text) || json_object_set_new(p->paths, "user", json_string(text)))
+		return invalid(e, text, "a user of this server");
+	p->user_given = true;
+	return true;
+}
+
+/* ---- the configuration ----------------------------------------------------------------------- */
+
+static void print_section(FILE *out, const char *comment, const char *key, json_t *value)
+{
+	json_t *section = json_pack("{s:o}", key, value);
+
+	fprintf(out, "\n# %s\n", comment);
+	yaml_members(out, "", section);
+	json_decref(section);
+}
+
+static json_t *portals(const struct init_plan *p)
+{
+	json_t *list = json_array(), *network;
+	char portal[INIT_PORTAL_MAX];
+	size_t i;
+
+	json_array_foreach(p->networks, i, network)
+		json_array_append_new(list, json_pack("{s:o, s:s, s:i, s:[s]}", "name",
+						      json_sprintf("storage%zu", i + 1), "listen",
+						      init_portal(p, network, portal), "group",
+						      (int)i + 1, "networks",
+						      init_text(network, "network")));
+	return list;
+}
+
+static json_t *target(const struct init_plan *p, const char *name, json_t *luns)
+{
+	return json_pack("{s:o, s:[s], s:o}", "name", json_sprintf("%s:%s", p->prefix, name),
+			 "hosts", GROUP, "luns", luns);
+}
+
+void init_print_config(FILE *out, const struct init_plan *p)
+{
+	json_t *witness = json_pack("[{s:i, s:s, s:s, s:s, s:s}]", "lun", 0, "name", WITNESS,
+				    "type", "witness", "path", WITNESS ".img", "size",
+				    p->platform == INIT_KVM ? "64M" : "500M");
+
+	fputs("# Written by 'holdfast init'. holdfast.yaml(5) describes every key.\n"
+	      "# This file contains CHAP secrets, so only root and the daemon may read it.\n\n",
+	      out);
+	yaml_members(out, "", p->paths);
+	print_section(out, "Each network has its own portal group, so that it is a separate path.",
+		      "portals", portals(p));
+	print_section(out, "The hosts of the group '" GROUP "' may use both targets.", "hosts",
+		      json_incref(p->hosts));
+	print_section(out, "The witness has its own target, so that load cannot delay it.",
+		      "targets",
+		      json_pack("[o, o]", target(p, init_targets[0], witness),
+				target(p, init_targets[1], json_incref(p->data_luns))));
+}

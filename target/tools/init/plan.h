@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The answers to `holdfast init`, and the first configuration of a server that follows from them.
+ * One thread; aborts without memory.
+ */
+#ifndef TARGET_INIT_PLAN_H
+#define TARGET_INIT_PLAN_H
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stdio.h>
+
+#include "target/tools/txn/txn_error.h"
+
+#define INIT_DATA_DIR "/srv/holdfast"
+#define INIT_USER     "holdfast"
+
+enum init_platform { INIT_NO_PLATFORM, INIT_KVM, INIT_HYPER_V };
+
+/* The target of the witness, and that of the data LUNs. */
+enum { INIT_TARGETS = 2 };
+extern const char *const init_targets[INIT_TARGETS];
+
+struct init_plan {
+	enum init_platform platform;
+	unsigned port;
+	char prefix[200];  /* of the targets' names, up to the colon */
+	json_t *paths;	   /* the configuration's keys data_dir, state_dir, control and user */
+	bool user_given;   /* otherwise the user is left out where it could not serve */
+	json_t *networks;  /* each has "address", the server's, and "network" */
+	json_t *hosts;	   /* the section `hosts`, with the secrets */
+	json_t *data_luns; /* the list `luns` of the data target */
+};
+
+/* Sets the defaults. */
+void init_plan_begin(struct init_plan *p);
+void init_plan_free(struct init_plan *p);
+
+/*
+ * Takes one answer, as holdfast(8) describes it under the option of that name. Returns false, with
+ * *e set and the plan unchanged, if it is invalid. Hosts must come after the platform.
+ */
+typedef bool init_answer_fn(struct init_plan *p, const char *text, struct txn_error *e);
+init_answer_fn init_platform, init_network, init_host, init_disk, init_prefix, init_port;
+init_answer_fn init_data_dir, init_state_dir, init_control, init_user;
+
+/* Prints the addresses of this server that hosts could reach, as " ADDRESS/BITS" each. */
+void init_print_addresses(FILE *out);
+
+/* Prints the configuration file of a complete plan. */
+void init_print_config(FILE *out, const struct init_plan *p);
+
+/* Writes ADDRESS:PORT of the portal in one of p->networks. Returns buf. */
+enum { INIT_PORTAL_MAX = 64 };
+const char *init_portal(const struct init_plan *p, const json_t *network,
+			char buf[INIT_PORTAL_MAX]);
+
+/* The text of an object's member, which must exist. */
+const char *init_text(const json_t *object, const char *member);
+
+#endif

@@ -1,0 +1,499 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Part of ops.h: adds, clones, resizes and removes LUNs, and takes them offline and online. */
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "target/base/lun_name.h"
+#include "target/base/size_text.h"
+#include "target/config/config_read.h"
+#include "target/config/config_text.h"
+#include "target/tools/txn/txn_edit.h"
+#include "target/tools/txn/txn_request.h"
+
+/* ---- the state of the goal's LUN ------------------------------------------------------------- */
+
+/* Its entry in "lun list", as a new reference; or NULL with t->error set. */
+static json_t *lun_status(struct txn *t)
+{
+	return txn_request_lun(t, "lun list", t->goal.lun, &t->error);
+}
+
+static bool has_state(const json_t *status, const char *state)
+{
+	return !strcmp(txn_string(status, "state"), state);
+}
+
+static uint64_t size_of(const json_t *status)
+{
+	return (uint64_t)json_integer_value(json_object_get(status, "size"));
+}
+
+/* Returns true, with t->error set, if the LUN cannot be served until somebody acts. */
+static bool is_unservable(struct txn *t, const char *advice)
+{
+	static const char *const states[] = { "absent",	    "unfit",   "strange_state",
+					      "lost_state", "damaged", "rollback_incomplete",
+					      "wrong_disk" };
+	enum { POLLS = 100, POLL_US = 50000 };
+	json_t *status = lun_status(t);
+	bool unservable = false;
+
+	/* Gateways decide who opens it a moment after the reload. */
+	for (unsigned i = 0; i < POLLS && has_state(status, "opening"); i++) {
+		usleep(POLL_US);
+		json_decref(status);
+		status = lun_status(t);
+	}
+	for (size_t i = 0; i < sizeof(states) / sizeof(states[0]); i++)
+		unservable |= has_state(status, states[i]);
+	if (unservable)
+		txn_fail_details(
+			&t->error, TXN_BACKEND, advice,
+			json_pack("[o]", json_sprintf("LUN %s cannot be served: %s", t->goal.lun,
+						      txn_string(status, "why"))));
+	json_decref(status);
+	return unservable;
+}
+
+/* ---- add ------------------------------------------------------------------------------------- */
+
+/* The highest LUN number of the target, plus one. */
+static unsigned after_highest(const struct txn *t, const yaml_node_t *target)
+{
+	const yaml_node_t *luns = doc_get(&t->edit.doc, target, "luns");
+	unsigned next = 0;
+
+	for (unsigned i = 0; i < doc_count(luns); i++) {
+		const char *text = txn_text(t, doc_item(&t->edit.doc, luns, i), "lun");
+		uint64_t n;
+
+		if (text && text_number(text, &n) && n >= next)
+			next = (unsigned)n + 1;
+	}
+	return next;
+}
+
+/* Asks the daemon, which knows the numbers of removed LUNs. */
+static bool choose_number(struct txn *t, const yaml_node_t *target, unsigned *number)
+{
+	json_t *rq =
+		json_pack("{s:s, s:s}", "cmd", "lun number", "target", txn_text(t, target, "name"));
+	json_t *result = txn_request(t, rq, &t->error);
+
+	*number = (unsigned)json_integer_value(json_object_get(result, "lun"));
+	json_decref(result);
+	/* The daemon of version 0.2.0 may still be running after an upgrade. */
+	if (t->error.kind == TXN_UNSUPPORTED) {
+		txn_error_free(&t->error);
+		*number = after_highest(t, target);
+	}
+	return !t->error.kind;
+}
+
+static bool keep_added(struct txn *t, json_t *result)
+{
+	return !txn_is_unserved(t, result) ||
+	       !is_unservable(t, "add --force if the disk comes later");
+}
+
+bool txn_lun_add(struct txn *t, const char *target, const char *name, const struct txn_key *keys,
+		 unsigned nkeys)
+{
+	unsigned number;
+	size_t len;
+	const bool numbered = lun_name_split(target, &len, &number);
+	const unsigned max = (unsigned)schema_find(config_lun_schema(), "lun")->max;
+	const yaml_node_t *map;
+	char *target_name;
+	json_t *item;
+
+	if (numbered && number > max)
+		return txn_fail(&t->error, TXN_REFUSED, "found LUN number %s (expected 0 to %u)",
+				target + len + 1, max);
+	if (numbered && txn_has_lun(t, target))
+		return txn_fail(&t->error, TXN_EXISTS, "there is a LUN %s already", target);
+	target_name = must_strdup(target);
+	if (numbered)
+		target_name[len] = '\0';
+	map = txn_find_target(t, target_name);
+	free(target_name);
+	if (!map)
+		return false;
+	if (txn_has_lun(t, name)) {
+		txn_fail(&t->error, TXN_EXISTS, "there is a LUN %s already", name);
+		return txn_advise(&t->error, "see 'holdfast lun list %s'", name);
+	}
+	if (!numbered && !choose_number(t, map, &number))
+		return false;
+	txn_note_number(t, number);
+	t->goal = (struct txn_goal){ .lun = must_strdup(name),
+				     .must_serve = !t->options.force,
+				     .keep = t->options.force ? NULL : keep_added };
+	item = json_pack("{s:i, s:s}", "lun", number, "name", name);
+	if (!item)
+		return txn_fail(&t->error, TXN_BAD_ARGUMENT,
+				"the name of the LUN is not valid UTF-8");
+	item = txn_item(t, config_lun_schema(), item, keys, nkeys);
+	if (!item || !txn_append(t, map, "luns", item))
+		return false;
+	/* An interrupted deletion may have left the old data under the same path. */
+	if (!t->options.dry_run)
+		txn_request_purge(t, t->goal.lun, &t->error);
+	return !t->error.kind;
+}
+
+/* ---- clone ----------------------------------------------------------------------------------- */
+
+/* Keys that a clone takes from its origin. Only RBD images have the last four. */
+static const char *const inherited[] = { "block_size", "physical_block_size", "pool",
+					 "namespace",  "ceph_conf",	      "user" };
+enum { INHERITED = sizeof(inherited) / sizeof(inherited[0]), CLONE_KEYS = INHERITED + 4 };
+
+static bool check_clone_key(struct txn *t, const char *key)
+{
+	static const char *const fixed[] = { "type",	"backend", "path", "image", "format",
+					     "handler", "config",  "size", "origin" };
+	bool is_fixed = false;
+
+	for (size_t i = 0; i < sizeof(fixed) / sizeof(fixed[0]); i++)
+		is_fixed |= !strcmp(key, fixed[i]);
+	for (size_t i = 0; i < INHERITED; i++)
+		is_fixed |= !strcmp(key, inherited[i]);
+	return !is_fixed || txn_fail(&t->error, TXN_BAD_ARGUMENT,
+				     "%s cannot be given: it follows from the snapshot", key);
+}
+
+/* Writes at most CLONE_KEYS keys, and returns their number. */
+static unsigned clone_keys(const struct txn *t, const struct txn_clone *c,
+			   const struct txn_lun *origin, struct txn_key *keys)
+{
+	const bool image = txn_text(t, origin->map, "image");
+	unsigned n = 0;
+
+	keys[n++] = (struct txn_key){ image ? "image" : "path", c->store };
+	/* The data is the disk, even if a host has written the header of an image to it. */
+	keys[n++] =
+		image ? (struct txn_key){ "backend", "rbd" } : (struct txn_key){ "format", "raw" };
+	/* A clone of a clone names the first origin, in case the middle one is removed. */
+	if (!c->independent)
+		keys[n++] = (struct txn_key){ "origin",
+					      txn_text(t, origin->map, "origin") ?: origin->name };
+	if (c->readonly)
+		keys[n++] = (struct txn_key){ "readonly", "on" };
+	for (size_t i = 0; i < INHERITED; i++)
+		if (txn_text(t, origin->map, inherited[i]))
+			keys[n++] = (struct txn_key){ inherited[i],
+						      txn_text(t, origin->map, inherited[i]) };
+	return n;
+}
+
+static bool keep_cloned(struct txn *t, json_t *result)
+{
+	return !txn_is_unserved(t, result) || !is_unservable(t, NULL);
+}
+
+bool txn_lun_clone(struct txn *t, const struct txn_clone *c)
+{
+	struct txn_lun origin;
+	struct txn_key *keys;
+	unsigned n;
+	bool added;
+
+	for (unsigned i = 0; i < c->nkeys; i++)
+		if (!check_clone_key(t, c->keys[i].name))
+			return false;
+	if (!txn_find_lun(t, c->origin, &origin))
+		return false;
+	keys = must_alloc(CLONE_KEYS + c->nkeys, sizeof(*keys));
+	n = clone_keys(t, c, &origin, keys);
+	for (unsigned i = 0; i < c->nkeys; i++)
+		keys[n++] = c->keys[i];
+	added = txn_lun_add(t, c->target ?: txn_text(t, origin.target, "name"), c->name, keys, n);
+	free(keys);
+	/* Here `force` confirms who sees the clone, not that its store may be missing. */
+	t->goal.must_serve = false;
+	t->goal.keep = keep_cloned;
+	t->goal.planned = c->planned;
+	return added;
+}
+
+static void verify_cloned(struct txn *t)
+{
+	is_unservable(t, NULL);
+}
+
+bool txn_lun_finish_clone(struct txn *t, const char *lun, const char *size)
+{
+	struct txn_lun l;
+
+	if (!txn_find_lun(t, lun, &l) || !txn_set(t, l.map, "size", json_string(size)) ||
+	    !txn_lun_set_online(t, lun, true))
+		return false;
+	/* The daemon cannot check the size of an image that is closed. */
+	t->options.force = true;
+	t->goal.verify = verify_cloned;
+	return true;
+}
+
+/* ---- set ------------------------------------------------------------------------------------- */
+
+bool txn_lun_set(struct txn *t, const char *lun, const struct txn_key *keys, unsigned nkeys)
+{
+	static const struct txn_key fixed[] = {
+		{ "name", "use 'holdfast lun rename'" },
+		{ "size", "use 'holdfast lun resize'" },
+		{ "online", "use 'holdfast lun offline' or 'holdfast lun online'" },
+		{ NULL },
+	};
+	struct txn_lun l;
+	uint64_t number;
+
+	if (!txn_find_lun(t, lun, &l))
+		return false;
+	t->goal = (struct txn_goal){ .lun = must_strdup(l.name),
+				     .must_serve = !t->options.force,
+				     .must_finish = true,
+				     .keep = t->options.force ? NULL : keep_added };
+	for (unsigned i = 0; i < nkeys; i++)
+		if (!strcmp(keys[i].name, "lun") && text_number(keys[i].value, &number))
+			txn_note_number(t, (unsigned)number);
+	return txn_set_keys(t, l.map, fixed, keys, nkeys);
+}
+
+/* ---- resize ---------------------------------------------------------------------------------- */
+
+static bool adopt_backend_size(struct txn *t, const char *lun)
+{
+	const bool dry_run = t->options.dry_run;
+	json_t *status = txn_request_lun(t, dry_run ? "lun list" : "lun resize", lun, &t->error);
+	char size[32];
+
+	if (!status)
+		return false;
+	txn_note(t, "LUN %s has %s%s", txn_string(status, "name"),
+		 size_text(size_of(status), size, sizeof(size)),
+		 dry_run ? ", and would grow if its backing store has been enlarged" : "");
+	json_decref(status);
+	return true;
+}
+
+/*
+ * The disk grows before the configuration gets its size. After a crash between both it is served
+ * whole, whereas a disk below its configured size would not be served.
+ */
+static bool grow_disk(struct txn *t)
+{
+	struct txn_error e = { TXN_OK };
+	json_t *status = lun_status(t);
+	const uint64_t size = has_state(status, "elsewhere") ? 0 : size_of(status);
+
+	json_decref(status);
+	if (size && size < t->goal.size)
+		json_decref(txn_request(t,
+					json_pack("{s:s, s:s, s:I}", "cmd", "lun resize", "lun",
+						  t->goal.lun, "size", (json_int_t)t->goal.size),
+					&e));
+	/* Version 0.3.0 rejects the request, and grows the disk in the reload. */
+	if (e.kind == TXN_REFUSED || e.kind == TXN_UNREACHABLE || e.kind == TXN_TIMEOUT)
+		txn_fail_advice(&t->error, e.kind == TXN_REFUSED ? TXN_BACKEND : e.kind, e.advice,
+				"%s", e.message);
+	txn_error_free(&e);
+	return !t->error.kind;
+}
+
+/* Some backing stores cannot grow, which is a warning of the reload. A closed one has no size. */
+static bool keep_resized(struct txn *t, json_t *result)
+{
+	json_t *warnings = json_object_get(result, "warnings");
+	json_t *status = json_array_size(warnings) ? lun_status(t) : NULL;
+	const uint64_t size = size_of(status);
+
+	json_decref(status);
+	return !size || size == t->goal.size ||
+	       txn_fail_details(&t->error, TXN_BACKEND, NULL, json_incref(warnings));
+}
+
+/* Only the gateway that serves a LUN can grow it. *there: its size if that is another one, or 0. */
+static bool check_grown_by_owner(struct txn *t, const char *name, uint64_t *there)
+{
+	enum { POLLS = 10, POLL_US = 200000 };
+	json_t *status = lun_status(t);
+	char size[32];
+
+	for (unsigned i = 0;; i++) {
+		*there = has_state(status, "elsewhere") ? size_of(status) : 0;
+		if (!*there || *there >= t->goal.size || i == POLLS)
+			break;
+		usleep(POLL_US); /* it may have grown there just now */
+		json_decref(status);
+		status = lun_status(t);
+	}
+	if (*there && *there < t->goal.size)
+		txn_fail_advice(&t->error, TXN_REFUSED, "use this command there first",
+				"LUN %s has %s, and %s", name,
+				size_text(*there, size, sizeof(size)),
+				json_string_value(json_object_get(status, "why"))
+					?: "another gateway serves it");
+	json_decref(status);
+	return !t->error.kind;
+}
+
+/*
+ * Adds the LUN's size to *bytes. The configured size comes first, so that the same command gives
+ * the same result on each gateway. But a file or device may have grown beyond it.
+ */
+static bool add_present_size(struct txn *t, const struct txn_lun *l, uint64_t *bytes)
+{
+	const char *configured = txn_text(t, l->map, "size");
+	uint64_t now = 0;
+
+	if (!configured || !text_size(configured, &now) || txn_text(t, l->map, "path")) {
+		json_t *status = txn_request_lun(t, "lun list", l->name, &t->error);
+
+		if (!status)
+			return false;
+		if (size_of(status) > now)
+			now = size_of(status);
+		json_decref(status);
+	}
+	if (!now)
+		return txn_fail_advice(&t->error, TXN_REFUSED, "give the new size without '+'",
+				       "LUN %s is not open, so its size is not known", l->name);
+	return !__builtin_add_overflow(*bytes, now, bytes) ||
+	       txn_fail(&t->error, TXN_BAD_ARGUMENT, "the size is too large");
+}
+
+bool txn_lun_resize(struct txn *t, const char *lun, const char *size)
+{
+	uint64_t bytes, now, there;
+	const char *configured;
+	struct txn_lun l;
+	char meant[32], sum[32];
+	const bool relative = size && *size == '+';
+
+	if (!size)
+		return adopt_backend_size(t, lun);
+	size += relative;
+	if (!text_size(size, &bytes))
+		return txn_fail(&t->error, TXN_BAD_ARGUMENT, "found size \"%s\" (expected %s)",
+				size,
+				text_size_meant(size, meant, sizeof(meant))
+					? meant
+					: "a number with K, M, G or T, such as 500G");
+	if (!txn_find_lun(t, lun, &l) || (relative && !add_present_size(t, &l, &bytes)))
+		return false;
+	if (relative) {
+		size = schema_size_text(bytes, sum, sizeof(sum));
+		txn_note(t, "the new size is %s", size);
+	}
+	t->goal = (struct txn_goal){ .lun = must_strdup(lun), .size = bytes, .keep = keep_resized };
+	if (txn_text(t, l.map, "path") || txn_text(t, l.map, "image"))
+		t->goal.before_apply = grow_disk;
+	if (!check_grown_by_owner(t, l.name, &there))
+		return false;
+	/* The daemon allows it for a disk that is offline and was shortened. */
+	configured = txn_text(t, l.map, "size");
+	if (configured && text_size(configured, &now) && bytes < now && bytes != there &&
+	    !t->options.force && !t->options.dry_run)
+		return txn_fail_advice(
+			&t->error, TXN_NEEDS_FORCE,
+			"If you mean it, take it offline, shorten its file or device yourself, "
+			"repeat this command with --force, and bring it online",
+			"LUN %s has %s, and hosts lose what is behind %s", l.name, configured,
+			size);
+	return txn_set(t, l.map, "size", json_string(size));
+}
+
+/* ---- offline, online ------------------------------------------------------------------------- */
+
+/* The LU of an earlier `lun offline` may still be waiting for its disk. */
+static void verify_closed(struct txn *t)
+{
+	json_t *status = lun_status(t);
+
+	if (has_state(status, "opening") || has_state(status, "no_answer"))
+		txn_fail(&t->error, TXN_BACKEND,
+			 "LUN %s is not closed yet: its disk has not ended all I/O, which can "
+			 "still change it",
+			 t->goal.lun);
+	json_decref(status);
+}
+
+static void verify_served(struct txn *t)
+{
+	if (!t->options.force)
+		is_unservable(t, "it is online in the configuration, and is tried again");
+}
+
+bool txn_lun_set_online(struct txn *t, const char *lun, bool online)
+{
+	const char *text;
+	struct txn_lun l;
+	bool was = true;
+
+	if (!txn_find_lun(t, lun, &l))
+		return false;
+	t->goal = (struct txn_goal){ .lun = must_strdup(l.name),
+				     .must_serve = online && !t->options.force,
+				     .must_finish = !online,
+				     .verify = online ? verify_served : verify_closed };
+	text = txn_text(t, l.map, "online");
+	if (text)
+		text_bool(text, &was);
+	if (was == online) {
+		txn_note(t, "LUN %s is %s already", l.name, online ? "online" : "offline");
+		return true;
+	}
+	/* The default needs no key, but somebody may have written why it is there. */
+	if (online && !edit_has_comment(&t->edit, l.map, "online"))
+		return txn_edited(t, edit_unset(&t->edit, l.map, "online"));
+	return txn_set(t, l.map, "online", json_boolean(online));
+}
+
+/* ---- remove ---------------------------------------------------------------------------------- */
+
+/* The first of the target's hosts whose own list of LUNs has this one, or NULL. */
+static const char *host_that_maps(const struct txn *t, const struct txn_lun *l)
+{
+	const struct doc *d = &t->edit.doc;
+	const yaml_node_t *hosts = doc_get(d, l->target, "hosts");
+
+	for (unsigned i = 0; i < doc_count(hosts); i++) {
+		const yaml_node_t *host = doc_item(d, hosts, i), *luns = doc_get(d, host, "luns");
+
+		for (unsigned k = 0; k < doc_count(luns); k++) {
+			const yaml_node_t *item = doc_item(d, luns, k);
+			const char *name = doc_text(item) ?: txn_text(t, item, "name");
+
+			if (name && !strcmp(name, l->name))
+				return txn_text(t, host, "name");
+		}
+	}
+	return NULL;
+}
+
+bool txn_lun_remove(struct txn *t, const char *lun)
+{
+	const char *store, *host;
+	struct txn_lun l;
+
+	if (!txn_find_lun(t, lun, &l))
+		return false;
+	host = host_that_maps(t, &l);
+	if (host) {
+		txn_fail(&t->error, TXN_REFUSED, "the target's hosts give LUN %s to %s", l.name,
+			 host);
+		return txn_advise(
+			&t->error,
+			"take it out there with 'holdfast lun unmap %s %s', then try again", l.name,
+			host);
+	}
+	t->goal.must_finish = true;
+	store = txn_backing_store(t, l.map);
+	if (store)
+		txn_note(t, "%s is left as it is", store);
+	else
+		txn_note(t, "the data of LUN %s is gone: it was in no file", l.name);
+	return txn_edited(t, edit_drop(&t->edit, l.target, "luns", l.at));
+}

@@ -1,0 +1,226 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Part of ops.h: sets a CHAP secret. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+#include <unistd.h>
+
+#include "target/config/config.h"
+#include "target/config/config_read.h"
+#include "target/tools/txn/txn_edit.h"
+
+/* Which of the two secrets of a section. */
+static const struct names {
+	const char *user, *secret, *file;
+} names[] = { { "user", "secret", "secret_file" },
+	      { "mutual_user", "mutual_secret", "mutual_secret_file" } };
+
+static bool is_discovery(const struct txn_secret *which)
+{
+	return !strcmp(which->owner, "discovery");
+}
+
+static const char *section_key(const struct txn_secret *which)
+{
+	return is_discovery(which) ? "discovery_auth" : "auth";
+}
+
+/* The mapping that has the section: a target, a host, or the whole file. */
+static const yaml_node_t *holder(struct txn *t, const struct txn_secret *which)
+{
+	if (is_discovery(which))
+		return t->edit.doc.root;
+	return txn_host(t, which->owner) ?: txn_find_target(t, which->owner);
+}
+
+static const yaml_node_t *section(struct txn *t, const struct txn_secret *which)
+{
+	return doc_get(&t->edit.doc, holder(t, which), section_key(which));
+}
+
+/* Sets a key of the section, which is made if there is none. */
+static bool set(struct txn *t, const struct txn_secret *which, const char *key, const char *text)
+{
+	const yaml_node_t *auth = section(t, which);
+	json_t *value = json_string(text);
+
+	if (!value)
+		return txn_fail(&t->error, TXN_BAD_ARGUMENT, "%s is not valid UTF-8", key);
+	if (doc_is_map(auth) && doc_count(auth))
+		return txn_set(t, auth, key, value);
+	return txn_set(t, holder(t, which), section_key(which), json_pack("{s:o}", key, value));
+}
+
+static void path_of(const struct txn *t, const char *file, char path[2 * PATH_MAX])
+{
+	snprintf(path, 2 * PATH_MAX, "%s%s%s", *file == '/' ? "" : t->file.home,
+		 *file == '/' ? "" : "/", file);
+}
+
+/* The other users of a secret file. */
+struct sharers {
+	const yaml_node_t *own; /* the value that names it in the section to be changed */
+	char path[PATH_MAX];
+	char names[256];
+};
+
+static void sharers_add(const struct txn *t, struct sharers *s, const yaml_node_t *auth,
+			const char *name)
+{
+	char path[2 * PATH_MAX], real[PATH_MAX];
+
+	for (unsigned i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+		const yaml_node_t *value = doc_get(&t->edit.doc, auth, names[i].file);
+		const size_t len = strlen(s->names);
+
+		if (!doc_text(value) || value == s->own)
+			continue;
+		path_of(t, doc_text(value), path);
+		if (realpath(path, real) && !strcmp(real, s->path))
+			snprintf(s->names + len, sizeof(s->names) - len, "%s%s", len ? ", " : "",
+				 name);
+	}
+}
+
+/* Returns whether there are any. */
+static bool sharers_find(struct txn *t, const struct txn_secret *which, struct sharers *s)
+{
+	static const char *const lists[] = { "hosts", "targets" };
+	const struct doc *d = &t->edit.doc;
+	char path[2 * PATH_MAX];
+
+	s->own = doc_get(d, section(t, which), names[which->mutual].file);
+	s->names[0] = '\0';
+	if (!doc_text(s->own))
+		return false;
+	path_of(t, doc_text(s->own), path);
+	if (!realpath(path, s->path))
+		return false;
+	sharers_add(t, s, doc_get(d, d->root, "discovery_auth"), "discovery");
+	for (unsigned i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
+		const yaml_node_t *list = doc_get(d, d->root, lists[i]);
+
+		for (unsigned k = 0; k < doc_count(list); k++)
+			sharers_add(t, s, doc_get(d, doc_item(d, list, k), "auth"),
+				    txn_text(t, doc_item(d, list, k), "name"));
+	}
+	return s->names[0];
+}
+
+/* Stages the secret's file, and makes the text name the temporary file for the daemon's check. */
+static bool set_file(struct txn *t, const struct txn_secret *which, const char *file,
+		     const char *secret)
+{
+	struct atomic_file *f = &t->secret_file;
+	const size_t size = strlen(secret) + 2;
+	char path[2 * PATH_MAX], *line = must_alloc(size, 1);
+	bool ok;
+
+	path_of(t, file, path);
+	snprintf(line, size, "%s\n", secret);
+	t->changed = f;
+	ok = atomic_file_open(f, path, false, &t->error) &&
+	     atomic_file_stage(f, line, size - 1, &t->error);
+	explicit_bzero(line, size);
+	free(line);
+	return ok && set(t, which, names[which->mutual].file, atomic_file_staged(f));
+}
+
+/* The user to set, or NULL if it stays. */
+static const char *new_user(struct txn *t, const struct txn_secret *which)
+{
+	const char *user = txn_text(t, section(t, which), names[which->mutual].user);
+
+	if (!user && !which->user && which->owner_is_user)
+		return which->owner;
+	return which->user && user && !strcmp(which->user, user) ? NULL : which->user;
+}
+
+static bool check(struct txn *t, const struct txn_secret *which, struct sharers *others)
+{
+	const struct names *n = &names[which->mutual];
+	const bool is_target = txn_has_target(t, which->owner);
+	const bool is_other = is_discovery(which) || txn_host(t, which->owner);
+
+	/* With legacy_name, a target can have any name. */
+	if (is_target && is_other) {
+		txn_fail(&t->error, TXN_REFUSED, "%s also names a target", which->owner);
+		return txn_advise(&t->error, "change the secret in %s yourself", t->file.path);
+	}
+	if (!is_other && !txn_check_unambiguous(t, which->owner, strlen(which->owner)))
+		return false;
+	if (!holder(t, which)) {
+		txn_error_free(&t->error);
+		return txn_fail(&t->error, TXN_NOT_FOUND, "%s has no target or host %s",
+				t->file.path, which->owner);
+	}
+	if (!new_user(t, which) && !txn_text(t, section(t, which), n->user))
+		return txn_fail_advice(&t->error, TXN_BAD_ARGUMENT, "name one with --user",
+				       "there is no %s yet", n->user);
+	if (sharers_find(t, which, others) && !t->options.force && !t->options.dry_run) {
+		txn_fail(&t->error, TXN_NEEDS_FORCE, "%s is also the secret of %s", others->path,
+			 others->names);
+		return txn_advise(
+			&t->error,
+			"give %s a secret_file of its own, or add --force to change it for all",
+			which->owner);
+	}
+	/* One transaction replaces one file. */
+	if (new_user(t, which) && txn_text(t, section(t, which), n->file)) {
+		txn_fail(&t->error, TXN_REFUSED, "the secret has a file of its own");
+		return txn_advise(&t->error, "change %s in %s yourself", n->user, t->file.path);
+	}
+	return true;
+}
+
+bool txn_secret_check(struct txn *t, const struct txn_secret *which)
+{
+	struct sharers others;
+
+	return check(t, which, &others);
+}
+
+bool txn_secret_set(struct txn *t, const struct txn_secret *which, const char *secret)
+{
+	const struct names *n = &names[which->mutual];
+	struct sharers others = { .own = NULL };
+	const char *file;
+
+	if (!check(t, which, &others))
+		return false;
+	if (!*secret || strchr(secret, '\n'))
+		return txn_fail(&t->error, TXN_BAD_ARGUMENT,
+				"the secret is empty or has several lines (expected one line)");
+	if (strlen(secret) > WINDOWS_SECRET_MAX)
+		txn_note_add(t, "the secret has %zu bytes; Windows accepts only up to %d",
+			     strlen(secret), WINDOWS_SECRET_MAX);
+	file = txn_text(t, section(t, which), n->file);
+	if (!file)
+		return (!new_user(t, which) || set(t, which, n->user, new_user(t, which))) &&
+		       set(t, which, n->secret, secret);
+	if (!set_file(t, which, file, secret))
+		return false;
+	txn_note_add(t, "the secret is in %s%s%s", t->secret_file.path,
+		     *others.names ? ", and is also that of " : "", others.names);
+	return true;
+}
+
+const char *txn_secret_user(struct txn *t, const struct txn_secret *which)
+{
+	return txn_text(t, section(t, which), names[which->mutual].user);
+}
+
+void txn_secret_generate(char secret[TXN_SECRET_LEN + 1])
+{
+	/* A shell needs no quotes for these. Initiators may read "0x..." as hexadecimal: no '0'. */
+	static const char letters[] =
+		"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz123456789_.+";
+	_Static_assert(sizeof(letters) == 64 + 1, "6 bits for each letter");
+
+	if (TEMP_FAILURE_RETRY(getrandom(secret, TXN_SECRET_LEN, 0)) != TXN_SECRET_LEN)
+		abort();
+	for (unsigned i = 0; i < TXN_SECRET_LEN; i++)
+		secret[i] = letters[secret[i] & 63];
+	secret[TXN_SECRET_LEN] = '\0';
+}

@@ -1,0 +1,304 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/tools/txn/txn.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "target/base/json.h"
+#include "target/config/config.h"
+#include "target/tools/edit/edit_diff.h"
+#include "target/tools/txn/txn_edit.h"
+#include "target/tools/txn/txn_request.h"
+
+/* file NULL: the one that the daemon was started with. */
+static json_t *reload(struct txn *t, const char *file, bool dry_run, bool force,
+		      struct txn_error *e)
+{
+	return txn_request(t,
+			   json_pack("{s:s, s:b, s:b, s:s*}", "cmd", "reload", "dry_run", dry_run,
+				     "force", force, "file", file),
+			   e);
+}
+
+/* ---- a transaction that was killed ----------------------------------------------------------- */
+
+/*
+ * From before the file is replaced until the reload has ended, the symbolic link .NAME.applying
+ * beside it has the text "STAMP FORCE": config_stamp() of the new file in hexadecimal, and 0 or 1.
+ * It need not be durable, because after a power failure the daemon starts with the file.
+ */
+enum { MARKER_TEXT_MAX = 32 };
+
+static void marker_name(const struct txn *t, char name[NAME_MAX + 1])
+{
+	snprintf(name, NAME_MAX + 1, ".%.200s.applying", strrchr(t->file.path, '/') + 1);
+}
+
+static void marker_remove(const struct txn *t)
+{
+	char name[NAME_MAX + 1];
+
+	marker_name(t, name);
+	unlinkat(t->file.dir, name, 0);
+}
+
+/* Without it, the change of a killed transaction is left to `holdfast reload`. */
+static bool marker_put(const struct txn *t, bool force)
+{
+	char name[NAME_MAX + 1], text[MARKER_TEXT_MAX];
+	struct stat st;
+
+	if (stat(t->file.temp, &st))
+		return false;
+	marker_name(t, name);
+	snprintf(text, sizeof(text), "%" PRIx64 " %d", config_stamp(&st), force);
+	return !symlinkat(text, t->file.dir, name);
+}
+
+/* If the daemon refuses, the change counts as any other edit that was not applied. */
+static void resume_killed(struct txn *t)
+{
+	char name[NAME_MAX + 1], text[MARKER_TEXT_MAX] = "", *force;
+	struct txn_error e = { TXN_OK };
+
+	marker_name(t, name);
+	if (t->options.dry_run || readlinkat(t->file.dir, name, text, sizeof(text) - 1) < 0)
+		return;
+	if (strtoull(text, &force, 16) == config_stamp(&t->file.st))
+		json_decref(reload(t, NULL, false, !strcmp(force, " 1"), &e));
+	if (e.kind != TXN_UNREACHABLE && e.kind != TXN_TIMEOUT)
+		marker_remove(t);
+	txn_error_free(&e);
+}
+
+/* ---- lock ------------------------------------------------------------------------------------ */
+
+/* A reload after the edit of another file would succeed, and change nothing. */
+static void check_same_file(struct txn *t, const char *served)
+{
+	char real[PATH_MAX];
+
+	if (*served == '/' && realpath(served, real) && strcmp(real, t->file.path) != 0)
+		txn_fail(&t->error, TXN_FILE, "the daemon's configuration file is %s, not %s",
+			 served, t->file.path);
+}
+
+static bool check_no_pending_edit(struct txn *t)
+{
+	json_t *now = reload(t, NULL, true, true, &t->error), *reasons = NULL;
+	bool pending = json_array_size(json_object_get(now, "changes"));
+
+	check_same_file(t, txn_string(now, "file"));
+	t->unfinished = json_incref(json_object_get(now, "unfinished"));
+	json_decref(now);
+	/* Even a forced dry run is refused if the pending edit takes away what hosts use. */
+	if (t->error.kind == TXN_REFUSED) {
+		pending = true;
+		reasons = json_incref(t->error.details);
+		if (t->error.advice)
+			json_array_append_new(reasons, json_string(t->error.advice));
+		txn_error_free(&t->error);
+	}
+	if (pending) {
+		txn_fail_advice(
+			&t->error, TXN_CONFLICT,
+			"see 'holdfast reload --dry-run'. Apply them with 'holdfast reload' "
+			"or undo them, then try again",
+			"%s has changes that the daemon has not applied", t->file.path);
+		t->error.details = reasons;
+	}
+	return !t->error.kind;
+}
+
+bool txn_begin(struct txn *t, const char *path, const struct txn_options *options)
+{
+	assert(options->request);
+	*t = (struct txn){ .options = *options, .changed = &t->file };
+	atomic_file_init(&t->file);
+	atomic_file_init(&t->secret_file);
+	if (!atomic_file_open(&t->file, path, true, &t->error))
+		return false;
+	resume_killed(t);
+	if (!check_no_pending_edit(t))
+		return false;
+	if (!txn_edited(t, edit_open(&t->edit, t->file.old, t->file.old_len)))
+		return false;
+	edit_open(&t->before, t->file.old, t->file.old_len);
+	t->phase = TXN_EDITING;
+	return true;
+}
+
+/* ---- check ----------------------------------------------------------------------------------- */
+
+static void drop_missing_file(const struct txn *t, json_t *result)
+{
+	json_t *warnings = json_object_get(result, "warnings");
+	json_t *about = json_sprintf("LUN %s would not be served: ", t->goal.lun);
+
+	for (size_t i = json_array_size(warnings); about && i--;)
+		if (!strncmp(json_string_value(json_array_get(warnings, i)) ?: "",
+			     json_string_value(about), json_string_length(about)))
+			json_array_remove(warnings, i);
+	json_array_clear(json_object_get(result, "unserved"));
+	json_decref(about);
+}
+
+static bool check_served(struct txn *t, json_t *result)
+{
+	if (t->goal.planned)
+		drop_missing_file(t, result);
+	return !t->goal.must_serve || !txn_is_unserved(t, result) ||
+	       txn_fail_details(&t->error, TXN_BACKEND,
+				"nothing was changed; add --force if the disk comes later",
+				json_incref(json_object_get(result, "warnings")));
+}
+
+/* The daemon is forced when the purpose is to end sessions, but that confirms no other effect. */
+static bool check_other_effects(struct txn *t, json_t *result)
+{
+	json_t *reasons, *effect;
+	size_t i;
+
+	if (!t->goal.ends_sessions)
+		return true;
+	reasons = json_array();
+	json_array_foreach(json_object_get(result, "effects"), i, effect) {
+		if (!strcmp(txn_string(effect, "effect"), "shut_out"))
+			json_object_set_new(effect, "force", json_false());
+		if (json_is_true(json_object_get(effect, "force")))
+			json_array_append(reasons, json_object_get(effect, "text"));
+	}
+	if (json_array_size(reasons) && !t->options.force && !t->options.dry_run)
+		return txn_fail_details(&t->error, TXN_NEEDS_FORCE,
+					"nothing was changed; add --force if you mean it", reasons);
+	json_decref(reasons);
+	return true;
+}
+
+static bool is_forced(const struct txn *t)
+{
+	return t->options.force || t->options.dry_run || t->goal.ends_sessions;
+}
+
+/* Returns what a reload would do, or NULL. */
+static json_t *check(struct txn *t)
+{
+	json_t *result;
+
+	if (!atomic_file_stage(&t->file, t->edit.text.data, t->edit.text.len, &t->error))
+		return NULL;
+	if (t->goal.prepare && !t->goal.prepare(t))
+		return NULL;
+	t->prepared = t->goal.prepare;
+	result = reload(t, atomic_file_staged(&t->file), true, is_forced(t), &t->error);
+	if (result && check_served(t, result) && check_other_effects(t, result))
+		return result;
+	json_decref(result);
+	return NULL;
+}
+
+bool txn_check(struct txn *t)
+{
+	assert(t->phase == TXN_EDITING && !t->error.kind);
+	t->phase = TXN_COMMITTED;
+	json_decref(check(t));
+	return !t->error.kind;
+}
+
+/* ---- apply and undo -------------------------------------------------------------------------- */
+
+static void undo(struct txn *t, struct atomic_file *f)
+{
+	const bool applied = t->state == TXN_APPLIED;
+
+	assert(t->error.kind && (applied || t->state == TXN_UNCONFIRMED));
+	t->state = atomic_file_restore(f, &t->undo_error) ? TXN_UNDONE : TXN_UNDO_FAILED;
+	if (applied && t->state == TXN_UNDONE)
+		json_decref(reload(t, NULL, false, true, &t->undo_error));
+}
+
+/* Returns what the reload did, or NULL. */
+static json_t *apply(struct txn *t)
+{
+	struct atomic_file *f = t->changed == &t->file ? &t->file : &t->secret_file;
+	json_t *result;
+
+	assert(t->state == TXN_UNCHANGED && !t->options.dry_run);
+	if ((t->goal.before_apply && !t->goal.before_apply(t)) ||
+	    !atomic_file_replace(f, &t->error))
+		return NULL;
+	t->state = TXN_UNCONFIRMED;
+	result = reload(t, NULL, false, is_forced(t), &t->error);
+	/* The daemon may still apply the file, so it must keep the change. */
+	if (t->error.kind == TXN_UNREACHABLE || t->error.kind == TXN_TIMEOUT)
+		return NULL;
+	if (result)
+		t->state = TXN_APPLIED;
+	if (result && (!t->goal.keep || t->goal.keep(t, result)))
+		return result;
+	json_decref(result);
+	undo(t, f);
+	return NULL;
+}
+
+static json_t *result_without_change(const struct txn *t)
+{
+	return json_pack("{s:o, s:[], s:[], s:[], s:[], s:[], s:o}", "file",
+			 json_text(t->file.path), "changes", "restart", "effects", "warnings",
+			 "unserved", "unfinished", json_incref(t->unfinished) ?: json_array());
+}
+
+static void verify(struct txn *t)
+{
+	json_t *unfinished = json_object_get(t->result, "unfinished");
+
+	if (t->goal.must_finish && json_array_size(unfinished))
+		txn_fail_details(&t->error, TXN_UNFINISHED, NULL, json_incref(unfinished));
+	else if (t->goal.verify)
+		t->goal.verify(t);
+}
+
+bool txn_commit(struct txn *t)
+{
+	assert(t->phase == TXN_EDITING && !t->error.kind);
+	t->phase = TXN_COMMITTED;
+	t->diff = edit_diff(&t->before, &t->edit);
+	t->result = *t->diff ? check(t) : result_without_change(t);
+	if (*t->diff && t->result && !t->options.dry_run) {
+		const bool marked = t->changed == &t->file && marker_put(t, is_forced(t));
+
+		json_decref(t->result);
+		t->result = apply(t);
+		if (marked)
+			marker_remove(t);
+	}
+	if (t->prepared && !t->options.dry_run && t->state != TXN_UNCONFIRMED)
+		t->goal.finish(t);
+	/* The edit only made the daemon check the temporary secret file. */
+	if (t->changed != &t->file)
+		*t->diff = '\0';
+	if (t->result && !t->options.dry_run)
+		verify(t);
+	assert(t->result || t->error.kind);
+	return !t->error.kind;
+}
+
+void txn_end(struct txn *t)
+{
+	if (t->phase != TXN_CLOSED) {
+		edit_close(&t->before);
+		edit_close(&t->edit);
+	}
+	t->phase = TXN_CLOSED;
+	atomic_file_close(&t->secret_file);
+	atomic_file_close(&t->file); /* last, because it holds the lock */
+	txn_error_free(&t->error);
+	txn_error_free(&t->undo_error);
+	json_decref(t->result);
+	json_decref(t->unfinished);
+	free(t->diff);
+	free(t->goal.lun);
+}

@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A configuration change as a transaction: the file and the running daemon both get it, or neither.
+ *
+ *	if (txn_begin(&t, path, &options) && txn_lun_remove(&t, "csv2"))	(one of ops.h)
+ *		txn_commit(&t);
+ *	... report t.result, t.error and t.state ...
+ *	txn_end(&t);
+ *
+ * 1. Lock. txn_begin() waits for other transactions, in any process, and reads the file. It refuses
+ *    a file with changes that the daemon has not applied, because the reload would apply them too.
+ * 2. Edit. The operation changes the text in memory, keeping its layout and comments (edit/edit.h).
+ * 3. Check. txn_commit() writes the text to a temporary file and has the daemon dry-run it.
+ * 4. Apply. The temporary file replaces the file (atomic_file.h), and the daemon reloads it.
+ * 5. Undo. If the daemon refuses after all, or a disk cannot do what was asked, the old text is
+ *    restored. An editor that takes no lock never loses what it saved, at any step.
+ *
+ * The library does not print, prompt, exit or touch signals, and has no global state; it aborts
+ * without memory. A process that is killed in steps 3 to 5 can leave a temporary file behind; if it
+ * has replaced the file, the next transaction first has the daemon apply that. Calls block on the
+ * lock, on disks and in the callback, so never make them on a reactor or in the control thread. One
+ * transaction belongs to one thread.
+ */
+#ifndef TARGET_TXN_H
+#define TARGET_TXN_H
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "target/tools/edit/edit.h"
+#include "target/tools/txn/atomic_file.h"
+#include "target/tools/txn/txn_error.h"
+
+struct txn_options {
+	bool dry_run; /* stop after the check; the result includes what would need force */
+	bool force;
+	/*
+	 * Checks and applies. It gets a borrowed request of the control protocol
+	 * (holdfast-control(7)): "reload", "lun list" and others. It returns the whole answer as a
+	 * new reference, or NULL if there is none.
+	 */
+	json_t *(*request)(void *arg, json_t *rq);
+	void *arg;
+};
+
+/* What became of the file. A transaction can fail in each of these states. */
+enum txn_state {
+	TXN_UNCHANGED,	 /* it was not replaced */
+	TXN_UNCONFIRMED, /* it has the change, but the daemon has not said that it applied it */
+	TXN_APPLIED,
+	TXN_UNDONE,	 /* it has its old text again */
+	TXN_UNDO_FAILED, /* it may still have the change: see undo_error */
+};
+
+struct txn;
+
+/* What an operation requires of txn_commit(), beyond a valid configuration. */
+struct txn_goal {
+	char *lun;	    /* the LUN that it is about, or NULL; owned */
+	uint64_t size;	    /* bytes that the LUN is to have */
+	bool must_serve;    /* refuse if the check predicts that the LUN cannot be opened */
+	bool planned;	    /* the LUN's file is made later, so it is not reported as missing */
+	bool ends_sessions; /* that is its purpose, so that effect alone needs no force */
+	bool must_finish;   /* fail with TXN_UNFINISHED while revoked writes can still land */
+	/* These may be NULL, and set the error. Before the check, when the file is staged. */
+	bool (*prepare)(struct txn *t);
+	/* Follows prepare(), unless that fails, this is a dry run, or the outcome is unknown. */
+	void (*finish)(struct txn *t);
+	/* After the check, before the file is replaced: false leaves the file as it is. */
+	bool (*before_apply)(struct txn *t);
+	/* After the reload: false undoes the change. */
+	bool (*keep)(struct txn *t, json_t *result);
+	/* At the end, also if there was nothing to change. An error here undoes nothing. */
+	void (*verify)(struct txn *t);
+};
+
+struct txn {
+	/* For the caller to read. All of it is valid until txn_end(). */
+	struct txn_error error;
+	struct txn_error undo_error; /* of restoring the old text, or of reloading it */
+	enum txn_state state;
+	const struct atomic_file *changed; /* `file`, or `secret_file` if that changes instead */
+	/*
+	 * As "reload" returns it; NULL if the change was refused or undone. There can be both a
+	 * result and an error: then the change stays, but has not had its effect yet.
+	 */
+	json_t *result;
+	char *diff;	 /* with a result: as diff -u, without secrets; "" if the text stays */
+	char note[1024]; /* for people: why there is nothing to change, or what stays; or "" */
+	struct atomic_file file;
+
+	/* For the library. */
+	struct txn_options options;
+	enum { TXN_CLOSED, TXN_EDITING, TXN_COMMITTED } phase;
+	struct edit before, edit;
+	struct atomic_file secret_file;
+	struct txn_goal goal;
+	bool prepared;	    /* goal.prepare() has succeeded */
+	json_t *unfinished; /* what the daemon reported before the change */
+};
+
+/*
+ * Both return true, or false with t->error set. txn_end() is due after txn_begin() in any case, and
+ * t must not move until then. txn_commit() may be called once, and only if nothing has failed.
+ * path: absolute; the file that the daemon was started with.
+ */
+bool txn_begin(struct txn *t, const char *path, const struct txn_options *options);
+bool txn_commit(struct txn *t);
+/* In place of txn_commit(): fails as its check would, and changes nothing. */
+bool txn_check(struct txn *t);
+/* Unlocks, removes temporary files and frees everything. Uncommitted edits are dropped. */
+void txn_end(struct txn *t);
+
+#endif

@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Inside the library: what the operations share to find and edit parts of the file. Nodes and their
+ * texts belong to t->edit.doc, and are valid until the next edit.
+ */
+#ifndef TARGET_TXN_EDIT_H
+#define TARGET_TXN_EDIT_H
+
+#include "target/config/config.h"
+#include "target/config/config_schema.h"
+#include "target/tools/txn/ops.h"
+
+/* ---- lookups --------------------------------------------------------------------------------- */
+
+/* The text under a key of a mapping, or NULL. */
+const char *txn_text(const struct txn *t, const yaml_node_t *map, const char *key);
+
+/* By its full name only. */
+bool txn_has_target(const struct txn *t, const char *name);
+/* Fails if len bytes of name are the short name of several targets. */
+bool txn_check_unambiguous(struct txn *t, const char *name, size_t len);
+/* By its full or short name. Returns NULL with t->error set. */
+const yaml_node_t *txn_find_target(struct txn *t, const char *name);
+/* The position of a target in the file's list. */
+unsigned txn_target_index(const struct txn *t, const yaml_node_t *target);
+/* The target at that position, which stays the same over edits. */
+const yaml_node_t *txn_target_at(const struct txn *t, unsigned at);
+/* An item of the section `hosts`, or NULL. */
+const yaml_node_t *txn_host(const struct txn *t, const char *name);
+
+struct txn_lun {
+	const yaml_node_t *target, *map;
+	unsigned at; /* its position in the target's list */
+	const char *name;
+};
+/* text: TARGET/NUMBER or a name. */
+bool txn_has_lun(const struct txn *t, const char *text);
+/* Returns false with t->error set. */
+bool txn_find_lun(struct txn *t, const char *text, struct txn_lun *l);
+/* The file, device or image of a LUN. NULL: its data does not outlive it. */
+const char *txn_backing_store(const struct txn *t, const yaml_node_t *lun);
+/* Whether the result of a reload lists t->goal.lun as not served. */
+bool txn_is_unserved(const struct txn *t, json_t *result);
+/* The position of the item that is or has this name, in the list under `key`; or -1. */
+int txn_position(const struct txn *t, const yaml_node_t *map, const char *key, const char *name);
+/* The text as it is now, for config_free(). Returns NULL with t->error set. */
+struct config *txn_parse(struct txn *t);
+
+/* ---- edits; on failure they set t->error ----------------------------------------------------- */
+
+/* Passes on the result of a function of edit/edit.h. */
+bool txn_edited(struct txn *t, bool ok);
+/* edit_set() and edit_append(), which take over the value. */
+bool txn_set(struct txn *t, const yaml_node_t *map, const char *key, json_t *value);
+bool txn_append(struct txn *t, const yaml_node_t *map, const char *key, json_t *item);
+
+/*
+ * Makes the item of a list from the members of `given`, which it takes over, and from keys. Their
+ * order is that of the schema. Returns a new object, or NULL.
+ */
+json_t *txn_item(struct txn *t, const struct schema *s, json_t *given, const struct txn_key *keys,
+		 unsigned nkeys);
+/*
+ * Changes keys of a LUN, target or host, as ops.h describes. fixed: keys that it refuses, each with
+ * advice as its value; the last one has no name.
+ */
+bool txn_set_keys(struct txn *t, const yaml_node_t *map, const struct txn_key *fixed,
+		  const struct txn_key *keys, unsigned nkeys);
+/* Whether an initiator can have this name or match this pattern. hint ends the error message. */
+bool txn_check_initiator(struct txn *t, const char *name, const char *hint);
+
+/* Sets t->note. */
+void txn_note(struct txn *t, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* Adds a line to it. */
+void txn_note_add(struct txn *t, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* Adds a line if Windows cannot use the LUN number. */
+void txn_note_number(struct txn *t, unsigned lun);
+/*
+ * Adds a warning if a new entry of the ACL needs no CHAP, whereas another host of the target does.
+ * cfg: before the edit. who: an initiator, a pattern, a host or a group.
+ */
+void txn_note_no_chap(struct txn *t, const struct config *cfg, const struct config_target *target,
+		      const char *who);
+
+#endif

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Inside the library: requests to the daemon through the callback. Refusals become error values. */
+#ifndef TARGET_TXN_REQUEST_H
+#define TARGET_TXN_REQUEST_H
+
+#include "target/tools/txn/txn.h"
+
+/* All return a new reference, or NULL with *e set. Temporary files get their final names. */
+
+/* Takes over rq. Returns the result. */
+json_t *txn_request(struct txn *t, json_t *rq, struct txn_error *e);
+/* Sends `cmd` about a LUN (TARGET/NUMBER or its name). Returns its entry, as in "lun list". */
+json_t *txn_request_lun(struct txn *t, const char *cmd, const char *lun, struct txn_error *e);
+
+/* Completes an interrupted deletion of that name. Returns whether it has; if not, see *e. */
+bool txn_request_purge(struct txn *t, const char *name, struct txn_error *e);
+
+/* The string member of an object, borrowed; "" if there is none. */
+const char *txn_string(const json_t *object, const char *member);
+bool txn_string_is(const json_t *object, const char *member, const char *text);
+
+#endif
