@@ -221,9 +221,10 @@ class Calls(Fixture):
 
     def test_store_cannot_grow(self):
         disk = self.create("d")
+        before = self.config.read_text()
         resource.prlimit(self.daemon.process.pid, resource.RLIMIT_FSIZE, (8 * M, 8 * M))
         self.gives("backend", "growDisk", {"size": 9 * M}, disk="d")
-        self.assertEqual((self.gives(200, "getDisk", disk="d"), self.config.read_text().count("size: 1M")), (disk, 3))
+        self.assertEqual((self.gives(200, "getDisk", disk="d"), self.config.read_text()), (disk, before))
         self.gives("backend", "createDisk", {"size": 9 * M}, disk="e")
         self.assertEqual((self.names(), len(self.files())), (["d"], 2))
 
