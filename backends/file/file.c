@@ -11,7 +11,6 @@
 #include "backends/file/file_cow.h"
 #include "backends/image.h"
 #include "backends/trouble.h"
-#include "target/io/bulk_window.h"
 #include "target/log/log.h"
 
 /* Long requests yield for YIELD_MS after a short one. Its time is stored every NOTE_MS at most. */

@@ -20,10 +20,7 @@
 
 #include "target/io/fileio.h"
 
-enum {
-	BULK_MIN = 128 << 10, /* bytes of a long request */
-	BULK_SHARE = 85,      /* percent */
-};
+enum { BULK_SHARE = 85 }; /* percent */
 
 struct bulk_meter {
 	uint64_t ns; /* during which the kernel had long requests */

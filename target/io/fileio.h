@@ -31,6 +31,8 @@ enum fileio_op {
 	FILEIO_DISCARD, /* BLKDISCARD on a block device */
 };
 enum fileio_engine { FILEIO_AUTO, FILEIO_URING, FILEIO_AIO, FILEIO_WORKERS };
+enum { BULK_MIN = 128 << 10 }; /* bytes of a long request: see fileio.yields */
+
 /* Whether a descriptor is to have O_DIRECT. DIRECT_AUTO: backends/file/file_mode.c decides. */
 enum direct_mode { DIRECT_OFF, DIRECT_ON, DIRECT_AUTO };
 /* fileio.mode of FILEIO_READ */
