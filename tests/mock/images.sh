@@ -32,9 +32,11 @@ ok "the other gateway takes over, and warns too" ticks_until lun_is 2 moved
 ok "it serves the renamed image, not the new one" reads 736572766564 1
 
 ok "the LUN is taken offline" on 2 lun offline data
+ok "and given up" gateway_logs 2 event=seat_given
 mv "${C}/image.old" "${D}/aside" # so that no other file gets its inode
 on 2 lun online data
-ok "an image that is gone is not replaced by one of its name" gateway_logs 2 'event=lun_failed.*does not exist any more.*cluster redefine'
+ok "an image that is gone is not replaced by one of its name" \
+	ticks_until grep -q 'event=lun_failed.*does not exist any more.*cluster redefine' "${D}/log.2"
 ok "the advice is for Ceph" advises 'its image, pool or ceph.conf does not exist.*rbd ls'
 ok "the LUN is offline again" on 2 lun offline data
 ok "it is redefined" ticks_until on 2 cluster redefine data
