@@ -13,7 +13,6 @@
 #include "target/net/conn.h"
 #include "target/net/handover.h"
 #include "target/control/control_job.h"
-#include "target/control/control_send.h"
 #include "target/io/workers.h"
 #include "target/state/journal.h"
 #include "target/log/log.h"
@@ -376,7 +375,7 @@ unsigned stop_service(void)
 static unsigned threads_busy(void)
 {
 	return works_pending() + control_jobs_running() + jobs_running(JOB_SNAPSHOT) +
-	       jobs_running(JOB_PURGE) + control_sends_running();
+	       jobs_running(JOB_PURGE) + jobs_running(JOB_SEND);
 }
 
 static unsigned threads_left(void *arg)

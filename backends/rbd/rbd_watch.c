@@ -13,6 +13,7 @@
 
 #include "backends/rbd/rbd.h"
 #include "backends/trouble.h"
+#include "target/base/job.h"
 #include "target/log/log.h"
 
 enum {
@@ -31,24 +32,12 @@ static struct {
 	struct image *images;
 } all = { .lock = PTHREAD_MUTEX_INITIALIZER };
 
-/* Returns 0 or -errno. */
-static int thread_start(void *(*fn)(void *arg), void *arg)
-{
-	pthread_t t;
-	const int r = pthread_create(&t, NULL, fn, arg);
-
-	if (!r)
-		pthread_detach(t);
-	return -r;
-}
-
-static void *refresh_main(void *arg)
+static void refresh_main(void *arg)
 {
 	struct image *m = arg;
 
 	image_refresh(m);
 	atomic_store(&m->refreshing, false);
-	return NULL;
 }
 
 /* Returns whether a refresh is still due. */
@@ -62,7 +51,7 @@ static bool refresh_start(struct image *m, uint64_t now)
 	m->refreshed = now;
 	atomic_store(&m->changed, false);
 	atomic_store(&m->refreshing, true);
-	if (!thread_start(refresh_main, m))
+	if (!job_spawn(JOB_CEPH, refresh_main, m))
 		return false;
 	atomic_store(&m->refreshing, false);
 	atomic_store(&m->changed, true);
@@ -176,7 +165,7 @@ static unsigned image_look(struct image *m)
 	return image_resume(m) ? RESUME_MS : due ? REFRESH_MS : LOOK_MS;
 }
 
-static void *look_main(void *arg)
+static void look_main(void *arg)
 {
 	pthread_setname_np(pthread_self(), "hf-rbd");
 	pthread_mutex_lock(&all.lock);
@@ -194,7 +183,6 @@ static void *look_main(void *arg)
 	}
 	all.running = false;
 	pthread_mutex_unlock(&all.lock);
-	return NULL;
 }
 
 int image_watch(struct image *m)
@@ -205,7 +193,7 @@ int image_watch(struct image *m)
 	m->next = all.images;
 	all.images = m;
 	if (!all.running)
-		r = thread_start(look_main, NULL);
+		r = job_spawn(JOB_CEPH, look_main, NULL);
 	all.running = !r;
 	pthread_mutex_unlock(&all.lock);
 	return r;

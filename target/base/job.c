@@ -5,15 +5,32 @@
 #include <errno.h>
 #include <pthread.h>
 #include <stdlib.h>
+#include <time.h>
 
 #include "target/base/deadline.h"
 
 static const char *const thread_names[JOB_CLASSES] = {
-	[JOB_SNAPSHOT] = "hf-snapshot", [JOB_PURGE] = "hf-purge", [JOB_CONTROL] = "hf-question",
-	[JOB_RELOAD] = "hf-reload",	[JOB_PROBE] = "hf-probe", [JOB_IMAGE] = "hf-image",
+	[JOB_SNAPSHOT] = "hf-snapshot", [JOB_PURGE] = "hf-purge",     [JOB_CONTROL] = "hf-question",
+	[JOB_RELOAD] = "hf-reload",	[JOB_PROBE] = "hf-probe",     [JOB_IMAGE] = "hf-image",
+	[JOB_SEND] = "hf-send",		[JOB_UPGRADE] = "hf-upgrade", [JOB_REAP] = "hf-reap",
+	[JOB_CEPH] = "hf-ceph",
 };
 
-static unsigned running[JOB_CLASSES]; /* atomic */
+static unsigned running[JOB_CLASSES];			 /* atomic */
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* of `jobs` */
+static CDS_LIST_HEAD(jobs);
+
+uint64_t job_new_id(void)
+{
+	static uint64_t last; /* atomic */
+	uint64_t none = 0;
+
+	if (!__atomic_load_n(&last, __ATOMIC_RELAXED))
+		__atomic_compare_exchange_n(
+			&last, &none, (uint64_t)time(NULL) * 100000 + arc4random_uniform(100000),
+			false, __ATOMIC_RELAXED, __ATOMIC_RELAXED);
+	return __atomic_add_fetch(&last, 1, __ATOMIC_RELAXED);
+}
 
 void job_get(struct job *j)
 {
@@ -29,6 +46,9 @@ void job_put(struct job *j)
 
 static void mark_ended(struct job *j)
 {
+	pthread_mutex_lock(&lock);
+	cds_list_del(&j->link);
+	pthread_mutex_unlock(&lock);
 	__atomic_sub_fetch(&running[j->class], 1, __ATOMIC_RELEASE);
 	__atomic_store_n(&j->ended, true, __ATOMIC_RELEASE);
 	sem_post(&j->end);
@@ -53,15 +73,21 @@ int job_start(struct job *j)
 
 	j->refs = 2;
 	j->ended = false;
+	if (!j->id)
+		j->id = job_new_id();
+	j->started = time(NULL);
 	sem_init(&j->end, 0, 0);
+	pthread_mutex_lock(&lock);
+	cds_list_add_tail(&j->link, &jobs);
+	pthread_mutex_unlock(&lock);
 	__atomic_add_fetch(&running[j->class], 1, __ATOMIC_RELAXED);
 	pthread_attr_init(&attr);
 	pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
 	err = pthread_create(&thread, &attr, job_main, j);
 	pthread_attr_destroy(&attr);
 	if (err) {
-		j->refs = 1;
 		mark_ended(j);
+		job_put(j);
 	}
 	return -err;
 }
@@ -82,6 +108,16 @@ bool job_wait(struct job *j, unsigned timeout_ms)
 unsigned jobs_running(enum job_class class)
 {
 	return __atomic_load_n(&running[class], __ATOMIC_ACQUIRE);
+}
+
+void jobs_each(void (*fn)(struct job *j, void *arg), void *arg)
+{
+	struct job *j;
+
+	pthread_mutex_lock(&lock);
+	cds_list_for_each_entry(j, &jobs, link)
+		fn(j, arg);
+	pthread_mutex_unlock(&lock);
 }
 
 struct spawned {

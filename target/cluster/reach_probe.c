@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "target/base/job.h"
 #include "target/cluster/cluster_state.h"
 #include "target/cluster/reach_vote.h"
 #include "target/config/config_diff.h"
@@ -46,7 +47,7 @@ static int probe_read(const struct probe *p)
 	return client_reaches(state);
 }
 
-static void *probe_main(void *arg)
+static void probe_main(void *arg)
 {
 	struct probe *p = arg;
 	const int err = probe_read(p);
@@ -59,14 +60,12 @@ static void *probe_main(void *arg)
 	else if (!err)
 		vote_readable(p->share, &p->piece);
 	probe_free(p);
-	return NULL;
 }
 
 bool reach_probe(struct share *s, const struct piece *piece, bool own)
 {
 	const bool room = __atomic_add_fetch(&probes, 1, __ATOMIC_RELAXED) <= PROBES_MAX;
 	struct probe *p = room ? malloc(sizeof(*p)) : NULL;
-	pthread_t thread;
 
 	if (p) {
 		*p = (struct probe){ .share = s, .piece = *piece, .own = own };
@@ -76,11 +75,10 @@ bool reach_probe(struct share *s, const struct piece *piece, bool own)
 		memcpy(p->uuid, s->seat.uuid, sizeof(p->uuid));
 		pthread_mutex_unlock(&cluster_state.lock);
 	}
-	if (!p || !p->l || pthread_create(&thread, NULL, probe_main, p)) {
+	if (!p || !p->l || job_spawn(JOB_CEPH, probe_main, p)) {
 		probe_free(p);
 		return false;
 	}
-	pthread_detach(thread);
 	return true;
 }
 

@@ -105,6 +105,8 @@ static const struct control_cmd cmds[] = {
 	{ "snapshot send", ONE_SNAPSHOT | ARG_BASE | ARG_DRY_RUN, WAITS_NOT, control_snapshot_send,
 	  NULL },
 	{ "snapshot job", ARG_JOB, WAITS_NOT, control_snapshot_job, NULL },
+	{ "job list", 0, WAITS_NOT, control_job_list, NULL },
+	{ "job cancel", ARG_JOB | ARG_FORCE, WAITS_DISKS, control_job_cancel, NULL },
 	{ "pr show", ARG_LUN, WAITS_NOT, control_pr_show, NULL },
 	{ "pr history", ARG_LUN | ARG_LAST, WAITS_STATE, control_pr_history, NULL },
 	{ "pr export", ONE_LUN, WAITS_NOT, control_pr_export, NULL },

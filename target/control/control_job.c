@@ -92,6 +92,12 @@ static void job_main(void *arg)
 
 /* ---- the control thread ---------------------------------------------------------------------- */
 
+json_t *control_no_thread(int err)
+{
+	return control_error("internal", "check the limits of threads (TasksMax) and memory",
+			     "cannot start a thread for the command: %s", strerror(-err));
+}
+
 static void start_thread(struct control_job *j)
 {
 	int err;
@@ -101,8 +107,7 @@ static void start_thread(struct control_job *j)
 	err = job_spawn(JOB_CONTROL, job_main, j);
 	if (!err)
 		return;
-	j->answer = control_error("internal", "check the limits of threads (TasksMax) and memory",
-				  "cannot start a thread for the command: %s", strerror(-err));
+	j->answer = control_no_thread(err);
 	job_over(j);
 }
 

@@ -132,6 +132,8 @@ void control_log(const struct control_request *rq);
 /* The answer when a disk or LU does not let the command end. */
 json_t *control_hung(const struct control_request *rq);
 json_t *control_hung_ceph(void); /* or Ceph */
+/* The answer when job_start() has returned err. */
+json_t *control_no_thread(int err);
 
 /* About sessions (control_session.c). */
 json_t *control_session_list(struct control_request *rq);
@@ -186,6 +188,10 @@ json_t *control_snapshot_rollback(struct control_request *rq);
 json_t *control_snapshot_clone(struct control_request *rq);
 json_t *control_snapshot_job(struct control_request *rq);
 json_t *control_snapshot_error(const struct snapshot_error *e);
+
+/* About long jobs (control_job_list.c). */
+json_t *control_job_list(struct control_request *rq);
+json_t *control_job_cancel(struct control_request *rq);
 
 /* About several gateways (control_cluster.c). */
 json_t *control_cluster_status(struct control_request *rq);

@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <poll.h>
-#include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,6 +11,7 @@
 #include <unistd.h>
 
 #include "scsi/wire.h"
+#include "target/base/job.h"
 #include "target/base/json.h"
 #include "target/log/log.h"
 #include "target/snapshot/reader.h"
@@ -25,18 +25,17 @@ enum {
 };
 
 struct send {
+	struct job job; /* first */
 	int fd;
-	unsigned slot;
 	struct snapshot_set *set;
 	char lun[LU_NAME_MAX + 1], name[SNAPSHOT_NAME_MAX + 1], base[STREAM_NAME_MAX + 1];
 	bool dry_run;
-	atomic_bool interrupted; /* by an upgrade */
-	int lost;		 /* -errno: why the connection has failed */
+	atomic_bool interrupted;      /* by an upgrade */
+	_Atomic uint64_t done, total; /* bytes of the snapshot */
+	int lost;		      /* -errno: why the connection has failed */
 	struct stream_writer writer;
 };
 
-static struct send *sends[SENDS_MAX];
-static pthread_mutex_t sends_lock = PTHREAD_MUTEX_INITIALIZER;
 static atomic_bool refusing;
 
 /* ---- the connection -------------------------------------------------------------------------- */
@@ -96,6 +95,7 @@ static int put_range(void *arg, uint64_t off, const void *data, uint64_t len)
 
 	if (s->interrupted)
 		return -ECANCELED;
+	s->done = off;
 	/* Zeroes are not sent at once, so no failed write would show that the client is gone. */
 	if (!data && poll(&p, 1, 0) > 0)
 		s->lost = -EPIPE;
@@ -159,6 +159,7 @@ static void send_stream(struct send *s, struct snapshot_reader *r)
 	struct stream_header h = { .size = r->info.size };
 	int err;
 
+	s->total = h.size;
 	stream_label_put(h.to, r->info.name, stream_lun(r->uuid), r->info.id);
 	if (*r->base.name)
 		stream_label_put(h.from, r->base.name, stream_lun(r->uuid), r->base.id);
@@ -209,27 +210,17 @@ static int resolve_label(struct send *s, struct snapshot_error *e)
 	return !found;
 }
 
-/* ---- threads --------------------------------------------------------------------------------- */
+/* ---- the job --------------------------------------------------------------------------------- */
 
-static void send_free(struct send *s)
+static void send_run(struct job *job)
 {
-	snapshot_set_put(s->set);
-	pthread_mutex_lock(&sends_lock);
-	sends[s->slot] = NULL;
-	pthread_mutex_unlock(&sends_lock);
-	free(s);
-}
-
-static void *send_main(void *arg)
-{
-	struct send *s = arg;
-	const int fd = s->fd, size = SOCKET_BUFFER;
+	struct send *s = (struct send *)job;
+	const int size = SOCKET_BUFFER;
 	struct snapshot_error e = { 0 };
 	struct snapshot_reader *r;
 	int gone;
 
-	pthread_setname_np(pthread_self(), "hf-send");
-	setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &size, sizeof(size));
+	setsockopt(s->fd, SOL_SOCKET, SO_SNDBUF, &size, sizeof(size));
 	gone = resolve_label(s, &e);
 	if (gone < 0 || snapshot_open(s->set, s->name, *s->base ? s->base : NULL, &r, &e)) {
 		put_answer(s, control_snapshot_error(&e));
@@ -239,27 +230,37 @@ static void *send_main(void *arg)
 		send_stream(s, r);
 		r->ops->close(r);
 	}
-	send_free(s);
-	/* Last, because the client takes it as the sign that the snapshot may be deleted. */
-	close(fd);
-	return NULL;
+	snapshot_set_put(s->set);
 }
 
-static bool take_slot(struct send *s)
+static void send_free(struct job *job)
 {
-	pthread_mutex_lock(&sends_lock);
-	while (s->slot < SENDS_MAX && sends[s->slot])
-		s->slot++;
-	if (s->slot < SENDS_MAX)
-		sends[s->slot] = s;
-	pthread_mutex_unlock(&sends_lock);
-	return s->slot < SENDS_MAX;
+	const struct send *s = (struct send *)job;
+
+	/* Last, because the client takes it as the sign that the snapshot may be deleted. */
+	if (s->fd >= 0)
+		close(s->fd);
+	free(job);
+}
+
+static json_t *send_describe(struct job *job)
+{
+	const struct send *s = (struct send *)job;
+
+	return json_pack("{s:s, s:[s], s:s, s:I, s:I}", "kind", "snapshot send", "luns", s->lun,
+			 "snapshot", s->name, "done", (json_int_t)s->done, "total",
+			 (json_int_t)s->total);
+}
+
+static enum job_cancel send_cancel(struct job *job, bool force)
+{
+	shutdown(((struct send *)job)->fd, SHUT_RDWR);
+	return JOB_CANCELLED;
 }
 
 json_t *control_snapshot_send(struct control_request *rq)
 {
 	struct send *s;
-	pthread_t thread;
 	int err;
 
 	if (!rq->snapshot || strlen(rq->snapshot) > SNAPSHOT_NAME_MAX ||
@@ -274,38 +275,43 @@ json_t *control_snapshot_send(struct control_request *rq)
 	if (refusing)
 		return control_error("refused", "try again in a moment",
 				     "the daemon is being upgraded");
+	if (jobs_running(JOB_SEND) >= SENDS_MAX)
+		return control_error("refused", "try again when one has ended",
+				     "%d snapshots are being sent, which is the limit", SENDS_MAX);
 	s = malloc(sizeof(*s));
 	if (!s)
 		return control_answer(NULL);
-	*s = (struct send){ .fd = *rq->fd, .dry_run = rq->dry_run };
+	*s = (struct send){ .job = { JOB_SEND, send_run, send_free, send_describe, send_cancel },
+			    .fd = *rq->fd,
+			    .set = snapshot_set_get(rq->lu->snapshots),
+			    .dry_run = rq->dry_run };
 	snprintf(s->lun, sizeof(s->lun), "%s", rq->lu->id.name);
 	snprintf(s->name, sizeof(s->name), "%s", rq->snapshot);
 	snprintf(s->base, sizeof(s->base), "%s", rq->base ?: "");
-	if (!take_slot(s)) {
-		free(s);
-		return control_error("refused", "try again when one has ended",
-				     "%d snapshots are being sent, which is the limit", SENDS_MAX);
-	}
-	s->set = snapshot_set_get(rq->lu->snapshots);
-	err = pthread_create(&thread, NULL, send_main, s);
+	err = job_start(&s->job);
 	if (err) {
-		send_free(s);
-		return control_error("internal",
-				     "check the limits of threads (TasksMax) and memory",
-				     "cannot start a thread for the command: %s", strerror(err));
+		snapshot_set_put(s->set);
+		s->fd = -1;
+	} else {
+		*rq->fd = -1;
 	}
-	pthread_detach(thread);
-	*rq->fd = -1;
-	return NULL;
+	job_put(&s->job);
+	return err ? control_no_thread(err) : NULL;
+}
+
+static void end_send(struct job *job, void *gently)
+{
+	if (job->class != JOB_SEND)
+		return;
+	if (*(bool *)gently)
+		((struct send *)job)->interrupted = true;
+	else
+		send_cancel(job, true);
 }
 
 void control_sends_cancel(void)
 {
-	pthread_mutex_lock(&sends_lock);
-	for (unsigned i = 0; i < SENDS_MAX; i++)
-		if (sends[i])
-			shutdown(sends[i]->fd, SHUT_RDWR);
-	pthread_mutex_unlock(&sends_lock);
+	jobs_each(end_send, &(bool){ false });
 }
 
 void control_sends_refuse(bool refuse)
@@ -315,20 +321,5 @@ void control_sends_refuse(bool refuse)
 
 void control_sends_interrupt(void)
 {
-	pthread_mutex_lock(&sends_lock);
-	for (unsigned i = 0; i < SENDS_MAX; i++)
-		if (sends[i])
-			sends[i]->interrupted = true;
-	pthread_mutex_unlock(&sends_lock);
-}
-
-unsigned control_sends_running(void)
-{
-	unsigned n = 0;
-
-	pthread_mutex_lock(&sends_lock);
-	for (unsigned i = 0; i < SENDS_MAX; i++)
-		n += sends[i] != NULL;
-	pthread_mutex_unlock(&sends_lock);
-	return n;
+	jobs_each(end_send, &(bool){ true });
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * "snapshot send" takes over its connection, and answers from a thread of its own:
+ * "snapshot send" takes over its connection, and answers from a job of class JOB_SEND:
  *
  *	an answer line	what will be sent. After an error or a dry run, nothing follows
  *	frames		the stream (stream/stream.h): each a be32 length and that many bytes
@@ -22,7 +22,5 @@ void control_sends_cancel(void);
  */
 void control_sends_refuse(bool refuse);
 void control_sends_interrupt(void);
-/* How many threads still send. Any thread. */
-unsigned control_sends_running(void);
 
 #endif

@@ -171,8 +171,6 @@ json_t *control_snapshot_clone(struct control_request *rq)
 	struct snapshot_request job = { .op = SNAPSHOT_CLONE };
 	json_t *error = take_name(job.clone, sizeof(job.clone), rq->clone, "LUN");
 
-	if (!error && lu_named(job.clone))
-		error = control_error("refused", NULL, "there is a LUN %s already", job.clone);
 	return error ?: start(rq, &job, &rq->lu, 1);
 }
 

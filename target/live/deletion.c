@@ -486,6 +486,12 @@ static void attempt_run(struct job *job)
 	pthread_mutex_unlock(&lock);
 }
 
+static json_t *attempt_describe(struct job *job)
+{
+	return json_pack("{s:s, s:[s]}", "kind", "lun delete", "luns",
+			 ((struct attempt *)job)->name);
+}
+
 /* Returns a reference. */
 static struct attempt *attempt_get(const char *name, bool drop)
 {
@@ -500,7 +506,8 @@ static struct attempt *attempt_get(const char *name, bool drop)
 			return a;
 		}
 	a = must_alloc(1, sizeof(*a));
-	*a = (struct attempt){ .job = { JOB_PURGE, attempt_run, attempt_free }, .drop = drop };
+	*a = (struct attempt){ .job = { JOB_PURGE, attempt_run, attempt_free, attempt_describe },
+			       .drop = drop };
 	(void)snprintf(a->name, sizeof(a->name), "%s", name);
 	err = job_start(&a->job);
 	if (err)

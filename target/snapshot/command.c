@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
-#include <pthread.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdio.h>
@@ -13,6 +12,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "target/base/job.h"
 #include "target/loop/reactor.h"
 
 enum {
@@ -131,27 +131,21 @@ static int spawn(const struct snapshot_command *c, int out, int err, pid_t *pid)
 	return -r;
 }
 
-static void *reap(void *arg)
+static void reap(void *pid)
 {
-	const pid_t pid = *(pid_t *)arg;
-
-	free(arg);
-	while (waitpid(pid, NULL, 0) < 0 && errno == EINTR)
+	while (waitpid(*(pid_t *)pid, NULL, 0) < 0 && errno == EINTR)
 		;
-	return NULL;
+	free(pid);
 }
 
 void command_kill(pid_t pid)
 {
 	pid_t *copy = malloc(sizeof(*copy));
-	pthread_t thread;
 
 	kill(-pid, SIGKILL);
 	if (copy)
 		*copy = pid;
-	if (copy && !pthread_create(&thread, NULL, reap, copy))
-		pthread_detach(thread);
-	else
+	if (copy && job_spawn(JOB_REAP, reap, copy))
 		free(copy);
 }
 

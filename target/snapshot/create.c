@@ -38,14 +38,6 @@ static uint64_t now_us(void)
 	return (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000;
 }
 
-static int cancelled(struct snapshot_error *e)
-{
-	return snapshot_fail(
-		e, -ECANCELED, "failed", NULL,
-		"cancelled, because the LUN is being closed, or the daemon stops or is "
-		"upgraded");
-}
-
 /* Shows the snapshot in the list of its set, or ends that. */
 static void show(struct part *p, bool shown)
 {
@@ -164,7 +156,7 @@ static int run_before(struct creation *c, struct snapshot_error *e)
 		const struct snapshot_member *m = &c->parts[c->frozen].m;
 
 		if (c->job->cancel)
-			return cancelled(e);
+			return snapshot_cancelled(e);
 		c->frozen++;
 		err = snapshot_run(m->config, "before", m->config->snapshots.before, m->info.name,
 				   &c->job->cancel, e);
@@ -250,7 +242,7 @@ static int instant(struct creation *c, struct snapshot_error *e)
 
 	while (entered < c->n && snapshot_set_enter(c->parts[entered].m.set))
 		entered++;
-	err = entered < c->n || c->job->cancel ? cancelled(e) : pause_and_capture(c, e);
+	err = entered < c->n || c->job->cancel ? snapshot_cancelled(e) : pause_and_capture(c, e);
 	while (entered)
 		snapshot_set_leave(c->parts[--entered].m.set);
 	if (err)
@@ -285,7 +277,7 @@ static int copy(struct creation *c, struct snapshot_error *e)
 			continue;
 		err = provider->work ? provider->work(&p->m, e) : 0;
 		if (c->job->cancel)
-			return cancelled(e);
+			return snapshot_cancelled(e);
 		if (err && err != -EINPROGRESS)
 			return err;
 		p->copied = !err;

@@ -139,7 +139,7 @@ static void set_save(struct snapshot_set *s, void *out)
 static void job_save(const struct snapshot_job *j, void *out)
 {
 	record_begin(out, "snapshot_job");
-	record_put_u64(out, "id", j->id);
+	record_put_u64(out, "id", j->job.id);
 	record_put_members(out, job_members, &j->progress);
 	record_put_text(out, "error.code", j->progress.error.code ?: "");
 }

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "target/base/job.h"
+#include "target/base/json.h"
 #include "target/log/log.h"
 #include "target/snapshot/provider.h"
 
@@ -14,8 +14,17 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static CDS_LIST_HEAD(running);
 static CDS_LIST_HEAD(ended); /* oldest first */
 static unsigned nrunning, nended;
-static uint64_t last_id;
 static bool stopping, upgrading;
+
+static const char *const ops[] = { "create", "delete", "rollback", "clone" };
+
+int snapshot_cancelled(struct snapshot_error *e)
+{
+	return snapshot_fail(
+		e, -ECANCELED, "failed", NULL,
+		"cancelled, because the LUN is being closed, or the daemon stops or is "
+		"upgraded");
+}
 
 /* ---- progress -------------------------------------------------------------------------------- */
 
@@ -56,7 +65,7 @@ static const struct snapshot_job *find(struct cds_list_head *list, uint64_t id)
 	const struct snapshot_job *j;
 
 	cds_list_for_each_entry(j, list, link)
-		if (j->id == id)
+		if (j->job.id == id)
 			return j;
 	return NULL;
 }
@@ -76,14 +85,14 @@ bool snapshot_job_progress(uint64_t id, struct snapshot_progress *out)
 
 void snapshot_job_report(struct snapshot_job *j, const struct snapshot_error *e)
 {
-	static const char *const ops[] = { "create", "delete", "rollback", "clone" };
 	const struct snapshot_request *rq = &j->rq;
 	/* Whoever made a wrong request has its answer; that is no reason for an alert. */
 	const bool wrong = !strcmp(e->code, "refused") || !strcmp(e->code, "not_found") ||
 			   !strcmp(e->code, "bad_request") || !strcmp(e->code, "exists");
 	char text[SNAPSHOT_TEXT_MAX + SNAPSHOT_NAME_MAX + 16], quoted[SNAPSHOT_TEXT_MAX + 16];
 
-	if (j->reported || rq->dry_run || (wrong && !(rq->scheduled && rq->op == SNAPSHOT_CREATE)))
+	if (j->reported || rq->dry_run || j->withdrawn ||
+	    (wrong && !(rq->scheduled && rq->op == SNAPSHOT_CREATE)))
 		return;
 	j->reported = true;
 	snprintf(text, sizeof(text), "%s %s: %s", ops[rq->op], rq->name, e->text);
@@ -94,6 +103,40 @@ void snapshot_job_report(struct snapshot_job *j, const struct snapshot_error *e)
 		if (rq->op == SNAPSHOT_CREATE || rq->scheduled)
 			snapshot_set_failed(rq->sets[i], text);
 	}
+}
+
+/* ---- for the list of jobs -------------------------------------------------------------------- */
+
+static json_t *describe(struct job *job)
+{
+	const struct snapshot_job *j = (struct snapshot_job *)job;
+	json_t *o = NULL;
+
+	pthread_mutex_lock(&lock);
+	if (j->progress.stage < SNAPSHOT_DONE) { /* afterwards it has no references to its sets */
+		o = json_pack("{s:s+, s:[], s:s, s:s?, s:I, s:I}", "kind", "snapshot ",
+			      ops[j->rq.op], "luns", "snapshot", j->rq.name, "clone",
+			      *j->rq.clone ? j->rq.clone : NULL, "done",
+			      (json_int_t)j->progress.done, "total", (json_int_t)j->progress.total);
+		for (unsigned i = 0; i < j->rq.nsets; i++)
+			json_array_append_new(json_object_get(o, "luns"),
+					      json_text(j->rq.sets[i]->l->name));
+	}
+	pthread_mutex_unlock(&lock);
+	return o;
+}
+
+static enum job_cancel withdraw(struct job *job, bool force)
+{
+	struct snapshot_job *j = (struct snapshot_job *)job;
+
+	if (j->rq.op == SNAPSHOT_DELETE)
+		return JOB_CANCEL_REFUSED;
+	if (j->rq.op == SNAPSHOT_ROLLBACK && !force)
+		return JOB_CANCEL_NEEDS_FORCE;
+	j->withdrawn = true;
+	j->cancel = true;
+	return JOB_CANCELLED;
 }
 
 /* ---- admission ------------------------------------------------------------------------------- */
@@ -195,13 +238,27 @@ static int admit(struct snapshot_job *j, struct snapshot_error *e)
 			return err;
 		}
 	}
-	/* A client that polls across a restart must not find another job under its id. */
-	last_id = last_id ? last_id + 1
-			  : (uint64_t)snapshot_now() * 100000 + snapshot_random() % 99999;
-	j->id = last_id;
 	cds_list_add_tail(&j->link, &running);
 	nrunning++;
 	return 0;
+}
+
+static void job_main(struct job *job);
+
+static void job_free(struct job *job)
+{
+	free(job);
+}
+
+/* Its one reference goes to the list of ended jobs. NULL: out of memory. */
+static struct snapshot_job *job_alloc(uint64_t id)
+{
+	struct snapshot_job *j = calloc(1, sizeof(*j));
+
+	if (j)
+		j->job = (struct job){ JOB_SNAPSHOT, job_main, job_free, describe,
+				       withdraw,     id,       .refs = 1 };
+	return j;
 }
 
 static int job_new(const struct snapshot_request *rq, struct snapshot_job **out,
@@ -212,7 +269,7 @@ static int job_new(const struct snapshot_request *rq, struct snapshot_job **out,
 
 	if (err)
 		return err;
-	j = calloc(1, sizeof(*j));
+	j = job_alloc(job_new_id());
 	if (!j)
 		return snapshot_no_memory(e);
 	j->rq = *rq;
@@ -261,16 +318,16 @@ static int run(struct snapshot_job *j, struct snapshot_error *e)
 	return err;
 }
 
-/* With the lock. Returns the job that gives way, or NULL. */
-static struct snapshot_job *remember(struct snapshot_job *j)
+/* With the lock. The oldest job gives way. */
+static void remember(struct snapshot_job *j)
 {
 	cds_list_add_tail(&j->link, &ended);
 	if (++nended <= SNAPSHOT_JOBS_MAX)
-		return NULL;
+		return;
 	j = cds_list_first_entry(&ended, struct snapshot_job, link);
 	cds_list_del(&j->link);
 	nended--;
-	return j;
+	job_put(&j->job);
 }
 
 /* e: NULL if it has succeeded. out: gets its result; without it the job is remembered. */
@@ -278,32 +335,33 @@ static void job_end(struct snapshot_job *j, const struct snapshot_error *e,
 		    struct snapshot_progress *out)
 {
 	const struct snapshot_request rq = j->rq;
-	struct snapshot_job *forget = NULL;
 
 	pthread_mutex_lock(&lock);
 	unclaim(j, rq.nsets);
 	j->progress.stage = e ? SNAPSHOT_FAILED : SNAPSHOT_DONE;
 	if (e)
 		j->progress.error = *e;
-	if (e && j->cancel && upgrading)
+	if (e && j->withdrawn)
+		snapshot_fail(&j->progress.error, 0, "failed", NULL, "the job was cancelled");
+	else if (e && j->cancel && upgrading)
 		snapshot_fail(&j->progress.error, 0, "failed", NULL,
 			      "cancelled by an upgrade of the daemon: run the command again");
 	cds_list_del(&j->link);
 	nrunning--;
 	if (out) {
 		*out = j->progress;
-		forget = j;
+		job_put(&j->job);
 	} else {
-		forget = remember(j);
+		remember(j);
 	}
 	pthread_mutex_unlock(&lock);
-	free(forget);
 	for (unsigned i = 0; i < rq.nsets; i++)
 		snapshot_set_put(rq.sets[i]);
 }
 
-static void job_main(void *j)
+static void job_main(struct job *job)
 {
+	struct snapshot_job *j = (struct snapshot_job *)job;
 	struct snapshot_error e = { .code = "failed" };
 
 	job_end(j, run(j, &e) ? &e : NULL, NULL);
@@ -316,8 +374,8 @@ int snapshot_job_start(const struct snapshot_request *rq, uint64_t *id, struct s
 
 	if (!j)
 		return err;
-	*id = j->id;
-	err = job_spawn(JOB_SNAPSHOT, job_main, j);
+	*id = j->job.id;
+	err = job_start(&j->job);
 	if (err) {
 		snapshot_fail(e, err, "internal", NULL, "no thread for the job: %s",
 			      strerror(-err));
@@ -393,15 +451,12 @@ void snapshot_jobs_each(bool active, void (*fn)(const struct snapshot_job *j, vo
 
 void snapshot_job_inherit(uint64_t id, const struct snapshot_progress *progress)
 {
-	struct snapshot_job *j = calloc(1, sizeof(*j));
+	struct snapshot_job *j = job_alloc(id);
 
 	if (!j)
 		return;
-	j->id = id;
 	j->progress = *progress;
 	pthread_mutex_lock(&lock);
-	last_id = id > last_id ? id : last_id;
-	j = remember(j);
+	remember(j);
 	pthread_mutex_unlock(&lock);
-	free(j);
 }

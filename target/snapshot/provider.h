@@ -24,6 +24,7 @@
 #include <sys/types.h>
 #include <urcu/list.h>
 
+#include "target/base/job.h"
 #include "target/config/config.h"
 #include "target/snapshot/reader.h"
 #include "target/snapshot/schedule.h"
@@ -32,6 +33,7 @@
 struct snapshot_job;
 
 int snapshot_no_memory(struct snapshot_error *e);
+int snapshot_cancelled(struct snapshot_error *e);
 int snapshot_not_found(const struct snapshot_set *s, const char *name, struct snapshot_error *e);
 
 /* The prefix alone does not tell: `rbd snap create` accepts any name. */
@@ -164,8 +166,9 @@ struct snapshot_member {
 };
 
 struct snapshot_job {
+	struct job job; /* first; private to job.c but for its id */
 	struct snapshot_request rq;
-	atomic_bool cancel;    /* a LU is being closed, or the daemon stops: end with -ECANCELED */
+	atomic_bool cancel;    /* the job is to end with snapshot_cancelled() */
 	uint64_t group;	       /* create: random; 0 if there is only one LUN */
 	uint64_t pause_since;  /* create: reactor_now_ms() when writes began to be held */
 	struct snapshot_need { /* create: what each member's copy takes, and where */
@@ -173,7 +176,7 @@ struct snapshot_job {
 		uint64_t bytes;
 	} needs[SNAPSHOT_LUNS_MAX];
 	/* Private to job.c. */
-	uint64_t id;
+	atomic_bool withdrawn; /* cancelled by the administrator */
 	bool reported;
 	struct snapshot_progress progress;
 	struct snapshot_pin pins[SNAPSHOT_LUNS_MAX];

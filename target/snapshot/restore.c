@@ -46,9 +46,7 @@ static int check_space(const struct restore *t, struct snapshot_error *e)
 int snapshot_restore_may_go_on(const struct restore *t, struct snapshot_error *e)
 {
 	if (t->job->cancel)
-		return snapshot_fail(
-			e, -ECANCELED, "failed", NULL,
-			"cancelled, because the LUN is being closed or the daemon stops");
+		return snapshot_cancelled(e);
 	return t->fresh ? check_space(t, e) : 0;
 }
 

@@ -80,7 +80,7 @@ static bool no_jobs(void)
 
 static bool no_sends(void)
 {
-	return !control_sends_running();
+	return !jobs_running(JOB_SEND);
 }
 
 static bool no_jobs_or_sends(void)

@@ -6,12 +6,12 @@
 #include <libgen.h>
 #include <limits.h>
 #include <poll.h>
-#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "target/base/job.h"
 #include "target/base/json.h"
 #include "target/control/control.h"
 #include "target/control/control_rq.h"
@@ -256,14 +256,13 @@ static json_t *check_jobs(void)
 	return jobs_check(why, sizeof(why)) ? NULL : failure("refused", OLD_SERVES, why);
 }
 
-static void *check_main(void *arg)
+static void check_main(void *arg)
 {
 	struct config *running = arg;
 	struct check_run c = { .running = running, .text = &upgrade.text, .cancel = &cancelled };
 	struct visit visit;
 	json_t *a;
 
-	pthread_setname_np(pthread_self(), "hf-upgrade");
 	blocked_files_wait();
 	a = lock_config(running->file);
 	visit_begin(&visit);
@@ -286,13 +285,11 @@ static void *check_main(void *arg)
 		phase = CHECKED;
 		kill(getpid(), UPGRADE_SIGNAL);
 	}
-	return NULL;
 }
 
 const char *upgrade_begin(int fd, bool dry_run, bool force)
 {
 	struct config *running;
-	pthread_t thread;
 
 	if (phase != IDLE)
 		return "another upgrade is under way";
@@ -302,10 +299,8 @@ const char *upgrade_begin(int fd, bool dry_run, bool force)
 	client = fd;
 	running = config_share(daemon_cfg());
 	phase = CHECKING;
-	if (!pthread_create(&thread, NULL, check_main, running)) {
-		pthread_detach(thread);
+	if (!job_spawn(JOB_UPGRADE, check_main, running))
 		return NULL;
-	}
 	client = -1;
 	phase = IDLE;
 	config_free(running);

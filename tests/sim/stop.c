@@ -27,7 +27,6 @@ bool net_stop(void)
 	}
 
 NOT_SIMULATED(unsigned control_jobs_running(void))
-NOT_SIMULATED(unsigned control_sends_running(void))
 NOT_SIMULATED(unsigned works_pending(void))
 NOT_SIMULATED(unsigned journals_settle(unsigned ms))
 NOT_SIMULATED(uint64_t sessions_hold(unsigned ms))
