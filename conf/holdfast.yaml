@@ -185,6 +185,7 @@ targets:
 #          timeout: 1m                  # of before, after and delete
 #          max_pause: 5s                # of create
 #        origin: template               # this LUN is a clone of that one
+#        cloning: 5f3a9c1d2e4b6a70      # "holdfast snapshot clone" is still copying its data
 #        pr_retain: always              # default: the global pr_retain
 #        filters: "delay:ms=50"         # for tests only
 

@@ -744,6 +744,10 @@ also have mode 0640 and that user's primary group.
 	The name of the LUN of which this one is a clone; *holdfast snapshot clone* sets it. A
 	change that shows both LUNs to one host needs *--force*. Default: none.
 
+*cloning:* _TEXT_
+	The id of a snapshot. *holdfast snapshot clone* sets it until the data is complete, so that
+	the same command can continue after an interruption. Default: none.
+
 *pr_retain:* _WORD_
 	always or standard. Overrides *pr_retain* in *THE FILE* for this LUN. Default: the
 	top-level pr_retain.

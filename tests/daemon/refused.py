@@ -34,13 +34,14 @@ CHANGES = {
     "burst": ("5", "without a limit"),
     "filters": ("none", "no filter"),
     "origin": ("a/b", "expected"),
+    "cloning": ("a/b", "expected"),
     **{key: ("x" * 40, "expected") for key in ("vendor", "product")},
     **{key: ("/x" if key == "ceph_conf" else "qcow", "has no meaning")
        for key in ("handler", "config", "backing_dir", "pool", "namespace", "image", "ceph_conf", "user")},
     **{key: ("maybe", "expected") for key in ("write_cache", "readonly", "reserve6", "copy_offload", "online", "on_full", "iops",
                                               "bandwidth", "pr_retain", "snapshots")},
 }
-OWN_COMMAND = {"size": ["lun", "resize", "vms", "20T"], "name": None, "online": None, "snapshots": None}
+OWN_COMMAND = {"size": ["lun", "resize", "vms", "20T"], "name": None, "online": None, "snapshots": None, "cloning": None}
 
 config, holdfast = Path(sys.argv[1]), sys.argv[2:]
 

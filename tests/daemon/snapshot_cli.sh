@@ -293,31 +293,6 @@ hf snapshot delete csv@one
 ok "which cannot be deleted meanwhile" eval 'refused 1 "serve" && names csv one'
 hf lun remove view --force
 
-# A proxy for the control socket edits the configuration between the check and the copy.
-cat > "$D/proxy.py" << 'END'
-import socket, sys
-front, back, config = sys.argv[1:]
-with socket.create_server(front, family=socket.AF_UNIX) as server:
-    while True:
-        with server.accept()[0] as client, socket.socket(socket.AF_UNIX) as daemon:
-            request = client.makefile("rb").readline()
-            if b'"snapshot clone"' in request and b'"dry_run":false' in request:
-                with open(config, "a") as f:
-                    f.write("log_level: debug\n")
-            daemon.connect(back)
-            daemon.sendall(request)
-            client.sendall(daemon.makefile("rb").readline())
-END
-python3 "$D/proxy.py" "$D/proxy.sock" "$S" "$F" &
-storm=$!
-cp "$F" "$D/config"
-soon test -S "$D/proxy.sock"
-S=$D/proxy.sock hf snapshot clone csv@one late --force
-left=$(sed -n 's/.*the clone \(.*\) is not served.*/\1/p' "$err")
-ok "a clone that cannot be added is named" eval 'refused 1 "changes that the daemon has not applied" && cmp -s "$left" "$D/first"'
-cp "$D/config" "$F"
-hf snapshot clone csv@one late --force
-ok "and is not overwritten" refused 1 "exists"
 hf lun remove copy --force
 
 # ---- rollback ------------------------------------------------------------------------------------

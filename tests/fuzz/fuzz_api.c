@@ -19,11 +19,6 @@ static void require(bool ok)
 		abort();
 }
 
-static json_t *no_daemon(void *arg, json_t *rq)
-{
-	return NULL;
-}
-
 /* Frees it, too. Without a daemon no request can succeed. */
 static void check_refusal(struct api_response *rs)
 {
@@ -42,7 +37,7 @@ static void call(struct api_request *rq)
 						.directory = "/dev/null/disks",
 						.role = API_ROLE_PROVISION };
 	static const struct api_daemon daemon = { "/dev/null/holdfast.yaml", "/dev/null",
-						  no_daemon };
+						  "/dev/null/control.sock" };
 	struct api_response rs = { 0 };
 
 	for (unsigned i = 0; i < rq->nsegments; i++)

@@ -56,9 +56,7 @@ struct api_response {
 struct api_daemon {
 	const char *config;    /* absolute path of the configuration file */
 	const char *state_dir; /* as configured when the server started */
-	/* As in struct txn_options. Any thread; blocks for at most a minute. */
-	json_t *(*request)(void *arg, json_t *rq);
-	void *arg;
+	const char *control;   /* the path of its socket */
 };
 
 /*
@@ -70,8 +68,8 @@ bool api_fail(struct api_response *rs, unsigned status, const char *code, const 
 
 /*
  * Runs a call and fills *rs, which is zeroed. The arguments are borrowed. It may block. GET
- * requests run on several threads at once, also during a change; all others run one at a time, and
- * the server logs each with its token, path, body and status.
+ * requests run on several threads at once, also during a change. All others need the turn (turn.h),
+ * and the server logs each with its token, path, body and status.
  */
 void api_call(const struct api_daemon *d, const struct api_request *rq, struct api_response *rs);
 

@@ -188,6 +188,15 @@ static bool check_not_gateway(struct call *c)
 			 "this server is a gateway, and a change would not reach the others"));
 }
 
+static bool claim_disk(struct call *c, const struct route *r)
+{
+	c->claim.target = c->token->target;
+	c->claim.disk = r->run == call_clone ? c->new_name : c->disk;
+	return turn_await_disks(c->disk, c->new_name) ||
+	       api_fail(c->rs, 503, "busy", "try again later",
+			"an earlier change of this disk has not finished");
+}
+
 static unsigned status_of(enum txn_error_kind kind)
 {
 	switch (kind) {
@@ -216,7 +225,8 @@ void api_call(const struct api_daemon *d, const struct api_request *rq, struct a
 	const struct route *r = find_route(&c, rq);
 	json_t *body = NULL;
 
-	if (r && take_arguments(&c, r, rq) && (r->method == API_GET || check_not_gateway(&c)))
+	if (r && take_arguments(&c, r, rq) &&
+	    (r->method == API_GET || (check_not_gateway(&c) && claim_disk(&c, r))))
 		body = r->run(&c);
 	if (body) {
 		*rs = (struct api_response){ rs->status ?: 200, body };

@@ -9,7 +9,7 @@
 #ifndef TARGET_API_CALL_H
 #define TARGET_API_CALL_H
 
-#include "target/tools/api/api.h"
+#include "target/tools/api/turn.h"
 #include "target/tools/txn/disks.h"
 
 struct call {
@@ -24,6 +24,9 @@ struct call {
 	const char *naa;
 	uint64_t size; /* bytes */
 	bool force;
+
+	struct turn_claim claim;
+	uint64_t waited_us; /* for jobs */
 };
 
 /* ---- the calls (call_disk.c, call_snapshot.c) ------------------------------------------------ */
@@ -42,8 +45,6 @@ json_t *call_ask(struct call *c, json_t *rq);
 json_t *call_snapshots_of(struct call *c, const char *lun);
 /* Forgets the error if it is of this kind. Returns whether no error is left. */
 bool call_tolerate(struct call *c, enum txn_error_kind kind);
-/* A member of an object that is a size or a count; 0 if there is none. */
-uint64_t call_number(const json_t *object, const char *member);
 
 /*
  * Runs `edit` as the operation of a transaction. The configuration is locked meanwhile, so the
@@ -54,13 +55,10 @@ bool call_change(struct call *c, call_edit_fn *edit, void *arg);
 /* The same after a step that has failed, whose error stays. A failure here is like a crash. */
 void call_undo(const struct call *c, call_edit_fn *edit, void *arg);
 
-/* Starts a snapshot job, and waits for its end. Otherwise like call_ask(). */
-json_t *call_job(struct call *c, json_t *rq);
-/*
- * Waits until a LUN has no snapshot job, such as that of a call that was interrupted. Returns its
- * entry in "snapshot list" as a new reference.
- */
-json_t *call_await_jobs(struct call *c, const char *lun);
+/* Takes over the request for a snapshot job, and waits for its end. */
+bool call_job(struct call *c, json_t *rq);
+/* For the functions of txn/. Their `arg` is c. */
+struct txn_options call_options(struct call *c);
 
 /* ---- the token's scope (call_scope.c). False and NULL mean that the call has failed. --------- */
 
@@ -75,13 +73,7 @@ struct call_disk {
 	unsigned snapshots;
 	bool ready; /* that is its state */
 	char naa[33];
-	char store[NAME_MAX + 1]; /* the name of its image, or of its file without ".img" */
 };
-/* Whether it is a clone whose call has not ended (call_snapshot.c). */
-static inline bool call_is_incomplete(const struct call_disk *d)
-{
-	return d->owner == CALL_OWN && !d->size;
-}
 bool call_look_up(struct call *c, const char *name, struct call_disk *d);
 /* The same, but a foreign LUN and a missing one give the same TXN_NOT_FOUND. */
 bool call_own_disk(struct call *c, const char *name, struct call_disk *d);
@@ -104,7 +96,7 @@ struct call_space {
 	unsigned disks;
 };
 bool call_space(struct call *c, struct call_space *s);
-/* Whether the quota allows so many more bytes. */
+/* Whether the quota allows so many more bytes, which the call then claims. */
 bool call_check_quota(struct call *c, uint64_t more);
 
 enum { CALL_SIZE_TEXT_MAX = 32 }; /* bytes for a size as text */

@@ -1,36 +1,61 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Part of call.h: requests, transactions and snapshot jobs of the daemon. */
-#include <string.h>
 #include <unistd.h>
 
 #include "target/tools/api/call.h"
-#include "target/base/min.h"
+#include "target/tools/txn/txn_client.h"
+#include "target/tools/txn/txn_job.h"
 #include "target/tools/txn/txn_request.h"
 
-enum {
-	POLL_FIRST_US = 1000,
-	POLL_US = 50000,
-	STALL_US = 60 * 1000000, /* without progress; all other changes wait for this one */
-};
+enum { YIELD_AFTER_US = 1000000 };
 
-static struct txn_options options_of(const struct call *c)
+/* The reason why there is no answer is advice for the server's administrator, not the caller. */
+static json_t *request(void *call, json_t *rq)
 {
-	return (struct txn_options){ .force = c->force,
-				     .request = c->daemon->request,
-				     .arg = c->daemon->arg };
+	const struct call *c = call;
+	struct txn_error e = { TXN_OK };
+	json_t *answer = txn_client_ask(c->daemon->control, rq, &e);
+
+	txn_error_free(&e);
+	/* After a restart. To the caller, `not_found` would mean that the disk is gone. */
+	if (txn_string_is(rq, "cmd", "snapshot job") &&
+	    txn_string_is(answer, "code", "not_found")) {
+		json_decref(answer);
+		return NULL;
+	}
+	return answer;
+}
+
+static bool pause_poll(void *call, const json_t *job, unsigned us)
+{
+	struct call *c = call;
+
+	c->waited_us += us;
+	if (c->waited_us > YIELD_AFTER_US)
+		turn_yield(&c->claim, us);
+	else
+		usleep(us);
+	return true;
+}
+
+struct txn_options call_options(struct call *c)
+{
+	return (struct txn_options){
+		.force = c->force, .request = request, .pause = pause_poll, .arg = c
+	};
 }
 
 json_t *call_ask(struct call *c, json_t *rq)
 {
 	/* txn_request() needs only the callback, so nothing is locked. */
-	struct txn t = { .options = options_of(c) };
+	struct txn t = { .options = call_options(c) };
 
 	return txn_request(&t, rq, &c->error);
 }
 
 json_t *call_snapshots_of(struct call *c, const char *lun)
 {
-	struct txn t = { .options = options_of(c) };
+	struct txn t = { .options = call_options(c) };
 
 	return txn_request_lun(&t, "snapshot list", lun, &c->error);
 }
@@ -42,22 +67,14 @@ bool call_tolerate(struct call *c, enum txn_error_kind kind)
 	return !c->error.kind;
 }
 
-uint64_t call_number(const json_t *object, const char *member)
-{
-	return (uint64_t)json_integer_value(json_object_get(object, member));
-}
-
 bool call_change(struct call *c, call_edit_fn *edit, void *arg)
 {
-	const struct txn_options options = options_of(c);
+	const struct txn_options options = call_options(c);
 	struct txn t;
 	const bool done =
 		txn_begin(&t, c->daemon->config, &options) && edit(c, &t, arg) && txn_commit(&t);
 
-	if (!c->error.kind) {
-		c->error = t.error;
-		t.error = (struct txn_error){ TXN_OK };
-	}
+	txn_error_move(&c->error, &t.error);
 	txn_end(&t);
 	return done;
 }
@@ -71,53 +88,12 @@ void call_undo(const struct call *c, call_edit_fn *edit, void *arg)
 	txn_error_free(&again.error);
 }
 
-/* ---- jobs ------------------------------------------------------------------------------------ */
-
-/* Sleeps, longer each time. *waited_us: the sum so far. */
-static bool pause_poll(struct call *c, uint64_t *waited_us)
+bool call_job(struct call *c, json_t *rq)
 {
-	const uint64_t us = min_u64(POLL_FIRST_US + *waited_us / 4, POLL_US);
+	const struct txn_options options = call_options(c);
+	json_t *job;
 
-	if (*waited_us >= STALL_US)
-		return txn_fail_advice(&c->error, TXN_TIMEOUT, "repeat the call later",
-				       "a snapshot job has not ended, and continues in the daemon");
-	usleep((useconds_t)us);
-	*waited_us += us;
-	return true;
-}
-
-json_t *call_job(struct call *c, json_t *rq)
-{
-	json_t *job = call_ask(c, rq);
-	const json_int_t id = json_integer_value(json_object_get(job, "job"));
-	uint64_t waited_us = 0;
-
-	while (job && strcmp(txn_string(job, "stage"), "done") != 0) {
-		const uint64_t done = call_number(job, "done");
-
-		json_decref(job);
-		if (!pause_poll(c, &waited_us))
-			return NULL;
-		job = call_ask(c, json_pack("{s:s, s:I}", "cmd", "snapshot job", "job", id));
-		if (call_number(job, "done") != done)
-			waited_us = min_u64(waited_us, POLL_US);
-		/* To the caller, `not_found` would mean that the disk or snapshot is gone. */
-		if (c->error.kind == TXN_NOT_FOUND)
-			c->error.kind = TXN_UNREACHABLE;
-	}
-	return job;
-}
-
-json_t *call_await_jobs(struct call *c, const char *lun)
-{
-	uint64_t waited_us = 0;
-
-	do {
-		json_t *entry = call_snapshots_of(c, lun);
-
-		if (!json_is_true(json_object_get(json_object_get(entry, "summary"), "running")))
-			return entry;
-		json_decref(entry);
-	} while (pause_poll(c, &waited_us));
-	return NULL;
+	txn_job_run(&options, rq, TXN_UNTIL_DONE, &job, &c->error);
+	json_decref(job);
+	return !c->error.kind;
 }

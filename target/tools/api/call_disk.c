@@ -119,19 +119,6 @@ json_t *call_rename(struct call *c)
 
 /* ---- delete ---------------------------------------------------------------------------------- */
 
-/* The job of an interrupted clone may still run, on its origin, and would leave its copy behind. */
-static bool await_copy(struct call *c)
-{
-	json_t *disks = call_disks_json(c), *disk;
-	size_t i;
-
-	json_array_foreach(disks, i, disk)
-		if (!c->error.kind && !strcmp(txn_string(disk, "state"), "ready"))
-			json_decref(call_await_jobs(c, txn_string(disk, "name")));
-	json_decref(disks);
-	return !c->error.kind;
-}
-
 static bool edit_delete(struct call *c, struct txn *t, void *found)
 {
 	struct call_disk *d = found;
@@ -152,8 +139,7 @@ json_t *call_delete(struct call *c)
 {
 	struct call_disk d;
 
-	if (!call_look_up(c, c->disk, &d) || (call_is_incomplete(&d) && !await_copy(c)) ||
-	    !call_change(c, edit_delete, &d))
+	if (!call_change(c, edit_delete, &d))
 		return NULL;
 	return json_pack("{s:b}", "deleted", d.owner == CALL_OWN);
 }

@@ -45,14 +45,10 @@ bool call_look_up(struct call *c, const char *name, struct call_disk *d)
 
 	*d = (struct call_disk){ .owner = store ? CALL_OWN : lun ? CALL_FOREIGN : CALL_NO_LUN };
 	if (store) {
-		const char *dot = *c->token->directory ? strrchr(store, '.') : NULL;
-
-		d->size = call_number(lun, "size");
+		d->size = txn_number(lun, "size");
 		d->ready = txn_string_is(lun, "state", "ready");
-		d->snapshots = (unsigned)call_number(lun, "snapshots");
+		d->snapshots = (unsigned)txn_number(lun, "snapshots");
 		(void)snprintf(d->naa, sizeof(d->naa), "%s", txn_string(lun, "naa"));
-		(void)snprintf(d->store, sizeof(d->store), "%.*s", dot ? (int)(dot - store) : -1,
-			       store);
 	}
 	json_decref(lun);
 	return !c->error.kind;
@@ -212,11 +208,11 @@ bool call_space(struct call *c, struct call_space *s)
 				      "target", c->token->target, "directory", p.dir, "pool",
 				      p.pool, "ceph_conf", p.ceph_conf, "user", p.user));
 
-	*s = (struct call_space){ .total = call_number(result, "total"),
-				  .free = call_number(result, "free"),
-				  .provisioned = call_number(result, "provisioned") +
-						 call_number(result, "snapshots_provisioned"),
-				  .disks = (unsigned)call_number(result, "luns") };
+	*s = (struct call_space){ .total = txn_number(result, "total"),
+				  .free = txn_number(result, "free"),
+				  .provisioned = txn_number(result, "provisioned") +
+						 txn_number(result, "snapshots_provisioned"),
+				  .disks = (unsigned)txn_number(result, "luns") };
 	json_decref(result);
 	return !c->error.kind;
 }
@@ -227,10 +223,12 @@ bool call_check_quota(struct call *c, uint64_t more)
 	char text[3][CALL_SIZE_TEXT_MAX];
 	struct call_space s;
 
+	c->claim.bytes = more;
 	if (!quota)
 		return true;
 	if (!call_space(c, &s))
 		return false;
+	s.provisioned += turn_claimed_bytes(c->token->target);
 	return (more <= quota && s.provisioned <= quota - more) ||
 	       api_fail(c->rs, 409, "quota", "delete disks or snapshots",
 			"this needs %s, and token %s uses %s of its quota of %s",

@@ -10,14 +10,9 @@
 
 #include "target/tools/api/channel.h"
 #include "target/tools/api/message.h"
+#include "target/tools/api/turn.h"
 #include "target/base/deadline.h"
 #include "target/log/log.h"
-
-/* A change that has waited longer is refused, because its caller has probably given up. */
-enum { CHANGE_WAIT_S = 30 };
-
-static pthread_mutex_t change_lock = PTHREAD_MUTEX_INITIALIZER;
-static bool stopping; /* atomic */
 
 struct worker {
 	const struct api_daemon *daemon;
@@ -99,21 +94,19 @@ static bool authorize(struct worker *w, struct api_request *rq, struct api_respo
 
 static void run_change(struct worker *w, struct api_request *rq, struct api_response *rs)
 {
-	const struct timespec limit = deadline_in(CLOCK_REALTIME, CHANGE_WAIT_S * 1000);
-
-	if (pthread_mutex_timedlock(&change_lock, &limit)) {
+	if (!turn_take()) {
 		api_fail(rs, 503, "busy", "try again later",
-			 "earlier changes did not finish within %d s", CHANGE_WAIT_S);
+			 "earlier changes did not finish within %d s", TURN_WAIT_S);
 		return;
 	}
-	if (__atomic_load_n(&stopping, __ATOMIC_RELAXED)) {
+	if (turn_is_stopping()) {
 		api_fail(rs, 503, "busy", "try again later", "the server is stopping");
 	} else if (authorize(w, rq, rs)) { /* it may have been revoked during the wait */
 		log_change(w, rq, NULL);
 		api_call(w->daemon, rq, rs);
 		log_change(w, rq, rs);
 	}
-	pthread_mutex_unlock(&change_lock);
+	turn_give();
 }
 
 static void run(struct worker *w, struct api_request *rq, struct api_response *rs)
@@ -182,8 +175,7 @@ int dispatch_start(const struct api_daemon *d, int fd)
 
 void dispatch_stop(void)
 {
-	__atomic_store_n(&stopping, true, __ATOMIC_RELAXED);
+	turn_refuse();
 	log_info("event=api_stopping");
-	pthread_mutex_lock(&change_lock);
-	pthread_mutex_unlock(&change_lock);
+	turn_drain();
 }

@@ -10,7 +10,7 @@
  * failure. d must outlive the thread. Returns 0 or an errno.
  */
 int dispatch_start(const struct api_daemon *d, int fd);
-/* Waits for the running change, and lets no other one begin. Main thread, before it exits. */
+/* Waits for the running changes, and lets no other one begin. Main thread, before it exits. */
 void dispatch_stop(void);
 
 #endif

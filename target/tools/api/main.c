@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include "target/tools/api/child.h"
-#include "target/tools/api/control_client.h"
 #include "target/tools/api/dispatch.h"
 #include "target/base/deadline.h"
 #include "target/log/log.h"
@@ -157,8 +156,7 @@ static int serve(const struct config *cfg)
 	setup.http.rate = cfg->api.rate;
 	daemon = (struct api_daemon){ .config = absolute_path(cfg->file),
 				      .state_dir = cfg->state_dir,
-				      .request = api_control_request,
-				      .arg = cfg->control };
+				      .control = cfg->control };
 	json_object_seed(0);
 	signal(SIGPIPE, SIG_IGN);
 	signal(SIGHUP, SIG_IGN);

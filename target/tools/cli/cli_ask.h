@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The client side of the control socket, for one thread. */
+/* Requests to the daemon (txn/txn_client.h) that print their errors. One thread. */
 #ifndef TARGET_CLI_ASK_H
 #define TARGET_CLI_ASK_H
 
-#include <jansson.h>
+#include "target/tools/txn/txn_error.h"
 
 /*
  * Sends a request and waits for the answer. Returns a new reference, or NULL after a message on
@@ -22,6 +22,8 @@ json_t *cli_result(json_t *answer);
 
 /* Prints each line of a text from the daemon on stderr, without control characters. */
 void cli_print_lines(const char *text);
+/* Prints an error on stderr, with its details and advice. e may be unset. */
+void cli_print_error(const struct txn_error *e);
 /* Says on stderr what to do about a daemon that does not know a command. */
 void cli_print_old_daemon(void);
 

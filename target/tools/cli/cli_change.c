@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/tools/cli/cli_change.h"
 
-#include <ctype.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,10 +9,12 @@
 #include "target/base/json.h"
 #include "target/tools/cli/cli_ask.h"
 #include "target/tools/cli/cli_error.h"
+#include "target/tools/cli/cli_job.h"
 #include "target/tools/cli/cli_prompt.h"
 #include "target/tools/cli/cli_show.h"
 #include "target/tools/cli/cli_table.h"
 #include "target/config/config_text.h"
+#include "target/tools/txn/clone.h"
 #include "target/tools/txn/disks.h"
 
 enum { EXIT_REFUSED = 1, EXIT_USAGE = 2 };
@@ -48,28 +49,6 @@ static void print_result(const struct txn *t, const struct cli_args *a)
 	}
 }
 
-static void print_error(const struct txn_error *e)
-{
-	const char *first = json_string_value(json_array_get(e->details, 0));
-	json_t *line;
-	size_t i;
-
-	/* cli_ask() and cli_show_unfinished() have explained these. */
-	if (e->kind == TXN_OK || e->kind == TXN_UNREACHABLE || e->kind == TXN_UNFINISHED)
-		return;
-	json_array_foreach(e->details, i, line)
-		cli_print_lines(json_string_value(line) ?: "");
-	if (first && !strcmp(first, e->message))
-		cli_print_lines(e->advice ?: "");
-	else if (e->advice)
-		fprintf(stderr, "holdfast: %s%s %s\n", e->message,
-			isupper((unsigned char)*e->advice) ? "." : ":", e->advice);
-	else
-		fprintf(stderr, "holdfast: %s\n", e->message);
-	if (e->kind == TXN_UNSUPPORTED)
-		cli_print_old_daemon();
-}
-
 /* Prints the outcome and ends the transaction. Returns the exit status. */
 static int report(struct txn *t, const struct cli_args *a)
 {
@@ -82,8 +61,8 @@ static int report(struct txn *t, const struct cli_args *a)
 	cli_error_keep(&t->error);
 	if (t->result)
 		print_result(t, a);
-	print_error(&t->error);
-	print_error(&t->undo_error);
+	cli_print_error(&t->error);
+	cli_print_error(&t->undo_error);
 	if (t->state == TXN_UNDONE)
 		fprintf(stderr, "holdfast: %s is again as it was before this command\n", path);
 	if (t->state == TXN_UNCONFIRMED)
@@ -200,37 +179,26 @@ int cli_lun_add(const struct cli_args *a)
 	return status ?: finish(&t, a, txn_lun_add(&t, a->v[0], a->v[1], keys, nkeys));
 }
 
-int cli_clone_add(const struct cli_args *a, const struct txn_clone *c, bool *added)
+int cli_clone(const struct cli_args *a, struct txn_clone *c)
 {
+	struct cli_job j = { a, "copying" };
+	char path[PATH_MAX];
 	struct txn t;
-	const int status = begin(&t, a);
+	int status;
 
-	*added = false;
-	if (status)
-		return status;
-	block_signals();
-	if (txn_lun_clone(&t, c))
-		txn_commit(&t);
-	*added = t.state != TXN_UNCHANGED && t.state != TXN_UNDONE;
-	return report(&t, a);
-}
-
-int cli_clone_check(const struct cli_args *a, const struct txn_clone *c)
-{
-	struct txn t;
-	int status = begin(&t, a);
-	sigset_t blocked;
-
-	if (status)
-		return status;
-	sigprocmask(SIG_BLOCK, NULL, &blocked);
-	block_signals();
-	if (txn_lun_clone(&t, c) && txn_check(&t))
-		txn_end(&t);
-	else
-		status = report(&t, a);
-	sigprocmask(SIG_SETMASK, &blocked, NULL);
-	return status;
+	if (!config_path(a->socket, path))
+		return EXIT_REFUSED;
+	txn_clone(&t, path, cli_job_begin(&j), c);
+	cli_job_clear(&j);
+	status = report(&t, a);
+	if (c->incomplete) {
+		fprintf(stderr,
+			"holdfast: LUN %s is incomplete and offline: repeat this command to "
+			"complete it, or use 'holdfast lun delete'\n",
+			c->name);
+	}
+	cli_job_end(&j);
+	return c->job_failed ? EXIT_REFUSED : status;
 }
 
 int cli_lun_resize(const struct cli_args *a)

@@ -37,9 +37,7 @@ cli_change_fn cli_host_add, cli_host_set, cli_host_remove, cli_secret_set;
 
 /* Splits the KEY=VALUE arguments from a->v[first] on, in place. Returns 0 or the exit status. */
 int cli_parse_keys(const struct cli_args *a, int first, struct txn_key *keys);
-/* Adds the LUN of a clone. Returns the exit status. *added: the configuration file has the LUN. */
-int cli_clone_add(const struct cli_args *a, const struct txn_clone *c, bool *added);
-/* Only prints why that would be refused, and leaves signals unblocked. Returns the exit status. */
-int cli_clone_check(const struct cli_args *a, const struct txn_clone *c);
+/* Returns the exit status. */
+int cli_clone(const struct cli_args *a, struct txn_clone *c);
 
 #endif

@@ -7,11 +7,13 @@
 #include <string.h>
 #include <time.h>
 
+#include "target/config/config_text.h"
 #include "target/tools/cli/cli_config.h"
 #include "target/tools/cli/cli_complete.h"
 #include "target/tools/cli/cli_doctor.h"
 #include "target/tools/cli/cli_help.h"
 #include "target/tools/cli/cli_init.h"
+#include "target/tools/cli/cli_job.h"
 #include "target/tools/cli/cli_show.h"
 #include "target/tools/cli/cli_snapshot.h"
 #include "target/tools/cli/cli_stream.h"
@@ -166,6 +168,14 @@ static bool request_move(json_t *rq, char **v, int n)
 	return !json_object_set_new(rq, "lun", json_string(v[0])) && request_gateway(rq, v + 1, 1);
 }
 
+static bool request_job(json_t *rq, char **v, int n)
+{
+	uint64_t id;
+
+	return text_number(v[0], &id) && id && id <= LLONG_MAX &&
+	       !json_object_set_new(rq, "job", json_integer((json_int_t)id));
+}
+
 static bool request_away(json_t *rq, char **v, int n)
 {
 	bool on = !strcmp(v[0], "on");
@@ -254,6 +264,11 @@ const struct cli_cmd cli_cmds[] = {
 	{ "snapshot base", .change = cli_snapshot_base, .args = "FILE", .min = 1, .max = 1,
 	  .help = "print which snapshot the copy in FILE equals, for --since",
 	  .example = "snapshot base csv1-copy.img" },
+	{ "job list", .help = "list the running snapshots, clones, rollbacks, sends and deletions",
+	  .show = cli_show_jobs, .example = "job list" },
+	{ "job cancel", .opts = OPT_FORCE, .request = request_job, .args = "JOB", .min = 1,
+	  .max = 1, .help = "cancel the job with this number, and wait until it has ended",
+	  .show = cli_show_cancelled, .example = "job cancel 179851249812345" },
 	{ "target list", .help = "list the targets with their ACLs and CHAP settings",
 	  .show = cli_show_targets, .example = "target list" },
 	{ "target show", .request = request_target, .args = "TARGET", .min = 1, .max = 1,

@@ -2,19 +2,12 @@
 #include "target/tools/cli/cli_job.h"
 
 #include <signal.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "target/tools/cli/cli_ask.h"
 #include "target/tools/cli/cli_error.h"
-#include "target/tools/cli/cli_progress.h"
 #include "target/tools/cli/cli_table.h"
-
-/* Guests stay frozen until the instant is reported, so it is polled for more often. */
-enum { POLL_FIRST_US = 1000, POLL_INSTANT_US = 10000, POLL_US = 100000 };
-
-static const int stop_signals[] = { SIGINT, SIGTERM, SIGHUP };
-enum { STOP_SIGNALS = sizeof(stop_signals) / sizeof(stop_signals[0]) };
+#include "target/tools/txn/txn_request.h"
 
 static volatile sig_atomic_t stopped_by;
 
@@ -23,120 +16,127 @@ static void on_signal(int sig)
 	stopped_by = sig;
 }
 
-/* A second signal ends the program at once. Ignored signals stay ignored, as with nohup. */
-static void catch_signals(struct sigaction old[STOP_SIGNALS])
+/* Ignored signals stay ignored, as with nohup. */
+static void catch_signals(void)
 {
-	const struct sigaction sa = { .sa_handler = on_signal, .sa_flags = (int)SA_RESETHAND };
+	static const int signals[] = { SIGINT, SIGTERM, SIGHUP };
+	const struct sigaction sa = { .sa_handler = on_signal,
+				      .sa_flags = (int)(SA_RESETHAND | SA_RESTART) };
+	struct sigaction old;
 
-	for (unsigned i = 0; i < STOP_SIGNALS; i++)
-		if (!sigaction(stop_signals[i], NULL, &old[i]) && old[i].sa_handler != SIG_IGN)
-			sigaction(stop_signals[i], &sa, NULL);
+	for (unsigned i = 0; i < sizeof(signals) / sizeof(signals[0]); i++)
+		if (!sigaction(signals[i], NULL, &old) && old.sa_handler != SIG_IGN)
+			sigaction(signals[i], &sa, NULL);
 }
 
-static void restore_signals(const struct sigaction old[STOP_SIGNALS])
+void cli_job_clear(struct cli_job *j)
 {
-	for (unsigned i = 0; i < STOP_SIGNALS; i++)
-		sigaction(stop_signals[i], &old[i], NULL);
+	cli_progress_clear(&j->line);
 }
 
-/* Prints the warning of an answer, unless the previous answer had the same one. */
-static void merge(struct cli_job *j, json_t *result, struct cli_progress *line)
+static json_t *request(void *arg, json_t *rq)
 {
-	json_t *warning = cli_at(result, "warning");
+	struct cli_job *j = arg;
+	json_t *answer = cli_ask(j->args->socket, rq), *warning = cli_at(answer, "result.warning");
+	char text[1024];
 
-	if (json_is_string(warning) && !json_equal(warning, cli_at(j->state, "warning"))) {
-		char text[1024];
-
-		cli_progress_clear(line);
+	if (json_is_string(warning) && !json_equal(warning, j->warning)) {
+		cli_job_clear(j);
 		(void)fprintf(stderr, "holdfast: WARNING: %s\n",
 			      cli_text(warning, CLI_TEXT, text, sizeof(text)));
+		json_decref(j->warning);
+		j->warning = json_incref(warning);
 	}
-	json_object_update(j->state, result);
+	return answer;
 }
 
-/* Takes over rq. */
-static bool ask(struct cli_job *j, json_t *rq, struct cli_progress *line)
+static bool show_progress(void *arg, const json_t *job, unsigned us)
 {
-	json_t *answer = cli_ask(j->socket, rq), *result;
+	struct cli_job *j = arg;
 
-	if (!json_is_true(cli_at(answer, "ok")))
-		cli_progress_clear(line);
-	result = answer ? cli_result(answer) : NULL;
-	if (result)
-		merge(j, result, line);
-	if (!answer && cli_at(j->state, "job")) {
-		cli_print_lines("the outcome of the job is not known");
-		cli_print_lines(j->unattended ?: "");
-	}
-	json_decref(answer);
-	json_decref(rq);
-	return result != NULL;
-}
-
-bool cli_job_start(struct cli_job *j, json_t *rq)
-{
-	json_decref(j->state);
-	j->state = json_object();
-	if (!rq)
-		cli_fail(TXN_BAD_ARGUMENT, "an argument is not valid UTF-8");
-	return rq && ask(j, rq, &(struct cli_progress){ .what = NULL });
-}
-
-static bool is_stage(const struct cli_job *j, const char *stage)
-{
-	return !strcmp(json_string_value(cli_at(j->state, "stage")) ?: "", stage);
-}
-
-static bool has_reached(const struct cli_job *j, enum cli_job_until until)
-{
-	return is_stage(j, "done") ||
-	       (until == UNTIL_INSTANT && json_is_string(cli_at(j->state, "instant")));
-}
-
-static bool poll_until(struct cli_job *j, enum cli_job_until until)
-{
-	const unsigned most = until == UNTIL_INSTANT ? POLL_INSTANT_US : POLL_US;
-	struct cli_progress line = { .what = NULL };
-	unsigned us = POLL_FIRST_US;
-
-	while (!has_reached(j, until) && !stopped_by) {
-		line.what = is_stage(j, "working") ? j->doing : "preparing";
-		cli_progress_show(&line, (uint64_t)json_integer_value(cli_at(j->state, "done")),
-				  (uint64_t)json_integer_value(cli_at(j->state, "total")));
+	j->line.what = txn_string_is(job, "stage", "working") ? j->doing : "preparing";
+	cli_progress_show(&j->line, txn_number(job, "done"), txn_number(job, "total"));
+	if (!stopped_by)
 		usleep(us);
-		us = 2 * us < most ? 2 * us : most;
-		if (!ask(j,
-			 json_pack("{s:s, s:O*}", "cmd", "snapshot job", "job",
-				   cli_at(j->state, "job")),
-			 &line))
-			return false;
-	}
-	cli_progress_clear(&line);
-	return true;
+	return !stopped_by;
 }
 
-bool cli_job_wait(struct cli_job *j, enum cli_job_until until)
+const struct txn_options *cli_job_begin(struct cli_job *j)
 {
-	struct sigaction old[STOP_SIGNALS];
-	bool ok;
+	catch_signals();
+	j->options = (struct txn_options){ .dry_run = j->args->dry_run,
+					   .force = j->args->force,
+					   .request = request,
+					   .pause = show_progress,
+					   .patient = true,
+					   .arg = j };
+	return &j->options;
+}
 
-	catch_signals(old);
-	ok = poll_until(j, until);
-	restore_signals(old);
-	if (!stopped_by || !ok)
-		return ok;
-	if (j->unattended) {
-		cli_print_lines(is_stage(j, "done")
-					? "interrupted, but the job has ended"
-					: "interrupted, but the job continues in the daemon");
+static bool report(struct cli_job *j, struct txn_error *e)
+{
+	const enum txn_error_kind kind = e->kind;
+	const bool lost = kind == TXN_UNREACHABLE && cli_at(j->state, "job");
+
+	cli_job_clear(j);
+	cli_error_keep(e);
+	cli_print_error(e);
+	txn_error_free(e);
+	if (lost)
+		cli_print_lines("the outcome of the job is not known");
+	if ((lost || (kind && stopped_by)) && !j->args->dry_run)
 		cli_print_lines(j->unattended);
-	}
-	(void)raise(stopped_by);
-	return false;
+	return !kind;
+}
+
+bool cli_job_run(struct cli_job *j, json_t *rq, enum txn_job_until until)
+{
+	struct txn_error e = { TXN_OK };
+
+	txn_job_run(cli_job_begin(j), rq, until, &j->state, &e);
+	return report(j, &e);
+}
+
+bool cli_job_wait(struct cli_job *j)
+{
+	struct txn_error e = { TXN_OK };
+
+	txn_job_wait(&j->options, j->state, TXN_UNTIL_DONE, &e);
+	return report(j, &e);
 }
 
 void cli_job_end(struct cli_job *j)
 {
 	json_decref(j->state);
-	j->state = NULL;
+	json_decref(j->warning);
+	if (!stopped_by)
+		return;
+	(void)fflush(stdout);
+	(void)raise(stopped_by);
+}
+
+/* ---- job list, job cancel -------------------------------------------------------------------- */
+
+void cli_show_jobs(FILE *out, json_t *result)
+{
+	static const struct cli_column columns[] = {
+		{ "JOB", "job", CLI_COUNT },	   { "KIND", "kind", CLI_TEXT },
+		{ "LUNS", "luns", CLI_NAME },	   { "SNAPSHOT", "snapshot", CLI_NAME, 1 },
+		{ "CLONE", "clone", CLI_NAME, 3 }, { "STARTED", "started", CLI_TIME, 2 },
+		{ "DONE", "done", CLI_SIZE },	   { "TOTAL", "total", CLI_DISK },
+	};
+	json_t *jobs = cli_at(result, "jobs");
+
+	if (json_array_size(jobs))
+		cli_table(out, "", columns, sizeof(columns) / sizeof(columns[0]), jobs);
+	else
+		(void)fputs("no jobs\n", out);
+}
+
+void cli_show_cancelled(FILE *out, json_t *result)
+{
+	char kind[64];
+
+	(void)fprintf(out, "job %lld (%s) has ended\n", json_integer_value(cli_at(result, "job")),
+		      cli_text(cli_at(result, "kind"), CLI_TEXT, kind, sizeof(kind)));
 }

@@ -1,27 +1,43 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Starts a snapshot job in the daemon and polls it (control/control_snapshot.c). One thread. */
+/*
+ * Shows the progress of the daemon's jobs (txn/txn_job.h), and lists and cancels them. One thread.
+ */
 #ifndef TARGET_CLI_JOB_H
 #define TARGET_CLI_JOB_H
 
-#include <jansson.h>
-#include <stdbool.h>
+#include <stdio.h>
 
+#include "target/tools/cli/cli_change.h"
+#include "target/tools/cli/cli_progress.h"
+#include "target/tools/txn/txn_job.h"
+
+/* Set the first three members, and the rest to zero. */
 struct cli_job {
-	const char *socket;
+	const struct cli_args *args;
 	const char *doing;	/* for the progress line */
 	const char *unattended; /* advice for when this program stops waiting; NULL: none */
 	json_t *state;		/* the daemon's answers, merged; owned */
+	json_t *warning;	/* the last one that was printed; owned */
+	struct cli_progress line;
+	struct txn_options options;
 };
 
-/* Takes over rq; NULL: an argument was not UTF-8. Returns false after a message. */
-bool cli_job_start(struct cli_job *j, json_t *rq);
-
-enum cli_job_until { UNTIL_INSTANT, UNTIL_DONE };
 /*
- * Returns false after a message if the job has failed or the daemon is gone. SIGINT, SIGTERM and
- * SIGHUP end the program with a message that the job continues.
+ * Returns the options for waiting. From now on SIGINT, SIGTERM and SIGHUP end the wait for a job,
+ * and then the program in cli_job_end(). A second signal ends it at once.
  */
-bool cli_job_wait(struct cli_job *j, enum cli_job_until until);
+const struct txn_options *cli_job_begin(struct cli_job *j);
+/*
+ * Begins, takes over rq (NULL: an argument was not UTF-8) and waits. Both return false after a
+ * message.
+ */
+bool cli_job_run(struct cli_job *j, json_t *rq, enum txn_job_until until);
+bool cli_job_wait(struct cli_job *j);
+/* Erases the progress line. */
+void cli_job_clear(struct cli_job *j);
 void cli_job_end(struct cli_job *j);
+
+void cli_show_jobs(FILE *out, json_t *result);
+void cli_show_cancelled(FILE *out, json_t *result);
 
 #endif

@@ -1,17 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/tools/cli/cli_snapshot.h"
 
-#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "target/base/json.h"
-#include "target/tools/cli/cli_ask.h"
 #include "target/tools/cli/cli_error.h"
 #include "target/tools/cli/cli_job.h"
 #include "target/tools/cli/cli_show.h"
 #include "target/tools/cli/cli_table.h"
-#include "target/tools/txn/ops.h"
+#include "target/tools/txn/clone.h"
 
 enum { EXIT_REFUSED = 1, EXIT_USAGE = 2, TEXT_MAX = 1024 };
 
@@ -50,11 +48,6 @@ static json_t *with(json_t *rq, const char *member, json_t *value)
 		return rq;
 	json_decref(rq);
 	return NULL;
-}
-
-static bool run(struct cli_job *j, json_t *rq)
-{
-	return cli_job_start(j, rq) && cli_job_wait(j, UNTIL_DONE);
 }
 
 /* Prints "LUN@NAME" for each LUN of a job. */
@@ -120,7 +113,7 @@ static json_t *create_request(const struct cli_args *a, int nluns, const char *n
 
 int cli_snapshot_create(const struct cli_args *a)
 {
-	struct cli_job j = { a->socket, "copying", a->dry_run ? NULL : see_list };
+	struct cli_job j = { a, "copying", see_list };
 	const char *name = a->v[a->n - 1];
 	bool ok;
 
@@ -134,12 +127,11 @@ int cli_snapshot_create(const struct cli_args *a)
 		name = cli_snapshot_split(a->v[0]);
 	if (!name)
 		return EXIT_USAGE;
-	ok = cli_job_start(&j, create_request(a, a->n == 1 ? 1 : a->n - 1, name)) &&
-	     cli_job_wait(&j, UNTIL_INSTANT);
+	ok = cli_job_run(&j, create_request(a, a->n == 1 ? 1 : a->n - 1, name), TXN_UNTIL_INSTANT);
 	if (ok && !a->dry_run)
 		print_instant(a, j.state);
 	if (ok && (a->dry_run || !a->no_wait)) {
-		ok = cli_job_wait(&j, UNTIL_DONE);
+		ok = cli_job_wait(&j);
 		if (ok)
 			print_created(a, j.state);
 	}
@@ -151,13 +143,14 @@ int cli_snapshot_create(const struct cli_args *a)
 
 int cli_snapshot_delete(const struct cli_args *a)
 {
-	struct cli_job j = { a->socket, "deleting", a->dry_run ? NULL : see_list };
+	struct cli_job j = { a, "deleting", see_list };
 	const char *name = cli_snapshot_split(a->v[0]);
 	bool ok;
 
 	if (!name)
 		return EXIT_USAGE;
-	ok = run(&j, job_request("snapshot delete", a->v[0], name, a->dry_run));
+	ok = cli_job_run(&j, job_request("snapshot delete", a->v[0], name, a->dry_run),
+			 TXN_UNTIL_DONE);
 	if (ok && a->json) {
 		cli_show_json(stdout, j.state);
 	} else if (ok) {
@@ -190,10 +183,9 @@ static void print_rolled_back(const struct cli_args *a, json_t *job)
 
 int cli_snapshot_rollback(const struct cli_args *a)
 {
-	struct cli_job j = { a->socket, "rolling back",
-			     a->dry_run ? NULL
-					: "the LUN is not served until the rollback has ended; see "
-					  "'holdfast snapshot list'" };
+	struct cli_job j = { a, "rolling back",
+			     "the LUN is not served until the rollback has ended; see "
+			     "'holdfast snapshot list'" };
 	const char *name = cli_snapshot_split(a->v[0]);
 	json_t *rq;
 	bool ok;
@@ -202,7 +194,7 @@ int cli_snapshot_rollback(const struct cli_args *a)
 		return EXIT_USAGE;
 	rq = job_request("snapshot rollback", a->v[0], name, a->dry_run);
 	rq = with(rq, "no_snapshot", json_boolean(a->no_snapshot));
-	ok = run(&j, with(rq, "force", json_boolean(a->force)));
+	ok = cli_job_run(&j, with(rq, "force", json_boolean(a->force)), TXN_UNTIL_DONE);
 	if (ok && a->json)
 		cli_show_json(stdout, j.state);
 	else if (ok)
@@ -213,95 +205,18 @@ int cli_snapshot_rollback(const struct cli_args *a)
 
 /* ---- clone ----------------------------------------------------------------------------------- */
 
-/* Gets the path of a complete snapshot, or "" if it has none. Returns false after a message. */
-static bool snapshot_path(const struct cli_args *a, const char *name, char path[PATH_MAX])
-{
-	json_t *rq = json_pack("{s:s, s:s}", "cmd", "snapshot list", "lun", a->v[0]);
-	json_t *answer = rq ? cli_ask(a->socket, rq) : NULL, *s;
-	json_t *result = answer ? cli_result(answer) : NULL;
-	size_t i;
-
-	if (!rq)
-		cli_fail(TXN_BAD_ARGUMENT, "an argument is not valid UTF-8");
-	*path = '\0';
-	json_array_foreach(cli_at(json_array_get(cli_at(result, "luns"), 0), "snapshots"), i, s)
-		if (!strcmp(TEXT(s, "name", CLI_TEXT), name) &&
-		    !strcmp(TEXT(s, "state", CLI_TEXT), "complete"))
-			(void)snprintf(path, PATH_MAX, "%s",
-				       json_string_value(cli_at(s, "path")) ?: "");
-	json_decref(answer);
-	json_decref(rq);
-	return result != NULL;
-}
-
-/*
- * Runs the job that makes the clone's file or image, and gets the name of that. unattended: as in
- * struct cli_job; NULL for a dry run.
- */
-static bool make_store(const struct cli_args *a, const char *name, const char *unattended,
-		       char store[PATH_MAX])
-{
-	struct cli_job j = { a->socket, "copying", unattended };
-	json_t *rq = job_request("snapshot clone", a->v[0], name, !unattended);
-	const bool ok = run(&j, with(rq, "clone", json_string(a->v[1])));
-
-	(void)snprintf(store, PATH_MAX, "%s", json_string_value(cli_at(j.state, "result")) ?: "");
-	cli_job_end(&j);
-	return ok;
-}
-
-static const char *advise(const char *store, const char *verb, char *buf, size_t size)
-{
-	(void)snprintf(buf, size,
-		       "the clone %s %s not served: delete it, or add it with 'holdfast lun add', "
-		       "giving origin=LUN and that LUN's block sizes",
-		       store, verb);
-	return buf;
-}
-
-/* The configuration is checked before the copy, and stays unlocked during it. */
-static int copy_and_add(const struct cli_args *a, const char *name, struct txn_clone c)
-{
-	char store[PATH_MAX], advice[PATH_MAX + 256];
-	bool added;
-	int status;
-
-	c.store = store;
-	c.planned = true;
-	if (!make_store(a, name, NULL, store))
-		return EXIT_REFUSED;
-	status = a->dry_run ? cli_clone_add(a, &c, &added) : cli_clone_check(a, &c);
-	if (status || a->dry_run)
-		return status;
-	if (!make_store(a, name, advise(store, "may be left, and is", advice, sizeof(advice)),
-			store))
-		return EXIT_REFUSED;
-	c.planned = false;
-	status = cli_clone_add(a, &c, &added);
-	if (!added)
-		cli_print_lines(advise(store, "is", advice, sizeof(advice)));
-	return status;
-}
-
 int cli_snapshot_clone(const struct cli_args *a)
 {
-	const char *name = cli_snapshot_split(a->v[0]);
 	struct txn_key keys[CLI_ARGS_MAX];
-	char path[PATH_MAX] = "";
 	struct txn_clone c = { .origin = a->v[0],
+			       .snapshot = cli_snapshot_split(a->v[0]),
 			       .name = a->v[1],
 			       .target = a->target,
-			       .store = path,
-			       .readonly = a->readonly,
 			       .keys = keys,
-			       .nkeys = (unsigned)a->n - 2 };
-	bool added;
+			       .nkeys = (unsigned)a->n - 2,
+			       .readonly = a->readonly };
 
-	if (!name || cli_parse_keys(a, 2, keys))
-		return EXIT_USAGE;
-	if (a->readonly && !snapshot_path(a, name, path))
-		return EXIT_REFUSED;
-	return *path ? cli_clone_add(a, &c, &added) : copy_and_add(a, name, c);
+	return !c.snapshot || cli_parse_keys(a, 2, keys) ? EXIT_USAGE : cli_clone(a, &c);
 }
 
 /* ---- list ------------------------------------------------------------------------------------ */

@@ -4,8 +4,6 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <sys/un.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -13,6 +11,7 @@
 #include "target/tools/cli/cli_ask.h"
 #include "target/tools/cli/cli_error.h"
 #include "target/tools/cli/cli_table.h"
+#include "target/tools/txn/txn_client.h"
 
 #define NCOLS(cols) (sizeof(cols) / sizeof((cols)[0]))
 /* A member of an object as text. It is valid until the end of the enclosing block. */
@@ -255,18 +254,15 @@ static bool follow_pause(void)
 /* Waits until a daemon listens at socket_path. Returns false if the output was closed. */
 static bool follow_back(const char *socket_path)
 {
-	struct sockaddr_un sa = { .sun_family = AF_UNIX };
-	bool there = false;
+	while (follow_pause()) {
+		struct txn_error e = { TXN_OK };
+		const int fd = txn_client_connect(socket_path, &e);
 
-	memcpy(sa.sun_path, socket_path, strnlen(socket_path, sizeof(sa.sun_path) - 1));
-	while (!there && follow_pause()) {
-		int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-
-		there = fd >= 0 && !connect(fd, (struct sockaddr *)&sa, sizeof(sa));
+		txn_error_free(&e);
 		if (fd >= 0)
-			close(fd);
+			return !close(fd);
 	}
-	return there;
+	return false;
 }
 
 int cli_witness_follow(const char *socket_path, json_t *rq, bool json)

@@ -230,7 +230,8 @@ bool txn_lun_delete(struct txn *t, const char *lun, bool missing_ok)
 
 	if (!txn_has_lun(t, lun))
 		return delete_again(t, lun, missing_ok);
-	txn_find_lun(t, lun, &l);
+	if (!txn_find_lun(t, lun, &l) || !txn_cancel_clone(t, &l))
+		return false;
 	t->goal = (struct txn_goal){ .lun = must_strdup(l.name),
 				     .prepare = prepare_deletion,
 				     .finish = finish_deletion };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Part of ops.h: adds, clones, resizes and removes LUNs, and takes them offline and online. */
+/* Part of ops.h: adds, resizes and removes LUNs, and takes them offline and online. */
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -19,18 +19,7 @@ static json_t *lun_status(struct txn *t)
 	return txn_request_lun(t, "lun list", t->goal.lun, &t->error);
 }
 
-static bool has_state(const json_t *status, const char *state)
-{
-	return !strcmp(txn_string(status, "state"), state);
-}
-
-static uint64_t size_of(const json_t *status)
-{
-	return (uint64_t)json_integer_value(json_object_get(status, "size"));
-}
-
-/* Returns true, with t->error set, if the LUN cannot be served until somebody acts. */
-static bool is_unservable(struct txn *t, const char *advice)
+bool txn_is_unservable(struct txn *t, const char *advice)
 {
 	static const char *const states[] = { "absent",	    "unfit",   "strange_state",
 					      "lost_state", "damaged", "rollback_incomplete",
@@ -40,13 +29,13 @@ static bool is_unservable(struct txn *t, const char *advice)
 	bool unservable = false;
 
 	/* Gateways decide who opens it a moment after the reload. */
-	for (unsigned i = 0; i < POLLS && has_state(status, "opening"); i++) {
+	for (unsigned i = 0; i < POLLS && txn_string_is(status, "state", "opening"); i++) {
 		usleep(POLL_US);
 		json_decref(status);
 		status = lun_status(t);
 	}
 	for (size_t i = 0; i < sizeof(states) / sizeof(states[0]); i++)
-		unservable |= has_state(status, states[i]);
+		unservable |= txn_string_is(status, "state", states[i]);
 	if (unservable)
 		txn_fail_details(
 			&t->error, TXN_BACKEND, advice,
@@ -94,7 +83,7 @@ static bool choose_number(struct txn *t, const yaml_node_t *target, unsigned *nu
 static bool keep_added(struct txn *t, json_t *result)
 {
 	return !txn_is_unserved(t, result) ||
-	       !is_unservable(t, "add --force if the disk comes later");
+	       !txn_is_unservable(t, "add --force if the disk comes later");
 }
 
 bool txn_lun_add(struct txn *t, const char *target, const char *name, const struct txn_key *keys,
@@ -143,99 +132,6 @@ bool txn_lun_add(struct txn *t, const char *target, const char *name, const stru
 	return !t->error.kind;
 }
 
-/* ---- clone ----------------------------------------------------------------------------------- */
-
-/* Keys that a clone takes from its origin. Only RBD images have the last four. */
-static const char *const inherited[] = { "block_size", "physical_block_size", "pool",
-					 "namespace",  "ceph_conf",	      "user" };
-enum { INHERITED = sizeof(inherited) / sizeof(inherited[0]), CLONE_KEYS = INHERITED + 4 };
-
-static bool check_clone_key(struct txn *t, const char *key)
-{
-	static const char *const fixed[] = { "type",	"backend", "path", "image", "format",
-					     "handler", "config",  "size", "origin" };
-	bool is_fixed = false;
-
-	for (size_t i = 0; i < sizeof(fixed) / sizeof(fixed[0]); i++)
-		is_fixed |= !strcmp(key, fixed[i]);
-	for (size_t i = 0; i < INHERITED; i++)
-		is_fixed |= !strcmp(key, inherited[i]);
-	return !is_fixed || txn_fail(&t->error, TXN_BAD_ARGUMENT,
-				     "%s cannot be given: it follows from the snapshot", key);
-}
-
-/* Writes at most CLONE_KEYS keys, and returns their number. */
-static unsigned clone_keys(const struct txn *t, const struct txn_clone *c,
-			   const struct txn_lun *origin, struct txn_key *keys)
-{
-	const bool image = txn_text(t, origin->map, "image");
-	unsigned n = 0;
-
-	keys[n++] = (struct txn_key){ image ? "image" : "path", c->store };
-	/* The data is the disk, even if a host has written the header of an image to it. */
-	keys[n++] =
-		image ? (struct txn_key){ "backend", "rbd" } : (struct txn_key){ "format", "raw" };
-	/* A clone of a clone names the first origin, in case the middle one is removed. */
-	if (!c->independent)
-		keys[n++] = (struct txn_key){ "origin",
-					      txn_text(t, origin->map, "origin") ?: origin->name };
-	if (c->readonly)
-		keys[n++] = (struct txn_key){ "readonly", "on" };
-	for (size_t i = 0; i < INHERITED; i++)
-		if (txn_text(t, origin->map, inherited[i]))
-			keys[n++] = (struct txn_key){ inherited[i],
-						      txn_text(t, origin->map, inherited[i]) };
-	return n;
-}
-
-static bool keep_cloned(struct txn *t, json_t *result)
-{
-	return !txn_is_unserved(t, result) || !is_unservable(t, NULL);
-}
-
-bool txn_lun_clone(struct txn *t, const struct txn_clone *c)
-{
-	struct txn_lun origin;
-	struct txn_key *keys;
-	unsigned n;
-	bool added;
-
-	for (unsigned i = 0; i < c->nkeys; i++)
-		if (!check_clone_key(t, c->keys[i].name))
-			return false;
-	if (!txn_find_lun(t, c->origin, &origin))
-		return false;
-	keys = must_alloc(CLONE_KEYS + c->nkeys, sizeof(*keys));
-	n = clone_keys(t, c, &origin, keys);
-	for (unsigned i = 0; i < c->nkeys; i++)
-		keys[n++] = c->keys[i];
-	added = txn_lun_add(t, c->target ?: txn_text(t, origin.target, "name"), c->name, keys, n);
-	free(keys);
-	/* Here `force` confirms who sees the clone, not that its store may be missing. */
-	t->goal.must_serve = false;
-	t->goal.keep = keep_cloned;
-	t->goal.planned = c->planned;
-	return added;
-}
-
-static void verify_cloned(struct txn *t)
-{
-	is_unservable(t, NULL);
-}
-
-bool txn_lun_finish_clone(struct txn *t, const char *lun, const char *size)
-{
-	struct txn_lun l;
-
-	if (!txn_find_lun(t, lun, &l) || !txn_set(t, l.map, "size", json_string(size)) ||
-	    !txn_lun_set_online(t, lun, true))
-		return false;
-	/* The daemon cannot check the size of an image that is closed. */
-	t->options.force = true;
-	t->goal.verify = verify_cloned;
-	return true;
-}
-
 /* ---- set ------------------------------------------------------------------------------------- */
 
 bool txn_lun_set(struct txn *t, const char *lun, const struct txn_key *keys, unsigned nkeys)
@@ -244,6 +140,7 @@ bool txn_lun_set(struct txn *t, const char *lun, const struct txn_key *keys, uns
 		{ "name", "use 'holdfast lun rename'" },
 		{ "size", "use 'holdfast lun resize'" },
 		{ "online", "use 'holdfast lun offline' or 'holdfast lun online'" },
+		{ "cloning", "repeat 'holdfast snapshot clone', or delete the LUN" },
 		{ NULL },
 	};
 	struct txn_lun l;
@@ -272,7 +169,7 @@ static bool adopt_backend_size(struct txn *t, const char *lun)
 	if (!status)
 		return false;
 	txn_note(t, "LUN %s has %s%s", txn_string(status, "name"),
-		 size_text(size_of(status), size, sizeof(size)),
+		 size_text(txn_number(status, "size"), size, sizeof(size)),
 		 dry_run ? ", and would grow if its backing store has been enlarged" : "");
 	json_decref(status);
 	return true;
@@ -286,7 +183,8 @@ static bool grow_disk(struct txn *t)
 {
 	struct txn_error e = { TXN_OK };
 	json_t *status = lun_status(t);
-	const uint64_t size = has_state(status, "elsewhere") ? 0 : size_of(status);
+	const uint64_t size =
+		txn_string_is(status, "state", "elsewhere") ? 0 : txn_number(status, "size");
 
 	json_decref(status);
 	if (size && size < t->goal.size)
@@ -307,7 +205,7 @@ static bool keep_resized(struct txn *t, json_t *result)
 {
 	json_t *warnings = json_object_get(result, "warnings");
 	json_t *status = json_array_size(warnings) ? lun_status(t) : NULL;
-	const uint64_t size = size_of(status);
+	const uint64_t size = txn_number(status, "size");
 
 	json_decref(status);
 	return !size || size == t->goal.size ||
@@ -322,7 +220,8 @@ static bool check_grown_by_owner(struct txn *t, const char *name, uint64_t *ther
 	char size[32];
 
 	for (unsigned i = 0;; i++) {
-		*there = has_state(status, "elsewhere") ? size_of(status) : 0;
+		*there = txn_string_is(status, "state", "elsewhere") ? txn_number(status, "size")
+								     : 0;
 		if (!*there || *there >= t->goal.size || i == POLLS)
 			break;
 		usleep(POLL_US); /* it may have grown there just now */
@@ -353,8 +252,8 @@ static bool add_present_size(struct txn *t, const struct txn_lun *l, uint64_t *b
 
 		if (!status)
 			return false;
-		if (size_of(status) > now)
-			now = size_of(status);
+		if (txn_number(status, "size") > now)
+			now = txn_number(status, "size");
 		json_decref(status);
 	}
 	if (!now)
@@ -412,7 +311,8 @@ static void verify_closed(struct txn *t)
 {
 	json_t *status = lun_status(t);
 
-	if (has_state(status, "opening") || has_state(status, "no_answer"))
+	if (txn_string_is(status, "state", "opening") ||
+	    txn_string_is(status, "state", "no_answer"))
 		txn_fail(&t->error, TXN_BACKEND,
 			 "LUN %s is not closed yet: its disk has not ended all I/O, which can "
 			 "still change it",
@@ -423,7 +323,7 @@ static void verify_closed(struct txn *t)
 static void verify_served(struct txn *t)
 {
 	if (!t->options.force)
-		is_unservable(t, "it is online in the configuration, and is tried again");
+		txn_is_unservable(t, "it is online in the configuration, and is tried again");
 }
 
 bool txn_lun_set_online(struct txn *t, const char *lun, bool online)
@@ -434,6 +334,10 @@ bool txn_lun_set_online(struct txn *t, const char *lun, bool online)
 
 	if (!txn_find_lun(t, lun, &l))
 		return false;
+	if (online && txn_text(t, l.map, "cloning"))
+		return txn_fail_advice(&t->error, TXN_REFUSED,
+				       "repeat 'holdfast snapshot clone', or delete the LUN",
+				       "LUN %s is an incomplete clone", l.name);
 	t->goal = (struct txn_goal){ .lun = must_strdup(l.name),
 				     .must_serve = online && !t->options.force,
 				     .must_finish = !online,
@@ -489,6 +393,8 @@ bool txn_lun_remove(struct txn *t, const char *lun)
 			"take it out there with 'holdfast lun unmap %s %s', then try again", l.name,
 			host);
 	}
+	if (!txn_cancel_clone(t, &l))
+		return false;
 	t->goal.must_finish = true;
 	store = txn_backing_store(t, l.map);
 	if (store)

@@ -21,22 +21,6 @@ struct txn_key {
 bool txn_lun_add(struct txn *t, const char *target, const char *name, const struct txn_key *keys,
 		 unsigned nkeys);
 
-/* A new LUN with the data of a snapshot. */
-struct txn_clone {
-	const char *origin, *name;
-	const char *target; /* as for txn_lun_add(); NULL: that of the origin */
-	const char *store;  /* an absolute path; or an image, if the origin is one */
-	bool planned;	    /* the store does not exist yet: only for a dry run or txn_check() */
-	bool readonly;
-	bool independent; /* no key `origin`: hosts may see both, and the origin may be deleted */
-	const struct txn_key *keys;
-	unsigned nkeys;
-};
-/* The LUN gets the origin's block sizes and the key `origin`. */
-bool txn_lun_clone(struct txn *t, const struct txn_clone *c);
-/* For a clone that was added offline while its store was planned: sets `size`, and goes online. */
-bool txn_lun_finish_clone(struct txn *t, const char *lun, const char *size);
-
 /*
  * The operations that set keys also take SECTION.KEY, but no secrets. An empty value removes the
  * key or section, so that its default applies.

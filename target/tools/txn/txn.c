@@ -113,12 +113,19 @@ static bool check_no_pending_edit(struct txn *t)
 	return !t->error.kind;
 }
 
-bool txn_begin(struct txn *t, const char *path, const struct txn_options *options)
+void txn_init(struct txn *t, const struct txn_options *options)
 {
 	assert(options->request);
 	*t = (struct txn){ .options = *options, .changed = &t->file };
+	t->options.pause = NULL;
+	t->options.patient = false;
 	atomic_file_init(&t->file);
 	atomic_file_init(&t->secret_file);
+}
+
+bool txn_begin(struct txn *t, const char *path, const struct txn_options *options)
+{
+	txn_init(t, options);
 	if (!atomic_file_open(&t->file, path, true, &t->error))
 		return false;
 	resume_killed(t);
@@ -183,8 +190,7 @@ static bool is_forced(const struct txn *t)
 	return t->options.force || t->options.dry_run || t->goal.ends_sessions;
 }
 
-/* Returns what a reload would do, or NULL. */
-static json_t *check(struct txn *t)
+json_t *txn_check(struct txn *t)
 {
 	json_t *result;
 
@@ -200,12 +206,9 @@ static json_t *check(struct txn *t)
 	return NULL;
 }
 
-bool txn_check(struct txn *t)
+char *txn_diff(struct txn *t)
 {
-	assert(t->phase == TXN_EDITING && !t->error.kind);
-	t->phase = TXN_COMMITTED;
-	json_decref(check(t));
-	return !t->error.kind;
+	return edit_diff(&t->before, &t->edit);
 }
 
 /* ---- apply and undo -------------------------------------------------------------------------- */
@@ -265,8 +268,8 @@ bool txn_commit(struct txn *t)
 {
 	assert(t->phase == TXN_EDITING && !t->error.kind);
 	t->phase = TXN_COMMITTED;
-	t->diff = edit_diff(&t->before, &t->edit);
-	t->result = *t->diff ? check(t) : result_without_change(t);
+	t->diff = txn_diff(t);
+	t->result = *t->diff ? txn_check(t) : result_without_change(t);
 	if (*t->diff && t->result && !t->options.dry_run) {
 		const bool marked = t->changed == &t->file && marker_put(t, is_forced(t));
 

@@ -41,6 +41,12 @@ struct txn_options {
 	 * new reference, or NULL if there is none.
 	 */
 	json_t *(*request)(void *arg, json_t *rq);
+	/*
+	 * Called between two polls of a job (txn_job.h), but never while the configuration is
+	 * locked. It sleeps for `us` microseconds, or returns false to stop waiting. May be NULL.
+	 */
+	bool (*pause)(void *arg, const json_t *job, unsigned us);
+	bool patient; /* wait for a job that has made no progress for a minute */
 	void *arg;
 };
 
@@ -107,8 +113,12 @@ struct txn {
  */
 bool txn_begin(struct txn *t, const char *path, const struct txn_options *options);
 bool txn_commit(struct txn *t);
-/* In place of txn_commit(): fails as its check would, and changes nothing. */
-bool txn_check(struct txn *t);
+/* In place of txn_begin(), for requests (txn_request.h) and errors. It locks nothing. */
+void txn_init(struct txn *t, const struct txn_options *options);
+/* Checks the edits so far, as txn_commit() would. Returns what a reload would do, or NULL. */
+json_t *txn_check(struct txn *t);
+/* The edits so far, as in `diff`. The caller frees it. */
+char *txn_diff(struct txn *t);
 /* Unlocks, removes temporary files and frees everything. Uncommitted edits are dropped. */
 void txn_end(struct txn *t);
 

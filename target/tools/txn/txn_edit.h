@@ -41,6 +41,12 @@ bool txn_find_lun(struct txn *t, const char *text, struct txn_lun *l);
 const char *txn_backing_store(const struct txn *t, const yaml_node_t *lun);
 /* Whether the result of a reload lists t->goal.lun as not served. */
 bool txn_is_unserved(const struct txn *t, json_t *result);
+/* Returns true, with t->error set, if t->goal.lun cannot be served until somebody acts. */
+bool txn_is_unservable(struct txn *t, const char *advice);
+/*
+ * Ends the job that makes the copy for an unfinished clone (clone.h), which would be left behind.
+ */
+bool txn_cancel_clone(struct txn *t, const struct txn_lun *l);
 /* The position of the item that is or has this name, in the list under `key`; or -1. */
 int txn_position(const struct txn *t, const yaml_node_t *map, const char *key, const char *name);
 /* The text as it is now, for config_free(). Returns NULL with t->error set. */

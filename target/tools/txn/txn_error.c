@@ -67,6 +67,16 @@ bool txn_advise(struct txn_error *e, const char *fmt, ...)
 	return false;
 }
 
+bool txn_error_move(struct txn_error *e, struct txn_error *from)
+{
+	if (e->kind)
+		txn_error_free(from);
+	else
+		*e = *from;
+	*from = (struct txn_error){ .kind = TXN_OK };
+	return !e->kind;
+}
+
 void txn_error_free(struct txn_error *e)
 {
 	free(e->message);

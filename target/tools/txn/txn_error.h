@@ -49,6 +49,8 @@ bool txn_fail_details(struct txn_error *e, enum txn_error_kind kind, const char 
 		      json_t *details);
 /* Adds advice that needs a format to the error that was just set. */
 bool txn_advise(struct txn_error *e, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* Makes *from the error unless e is set, and clears it. Returns whether e is still unset. */
+bool txn_error_move(struct txn_error *e, struct txn_error *from);
 void txn_error_free(struct txn_error *e);
 
 /*

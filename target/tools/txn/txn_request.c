@@ -107,3 +107,8 @@ bool txn_string_is(const json_t *object, const char *member, const char *text)
 {
 	return !strcmp(txn_string(object, member), text);
 }
+
+uint64_t txn_number(const json_t *object, const char *member)
+{
+	return (uint64_t)json_integer_value(json_object_get(object, member));
+}

@@ -18,5 +18,7 @@ bool txn_request_purge(struct txn *t, const char *name, struct txn_error *e);
 /* The string member of an object, borrowed; "" if there is none. */
 const char *txn_string(const json_t *object, const char *member);
 bool txn_string_is(const json_t *object, const char *member, const char *text);
+/* A member that is a size or a count; 0 if there is none. */
+uint64_t txn_number(const json_t *object, const char *member);
 
 #endif

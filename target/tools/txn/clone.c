@@ -1,0 +1,405 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/tools/txn/clone.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "target/base/lun_name.h"
+#include "target/config/config_read.h"
+#include "target/config/config_text.h"
+#include "target/tools/txn/disks.h"
+#include "target/tools/txn/txn_edit.h"
+#include "target/tools/txn/txn_job.h"
+#include "target/tools/txn/txn_request.h"
+
+enum { ID_MAX = 17 }; /* bytes of a snapshot's id, with the NUL */
+
+struct sequence {
+	struct txn_clone *c;
+	const char *path; /* of the configuration */
+	const struct txn_options *options;
+	char id[ID_MAX];
+	char base[NAME_MAX + 1];     /* after which the daemon names the copy */
+	bool copy;		     /* false: the snapshot itself is served */
+	struct txn_error plan_error; /* why a new copy cannot be made */
+	json_t *changes;	     /* these two are of the check in step 1 */
+	char *diff;
+};
+
+/* ---- the LUN's keys -------------------------------------------------------------------------- */
+
+/* Keys that a clone takes from its origin. Only RBD images have the last four. */
+static const char *const inherited[] = { "block_size", "physical_block_size", "pool",
+					 "namespace",  "ceph_conf",	      "user" };
+enum { INHERITED = sizeof(inherited) / sizeof(inherited[0]), CLONE_KEYS = INHERITED + 4 };
+
+static bool check_clone_key(struct txn *t, const char *key)
+{
+	static const char *const fixed[] = { "type",	"backend", "path", "image",  "format",
+					     "handler", "config",  "size", "origin", "cloning" };
+	bool is_fixed = false;
+
+	for (size_t i = 0; i < sizeof(fixed) / sizeof(fixed[0]); i++)
+		is_fixed |= !strcmp(key, fixed[i]);
+	for (size_t i = 0; i < INHERITED; i++)
+		is_fixed |= !strcmp(key, inherited[i]);
+	return !is_fixed || txn_fail(&t->error, TXN_BAD_ARGUMENT,
+				     "%s cannot be given: it follows from the snapshot", key);
+}
+
+/* Writes at most CLONE_KEYS keys, and returns their number. */
+static unsigned clone_keys(const struct txn *t, const struct txn_clone *c,
+			   const struct txn_lun *origin, struct txn_key *keys)
+{
+	const bool image = txn_text(t, origin->map, "image");
+	unsigned n = 0;
+
+	keys[n++] = (struct txn_key){ image ? "image" : "path", c->store };
+	/* The data is the disk, even if a host has written the header of an image to it. */
+	keys[n++] =
+		image ? (struct txn_key){ "backend", "rbd" } : (struct txn_key){ "format", "raw" };
+	/* A clone of a clone names the first origin, in case the middle one is removed. */
+	if (!c->generated)
+		keys[n++] = (struct txn_key){ "origin",
+					      txn_text(t, origin->map, "origin") ?: origin->name };
+	if (c->readonly)
+		keys[n++] = (struct txn_key){ "readonly", "on" };
+	for (size_t i = 0; i < INHERITED; i++)
+		if (txn_text(t, origin->map, inherited[i]))
+			keys[n++] = (struct txn_key){ inherited[i],
+						      txn_text(t, origin->map, inherited[i]) };
+	return n;
+}
+
+static bool keep_cloned(struct txn *t, json_t *result)
+{
+	return !txn_is_unserved(t, result) || !txn_is_unservable(t, NULL);
+}
+
+static bool add_lun(struct txn *t, const struct txn_clone *c)
+{
+	struct txn_lun origin;
+	struct txn_key *keys;
+	unsigned n;
+	bool added;
+
+	if (!txn_find_lun(t, c->origin, &origin))
+		return false;
+	keys = must_alloc(CLONE_KEYS + c->nkeys, sizeof(*keys));
+	n = clone_keys(t, c, &origin, keys);
+	for (unsigned i = 0; i < c->nkeys; i++)
+		keys[n++] = c->keys[i];
+	added = txn_lun_add(t, c->target ?: txn_text(t, origin.target, "name"), c->name, keys, n);
+	free(keys);
+	/* Here `force` confirms who sees the clone, not that its store may be missing. */
+	t->goal.must_serve = false;
+	t->goal.keep = keep_cloned;
+	return added;
+}
+
+/* ---- an unfinished clone --------------------------------------------------------------------- */
+
+static const char *store_of(const struct txn *t, const struct txn_lun *l)
+{
+	return txn_text(t, l->map, "image") ?: txn_text(t, l->map, "path") ?: "";
+}
+
+static void base_of(const struct txn *t, const struct txn_lun *l, char base[NAME_MAX + 1])
+{
+	const char *name = basename(store_of(t, l));
+	const char *dot = txn_text(t, l->map, "image") ? NULL : strrchr(name, '.');
+
+	(void)snprintf(base, NAME_MAX + 1, "%.*s", dot ? (int)(dot - name) : -1, name);
+}
+
+static bool may_be_unfinished(const struct txn *t, const struct txn_lun *l)
+{
+	bool online = true;
+
+	text_bool(txn_text(t, l->map, "online") ?: "", &online);
+	return !online && !txn_text(t, l->map, "size");
+}
+
+static bool is_of_snapshot(const struct txn *t, const struct txn_lun *l, const struct sequence *s)
+{
+	char base[NAME_MAX + 1];
+	const char *id;
+
+	base_of(t, l, base);
+	if (s->c->generated)
+		id = strrchr(base, '-') ? strrchr(base, '-') + 1 : NULL;
+	else
+		id = txn_text(t, l->map, "cloning");
+	return id && !strcmp(id, s->id);
+}
+
+bool txn_cancel_clone(struct txn *t, const struct txn_lun *l)
+{
+	char base[NAME_MAX + 1];
+
+	base_of(t, l, base);
+	return t->options.dry_run || !*base || !may_be_unfinished(t, l) ||
+	       txn_jobs_await_clone(&t->options, base, true, &t->error);
+}
+
+static bool name_taken(struct txn *t, const struct txn_clone *c)
+{
+	return txn_fail_advice(&t->error, TXN_EXISTS, "choose another name",
+			       "there is a LUN %s already", c->name);
+}
+
+/* ---- the copy -------------------------------------------------------------------------------- */
+
+static bool look_up_snapshot(struct txn *t, struct sequence *s)
+{
+	struct txn_clone *c = s->c;
+	json_t *lun = txn_request_lun(t, "snapshot list", c->origin, &t->error), *snapshot;
+	size_t i;
+
+	/* If there is none, the plan says why. */
+	json_array_foreach(json_object_get(lun, "snapshots"), i, snapshot) {
+		if (!txn_string_is(snapshot, "name", c->snapshot) ||
+		    !txn_string_is(snapshot, "state", "complete"))
+			continue;
+		(void)snprintf(s->id, sizeof(s->id), "%s", txn_string(snapshot, "id"));
+		c->size = txn_number(snapshot, "size");
+		if (c->readonly)
+			(void)snprintf(c->store, PATH_MAX, "%s", txn_string(snapshot, "path"));
+	}
+	json_decref(lun);
+	s->copy = !*c->store;
+	return !t->error.kind;
+}
+
+/* A dry run sets the store. */
+static bool run_copy(const struct sequence *s, bool dry_run, struct txn_error *e)
+{
+	json_t *rq =
+		json_pack("{s:s, s:s, s:s, s:s, s:b}", "cmd", "snapshot clone", "lun", s->c->origin,
+			  "snapshot", s->c->snapshot, "clone", s->base, "dry_run", dry_run);
+	json_t *job;
+
+	if (txn_job_run(s->options, rq, TXN_UNTIL_DONE, &job, e) && dry_run)
+		(void)snprintf(s->c->store, PATH_MAX, "%s", txn_string(job, "result"));
+	json_decref(job);
+	return !e->kind;
+}
+
+/* Before the configuration is locked, because it reads the origin's disk. */
+static void plan_copy(struct sequence *s)
+{
+	char random[TXN_STORE_NAME_MAX];
+
+	txn_store_name(random);
+	if (s->c->generated)
+		(void)snprintf(s->base, sizeof(s->base), "%s-%s", random, s->id);
+	else
+		(void)snprintf(s->base, sizeof(s->base), "%s", s->c->name);
+	run_copy(s, true, &s->plan_error);
+}
+
+static bool copy(const struct sequence *s, struct txn_error *e)
+{
+	if (s->c->found == TXN_CLONE_NEW)
+		return run_copy(s, false, e);
+	if (txn_jobs_await_clone(s->options, s->base, false, e) && !run_copy(s, false, e) &&
+	    e->kind == TXN_EXISTS)
+		txn_error_free(e);
+	return !e->kind;
+}
+
+/* ---- the transactions ------------------------------------------------------------------------ */
+
+static bool job_failed(struct txn *t, struct sequence *s, struct txn_error *e)
+{
+	s->c->job_failed = true;
+	return txn_error_move(&t->error, e);
+}
+
+/* The LUN does not go to another target, or with other rights, than this command says. */
+static bool is_same_request(struct txn *t, const struct txn_lun *l, const struct txn_clone *c)
+{
+	char *target = must_strdup(c->target ?: "");
+	bool readonly = false, same;
+	struct txn_lun origin;
+	unsigned number;
+	size_t len;
+
+	if (lun_name_split(target, &len, &number))
+		target[len] = '\0';
+	text_bool(txn_text(t, l->map, "readonly") ?: "", &readonly);
+	same = (readonly || !c->readonly) && txn_find_lun(t, c->origin, &origin) &&
+	       l->target == (c->target ? txn_find_target(t, target) : origin.target);
+	free(target);
+	return same;
+}
+
+/* Sets `found`. */
+static bool find_earlier(struct txn *t, struct sequence *s)
+{
+	struct txn_clone *c = s->c;
+	struct txn_lun l;
+
+	if (!txn_has_lun(t, c->name))
+		return !s->plan_error.kind || job_failed(t, s, &s->plan_error);
+	txn_find_lun(t, c->name, &l);
+	if (!s->copy || !is_of_snapshot(t, &l, s) || !(c->generated || may_be_unfinished(t, &l)) ||
+	    !is_same_request(t, &l, c))
+		return name_taken(t, c);
+	c->found = may_be_unfinished(t, &l) ? TXN_CLONE_INTERRUPTED : TXN_CLONE_COMPLETE;
+	(void)snprintf(c->store, PATH_MAX, "%s", store_of(t, &l));
+	base_of(t, &l, s->base);
+	txn_note(t, "LUN %s is an incomplete clone, and would be completed", c->name);
+	return true;
+}
+
+static bool make_unfinished(struct txn *t, struct sequence *s)
+{
+	struct txn_lun l;
+
+	/* The rule for clones does not count an offline LUN, so it would refuse only at the end. */
+	if (!s->c->generated) {
+		json_t *result = txn_check(t);
+
+		if (!result)
+			return false;
+		s->changes = json_incref(json_object_get(result, "changes"));
+		s->diff = txn_diff(t);
+		json_decref(result);
+		if (!txn_find_lun(t, s->c->name, &l) ||
+		    !txn_set(t, l.map, "cloning", json_string(s->id)))
+			return false;
+	}
+	return txn_find_lun(t, s->c->name, &l) && txn_set(t, l.map, "online", json_false());
+}
+
+static bool begin_clone(struct txn *t, struct sequence *s)
+{
+	struct txn_clone *c = s->c;
+
+	if (!txn_begin(t, s->path, s->options) || !find_earlier(t, s) ||
+	    (c->admit && !c->admit(s->options->arg, c)))
+		return false;
+	if (c->found == TXN_CLONE_NEW) {
+		if (!add_lun(t, c))
+			return false;
+		t->goal.planned = s->copy;
+		if (s->copy && !s->options->dry_run && !make_unfinished(t, s))
+			return false;
+	}
+	txn_commit(t);
+	c->incomplete = s->copy && t->state != TXN_UNCHANGED && t->state != TXN_UNDONE;
+	return !t->error.kind;
+}
+
+/* The configuration was not locked during the copy. */
+static bool begin_again(struct txn *t, const struct sequence *s, struct txn_lun *l)
+{
+	if (!txn_begin(t, s->path, s->options))
+		return false;
+	if (txn_find_lun(t, s->c->name, l) && may_be_unfinished(t, l) && is_of_snapshot(t, l, s) &&
+	    !strcmp(store_of(t, l), s->c->store))
+		return true;
+	s->c->incomplete = false;
+	return name_taken(t, s->c);
+}
+
+static void drop_clone(const struct sequence *s)
+{
+	struct txn_lun l;
+	struct txn t;
+
+	if (begin_again(&t, s, &l) && txn_lun_remove(&t, s->c->name)) {
+		t.options.force = true;
+		s->c->incomplete = !txn_commit(&t);
+	}
+	txn_end(&t);
+}
+
+static bool stays_offline(const struct txn_clone *c)
+{
+	bool online = true;
+
+	for (unsigned i = 0; i < c->nkeys; i++)
+		if (!strcmp(c->keys[i].name, "online"))
+			text_bool(c->keys[i].value, &online);
+	return !online;
+}
+
+static void verify_cloned(struct txn *t)
+{
+	txn_is_unservable(t, NULL);
+}
+
+static bool finish_clone(struct txn *t, struct sequence *s)
+{
+	struct txn_clone *c = s->c;
+	struct txn_lun l;
+	char size[32];
+
+	/* A repeated command may have other keys. */
+	if (!begin_again(t, s, &l) ||
+	    (c->found == TXN_CLONE_INTERRUPTED && c->nkeys &&
+	     !(txn_set_keys(t, l.map, &(const struct txn_key){ NULL }, c->keys, c->nkeys) &&
+	       txn_find_lun(t, c->name, &l))) ||
+	    !(c->generated ? txn_set(t, l.map, "size",
+				     json_string(schema_size_text(c->size, size, sizeof(size))))
+			   : txn_edited(t, edit_unset(&t->edit, l.map, "cloning"))) ||
+	    !txn_lun_set_online(t, c->name, !stays_offline(c)))
+		return false;
+	/* The daemon cannot check the size of an image that is closed. */
+	t->options.force |= c->generated;
+	t->goal.verify = verify_cloned;
+	*t->note = '\0';
+	txn_commit(t);
+	c->incomplete = t->state != TXN_APPLIED;
+	if (t->result && s->changes) {
+		json_object_set(t->result, "changes", s->changes);
+		free(t->diff);
+		t->diff = must_strdup(s->diff);
+	}
+	return !t->error.kind;
+}
+
+static bool run_sequence(struct txn *t, struct sequence *s)
+{
+	struct txn_error e = { TXN_OK };
+
+	for (unsigned i = 0; i < s->c->nkeys; i++)
+		if (!check_clone_key(t, s->c->keys[i].name))
+			return false;
+	if (!look_up_snapshot(t, s))
+		return false;
+	if (s->copy)
+		plan_copy(s);
+	if (s->plan_error.kind == TXN_UNREACHABLE || s->plan_error.kind == TXN_TIMEOUT)
+		return job_failed(t, s, &s->plan_error);
+	if (!begin_clone(t, s))
+		return false;
+	if (!s->copy || s->options->dry_run || s->c->found == TXN_CLONE_COMPLETE)
+		return true;
+	txn_end(t);
+	txn_init(t, s->options);
+	s->c->incomplete = true;
+	if (copy(s, &e))
+		return finish_clone(t, s);
+	/* Otherwise the job may still run. A copy that an earlier job has completed stays. */
+	if (e.kind != TXN_TIMEOUT && e.kind != TXN_UNREACHABLE && e.kind != TXN_NOT_FOUND &&
+	    s->c->found == TXN_CLONE_NEW)
+		drop_clone(s);
+	return job_failed(t, s, &e);
+}
+
+bool txn_clone(struct txn *t, const char *path, const struct txn_options *options,
+	       struct txn_clone *c)
+{
+	struct sequence s = { c, path, options };
+	bool done;
+
+	txn_init(t, options);
+	done = run_sequence(t, &s);
+	txn_error_free(&s.plan_error);
+	json_decref(s.changes);
+	free(s.diff);
+	return done;
+}

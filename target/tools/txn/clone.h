@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A new LUN with the data of a snapshot, as a sequence that a repeat completes:
+ *
+ * 1. A transaction (txn.h) checks the finished LUN, and adds it offline and without a size.
+ * 2. The daemon copies the data, while the configuration is unlocked. The copy gets its name only
+ *    when it is complete.
+ * 3. A second transaction brings the LUN online. If the copy has failed, it removes the LUN.
+ *
+ * So a crash leaves no data that no LUN owns, and a missing copy is never created as an empty disk.
+ * A repeat knows its LUN by the snapshot's id: in the key `cloning`, or at the end of a generated
+ * name of the file or image.
+ */
+#ifndef TARGET_TXN_CLONE_H
+#define TARGET_TXN_CLONE_H
+
+#include <limits.h>
+
+#include "target/tools/txn/ops.h"
+
+struct txn_clone {
+	const char *origin, *snapshot, *name;
+	const char *target; /* as for txn_lun_add(); NULL: that of the origin */
+	const struct txn_key *keys;
+	unsigned nkeys;
+	bool readonly; /* a snapshot that has a path is served without a copy */
+	/*
+	 * A disk as in disks.h: its file or image has a generated name, and it gets `size` in place
+	 * of `origin`. Hosts may see both disks, and a repeat succeeds when all is done.
+	 */
+	bool generated;
+	/*
+	 * May be NULL. Runs in step 1 with options->arg, when the members below are set, and may
+	 * give a new `store` another path to the same file. False ends the sequence without an
+	 * error.
+	 */
+	bool (*admit)(void *arg, struct txn_clone *c);
+
+	/* Set by txn_clone(). */
+	enum { TXN_CLONE_NEW, TXN_CLONE_INTERRUPTED, TXN_CLONE_COMPLETE } found;
+	uint64_t size;	      /* bytes of the snapshot */
+	char store[PATH_MAX]; /* the path of the file, or the name of the image */
+	bool job_failed;      /* the error is that of a job */
+	bool incomplete;      /* the LUN may remain offline until the sequence is repeated */
+};
+
+/*
+ * Used in place of txn_begin(), an operation and txn_commit(); txn_end() is due. Blocks until the
+ * copy has ended. t->result and t->diff describe all steps as one change.
+ */
+bool txn_clone(struct txn *t, const char *path, const struct txn_options *options,
+	       struct txn_clone *c);
+
+#endif
