@@ -88,6 +88,13 @@ bool file_on_ext4_or_xfs(int fd)
 	return magic == MAGIC_EXT4 || magic == MAGIC_XFS;
 }
 
+uint32_t file_xfs_block(int fd)
+{
+	struct statfs fs;
+
+	return !fstatfs(fd, &fs) && (unsigned)fs.f_type == MAGIC_XFS ? (uint32_t)fs.f_bsize : 0;
+}
+
 uint32_t file_reflink_align(int fd, bool *nocow)
 {
 	struct statfs fs;

@@ -46,5 +46,11 @@ int64_t file_shared_bytes(int fd, const atomic_bool *stop);
 uint32_t file_direct_align(int fd);
 /* Whether fd is on ext2, ext3, ext4 or XFS. May block. Any thread. */
 bool file_on_ext4_or_xfs(int fd);
+/*
+ * Returns the block size of fd's file system in bytes if that is XFS, else 0. Once a file has been
+ * reflinked, XFS writes parts of blocks through the page cache in spite of O_DIRECT, and leaves
+ * them dirty. May block. Any thread.
+ */
+uint32_t file_xfs_block(int fd);
 
 #endif

@@ -14,9 +14,11 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "backends/file/file.h"
 #include "backends/file/file_cow.h"
+#include "target/log/log.h"
 
 static const char *const engines[] = {
 	[FILEIO_AUTO] = "auto",
@@ -41,6 +43,18 @@ int file_mode_init(struct backend *be, struct file *f, const struct backend_opti
 }
 
 /*
+ * Whether one page could get a direct write and a cached one (file_xfs_block()) at the same time,
+ * although they do not overlap. The kernel would keep stale data in that page, and fail the next
+ * sync. A snapshot can reflink the file at any time.
+ */
+static bool writes_collide(const struct file *f, int fd)
+{
+	const uint32_t block = f->device || f->readonly ? 0 : file_xfs_block(fd);
+
+	return f->block_size < block && block < sysconf(_SC_PAGESIZE);
+}
+
+/*
  * The kernel reports no alignment before Linux 6.1, and for files on which ext4 ignores O_DIRECT
  * (data=journal, fs-verity). A later reflink does not change it: see file_direct_align().
  */
@@ -51,7 +65,7 @@ static bool suits_direct(const struct file *f, int fd)
 	if (f->device)
 		return true;
 	align = file_direct_align(fd);
-	return align && align <= f->block_size && file_on_ext4_or_xfs(fd);
+	return align && align <= f->block_size && file_on_ext4_or_xfs(fd) && !writes_collide(f, fd);
 }
 
 void file_mode_choose(struct file *f, int fd)
@@ -66,11 +80,24 @@ void file_mode_choose(struct file *f, int fd)
 		(void)fcntl(fd, F_SETFL, flags & ~O_DIRECT);
 }
 
+/* For `direct: on`, and for an inherited descriptor. */
+static void leave_direct(struct file *f)
+{
+	(void)fcntl(f->fd, F_SETFL, fcntl(f->fd, F_GETFL) & ~O_DIRECT);
+	f->direct = false;
+	log_warn("event=lun_not_direct lun=%s path=%s msg=\"it uses the page cache: the blocks of "
+		 "its XFS are smaller than a page and larger than block_size, so direct I/O could "
+		 "corrupt data after a reflink\"",
+		 LOG_Q(f->name), LOG_Q(f->path));
+}
+
 void file_mode_apply(struct backend *be, struct file *f)
 {
 	const char *why;
 
-	if (f->direct_auto && fileio_engine(f->want_engine, f->direct, &f->engine, &why))
+	if (f->direct && f->fd >= 0 && writes_collide(f, f->fd))
+		leave_direct(f);
+	if (fileio_engine(f->want_engine, f->direct, &f->engine, &why))
 		f->engine = FILEIO_WORKERS;
 	/*
 	 * Even with RWF_NOWAIT a read of a file may wait: for the disk's queue, and on ext4 for

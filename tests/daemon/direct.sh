@@ -15,7 +15,7 @@ have_loop_devices || { skip "all of it: no loop devices"; result; }
 devices=()
 release() {
 	end_programs
-	umount -l "$D"/{ext4,journal,large,xfs,btrfs,tmpfs}
+	umount -l "$D"/{ext4,journal,large,xfs,small,btrfs,tmpfs}
 	losetup -d "${devices[@]}"
 	cleanup
 }
@@ -25,9 +25,9 @@ trap release EXIT
 attach() {
 	truncate -s "$2" "$D/$1.img" && device=$(losetup -f --show "${@:3}" "$D/$1.img") && devices+=("$device")
 }
-# file_system NAME TYPE SECTOR_SIZE [MOUNT_OPTION...]
+# [fs_block=BYTES] file_system NAME TYPE SECTOR_SIZE [MOUNT_OPTION...]: fs_block is for XFS.
 file_system() {
-	attach "$1" 300M -b "$3" && "mkfs.$2" -q "$device" && mkdir "$D/$1" && mount "${@:4}" "$device" "$D/$1"
+	attach "$1" 300M -b "$3" && "mkfs.$2" -q ${fs_block:+-b "size=$fs_block"} "$device" && mkdir "$D/$1" && mount "${@:4}" "$device" "$D/$1"
 }
 # mode_is LUN true|false PATH: `lun show` and the daemon's descriptor agree on direct I/O.
 mode_is() {
@@ -45,7 +45,8 @@ round_trip() { good write_at 0 "$1" 3 512 && good sync 0 "$1"; }
 set_up file_system ext4 ext4 512
 set_up file_system journal ext4 512 -o data=journal
 set_up file_system large ext4 4096
-set_up file_system xfs xfs 512
+fs_block=$(getconf PAGESIZE) set_up file_system xfs xfs 512
+fs_block=1024 set_up file_system small xfs 512
 set_up file_system btrfs btrfs 512
 mkdir "$D/tmpfs"
 set_up mount -t tmpfs none "$D/tmpfs"
@@ -67,6 +68,9 @@ luns=(
 	"forced true $D/btrfs/forced direct: on, block_size: 4096"
 	"blocks true $D/large/blocks block_size: 4096"
 	"witness false $D/ext4/witness type: witness"
+	"subpage false $D/small/a"
+	"overruled false $D/small/overruled direct: on, engine: libaio"
+	"whole true $D/small/whole block_size: 4096"
 )
 lines=
 for i in "${!luns[@]}"; do
@@ -83,10 +87,13 @@ all_modes() {
 
 serve "$lines"
 all_modes start
-set_up ready 0 1 2 3 4 5 6 7 8
-for i in {0..8}; do ok "a sector is written to ${luns[i]%% *}" round_trip "$i"; done
+set_up ready {0..8} 12 13
+for i in {0..8} 12 13; do ok "a sector is written to ${luns[i]%% *}" round_trip "$i"; done
 ok "the template of the clone is unchanged, and only that sector differs" \
 	[ "$(cmp -l "$D/xfs/template" "$D/xfs/clone" | awk '{ print int(($1 - 1) / 512) }' | sort -u)" = 3 ]
+
+ok "the log says why direct: on is not honoured" logs 'event=lun_not_direct lun=overruled '
+ok "and only for that LUN" [ "$(grep -c event=lun_not_direct "$D/log")" = 1 ]
 
 ok "the setting remains a boolean in JSON: auto" settings_are ext4 '[false, true]'
 ok "off" settings_are cached '[false, false]'
@@ -110,5 +117,17 @@ ok "and takes auto" soon mode_is ext4 true "$D/ext4/a"
 end_daemon TERM
 serve "${lines/, direct: off/}"
 ok "the next start chooses for the inherited LUN" soon mode_is cached true "$D/ext4/cached"
+end_daemon TERM
+
+# As after a failover: the mode is chosen before the lock is free, and must be the same afterwards.
+exec {lock}< "$D/ext4/a"
+flock "$lock"
+WIRE_DRIVER=epoll serve "$lines"
+ok "a LUN waits for its lock" soon state_is ext4 waiting_for_lock
+flock -u "$lock"
+ok "and then has direct I/O" soon state_is ext4 ready
+hf --json lun list
+ok "without io_uring the engine follows the mode" json '[.luns[] | select(.name | test("^(ext4|device|tmpfs|overruled)$")) |
+	[.direct_io, .engine]] == [[true, "libaio"], [true, "libaio"], [false, "workers"], [false, "workers"]]'
 end_daemon TERM
 result
