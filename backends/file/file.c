@@ -86,6 +86,13 @@ static void store_close(struct backend *be)
 
 /* ---- I/O ------------------------------------------------------------------------------------- */
 
+/* Whether the write may have left dirty pages. XFS does not tell whether a file was reflinked. */
+static bool dirties(const struct file *f, const struct fileio *r)
+{
+	return !f->direct || (f->xfs_block && (r->off | r->len) & (f->xfs_block - 1) &&
+			      r->mode != FILEIO_DURABLE);
+}
+
 void file_io_ended(struct fileio *r)
 {
 	struct io_req *io = container(r, struct io_req, fileio);
@@ -95,7 +102,7 @@ void file_io_ended(struct fileio *r)
 	if (r->may_wait && r->result != -EOPNOTSUPP &&
 	    !(atomic_load_explicit(&f->cannot, memory_order_relaxed) & FILE_NO_NOWAIT))
 		atomic_fetch_or(&f->cannot, FILE_NO_NOWAIT);
-	if (io->op == IO_WRITE && !r->result && !f->direct && file_sync_wrote(&f->sync, io))
+	if (io->op == IO_WRITE && !r->result && dirties(f, r) && file_sync_wrote(&f->sync, io))
 		return;
 	backend_complete(io, file_result(f, io, r->result));
 }

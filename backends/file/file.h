@@ -127,7 +127,8 @@ struct file {
 	uint64_t want_size; /* the configured size, or 0 */
 	uint32_t block_size;
 	bool device, direct, readonly, preallocate, prompt, existing, raw;
-	bool direct_auto; /* file_mode_choose() sets `direct` */
+	bool direct_auto;   /* file_mode_choose() sets `direct` */
+	uint32_t xfs_block; /* file_xfs_block(), or 0 for a device */
 	enum fileio_engine want_engine, engine;
 	bool together; /* io_uring does its short cached reads, many at the end of a turn */
 	bool flushes;  /* it is writable, or was so before a handover */
@@ -244,8 +245,8 @@ void file_sync_flush(struct file_sync *s, struct io_req *io);
  */
 bool file_sync_write(struct file_sync *s, struct io_req *io);
 /*
- * Call this after a successful buffered write, on its reactor. Returns true if io waits because of
- * the limit and is completed later.
+ * Call this after a successful write to the page cache, on its reactor. Returns true if io waits
+ * because of the limit and is completed later.
  */
 bool file_sync_wrote(struct file_sync *s, struct io_req *io);
 

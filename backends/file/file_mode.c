@@ -95,6 +95,7 @@ void file_mode_apply(struct backend *be, struct file *f)
 {
 	const char *why;
 
+	f->xfs_block = f->device || f->fd < 0 ? 0 : file_xfs_block(f->fd);
 	if (f->direct && f->fd >= 0 && writes_collide(f, f->fd))
 		leave_direct(f);
 	if (fileio_engine(f->want_engine, f->direct, &f->engine, &why))

@@ -347,6 +347,27 @@ static void check_clones(bool btrfs)
 	check_clone_flushed(btrfs);
 }
 
+/* XFS leaves unaligned direct writes to a reflinked file in the page cache. */
+static void check_cached_writes_are_bounded(void)
+{
+	const struct backend_options o = { .direct = DIRECT_ON };
+	struct backend *from = disk_at("m/from", o), *to = disk_at("m/to", o);
+	struct file_sync *sync = &((struct file *)to->priv)->sync;
+
+	CU_ASSERT_EQUAL(put(from, 0, MIB, 7), 0);
+	CU_ASSERT_EQUAL(clone_io(to, 0, from, 0, MIB), 0);
+	CU_ASSERT_EQUAL(put(to, 0, 4096, 8), 0);
+	CU_ASSERT_EQUAL(sync->dirty.bytes, 0);
+	CU_ASSERT(!put(to, 512, 4096, 8) && !put(to, 8192, 512, 8));
+	CU_ASSERT_EQUAL(sync->dirty.bytes, 4096 + 512);
+	sync->limit = 65536;
+	CU_ASSERT_EQUAL(put(to, 512, MIB / 2, 9), 0);
+	CU_ASSERT(sync->dirty.bytes <= 65536);
+	CU_ASSERT(has(to, 512, MIB / 2, 512, 9));
+	backend_close(from);
+	backend_close(to);
+}
+
 static void test_reflink_xfs(void)
 {
 	if (shell("mkdir -p m && rm -f img && truncate -s 300M img && mkfs.xfs -q img && "
@@ -354,6 +375,7 @@ static void test_reflink_xfs(void)
 		SUITE_SKIP("no XFS (root, mkfs.xfs, and a kernel that has it)");
 	check_reflink();
 	check_clones(false);
+	check_cached_writes_are_bounded();
 	CU_ASSERT_EQUAL(shell("umount m"), 0);
 }
 
