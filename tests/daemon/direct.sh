@@ -15,7 +15,7 @@ have_loop_devices || { skip "all of it: no loop devices"; result; }
 devices=()
 release() {
 	end_programs
-	umount -l "$D"/{ext4,journal,large,xfs,small,btrfs,tmpfs}
+	umount -l "$D"/{overlay,ext4,journal,large,xfs,small,btrfs,tmpfs}
 	losetup -d "${devices[@]}"
 	cleanup
 }
@@ -48,7 +48,9 @@ set_up file_system large ext4 4096
 fs_block=$(getconf PAGESIZE) set_up file_system xfs xfs 512
 fs_block=1024 set_up file_system small xfs 512
 set_up file_system btrfs btrfs 512
-mkdir "$D/tmpfs"
+mkdir "$D/tmpfs" "$D/overlay" "$D"/ext4/{lower,upper,work}
+# Unlike tmpfs and btrfs it reports an alignment for direct I/O, so only its type decides.
+set_up mount -t overlay -o "lowerdir=$D/ext4/lower,upperdir=$D/ext4/upper,workdir=$D/ext4/work" none "$D/overlay"
 set_up mount -t tmpfs none "$D/tmpfs"
 set_up attach device 8M
 set_up dd if=/dev/urandom of="$D/xfs/template" bs=1M count=8
@@ -71,6 +73,7 @@ luns=(
 	"subpage false $D/small/a"
 	"overruled false $D/small/overruled direct: on, engine: libaio"
 	"whole true $D/small/whole block_size: 4096"
+	"overlay false $D/overlay/a"
 )
 lines=
 for i in "${!luns[@]}"; do

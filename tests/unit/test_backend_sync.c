@@ -299,6 +299,16 @@ static void test_frequent_flushes_cut_limit(void)
 	store_down();
 }
 
+/* A single flush is no reason to slow down writes. */
+static void test_rare_flush_keeps_limit(void)
+{
+	store_up(400ull * MIB);
+	store_write(MIB, FOREVER, 300);
+	CU_ASSERT_EQUAL(suite_io(&store, IO_FLUSH, 0, 0, NULL), 0);
+	CU_ASSERT(file.limit >= 80 * MIB);
+	store_down();
+}
+
 /* On a disk that hangs writes end up to the limit; then as many as parts, the oldest first. */
 static void test_writes_wait_in_turn(void)
 {
@@ -391,6 +401,7 @@ int main(void)
 		UNIT(test_nothing_forgotten),
 		UNIT(test_limit_follows_disk),
 		UNIT(test_frequent_flushes_cut_limit),
+		UNIT(test_rare_flush_keeps_limit),
 		UNIT(test_writes_wait_in_turn),
 		UNIT(test_thread_ends_after_last_flush),
 		UNIT(test_last_flush_behind_durable_write),
