@@ -637,6 +637,10 @@ also have mode 0640 and that user's primary group.
 	the disk's sectors are larger than *block_size*. Other files (tmpfs, ZFS, btrfs, NFS) and
 	witness LUNs use the page cache. *holdfast upgrade* keeps the mode of an open LUN.
 
+	A writable file on XFS uses the page cache, even with on, if the file system's blocks are
+	larger than *block_size* and smaller than a memory page (kernels with 16 or 64 KiB pages).
+	Direct I/O could corrupt it after a snapshot. With on, the log has *lun\_not\_direct*.
+
 	With direct I/O the server's memory is no cache: each read goes to the disk, nothing is read
 	ahead, and each write waits for the disk. Set off if the memory holds most of the data in
 	use, such as a template from which many hosts boot. Also try off for hard disks without a
@@ -644,7 +648,7 @@ also have mode 0640 and that user's primary group.
 
 	While a LUN with direct I/O has commands shorter than 128 KiB, it gives the disk only as many
 	longer ones at a time as they need for about 85 % of their throughput. So a file copy delays
-	a database less.
+	a database on the same LUN less. The engine workers does not do this.
 
 	on differs from auto for files: an event loop submits reads itself while the disk responds.
 	That saves a thread switch, but if the disk hangs at that moment, the event loop's other
