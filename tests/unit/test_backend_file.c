@@ -291,6 +291,7 @@ static void lock_run(const char *path, int flags, uint64_t size, const char *say
 	pid_t pid = holder_start(path, flags, &tell);
 
 	o.filters = "check";
+	o.direct = DIRECT_AUTO; /* the choice must be the same before and after the wait */
 	be = open_as(&o, -EWOULDBLOCK, says);
 	CU_ASSERT_TRUE(be->busy);
 	/* What it is is known; it does nothing. */
