@@ -241,7 +241,8 @@ static void luns_gather(struct facts *f, const struct served *now, const struct 
 		*p.to[i] = p.v[i].facts;
 		if (p.v[i].questions & PROBE_FILE)
 			find_backing_file(&p.v[i], now, next);
-		if (i >= answered && p.v[i].questions & PROBE_CHECK)
+		p.to[i]->unchecked = i >= answered && p.v[i].questions & PROBE_CHECK;
+		if (p.to[i]->unchecked)
 			(void)snprintf(p.v[i].problem, sizeof(p.v[i].problem),
 				       "its disk, another disk of this change or state_dir does "
 				       "not answer");

@@ -264,16 +264,32 @@ static bool check_size(const struct run *r, int at)
 	return true;
 }
 
+/*
+ * Whether the disk that is open here would be reopened as the same LU, and that is known to fail.
+ * Another disk may come later, and another UUID may be waiting for `lun adopt`.
+ */
+static bool reopen_fails(const struct run *r, int at)
+{
+	const int to = r->successors[at].at;
+	const struct impact_lun *was = &r->now.facts[at], *is = &r->next.facts[to];
+
+	if (!was->open || was->deleted || was->replaced || is->unchecked ||
+	    memcmp(was->uuid, is->uuid, sizeof(is->uuid)) != 0)
+		return false;
+	return is->moved ||
+	       config_backing_id(&r->now.t->luns[at]) == config_backing_id(&r->next.t->luns[to]);
+}
+
 /* Hosts would lose a disk that works: at once if it is reopened, or else at the next start. */
 static void check_servable(const struct run *r, int at, bool closes)
 {
-	const char *problem = r->next.facts[r->successors[at].at].problem;
+	struct impact effect = { .kind = IMPACT_UNSERVED,
+				 .what = closes ? "would not be served" : "cannot grow",
+				 .why = r->next.facts[r->successors[at].at].problem };
 
-	if (problem && is_served(&r->now.facts[at]))
-		emit_lun(r, at,
-			 (struct impact){ .kind = IMPACT_UNSERVED,
-					  .verdict = closes ? IMPACT_FORCE : IMPACT_REFUSED,
-					  .why = problem });
+	effect.verdict = closes && !reopen_fails(r, at) ? IMPACT_FORCE : IMPACT_REFUSED;
+	if (effect.why && is_served(&r->now.facts[at]))
+		emit_lun(r, at, effect);
 }
 
 /* The LUN of `next` that has the saved state of LUN `at`, or NONE. */

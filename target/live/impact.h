@@ -25,7 +25,8 @@ struct impact_lun {
 	bool unmarked;
 	/* Of the same: why it could not be served (config/disk_check.h), or NULL. */
 	const char *problem;
-	bool advisory; /* the LUN may come online in spite of it, as `lun adopt` needs */
+	bool unchecked; /* the problem is only that the check did not end */
+	bool advisory;	/* the LUN may come online in spite of it, as `lun adopt` needs */
 	/* The rest is of the present configuration. */
 	bool open;		/* by this daemon */
 	bool standby;		/* another gateway has it open */
@@ -75,7 +76,7 @@ enum impact_kind {
 	IMPACT_SMALLER,
 	IMPACT_CANNOT_GROW, /* `why` says why not */
 	IMPACT_SIZE_UNKNOWN,
-	IMPACT_UNSERVED, /* `why` says why it could not be opened again, or not grow */
+	IMPACT_UNSERVED, /* `what`: it could not be opened again, or not grow; `why` says why */
 	/* On a host and a LUN. */
 	IMPACT_OTHER_DISK,     /* behind a number that it has used */
 	IMPACT_SAME_SIGNATURE, /* as the LUN `what`; `initiator` may be a pattern */

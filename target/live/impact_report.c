@@ -127,9 +127,7 @@ static void lun_sentence(FILE *f, const struct impact *e)
 			"bring it online",
 			size);
 	else if (e->kind == IMPACT_UNSERVED)
-		(void)fprintf(f, "%s: %s",
-			      e->verdict == IMPACT_FORCE ? "would not be served" : "cannot grow",
-			      e->why);
+		(void)fprintf(f, "%s: %s", e->what, e->why);
 	else if (e->kind == IMPACT_CANNOT_GROW)
 		(void)fprintf(f, "has size: %llu, and cannot grow %s", size, e->why);
 	else

@@ -12,7 +12,7 @@ import unittest
 
 from fixture import BUILD, HANG_S, IQN, ISCSI_PORT, TARGET, Hosts, Program, soon
 
-__all__ = ["IQN", "ISCSI_PORT", "TARGET", "CommandTest", "GatewayTest", "main", "soon"]
+__all__ = ["IQN", "ISCSI_PORT", "PROGRAMS", "TARGET", "CommandTest", "GatewayTest", "main", "soon"]
 PROGRAMS = pathlib.Path(BUILD).resolve()
 
 

@@ -975,7 +975,10 @@ static void test_reopening(void)
 	EFFECTS_ARE("the path follows a file that was renamed", "");
 	world_make(&cache, LOGGED_IN);
 	w.next_luns[0].problem = "it cannot be opened";
-	EFFECTS_ARE("the disk would not open again", "unserved!");
+	EFFECTS_ARE("the disk would not open again", "unserved!!");
+	w.next_luns[0].unchecked = true;
+	EFFECTS_ARE("that is not known", "unserved!");
+	w.next_luns[0].unchecked = false;
 	w.now_luns[0].open = false;
 	EFFECTS_ARE("nor is it open now", "");
 	w.now_luns[0].standby = true;

@@ -1,0 +1,38 @@
+# SPDX-License-Identifier: Apache-2.0
+"""An administrator's mistakes cost no host its disk, and the daemon tells the truth about them."""
+import os
+import shutil
+import signal
+
+from command import PROGRAMS, CommandTest, main, soon
+
+DISK = {"lun": 0}
+
+
+class Changes(CommandTest):
+    def test_force_does_not_close_a_disk_that_would_not_open_again(self):
+        hosts = self.hosts()
+        session = hosts.login("a")
+        self.text("lun", "resize", "disk", f"{(shutil.disk_usage(self.dir).total >> 30) + 1}G")
+        before = self.config.read_text()
+        done = self.holdfast("--json", "lun", "set", "disk", "preallocate=on", "--force")
+        self.assertEqual((done.status, done.json().get("error", {}).get("code")), (1, "backend"), done)
+        self.assertEqual(self.config.read_text(), before)
+        self.config.write_text(before.replace("name: disk,", "name: disk, preallocate: on,"))
+        for command in ("reload", "upgrade"):
+            done = self.holdfast(command, "--force")
+            self.assertEqual(done.status, 1, done)
+            self.assertIn("LUN disk would not be served: size: ", done.err)
+            self.assertNotIn("--force", done.err)
+        self.assertNotIn("event=lun_closed", self.daemon.text())
+        hosts.write(session, DISK, 1)
+
+    def test_force_accepts_a_disk_that_comes_later(self):
+        self.text("lun", "set", "disk", f"path={self.dir}/later/disk.img", "--force")
+        self.assertEqual(self.luns()["disk"]["state"], "absent")
+        (self.dir / "later").mkdir()
+        (self.dir / "disk.img").rename(self.dir / "later/disk.img")
+        soon(lambda: self.luns()["disk"]["state"] == "ready")
+
+
+main()
