@@ -24,6 +24,7 @@ class Changes(CommandTest):
             self.assertEqual(done.status, 1, done)
             self.assertIn("LUN disk would not be served: size: ", done.err)
             self.assertNotIn("--force", done.err)
+        self.assertIn("has changes that the daemon has not applied", self.holdfast("lun", "set", "disk", "iops=1000").err)
         self.assertNotIn("event=lun_closed", self.daemon.text())
         hosts.write(session, DISK, 1)
 

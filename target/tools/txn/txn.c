@@ -95,7 +95,7 @@ static bool check_no_pending_edit(struct txn *t)
 	t->unfinished = json_incref(json_object_get(now, "unfinished"));
 	json_decref(now);
 	/* Even a forced dry run is refused if the pending edit takes away what hosts use. */
-	if (t->error.kind == TXN_REFUSED) {
+	if (t->error.kind == TXN_REFUSED || t->error.kind == TXN_BACKEND) {
 		pending = true;
 		reasons = json_incref(t->error.details);
 		if (t->error.advice)
