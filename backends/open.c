@@ -397,7 +397,7 @@ void backend_drop(struct backend *be)
 	const uint32_t seen = 1u << TROUBLE_HUNG | 1u << TROUBLE_SHRUNK | 1u << TROUBLE_DELETED |
 			      1u << TROUBLE_MOVED | 1u << TROUBLE_REPLACED | 1u << TROUBLE_IMAGE |
 			      1u << TROUBLE_SHARED | 1u << TROUBLE_FENCED |
-			      1u << TROUBLE_INACCESSIBLE;
+			      1u << TROUBLE_INACCESSIBLE | 1u << TROUBLE_ODD_SIZE;
 
 	for (; be; be = be->next) {
 		assert(__atomic_load_n(&be->busy, __ATOMIC_ACQUIRE));

@@ -43,10 +43,10 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 
 /* ---- size ------------------------------------------------------------------------------------ */
 
-bool file_short(int fd, uint64_t size)
+/* Returns whether the size is known. */
+static bool size_now(int fd, uint64_t *bytes)
 {
 	struct statx st;
-	uint64_t now;
 
 	/*
 	 * Not fstat(): it also asks for the time of the last change. After that Linux 6.13 gives
@@ -55,8 +55,16 @@ bool file_short(int fd, uint64_t size)
 	if (statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_TYPE | STATX_SIZE, &st) < 0)
 		return false;
 	if (S_ISBLK(st.stx_mode))
-		return !blockdev_size(fd, &now) && now < size;
-	return S_ISREG(st.stx_mode) && st.stx_size < size;
+		return !blockdev_size(fd, bytes);
+	*bytes = st.stx_size;
+	return S_ISREG(st.stx_mode);
+}
+
+bool file_short(int fd, uint64_t size)
+{
+	uint64_t now;
+
+	return size_now(fd, &now) && now < size;
 }
 
 void file_shrank(struct file *f)
@@ -86,6 +94,22 @@ void file_whole_again(struct file *f)
 		return;
 	atomic_fetch_and(&f->cannot, ~(uint32_t)FILE_SHRANK);
 	trouble_set(f->be, TROUBLE_SHRUNK, false);
+}
+
+static void size_check(struct file *f)
+{
+	/* First, because a growth changes it after the store. */
+	const uint64_t served = f->sync.size;
+	uint64_t now;
+
+	if (!size_now(f->fd, &now))
+		return;
+	if (now < served && !(atomic_load(&f->cannot) & FILE_SHRANK))
+		file_shrank(f);
+	if (trouble_set(f->be, TROUBLE_ODD_SIZE, now % f->block_size) && now % f->block_size)
+		log_warn("event=lun_odd_size lun=%s path=%s size=%llu block=%u "
+			 "effect=\"the next start will not serve it\"",
+			 LOG_Q(f->name), LOG_Q(f->path), (unsigned long long)now, f->block_size);
 }
 
 /* ---- name ------------------------------------------------------------------------------------ */
@@ -150,8 +174,7 @@ static void store_check(struct file *f, struct file_space *space)
 	if (trouble_set(f->be, TROUBLE_HUNG, hung))
 		log_warn("event=%s lun=%s path=%s", hung ? "lun_hung" : "lun_answers",
 			 LOG_Q(f->name), LOG_Q(f->path));
-	if (!(atomic_load(&f->cannot) & FILE_SHRANK) && file_short(f->fd, f->sync.size))
-		file_shrank(f);
+	size_check(f);
 	name_check(f);
 	file_space_look(f, space);
 }

@@ -238,6 +238,12 @@ static const struct row {
 	  { "inaccessible",
 	    "its path is gone or closed to the daemon's user, so the next start will not serve it",
 	    "'holdfastd --check' says what to repair", false, false, "warning" } },
+	{ TROUBLE_ODD_SIZE,
+	  { "odd_size",
+	    "the size of its file or device is no longer a multiple of the block size, so the next "
+	    "start will not serve it",
+	    "enlarge it to such a size, as 'holdfast lun resize LUN SIZE' does with a file", false,
+	    false, "warning" } },
 	{ TROUBLE_READONLY,
 	  { "device_readonly", "its device is read-only, so hosts see a write-protected disk",
 	    "make the device writable, then use 'holdfast lun offline' and 'holdfast lun online'; "

@@ -36,4 +36,15 @@ class Changes(CommandTest):
         soon(lambda: self.luns()["disk"]["state"] == "ready")
 
 
+class Status(CommandTest):
+    def test_a_size_that_is_not_whole_blocks(self):
+        os.truncate(self.dir / "disk.img", (1 << 20) + 100)
+        soon(lambda: self.luns()["disk"]["state"] == "odd_size")
+        done = self.holdfast("status", "--check")
+        self.assertEqual(done.status, 1, done)
+        self.assertIn("the next start will not serve it", done.out)
+        self.text("lun", "resize", "disk", "2M")
+        soon(lambda: self.luns()["disk"]["state"] == "ready")
+
+
 main()
