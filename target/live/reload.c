@@ -264,6 +264,8 @@ static void carry_out(struct reload *r, const struct plan *p, struct served *nex
 		applied_store(next->cfg);
 	apply_plan(p, next, r->alive);
 	log_changes(p, next->cfg->file, json_object_get(r->result, "effects"));
+	if (!json_array_size(p->changes)) /* then its purpose is likely a disk that was repaired */
+		openers_retry();
 	wait_disks(r);
 	standby_reloaded(next->cfg); /* only now, when images have been created and enlarged */
 	renew_record_luns();

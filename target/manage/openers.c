@@ -54,6 +54,7 @@ struct job {
 	unsigned number; /* of the LU */
 	bool running, witness;
 	unsigned tries;		       /* tries that have ended */
+	unsigned awaited;	       /* tries that have yet to end for openers_retry() */
 	uint64_t since, due;	       /* ms */
 	struct cds_list_head link;     /* all.jobs */
 	struct cds_list_head run_link; /* all.running, while it runs */
@@ -66,6 +67,7 @@ static struct {
 	bool started, stop;
 	unsigned threads; /* threads that try */
 	unsigned untried; /* jobs without any ended try */
+	unsigned awaited; /* the sum of that member of the jobs */
 	unsigned closing;
 	unsigned changing;	   /* GROW and LOOK */
 	struct cds_list_head jobs; /* witnesses first */
@@ -184,6 +186,7 @@ static void job_free(struct job *j)
 {
 	cds_list_del(&j->link);
 	all.untried -= j->task == OPEN && !j->tries;
+	all.awaited -= j->awaited;
 	all.closing -= j->task == CLOSE;
 	all.changing -= j->task == GROW || j->task == LOOK;
 	place_put(j->place);
@@ -243,8 +246,11 @@ static unsigned look(uint64_t now)
 		j->place->stuck += stuck && !is_gone(j) && j->task != FREE;
 		j->place->quick += !stuck;
 		quick += !stuck;
-		if (stuck && j->task == OPEN)
+		if (stuck && j->task == OPEN) {
 			opening_hangs(j->o);
+			all.awaited -= j->awaited;
+			j->awaited = 0;
+		}
 		if (stuck && has_disk(j) && opening_stuck(j->o, now - j->since))
 			reach_stuck(opening_lu(j->o), j->since, j->task == CLOSE);
 	}
@@ -311,6 +317,10 @@ static void job_ended(struct job *j, int err)
 	unsigned wait = soon ? LOCK_MS : j->tries < MANY ? AGAIN_MS : LATER_MS;
 
 	all.untried -= j->task == OPEN && !j->tries;
+	if (j->awaited) {
+		j->awaited--;
+		all.awaited--;
+	}
 	/* A gateway that stands by has not tried in vain. */
 	j->tries = err == -EREMOTE ? 1 : j->tries + 1;
 	job_put_back(j);
@@ -546,7 +556,7 @@ static unsigned gone(void)
 /* Nobody waits for what may hang for hours. With the lock. */
 static bool is_done(void)
 {
-	return !all.untried && !all.changing && all.closing == gone();
+	return !all.untried && !all.awaited && !all.changing && all.closing == gone();
 }
 
 bool openers_wait(unsigned ms)
@@ -571,6 +581,24 @@ void openers_again(const struct lu *lu, bool adopt)
 		if (j->task != OPEN || opening_lu(j->o) != lu)
 			continue;
 		opening_adopt(j->o, adopt);
+		j->due = 0;
+	}
+	pthread_cond_signal(&all.wake);
+	pthread_mutex_unlock(&all.lock);
+}
+
+void openers_retry(void)
+{
+	struct job *j;
+
+	pthread_mutex_lock(&all.lock);
+	cds_list_for_each_entry(j, &all.jobs, link) {
+		if (j->task != OPEN || opening_lu(j->o)->share)
+			continue;
+		/* A try that is under way may have seen the disk before its repair. */
+		all.awaited -= j->awaited;
+		j->awaited = 1 + j->running;
+		all.awaited += j->awaited;
 		j->due = 0;
 	}
 	pthread_cond_signal(&all.wake);

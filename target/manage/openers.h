@@ -56,6 +56,11 @@ bool openers_wait(unsigned ms);
  * it belongs to (tie.h), until this is called without. Any thread; never blocks.
  */
 void openers_again(const struct lu *lu, bool adopt);
+/*
+ * Tries all LUs now that are not open and that only this server serves. openers_wait() waits for
+ * these tries, unless they hang. Any thread; never blocks.
+ */
+void openers_retry(void);
 /* Tries all LUs that several gateways serve, if they are not open. Any thread; never blocks. */
 void openers_hurry(void);
 /*

@@ -35,6 +35,16 @@ class Changes(CommandTest):
         (self.dir / "disk.img").rename(self.dir / "later/disk.img")
         soon(lambda: self.luns()["disk"]["state"] == "ready")
 
+    def test_a_repair_is_noticed_at_once(self):
+        disk, away = self.dir / "disk.img", self.dir / "away.img"
+        for command in (["reload"],):
+            self.text("lun", "offline", "disk")
+            disk.rename(away)
+            self.assertIn("does not exist", self.holdfast("lun", "online", "disk").err)
+            away.rename(disk)
+            self.text(*command)
+            self.assertIsNone(self.luns()["disk"]["why"], command)
+
 
 class Status(CommandTest):
     def test_a_size_that_is_not_whole_blocks(self):

@@ -62,6 +62,11 @@ void openers_look(struct lu *lu)
 	add(lu, LOOK, 0);
 }
 
+/* The simulation makes only one attempt for each LU. */
+void openers_retry(void)
+{
+}
+
 void openers_close(struct lu *lu, bool removed)
 {
 	for (unsigned i = njobs; i--;)
