@@ -37,7 +37,7 @@ class Changes(CommandTest):
 
     def test_a_repair_is_noticed_at_once(self):
         disk, away = self.dir / "disk.img", self.dir / "away.img"
-        for command in (["reload"],):
+        for command in (["reload"], ["lun", "online", "disk"]):
             self.text("lun", "offline", "disk")
             disk.rename(away)
             self.assertIn("does not exist", self.holdfast("lun", "online", "disk").err)

@@ -422,7 +422,12 @@ static void verify_closed(struct txn *t)
 
 static void verify_served(struct txn *t)
 {
-	if (!t->options.force)
+	if (t->options.force)
+		return;
+	/* Without an edit there was no reload, and the state is that of an earlier attempt. */
+	if (!*t->diff)
+		json_decref(txn_request(t, json_pack("{s:s}", "cmd", "reload"), &t->error));
+	if (!t->error.kind)
 		is_unservable(t, "it is online in the configuration, and is tried again");
 }
 
