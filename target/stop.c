@@ -388,18 +388,24 @@ static unsigned threads_left(void *arg)
 
 unsigned stop_works(void)
 {
-	unsigned n;
+	unsigned n, snapshots, deletions;
 
 	/* What sessions told at their end arrives. */
 	rcall_flush();
 	journals_settle(ms_left(WORKS_MS));
 	n = stage_wait(TOLD_MS, WORKS_MS, threads_left, NULL);
-	if (jobs_running(JOB_SNAPSHOT))
+	snapshots = jobs_running(JOB_SNAPSHOT);
+	deletions = jobs_running(JOB_PURGE);
+	if (snapshots)
 		log_error(
 			"event=stop snapshots=%u msg=\"work for snapshots has not ended: it waits "
 			"for a command or a file system\"",
-			jobs_running(JOB_SNAPSHOT));
-	if (n > jobs_running(JOB_SNAPSHOT))
+			snapshots);
+	if (deletions)
+		log_error("event=stop deletions=%u msg=\"the data of a LUN is still being deleted: "
+			  "the next start completes that\"",
+			  deletions);
+	if (n > snapshots + deletions)
 		log_error("event=stop works=%u msg=\"a file system stands still: what workers "
 			  "have in hand is left to the kernel\"",
 			  n);

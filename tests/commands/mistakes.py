@@ -3,6 +3,7 @@
 import os
 import shutil
 import signal
+import subprocess
 
 from command import PROGRAMS, CommandTest, main, soon
 
@@ -55,6 +56,35 @@ class Status(CommandTest):
         self.assertIn("the next start will not serve it", done.out)
         self.text("lun", "resize", "disk", "2M")
         soon(lambda: self.luns()["disk"]["state"] == "ready")
+
+
+class Stop(CommandTest):
+    DAEMON = "tests/mock/holdfastd"
+
+    def configuration(self):
+        os.environ["MOCK_STEPS"] = f"{self.dir}/steps"
+        return super().configuration()
+
+    def stop(self):
+        """Returns the exit status."""
+        process = self.daemon.process
+        process.send_signal(signal.SIGTERM)
+        soon(lambda: process.poll() is not None)
+        self.daemon.process = None
+        return process.returncode
+
+    def test_a_deletion_that_has_not_ended_is_named(self):
+        (self.dir / "steps").write_text("3 hang")
+        with subprocess.Popen([PROGRAMS / "holdfast", "--socket", self.socket, "lun", "delete", "disk", "--force"],
+                              stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as client:
+            soon((self.dir / "steps.hit").exists)
+            self.stop()
+            client.kill()
+        self.assertIn("event=stop deletions=1 ", self.daemon.text())
+        self.assertNotIn("stands still", self.daemon.text())
+        self.daemon.start()
+        soon(lambda: not os.listdir(self.dir / "state/deleting"))
+        self.assertFalse((self.dir / "disk.img").exists())
 
 
 main()
