@@ -2,6 +2,7 @@
 /* holdfastd: options, start, waiting for signals, stop. */
 #include <errno.h>
 #include <getopt.h>
+#include <openssl/crypto.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -389,6 +390,8 @@ int main(int argc, char **argv)
 		fprintf(stderr, "holdfastd: %s\n", unreadable);
 		return CHECK_NEEDS_RESTART;
 	}
+	/* Detached threads may use OpenSSL until the exit. This must precede its first use. */
+	OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
 	program_init(argv);
 	if (!o.check && !o.upgrade_check) {
 		log_take_stderr();

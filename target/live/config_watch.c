@@ -21,7 +21,7 @@
 #include "target/manage/daemon_state.h"
 #include "target/manage/open.h"
 
-enum { POLL_MS = 2000, REFRESH_MS = 1000, END_MS = 2000, WHY_MAX = 1024 };
+enum { POLL_MS = 2000, REFRESH_MS = 1000, WHY_MAX = 1024 };
 
 struct verdict {
 	struct config *running; /* a share of the one that was compared; NULL: none yet */
@@ -162,7 +162,6 @@ static void *watch_main(void *arg)
 		until = deadline_in(CLOCK_MONOTONIC, POLL_MS);
 		pthread_mutex_lock(&watch.lock);
 		watch.busy_since = 0;
-		pthread_cond_broadcast(&watch.done);
 		while (watch.asked == watch.answered &&
 		       !pthread_cond_clockwait(&watch.wake, &watch.lock, CLOCK_MONOTONIC, &until))
 			;
@@ -190,14 +189,8 @@ void config_watch_start(void)
 
 void config_watch_end(void)
 {
-	const struct timespec until = deadline_in(CLOCK_MONOTONIC, END_MS);
-
 	pthread_mutex_lock(&watch.lock);
 	watch.running = false;
-	/* A comparison uses OpenSSL, whose state exit() frees. */
-	while (watch.busy_since && reactor_now_ms() < watch.busy_since + END_MS &&
-	       !pthread_cond_clockwait(&watch.done, &watch.lock, CLOCK_MONOTONIC, &until))
-		;
 	pthread_mutex_unlock(&watch.lock);
 }
 

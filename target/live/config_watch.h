@@ -10,10 +10,7 @@
 
 #include <jansson.h>
 
-/*
- * Main thread, once each. After the end the thread no longer uses what the daemon serves. The end
- * waits up to 2 s for a running comparison.
- */
+/* Main thread, once each. After the end the thread no longer uses what the daemon serves. */
 void config_watch_start(void);
 void config_watch_end(void);
 /* Has the file compared now, and waits up to a second for that, unless the thread hangs. */

@@ -73,6 +73,10 @@ class Stop(CommandTest):
         self.daemon.process = None
         return process.returncode
 
+    def test_threads_can_use_openssl_until_the_end(self):
+        """tests/mock/late_digest.c aborts otherwise. After a stall of the machine the status may be 1."""
+        self.assertGreaterEqual(self.stop(), 0, self.daemon.text())
+
     def test_a_deletion_that_has_not_ended_is_named(self):
         (self.dir / "steps").write_text("3 hang")
         with subprocess.Popen([PROGRAMS / "holdfast", "--socket", self.socket, "lun", "delete", "disk", "--force"],
