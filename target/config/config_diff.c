@@ -203,3 +203,20 @@ enum config_difference config_compare(const struct config *a, const struct confi
 			return CONFIG_CHANGED;
 	return c.worst;
 }
+
+const struct config_fixed_key config_fixed_keys[] = {
+	{ "state_dir", offsetof(struct config, state_dir) },
+	{ "control", offsetof(struct config, control) },
+	{ "user", offsetof(struct config, user) },
+	{ "cluster.name", offsetof(struct config, cluster.name) },
+	{ "cluster.gateway", offsetof(struct config, cluster.gateway) },
+	{ "cluster.pool", offsetof(struct config, cluster.pool) },
+};
+
+bool config_key_is_fixed(const char *key)
+{
+	for (unsigned i = 0; i < CONFIG_FIXED_KEYS; i++)
+		if (!strcmp(key, config_fixed_keys[i].key))
+			return true;
+	return false;
+}

@@ -34,4 +34,15 @@ enum config_difference {
 };
 enum config_difference config_compare(const struct config *a, const struct config *b);
 
+/*
+ * Keys that say where the state of the running daemon is. They cannot change under its sessions, so
+ * they need a restart. `holdfast upgrade` applies all other keys that a reload cannot.
+ */
+enum { CONFIG_FIXED_KEYS = 6 };
+extern const struct config_fixed_key {
+	const char *key;
+	size_t at; /* of a string in struct config, which may be NULL */
+} config_fixed_keys[CONFIG_FIXED_KEYS];
+bool config_key_is_fixed(const char *key);
+
 #endif

@@ -207,7 +207,8 @@ static json_t *warnings_json(const struct take *t)
 			a, warning_json("no_lane",
 					json_string("it has no dedicated thread, so its latency "
 						    "may rise under load"),
-					"restart the daemon: it was started without a witness"));
+					"run 'holdfast upgrade': the daemon was started without a "
+					"witness"));
 	for (unsigned i = 0; i < WITNESS_WARNINGS; i++) {
 		enum witness_warning which = (enum witness_warning)i;
 		char text[WITNESS_TEXT_MAX];

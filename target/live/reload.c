@@ -12,6 +12,7 @@
 #include "target/base/json.h"
 #include "target/cluster/cluster.h"
 #include "target/config/applied.h"
+#include "target/config/config_diff.h"
 #include "target/config/config_lookup.h"
 #include "target/live/apply.h"
 #include "target/live/facts.h"
@@ -160,6 +161,7 @@ static json_t *result_new(const struct reload *r, const struct plan *p, const ch
 
 static void log_changes(const struct plan *p, const char *file, json_t *effects)
 {
+	bool restart = false; /* an upgrade refuses the whole file for one such key */
 	json_t *c;
 	size_t i;
 
@@ -175,8 +177,11 @@ static void log_changes(const struct plan *p, const char *file, json_t *effects)
 			 json_string_value(json_object_get(c, "effect")),
 			 LOG_Q(json_string_value(json_object_get(c, "text"))));
 	json_array_foreach(p->restart, i, c)
-		log_warn("event=unchanged key=%s msg=\"it needs a restart of the daemon\"",
-			 json_string_value(json_object_get(c, "key")));
+		restart |= config_key_is_fixed(json_string_value(json_object_get(c, "key")) ?: "");
+	json_array_foreach(p->restart, i, c)
+		log_warn("event=unchanged key=%s msg=\"it needs %s\"",
+			 json_string_value(json_object_get(c, "key")),
+			 restart ? "a restart of the daemon" : "'holdfast upgrade'");
 }
 
 /* Returns whether to go on waiting. */

@@ -10,6 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "target/config/config_diff.h"
 #include "target/log/log.h"
 #include "target/loop/inherit.h"
 #include "target/loop/reactor.h"
@@ -27,23 +28,9 @@ enum {
 	OUTPUT_MAX = 3072, /* bytes */
 };
 
-/* Keys that say where the state of the running daemon is. They cannot change under its sessions. */
-static const struct {
-	const char *key;
-	size_t at; /* of a string in struct config, which may be NULL */
-} fixed[] = {
-	{ "state_dir", offsetof(struct config, state_dir) },
-	{ "control", offsetof(struct config, control) },
-	{ "user", offsetof(struct config, user) },
-	{ "cluster.name", offsetof(struct config, cluster.name) },
-	{ "cluster.gateway", offsetof(struct config, cluster.gateway) },
-	{ "cluster.pool", offsetof(struct config, cluster.pool) },
-};
-enum { FIXED = sizeof(fixed) / sizeof(fixed[0]) };
-
 static const char *fixed_value(const struct config *cfg, unsigned i)
 {
-	return *(char *const *)((const char *)cfg + fixed[i].at) ?: "";
+	return *(char *const *)((const char *)cfg + config_fixed_keys[i].at) ?: "";
 }
 
 /* ---- the child ------------------------------------------------------------------------------- */
@@ -76,11 +63,11 @@ void check_answer(const struct config *cfg, int (*start_threads)(const struct co
 		fputs("holdfastd: --" CHECK_OPTION " is only for 'holdfast upgrade'\n", stderr);
 		_exit(CHECK_FAILED);
 	}
-	for (unsigned i = 0; i < FIXED; i++) {
-		if (!strcmp(record_text(&e, fixed[i].key), fixed_value(cfg, i)))
+	for (unsigned i = 0; i < CONFIG_FIXED_KEYS; i++) {
+		if (!strcmp(record_text(&e, config_fixed_keys[i].key), fixed_value(cfg, i)))
 			continue;
 		fprintf(stderr, "%s: %s has changed, which needs a restart\n", cfg->file,
-			fixed[i].key);
+			config_fixed_keys[i].key);
 		_exit(CHECK_NEEDS_RESTART);
 	}
 	if (!user_check_capabilities(cfg, stderr) || !user_switch(cfg, stderr))
@@ -105,8 +92,8 @@ static int record_new(const struct check_run *c)
 	program_save(&out);
 	resume_save_config(&out, c->text);
 	record_begin(&out, "fixed keys");
-	for (unsigned i = 0; i < FIXED; i++)
-		record_put_text(&out, fixed[i].key, fixed_value(c->running, i));
+	for (unsigned i = 0; i < CONFIG_FIXED_KEYS; i++)
+		record_put_text(&out, config_fixed_keys[i].key, fixed_value(c->running, i));
 	return inherit_write(&out);
 }
 

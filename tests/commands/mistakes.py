@@ -57,6 +57,17 @@ class Status(CommandTest):
         self.text("lun", "resize", "disk", "2M")
         soon(lambda: self.luns()["disk"]["state"] == "ready")
 
+    def test_an_upgrade_is_advised_where_it_is_enough(self):
+        self.text("lun", "add", "kvm", "quorum", "type=witness", f"path={self.dir}/quorum.img", "size=1M")
+        self.assertIn("run 'holdfast upgrade'", self.text("--json", "witness", "status"))
+        soon(lambda: "event=unchanged key=witness.lane" in self.daemon.text())
+        self.assertIn("key=witness.lane msg=\"it needs 'holdfast upgrade'\"", self.daemon.text())
+        self.text("upgrade")
+        self.assertNotIn("no_lane", self.text("--json", "witness", "status"))
+        self.config.write_text(self.config.read_text().replace("/state\n", "/other\n"))
+        self.text("reload")
+        soon(lambda: 'key=state_dir msg="it needs a restart of the daemon"' in self.daemon.text())
+
 
 class Stop(CommandTest):
     DAEMON = "tests/mock/holdfastd"

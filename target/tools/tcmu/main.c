@@ -24,7 +24,7 @@ static int disk_open(const struct tcmu_open *o, const struct disk_kind **kind,
 	if (strcmp(o->version, HOLDFAST_VERSION))
 		return disk_fail(err, -ELIBBAD,
 				 "holdfast-tcmu has version " HOLDFAST_VERSION
-				 ", and the daemon %.31s: restart the daemon",
+				 ", and the daemon %.31s: run 'holdfast upgrade'",
 				 o->version);
 	for (unsigned i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
 		*kind = kinds[i];
