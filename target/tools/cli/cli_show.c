@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "target/config/config_diff.h"
 #include "target/tools/cli/cli_table.h"
 #include "target/tools/cli/cli_witness.h"
 
@@ -525,18 +526,6 @@ static const struct cli_column reload_cols[] = {
 	{ "LUN", "lun", CLI_COUNT },	  { "KEYS", "keys", CLI_TEXT },
 };
 
-/* Whether `holdfast upgrade` applies a key that a reload does not. upgrade/check.c decides. */
-static bool upgrade_applies(const char *key)
-{
-	static const char *const fixed[] = { "state_dir",    "control",		"user",
-					     "cluster.name", "cluster.gateway", "cluster.pool" };
-
-	for (unsigned i = 0; i < sizeof(fixed) / sizeof(fixed[0]); i++)
-		if (!strcmp(key, fixed[i]))
-			return false;
-	return true;
-}
-
 void cli_show_reload(FILE *out, json_t *r)
 {
 	json_t *changes = cli_at(r, "changes"), *v;
@@ -549,7 +538,7 @@ void cli_show_reload(FILE *out, json_t *r)
 	else
 		fputs("nothing changes\n", out);
 	json_array_foreach(cli_at(r, "restart"), i, v)
-		upgrade &= upgrade_applies(TEXT(v, "key", CLI_TEXT));
+		upgrade &= !config_key_is_fixed(TEXT(v, "key", CLI_TEXT));
 	json_array_foreach(cli_at(r, "restart"), i, v) {
 		fprintf(out, "needs %s: %s", upgrade ? "'holdfast upgrade'" : "a restart",
 			TEXT(v, "key", CLI_TEXT));
