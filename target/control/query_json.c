@@ -252,6 +252,8 @@ static json_t *state_dir_advice(enum state_trouble t)
 				   "bring them back");
 	case STATE_FULL:
 		return json_string("make room there");
+	case STATE_DENIED:
+		return json_string("'holdfastd --check' shows the repair");
 	case STATE_GOOD:
 		break;
 	}
@@ -274,6 +276,9 @@ static json_t *state_dir_json(void)
 		[STATE_FULL] = { "full", "warning",
 				 "its file system is full: writes are slower, and new disks, the "
 				 "history and the witness's journal cannot be kept" },
+		[STATE_DENIED] = { "denied", "critical",
+				   "the daemon's user may no longer use it: the next start would "
+				   "not serve the disks" },
 	};
 	const enum state_trouble t = state_trouble();
 	json_t *o;

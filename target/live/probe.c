@@ -14,6 +14,7 @@
 #include "target/config/config_lookup.h"
 #include "target/config/config_read.h"
 #include "target/manage/open.h"
+#include "target/state/state_watch.h"
 
 enum { PROBE_MS = 10000, SLICE_MS = 100 };
 
@@ -68,6 +69,9 @@ static void probe_check(struct disk_check *d, struct probe *p)
 	struct look f;
 
 	d->arg = p;
+	/* --check finds this with all other permissions (user/access.h). */
+	if (state_dir_is_denied(d->c->state_dir))
+		keep_first_error(p, "state_dir", false, "the daemon's user may not use it");
 	if (p->l->image) {
 		disk_check_image(d, p->target, p->l, change);
 	} else if (p->l->path) {

@@ -27,6 +27,11 @@ static enum state_trouble now; /* atomic */
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static bool ended;
 
+bool state_dir_is_denied(const char *path)
+{
+	return faccessat(AT_FDCWD, path, R_OK | W_OK | X_OK, AT_EACCESS) && errno == EACCES;
+}
+
 static enum state_trouble look(void)
 {
 	struct stat was, is;
@@ -34,6 +39,8 @@ static enum state_trouble look(void)
 
 	if (fstat(dir_fd, &was))
 		return STATE_GOOD;
+	if (state_dir_is_denied(dir))
+		return STATE_DENIED;
 	if (!was.st_nlink || saved_deleted())
 		return STATE_DELETED;
 	if (stat(dir, &is) || is.st_dev != was.st_dev || is.st_ino != was.st_ino)
@@ -46,10 +53,9 @@ static enum state_trouble look(void)
 static void note(enum state_trouble t)
 {
 	static const char *const events[] = {
-		[STATE_GOOD] = "state_dir_good",
-		[STATE_HIDDEN] = "state_dir_hidden",
-		[STATE_DELETED] = "state_dir_deleted",
-		[STATE_FULL] = "state_dir_full",
+		[STATE_GOOD] = "state_dir_good",       [STATE_HIDDEN] = "state_dir_hidden",
+		[STATE_DELETED] = "state_dir_deleted", [STATE_FULL] = "state_dir_full",
+		[STATE_DENIED] = "state_dir_denied",
 	};
 
 	if (t == state_trouble())

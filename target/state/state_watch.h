@@ -7,12 +7,18 @@
 #ifndef TARGET_STATE_WATCH_H
 #define TARGET_STATE_WATCH_H
 
+#include <stdbool.h>
+
 enum state_trouble {
 	STATE_GOOD,
 	STATE_HIDDEN,  /* another directory has its name, as after a late mount */
 	STATE_DELETED, /* files that the daemon has open were deleted */
 	STATE_FULL,    /* its file system is full */
+	STATE_DENIED,  /* state_dir_is_denied() */
 };
+
+/* Whether the daemon's user lacks a permission for the directory. Any thread that may block. */
+bool state_dir_is_denied(const char *path);
 
 /*
  * Begins. A thread of its own looks every few seconds, because the directory may hang; it ends with

@@ -15,6 +15,7 @@
 #include "target/loop/inherit.h"
 #include "target/loop/reactor.h"
 #include "target/snapshot/command.h"
+#include "target/state/state_watch.h"
 #include "target/upgrade/program.h"
 #include "target/upgrade/resume.h"
 #include "target/user/user.h"
@@ -77,6 +78,11 @@ void check_answer(const struct config *cfg, int (*start_threads)(const struct co
 		_exit(CHECK_FAILED);
 	if (!engines_exist(cfg))
 		_exit(CHECK_FAILED);
+	if (state_dir_is_denied(cfg->state_dir)) {
+		fprintf(stderr, "the daemon's user may not use %s: see 'holdfastd --check'\n",
+			cfg->state_dir);
+		_exit(CHECK_FAILED);
+	}
 	/* No LU opens while this file system hangs. Then the check had better hang. */
 	(void)open(cfg->state_dir, O_TMPFILE | O_RDWR, 0600);
 	dprintf(STDOUT_FILENO, "holdfastd " HOLDFAST_VERSION PASSED);

@@ -69,6 +69,29 @@ class Status(CommandTest):
         soon(lambda: 'key=state_dir msg="it needs a restart of the daemon"' in self.daemon.text())
 
 
+class Unprivileged(CommandTest):
+    def configuration(self):
+        if os.geteuid():
+            return super().configuration()
+        # That user may not reach the build directory.
+        self.DAEMON = shutil.copy(PROGRAMS / "holdfastd", self.dir)
+        self.config.touch()
+        for path in (self.dir, self.config, self.DAEMON):
+            shutil.chown(path, "nobody")
+        return super().configuration() + "user: nobody\n"
+
+    def test_a_state_dir_that_the_user_may_not_use(self):
+        (self.dir / "state").chmod(0)
+        self.assertIn("state_dir: the daemon's user may not use it", self.holdfast("lun", "set", "disk", "write_cache=off").err)
+        self.assertIn(f"the daemon's user may not use {self.dir}/state", self.holdfast("upgrade").err)
+        self.assertNotRegex(self.daemon.text(), "event=(lun_closed|upgraded)")
+        soon(lambda: self.request(cmd="status")["state_dir"])
+        self.assertEqual(self.request(cmd="status")["state_dir"]["state"], "denied")
+        self.assertEqual(self.holdfast("status", "--check").status, 2)
+        (self.dir / "state").chmod(0o700)
+        self.text("upgrade")
+
+
 class Stop(CommandTest):
     DAEMON = "tests/mock/holdfastd"
 
