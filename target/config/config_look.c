@@ -247,6 +247,7 @@ int look_deleted(pid_t process, const char *path)
 	char *real = realpath(dir, NULL);
 	const char *name = strrchr(path, '/');
 	const struct dirent *e;
+	struct stat st;
 	int found = -1;
 	DIR *d;
 
@@ -259,7 +260,9 @@ int look_deleted(pid_t process, const char *path)
 		ssize_t n = readlinkat(dirfd(d), e->d_name, link, sizeof(link) - 1);
 
 		link[n > 0 ? n : 0] = '\0';
-		if (!strcmp(link, was))
+		/* A device loses no data with its node, which may have been made anew. */
+		if (!strcmp(link, was) &&
+		    (fstatat(dirfd(d), e->d_name, &st, 0) || !S_ISBLK(st.st_mode)))
 			found = atoi(e->d_name);
 	}
 	if (d)

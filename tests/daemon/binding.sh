@@ -49,6 +49,19 @@ ok "a device that loses its name is reported" eval 'soon state_is data inaccessi
 leads sdb data
 ok "until it has it again" serves data 0 01
 
+down
+rm "$D/sdb" && cp -a "${dev[data]}" "$D/sdb"
+if head -c 1 "$D/sdb" > /dev/null 2>&1; then
+	set_up up
+	rm "$D/sdb" && cp -a "${dev[data]}" "$D/sdb"
+	check_config "$D/a.yaml"
+	ok "a device node that was made anew is no deleted disk" test "$rc" = 0
+else
+	skip "a device node that was made anew: TMPDIR allows no devices"
+	leads sdb data
+	set_up up
+fi
+
 # ---- another disk under the same path ---------------------------------------------------------------
 down
 leads sdb strange
