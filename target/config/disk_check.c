@@ -286,7 +286,7 @@ static void lun_file_new(struct disk_check *d, const struct config_lun *l, const
 {
 	char *state = served_before(d, l, change), *dir = path_dir(l->path);
 
-	if (state)
+	if (state && !dir_of_devices(dir))
 		error(d, "path",
 		      "%s does not exist, but this LUN was served before, as %s shows "
 		      "(expected its disk: is the file system mounted? For a new, empty "

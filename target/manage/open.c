@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* One attempt to open a LU. */
 #include <errno.h>
+#include <libgen.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "target/cluster/cluster.h"
+#include "target/config/config_check.h"
 #include "target/loop/rcall.h"
 #include "target/lu/ua.h"
 #include "target/lu/unflushed.h"
@@ -30,6 +33,15 @@ static bool served_before(const struct opening *o, char name[STATE_NAME_MAX])
 	state_name(name, o->uuid, "state");
 	snprintf(path, sizeof(path), "%s/%s", opening_state(o), name);
 	return state_exists(path) || errno != ENOENT;
+}
+
+/* Then no file would be created there, even without the LU's saved state. path may be NULL. */
+static bool names_device(const char *path)
+{
+	char dir[PATH_MAX];
+
+	snprintf(dir, sizeof(dir), "%s", path ?: "");
+	return dir_of_devices(dirname(dir));
 }
 
 /* The daemon makes the last directory of the path. If that fails, opening the file reports why. */
@@ -72,6 +84,9 @@ int opening_open_stores(struct opening *o, bool early, char *err, size_t errlen)
 	r = backend_try(o->be);
 	if (r == -ENOENT && before && o->share) /* its state is in Ceph */
 		snprintf(err, errlen, "%s. For a new one use 'rbd create'", o->be->errbuf);
+	else if (r == -ENOENT && before && names_device(o->l->path))
+		snprintf(err, errlen, "%s does not exist: attach the device, or correct the path",
+			 o->l->path);
 	else if (r == -ENOENT && before)
 		snprintf(err, errlen, "%s. For a new one remove %s in state_dir", o->be->errbuf,
 			 state);

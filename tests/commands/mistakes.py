@@ -57,6 +57,13 @@ class Status(CommandTest):
         self.text("lun", "resize", "disk", "2M")
         soon(lambda: self.luns()["disk"]["state"] == "ready")
 
+    def test_a_missing_device_is_no_reason_to_remove_reservations(self):
+        change = ("lun", "set", "disk", f"path=/dev/{self.dir.name}/disk")
+        self.assertIn("does not exist (expected a block device", self.holdfast(*change).err)
+        self.text(*change, "--force")
+        soon(lambda: self.luns()["disk"]["state"] == "absent")
+        self.assertRegex(self.luns()["disk"]["why"], "does not exist: attach the device, or correct the path$")
+
     def test_an_upgrade_is_advised_where_it_is_enough(self):
         self.text("lun", "add", "kvm", "quorum", "type=witness", f"path={self.dir}/quorum.img", "size=1M")
         self.assertIn("run 'holdfast upgrade'", self.text("--json", "witness", "status"))
