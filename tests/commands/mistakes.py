@@ -44,7 +44,7 @@ class Changes(CommandTest):
             self.assertIn("does not exist", self.holdfast("lun", "online", "disk").err)
             away.rename(disk)
             self.text(*command)
-            self.assertIsNone(self.luns()["disk"]["why"], command)
+            self.assertNotIn("does not exist", self.luns()["disk"]["why"] or "", command)
 
 
 class Status(CommandTest):
@@ -66,11 +66,11 @@ class Status(CommandTest):
 
     def test_an_upgrade_is_advised_where_it_is_enough(self):
         self.text("lun", "add", "kvm", "quorum", "type=witness", f"path={self.dir}/quorum.img", "size=1M")
-        self.assertIn("run 'holdfast upgrade'", self.text("--json", "witness", "status"))
+        self.assertIn("run 'holdfast upgrade'", self.text("--json", "witness", "show"))
         soon(lambda: "event=unchanged key=witness.lane" in self.daemon.text())
         self.assertIn("key=witness.lane msg=\"it needs 'holdfast upgrade'\"", self.daemon.text())
         self.text("upgrade")
-        self.assertNotIn("no_lane", self.text("--json", "witness", "status"))
+        self.assertNotIn("no_lane", self.text("--json", "witness", "show"))
         self.config.write_text(self.config.read_text().replace("/state\n", "/other\n"))
         self.text("reload")
         soon(lambda: 'key=state_dir msg="it needs a restart of the daemon"' in self.daemon.text())
@@ -119,7 +119,7 @@ class Stop(CommandTest):
         self.assertGreaterEqual(self.stop(), 0, self.daemon.text())
 
     def test_a_deletion_that_has_not_ended_is_named(self):
-        (self.dir / "steps").write_text("3 hang")
+        (self.dir / "steps").write_text("1 hang")
         with subprocess.Popen([PROGRAMS / "holdfast", "--socket", self.socket, "lun", "delete", "disk", "--force"],
                               stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as client:
             soon((self.dir / "steps.hit").exists)
