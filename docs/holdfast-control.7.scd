@@ -87,8 +87,8 @@ change was applied but has not taken full effect, *error* is a member of its res
 - *registrations*: registration limits that are at least 80 % used. Each has *target*, *lun*,
   *name*, *used*, *max* and *initiator* (the one with the most registrations, or null for the LUN's
   limit).
-- *state_dir*: null, or a problem with that directory: *path*, *state* ("hidden", "deleted" or
-  "full"), *severity*, *text* and *advice*.
+- *state_dir*: null, or a problem with that directory: *path*, *state* ("hidden", "deleted",
+  "denied" or "full"), *severity*, *text* and *advice*.
 - *config_file*: null, or why the next start would not serve the configuration in force: *path*,
   *state* ("invalid", "changed", "needs_restart", "not_grown" or "not_stored"), *text* and *advice*.
 - *replicas*: with *holdfastd --failover*, the DRBD 8.4 devices for which this server is primary.

@@ -664,7 +664,8 @@ sets one says so. If it affects an initiator whose name contains "com.microsoft"
 	Changes keys of *LUNS* in *holdfast.yaml*(5), except *name*, *size* and *online*, which have
 	their own commands. Write a key of a section as snapshots.every=1h. An empty _VALUE_ removes
 	the key or section, so that its default applies. If the LUN cannot be served with the new
-	keys, nothing changes, unless *--force* is given.
+	keys, nothing changes. *--force* accepts a backing store that will become available later,
+	but never closes a working one that could not be opened again.
 
 *lun map* _LUN_ _HOST_ [*lun*=_NUMBER_] [*readonly*=*on* | *off*]
 	Lets a host or group see a LUN, or changes its number or access for that host; see *HOSTS OF
@@ -811,7 +812,8 @@ sets one says so. If it affects an initiator whose name contains "com.microsoft"
 	their effects on hosts. It lists the keys that it cannot apply, and says whether *upgrade* or
 	only a restart applies them (see *holdfast.yaml*(5)). If the file has an error, nothing
 	changes. If a change is refused only because it needs *--force*, *--dry-run* still lists what
-	it would do. It exits with 1 if a disk has not grown in spite of the check.
+	it would do. It exits with 1 if a disk has not grown in spite of the check. If nothing has
+	changed, it tries at once to open the LUNs that are not served.
 
 	When a reload or *cluster move* closes a LUN, new reads and writes are held until the running
 	ones have ended, for at most 3 s. Then they get BUSY, and hosts retry them.
@@ -863,7 +865,9 @@ daemon does not have its backing store open, for example while the LUN is offlin
 :  *--force*
 |  Closing a LUN would lose its data, which is in memory or in a deleted or replaced file
 :  *--force*
-|  A LUN that is being served could not be opened with its new keys
+|  An open LUN could not be reopened with its new keys. Take it offline first
+:  refused
+|  The same, but it gets another backing store or UUID, another gateway serves it, or the check does not end
 :  *--force*
 |  A LUN would shrink, would grow while offline, or its backing store cannot have the new size
 :  refused
@@ -1007,6 +1011,10 @@ in parentheses is the *event=* in the log, which has the details.
 *inaccessible* (lun\_inaccessible)
 	The device no longer has the configured name, or the daemon's user may no longer open the
 	file or device. The LUN is served, but the next start will not serve it.
+
+*odd_size* (lun\_odd\_size)
+	The file or device has grown to a size that is not a multiple of *block_size*. The LUN is
+	served, but the next start will not serve it.
 
 *device_readonly*
 	The block device was read-only when it was opened, but the LUN has no *readonly: on*. Hosts
