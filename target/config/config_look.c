@@ -241,7 +241,7 @@ bool look_child(pid_t parent, pid_t process)
 	return parent && found == parent;
 }
 
-int look_deleted(pid_t process, const char *path)
+int look_deleted(pid_t process, const char *path, dev_t *device)
 {
 	char fds[32], link[PATH_MAX + 16], was[PATH_MAX + 16], *dir = path_dir(path);
 	char *real = realpath(dir, NULL);
@@ -260,10 +260,11 @@ int look_deleted(pid_t process, const char *path)
 		ssize_t n = readlinkat(dirfd(d), e->d_name, link, sizeof(link) - 1);
 
 		link[n > 0 ? n : 0] = '\0';
-		/* A device loses no data with its node, which may have been made anew. */
-		if (!strcmp(link, was) &&
-		    (fstatat(dirfd(d), e->d_name, &st, 0) || !S_ISBLK(st.st_mode)))
-			found = atoi(e->d_name);
+		if (strcmp(link, was) != 0)
+			continue;
+		found = atoi(e->d_name);
+		if (!fstatat(dirfd(d), e->d_name, &st, 0) && S_ISBLK(st.st_mode))
+			*device = st.st_rdev;
 	}
 	if (d)
 		closedir(d);

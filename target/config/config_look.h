@@ -46,9 +46,9 @@ pid_t look_locked(const struct stat *st);
 bool look_child(pid_t parent, pid_t process);
 /*
  * Whether a process has a file open that was deleted and had this path. Returns its descriptor
- * there, or -1.
+ * there, or -1. If it was the node of a block device, *device gets its number.
  */
-int look_deleted(pid_t process, const char *path);
+int look_deleted(pid_t process, const char *path, dev_t *device);
 /* Returns the holdfastd that serves this control socket, or 0 if there is none. */
 pid_t look_daemon(const char *control);
 

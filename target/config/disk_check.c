@@ -335,16 +335,23 @@ static void lun_engine(struct disk_check *d, const struct config_lun *l)
 void disk_check_file(struct disk_check *d, const char *target, const struct config_lun *l,
 		     const struct look *f, unsigned change)
 {
+	struct look found = *f;
+	dev_t device = 0;
 	/* A new LUN may reuse the path of one whose file is still being closed. */
-	const int fd = d->daemon && !(change & DISK_ADDED) ? look_deleted(d->daemon, l->path) : -1;
+	const int fd = d->daemon && !(change & DISK_ADDED)
+			       ? look_deleted(d->daemon, l->path, &device)
+			       : -1;
 
-	if (fd >= 0)
+	/* A new node of the daemon's own device does not show the daemon's lock. */
+	if (device && !f->err && f->st.st_rdev == device)
+		found.claimed = false;
+	if (fd >= 0 && !device)
 		error(d, "path",
 		      "%s was deleted while it is served: its data is lost when the daemon ends "
 		      "(expected a copy first: cp --sparse=always /proc/%d/fd/%d NEWFILE)",
 		      l->path, (int)d->daemon, fd);
 	else if (!f->err)
-		lun_file_found(d, target, l, f, change);
+		lun_file_found(d, target, l, &found, change);
 	else if (f->err == EACCES)
 		lun_denied(d, l, f);
 	else if (f->err != ENOENT)
