@@ -66,12 +66,15 @@ static void probe_check(struct disk_check *d, struct probe *p)
 {
 	const unsigned change = (p->questions & PROBE_ADDED ? DISK_ADDED : 0) |
 				(p->questions & PROBE_RESIZED ? DISK_RESIZED : 0);
+	const struct tie_lun tie = lun_tie(p->target, p->l);
+	uint8_t uuid[16];
 	struct look f;
 
 	d->arg = p;
 	/* --check finds this with all other permissions (user/access.h). */
-	if (state_dir_is_denied(d->c->state_dir))
-		keep_first_error(p, "state_dir", false, "the daemon's user may not use it");
+	if (state_dir_is_denied(d->c->state_dir) || tie_identity(&tie, uuid) == -EACCES)
+		keep_first_error(p, "state_dir", false,
+				 "the daemon's user may not use it, or the LUN's files in it");
 	if (p->l->image) {
 		disk_check_image(d, p->target, p->l, change);
 	} else if (p->l->path) {

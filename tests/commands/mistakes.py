@@ -87,6 +87,14 @@ class Unprivileged(CommandTest):
             shutil.chown(path, "nobody")
         return super().configuration() + "user: nobody\n"
 
+    def test_a_state_file_that_the_user_may_not_use(self):
+        for suffix in ("uuid", "state"):
+            [path] = self.dir.glob(f"state/lu-*.{suffix}")
+            path.chmod(0)
+            self.assertEqual(self.holdfast("lun", "set", "disk", "write_cache=off", "--force").status, 1, suffix)
+            self.assertNotIn("event=lun_closed", self.daemon.text(), suffix)
+            path.chmod(0o600)
+
     def test_a_state_dir_that_the_user_may_not_use(self):
         (self.dir / "state").chmod(0)
         self.assertIn("state_dir: the daemon's user may not use it", self.holdfast("lun", "set", "disk", "write_cache=off").err)
