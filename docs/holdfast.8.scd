@@ -867,7 +867,7 @@ daemon does not have its backing store open, for example while the LUN is offlin
 :  *--force*
 |  An open LUN could not be reopened with its new keys. Take it offline first
 :  refused
-|  The same, but it gets another backing store or UUID, another gateway serves it, or the check does not end
+|  The same, but it gets another backing store, *backing_dir* or UUID, another gateway serves it, or the check does not end
 :  *--force*
 |  A LUN would shrink, would grow while offline, or its backing store cannot have the new size
 :  refused

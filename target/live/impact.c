@@ -272,12 +272,15 @@ static bool reopen_fails(const struct run *r, int at)
 {
 	const int to = r->successors[at].at;
 	const struct impact_lun *was = &r->now.facts[at], *is = &r->next.facts[to];
+	const struct config_lun *a = &r->now.t->luns[at], *b = &r->next.t->luns[to];
 
+	/* Withdrawing the access to backing files is meant to close an image that uses them. */
+	if (strcmp(a->backing_dir ?: "", b->backing_dir ?: "") != 0)
+		return false;
 	if (!was->open || was->deleted || was->replaced || is->unchecked ||
 	    memcmp(was->uuid, is->uuid, sizeof(is->uuid)) != 0)
 		return false;
-	return is->moved ||
-	       config_backing_id(&r->now.t->luns[at]) == config_backing_id(&r->next.t->luns[to]);
+	return is->moved || config_backing_id(a) == config_backing_id(b);
 }
 
 /* Hosts would lose a disk that works: at once if it is reopened, or else at the next start. */
