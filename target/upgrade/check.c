@@ -10,10 +10,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "target/config/config_diff.h"
 #include "target/log/log.h"
 #include "target/loop/inherit.h"
 #include "target/loop/reactor.h"
 #include "target/snapshot/command.h"
+#include "target/state/state_watch.h"
 #include "target/upgrade/program.h"
 #include "target/upgrade/resume.h"
 #include "target/user/user.h"
@@ -27,23 +29,9 @@ enum {
 	OUTPUT_MAX = 3072, /* bytes */
 };
 
-/* Keys that say where the state of the running daemon is. They cannot change under its sessions. */
-static const struct {
-	const char *key;
-	size_t at; /* of a string in struct config, which may be NULL */
-} fixed[] = {
-	{ "state_dir", offsetof(struct config, state_dir) },
-	{ "control", offsetof(struct config, control) },
-	{ "user", offsetof(struct config, user) },
-	{ "cluster.name", offsetof(struct config, cluster.name) },
-	{ "cluster.gateway", offsetof(struct config, cluster.gateway) },
-	{ "cluster.pool", offsetof(struct config, cluster.pool) },
-};
-enum { FIXED = sizeof(fixed) / sizeof(fixed[0]) };
-
 static const char *fixed_value(const struct config *cfg, unsigned i)
 {
-	return *(char *const *)((const char *)cfg + fixed[i].at) ?: "";
+	return *(char *const *)((const char *)cfg + config_fixed_keys[i].at) ?: "";
 }
 
 /* ---- the child ------------------------------------------------------------------------------- */
@@ -76,11 +64,11 @@ void check_answer(const struct config *cfg, int (*start_threads)(const struct co
 		fputs("holdfastd: --" CHECK_OPTION " is only for 'holdfast upgrade'\n", stderr);
 		_exit(CHECK_FAILED);
 	}
-	for (unsigned i = 0; i < FIXED; i++) {
-		if (!strcmp(record_text(&e, fixed[i].key), fixed_value(cfg, i)))
+	for (unsigned i = 0; i < CONFIG_FIXED_KEYS; i++) {
+		if (!strcmp(record_text(&e, config_fixed_keys[i].key), fixed_value(cfg, i)))
 			continue;
 		fprintf(stderr, "%s: %s has changed, which needs a restart\n", cfg->file,
-			fixed[i].key);
+			config_fixed_keys[i].key);
 		_exit(CHECK_NEEDS_RESTART);
 	}
 	if (!user_check_capabilities(cfg, stderr) || !user_switch(cfg, stderr))
@@ -90,6 +78,11 @@ void check_answer(const struct config *cfg, int (*start_threads)(const struct co
 		_exit(CHECK_FAILED);
 	if (!engines_exist(cfg))
 		_exit(CHECK_FAILED);
+	if (state_dir_is_denied(cfg->state_dir)) {
+		fprintf(stderr, "the daemon's user may not use %s: see 'holdfastd --check'\n",
+			cfg->state_dir);
+		_exit(CHECK_FAILED);
+	}
 	/* No LU opens while this file system hangs. Then the check had better hang. */
 	(void)open(cfg->state_dir, O_TMPFILE | O_RDWR, 0600);
 	dprintf(STDOUT_FILENO, "holdfastd " HOLDFAST_VERSION PASSED);
@@ -105,8 +98,8 @@ static int record_new(const struct check_run *c)
 	program_save(&out);
 	resume_save_config(&out, c->text);
 	record_begin(&out, "fixed keys");
-	for (unsigned i = 0; i < FIXED; i++)
-		record_put_text(&out, fixed[i].key, fixed_value(c->running, i));
+	for (unsigned i = 0; i < CONFIG_FIXED_KEYS; i++)
+		record_put_text(&out, config_fixed_keys[i].key, fixed_value(c->running, i));
 	return inherit_write(&out);
 }
 
