@@ -497,7 +497,8 @@ static int read_entry(struct snapshot_set *s, const char *suffix, struct entry *
 		return 1;
 	if (err == -ENOENT)
 		return 0;
-	if (err == -EMFILE || err == -ENFILE || err == -ENOMEM)
+	/* These may pass, and the catalog is loaded only once. */
+	if (err == -EMFILE || err == -ENFILE || err == -ENOMEM || err == -EIO)
 		return snapshot_io_error(e, err, "read", path);
 	if (err == -EPROTONOSUPPORT)
 		why = "was written by a later version";

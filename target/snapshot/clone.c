@@ -29,13 +29,15 @@ static int choose_path(const struct snapshot_job *j, char dir[PATH_MAX],
 	const struct snapshot_set *s = j->rq.sets[0];
 	const char *name = j->rq.clone, *home = s->data_dir;
 	char origin[PATH_MAX];
-	struct stat st;
+	struct stat st = { 0 };
 
 	if (!*name || *name == '.' || strchr(name, '/'))
 		return snapshot_fail(
 			e, -EINVAL, "bad_request", NULL,
 			"a clone's name must not be empty, begin with '.' or contain '/'");
-	if (s->l->path && !stat(s->l->path, &st) && S_ISREG(st.st_mode)) {
+	if (s->l->path && stat(s->l->path, &st) && errno != ENOENT)
+		return snapshot_io_error(e, -errno, "find", s->l->path);
+	if (S_ISREG(st.st_mode)) {
 		snprintf(origin, sizeof(origin), "%s", s->l->path);
 		home = dirname(origin);
 	}

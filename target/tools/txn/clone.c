@@ -326,11 +326,6 @@ static bool stays_offline(const struct txn_clone *c)
 	return !online;
 }
 
-static void verify_cloned(struct txn *t)
-{
-	txn_is_unservable(t, NULL);
-}
-
 static bool finish_clone(struct txn *t, struct sequence *s)
 {
 	struct txn_clone *c = s->c;
@@ -349,7 +344,8 @@ static bool finish_clone(struct txn *t, struct sequence *s)
 		return false;
 	/* The daemon cannot check the size of an image that is closed. */
 	t->options.force |= c->generated;
-	t->goal.verify = verify_cloned;
+	t->goal.keep = keep_cloned;
+	t->goal.verify = NULL;
 	*t->note = '\0';
 	txn_commit(t);
 	c->incomplete = t->state != TXN_APPLIED;

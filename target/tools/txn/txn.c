@@ -26,7 +26,7 @@ static json_t *reload(struct txn *t, const char *file, bool dry_run, bool force,
 /* ---- a transaction that was killed ----------------------------------------------------------- */
 
 /*
- * From before the file is replaced until the reload has ended, the symbolic link .NAME.applying
+ * From before the file is replaced until the reload has answered, the symbolic link .NAME.applying
  * beside it has the text "STAMP FORCE": config_stamp() of the new file in hexadecimal, and 0 or 1.
  * It need not be durable, because after a power failure the daemon starts with the file.
  */
@@ -275,7 +275,7 @@ bool txn_commit(struct txn *t)
 
 		json_decref(t->result);
 		t->result = apply(t);
-		if (marked)
+		if (marked && t->state != TXN_UNCONFIRMED)
 			marker_remove(t);
 	}
 	if (t->prepared && !t->options.dry_run && t->state != TXN_UNCONFIRMED)
