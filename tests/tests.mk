@@ -70,6 +70,12 @@ $(B)/tests/gateways/lease_clock.so: tests/gateways/lease_clock.c target/cluster/
 	@echo "  LD      $@"
 	@$(CC) $(ALL_CFLAGS) -fPIC -shared -o $@ $< -ldl
 rbd-tests: $(B)/tests/gateways/lease_clock.so
+# Without sanitizers, which the process that loads it has itself.
+$(B)/tests/commands/injector.so: tests/commands/injector.c
+	@mkdir -p $(@D)
+	@echo "  LD      $@"
+	@$(CC) $(filter-out -fsanitize%,$(ALL_CFLAGS)) -U_FORTIFY_SOURCE -fPIC -shared -o $@ $< -ldl
+tools: $(B)/tests/commands/injector.so
 $(DAEMON_BIN): $(B)/%: $(B)/obj/%.o $(call obj,$(DAEMON_LIB))
 	@mkdir -p $(@D)
 	@echo "  LD      $@"

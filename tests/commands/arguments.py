@@ -15,7 +15,7 @@ UNKNOWN_NEW = "no/such"
 # A value that lets a command get to its other arguments. ("COMMAND", "WORD") overrides "WORD".
 VALID = {
     "LUN": "disk", "LUN@NAME": "disk@snap", "NAME": "new", "NEW": "new", "SIZE": "2M", "TARGET": "kvm", "HOST": "a", "TARGET|HOST": "a",
-    "INITIATOR": f"{IQN}:a", "INITIATOR|HOST": "b", "TOKEN": "token", "GATEWAY": "gw", "GATEWAY|LUN": "gw", "on|off": "off",
+    "INITIATOR": f"{IQN}:a", "INITIATOR|HOST": "b", "TOKEN": "token", "JOB": "1", "GATEWAY": "gw", "GATEWAY|LUN": "gw", "on|off": "off",
     "STREAM": "stream", "FILE": "missing", "COMMAND": "status", "WORD": "lun", "URL": f"iscsi://127.0.0.1:{ISCSI_PORT}/{TARGET}/0",
     ("target add", "TARGET"): f"{IQN}:new", ("host remove", "HOST"): "b", ("secret set", "FILE"): "secret",
     ("pr import", "FILE"): "document",
@@ -44,17 +44,13 @@ EXPLAINS = re.compile(r"expected|' shows |No such file|name too long|does not ex
 
 
 class Sweep:
-    def complete(self, *words):
-        return self.bare("complete", "--socket", self.socket, *words, "").out.split()
-
     def commands(self):
         """Yields the name, the words of the synopsis, and the options with the names of their values."""
-        for first in self.complete():
-            for name in [f"{first} {second}" for second in self.complete("help", first)] or [first]:
-                text = self.bare("help", *name.split()).out
-                synopsis = text.splitlines()[0].removeprefix(f"usage: holdfast {name}").replace("--force", "").replace("[OPTIONS]", "")
-                options = re.findall(r"^  (?:-\w, |    )(--\S+) ?(\S*)", text.split("\nexample:")[0], re.M)
-                yield name, [word.strip("[].") for word in synopsis.split()], dict(options)
+        for name in self.command_names():
+            text = self.bare("help", *name.split()).out
+            synopsis = text.splitlines()[0].removeprefix(f"usage: holdfast {name}").replace("--force", "").replace("[OPTIONS]", "")
+            options = re.findall(r"^  (?:-\w, |    )(--\S+) ?(\S*)", text.split("\nexample:")[0], re.M)
+            yield name, [word.strip("[].") for word in synopsis.split()], dict(options)
 
     def valid_options(self, name, options):
         if name == "init":

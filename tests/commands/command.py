@@ -4,6 +4,7 @@ import dataclasses
 import json
 import os
 import pathlib
+import signal
 import socket
 import subprocess
 import sys
@@ -12,7 +13,7 @@ import unittest
 
 from fixture import BUILD, HANG_S, IQN, ISCSI_PORT, TARGET, Hosts, Program, soon
 
-__all__ = ["IQN", "ISCSI_PORT", "PROGRAMS", "TARGET", "CommandTest", "GatewayTest", "main", "soon"]
+__all__ = ["HANG_S", "IQN", "ISCSI_PORT", "PROGRAMS", "TARGET", "CommandTest", "GatewayTest", "main", "soon"]
 PROGRAMS = pathlib.Path(BUILD).resolve()
 
 
@@ -50,16 +51,29 @@ targets:
 """
 
     def setUp(self):
+        self.make_directory()
+        self.write_configuration()
+        self.make_daemon()
+        self.start_daemon()
+
+    def make_directory(self):
         temporary = tempfile.TemporaryDirectory()
         self.addCleanup(temporary.cleanup)
         self.dir = pathlib.Path(temporary.name).resolve()
         self.config, self.socket = self.dir / "holdfast.yaml", self.dir / "control.sock"
+
+    def write_configuration(self):
         self.config.write_text(self.configuration())
         self.config.chmod(0o600)
-        # Reactors do not free their pools at the end.
-        self.daemon = Program(self.dir / "daemon.log", "state=ready", "env", f"ASAN_OPTIONS={os.getenv('ASAN_OPTIONS', '')}:detect_leaks=0",
-                              PROGRAMS / self.DAEMON, "--config", self.config)
+
+    def make_daemon(self, environment=()):
+        # Reactors do not free their pools at the end. AddressSanitizer wants to be loaded before injector.c.
+        sanitizer = f"ASAN_OPTIONS={os.getenv('ASAN_OPTIONS', '')}:detect_leaks=0:verify_asan_link_order=0"
+        self.daemon = Program(self.dir / "daemon.log", "state=ready", "env", sanitizer, *environment, PROGRAMS / self.DAEMON, "--config",
+                              self.config)
         self.addCleanup(self.end_daemon)
+
+    def start_daemon(self):
         self.daemon.start()
         soon(lambda: all(lun["state"] != "opening" for lun in self.luns().values()))
 
@@ -72,13 +86,21 @@ targets:
         self.addCleanup(hosts.close)
         return hosts
 
-    def bare(self, *arguments, stdin="", stdout=subprocess.PIPE):
+    def bare(self, *arguments, stdin="", stdout=subprocess.PIPE, environment=()):
         """Runs `holdfast` with only these arguments. Surrogates stand for bytes that are not UTF-8, in both directions."""
         done = subprocess.run([PROGRAMS / "holdfast", *arguments], input=stdin, stdout=stdout, stderr=subprocess.PIPE, cwd=self.dir,
-                              encoding="utf-8", errors="surrogateescape", timeout=HANG_S, check=False)
-        self.assertGreaterEqual(done.returncode, 0, done.stderr[-3000:])
+                              env=os.environ | dict(pair.split("=", 1) for pair in environment), encoding="utf-8",
+                              errors="surrogateescape", timeout=HANG_S, check=False)
+        if not environment or done.returncode != -signal.SIGKILL:
+            self.assertGreaterEqual(done.returncode, 0, done.stderr[-3000:])
         self.assertNotRegex(done.stderr, "Sanitizer|runtime error")
         return Outcome(done.returncode, done.stdout, done.stderr)
+
+    def complete(self, *words):
+        return self.bare("complete", "--socket", self.socket, *words, "").out.split()
+
+    def command_names(self):
+        return [name for first in self.complete() for name in [f"{first} {second}" for second in self.complete("help", first)] or [first]]
 
     def holdfast(self, *arguments, **streams):
         return self.bare("--socket", self.socket, *arguments, **streams)

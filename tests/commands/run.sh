@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Runs one file of command tests (fixture.py).
+# Runs one file of command tests (command.py).
 #
 #	run.sh BUILD FILE [CLASS[.TEST]...]		FILE: without ".py"
 set -u
@@ -9,4 +9,4 @@ cd "$(dirname "$0")/../.." || exit 1
 . tests/ports.sh
 ports_claim 2
 # The fixture shares its processes and hosts with that of the API, which needs Debian's own Python.
-PYTHONPATH=tests/api HF_BUILD=$1 HF_PORTS=${ports[*]} exec /usr/bin/python3 -B "tests/commands/$2.py" "${@:3}"
+PYTHONPATH=tests/api:tests/daemon HF_BUILD=$1 HF_PORTS=${ports[*]} exec /usr/bin/python3 -B "tests/commands/$2.py" "${@:3}"

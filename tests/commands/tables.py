@@ -33,6 +33,7 @@ SERVER = {
 CLOSED = {f"session close {IQN}:a": ["CLOSED, TARGET, TSIH, PEER"]}
 PRUNED = {"pr prune --dry-run disk": ["KEY, HOLDER, INITIATOR, ISID, GROUP, NOT LOGGED IN SINCE",
                                       "KEY, HOLDER, INITIATOR, ISID, GROUP, NOT LOGGED IN SINCE, KEPT"]}
+JOBS = {"job list": ["JOB, KIND, LUNS, SNAPSHOT, CLONE, STARTED, DONE, TOTAL"]}  # jobs.py has it printed
 GATEWAY = {"cluster status": ["GATEWAY, STATE, SINCE, LUNS, GROUPS, HOST, +TAKEOVER", "LUN, GATEWAY, MOVES TO, SIZE"]}
 
 
@@ -87,7 +88,7 @@ class Server(Tables, CommandTest):
         self.check(PRUNED)
 
     def test_no_table_is_left_out(self):
-        pinned = {table.replace("+", "") for group in (SERVER, CLOSED, PRUNED, GATEWAY) for tables in group.values() for table in tables}
+        pinned = {table.replace("+", "") for group in (SERVER, CLOSED, PRUNED, JOBS, GATEWAY) for tables in group.values() for table in tables}
         found = {", ".join(re.findall(r'{ "([^"]+)"', columns)) for path in pathlib.Path("target").rglob("cli_*.c")
                  for columns in re.findall(r"struct cli_column \w+\[\] = {(.*?)};", path.read_text(), re.S)}
         # Lists of fields have titles in lower case. The first table of `pr prune` is the second without its last column.

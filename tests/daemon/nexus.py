@@ -47,7 +47,7 @@ import struct
 import sys
 import time
 
-port = int(sys.argv[1])
+port = 0
 sessions = []
 source = None
 alias = "test \u00e4\x1b[31m"
@@ -347,4 +347,6 @@ def main():
         print(run(line.split()), flush=True)
 
 
-main()
+if __name__ == "__main__":
+    port = int(sys.argv[1])
+    main()
