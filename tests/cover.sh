@@ -1,15 +1,23 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Line coverage of the pure core from a --coverage build whose unit tests have run: per file, and in all.
-set -u
+# Runs the jobs of the quick shard with a build of `make cover`, and prints the covered branches of each folder of the product.
+# BUILD/cover/files.txt has those of each file, and BUILD/cover/html the annotated source.
+#
+#	cover.sh BUILD [JOB...]
+set -euf -o pipefail
 B=$1
-total=0 hit=0
-while read -r f; do
-	read -r pct of < <(gcov -n -o "$B/obj/$(dirname "$f")" "$f" 2>/dev/null |
-		awk -v f="$f" '$0 ~ "^File .*" f { on = 1 } on && /Lines executed/ { sub(/.*:/, ""); sub(/%/, ""); print $1, $3; exit }')
-	[ -n "${of:-}" ] || continue
-	printf '%7s %% of %5s  %s\n' "$pct" "$of" "$f"
-	total=$((total + of))
-	hit=$(awk -v h="$hit" -v p="$pct" -v o="$of" 'BEGIN { printf "%.0f", h + p * o / 100 }')
-done < <(ls scsi/*.c pr/*.c witness/*.c target/iscsi/*.c 2>/dev/null)
-awk -v h="$hit" -v t="$total" 'BEGIN { printf "pure core: %d of %d lines, %.1f %%\n", h, t, t ? 100 * h / t : 0 }'
+out=$(realpath "$B")/cover
+rm -rf "$out"
+mkdir -p "$out"
+chmod 1777 "$out"	# some programs run as another user
+status=0
+LLVM_PROFILE_FILE=$out/%m%c.profraw python3 tests/check.py --build "$B" --shard quick "${@:2}" || status=$?
+find "$out" -name '*.profraw' | llvm-profdata merge --input-files=- --failure-mode=all -o "$out/all.profdata"
+programs=("$B/holdfastd" --object="$B"/holdfast{,-api,-doctor,-tcmu} --instr-profile="$out/all.profdata" --ignore-filename-regex=^/usr/)
+llvm-cov show "${programs[@]}" --show-branches=count --format=html --output-dir="$out/html"
+llvm-cov report "${programs[@]}" | tee "$out/files.txt" | awk '
+	$1 ~ /\.[ch]$/ { folder = $1; sub(/\/[^\/]*$/, "", folder); all[folder] += $(NF - 2); missed[folder] += $(NF - 1) }
+	$1 == "TOTAL" { all["total"] = $(NF - 2); missed["total"] = $(NF - 1) }
+	END { for (f in all) if (all[f]) printf "%-28s %5.1f %% of %5d branches\n", f, 100 - 100 * missed[f] / all[f], all[f] }' |
+	sed 's/^total /~/' | LC_ALL=C sort | sed 's/^~/total /'
+exit $status

@@ -251,11 +251,12 @@ mutate:
 		$(if $(filter-out 0,$(SURVIVORS)),--survivors) $(if $(SHARDS),--shards $(SHARDS)) $(if $(ONLY),--jobs $(ONLY:%='%'))
 .PHONY: mutate
 
-# Line coverage of the pure core by the unit tests.
+# Branch coverage of the product by the quick shard. The counters are mapped files, so a process that a test kills keeps them.
+COVER_CFLAGS := -O1 -g -fprofile-instr-generate -fcoverage-mapping -mllvm -runtime-counter-relocation -Wno-unused-command-line-argument
 cover:
-	@$(MAKE) --no-print-directory CC=gcc CFLAGS='-O0 -g --coverage' B=$(B)-cover units
-	@$(PYTHON) tests/check.py --build $(B)-cover unit | tail -n 1
-	@tests/cover.sh $(B)-cover
+	@.ci/deps build test san
+	@$(MAKE) --no-print-directory CC=clang CFLAGS='$(COVER_CFLAGS)' B=$(B)-cover $(if $(TARGETS),$(TARGETS),prepare-quick)
+	@set -f; tests/cover.sh $(B)-cover $(ONLY)
 
 bench: all bench-tools $(B)/tests/tools/odx
 	@B=$(B) tests/bench/run.sh

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Negates or removes conditions in a seeded sample of the daemon's code, and reports the mutants that no test catches."""
+"""Negates or removes conditions in a seeded sample of the product's code, and reports the mutants that no test catches."""
 
 import argparse
 import fcntl
@@ -18,8 +18,7 @@ import tree
 from search import Results, Search
 from trial import Interrupted, Trials
 
-FOLDERS = [f"target/{name}" for name in
-           ("qos", "order", "lu", "observe", "proxy", "manage", "net", "live", "state", "cluster", "iscsi")]
+FOLDERS = ["scsi", "pr", "witness", "backends", "target"]
 # These do not test the daemon's behaviour, need a kernel, or expect a daemon with a planted bug to fail.
 WITHOUT = ["kernel*", "mutant/*", "tools/*"]
 TARGETS = ["all", "units", "daemon-tests", "pr-tests", "tools", "bench-tools", "rbd-tests",
