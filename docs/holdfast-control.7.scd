@@ -439,6 +439,10 @@ command *snapshot job* until *stage* has gone from "preparing" and "working" to 
 response is the job's error. For *snapshot create*, *instant* is set as soon as it has passed.
 *snapshot clone* only makes the file or image, and names it in *result*.
 
+*job list* returns *jobs*, each with *job*, *kind* (the name of its command), *luns*, *snapshot*,
+*clone*, *started*, and the bytes *done* and *total* (0 if not known). *job cancel* takes *job* and
+*force*, and returns that entry when the job has ended.
+
 *snapshot send* takes *lun*, *snapshot*, *dry_run* and *base* (for *--since*), and is the last
 request on its connection. Unless it fails or is a dry run, the stream follows its response in
 frames, each a 32-bit big-endian length and that many bytes. After an empty frame, a second response

@@ -252,7 +252,7 @@ that begin with "auto-" are reserved for the schedule. A LUN can have 256 snapsh
 
 *create*, *delete*, *rollback* and *clone* run as jobs in the daemon, and *holdfast* waits for them.
 It shows their progress on standard error: continuously on a terminal, otherwise once a minute. If
-you interrupt *holdfast*, the job continues. *--dry-run* makes the checks and changes nothing.
+you interrupt *holdfast*, the job continues (see *Jobs*). *--dry-run* makes the checks and changes nothing.
 
 *snapshot create* [*--temporary*] [*--no-wait*] _LUN_... _NAME_
 	Takes a snapshot of up to 64 LUNs at one instant, while hosts use them. Either all of them
@@ -304,11 +304,24 @@ you interrupt *holdfast*, the job continues. *--dry-run* makes the checks and ch
 	The command needs *--force* if a host would see both the clone and its origin, whose data has
 	the same signature. Normally, use *--target* with a target for the backup or test host.
 
-	The configuration change is checked before any data is copied. If it fails later, or if you
-	interrupt the command, standard error names the file or image that remains.
+	The LUN is added first, and is offline until its data is complete. If the copy fails, the LUN
+	is removed. After an interruption or a crash, repeat the command, or use *lun delete*.
 
 	*--readonly* adds a read-only LUN. If the snapshot has a path, that is served without a
 	copy. Most file systems need a writable clone to replay their journal.
+
+## Jobs
+
+Other commands and changes do not wait for a job.
+
+*job list*
+	Lists the running jobs: those of *snapshot create*, *delete*, *rollback*, *clone* and *send*,
+	also scheduled ones, and the deletion of a LUN's data.
+
+*job cancel* [*--force*] _JOB_
+	Cancels the job with this number, and waits up to 10 s for its end. The command that started
+	it fails, unless the job was nearly complete. Deletions cannot be cancelled. A rollback needs
+	*--force*, because its LUN is then not served until you repeat the rollback.
 
 ## Sending and receiving snapshots
 
