@@ -25,7 +25,8 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-static int disk, track_file = -1;
+static const char *disk_path;
+static int disk, disk_flags, track_file = -1;
 static struct stamp_ledger ledger;
 static struct stamp_track track;
 static const char *stop_file;
@@ -70,14 +71,18 @@ static void *lane_run(void *arg)
 	struct stamp_lane *lane = arg;
 	struct iovec iov;
 	uint64_t sector;
+	/* Linux reports a failed writeback once to each open file, so lanes must not share one. */
+	const int fd = open(disk_path, disk_flags);
 
+	if (fd < 0)
+		err(1, "%s", disk_path);
 	iov.iov_base = aligned_alloc(4096, STAMP_WRITE_MAX * STAMP_SECTOR);
 	if (!iov.iov_base)
 		err(1, "buffer");
 	while (stamp_now_ms() < stop_ms && access(stop_file, F_OK)) {
 		sector = stamp_write_start(lane, iov.iov_base);
 		iov.iov_len = (size_t)lane->count * STAMP_SECTOR;
-		if (pwritev2(disk, &iov, 1, (off_t)(sector * STAMP_SECTOR),
+		if (pwritev2(fd, &iov, 1, (off_t)(sector * STAMP_SECTOR),
 			     lane->mode == STAMP_FUA ? RWF_DSYNC : 0) != (ssize_t)iov.iov_len)
 			err(1, "write of sector %llu", (unsigned long long)sector);
 		stamp_write_done(lane);
@@ -86,12 +91,13 @@ static void *lane_run(void *arg)
 			usleep(rest_us);
 		if (!stamp_flush_due(lane))
 			continue;
-		if (fdatasync(disk))
+		if (fdatasync(fd))
 			err(1, "flush");
 		stamp_flush_done(lane);
 		track_note(lane);
 	}
 	free(iov.iov_base);
+	close(fd);
 	return NULL;
 }
 
@@ -163,7 +169,9 @@ int main(int argc, char **argv)
 		errx(2, "usage: stamp-dev [-b] [-l LANE] [-t TRACK] [-w MS] run DEVICE LEDGER "
 			"MODES LANES SECONDS STOPFILE | [-b] check DEVICE LEDGER | replay TRACK "
 			"LEDGER");
-	disk = open(argv[1], O_RDWR | direct | O_CLOEXEC);
+	disk_path = argv[1];
+	disk_flags = O_RDWR | direct | O_CLOEXEC;
+	disk = open(disk_path, disk_flags);
 	if (disk < 0)
 		err(1, "%s", argv[1]);
 	return *verb == 'r' ? run(argv + 1, first, track_path) : check(argv + 1);
