@@ -104,31 +104,59 @@ static char **environment_new(const struct snapshot_command *c)
 	return env;
 }
 
-static int spawn(const struct snapshot_command *c, int out, int err, pid_t *pid)
+/* The daemon's environment without NOTIFY_SOCKET. The caller frees only the array. */
+static char **environment_inherited(void)
 {
-	char *argv[] = { (char *)"sh", (char *)"-c", strdup(c->text), NULL };
-	char **env = environment_new(c);
+	size_t n = 0;
+	char **env;
+
+	while (environ[n])
+		n++;
+	env = (char **)calloc(n + 1, sizeof(*env));
+	n = 0;
+	for (char **e = environ; env && *e; e++)
+		if (strncmp(*e, "NOTIFY_SOCKET=", strlen("NOTIFY_SOCKET=")) != 0)
+			env[n++] = *e;
+	return env;
+}
+
+int command_spawn(char *const argv[], char *const env[], const int fds[3], pid_t *pid)
+{
+	char **inherited = env ? NULL : environment_inherited();
 	posix_spawn_file_actions_t files;
 	posix_spawnattr_t attr;
 	sigset_t none;
-	int r = env && argv[2] ? 0 : ENOMEM;
+	int r = 0;
 
+	if (!env && !inherited)
+		return -ENOMEM;
 	sigemptyset(&none);
 	posix_spawnattr_init(&attr);
 	posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK);
 	posix_spawnattr_setsigmask(&attr, &none);
 	posix_spawn_file_actions_init(&files);
-	r = r ? r : posix_spawn_file_actions_adddup2(&files, out, STDOUT_FILENO);
-	r = r ? r : posix_spawn_file_actions_adddup2(&files, err, STDERR_FILENO);
-	r = r ? r : posix_spawn_file_actions_addopen(&files, 0, "/dev/null", O_RDONLY, 0);
+	for (int i = STDERR_FILENO; !r && i >= STDIN_FILENO; i--)
+		r = fds[i] < 0 ? posix_spawn_file_actions_addopen(&files, i, "/dev/null", O_RDWR, 0)
+			       : posix_spawn_file_actions_adddup2(&files, fds[i], i);
 	/* A descriptor that a library has left inheritable could keep a disk locked. */
 	r = r ? r : posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
-	r = r ? r : posix_spawn(pid, "/bin/sh", &files, &attr, argv, env);
+	r = r ? r : posix_spawnp(pid, argv[0], &files, &attr, argv, env ? env : inherited);
 	posix_spawn_file_actions_destroy(&files);
 	posix_spawnattr_destroy(&attr);
+	free((void *)inherited);
+	return -r;
+}
+
+static int spawn(const struct snapshot_command *c, int out, int err, pid_t *pid)
+{
+	char *argv[] = { (char *)"/bin/sh", (char *)"-c", strdup(c->text), (char *)"sh", NULL };
+	char **env = environment_new(c);
+	const int fds[3] = { -1, out, err };
+	const int r = env && argv[2] ? command_spawn(argv, env, fds, pid) : -ENOMEM;
+
 	environment_free(env);
 	free(argv[2]);
-	return -r;
+	return r;
 }
 
 static void reap(void *pid)

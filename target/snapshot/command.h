@@ -30,6 +30,13 @@ struct snapshot_command {
 int snapshot_command_run(struct snapshot_command *c, struct snapshot_error *e);
 
 /*
+ * Starts argv[0], searched in PATH, in its own process group. fds are its standard input, output
+ * and error, with -1 for /dev/null; it inherits no other descriptor. env NULL: the daemon's
+ * environment without NOTIFY_SOCKET. Returns 0 or -errno. The caller waits for it, or kills it.
+ */
+int command_spawn(char *const argv[], char *const env[], const int fds[3], pid_t *pid);
+
+/*
  * Kills a child that leads a process group, and reaps it on another thread: a killed process may
  * stay in the kernel for as long as its disk hangs.
  */
