@@ -288,3 +288,28 @@ const struct utf8_lookalike *utf8_stray(const char *line, size_t *column)
 	}
 	return NULL;
 }
+
+void utf8_printable(const char *s, char *buf, size_t size)
+{
+	size_t n = 0;
+
+	for (; *s && n + 1 < size; s++) {
+		unsigned char c = (unsigned char)*s;
+
+		/* Control characters are C0, DEL, and C1 (in UTF-8 c2 80 to c2 9f). */
+		if (c < 0x20 || c == 0x7f)
+			c = '?';
+		else if (c == 0xc2 && (unsigned char)s[1] < 0xa0 && s[1])
+			c = '?', s++;
+		buf[n++] = (char)c;
+	}
+	/* The text was cut within a character: remove its first bytes. */
+	while (n && ((unsigned char)*s & 0xc0) == 0x80) {
+		bool first = ((unsigned char)buf[n - 1] & 0xc0) != 0x80;
+
+		n--;
+		if (first)
+			break;
+	}
+	buf[n] = 0;
+}

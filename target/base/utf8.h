@@ -16,6 +16,12 @@
  */
 int32_t utf8_next(const char **at, const char *end);
 
+/*
+ * Copies text. Control characters become '?', because names come from initiators and could send
+ * commands to the terminal. If the text does not fit, it ends after a whole UTF-8 character.
+ */
+void utf8_printable(const char *s, char *buf, size_t size);
+
 struct utf8_error {
 	unsigned line, column; /* from 1, in characters; line 0: memory is out */
 	char what[96];	       /* "what was found (expected what)" */

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "target/base/size_text.h"
+#include "target/base/utf8.h"
 
 /* Shorter times are within one turn of a reactor, which does not measure them. */
 enum { LATENCY_MIN = 10 };
@@ -41,35 +42,6 @@ const char *cli_duration(uint64_t s, char *buf, size_t size)
 	else
 		snprintf(buf, size, "%02u:%02u:%02u", h, m, sec);
 	return buf;
-}
-
-/*
- * Copies text. Control characters become '?', because names come from initiators and could send
- * commands to the terminal. If the text does not fit, it ends after a whole UTF-8 character.
- */
-static void put_clean(const char *s, char *buf, size_t size)
-{
-	size_t n = 0;
-
-	for (; *s && n + 1 < size; s++) {
-		unsigned char c = (unsigned char)*s;
-
-		/* Control characters are C0, DEL, and C1 (in UTF-8 c2 80 to c2 9f). */
-		if (c < 0x20 || c == 0x7f)
-			c = '?';
-		else if (c == 0xc2 && (unsigned char)s[1] < 0xa0 && s[1])
-			c = '?', s++;
-		buf[n++] = (char)c;
-	}
-	/* The text was cut within a character: remove its first bytes. */
-	while (n && ((unsigned char)*s & 0xc0) == 0x80) {
-		bool first = ((unsigned char)buf[n - 1] & 0xc0) != 0x80;
-
-		n--;
-		if (first)
-			break;
-	}
-	buf[n] = 0;
 }
 
 static void put_latency(uint64_t us, char *buf, size_t size)
@@ -168,7 +140,7 @@ const char *cli_text(json_t *value, enum cli_format format, char *buf, size_t si
 		break;
 	}
 	if (json_is_string(value))
-		put_clean(json_string_value(value), buf, size);
+		utf8_printable(json_string_value(value), buf, size);
 	else if (json_is_integer(value))
 		snprintf(buf, size, "%lld", (long long)json_integer_value(value));
 	else if (json_is_real(value))
