@@ -798,7 +798,9 @@ or w.
 
 *after:* _TEXT_
 	A command that runs right after the instant. It also runs if *before* or the snapshot has
-	failed. Default: none.
+	failed. After its own failure, a crash or a failover it is repeated, with pauses that grow
+	to 1 minute, so running it twice must be harmless. *holdfast status* warns until it has
+	succeeded or you remove this key. Default: none.
 
 *create:* _TEXT_
 	A command that creates the snapshot while writes are paused, for LVM and ZFS volumes. If

@@ -396,6 +396,9 @@ _/var/lib/holdfast/lu-\*.uuid_
 _/var/lib/holdfast/lu-\*.device_
 	The identity of a LUN's block device.
 
+_/var/lib/holdfast/lu-\*.after_
+	Exists until the *after* command of a snapshot has succeeded.
+
 _/var/lib/holdfast/lu-\*.snapshots_
 	The name of the directory with a LUN's snapshots, by which they are found after a change of
 	*path*.

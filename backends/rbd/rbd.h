@@ -28,7 +28,9 @@
 #define WAITERS_KEY    "holdfast_waiters"
 /* "1 SIZE SNAPSHOT" (version 1): a rollback has not ended, after which the image has SIZE bytes. */
 #define ROLLBACK_KEY   "holdfast_rollback"
-#define IMAGE_KEYS     MARK_KEY, HOLDER_KEY, WAITERS_KEY, ROLLBACK_KEY
+/* The `after` command of a snapshot is pending; target/snapshot/after.h has the format. */
+#define AFTER_KEY      "holdfast_after"
+#define IMAGE_KEYS     AFTER_KEY, MARK_KEY, HOLDER_KEY, WAITERS_KEY, ROLLBACK_KEY
 
 /* "1 ID" (version 1): Holdfast created the image with this id, and so may delete it. */
 #define CREATED_KEY    "holdfast_created"

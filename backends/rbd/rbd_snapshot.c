@@ -89,6 +89,17 @@ int image_snap_rename(const struct image *m, const char *from, const char *to)
 	return m->ceph->rbd_snap_rename(m->image, from, to);
 }
 
+int image_after_get(const struct image *m, char *text, size_t size)
+{
+	return m->ceph->rbd_metadata_get(m->image, AFTER_KEY, text, &size);
+}
+
+int image_after_set(const struct image *m, const char *text)
+{
+	return text ? m->ceph->rbd_metadata_set(m->image, AFTER_KEY, text)
+		    : m->ceph->rbd_metadata_remove(m->image, AFTER_KEY);
+}
+
 int image_snap_remove(const struct image *m, uint64_t id)
 {
 	return m->ceph->rbd_snap_remove_by_id(m->image, id);

@@ -117,6 +117,9 @@ int image_snap_create(const struct image *m, const char *name, uint64_t *id);
 int image_snap_rename(const struct image *m, const char *from, const char *to);
 /* Moves it to the trash first. -EBUSY for one that is there already: it has a clone. */
 int image_snap_remove(const struct image *m, uint64_t id);
+/* The metadata AFTER_KEY. -ENOENT: there is none. Setting it to NULL removes it. */
+int image_after_get(const struct image *m, char *text, size_t size);
+int image_after_set(const struct image *m, const char *text);
 
 /*
  * Rolls back an image from image_take(), which does not get smaller. Until that has succeeded, now

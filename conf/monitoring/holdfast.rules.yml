@@ -75,6 +75,14 @@ groups:
             {{ $value | humanize1024 }}B are free. At the rate of the last six hours, writes will fail within three
             days. Free space in the file system, or enlarge it.
 
+      - alert: HoldfastSnapshotAfterPending
+        expr: holdfast_lun_snapshot_after_pending == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: guests on LUN {{ $labels.lun }} may still be frozen"
+          description: "The 'after' command of a snapshot is repeated until it succeeds. 'holdfast status' shows its error."
+
       - alert: HoldfastSnapshotFailed
         expr: holdfast_lun_snapshot_failed == 1
         for: 1m

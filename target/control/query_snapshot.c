@@ -66,7 +66,7 @@ bool query_snapshot_summary(const struct lu *lu, struct snapshot_summary *out)
 	if (!lu->snapshots)
 		return false;
 	snapshot_set_summary(lu->snapshots, out);
-	return out->count || out->every || out->running || out->failures;
+	return out->count || out->every || out->running || out->failures || *out->after_error;
 }
 
 static void warn(json_t *list, const struct lu *lu, const char *kind, const char *text,
@@ -85,6 +85,13 @@ static void add_warnings(json_t *list, const struct lu *lu, const struct snapsho
 {
 	char text[SNAPSHOT_TEXT_MAX + 64], a[32], b[32];
 
+	if (*s->after_error) {
+		(void)snprintf(text, sizeof(text), "guests may still be frozen: %s",
+			       s->after_error);
+		warn(list, lu, "after_pending", text,
+		     "the command is repeated until it succeeds; correct the cause, or thaw the "
+		     "guests yourself and remove snapshots.after");
+	}
 	if (s->failed_at) {
 		(void)snprintf(text, sizeof(text), "snapshot failed: %s", s->failure);
 		warn(list, lu, "failed", text, "correct the cause, then take a snapshot");

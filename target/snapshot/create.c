@@ -128,30 +128,22 @@ int snapshot_run(const struct config_lun *l, const char *key, const char *text, 
 	return err;
 }
 
-/* For a command whose failure does not change the outcome. It cannot be cancelled. */
-static int run_logged(const struct config_lun *l, const char *key, const char *text,
-		      const char *name, struct snapshot_error *e)
-{
-	const int err = snapshot_run(l, key, text, name, NULL, e);
-	char quoted[SNAPSHOT_TEXT_MAX];
-
-	if (err)
-		log_error("event=snapshot_command lun=%s snapshot=%s msg=%s", l->name, name,
-			  log_quote(quoted, sizeof(quoted), e->text));
-	return err;
-}
-
 void snapshot_command_undo(const struct config_lun *l, const char *name)
 {
+	char quoted[SNAPSHOT_TEXT_MAX];
 	struct snapshot_error e;
 
-	run_logged(l, "delete", l->snapshots.delete, name, &e);
+	if (snapshot_run(l, "delete", l->snapshots.delete, name, NULL, &e))
+		log_error("event=snapshot_command lun=%s snapshot=%s msg=%s", l->name, name,
+			  log_quote(quoted, sizeof(quoted), e.text));
 }
 
 static int run_before(struct creation *c, struct snapshot_error *e)
 {
 	int err = 0;
 
+	for (unsigned i = 0; i < c->n; i++)
+		after_begin(&c->parts[i].m);
 	while (!err && c->frozen < c->n) {
 		const struct snapshot_member *m = &c->parts[c->frozen].m;
 
@@ -167,14 +159,10 @@ static int run_before(struct creation *c, struct snapshot_error *e)
 /* It also follows a failed `before`: guests must not stay frozen. */
 static void run_after(struct creation *c)
 {
-	struct snapshot_error e;
-
-	while (c->frozen) {
-		const struct snapshot_member *m = &c->parts[--c->frozen].m;
-
-		if (run_logged(m->config, "after", m->config->snapshots.after, m->info.name, &e))
-			snapshot_job_warn(c->job, e.text);
-	}
+	while (c->frozen)
+		after_run(&c->parts[--c->frozen].m);
+	for (unsigned i = 0; i < c->n; i++)
+		after_end(&c->parts[i].m);
 }
 
 /* ---- the instant ----------------------------------------------------------------------------- */

@@ -6,6 +6,7 @@
  *	set.c		its references, its summary, and the names that are in use
  *	job.c		admission and progress of jobs
  *	create.c	the steps of creating a snapshot of one or several LUNs
+ *	after.c		repeats the `after` command until it succeeds (after.h)
  *	group.c		the commit point of several LUNs
  *	handover.c	what an upgrade of the daemon keeps (handover.h)
  *	local.c		the providers `copy` and `command` (local.h)
@@ -26,6 +27,7 @@
 
 #include "target/base/job.h"
 #include "target/config/config.h"
+#include "target/snapshot/after.h"
 #include "target/snapshot/reader.h"
 #include "target/snapshot/schedule.h"
 #include "target/snapshot/snapshot.h"
@@ -104,6 +106,7 @@ struct snapshot_set {
 	struct snapshot_summary summary;
 
 	struct snapshot_schedule schedule; /* not under the lock */
+	struct snapshot_after after;
 
 	/* Under the lock of the list of all sets. */
 	unsigned refs;
@@ -255,6 +258,12 @@ struct snapshot_provider {
 		    struct snapshot_reader **out, struct snapshot_error *e);
 	/* Free and total bytes where the snapshots are. False: not known. May be NULL. */
 	bool (*space)(struct snapshot_set *s, uint64_t *avail, uint64_t *total);
+	/*
+	 * The intent of after.h; both NULL: it is in state_dir. Reading follows open(), and returns
+	 * -ENOENT if there is none. Writing NULL removes it.
+	 */
+	ssize_t (*after_read)(struct snapshot_set *s, char *text, size_t size);
+	int (*after_write)(struct snapshot_set *s, const char *text);
 
 	/*
 	 * Creating, for an online LUN that has fewer than SNAPSHOTS_MAX and none of this name. Each

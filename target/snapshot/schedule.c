@@ -206,6 +206,7 @@ static void check_all(void)
 	/* With more snapshots due than may run, no LUN must always come last. */
 	static unsigned next;
 
+	after_retry(sets, n);
 	for (unsigned i = 0; i < n && atomic_load(&runs) < RUNS_MAX; i++)
 		check_set(sets[next++ % n], sets, n, now);
 	reserve_check(sets, n);
@@ -246,5 +247,6 @@ void snapshot_schedule_stop(void)
 		return;
 	sem_post(&stop);
 	pthread_join(timer_thread, NULL);
+	after_cancel_retries();
 	started = false;
 }

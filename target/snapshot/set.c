@@ -90,6 +90,7 @@ struct snapshot_set *snapshot_set_alloc(const struct snapshot_provider *provider
 	s->scheduled_at = snapshot_now();
 	s->refs = 1;
 	pthread_mutex_init(&s->lock, NULL);
+	sem_init(&s->after.idle, 0, 1);
 	CDS_INIT_LIST_HEAD(&s->pins);
 	pthread_mutex_lock(&sets_lock);
 	cds_list_add_tail(&s->link, &sets);
@@ -150,6 +151,7 @@ void snapshot_set_configure(struct snapshot_set *s, const struct config_lun *l)
 	pthread_mutex_lock(&s->lock);
 	old = s->latest;
 	s->latest = next;
+	s->after.retry_at = 0;
 	if (old->snapshots.every != next->snapshots.every)
 		s->scheduled_at = snapshot_now();
 	pthread_mutex_unlock(&s->lock);
@@ -186,6 +188,8 @@ int snapshot_set_open(struct snapshot_set *s, const uint8_t uuid[16], struct sna
 	memcpy(s->uuid, uuid, sizeof(s->uuid));
 	pthread_mutex_unlock(&sets_lock);
 	err = s->provider->open ? s->provider->open(s, e) : 0;
+	if (!err)
+		after_intent_load(s);
 	pthread_mutex_lock(&s->lock);
 	/* Only a stop that has given up on this attempt closes the set meanwhile. */
 	if (!err && s->state == SNAPSHOT_SET_NEW)

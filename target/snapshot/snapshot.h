@@ -83,6 +83,8 @@ struct snapshot_info {
 
 /* For the status, the metrics and the page. */
 struct snapshot_summary {
+	/* Why the `after` command is still pending; or "". */
+	char after_error[SNAPSHOT_TEXT_MAX];
 	unsigned count;	      /* complete snapshots */
 	bool running;	      /* a job uses the set */
 	bool rolling_back;    /* that job is a rollback, which closing the LU would cancel */

@@ -10,7 +10,7 @@
 struct row {
 	const char *lun;
 	uint64_t count, newest, used, free, total, every, failures;
-	unsigned running, failed, overdue, below_reserve;
+	unsigned running, failed, overdue, below_reserve, after_pending;
 };
 
 #define VALUE(m) METRIC_ONE(METRIC_AT(struct row, m))
@@ -55,6 +55,9 @@ static const struct {
 	  has_schedule },
 	{ { "holdfast_lun_snapshot_running", "gauge", "1 while a snapshot job runs.", NULL,
 	    VALUE(running) } },
+	{ { "holdfast_lun_snapshot_after_pending", "gauge",
+	    "1 until a failed or interrupted 'after' command has succeeded.", NULL,
+	    VALUE(after_pending) } },
 	{ { "holdfast_lun_snapshot_failed", "gauge",
 	    "1 from a failure until the next successful snapshot.", NULL, VALUE(failed) } },
 	{ { "holdfast_lun_snapshot_failures_total", "counter", "Snapshot jobs that failed.", NULL,
@@ -73,6 +76,7 @@ static struct row row_of(const struct lu *lu, const struct snapshot_summary *s)
 			     .every = s->every,
 			     .failures = s->failures,
 			     .running = s->running,
+			     .after_pending = s->after_error[0] != '\0',
 			     .failed = s->failed_at != 0,
 			     .overdue = s->overdue,
 			     .below_reserve = s->below_reserve };

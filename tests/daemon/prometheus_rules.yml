@@ -15,6 +15,7 @@ tests:
       - {series: 'holdfast_lun_failed_ios_total{instance="a",lun="csv",op="read"}', values: '7x80'}
       - {series: 'holdfast_lun_space_free_bytes{instance="a",lun="csv"}', values: '1000-1x80'}
       - {series: 'holdfast_lun_space_needed_bytes{instance="a",lun="csv"}', values: '10x80'}
+      - {series: 'holdfast_lun_snapshot_after_pending{instance="a",lun="csv"}', values: '0x80'}
       - {series: 'holdfast_lun_snapshot_failed{instance="a",lun="csv"}', values: '0x80'}
       - {series: 'holdfast_lun_snapshot_overdue{instance="a",lun="csv"}', values: '0x80'}
       - {series: 'holdfast_lun_snapshot_below_reserve{instance="a",lun="csv"}', values: '0x80'}
@@ -102,6 +103,7 @@ tests:
   - name: snapshots
     interval: 15s
     input_series:
+      - {series: 'holdfast_lun_snapshot_after_pending{instance="a",lun="csv"}', values: '1x2 0x17 1x19 0x9'}
       - {series: 'holdfast_lun_snapshot_failed{instance="a",lun="csv"}', values: '1x2 0x17 1x19 0x9'}
       - {series: 'holdfast_lun_snapshot_overdue{instance="a",lun="csv"}', values: '0x9 1x30 0x9'}
       - {series: 'holdfast_lun_snapshot_below_reserve{instance="a",lun="sql"}', values: '1x8 0 1x30 0x9'}
@@ -111,6 +113,7 @@ tests:
       - expr: 'ALERTS{alertstate="firing"}'
         eval_time: 9m
         exp_samples:
+          - {labels: 'ALERTS{alertname="HoldfastSnapshotAfterPending",alertstate="firing",severity="warning",instance="a",lun="csv"}', value: 1}
           - {labels: 'ALERTS{alertname="HoldfastSnapshotFailed",alertstate="firing",severity="warning",instance="a",lun="csv"}', value: 1}
           - {labels: 'ALERTS{alertname="HoldfastSnapshotOverdue",alertstate="firing",severity="warning",instance="a",lun="csv"}', value: 1}
           - {labels: 'ALERTS{alertname="HoldfastSnapshotSpace",alertstate="firing",severity="warning",instance="a",lun="sql"}', value: 1}
