@@ -10,6 +10,8 @@
 #include "target/control/query.h"
 #include "target/loop/rcall.h"
 #include "target/manage/open.h"
+#include "target/observe/history.h"
+#include "target/observe/preempted.h"
 #include "target/observe/recent.h"
 #include "target/state/journal.h"
 #include "target/state/state_file.h"
@@ -347,9 +349,68 @@ struct query_lu *query_lus(const struct lu *only, unsigned *n)
 	return walk_lus(only, n, NULL);
 }
 
+/* ---- reactors -------------------------------------------------------------------------------- */
+
+struct query_inherited query_inherited;
+
 struct query_lu *query_lus_loads(unsigned *n, struct query_load *loads)
 {
+	for (unsigned i = 0; loads && i < reactor_count(); i++)
+		loads[i] = query_inherited.reactors[i].load;
 	return walk_lus(NULL, n, loads);
+}
+
+struct reactor_stats query_reactor_stats(unsigned index)
+{
+	const struct reactor_stats *before = &query_inherited.reactors[index].stats;
+	struct reactor_stats s;
+
+	reactor_stats(reactor_at(index), &s);
+	s.turns += before->turns;
+	s.sleeps += before->sleeps;
+	s.messages += before->messages;
+	s.rios += before->rios;
+	s.cpu_ns += before->cpu_ns;
+	return s;
+}
+
+/* ---- preempted hosts ------------------------------------------------------------------------- */
+
+struct preempted_walk {
+	const struct served *served;
+	bool reserved_only;
+	struct preempted **lists; /* one for each LU */
+};
+
+static void take_preempted(void *arg)
+{
+	struct preempted_walk *w = arg;
+
+	for (unsigned i = 0; i < w->served->nlus; i++) {
+		const struct lu *lu = w->served->lus[i];
+
+		if (lu->home == reactor_self() &&
+		    (!w->reserved_only || lu->value->v.pr->type != PR_NONE))
+			w->lists[i] = history_preempted(lu);
+	}
+}
+
+void query_preempted(bool reserved_only,
+		     void (*fn)(void *arg, const struct lu *lu, const struct preempted_host *h),
+		     void *arg)
+{
+	struct preempted_walk w = { served(), reserved_only };
+
+	w.lists = (struct preempted **)calloc(w.served->nlus + 1, sizeof(*w.lists));
+	if (!w.lists)
+		return;
+	rcall_each(take_preempted, &w);
+	for (unsigned i = 0; i < w.served->nlus; i++) {
+		for (unsigned k = 0; w.lists[i] && k < w.lists[i]->n; k++)
+			fn(arg, w.served->lus[i], &w.lists[i]->hosts[k]);
+		preempted_put(w.lists[i]);
+	}
+	free((void *)w.lists);
 }
 
 /* ---- reservations ---------------------------------------------------------------------------- */

@@ -101,8 +101,24 @@ struct query_lu *query_lus(const struct lu *only, unsigned *n);
 struct query_load {
 	uint64_t ios[IO_OPS], bytes[IO_OPS];
 };
-/* The same for all LUs, and adds the work of each reactor to loads[]: reactor_count() of them. */
+/* The same for all LUs, and puts the work of each reactor in loads[]: reactor_count() of them. */
 struct query_lu *query_lus_loads(unsigned *n, struct query_load *loads);
+
+/* What earlier programs have counted; the results include it. Set before the first query. */
+extern struct query_inherited {
+	uint64_t log_dropped;
+	struct query_work {
+		struct reactor_stats stats;
+		struct query_load load;
+	} reactors[REACTORS_MAX];
+} query_inherited;
+struct reactor_stats query_reactor_stats(unsigned index);
+
+/* Calls fn for each host in the lists of observe/preempted.h; for none if memory is out. */
+struct preempted_host;
+void query_preempted(bool reserved_only,
+		     void (*fn)(void *arg, const struct lu *lu, const struct preempted_host *h),
+		     void *arg);
 
 /* A LU's reservations. */
 struct query_pr {

@@ -31,10 +31,9 @@
 
 static json_t *reactor_json(unsigned i, const struct query_reactor *q)
 {
-	struct reactor_stats st;
+	const struct reactor_stats st = query_reactor_stats(i);
 	json_t *o = json_object();
 
-	reactor_stats(reactor_at(i), &st);
 	json_put_int(o, "reactor", i);
 	json_put_string(o, "serves", reactor_at(i) == reactor_witness() ? "witness" : "all");
 	json_put_int(o, "turns", st.turns);
@@ -175,7 +174,7 @@ static json_t *daemon_json(uint64_t uptime_ms)
 	json_put_int(o, "half_open_max", cfg->limits.logins);
 	json_object_set_new(o, "logins", logins_json());
 	json_object_set_new(o, "buffers", buffers_json());
-	json_put_int(o, "log_dropped", log_dropped());
+	json_put_int(o, "log_dropped", query_inherited.log_dropped + log_dropped());
 	json_put_int(o, "targets", served()->nnodes);
 	for (unsigned i = 0; i < cfg->nportals; i++)
 		json_array_append_new(portals, portal_json(cfg, i));

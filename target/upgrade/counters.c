@@ -6,10 +6,9 @@
 
 #include "target/control/control_cmd.h"
 #include "target/control/query.h"
-#include "target/loop/rcall.h"
+#include "target/log/log.h"
 #include "target/manage/daemon_state.h"
 #include "target/net/registry.h"
-#include "target/observe/history.h"
 #include "target/observe/preempted.h"
 
 static const struct record_member login_members[] = {
@@ -53,33 +52,22 @@ static const struct record_member preempted_members[] = {
 	{ 0 },
 };
 
-/* On each reactor; lists has room for all served LUs. */
-static void take_preempted(void *lists)
+static const struct record_member reactor_members[] = {
+	RECORD_NUMBER(struct query_work, stats.turns),
+	RECORD_NUMBER(struct query_work, stats.sleeps),
+	RECORD_NUMBER(struct query_work, stats.messages),
+	RECORD_NUMBER(struct query_work, stats.rios),
+	RECORD_NUMBER(struct query_work, stats.cpu_ns),
+	RECORD_ARRAY(struct query_work, load.ios),
+	RECORD_ARRAY(struct query_work, load.bytes),
+	{ 0 },
+};
+
+static void preempted_save(void *out, const struct lu *lu, const struct preempted_host *host)
 {
-	const struct served *now = served();
-
-	for (unsigned i = 0; i < now->nlus; i++)
-		if (now->lus[i]->home == reactor_self())
-			((struct preempted **)lists)[i] = history_preempted(now->lus[i]);
-}
-
-static void preempted_save(struct record_out *out)
-{
-	const struct served *now = served();
-	struct preempted **lists = (struct preempted **)calloc(now->nlus + 1, sizeof(*lists));
-
-	if (!lists)
-		return;
-	rcall_each(take_preempted, (void *)lists);
-	for (unsigned i = 0; i < now->nlus; i++) {
-		for (unsigned k = 0; lists[i] && k < lists[i]->n; k++) {
-			record_begin(out, "preempted");
-			record_put_text(out, "lun", now->lus[i]->id.name);
-			record_put_members(out, preempted_members, &lists[i]->hosts[k]);
-		}
-		preempted_put(lists[i]);
-	}
-	free((void *)lists);
+	record_begin(out, "preempted");
+	record_put_text(out, "lun", lu->id.name);
+	record_put_members(out, preempted_members, host);
 }
 
 static void preempted_restore(const struct record_in *rec)
@@ -100,12 +88,19 @@ void counters_save(struct record_out *out)
 {
 	static const struct lu_totals unused;
 	unsigned n;
-	struct query_lu *lus = query_lus(NULL, &n);
+	struct query_load loads[REACTORS_MAX];
+	struct query_lu *lus = query_lus_loads(&n, loads);
 
 	record_begin(out, "counters");
 	/* The monotonic clock goes on over an exec. */
 	record_put_u64(out, "started_ms", control_started_ms());
 	record_put_members(out, login_members, &logins);
+	record_put_u64(out, "log_dropped", query_inherited.log_dropped + log_dropped());
+	for (unsigned i = 0; i < reactor_count(); i++) {
+		record_begin(out, "reactor_counters");
+		record_put_members(out, reactor_members,
+				   &(struct query_work){ query_reactor_stats(i), loads[i] });
+	}
 	for (unsigned i = 0; lus && i < n; i++) {
 		const struct io_errors_handover errors = io_errors_save(lus[i].lu);
 
@@ -117,7 +112,7 @@ void counters_save(struct record_out *out)
 		record_put_members(out, error_members, &errors);
 	}
 	free(lus);
-	preempted_save(out);
+	query_preempted(false, preempted_save, out);
 }
 
 void counters_restore(const struct record_in *rec)
@@ -128,7 +123,11 @@ void counters_restore(const struct record_in *rec)
 	if (record_next(rec, "counters", &e)) {
 		control_set_started_ms(record_u64(&e, "started_ms", reactor_now_ms()));
 		record_get_members(&e, login_members, &logins);
+		query_inherited.log_dropped = record_u64(&e, "log_dropped", INT64_MAX);
 	}
+	e = (struct record_entry){ 0 };
+	for (unsigned i = 0; i < reactor_count() && record_next(rec, "reactor_counters", &e); i++)
+		record_get_members(&e, reactor_members, &query_inherited.reactors[i]);
 	for (e = (struct record_entry){ 0 }; record_next(rec, "lu_counters", &e);) {
 		struct lu *lu = served_lu(served(), record_text(&e, "lun"), &at);
 		struct io_errors_handover errors = { 0 };

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The statistics of the daemon and of its LUs over a handover: entries "counters" and
- * "lu_counters" of the record. Those of a reactor begin anew, like its thread. Main thread.
+ * The statistics of the daemon, its reactors and its LUs over a handover: entries "counters",
+ * "reactor_counters" (in the reactors' order), "lu_counters" and "preempted". Main thread.
  */
 #ifndef TARGET_UPGRADE_COUNTERS_H
 #define TARGET_UPGRADE_COUNTERS_H

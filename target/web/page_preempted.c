@@ -2,35 +2,12 @@
 /* The hosts that were fenced or preempted, collected from all LUs. */
 #include "target/web/page.h"
 
-#include <stdlib.h>
-
-#include "pr/state.h"
 #include "target/base/json.h"
-#include "target/loop/rcall.h"
-#include "target/manage/daemon_state.h"
-#include "target/observe/history.h"
+#include "target/control/query.h"
 #include "target/observe/preempted.h"
 
-struct walk {
-	const struct served *served;
-	struct preempted **lists; /* one for each LU */
-};
-
-/* Without a reservation a host needs no registration, so nobody is shut out. */
-static void take_lists(void *arg)
-{
-	struct walk *w = arg;
-
-	for (unsigned i = 0; i < w->served->nlus; i++) {
-		const struct lu *lu = w->served->lus[i];
-
-		if (lu->home == reactor_self() && lu->value->v.pr->type != PR_NONE)
-			w->lists[i] = history_preempted(lu);
-	}
-}
-
 /* One entry for each host and kind of command; it describes the latest of these commands. */
-static void host_add(json_t *entries, const struct lu *lu, const struct preempted_host *h)
+static void host_add(void *entries, const struct lu *lu, const struct preempted_host *h)
 {
 	const json_int_t ms = (json_int_t)(h->how.time_ns / 1000000);
 	char key[ISCSI_NAME_MAX + 3];
@@ -53,19 +30,11 @@ static void host_add(json_t *entries, const struct lu *lu, const struct preempte
 
 json_t *page_preempted(void)
 {
-	struct walk w = { .served = served() };
 	json_t *entries = json_object(), *all = json_array(), *entry;
 	const char *key;
 
-	w.lists = (struct preempted **)calloc(w.served->nlus + 1, sizeof(*w.lists));
-	if (w.lists)
-		rcall_each(take_lists, &w);
-	for (unsigned i = 0; w.lists && i < w.served->nlus; i++) {
-		for (unsigned k = 0; w.lists[i] && k < w.lists[i]->n; k++)
-			host_add(entries, w.served->lus[i], &w.lists[i]->hosts[k]);
-		preempted_put(w.lists[i]);
-	}
-	free((void *)w.lists);
+	/* Without a reservation a host needs no registration, so nobody is shut out. */
+	query_preempted(true, host_add, entries);
 	json_object_foreach(entries, key, entry)
 		json_array_append(all, entry);
 	json_decref(entries);

@@ -212,8 +212,11 @@ outputs() {
 			curl -sf -m 60 "http://127.0.0.1:${ports[1]}/page/$path.json" | jq --arg name "$path" '{($name): .}'
 		done
 	} | jq -r 'paths(type != "object" and type != "array") as $p | "\($p | join("."))=\(getpath($p))"' | grep -vE "$varying"
-	curl -sf -m 60 "http://127.0.0.1:${ports[1]}/metrics" | grep -E '^holdfast_\w+_total' | grep -vE '^holdfast_reactor_'
+	curl -sf -m 60 "http://127.0.0.1:${ports[1]}/metrics" | grep -E '^holdfast_\w+_total' | grep -vE "$RISING"
 }
+RISING='^holdfast_reactor_(turns|messages|cpu_seconds)_total'
+rising() { metrics_answer && grep -E "$RISING" "$D/scraped" > "$D/$1"; }
+none_fell() { paste "$D/earlier" "$D/later" | awk '$1 != $3 || $4 < $2 { print; fell = 1 } END { exit fell }' > "$out"; }
 outputs_have() { outputs > "$D/before" && grep -q "$1" "$D/before"; }
 outputs_stay() { outputs > "$D/after" && diff "$D/before" "$D/after" > "$out"; }
 shown() {
@@ -227,7 +230,10 @@ shown() {
 	set_up told 'status 00' sync 0 0
 	hf snapshot create spare one
 	ok "the page shows a fenced host" soon outputs_have "preempted.0.initiator=$IQN:rival"
+	set_up rising earlier
 	set_up upgrade
+	set_up soon rising later
+	ok "the counters that always rise continue" none_fell
 	ok "an upgrade changes no output" soon outputs_stay
 	set_up upgrade
 	ok "nor does the next one" soon outputs_stay

@@ -22,6 +22,7 @@ _(ms|ns|us)=
 ^(descriptor:fd|copy_result:token|token:bytes|snapshot_chain:id|witness:.*picture)=
 ^lu:(since|options|writers.*|disk.caps.*|state.(born|ino|marked|file.version|tie.tie))=
 ^lu_counters:latency
+^reactor_counters:
 ^session:(listen|ports|window|maxcmdsn|params.own_max_recv_dsl)=
 END
 fields() {
