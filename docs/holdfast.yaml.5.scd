@@ -749,8 +749,9 @@ also have mode 0640 and that user's primary group.
 	change that shows both LUNs to one host needs *--force*. Default: none.
 
 *cloning:* _TEXT_
-	The id of a snapshot. *holdfast snapshot clone* sets it until the data is complete, so that
-	the same command can continue after an interruption. Default: none.
+	The id of a snapshot. *holdfast snapshot clone* and the API set it until a clone's data is
+	complete, so that a repeat can continue after an interruption. Meanwhile *lun online*,
+	*lun resize* and *lun set* are refused. Default: none.
 
 *pr_retain:* _WORD_
 	always or standard. Overrides *pr_retain* in *THE FILE* for this LUN. Default: the

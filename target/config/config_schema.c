@@ -273,7 +273,7 @@ static const struct schema_key keys_lun[] = {
 	{ "origin", SCHEMA_STRING, .live = true, FIELD(config_lun, origin), .min = 1,
 	  .max = LU_NAME_MAX, .check = text_is_name, .expect = "the name of a LUN",
 	  .deftext = "none", .doc = "The LUN of which it is a clone." },
-	{ "cloning", SCHEMA_STRING, .live = true, FIELD(config_lun, cloning), .min = 1, .max = 16,
+	{ "cloning", SCHEMA_STRING, FIELD(config_lun, cloning), .min = 1, .max = 16,
 	  .check = text_is_name, .expect = "the id of a snapshot", .deftext = "none",
 	  .doc = "Marks a clone whose data is not complete yet." },
 	{ "pr_retain", SCHEMA_WORD, .live = true,

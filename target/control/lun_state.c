@@ -18,6 +18,7 @@ enum where {
 	ANYWHERE,
 	CEPH = 1,     /* its data is an image in Ceph */
 	GATEWAYS = 2, /* and several gateways serve it */
+	CLONING = 4,  /* it is a clone that waits for its data */
 };
 
 /* One name for both, as programs know it. */
@@ -56,6 +57,12 @@ static const struct row {
 	    "it had reservations, but they are missing from state_dir, so hosts cannot use it",
 	    "check that the right state_dir is mounted; the log lists other remedies", true, true,
 	    "critical" } },
+	{ TROUBLE_OFFLINE,
+	  { offline, "it is an incomplete clone, so hosts cannot use it",
+	    "unless the command or API call that began it still runs, repeat that, or use "
+	    "'holdfast lun delete'",
+	    true, true, "warning" },
+	  CLONING },
 	{ TROUBLE_OFFLINE,
 	  { offline,
 	    "the administrator took it offline on this gateway, so hosts cannot use it here; other "
@@ -281,11 +288,14 @@ enum { ROWS = sizeof(rows) / sizeof(rows[0]) };
 /* The bits of enum where that apply to a LU. */
 static unsigned where_is(const struct lu *lu)
 {
+	const struct config_lun *l = lu->opening ? opening_lun(lu->opening) : NULL;
+	const unsigned cloning = l && l->cloning ? CLONING : ANYWHERE;
+
 	if (lu->share)
-		return CEPH | GATEWAYS;
-	if (!lu->opening || !opening_lun(lu->opening)->image)
-		return ANYWHERE;
-	return cluster_on() ? CEPH | GATEWAYS : CEPH;
+		return cloning | CEPH | GATEWAYS;
+	if (!l || !l->image)
+		return cloning;
+	return cloning | (cluster_on() ? CEPH | GATEWAYS : CEPH);
 }
 
 static bool applies(const struct row *row, unsigned where)

@@ -145,11 +145,15 @@ class Jobs(CommandTest):
         self.text("target", "add", f"{IQN}:other", "hosts=b")
         self.interrupt_clone()
         self.finish_copy()
-        self.refused(1, "refused", "lun", "online", "copy", "--force")
+        self.assertIn("incomplete clone", self.luns()["copy"]["state_text"])
+        for command in "online copy", "resize copy 2M", "set copy path=other.img":
+            self.assertIn("incomplete clone", self.refused(1, "refused", "lun", *command.split(), "--force"))
         self.refused(1, "exists", "snapshot", "clone", "disk@two", "copy", "--force")
-        self.refused(1, "exists", *CLONE, "--target", "other")
+        for target in "other", "kvm/0", "kvm/9":
+            self.refused(1, "exists", *CLONE, "--target", target)
         self.refused(1, "needs_force", *CLONE[:-1])
-        self.assertIn("would be completed", self.text(*CLONE, "--dry-run"))
+        for target in "kvm", "kvm/1":
+            self.assertIn("would be completed", self.text(*CLONE, "--dry-run", "--target", target))
         self.text("snapshot", "delete", "disk@one")
         self.text("snapshot", "create", "disk", "one")
         self.refused(1, "exists", *CLONE)
@@ -157,6 +161,7 @@ class Jobs(CommandTest):
     def test_finished_clone_is_not_taken_for_an_interrupted_one(self):
         self.text(*CLONE, "online=off")
         self.assertEqual(self.luns()["copy"]["state"], "offline")
+        self.assertIn("lun online", self.luns()["copy"]["advice"])
         self.refused(1, "exists", *CLONE)
         self.text("lun", "online", "copy", "--force")
         self.assertEqual(self.data("copy"), 1)
@@ -165,6 +170,14 @@ class Jobs(CommandTest):
         self.interrupt_clone()
         self.cancelling("lun", "delete", "copy", "--force")
         self.assertEqual((list(self.luns()), list(self.dir.glob("copy*"))), (["disk"], []))
+
+    def test_other_removals_leave_the_copy_running(self):
+        (self.dir / "copy.raw").write_bytes(bytes(4096))
+        self.text("lun", "add", "kvm", "old", f"path={self.dir}/copy.raw", "online=off")
+        process = self.held(*CLONE)
+        self.text("lun", "remove", "old", "--force")
+        self.injector.disarm()
+        self.ends(process, 0)
 
     def test_deleting_the_lun_deletes_the_copy(self):
         self.interrupt_clone()
@@ -208,6 +221,7 @@ class Api(Fixture):
                 soon(injector.hit)
                 self.gives("quota", "createDisk", {"size": 2 * M}, disk="e")
                 self.create("e")
+                self.assertIn("incomplete clone", self.cli("lun", "list", "copy"))
                 grow = pool.submit(self.gives, "refused", "growDisk", {"size": M // 2}, disk="copy")
                 soon(lambda: 'body="{\\"size\\":524288' in self.server.text())
                 self.gives(200, "deleteDisk", disk="e")

@@ -684,7 +684,7 @@ static const struct row {
 	{ "targets.luns.snapshots.max_pause", LUN("snapshots: {max_pause: <1|2>s}"), nothing },
 	{ "targets.luns.copy_offload", LUN("copy_offload: <on|off>"), nothing },
 	{ "targets.luns.origin", LUN("origin: <x|y>"), nothing },
-	{ "targets.luns.cloning", LUN("cloning: <a1|b2>"), nothing },
+	{ "targets.luns.cloning", LUN("cloning: <a1|b2>"), reopened },
 	{ "targets.luns.pr_retain", LUN("pr_retain: <always|standard>"), nothing },
 	{ "targets.luns.filters", LUN("filters: delay:ms=<1|2>"), reopened },
 };

@@ -21,6 +21,7 @@ struct sequence {
 	char id[ID_MAX];
 	char base[NAME_MAX + 1];     /* after which the daemon names the copy */
 	bool copy;		     /* false: the snapshot itself is served */
+	bool unmarked;		     /* the LUN was added without `cloning` */
 	struct txn_error plan_error; /* why a new copy cannot be made */
 	json_t *changes;	     /* these two are of the check in step 1 */
 	char *diff;
@@ -138,7 +139,7 @@ bool txn_cancel_clone(struct txn *t, const struct txn_lun *l)
 	char base[NAME_MAX + 1];
 
 	base_of(t, l, base);
-	return t->options.dry_run || !*base || !may_be_unfinished(t, l) ||
+	return t->options.dry_run || !*base || !txn_text(t, l->map, "cloning") ||
 	       txn_jobs_await_clone(&t->options, base, true, &t->error);
 }
 
@@ -216,22 +217,23 @@ static bool job_failed(struct txn *t, struct sequence *s, struct txn_error *e)
 	return txn_error_move(&t->error, e);
 }
 
-/* The LUN does not go to another target, or with other rights, than this command says. */
+/* The LUN does not go to another address, or with other rights, than this command says. */
 static bool is_same_request(struct txn *t, const struct txn_lun *l, const struct txn_clone *c)
 {
-	char *target = must_strdup(c->target ?: "");
-	bool readonly = false, same;
-	struct txn_lun origin;
+	bool readonly = false;
+	struct txn_lun other;
 	unsigned number;
 	size_t len;
 
-	if (lun_name_split(target, &len, &number))
-		target[len] = '\0';
 	text_bool(txn_text(t, l->map, "readonly") ?: "", &readonly);
-	same = (readonly || !c->readonly) && txn_find_lun(t, c->origin, &origin) &&
-	       l->target == (c->target ? txn_find_target(t, target) : origin.target);
-	free(target);
-	return same;
+	if (c->readonly && !readonly)
+		return false;
+	if (!c->target)
+		return txn_find_lun(t, c->origin, &other) && other.target == l->target;
+	if (!lun_name_split(c->target, &len, &number))
+		return txn_find_target(t, c->target) == l->target;
+	return txn_has_lun(t, c->target) && txn_find_lun(t, c->target, &other) &&
+	       other.map == l->map;
 }
 
 /* Sets `found`. */
@@ -253,6 +255,16 @@ static bool find_earlier(struct txn *t, struct sequence *s)
 	return true;
 }
 
+/* Version 0.3.0 may still run after an installation. It knows neither jobs nor `cloning`. */
+static bool daemon_is_old(struct txn *t)
+{
+	json_decref(txn_request(t, json_pack("{s:s}", "cmd", "job list"), &t->error));
+	if (t->error.kind != TXN_UNSUPPORTED)
+		return false;
+	txn_error_free(&t->error);
+	return true;
+}
+
 static bool make_unfinished(struct txn *t, struct sequence *s)
 {
 	struct txn_lun l;
@@ -266,10 +278,11 @@ static bool make_unfinished(struct txn *t, struct sequence *s)
 		s->changes = json_incref(json_object_get(result, "changes"));
 		s->diff = txn_diff(t);
 		json_decref(result);
-		if (!txn_find_lun(t, s->c->name, &l) ||
-		    !txn_set(t, l.map, "cloning", json_string(s->id)))
-			return false;
 	}
+	s->unmarked = daemon_is_old(t);
+	if (t->error.kind || !txn_find_lun(t, s->c->name, &l) ||
+	    (!s->unmarked && !txn_set(t, l.map, "cloning", json_string(s->id))))
+		return false;
 	return txn_find_lun(t, s->c->name, &l) && txn_set(t, l.map, "online", json_false());
 }
 
@@ -297,8 +310,8 @@ static bool begin_again(struct txn *t, const struct sequence *s, struct txn_lun 
 {
 	if (!txn_begin(t, s->path, s->options))
 		return false;
-	if (txn_find_lun(t, s->c->name, l) && may_be_unfinished(t, l) && is_of_snapshot(t, l, s) &&
-	    !strcmp(store_of(t, l), s->c->store))
+	if (txn_find_lun(t, s->c->name, l) && may_be_unfinished(t, l) &&
+	    (s->unmarked || is_of_snapshot(t, l, s)) && !strcmp(store_of(t, l), s->c->store))
 		return true;
 	s->c->incomplete = false;
 	return name_taken(t, s->c);
@@ -332,15 +345,20 @@ static bool finish_clone(struct txn *t, struct sequence *s)
 	struct txn_lun l;
 	char size[32];
 
-	/* A repeated command may have other keys. */
 	if (!begin_again(t, s, &l) ||
-	    (c->found == TXN_CLONE_INTERRUPTED && c->nkeys &&
-	     !(txn_set_keys(t, l.map, &(const struct txn_key){ NULL }, c->keys, c->nkeys) &&
-	       txn_find_lun(t, c->name, &l))) ||
-	    !(c->generated ? txn_set(t, l.map, "size",
-				     json_string(schema_size_text(c->size, size, sizeof(size))))
-			   : txn_edited(t, edit_unset(&t->edit, l.map, "cloning"))) ||
-	    !txn_lun_set_online(t, c->name, !stays_offline(c)))
+	    (txn_text(t, l.map, "cloning") &&
+	     !txn_edited(t, edit_unset(&t->edit, l.map, "cloning"))) ||
+	    !txn_find_lun(t, c->name, &l))
+		return false;
+	/* A repeated command may have other keys. */
+	if (c->found == TXN_CLONE_INTERRUPTED &&
+	    !txn_set_keys(t, l.map, &(const struct txn_key){ NULL }, c->keys, c->nkeys))
+		return false;
+	if (c->generated && !(txn_find_lun(t, c->name, &l) &&
+			      txn_set(t, l.map, "size",
+				      json_string(schema_size_text(c->size, size, sizeof(size))))))
+		return false;
+	if (!txn_lun_set_online(t, c->name, !stays_offline(c)))
 		return false;
 	/* The daemon cannot check the size of an image that is closed. */
 	t->options.force |= c->generated;

@@ -45,6 +45,15 @@ bool txn_is_unservable(struct txn *t, const char *advice)
 	return unservable;
 }
 
+/* With a size it could become an empty disk, and with another path get other data. */
+static bool check_not_cloning(struct txn *t, const struct txn_lun *l)
+{
+	return !txn_text(t, l->map, "cloning") ||
+	       txn_fail_advice(&t->error, TXN_REFUSED,
+			       "repeat the command or API call that began it, or delete the LUN",
+			       "LUN %s is an incomplete clone", l->name);
+}
+
 /* ---- add ------------------------------------------------------------------------------------- */
 
 /* The highest LUN number of the target, plus one. */
@@ -146,7 +155,7 @@ bool txn_lun_set(struct txn *t, const char *lun, const struct txn_key *keys, uns
 	struct txn_lun l;
 	uint64_t number;
 
-	if (!txn_find_lun(t, lun, &l))
+	if (!txn_find_lun(t, lun, &l) || !check_not_cloning(t, &l))
 		return false;
 	t->goal = (struct txn_goal){ .lun = must_strdup(l.name),
 				     .must_serve = !t->options.force,
@@ -280,7 +289,8 @@ bool txn_lun_resize(struct txn *t, const char *lun, const char *size)
 				text_size_meant(size, meant, sizeof(meant))
 					? meant
 					: "a number with K, M, G or T, such as 500G");
-	if (!txn_find_lun(t, lun, &l) || (relative && !add_present_size(t, &l, &bytes)))
+	if (!txn_find_lun(t, lun, &l) || !check_not_cloning(t, &l) ||
+	    (relative && !add_present_size(t, &l, &bytes)))
 		return false;
 	if (relative) {
 		size = schema_size_text(bytes, sum, sizeof(sum));
@@ -337,12 +347,8 @@ bool txn_lun_set_online(struct txn *t, const char *lun, bool online)
 	struct txn_lun l;
 	bool was = true;
 
-	if (!txn_find_lun(t, lun, &l))
+	if (!txn_find_lun(t, lun, &l) || (online && !check_not_cloning(t, &l)))
 		return false;
-	if (online && txn_text(t, l.map, "cloning"))
-		return txn_fail_advice(&t->error, TXN_REFUSED,
-				       "repeat 'holdfast snapshot clone', or delete the LUN",
-				       "LUN %s is an incomplete clone", l.name);
 	t->goal = (struct txn_goal){ .lun = must_strdup(l.name),
 				     .must_serve = online && !t->options.force,
 				     .must_finish = !online,
