@@ -409,6 +409,7 @@ int main(int argc, char **argv)
 		config_free(cfg);
 		return is_start(&o) ? bad_config_status(log_first_error()) : 1;
 	}
+	user_set_home(cfg);
 	log_init((enum log_level)cfg->log_level);
 	if (!o.check)
 		return serve(cfg);

@@ -3,10 +3,12 @@
 
 #include <cap-ng.h>
 #include <errno.h>
+#include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "target/user/directory.h"
@@ -100,6 +102,26 @@ bool user_switch(const struct config *c, FILE *errors)
 			"will fail ('holdfastd --check' shows the repair)\n",
 			c->file, c->user);
 	return true;
+}
+
+static bool is_own_directory(const char *path)
+{
+	struct stat st;
+
+	return path && !stat(path, &st) && S_ISDIR(st.st_mode) && st.st_uid == geteuid();
+}
+
+void user_set_home(const struct config *c)
+{
+	const char *inherited = getenv("HOME");
+	struct passwd entry, *user = NULL;
+	char strings[4096];
+
+	if (c->user ? is_own_directory(inherited) : inherited != NULL)
+		return;
+	(void)getpwuid_r(geteuid(), &entry, strings, sizeof(strings), &user);
+	(void)setenv("HOME", user && is_own_directory(user->pw_dir) ? user->pw_dir : c->state_dir,
+		     1);
 }
 
 void user_before_exec(void)

@@ -18,6 +18,13 @@
  */
 bool user_switch(const struct config *c, FILE *errors);
 
+/*
+ * Sets HOME for the commands that the daemon runs, unless it is usable: to the user's home
+ * directory, or else to state_dir. Also without the key `user`. Call it after user_switch(), before
+ * any other thread exists.
+ */
+void user_set_home(const struct config *c);
+
 /* Lets the next program that the calling thread executes keep the capabilities. */
 void user_before_exec(void);
 

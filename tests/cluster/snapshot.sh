@@ -16,7 +16,7 @@ server_boot
 # The other machines of the guide: ssh runs its command on the server itself, and virsh records its arguments.
 cat >"$HF_RUN/bin/ssh" <<-'END'
 	#!/bin/sh
-	[ "$1" != -o ] || shift 2
+	case $1 in -o | -F) shift 2 ;; esac
 	shift
 	exec sh -c "$*"
 END

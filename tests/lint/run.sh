@@ -93,7 +93,7 @@ awk 'FNR == 1 { in_block = 0 } /^```/ { in_block = !in_block
 	if (in_block && $1 == "```sh") { guide = FILENAME; gsub(/^docs\/|\.md$/, "", guide)
 		print guide, ($2 ? $2 : "(a block without a name, line " FNR ")") } }' docs/*.md |
 	while read -r block; do
-		grep -qE "\(guide $block\)" tests/cluster/*.sh || echo "docs: $block"
+		grep -qE "\(guide $block\)" tests/cluster/*.sh || grep -qF "guide(\"${block/ /\", \"}\")" tests/commands/*.py || echo "docs: $block"
 	done | rule "each block of shell commands in a guide is run by a scenario"
 for tool in shellcheck scdoc mandoc clang-format-19 python3 eslint tidy; do
 	command -v $tool > /dev/null || { echo "BROKEN: $tool is not installed (make test-deps)"; failed=$((failed + 1)); }
