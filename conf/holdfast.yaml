@@ -31,6 +31,9 @@ data_dir: /srv/holdfast                 # default: state_dir
 # error, warn, info or debug.
 #log_level: info
 
+# A command that runs when the health state changes. docs/monitoring.md has an example for mail.
+#notify: logger -t holdfast "$HOLDFAST_SUMMARY"
+
 # Whether registrations and reservations made without APTPL survive a restart. "always" keeps them. "standard" removes them if
 # the server was rebooted, as SPC-4 requires after a power loss.
 #pr_retain: always

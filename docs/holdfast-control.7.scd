@@ -91,6 +91,7 @@ change was applied but has not taken full effect, *error* is a member of its res
   "denied" or "full"), *severity*, *text* and *advice*.
 - *config_file*: null, or why the next start would not serve the configuration in force: *path*,
   *state* ("invalid", "changed", "needs_restart", "not_grown" or "not_stored"), *text* and *advice*.
+- *notify*: null, or *text* and *advice* if the last notification has failed.
 - *replicas*: with *holdfastd --failover*, the DRBD 8.4 devices for which this server is primary.
   Each has *device*, *state* ("in_sync", "disconnected", "out_of_date", "disk_failed",
   "peer_disk_failed" or "asynchronous"), DRBD's own states *connection*, *disk* and *peer_disk*,
@@ -438,6 +439,8 @@ most 2 MiB. *cmd* is the command name, and the other members are its arguments:
 command *snapshot job* until *stage* has gone from "preparing" and "working" to "done", or the
 response is the job's error. For *snapshot create*, *instant* is set as soon as it has passed.
 *snapshot clone* only makes the file or image, and names it in *result*.
+
+*notify test* takes no arguments, and returns an empty object.
 
 *job list* returns *jobs*, each with *job*, *kind* (the name of its command), *luns*, *snapshot*,
 *clone*, *started*, and the bytes *done* and *total* (0 if not known). *job cancel* takes *job* and

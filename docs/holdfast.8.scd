@@ -140,7 +140,8 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 		ISID; any host can write to a target (see *initiators* in *holdfast.yaml*(5)); 90 %
 		of the session limit is in use; 80 % of the registration limit of a LUN or host is
 		in use; a snapshot has failed, is overdue or has no space; a gateway is dead; a DRBD
-		replica is disconnected or out of date; or the configuration file is not applied.
+		replica is disconnected or out of date; the configuration file is not applied; or an
+		*after* or *notify* command is being repeated.
 
 	*2* (CRITICAL)
 		Hosts cannot use a LUN or may lose data; no portal is listening; this gateway is not
@@ -150,6 +151,10 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 	*3* (UNKNOWN)
 		The user has no access to the control socket. Let the monitoring system run the
 		command with sudo.
+
+*notify test*
+	Has the daemon run its *notify* command (*holdfast.yaml*(5)) with a test message, and prints
+	the error if it fails.
 
 *top* [*--once*]
 	Shows the load of LUNs and hosts every second, busiest first: IOPS (reads, writes and

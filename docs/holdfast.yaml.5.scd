@@ -97,6 +97,12 @@ These are the top-level keys.
 *log_level:* _WORD_
 	The lowest severity that is logged: error, warn, info or debug. Default: info.
 
+*notify:* _TEXT_
+	A command that runs when a problem of *holdfast status --check* begins or ends, in the same
+	way as those in *SNAPSHOTS*. Its input lists the problems. HOLDFAST\_STATE is OK, WARNING,
+	CRITICAL or TEST, and HOLDFAST\_SUMMARY is one line of ASCII. For the timing and an example
+	for mail, see _/usr/share/doc/holdfast/docs/monitoring.md_. Default: none.
+
 *pr_retain:* _WORD_
 	Whether registrations and persistent reservations made without APTPL survive a reboot
 	of the server. With always, they are kept, so a restart, upgrade or failover does not
@@ -820,7 +826,8 @@ or w.
 
 The daemon runs commands with /bin/sh as its own user (the top-level *user*), and kills them at
 their time limit. Their environment has HOLDFAST\_LUN, HOLDFAST\_SNAPSHOT and HOLDFAST\_PATH, the
-LUN's file or device. Each command is one line of at most 4095 bytes.
+LUN's file or device. HOME is *state_dir* if the user has no home directory, like *holdfast*.
+Each command is one line of at most 4095 bytes.
 
 # TCMU PLUGINS
 

@@ -396,6 +396,9 @@ _/var/lib/holdfast/lu-\*.uuid_
 _/var/lib/holdfast/lu-\*.device_
 	The identity of a LUN's block device.
 
+_/var/lib/holdfast/notified.json_
+	The problems that *notify* has reported.
+
 _/var/lib/holdfast/lu-\*.after_
 	Exists until the *after* command of a snapshot has succeeded.
 

@@ -215,6 +215,7 @@ static const struct part {
 	{ "config_file", check_config_file },
 	{ "replicas", check_replica },
 	{ "cluster", check_unnamed, "warnings" },
+	{ "notify", check_unnamed },
 };
 
 static void check_part(struct verdict *v, const struct part *p)

@@ -13,7 +13,7 @@ static const char *const thread_names[JOB_CLASSES] = {
 	[JOB_SNAPSHOT] = "hf-snapshot", [JOB_PURGE] = "hf-purge",     [JOB_CONTROL] = "hf-question",
 	[JOB_RELOAD] = "hf-reload",	[JOB_PROBE] = "hf-probe",     [JOB_IMAGE] = "hf-image",
 	[JOB_SEND] = "hf-send",		[JOB_UPGRADE] = "hf-upgrade", [JOB_REAP] = "hf-reap",
-	[JOB_CEPH] = "hf-ceph",
+	[JOB_CEPH] = "hf-ceph",		[JOB_NOTIFY] = "hf-notify",
 };
 
 static unsigned running[JOB_CLASSES];			 /* atomic */

@@ -28,6 +28,7 @@ enum job_class {
 	JOB_UPGRADE, /* checks the new program */
 	JOB_REAP,    /* waits for a killed child */
 	JOB_CEPH,    /* a read or a refresh that Ceph may never answer */
+	JOB_NOTIFY,  /* runs the `notify` command */
 	JOB_CLASSES,
 };
 

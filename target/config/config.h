@@ -155,6 +155,7 @@ struct config {
 	char *user; /* NULL: the daemon keeps the user that starts it */
 	uid_t uid;  /* of that user; 0 without one, or after config_parse() */
 	gid_t gid;
+	char *notify;	     /* a shell command, or NULL */
 	char **secret_files; /* the paths of those that were read */
 	unsigned nsecret_files;
 	unsigned reactors, workers;

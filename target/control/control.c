@@ -20,6 +20,7 @@
 #include "target/control/control_job.h"
 #include "target/control/control_send.h"
 #include "target/control/control_socket.h"
+#include "target/control/notifier.h"
 #include "target/log/log.h"
 #include "target/observe/recent.h"
 
@@ -57,6 +58,7 @@ static struct {
 	sem_t over;	    /* posted by the thread at its end */
 	uint64_t accept_at; /* ms: not before */
 	uint64_t look_at;   /* ms: control_look() */
+	uint64_t notify_at; /* ms: notifier_poll() */
 	struct client clients[CLIENTS_MAX];
 } control;
 
@@ -279,6 +281,8 @@ static int next_deadline(uint64_t now, uint64_t leave_at)
 {
 	uint64_t at = leave_at ?: control.look_at;
 
+	if (control.notify_at < at)
+		at = control.notify_at;
 	if (control.accept_at > now && control.accept_at < at)
 		at = control.accept_at;
 	for (unsigned i = 0; i < CLIENTS_MAX; i++) {
@@ -322,6 +326,8 @@ static void control_turn(uint64_t leave_at)
 		control.look_at = now + RECENT_MS;
 		control_look();
 	}
+	if (now >= control.notify_at)
+		control.notify_at = now + notifier_poll(query_status_json);
 }
 
 static bool control_idle(void)
@@ -338,6 +344,8 @@ static void *control_main(void *arg)
 
 	while (!__atomic_load_n(&control.stop, __ATOMIC_ACQUIRE)) {
 		leave_at = __atomic_load_n(&control.leave_at, __ATOMIC_RELAXED);
+		if (leave_at)
+			notifier_stop();
 		if (leave_at && (control_idle() || reactor_now_ms() >= leave_at))
 			break;
 		control_turn(leave_at);
@@ -346,6 +354,7 @@ static void *control_main(void *arg)
 		if (control.clients[i].state != CLIENT_FREE)
 			client_close(&control.clients[i]);
 	control_sends_cancel();
+	notifier_stop();
 	if (leave_at)
 		return NULL;
 	/* This may wait for a disk. All clients are gone, so it delays nobody. */

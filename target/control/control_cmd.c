@@ -7,10 +7,12 @@
 #include "target/control/control_job.h"
 #include "target/control/control_rq.h"
 #include "target/control/control_send.h"
+#include "target/control/notifier.h"
 #include "target/control/query_times.h"
 #include "target/live/config_watch.h"
 #include "target/observe/paths.h"
 #include "target/log/log.h"
+#include "target/snapshot/snapshot.h"
 
 static uint64_t started_ms;
 
@@ -60,6 +62,29 @@ static json_t *cmd_top(struct control_request *rq)
 	return control_answer(query_top_json());
 }
 
+static json_t *cmd_notify_test(struct control_request *rq)
+{
+	const char *configured = daemon_cfg()->notify;
+	struct snapshot_error e;
+	char *command;
+	int err;
+
+	if (!configured)
+		return control_error("refused", "add it, and run 'holdfast reload'",
+				     "the configuration has no key 'notify'");
+	command = strdup(configured);
+	if (!command)
+		return control_answer(NULL);
+	visit_end(rq->visit); /* a slow command must not delay the closing of LUNs */
+	err = notifier_test(command, control_job_alive, &e);
+	visit_begin(rq->visit);
+	free(command);
+	if (err)
+		return control_error("failed", "it runs with the daemon's user and restrictions",
+				     "%s", e.text);
+	return control_answer(json_object());
+}
+
 static json_t *cmd_lun_list(struct control_request *rq)
 {
 	if (rq->target && !rq->brief)
@@ -75,6 +100,7 @@ enum {
 static const struct control_cmd cmds[] = {
 	{ "status", 0, WAITS_NOT, cmd_status, NULL },
 	{ "top", 0, WAITS_NOT, cmd_top, NULL },
+	{ "notify test", 0, WAITS_DISKS, cmd_notify_test, NULL },
 	{ "target list", 0, WAITS_NOT, control_target_list, NULL },
 	{ "target show", ARG_TARGET, WAITS_NOT, control_target_show, NULL },
 	{ "host list", 0, WAITS_NOT, control_host_list, NULL },

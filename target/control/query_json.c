@@ -20,6 +20,7 @@
 #include "target/log/log.h"
 #include "target/manage/open.h"
 #include "target/control/query.h"
+#include "target/control/notifier.h"
 #include "target/control/query_replica.h"
 #include "target/control/query_snapshot.h"
 #include "target/control/query_times.h"
@@ -339,6 +340,7 @@ json_t *query_status_with(uint64_t uptime_ms, json_t *witness)
 	json_object_set_new(o, "open_targets", open_json(daemon_cfg()));
 	json_object_set_new(o, "state_dir", state_dir_json());
 	json_object_set_new(o, "config_file", config_watch_json());
+	json_object_set_new(o, "notify", notifier_json());
 	json_object_set_new(o, "replicas",
 			    daemon_cfg()->failover ? query_replicas_json() : json_array());
 	json_object_set_new(o, "registrations", registrations_json(lus, nlus));

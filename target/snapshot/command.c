@@ -9,17 +9,19 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "target/base/job.h"
 #include "target/loop/reactor.h"
+#include "target/state/state_file.h"
 
 enum {
 	/* How late the exit is noticed if a background process keeps the pipes open. */
 	POLL_MS = 10,
 	CLOSED_POLL_MS = 1, /* both pipes are closed, so the exit is near; writes may be paused */
-	VARIABLES = 3,
+	VARIABLES = 5,
 };
 
 /* A pipe from the command, of which only the last line that is not empty is kept. */
@@ -83,7 +85,9 @@ static char **environment_new(const struct snapshot_command *c)
 {
 	const char *const own[VARIABLES][2] = { { "HOLDFAST_LUN", c->lun },
 						{ "HOLDFAST_SNAPSHOT", c->snapshot },
-						{ "HOLDFAST_PATH", c->path ? c->path : "" } };
+						{ "HOLDFAST_PATH", c->path },
+						{ "HOLDFAST_STATE", c->state },
+						{ "HOLDFAST_SUMMARY", c->summary } };
 	size_t n = 0;
 	char **env;
 
@@ -91,7 +95,7 @@ static char **environment_new(const struct snapshot_command *c)
 		n++;
 	env = (char **)calloc(VARIABLES + n + 1, sizeof(*env));
 	for (n = 0; env && n < VARIABLES; n++) {
-		if (asprintf(&env[n], "%s=%s", own[n][0], own[n][1]) < 0) {
+		if (asprintf(&env[n], "%s=%s", own[n][0], own[n][1] ?: "") < 0) {
 			env[n] = NULL;
 			environment_free(env);
 			return NULL;
@@ -147,11 +151,18 @@ int command_spawn(char *const argv[], char *const env[], const int fds[3], pid_t
 	return -r;
 }
 
-static int spawn(const struct snapshot_command *c, int out, int err, pid_t *pid)
+/* Unlike a pipe, a file in memory cannot block us if the command does not read it. */
+static int input_open(const char *text, int *fd)
+{
+	*fd = memfd_create("input", MFD_CLOEXEC);
+	return *fd < 0 ? -errno : state_write(*fd, text, strlen(text), 0);
+}
+
+static int spawn(const struct snapshot_command *c, int in, int out, int err, pid_t *pid)
 {
 	char *argv[] = { (char *)"/bin/sh", (char *)"-c", strdup(c->text), (char *)"sh", NULL };
 	char **env = environment_new(c);
-	const int fds[3] = { -1, out, err };
+	const int fds[3] = { in, out, err };
 	const int r = env && argv[2] ? command_spawn(argv, env, fds, pid) : -ENOMEM;
 
 	environment_free(env);
@@ -205,7 +216,7 @@ static int await_exit(const struct snapshot_command *c, pid_t pid, struct output
 static int report(const struct snapshot_command *c, int r, int status, const char *errors,
 		  struct snapshot_error *e)
 {
-	char how[96];
+	char how[96], lun[LU_NAME_MAX + 8] = "";
 
 	if (r == -ETIMEDOUT)
 		(void)snprintf(how, sizeof(how), "did not end within %u s, and was killed",
@@ -218,22 +229,26 @@ static int report(const struct snapshot_command *c, int r, int status, const cha
 		(void)snprintf(how, sizeof(how), "was ended by signal %d", WTERMSIG(status));
 	else
 		(void)snprintf(how, sizeof(how), "exited with status %d", WEXITSTATUS(status));
+	if (c->lun)
+		(void)snprintf(lun, sizeof(lun), "LUN %s: ", c->lun);
 	e->code = "refused";
 	e->hint = "the command is in the LUN's section 'snapshots', and runs with the daemon's "
 		  "privileges";
-	(void)snprintf(e->text, sizeof(e->text), "LUN %s: the '%s' command %s%s%.250s", c->lun,
-		       c->key, how, *errors ? ": " : "", errors);
+	(void)snprintf(e->text, sizeof(e->text), "%sthe '%s' command %s%s%.250s", lun, c->key, how,
+		       *errors ? ": " : "", errors);
 	return r ? r : -EIO;
 }
 
 int snapshot_command_run(struct snapshot_command *c, struct snapshot_error *e)
 {
 	struct output out[2] = { { .fds = { -1, -1 } }, { .fds = { -1, -1 }, .join = true } };
-	int status = 0, r = output_open(&out[0]);
+	int status = 0, in = -1, r = output_open(&out[0]);
 	pid_t pid = 0;
 
 	r = r ? r : output_open(&out[1]);
-	r = r ? r : spawn(c, out[0].fds[1], out[1].fds[1], &pid);
+	r = r || !c->input ? r : input_open(c->input, &in);
+	r = r ? r : spawn(c, in, out[0].fds[1], out[1].fds[1], &pid);
+	close_fd(&in);
 	close_fd(&out[0].fds[1]);
 	close_fd(&out[1].fds[1]);
 	r = r ? r : await_exit(c, pid, out, &status);

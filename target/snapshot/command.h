@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Runs a command of the section `snapshots` with /bin/sh. Names reach it only through its
- * environment, so they are never parsed by the shell. Any thread that may block.
+ * Runs a command of the section `snapshots`, or `notify`, with /bin/sh. Names reach it only through
+ * its environment and input, so they are never parsed by the shell. Any thread that may block.
  */
 #ifndef TARGET_SNAPSHOT_COMMAND_H
 #define TARGET_SNAPSHOT_COMMAND_H
@@ -12,10 +12,12 @@
 #include "target/snapshot/snapshot.h"
 
 struct snapshot_command {
-	const char *key; /* "before", "after", "create" or "delete", for messages */
+	const char *key; /* in the configuration, for messages */
 	const char *text;
 	const char *lun, *snapshot; /* HOLDFAST_LUN and HOLDFAST_SNAPSHOT */
 	const char *path;	    /* HOLDFAST_PATH: the LUN's file or device; may be NULL */
+	/* For `notify`, which has no LUN: HOLDFAST_STATE, HOLDFAST_SUMMARY and standard input. */
+	const char *state, *summary, *input;
 	unsigned timeout_ms;
 	const atomic_bool *cancel; /* may be NULL */
 	/* Result: the last line of its standard output, with '?' for all but printable ASCII. */

@@ -75,6 +75,7 @@ OPERATIONS = [
 # Commands that store nothing, and those that other tests interrupt.
 ELSEWHERE = re.compile(r".* (list|show|status|history|export|log|explain|base)|status|top|help|complete|doctor|import .*|session close|"
                        r"job cancel|"  # jobs.py
+                       r"notify test|"
                        r"lun (recover|adopt)|"  # tests/daemon/trouble.sh, tie.sh
                        r"init|upgrade|"  # tests/daemon/init.sh, upgrade.sh
                        r"cluster .*")  # tests/gwsim

@@ -743,7 +743,7 @@ static void test_all_errors_at_once(void)
 	    "t.yaml:6: reactors: found \"many\" (expected a whole number from 0 to 256)\n"
 	    "t.yaml:7: log: unknown key (expected one of state_dir, data_dir, control, user, "
 	    "reactors, "
-	    "workers, driver, poll_us, log_level, "
+	    "workers, driver, poll_us, log_level, notify, "
 	    "pr_retain, import_incomplete, iscsi, discovery_auth, limits, witness, metrics, "
 	    "api, cluster, portals, hosts, "
 	    "targets)\n");

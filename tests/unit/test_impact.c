@@ -527,6 +527,7 @@ static const struct row {
 	{ "driver", TOP("driver: <auto|epoll>"), nothing },
 	{ "user", TOP("user: <a|b>"), nothing },
 	{ "poll_us", TOP("poll_us: <1|2>"), nothing },
+	{ "notify", TOP("notify: <a|b>"), nothing },
 	{ "log_level", TOP("log_level: <info|debug>"), nothing },
 	{ "pr_retain", TOP("pr_retain: <always|standard>"), nothing },
 	{ "import_incomplete", TOP("import_incomplete: <on|off>"), nothing },

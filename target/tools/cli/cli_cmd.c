@@ -269,6 +269,8 @@ const struct cli_cmd cli_cmds[] = {
 	{ "job cancel", .opts = OPT_FORCE, .request = request_job, .args = "JOB", .min = 1,
 	  .max = 1, .help = "cancel the job with this number, and wait until it has ended",
 	  .show = cli_show_cancelled, .example = "job cancel 179851249812345" },
+	{ "notify test", .help = "have the daemon run its 'notify' command with a test message",
+	  .show = cli_show_notified, .example = "notify test" },
 	{ "target list", .help = "list the targets with their ACLs and CHAP settings",
 	  .show = cli_show_targets, .example = "target list" },
 	{ "target show", .request = request_target, .args = "TARGET", .min = 1, .max = 1,

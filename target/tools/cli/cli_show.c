@@ -130,6 +130,11 @@ static void show_snapshots(FILE *out, json_t *s)
 			TEXT(w, "advice", CLI_TEXT));
 }
 
+void cli_show_notified(FILE *out, json_t *result)
+{
+	fputs("the 'notify' command has succeeded\n", out);
+}
+
 /* Prints what is not about one LUN. */
 static void show_warnings(FILE *out, const char *indent, json_t *r)
 {
@@ -143,6 +148,10 @@ static void show_warnings(FILE *out, const char *indent, json_t *r)
 	if (json_is_object(o))
 		fprintf(out, "%sWARNING: %s: %s: %s\n", indent, TEXT(o, "path", CLI_TEXT),
 			cli_text(cli_at(o, "text"), CLI_TEXT, (char[2048]){ 0 }, 2048),
+			TEXT(o, "advice", CLI_TEXT));
+	o = cli_at(r, "notify");
+	if (json_is_object(o))
+		fprintf(out, "%sWARNING: %s: %s\n", indent, TEXT(o, "text", CLI_TEXT),
 			TEXT(o, "advice", CLI_TEXT));
 	json_array_foreach(cli_at(r, "replicas"), i, o)
 		if (json_is_string(cli_at(o, "text")))

@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 void cli_show_status(FILE *out, json_t *result);
+void cli_show_notified(FILE *out, json_t *result);
 void cli_show_sessions(FILE *out, json_t *result);
 void cli_show_luns(FILE *out, json_t *result);
 void cli_show_recovered(FILE *out, json_t *result);

@@ -137,6 +137,8 @@ function daemonProblems(now) {
 	if (now.config_file)
 		found.push({ key: `config_file ${now.config_file.state}`, level: "warning",
 			what: now.config_file.path, text: now.config_file.text, todo: now.config_file.advice });
+	if (now.notify)
+		found.push({ key: "notify", level: "warning", what: "Daemon", text: now.notify.text, todo: now.notify.advice });
 	if (!now.luns.total)
 		found.push({ key: "no luns", level: "warning", what: "Daemon", text: "no LUNs are configured",
 			todo: `add a LUN to ${now.config}` });

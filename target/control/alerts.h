@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Decides which problems (base/health.h) are notified, and words the message. No I/O and no clock;
+ * times are seconds. One thread.
+ *
+ * A problem becomes active when it has lasted ALERT_RAISE_S. It stays active until it has been
+ * delivered, and absent for ALERT_CLEAR_S. That time doubles, up to ALERT_DOUBLINGS times, whenever
+ * the problem returns within ALERT_FORGET_S. A message is due while the active problems differ from
+ * the delivered ones.
+ */
+#ifndef TARGET_CONTROL_ALERTS_H
+#define TARGET_CONTROL_ALERTS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "target/base/health.h"
+
+enum {
+	ALERT_RAISE_S = 20,
+	ALERT_CLEAR_S = 120,
+	ALERT_DOUBLINGS = 7,
+	ALERT_FORGET_S = 86400,
+	ALERT_SUMMARY_MAX = 240,
+};
+
+/* Both are objects with a problem for each key. */
+struct alerts {
+	json_t *known;	   /* with the members of alerts.c */
+	json_t *delivered; /* alerts_active() of the last message that has arrived; or NULL */
+};
+
+struct alert_message {
+	enum health level;
+	char summary[ALERT_SUMMARY_MAX]; /* printable ASCII */
+	char *body;			 /* the caller frees it; NULL: memory is out */
+};
+
+/* Takes the current health_problems(). Returns whether a message is due. */
+bool alerts_update(struct alerts *a, json_t *problems, int64_t now);
+/* A new object, which shares nothing with a. */
+json_t *alerts_active(const struct alerts *a);
+/* Takes over a result of alerts_active(), also one of an earlier daemon. */
+void alerts_delivered(struct alerts *a, json_t *active, int64_t now);
+void alerts_message(const struct alerts *a, const char *host, struct alert_message *m);
+void alerts_reset(struct alerts *a);
+
+#endif

@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Which changes of the status cause a notification, on a virtual clock. */
+#include "tests/unit/unit.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "target/control/alerts.h"
+
+static struct alerts alerts;
+static struct alert_message last;
+static int64_t now;
+static bool undeliverable;
+
+/* The backup job has this warning, or none, for some time. Returns the number of messages. */
+static unsigned elapse(int64_t seconds, const char *warning)
+{
+	json_t *status = json_pack(
+		"{s:s, s:i, s:{s:i}, s:{s:[o*]}}", "state", "ready", "sessions_max", 9, "luns",
+		"total", 1, "backups", "warnings",
+		warning ? json_pack("{s:s, s:s}", "name", "nightly", "text", warning) : NULL);
+	json_t *problems = health_problems(status);
+	unsigned messages = 0;
+
+	for (const int64_t end = now + seconds; now < end; now += 5) {
+		if (!alerts_update(&alerts, problems, now) || undeliverable)
+			continue;
+		free(last.body);
+		alerts_message(&alerts, "host", &last);
+		alerts_delivered(&alerts, alerts_active(&alerts), now);
+		messages++;
+	}
+	json_decref(problems);
+	json_decref(status);
+	return messages;
+}
+
+static void test_short_problem(void)
+{
+	alerts_reset(&alerts);
+	CU_ASSERT_EQUAL(elapse(ALERT_RAISE_S, "late"), 0);
+	CU_ASSERT_EQUAL(elapse(3600, NULL), 0);
+	CU_ASSERT_EQUAL(json_object_size(alerts.known), 0);
+}
+
+static void test_figures_and_details(void)
+{
+	alerts_reset(&alerts);
+	CU_ASSERT_EQUAL(elapse(600, "gw1 is 9h late: no route"), 1);
+	CU_ASSERT_EQUAL(elapse(600, "gw1 is 1.5d late: refused"), 0);
+	CU_ASSERT_EQUAL(elapse(60, "gw2 is 1.5d late: refused"), 1);
+}
+
+static void test_end(void)
+{
+	alerts_reset(&alerts);
+	CU_ASSERT_EQUAL(elapse(60, "a\r\n\xc3\xa4"), 1);
+	CU_ASSERT_STRING_EQUAL(last.summary, "Holdfast WARNING on host: nightly: a????");
+	CU_ASSERT_EQUAL(elapse(ALERT_CLEAR_S, NULL), 0);
+	CU_ASSERT_EQUAL(elapse(5, NULL), 1);
+	CU_ASSERT_EQUAL(last.level, HEALTH_OK);
+}
+
+static void test_flapping(void)
+{
+	unsigned messages = 0;
+
+	alerts_reset(&alerts);
+	for (unsigned i = 0; i < 100; i++) {
+		messages += elapse(60, "late");
+		messages += elapse(600, NULL);
+	}
+	CU_ASSERT_EQUAL(messages, 7);
+	CU_ASSERT_EQUAL(elapse(ALERT_FORGET_S, NULL), 1);
+	CU_ASSERT_EQUAL(json_object_size(alerts.known), 0);
+}
+
+static void test_problem_ends_before_delivery(void)
+{
+	alerts_reset(&alerts);
+	undeliverable = true;
+	elapse(60, "late");
+	elapse(3600, NULL);
+	undeliverable = false;
+	CU_ASSERT_EQUAL(elapse(5, NULL), 1);
+	CU_ASSERT(last.body && strstr(last.body, "late (absent at the last check)"));
+	CU_ASSERT_EQUAL(elapse(3600, NULL), 1);
+}
+
+UNIT_MAIN("alerts", UNIT(test_short_problem), UNIT(test_figures_and_details), UNIT(test_end),
+	  UNIT(test_flapping), UNIT(test_problem_ends_before_delivery))
