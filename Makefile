@@ -12,7 +12,7 @@ PREFIX ?= /usr/local
 DESTDIR ?=
 WERROR ?= $(if $(CI),1)
 VERSION := 0.3.1
-PKGS := liburing liburcu-qsbr libisal yaml-0.1 jansson libcrypto libmicrohttpd libcap-ng
+PKGS := liburing liburcu-qsbr libisal yaml-0.1 jansson libcrypto libmicrohttpd libcap-ng libxxhash
 
 PKG_CFLAGS := $(shell $(PKG_CONFIG) --cflags $(PKGS) 2>/dev/null)
 PKG_LIBS := $(shell $(PKG_CONFIG) --libs $(PKGS) 2>/dev/null) -laio -lpthread
@@ -25,7 +25,7 @@ ALL_LDFLAGS := $(LDFLAGS) $(if $(SAN),-fsanitize=$(SAN))
 
 PURE := $(sort $(wildcard scsi/*.c pr/*.c witness/*.c target/iscsi/*.c))
 MAINS := target/main.c target/tools/cli/cli.c target/tools/api/main.c
-SHELL_DIRS := target $(addprefix target/,base log loop io state stream yaml config user cluster/protocol cluster qos order lu observe copy capture snapshot proxy manage net live control web upgrade) \
+SHELL_DIRS := target $(addprefix target/,base log loop io state stream yaml config user repository cluster/protocol cluster qos order lu observe copy capture snapshot proxy manage backup net live control web upgrade) \
 	$(addprefix target/tools/,edit txn api import init cli) \
 	backends $(addprefix backends/,file filter rbd tcmu)
 SHELL_SRC := $(sort $(filter-out $(MAINS),$(wildcard $(SHELL_DIRS:=/*.c))))

@@ -201,3 +201,18 @@ targets:
 #        image: vms                     # created if it does not exist and size is set
 #        ceph_conf: /etc/ceph/ceph.conf
 #        user: holdfast                 # default: admin
+
+# Backup jobs; see docs/backups.md.
+#backups:
+#  - name: nightly
+#    luns: [scratch]                    # at one instant
+#    to: hfbackup@nas:/srv/backup       # or a directory on this server
+#    every: 1d
+#    at: "01:00"                        # local time
+#    manual: off                        # on: only "holdfast backup run" starts it
+#    keep_last: 3
+#    keep_hourly: 0                     # default: 24 if every is below 1d
+#    keep_daily: 7
+#    keep_weekly: 4
+#    keep_monthly: 0
+#    bandwidth: 100M                    # default: no limit

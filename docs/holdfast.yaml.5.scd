@@ -147,6 +147,9 @@ These are the top-level keys.
 *targets:* _LIST_
 	The iSCSI targets, 0 to 4096 entries; see *TARGETS*. Required.
 
+*backups:* _LIST_
+	The backup jobs, 0 to 256 entries; see *BACKUPS*. Default: none.
+
 # ISCSI
 
 *max_recv_data_segment_length:* _SIZE_
@@ -755,7 +758,7 @@ also have mode 0640 and that user's primary group.
 	change that shows both LUNs to one host needs *--force*. Default: none.
 
 *cloning:* _TEXT_
-	The id of a snapshot. *holdfast snapshot clone* and the API set it until a clone's data is
+	The id of a snapshot. *snapshot clone*, *backup restore* and the API set it until the data is
 	complete, so that a repeat can continue after an interruption. Meanwhile *lun online*,
 	*lun resize* and *lun set* are refused. Default: none.
 
@@ -829,6 +832,52 @@ The daemon runs commands with /bin/sh as its own user (the top-level *user*), an
 their time limit. Their environment has HOLDFAST\_LUN, HOLDFAST\_SNAPSHOT and HOLDFAST\_PATH, the
 LUN's file or device. HOME is *state_dir* if the user has no home directory, like *holdfast*.
 Each command is one line of at most 4095 bytes.
+
+# BACKUPS
+
+The keys of a backup job; see docs/backups.md. A version stays if any of the *keep* rules keeps it.
+
+*name:* _TEXT_
+	Up to 32 letters, digits, '.', '\_' and '-'. Required.
+
+*luns:* _LIST_
+	The names of 1 to 64 LUNs, which are backed up at one instant. Required.
+
+*to:* _TEXT_
+	The destination: /DIRECTORY, USER@HOST:/DIRECTORY or ssh://USER@HOST:PORT/DIRECTORY. A remote
+	directory may have only letters, digits, '.', '\_' and '-'. Each LUN gets a directory in
+	it. Required.
+
+*every:* _DURATION_
+	The interval between backups, 1m to 52w. If the current interval has no backup yet, as
+	after a downtime, it begins at once. Default: 1d.
+
+*at:* _TEXT_
+	The local time from which the intervals count. Weeks begin on Sunday. Default: 01:00.
+
+*manual:* _SWITCH_
+	Only *holdfast backup run* starts the job, as from a script that prepares the guests. It is
+	not retried, but the status still expects a backup in each interval. Default: off.
+
+*keep_last:* _NUMBER_
+	How many of the newest versions are kept, 1 to 100. Default: 3.
+
+*keep_hourly:* _NUMBER_
+	For how many hours the last version is kept, 0 to 100. Default: 24 if every is below 1d,
+	otherwise 0.
+
+*keep_daily:* _NUMBER_
+	The same for days. Default: 7.
+
+*keep_weekly:* _NUMBER_
+	The same for weeks. Default: 4.
+
+*keep_monthly:* _NUMBER_
+	The same for months. Default: 0.
+
+*bandwidth:* _SIZE_
+	The most bytes that a backup sends in a second, at least 64K. Restores are not limited.
+	Default: no limit.
 
 # TCMU PLUGINS
 

@@ -71,11 +71,11 @@ $(B)/tests/gateways/lease_clock.so: tests/gateways/lease_clock.c target/cluster/
 	@$(CC) $(ALL_CFLAGS) -fPIC -shared -o $@ $< -ldl
 rbd-tests: $(B)/tests/gateways/lease_clock.so
 # Without sanitizers, which the process that loads it has itself.
-$(B)/tests/commands/injector.so: tests/commands/injector.c
+$(B)/tests/commands/%.so: tests/commands/%.c
 	@mkdir -p $(@D)
 	@echo "  LD      $@"
 	@$(CC) $(filter-out -fsanitize%,$(ALL_CFLAGS)) -U_FORTIFY_SOURCE -fPIC -shared -o $@ $< -ldl
-tools: $(B)/tests/commands/injector.so
+tools: $(B)/tests/commands/injector.so $(B)/tests/commands/wall_clock.so
 $(DAEMON_BIN): $(B)/%: $(B)/obj/%.o $(call obj,$(DAEMON_LIB))
 	@mkdir -p $(@D)
 	@echo "  LD      $@"
@@ -137,7 +137,7 @@ SIM_OUT := $(filter-out target/loop/second_timer.c target/loop/buf.c target/loop
 	$(addprefix target/,base/mailbox.c net/net.c net/handover.c net/handover_save.c net/handover_restore.c base/address.c state/journal.c state/journal_read.c state/presence.c \
 	observe/history.c manage/openers.c manage/handover.c snapshot/schedule.c snapshot/reserve.c snapshot/handover.c) \
 	backends/memory.c
-SIM_IN := $(filter-out $(SIM_OUT) target/tools/api/% target/tools/init/% target/live/% target/tools/cli/% target/tools/edit/% target/tools/txn/% target/tools/import/% target/control/% target/web/% target/upgrade/% backends/file/% backends/tcmu/% \
+SIM_IN := $(filter-out $(SIM_OUT) target/tools/api/% target/tools/init/% target/live/% target/backup/% target/repository/% target/tools/cli/% target/tools/edit/% target/tools/txn/% target/tools/import/% target/control/% target/web/% target/upgrade/% backends/file/% backends/tcmu/% \
 	backends/rbd/rbd% target/snapshot/rbd_%,$(SHELL_SRC)) backends/file/file_cow.c backends/file/file_thin.c backends/tcmu/tcmu_helper.c backends/tcmu/tcmu_plugin.c backends/rbd/rbd_client.c \
 	backends/rbd/rbd_fence.c backends/rbd/rbd_reach.c $(patsubst %,target/live/%.c,apply reload renew plan facts impact impact_clones impact_report probe)
 SIM_HERE := $(filter-out tests/sim/first.c tests/sim/last.c,$(sort $(wildcard tests/sim/*.c)))
@@ -231,7 +231,7 @@ prepare-ceph:
 	@$(BUILD_FOR_TESTS) CC=clang SAN=address,undefined B=$(B)-asan all
 prepare-rest:
 	@.ci/deps build deb test rest
-	@$(BUILD_FOR_TESTS) all bench-tools tools pr-tests $(B)/tests/daemon/holdfastd-steps
+	@$(BUILD_FOR_TESTS) all bench-tools tools pr-tests $(B)/tests/daemon/holdfastd-steps $(B)/tests/mock/holdfastd
 prepare-kernels:
 	@.ci/deps build test ceph kernels
 	@$(BUILD_FOR_TESTS) all bench-tools tools pr-tests pr-mutants
@@ -264,6 +264,7 @@ bench: all bench-tools $(B)/tests/tools/odx
 	@B=$(B) tests/bench/run.sh start
 	@B=$(B) tests/bench/rbd.sh
 	@B=$(B) tests/bench/snapshot.sh
+	@tests/commands/run.sh $(B) ../bench/backup
 	@B=$(B) tests/bench/upgrade.sh
 	@$(MAKE) --no-print-directory bench-latency
 	@tests/bench/disks.py $(B)

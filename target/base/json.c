@@ -167,3 +167,34 @@ char *json_line(const json_t *j, size_t flags)
 	free(text);
 	return out;
 }
+
+const char *json_get_text(const json_t *o, const char *name)
+{
+	return json_string_value(json_object_get(o, name)) ?: "";
+}
+
+uint64_t json_get_int(const json_t *o, const char *name)
+{
+	return (uint64_t)json_integer_value(json_object_get(o, name));
+}
+
+json_t *json_find_named(const json_t *list, const char *name)
+{
+	for (size_t i = 0; i < json_array_size(list); i++)
+		if (!strcmp(json_get_text(json_array_get(list, i), "name"), name))
+			return json_array_get(list, i);
+	return NULL;
+}
+
+json_t *json_last(const json_t *list)
+{
+	return json_array_size(list) ? json_array_get(list, json_array_size(list) - 1) : NULL;
+}
+
+bool json_has_text(const json_t *list, const char *text)
+{
+	for (size_t i = 0; text && i < json_array_size(list); i++)
+		if (!strcmp(json_string_value(json_array_get(list, i)) ?: "", text))
+			return true;
+	return false;
+}

@@ -17,6 +17,14 @@ void json_put_hex(json_t *o, const char *name, const uint8_t *p, unsigned n); /*
 void json_put_uuid(json_t *o, const char *name, const uint8_t u[16]);
 void json_put_time(json_t *o, const char *name, uint64_t ns); /* UTC, with milliseconds */
 
+/* A member of an object, which may be NULL: borrowed, and "" or 0 if there is none. */
+const char *json_get_text(const json_t *o, const char *name);
+uint64_t json_get_int(const json_t *o, const char *name);
+/* Items of an array, which may be NULL: borrowed, or NULL. */
+json_t *json_find_named(const json_t *list, const char *name); /* by its member "name" */
+json_t *json_last(const json_t *list);
+bool json_has_text(const json_t *list, const char *text);
+
 /* A string; bytes that are no UTF-8 become '?'. NULL gives null. */
 json_t *json_text(const char *s);
 /*

@@ -134,6 +134,21 @@ struct config_target {
 	unsigned line;
 };
 
+enum { CONFIG_BACKUP_NAME_MAX = 32, CONFIG_BACKUP_LUNS_MAX = 64 };
+enum backup_keep { KEEP_LAST, KEEP_HOURLY, KEEP_DAILY, KEEP_WEEKLY, KEEP_MONTHLY, KEEP_RULES };
+
+struct config_backup {
+	char *name;
+	char **luns;
+	unsigned nluns;
+	char *to;	/* config_backup.h */
+	uint32_t every; /* seconds */
+	char *at;	/* HH:MM */
+	bool manual;
+	uint32_t keep[KEEP_RULES];
+	uint64_t bandwidth; /* bytes a second; 0: no limit */
+};
+
 /* The contents of a configuration file. */
 struct config_text {
 	const void *bytes;
@@ -206,6 +221,8 @@ struct config {
 	unsigned nhosts;
 	struct config_target *targets;
 	unsigned ntargets;
+	struct config_backup *backups;
+	unsigned nbackups;
 	unsigned shares; /* atomic: config_share() */
 };
 

@@ -288,6 +288,7 @@ void config_check(struct check *k)
 		check_failover(k);
 	check_luns(k);
 	check_cluster(k);
+	check_backups(k);
 	disk_check_free(&k->disks);
 	for (unsigned i = 0; i < k->nsilent; i++)
 		free(k->silent[i]);

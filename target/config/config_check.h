@@ -89,6 +89,8 @@ void check_failover_lun(struct check *k, const yaml_node_t *map, struct config_l
 void check_on_volume(struct check *k, const yaml_node_t *map, const char *key, const char *path);
 /* The section `cluster`, when all targets and LUNs are checked. The reader's path is empty. */
 void check_cluster(struct check *k);
+/* The section `backups`, likewise. */
+void check_backups(struct check *k);
 /* Checks the directories that the daemon writes to. Only with `look`. */
 void check_dirs(struct check *k);
 

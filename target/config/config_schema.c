@@ -8,6 +8,7 @@
 #include "scsi/limits.h"
 #include "target/base/nearest.h"
 #include "target/config/config.h"
+#include "target/config/config_backup.h"
 #include "target/config/config_text.h"
 #include "target/log/log.h"
 
@@ -590,6 +591,44 @@ static const struct schema schema_cluster = { .title = "CLUSTER",
 					      KEYS(keys_cluster) };
 
 /* clang-format off */
+#define KEEP_KEY(name, rule) name, SCHEMA_INT, FIELD(config_backup, keep[rule]), .max = 100
+
+static const struct schema_key keys_backup[] = {
+	{ "name", SCHEMA_STRING, .required = true, FIELD(config_backup, name), .min = 1,
+	  .max = CONFIG_BACKUP_NAME_MAX, .check = text_is_name,
+	  .expect = "letters, digits, '.', '_' and '-', first a letter or digit",
+	  .doc = "The name of the job." },
+	{ "luns", SCHEMA_STRINGS, .required = true, FIELD(config_backup, luns),
+	  .count = offsetof(struct config_backup, nluns), .min = 1, .max = CONFIG_BACKUP_LUNS_MAX,
+	  .check = text_is_name, .expect = "names of LUNs",
+	  .doc = "The LUNs that it backs up, at one instant." },
+	{ "to", SCHEMA_STRING, .required = true, FIELD(config_backup, to), .min = 1,
+	  .max = DESTINATION_MAX, .check = text_is_destination, .expect = DESTINATION_FORMS,
+	  .doc = "The destination." },
+	{ "every", SCHEMA_SECONDS, FIELD(config_backup, every), .min = 60, .max = 52 * 604800,
+	  .def = "1d", .doc = "The interval between backups." },
+	{ "at", SCHEMA_STRING, FIELD(config_backup, at), .min = 4, .max = 5,
+	  .check = text_is_time_of_day, .expect = "a time such as 22:30", .def = "01:00",
+	  .doc = "The local time from which the intervals count." },
+	{ "manual", SCHEMA_BOOL, FIELD(config_backup, manual), .def = "off",
+	  .doc = "Only 'holdfast backup run' starts it." },
+	{ KEEP_KEY("keep_last", KEEP_LAST), .min = 1, .def = "3",
+	  .doc = "How many of the newest versions are kept." },
+	{ KEEP_KEY("keep_hourly", KEEP_HOURLY), .deftext = "24 if every is below 1d, otherwise 0",
+	  .doc = "For how many hours the last version is kept." },
+	{ KEEP_KEY("keep_daily", KEEP_DAILY), .def = "7", .doc = "The same for days." },
+	{ KEEP_KEY("keep_weekly", KEEP_WEEKLY), .def = "4", .doc = "The same for weeks." },
+	{ KEEP_KEY("keep_monthly", KEEP_MONTHLY), .def = "0", .doc = "The same for months." },
+	{ "bandwidth", SCHEMA_SIZE, FIELD(config_backup, bandwidth), .min = 64 * KI, .max = TI,
+	  .deftext = "no limit", .doc = "The most bytes that a backup sends in a second." },
+};
+/* clang-format on */
+static const struct schema schema_backup = { .title = "BACKUPS",
+					     .size = sizeof(struct config_backup),
+					     .line = SCHEMA_NOWHERE,
+					     KEYS(keys_backup) };
+
+/* clang-format off */
 static const struct schema_key keys_config[] = {
 	{ "state_dir", SCHEMA_STRING, .restart = true,
 	  FIELD(config, state_dir), .min = 1, .max = 4000,
@@ -660,6 +699,9 @@ static const struct schema_key keys_config[] = {
 	{ "targets", SCHEMA_LIST, .required = true, FIELD(config, targets),
 	  .count = offsetof(struct config, ntargets),
 	  .max = 4096, .sub = &schema_target, .doc = "What it serves." },
+	{ "backups", SCHEMA_LIST, FIELD(config, backups),
+	  .count = offsetof(struct config, nbackups), .max = 256, .sub = &schema_backup,
+	  .deftext = "none", .doc = "The backup jobs." },
 };
 /* clang-format on */
 const struct schema config_schema = { .title = "THE FILE",
@@ -668,12 +710,18 @@ const struct schema config_schema = { .title = "THE FILE",
 				      KEYS(keys_config) };
 
 static const struct schema *const sections[] = {
-	&config_schema, &schema_iscsi,	 &schema_limits, &schema_witness, &schema_metrics,
-	&schema_api,	&schema_cluster, &schema_portal, &schema_target,  &schema_auth,
-	&schema_lun,	&schema_host,	 &schema_grant,	 &schema_seen,	  &schema_snapshots
+	&config_schema,	 &schema_iscsi, &schema_limits,	   &schema_witness,
+	&schema_metrics, &schema_api,	&schema_cluster,   &schema_portal,
+	&schema_target,	 &schema_auth,	&schema_lun,	   &schema_host,
+	&schema_grant,	 &schema_seen,	&schema_snapshots, &schema_backup
 };
 
 /* ---- lookup ---- */
+
+const struct schema *config_backup_schema(void)
+{
+	return &schema_backup;
+}
 
 const struct schema *config_host_schema(void)
 {

@@ -98,7 +98,8 @@ struct schema {
 };
 
 extern const struct schema config_schema; /* the whole file: struct config */
-/* The sections of a host, a LUN, a portal and a target. */
+/* The sections of a backup job, a host, a LUN, a portal and a target. */
+const struct schema *config_backup_schema(void);
 const struct schema *config_host_schema(void);
 const struct schema *config_lun_schema(void);
 const struct schema *config_portal_schema(void);

@@ -506,6 +506,9 @@ static outcome target_removed = {
 	  IN("{" CHAP ", mutual_user: m, mutual_secret_file: /<a|b>}"), nothing },		\
 	{ path ".optional", IN("{" CHAP ", optional: <off|on>}"), optional },			\
 	{ path ".allow_short_secret", IN("{" CHAP ", allow_short_secret: <off|on>}"), nothing }
+#define BACKUP_ROW(key, value) \
+	{ "backups." key, TOP("backups: [{name: j, luns: [a], to: /x, " key ": " value "}]"), \
+	  nothing }
 #define DISCOVERY_AUTH(map) TOP("discovery_auth: " map)
 #define HOST_AUTH(map)	    HOST("auth: " map)
 #define TARGET_AUTH(map)    TARGET("auth: " map)
@@ -527,6 +530,19 @@ static const struct row {
 	{ "driver", TOP("driver: <auto|epoll>"), nothing },
 	{ "user", TOP("user: <a|b>"), nothing },
 	{ "poll_us", TOP("poll_us: <1|2>"), nothing },
+	{ "backups", TOP("<|backups: [{name: j, luns: [a], to: /x}]>"), nothing },
+	{ "backups.name", TOP("backups: [{name: <j|k>, luns: [a], to: /x}]"), nothing },
+	{ "backups.luns", TOP("backups: [{name: j, luns: [<a|b>], to: /x}]"), nothing },
+	{ "backups.to", TOP("backups: [{name: j, luns: [a], to: /<x|y>}]"), nothing },
+	BACKUP_ROW("every", "<1|2>d"),
+	BACKUP_ROW("at", "'<1|2>:00'"),
+	BACKUP_ROW("manual", "<off|on>"),
+	BACKUP_ROW("keep_last", "<1|2>"),
+	BACKUP_ROW("keep_hourly", "<1|2>"),
+	BACKUP_ROW("keep_daily", "<1|2>"),
+	BACKUP_ROW("keep_weekly", "<1|2>"),
+	BACKUP_ROW("keep_monthly", "<1|2>"),
+	BACKUP_ROW("bandwidth", "<1|2>M"),
 	{ "notify", TOP("notify: <a|b>"), nothing },
 	{ "log_level", TOP("log_level: <info|debug>"), nothing },
 	{ "pr_retain", TOP("pr_retain: <always|standard>"), nothing },

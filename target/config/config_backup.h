@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The values of the section `backups`. Pure; any thread. */
+#ifndef TARGET_CONFIG_CONFIG_BACKUP_H
+#define TARGET_CONFIG_CONFIG_BACKUP_H
+
+#include "target/config/config.h"
+
+#define DESTINATION_FORMS "/DIRECTORY, USER@HOST:/DIRECTORY or ssh://USER@HOST:PORT/DIRECTORY"
+enum { DESTINATION_MAX = 255 }; /* bytes */
+
+struct destination_address {
+	char login[DESTINATION_MAX + 1]; /* [USER@]HOST; "": this server */
+	char port[8];			 /* "": SSH's default */
+	const char *directory;		 /* points into the text */
+};
+
+/* The parts of a remote destination have no character that a shell or ssh would interpret. */
+bool text_destination(const char *text, struct destination_address *out);
+/* HH:MM as seconds since midnight; -1 for any other text. */
+int text_time_of_day(const char *text);
+/* The same two as schema_check. */
+bool text_is_destination(const char *text, char *why, size_t size);
+bool text_is_time_of_day(const char *text, char *why, size_t size);
+
+/* NULL: there is none of that name. */
+const struct config_backup *config_backup_named(const struct config *c, const char *name);
+bool config_backup_has(const struct config_backup *b, const char *lun);
+
+#endif

@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The backing chain of a version, read one table at a time. Errors and threads are as in qcow2.h.
+ * Long operations report their progress on the link, and return its errors.
+ */
+#ifndef TARGET_REPOSITORY_LAYERS_H
+#define TARGET_REPOSITORY_LAYERS_H
+
+#include "target/repository/link.h"
+#include "target/repository/qcow2.h"
+
+enum { VERSIONS_MAX = 900 }; /* of one LUN; each takes a descriptor */
+
+struct layer_block {
+	const struct qcow2 *file; /* NULL: zeroes */
+	uint64_t offset;
+	block_hash hash;
+	enum { BLOCK_UNCHECKED, BLOCK_GOOD, BLOCK_DAMAGED } state;
+};
+
+/* All zeroes is a chain without files. Too large for the stack. */
+struct layers {
+	unsigned n;
+	struct qcow2 files[VERSIONS_MAX]; /* newest first */
+	struct layer_block blocks[TABLE_BLOCKS];
+	struct qcow2_table table; /* these two are scratch space */
+	uint8_t buf[LINK_DATA_MAX];
+};
+
+/* A missing file is -EBADMSG. layers_close() is due in any case. */
+int layers_open(struct layers *l, int dir, const char *name);
+void layers_close(struct layers *l);
+bool layers_have_table(const struct layers *l, uint64_t index);
+/* Fills in l->blocks. */
+int layers_load(struct layers *l, uint64_t index);
+/* Reads BLOCK_BYTES of a block that has data, and sets its state. Returns whether it is good. */
+bool layer_block_read(struct layer_block *b, uint64_t number, void *buf);
+
+/* About the version whose newest layer is one of the files. */
+struct layer_check {
+	bool wanted; /* the caller's */
+	block_hash digest;
+	uint64_t damaged, first_damaged; /* blocks, and the number of the first */
+};
+/* checks: one for each file. With `data` it reads each block of the wanted versions, once. */
+int layers_check(struct layers *l, struct layer_check *checks, bool data, struct link *link);
+/* Sends all blocks in order. -EBADMSG at the first damaged one. */
+int layers_send(struct layers *l, struct link *link);
+
+/*
+ * Copies the blocks of a file into its backing file, which then has the same contents. The version
+ * `from` stays valid throughout. With `into` NULL it only checks the hashes of those blocks.
+ */
+int layer_merge(const struct qcow2 *from, struct qcow2 *into, struct link *link);
+
+#endif

@@ -1,0 +1,307 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/repository/serve.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "target/base/json.h"
+#include "target/config/config_check.h"
+#include "target/config/config_text.h"
+#include "target/repository/incoming.h"
+#include "target/state/state_file.h"
+
+/* A LUN stays locked from "begin" on, so that all of a job's can be committed together. */
+struct writer {
+	struct versions versions;
+	json_t *finished; /* the answer to "finish"; NULL before that, and after the commit */
+};
+
+struct server {
+	struct link link;
+	char *root;
+	bool greeted;
+	struct writer writers[CONFIG_BACKUP_LUNS_MAX];
+	unsigned nwriters;
+	struct incoming *incoming; /* of the last writer */
+	json_t *request, *answer;  /* the answer is NULL once it is sent */
+	struct versions *versions; /* of the request's LUN */
+	struct writer *writer;	   /* likewise; or NULL */
+};
+
+/* Sets the answer, and returns err. code: as on the control socket. */
+static int __attribute__((format(printf, 4, 5))) refuse(struct server *s, int err, const char *code,
+							const char *fmt, ...)
+{
+	char text[PATH_MAX];
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(text, sizeof(text), fmt, ap);
+	va_end(ap);
+	json_decref(s->answer);
+	s->answer = json_pack("{s:o, s:s}", "error", json_text(text), "code", code);
+	return err;
+}
+
+static const char *text_arg(const struct server *s, const char *name)
+{
+	return json_get_text(s->request, name);
+}
+
+static bool flag_arg(const struct server *s, const char *name)
+{
+	return json_is_true(json_object_get(s->request, name));
+}
+
+static int send_answer(struct server *s)
+{
+	json_t *answer = s->answer;
+
+	s->answer = NULL;
+	return answer ? link_send_json(&s->link, answer) : 0;
+}
+
+/* ---- the repository -------------------------------------------------------------------------- */
+
+static int enter_directory(struct server *s, const char *dir)
+{
+	const size_t len = strcmp(s->root, "/") ? strlen(s->root) : 0;
+	const bool write = flag_arg(s, "write");
+	int err = 0;
+
+	if (strncmp(dir, s->root, len) || (dir[len] && dir[len] != '/') || strstr(dir + len, "/.."))
+		return refuse(s, -EACCES, "refused", "this key may use only %s", s->root);
+	if (write && access(dir, F_OK))
+		err = state_make_dir(dir);
+	if (!err && (chdir(dir) || (write && access(".", W_OK))))
+		err = -errno;
+	if (err)
+		return refuse(s, err, "refused", "the user with ID %u cannot %s this directory: %s",
+			      getuid(), write ? "write to" : "read", strerror(-err));
+	s->greeted = true;
+	return 0;
+}
+
+static int op_hello(struct server *s)
+{
+	char *dir;
+	int err;
+
+	if (json_get_int(s->request, "protocol") != LINK_PROTOCOL)
+		return -EPROTONOSUPPORT;
+	dir = path_join("/", text_arg(s, "directory"));
+	err = enter_directory(s, dir);
+	free(dir);
+	return err;
+}
+
+static int op_luns(struct server *s)
+{
+	json_t *names;
+	const int err = directory_names(".", "", &names);
+
+	for (size_t i = json_array_size(names); i--;) {
+		const char *name = json_string_value(json_array_get(names, i));
+		struct stat st;
+
+		if (!text_is_lun_name(name) || (!stat(name, &st) && !S_ISDIR(st.st_mode)))
+			json_array_remove(names, i);
+	}
+	json_object_set_new(s->answer, "luns", names);
+	return err;
+}
+
+/* ---- writing --------------------------------------------------------------------------------- */
+
+static int op_begin(struct server *s)
+{
+	if (strcmp(json_get_text(versions_find(s->versions, ""), "name"), text_arg(s, "previous")))
+		return -EBUSY;
+	s->link.idle_ms = LINK_IDLE_MS; /* a lost peer must not keep the lock */
+	return incoming_begin(&s->incoming, s->versions, json_get_int(s->request, "size"),
+			      s->answer);
+}
+
+static int op_finish(struct server *s)
+{
+	int err;
+
+	if (s->writer != &s->writers[s->nwriters - 1])
+		return -EPROTO;
+	err = incoming_finish(s->incoming, s->answer);
+	incoming_free(s->incoming, err);
+	s->incoming = NULL;
+	s->writer->finished = json_copy(s->answer);
+	return err;
+}
+
+static int op_commit(struct server *s)
+{
+	json_t *manifest = json_object_get(s->request, "manifest");
+
+	if (!s->writer || json_object_update(manifest, s->writer->finished))
+		return -EPROTO;
+	json_decref(s->writer->finished);
+	s->writer->finished = NULL;
+	return versions_commit(s->versions, manifest);
+}
+
+static int op_expire(struct server *s)
+{
+	const bool force = flag_arg(s, "force");
+	const int err = versions_expire(s->versions, json_object_get(s->request, "names"), force);
+
+	return err == -EBUSY && !force ? 0 : err; /* the next run does it */
+}
+
+/* ---- reading --------------------------------------------------------------------------------- */
+
+static int op_list(struct server *s)
+{
+	return 0;
+}
+
+static int op_verify(struct server *s)
+{
+	const char *name = text_arg(s, "version");
+	json_t *version = *name ? versions_find(s->versions, name) : NULL;
+
+	return *name && !version ? -ENODATA : versions_check(s->versions, version, true);
+}
+
+static int op_read(struct server *s)
+{
+	json_t *version = versions_find(s->versions, text_arg(s, "version"));
+	struct layers *l = must_alloc(1, sizeof(*l));
+	int err = version ? versions_check(s->versions, version, false) : -ENODATA;
+
+	err = err ?: layers_open(l, s->versions->dir, json_get_text(version, "name"));
+	err = err ?: send_answer(s) ?: layers_send(l, &s->link);
+	layers_close(l);
+	free(l);
+	if (err == -EBADMSG) /* so that the next backup repairs it */
+		versions_check(s->versions, version, true);
+	return err;
+}
+
+/* ---- requests -------------------------------------------------------------------------------- */
+
+static const struct op {
+	const char *name;
+	int (*run)(struct server *s);
+	bool of_lun;
+	enum versions_access access;
+} ops[] = {
+	{ "hello", op_hello },
+	{ "luns", op_luns },
+	{ "list", op_list, true, VERSIONS_LIST },
+	{ "begin", op_begin, true, VERSIONS_ADD },
+	{ "finish", op_finish, true, VERSIONS_LIST },
+	{ "commit", op_commit, true, VERSIONS_LIST },
+	{ "expire", op_expire, true, VERSIONS_CHANGE },
+	{ "verify", op_verify, true, VERSIONS_READ },
+	{ "read", op_read, true, VERSIONS_READ },
+};
+
+static int run_for_lun(struct server *s, const struct op *op)
+{
+	const enum versions_access access =
+		op->run == op_list && flag_arg(s, "write") ? VERSIONS_CHANGE : op->access;
+	const char *lun = text_arg(s, "lun");
+	struct versions own;
+	int err = 0;
+
+	s->writer = NULL;
+	for (unsigned i = 0; i < s->nwriters; i++)
+		if (!strcmp(s->writers[i].versions.path, lun))
+			s->writer = &s->writers[i];
+	if (!text_is_lun_name(lun) ||
+	    (access == VERSIONS_ADD && (s->writer || s->nwriters == CONFIG_BACKUP_LUNS_MAX)))
+		return -EPROTO;
+	if (access == VERSIONS_ADD)
+		s->writer = &s->writers[s->nwriters++];
+	s->versions = s->writer ? &s->writer->versions : &own;
+	if (!s->writer || access == VERSIONS_ADD)
+		err = versions_open(s->versions, lun, text_arg(s, "uuid"), access, &s->link);
+	err = err ?: op->run(s);
+	json_object_set(s->answer, "versions", s->versions->list);
+	if (s->versions == &own)
+		versions_close(&own);
+	s->versions = NULL;
+	return err;
+}
+
+static int take_request(struct server *s, const struct frame *f)
+{
+	json_decref(s->request);
+	s->request = frame_json(f);
+	s->answer = json_object();
+	for (const struct op *op = ops; op < ops + sizeof(ops) / sizeof(ops[0]); op++) {
+		if (strcmp(op->name, text_arg(s, "op")))
+			continue;
+		if ((op->run == op_hello) == s->greeted || (op->run == op_finish) == !s->incoming)
+			return -EPROTO;
+		return (op->of_lun ? run_for_lun(s, op) : op->run(s)) ?: send_answer(s);
+	}
+	return -EPROTO;
+}
+
+static void explain_error(struct server *s, int err)
+{
+	static const struct {
+		int err;
+		const char *code, *text;
+	} known[] = {
+		{ -EBUSY, "refused", "another backup, restore or check uses its versions" },
+		{ -ENODATA, "not_found", "there is no such version" },
+		{ -EBADMSG, "damaged", "this version is damaged" },
+		{ -EMLINK, "refused", "it has too many versions; delete some" },
+		{ -EPROTONOSUPPORT, "refused", "this needs a later holdfast on the destination" },
+	};
+	const char *lun = text_arg(s, "lun"), *code = "failed", *text = strerror(-err);
+
+	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++) {
+		code = known[i].err == err ? known[i].code : code;
+		text = known[i].err == err ? known[i].text : text;
+	}
+	refuse(s, err, code, "%.64s%s%s", lun, *lun ? ": " : "", text);
+}
+
+int repository_serve(const char *root)
+{
+	struct server *s = must_alloc(1, sizeof(*s));
+	struct frame f;
+	int err;
+
+	signal(SIGPIPE, SIG_IGN);
+	signal(SIGXFSZ, SIG_IGN);
+	s->root = path_join("/", root);
+	s->link = (struct link){ .in = STDIN_FILENO, .out = STDOUT_FILENO };
+	fcntl(s->link.in, F_SETFL, O_NONBLOCK);
+	fcntl(s->link.out, F_SETFL, O_NONBLOCK);
+	while (!(err = link_receive(&s->link, &f))) {
+		err = f.type != FRAME_JSON && s->incoming ? incoming_take(s->incoming, &f)
+							  : take_request(s, &f);
+		if (err)
+			break;
+	}
+	incoming_free(s->incoming, err);
+	for (unsigned i = 0; i < s->nwriters; i++) {
+		versions_close(&s->writers[i].versions);
+		json_decref(s->writers[i].finished);
+	}
+	if (!json_object_get(s->answer, "error"))
+		explain_error(s, err);
+	if (err != -EPIPE)
+		send_answer(s);
+	json_decref(s->answer);
+	json_decref(s->request);
+	link_free(&s->link);
+	free(s->root);
+	free(s);
+	return err == -EPIPE ? 0 : err;
+}

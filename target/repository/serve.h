@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * `holdfast backup serve`: the only code that touches a repository, whether that is on the daemon's
+ * server or behind sshd. A hung disk therefore blocks only this process.
+ *
+ * Requests (link.h) are objects with "op". All but the first two have "lun", and may have "uuid".
+ * Their answers have "versions" (versions.h). An answer with "error" and "code" is the last one.
+ *
+ *	hello	"protocol", "directory"; "write": it must be writable, and is created
+ *	luns	answers with "luns", the names of its directories
+ *	list	"write": as the next writer will find it
+ *	begin	"size"; "previous", the newest version or "". Blocks follow (incoming.h)
+ *	finish	ends them
+ *	commit	"manifest"
+ *	expire	"names", "force"
+ *	verify	"version", or none for all
+ *	read	"version". All its blocks follow the answer
+ */
+#ifndef TARGET_REPOSITORY_SERVE_H
+#define TARGET_REPOSITORY_SERVE_H
+
+/*
+ * Serves standard input and output until they end. Nothing outside `root` is used. Changes the
+ * working directory. Returns 0 or -errno; the peer has been told why.
+ */
+int repository_serve(const char *root);
+
+#endif
