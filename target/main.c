@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "backends/backing.h"
+#include "target/backup/backup.h"
 #include "target/bad_config.h"
 #include "target/base/job.h"
 #include "target/config/applied.h"
@@ -308,6 +309,7 @@ static int serve(struct config *cfg)
 		return forbidden ? bad_config_status("driver: the kernel does not allow io_uring")
 				 : 1;
 	}
+	backups_init(cfg);
 	daemon_state.later = true;
 	daemon_state.reopen = reopen_begin;
 	daemon_state.reloaded = deletions_reloaded;

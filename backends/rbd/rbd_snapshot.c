@@ -21,15 +21,17 @@ struct image *image_borrow(struct backend *be)
 	return m;
 }
 
-int image_take(const struct backend_options *o, struct image **out, char *why, size_t size)
+int image_take(const struct backend_options *o, uint64_t create, struct image **out, char *why,
+	       size_t size)
 {
 	struct backend *be = calloc(1, sizeof(*be));
 	struct backend_options options = *o;
 	int r;
 
 	/* An interrupted rollback may have left it smaller than configured. */
-	options.size = 0;
-	options.existing = true;
+	options.size = create;
+	options.existing = !create;
+	options.readonly = false;
 	r = be ? image_open_locked(be, &options) : -ENOMEM;
 	*out = r ? NULL : be->priv;
 	if (r) {
@@ -119,8 +121,8 @@ static int object_map_repair(const struct image *m, librbd_progress_fn_t progres
 	return m->ceph->rbd_rebuild_object_map(m->image, progress, arg);
 }
 
-int image_rollback(const struct image *m, const struct rbd_snap *snap,
-		   librbd_progress_fn_t progress, void *arg)
+int image_rollback_begin(const struct image *m, const char *name, uint64_t *size,
+			 librbd_progress_fn_t progress, void *arg)
 {
 	const struct ceph *c = m->ceph;
 	struct rollback_intent intent;
@@ -133,12 +135,21 @@ int image_rollback(const struct image *m, const struct rbd_snap *snap,
 	r = pending ? object_map_repair(m, progress, arg) : c->rbd_get_size(m->image, &intent.size);
 	if (r)
 		return r;
-	if (intent.size < snap->size)
-		intent.size = snap->size;
-	(void)snprintf(text, sizeof(text), "1 %" PRIu64 " %s", intent.size, snap->name);
-	r = c->rbd_metadata_set(m->image, ROLLBACK_KEY, text);
+	if (*size < intent.size)
+		*size = intent.size;
+	(void)snprintf(text, sizeof(text), "1 %" PRIu64 " %s", *size, name);
+	return c->rbd_metadata_set(m->image, ROLLBACK_KEY, text);
+}
+
+int image_rollback(const struct image *m, const struct rbd_snap *snap,
+		   librbd_progress_fn_t progress, void *arg)
+{
+	const struct ceph *c = m->ceph;
+	uint64_t size = snap->size;
+	int r = image_rollback_begin(m, snap->name, &size, progress, arg);
+
 	r = r ? r : c->rbd_snap_rollback_with_progress(m->image, snap->name, progress, arg);
 	/* That has given it the snapshot's size. */
-	r = r || intent.size == snap->size ? r : c->rbd_resize(m->image, intent.size);
+	r = r || size == snap->size ? r : c->rbd_resize(m->image, size);
 	return r ? r : c->rbd_metadata_remove(m->image, ROLLBACK_KEY);
 }

@@ -97,9 +97,10 @@ int rbd_view_clone(const struct rbd_view *v, const char *name, const char *tempo
 struct image *image_borrow(struct backend *be);
 /*
  * Opens and locks the image of a LUN that is not served. -EWOULDBLOCK: another client has the lock.
- * An error has a sentence in why.
+ * With `create` bytes, it creates the image. An error has a sentence in why.
  */
-int image_take(const struct backend_options *o, struct image **out, char *why, size_t size);
+int image_take(const struct backend_options *o, uint64_t create, struct image **out, char *why,
+	       size_t size);
 /* Ends either. */
 void image_return(struct image *m);
 
@@ -128,5 +129,19 @@ int image_after_set(const struct image *m, const char *text);
  */
 int image_rollback(const struct image *m, const struct rbd_snap *snap,
 		   librbd_progress_fn_t progress, void *arg);
+
+/* ---- restores (rbd_restore.c): one thread ---------------------------------------------------- */
+
+/* Writes a range; data NULL: zeroes. The error may be that of an earlier write. */
+typedef int image_write_fn(void *writer, uint64_t off, const void *data, uint64_t len);
+/*
+ * As image_rollback(), with `size` bytes that fill() writes. The rest of the image becomes zeroes.
+ * name: recorded in place of the snapshot's.
+ */
+int image_restore(const struct image *m, const char *name, uint64_t size,
+		  int (*fill)(void *arg, image_write_fn *write, void *writer), void *arg);
+/* For both: records the intent. Raises *size to the size that the image has to get. */
+int image_rollback_begin(const struct image *m, const char *name, uint64_t *size,
+			 librbd_progress_fn_t progress, void *arg);
 
 #endif

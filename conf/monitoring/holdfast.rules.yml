@@ -75,6 +75,22 @@ groups:
             {{ $value | humanize1024 }}B are free. At the rate of the last six hours, writes will fail within three
             days. Free space in the file system, or enlarge it.
 
+      - alert: HoldfastBackupFailed
+        expr: holdfast_backup_failed == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: the backup job {{ $labels.backup }} has failed"
+          description: "'holdfast backup list' says why."
+
+      - alert: HoldfastBackupOverdue
+        expr: holdfast_backup_overdue == 1
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: the backup job {{ $labels.backup }} has no recent version"
+          description: "'holdfast backup list' shows its newest one, and 'holdfast job list' the progress of a run."
+
       - alert: HoldfastSnapshotAfterPending
         expr: holdfast_lun_snapshot_after_pending == 1
         for: 1m

@@ -22,7 +22,7 @@ struct control_request {
 	int *fd;	     /* the connection; only with WAITS_NOT */
 	struct visit *visit; /* for what is served, also lu */
 	struct lu *lu;	     /* "lun" */
-	bool force, dry_run, holder, brief, away, temporary, no_snapshot;
+	bool force, dry_run, holder, brief, away, temporary, no_snapshot, new_device;
 	const char *file;      /* borrowed; NULL: not given */
 	json_int_t last;       /* records; 0: not given */
 	json_int_t older_than; /* seconds */
@@ -35,10 +35,11 @@ struct control_request {
 	const char *name; /* of a LUN that need not exist */
 	const char *directory, *pool, *rbd_namespace, *ceph_conf, *user;
 	const char *snapshot, *clone, *base;
-	json_int_t job;	  /* 0: not given */
-	json_t *luns;	  /* an array; borrowed */
-	json_t *after;	  /* {NAME: sequence}; borrowed */
-	json_t *document; /* borrowed */
+	const char *source, *version; /* of backups: a job or a destination */
+	json_int_t job;		      /* 0: not given */
+	json_t *luns;		      /* an array; borrowed */
+	json_t *after;		      /* {NAME: sequence}; borrowed */
+	json_t *document;	      /* borrowed */
 };
 
 /*
@@ -82,6 +83,8 @@ enum control_arg {
 	ARG_PLACE = 1 << 24, /* "directory", "pool", "namespace", "ceph_conf" and "user" */
 	ARG_SIZE = 1 << 25,
 	ARG_HOST = 1 << 28,
+	ARG_SOURCE = 1 << 29, /* "source" and "version" */
+	ARG_NEW_DEVICE = 1 << 30,
 };
 
 struct control_cmd {
@@ -188,6 +191,12 @@ json_t *control_snapshot_rollback(struct control_request *rq);
 json_t *control_snapshot_clone(struct control_request *rq);
 json_t *control_snapshot_job(struct control_request *rq);
 json_t *control_snapshot_error(const struct snapshot_error *e);
+
+/* About backups (control_backup.c). */
+json_t *control_backup_list(struct control_request *rq);
+json_t *control_backup_run(struct control_request *rq);
+json_t *control_backup_restore(struct control_request *rq);
+json_t *control_backup_request(struct control_request *rq); /* all others */
 
 /* About long jobs (control_job_list.c). */
 json_t *control_job_list(struct control_request *rq);

@@ -35,6 +35,8 @@ static json_t *progress_json(uint64_t id, const struct snapshot_progress *p)
 	json_put_int(o, "pause_us", p->pause_us);
 	json_put_string(o, "result", *p->result ? p->result : NULL);
 	json_put_string(o, "warning", *p->warning ? p->warning : NULL);
+	if (p->stage == SNAPSHOT_DONE)
+		json_object_set_new(o, "output", snapshot_job_output(id));
 	return o;
 }
 

@@ -98,9 +98,9 @@ static const struct row {
 	    "the log says what is wrong", true, true, "critical" } },
 	{ TROUBLE_ROLLBACK,
 	  { "rollback_incomplete",
-	    "its rollback to a snapshot was interrupted, so hosts cannot use it",
-	    "take it offline, and run 'holdfast snapshot rollback' again", true, true,
-	    "critical" } },
+	    "its rollback or restore was interrupted, so hosts cannot use it",
+	    "take it offline, and run 'holdfast snapshot rollback' again, or 'backup restore'",
+	    true, true, "critical" } },
 	{ TROUBLE_NO_ANSWER,
 	  { "no_answer",
 	    "it cannot be opened while Ceph does not respond or the gateways have not agreed on "

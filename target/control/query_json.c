@@ -21,6 +21,7 @@
 #include "target/manage/open.h"
 #include "target/control/query.h"
 #include "target/control/notifier.h"
+#include "target/control/query_backup.h"
 #include "target/control/query_replica.h"
 #include "target/control/query_snapshot.h"
 #include "target/control/query_times.h"
@@ -347,6 +348,7 @@ json_t *query_status_with(uint64_t uptime_ms, json_t *witness)
 	json_object_set_new(o, "recent", query_recent_all_json(lus, nlus));
 	json_object_set_new(o, "space", query_tightest_json(lus, nlus));
 	json_object_set_new(o, "snapshots", query_snapshot_status_json());
+	json_object_set_new(o, "backups", query_backups_json());
 	json_object_set_new(o, "reactors", reactors);
 	json_object_set_new(o, "load", query_load_json(lus, nlus));
 	json_object_set_new(o, "witness", witness);

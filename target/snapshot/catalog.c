@@ -449,7 +449,7 @@ void catalog_tidy(struct catalog *c, uint64_t open_temporary)
 		struct entry *n = &c->entries[i];
 
 		if (n->name[0] && n->r.method == SNAPSHOT_TEMPORARY && n->r.id != open_temporary &&
-		    ++bookmarks > BOOKMARKS_MAX)
+		    !snapshot_is_for_backup(n->name) && ++bookmarks > BOOKMARKS_MAX)
 			catalog_forget(c, n, &e);
 	}
 	for (unsigned i = 0; i < c->n;) {

@@ -189,7 +189,7 @@ static int store(const struct snapshot_set *s, struct record *r, const struct ch
 
 static void log_broken(const struct snapshot_set *s, enum chain_break why)
 {
-	log_warn("event=snapshot_chain_broken lun=%s msg=\"%s, so the next backup is a full one\"",
+	log_warn("event=snapshot_chain_broken lun=%s msg=\"%s, so the next backup reads all data\"",
 		 s->l->name, chain_break_text(why));
 }
 

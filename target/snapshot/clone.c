@@ -12,6 +12,7 @@
 
 #include "backends/file/file_cow.h"
 #include "backends/file/file_delete.h"
+#include "target/config/config_check.h"
 #include "target/log/log.h"
 #include "target/snapshot/restore.h"
 #include "target/state/state_file.h"
@@ -23,12 +24,12 @@ static int exists(struct snapshot_error *e, const char *path)
 }
 
 /* Beside the origin's file, where it can share blocks; or in data_dir. */
-static int choose_path(const struct snapshot_job *j, char dir[PATH_MAX],
-		       char path[SNAPSHOT_PATH_MAX], struct snapshot_error *e)
+static int choose_path(const struct snapshot_job *j, char path[SNAPSHOT_PATH_MAX],
+		       struct snapshot_error *e)
 {
 	const struct snapshot_set *s = j->rq.sets[0];
 	const char *name = j->rq.clone, *home = s->data_dir;
-	char origin[PATH_MAX];
+	char origin[PATH_MAX], dir[PATH_MAX];
 	struct stat st = { 0 };
 
 	if (!*name || *name == '.' || strchr(name, '/'))
@@ -86,24 +87,22 @@ static int fill(struct snapshot_reader *r, struct restore *t, const char *source
 		unlink(t->name);
 		return snapshot_io_error(e, err, "write", t->name);
 	}
-	log_info("event=snapshot_cloned lun=%s snapshot=%s path=%s method=%s",
-		 t->job->rq.sets[0]->l->name, r->info.name, LOG_Q(t->name),
-		 t->reflink ? "reflink" : "copy");
+	if (!t->job->rq.task)
+		log_info("event=snapshot_cloned lun=%s snapshot=%s path=%s method=%s",
+			 t->job->rq.sets[0]->l->name, r->info.name, LOG_Q(t->name),
+			 t->reflink ? "reflink" : "copy");
 	return 0;
 }
 
-int snapshot_local_clone(struct snapshot_job *j, struct snapshot_error *e)
+int snapshot_restore_new(struct snapshot_job *j, struct snapshot_reader *r, const char *path,
+			 uint64_t size, struct snapshot_error *e)
 {
-	char dir[PATH_MAX], path[SNAPSHOT_PATH_MAX], source[PATH_MAX];
 	struct restore t = { .job = j, .name = path, .fresh = true };
-	struct snapshot_reader *r;
+	char source[PATH_MAX], *dir = path_dir(path);
 	bool named;
-	int err = choose_path(j, dir, path, e);
+	int err;
 
-	err = err ?: snapshot_open(j->rq.sets[0], j->rq.name, NULL, &r, e);
-	if (err)
-		return err;
-	t.size = t.total = r->info.size;
+	t.size = t.total = size > r->info.size ? size : r->info.size;
 	t.fd = open_temporary(dir, path, source, &named);
 	if (t.fd < 0) {
 		err = snapshot_io_error(e, -errno, "create a file in", dir);
@@ -113,6 +112,20 @@ int snapshot_local_clone(struct snapshot_job *j, struct snapshot_error *e)
 			unlink(source);
 		close(t.fd);
 	}
+	free(dir);
+	return err;
+}
+
+int snapshot_local_clone(struct snapshot_job *j, struct snapshot_error *e)
+{
+	char path[SNAPSHOT_PATH_MAX];
+	struct snapshot_reader *r;
+	int err = choose_path(j, path, e);
+
+	err = err ?: snapshot_open(j->rq.sets[0], j->rq.name, NULL, &r, e);
+	if (err)
+		return err;
+	err = snapshot_restore_new(j, r, path, 0, e);
 	r->ops->close(r);
 	if (!err)
 		snapshot_job_result(j, path);

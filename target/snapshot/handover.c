@@ -57,8 +57,11 @@ static void describe(const struct snapshot_job *j, void *arg)
 	if (search->rollback && (j->rq.op != SNAPSHOT_ROLLBACK || j->rq.dry_run))
 		return;
 	search->found = true;
-	(void)snprintf(search->what, search->size, "%s of LUN %s", ops[j->rq.op],
-		       j->rq.sets[0]->l->name);
+	if (j->rq.task)
+		(void)snprintf(search->what, search->size, "'%s'", j->rq.task->kind);
+	else
+		(void)snprintf(search->what, search->size, "%s of LUN %s", ops[j->rq.op],
+			       j->rq.sets[0]->l->name);
 }
 
 bool snapshots_busy(bool rollback, char *what, size_t size)

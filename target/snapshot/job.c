@@ -83,6 +83,18 @@ bool snapshot_job_progress(uint64_t id, struct snapshot_progress *out)
 	return j;
 }
 
+json_t *snapshot_job_output(uint64_t id)
+{
+	const struct snapshot_job *j;
+	json_t *copy;
+
+	pthread_mutex_lock(&lock);
+	j = find(&ended, id);
+	copy = j ? json_deep_copy(j->output) : NULL;
+	pthread_mutex_unlock(&lock);
+	return copy;
+}
+
 void snapshot_job_report(struct snapshot_job *j, const struct snapshot_error *e)
 {
 	const struct snapshot_request *rq = &j->rq;
@@ -91,7 +103,7 @@ void snapshot_job_report(struct snapshot_job *j, const struct snapshot_error *e)
 			   !strcmp(e->code, "bad_request") || !strcmp(e->code, "exists");
 	char text[SNAPSHOT_TEXT_MAX + SNAPSHOT_NAME_MAX + 16], quoted[SNAPSHOT_TEXT_MAX + 16];
 
-	if (j->reported || rq->dry_run || j->withdrawn ||
+	if (j->reported || rq->dry_run || j->withdrawn || rq->task ||
 	    (wrong && !(rq->scheduled && rq->op == SNAPSHOT_CREATE)))
 		return;
 	j->reported = true;
@@ -110,14 +122,16 @@ void snapshot_job_report(struct snapshot_job *j, const struct snapshot_error *e)
 static json_t *describe(struct job *job)
 {
 	const struct snapshot_job *j = (struct snapshot_job *)job;
+	const struct snapshot_task *task = j->rq.task;
 	json_t *o = NULL;
 
 	pthread_mutex_lock(&lock);
 	if (j->progress.stage < SNAPSHOT_DONE) { /* afterwards it has no references to its sets */
-		o = json_pack("{s:s+, s:[], s:s, s:s?, s:I, s:I}", "kind", "snapshot ",
-			      ops[j->rq.op], "luns", "snapshot", j->rq.name, "clone",
-			      *j->rq.clone ? j->rq.clone : NULL, "done",
-			      (json_int_t)j->progress.done, "total", (json_int_t)j->progress.total);
+		o = json_pack("{s:s+, s:[], s:s?, s:s?, s:I, s:I}", "kind", task ? "" : "snapshot ",
+			      task ? task->kind : ops[j->rq.op], "luns", "snapshot",
+			      task ? NULL : j->rq.name, "clone", *j->rq.clone ? j->rq.clone : NULL,
+			      "done", (json_int_t)j->progress.done, "total",
+			      (json_int_t)j->progress.total);
 		for (unsigned i = 0; i < j->rq.nsets; i++)
 			json_array_append_new(json_object_get(o, "luns"),
 					      json_text(j->rq.sets[i]->l->name));
@@ -151,7 +165,7 @@ static int check_request(const struct snapshot_request *rq, struct snapshot_erro
 {
 	const unsigned max = rq->op == SNAPSHOT_CREATE ? SNAPSHOT_LUNS_MAX : 1;
 
-	if (!rq->nsets || rq->nsets > max)
+	if (rq->op != SNAPSHOT_TASK && (!rq->nsets || rq->nsets > max))
 		return snapshot_fail(e, -EINVAL, "bad_request", NULL,
 				     "%u LUNs are given, but 1 to %u are allowed", rq->nsets, max);
 	if (rq->op == SNAPSHOT_CREATE && !rq->scheduled &&
@@ -170,7 +184,7 @@ static int check_request(const struct snapshot_request *rq, struct snapshot_erro
 static int check_set(const struct snapshot_request *rq, const struct snapshot_set *s,
 		     struct snapshot_error *e)
 {
-	if (rq->op == SNAPSHOT_CREATE && !s->l->online)
+	if ((rq->op == SNAPSHOT_CREATE || rq->op == SNAPSHOT_TASK) && !s->l->online)
 		return snapshot_fail(e, -ESHUTDOWN, "refused", NULL, "LUN %s is offline",
 				     s->l->name);
 	if (rq->op == SNAPSHOT_ROLLBACK && s->l->online)
@@ -178,7 +192,8 @@ static int check_set(const struct snapshot_request *rq, const struct snapshot_se
 			e, -EBUSY, "refused",
 			"stop the hosts that use it, and take it offline with "
 			"'holdfast lun offline' (on each gateway, if there are several)",
-			"LUN %s is online, and only an offline LUN can be rolled back", s->l->name);
+			"LUN %s is online, and only an offline LUN can be %s", s->l->name,
+			rq->task ? "restored" : "rolled back");
 	if (changes_chain(rq) && s->changing)
 		return snapshot_fail(e, -EBUSY, "refused", "wait until that has ended",
 				     "%s of LUN %s is in progress",
@@ -247,6 +262,7 @@ static void job_main(struct job *job);
 
 static void job_free(struct job *job)
 {
+	json_decref(((struct snapshot_job *)job)->output);
 	free(job);
 }
 
@@ -309,7 +325,7 @@ static int perform(struct snapshot_job *j, struct snapshot_error *e)
 
 static int run(struct snapshot_job *j, struct snapshot_error *e)
 {
-	const int err = perform(j, e);
+	const int err = j->rq.task ? j->rq.task->run(j, e) : perform(j, e);
 
 	if (err)
 		snapshot_job_report(j, e);
@@ -357,6 +373,8 @@ static void job_end(struct snapshot_job *j, const struct snapshot_error *e,
 	pthread_mutex_unlock(&lock);
 	for (unsigned i = 0; i < rq.nsets; i++)
 		snapshot_set_put(rq.sets[i]);
+	if (rq.task)
+		rq.task->free(rq.task);
 }
 
 static void job_main(struct job *job)
@@ -372,6 +390,8 @@ int snapshot_job_start(const struct snapshot_request *rq, uint64_t *id, struct s
 	struct snapshot_job *j = NULL;
 	int err = job_new(rq, &j, e);
 
+	if (!j && rq->task)
+		rq->task->free(rq->task);
 	if (!j)
 		return err;
 	*id = j->job.id;

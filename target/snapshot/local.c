@@ -20,6 +20,11 @@ static int check_no_rollback(struct snapshot_set *s, struct snapshot_error *e)
 		return snapshot_io_error(e, r, "read", s->state_dir);
 	if (!r)
 		return 0;
+	if (snapshot_is_for_backup(name))
+		return snapshot_fail(
+			e, -ERESTART, "refused", NULL,
+			"its restore was interrupted, so its data is incomplete. Take it "
+			"offline, and run 'holdfast backup restore' again");
 	return snapshot_fail(e, -ERESTART, "refused", NULL,
 			     "its rollback was interrupted, so its data is incomplete. Take it "
 			     "offline, and run 'holdfast snapshot rollback %s@%s' again",
@@ -96,8 +101,8 @@ static void load(struct snapshot_set *s)
 	pthread_mutex_unlock(&s->lock);
 	if (n && untracked && s->l->online)
 		log_warn(
-			"event=snapshot_chain_broken lun=%s msg=\"%s, so the next backup is a full "
-			"one\"",
+			"event=snapshot_chain_broken lun=%s msg=\"%s, so the next backup reads all "
+			"data\"",
 			s->l->name, chain_break_text(BREAK_CRASH));
 }
 
@@ -247,7 +252,8 @@ static int local_remove(struct snapshot_job *j, struct snapshot_error *e)
 	if (err || j->rq.dry_run)
 		return err;
 	chain_end_temporary(s, info.id);
-	if (info.method != SNAPSHOT_TEMPORARY || info.state == SNAPSHOT_BOOKMARK)
+	if (!j->rq.bookmark &&
+	    (info.method != SNAPSHOT_TEMPORARY || info.state == SNAPSHOT_BOOKMARK))
 		err = forget(s, info.name, e);
 	local_tidy(s);
 	return err;
@@ -271,4 +277,5 @@ const struct snapshot_provider snapshot_local_provider = {
 	.remove = local_remove,
 	.rollback = snapshot_local_rollback,
 	.clone = snapshot_local_clone,
+	.restore = snapshot_local_restore,
 };

@@ -165,6 +165,9 @@ static int check_space(struct snapshot_member *m, uint64_t *floor, struct snapsh
 	reserve = snapshot_reserve(m->config, total);
 	/* Between the two, the schedule can still make room by deleting. */
 	*floor = reserve / 2;
+	/* A backup must not stop just when space is short, and it takes little. */
+	if (m->info.method == SNAPSHOT_TEMPORARY && m->job->rq.scheduled)
+		reserve = *floor = reserve / 10;
 	if (avail < reserve)
 		return snapshot_fail(e, -ENOSPC, "refused", hint,
 				     "%s has %s free, which is below the reserve of %s", dir,
@@ -276,6 +279,10 @@ int local_prepare(struct snapshot_member *m, struct snapshot_error *e)
 	const struct draft *d;
 	int err = o.temporary ? end_old_temporary(m, e) : 0;
 
+	if (err && m->job->rq.scheduled) {
+		o.temporary = false;
+		err = 0;
+	}
 	m->info.method = o.temporary	? SNAPSHOT_TEMPORARY
 			 : conf->create ? SNAPSHOT_COMMAND
 					: SNAPSHOT_COPY;

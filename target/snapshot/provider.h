@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Private to target/snapshot/: sets, jobs, and the providers that keep the snapshots of a set.
+ * For target/snapshot/ and its tasks: sets, jobs, and the providers that keep snapshots.
  *
  *	lifecycle.c	makes and closes a set
  *	set.c		its references, its summary, and the names that are in use
@@ -38,6 +38,9 @@ int snapshot_no_memory(struct snapshot_error *e);
 int snapshot_cancelled(struct snapshot_error *e);
 int snapshot_not_found(const struct snapshot_set *s, const char *name, struct snapshot_error *e);
 
+/* For a restore without rq.overwrite. */
+int snapshot_store_exists(const char *store, struct snapshot_error *e);
+
 /* The prefix alone does not tell: `rbd snap create` accepts any name. */
 static inline bool snapshot_is_scheduled(const char *name)
 {
@@ -45,6 +48,11 @@ static inline bool snapshot_is_scheduled(const char *name)
 		if (*form == '#' ? *name < '0' || *name > '9' : *name != *form)
 			return false;
 	return !*name;
+}
+
+static inline bool snapshot_is_for_backup(const char *name)
+{
+	return !strncmp(name, SNAPSHOT_BACKUP_PREFIX, strlen(SNAPSHOT_BACKUP_PREFIX));
 }
 
 /* The bytes that have to stay free in a file system of this size. */
@@ -178,13 +186,21 @@ struct snapshot_job {
 		dev_t device;
 		uint64_t bytes;
 	} needs[SNAPSHOT_LUNS_MAX];
-	/* Private to job.c. */
+	json_t *output;	       /* a task may set it; the job frees it */
 	atomic_bool withdrawn; /* cancelled by the administrator */
+	/* Private to job.c. */
 	bool reported;
 	struct snapshot_progress progress;
 	struct snapshot_pin pins[SNAPSHOT_LUNS_MAX];
 	struct cds_list_head link;
 };
+
+/* For a rollback or restore that has failed after its first write. */
+static inline const char *snapshot_unfinished_hint(const struct snapshot_job *j)
+{
+	return j->rq.task ? "the LUN is not served until a restore has been run to its end"
+			  : "the LUN is not served until a rollback has been run to its end";
+}
 
 /* Sets the stage SNAPSHOT_WORKING and the bytes. These three do not block. */
 void snapshot_job_advance(struct snapshot_job *j, uint64_t done, uint64_t total);
@@ -294,6 +310,8 @@ struct snapshot_provider {
 	int (*remove)(struct snapshot_job *j, struct snapshot_error *e);
 	int (*rollback)(struct snapshot_job *j, struct snapshot_error *e);
 	int (*clone)(struct snapshot_job *j, struct snapshot_error *e);
+	/* As rollback(), from a backup. It creates a store that is missing. */
+	int (*restore)(struct snapshot_job *j, struct snapshot_reader *r, struct snapshot_error *e);
 };
 
 extern const struct snapshot_provider snapshot_local_provider;
@@ -326,7 +344,9 @@ void chain_inherit(const struct chain_state *state);
 /* ---- rollback and clone with the local provider ---------------------------------------------- */
 
 int snapshot_local_rollback(struct snapshot_job *j, struct snapshot_error *e); /* rollback.c */
-int snapshot_local_clone(struct snapshot_job *j, struct snapshot_error *e);    /* clone.c */
+int snapshot_local_restore(struct snapshot_job *j, struct snapshot_reader *r,
+			   struct snapshot_error *e);
+int snapshot_local_clone(struct snapshot_job *j, struct snapshot_error *e); /* clone.c */
 
 /*
  * Copies a store into fd, which is a sparse file of its size. Sets

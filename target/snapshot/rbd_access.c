@@ -131,7 +131,8 @@ int rbd_set_check_owner(struct snapshot_set *s, bool writes, struct snapshot_err
 			     "LUN %s is not open on this server", s->l->name);
 }
 
-int rbd_set_image(struct snapshot_set *s, struct image **out, struct snapshot_error *e)
+int rbd_set_image(struct snapshot_set *s, uint64_t create, struct image **out,
+		  struct snapshot_error *e)
 {
 	char why[SNAPSHOT_TEXT_MAX];
 	struct backend_options o;
@@ -148,7 +149,7 @@ int rbd_set_image(struct snapshot_set *s, struct image **out, struct snapshot_er
 					    "LUN %s is being closed or moved", s->l->name);
 	}
 	o = rbd_set_store(s);
-	err = image_take(&o, out, why, sizeof(why));
+	err = image_take(&o, create, out, why, sizeof(why));
 	if (err == -EWOULDBLOCK)
 		return snapshot_fail(
 			e, -EBUSY, "refused",

@@ -21,7 +21,7 @@ int rbd_after_write(struct snapshot_set *s, const char *text)
 {
 	struct snapshot_error e;
 	struct image *image;
-	int err = rbd_set_image(s, &image, &e);
+	int err = rbd_set_image(s, 0, &image, &e);
 
 	if (err)
 		return err;

@@ -53,7 +53,7 @@ static int remove_by_id(struct snapshot_set *s, uint64_t id)
 {
 	struct snapshot_error e;
 	struct image *image;
-	int err = rbd_set_image(s, &image, &e);
+	int err = rbd_set_image(s, 0, &image, &e);
 
 	if (err)
 		return err;
@@ -66,7 +66,7 @@ static int rename_to(struct snapshot_set *s, const char *from, const char *to,
 		     struct snapshot_error *e)
 {
 	struct image *image;
-	int err = rbd_set_image(s, &image, e);
+	int err = rbd_set_image(s, 0, &image, e);
 
 	if (err)
 		return err;
@@ -87,7 +87,7 @@ int rbd_create_prepare(struct snapshot_member *m, struct snapshot_error *e)
 			  "gives them one";
 	if (err)
 		return err;
-	if (m->job->rq.temporary)
+	if (m->job->rq.temporary && !m->job->rq.scheduled)
 		return snapshot_fail(e, -EINVAL, "refused",
 				     "leave out --temporary: Ceph's snapshots copy no data",
 				     "LUN %s is an RBD image, which has no temporary snapshots",
@@ -136,7 +136,7 @@ int rbd_create_instant(struct snapshot_member *m, struct snapshot_error *e)
 	completion_init(&rq->answered);
 	(void)snprintf(rq->name, sizeof(rq->name), RBD_UNFINISHED "%" PRIx64 "-%" PRIx64 "-%x-%s",
 		       m->info.id, m->job->group, m->index, m->info.name);
-	err = rbd_set_image(s, &rq->image, e);
+	err = rbd_set_image(s, 0, &rq->image, e);
 	if (err)
 		return err;
 	atomic_store(&priv->creating, true);
@@ -178,7 +178,7 @@ int rbd_create_confirm(struct snapshot_member *m, struct snapshot_error *e)
 {
 	struct image *image;
 	enum lease lease;
-	const int err = rbd_set_image(m->set, &image, e);
+	const int err = rbd_set_image(m->set, 0, &image, e);
 
 	if (err)
 		return err;

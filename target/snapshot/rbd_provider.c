@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The provider `rbd`: its table, and the jobs that delete, clone and roll back. */
+/* The provider `rbd`: its table, and the jobs that delete, clone, roll back and restore. */
 #include "target/snapshot/rbd_provider.h"
 
 #include <errno.h>
@@ -131,7 +131,7 @@ static int remove_selected(struct snapshot_job *j, const struct rbd_view *v,
 		return rbd_set_error(s, "find the clones of", snap->name, err, e);
 	if (j->rq.dry_run)
 		return 0;
-	err = rbd_set_image(s, &image, e);
+	err = rbd_set_image(s, 0, &image, e);
 	if (err)
 		return err;
 	err = image_snap_remove(image, snap->id);
@@ -220,7 +220,7 @@ static int roll_back(struct snapshot_job *j, const struct rbd_view *v, const str
 	if (err) {
 		rbd_set_error(s, "roll back to", snap->name, err, e);
 		if (rbd_view_rollback_pending(v, NULL))
-			e->hint = "the LUN is not served until a rollback has been run to its end";
+			e->hint = snapshot_unfinished_hint(j);
 		return err;
 	}
 	log_info("event=snapshot_rolled_back lun=%s snapshot=%s", s->l->name, snap->name);
@@ -257,7 +257,7 @@ static int rollback_selected(struct snapshot_job *j, const struct rbd_view *v,
 	struct image *image = NULL;
 	int err = check_size(s, v, snap, e);
 
-	err = err || j->rq.dry_run ? err : rbd_set_image(s, &image, e);
+	err = err || j->rq.dry_run ? err : rbd_set_image(s, 0, &image, e);
 	if (err)
 		return err;
 	/* After an interrupted rollback the present is a mixture, which is not worth keeping. */
@@ -278,6 +278,75 @@ static int job_rollback(struct snapshot_job *j, struct snapshot_error *e)
 	return with_snapshot(j, true, rollback_selected, e);
 }
 
+/* ---- the restore of a backup ----------------------------------------------------------------- */
+
+struct rbd_restore {
+	struct snapshot_job *job;
+	struct snapshot_reader *reader;
+	image_write_fn *write;
+	void *writer;
+};
+
+static int restore_range(void *arg, uint64_t off, const void *data, uint64_t len)
+{
+	const struct rbd_restore *r = arg;
+
+	snapshot_job_advance(r->job, off, r->reader->info.size);
+	return r->job->cancel ? -ECANCELED : r->write(r->writer, off, data, len);
+}
+
+static int restore_all(void *arg, image_write_fn *write, void *writer)
+{
+	struct rbd_restore *r = arg;
+
+	r->write = write;
+	r->writer = writer;
+	return snapshot_walk(r->reader, 0, r->reader->info.size, restore_range, r);
+}
+
+/* Sets whether the image is missing, and whether it has data that is worth a snapshot. */
+static int check_restore(struct snapshot_job *j, bool *missing, bool *intact,
+			 struct snapshot_error *e)
+{
+	struct snapshot_set *s = j->rq.sets[0];
+	struct rbd_view v;
+	const int err = rbd_set_view(s, &v, e);
+
+	*missing = err == -ENOENT;
+	*intact = !err && rbd_view_rollback_pending(&v, NULL) <= 0;
+	rbd_view_close(&v);
+	if (*intact && !j->rq.overwrite)
+		return snapshot_store_exists(s->l->image, e);
+	return *missing ? 0 : err;
+}
+
+static int job_restore(struct snapshot_job *j, struct snapshot_reader *r, struct snapshot_error *e)
+{
+	struct snapshot_set *s = j->rq.sets[0];
+	const uint64_t size = s->l->size > r->info.size ? s->l->size : r->info.size;
+	bool missing = false, intact = false;
+	struct image *image = NULL;
+	int err = rbd_set_check_owner(s, false, e) ?: check_restore(j, &missing, &intact, e);
+
+	if (!err && (intact || j->rq.dry_run))
+		err = r->ops->verify(r, e);
+	if (!err && !j->rq.dry_run)
+		err = rbd_set_image(s, missing ? size : 0, &image, e);
+	if (!err && intact && !j->rq.no_snapshot)
+		err = keep_present(j, image, e);
+	if (!err && image) {
+		err = image_restore(image, j->rq.name, r->info.size, restore_all,
+				    &(struct rbd_restore){ j, r });
+		if (err)
+			snapshot_fail(e, err, "failed", snapshot_unfinished_hint(j),
+				      "cannot restore the image %s: %s", s->l->image,
+				      strerror(-err));
+	}
+	if (image)
+		image_return(image);
+	return err;
+}
+
 const struct snapshot_provider snapshot_rbd_provider = {
 	.remote = true,
 	.open = set_open,
@@ -296,4 +365,5 @@ const struct snapshot_provider snapshot_rbd_provider = {
 	.remove = job_remove,
 	.rollback = job_rollback,
 	.clone = job_clone,
+	.restore = job_restore,
 };

@@ -35,8 +35,9 @@ int rbd_set_infos(const struct rbd_view *v, struct snapshot_info **out, struct s
  * refuses a read-only LUN.
  */
 int rbd_set_check_owner(struct snapshot_set *s, bool writes, struct snapshot_error *e);
-/* Borrows the image of an online LUN, or takes that of an offline one. Then image_return(). */
-int rbd_set_image(struct snapshot_set *s, struct image **out, struct snapshot_error *e);
+/* Borrows the image of an online LUN, or calls image_take(). Then image_return(). */
+int rbd_set_image(struct snapshot_set *s, uint64_t create, struct image **out,
+		  struct snapshot_error *e);
 /* "cannot VERB snapshot LUN@NAME: error". Returns err. */
 int rbd_set_error(const struct snapshot_set *s, const char *verb, const char *name, int err,
 		  struct snapshot_error *e);

@@ -27,6 +27,8 @@ struct snapshot_reader_ops {
 	 */
 	int (*read)(struct snapshot_reader *r, uint64_t off, void *buf, size_t len);
 	void (*close)(struct snapshot_reader *r); /* frees r */
+	/* Of a backup only: checks all data, before a restore overwrites anything. */
+	int (*verify)(struct snapshot_reader *r, struct snapshot_error *e);
 };
 
 struct snapshot_reader {

@@ -134,6 +134,7 @@ static int put_range(void *arg, uint64_t off, const void *data, uint64_t len)
 		if (err)
 			return write_error(run, err);
 		run->cached += len;
+		sync_file_range(t->fd, (off_t)off, (off_t)len, SYNC_FILE_RANGE_WRITE);
 	} else if (t->device && !data) {
 		return zero_device(run, off, len);
 	} else if (!t->fresh && (data || !deallocate(t, off, len))) {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Rolls the file or device of an offline LUN back, in place, so that it keeps its mark. Running it
- * again completes a rollback that was interrupted.
+ * Rolls the file or device of an offline LUN back to a snapshot or a backup, in place, so that it
+ * keeps its mark. Running it again completes a rollback that was interrupted.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "backends/qemu_lock.h"
+#include "target/config/config_check.h"
 #include "target/log/log.h"
 #include "target/snapshot/local.h"
 #include "target/snapshot/restore.h"
@@ -59,6 +60,16 @@ static int check_binding(const struct snapshot_set *s, int fd, struct snapshot_e
 	return err ? snapshot_fail(e, err, "failed", NULL, "%s", why) : 0;
 }
 
+static int bind_store(const struct snapshot_set *s, int fd, struct snapshot_error *e)
+{
+	struct stat st;
+
+	if (fstat(fd, &st))
+		return snapshot_io_error(e, -errno, "identify", s->l->path);
+	binding_keep(&(struct binding){ s->state_dir, s->uuid, s->l->name, s->l->path, &st });
+	return 0;
+}
+
 /* Opens and locks the store as the file backend does. t->fd may be open after an error. */
 static int store_open(const struct snapshot_set *s, struct restore *t, struct snapshot_error *e)
 {
@@ -88,6 +99,8 @@ static int store_open(const struct snapshot_set *s, struct restore *t, struct sn
 	if (size < 0)
 		return snapshot_io_error(e, -errno, "read the size of", path);
 	t->size = (uint64_t)size;
+	if (t->job->rq.new_device)
+		return check_mark(s, false, e);
 	return check_binding(s, t->fd, e) ?: check_mark(s, t->device, e);
 }
 
@@ -182,20 +195,22 @@ static int roll_back(struct snapshot_reader *r, struct restore *t, struct snapsh
 	int err;
 
 	if (t->device && t->size < r->info.size)
-		return snapshot_fail(e, -EINVAL, "refused", "enlarge it, or clone the snapshot",
-				     "%s has %" PRIu64 " bytes, but the snapshot has %" PRIu64,
-				     t->name, t->size, r->info.size);
+		return snapshot_fail(e, -EINVAL, "refused",
+				     j->rq.task ? "enlarge it"
+						: "enlarge it, or clone the snapshot",
+				     "%s has %" PRIu64 " bytes, but the %s has %" PRIu64, t->name,
+				     t->size, j->rq.task ? "backup" : "snapshot", r->info.size);
 	t->total = t->size > r->info.size ? t->size : r->info.size;
-	err = keep_present(t, e);
+	err = (r->ops->verify ? r->ops->verify(r, e) : 0) ?: keep_present(t, e);
 	if (err || j->rq.dry_run)
 		return err;
 	err = snapshot_restore_may_go_on(t, e) ?: snapshot_rollback_begin(j, e);
 	if (err)
 		return err;
-	err = overwrite(r, t, e);
+	err = (j->rq.new_device ? bind_store(j->rq.sets[0], t->fd, e) : 0) ?: overwrite(r, t, e);
 	if (err)
-		e->hint = "the LUN is not served until a rollback has been run to its end";
-	else
+		e->hint = snapshot_unfinished_hint(j);
+	else if (!j->rq.task)
 		log_info("event=snapshot_rolled_back lun=%s snapshot=%s", lun, j->rq.name);
 	return err;
 }
@@ -219,5 +234,54 @@ int snapshot_local_rollback(struct snapshot_job *j, struct snapshot_error *e)
 	if (t.fd >= 0)
 		close(t.fd);
 	r->ops->close(r);
+	return err;
+}
+
+/* ---- the restore of a backup ----------------------------------------------------------------- */
+
+static int restore_missing(struct snapshot_job *j, struct snapshot_reader *r,
+			   struct snapshot_error *e)
+{
+	const struct config_lun *l = j->rq.sets[0]->l;
+	char *dir = path_dir(l->path);
+	const bool device = dir_of_devices(dir);
+	int err;
+
+	free(dir);
+	if (device)
+		return snapshot_fail(e, -ENODEV, "refused", "correct the LUN's path",
+				     "there is no device %s", l->path);
+	err = snapshot_restore_new(j, r, l->path, l->size, e);
+	if (err || j->rq.dry_run)
+		return err ?: r->ops->verify(r, e);
+	/* The file is whole. This breaks the chain of changes, and ends an older intent. */
+	return snapshot_rollback_begin(j, e) ?: snapshot_rollback_end(j, e);
+}
+
+int snapshot_local_restore(struct snapshot_job *j, struct snapshot_reader *r,
+			   struct snapshot_error *e)
+{
+	struct snapshot_set *s = j->rq.sets[0];
+	struct restore t = { .job = j, .fd = -1, .name = s->l->path };
+	int err;
+
+	if (strcmp(s->l->backend, "file") != 0)
+		return snapshot_fail(e, -EOPNOTSUPP, "refused", "restore to a new LUN",
+				     "LUN %s is not a file, a device or an RBD image", s->l->name);
+	/* The intent is stored under the UUID. */
+	if (!memcmp(s->uuid, (uint8_t[16]){ 0 }, sizeof(s->uuid)))
+		return snapshot_fail(e, -EINVAL, "refused", "give it the key 'uuid'",
+				     "LUN %s has no identity yet", s->l->name);
+	if (access(t.name, F_OK) && errno == ENOENT)
+		return restore_missing(j, r, e);
+	if (!j->rq.overwrite)
+		return snapshot_store_exists(t.name, e);
+	err = store_open(s, &t, e);
+	if (err == -ESTALE)
+		e->hint =
+			"check the path; if it is a replacement, confirm it by adding path=DEVICE";
+	err = err ?: roll_back(r, &t, e);
+	if (t.fd >= 0)
+		close(t.fd);
 	return err;
 }

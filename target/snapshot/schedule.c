@@ -215,6 +215,13 @@ static void check_all(void)
 	free((void *)sets);
 }
 
+static void (*other_schedule)(void);
+
+void snapshot_schedule_also(void (*fn)(void))
+{
+	other_schedule = fn;
+}
+
 static void *timer_main(void *arg)
 {
 	struct timespec next;
@@ -224,6 +231,8 @@ static void *timer_main(void *arg)
 		snapshot_config_lock();
 		check_all();
 		snapshot_config_unlock();
+		if (other_schedule)
+			other_schedule();
 		next = deadline_in(CLOCK_MONOTONIC, 1000);
 	} while (sem_clockwait(&stop, CLOCK_MONOTONIC, &next));
 	return arg;

@@ -40,6 +40,13 @@ int snapshot_not_found(const struct snapshot_set *s, const char *name, struct sn
 			     "LUN %s has no snapshot %s", s->l->name, name);
 }
 
+int snapshot_store_exists(const char *store, struct snapshot_error *e)
+{
+	return snapshot_fail(e, -EEXIST, "needs_force",
+			     "add --force to overwrite it, or restore to a new LUN",
+			     "%s exists, and the restore would replace its data", store);
+}
+
 int snapshot_io_error(struct snapshot_error *e, int err, const char *verb, const char *path)
 {
 	return snapshot_fail(e, err, "failed", NULL, "cannot %s %s: %s", verb, path,

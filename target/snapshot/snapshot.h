@@ -18,6 +18,7 @@
 #ifndef TARGET_SNAPSHOT_SNAPSHOT_H
 #define TARGET_SNAPSHOT_SNAPSHOT_H
 
+#include <jansson.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -26,6 +27,7 @@
 
 struct config_lun;
 struct lu;
+struct snapshot_job;
 struct snapshot_reader;
 struct snapshot_set;
 
@@ -41,6 +43,8 @@ enum {
 
 /* The schedule names its snapshots with this and YYYYMMDD-HHMMSS, and removes no others. */
 #define SNAPSHOT_SCHEDULED_PREFIX "auto-"
+/* Of the snapshots of backup jobs, and of the name under which a restore is recorded. */
+#define SNAPSHOT_BACKUP_PREFIX	  SNAPSHOT_SCHEDULED_PREFIX "backup-"
 
 struct snapshot_error {
 	const char *code; /* static; as in control_error(): "refused", "not_found", ... */
@@ -152,19 +156,40 @@ int snapshot_purge(const char *dir, const uint8_t uuid[16]);
 
 /* ---- jobs ------------------------------------------------------------------------------------ */
 
-enum snapshot_op { SNAPSHOT_CREATE, SNAPSHOT_DELETE, SNAPSHOT_ROLLBACK, SNAPSHOT_CLONE };
+enum snapshot_op {
+	SNAPSHOT_CREATE,
+	SNAPSHOT_DELETE,
+	SNAPSHOT_ROLLBACK,
+	SNAPSHOT_CLONE,
+	SNAPSHOT_TASK
+};
+
+/* Work of another module (backup/) that runs as a job. A member of that module's structure. */
+struct snapshot_task {
+	const char *kind; /* static, for the list of jobs */
+	int (*run)(struct snapshot_job *j, struct snapshot_error *e);
+	void (*free)(struct snapshot_task *t); /* must not block */
+};
 
 struct snapshot_request {
 	enum snapshot_op op;
-	struct snapshot_set *sets[SNAPSHOT_LUNS_MAX]; /* more than one only to create */
+	struct snapshot_set *sets[SNAPSHOT_LUNS_MAX]; /* one, except to create and for a task */
 	unsigned nsets;
 	char name[SNAPSHOT_NAME_MAX + 1];
 	bool dry_run;	  /* makes all checks, and changes nothing */
 	bool scheduled;	  /* create: the name may have SNAPSHOT_SCHEDULED_PREFIX */
-	bool temporary;	  /* create: SNAPSHOT_TEMPORARY */
+	bool temporary;	  /* create: SNAPSHOT_TEMPORARY; with `scheduled` only where possible */
+	bool bookmark;	  /* delete: a raw file becomes a bookmark */
+	bool overwrite;	  /* restore: the store may exist */
+	bool new_device;  /* restore: it need not be the device that was served */
 	bool no_snapshot; /* rollback: the present data is not kept as a snapshot */
 	/* clone: the name of the new LUN, after which its file or image is named. */
 	char clone[LU_NAME_MAX + 1];
+	/*
+	 * With SNAPSHOT_TASK, and with SNAPSHOT_ROLLBACK for a restore. The job takes it over, even
+	 * if it cannot start.
+	 */
+	struct snapshot_task *task;
 };
 
 enum snapshot_stage {
@@ -192,9 +217,13 @@ struct snapshot_progress {
 int snapshot_job_start(const struct snapshot_request *rq, uint64_t *id, struct snapshot_error *e);
 /* False: there is no such job. The last SNAPSHOT_JOBS_MAX that have ended are remembered. */
 bool snapshot_job_progress(uint64_t id, struct snapshot_progress *out);
+/* A copy of the result of a task that has ended; or NULL. An upgrade does not keep it. */
+json_t *snapshot_job_output(uint64_t id);
 
 /* Starts the thread that runs schedules and keeps the reserve, or logs why not. Main thread. */
 void snapshot_schedule_start(void);
+/* Before that: the thread is to call fn, which must not block, once a second. */
+void snapshot_schedule_also(void (*fn)(void));
 void snapshot_schedule_stop(void); /* also if it was not started */
 /* Starts no more jobs, and cancels those that run. Does not wait for them. Main thread. */
 void snapshot_stop(void);

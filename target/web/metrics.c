@@ -13,7 +13,8 @@ char *metrics_text(size_t *len)
 
 	if (!f)
 		return NULL;
-	ok = metrics_daemon(f) && metrics_luns(f) && metrics_snapshots(f) && metrics_sessions(f);
+	ok = metrics_daemon(f) && metrics_luns(f) && metrics_snapshots(f) && metrics_backups(f) &&
+	     metrics_sessions(f);
 	if (!fclose(f) && ok)
 		return text;
 	free(text);

@@ -12,6 +12,7 @@
 bool metrics_daemon(FILE *f);	 /* the daemon as a whole, portals, logins, reactors, warnings */
 bool metrics_luns(FILE *f);	 /* labels: lun, the name of a LUN */
 bool metrics_snapshots(FILE *f); /* the same */
+bool metrics_backups(FILE *f);	 /* the same */
 bool metrics_sessions(FILE *f);	 /* labels: initiator, target; of a session also portal, isid */
 
 #endif

@@ -49,8 +49,7 @@ static void print_result(const struct txn *t, const struct cli_args *a)
 	}
 }
 
-/* Prints the outcome and ends the transaction. Returns the exit status. */
-static int report(struct txn *t, const struct cli_args *a)
+int cli_txn_report(struct txn *t, const struct cli_args *a)
 {
 	const enum txn_error_kind kind = t->error.kind;
 	const char *path = t->changed->path;
@@ -81,8 +80,7 @@ static json_t *request(void *socket_path, json_t *rq)
 	return cli_ask(socket_path, rq);
 }
 
-/* Finds the file that the daemon was started with. Returns false after a message. */
-static bool config_path(const char *socket_path, char path[PATH_MAX])
+bool cli_config_path(const char *socket_path, char path[PATH_MAX])
 {
 	json_t *rq = json_pack("{s:s}", "cmd", "status"), *answer = cli_ask(socket_path, rq);
 	json_t *status = answer ? cli_result(answer) : NULL;
@@ -101,8 +99,7 @@ static bool config_path(const char *socket_path, char path[PATH_MAX])
 	return found;
 }
 
-/* Returns 0 if the transaction has begun, else the exit status. */
-static int begin(struct txn *t, const struct cli_args *a)
+int cli_txn_begin(struct txn *t, const struct cli_args *a)
 {
 	const struct txn_options options = { .dry_run = a->dry_run,
 					     .force = a->force,
@@ -110,9 +107,9 @@ static int begin(struct txn *t, const struct cli_args *a)
 					     .arg = (void *)a->socket };
 	char path[PATH_MAX];
 
-	if (!config_path(a->socket, path))
+	if (!cli_config_path(a->socket, path))
 		return EXIT_REFUSED;
-	return txn_begin(t, path, &options) ? 0 : report(t, a);
+	return txn_begin(t, path, &options) ? 0 : cli_txn_report(t, a);
 }
 
 static void block_signals(void)
@@ -126,13 +123,12 @@ static void block_signals(void)
 	sigprocmask(SIG_BLOCK, &stops, NULL);
 }
 
-/* edited: the result of the operation. Returns the exit status. */
-static int finish(struct txn *t, const struct cli_args *a, bool edited)
+int cli_txn_finish(struct txn *t, const struct cli_args *a, bool edited)
 {
 	block_signals();
 	if (edited)
 		txn_commit(t);
-	return report(t, a);
+	return cli_txn_report(t, a);
 }
 
 /* The same for a generated secret, which is printed once it is in force. user NULL: the
@@ -148,7 +144,7 @@ static int finish_generated(struct txn *t, const struct cli_args *a, const char 
 		json_put_string(t->result, "secret", secret);
 	}
 	explicit_bzero(secret, TXN_SECRET_LEN);
-	return report(t, a);
+	return cli_txn_report(t, a);
 }
 
 /* ---- the commands ---------------------------------------------------------------------------- */
@@ -174,9 +170,9 @@ int cli_lun_add(const struct cli_args *a)
 	struct txn_key keys[CLI_ARGS_MAX];
 	const unsigned nkeys = (unsigned)a->n - 2;
 	struct txn t;
-	const int status = cli_parse_keys(a, 2, keys) ?: begin(&t, a);
+	const int status = cli_parse_keys(a, 2, keys) ?: cli_txn_begin(&t, a);
 
-	return status ?: finish(&t, a, txn_lun_add(&t, a->v[0], a->v[1], keys, nkeys));
+	return status ?: cli_txn_finish(&t, a, txn_lun_add(&t, a->v[0], a->v[1], keys, nkeys));
 }
 
 int cli_clone(const struct cli_args *a, struct txn_clone *c)
@@ -186,11 +182,11 @@ int cli_clone(const struct cli_args *a, struct txn_clone *c)
 	struct txn t;
 	int status;
 
-	if (!config_path(a->socket, path))
+	if (!cli_config_path(a->socket, path))
 		return EXIT_REFUSED;
 	txn_clone(&t, path, cli_job_begin(&j), c);
 	cli_job_clear(&j);
-	status = report(&t, a);
+	status = cli_txn_report(&t, a);
 	if (c->incomplete) {
 		fprintf(stderr,
 			"holdfast: LUN %s is incomplete and offline: repeat this command to "
@@ -205,29 +201,31 @@ int cli_lun_resize(const struct cli_args *a)
 {
 	struct txn t;
 
-	return begin(&t, a)
-		       ?: finish(&t, a, txn_lun_resize(&t, a->v[0], a->n > 1 ? a->v[1] : NULL));
+	return cli_txn_begin(&t, a)
+		       ?: cli_txn_finish(&t, a,
+					 txn_lun_resize(&t, a->v[0], a->n > 1 ? a->v[1] : NULL));
 }
 
 int cli_lun_offline(const struct cli_args *a)
 {
 	struct txn t;
 
-	return begin(&t, a) ?: finish(&t, a, txn_lun_set_online(&t, a->v[0], false));
+	return cli_txn_begin(&t, a)
+		       ?: cli_txn_finish(&t, a, txn_lun_set_online(&t, a->v[0], false));
 }
 
 int cli_lun_online(const struct cli_args *a)
 {
 	struct txn t;
 
-	return begin(&t, a) ?: finish(&t, a, txn_lun_set_online(&t, a->v[0], true));
+	return cli_txn_begin(&t, a) ?: cli_txn_finish(&t, a, txn_lun_set_online(&t, a->v[0], true));
 }
 
 int cli_lun_remove(const struct cli_args *a)
 {
 	struct txn t;
 
-	return begin(&t, a) ?: finish(&t, a, txn_lun_remove(&t, a->v[0]));
+	return cli_txn_begin(&t, a) ?: cli_txn_finish(&t, a, txn_lun_remove(&t, a->v[0]));
 }
 
 /* Returns 0 or the exit status. */
@@ -267,7 +265,8 @@ int cli_lun_delete(const struct cli_args *a)
 		status = confirm_deletion(name);
 	else if (answer && !lun && strcmp(code, "not_found") != 0 && !cli_result(answer))
 		status = EXIT_REFUSED;
-	status = status ?: begin(&t, a) ?: finish(&t, a, txn_lun_delete(&t, name, false));
+	status = status ?: cli_txn_begin(&t, a);
+	status = status ?: cli_txn_finish(&t, a, txn_lun_delete(&t, name, false));
 	json_decref(answer);
 	json_decref(rq);
 	return status;
@@ -277,28 +276,28 @@ int cli_lun_rename(const struct cli_args *a)
 {
 	struct txn t;
 
-	return begin(&t, a) ?: finish(&t, a, txn_lun_rename(&t, a->v[0], a->v[1]));
+	return cli_txn_begin(&t, a) ?: cli_txn_finish(&t, a, txn_lun_rename(&t, a->v[0], a->v[1]));
 }
 
 int cli_target_remove(const struct cli_args *a)
 {
 	struct txn t;
 
-	return begin(&t, a) ?: finish(&t, a, txn_target_remove(&t, a->v[0]));
+	return cli_txn_begin(&t, a) ?: cli_txn_finish(&t, a, txn_target_remove(&t, a->v[0]));
 }
 
 int cli_initiator_allow(const struct cli_args *a)
 {
 	struct txn t;
 
-	return begin(&t, a) ?: finish(&t, a, txn_allow(&t, a->v[0], a->v[1]));
+	return cli_txn_begin(&t, a) ?: cli_txn_finish(&t, a, txn_allow(&t, a->v[0], a->v[1]));
 }
 
 int cli_initiator_deny(const struct cli_args *a)
 {
 	struct txn t;
 
-	return begin(&t, a) ?: finish(&t, a, txn_deny(&t, a->v[0], a->v[1]));
+	return cli_txn_begin(&t, a) ?: cli_txn_finish(&t, a, txn_deny(&t, a->v[0], a->v[1]));
 }
 
 /* Runs an operation that takes a name and KEY=VALUE arguments. */
@@ -308,9 +307,9 @@ static int run_with_keys(const struct cli_args *a,
 {
 	struct txn_key keys[CLI_ARGS_MAX];
 	struct txn t;
-	const int status = cli_parse_keys(a, 1, keys) ?: begin(&t, a);
+	const int status = cli_parse_keys(a, 1, keys) ?: cli_txn_begin(&t, a);
 
-	return status ?: finish(&t, a, op(&t, a->v[0], keys, (unsigned)a->n - 1));
+	return status ?: cli_txn_finish(&t, a, op(&t, a->v[0], keys, (unsigned)a->n - 1));
 }
 
 int cli_target_add(const struct cli_args *a)
@@ -339,10 +338,12 @@ int cli_host_add(const struct cli_args *a)
 	const unsigned nkeys = (unsigned)a->n - 1;
 	char secret[TXN_SECRET_LEN + 1];
 	struct txn t;
-	const int status = cli_parse_keys(a, 1, keys) ?: begin(&t, a);
+	const int status = cli_parse_keys(a, 1, keys) ?: cli_txn_begin(&t, a);
 
 	if (status || !a->generate)
-		return status ?: finish(&t, a, txn_host_add(&t, a->v[0], keys, nkeys, NULL));
+		return status
+			       ?: cli_txn_finish(&t, a,
+						 txn_host_add(&t, a->v[0], keys, nkeys, NULL));
 	txn_secret_generate(secret);
 	return finish_generated(
 		&t, a, txn_host_add(&t, a->v[0], keys, nkeys, secret) ? a->v[0] : NULL, secret);
@@ -352,7 +353,7 @@ int cli_host_remove(const struct cli_args *a)
 {
 	struct txn t;
 
-	return begin(&t, a) ?: finish(&t, a, txn_host_remove(&t, a->v[0]));
+	return cli_txn_begin(&t, a) ?: cli_txn_finish(&t, a, txn_host_remove(&t, a->v[0]));
 }
 
 /* Returns 0 or the exit status. */
@@ -384,16 +385,16 @@ int cli_lun_map(const struct cli_args *a)
 {
 	struct txn_mapping m = { .lun = a->v[0], .host = a->v[1] };
 	struct txn t;
-	const int status = parse_mapping(a, &m) ?: begin(&t, a);
+	const int status = parse_mapping(a, &m) ?: cli_txn_begin(&t, a);
 
-	return status ?: finish(&t, a, txn_lun_map(&t, &m));
+	return status ?: cli_txn_finish(&t, a, txn_lun_map(&t, &m));
 }
 
 int cli_lun_unmap(const struct cli_args *a)
 {
 	struct txn t;
 
-	return begin(&t, a) ?: finish(&t, a, txn_lun_unmap(&t, a->v[0], a->v[1]));
+	return cli_txn_begin(&t, a) ?: cli_txn_finish(&t, a, txn_lun_unmap(&t, a->v[0], a->v[1]));
 }
 
 static int generate_secret(const struct cli_args *a)
@@ -409,7 +410,7 @@ static int generate_secret(const struct cli_args *a)
 		cli_fail(TXN_BAD_ARGUMENT, "--generate takes no file (found '%s')", a->v[1]);
 		return EXIT_USAGE;
 	}
-	status = begin(&t, a);
+	status = cli_txn_begin(&t, a);
 	if (status)
 		return status;
 	txn_secret_generate(secret);
@@ -423,23 +424,23 @@ static int read_secret(const struct cli_args *a)
 {
 	const struct txn_secret which = { .owner = a->v[0], .user = a->user, .mutual = a->mutual };
 	struct txn t;
-	int status = begin(&t, a);
+	int status = cli_txn_begin(&t, a);
 	char *secret;
 
 	if (status)
 		return status;
 	if (!txn_secret_check(&t, &which))
-		return report(&t, a);
+		return cli_txn_report(&t, a);
 	txn_end(&t); /* the file must not stay locked while somebody types */
 	secret = cli_prompt_secret(a->n > 1 ? a->v[1] : NULL,
 				   a->mutual ? "secret of the target (not shown)"
 					     : "secret of the initiators (not shown)");
 	if (!secret)
 		return EXIT_REFUSED;
-	status = begin(&t, a);
+	status = cli_txn_begin(&t, a);
 	if (!status) {
 		block_signals();
-		status = finish(&t, a, txn_secret_set(&t, &which, secret));
+		status = cli_txn_finish(&t, a, txn_secret_set(&t, &which, secret));
 	}
 	explicit_bzero(secret, strlen(secret));
 	free(secret);

@@ -6,8 +6,10 @@
 #ifndef TARGET_CLI_CHANGE_H
 #define TARGET_CLI_CHANGE_H
 
+#include <limits.h>
 #include <stdbool.h>
 
+struct txn;
 struct txn_clone;
 struct txn_key;
 
@@ -34,6 +36,15 @@ cli_change_fn cli_lun_delete, cli_lun_rename;
 cli_change_fn cli_target_add, cli_target_remove, cli_initiator_allow, cli_initiator_deny;
 cli_change_fn cli_lun_set, cli_lun_map, cli_lun_unmap, cli_target_set;
 cli_change_fn cli_host_add, cli_host_set, cli_host_remove, cli_secret_set;
+
+/* Finds the file that the daemon was started with. Returns false after a message. */
+bool cli_config_path(const char *socket_path, char path[PATH_MAX]);
+/* Returns 0 if the transaction has begun, else the exit status. */
+int cli_txn_begin(struct txn *t, const struct cli_args *a);
+/* Prints the outcome and ends the transaction. Returns the exit status. */
+int cli_txn_report(struct txn *t, const struct cli_args *a);
+/* The same after a commit. edited: the result of the operation. */
+int cli_txn_finish(struct txn *t, const struct cli_args *a, bool edited);
 
 /* Splits the KEY=VALUE arguments from a->v[first] on, in place. Returns 0 or the exit status. */
 int cli_parse_keys(const struct cli_args *a, int first, struct txn_key *keys);

@@ -120,6 +120,7 @@ static const struct source {
 	{ "HOST", "{\"cmd\": \"host list\"}", "hosts", offer_host },
 	{ "INITIATOR", "{\"cmd\": \"session list\"}", "sessions", offer_initiator },
 	{ "GATEWAY", "{\"cmd\": \"cluster status\"}", "gateways", offer_name },
+	{ "BACKUP", "{\"cmd\": \"backup list\"}", "jobs", offer_name },
 	{ "TOKEN", "{\"cmd\": \"status\"}", "state_path", offer_tokens },
 };
 
@@ -141,8 +142,11 @@ static void offer_live(struct line *l, const struct source *s)
 
 static const struct schema *schema_of(const struct cli_cmd *c)
 {
-	if (!strncmp(c->name, "lun ", 4) || !strcmp(c->name, "snapshot clone"))
+	if (!strncmp(c->name, "lun ", 4) || !strcmp(c->name, "snapshot clone") ||
+	    !strcmp(c->name, "backup restore"))
 		return config_lun_schema();
+	if (!strncmp(c->name, "backup ", 7))
+		return config_backup_schema();
 	if (!strncmp(c->name, "target ", 7))
 		return config_target_schema();
 	return strncmp(c->name, "host ", 5) ? NULL : config_host_schema();

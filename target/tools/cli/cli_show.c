@@ -102,11 +102,21 @@ static void show_space(FILE *out, json_t *s)
 		TEXT(s, "grow", CLI_SIZE));
 }
 
-static void show_snapshots(FILE *out, json_t *s)
+static void show_named_warnings(FILE *out, json_t *section)
 {
 	char text[1024];
 	json_t *w;
 	size_t i;
+
+	json_array_foreach(cli_at(section, "warnings"), i, w)
+		fprintf(out, "%-18sWARNING: %s: %s: %s\n", "", TEXT(w, "name", CLI_TEXT),
+			cli_text(cli_at(w, "text"), CLI_TEXT, text, sizeof(text)),
+			TEXT(w, "advice", CLI_TEXT));
+}
+
+static void show_snapshots(FILE *out, json_t *s)
+{
+	char text[32];
 
 	if (!json_is_object(s))
 		return;
@@ -124,10 +134,24 @@ static void show_snapshots(FILE *out, json_t *s)
 		fprintf(out, ", %lld failure%s", number(s, "failures"),
 			plural(number(s, "failures")));
 	fputc('\n', out);
-	json_array_foreach(cli_at(s, "warnings"), i, w)
-		fprintf(out, "%-18sWARNING: %s: %s: %s\n", "", TEXT(w, "name", CLI_TEXT),
-			cli_text(cli_at(w, "text"), CLI_TEXT, text, sizeof(text)),
-			TEXT(w, "advice", CLI_TEXT));
+	show_named_warnings(out, s);
+}
+
+static void show_backups(FILE *out, json_t *backups)
+{
+	char age[32];
+	json_t *j;
+	size_t i;
+
+	json_array_foreach(cli_at(backups, "jobs"), i, j) {
+		fprintf(out, "%-18s%s: %s", i ? "" : "backups", TEXT(j, "name", CLI_TEXT),
+			TEXT(j, "state", CLI_TEXT));
+		if (json_is_integer(cli_at(j, "age_s")))
+			fprintf(out, ", the newest %s old",
+				cli_duration((uint64_t)number(j, "age_s"), age, sizeof(age)));
+		fputs(json_is_true(cli_at(j, "running")) ? ", running\n" : "\n", out);
+	}
+	show_named_warnings(out, backups);
 }
 
 void cli_show_notified(FILE *out, json_t *result)
@@ -260,6 +284,7 @@ void cli_show_status(FILE *out, json_t *r)
 	show_latency(out, cli_at(r, "recent"));
 	show_space(out, cli_at(r, "space"));
 	show_snapshots(out, cli_at(r, "snapshots"));
+	show_backups(out, cli_at(r, "backups"));
 	fprintf(out, "%-18s%s of %s\n", "buffers", TEXT(r, "buffers.used", CLI_SIZE),
 		TEXT(r, "buffers.budget", CLI_SIZE));
 	fprintf(out, "%-18s%lld\n\n", "log lines dropped", number(r, "log_dropped"));

@@ -230,7 +230,8 @@ bool txn_lun_delete(struct txn *t, const char *lun, bool missing_ok)
 
 	if (!txn_has_lun(t, lun))
 		return delete_again(t, lun, missing_ok);
-	if (!txn_find_lun(t, lun, &l) || !txn_cancel_clone(t, &l))
+	if (!txn_find_lun(t, lun, &l) || !txn_check_no_backup(t, l.name) ||
+	    !txn_cancel_clone(t, &l))
 		return false;
 	t->goal = (struct txn_goal){ .lun = must_strdup(l.name),
 				     .prepare = prepare_deletion,
@@ -334,5 +335,6 @@ bool txn_lun_rename(struct txn *t, const char *lun, const char *name)
 	t->goal.lun = must_strdup(name);
 	return !t->error.kind && check_snapshots(t, old) && keep_uuid(t, &l) &&
 	       move_clones(t, old, name) && rename_mappings(t, old, name) &&
-	       txn_find_lun(t, old, &l) && txn_set(t, l.map, "name", json_string(name));
+	       txn_rename_in_backups(t, old, name) && txn_find_lun(t, old, &l) &&
+	       txn_set(t, l.map, "name", json_string(name));
 }

@@ -51,7 +51,7 @@ static bool check_not_cloning(struct txn *t, const struct txn_lun *l)
 	return !txn_text(t, l->map, "cloning") ||
 	       txn_fail_advice(&t->error, TXN_REFUSED,
 			       "repeat the command or API call that began it, or delete the LUN",
-			       "LUN %s is an incomplete clone", l->name);
+			       "LUN %s is an incomplete clone or restore", l->name);
 }
 
 /* ---- add ------------------------------------------------------------------------------------- */
@@ -404,7 +404,7 @@ bool txn_lun_remove(struct txn *t, const char *lun)
 			"take it out there with 'holdfast lun unmap %s %s', then try again", l.name,
 			host);
 	}
-	if (!txn_cancel_clone(t, &l))
+	if (!txn_check_no_backup(t, l.name) || !txn_cancel_clone(t, &l))
 		return false;
 	t->goal.must_finish = true;
 	store = txn_backing_store(t, l.map);

@@ -54,8 +54,11 @@ bool txn_target_remove(struct txn *t, const char *name)
 	if (!target)
 		return false;
 	luns = doc_get(d, target, "luns");
-	for (unsigned i = 0; i < doc_count(luns); i++)
+	for (unsigned i = 0; i < doc_count(luns); i++) {
+		if (!txn_check_no_backup(t, txn_text(t, doc_item(d, luns, i), "name")))
+			return false;
 		kept += txn_backing_store(t, doc_item(d, luns, i)) != NULL;
+	}
 	if (doc_count(luns))
 		txn_note(t, "the data of %u of its %u LUNs is left as it is", kept,
 			 doc_count(luns));

@@ -39,6 +39,10 @@ bool txn_target_add(struct txn *t, const char *name, const struct txn_key *keys,
 bool txn_target_set(struct txn *t, const char *name, const struct txn_key *keys, unsigned nkeys);
 bool txn_target_remove(struct txn *t, const char *name);
 
+bool txn_backup_add(struct txn *t, const char *name, const struct txn_key *keys, unsigned nkeys);
+bool txn_backup_set(struct txn *t, const char *name, const struct txn_key *keys, unsigned nkeys);
+bool txn_backup_remove(struct txn *t, const char *name);
+
 /* secret: its CHAP secret, with its name as the user; or NULL. */
 bool txn_host_add(struct txn *t, const char *name, const struct txn_key *keys, unsigned nkeys,
 		  const char *secret);

@@ -127,6 +127,7 @@ enum txn_error_kind txn_error_kind_of(const json_t *answer)
 		{ "refused", TXN_REFUSED },
 		{ "not_found", TXN_NOT_FOUND },
 		{ "exists", TXN_EXISTS },
+		{ "needs_force", TXN_NEEDS_FORCE },
 		{ "unknown_command", TXN_UNSUPPORTED },
 		{ "needs_restart", TXN_UNSUPPORTED },
 		{ "timeout", TXN_TIMEOUT },

@@ -82,6 +82,16 @@ bool txn_job_run(const struct txn_options *o, json_t *rq, enum txn_job_until unt
 	return ask(o, rq, *job, e) && txn_job_wait(o, *job, until, e);
 }
 
+json_t *txn_job_output(const json_t *job, struct txn_error *e)
+{
+	json_t *output = json_object_get(job, "output");
+
+	if (!output)
+		txn_fail(e, TXN_TIMEOUT,
+			 "the job is done, but an upgrade of the daemon has dropped its output");
+	return output;
+}
+
 /* ---- the jobs of other commands -------------------------------------------------------------- */
 
 static bool uses_lun(const json_t *job, const char *lun)
@@ -91,6 +101,8 @@ static bool uses_lun(const json_t *job, const char *lun)
 
 	if (txn_string_is(job, "kind", "snapshot send") || txn_string_is(job, "kind", "lun delete"))
 		return false; /* "snapshot job" does not know them */
+	if (txn_string_is(job, "kind", "backup run"))
+		return false; /* it takes long, and other jobs can run beside it */
 	json_array_foreach(json_object_get(job, "luns"), i, name)
 		if (!strcmp(json_string_value(name) ?: "", lun))
 			return true;

@@ -19,6 +19,8 @@ bool txn_job_run(const struct txn_options *o, json_t *rq, enum txn_job_until unt
 /* Continues to wait, and updates `job`. */
 bool txn_job_wait(const struct txn_options *o, json_t *job, enum txn_job_until until,
 		  struct txn_error *e);
+/* The output of a backup's job that is done, borrowed; or NULL. */
+json_t *txn_job_output(const json_t *job, struct txn_error *e);
 
 /*
  * For the jobs of a command that was interrupted. Both wait until those have ended, however they

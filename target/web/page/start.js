@@ -17,6 +17,9 @@ function showFacts(now) {
 		facts.push(["Gateway", `${now.cluster.gateway} of ${now.cluster.cluster}, ${now.cluster.state.replace("_", " ")}; ` +
 			(now.cluster.states.unknown ? "state of the other gateways unknown"
 				: `${now.cluster.alive} of ${now.cluster.gateways} gateways alive`)]);
+	for (const job of now.backups.jobs)
+		facts.push([`Backup ${job.name}`,
+			`${job.state}${job.age_s === null ? "" : `, ${span(job.age_s * 1000)} old`}${job.running ? ", running" : ""}`]);
 	showPairs(byId("facts"), facts);
 }
 

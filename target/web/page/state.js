@@ -95,6 +95,12 @@ function snapshotProblems(now) {
 	});
 }
 
+function backupProblems(now) {
+	return now.backups.warnings.map((warning) => ({
+		key: `backup ${warning.name}`, level: "warning", what: warning.name, text: warning.text, todo: warning.advice,
+	}));
+}
+
 function witnessProblems(now) {
 	return now.witness.luns.flatMap((lun) =>
 		lun.warnings.filter((warning) => warning.name !== lun.state).map((warning) => ({
@@ -151,7 +157,7 @@ function daemonProblems(now) {
 
 function problemsOf(now) {
 	const all = [lunProblems, gatewayProblems, portalProblems, witnessProblems, duplicateProblems, pathProblems,
-		openProblems, registrationProblems, snapshotProblems, replicaProblems, daemonProblems]
+		openProblems, registrationProblems, snapshotProblems, backupProblems, replicaProblems, daemonProblems]
 		.flatMap((find) => find(now));
 	return [...all.filter((p) => p.level === "critical"), ...all.filter((p) => p.level !== "critical")];
 }

@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Backup jobs: the interface for the rest of the daemon. All work runs as tasks of snapshot jobs
+ * (snapshot/snapshot.h), which have its progress and output, and end it for a stop or an upgrade.
+ *
+ *	schedule.c	starts runs, and remembers their results (history.h)
+ *	run.c		one run: check, snapshot, transfer, commit, retention
+ *	transfer.c	the blocks of one LUN
+ *	lineage.c	whether a disk descends from a backup
+ *	policy.c	when a job is due, and which versions it keeps
+ *	request.c	list, verify and delete
+ *	restore.c	a version as the source of a rollback
+ *	destination.c	the process that has the repository (repository/serve.h)
+ *
+ * Functions need a visit (loop/visit.h), and do not block. They return 0, or -errno and fill in e.
+ * Times are seconds since 1970.
+ */
+#ifndef TARGET_BACKUP_BACKUP_H
+#define TARGET_BACKUP_BACKUP_H
+
+#include "target/config/config.h"
+#include "target/snapshot/snapshot.h"
+
+/* Reads the results of earlier runs. Main thread, before any other function; may block. */
+void backups_init(const struct config *cfg);
+
+struct backup_status {
+	enum backup_state {
+		BACKUP_OK,
+		BACKUP_ELSEWHERE, /* other gateways serve its LUNs */
+		BACKUP_NONE,	  /* a LUN has no backup at this destination yet */
+		BACKUP_FAILED,
+		BACKUP_OVERDUE,
+	} state;
+	bool running;
+	int64_t success;  /* the instant of the newest version; or 0 */
+	int64_t next;	  /* of a scheduled run; 0: there is none */
+	int64_t duration; /* seconds, of the last success */
+	uint64_t sent;	  /* bytes, likewise */
+	char error[SNAPSHOT_TEXT_MAX], advice[SNAPSHOT_TEXT_MAX]; /* with BACKUP_FAILED */
+	char warning[SNAPSHOT_TEXT_MAX];			  /* of the last success; or "" */
+};
+
+void backup_status(const struct config_backup *b, struct backup_status *out);
+
+/* Starts a run, which waits for others of its LUNs. force: also if a disk is not the known one. */
+int backup_start_run(const char *name, bool force, uint64_t *job, struct snapshot_error *e);
+
+/* The strings are copied. */
+struct backup_request {
+	const char *source;	   /* the name of a job, or a destination */
+	const char *lun, *version; /* there; NULL: all */
+};
+
+/* command: "backup key", "check", "versions", "verify" or "delete" of holdfast-control(7). */
+int backup_start_request(const char *command, const struct backup_request *rq, uint64_t *job,
+			 struct snapshot_error *e);
+/* into: has the offline LUN, and the flags of a restore. */
+int backup_start_restore(const struct backup_request *rq, struct snapshot_request *into,
+			 uint64_t *job, struct snapshot_error *e);
+
+#endif

@@ -1,0 +1,307 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/backup/destination.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/mman.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "target/base/json.h"
+#include "target/config/config_backup.h"
+#include "target/snapshot/command.h"
+#include "target/state/state_file.h"
+
+#define SSH_DIR "%s/backup-ssh"
+
+enum { EXIT_MS = 2000, EXIT_POLL_MS = 2, ERRORS_MAX = 280, SOCKET_BUFFER = 2 * LINK_DATA_MAX };
+
+/* ---- the process ----------------------------------------------------------------------------- */
+
+static int start_process(struct destination *d, const char *const argv[], struct snapshot_error *e)
+{
+	int pair[2] = { -1, -1 }, err;
+
+	d->errors = memfd_create("holdfast-backup", MFD_CLOEXEC);
+	if (d->errors < 0 || socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) ||
+	    fcntl(pair[0], F_SETFL, O_NONBLOCK))
+		err = -errno;
+	else
+		err = command_spawn((char *const *)argv, NULL,
+				    (int[]){ pair[1], pair[1], d->errors }, &d->pid);
+	for (unsigned i = 0; i < 2 && pair[i] >= 0; i++) {
+		setsockopt(pair[i], SOL_SOCKET, SO_SNDBUF, &(int){ SOCKET_BUFFER }, sizeof(int));
+		if (i || err)
+			close(pair[i]);
+	}
+	if (err && d->errors >= 0)
+		close(d->errors);
+	d->link = (struct link){ pair[0], pair[0], LINK_IDLE_MS, .cancel = &d->job->cancel };
+	return err ? snapshot_io_error(e, err, "run", argv[0]) : 0;
+}
+
+/* It gets time to store what it has received. errors: the end of its messages, as one line. */
+static void end_process(struct destination *d, char errors[ERRORS_MAX])
+{
+	unsigned ms = 0;
+	off_t size;
+	ssize_t n;
+
+	close(d->link.in);
+	for (; ms < EXIT_MS && !waitpid(d->pid, NULL, WNOHANG); ms += EXIT_POLL_MS)
+		poll(NULL, 0, EXIT_POLL_MS);
+	if (ms >= EXIT_MS)
+		command_kill(d->pid);
+	d->pid = 0;
+	size = lseek(d->errors, 0, SEEK_END);
+	n = pread(d->errors, errors, ERRORS_MAX - 1, size < ERRORS_MAX ? 0 : size - ERRORS_MAX + 1);
+	while (n > 0 && strchr("\r\n.", errors[n - 1]))
+		n--;
+	errors[n > 0 ? n : 0] = '\0';
+	for (char *c = errors; *c; c++)
+		if (*c < ' ' || *c > '~')
+			*c = ' ';
+	close(d->errors);
+	link_free(&d->link);
+}
+
+void destination_close(struct destination *d)
+{
+	char errors[ERRORS_MAX];
+
+	if (d->pid)
+		end_process(d, errors);
+}
+
+/* ---- errors ---------------------------------------------------------------------------------- */
+
+/* Returns 0 unless the frame is an answer with an error. */
+static int check_frame(const struct destination *d, const struct frame *f, struct snapshot_error *e)
+{
+	json_t *answer = frame_json(f);
+	const char *code = json_get_text(answer, "code"), *text = json_get_text(answer, "error");
+	const int err = !*text ? 0 : strcmp(code, "damaged") ? -EREMOTEIO : -EBADMSG;
+
+	if (err)
+		snapshot_fail(e, err,
+			      !strcmp(code, "refused")	   ? "refused"
+			      : !strcmp(code, "not_found") ? "not_found"
+							   : "failed",
+			      NULL, "%s: %s", d->to, text);
+	json_decref(answer);
+	return err;
+}
+
+static const char *advice_for(const char *errors)
+{
+	if (strstr(errors, "Permission denied"))
+		return "add the line that 'holdfast backup key' prints to authorized_keys there";
+	if (strstr(errors, "Host key verification failed"))
+		return "if that server was reinstalled, remove it from backup-ssh/known_hosts in "
+		       "state_dir";
+	if (strstr(errors, "not found") || strstr(errors, "holdfast: "))
+		return "install this version of Holdfast there; it needs no daemon";
+	return NULL;
+}
+
+int destination_failed(struct destination *d, int err, struct snapshot_error *e)
+{
+	char errors[ERRORS_MAX];
+	struct frame f;
+
+	if (err == -ECANCELED)
+		return snapshot_cancelled(e);
+	if (err == -EPROTO)
+		return snapshot_fail(
+			e, err, "failed", "its user needs a shell that prints nothing at a login",
+			"%s: the answer is not that of 'holdfast backup serve'", d->to);
+	if (err != -EPIPE)
+		return snapshot_io_error(e, err, "get an answer from", d->to);
+	/* It may have said why it has ended. */
+	while (!link_receive(&d->link, &f))
+		if (check_frame(d, &f, e))
+			return err;
+	end_process(d, errors);
+	return snapshot_fail(e, err, "failed", advice_for(errors), "%s: %s", d->to,
+			     *errors ? errors : "the connection has ended");
+}
+
+/* ---- requests -------------------------------------------------------------------------------- */
+
+int destination_send(struct destination *d, const struct frame *f, struct snapshot_error *e)
+{
+	const int err = link_send(&d->link, f);
+
+	return err ? destination_failed(d, err, e) : 0;
+}
+
+int destination_receive(struct destination *d, struct frame *f, struct snapshot_error *e)
+{
+	const int err = link_receive(&d->link, f);
+
+	return err ? destination_failed(d, err, e) : check_frame(d, f, e);
+}
+
+int destination_call(struct destination *d, json_t *request, json_t **answer,
+		     struct snapshot_error *e)
+{
+	int err = link_send_json(&d->link, request);
+	struct frame f = { .type = FRAME_JSON };
+
+	err = err ? destination_failed(d, err, e) : destination_receive(d, &f, e);
+	if (err)
+		return err;
+	json_decref(*answer);
+	*answer = frame_json(&f);
+	return json_is_object(*answer) ? 0 : destination_failed(d, -EPROTO, e);
+}
+
+/* ---- the key --------------------------------------------------------------------------------- */
+
+/* Runs ssh-keygen. output: its first line. */
+static int run_keygen(struct destination *d, const char *const argv[],
+		      char output[DESTINATION_KEY_MAX], struct snapshot_error *e)
+{
+	const int err = start_process(d, argv, e);
+	char errors[ERRORS_MAX];
+	ssize_t n;
+
+	if (err) {
+		e->hint = "install openssh-client";
+		return err;
+	}
+	shutdown(d->link.out, SHUT_WR);
+	fcntl(d->link.in, F_SETFL, 0);
+	n = recv(d->link.in, output, DESTINATION_KEY_MAX - 1, MSG_WAITALL);
+	output[n > 0 ? n : 0] = '\0';
+	output[strcspn(output, "\n")] = '\0';
+	end_process(d, errors);
+	return *output && !*errors ? 0
+				   : snapshot_fail(e, -EIO, "failed", NULL,
+						   "ssh-keygen has failed: %s", errors);
+}
+
+static int create_key(struct destination *d, const char *key, struct snapshot_error *e)
+{
+	char dir[PATH_MAX], output[DESTINATION_KEY_MAX];
+	int err, fd;
+
+	snprintf(dir, sizeof(dir), SSH_DIR, d->state_dir);
+	err = state_make_dir(dir);
+	if (err)
+		return snapshot_io_error(e, err, "create", dir);
+	err = run_keygen(
+		d, (const char *[]){ "ssh-keygen", "-t", "ed25519", "-N", "", "-f", key, NULL },
+		output, e);
+	if (err)
+		return err;
+	fd = open(key, O_RDONLY | O_CLOEXEC);
+	err = fd < 0 || fsync(fd) ? -errno : state_sync_dir(key);
+	if (fd >= 0)
+		close(fd);
+	return err ? snapshot_io_error(e, err, "write", key) : 0;
+}
+
+static int find_key(struct destination *d, char key[PATH_MAX], struct snapshot_error *e)
+{
+	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+	int err;
+
+	snprintf(key, PATH_MAX, SSH_DIR "/id_ed25519", d->state_dir);
+	pthread_mutex_lock(&lock);
+	err = access(key, F_OK) ? create_key(d, key, e) : 0;
+	pthread_mutex_unlock(&lock);
+	return err;
+}
+
+int destination_key(struct destination *d, char line[DESTINATION_KEY_MAX], struct snapshot_error *e)
+{
+	char key[PATH_MAX], public[DESTINATION_KEY_MAX];
+	struct destination_address a;
+	int err;
+
+	text_destination(d->to, &a);
+	if (!*a.login)
+		return snapshot_fail(e, -EINVAL, "refused", NULL,
+				     "%s is on this server, and needs no key", d->to);
+	err = find_key(d, key, e)
+		      ?: run_keygen(d, (const char *[]){ "ssh-keygen", "-y", "-f", key, NULL },
+				    public, e);
+	if (!err)
+		snprintf(line, DESTINATION_KEY_MAX,
+			 "restrict,command=\"holdfast backup serve %s\" %.700s", a.directory,
+			 public);
+	return err;
+}
+
+/* ---- open ------------------------------------------------------------------------------------ */
+
+static int start_ssh(struct destination *d, const struct destination_address *a,
+		     struct snapshot_error *e)
+{
+	char key[PATH_MAX], config[PATH_MAX], hosts[PATH_MAX];
+	const char *argv[32] = { "ssh",
+				 "-T",
+				 "-F",
+				 config,
+				 "-i",
+				 key,
+				 "-o",
+				 hosts,
+				 "-oBatchMode=yes",
+				 "-oIdentitiesOnly=yes",
+				 "-oLogLevel=ERROR",
+				 "-oStrictHostKeyChecking=accept-new",
+				 "-oConnectTimeout=30",
+				 "-oServerAliveInterval=30" };
+	const char *const rest[] = { "-p",	  a->port, "--", a->login, "holdfast backup serve",
+				     a->directory };
+	size_t n = 0;
+
+	while (argv[n])
+		n++;
+	for (size_t i = *a->port ? 0 : 2; i < sizeof(rest) / sizeof(rest[0]); i++)
+		argv[n++] = rest[i];
+	snprintf(hosts, sizeof(hosts), "UserKnownHostsFile=\"" SSH_DIR "/known_hosts\"",
+		 d->state_dir);
+	snprintf(config, sizeof(config), SSH_DIR "/config", d->state_dir);
+	if (access(config, F_OK))
+		snprintf(config, sizeof(config), "none");
+	return find_key(d, key, e) ?: start_process(d, argv, e);
+}
+
+/* `holdfast` is beside the daemon, in ../bin as after `make install`, or in PATH. */
+static int start_local(struct destination *d, struct snapshot_error *e)
+{
+	static const char *const places[] = { "holdfast", "../bin/holdfast" };
+	const char *argv[] = { "holdfast", "backup", "serve", d->to, NULL };
+	char path[PATH_MAX + 32] = "";
+	char *slash = readlink("/proc/self/exe", path, PATH_MAX) > 0 ? strrchr(path, '/') : NULL;
+
+	for (unsigned i = 0; slash && argv[0] != path && i < 2; i++) {
+		snprintf(slash, 32, "/%s", places[i]);
+		if (!access(path, X_OK))
+			argv[0] = path;
+	}
+	return start_process(d, argv, e);
+}
+
+int destination_open(struct destination *d, bool write, struct snapshot_error *e)
+{
+	struct destination_address a;
+	json_t *answer = NULL;
+	int err;
+
+	text_destination(d->to, &a);
+	err = *a.login ? start_ssh(d, &a, e) : start_local(d, e);
+	if (!err)
+		err = destination_call(d,
+				       json_pack("{s:s, s:i, s:s, s:b}", "op", "hello", "protocol",
+						 LINK_PROTOCOL, "directory", a.directory, "write",
+						 write),
+				       &answer, e);
+	json_decref(answer);
+	return err;
+}

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A connection to a backup destination: a child process, which is `holdfast backup serve` or ssh.
+ * The files of ssh are in STATE_DIR/backup-ssh: the key id_ed25519, known_hosts, and the
+ * administrator's config, if any. So they follow the service in a failover.
+ *
+ * Functions block, on a job's thread, until that job is cancelled. They return 0, or -errno and
+ * fill in e. After an error only destination_close() may follow.
+ */
+#ifndef TARGET_BACKUP_DESTINATION_H
+#define TARGET_BACKUP_DESTINATION_H
+
+#include "target/repository/link.h"
+#include "target/snapshot/provider.h"
+
+enum { DESTINATION_KEY_MAX = 1024 };
+
+/* The caller sets the first three members, and the rest to zero. */
+struct destination {
+	struct snapshot_job *job;
+	const char *state_dir;
+	const char *to; /* valid for text_destination() */
+	struct link link;
+	pid_t pid;  /* 0: closed */
+	int errors; /* its standard error */
+};
+
+/* write: the directory must be writable, and is created. destination_close() is due. */
+int destination_open(struct destination *d, bool write, struct snapshot_error *e);
+void destination_close(struct destination *d);
+/* Takes over the request (repository/serve.h). Replaces *answer, which the caller frees. */
+int destination_call(struct destination *d, json_t *request, json_t **answer,
+		     struct snapshot_error *e);
+int destination_send(struct destination *d, const struct frame *f, struct snapshot_error *e);
+/* -EBADMSG: the destination reports damage. */
+int destination_receive(struct destination *d, struct frame *f, struct snapshot_error *e);
+/* Explains an error of the link. Returns an error. */
+int destination_failed(struct destination *d, int err, struct snapshot_error *e);
+/* Writes the line for authorized_keys. Creates the key if necessary. d is not open. */
+int destination_key(struct destination *d, char line[DESTINATION_KEY_MAX],
+		    struct snapshot_error *e);
+
+#endif

@@ -1,0 +1,179 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/backup/history.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "target/backup/policy.h"
+#include "target/base/json.h"
+#include "target/config/config_backup.h"
+#include "target/log/log.h"
+#include "target/state/state_file.h"
+
+#define HISTORY_FILE "%s/backups.json"
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* never held across I/O */
+static json_t *entries;
+
+void backup_history_load(const struct config *cfg)
+{
+	char path[PATH_MAX];
+	json_t *file;
+
+	snprintf(path, sizeof(path), HISTORY_FILE, cfg->state_dir);
+	file = cfg->nbackups ? json_load_file(path, 0, NULL) : NULL;
+	entries = json_object();
+	json_object_update(entries, json_object_get(file, "jobs"));
+	json_decref(file);
+}
+
+void backup_history_save(const struct config *cfg)
+{
+	static pthread_mutex_t file_lock = PTHREAD_MUTEX_INITIALIZER;
+	char path[PATH_MAX], *text;
+	json_t *file;
+	int err;
+
+	snprintf(path, sizeof(path), HISTORY_FILE, cfg->state_dir);
+	pthread_mutex_lock(&file_lock);
+	pthread_mutex_lock(&lock);
+	file = json_pack("{s:i, s:o}", "holdfast_backups", 1, "jobs", json_deep_copy(entries));
+	pthread_mutex_unlock(&lock);
+	text = json_dumps(file, JSON_INDENT(2));
+	err = text ? state_replace(path, text, strlen(text)) ?: state_sync_dir(path) : -ENOMEM;
+	pthread_mutex_unlock(&file_lock);
+	if (err)
+		log_warn("event=backup_history path=%s msg=\"cannot write it: %s\"", LOG_Q(path),
+			 strerror(-err));
+	free(text);
+	json_decref(file);
+}
+
+/* Takes the lock. Returns NULL if the job has not run with this destination, unless `create`. */
+static json_t *lock_entry(const struct config_backup *b, bool create)
+{
+	pthread_mutex_lock(&lock);
+	if (strcmp(json_get_text(json_object_get(entries, b->name), "to"), b->to) &&
+	    (!create || json_object_set_new(entries, b->name, json_pack("{s:s}", "to", b->to))))
+		return NULL;
+	return json_object_get(entries, b->name);
+}
+
+/* ---- the status ------------------------------------------------------------------------------ */
+
+/* Times in the future mean that the clock was set back, and postpone nothing. */
+static int64_t next_run(const struct config_backup *b, const json_t *entry, int64_t success,
+			int64_t now)
+{
+	const int64_t start = policy_interval_start(b, now),
+		      tried = (int64_t)json_get_int(entry, "tried");
+	const unsigned attempts = (unsigned)json_get_int(entry, "attempts");
+	const int64_t last = attempts ? tried : success;
+
+	if (attempts && !json_is_true(json_object_get(entry, "cancelled")))
+		return tried > now ? now : tried + policy_retry_delay(b, attempts);
+	return last >= start && last < start + b->every ? start + b->every : now;
+}
+
+void backup_history_status(const struct config_backup *b, bool running, struct backup_status *out)
+{
+	const json_t *entry = lock_entry(b, false);
+	const char *error = json_get_text(entry, "error");
+	const int64_t now = snapshot_now();
+
+	*out = (struct backup_status){ .running = running,
+				       .success = (int64_t)json_get_int(entry, "success"),
+				       .duration = (int64_t)json_get_int(entry, "duration"),
+				       .sent = json_get_int(entry, "sent") };
+	for (unsigned i = 0; i < b->nluns; i++)
+		if (!json_has_text(json_object_get(entry, "luns"), b->luns[i]))
+			out->success = 0;
+	out->next = b->manual ? 0 : next_run(b, entry, out->success, now);
+	if (!*error && b->manual && !running && json_get_int(entry, "attempts"))
+		error = "its last run was interrupted";
+	snprintf(out->error, sizeof(out->error), "%s", error);
+	snprintf(out->advice, sizeof(out->advice), "%s", json_get_text(entry, "advice"));
+	snprintf(out->warning, sizeof(out->warning), "%s", json_get_text(entry, "warning"));
+	pthread_mutex_unlock(&lock);
+	if (*out->error)
+		out->state = BACKUP_FAILED;
+	else if (!out->success)
+		out->state = BACKUP_NONE;
+	else if (policy_is_overdue(b, llabs(now - out->success), out->duration))
+		out->state = BACKUP_OVERDUE;
+}
+
+/* ---- changes --------------------------------------------------------------------------------- */
+
+void backup_history_begin(struct backup_run *r)
+{
+	json_t *entry = lock_entry(r->job, true);
+
+	for (unsigned i = 0; i < r->job->nluns; i++)
+		r->known[i] = json_has_text(json_object_get(entry, "luns"), r->job->luns[i]);
+	json_put_int(entry, "attempts", json_get_int(entry, "attempts") + 1);
+	json_put_int(entry, "tried", (uint64_t)snapshot_now());
+	json_object_del(entry, "cancelled");
+	pthread_mutex_unlock(&lock);
+}
+
+void backup_history_succeeded(const struct backup_run *r, int64_t duration)
+{
+	json_t *entry = lock_entry(r->job, true), *luns = json_array();
+
+	for (unsigned i = 0; i < r->job->nluns; i++)
+		json_array_append_new(luns, json_string(r->job->luns[i]));
+	json_object_clear(entry);
+	json_put_string(entry, "to", r->job->to);
+	json_object_set_new(entry, "luns", luns);
+	json_put_int(entry, "success", (uint64_t)r->instant);
+	json_put_int(entry, "duration", (uint64_t)duration);
+	json_put_int(entry, "sent", r->sent);
+	json_put_string(entry, "warning", r->warning);
+	pthread_mutex_unlock(&lock);
+}
+
+void backup_history_failed(const struct config_backup *b, const struct snapshot_error *e,
+			   bool cancelled)
+{
+	const char *text = cancelled ? "its last run was cancelled" : e->text;
+	json_t *entry = lock_entry(b, true);
+	char quoted[SNAPSHOT_TEXT_MAX + 16];
+
+	json_put_int(entry, "attempts", json_get_int(entry, "attempts") ?: 1);
+	json_put_int(entry, "tried", (uint64_t)snapshot_now());
+	json_put_string(entry, "error", text);
+	json_put_string(entry, "advice", e->hint);
+	json_put_bool(entry, "cancelled", cancelled);
+	pthread_mutex_unlock(&lock);
+	log_error("event=backup_failed job=%s msg=%s", b->name,
+		  log_quote(quoted, sizeof(quoted), text));
+}
+
+json_t *backup_history_prune(const struct config *cfg)
+{
+	json_t *removed = json_object(), *entry;
+	const char *name;
+	void *next;
+
+	pthread_mutex_lock(&lock);
+	json_object_foreach_safe(entries, next, name, entry) {
+		const struct config_backup *b = config_backup_named(cfg, name);
+		json_t *luns = json_object_get(entry, "luns"), *gone = json_array();
+
+		for (size_t i = json_array_size(luns); i--;) {
+			if (b &&
+			    config_backup_has(b, json_string_value(json_array_get(luns, i)) ?: ""))
+				continue;
+			json_array_append(gone, json_array_get(luns, i));
+			json_array_remove(luns, i);
+		}
+		if (!b || json_array_size(gone))
+			json_object_set(removed, name, gone);
+		json_decref(gone);
+		if (!b)
+			json_object_del(entries, name);
+	}
+	pthread_mutex_unlock(&lock);
+	return removed;
+}

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The results of each job's runs, for the schedule and the status.
+ *
+ * Format 1 of backups.json in state_dir: {"holdfast_backups": 1, "jobs": {NAME: ENTRY}}. An entry
+ * has these members; times are seconds since 1970:
+ *
+ *	to			the destination for which the others hold
+ *	luns			those that have a version there
+ *	success			the instant of the last successful run
+ *	duration, sent, warning	of that run
+ *	attempts, tried		how many runs have begun since; when the last one began or failed
+ *	error, advice		why the last one that ended has failed
+ *	cancelled		by the administrator, so it is not retried
+ *
+ * If the file is lost, each job runs at once. Any thread; only backup_history_load() and
+ * backup_history_save() block.
+ */
+#ifndef TARGET_BACKUP_HISTORY_H
+#define TARGET_BACKUP_HISTORY_H
+
+#include "target/backup/backup.h"
+#include "target/backup/run.h"
+
+void backup_history_load(const struct config *cfg);
+/* Logs an error. */
+void backup_history_save(const struct config *cfg);
+
+/* Fills in what does not depend on the LUNs. */
+void backup_history_status(const struct config_backup *b, bool running, struct backup_status *out);
+/* Also sets r->known. */
+void backup_history_begin(struct backup_run *r);
+void backup_history_succeeded(const struct backup_run *r, int64_t duration);
+/* Also logs it. Follows backup_history_begin(), or reports that the newest version is unusable. */
+void backup_history_failed(const struct config_backup *b, const struct snapshot_error *e,
+			   bool cancelled);
+/* Forgets jobs and LUNs that are not configured any more. Returns {JOB: [LUN]}, a new reference. */
+json_t *backup_history_prune(const struct config *cfg);
+
+#endif

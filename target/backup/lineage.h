@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Neither the name nor the UUID of a LU shows that its disk descends from a backup: a server that
+ * is rebuilt from its configuration has both, and an empty disk. So a LU gets a random lineage at
+ * its first backup, which its manifests repeat, and a restore brings back.
+ *
+ * Format 1 of lu-UUID.lineage in state_dir is a JSON object with "holdfast_lineage": 1, and the
+ * members of struct lineage. Both functions block, and return 0, or -errno and fill in e.
+ */
+#ifndef TARGET_BACKUP_LINEAGE_H
+#define TARGET_BACKUP_LINEAGE_H
+
+#include "target/snapshot/provider.h"
+
+struct lineage {
+	char id[17];	  /* hexadecimal; "": it has none yet */
+	int64_t restored; /* when it was last restored, in seconds since 1970; or 0 */
+	char cloning[17]; /* the LUN's key `cloning` at that time, for a repeat of the restore */
+};
+
+/* A damaged file counts as none. */
+int lineage_load(const struct snapshot_set *s, struct lineage *l, struct snapshot_error *e);
+int lineage_store(const struct snapshot_set *s, const struct lineage *l, struct snapshot_error *e);
+
+#endif

@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/backup/policy.h"
+
+#include <time.h>
+
+#include "target/base/json.h"
+#include "target/base/min.h"
+#include "target/config/config_backup.h"
+
+enum {
+	HOUR = 3600,
+	DAY = 24 * HOUR,
+	FIRST_SUNDAY = 3 * DAY, /* of 1970 */
+	RETRY_FIRST = 60,
+	RETRY_MAX = HOUR,
+};
+
+static struct tm local_time(time_t t)
+{
+	struct tm tm = { 0 };
+
+	localtime_r(&t, &tm);
+	return tm;
+}
+
+int64_t policy_interval_start(const struct config_backup *b, int64_t now)
+{
+	const int64_t since =
+		now + local_time(now).tm_gmtoff - FIRST_SUNDAY - text_time_of_day(b->at);
+
+	return now - (since % b->every + b->every) % b->every;
+}
+
+int64_t policy_retry_delay(const struct config_backup *b, unsigned attempts)
+{
+	const uint64_t delay = (uint64_t)RETRY_FIRST << min_u64(attempts - 1, 16);
+
+	return (int64_t)min_u64(delay, min_u64(RETRY_MAX, b->every));
+}
+
+bool policy_is_overdue(const struct config_backup *b, int64_t age, int64_t duration)
+{
+	return age > b->every + (int64_t)min_u64(b->every / 10 + 2 * (uint64_t)duration, b->every);
+}
+
+static uint64_t period_of(enum backup_keep rule, const json_t *version)
+{
+	const uint64_t t = json_get_int(version, "time");
+	const struct tm tm = local_time((time_t)t);
+	const uint64_t local = t + (uint64_t)tm.tm_gmtoff;
+	const uint64_t periods[KEEP_RULES] = {
+		[KEEP_LAST] = json_get_int(version, "sequence"),
+		[KEEP_HOURLY] = local / HOUR,
+		[KEEP_DAILY] = local / DAY,
+		[KEEP_WEEKLY] = (local - FIRST_SUNDAY) / DAY / 7,
+		[KEEP_MONTHLY] = (uint64_t)tm.tm_year * 12 + (uint64_t)tm.tm_mon,
+	};
+
+	return periods[rule];
+}
+
+json_t *policy_expired(const struct config_backup *b, const json_t *versions)
+{
+	const uint64_t series = json_get_int(json_last(versions), "series");
+	uint64_t last[KEEP_RULES] = { 0 };
+	unsigned kept[KEEP_RULES] = { 0 };
+	json_t *names = json_array();
+
+	for (size_t i = json_array_size(versions); i--;) {
+		const json_t *v = json_array_get(versions, i);
+		bool keep = false;
+
+		if (json_get_int(v, "series") != series)
+			continue;
+		for (unsigned rule = 0; rule < KEEP_RULES; rule++) {
+			if (kept[rule] == b->keep[rule] || period_of(rule, v) == last[rule])
+				continue;
+			keep = true;
+			if (*json_get_text(v, "damaged")) /* it does not replace a good one */
+				continue;
+			last[rule] = period_of(rule, v);
+			kept[rule]++;
+		}
+		if (!keep)
+			json_array_append(names, json_object_get(v, "name"));
+	}
+	return names;
+}

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * When a backup job is due, and which versions it keeps. Times are seconds since 1970; hours, days,
+ * weeks and months are those of the local time zone. No I/O; any thread.
+ */
+#ifndef TARGET_BACKUP_POLICY_H
+#define TARGET_BACKUP_POLICY_H
+
+#include <jansson.h>
+
+#include "target/config/config.h"
+
+/* The start of the interval that contains `now`. Weeks begin on Sunday. */
+int64_t policy_interval_start(const struct config_backup *b, int64_t now);
+/* Seconds until the next attempt, after so many in a row have failed. */
+int64_t policy_retry_delay(const struct config_backup *b, unsigned attempts);
+/* age: of the newest version. duration: of its run. The next run may take a little longer. */
+bool policy_is_overdue(const struct config_backup *b, int64_t age, int64_t duration);
+/*
+ * Returns a new array with the names of the versions (repository/versions.h) that no rule keeps.
+ * Only periods that have a version count, so nothing expires while backups fail. Versions of an
+ * earlier series never expire.
+ */
+json_t *policy_expired(const struct config_backup *b, const json_t *versions);
+
+#endif

@@ -1,0 +1,253 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/backup/request.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <stdlib.h>
+
+#include "target/backup/history.h"
+#include "target/base/json.h"
+#include "target/config/config_read.h"
+#include "target/config/config_text.h"
+#include "target/manage/daemon_state.h"
+#include "target/repository/versions.h"
+
+/* ---- the task -------------------------------------------------------------------------------- */
+
+static int task_run(struct snapshot_job *j, struct snapshot_error *e)
+{
+	struct request_task *t = (struct request_task *)j->rq.task;
+	int err;
+
+	t->destination = (struct destination){ j, t->cfg->state_dir, t->to };
+	j->output = json_pack("{s:s}", "destination", t->to);
+	err = t->run(t, e);
+	destination_close(&t->destination);
+	json_decref(t->answer);
+	return err;
+}
+
+static void task_free(struct snapshot_task *task)
+{
+	config_free(((struct request_task *)task)->cfg);
+	free(task);
+}
+
+int request_start(const char *kind, int (*run)(struct request_task *t, struct snapshot_error *e),
+		  const struct backup_request *rq, struct snapshot_request *job, uint64_t *id,
+		  struct snapshot_error *e)
+{
+	const struct config *cfg = daemon_cfg();
+	const struct config_backup *b = config_backup_named(cfg, rq->source);
+	struct destination_address address;
+	struct request_task *t;
+
+	if (!b && !text_destination(rq->source, &address))
+		return snapshot_fail(
+			e, -ENOENT, "not_found", "'holdfast backup list' shows the jobs",
+			"there is no backup job \"%.100s\" (expected a job, or " DESTINATION_FORMS
+			")",
+			rq->source);
+	if (rq->lun && !text_is_lun_name(rq->lun))
+		return snapshot_fail(e, -EINVAL, "not_found", NULL,
+				     "found \"%.100s\" (expected the name of a LUN)", rq->lun);
+	if (rq->version && (!rq->lun || !version_name_is_valid(rq->version)))
+		return snapshot_fail(e, -EINVAL, "not_found", NULL,
+				     "found the version \"%.100s\" (expected LUN@YYYYMMDD-HHMMSS)",
+				     rq->version);
+	t = must_alloc(1, sizeof(*t));
+	*t = (struct request_task){ { kind, task_run, task_free }, run, config_share(cfg), b };
+	snprintf(t->to, sizeof(t->to), "%s", b ? b->to : rq->source);
+	snprintf(t->lun, sizeof(t->lun), "%s", rq->lun ?: "");
+	snprintf(t->version, sizeof(t->version), "%s", rq->version ?: "");
+	job->task = &t->task;
+	return snapshot_job_start(job, id, e);
+}
+
+static void show_progress(void *job, uint64_t done, uint64_t total)
+{
+	snapshot_job_advance(job, done, total);
+}
+
+int request_ask(struct request_task *t, const char *op, json_t *arguments, struct snapshot_error *e)
+{
+	struct destination *d = &t->destination;
+	const int err = d->pid ? 0 : destination_open(d, false, e);
+
+	if (err) {
+		json_decref(arguments);
+		return err;
+	}
+	d->link.progress = show_progress;
+	d->link.arg = d->job;
+	json_put_string(arguments, "op", op);
+	json_put_string(arguments, "lun", t->lun);
+	json_put_string(arguments, "version", t->version);
+	return destination_call(d, arguments, &t->answer, e);
+}
+
+/* ---- versions -------------------------------------------------------------------------------- */
+
+static json_t *versions_of(const struct request_task *t)
+{
+	return json_object_get(t->answer, "versions");
+}
+
+/* The status must not call a job OK whose newest version cannot be restored. */
+static void fail_job(const struct request_task *t, const char *why)
+{
+	struct snapshot_error e;
+
+	for (unsigned i = 0; i < t->cfg->nbackups; i++) {
+		const struct config_backup *b = &t->cfg->backups[i];
+		struct backup_status status;
+
+		backup_history_status(b, false, &status);
+		if (strcmp(b->to, t->to) || !config_backup_has(b, t->lun) || !status.success ||
+		    status.state == BACKUP_FAILED)
+			continue;
+		snapshot_fail(&e, 0, "failed", NULL, "the newest version of LUN %s %s", t->lun,
+			      why);
+		backup_history_failed(b, &e, false);
+		backup_history_save(t->cfg);
+	}
+}
+
+int request_version(struct request_task *t, const char *op, json_t **version,
+		    struct snapshot_error *e)
+{
+	const int err = request_ask(t, op, json_object(), e);
+
+	*version = NULL;
+	if (err)
+		return err;
+	*version = json_last(versions_of(t));
+	if (*json_get_text(*version, "damaged"))
+		fail_job(t, "is damaged");
+	if (*t->version)
+		*version = json_find_named(versions_of(t), t->version);
+	if (*version)
+		return 0;
+	return snapshot_fail(e, -ENODATA, "not_found",
+			     "'holdfast backup list' with the job or destination shows them",
+			     "%s has no version %s%sof LUN %s", t->to, t->version,
+			     *t->version ? " " : "", t->lun);
+}
+
+/* Adds the versions of t->lun to the output. */
+static int report_lun(struct request_task *t, const char *op, json_t *list,
+		      struct snapshot_error *e)
+{
+	json_t *chosen, *v;
+	const int err = request_version(t, op, &chosen, e);
+	const uint64_t series = json_get_int(json_last(versions_of(t)), "series");
+
+	for (size_t i = 0; !err && i < json_array_size(versions_of(t)); i++) {
+		v = json_array_get(versions_of(t), i);
+		json_put_string(v, "lun", t->lun);
+		json_put_string(v, "state",
+				*json_get_text(v, "damaged")	      ? "damaged"
+				: json_get_int(v, "series") == series ? "ok"
+								      : "held");
+		if (json_get_int(v, "time"))
+			json_put_time(v, "time", json_get_int(v, "time") * 1000000000);
+		if (!*t->version || v == chosen)
+			json_array_append(list, v);
+	}
+	return err;
+}
+
+/* must_exist: each LUN needs a version. */
+static int report_luns(struct request_task *t, const char *op, bool must_exist,
+		       struct snapshot_error *e)
+{
+	json_t *list = json_array(), *names;
+	int err;
+
+	if (json_object_set_new(t->destination.job->output, "versions", list))
+		return snapshot_no_memory(e);
+	if (*t->lun)
+		return report_lun(t, op, list, e);
+	err = t->job ? 0 : request_ask(t, "luns", json_object(), e);
+	names = json_incref(json_object_get(t->answer, "luns"));
+	for (size_t i = 0; !err && i < (t->job ? t->job->nluns : json_array_size(names)); i++) {
+		const char *listed = json_string_value(json_array_get(names, i)) ?: "";
+
+		snprintf(t->lun, sizeof(t->lun), "%s", t->job ? t->job->luns[i] : listed);
+		err = report_lun(t, op, list, e);
+		if (err == -ENODATA && must_exist)
+			fail_job(t, "is missing");
+		else if (err == -ENODATA)
+			err = 0;
+	}
+	json_decref(names);
+	return err;
+}
+
+/* ---- the commands ---------------------------------------------------------------------------- */
+
+static int run_key(struct request_task *t, struct snapshot_error *e)
+{
+	char line[DESTINATION_KEY_MAX] = "";
+	const int err = destination_key(&t->destination, line, e);
+
+	json_put_string(t->destination.job->output, "key", line);
+	return err;
+}
+
+static int run_check(struct request_task *t, struct snapshot_error *e)
+{
+	return destination_open(&t->destination, true, e);
+}
+
+static int run_versions(struct request_task *t, struct snapshot_error *e)
+{
+	return report_luns(t, "list", false, e);
+}
+
+static int run_verify(struct request_task *t, struct snapshot_error *e)
+{
+	const int err = report_luns(t, "verify", t->job, e);
+
+	if (err || json_array_size(json_object_get(t->destination.job->output, "versions")))
+		return err;
+	return snapshot_fail(e, -ENODATA, "not_found", NULL, "%s has no backups", t->to);
+}
+
+static int run_delete(struct request_task *t, struct snapshot_error *e)
+{
+	json_t *version;
+	bool newest;
+	int err;
+
+	if (!*t->version)
+		return snapshot_fail(e, -EINVAL, "bad_request", NULL,
+				     "no version is given (expected LUN@VERSION)");
+	err = request_version(t, "list", &version, e);
+	newest = version == json_last(versions_of(t));
+	err = err
+		      ?: request_ask(t, "expire",
+				     json_pack("{s:[s], s:b}", "names", t->version, "force", true),
+				     e);
+	if (!err && newest)
+		fail_job(t, "was deleted");
+	return err;
+}
+
+int backup_start_request(const char *command, const struct backup_request *rq, uint64_t *job,
+			 struct snapshot_error *e)
+{
+	static const struct command {
+		const char *name;
+		int (*run)(struct request_task *t, struct snapshot_error *e);
+	} commands[] = { { "backup key", run_key },	      { "backup check", run_check },
+			 { "backup versions", run_versions }, { "backup verify", run_verify },
+			 { "backup delete", run_delete },     { NULL } };
+	const struct command *c = commands;
+
+	while (c->name && strcmp(c->name, command))
+		c++;
+	assert(c->name);
+	return request_start(c->name, c->run, rq, &(struct snapshot_request){ SNAPSHOT_TASK }, job,
+			     e);
+}

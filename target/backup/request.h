@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the tasks of request.c and restore.c share. Errors are as in backup.h. */
+#ifndef TARGET_BACKUP_REQUEST_H
+#define TARGET_BACKUP_REQUEST_H
+
+#include "target/backup/backup.h"
+#include "target/backup/destination.h"
+#include "target/config/config_backup.h"
+
+struct request_task {
+	struct snapshot_task task; /* first */
+	int (*run)(struct request_task *t, struct snapshot_error *e);
+	struct config *cfg;		 /* a share */
+	const struct config_backup *job; /* NULL: the source is a destination */
+	char to[DESTINATION_MAX + 1];
+	char lun[LU_NAME_MAX + 1], version[VERSION_NAME_MAX]; /* "": all */
+	struct destination destination;			      /* closed after run() */
+	json_t *answer;					      /* the last one */
+};
+
+/* kind is static. Does not block. */
+int request_start(const char *kind, int (*run)(struct request_task *t, struct snapshot_error *e),
+		  const struct backup_request *rq, struct snapshot_request *job, uint64_t *id,
+		  struct snapshot_error *e);
+
+/* The rest blocks, on the job's thread. This connects if necessary, and takes over `arguments`. */
+int request_ask(struct request_task *t, const char *op, json_t *arguments,
+		struct snapshot_error *e);
+/*
+ * Asks "list" or "verify". *version is t->version, or the newest one; it is in t->answer. If the
+ * newest one is damaged, its job has failed, and is retried.
+ */
+int request_version(struct request_task *t, const char *op, json_t **version,
+		    struct snapshot_error *e);
+
+#endif

@@ -1,0 +1,155 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Part of backup.h: presents a version as a snapshot, to which the LUN's provider rolls it back. So
+ * a restore has the checks of a rollback, and its intent record.
+ */
+#include <assert.h>
+#include <errno.h>
+
+#include "target/backup/lineage.h"
+#include "target/backup/request.h"
+#include "target/base/json.h"
+#include "target/base/min.h"
+#include "target/log/log.h"
+
+/* It can only be read once, in order. */
+struct version_reader {
+	struct snapshot_reader reader; /* first */
+	struct request_task *task;
+	struct frame frame; /* the current extent */
+	int err;	    /* of the destination */
+	struct snapshot_error error;
+};
+
+static int next_frame(struct version_reader *v)
+{
+	const uint64_t next = v->frame.offset + v->frame.count;
+	struct destination *d = &v->task->destination;
+	struct frame *f = &v->frame;
+	int err = next ? 0 : request_ask(v->task, "read", json_object(), &v->error);
+
+	err = err ?: destination_receive(d, f, &v->error);
+	if (!err && ((f->type != FRAME_DATA && f->type != FRAME_ZERO) || f->offset != next ||
+		     !f->count || f->count > TABLE_BLOCKS))
+		return destination_failed(d, -EPROTO, &v->error);
+	return err;
+}
+
+static int version_extent(struct snapshot_reader *r, uint64_t off, uint64_t *len,
+			  enum extent_kind *kind)
+{
+	struct version_reader *v = (struct version_reader *)r;
+
+	assert(off == (v->frame.offset + v->frame.count) * BLOCK_BYTES);
+	v->err = next_frame(v);
+	*len = min_u64(v->frame.count * BLOCK_BYTES, r->info.size - off);
+	*kind = v->frame.type == FRAME_DATA ? EXTENT_DATA : EXTENT_ZERO;
+	return v->err;
+}
+
+static int version_read(struct snapshot_reader *r, uint64_t off, void *buf, size_t len)
+{
+	const struct frame *f = &((struct version_reader *)r)->frame;
+	const uint64_t at = off - f->offset * BLOCK_BYTES;
+
+	assert(at + len <= f->len);
+	memcpy(buf, f->payload + at, len);
+	return 0;
+}
+
+static int refuse_damaged(const struct request_task *t, const json_t *version,
+			  struct snapshot_error *e)
+{
+	return snapshot_fail(
+		e, -EBADMSG, "refused",
+		"restore another version; docs/backups.md says how to recover the rest of this one",
+		"version %s@%s is damaged: %s", t->lun, t->version,
+		json_get_text(version, "damaged"));
+}
+
+static int version_verify(struct snapshot_reader *r, struct snapshot_error *e)
+{
+	struct request_task *t = ((struct version_reader *)r)->task;
+	json_t *version;
+	const int err = request_version(t, "verify", &version, e);
+
+	return err || !*json_get_text(version, "damaged") ? err : refuse_damaged(t, version, e);
+}
+
+/* Sets the reader's size, and the lineage that the LU gets. */
+static int describe_version(struct version_reader *v, const struct config_lun *l,
+			    struct lineage *lineage, struct snapshot_error *e)
+{
+	struct request_task *t = v->task;
+	json_t *version;
+	const int err = request_version(t, "list", &version, e);
+	const uint64_t size = json_get_int(version, "size"),
+		       block_size = json_get_int(version, "block_size");
+
+	if (err)
+		return err;
+	snprintf(t->version, sizeof(t->version), "%s", json_get_text(version, "name"));
+	snprintf(lineage->id, sizeof(lineage->id), "%s", json_get_text(version, "lineage"));
+	v->reader.info.size = size;
+	if (!size || size > BACKUP_SIZE_MAX)
+		return refuse_damaged(t, version, e);
+	if (block_size != l->block_size)
+		return snapshot_fail(e, -EINVAL, "refused",
+				     "change its block_size, or restore to a new LUN",
+				     "the backup has blocks of %u bytes, but LUN %s has %u",
+				     (unsigned)block_size, l->name, l->block_size);
+	return 0;
+}
+
+static int restore_version(struct request_task *t, struct lineage *lineage,
+			   struct snapshot_error *e)
+{
+	static const struct snapshot_reader_ops ops = { version_extent, version_read, NULL,
+							version_verify };
+	struct snapshot_job *j = t->destination.job;
+	struct snapshot_set *s = j->rq.sets[0];
+	struct version_reader v = { { &ops }, t };
+	const int err =
+		describe_version(&v, s->l, lineage, e) ?: s->provider->restore(j, &v.reader, e);
+	json_t *version;
+
+	if (v.err)
+		snapshot_fail(e, err, v.error.code, e->hint ?: v.error.hint, "%s", v.error.text);
+	if (v.err == -EBADMSG) { /* for the status */
+		destination_close(&t->destination);
+		request_version(t, "list", &version, &v.error);
+	}
+	return err;
+}
+
+static int run_restore(struct request_task *t, struct snapshot_error *e)
+{
+	const struct snapshot_request *rq = &t->destination.job->rq;
+	struct snapshot_set *s = rq->sets[0];
+	const char *cloning = s->l->cloning ?: "";
+	struct lineage lineage;
+	int err = lineage_load(s, &lineage, e);
+
+	if (err || (*cloning && !strcmp(lineage.cloning, cloning)))
+		return err;
+	err = restore_version(t, &lineage, e);
+	if (rq->dry_run)
+		return err;
+	lineage.restored = snapshot_now();
+	snprintf(lineage.cloning, sizeof(lineage.cloning), "%s", cloning);
+	err = err ?: lineage_store(s, &lineage, e);
+	if (err)
+		log_warn("event=backup_restore_failed lun=%s msg=%s", s->l->name, LOG_Q(e->text));
+	else
+		log_info("event=backup_restored lun=%s from=%s version=%s", s->l->name,
+			 LOG_Q(t->to), LOG_Q(t->version));
+	return err;
+}
+
+int backup_start_restore(const struct backup_request *rq, struct snapshot_request *into,
+			 uint64_t *job, struct snapshot_error *e)
+{
+	into->op = SNAPSHOT_ROLLBACK;
+	snprintf(into->name, sizeof(into->name), SNAPSHOT_BACKUP_PREFIX "restore");
+	return request_start("backup restore", run_restore, rq, into, job, e);
+}

@@ -1,0 +1,395 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Besides those of repository/versions.h and manifest.h, a manifest gets these members:
+ *
+ *	time		of the instant, in seconds since 1970
+ *	job, lun	their names at that time
+ *	block_size	of the LUN
+ *	snapshot, id	the name of the snapshot, and its id in hexadecimal
+ *	lineage		lineage.h
+ *	series		the sequence of the oldest version from which it descends
+ */
+#include "target/backup/run.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "target/backup/lineage.h"
+#include "target/backup/manifest.h"
+#include "target/backup/policy.h"
+#include "target/backup/transfer.h"
+#include "target/base/json.h"
+#include "target/base/size_text.h"
+#include "target/log/log.h"
+
+enum { BUSY_MS = 200, NAME_AHEAD_S = 60 };
+
+struct member {
+	struct snapshot_set *set;
+	struct lineage lineage;
+	json_t *listed;		/* the answer to "list" */
+	const json_t *previous; /* the newest version in it; or NULL */
+	bool has_base;		/* the LUN has the snapshot of that version */
+	bool descends;		/* from that version */
+	json_t *manifest;	/* of the new version; in run->manifests */
+	json_t *answer;		/* the last one */
+	bool committed;
+};
+
+struct run {
+	struct backup_run *pub;
+	struct snapshot_job *job;
+	struct destination destination;
+	char version[16], snapshot[SNAPSHOT_NAME_MAX + 1];
+	json_t *manifests;
+	uint64_t done, total; /* bytes */
+	struct member members[CONFIG_BACKUP_LUNS_MAX];
+};
+
+typedef int step_fn(struct run *r, struct member *m, struct snapshot_error *e);
+
+static int each_member(struct run *r, step_fn *step, struct snapshot_error *e)
+{
+	int err = 0;
+
+	for (unsigned i = 0; !err && i < r->job->rq.nsets; i++)
+		err = step(r, &r->members[i], e);
+	return err;
+}
+
+/* Takes over the arguments. */
+static int ask(struct run *r, struct member *m, const char *op, json_t *arguments,
+	       struct snapshot_error *e)
+{
+	json_put_string(arguments, "op", op);
+	json_put_string(arguments, "lun", m->set->l->name);
+	json_put_uuid(arguments, "uuid", m->set->uuid);
+	return destination_call(&r->destination, arguments, &m->answer, e);
+}
+
+/* ---- snapshots ------------------------------------------------------------------------------- */
+
+static void drop_snapshot(struct snapshot_set *s, const struct snapshot_info *i, bool is_base)
+{
+	struct snapshot_request rq = { SNAPSHOT_DELETE, { s }, 1, .bookmark = true };
+	struct snapshot_progress result;
+
+	memcpy(rq.name, i->name, sizeof(rq.name));
+	if (i->state == SNAPSHOT_COMPLETE && i->method != SNAPSHOT_RBD &&
+	    i->method != SNAPSHOT_COMMAND)
+		snapshot_job_run(&rq, &result);
+	rq.bookmark = false;
+	if (!is_base)
+		snapshot_job_run(&rq, &result);
+}
+
+void backup_drop_snapshots(struct snapshot_set *s, const char *job, const char *base)
+{
+	struct snapshot_info *all;
+	struct snapshot_error e;
+	const int n = snapshot_list(s, &all, &e);
+
+	for (int i = 0; i < n; i++) {
+		const char *dot = strchr(all[i].name, '.');
+
+		if (snapshot_is_for_backup(all[i].name) && dot && !strcmp(dot + 1, job))
+			drop_snapshot(s, &all[i], !strcmp(all[i].name, base));
+	}
+	free(all);
+}
+
+static int keep_only_base(struct run *r, struct member *m, struct snapshot_error *e)
+{
+	backup_drop_snapshots(m->set, r->pub->job->name,
+			      m->committed ? r->snapshot : json_get_text(m->previous, "snapshot"));
+	return 0;
+}
+
+/* Returns 1, 0 if there is none of that name, or -errno. */
+static int find_snapshot(struct snapshot_set *s, const char *name, struct snapshot_info *out,
+			 struct snapshot_error *e)
+{
+	struct snapshot_info *all;
+	const int n = snapshot_list(s, &all, e),
+		  at = n < 0 ? n : snapshot_find(all, (unsigned)n, name);
+
+	if (at >= 0)
+		*out = all[at];
+	free(all);
+	return n < 0 ? n : at >= 0;
+}
+
+/* Sets the name of the version from a time. Returns whether a member has such a version. */
+static bool name_is_taken(struct run *r, time_t t)
+{
+	struct tm tm;
+
+	strftime(r->version, sizeof(r->version), "%Y%m%d-%H%M%S", gmtime_r(&t, &tm));
+	for (unsigned i = 0; i < r->job->rq.nsets; i++)
+		if (json_find_named(json_object_get(r->members[i].listed, "versions"), r->version))
+			return true;
+	return false;
+}
+
+/* Runs within one second get names that are a little ahead, and stay in order. */
+static void choose_name(struct run *r)
+{
+	time_t t = snapshot_now();
+
+	for (time_t later = t; later < t + NAME_AHEAD_S; later++)
+		if (name_is_taken(r, later))
+			t = later + 1;
+	name_is_taken(r, t);
+	snprintf(r->snapshot, sizeof(r->snapshot), SNAPSHOT_BACKUP_PREFIX "%s.%s", r->version,
+		 r->pub->job->name);
+}
+
+static bool is_changing(const struct snapshot_request *rq)
+{
+	bool changing = false;
+
+	for (unsigned i = 0; i < rq->nsets; i++) {
+		pthread_mutex_lock(&rq->sets[i]->lock);
+		changing |= rq->sets[i]->changing;
+		pthread_mutex_unlock(&rq->sets[i]->lock);
+	}
+	return changing;
+}
+
+/* It waits for other snapshots. One may begin just before it, and then it tries again. */
+static int take_snapshot(struct run *r, struct snapshot_error *e)
+{
+	enum { TRIES = 10 };
+	struct snapshot_request rq = { SNAPSHOT_CREATE, .scheduled = true, .temporary = true };
+	struct snapshot_progress result;
+	int err = -EBUSY;
+
+	memcpy(rq.sets, r->job->rq.sets, sizeof(rq.sets));
+	rq.nsets = r->job->rq.nsets;
+	for (unsigned i = 0; err == -EBUSY && i < TRIES; i++) {
+		while (!r->job->cancel && is_changing(&rq))
+			poll(NULL, 0, BUSY_MS);
+		if (r->job->cancel)
+			return snapshot_cancelled(e);
+		choose_name(r);
+		memcpy(rq.name, r->snapshot, sizeof(rq.name));
+		err = snapshot_job_run(&rq, &result);
+	}
+	if (err) {
+		*e = result.error;
+		return err;
+	}
+	r->pub->instant = result.instant;
+	snapshot_job_warn(r->job, result.warning);
+	snapshot_job_instant(r->job, result.instant, result.pause_us);
+	return 0;
+}
+
+/* ---- descent --------------------------------------------------------------------------------- */
+
+static const char other_disk_hint[] =
+	"restore it with 'holdfast backup restore'. If the disk is right, 'holdfast backup run "
+	"--force' backs it up, and keeps the old versions until you delete them";
+
+/* The base also counts, because another gateway may have made that version. */
+static int check_descent(struct run *r, struct member *m, struct snapshot_error *e)
+{
+	struct snapshot_info base = { 0 };
+	const int found = find_snapshot(m->set, json_get_text(m->previous, "snapshot"), &base, e);
+
+	if (found < 0)
+		return found;
+	m->has_base = found && base.id == strtoull(json_get_text(m->previous, "id"), NULL, 16);
+	m->descends = m->has_base || !strcmp(m->lineage.id, json_get_text(m->previous, "lineage"));
+	if (m->descends || r->pub->force)
+		return 0;
+	if (m->previous)
+		return snapshot_fail(e, -ESTALE, "needs_force", other_disk_hint,
+				     "LUN %s is not the disk whose versions are in %s",
+				     m->set->l->name, r->destination.to);
+	if (r->pub->known[m - r->members])
+		return snapshot_fail(e, -ENOENT, "needs_force",
+				     "check that its file system is mounted; 'holdfast backup run "
+				     "--force' starts anew",
+				     "%s no longer has the versions of LUN %s", r->destination.to,
+				     m->set->l->name);
+	return 0;
+}
+
+static int check_member(struct run *r, struct member *m, struct snapshot_error *e)
+{
+	int err = ask(r, m, "list", json_pack("{s:b}", "write", true), e)
+			  ?: lineage_load(m->set, &m->lineage, e);
+
+	m->listed = json_incref(m->answer);
+	m->previous = json_last(json_object_get(m->listed, "versions"));
+	if (!err && !*m->lineage.id) {
+		snprintf(m->lineage.id, sizeof(m->lineage.id), "%016" PRIx64, snapshot_random());
+		err = lineage_store(m->set, &m->lineage, e);
+	}
+	return err ?: check_descent(r, m, e);
+}
+
+/*
+ * Without tracked changes, the file may have been replaced or cut short. A disk that hosts have
+ * mostly rewritten looks the same, so its backup goes on, but ages nothing out.
+ */
+static int check_contents(struct run *r, struct member *m, struct snapshot_error *e)
+{
+	const uint64_t was = json_get_int(m->previous, "data"),
+		       is = json_get_int(m->answer, "data");
+	const bool restored = m->lineage.restored >= (int64_t)json_get_int(m->previous, "time");
+	char a[16], b[16];
+
+	m->descends &= json_get_int(m->answer, "common") >= was / 2;
+	if (m->descends || r->pub->force || restored || !m->previous)
+		return 0;
+	if (is < was / 2)
+		return snapshot_fail(e, -ESTALE, "needs_force", other_disk_hint,
+				     "LUN %s has %s of data, but its last version had %s",
+				     m->set->l->name, size_text(is, a, sizeof(a)),
+				     size_text(was, b, sizeof(b)));
+	snprintf(r->pub->warning, sizeof(r->pub->warning),
+		 "LUN %s differs from most of its last version, so the versions up to %s are kept "
+		 "until you delete them",
+		 m->set->l->name, json_get_text(m->previous, "name"));
+	return 0;
+}
+
+/* ---- transfer -------------------------------------------------------------------------------- */
+
+static int describe_member(struct run *r, struct member *m, struct snapshot_error *e)
+{
+	struct snapshot_info info = { 0 };
+	const int found = find_snapshot(m->set, r->snapshot, &info, e);
+	json_t *o = m->manifest = json_object_get(r->manifests, m->set->l->name);
+
+	if (found <= 0)
+		return found ?: snapshot_not_found(m->set, r->snapshot, e);
+	r->total += info.size;
+	json_put_string(o, "name", r->version);
+	json_put_int(o, "sequence", json_get_int(m->previous, "sequence") + 1);
+	json_put_int(o, "time", (uint64_t)r->pub->instant);
+	json_put_string(o, "job", r->pub->job->name);
+	json_put_string(o, "lun", m->set->l->name);
+	json_put_uuid(o, "uuid", m->set->uuid);
+	json_put_int(o, "size", info.size);
+	json_put_int(o, "block_size", m->set->l->block_size);
+	json_put_string(o, "snapshot", r->snapshot);
+	json_object_set_new(o, "id", json_sprintf("%016" PRIx64, info.id));
+	json_put_string(o, "lineage", m->lineage.id);
+	return o ? 0 : snapshot_no_memory(e);
+}
+
+static int send_member(struct run *r, struct member *m, struct snapshot_error *e)
+{
+	struct transfer t = { &r->destination, .done = r->done, .total = r->total };
+	const uint64_t size = json_get_int(m->manifest, "size"), sent = r->destination.link.sent;
+	int err = ask(r, m, "begin",
+		      json_pack("{s:I, s:s}", "size", (json_int_t)size, "previous",
+				json_get_text(m->previous, "name")),
+		      e);
+	bool tracked = m->has_base && json_is_true(json_object_get(m->answer, "incremental"));
+
+	err = err
+		      ?: snapshot_open(m->set, r->snapshot,
+				       tracked ? json_get_text(m->previous, "snapshot") : NULL,
+				       &t.reader, e);
+	if (err)
+		return err;
+	tracked = *t.reader->base.name;
+	t.compare = json_is_true(json_object_get(m->answer, "compare"));
+	err = transfer_run(&t, e);
+	t.reader->ops->close(t.reader);
+	r->done += size;
+	json_array_append_new(json_object_get(r->job->output, "luns"),
+			      json_pack("{s:s, s:b, s:I, s:I}", "name", m->set->l->name, "tracked",
+					tracked, "read", (json_int_t)t.read, "sent",
+					(json_int_t)(r->destination.link.sent - sent)));
+	err = err ?: ask(r, m, "finish", json_object(), e);
+	return err || tracked ? err : check_contents(r, m, e);
+}
+
+static int commit_member(struct run *r, struct member *m, struct snapshot_error *e)
+{
+	int err;
+
+	json_put_int(m->manifest, "series",
+		     m->descends ? json_get_int(m->previous, "series")
+				 : json_get_int(m->manifest, "sequence"));
+	err = ask(r, m, "commit", json_pack("{s:O}", "manifest", m->manifest), e);
+	m->committed = !err;
+	return err;
+}
+
+static int expire_member(struct run *r, struct member *m, struct snapshot_error *e)
+{
+	json_t *names = policy_expired(r->pub->job, json_object_get(m->answer, "versions"));
+	const int err = ask(r, m, "expire", json_pack("{s:o}", "names", names), e);
+	const char *damage =
+		json_get_text(json_last(json_object_get(m->answer, "versions")), "damaged");
+
+	if (!err && *damage)
+		return snapshot_fail(
+			e, -EBADMSG, "failed",
+			"check the destination's disk; the next run repairs the backup",
+			"version %s@%s is damaged: %s", m->set->l->name, r->version, damage);
+	return err;
+}
+
+/* ---- the run --------------------------------------------------------------------------------- */
+
+/* The new version exists, even if this fails. */
+static int apply_retention(struct run *r, struct snapshot_error *e)
+{
+	const int err = each_member(r, expire_member, e);
+
+	if (err && err != -ECANCELED)
+		snprintf(r->pub->warning, sizeof(r->pub->warning),
+			 "old versions were not deleted: %.400s", e->text);
+	return err == -EBADMSG ? err : 0;
+}
+
+/* No LUN is committed before all are transferred, so that they have the same versions. */
+static int make_version(struct run *r, struct snapshot_error *e)
+{
+	int err = each_member(r, keep_only_base, e) ?: take_snapshot(r, e);
+
+	r->job->output = json_pack("{s:s, s:s, s:[]}", "name", r->pub->job->name, "version",
+				   r->version, "luns");
+	err = err ?: each_member(r, describe_member, e);
+	err = err ?: destination_open(&r->destination, true, e);
+	r->destination.link.bandwidth = r->pub->job->bandwidth;
+	err = err ?: each_member(r, send_member, e) ?: each_member(r, commit_member, e);
+	r->pub->sent = r->destination.link.sent;
+	json_put_int(r->job->output, "received", r->destination.link.received);
+	each_member(r, keep_only_base, e);
+	return err ?: apply_retention(r, e);
+}
+
+int backup_run(struct backup_run *pub, struct snapshot_job *j, struct snapshot_error *e)
+{
+	struct run r = { pub, j, { j, pub->cfg->state_dir, pub->job->to } };
+	int err;
+
+	for (unsigned i = 0; i < j->rq.nsets; i++)
+		r.members[i].set = j->rq.sets[i];
+	r.manifests = manifest_settings(pub->cfg, pub->job);
+	/* Before guests are frozen. The snapshot may take longer than a connection may be idle. */
+	err = destination_open(&r.destination, true, e) ?: each_member(&r, check_member, e);
+	destination_close(&r.destination);
+	err = err ?: make_version(&r, e);
+	destination_close(&r.destination);
+	if (!err)
+		log_info("event=backup_done job=%s version=%s sent=%" PRIu64, pub->job->name,
+			 r.version, pub->sent);
+	for (unsigned i = 0; i < j->rq.nsets; i++) {
+		json_decref(r.members[i].listed);
+		json_decref(r.members[i].answer);
+	}
+	json_decref(r.manifests);
+	return err;
+}

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * One run of a backup job. Its snapshots are named auto-backup-VERSION.JOB. That of the newest
+ * version stays as the base of the next run: as a bookmark, or whole in Ceph.
+ *
+ * Functions block, on a job's thread.
+ */
+#ifndef TARGET_BACKUP_RUN_H
+#define TARGET_BACKUP_RUN_H
+
+#include "target/snapshot/provider.h"
+
+struct backup_run {
+	const struct config *cfg;
+	const struct config_backup *job;
+	bool force;
+	bool known[CONFIG_BACKUP_LUNS_MAX]; /* the LUN has had a version at this destination */
+	/* Results. */
+	int64_t instant;
+	uint64_t sent; /* bytes */
+	char warning[SNAPSHOT_TEXT_MAX];
+};
+
+/* j has the sets of the job's LUNs, in their order. Returns 0, or -errno and fills in e. */
+int backup_run(struct backup_run *r, struct snapshot_job *j, struct snapshot_error *e);
+/* Deletes the snapshots of a job, as far as possible, but not the base with this name. */
+void backup_drop_snapshots(struct snapshot_set *s, const char *job, const char *base);
+
+#endif

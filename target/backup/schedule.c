@@ -1,0 +1,306 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Part of backup.h: starts runs when they are due, and lets those of one LUN take turns. */
+#include <errno.h>
+#include <stdlib.h>
+
+#include "target/backup/history.h"
+#include "target/base/deadline.h"
+#include "target/base/json.h"
+#include "target/config/config_backup.h"
+#include "target/config/config_read.h"
+#include "target/log/log.h"
+#include "target/loop/visit.h"
+#include "target/manage/daemon_state.h"
+
+enum {
+	SCHEDULED_MAX = 4,  /* runs at a time */
+	OPENING_MS = 60000, /* after the start, for LUNs that are not open yet */
+	CANCEL_MS = 200,
+};
+
+struct run_task {
+	struct snapshot_task task; /* first */
+	struct config *cfg;	   /* a share */
+	struct backup_run run;
+	struct snapshot_job *job; /* while it runs; under the lock */
+	struct cds_list_head link;
+};
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* taken before that of the history */
+static pthread_cond_t run_ended = PTHREAD_COND_INITIALIZER;
+static CDS_LIST_HEAD(runs); /* oldest first */
+static uint64_t started_ms;
+
+/* ---- LUNs ------------------------------------------------------------------------------------ */
+
+static struct snapshot_set *set_named(const struct served *now, const char *name)
+{
+	for (unsigned i = 0; i < now->nlus; i++)
+		if (!strcmp(now->lus[i]->id.name, name))
+			return now->lus[i]->snapshots;
+	return NULL;
+}
+
+static bool is_open(struct snapshot_set *s)
+{
+	const bool open = s && snapshot_set_enter(s);
+
+	if (open)
+		snapshot_set_leave(s);
+	return open;
+}
+
+static bool is_elsewhere(const struct served *now, const struct config_backup *b)
+{
+	for (unsigned i = 0; i < b->nluns; i++) {
+		struct snapshot_set *s = now->cfg->cluster.name ? set_named(now, b->luns[i]) : NULL;
+
+		if (!s || !config_is_shared(now->cfg, s->l) || is_open(s))
+			return false;
+	}
+	return true;
+}
+
+static int find_sets(const struct config_backup *b, struct snapshot_request *rq,
+		     struct snapshot_error *e)
+{
+	const struct served *now = served();
+
+	for (rq->nsets = 0; rq->nsets < b->nluns; rq->nsets++) {
+		rq->sets[rq->nsets] = set_named(now, b->luns[rq->nsets]);
+		if (!is_open(rq->sets[rq->nsets]))
+			return snapshot_fail(e, -ENXIO, "refused",
+					     now->cfg->cluster.name
+						     ? "a job runs on the gateway that serves all "
+						       "its LUNs: see 'holdfast cluster status'"
+						     : "'holdfast status' says why",
+					     "LUN %s is not open on this server",
+					     b->luns[rq->nsets]);
+	}
+	return 0;
+}
+
+/* ---- runs ------------------------------------------------------------------------------------ */
+
+/* With the lock: whether a run before `self` (NULL: any) is of this job or one of its LUNs. */
+static bool must_wait(const struct config_backup *b, const struct run_task *self)
+{
+	const struct run_task *t;
+
+	cds_list_for_each_entry(t, &runs, link) {
+		for (unsigned i = 0; t != self && i < b->nluns; i++)
+			if (!strcmp(t->run.job->name, b->name) ||
+			    config_backup_has(t->run.job, b->luns[i]))
+				return true;
+		if (t == self)
+			break;
+	}
+	return false;
+}
+
+static void leave_runs(struct run_task *t)
+{
+	pthread_mutex_lock(&lock);
+	cds_list_del_init(&t->link);
+	pthread_cond_broadcast(&run_ended);
+	pthread_mutex_unlock(&lock);
+}
+
+static bool wait_for_turn(struct run_task *t, struct snapshot_job *j)
+{
+	pthread_mutex_lock(&lock);
+	t->job = j;
+	while (!j->cancel && must_wait(t->run.job, t)) {
+		const struct timespec until = deadline_in(CLOCK_MONOTONIC, CANCEL_MS);
+
+		pthread_cond_clockwait(&run_ended, &lock, CLOCK_MONOTONIC, &until);
+	}
+	pthread_mutex_unlock(&lock);
+	return !j->cancel;
+}
+
+/* A run that a stop, an upgrade or a failover ends has not failed. It is retried like one. */
+static int run_recorded(struct run_task *t, struct snapshot_job *j, struct snapshot_error *e)
+{
+	const uint64_t since_ms = reactor_now_ms();
+	int err;
+
+	backup_history_begin(&t->run);
+	backup_history_save(t->cfg);
+	err = backup_run(&t->run, j, e);
+	if (!err)
+		backup_history_succeeded(&t->run, (int64_t)(reactor_now_ms() - since_ms) / 1000);
+	else if (!j->cancel || j->withdrawn)
+		backup_history_failed(t->run.job, e, j->withdrawn);
+	backup_history_save(t->cfg);
+	if (!err && *t->run.warning) {
+		log_warn("event=backup_warning job=%s msg=%s", t->run.job->name,
+			 LOG_Q(t->run.warning));
+		snapshot_job_warn(j, t->run.warning);
+	}
+	return err;
+}
+
+static int run_in_turn(struct snapshot_job *j, struct snapshot_error *e)
+{
+	struct run_task *t = (struct run_task *)j->rq.task;
+	const int err = wait_for_turn(t, j) ? run_recorded(t, j, e) : snapshot_cancelled(e);
+
+	leave_runs(t);
+	return err;
+}
+
+static void run_free(struct snapshot_task *task)
+{
+	struct run_task *t = (struct run_task *)task;
+
+	leave_runs(t);
+	config_free(t->cfg);
+	free(t);
+}
+
+int backup_start_run(const char *name, bool force, uint64_t *job, struct snapshot_error *e)
+{
+	struct snapshot_request rq = { SNAPSHOT_TASK, .name = SNAPSHOT_BACKUP_PREFIX "run" };
+	const struct config *cfg = daemon_cfg();
+	const struct config_backup *b = config_backup_named(cfg, name);
+	struct run_task *t;
+	int err;
+
+	if (!b)
+		return snapshot_fail(e, -ENOENT, "not_found", "'holdfast backup list' shows them",
+				     "there is no backup job \"%.100s\"", name);
+	err = find_sets(b, &rq, e);
+	if (err)
+		return err;
+	t = must_alloc(1, sizeof(*t));
+	*t = (struct run_task){ { "backup run", run_in_turn, run_free },
+				config_share(cfg),
+				{ cfg, b, force } };
+	rq.task = &t->task;
+	pthread_mutex_lock(&lock);
+	cds_list_add_tail(&t->link, &runs);
+	pthread_mutex_unlock(&lock);
+	return snapshot_job_start(&rq, job, e);
+}
+
+void backup_status(const struct config_backup *b, struct backup_status *out)
+{
+	const struct run_task *t;
+	bool running = false;
+
+	pthread_mutex_lock(&lock);
+	cds_list_for_each_entry(t, &runs, link)
+		running |= !strcmp(t->run.job->name, b->name);
+	backup_history_status(b, running, out);
+	pthread_mutex_unlock(&lock);
+	if (is_elsewhere(served(), b))
+		*out = (struct backup_status){ .state = BACKUP_ELSEWHERE };
+}
+
+/* ---- removed jobs ---------------------------------------------------------------------------- */
+
+struct cleanup {
+	struct config *cfg; /* a share */
+	json_t *removed;    /* backup_history_prune() */
+};
+
+static void drop_bases(void *arg)
+{
+	struct cleanup *c = arg;
+	struct snapshot_set **sets;
+	const int n = snapshot_sets(&sets);
+	const char *job;
+	json_t *luns;
+
+	for (int i = 0; i < n; i++) {
+		json_object_foreach(c->removed, job, luns)
+			if (json_has_text(luns, sets[i]->l->name))
+				backup_drop_snapshots(sets[i], job, "");
+		snapshot_set_put(sets[i]);
+	}
+	free(sets);
+	backup_history_save(c->cfg);
+	config_free(c->cfg);
+	json_decref(c->removed);
+	free(c);
+}
+
+static void forget_removed(const struct config *cfg)
+{
+	json_t *removed = backup_history_prune(cfg);
+	struct cleanup *c;
+
+	if (json_object_size(removed)) {
+		c = must_alloc(1, sizeof(*c));
+		*c = (struct cleanup){ config_share(cfg), removed };
+		if (!job_spawn(JOB_SNAPSHOT, drop_bases, c))
+			return;
+		config_free(c->cfg);
+		free(c);
+	}
+	json_decref(removed);
+}
+
+/* Also cancels the runs of removed jobs. With the lock, so that no run is newer than the check. */
+static unsigned count_runs(void)
+{
+	const struct run_task *t;
+	unsigned n = 0;
+
+	pthread_mutex_lock(&lock);
+	cds_list_for_each_entry(t, &runs, link) {
+		if (t->job && !config_backup_named(daemon_cfg(), t->run.job->name))
+			t->job->cancel = t->job->withdrawn = true;
+		n++;
+	}
+	pthread_mutex_unlock(&lock);
+	return n;
+}
+
+/* ---- the timer ------------------------------------------------------------------------------- */
+
+static bool start_if_due(const struct config_backup *b)
+{
+	struct backup_status status;
+	struct snapshot_error e;
+	uint64_t job;
+	int err;
+
+	pthread_mutex_lock(&lock);
+	err = must_wait(b, NULL) ? -EBUSY : 0;
+	pthread_mutex_unlock(&lock);
+	backup_status(b, &status);
+	if (err || !status.next || status.next > snapshot_now())
+		return false;
+	err = backup_start_run(b->name, false, &job, &e);
+	if (err && (err != -ENXIO || reactor_now_ms() > started_ms + OPENING_MS)) {
+		backup_history_begin(&(struct backup_run){ .job = b });
+		backup_history_failed(b, &e, false);
+	}
+	return !err;
+}
+
+static void check_jobs(void)
+{
+	static unsigned next; /* so that no job always comes last */
+	const struct config *cfg;
+	struct visit visit;
+	unsigned running;
+
+	visit_begin(&visit);
+	running = count_runs();
+	cfg = daemon_cfg();
+	if (!running)
+		forget_removed(cfg);
+	for (unsigned i = 0; i < cfg->nbackups && running < SCHEDULED_MAX; i++)
+		running += start_if_due(&cfg->backups[next++ % cfg->nbackups]);
+	visit_end(&visit);
+}
+
+void backups_init(const struct config *cfg)
+{
+	started_ms = reactor_now_ms();
+	backup_history_load(cfg);
+	snapshot_schedule_also(check_jobs);
+}

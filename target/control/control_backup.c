@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Commands for backups. All but "backup list" start a job, which "snapshot job" polls. */
+#include "target/backup/backup.h"
+#include "target/control/control_rq.h"
+#include "target/control/query_backup.h"
+#include "target/log/log.h"
+
+json_t *control_backup_list(struct control_request *rq)
+{
+	return control_answer(query_backups_json());
+}
+
+static json_t *started(const struct control_request *rq, uint64_t job)
+{
+	log_info("event=admin cmd=\"%s\" source=%s name=%s version=%s uid=%d pid=%d", rq->cmd->name,
+		 LOG_Q(rq->source), rq->name ?: "-", LOG_Q(rq->version ?: "-"), (int)rq->who->uid,
+		 (int)rq->who->pid);
+	return control_answer(
+		json_pack("{s:I, s:s}", "job", (json_int_t)job, "stage", "preparing"));
+}
+
+json_t *control_backup_run(struct control_request *rq)
+{
+	struct snapshot_error e;
+	uint64_t job;
+
+	return backup_start_run(rq->source ?: "", rq->force, &job, &e) ? control_snapshot_error(&e)
+								       : started(rq, job);
+}
+
+json_t *control_backup_request(struct control_request *rq)
+{
+	const struct backup_request what = { rq->source ?: "", rq->name, rq->version };
+	struct snapshot_error e;
+	uint64_t job;
+
+	return backup_start_request(rq->cmd->name, &what, &job, &e) ? control_snapshot_error(&e)
+								    : started(rq, job);
+}
+
+json_t *control_backup_restore(struct control_request *rq)
+{
+	const struct backup_request what = { rq->source ?: "", rq->name ?: rq->lu->id.name,
+					     rq->version };
+	struct snapshot_request into = { .sets = { rq->lu->snapshots },
+					 .nsets = 1,
+					 .dry_run = rq->dry_run,
+					 .overwrite = rq->force || rq->dry_run,
+					 .new_device = rq->new_device,
+					 .no_snapshot = rq->no_snapshot };
+	struct snapshot_error e;
+	uint64_t job;
+
+	return backup_start_restore(&what, &into, &job, &e) ? control_snapshot_error(&e)
+							    : started(rq, job);
+}

@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/control/query_backup.h"
+
+#include <time.h>
+
+#include "target/backup/backup.h"
+#include "target/config/config_schema.h"
+#include "target/control/query_snapshot.h"
+#include "target/manage/daemon_state.h"
+
+static const char *const states[] = { [BACKUP_OK] = "ok",
+				      [BACKUP_ELSEWHERE] = "elsewhere",
+				      [BACKUP_NONE] = "none",
+				      [BACKUP_FAILED] = "failed",
+				      [BACKUP_OVERDUE] = "overdue" };
+
+static json_t *job_json(const struct config_backup *b, const struct backup_status *s)
+{
+	static const char *const keep[KEEP_RULES] = { "keep_last", "keep_hourly", "keep_daily",
+						      "keep_weekly", "keep_monthly" };
+	json_t *o = json_pack("{s:s, s:[], s:s}", "name", b->name, "luns", "to", b->to);
+	const int64_t now = time(NULL);
+	char every[32];
+
+	for (unsigned i = 0; i < b->nluns; i++)
+		json_array_append_new(json_object_get(o, "luns"), json_text(b->luns[i]));
+	json_put_string(o, "every", schema_seconds_text(b->every, every, sizeof(every)));
+	json_put_string(o, "at", b->at);
+	json_put_bool(o, "manual", b->manual);
+	for (unsigned i = 0; i < KEEP_RULES; i++)
+		json_put_int(o, keep[i], b->keep[i]);
+	json_put_int(o, "bandwidth", b->bandwidth);
+	json_put_string(o, "state", states[s->state]);
+	json_put_bool(o, "running", s->running);
+	query_put_seconds(o, "last_success", s->success);
+	json_object_set_new(o, "age_s",
+			    s->success ? json_integer(now > s->success ? now - s->success : 0)
+				       : json_null());
+	json_put_int(o, "duration_s", (uint64_t)s->duration);
+	json_put_int(o, "sent", s->sent);
+	query_put_seconds(o, "next", s->running ? 0 : s->next);
+	json_put_string(o, "error", *s->error ? s->error : NULL);
+	return o;
+}
+
+static json_t *warning_json(const struct config_backup *b, const struct backup_status *s)
+{
+	static const char *const texts[] = {
+		[BACKUP_OK] = "backup: ",
+		[BACKUP_NONE] = "there is no backup yet",
+		[BACKUP_FAILED] = "backup failed: ",
+		[BACKUP_OVERDUE] = "the newest backup is older than its interval"
+	};
+	const char *advice = *s->advice		     ? s->advice
+			     : s->state == BACKUP_OK ? "see 'holdfast backup list'"
+			     : s->running	     ? "it is running; see 'holdfast job list'"
+						     : "start it with 'holdfast backup run'";
+	char text[SNAPSHOT_TEXT_MAX + 64];
+
+	snprintf(text, sizeof(text), "%s%s", texts[s->state],
+		 s->state == BACKUP_OK ? s->warning : s->error);
+	return json_pack("{s:s, s:s, s:o, s:o}", "name", b->name, "kind",
+			 s->state == BACKUP_OK ? "retention" : states[s->state], "text",
+			 json_text(text), "advice", json_text(advice));
+}
+
+json_t *query_backups_json(void)
+{
+	const struct config *cfg = daemon_cfg();
+	json_t *jobs = json_array(), *warnings = json_array();
+
+	for (unsigned i = 0; i < cfg->nbackups; i++) {
+		struct backup_status s;
+
+		backup_status(&cfg->backups[i], &s);
+		json_array_append_new(jobs, job_json(&cfg->backups[i], &s));
+		if (*s.warning || (s.state != BACKUP_OK && s.state != BACKUP_ELSEWHERE))
+			json_array_append_new(warnings, warning_json(&cfg->backups[i], &s));
+	}
+	return json_pack("{s:o, s:o}", "jobs", jobs, "warnings", warnings);
+}

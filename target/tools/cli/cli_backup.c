@@ -1,0 +1,306 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/tools/cli/cli_backup.h"
+
+#include <pwd.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "target/base/json.h"
+#include "target/repository/serve.h"
+#include "target/tools/cli/cli_ask.h"
+#include "target/tools/cli/cli_error.h"
+#include "target/tools/cli/cli_job.h"
+#include "target/tools/cli/cli_show.h"
+#include "target/tools/cli/cli_table.h"
+#include "target/tools/txn/restore.h"
+#include "target/tools/txn/txn_edit.h"
+#include "target/user/directory.h"
+
+enum { EXIT_REFUSED = 1, EXIT_USAGE = 2, TEXT_MAX = 1024 };
+
+/* A member of an object as text. It is valid until the end of the enclosing block. */
+#define TEXT(o, path, format) \
+	cli_text(cli_at((o), (path)), (format), (char[TEXT_MAX]){ 0 }, TEXT_MAX)
+
+/* ---- jobs of the daemon ---------------------------------------------------------------------- */
+
+/* Splits LUN[@VERSION] in place. Returns the version, or NULL. */
+static const char *split_version(char *text)
+{
+	strsep(&text, "@");
+	return text;
+}
+
+/* The request for the arguments BACKUP [LUN[@VERSION]]. */
+static json_t *request_for(const struct cli_args *a, const char *cmd)
+{
+	json_t *rq = json_pack("{s:s, s:s}", "cmd", cmd, "source", a->v[0]);
+	const char *version = a->n > 1 ? split_version(a->v[1]) : NULL;
+
+	if (a->n > 1)
+		json_put_string(rq, "name", a->v[1]);
+	if (version)
+		json_put_string(rq, "version", version);
+	return rq;
+}
+
+/* Takes over rq. Returns the job's output as a new reference, or NULL after a message. */
+static json_t *run_job(const struct cli_args *a, json_t *rq, const char *doing)
+{
+	struct cli_job j = { a, doing, "'holdfast job list' shows whether it still runs" };
+	struct txn_error e = { TXN_OK };
+	json_t *output = NULL;
+
+	if (cli_job_run(&j, rq, a->no_wait ? TXN_UNTIL_INSTANT : TXN_UNTIL_DONE))
+		output = json_incref(a->no_wait ? j.state : txn_job_output(j.state, &e));
+	if (e.kind)
+		cli_fail(e.kind, "%s", e.message);
+	txn_error_free(&e);
+	cli_job_end(&j);
+	return output;
+}
+
+/* Takes over the output. Returns the exit status. */
+static int print_output(const struct cli_args *a, json_t *output,
+			void (*show)(FILE *out, json_t *output))
+{
+	if (!output)
+		return EXIT_REFUSED;
+	(a->json ? cli_show_json : show)(stdout, output);
+	json_decref(output);
+	return 0;
+}
+
+/* ---- add, set and remove --------------------------------------------------------------------- */
+
+/* A typo or a missing key is to show now, not at night. */
+static bool check_destination(const struct cli_args *a, const char *to, const struct passwd *owner)
+{
+	json_t *output;
+
+	if (*to == '/' && owner)
+		directory_give(to, owner->pw_uid, owner->pw_gid, 0700);
+	output = a->force ? json_null()
+			  : run_job(a, json_pack("{s:s, s:s}", "cmd", "backup check", "source", to),
+				    "connecting");
+	json_decref(output);
+	if (!output)
+		cli_print_lines("nothing was changed; add --force if the destination comes later");
+	return output;
+}
+
+static int edit_job(const struct cli_args *a,
+		    bool (*op)(struct txn *t, const char *name, const struct txn_key *keys,
+			       unsigned nkeys))
+{
+	const unsigned nkeys = (unsigned)a->n - 1;
+	struct txn_key keys[CLI_ARGS_MAX];
+	const struct passwd *owner;
+	const char *to = NULL;
+	struct txn t;
+	const int status = cli_parse_keys(a, 1, keys) ?: cli_txn_begin(&t, a);
+
+	if (status)
+		return status;
+	for (unsigned i = 0; i < nkeys; i++)
+		to = strcmp(keys[i].name, "to") ? to : keys[i].value;
+	if (op(&t, a->v[0], keys, nkeys))
+		config_free(txn_parse(&t));
+	if (t.error.kind || !to || a->dry_run)
+		return cli_txn_finish(&t, a, !t.error.kind);
+	owner = getpwnam(txn_text(&t, t.edit.doc.root, "user") ?: "");
+	txn_end(&t); /* the file must not stay locked while ssh connects */
+	if (!check_destination(a, to, owner))
+		return EXIT_REFUSED;
+	return cli_txn_begin(&t, a) ?: cli_txn_finish(&t, a, op(&t, a->v[0], keys, nkeys));
+}
+
+int cli_backup_add(const struct cli_args *a)
+{
+	return edit_job(a, txn_backup_add);
+}
+
+int cli_backup_set(const struct cli_args *a)
+{
+	return edit_job(a, txn_backup_set);
+}
+
+int cli_backup_remove(const struct cli_args *a)
+{
+	struct txn t;
+
+	return cli_txn_begin(&t, a) ?: cli_txn_finish(&t, a, txn_backup_remove(&t, a->v[0]));
+}
+
+/* ---- run ------------------------------------------------------------------------------------- */
+
+static void show_instant(FILE *out, json_t *job)
+{
+	fprintf(out, "instant taken at %s; the backup continues as job %s\n",
+		TEXT(job, "instant", CLI_TIME), TEXT(job, "job", CLI_TEXT));
+}
+
+static void show_run(FILE *out, json_t *output)
+{
+	json_t *l;
+	size_t i;
+
+	json_array_foreach(cli_at(output, "luns"), i, l)
+		fprintf(out, "created %s@%s: %s read, %s sent\n", TEXT(l, "name", CLI_TEXT),
+			TEXT(output, "version", CLI_TEXT), TEXT(l, "read", CLI_SIZE),
+			TEXT(l, "sent", CLI_SIZE));
+}
+
+int cli_backup_run(const struct cli_args *a)
+{
+	json_t *rq = request_for(a, "backup run");
+
+	json_put_bool(rq, "force", a->force);
+	return print_output(a, run_job(a, rq, "backing up"), a->no_wait ? show_instant : show_run);
+}
+
+/* ---- list and verify ------------------------------------------------------------------------- */
+
+static void show_jobs(FILE *out, json_t *result)
+{
+	static const struct cli_column columns[] = {
+		{ "BACKUP", "name", CLI_NAME },
+		{ "LUNS", "luns", CLI_NAME },
+		{ "TO", "to", CLI_PATH, 1 },
+		{ "EVERY", "every", CLI_TEXT, 4 },
+		{ "STATE", "state", CLI_TEXT },
+		{ "RUNNING", "running", CLI_TEXT, 2 },
+		{ "NEWEST", "last_success", CLI_TIME },
+		{ "NEXT", "next", CLI_TIME, 3 },
+	};
+	json_t *w;
+	size_t i;
+
+	if (json_array_size(cli_at(result, "jobs")))
+		cli_table(out, "", columns, sizeof(columns) / sizeof(columns[0]),
+			  cli_at(result, "jobs"));
+	else
+		fputs("no backup jobs\n", out);
+	json_array_foreach(cli_at(result, "warnings"), i, w)
+		fprintf(out, "WARNING: %s: %s: %s\n", TEXT(w, "name", CLI_TEXT),
+			TEXT(w, "text", CLI_TEXT), TEXT(w, "advice", CLI_TEXT));
+}
+
+static void show_versions(FILE *out, json_t *output)
+{
+	static const struct cli_column columns[] = {
+		{ "LUN", "lun", CLI_NAME },	     { "VERSION", "name", CLI_TEXT },
+		{ "TIME", "time", CLI_TIME, 3 },     { "STATE", "state", CLI_TEXT },
+		{ "SIZE", "size", CLI_DISK },	     { "DATA", "data", CLI_SIZE, 2 },
+		{ "STORED", "stored", CLI_SIZE, 1 },
+	};
+
+	if (json_array_size(cli_at(output, "versions")))
+		cli_table(out, "", columns, sizeof(columns) / sizeof(columns[0]),
+			  cli_at(output, "versions"));
+	else
+		fputs("no versions\n", out);
+}
+
+int cli_backup_list(const struct cli_args *a)
+{
+	json_t *rq, *answer;
+	int status;
+
+	if (a->n)
+		return print_output(a, run_job(a, request_for(a, "backup versions"), "listing"),
+				    show_versions);
+	rq = json_pack("{s:s}", "cmd", "backup list");
+	answer = cli_ask(a->socket, rq);
+	status = print_output(a, answer ? json_incref(cli_result(answer)) : NULL, show_jobs);
+	json_decref(answer);
+	json_decref(rq);
+	return status;
+}
+
+int cli_backup_verify(const struct cli_args *a)
+{
+	json_t *output = run_job(a, request_for(a, "backup verify"), "verifying"), *v;
+	int status = 0;
+	size_t i;
+
+	json_array_foreach(cli_at(output, "versions"), i, v) {
+		if (!*json_get_text(v, "damaged"))
+			continue;
+		cli_fail(TXN_FAILED, "version %s@%s is damaged: %s", TEXT(v, "lun", CLI_TEXT),
+			 TEXT(v, "name", CLI_TEXT), TEXT(v, "damaged", CLI_TEXT));
+		status = EXIT_REFUSED;
+	}
+	if (status)
+		cli_error_attach(output);
+	return print_output(a, output, show_versions) ?: status;
+}
+
+/* ---- restore and delete ---------------------------------------------------------------------- */
+
+int cli_backup_restore(const struct cli_args *a)
+{
+	const int first_key = a->n > 2 && !strchr(a->v[2], '=') ? 3 : 2;
+	struct txn_key keys[CLI_ARGS_MAX];
+	struct txn_restore r = { .source = a->v[0],
+				 .lun = a->v[1],
+				 .version = split_version(a->v[1]),
+				 .name = a->v[first_key - 1],
+				 .target = a->target,
+				 .keys = keys,
+				 .nkeys = (unsigned)(a->n - first_key),
+				 .no_snapshot = a->no_snapshot };
+	struct cli_job j = { a, "restoring" };
+	char path[PATH_MAX];
+	struct txn t;
+	int status;
+
+	if (cli_parse_keys(a, first_key, keys))
+		return EXIT_USAGE;
+	if (!cli_config_path(a->socket, path))
+		return EXIT_REFUSED;
+	txn_restore(&t, path, cli_job_begin(&j), &r);
+	cli_job_clear(&j);
+	status = cli_txn_report(&t, a);
+	if (r.incomplete)
+		fprintf(stderr,
+			"holdfast: LUN %s is incomplete and offline: repeat this command to "
+			"complete it\n",
+			r.name);
+	cli_job_end(&j);
+	return status;
+}
+
+static void show_deleted(FILE *out, json_t *output)
+{
+	fprintf(out, "deleted it in %s\n", TEXT(output, "destination", CLI_TEXT));
+}
+
+int cli_backup_delete(const struct cli_args *a)
+{
+	return print_output(a, run_job(a, request_for(a, "backup delete"), "deleting"),
+			    show_deleted);
+}
+
+/* ---- the destination ------------------------------------------------------------------------- */
+
+static void show_key(FILE *out, json_t *output)
+{
+	fprintf(out, "%s\n", TEXT(output, "key", CLI_TEXT));
+}
+
+int cli_backup_key(const struct cli_args *a)
+{
+	return print_output(a, run_job(a, request_for(a, "backup key"), "creating"), show_key);
+}
+
+int cli_backup_serve(const struct cli_args *a)
+{
+	if (*a->v[0] == '/' && !isatty(STDIN_FILENO))
+		return repository_serve(a->v[0]) ? EXIT_REFUSED : 0;
+	cli_fail(TXN_BAD_ARGUMENT,
+		 "'backup serve' is for sshd, and takes an absolute DIRECTORY (found \"%.100s\"); "
+		 "see 'holdfast backup key'",
+		 a->v[0]);
+	return EXIT_USAGE;
+}

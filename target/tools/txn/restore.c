@@ -1,0 +1,363 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/tools/txn/restore.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "target/base/json.h"
+#include "target/state/identity.h"
+#include "target/tools/txn/txn_edit.h"
+#include "target/tools/txn/txn_job.h"
+#include "target/tools/txn/txn_request.h"
+
+enum { ID_DIGITS = 8 }; /* `cloning` has so many of the version's id, and then random ones */
+
+struct sequence {
+	struct txn_restore *r;
+	const char *path; /* of the configuration */
+	const struct txn_options *options;
+	json_t *manifest;
+	json_t *job; /* the last one */
+	enum { IN_PLACE, ADDED, RESUMED } mode;
+	char cloning[2 * ID_DIGITS + 1];
+	bool other_identity; /* IN_PLACE */
+};
+
+static const char *given_key(const struct txn_restore *r, const char *name)
+{
+	for (unsigned i = 0; i < r->nkeys; i++)
+		if (!strcmp(r->keys[i].name, name))
+			return r->keys[i].value;
+	return NULL;
+}
+
+static bool is_copy(const struct txn_restore *r)
+{
+	return strcmp(r->name, r->lun) != 0;
+}
+
+/* ---- the daemon's jobs ----------------------------------------------------------------------- */
+
+/* Takes over `arguments`. */
+static bool run_job(struct sequence *s, const char *cmd, json_t *arguments, struct txn_error *e)
+{
+	json_t *rq =
+		json_pack("{s:s, s:s, s:s}", "cmd", cmd, "source", s->r->source, "name", s->r->lun);
+
+	if (s->manifest || s->r->version)
+		json_put_string(rq, "version", s->r->version ?: json_get_text(s->manifest, "name"));
+	json_object_update_new(rq, arguments);
+	json_decref(s->job);
+	return txn_job_run(s->options, rq, TXN_UNTIL_DONE, &s->job, e);
+}
+
+static bool load_manifest(struct sequence *s, bool verify, struct txn_error *e)
+{
+	if (!run_job(s, verify ? "backup verify" : "backup versions", NULL, e))
+		return false;
+	json_decref(s->manifest);
+	s->manifest =
+		json_incref(json_last(json_object_get(txn_job_output(s->job, e), "versions")));
+	if (*json_get_text(s->manifest, "damaged"))
+		txn_fail_advice(
+			e, TXN_REFUSED,
+			"restore another version. After a repair, run 'holdfast backup verify'",
+			"version %s@%s is damaged: %s", s->r->lun,
+			json_get_text(s->manifest, "name"), json_get_text(s->manifest, "damaged"));
+	return !e->kind;
+}
+
+static bool write_data(struct sequence *s, struct txn_error *e)
+{
+	const struct txn_restore *r = s->r;
+
+	return txn_jobs_await_lun(s->options, r->name, e) &&
+	       run_job(s, "backup restore",
+		       json_pack("{s:s, s:b, s:b, s:b, s:b}", "lun", r->name, "force",
+				 s->options->force, "dry_run", s->options->dry_run, "no_snapshot",
+				 r->no_snapshot, "new_device", given_key(r, "path") != NULL),
+		       e);
+}
+
+/* ---- the keys of a new LUN ------------------------------------------------------------------- */
+
+/* Keys that are not listed stay behind. */
+static const struct {
+	enum { ALWAYS, WITH_IDENTITY, FOR_FILE, FOR_IMAGE, REPLACED } when;
+	const char *keys; /* between spaces */
+} key_rules[] = {
+	{ ALWAYS, " write_cache block_size physical_block_size readonly vendor product reserve6 "
+		  "copy_offload iops bandwidth burst pr_retain " },
+	{ WITH_IDENTITY, " naa serial t10_id origin snapshots.every snapshots.keep snapshots.group "
+			 "snapshots.timeout snapshots.max_pause " },
+	{ FOR_FILE, " engine direct preallocate on_full snapshots.reserve " },
+	{ FOR_IMAGE, " pool namespace user " },
+	{ REPLACED, " lun name type backend path image size format uuid online " },
+};
+
+/* Returns a `when`, or -1. */
+static int rule_for(const char *key)
+{
+	char word[80];
+
+	snprintf(word, sizeof(word), " %.64s ", key);
+	for (size_t i = 0; i < sizeof(key_rules) / sizeof(key_rules[0]); i++)
+		if (strstr(key_rules[i].keys, word))
+			return (int)key_rules[i].when;
+	return -1;
+}
+
+/* Returns a new object of texts, without the keys of the command. */
+static json_t *default_keys(const struct sequence *s, const uint8_t new_uuid[16])
+{
+	const struct txn_restore *r = s->r;
+	json_t *saved = json_object_get(s->manifest, "settings"), *keys = json_object(), *value;
+	const bool image =
+		!given_key(r, "path") &&
+		(given_key(r, "image") || given_key(r, "pool") || json_object_get(saved, "image"));
+	const char *key;
+
+	json_object_foreach(saved, key, value)
+		if (rule_for(key) == ALWAYS || rule_for(key) == (image ? FOR_IMAGE : FOR_FILE) ||
+		    (rule_for(key) == WITH_IDENTITY && !is_copy(r)))
+			json_object_set(keys, key, value);
+	json_put_string(keys, image ? "backend" : "format", image ? "rbd" : "raw");
+	json_object_set_new(keys, image ? "image" : "path",
+			    json_sprintf("%s%s", r->name, image ? "" : ".img"));
+	json_put_string(keys, "uuid", json_get_text(s->manifest, "uuid"));
+	if (is_copy(r)) {
+		json_put_uuid(keys, "uuid", new_uuid);
+		json_put_string(keys, "origin", r->lun);
+	}
+	for (unsigned i = 0; i < r->nkeys; i++)
+		json_object_del(keys, r->keys[i].name);
+	return keys;
+}
+
+static bool set_keys(struct txn *t, const struct sequence *s, const struct txn_key *keys,
+		     unsigned n)
+{
+	static const char advice[] = "it follows from the backup";
+	static const struct txn_key fixed[] = { { "name", advice },
+						{ "size", advice },
+						{ "online", advice },
+						{ "cloning", advice },
+						{ NULL } };
+	struct txn_lun l;
+
+	return txn_find_lun(t, s->r->name, &l) && txn_set_keys(t, l.map, fixed, keys, n);
+}
+
+static bool set_value(struct txn *t, const struct sequence *s, const char *key, json_t *value)
+{
+	struct txn_lun l;
+
+	txn_find_lun(t, s->r->name, &l);
+	return txn_set(t, l.map, key, value);
+}
+
+/* ---- the first transaction ------------------------------------------------------------------- */
+
+static bool add_at_address(struct txn *t, const struct sequence *s)
+{
+	const char *target = json_get_text(s->manifest, "target");
+	char address[2 * ISCSI_NAME_MAX];
+
+	if (s->r->target)
+		return txn_lun_add(t, s->r->target, s->r->name, NULL, 0);
+	if (!txn_has_target(t, target))
+		return txn_fail_advice(
+			&t->error, TXN_NOT_FOUND,
+			"add it with 'holdfast target add', or name another one with --target",
+			"the LUN was in the target %s, which this server lacks", target);
+	snprintf(address, sizeof(address), "%s/%s", target,
+		 json_get_text(json_object_get(s->manifest, "settings"), "lun"));
+	return txn_lun_add(t, is_copy(s->r) || txn_has_lun(t, address) ? target : address,
+			   s->r->name, NULL, 0);
+}
+
+static bool add_lun(struct txn *t, struct sequence *s)
+{
+	json_t *keys, *value;
+	uint8_t random[16];
+	const char *key;
+
+	if (identity_new(random))
+		return txn_fail(&t->error, TXN_FAILED, "the kernel has no random numbers");
+	if (!add_at_address(t, s))
+		return false;
+	keys = default_keys(s, random);
+	json_object_foreach(keys, key, value)
+		if (!set_keys(t, s, &(struct txn_key){ key, json_string_value(value) ?: "" }, 1))
+			break;
+	json_decref(keys);
+	t->goal = (struct txn_goal){ .lun = t->goal.lun, .planned = true };
+	if (t->error.kind || !set_keys(t, s, s->r->keys, s->r->nkeys) || s->options->dry_run)
+		return !t->error.kind;
+	/* The rule for clones does not count an offline LUN, so it would refuse only at the end. */
+	json_decref(txn_check(t));
+	snprintf(s->cloning, sizeof(s->cloning), "%.*s%02x%02x%02x%02x", ID_DIGITS,
+		 json_get_text(s->manifest, "id"), random[0], random[1], random[2], random[3]);
+	return !t->error.kind && set_value(t, s, "cloning", json_text(s->cloning)) &&
+	       set_value(t, s, "online", json_false());
+}
+
+static bool has_given_store(const struct txn *t, const struct txn_lun *l,
+			    const struct txn_restore *r)
+{
+	const char *store = given_key(r, "path") ?: given_key(r, "image");
+
+	return !store || !strcmp(store, txn_backing_store(t, l->map) ?: "");
+}
+
+static bool prepare_in_place(struct txn *t, struct sequence *s, const struct txn_lun *l)
+{
+	const struct txn_restore *r = s->r;
+	json_t *status;
+
+	if (r->target || r->nkeys > (given_key(r, "path") != NULL) || !has_given_store(t, l, r))
+		return txn_fail_advice(
+			&t->error, TXN_EXISTS,
+			"change it with 'holdfast lun set', or give the name of a new LUN",
+			"LUN %s exists, and keeps its target and settings", r->name);
+	if (!s->options->force && !s->options->dry_run)
+		return txn_fail_advice(
+			&t->error, TXN_NEEDS_FORCE,
+			"take it offline and add --force, or give the name of a new LUN",
+			"this replaces all data of LUN %s", r->name);
+	status = txn_request_lun(t, "lun list", r->name, &t->error);
+	if (*json_get_text(status, "uuid"))
+		s->other_identity = !json_equal(json_object_get(status, "uuid"),
+						json_object_get(s->manifest, "uuid"));
+	else if (txn_string_is(status, "state", "offline") && txn_text(t, l->map, "path"))
+		set_value(t, s, "uuid", json_text(json_get_text(s->manifest, "uuid")));
+	json_decref(status);
+	return !t->error.kind;
+}
+
+static bool prepare_lun(struct txn *t, struct sequence *s)
+{
+	const struct txn_restore *r = s->r;
+	struct txn_lun l;
+
+	s->mode = ADDED;
+	if (!txn_has_lun(t, r->name))
+		return add_lun(t, s);
+	txn_find_lun(t, r->name, &l);
+	snprintf(s->cloning, sizeof(s->cloning), "%s", txn_text(t, l.map, "cloning") ?: "");
+	s->mode = *s->cloning ? RESUMED : IN_PLACE;
+	if (s->mode == IN_PLACE && is_copy(r))
+		return txn_fail_advice(&t->error, TXN_EXISTS, "choose another name",
+				       "there is a LUN %s already", r->name);
+	if (s->mode == IN_PLACE)
+		return prepare_in_place(t, s, &l);
+	return (!strncmp(s->cloning, json_get_text(s->manifest, "id"), ID_DIGITS) &&
+		has_given_store(t, &l, r)) ||
+	       txn_fail_advice(&t->error, TXN_EXISTS,
+			       "repeat that command with its version, or use 'holdfast lun remove'",
+			       "LUN %s is an incomplete clone or restore of other data", r->name);
+}
+
+/* ---- the second transaction ------------------------------------------------------------------ */
+
+/* The configuration was not locked meanwhile. */
+static bool begin_again(struct txn *t, const struct sequence *s, struct txn_lun *l)
+{
+	return txn_begin(t, s->path, s->options) && txn_find_lun(t, s->r->name, l) &&
+	       (!strcmp(txn_text(t, l->map, "cloning") ?: "", s->cloning) ||
+		txn_fail(&t->error, TXN_CONFLICT, "LUN %s was changed during the restore",
+			 s->r->name));
+}
+
+static void drop_lun(const struct sequence *s)
+{
+	struct txn_lun l;
+	struct txn t;
+
+	if (begin_again(&t, s, &l) && txn_lun_remove(&t, s->r->name)) {
+		t.options.force = true;
+		s->r->incomplete = !txn_commit(&t);
+	}
+	txn_end(&t);
+}
+
+static bool finish_lun(struct txn *t, const struct sequence *s)
+{
+	struct txn_lun l;
+
+	if (!begin_again(t, s, &l))
+		return false;
+	if (s->mode != IN_PLACE &&
+	    !(txn_edited(t, edit_unset(&t->edit, l.map, "cloning")) &&
+	      set_keys(t, s, s->r->keys, s->r->nkeys) && txn_lun_set_online(t, s->r->name, true)))
+		return false;
+	txn_commit(t);
+	s->r->incomplete &= t->state != TXN_APPLIED;
+	return !t->error.kind && (s->mode == IN_PLACE || s->options->dry_run ||
+				  !txn_is_unservable(t, "its data is restored"));
+}
+
+static void describe_outcome(struct txn *t, const struct sequence *s)
+{
+	const char *name = s->r->name, *kept = json_get_text(s->job, "result"), *key;
+	const bool dry_run = s->options->dry_run;
+	json_t *value;
+
+	json_put_string(t->result, "version", json_get_text(s->manifest, "name"));
+	json_put_string(t->result, "snapshot", *kept ? kept : NULL);
+	txn_note(t, "%s LUN %s from %s@%s", dry_run ? "would restore" : "restored", name, s->r->lun,
+		 json_get_text(s->manifest, "name"));
+	if (*kept)
+		txn_note_add(t, "its previous data %s in %s@%s", dry_run ? "would be" : "is", name,
+			     kept);
+	if (s->other_identity)
+		txn_note_add(t, "WARNING: it keeps its own WWID. For that of the backup, delete "
+				"the LUN and restore again");
+	if (s->mode == IN_PLACE && !dry_run)
+		txn_note_add(t,
+			     "Make sure that no host still has it mounted, then run 'holdfast lun "
+			     "online %s'.",
+			     name);
+	json_object_foreach(json_object_get(s->manifest, "settings"), key, value)
+		if (s->mode != IN_PLACE && !is_copy(s->r) && rule_for(key) < 0 &&
+		    !given_key(s->r, key) &&
+		    !key[strspn(key, "abcdefghijklmnopqrstuvwxyz0123456789._")])
+			txn_note_add(t,
+				     "the key %s is not restored; 'holdfast --json backup list' "
+				     "shows it",
+				     key);
+}
+
+static bool run_sequence(struct txn *t, struct sequence *s)
+{
+	if (!load_manifest(s, s->options->dry_run, &t->error) ||
+	    !txn_begin(t, s->path, s->options) || !prepare_lun(t, s))
+		return false;
+	txn_commit(t);
+	if (s->options->dry_run && (s->mode != IN_PLACE || t->error.kind || *t->diff))
+		return !t->error.kind;
+	s->r->incomplete = s->mode == RESUMED || (s->mode == ADDED && t->state != TXN_UNCHANGED &&
+						  t->state != TXN_UNDONE);
+	if (t->error.kind)
+		return false;
+	txn_end(t);
+	txn_init(t, s->options);
+	if (write_data(s, &t->error))
+		return finish_lun(t, s);
+	if (s->mode == ADDED && (t->error.kind == TXN_REFUSED || t->error.kind == TXN_NEEDS_FORCE))
+		drop_lun(s);
+	return false;
+}
+
+bool txn_restore(struct txn *t, const char *path, const struct txn_options *options,
+		 struct txn_restore *r)
+{
+	struct sequence s = { r, path, options };
+
+	txn_init(t, options);
+	if (run_sequence(t, &s))
+		describe_outcome(t, &s);
+	json_decref(s.manifest);
+	json_decref(s.job);
+	return !t->error.kind;
+}

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Restores a version of a backup, as a sequence that a repeat completes.
+ *
+ * A LUN that exists is overwritten, and stays offline. Any other is added like a clone (clone.h):
+ * offline and with the key `cloning`, until the daemon has written its data. Under its original
+ * name it gets its identity back, and under another name a new one.
+ *
+ * The destination is trusted with data, but not with this server: a manifest's paths and commands
+ * are not used.
+ */
+#ifndef TARGET_TXN_RESTORE_H
+#define TARGET_TXN_RESTORE_H
+
+#include "target/tools/txn/ops.h"
+
+struct txn_restore {
+	const char *source, *lun; /* a job or a destination, and the LUN's name there */
+	const char *version;	  /* NULL: the newest */
+	const char *name;	  /* of the LUN that gets the data */
+	const char *target;	  /* as for txn_lun_add(); NULL: the original one */
+	const struct txn_key *keys;
+	unsigned nkeys;
+	bool no_snapshot;
+
+	bool incomplete; /* result: a new LUN remains offline until the sequence is repeated */
+};
+
+/* As txn_clone(). t->result also has "version", and "snapshot" with the replaced data or null. */
+bool txn_restore(struct txn *t, const char *path, const struct txn_options *options,
+		 struct txn_restore *r);
+
+#endif
