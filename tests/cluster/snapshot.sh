@@ -81,15 +81,10 @@ snapshot_synced=$(synced)
 server "$(guide snapshots create)"
 more_files 2
 snapshot_later=$(synced)
-server "{ $(guide snapshots backup)
-	} 2>&1"
-grep -q 'as a full stream' "$HF_RUN/server.out" || fail "the first backup: $(cat "$HF_RUN/server.out")"
+server 'holdfast backup add nightly luns=csv1,sql to=/srv/backup manual=on; holdfast backup run nightly'
 more_files 30
-sleep 1	# the guide names snapshots by the second
 backup_synced=$(synced)
-server "{ $(guide snapshots backup)
-	} 2>&1"
-grep -q 'as an increment' "$HF_RUN/server.out" || fail "the second backup: $(cat "$HF_RUN/server.out")"
+server_says 'holdfast --json backup run nightly' | jq_true '.luns | all(.tracked)' || fail "the second backup is no increment"
 more_files 2
 backup_later=$(synced)
 
@@ -108,7 +103,8 @@ guest a 'umount /xfs; no_io_errors'
 say "a finds them after a rollback, and $backup_synced after a restore"
 server "$(guide snapshots rollback)"
 guest a ". /hf/files.sh; files_check \$(lun_dev \$IQN 0) $snapshot_synced $snapshot_later"
-server "$(guide snapshots restore)"
+server "$(guide backups restore)"
+server "$(guide backups qemu); cmp /srv/csv1.img /srv/csv1-recovered.img"
 guest a ". /hf/files.sh; files_check \$(lun_dev \$IQN 0) $backup_synced $backup_later"
 
 say "streams in files, and the commands around the instant"

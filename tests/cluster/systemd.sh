@@ -91,7 +91,7 @@ guest a 'cp -n /hf/holdfast*/lib/* /usr/lib/x86_64-linux-gnu/ || :
 	cp /hf/holdfast.sysusers /usr/lib/sysusers.d/holdfast.conf
 	mkdir /var/tmp/disks
 	systemctl enable holdfast
-	systemctl mask iscsid.socket {iscsid,open-iscsi,e2scrub_reap,systemd-{udevd,udev-trigger}}.service {getty,timers}.target
+	systemctl mask iscsid.socket {iscsid,open-iscsi,e2scrub_reap,ssh,systemd-{udevd,udev-trigger}}.service {getty,timers}.target
 	mount -t cgroup2 none /sys/fs/cgroup
 	container=other setsid unshare --pid --fork --mount-proc /lib/systemd/systemd --unit=multi-user.target --show-status=no &
 	wait_for test -S /run/systemd/journal/stdout'
@@ -141,5 +141,44 @@ server 'holdfastd 2>/hf/a/by-hand.log &
 	wait_for grep state=ready /hf/a/by-hand.log
 	fails systemctl start holdfast
 	systemctl stop holdfast
-	holdfast status | grep -x "pid *$!"'
+	holdfast status | grep -x "pid *$!"
+	kill $!
+	wait'
+
+say "docs/backups.md on the server that init makes, which is also its own backup server"
+init="rm -rf /etc/holdfast/* /var/lib/holdfast*
+	holdfast init --platform kvm --network 10.77.1.0/24 --host b=iqn.2026-11.com.example:b --disk first=16M"
+# The administrator's own login is not tested.
+admin_ssh='ssh() { sh -c "$2"; }'
+identity() { server_says 'holdfast --json lun list csv1' | jq_value -c '.luns[0] | [.target, .lun, .naa, .size, .state]'; }
+guest b 'iscsiadm -m node --logoutall all || :'
+server "echo '127.0.0.1 nas' >>/etc/hosts
+	mkdir -p /run/sshd
+	/usr/sbin/sshd -o ListenAddress=127.0.0.1
+	$(guide backups account)
+	$init
+	systemctl start holdfast
+	head -c 8M /dev/urandom >/tmp/data
+	install -o holdfast /tmp/data /var/lib/holdfast/csv1.img
+	holdfast lun add data csv1 path=/var/lib/holdfast/csv1.img
+	holdfast lun add data sql path=sql.img size=16M
+	$admin_ssh
+	$(guide backups add)
+	$(guide backups verify)
+	$(guide backups copy)
+	holdfast backup add local luns=csv1 to=/srv/local
+	holdfast backup run local
+	holdfast status --check"
+before=$(identity)
+server "systemctl stop holdfast
+	$init
+	systemctl start holdfast
+	$admin_ssh
+	$(guide backups add | head -n 1)
+	$(guide backups bare)
+	cmp /tmp/data \$(find /var/lib/holdfast* -name csv1.img)
+	$(guide backups add)
+	$(guide backups verify)
+	holdfast status --check"
+expect "the restored LUN" "$(identity)" "$before"
 say "done"

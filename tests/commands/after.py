@@ -7,8 +7,7 @@ import subprocess
 import urllib.request
 
 from command import HANG_S, CommandTest, GatewayTest, main, soon
-from fixture import Program
-from service import SECOND_PORT, STORED, ServiceTest, guide
+from service import SECOND_PORT, STORED, ServiceTest, guide, start_sshd
 
 HOOK = """cd "$(dirname "$0")"
 echo "$1 $HOLDFAST_SNAPSHOT" >> calls
@@ -124,19 +123,7 @@ class Server(Hooks, CommandTest):
 class Guide(ServiceTest):
     def start_sshd(self, ssh):
         """`kvm1` only records the commands that it gets."""
-        subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", self.dir / "host"], check=True)
-        (self.dir / "sshd_config").write_text(f"""\
-ListenAddress 127.0.0.1:{SECOND_PORT}
-HostKey {self.dir}/host
-AuthorizedKeysFile {ssh}/id_ed25519.pub
-AuthenticationMethods publickey
-StrictModes no
-ForceCommand echo "$SSH_ORIGINAL_COMMAND" >> {self.dir}/calls
-""")
-        sshd = Program(self.dir / "sshd.log", "Server listening", "unshare", "-m", "sh", "-c",
-                       f"mount -t tmpfs none /run && mkdir -m 755 /run/sshd && exec /usr/sbin/sshd -De -f {self.dir}/sshd_config")
-        self.addCleanup(sshd.kill)
-        sshd.start()
+        start_sshd(self, f'AuthorizedKeysFile {ssh}/id_ed25519.pub\nForceCommand echo "$SSH_ORIGINAL_COMMAND" >> {self.dir}/calls\n')
         (ssh / "known_hosts").write_text("kvm1 " + (self.dir / "host.pub").read_text())
         with open(ssh / "config", "a") as config:
             config.write(f"HostName 127.0.0.1\nPort {SECOND_PORT}\nHostKeyAlias kvm1\n")

@@ -18,11 +18,12 @@ VALID = {
     "INITIATOR": f"{IQN}:a", "INITIATOR|HOST": "b", "TOKEN": "token", "JOB": "1", "GATEWAY": "gw", "GATEWAY|LUN": "gw", "on|off": "off",
     "STREAM": "stream", "FILE": "missing", "COMMAND": "status", "WORD": "lun", "URL": f"iscsi://127.0.0.1:{ISCSI_PORT}/{TARGET}/0",
     ("target add", "TARGET"): f"{IQN}:new", ("host remove", "HOST"): "b", ("secret set", "FILE"): "secret",
-    ("pr import", "FILE"): "document",
+    ("pr import", "FILE"): "document", "BACKUP": "job", "LUN[@VERSION": "saved", "LUN@VERSION": "saved@20260101-000000", "DIRECTORY": "/",
     ("snapshot send", "FILE"): "new", ("snapshot receive", "FILE"): "new", ("snapshot base", "FILE"): "copy",
 }
 KEYS = {"lun add": {"path": "new.img", "size": "1M"}, "lun set": {"iops": "1000"}, "target set": {"alias": "x"},
-        "host set": {"iops": "1000"}, "host add": {"initiators": f"{IQN}:new"}, "token create": {"target": "kvm", "pool": "rbd"}}
+        "host set": {"iops": "1000"}, "host add": {"initiators": f"{IQN}:new"}, "token create": {"target": "kvm", "pool": "rbd"},
+        "backup add": {"luns": "saved", "to": "/nonexistent"}, "backup set": {"every": "2d"}}
 # Keys that are not those of a section of the configuration, which is all that completion knows.
 OWN_KEYS = {"lun map": ["lun", "readonly"], "token create": ["target", "directory", "pool", "ceph_conf", "user", "quota", "role"]}
 OPTIONS = {"secret set": {"--user": "user"}}
@@ -30,12 +31,13 @@ OPTIONS = {"secret set": {"--user": "user"}}
 # Patterns of "COMMAND: ARGUMENT: KIND" for which the value is valid.
 ACCEPTED = [
     "complete: .*",  # it offers nothing
-    "(lun|target|host) set: .*=: empty",  # restores the default
+    "((lun|target|host|backup) set|backup restore): .*=: empty",  # restores the default
     "snapshot (send|receive): FILE: not UTF-8",  # a file name is any bytes
     "init: --(data-dir|state-dir|socket|config): unknown",
     "snapshot send: --since: empty",  # a full stream, for the first run of a backup script
-    "snapshot (receive|base): --socket: .*",  # they need no daemon
+    "(snapshot (receive|base)|backup serve): --socket: .*",  # they need no daemon
     ".*: (alias|group|serial|t10_id|vendor|product|path|origin)=: unknown", "token create: (pool|user)=: unknown",
+    "backup restore: (pool|image)=: unknown",
     "secret set: --user: unknown",
 ]
 # A refusal says what was expected, where to find valid values, or what the system or a guard has against the value.
@@ -132,6 +134,10 @@ class Server(Sweep, CommandTest):
         self.text("snapshot", "create", "disk", "snap")
         self.text("snapshot", "send", "disk@snap", "stream")
         self.text("snapshot", "receive", "copy", "stream")
+        self.text("target", "add", f"{IQN}:other", "hosts=a")
+        self.text("lun", "add", "other", "saved", "path=saved.img", "size=1M")
+        self.text("backup", "add", "job", "luns=saved", f"to={self.dir}/backups", "manual=on")
+        self.text("backup", "run", "job")
         self.text("token", "create", "token", "target=kvm", "pool=rbd")
         (self.dir / "document").write_text(self.text("pr", "export", "disk"))
         (self.dir / "secret").write_text("0123456789abcdef")

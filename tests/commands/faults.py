@@ -37,6 +37,7 @@ class Operation:
 
 
 SNAPSHOT = ("snapshot create disk s",)
+BACKUP = ("backup add job luns=disk to=/nonexistent manual=on --force",)
 OPERATIONS = [
     Operation("lun add kvm new path=DIR/data/new.img size=1M", done_code="exists"),
     Operation("lun set disk iops=5000"),
@@ -71,11 +72,15 @@ OPERATIONS = [
     Operation("pr import disk document --force", ("export",)),
     Operation("pr clear disk --force", ("register",)),
     Operation("pr prune disk --force", ("register",)),
+    Operation(BACKUP[0], done_code="exists"),
+    Operation("backup set job every=2d", BACKUP),
+    Operation("backup remove job", BACKUP, done_code="not_found"),
 ]
 # Commands that store nothing, and those that other tests interrupt.
 ELSEWHERE = re.compile(r".* (list|show|status|history|export|log|explain|base)|status|top|help|complete|doctor|import .*|session close|"
                        r"job cancel|"  # jobs.py
                        r"notify test|"
+                       r"backup (run|restore|delete|serve|verify|key)|"  # backup_faults.py
                        r"lun (recover|adopt)|"  # tests/daemon/trouble.sh, tie.sh
                        r"init|upgrade|"  # tests/daemon/init.sh, upgrade.sh
                        r"cluster .*")  # tests/gwsim

@@ -136,6 +136,17 @@ int open(const char *path, int flags, ...)
 	return inject("open", path) ? -1 : REAL(open)(path, flags, mode);
 }
 
+int openat(int dir, const char *path, int flags, ...)
+{
+	va_list ap;
+	mode_t mode;
+
+	va_start(ap, flags);
+	mode = flags & O_CREAT ? va_arg(ap, mode_t) : 0;
+	va_end(ap);
+	return inject_fd("openat", dir) ? -1 : REAL(openat)(dir, path, flags, mode);
+}
+
 ON_PATH(int, mkostemp, (char *path, int flags), (path, flags))
 ON_PATH(int, mkdir, (const char *path, mode_t mode), (path, mode))
 ON_PATH(int, rmdir, (const char *path), (path))

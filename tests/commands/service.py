@@ -4,8 +4,10 @@ import os
 import pathlib
 import re
 import shutil
+import subprocess
 
 from command import CommandTest
+from fixture import Program
 
 STORED = pathlib.Path("tests/daemon/stores/commands")
 SECOND_PORT = int(os.environ["HF_PORTS"].split()[1])
@@ -13,6 +15,18 @@ SECOND_PORT = int(os.environ["HF_PORTS"].split()[1])
 
 def guide(page, block):
     return re.search(rf"^```\w+ {block}\n(.*?)^```", pathlib.Path(f"docs/{page}.md").read_text(), re.M | re.S)[1]
+
+
+def start_sshd(test, settings):
+    """Listens on SECOND_PORT until the test ends. Its key is `host` in the test's directory."""
+    subprocess.run(["ssh-keygen", "-q", "-t", "ecdsa", "-N", "", "-f", test.dir / "host"], check=True)
+    (test.dir / "sshd_config").write_text(f"ListenAddress 127.0.0.1:{SECOND_PORT}\nHostKey {test.dir}/host\n"
+                                          f"AuthenticationMethods publickey\nStrictModes no\n{settings}")
+    sshd = Program(test.dir / "sshd.log", "Server listening", "unshare", "-m", "sh", "-c",
+                   f"mount -t tmpfs none /run && mkdir -m 755 /run/sshd && exec /usr/sbin/sshd -De -f {test.dir}/sshd_config")
+    test.addCleanup(sshd.kill)
+    sshd.start()
+    return sshd
 
 
 class ServiceTest(CommandTest):

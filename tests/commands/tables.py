@@ -20,6 +20,8 @@ SERVER = {
     "lun show disk": ["ACL, AS LUN, READONLY"],
     "lun set --dry-run disk iops=1000": ["CHANGE, WHAT, NAME, TARGET, LUN, KEYS"],
     "snapshot list": ["LUN, SNAPSHOT, TIME, STATE, METHOD, SIZE, USED, PATH"],
+    "backup list": ["BACKUP, LUNS, TO, EVERY, STATE, RUNNING, NEWEST, NEXT"],
+    "backup list job": ["LUN, VERSION, TIME, STATE, SIZE, DATA, STORED"],
     "target list": ["TARGET, LUNS, SESSIONS, CHAP, PORTALS, NETWORKS, ACL"],
     "target show kvm": ["ACL, HOST, CHAP, LUNS", "LUN, NAME, TYPE, SIZE, STATE, READONLY, IOPS, BANDWIDTH, BACKING STORE"],
     "host list": ["HOST, GROUP, SESSIONS, CHAP, IOPS, BANDWIDTH, TARGETS, INITIATORS"],
@@ -73,6 +75,8 @@ class Server(Tables, CommandTest):
     def test_tables(self):
         self.text("lun", "add", "kvm", "quorum", "type=witness", "path=quorum.img", "size=16M")
         self.text("snapshot", "create", "disk", "snap")
+        self.text("backup", "add", "job", "luns=disk", f"to={self.dir}/backups", "manual=on")
+        self.text("backup", "run", "job")
         self.text("token", "create", "token", "target=kvm", "pool=rbd")
         self.text("initiator", "allow", "kvm", "b")
         hosts = self.hosts()

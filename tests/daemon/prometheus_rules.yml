@@ -119,6 +119,20 @@ tests:
           - {labels: 'ALERTS{alertname="HoldfastSnapshotSpace",alertstate="firing",severity="warning",instance="a",lun="sql"}', value: 1}
       - {expr: 'ALERTS', eval_time: 11m}
 
+  - name: backups
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_backup_failed{instance="a",backup="nas"}', values: '1x7 0x32 1x30 0x9'}
+      - {series: 'holdfast_backup_overdue{instance="a",backup="usb"}', values: '1x70 0x9'}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 7m}
+      - expr: 'ALERTS{alertstate="firing"}'
+        eval_time: 65m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="HoldfastBackupFailed",alertstate="firing",severity="warning",instance="a",backup="nas"}', value: 1}
+          - {labels: 'ALERTS{alertname="HoldfastBackupOverdue",alertstate="firing",severity="warning",instance="a",backup="usb"}', value: 1}
+      - {expr: 'ALERTS', eval_time: 75m}
+
   - name: a replica
     interval: 15s
     input_series:

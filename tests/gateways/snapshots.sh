@@ -253,6 +253,22 @@ rollbacks() {
 	ok "and equals it" copies_equal fought@last
 }
 
+# The gateway that takes the LUN continues the versions.
+backup_jobs() {
+	local n
+	for n in 1 2; do
+		ok "a backup job on gateway ${n}" admin "${n}" backup add job luns=data "to=${D}/backups" manual=on
+	done
+	for n in 1 2; do
+		ok "gateway ${n} has the LUN" owns data "${n}"
+		ok "and runs the job" answers "${n}" ".luns[0].tracked == (${n} == 2)" backup run job
+		ok "the other one does not warn" soon answers $((3 - n)) '.jobs[0].state == "elsewhere" and .warnings == []' backup list
+	done
+	ok "any gateway restores it" admin 1 target add "${IQN}:restore" "initiators=${IQN}:restore"
+	ok "to a file" admin 1 backup restore --force --target restore job data copy "path=${D}/copy.img"
+	ok "which has the data" equals data "${D}/copy.img"
+}
+
 # A server without `cluster` uses the socket, log and port of gateway 3.
 single_server() {
 	cat > "${D}/3.yaml" <<-END
@@ -274,9 +290,23 @@ single_server() {
 	ok "changes nothing" eval 'image_begins solo ... && listed 3 solo old'
 	ok "it is rolled back" admin 3 snapshot rollback solo@old --force
 	ok "and has the old data" image_begins solo old
+	ok "it is served again" admin 3 lun online solo
+	ok "a backup job" admin 3 backup add job luns=solo "to=${D}/backups" manual=on
+	ok "runs" admin 3 backup run job
+	sessions 3
+	ok "a host writes again" writes 0 0
+	hosts_end
+	ok "the next run is an increment" answers 3 '.luns[0] | .tracked and .sent < 70000' backup run job
+	ok "a new image from it" admin 3 backup restore --force job solo restored "ceph_conf=${ceph_conf}"
+	ok "has the data" same_data solo restored
+	ok "the versions" admin 3 --json backup list job
+	local first
+	first=$(jq -r '.versions[0].name' "${out}")
+	ok "the first is restored in place" eval 'admin 3 lun offline solo && admin 3 backup restore --force job "solo@${first}"'
+	ok "with its data" same_data solo solo@old
 }
 
-for part in start under_load streams clones interrupted rollbacks single_server; do
+for part in start under_load streams clones interrupted rollbacks backup_jobs single_server; do
 	# Each part needs the state that the one before leaves.
 	[[ ${failed} = 0 ]] || break
 	since=${SECONDS}

@@ -1,0 +1,106 @@
+# SPDX-License-Identifier: Apache-2.0
+"""As faults.py, for the commands that use a destination. The Nth call is one of the daemon or of `holdfast backup serve`."""
+import itertools
+import os
+import shutil
+
+from backup_fixture import BackupTest
+from command import main, soon
+from injector import FAIL, KILL, Injector
+
+STRIDE = int(os.getenv("HF_STRIDE", "1"))
+
+
+class Faults(BackupTest):
+    def preload(self):
+        self.injector = Injector(self.dir / "faults")
+        library, control = self.injector.environment
+        return [f"{super().preload()[0]}:{library.partition('=')[2]}", control]
+
+    def prepare(self):
+        self.write_configuration()
+        shutil.rmtree(self.repository, ignore_errors=True)
+        self.lose_server(bare=False)
+        self.pages = {}
+        self.add_job("manual=on", "keep_last=2", "keep_daily=0", "keep_weekly=0")
+        self.write(*range(8))
+        self.backup()
+        self.first = self.newest
+        self.write(1, 9)
+        self.write(2, zero=True)
+        self.backup()
+        self.write(3)
+
+    def sweep(self, command, check):
+        """command() prepares and returns the arguments. check(succeeded) follows the fault and a crash."""
+        for mode in FAIL, KILL:
+            for nth in itertools.count(1 + mode * 5 % STRIDE, STRIDE):
+                self.prepare()
+                arguments = command()
+                self.injector.arm(mode, nth)
+                done = self.holdfast("backup", *arguments)
+                self.injector.disarm()
+                if not self.injector.hit():
+                    self.assertEqual(done.status, 0, done)
+                    break
+                with self.subTest(mode=mode, nth=nth, call=self.injector.hit(), outcome=done):
+                    self.crash()
+                    check(done.status == 0)
+
+    def check_versions(self):
+        for version in self.json("backup", "verify", "job")["versions"]:
+            self.saved.setdefault(version["name"], dict(self.pages))
+            self.assert_readable(version["name"])
+        self.set_time(self.now + 1)
+        self.backup()
+        self.backup()
+        self.assert_all_good()
+        self.assertEqual(len(list(self.repository.glob("disk/*.qcow2"))), 2)
+
+    def test_run(self):
+        def check(succeeded):
+            self.assertIn(self.newest, self.versions())
+            self.assertTrue(list(self.versions())[-1] != self.newest or not succeeded)
+            self.check_versions()
+
+        self.sweep(lambda: ("run", "job"), check)
+
+    def test_delete(self):
+        def check(succeeded):
+            self.assertIn(list(self.versions()), [[self.newest]] + [[self.first, self.newest]] * (not succeeded))
+            self.check_versions()
+
+        self.sweep(lambda: ("delete", "--force", "job", f"disk@{self.first}"), check)
+
+    def test_overwrite(self):
+        def command():
+            self.text("lun", "offline", "--force", "disk")
+            return "restore", "--force", "--no-snapshot", "job", f"disk@{self.first}"
+
+        def check(succeeded):
+            self.holdfast("lun", "online", "--force", "disk")
+            soon(lambda: self.luns()["disk"]["state"] != "opening")
+            if succeeded or not self.sense():
+                untouched = not succeeded and self.pages[16] in self.disk.read_bytes()
+                self.assert_data(self.disk, self.pages if untouched else self.saved[self.first])
+            self.text("backup", "verify", "job")  # a read error counts as damage until then
+            self.restore_in_place(self.first)
+            self.backup()
+            self.assert_readable(self.newest)
+
+        self.sweep(command, check)
+
+    def test_new(self):
+        arguments = "restore", "--force", "job", "disk", "copy"
+
+        def check(succeeded):
+            self.text("backup", "verify", "job")
+            if not succeeded and self.luns().get("copy", {}).get("state") != "ready":
+                self.text("backup", *arguments)
+            self.assertEqual(self.luns()["copy"]["state"], "ready")
+            self.assert_data(self.dir / "data/copy.img", self.saved[self.newest])
+
+        self.sweep(lambda: arguments, check)
+
+
+main()
