@@ -111,6 +111,7 @@ change was applied but has not taken full effect, *error* is a member of its res
 - *snapshots*: null if no LUN has *snapshots* in *lun list*. Otherwise *count*, *newest*, *age_s*,
   *used*, *failures* and *warnings* as there, for all LUNs together; and the numbers of LUNs that
   have snapshots (*luns*), a schedule (*scheduled*) and a job (*running*).
+- *backups*: as *backup list* without arguments.
 - *load*: *read* and *write* totals of all LUNs since the daemon started. Each has *bytes*, and
   *latency* as in *lun list*.
 - *portals*: each has *name*, *listen*, *group*, *listening* and *why* (the reason if it is not
@@ -281,6 +282,20 @@ If *snapshot send* writes the stream to standard output, it prints the JSON on s
 - *receive* and *base*: *file*, and *resumed* (an interrupted receive was completed first).
 - *receive*: *checksum* (the stream had one) and *up_to_date* (the copy had this increment already).
 
+## backup list, backup verify, backup run, backup restore
+
+Without arguments, *backup list* has *warnings* (*name*, *kind*, *text*, *advice*) and *jobs*. A job
+has its keys, *state* ("ok", "none", "failed", "overdue", or "elsewhere" on another gateway),
+*running*, *error*, *next*, and *last_success* with its *age_s*, *duration_s* and bytes *sent*.
+
+With arguments it has *destination* and *versions*, like *backup verify*. A version has *lun*,
+*name*, *time*, *state*, *damaged* (the reason, or null), *size*, *data*, *stored*, *uuid*,
+*block_size*, *target* and *settings*.
+
+*backup run* has *name*, *version*, the bytes *received*, and *luns*: each with *name*, *read*,
+*sent*, and *tracked* (false if hashes were compared). *backup restore* is a configuration command,
+and adds *version* and *snapshot* (of the replaced data, or null). *backup key* has *key*.
+
 ## pr show, pr import, pr clear
 
 The result has *luns*. Each LUN has:
@@ -439,6 +454,12 @@ most 2 MiB. *cmd* is the command name, and the other members are its arguments:
 command *snapshot job* until *stage* has gone from "preparing" and "working" to "done", or the
 response is the job's error. For *snapshot create*, *instant* is set as soon as it has passed.
 *snapshot clone* only makes the file or image, and names it in *result*.
+
+*backup run* (with *force*), *backup key*, *backup check* (whether the destination is writable),
+*backup versions*, *backup verify*, *backup delete* and *backup restore* start such jobs, too. They
+take *source* (a job or destination), and the last four *name* (of a LUN there) and *version*. The
+result is the job's *output*. *backup restore* only writes the data of the offline *lun*; it also
+takes *force*, *dry_run*, *no_snapshot* and *new_device*.
 
 *notify test* takes no arguments, and returns an empty object.
 

@@ -315,18 +315,52 @@ you interrupt *holdfast*, the job continues (see *Jobs*). *--dry-run* makes the 
 	*--readonly* adds a read-only LUN. If the snapshot has a path, that is served without a
 	copy. Most file systems need a writable clone to replay their journal.
 
+## Backups
+
+docs/backups.md is the guide. _BACKUP_ is the name of a job. For *list*, *verify*, *restore*,
+*delete* and *key* it can also be a destination. A _VERSION_ is a time in UTC, YYYYMMDD-HHMMSS.
+
+*backup add* _NAME_ _KEY_=_VALUE_..., *backup set* _BACKUP_ _KEY_=_VALUE_..., *backup remove* _BACKUP_
+	Change the section *backups* of the configuration. A new destination must be writable, unless
+	*--force* is given. Removing a job keeps its versions.
+
+*backup run* [*--force*] [*--no-wait*] _BACKUP_
+	Runs a job now, after any other run of its LUNs. *--no-wait* exits after the instant.
+	*--force* also backs up a disk that does not descend from the versions at the destination.
+
+*backup list* [_BACKUP_ [_LUN_]]
+	Lists the jobs, or the versions. A version is *ok*, *damaged*, or *held*: of an earlier disk,
+	and never deleted automatically. DATA is what is not zeroes, and STORED the size of its file.
+
+*backup verify* _BACKUP_ [_LUN_[@_VERSION_]]
+	Reads all blocks on the destination, and exits with 1 if a version is damaged.
+
+*backup restore* [*--force*] [*--no-snapshot*] [*--target* _TARGET_] _BACKUP_ _LUN_[@_VERSION_] [_NEW_] [_KEY_=_VALUE_...]
+	Restores a version, by default the newest. If _LUN_ exists, it must be offline, and is
+	overwritten. Otherwise it is added with its original identity, or as _NEW_ with a new one.
+	Overwriting any file, device or image needs *--force*.
+
+*backup delete* *--force* _BACKUP_ _LUN_@_VERSION_
+	Deletes a version. The others stay valid.
+
+*backup key* _BACKUP_
+	Prints the line for authorized_keys with which this server can use that destination.
+
+*backup serve* _DIRECTORY_
+	Keeps the versions in or below _DIRECTORY_, for a daemon on standard input and output.
+
 ## Jobs
 
 Other commands and changes do not wait for a job.
 
 *job list*
 	Lists the running jobs: those of *snapshot create*, *delete*, *rollback*, *clone* and *send*,
-	also scheduled ones, and the deletion of a LUN's data.
+	those of *backup*, also scheduled ones, and the deletion of a LUN's data.
 
 *job cancel* [*--force*] _JOB_
 	Cancels the job with this number, and waits up to 10 s for its end. The command that started
-	it fails, unless the job was nearly complete. Deletions cannot be cancelled. A rollback needs
-	*--force*, because its LUN is then not served until you repeat the rollback.
+	it fails, unless the job was nearly complete. Deletions cannot be cancelled. A rollback or
+	restore needs *--force*, because its LUN is then not served until you repeat it.
 
 ## Sending and receiving snapshots
 

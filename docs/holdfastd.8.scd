@@ -411,7 +411,10 @@ _/var/lib/holdfast/lu-\*.changes_
 	closed.
 
 _/var/lib/holdfast/lu-\*.rollback_
-	Marks a rollback that has not ended. The LUN is not served while this file exists.
+	Marks a rollback or restore that has not ended. The LUN is not served while this file exists.
+
+_/var/lib/holdfast/backups.json_, _lu-\*.lineage_, _backup-ssh/_
+	The results of backup jobs, the proof that a disk descends from its backup, and the SSH key.
 
 _/var/lib/holdfast/deleting/_
 	A record for each *holdfast lun delete* that has not ended.
