@@ -262,7 +262,7 @@ unsigned notifier_poll(json_t *(*status)(uint64_t uptime_ms))
 	delivery_poll(now, 0);
 	file_poll(now);
 	visit_begin(&visit);
-	command = daemon_cfg()->notify;
+	command = daemon_cfg() ? daemon_cfg()->notify : NULL;
 	if (!command) {
 		notifier.unsaved |= notifier.alerts.delivered != NULL;
 		alerts_reset(&notifier.alerts);

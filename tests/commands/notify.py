@@ -51,8 +51,10 @@ class Notify(CommandTest):
         self.message("OK\n", "resolved: ")
 
     def test_problem_of_an_earlier_daemon_ends(self):
-        shutil.copy(STORED / "0.3.1.notified.json", self.dir / "state/notified.json")
         self.configure(self.record)
+        self.daemon.kill()
+        shutil.copy(STORED / "0.3.1.notified.json", self.dir / "state/notified.json")
+        self.start_daemon()
         self.message("Resolved", f"disk: {OFFLINE}")
 
     def test_failure_is_shown_and_repeated(self):
