@@ -93,37 +93,56 @@ static json_t *versions_of(const struct request_task *t)
 	return json_object_get(t->answer, "versions");
 }
 
-/* The status must not call a job OK whose newest version cannot be restored. */
-static void fail_job(const struct request_task *t, const char *why)
+/* The job that keeps the versions of t->lun there; or NULL. */
+static const struct config_backup *job_of(const struct request_task *t)
 {
-	struct snapshot_error e;
+	for (unsigned i = 0; i < t->cfg->nbackups; i++)
+		if (!strcmp(t->cfg->backups[i].to, t->to) &&
+		    config_backup_has(&t->cfg->backups[i], t->lun))
+			return &t->cfg->backups[i];
+	return NULL;
+}
 
-	for (unsigned i = 0; i < t->cfg->nbackups; i++) {
-		const struct config_backup *b = &t->cfg->backups[i];
-		struct backup_status status;
+/* 0 if it has none, or has failed since. b may be NULL. */
+static int64_t last_success(const struct config_backup *b)
+{
+	struct backup_status status = { .success = 0 };
 
+	if (b)
 		backup_history_status(b, false, &status);
-		if (strcmp(b->to, t->to) || !config_backup_has(b, t->lun) || !status.success ||
-		    status.state == BACKUP_FAILED)
-			continue;
-		snapshot_fail(&e, 0, "failed", NULL, "the newest version of LUN %s %s", t->lun,
-			      why);
-		backup_history_failed(b, &e, false);
-		backup_history_save(t->cfg);
-	}
+	return status.state == BACKUP_FAILED ? 0 : status.success;
+}
+
+/* As request_ask(). The status must not call a job OK whose newest version cannot be restored. */
+static int ask_and_judge(struct request_task *t, const char *op, json_t *arguments,
+			 struct snapshot_error *e)
+{
+	const struct config_backup *b = job_of(t);
+	const int64_t success = last_success(b);
+	const int err = request_ask(t, op, arguments, e);
+	const json_t *newest = json_last(versions_of(t));
+	struct snapshot_error why;
+
+	if (err || !success || success != last_success(b) ||
+	    (!*json_get_text(newest, "damaged") &&
+	     (int64_t)json_get_int(newest, "time") >= success))
+		return err;
+	snapshot_fail(&why, 0, "failed", NULL, "the newest version of LUN %s is damaged or missing",
+		      t->lun);
+	backup_history_failed(b, &why, false);
+	backup_history_save(t->cfg);
+	return 0;
 }
 
 int request_version(struct request_task *t, const char *op, json_t **version,
 		    struct snapshot_error *e)
 {
-	const int err = request_ask(t, op, json_object(), e);
+	const int err = ask_and_judge(t, op, json_object(), e);
 
 	*version = NULL;
 	if (err)
 		return err;
 	*version = json_last(versions_of(t));
-	if (*json_get_text(*version, "damaged"))
-		fail_job(t, "is damaged");
 	if (*t->version)
 		*version = json_find_named(versions_of(t), t->version);
 	if (*version)
@@ -175,9 +194,7 @@ static int report_luns(struct request_task *t, const char *op, bool must_exist,
 
 		snprintf(t->lun, sizeof(t->lun), "%s", t->job ? t->job->luns[i] : listed);
 		err = report_lun(t, op, list, e);
-		if (err == -ENODATA && must_exist)
-			fail_job(t, "is missing");
-		else if (err == -ENODATA)
+		if (err == -ENODATA && !must_exist)
 			err = 0;
 	}
 	json_decref(names);
@@ -217,21 +234,16 @@ static int run_verify(struct request_task *t, struct snapshot_error *e)
 static int run_delete(struct request_task *t, struct snapshot_error *e)
 {
 	json_t *version;
-	bool newest;
 	int err;
 
 	if (!*t->version)
 		return snapshot_fail(e, -EINVAL, "bad_request", NULL,
 				     "no version is given (expected LUN@VERSION)");
 	err = request_version(t, "list", &version, e);
-	newest = version == json_last(versions_of(t));
-	err = err
-		      ?: request_ask(t, "expire",
-				     json_pack("{s:[s], s:b}", "names", t->version, "force", true),
-				     e);
-	if (!err && newest)
-		fail_job(t, "was deleted");
-	return err;
+	if (err)
+		return err;
+	return ask_and_judge(t, "expire",
+			     json_pack("{s:[s], s:b}", "names", t->version, "force", true), e);
 }
 
 int backup_start_request(const char *command, const struct backup_request *rq, uint64_t *job,

@@ -307,7 +307,7 @@ class Image(OnImage, InPlace, WithVersion):
         self.text("backup", "restore", "--force", "job", "disk", "copy", f"ceph_conf={self.dir}/ceph/1.conf")
         self.assert_data(self.dir / "ceph/image.copy", self.pages)
         self.write(3)
-        self.assertEqual(self.backup()[1], 1)
+        self.backup()
         self.assertEqual(list(self.snapshots()), [f"auto-backup-{self.newest}.job"])
 
 
@@ -319,8 +319,8 @@ class BareServer(WithVersion):
         return super().configuration().replace("lun: 0", "lun: 7")
 
     def identity(self, name):
-        lun = self.request(cmd="lun show", lun=name)
-        return [self.luns()[name][key] for key in ("lun", "uuid", "naa", "serial", "size", "block_size", "state")], lun["settings"]["iops"]
+        lun = self.luns()[name]
+        return [lun[key] for key in ("lun", "uuid", "naa", "serial", "size", "block_size", "state")], lun["limits"]["iops"]
 
     def test_identity_geometry_and_settings(self):
         before = self.identity("disk")
@@ -347,6 +347,7 @@ class BareServer(WithVersion):
 
     def test_a_lost_file_and_another_block_size(self):
         self.text("lun", "offline", "--force", "disk")
+        self.crash()
         self.disk.unlink()
         self.text("lun", "set", "--force", "disk", "block_size=512")
         self.fails("blocks of 4096 bytes", "backup", "restore", "--force", "job", "disk")

@@ -71,7 +71,7 @@ class BackupTest(CommandTest):
             self.clock = mmap.mmap(file.fileno(), 0)
         self.set_time(FIRST_NIGHT)
         self.write_configuration()
-        self.make_daemon([*self.preload(), f"HOLDFAST_TIME={self.dir}/time", "TZ=UTC", f"PATH={PROGRAMS}:{os.environ['PATH']}"])
+        self.make_daemon([*self.preload(), f"WALL_CLOCK={self.dir}/time", "TZ=UTC", f"PATH={PROGRAMS}:{os.environ['PATH']}"])
         self.start_daemon()
 
     def set_time(self, seconds):

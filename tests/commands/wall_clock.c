@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A library for LD_PRELOAD: the time of day is the int64_t in the file $HOLDFAST_TIME, in seconds.
+ * A library for LD_PRELOAD: the time of day is the int64_t in the file $WALL_CLOCK, in seconds.
  */
 #include <fcntl.h>
 #include <stdint.h>
@@ -14,7 +14,7 @@ static const volatile int64_t *now;
 
 __attribute__((constructor)) static void attach(void)
 {
-	const int fd = open(getenv("HOLDFAST_TIME") ?: "", O_RDONLY | O_CLOEXEC);
+	const int fd = open(getenv("WALL_CLOCK") ?: "", O_RDONLY | O_CLOEXEC);
 
 	if (fd < 0)
 		abort();
