@@ -189,7 +189,7 @@ static int create_key(struct destination *d, const char *key, struct snapshot_er
 	int err, fd;
 
 	snprintf(dir, sizeof(dir), SSH_DIR, d->state_dir);
-	err = state_make_dir(dir);
+	err = state_make_dir(d->state_dir) ?: state_make_dir(dir);
 	if (err)
 		return snapshot_io_error(e, err, "create", dir);
 	err = run_keygen(

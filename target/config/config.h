@@ -110,7 +110,7 @@ struct config_lun {
 	struct rate_limits rate;
 	struct config_snapshots snapshots;
 	char *origin;			 /* the LUN of whose snapshot it is a clone; or NULL */
-	char *cloning;			 /* only for the tools: tools/txn/clone.h */
+	char *cloning;			 /* its data is incomplete: tools/txn/clone.h */
 	enum config_pr_retain pr_retain; /* default: that of the whole file */
 	char *filters;			 /* for tests, such as "delay:..|fault:.."; NULL: none */
 	unsigned line;			 /* in the file, for error messages */

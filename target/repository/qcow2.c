@@ -249,6 +249,8 @@ int qcow2_begin(struct qcow2 *q, uint64_t size)
 	err = err ?: find_used(q);
 	if (err)
 		return err;
+	if (is_cluster(q, q->refcount_offset)) /* QEMU reads that table, even only to copy data */
+		mark_used(q, q->refcount_offset, 1);
 	q->size = size;
 	q->l1 = grow_zeroed(q->l1, tables * sizeof(*q->l1), tables_of(q) * sizeof(*q->l1));
 	if (l1_clusters(q) > clusters)

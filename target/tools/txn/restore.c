@@ -10,7 +10,7 @@
 #include "target/tools/txn/txn_job.h"
 #include "target/tools/txn/txn_request.h"
 
-enum { ID_DIGITS = 8 }; /* `cloning` has so many of the version's id, and then random ones */
+enum { ID_DIGITS = 8 }; /* of the manifest's checksum in `cloning`; random ones follow */
 
 struct sequence {
 	struct txn_restore *r;
@@ -197,7 +197,8 @@ static bool add_lun(struct txn *t, struct sequence *s)
 	/* The rule for clones does not count an offline LUN, so it would refuse only at the end. */
 	json_decref(txn_check(t));
 	snprintf(s->cloning, sizeof(s->cloning), "%.*s%02x%02x%02x%02x", ID_DIGITS,
-		 json_get_text(s->manifest, "id"), random[0], random[1], random[2], random[3]);
+		 json_get_text(s->manifest, "checksum"), random[0], random[1], random[2],
+		 random[3]);
 	return !t->error.kind && set_value(t, s, "cloning", json_text(s->cloning)) &&
 	       set_value(t, s, "online", json_false());
 }
@@ -251,7 +252,7 @@ static bool prepare_lun(struct txn *t, struct sequence *s)
 				       "there is a LUN %s already", r->name);
 	if (s->mode == IN_PLACE)
 		return prepare_in_place(t, s, &l);
-	return (!strncmp(s->cloning, json_get_text(s->manifest, "id"), ID_DIGITS) &&
+	return (!strncmp(s->cloning, json_get_text(s->manifest, "checksum"), ID_DIGITS) &&
 		has_given_store(t, &l, r)) ||
 	       txn_fail_advice(&t->error, TXN_EXISTS,
 			       "repeat that command with its version, or use 'holdfast lun remove'",
