@@ -7,7 +7,7 @@ import subprocess
 
 from command import HANG_S, IQN, PROGRAMS, CommandTest, GatewayTest, main, soon
 from fixture import Fixture, M
-from injector import HOLD, Injector
+from injector import FAIL, HOLD, Injector
 
 CLONE = ("snapshot", "clone", "disk@one", "copy", "--force")
 
@@ -175,7 +175,8 @@ class Jobs(CommandTest):
         (self.dir / "copy.raw").write_bytes(bytes(4096))
         self.text("lun", "add", "kvm", "old", f"path={self.dir}/copy.raw", "online=off")
         process = self.held(*CLONE)
-        self.text("lun", "remove", "old", "--force")
+        for command in "remove old --force", "remove copy --dry-run", "delete copy --dry-run":
+            self.text("lun", *command.split())
         self.injector.disarm()
         self.ends(process, 0)
 
@@ -191,6 +192,23 @@ class Jobs(CommandTest):
         self.injector.disarm()
         self.ends(process, 1, "exists already")
         self.assertEqual((list(self.luns()), (self.dir / "copy.img").read_bytes()), (["disk"], b"x" * 512))
+
+    def test_path_that_changes_during_the_copy(self):
+        (self.dir / "other.img").write_bytes(bytes(4096))
+        process = self.held(*CLONE)
+        self.config.write_text(self.config.read_text().replace("copy.img", "other.img"))
+        self.text("reload", "--force")
+        self.injector.disarm()
+        self.ends(process, 1, "there is a LUN copy already")
+        self.assertEqual(self.luns()["copy"]["state"], "offline")
+
+    def test_failed_repeat_keeps_the_lun(self):
+        self.interrupt_clone()
+        self.cancel()
+        self.injector.arm(FAIL, 1, "linkat")
+        self.assertIn("repeat this command", self.refused(1, "failed", *CLONE))
+        self.text(*CLONE)
+        self.assertEqual(self.data("copy"), 1)
 
     def test_edit_during_the_copy(self):
         process = self.held(*CLONE)
@@ -212,6 +230,7 @@ class Api(Fixture):
         self.daemon.start()
         self.await_luns()
         self.token = self.new_token("small", "quota=4M")
+        other = self.new_token("other", "quota=2M", target=f"{IQN}:other")
         self.create("d")
         self.gives(201, "createSnapshot", disk="d", snapshot="s")
         with concurrent.futures.ThreadPoolExecutor() as pool:
@@ -221,6 +240,7 @@ class Api(Fixture):
                 soon(injector.hit)
                 self.gives("quota", "createDisk", {"size": 2 * M}, disk="e")
                 self.create("e")
+                self.create("f", token=other)
                 self.assertIn("incomplete clone", self.cli("lun", "list", "copy"))
                 grow = pool.submit(self.gives, "refused", "growDisk", {"size": M // 2}, disk="copy")
                 soon(lambda: 'body="{\\"size\\":524288' in self.server.text())
@@ -235,6 +255,17 @@ class Api(Fixture):
 class Gateway(GatewayTest):
     def test_clone(self):
         self.text("snapshot", "create", "disk", "one")
+        self.text(*CLONE)
+        self.assertEqual(self.luns()["copy"]["state"], "ready")
+
+    def test_repeat_with_fewer_rights(self):
+        """Snapshots in Ceph have no path, so --readonly needs a clone, too."""
+        self.text("snapshot", "create", "disk", "one")
+        self.text(*CLONE, "online=off")
+        (snapshot,) = self.json("snapshot", "list", "disk")["luns"][0]["snapshots"]
+        self.config.write_text(self.config.read_text().replace("origin: disk", f'cloning: "{snapshot["id"]}"'))
+        self.text("reload")
+        self.refused(1, "exists", *CLONE, "--readonly")
         self.text(*CLONE)
         self.assertEqual(self.luns()["copy"]["state"], "ready")
 
