@@ -21,7 +21,7 @@ struct sequence {
 	char id[ID_MAX];
 	char base[NAME_MAX + 1];     /* after which the daemon names the copy */
 	bool copy;		     /* false: the snapshot itself is served */
-	bool unmarked;		     /* the LUN was added without `cloning` */
+	bool old_daemon;	     /* see look_up_version() */
 	struct txn_error plan_error; /* why a new copy cannot be made */
 	json_t *changes;	     /* these two are of the check in step 1 */
 	char *diff;
@@ -127,7 +127,7 @@ static bool is_of_snapshot(const struct txn *t, const struct txn_lun *l, const s
 	const char *id;
 
 	base_of(t, l, base);
-	if (s->c->generated)
+	if (s->c->generated || s->old_daemon)
 		id = strrchr(base, '-') ? strrchr(base, '-') + 1 : NULL;
 	else
 		id = txn_text(t, l->map, "cloning");
@@ -172,6 +172,19 @@ static bool look_up_snapshot(struct txn *t, struct sequence *s)
 	return !t->error.kind;
 }
 
+/*
+ * Version 0.3.0 may still run after an installation. It knows neither "job list" nor `cloning`, and
+ * refuses a copy that is named after an existing LUN.
+ */
+static bool look_up_version(struct txn *t, struct sequence *s)
+{
+	json_decref(txn_request(t, json_pack("{s:s}", "cmd", "job list"), &t->error));
+	s->old_daemon = t->error.kind == TXN_UNSUPPORTED;
+	if (s->old_daemon)
+		txn_error_free(&t->error);
+	return !t->error.kind;
+}
+
 /* A dry run sets the store. */
 static bool run_copy(const struct sequence *s, bool dry_run, struct txn_error *e)
 {
@@ -192,7 +205,7 @@ static void plan_copy(struct sequence *s)
 	char random[TXN_STORE_NAME_MAX];
 
 	txn_store_name(random);
-	if (s->c->generated)
+	if (s->c->generated || s->old_daemon)
 		(void)snprintf(s->base, sizeof(s->base), "%s-%s", random, s->id);
 	else
 		(void)snprintf(s->base, sizeof(s->base), "%s", s->c->name);
@@ -255,16 +268,6 @@ static bool find_earlier(struct txn *t, struct sequence *s)
 	return true;
 }
 
-/* Version 0.3.0 may still run after an installation. It knows neither jobs nor `cloning`. */
-static bool daemon_is_old(struct txn *t)
-{
-	json_decref(txn_request(t, json_pack("{s:s}", "cmd", "job list"), &t->error));
-	if (t->error.kind != TXN_UNSUPPORTED)
-		return false;
-	txn_error_free(&t->error);
-	return true;
-}
-
 static bool make_unfinished(struct txn *t, struct sequence *s)
 {
 	struct txn_lun l;
@@ -279,9 +282,8 @@ static bool make_unfinished(struct txn *t, struct sequence *s)
 		s->diff = txn_diff(t);
 		json_decref(result);
 	}
-	s->unmarked = daemon_is_old(t);
-	if (t->error.kind || !txn_find_lun(t, s->c->name, &l) ||
-	    (!s->unmarked && !txn_set(t, l.map, "cloning", json_string(s->id))))
+	if (!txn_find_lun(t, s->c->name, &l) ||
+	    (!s->old_daemon && !txn_set(t, l.map, "cloning", json_string(s->id))))
 		return false;
 	return txn_find_lun(t, s->c->name, &l) && txn_set(t, l.map, "online", json_false());
 }
@@ -310,8 +312,8 @@ static bool begin_again(struct txn *t, const struct sequence *s, struct txn_lun 
 {
 	if (!txn_begin(t, s->path, s->options))
 		return false;
-	if (txn_find_lun(t, s->c->name, l) && may_be_unfinished(t, l) &&
-	    (s->unmarked || is_of_snapshot(t, l, s)) && !strcmp(store_of(t, l), s->c->store))
+	if (txn_find_lun(t, s->c->name, l) && may_be_unfinished(t, l) && is_of_snapshot(t, l, s) &&
+	    !strcmp(store_of(t, l), s->c->store))
 		return true;
 	s->c->incomplete = false;
 	return name_taken(t, s->c);
@@ -382,7 +384,7 @@ static bool run_sequence(struct txn *t, struct sequence *s)
 	for (unsigned i = 0; i < s->c->nkeys; i++)
 		if (!check_clone_key(t, s->c->keys[i].name))
 			return false;
-	if (!look_up_snapshot(t, s))
+	if (!look_up_snapshot(t, s) || !look_up_version(t, s))
 		return false;
 	if (s->copy)
 		plan_copy(s);
