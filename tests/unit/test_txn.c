@@ -203,7 +203,7 @@ static void tear_down(void)
 
 static bool begin_with(struct txn *t, bool dry_run, bool force)
 {
-	return txn_begin(t, w.path, &(struct txn_options){ dry_run, force, request, &w });
+	return txn_begin(t, w.path, &(struct txn_options){ dry_run, force, request, .arg = &w });
 }
 
 static bool begin(struct txn *t)
@@ -424,6 +424,15 @@ static void test_check_fails(void)
 	EXPECT(&t, TXN_OK, TXN_APPLIED, with_csv2);
 }
 
+/* With this link, the next transaction applies a change that the daemon has not confirmed. */
+static bool remove_marker(void)
+{
+	char path[2 * PATH_MAX];
+
+	(void)snprintf(path, sizeof(path), "%s/.%s.applying", w.dir, basename(w.path));
+	return !unlink(path);
+}
+
 static void test_apply_fails(void)
 {
 	struct txn t;
@@ -436,12 +445,12 @@ static void test_apply_fails(void)
 
 	set_up(original);
 	w.answers[APPLY] = "{'ok': false, 'code': 'timeout', 'error': 'a disk hangs'}";
-	CU_ASSERT_FALSE(run_add(&t));
+	CU_ASSERT(!run_add(&t) && remove_marker());
 	EXPECT(&t, TXN_TIMEOUT, TXN_UNCONFIRMED, with_csv2);
 
 	set_up(original);
 	w.answers[APPLY] = silence;
-	CU_ASSERT_FALSE(run_add(&t));
+	CU_ASSERT(!run_add(&t) && remove_marker());
 	EXPECT(&t, TXN_UNREACHABLE, TXN_UNCONFIRMED, with_csv2);
 }
 
