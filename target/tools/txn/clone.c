@@ -105,14 +105,6 @@ static const char *store_of(const struct txn *t, const struct txn_lun *l)
 	return txn_text(t, l->map, "image") ?: txn_text(t, l->map, "path") ?: "";
 }
 
-static void base_of(const struct txn *t, const struct txn_lun *l, char base[NAME_MAX + 1])
-{
-	const char *name = basename(store_of(t, l));
-	const char *dot = txn_text(t, l->map, "image") ? NULL : strrchr(name, '.');
-
-	(void)snprintf(base, NAME_MAX + 1, "%.*s", dot ? (int)(dot - name) : -1, name);
-}
-
 static bool may_be_unfinished(const struct txn *t, const struct txn_lun *l)
 {
 	bool online = true;
@@ -126,21 +118,12 @@ static bool is_of_snapshot(const struct txn *t, const struct txn_lun *l, const s
 	char base[NAME_MAX + 1];
 	const char *id;
 
-	base_of(t, l, base);
+	txn_store_base(t, l, base);
 	if (s->c->generated || s->old_daemon)
 		id = strrchr(base, '-') ? strrchr(base, '-') + 1 : NULL;
 	else
 		id = txn_text(t, l->map, "cloning");
 	return id && !strcmp(id, s->id);
-}
-
-bool txn_cancel_clone(struct txn *t, const struct txn_lun *l)
-{
-	char base[NAME_MAX + 1];
-
-	base_of(t, l, base);
-	return t->options.dry_run || !*base || !txn_text(t, l->map, "cloning") ||
-	       txn_jobs_await_clone(&t->options, base, true, &t->error);
 }
 
 static bool name_taken(struct txn *t, const struct txn_clone *c)
@@ -263,7 +246,7 @@ static bool find_earlier(struct txn *t, struct sequence *s)
 		return name_taken(t, c);
 	c->found = may_be_unfinished(t, &l) ? TXN_CLONE_INTERRUPTED : TXN_CLONE_COMPLETE;
 	(void)snprintf(c->store, PATH_MAX, "%s", store_of(t, &l));
-	base_of(t, &l, s->base);
+	txn_store_base(t, &l, s->base);
 	txn_note(t, "LUN %s is an incomplete clone, and would be completed", c->name);
 	return true;
 }

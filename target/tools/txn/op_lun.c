@@ -9,6 +9,7 @@
 #include "target/config/config_read.h"
 #include "target/config/config_text.h"
 #include "target/tools/txn/txn_edit.h"
+#include "target/tools/txn/txn_job.h"
 #include "target/tools/txn/txn_request.h"
 
 /* ---- the state of the goal's LUN ------------------------------------------------------------- */
@@ -43,6 +44,26 @@ bool txn_is_unservable(struct txn *t, const char *advice)
 						      txn_string(status, "why"))));
 	json_decref(status);
 	return unservable;
+}
+
+/* ---- an incomplete clone --------------------------------------------------------------------- */
+
+void txn_store_base(const struct txn *t, const struct txn_lun *l, char base[NAME_MAX + 1])
+{
+	const char *image = txn_text(t, l->map, "image");
+	const char *name = basename(image ?: txn_text(t, l->map, "path") ?: "");
+	const char *dot = image ? NULL : strrchr(name, '.');
+
+	(void)snprintf(base, NAME_MAX + 1, "%.*s", dot ? (int)(dot - name) : -1, name);
+}
+
+bool txn_cancel_clone(struct txn *t, const struct txn_lun *l)
+{
+	char base[NAME_MAX + 1];
+
+	txn_store_base(t, l, base);
+	return t->options.dry_run || !*base || !txn_text(t, l->map, "cloning") ||
+	       txn_jobs_await_clone(&t->options, base, true, &t->error);
 }
 
 /* With a size it could become an empty disk, and with another path get other data. */

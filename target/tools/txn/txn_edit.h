@@ -43,6 +43,8 @@ const char *txn_backing_store(const struct txn *t, const yaml_node_t *lun);
 bool txn_is_unserved(const struct txn *t, json_t *result);
 /* Returns true, with t->error set, if t->goal.lun cannot be served until somebody acts. */
 bool txn_is_unservable(struct txn *t, const char *advice);
+/* The name of the LUN's image, or of its file without directory and extension; or "". */
+void txn_store_base(const struct txn *t, const struct txn_lun *l, char base[NAME_MAX + 1]);
 /*
  * Ends the job that makes the copy for an unfinished clone (clone.h), which would be left behind.
  */
