@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "backends/qemu_lock.h"
+#include "target/base/snapshot_file.h"
 #include "target/log/log.h"
 #include "target/snapshot/local.h"
 #include "target/snapshot/restore.h"
@@ -207,7 +208,7 @@ int snapshot_local_rollback(struct snapshot_job *j, struct snapshot_error *e)
 	struct snapshot_reader *r;
 	int err;
 
-	if (strcmp(s->l->backend, "file") != 0 || s->l->readonly)
+	if (strcmp(s->l->backend, "file") != 0 || s->l->readonly || is_snapshot_file(s->l->path))
 		return snapshot_fail(e, -EOPNOTSUPP, "refused", "clone the snapshot instead",
 				     "LUN %s is not a writable file or device, so it cannot be "
 				     "rolled back",

@@ -9,6 +9,7 @@
 
 #include "target/base/hex.h"
 #include "target/base/mutate.h"
+#include "target/base/snapshot_file.h"
 #include "target/io/workers.h"
 #include "target/log/log.h"
 #include "target/state/binding.h"
@@ -238,8 +239,18 @@ static int judge_device(const struct tie_lun *l, const struct who *w, enum tie_v
 
 int tie_check_device(const struct tie_lun *l, enum tie_verdict *verdict, char *err, size_t errlen)
 {
+	struct disk_mark mark;
 	struct who w;
+	bool copied;
 
+	/* With a mark, version 0.3.0 has served it for writing, and hosts may depend on it. */
+	if (l->path && !l->readonly && is_snapshot_file(l->path) && disk_mark(l, &mark, &copied)) {
+		snprintf(err, errlen,
+			 "%s belongs to a snapshot, which must not change. Set readonly: on, or "
+			 "use 'holdfast snapshot clone' for a writable disk",
+			 l->path);
+		return -EROFS;
+	}
 	/* A UUID that only the mark has is not bound: its record would be in state_dir, too. */
 	if (!l->path || who_find(l, NULL, false, &w))
 		return 0;

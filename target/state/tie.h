@@ -68,7 +68,7 @@ int tie_check(const struct tie_lun *l, char *err, size_t errlen);
 
 /*
  * The part of tie_check() that tells whether the path leads to the LU's device, for use before the
- * disk is opened. Sets *verdict as tie_open() does.
+ * disk is opened. Sets *verdict as tie_open() does. -EROFS: hosts would write to a snapshot.
  */
 int tie_check_device(const struct tie_lun *l, enum tie_verdict *verdict, char *err, size_t errlen);
 /* After tie_check() has passed: whether a new path leads to another device, with a sentence. */

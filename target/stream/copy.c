@@ -13,6 +13,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "target/base/snapshot_file.h"
 #include "target/state/state_file.h"
 
 enum {
@@ -87,6 +88,8 @@ bool copy_init(struct copy *c, const char *path)
 		return copy_fail(c, NULL, "%s is %s", name,
 				 S_ISLNK(st.st_mode) ? "a link of another user"
 						     : "not a regular file");
+	if (is_snapshot_file(name))
+		return copy_fail(c, "choose another file", "%s belongs to a snapshot", name);
 	for (int i = 0; i < COPY_FILES; i++)
 		snprintf(c->path[i], sizeof(c->path[i]), "%s%s", name, suffixes[i]);
 	c->dir = open(dirname(name), O_RDONLY | O_DIRECTORY | O_CLOEXEC);

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "scsi/wire.h"
+#include "target/base/snapshot_file.h"
 #include "target/tools/cli/cli_ask.h"
 #include "target/tools/cli/cli_error.h"
 #include "target/tools/cli/cli_progress.h"
@@ -77,6 +78,8 @@ static bool may_write(const char *file, bool force)
 		return errno == ENOENT || fail("write", file);
 	if (!S_ISREG(st.st_mode))
 		why = "is not a regular file; redirect the standard output to write to it";
+	else if (is_snapshot_file(file))
+		why = "belongs to a snapshot; choose another name";
 	else if (is_locked(file))
 		why = "is in use: a daemon serves it, or another program has locked it";
 	else if (st.st_size && !is_stream(file)) /* such as the disk of an offline LUN */
