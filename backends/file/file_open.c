@@ -345,7 +345,7 @@ static int file_ready(struct backend *be, struct file *f)
  * Finishes opening after the lock was taken. If hosts have seen the capabilities while the daemon
  * waited for the lock, they must still be the same. Returns 0 or -errno.
  */
-static int file_settle(struct backend *be, struct file *f)
+static int file_prepare(struct backend *be, struct file *f)
 {
 	struct io_caps caps = { 0 };
 	const char *cow;
@@ -377,6 +377,21 @@ static int file_settle(struct backend *be, struct file *f)
 					    (ull)be->caps.size, f->path, strerror(-r));
 	}
 	return file_ready(be, f);
+}
+
+/*
+ * file_prepare() changes no data, but its fallocate() calls set the mtime, by which backup programs
+ * and `snapshot receive` detect writes. Only root and the file's owner can restore that.
+ */
+static int file_settle(struct backend *be, struct file *f)
+{
+	struct stat st;
+	const bool restore = !f->device && !f->readonly && !fstat(f->fd, &st);
+	const int r = file_prepare(be, f);
+
+	if (restore)
+		(void)futimens(f->fd, (struct timespec[]){ { .tv_nsec = UTIME_OMIT }, st.st_mtim });
+	return r;
 }
 
 /*
