@@ -355,16 +355,23 @@ snapshot of the same name.
 	belongs to you or to root.
 
 	The whole stream is stored and verified before the copy is touched, so a truncated or damaged
-	stream leaves the copy as it was. A full stream needs free space for its data beside the old
-	copy, and an increment for twice its data. A stream is refused if it would leave less than
+	stream leaves the copy as it was. An increment needs free space for twice its data. A full
+	stream is stored beside the old copy; if space is short and *--force* is not given, only its
+	differences are, as an increment.
+	A stream is refused if it would leave less than
 	1 % of the file system or 1 GiB free, whichever is less. Streams of *rbd export-diff* are
 	accepted, but have no checksum.
 
 	An increment is applied only to a copy that equals its base, has no hard links, and has the
 	size and modification time that the last receive gave it. Receiving the last increment again
 	succeeds and changes nothing. A full stream needs *--force* to replace a file that is not a
-	copy, has been changed, or is not known to be of the same LUN. A file that a daemon serves, or
-	into which another receive runs, is always refused.
+	copy, has been changed, or is not known to be of the same LUN. A snapshot's file, one that a
+	daemon serves, and one into which another receive runs are always refused.
+
+	A full stream also needs *--force* if its disk is smaller than the copy or has zeroes in
+	place of more than a quarter of the data, as a new or partly restored disk does; or if its
+	snapshot is older than the copy's. The order of snapshots in Ceph, or of two that version
+	0.3.0 took, is not known.
 
 	While an increment is applied, the copy is named _FILE_.holdfast-applying, so that nobody uses
 	it half changed. After a crash, the next *snapshot receive* or *snapshot base* completes it

@@ -356,7 +356,7 @@ int snapshot_create(struct snapshot_job *j, struct snapshot_error *e)
 
 		*m = (struct snapshot_member){ .job = j, .set = rq->sets[i], .index = i };
 		m->config = snapshot_set_config(m->set);
-		m->info.id = snapshot_random();
+		m->info.id = snapshot_new_id();
 		m->info.time = snapshot_now();
 		memcpy(m->info.name, rq->name, sizeof(m->info.name));
 	}

@@ -555,7 +555,7 @@ int snapshot_take_offline(struct snapshot_job *j, const char *name, uint64_t siz
 	if (err)
 		return err;
 	m.config = snapshot_set_config(m.set);
-	m.info.id = snapshot_random();
+	m.info.id = snapshot_new_id();
 	m.info.time = snapshot_now();
 	m.info.size = size;
 	m.info.method = m.config->snapshots.create ? SNAPSHOT_COMMAND : SNAPSHOT_COPY;

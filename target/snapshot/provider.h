@@ -219,6 +219,8 @@ void snapshot_created(const struct snapshot_member *m, uint64_t pause_us);
 /* Neither blocks. The number is never 0. */
 uint64_t snapshot_random(void);
 int64_t snapshot_now(void);
+/* About the microseconds since 1970, so that `snapshot receive` can tell which is older. */
+uint64_t snapshot_new_id(void);
 
 /* Stores the commit point of j->group. An error means that it was not passed. */
 int snapshot_group_commit(const struct snapshot_job *j, struct snapshot_error *e);

@@ -6,7 +6,8 @@
  *	FILE.holdfast		its record: which snapshot it equals
  *	FILE.holdfast-new	the next record; it counts as soon as it matches FILE
  *	FILE.holdfast-incoming	locked by the receive that runs. It becomes the next FILE (a full
- *				stream), or holds the stream until it is applied (an increment)
+ *				stream), or holds an increment until it is applied. Without room
+ *				for a second copy, a full stream is reduced to an increment
  *	FILE.holdfast-applying	the copy while an increment is applied, so that nobody uses a file
  *				that is half changed. If it exists, the stream in -incoming is
  *				verified and durable, and applying it again completes the receive
@@ -72,7 +73,7 @@ bool copy_commit(struct copy *c, enum copy_file from, const char *snapshot);
 
 struct receive {
 	int in;	      /* the stream */
-	bool force;   /* a full stream may replace a file that is not a good copy of its LUN */
+	bool force;   /* a full stream may replace any file that is not in use */
 	bool dry_run; /* verifies the stream, and changes nothing */
 	/* Results. */
 	struct stream_parser stream;

@@ -44,7 +44,9 @@ struct stream_header {
 
 /*
  * Holdfast's name for a snapshot in a stream: NAME-LLLLLLLL-IIIIIIIIIIIIIIII, in hexadecimal. It
- * tells snapshots of the same name apart, also for rbd, which compares only names.
+ * tells snapshots of the same name apart, also for rbd, which compares only names. The id of a
+ * local snapshot is its time in microseconds since 1970. In Ceph, and up to version 0.3.0, it is
+ * random.
  */
 struct stream_label {
 	char name[STREAM_NAME_MAX + 1];

@@ -88,6 +88,8 @@ static const struct disk one = { "one-00000001-0000000000000001", "ab..cd.e" },
 			 three = { "three-00000001-0000000000000003", "q.x." },
 			 one_again = { "one-00000001-0000000000000004", "ab..cd.f" },
 			 other = { "one-00000002-0000000000000005", "o" };
+/* Free blocks that suffice for an increment, but not for a second copy and the buffer. */
+enum { LITTLE_SPACE = 120 };
 
 static char dir[64], path[80];
 static struct copy copy;
@@ -260,6 +262,20 @@ static void test_other_files_need_force(void)
 	CU_ASSERT(receive_fd(stream(NULL, &other), true, false) && equals(&other));
 }
 
+static void test_older_stream_needs_force(void)
+{
+	/* Every later release must order these labels: a random id, and two times in 2025. */
+	static const struct disk random_id = { "r-00000001-8f3b2d90c4e6a711", "r" },
+				 early = { "z-00000001-000640b5eece0000", "e" },
+				 late = { "a-00000001-000640b5eece0001", "l" };
+
+	begin(&random_id);
+	CU_ASSERT(receive(NULL, &early) && receive(NULL, &late) && receive(NULL, &late));
+	CU_ASSERT(!receive(NULL, &early) && says("is newer"));
+	CU_ASSERT(!receive(NULL, &random_id) && says("is newer") && equals(&late));
+	CU_ASSERT(receive_fd(stream(NULL, &early), true, false) && equals(&early));
+}
+
 static void test_locks_and_links(void)
 {
 	struct copy first;
@@ -335,13 +351,16 @@ static bool interrupt(const struct disk *from, const struct disk *to, unsigned c
 
 static void test_interrupted_anywhere(void)
 {
-	for (int round = 0; round < 4; round++) {
-		const struct disk *from = round & 1 ? &one : NULL;
+	for (int round = 0; round < 6; round++) {
+		const struct disk *from = round % 3 == 1 ? &one : NULL;
+		const bool in_place = round % 3;
 		unsigned call = 1, resumed = 0;
 
-		for (begin(&one); interrupt(from, &two, call, round & 2); begin(&one), call++) {
+		free_blocks = round % 3 == 2 ? LITTLE_SPACE : -1;
+		for (begin(&one); interrupt(from, &two, call, round >= 3); begin(&one), call++) {
 			/* Whatever has the copy's name is whole. */
-			CU_ASSERT(has_data(&one) || has_data(&two) || (from && access(path, F_OK)));
+			CU_ASSERT(has_data(&one) || has_data(&two) ||
+				  (in_place && access(path, F_OK)));
 			if (call % 2) {
 				CU_ASSERT(has_data(&one) ? equals(&one) : equals(&two));
 			} else {
@@ -350,8 +369,9 @@ static void test_interrupted_anywhere(void)
 				CU_ASSERT(equals(&two));
 			}
 		}
-		CU_ASSERT(call > 10 && !resumed == !from && equals(&two));
+		CU_ASSERT(call > 10 && !resumed == !in_place && equals(&two));
 	}
+	free_blocks = -1;
 }
 
 static void interrupt_applying(void)
@@ -401,6 +421,7 @@ static void test_record_versions(void)
 }
 
 UNIT_MAIN("copy", UNIT(test_chain_grows_and_shrinks), UNIT(test_wrong_base),
-	  UNIT(test_changed_copy), UNIT(test_other_files_need_force), UNIT(test_locks_and_links),
+	  UNIT(test_changed_copy), UNIT(test_other_files_need_force),
+	  UNIT(test_older_stream_needs_force), UNIT(test_locks_and_links),
 	  UNIT(test_bad_streams_change_nothing), UNIT(test_increment_needs_room_to_be_applied),
 	  UNIT(test_interrupted_anywhere), UNIT(test_resume_is_careful), UNIT(test_record_versions))
