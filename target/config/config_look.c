@@ -206,6 +206,40 @@ bool look_at(const struct config_lun *l, struct look *out)
 	return answers;
 }
 
+/* A file without a name, at path or else in its parent. */
+static int open_unnamed(const char *path)
+{
+	char *parent = path_dir(path);
+	int fd = open(path, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+
+	if (fd < 0 && (errno == ENOENT || errno == ENOTDIR))
+		fd = open(parent, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+	free(parent);
+	return fd;
+}
+
+bool look_snapshots_are_copies(const struct config_lun *l)
+{
+	struct stat st;
+	bool copies;
+	int from, to;
+
+	if (l->image || l->snapshots.create)
+		return false;
+	if (!l->path || l->handler || (!stat(l->path, &st) && S_ISBLK(st.st_mode)))
+		return true;
+	/* The type of the file system does not tell: XFS can be made without reflinks. */
+	from = open_unnamed(l->path);
+	to = open_unnamed(l->snapshots.dir ?: l->path);
+	copies = from >= 0 && to >= 0 && ioctl(to, FICLONE, from) &&
+		 (errno == EOPNOTSUPP || errno == EXDEV);
+	if (from >= 0)
+		close(from);
+	if (to >= 0)
+		close(to);
+	return copies;
+}
+
 /* ---- who uses it ----------------------------------------------------------------------------- */
 
 pid_t look_locked(const struct stat *st)

@@ -39,6 +39,8 @@ struct look {
 bool look_at(const struct config_lun *l, struct look *out);
 /* The same in the calling thread, which may hang. */
 void look_here(const struct config_lun *l, struct look *out);
+/* Whether each snapshot of the LUN would be a full copy. False if that is not known. May hang. */
+bool look_snapshots_are_copies(const struct config_lun *l);
 
 /* Returns the process that has a lock on the file, or 0 if none is known. */
 pid_t look_locked(const struct stat *st);

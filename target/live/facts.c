@@ -75,6 +75,12 @@ static unsigned check_questions(const struct config_lun *l, const struct config_
 	return PROBE_CHECK | (resized ? PROBE_RESIZED : 0);
 }
 
+static bool schedule_differs(const struct config_snapshots *a, const struct config_snapshots *b)
+{
+	return a->every != b->every || a->keep != b->keep || !a->create != !b->create ||
+	       strcmp(a->dir ?: "", b->dir ?: "") != 0;
+}
+
 /* was, lu, now: of the present LUN of the same name, or NULL. Returns the open questions. */
 static unsigned lun_next(struct impact_lun *f, const struct config *next,
 			 const struct config_lun *l, const struct config_lun *was,
@@ -99,6 +105,8 @@ static unsigned lun_next(struct impact_lun *f, const struct config *next,
 		questions |= PROBE_FILE;
 	if (was && !was->online && l->online)
 		questions |= PROBE_ONLINE;
+	if (l->snapshots.every && (!was || schedule_differs(&was->snapshots, &l->snapshots)))
+		questions |= PROBE_SCHEDULE;
 	return questions;
 }
 

@@ -25,8 +25,9 @@ struct impact_lun {
 	bool unmarked;
 	/* Of the same: why it could not be served (config/disk_check.h), or NULL. */
 	const char *problem;
-	bool unchecked; /* the problem is only that the check did not end */
-	bool advisory;	/* the LUN may come online in spite of it, as `lun adopt` needs */
+	bool unchecked;	  /* the problem is only that the check did not end */
+	bool advisory;	  /* the LUN may come online in spite of it, as `lun adopt` needs */
+	bool full_copies; /* its schedule is new or changed, and each snapshot copies all data */
 	/* The rest is of the present configuration. */
 	bool open;		/* by this daemon */
 	bool standby;		/* another gateway has it open */

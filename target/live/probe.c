@@ -128,6 +128,8 @@ static void probe_answer(struct disk_check *d, struct probe *p)
 		p->facts.moved = marked && !copied;
 		p->facts.unmarked = !marked;
 	}
+	if (p->questions & PROBE_SCHEDULE)
+		p->facts.full_copies = look_snapshots_are_copies(p->l);
 	if (p->questions & PROBE_PR)
 		p->facts.pr = saved_look_pr(tie.state_dir, p->facts.uuid);
 }

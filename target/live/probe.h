@@ -23,6 +23,7 @@ enum probe_question {
 	PROBE_CHECK = 1 << 10,	 /* whether it could be served (config/disk_check.h) */
 	PROBE_RESIZED = 1 << 11, /* no question: the daemon would give it another size */
 	PROBE_STAYS_OPEN = 1 << 12, /* with PROBE_CHECK: so only its size matters */
+	PROBE_SCHEDULE = 1 << 13,   /* whether its snapshots would be full copies */
 };
 
 struct probe {

@@ -109,6 +109,21 @@ static void problems_put(const struct facts *f, const struct plan *p, json_t *un
 	}
 }
 
+static void schedules_put(const struct facts *f, const struct plan *p, json_t *warnings)
+{
+	for (unsigned i = 0; i < f->nnext; i++) {
+		const struct config_lun *l = p->luns[i].l;
+
+		if (f->next_luns[i].full_copies)
+			json_array_append_new(
+				warnings,
+				json_sprintf("each scheduled snapshot of LUN %s is a full copy, "
+					     "because reflinks are not possible: keep=%u needs "
+					     "room for %u times its data",
+					     l->name, l->snapshots.keep, l->snapshots.keep));
+	}
+}
+
 /* What hosts could still notice of the former configuration. p NULL: only their writes. */
 static void unfinished_put(const struct plan *p, json_t *list)
 {
@@ -305,6 +320,8 @@ static enum reload_end run(struct reload *r, struct config *cfg, char *said)
 	}
 	if (end == RELOAD_DONE)
 		r->result = result_new(r, &p, cfg->file, report.effects, json_incref(warnings));
+	if (next)
+		schedules_put(&facts, &p, warnings);
 	if (next && r->dry_run) {
 		daemon_take_back(next);
 		problems_put(&facts, &p, json_object_get(r->result, "unserved"), warnings);
