@@ -196,8 +196,8 @@ The result has *luns*; *lun list* also returns *one_path*, as in *status*. Each 
 	- *every_s* (the schedule's interval, or null) and *running* (whether a job runs);
 	- *failures* since the daemon started, and *failed_at* (the time of the last one, or null if
 	  a snapshot has succeeded since);
-	- *warnings*: each has *name* (of the LUN), *kind* ("failed", "overdue" or "no_space"),
-	  *text* and *advice*.
+	- *warnings*: each has *name* (of the LUN), *kind* ("failed", "overdue", "no_space" or
+	  "history_lost"), *text* and *advice*.
 - *limits*: the rate limits *iops*, *bandwidth* and *burst*; 0 means none.
 - *copy*: *enabled* (the key *copy_offload*), and since the daemon started: *bytes* that offloaded
   copies have written to the LUN, the *cloned_bytes* among them (by reflink), and *refused*, the

@@ -139,7 +139,8 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 		listening; a host has only one path left; two hosts use the same initiator name and
 		ISID; any host can write to a target (see *initiators* in *holdfast.yaml*(5)); 90 %
 		of the session limit is in use; 80 % of the registration limit of a LUN or host is
-		in use; a snapshot has failed, is overdue or has no space; a gateway is dead; a DRBD
+		in use; a snapshot has failed, is overdue, has no space or was deleted for space;
+		a gateway is dead; a DRBD
 		replica is disconnected or out of date; or the configuration file is not applied.
 
 	*2* (CRITICAL)

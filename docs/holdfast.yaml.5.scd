@@ -789,8 +789,8 @@ or w.
 
 *reserve:* _NUMBER_
 	The percentage of that directory's file system that snapshots leave free, 0 to 90. With
-	less free space, new snapshots are refused, and scheduled ones are deleted, oldest first.
-	Not for backend rbd. Default: 10.
+	less free space, new snapshots are refused, and scheduled ones are deleted, oldest first,
+	if that restores the reserve. Not for backend rbd. Default: 10.
 
 *before:* _TEXT_
 	A command that runs before the instant of each snapshot, for example to freeze the file

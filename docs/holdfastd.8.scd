@@ -404,6 +404,9 @@ _/var/lib/holdfast/lu-\*.changes_
 	The blocks that have changed since a LUN's newest snapshot. It exists while the LUN is
 	closed.
 
+_/var/lib/holdfast/lu-\*.reclaimed_
+	An empty file that keeps the warning of snapshots that were deleted for space.
+
 _/var/lib/holdfast/lu-\*.rollback_
 	Marks a rollback that has not ended. The LUN is not served while this file exists.
 

@@ -135,7 +135,7 @@ $(FUZZ_BIN): $(B)/%: %.c $(LIBS)
 # The daemon's own object files, but for what touches the kernel. tests/sim/README.md.
 SIM_OUT := $(filter-out target/loop/second_timer.c target/loop/buf.c target/loop/huge_buf.c target/loop/visit.c target/loop/inherit.c,$(wildcard target/log/*.c target/loop/*.c target/io/*.c)) \
 	$(addprefix target/,base/mailbox.c net/net.c net/handover.c net/handover_save.c net/handover_restore.c base/address.c state/journal.c state/journal_read.c state/presence.c \
-	observe/history.c manage/openers.c manage/handover.c snapshot/schedule.c snapshot/reserve.c snapshot/handover.c) \
+	observe/history.c manage/openers.c manage/handover.c snapshot/schedule.c snapshot/reserve.c snapshot/reclaim.c snapshot/handover.c) \
 	backends/memory.c
 SIM_IN := $(filter-out $(SIM_OUT) target/tools/api/% target/tools/init/% target/live/% target/tools/cli/% target/tools/edit/% target/tools/txn/% target/tools/import/% target/control/% target/web/% target/upgrade/% backends/file/% backends/tcmu/% \
 	backends/rbd/rbd% target/snapshot/rbd_%,$(SHELL_SRC)) backends/file/file_cow.c backends/file/file_thin.c backends/tcmu/tcmu_helper.c backends/tcmu/tcmu_plugin.c backends/rbd/rbd_client.c \

@@ -166,6 +166,77 @@ int64_t file_shared_bytes(int fd, const atomic_bool *stop)
 	return r ? r : (int64_t)shared;
 }
 
+/* Reads the extents of a file in ascending order. */
+struct extent_cursor {
+	unsigned at;
+	bool ended;
+	int err;
+	union {
+		struct fiemap map;
+		char room[sizeof(struct fiemap) + EXTENTS * sizeof(struct fiemap_extent)];
+	};
+};
+
+/* The first extent that ends after off, or NULL. */
+static const struct fiemap_extent *extent_after(struct extent_cursor *c, int fd, uint64_t off)
+{
+	struct fiemap *m = &c->map;
+
+	while (!c->err) {
+		for (; c->at < m->fm_mapped_extents; c->at++)
+			if (m->fm_extents[c->at].fe_logical + m->fm_extents[c->at].fe_length > off)
+				return &m->fm_extents[c->at];
+		if (c->ended)
+			break;
+		*m = (struct fiemap){ .fm_start = off,
+				      .fm_length = FIEMAP_MAX_OFFSET - off,
+				      .fm_extent_count = EXTENTS };
+		c->err = ioctl(fd, FS_IOC_FIEMAP, m) < 0 ? -errno : 0;
+		c->ended = m->fm_mapped_extents < EXTENTS;
+		c->at = 0;
+	}
+	return NULL;
+}
+
+/* Whether both have the same block at off. Lowers *end to where that may change. */
+static bool same_block(const struct fiemap_extent *e, const struct fiemap_extent *other,
+		       uint64_t off, uint64_t *end)
+{
+	const bool hole = other->fe_logical > off;
+	const uint64_t until = other->fe_logical + (hole ? 0 : other->fe_length);
+
+	if (until < *end)
+		*end = until;
+	return !hole && other->fe_physical - other->fe_logical == e->fe_physical - e->fe_logical;
+}
+
+int64_t file_unique_bytes(int fd, const int *others, unsigned n, uint64_t enough)
+{
+	struct extent_cursor *c = calloc(n + 1, sizeof(*c));
+	const struct fiemap_extent *e;
+	uint64_t off = 0, unique = 0;
+	int err;
+
+	if (!c)
+		return -ENOMEM;
+	while (unique < enough && (e = extent_after(&c[n], fd, off))) {
+		uint64_t end = e->fe_logical + e->fe_length;
+		bool shared = false;
+
+		off = off > e->fe_logical ? off : e->fe_logical;
+		for (unsigned i = 0; i < n && !shared && e->fe_flags & FIEMAP_EXTENT_SHARED; i++) {
+			const struct fiemap_extent *other = extent_after(&c[i], others[i], off);
+
+			shared = other && same_block(e, other, off, &end);
+		}
+		unique += shared ? 0 : end - off;
+		off = end;
+	}
+	err = c[n].err;
+	free(c);
+	return err ? err : (int64_t)unique;
+}
+
 /*
  * Since Linux 6.14 XFS reports its block size as the alignment of a file that has ever been
  * reflinked. That is only advice: it still takes writes of single sectors, through the page cache.

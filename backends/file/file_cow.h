@@ -40,6 +40,12 @@ int file_reflink(int from, uint64_t from_off, int to, uint64_t off, uint64_t len
  */
 int64_t file_shared_bytes(int fd, const atomic_bool *stop);
 /*
+ * Returns how many bytes of fd share their blocks with none of the n files in `others`; or -errno.
+ * It finds only sharing at equal offsets, as between snapshots. It stops counting at `enough`. Any
+ * thread that may block.
+ */
+int64_t file_unique_bytes(int fd, const int *others, unsigned n, uint64_t enough);
+/*
  * Returns the alignment of offsets that direct I/O on fd needs, in bytes, or 0 if the kernel does
  * not say. A reflink copy does not change it. May block. Any thread.
  */

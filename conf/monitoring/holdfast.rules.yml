@@ -98,8 +98,16 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: there is no space for snapshots of LUN {{ $labels.lun }}"
           description: >-
-            Free space is below snapshots.reserve, so new snapshots are refused and the oldest scheduled ones are deleted. Delete
+            Free space is below snapshots.reserve, so new snapshots are refused and the oldest scheduled ones may be deleted. Delete
             other snapshots, or enlarge the file system.
+
+      - alert: HoldfastSnapshotHistoryLost
+        expr: holdfast_lun_snapshot_history_lost == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: scheduled snapshots of LUN {{ $labels.lun }} were deleted for lack of space"
+          description: "It has fewer than snapshots.keep. Free space, enlarge the file system, or lower that key."
 
       # As many paths as usual in the last three days: a host that never had two is not meant.
       - alert: HoldfastOnePathLeft

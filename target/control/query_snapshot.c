@@ -66,7 +66,7 @@ bool query_snapshot_summary(const struct lu *lu, struct snapshot_summary *out)
 	if (!lu->snapshots)
 		return false;
 	snapshot_set_summary(lu->snapshots, out);
-	return out->count || out->every || out->running || out->failures;
+	return out->count || out->every || out->running || out->failures || out->history_lost;
 }
 
 static void warn(json_t *list, const struct lu *lu, const char *kind, const char *text,
@@ -101,6 +101,14 @@ static void add_warnings(json_t *list, const struct lu *lu, const struct snapsho
 			       size_text(s->free, a, sizeof(a)), size_text(s->total, b, sizeof(b)));
 		warn(list, lu, "no_space", text,
 		     "delete snapshots, enlarge the file system, or lower snapshots.reserve");
+	}
+	if (s->history_lost) {
+		(void)snprintf(a, sizeof(a), "of %u", s->keep);
+		(void)snprintf(text, sizeof(text),
+			       "scheduled snapshots were deleted for lack of space; it has %u %s",
+			       s->scheduled, s->every ? a : "left");
+		warn(list, lu, "history_lost", text,
+		     "free space, enlarge the file system, or lower snapshots.keep");
 	}
 }
 

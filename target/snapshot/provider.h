@@ -97,9 +97,9 @@ struct snapshot_set {
 	struct snapshot_info *creating; /* the job's; or NULL */
 	bool changing;			/* a job creates a snapshot or rolls back */
 	struct cds_list_head pins;	/* struct snapshot_pin */
-	int64_t scheduled_at; /* the newest scheduled snapshot, or the start of the schedule */
-	/* Times of the oldest and the newest complete scheduled snapshot; 0: there is none. */
-	int64_t first_scheduled, last_scheduled;
+	int64_t scheduled_at;	/* the newest scheduled snapshot, or the start of the schedule */
+	int64_t last_scheduled; /* time of the newest complete scheduled snapshot; 0: none */
+	int64_t reclaimed_at; /* when one was last deleted for space; 0 once that is made up for */
 	uint64_t lists, list_counted; /* how many have begun, and which is in the summary */
 	struct snapshot_summary summary;
 
@@ -146,6 +146,11 @@ struct config_lun *snapshot_set_config(struct snapshot_set *s);
 void snapshot_config_free(struct config_lun *l);
 /* Counts a failure and shows it in the summary. It does not log, and does not block. */
 void snapshot_set_failed(struct snapshot_set *s, const char *text);
+/*
+ * Ends the warning of lost history when that is due, and stores s->reclaimed_at as the mtime of the
+ * empty file lu-UUID.reclaimed in state_dir, which needs no free block. With schedule.checking.
+ */
+void snapshot_set_store_reclaimed(struct snapshot_set *s);
 /* Updates the summary: number, age and space. Jobs and snapshot_list() do that, too. */
 void snapshot_set_refresh(struct snapshot_set *s);
 /* The same from a list, for a provider's open(). */

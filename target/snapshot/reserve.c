@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Keeps the reserve of free space: below it, or when a host's write has found no space, the oldest
- * scheduled snapshot in a directory is deleted, one a second. Also keeps the summaries fresh.
+ * Keeps the reserve of free space: below it, or when a host's write has found no space, scheduled
+ * snapshots in that directory are deleted (reclaim.h). Also keeps the summaries fresh.
  */
 #include <fcntl.h>
 #include <stdio.h>
@@ -14,7 +14,8 @@
 #include "target/base/job.h"
 #include "target/log/log.h"
 #include "target/loop/reactor.h"
-#include "target/snapshot/provider.h"
+#include "target/snapshot/local.h"
+#include "target/snapshot/reclaim.h"
 
 enum { REFRESH_MS = 30000 };
 
@@ -50,67 +51,188 @@ static int by_location(const void *a, const void *b)
 	return alen == blen ? memcmp(x, y, alen) : alen < blen ? -1 : 1;
 }
 
-/* The time of the oldest scheduled snapshot that takes space in the set's directory; or 0. */
-static int64_t oldest_of(struct snapshot_set *s, unsigned *reserve)
+/* How many of the sorted sets have the location of the first. */
+static unsigned same_location(struct snapshot_set **sets, unsigned n)
 {
-	int64_t oldest;
+	unsigned same = 1;
 
-	pthread_mutex_lock(&s->lock);
-	oldest = s->l->image || s->latest->snapshots.create ? 0 : s->first_scheduled;
-	*reserve = s->latest->snapshots.reserve;
-	pthread_mutex_unlock(&s->lock);
-	return s->schedule.stuck ? 0 : oldest;
+	while (same < n && !by_location((void *)sets, (void *)&sets[same]))
+		same++;
+	return same;
 }
 
-/* The set with the oldest snapshot, among those whose reserve exceeds free_percent. */
-static struct snapshot_set *choose(const struct location *at, int free_percent)
+static int location_open(const struct snapshot_set *s)
 {
-	struct snapshot_set *chosen = NULL;
-	int64_t first = INT64_MAX;
-
-	for (unsigned i = 0; i < at->n; i++) {
-		unsigned reserve;
-		const int64_t oldest = oldest_of(at->sets[i], &reserve);
-
-		if (oldest && oldest < first && (int)reserve > free_percent) {
-			first = oldest;
-			chosen = at->sets[i];
-		}
-	}
-	return chosen;
-}
-
-static void reclaim(const struct location *at)
-{
-	struct snapshot_set *s = choose(at, -1);
-	char dir[4096];
-	uint64_t avail, total;
-	const char *name;
-	struct stat st;
-	bool requested;
+	char dir[PATH_MAX];
 	size_t len;
+	const char *name = location_of(s, &len);
+
+	(void)snprintf(dir, sizeof(dir), "%.*s/.", (int)len, name);
+	return open(len ? dir : ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+}
+
+/* btrfs shows freed space only after a commit. */
+static void location_sync(const struct snapshot_set *s)
+{
+	const int fd = location_open(s);
+
+	if (fd < 0)
+		return;
+	syncfs(fd);
+	close(fd);
+}
+
+/* Sets r->avail and r->total. False: no set has scheduled snapshots in a known file system. */
+static bool find_space(struct reclaim *r)
+{
+	for (unsigned i = 0; i < r->nsets; i++) {
+		struct snapshot_set *s = r->sets[i];
+		struct snapshot_summary summary;
+
+		snapshot_set_summary(s, &summary);
+		if (summary.scheduled && !s->l->image &&
+		    s->provider->space(s, &r->avail, &r->total) && r->total)
+			return true;
+	}
+	return false;
+}
+
+static uint64_t highest_reserve(const struct reclaim *r)
+{
+	uint64_t highest = 0;
+
+	for (unsigned i = 0; i < r->nsets; i++) {
+		const uint64_t reserve = reclaim_reserve(r->sets[i], r->total);
+
+		highest = reserve > highest ? reserve : highest;
+	}
+	return highest;
+}
+
+/* ---- room for a scheduled snapshot ----------------------------------------------------------- */
+
+/* The space that the set's next snapshot takes at once, if it has the method of the last. */
+static uint64_t next_size(struct snapshot_set *s)
+{
+	struct snapshot_info *all, last = { 0 };
+	struct snapshot_error e;
+	const int n = snapshot_list(s, &all, &e);
+	uint64_t bytes = 0;
+	off_t size;
 	int fd;
 
-	if (!s || !s->provider->space(s, &avail, &total) || !total)
-		return;
-	name = location_of(s, &len);
-	(void)snprintf(dir, sizeof(dir), "%.*s/.", (int)len, name);
-	fd = open(len ? dir : ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	/* A write can fail with much space left, for instance because of a quota. */
-	requested = fd >= 0 && !fstat(fd, &st) && file_reclaim_offer(st.st_dev);
-	s = requested ? s : choose(at, (int)((unsigned __int128)avail * 100 / total));
-	if (s && schedule_prune(s, 0, 1)) {
-		log_warn("event=snapshot_reclaimed lun=%s free=%llu of=%llu msg=\"its oldest "
-			 "scheduled snapshot was deleted, because space is running out\"",
-			 s->l->name, (unsigned long long)avail, (unsigned long long)total);
-		/* btrfs shows the space only after a commit; until then we would delete more. */
-		if (fd >= 0)
-			syncfs(fd);
-	} else if (s) {
-		s->schedule.stuck = true;
+	for (int i = 0; i < n; i++)
+		if (snapshot_is_scheduled(all[i].name))
+			last = all[i];
+	free(all);
+	if (last.method != SNAPSHOT_COPY)
+		return 0;
+	fd = s->l->path && !s->l->handler ? open(s->l->path, O_RDONLY | O_NONBLOCK | O_CLOEXEC)
+					  : -1;
+	if (fd < 0)
+		return last.used;
+	size = lseek(fd, 0, SEEK_END);
+	for (uint64_t off = 0, len; (off_t)off < size; off += len) {
+		bool zero;
+
+		len = local_extent(fd, off, (uint64_t)size, &zero);
+		bytes += zero ? 0 : len;
 	}
+	close(fd);
+	return bytes;
+}
+
+/* Returns whether the location is known to be short of space. */
+static bool make_room_at(struct snapshot_set *const *sets, unsigned n, bool *deleted)
+{
+	struct reclaim r = { .goal = RECLAIM_SNAPSHOT, .sets = sets, .nsets = n };
+
+	if (!find_space(&r))
+		return false;
+	if (r.avail < highest_reserve(&r))
+		return true; /* keep_reserve() deletes, if that helps */
+	for (unsigned i = 0; i < n; i++)
+		r.room += next_size(sets[i]);
+	if (reclaim_run(&r)) {
+		location_sync(sets[0]);
+		*deleted = true;
+	}
+	return r.avail < highest_reserve(&r) + r.room;
+}
+
+bool reserve_make_room(const struct snapshot_request *rq)
+{
+	struct snapshot_set *sets[SNAPSHOT_LUNS_MAX];
+	bool deleted = false, explained = false;
+
+	memcpy((void *)sets, (const void *)rq->sets, sizeof(sets));
+	qsort((void *)sets, rq->nsets, sizeof(struct snapshot_set *), by_location);
+	for (unsigned first = 0, n; first < rq->nsets; first += n) {
+		n = same_location(sets + first, rq->nsets - first);
+		explained |= make_room_at(sets + first, n, &deleted);
+	}
+	/* A pool or a quota allows no estimate, but the schedule must not stop for ever. */
+	for (unsigned i = 0; !explained && i < rq->nsets; i++)
+		if (schedule_prune(sets[i], 1, 1)) {
+			reclaim_report(sets[i], &(struct reclaim){ .goal = RECLAIM_SNAPSHOT });
+			deleted = true;
+		}
+	return deleted;
+}
+
+/* ---- the periodic check ---------------------------------------------------------------------- */
+
+/* 0: not known. */
+static dev_t location_device(const struct snapshot_set *s)
+{
+	const int fd = location_open(s);
+	struct stat st;
+	const dev_t dev = fd >= 0 && !fstat(fd, &st) ? st.st_dev : 0;
+
 	if (fd >= 0)
 		close(fd);
+	return dev;
+}
+
+static void keep_reserve(const struct location *at)
+{
+	struct reclaim r = { .goal = RECLAIM_RESERVE, .sets = at->sets, .nsets = at->n };
+	bool stuck = true, due = false, deleted;
+
+	if (!find_space(&r))
+		return;
+	for (unsigned i = 0; i < at->n; i++) {
+		struct snapshot_schedule *schedule = &at->sets[i]->schedule;
+		const bool below = r.avail < reclaim_reserve(at->sets[i], r.total);
+
+		/* The estimate reads many extents, and XFS frees blocks in the background. */
+		due |= below && !schedule->reserve_tried;
+		schedule->reserve_tried = below;
+		stuck &= schedule->stuck;
+	}
+	r.dev = stuck ? 0 : location_device(at->sets[0]);
+	/* A write can fail with much space left, for instance because of a quota. */
+	if (r.dev && file_reclaim_offer(r.dev))
+		r.goal = RECLAIM_WRITE;
+	else if (!due)
+		return;
+	deleted = reclaim_run(&r);
+	for (unsigned i = 0; i < at->n; i++) {
+		at->sets[i]->schedule.stuck = !deleted && r.goal == RECLAIM_WRITE;
+		at->sets[i]->schedule.refreshed_ms = reactor_now_ms();
+		snapshot_set_store_reclaimed(at->sets[i]);
+	}
+	if (!deleted) {
+		log_info("event=snapshot_kept lun=%s free=%llu of=%llu msg=\"space is running out, "
+			 "but deleting scheduled snapshots would not free enough\"",
+			 at->sets[0]->l->name, (unsigned long long)r.avail,
+			 (unsigned long long)r.total);
+		return;
+	}
+	location_sync(at->sets[0]);
+	/* Writes that have failed until now are no reason to delete more. */
+	if (r.dev)
+		file_reclaim_offer(r.dev);
 }
 
 static void location_free(struct location *at)
@@ -127,15 +249,16 @@ static void check_location(void *arg)
 	struct location *at = arg;
 
 	pthread_setname_np(pthread_self(), "hf-snap-space");
-	reclaim(at);
+	keep_reserve(at);
 	for (unsigned i = 0; i < at->n; i++) {
 		struct snapshot_schedule *schedule = &at->sets[i]->schedule;
 
+		snapshot_set_store_reclaimed(at->sets[i]);
 		if (reactor_now_ms() < schedule->refreshed_ms + REFRESH_MS)
 			continue;
 		snapshot_set_refresh(at->sets[i]);
 		schedule->refreshed_ms = reactor_now_ms();
-		schedule->stuck = false;
+		schedule->stuck = schedule->reserve_tried = false;
 	}
 	location_free(at);
 }
@@ -164,7 +287,8 @@ static bool has_snapshots(struct snapshot_set *s)
 	bool has;
 
 	pthread_mutex_lock(&s->lock);
-	has = s->state == SNAPSHOT_SET_OPEN && (s->summary.count || s->latest->snapshots.every);
+	has = s->state == SNAPSHOT_SET_OPEN &&
+	      (s->summary.count || s->reclaimed_at || s->latest->snapshots.every);
 	pthread_mutex_unlock(&s->lock);
 	return has;
 }
@@ -183,9 +307,8 @@ void reserve_check(struct snapshot_set **sets, unsigned n)
 	}
 	if (used)
 		qsort((void *)sets, used, sizeof(struct snapshot_set *), by_location);
-	for (unsigned first = 0, end = 1; first < used; first = end++) {
-		while (end < used && !by_location((void *)&sets[first], (void *)&sets[end]))
-			end++;
-		start_check(sets + first, end - first);
+	for (unsigned first = 0, same; first < used; first += same) {
+		same = same_location(sets + first, used - first);
+		start_check(sets + first, same);
 	}
 }

@@ -91,16 +91,6 @@ static struct plan plan_of(struct snapshot_set *s)
 	return p;
 }
 
-/* Otherwise a schedule whose `keep` copies do not fit would stop for ever. The newest stays. */
-static bool make_room(const struct snapshot_request *rq)
-{
-	unsigned deleted = 0;
-
-	for (unsigned i = 0; i < rq->nsets; i++)
-		deleted += schedule_prune(rq->sets[i], 1, 1);
-	return deleted;
-}
-
 static void run_end(struct snapshot_request *rq, bool failed)
 {
 	for (unsigned i = 0; i < rq->nsets; i++) {
@@ -120,7 +110,7 @@ static void run(void *arg)
 
 	pthread_setname_np(pthread_self(), "hf-snap-auto");
 	r = snapshot_job_run(rq, &result);
-	if (r == -ENOSPC && make_room(rq))
+	if (r == -ENOSPC && reserve_make_room(rq))
 		r = snapshot_job_run(rq, &result);
 	for (unsigned i = 0; !r && i < rq->nsets; i++)
 		schedule_prune(rq->sets[i], plan_of(rq->sets[i]).keep, UINT_MAX);

@@ -12,6 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct snapshot_request;
 struct snapshot_set;
 
 /* Part of a set. Each flag passes the fields below it to the thread that does the work. */
@@ -22,8 +23,11 @@ struct snapshot_schedule {
 	int64_t waiting_since; /* for another LUN of its group to be opened; or 0 */
 
 	atomic_bool checking;
-	uint64_t refreshed_ms; /* reactor_now_ms() */
-	bool stuck;	       /* space is needed, but none of its snapshots could be deleted */
+	uint64_t refreshed_ms;	  /* reactor_now_ms() */
+	int64_t reclaimed_stored; /* the set's reclaimed_at, as state_dir has it */
+	/* Both until the next refresh. */
+	bool reserve_tried; /* since free space fell below the reserve */
+	bool stuck;	    /* a write needs space, but deleting would not help */
 };
 
 enum { SCHEDULE_RETRY_S = 300 };
@@ -38,5 +42,10 @@ bool schedule_is_due(const struct snapshot_schedule *s, uint32_t every, int64_t 
 unsigned schedule_prune(struct snapshot_set *s, unsigned keep, unsigned limit);
 /* Starts the checks of free space. It reorders the sets, and takes its own references. */
 void reserve_check(struct snapshot_set **sets, unsigned n);
+/*
+ * A scheduled snapshot has found no space. Deletes older ones if it fits then, but not the newest.
+ * Returns whether it has deleted any. May block.
+ */
+bool reserve_make_room(const struct snapshot_request *rq);
 
 #endif

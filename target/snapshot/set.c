@@ -1,16 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The life of a snapshot set, and what all providers have in common: summary, list and pins. */
 #include <errno.h>
+#include <fcntl.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "target/config/config_diff.h"
 #include "target/log/log.h"
 #include "target/lu/lu.h"
 #include "target/snapshot/provider.h"
+#include "target/state/state_file.h"
+
+enum { UNSCHEDULED_WARNING_S = 24 * 3600 }; /* of lost history that no schedule replaces */
 
 /* Taken before the lock of a set. */
 static pthread_mutex_t sets_lock = PTHREAD_MUTEX_INITIALIZER;
@@ -176,8 +181,20 @@ static enum snapshot_set_state state_of(struct snapshot_set *s)
 	return state;
 }
 
+/* False: it is not stored, because any gateway may serve the LUN next. */
+static bool reclaimed_path(const struct snapshot_set *s, char out[PATH_MAX])
+{
+	char name[STATE_NAME_MAX];
+
+	state_name(name, s->uuid, "reclaimed");
+	snprintf(out, PATH_MAX, "%s/%s", s->state_dir, name);
+	return !s->provider->remote;
+}
+
 int snapshot_set_open(struct snapshot_set *s, const uint8_t uuid[16], struct snapshot_error *e)
 {
+	char path[PATH_MAX];
+	struct stat st;
 	int err;
 
 	if (!s->provider || state_of(s) != SNAPSHOT_SET_NEW)
@@ -186,7 +203,10 @@ int snapshot_set_open(struct snapshot_set *s, const uint8_t uuid[16], struct sna
 	memcpy(s->uuid, uuid, sizeof(s->uuid));
 	pthread_mutex_unlock(&sets_lock);
 	err = s->provider->open ? s->provider->open(s, e) : 0;
+	if (reclaimed_path(s, path) && !stat(path, &st))
+		s->schedule.reclaimed_stored = st.st_mtime;
 	pthread_mutex_lock(&s->lock);
+	s->reclaimed_at = s->schedule.reclaimed_stored;
 	/* Only a stop that has given up on this attempt closes the set meanwhile. */
 	if (!err && s->state == SNAPSHOT_SET_NEW)
 		s->state = SNAPSHOT_SET_OPEN;
@@ -292,6 +312,40 @@ void snapshot_set_failed(struct snapshot_set *s, const char *text)
 	pthread_mutex_unlock(&s->lock);
 }
 
+/* With s->lock. */
+static bool history_is_lost(const struct snapshot_set *s)
+{
+	const struct config_snapshots *conf = &s->latest->snapshots;
+
+	if (!s->reclaimed_at)
+		return false;
+	return conf->every ? s->summary.scheduled < conf->keep
+			   : snapshot_now() < s->reclaimed_at + UNSCHEDULED_WARNING_S;
+}
+
+void snapshot_set_store_reclaimed(struct snapshot_set *s)
+{
+	char path[PATH_MAX];
+	bool stored;
+	int64_t at;
+
+	pthread_mutex_lock(&s->lock);
+	at = s->reclaimed_at = history_is_lost(s) ? s->reclaimed_at : 0;
+	pthread_mutex_unlock(&s->lock);
+	if (at == s->schedule.reclaimed_stored || !reclaimed_path(s, path))
+		return;
+	if (at) {
+		const int fd =
+			open(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
+
+		stored = fd >= 0 && !close(fd);
+	} else {
+		stored = !unlink(path) || errno == ENOENT;
+	}
+	if (stored && !state_sync_dir(path))
+		s->schedule.reclaimed_stored = at;
+}
+
 void snapshot_set_summary(struct snapshot_set *s, struct snapshot_summary *out)
 {
 	pthread_mutex_lock(&s->lock);
@@ -300,6 +354,8 @@ void snapshot_set_summary(struct snapshot_set *s, struct snapshot_summary *out)
 	out->rolling_back = s->changing && !s->l->online;
 	out->below_reserve = out->free < snapshot_reserve(s->latest, out->total);
 	out->every = s->latest->snapshots.every;
+	out->keep = s->latest->snapshots.keep;
+	out->history_lost = history_is_lost(s);
 	out->overdue = out->every && s->state == SNAPSHOT_SET_OPEN && s->l->online &&
 		       snapshot_now() - s->scheduled_at > 2 * (int64_t)out->every;
 	pthread_mutex_unlock(&s->lock);
@@ -325,7 +381,8 @@ static void count(struct snapshot_set *s, uint64_t number, const struct snapshot
 	sum->used = 0;
 	sum->free = avail;
 	sum->total = total;
-	s->first_scheduled = s->last_scheduled = 0;
+	sum->scheduled = 0;
+	s->last_scheduled = 0;
 	for (const struct snapshot_info *i = all; i < all + n; i++) {
 		if (i->state != SNAPSHOT_COMPLETE)
 			continue;
@@ -335,8 +392,7 @@ static void count(struct snapshot_set *s, uint64_t number, const struct snapshot
 		if (!snapshot_is_scheduled(i->name))
 			continue;
 		s->scheduled_at = s->last_scheduled = i->time;
-		if (!s->first_scheduled)
-			s->first_scheduled = i->time;
+		sum->scheduled++;
 	}
 	pthread_mutex_unlock(&s->lock);
 }

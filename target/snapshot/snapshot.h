@@ -83,17 +83,19 @@ struct snapshot_info {
 
 /* For the status, the metrics and the page. */
 struct snapshot_summary {
-	unsigned count;	      /* complete snapshots */
-	bool running;	      /* a job uses the set */
-	bool rolling_back;    /* that job is a rollback, which closing the LU would cancel */
-	int64_t newest;	      /* time of the newest complete one; 0: none */
-	uint64_t used;	      /* of all */
-	uint64_t free, total; /* of the file system that has them; 0: not known */
-	bool below_reserve;   /* new ones are refused */
-	uint32_t every;	      /* seconds between scheduled ones; 0: no schedule */
-	bool overdue;	      /* the schedule has had no success for two periods */
-	uint64_t failures;    /* since the LU was opened */
-	int64_t failed_at;    /* of the last failure; 0: none, or a snapshot has succeeded since */
+	unsigned count;		  /* complete snapshots */
+	bool running;		  /* a job uses the set */
+	bool rolling_back;	  /* that job is a rollback, which closing the LU would cancel */
+	int64_t newest;		  /* time of the newest complete one; 0: none */
+	uint64_t used;		  /* of all */
+	uint64_t free, total;	  /* of the file system that has them; 0: not known */
+	bool below_reserve;	  /* new ones are refused */
+	uint32_t every;		  /* seconds between scheduled ones; 0: no schedule */
+	bool overdue;		  /* the schedule has had no success for two periods */
+	unsigned scheduled, keep; /* complete scheduled ones, and how many there should be */
+	bool history_lost;	  /* there are fewer, because some were deleted for space */
+	uint64_t failures;	  /* since the LU was opened */
+	int64_t failed_at; /* of the last failure; 0: none, or a snapshot has succeeded since */
 	char failure[SNAPSHOT_TEXT_MAX];
 };
 

@@ -10,7 +10,7 @@
 struct row {
 	const char *lun;
 	uint64_t count, newest, used, free, total, every, failures;
-	unsigned running, failed, overdue, below_reserve;
+	unsigned running, failed, overdue, below_reserve, history_lost;
 };
 
 #define VALUE(m) METRIC_ONE(METRIC_AT(struct row, m))
@@ -53,6 +53,9 @@ static const struct {
 	{ { "holdfast_lun_snapshot_overdue", "gauge",
 	    "1 if the schedule has not succeeded for two intervals.", NULL, VALUE(overdue) },
 	  has_schedule },
+	{ { "holdfast_lun_snapshot_history_lost", "gauge",
+	    "1 while scheduled snapshots are missing that were deleted for space.", NULL,
+	    VALUE(history_lost) } },
 	{ { "holdfast_lun_snapshot_running", "gauge", "1 while a snapshot job runs.", NULL,
 	    VALUE(running) } },
 	{ { "holdfast_lun_snapshot_failed", "gauge",
@@ -75,6 +78,7 @@ static struct row row_of(const struct lu *lu, const struct snapshot_summary *s)
 			     .running = s->running,
 			     .failed = s->failed_at != 0,
 			     .overdue = s->overdue,
+			     .history_lost = s->history_lost,
 			     .below_reserve = s->below_reserve };
 }
 

@@ -17,6 +17,7 @@ tests:
       - {series: 'holdfast_lun_space_needed_bytes{instance="a",lun="csv"}', values: '10x80'}
       - {series: 'holdfast_lun_snapshot_failed{instance="a",lun="csv"}', values: '0x80'}
       - {series: 'holdfast_lun_snapshot_overdue{instance="a",lun="csv"}', values: '0x80'}
+      - {series: 'holdfast_lun_snapshot_history_lost{instance="a",lun="csv"}', values: '0x80'}
       - {series: 'holdfast_lun_snapshot_below_reserve{instance="a",lun="csv"}', values: '0x80'}
       - {series: 'holdfast_host_paths{instance="a",initiator="i",target="t"}', values: '1x80'}
       - {series: 'holdfast_host_paths{instance="a",initiator="j",target="t"}', values: '2x80'}
@@ -104,6 +105,7 @@ tests:
     input_series:
       - {series: 'holdfast_lun_snapshot_failed{instance="a",lun="csv"}', values: '1x2 0x17 1x19 0x9'}
       - {series: 'holdfast_lun_snapshot_overdue{instance="a",lun="csv"}', values: '0x9 1x30 0x9'}
+      - {series: 'holdfast_lun_snapshot_history_lost{instance="a",lun="csv"}', values: '0x9 1x30 0x9'}
       - {series: 'holdfast_lun_snapshot_below_reserve{instance="a",lun="sql"}', values: '1x8 0 1x30 0x9'}
     promql_expr_test:
       - {expr: 'ALERTS{alertstate="firing"}', eval_time: 30s}
@@ -113,6 +115,7 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="HoldfastSnapshotFailed",alertstate="firing",severity="warning",instance="a",lun="csv"}', value: 1}
           - {labels: 'ALERTS{alertname="HoldfastSnapshotOverdue",alertstate="firing",severity="warning",instance="a",lun="csv"}', value: 1}
+          - {labels: 'ALERTS{alertname="HoldfastSnapshotHistoryLost",alertstate="firing",severity="warning",instance="a",lun="csv"}', value: 1}
           - {labels: 'ALERTS{alertname="HoldfastSnapshotSpace",alertstate="firing",severity="warning",instance="a",lun="sql"}', value: 1}
       - {expr: 'ALERTS', eval_time: 11m}
 

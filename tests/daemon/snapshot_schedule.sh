@@ -84,8 +84,9 @@ soon idle
 ok "four have fitted" names d 'length == 5'
 kept=$(jq -c '[.luns[0].snapshots[].name] | [.[0], .[3], .[4]]' < "$out")
 
+reclaimed=$(grep -c event=snapshot_reclaimed "$D/log")
 fill 10
-ok "below the reserve the oldest go" soon lines event=snapshot_reclaimed "$D/log" 2
+ok "below the reserve the oldest go" soon lines event=snapshot_reclaimed "$D/log" $((reclaimed + 2))
 ok "and only as many as needed" names d ". == $kept"
 hf snapshot create d more
 ok "a new one is refused" says 1 reserve
