@@ -169,7 +169,7 @@ bool snapshots_remember(const void *block, size_t bytes)
 	struct snapshot_progress progress;
 
 	for (const struct shot *s = shots.v; bytes == sizeof(*j) && s < shots.v + shots.n; s++)
-		if (s->job == j->id)
+		if (s->job == j->job.id)
 			return snapshot_job_progress(s->job, &progress) &&
 			       progress.stage >= SNAPSHOT_DONE;
 	return false;
