@@ -275,6 +275,9 @@ int snapshot_local_restore(struct snapshot_job *j, struct snapshot_reader *r,
 				     "LUN %s has no identity yet", s->l->name);
 	if (access(t.name, F_OK) && errno == ENOENT)
 		return restore_missing(j, r, e);
+	if (is_snapshot_file(t.name) || (s->l->readonly && !s->l->cloning))
+		return snapshot_fail(e, -EROFS, "refused", "restore to a new LUN",
+				     "%s is a snapshot, or the disk of a read-only LUN", t.name);
 	if (!j->rq.overwrite)
 		return snapshot_store_exists(t.name, e);
 	err = store_open(s, &t, e);

@@ -345,6 +345,11 @@ class BareServer(WithVersion):
         self.text("lun", "offline", "copy")
         self.refused(1, "exists", "backup", "restore", "--force", "job", "disk", "copy")
 
+    def test_a_snapshot_is_not_overwritten(self):
+        self.text("snapshot", "create", "disk", "kept")
+        self.fails("snapshot", "backup", "restore", "--force", "job", "disk", "copy", "readonly=on", f"path={self.disk}.snapshots/kept.img")
+        self.assertNotIn("copy", self.luns())
+
     def test_a_lost_file_and_another_block_size(self):
         self.text("lun", "offline", "--force", "disk")
         self.crash()

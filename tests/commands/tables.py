@@ -92,7 +92,8 @@ class Server(Tables, CommandTest):
         self.check(PRUNED)
 
     def test_no_table_is_left_out(self):
-        pinned = {table.replace("+", "") for group in (SERVER, CLOSED, PRUNED, JOBS, GATEWAY) for tables in group.values() for table in tables}
+        groups = SERVER, CLOSED, PRUNED, JOBS, GATEWAY
+        pinned = {table.replace("+", "") for group in groups for tables in group.values() for table in tables}
         found = {", ".join(re.findall(r'{ "([^"]+)"', columns)) for path in pathlib.Path("target").rglob("cli_*.c")
                  for columns in re.findall(r"struct cli_column \w+\[\] = {(.*?)};", path.read_text(), re.S)}
         # Lists of fields have titles in lower case. The first table of `pr prune` is the second without its last column.

@@ -127,6 +127,9 @@ bool txn_lun_add(struct txn *t, const char *target, const char *name, const stru
 	char *target_name;
 	json_t *item;
 
+	for (unsigned i = 0; i < nkeys; i++)
+		if (!strcmp(keys[i].name, "cloning"))
+			return txn_fail(&t->error, TXN_BAD_ARGUMENT, "cloning cannot be given");
 	if (numbered && number > max)
 		return txn_fail(&t->error, TXN_REFUSED, "found LUN number %s (expected 0 to %u)",
 				target + len + 1, max);
