@@ -45,10 +45,10 @@ bool call_look_up(struct call *c, const char *name, struct call_disk *d)
 
 	*d = (struct call_disk){ .owner = store ? CALL_OWN : lun ? CALL_FOREIGN : CALL_NO_LUN };
 	if (store) {
-		d->size = txn_number(lun, "size");
+		d->size = json_get_int(lun, "size");
 		d->ready = txn_string_is(lun, "state", "ready");
-		d->snapshots = (unsigned)txn_number(lun, "snapshots");
-		(void)snprintf(d->naa, sizeof(d->naa), "%s", txn_string(lun, "naa"));
+		d->snapshots = (unsigned)json_get_int(lun, "snapshots");
+		(void)snprintf(d->naa, sizeof(d->naa), "%s", json_get_text(lun, "naa"));
 	}
 	json_decref(lun);
 	return !c->error.kind;
@@ -208,11 +208,11 @@ bool call_space(struct call *c, struct call_space *s)
 				      "target", c->token->target, "directory", p.dir, "pool",
 				      p.pool, "ceph_conf", p.ceph_conf, "user", p.user));
 
-	*s = (struct call_space){ .total = txn_number(result, "total"),
-				  .free = txn_number(result, "free"),
-				  .provisioned = txn_number(result, "provisioned") +
-						 txn_number(result, "snapshots_provisioned"),
-				  .disks = (unsigned)txn_number(result, "luns") };
+	*s = (struct call_space){ .total = json_get_int(result, "total"),
+				  .free = json_get_int(result, "free"),
+				  .provisioned = json_get_int(result, "provisioned") +
+						 json_get_int(result, "snapshots_provisioned"),
+				  .disks = (unsigned)json_get_int(result, "luns") };
 	json_decref(result);
 	return !c->error.kind;
 }

@@ -25,7 +25,7 @@ static bool look_up_snapshot(struct call *c, struct call_disk *d, json_t **out)
 
 	*out = NULL;
 	json_array_foreach(json_object_get(entry, "snapshots"), i, s)
-		if (!*out && !strcmp(txn_string(s, "name"), c->snapshot))
+		if (!*out && !strcmp(json_get_text(s, "name"), c->snapshot))
 			*out = json_incref(s);
 	json_decref(entry);
 	return !c->error.kind;
@@ -33,7 +33,7 @@ static bool look_up_snapshot(struct call *c, struct call_disk *d, json_t **out)
 
 static bool is_complete(const json_t *snapshot)
 {
-	return !strcmp(txn_string(snapshot, "state"), "complete");
+	return !strcmp(json_get_text(snapshot, "state"), "complete");
 }
 
 /* The same for a snapshot that must exist and have data. Returns NULL after an error. */

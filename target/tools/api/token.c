@@ -249,7 +249,7 @@ bool api_token_verify(const char *state_dir, const char *text, struct api_token 
 
 const char *api_token_store(const struct api_token *k, const json_t *lun)
 {
-	const char *path = txn_string(lun, "path"), *slash = strrchr(path, '/');
+	const char *path = json_get_text(lun, "path"), *slash = strrchr(path, '/');
 	const size_t len = strlen(k->directory);
 
 	if (!txn_string_is(lun, "target", k->target) || txn_string_is(lun, "type", "witness"))
@@ -261,5 +261,5 @@ const char *api_token_store(const struct api_token *k, const json_t *lun)
 	if (!txn_string_is(lun, "pool", k->pool) || !txn_string_is(lun, "namespace", "") ||
 	    !txn_string_is(lun, "ceph_conf", *k->ceph_conf ? k->ceph_conf : CONFIG_CEPH_CONF))
 		return NULL;
-	return txn_string(lun, "image");
+	return json_get_text(lun, "image");
 }

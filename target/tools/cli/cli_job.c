@@ -55,7 +55,7 @@ static bool show_progress(void *arg, const json_t *job, unsigned us)
 	struct cli_job *j = arg;
 
 	j->line.what = txn_string_is(job, "stage", "working") ? j->doing : "preparing";
-	cli_progress_show(&j->line, txn_number(job, "done"), txn_number(job, "total"));
+	cli_progress_show(&j->line, json_get_int(job, "done"), json_get_int(job, "total"));
 	if (!stopped_by)
 		usleep(us);
 	return !stopped_by;

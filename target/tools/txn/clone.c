@@ -145,10 +145,10 @@ static bool look_up_snapshot(struct txn *t, struct sequence *s)
 		if (!txn_string_is(snapshot, "name", c->snapshot) ||
 		    !txn_string_is(snapshot, "state", "complete"))
 			continue;
-		(void)snprintf(s->id, sizeof(s->id), "%s", txn_string(snapshot, "id"));
-		c->size = txn_number(snapshot, "size");
+		(void)snprintf(s->id, sizeof(s->id), "%s", json_get_text(snapshot, "id"));
+		c->size = json_get_int(snapshot, "size");
 		if (c->readonly)
-			(void)snprintf(c->store, PATH_MAX, "%s", txn_string(snapshot, "path"));
+			(void)snprintf(c->store, PATH_MAX, "%s", json_get_text(snapshot, "path"));
 	}
 	json_decref(lun);
 	s->copy = !*c->store;
@@ -177,7 +177,7 @@ static bool run_copy(const struct sequence *s, bool dry_run, struct txn_error *e
 	json_t *job;
 
 	if (txn_job_run(s->options, rq, TXN_UNTIL_DONE, &job, e) && dry_run)
-		(void)snprintf(s->c->store, PATH_MAX, "%s", txn_string(job, "result"));
+		(void)snprintf(s->c->store, PATH_MAX, "%s", json_get_text(job, "result"));
 	json_decref(job);
 	return !e->kind;
 }

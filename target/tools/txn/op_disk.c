@@ -261,14 +261,14 @@ static bool check_snapshots(struct txn *t, const char *name)
 		txn_fail_advice(&t->error, TXN_REFUSED, "wait until it has ended",
 				"a snapshot job of LUN %s is running", name);
 	json_array_foreach(json_object_get(lun, "snapshots"), i, s) {
-		const bool temporary = same(txn_string(s, "method"), "temporary");
+		const bool temporary = same(json_get_text(s, "method"), "temporary");
 
-		if (t->options.force || !same(txn_string(s, "state"), "complete") ||
-		    (!temporary && !same(txn_string(s, "method"), "command")))
+		if (t->options.force || !same(json_get_text(s, "state"), "complete") ||
+		    (!temporary && !same(json_get_text(s, "method"), "command")))
 			continue;
 		txn_fail_advice(&t->error, TXN_NEEDS_FORCE,
 				"nothing was changed; add --force if you mean it",
-				"snapshot %s@%s %s", name, txn_string(s, "name"),
+				"snapshot %s@%s %s", name, json_get_text(s, "name"),
 				temporary ? "is temporary, and would end"
 					  : "was made by a command that may need the old name");
 	}

@@ -41,7 +41,7 @@ bool txn_is_unservable(struct txn *t, const char *advice)
 		txn_fail_details(
 			&t->error, TXN_BACKEND, advice,
 			json_pack("[o]", json_sprintf("LUN %s cannot be served: %s", t->goal.lun,
-						      txn_string(status, "why"))));
+						      json_get_text(status, "why"))));
 	json_decref(status);
 	return unservable;
 }
@@ -201,8 +201,8 @@ static bool adopt_backend_size(struct txn *t, const char *lun)
 
 	if (!status)
 		return false;
-	txn_note(t, "LUN %s has %s%s", txn_string(status, "name"),
-		 size_text(txn_number(status, "size"), size, sizeof(size)),
+	txn_note(t, "LUN %s has %s%s", json_get_text(status, "name"),
+		 size_text(json_get_int(status, "size"), size, sizeof(size)),
 		 dry_run ? ", and would grow if its backing store has been enlarged" : "");
 	json_decref(status);
 	return true;
@@ -217,7 +217,7 @@ static bool grow_disk(struct txn *t)
 	struct txn_error e = { TXN_OK };
 	json_t *status = lun_status(t);
 	const uint64_t size =
-		txn_string_is(status, "state", "elsewhere") ? 0 : txn_number(status, "size");
+		txn_string_is(status, "state", "elsewhere") ? 0 : json_get_int(status, "size");
 
 	json_decref(status);
 	if (size && size < t->goal.size)
@@ -238,7 +238,7 @@ static bool keep_resized(struct txn *t, json_t *result)
 {
 	json_t *warnings = json_object_get(result, "warnings");
 	json_t *status = json_array_size(warnings) ? lun_status(t) : NULL;
-	const uint64_t size = txn_number(status, "size");
+	const uint64_t size = json_get_int(status, "size");
 
 	json_decref(status);
 	return !size || size == t->goal.size ||
@@ -253,7 +253,7 @@ static bool check_grown_by_owner(struct txn *t, const char *name, uint64_t *ther
 	char size[32];
 
 	for (unsigned i = 0;; i++) {
-		*there = txn_string_is(status, "state", "elsewhere") ? txn_number(status, "size")
+		*there = txn_string_is(status, "state", "elsewhere") ? json_get_int(status, "size")
 								     : 0;
 		if (!*there || *there >= t->goal.size || i == POLLS)
 			break;
@@ -285,8 +285,8 @@ static bool add_present_size(struct txn *t, const struct txn_lun *l, uint64_t *b
 
 		if (!status)
 			return false;
-		if (txn_number(status, "size") > now)
-			now = txn_number(status, "size");
+		if (json_get_int(status, "size") > now)
+			now = json_get_int(status, "size");
 		json_decref(status);
 	}
 	if (!now)

@@ -91,7 +91,7 @@ static bool check_no_pending_edit(struct txn *t)
 	json_t *now = reload(t, NULL, true, true, &t->error), *reasons = NULL;
 	bool pending = json_array_size(json_object_get(now, "changes"));
 
-	check_same_file(t, txn_string(now, "file"));
+	check_same_file(t, json_get_text(now, "file"));
 	t->unfinished = json_incref(json_object_get(now, "unfinished"));
 	json_decref(now);
 	/* Even a forced dry run is refused if the pending edit takes away what hosts use. */
@@ -173,7 +173,7 @@ static bool check_other_effects(struct txn *t, json_t *result)
 		return true;
 	reasons = json_array();
 	json_array_foreach(json_object_get(result, "effects"), i, effect) {
-		if (!strcmp(txn_string(effect, "effect"), "shut_out"))
+		if (!strcmp(json_get_text(effect, "effect"), "shut_out"))
 			json_object_set_new(effect, "force", json_false());
 		if (json_is_true(json_object_get(effect, "force")))
 			json_array_append(reasons, json_object_get(effect, "text"));

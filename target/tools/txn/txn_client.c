@@ -176,7 +176,7 @@ json_t *txn_client_result(json_t *answer, struct txn_error *e)
 {
 	const bool malformed = txn_string_is(answer, "code", "bad_request") ||
 			       txn_string_is(answer, "code", "bad_document");
-	const char *text = txn_string(answer, "error");
+	const char *text = json_get_text(answer, "error");
 	json_t *result = json_object_get(answer, "result");
 
 	if (json_is_true(json_object_get(answer, "ok")) && result)

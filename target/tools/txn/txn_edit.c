@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "target/base/json.h"
 #include "target/base/lun_name.h"
 #include "target/config/config_lookup.h"
 #include "target/config/config_read.h"
@@ -173,13 +174,7 @@ const char *txn_backing_store(const struct txn *t, const yaml_node_t *lun)
 
 bool txn_is_unserved(const struct txn *t, json_t *result)
 {
-	json_t *name;
-	size_t i;
-
-	json_array_foreach(json_object_get(result, "unserved"), i, name)
-		if (!strcmp(json_string_value(name) ?: "", t->goal.lun))
-			return true;
-	return false;
+	return json_has_text(json_object_get(result, "unserved"), t->goal.lun);
 }
 
 int txn_position(const struct txn *t, const yaml_node_t *map, const char *key, const char *name)
@@ -454,14 +449,6 @@ static const yaml_node_t *node_at(struct txn *t, unsigned index)
 	return yaml_document_get_node(&t->edit.doc.yaml, (int)index + 1);
 }
 
-static bool list_has(const json_t *list, const char *text)
-{
-	for (size_t i = 0; text && i < json_array_size(list); i++)
-		if (!strcmp(json_string_value(json_array_get(list, i)), text))
-			return true;
-	return false;
-}
-
 /* Items that stay keep their places and their comments. Takes over items. */
 static bool set_list(struct txn *t, unsigned map, const char *key, json_t *items)
 {
@@ -475,7 +462,8 @@ static bool set_list(struct txn *t, unsigned map, const char *key, json_t *items
 			ok = txn_append(t, node_at(t, map), key, json_incref(item));
 	}
 	for (unsigned i = doc_count(doc_get(d, node_at(t, map), key)); ok && i--;)
-		if (!list_has(items, doc_text(doc_item(d, doc_get(d, node_at(t, map), key), i))))
+		if (!json_has_text(items,
+				   doc_text(doc_item(d, doc_get(d, node_at(t, map), key), i))))
 			ok = txn_edited(t, edit_drop(&t->edit, node_at(t, map), key, i));
 	json_decref(items);
 	return ok;

@@ -50,7 +50,7 @@ static bool poll_job(const struct txn_options *o, json_t *job, enum txn_job_unti
 	uint64_t stalled_us = 0;
 
 	for (uint64_t us = POLL_FIRST_US; !has_reached(job, until); us = min_u64(2 * us, most)) {
-		const uint64_t done = txn_number(job, "done");
+		const uint64_t done = json_get_int(job, "done");
 
 		if (stalled_us >= STALL_US && !o->patient)
 			return txn_fail_advice(
@@ -63,7 +63,7 @@ static bool poll_job(const struct txn_options *o, json_t *job, enum txn_job_unti
 					"interrupted, but the job continues in the daemon");
 		if (!ask(o, about("snapshot job", job), job, e))
 			return e->kind != TXN_UNREACHABLE;
-		stalled_us = txn_number(job, "done") == done ? stalled_us + us : 0;
+		stalled_us = json_get_int(job, "done") == done ? stalled_us + us : 0;
 	}
 	return true;
 }
@@ -96,17 +96,11 @@ json_t *txn_job_output(const json_t *job, struct txn_error *e)
 
 static bool uses_lun(const json_t *job, const char *lun)
 {
-	json_t *name;
-	size_t i;
-
 	if (txn_string_is(job, "kind", "snapshot send") || txn_string_is(job, "kind", "lun delete"))
 		return false; /* "snapshot job" does not know them */
 	if (txn_string_is(job, "kind", "backup run"))
 		return false; /* it takes long, and other jobs can run beside it */
-	json_array_foreach(json_object_get(job, "luns"), i, name)
-		if (!strcmp(json_string_value(name) ?: "", lun))
-			return true;
-	return false;
+	return json_has_text(json_object_get(job, "luns"), lun);
 }
 
 static bool makes_store(const json_t *job, const char *store)

@@ -6,11 +6,6 @@
 
 #include "target/tools/txn/txn_invalid.h"
 
-const char *txn_string(const json_t *object, const char *member)
-{
-	return json_string_value(json_object_get(object, member)) ?: "";
-}
-
 /* Replaces the name of the temporary file in all strings of an answer. */
 static void hide_temporary(json_t *j, const struct atomic_file *f)
 {
@@ -39,7 +34,7 @@ static void hide_temporary(json_t *j, const struct atomic_file *f)
 static void refusal(const struct txn *t, const json_t *answer, struct txn_error *e)
 {
 	const enum txn_error_kind kind = txn_error_kind_of(answer);
-	const char *text = txn_string(answer, "error");
+	const char *text = json_get_text(answer, "error");
 	const char *hint = json_string_value(json_object_get(answer, "hint"));
 
 	/* The daemon asks to correct the file, but the errors are in the temporary one. */
@@ -105,10 +100,5 @@ bool txn_request_purge(struct txn *t, const char *name, struct txn_error *e)
 
 bool txn_string_is(const json_t *object, const char *member, const char *text)
 {
-	return !strcmp(txn_string(object, member), text);
-}
-
-uint64_t txn_number(const json_t *object, const char *member)
-{
-	return (uint64_t)json_integer_value(json_object_get(object, member));
+	return !strcmp(json_get_text(object, member), text);
 }

@@ -3,6 +3,7 @@
 #ifndef TARGET_TXN_REQUEST_H
 #define TARGET_TXN_REQUEST_H
 
+#include "target/base/json.h"
 #include "target/tools/txn/txn.h"
 
 /* All return a new reference, or NULL with *e set. Temporary files get their final names. */
@@ -15,10 +16,6 @@ json_t *txn_request_lun(struct txn *t, const char *cmd, const char *lun, struct 
 /* Completes an interrupted deletion of that name. Returns whether it has; if not, see *e. */
 bool txn_request_purge(struct txn *t, const char *name, struct txn_error *e);
 
-/* The string member of an object, borrowed; "" if there is none. */
-const char *txn_string(const json_t *object, const char *member);
 bool txn_string_is(const json_t *object, const char *member, const char *text);
-/* A member that is a size or a count; 0 if there is none. */
-uint64_t txn_number(const json_t *object, const char *member);
 
 #endif
