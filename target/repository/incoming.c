@@ -24,7 +24,8 @@ struct incoming {
 	struct versions *versions;
 	struct layers below;
 	struct qcow2 file;
-	bool repair;		  /* `below` has damaged blocks */
+	bool repair;		  /* `below` may have damaged blocks */
+	uint64_t last_damaged;	  /* the highest sequence of a damaged version; or 0 */
 	uint64_t index;		  /* of the current table */
 	bool loaded, dirty;	  /* these are about `table` */
 	struct qcow2_table table; /* of `file` */
@@ -172,15 +173,20 @@ int incoming_take(struct incoming *in, const struct frame *f)
 static int open_previous(struct incoming *in, uint64_t size)
 {
 	struct versions *v = in->versions;
-	json_t *previous = versions_find(v, "");
+	json_t *previous = versions_find(v, ""), *version;
+	size_t i;
 	int err;
 
+	json_array_foreach(v->list, i, version)
+		if (*json_get_text(version, "damaged"))
+			in->last_damaged = json_get_int(version, "sequence");
 	if (!previous || json_get_int(previous, "size") > size)
 		return 0;
 	err = versions_check(v, previous, false);
 	if (err)
 		return err == -EBADMSG ? 0 : err;
-	in->repair = *json_get_text(previous, "damaged");
+	/* A version that was added during a check has inherited the damage, but has no record. */
+	in->repair = in->last_damaged > json_get_int(previous, "repaired");
 	return layers_open(&in->below, v->dir, json_get_text(previous, "name"));
 }
 
@@ -222,6 +228,7 @@ int incoming_finish(struct incoming *in, json_t *answer)
 	json_put_hex(answer, "digest", in->digest.digest, sizeof(in->digest));
 	json_put_int(answer, "data", in->data * BLOCK_BYTES);
 	json_put_int(answer, "common", in->common * BLOCK_BYTES);
+	json_put_int(answer, "repaired", in->last_damaged);
 	return err ?: qcow2_finish(&in->file);
 }
 

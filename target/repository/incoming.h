@@ -21,8 +21,8 @@ int incoming_begin(struct incoming **out, struct versions *v, uint64_t size, jso
 /* Stores FRAME_DATA and FRAME_ZERO, and answers FRAME_HASHES. */
 int incoming_take(struct incoming *in, const struct frame *f);
 /*
- * Makes the file complete and durable. Adds "size", "digest" and "data" (bytes that are not zeroes)
- * to `answer`, and "common": how many of those the previous version has, too.
+ * Makes the file complete and durable. Adds "size", "digest", "repaired" and "data" (bytes that are
+ * not zeroes) to `answer`, and "common": how many of those the previous version has, too.
  */
 int incoming_finish(struct incoming *in, json_t *answer);
 /* err: why the transfer has ended. If that is lack of space, its file is removed. */

@@ -169,8 +169,11 @@ static int op_verify(struct server *s)
 {
 	const char *name = text_arg(s, "version");
 	json_t *version = *name ? versions_find(s->versions, name) : NULL;
+	const int err = *name && !version ? -ENODATA : versions_check(s->versions, version, true);
 
-	return *name && !version ? -ENODATA : versions_check(s->versions, version, true);
+	/* Other versions may share a damaged block. */
+	return err || !*json_get_text(version, "damaged") ? err
+							  : versions_check(s->versions, NULL, true);
 }
 
 static int op_read(struct server *s)
@@ -184,7 +187,7 @@ static int op_read(struct server *s)
 	layers_close(l);
 	free(l);
 	if (err == -EBADMSG) /* so that the next backup repairs it */
-		versions_check(s->versions, version, true);
+		versions_check(s->versions, NULL, true);
 	return err;
 }
 

@@ -177,6 +177,19 @@ class Damage(WithVersion):
         self.backup()
         self.assert_all_good()
 
+    def test_damage_is_followed_to_later_versions(self):
+        for block, command in (3, ["verify", "job", "disk@{}"]), (4, ["restore", "--force", "job", "disk@{}", "copy"]):
+            self.write(block)
+            self.backup()
+            older = self.newest
+            self.backup()
+            self.damage(older, self.pages[block * BLOCK // PAGE])
+            self.fails("is damaged", "backup", *(word.format(older) for word in command))
+            self.assertEqual((self.job()["state"], self.versions()[self.newest]), ("failed", "damaged"))
+            self.file_of(self.newest).with_suffix(".damaged").unlink()  # as if it had been added during the check
+            self.assertEqual(self.backup(), (1, 1))
+            self.assert_readable(self.newest)
+
     def test_the_last_good_version_stays(self):
         self.write(1)
         self.backup()
