@@ -123,15 +123,19 @@ static int ask_and_judge(struct request_task *t, const char *op, json_t *argumen
 	const json_t *newest = json_last(versions_of(t));
 	struct snapshot_error why;
 
-	if (err || !success || success != last_success(b) ||
-	    (!*json_get_text(newest, "damaged") &&
-	     (int64_t)json_get_int(newest, "time") >= success))
+	if (!success || success != last_success(b))
 		return err;
-	snapshot_fail(&why, 0, "failed", NULL, "the newest version of LUN %s is damaged or missing",
-		      t->lun);
+	if (err == -EREMOTEIO && !strcmp(op, "verify") && strcmp(e->code, "not_found"))
+		why = *e;
+	else if (!err && (*json_get_text(newest, "damaged") ||
+			  (int64_t)json_get_int(newest, "time") < success))
+		snapshot_fail(&why, 0, "failed", NULL,
+			      "the newest version of LUN %s is damaged or missing", t->lun);
+	else
+		return err;
 	backup_history_failed(b, &why, false);
 	backup_history_save(t->cfg);
-	return 0;
+	return err;
 }
 
 int request_version(struct request_task *t, const char *op, json_t **version,

@@ -229,6 +229,13 @@ class Damage(WithVersion):
                 self.backup()
                 self.assert_readable(self.newest)
 
+    def test_a_lost_directory_is_in_the_status(self):
+        self.fails("no such version", "backup", "verify", "job", "disk@20000101-000000")
+        self.assertEqual(self.job()["state"], "ok")
+        shutil.rmtree(self.repository)
+        self.fails("No such file", "backup", "verify", "job")
+        self.fails("No such file", "status", "--check")
+
     def test_a_restore_checks_first(self):
         self.damage(self.first, self.pages[39 * BLOCK // PAGE])
         self.write(0)
