@@ -97,7 +97,7 @@ static json_t *versions_of(const struct request_task *t)
 static const struct config_backup *job_of(const struct request_task *t)
 {
 	for (unsigned i = 0; i < t->cfg->nbackups; i++)
-		if (!strcmp(t->cfg->backups[i].to, t->to) &&
+		if (text_same_destination(t->cfg->backups[i].to, t->to) &&
 		    config_backup_has(&t->cfg->backups[i], t->lun))
 			return &t->cfg->backups[i];
 	return NULL;

@@ -55,6 +55,16 @@ bool text_destination(const char *text, struct destination_address *out)
 	return rest && rest[0] == '/' && rest[1] != '/' && !rest[strspn(rest, WORD "/")];
 }
 
+bool text_same_destination(const char *a, const char *b)
+{
+	char *x = path_join(".", a), *y = path_join(".", b);
+	const bool same = !strcmp(x, y);
+
+	free(x);
+	free(y);
+	return same;
+}
+
 int text_time_of_day(const char *text)
 {
 	struct tm tm = { 0 };
@@ -122,7 +132,7 @@ static void check_member(struct check *k, const yaml_node_t *map, const struct c
 	else if (times_listed(b, name) > 1)
 		reader_error_key(k->r, map, "luns", "%s is given twice (expected once)", name);
 	for (const struct config_backup *other = k->c->backups; other < b; other++)
-		if (other->to && b->to && !strcmp(other->to, b->to) &&
+		if (other->to && b->to && text_same_destination(other->to, b->to) &&
 		    config_backup_has(other, name))
 			reader_error_key(k->r, map, "to",
 					 "the job %s has the versions of %s there (expected "

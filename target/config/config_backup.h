@@ -16,6 +16,8 @@ struct destination_address {
 
 /* The parts of a remote destination have no character that a shell or ssh would interpret. */
 bool text_destination(const char *text, struct destination_address *out);
+/* Redundant slashes make no difference. */
+bool text_same_destination(const char *a, const char *b);
 /* HH:MM as seconds since midnight; -1 for any other text. */
 int text_time_of_day(const char *text);
 /* The same two as schema_check. */

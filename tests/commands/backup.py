@@ -110,7 +110,7 @@ class Runs(WithVersion):
 
     def test_bad_jobs(self):
         self.text("lun", "add", "kvm", "quorum", "type=witness", "path=quorum.img", "size=16M")
-        for key in ("luns=quorum", "luns=disk,disk", f"to={self.to}", "to=backups", "to=-oProxyCommand:/x", "to=a@-b:/x", "to=a:/x;y", "to=a:x",
+        for key in ("luns=quorum", "luns=disk,disk", f"to={self.to}/", "to=backups", "to=-oProxyCommand:/x", "to=a@-b:/x", "to=a:/x;y", "to=a:x",
                     "to=s3://bucket/x", "to=ssh://a:0/x", "to=/x/../y", "at=24:00", "at=10:5", "every=10s", "keep_last=0"):
             keys = {"luns": "disk", "to": self.dir / "other"} | dict([key.split("=", 1)])
             self.refused(1, "invalid", "backup", "add", "--dry-run", "second", *(f"{k}={v}" for k, v in keys.items()))
@@ -233,7 +233,7 @@ class Damage(WithVersion):
         self.fails("no such version", "backup", "verify", "job", "disk@20000101-000000")
         self.assertEqual(self.job()["state"], "ok")
         shutil.rmtree(self.repository)
-        self.fails("No such file", "backup", "verify", "job")
+        self.fails("No such file", "backup", "verify", f"{self.to}/", "disk")
         self.fails("No such file", "status", "--check")
 
     def test_a_restore_checks_first(self):
