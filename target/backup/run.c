@@ -3,7 +3,7 @@
  * Besides those of repository/versions.h and manifest.h, a manifest gets these members:
  *
  *	time		of the instant, in seconds since 1970
- *	job, lun	their names at that time
+ *	job		its name at that time
  *	block_size	of the LUN
  *	snapshot, id	the name of the snapshot, and its id in hexadecimal
  *	lineage		lineage.h

@@ -232,7 +232,7 @@ static int take_lock(struct versions *v, bool writer)
 		       ?: for_each_file(v, ".pending", complete_commit);
 }
 
-/* Sets v->path to the directory that the LU had under an earlier name. */
+/* Sets v->path to the directory that the LU had under an earlier name, but not to a moved one. */
 static bool find_renamed(struct versions *v, const char *uuid)
 {
 	bool found = false;
@@ -242,7 +242,8 @@ static bool find_renamed(struct versions *v, const char *uuid)
 	for (size_t i = 0; *uuid && !found && i < json_array_size(names); i++) {
 		snprintf(v->path, sizeof(v->path), "%s",
 			 json_string_value(json_array_get(names, i)));
-		found = !load_list(v) && !strcmp(json_get_text(json_last(v->list), "uuid"), uuid);
+		found = !load_list(v) && !strcmp(json_get_text(json_last(v->list), "uuid"), uuid) &&
+			!strcmp(json_get_text(json_last(v->list), "lun"), v->path);
 	}
 	json_decref(names);
 	json_array_clear(v->list);

@@ -15,7 +15,7 @@
  *
  *	holdfast_backup	1
  *	name, sequence	the VERSION, and a number that orders the versions if the clock does not
- *	uuid, size	of the LU; bytes
+ *	lun, uuid, size	of the LU: its name at that time, and bytes
  *	repaired	the highest sequence that was known as damaged when it was received
  *	digest		of its blocks (block.h); this and the next are hexadecimal
  *	checksum	XXH3-64 of the other members as compact JSON with sorted keys

@@ -157,6 +157,12 @@ class Descent(WithVersion):
         self.assertEqual(self.versions()[self.first], "held")
         self.fails("differs from most of its last version", "status", "--check")
 
+    def test_a_directory_that_was_moved_aside_stays(self):
+        (self.repository / "disk").rename(self.repository / "archive")
+        self.fails("no longer has the versions", "backup", "run", "job")
+        self.assertEqual(self.backup("--force")[1], 40)
+        self.text("backup", "verify", self.to, f"archive@{self.first}")
+
     def test_an_unmounted_destination_is_not_filled(self):
         self.mount(self.repository, "16M")
         self.fails("no longer has the versions", "backup", "run", "job")
