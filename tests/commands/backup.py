@@ -228,7 +228,7 @@ class Damage(WithVersion):
                 self.write(1)
                 self.backup()
                 harm()
-                self.fails("damaged", "backup", "restore", "--force", "job", f"disk@{self.newest}", "copy")
+                self.fails("damaged", "backup", "restore", "--force", "job", "disk", "copy")
                 self.holdfast("lun", "remove", "--force", "copy")
                 self.fails(f"{self.newest} is damaged", "backup", "verify", "job")
                 self.assertEqual(self.job()["state"], "failed")
@@ -310,9 +310,11 @@ class Files(InPlace, WithVersion):
         self.fails("incomplete and offline", "backup", "restore", "--force", "job", "disk", "copy")
         self.fails("incomplete", "lun", "online", "--force", "copy")
         self.cut_link()
+        self.write(1)
         self.backup()
-        self.fails("of other data", "backup", "restore", "--force", "job", "disk", "copy")
-        self.assert_restores(self.first)
+        self.fails("of other data", "backup", "restore", "--force", "job", f"disk@{self.newest}", "copy")
+        self.text("backup", "restore", "--force", "job", "disk", "copy")
+        self.assert_data(self.dir / "data/copy.img", self.saved[self.first])
 
 
 class Device(OnDevice, InPlace, WithVersion):

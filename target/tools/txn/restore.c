@@ -16,8 +16,9 @@ struct sequence {
 	struct txn_restore *r;
 	const char *path; /* of the configuration */
 	const struct txn_options *options;
-	json_t *manifest;
-	json_t *job; /* the last one */
+	json_t *versions; /* the given one, or all */
+	json_t *manifest; /* one of them */
+	json_t *job;	  /* the last one */
 	enum { IN_PLACE, ADDED, RESUMED } mode;
 	char cloning[2 * ID_DIGITS + 1];
 	bool other_identity; /* IN_PLACE */
@@ -51,13 +52,30 @@ static bool run_job(struct sequence *s, const char *cmd, json_t *arguments, stru
 	return txn_job_run(s->options, rq, TXN_UNTIL_DONE, &s->job, e);
 }
 
-static bool load_manifest(struct sequence *s, bool verify, struct txn_error *e)
+static bool load_versions(struct sequence *s, bool verify, struct txn_error *e)
 {
-	if (!run_job(s, verify ? "backup verify" : "backup versions", NULL, e))
-		return false;
-	json_decref(s->manifest);
-	s->manifest =
-		json_incref(json_last(json_object_get(txn_job_output(s->job, e), "versions")));
+	if (run_job(s, verify ? "backup verify" : "backup versions", NULL, e))
+		s->versions = json_incref(json_object_get(txn_job_output(s->job, e), "versions"));
+	return !e->kind;
+}
+
+static bool was_begun_with(const struct sequence *s, const json_t *version)
+{
+	return *s->cloning && !strncmp(s->cloning, json_get_text(version, "checksum"), ID_DIGITS);
+}
+
+/* That of an interrupted restore, or the newest. Only its name orders a damaged manifest. */
+static bool choose_version(struct sequence *s, struct txn_error *e)
+{
+	json_t *v;
+	size_t i;
+
+	s->manifest = json_last(s->versions);
+	json_array_foreach(s->versions, i, v)
+		if (was_begun_with(s, v) ||
+		    (!json_get_int(v, "sequence") &&
+		     strcmp(json_get_text(v, "name"), json_get_text(s->manifest, "name")) > 0))
+			s->manifest = v;
 	if (*json_get_text(s->manifest, "damaged"))
 		txn_fail_advice(
 			e, TXN_REFUSED,
@@ -243,19 +261,20 @@ static bool prepare_lun(struct txn *t, struct sequence *s)
 
 	s->mode = ADDED;
 	if (!txn_has_lun(t, r->name))
-		return add_lun(t, s);
+		return choose_version(s, &t->error) && add_lun(t, s);
 	txn_find_lun(t, r->name, &l);
 	snprintf(s->cloning, sizeof(s->cloning), "%s", txn_text(t, l.map, "cloning") ?: "");
 	s->mode = *s->cloning ? RESUMED : IN_PLACE;
+	if (!choose_version(s, &t->error))
+		return false;
 	if (s->mode == IN_PLACE && is_copy(r))
 		return txn_fail_advice(&t->error, TXN_EXISTS, "choose another name",
 				       "there is a LUN %s already", r->name);
 	if (s->mode == IN_PLACE)
 		return prepare_in_place(t, s, &l);
-	return (!strncmp(s->cloning, json_get_text(s->manifest, "checksum"), ID_DIGITS) &&
-		has_given_store(t, &l, r)) ||
+	return (was_begun_with(s, s->manifest) && has_given_store(t, &l, r)) ||
 	       txn_fail_advice(&t->error, TXN_EXISTS,
-			       "repeat that command with its version, or use 'holdfast lun remove'",
+			       "repeat that command, or use 'holdfast lun remove'",
 			       "LUN %s is an incomplete clone or restore of other data", r->name);
 }
 
@@ -331,7 +350,7 @@ static void describe_outcome(struct txn *t, const struct sequence *s)
 
 static bool run_sequence(struct txn *t, struct sequence *s)
 {
-	if (!load_manifest(s, s->options->dry_run, &t->error) ||
+	if (!load_versions(s, s->options->dry_run, &t->error) ||
 	    !txn_begin(t, s->path, s->options) || !prepare_lun(t, s))
 		return false;
 	txn_commit(t);
@@ -358,7 +377,7 @@ bool txn_restore(struct txn *t, const char *path, const struct txn_options *opti
 	txn_init(t, options);
 	if (run_sequence(t, &s))
 		describe_outcome(t, &s);
-	json_decref(s.manifest);
+	json_decref(s.versions);
 	json_decref(s.job);
 	return !t->error.kind;
 }
