@@ -365,6 +365,13 @@ class BareServer(WithVersion):
         self.assertEqual(self.backup()[1], 0)
         self.assertEqual(set(self.versions().values()), {"ok"})
 
+    def test_another_target_keeps_the_number(self):
+        before = self.identity("disk")
+        self.lose_server(bare=True)
+        self.text("target", "add", f"{IQN}:new", "hosts=a")
+        self.text("backup", "restore", "--target", "new", self.to, "disk")
+        self.assertEqual(self.identity("disk"), before)
+
     def test_a_copy_has_its_own_identity(self):
         self.text("target", "add", f"{IQN}:restore", "hosts=b")
         self.text("backup", "restore", "--target", "restore", "job", "disk", "copy")

@@ -178,12 +178,12 @@ static bool set_value(struct txn *t, const struct sequence *s, const char *key, 
 
 static bool add_at_address(struct txn *t, const struct sequence *s)
 {
-	const char *target = json_get_text(s->manifest, "target");
+	const char *target = s->r->target ?: json_get_text(s->manifest, "target");
 	char address[2 * ISCSI_NAME_MAX];
 
-	if (s->r->target)
-		return txn_lun_add(t, s->r->target, s->r->name, NULL, 0);
-	if (!txn_has_target(t, target))
+	if (s->r->target && strchr(target, '/'))
+		return txn_lun_add(t, target, s->r->name, NULL, 0);
+	if (!s->r->target && !txn_has_target(t, target))
 		return txn_fail_advice(
 			&t->error, TXN_NOT_FOUND,
 			"add it with 'holdfast target add', or name another one with --target",
