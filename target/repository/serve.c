@@ -262,6 +262,8 @@ static void explain_error(struct server *s, int err)
 		{ -EBUSY, "refused", "another backup, restore or check uses its versions" },
 		{ -ENODATA, "not_found", "there is no such version" },
 		{ -EBADMSG, "damaged", "this version is damaged" },
+		{ -ENOSPC, "failed",
+		  "No space left on device; enlarge it, or use 'holdfast backup delete'" },
 		{ -EMLINK, "refused", "it has too many versions; delete some" },
 		{ -EPROTONOSUPPORT, "refused", "this needs a later holdfast on the destination" },
 	};

@@ -108,6 +108,11 @@ class Runs(WithVersion):
         soon(lambda: not self.snapshots())
         self.assertEqual(len(self.versions()), 3)
 
+    def test_a_full_destination(self):
+        self.mount(self.repository, "2M")
+        self.fails("No space left.*backup delete", "backup", "run", "--force", "job")
+        self.assertEqual(list(self.repository.glob("disk/*.qcow2")), [])
+
     def test_bad_jobs(self):
         self.text("lun", "add", "kvm", "quorum", "type=witness", "path=quorum.img", "size=16M")
         for key in ("luns=quorum", "luns=disk,disk", f"to={self.to}/", "to=backups", "to=-oProxyCommand:/x", "to=a@-b:/x", "to=a:/x;y", "to=a:x",
