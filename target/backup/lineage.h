@@ -14,8 +14,8 @@
 
 struct lineage {
 	char id[17];	  /* hexadecimal; "": it has none yet */
-	int64_t restored; /* when it was last restored, in seconds since 1970; or 0 */
-	char cloning[17]; /* the LUN's key `cloning` at that time, for a repeat of the restore */
+	int64_t restored; /* seconds since 1970; 0: not restored since its last backup */
+	char cloning[17]; /* the LUN's key `cloning` at its last restore, for a repeat of that */
 };
 
 /* A damaged file counts as none. */

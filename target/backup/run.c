@@ -322,7 +322,10 @@ static int commit_member(struct run *r, struct member *m, struct snapshot_error 
 				 : json_get_int(m->manifest, "sequence"));
 	err = ask(r, m, "commit", json_pack("{s:O}", "manifest", m->manifest), e);
 	m->committed = !err;
-	return err;
+	if (err || !m->lineage.restored)
+		return err;
+	m->lineage.restored = 0;
+	return lineage_store(m->set, &m->lineage, e);
 }
 
 static int expire_member(struct run *r, struct member *m, struct snapshot_error *e)

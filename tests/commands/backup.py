@@ -156,6 +156,15 @@ class Descent(WithVersion):
         self.backup()
         self.assert_all_good()
 
+    def test_a_restore_explains_one_loss_of_data(self):
+        self.write(*range(40, 100))
+        self.backup()
+        self.restore_in_place(self.first)
+        self.set_time(self.now - HOUR)
+        self.backup()
+        self.replace_data(b"")
+        self.fails("has 0 of data", "backup", "run", "job")
+
     def test_other_data_holds_the_old_versions(self):
         self.replace_data(self.random.randbytes(40 * BLOCK))
         self.backup()
