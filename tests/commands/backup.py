@@ -7,7 +7,7 @@ import shutil
 import struct
 import subprocess
 
-from backup_fixture import BLOCK, DAY, FIRST_NIGHT, HOUR, M, PAGE, BackupTest, OnDevice, OnImage, run
+from backup_fixture import BLOCK, DAY, FIRST_NIGHT, HOUR, M, PAGE, BackupTest, OnDevice, OnImage, pages_of, run
 from command import HANG_S, IQN, PROGRAMS, main, soon
 from service import SECOND_PORT, STORED
 
@@ -115,8 +115,8 @@ class Runs(WithVersion):
 
     def test_bad_jobs(self):
         self.text("lun", "add", "kvm", "quorum", "type=witness", "path=quorum.img", "size=16M")
-        for key in ("luns=quorum", "luns=disk,disk", f"to={self.to}/", "to=backups", "to=-oProxyCommand:/x", "to=a@-b:/x", "to=a:/x;y", "to=a:x",
-                    "to=s3://bucket/x", "to=ssh://a:0/x", "to=/x/../y", "at=24:00", "at=10:5", "every=10s", "keep_last=0"):
+        for key in ("luns=quorum", "luns=disk,disk", f"to={self.to}/", "to=backups", "to=-oProxyCommand:/x", "to=a@-b:/x", "to=a:/x;y",
+                    "to=a:x", "to=s3://bucket/x", "to=ssh://a:0/x", "to=/x/../y", "at=24:00", "at=10:5", "every=10s", "keep_last=0"):
             keys = {"luns": "disk", "to": self.dir / "other"} | dict([key.split("=", 1)])
             self.refused(1, "invalid", "backup", "add", "--dry-run", "second", *(f"{k}={v}" for k, v in keys.items()))
         self.refused(1, "refused", "backup", "add", "second", "luns=disk", f"to={self.dir}/no/such")
@@ -164,6 +164,23 @@ class Descent(WithVersion):
         self.backup()
         self.replace_data(b"")
         self.fails("has 0 of data", "backup", "run", "job")
+
+    def test_another_snapshot_of_that_name_is_no_base(self):
+        self.write(1)
+        self.text("backup", "set", "job", f"to={self.dir}/other")
+        self.assertEqual(self.json("backup", "run", "job")["version"], self.first)
+        self.text("backup", "set", "job", f"to={self.to}")
+        self.backup()
+        self.assert_all_good()
+
+    def test_a_smaller_disk_with_a_partial_block(self):
+        self.disk.write_bytes(data := self.random.randbytes(16 * BLOCK + PAGE))
+        self.config.write_text(self.config.read_text().replace(f"size: {self.SIZE}", f"size: {len(data)}"))
+        self.crash()
+        self.pages = pages_of(self.disk)
+        self.backup("--force")
+        self.assert_all_good()
+        self.assertTrue(data[-PAGE:].ljust(BLOCK, b"\0") in self.file_of(self.newest).read_bytes())
 
     def test_other_data_holds_the_old_versions(self):
         self.replace_data(self.random.randbytes(40 * BLOCK))
@@ -221,6 +238,15 @@ class Damage(WithVersion):
         self.assertEqual(self.versions(), {self.newest: "ok"})
         self.assert_all_good()
 
+    def test_retention_counts_only_good_versions(self):
+        self.backup()
+        self.write(1)
+        self.backup()
+        self.damage(self.newest, self.pages[BLOCK // PAGE])
+        self.fails("is damaged", "backup", "verify", "job")
+        self.backup()
+        self.assertEqual(list(self.versions().values()), ["ok", "ok", "damaged", "ok"])
+
     def test_metadata(self):
         def patch(at, data):
             with open(self.file_of(self.newest), "r+b") as file:
@@ -256,14 +282,6 @@ class Damage(WithVersion):
         self.fails("No such file", "backup", "verify", f"{self.to}/", "disk")
         self.fails("No such file", "status", "--check")
 
-    def test_a_restore_checks_first(self):
-        self.damage(self.first, self.pages[39 * BLOCK // PAGE])
-        self.write(0)
-        self.text("lun", "offline", "--force", "disk")
-        self.fails("is damaged", "backup", "restore", "--force", "job", "disk")
-        self.text("lun", "online", "disk")
-        self.assert_data(self.disk, self.pages)
-
     def test_a_new_lun_gets_no_damaged_block(self):
         self.damage(self.first, self.pages[39 * BLOCK // PAGE])
         self.fails("is damaged", "backup", "restore", "--force", "job", "disk", "copy")
@@ -272,6 +290,14 @@ class Damage(WithVersion):
 
 class InPlace:
     SSH = True
+
+    def test_a_restore_checks_first(self):
+        self.damage(self.first, self.pages[39 * BLOCK // PAGE])
+        self.write(0)
+        self.text("lun", "offline", "--force", "disk")
+        self.fails("is damaged", "backup", "restore", "--force", "job", "disk")
+        self.text("lun", "online", "disk")
+        self.assert_data(self.disk, self.pages)
 
     def test_a_half_restored_disk_is_not_served(self):
         self.write(*range(0, 60, 3))
@@ -413,8 +439,8 @@ class BareServer(WithVersion):
         self.write(9)
         self.backup()
         if os.getenv("HF_STORE"):
-            run("tar", "-C", self.dir, "-cJf", STORED.resolve() / f"{os.environ['HF_STORE']}.backups.tar.xz", "backups", "state/backups.json",
-                next(self.dir.glob("state/*.lineage")).relative_to(self.dir))
+            run("tar", "-C", self.dir, "-cJf", STORED.resolve() / f"{os.environ['HF_STORE']}.backups.tar.xz", "backups",
+                "state/backups.json", next(self.dir.glob("state/*.lineage")).relative_to(self.dir))
         for archive in [STORED / "0.3.1.backups.tar.xz"]:
             self.lose_server(bare=True)
             shutil.rmtree(self.repository)
@@ -492,11 +518,24 @@ class Schedule(BackupTest):
         self.assertEqual(self.request(cmd="snapshot list")["luns"][0]["snapshots"], [])
 
 
-class Protocol(WithVersion):
-    def test_wrong_requests_change_no_version(self):
-        def frame(kind, payload=b"", offset=0, count=0):
-            return b"HFB" + kind + struct.pack(">IQQ", len(payload), offset, count) + payload
+def frame(kind, payload=b"", offset=0, count=0):
+    return b"HFB" + kind + struct.pack(">IQQ", len(payload), offset, count) + payload
 
+
+class Protocol(WithVersion):
+    def serve(self, stream):
+        return subprocess.run([PROGRAMS / "holdfast", "backup", "serve", self.repository], input=stream, capture_output=True,
+                              timeout=HANG_S, check=False)
+
+    def test_a_version_stays_before_a_damaged_one_and_with_both_manifests(self):
+        self.backup()
+        self.file_of(self.newest).with_suffix(".damaged").write_text("its tables are damaged\n")
+        self.file_of(self.first).with_suffix(".expired").touch()
+        requests = {"op": "hello", "protocol": 1, "directory": str(self.to)}, {"op": "expire", "lun": "disk", "names": [self.first]}
+        self.assertEqual(self.serve(b"".join(frame(b"J", json.dumps(r).encode()) for r in requests)).returncode, 0)
+        self.assertEqual(self.versions(), {self.first: "ok", self.newest: "damaged"})
+
+    def test_wrong_requests_change_no_version(self):
         def op(name, lun="disk", **more):
             return frame(b"J", json.dumps({"op": name, "lun": lun, "protocol": 1, "size": 1 << 30, "previous": self.first} | more).encode())
 
@@ -511,8 +550,7 @@ class Protocol(WithVersion):
                 begun + frame(b"Z", b"", 8192, 1) + frame(b"Z", b"", 0, 1), begun + op("finish", "other"),
                 *(begun + op("finish") + op("commit", manifest={"name": name}) for name in (self.first, "../x"))]):
             with self.subTest(i):
-                done = subprocess.run([PROGRAMS / "holdfast", "backup", "serve", self.repository], input=stream, capture_output=True,
-                                      timeout=HANG_S, check=False)
+                done = self.serve(stream)
                 self.assertEqual((done.returncode, b'{"error":' in done.stdout, done.stderr), (1, True, b""))
         self.assertEqual(list(self.versions()), [self.first])
         self.assert_all_good()
