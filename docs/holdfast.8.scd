@@ -22,7 +22,7 @@ holdfast - monitor and configure a running Holdfast iSCSI target
 
 *holdfast* sends a command to a running *holdfastd*(8) over its control socket, and prints the
 result as a table or as JSON (*holdfast-control*(7)). *init*, *import* and *doctor* work without the
-daemon. *holdfast --help* lists all commands.
+daemon.
 
 _TARGET_ and _INITIATOR_ are iSCSI names (IQNs). _HOST_ is a host that is defined in the
 configuration (*HOSTS* in *holdfast.yaml*(5)). _LUN_ is either the LUN's name in the configuration,
@@ -56,8 +56,7 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 	The configuration has two targets: _PREFIX_:quorum with the witness disk, and _PREFIX_:data
 	with the other disks. Each host gets a generated CHAP secret and is in the group *cluster*,
 	which is the ACL of both targets. Each network gets a portal in its own portal group, which
-	accepts logins only from that network. To add a host later, use *host add --generate* with
-	group=cluster.
+	accepts logins only from that network.
 
 	For each host, *init* prints the *iscsiadm*(8) or PowerShell commands that log in now and at
 	every boot. It also saves them beside the configuration, as connect-_NAME_.sh or
@@ -111,25 +110,19 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 		Check and print the configuration, without creating a file.
 
 *help* [_COMMAND_]
-	Shows the arguments and options of a command, and an example, as does _COMMAND_ *--help*.
-	With only the first word, such as *help lun*, it lists the commands of that group.
+	Shows the arguments, options and an example of a command, or lists a group such as *lun*.
 
 *complete* _WORD_...
-	Prints the completions of the last word of a command line, one per line; exit status 3 means
-	that it is a file name. The completion scripts for bash (with the package bash-completion)
-	and zsh call it. Names of LUNs, hosts and other objects need access to the socket.
+	Prints the completions of the last word, one per line, for bash (with bash-completion) and
+	zsh. Exit status 3 means a file name. Names of objects need access to the socket.
 
 ## Status and sessions
 
 *status* [*--check*]
-	Shows the daemon's version, uptime, targets, LUNs, sessions, commands in flight, latency in
-	the last minute, free space, snapshots, buffers and reactor load. Each LUN or host that needs
-	attention has a line that begins with WARNING. A host that has lost all paths but one is
-	listed until a path is restored or the host logs out of the target.
+	Shows the daemon's state and load, and a line that begins with WARNING for each problem.
 
-	With *--check*, the command is a plugin for Nagios and Icinga. It prints one status line,
-	with performance data after '|'. If there are several problems, a line for each follows. The
-	exit status is:
+	With *--check*, the command is a plugin for Nagios and Icinga. It prints one status line with
+	performance data and, if there are several problems, a line for each. The exit status is:
 
 	*0* (OK)
 		There is no problem.
@@ -158,80 +151,59 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 	the error if it fails.
 
 *top* [*--once*]
-	Shows the load of LUNs and hosts every second, busiest first: IOPS (reads, writes and
-	flushes), throughput, latency and queue depth, and for LUNs the 99th percentile and offloaded
-	copies (+). A LUN's queue depth counts the commands in its backend, a host's all commands in
-	flight. LUNs unused since the daemon started are omitted. Press *q* or Ctrl-C to quit.
-
-	With *--once* or *--json*, or if the output is not a terminal, *top* measures for one
-	second, prints the result and exits.
+	Shows the load of LUNs and hosts every second, busiest first, until you press *q*. IOPS
+	include flushes. A LUN's queue depth counts the commands in its backend, a host's all commands
+	in flight. Unused LUNs are omitted. With *--once* or *--json*, or without a terminal, *top*
+	measures for one second and exits.
 
 	Latency has the resolution of one event loop iteration: a command that completes within one
 	iteration shows as "<10us". Write latency includes the transfer of the data. Latency
 	excludes delays caused by QoS (see *RATE LIMITS* in *holdfast.yaml*(5)).
 
 *session list*
-	Lists the sessions with their I_T nexus, addresses, digests, counters and commands in flight.
-	Discovery sessions have no target.
+	Lists the sessions. Discovery sessions have no target.
 
 *session close* _INITIATOR_ | _TSIH_ [_TARGET_]
-	Closes all sessions of an initiator, only its sessions with _TARGET_, or the session with
-	the given TSIH. *session list --wide* shows TSIHs and full names. The host logs in again
-	automatically, so use this command to reset a stuck session. To keep a host out, use
-	*initiator deny*.
+	Closes the sessions of an initiator, only those with _TARGET_, or the one with a TSIH from
+	*session list --wide*. The host logs in again; to keep it out, use *initiator deny*.
 
 ## Targets, hosts and portals
 
 These commands show the configuration that is in force, without secrets. CHAP is *none*, *one-way*,
 *mutual*, or *optional* if a login without it is allowed, too.
 
-*target list*
-	Lists all targets, also empty ones, with their LUN and session counts, CHAP, portals, networks
-	and ACL.
+*target list*, *host list*, *portal list*
+	List these objects with their settings and number of sessions.
 
 *target show* _TARGET_
-	Shows a target's settings; each host of its ACL with its kind of CHAP and its LUNs; and the
-	LUNs with size, state, rate limits and backing store.
-
-*host list*
-	Lists the hosts with group, sessions, the kinds of CHAP that they use, rate limits, the
-	number of targets that admit them, and initiator names.
+	Shows a target's settings, its LUNs, and what each host of its ACL sees.
 
 *host show* _HOST_
 	Shows a host, and each LUN that it sees: under which number, and through which entry of the
 	target's *hosts*. _HOST_ can also be a group, or the name of a host's initiator.
 
-*portal list*
-	Lists the portals with address, portal group, whether they listen, sessions, the address
-	that discovery reports, and the networks that may use them.
-
 ## LUNs
 
 *lun list* [_LUN_]
-	Lists LUNs with their settings, state (see *STATES*), sessions, commands in the backend, age
-	of the oldest command, and reservation. Counters run from the daemon's start. HOME is the
-	reactor that applies the LUN's reservation and mode page changes. Further columns (+) have the
-	latency in the last minute, the free space under a thin LUN (LEFT), offloaded copies, rate
-	limits and the backing store.
+	Lists LUNs with their settings, state (see *STATES*), load and reservation. Counters run from
+	the daemon's start. HOME is the reactor that applies the LUN's reservation and mode page
+	changes, and LEFT (+) the free space under a thin LUN.
 
 	The reservation type is WE (write exclusive) or EA (exclusive access), with the suffix -RO
 	(registrants only) or -AR (all registrants), or RESERVE6 for a reservation made with
 	RESERVE(6). Type and registrations show as ? if they are unknown, for example while another
 	gateway serves the LUN.
 
-	The backing files of open qcow2 images are listed below the table.
-
 *lun show* _LUN_
 	Shows a LUN's state and identifiers, whether it uses direct I/O, the ACL entries that see it,
 	and its keys as *lun set* takes them, including defaults.
 
 *lun recover* _LUN_
-	Returns a *failed* or *shrunk* LUN to service. Writes that were in the cache at the time of
-	the failure may be lost, and the error is not reported again. Therefore repair the backing
-	store first, and stop the machines that use the LUN or check their data. After the command,
-	reads return the data on the backing store, not the previously cached data. The command has
-	no effect on a LUN that is ready. It fails while the backing store is still too small.
-	It also ends the states *io_errors* and *no_space* at once.
+	Returns a *failed* or *shrunk* LUN to service, and ends the states *io_errors* and *no_space*.
+	Writes that were in the cache at the time of the failure may be lost, and the error is not
+	reported again. Therefore repair the backing store first, and stop the machines that use the
+	LUN or check their data. The command drops the cached data, and fails while the backing store
+	is still too small. It has no effect on a LUN that is ready.
 
 *lun adopt* _LUN_
 	Serves a LUN although its saved reservations are missing or do not match its backing store
@@ -250,26 +222,20 @@ These commands show the configuration that is in force, without secrets. CHAP is
 
 ## Snapshots
 
-A snapshot is a crash-consistent image of a data LUN at one instant. See *SNAPSHOTS* in
-*holdfast.yaml*(5) for schedules and storage, and _docs/snapshots.md_ for backups.
+_docs/snapshots.md_ is the guide. A data LUN can have 256 snapshots. _NAME_ has up to 64 letters,
+digits, '.', '\_' and '-', and begins with a letter or digit. The prefix "auto-" is reserved.
 
-_NAME_ has up to 64 letters, digits, '.', '\_' and '-', and begins with a letter or digit. Names
-that begin with "auto-" are reserved for the schedule. A LUN can have 256 snapshots.
-
-*create*, *delete*, *rollback* and *clone* run as jobs in the daemon, and *holdfast* waits for them.
-It shows their progress on standard error: continuously on a terminal, otherwise once a minute. If
-you interrupt *holdfast*, the job continues (see *Jobs*). *--dry-run* makes the checks and changes nothing.
+*create*, *delete*, *rollback* and *clone* run as jobs (see *Jobs*). *holdfast* waits for them and
+shows their progress on standard error. If you interrupt it, the job continues.
 
 *snapshot create* [*--temporary*] [*--no-wait*] _LUN_... _NAME_
 	Takes a snapshot of up to 64 LUNs at one instant, while hosts use them. Either all of them
 	get the snapshot, or none. For one LUN, you can also write _LUN_@_NAME_.
 
-	The command prints and flushes one line as soon as the instant has passed. A script that
-	has frozen its guests can then thaw them. A second line follows when the snapshot is
-	complete. If the snapshot fails, even after the instant, the exit status is 1.
-
-	*--no-wait* exits after the first line. The snapshot can still fail later: *snapshot list*
-	shows it as *complete* only if it has succeeded.
+	The command prints and flushes one line as soon as the instant has passed, so that a script
+	can thaw its guests, and a second when the snapshot is complete. It can still fail in between,
+	with exit status 1. *--no-wait* exits after the first line; check the result with
+	*snapshot list*.
 
 	*--temporary* copies only the data that hosts overwrite, which suits a single backup of a
 	LUN without reflinks. A LUN can have one such snapshot. When it is deleted or the LUN is
@@ -277,10 +243,8 @@ you interrupt *holdfast*, the job continues (see *Jobs*). *--dry-run* makes the 
 	backup.
 
 *snapshot list* [_LUN_]
-	Lists the snapshots, oldest first, with their instant (UTC), state (*creating*, *complete* or
-	*bookmark*), method (*reflink*, *copy*, *temporary*, *rbd* or *command*; see
-	_docs/snapshots.md_), size, allocated space and path. Shared blocks count for each snapshot.
-	Running jobs and warnings follow the table.
+	Lists the snapshots with their instant (UTC), state (*creating*, *complete* or *bookmark*),
+	method, space and path. Shared blocks count for each snapshot, so use *df* for the total.
 
 	Do not write to a snapshot's file, and mount it only read-only. *snapshot send*, *rollback*
 	and a writable *clone* refuse a file whose modification time has changed.
@@ -308,7 +272,7 @@ you interrupt *holdfast*, the job continues (see *Jobs*). *--dry-run* makes the 
 	those that describe the backing store. The default target is that of _LUN_.
 
 	The command needs *--force* if a host would see both the clone and its origin, whose data has
-	the same signature. Normally, use *--target* with a target for the backup or test host.
+	the same signature.
 
 	The LUN is added first, and is offline until its data is complete. If the copy fails, the LUN
 	is removed. After an interruption or a crash, repeat the command, or use *lun delete*.
@@ -355,8 +319,7 @@ docs/backups.md is the guide. _BACKUP_ is the name of a job. For *list*, *verify
 Other commands and changes do not wait for a job.
 
 *job list*
-	Lists the running jobs: those of *snapshot create*, *delete*, *rollback*, *clone* and *send*,
-	those of *backup*, also scheduled ones, and the deletion of a LUN's data.
+	Lists the running snapshot and backup jobs, also scheduled ones, and deletions of LUNs.
 
 *job cancel* [*--force*] _JOB_
 	Cancels the job with this number, and waits up to 10 s for its end. The command that started
@@ -376,9 +339,8 @@ snapshot of the same name.
 
 *snapshot send* [*--force*] [*--since* _OLDER_] _LUN_@_NAME_ [_FILE_]
 	Writes a stream to _FILE_, or to standard output unless that is a terminal. _FILE_ appears
-	only when it is complete, and replaces only an older stream, with *--force*. The exit status
-	is 0 only if the stream is complete. Standard error says what was sent. *--dry-run* estimates
-	the size without reading the data.
+	only when it is complete, and replaces only an older stream, with *--force*. *--dry-run*
+	estimates the size without reading the data.
 
 	_OLDER_ is the name or the label of a snapshot or bookmark. If the changes since then are not
 	known, for example after a crash or a rollback, a full stream is sent, and standard error
@@ -397,10 +359,8 @@ snapshot of the same name.
 	The whole stream is stored and verified before the copy is touched, so a truncated or damaged
 	stream leaves the copy as it was. An increment needs free space for twice its data. A full
 	stream is stored beside the old copy; if space is short and *--force* is not given, only its
-	differences are, as an increment.
-	A stream is refused if it would leave less than
-	1 % of the file system or 1 GiB free, whichever is less. Streams of *rbd export-diff* are
-	accepted, but have no checksum.
+	differences are. A stream is refused if it would leave less than 1 % of the file system or
+	1 GiB free, whichever is less. Streams of *rbd export-diff* are accepted, but have no checksum.
 
 	An increment is applied only to a copy that equals its base, has no hard links, and has the
 	size and modification time that the last receive gave it. Receiving the last increment again
@@ -425,42 +385,35 @@ snapshot of the same name.
 ## Persistent reservations
 
 *pr show* [_LUN_]
-	Shows the persistent reservation (type, scope, generation and last APTPL bit), and each
-	registrant's key, I_T nexus and sessions. A gateway knows only its own sessions; for other
-	registrants it names the gateway to ask.
+	Shows the persistent reservation and its registrants. A gateway knows only its own sessions;
+	for other registrants it names the gateway to ask.
 
 *pr history* [*--last* _N_] [_LUN_]
-	Shows the last _N_ reservation changes of each LUN (default 100), oldest first. At least the
-	last 10,000 changes of each LUN are kept, and they survive restarts. A record has the time
-	(UTC), the service action, the initiator or the administrator's user ID, the keys, the
-	resulting reservation, and the registrations that were added (+), removed (-) or given a new
-	key (~).
-
-	The history also includes RESERVE and RELEASE commands, and these events at daemon startup:
+	Shows the last _N_ reservation changes of each LUN (default 100), including RESERVE and
+	RELEASE commands: who made them, and which registrations were added (+), removed (-) or given
+	a new key (~). Times are in UTC. At least 10,000 changes of each LUN are kept across restarts.
+	A start of the daemon can add these events:
 
 	*power on*
 		The server was rebooted, and the LUN has *pr_retain: standard*.
 
 	*found at start*
-		The reservations differ from the last record. Either the daemon was killed before it
-		recorded the last changes (records are written asynchronously), or the file with the
-		reservations was replaced.
+		The reservations differ from the last record: the daemon was killed before it recorded
+		the last changes, or the file with the reservations was replaced.
 
 	*damaged*
 		The saved reservations could not be read; see *STATES*.
 
-	If the file system is full, records are lost, and the history shows how many. The
-	reservation changes themselves normally succeed; see *FAILURE HANDLING* in *holdfastd*(8).
+	If the file system is full, records are lost, and the history shows how many.
 
 *pr export* _LUN_
 	Prints the reservations of a LUN as a JSON document, for backup or editing.
 
 *pr import* *--force* _LUN_ [_FILE_]
-	Replaces the reservations of a LUN with those in a document, which is read from _FILE_ or
-	standard input. The change is atomic. When the command returns, the new reservations are
-	stored and in effect, and no write from a removed host is still in flight. An invalid
-	document changes nothing, and the error message says what was expected. PRGENERATION becomes
-	the larger of the current value and the document's value, plus one.
+	Atomically replaces the reservations of a LUN with those in a document from _FILE_ or
+	standard input. When the command returns, they are stored and in effect, and no write from a
+	removed host is in flight. PRGENERATION becomes the larger of the current value and the
+	document's, plus one.
 
 	Affected initiators get a unit attention:
 
@@ -469,10 +422,9 @@ snapshot of the same name.
 	- RESERVATIONS RELEASED if a reservation that they shared ends or changes its type.
 
 *pr prune* *--force* | *--dry-run* [*--older-than* _DURATION_] [*--holder*] _LUN_
-	Removes stale registrations, that is, those whose I_T nexus is not logged in. A removed
-	initiator gets a unit attention when it returns. *--dry-run* lists the registrations that
-	would be removed, and gives one of these reasons for each stale registration that would be
-	kept:
+	Removes the registrations whose I_T nexus is not logged in. Such an initiator gets a unit
+	attention when it returns. *--dry-run* lists them, with one of these reasons for each that
+	would be kept:
 
 	*holder*
 		The registrant holds the reservation; with an all registrants type, every registrant
@@ -489,10 +441,8 @@ snapshot of the same name.
 		The nexus uses another gateway, and only that gateway knows whether it is logged in.
 		Move the LUN to that gateway and prune there.
 
-	The time of the last session comes from a journal of logins and logouts. If the journal has
-	a gap, the latest possible time is assumed, so no registration is removed too early. An
-	initiator that logs in just as its registration is being removed still loses it, and gets a
-	unit attention.
+	If the journal of logins has a gap, the latest possible time is assumed. An initiator that
+	logs in just as its registration is being removed still loses it.
 
 *pr clear* *--force* _LUN_
 	Removes all registrations and the reservation of a LUN, like the CLEAR service action. Each
@@ -508,27 +458,17 @@ Another host *challenges* the owner by trying to take the reservation. A host ha
 its cluster software, such as sbd, regularly reads or writes the same sectors.
 
 *witness show* [_LUN_]
-	Shows the owner and its last defence, the cluster software in use, warnings, and each host's
-	sessions, registered paths, challenges and heartbeat.
-	While the LUN is not ready, for example because another process has locked its file, its
-	reservations are unknown, and the command shows the last known owner from the journal.
+	Shows the owner, the cluster software, warnings, and each host's paths, challenges and
+	heartbeat. While the LUN is not ready, it shows the last known owner.
 
-	The cluster software is detected from its access pattern, with the confidence *sure*,
-	*likely* or *unknown*. Detection does not read the disk's data, and its result is
-	informational only:
-
-	- Windows: the owner of a type 5 reservation repeats RESERVE every 3 s;
-	- fence_scsi and fence_mpath: their keys and service actions;
-	- sbd, sanlock and o2cb: the sectors that hosts read and write regularly.
+	The software (Windows, fence_scsi, fence_mpath, sbd, sanlock or o2cb) is detected from its
+	access pattern, without reading the data, and is for information only.
 
 	The hosts that *holdfast doctor* simulates are listed only while they have a session or a
-	key. Software detection, the counters and *witness explain* ignore their commands, unless a
-	command affects another host: by removing its key, by challenging it, or by reserving the
-	disk while that host is registered or has a heartbeat. *witness log* and *pr history* always
-	show these commands.
+	key. Their commands appear in *witness log* and *pr history*, but count elsewhere only if they
+	affect a real host.
 
-	*holdfast status* also lists the current warnings, and *holdfastd*(8) logs the start and end
-	of each one (event=witness_warning). The warnings are:
+	These warnings also appear in *status* and in the log (event=witness_warning):
 
 	*failed* and the other *STATES*
 		The LUN needs attention.
@@ -545,7 +485,7 @@ its cluster software, such as sbd, regularly reads or writes the same sectors.
 
 	*path_lost*
 		A host is still logged in, but one of its paths has been down for 10 s, or did not
-		reconnect after a daemon restart. The message names all such hosts.
+		reconnect after a daemon restart.
 
 	*heartbeat_lost*
 		A host's heartbeat stopped without a logout, or did not resume within 2 minutes of a
@@ -570,10 +510,8 @@ its cluster software, such as sbd, regularly reads or writes the same sectors.
 		ran out. The log gives the reason.
 
 *witness log* [*--since* _TIME_] [*--last* _N_] [*--follow*] [_LUN_]
-	Shows the events on witness LUNs with their times, oldest first: daemon starts and stops,
-	logins and logouts, registrations, removed registrations and who removed them, ownership
-	changes, challenges, heartbeats that started or stopped, sbd messages, and warnings. At
-	least the last 10,000 entries are kept, and they survive restarts.
+	Shows the events on witness LUNs, such as logins, registrations, challenges, ownership changes
+	and sbd messages. At least 10,000 entries are kept across restarts.
 
 	*--last* defaults to 1000 entries for each LUN. _TIME_ is a time in UTC, such as
 	"2026-11-22 03:00" or 2026-11-22T03:00:00Z, or an age, such as 2h.
@@ -585,26 +523,18 @@ its cluster software, such as sbd, regularly reads or writes the same sectors.
 	*--follow* (*-F*) prints new entries as they arrive, with *--json* one per line, and continues
 	across daemon restarts. Rate-limited entries appear late, but show the time of the event.
 
-	With several gateways, any gateway can show the log, and the log records which gateway
-	served the LUN at which time. Sessions and paths are those of the serving gateway.
+	Any gateway can show the log. Its sessions and paths are those of the serving gateway.
 
 *witness explain* [_LUN_]
-	Explains the last ownership change in a few sentences: who took over, when and why. If the
-	owner has no session or has stopped defending the disk, a line that begins with "Now:" says
-	so.
-
-	For each heartbeat, the command then shows when it was last seen, whether the host is still
-	logged in, and whether another host had just sent it an sbd message. Such a message is
-	probably a poison pill; Holdfast does not read its content.
-
-	With several gateways, a daemon start in the explanation is the time at which the serving
-	gateway took over the LUN.
+	Explains the last ownership change: who took over, when and why. It also says when each
+	heartbeat was last seen, and whether its host had just been sent an sbd message, which is
+	probably a poison pill. With gateways, a daemon start in the explanation is the time at which
+	the serving gateway took over the LUN.
 
 ## Gateways
 
 *cluster status*
-	Lists the gateways, and shows which gateway serves each LUN. The lists are the same on every
-	gateway that can reach Ceph.
+	Lists the gateways, and shows which one serves each LUN.
 
 	The first line gives the state of this gateway: *joined*; *waiting* (transient); *alone*
 	(not participating in the cluster; a message gives the reason); or *cut_off* (Ceph does not
@@ -656,8 +586,7 @@ its cluster software, such as sbd, regularly reads or writes the same sectors.
 	shown again. The fingerprint of the server's certificate goes to standard error.
 
 	The token's disks are all LUNs of its target whose data is in its directory or pool,
-	whoever created them; a warning says if there are any. Give each platform a directory or
-	pool of its own. The keys are:
+	whoever created them, so give each platform its own. The keys are:
 
 	- *target*: the target. Required.
 	- *directory*: the absolute path of an existing directory. Or *pool*: a Ceph pool, with
@@ -677,9 +606,8 @@ its cluster software, such as sbd, regularly reads or writes the same sectors.
 
 *import tgt* _FILE_, *import lio* _FILE_
 	Converts tgt's _targets.conf_ with its include files, or LIO's _saveconfig.json_, and prints
-	a configuration for *holdfastd*(8). Run it on the server that has the backing stores. Notes
-	on differences go to standard error, and appear as comments in the output. See *EXIT STATUS*,
-	and _docs/moving.md_ for the whole migration.
+	a configuration. Run it on the server that has the backing stores. Notes on differences go to
+	standard error. _docs/moving.md_ describes the migration.
 
 	The output may contain CHAP secrets, so save it in a file with mode 0600. Secrets never
 	appear on standard error. If Holdfast does not accept the discovery secret, the command
@@ -695,16 +623,14 @@ its cluster software, such as sbd, regularly reads or writes the same sectors.
 These commands edit the configuration file and make the daemon apply it without a restart. They
 change only the local file, so run them on every gateway of a cluster.
 
-An edit preserves comments, order and quoting, and formats new lines like their neighbours. The
-daemon validates the new file before it replaces the old one. If the file contains changes that have
-not been applied yet, the command reports this and does nothing.
+An edit preserves comments, order and quoting, and is validated before it replaces the file. It is
+refused while the file has changes that have not been applied.
 
 All accept *--force*, and *--dry-run*, which shows the diff of the file and what the daemon would
 do. Every change is subject to the rules in *WHAT A CHANGE DOES TO HOSTS*.
 
-Windows cannot use a CHAP secret of more than 16 bytes, or a LUN number above 254. A command that
-sets one says so. If it affects an initiator whose name contains "com.microsoft", each change and
-*holdfastd --check* warn about it.
+Windows cannot use a CHAP secret of more than 16 bytes, or a LUN number above 254. These commands
+warn of both, as does *holdfastd --check* for initiators whose name contains "com.microsoft".
 
 *lun add* _TARGET_[/_NUMBER_] _NAME_ [_KEY_=_VALUE_]...
 	Adds a LUN. The keys are those of *LUNS* in *holdfast.yaml*(5), such as path=csv2.img
@@ -715,10 +641,8 @@ sets one says so. If it affects an initiator whose name contains "com.microsoft"
 	that was never used or, failing that, the one that has been free longest. A host that
 	has seen another disk at that number must have logged out since.
 
-	If the backing store cannot be opened, the command fails and leaves the configuration
-	unchanged. Use *--force* to add a LUN whose backing store will become available later. The
-	command also refuses a backing store that has data in common with another LUN, such as a
-	partition or a loop device of it.
+	The command refuses a backing store that overlaps that of another LUN, and, without *--force*,
+	one that cannot be opened yet.
 
 *lun set* _LUN_ _KEY_=[_VALUE_]...
 	Changes keys of *LUNS* in *holdfast.yaml*(5), except *name*, *size* and *online*, which have
@@ -842,11 +766,9 @@ sets one says so. If it affects an initiator whose name contains "com.microsoft"
 	it afterwards. The last entry of an ACL cannot be removed.
 
 *initiator allow* _TARGET_ _INITIATOR_ | _HOST_
-	Adds an entry to the target's ACL: an initiator name, a pattern of names, or a host or group
-	from *HOSTS* in *holdfast.yaml*(5). The command needs *--force* if the target has no ACL
-	yet, because the first entry locks out all other hosts. It also needs *--force* if the
-	initiator has its own CHAP secret in *HOSTS*, and the new entry would let it log in without
-	that secret.
+	Adds an initiator name, a pattern, a host or a group to the target's ACL. The first entry needs
+	*--force*, because it locks out all other hosts. So does an entry that would let a host log
+	in without its own CHAP secret.
 
 *initiator deny* _TARGET_ _INITIATOR_ | _HOST_
 	Removes an entry from the target's ACL, and closes the host's sessions. Once the command has
@@ -868,30 +790,23 @@ sets one says so. If it affects an initiator whose name contains "com.microsoft"
 	target authenticates itself.
 
 *reload*
-	Applies the configuration file after you have edited it. The command lists the changes and
-	their effects on hosts. It lists the keys that it cannot apply, and says whether *upgrade* or
-	only a restart applies them (see *holdfast.yaml*(5)). If the file has an error, nothing
-	changes. If a change is refused only because it needs *--force*, *--dry-run* still lists what
-	it would do. It exits with 1 if a disk has not grown in spite of the check. If nothing has
-	changed, it tries at once to open the LUNs that are not served.
+	Applies the configuration file after you have edited it, unless it has an error. The command
+	lists the changes, their effects on hosts, and the keys that need *upgrade* or a restart.
+	*--dry-run* also lists changes that need *--force*. The exit status is 1 if a disk has failed
+	to grow. If nothing has changed, it tries at once to open the LUNs that are not served.
 
 	When a reload or *cluster move* closes a LUN, new reads and writes are held until the running
 	ones have ended, for at most 3 s. Then they get BUSY, and hosts retry them.
 	Only writes that the backing store has not completed after 3 s get TASK ABORTED.
 
 *upgrade*
-	Replaces the running daemon by the installed program, without closing a connection. It also
-	applies the configuration file, with the checks of *reload* and including most keys that a
-	reload cannot apply. If the new program fails its check, the old one keeps running.
-	*--dry-run* only runs the check. See *EXIT STATUS* and
-	_/usr/share/doc/holdfast/docs/upgrade.md_.
+	Replaces the running daemon by the installed program and applies the configuration file,
+	without closing a connection. *--dry-run* only checks the new program. See _docs/upgrade.md_.
 
 # WHAT A CHANGE DOES TO HOSTS
 
-Before applying a change, the daemon determines its effect on each host: which disk each LUN number
-maps to, the host's access rights and credentials, and which registrations and reservations the host
-can still reach. The daemon considers every initiator that has logged in, and remembers up to 4096
-that currently have no session.
+Before applying a change, the daemon determines its effect on every initiator that has logged in.
+It remembers up to 4096 that currently have no session.
 
 LUN numbers matter because a Linux host keeps its block devices after a LUN is removed, and across
 reconnects. It would write through such a device to whichever disk gets the number next. A disk
@@ -965,52 +880,48 @@ These checks have limits:
 
 # STATES
 
-*status* and *lun list* show the state of a LUN, with the cause and the recommended action. If
-several states apply, they show the first one in this list. The name
-in parentheses is the *event=* in the log, which has the details.
+*status* and *lun list* show the state of a LUN, with the cause and the remedy. If several states
+apply, they show the first one below. The name in parentheses is the *event=* in the log.
+
+## States in which hosts get NOT READY
 
 *wrong_disk* (lun\_failed)
-	The path leads to another disk than the one with which the LUN was served. Hosts get NOT
-	READY. See *BLOCK DEVICES* in *holdfastd*(8).
+	The path leads to another disk than before. See *BLOCK DEVICES* in *holdfastd*(8).
 
 *strange_state* (lun\_failed)
-	The saved reservations belong to another disk, or are older than this disk. Hosts get NOT
-	READY. See *lun adopt*.
+	The saved reservations belong to another disk, or are older than this disk. See *lun adopt*.
 
 *lost_state* (lun\_failed)
-	The disk had reservations, but they are missing from *state_dir* (on a gateway, from Ceph).
-	Hosts get NOT READY. See *lun adopt*.
+	The disk's reservations are missing from *state_dir* (on a gateway, from Ceph). See
+	*lun adopt*.
 
 *offline*
-	The administrator took the LUN offline. Hosts get NOT READY, but other gateways may still
-	serve the LUN. See *lun online*.
+	The administrator took the LUN offline on this server. See *lun online*.
 
 *damaged* (lun\_failed)
-	The saved reservations cannot be read. Hosts get NOT READY. Restore the file, or move it away
-	and run *lun adopt*.
+	The saved reservations cannot be read. Restore the file that the log names, or move it away
+	and run *lun adopt*, which can let fenced hosts write again.
 
 *absent* (lun\_failed)
-	The backing store does not exist. Hosts get NOT READY, and the daemon keeps retrying.
+	The backing store does not exist. The daemon keeps retrying.
 
 *unfit* (lun\_failed)
 	The backing store cannot be served as configured, for example because it has the wrong size
-	or cannot be preallocated. Hosts get NOT READY, and the daemon keeps retrying.
+	or cannot be preallocated. The daemon keeps retrying.
 
 *rollback_incomplete* (lun\_failed)
-	A *snapshot rollback* was interrupted, so the data is a mixture. Hosts get NOT READY. Take
-	the LUN offline, and roll it back again, to the same or another snapshot.
+	A *snapshot rollback* was interrupted, so the data is a mixture. Take the LUN offline, and
+	roll it back again, to the same or another snapshot.
 
 *no_answer*
-	The LUN cannot be opened, because its backing store or *state_dir* does not respond, or
-	because the gateways have not agreed which one serves it. Hosts get NOT READY.
+	The backing store or *state_dir* does not respond, or the gateways have not agreed which one
+	serves the LUN.
 
 *elsewhere*
-	Another gateway serves the LUN. The paths through this gateway are in the ALUA standby
-	state, so reads and writes on them get NOT READY.
+	Another gateway serves the LUN. The paths through this one are in the ALUA standby state.
 
 *opening*
-	The LUN is being opened, or the gateways are deciding which one serves it. Hosts get NOT
-	READY.
+	The LUN is being opened, or the gateways are deciding which one serves it.
 
 *waiting_for_lock* (lun\_waiting)
 	Another process has locked the file or device, or another Ceph client has locked the image.
@@ -1020,6 +931,8 @@ in parentheses is the *event=* in the log, which has the details.
 	Another server has taken over the RBD image, or Ceph denies access to it. Hosts get BUSY
 	while the LUN is being reopened, and NOT READY if the other server still has the image after
 	a few seconds. The LUN is served again when the other server closes the image.
+
+## States in which I/O or data is at risk
 
 *shrunk* (lun\_shrunk)
 	The backing store is smaller than the capacity reported to hosts. I/O beyond its end gets
@@ -1060,41 +973,41 @@ in parentheses is the *event=* in the log, which has the details.
 	30 s have passed since the last error. If hosts no longer use the LUN, end it with *lun
 	recover*. If cached data was lost, the state is *failed* instead.
 
+## Other states, in which the LUN is served
+
 *shared*
-	The backing store overlaps that of another LUN. Both LUNs are served, but writes to one can
-	corrupt the other.
+	The backing store overlaps that of another LUN, so writes to one can corrupt the other.
 
 *moved* (lun\_moved)
-	The file or RBD image was moved or renamed. The LUN is served, but the next start will not
-	find it. Gateways are an exception: they find an image by its ID.
+	The file or RBD image was moved or renamed. The next start will not find it, except on
+	gateways, which find an image by its ID.
 
 *inaccessible* (lun\_inaccessible)
 	The device no longer has the configured name, or the daemon's user may no longer open the
-	file or device. The LUN is served, but the next start will not serve it.
+	file or device. The next start will not serve it.
 
 *odd_size* (lun\_odd\_size)
-	The file or device has grown to a size that is not a multiple of *block_size*. The LUN is
-	served, but the next start will not serve it.
+	The file or device has grown to a size that is not a multiple of *block_size*. The next start
+	will not serve it.
 
 *device_readonly*
 	The block device was read-only when it was opened, but the LUN has no *readonly: on*. Hosts
 	see a write-protected disk.
 
 *nearly_full* (lun\_space)
-	The thin LUNs could need more space than their file system has left. The LUN is served. Hosts
+	The thin LUNs could need more space than their file system has left. Hosts
 	get the unit attention THIN PROVISIONING SOFT THRESHOLD REACHED (38/07) when free space
 	falls below 20 %, again below 10 %, and again below 5 %.
 
 *slow*
-	In the last minute, more than 1 % of commands took longer than a second. The LUN is served.
+	In the last minute, more than 1 % of commands took longer than a second.
 
 *image* (lun\_image)
-	The file is not a raw disk, but an image in another format or an archive. It is served
-	unchanged; see *format* in *holdfast.yaml*(5).
+	The file is an image in another format, or an archive; see *format* in *holdfast.yaml*(5).
 
 *lost_writes* (writes\_lost)
-	The server lost power before all data was flushed. The LUN is served, but the next flush
-	from each affected host fails once; see *FAILURE HANDLING* in *holdfastd*(8).
+	The server lost power before all data was flushed. The next flush from each affected host
+	fails once; see *FAILURE HANDLING* in *holdfastd*(8).
 
 *ready*
 	The LUN is working normally.
@@ -1123,8 +1036,6 @@ in parentheses is the *event=* in the log, which has the details.
 
 *-h*, *--help*
 	Print a summary of commands and options; after a command, the same as *help*.
-
-The other options are described with their commands.
 
 # EXIT STATUS
 
@@ -1157,13 +1068,9 @@ The other options are described with their commands.
 # EXAMPLES
 
 ```
-# holdfast --socket run/control.sock session list
 # holdfast --json lun list | jq -r '.luns[] | select(.state != "ready") | .name'
-# holdfast lun add iqn.2026-11.com.example:cluster1 csv2 path=csv2.img size=1T --dry-run
 # holdfast snapshot create csv1 csv2 nightly | { read -r; thaw-guests; cat; }
 # holdfast pr export csv > csv.pr && holdfast pr import --force csv csv.pr
-# holdfast pr prune --dry-run --older-than 30d csv
-# holdfast witness log --since 2h --follow
 # holdfast --json witness show | jq -r '.luns[] | .name as $n | .warnings[] | "\\($n): \\(.text)"'
 ```
 
@@ -1171,17 +1078,10 @@ The other options are described with their commands.
 
 These files are in *state_dir*. For the other files there, see *holdfastd*(8).
 
-_lu-UUID.history.0_, _lu-UUID.history.1_
-	The reservation history of a LUN. Each change is one line with a CRC32C and a JSON object.
-	The two files are used in rotation: the older one is removed when the newer one has 10,000
-	records. You can delete them while the daemon is stopped.
-
-_lu-UUID.witness.0_, _lu-UUID.witness.1_
-	The entries of *witness log*, in the same format. Occasional records of the kind "picture"
-	hold the complete state that *witness show* displays.
-
-_sessions.0_, _sessions.1_
-	The journal of logins and logouts, in the same format.
+_lu-UUID.history.N_, _lu-UUID.witness.N_, _sessions.N_
+	The journals of *pr history*, of *witness log*, and of logins and logouts. Each record is one
+	line with a CRC32C and a JSON object. The files 0 and 1 are used in rotation. You can delete
+	the history while the daemon is stopped.
 
 _host-luns_
 	The disk that each host last saw at each LUN number, and whether the host has logged out.
