@@ -11,13 +11,8 @@ encoded in UTF-8 or in UTF-16 as written by Windows, and at most 1 MiB long. Tha
 the total number of targets, LUNs and hosts, whatever the ranges of the lists below allow. The
 benchmarks have run 9,600 LUNs. Anchors, aliases, tags and multiple documents are not allowed.
 
-The daemon does not start if the file has an unknown key, a value of the wrong type or out
-of range, a duplicate key or a duplicate name. It reports all errors at once, each with the
-file, line and key, the value found and the value expected:
-
-```
-holdfast.yaml:31: targets[0].luns[2].size: found "1.5T" (expected a size ...)
-```
+The daemon does not start if the file has an unknown key, an invalid value, or a duplicate key or
+name.
 
 To apply a change, run *holdfast reload*. These keys are exceptions:
 
@@ -47,6 +42,9 @@ _TEXT_, _PATH_
 _WORD_
 	One of the words listed for the key.
 
+_NAME_
+	1 to 64 letters, digits, '.', '\_' or '-', starting with a letter or digit.
+
 The base directory of a relative path depends on the key:
 
 - *state_dir*, *data_dir* and *control*: the daemon's working directory;
@@ -54,8 +52,6 @@ The base directory of a relative path depends on the key:
 - secret files: the directory of this file.
 
 # THE FILE
-
-These are the top-level keys.
 
 *state_dir:* _PATH_
 	The directory for persistent state: reservations, saved mode pages and journals.
@@ -65,13 +61,12 @@ These are the top-level keys.
 	The base directory for relative LUN paths. Default: state_dir.
 
 *control:* _PATH_
-	The control socket that *holdfast*(8) connects to. The path may be at most 107 bytes
-	long. The daemon creates the socket with mode 0600. Default: /run/holdfast/control.sock.
+	The control socket for *holdfast*(8), at most 107 bytes. Default: /run/holdfast/control.sock.
 	With another path, *systemctl reload* needs a drop-in that adds *--socket* to ExecReload=.
 
 *user:* _TEXT_
-	The user that the daemon runs as. It must be able to use the configured files and
-	directories; see *USER* in *holdfastd*(8). Default: the user that starts it.
+	The user that the daemon runs as; see *USER* in *holdfastd*(8). Default: the user that starts
+	it.
 
 *reactors:* _NUMBER_
 	The number of reactors (event loop threads that serve initiators), 0 to 256. 0 means
@@ -80,7 +75,7 @@ These are the top-level keys.
 *workers:* _NUMBER_
 	The size of the shared thread pool for blocking file I/O, 0 to 256. 0 means 64. Each
 	file with blocking I/O also has one dedicated thread, so a hung file does not delay
-	the others. Threads start on demand and exit when idle. Default: 0.
+	the others. Default: 0.
 
 *driver:* _WORD_
 	The kernel interface for the event loops: auto, io_uring or epoll. auto uses io_uring
@@ -88,11 +83,9 @@ These are the top-level keys.
 
 *poll_us:* _NUMBER_
 	How long a reactor may poll for work before it sleeps, in microseconds, 0 to 1000. 0
-	disables polling. Waking a core takes longer than many commands do, so polling reduces
-	latency when commands arrive at short intervals. A reactor does not poll when it is
-	idle or when other processes need its core. While it waits for up to four direct reads
-	or writes, it may poll four times as long, which covers the latency of an SSD. One busy
-	host can then keep a core at 100 %. Default: 50.
+	disables polling. Polling reduces latency, but one busy host can then keep a core at 100 %.
+	A reactor does not poll when it is idle or other processes need its core. While it waits for
+	up to four direct reads or writes, it may poll four times as long. Default: 50.
 
 *log_level:* _WORD_
 	The lowest severity that is logged: error, warn, info or debug. Default: info.
@@ -153,21 +146,18 @@ These are the top-level keys.
 # ISCSI
 
 *max_recv_data_segment_length:* _SIZE_
-	The target's MaxRecvDataSegmentLength: the maximum amount of data that an initiator may
-	send in one PDU, 512 to 16777215. Default: 256K.
+	MaxRecvDataSegmentLength: the most data that an initiator may send in one PDU, 512 to
+	16777215. Default: 256K.
 
 *max_burst_length:* _SIZE_
-	MaxBurstLength: the maximum amount of data in one R2T or one Data-In sequence, 512 to
-	16777215. Default: 1M.
+	MaxBurstLength: the most data in one R2T or Data-In sequence, 512 to 16777215. Default: 1M.
 
 *first_burst_length:* _SIZE_
-	FirstBurstLength: the maximum amount of data that an initiator may send without an R2T,
-	512 to 16777215. It must not exceed *max_burst_length*, and the default is lowered to
-	*max_burst_length* if necessary. Default: 256K.
+	FirstBurstLength: the most data that an initiator may send without an R2T, 512 to 16777215.
+	It must not exceed *max_burst_length*, which also caps the default. Default: 256K.
 
 *max_outstanding_r2t:* _NUMBER_
-	MaxOutstandingR2T: the maximum number of outstanding R2Ts per command, 1 to 64.
-	Default: 4.
+	MaxOutstandingR2T for each command, 1 to 64. Default: 4.
 
 *header_digest:* _WORD_
 	CRC32C digest of PDU headers: off, allowed (the initiator chooses) or required.
@@ -219,10 +209,8 @@ These are the top-level keys.
 	once, also if huge pages are disabled. A reload does not resize or free it.
 
 *nop_interval:* _NUMBER_
-	How long a session may be silent before the target sends a ping (NOP-In), in seconds,
-	1 to 3600. A session is silent if the initiator neither sends anything nor accepts
-	pending data. Sessions are checked once a second, so the ping may be up to a second
-	late. Default: 15.
+	How long an initiator may neither send nor accept data before the target sends a ping
+	(NOP-In), in seconds, 1 to 3600. Default: 15.
 
 *nop_timeout:* _NUMBER_
 	How long the target waits for the reply to a ping before it closes the connection, in
@@ -237,13 +225,9 @@ These are the top-level keys.
 	It starts only if there is a witness LUN. Default: on.
 
 Put witness LUNs in a separate target, because the dedicated reactor serves only targets
-that have no data LUNs. If a target has both types of LUN:
-
-- A session that carries little data is serviced more often than other sessions.
-- In a busy session, witness commands have priority over that session's data commands, but not
-  over other sessions.
-- FirstBurstLength is limited to 8K, because unsolicited data would delay witness commands.
-  This applies if the initiator negotiates FirstBurstLength, as all common initiators do.
+that have no data LUNs. In a mixed target, witness commands have priority only within their
+session, and sessions with little data are serviced more often. FirstBurstLength is then limited
+to 8K, because unsolicited data would delay witness commands.
 
 # METRICS
 
@@ -256,18 +240,12 @@ that have no data LUNs. If a target has both types of LUN:
 	The server is read-only but has no authentication: anyone who can reach it sees the
 	names of targets, LUNs and initiators. Default: 127.0.0.1:13260.
 
-The server handles 32 connections at a time, and allows each one 10 s for the request and
-10 s for the response. If all connections are in use when a client arrives, the server closes
-an old connection from the address that has the most. Idle or slow clients therefore do not
-block scrapes.
-
-For the metrics, alert rules and dashboard, see
-_/usr/share/doc/holdfast/docs/monitoring.md_.
+The server handles 32 connections at a time, and allows 10 s for each request and response. Idle or
+slow clients do not block scrapes. See _/usr/share/doc/holdfast/docs/monitoring.md_.
 
 # API
 
-This section configures *holdfast-api*(8), which reads it when it starts. *holdfastd* only
-checks it.
+This section configures *holdfast-api*(8).
 
 *listen:* _TEXT_
 	The numeric address and TCP port of the HTTPS server, in the same format as for portals,
@@ -291,9 +269,8 @@ checks it.
 
 # CLUSTER
 
-This section makes the server a gateway. Gateways with the same *name* and *pool* form a
-cluster that serves the LUNs with *backend: rbd*. One gateway at a time owns each LUN. For setup
-and failover, see _/usr/share/doc/holdfast/docs/gateways.md_.
+Servers with the same *name* and *pool* are the gateways of one cluster, and share the LUNs with
+*backend: rbd*. See _/usr/share/doc/holdfast/docs/gateways.md_.
 
 The configuration must be the same on all gateways, except for *gateway*, *portals* and LUNs
 with other backends, which are local to one gateway.
@@ -302,16 +279,13 @@ When a LUN is first served, the cluster records its *pool*, *namespace*, *image*
 *block_size*, *naa*, *serial* and *t10_id*. A gateway configured with different values does
 not serve the LUN. If *naa*, *serial* or *t10_id* differs, the gateway does not offer a standby
 path either, because hosts would see a different disk. To change a recorded value, see
-*cluster redefine* in *holdfast*(8). The cluster also records the image ID, and keeps serving the
-same image after *rbd rename*.
+*cluster redefine* in *holdfast*(8).
 
-*name:* _TEXT_
-	The cluster name: 1 to 32 letters, digits, '.', '\_' or '-', starting with a letter or
-	digit. Required.
+*name:* _NAME_
+	The cluster name, of at most 32 characters. Required.
 
-*gateway:* _TEXT_
-	The name of this gateway, in the same format as *name*. It must be unique in the
-	cluster. Required.
+*gateway:* _NAME_
+	The name of this gateway, of at most 32 characters. Unique in the cluster. Required.
 
 *pool:* _TEXT_
 	The Ceph pool for reservations, journals and messages between gateways, 1 to 255 bytes.
@@ -326,9 +300,8 @@ same image after *rbd rename*.
 
 # PORTALS
 
-*name:* _TEXT_
-	The name by which targets refer to the portal: 1 to 64 letters, digits, '.', '\_' or
-	'-', starting with a letter or digit. Unique in the file. Required.
+*name:* _NAME_
+	The name by which targets refer to the portal. Unique in the file. Required.
 
 *listen:* _TEXT_
 	The numeric address and TCP port, such as 192.0.2.1:3260 or "[2001:db8::1]:3260". An
@@ -362,20 +335,16 @@ same image after *rbd rename*.
 
 # HOSTS
 
-Each entry defines a host by its initiator names (IQNs) and CHAP credentials. Targets refer
-to hosts or host groups in their ACLs. Adding a host to a group, or changing its secret,
-therefore takes a single edit here; see *EXAMPLES*.
+Each entry defines a host, which targets can list in their ACLs by its name or group.
 
 An initiator belongs to at most one host: the host that lists its exact name, or else the
 first host with a matching pattern.
 
-*name:* _TEXT_
-	The name by which targets refer to the host: 1 to 64 letters, digits, '.', '\_' or '-',
-	starting with a letter or digit. Unique in the file. Required.
+*name:* _NAME_
+	Unique in the file. Required.
 
-*group:* _TEXT_
-	The host's group, in the same format as *name*. A target that lists the group admits
-	all hosts in it. Default: none.
+*group:* _NAME_
+	A target that lists the group admits all hosts in it. Default: none.
 
 *initiators:* _LIST_
 	The host's initiator names: 1 to 1024 IQNs or shell patterns (see *glob*(7)), in lower
@@ -431,10 +400,8 @@ first host with a matching pattern.
 
 	A target with writable LUNs is open to anyone who can reach the server if it has no
 	*initiators*, *hosts*, *networks* or *auth*, and one of its portals listens on
-	0.0.0.0 or [::] without *networks*. An open target is served, but *holdfastd --check*,
-	the log and *holdfast status* warn about it, and *holdfast status --check* exits with
-	status 1. If open access is intended, for example on an isolated network, set
-	*initiators: ["\*"]* to suppress these warnings.
+	0.0.0.0 or [::] without *networks*. It is served, but *holdfastd --check*, the log and
+	*holdfast status* warn about it. If open access is intended, set *initiators: ["\*"]*.
 
 	A target also counts as open if its only restriction is an *auth* with *optional*, or a
 	broad pattern here or in a host that the target lists. A pattern is broad if it accepts
@@ -545,29 +512,25 @@ also have mode 0640 and that user's primary group.
 	The logical unit number, 0 to 4095, unique in the target. Windows sees only 0 to 254.
 	Required.
 
-*name:* _TEXT_
-	The name used in commands and messages: 1 to 64 letters, digits, '.', '\_' or '-',
-	starting with a letter or digit. Unique in the file. Required.
+*name:* _NAME_
+	The name used in commands and messages. Unique in the file. Required.
 
 *type:* _WORD_
-	data, or witness for a cluster's quorum disk. For a witness, *write_cache* and
-	*reserve6* default to off and *preallocate* defaults to on. Default: data.
+	data, or witness for a cluster's quorum disk. Default: data.
 
 *backend:* _WORD_
-	The type of backing store: file (a file or block device), memory (lost when the daemon
-	stops, but not in an upgrade), null (discards writes and reads as zeroes), rbd (a Ceph image; see *image*) or
-	tcmu (a tcmu-runner plugin; see *handler*). Default: file.
+	The type of backing store: file (a file or block device), memory (lost at a stop, but not in
+	an upgrade), null (discards writes and reads as zeroes), rbd (a Ceph image) or tcmu (see
+	*handler*). Default: file.
 
 *path:* _PATH_
 	The backing file or block device. Required with backend file, and not allowed with
 	other backends.
 
 	If the file does not exist and *size* is set, the daemon creates it, as ._NAME_.creating
-	until it is complete. If the daemon ends meanwhile, it reuses that file at its next
-	start; delete it if you no longer want the LUN. The daemon does not create directories,
-	or files under /dev. Nor does it recreate the file of a LUN that was served before,
-	because the likely cause is an unmounted file system. In that case the error message
-	says what to remove if you do want a new, empty disk.
+	until it is complete; the next start reuses such a leftover. It does not create directories,
+	or files under /dev. Nor does it recreate the file of a LUN that was served before, because
+	the likely cause is an unmounted file system; the error says how to get an empty disk.
 
 	Two LUNs must not share storage. This rules out two paths to the same file or device, a
 	file and its loop device, and a disk and one of its partitions.
@@ -655,21 +618,19 @@ also have mode 0640 and that user's primary group.
 	use, such as a template from which many hosts boot. Also try off for hard disks without a
 	caching controller, and for hosts that write less than 4 KiB at a time to a thin file.
 
-	While a LUN with direct I/O has commands shorter than 128 KiB, it gives the disk only as many
-	longer ones at a time as they need for about 85 % of their throughput. So a file copy delays
-	a database on the same LUN less. The engine workers does not do this.
+	With direct I/O, commands of 128 KiB or more give up about 15 % of their throughput to shorter
+	ones, so a file copy delays a database on the same LUN less. The engine workers does not do
+	this.
 
 	on differs from auto for files: an event loop submits reads itself while the disk responds.
 	That saves a thread switch, but if the disk hangs at that moment, the event loop's other
 	LUNs may wait, too.
 
 *write_cache:* _SWITCH_
-	The initial state of the write cache (WCE in the caching mode page). When on
-	(write-back), a write may be acknowledged before it is durable. Hosts use flushes or
-	FUA writes for data that must survive a power loss, and get an error if the server has
-	lost unflushed writes. When off (write-through), each write is durable before it is
-	acknowledged, which makes it several times slower. With *holdfastd --failover*, the
-	write cache is always off. Default: on for data, off for a witness.
+	The initial state of the write cache (WCE in the caching mode page). When on, only flushes
+	and FUA make writes durable, and hosts get an error if the server has lost unflushed writes.
+	When off, each write is durable before it is acknowledged, and several times slower. With
+	*holdfastd --failover*, it is always off. Default: on for data, off for a witness.
 
 *block_size:* _WORD_
 	The logical block size in bytes: 512 or 4096. Default: 512.
@@ -714,12 +675,10 @@ also have mode 0640 and that user's primary group.
 	witness.
 
 *copy_offload:* _SWITCH_
-	Support copies inside the server, with this LUN as their source or destination: ODX
-	(POPULATE TOKEN, WRITE USING TOKEN) and EXTENDED COPY. When off, hosts copy the data
-	themselves. A reload applies the key without closing the backing store, and hosts get the
-	unit attention INQUIRY DATA HAS CHANGED. It cannot be on for a witness, or with the
-	handlers file_optical and file_zbc. Default: on; off for a witness, an optical or a zoned
-	disk.
+	Support ODX and EXTENDED COPY with this LUN as the source or destination. A reload applies
+	the key without closing the backing store, and hosts get the unit attention INQUIRY DATA HAS
+	CHANGED. Witness, optical and zoned disks do not support it. Default: on; off for a witness,
+	an optical or a zoned disk.
 
 *preallocate:* _SWITCH_
 	Allocate all blocks when the file is created, instead of creating a sparse (thin
@@ -727,8 +686,7 @@ also have mode 0640 and that user's primary group.
 	blocks with a reflink copy or a snapshot. Default: off for data, on for a witness.
 
 *online:* _SWITCH_
-	When off, the backing store is closed so that it can be moved or copied, and hosts get
-	NOT READY. Reservations are kept. Default: on.
+	When off, the backing store is closed; see *lun offline* in *holdfast*(8). Default: on.
 
 *on_full:* _WORD_
 	The response to a write when the backing file system is full. With error, the write
@@ -742,12 +700,11 @@ also have mode 0640 and that user's primary group.
 
 *bandwidth:* _SIZE_
 	The maximum number of bytes read and written per second on this LUN, summed over all
-	hosts, 1M to 1T. 100M is roughly the capacity of a 1 Gbit/s link. Default: no limit.
+	hosts, 1M to 1T. Default: no limit.
 
 *burst:* _NUMBER_
 	How many seconds of unused *iops* and *bandwidth* the LUN can save up and use later at
-	full speed, 0 to 86400. With iops: 1000 and burst: 60, a LUN that has been idle for a
-	minute runs 60000 commands without delay, and then 1000 per second. Default: 0.
+	full speed, 0 to 86400. Default: 0.
 
 *snapshots:* _MAPPING_
 	The schedule and the location of the LUN's snapshots; see *SNAPSHOTS*. Manual snapshots
@@ -886,10 +843,9 @@ Holdfast needs neither its daemon nor its kernel module. For Ceph images, use ba
 The plugin handler\_rbd is not supported, because it does not prevent another server from
 writing to the same image.
 
-Each plugin runs in a separate holdfast-tcmu process, so a crash affects only one LUN. The
-process is restarted, and hosts retry their commands; see *STATES* in *holdfast*(8).
-Acknowledged writes and reservations are preserved. On a zoned disk, a retried write fails if
-the first attempt had already advanced the write pointer.
+Each plugin runs in a separate holdfast-tcmu process. A crash affects only one LUN (*crashed* in
+*holdfast*(8)), and loses no acknowledged write or reservation. On a zoned disk, a retried write
+fails if the first attempt had already advanced the write pointer.
 
 ## qcow2 images
 
@@ -909,22 +865,16 @@ therefore treated as data. If no format is recorded, the backing file is probed,
 it refers to another file. To record the format, run *qemu-img rebase -u -b* _FILE_ *-F* _FORMAT_.
 Never record qcow2 for a file that a guest could have written as a raw disk.
 
-A backing file must not be the backing store of another online LUN; *holdfastd --check* and
-*holdfast lun add* refuse that.
+A backing file must not be the backing store of another online LUN.
 
 # RATE LIMITS
 
-The QoS keys *iops*, *bandwidth* and *burst* prevent one busy host from starving the others.
-They can be set on LUNs and on hosts. A command must satisfy every limit that applies to it.
+The QoS keys *iops*, *bandwidth* and *burst* can be set on LUNs and on hosts. A command must satisfy
+every limit that applies to it. Each host is guaranteed an equal share of a LUN's limit, whatever
+its sessions and queue depth, and unused shares go to the other hosts.
 
-A LUN's limit is shared fairly. Each host is guaranteed an equal share for all its sessions
-together, and unused shares are divided among the other hosts. A host with one command in flight
-therefore does not wait behind a host with a hundred.
-
-A command counts against a limit in full when it starts. A LUN's limit can therefore be exceeded
-by one command per host, and a host's limit by one command per LUN. Later commands are delayed
-to compensate for this excess. Logouts, logins, aborts and reloads do not clear the excess, but
-raising the limit shortens the wait.
+A LUN's limit can be exceeded by one command per host, and a host's limit by one command per LUN.
+Later commands are delayed to compensate, even after a new login or a reload.
 
 Limits apply to commands that read, write, verify or unmap blocks. For UNMAP and for WRITE SAME
 with zeroes, the number of backend operations counts, not the number of bytes. Flushes,
@@ -943,7 +893,7 @@ few MiB per second.
 
 # EXAMPLES
 
-Two hosts with mutual CHAP and separate secrets:
+A host with mutual CHAP, which a target admits through its group:
 
 ```
 hosts:
@@ -951,25 +901,11 @@ hosts:
     group: cluster1
     initiators: ["iqn.1991-05.com.microsoft:hv1.example.com"]
     auth: {user: hv1, secret_file: hv1.secret, mutual_user: san, mutual_secret_file: san1.secret}
-  - name: hv2
-    group: cluster1
-    initiators: ["iqn.1991-05.com.microsoft:hv2.example.com"]
-    auth: {user: hv2, secret_file: hv2.secret, mutual_user: san, mutual_secret_file: san2.secret}
 targets:
   - name: iqn.2026-11.com.example:cluster1
     hosts: [cluster1]
     luns:
       - {lun: 0, name: csv1, path: /srv/csv1.img, size: 1T}
-```
-
-A server behind a router that forwards port 13260 to it. Only one network may log in:
-
-```
-portals:
-  - name: outside
-    listen: 0.0.0.0:3260
-    address: 203.0.113.5:13260
-    networks: [198.51.100.0/24]
 ```
 
 More examples are in _/usr/share/doc/holdfast/examples_ or
