@@ -13,15 +13,11 @@ holdfast-api - HTTPS API for the disks of a Holdfast server
 # DESCRIPTION
 
 *holdfast-api* lets platforms such as Proxmox VE create, grow, snapshot and delete disks on a
-running *holdfastd*(8). Its changes go through the same transactions and guards as those of
-*holdfast*(8). For the calls, see _/usr/share/doc/holdfast/docs/api.md_.
+running *holdfastd*(8). It is off until the configuration has a section *api* (see *API* in
+*holdfast.yaml*(5)). For the setup and the calls, see _/usr/share/doc/holdfast/docs/api.md_.
 
-The API is off until the configuration has a section *api* (see *API* in *holdfast.yaml*(5)). Then
-run *systemctl enable --now holdfast-api*, and *holdfast token create* for each client.
-
-Clients send the token in the header *Authorization: Bearer* _TOKEN_. It is checked for every
-request, and again when a waiting change gets its turn, so *holdfast token revoke* takes effect
-at once. A change that has already begun is completed.
+Clients send the header *Authorization: Bearer* _TOKEN_. Revoking a token also refuses its waiting
+changes, but a change that has begun is completed.
 
 The server is independent of the daemon: stopping or restarting it does not affect hosts. While
 the daemon is down, calls fail with the code *unreachable*.

@@ -216,11 +216,10 @@ The result has *luns*; *lun list* also returns *one_path*, as in *status*. Each 
 	  SET FULL because too many were waiting).
 	- *latency*: histograms for *read*, *write* and *flush*.
 
-The histograms measure the time from the arrival of a command to its response. They exclude refused
+The histograms measure the time from the arrival of a command to its response, without refused
 commands and rate limit delays. Each has *count*, *sum_us* and *classes*, the list of buckets. The
-first bucket counts latencies below 8.192 us, the second those from there up to 16.384 us, and the
-bound doubles with each further bucket. The 25th bucket counts everything above 68.7 s. Empty
-buckets at the end are omitted.
+first bucket ends at 8.192 us, the bound doubles with each further one, and the 25th counts
+everything above 68.7 s. Empty buckets at the end are omitted.
 
 ## reload and other configuration commands
 
@@ -477,8 +476,7 @@ with the code "needs_restart". Other connections are closed before the handover;
 the new program.
 
 The commands that edit the configuration file are not available on the socket: *holdfast* edits the
-file itself, and then sends *reload*. For *lun delete* it also sends the internal requests
-*lun delete* and *lun purge*.
+file itself, and then sends *reload*. The requests *lun delete* and *lun purge* are internal.
 
 Two requests are cheap enough for a program that polls a daemon with thousands of LUNs:
 

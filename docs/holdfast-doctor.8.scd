@@ -12,15 +12,12 @@ holdfast-doctor - test whether a LUN of any iSCSI target is suitable for cluster
 
 _URL_ is iscsi://[_USER_%_PASSWORD_@]_HOST_[:_PORT_]/_TARGET_/_LUN_
 
-*holdfast doctor* runs the program *holdfast-doctor*, which you can also run directly, with the
-same options. The Debian package holdfast-doctor contains only this program, for hosts where
-*holdfast* is not installed.
+On hosts that have only the package holdfast-doctor, run *holdfast-doctor* with the same options.
 
 # DESCRIPTION
 
-*holdfast doctor* tests whether a LUN meets the requirements of Hyper-V and KVM clusters. It
-works with any iSCSI target, not only Holdfast. It logs in as three hosts, A (with a second
-path, A2), B and C, and sends the commands that clusters send:
+*holdfast doctor* logs in to any iSCSI target as three hosts, A (with a second path, A2), B and C,
+and sends the commands of Hyper-V and KVM clusters:
 
 - the tests of Windows cluster validation: persistent reservations, VPD page 83h, arbitration,
   latency and simultaneous failover;
@@ -32,12 +29,9 @@ path, A2), B and C, and sends the commands that clusters send:
 connections and resets the LUN, so other hosts would be unable to write during the test. It
 refuses to test a LUN on which other hosts are registered; see *--foreign-ok*.
 
-The result of each check is *PASS*, *WARN*, *FAIL*, or *SKIP* with a reason. For a warning or
-failure, the report includes the actual and the expected response, the clause of the standard,
-the consequence for a Hyper-V or KVM cluster, and the check's commands with their responses.
-
-Each SCSI command has a timeout. If it expires, the check fails and the session is closed. After
-four timeouts the remaining checks are skipped, so that a hung target cannot block the program.
+The result of each check is *PASS*, *WARN*, *FAIL* or *SKIP*, and the report explains what a problem
+means for a cluster. A command that times out fails its check; after four timeouts the remaining
+checks are skipped.
 
 The last check, *cleanup*, also runs after Ctrl-C. It removes the program's registrations and
 reservations, and restores the blocks that were overwritten. Cleanup may be incomplete if the
@@ -101,8 +95,7 @@ designator, so its checks are skipped if another LUN of the target has the same 
 
 *-r*, *--real-time*
 	Test arbitration with the timing of Windows: the owner renews its reservation every 3 s,
-	and the challenger waits 7 s. By default, the intervals are a tenth of these. The check
-	prints the intervals that it used.
+	and the challenger waits 7 s. By default, the intervals are a tenth of these.
 
 *-i*, *--initiator* _NAME_
 	Use this initiator name (IQN) for all three hosts, which then differ only in their ISIDs.
@@ -161,14 +154,11 @@ Pass CHAP credentials in the environment instead of the URL, so that *ps*(1) doe
 
 # LIMITS
 
-The program tests only behaviour that initiators can observe. It tests a target restart only with
-*--restart*, and never tests a power failure. To test network faults and how file systems react
-to them, use a real cluster.
+The program tests neither power failures nor network faults, and a restart only with *--restart*.
 
 # EXAMPLES
 
 ```
-$ holdfast doctor iscsi://192.0.2.10/iqn.2026-11.com.example:cluster1/0
 $ holdfast doctor --allow-writes --second-portal 198.51.100.10 \\
 	iscsi://192.0.2.10/iqn.2026-11.com.example:cluster1/0
 $ holdfast doctor --json URL | jq -r '.checks[] | select(.verdict == "fail") | .name'

@@ -19,24 +19,19 @@ SCSI-3 persistent reservations. Its configuration is described in *holdfast.yaml
 The daemon runs in the foreground. When it accepts logins, it logs *state=ready* and, under
 systemd, reports readiness with *sd_notify*(3).
 
-If *metrics* is enabled, it also serves Prometheus metrics and a status page over HTTP, which
-cannot delay host I/O.
-
 # OPTIONS
 
 *-c*, *--config* _FILE_
 	The configuration file. Default: /etc/holdfast/holdfast.yaml.
 
 *-f*, *--failover*
-	Run as one server of an active/passive pair that shares its configuration and backing
-	stores. See *TWO SERVERS*.
+	Run as one server of an active/passive pair; see *TWO SERVERS*.
 
 *-t*, *--check*
 	Check the configuration and the files, devices, directories and addresses that it refers
 	to, then exit. Nothing is created or written. Lines with "warning:" report problems that
-	do not prevent service, or only delay it. Images with *backend: tcmu* get the same checks
-	as when they are opened, even while they are being served, and their backing files are
-	listed on standard output. With *user*, it also checks that user's permissions.
+	do not prevent service, or only delay it. It also checks the permissions of *user*, and images
+	with *backend: tcmu*, even while they are served.
 
 *--upgrade-check*
 	Internal: *holdfast upgrade* has the running daemon test the installed program with it.
@@ -106,12 +101,9 @@ configuration exits with that status instead of 1. The systemd unit sets it to 7
 The daemon logs to standard error, one event per line, as key=value pairs. In the journal, and in
 syslog under Pacemaker, each line has its priority: *journalctl -p warning* shows the problems.
 
-Repeated messages are rate-limited. The first eight messages with the same event, subject
-(address, initiator, target or LUN) and reason are logged immediately. After that, one line is
-logged after a minute, and the interval doubles up to sixteen minutes. In these lines,
-*times=* is the number of occurrences since the previous line, *last=* is the time of the latest
-occurrence, and *ts=* is the time when the line was written. After an interval without
-occurrences, messages are logged immediately again.
+After eight messages with the same event, subject and reason, further ones are combined into one
+line a minute. That interval doubles up to sixteen minutes, until one passes without a message.
+*times=* is the number of occurrences, and *last=* the time of the latest one.
 
 # NOTES
 
@@ -189,10 +181,8 @@ With *user*, these limits apply:
 
 # FAILURE HANDLING
 
-*holdfast status* shows current problems and how to fix them. Most failures of a backing store or
-of saved reservations put one LUN into a state that is described under *STATES* in *holdfast*(8).
-This section lists the other failures, each with its *event=* in the log. For problems with
-portals, logins and sessions, see _/usr/share/doc/holdfast/docs/troubleshooting.md_.
+Most failures put one LUN into one of the *STATES* in *holdfast*(8). This section lists the others,
+each with its *event=* in the log. See also _/usr/share/doc/holdfast/docs/troubleshooting.md_.
 
 *A write or flush fails* (io\_failed, with the error code, such as ENOSPC)
 	The host gets HARDWARE ERROR, and often does not show the cause. After a failed flush, the
@@ -201,11 +191,10 @@ portals, logins and sessions, see _/usr/share/doc/holdfast/docs/troubleshooting.
 *state\_dir is full or its disk fails* (store\_failed)
 	Reservation commands that cannot be saved fail without changing anything; reads and
 	writes continue. A full file system normally does not affect them, because 20 KiB of
-	state are preallocated for each LUN. Free some space or repair the disk.
+	state are preallocated for each LUN.
 
 *state\_dir hangs* (journal)
-	Reservation commands wait; reads and writes continue. Repair the disk. The commands resume
-	automatically.
+	Reservation commands wait until it responds; reads and writes continue.
 
 *A snapshot fails, or the daemon ends while creating one* (snapshot\_failed, snapshot\_removed)
 	Its files are removed, for all of its LUNs. Hosts' writes continue, and the next increment
@@ -228,8 +217,7 @@ portals, logins and sessions, see _/usr/share/doc/holdfast/docs/troubleshooting.
 	Remove _NAME.record_ and _NAME.img_ when you no longer need them.
 
 *A gateway loses all or part of Ceph, or fails* (gateway\_cut\_off, seat\_offered, lun\_let\_go, seat\_taken)
-	I/O on the affected LUNs pauses until they have failed over to another gateway. See
-	_/usr/share/doc/holdfast/docs/gateways.md_.
+	See _/usr/share/doc/holdfast/docs/gateways.md_.
 
 *The server loses power while its hosts keep running* (writes\_lost, writes\_lost\_told)
 	Each host that may have lost a write gets HARDWARE ERROR once, on its next flush. Check
@@ -245,9 +233,6 @@ portals, logins and sessions, see _/usr/share/doc/holdfast/docs/troubleshooting.
 *The daemon is killed* (no log entry)
 	Connections close. systemd restarts the daemon, and hosts log in again. Data and
 	reservations are preserved.
-
-*The installed program fails its check* (upgrade\_failed)
-	*holdfast upgrade* ends, and the old program keeps running.
 
 *The system's thread limit is reached* (threads\_short, with the limit)
 	Latency rises for reads that miss the cache. Raise the limit.
@@ -338,9 +323,8 @@ reservation types 6 and 8. It cannot prevent other hosts from writing:
 - REGISTER AND MOVE to a read-only host is rejected.
 - Registrations of read-only hosts do not conflict with RESERVE(6).
 
-A configuration change never unfences a host. If a change makes the reservation holder
-read-only, the reservation remains, the reload needs *--force*, and the log warns if no host can
-write.
+A configuration change never unfences a host. If it makes the reservation holder read-only, the
+reservation remains, and the log warns if no host can write.
 
 With several gateways, the configuration of the gateway that owns the LUN determines which hosts
 are read-only.
@@ -384,51 +368,25 @@ _/etc/holdfast/holdfast.yaml_
 	ReadWritePaths= in a drop-in.
 
 _/var/lib/holdfast_
-	Reservations and saved mode pages (*state_dir*).
+	The default *state_dir*. Besides reservations and saved mode pages, it has:
 
-_/var/lib/holdfast/applied.yaml_
-	A copy of the configuration in force, including its secrets. With *--failover*, the file
-	_.NAME.failover_ beside the configuration file says where it is.
-
-_/var/lib/holdfast/lu-\*.uuid_
-	The UUID of each LUN that has no *uuid* in the configuration.
-
-_/var/lib/holdfast/lu-\*.device_
-	The identity of a LUN's block device.
-
-_/var/lib/holdfast/notified.json_
-	The problems that *notify* has reported.
-
-_/var/lib/holdfast/lu-\*.after_
-	Exists until the *after* command of a snapshot has succeeded.
-
-_/var/lib/holdfast/lu-\*.snapshots_
-	The name of the directory with a LUN's snapshots, by which they are found after a change of
-	*path*.
-
-_/var/lib/holdfast/lu-\*.changes_
-	The blocks that have changed since a LUN's newest snapshot. It exists while the LUN is
-	closed.
-
-_/var/lib/holdfast/lu-\*.reclaimed_
-	An empty file that keeps the warning of snapshots that were deleted for space.
-
-_/var/lib/holdfast/lu-\*.rollback_
-	Marks a rollback or restore that has not ended. The LUN is not served while this file exists.
+	- _applied.yaml_: the configuration in force, including its secrets. With *--failover*,
+	  _.NAME.failover_ beside the configuration file says where it is.
+	- _lu-\*.uuid_, _lu-\*.device_: a LUN's generated UUID, and the identity of its block device.
+	- _lu-\*.snapshots_, _lu-\*.changes_: the location of its snapshots, and the blocks changed
+	  since the newest one.
+	- _lu-\*.after_, _lu-\*.rollback_, _deleting/_: records of an unfinished *after* command,
+	  rollback or restore, and *lun delete*.
+	- _lu-\*.reclaimed_: the warning that snapshots were deleted for space.
+	- _notified.json_: the problems that *notify* has reported.
 
 _/var/lib/holdfast/backups.json_, _lu-\*.lineage_, _backup-ssh/_
 	The results of backup jobs, the proof that a disk descends from its backup, and the SSH key.
-
-_/var/lib/holdfast/deleting/_
-	A record for each *holdfast lun delete* that has not ended.
 
 _PATH.snapshots/_, _DATA\_DIR/snapshots/lu-UUID/_
 	The snapshots of a LUN that is a file, and of any other local LUN. With *snapshots.dir* they
 	are in _DIR/lu-UUID/_. Each has a raw image, _NAME.img_, and a record with its changed
 	blocks, _NAME.record_.
-
-_/run/holdfast/control.sock_
-	The control socket (*control*).
 
 # SEE ALSO
 
