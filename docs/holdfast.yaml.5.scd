@@ -824,16 +824,16 @@ The keys of a backup job; see docs/backups.md. A version stays if any of the *ke
 	otherwise 0.
 
 *keep_daily:* _NUMBER_
-	The same for days. Default: 7.
+	The same for days, 0 to 100. Default: 7.
 
 *keep_weekly:* _NUMBER_
-	The same for weeks. Default: 4.
+	The same for weeks, 0 to 100. Default: 4.
 
 *keep_monthly:* _NUMBER_
-	The same for months. Default: 0.
+	The same for months, 0 to 100. Default: 0.
 
 *bandwidth:* _SIZE_
-	The most bytes that a backup sends in a second, at least 64K. Restores are not limited.
+	The most bytes that a backup sends in a second, 64K to 1T. Restores are not limited.
 	Default: no limit.
 
 # TCMU PLUGINS

@@ -151,8 +151,7 @@ int request_version(struct request_task *t, const char *op, json_t **version,
 		*version = json_find_named(versions_of(t), t->version);
 	if (*version)
 		return 0;
-	return snapshot_fail(e, -ENODATA, "not_found",
-			     "'holdfast backup list' with the job or destination shows them",
+	return snapshot_fail(e, -ENODATA, "not_found", "'holdfast backup list BACKUP' shows them",
 			     "%s has no version %s%sof LUN %s", t->to, t->version,
 			     *t->version ? " " : "", t->lun);
 }

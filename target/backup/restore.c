@@ -91,6 +91,7 @@ static int describe_version(struct version_reader *v, const struct config_lun *l
 	snprintf(t->version, sizeof(t->version), "%s", json_get_text(version, "name"));
 	snprintf(lineage->id, sizeof(lineage->id), "%s", json_get_text(version, "lineage"));
 	v->reader.info.size = size;
+	v->reader.info.used = json_get_int(version, "data");
 	if (!size || size > BACKUP_SIZE_MAX)
 		return refuse_damaged(t, version, e);
 	if (block_size != l->block_size)

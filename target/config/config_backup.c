@@ -122,8 +122,8 @@ static void check_member(struct check *k, const yaml_node_t *map, const struct c
 		l = at < 0 ? NULL : &k->c->targets[i].luns[at];
 	}
 	if (!l)
-		reader_error_key(k->r, map, "luns", "there is no LUN %s (expected names of LUNs)",
-				 name);
+		reader_error_key(k->r, map, "luns",
+				 "there is no LUN %.100s (expected names of LUNs)", name);
 	else if (l->type == LUN_WITNESS || !strcmp(l->handler ?: "", "file_zbc"))
 		reader_error_key(
 			k->r, map, "luns",

@@ -14,6 +14,8 @@
 #include "target/repository/incoming.h"
 #include "target/state/state_file.h"
 
+enum { POSTPONED_MAX = 12 }; /* expired versions that may stay without a warning */
+
 /* A LUN stays locked from "begin" on, so that all of a job's can be committed together. */
 struct writer {
 	struct versions versions;
@@ -153,9 +155,11 @@ static int op_commit(struct server *s)
 static int op_expire(struct server *s)
 {
 	const bool force = flag_arg(s, "force");
-	const int err = versions_expire(s->versions, json_object_get(s->request, "names"), force);
+	const json_t *names = json_object_get(s->request, "names");
+	const int err = versions_expire(s->versions, names, force);
 
-	return err == -EBUSY && !force ? 0 : err; /* the next run does it */
+	/* While versions are read, it is left to a later run. */
+	return err == -EBUSY && !force && json_array_size(names) <= POSTPONED_MAX ? 0 : err;
 }
 
 /* ---- reading --------------------------------------------------------------------------------- */

@@ -116,6 +116,8 @@ static int load_manifest(struct versions *v, const char *name)
 	const char *damage;
 	json_t *m;
 
+	if (n == -EIO) /* the other versions must stay usable */
+		n = 0;
 	if (n < 0)
 		return n == -ENOENT ? 0 : (int)n; /* it has expired just now */
 	m = json_loadb(text, (size_t)n, 0, NULL);

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "backends/qemu_lock.h"
+#include "target/base/size_text.h"
 #include "target/base/snapshot_file.h"
 #include "target/config/config_check.h"
 #include "target/log/log.h"
@@ -240,19 +241,35 @@ int snapshot_local_rollback(struct snapshot_job *j, struct snapshot_error *e)
 
 /* ---- the restore of a backup ----------------------------------------------------------------- */
 
+static int check_new_file(struct snapshot_set *s, uint64_t data, struct snapshot_error *e)
+{
+	struct config_lun *l = snapshot_set_config(s);
+	char *dir = path_dir(l->path), a[16], b[16], c[16];
+	uint64_t avail, total;
+	int err = 0;
+
+	if (dir_of_devices(dir))
+		err = snapshot_fail(e, -ENODEV, "refused", "correct the LUN's path",
+				    "there is no device %s", l->path);
+	else if (!local_space(dir, &avail, &total) && total &&
+		 avail < data + snapshot_reserve(l, total))
+		err = snapshot_fail(
+			e, -ENOSPC, "refused", "free some space, or lower snapshots.reserve",
+			"the restore needs %s, but %s has %s free and a reserve of %s",
+			size_text(data, a, sizeof(a)), dir, size_text(avail, b, sizeof(b)),
+			size_text(snapshot_reserve(l, total), c, sizeof(c)));
+	free(dir);
+	snapshot_config_free(l);
+	return err;
+}
+
 static int restore_missing(struct snapshot_job *j, struct snapshot_reader *r,
 			   struct snapshot_error *e)
 {
-	const struct config_lun *l = j->rq.sets[0]->l;
-	char *dir = path_dir(l->path);
-	const bool device = dir_of_devices(dir);
-	int err;
+	struct snapshot_set *s = j->rq.sets[0];
+	const int err = check_new_file(s, r->info.used, e)
+				?: snapshot_restore_new(j, r, s->l->path, s->l->size, e);
 
-	free(dir);
-	if (device)
-		return snapshot_fail(e, -ENODEV, "refused", "correct the LUN's path",
-				     "there is no device %s", l->path);
-	err = snapshot_restore_new(j, r, l->path, l->size, e);
 	if (err || j->rq.dry_run)
 		return err ?: r->ops->verify(r, e);
 	/* The file is whole. This breaks the chain of changes, and ends an older intent. */

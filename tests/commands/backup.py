@@ -128,6 +128,10 @@ class Runs(WithVersion):
             self.backup()
             self.fails("another backup, restore or check", "backup", "delete", "--force", "job", f"disk@{self.first}")
             self.assertEqual(len(self.versions()), 2)
+            self.text("status", "--check")
+            for _ in range(12):
+                self.backup()
+            self.fails("old versions were not deleted", "status", "--check")
         self.backup()
         self.assertEqual(list(self.versions()), [self.newest])
 
@@ -423,6 +427,11 @@ class BareServer(WithVersion):
     def test_a_snapshot_is_not_overwritten(self):
         self.text("snapshot", "create", "disk", "kept")
         self.fails("snapshot", "backup", "restore", "--force", "job", "disk", "copy", "readonly=on", f"path={self.disk}.snapshots/kept.img")
+        self.assertNotIn("copy", self.luns())
+
+    def test_a_new_file_must_fit(self):
+        self.mount(self.dir / "small", "2M")
+        self.fails("needs 2.5M", "backup", "restore", "--force", "job", "disk", "copy", f"path={self.dir}/small/copy.img")
         self.assertNotIn("copy", self.luns())
 
     def test_a_lost_file_and_another_block_size(self):

@@ -299,8 +299,8 @@ int cli_backup_serve(const struct cli_args *a)
 	if (*a->v[0] == '/' && !isatty(STDIN_FILENO))
 		return repository_serve(a->v[0]) ? EXIT_REFUSED : 0;
 	cli_fail(TXN_BAD_ARGUMENT,
-		 "'backup serve' is for sshd, and takes an absolute DIRECTORY (found \"%.100s\"); "
-		 "see 'holdfast backup key'",
+		 "found \"%.100s\" (expected an absolute directory, and a daemon on standard "
+		 "input; see 'holdfast backup key')",
 		 a->v[0]);
 	return EXIT_USAGE;
 }
