@@ -10,7 +10,7 @@
 # Ratios are relative to the idle row of the same target and session in the same round. Targets take turns in each row.
 #
 # The witness is on tmpfs, and so is the data of tgtd in "memory" rows, because this tests the target and not the disk. Only the "file" rows use
-# a real file system, through the page cache.
+# a real file system: with the default settings, and in the variant `buffered` with `direct: off`.
 
 # name | LUN | options
 witness_loads="idle||
@@ -26,7 +26,8 @@ write-4k-file|2|-r0"
 
 # Variants of holdfastd: name | lines of its configuration.
 witness_variants="lane-on|witness: {lane: on}
-lane-off|witness: {lane: off}"
+lane-off|witness: {lane: off}
+buffered|witness: {lane: on}"
 
 declare -A own same data	# hf-bench's options by variant: for the probe alone, the shared session, and the load
 witnesses=
@@ -40,7 +41,7 @@ witness_luns() {	# witness_luns DIR: the configuration's targets
 		    luns:
 		      - {lun: 0, name: same, type: witness, path: $shm/$1-same.img, size: 16M}
 		      - {lun: 1, name: memory, backend: memory, size: $size}
-		      - {lun: 2, name: file, path: $work/$1-data.img, size: $file_size}
+		      - {lun: 2, name: file, path: $work/$1-data.img, size: $file_size$([ $1 != buffered ] || echo ", direct: off")}
 	END
 }
 
