@@ -16,7 +16,13 @@
 
 #define SSH_DIR "%s/backup-ssh"
 
-enum { EXIT_MS = 2000, EXIT_POLL_MS = 2, ERRORS_MAX = 280, SOCKET_BUFFER = 2 * LINK_DATA_MAX };
+enum {
+	KEYGEN_MS = 120000,
+	EXIT_MS = 2000,
+	EXIT_POLL_MS = 2,
+	ERRORS_MAX = 280,
+	SOCKET_BUFFER = 2 * LINK_DATA_MAX,
+};
 
 /* ---- the process ----------------------------------------------------------------------------- */
 
@@ -160,48 +166,32 @@ int destination_call(struct destination *d, json_t *request, json_t **answer,
 
 /* ---- the key --------------------------------------------------------------------------------- */
 
-/* Runs ssh-keygen. output: its first line. */
-static int run_keygen(struct destination *d, const char *const argv[],
-		      char output[DESTINATION_KEY_MAX], struct snapshot_error *e)
+/* Runs c->text for the key in c->path. */
+static int run_keygen(struct snapshot_command *c, struct snapshot_error *e)
 {
-	const int err = start_process(d, argv, e);
-	char errors[ERRORS_MAX];
-	ssize_t n;
+	int err;
 
-	if (err) {
-		e->hint = "install openssh-client";
-		return err;
-	}
-	shutdown(d->link.out, SHUT_WR);
-	fcntl(d->link.in, F_SETFL, 0);
-	n = recv(d->link.in, output, DESTINATION_KEY_MAX - 1, MSG_WAITALL);
-	output[n > 0 ? n : 0] = '\0';
-	output[strcspn(output, "\n")] = '\0';
-	end_process(d, errors);
-	return *output && !*errors ? 0
-				   : snapshot_fail(e, -EIO, "failed", NULL,
-						   "ssh-keygen has failed: %s", errors);
+	c->key = "ssh-keygen";
+	c->timeout_ms = KEYGEN_MS;
+	err = snapshot_command_run(c, e);
+	if (err)
+		e->hint = "backups over SSH need the package openssh-client";
+	return err;
 }
 
-static int create_key(struct destination *d, const char *key, struct snapshot_error *e)
+static int create_key(const struct destination *d, const char *key, struct snapshot_error *e)
 {
-	char dir[PATH_MAX], output[DESTINATION_KEY_MAX];
-	int err, fd;
+	struct snapshot_command c = {
+		.path = key,
+		.text = "k=$HOLDFAST_PATH; ssh-keygen -q -t ed25519 -N '' -f \"$k\" && "
+			"sync \"$k\" \"${k%/*}\""
+	};
+	char dir[PATH_MAX];
+	int err;
 
 	snprintf(dir, sizeof(dir), SSH_DIR, d->state_dir);
 	err = state_make_dir(d->state_dir) ?: state_make_dir(dir);
-	if (err)
-		return snapshot_io_error(e, err, "create", dir);
-	err = run_keygen(
-		d, (const char *[]){ "ssh-keygen", "-t", "ed25519", "-N", "", "-f", key, NULL },
-		output, e);
-	if (err)
-		return err;
-	fd = open(key, O_RDONLY | O_CLOEXEC);
-	err = fd < 0 || fsync(fd) ? -errno : state_sync_dir(key);
-	if (fd >= 0)
-		close(fd);
-	return err ? snapshot_io_error(e, err, "write", key) : 0;
+	return err ? snapshot_io_error(e, err, "create", dir) : run_keygen(&c, e);
 }
 
 static int find_key(struct destination *d, char key[PATH_MAX], struct snapshot_error *e)
@@ -218,7 +208,8 @@ static int find_key(struct destination *d, char key[PATH_MAX], struct snapshot_e
 
 int destination_key(struct destination *d, char line[DESTINATION_KEY_MAX], struct snapshot_error *e)
 {
-	char key[PATH_MAX], public[DESTINATION_KEY_MAX];
+	char key[PATH_MAX];
+	struct snapshot_command c = { .text = "ssh-keygen -y -f \"$HOLDFAST_PATH\"", .path = key };
 	struct destination_address a;
 	int err;
 
@@ -226,13 +217,11 @@ int destination_key(struct destination *d, char line[DESTINATION_KEY_MAX], struc
 	if (!*a.login)
 		return snapshot_fail(e, -EINVAL, "refused", NULL,
 				     "%s is on this server, and needs no key", d->to);
-	err = find_key(d, key, e)
-		      ?: run_keygen(d, (const char *[]){ "ssh-keygen", "-y", "-f", key, NULL },
-				    public, e);
+	err = find_key(d, key, e) ?: run_keygen(&c, e);
 	if (!err)
 		snprintf(line, DESTINATION_KEY_MAX,
 			 "restrict,command=\"holdfast backup serve %s\" %.700s", a.directory,
-			 public);
+			 c.output);
 	return err;
 }
 
