@@ -3,6 +3,7 @@
  * Rolls the file or device of an offline LUN back to a snapshot or a backup, in place, so that it
  * keeps its mark. Running it again completes a rollback that was interrupted.
  */
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -66,6 +67,7 @@ static int bind_store(const struct snapshot_set *s, int fd, struct snapshot_erro
 {
 	struct stat st;
 
+	assert(fd >= 0);
 	if (fstat(fd, &st))
 		return snapshot_io_error(e, -errno, "identify", s->l->path);
 	binding_keep(&(struct binding){ s->state_dir, s->uuid, s->l->name, s->l->path, &st });

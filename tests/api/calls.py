@@ -386,7 +386,8 @@ class Callers(Fixture):
 
 class Crashes(Fixture):
     """Kills the API server or the daemon before or after each request that changes something. Then the caller repeats the call."""
-    QUERIES = {"lun list", "lun space", "lun number", "target list", "portal list", "snapshot list", "snapshot job", "job list", "cluster status"}
+    QUERIES = {"lun list", "lun space", "lun number", "target list", "portal list", "snapshot list", "snapshot job", "job list",
+               "cluster status"}
 
     def setUp(self):
         super().setUp()

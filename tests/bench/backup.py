@@ -60,7 +60,8 @@ class Bench(BackupTest):
         daemon = pathlib.Path(f"/proc/{self.daemon.process.pid}")
         try:
             pids = [daemon.name, *(pid for path in daemon.glob("task/*/children") for pid in path.read_text().split())]
-            return sum(int(kib) for pid in pids for kib in re.findall(r"VmRSS:\s+(\d+)", pathlib.Path(f"/proc/{pid}/status").read_text())) / 1024
+            text = "".join(pathlib.Path(f"/proc/{pid}/status").read_text() for pid in pids)
+            return sum(map(int, re.findall(r"VmRSS:\s+(\d+)", text))) / 1024
         except OSError:  # a thread or process has just ended
             return 0
 

@@ -63,9 +63,7 @@ void openers_look(struct lu *lu)
 }
 
 /* The simulation makes only one attempt for each LU. */
-void openers_retry(void)
-{
-}
+void openers_retry(void) {}
 
 void openers_close(struct lu *lu, bool removed)
 {
