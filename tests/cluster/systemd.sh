@@ -147,7 +147,7 @@ server 'holdfastd 2>/hf/a/by-hand.log &
 
 say "docs/backups.md on the server that init makes, which is also its own backup server"
 init="rm -rf /etc/holdfast/* /var/lib/holdfast*
-	holdfast init --platform kvm --network 10.77.1.0/24 --host b=iqn.2026-11.com.example:b --disk first=16M"
+	holdfast init --platform kvm --network 10.77.1.0/24 --host c=iqn.2026-11.com.example:c --disk first=16M"
 # The administrator's own login is not tested.
 admin_ssh='ssh() { sh -c "$2"; }'
 identity() { server_says 'holdfast --json lun list csv1' | jq_value -c '.luns[0] | [.target, .lun, .naa, .size, .state]'; }
