@@ -146,7 +146,7 @@ server 'holdfastd 2>/hf/a/by-hand.log &
 	wait'
 
 say "docs/backups.md on the server that init makes, which is also its own backup server"
-init="rm -rf /etc/holdfast/* /var/lib/holdfast*
+init="rm -rf /etc/holdfast/* /var/lib/holdfast* /srv/holdfast
 	holdfast init --platform kvm --network 10.77.1.0/24 --host c=iqn.2026-11.com.example:c --disk first=16M"
 # The administrator's own login is not tested.
 admin_ssh='ssh() { sh -c "$2"; }'
@@ -159,8 +159,8 @@ server "echo '127.0.0.1 nas' >>/etc/hosts
 	$init
 	systemctl start holdfast
 	head -c 8M /dev/urandom >/tmp/data
-	install -o holdfast /tmp/data /var/lib/holdfast/csv1.img
-	holdfast lun add data csv1 path=/var/lib/holdfast/csv1.img
+	install -o holdfast /tmp/data /srv/holdfast/csv1.img
+	holdfast lun add data csv1 path=csv1.img
 	holdfast lun add data sql path=sql.img size=16M
 	$admin_ssh
 	$(guide backups add)
@@ -176,7 +176,7 @@ server "systemctl stop holdfast
 	$admin_ssh
 	$(guide backups add | head -n 1)
 	$(guide backups bare)
-	cmp /tmp/data \$(find /var/lib/holdfast* -name csv1.img)
+	cmp /tmp/data /srv/holdfast/csv1.img
 	$(guide backups add)
 	$(guide backups verify)
 	holdfast status --check"
