@@ -256,6 +256,8 @@ rollbacks() {
 # The gateway that takes the LUN continues the versions.
 backup_jobs() {
 	local n
+	gw_start 2
+	ok "gateway 2 is back" all_joined 2
 	for n in 1 2; do
 		ok "a backup job on gateway ${n}" admin "${n}" backup add job luns=data "to=${D}/backups" manual=on
 	done
