@@ -136,9 +136,9 @@ targets:
     def state(self):
         """What a refused command must not change: the configuration, the LUNs, and the names of all files."""
         luns = {name: [lun[member] for member in ("target", "lun", "state", "size", "readonly")] for name, lun in self.luns().items()}
-        # The mock Ceph replaces its files all the time.
+        # The mock Ceph replaces its files all the time. applied.yaml is written in the background after a start or an earlier change.
         paths = [os.path.join(at, name) for at, dirs, files in os.walk(self.dir) if at != f"{self.dir}/ceph" for name in dirs + files]
-        return self.config.read_text(), luns, sorted(paths)
+        return self.config.read_text(), luns, sorted(path for path in paths if not path.startswith(f"{self.dir}/state/applied.yaml"))
 
 
 class GatewayTest(CommandTest):
