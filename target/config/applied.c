@@ -23,11 +23,6 @@ enum { LOCATOR_VERSION = 1, STOPPED_MAX = 16 + 1 + STATE_BOOT_ID + 2 };
 static atomic_int store_error;
 static _Atomic uint64_t refused_stamp;
 
-static int replace_durably(const char *path, const void *text, size_t len)
-{
-	return state_replace(path, text, len) ?: state_sync_dir(path);
-}
-
 /* Reports nothing, because the daemon's user may have put a link to any file there. */
 static bool read_quietly(const char *path, struct config_text *t)
 {
@@ -54,7 +49,7 @@ int applied_store(const struct config *c)
 	int err = 0;
 
 	if (!read_quietly(path, &stored) || !same_text(&stored, &c->text))
-		err = replace_durably(path, c->text.bytes, c->text.len);
+		err = state_replace_durably(path, c->text.bytes, c->text.len);
 	if (err && !unlink(path))
 		(void)state_sync_dir(path);
 	config_text_free(&stored);
@@ -100,7 +95,7 @@ void applied_stopped(const struct config *c)
 	(void)snprintf(line, sizeof(line), "%" PRIx64 " %s\n", stamp,
 		       stamp == refused_stamp || !*boot ? "-" : boot);
 	/* Without it the next start counts as a failover, which is safe. */
-	(void)replace_durably(path, line, strlen(line));
+	(void)state_replace_durably(path, line, strlen(line));
 	free(path);
 }
 
@@ -161,7 +156,7 @@ static void locator_store(const struct config *c, const char *path, FILE *errors
 {
 	json_t *locator = locator_of(c);
 	char *text = json_dumps(locator, JSON_COMPACT);
-	const int err = text ? replace_durably(path, text, strlen(text)) : -ENOMEM;
+	const int err = text ? state_replace_durably(path, text, strlen(text)) : -ENOMEM;
 
 	if (err)
 		(void)fprintf(errors,

@@ -125,7 +125,7 @@ static int intent_write(const struct lu *lu, uint64_t stamp, const char *id, con
 	(void)snprintf(path, sizeof(path), "%s/deleting", daemon_state.state_dir);
 	err = state_make_dir(path);
 	record_path(path, l->name, PREPARED);
-	return err ?: state_replace(path, text, len) ?: state_sync_dir(path);
+	return err ?: state_replace_durably(path, text, len);
 }
 
 /* ---- other users of the data ----------------------------------------------------------------- */

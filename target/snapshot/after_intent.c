@@ -32,7 +32,7 @@ static int file_write(struct snapshot_set *s, const char *text)
 
 	intent_path(s, path);
 	if (text)
-		return state_replace(path, text, strlen(text)) ?: state_sync_dir(path);
+		return state_replace_durably(path, text, strlen(text));
 	return unlink(path) ? -errno : state_sync_dir(path);
 }
 

@@ -111,7 +111,7 @@ static void record_dir(const struct snapshot_set *s)
 	if (!pointer_path(s, path) || (recorded_dir(s, text) && !strcmp(text, dir)))
 		return;
 	snprintf(text, sizeof(text), "%s%s\n", pointer_head, dir);
-	err = state_replace(path, text, strlen(text)) ?: state_sync_dir(path);
+	err = state_replace_durably(path, text, strlen(text));
 	if (err)
 		log_warn(
 			"event=snapshot_directory lun=%s file=%s msg=\"cannot write it: %s. If the "

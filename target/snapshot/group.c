@@ -33,8 +33,7 @@ int snapshot_group_commit(const struct snapshot_job *j, struct snapshot_error *e
 	commit_path(path, j->rq.sets[0]->state_dir, j->group);
 	memset(text + HEAD_LEN, '-', n);
 	text[HEAD_LEN + n] = '\n';
-	err = state_replace(path, text, HEAD_LEN + n + 1);
-	err = err ? err : state_sync_dir(path);
+	err = state_replace_durably(path, text, HEAD_LEN + n + 1);
 	return err ? snapshot_io_error(e, err, "write", path) : 0;
 }
 

@@ -31,8 +31,7 @@ int snapshot_rollback_begin(struct snapshot_job *j, struct snapshot_error *e)
 	if (err)
 		return err;
 	intent_path(s, path);
-	err = state_replace(path, text, (size_t)len);
-	err = err ? err : state_sync_dir(path);
+	err = state_replace_durably(path, text, (size_t)len);
 	return err ? snapshot_io_error(e, err, "write", path) : 0;
 }
 

@@ -184,8 +184,7 @@ static void write_run(struct work *w)
 	hosts = host_luns_copy(&n);
 	text = hosts ? text_of(hosts, n, &len) : NULL;
 	file_name(file, table.dir);
-	err = text ? state_replace(file, text, len) : -ENOMEM;
-	err = err ?: state_sync_dir(file);
+	err = text ? state_replace_durably(file, text, len) : -ENOMEM;
 	if (err && err != table.err)
 		log_warn("event=host_luns path=%s msg=\"%s: after a restart, reloads may not know "
 			 "which LUN numbers hosts have used\"",

@@ -76,13 +76,12 @@ static int identity_write(const char *state_dir, const uint8_t names[16], const 
 			  const char *lun, const char *more)
 {
 	char file[FILE_MAX], text[TEXT_MAX], digits[33];
-	int n, err;
+	int n;
 
 	hex_put(digits, uuid, 16);
 	n = snprintf(text, sizeof(text), "holdfast uuid 1\nuuid %s\nlun %s\n%s", digits, lun, more);
 	file_of(file, state_dir, names, "uuid");
-	err = state_replace(file, text, (size_t)n);
-	return err ? err : state_sync_dir(file);
+	return state_replace_durably(file, text, (size_t)n);
 }
 
 int identity_put(const char *state_dir, const uint8_t names[16], const uint8_t uuid[16],

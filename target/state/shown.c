@@ -48,26 +48,23 @@ bool shown_get(const char *dir, const char *who, uint16_t lun, struct shown *s)
 int shown_put(const char *dir, const char *who, uint16_t lun, const struct shown *s)
 {
 	char path[PATH], line[LINE], uuid[33];
-	int err, n;
+	int n;
 
 	hex_put(uuid, s->uuid, sizeof(s->uuid));
 	n = snprintf(line, sizeof(line), "%u %s %s %" PRIu64 " %" PRIu32 " %" PRIx32 "\n", VERSION,
 		     who, uuid, s->size, s->block_size, s->flags);
 	path_make(path, dir, who, lun);
-	err = state_replace(path, line, (size_t)n);
-	return err ? err : state_sync_dir(path);
+	return state_replace_durably(path, line, (size_t)n);
 }
 
 int shown_touch(const char *dir, const char *who, uint16_t lun)
 {
 	char path[PATH], text[2 * LINE];
 	ssize_t n;
-	int err;
 
 	path_make(path, dir, who, lun);
 	n = state_read(path, text, sizeof(text));
-	err = state_replace(path, text, n > 0 ? (size_t)n : 0);
-	return err ? err : state_sync_dir(path);
+	return state_replace_durably(path, text, n > 0 ? (size_t)n : 0);
 }
 
 uint64_t shown_time(const char *dir, const char *who, uint16_t lun)

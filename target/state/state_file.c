@@ -90,6 +90,11 @@ int state_replace(const char *file, const char *text, size_t len)
 	return err;
 }
 
+int state_replace_durably(const char *file, const char *text, size_t len)
+{
+	return state_replace(file, text, len) ?: state_sync_dir(file);
+}
+
 int state_sync_dir(const char *path)
 {
 	const char *slash = strrchr(path, '/');

@@ -24,9 +24,11 @@ int state_write(int fd, const void *p, size_t n, uint64_t off);
 ssize_t state_read(const char *file, char *text, size_t size);
 /*
  * Writes a short file so that either the old or the new text is there as a whole, never a part.
- * Call state_sync_dir() if the new one must not get lost. Returns 0 or -errno. May block.
+ * A power failure can bring the old one back. Returns 0 or -errno. May block.
  */
 int state_replace(const char *file, const char *text, size_t len);
+/* The same, but after success the new text survives a power failure. */
+int state_replace_durably(const char *file, const char *text, size_t len);
 /*
  * Syncs the directory of this file, so that its name is durable. Returns 0 or -errno. A thread that
  * may block.
