@@ -8,44 +8,67 @@
 #include "target/base/json.h"
 #include "target/config/config_backup.h"
 #include "target/log/log.h"
-#include "target/state/state_file.h"
+#include "target/state/state_json.h"
 
 #define HISTORY_FILE "%s/backups.json"
+
+enum { FORMAT = 1 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* never held across I/O */
 static json_t *entries;
 
+/* Its LUNs may have versions, so a run must not take an empty destination for a new one. */
+static json_t *entry_of_lost_history(const struct config_backup *b, const char *path, int err)
+{
+	json_t *luns = json_array();
+	char text[SNAPSHOT_TEXT_MAX];
+
+	for (unsigned i = 0; i < b->nluns; i++)
+		json_array_append_new(luns, json_string(b->luns[i]));
+	snprintf(text, sizeof(text), "its last result is not known, because %.300s %s", path,
+		 state_json_problem(err));
+	return json_pack("{s:s, s:o, s:o}", "to", b->to, "luns", luns, "error", json_text(text));
+}
+
 void backup_history_load(const struct config *cfg)
 {
 	char path[PATH_MAX];
-	json_t *file;
+	json_t *file = NULL;
+	int err;
 
 	snprintf(path, sizeof(path), HISTORY_FILE, cfg->state_dir);
-	file = cfg->nbackups ? json_load_file(path, 0, NULL) : NULL;
+	err = cfg->nbackups ? state_json_load(path, "holdfast_backups", FORMAT, &file) : -ENOENT;
+	if (!err && !json_is_object(json_object_get(file, "jobs")))
+		err = -EBADMSG;
 	entries = json_object();
 	json_object_update(entries, json_object_get(file, "jobs"));
 	json_decref(file);
+	if (!err || err == -ENOENT)
+		return;
+	log_warn("event=backup_history path=%s errno=%d msg=\"it %s\"", LOG_Q(path), -err,
+		 state_json_problem(err));
+	for (unsigned i = 0; i < cfg->nbackups; i++)
+		json_object_set_new(entries, cfg->backups[i].name,
+				    entry_of_lost_history(&cfg->backups[i], path, err));
 }
 
 void backup_history_save(const struct config *cfg)
 {
 	static pthread_mutex_t file_lock = PTHREAD_MUTEX_INITIALIZER;
-	char path[PATH_MAX], *text;
+	char path[PATH_MAX];
 	json_t *file;
 	int err;
 
 	snprintf(path, sizeof(path), HISTORY_FILE, cfg->state_dir);
 	pthread_mutex_lock(&file_lock);
 	pthread_mutex_lock(&lock);
-	file = json_pack("{s:i, s:o}", "holdfast_backups", 1, "jobs", json_deep_copy(entries));
+	file = json_pack("{s:i, s:o}", "holdfast_backups", FORMAT, "jobs", json_deep_copy(entries));
 	pthread_mutex_unlock(&lock);
-	text = json_dumps(file, JSON_INDENT(2));
-	err = text ? state_replace(path, text, strlen(text)) ?: state_sync_dir(path) : -ENOMEM;
+	err = state_json_store(path, file);
 	pthread_mutex_unlock(&file_lock);
 	if (err)
 		log_warn("event=backup_history path=%s msg=\"cannot write it: %s\"", LOG_Q(path),
 			 strerror(-err));
-	free(text);
 	json_decref(file);
 }
 

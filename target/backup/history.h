@@ -13,8 +13,8 @@
  *	error, advice		why the last one that ended has failed
  *	cancelled		by the administrator, so it is not retried
  *
- * If the file is lost, each job runs at once. Any thread; only backup_history_load() and
- * backup_history_save() block.
+ * If the file is lost, each job runs at once. If it cannot be read, each also counts as failed
+ * until then. Any thread; only backup_history_load() and backup_history_save() block.
  */
 #ifndef TARGET_BACKUP_HISTORY_H
 #define TARGET_BACKUP_HISTORY_H

@@ -18,8 +18,9 @@ struct lineage {
 	char cloning[17]; /* the LUN's key `cloning` at its last restore, for a repeat of that */
 };
 
-/* A damaged file counts as none. */
-int lineage_load(const struct snapshot_set *s, struct lineage *l, struct snapshot_error *e);
+/* replace_damaged: a damaged file counts as none. One of a later format is always an error. */
+int lineage_load(const struct snapshot_set *s, bool replace_damaged, struct lineage *l,
+		 struct snapshot_error *e);
 int lineage_store(const struct snapshot_set *s, const struct lineage *l, struct snapshot_error *e);
 
 #endif

@@ -129,7 +129,7 @@ static int run_restore(struct request_task *t, struct snapshot_error *e)
 	struct snapshot_set *s = rq->sets[0];
 	const char *cloning = s->l->cloning ?: "";
 	struct lineage lineage;
-	int err = lineage_load(s, &lineage, e);
+	int err = lineage_load(s, true, &lineage, e);
 
 	if (err || (*cloning && !strcmp(lineage.cloning, cloning)))
 		return err;

@@ -222,7 +222,7 @@ static int check_descent(struct run *r, struct member *m, struct snapshot_error 
 static int check_member(struct run *r, struct member *m, struct snapshot_error *e)
 {
 	int err = ask(r, m, "list", json_pack("{s:b}", "write", true), e)
-			  ?: lineage_load(m->set, &m->lineage, e);
+			  ?: lineage_load(m->set, r->pub->force, &m->lineage, e);
 
 	m->listed = json_incref(m->answer);
 	m->previous = json_last(json_object_get(m->listed, "versions"));

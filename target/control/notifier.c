@@ -15,7 +15,7 @@
 #include "target/loop/visit.h"
 #include "target/manage/daemon_state.h"
 #include "target/snapshot/command.h"
-#include "target/state/state_file.h"
+#include "target/state/state_json.h"
 
 enum {
 	POLL_S = 5,
@@ -77,25 +77,19 @@ json_t *notifier_json(void)
 static void file_load(struct job *j)
 {
 	struct file_job *f = (struct file_job *)j;
-	FILE *in = fopen(f->path, "re");
 
-	if (!in)
-		return;
-	f->document = json_loadf(in, 0, NULL);
-	(void)fclose(in);
+	/* Without it, problems are only reported once more. */
+	(void)state_json_load(f->path, "version", 1, &f->document);
 }
 
 static void file_store(struct job *j)
 {
 	const struct file_job *f = (struct file_job *)j;
-	char *text = json_dumps(f->document, 0);
-	int err = text ? state_replace(f->path, text, strlen(text)) : -ENOMEM;
+	const int err = state_json_store(f->path, f->document);
 
-	err = err ?: state_sync_dir(f->path);
 	if (err)
 		log_warn("event=notify path=%s msg=\"cannot write it: %s\"", LOG_Q(f->path),
 			 strerror(-err));
-	free(text);
 }
 
 static void file_free(struct job *j)
@@ -124,8 +118,7 @@ static void file_poll(int64_t now)
 	struct file_job *f = notifier.file;
 
 	if (f && job_wait(&f->job, 0)) {
-		if (f->job.run == file_load && !notifier.alerts.delivered &&
-		    json_integer_value(json_object_get(f->document, "version")) == 1)
+		if (f->job.run == file_load && !notifier.alerts.delivered && f->document)
 			alerts_delivered(&notifier.alerts,
 					 json_deep_copy(json_object_get(f->document, "problems")),
 					 now);

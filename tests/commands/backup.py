@@ -198,6 +198,37 @@ class Descent(WithVersion):
         self.assertEqual(self.backup("--force")[1], 40)
         self.text("backup", "verify", self.to, f"archive@{self.first}")
 
+    def test_a_lineage_that_cannot_be_read(self):
+        [path] = self.dir.glob("state/*.lineage")
+        good = path.read_text()
+        for text in good[:20], "{}", '{"holdfast_lineage": 1}':
+            path.write_text(text)
+            self.fails("lineage is damaged", "backup", "run", "job")
+            self.assertEqual(path.read_text(), text)
+        self.restore_in_place(self.first)
+        self.backup()
+        path.write_text("")
+        self.backup("--force")
+        self.backup()
+        self.assertEqual(set(self.versions().values()), {"ok"})
+        path.write_text(later := good.replace('lineage": 1', 'lineage": 2'))
+        self.fails("a later version of Holdfast", "backup", "run", "job", "--force")
+        self.assertEqual(path.read_text(), later)
+
+    def test_a_history_that_cannot_be_read(self):
+        path = self.dir / "state/backups.json"
+        for text, reason in ("{", "damaged"), ('{"holdfast_backups": 1}', "damaged"), ('{"holdfast_backups": 2, "jobs": {}}', "later"):
+            self.idle()
+            path.write_text(text)
+            self.crash()
+            self.fails(f"backups.json .*{reason}", "status", "--check")
+            self.repository.rename(self.dir / "away")
+            self.repository.mkdir()
+            self.fails("no longer has the versions", "backup", "run", "job")
+            (self.dir / "away").rename(self.repository)
+            self.backup()
+            self.assertEqual(self.job()["state"], "ok")
+
     def test_an_unmounted_destination_is_not_filled(self):
         self.mount(self.repository, "16M")
         self.fails("no longer has the versions", "backup", "run", "job")

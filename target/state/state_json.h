@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Files in state_dir that are one JSON object, with the version of their format in a member. Any
+ * thread that may block.
+ */
+#ifndef TARGET_STATE_JSON_H
+#define TARGET_STATE_JSON_H
+
+#include <jansson.h>
+
+/*
+ * *out gets a new reference, or NULL after an error. Returns 0 or -errno: -EBADMSG if the file is
+ * damaged, -EPROTONOSUPPORT if `member` is above `version`.
+ */
+int state_json_load(const char *file, const char *member, int version, json_t **out);
+/* Replaces the file durably. Returns 0 or -errno; -ENOMEM if object is NULL. */
+int state_json_store(const char *file, const json_t *object);
+/* The end of a sentence about the file, for an error of state_json_load(). A static text. */
+const char *state_json_problem(int err);
+
+#endif
