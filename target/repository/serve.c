@@ -166,6 +166,9 @@ static int op_expire(struct server *s)
 
 static int op_list(struct server *s)
 {
+	/* A run finds such damage itself, and repairs it. */
+	if (!flag_arg(s, "write"))
+		versions_find_broken_chains(s->versions);
 	return 0;
 }
 

@@ -290,6 +290,51 @@ void versions_close(struct versions *v)
 
 /* ---- check ----------------------------------------------------------------------------------- */
 
+/* A merge renames the backing file to the name of q, and may have done so just now. */
+static bool lacks_backing_file(const struct versions *v, const struct qcow2 *q)
+{
+	struct stat opened, named;
+
+	return *q->backing && !has_file(v, q->backing, ".qcow2") && !fstat(q->fd, &opened) &&
+	       !stat(PATH_OF(v, q->name, ".qcow2"), &named) && opened.st_ino == named.st_ino;
+}
+
+/* Returns a new object: for each file the name of its backing file, or false if that is missing. */
+static json_t *read_backing_names(const struct versions *v)
+{
+	json_t *backing = json_object(), *names;
+
+	directory_names(v->path, ".qcow2", &names);
+	for (size_t i = 0; i < json_array_size(names); i++) {
+		const char *name = json_string_value(json_array_get(names, i));
+		struct qcow2 q;
+
+		if (!qcow2_open(&q, v->dir, name, O_RDONLY))
+			json_object_set_new(backing, name,
+					    lacks_backing_file(v, &q) ? json_false()
+								      : json_string(q.backing));
+		qcow2_close(&q);
+	}
+	json_decref(names);
+	return backing;
+}
+
+void versions_find_broken_chains(struct versions *v)
+{
+	json_t *backing = v->dir < 0 ? NULL : read_backing_names(v), *version;
+	size_t i;
+
+	json_array_foreach(v->list, i, version) {
+		const json_t *next = json_object_get(version, "name");
+
+		for (unsigned n = 0; json_is_string(next) && n < VERSIONS_MAX; n++)
+			next = json_object_get(backing, json_string_value(next));
+		if (json_is_false(next) && !*json_get_text(version, "damaged"))
+			json_put_string(version, "damaged", "a file of its chain is missing");
+	}
+	json_decref(backing);
+}
+
 /* The record is left out on a medium that is read-only. damage NULL: it is good. */
 static void record_damage(const struct versions *v, json_t *version, const char *damage)
 {

@@ -65,6 +65,11 @@ json_t *versions_find(const struct versions *v, const char *name);
 /* Makes the finished incoming file a version. */
 int versions_commit(struct versions *v, json_t *manifest);
 /*
+ * Sets "damaged" of the versions that need a file that is missing. It reads only headers, needs no
+ * lock, and stores nothing. Files that cannot be read are left to versions_check().
+ */
+void versions_find_broken_chains(struct versions *v);
+/*
  * Checks one version of the list, or with NULL all, and records the result in "damaged". Without
  * `data` it checks only the tables, and returns -EBADMSG if they are damaged.
  */

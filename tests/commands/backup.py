@@ -310,6 +310,16 @@ class Damage(WithVersion):
                 self.backup()
                 self.assert_readable(self.newest)
 
+    def test_a_missing_file_damages_the_later_versions(self):
+        self.backup()
+        self.backup()
+        self.file_of(self.first).unlink()
+        self.assertEqual(list(self.versions().values()), ["damaged"] * 3)
+        self.fails("newest version of LUN disk is damaged", "status", "--check")
+        self.backup()
+        self.assertEqual(self.versions()[self.newest], "ok")
+        self.assert_restores(self.newest)
+
     def test_a_lost_directory_is_in_the_status(self):
         self.fails("no such version", "backup", "verify", "job", "disk@20000101-000000")
         self.assertEqual(self.job()["state"], "ok")
