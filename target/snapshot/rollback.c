@@ -243,6 +243,17 @@ int snapshot_local_rollback(struct snapshot_job *j, struct snapshot_error *e)
 
 /* ---- the restore of a backup ----------------------------------------------------------------- */
 
+/* After a failed call. A refusal lets the command take a new LUN out of the configuration again. */
+static int refuse_path(const char *path, struct snapshot_error *e)
+{
+	const int err = errno;
+
+	return snapshot_fail(
+		e, -err, "refused",
+		"check the path, its mount, and that the daemon's user may write there",
+		"cannot write to %s: %s", path, strerror(err));
+}
+
 static int check_new_file(struct snapshot_set *s, uint64_t data, struct snapshot_error *e)
 {
 	struct config_lun *l = snapshot_set_config(s);
@@ -253,6 +264,8 @@ static int check_new_file(struct snapshot_set *s, uint64_t data, struct snapshot
 	if (dir_of_devices(dir))
 		err = snapshot_fail(e, -ENODEV, "refused", "correct the LUN's path",
 				    "there is no device %s", l->path);
+	else if (faccessat(AT_FDCWD, dir, W_OK | X_OK, AT_EACCESS))
+		err = refuse_path(dir, e);
 	else if (!local_space(dir, &avail, &total) && total &&
 		 avail < data + snapshot_reserve(l, total))
 		err = snapshot_fail(
@@ -292,8 +305,8 @@ int snapshot_local_restore(struct snapshot_job *j, struct snapshot_reader *r,
 	if (!memcmp(s->uuid, (uint8_t[16]){ 0 }, sizeof(s->uuid)))
 		return snapshot_fail(e, -EINVAL, "refused", "give it the key 'uuid'",
 				     "LUN %s has no identity yet", s->l->name);
-	if (access(t.name, F_OK) && errno == ENOENT)
-		return restore_missing(j, r, e);
+	if (access(t.name, F_OK))
+		return errno == ENOENT ? restore_missing(j, r, e) : refuse_path(t.name, e);
 	if (is_snapshot_file(t.name) || (s->l->readonly && !s->l->cloning))
 		return snapshot_fail(e, -EROFS, "refused", "restore to a new LUN",
 				     "%s is a snapshot, or the disk of a read-only LUN", t.name);

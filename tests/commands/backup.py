@@ -470,6 +470,12 @@ class BareServer(WithVersion):
         self.fails("snapshot", "backup", "restore", "--force", "job", "disk", "copy", "readonly=on", f"path={self.disk}.snapshots/kept.img")
         self.assertNotIn("copy", self.luns())
 
+    def test_a_mistyped_path_leaves_no_lun(self):
+        for directory, reason in ("missing", "No such file"), ("holdfast.yaml", "Not a directory"):
+            self.fails(f"cannot write to .*{reason}", "backup", "restore", "job", "disk", "copy", f"path={self.dir}/{directory}/copy.img",
+                       "--force")
+            self.assertNotIn("copy", self.luns())
+
     def test_a_new_file_must_fit(self):
         self.mount(self.dir / "small", "2M")
         self.fails("needs 2.5M", "backup", "restore", "--force", "job", "disk", "copy", f"path={self.dir}/small/copy.img")
