@@ -70,10 +70,11 @@ static void check_group(struct check *k, const yaml_node_t *map, const struct co
 		reader_error_key(k->r, map, "group", "has too many LUNs (expected at most %d)",
 				 CONFIG_GROUP_LUNS_MAX);
 	if (first && first->snapshots.every && first->snapshots.every != l->snapshots.every)
-		reader_error_key(k->r, map, "every",
-				 "differs from that of the LUN on line %u (expected the same in "
-				 "one group)",
-				 first->line);
+		reader_error_key(
+			k->r, map, "every",
+			"differs from that of another LUN on line %u (expected the same in "
+			"one group)",
+			first->line);
 }
 
 void check_snapshots(struct check *k, const yaml_node_t *lun_map, struct config_lun *l)

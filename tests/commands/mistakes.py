@@ -36,6 +36,16 @@ class Changes(CommandTest):
         (self.dir / "disk.img").rename(self.dir / "later/disk.img")
         soon(lambda: self.luns()["disk"]["state"] == "ready")
 
+    def test_add_takes_the_keys_of_a_section(self):
+        add = "lun", "add", "kvm", "new", f"path={self.dir}/new.img", "size=1M"
+        for keys, message in ((["snapshots.evry=1h"], "perhaps every"), (["snapshots.every=1h"] * 2, "snapshots.every is given twice"),
+                              (["iops.every=1h"], "iops is no section"), (["snapshots=1h"], "SECTION.KEY=VALUE")):
+            self.assertIn(message, self.refused(2, "bad_argument", *add, *keys))
+        self.assertIn("other users can read", self.refused(2, "bad_argument", "host", "add", "c", "auth.secret=0123456789ab"))
+        self.text(*add, "snapshots.every=1h", "snapshots.keep=2", "snapshots.reserve=0", "snapshots.group=g")
+        soon(lambda: self.request(cmd="snapshot list", lun="new")["luns"][0]["snapshots"])
+        self.assertIn("that of another LUN", self.holdfast("lun", "set", "disk", "snapshots.every=2h", "snapshots.group=g").err)
+
     def test_a_repair_is_noticed_at_once(self):
         disk, away = self.dir / "disk.img", self.dir / "away.img"
         for command in (["reload"], ["lun", "online", "disk"]):

@@ -74,8 +74,8 @@ static void test_group_has_one_interval(void)
 	config_free(good(SECOND("every: 60m, group: g")));
 	config_free(good(SECOND("every: 2h, group: h")));
 	bad(SECOND("every: 2h, group: g"),
-	    "t.yaml:7: targets[2].luns[0].snapshots.every: differs from that of the LUN on line 4 "
-	    "(expected the same in one group)\n");
+	    "t.yaml:7: targets[2].luns[0].snapshots.every: differs from that of another LUN on "
+	    "line 4 (expected the same in one group)\n");
 }
 
 static void test_group_size(void)

@@ -393,8 +393,7 @@ static json_t *parse_value(struct txn *t, const struct schema_key *k, const char
 	value = edit_sections(k) ? NULL : value_of(k, text);
 	if (edit_sections(k))
 		txn_fail_advice(&t->error, TXN_BAD_ARGUMENT,
-				k->type == SCHEMA_MAP ? "the command 'set' takes its keys as "
-							"SECTION.KEY=VALUE"
+				k->type == SCHEMA_MAP ? "give its keys as SECTION.KEY=VALUE"
 						      : "use its own command",
 				"%s is a section", k->name);
 	else if (!value)
@@ -409,16 +408,52 @@ static json_t *parse_value(struct txn *t, const struct schema_key *k, const char
 	return value;
 }
 
+/* Finds the key that a name begins with. *inner: the rest of SECTION.KEY, or NULL. */
+static const struct schema_key *find_outer_key(struct txn *t, const struct schema *s,
+					       const char *path, const char **inner)
+{
+	const char *dot = strchrnul(path, '.');
+	const struct schema_key *k;
+	char name[64];
+
+	snprintf(name, sizeof(name), "%.*s", (int)(dot - path), path);
+	k = find_key(t, s, name);
+	*inner = *dot ? dot + 1 : NULL;
+	if (!k || !*dot || k->type == SCHEMA_MAP)
+		return k;
+	txn_fail(&t->error, TXN_BAD_ARGUMENT, "%s is no section", name);
+	return NULL;
+}
+
+static const struct schema_key *find_inner_key(struct txn *t, const struct schema_key *section,
+					       const char *name, const char *text)
+{
+	const struct schema_key *k = find_key(t, section->sub, name);
+
+	if (!k || !k->secret || !*text)
+		return k;
+	txn_fail_advice(&t->error, TXN_BAD_ARGUMENT, "use 'holdfast secret set'",
+			"other users can read a secret on the command line");
+	return NULL;
+}
+
 static bool take_key(struct txn *t, const struct schema *s, const struct txn_key *key,
 		     json_t *given)
 {
-	const struct schema_key *k = find_key(t, s, key->name);
+	const char *inner;
+	const struct schema_key *k = find_outer_key(t, s, key->name, &inner);
 	json_t *value;
 
+	if (k && inner) {
+		if (!json_object_get(given, k->name))
+			json_object_set_new(given, k->name, json_object());
+		given = json_object_get(given, k->name);
+		k = find_inner_key(t, k, inner, key->value);
+	}
 	if (!k)
 		return false;
 	if (!edit_sections(k) && json_object_get(given, k->name))
-		return txn_fail(&t->error, TXN_BAD_ARGUMENT, "%s is given twice", k->name);
+		return txn_fail(&t->error, TXN_BAD_ARGUMENT, "%s is given twice", key->name);
 	value = parse_value(t, k, key->value);
 	return value && !json_object_set_new(given, k->name, value);
 }
@@ -490,14 +525,11 @@ static bool set_inner_key(struct txn *t, unsigned map, const struct schema_key *
 {
 	const struct doc *d = &t->edit.doc;
 	const yaml_node_t *inner = doc_get(d, node_at(t, map), section->name);
-	const struct schema_key *k = find_key(t, section->sub, name);
+	const struct schema_key *k = find_inner_key(t, section, name, text);
 	json_t *value;
 
 	if (!k)
 		return false;
-	if (k->secret && *text)
-		return txn_fail_advice(&t->error, TXN_BAD_ARGUMENT, "use 'holdfast secret set'",
-				       "other users can read a secret on the command line");
 	if (!*text && doc_count(inner) == 1 && doc_get(d, inner, name))
 		return set_key(t, map, section, "");
 	if (doc_count(inner))
@@ -511,23 +543,18 @@ static bool set_inner_key(struct txn *t, unsigned map, const struct schema_key *
 static bool set_path(struct txn *t, unsigned map, const struct schema *s,
 		     const struct txn_key *fixed, const struct txn_key *key)
 {
-	const char *dot = strchrnul(key->name, '.');
+	const size_t len = strcspn(key->name, ".");
 	const struct schema_key *k;
-	char name[64];
+	const char *inner;
 
-	snprintf(name, sizeof(name), "%.*s", (int)(dot - key->name), key->name);
 	for (; fixed->name; fixed++)
-		if (!strcmp(fixed->name, name))
+		if (strlen(fixed->name) == len && !strncmp(fixed->name, key->name, len))
 			return txn_fail_advice(&t->error, TXN_BAD_ARGUMENT, fixed->value,
-					       "%s cannot be set", name);
-	k = find_key(t, s, name);
+					       "%s cannot be set", fixed->name);
+	k = find_outer_key(t, s, key->name, &inner);
 	if (!k)
 		return false;
-	if (!*dot)
-		return set_key(t, map, k, key->value);
-	if (k->type != SCHEMA_MAP)
-		return txn_fail(&t->error, TXN_BAD_ARGUMENT, "%s is no section", name);
-	return set_inner_key(t, map, k, dot + 1, key->value);
+	return inner ? set_inner_key(t, map, k, inner, key->value) : set_key(t, map, k, key->value);
 }
 
 bool txn_set_keys(struct txn *t, const yaml_node_t *map, const struct txn_key *fixed,
