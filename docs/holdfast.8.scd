@@ -371,7 +371,8 @@ snapshot of the same name.
 	A full stream also needs *--force* if its disk is smaller than the copy or has zeroes in
 	place of more than a quarter of the data, as a new or partly restored disk does; or if its
 	snapshot is older than the copy's. The order of snapshots in Ceph, or of two that version
-	0.3.0 took, is not known.
+	0.3.0 took, is not known, and a rebuilt disk that is full of new data looks like a rewritten
+	one. A backup job keeps its old versions in these cases.
 
 	While an increment is applied, the copy is named _FILE_.holdfast-applying, so that nobody uses
 	it half changed. After a crash, the next *snapshot receive* or *snapshot base* completes it
@@ -634,7 +635,7 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 
 *lun add* _TARGET_[/_NUMBER_] _NAME_ [_KEY_=_VALUE_]...
 	Adds a LUN. The keys are those of *LUNS* in *holdfast.yaml*(5), such as path=csv2.img
-	size=1T.
+	size=1T snapshots.every=1h.
 
 	_NUMBER_ defaults to one more than the highest LUN number ever used in the target, including
 	the numbers mapped for individual hosts. Once 4095 has been used, the default is a number
@@ -843,6 +844,8 @@ daemon does not have its backing store open, for example while the LUN is offlin
 |  An open LUN could not be reopened with its new keys. Take it offline first
 :  refused
 |  The same, but it gets another backing store, *backing_dir* or UUID, another gateway serves it, or the check does not end
+:  *--force*
+|  *snapshots.dir* is changed to a directory that the daemon cannot write to
 :  *--force*
 |  A LUN would shrink, would grow while offline, or its backing store cannot have the new size
 :  refused

@@ -240,6 +240,21 @@ bool look_snapshots_are_copies(const struct config_lun *l)
 	return copies;
 }
 
+int look_snapshots_dir(const struct config_lun *l)
+{
+	char *parent;
+	int err;
+
+	if (!l->snapshots.dir || !faccessat(AT_FDCWD, l->snapshots.dir, W_OK | X_OK, AT_EACCESS))
+		return 0;
+	if (errno != ENOENT)
+		return errno;
+	parent = path_dir(l->snapshots.dir);
+	err = faccessat(AT_FDCWD, parent, W_OK | X_OK, AT_EACCESS) ? errno : 0;
+	free(parent);
+	return err;
+}
+
 /* ---- who uses it ----------------------------------------------------------------------------- */
 
 pid_t look_locked(const struct stat *st)

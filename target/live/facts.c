@@ -107,6 +107,8 @@ static unsigned lun_next(struct impact_lun *f, const struct config *next,
 		questions |= PROBE_ONLINE;
 	if (l->snapshots.every && (!was || schedule_differs(&was->snapshots, &l->snapshots)))
 		questions |= PROBE_SCHEDULE;
+	if (was && l->snapshots.dir && strcmp(was->snapshots.dir ?: "", l->snapshots.dir) != 0)
+		questions |= PROBE_SNAPSHOTS_DIR;
 	return questions;
 }
 

@@ -295,6 +295,19 @@ static void check_servable(const struct run *r, int at, bool closes)
 		emit_lun(r, at, effect);
 }
 
+static void check_snapshots_dir(const struct run *r, int at)
+{
+	const int err = r->next.facts[r->successors[at].at].snapshots_dir_error;
+
+	if (err)
+		emit_lun(r, at,
+			 (struct impact){ .kind = IMPACT_UNSERVED,
+					  .verdict = IMPACT_FORCE,
+					  .what = "would have no snapshots or backups, because the "
+						  "daemon cannot write to snapshots.dir",
+					  .why = strerror(err) });
+}
+
 /* The LUN of `next` that has the saved state of LUN `at`, or NONE. */
 static int heir_of(const struct run *r, int at)
 {
@@ -361,6 +374,8 @@ static void check_lun(const struct run *r, int at)
 		check_taken_away(r, at);
 	if (stays && !check_size(r, at))
 		check_servable(r, at, closes);
+	if (stays)
+		check_snapshots_dir(r, at);
 	check_reservations(r, at, closes);
 }
 

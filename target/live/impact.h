@@ -28,6 +28,7 @@ struct impact_lun {
 	bool unchecked;	  /* the problem is only that the check did not end */
 	bool advisory;	  /* the LUN may come online in spite of it, as `lun adopt` needs */
 	bool full_copies; /* its schedule is new or changed, and each snapshot copies all data */
+	int snapshots_dir_error; /* errno: its snapshots.dir is changed to one that is unusable */
 	/* The rest is of the present configuration. */
 	bool open;		/* by this daemon */
 	bool standby;		/* another gateway has it open */
@@ -77,7 +78,7 @@ enum impact_kind {
 	IMPACT_SMALLER,
 	IMPACT_CANNOT_GROW, /* `why` says why not */
 	IMPACT_SIZE_UNKNOWN,
-	IMPACT_UNSERVED, /* `what`: it could not be opened again, or not grow; `why` says why */
+	IMPACT_UNSERVED, /* `what`: it could not be reopened, grow or have snapshots; and `why` */
 	/* On a host and a LUN. */
 	IMPACT_OTHER_DISK,     /* behind a number that it has used */
 	IMPACT_SAME_SIGNATURE, /* as the LUN `what`; `initiator` may be a pattern */

@@ -130,6 +130,8 @@ static void probe_answer(struct disk_check *d, struct probe *p)
 	}
 	if (p->questions & PROBE_SCHEDULE)
 		p->facts.full_copies = look_snapshots_are_copies(p->l);
+	if (p->questions & PROBE_SNAPSHOTS_DIR)
+		p->facts.snapshots_dir_error = look_snapshots_dir(p->l);
 	if (p->questions & PROBE_PR)
 		p->facts.pr = saved_look_pr(tie.state_dir, p->facts.uuid);
 }

@@ -22,8 +22,9 @@ enum probe_question {
 	PROBE_CHAIN = 1 << 9,	 /* with PROBE_NEEDS: also as a backing file; slow */
 	PROBE_CHECK = 1 << 10,	 /* whether it could be served (config/disk_check.h) */
 	PROBE_RESIZED = 1 << 11, /* no question: the daemon would give it another size */
-	PROBE_STAYS_OPEN = 1 << 12, /* with PROBE_CHECK: so only its size matters */
-	PROBE_SCHEDULE = 1 << 13,   /* whether its snapshots would be full copies */
+	PROBE_STAYS_OPEN = 1 << 12,    /* with PROBE_CHECK: so only its size matters */
+	PROBE_SCHEDULE = 1 << 13,      /* whether its snapshots would be full copies */
+	PROBE_SNAPSHOTS_DIR = 1 << 14, /* whether they could be created there */
 };
 
 struct probe {

@@ -8,6 +8,7 @@
 #include <sys/file.h>
 
 #include "target/base/job.h"
+#include "target/config/config_look.h"
 #include "target/log/log.h"
 #include "target/snapshot/local.h"
 
@@ -106,8 +107,17 @@ static void load(struct snapshot_set *s)
 			s->l->name, chain_break_text(BREAK_CRASH));
 }
 
-static void load_and_put(void *s)
+static void load_and_put(void *arg)
 {
+	struct snapshot_set *s = arg;
+	const int err = s->l->online ? look_snapshots_dir(s->l) : 0;
+	struct snapshot_error e;
+
+	/* Otherwise the status would be OK until the next backup fails. */
+	if (err) {
+		snapshot_io_error(&e, -err, "write to", s->l->snapshots.dir);
+		snapshot_set_failed(s, e.text);
+	}
 	load(s);
 	snapshot_set_put(s);
 }

@@ -46,6 +46,17 @@ class Changes(CommandTest):
         soon(lambda: self.request(cmd="snapshot list", lun="new")["luns"][0]["snapshots"])
         self.assertIn("that of another LUN", self.holdfast("lun", "set", "disk", "snapshots.every=2h", "snapshots.group=g").err)
 
+    def test_a_directory_for_snapshots_that_cannot_be_used(self):
+        change = "lun", "set", "disk", f"snapshots.dir={self.dir}/unmounted/snapshots", "snapshots.reserve=0"
+        self.assertIn("cannot write to snapshots.dir: No such file", self.refused(1, "backend", *change))
+        self.text(*change, "--force")
+        self.daemon.kill()
+        self.start_daemon()
+        soon(lambda: f"cannot write to {self.dir}/unmounted/snapshots" in self.holdfast("status", "--check").out)
+        (self.dir / "unmounted").mkdir()
+        self.text("snapshot", "create", "disk", "one")
+        self.text("status", "--check")
+
     def test_a_repair_is_noticed_at_once(self):
         disk, away = self.dir / "disk.img", self.dir / "away.img"
         for command in (["reload"], ["lun", "online", "disk"]):
