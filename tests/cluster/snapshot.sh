@@ -23,7 +23,7 @@ END
 printf '#!/bin/sh\necho "$*" >>/run/virsh.log\n' >"$HF_RUN/bin/virsh"
 chmod +x "$HF_RUN/bin/ssh" "$HF_RUN/bin/virsh"
 {
-	echo "data_dir: /srv"
+	echo "data_dir: /srv/holdfast"
 	echo "limits: {login_timeout: $HF_GUARD, nop_timeout: $HF_GUARD}"
 	echo "targets:"
 	echo "  - name: $HF_IQN"
@@ -32,7 +32,7 @@ chmod +x "$HF_RUN/bin/ssh" "$HF_RUN/bin/virsh"
 	printf '%s\n' "$(guide snapshots schedule)" "$(guide snapshots freeze)" | sed -E 's/^/      /; s/size: [0-9]+[GT]/size: 320M/'
 } >"$HF_RUN/run/holdfast.yaml"
 server 'truncate -s 4G /srv/fs; mkfs.xfs -q /srv/fs; mount -o loop /srv/fs /srv
-	mkdir /srv/backup /srv/streams
+	mkdir /srv/backup /srv/holdfast
 	install -m 600 /run/holdfast.yaml /etc/holdfast
 	systemctl start holdfast'
 
@@ -104,13 +104,13 @@ say "a finds them after a rollback, and $backup_synced after a restore"
 server "$(guide snapshots rollback)"
 guest a ". /hf/files.sh; files_check \$(lun_dev \$IQN 0) $snapshot_synced $snapshot_later"
 server "$(guide backups restore)"
-server "$(guide backups qemu); cmp /srv/csv1.img /srv/csv1-recovered.img"
+server "$(guide backups qemu); cmp /srv/holdfast/csv1.img /srv/csv1-recovered.img"
 guest a ". /hf/files.sh; files_check \$(lun_dev \$IQN 0) $backup_synced $backup_later"
 
 say "streams in files, and the commands around the instant"
 guest a 'dd if=/dev/urandom of=$(lun_dev $IQN 2) bs=1M count=4 seek=7 oflag=direct'
 server "$(guide snapshots streams)"
 server "$(guide snapshots streams-restore)"
-server 'cmp /srv/vm1.img /srv/vm1-restored.img'
+server 'cmp /srv/holdfast/vm1.img /srv/holdfast/vm1-restored.img'
 expect "calls of virsh" "$(xargs <"$HF_RUN/run/virsh.log")" "domfsfreeze vm1 domfsthaw vm1 domfsfreeze vm1 domfsthaw vm1"
 say "done"
