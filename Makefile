@@ -114,6 +114,8 @@ install: all man
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/holdfast/api conf/api/openapi.yaml
 	install -D -m 644 conf/completion/holdfast.bash $(DESTDIR)$(PREFIX)/share/bash-completion/completions/holdfast
 	install -D -m 644 conf/completion/holdfast.zsh $(DESTDIR)$(ZSH_DIR)/_holdfast
+	install -D -m 755 -t $(DESTDIR)$(PREFIX)/lib/holdfast/pair $(addprefix conf/pair/,fence-peer init.py standby.py)
+	install -D -m 644 -t $(DESTDIR)$(PREFIX)/lib/holdfast/pair $(addprefix conf/pair/,settings.py system.py templates.py)
 	install -D -m 755 conf/ocf/server $(DESTDIR)/usr/lib/ocf/resource.d/holdfast/server
 	mkdir -p $(DESTDIR)$(PREFIX)/lib/systemd/system
 	sed 's|@PREFIX@|$(PREFIX)|g' conf/holdfast.service > $(DESTDIR)$(PREFIX)/lib/systemd/system/holdfast.service

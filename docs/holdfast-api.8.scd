@@ -6,7 +6,7 @@ holdfast-api - HTTPS API for the disks of a Holdfast server
 
 # SYNOPSIS
 
-*holdfast-api* [*--config* _FILE_]
+*holdfast-api* [*--config* _FILE_] [*--failover*]
 
 *holdfast-api* *--version* | *--help*
 
@@ -29,6 +29,10 @@ the daemon is down, calls fail with the code *unreachable*.
 	or *control* is a relative path, start the server in the daemon's working directory.
 	Restart the server after a change of *state_dir*, *control* or *api*: until then it uses
 	the old values, and the tokens in the old directory.
+
+*-f*, *--failover*
+	Listen even if this server does not have the address yet. On two servers, the resource
+	agent starts the API with this option, and the systemd unit is not used.
 
 *-V*, *--version*
 	Print the version.

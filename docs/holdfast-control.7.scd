@@ -66,6 +66,11 @@ change was applied but has not taken full effect, *error* is a member of its res
 
 ## status
 
+On the standby of two servers, *holdfast --json status --check* has only these members: *role*
+("standby", or "none" if the other server is not known to be active), *active* (a server's name, or
+null), *problems* (a list of reasons why it could not take over), and the texts *summary* and
+*message*.
+
 - *version*, *pid*, *uptime_s*, *config* (file name), *state_path* (the configured *state_dir*),
   *state* ("ready" or "stopping"), *driver*
   ("io_uring" or "epoll"), *targets* (their number), *log_dropped* (lost log lines).

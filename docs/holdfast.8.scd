@@ -109,6 +109,41 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 	*-n*, *--dry-run*
 		Check and print the configuration, without creating a file.
 
+	The next options set up two servers with failover, as in
+	_/usr/share/doc/holdfast/docs/two-servers.md_. *init* then asks no questions, and also
+	configures and starts DRBD, corosync and Pacemaker. It creates an XFS volume for
+	/srv/holdfast, which holds the configuration, the state and the disks. *--network* takes the
+	floating address, such as 10.0.1.100/24. The default *--user* is root; another user needs the
+	same IDs on both servers. A *--disk* can be a device only if both servers share it.
+
+	The options, the cluster's keys and the progress are saved in /etc/holdfast/pair.json. A
+	repeated command continues an interrupted setup, and never erases a finished volume. To
+	start over, stop pacemaker and corosync on both servers, remove that file, and add *--force*.
+
+	*--server* _NAME_=_ADDRESS_
+		A server's host name and its address for corosync. Give it twice, and run the command
+		on the first server.
+
+	*--volume* [_NAME_=]_DEVICE_
+		The shared disk. With DRBD, the disk of both servers, or of the one named. It needs a
+		stable name and at least 320M, and the second server's must not be smaller.
+
+	*--replication* _NAME_=_ADDRESS_
+		Selects DRBD; give it for both servers. corosync uses this network as its second link.
+
+	*--fence* _NAME_=_AGENT_[,_KEY_=_VALUE_]...
+		The fence agent that cuts this server's power, and its parameters. Write a comma in a
+		value twice. Up to 9 devices for a server are tried in their order. *init* checks that
+		those of the other server answer.
+
+	*--join* _FILE_
+		Sets up the second server from the first one's pair.json. With *-*, it is read from
+		standard input.
+
+	*-f*, *--force*
+		Erase a disk that has a signature, or other data at one of 17 sampled places, and
+		replace the configuration of a stopped cluster. A disk in use is never erased.
+
 *help* [_COMMAND_]
 	Shows the arguments, options and an example of a command, or lists a group such as *lun*.
 
@@ -145,6 +180,10 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 	*3* (UNKNOWN)
 		The user has no access to the control socket. Let the monitoring system run the
 		command with sudo.
+
+	On the standby of two servers, the result is OK if it could take over, and WARNING if not.
+	It is CRITICAL if Pacemaker does not run there or neither server is active. The check needs
+	root. Without *--check*, commands that need the daemon fail there and name the active server.
 
 *notify test*
 	Has the daemon run its *notify* command (*holdfast.yaml*(5)) with a test message, and prints

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# docs/two-servers.md with DRBD 8.4, block by block: servers a and b have a disk each, and replicate over network 2. Host c holds a
+# docs/two-servers.md with DRBD 8.4, set up by `holdfast init`: servers a and b have a disk each, and replicate over network 2. Host c holds a
 # reservation and writes verified data during each event. It sees no error, no acknowledged write and no change of its reservation is
 # lost, and there are never two primaries. After each event both disks become equal again.
 #
@@ -9,13 +9,13 @@
 # The variables in single quotes are those of the guests.
 # shellcheck disable=SC2016
 . "$(dirname "$0")/lib.sh"
-. "$HF_DIR/lib-pacemaker.sh"
 . "$HF_DIR/lib-pair.sh"
-hf_begin drbd
+hf_begin "drbd${HF_SERVER_ROOT:+-$HF_SERVER_ROOT}"
 pair_begin
-events=${HF_EVENTS:-upgrade switch active_lost failback standby_lost fencing_fails link_split stale_standby all_split both_lost last_resort}
+events=${HF_EVENTS:-upgrade switch services active_lost failback old_handler standby_lost fencing_fails link_split stale_standby
+	all_split both_lost last_resort}
 share=$HF_RUN/share
-data_mib=191 # the disks have one more, for DRBD's metadata
+data_mib=319 # the disks have one more, for DRBD's metadata
 key=1        # of the reservation
 stop=/hf/stop-writer
 
@@ -43,21 +43,19 @@ replica_boot() {
 	guest_start "$1" ". /hf/guest-drbd.sh; watch_role $(peer "$1")"
 }
 
-# servers_back NODE...: they boot and join the cluster. Guests forget their files, so they get the guide's resource file again.
+# servers_back NODE...: they boot and join the cluster.
 servers_back() {
 	local node
 	for node; do
 		replica_boot "$node"
-		guest "$node" "$(resource_file)"
+		server_restore "$node"
 	done
 	servers_join "$@"
 }
 
-resource_file() { guide two-servers drbd | sed '/^modprobe/,$d'; }
-
 servers_join() {
 	local node
-	cluster_install "$@"
+	cluster_start "$@"
 	for node; do
 		logged "$node" "Result of start operation for drbd on $node: ok"
 	done
@@ -78,6 +76,7 @@ redundant() {
 	HF_NAP=0.5 hf_wait cmp -n "${data_mib}M" "$HF_RUN/a.disk" "$HF_RUN/b.disk" || fail "the disks differ after the resync"
 	primary_is "$on"
 	guest "$on" 'holdfast --json status | tr -d " \n" | grep -F "\"device\":\"/dev/drbd0\",\"state\":\"in_sync\""'
+	standby_ready
 	say "$on serves, $off is up to date"
 }
 
@@ -129,7 +128,7 @@ switch_over() {
 	primary_is "$off"
 }
 
-address_stops() { grep -cF "Result of stop operation for address on $on: ok" "$share/$on/pacemaker.log" || :; }
+address_stops() { grep -ciF "Result of stop operation for address on $on: ok" "$share/$on/pacemaker.log" || :; }
 address_stopped() { [ "$(address_stops)" -gt "$1" ]; }
 
 # One upgrade follows the other while Pacemaker runs three monitor operations, each of which ends by writing the agent's list of devices.
@@ -150,7 +149,7 @@ event_upgrade() {
 	expect "failed monitor operations" "$(grep -cE 'Unexpected result .* of target' "$share"/[ab]/pacemaker.log | cut -d: -f2 | xargs)" "0 0"
 	expect "stops of the address" "$(address_stops)" "$stops"
 	expect "reconnects" "$(reconnects)" "$before"
-	expect "sessions" "$(grep ^sessions <<<"$said" | sort -u)" "sessions: 1 handed over, 0 logged out"
+	expect "sessions" "$(grep ^sessions <<<"$said" | sort -u)" "sessions: 2 handed over, 0 logged out"
 	say "$(grep -c ^upgraded <<<"$said") upgrades, $(grep ^upgraded <<<"$said" | sort -u | wc -l) processes"
 }
 
@@ -160,6 +159,8 @@ event_switch() { switch_over "planned switch"; }
 
 event_failback() { switch_over "failback"; }
 
+event_services() { services_follow; }
+
 event_active_lost() {
 	writer_start
 	guest_kill "$on"
@@ -167,6 +168,13 @@ event_active_lost() {
 	primary_is "$off"
 	diverge
 	servers_back "$off"
+}
+
+# A cluster that was set up by hand has the handler of drbd-utils. The guide's command replaces it without a restart.
+event_old_handler() {
+	guests "a b" "sed -i 's,fence-peer \".*\",fence-peer \"/usr/lib/drbd/crm-fence-peer.sh --timeout 999999999\",' /etc/drbd.d/holdfast.res"
+	if [ "${HF_SERVER_ROOT:-}" = debian13 ]; then standby_warns "would suspend I/O for ever"; else standby_ready; fi
+	guests "a b" "$(guide two-servers handler)"
 }
 
 event_standby_lost() {
@@ -217,6 +225,8 @@ event_link_split() {
 	local stops
 	stops=$(address_stops)
 	link_cut "split of the replication link" 15000
+	standby_warns "the DRBD replica is not up to date"
+	standby_warns "the constraint drbd-fence-by-handler-holdfast-replica forbids it"
 	guest "$on" "$(move_to "$off")"
 	expect "stops of the address" "$(address_stops)" "$stops"
 	path_mend "$off" 2
@@ -254,13 +264,12 @@ event_all_split() {
 
 # Either server may take over. Real ones keep Pacemaker's configuration on their own disks.
 event_both_lost() {
-	guest "$on" 'cibadmin --query >/hf/kept-cib.xml'
+	cib_keep "$on"
 	writer_start
 	guest_kill "$on"
 	guest_kill "$off"
 	rm -f "$share/$on/primary" "$share"/fence.?
 	servers_back a b
-	rm "$share/kept-cib.xml"
 	writer_check
 	if [ -e "$share/a/primary" ]; then primary_is a; else primary_is b; fi
 }
@@ -284,8 +293,8 @@ event_last_resort() {
 	primary_is "$off"
 	on_server "$on" 'fails unconstrained'
 	replica_boot "$off"
-	guest "$off" "$(resource_file)
-		$(guide two-servers discard)"
+	server_restore "$off"
+	guest "$off" "$(guide two-servers discard)"
 	servers_join "$off"
 }
 
@@ -294,29 +303,14 @@ cp "$HF_DIR/guest-drbd.sh" "$share/"
 truncate -s "$((data_mib + 1))M" "$HF_RUN/a.disk" "$HF_RUN/b.disk"
 replica_boot a
 replica_boot b
-guests "a b" "$(guide two-servers drbd)"
-volume=$(guide two-servers volume)
-configuration=$(guide two-servers configuration)
-guest a "$(guide two-servers drbd-primary)
-	${volume//\/dev\/disk\/by-id\/wwn-0x5000c500a1b2c3d4//dev/drbd0}
-	${configuration//500G/64M}"
-say "the volume is made with the commands of the guide"
-pair_form /dev/drbd0
-guest a "$(guide two-servers drbd-resources)
-	$(guide two-servers enable)"
+pair_init "$(guide two-servers init-drbd)"
+primary_is a
+services_add
 
 # ---- the host
 HF_GUEST_MEMORY=192M guest_boot c
-# It must wait for a server that boots, however slow the machine is.
-guest c "$(guide two-servers timeouts)
-	sed -i \"s/replacement_timeout = .*/replacement_timeout = \$GUARD/\" /etc/iscsi/iscsid.conf
-	initiator_start"
-serves a
-primary_is a
-guest a "$(guide two-servers status)"
-guest c "$(guide two-servers login)
-	ln -s \$(lun_dev \$IQN 1) /dev/csv1
-	sg_persist --out --register --param-sark=$key /dev/csv1
+host_login c
+guest c "sg_persist --out --register --param-sark=$key /dev/csv1
 	sg_persist --out --reserve --param-rk=$key --prout-type=5 /dev/csv1"
 redundant
 

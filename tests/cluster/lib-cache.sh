@@ -4,7 +4,7 @@
 
 # Guests are Debian 12 on every host: the guides describe its programs, and uml-shim.c its kernel.
 HF_SUITE=bookworm
-# `full` (guest-packages), or `small` or `systemd` (guest-packages-KIND). A scenario sets it before its first guest boots.
+# `full` (guest-packages), or `small`, `systemd` or `debian13` (guest-packages-KIND). A scenario sets it before its first guest boots.
 HF_ROOT_KIND=full
 
 # hf_cached NAME BUILD INPUT: sets HF_CACHED to the directory NAME-HASH in the cache, where HASH is that of the text INPUT and of
@@ -123,6 +123,15 @@ hf_root_build_full() {
 
 hf_root_build_systemd() {
 	hf_root_build_full "$1"
+}
+
+# Debian 13's programs on Debian 12's kernel.
+hf_root_build_debian13() {
+	HF_SUITE=trixie hf_root_build_full "$1"
+	rm -r "$1"/lib/modules/*
+	hf_apt_begin "$1.kernel"
+	hf_apt_unpack "$1" user-mode-linux
+	hf_root_finish "$1"
 }
 
 # The packages are only unpacked, which takes a fraction of the processor time. Most dependencies of fence-agents are for other agents

@@ -280,7 +280,7 @@ guide() {
 	case $1 in
 	hyper-v) names='s/"iqn\.1991-05\.com\.microsoft:[^"]*"/"iqn.2026-11.com.example:[abc]"/' ;;
 	kvm-pacemaker) names="s/$debian/[\"iqn.2026-11.com.example:[ab]\"]/" ;;
-	two-servers) names="s/$debian/[\"iqn.2026-11.com.example:[cd]\"]/" ;;
+	two-servers) names='s/kvm1=[^ ]*/c=iqn.2026-11.com.example:c/; s/kvm2=[^ ]*/d=iqn.2026-11.com.example:d/' ;;
 	proxmox-libvirt) names='s,/dev/sdb,/dev/lun2,' ;;
 	esac
 	sed "$names" "$HF_TOP/docs/$1.md" | awk -v block="$2" '/^```/ { on = !on && $2 == block; found += on; next } on

@@ -5,59 +5,126 @@
 #	pair_begin		skips the scenario if the daemon cannot run in guests, and copies what they need
 #	holdfast_install NODE	what `make install` would do there
 #
-# The other functions set up and watch the cluster of docs/two-servers.md. They need lib-pacemaker.sh.
+# The other functions set up and watch the cluster of docs/two-servers.md. HF_SERVER_ROOT=debian13 gives its servers that root.
+
+# shellcheck disable=SC2034
+data_target=iqn.2026-11.io.holdfast.a:data
 
 pair_begin() {
+	local program
 	[ "$HF_TARGET" = holdfast ] || skip "needs holdfastd as the target"
 	! grep -qE '__(asan|tsan)_init' "$HF_DAEMON" || skip "sanitizer builds do not run in a guest"
 	bundle "$HF_DAEMON"
-	bundle "$(dirname "$HF_DAEMON")/holdfast"
-	cp "$HF_TOP/conf/ocf/server" "$HF_RUN/share/"
+	for program in holdfast holdfast-api; do
+		bundle "$(dirname "$HF_DAEMON")/$program"
+	done
+	cp -r "$HF_TOP"/conf/{ocf/server,pair} "$HF_DIR"/guest-{fence,systemctl,cib.xml} "$HF_RUN/share/"
 }
 
 # The programs go where a package would put them, with the libraries that the guest does not have: each process that a guest starts
 # takes it tens of milliseconds. There is no syslog, so what is piped into `logger -t TAG -p PRIORITY` goes to the share.
 holdfast_install() {
 	guest "$1" 'install -D /hf/server /usr/lib/ocf/resource.d/holdfast/server
-		for program in holdfastd holdfast; do
+		install -D -t /usr/lib/holdfast/pair /hf/pair/{*.py,fence-peer}
+		for program in holdfastd holdfast holdfast-api; do
 			cp -n /hf/$program/lib/* /usr/lib/x86_64-linux-gnu/
 			install /hf/$program/program /usr/sbin/$program
 		done
 		printf "#!/bin/sh\n[ \$# != 4 ] || exec cat >>/hf/$HF_NAME/syslog.log\n" >/usr/bin/logger
 		chmod +x /usr/bin/logger'
-	guest "$1" "$(guide two-servers directory)"
 }
 
-# cluster_install uses it. The transport knet takes a guest 6 s more when corosync starts.
-# shellcheck disable=SC2034
-cluster_changes="$(guide two-servers token)
-	sed -i 's/transport: knet/transport: udpu/; /crypto_/d' /etc/corosync/corosync.conf"
-
-# server_up NODE ubd|shared FILE: boots a server with this disk, ready for the cluster.
+# server_up NODE ubd|shared FILE: boots a server with this disk and the installed packages.
 server_up() {
-	cp "$HF_DIR/guest-fence" "$HF_DIR/guest-systemctl" "$HF_DIR/guest-cib.xml" "$HF_RUN/share/"
-	guest_boot "$@"
+	HF_GUEST_MEMORY=448M HF_ROOT_KIND=${HF_SERVER_ROOT:-full} guest_boot "$@"
 	holdfast_install "$1"
 	guest "$1" 'cp /hf/guest-systemctl /usr/bin/systemctl
 		install /hf/guest-fence /usr/sbin/fence_guest
+		install -m 666 /dev/null /hf/$HF_NAME/pacemaker.log
+		ln -sf /hf/$HF_NAME/pacemaker.log /var/log/pacemaker/pacemaker.log
 		mkdir -p /dev/disk/by-id
 		ln -s /proc/self/fd /dev/fd
-		ln -s /dev/ubda /dev/disk/by-id/wwn-0x5000c500a1b2c3d4'
+		ln -s /dev/ubda /dev/disk/by-id/wwn-0x5000c500a1b2c3d4
+		ln -s /dev/ubda /dev/disk/by-id/wwn-0x5000c500e5f6a7b8'
 }
 
-# pair_form [DEVICE]: forms the cluster of a and b, with fencing and the group, which is stopped. DEVICE: the volume, if it is not the disk.
-pair_form() {
-	local resources
-	resources=$(guide two-servers resources)
-	[ $# = 0 ] || resources=${resources//\/dev\/disk\/by-id\/wwn-0x5000c500a1b2c3d4/$1}
-	cluster_install a b
-	logged a 'b is now member'
-	guest a 'cibadmin --modify --allow-create --scope resources --xml-text "<resources>
-		<primitive id=\"power\" class=\"stonith\" type=\"fence_guest\"><instance_attributes id=\"power-parameters\">
-		<nvpair id=\"power-hosts\" name=\"pcmk_host_list\" value=\"a b\"/></instance_attributes><meta_attributes id=\"power-meta\">
-		<nvpair id=\"power-stays\" name=\"resource-stickiness\" value=\"100\"/></meta_attributes></primitive></resources>"'
-	guest a "$(guide two-servers delay)
-		$resources"
+# pair_init COMMAND: sets up a with this command of the guide, and lets b join. Sets on and off when one of them serves.
+pair_init() {
+	local command=${1//fence_ipmilan/fence_guest}
+	guest a "${command//500G/64M}
+		cp /etc/holdfast/{pair.json,connect-*} /hf/"
+	guest b "ssh() { cat /hf/pair.json; }
+		$(guide two-servers join)"
+	say "both servers are set up by init"
+	guests "a b" 'tar -cf /hf/kept-$HF_NAME.tar -C / etc/{holdfast,corosync,drbd.d} --no-recursion srv/holdfast'
+	HF_NAP=0.25 hf_wait somebody_serves || fail "no server serves: $(guest_says a 'crm_mon -1')"
+	cib_keep "$on"
+}
+
+somebody_serves() {
+	for on in a b; do
+		off=$([ $on = a ] && echo b || echo a)
+		! grep -qiF "Result of start operation for address on $on: ok" "$HF_RUN/share/$on/pacemaker.log" || return 0
+	done
+	return 1
+}
+
+# Guests forget their files. server_restore NODE gives one back what init wrote, and Pacemaker's configuration as of the last cib_keep NODE.
+cib_keep() { guest "$1" 'cibadmin --query >/hf/kept-cib.xml'; }
+server_restore() {
+	guest "$1" 'tar -xf /hf/kept-$HF_NAME.tar -C /
+		install -m 600 -o hacluster -g haclient /hf/kept-cib.xml /var/lib/pacemaker/cib/cib.xml'
+}
+
+# cluster_start NODE...: what their boot would do.
+cluster_start() { guests "$*" 'systemctl enable --now corosync pacemaker'; }
+
+# host_login NODE: with the settings of the guide and the script of init. /dev/csv1 is then a path to the data LUN. The host waits for a
+# server that boots, however slow the machine is.
+host_login() {
+	guest "$1" "cp /hf/guest-systemctl /usr/bin/systemctl
+		$(guide two-servers timeouts)
+		sed -i \"s/replacement_timeout = .*/replacement_timeout = \$GUARD/\" /etc/iscsi/iscsid.conf
+		sh /hf/connect-$1.sh
+		ln -s \$(lun_dev $data_target 0) /dev/csv1"
+}
+
+# standby_ready: waits until `off` says that it could take over.
+standby_ready() {
+	expect "the check of $off" "$(guest_says "$off" "wait_for $(guide two-servers status) || :; $(guide two-servers status) 2>/dev/null")" \
+		"HOLDFAST OK: standby, ready to take over from $on"
+}
+
+# standby_warns TEXT: checks that `off` gives this reason why it could not.
+standby_warns() {
+	guest "$off" "status=0; holdfast status --check >/tmp/check || status=\$?
+		cat /tmp/check
+		[ \$status = 1 ] && grep -F '$1' /tmp/check"
+}
+
+# services_add: gives `on` the API with a token, and a backup job. services_follow checks that they work on `on`.
+services_add() {
+	guest "$on" "echo 'api: {listen: \"10.77.1.100:3261\"}' >>/srv/holdfast/holdfast.yaml
+		holdfast reload
+		mkdir /srv/holdfast/vms /hf/backups
+		holdfast token create pve target=data directory=/srv/holdfast/vms >/hf/token
+		holdfast lun add data small path=small.img size=1M
+		holdfast backup add nightly luns=small to=/hf/backups
+		wait_for cp /srv/holdfast/state/api/certificate.pem /hf/"
+	services_follow
+}
+
+services_follow() {
+	HF_NAP=0.5 hf_wait api_answers || api_answers || fail "the API does not answer on $on"
+	guest "$on" 'wait_for holdfast backup run nightly'
+	guest "$off" "fails pidof holdfast-api
+		fails holdfast lun list 2>/tmp/said
+		grep -F 'run the command on $on, the active server' /tmp/said"
+}
+
+api_answers() {
+	in_net curl -sS --fail --noproxy '*' --max-time 60 --cacert "$HF_RUN/share/certificate.pem" \
+		-H "Authorization: Bearer $(cat "$HF_RUN/share/token")" https://10.77.1.100:3261/v1/disks
 }
 
 # move_to NODE: prints the commands that move the service there.
@@ -109,7 +176,7 @@ one_fenced() {
 # seconds.
 logged() {
 	local end=$((SECONDS + HF_GUARD))
-	until grep -qF "$2" "$HF_RUN/share/$1/pacemaker.log"; do
+	until grep -qiF "$2" "$HF_RUN/share/$1/pacemaker.log"; do
 		[ $SECONDS -lt $end ] || fail "$1: Pacemaker did not log '$2': $(guest_says "$1" 'crm_mon -1')"
 		power_switch
 		sleep 0.1

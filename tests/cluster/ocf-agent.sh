@@ -7,11 +7,20 @@
 hf_begin ocf-agent
 pair_begin
 cp "$HF_DIR/guest-agent" "$HF_TOP/tests/daemon/nexus.py" "$HF_RUN/share/"
-configuration=$(guide two-servers configuration)
-sed -n '/^state_dir/,/size:/p' <<<"${configuration//500G/256M}" >"$HF_RUN/share/holdfast.yaml"
+cat >"$HF_RUN/share/holdfast.yaml" <<END
+state_dir: /srv/holdfast/state
+data_dir: /srv/holdfast/disks
+portals:
+  - {name: san, listen: "10.77.1.100:3260"}
+targets:
+  - name: $HF_IQN
+    initiators: ["iqn.2026-11.com.example:c"]
+    luns:
+      - {lun: 1, name: csv1, path: csv1.img, size: 256M}
+END
 truncate -s 1G "$HF_RUN/volume.disk"
 guest_boot a ubd "$HF_RUN/volume.disk"
 holdfast_install a
-said=$(guest_says a 'bash /hf/guest-agent')
+said=$(guest_says a 'mkdir -p /srv/holdfast; bash /hf/guest-agent')
 say "$(tail -n 1 <<<"$said")"
 say "done"

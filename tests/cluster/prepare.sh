@@ -28,6 +28,7 @@ hf_tools_make
 HF_ROOT_KIND=small hf_root_make
 if [ $# = 0 ]; then
 	HF_ROOT_KIND=systemd hf_root_make
+	HF_ROOT_KIND=debian13 hf_root_make
 	# shellcheck source=/dev/null
 	. "$HF_DIR/lib-qemu.sh"
 	hf_qemu_make

@@ -1,15 +1,14 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# docs/two-servers.md, block by block: Pacemaker runs Holdfast on one of two servers, a and b, which share a disk. Host c writes verified
+# docs/two-servers.md, set up by `init`: Pacemaker runs Holdfast on one of two servers, a and b, which share a disk. Host c writes verified
 # data, and has fenced host d, which never stops trying to write. The server that serves loses its power at any moment, again and again:
 # c sees no error, nothing that was acknowledged is lost, the reservations stay, and no write of d lands. At
 # last the network between the servers is cut: one of them is fenced, the other serves.
 #
 #	HF_CUTS=10	so many losses of power (default 1; HF_LONG=1: 10)
 . "$(dirname "$0")/lib.sh"
-. "$HF_DIR/lib-pacemaker.sh"
 . "$HF_DIR/lib-pair.sh"
-hf_begin two-servers
+hf_begin "two-servers${HF_SERVER_ROOT:+-$HF_SERVER_ROOT}"
 pair_begin
 cuts=${HF_CUTS:-$([ "${HF_LONG:-0}" = 1 ] && echo 10 || echo 1)}
 aim=30000	# for the longest pause of a host, in ms
@@ -21,39 +20,28 @@ located() {
 	expect "who serves" "$(guest_says "$1" 'crm_resource --resource address --locate | grep -o "[ab] *$" | xargs')" "$1"
 }
 
-# somebody_serves: sets on and off, the server that serves and the other one.
-somebody_serves() {
-	for on in a b; do
-		off=$([ $on = a ] && echo b || echo a)
-		! grep -qF "Result of start operation for address on $on: ok" "$HF_RUN/share/$on/pacemaker.log" || return 0
-	done
-	return 1
-}
-
-server_up a shared "$HF_RUN/shared.disk"
-configuration=$(guide two-servers configuration)
-guest a "$(guide two-servers volume)
-	${configuration//500G/256M}"
-say "the volume is made with the commands of the guide"
-
 # ---- the cluster
+server_up a shared "$HF_RUN/shared.disk"
 server_up b shared "$HF_RUN/shared.disk"
-pair_form
-guest a "$(guide two-servers enable)"
-joined a
-joined b
-hf_wait somebody_serves || fail "no server serves: $(guest_says a 'crm_mon -1')"
-guest "$on" "$(guide two-servers status)"
+pair_init "$(guide two-servers init-shared)"
+serves_both() { logged "$1" "Result of start operation for address2 on $1: ok"; }
+serves_both "$on"
+services_add
+standby_ready
+guest "$off" "rm /dev/disk/by-id/wwn-0x5000c500a1b2c3d4"
+standby_warns "the shared disk /dev/disk/by-id/wwn-0x5000c500a1b2c3d4 is missing"
+guest "$off" "ln -s /dev/ubda /dev/disk/by-id/wwn-0x5000c500a1b2c3d4
+	crm_attribute --node $off --name standby --update on"
+standby_warns "this server is in standby mode"
+guest "$off" "crm_attribute --node $off --name standby --delete"
+standby_ready
 say "$on serves"
 
 # ---- the hosts
 for host in c d; do
-	guest_boot $host
-	guest $host "$(guide two-servers timeouts)
-		initiator_start
-		$(guide two-servers login)
-		ln -s \$(lun_dev \$IQN 1) /dev/csv1
-		sg_persist --out --register --param-sark=0x${host}1 /dev/csv1"
+	HF_GUEST_MEMORY=192M guest_boot $host
+	host_login $host
+	guest $host "sg_persist --out --register --param-sark=0x${host}1 /dev/csv1"
 done
 
 say "the service moves from $on to $off"
@@ -78,7 +66,8 @@ reserved() {
 # server_back NODE: it boots, and could take over again.
 server_back() {
 	server_up "$1" shared "$HF_RUN/shared.disk"
-	cluster_install "$1"
+	server_restore "$1"
+	cluster_start "$1"
 	joined "$1"
 }
 
@@ -91,6 +80,10 @@ taken_over() {
 	reserved
 	server_back $on
 	read -r on off <<<"$off $on"
+	standby_ready
+	services_follow
+	# Both targets, over both networks.
+	guest c '[ "$(grep -lx LOGGED_IN /sys/class/iscsi_session/*/state | wc -l)" = 4 ]'
 }
 
 for ((cut = 1; cut <= cuts; cut++)); do

@@ -185,6 +185,43 @@ rm "$D/bad"
 hosts_stop
 set_up server stop 0
 
+# ---- the API, and what the standby needs
+ln -s "$(realpath "$B/holdfast-api")" "$D/bin/"
+printf '#!/bin/sh\necho "%s" >>%s\n' "\$4" "$D/needs" | install /dev/stdin "$D/bin/attrd_updater"
+recurring() { OCF_RESKEY_CRM_meta_interval=10000 server monitor 0; }
+api_listens() { ss -Hltn "src 192.0.2.1:${ports[0]}" | grep -q .; }
+no_api() { [ ! -e "$D/agent/holdfast-test.api" ] && ! api_listens; }
+set_up server start 0
+cp "$D/m/a.yaml" "$D/plain.yaml"
+set_up recurring
+set_up recurring
+ok "no API runs without its section" no_api
+ok "the needs are published once" test "$(< "$D/needs")" = "version=$("$B/holdfastd" --version | cut -d ' ' -f 2) ids=0:0"
+cat >> "$D/m/a.yaml" <<-END
+	api: {listen: "192.0.2.1:${ports[0]}", user: nobody}    # path: /dev/comment
+END
+set_up server monitor 0
+ok "nor after a probe" no_api
+set_up recurring
+ok "a monitor starts it, on an address that is not there yet" soon api_listens
+read -r api _ < "$D/agent/holdfast-test.api"
+set_up recurring
+ok "and then leaves it alone" grep -q "^$api " "$D/agent/holdfast-test.api"
+kill -KILL -- "-$api"
+api_is_gone() { ! api_listens; }
+set_up soon api_is_gone
+ok "its end does not fail the resource" recurring
+ok "and it is started again" soon api_listens
+cat >> "$D/m/a.yaml" <<-END
+	user: "someone"
+	more: [{path: /dev/a/b, to: "u@nas:/x"}, {path: '/dev/c', to: /local}]
+END
+set_up recurring
+ok "the needs follow the configuration" grep -q ' program=holdfast-api user=someone program=ssh device=/dev/a/b device=/dev/c$' "$D/needs"
+set_up server stop 0
+ok "the stop ends the API" no_api
+cp "$D/plain.yaml" "$D/m/a.yaml"
+
 # ---- a daemon that the agent has not started
 set_up start "$D/m/a.yaml" --failover
 ok "another daemon on the socket fails the start" server start 1

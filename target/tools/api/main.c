@@ -19,27 +19,33 @@
 enum { EXIT_USAGE = 2, BACKLOG = 512 };
 
 static const char usage[] =
-	"usage: holdfast-api [--config FILE]\n"
+	"usage: holdfast-api [--config FILE] [--failover]\n"
 	"  -c, --config FILE  the configuration file of holdfastd, with a section 'api'\n"
 	"                     (default /etc/holdfast/holdfast.yaml)\n"
+	"  -f, --failover     listen even if this server does not have the address yet\n"
 	"  -V, --version      print the version\n"
 	"  -h, --help         print this help\n";
 
 /* ---- the start ------------------------------------------------------------------------------- */
 
 /* Returns -1 to go on, else the exit status. */
-static int parse_options(int argc, char **argv, const char **config)
+static int parse_options(int argc, char **argv, const char **config, bool *failover)
 {
 	static const struct option longs[] = {
 		{ "config", required_argument, NULL, 'c' },
+		{ "failover", no_argument, NULL, 'f' },
 		{ "version", no_argument, NULL, 'V' },
 		{ "help", no_argument, NULL, 'h' },
 		{ 0 },
 	};
 	int c;
 
-	while ((c = getopt_long(argc, argv, "c:Vh", longs, NULL)) == 'c')
-		*config = optarg;
+	while ((c = getopt_long(argc, argv, "c:fVh", longs, NULL)) == 'c' || c == 'f') {
+		if (c == 'c')
+			*config = optarg;
+		else
+			*failover = true;
+	}
 	if (c == 'V') {
 		printf("holdfast-api %s\n", HOLDFAST_VERSION);
 		return 0;
@@ -83,7 +89,7 @@ static bool find_certificate(struct certificate *c, const struct config *cfg)
 }
 
 /* This process keeps the socket, so clients wait while the HTTP process is restarted. */
-static bool open_listener(int *listener, const struct config_portal *p)
+static bool open_listener(int *listener, const struct config_portal *p, int floating)
 {
 	const struct addrinfo hints = { .ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_STREAM };
 	const int on = 1, off = 0;
@@ -96,6 +102,7 @@ static bool open_listener(int *listener, const struct config_portal *p)
 	if (!getaddrinfo(p->host, port, &hints, &a))
 		fd = socket(a->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	ok = fd >= 0 && !setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) &&
+	     !setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &floating, sizeof(floating)) &&
 	     (a->ai_family != AF_INET6 ||
 	      !setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof(off))) &&
 	     !bind(fd, a->ai_addr, a->ai_addrlen) && !listen(fd, BACKLOG);
@@ -142,7 +149,7 @@ static void supervise(struct child *c, struct child_setup *setup, const struct a
 	}
 }
 
-static int serve(const struct config *cfg)
+static int serve(const struct config *cfg, bool failover)
 {
 	/* Threads use these until the process exits. */
 	static struct child_setup setup;
@@ -151,7 +158,7 @@ static int serve(const struct config *cfg)
 	sigset_t signals;
 
 	if (!find_user(&setup, cfg->api.user) || !find_certificate(&setup.http.certificate, cfg) ||
-	    !open_listener(&setup.http.listener, &cfg->api.portal))
+	    !open_listener(&setup.http.listener, &cfg->api.portal, failover))
 		return 1;
 	setup.http.rate = cfg->api.rate;
 	daemon = (struct api_daemon){ .config = absolute_path(cfg->file),
@@ -181,11 +188,12 @@ int main(int argc, char **argv)
 {
 	static const struct config *cfg; /* never freed: threads use it */
 	const char *file = "/etc/holdfast/holdfast.yaml";
+	bool failover = false;
 	int status;
 
 	if (argc == 2 && !strcmp(argv[1], CHILD_OPTION))
 		child_main();
-	status = parse_options(argc, argv, &file);
+	status = parse_options(argc, argv, &file, &failover);
 	if (status >= 0)
 		return status;
 	closefrom(STDERR_FILENO + 1); /* the HTTP process would inherit them */
@@ -201,5 +209,5 @@ int main(int argc, char **argv)
 			file);
 		return EXIT_USAGE;
 	}
-	return serve(cfg);
+	return serve(cfg, failover);
 }

@@ -19,6 +19,7 @@
 #include "target/tools/cli/cli_document.h"
 #include "target/tools/cli/cli_error.h"
 #include "target/tools/cli/cli_help.h"
+#include "target/tools/cli/cli_pair.h"
 #include "target/tools/cli/cli_show.h"
 #include "target/tools/cli/cli_table.h"
 #include "target/tools/cli/cli_top.h"
@@ -369,7 +370,10 @@ static int show(const struct cli *cli, json_t *answer)
 static int check(const struct cli *cli, json_t *answer)
 {
 	json_t *result = cli_at(answer, "result");
+	const int standby = answer ? -1 : cli_pair_check(cli->json);
 
+	if (standby >= 0)
+		return standby;
 	if (!result && access(cli->socket, W_OK) && errno == EACCES) {
 		puts("HOLDFAST UNKNOWN: this user may not ask the daemon");
 		return EXIT_UNKNOWN;

@@ -6,11 +6,16 @@
 #include <string.h>
 
 #include "target/tools/cli/cli_error.h"
+#include "target/tools/cli/cli_pair.h"
 #include "target/tools/cli/cli_table.h"
 #include "target/tools/txn/txn_client.h"
 
-static void report(struct txn_error *e)
+static void report(struct txn_error *e, const char *socket_path)
 {
+	if (e->kind == TXN_UNREACHABLE && cli_pair_explain(socket_path)) {
+		txn_error_free(e);
+		return;
+	}
 	if (e->kind)
 		cli_fail(e->kind, "%s", e->message);
 	if (e->advice)
@@ -23,7 +28,7 @@ int cli_request(const char *socket_path, json_t *rq)
 	struct txn_error e = { TXN_OK };
 	const int fd = txn_client_send(socket_path, rq, &e);
 
-	report(&e);
+	report(&e, socket_path);
 	return fd;
 }
 
@@ -32,7 +37,7 @@ json_t *cli_next_answer(const char *socket_path, int fd)
 	struct txn_error e = { TXN_OK };
 	json_t *answer = txn_client_receive(socket_path, fd, &e);
 
-	report(&e);
+	report(&e, socket_path);
 	return answer;
 }
 
@@ -41,7 +46,7 @@ json_t *cli_ask(const char *socket_path, json_t *rq)
 	struct txn_error e = { TXN_OK };
 	json_t *answer = txn_client_ask(socket_path, rq, &e);
 
-	report(&e);
+	report(&e, socket_path);
 	return answer;
 }
 

@@ -11,6 +11,7 @@
 
 #include "target/tools/cli/cli_ask.h"
 #include "target/tools/cli/cli_help.h"
+#include "target/tools/cli/cli_pair.h"
 #include "target/config/config_read.h"
 #include "target/config/config_text.h"
 #include "target/tools/init/files.h"
@@ -31,6 +32,12 @@ enum {
 	STATE,
 	USER,
 	FILE_NAME,
+	/* These select two servers (cli_pair.h). */
+	SERVER,
+	VOLUME,
+	REPLICATION,
+	FENCE,
+	JOIN,
 };
 
 const struct cli_opt cli_init_opts[] = {
@@ -52,6 +59,17 @@ const struct cli_opt cli_init_opts[] = {
 	{ "user", USER, .arg = "USER",
 	  .help = "the user that the daemon runs as (default " INIT_USER " if it can, else root)" },
 	{ "config", FILE_NAME, .arg = "FILE", .help = "the file to create (default " CONFIG ")" },
+	{ "server", SERVER, .arg = "NAME=ADDRESS",
+	  .help = "two servers: the host name and cluster address of one; once for each" },
+	{ "volume", VOLUME, .arg = "[NAME=]DEVICE",
+	  .help = "two servers: the shared disk, or the disk of each server with DRBD" },
+	{ "replication", REPLICATION, .arg = "NAME=ADDRESS",
+	  .help = "two servers: use DRBD, over this address of a server; once for each" },
+	{ "fence", FENCE, .arg = "NAME=AGENT,...",
+	  .help = "two servers: the agent that cuts a server's power, and its KEY=VALUE pairs" },
+	{ "join", JOIN, .arg = "FILE",
+	  .help = "two servers: set up the second one from pair.json of the first; - is stdin" },
+	{ "force", 'f', .help = "two servers: erase a disk that contains data" },
 	{ "dry-run", 'n', .help = "check and print the configuration, without creating a file" },
 	{ "help", 'h', .help = "print this help" },
 	{ NULL },
@@ -102,7 +120,7 @@ struct options {
 		const char *text;
 	} *given; /* ends with a zeroed one */
 	const char *config, *socket;
-	bool dry_run;
+	bool dry_run, force, pair;
 };
 
 static void print_lines(const json_t *lines)
@@ -139,7 +157,7 @@ static int parse(struct options *o, int argc, char **argv)
 	for (unsigned i = 0; cli_init_opts[i].name; i++)
 		longs[i] = (struct option){ cli_init_opts[i].name, !!cli_init_opts[i].arg, NULL,
 					    cli_init_opts[i].c };
-	while ((c = getopt_long(argc, argv, "s:nh", longs, NULL)) != -1) {
+	while ((c = getopt_long(argc, argv, "s:fnh", longs, NULL)) != -1) {
 		if (c == 'h')
 			return cli_help_words(1, argv);
 		if (c == '?') {
@@ -148,16 +166,21 @@ static int parse(struct options *o, int argc, char **argv)
 		}
 		o->config = c == FILE_NAME ? optarg : o->config;
 		o->socket = c == 's' ? optarg : o->socket;
-		if (c == 'n')
-			o->dry_run = true;
-		else
-			o->given[n++] = (struct given){ c, optarg };
+		o->dry_run |= c == 'n';
+		o->force |= c == 'f';
+		o->pair |= c >= SERVER && c <= JOIN;
+		o->given[n++] = (struct given){ c, optarg };
 	}
 	if (optind < argc) {
 		fprintf(stderr,
 			"holdfast: unexpected argument '%s' after 'init' (expected an option in "
 			"front of each value)\n",
 			argv[optind]);
+		return EXIT_USAGE;
+	}
+	if (o->force && !o->pair) {
+		fputs("holdfast: --force is only for two servers (see 'holdfast help init')\n",
+		      stderr);
 		return EXIT_USAGE;
 	}
 	if (!*o->socket) {
@@ -319,15 +342,41 @@ static int run(const struct options *o)
 	return status;
 }
 
+static int run_pair(const struct options *o)
+{
+	const char **words;
+	size_t n = 0;
+	int status;
+
+	while (o->given[n].c)
+		n++;
+	words = must_alloc(2 * n + 1, sizeof(*words));
+	for (size_t i = 0; i < n; i++) {
+		const struct cli_opt *opt = cli_init_opts;
+
+		while (opt->c != o->given[i].c)
+			opt++;
+		words[2 * i] = opt->name;
+		words[2 * i + 1] = opt->arg ? o->given[i].text : "";
+	}
+	status = cli_pair_init(words);
+	free(words);
+	return status;
+}
+
 int cli_init(int argc, char **argv)
 {
 	struct options o = { .config = CONFIG, .socket = CLI_CONTROL };
+	size_t room = 1;
 	int status;
 
-	o.given = must_alloc((size_t)argc, sizeof(*o.given));
+	/* One argument can hold several short options. */
+	for (int i = 0; i < argc; i++)
+		room += strlen(argv[i]);
+	o.given = must_alloc(room, sizeof(*o.given));
 	status = parse(&o, argc, argv);
 	if (status < 0)
-		status = run(&o);
+		status = o.pair ? run_pair(&o) : run(&o);
 	free(o.given);
 	return status;
 }

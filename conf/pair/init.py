@@ -1,0 +1,347 @@
+#!/usr/bin/python3 -BEs
+# SPDX-License-Identifier: Apache-2.0
+"""
+`holdfast init` for two servers (docs/two-servers.md), which runs it as
+
+    init.py HOLDFAST [OPTION VALUE]...
+
+HOLDFAST is the path of that program. Options have no dashes, and flags have an empty value.
+
+It checks everything first, and then works through the stages. Each can be repeated from its beginning, and pair.json records the last
+complete one. The cluster starts only after the volume is recorded as complete, so a repetition never erases data of hosts.
+"""
+import enum
+import fcntl
+import os
+import pathlib
+import re
+import secrets
+import shutil
+import sys
+import tempfile
+import uuid
+
+import system
+import templates
+from settings import VERSION, Options, Pair, Record, UsageError
+from system import HOSTNAME, Failure, run
+from templates import CONFIG, DRBD_DEVICE, DRBD_RESOURCE, MOUNT_POINT
+
+ETC = pathlib.Path("/etc/holdfast")
+RECORD = ETC / "pair.json"
+DRBD_FILE = pathlib.Path(f"/etc/drbd.d/{DRBD_RESOURCE}.res")
+DRBD_GLOBAL = pathlib.Path("/etc/drbd.d/global_common.conf")
+COROSYNC_FILE = pathlib.Path("/etc/corosync/corosync.conf")
+AUTHKEY = pathlib.Path("/etc/corosync/authkey")
+CIB = pathlib.Path("/var/lib/pacemaker/cib/cib.xml")
+DISK_MIN = 320 << 20  # mkfs.xfs needs 300 MiB
+TARGET_OPTIONS = ("platform", "network", "host", "disk", "prefix", "port")
+PAIR_OPTIONS = ("server", "volume", "replication", "fence", "user")
+START_OVER = f"to start over and erase the volume: stop pacemaker and corosync on both servers, remove {RECORD}, and add --force"
+
+
+class Stage(enum.IntEnum):
+    NONE = 0
+    CHECKED = 1  # the disk and the cluster's files may be overwritten
+    VOLUME = 2
+    CONFIGURED = 3
+
+
+def read_text(path: pathlib.Path) -> str:
+    return path.read_text(errors="replace") if path.exists() else ""
+
+
+class Setup:
+    def __init__(self, holdfast: str, record: Record, joining: bool, force: bool) -> None:
+        self.holdfast, self.record, self.joining, self.force = holdfast, record, joining, force
+        self.pair = Pair(record.options)
+        first, second = self.pair.servers
+        if HOSTNAME not in (first.name, second.name):
+            raise UsageError(f"--server: this server is {HOSTNAME} (expected {first.name} or {second.name}, as 'uname -n' prints it)")
+        if HOSTNAME != first.name and not joining:
+            raise UsageError(f"this is the second server (expected this command on {first.name}, and then 'holdfast init --join' here)")
+        self.here, self.peer = (first, second) if HOSTNAME == first.name else (second, first)
+        self.stage = record.progress.get(HOSTNAME, Stage.NONE)
+        self.writes_disk = self.pair.drbd or not joining
+
+    # ---- checks, which change nothing
+
+    def check_software(self) -> None:
+        programs = {"corosync": "corosync", "pacemakerd": "pacemaker", "cibadmin": "pacemaker-cli-utils", "mkfs.xfs": "xfsprogs",
+                    "ip": "iproute2", "systemctl": "systemd", **({"drbdadm": "drbd-utils"} if self.pair.drbd else {}),
+                    **{device.agent: "fence-agents" for device in self.peer.fence_devices}}
+        missing = {name: package for name, package in programs.items() if not shutil.which(name)}
+        for provider, agent, package in (("heartbeat", "IPaddr2", "resource-agents"), ("holdfast", "server", "holdfast")):
+            if not system.agent_exists(provider, agent):
+                missing[f"ocf:{provider}:{agent}"] = package
+        if missing:
+            raise Failure(f"not installed: {', '.join(missing)} (expected: apt install {' '.join(missing.values())})")
+        if self.pair.drbd and not os.path.exists("/proc/drbd") and not system.succeeds("modprobe", "--dry-run", "drbd"):
+            raise Failure("this kernel has no module drbd (expected Debian's standard kernel)")
+        if self.joining and system.user_ids(self.pair.user) != self.record.user_ids:
+            raise Failure(f"the user {self.pair.user} has other IDs here than on {self.peer.name} (expected {self.record.user_ids})")
+
+    def check_unused(self) -> None:
+        if (ETC / "holdfast.yaml").exists() or system.succeeds(self.holdfast, "status"):
+            raise Failure(f"Holdfast is already set up here (expected no running daemon, and no {ETC}/holdfast.yaml)")
+        if os.path.ismount(MOUNT_POINT) or os.path.exists(MOUNT_POINT) and os.listdir(MOUNT_POINT):
+            raise Failure(f"{MOUNT_POINT} is in use (expected an empty directory, on which the volume can be mounted)")
+        if self.pair.drbd:
+            if DRBD_FILE.exists() and not self.force:
+                raise Failure(f"{DRBD_FILE} exists (to replace it, add --force)")
+            if others := [str(path) for path in DRBD_FILE.parent.glob("*.res") if path != DRBD_FILE]:
+                raise Failure(f"{others[0]} defines another DRBD resource (expected none, because the volume will be {DRBD_DEVICE})")
+
+    def check_no_cluster(self) -> None:
+        # Debian starts a cluster of one node without resources.
+        configured = "<primitive" in read_text(CIB) or len(re.findall(r"^\s*ring0_addr", read_text(COROSYNC_FILE), re.M)) > 1
+        if configured and (self.stage == Stage.NONE and not self.force or system.succeeds("corosync-cfgtool", "-s")):
+            raise Failure("this server already belongs to a cluster (to replace that: stop pacemaker and corosync, and add --force)")
+
+    def check_addresses(self) -> None:
+        own = system.interfaces()
+        for option, address in (("server", self.here.address), ("replication", self.here.replication)):
+            if address and address not in (interface.ip for interface in own):
+                raise Failure(f"--{option}: {HOSTNAME} does not have the address {address} (expected one that 'ip address' shows)")
+        for floating in self.pair.floating:
+            if floating.ip in (interface.ip for interface in own):
+                raise Failure(f"--network: {HOSTNAME} has the address {floating.ip} (expected an unused one, which the cluster assigns)")
+            if floating.network not in (interface.network for interface in own):
+                raise Failure(f"--network: {HOSTNAME} has no address in {floating.network} (expected one on each server)")
+
+    def check_disks(self) -> None:
+        disk = self.here.disk
+        for path in (disk, *self.pair.devices):
+            if not system.is_block_device(path):
+                raise Failure(f"{path} is not a block device on {HOSTNAME} (expected a name from 'ls -l /dev/disk/by-id')")
+        if any(os.stat(path).st_rdev == os.stat(disk).st_rdev for path in self.pair.devices):
+            raise UsageError(f"--disk: {disk} is the volume (expected a size, or another shared disk)")
+        size, block = system.geometry(disk)
+        if not self.joining:
+            self.record.size, self.record.block = size, block
+        if size < max(self.record.size, DISK_MIN) or block != self.record.block:
+            raise Failure(f"{disk} has {size} bytes in blocks of {block} "
+                          f"(expected at least {max(self.record.size, DISK_MIN)} in blocks of {self.record.block})")
+        if not self.writes_disk and ("xfs", self.record.uuid) not in system.signatures(disk):
+            raise Failure(f"{disk} does not have the volume that {self.peer.name} has created "
+                          "(expected a disk that both servers share; two disks need --replication)")
+
+    def check_erasable(self) -> None:
+        disk, resumed = self.here.disk, self.stage == Stage.CHECKED
+        if not resumed and system.is_in_use(disk):
+            raise Failure(f"{disk} is in use (expected a disk that is neither mounted nor part of another device)")
+        own = [("xfs", self.record.uuid)] if resumed else []
+        found = {kind for kind, name in system.signatures(disk) if (kind, name) not in own and not (resumed and kind == "drbd")}
+        if not self.force and (found or not resumed and not system.looks_blank(disk)):
+            raise Failure(f"{disk} contains data{' (' + ', '.join(sorted(found)) + ')' if found else ''}: to erase it, add --force")
+
+    def check_fencing(self) -> None:
+        for device in self.peer.fence_devices:
+            if 'on_target="1"' in run(device.agent, "-o", "metadata", timeout=60):
+                raise UsageError(f"--fence: {device.agent} only cuts off storage (expected a device that cuts the power)")
+            lines = [f"{key}={value}\n" for key, value in device.parameters.items() if not key.startswith("pcmk_")]
+            try:
+                run(device.agent, stdin="".join(lines) + "action=monitor\n", timeout=60)
+            except Failure as failure:
+                raise Failure(f"--fence: the device that is to fence {self.peer.name} does not work: {failure}") from None
+
+    def init_target(self, directory: str, *flags: str) -> str:
+        """Runs `holdfast init` as for a single server."""
+        options = [f"--{name}={value}" for name in TARGET_OPTIONS for value in self.pair.options.get(name, [])]
+        return run(self.holdfast, "init", *flags, *options, f"--user={self.pair.user}", f"--config={directory}/holdfast.yaml",
+                   f"--data-dir={directory}/disks", f"--state-dir={directory}/state")
+
+    def target_config(self) -> str:
+        with tempfile.TemporaryDirectory() as directory:
+            os.chmod(directory, 0o755)
+            try:
+                return self.init_target(directory, "--dry-run").replace(directory, MOUNT_POINT)
+            except Failure as failure:
+                raise UsageError(str(failure).partition("\n")[2].replace("holdfast: ", "").replace(directory, MOUNT_POINT)) from None
+
+    def check(self) -> dict[str, str]:
+        """Returns the files that remain to be written, with their texts."""
+        files = {}
+        self.check_software()
+        if self.stage < Stage.CONFIGURED:
+            self.check_no_cluster()
+        if self.stage == Stage.NONE:
+            self.check_unused()
+        if self.stage < Stage.VOLUME:
+            if not self.joining:
+                files[CONFIG] = self.target_config()
+            self.check_addresses()
+            self.check_disks()
+            if self.writes_disk:
+                self.check_erasable()
+            self.check_fencing()
+            if self.pair.drbd:
+                files[str(DRBD_FILE)] = templates.drbd(self.pair, self.record.secret, system.FENCE_PEER)
+        if self.stage < Stage.CONFIGURED:
+            files[str(COROSYNC_FILE)] = templates.corosync(self.pair)
+            files[str(CIB)] = templates.cib(self.pair, run("cibadmin", "--empty"), self.joining)
+            run("crm_verify", "--xml-pipe", stdin=files[str(CIB)])
+        return files
+
+    def steps(self) -> list[str]:
+        steps = []
+        if self.stage < Stage.VOLUME:
+            if self.writes_disk:
+                steps.append(f"erase {self.here.disk}")
+            if self.pair.drbd:
+                steps.append(f"replicate it {'from' if self.joining else 'to'} {self.peer.name} with DRBD ({DRBD_FILE}, {DRBD_GLOBAL})")
+            if not self.joining:
+                steps.append(f"create an XFS file system with {CONFIG}")
+        if self.stage < Stage.CONFIGURED:
+            steps.append(f"replace the configuration of corosync and Pacemaker ({COROSYNC_FILE}, {AUTHKEY}, {CIB})")
+        return [*steps, "start corosync and Pacemaker, now and at each boot"]
+
+    # ---- changes
+
+    def reach(self, stage: Stage) -> None:
+        self.stage = stage
+        self.record.progress = {HOSTNAME: stage}
+        system.write(RECORD, self.record.text())
+
+    def release_volume(self) -> None:
+        if os.path.ismount(MOUNT_POINT):
+            run("umount", MOUNT_POINT)
+        if self.pair.drbd:
+            system.succeeds("udevadm", "settle", "--timeout=30")  # it opens the device after each change
+            run("drbdadm", "down", DRBD_RESOURCE)
+
+    def configure_drbd(self, text: str) -> None:
+        system.write(DRBD_FILE, text)
+        # By default drbdadm gives up on the handler after 10 minutes, and I/O then stays suspended even after the fencing.
+        common = re.sub(r"^[ \t]*cmd-timeout-long\s+\d+;.*\n", "", read_text(DRBD_GLOBAL), flags=re.M)
+        common, found = re.subn(r"^\s*global\s*\{", "\\g<0>\n\tcmd-timeout-long 0;", common, count=1, flags=re.M)
+        system.write(DRBD_GLOBAL, common if found else "global {\n\tusage-count no;\n\tcmd-timeout-long 0;\n}\n" + common, 0o644)
+        if not os.path.exists("/proc/drbd"):
+            run("modprobe", "drbd")
+
+    def make_file_system(self, device: str) -> None:
+        run("mkfs.xfs", "-q", "-f", "-K", "-L", "holdfast", "-m", f"uuid={self.record.uuid}", device)
+        run("mount", "-t", "xfs", device, MOUNT_POINT)
+        self.init_target(MOUNT_POINT)
+        # The volume is not mounted until both servers are up, and then perhaps on the other one.
+        for script in pathlib.Path(MOUNT_POINT).glob("connect-*"):
+            system.write(ETC / script.name, script.read_bytes())
+
+    def make_volume(self, files: dict[str, str]) -> None:
+        os.makedirs(MOUNT_POINT, exist_ok=True)
+        if self.pair.drbd:
+            self.configure_drbd(files[str(DRBD_FILE)])
+        self.release_volume()
+        if self.writes_disk:
+            if system.is_in_use(self.here.disk):
+                raise Failure(f"{self.here.disk} is in use (expected a disk that is neither mounted nor part of another device)")
+            run("wipefs", "--all", "--force", self.here.disk)
+        if self.pair.drbd:
+            run("drbdadm", "create-md", "--force", DRBD_RESOURCE)
+        if self.joining:
+            return
+        if self.pair.drbd:
+            run("drbdadm", "up", DRBD_RESOURCE)
+            run("drbdadm", "primary", "--force", DRBD_RESOURCE)
+        self.make_file_system(run("drbdadm", "sh-dev", DRBD_RESOURCE).strip() if self.pair.drbd else self.here.disk)
+        self.release_volume()
+
+    def configure_cluster(self, files: dict[str, str]) -> None:
+        system.write(AUTHKEY, bytes.fromhex(self.record.authkey), 0o400)
+        system.write(COROSYNC_FILE, files[str(COROSYNC_FILE)], 0o644)
+        # Pacemaker would prefer one of its backups to a file that does not match the old signature.
+        for old in CIB.parent.glob("cib*"):
+            old.unlink()
+        system.write(CIB, files[str(CIB)], owner="hacluster")
+
+    def apply(self, files: dict[str, str]) -> None:
+        if self.stage < Stage.CONFIGURED:
+            # They stay disabled meanwhile, so that a reboot starts no half-configured cluster.
+            run("systemctl", "disable", "--now", "pacemaker", "corosync")
+        if self.stage < Stage.VOLUME:
+            self.reach(Stage.CHECKED)
+            self.make_volume(files)
+            self.reach(Stage.VOLUME)
+        if self.stage < Stage.CONFIGURED:
+            self.configure_cluster(files)
+            self.reach(Stage.CONFIGURED)
+        run("systemctl", "enable", "--now", "corosync", "pacemaker")
+
+    def print_next_steps(self) -> None:
+        if self.joining:
+            print(f"\n{HOSTNAME} is set up. The service starts when both servers are in the cluster: see 'holdfast status'.")
+            if self.pair.drbd:
+                print("There is no failover until DRBD has copied the volume.")
+            return
+        print(f"\n{HOSTNAME} is set up. The service starts when {self.peer.name} has joined. Run there:\n\n"
+              f"ssh root@{self.here.address} cat {RECORD} | holdfast init --join -\n\n"
+              "Then run each of these scripts on its host. They contain its CHAP secret.\n")
+        print(*sorted(ETC.glob("connect-*")), sep="\n")
+
+
+def choose_record(options: Options) -> Record:
+    """The settings to apply, with this server's progress from an earlier run."""
+    earlier = Record.read(str(RECORD)) if RECORD.exists() else None
+    stage = earlier.progress.get(HOSTNAME, Stage.NONE) if earlier else Stage.NONE
+    if "join" in options:
+        record = Record.read(options["join"][-1])
+        same = earlier is not None and earlier.uuid == record.uuid and stage != Stage.NONE
+        if not same and Stage.CONFIGURED not in record.progress.values():
+            raise Failure("the first server is not set up completely (expected that 'holdfast init' has succeeded there)")
+        record.progress = {}
+    else:
+        record = Record(VERSION, options, str(uuid.uuid4()), secrets.token_hex(256), secrets.token_hex(16), 0, 0,
+                        system.user_ids(Pair(options).user) or "", {})
+        same = earlier is not None and earlier.options == options
+    if earlier and same:
+        return earlier
+    if stage >= Stage.VOLUME:
+        raise Failure(f"this server was set up with other options, which are in {RECORD}\n{START_OVER}")
+    if earlier and stage == Stage.CHECKED and earlier.options.get("volume") == record.options.get("volume"):
+        # A corrected command after a failure: the disk has only what the earlier one wrote.
+        record.progress = earlier.progress
+        record.uuid = record.uuid if "join" in options else earlier.uuid
+    return record
+
+
+def main(holdfast: str, arguments: list[str]) -> None:
+    options: Options = {}
+    for name, value in zip(arguments[::2], arguments[1::2]):
+        options.setdefault(name, []).append(value)
+    dry_run, force = (options.pop(flag, None) is not None for flag in ("dry-run", "force"))
+    joining = "join" in options
+    for name in options:
+        if name not in (("join",) if joining else TARGET_OPTIONS + PAIR_OPTIONS):
+            raise UsageError(f"--{name} cannot be given " + ("with --join (expected the first server's options only in its file)"
+                                                             if joining else f"for two servers (expected all files in {MOUNT_POINT})"))
+    if not joining:
+        Pair(options)
+    if os.geteuid():
+        raise Failure("two servers can only be set up by root (try sudo)")
+    with open(__file__, "rb") as lock:
+        try:
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            raise Failure("another 'holdfast init' is running") from None
+        setup = Setup(holdfast, choose_record(options), joining, force)
+        files = setup.check()
+        print(f"On {HOSTNAME}, 'init' {'would' if dry_run else 'will'}:", *setup.steps(), sep="\n  - ", flush=True)
+        if dry_run:
+            for path, text in files.items():
+                print(f"\n==> {path} <==\n{text}", end="")
+            return
+        try:
+            setup.apply(files)
+        except (Failure, OSError) as error:
+            raise Failure(f"{error}\ncorrect that and repeat the command, which continues the setup") from None
+        setup.print_next_steps()
+
+
+if __name__ == "__main__":
+    try:
+        main(sys.argv[1], sys.argv[2:])
+    except (Failure, OSError, KeyboardInterrupt) as problem:
+        message = f"{problem.filename}: {problem.strerror}" if isinstance(problem, OSError) else str(problem)
+        for line in (message or "interrupted: repeat the command to continue").splitlines():
+            print("holdfast:", "".join(c if c.isprintable() else "?" for c in line), file=sys.stderr)
+        sys.exit(problem.status if isinstance(problem, Failure) else 1)

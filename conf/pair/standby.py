@@ -1,0 +1,221 @@
+#!/usr/bin/python3 -BEs
+# SPDX-License-Identifier: Apache-2.0
+"""
+Tells `holdfast` which of two servers is active, and whether this one could take over. It changes nothing, and also understands clusters
+that were configured by hand.
+
+    standby.py SOCKET VERSION
+
+It prints nothing if no resource ocf:holdfast:server has this control socket. Otherwise it prints a JSON object:
+
+    role      "standby" if the other server is active, else "none"
+    active    the name of the active server, or null
+    message   why a command fails here
+    summary   the line of `status --check`
+    problems  a line for each reason why this server could not take over
+"""
+import ipaddress
+import json
+import os
+import pathlib
+import re
+import shutil
+import sys
+import typing
+import xml.etree.ElementTree as ET
+
+import system
+from system import HOSTNAME, Failure
+
+CIB = os.environ.get("CIB_file", "/var/lib/pacemaker/cib/cib.xml")
+CONTROL = "/run/holdfast/control.sock"
+TIMEOUT_S = 20
+Problems = typing.Iterator[str]
+
+
+def ask(*command: str, stdin: str = "") -> str:
+    return system.run(*command, stdin=stdin, timeout=TIMEOUT_S).strip()
+
+
+def values(element: ET.Element, path: str = "instance_attributes") -> dict[str, str]:
+    return {pair.get("name", ""): pair.get("value", "") for pair in element.iterfind(f"{path}/nvpair")}
+
+
+def find_target(cib: ET.Element, socket: str) -> str | None:
+    """The ID of the resource with this control socket."""
+    for primitive in cib.iterfind("configuration/resources//primitive[@provider='holdfast'][@type='server']"):
+        if os.path.realpath(values(primitive).get("control", CONTROL)) == os.path.realpath(socket):
+            return primitive.get("id")
+    return None
+
+
+def running_on(status: ET.Element, resource: str) -> list[str]:
+    return [node.get("name", "") for node in status.iterfind(f"resources//resource[@id='{resource}'][@failed='false']/node")]
+
+
+def version_of(text: str) -> list[int]:
+    return [int(number) for number in re.findall(r"\d+", text)[:3]]
+
+
+class Takeover:
+    """The checks of this server while another one is active."""
+
+    def __init__(self, target: str, active: str, status: ET.Element, version: str) -> None:
+        self.target, self.active, self.status, self.version = target, active, status, version
+        self.cib = ET.fromstring(ask("cibadmin", "--query"))
+        self.properties = values(self.cib, "configuration/crm_config/cluster_property_set")
+        self.primitives = self.cib.findall("configuration/resources//primitive")
+        self.members = self.cib.findall(f"configuration/resources/group/primitive[@id='{target}']/../primitive") or [
+            primitive for primitive in self.primitives if primitive.get("id") == target]
+
+    def attributes(self, server: str) -> dict[str, str]:
+        state = self.cib.find(f"status/node_state[@uname='{server}']")
+        return {} if state is None else values(state, "transient_attributes/instance_attributes")
+
+    def scheduler(self) -> Problems:
+        """Lets Pacemaker's scheduler decide on a copy of the CIB in which the active server is lost."""
+        cib = ET.fromstring(ET.tostring(self.cib))
+        # --node-fail would end the XML output of Pacemaker 3.0 early.
+        for state in cib.iterfind(f"status/node_state[@uname='{self.active}']"):
+            state.attrib.update(in_ccm="false", crmd="offline")
+        result = ask("crm_simulate", "--xml-pipe", "--simulate", "--output-as=xml", stdin=ET.tostring(cib, encoding="unicode"))
+        after = ET.fromstring(result).find("revised_cluster_status")
+        if after is None or any(running_on(after, member.get("id", "")) != [HOSTNAME] for member in self.members):
+            yield f"Pacemaker would not start the service here: {self.obstacle()}"
+
+    def obstacle(self) -> str:
+        node = self.status.find(f"nodes/node[@name='{HOSTNAME}']")
+        if node is None or node.get("online") != "true":
+            return "this server has not joined the cluster"
+        for mode in ("standby", "maintenance"):
+            if node.get(mode) == "true":
+                return f"this server is in {mode} mode"
+        if self.status.find(f"resources//resource[@id='{self.target}'][@managed='false']") is not None:
+            return "the cluster is in maintenance mode, or the resource is unmanaged"
+        for name, count in self.attributes(HOSTNAME).items():
+            if name.startswith("fail-count-") and count == "INFINITY":
+                resource = name.removeprefix("fail-count-").partition("#")[0]
+                return f"{resource} has failed here (see crm_mon -1; then: crm_resource --cleanup)"
+        for location in self.cib.iterfind("configuration/constraints/rsc_location"):
+            if location.get("id", "").startswith(("drbd-fence-by-handler", "cli-ban")):
+                return f"the constraint {location.get('id')} forbids it"
+        return "see crm_mon -1, and crm_simulate --live-check --show-scores"
+
+    def fencing(self) -> Problems:
+        if self.properties.get("stonith-enabled", "true").lower() in ("false", "off", "no", "n", "0"):
+            yield "fencing is off (stonith-enabled=false)"
+        if self.properties.get("stonith-watchdog-timeout", "0").rstrip("s") != "0":
+            return
+        for device in self.primitives:
+            parameters = values(device)
+            hosts = re.split(r"[\s,;:=]+", f"{parameters.get('pcmk_host_list', '')} {parameters.get('pcmk_host_map', '')}".strip())
+            if (device.get("class") == "stonith" and (self.active in hosts or hosts == [""])
+                    and running_on(self.status, device.get("id", ""))
+                    and (shutil.which(device.get("type", "")) or not device.get("type", "").startswith("fence_"))):
+                return
+        yield f"no working fence device can power off {self.active} (see crm_mon -1)"
+
+    def replica(self, resource: str) -> Problems:
+        connection, disks = ask("drbdadm", "cstate", resource), ask("drbdadm", "dstate", resource)
+        # The active server may have lost its disk.
+        if connection != "Connected" or not all(disk.startswith("UpToDate/") for disk in disks.split()):
+            yield f"the DRBD replica is not up to date ({connection}, {disks}; see /proc/drbd)"
+        has_times = any(state.get("crmd", "").isdigit() for state in self.cib.iterfind("status/node_state"))
+        handler = re.search(r'^\s*fence-peer\s+"?(/[^\s";]+)', ask("drbdadm", "dump", resource), re.M)
+        if handler and not os.access(handler[1], os.X_OK):
+            yield f"DRBD's fence-peer handler {handler[1]} is not installed"
+        elif handler and has_times and handler[1].endswith("/crm-fence-peer.sh"):
+            yield f"DRBD's fence-peer handler would suspend I/O for ever with this Pacemaker (use {system.FENCE_PEER} on both servers)"
+
+    def volume(self, parameters: dict[str, str]) -> Problems:
+        device, kind = parameters.get("device", ""), parameters.get("fstype", "")
+        if kind not in pathlib.Path("/proc/filesystems").read_text().split() and not system.succeeds("modprobe", "--dry-run", f"fs-{kind}"):
+            yield f"this kernel cannot mount {kind}"
+        # A secondary cannot open its DRBD device.
+        if device.startswith("/dev/") and not device.startswith("/dev/drbd"):
+            if not system.is_block_device(device):
+                yield f"the shared disk {device} is missing"
+            elif kind not in (found for found, _ in system.signatures(device)):
+                yield f"the shared disk {device} has no {kind} file system"
+
+    def address(self, parameters: dict[str, str]) -> Problems:
+        floating = ipaddress.ip_address(parameters.get("ip", ""))
+        links = [is_up for interface, is_up in system.interfaces().items() if floating in interface.network]
+        if not links and "nic" in parameters:
+            links = ["LOWER_UP" in ask("ip", "-oneline", "link", "show", "dev", parameters["nic"])]
+        if not any(links):
+            yield f"this server has no working link in the network of {floating}"
+
+    def resource(self, primitive: ET.Element) -> Problems:
+        provider, kind, parameters = primitive.get("provider", ""), primitive.get("type", ""), values(primitive)
+        if primitive.get("class") == "ocf" and not system.agent_exists(provider, kind):
+            yield f"the resource agent ocf:{provider}:{kind} is not installed"
+        elif kind == "drbd":
+            yield from self.replica(parameters.get("drbd_resource", ""))
+        elif kind == "Filesystem":
+            yield from self.volume(parameters)
+        elif kind == "IPaddr2":
+            yield from self.address(parameters)
+
+    def needs(self) -> Problems:
+        """Those that the resource agent has published on the active server."""
+        words = [word.partition("=") for word in self.attributes(self.active).get(f"holdfast-needs-{self.target}", "").split()]
+        ids = next((value for key, _, value in words if key == "ids"), None)
+        for key, _, value in [("program", "=", "holdfastd"), *words]:
+            if key == "program" and not shutil.which(value):
+                yield f"{value} is not installed"
+            elif key == "device" and not system.is_block_device(value):
+                yield f"the device {value} of a LUN is missing"
+            elif key == "user" and system.user_ids(value) != ids:
+                yield f"the user {value} does not have the IDs {ids} that it has on {self.active}"
+            elif key == "version" and version_of(self.version) < version_of(value):
+                yield f"Holdfast {self.version} is older than {value} on {self.active}, and may not read its files"
+
+    def problems(self) -> list[str]:
+        replicas = [primitive for primitive in self.primitives if primitive.get("type") == "drbd"]
+        found: list[str] = []
+        for check in (*map(self.resource, replicas + self.members), self.needs(), self.fencing(), self.scheduler()):
+            try:
+                found.extend(check)
+            except (Failure, OSError, ValueError, ET.ParseError) as error:
+                found.append(str(error))
+        return found
+
+
+def verdict(message: str, active: str | None = None, problems: list[str] | None = None) -> dict[str, object]:
+    """problems None: this server is no standby."""
+    lines = [" ".join(problem.replace("|", "/").split()) for problem in problems or []]
+    summary = message
+    if problems is not None:
+        summary = f"standby, cannot take over from {active}: {lines[0]}" if lines else f"standby, ready to take over from {active}"
+    return {"role": "none" if problems is None else "standby", "active": active, "message": message,
+            "summary": summary + (f"; and {len(lines) - 1} more" if len(lines) > 1 else ""), "problems": lines}
+
+
+def examine(target: str, version: str) -> dict[str, object]:
+    try:
+        status = ET.fromstring(ask("crm_mon", "--output-as=xml", "--inactive"))
+        servers = running_on(status, target)
+        if HOSTNAME in servers:
+            return verdict("Pacemaker runs Holdfast on this server, but holdfastd does not answer (see crm_mon -1)", HOSTNAME)
+        if not servers:
+            has_quorum = status.find("summary/current_dc[@with_quorum='true']") is not None
+            return verdict("neither server is active" + (" (see crm_mon -1)" if has_quorum else ": the cluster waits for the other server"))
+        problems = Takeover(target, servers[0], status, version).problems()
+    except (Failure, ET.ParseError):
+        return verdict("Pacemaker does not answer on this server, so it cannot take over (see systemctl status pacemaker corosync)")
+    return verdict(f"this server is the standby{', but cannot take over' if problems else ''}: run the command on {servers[0]}, "
+                   "the active server", servers[0], problems)
+
+
+def main(socket: str, version: str) -> None:
+    try:
+        target = find_target(ET.parse(CIB).getroot(), socket)
+    except (OSError, ET.ParseError):
+        return
+    if target:
+        print(json.dumps(examine(target, version)))
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])

@@ -1,0 +1,118 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Programs, files, disks and addresses of this server, for init.py and standby.py. Functions raise Failure."""
+import errno
+import fcntl
+import ipaddress
+import json
+import os
+import pathlib
+import pwd
+import stat
+import struct
+import subprocess
+
+# Cron and monitoring agents often run without these directories.
+os.environ["PATH"] = os.environ.get("PATH", "/usr/bin:/bin") + ":/usr/sbin:/sbin"
+
+Interface = ipaddress.IPv4Interface | ipaddress.IPv6Interface
+HOSTNAME = os.uname().nodename
+FENCE_PEER = str(pathlib.Path(__file__).resolve().with_name("fence-peer"))
+BLKSSZGET = 0x1268
+SAMPLES, SAMPLE_BYTES = 16, 1 << 20
+
+
+class Failure(Exception):
+    """Its text is for the administrator, and may have several lines."""
+    status = 1
+
+
+def run(*command: str, stdin: str = "", timeout: int | None = None) -> str:
+    """Returns the standard output of a command that must succeed. timeout: seconds."""
+    try:
+        done = subprocess.run(command, input=stdin, capture_output=True, timeout=timeout, check=False, encoding="utf-8", errors="replace")
+    except subprocess.TimeoutExpired:
+        raise Failure(f"{command[0]} has not answered within {timeout} s") from None
+    except OSError as error:
+        raise Failure(f"cannot run {command[0]}: {error.strerror}") from None
+    if done.returncode:
+        raise Failure(f"'{' '.join(command)}' failed with status {done.returncode}:\n{(done.stderr or done.stdout).strip()}")
+    return done.stdout
+
+
+def succeeds(*command: str) -> bool:
+    try:
+        run(*command)
+    except Failure:
+        return False
+    return True
+
+
+def write(path: pathlib.Path, content: str | bytes, mode: int = 0o600, owner: str = "root") -> None:
+    """Replaces a file atomically and durably."""
+    user = pwd.getpwnam(owner)
+    path.parent.mkdir(mode=0o700, exist_ok=True)
+    new = path.with_name(f".{path.name}.new")
+    new.unlink(missing_ok=True)
+    with open(os.open(new, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as file:
+        file.write(content.encode() if isinstance(content, str) else content)
+        file.flush()
+        os.fchown(file.fileno(), user.pw_uid, user.pw_gid)
+        os.fchmod(file.fileno(), mode)
+        os.fsync(file.fileno())
+    new.replace(path)
+    directory = os.open(path.parent, os.O_RDONLY)
+    os.fsync(directory)
+    os.close(directory)
+
+
+def agent_exists(provider: str, name: str) -> bool:
+    return os.access(f"{os.environ.get('OCF_ROOT', '/usr/lib/ocf')}/resource.d/{provider}/{name}", os.X_OK)
+
+
+def user_ids(name: str) -> str | None:
+    """Returns "UID:GID", or None if there is no such user."""
+    try:
+        user = pwd.getpwnam(name)
+    except KeyError:
+        return None
+    return f"{user.pw_uid}:{user.pw_gid}"
+
+
+def interfaces() -> dict[Interface, bool]:
+    """This server's addresses, each with whether its link is up."""
+    return {ipaddress.ip_interface(f"{address['local']}/{address['prefixlen']}"): "LOWER_UP" in link["flags"]
+            for link in json.loads(run("ip", "-json", "address")) for address in link["addr_info"]}
+
+
+def is_block_device(path: str) -> bool:
+    return os.path.exists(path) and stat.S_ISBLK(os.stat(path).st_mode)
+
+
+def is_in_use(disk: str) -> bool:
+    """Whether it, or a partition of it, is mounted or is part of another device."""
+    try:
+        os.close(os.open(disk, os.O_RDONLY | os.O_EXCL))
+    except OSError as error:
+        if error.errno != errno.EBUSY:
+            raise
+        return True
+    return False
+
+
+def geometry(disk: str) -> tuple[int, int]:
+    """The size of a disk and of its logical blocks, in bytes."""
+    with open(disk, "rb") as file:
+        return file.seek(0, os.SEEK_END), struct.unpack("i", fcntl.ioctl(file, BLKSSZGET, bytes(4)))[0]
+
+
+def signatures(disk: str) -> list[tuple[str, str | None]]:
+    """The type and UUID of each file system, partition table and so on."""
+    found = json.loads(run("wipefs", "--no-act", "--json", disk, timeout=60) or "{}")
+    return [(signature["type"], signature["uuid"]) for signature in found.get("signatures", [])]
+
+
+def looks_blank(disk: str) -> bool:
+    """Whether there are only zeroes at the start, at the end and at some places between."""
+    with open(disk, "rb") as file:
+        last = file.seek(0, os.SEEK_END) - SAMPLE_BYTES
+        return all(os.pread(file.fileno(), SAMPLE_BYTES, last * i // SAMPLES) == bytes(SAMPLE_BYTES) for i in range(SAMPLES + 1))

@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/tools/cli/cli_pair.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <spawn.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "target/base/health.h"
+#include "target/config/config_look.h"
+#include "target/config/config_read.h"
+#include "target/tools/cli/cli_error.h"
+#include "target/tools/cli/cli_show.h"
+
+#define CIB "/var/lib/pacemaker/cib/cib.xml"
+
+static json_t *standby; /* the output of standby.py, or NULL */
+
+/* Sets program to the path of this program, and script to that of the script with this name. */
+static void locate(const char *name, char program[PATH_MAX], char script[PATH_MAX])
+{
+	const ssize_t n = readlink("/proc/self/exe", program, PATH_MAX - 1);
+	const char *slash;
+
+	program[n > 0 ? n : 0] = '\0';
+	slash = strrchr(program, '/');
+	(void)snprintf(script, PATH_MAX, "%.*s/../lib/holdfast/pair/%s",
+		       slash ? (int)(slash - program) : 0, program, name);
+}
+
+int cli_pair_init(const char *const *words)
+{
+	char program[PATH_MAX], script[PATH_MAX];
+	const char **argv;
+	size_t n = 0;
+
+	while (words[n])
+		n++;
+	locate("init.py", program, script);
+	argv = (const char **)must_alloc(n + 3, sizeof(*argv));
+	argv[0] = script;
+	argv[1] = program;
+	for (size_t i = 0; i < n; i++)
+		argv[2 + i] = words[i];
+	execv(script, (char **)argv);
+	cli_fail(TXN_FAILED, "cannot run %s: %s (expected an installed Holdfast, and python3)",
+		 script, strerror(errno));
+	free((void *)argv);
+	return 1;
+}
+
+/* Spares all other servers the start of the script. */
+static bool pacemaker_knows_holdfast(void)
+{
+	FILE *cib = fopen(getenv("CIB_file") ?: CIB, "re");
+	bool found = false;
+	char *line = NULL;
+	size_t size = 0;
+
+	if (!cib)
+		return false;
+	while (!found && getline(&line, &size, cib) >= 0)
+		found = strstr(line, "provider=\"holdfast\"") != NULL;
+	free(line);
+	(void)fclose(cib);
+	return found;
+}
+
+static json_t *ask_script(const char *socket_path)
+{
+	char program[PATH_MAX], script[PATH_MAX];
+	char *argv[] = { script, (char *)socket_path, (char *)HOLDFAST_VERSION, NULL };
+	posix_spawn_file_actions_t files;
+	json_t *answer = NULL;
+	int fds[2], err;
+	pid_t pid;
+
+	if (pipe2(fds, O_CLOEXEC))
+		return NULL;
+	locate("standby.py", program, script);
+	posix_spawn_file_actions_init(&files);
+	err = posix_spawn_file_actions_adddup2(&files, fds[1], STDOUT_FILENO)
+		      ?: posix_spawn(&pid, script, &files, NULL, argv, environ);
+	posix_spawn_file_actions_destroy(&files);
+	close(fds[1]);
+	if (!err)
+		answer = json_loadfd(fds[0], 0, NULL);
+	close(fds[0]);
+	if (!err)
+		waitpid(pid, NULL, 0);
+	return answer;
+}
+
+static const char *text(const json_t *object, const char *member)
+{
+	return json_string_value(json_object_get(object, member)) ?: "";
+}
+
+bool cli_pair_explain(const char *socket_path)
+{
+	json_t *problem;
+	size_t i;
+
+	/* The resource agent polls its daemon, and needs no explanation. */
+	if (getenv("OCF_RESKEY_CRM_meta_timeout") || !pacemaker_knows_holdfast() ||
+	    look_daemon(socket_path))
+		return false;
+	if (!standby)
+		standby = ask_script(socket_path);
+	if (!standby)
+		return false;
+	cli_fail(TXN_UNREACHABLE, "%s", text(standby, "message"));
+	json_array_foreach(json_object_get(standby, "problems"), i, problem)
+		cli_advise(json_string_value(problem) ?: "");
+	return true;
+}
+
+int cli_pair_check(bool json)
+{
+	const json_t *problems = json_object_get(standby, "problems");
+	const size_t n = json_array_size(problems);
+	enum health level = n ? HEALTH_WARNING : HEALTH_OK;
+
+	if (!standby)
+		return -1;
+	if (strcmp(text(standby, "role"), "standby") != 0)
+		level = HEALTH_CRITICAL;
+	if (json) {
+		cli_show_json(stdout, standby);
+		return (int)level;
+	}
+	printf("HOLDFAST %s: %s\n", health_name(level), text(standby, "summary"));
+	for (size_t i = 0; n > 1 && i < n; i++)
+		printf("%s: %s\n", health_name(level),
+		       json_string_value(json_array_get(problems, i)) ?: "");
+	return (int)level;
+}

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Two servers under Pacemaker (docs/two-servers.md). The scripts of conf/pair drive and query the
+ * cluster's tools. They are in ../lib/holdfast/pair, seen from this program. One thread; blocks.
+ */
+#ifndef TARGET_CLI_PAIR_H
+#define TARGET_CLI_PAIR_H
+
+#include <stdbool.h>
+
+/*
+ * Replaces this process by init.py. words: the name and the value of each option, and NULL.
+ * Returns only after a message, with the exit status.
+ */
+int cli_pair_init(const char *const *words);
+
+/*
+ * If no daemon listens on the socket, and Pacemaker is configured to run one there: reports as the
+ * command's error which server is active, and why this one could not take over. Otherwise returns
+ * false and prints nothing.
+ */
+bool cli_pair_explain(const char *socket_path);
+
+/*
+ * `status --check` after cli_pair_explain(): prints the verdict and returns the exit status, or
+ * returns -1 if that has returned false.
+ */
+int cli_pair_check(bool json);
+
+#endif

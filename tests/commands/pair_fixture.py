@@ -1,0 +1,95 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Two servers for command tests. Each command runs in namespaces with its server's name, addresses and files, and stand-ins for the
+cluster's tools. tests/cluster/drbd.sh and two-servers.sh use the real ones."""
+import os
+import pathlib
+import shlex
+import shutil
+import subprocess
+
+from command import HANG_S, PROGRAMS, CommandTest, Outcome
+
+TOP = pathlib.Path(__file__).resolve().parents[2]
+VOLUME = "/dev/disk/by-id/wwn-1"
+
+
+class Server:
+    def __init__(self, test, name, number):
+        self.test, self.name, self.dir = test, name, test.dir / name
+        self.addresses = [f"10.77.{network}.{number}/24" for network in (1, 2, 3)]
+        self.disk = None
+        for path in ("etc/corosync", "etc/drbd.d", "var/lib/pacemaker/cib", "srv", "run"):
+            (self.dir / path).mkdir(parents=True)
+        for path in ("ld.so.cache", "group"):
+            shutil.copy(f"/etc/{path}", self.dir / "etc")
+        self.file("/etc/passwd").write_text("root:x:0:0::/:\nhacluster:x:901:901::/:\nholdfast:x:902:902::/:\n")
+        self.file("/calls").touch()
+
+    def file(self, path):
+        return self.dir / path.lstrip("/")
+
+    def calls(self):
+        return self.file("/calls").read_text().splitlines()
+
+    def holdfast(self, *arguments, stdin="", before=":", **environment):
+        """before: shell commands that run first in the same namespaces. Mounts end with the command, as in a reboot."""
+        nodes = " ".join(["/dev/null", "/dev/urandom", *filter(None, [self.disk])])
+        script = f"""set -e
+            printf 'link set lo up\\n{"".join(f"address add {address} dev lo{chr(10)}" for address in self.addresses)}' | ip -batch -
+            mkdir -p dev/disk/by-id
+            mount -t tmpfs tmpfs dev
+            mkdir -p dev/disk/by-id
+            cp -a {nodes} dev/
+            {f"ln -s {self.disk} .{VOLUME}" if self.disk else ""}
+            hostname {self.name}
+            for directory in dev etc srv run var/lib; do mount -n --bind $directory /$directory; done
+            {before}
+            exec ../usr/bin/holdfast "$@"
+        """
+        tools = self.test.dir / "usr/bin"
+        done = subprocess.run(["unshare", "--mount", "--uts", "--net", "sh", "-c", script, "sh", *arguments], cwd=self.dir, input=stdin,
+                              env=os.environ | {"PATH": f"{tools}:/usr/sbin:/usr/bin:/sbin:/bin", "OCF_ROOT": f"{self.test.dir}/ocf",
+                                                "SERVER": str(self.dir), **environment},
+                              capture_output=True, encoding="utf-8", errors="surrogateescape", timeout=HANG_S, check=False)
+        self.test.assertNotRegex(done.stderr, "Traceback|Sanitizer|runtime error")
+        return Outcome(done.returncode, done.stdout, done.stderr)
+
+
+class PairTest(CommandTest):
+    """Has the servers `a` and `b`, and an installed Holdfast, but no daemon."""
+
+    def setUp(self):
+        if os.geteuid() or not os.path.exists("/dev/loop-control"):
+            print("SKIP: needs root and loop devices")
+            self.skipTest("needs root and loop devices")
+        self.make_directory()
+        self.dir.chmod(0o755)
+        shutil.copytree(TOP / "conf/pair", self.dir / "usr/lib/holdfast/pair")
+        (self.dir / "usr/bin").mkdir()
+        shutil.copy(PROGRAMS / "holdfast", self.dir / "usr/bin")
+        for agent in ("heartbeat/IPaddr2", "heartbeat/Filesystem", "holdfast/server", "linbit/drbd"):
+            self.program(f"ocf/resource.d/{agent}", "")
+        self.a, self.b = Server(self, "a", 11), Server(self, "b", 12)
+
+    def program(self, path, text):
+        file = self.dir / path
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_text(f"#!/bin/sh\n{text}\n")
+        file.chmod(0o755)
+
+    def stand_in(self, name, text=""):
+        self.program(f"usr/bin/{name}", text)
+
+    def recorded(self, name, text=""):
+        """A stand-in whose calls are recorded. The call with the number KILL_AT kills its caller at the end."""
+        self.stand_in(name, f"""echo {shlex.quote(name)} "$@" >> "$SERVER/calls"
+            ({text or ":"}) || exit
+            [ -z "$KILL_AT" ] || [ "$(wc -l < "$SERVER/calls")" != "$KILL_AT" ] || kill -KILL $PPID""")
+
+    def make_disk(self, mib=320, block=512):
+        image = self.dir / f"disk{len(list(self.dir.glob('disk*')))}"
+        with image.open("wb") as file:
+            file.truncate(mib << 20)
+        device = subprocess.check_output(["losetup", "--find", "--show", f"--sector-size={block}", image], text=True).strip()
+        self.addCleanup(subprocess.check_call, ["losetup", "--detach", device])
+        return device

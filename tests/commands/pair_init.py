@@ -1,0 +1,214 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`holdfast init` for two servers. HF_STRIDE=N interrupts it only at every Nth step, and tries every Nth bad option."""
+import json
+import os
+import re
+import shutil
+import subprocess
+import xml.etree.ElementTree as ET
+
+from command import IQN, PROGRAMS, main
+from pair_fixture import TOP, VOLUME, PairTest
+
+STRIDE = int(os.getenv("HF_STRIDE", "1"))
+CIB, RECORD = "/var/lib/pacemaker/cib/cib.xml", "/etc/holdfast/pair.json"
+GLOBAL = "/etc/drbd.d/global_common.conf"
+SHARED = {"server": ["a=10.77.3.11", "b=10.77.3.12"], "volume": [VOLUME], "network": ["10.77.1.100/24", "10.77.2.100/24"],
+          "fence": ['a=fence_test,password=<a,,"&', "b=fence_test,password=b", "b=fence_test,plug=2"],
+          "platform": ["kvm"], "host": [f"h={IQN}:h"], "disk": ["vms=1G"]}
+DRBD = SHARED | {"replication": ["a=10.77.2.11", "b=10.77.2.12"]}
+
+
+def words(options):
+    return [f"--{name}={value}" for name, values in options.items() for value in values]
+
+
+class Init(PairTest):
+    def setUp(self):
+        super().setUp()
+        for name in ("corosync", "pacemakerd", "crm_verify", "modprobe", "udevadm"):
+            self.stand_in(name)
+        self.stand_in("cibadmin", "echo '<cib validate-with=\"pacemaker-4.0\"/>'")
+        self.stand_in("corosync-cfgtool", "[ -e /run/cluster ]")
+        self.stand_in("fence_test", '[ $# != 0 ] || { cat >> "$SERVER/fenced"; ! grep -q wrong "$SERVER/fenced"; }')
+        self.stand_in("fence_fabric", "echo '<action name=\"on\" on_target=\"1\"/>'")
+        self.recorded("systemctl", 'if [ "$1" = enable ]; then touch /run/cluster; else rm -f /run/cluster; fi')
+        self.recorded("drbdadm", f'[ "$1" != sh-dev ] || echo {VOLUME}')
+        for name in ("mkfs.xfs", "umount"):
+            self.recorded(name, f'{shutil.which(name)} "$@"')
+        self.a.disk = self.make_disk()
+        for server in (self.a, self.b):
+            server.file(GLOBAL).write_text("# global {\nglobal {\n\tusage-count no;\n\tcmd-timeout-long 600;\n}\n")
+
+    def init(self, options, *flags, **how):
+        return self.a.holdfast("init", *words(options), *flags, **how)
+
+    def join(self, *flags, **how):
+        return self.b.holdfast("init", "--join", "-", *flags, stdin=self.a.file(RECORD).read_text(), **how)
+
+    def succeeded(self, done):
+        self.assertEqual(done.status, 0, done)
+        return done.out
+
+    def changes_nothing(self, server, command, status, text):
+        def state():
+            with open(self.a.disk, "rb") as disk:
+                return disk.read(1 << 16), {path: path.read_bytes() for path in server.dir.rglob("*")
+                                            if path.is_file() and path.name != "fenced"}
+        before = state()
+        done = command()
+        self.assertEqual(done.status, status, done)
+        self.assertIn(text, done.err if status else done.out)
+        self.assertEqual(state(), before)
+        return done
+
+    def on_volume(self, command):
+        return subprocess.check_output(["unshare", "--mount", "sh", "-ec", f"mount {self.a.disk} /srv; mkdir -p /srv/holdfast; "
+                                        f"mount --bind /srv /srv/holdfast; cd /srv; {command}"], text=True)
+
+    def check_volume(self):
+        secret = re.search(r"secret: \"?([^\"}\s]+)", self.on_volume(f"cat holdfast.yaml; {PROGRAMS}/holdfastd --failover --check "
+                                                                     "--config /srv/holdfast/holdfast.yaml 2>&1"))[1]
+        self.assertIn(secret, self.a.file("/etc/holdfast/connect-h.sh").read_text())
+
+    def check_cluster(self):
+        for path in ("/etc/corosync/authkey", "/etc/corosync/corosync.conf"):
+            self.assertEqual(self.a.file(path).read_bytes(), self.b.file(path).read_bytes())
+        cibs = [ET.parse(server.file(CIB)).getroot() for server in (self.a, self.b)]
+        self.assertEqual([cib.get("admin_epoch") for cib in cibs], ["1", "0"])
+        self.assertEqual(ET.tostring(cibs[0][0]), ET.tostring(cibs[1][0]))
+        for server in (self.a, self.b):
+            self.assertTrue(server.file("/run/cluster").exists())
+            for path in (RECORD, CIB, "/etc/corosync/authkey"):
+                self.assertEqual(server.file(path).stat().st_mode & 0o077, 0)
+        return cibs[0]
+
+    def test_shared_disk(self):
+        self.changes_nothing(self.a, lambda: self.init(SHARED, "--dry-run"), 0, "two_node: 1")
+        self.assertIn(f"erase {VOLUME}", self.succeeded(self.init(SHARED)))
+        self.b.disk = self.make_disk()
+        self.changes_nothing(self.b, self.join, 1, "two disks need --replication")
+        self.b.disk = self.a.disk
+        self.assertNotIn("erase", self.succeeded(self.join()))
+        self.check_volume()
+        cib = self.check_cluster()
+        self.assertEqual([member.get("id") for member in cib.iterfind(".//group/primitive")], ["volume", "target", "address", "address2"])
+        self.assertEqual([(level.get("target"), level.get("index")) for level in cib.iter("fencing-level")],
+                         [("a", "1"), ("b", "1"), ("b", "2")])
+        self.assertEqual(cib.find(".//primitive[@id='fence-a-1']//nvpair[@name='password']").get("value"), '<a,"&')
+        self.assertEqual(self.b.file("/fenced").read_text(), 'password=<a,"&\naction=monitor\n')
+
+        self.on_volume("echo kept > data")
+        self.a.file("/calls").write_text("")
+        self.succeeded(self.init(SHARED, "--force"))
+        self.assertEqual(self.a.calls(), ["systemctl enable --now corosync pacemaker"])
+        self.changes_nothing(self.a, lambda: self.init(SHARED | {"disk": ["other=1G"]}, "--force"), 1, "was set up with other options")
+        self.a.file(RECORD).unlink()
+        self.changes_nothing(self.a, lambda: self.init(SHARED, "--force"), 1, "already belongs to a cluster")
+        self.assertEqual(self.on_volume("cat data"), "kept\n")
+
+    def test_drbd(self):
+        options = DRBD | {"user": ["holdfast"]}
+        self.succeeded(self.init(options))
+        self.b.disk = self.make_disk(block=4096)
+        self.changes_nothing(self.b, self.join, 1, "in blocks of 512")
+        self.b.disk = self.make_disk(400)
+        passwd = self.b.file("/etc/passwd").read_text()
+        self.b.file("/etc/passwd").write_text(passwd.replace("902", "903"))
+        self.changes_nothing(self.b, self.join, 1, "has other IDs here than on a (expected 902:902)")
+        self.b.file("/etc/passwd").write_text(passwd)
+        subprocess.check_call(["mkfs.ext4", "-q", self.b.disk])
+        self.changes_nothing(self.b, self.join, 1, "contains data (ext4)")
+        self.succeeded(self.join("--force"))
+        self.assertEqual([call for call in self.b.calls() if re.search("create-md|primary|mkfs", call)],
+                         ["drbdadm create-md --force holdfast"])
+        self.assertIsNotNone(self.check_cluster().find(".//rsc_order[@first-action='promote']"))
+        resource = self.a.file("/etc/drbd.d/holdfast.res").read_text()
+        self.assertEqual(resource, self.b.file("/etc/drbd.d/holdfast.res").read_text())
+        self.assertTrue(os.access(re.search('fence-peer "(.*)"', resource)[1], os.X_OK))
+        self.assertEqual(self.a.file(GLOBAL).read_text(), "# global {\nglobal {\n\tcmd-timeout-long 0;\n\tusage-count no;\n}\n")
+
+    def test_data_is_erased_only_with_force(self):
+        with open(self.a.disk, "r+b") as disk:
+            disk.seek(-1, os.SEEK_END)
+            disk.write(b"x")
+        self.changes_nothing(self.a, lambda: self.init(SHARED), 1, "contains data: to erase it, add --force")
+        subprocess.check_call(["mkfs.xfs", "-q", self.a.disk])
+        self.changes_nothing(self.a, lambda: self.init(SHARED), 1, "contains data (xfs)")
+        self.assertIn("is in use", self.init(SHARED, "--force", before=f"mkdir /dev/m; mount {VOLUME} /dev/m").err)
+        # Nor after an interruption, if the disk has got other data since.
+        self.assertEqual(self.init(SHARED, "--force", KILL_AT="2").status, -9)
+        self.changes_nothing(self.b, self.join, 1, "not set up completely")
+        subprocess.check_call(["mkfs.xfs", "-qf", self.a.disk])
+        self.changes_nothing(self.a, lambda: self.init(SHARED), 1, "contains data (xfs)")
+
+    def test_interruptions(self):
+        def first(**how):
+            return self.init(DRBD, **how)
+
+        self.b.disk = self.make_disk()
+        for server, command in ((self.a, first), (self.b, self.join)):
+            shutil.copytree(server.dir, self.dir / f"new-{server.name}")
+            for step in range(STRIDE // 2 + 1, 100, STRIDE):
+                shutil.rmtree(server.dir)
+                shutil.copytree(self.dir / f"new-{server.name}", server.dir)
+                subprocess.check_call(["blkdiscard", "--force", server.disk], stderr=subprocess.DEVNULL)
+                done = command(KILL_AT=str(step))
+                if done.status != -9:
+                    self.succeeded(done)
+                    self.assertGreater(step, STRIDE // 2 + 1)
+                    break
+                with self.subTest(server=server.name, after=server.calls()[-1]):
+                    # Without a reboot, the volume may still be mounted.
+                    mounted = server.calls()[-1].startswith("mkfs")
+                    self.succeeded(command(before=f"mount {VOLUME} /srv/holdfast" if mounted else ":"))
+                    self.check_volume() if server is self.a else self.check_cluster()
+
+    def test_refusals(self):
+        cases = [({"server": ["a=10.77.3.11"]}, 2, "twice"),
+                 ({"fence": ["a=fence_test,password=wrong", "b=fence_test,p=wrong"]}, 1, "not work"),
+                 ({"server": ["b=10.77.3.12", "a=10.77.3.11"]}, 2, "this is the second server"),
+                 ({"server": ["a=10.77.3.99", "b=10.77.3.12"]}, 1, "does not have the address 10.77.3.99"),
+                 ({"server": ["a=10.77.3.11", "b=fd00::1"]}, 2, "one IP version"), ({"server": ['a"=::2', "b=::3"]}, 2, "NAME=ADDRESS"),
+                 ({"volume": ["/dev/sdb"]}, 2, "stays the same after a reboot"), ({"volume": [VOLUME + "0"]}, 1, "not a block device"),
+                 ({"volume": [f"a={VOLUME}"]}, 2, "expected a=DISK and b=DISK"), ({"replication": ["a=x", "b=y"]}, 2, "an IP address"),
+                 ({"fence": []}, 2, "need --fence"), ({"fence": ["a=fence_test"]}, 2, "and b=AGENT"),
+                 ({"fence": ["a=fence_test,x=\naction=off", "b=fence_test"]}, 2, "control characters"),
+                 ({"fence": ["a=fence_test", "b=fence_test,action=off"]}, 2, "cannot be given"),
+                 ({"fence": ["a=fence_test", "b=/bin/sh"]}, 2, "SERVER=AGENT"),
+                 ({"fence": ["a=fence_test", "b=fence_none"]}, 1, "apt install"),
+                 ({"fence": ["a=fence_test", "b=fence_fabric"]}, 2, "cuts the power"),
+                 ({"network": ["10.77.1.0/24"]}, 2, "floating address"),
+                 ({"network": ["10.77.1.11/24"]}, 1, "expected an unused one"), ({"network": ["10.77.9.9/24"]}, 1, "has no address in"),
+                 ({"disk": [f"x={VOLUME}"]}, 2, "replicates only the volume"), ({"disk": ["x=big"]}, 2, "--disk: "),
+                 ({"host": ["\udcff"]}, 2, "UTF-8"), ({"config": ["/x"]}, 2, "--config cannot be given"),
+                 ({"join": ["-"]}, 2, "with --join")]
+        for change, status, text in cases[::STRIDE]:
+            with self.subTest(change=change):
+                self.changes_nothing(self.a, lambda change=change: self.init(DRBD | change), status, text)
+            self.a.file("/fenced").unlink(missing_ok=True)
+        for content in ["", "[]", json.dumps({"version": 2}), "[" * 100000][::STRIDE]:
+            self.changes_nothing(self.b, lambda text=content: self.b.holdfast("init", "--join", "-", stdin=text), 1, "expected pair.json")
+
+    def test_stored_version_1(self):
+        record = (TOP / "tests/commands/pair-1.json").read_text()
+        self.b.disk = self.make_disk()
+        self.assertIn("ring1_addr: 10.77.2.12", self.succeeded(self.b.holdfast("init", "--join", "-", "--dry-run", stdin=record)))
+
+
+class FencePeer(PairTest):
+    def test_times_become_words(self):
+        states = {'in_ccm="0" crmd="0"': 'in_ccm="false" crmd="offline"', 'in_ccm="1" crmd="0"': 'in_ccm="true" crmd="offline"',
+                  'in_ccm="1790000000" crmd="1790000001"': 'in_ccm="true" crmd="online"',
+                  'in_ccm="false" crmd="online"': 'in_ccm="false" crmd="online"'}
+        self.stand_in("cibadmin", "".join(f"echo '<node_state {state}/>'\n" for state in states) + 'exit "$1"')
+        handler = self.dir / "handler"
+        handler.write_text('#!/bin/bash\necho "$*"; cibadmin 0 && cibadmin 7 > /dev/null\n')
+        handler.chmod(0o755)
+        done = subprocess.run([self.dir / "usr/lib/holdfast/pair/fence-peer"], capture_output=True, text=True, check=False,
+                              env={"PATH": f"{self.dir}/usr/bin:/usr/bin:/bin", "HOLDFAST_DRBD_HANDLER": str(handler)})
+        self.assertEqual((done.returncode, done.stdout.splitlines()),
+                         (7, ["--timeout 999999999 --dc-timeout 999999999", *(f"<node_state {state}/>" for state in states.values())]))
+
+
+main()

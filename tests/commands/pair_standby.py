@@ -1,0 +1,118 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Commands on the standby of two servers, in a cluster whose resources have names of their own. HF_STRIDE=N tries every Nth fault."""
+import os
+import subprocess
+
+from command import main
+from pair_fixture import VOLUME, PairTest
+
+STRIDE = int(os.getenv("HF_STRIDE", "1"))
+
+
+def primitive(name, agent, **parameters):
+    standard, provider, kind = agent.split(":")
+    pairs = "".join(f'<nvpair name="{key}" value="{value}"/>' for key, value in parameters.items())
+    return (f'<primitive id="{name}" class="{standard}" provider="{provider}" type="{kind}">'
+            f"<instance_attributes>{pairs}</instance_attributes></primitive>")
+
+
+def resources(server, *names):
+    return "".join(f'<resource id="{name}" managed="true" failed="false"><node name="{server}"/></resource>' for name in names)
+
+
+FILES = {
+    "cib": f"""<cib><configuration>
+        <crm_config><cluster_property_set><nvpair name="stonith-enabled" value="true"/></cluster_property_set></crm_config>
+        <resources>{primitive("ipmi", "stonith::fence_test", pcmk_host_list="a")}
+        <group>{primitive("fs", "ocf:heartbeat:Filesystem", device=VOLUME, fstype="ext4")}{primitive("iscsi", "ocf:holdfast:server")}
+        {primitive("ip", "ocf:heartbeat:IPaddr2", ip="10.77.1.100")}</group>
+        <clone>{primitive("r0", "ocf:linbit:drbd", drbd_resource="r0")}</clone></resources><constraints/></configuration>
+        <status><node_state uname="a" in_ccm="1790000000" crmd="1790000000"><transient_attributes><instance_attributes>
+        <nvpair name="holdfast-needs-iscsi" value="version=0.1.0 ids=902:902 user=holdfast program=sh device={VOLUME}"/>
+        </instance_attributes></transient_attributes></node_state></status></cib>""",
+    "now": f"""<result><summary><current_dc with_quorum="true"/></summary><nodes><node name="b" online="true" standby="false"/></nodes>
+        <resources>{resources("a", "fs", "iscsi", "ip")}{resources("b", "ipmi")}</resources></result>""",
+    "after": f"""<result><revised_cluster_status><resources>{resources("b", "fs", "iscsi", "ip")}</resources>
+        </revised_cluster_status></result>""",
+    "cstate": "Connected", "dstate": "UpToDate/UpToDate", "dump": 'handlers {\n fence-peer "/bin/true";\n}',
+}
+STAYS = ("after", 'name="b"', 'name="a"')
+# The changes of FILES, the exit status of `status --check`, and its text.
+FAULTS = [
+    ([("dstate", "UpToDate/", "Inconsistent/")], 1, "replica is not up to date (Connected, Inconsistent/UpToDate"),
+    ([("cstate", "Connected", "StandAlone")], 1, "replica is not up to date (StandAlone"),
+    ([("dump", "/bin/true", "/run/crm-fence-peer.sh")], 1, "would suspend I/O for ever"),
+    ([("dump", "/bin/true", "/run/crm-fence-peer.sh"), ("cib", 'crmd="1790000000"', 'crmd="online"')], 0, "ready"),
+    ([("dump", "/bin/true", "/bin/none")], 1, "handler /bin/none is not installed"),
+    ([STAYS, ("now", 'standby="false"', 'standby="true"')], 1, "in standby mode"),
+    ([STAYS, ("now", 'managed="true"', 'managed="false"')], 1, "maintenance mode"),
+    ([STAYS, ("cib", "<constraints/>", '<constraints><rsc_location id="cli-ban-x"/></constraints>')], 1, "cli-ban-x forbids it"),
+    ([("after", 'id="ip"', 'id="other"')], 1, "Pacemaker would not start the service here"),
+    ([("cib", 'value="true"', 'value="false"')], 1, "fencing is off"),
+    ([("cib", 'value="a"', 'value="b"')], 1, "no working fence device can power off a"),
+    ([("now", 'id="ipmi" managed="true" failed="false"', 'id="ipmi" failed="true"')], 1, "no working fence device"),
+    ([("cib", "fence_test", "fence_none")], 1, "no working fence device"),
+    ([("cib", f'value="{VOLUME}"', 'value="/dev/none"')], 1, "the shared disk /dev/none is missing"),
+    ([("cib", "ext4", "tmpfs")], 1, "has no tmpfs file system"),
+    ([("cib", "10.77.1.100", "10.77.9.100")], 1, "no working link in the network of 10.77.9.100"),
+    ([("cib", "linbit", "none")], 1, "ocf:none:drbd is not installed"),
+    ([("cib", "program=sh", "program=none")], 1, "none is not installed"),
+    ([("cib", f"device={VOLUME}", "device=/dev/none")], 1, "the device /dev/none of a LUN is missing"),
+    ([("cib", "902:902", "903:902")], 1, "does not have the IDs 903:902"),
+    ([("cib", "0.1.0", "10.0.0")], 1, "is older than 10.0.0 on a"),
+    ([("now", FILES["now"], "")], 2, "Pacemaker does not answer"),
+    ([("now", 'id="iscsi"', 'id="other"')], 2, "neither server is active"),
+    ([("now", 'name="a"', 'name="b"')], 2, "holdfastd does not answer"),
+]
+
+
+class Standby(PairTest):
+    def setUp(self):
+        super().setUp()
+        self.stand_in("cibadmin", "cat /var/lib/pacemaker/cib/cib.xml")
+        self.stand_in("crm_mon", "cat /run/now")
+        self.stand_in("crm_simulate", "grep -q 'uname=\"a\" in_ccm=\"false\"' && cat /run/after")
+        self.stand_in("drbdadm", 'cat "/run/$1"')
+        for name in ("holdfastd", "fence_test"):
+            self.stand_in(name)
+        self.program("b/run/crm-fence-peer.sh", "")
+        self.b.disk = self.make_disk(8)
+        subprocess.check_call(["mkfs.ext4", "-q", self.b.disk])
+        self.change([])
+
+    def change(self, changes):
+        files = dict(FILES)
+        for name, old, new in changes:
+            self.assertIn(old, files[name])
+            files[name] = files[name].replace(old, new)
+        for name, text in files.items():
+            self.b.file("/var/lib/pacemaker/cib/cib.xml" if name == "cib" else f"/run/{name}").write_text(text)
+
+    def test_ready(self):
+        done = self.b.holdfast("status", "--check")
+        self.assertEqual((done.status, done.out), (0, "HOLDFAST OK: standby, ready to take over from a\n"))
+        done = self.b.holdfast("status", "--check", "--json")
+        self.assertEqual((done.status, done.json()["role"], done.json()["active"], done.json()["problems"]), (0, "standby", "a", []))
+
+    def test_commands_name_the_active_server(self):
+        for command in ["status", "lun add data x size=1G", "top --once", "token list", "snapshot create x y", "backup run x",
+                        "witness log --follow", "upgrade"][::STRIDE]:
+            with self.subTest(command):
+                done = self.b.holdfast("--json", *command.split())
+                self.assertEqual((done.status, done.json()["error"]["code"]), (3 if command == "upgrade" else 1, "unreachable"))
+                self.assertEqual(done.err, "holdfast: this server is the standby: run the command on a, the active server\n")
+
+    def test_another_socket_is_not_the_cluster_s(self):
+        done = self.b.holdfast("--socket", "/run/other.sock", "status", "--check")
+        self.assertEqual((done.status, done.out), (2, "HOLDFAST CRITICAL: holdfastd does not answer\n"))
+
+    def test_faults(self):
+        for changes, status, text in FAULTS[::STRIDE]:
+            with self.subTest(text):
+                self.change(changes)
+                done = self.b.holdfast("status", "--check")
+                self.assertEqual((done.status, len(done.out.splitlines())), (status, 1), done)
+                self.assertIn(text, done.out)
+
+
+main()
