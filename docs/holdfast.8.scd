@@ -587,10 +587,11 @@ its cluster software, such as sbd, regularly reads or writes the same sectors.
 	*failing* (a warning gives the reason), or "-" if there is none yet.
 
 *cluster move* [*--force*] _LUN_ _GATEWAY_
-	Moves a LUN to another gateway, with its reservations. I/O pauses for up to a second. The
-	command refuses a destination that is dead or in maintenance. Without *--force*, it also
-	refuses one that failed the takeover check for this LUN. If the destination cannot open the
-	LUN, another gateway serves it again.
+	Moves a LUN to another gateway, with its reservations, and with the other LUNs of its
+	snapshot group and backup jobs. I/O pauses for up to a second. The command refuses a
+	destination that is dead, in maintenance, or lacks one of these LUNs. Without *--force*, it
+	also refuses one that failed the takeover check for one of them. If the destination cannot
+	open a LUN, another gateway serves it again.
 
 	The command waits up to 15 s for the move to complete, or up to 45 s if Ceph stalls. If the
 	wait times out, the move continues in the background.

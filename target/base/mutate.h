@@ -98,6 +98,10 @@ enum {
 	MUT_PASSED_LATE,
 	/* The second copy of a forwarded change is executed after the first was refused. */
 	MUT_REFUSAL_FORGOTTEN,
+	/* A gateway that could not serve a LUN stays the preferred one of its group. */
+	MUT_GROUP_NOT_AVOIDED,
+	/* The attempts to reunite a group do not get rarer. */
+	MUT_GROUP_FIXED_BACKOFF,
 	/* ---- Found by tests of the real daemon: tests/jobs.txt names them. ---- */
 	/* Only the home reactor waits for writes in the backend before a change is answered. */
 	MUT_DRAIN_AT_HOME,

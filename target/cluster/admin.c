@@ -9,6 +9,7 @@
 #include "target/cluster/announce.h"
 #include "target/cluster/table_client.h"
 #include "target/cluster/cluster_state.h"
+#include "target/cluster/lun_groups.h"
 #include "target/cluster/message.h"
 
 /* ---- status ---------------------------------------------------------------------------------- */
@@ -118,19 +119,31 @@ static bool is_unfit(const struct takeovers *all, const struct share *s, const c
 	return true;
 }
 
+/* lun: "TARGET/NAME". NULL: this gateway has no record of it. With the lock. */
+static const struct share *share_named(const char *lun)
+{
+	const struct share *s = cluster_state.shares;
+
+	while (s && strcmp(s->lun, lun) != 0)
+		s = s->next;
+	return s;
+}
+
 bool takeover_refuses(const char *lun, const char *gateway, char *why, size_t size)
 {
 	struct takeovers all;
+	const struct share *named;
 	bool refuses = false;
 
 	takeovers_get(&all);
 	pthread_mutex_lock(&cluster_state.lock);
+	named = lun ? share_named(lun) : NULL;
 	for (const struct share *s = cluster_state.shares; s && !refuses; s = s->next) {
+		const bool moves = s == named || (named && s->group && s->group == named->group);
+
 		if (!lun && s->is == SEAT_MINE && s->refs)
-			refuses = is_unfit(&all, s,
-					   rules_heir(&cluster_state.rules, &s->seat, s->names),
-					   why, size);
-		else if (lun && !strcmp(s->lun, lun) && strcmp(s->seat.gateway, gateway) != 0)
+			refuses = is_unfit(&all, s, lun_heir(s), why, size);
+		else if (moves && strcmp(s->seat.gateway, gateway) != 0)
 			refuses = is_unfit(&all, s, gateway, why, size);
 	}
 	pthread_mutex_unlock(&cluster_state.lock);
@@ -175,12 +188,25 @@ static const char *unfit(const struct seat *s, const char *gateway)
 					   : NULL;
 }
 
-static int move_once(const char *lun, const char *gateway, char *why, size_t size)
+/* Another member of the LUN's group that the gateway does not have; or NULL. With the lock. */
+static const struct share *member_lacking(const char *lun, const char *gateway)
+{
+	const struct share *s = share_named(lun);
+
+	for (const struct share *m = s ? lun_group_next(s) : NULL; m != s; m = lun_group_next(m))
+		if (m->seat.epoch && !seat_is_able(&m->seat, gateway))
+			return m;
+	return NULL;
+}
+
+/* lun is replaced by "TARGET/NAME". */
+static int move_once(char lun[SEAT_LUN_MAX + 1], const char *gateway, char *why, size_t size)
 {
 	char text[TABLE_TEXT_MAX];
 	struct row was;
 	struct seat s;
 	const struct row *row;
+	const struct share *lacking;
 	const char *not_there;
 	int err;
 
@@ -189,12 +215,21 @@ static int move_once(const char *lun, const char *gateway, char *why, size_t siz
 	if (row)
 		was = *row;
 	not_there = row ? unfit(&s, gateway) : NULL;
+	lacking = row ? member_lacking(s.lun, gateway) : NULL;
 	pthread_mutex_unlock(&cluster_state.lock);
 	if (!row)
 		return fail(-ENOENT, why, size, "the gateways serve no LUN %s", lun);
 	if (not_there)
 		return fail(seat_is_able(&s, gateway) ? -EHOSTDOWN : -ENODEV, why, size, not_there,
 			    gateway);
+	if (lacking) {
+		snprintf(why, size,
+			 "gateway %s does not have LUN %s, which must move with this one because "
+			 "of a snapshot group or backup job",
+			 gateway, lacking->lun);
+		return -ENODEV;
+	}
+	memcpy(lun, s.lun, sizeof(s.lun));
 	if (!strcmp(s.gateway, gateway) && (!s.to[0] || !strcmp(s.to, gateway)))
 		return 0;
 	snprintf(s.to, sizeof(s.to), "%s", gateway);
@@ -210,7 +245,7 @@ static int move_once(const char *lun, const char *gateway, char *why, size_t siz
 	return 0;
 }
 
-int cluster_move(const char *lun, const char *gateway, char *why, size_t size)
+static int move_lun(char lun[SEAT_LUN_MAX + 1], const char *gateway, char *why, size_t size)
 {
 	enum { TRIES = 20, ADDED = 8 };
 	int err = -ECANCELED;
@@ -226,6 +261,19 @@ int cluster_move(const char *lun, const char *gateway, char *why, size_t size)
 	return err;
 }
 
+int cluster_move(const char *lun, const char *gateway, char *why, size_t size)
+{
+	char named[SEAT_LUN_MAX + 1], member[SEAT_LUN_MAX + 1];
+	int err;
+
+	snprintf(named, sizeof(named), "%s", lun);
+	err = move_lun(named, gateway, why, size);
+	for (unsigned i = 0; !err && lun_group_member(named, i, member); i++)
+		if (strcmp(member, named) != 0)
+			err = move_lun(member, gateway, why, size);
+	return err;
+}
+
 /* Why the others cannot take all LUNs of this gateway, with a %s; NULL: they can. With the lock. */
 static const char *tied(const char **lun)
 {
@@ -235,8 +283,7 @@ static const char *tied(const char **lun)
 		       "alive and not in maintenance)%s";
 	for (const struct share *s = cluster_state.shares; s; s = s->next) {
 		*lun = s->lun;
-		if (s->is == SEAT_MINE && s->refs &&
-		    !rules_heir(&cluster_state.rules, &s->seat, s->names))
+		if (s->is == SEAT_MINE && s->refs && !lun_heir(s))
 			return "no other gateway could take LUN %s: add it to the configuration of "
 			       "another one that is alive, or take it offline here";
 	}

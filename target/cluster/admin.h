@@ -68,6 +68,10 @@ void portals_of(const struct gateway *g, const char *target,
 unsigned lun_numbers_differ(char *why, size_t size);
 /* The same for the key copy_offload. */
 unsigned lun_copy_offload_differs(char *why, size_t size);
+/* The same for groups of LUNs (lun_groups_set()) that have had several owners for some seconds. */
+unsigned lun_groups_split(char *why, size_t size);
+/* Copies member i of the group of a LUN ("TARGET/NAME"), which is one. False: it has fewer. */
+bool lun_group_member(const char *lun, unsigned i, char out[SEAT_LUN_MAX + 1]);
 
 /* The results of the takeover check of this gateway and of the live others, if they have one. */
 struct takeovers {
@@ -78,17 +82,18 @@ void takeovers_get(struct takeovers *out);
 /* Returns NULL if that gateway has no result. */
 const struct takeover *takeovers_find(const struct takeovers *all, const char *gateway);
 /*
- * Whether a gateway could not open a LUN ("TARGET/NAME") that is to move there, with a sentence in
- * why. With lun NULL: any LUN of this gateway, and the gateway that would get it in maintenance.
+ * Whether a gateway could not open a LUN ("TARGET/NAME") that is to move there, or another one of
+ * its group, with a sentence in why. With lun NULL: any LUN of this gateway, and the gateway that
+ * would get it in maintenance.
  */
 bool takeover_refuses(const char *lun, const char *gateway, char *why, size_t size);
 
 /* ---- commands: they may wait for Ceph, and return 0, or -errno with a sentence in why -------- */
 
 /*
- * Asks the owner to hand a LUN ("TARGET/NAME" or "NAME") to `gateway`, and does not wait for
- * that. -ENOENT: no such LUN. -ENODEV: no such gateway, or it lacks the LUN. -EHOSTDOWN: the
- * gateway is dead or in maintenance.
+ * Asks the owners to hand a LUN ("TARGET/NAME" or "NAME") and its group to `gateway`, and does not
+ * wait for that. -ENOENT: no such LUN. -ENODEV: no such gateway, or it lacks one of the LUNs.
+ * -EHOSTDOWN: the gateway is dead or in maintenance.
  */
 int cluster_move(const char *lun, const char *gateway, char *why, size_t size);
 /*

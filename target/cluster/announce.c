@@ -11,6 +11,7 @@
 static const char *const prefixes[ANNOUNCE_KINDS] = {
 	[ANNOUNCE_PORTALS] = "net.",
 	[ANNOUNCE_TAKEOVER] = "chk.",
+	[ANNOUNCE_GROUPS] = "grp.",
 };
 
 static char own[ANNOUNCE_KINDS][ANNOUNCE_MAX]; /* protected by cluster_state.lock */

@@ -12,6 +12,7 @@
 enum announce_kind {
 	ANNOUNCE_PORTALS,  /* net.NAME: portals.h */
 	ANNOUNCE_TAKEOVER, /* chk.NAME: the result of the takeover check */
+	ANNOUNCE_GROUPS,   /* grp.NAME: lun_groups.h */
 	ANNOUNCE_KINDS,
 };
 

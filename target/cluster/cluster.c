@@ -13,6 +13,7 @@
 #include "target/cluster/table_client.h"
 #include "target/cluster/fences.h"
 #include "target/cluster/cluster_state.h"
+#include "target/cluster/lun_groups.h"
 #include "target/cluster/portals.h"
 #include "target/cluster/message.h"
 #include "target/cluster/standby.h"
@@ -201,7 +202,7 @@ int cluster_start(const struct config *cfg, const struct cluster_hooks *hooks)
 static bool is_left(const struct share *s)
 {
 	if (s->is == SEAT_MINE || s->is == SEAT_GIVE)
-		return rules_heir(&cluster_state.rules, &s->seat, s->names);
+		return lun_heir(s);
 	return s->refs && !s->seat.gateway[0] && s->seat.to[0];
 }
 

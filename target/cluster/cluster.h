@@ -162,6 +162,12 @@ struct share *share_get(const uint8_t names[16], const char *lun, const uint8_t 
 void share_put(struct share *s); /* s may be NULL */
 /* Publishes l's numbers in target t and its copy_offload, for comparison. s may be NULL. */
 void lun_settings_set(struct share *s, const struct config_target *t, const struct config_lun *l);
+/*
+ * Forms the groups of LUNs that need one owner (config_groups.h), from all n LUNs of cfg that have
+ * a share. Overwrites the array `shares`.
+ */
+void lun_groups_set(const struct config *cfg, struct share **shares,
+		    const struct config_lun *const *luns, unsigned n);
 /* Copies its key in the table. The same disk under another name has another key. */
 void share_key(const struct share *s, char out[TABLE_KEY_MAX]);
 

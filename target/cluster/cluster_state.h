@@ -14,6 +14,7 @@
 #include "target/cluster/cluster.h"
 #include "target/cluster/message.h"
 #include "target/cluster/protocol/failover_rules.h"
+#include "target/cluster/protocol/group_rules.h"
 #include "target/cluster/protocol/liveness.h"
 #include "target/cluster/protocol/lun_fingerprint.h"
 #include "target/cluster/protocol/ownership_step.h"
@@ -50,6 +51,9 @@ struct share {
 	uint64_t served_at; /* when another gateway was last known to serve it; or 0 */
 	char offer[GATEWAY_NAME_MAX + 1]; /* who shall have it; "": nobody else */
 	struct passed passed;
+	struct share *group; /* the first member of its group (lun_groups.h); NULL: it has none */
+	struct group_member member;
+	char preferred[GATEWAY_NAME_MAX + 1]; /* in the first member: group_preferred(), or "" */
 	struct vote vote;
 	struct { /* the last question of another gateway about it */
 		uint64_t id, number;
@@ -80,6 +84,7 @@ extern struct cluster_state {
 	uint16_t groups[GATEWAYS_MAX * LU_ACTIVE_MAX];
 	unsigned ngroups;
 	struct share *shares;
+	bool old_peer;	  /* a live gateway knows no groups of LUNs (lun_groups.h) */
 	struct row *rows; /* all of the table, as it was read last */
 	unsigned nrows;
 	char trouble[256]; /* see cluster_trouble() */

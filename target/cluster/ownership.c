@@ -11,6 +11,7 @@
 
 #include "target/cluster/table_client.h"
 #include "target/cluster/cluster_state.h"
+#include "target/cluster/lun_groups.h"
 #include "target/cluster/message.h"
 #include "target/cluster/protocol/lun_fingerprint.h"
 #include "target/log/log.h"
@@ -18,9 +19,10 @@
 
 void seat_judge(struct share *s)
 {
+	const struct ranking by = lun_ranking(s);
 	bool valid;
 
-	s->is = rules_judge(&cluster_state.rules, &s->seat, s->names, &s->free_since);
+	s->is = rules_judge(&cluster_state.rules, &s->seat, by.names, by.first, &s->free_since);
 	valid = (s->is == SEAT_MINE || s->is == SEAT_GIVE) && s->seat.epoch != s->let_go;
 	__atomic_store_n(&s->valid, valid ? s->seat.epoch : 0, __ATOMIC_RELEASE);
 }
@@ -75,10 +77,12 @@ static uint64_t next_epoch(void)
 /* Returns false if the seat stays as it is. With the lock. */
 static bool seat_next(const struct share *s, struct seat *next)
 {
+	const struct ranking by = lun_ranking(s);
 	uint8_t uuid[16];
 	struct seat_here here = {
 		.is = s->is,
-		.names = s->names,
+		.names = by.names,
+		.first = by.first,
 		.lun = s->lun,
 		.uuid = s->has_uuid ? s->uuid : NULL,
 		.wanted = seat_wanted(s),

@@ -286,6 +286,7 @@ void share_pass(struct share *s)
 			 "it\"",
 			 s->lun, cluster_state.self.name, heir->name);
 		snprintf(s->offer, sizeof(s->offer), "%s", heir->name);
+		group_avoid(&cluster_state.rules, &s->member);
 		heartbeat_hurry();
 	}
 	pthread_mutex_unlock(&cluster_state.lock);
@@ -320,6 +321,7 @@ void seat_offer(struct share *s, uint64_t gateway, enum offer why)
 			s->unreached_at = cluster_now();
 		}
 		memcpy(s->offer, g->name, sizeof(s->offer));
+		group_avoid(&cluster_state.rules, &s->member);
 		heartbeat_hurry();
 	}
 }

@@ -128,9 +128,9 @@ static unsigned wait_for(const struct control_request *rq, struct where *w, unsi
 
 json_t *control_cluster_move(struct control_request *rq)
 {
-	char lun[SEAT_LUN_MAX + 1], why[256];
+	char lun[SEAT_LUN_MAX + 1], member[SEAT_LUN_MAX + 1], why[SEAT_LUN_MAX + 256];
 	char what[SEAT_LUN_MAX + GATEWAY_NAME_MAX + 2];
-	struct where w = { .lun = lun, .gateway = rq->gateway };
+	struct where w = { .lun = member, .gateway = rq->gateway };
 	json_t *error = not_now();
 
 	if (error)
@@ -154,13 +154,14 @@ json_t *control_cluster_move(struct control_request *rq)
 		return error;
 	if (cluster_move(lun, rq->gateway, why, sizeof(why)))
 		return failed(why);
-	if (wait_for(rq, &w, MOVE_MS))
-		return control_error(
-			"timeout", "the log of that gateway may say why",
-			w.vain ? "gateway %s does not serve LUN %s: another one serves "
-				 "it again"
-			       : "gateway %s does not serve LUN %s yet",
-			rq->gateway, lun);
+	for (unsigned i = 0; lun_group_member(lun, i, member); i++)
+		if (wait_for(rq, &w, MOVE_MS))
+			return control_error(
+				"timeout", "the log of that gateway may say why",
+				w.vain ? "gateway %s does not serve LUN %s: another one serves "
+					 "it again"
+				       : "gateway %s does not serve LUN %s yet",
+				rq->gateway, member);
 	return control_cluster_status(rq);
 }
 

@@ -234,6 +234,21 @@ static void warn_of_copy_offload(json_t *list)
 	     "use the same value on all gateways: a host may read it over any path");
 }
 
+static void warn_of_groups(json_t *list)
+{
+	char why[2 * SEAT_LUN_MAX + 128], text[sizeof(why) + 128];
+	const unsigned n = lun_groups_split(why, sizeof(why));
+
+	if (!n)
+		return;
+	snprintf(text, sizeof(text),
+		 "%u group%s of LUNs %s split, and get%s no snapshots or backups: %s", n,
+		 n == 1 ? "" : "s", n == 1 ? "is" : "are", n == 1 ? "s" : "", why);
+	warn(list, "warning", text,
+	     "the gateways reunite a group when one of them can serve all its LUNs; their logs say "
+	     "why a LUN moved alone, and 'holdfast cluster move' tries at once");
+}
+
 static void warn_of_check(json_t *list, const struct takeover *t, bool is_own)
 {
 	char who[sizeof("gateway ") + GATEWAY_NAME_MAX] = "this gateway", text[sizeof(*t)];
@@ -311,6 +326,7 @@ static json_t *warnings_json(const struct listing *l)
 		     "to another one");
 	warn_of_luns(list, "warning", "no other gateway could take over", l->single,
 		     "add the LUN to the configurations of the others, with the same values");
+	warn_of_groups(list);
 	warn_of_numbers(list);
 	warn_of_copy_offload(list);
 	for (unsigned i = 0; i < s->rules.n; i++) {

@@ -7,6 +7,7 @@
 
 #include "target/cluster/cluster.h"
 #include "target/config/config_lookup.h"
+#include "target/config/config_read.h"
 #include "target/log/log.h"
 #include "target/qos/host_rate.h"
 #include "target/manage/open.h"
@@ -256,14 +257,27 @@ static void serve_limits(const struct served *s)
 
 static void serve_settings(const struct served *s)
 {
-	unsigned at = 0;
+	const struct config_lun **luns;
+	struct share **shares;
+	unsigned at = 0, n = 0;
 
+	if (!s->cfg->cluster.name)
+		return;
+	luns = (const struct config_lun **)must_alloc(s->nlus + 1, sizeof(*luns));
+	shares = (struct share **)must_alloc(s->nlus + 1, sizeof(*shares));
 	for (unsigned i = 0; i < s->cfg->ntargets; i++) {
 		const struct config_target *t = &s->cfg->targets[i];
 
-		for (unsigned k = 0; k < t->nluns; k++)
-			lun_settings_set(s->lus[at++]->share, t, &t->luns[k]);
+		for (unsigned k = 0; k < t->nluns; k++) {
+			luns[n] = &t->luns[k];
+			shares[n] = s->lus[at++]->share;
+			lun_settings_set(shares[n], t, luns[n]);
+			n += shares[n] != NULL;
+		}
 	}
+	lun_groups_set(s->cfg, shares, luns, n);
+	free((void *)shares);
+	free((void *)luns);
 }
 
 void daemon_serve(struct served *s)

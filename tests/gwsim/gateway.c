@@ -15,7 +15,7 @@ struct server servers[GATEWAYS];
 unsigned nservers, nluns;
 bool clocks_lie;
 
-static const uint8_t names_of[LUNS][16] = { { 1, 2, 3 }, { 9, 8, 7 } };
+const uint8_t names_of[LUNS][16] = { { 1, 2, 3 }, { 9, 8, 7 } };
 
 uint64_t clock_ms(const struct server *s)
 {
@@ -73,6 +73,21 @@ static int beat(struct server *s)
 	return 0;
 }
 
+void share_judge(struct server *s, unsigned lun)
+{
+	struct share *sh = &s->shares[lun];
+	const char *first;
+	const uint8_t *names = group_names(s, lun, &first);
+
+	sh->is = rules_judge(&s->rules, &sh->seat, names, first, &sh->free_since);
+}
+
+void share_offer(struct server *s, unsigned lun, const char *to)
+{
+	strcpy(s->shares[lun].offer, to);
+	group_avoid(&s->rules, &s->shares[lun].member);
+}
+
 static void share_look(struct server *s, unsigned lun)
 {
 	struct share *sh = &s->shares[lun];
@@ -82,7 +97,7 @@ static void share_look(struct server *s, unsigned lun)
 	strcpy(sh->text, table_line(&s->table, key));
 	if (!seat_parse(sh->text, &sh->seat))
 		sh->seat = (struct seat){ .epoch = 0 };
-	sh->is = rules_judge(&s->rules, &sh->seat, names_of[lun], &sh->free_since);
+	share_judge(s, lun);
 	seat_passed(&sh->passed, sh->is, &sh->seat);
 }
 
@@ -142,9 +157,12 @@ static bool seat_next(const struct server *s, unsigned lun, struct seat *next)
 	const struct share *sh = &s->shares[lun];
 	const uint8_t uuid[16] = { (uint8_t)(lun + 1) };
 	char name[SEAT_LUN_MAX + 1];
+	const char *first;
+	const uint8_t *names = group_names(s, lun, &first);
 	const struct seat_here here = {
 		.is = sh->is,
-		.names = names_of[lun],
+		.names = names,
+		.first = first,
 		.lun = name,
 		.uuid = uuid,
 		.wanted = true,
@@ -188,7 +206,7 @@ static void seats_run(struct server *s)
 		}
 		strcpy(sh->text, text);
 		sh->seat = next;
-		sh->is = rules_judge(&s->rules, &sh->seat, names_of[i], &sh->free_since);
+		share_judge(s, i);
 		if (next.epoch != before.epoch || !strcmp(next.to, sh->offer))
 			sh->offer[0] = '\0';
 		if (next.epoch != before.epoch) {
@@ -216,7 +234,9 @@ static void keeper(void *arg)
 	ceph_connect(s->c);
 	for (;;) {
 		round_run(s);
+		group_run(s);
 		seats_run(s);
+		group_announce(s);
 		if (!s->hurry)
 			await(&s->wake, BEAT_MS * MS);
 		s->hurry = false;
@@ -391,7 +411,7 @@ static void lu_failed(struct server *s, struct share *sh)
 	if (++sh->failures >= TRIES && bug != BUG_KEPT)
 		next = seat_pass(&sh->passed, &s->rules, &sh->seat);
 	if (next)
-		strcpy(sh->offer, next->name);
+		share_offer(s, (unsigned)(sh - s->shares), next->name);
 	server_hurry(s);
 	nap(AGAIN);
 }
@@ -486,7 +506,7 @@ static void asker(void *arg)
 			if (sh->is != SEAT_MINE || s->no_disks <= now)
 				continue;
 			say("%s offers lun %u to %s", s->name, i, other->name);
-			strcpy(sh->offer, other->name);
+			share_offer(s, i, other->name);
 			server_hurry(s);
 		}
 	}
@@ -537,6 +557,7 @@ void server_start(struct server *s)
 	s->no_disks = was.no_disks;
 	s->ppm = was.ppm;
 	s->unfit = was.unfit;
+	s->old = was.old;
 	s->watched = was.watched;
 	s->up = true;
 	s->life = keep(sizeof(*s->life));

@@ -158,12 +158,10 @@ enum {
 	PASSED = 60 * SEC + SETTLED,
 };
 
-static void world_begin(bool busy)
+static void world_start(bool busy)
 {
-	nservers = (unsigned)rnd_between(2, GATEWAYS);
-	nhosts = (unsigned)rnd_between(1, HOSTS);
-	nluns = (unsigned)rnd_between(1, LUNS);
-	clocks_lie = rnd_chance(50);
+	chase = 0;
+	unfences = false;
 	memset(servers, 0, sizeof(servers));
 	rados_init();
 	oracle_init();
@@ -174,6 +172,34 @@ static void world_begin(bool busy)
 		server_start(&servers[i]);
 	}
 	hosts_start(busy);
+}
+
+static void world_begin(bool busy)
+{
+	nservers = (unsigned)rnd_between(2, GATEWAYS);
+	nhosts = (unsigned)rnd_between(1, HOSTS);
+	nluns = (unsigned)rnd_between(1, LUNS);
+	clocks_lie = rnd_chance(50);
+	grouped = false;
+	world_start(busy);
+}
+
+void group_world_begin(bool with_hosts)
+{
+	nservers = (unsigned)rnd_between(2, GATEWAYS);
+	nhosts = with_hosts ? (unsigned)rnd_between(1, HOSTS) : 0;
+	nluns = LUNS;
+	clocks_lie = false;
+	grouped = true;
+	world_start(false);
+}
+
+void faults_run(void)
+{
+	faults_make(rnd_chance(300));
+	while (now < faults_end + SETTLED)
+		run_until(faults_end + SETTLED);
+	hosts_check(now - SETTLED, "10 s after the last fault");
 }
 
 /* One gateway can open all LUNs. */
@@ -269,8 +295,6 @@ static void world(void)
 	bool unfit;
 	uint64_t since, settled;
 
-	chase = 0;
-	unfences = false;
 	world_begin(stalls);
 	/* With clocks that lie the only gateway that can open a LUN may seem dead all the time. */
 	unfit = some && !clocks_lie;
@@ -312,6 +336,14 @@ static void world(void)
 		    unfit ? "70 s after the last fault" : "10 s after the last fault");
 }
 
+/* The seeds from GROUP_SEEDS on are the worlds of groups.c. */
+enum { GROUP_SEEDS = 1000000000 };
+
+static const char *seed_run(uint64_t seed)
+{
+	return world_run(seed, seed >= GROUP_SEEDS ? group_world : world);
+}
+
 /* ---- planted bugs ---------------------------------------------------------------------------- */
 
 static const struct planted {
@@ -347,6 +379,10 @@ static const struct planted {
 	{ "passed-twice", 0, MUT_PASSED_TWICE, 200 },
 	{ "passed-twice-late", 0, MUT_PASSED_LATE, 200 },
 	{ "refusal-forgotten", 0, MUT_REFUSAL_FORGOTTEN, 8000, 648 },
+	{ "group-unranked", BUG_GROUP_UNRANKED, 0, 200, GROUP_SEEDS },
+	{ "group-left-split", BUG_GROUP_LEFT_SPLIT, 0, 200, GROUP_SEEDS },
+	{ "group-not-avoided", 0, MUT_GROUP_NOT_AVOIDED, 200, GROUP_SEEDS },
+	{ "group-fixed-backoff", 0, MUT_GROUP_FIXED_BACKOFF, 200, GROUP_SEEDS },
 };
 enum { PLANTED = sizeof(planted) / sizeof(planted[0]) };
 
@@ -366,14 +402,14 @@ static bool hunt(const struct planted *p)
 
 	plant(p);
 	while (!rule && seed < last)
-		rule = world_run(++seed, world);
+		rule = seed_run(++seed);
 	plant(NULL);
 	if (!rule) {
 		printf("NOT FOUND: %s in %u worlds\n", p->name, p->worlds);
 		return false;
 	}
 	snprintf(found, sizeof(found), "%s", rule);
-	rule = world_run(seed, world);
+	rule = seed_run(seed);
 	if (rule)
 		printf("NOT FOUND: %s: world %u fails without it: %s\n", p->name, seed, rule);
 	else
@@ -398,7 +434,7 @@ static unsigned worlds_run(unsigned long seed, unsigned long seeds)
 	unsigned failed = 0;
 
 	for (; seeds; seeds--, seed++) {
-		const char *rule = world_run(seed, world);
+		const char *rule = seed_run(seed);
 
 		if (!rule)
 			continue;

@@ -289,9 +289,15 @@ void table_stall(uint64_t for_how_long)
 	places[TABLE].stuck = now + for_how_long;
 }
 
+static void table_copy(struct table *to, const struct table *from)
+{
+	memcpy(to->lines, from->lines, from->n * sizeof(from->lines[0]));
+	to->n = from->n;
+}
+
 static int run_table_read(struct client *c, void *arg)
 {
-	*(struct table *)arg = table;
+	table_copy(arg, &table);
 	return 0;
 }
 
@@ -300,7 +306,7 @@ int table_read(struct client *c, struct table *out)
 	struct table now_there;
 	int r = request(c, TABLE, run_table_read, &now_there);
 
-	*out = now_there;
+	table_copy(out, &now_there);
 	return r;
 }
 

@@ -11,6 +11,7 @@
 #include "target/cluster/protocol/reply_cache.h"
 #include "target/proxy/duplicates.h"
 #include "target/cluster/protocol/failover_rules.h"
+#include "target/cluster/protocol/group_rules.h"
 #include "target/cluster/protocol/ownership_step.h"
 
 enum { MS = 1000, SEC = 1000 * MS };	    /* of `now` */
@@ -86,6 +87,8 @@ enum bug {
 	BUG_WRITE_RESULT,
 	BUG_ANY_RESULT,
 	BUG_FENCES_NOT_RESTORED,
+	BUG_GROUP_UNRANKED,
+	BUG_GROUP_LEFT_SPLIT,
 };
 extern enum bug bug;
 extern bool strict; /* --strict: README.md */
@@ -133,7 +136,7 @@ struct line {
 	char key[TABLE_KEY_MAX], text[TABLE_TEXT_MAX];
 };
 struct table {
-	struct line lines[GATEWAYS + LUNS];
+	struct line lines[2 * GATEWAYS + LUNS];
 	unsigned n;
 };
 const char *table_line(const struct table *t, const char *key); /* "": there is none */
@@ -213,6 +216,7 @@ struct share {
 	uint64_t entered, let_go; /* epochs */
 	unsigned failures;	  /* to open it */
 	struct passed passed;
+	struct group_member member;
 	char offer[GATEWAY_NAME_MAX + 1];
 	/* Longer than the LUN is open: a message may come twice, and the second time later. */
 	struct reply_cache given;
@@ -246,6 +250,8 @@ struct server {
 	uint64_t no_disks;	    /* from the images only: the table and the state answer */
 	int64_t ppm;		    /* how much faster its clock runs; see clocks_lie */
 	unsigned unfit;		    /* LUNs that it cannot open, as bits */
+	bool old, old_peer;	    /* it knows no groups; another one that lives knows none */
+	char preferred[GATEWAY_NAME_MAX + 1]; /* for the group */
 	struct gateway self;
 	char self_text[TABLE_TEXT_MAX];
 	uint64_t beat;	       /* the last one that is in the table for sure */
@@ -270,6 +276,11 @@ extern unsigned nservers, nhosts, nluns;
 /* A clock is so wrong that a gateway may take an old answer for a new one. Data is safe. */
 extern bool clocks_lie;
 
+extern const uint8_t names_of[LUNS][16];
+
+void share_judge(struct server *s, unsigned lun);
+/* It cannot serve the LUN, and that gateway shall. */
+void share_offer(struct server *s, unsigned lun, const char *to);
 void server_start(struct server *s);
 void server_kill(struct server *s);
 uint64_t clock_ms(const struct server *s);
@@ -291,6 +302,20 @@ void fault_unfence(struct client *c);
 /* A fiber of the gateway's. */
 void serve_cmd(void *cmd);
 void serve_letter(void *letter);
+
+/* ---- groups.c -------------------------------------------------------------------------------- */
+
+extern bool grouped; /* the LUNs are one group */
+
+/* Returns the names by which gateways are ranked for a LUN, and sets who comes first. */
+const uint8_t *group_names(const struct server *s, unsigned lun, const char **first);
+void group_run(struct server *s);
+void group_announce(struct server *s);
+void group_world(void);
+/* main.c: starts gateways with true clocks and a group. */
+void group_world_begin(bool with_hosts);
+/* main.c: random faults, and the time in which hosts must recover from them. */
+void faults_run(void);
 
 /* ---- hosts.c --------------------------------------------------------------------------------- */
 

@@ -113,24 +113,27 @@ static uint64_t weight(const uint8_t names[16], const char *gateway)
 	return h ^ h >> 33;
 }
 
-/* Whether a should rather have the LUN than b. */
-static bool before(const struct gateway *a, const struct gateway *b, const uint8_t names[16])
+bool rules_before(const struct gateway *a, const struct gateway *b, const uint8_t names[16],
+		  const char *first)
 {
 	const uint64_t wa = weight(names, a->name), wb = weight(names, b->name);
 
 	if (a->away != b->away)
 		return b->away;
+	if (first && (!strcmp(a->name, first) || !strcmp(b->name, first)))
+		return strcmp(b->name, first) != 0;
 	return wa != wb ? wa > wb : strcmp(a->name, b->name) > 0;
 }
 
 /* How many others come before this gateway. with_dead: also those that may be starting. */
 static unsigned rank_of(const struct rules *r, const struct gateway *me, const uint8_t names[16],
-			bool with_dead)
+			const char *first, bool with_dead)
 {
 	unsigned n = 0;
 
 	for (unsigned i = 0; i < r->n; i++)
-		n += (with_dead || is_live(r, &r->peers[i])) && before(&r->peers[i].g, me, names);
+		n += (with_dead || is_live(r, &r->peers[i])) &&
+		     rules_before(&r->peers[i].g, me, names, first);
 	return n;
 }
 
@@ -143,7 +146,7 @@ static bool owner_was_alive(const struct rules *r, const struct seat *s)
 }
 
 static bool may_take(const struct rules *r, const struct seat *s, const uint8_t names[16],
-		     uint64_t free_since)
+		     const char *first, uint64_t free_since)
 {
 	const struct peer *me = rules_peer(r, r->me);
 	unsigned rank;
@@ -156,13 +159,13 @@ static bool may_take(const struct rules *r, const struct seat *s, const uint8_t 
 		return true;
 	/* When all start again, each waits for the others, which had LUNs, too. */
 	if (r->clock < GRACE_MS && !owner_was_alive(r, s))
-		return !s->gateway[0] && !rank_of(r, &me->g, names, true);
-	rank = rank_of(r, &me->g, names, false);
+		return !s->gateway[0] && !rank_of(r, &me->g, names, first, true);
+	rank = rank_of(r, &me->g, names, first, false);
 	return r->clock >= free_since + rank * RANK_MS;
 }
 
 enum verdict rules_judge(const struct rules *r, const struct seat *s, const uint8_t names[16],
-			 uint64_t *free_since)
+			 const char *first, uint64_t *free_since)
 {
 	if (s->gateway[0] && !strcmp(s->gateway, r->me) && s->id == r->id) {
 		*free_since = 0;
@@ -175,7 +178,7 @@ enum verdict rules_judge(const struct rules *r, const struct seat *s, const uint
 	}
 	if (!*free_since)
 		*free_since = r->clock;
-	return may_take(r, s, names, *free_since) ? SEAT_TAKE : SEAT_FREE;
+	return may_take(r, s, names, first, *free_since) ? SEAT_TAKE : SEAT_FREE;
 }
 
 static bool takes_luns(const struct rules *r, const struct peer *p)
@@ -197,14 +200,15 @@ bool rules_others(const struct rules *r)
 	return any;
 }
 
-const char *rules_heir(const struct rules *r, const struct seat *s, const uint8_t names[16])
+const char *rules_heir(const struct rules *r, const struct seat *s, const uint8_t names[16],
+		       const char *first)
 {
 	const struct gateway *best = NULL;
 
 	for (unsigned i = 0; i < r->n; i++) {
 		const struct gateway *g = &r->peers[i].g;
 
-		if (can_have(r, &r->peers[i], s) && (!best || before(g, best, names)))
+		if (can_have(r, &r->peers[i], s) && (!best || rules_before(g, best, names, first)))
 			best = g;
 	}
 	return best ? best->name : NULL;

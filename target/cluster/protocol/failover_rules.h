@@ -67,6 +67,13 @@ bool rules_live(const struct rules *r, const char *name, uint64_t id);
  */
 bool rules_recent(const struct rules *r, uint64_t id, uint64_t beat, uint64_t now);
 
+/*
+ * Whether a should rather have a LUN than b. `names` determines the order: those of the LUN, or of
+ * its group. first: a gateway that comes before all others (group_rules.h); NULL or "": none.
+ */
+bool rules_before(const struct gateway *a, const struct gateway *b, const uint8_t names[16],
+		  const char *first);
+
 enum verdict {
 	SEAT_MINE,
 	SEAT_GIVE,  /* mine, but another gateway shall have it */
@@ -76,11 +83,12 @@ enum verdict {
 };
 /* free_since: 0 at first; the table clock when it was seen first that nobody has the LUN. */
 enum verdict rules_judge(const struct rules *r, const struct seat *s, const uint8_t names[16],
-			 uint64_t *free_since);
+			 const char *first, uint64_t *free_since);
 /* Whether another gateway takes LUNs. */
 bool rules_others(const struct rules *r);
 /* The gateway that should have a LUN of this one, which is away; or NULL: no other one can. */
-const char *rules_heir(const struct rules *r, const struct seat *s, const uint8_t names[16]);
+const char *rules_heir(const struct rules *r, const struct seat *s, const uint8_t names[16],
+		       const char *first);
 /*
  * The gateway after this one, in a circle of those that can have the LUN, without the n whose ids
  * are in `but`; or NULL.

@@ -73,7 +73,7 @@ bool seat_step(const struct rules *r, const struct seat *s, const struct seat_he
 		return true;
 	}
 	/* One that is dead is not named any more: nothing moves when it comes back much later. */
-	to = me && me->g.away ? rules_heir(r, s, here->names) : NULL;
+	to = me && me->g.away ? rules_heir(r, s, here->names, here->first) : NULL;
 	to = to ? to : here->offer[0] ? here->offer : nobody_else(r, s, here);
 	snprintf(next->to, sizeof(next->to), "%s", to);
 	next->size = here->size ? here->size : s->size;

@@ -9,6 +9,7 @@
 struct seat_here {
 	enum verdict is;
 	const uint8_t *names; /* 16 bytes */
+	const char *first;    /* see rules_before() */
 	const char *lun;      /* TARGET/NAME */
 	const uint8_t *uuid;  /* 16 bytes; NULL: as in the table, which has one then */
 	bool wanted;	      /* it is in the configuration, as in those of the others */
