@@ -108,6 +108,10 @@ class Setup:
                 raise Failure(f"--network: {HOSTNAME} has the address {floating.ip} (expected an unused one, which the cluster assigns)")
             if floating.network not in (interface.network for interface in own):
                 raise Failure(f"--network: {HOSTNAME} has no address in {floating.network} (expected one on each server)")
+            # On a reinstalled server, --force would erase the shared disk under the other one.
+            if not self.joining and system.accepts_connections(str(floating.ip), int(self.pair.options.get("port", ["3260"])[-1])):
+                raise Failure(f"--network: a target already runs on {floating.ip} (expected an unused address; "
+                              "to replace one of two servers, use --join)")
 
     def check_disks(self) -> None:
         disk = self.here.disk

@@ -7,6 +7,7 @@ import json
 import os
 import pathlib
 import pwd
+import socket
 import stat
 import struct
 import subprocess
@@ -82,6 +83,14 @@ def interfaces() -> dict[Interface, bool]:
     """This server's addresses, each with whether its link is up."""
     return {ipaddress.ip_interface(f"{address['local']}/{address['prefixlen']}"): "LOWER_UP" in link["flags"]
             for link in json.loads(run("ip", "-json", "address")) for address in link["addr_info"]}
+
+
+def accepts_connections(address: str, port: int) -> bool:
+    try:
+        socket.create_connection((address, port), timeout=2).close()
+    except OSError:
+        return False
+    return True
 
 
 def is_block_device(path: str) -> bool:

@@ -31,8 +31,9 @@ class Server:
     def calls(self):
         return self.file("/calls").read_text().splitlines()
 
-    def holdfast(self, *arguments, stdin="", before=":", **environment):
-        """before: shell commands that run first in the same namespaces. Mounts end with the command, as in a reboot."""
+    def holdfast(self, *arguments, stdin="", before=":", through="", **environment):
+        """before: shell commands that run first in the same namespaces. Mounts end with the command, as in a reboot.
+        through: a command that runs its arguments."""
         nodes = " ".join(["/dev/null", "/dev/urandom", *filter(None, [self.disk])])
         script = f"""set -e
             printf 'link set lo up\\n{"".join(f"address add {address} dev lo{chr(10)}" for address in self.addresses)}' | ip -batch -
@@ -44,7 +45,7 @@ class Server:
             hostname {self.name}
             for directory in dev etc srv run var/lib; do mount -n --bind $directory /$directory; done
             {before}
-            exec ../usr/bin/holdfast "$@"
+            exec {through} ../usr/bin/holdfast "$@"
         """
         tools = self.test.dir / "usr/bin"
         done = subprocess.run(["unshare", "--mount", "--uts", "--net", "sh", "-c", script, "sh", *arguments], cwd=self.dir, input=stdin,

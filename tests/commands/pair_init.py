@@ -105,6 +105,10 @@ class Init(PairTest):
         self.changes_nothing(self.a, lambda: self.init(SHARED | {"disk": ["other=1G"]}, "--force"), 1, "was set up with other options")
         self.a.file(RECORD).unlink()
         self.changes_nothing(self.a, lambda: self.init(SHARED, "--force"), 1, "already belongs to a cluster")
+        self.a.file("/run/cluster").unlink()
+        target = "python3 -Sc \"import os, socket, sys; s = socket.create_server(('10.77.1.100', 3260)); s.set_inheritable(True); " \
+                 "os.execv(sys.argv[1], sys.argv[1:])\""
+        self.changes_nothing(self.a, lambda: self.init(SHARED, "--force", through=target), 1, "a target already runs on 10.77.1.100")
         self.assertEqual(self.on_volume("cat data"), "kept\n")
 
     def test_drbd(self):
