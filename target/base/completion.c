@@ -26,10 +26,13 @@ bool completion_wait(struct completion *c, unsigned timeout_ms)
 	/* A wait that has expired would still sleep for the timer slack. */
 	if (!timeout_ms && !__atomic_load_n(&c->signaled, __ATOMIC_RELAXED))
 		return false;
-	while (!c->consumed) {
-		c->consumed = !sem_clockwait(&c->sem, CLOCK_MONOTONIC, &until);
-		if (!c->consumed && errno != EINTR)
+	while (!__atomic_load_n(&c->consumed, __ATOMIC_ACQUIRE)) {
+		if (!sem_clockwait(&c->sem, CLOCK_MONOTONIC, &until)) {
+			__atomic_store_n(&c->consumed, true, __ATOMIC_RELEASE);
+			sem_post(&c->sem); /* for the next waiter */
+		} else if (errno != EINTR) {
 			return false;
+		}
 	}
 	/* Always true. The load shows the ordering to ThreadSanitizer. */
 	return __atomic_load_n(&c->signaled, __ATOMIC_ACQUIRE);

@@ -7,8 +7,6 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "target/base/deadline.h"
-
 static const char *const thread_names[JOB_CLASSES] = {
 	[JOB_SNAPSHOT] = "hf-snapshot", [JOB_PURGE] = "hf-purge",     [JOB_CONTROL] = "hf-question",
 	[JOB_RELOAD] = "hf-reload",	[JOB_PROBE] = "hf-probe",     [JOB_IMAGE] = "hf-image",
@@ -50,8 +48,7 @@ static void mark_ended(struct job *j)
 	cds_list_del(&j->link);
 	pthread_mutex_unlock(&lock);
 	__atomic_sub_fetch(&running[j->class], 1, __ATOMIC_RELEASE);
-	__atomic_store_n(&j->ended, true, __ATOMIC_RELEASE);
-	sem_post(&j->end);
+	completion_signal(&j->end);
 }
 
 static void *job_main(void *arg)
@@ -72,11 +69,10 @@ int job_start(struct job *j)
 	int err;
 
 	j->refs = 2;
-	j->ended = false;
 	if (!j->id)
 		j->id = job_new_id();
 	j->started = time(NULL);
-	sem_init(&j->end, 0, 0);
+	completion_init(&j->end);
 	pthread_mutex_lock(&lock);
 	cds_list_add_tail(&j->link, &jobs);
 	pthread_mutex_unlock(&lock);
@@ -94,15 +90,7 @@ int job_start(struct job *j)
 
 bool job_wait(struct job *j, unsigned timeout_ms)
 {
-	const struct timespec until = deadline_in(CLOCK_MONOTONIC, timeout_ms);
-
-	while (!__atomic_load_n(&j->ended, __ATOMIC_ACQUIRE)) {
-		if (!sem_clockwait(&j->end, CLOCK_MONOTONIC, &until))
-			sem_post(&j->end); /* for the next waiter */
-		else if (errno != EINTR)
-			return false;
-	}
-	return true;
+	return completion_wait(&j->end, timeout_ms);
 }
 
 unsigned jobs_running(enum job_class class)

@@ -11,10 +11,11 @@
 #define TARGET_BASE_JOB_H
 
 #include <jansson.h>
-#include <semaphore.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <urcu/list.h>
+
+#include "target/base/completion.h"
 
 /* Gives the thread its name. A stop and an upgrade wait for some classes. */
 enum job_class {
@@ -49,8 +50,7 @@ struct job {
 
 	int64_t started; /* seconds since 1970 */
 	unsigned refs;	 /* atomic */
-	bool ended;	 /* atomic */
-	sem_t end;
+	struct completion end;
 	struct cds_list_head link;
 };
 

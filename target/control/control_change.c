@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Has a LU's home make an administrator's change, and waits for it: control_change(). */
 #include <stdlib.h>
-#include <time.h>
 
 #include "target/control/control_job.h"
 #include "target/control/control_rq.h"
@@ -15,7 +14,6 @@ static void change_put(struct control_change *c)
 		return;
 	free(c->pr);
 	json_decref(c->plan);
-	sem_destroy(&c->over);
 	free(c);
 }
 
@@ -23,8 +21,7 @@ static void change_done(struct lu_change *lc)
 {
 	struct control_change *c = caa_container_of(lc, struct control_change, c);
 
-	__atomic_store_n(&c->ended, true, __ATOMIC_RELEASE);
-	sem_post(&c->over);
+	completion_signal(&c->over);
 	change_put(c);
 }
 
@@ -34,14 +31,8 @@ static bool change_wait(struct control_change *c)
 	uint64_t end = reactor_now_ms() + CHANGE_MS;
 	bool ended;
 
-	while (!(ended = __atomic_load_n(&c->ended, __ATOMIC_ACQUIRE)) && reactor_now_ms() < end) {
-		struct timespec t;
-
-		clock_gettime(CLOCK_MONOTONIC, &t);
-		t.tv_sec++;
-		sem_clockwait(&c->over, CLOCK_MONOTONIC, &t);
+	while (!(ended = completion_wait(&c->over, 1000)) && reactor_now_ms() < end)
 		control_job_alive();
-	}
 	return ended;
 }
 
@@ -90,7 +81,7 @@ json_t *control_change(struct control_request *rq, enum lu_change_kind kind, boo
 	c->c.rq.pr = pr;
 	c->c.rq.pr_holders = holders;
 	c->c.done = change_done;
-	sem_init(&c->over, 0, 0);
+	completion_init(&c->over);
 	lu_change_submit(rq->lu, &c->c);
 	answer = change_answer(c);
 	change_put(c);

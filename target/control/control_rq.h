@@ -6,8 +6,7 @@
 #ifndef TARGET_CONTROL_RQ_H
 #define TARGET_CONTROL_RQ_H
 
-#include <semaphore.h>
-
+#include "target/base/completion.h"
 #include "target/control/control_cmd.h"
 #include "target/control/query.h"
 #include "target/loop/visit.h"
@@ -102,9 +101,8 @@ struct control_cmd {
  */
 struct control_change {
 	struct lu_change c;
-	unsigned refs; /* atomic */
-	sem_t over;
-	bool ended; /* atomic: c.status holds */
+	unsigned refs;		/* atomic */
+	struct completion over; /* then c.status holds */
 	const struct control_cmd *cmd;
 	struct pr_state *pr; /* c.rq.pr, or NULL */
 	json_t *plan;	     /* for after(), or NULL */

@@ -13,6 +13,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "target/base/completion.h"
 #include "target/base/deadline.h"
 #include "target/log/logger.h"
 #include "target/base/mailbox.h"
@@ -36,7 +37,7 @@ static struct slots ring;
 static bool logger_on;	 /* atomic */
 static bool logger_stop; /* atomic */
 static pthread_t logger;
-static sem_t logger_over;      /* posted by the logger at its end */
+static struct completion logger_over; /* signaled by the logger at its end */
 static bool logger_stuck;      /* atomic: the logger hangs in write(2) and still uses the ring */
 static int unread_ms;	       /* atomic: how long lines without the logger have waited */
 static uint64_t unread;	       /* atomic: how many of these lines were dropped */
@@ -292,7 +293,7 @@ static void *logger_main(void *arg)
 		else
 			logger_sleep();
 	}
-	sem_post(&logger_over);
+	completion_signal(&logger_over);
 	return NULL;
 }
 
@@ -309,7 +310,7 @@ int log_thread_start(void)
 			return err;
 	}
 	log_limit_init(&limit);
-	sem_init(&logger_over, 0, 0);
+	completion_init(&logger_over);
 	__atomic_store_n(&logger_stop, false, __ATOMIC_RELAXED);
 	err = pthread_create(&logger, NULL, logger_main, NULL);
 	if (err)
@@ -321,20 +322,16 @@ int log_thread_start(void)
 
 void log_thread_stop(void)
 {
-	struct timespec until;
-
 	if (!__atomic_load_n(&logger_on, __ATOMIC_RELAXED))
 		return;
 	__atomic_store_n(&logger_on, false, __ATOMIC_RELEASE);
 	__atomic_store_n(&logger_stop, true, __ATOMIC_RELEASE);
 	doorbell_ring(&ring.bell);
 	/* Wait longer than the logger waits for a reader. */
-	until = deadline_in(CLOCK_MONOTONIC, 2 * LOG_STOP_MS);
-	while (sem_clockwait(&logger_over, CLOCK_MONOTONIC, &until))
-		if (errno != EINTR) {
-			__atomic_store_n(&logger_stuck, true, __ATOMIC_RELAXED);
-			return;
-		}
+	if (!completion_wait(&logger_over, 2 * LOG_STOP_MS)) {
+		__atomic_store_n(&logger_stuck, true, __ATOMIC_RELAXED);
+		return;
+	}
 	pthread_join(logger, NULL);
 	__atomic_store_n(&logger_stop, false, __ATOMIC_RELAXED);
 }
