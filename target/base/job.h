@@ -30,6 +30,8 @@ enum job_class {
 	JOB_REAP,    /* waits for a killed child */
 	JOB_CEPH,    /* a read or a refresh that Ceph may never answer */
 	JOB_NOTIFY,  /* runs the `notify` command */
+	JOB_CONFIG,  /* compares the configuration file with the one in force */
+	JOB_STATE,   /* checks that state_dir stays usable */
 	JOB_CLASSES,
 };
 

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "target/base/deadline.h"
+#include "target/base/job.h"
 #include "target/base/json.h"
 #include "target/config/applied.h"
 #include "target/config/config_check.h"
@@ -139,7 +140,7 @@ static void store_text(void)
 	stored = config_share(c);
 }
 
-static void *watch_main(void *arg)
+static void watch_main(void *arg)
 {
 	pthread_mutex_lock(&watch.lock);
 	while (watch.running) {
@@ -167,24 +168,18 @@ static void *watch_main(void *arg)
 			;
 	}
 	pthread_mutex_unlock(&watch.lock);
-	return NULL;
 }
 
 void config_watch_start(void)
 {
-	pthread_t thread;
 	int err;
 
 	pthread_mutex_lock(&watch.lock);
-	err = pthread_create(&thread, NULL, watch_main, NULL);
+	err = -job_spawn(JOB_CONFIG, watch_main, NULL);
 	watch.running = !err;
 	pthread_mutex_unlock(&watch.lock);
-	if (err) {
+	if (err)
 		log_warn("event=not_watched path=configuration errno=%d", err);
-		return;
-	}
-	pthread_setname_np(thread, "hf-config");
-	pthread_detach(thread);
 }
 
 void config_watch_end(void)

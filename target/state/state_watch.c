@@ -12,6 +12,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "target/base/job.h"
 #include "target/log/log.h"
 #include "target/loop/inherit.h"
 #include "target/state/saved.h"
@@ -67,7 +68,7 @@ static void note(enum state_trouble t)
 		log_error("event=%s path=%s do=\"see 'holdfast status'\"", events[t], LOG_Q(dir));
 }
 
-static void *watch_thread(void *arg)
+static void watch_main(void *arg)
 {
 	enum state_trouble t;
 	bool more;
@@ -80,7 +81,6 @@ static void *watch_thread(void *arg)
 			note(t);
 		pthread_mutex_unlock(&lock);
 	} while (more && !sleep(LOOK_S));
-	return NULL;
 }
 
 void state_watch_end(void)
@@ -92,7 +92,6 @@ void state_watch_end(void)
 
 void state_watch(const char *path)
 {
-	pthread_t t;
 	int err;
 
 	dir = strdup(path);
@@ -101,13 +100,9 @@ void state_watch(const char *path)
 	dir_fd = inherit_take("state_dir");
 	if (dir_fd < 0)
 		dir_fd = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
-	err = dir_fd < 0 ? errno : pthread_create(&t, NULL, watch_thread, NULL);
-	if (err) {
+	err = dir_fd < 0 ? errno : -job_spawn(JOB_STATE, watch_main, NULL);
+	if (err)
 		log_warn("event=not_watched path=%s errno=%d", LOG_Q(path), err);
-		return;
-	}
-	pthread_setname_np(t, "hf-state");
-	pthread_detach(t);
 }
 
 void state_watch_give(void)
