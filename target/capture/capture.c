@@ -152,35 +152,28 @@ struct change_map *tracker_switch(struct tracker *t, struct change_map *next)
 	return previous;
 }
 
-struct closing_round {
-	struct tracker *tracker;
-	bool busy;
-};
-
-static void close_here(void *arg)
+/* Returns whether requests are left. */
+static bool close_here(void *arg)
 {
-	struct closing_round *round = arg;
-	const struct tracker *t = round->tracker;
+	const struct tracker *t = arg;
 
 	if (reactor_self() != t->home)
-		return;
+		return false;
 	for (unsigned kind = 0; kind < CAPTURE_KINDS; kind++) {
 		struct capture *c = tracker_capture(t, kind);
 
 		if (c)
 			capture_end(c, END_CLOSED, -ESHUTDOWN);
 	}
-	round->busy = t->requests > 0;
+	return t->requests > 0;
 }
 
 void tracker_close(struct tracker *t)
 {
-	struct closing_round round = { .tracker = t };
-
 	assert(!is_closed(t));
 	__atomic_store_n(&t->closed, true, __ATOMIC_RELEASE);
 	/* The captures break first, because afterwards writes pass unseen. */
-	for (rcall_each(close_here, &round); round.busy; rcall_each(close_here, &round))
+	while (rcall_any(close_here, t))
 		usleep(CLOSE_POLL_US);
 	write_hook_set(t->lu, NULL);
 	rcall_flush();

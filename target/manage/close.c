@@ -128,28 +128,11 @@ static void warn_if_long(struct wait *w)
 		 w->lu->id.name, w->reason);
 }
 
-struct probe {
-	struct lu *lu;
-	bool (*test)(struct lu *lu);
-	bool found;
-};
-
-static void probe_here(void *arg)
-{
-	struct probe *p = arg;
-
-	p->found |= p->test(p->lu);
-}
-
 /* Waits until test() is false on all reactors. This is for work that has no callback. */
-static void poll_while(bool (*test)(struct lu *lu), struct wait *w)
+static void poll_while(bool (*test)(void *lu), struct wait *w)
 {
-	for (unsigned us = POLL_MIN_US;; us = us * 2 < POLL_MAX_US ? us * 2 : POLL_MAX_US) {
-		struct probe p = { .lu = w->lu, .test = test };
-
-		rcall_each(probe_here, &p);
-		if (!p.found)
-			return;
+	for (unsigned us = POLL_MIN_US; rcall_any(test, w->lu);
+	     us = us * 2 < POLL_MAX_US ? us * 2 : POLL_MAX_US) {
 		warn_if_long(w);
 		usleep(us);
 	}
@@ -175,8 +158,10 @@ static void wait_for_visits(struct lu *lu, bool all)
 /* ---- the disk -------------------------------------------------------------------------------- */
 
 /* Home writes the list of writers and the disk's mark in the background. */
-static bool home_is_writing(struct lu *lu)
+static bool home_is_writing(void *arg)
 {
+	const struct lu *lu = arg;
+
 	return lu->home == reactor_self() && (lu->changing || unflushed_busy(lu) ||
 					      (lu->saved_state && saved_busy(lu->saved_state)));
 }
@@ -251,8 +236,9 @@ bool closing_run(struct opening *o, bool removed)
 /* ---- the end --------------------------------------------------------------------------------- */
 
 /* A gate stays until the last answer of its commands is sent, which a host can delay. */
-static bool is_referenced(struct lu *lu)
+static bool is_referenced(void *arg)
 {
+	struct lu *lu = arg;
 	struct lu_view *p = &lu->views[reactor_index(reactor_self())];
 
 	if (!cds_list_empty(&p->gates) || !cds_list_empty(&p->drains) || p->state == VIEW_ASKED)

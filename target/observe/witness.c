@@ -264,22 +264,14 @@ static void stop_here(void *arg)
 	witness_notes_drop(x);
 }
 
-struct waiting {
-	const struct witness_watch *x;
-	bool busy;
-};
-
-static void look_busy(void *arg)
+static bool is_busy(void *x)
 {
-	struct waiting *w = arg;
-
-	w->busy |= witness_samples_away(w->x) || witness_space_busy(w->x);
+	return witness_samples_away(x) || witness_space_busy(x);
 }
 
 void witness_stop(struct lu *lu)
 {
 	struct witness_watch *x = lu->watch;
-	struct waiting w = { .x = x, .busy = true };
 
 	if (!x)
 		return;
@@ -289,15 +281,12 @@ void witness_stop(struct lu *lu)
 	 */
 	rcall_each(stop_here, x);
 	rcall_each(stop_here, x);
-	for (unsigned ms = 0; w.busy && ms < STOP_MS; ms++) {
-		w.busy = false;
-		rcall_each(look_busy, &w);
-		if (w.busy)
-			usleep(1000);
+	for (unsigned ms = 1; rcall_any(is_busy, x); ms++) {
+		/* A worker still waits for a file system that hangs, and uses x. */
+		if (ms == STOP_MS)
+			return;
+		usleep(1000);
 	}
-	/* A worker still waits for a file system that hangs, and uses x. */
-	if (w.busy)
-		return;
 	witness_notes_forget(x);
 	journal_close(x->journal);
 	lu->watch = NULL;

@@ -382,25 +382,17 @@ static void check_readonly(struct snapshot_set *s)
 	pthread_mutex_unlock(&c->lock);
 }
 
-struct mark_query {
-	const struct lu *lu;
-	bool busy;
-};
-
-static void ask_mark(void *arg)
+static bool is_marking(void *arg)
 {
-	struct mark_query *q = arg;
+	const struct lu *lu = arg;
 
-	if (q->lu->home == reactor_self())
-		q->busy = q->lu->saved_state && saved_busy(q->lu->saved_state);
+	return lu->home == reactor_self() && lu->saved_state && saved_busy(lu->saved_state);
 }
 
 /* The mark follows the saved state in the background, and changes the ctime of the file. */
 static void wait_for_mark(const struct snapshot_set *s)
 {
-	struct mark_query q = { .lu = s->lu };
-
-	for (rcall_each(ask_mark, &q); q.busy; rcall_each(ask_mark, &q))
+	while (rcall_any(is_marking, s->lu))
 		usleep(MARK_POLL_US);
 }
 

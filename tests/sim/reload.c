@@ -165,6 +165,27 @@ void rcall_each(void (*fn)(void *arg), void *arg)
 	}
 }
 
+struct any {
+	bool (*test)(void *arg);
+	void *arg;
+	bool found;
+};
+
+static void test_here(void *arg)
+{
+	struct any *a = arg;
+
+	a->found |= a->test(a->arg);
+}
+
+bool rcall_any(bool (*test)(void *arg), void *arg)
+{
+	struct any a = { test, arg };
+
+	rcall_each(test_here, &a);
+	return a.found;
+}
+
 static void nothing(void *arg) {}
 
 void rcall_flush(void)
