@@ -2,9 +2,9 @@
 /* Commands for reservations. */
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "pr/state.h"
+#include "target/base/deadline.h"
 #include "target/control/control_rq.h"
 #include "target/observe/history.h"
 #include "target/control/pr_doc.h"
@@ -15,14 +15,6 @@ enum { HISTORY_LAST = 100 }; /* how many changes of a LU are shown by default */
 static json_t *no_memory(void)
 {
 	return control_error("internal", NULL, "out of memory");
-}
-
-static uint64_t now_ns(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_REALTIME, &t);
-	return (uint64_t)t.tv_sec * 1000000000 + (uint64_t)t.tv_nsec;
 }
 
 json_t *control_pr_show(struct control_request *rq)
@@ -64,7 +56,7 @@ json_t *control_pr_export(struct control_request *rq)
 	query_prs_free(q, n);
 	if (!doc)
 		return no_memory();
-	json_put_time(doc, "exported", now_ns());
+	json_put_time(doc, "exported", clock_get_ns(CLOCK_REALTIME));
 	return control_answer(doc);
 }
 

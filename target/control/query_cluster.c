@@ -4,8 +4,8 @@
  * but do not rename or remove any.
  */
 #include <string.h>
-#include <time.h>
 
+#include "target/base/deadline.h"
 #include "target/cluster/admin.h"
 #include "target/control/query.h"
 #include "target/manage/openers.h"
@@ -107,16 +107,11 @@ static unsigned state_at(const struct cluster_status *s, unsigned i)
 /* Since when it is dead, or null. */
 static void put_since(json_t *o, const struct cluster_status *s, unsigned i)
 {
-	struct timespec t;
-	uint64_t ns;
-
 	if (state_at(s, i) != DEAD || !s->silent[i]) {
 		json_put_string(o, "since", NULL);
 		return;
 	}
-	clock_gettime(CLOCK_REALTIME, &t);
-	ns = (uint64_t)t.tv_sec * 1000000000 + (uint64_t)t.tv_nsec;
-	json_put_time(o, "since", ns - (s->now - s->silent[i]) * 1000000);
+	json_put_time(o, "since", clock_get_ns(CLOCK_REALTIME) - (s->now - s->silent[i]) * 1000000);
 }
 
 static void portal_list(void *list, const char *address)

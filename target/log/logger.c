@@ -203,14 +203,6 @@ uint64_t log_dropped(void)
 
 /* ---- the logger ----------------------------------------------------------------------------- */
 
-static uint64_t logger_ms(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
-
 /* Takes lines from the ring, up to a batch. Returns the bytes to write. */
 static size_t logger_collect(char *batch)
 {
@@ -222,7 +214,7 @@ static size_t logger_collect(char *batch)
 		struct log_key key;
 
 		memcpy(&key, slot->data + offsetof(struct log_record, key), sizeof(key));
-		if (!key.series || log_limit_take(&limit, key, logger_ms(), line, slot->len)) {
+		if (!key.series || log_limit_take(&limit, key, monotonic_ms(), line, slot->len)) {
 			memcpy(batch + n, line, slot->len);
 			n += slot->len;
 		}
@@ -248,7 +240,7 @@ static size_t logger_due(char *batch, uint64_t ms)
 /* Sleeps until there is a line in the ring or a delayed line is due. */
 static void logger_sleep(void)
 {
-	uint64_t now = logger_ms(), due = log_limit_next(&limit);
+	uint64_t now = monotonic_ms(), due = log_limit_next(&limit);
 
 	doorbell_doze(&ring.bell);
 	if (slots_peek(&ring) || __atomic_load_n(&logger_stop, __ATOMIC_ACQUIRE))
@@ -285,7 +277,7 @@ static void *logger_main(void *arg)
 		if (!n)
 			n = logger_dropped(batch);
 		if (!n)
-			n = logger_due(batch, last ? log_limit_next(&limit) : logger_ms());
+			n = logger_due(batch, last ? log_limit_next(&limit) : monotonic_ms());
 		if (n)
 			log_write(batch, n, &waited, &logger_stop);
 		else if (last)

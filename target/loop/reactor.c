@@ -13,6 +13,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "target/base/deadline.h"
 #include "target/loop/driver.h"
 #include "target/base/mailbox.h"
 #include "target/loop/polling.h"
@@ -71,10 +72,7 @@ struct driver *reactor_driver(void)
 
 uint64_t clock_ns(void)
 {
-	struct timespec ts;
-
-	clock_gettime(CLOCK_MONOTONIC, &ts);
-	return (uint64_t)ts.tv_sec * 1000000000 + (uint64_t)ts.tv_nsec;
+	return clock_get_ns(CLOCK_MONOTONIC);
 }
 
 uint64_t reactor_now(void)

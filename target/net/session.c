@@ -3,8 +3,8 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
+#include "target/base/deadline.h"
 #include "target/copy/copy.h"
 #include "target/net/conn.h"
 #include "target/log/log.h"
@@ -82,7 +82,6 @@ struct session *session_new(struct conn *c, const struct login *l, const struct 
 			    struct node *node, const struct lun_map *map, struct registry_entry *e)
 {
 	struct session *s = session_alloc(c, l->tsih, n, node, map, e);
-	struct timespec now;
 
 	if (!s)
 		return NULL;
@@ -91,8 +90,7 @@ struct session *session_new(struct conn *c, const struct login *l, const struct 
 	s->discovery = l->discovery;
 	s->cid = l->cid;
 	memcpy(s->alias, l->alias, sizeof(s->alias) - 1);
-	clock_gettime(CLOCK_REALTIME, &now);
-	s->since_ns = (uint64_t)now.tv_sec * 1000000000u + (uint64_t)now.tv_nsec;
+	s->since_ns = clock_get_ns(CLOCK_REALTIME);
 	s->window = daemon_cfg()->limits.commands;
 	s->expcmdsn = l->cmdsn;
 	s->maxcmdsn = s->expcmdsn + s->window - 1;

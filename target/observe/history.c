@@ -7,10 +7,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "pr/state.h"
 #include "scsi/wire.h"
+#include "target/base/deadline.h"
 #include "target/state/journal.h"
 #include "target/log/log.h"
 #include "target/base/json.h"
@@ -284,11 +284,9 @@ static void preempted_note(struct history *h, const struct lu_request *rq,
 		rq->kind == LU_CHANGE_CMD && rq->cdb[0] == 0x5f && (sa == 4 || sa == 5);
 	struct preempted *before = h->preempted_noted;
 	struct preemption how = { .abort = sa == 5 };
-	struct timespec now;
 
 	if (preempts) {
-		clock_gettime(CLOCK_REALTIME, &now);
-		how.time_ns = (uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec;
+		how.time_ns = clock_get_ns(CLOCK_REALTIME);
 		snprintf(how.by, sizeof(how.by), "%s", rq->nexus.initiator);
 	}
 	h->preempted_noted = preempted_next(before, old, next, preempts ? &how : NULL);

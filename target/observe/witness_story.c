@@ -2,8 +2,8 @@
 #include "target/observe/witness_story.h"
 
 #include <stdlib.h>
-#include <time.h>
 
+#include "target/base/deadline.h"
 #include "target/log/log.h"
 #include "target/observe/witness.h"
 #include "target/observe/witness_json.h"
@@ -22,14 +22,6 @@ enum {
 	TOKENS_S = 20,
 	TOKENS_CALM = 100, /* with so many tokens the flood is over */
 };
-
-static uint64_t utc_ms(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_REALTIME, &t);
-	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
-}
 
 /* ---- entries --------------------------------------------------------------------------------- */
 
@@ -117,7 +109,7 @@ void witness_story_step(struct witness_watch *x, struct witness_event *ev)
 	if (!ev->mono_ms || ev->mono_ms > now)
 		ev->mono_ms = now;
 	/* The time of the event by the current wall clock. */
-	ev->utc_ms = utc_ms() - (now - ev->mono_ms);
+	ev->utc_ms = clock_get_ns(CLOCK_REALTIME) / 1000000 - (now - ev->mono_ms);
 	witness_step(&x->w, ev, emit, x);
 }
 
@@ -197,7 +189,7 @@ bool witness_view_take(const struct lu *lu, struct witness_view *out)
 	if (!x || lu->home != reactor_self())
 		return false;
 	out->w = x->w;
-	out->now = witness_now(&x->w, utc_ms(), reactor_now_ms());
+	out->now = witness_now(&x->w, clock_get_ns(CLOCK_REALTIME) / 1000000, reactor_now_ms());
 	out->started = x->started;
 	out->peeked = x->peeked && !x->started;
 	out->dropped = x->dropped;

@@ -4,10 +4,10 @@
 #include <errno.h>
 #include <poll.h>
 #include <stdlib.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "scsi/wire.h"
+#include "target/base/deadline.h"
 #include "target/base/min.h"
 
 enum {
@@ -18,14 +18,6 @@ enum {
 };
 
 static const uint8_t magic[] = { 'H', 'F', 'B' };
-
-static uint64_t now_us(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000;
-}
 
 static int check_cancel(const struct link *l)
 {
@@ -57,12 +49,12 @@ static int transfer_all(const struct link *l, short events, uint8_t *buf, size_t
 
 static void wait_for_bandwidth(struct link *l, size_t bytes)
 {
-	uint64_t now = now_us();
+	uint64_t now = clock_get_ns(CLOCK_MONOTONIC) / 1000;
 
 	if (l->due_us + BURST_US < now)
 		l->due_us = now - BURST_US;
 	l->due_us += bytes * 1000000 / l->bandwidth;
-	for (; now < l->due_us && !check_cancel(l); now = now_us())
+	for (; now < l->due_us && !check_cancel(l); now = clock_get_ns(CLOCK_MONOTONIC) / 1000)
 		poll(NULL, 0, (int)min_u64(units_for(l->due_us - now, 1000), CANCEL_MS));
 }
 
@@ -134,7 +126,7 @@ json_t *frame_json(const struct frame *f)
 int link_progress(struct link *l, uint64_t done, uint64_t total)
 {
 	struct pollfd p = { l->out, POLLOUT };
-	const uint64_t now = now_us();
+	const uint64_t now = clock_get_ns(CLOCK_MONOTONIC) / 1000;
 
 	/* A peer that is sending does not read, and must not be waited for. */
 	if (now < l->reported_us + PROGRESS_US || poll(&p, 1, 0) <= 0)

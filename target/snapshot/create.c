@@ -6,6 +6,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "target/base/deadline.h"
 #include "target/base/mutate.h"
 #include "target/log/log.h"
 #include "target/lu/lu.h"
@@ -29,14 +30,6 @@ struct creation {
 	uint64_t pause_us;
 	struct part parts[];
 };
-
-static uint64_t now_us(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000;
-}
 
 /* Shows the snapshot in the list of its set, or ends that. */
 static void show(struct part *p, bool shown)
@@ -213,13 +206,13 @@ static int pause_and_capture(struct creation *c, struct snapshot_error *e)
 
 	for (unsigned i = 0; i < c->n; i++)
 		quiesce_add(q, c->parts[i].m.set->lu);
-	since_us = now_us();
+	since_us = clock_get_ns(CLOCK_MONOTONIC) / 1000;
 	c->job->pause_since = reactor_now_ms();
 	quiesce_start(q, 0, NULL, NULL);
 	err = drain(c, q, e);
 	err = err ? err : capture_all(c, e);
 	quiesce_release_wait(q);
-	c->pause_us = now_us() - since_us;
+	c->pause_us = clock_get_ns(CLOCK_MONOTONIC) / 1000 - since_us;
 	return err;
 }
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "target/base/deadline.h"
 #include "target/snapshot/provider.h"
 
 int64_t snapshot_now(void)
@@ -28,12 +29,9 @@ uint64_t snapshot_new_id(void)
 {
 	static _Atomic uint64_t last;
 	uint64_t was = last, now, id;
-	struct timespec t;
 
-	clock_gettime(CLOCK_REALTIME, &t);
 	/* The last digits are random: a coarse clock that is set back repeats its values. */
-	now = ((uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000) * 1000 +
-	      snapshot_random() % 1000;
+	now = clock_get_ns(CLOCK_REALTIME) / 1000000 * 1000 + snapshot_random() % 1000;
 	do
 		id = now > was ? now : was + 1;
 	while (!atomic_compare_exchange_weak(&last, &was, id));

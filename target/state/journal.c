@@ -12,10 +12,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 #include <urcu/list.h>
 
+#include "target/base/deadline.h"
 #include "target/io/workers.h"
 #include "target/state/journal_file.h"
 #include "target/log/log.h"
@@ -352,7 +352,6 @@ static void settle_here(void *arg)
 static bool line_put(struct journal *j, uint64_t seq, const char *body, size_t len)
 {
 	struct batch *b = &j->pending;
-	struct timespec t;
 	size_t n, need = b->len + len + (JOURNAL_LINE_MAX - JOURNAL_BODY_MAX);
 	char *line;
 
@@ -367,12 +366,10 @@ static bool line_put(struct journal *j, uint64_t seq, const char *body, size_t l
 		b->buf = buf;
 		b->cap = cap;
 	}
-	clock_gettime(CLOCK_REALTIME, &t);
 	line = b->buf + b->len;
 	n = JOURNAL_CRC_LEN;
 	n += (size_t)sprintf(line + n, "{\"seq\":%" PRIu64 ",\"time\":%" PRIu64 "%s", seq,
-			     (uint64_t)t.tv_sec * 1000000000 + (uint64_t)t.tv_nsec,
-			     len > 2 ? "," : "");
+			     clock_get_ns(CLOCK_REALTIME), len > 2 ? "," : "");
 	memcpy(line + n, body + 1, len - 1); /* the body without its opening brace */
 	n += len - 1;
 	sprintf(line, "%08" PRIx32, journal_crc(line + JOURNAL_CRC_LEN, n - JOURNAL_CRC_LEN));

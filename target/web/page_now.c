@@ -1,21 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "target/base/deadline.h"
 #include "target/web/page.h"
 
-#include <time.h>
 #include <unistd.h>
 
 #include "target/base/json.h"
 #include "target/control/control_cmd.h"
 #include "target/control/query.h"
 #include "target/control/query_witness.h"
-
-static void put_time_now(json_t *o)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_REALTIME, &t);
-	json_put_time(o, "time", (uint64_t)t.tv_sec * 1000000000 + (uint64_t)t.tv_nsec);
-}
 
 /*
  * A file system that is gone can be behind thousands of LUNs. Keeps the first few items of each
@@ -71,6 +63,6 @@ char *page_now(size_t *len)
 	json_object_set_new(o, "preempted", page_preempted());
 	gethostname(host, sizeof(host) - 1);
 	json_put_string(o, "host", host);
-	put_time_now(o);
+	json_put_time(o, "time", clock_get_ns(CLOCK_REALTIME));
 	return page_text(o, len);
 }

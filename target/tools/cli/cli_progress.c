@@ -3,25 +3,17 @@
 
 #include <stdbool.h>
 #include <stdio.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "target/base/deadline.h"
 #include "target/base/size_text.h"
 
 enum { TERMINAL_MS = 250, LOG_MS = 60000 };
 
-static uint64_t now_ms(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
-}
-
 void cli_progress_show(struct cli_progress *p, uint64_t done, uint64_t total)
 {
 	const bool terminal = isatty(STDERR_FILENO), first = !p->next_ms;
-	const uint64_t now = now_ms();
+	const uint64_t now = monotonic_ms();
 	char line[128], a[32], b[32];
 
 	if (now < p->next_ms)

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <termios.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "target/base/deadline.h"
 #include "target/tools/cli/cli_ask.h"
 #include "target/tools/cli/cli_rates.h"
 #include "target/tools/cli/cli_show.h"
@@ -71,20 +71,12 @@ static void screen_enter(void)
 	tcsetattr(STDIN_FILENO, TCSANOW, &t);
 }
 
-static uint64_t now_ms(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
-}
-
 /* Waits until then. False: somebody wants to end it. */
 static bool wait_until(uint64_t ms)
 {
 	uint64_t now;
 
-	while ((now = now_ms()) < ms) {
+	while ((now = monotonic_ms()) < ms) {
 		struct pollfd in = { .fd = screen.keys ? STDIN_FILENO : -1, .events = POLLIN };
 		char c;
 
@@ -166,7 +158,7 @@ static json_t *ask_again(const char *socket_path, json_t *rq)
 {
 	json_t *a = NULL;
 
-	while (!a && wait_until(now_ms() + EVERY_MS)) {
+	while (!a && wait_until(monotonic_ms() + EVERY_MS)) {
 		if (screen.paints)
 			fputs(HOME CLEAR_BELOW, stdout);
 		fflush(stdout);
@@ -178,7 +170,7 @@ static json_t *ask_again(const char *socket_path, json_t *rq)
 /* Returns the exit status. */
 static int live(const char *socket_path, json_t *rq, json_t *before)
 {
-	uint64_t next = now_ms();
+	uint64_t next = monotonic_ms();
 	int rc = 0;
 
 	while (wait_until(next += EVERY_MS)) {
@@ -190,7 +182,7 @@ static int live(const char *socket_path, json_t *rq, json_t *before)
 
 		if (!a) {
 			a = ask_again(socket_path, rq);
-			next = now_ms();
+			next = monotonic_ms();
 		}
 		if (!a || !cli_result(a)) {
 			rc = a != NULL;
@@ -235,7 +227,7 @@ int cli_top(const char *socket_path, json_t *rq, bool json, bool once)
 		screen_leave();
 		return rc;
 	}
-	wait_until(now_ms() + EVERY_MS);
+	wait_until(monotonic_ms() + EVERY_MS);
 	after = cli_ask(socket_path, rq);
 	if (!after || !cli_result(after)) {
 		json_decref(before);

@@ -97,21 +97,14 @@ int txn_client_send(const char *socket_path, json_t *rq, struct txn_error *e)
 	return fd;
 }
 
-static int64_t now_ms(void)
-{
-	const struct timespec t = deadline_in(CLOCK_MONOTONIC, 0);
-
-	return (int64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000;
-}
-
 /* *buf is the caller's to free, also after a failure. exact: other data follows the line. */
 static bool receive_line(int fd, bool exact, char **buf, size_t *len, struct txn_error *e)
 {
-	const int64_t end = now_ms() + ANSWER_S * INT64_C(1000);
+	const int64_t end = (int64_t)monotonic_ms() + ANSWER_S * INT64_C(1000);
 
 	for (size_t cap = 0; !*len || (*buf)[*len - 1] != '\n';) {
 		struct pollfd p = { .fd = fd, .events = POLLIN };
-		const int64_t left = end - now_ms();
+		const int64_t left = end - (int64_t)monotonic_ms();
 		ssize_t n;
 
 		if (*len == cap) {
