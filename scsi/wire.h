@@ -83,10 +83,6 @@ static inline uint32_t be32_get(be32 v)
 {
 	return get_be32(v.b);
 }
-static inline uint64_t be64_get(be64 v)
-{
-	return get_be64(v.b);
-}
 
 static inline be16 be16_of(uint16_t v)
 {

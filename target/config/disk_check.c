@@ -22,8 +22,8 @@
 
 enum { FINDING_MAX = 1024 };
 
-__attribute__((format(printf, 3, 4))) static void error(struct disk_check *d, const char *key,
-							const char *fmt, ...)
+__attribute__((format(printf, 4, 5))) static void report(struct disk_check *d, bool is_warning,
+							 const char *key, const char *fmt, ...)
 {
 	char text[FINDING_MAX];
 	va_list ap;
@@ -31,20 +31,11 @@ __attribute__((format(printf, 3, 4))) static void error(struct disk_check *d, co
 	va_start(ap, fmt);
 	(void)vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
-	d->report(d->arg, key, false, text);
+	d->report(d->arg, key, is_warning, text);
 }
 
-__attribute__((format(printf, 3, 4))) static void warning(struct disk_check *d, const char *key,
-							  const char *fmt, ...)
-{
-	char text[FINDING_MAX];
-	va_list ap;
-
-	va_start(ap, fmt);
-	(void)vsnprintf(text, sizeof(text), fmt, ap);
-	va_end(ap);
-	d->report(d->arg, key, true, text);
-}
+#define error(d, ...)	report(d, false, __VA_ARGS__)
+#define warning(d, ...) report(d, true, __VA_ARGS__)
 
 /* ---- files and devices ----------------------------------------------------------------------- */
 
@@ -185,10 +176,9 @@ static bool lun_size_wrong(struct disk_check *d, const struct config_lun *l, con
 		return false;
 	/* A disk that has grown under its LUN must not cost the hosts that LUN. */
 	state = change & DISK_RESIZED ? NULL : served_before(d, l, change);
-	(state ? warning
-	       : error)(d, "size",
-			"%s, but %s has %s (expected that, or no size: the whole disk is served)",
-			want, l->path, have);
+	report(d, state, "size",
+	       "%s, but %s has %s (expected that, or no size: the whole disk is served)", want,
+	       l->path, have);
 	free(state);
 	return !state;
 }

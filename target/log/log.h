@@ -70,8 +70,6 @@ size_t log_clean(char *buf, size_t at, size_t end, size_t max);
 /* log_info("event=open path=%s", LOG_Q(path)). The buffer lives until the enclosing block ends. */
 #define LOG_Q(s) log_quote((char[256]){ 0 }, 256, (s))
 
-/* Returns the level for "error", "warn", "info" or "debug", or -1. */
-int log_level_parse(const char *s);
 const char *log_level_name(enum log_level level);
 
 /*

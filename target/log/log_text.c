@@ -11,14 +11,6 @@
 
 static const char *const level_names[] = { "error", "warn", "info", "debug" };
 
-int log_level_parse(const char *s)
-{
-	for (int i = 0; i <= LOG_LEVEL_DEBUG; i++)
-		if (!strcmp(s, level_names[i]))
-			return i;
-	return -1;
-}
-
 const char *log_level_name(enum log_level level)
 {
 	assert((unsigned)level <= LOG_LEVEL_DEBUG);

@@ -14,7 +14,6 @@
 
 enum {
 	AHS_MAX = 1020,
-	CONN_TEXT_MAX = 16384, /* data segment of a text request */
 };
 
 enum conn_state { CONN_LOGIN, CONN_MOVING, CONN_FULL, CONN_CLOSING };

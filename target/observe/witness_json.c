@@ -131,11 +131,6 @@ static bool get_name(json_t *o, const char *member, char *name)
 	return !json_object_get(o, member) || json_get_name(o, member, name);
 }
 
-static int digit(char c)
-{
-	return c >= '0' && c <= '9' ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
-
 /* Reads hexadecimal digits. Returns the number of bytes, or -1: no such digits, or too many. */
 static long get_hex(json_t *o, const char *name, uint8_t *out, size_t room)
 {
@@ -143,16 +138,8 @@ static long get_hex(json_t *o, const char *name, uint8_t *out, size_t room)
 	const char *s = json_string_value(v);
 	size_t n = json_string_length(v) / 2;
 
-	if (!s || n > room || json_string_length(v) % 2)
-		return -1;
-	for (size_t i = 0; i < n; i++) {
-		int hi = digit(s[2 * i]), lo = digit(s[2 * i + 1]);
-
-		if (hi < 0 || lo < 0)
-			return -1;
-		out[i] = (uint8_t)(hi << 4 | lo);
-	}
-	return (long)n;
+	return s && n <= room && json_string_length(v) % 2 == 0 && hex_get(s, out, n) ? (long)n
+										      : -1;
 }
 
 static bool get_word(json_t *o, const char *member, name_fn *names, uint8_t *i)

@@ -7,6 +7,7 @@
  * had lasted. Within one boot this tells how long ago something was. Between two boots only the
  * clock does, and then the shortest time counts that fits all records.
  */
+#include "target/base/deadline.h"
 #include "target/base/hex.h"
 #include "target/state/presence.h"
 
@@ -60,19 +61,15 @@ struct moment {
 static struct moment moment_now(void)
 {
 	enum { TRIES = 8, APART_NS = 500000 };
-	struct timespec wall, up, later;
 	struct moment m;
-	int64_t apart = INT64_MAX;
+	uint64_t apart = UINT64_MAX;
 
 	/* The thread may lose its processor between the two. */
 	for (unsigned i = 0; i < TRIES && apart > APART_NS; i++) {
-		clock_gettime(CLOCK_BOOTTIME, &up);
-		clock_gettime(CLOCK_REALTIME, &wall);
-		clock_gettime(CLOCK_BOOTTIME, &later);
-		apart = (later.tv_sec - up.tv_sec) * 1000000000 + later.tv_nsec - up.tv_nsec;
+		m.up = clock_get_ns(CLOCK_BOOTTIME);
+		m.wall = clock_get_ns(CLOCK_REALTIME);
+		apart = clock_get_ns(CLOCK_BOOTTIME) - m.up;
 	}
-	m.wall = (uint64_t)wall.tv_sec * 1000000000 + (uint64_t)wall.tv_nsec;
-	m.up = (uint64_t)up.tv_sec * 1000000000 + (uint64_t)up.tv_nsec;
 	memcpy(m.boot, presence.boot, sizeof(m.boot));
 	return m;
 }

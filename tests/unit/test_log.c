@@ -82,8 +82,6 @@ static void test_levels(void)
 	log_warn("event=no");
 	CU_ASSERT_STRING_EQUAL(pipe_read(), "");
 	CU_ASSERT(log_enabled(LOG_LEVEL_ERROR) && !log_enabled(LOG_LEVEL_WARN));
-	CU_ASSERT_EQUAL(log_level_parse("info"), LOG_LEVEL_INFO);
-	CU_ASSERT_EQUAL(log_level_parse("INFO"), -1);
 	CU_ASSERT_STRING_EQUAL(log_level_name(LOG_LEVEL_DEBUG), "debug");
 	pipe_close();
 }

@@ -173,14 +173,6 @@ struct cdb cdb_orwrite(uint64_t lba, uint16_t blocks, uint32_t block, const uint
 	return c;
 }
 
-struct cdb cdb_reserve6(bool release)
-{
-	struct cdb c = { .len = 6, .cdb = { release ? 0x17 : 0x16 } };
-
-	TEXT(c, release ? "RELEASE(6)" : "RESERVE(6)");
-	return c;
-}
-
 /* ---- persistent reservations (SPC-4 6.15, 6.16) --------------------------------------- */
 
 struct cdb cdb_pr_in(enum pr_in sa, uint16_t len)

@@ -147,7 +147,6 @@ struct cdb cdb_write_same(uint64_t lba, uint16_t blocks, uint32_t block, const u
 			  bool unmap);
 struct cdb cdb_compare_write(uint64_t lba, uint8_t blocks, uint32_t block, const uint8_t *data);
 struct cdb cdb_orwrite(uint64_t lba, uint16_t blocks, uint32_t block, const uint8_t *data);
-struct cdb cdb_reserve6(bool release);
 
 enum pr_in { PRIN_KEYS, PRIN_RESERVATION, PRIN_CAPABILITIES, PRIN_FULL_STATUS };
 enum pr_out {
