@@ -25,6 +25,7 @@
 #include <sys/types.h>
 #include <urcu/list.h>
 
+#include "target/base/completion.h"
 #include "target/base/job.h"
 #include "target/config/config.h"
 #include "target/snapshot/after.h"
@@ -95,6 +96,7 @@ struct snapshot_set {
 	bool found;
 	struct stat before;
 	char fingerprint[SNAPSHOT_FINGERPRINT_MAX];
+	struct completion begun; /* `state` is no longer SNAPSHOT_SET_NEW */
 
 	/* Protects the rest. Never held across I/O, because the status and reloads take it. */
 	pthread_mutex_t lock;

@@ -284,22 +284,12 @@ static void finish_deletion(struct snapshot_set *s, const struct rbd_snap *snap)
 			 s->l->name, snap->id, strerror(-err));
 }
 
-static bool is_new(struct snapshot_set *s)
-{
-	bool is;
-
-	pthread_mutex_lock(&s->lock);
-	is = s->state == SNAPSHOT_SET_NEW;
-	pthread_mutex_unlock(&s->lock);
-	return is;
-}
-
 static void recover_all(void *arg)
 {
 	struct leftovers *l = arg;
 
-	while (is_new(l->set)) /* until the provider's open() has returned */
-		usleep(1000);
+	while (!completion_wait(&l->set->begun, UINT_MAX)) /* the provider's open() has returned */
+		;
 	for (unsigned i = 0; i < l->n; i++)
 		if (l->snaps[i].trashed)
 			finish_deletion(l->set, &l->snaps[i]);

@@ -102,6 +102,7 @@ struct snapshot_set *snapshot_set_alloc(const struct snapshot_provider *provider
 	s->scheduled_at = snapshot_now();
 	s->refs = 1;
 	pthread_mutex_init(&s->lock, NULL);
+	completion_init(&s->begun);
 	sem_init(&s->after.idle, 0, 1);
 	CDS_INIT_LIST_HEAD(&s->pins);
 	pthread_mutex_lock(&sets_lock);
@@ -219,8 +220,10 @@ int snapshot_set_open(struct snapshot_set *s, const uint8_t uuid[16], struct sna
 	pthread_mutex_lock(&s->lock);
 	s->reclaimed_at = s->schedule.reclaimed_stored;
 	/* Only a stop that has given up on this attempt closes the set meanwhile. */
-	if (!err && s->state == SNAPSHOT_SET_NEW)
+	if (!err && s->state == SNAPSHOT_SET_NEW) {
 		s->state = SNAPSHOT_SET_OPEN;
+		completion_signal(&s->begun);
+	}
 	pthread_mutex_unlock(&s->lock);
 	return err;
 }
@@ -233,6 +236,8 @@ bool snapshot_set_mark_closed(struct snapshot_set *s)
 	cds_list_move(&s->link, &sets);
 	pthread_mutex_lock(&s->lock);
 	was_open = s->state == SNAPSHOT_SET_OPEN;
+	if (s->state == SNAPSHOT_SET_NEW)
+		completion_signal(&s->begun);
 	s->state = SNAPSHOT_SET_CLOSED;
 	pthread_mutex_unlock(&s->lock);
 	pthread_mutex_unlock(&sets_lock);
