@@ -22,13 +22,14 @@
 #include "target/manage/daemon_state.h"
 #include "target/manage/open.h"
 
-enum { POLL_MS = 2000, REFRESH_MS = 1000, WHY_MAX = 1024 };
+enum { POLL_MS = 2000, ERROR_MS = 30000, REFRESH_MS = 1000, WHY_MAX = 1024 };
 
 struct verdict {
 	struct config *running; /* a share of the one that was compared; NULL: none yet */
 	uint64_t signature;	/* of its files at that time */
 	enum config_difference difference;
 	char error[WHY_MAX]; /* the first one in the file, or "" */
+	uint64_t at;	     /* reactor_now_ms() */
 };
 
 static struct {
@@ -110,13 +111,15 @@ static bool compare(struct verdict *v)
 	       (!is_being_changed(running->file) && signature_of(running) == v->signature);
 }
 
-/* Takes over running. */
-static void poll_file(struct config *running)
+/* Takes over running. asked: somebody waits for the result. */
+static void poll_file(struct config *running, bool asked)
 {
-	struct verdict v = { .running = running, .signature = signature_of(running) };
+	struct verdict v = { .running = running,
+			     .signature = signature_of(running),
+			     .at = reactor_now_ms() };
 	/* An error may be in a file that only the edited text names. */
 	const bool known = running == watch.last.running && v.signature == watch.last.signature &&
-			   !*watch.last.error;
+			   (!*watch.last.error || (!asked && v.at < watch.last.at + ERROR_MS));
 
 	if (!known && compare(&v)) {
 		pthread_mutex_lock(&watch.lock);
@@ -154,7 +157,7 @@ static void watch_main(void *arg)
 		visit_end(&visit);
 		watch.busy_since = reactor_now_ms();
 		pthread_mutex_unlock(&watch.lock);
-		poll_file(running);
+		poll_file(running, asked != watch.answered);
 		pthread_mutex_lock(&watch.lock);
 		watch.answered = asked;
 		pthread_cond_broadcast(&watch.done);
