@@ -172,8 +172,10 @@ json_t *control_lun_adopt(struct control_request *rq)
 		control_job_alive();
 	}
 	/* What is refused now must not happen later, perhaps with another disk. */
-	if (!s || s->unserved)
-		openers_again(rq->lu, false);
+	if ((!s || s->unserved) && !openers_again(rq->lu, false) && s)
+		return control_error("timeout", "the daemon keeps trying: see 'holdfast lun list'",
+				     "LUN %s is adopted, but not served yet: %s", rq->lu->id.name,
+				     s->text);
 	if (!s)
 		return control_error("internal", NULL, "out of memory");
 	return s->unserved ? refused(rq->lu, s) : control_answer(query_lus_json(rq->lu));

@@ -103,6 +103,8 @@ int opening_open_stores(struct opening *o, bool early, char *err, size_t errlen)
 	}
 	opening_tie_store(o, &tie, &st);
 	e = tie_open(&tie, &o->saved_state, &o->img, &o->verdict, err, errlen);
+	if (!e && tie.adopt)
+		opening_adopt(o, false);
 	e = e ? e : opening_find_identity(o, &tie, err, errlen);
 	if (!r && (!e || early))
 		backend_use(o->be);
@@ -233,7 +235,7 @@ int opening_try(struct opening *o)
 	return r;
 }
 
-void opening_adopt(struct opening *o, bool adopt)
+bool opening_adopt(struct opening *o, bool adopt)
 {
-	__atomic_store_n(&o->adopt, adopt, __ATOMIC_RELEASE);
+	return __atomic_exchange_n(&o->adopt, adopt, __ATOMIC_ACQ_REL);
 }

@@ -45,9 +45,9 @@ int opening_fail(struct opening *o, int err, const char *what);
 void opening_hangs(struct opening *o);
 /*
  * Whether the administrator says that the disk and its state belong together (tie.h). For the next
- * tries. Any thread.
+ * tries, until one has stored that. Returns the former value. Any thread.
  */
-void opening_adopt(struct opening *o, bool adopt);
+bool opening_adopt(struct opening *o, bool adopt);
 
 /*
  * Gives a LU that is open the size of another section of its configuration, which then counts; or

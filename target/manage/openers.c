@@ -572,19 +572,21 @@ bool openers_wait(unsigned ms)
 	return tried;
 }
 
-void openers_again(const struct lu *lu, bool adopt)
+bool openers_again(const struct lu *lu, bool adopt)
 {
+	bool pending = false;
 	struct job *j;
 
 	pthread_mutex_lock(&all.lock);
 	cds_list_for_each_entry(j, &all.jobs, link) {
 		if (j->task != OPEN || opening_lu(j->o) != lu)
 			continue;
-		opening_adopt(j->o, adopt);
+		pending |= opening_adopt(j->o, adopt);
 		j->due = 0;
 	}
 	pthread_cond_signal(&all.wake);
 	pthread_mutex_unlock(&all.lock);
+	return pending;
 }
 
 void openers_retry(void)

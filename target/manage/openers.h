@@ -53,9 +53,10 @@ void openers_look(struct lu *lu);
 bool openers_wait(unsigned ms);
 /*
  * Tries a LU now, if it is not open yet. adopt: with the saved state that is there, whatever disk
- * it belongs to (tie.h), until this is called without. Any thread; never blocks.
+ * it belongs to (tie.h), until that is stored or this is called without. Returns whether an
+ * adoption was still pending. Any thread; never blocks.
  */
-void openers_again(const struct lu *lu, bool adopt);
+bool openers_again(const struct lu *lu, bool adopt);
 /*
  * Tries all LUs now that are not open and that only this server serves. openers_wait() waits for
  * these tries, unless they hang. Any thread; never blocks.

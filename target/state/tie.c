@@ -372,10 +372,10 @@ static struct tie *tie_new(const struct tie_lun *l, const uint8_t uuid[16], uint
 
 /*
  * Gives the state and the disk the same tie. The state gets it first, because a mark without a
- * matching state is refused.
+ * matching state is refused. stale: the next start would refuse the mark that the disk has now.
  */
 static int tie_make(const struct tie_lun *l, const uint8_t uuid[16], struct saved *s,
-		    const struct saved_image *img, const struct disk_mark *m)
+		    const struct saved_image *img, const struct disk_mark *m, bool stale)
 {
 	struct saved_tie st = *saved_tie(s);
 	struct tie *t = tie_new(l, uuid, img->version);
@@ -396,13 +396,14 @@ static int tie_make(const struct tie_lun *l, const uint8_t uuid[16], struct save
 		memcpy(st.lun, t->mark.lun, sizeof(st.lun));
 		st.known = true;
 		err = err ? err : saved_tie_set(s, &st);
-		if (err) {
-			state_closed(&t->watch);
-			return err;
-		}
 	}
 	memcpy(t->mark.tie, st.tie, 16);
-	t->err = tie_mark(t);
+	t->err = err ?: tie_mark(t);
+	if (err || (t->err && stale)) {
+		err = t->err;
+		state_closed(&t->watch);
+		return err;
+	}
 	if (t->err)
 		log_warn("event=lun_unmarked lun=%s path=%s msg=\"the disk cannot be marked: %s. "
 			 "If its reservations get lost, nobody will notice\"",
@@ -507,7 +508,7 @@ int tie_open(const struct tie_lun *l, struct saved **out, struct saved_image *im
 {
 	struct disk_mark m = { .version = 0 };
 	char name[STATE_NAME_MAX], file[4096];
-	bool copied = false, marked, missing, is_new;
+	bool copied = false, marked, missing, is_new, stale;
 	struct who w;
 	int e, r;
 
@@ -548,6 +549,7 @@ int tie_open(const struct tie_lun *l, struct saved **out, struct saved_image *im
 	}
 	/* A copied disk that is configured as another LUN counts as a new disk. */
 	marked = !e && !(copied && memcmp(m.uuid, w.uuid, 16));
+	stale = l->adopt && (marked || e == -EBADMSG);
 	state_name(name, w.uuid, "state");
 	snprintf(file, sizeof(file), "%s/%s", l->state_dir, name);
 	missing = !state_exists(file) && errno == ENOENT;
@@ -576,9 +578,10 @@ int tie_open(const struct tie_lun *l, struct saved **out, struct saved_image *im
 			 "is "
 			 "taken for a copy of the one that was served\"",
 			 l->name, LOG_Q(l->path));
-	e = tie_make(l, w.uuid, *out, img, marked ? &m : NULL);
+	e = tie_make(l, w.uuid, *out, img, marked ? &m : NULL, stale);
 	if (e) {
-		snprintf(err, errlen, "%s: %s", file, strerror(-e));
+		snprintf(err, errlen, "%s%s: %s", file, stale ? ", or the mark on the disk" : "",
+			 strerror(-e));
 		saved_close(*out);
 		*out = NULL;
 		return e;

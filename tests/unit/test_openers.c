@@ -107,7 +107,10 @@ const struct config_lun *opening_lun(const struct opening *o)
 
 void opening_look(struct opening *o) {}
 
-void opening_adopt(struct opening *o, bool adopt) {}
+bool opening_adopt(struct opening *o, bool adopt)
+{
+	return false;
+}
 
 void closing_end(struct opening *o) {}
 
