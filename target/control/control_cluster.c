@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Commands for several gateways. */
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -46,8 +47,11 @@ static json_t *not_now(void)
 	return cluster_is_cut_off() ? control_hung_ceph() : NULL;
 }
 
-static json_t *failed(const char *why)
+static json_t *failed(int err, const char *why)
 {
+	if (err == -ETIMEDOUT)
+		return control_error("timeout", "'holdfast cluster status' shows the outcome",
+				     "Ceph has not answered, and may have made the change");
 	return control_error("refused", "'holdfast cluster status' shows gateways and LUNs", "%s",
 			     why);
 }
@@ -132,6 +136,7 @@ json_t *control_cluster_move(struct control_request *rq)
 	char what[SEAT_LUN_MAX + GATEWAY_NAME_MAX + 2];
 	struct where w = { .lun = member, .gateway = rq->gateway };
 	json_t *error = not_now();
+	int err;
 
 	if (error)
 		return error;
@@ -152,8 +157,9 @@ json_t *control_cluster_move(struct control_request *rq)
 	error = unfit(rq, lun, rq->gateway);
 	if (error)
 		return error;
-	if (cluster_move(lun, rq->gateway, why, sizeof(why)))
-		return failed(why);
+	err = cluster_move(lun, rq->gateway, why, sizeof(why));
+	if (err)
+		return failed(err, why);
 	for (unsigned i = 0; lun_group_member(lun, i, member); i++)
 		if (wait_for(rq, &w, MOVE_MS))
 			return control_error(
@@ -171,6 +177,7 @@ json_t *control_cluster_maintenance(struct control_request *rq)
 	struct where w = { .gateway = s.rules.me };
 	json_t *error = not_now();
 	char why[256];
+	int err;
 
 	if (error)
 		return error;
@@ -180,8 +187,9 @@ json_t *control_cluster_maintenance(struct control_request *rq)
 	error = rq->away ? unfit(rq, NULL, NULL) : NULL;
 	if (error)
 		return error;
-	if (cluster_away(rq->away, why, sizeof(why)))
-		return failed(why);
+	err = cluster_away(rq->away, why, sizeof(why));
+	if (err)
+		return failed(err, why);
 	usleep(TOLD_US);
 	if (rq->away && wait_for(rq, &w, WAIT_MS))
 		return control_error("timeout",
@@ -196,14 +204,16 @@ json_t *control_cluster_forget(struct control_request *rq)
 {
 	json_t *error = not_now();
 	char why[2 * SEAT_LUN_MAX + 128];
+	int err;
 
 	if (error)
 		return error;
 	if (!rq->gateway)
 		return control_error("bad_request", NULL, "cluster forget needs \"gateway\"");
 	log_admin(rq, rq->gateway);
-	if (cluster_forget(rq->gateway, why, sizeof(why)))
-		return failed(why);
+	err = cluster_forget(rq->gateway, why, sizeof(why));
+	if (err)
+		return failed(err, why);
 	usleep(TOLD_US);
 	return control_cluster_status(rq);
 }
@@ -223,5 +233,5 @@ json_t *control_cluster_redefine(struct control_request *rq)
 	if (!err)
 		usleep(TOLD_US);
 	visit_begin(rq->visit);
-	return err ? failed(why) : control_cluster_status(rq);
+	return err ? failed(err, why) : control_cluster_status(rq);
 }

@@ -125,7 +125,7 @@ static bool receive_line(int fd, bool exact, char **buf, size_t *len, struct txn
 		else if (!n || (errno != EINTR && errno != EAGAIN))
 			return txn_fail(e, TXN_UNREACHABLE,
 					"holdfastd closed the connection without an answer, "
-					"because it is stopping");
+					"because it has stopped or crashed");
 	}
 	return true;
 }
