@@ -17,6 +17,7 @@
 #include "target/config/applied.h"
 #include "target/config/config_check.h"
 #include "target/config/config_diff.h"
+#include "target/live/reopen.h"
 #include "target/log/log.h"
 #include "target/loop/visit.h"
 #include "target/manage/daemon_state.h"
@@ -152,6 +153,7 @@ static void watch_main(void *arg)
 		struct timespec until;
 		struct visit visit;
 
+		reopen_retry();
 		visit_begin(&visit);
 		running = config_share(daemon_cfg());
 		visit_end(&visit);

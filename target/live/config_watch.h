@@ -3,7 +3,8 @@
  * Whether the next start would serve what is served now. A thread compares the configuration file
  * and its secret files with the configuration in force every two seconds; it has a thread of its
  * own because their file system may hang. Without --failover it also stores the applied text
- * (config/applied.h), so that a state_dir that hangs cannot block a reload.
+ * (config/applied.h), so that a state_dir that hangs cannot block a reload. Each round also calls
+ * reopen_retry().
  */
 #ifndef TARGET_LIVE_CONFIG_WATCH_H
 #define TARGET_LIVE_CONFIG_WATCH_H

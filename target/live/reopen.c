@@ -8,6 +8,7 @@
 #include "target/manage/served_build.h"
 
 static bool queued; /* atomic: a thread has yet to check the LUs, so no other one is needed */
+static bool failed; /* atomic: there was no thread or no memory */
 
 static bool differs(const struct served *a, const struct served *b)
 {
@@ -25,6 +26,7 @@ static void reopen(void)
 		next = apply_prepare(&p, cfg);
 	if (!next) {
 		log_error("event=reload_refused msg=\"out of memory\"");
+		__atomic_store_n(&failed, true, __ATOMIC_RELAXED);
 	} else if (differs(next, served())) {
 		apply_plan(&p, next, NULL);
 		cfg = NULL;
@@ -47,6 +49,14 @@ static void reopen_main(void *arg)
 
 void reopen_begin(void)
 {
-	if (!__atomic_exchange_n(&queued, true, __ATOMIC_ACQ_REL) && !apply_spawn(reopen_main))
+	if (!__atomic_exchange_n(&queued, true, __ATOMIC_ACQ_REL) && !apply_spawn(reopen_main)) {
 		__atomic_store_n(&queued, false, __ATOMIC_RELEASE);
+		__atomic_store_n(&failed, true, __ATOMIC_RELEASE);
+	}
+}
+
+void reopen_retry(void)
+{
+	if (__atomic_exchange_n(&failed, false, __ATOMIC_ACQUIRE))
+		reopen_begin();
 }

@@ -15,5 +15,7 @@
  * thread of its own, after a reload that is under way. Any thread; does not block.
  */
 void reopen_begin(void);
+/* Repeats that if it has lacked a thread or memory. The loss of a LU is reported only once. */
+void reopen_retry(void);
 
 #endif
