@@ -1,14 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """As faults.py, for the commands that use a destination. The Nth call is one of the daemon or of `holdfast backup serve`."""
 import itertools
-import os
 import shutil
 
 from backup_fixture import BackupTest
 from command import main, soon
-from injector import FAIL, KILL, Injector
-
-STRIDE = int(os.getenv("HF_STRIDE", "1"))
+from injector import FAIL, KILL, STRIDE, Injector
 
 
 class Faults(BackupTest):

@@ -4,6 +4,7 @@ import dataclasses
 import json
 import os
 import pathlib
+import re
 import signal
 import socket
 import subprocess
@@ -26,6 +27,12 @@ class Outcome:
     def json(self):
         """Fails unless the output is one document in UTF-8."""
         return json.loads(self.out.encode())
+
+    def code(self):
+        """The error code of a command with --json, "killed", or "" after a success."""
+        if self.status <= 0:
+            return "killed" if self.status else ""
+        return re.search(r'"code": "(\w+)"', self.out + self.err)[1]
 
 
 class CommandTest(unittest.TestCase):

@@ -8,24 +8,23 @@ Both `holdfast` and the daemon take turns as the victim. Afterwards:
 - "nothing was changed" is true;
 - a repeat completes the command, and the result survives a crash.
 
-HF_STRIDE=K tries only each Kth N. HF_CASE="daemon kill 17" tries one.
+injector.py says how to try a sample, or one case.
 """
+import concurrent.futures
 import dataclasses
+import functools
 import hashlib
-import itertools
 import os
 import re
 import shutil
-import zlib
+import signal
+import subprocess
 
 import nexus
-from command import IQN, ISCSI_PORT, TARGET, CommandTest, main, soon
-from injector import FAIL, KILL, Injector
+from command import HANG_S, IQN, ISCSI_PORT, PROGRAMS, TARGET, CommandTest, main, soon
+from injector import FAIL, HOLD, MODES, UNDECIDED, Injector, sweep
 
-STRIDE = int(os.getenv("HF_STRIDE", "1"))
 READ_BLOCK, READ_RESERVATION = "28000000000000000100", "5e010000000000001800"
-# With these codes the command says that it does not know the outcome, or that the change stays without its full effect.
-UNDECIDED = {"unreachable", "timeout", "unfinished"}
 
 
 @dataclasses.dataclass
@@ -34,6 +33,8 @@ class Operation:
     before: tuple = ()  # commands that prepare it
     serves: bool = True  # hosts can use the LUN `disk` throughout
     done_code: str = ""  # the error of a repeat when all is done
+    repairs: tuple = ()  # the states of `disk` that it ends
+    job: str = ""  # a command whose job is held until it has been cancelled
 
 
 SNAPSHOT = ("snapshot create disk s",)
@@ -75,15 +76,18 @@ OPERATIONS = [
     Operation(BACKUP[0], done_code="exists"),
     Operation("backup set job every=2d", BACKUP),
     Operation("backup remove job", BACKUP, done_code="not_found"),
+    Operation("lun recover disk", ("fail flush",), repairs=("failed",)),
+    Operation("lun adopt disk", ("register", "lose state"), done_code="refused", repairs=("lost_state", "strange_state")),
+    Operation("upgrade", ("edit",)),
+    Operation("job cancel JOB", done_code="not_found", job="snapshot create disk s"),
+    Operation("job cancel JOB", SNAPSHOT, done_code="not_found", job="snapshot clone disk@s copy --force"),
 ]
 # Commands that store nothing, and those that other tests interrupt.
 ELSEWHERE = re.compile(r".* (list|show|status|history|export|log|explain|base)|status|top|help|complete|doctor|import .*|session close|"
-                       r"job cancel|"  # jobs.py
                        r"notify test|"
                        r"backup (run|restore|delete|serve|verify|key)|"  # backup_faults.py
-                       r"lun (recover|adopt)|"  # tests/daemon/trouble.sh, tie.sh
-                       r"init|upgrade|"  # tests/daemon/init.sh, upgrade.sh
-                       r"cluster .*")  # tests/gwsim
+                       r"init|"  # init_faults.py
+                       r"cluster .*")  # cluster_faults.py
 
 
 class Faults(CommandTest):
@@ -124,20 +128,27 @@ class Faults(CommandTest):
         self.does(lun, "sync")
         self.written[lun] = f"{value:02x}" * 512
 
-    def check_host(self, operation):
-        for lun in (0, 1) if operation.serves else (1,):
+    def check_host(self, both):
+        for lun in (0, 1) if both else (1,):
             self.assertEqual(self.ask(lun, READ_BLOCK), self.written[lun], f"LUN {lun}")
         self.assertEqual(self.ask(1, READ_RESERVATION)[16:32], f"{0xa1:016x}")
 
     # ---- one case ----
 
-    def restart(self):
+    def kill_daemon(self):
+        if self.daemon.process and self.daemon.process.returncode is None:
+            os.killpg(self.daemon.process.pid, signal.SIGKILL)  # after a stall, an upgrade continues in a new process
+            self.daemon.process.wait()
         self.daemon.kill()
+
+    def restart(self):
+        self.kill_daemon()
+        self.injectors["daemon"].disarm()
         self.start_daemon()
         self.log_in()
 
     def prepare(self, operation):
-        self.daemon.kill()
+        self.kill_daemon()
         for path in self.dir.iterdir():
             if path.is_dir():
                 shutil.rmtree(path)
@@ -160,8 +171,38 @@ class Faults(CommandTest):
                 self.config.write_text(self.config.read_text().replace("name: disk,", "name: disk, iops: 5000,"))
             elif step in ("register", "export"):
                 self.register_absent_host(step == "export")
+            elif step == "fail flush":
+                self.fail_flush()
+            elif step == "lose state":
+                self.lose_state()
             else:
                 self.text(*step.split())
+        self.job = self.hold_job(operation.job) if operation.job else ""
+
+    def fail_flush(self):
+        self.does(0, "fill", 0, 512, 0x11)
+        self.injectors["daemon"].arm(FAIL, 1, "fdatasync")
+        self.session.send(0, *nexus.COMMANDS["sync"]())
+        self.assertNotEqual(self.session.status(), 0)
+        self.injectors["daemon"].disarm()
+        soon(lambda: self.luns()["disk"]["state"] == "failed")
+
+    def lose_state(self):
+        uuid = self.luns()["disk"]["uuid"].replace("-", "")
+        self.daemon.process.terminate()  # it waits for the disk's mark
+        self.log_out()
+        self.daemon.process.wait()
+        (self.dir / f"state/lu-{uuid}.state").unlink()
+        self.restart()
+
+    def hold_job(self, command):
+        """Returns the number of its job, which has lost its client."""
+        self.injectors["daemon"].arm(HOLD, *((2, "ftruncate") if "clone" in command else (1, "open")))  # as in jobs.py
+        with subprocess.Popen([PROGRAMS / "holdfast", "--socket", self.socket, *command.split()]) as client:
+            soon(self.injectors["daemon"].hit)
+            client.kill()
+        (job,) = self.request(cmd="job list")["jobs"]
+        return str(job["job"])
 
     def register_absent_host(self, export):
         """export: the registration goes into a document instead."""
@@ -181,64 +222,86 @@ class Faults(CommandTest):
         snapshots = {lun["name"]: [(s["name"], s["state"]) for s in lun["snapshots"]] for lun in self.request(cmd="snapshot list")["luns"]}
         keys = {lun["name"]: re.findall(r"'key': '(\w+)'", str(lun)) for lun in self.request(cmd="pr show")["luns"]}
         data = {str(path.relative_to(self.dir)): hashlib.sha1(path.read_bytes()).hexdigest()[:8] for path in self.dir.glob("data/**/*.img")}
-        return {"configuration": re.sub(r"uuid: [-\w\"]+", "uuid", self.config.read_text()), "luns": luns, "snapshots": snapshots,
+        return {"configuration": re.sub(r"(uuid|cloning): [-\w\"]+", r"\1", self.config.read_text()), "luns": luns, "snapshots": snapshots,
                 "keys": keys, "data": data, "stream": [path.stat().st_size for path in self.dir.glob("data/stream")],
                 "hosts": self.request(cmd="host list"), "targets": self.request(cmd="target list"),
                 "tokens": [path.name for path in self.dir.glob("state/api/*.token")]}
 
     def settled(self):
+        """None while a job is held, which may have locked the list of snapshots."""
+        if self.is_held():
+            return None
         soon(lambda: not self.request(cmd="job list")["jobs"] and all(lun["state"] != "opening" for lun in self.luns().values()))
         return self.observe()
 
-    def repair(self):
+    def is_held(self):
+        return self.job and not re.search(f'cmd="job cancel" job={self.job}|state=ready.*state=ready', self.daemon.text(), re.S)
+
+    def repair(self, operation):
         """Returns the LUNs that the fault has taken out of service, when they are back."""
-        hit = {name: lun["state"] for name, lun in self.luns().items() if lun["state"] not in ("ready", "offline")}
+        def out_of_service():
+            return {name: lun["state"] for name, lun in self.luns().items()
+                    if lun["state"] not in ("ready", "offline") and not (name == "disk" and lun["state"] in operation.repairs)}
+
+        hit = out_of_service()
         for name, state in hit.items():
             if state == "failed":  # a flush
                 self.text("lun", "recover", name)
         if hit:
             self.holdfast("reload")  # it retries at once
-        soon(lambda: all(lun["state"] in ("ready", "offline") for lun in self.luns().values()))
+        soon(lambda: not out_of_service())
         return hit
 
     def run_command(self, operation):
         """Returns the code of its error: "" after a success."""
-        done = self.bare("--socket", self.socket, "--json", *operation.command.replace("DIR", str(self.dir)).split(),
-                         environment=self.injectors["command"].environment)
-        self.output = done
-        if done.status <= 0:
-            return "killed" if done.status else ""
-        return re.search(r'"code": "(\w+)"', done.out + done.err)[1]
+        words = operation.command.replace("DIR", str(self.dir)).replace("JOB", self.job).split()
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            command = pool.submit(self.bare, "--socket", self.socket, "--json", *words, environment=self.injectors["command"].environment)
+            soon(lambda: command.done() or not self.is_held())
+            if not self.is_held():
+                self.injectors["daemon"].release()
+        self.output = command.result()
+        return self.output.code()
 
-    def try_fault(self, operation, victim, mode, nth, before, after):
+    def has_ended(self, operation, mode, code):
+        if operation.command != "upgrade":
+            return mode == "kill" and self.daemon.process.wait(HANG_S) == -signal.SIGKILL
+        if mode == "fail" and code == "unreachable":
+            # Only the new program may give up, and systemd starts it again.
+            self.assertIn("event=upgrade program=", self.daemon.text())
+            return True
+        return mode == "kill" and code != "failed"  # otherwise the victim was the check of the new program
+
+    def try_fault(self, operation, before, after, victim, mode, nth):
         """Returns False if the command has fewer calls."""
         self.prepare(operation)
         injector = self.injectors[victim]
-        injector.arm(mode, nth)
+        injector.arm(MODES[mode], nth)
         code = self.run_command(operation)
-        injector.disarm()
+        injector.stop_counting()
         if not injector.hit():
             return False
-        with self.subTest(case=f"{victim} {'kill' if mode == KILL else 'fail'} {nth}", call=injector.hit(), outcome=self.output):
-            if victim == "daemon" and mode == KILL:
-                self.daemon.process.wait()
+        with self.subTest(case=f"{victim} {mode} {nth}", call=injector.hit(), outcome=self.output):
+            if victim == "daemon" and self.has_ended(operation, mode, code):
                 self.restart()
             self.settled()
-            for name, state in self.repair().items():
-                self.assertTrue(state == "failed" or not operation.serves or name not in ("disk", "other"), (name, state))
+            for name, state in self.repair(operation).items():
+                # An upgrade opens all LUNs again, and none is served before its files in state_dir have been read.
+                self.assertTrue(state == "failed" or not operation.serves or name not in ("disk", "other")
+                                or (operation.command, state) == ("upgrade", "unfit") and ".rollback" in injector.hit(), (name, state))
             state = self.settled()
-            self.check_host(operation)
+            self.check_host(operation.serves and not operation.repairs)
             if not code:
                 self.assertEqual(state, after, "it has succeeded, but is not done")
             else:
                 if re.search("nothing was changed|again as it was", self.output.err) and "incomplete" not in self.output.err:
                     self.assertEqual(state["configuration"], before["configuration"], "it has failed, but is done")
-                allowed = ("", operation.done_code) if code in {"killed", *UNDECIDED} else ("",)
+                allowed = ("", operation.done_code) if code in UNDECIDED else ("",)
                 self.assertIn(self.run_command(operation), allowed, self.output)
                 self.assertEqual(self.settled(), after, "after the repeat")
             self.restart()
             self.assertEqual(self.settled(), after, "after a crash")
-            self.check_host(operation)
+            self.check_host(operation.serves)
         return True
 
     def sweep(self, operation):
@@ -247,16 +310,8 @@ class Faults(CommandTest):
         self.assertEqual(self.run_command(operation), "", self.output)
         after = self.settled()
         self.assertNotEqual(before, after)
-        if case := os.getenv("HF_CASE"):
-            victim, mode, nth = case.split()
-            self.assertTrue(self.try_fault(operation, victim, KILL if mode == "kill" else FAIL, int(nth), before, after))
-            return
-        for victim, mode in itertools.product(self.injectors, (FAIL, KILL)):
-            # The commands share most of their calls, so each begins at another one.
-            first = 1 + zlib.crc32(f"{operation.command} {mode}".encode()) % STRIDE
-            for nth in itertools.count(first, STRIDE):
-                if not self.try_fault(operation, victim, mode, nth, before, after):
-                    break
+        sweep(operation.command, self.injectors, functools.partial(self.try_fault, operation, before, after))
+        self.restart()
 
 
 class Table(CommandTest):

@@ -36,7 +36,9 @@ enum mode { OFF, FAIL, KILL, HOLD };
 static struct control {
 	atomic_uint mode, count, nth;
 	char only[32]; /* the name of the only function that counts; or "" */
-	char hit[468]; /* "FUNCTION PATH" of the Nth call */
+	char hit[464]; /* "FUNCTION PATH" of the Nth call */
+	atomic_uint
+		holding; /* a held call waits while this is set, also after the mode has changed */
 } *control;
 static char root[PATH_MAX];
 
@@ -57,7 +59,8 @@ __attribute__((constructor)) static void attach(void)
 static bool is_periodic(void)
 {
 	static const char *const names[] = { "hf-config", "hf-watch",	   "hf-state",
-					     "hf-log",	  "hf-snap-space", "hf-snap-timer" };
+					     "hf-log",	  "hf-snap-space", "hf-snap-timer",
+					     "hf-standby" };
 	char name[16] = "";
 
 	prctl(PR_GET_NAME, name);
@@ -98,9 +101,16 @@ static bool inject(const char *function, const char *path)
 		errno = EIO;
 		return true;
 	}
-	while (control->mode == HOLD)
+	while (control->holding)
 		usleep(1000);
 	return false;
+}
+
+/* For the calls of the mock Ceph (tests/mock/store.c). */
+bool injector_fails(const char *function, const char *object);
+bool injector_fails(const char *function, const char *object)
+{
+	return inject(function, object);
 }
 
 static bool inject_fd(const char *function, int fd)

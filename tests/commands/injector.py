@@ -1,11 +1,34 @@
 # SPDX-License-Identifier: Apache-2.0
 """Controls injector.c in the processes that run with `Injector.environment`."""
+import itertools
 import mmap
+import os
 import struct
+import zlib
 
 from command import PROGRAMS
 
 OFF, FAIL, KILL, HOLD = range(4)
+MODES = {"fail": FAIL, "kill": KILL}
+STRIDE = int(os.getenv("HF_STRIDE", "1"))
+# With these codes a command says that it does not know the outcome, or that the change stays without its full effect.
+UNDECIDED = {"killed", "unreachable", "timeout", "unfinished"}
+
+
+def sweep(name, victims, try_fault, modes=tuple(MODES)):
+    """Calls try_fault(victim, "fail" or "kill", N) for rising N, until it returns False because there are fewer calls.
+
+    HF_STRIDE=K tries only each Kth N. HF_CASE="daemon kill 17" tries one.
+    """
+    if case := os.getenv("HF_CASE"):
+        victim, mode, nth = case.split()
+        assert try_fault(victim, mode, int(nth)), "there are fewer calls"
+        return
+    for victim, mode in itertools.product(victims, modes):
+        # The commands share most of their calls, so each begins at another one.
+        for nth in itertools.count(1 + zlib.crc32(f"{name} {MODES[mode]}".encode()) % STRIDE, STRIDE):
+            if not try_fault(victim, mode, nth):
+                break
 
 
 class Injector:
@@ -18,15 +41,25 @@ class Injector:
         self.environment = [f"LD_PRELOAD={PROGRAMS}/tests/commands/injector.so", f"HOLDFAST_FAULTS={path}"]
 
     def arm(self, mode, nth, only=""):
-        """only: the name of the one function whose calls count."""
-        self.shared[4:] = struct.pack("II32s468x", 0, nth, only.encode())
+        """only: the name of the one function whose calls count. A call that is held stays so."""
+        self.shared[4:508] = struct.pack("II32s464x", 0, nth, only.encode())
+        if mode == HOLD:
+            self.shared[508:] = struct.pack("I", 1)
         self.shared[:4] = struct.pack("I", mode)
 
     def hit(self):
         """The function and the path of the Nth call; "" if there were fewer calls."""
         return self.shared[44:].split(b"\0")[0].decode()
 
+    def release(self):
+        """Lets a call that is held go on."""
+        self.shared[508:] = bytes(4)
+
+    def stop_counting(self):
+        self.shared[:4] = struct.pack("I", OFF)
+
     def disarm(self):
         """Also releases a call that is held. Returns the number of calls."""
-        self.shared[:4] = struct.pack("I", OFF)
+        self.stop_counting()
+        self.release()
         return struct.unpack_from("I", self.shared, 4)[0]

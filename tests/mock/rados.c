@@ -179,10 +179,12 @@ void mock_rados_buffer_free(char *buffer)
 int mock_rados_read(rados_ioctx_t pool, const char *name, char *data, size_t len, uint64_t off)
 {
 	char path[MOCK_PATH];
-	const int lock = store_lock(pool);
-	const int fd = open(store_path(path, pool, name, NULL), O_RDONLY | O_CLOEXEC);
-	int r = -ENOENT;
+	int lock, fd, r = -ENOENT;
 
+	if (store_injects("rados_read", name))
+		return -ETIMEDOUT;
+	lock = store_lock(pool);
+	fd = open(store_path(path, pool, name, NULL), O_RDONLY | O_CLOEXEC);
 	if (fd >= 0) {
 		r = (int)pread(fd, data, len, (off_t)off);
 		close(fd);
@@ -426,11 +428,22 @@ static void steps_do(const struct write_op *op, const struct mock_client *c, con
 	close(fd);
 }
 
+static bool is_heartbeat(const struct write_op *op)
+{
+	for (const struct step *s = op->steps; s < op->steps + op->n; s++)
+		if (s->kind == SET && !strncmp(s->key, "gw.", 3))
+			return true;
+	return false;
+}
+
 int mock_rados_write_op_operate(rados_write_op_t op, rados_ioctx_t pool, const char *name,
 				time_t *changed, int flags)
 {
+	const bool counts = !is_heartbeat(op);
 	int lock, err;
 
+	if (counts && store_injects("rados_write", name))
+		return -ETIMEDOUT;
 	if (store_fault(pool, "stall"))
 		store_log(pool, "stalled", name);
 	while (store_fault(pool, "stall"))
@@ -440,5 +453,5 @@ int mock_rados_write_op_operate(rados_write_op_t op, rados_ioctx_t pool, const c
 	if (!err)
 		steps_do(op, pool, name);
 	close(lock);
-	return err;
+	return counts && store_injects("rados_write_answer", name) ? -ETIMEDOUT : err;
 }

@@ -37,10 +37,13 @@ int mock_rbd_create(rados_ioctx_t pool, const char *name, uint64_t size, int *or
 
 int mock_rbd_open(rados_ioctx_t pool, const char *name, rbd_image_t *image, const char *snapshot)
 {
-	struct mock_image *m = mock_new(sizeof(*m));
+	struct mock_image *m;
 	char path[MOCK_PATH];
 	int lock;
 
+	if (store_injects("rbd_open", name))
+		return -ETIMEDOUT;
+	m = mock_new(sizeof(*m));
 	while (store_fault(pool, "open"))
 		usleep(2000);
 	lock = store_lock(pool);
@@ -314,10 +317,12 @@ int mock_rbd_is_exclusive_lock_owner(rbd_image_t image, int *is)
 int mock_rbd_lock_acquire(rbd_image_t image, rbd_lock_mode_t mode)
 {
 	const struct mock_image *m = image;
-	const int lock = store_lock(m->client);
 	char owner[MOCK_VALUE];
-	int err = 0;
+	int lock, err = 0;
 
+	if (store_injects("rbd_lock_acquire", m->name))
+		return -ETIMEDOUT;
+	lock = store_lock(m->client);
 	if (store_get(m->client, m->name, "lock", owner) >= 0 && is_command(m, owner))
 		command_asked(m, owner);
 	if (store_blocks(m->client))

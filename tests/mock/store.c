@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tests/mock/store.h"
 
+#include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
@@ -91,6 +92,13 @@ bool store_fault(const struct mock_client *c, const char *fault)
 	return !access(path, F_OK);
 }
 
+bool store_injects(const char *call, const char *object)
+{
+	bool (*const fails)(const char *, const char *) = dlsym(RTLD_DEFAULT, "injector_fails");
+
+	return fails && fails(call, object);
+}
+
 bool store_denies(struct mock_client *c)
 {
 	if (store_fault(c, "denied"))
@@ -127,7 +135,11 @@ void *mock_new(size_t size)
 void mock_thread(void *(*fn)(void *arg), void *arg)
 {
 	pthread_t thread;
+	int err = pthread_create(&thread, NULL, fn, arg);
 
-	if (pthread_create(&thread, NULL, fn, arg) || pthread_detach(thread))
+	/* The injector fails one call, and the real library starts no thread here. */
+	if (err == EAGAIN)
+		err = pthread_create(&thread, NULL, fn, arg);
+	if (err || pthread_detach(thread))
 		abort();
 }

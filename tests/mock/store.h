@@ -34,6 +34,8 @@ int store_get(const struct mock_client *c, const char *name, const char *key,
 void store_set(const struct mock_client *c, const char *name, const char *key, const char *value);
 /* Whether the file CONF.FAULT exists. */
 bool store_fault(const struct mock_client *c, const char *fault);
+/* Whether tests/commands/injector.c, if it is loaded, fails this call. */
+bool store_injects(const char *call, const char *object);
 /* Whether CONF.denied exists, or did at an earlier call: a client keeps its capabilities. */
 bool store_denies(struct mock_client *c);
 /* Appends a line to CONF.calls. */
