@@ -61,6 +61,7 @@ struct tcmu {
 	struct slot {
 		struct io_req *io;
 		uint64_t done; /* bytes of an IO_ZERO */
+		bool sent;     /* atomic: the sender no longer reads the slot */
 	} slots[TCMU_SLOTS];
 	struct io_req *first, **last; /* they wait for a slot */
 	bool lost;		      /* atomic: a flush failed, so later ones fail, too */
@@ -83,7 +84,7 @@ static uint64_t slot_len(const struct slot *s)
  */
 static void slot_send(struct tcmu *t, unsigned i)
 {
-	const struct slot *s = &t->slots[i];
+	struct slot *s = &t->slots[i];
 	struct tcmu_request rq = {
 		.slot = i, .op = s->io->op, .off = s->io->off + s->done, .len = slot_len(s)
 	};
@@ -92,6 +93,7 @@ static void slot_send(struct tcmu *t, unsigned i)
 		memcpy(rq.cdb, s->io->cdb, sizeof(rq.cdb));
 	if (rq.op == IO_WRITE)
 		memcpy(t->memory + (size_t)i * TCMU_SLOT_SIZE, s->io->buf, rq.len);
+	__atomic_store_n(&s->sent, true, __ATOMIC_RELEASE);
 	if (send(t->helper.sock, &rq, sizeof(rq), MSG_NOSIGNAL | MSG_DONTWAIT) != sizeof(rq))
 		shutdown(t->helper.sock, SHUT_RDWR);
 }
@@ -192,7 +194,7 @@ static bool answered(struct tcmu *t, const struct tcmu_reply *r)
 	struct io_req *io;
 
 	pthread_mutex_lock(&t->lock);
-	io = s->io;
+	io = __atomic_load_n(&s->sent, __ATOMIC_ACQUIRE) ? s->io : NULL;
 	pthread_mutex_unlock(&t->lock);
 	if (r->slot >= TCMU_SLOTS || !io || result > 0 || result <= -4096)
 		return false;
