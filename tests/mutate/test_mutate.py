@@ -103,6 +103,11 @@ class Runs(unittest.TestCase):
         self.assertIn("0 caught, 4 survived", out)
         self.assertIn("not counted, fails without mutants: broken", out)
 
+    def test_a_test_that_includes_a_source_file_builds(self):
+        (self.top / "tests/whole.c").write_text('#include "src/program.c"\n')
+        (self.top / "Makefile").write_text(MAKEFILE.replace("src/program.o", "tests/whole.o"))
+        self.assertIn("2 caught", self.mutate({"small": "[ $($B/program 5) = 5 ]"}))
+
     def test_an_interrupted_run_continues(self):
         jobs = {"small": "[ $($B/program 5) = 5 ]", "stops": "if mkdir $MARK; then kill $PPID; sleep 600; fi"}
         self.assertIn("0 caught, 0 survived, 1 change no behaviour, 4 not run", self.mutate(jobs, "--parallel", "1", status=1))

@@ -46,7 +46,10 @@ def update(top: Path, work: Path, numbers: dict[Mutant, int]) -> str:
 def build(work: Path, numbers: dict[Mutant, int], targets: list[str]) -> bool:
     """Builds the targets in the copy. Only mutated files get other flags, so that a compiler cache serves the rest."""
     switch = f"{BUILD}/obj/tests/mutate/switch.o"
-    objects = sorted({f"{BUILD}/{folder}/{mutant.file[:-2]}.o" for mutant in numbers for folder in ("obj", "obj-mutants")})
+    mutated = {mutant.file for mutant in numbers}
+    includers = {str(test.relative_to(work / "tree")) for test in (work / "tree/tests").rglob("*.c")
+                 if any(f'#include "{file}"'.encode() in test.read_bytes() for file in mutated)}
+    objects = sorted({f"{BUILD}/{folder}/{file[:-2]}.o" for file in mutated | includers for folder in ("obj", "obj-mutants")})
     rules = work / "mutants.mk"
     rules.write_text(f"{' '.join(objects)}: ALL_CFLAGS += -w -include tests/mutate/switch.h\n")
     make = ["make", "-s", f"-j{len(os.sched_getaffinity(0))}", "-f", "Makefile", "-f", str(rules), f"B={BUILD}", f"LDFLAGS={switch}"]
