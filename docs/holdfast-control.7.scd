@@ -402,10 +402,11 @@ The result has *luns*. Each LUN has *target*, *lun*, *name* and *story*, a list 
 - *cluster* and *gateway*: the names of the cluster and of this gateway.
 - *state*: "joined", "waiting", "alone" or "cut_off"; see *cluster status* in *holdfast*(8).
   *trouble* gives the reason, or is null.
+- *generation*: that of the shared configuration in force here; 0 if there is none.
 - *age_ms*: the age of the information below, or null.
 - *warnings*: each has *severity* ("critical" or "warning"), *text* and *advice* (or null).
 - *gateways*: a list. Each gateway has:
-	- *name*, *host*, *groups* (portal groups) and *luns* (the number that it serves);
+	- *name*, *host*, *generation*, *groups* (portal groups) and *luns* (the number that it serves);
 	- *state* ("alive", "maintenance", "dead" or "unknown") and *since* (when it died, or null);
 	- *portals*: as other gateways report them in discovery, "ADDRESS:PORT,GROUP";
 	- *takeover_check*: the number of LUNs *checked* and *failing*, and one *reason* (or null).
@@ -420,6 +421,10 @@ The result has *luns*. Each LUN has *target*, *lun*, *name* and *story*, a list 
 	- *takeover_failing_on*: the gateways whose takeover check failed for this LUN (each gateway
 	  reports up to 64 LUNs by name);
 	- *epoch*: a number that increases with each change of owner.
+
+*cluster export* prints *generation* and *text*. *cluster convert* and *cluster import* print what
+other changes do. Each change of a shared configuration adds its *generation*, and *behind*: the live
+gateways that have not applied it.
 
 ## token create, token list, token revoke
 
@@ -442,6 +447,7 @@ most 2 MiB. *cmd* is the command name, and the other members are its arguments:
 - *lun*, *force*, *last*, *dry_run*, *holder*, *initiator*, *target* and *tsih*: as on the command
   line.
 - *host*: for *host show*.
+- *owner*: if true, *lun list* shows each LUN of a shared configuration as its owner does.
 - *size*: for *lun resize*, the bytes to which a LUN grows. If it has a configured *size*, it must be
   a file, device or image, and the bytes must be at least that.
 - *older_than*: seconds. *since*: seconds since 1970.
@@ -481,7 +487,8 @@ with the code "needs_restart". Other connections are closed before the handover;
 the new program.
 
 The commands that edit the configuration file are not available on the socket: *holdfast* edits the
-file itself, and then sends *reload*. The requests *lun delete* and *lun purge* are internal.
+file itself, and then sends *reload*. The requests *lun delete*, *lun purge*, *cluster config*,
+*cluster commit*, *cluster check* and *cluster await* are internal.
 
 Two requests are cheap enough for a program that polls a daemon with thousands of LUNs:
 

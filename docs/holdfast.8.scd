@@ -573,6 +573,11 @@ its cluster software, such as sbd, regularly reads or writes the same sectors.
 
 ## Gateways
 
+With a *shared configuration* (see *CLUSTER* in *holdfast.yaml*(5)) every command works at any
+gateway. Commands about a LUN's snapshots, backups, reservations or witness are forwarded to its
+owner, and wait up to 10 s for a failover. *job list*, *job cancel* and *session close* cover all
+gateways. *status*, *top*, *lun list* and *session list* show this gateway.
+
 *cluster status*
 	Lists the gateways, and shows which one serves each LUN.
 
@@ -609,7 +614,7 @@ its cluster software, such as sbd, regularly reads or writes the same sectors.
 	cluster by itself.
 
 	With _LUN_, removes the cluster's record of a LUN that you have removed from the
-	configuration of every gateway. If you add the LUN again, it gets the identity that is
+	separate file of every gateway. If you add the LUN again, it gets the identity that is
 	recorded in its image (the mark; see *RESERVATION STATE* in *holdfastd*(8)). Give the LUN's
 	name, not its number. If a gateway or a LUN of another target has the same name, as after
 	renaming a target, write _TARGET_/_NAME_.
@@ -619,6 +624,20 @@ its cluster software, such as sbd, regularly reads or writes the same sectors.
 	all gateways (see *CLUSTER* in *holdfast.yaml*(5)). Take the LUN offline on all gateways
 	first. The next gateway that serves it sets the values for the whole cluster. The LUN keeps
 	its UUID and its reservations.
+
+*cluster convert* [*--force*] [*--dry-run*]
+	Makes this gateway's hosts, targets, backup jobs, secrets and API tokens the shared
+	configuration of all gateways, and removes these sections from its file. Hosts notice nothing.
+	It needs *--force* if the file of another gateway differs, and is refused while a gateway has a
+	LUN that is no RBD image, or runs version 0.3.0. On the other gateways the command only removes
+	the sections, which they ignore anyway. Their own API tokens no longer work.
+
+*cluster export*
+	Prints the shared configuration, with its secrets.
+
+*cluster import* [*--force*] [*--dry-run*] _FILE_
+	Replaces the shared configuration with _FILE_ ("-": standard input), or creates it. If the
+	cluster has changed since _FILE_ was exported, this needs *--force*.
 
 ## API tokens
 
@@ -661,8 +680,12 @@ its cluster software, such as sbd, regularly reads or writes the same sectors.
 
 # COMMANDS THAT CHANGE THE CONFIGURATION
 
-These commands edit the configuration file and make the daemon apply it without a restart. They
-change only the local file, so run them on every gateway of a cluster.
+These commands edit the configuration file and make the daemon apply it without a restart. On
+gateways with separate files, run them on each.
+
+With a shared configuration they change that. Each live gateway checks the change against its own
+sessions, and the command ends when all have applied it. A dead gateway delays it by 2 s, and
+catches up before it serves again. While Ceph is down, nothing can be changed.
 
 An edit preserves comments, order and quoting, and is validated before it replaces the file. It is
 refused while the file has changes that have not been applied.

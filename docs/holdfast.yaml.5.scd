@@ -272,7 +272,13 @@ This section configures *holdfast-api*(8).
 Servers with the same *name* and *pool* are the gateways of one cluster, and share the LUNs with
 *backend: rbd*. See _/usr/share/doc/holdfast/docs/gateways.md_.
 
-The configuration must be the same on all gateways, except for *gateway*, *portals* and LUNs
+A cluster can have a *shared configuration* in Ceph: the sections *hosts*, *targets*, *backups* and
+*discovery_auth*, which replace those of each gateway's file. Write "targets: []" there. It has up to
+1 MiB and only RBD images, and neither *secret_file* nor a target's *portals*. *holdfast lun add*
+writes *backend*, and this section's *ceph_conf* and *user*, so these must be valid on all gateways.
+Whoever has the Ceph key can read its secrets, and change it, also its shell commands.
+
+Without one, the files must be the same on all gateways, except for *gateway*, *portals* and LUNs
 with other backends, which are local to one gateway.
 
 When a LUN is first served, the cluster records its *pool*, *namespace*, *image*,

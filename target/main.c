@@ -28,6 +28,7 @@
 #include "target/cluster/cluster.h"
 #include "target/live/apply.h"
 #include "target/live/config_watch.h"
+#include "target/live/follow.h"
 #include "target/live/gateways.h"
 #include "target/live/deletion.h"
 #include "target/live/reload.h"
@@ -167,7 +168,8 @@ static void wait_for_signal(const sigset_t *set)
 		if (net_retry() && ready)
 			tick = (struct timespec){ .tv_sec = 1 };
 
-		if (!ready && (openers_wait(0) || reactor_now_ms() >= started_ms + READY_MS)) {
+		if (!ready && ((cluster_admits_logins() && openers_wait(0)) ||
+			       reactor_now_ms() >= started_ms + READY_MS)) {
 			say_ready();
 			ready = true;
 			continue;
@@ -255,7 +257,7 @@ static int start_threads(const struct config *cfg)
 	const struct reactor_options ro = { .count = cfg->reactors,
 					    .driver = cfg->driver,
 					    .poll_us = cfg->poll_us,
-					    .lane = cfg->witness.lane && config_has_witness(cfg) };
+					    .lane = config_wants_lane(cfg) };
 
 	return runtime_start(&ro, cfg->workers);
 }
@@ -348,6 +350,7 @@ static int serve(struct config *cfg)
 	web_start(daemon_cfg());
 	visit_end(&visit);
 	resume_end();
+	follow_start();
 	wait_for_signal(&set);
 	stop_guard();
 	notify("STOPPING=1");

@@ -55,6 +55,7 @@ struct image {
 	rbd_image_t image;  /* NULL: not open */
 	uint64_t want_size; /* as configured; 0: the size of the image */
 	bool existing;	    /* the LUN was served before, so its image may have grown since */
+	bool created;	    /* by this gateway, which records that when it has the lock */
 	uint32_t block_size;
 	bool readonly;
 	bool to_write;	/* see struct backend_options, as for the next */

@@ -78,17 +78,23 @@ static void limit_set(const struct image *m, const char *seconds)
 
 /* ---- the image ------------------------------------------------------------------------------- */
 
-void image_set_created(const struct ceph *c, rados_ioctx_t pool, const char *name)
+static void created_put(const struct ceph *c, rbd_image_t image)
 {
 	char id[IMAGE_ID_MAX], record[CREATED_MAX];
+
+	if (c->rbd_get_id(image, id, sizeof(id)) < 0)
+		return;
+	(void)snprintf(record, sizeof(record), CREATED_FORMAT, id);
+	c->rbd_metadata_set(image, CREATED_KEY, record);
+}
+
+void image_set_created(const struct ceph *c, rados_ioctx_t pool, const char *name)
+{
 	rbd_image_t image = NULL;
 
 	if (c->rbd_open(pool, name, &image, NULL) < 0)
 		return;
-	if (c->rbd_get_id(image, id, sizeof(id)) >= 0) {
-		(void)snprintf(record, sizeof(record), CREATED_FORMAT, id);
-		c->rbd_metadata_set(image, CREATED_KEY, record);
-	}
+	created_put(c, image);
 	c->rbd_close(image);
 }
 
@@ -115,6 +121,7 @@ static int image_create(struct image *m, const struct backend_options *o)
 	/* librbd takes the lock for it, which gateways must get only by their own rules. */
 	if (r >= 0 && !o->gateways)
 		image_set_created(m->ceph, m->pool, o->image);
+	m->created = r >= 0 && o->gateways;
 	return 0;
 }
 
@@ -426,6 +433,9 @@ static int image_settle(struct image *m)
 	struct io_caps caps;
 	int r = 0;
 
+	if (m->created)
+		created_put(m->ceph, m->image);
+	m->created = false;
 	/* First, so that no change of its size is missed. */
 	if (!m->updates)
 		r = m->ceph->rbd_update_watch(m->image, &m->update_handle, updated, m);

@@ -25,9 +25,11 @@ uint64_t job_new_id(void)
 	uint64_t none = 0;
 
 	if (!__atomic_load_n(&last, __ATOMIC_RELAXED))
-		__atomic_compare_exchange_n(
-			&last, &none, (uint64_t)time(NULL) * 100000 + arc4random_uniform(100000),
-			false, __ATOMIC_RELAXED, __ATOMIC_RELAXED);
+		__atomic_compare_exchange_n(&last, &none,
+					    (100000 + (uint64_t)arc4random_uniform(800000)) *
+							    1000000000 +
+						    arc4random_uniform(1000000000),
+					    false, __ATOMIC_RELAXED, __ATOMIC_RELAXED);
 	return __atomic_add_fetch(&last, 1, __ATOMIC_RELAXED);
 }
 

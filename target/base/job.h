@@ -69,7 +69,7 @@ int job_spawn(enum job_class class, void (*fn)(void *arg), void *arg);
 unsigned jobs_running(enum job_class class);
 /* Calls fn for each of those, oldest first. fn must not block or start a job. */
 void jobs_each(void (*fn)(struct job *j, void *arg), void *arg);
-/* Never 0. A client that polls across a restart does not find another job under its id. */
+/* 15 digits, from a random start: a restarted daemon or another gateway has other ids. */
 uint64_t job_new_id(void);
 
 #endif

@@ -52,22 +52,34 @@ uint64_t cluster_table_clock(void)
 	return ms;
 }
 
+/* With the lock. */
+static void seat_tell(const struct row *row, uint64_t now,
+		      void (*fn)(void *arg, const struct seat *s, const struct seat_age *age),
+		      void *arg)
+{
+	struct seat s;
+
+	if (row && !strncmp(row->key, TABLE_LUN, strlen(TABLE_LUN)) && seat_parse(row->text, &s))
+		fn(arg, &s,
+		   &(struct seat_age){ now - row->since, seat_is_open(&s) ? 0 : now - row->shut });
+}
+
 void cluster_seats(void (*fn)(void *arg, const struct seat *s, const struct seat_age *age),
 		   void *arg)
 {
-	struct seat_age age;
-	struct seat s;
+	char key[TABLE_KEY_MAX];
 	uint64_t now;
+	bool shared;
 
 	pthread_mutex_lock(&cluster_state.lock);
 	now = cluster_now();
-	for (unsigned i = 0; i < cluster_state.nrows; i++)
-		if (!strncmp(cluster_state.rows[i].key, TABLE_LUN, strlen(TABLE_LUN)) &&
-		    seat_parse(cluster_state.rows[i].text, &s)) {
-			age.line = now - cluster_state.rows[i].since;
-			age.shut = seat_is_open(&s) ? 0 : now - cluster_state.rows[i].shut;
-			fn(arg, &s, &age);
-		}
+	shared = cluster_state.config.applied[0];
+	for (unsigned i = 0; !shared && i < cluster_state.nrows; i++)
+		seat_tell(&cluster_state.rows[i], now, fn, arg);
+	for (const struct share *s = cluster_state.shares; shared && s; s = s->next) {
+		seat_key(s->names, key);
+		seat_tell(s->refs ? table_row(key) : NULL, now, fn, arg);
+	}
 	pthread_mutex_unlock(&cluster_state.lock);
 }
 
@@ -337,6 +349,8 @@ int cluster_lun(const uint8_t names[16], struct cluster_lun *out)
 		if (s.gateway[0] && rules_live(&cluster_state.rules, s.gateway, s.id))
 			memcpy(out->owner, s.gateway, sizeof(out->owner));
 		out->mine = !strcmp(out->owner, cluster_state.self.name);
+		out->owner_id = s.id;
+		out->served = out->owner[0] && !s.to[0];
 		out->online = is_wanted(&s);
 		memcpy(out->uuid, s.uuid, sizeof(out->uuid));
 		fingerprint_key(names, key);

@@ -37,14 +37,17 @@ struct seat_age {
 	uint64_t shut; /* ms for which nobody has served the LUN; 0: it is served */
 };
 /*
- * Calls fn for each LUN in the table, configured here or not. fn runs under the cluster's lock: it
- * must not block, and of this header and cluster.h may call only cluster_id().
+ * Calls fn for each LUN in the table, configured here or not; with a shared configuration, for
+ * those that are online in it. fn runs under the cluster's lock: it must not block, and of this
+ * header and cluster.h may call only cluster_id().
  */
 void cluster_seats(void (*fn)(void *arg, const struct seat *s, const struct seat_age *age),
 		   void *arg);
 struct cluster_lun {
 	char owner[GATEWAY_NAME_MAX + 1]; /* "": no live gateway owns it */
 	bool mine;			  /* that is this one */
+	uint64_t owner_id;		  /* its struct gateway.id */
+	bool served;			  /* it has the LUN open, and is not giving it away */
 	bool online;			  /* on at least one live gateway */
 	uint8_t uuid[16];
 	char image_id[IMAGE_ID_MAX]; /* "": none is recorded */

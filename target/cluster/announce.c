@@ -12,6 +12,7 @@ static const char *const prefixes[ANNOUNCE_KINDS] = {
 	[ANNOUNCE_PORTALS] = "net.",
 	[ANNOUNCE_TAKEOVER] = "chk.",
 	[ANNOUNCE_GROUPS] = "grp.",
+	[ANNOUNCE_GENERATION] = "gen.",
 };
 
 static char own[ANNOUNCE_KINDS][ANNOUNCE_MAX]; /* protected by cluster_state.lock */

@@ -10,9 +10,10 @@
 #include "target/cluster/protocol/table.h"
 
 enum announce_kind {
-	ANNOUNCE_PORTALS,  /* net.NAME: portals.h */
-	ANNOUNCE_TAKEOVER, /* chk.NAME: the result of the takeover check */
-	ANNOUNCE_GROUPS,   /* grp.NAME: lun_groups.h */
+	ANNOUNCE_PORTALS,    /* net.NAME: portals.h */
+	ANNOUNCE_TAKEOVER,   /* chk.NAME: the result of the takeover check */
+	ANNOUNCE_GROUPS,     /* grp.NAME: lun_groups.h */
+	ANNOUNCE_GENERATION, /* gen.NAME: shared_config.h */
 	ANNOUNCE_KINDS,
 };
 

@@ -16,6 +16,7 @@
 #include "target/cluster/lun_groups.h"
 #include "target/cluster/portals.h"
 #include "target/cluster/message.h"
+#include "target/cluster/shared_config.h"
 #include "target/cluster/standby.h"
 #include "target/config/config.h"
 #include "target/log/log.h"
@@ -190,6 +191,7 @@ int cluster_start(const struct config *cfg, const struct cluster_hooks *hooks)
 	portals_announce(cfg);
 	client.look = heartbeat_wake;
 	cluster_state.on = true;
+	shared_config_applied(cfg);
 	err = pthread_create(&cluster_state.watcher, NULL, watcher_main, NULL);
 	err = err ? err : pthread_create(&cluster_state.fences, NULL, fences_main, NULL);
 	err = err ? err : pthread_create(&cluster_state.heartbeat, NULL, heartbeat_main, NULL);

@@ -75,6 +75,8 @@ struct cluster_hooks {
 	void (*cut_off)(bool cut);
 	/* Called every second, to find I/O that hangs (share_hangs()). May wait for reactors. */
 	void (*look)(void);
+	/* The table has another shared configuration than this gateway. Must not block. */
+	void (*config)(void);
 	/* A message from another gateway, for proxy_receive(). Must not block. */
 	void (*message)(const struct message_in *m);
 };
@@ -133,6 +135,8 @@ void cluster_resume_messages(void);
 
 /* Whether this daemon is a gateway. */
 bool cluster_on(void);
+/* False while its ACLs and secrets may be outdated (protocol/config_rules.h). Takes no lock. */
+bool cluster_admits_logins(void);
 /* This gateway's struct gateway.id. */
 uint64_t cluster_id(void);
 /* The last value that cluster_hooks.cut_off was called with. */

@@ -44,9 +44,22 @@ bool cluster_lives(uint64_t id)
 	return lives;
 }
 
+/* It has its lease, and has not been behind the shared configuration for long. */
+static bool cluster_grants(void)
+{
+	return lease_is_valid() &&
+	       config_rules_grant(__atomic_load_n(&cluster_state.config.current, __ATOMIC_ACQUIRE),
+				  cluster_now());
+}
+
+bool cluster_admits_logins(void)
+{
+	return !__atomic_load_n(&cluster_state.needs_table, __ATOMIC_ACQUIRE) || cluster_grants();
+}
+
 uint64_t cluster_beat(void)
 {
-	return lease_is_valid() ? __atomic_load_n(&cluster_state.beat, __ATOMIC_ACQUIRE) : 0;
+	return cluster_grants() ? __atomic_load_n(&cluster_state.beat, __ATOMIC_ACQUIRE) : 0;
 }
 
 bool cluster_recent(uint64_t id, uint64_t beat)

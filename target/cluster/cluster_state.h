@@ -13,6 +13,7 @@
 
 #include "target/cluster/cluster.h"
 #include "target/cluster/message.h"
+#include "target/cluster/protocol/config_rules.h"
 #include "target/cluster/protocol/failover_rules.h"
 #include "target/cluster/protocol/group_rules.h"
 #include "target/cluster/protocol/liveness.h"
@@ -91,6 +92,9 @@ extern struct cluster_state {
 	struct liveness signs[GATEWAYS_MAX];
 	uint64_t taken; /* see struct cluster_status */
 	uint64_t proof; /* when it was seen last that others reach more of Ceph; 0: never */
+	struct config_rules config; /* `current` is also read atomically */
+	char config_error[256];	    /* with config.failed */
+	bool needs_table;	    /* atomic: its own file does not say who may log in */
 } cluster_state;
 
 /* Milliseconds; a machine that was suspended notices that. */

@@ -123,11 +123,13 @@ static bool share_look(struct share *s)
 
 /* What a round has found out. */
 struct news {
-	bool seats, groups;
+	bool seats, groups, config;
 };
 
 static void tell(const struct news *n)
 {
+	if (n->config && cluster_state.hooks->config)
+		cluster_state.hooks->config();
 	if (n->groups && cluster_state.hooks->groups)
 		cluster_state.hooks->groups();
 	if (n->seats && cluster_state.hooks->seats)
@@ -139,6 +141,7 @@ static struct news all_look(struct reading *r, uint64_t begun, uint64_t ended)
 {
 	struct gateway now[GATEWAYS_MAX];
 	struct news n = { false };
+	const struct row *config;
 
 	if (r->n)
 		qsort(r->rows, r->n, sizeof(*r->rows), table_row_cmp);
@@ -148,6 +151,10 @@ static struct news all_look(struct reading *r, uint64_t begun, uint64_t ended)
 	cluster_state.nrows = r->n;
 	rules_read(&cluster_state.rules, now, gateways_of(r, now), begun, ended);
 	liveness_update(cluster_state.signs, &cluster_state.rules);
+	config = table_row(TABLE_CONFIG);
+	config_rules_read(&cluster_state.config, config ? config->text : "", begun);
+	n.config = config_rules_behind(&cluster_state.config) &&
+		   !config_rules_failed(&cluster_state.config);
 	n.groups = groups_look();
 	for (struct share *s = cluster_state.shares; s; s = s->next)
 		n.seats |= share_look(s);
@@ -238,7 +245,11 @@ static int round_run(void)
 	ended = cluster_now();
 	pthread_mutex_lock(&cluster_state.lock);
 	n = all_look(&r, begun, ended);
-	if (cluster_state.self_text[0]) {
+	if (!config_rules_may_stay(&cluster_state.config, lease_is_valid())) {
+		cluster_state.self_text[0] = '\0';
+		if (!n.config)
+			cluster_trouble(cluster_state.config_error);
+	} else if (cluster_state.self_text[0]) {
 		/* After the look: from now on nobody uses a seat that was lost. */
 		__atomic_store_n(&cluster_state.fresh, begun, __ATOMIC_RELEASE);
 		cluster_trouble("");

@@ -122,6 +122,14 @@ void message_arrived(const struct message_in *l)
 	pthread_mutex_unlock(&end.lock);
 }
 
+void message_answer_unless_ended(const struct message_in *l, const void *data, size_t len)
+{
+	pthread_mutex_lock(&end.lock);
+	if (!end.over)
+		message_answer(l, data, len);
+	pthread_mutex_unlock(&end.lock);
+}
+
 void message_answer(const struct message_in *l, const void *data, size_t len)
 {
 	struct connection *k = connection_get();

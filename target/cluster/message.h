@@ -44,7 +44,7 @@ void message_drain(void);
 
 /* Copies the LUN's ownership record. Returns whether another gateway is the owner. */
 bool share_owner(const struct share *s, struct seat *out);
-/* This gateway's last heartbeat in the table, which dates a message; 0: the lease has expired. */
+/* This gateway's last heartbeat in the table, which dates a message; 0: it may forward nothing. */
 uint64_t cluster_beat(void);
 
 /* ---- receiving ------------------------------------------------------------------------------- */
@@ -58,6 +58,8 @@ struct message_in {
 /* Passes a message to cluster_hooks.message(). On a thread of librados. */
 void message_arrived(const struct message_in *l);
 void message_answer(const struct message_in *l, const void *data, size_t len);
+/* The same for a thread that may outlive message_end(). Not within a callback of this module. */
+void message_answer_unless_ended(const struct message_in *l, const void *data, size_t len);
 
 /* Whether the gateway with this id is alive. */
 bool cluster_lives(uint64_t id);

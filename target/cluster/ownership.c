@@ -271,7 +271,7 @@ int seats_run(void)
 	if (!cluster_state.self_text[0])
 		return 0;
 	pthread_mutex_lock(&cluster_state.lock);
-	err = seats_put(true, &told);
+	err = config_rules_behind(&cluster_state.config) ? 0 : seats_put(true, &told);
 	err = err ? err : fingerprint_put();
 	err = err ? err : seats_put(false, &told);
 	if (err == -EAGAIN) {

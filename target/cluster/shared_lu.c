@@ -56,6 +56,7 @@ struct share *share_get(const uint8_t names[16], const char *lun, const uint8_t 
 	if (s) {
 		if (!s->refs++) /* it was offline here, as for an intended change of its keys */
 			compare_anew(s);
+		snprintf(s->lun, sizeof(s->lun), "%s", lun); /* one with `uuid` may be renamed */
 		s->has_uuid = uuid;
 		if (uuid)
 			memcpy(s->uuid, uuid, 16);

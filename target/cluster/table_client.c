@@ -161,15 +161,22 @@ static rados_write_op_t if_still(const char *key, const char *was)
 	return op;
 }
 
-int client_swap(const char *key, const char *was, const char *now, const struct row *also)
+rados_write_op_t client_swap_begin(const char *key, const char *was, const char *now)
 {
 	rados_write_op_t op = if_still(key, was);
 	const size_t len = strlen(now);
 
+	client.ceph->rados_write_op_omap_set(op, &key, &now, &len, 1);
+	return op;
+}
+
+int client_swap(const char *key, const char *was, const char *now, const struct row *also)
+{
+	rados_write_op_t op = client_swap_begin(key, was, now);
+
 	if (also)
 		client.ceph->rados_write_op_omap_cmp(op, also->key, LIBRADOS_CMPXATTR_OP_EQ,
 						     also->text, strlen(also->text), NULL);
-	client.ceph->rados_write_op_omap_set(op, &key, &now, &len, 1);
 	return client_operate(op, client.name);
 }
 

@@ -60,6 +60,8 @@ struct row {
  * another line, is still the same (NULL: any). Returns 0, -ECANCELED if not, or another -errno.
  */
 int client_swap(const char *key, const char *was, const char *now, const struct row *also);
+/* The same as an operation, to which more can be added before client_operate(). */
+rados_write_op_t client_swap_begin(const char *key, const char *was, const char *now);
 /* Removes a key from the table if its text is still `was`. The same results. */
 int client_remove(const char *key, const char *was);
 /* Removes n keys at once, on the same condition. */

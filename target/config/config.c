@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -28,6 +29,7 @@ void config_free(struct config *c)
 	free(c->secret_files);
 	reader_free_section(&config_schema, c);
 	config_text_free(&c->text);
+	json_decref(c->text.shared);
 	free(c->file);
 	free(c);
 }
@@ -42,7 +44,7 @@ struct config *config_share(const struct config *c)
 
 /* where: has files, mode and dir set, or is zeroed. */
 static struct config *config_build(const char *file, const void *text, size_t len,
-				   struct check *where, FILE *errors)
+				   const json_t *shared, struct check *where, FILE *errors)
 {
 	struct reader r = { .file = file, .starts = where->files && !where->look };
 	struct doc_error e;
@@ -50,6 +52,12 @@ static struct config *config_build(const char *file, const void *text, size_t le
 
 	if (doc_read(&r.doc, text, len, &e)) {
 		reader_error_line(&r, e.line, e.what);
+		reader_print(&r, errors);
+		reader_free(&r);
+		return NULL;
+	}
+	if (shared && !check_take_shared(&r, shared)) {
+		doc_free(&r.doc);
 		reader_print(&r, errors);
 		reader_free(&r);
 		return NULL;
@@ -76,7 +84,7 @@ struct config *config_parse(const char *file, const void *text, size_t len, FILE
 {
 	struct check where = { .files = false };
 
-	return config_build(file, text, len, &where, errors);
+	return config_build(file, text, len, NULL, &where, errors);
 }
 
 /*
@@ -143,6 +151,12 @@ bool config_has_witness(const struct config *c)
 	return false;
 }
 
+bool config_wants_lane(const struct config *c)
+{
+	return c->witness.lane &&
+	       (config_has_witness(c) || c->text.shared || (c->cluster.name && !c->ntargets));
+}
+
 uint64_t config_stamp(const struct stat *st)
 {
 	const uint64_t ns = (uint64_t)st->st_mtim.tv_sec * 1000000000U + st->st_mtim.tv_nsec;
@@ -155,6 +169,7 @@ bool config_read(const char *file, struct config_text *t, FILE *errors)
 {
 	struct stat st;
 
+	t->shared = NULL;
 	t->bytes = config_slurp(file, &t->len, &st, errors);
 	if (!t->bytes)
 		return false;
@@ -186,24 +201,37 @@ struct config *config_load_text(const char *file, const struct config_text *t, u
 	if (slash)
 		slash[slash == dir] = '\0';
 	where.dir = slash ? dir : ".";
-	c = config_build(file, t->bytes, t->len, &where, errors);
+	c = config_build(file, t->bytes, t->len, t->shared, &where, errors);
 	if (c) {
 		c->stamp = t->stamp;
 		c->text = *t;
+		json_incref(t->shared);
 		c->text.bytes = memcpy(must_alloc(t->len, 1), t->bytes, t->len);
 	}
 	free(dir);
 	return c;
 }
 
-struct config *config_load(const char *file, unsigned how, FILE *errors)
+static struct config *load_with(const char *file, json_t *shared, unsigned how, FILE *errors)
 {
 	struct config_text t;
 	struct config *c;
 
 	if (!config_read(file, &t, errors))
 		return NULL;
+	t.shared = shared;
 	c = config_load_text(file, &t, how, errors);
 	config_text_free(&t);
 	return c;
+}
+
+struct config *config_load(const char *file, unsigned how, FILE *errors)
+{
+	return load_with(file, NULL, how, errors);
+}
+
+struct config *config_load_again(const struct config *running, const char *file, FILE *errors)
+{
+	return load_with(file, running->text.shared, running->failover ? CONFIG_FAILOVER : 0,
+			 errors);
 }

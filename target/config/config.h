@@ -155,6 +155,8 @@ struct config_text {
 	size_t len;
 	unsigned mode, gid; /* of the file */
 	uint64_t stamp;	    /* config_stamp() */
+	/* The cluster's shared configuration (config_shared.h), or NULL. Borrowed. */
+	struct json_t *shared;
 };
 
 struct config {
@@ -162,6 +164,7 @@ struct config {
 	uint64_t stamp;		 /* config_stamp() of that file; 0: it was parsed from memory */
 	bool failover;		 /* it was read with CONFIG_FAILOVER */
 	struct config_text text; /* a copy; empty if it was parsed from memory */
+	bool overridden;	 /* text.shared replaces sections of the file that are not empty */
 	bool fallback; /* the text is the last applied one instead of the file's (applied.h) */
 	bool import_incomplete; /* `holdfast import` has left something out */
 	char *state_dir;
@@ -241,6 +244,8 @@ enum {
  * ...)". how: CONFIG_* joined by '|'. Main thread.
  */
 struct config *config_load(const char *file, unsigned how, FILE *errors);
+/* The same for the file of a running daemon, with its options and its shared configuration. */
+struct config *config_load_again(const struct config *running, const char *file, FILE *errors);
 /* The two halves of config_load(), for a text that is read by one program and used by another. */
 bool config_read(const char *file, struct config_text *t, FILE *errors);
 void config_text_free(struct config_text *t); /* after config_read(); wipes the secrets */
@@ -278,5 +283,7 @@ struct backend_options config_store(const struct config_lun *l);
 bool config_is_shared(const struct config *c, const struct config_lun *l);
 /* Returns whether any LUN has type witness. */
 bool config_has_witness(const struct config *c);
+/* Whether a start makes the reactor for witnesses. A shared configuration comes only later. */
+bool config_wants_lane(const struct config *c);
 
 #endif

@@ -131,7 +131,10 @@ static void check_credentials(struct check *k, const yaml_node_t *map, const cha
 	if (!reader_has(r, map, user) && (inside || apart))
 		reader_error_key(r, map, user, "missing (expected a name, as %s is given)",
 				 inside ? secret : secret_file);
-	if (inside && k->files && !check_private(k, k->mode, k->gid))
+	if (apart && r->shared)
+		reader_error_key(r, map, secret_file,
+				 "each gateway would read a file of its own (expected %s)", secret);
+	if (inside && k->files && !r->shared && !check_private(k, k->mode, k->gid))
 		reader_error_key(r, map, secret,
 				 "a secret in a file of mode %04o, which others can read (expected "
 				 "mode %s, or %s)",

@@ -267,6 +267,7 @@ void config_check(struct check *k)
 			k->r, root, "import_incomplete",
 			"'holdfast import' has left something out (expected this line to be "
 			"removed when the remarks in this file are dealt with)");
+	check_shared(k);
 	check_user(k);
 	check_iscsi(k, doc_get(d, root, "iscsi"));
 	check_limits(k, doc_get(d, root, "limits"));

@@ -32,6 +32,13 @@ void config_check(struct check *k);
 
 /* The functions below are parts of config_check() in other files. */
 
+/*
+ * Before the reader fills the configuration: puts the sections of a shared one (config_shared.h)
+ * into its document. Returns false if they cannot be read.
+ */
+bool check_take_shared(struct reader *r, const struct json_t *document);
+/* Reports what would differ between gateways. The reader's path is empty. */
+void check_shared(struct check *k);
 /* Looks up the key `user`. The reader's path is empty. */
 void check_user(struct check *k);
 /* For EACCES. The administrator can read the file, and may not think of the daemon's user. */

@@ -39,7 +39,7 @@ static int lun_numbered(const struct config_target *t, uint16_t lun)
 	return -1;
 }
 
-/* Gateways know a LUN by its name, so for them another name is another LUN. */
+/* Gateways with separate files cannot change a name together, so it makes another LUN. */
 static bool is_renamed(const struct config *next, const struct config_target *was, int from,
 		       const struct config_target *is, int to)
 {
@@ -50,7 +50,8 @@ static bool is_renamed(const struct config *next, const struct config_target *wa
 	a = &was->luns[from];
 	b = &is->luns[to];
 	return b->uuid_given && (!a->uuid_given || !memcmp(a->uuid, b->uuid, sizeof(a->uuid))) &&
-	       config_backing_id(a) == config_backing_id(b) && !config_is_shared(next, b) &&
+	       config_backing_id(a) == config_backing_id(b) &&
+	       (next->text.shared || !config_is_shared(next, b)) &&
 	       config_lun_index(is, a->name, 0) < 0 && config_lun_index(was, b->name, 0) < 0;
 }
 

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "target/base/utf8.h"
+#include "target/config/config_shared.h"
 #include "target/config/config_text.h"
 
 void *must_alloc(size_t n, size_t size)
@@ -88,6 +89,7 @@ static void reader_keep(struct reader *r, unsigned line, const char *path, const
 	e->line = line;
 	e->text = must_alloc(strlen(path) + strlen(what) + 3, 1);
 	e->warning = warning;
+	e->shared = r->shared && config_shared_has_key(path);
 	sprintf(e->text, "%s%s%s", path, *path ? ": " : "", what);
 }
 
@@ -155,6 +157,12 @@ void reader_error_line(struct reader *r, unsigned line, const char *what)
 	reader_keep(r, line, "", what, false);
 }
 
+void reader_error_shared(struct reader *r, unsigned line, const char *what)
+{
+	reader_error_line(r, line, what);
+	r->errors[r->nerrors - 1].shared |= !r->left_out;
+}
+
 bool reader_has(const struct reader *r, const yaml_node_t *map, const char *key)
 {
 	return doc_get(&r->doc, map, key);
@@ -186,11 +194,13 @@ void reader_print(struct reader *r, FILE *errors)
 		sorted[i] = &r->errors[i];
 	qsort(sorted, r->nerrors, sizeof(sorted[0]), reader_error_compare);
 	for (unsigned i = 0; i < r->nerrors; i++) {
+		const char *file = sorted[i]->shared ? CONFIG_SHARED_NAME : r->file;
+
 		if (sorted[i]->line)
-			fprintf(errors, "%s:%u: %s%s\n", r->file, sorted[i]->line,
+			fprintf(errors, "%s:%u: %s%s\n", file, sorted[i]->line,
 				sorted[i]->warning ? "warning: " : "", sorted[i]->text);
 		else
-			fprintf(errors, "%s: %s\n", r->file, sorted[i]->text);
+			fprintf(errors, "%s: %s\n", file, sorted[i]->text);
 	}
 	if (r->left_out)
 		fprintf(errors, "%s: and %u more errors\n", r->file, r->left_out);

@@ -20,12 +20,15 @@ struct reader_error {
 	unsigned line; /* 0: about the whole file */
 	char *text;    /* "KEY: what is wrong" */
 	bool warning;
+	bool shared; /* it is about the shared configuration, not the file */
 };
 
 struct reader {
 	const char *file;
 	bool starts; /* the daemon starts: what earlier versions took gets a warning only */
 	struct doc doc;
+	/* It has the sections of config_shared.h; and the file's own were not empty. */
+	bool shared, overridden;
 	bool *bad;	/* by doc_index(): an error was reported about this value */
 	char path[256]; /* current path, such as "targets[0].luns[2].size" */
 	struct reader_error errors[READER_ERRORS_MAX];
@@ -58,6 +61,8 @@ void reader_warn_key(struct reader *r, const yaml_node_t *map, const char *key, 
 		     ...) __attribute__((format(printf, 4, 5)));
 /* Reports an error about a line, without a key. */
 void reader_error_line(struct reader *r, unsigned line, const char *what);
+/* The same for a line of the shared configuration. */
+void reader_error_shared(struct reader *r, unsigned line, const char *what);
 
 /* Returns whether the key is given and no error was reported about it. */
 bool reader_good(const struct reader *r, const yaml_node_t *map, const char *key);

@@ -18,6 +18,7 @@
 
 #include "target/base/json.h"
 #include "target/control/control_job.h"
+#include "target/control/control_remote.h"
 #include "target/control/control_send.h"
 #include "target/control/control_socket.h"
 #include "target/control/notifier.h"
@@ -25,7 +26,9 @@
 #include "target/observe/recent.h"
 
 enum {
-	CLIENTS_MAX = 64, /* at once; others wait in the backlog */
+	SOCKET_CLIENTS_MAX = 64, /* at once; others wait in the backlog */
+	/* The rest is for other gateways, for whose answers all those may be waiting. */
+	CLIENTS_MAX = SOCKET_CLIENTS_MAX + 32,
 	/* Bytes in one request line. The longest is an import of PR_REGISTRANTS_MAX registrants. */
 	REQUEST_MAX = 2 << 20,
 	REQUEST_MS = 10000,    /* for a request to arrive completely */
@@ -238,9 +241,10 @@ static void client_ready(struct client *c, short revents)
 		client_close(c);
 }
 
-static struct client *client_slot(void)
+static struct client *client_slot(bool for_gateway)
 {
-	for (unsigned i = 0; i < CLIENTS_MAX; i++)
+	for (unsigned i = for_gateway ? SOCKET_CLIENTS_MAX : 0;
+	     i < (for_gateway ? CLIENTS_MAX : SOCKET_CLIENTS_MAX); i++)
 		if (control.clients[i].state == CLIENT_FREE)
 			return &control.clients[i];
 	return NULL;
@@ -248,7 +252,7 @@ static struct client *client_slot(void)
 
 static void client_accept(void)
 {
-	struct client *c = client_slot();
+	struct client *c = client_slot(false);
 	socklen_t len = sizeof(c->who);
 	int fd = accept4(control.socket.listen_fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
 
@@ -267,6 +271,20 @@ static void client_accept(void)
 		return;
 	}
 	client_read_next(c);
+}
+
+static void client_adopt(void)
+{
+	struct client *c = client_slot(true);
+	const int fd = control_remote_accept();
+
+	if (fd < 0)
+		return;
+	*c = (struct client){ .fd = fd, .in = malloc(REQUEST_MAX), .who.uid = CONTROL_GATEWAY_UID };
+	if (c->in)
+		client_read_next(c);
+	else
+		client_close(c);
 }
 
 /* ---- the thread ------------------------------------------------------------------------------ */
@@ -298,19 +316,21 @@ static int next_deadline(uint64_t now, uint64_t leave_at)
 
 static void control_turn(uint64_t leave_at)
 {
-	struct pollfd p[CLIENTS_MAX + 2];
+	struct pollfd p[CLIENTS_MAX + 3], *remote = &p[CLIENTS_MAX + 2];
 	uint64_t now = reactor_now_ms(), count;
-	bool room = !leave_at && client_slot() && now >= control.accept_at;
+	bool room = !leave_at && client_slot(false) && now >= control.accept_at;
 
 	p[0] = (struct pollfd){ .fd = wake_fd, .events = POLLIN };
 	p[1] = (struct pollfd){ .fd = room ? control.socket.listen_fd : -1, .events = POLLIN };
+	*remote = (struct pollfd){ .fd = client_slot(true) ? control_remote_fd() : -1,
+				   .events = POLLIN };
 	for (unsigned i = 0; i < CLIENTS_MAX; i++) {
 		const struct client *c = &control.clients[i];
 
 		p[i + 2] = (struct pollfd){ .fd = c->state == CLIENT_FREE ? -1 : c->fd,
 					    .events = client_events(c) };
 	}
-	if (poll(p, CLIENTS_MAX + 2, next_deadline(now, leave_at)) < 0)
+	if (poll(p, CLIENTS_MAX + 3, next_deadline(now, leave_at)) < 0)
 		return;
 	/* Read this before checking the jobs, so that a job that ends now wakes the next turn. */
 	if (p[0].revents && read(wake_fd, &count, sizeof(count)) < 0)
@@ -322,6 +342,8 @@ static void control_turn(uint64_t leave_at)
 			client_ready(&control.clients[i], p[i + 2].revents);
 	if (p[1].revents)
 		client_accept();
+	if (remote->revents)
+		client_adopt();
 	if (now >= control.look_at) {
 		control.look_at = now + RECENT_MS;
 		control_look();
@@ -374,6 +396,7 @@ int control_start(const struct config *cfg)
 		return -1;
 	}
 	control_cmd_init(wake_fd);
+	control_remote_start();
 	if (control_socket_open(&control.socket, cfg->control))
 		return -1;
 	__atomic_store_n(&control.stop, false, __ATOMIC_RELEASE);

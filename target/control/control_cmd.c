@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "target/control/control_job.h"
+#include "target/control/control_route.h"
 #include "target/control/control_rq.h"
 #include "target/control/control_send.h"
 #include "target/control/notifier.h"
@@ -111,7 +112,7 @@ static const struct control_cmd cmds[] = {
 	{ "session close", ARG_SESSION | ARG_TARGET, WAITS_NOT, control_session_close, NULL },
 	{ "reload", ARG_FILE | ARG_FORCE | ARG_DRY_RUN, WAITS_DISKS, control_reload, NULL },
 	{ "upgrade", ARG_FORCE | ARG_DRY_RUN, WAITS_NOT, control_upgrade, NULL },
-	{ "lun list", ARG_LUN | ARG_BRIEF | ARG_TARGET, WAITS_NOT, cmd_lun_list, NULL },
+	{ "lun list", ARG_LUN | ARG_BRIEF | ARG_TARGET | ARG_OWNER, WAITS_NOT, cmd_lun_list, NULL },
 	{ "lun space", ARG_PLACE | ARG_TARGET, WAITS_DISKS, control_lun_space, NULL },
 	{ "lun delete", ARG_LUN | ARG_LUN_NEEDED | ARG_FILE | ARG_DRY_RUN, WAITS_LUN,
 	  control_lun_delete, NULL },
@@ -160,6 +161,11 @@ static const struct control_cmd cmds[] = {
 	{ "cluster redefine", ARG_LUN | ARG_LUN_NEEDED, WAITS_CEPH, control_cluster_redefine,
 	  NULL },
 	{ "cluster forget", ARG_GATEWAY, WAITS_CEPH, control_cluster_forget, NULL },
+	{ "cluster config", ARG_NAME, WAITS_CEPH, control_cluster_config, NULL },
+	{ "cluster commit", ARG_DOCUMENT | ARG_FORCE | ARG_DRY_RUN, WAITS_CEPH,
+	  control_cluster_commit, NULL },
+	{ "cluster check", ARG_DOCUMENT | ARG_FORCE, WAITS_DISKS, control_cluster_check, NULL },
+	{ "cluster await", ARG_DOCUMENT, WAITS_CEPH, control_cluster_await, NULL },
 	{ "witness show", ARG_LUN, WAITS_NOT, control_witness_show, NULL },
 	{ "witness log", ARG_LUN | ARG_LAST | ARG_SINCE | ARG_AFTER | ARG_BRIEF, WAITS_STATE,
 	  control_witness_log, NULL },
@@ -199,6 +205,7 @@ static const struct arg {
 	{ "holder", ARG_HOLDER, offsetof(struct control_request, holder), JSON_TRUE,
 	  "true or false" },
 	{ "brief", ARG_BRIEF, offsetof(struct control_request, brief), JSON_TRUE, "true or false" },
+	{ "owner", ARG_OWNER, offsetof(struct control_request, owner), JSON_TRUE, "true or false" },
 	{ "away", ARG_AWAY, offsetof(struct control_request, away), JSON_TRUE, "true or false" },
 	{ "gateway", ARG_GATEWAY, offsetof(struct control_request, gateway), JSON_STRING,
 	  "a string" },
@@ -297,9 +304,8 @@ static json_t *args_get(struct control_request *rq, json_t *j)
 		return control_error("bad_request", NULL,
 				     "%s needs \"lun\" (expected \"TARGET/LUN\")", rq->cmd->name);
 	if (rq->cmd->args & ARG_DOCUMENT && !rq->document)
-		return control_error("bad_request", NULL,
-				     "%s needs \"document\" (expected what pr export gave)",
-				     rq->cmd->name);
+		return control_error("bad_request", NULL, "%s needs \"document\"%s", rq->cmd->name,
+				     rq->lu ? " (expected what pr export gave)" : "");
 	return NULL;
 }
 
@@ -308,7 +314,7 @@ static json_t *cmd_run(struct control_request *rq, json_t *request, struct contr
 {
 	json_t *a;
 
-	if (rq->cmd->waits) {
+	if (rq->cmd->waits || rq->route) {
 		*job = control_job_begin(rq, request);
 		return *job ? NULL : control_error("internal", NULL, "out of memory");
 	}
@@ -339,7 +345,8 @@ static json_t *cmd_begin(const char *line, size_t len, struct control_request *r
 				  HOLDFAST_VERSION, name);
 	else
 		a = args_get(rq, j);
-	if (!a && rq->cmd->args & ARG_LUN_READY)
+	a = a ?: control_route_choose(rq, j);
+	if (!a && !rq->route && rq->cmd->args & ARG_LUN_READY)
 		a = control_lun_unready(rq->lu);
 	if (!a)
 		return cmd_run(rq, j, job);

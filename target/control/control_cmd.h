@@ -18,6 +18,9 @@
 
 struct control_job;
 
+/* In place of a user, for a request of another gateway. The log shows it as -1. */
+#define CONTROL_GATEWAY_UID ((uid_t) - 1)
+
 /*
  * To be called before the first command. wake: an eventfd that jobs write to when they end. It must
  * stay open.

@@ -7,10 +7,12 @@
 
 #include "backends/rbd/rbd_pool.h"
 #include "pr/state.h"
+#include "target/cluster/admin.h"
 #include "target/config/config_lookup.h"
 #include "target/control/control_job.h"
 #include "target/live/deletion.h"
 #include "target/manage/open.h"
+#include "target/state/state_io.h"
 
 /* ---- the brief list -------------------------------------------------------------------------- */
 
@@ -208,10 +210,15 @@ json_t *control_lun_space(struct control_request *rq)
 /* A LUN that is offline has not read its reservations. */
 static bool is_reserved(const struct query_lu *q)
 {
+	const struct config_lun *l = opening_lun(q->lu->opening);
 	struct pr_state *saved = NULL;
+	struct cluster_lun known;
 	bool reserved;
 
-	if (!opening_lun(q->lu->opening)->online && lu_identified(lu_known(q->lu)))
+	if (!l->online && config_is_shared(daemon_cfg(), l))
+		saved = cluster_lun(l->uuid, &known) ? NULL
+						     : saved_look_pr(STATE_CEPH "0", known.uuid);
+	else if (!l->online && lu_identified(lu_known(q->lu)))
 		saved = saved_look_pr(daemon_state.state_dir, lu_known(q->lu)->uuid);
 	reserved = q->pr_type || q->reserved6 || (saved && saved->type);
 	free(saved);
@@ -245,18 +252,24 @@ static json_t *check_idle(const struct lu *lu)
 json_t *control_lun_delete(struct control_request *rq)
 {
 	struct snapshot_error e;
-	json_t *error;
+	const bool shared = daemon_cfg()->text.shared;
+	json_t *error, *result;
+	char *record = NULL;
 
-	if (!rq->file)
+	if (!rq->file && !shared)
 		return control_error("bad_request", NULL, "lun delete needs \"file\"");
 	error = check_idle(rq->lu);
 	if (error)
 		return error;
-	if (deletion_prepare(rq->lu, rq->file, rq->dry_run, control_job_alive, &e))
+	if (shared ? deletion_record(rq->lu, &record, &e)
+		   : deletion_prepare(rq->lu, rq->file, rq->dry_run, control_job_alive, &e))
 		return control_snapshot_error(&e);
 	if (!rq->dry_run)
 		control_log(rq);
-	return control_answer(query_lu_json(rq->lu));
+	result = query_lu_json(rq->lu);
+	put_if_set(result, "record", record);
+	free(record);
+	return control_answer(result);
 }
 
 json_t *control_lun_purge(struct control_request *rq)

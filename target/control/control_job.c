@@ -73,6 +73,13 @@ void control_job_alive(void)
 		__atomic_add_fetch(&self->signs, 1, __ATOMIC_RELAXED);
 }
 
+bool control_job_until(void *until_ms)
+{
+	control_job_alive();
+	return reactor_now_ms() < *(const uint64_t *)until_ms &&
+	       !__atomic_load_n(&daemon_state.stopping, __ATOMIC_RELAXED);
+}
+
 static void job_over(struct control_job *j)
 {
 	uint64_t one = 1;
@@ -86,7 +93,7 @@ static void job_over(struct control_job *j)
 static void job_main(void *arg)
 {
 	self = arg;
-	self->answer = self->rq.cmd->run(&self->rq);
+	self->answer = (self->rq.route ?: self->rq.cmd->run)(&self->rq);
 	job_over(self);
 }
 
@@ -116,7 +123,9 @@ static bool job_fits(const struct control_job *j)
 	unsigned command = 0, lun = 0;
 
 	for (const struct control_job *o = jobs; o; o = o->next) {
-		if (!o->running || control_job_ended(o) || o->rq.cmd != j->rq.cmd)
+		/* Two gateways whose jobs wait for each other must have room to answer. */
+		if (!o->running || control_job_ended(o) || o->rq.cmd != j->rq.cmd ||
+		    o->rq.route != j->rq.route)
 			continue;
 		command++;
 		lun += o->rq.lu == j->rq.lu;
@@ -202,7 +211,7 @@ json_t *control_job_look(struct control_job *j)
 	}
 	if (now < j->seen_at + HUNG_MS && now < j->since + JOB_MS)
 		return NULL;
-	a = control_hung(&j->rq);
+	a = j->rq.route ? control_hung_ceph() : control_hung(&j->rq);
 	control_job_abandon(j);
 	return a;
 }

@@ -39,6 +39,8 @@ void control_job_turn(void);
  * nothing on other threads.
  */
 void control_job_alive(void);
+/* The same, and returns whether to go on waiting. until_ms: a uint64_t, as reactor_now_ms(). */
+bool control_job_until(void *until_ms);
 
 /*
  * How many jobs still run. Nothing that they use may be freed. Main thread, after the control

@@ -4,6 +4,7 @@
 
 #include "target/base/job.h"
 #include "target/control/control_job.h"
+#include "target/control/control_route.h"
 #include "target/control/control_rq.h"
 #include "target/control/query_snapshot.h"
 #include "target/log/log.h"
@@ -92,8 +93,8 @@ json_t *control_job_cancel(struct control_request *rq)
 		return control_error("bad_request", NULL, "job cancel needs \"job\"");
 	jobs_each(find, &s);
 	if (!s.job)
-		return control_error("not_found", "see 'holdfast job list'",
-				     "job %" PRIu64 " is not running", s.id);
+		return control_not_here(rq, control_error("not_found", "see 'holdfast job list'",
+							  "job %" PRIu64 " is not running", s.id));
 	answer = cancel(rq, &s);
 	job_put(s.job);
 	json_decref(s.entry);

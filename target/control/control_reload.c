@@ -17,6 +17,22 @@ static const struct {
 	[RELOAD_FAILED] = { "failed", "nothing was changed" },
 };
 
+json_t *control_reload_answer(struct reload *r, int end)
+{
+	json_t *a;
+
+	if (end == RELOAD_DONE)
+		return control_answer(r->result);
+	a = control_error(ends[end].code, ends[end].hint, "%s", "");
+	json_object_set_new(a, "error", json_text(r->text)); /* perhaps many lines */
+	if (end == RELOAD_FORCE)
+		json_put_bool(a, "needs_force", true);
+	if (r->backend)
+		json_put_bool(a, "backend", true);
+	free(r->text);
+	return a;
+}
+
 json_t *control_reload(struct control_request *rq)
 {
 	struct reload r = { .file = rq->file,
@@ -24,8 +40,6 @@ json_t *control_reload(struct control_request *rq)
 			    .force = rq->force,
 			    .visit = rq->visit,
 			    .alive = control_job_alive };
-	enum reload_end end;
-	json_t *a;
 
 	/* The next start would serve something else. */
 	if (rq->file && !rq->dry_run)
@@ -36,17 +50,7 @@ json_t *control_reload(struct control_request *rq)
 	if (!rq->dry_run)
 		log_info("event=admin cmd=reload uid=%d pid=%d", (int)rq->who->uid,
 			 (int)rq->who->pid);
-	end = reload_run(&r);
-	if (end == RELOAD_DONE)
-		return control_answer(r.result);
-	a = control_error(ends[end].code, ends[end].hint, "%s", "");
-	json_object_set_new(a, "error", json_text(r.text)); /* perhaps many lines */
-	if (end == RELOAD_FORCE)
-		json_put_bool(a, "needs_force", true);
-	if (r.backend)
-		json_put_bool(a, "backend", true);
-	free(r.text);
-	return a;
+	return control_reload_answer(&r, reload_run(&r));
 }
 
 /* The answer comes from another thread, or from the next program. */

@@ -21,9 +21,9 @@ struct control_request {
 	int *fd;	     /* the connection; only with WAITS_NOT */
 	struct visit *visit; /* for what is served, also lu */
 	struct lu *lu;	     /* "lun" */
-	bool force, dry_run, holder, brief, away, temporary, no_snapshot, new_device;
-	const char *file;      /* borrowed; NULL: not given */
-	json_int_t last;       /* records; 0: not given */
+	bool force, dry_run, holder, brief, away, temporary, no_snapshot, new_device, owner;
+	const char *file; /* borrowed; NULL: not given */
+	json_int_t last;  /* records; 0: not given */
 	json_int_t older_than; /* seconds */
 	json_int_t since;      /* seconds since 1970, UTC; 0: not given */
 	json_int_t size;       /* bytes; 0: not given */
@@ -39,6 +39,9 @@ struct control_request {
 	json_t *luns;		      /* an array; borrowed */
 	json_t *after;		      /* {NAME: sequence}; borrowed */
 	json_t *document;	      /* borrowed */
+	/* If other gateways answer (control_route.h): what runs in place of the command. */
+	json_t *(*route)(struct control_request *rq);
+	json_t *whole; /* then the request itself; borrowed */
 };
 
 /*
@@ -81,6 +84,7 @@ enum control_arg {
 	ARG_NAME = 1 << 23,
 	ARG_PLACE = 1 << 24, /* "directory", "pool", "namespace", "ceph_conf" and "user" */
 	ARG_SIZE = 1 << 25,
+	ARG_OWNER = 1 << 26,
 	ARG_HOST = 1 << 28,
 	ARG_SOURCE = 1 << 29, /* "source" and "version" */
 	ARG_NEW_DEVICE = 1 << 30,
@@ -206,6 +210,15 @@ json_t *control_cluster_move(struct control_request *rq);
 json_t *control_cluster_maintenance(struct control_request *rq);
 json_t *control_cluster_redefine(struct control_request *rq);
 json_t *control_cluster_forget(struct control_request *rq);
+
+/* About the shared configuration (control_shared.c). The last two are for other gateways. */
+json_t *control_cluster_config(struct control_request *rq);
+json_t *control_cluster_commit(struct control_request *rq);
+json_t *control_cluster_check(struct control_request *rq);
+json_t *control_cluster_await(struct control_request *rq);
+/* The answer for the outcome of reload_run(). Takes over its result and text. */
+struct reload;
+json_t *control_reload_answer(struct reload *r, int end);
 
 /* About witness LUNs (control_witness.c). */
 json_t *control_witness_show(struct control_request *rq);

@@ -8,6 +8,7 @@
 
 #include "target/config/config_text.h"
 #include "target/control/control_job.h"
+#include "target/control/control_route.h"
 #include "target/control/control_rq.h"
 #include "target/control/query_snapshot.h"
 #include "target/log/log.h"
@@ -47,10 +48,12 @@ json_t *control_snapshot_job(struct control_request *rq)
 	if (!rq->job)
 		return control_error("bad_request", NULL, "snapshot job needs \"job\"");
 	if (!snapshot_job_progress((uint64_t)rq->job, &p))
-		return control_error("not_found", "'holdfast snapshot list' shows the snapshots",
-				     "job %lld is not known: the daemon has restarted, or %d later "
-				     "jobs have ended",
-				     (long long)rq->job, SNAPSHOT_JOBS_MAX);
+		return control_not_here(
+			rq, control_error(
+				    "not_found", "'holdfast snapshot list' shows the snapshots",
+				    "job %lld is not known: the daemon has restarted, or %d later "
+				    "jobs have ended",
+				    (long long)rq->job, SNAPSHOT_JOBS_MAX));
 	if (p.stage == SNAPSHOT_FAILED)
 		return control_snapshot_error(&p.error);
 	return control_answer(progress_json((uint64_t)rq->job, &p));

@@ -7,6 +7,8 @@
 
 #include "target/base/deadline.h"
 #include "target/cluster/admin.h"
+#include "target/cluster/shared_config.h"
+#include "target/config/config_shared.h"
 #include "target/control/query.h"
 #include "target/manage/openers.h"
 
@@ -139,6 +141,7 @@ static json_t *gateways_json(const struct listing *l)
 	for (unsigned i = 0; i < l->s->rules.n; i++) {
 		const struct peer *p = &l->s->rules.peers[i];
 		json_t *o = json_object(), *groups = json_array(), *portals = json_array();
+		uint64_t generation;
 
 		for (unsigned k = 0; k < p->g.ngroups; k++)
 			json_array_append_new(groups, json_integer(p->g.groups[k]));
@@ -152,6 +155,8 @@ static json_t *gateways_json(const struct listing *l)
 		json_object_set_new(o, "portals", portals);
 		json_object_set_new(o, "takeover_check",
 				    check_json(takeovers_find(&l->checks, p->g.name)));
+		shared_config_of(&p->g, &generation);
+		json_put_int(o, "generation", generation);
 		json_array_append_new(list, o);
 	}
 	return list;
@@ -263,6 +268,35 @@ static void warn_of_check(json_t *list, const struct takeover *t, bool is_own)
 	     "LUN, and 'holdfast reload' there repeats the check");
 }
 
+static void warn_of_shared_config(json_t *list, const struct cluster_status *s)
+{
+	struct shared_config_state config;
+	uint64_t unused;
+	char text[256];
+
+	shared_config_state(&config);
+	if (config.behind && !config.failed && config.behind_ms > STEADY_MS && !is_old(s))
+		warn(list, "critical",
+		     "this gateway has not applied the last change of " CONFIG_SHARED_NAME,
+		     "it refuses logins until then; the log says what it waits for");
+	if (config.applied && config.read && !config.table)
+		warn(list, "critical",
+		     "Ceph has lost " CONFIG_SHARED_NAME ", so a restart would serve nothing",
+		     "restore it with 'holdfast cluster export | holdfast cluster import -'");
+	for (unsigned i = 0; config.applied && i < s->rules.n; i++) {
+		const struct peer *p = &s->rules.peers[i];
+
+		/* A gateway announces itself right after its first heartbeat. */
+		if (state_at(s, i) > MAINTENANCE || p->g.beat < BEATS_KNOWN ||
+		    shared_config_of(&p->g, &unused))
+			continue;
+		snprintf(text, sizeof(text),
+			 "gateway %s ignores " CONFIG_SHARED_NAME ", and may admit other hosts",
+			 p->g.name);
+		warn(list, "critical", text, "it runs an older version: upgrade or stop it");
+	}
+}
+
 static const char ceph[] = "check 'ceph -s'";
 static const char cut_off[] = "Ceph does not answer this gateway; hosts use the others, if those "
 			      "reach Ceph";
@@ -292,6 +326,7 @@ static json_t *warnings_json(const struct listing *l)
 		warn(list, "critical",
 		     "Ceph accepts a new client of this gateway, but the one in use hangs",
 		     "if that lasts while 'ceph -s' shows no problem, restart Holdfast here");
+	warn_of_shared_config(list, s);
 	for (unsigned i = 0; i < l->checks.n; i++)
 		warn_of_check(list, &l->checks.of[i],
 			      !strcmp(l->checks.of[i].gateway, s->rules.me));
@@ -361,6 +396,7 @@ static json_t *brief(struct listing *l, struct cluster_status *s, json_t *luns)
 	json_put_string(o, "cluster", daemon_cfg()->cluster.name);
 	json_put_string(o, "gateway", s->rules.me);
 	json_put_string(o, "state", state_of(s));
+	json_put_int(o, "generation", config_shared_generation(daemon_cfg()->text.shared));
 	json_object_set_new(o, "trouble", s->trouble[0] ? json_text(s->trouble) : json_null());
 	json_object_set_new(o, "age_ms",
 			    s->rules.ended ? json_integer((json_int_t)age_of(s)) : json_null());

@@ -488,6 +488,9 @@ static bool text_process(struct step *s)
 	const struct key *mrdsl = &keys[KEY_MAX_RECV_DATA_SEGMENT_LENGTH];
 	uint32_t own = s->env->offer.own_max_recv_dsl;
 
+	if (s->env->unavailable)
+		return fail(l, LOGIN_ST_UNAVAILABLE,
+			    "this gateway does not know the cluster's present configuration");
 	if (!text_scan(s) || !identify(s))
 		return false;
 	if (!l->identified)

@@ -154,6 +154,7 @@ struct login_env {
 	uint8_t peer[16];	   /* the initiator's address in the form of IPv6 */
 	const char *local_address; /* "addr:port" of this connection's own end: SendTargets gives it
 				      in place of a wildcard address */
+	bool unavailable; /* all of the above may be outdated: initiators are to try again */
 	void (*random)(void *buf, size_t len); /* cryptographically secure */
 };
 

@@ -7,6 +7,7 @@
 
 #include "target/base/job.h"
 #include "target/cluster/cluster.h"
+#include "target/cluster/shared_config.h"
 #include "target/live/renew.h"
 #include "target/log/log.h"
 #include "target/loop/visit.h"
@@ -136,6 +137,8 @@ void apply_plan(const struct plan *p, struct served *next, void (*alive)(void))
 	}
 	renew_sessions(p->disks);
 	renew_tokens();
+	if (new_config)
+		shared_config_applied(next->cfg);
 	quiesce_release(held);
 	if (new_config)
 		net_forget();

@@ -101,7 +101,7 @@ static bool compare(struct verdict *v)
 
 	if (!f)
 		return false;
-	next = config_load(running->file, running->failover ? CONFIG_FAILOVER : 0, f);
+	next = config_load_again(running, running->file, f);
 	(void)fclose(f);
 	v->difference = next ? config_compare(running, next) : CONFIG_CHANGED;
 	if (!next && said)

@@ -19,9 +19,12 @@
 #include "pr/state.h"
 #include "target/base/hex.h"
 #include "target/base/job.h"
+#include "target/cluster/admin.h"
 #include "target/config/config_lookup.h"
 #include "target/config/config_read.h"
+#include "target/config/config_shared.h"
 #include "target/config/config_text.h"
+#include "target/live/follow.h"
 #include "target/live/probe.h"
 #include "target/log/log.h"
 #include "target/loop/visit.h"
@@ -31,11 +34,15 @@
 #include "target/state/mark.h"
 #include "target/state/saved.h"
 #include "target/state/state_file.h"
+#include "target/state/state_io.h"
 
-#define PREPARED  ".prepared"
-#define COMMITTED ".committed"
+#define PREPARED   ".prepared"
+#define COMMITTED  ".committed"
+#define LAST_EPOCH STATE_CEPH "18446744073709551615" /* may remove the objects of any owner */
 
 enum { VERSION = 1, RECORD_MAX = 4 * PATH_MAX, WAIT_MS = 20000, SLICE_MS = 100, POLL_US = 2000 };
+/* Ceph forgets a dead client's watch after 30 s. */
+enum { UNWATCHED_MS = 40000, UNWATCHED_POLL_US = 200000, ABANDONED_MS = 30000 };
 
 static const char keep_data[] = "'holdfast lun remove' removes the LUN, and leaves its data";
 
@@ -46,6 +53,7 @@ struct intent {
 	uint64_t stamp, backing;
 	uint8_t uuid[16];
 	const char *id, *snapshots;
+	const char *state; /* the directory of the LU's saved state */
 	struct backend_options store;
 };
 
@@ -76,14 +84,21 @@ static bool intent_parse(struct intent *in)
 	       (o->path || (o->image && o->pool && o->ceph_conf && o->user));
 }
 
-/* Returns 0 or -errno. json_decref(in->json) is due in any case. */
+/* These two return 0 or -errno. json_decref(in->json) is due in any case. */
 static int intent_read(const char *path, struct intent *in)
 {
 	char text[RECORD_MAX];
 	const ssize_t n = state_read(path, text, sizeof(text));
 
-	*in = (struct intent){ .json = n < 0 ? NULL : json_loadb(text, (size_t)n, 0, NULL) };
+	*in = (struct intent){ .json = n < 0 ? NULL : json_loadb(text, (size_t)n, 0, NULL),
+			       .state = daemon_state.state_dir };
 	return n < 0 ? (int)n : in->json && intent_parse(in) ? 0 : -EBADMSG;
+}
+
+static int intent_of_shared(const char *text, struct intent *in)
+{
+	*in = (struct intent){ .json = json_loads(text, 0, NULL), .state = LAST_EPOCH };
+	return in->json && intent_parse(in) && !in->store.path && !in->snapshots ? 0 : -EBADMSG;
 }
 
 static json_t *hex_json(uint64_t n)
@@ -101,19 +116,28 @@ static json_t *absolute_json(const char *path)
 	return getcwd(here, sizeof(here)) ? json_sprintf("%s/%s", here, path) : NULL;
 }
 
+/* Without the members that are paths. */
+static json_t *intent_json(const struct config_lun *l, const uint8_t uuid[16], uint64_t stamp,
+			   const char *id)
+{
+	char hex[33];
+
+	hex_put(hex, uuid, 16);
+	return json_pack("{s:i, s:o, s:o, s:s, s:s, s:s*, s:s*, s:s*, s:s*, s:s*}", "version",
+			 VERSION, "stamp", hex_json(stamp), "backing",
+			 hex_json(config_backing_id(l)), "uuid", hex, "id", id, "image", l->image,
+			 "pool", l->pool, "namespace", l->rbd_namespace, "ceph_conf", l->ceph_conf,
+			 "user", l->user);
+}
+
 static int intent_write(const struct lu *lu, uint64_t stamp, const char *id, const char *snapshots)
 {
 	const struct config_lun *l = opening_lun(lu->opening);
-	char path[PATH_MAX], text[RECORD_MAX], uuid[33];
+	json_t *j = intent_json(l, lu_known(lu)->uuid, stamp, id);
+	char path[PATH_MAX], text[RECORD_MAX];
 	size_t len;
-	json_t *j;
 	int err;
 
-	hex_put(uuid, lu_known(lu)->uuid, 16);
-	j = json_pack("{s:i, s:o, s:o, s:s, s:s, s:s*, s:s*, s:s*, s:s*, s:s*}", "version", VERSION,
-		      "stamp", hex_json(stamp), "backing", hex_json(config_backing_id(l)), "uuid",
-		      uuid, "id", id, "image", l->image, "pool", l->pool, "namespace",
-		      l->rbd_namespace, "ceph_conf", l->ceph_conf, "user", l->user);
 	err = l->path && json_object_set_new(j, "path", absolute_json(l->path));
 	err |= *snapshots && json_object_set_new(j, "snapshots", absolute_json(snapshots));
 	len = err ? 0 : json_dumpb(j, text, sizeof(text), 0);
@@ -242,10 +266,11 @@ int deletion_prepare(struct lu *lu, const char *file, bool dry_run, void (*alive
 	int err;
 
 	if (config_is_shared(daemon_cfg(), l))
-		return snapshot_fail(e, -EBUSY, "refused",
-				     "run 'holdfast lun remove' on each gateway, and then 'rbd rm'",
-				     "LUN %s is not deleted: other gateways serve it, too",
-				     l->name);
+		return snapshot_fail(
+			e, -EBUSY, "refused",
+			"run 'holdfast cluster convert' first; or 'holdfast lun remove' "
+			"on each gateway, and then 'rbd rm'",
+			"LUN %s is not deleted: other gateways serve it, too", l->name);
 	err = check_store(lu, planned, id, e);
 	if (!err && l->path)
 		err = check_file_is_own(lu, l->path, alive, e);
@@ -265,15 +290,39 @@ int deletion_prepare(struct lu *lu, const char *file, bool dry_run, void (*alive
 	return 0;
 }
 
+int deletion_record(struct lu *lu, char **record, struct snapshot_error *e)
+{
+	const struct config_lun *l = opening_lun(lu->opening);
+	char id[FILE_ID_MAX] = "", unused[SNAPSHOT_PATH_MAX];
+	struct cluster_lun known;
+	int err = cluster_lun(l->uuid, &known);
+	json_t *j;
+
+	if (err == -ENOTCONN)
+		return snapshot_fail(
+			e, err, "refused", "'holdfast cluster status' says why",
+			"LUN %s is not deleted: this gateway cannot tell who serves it", l->name);
+	err = check_store(lu, !l->online && err == -ENOENT, id, e)
+		      ?: snapshot_purge_check(lu->snapshots, unused, e);
+	if (err)
+		return err;
+	if (*known.image_id && strcmp(known.image_id, id) != 0)
+		return snapshot_fail(e, -EBUSY, "refused", keep_data,
+				     "LUN %s is not deleted: another image has the name %s now",
+				     l->name, l->image);
+	j = intent_json(l, known.uuid, 0, id);
+	*record = json_dumps(j, 0);
+	json_decref(j);
+	return *record ? 0 : snapshot_fail(e, -ENOMEM, "failed", NULL, "out of memory");
+}
+
 /* ---- commit ---------------------------------------------------------------------------------- */
 
 static uint64_t start_stamp; /* of the file that the daemon was started with */
 
 /* Whether the configuration has a LUN of this name, or with the data or state of `in`. */
-static bool is_configured(const char *name, const struct intent *in)
+static bool is_configured(const struct config *c, const char *name, const struct intent *in)
 {
-	const struct config *c = daemon_cfg();
-
 	for (const struct config_target *t = c->targets; t < c->targets + c->ntargets; t++)
 		for (unsigned i = 0; i < t->nluns; i++)
 			if (name ? !strcmp(t->luns[i].name, name)
@@ -297,7 +346,7 @@ static int commit(const char *name, bool drop)
 	if (err && err != -EBADMSG)
 		return err == -ENOENT ? 0 : err;
 	if (!err && (in.stamp == daemon_cfg()->stamp || in.stamp == start_stamp) &&
-	    !is_configured(name, NULL))
+	    !is_configured(daemon_cfg(), name, NULL))
 		return rename(from, to) ? -errno : state_sync_dir(to);
 	return drop && unlink(from) ? -errno : 0;
 }
@@ -326,7 +375,8 @@ static void records_each(void (*fn)(const char *name))
 
 static bool is_wanted(const char *name, const struct intent *in)
 {
-	if (!is_configured(NULL, in) && !(in->store.path && file_user(in->store.path, NULL, NULL)))
+	if (!is_configured(daemon_cfg(), NULL, in) &&
+	    !(in->store.path && file_user(in->store.path, NULL, NULL)))
 		return false;
 	log_warn("event=lun_delete_dropped lun=%s msg=\"the configuration has its backing store or "
 		 "its uuid again, so nothing more is deleted\"",
@@ -344,6 +394,27 @@ static void drop_if_wanted(const char *name)
 	if (!intent_read(path, &in) && is_wanted(name, &in) && !unlink(path))
 		(void)state_sync_dir(path);
 	json_decref(in.json);
+}
+
+static bool is_record(const char *file)
+{
+	return !strncmp(file, CONFIG_DELETING, strlen(CONFIG_DELETING));
+}
+
+void deletions_drop_wanted(json_t *files, const struct config *next)
+{
+	const char *name;
+	json_t *text;
+	void *more;
+
+	json_object_foreach_safe(files, more, name, text) {
+		struct intent in = { NULL };
+
+		if (is_record(name) && !intent_of_shared(json_string_value(text) ?: "", &in) &&
+		    is_configured(next, NULL, &in))
+			json_object_del(files, name);
+		json_decref(in.json);
+	}
 }
 
 void deletions_reloaded(const char *deleted)
@@ -377,7 +448,7 @@ static int purge_data(const struct intent *in, struct snapshot_error *e)
 /* A host can reserve the LUN until it is closed, which is much later if the command was killed. */
 static bool was_reserved(const char *name, const struct intent *in)
 {
-	struct pr_state *saved = saved_look_pr(daemon_state.state_dir, in->uuid);
+	struct pr_state *saved = saved_look_pr(in->state, in->uuid);
 	const bool reserved = saved && saved->type;
 
 	free(saved);
@@ -387,6 +458,25 @@ static bool was_reserved(const char *name, const struct intent *in)
 			"is only removed, and %s stays\"",
 			name, in->store.path ?: in->store.image);
 	return reserved;
+}
+
+/* Until then another gateway may serve it, and hosts may reserve it. */
+static int await_unwatched(const struct intent *in, struct snapshot_error *e)
+{
+	const uint64_t until = reactor_now_ms() + UNWATCHED_MS;
+	char id[IMAGE_ID_MAX], why[SNAPSHOT_TEXT_MAX];
+
+	while (image_check_deletable(&in->store, false, id, why, sizeof(why)) == -EWOULDBLOCK &&
+	       !strcmp(id, in->id)) {
+		if (reactor_now_ms() > until ||
+		    __atomic_load_n(&daemon_state.stopping, __ATOMIC_RELAXED))
+			return snapshot_fail(e, -EBUSY, "failed", NULL, "%s", why);
+		usleep(UNWATCHED_POLL_US);
+	}
+	return cluster_admits_logins()
+		       ? 0
+		       : snapshot_fail(e, -ENOTCONN, "failed", NULL,
+				       "this gateway's configuration may be outdated");
 }
 
 static int purge(const char *name, const struct intent *in, struct snapshot_error *e)
@@ -400,6 +490,9 @@ static int purge(const char *name, const struct intent *in, struct snapshot_erro
 			return snapshot_fail(e, -ESHUTDOWN, "failed", NULL, "the daemon is ending");
 		usleep(POLL_US);
 	}
+	err = state_is_shared(in->state) ? await_unwatched(in, e) : 0;
+	if (err)
+		return err;
 	visit_begin(&visit);
 	wanted = is_wanted(name, in);
 	visit_end(&visit);
@@ -408,25 +501,46 @@ static int purge(const char *name, const struct intent *in, struct snapshot_erro
 	err = purge_data(in, e);
 	if (err)
 		return err;
-	err = identity_purge(daemon_state.state_dir, in->uuid);
+	err = identity_purge(in->state, in->uuid);
 	if (err)
-		return snapshot_io_error(e, err, "delete its state in", daemon_state.state_dir);
+		return snapshot_io_error(e, err, "delete its state in",
+					 state_is_shared(in->state) ? "Ceph" : in->state);
 	log_info("event=lun_purged lun=%s store=%s", name,
 		 LOG_Q(in->store.path ?: in->store.image));
 	return 1;
 }
 
-/* Returns as deletion_purge(). */
+/* Takes over text. Returns as deletion_purge(), and so does the next. */
+static int complete_shared(const char *name, char *text, struct snapshot_error *e)
+{
+	char file[NAME_MAX + 1];
+	struct intent in;
+	int r = intent_of_shared(text, &in), err;
+
+	(void)snprintf(file, sizeof(file), CONFIG_DELETING "%s", name);
+	r = r ? snapshot_io_error(e, r, "read", file) : purge(name, &in, e);
+	json_decref(in.json);
+	err = r < 0 ? 0 : follow_remove_file(file, text);
+	free(text);
+	return err ? snapshot_io_error(e, err, "remove its record from", CONFIG_SHARED_NAME) : r;
+}
+
 static int complete(const char *name, bool drop, struct snapshot_error *e)
 {
 	char path[PATH_MAX];
 	struct visit visit;
 	struct intent in;
+	const char *shared;
+	char *text;
 	int r;
 
 	visit_begin(&visit);
-	r = commit(name, drop);
+	shared = config_shared_file(daemon_cfg()->text.shared, CONFIG_DELETING, name);
+	text = shared ? must_strdup(shared) : NULL;
+	r = text ? 0 : commit(name, drop);
 	visit_end(&visit);
+	if (text)
+		return complete_shared(name, text, e);
 	record_path(path, name, r ? PREPARED : COMMITTED);
 	if (r)
 		return snapshot_io_error(e, r, "commit", path);
@@ -549,6 +663,25 @@ static void resume(const char *name)
 {
 	__atomic_store_n(&had_records, true, __ATOMIC_RELAXED);
 	job_put(&attempt_get(name, false)->job);
+}
+
+/* A record that was there the last time, too, is not being purged by the gateway that made it. */
+void deletions_poll(void)
+{
+	static uint64_t next_ms;
+	static json_t *before;
+	json_t *files = config_shared_files(daemon_cfg()->text.shared), *text;
+	const char *name;
+
+	if (reactor_now_ms() < next_ms)
+		return;
+	next_ms = reactor_now_ms() + ABANDONED_MS;
+	json_object_foreach(files, name, text)
+		if (is_record(name) && text_is_lun_name(name + strlen(CONFIG_DELETING)) &&
+		    json_equal(text, json_object_get(before, name)))
+			job_put(&attempt_get(name + strlen(CONFIG_DELETING), false)->job);
+	json_decref(before);
+	before = json_incref(files);
 }
 
 static void resume_main(void *unused)

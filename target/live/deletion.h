@@ -19,6 +19,10 @@
  *	path		absolute; or image, pool, ceph_conf, user and perhaps namespace
  *	snapshots	their directory, absolute; absent for an image
  *
+ * With a shared configuration the record is its file deleting/NAME (config/config_shared.h),
+ * without a stamp of any meaning. The change that removes the LUN adds it, so steps 1 and 2 are
+ * one. Any gateway purges, and then removes the file.
+ *
  * All functions may block, and need a visit unless they say otherwise.
  */
 #ifndef TARGET_LIVE_DELETION_H
@@ -33,6 +37,12 @@
  */
 int deletion_prepare(struct lu *lu, const char *file, bool dry_run, void (*alive)(void),
 		     struct snapshot_error *e);
+/* The same checks for a shared configuration. *record gets the text, which the caller frees. */
+int deletion_record(struct lu *lu, char **record, struct snapshot_error *e);
+/* Removes the records whose data `next` has again, from the files of its shared configuration. */
+void deletions_drop_wanted(json_t *files, const struct config *next);
+/* Completes deletions that another gateway has left behind. Every second; does not block. */
+void deletions_poll(void);
 /*
  * After each reload. Drops the records whose data is configured again. Step 2 for the LUN that the
  * reload has deleted, or NULL; a failure is left to deletion_purge().

@@ -9,6 +9,7 @@
 #include "backends/trouble.h"
 #include "target/config/config_lookup.h"
 #include "target/config/config_read.h"
+#include "target/config/config_shared.h"
 #include "target/live/probe.h"
 #include "target/loop/rcall.h"
 #include "target/manage/open.h"
@@ -273,7 +274,8 @@ static void lu_here(struct impact_lun *f, struct lu *lu, const struct config *ne
 	struct lun_gate *g;
 
 	/* Hosts scan each LUN that they see, which must not keep it from being deleted. */
-	if (opening_is_deleted_by(lu->opening, next))
+	if (opening_is_deleted_by(lu->opening, next) ||
+	    config_shared_file(next->text.shared, CONFIG_DELETING, lu->id.name))
 		f->in_use |= view->pending != 0;
 	else
 		cds_list_for_each_entry(g, &view->gates, link)

@@ -5,6 +5,9 @@
 #include <unistd.h>
 
 #include "target/cluster/cluster.h"
+#include "target/cluster/remote.h"
+#include "target/live/deletion.h"
+#include "target/live/follow.h"
 #include "target/live/reopen.h"
 #include "target/log/log.h"
 #include "target/loop/rcall.h"
@@ -83,6 +86,7 @@ static void look(void)
 	visit_begin(&visit);
 	s = served();
 	reach_look(s->lus, s->nlus);
+	deletions_poll();
 	visit_end(&visit);
 }
 
@@ -116,6 +120,8 @@ static void message(const struct message_in *m)
 	const struct served *s;
 	struct visit visit;
 
+	if (remote_receive(m))
+		return;
 	visit_begin(&visit);
 	s = is_stopping() ? NULL : served();
 	proxy_receive(m, s ? s->lus : NULL, s ? s->nlus : 0);
@@ -127,6 +133,7 @@ static const struct cluster_hooks hooks = {
 	.groups = groups_changed,
 	.cut_off = cut_off,
 	.look = look,
+	.config = follow_begin,
 	.message = message,
 };
 

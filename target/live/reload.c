@@ -253,7 +253,8 @@ static enum reload_end judge(struct reload *r, struct plan *p, const struct conf
 	if (!facts_gather(facts, served(), cfg, r->dry_run, r->alive))
 		return refuse(r, RELOAD_FAILED, "out of memory");
 	*report = impact_report(&facts->in);
-	if (report->verdict > (r->force ? IMPACT_FORCE : IMPACT_NAMED))
+	if (report->verdict > (r->force ? IMPACT_FORCE : IMPACT_NAMED) &&
+	    (r->dry_run || !r->shared))
 		return refuse_for(r, report);
 	p->disks = calloc(p->nluns + 1, sizeof(*p->disks));
 	if (!p->disks)
@@ -338,10 +339,37 @@ static enum reload_end run(struct reload *r, struct config *cfg, char *said)
 	return end;
 }
 
+/* A shared configuration would remove a disk that only this gateway has. */
+static bool has_own_disk(const struct config *now, FILE *errors)
+{
+	for (unsigned t = 0; t < now->ntargets; t++)
+		for (const struct config_lun *l = now->targets[t].luns;
+		     l < now->targets[t].luns + now->targets[t].nluns; l++)
+			if (!l->image)
+				return fprintf(
+					errors,
+					"%s:%u: LUN %s is a disk of this server only (expected "
+					"only RBD images with a shared configuration)\n",
+					now->file, l->line, l->name);
+	return false;
+}
+
+static struct config *load(const struct reload *r, FILE *errors)
+{
+	const struct config *now = daemon_cfg();
+	struct config_text text = r->source ? *r->source : now->text;
+	const char *file = r->file ?: now->file;
+
+	if (!r->source && !r->shared)
+		return config_load_again(now, file, errors);
+	if (r->shared && has_own_disk(now, errors))
+		return NULL;
+	text.shared = r->shared ?: now->text.shared;
+	return config_load_text(file, &text, now->failover ? CONFIG_FAILOVER : 0, errors);
+}
+
 static enum reload_end reload_locked(struct reload *r)
 {
-	const char *file = r->file ?: daemon_cfg()->file;
-	const unsigned how = daemon_cfg()->failover ? CONFIG_FAILOVER : 0;
 	char *said = NULL;
 	size_t len;
 	FILE *f = open_memstream(&said, &len);
@@ -349,11 +377,17 @@ static enum reload_end reload_locked(struct reload *r)
 
 	if (!f)
 		return refuse(r, RELOAD_FAILED, "out of memory");
-	cfg = r->source ? config_load_text(file, r->source, how, f) : config_load(file, how, f);
+	cfg = load(r, f);
 	if (cfg && !user_check_capabilities(cfg, f)) {
 		config_free(cfg);
 		cfg = NULL;
 	}
+	if (cfg && cfg->overridden && !r->shared)
+		fprintf(f,
+			"%s: warning: its hosts, targets and backups are ignored, because the "
+			"cluster has a shared configuration ('holdfast cluster convert' removes "
+			"them)\n",
+			cfg->file);
 	if (cfg) {
 		config_warn_open(cfg, f);
 		config_warn_windows(cfg, f);

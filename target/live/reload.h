@@ -31,6 +31,11 @@ enum reload_end {
 struct reload {
 	const char *file;		  /* NULL: the one that is served */
 	const struct config_text *source; /* its contents; NULL: they are read */
+	/*
+	 * Another shared configuration (config_shared.h), with the file's text that is in force.
+	 * Without dry_run it is committed, so no effect on hosts refuses it.
+	 */
+	json_t *shared;
 	bool dry_run, force;
 	struct visit *visit; /* the caller's: it is ended for a while, and begun again */
 	void (*alive)(void); /* called while it waits; may be NULL */

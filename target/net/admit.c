@@ -44,6 +44,7 @@ void admit_login_env(struct conn *c, const struct served *now, struct login_env 
 		.networks = portal->networks,
 		.nnetworks = portal->nnetworks,
 		.local_address = c->local,
+		.unavailable = !cluster_admits_logins(),
 		.random = random_bytes,
 	};
 	memcpy(env->peer, c->from, sizeof(env->peer));

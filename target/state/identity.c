@@ -13,6 +13,7 @@
 #include "target/base/hex.h"
 #include "target/state/saved.h"
 #include "target/state/state_file.h"
+#include "target/state/state_io.h"
 
 enum { FILE_MAX = 4096, TEXT_MAX = 128 + STORE_LUN_MAX };
 
@@ -120,13 +121,32 @@ static bool belongs_to(const char *state_dir, const char *file, const uint8_t uu
 	return (!err || err == -EIDRM) && !memcmp(stored, uuid, 16);
 }
 
-int identity_purge(const char *state_dir, const uint8_t uuid[16])
+/* Listing a pool would read the names of all its objects. */
+static int purge_objects(const char *state_dir, const uint8_t uuid[16])
 {
-	DIR *dir = opendir(state_dir);
-	const struct dirent *d;
+	static const char *const kinds[] = { "history.0", "history.1", "witness.0", "witness.1",
+					     "state" };
 	char file[FILE_MAX];
 	int err = 0;
 
+	for (size_t i = 0; !err && i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+		file_of(file, state_dir, uuid, kinds[i]);
+		err = state_remove(file);
+		err = err == -ENOENT ? 0 : err;
+	}
+	return err;
+}
+
+int identity_purge(const char *state_dir, const uint8_t uuid[16])
+{
+	const struct dirent *d;
+	char file[FILE_MAX];
+	int err = 0;
+	DIR *dir;
+
+	if (state_is_shared(state_dir))
+		return purge_objects(state_dir, uuid);
+	dir = opendir(state_dir);
 	if (!dir)
 		return -errno;
 	for (errno = 0; !err && (d = readdir(dir)); errno = 0) {

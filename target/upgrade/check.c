@@ -96,7 +96,7 @@ static int record_new(const struct check_run *c)
 	struct record_out out = { 0 };
 
 	program_save(&out);
-	resume_save_config(&out, c->text);
+	resume_save_config(&out, c->text, c->running);
 	record_begin(&out, "fixed keys");
 	for (unsigned i = 0; i < CONFIG_FIXED_KEYS; i++)
 		record_put_text(&out, config_fixed_keys[i].key, fixed_value(c->running, i));

@@ -8,6 +8,7 @@
 
 #include "target/base/json.h"
 #include "target/config/applied.h"
+#include "target/config/config_shared.h"
 #include "target/control/control_rq.h"
 #include "target/live/apply.h"
 #include "target/live/renew.h"
@@ -41,24 +42,54 @@ static const struct record_member report_members[] = {
 static unsigned restored;   /* sessions */
 static uint64_t resumed_ns; /* the pause ended */
 
-void resume_save_config(struct record_out *out, const struct config_text *text)
+void resume_save_config(struct record_out *out, const struct config_text *text,
+			const struct config *running)
 {
+	char *shared = json_dumps(running->text.shared, JSON_COMPACT);
+
+	if (shared) {
+		record_begin(out, "shared configuration");
+		record_put_bytes(out, "document", shared, strlen(shared));
+	}
+	free(shared);
 	record_begin(out, "configuration");
 	record_put_bytes(out, "text", text->bytes, text->len);
 	record_put_members(out, text_members, text);
+}
+
+/* NULL if there is none. A damaged one is fetched again from Ceph. */
+static json_t *inherited_shared(void)
+{
+	struct record_entry e = { 0 };
+	const uint8_t *bytes;
+	json_t *document;
+	size_t len;
+
+	if (!record_next(inherit_record(), "shared configuration", &e))
+		return NULL;
+	bytes = record_bytes(&e, "document", &len);
+	document = json_loadb((const char *)bytes, len, 0, NULL);
+	if (config_shared_is_valid(document))
+		return document;
+	json_decref(document);
+	return NULL;
 }
 
 struct config *resume_config(const char *file, unsigned how)
 {
 	struct record_entry e = { 0 };
 	struct config_text text;
+	struct config *cfg;
 
 	if (!record_next(inherit_record(), "configuration", &e))
 		return how == CONFIG_FAILOVER ? applied_choose(file, stderr)
 					      : config_load(file, how, stderr);
 	text.bytes = record_bytes(&e, "text", &text.len) ?: (const uint8_t *)"";
 	record_get_members(&e, text_members, &text);
-	return config_load_text(file, &text, how, stderr);
+	text.shared = inherited_shared();
+	cfg = config_load_text(file, &text, how, stderr);
+	json_decref(text.shared);
+	return cfg;
 }
 
 void resume_state(void)

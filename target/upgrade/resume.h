@@ -25,7 +25,8 @@ void resume_end(void);
 
 /* ---- for the old program --------------------------------------------------------------------- */
 
-void resume_save_config(struct record_out *out, const struct config_text *text); /* any thread */
+void resume_save_config(struct record_out *out, const struct config_text *text,
+			const struct config *running); /* any thread */
 
 /* What the answer reports. */
 struct resume_report {

@@ -409,7 +409,7 @@ void upgrade_hand_over(void)
 	state_watch_give();
 	volume_give();
 	program_save(&out);
-	resume_save_config(&out, &upgrade.text);
+	resume_save_config(&out, &upgrade.text, daemon_cfg());
 
 	net_give_listeners();
 	jobs_limit_copies(HOLD_MS);

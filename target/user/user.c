@@ -53,7 +53,7 @@ static void select_capabilities(const struct config *c)
 {
 	const capng_type_t sets = CAPNG_EFFECTIVE | CAPNG_PERMITTED | CAPNG_INHERITABLE;
 	const bool bind = privileged_port(c) && has(CAPNG_PERMITTED, CAP_NET_BIND_SERVICE);
-	const bool nice = needs_priority(c) && has(CAPNG_PERMITTED, CAP_SYS_NICE);
+	const bool nice = config_wants_lane(c) && has(CAPNG_PERMITTED, CAP_SYS_NICE);
 
 	capng_clear(CAPNG_SELECT_CAPS | CAPNG_SELECT_AMBIENT);
 	if (bind)

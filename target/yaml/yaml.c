@@ -305,3 +305,62 @@ const char *doc_describe(const yaml_node_t *n, char *buf, size_t size)
 		doc_quote((const char *)n->data.scalar.value, n->data.scalar.length, buf, size);
 	return buf;
 }
+
+/* ---- copies ---- */
+
+/* libyaml returns 0 only if memory is out. */
+static int must(int result)
+{
+	if (!result)
+		abort();
+	return result;
+}
+
+/* Returns the index of the copy. The recursion is limited by DOC_DEPTH_MAX. */
+static int node_copy(struct doc *d, const struct doc *from, const yaml_node_t *n)
+{
+	yaml_document_t *y = &d->yaml;
+	yaml_node_t *key, *value;
+	int copy;
+
+	if (doc_is_scalar(n))
+		copy = yaml_document_add_scalar(y, NULL, n->data.scalar.value,
+						(int)n->data.scalar.length, n->data.scalar.style);
+	else if (doc_is_list(n))
+		copy = yaml_document_add_sequence(y, NULL, n->data.sequence.style);
+	else
+		copy = yaml_document_add_mapping(y, NULL, n->data.mapping.style);
+	doc_node(d, must(copy))->start_mark = n->start_mark;
+	doc_node(d, copy)->end_mark = n->end_mark;
+	for (unsigned i = 0; doc_is_list(n) && i < doc_count(n); i++)
+		must(yaml_document_append_sequence_item(y, copy,
+							node_copy(d, from, doc_item(from, n, i))));
+	for (unsigned i = 0; doc_is_map(n) && i < doc_count(n); i++) {
+		doc_pair(from, n, i, &key, &value);
+		must(yaml_document_append_mapping_pair(y, copy, node_copy(d, from, key),
+						       node_copy(d, from, value)));
+	}
+	return copy;
+}
+
+static bool pair_has_key(const struct doc *d, const yaml_node_pair_t *pair, const char *key)
+{
+	return !strcmp(doc_text(doc_node(d, pair->key)) ?: "", key);
+}
+
+void doc_copy_key(struct doc *d, const struct doc *from, const char *key)
+{
+	const int root = (int)doc_index(d, d->root) + 1;
+	yaml_node_pair_t *kept = d->root->data.mapping.pairs.start, *p;
+
+	for (p = kept; p < d->root->data.mapping.pairs.top; p++)
+		if (!pair_has_key(d, p, key))
+			*kept++ = *p;
+	d->root->data.mapping.pairs.top = kept;
+	for (p = from->root->data.mapping.pairs.start; p < from->root->data.mapping.pairs.top; p++)
+		if (pair_has_key(from, p, key))
+			must(yaml_document_append_mapping_pair(
+				&d->yaml, root, node_copy(d, from, doc_node(from, p->key)),
+				node_copy(d, from, doc_node(from, p->value))));
+	d->root = doc_node(d, root);
+}

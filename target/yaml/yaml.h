@@ -36,6 +36,11 @@ struct doc_error {
  */
 int doc_read(struct doc *d, const void *data, size_t len, struct doc_error *e);
 void doc_free(struct doc *d);
+/*
+ * Gives a key of d's root, which is a mapping, a copy of the value that it has in the root of
+ * `from`, with its line numbers; or removes it. Pointers to nodes of d become invalid.
+ */
+void doc_copy_key(struct doc *d, const struct doc *from, const char *key);
 
 /* The document owns its nodes. */
 bool doc_is_map(const yaml_node_t *n);

@@ -20,6 +20,7 @@ VALID = {
     ("target add", "TARGET"): f"{IQN}:new", ("host remove", "HOST"): "b", ("secret set", "FILE"): "secret",
     ("pr import", "FILE"): "document", "BACKUP": "job", "LUN[@VERSION": "saved", "LUN@VERSION": "saved@20260101-000000", "DIRECTORY": "/",
     ("snapshot send", "FILE"): "new", ("snapshot receive", "FILE"): "new", ("snapshot base", "FILE"): "copy",
+    ("cluster import", "FILE"): "sections",
 }
 KEYS = {"lun add": {"path": "new.img", "size": "1M"}, "lun set": {"iops": "1000"}, "target set": {"alias": "x"},
         "host set": {"iops": "1000"}, "host add": {"initiators": f"{IQN}:new"}, "token create": {"target": "kvm", "pool": "rbd"},
@@ -158,6 +159,8 @@ class Server(Sweep, CommandTest):
 
 class Gateway(Sweep, GatewayTest):
     def test_every_argument(self):
+        self.text("cluster", "convert")
+        (self.dir / "sections").write_text(self.text("cluster", "export"))
         for name, words, options in self.commands():
             if name.startswith("cluster "):
                 self.sweep(name, words, options)

@@ -131,11 +131,14 @@ targets:
 
     def request(self, **request):
         """The result of a request to the control socket, which is cheaper than a command."""
+        return self.answer(**request)["result"]
+
+    def answer(self, wait=True, **request):
         with socket.socket(socket.AF_UNIX) as s, s.makefile("rb") as answers:
             s.settimeout(HANG_S)
             s.connect(str(self.socket))
             s.sendall(json.dumps(request).encode() + b"\n")
-            return json.loads(answers.readline())["result"]
+            return json.loads(answers.readline()) if wait else None
 
     def luns(self):
         return {lun["name"]: lun for lun in self.request(cmd="lun list")["luns"]}

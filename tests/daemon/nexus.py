@@ -10,6 +10,7 @@ answers each with a line. At the end of its input it goes away without logging o
     discover INITIATOR              SendTargets=All in a discovery session: the values of the answer
     targets S                       SendTargets without a value, in session number S: the same
     port N                          sessions that are opened from now on go there
+    address ADDRESS                 to this address instead of 127.0.0.1
     from ADDRESS                    and come from this local address
     alias TEXT                      the alias of those that are opened from now on
     register S LUN KEY              PERSISTENT RESERVE OUT by session number S: the SCSI status
@@ -49,6 +50,7 @@ import time
 
 port = 0
 sessions = []
+address = "127.0.0.1"
 source = None
 alias = "test \u00e4\x1b[31m"
 
@@ -65,7 +67,7 @@ def chap_response(identifier, secret, challenge):
 
 class Session:
     def __init__(self, port, target, initiator, isid, auth=()):
-        self.s = socket.create_connection(("127.0.0.1", port), timeout=120, source_address=source)
+        self.s = socket.create_connection((address, port), timeout=120, source_address=source)
         self.cmdsn = self.itt = 1
         self.statsn = 0
         self.r2t = b""  # that of stall()
@@ -286,13 +288,16 @@ def timed(session: Session, lun: int, n: int) -> str:
 
 
 def run(words):
-    global alias, port, source
+    global address, alias, port, source
     wait = words[-1] != "&"
     if not wait:
         words = words[:-1]
     if words[0] == "alias":
         alias = " ".join(words[1:])
         return "alias"
+    if words[0] == "address":
+        address = words[1]
+        return "address"
     if words[0] == "from":
         source = (words[1], 0)
         return "from"

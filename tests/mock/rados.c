@@ -183,6 +183,8 @@ int mock_rados_read(rados_ioctx_t pool, const char *name, char *data, size_t len
 
 	if (store_injects("rados_read", name))
 		return -ETIMEDOUT;
+	while (!strchr(name, '/') && store_fault(pool, "config"))
+		usleep(10000);
 	lock = store_lock(pool);
 	fd = open(store_path(path, pool, name, NULL), O_RDONLY | O_CLOEXEC);
 	if (fd >= 0) {
@@ -280,7 +282,6 @@ void mock_rados_omap_get_end(rados_omap_iter_t iterator) {}
 
 /* ---- writing --------------------------------------------------------------------------------- */
 
-enum { STEPS = 16 };
 enum step_kind { CREATE, CREATE_NEW, EQUAL, NOT_ABOVE, SET, UNSET, WRITE, TRUNCATE, REMOVE };
 
 struct step {
@@ -291,15 +292,18 @@ struct step {
 };
 
 struct write_op {
-	struct step steps[STEPS];
+	struct step *steps;
 	unsigned n;
 };
 
 static void step_add(struct write_op *op, enum step_kind kind, const char *key, const char *data,
 		     size_t len, uint64_t off)
 {
-	if (op->n == STEPS)
+	struct step *more = realloc(op->steps, (op->n + 1) * sizeof(*more));
+
+	if (!more)
 		abort();
+	op->steps = more;
 	op->steps[op->n++] = (struct step){ .kind = kind,
 					    .key = strdup(key),
 					    .data = memcpy(mock_new(len + 1), data, len),
@@ -320,6 +324,7 @@ void mock_rados_release_write_op(rados_write_op_t op)
 		free(w->steps[i].key);
 		free(w->steps[i].data);
 	}
+	free(w->steps);
 	free(w);
 }
 

@@ -77,7 +77,9 @@ bool seat_step(const struct rules *r, const struct seat *s, const struct seat_he
 	to = to ? to : here->offer[0] ? here->offer : nobody_else(r, s, here);
 	snprintf(next->to, sizeof(next->to), "%s", to);
 	next->size = here->size ? here->size : s->size;
-	return strcmp(next->to, s->to) != 0 || next->size != s->size;
+	snprintf(next->lun, sizeof(next->lun), "%s", here->lun);
+	return strcmp(next->to, s->to) != 0 || next->size != s->size ||
+	       strcmp(next->lun, s->lun) != 0;
 }
 
 const struct gateway *seat_pass(struct passed *p, const struct rules *r, const struct seat *s)

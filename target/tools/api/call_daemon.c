@@ -70,10 +70,14 @@ bool call_tolerate(struct call *c, enum txn_error_kind kind)
 bool call_change(struct call *c, call_edit_fn *edit, void *arg)
 {
 	const struct txn_options options = call_options(c);
+	unsigned tries = 0;
 	struct txn t;
-	const bool done =
-		txn_begin(&t, c->daemon->config, &options) && edit(c, &t, arg) && txn_commit(&t);
+	bool done;
 
+	do
+		done = txn_begin(&t, c->daemon->config, &options) && edit(c, &t, arg) &&
+		       txn_commit(&t);
+	while (txn_repeat(&t, &tries));
 	txn_error_move(&c->error, &t.error);
 	txn_end(&t);
 	return done;

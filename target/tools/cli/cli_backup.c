@@ -97,6 +97,7 @@ static int edit_job(const struct cli_args *a,
 	struct txn_key keys[CLI_ARGS_MAX];
 	const struct passwd *owner;
 	const char *to = NULL;
+	json_t *user;
 	struct txn t;
 	const int status = cli_parse_keys(a, 1, keys) ?: cli_txn_begin(&t, a);
 
@@ -106,13 +107,15 @@ static int edit_job(const struct cli_args *a,
 		to = strcmp(keys[i].name, "to") ? to : keys[i].value;
 	if (op(&t, a->v[0], keys, nkeys))
 		config_free(txn_parse(&t));
-	if (t.error.kind || !to || a->dry_run)
-		return cli_txn_finish(&t, a, !t.error.kind);
-	owner = getpwnam(txn_text(&t, t.edit.doc.root, "user") ?: "");
+	if (t.error.kind)
+		return cli_txn_report(&t, a);
+	user = txn_own_key(&t, NULL, "user");
+	owner = getpwnam(json_string_value(user) ?: "");
+	json_decref(user);
 	txn_end(&t); /* the file must not stay locked while ssh connects */
-	if (!check_destination(a, to, owner))
+	if (to && !a->dry_run && !check_destination(a, to, owner))
 		return EXIT_REFUSED;
-	return cli_txn_begin(&t, a) ?: cli_txn_finish(&t, a, op(&t, a->v[0], keys, nkeys));
+	return CLI_TXN(&t, a, op(&t, a->v[0], keys, nkeys));
 }
 
 int cli_backup_add(const struct cli_args *a)
@@ -129,7 +132,7 @@ int cli_backup_remove(const struct cli_args *a)
 {
 	struct txn t;
 
-	return cli_txn_begin(&t, a) ?: cli_txn_finish(&t, a, txn_backup_remove(&t, a->v[0]));
+	return CLI_TXN(&t, a, txn_backup_remove(&t, a->v[0]));
 }
 
 /* ---- run ------------------------------------------------------------------------------------- */

@@ -35,7 +35,7 @@ static void print_result(const struct txn *t, const struct cli_args *a)
 		if (*t->note)
 			printf("%s\n", t->note);
 		if (a->dry_run && *t->diff)
-			printf("%s\n%s\n", t->file.path, t->diff);
+			printf("%s\n%s\n", t->name, t->diff);
 		if (*t->diff || !*t->note)
 			cli_show_reload(stdout, t->result);
 		if (cli_at(t->result, "secret"))
@@ -52,7 +52,7 @@ static void print_result(const struct txn *t, const struct cli_args *a)
 int cli_txn_report(struct txn *t, const struct cli_args *a)
 {
 	const enum txn_error_kind kind = t->error.kind;
-	const char *path = t->changed->path;
+	const char *path = t->shared ? t->name : t->changed->path;
 
 	if (t->changed->sync_errno)
 		fprintf(stderr, "holdfast: %s: a loss of power may bring the old file back: %s\n",
@@ -64,7 +64,10 @@ int cli_txn_report(struct txn *t, const struct cli_args *a)
 	cli_print_error(&t->undo_error);
 	if (t->state == TXN_UNDONE)
 		fprintf(stderr, "holdfast: %s is again as it was before this command\n", path);
-	if (t->state == TXN_UNCONFIRMED)
+	if (t->state == TXN_UNCONFIRMED && t->shared)
+		fprintf(stderr,
+			"holdfast: %s may have the change: check, and repeat this command\n", path);
+	else if (t->state == TXN_UNCONFIRMED)
 		fprintf(stderr,
 			"holdfast: %s has the change, and 'holdfast reload' applies it if the "
 			"daemon has not done so yet\n",
@@ -123,22 +126,18 @@ static void block_signals(void)
 	sigprocmask(SIG_BLOCK, &stops, NULL);
 }
 
-int cli_txn_finish(struct txn *t, const struct cli_args *a, bool edited)
+bool cli_txn_commit(struct txn *t, bool edited, unsigned *tries)
 {
 	block_signals();
 	if (edited)
 		txn_commit(t);
-	return cli_txn_report(t, a);
+	return txn_repeat(t, tries);
 }
 
-/* The same for a generated secret, which is printed once it is in force. user NULL: the
- * operation has failed. */
-static int finish_generated(struct txn *t, const struct cli_args *a, const char *user,
+/* Reports a transaction with a generated secret, which is printed once it is in force. */
+static int report_generated(struct txn *t, const struct cli_args *a, const char *user,
 			    char secret[TXN_SECRET_LEN + 1])
 {
-	block_signals();
-	if (user)
-		txn_commit(t);
 	if (t->result && !a->dry_run) {
 		json_put_string(t->result, "user", user);
 		json_put_string(t->result, "secret", secret);
@@ -170,9 +169,9 @@ int cli_lun_add(const struct cli_args *a)
 	struct txn_key keys[CLI_ARGS_MAX];
 	const unsigned nkeys = (unsigned)a->n - 2;
 	struct txn t;
-	const int status = cli_parse_keys(a, 2, keys) ?: cli_txn_begin(&t, a);
+	const int status = cli_parse_keys(a, 2, keys);
 
-	return status ?: cli_txn_finish(&t, a, txn_lun_add(&t, a->v[0], a->v[1], keys, nkeys));
+	return status ?: CLI_TXN(&t, a, txn_lun_add(&t, a->v[0], a->v[1], keys, nkeys));
 }
 
 int cli_clone(const struct cli_args *a, struct txn_clone *c)
@@ -201,31 +200,28 @@ int cli_lun_resize(const struct cli_args *a)
 {
 	struct txn t;
 
-	return cli_txn_begin(&t, a)
-		       ?: cli_txn_finish(&t, a,
-					 txn_lun_resize(&t, a->v[0], a->n > 1 ? a->v[1] : NULL));
+	return CLI_TXN(&t, a, txn_lun_resize(&t, a->v[0], a->n > 1 ? a->v[1] : NULL));
 }
 
 int cli_lun_offline(const struct cli_args *a)
 {
 	struct txn t;
 
-	return cli_txn_begin(&t, a)
-		       ?: cli_txn_finish(&t, a, txn_lun_set_online(&t, a->v[0], false));
+	return CLI_TXN(&t, a, txn_lun_set_online(&t, a->v[0], false));
 }
 
 int cli_lun_online(const struct cli_args *a)
 {
 	struct txn t;
 
-	return cli_txn_begin(&t, a) ?: cli_txn_finish(&t, a, txn_lun_set_online(&t, a->v[0], true));
+	return CLI_TXN(&t, a, txn_lun_set_online(&t, a->v[0], true));
 }
 
 int cli_lun_remove(const struct cli_args *a)
 {
 	struct txn t;
 
-	return cli_txn_begin(&t, a) ?: cli_txn_finish(&t, a, txn_lun_remove(&t, a->v[0]));
+	return CLI_TXN(&t, a, txn_lun_remove(&t, a->v[0]));
 }
 
 /* Returns 0 or the exit status. */
@@ -265,8 +261,7 @@ int cli_lun_delete(const struct cli_args *a)
 		status = confirm_deletion(name);
 	else if (answer && !lun && strcmp(code, "not_found") != 0 && !cli_result(answer))
 		status = EXIT_REFUSED;
-	status = status ?: cli_txn_begin(&t, a);
-	status = status ?: cli_txn_finish(&t, a, txn_lun_delete(&t, name, false));
+	status = status ?: CLI_TXN(&t, a, txn_lun_delete(&t, name, false));
 	json_decref(answer);
 	json_decref(rq);
 	return status;
@@ -276,28 +271,28 @@ int cli_lun_rename(const struct cli_args *a)
 {
 	struct txn t;
 
-	return cli_txn_begin(&t, a) ?: cli_txn_finish(&t, a, txn_lun_rename(&t, a->v[0], a->v[1]));
+	return CLI_TXN(&t, a, txn_lun_rename(&t, a->v[0], a->v[1]));
 }
 
 int cli_target_remove(const struct cli_args *a)
 {
 	struct txn t;
 
-	return cli_txn_begin(&t, a) ?: cli_txn_finish(&t, a, txn_target_remove(&t, a->v[0]));
+	return CLI_TXN(&t, a, txn_target_remove(&t, a->v[0]));
 }
 
 int cli_initiator_allow(const struct cli_args *a)
 {
 	struct txn t;
 
-	return cli_txn_begin(&t, a) ?: cli_txn_finish(&t, a, txn_allow(&t, a->v[0], a->v[1]));
+	return CLI_TXN(&t, a, txn_allow(&t, a->v[0], a->v[1]));
 }
 
 int cli_initiator_deny(const struct cli_args *a)
 {
 	struct txn t;
 
-	return cli_txn_begin(&t, a) ?: cli_txn_finish(&t, a, txn_deny(&t, a->v[0], a->v[1]));
+	return CLI_TXN(&t, a, txn_deny(&t, a->v[0], a->v[1]));
 }
 
 /* Runs an operation that takes a name and KEY=VALUE arguments. */
@@ -307,9 +302,9 @@ static int run_with_keys(const struct cli_args *a,
 {
 	struct txn_key keys[CLI_ARGS_MAX];
 	struct txn t;
-	const int status = cli_parse_keys(a, 1, keys) ?: cli_txn_begin(&t, a);
+	const int status = cli_parse_keys(a, 1, keys);
 
-	return status ?: cli_txn_finish(&t, a, op(&t, a->v[0], keys, (unsigned)a->n - 1));
+	return status ?: CLI_TXN(&t, a, op(&t, a->v[0], keys, (unsigned)a->n - 1));
 }
 
 int cli_target_add(const struct cli_args *a)
@@ -338,22 +333,20 @@ int cli_host_add(const struct cli_args *a)
 	const unsigned nkeys = (unsigned)a->n - 1;
 	char secret[TXN_SECRET_LEN + 1];
 	struct txn t;
-	const int status = cli_parse_keys(a, 1, keys) ?: cli_txn_begin(&t, a);
+	const int status = cli_parse_keys(a, 1, keys);
 
 	if (status || !a->generate)
-		return status
-			       ?: cli_txn_finish(&t, a,
-						 txn_host_add(&t, a->v[0], keys, nkeys, NULL));
+		return status ?: CLI_TXN(&t, a, txn_host_add(&t, a->v[0], keys, nkeys, NULL));
 	txn_secret_generate(secret);
-	return finish_generated(
-		&t, a, txn_host_add(&t, a->v[0], keys, nkeys, secret) ? a->v[0] : NULL, secret);
+	return CLI_TXN_RUN(&t, a, txn_host_add(&t, a->v[0], keys, nkeys, secret))
+		       ?: report_generated(&t, a, a->v[0], secret);
 }
 
 int cli_host_remove(const struct cli_args *a)
 {
 	struct txn t;
 
-	return cli_txn_begin(&t, a) ?: cli_txn_finish(&t, a, txn_host_remove(&t, a->v[0]));
+	return CLI_TXN(&t, a, txn_host_remove(&t, a->v[0]));
 }
 
 /* Returns 0 or the exit status. */
@@ -385,16 +378,23 @@ int cli_lun_map(const struct cli_args *a)
 {
 	struct txn_mapping m = { .lun = a->v[0], .host = a->v[1] };
 	struct txn t;
-	const int status = parse_mapping(a, &m) ?: cli_txn_begin(&t, a);
+	const int status = parse_mapping(a, &m);
 
-	return status ?: cli_txn_finish(&t, a, txn_lun_map(&t, &m));
+	return status ?: CLI_TXN(&t, a, txn_lun_map(&t, &m));
 }
 
 int cli_lun_unmap(const struct cli_args *a)
 {
 	struct txn t;
 
-	return cli_txn_begin(&t, a) ?: cli_txn_finish(&t, a, txn_lun_unmap(&t, a->v[0], a->v[1]));
+	return CLI_TXN(&t, a, txn_lun_unmap(&t, a->v[0], a->v[1]));
+}
+
+/* The operation itself may write a temporary file. */
+static bool set_secret(struct txn *t, const struct txn_secret *which, const char *secret)
+{
+	block_signals();
+	return txn_secret_set(t, which, secret);
 }
 
 static int generate_secret(const struct cli_args *a)
@@ -404,20 +404,15 @@ static int generate_secret(const struct cli_args *a)
 	};
 	char secret[TXN_SECRET_LEN + 1];
 	struct txn t;
-	int status;
 
 	if (a->n > 1) {
 		cli_fail(TXN_BAD_ARGUMENT, "--generate takes no file (found '%s')", a->v[1]);
 		return EXIT_USAGE;
 	}
-	status = cli_txn_begin(&t, a);
-	if (status)
-		return status;
 	txn_secret_generate(secret);
-	block_signals();
-	return finish_generated(
-		&t, a, txn_secret_set(&t, &which, secret) ? txn_secret_user(&t, &which) : NULL,
-		secret);
+	return CLI_TXN_RUN(&t, a, set_secret(&t, &which, secret))
+		       ?: report_generated(&t, a, t.result ? txn_secret_user(&t, &which) : NULL,
+					   secret);
 }
 
 static int read_secret(const struct cli_args *a)
@@ -437,11 +432,7 @@ static int read_secret(const struct cli_args *a)
 					     : "secret of the initiators (not shown)");
 	if (!secret)
 		return EXIT_REFUSED;
-	status = cli_txn_begin(&t, a);
-	if (!status) {
-		block_signals();
-		status = cli_txn_finish(&t, a, txn_secret_set(&t, &which, secret));
-	}
+	status = CLI_TXN(&t, a, set_secret(&t, &which, secret));
 	explicit_bzero(secret, strlen(secret));
 	free(secret);
 	return status;

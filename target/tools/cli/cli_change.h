@@ -36,6 +36,7 @@ cli_change_fn cli_lun_delete, cli_lun_rename;
 cli_change_fn cli_target_add, cli_target_remove, cli_initiator_allow, cli_initiator_deny;
 cli_change_fn cli_lun_set, cli_lun_map, cli_lun_unmap, cli_target_set;
 cli_change_fn cli_host_add, cli_host_set, cli_host_remove, cli_secret_set;
+cli_change_fn cli_cluster_convert, cli_cluster_export, cli_cluster_import; /* cli_cluster.c */
 
 /* Finds the file that the daemon was started with. Returns false after a message. */
 bool cli_config_path(const char *socket_path, char path[PATH_MAX]);
@@ -43,8 +44,24 @@ bool cli_config_path(const char *socket_path, char path[PATH_MAX]);
 int cli_txn_begin(struct txn *t, const struct cli_args *a);
 /* Prints the outcome and ends the transaction. Returns the exit status. */
 int cli_txn_report(struct txn *t, const struct cli_args *a);
-/* The same after a commit. edited: the result of the operation. */
-int cli_txn_finish(struct txn *t, const struct cli_args *a, bool edited);
+/* Commits if the operation has edited. Returns whether to begin again: see txn_repeat(). */
+bool cli_txn_commit(struct txn *t, bool edited, unsigned *tries);
+
+/*
+ * Runs a transaction, and leaves it to be reported. `edit` is a call of an operation with t, which
+ * is evaluated for each attempt. The value is that of cli_txn_begin().
+ */
+#define CLI_TXN_RUN(t, a, edit)                                       \
+	({                                                            \
+		unsigned tries_ = 0;                                  \
+		int status_;                                          \
+		do                                                    \
+			status_ = cli_txn_begin(t, a);                \
+		while (!status_ && cli_txn_commit(t, edit, &tries_)); \
+		status_;                                              \
+	})
+/* The same with the report. The value is the exit status. */
+#define CLI_TXN(t, a, edit) (CLI_TXN_RUN(t, a, edit) ?: cli_txn_report(t, a))
 
 /* Splits the KEY=VALUE arguments from a->v[first] on, in place. Returns 0 or the exit status. */
 int cli_parse_keys(const struct cli_args *a, int first, struct txn_key *keys);

@@ -395,6 +395,8 @@ void cli_show_cluster(FILE *out, json_t *r)
 
 	fprintf(out, "cluster %s, gateway %s: %s\n", TEXT(r, "cluster", CLI_TEXT),
 		TEXT(r, "gateway", CLI_TEXT), TEXT(r, "state", CLI_TEXT));
+	if (number(r, "generation"))
+		fprintf(out, "shared configuration: generation %lld\n", number(r, "generation"));
 	show_cluster_warnings(out, "", r);
 	if (number(r, "age_ms") > OLD_MS)
 		fprintf(out, "What follows was known %s ago.\n",

@@ -261,6 +261,8 @@ static bool make_unfinished(struct txn *t, struct sequence *s)
 
 		if (!result)
 			return false;
+		json_decref(s->changes);
+		free(s->diff);
 		s->changes = json_incref(json_object_get(result, "changes"));
 		s->diff = txn_diff(t);
 		json_decref(result);
@@ -304,13 +306,16 @@ static bool begin_again(struct txn *t, const struct sequence *s, struct txn_lun 
 
 static void drop_clone(const struct sequence *s)
 {
+	unsigned tries = 0;
 	struct txn_lun l;
 	struct txn t;
 
-	if (begin_again(&t, s, &l) && txn_lun_remove(&t, s->c->name)) {
-		t.options.force = true;
-		s->c->incomplete = !txn_commit(&t);
-	}
+	do {
+		if (begin_again(&t, s, &l) && txn_lun_remove(&t, s->c->name)) {
+			t.options.force = true;
+			s->c->incomplete = !txn_commit(&t);
+		}
+	} while (txn_repeat(&t, &tries));
 	txn_end(&t);
 }
 
@@ -363,6 +368,7 @@ static bool finish_clone(struct txn *t, struct sequence *s)
 static bool run_sequence(struct txn *t, struct sequence *s)
 {
 	struct txn_error e = { TXN_OK };
+	unsigned tries = 0;
 
 	for (unsigned i = 0; i < s->c->nkeys; i++)
 		if (!check_clone_key(t, s->c->keys[i].name))
@@ -373,15 +379,20 @@ static bool run_sequence(struct txn *t, struct sequence *s)
 		plan_copy(s);
 	if (s->plan_error.kind == TXN_UNREACHABLE || s->plan_error.kind == TXN_TIMEOUT)
 		return job_failed(t, s, &s->plan_error);
-	if (!begin_clone(t, s))
-		return false;
+	while (!begin_clone(t, s))
+		if (!txn_repeat(t, &tries))
+			return false;
 	if (!s->copy || s->options->dry_run || s->c->found == TXN_CLONE_COMPLETE)
 		return true;
 	txn_end(t);
 	txn_init(t, s->options);
 	s->c->incomplete = true;
-	if (copy(s, &e))
-		return finish_clone(t, s);
+	if (copy(s, &e)) {
+		while (!finish_clone(t, s))
+			if (!txn_repeat(t, &tries))
+				return false;
+		return true;
+	}
 	/* Otherwise the job may still run. A copy that an earlier job has completed stays. */
 	if (e.kind != TXN_TIMEOUT && e.kind != TXN_UNREACHABLE && e.kind != TXN_NOT_FOUND &&
 	    s->c->found == TXN_CLONE_NEW)

@@ -19,8 +19,8 @@ static int find_job(struct txn *t, const char *name)
 
 	if (at < 0)
 		txn_fail(&t->error, TXN_NOT_FOUND,
-			 "%s has no backup job %s ('holdfast backup list' shows them)",
-			 t->file.path, name);
+			 "%s has no backup job %s ('holdfast backup list' shows them)", t->name,
+			 name);
 	return at;
 }
 

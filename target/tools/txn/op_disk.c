@@ -7,6 +7,7 @@
 
 #include "target/config/config.h"
 #include "target/config/config_read.h"
+#include "target/config/config_shared.h"
 #include "target/config/config_text.h"
 #include "target/tools/txn/disks.h"
 #include "target/tools/txn/txn_edit.h"
@@ -189,8 +190,13 @@ static bool prepare_deletion(struct txn *t)
 {
 	json_t *rq = json_pack("{s:s, s:s, s:s, s:b}", "cmd", "lun delete", "lun", t->goal.lun,
 			       "file", atomic_file_staged(&t->file), "dry_run", t->options.dry_run);
+	json_t *result = txn_request(t, rq, &t->error);
+	char file[NAME_MAX + 1];
 
-	json_decref(txn_request(t, rq, &t->error));
+	(void)snprintf(file, sizeof(file), CONFIG_DELETING "%s", t->goal.lun);
+	if (result && t->shared)
+		txn_put_file(t, file, json_get_text(result, "record"));
+	json_decref(result);
 	return !t->error.kind;
 }
 
@@ -326,9 +332,9 @@ bool txn_lun_rename(struct txn *t, const char *lun, const char *name)
 	if (txn_has_lun(t, name))
 		return txn_fail(&t->error, TXN_EXISTS, "there is a LUN %s already", name);
 	if (doc_get(d, d->root, "cluster") && txn_text(t, l.map, "image"))
-		return txn_fail(&t->error, TXN_REFUSED,
-				"LUN %s is not renamed: other gateways know it by this name",
-				l.name);
+		return txn_fail_advice(
+			&t->error, TXN_REFUSED, "run 'holdfast cluster convert' first",
+			"LUN %s is not renamed: other gateways know it by this name", l.name);
 	(void)snprintf(old, sizeof(old), "%s", l.name);
 	if (!t->options.dry_run)
 		txn_request_purge(t, name, &t->error);

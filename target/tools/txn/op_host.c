@@ -14,7 +14,7 @@ static const yaml_node_t *find_host(struct txn *t, const char *name)
 
 	if (!map)
 		txn_fail(&t->error, TXN_NOT_FOUND,
-			 "%s has no host %s ('holdfast host list' shows them)", t->file.path, name);
+			 "%s has no host %s ('holdfast host list' shows them)", t->name, name);
 	return map;
 }
 

@@ -68,7 +68,7 @@ static bool find_pair(struct txn *t, const char *lun, const char *host, struct p
 		return txn_fail_advice(&t->error, TXN_NOT_FOUND,
 				       "'holdfast host list' shows them, and 'holdfast host add' "
 				       "gives an initiator such a name",
-				       "%s has no host or group %s", t->file.path, host);
+				       "%s has no host or group %s", t->name, host);
 	for (unsigned i = 0; i < p->target->nhosts; i++)
 		if (!strcmp(p->target->hosts[i].name, host))
 			p->own = p->view = &p->target->hosts[i];

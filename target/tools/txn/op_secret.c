@@ -146,14 +146,14 @@ static bool check(struct txn *t, const struct txn_secret *which, struct sharers 
 	/* With legacy_name, a target can have any name. */
 	if (is_target && is_other) {
 		txn_fail(&t->error, TXN_REFUSED, "%s also names a target", which->owner);
-		return txn_advise(&t->error, "change the secret in %s yourself", t->file.path);
+		return txn_advise(&t->error, "change the secret in %s yourself", t->name);
 	}
 	if (!is_other && !txn_check_unambiguous(t, which->owner, strlen(which->owner)))
 		return false;
 	if (!holder(t, which)) {
 		txn_error_free(&t->error);
-		return txn_fail(&t->error, TXN_NOT_FOUND, "%s has no target or host %s",
-				t->file.path, which->owner);
+		return txn_fail(&t->error, TXN_NOT_FOUND, "%s has no target or host %s", t->name,
+				which->owner);
 	}
 	if (!new_user(t, which) && !txn_text(t, section(t, which), n->user))
 		return txn_fail_advice(&t->error, TXN_BAD_ARGUMENT, "name one with --user",
@@ -169,7 +169,7 @@ static bool check(struct txn *t, const struct txn_secret *which, struct sharers 
 	/* One transaction replaces one file. */
 	if (new_user(t, which) && txn_text(t, section(t, which), n->file)) {
 		txn_fail(&t->error, TXN_REFUSED, "the secret has a file of its own");
-		return txn_advise(&t->error, "change %s in %s yourself", n->user, t->file.path);
+		return txn_advise(&t->error, "change %s in %s yourself", n->user, t->name);
 	}
 	return true;
 }

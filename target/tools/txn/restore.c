@@ -291,13 +291,16 @@ static bool begin_again(struct txn *t, const struct sequence *s, struct txn_lun 
 
 static void drop_lun(const struct sequence *s)
 {
+	unsigned tries = 0;
 	struct txn_lun l;
 	struct txn t;
 
-	if (begin_again(&t, s, &l) && txn_lun_remove(&t, s->r->name)) {
-		t.options.force = true;
-		s->r->incomplete = !txn_commit(&t);
-	}
+	do {
+		if (begin_again(&t, s, &l) && txn_lun_remove(&t, s->r->name)) {
+			t.options.force = true;
+			s->r->incomplete = !txn_commit(&t);
+		}
+	} while (txn_repeat(&t, &tries));
 	txn_end(&t);
 }
 
@@ -350,10 +353,15 @@ static void describe_outcome(struct txn *t, const struct sequence *s)
 
 static bool run_sequence(struct txn *t, struct sequence *s)
 {
-	if (!load_versions(s, s->options->dry_run, &t->error) ||
-	    !txn_begin(t, s->path, s->options) || !prepare_lun(t, s))
+	unsigned tries = 0;
+
+	if (!load_versions(s, s->options->dry_run, &t->error))
 		return false;
-	txn_commit(t);
+	do {
+		if (!txn_begin(t, s->path, s->options) || !prepare_lun(t, s))
+			return false;
+		txn_commit(t);
+	} while (txn_repeat(t, &tries));
 	if (s->options->dry_run && (s->mode != IN_PLACE || t->error.kind || *t->diff))
 		return !t->error.kind;
 	s->r->incomplete = s->mode == RESUMED || (s->mode == ADDED && t->state != TXN_UNCHANGED &&
@@ -362,8 +370,12 @@ static bool run_sequence(struct txn *t, struct sequence *s)
 		return false;
 	txn_end(t);
 	txn_init(t, s->options);
-	if (write_data(s, &t->error))
-		return finish_lun(t, s);
+	if (write_data(s, &t->error)) {
+		while (!finish_lun(t, s))
+			if (!txn_repeat(t, &tries))
+				return false;
+		return true;
+	}
 	if (s->mode == ADDED && (t->error.kind == TXN_REFUSED || t->error.kind == TXN_NEEDS_FORCE))
 		drop_lun(s);
 	return false;

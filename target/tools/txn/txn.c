@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "target/base/json.h"
-#include "target/config/config.h"
+#include "target/config/config_shared.h"
 #include "target/tools/edit/edit_diff.h"
 #include "target/tools/txn/txn_edit.h"
 #include "target/tools/txn/txn_request.h"
@@ -21,6 +21,61 @@ static json_t *reload(struct txn *t, const char *file, bool dry_run, bool force,
 			   json_pack("{s:s, s:b, s:b, s:s*}", "cmd", "reload", "dry_run", dry_run,
 				     "force", force, "file", file),
 			   e);
+}
+
+/* ---- a shared configuration ------------------------------------------------------------------ */
+
+/* The counterpart of reload(). text NULL: it stays. */
+static json_t *commit_shared(struct txn *t, const struct edit *text, json_t *files, bool dry_run,
+			     bool force, struct txn_error *e)
+{
+	json_t *change =
+		json_pack("{s:I, s:O*}", "generation", (json_int_t)t->generation, "files", files);
+	json_t *result;
+
+	if (text)
+		json_object_set_new(change, "text", json_stringn(text->text.data, text->text.len));
+	result = txn_request(t,
+			     json_pack("{s:s, s:b, s:b, s:o}", "cmd", "cluster commit", "dry_run",
+				       dry_run, "force", force, "document", change),
+			     e);
+	t->lost_race = e == &t->error && e->kind == TXN_CONFLICT;
+	t->generation += result && !dry_run;
+	return result;
+}
+
+/* Returns a new reference to the cluster's text; NULL if it has none, or with t->error set. */
+static json_t *shared_text(struct txn *t)
+{
+	json_t *result = txn_request(t, json_pack("{s:s}", "cmd", "cluster config"), &t->error);
+	json_t *text = json_object_get(result, "text");
+
+	if (t->error.kind == TXN_UNSUPPORTED) /* version 0.3.0 still runs */
+		txn_error_free(&t->error);
+	t->generation = json_get_int(result, "generation");
+	t->shared = t->generation;
+	t->name = t->shared ? CONFIG_SHARED_NAME : t->name;
+	text = t->shared ? json_incref(text) : NULL;
+	json_decref(result);
+	return text;
+}
+
+void txn_put_file(struct txn *t, const char *name, const char *text)
+{
+	assert(t->shared);
+	t->files = t->files ?: json_object();
+	json_put_string(t->files, name, text);
+}
+
+bool txn_repeat(struct txn *t, unsigned *tries)
+{
+	enum { TRIES = 100, DELAY_US = 20000, DELAYS_MAX = 25 };
+
+	if (!t->lost_race || ++*tries == TRIES)
+		return false;
+	txn_end(t);
+	usleep(arc4random_uniform(DELAY_US * (*tries < DELAYS_MAX ? *tries : DELAYS_MAX)));
+	return true;
 }
 
 /* ---- a transaction that was killed ----------------------------------------------------------- */
@@ -116,26 +171,53 @@ static bool check_no_pending_edit(struct txn *t)
 void txn_init(struct txn *t, const struct txn_options *options)
 {
 	assert(options->request);
-	*t = (struct txn){ .options = *options, .changed = &t->file };
+	*t = (struct txn){ .options = *options, .changed = &t->file, .name = t->file.path };
 	t->options.pause = NULL;
 	t->options.patient = false;
 	atomic_file_init(&t->file);
 	atomic_file_init(&t->secret_file);
 }
 
+/* One with errors may be, too. */
+static bool is_gateway(const struct atomic_file *f)
+{
+	struct doc_error e;
+	struct doc d;
+	bool is;
+
+	if (doc_read(&d, f->old, f->old_len, &e))
+		return memmem(f->old, f->old_len, "gateway:", strlen("gateway:"));
+	is = doc_get(&d, d.root, "cluster");
+	doc_free(&d);
+	return is;
+}
+
+static bool open_text(struct txn *t, const char *text, size_t len)
+{
+	if (!txn_edited(t, edit_open(&t->edit, text, len)))
+		return false;
+	edit_open(&t->before, text, len);
+	t->phase = TXN_EDITING;
+	return true;
+}
+
 bool txn_begin(struct txn *t, const char *path, const struct txn_options *options)
 {
+	json_t *shared;
+	bool begun;
+
 	txn_init(t, options);
 	if (!atomic_file_open(&t->file, path, true, &t->error))
 		return false;
+	shared = is_gateway(&t->file) ? shared_text(t) : NULL;
+	if (t->shared || t->error.kind) {
+		begun = shared &&
+			open_text(t, json_string_value(shared), json_string_length(shared));
+		json_decref(shared);
+		return begun;
+	}
 	resume_killed(t);
-	if (!check_no_pending_edit(t))
-		return false;
-	if (!txn_edited(t, edit_open(&t->edit, t->file.old, t->file.old_len)))
-		return false;
-	edit_open(&t->before, t->file.old, t->file.old_len);
-	t->phase = TXN_EDITING;
-	return true;
+	return check_no_pending_edit(t) && open_text(t, t->file.old, t->file.old_len);
 }
 
 /* ---- check ----------------------------------------------------------------------------------- */
@@ -190,16 +272,24 @@ static bool is_forced(const struct txn *t)
 	return t->options.force || t->options.dry_run || t->goal.ends_sessions;
 }
 
+/* The first generation needs a text in any case. */
+static const struct edit *new_text(const struct txn *t)
+{
+	return txn_is_edited(t) || !t->generation ? &t->edit : NULL;
+}
+
 json_t *txn_check(struct txn *t)
 {
 	json_t *result;
 
-	if (!atomic_file_stage(&t->file, t->edit.text.data, t->edit.text.len, &t->error))
+	if (!t->shared &&
+	    !atomic_file_stage(&t->file, t->edit.text.data, t->edit.text.len, &t->error))
 		return NULL;
 	if (t->goal.prepare && !t->goal.prepare(t))
 		return NULL;
 	t->prepared = t->goal.prepare;
-	result = reload(t, atomic_file_staged(&t->file), true, is_forced(t), &t->error);
+	result = t->shared ? commit_shared(t, new_text(t), t->files, true, is_forced(t), &t->error)
+			   : reload(t, atomic_file_staged(&t->file), true, is_forced(t), &t->error);
 	if (result && check_served(t, result) && check_other_effects(t, result))
 		return result;
 	json_decref(result);
@@ -223,7 +313,27 @@ static void undo(struct txn *t, struct atomic_file *f)
 		json_decref(reload(t, NULL, false, true, &t->undo_error));
 }
 
-/* Returns what the reload did, or NULL. */
+/* Each of these two returns what the reload did, or NULL. */
+static json_t *apply_shared(struct txn *t)
+{
+	json_t *result;
+
+	if (t->goal.before_apply && !t->goal.before_apply(t))
+		return NULL;
+	result = commit_shared(t, new_text(t), t->files, false, is_forced(t), &t->error);
+	if (t->error.kind == TXN_UNREACHABLE || t->error.kind == TXN_TIMEOUT)
+		t->state = TXN_UNCONFIRMED;
+	if (!result)
+		return NULL;
+	t->state = TXN_APPLIED;
+	if (!t->goal.keep || t->goal.keep(t, result))
+		return result;
+	json_decref(result);
+	json_decref(commit_shared(t, &t->before, NULL, false, true, &t->undo_error));
+	t->state = t->undo_error.kind ? TXN_UNDO_FAILED : TXN_UNDONE;
+	return NULL;
+}
+
 static json_t *apply(struct txn *t)
 {
 	struct atomic_file *f = t->changed == &t->file ? &t->file : &t->secret_file;
@@ -257,8 +367,9 @@ static json_t *result_without_change(const struct txn *t)
 static void verify(struct txn *t)
 {
 	json_t *unfinished = json_object_get(t->result, "unfinished");
+	const bool behind = json_array_size(json_object_get(t->result, "behind"));
 
-	if (t->goal.must_finish && json_array_size(unfinished))
+	if (behind || (t->goal.must_finish && json_array_size(unfinished)))
 		txn_fail_details(&t->error, TXN_UNFINISHED, NULL, json_incref(unfinished));
 	else if (t->goal.verify)
 		t->goal.verify(t);
@@ -266,15 +377,19 @@ static void verify(struct txn *t)
 
 bool txn_commit(struct txn *t)
 {
+	bool changes;
+
 	assert(t->phase == TXN_EDITING && !t->error.kind);
 	t->phase = TXN_COMMITTED;
 	t->diff = txn_diff(t);
-	t->result = *t->diff ? txn_check(t) : result_without_change(t);
-	if (*t->diff && t->result && !t->options.dry_run) {
-		const bool marked = t->changed == &t->file && marker_put(t, is_forced(t));
+	changes = *t->diff || t->files;
+	t->result = changes ? txn_check(t) : result_without_change(t);
+	if (changes && t->result && !t->options.dry_run) {
+		const bool marked =
+			!t->shared && t->changed == &t->file && marker_put(t, is_forced(t));
 
 		json_decref(t->result);
-		t->result = apply(t);
+		t->result = t->shared ? apply_shared(t) : apply(t);
 		if (marked && t->state != TXN_UNCONFIRMED)
 			marker_remove(t);
 	}
@@ -302,6 +417,7 @@ void txn_end(struct txn *t)
 	txn_error_free(&t->undo_error);
 	json_decref(t->result);
 	json_decref(t->unfinished);
+	json_decref(t->files);
 	free(t->diff);
 	free(t->goal.lun);
 }

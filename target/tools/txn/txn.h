@@ -15,6 +15,11 @@
  * 5. Undo. If the daemon refuses after all, or a disk cannot do what was asked, the old text is
  *    restored. An editor that takes no lock never loses what it saved, at any step.
  *
+ * With a shared configuration (config/config_shared.h) the text is the cluster's instead of the
+ * file's. The daemon checks and applies it on all gateways, and the lock holds off only
+ * transactions of this server: one that loses a race with another gateway is repeated
+ * (txn_repeat()).
+ *
  * The library does not print, prompt, exit or touch signals, and has no global state; it aborts
  * without memory. A process that is killed in steps 3 to 5 can leave a temporary file behind; if it
  * has replaced the file, the next transaction first has the daemon apply that. Calls block on the
@@ -95,6 +100,8 @@ struct txn {
 	char *diff;	 /* with a result: as diff -u, without secrets; "" if the text stays */
 	char note[1024]; /* for people: why there is nothing to change, or what stays; or "" */
 	struct atomic_file file;
+	const char *name; /* for people: file.path, or CONFIG_SHARED_NAME */
+	bool shared;	  /* the text is the cluster's */
 
 	/* For the library. */
 	struct txn_options options;
@@ -102,6 +109,10 @@ struct txn {
 	struct edit before, edit;
 	struct atomic_file secret_file;
 	struct txn_goal goal;
+	uint64_t generation; /* with `shared`: of the text that is in force */
+	json_t *files;	     /* likewise: changes for config_shared_next(), or NULL */
+	bool lost_race;
+	bool verbatim;	    /* the user wrote the whole text, so errors keep their line numbers */
 	bool prepared;	    /* goal.prepare() has succeeded */
 	json_t *unfinished; /* what the daemon reported before the change */
 };
@@ -113,6 +124,13 @@ struct txn {
  */
 bool txn_begin(struct txn *t, const char *path, const struct txn_options *options);
 bool txn_commit(struct txn *t);
+/*
+ * Whether t has failed only because another gateway's change came first. Then it ends t after a
+ * random delay, and the caller begins again. *tries starts at 0, and limits that.
+ */
+bool txn_repeat(struct txn *t, unsigned *tries);
+/* With t->shared: txn_commit() also stores a file of the shared configuration. NULL removes it. */
+void txn_put_file(struct txn *t, const char *name, const char *text);
 /* In place of txn_begin(), for requests (txn_request.h) and errors. It locks nothing. */
 void txn_init(struct txn *t, const struct txn_options *options);
 /* Checks the edits so far, as txn_commit() would. Returns what a reload would do, or NULL. */

@@ -53,6 +53,20 @@ static const yaml_node_t *find_target(const struct txn *t, const char *name, siz
 	return at < 0 ? NULL : txn_target_at(t, (unsigned)at);
 }
 
+json_t *txn_own_key(const struct txn *t, const char *section, const char *key)
+{
+	struct doc_error e;
+	json_t *value;
+	struct doc d;
+
+	if (doc_read(&d, t->file.old, t->file.old_len, &e))
+		return NULL;
+	value = json_string(
+		doc_text(doc_get(&d, section ? doc_get(&d, d.root, section) : d.root, key)));
+	doc_free(&d);
+	return value;
+}
+
 bool txn_has_target(const struct txn *t, const char *name)
 {
 	const int at = target_index(t, name, strlen(name));
@@ -75,8 +89,7 @@ const yaml_node_t *txn_find_target(struct txn *t, const char *name)
 
 	if (!map && txn_check_unambiguous(t, name, strlen(name)))
 		txn_fail(&t->error, TXN_NOT_FOUND,
-			 "%s has no target %s ('holdfast target list' shows them)", t->file.path,
-			 name);
+			 "%s has no target %s ('holdfast target list' shows them)", t->name, name);
 	return map;
 }
 
@@ -159,7 +172,7 @@ bool txn_find_lun(struct txn *t, const char *text, struct txn_lun *l)
 	       txn_fail(&t->error, TXN_NOT_FOUND,
 			"%s has no LUN %s (expected TARGET/LUN or the name of a LUN; "
 			"'holdfast lun list' shows them)",
-			t->file.path, text);
+			t->name, text);
 }
 
 const char *txn_backing_store(const struct txn *t, const yaml_node_t *lun)
@@ -191,6 +204,12 @@ int txn_position(const struct txn *t, const yaml_node_t *map, const char *key, c
 	return -1;
 }
 
+bool txn_is_edited(const struct txn *t)
+{
+	return t->edit.text.len != t->before.text.len ||
+	       memcmp(t->edit.text.data, t->before.text.data, t->edit.text.len) != 0;
+}
+
 struct config *txn_parse(struct txn *t)
 {
 	char *said = NULL;
@@ -200,7 +219,7 @@ struct config *txn_parse(struct txn *t)
 
 	if (!errors)
 		abort();
-	cfg = config_parse(t->file.path, t->edit.text.data, t->edit.text.len, errors);
+	cfg = config_parse(t->name, t->edit.text.data, t->edit.text.len, errors);
 	(void)fclose(errors);
 	if (!cfg)
 		txn_fail_invalid(t, &t->error, said);
@@ -215,8 +234,8 @@ bool txn_edited(struct txn *t, bool ok)
 	if (ok)
 		return true;
 	if (!t->edit.line)
-		return txn_fail(&t->error, TXN_FILE, "%s: %s", t->file.path, t->edit.why);
-	return txn_fail(&t->error, TXN_FILE, "%s:%u: %s", t->file.path, t->edit.line, t->edit.why);
+		return txn_fail(&t->error, TXN_FILE, "%s: %s", t->name, t->edit.why);
+	return txn_fail(&t->error, TXN_FILE, "%s:%u: %s", t->name, t->edit.line, t->edit.why);
 }
 
 bool txn_set(struct txn *t, const yaml_node_t *map, const char *key, json_t *value)

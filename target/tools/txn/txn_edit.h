@@ -15,6 +15,12 @@
 /* The text under a key of a mapping, or NULL. */
 const char *txn_text(const struct txn *t, const yaml_node_t *map, const char *key);
 
+/*
+ * The same for the server's own file, also with a shared configuration: a new reference, or NULL.
+ * section NULL: a key of the root.
+ */
+json_t *txn_own_key(const struct txn *t, const char *section, const char *key);
+
 /* By its full name only. */
 bool txn_has_target(const struct txn *t, const char *name);
 /* Fails if len bytes of name are the short name of several targets. */
@@ -51,6 +57,7 @@ void txn_store_base(const struct txn *t, const struct txn_lun *l, char base[NAME
 bool txn_cancel_clone(struct txn *t, const struct txn_lun *l);
 /* The position of the item that is or has this name, in the list under `key`; or -1. */
 int txn_position(const struct txn *t, const yaml_node_t *map, const char *key, const char *name);
+bool txn_is_edited(const struct txn *t);
 /* The text as it is now, for config_free(). Returns NULL with t->error set. */
 struct config *txn_parse(struct txn *t);
 

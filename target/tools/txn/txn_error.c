@@ -128,6 +128,8 @@ enum txn_error_kind txn_error_kind_of(const json_t *answer)
 		{ "not_found", TXN_NOT_FOUND },
 		{ "exists", TXN_EXISTS },
 		{ "needs_force", TXN_NEEDS_FORCE },
+		{ "conflict", TXN_CONFLICT },
+		{ "unreachable", TXN_UNREACHABLE },
 		{ "unknown_command", TXN_UNSUPPORTED },
 		{ "needs_restart", TXN_UNSUPPORTED },
 		{ "timeout", TXN_TIMEOUT },

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "target/base/json.h"
+#include "target/tools/txn/txn_edit.h"
 
 #define DIGITS	"0123456789"
 #define IN_PATH "abcdefghijklmnopqrstuvwxyz_.[]" DIGITS
@@ -92,20 +93,15 @@ static json_t *reword(const struct txn *t, const char *error)
 	return line;
 }
 
-static bool is_edited(const struct txn *t)
-{
-	return t->edit.text.len != t->file.old_len ||
-	       memcmp(t->edit.text.data, t->file.old, t->file.old_len) != 0;
-}
-
 void txn_fail_invalid(const struct txn *t, struct txn_error *e, const char *errors)
 {
 	static const char warning[] = "warning: ";
-	json_t *lines = txn_lines(errors), *details = is_edited(t) ? json_array() : NULL, *line;
+	json_t *lines = txn_lines(errors),
+	       *details = txn_is_edited(t) && !t->verbatim ? json_array() : NULL, *line;
 	size_t i;
 
 	json_array_foreach(lines, i, line) {
-		const char *error = skip_place(json_string_value(line), t->file.path);
+		const char *error = skip_place(json_string_value(line), t->name);
 
 		/* A warning is no reason for the refusal, and may be about any part of the file. */
 		if (details && strncmp(error, warning, strlen(warning)) != 0)

@@ -38,7 +38,7 @@ static void refusal(const struct txn *t, const json_t *answer, struct txn_error 
 	const char *hint = json_string_value(json_object_get(answer, "hint"));
 
 	/* The daemon asks to correct the file, but the errors are in the temporary one. */
-	if (kind == TXN_INVALID && *atomic_file_staged(&t->file))
+	if (kind == TXN_INVALID && (t->shared || *atomic_file_staged(&t->file)))
 		txn_fail_invalid(t, e, text);
 	else
 		txn_fail_details(e, kind, hint,
@@ -78,6 +78,8 @@ json_t *txn_request_lun(struct txn *t, const char *cmd, const char *lun, struct 
 		txn_fail(e, TXN_BAD_ARGUMENT, "the name of the LUN is not valid UTF-8");
 		return NULL;
 	}
+	if (t->shared && !strcmp(cmd, "lun list"))
+		json_put_bool(rq, "owner", true);
 	result = txn_request(t, rq, e);
 	entry = json_incref(json_array_get(json_object_get(result, "luns"), 0));
 	if (result && !entry)

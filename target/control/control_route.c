@@ -1,0 +1,305 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/control/control_route.h"
+
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "target/cluster/admin.h"
+#include "target/cluster/remote.h"
+#include "target/config/config_backup.h"
+#include "target/control/control_job.h"
+#include "target/manage/open.h"
+#include "target/snapshot/snapshot.h"
+
+enum {
+	FAILOVER_MS = 10000, /* the wait for a LUN that is between two owners */
+	READ_MS = 10000,
+	CHANGE_MS = 45000, /* below JOB_MS */
+	POLL_US = 20000,   /* of the table, which another gateway changes */
+};
+
+static const struct route {
+	const char *cmd;
+	enum {
+		PEERS_ONLY, /* control_shared.c sends it */
+		/* Without a LUN to all gateways, and each LUN's entry is that of its owner. */
+		OWNER,
+		SERVING_OWNER, /* the same, but it waits until an owner serves the LUN */
+		ALL,	       /* lists are joined, and the highest number counts */
+	} to;
+	bool changes;
+	const char *list; /* OWNER: the member of the result with an entry for each LUN or job */
+} routes[] = {
+	{ "lun list", OWNER, .list = "luns" },
+	{ "lun recover", OWNER, true },
+	{ "lun adopt", OWNER, true },
+	{ "lun resize", SERVING_OWNER, true },
+	{ "lun delete", SERVING_OWNER },
+	{ "lun number", ALL },
+	{ "snapshot create", SERVING_OWNER, true },
+	{ "snapshot list", OWNER, .list = "luns" },
+	{ "snapshot delete", SERVING_OWNER, true },
+	{ "snapshot clone", SERVING_OWNER, true },
+	{ "snapshot job", ALL },
+	{ "backup list", OWNER, .list = "jobs" },
+	{ "backup run", SERVING_OWNER, true },
+	{ "job list", ALL },
+	{ "job cancel", ALL, true },
+	{ "session close", ALL, true },
+	{ "pr show", OWNER, .list = "luns" },
+	{ "pr history", OWNER, .list = "luns" },
+	{ "pr export", SERVING_OWNER },
+	{ "pr import", SERVING_OWNER, true },
+	{ "pr prune", SERVING_OWNER, true },
+	{ "pr clear", SERVING_OWNER, true },
+	{ "witness show", OWNER, .list = "luns" },
+	{ "witness log", OWNER, .list = "luns" },
+	{ "witness explain", OWNER, .list = "luns" },
+	{ "cluster check", PEERS_ONLY },
+	{ "cluster await", PEERS_ONLY },
+};
+
+static const struct route *route_of(const struct control_request *rq)
+{
+	for (size_t i = 0; i < sizeof(routes) / sizeof(routes[0]); i++)
+		if (!strcmp(routes[i].cmd, rq->cmd->name))
+			return &routes[i];
+	return NULL;
+}
+
+/* The LUN whose owner answers, or NULL. Groups have one owner, so their first LUN counts. */
+static const struct lu *lun_of(const struct control_request *rq)
+{
+	const struct config_backup *job =
+		rq->source ? config_backup_named(daemon_cfg(), rq->source) : NULL;
+	const char *name = job ? job->luns[0] : json_string_value(json_array_get(rq->luns, 0));
+	json_t *error = NULL;
+	const struct lu *lu = rq->lu ?: name ? control_lu_find(name, &error) : NULL;
+
+	json_decref(error);
+	return lu;
+}
+
+static bool is_for_others(const struct control_request *rq, const struct route *r)
+{
+	struct snapshot_progress unused;
+	struct cluster_lun lun;
+	const struct lu *lu;
+
+	if (r->to == PEERS_ONLY || rq->tsih || (rq->cmd->args & ARG_OWNER && !rq->owner))
+		return false;
+	if (r->to == ALL)
+		return r->changes || !snapshot_job_progress((uint64_t)rq->job, &unused);
+	lu = lun_of(rq);
+	if (!lu || !lu->share) /* an offline LUN has no owner */
+		return !lu && r->list;
+	cluster_lun(opening_lun(lu->opening)->uuid, &lun);
+	return r->to == OWNER ? lun.owner[0] && !lun.mine : !lun.mine || !lun.served;
+}
+
+static bool is_ok(const json_t *answer)
+{
+	return json_is_true(json_object_get(answer, "ok"));
+}
+
+/* ---- one owner ------------------------------------------------------------------------------- */
+
+/* Without an owner, this gateway answers what it knows. */
+static struct cluster_lun await_owner(const uint8_t names[16], uint64_t until, struct gateway *to)
+{
+	struct cluster_lun lun;
+
+	while (cluster_lun(names, &lun), !lun.served && control_job_until(&until))
+		usleep(POLL_US);
+	if (lun.owner[0]) {
+		memcpy(to->name, lun.owner, sizeof(to->name));
+		to->id = lun.owner_id;
+	} else {
+		struct cluster_status s;
+
+		cluster_status(&s);
+		memcpy(to->name, s.rules.me, sizeof(to->name));
+		to->id = s.rules.id;
+	}
+	return lun;
+}
+
+static json_t *no_answer(const struct remote_call *call, const struct route *r)
+{
+	if (call->err == -EPROTONOSUPPORT)
+		return control_error("refused", "upgrade it, or run this command there",
+				     "gateway %s has the LUN, and runs an older version",
+				     call->to.name);
+	return control_error("timeout",
+			     r->changes
+				     ? "it may have carried out the command: check, and repeat it"
+				     : "see 'holdfast cluster status'",
+			     "gateway %s has not answered", call->to.name);
+}
+
+/* Whether the LUN has left the gateway that was asked. Its answer may be newer than our table. */
+static bool has_moved(const uint8_t names[16], const struct cluster_lun *was)
+{
+	struct cluster_lun lun;
+
+	cluster_lun(names, &lun);
+	return was->served && (!lun.served || lun.owner_id != was->owner_id);
+}
+
+static json_t *ask_owner(json_t *request, const struct route *r, const uint8_t names[16])
+{
+	uint64_t until = reactor_now_ms() + (r->changes ? CHANGE_MS : FAILOVER_MS + READ_MS);
+
+	for (;;) {
+		struct remote_call call = { .answer = NULL };
+		const struct cluster_lun lun = await_owner(
+			names, r->to == SERVING_OWNER ? reactor_now_ms() + FAILOVER_MS : 0,
+			&call.to);
+		bool again;
+
+		remote_ask(&call, 1, request, r->changes, control_job_until, &until);
+		if (call.answer)
+			again = !strcmp(json_get_text(call.answer, "code"), "refused") &&
+				has_moved(names, &lun);
+		else
+			again = call.err == -EHOSTDOWN && !r->changes && lun.owner[0];
+		if (!again)
+			return call.answer ?: no_answer(&call, r);
+		json_decref(call.answer);
+	}
+}
+
+/* ---- all gateways ---------------------------------------------------------------------------- */
+
+static void owner_put(void *owners, const struct seat *s, const struct seat_age *age)
+{
+	json_put_string(owners, strrchr(s->lun, '/') ? strrchr(s->lun, '/') + 1 : s->lun,
+			s->gateway);
+}
+
+/* Replaces the entries of the LUNs that this gateway owns, and of their backup jobs. */
+static void take_owned(json_t *result, const struct remote_call *from, const char *list,
+		       const json_t *owners)
+{
+	json_t *theirs = json_object_get(from->answer, "result"), *entry;
+	json_t *entries = json_object_get(result, list);
+	size_t i;
+
+	json_array_foreach(entries, i, entry) {
+		const char *name = json_get_text(entry, "name");
+		const char *lun =
+			json_string_value(json_array_get(json_object_get(entry, "luns"), 0));
+		json_t *other = json_array_get(json_object_get(theirs, list), i);
+
+		if (strcmp(json_get_text(owners, lun ?: name), from->to.name) != 0)
+			continue;
+		if (strcmp(json_get_text(other, "name"), name) != 0)
+			other = json_find_named(json_object_get(theirs, list), name);
+		if (other)
+			json_array_set(entries, i, other);
+	}
+	json_array_extend(json_object_get(result, "warnings"), json_object_get(theirs, "warnings"));
+}
+
+static void join(json_t *result, json_t *more)
+{
+	const char *key;
+	json_t *value;
+
+	json_object_foreach(more, key, value) {
+		json_array_extend(json_object_get(result, key), value);
+		if (json_integer_value(value) > json_integer_value(json_object_get(result, key)))
+			json_object_set(result, key, value);
+	}
+}
+
+/* The higher, the better a basis for the whole answer. */
+static int rank(const struct remote_call *call, const struct route *r)
+{
+	if (!call->answer)
+		return 0;
+	if (r->to == OWNER)
+		return call->to.id == cluster_id();
+	return is_ok(call->answer) ? 3 : json_object_get(call->answer, "not_here") ? 1 : 2;
+}
+
+/* A gateway that has died has no jobs and no sessions. One that is silent may have. */
+static json_t *merge(struct remote_call *calls, unsigned n, const struct route *r)
+{
+	const struct remote_call *best = calls;
+	json_t *owners = json_object(), *result;
+
+	for (const struct remote_call *c = calls; c < calls + n; c++)
+		best = rank(c, r) > rank(best, r) ? c : best;
+	result = json_object_get(best->answer, "result");
+	cluster_seats(owner_put, owners);
+	for (const struct remote_call *c = calls; c < calls + n; c++) {
+		if (c == best || !result || !is_ok(c->answer))
+			continue;
+		if (r->list)
+			take_owned(result, c, r->list, owners);
+		else
+			join(result, json_object_get(c->answer, "result"));
+	}
+	json_decref(owners);
+	for (const struct remote_call *c = calls; c < calls + n; c++)
+		if (c->err == -ETIMEDOUT && r->to == ALL && !json_object_get(result, "job"))
+			return no_answer(c, r);
+	json_object_del(best->answer, "not_here");
+	return rank(best, r) ? json_incref(best->answer) : control_hung_ceph();
+}
+
+static json_t *ask_all(json_t *request, const struct route *r)
+{
+	uint64_t until = reactor_now_ms() + (r->changes ? CHANGE_MS : READ_MS);
+	struct remote_call calls[GATEWAYS_MAX];
+	const unsigned n = remote_gateways(calls, true);
+	json_t *answer;
+
+	remote_ask(calls, n, request, r->changes, control_job_until, &until);
+	answer = n ? merge(calls, n, r) : control_hung_ceph();
+	for (unsigned i = 0; i < n; i++)
+		json_decref(calls[i].answer);
+	return answer;
+}
+
+/* ---- requests -------------------------------------------------------------------------------- */
+
+static json_t *forward(struct control_request *rq)
+{
+	const struct route *r = route_of(rq);
+	const struct lu *lu = r->to == ALL ? NULL : lun_of(rq);
+	uint8_t names[16];
+	json_t *answer;
+
+	if (lu)
+		memcpy(names, opening_lun(lu->opening)->uuid, sizeof(names));
+	visit_end(rq->visit); /* it would keep the LUN from moving here */
+	answer = lu ? ask_owner(rq->whole, r, names) : ask_all(rq->whole, r);
+	visit_begin(rq->visit);
+	return answer;
+}
+
+json_t *control_route_choose(struct control_request *rq, json_t *request)
+{
+	const struct route *r = route_of(rq);
+
+	if (rq->who->uid == CONTROL_GATEWAY_UID)
+		return r ? NULL
+			 : control_error("bad_request", NULL, "gateways do not forward %s",
+					 rq->cmd->name);
+	if (r && cluster_on() && daemon_cfg()->text.shared && cluster_admits_logins() &&
+	    is_for_others(rq, r)) {
+		rq->route = forward;
+		rq->whole = request;
+	}
+	return NULL;
+}
+
+json_t *control_not_here(const struct control_request *rq, json_t *error)
+{
+	if (rq->who->uid == CONTROL_GATEWAY_UID)
+		json_put_bool(error, "not_here", true);
+	return error;
+}

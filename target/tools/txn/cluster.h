@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Operations on a cluster's shared configuration as a whole. They are used like those of ops.h. */
+#ifndef TARGET_TXN_CLUSTER_H
+#define TARGET_TXN_CLUSTER_H
+
+#include "target/tools/txn/txn.h"
+
+/*
+ * Makes the hosts, targets and backup jobs of this gateway's file the shared configuration, unless
+ * there is one. Then it removes them from the file. Can be repeated, also on the other gateways.
+ */
+bool txn_cluster_convert(struct txn *t);
+/* Returns the text for txn_cluster_import(), with its secrets; or NULL with t->error set. */
+char *txn_cluster_export(struct txn *t);
+/*
+ * Replaces the shared configuration, or creates it. An export of an earlier generation needs force,
+ * because it would undo the changes since.
+ */
+bool txn_cluster_import(struct txn *t, const char *text, size_t len);
+
+#endif
