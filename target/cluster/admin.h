@@ -76,6 +76,20 @@ unsigned lun_groups_split(char *why, size_t size);
 /* Copies member i of the group of a LUN ("TARGET/NAME"), which is one. False: it has fewer. */
 bool lun_group_member(const char *lun, unsigned i, char out[SEAT_LUN_MAX + 1]);
 
+enum difference {
+	DIFFERENCE_ACCESS,   /* a target's ACL or networks */
+	DIFFERENCE_SETTINGS, /* anything else that should be alike */
+	DIFFERENCE_IDENTITY, /* a local LUN here and one there are the same disk for hosts */
+	DIFFERENCE_NUMBER,   /* they have the same number in the same target */
+};
+/* what: names the objects and keys, as far as they are known. Must not block. */
+typedef void difference_fn(void *arg, const char *gateway, enum difference kind, const char *what);
+/*
+ * Calls fn for the ways in which the configurations of live gateways conflict with this one's, at
+ * most once for each gateway and kind. The first two kinds count when they have lasted for 10 s.
+ */
+void differences_report(difference_fn *fn, void *arg);
+
 /* The results of the takeover check of this gateway and of the live others, if they have one. */
 struct takeovers {
 	struct takeover of[GATEWAYS_MAX + 1];

@@ -9,10 +9,8 @@
 #include "target/cluster/cluster_state.h"
 
 static const char *const prefixes[ANNOUNCE_KINDS] = {
-	[ANNOUNCE_PORTALS] = "net.",
-	[ANNOUNCE_TAKEOVER] = "chk.",
-	[ANNOUNCE_GROUPS] = "grp.",
-	[ANNOUNCE_GENERATION] = "gen.",
+	[ANNOUNCE_PORTALS] = "net.",	[ANNOUNCE_TAKEOVER] = "chk.", [ANNOUNCE_GROUPS] = "grp.",
+	[ANNOUNCE_GENERATION] = "gen.", [ANNOUNCE_DIGEST] = "sum.",   [ANNOUNCE_LOCAL] = "loc.",
 };
 
 static char own[ANNOUNCE_KINDS][ANNOUNCE_MAX]; /* protected by cluster_state.lock */

@@ -11,6 +11,7 @@
 #include "target/base/deadline.h"
 #include "target/cluster/announce.h"
 #include "target/cluster/table_client.h"
+#include "target/cluster/differences.h"
 #include "target/cluster/fences.h"
 #include "target/cluster/cluster_state.h"
 #include "target/cluster/lun_groups.h"
@@ -149,6 +150,8 @@ void cluster_renew(const struct config *cfg)
 	own_groups(cfg);
 	pthread_mutex_unlock(&cluster_state.lock);
 	portals_announce(cfg);
+	if (cfg->cluster.name)
+		differences_renew(cfg);
 }
 
 static void self_init(const struct config *cfg, uint64_t seed)
@@ -189,6 +192,7 @@ int cluster_start(const struct config *cfg, const struct cluster_hooks *hooks)
 	cluster_state.hooks = hooks;
 	self_init(cfg, seed);
 	portals_announce(cfg);
+	differences_renew(cfg);
 	client.look = heartbeat_wake;
 	cluster_state.on = true;
 	shared_config_applied(cfg);

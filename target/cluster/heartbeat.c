@@ -8,6 +8,7 @@
 #include "target/cluster/announce.h"
 #include "target/cluster/table_client.h"
 #include "target/cluster/cluster_state.h"
+#include "target/cluster/differences.h"
 #include "target/cluster/lun_groups.h"
 
 /* ---- reading the table ----------------------------------------------------------------------- */
@@ -290,8 +291,10 @@ int heartbeat_round(void)
 	err = err ? err : round_run();
 	if (frozen)
 		return err;
-	if (!err)
+	if (!err) {
+		differences_round();
 		group_round();
+	}
 	err = err ? err : seats_run();
 	err = err ? err : announce_run();
 	return err ? err : votes_run();

@@ -23,6 +23,19 @@ static void check_target(struct check *k, const yaml_node_t *map, const struct c
 		}
 }
 
+static void check_local_luns(struct check *k, const yaml_node_t *map, const struct config_target *t)
+{
+	if (!config_target_is_shared(k->c, t))
+		return;
+	for (unsigned i = 0; i < t->nluns; i++)
+		if (t->luns[i].name && !config_is_shared(k->c, &t->luns[i]))
+			reader_warn_key(k->r, map, "luns",
+					"%s is a disk of this gateway only, so hosts reach it over "
+					"only some paths to this shared target (expected a target "
+					"of its own)",
+					t->luns[i].name);
+}
+
 static void check_groups(struct check *k)
 {
 	uint16_t groups[LU_ACTIVE_MAX];
@@ -119,6 +132,7 @@ void check_cluster(struct check *k)
 		mark = path_key(k->r, "targets");
 		path_index(k->r, i);
 		check_target(k, doc_item(d, targets, i), &c->targets[i]);
+		check_local_luns(k, doc_item(d, targets, i), &c->targets[i]);
 		path_pop(k->r, mark);
 	}
 }

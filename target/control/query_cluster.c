@@ -249,6 +249,38 @@ static void warn_of_groups(json_t *list)
 	     "why a LUN moved alone, and 'holdfast cluster move' tries at once");
 }
 
+static void warn_of_difference(void *list, const char *gateway, enum difference kind,
+			       const char *what)
+{
+	static const char same[] =
+		"make the same change on each gateway, or give them one shared configuration with "
+		"'holdfast cluster convert'; 'holdfast status' there names what only it has";
+	static const struct {
+		const char *severity, *text, *advice;
+	} kinds[] = {
+		[DIFFERENCE_ACCESS] = { "critical",
+					"has another ACL, so a host that one gateway denies may "
+					"get "
+					"in through the other",
+					same },
+		[DIFFERENCE_SETTINGS] = { "warning", "has another configuration", same },
+		[DIFFERENCE_IDENTITY] = { "critical",
+					  "has a local LUN that hosts take for one of this gateway",
+					  "remove one of the two or change that key: hosts that "
+					  "use "
+					  "both corrupt them" },
+		[DIFFERENCE_NUMBER] = { "warning",
+					"has a local LUN at the address of one of this gateway",
+					"give local LUNs a target that only their gateway has, or "
+					"use an image in Ceph: hosts see two disks behind one "
+					"number" },
+	};
+	char text[1280];
+
+	snprintf(text, sizeof(text), "gateway %s %s: %s", gateway, kinds[kind].text, what);
+	warn(list, kinds[kind].severity, text, kinds[kind].advice);
+}
+
 static void warn_of_check(json_t *list, const struct takeover *t, bool is_own)
 {
 	char who[sizeof("gateway ") + GATEWAY_NAME_MAX] = "this gateway", text[sizeof(*t)];
@@ -356,6 +388,7 @@ static json_t *warnings_json(const struct listing *l)
 		     "to another one");
 	warn_of_luns(list, "warning", "no other gateway could take over", l->single,
 		     "add the LUN to the configurations of the others, with the same values");
+	differences_report(warn_of_difference, list);
 	warn_of_groups(list);
 	warn_of_numbers(list);
 	warn_of_copy_offload(list);

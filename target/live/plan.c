@@ -119,6 +119,34 @@ static void groups_free(struct plan *p, const struct config *now, const struct c
 			return;
 }
 
+/* A shared target gets no new local LUN. Those that it has may stay. */
+static void local_luns_apart(struct plan *p, const struct config *now, const struct config *next)
+{
+	for (unsigned i = 0; i < next->ntargets; i++) {
+		const struct config_target *t = &next->targets[i], *was;
+
+		if (!config_target_is_shared(next, t))
+			continue;
+		was = config_target_named(now, t->name, i);
+		for (unsigned k = 0; k < t->nluns; k++) {
+			int at;
+
+			if (config_is_shared(next, &t->luns[k]))
+				continue;
+			at = config_lun_before(next, was, t, k);
+			if (at >= 0 && !config_is_shared(now, &was->luns[at]) &&
+			    config_target_is_shared(now, was))
+				continue;
+			snprintf(
+				p->refused, sizeof(p->refused),
+				"LUN %s would be a disk of this gateway only, in target %s, which "
+				"the gateways share (expected backend rbd, or a target of its own)",
+				t->luns[k].name, t->name);
+			return;
+		}
+	}
+}
+
 /* The reactor for witnesses is made at the start, if there is a witness then. */
 static void lane_missing(struct plan *p, const struct config *next)
 {
@@ -279,6 +307,7 @@ bool plan_make(struct plan *p, const struct served *now, struct config *next)
 	lane_missing(p, next);
 	portals(p, now->cfg, next);
 	groups_free(p, now->cfg, next);
+	local_luns_apart(p, now->cfg, next);
 	for (unsigned i = 0; i < next->ntargets; i++)
 		target_next(p, now, next, &next->targets[i]);
 	targets_removed(p, now, next);

@@ -8,7 +8,7 @@
  *
  *	gw.NAME		1 ID BEAT here|away GROUP,GROUP... HOST
  *	net.NAME	1 ID TEXT, and chk.NAME likewise: see announce.h, takeover_result.h
- *	grp.NAME	likewise: see lun_groups.h
+ *	grp.NAME	likewise: see lun_groups.h; and sum.NAME, loc.NAME: see differences.h
  *	gen.NAME	1 ID GENERATION, likewise: that of the shared configuration in force there
  *	cfg		see config_rules.h
  *	fence.HASH	1 ADDRESS GATEWAY SINCE: see struct fence; HASH is that of ADDRESS
