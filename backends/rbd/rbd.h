@@ -30,7 +30,9 @@
 #define ROLLBACK_KEY   "holdfast_rollback"
 /* The `after` command of a snapshot is pending; target/snapshot/after.h has the format. */
 #define AFTER_KEY      "holdfast_after"
-#define IMAGE_KEYS     AFTER_KEY, MARK_KEY, HOLDER_KEY, WAITERS_KEY, ROLLBACK_KEY
+/* From which backups the image descends; target/backup/lineage.h has the format. */
+#define LINEAGE_KEY    "holdfast_lineage"
+#define IMAGE_KEYS     AFTER_KEY, LINEAGE_KEY, MARK_KEY, HOLDER_KEY, WAITERS_KEY, ROLLBACK_KEY
 
 /* "1 ID" (version 1): Holdfast created the image with this id, and so may delete it. */
 #define CREATED_KEY    "holdfast_created"

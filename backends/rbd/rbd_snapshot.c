@@ -96,10 +96,15 @@ int image_after_get(const struct image *m, char *text, size_t size)
 	return m->ceph->rbd_metadata_get(m->image, AFTER_KEY, text, &size);
 }
 
+int image_metadata_set(const struct image *m, const char *key, const char *text)
+{
+	return text ? m->ceph->rbd_metadata_set(m->image, key, text)
+		    : m->ceph->rbd_metadata_remove(m->image, key);
+}
+
 int image_after_set(const struct image *m, const char *text)
 {
-	return text ? m->ceph->rbd_metadata_set(m->image, AFTER_KEY, text)
-		    : m->ceph->rbd_metadata_remove(m->image, AFTER_KEY);
+	return image_metadata_set(m, AFTER_KEY, text);
 }
 
 int image_snap_remove(const struct image *m, uint64_t id)

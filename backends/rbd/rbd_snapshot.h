@@ -63,6 +63,8 @@ bool rbd_views_busy(void);
 const struct rbd_snap *rbd_view_find(const struct rbd_view *v, const char *name);
 /* Whether a rollback to this snapshot (NULL: any) has not ended by now: 1, 0 or -errno. */
 int rbd_view_rollback_pending(const struct rbd_view *v, const struct rbd_snap *snap);
+/* Reads a key of the image's metadata. -ENOENT: there is none. */
+int rbd_view_metadata_get(const struct rbd_view *v, const char *key, char *text, size_t size);
 /* The size of the image; during a rollback, the size that it will have again. */
 int rbd_view_image_size(const struct rbd_view *v, uint64_t *size);
 /* Chooses the snapshot for the functions below. base is an older one, or NULL. */
@@ -121,6 +123,8 @@ int image_snap_remove(const struct image *m, uint64_t id);
 /* The metadata AFTER_KEY. -ENOENT: there is none. Setting it to NULL removes it. */
 int image_after_get(const struct image *m, char *text, size_t size);
 int image_after_set(const struct image *m, const char *text);
+/* The same for any key. */
+int image_metadata_set(const struct image *m, const char *key, const char *text);
 
 /*
  * Rolls back an image from image_take(), which does not get smaller. Until that has succeeded, now

@@ -150,6 +150,11 @@ int rbd_view_rollback_pending(const struct rbd_view *v, const struct rbd_snap *s
 	return r > 0 && snap ? !strcmp(intent.snapshot, snap->name) : r;
 }
 
+int rbd_view_metadata_get(const struct rbd_view *v, const char *key, char *text, size_t size)
+{
+	return v->ceph->rbd_metadata_get(v->image, key, text, &size);
+}
+
 int rbd_view_image_size(const struct rbd_view *v, uint64_t *size)
 {
 	struct rollback_intent intent;

@@ -4,6 +4,7 @@
  * (snapshot/snapshot.h), which have its progress and output, and end it for a stop or an upgrade.
  *
  *	schedule.c	starts runs, and remembers their results (history.h)
+ *	shared_history.c takes these along when LUNs move to another gateway
  *	run.c		one run: check, snapshot, transfer, commit, retention
  *	transfer.c	the blocks of one LUN
  *	lineage.c	whether a disk descends from a backup
@@ -27,7 +28,7 @@ void backups_init(const struct config *cfg);
 struct backup_status {
 	enum backup_state {
 		BACKUP_OK,
-		BACKUP_ELSEWHERE, /* other gateways serve its LUNs */
+		BACKUP_ELSEWHERE, /* other gateways serve its LUNs, or did until a moment ago */
 		BACKUP_NONE,	  /* a LUN has no backup at this destination yet */
 		BACKUP_FAILED,
 		BACKUP_OVERDUE,

@@ -18,21 +18,27 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* never held across I/
 static json_t *entries;
 
 /* Its LUNs may have versions, so a run must not take an empty destination for a new one. */
-static json_t *entry_of_lost_history(const struct config_backup *b, const char *path, int err)
+static json_t *entry_of_lost_history(const struct config_backup *b, const char *why)
 {
 	json_t *luns = json_array();
 	char text[SNAPSHOT_TEXT_MAX];
 
 	for (unsigned i = 0; i < b->nluns; i++)
 		json_array_append_new(luns, json_string(b->luns[i]));
-	snprintf(text, sizeof(text), "its last result is not known, because %.300s %s", path,
-		 state_json_problem(err));
+	snprintf(text, sizeof(text), "its last result is not known, because %.400s", why);
 	return json_pack("{s:s, s:o, s:o}", "to", b->to, "luns", luns, "error", json_text(text));
+}
+
+void backup_history_lost(const struct config_backup *b, const char *why)
+{
+	pthread_mutex_lock(&lock);
+	json_object_set_new(entries, b->name, entry_of_lost_history(b, why));
+	pthread_mutex_unlock(&lock);
 }
 
 void backup_history_load(const struct config *cfg)
 {
-	char path[PATH_MAX];
+	char path[PATH_MAX], why[SNAPSHOT_TEXT_MAX];
 	json_t *file = NULL;
 	int err;
 
@@ -47,9 +53,9 @@ void backup_history_load(const struct config *cfg)
 		return;
 	log_warn("event=backup_history path=%s errno=%d msg=\"it %s\"", LOG_Q(path), -err,
 		 state_json_problem(err));
+	snprintf(why, sizeof(why), "%.300s %s", path, state_json_problem(err));
 	for (unsigned i = 0; i < cfg->nbackups; i++)
-		json_object_set_new(entries, cfg->backups[i].name,
-				    entry_of_lost_history(&cfg->backups[i], path, err));
+		backup_history_lost(&cfg->backups[i], why);
 }
 
 void backup_history_save(const struct config *cfg)
@@ -143,10 +149,13 @@ void backup_history_begin(struct backup_run *r)
 void backup_history_succeeded(const struct backup_run *r, int64_t duration)
 {
 	json_t *entry = lock_entry(r->job, true), *luns = json_array();
+	const uint64_t serial = json_get_int(entry, "serial");
 
 	for (unsigned i = 0; i < r->job->nluns; i++)
 		json_array_append_new(luns, json_string(r->job->luns[i]));
 	json_object_clear(entry);
+	if (serial)
+		json_put_int(entry, "serial", serial);
 	json_put_string(entry, "to", r->job->to);
 	json_object_set_new(entry, "luns", luns);
 	json_put_int(entry, "success", (uint64_t)r->instant);
@@ -171,6 +180,39 @@ void backup_history_failed(const struct config_backup *b, const struct snapshot_
 	pthread_mutex_unlock(&lock);
 	log_error("event=backup_failed job=%s msg=%s", b->name,
 		  log_quote(quoted, sizeof(quoted), text));
+}
+
+/* The time in the serial orders two copies of which one never reached the images. */
+json_t *backup_history_export(const struct config_backup *b)
+{
+	json_t *entry = lock_entry(b, false), *copy = NULL;
+	const uint64_t next = json_get_int(entry, "serial") + 1, now = snapshot_new_id();
+
+	if (entry) {
+		json_put_int(entry, "serial", next > now ? next : now);
+		copy = json_deep_copy(entry);
+	}
+	pthread_mutex_unlock(&lock);
+	return copy;
+}
+
+uint64_t backup_history_import(const struct config_backup *b, const json_t *entry)
+{
+	const uint64_t serial =
+		strcmp(json_get_text(entry, "to"), b->to) ? 0 : json_get_int(entry, "serial");
+
+	if (serial > json_get_int(lock_entry(b, false), "serial"))
+		json_object_set_new(entries, b->name, json_deep_copy(entry));
+	pthread_mutex_unlock(&lock);
+	return serial;
+}
+
+uint64_t backup_history_serial(const struct config_backup *b)
+{
+	const uint64_t serial = json_get_int(lock_entry(b, false), "serial");
+
+	pthread_mutex_unlock(&lock);
+	return serial;
 }
 
 json_t *backup_history_prune(const struct config *cfg)

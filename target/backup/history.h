@@ -12,6 +12,7 @@
  *	attempts, tried		how many runs have begun since; when the last one began or failed
  *	error, advice		why the last one that ended has failed
  *	cancelled		by the administrator, so it is not retried
+ *	serial			grows with each copy for other gateways (shared_history.h)
  *
  * If the file is lost, each job runs at once. If it cannot be read, each also counts as failed
  * until then. Any thread; only backup_history_load() and backup_history_save() block.
@@ -34,6 +35,13 @@ void backup_history_succeeded(const struct backup_run *r, int64_t duration);
 /* Also logs it. Follows backup_history_begin(), or reports that the newest version is unusable. */
 void backup_history_failed(const struct config_backup *b, const struct snapshot_error *e,
 			   bool cancelled);
+/* The entry with a new serial, as a new reference; NULL: the job has none. */
+json_t *backup_history_export(const struct config_backup *b);
+/* Takes a copy of an entry if it is newer. Returns its serial; 0: it has another destination. */
+uint64_t backup_history_import(const struct config_backup *b, const json_t *entry);
+uint64_t backup_history_serial(const struct config_backup *b);
+/* The copies cannot be read, so the job counts as failed, and runs at once. */
+void backup_history_lost(const struct config_backup *b, const char *why);
 /* Forgets jobs and LUNs that are not configured any more. Returns {JOB: [LUN]}, a new reference. */
 json_t *backup_history_prune(const struct config *cfg);
 

@@ -5,7 +5,8 @@
  * its first backup, which its manifests repeat, and a restore brings back.
  *
  * Format 1 of lu-UUID.lineage in state_dir is a JSON object with "holdfast_lineage": 1, and the
- * members of struct lineage. Both functions block, and return 0, or -errno and fill in e.
+ * members of struct lineage. A LUN that gateways share has that text in the metadata key
+ * holdfast_lineage of its image instead. All functions block; they return 0, or -errno and fill e.
  */
 #ifndef TARGET_BACKUP_LINEAGE_H
 #define TARGET_BACKUP_LINEAGE_H
@@ -19,8 +20,10 @@ struct lineage {
 };
 
 /* replace_damaged: a damaged file counts as none. One of a later format is always an error. */
-int lineage_load(const struct snapshot_set *s, bool replace_damaged, struct lineage *l,
+int lineage_load(struct snapshot_set *s, bool replace_damaged, struct lineage *l,
 		 struct snapshot_error *e);
-int lineage_store(const struct snapshot_set *s, const struct lineage *l, struct snapshot_error *e);
+int lineage_store(struct snapshot_set *s, const struct lineage *l, struct snapshot_error *e);
+/* Moves the file of a shared LUN into its image, unless that has a lineage. */
+int lineage_migrate(struct snapshot_set *s, struct snapshot_error *e);
 
 #endif

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "target/backup/history.h"
+#include "target/backup/shared_history.h"
 #include "target/base/json.h"
 #include "target/config/config_read.h"
 #include "target/config/config_text.h"
@@ -134,7 +135,7 @@ static int ask_and_judge(struct request_task *t, const char *op, json_t *argumen
 	else
 		return err;
 	backup_history_failed(b, &why, false);
-	backup_history_save(t->cfg);
+	shared_history_save(t->cfg, b);
 	return err;
 }
 

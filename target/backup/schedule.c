@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "target/backup/history.h"
+#include "target/backup/shared_history.h"
 #include "target/base/deadline.h"
 #include "target/base/json.h"
 #include "target/config/config_backup.h"
@@ -14,7 +15,7 @@
 
 enum {
 	SCHEDULED_MAX = 4,  /* runs at a time */
-	OPENING_MS = 60000, /* after the start, for LUNs that are not open yet */
+	OPENING_MS = 60000, /* after the start or a move, for LUNs that are not open yet */
 	CANCEL_MS = 200,
 };
 
@@ -59,6 +60,16 @@ static bool is_elsewhere(const struct served *now, const struct config_backup *b
 			return false;
 	}
 	return true;
+}
+
+/* Since when this server knows the results that other gateways had; 0: it does not yet. */
+static uint64_t history_known_since(const struct served *now, const struct config_backup *b)
+{
+	uint64_t openings = 0;
+
+	for (unsigned i = 0; now->cfg->cluster.name && i < b->nluns; i++)
+		openings += shared_history_opening(set_named(now, b->luns[i]));
+	return openings ? shared_history_read_at(b, openings) : started_ms;
 }
 
 static int find_sets(const struct config_backup *b, struct snapshot_request *rq,
@@ -125,14 +136,15 @@ static int run_recorded(struct run_task *t, struct snapshot_job *j, struct snaps
 	const uint64_t since_ms = reactor_now_ms();
 	int err;
 
+	shared_history_read(t->cfg, t->run.job);
 	backup_history_begin(&t->run);
-	backup_history_save(t->cfg);
+	shared_history_save(t->cfg, t->run.job);
 	err = backup_run(&t->run, j, e);
 	if (!err)
 		backup_history_succeeded(&t->run, (int64_t)(reactor_now_ms() - since_ms) / 1000);
 	else if (!j->cancel || j->withdrawn)
 		backup_history_failed(t->run.job, e, j->withdrawn);
-	backup_history_save(t->cfg);
+	shared_history_save(t->cfg, t->run.job);
 	if (!err && *t->run.warning) {
 		log_warn("event=backup_warning job=%s msg=%s", t->run.job->name,
 			 LOG_Q(t->run.warning));
@@ -186,6 +198,7 @@ int backup_start_run(const char *name, bool force, uint64_t *job, struct snapsho
 
 void backup_status(const struct config_backup *b, struct backup_status *out)
 {
+	const bool known = history_known_since(served(), b);
 	const struct run_task *t;
 	bool running = false;
 
@@ -194,7 +207,7 @@ void backup_status(const struct config_backup *b, struct backup_status *out)
 		running |= !strcmp(t->run.job->name, b->name);
 	backup_history_status(b, running, out);
 	pthread_mutex_unlock(&lock);
-	if (is_elsewhere(served(), b))
+	if (!known || is_elsewhere(served(), b))
 		*out = (struct backup_status){ .state = BACKUP_ELSEWHERE };
 }
 
@@ -215,8 +228,10 @@ static void drop_bases(void *arg)
 
 	for (int i = 0; i < n; i++) {
 		json_object_foreach(c->removed, job, luns)
-			if (json_has_text(luns, sets[i]->l->name))
+			if (json_has_text(luns, sets[i]->l->name)) {
 				backup_drop_snapshots(sets[i], job, "");
+				shared_history_remove(sets[i], job);
+			}
 		snapshot_set_put(sets[i]);
 	}
 	free(sets);
@@ -258,13 +273,51 @@ static unsigned count_runs(void)
 	return n;
 }
 
+/* ---- jobs that come from other gateways ------------------------------------------------------ */
+
+static atomic_bool reading;
+
+static void read_histories(void *arg)
+{
+	struct config *cfg = arg;
+	struct visit visit;
+
+	for (unsigned i = 0; i < cfg->nbackups; i++) {
+		bool known;
+
+		visit_begin(&visit);
+		known = history_known_since(served(), &cfg->backups[i]);
+		visit_end(&visit);
+		if (!known)
+			shared_history_read(cfg, &cfg->backups[i]);
+	}
+	config_free(cfg);
+	atomic_store(&reading, false);
+}
+
+static void read_histories_if_needed(const struct config *cfg)
+{
+	struct config *share;
+	unsigned i = 0;
+
+	while (i < cfg->nbackups && history_known_since(served(), &cfg->backups[i]))
+		i++;
+	if (i == cfg->nbackups || atomic_exchange(&reading, true))
+		return;
+	share = config_share(cfg);
+	if (job_spawn(JOB_SNAPSHOT, read_histories, share)) {
+		config_free(share);
+		atomic_store(&reading, false);
+	}
+}
+
 /* ---- the timer ------------------------------------------------------------------------------- */
 
 static bool start_if_due(const struct config_backup *b)
 {
 	struct backup_status status;
 	struct snapshot_error e;
-	uint64_t job;
+	uint64_t job, since;
 	int err;
 
 	pthread_mutex_lock(&lock);
@@ -274,7 +327,9 @@ static bool start_if_due(const struct config_backup *b)
 	if (err || !status.next || status.next > snapshot_now())
 		return false;
 	err = backup_start_run(b->name, false, &job, &e);
-	if (err && (err != -ENXIO || reactor_now_ms() > started_ms + OPENING_MS)) {
+	since = history_known_since(served(), b);
+	if (err && (err != -ENXIO || (since && !is_elsewhere(served(), b) &&
+				      reactor_now_ms() > since + OPENING_MS))) {
 		backup_history_begin(&(struct backup_run){ .job = b });
 		backup_history_failed(b, &e, false);
 	}
@@ -291,6 +346,7 @@ static void check_jobs(void)
 	visit_begin(&visit);
 	running = count_runs();
 	cfg = daemon_cfg();
+	read_histories_if_needed(cfg);
 	if (!running)
 		forget_removed(cfg);
 	for (unsigned i = 0; i < cfg->nbackups && running < SCHEDULED_MAX; i++)

@@ -85,6 +85,7 @@ struct snapshot_pin {
 struct snapshot_set {
 	/* These never change. Use snapshot_set_config() for l->snapshots. !l->online: offline. */
 	struct config_lun *l;
+	uint64_t id; /* random, not 0 */
 	char *data_dir, *state_dir;
 	const struct snapshot_provider *provider;
 	struct lu *lu; /* only between snapshot_set_enter() and snapshot_set_leave() */
@@ -168,6 +169,17 @@ void snapshot_set_store_reclaimed(struct snapshot_set *s);
 void snapshot_set_refresh(struct snapshot_set *s);
 /* The same from a list, for a provider's open(). */
 void snapshot_set_count(struct snapshot_set *s, const struct snapshot_info *all, unsigned n);
+
+/* Whether gateways share the LUN. Does not block. */
+bool snapshot_set_is_shared(const struct snapshot_set *s);
+/*
+ * A text in the metadata of such a LUN's image. -ENOENT: there is no such key or image. Setting it
+ * to NULL removes it. Only the owner can set it, or any gateway while the LUN is offline on all.
+ */
+int snapshot_metadata_get(struct snapshot_set *s, const char *key, char *text, size_t size,
+			  struct snapshot_error *e);
+int snapshot_metadata_set(struct snapshot_set *s, const char *key, const char *text,
+			  struct snapshot_error *e);
 
 /* ---- jobs ------------------------------------------------------------------------------------ */
 

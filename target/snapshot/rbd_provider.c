@@ -317,6 +317,12 @@ static int check_restore(struct snapshot_job *j, bool *missing, bool *intact,
 	rbd_view_close(&v);
 	if (*intact && !j->rq.overwrite)
 		return snapshot_store_exists(s->l->image, e);
+	if (*missing && rbd_set_store(s).image_id[0])
+		return snapshot_fail(e, err, "refused",
+				     "if it is lost, run 'holdfast cluster redefine' for this LUN, "
+				     "and repeat the restore",
+				     "the image that the gateways served as LUN %s does not exist",
+				     s->l->name);
 	return *missing ? 0 : err;
 }
 

@@ -97,6 +97,7 @@ struct snapshot_set *snapshot_set_alloc(const struct snapshot_provider *provider
 	s->latest = config_copy(l);
 	s->data_dir = strdup(data_dir);
 	s->state_dir = strdup(state_dir);
+	s->id = snapshot_random();
 	s->provider = provider;
 	s->lu = lu;
 	s->scheduled_at = snapshot_now();

@@ -8,29 +8,40 @@
 
 #include "target/state/state_file.h"
 
+/* Drops *object unless it returns 0. err: of reading it. */
+static int check_version(json_t **object, const char *member, int version, int err)
+{
+	const json_int_t found = json_integer_value(json_object_get(*object, member));
+
+	if (!err && found < 1)
+		err = -EBADMSG;
+	else if (!err && found > version)
+		err = -EPROTONOSUPPORT;
+	if (err) {
+		json_decref(*object);
+		*object = NULL;
+	}
+	return err;
+}
+
 int state_json_load(const char *file, const char *member, int version, json_t **out)
 {
 	FILE *in = fopen(file, "re");
-	json_int_t found;
-	int err = 0;
+	int err;
 
 	*out = NULL;
 	if (!in)
 		return -errno;
 	*out = json_loadf(in, 0, NULL);
-	found = json_integer_value(json_object_get(*out, member));
-	if (ferror(in))
-		err = -EIO;
-	else if (found < 1)
-		err = -EBADMSG;
-	else if (found > version)
-		err = -EPROTONOSUPPORT;
+	err = ferror(in) ? -EIO : 0;
 	(void)fclose(in);
-	if (err) {
-		json_decref(*out);
-		*out = NULL;
-	}
-	return err;
+	return check_version(out, member, version, err);
+}
+
+int state_json_parse(const char *text, const char *member, int version, json_t **out)
+{
+	*out = json_loads(text, 0, NULL);
+	return check_version(out, member, version, 0);
 }
 
 int state_json_store(const char *file, const json_t *object)

@@ -13,6 +13,8 @@
  * damaged, -EPROTONOSUPPORT if `member` is above `version`.
  */
 int state_json_load(const char *file, const char *member, int version, json_t **out);
+/* The same for a text. */
+int state_json_parse(const char *text, const char *member, int version, json_t **out);
 /* Replaces the file durably. Returns 0 or -errno; -ENOMEM if object is NULL. */
 int state_json_store(const char *file, const json_t *object);
 /* The end of a sentence about the file, for an error of state_json_load(). A static text. */

@@ -9,6 +9,7 @@
 . tests/gateways/faults.sh
 . tests/gateways/admin.sh
 . tests/gateways/hosts.sh
+. tests/gateways/groups.sh
 . tests/gateways/story.sh
 . tests/gateways/standby.sh
 . tests/gateways/images.sh
@@ -17,7 +18,7 @@
 . tests/gateways/upgrade.sh
 
 only=${ONLY:-wire admin stalled_move handover upgrade fences faults}
-only=${only/admin/warned story discovery rotation checked mistakes unlike stalled groups}
+only=${only/admin/warned story discovery rotation checked mistakes unlike stalled groups grouped}
 only=${only/fences/cleared expired flatten}
 only=${only/faults/kills stop move all three unseen deaf quiet partly}
 
