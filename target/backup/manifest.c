@@ -43,12 +43,14 @@ static void put_luns(json_t *all, const struct doc *d, const yaml_node_t *target
 
 json_t *manifest_settings(const struct config *cfg, const struct config_backup *job)
 {
+	const json_t *shared = json_object_get(cfg->text.shared, "text");
 	const yaml_node_t *targets;
 	json_t *all = json_object();
 	struct doc_error error;
 	struct doc d;
 
-	if (doc_read(&d, cfg->text.bytes, cfg->text.len, &error))
+	if (shared ? doc_read(&d, json_string_value(shared), json_string_length(shared), &error)
+		   : doc_read(&d, cfg->text.bytes, cfg->text.len, &error))
 		return all;
 	targets = doc_get(&d, d.root, "targets");
 	for (unsigned i = 0; i < doc_count(targets); i++)
