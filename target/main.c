@@ -312,6 +312,7 @@ static int serve(struct config *cfg)
 				 : 1;
 	}
 	backups_init(cfg);
+	backups_share_with(follow_replace_file);
 	daemon_state.later = true;
 	daemon_state.reopen = reopen_begin;
 	daemon_state.reloaded = deletions_reloaded;

@@ -11,6 +11,7 @@
  *	policy.c	when a job is due, and which versions it keeps
  *	request.c	list, verify and delete
  *	restore.c	a version as the source of a rollback
+ *	ssh_files.c	the key and known_hosts that gateways share
  *	destination.c	the process that has the repository (repository/serve.h)
  *
  * Functions need a visit (loop/visit.h), and do not block. They return 0, or -errno and fill in e.
@@ -24,6 +25,9 @@
 
 /* Reads the results of earlier runs. Main thread, before any other function; may block. */
 void backups_init(const struct config *cfg);
+/* How a file of the shared configuration is changed: follow_replace_file(). Likewise. */
+typedef int backup_share_fn(const char *name, const char *was, const char *text);
+void backups_share_with(backup_share_fn *fn);
 
 struct backup_status {
 	enum backup_state {

@@ -9,12 +9,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "target/backup/ssh_files.h"
 #include "target/base/json.h"
 #include "target/config/config_backup.h"
 #include "target/snapshot/command.h"
 #include "target/state/state_file.h"
-
-#define SSH_DIR "%s/backup-ssh"
 
 enum {
 	KEYGEN_MS = 120000,
@@ -201,7 +200,9 @@ static int find_key(struct destination *d, char key[PATH_MAX], struct snapshot_e
 
 	snprintf(key, PATH_MAX, SSH_DIR "/id_ed25519", d->state_dir);
 	pthread_mutex_lock(&lock);
-	err = access(key, F_OK) ? create_key(d, key, e) : 0;
+	err = ssh_files_sync_key(d->state_dir, e);
+	if (!err && access(key, F_OK))
+		err = create_key(d, key, e) ?: ssh_files_sync_key(d->state_dir, e);
 	pthread_mutex_unlock(&lock);
 	return err;
 }
@@ -230,7 +231,7 @@ int destination_key(struct destination *d, char line[DESTINATION_KEY_MAX], struc
 static int start_ssh(struct destination *d, const struct destination_address *a,
 		     struct snapshot_error *e)
 {
-	char key[PATH_MAX], config[PATH_MAX], hosts[PATH_MAX];
+	char key[PATH_MAX], own_key[PATH_MAX], config[PATH_MAX], hosts[PATH_MAX];
 	const char *argv[32] = { "ssh",
 				 "-T",
 				 "-F",
@@ -247,10 +248,19 @@ static int start_ssh(struct destination *d, const struct destination_address *a,
 				 "-oServerAliveInterval=30" };
 	const char *const rest[] = { "-p",	  a->port, "--", a->login, "holdfast backup serve",
 				     a->directory };
+	const int err = find_key(d, key, e);
 	size_t n = 0;
 
+	if (err)
+		return err;
+	ssh_files_sync_hosts(d->state_dir);
 	while (argv[n])
 		n++;
+	snprintf(own_key, sizeof(own_key), SSH_DIR "/" SSH_OWN_KEY, d->state_dir);
+	if (!access(own_key, F_OK)) {
+		argv[n++] = "-i";
+		argv[n++] = own_key;
+	}
 	for (size_t i = *a->port ? 0 : 2; i < sizeof(rest) / sizeof(rest[0]); i++)
 		argv[n++] = rest[i];
 	snprintf(hosts, sizeof(hosts), "UserKnownHostsFile=\"" SSH_DIR "/known_hosts\"",
@@ -258,7 +268,7 @@ static int start_ssh(struct destination *d, const struct destination_address *a,
 	snprintf(config, sizeof(config), SSH_DIR "/config", d->state_dir);
 	if (access(config, F_OK))
 		snprintf(config, sizeof(config), "none");
-	return find_key(d, key, e) ?: start_process(d, argv, e);
+	return start_process(d, argv, e);
 }
 
 /* `holdfast` is beside the daemon, in ../bin as after `make install`, or in PATH. */
@@ -291,6 +301,8 @@ int destination_open(struct destination *d, bool write, struct snapshot_error *e
 						 LINK_PROTOCOL, "directory", a.directory, "write",
 						 write),
 				       &answer, e);
+	if (!err && *a.login) /* ssh may have added it */
+		ssh_files_sync_hosts(d->state_dir);
 	json_decref(answer);
 	return err;
 }

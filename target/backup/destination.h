@@ -2,7 +2,8 @@
 /*
  * A connection to a backup destination: a child process, which is `holdfast backup serve` or ssh.
  * The files of ssh are in STATE_DIR/backup-ssh: the key id_ed25519, known_hosts, and the
- * administrator's config, if any. So they follow the service in a failover.
+ * administrator's config, if any. So they follow the service in a failover; for gateways see
+ * ssh_files.h.
  *
  * Functions block, on a job's thread, until that job is cancelled. They return 0, or -errno and
  * fill in e. After an error only destination_close() may follow.

@@ -44,6 +44,8 @@ static const struct route {
 	{ "snapshot job", ALL },
 	{ "backup list", OWNER, .list = "jobs" },
 	{ "backup run", SERVING_OWNER, true },
+	{ "backup verify", OWNER, true },
+	{ "backup delete", OWNER, true },
 	{ "job list", ALL },
 	{ "job cancel", ALL, true },
 	{ "session close", ALL, true },

@@ -148,10 +148,10 @@ static bool is_before(void *until)
 	       !__atomic_load_n(&daemon_state.stopping, __ATOMIC_RELAXED);
 }
 
-int follow_remove_file(const char *name, const char *text)
+int follow_replace_file(const char *name, const char *was, const char *text)
 {
 	uint64_t until = reactor_now_ms() + REMOVE_MS;
-	json_t *files = json_pack("{s:n}", name);
+	json_t *files = json_pack("{s:s?}", name, text);
 	int err = files ? -ECANCELED : -ENOMEM;
 
 	while (err == -ECANCELED) {
@@ -163,7 +163,7 @@ int follow_remove_file(const char *name, const char *text)
 		now = config_share(daemon_cfg());
 		visit_end(&visit);
 		next = config_shared_next(now->text.shared, NULL, files);
-		if (strcmp(config_shared_file(now->text.shared, "", name) ?: "", text) != 0)
+		if (strcmp(config_shared_file(now->text.shared, "", name) ?: "", was) != 0)
 			err = 0;
 		else if (!next)
 			err = -ENOMEM;

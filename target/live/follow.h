@@ -24,7 +24,14 @@ void follow_begin(void);
  */
 int follow_await(uint64_t generation, json_t **result, bool (*go_on)(void *arg), void *arg);
 
-/* Removes a file from the document if it has this text. Returns 0 or -errno. */
-int follow_remove_file(const char *name, const char *text);
+/*
+ * Replaces a file of the document if it has the text `was`; "": it has none. text NULL removes it.
+ * Returns 0, also if it has another text, or -errno.
+ */
+int follow_replace_file(const char *name, const char *was, const char *text);
+static inline int follow_remove_file(const char *name, const char *was)
+{
+	return follow_replace_file(name, was, NULL);
+}
 
 #endif
