@@ -278,6 +278,7 @@ components:
       type: array
       description: |
         The target's portals as ADDRESS:PORT. 0.0.0.0 and [::] stand for any address of the server.
+        Those of the other live gateways follow.
       items: {type: string}
 
     Status:
@@ -289,7 +290,7 @@ components:
         role: {enum: [read, provision]}
         target: {type: string, description: The target's iSCSI name.}
         portals: {$ref: "#/components/schemas/Portals"}
-        gateways: {type: boolean, description: "The server is a gateway, and refuses changes."}
+        gateways: {type: boolean, description: "A gateway with its own file, which refuses changes."}
         disks: {type: integer, description: The number of the token's disks.}
         quota: {type: [integer, "null"], description: The limit for `provisioned`.}
         provisioned:

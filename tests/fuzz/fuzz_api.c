@@ -30,20 +30,22 @@ static void check_refusal(struct api_response *rs)
 	json_decref(rs->body);
 }
 
+static const struct api_daemon server = { .config = "/dev/null/holdfast.yaml",
+					  .state_dir = "/dev/null",
+					  .control = "/dev/null/control.sock" };
+
 static void call(struct api_request *rq)
 {
 	static const struct api_token token = { .name = "fuzz",
 						.target = "iqn.2026-11.com.example:a",
 						.directory = "/dev/null/disks",
 						.role = API_ROLE_PROVISION };
-	static const struct api_daemon daemon = { "/dev/null/holdfast.yaml", "/dev/null",
-						  "/dev/null/control.sock" };
 	struct api_response rs = { 0 };
 
 	for (unsigned i = 0; i < rq->nsegments; i++)
 		require(strlen(rq->segments[i]) <= API_TEXT_MAX);
 	rq->token = &token;
-	api_call(&daemon, rq, &rs);
+	api_call(&server, rq, &rs);
 	check_refusal(&rs);
 }
 
@@ -76,7 +78,8 @@ static void receive(const struct api_message *m, const struct api_input *unchang
 		check_same_body(&rq, unchanged);
 	}
 	if (valid) {
-		require(!api_token_verify("/dev/null", m->token, &token));
+		require(!api_token_verify(&server, m->token, &token,
+					  &(struct txn_error){ TXN_OK }));
 		call(&rq);
 	}
 	api_request_free(&rq);

@@ -101,6 +101,9 @@ refused('no fingerprint', qr/check the storage's fingerprint/, \&add, 'one', fin
 	ok(pve('storage_info')->{trusted}{active}, 'a trusted certificate needs no fingerprint');
 	$api->delete({ storage => 'trusted' });
 }
+add('gateways', server => '127.0.0.9', 'holdfast-gateways' => '127.0.0.8,127.0.0.1');
+ok(pve('storage_info')->{gateways}{active}, 'the last gateway answers');
+$api->delete({ storage => 'gateways' });
 refused('half of CHAP', qr/both 'username' and 'password'/, \&add, 'one', username => 'pve');
 refused('a long ID', qr/set 'holdfast-prefix'/, \&add, 'a' x 25);
 is_deeply([glob "$dir/priv/*"], [], 'no secret is left');

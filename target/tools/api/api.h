@@ -31,6 +31,7 @@ struct api_token {
 	char ceph_conf[PATH_MAX], user[API_TEXT_MAX + 1]; /* for the pool; "": a LUN's default */
 	uint64_t quota; /* bytes, for the sum of the sizes of its disks; 0: no limit */
 	enum api_role role;
+	bool shared; /* it comes from the shared configuration of gateways */
 };
 
 /*
@@ -57,6 +58,7 @@ struct api_daemon {
 	const char *config;    /* absolute path of the configuration file */
 	const char *state_dir; /* as configured when the server started */
 	const char *control;   /* the path of its socket */
+	bool gateway;	       /* its file has the section `cluster` */
 };
 
 /*

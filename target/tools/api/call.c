@@ -177,14 +177,15 @@ static bool take_arguments(struct call *c, const struct route *r, const struct a
 
 /* ---- running --------------------------------------------------------------------------------- */
 
-/* Each gateway has its own configuration file, and this server can change only one. */
+/* If each gateway has its own configuration file, this server can change only one. */
 static bool check_not_gateway(struct call *c)
 {
 	bool gateway;
 
 	return call_is_gateway(c, &gateway) &&
 	       (!gateway ||
-		api_fail(c->rs, 409, "gateways", "make the change with 'holdfast' on each gateway",
+		api_fail(c->rs, 409, "gateways",
+			 "give the gateways one configuration with 'holdfast cluster convert'",
 			 "this server is a gateway, and a change would not reach the others"));
 }
 

@@ -88,6 +88,7 @@ json_t *call_with_target(struct call *c, json_t *o, const char *disk);
 
 /* Whether the token's target exists under its full name, and lists `host` unless that is NULL. */
 bool call_check_target(struct call *c, const char *host);
+/* Whether the server is a gateway without a shared configuration. */
 bool call_is_gateway(struct call *c, bool *is);
 
 struct call_space {

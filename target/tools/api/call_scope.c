@@ -26,11 +26,17 @@ struct txn_place call_place(const struct call *c)
 
 /* ---- disks ----------------------------------------------------------------------------------- */
 
+/* member: "lun" or "target". Only a LUN's owner knows its state and its snapshots. */
+static json_t *brief_list(struct call *c, const char *member, const char *name)
+{
+	return call_ask(c, json_pack("{s:s, s:b, s:s, s:O*}", "cmd", "lun list", "brief", 1, member,
+				     name, "owner", c->token->shared ? json_true() : NULL));
+}
+
 /* The entry of a LUN in the brief list, as a new reference; NULL if there is none, or an error. */
 static json_t *brief_entry(struct call *c, const char *name)
 {
-	json_t *result = call_ask(
-		c, json_pack("{s:s, s:b, s:s}", "cmd", "lun list", "brief", 1, "lun", name));
+	json_t *result = brief_list(c, "lun", name);
 	json_t *lun = json_incref(json_array_get(json_object_get(result, "luns"), 0));
 
 	json_decref(result);
@@ -79,8 +85,7 @@ static json_t *entry_json(const json_t *lun)
 
 json_t *call_disks_json(struct call *c)
 {
-	json_t *result = call_ask(c, json_pack("{s:s, s:b, s:s}", "cmd", "lun list", "brief", 1,
-					       "target", c->token->target));
+	json_t *result = brief_list(c, "target", c->token->target);
 	json_t *disks = result ? json_array() : NULL, *lun;
 	size_t i;
 
@@ -128,6 +133,27 @@ bool call_check_target(struct call *c, const char *host)
 	return !c->error.kind;
 }
 
+static void add_other_gateways(struct call *c, json_t *addresses)
+{
+	json_t *cluster = call_ask(c, json_pack("{s:s}", "cmd", "cluster status")), *gateway,
+	       *portal;
+	size_t i, k;
+
+	json_array_foreach(json_object_get(cluster, "gateways"), i, gateway) {
+		if (txn_string_is(gateway, "name", json_get_text(cluster, "gateway")) ||
+		    txn_string_is(gateway, "state", "dead"))
+			continue;
+		json_array_foreach(json_object_get(gateway, "portals"), k, portal) {
+			const char *address =
+				json_string_value(portal) ?: ""; /* ADDRESS:PORT,GROUP */
+
+			json_array_append_new(addresses,
+					      json_stringn(address, strcspn(address, ",")));
+		}
+	}
+	json_decref(cluster);
+}
+
 static bool put_portals(struct call *c, json_t *o, const json_t *target)
 {
 	json_t *result = call_ask(c, json_pack("{s:s}", "cmd", "portal list"));
@@ -142,6 +168,8 @@ static bool put_portals(struct call *c, json_t *o, const json_t *target)
 						     ? address
 						     : json_object_get(portal, "listen"));
 	}
+	if (result && c->token->shared)
+		add_other_gateways(c, addresses);
 	json_object_set_new(o, "portals", addresses);
 	json_decref(result);
 	return !c->error.kind;
@@ -191,7 +219,8 @@ json_t *call_disk_json(struct call *c, const char *name)
 
 bool call_is_gateway(struct call *c, bool *is)
 {
-	json_t *cluster = call_ask(c, json_pack("{s:s}", "cmd", "cluster status"));
+	json_t *cluster =
+		c->token->shared ? NULL : call_ask(c, json_pack("{s:s}", "cmd", "cluster status"));
 
 	*is = cluster;
 	json_decref(cluster);
@@ -199,6 +228,19 @@ bool call_is_gateway(struct call *c, bool *is)
 }
 
 /* ---- space ----------------------------------------------------------------------------------- */
+
+static uint64_t snapshot_bytes_on_all_gateways(struct call *c)
+{
+	json_t *result = brief_list(c, "target", c->token->target), *lun;
+	uint64_t bytes = 0;
+	size_t i;
+
+	json_array_foreach(json_object_get(result, "luns"), i, lun)
+		if (api_token_store(c->token, lun))
+			bytes += json_get_int(lun, "size") * json_get_int(lun, "snapshots");
+	json_decref(result);
+	return bytes;
+}
 
 bool call_space(struct call *c, struct call_space *s)
 {
@@ -210,9 +252,11 @@ bool call_space(struct call *c, struct call_space *s)
 
 	*s = (struct call_space){ .total = json_get_int(result, "total"),
 				  .free = json_get_int(result, "free"),
-				  .provisioned = json_get_int(result, "provisioned") +
-						 json_get_int(result, "snapshots_provisioned"),
+				  .provisioned = json_get_int(result, "provisioned"),
 				  .disks = (unsigned)json_get_int(result, "luns") };
+	s->provisioned += result && c->token->shared
+				  ? snapshot_bytes_on_all_gateways(c)
+				  : json_get_int(result, "snapshots_provisioned");
 	json_decref(result);
 	return !c->error.kind;
 }

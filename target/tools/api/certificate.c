@@ -9,7 +9,12 @@
 #include <unistd.h>
 
 #include "target/tools/api/files.h"
+#include "target/tools/api/shared_files.h"
+#include "target/base/json.h"
 #include "target/state/state_file.h"
+
+#define CHAIN "certificate.pem"
+#define KEY   "key.pem"
 
 /* ---- a self-signed certificate --------------------------------------------------------------- */
 
@@ -161,22 +166,58 @@ static bool load_pair(struct certificate *c, const char *chain_path, const char 
 	       check_pair(c, chain_path, key_path, e) && is_private(key_path, e);
 }
 
-bool certificate_load(struct certificate *c, const struct config *cfg, struct txn_error *e)
-{
-	char chain_path[PATH_MAX], key_path[PATH_MAX];
-	bool ok = true;
+/* ---- the self-signed pair -------------------------------------------------------------------- */
+
+struct own_pair {
 	int lock;
+	char chain[PATH_MAX], key[PATH_MAX];
+};
+
+static bool copy_shared(const struct own_pair *p, const json_t *shared, struct txn_error *e)
+{
+	const char *key = json_get_text(shared, KEY), *chain = json_get_text(shared, CHAIN);
+
+	return api_file_write(p->lock, p->key, key, strlen(key), e) &&
+	       api_file_write(p->lock, p->chain, chain, strlen(chain), e);
+}
+
+/* Returns API_SHARED_MOOT if another gateway has stored its pair meanwhile. */
+static enum api_shared_outcome load_own(struct certificate *c, const struct own_pair *p,
+					const struct api_daemon *d, const struct config *cfg,
+					struct txn_error *e)
+{
+	json_t *shared = api_shared_read(d, "", e);
+	const bool offer = shared && !json_object_get(shared, CHAIN);
+
+	/* A gateway with targets in its own file needs no daemon to start. */
+	if (e->kind == TXN_UNREACHABLE && cfg->ntargets)
+		txn_error_free(e);
+	if (shared && !offer)
+		copy_shared(p, shared, e);
+	else if (!e->kind && access(p->chain, F_OK) && errno == ENOENT)
+		generate(p->lock, p->chain, p->key, cfg->api.portal.host, e);
+	json_decref(shared);
+	if (e->kind || !load_pair(c, p->chain, p->key, e))
+		return API_SHARED_FAILED;
+	return offer ? api_shared_change(d, CHAIN,
+					 json_pack("{s:s, s:s}", CHAIN, c->chain, KEY, c->key), e)
+		     : API_SHARED_DONE;
+}
+
+bool certificate_load(struct certificate *c, const struct api_daemon *d, const struct config *cfg,
+		      struct txn_error *e)
+{
+	struct own_pair p;
 
 	if (cfg->api.certificate)
 		return load_pair(c, cfg->api.certificate, cfg->api.key, e);
-	lock = api_files_lock(cfg->state_dir, e);
-	if (lock < 0)
+	p.lock = api_files_lock(d->state_dir, e);
+	if (p.lock < 0)
 		return false;
-	api_file_path(chain_path, cfg->state_dir, "certificate", ".pem");
-	api_file_path(key_path, cfg->state_dir, "key", ".pem");
-	if (access(chain_path, F_OK) && errno == ENOENT)
-		ok = generate(lock, chain_path, key_path, cfg->api.portal.host, e);
-	ok = ok && load_pair(c, chain_path, key_path, e);
-	close(lock);
-	return ok;
+	api_file_path(p.chain, d->state_dir, CHAIN, "");
+	api_file_path(p.key, d->state_dir, KEY, "");
+	if (load_own(c, &p, d, cfg, e) == API_SHARED_MOOT)
+		load_own(c, &p, d, cfg, e);
+	close(p.lock);
+	return !e->kind;
 }

@@ -10,6 +10,7 @@
 
 #include "target/tools/api/channel.h"
 #include "target/tools/api/message.h"
+#include "target/tools/api/token.h"
 #include "target/tools/api/turn.h"
 #include "target/base/deadline.h"
 #include "target/log/log.h"
@@ -78,8 +79,15 @@ static void log_change(const struct worker *w, const struct api_request *rq,
 /* Sets rq->token if the token is valid, even if its role is insufficient. */
 static bool authorize(struct worker *w, struct api_request *rq, struct api_response *rs)
 {
+	struct txn_error e = { TXN_OK };
+
 	rq->token = NULL;
-	if (!api_token_verify(w->daemon->state_dir, w->message.token, &w->token)) {
+	if (!api_token_verify(w->daemon, w->message.token, &w->token, &e)) {
+		if (e.kind) { /* the caller is unknown, so it is not told why */
+			txn_error_free(&e);
+			return api_fail(rs, 503, "unreachable", "try again, or use another gateway",
+					"this gateway cannot check tokens now");
+		}
 		log_unauthorized(w->message.peer);
 		return api_fail(rs, 401, "unauthorized",
 				"send the header 'Authorization: Bearer TOKEN', with a token from "

@@ -77,11 +77,12 @@ static bool find_user(struct child_setup *setup, const char *name)
 	return true;
 }
 
-static bool find_certificate(struct certificate *c, const struct config *cfg)
+static bool find_certificate(struct certificate *c, const struct api_daemon *d,
+			     const struct config *cfg)
 {
 	struct txn_error e = { 0 };
 
-	if (certificate_load(c, cfg, &e))
+	if (certificate_load(c, d, cfg, &e))
 		return true;
 	fprintf(stderr, "holdfast-api: %s%s%s\n", e.message, e.advice ? ": " : "", e.advice ?: "");
 	txn_error_free(&e);
@@ -157,13 +158,15 @@ static int serve(const struct config *cfg, bool failover)
 	struct child child = { 0 };
 	sigset_t signals;
 
-	if (!find_user(&setup, cfg->api.user) || !find_certificate(&setup.http.certificate, cfg) ||
+	daemon = (struct api_daemon){ .config = absolute_path(cfg->file),
+				      .state_dir = cfg->state_dir,
+				      .control = cfg->control,
+				      .gateway = cfg->cluster.name };
+	if (!find_user(&setup, cfg->api.user) ||
+	    !find_certificate(&setup.http.certificate, &daemon, cfg) ||
 	    !open_listener(&setup.http.listener, &cfg->api.portal, failover))
 		return 1;
 	setup.http.rate = cfg->api.rate;
-	daemon = (struct api_daemon){ .config = absolute_path(cfg->file),
-				      .state_dir = cfg->state_dir,
-				      .control = cfg->control };
 	json_object_seed(0);
 	signal(SIGPIPE, SIG_IGN);
 	signal(SIGHUP, SIG_IGN);

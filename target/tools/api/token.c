@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "target/tools/api/files.h"
+#include "target/tools/api/shared_files.h"
 #include "target/base/hex.h"
 #include "target/base/json.h"
 #include "target/config/config.h"
@@ -101,8 +102,18 @@ static bool decode(const json_t *o, struct api_token *t, uint8_t hash[SHA256_DIG
 	       (*t->pool ? !*t->directory : *t->directory == '/');
 }
 
-/* Fills *t from the file of t->name. Returns the file's object, or NULL if it is not usable. */
-static json_t *load(const char *state_dir, struct api_token *t, uint8_t hash[SHA256_DIGEST_LENGTH])
+static const char *file_of(char file[NAME_MAX + 1], const char *name)
+{
+	(void)snprintf(file, NAME_MAX + 1, "%s" SUFFIX, name);
+	return file;
+}
+
+/*
+ * Fills *t from the file of t->name. Returns the file's object, or NULL if it is not usable.
+ * shared: from api_shared_read().
+ */
+static json_t *load(const char *state_dir, const json_t *shared, struct api_token *t,
+		    uint8_t hash[SHA256_DIGEST_LENGTH])
 {
 	char path[PATH_MAX], text[FILE_MAX];
 	ssize_t n;
@@ -110,8 +121,14 @@ static json_t *load(const char *state_dir, struct api_token *t, uint8_t hash[SHA
 
 	if (!is_name(t->name))
 		return NULL;
-	n = state_read(api_file_path(path, state_dir, t->name, SUFFIX), text, sizeof(text));
-	o = n < 0 ? NULL : json_loadb(text, (size_t)n, JSON_REJECT_DUPLICATES, NULL);
+	t->shared = shared;
+	if (shared) {
+		o = json_loads(json_get_text(shared, file_of(path, t->name)),
+			       JSON_REJECT_DUPLICATES, NULL);
+	} else {
+		n = state_read(api_file_path(path, state_dir, t->name, SUFFIX), text, sizeof(text));
+		o = n < 0 ? NULL : json_loadb(text, (size_t)n, JSON_REJECT_DUPLICATES, NULL);
+	}
 	if (decode(o, t, hash))
 		return o;
 	json_decref(o);
@@ -134,28 +151,56 @@ static json_t *describe(const char *name, json_t *stored)
 
 /* ---- administration -------------------------------------------------------------------------- */
 
-static bool store(const char *state_dir, const char *name, const json_t *o, struct txn_error *e)
+static bool name_taken(const char *name, struct txn_error *e)
+{
+	return txn_fail_advice(e, TXN_EXISTS, "choose another name, or revoke it first",
+			       "a token named '%s' exists", name);
+}
+
+static bool store_locally(const char *state_dir, const char *name, const char *text,
+			  struct txn_error *e)
 {
 	const int lock = api_files_lock(state_dir, e);
-	char path[PATH_MAX], *text;
+	char path[PATH_MAX];
 	bool ok;
 
 	if (lock < 0)
 		return false;
-	text = json_dumps(o, JSON_INDENT(2));
-	if (!text)
-		abort();
-	if (access(api_file_path(path, state_dir, name, SUFFIX), F_OK))
-		ok = api_file_write(lock, path, text, strlen(text), e);
-	else
-		ok = txn_fail_advice(e, TXN_EXISTS, "choose another name, or revoke it first",
-				     "a token named '%s' exists", name);
-	free(text);
+	ok = access(api_file_path(path, state_dir, name, SUFFIX), F_OK)
+		     ? api_file_write(lock, path, text, strlen(text), e)
+		     : name_taken(name, e);
 	close(lock);
 	return ok;
 }
 
-json_t *api_token_create(const char *state_dir, const struct api_token *t,
+/* text NULL: removes it. */
+static enum api_shared_outcome change_shared(const struct api_daemon *d, const char *name,
+					     const char *text, struct txn_error *e)
+{
+	char file[NAME_MAX + 1];
+
+	file_of(file, name);
+	return api_shared_change(d, file, json_pack("{s:s?}", file, text), e);
+}
+
+static bool store(const struct api_daemon *d, const char *name, const json_t *o,
+		  struct txn_error *e)
+{
+	char *text = json_dumps(o, JSON_INDENT(2));
+	enum api_shared_outcome outcome;
+
+	if (!text)
+		abort();
+	outcome = change_shared(d, name, text, e);
+	if (outcome == API_SHARED_MOOT)
+		name_taken(name, e);
+	else if (outcome == API_SHARED_NONE)
+		store_locally(d->state_dir, name, text, e);
+	free(text);
+	return !e->kind;
+}
+
+json_t *api_token_create(const struct api_daemon *d, const struct api_token *t,
 			 char text[API_TOKEN_TEXT_MAX + 1], struct txn_error *e)
 {
 	uint8_t secret[SECRET_BYTES];
@@ -171,65 +216,91 @@ json_t *api_token_create(const char *state_dir, const struct api_token *t,
 	hex_put(hex, secret, sizeof(secret));
 	snprintf(text, API_TOKEN_TEXT_MAX + 1, PREFIX "%s.%s", t->name, hex);
 	o = encode(t, text);
-	if (store(state_dir, t->name, o, e))
+	if (store(d, t->name, o, e))
 		return describe(t->name, o);
 	json_decref(o);
 	return NULL;
 }
 
-bool api_token_revoke(const char *state_dir, const char *name, struct txn_error *e)
+/* The local file goes in any case: a conversion to a shared configuration has left it. */
+bool api_token_revoke(const struct api_daemon *d, const char *name, struct txn_error *e)
 {
+	enum api_shared_outcome outcome;
 	char path[PATH_MAX];
 	int err;
 
 	if (!api_token_check_name(name, e))
 		return false;
-	err = unlink(api_file_path(path, state_dir, name, SUFFIX)) ? -errno : state_sync_dir(path);
+	err = unlink(api_file_path(path, d->state_dir, name, SUFFIX)) ? -errno
+								      : state_sync_dir(path);
+	outcome = change_shared(d, name, NULL, e);
+	if (outcome == API_SHARED_DONE || outcome == API_SHARED_FAILED)
+		return outcome == API_SHARED_DONE;
 	if (err == -ENOENT)
 		return txn_fail_advice(e, TXN_NOT_FOUND, "'holdfast token list' shows them",
 				       "no token is named '%s'", name);
 	return !err || txn_fail(e, TXN_FILE, "%s: cannot remove it: %s", path, strerror(-err));
 }
 
-static int is_token_file(const struct dirent *d)
+/* Returns the names in the directory as keys of a new object, or NULL with *e set. */
+static json_t *local_names(const char *state_dir, struct txn_error *e)
 {
-	const char *dot = strrchr(d->d_name, '.');
+	char path[PATH_MAX];
+	DIR *dir = opendir(api_file_path(path, state_dir, "", ""));
+	const struct dirent *file;
+	json_t *names;
 
-	return dot && !strcmp(dot, SUFFIX) && dot - d->d_name <= API_TOKEN_NAME_MAX;
-}
-
-json_t *api_token_list(const char *state_dir, struct txn_error *e)
-{
-	struct dirent **files = NULL;
-	char dir[PATH_MAX];
-	const int n =
-		scandir(api_file_path(dir, state_dir, "", ""), &files, is_token_file, alphasort);
-	json_t *list;
-
-	if (n < 0 && errno != ENOENT) {
-		txn_fail(e, TXN_FILE, "%s: %s", dir, strerror(errno));
+	if (!dir && errno != ENOENT) {
+		txn_fail(e, TXN_FILE, "%s: %s", path, strerror(errno));
 		return NULL;
 	}
-	list = json_array();
-	for (int i = 0; i < n; i++) {
+	names = json_object();
+	while (dir && (file = readdir(dir)))
+		json_object_set_new_nocheck(names, file->d_name, json_null());
+	if (dir)
+		closedir(dir);
+	return names;
+}
+
+static void insert_sorted(json_t *list, json_t *token)
+{
+	size_t at = json_array_size(list);
+
+	while (at && strcmp(json_get_text(json_array_get(list, at - 1), "name"),
+			    json_get_text(token, "name")) > 0)
+		at--;
+	json_array_insert_new(list, at, token);
+}
+
+json_t *api_token_list(const struct api_daemon *d, struct txn_error *e)
+{
+	json_t *shared = api_shared_read(d, "", e), *unused;
+	json_t *files = shared || e->kind ? shared : local_names(d->state_dir, e);
+	json_t *list = files ? json_array() : NULL;
+	const char *file;
+
+	json_object_foreach(files, file, unused) {
+		const char *dot = strrchr(file, '.');
 		uint8_t hash[SHA256_DIGEST_LENGTH];
 		struct api_token t = { 0 };
 
-		memcpy(t.name, files[i]->d_name, strlen(files[i]->d_name) - strlen(SUFFIX));
-		json_array_append_new(list, describe(t.name, load(state_dir, &t, hash)));
-		free(files[i]);
+		if (!dot || strcmp(dot, SUFFIX) != 0 || dot - file > API_TOKEN_NAME_MAX)
+			continue;
+		memcpy(t.name, file, (size_t)(dot - file));
+		insert_sorted(list, describe(t.name, load(d->state_dir, shared, &t, hash)));
 	}
-	free(files);
+	json_decref(files);
 	return list;
 }
 
 /* ---- requests -------------------------------------------------------------------------------- */
 
-bool api_token_verify(const char *state_dir, const char *text, struct api_token *t)
+bool api_token_verify(const struct api_daemon *d, const char *text, struct api_token *t,
+		      struct txn_error *e)
 {
 	uint8_t stored[SHA256_DIGEST_LENGTH], given[SHA256_DIGEST_LENGTH];
 	const char *name, *end;
-	json_t *o;
+	json_t *shared, *o;
 
 	if (strncmp(text, PREFIX, strlen(PREFIX)))
 		return false;
@@ -239,7 +310,11 @@ bool api_token_verify(const char *state_dir, const char *text, struct api_token 
 		return false;
 	*t = (struct api_token){ 0 };
 	memcpy(t->name, name, (size_t)(end - name));
-	o = load(state_dir, t, stored);
+	if (!is_name(t->name))
+		return false;
+	shared = api_shared_read(d, t->name, e);
+	o = e->kind ? NULL : load(d->state_dir, shared, t, stored);
+	json_decref(shared);
 	if (!o)
 		return false;
 	json_decref(o);

@@ -2,7 +2,8 @@
 /*
  * Bearer tokens. The text of a token is "holdfast.NAME.SECRET", with 256 random bits in hexadecimal
  * as the secret. Only its SHA-256 is stored; a secret of that strength needs no salt and no slow
- * hash. Each check reads the token's file, so a revocation needs no message to the server.
+ * hash. Each check reads the token's file, so a revocation needs no message to the server. Gateways
+ * keep the files in their shared configuration (shared_files.h).
  *
  * Stored format, version 1: the file STATE_DIR/api/NAME.token is a JSON object with the members
  *
@@ -30,17 +31,21 @@ bool api_token_check_name(const char *name, struct txn_error *e);
 bool api_token_parse_role(const char *word, enum api_role *role);
 
 /* Stores a new token, and writes its text. Returns its description, as api_token_list() does. */
-json_t *api_token_create(const char *state_dir, const struct api_token *t,
+json_t *api_token_create(const struct api_daemon *d, const struct api_token *t,
 			 char text[API_TOKEN_TEXT_MAX + 1], struct txn_error *e);
-bool api_token_revoke(const char *state_dir, const char *name, struct txn_error *e);
+bool api_token_revoke(const struct api_daemon *d, const char *name, struct txn_error *e);
 /*
  * Returns a new array, sorted by name. An item has "name", "usable", and the stored members except
  * "version" and "sha256". A token whose file is damaged or too new has only the first two.
  */
-json_t *api_token_list(const char *state_dir, struct txn_error *e);
+json_t *api_token_list(const struct api_daemon *d, struct txn_error *e);
 
-/* text may be anything. Returns whether it is a valid token, and then fills *t. */
-bool api_token_verify(const char *state_dir, const char *text, struct api_token *t);
+/*
+ * text may be anything. Returns whether it is a valid token, and then fills *t. Sets *e only if
+ * that cannot be known.
+ */
+bool api_token_verify(const struct api_daemon *d, const char *text, struct api_token *t,
+		      struct txn_error *e);
 
 /*
  * lun: an entry of the daemon's brief "lun list". Returns the name of its file or image, borrowed

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "target/base/json.h"
 #include "target/tools/api/token.h"
 #include "target/tools/cli/cli_ask.h"
 #include "target/tools/cli/cli_help.h"
@@ -96,11 +97,13 @@ static void offer_target(struct line *l, json_t *target, json_t *list)
 }
 
 /* The daemon knows only where the tokens are stored. */
-static void offer_tokens(struct line *l, json_t *state_dir, json_t *unused)
+static void offer_tokens(struct line *l, json_t *status, json_t *unused)
 {
-	const char *dir = json_string_value(state_dir) ?: "";
+	const struct api_daemon d = { .state_dir = json_get_text(status, "state_path"),
+				      .control = l->socket,
+				      .gateway = json_is_object(cli_at(status, "cluster")) };
 	struct txn_error e = { 0 };
-	json_t *tokens = *dir == '/' ? api_token_list(dir, &e) : NULL, *token;
+	json_t *tokens = *d.state_dir == '/' ? api_token_list(&d, &e) : NULL, *token;
 	size_t i;
 
 	json_array_foreach(tokens, i, token)
@@ -111,7 +114,7 @@ static void offer_tokens(struct line *l, json_t *state_dir, json_t *unused)
 
 static const struct source {
 	const char *placeholder, *request;
-	const char *member; /* of the result: a list of items, or one item */
+	const char *member; /* of the result: a list of items; NULL: the result is the item */
 	void (*offer)(struct line *l, json_t *item, json_t *list);
 } sources[] = {
 	{ "LUN", "{\"cmd\": \"lun list\", \"brief\": true}", "luns", offer_name },
@@ -121,19 +124,19 @@ static const struct source {
 	{ "INITIATOR", "{\"cmd\": \"session list\"}", "sessions", offer_initiator },
 	{ "GATEWAY", "{\"cmd\": \"cluster status\"}", "gateways", offer_name },
 	{ "BACKUP", "{\"cmd\": \"backup list\"}", "jobs", offer_name },
-	{ "TOKEN", "{\"cmd\": \"status\"}", "state_path", offer_tokens },
+	{ "TOKEN", "{\"cmd\": \"status\"}", NULL, offer_tokens },
 };
 
 static void offer_live(struct line *l, const struct source *s)
 {
 	json_t *rq = json_loads(s->request, 0, NULL), *answer = cli_ask(l->socket, rq);
-	json_t *list = cli_at(cli_at(answer, "result"), s->member), *item;
+	json_t *list = s->member ? cli_at(cli_at(answer, "result"), s->member) : NULL, *item;
 	size_t i;
 
 	json_array_foreach(list, i, item)
 		s->offer(l, item, list);
-	if (json_is_string(list))
-		s->offer(l, list, NULL);
+	if (!s->member)
+		s->offer(l, cli_at(answer, "result"), NULL);
 	json_decref(answer);
 	json_decref(rq);
 }

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "target/tools/api/certificate.h"
+#include "target/tools/api/shared_files.h"
 #include "target/tools/api/token.h"
 #include "target/base/json.h"
 #include "target/base/lun_name.h"
@@ -18,6 +19,7 @@
 #include "target/config/config_schema.h"
 #include "target/config/config_text.h"
 #include "target/tools/txn/ops.h"
+#include "target/tools/txn/txn_client.h"
 
 enum { EXIT_REFUSED = 1, EXIT_USAGE = 2 };
 
@@ -38,6 +40,7 @@ static int report(struct txn_error *e)
 
 struct daemon_files {
 	char config[PATH_MAX], state_dir[PATH_MAX];
+	struct api_daemon daemon; /* points to them */
 };
 
 /* Asks the daemon, so a mistake in the file cannot prevent a revocation. False after a message. */
@@ -52,6 +55,8 @@ static bool find_files(const struct cli_args *a, struct daemon_files *f)
 	snprintf(f->config, sizeof(f->config), "%s",
 		 json_string_value(cli_at(status, "config")) ?: "");
 	snprintf(f->state_dir, sizeof(f->state_dir), "%s", state_dir ?: "");
+	f->daemon = (struct api_daemon){ f->config, f->state_dir, a->socket,
+					 json_is_object(cli_at(status, "cluster")) };
 	snprintf(cwd, sizeof(cwd), "/proc/%lld/cwd",
 		 (long long)json_integer_value(cli_at(status, "pid")));
 	if (status && !found) {
@@ -161,20 +166,46 @@ static bool take_keys(struct api_token *t, const struct txn_key *keys, int n, st
 
 static const char *target_name_at(const void *targets, unsigned i)
 {
-	return ((const struct config_target *)targets)[i].name;
+	return json_get_text(json_array_get(targets, i), "name");
 }
 
 /* Replaces a short name by the full one. */
-static bool resolve_target(struct api_token *t, const struct config *cfg, struct txn_error *e)
+static bool resolve_target(const struct cli_args *a, struct api_token *t, struct txn_error *e)
 {
-	const int at = target_name_find(t->target, strlen(t->target), target_name_at, cfg->targets,
-					cfg->ntargets);
+	json_t *rq = json_pack("{s:s}", "cmd", "target list"),
+	       *answer = txn_client_ask(a->socket, rq, e);
+	const json_t *targets = cli_at(answer ? txn_client_result(answer, e) : NULL, "targets");
+	const int at = target_name_find(t->target, strlen(t->target), target_name_at, targets,
+					(unsigned)json_array_size(targets));
 
 	if (at < 0)
-		return txn_fail_advice(
+		txn_fail_advice(
 			e, TXN_NOT_FOUND, "'holdfast target list' shows the names", "%s named '%s'",
 			at == TARGET_AMBIGUOUS ? "several targets are" : "no target is", t->target);
-	snprintf(t->target, sizeof(t->target), "%s", cfg->targets[at].name);
+	else
+		snprintf(t->target, sizeof(t->target), "%s", target_name_at(targets, (unsigned)at));
+	json_decref(answer);
+	json_decref(rq);
+	return !e->kind;
+}
+
+/* A shared configuration has only RBD LUNs, which default to the cluster's access to Ceph. */
+static bool fit_to_gateways(struct api_token *t, const struct api_daemon *d,
+			    const struct config *cfg, struct txn_error *e)
+{
+	json_t *shared = api_shared_read(d, t->name, e);
+
+	if (!shared)
+		return !e->kind;
+	json_decref(shared);
+	if (*t->directory)
+		return txn_fail(
+			e, TXN_BAD_ARGUMENT,
+			"directory: gateways share only images in Ceph (expected pool=POOL)");
+	if (!*t->ceph_conf)
+		(void)snprintf(t->ceph_conf, sizeof(t->ceph_conf), "%s", cfg->cluster.ceph_conf);
+	if (!*t->user)
+		(void)snprintf(t->user, sizeof(t->user), "%s", cfg->cluster.user);
 	return true;
 }
 
@@ -244,9 +275,10 @@ int cli_token_create(const struct cli_args *a)
 	cfg = config_load(files.config, 0, stderr);
 	if (!cfg)
 		txn_fail(&e, TXN_INVALID, "%s has errors", files.config);
-	else if (resolve_target(&t, cfg, &e) &&
-		 (!cfg->api.portal.listen || certificate_load(&certificate, cfg, &e)))
-		token = api_token_create(files.state_dir, &t, text, &e);
+	else if (resolve_target(a, &t, &e) && fit_to_gateways(&t, &files.daemon, cfg, &e) &&
+		 (!cfg->api.portal.listen ||
+		  certificate_load(&certificate, &files.daemon, cfg, &e)))
+		token = api_token_create(&files.daemon, &t, text, &e);
 	if (token)
 		show_created(a, token, text, certificate.fingerprint);
 	if (token && t.role == API_ROLE_PROVISION)
@@ -290,7 +322,7 @@ int cli_token_list(const struct cli_args *a)
 
 	if (!find_files(a, &files))
 		return EXIT_REFUSED;
-	tokens = api_token_list(files.state_dir, &e);
+	tokens = api_token_list(&files.daemon, &e);
 	if (!tokens)
 		return report(&e);
 	result = json_pack("{s:o}", "tokens", tokens);
@@ -310,7 +342,7 @@ int cli_token_revoke(const struct cli_args *a)
 
 	if (!find_files(a, &files))
 		return EXIT_REFUSED;
-	if (!api_token_revoke(files.state_dir, a->v[0], &e))
+	if (!api_token_revoke(&files.daemon, a->v[0], &e))
 		return report(&e);
 	result = json_pack("{s:s}", "revoked", a->v[0]);
 	if (a->json)

@@ -64,6 +64,11 @@ sub properties ($class, @) {
 			type => 'string',
 			pattern => '[A-Za-z0-9][A-Za-z0-9._-]{0,23}',
 		},
+		'holdfast-gateways' => {
+			description => "Other gateways of the same cluster, for when 'server' is down.",
+			type => 'string',
+			format => 'pve-storage-server-list',
+		},
 		'holdfast-portals' => {
 			description => 'List of iSCSI portals. Default: all of the target.',
 			type => 'string',
@@ -77,7 +82,7 @@ sub options ($class, @) {
 		server => {},
 		'holdfast-prefix' => { optional => 1, fixed => 1 },
 		map { $_ => { optional => 1 } }
-		  qw(port fingerprint holdfast-token holdfast-portals username password),
+		  qw(port fingerprint holdfast-token holdfast-gateways holdfast-portals username password),
 		qw(nodes disable content format shared bwlimit),
 	};
 }
@@ -122,16 +127,23 @@ my sub valid ($what, $value, $pattern) {
 }
 
 my sub client ($storeid, $scfg, $token = secret($storeid, 'holdfast-token')) {
+	my ($server, @others) = map { valid('server', $_, qr/[\w.:-]+/a) } $scfg->{server},
+	  split /[\s,;]+/, $scfg->{'holdfast-gateways'} // '';
 	return PVE::Storage::Custom::Holdfast::Client->new(
-		server => valid('server', $scfg->{server}, qr/[\w.:-]+/a),
+		server => $server,
+		others => @others ? \@others : undef,
 		port => valid('port', $scfg->{port} // 3261, qr/\d+/a),
 		fingerprint => $scfg->{fingerprint},
 		token => $token,
 	);
 }
 
+# Adds `server`, the one that has answered.
 my sub server_status ($storeid, $scfg, $cache) {
-	return $cache->{holdfast}{$storeid} //= client($storeid, $scfg)->call(GET => ['status']);
+	return $cache->{holdfast}{$storeid} //= do {
+		my $client = client($storeid, $scfg);
+		+{ $client->call(GET => ['status'])->%*, server => $client->server };
+	};
 }
 
 my sub lun_name ($storeid, $scfg, $volname) {
@@ -192,7 +204,8 @@ sub on_add_hook ($class, $storeid, $scfg, %sensitive) {
 	my $status = client($storeid, $scfg, $token)->call(GET => ['status']);
 	die "the token '$status->{token}' needs the role provision\n"
 	  if $status->{role} ne 'provision';
-	die "this server is a gateway, whose API cannot create disks\n" if $status->{gateways};
+	die "this gateway cannot create disks; run 'holdfast cluster convert' there\n"
+	  if $status->{gateways};
 	store_secrets($storeid, password => undef, %sensitive);
 	return;
 }
@@ -221,7 +234,7 @@ sub activate_storage ($class, $storeid, $scfg, $cache = {}, @) {
 		username => valid('username', $scfg->{username}, qr/.+/),
 		password => secret($storeid, 'password'),
 	};
-	my @portals = $class->portals($scfg, $status->{portals});
+	my @portals = $class->portals({ %$scfg, server => $status->{server} }, $status->{portals});
 	log_in(valid_target($status->{target}), \@portals, $chap);
 	return 1;
 }

@@ -1,0 +1,169 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The API, its tokens and the Proxmox plugin's client on gateways with a shared configuration."""
+import concurrent.futures
+import http.client
+import json
+import re
+import ssl
+import subprocess
+
+import openapi
+from cluster_fixture import SECTIONS, ClusterTest
+from command import HANG_S, ISCSI_PORT, PROGRAMS, main, soon
+from fixture import API_PORT, M, Program
+
+CLIENT = r"""
+use v5.36;
+use PVE::Storage::Custom::Holdfast::Client;
+my ($port, $fingerprint, $token, $server, $other, @path) = @ARGV;
+local @PVE::Storage::Custom::Holdfast::Client::TIMEOUT{qw(query failover)} = (120, 120);
+my $client = PVE::Storage::Custom::Holdfast::Client->new(
+    server => $server, others => [$other], port => $port, fingerprint => $fingerprint, token => $token);
+print eval { $client->create(\@path, @path == 2 ? { size => 1 << 20 } : undef) && $client->server } // $@;
+"""
+
+
+class ApiTest(ClusterTest):
+    def setUp(self):
+        super().setUp()
+        for gateway in self.gateways:
+            self.start_api(gateway)
+        self.token = self.new_token(self.standby, "main")
+
+    def start_api(self, gateway):
+        with gateway.config.open("a") as config:
+            config.write(f'api: {{listen: "{gateway.address}:{API_PORT}", rate: 100000}}\n')
+        gateway.api = Program(gateway.dir / "api.log", "event=api_ready", PROGRAMS / "holdfast-api", "--config", gateway.config)
+        self.addCleanup(lambda: self.assertNotRegex(gateway.api.text(), "Sanitizer|runtime error"))
+        self.addCleanup(gateway.api.kill)
+        gateway.api.start()
+
+    def new_token(self, gateway, name, *keys):
+        return gateway.text("token", "create", name, "target=kvm", "pool=rbd", f"ceph_conf={self.ceph}/all.conf", *keys).strip()
+
+    def call(self, gateway, name, body=None, token=None, **parameters):
+        """name: an operationId. Returns the status or the error's code, and the body. All must have the first gateway's certificate."""
+        method, path = openapi.OPERATIONS[name]
+        tls = ssl.create_default_context(cafile=self.gateways[0].dir / "state/api/certificate.pem")
+        tls.check_hostname = False
+        connection = http.client.HTTPSConnection(gateway.address, API_PORT, context=tls, timeout=HANG_S)
+        try:
+            connection.request(method, path.format(**parameters), None if body is None else json.dumps(body),
+                               {"Content-Type": "application/json", "Authorization": f"Bearer {token or self.token}"})
+            response = connection.getresponse()
+            status, answer = response.status, json.load(response)
+        finally:
+            connection.close()
+        openapi.check_response(name, status, answer)
+        return answer["error"]["code"] if status >= 400 else status, answer
+
+    def gives(self, expected, gateway, name, body=None, **arguments):
+        status, answer = self.call(gateway, name, body, **arguments)
+        self.assertEqual(status, expected, (name, answer))
+        return answer
+
+
+class Calls(ApiTest):
+    def test_every_call_works_at_a_gateway_that_does_not_serve_the_disk(self):
+        called = set()
+
+        def standby(expected, name, body=None, of="vm", **parameters):
+            called.add(name)
+            return self.gives(expected, self.standby_of(of), name, body, **{"disk": "vm", **parameters})
+        self.assertFalse(standby(200, "getStatus", of="disk")["gateways"])
+        disk = standby(201, "createDisk", {"size": M}, of="disk")
+        self.assertEqual(disk["state"], "ready")
+        self.assertEqual(sorted(disk["portals"]), [f"{gateway.address}:{ISCSI_PORT}" for gateway in self.gateways])
+        self.assertEqual([standby(200, "getDisk")[key] for key in ("naa", "state")], [disk["naa"], "ready"])
+        self.assertEqual([entry["state"] for entry in standby(200, "listDisks")["disks"]], ["ready"] * 2)
+        self.assertEqual(standby(200, "growDisk", {"size": 2 * M})["size"], 2 * M)
+        self.assertEqual(standby(200, "unmapDisk", host="b")["hosts"], ["a"])
+        self.assertEqual(standby(200, "mapDisk", host="b")["hosts"], ["a", "b"])
+        standby(201, "createSnapshot", snapshot="s")
+        self.assertEqual([snapshot["name"] for snapshot in standby(200, "listSnapshots")["snapshots"]], ["s"])
+        self.assertEqual(standby(200, "rollBack", snapshot="s")["state"], "ready")
+        self.assertEqual(standby(201, "cloneSnapshot", snapshot="s", clone="copy")["state"], "ready")
+        self.assertTrue(standby(200, "deleteDisk", of="copy", disk="copy")["deleted"])
+        self.assertTrue(standby(200, "deleteSnapshot", snapshot="s")["deleted"])
+        self.assertEqual(standby(200, "renameDisk", {"name": "base", "naa": disk["naa"]})["naa"], disk["naa"])
+        self.assertEqual(called, set(openapi.OPERATIONS))
+
+    def test_the_quota_holds_across_gateways(self):
+        token = self.new_token(self.owner, "small", "quota=3M")
+        self.owner.text("snapshot", "create", "disk", "s")
+        self.assertEqual([self.gives(200, gateway, "getStatus")["provisioned"] for gateway in self.gateways], [2 * M] * 2)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            outcomes = pool.map(lambda g: self.call(g, "createDisk", {"size": M}, token, disk=g.name)[0], self.gateways)
+        self.assertEqual(set(outcomes), {201, "quota"})
+
+
+class Tokens(ApiTest):
+    def test_a_token_is_valid_everywhere_until_it_is_revoked_anywhere(self):
+        other = self.new_token(self.owner, "main.2")
+        self.assertEqual([token["name"] for token in self.owner.json("token", "list")["tokens"]], ["main", "main.2"])
+        self.assertEqual(self.standby.complete("token", "revoke"), ["main", "main.2"])
+        self.owner.refused(1, "exists", "token", "create", "main", "target=kvm", "pool=rbd")
+        self.owner.text("token", "revoke", "main")
+        self.standby.refused(1, "not_found", "token", "revoke", "main")
+        for gateway in self.gateways:
+            self.gives("unauthorized", gateway, "getStatus")
+            self.gives("unauthorized", gateway, "getStatus", token=other[:-1] + "x")
+            self.gives(200, gateway, "getStatus", token=other)
+
+    def test_a_token_gets_the_cluster_s_access_to_ceph_and_no_directory(self):
+        self.assertIn("expected pool=POOL", self.owner.refused(2, "bad_argument", "token", "create", "t", "target=kvm", "directory=/tmp"))
+        self.assertEqual(self.owner.json("token", "create", "t", "target=kvm", "pool=rbd")["ceph_conf"], f"{self.ceph}/gw1.conf")
+
+    def test_a_gateway_without_its_daemon_accepts_no_token(self):
+        self.standby.stop()
+        self.gives("unreachable", self.standby, "getStatus")
+        self.assertEqual(self.gives(200, self.owner, "getStatus")["portals"], [f"{self.owner.address}:{ISCSI_PORT}"])
+
+
+class Conversion(ApiTest):
+    def setUp(self):
+        self.make_cluster()
+
+    def test_tokens_and_the_certificate_are_kept(self):
+        first = self.add_gateway(SECTIONS)
+        self.start_api(first)
+        self.token = self.new_token(first, "old")
+        self.gives("gateways", first, "createDisk", {"size": M}, disk="vm")
+        first.text("cluster", "convert")
+        second = self.add_gateway("targets: []\n")
+        self.start_api(second)
+        self.gives(201, second, "createDisk", {"size": M}, disk="vm")
+        second.text("token", "revoke", "old")
+        self.gives("unauthorized", first, "getStatus")
+
+
+class Plugin(ApiTest):
+    def create(self, *path):
+        fingerprint = re.search(r"fingerprint=(\S+)", self.owner.api.text())[1]
+        return subprocess.run(["perl", "-I", "conf/proxmox", "-e", CLIENT, API_PORT, fingerprint, self.token, self.owner.address,
+                               self.standby.address, *path], capture_output=True, text=True, timeout=HANG_S, check=True).stdout
+
+    def test_a_call_goes_to_the_gateway_that_answers(self):
+        self.assertEqual(self.create("disks", "one"), self.owner.address)
+        self.owner.stop()
+        self.assertEqual(self.create("disks", "two"), self.standby.address)
+        self.owner.api.kill()
+        self.assertEqual(self.create("disks", "two", "snapshots", "s"), self.standby.address)
+        self.assertEqual(self.create("disks", "two", "snapshots", "s"), "'s' already exists\n")
+        self.assertEqual(self.create("disks", "one"), "'one' already exists\n")
+        self.standby.api.kill()
+        self.assertRegex(self.create("disks", "three"), "(?s)127.0.0.1.*127.0.0.2")
+
+    def test_a_creation_whose_answer_is_lost_succeeds(self):
+        self.standby.fault("config").touch()  # the first gateway waits for this one to apply the change
+        generation = self.document()["generation"]
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            created = pool.submit(self.create, "disks", "vm")
+            soon(lambda: self.document()["generation"] > generation)
+            self.owner.api.kill()
+            self.standby.fault("config").unlink()
+        self.assertEqual(created.result(), self.standby.address)
+
+
+if __name__ == "__main__":
+    main()
