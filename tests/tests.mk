@@ -108,9 +108,10 @@ $(MUTANTS): $(B)/tests/mutants/holdfastd-%: $(MUTATED) $(B)/obj/target/main.o $(
 
 # The daemon with a mock Ceph, a clock of the test, and allocations that fail. tests/mock/README.md.
 MOCK_CEPH := $(call obj,$(addprefix tests/mock/,store.c rados.c notify.c rbd.c snapshots.c))
-MOCK_BIN := $(addprefix $(B)/tests/mock/,holdfastd test_cluster_admin test_out_of_memory)
+MOCK_BIN := $(addprefix $(B)/tests/mock/,holdfastd holdfast test_cluster_admin test_out_of_memory)
 $(B)/obj/tests/mock/daemon.o: $(call obj,$(filter $(addsuffix /%,$(addprefix target/,qos lu observe proxy manage net live state cluster)),$(SHELL_SRC)))
 $(B)/tests/mock/holdfastd: $(call obj,target/main.c tests/daemon/upgrade_steps.c $(addprefix tests/mock/,daemon.c alloc.c clock.c steps.c late_digest.c)) $(MOCK_CEPH) $(LIBS)
+$(B)/tests/mock/holdfast: $(call obj,target/tools/cli/cli.c) $(MOCK_CEPH) $(LIBS)
 $(B)/tests/mock/test_cluster_admin: $(B)/obj/tests/mock/test_cluster_admin.o $(MOCK_CEPH) $(LIBS)
 $(B)/tests/mock/test_out_of_memory: $(call obj,tests/mock/test_out_of_memory.c $(DAEMON_LIB) $(PR_LIB))
 $(B)/tests/mock/holdfastd $(B)/tests/mock/test_cluster_admin: ALL_LDFLAGS += -Wl,--wrap=clock_gettime

@@ -81,33 +81,47 @@ static void remove_stale_luns(rados_write_op_t op, const struct config *now,
 	json_decref(stale);
 }
 
-int shared_config_commit(const struct config *now, const json_t *document,
-			 const struct config *next)
+/* now and next, if given, select the lines of LUNs that go in the same step. */
+static int swap(const json_t *was, const json_t *document, const struct config *now,
+		const struct config *next)
 {
 	char *text = json_dumps(document, JSON_COMPACT);
 	const size_t len = text ? strlen(text) : 0;
-	char was[CONFIG_LINE_MAX] = "", line[CONFIG_LINE_MAX];
-	struct shared_config_state state;
-	rados_write_op_t op;
+	char expected[CONFIG_LINE_MAX] = "", line[CONFIG_LINE_MAX];
 	int err = !text ? -ENOMEM : len > CONFIG_SHARED_MAX ? -EFBIG : 0;
 
-	shared_config_state(&state);
-	if (state.table)
-		line_of(now->text.shared, was);
+	if (was)
+		line_of(was, expected);
 	line_of(document, line);
-	if (!err && !state.read)
-		err = -ENOTCONN;
 	if (!err) {
-		op = client_swap_begin(TABLE_CONFIG, was, line);
+		rados_write_op_t op = client_swap_begin(TABLE_CONFIG, expected, line);
+
 		client.ceph->rados_write_op_write(op, text, len, 0);
 		client.ceph->rados_write_op_truncate(op, len);
-		if (next && *was)
+		if (next && *expected)
 			remove_stale_luns(op, now, next);
 		err = client_operate(op, client.name);
 	}
 	if (text)
 		explicit_bzero(text, len);
 	free(text);
+	return err;
+}
+
+int shared_config_store(const json_t *was, const json_t *document)
+{
+	return swap(was, document, NULL, NULL);
+}
+
+int shared_config_commit(const struct config *now, const json_t *document,
+			 const struct config *next)
+{
+	struct shared_config_state state;
+	int err;
+
+	shared_config_state(&state);
+	err = state.read ? swap(state.table ? now->text.shared : NULL, document, now, next)
+			 : -ENOTCONN;
 	heartbeat_wake();
 	return err;
 }

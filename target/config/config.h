@@ -62,8 +62,9 @@ struct config_snapshots {
 };
 
 /* The defaults of a LUN's keys ceph_conf and user. */
-#define CONFIG_CEPH_CONF "/etc/ceph/ceph.conf"
-#define CONFIG_CEPH_USER "admin"
+#define CONFIG_CEPH_CONF  "/etc/ceph/ceph.conf"
+#define CONFIG_CEPH_USER  "admin"
+#define CONFIG_STATE_POOL "holdfast"
 
 struct config_lun {
 	uint16_t lun;

@@ -112,7 +112,7 @@ void check_cluster(struct check *k)
 
 	if (!map || !c->cluster.name)
 		return;
-	text_default(&c->cluster.pool, "holdfast");
+	text_default(&c->cluster.pool, CONFIG_STATE_POOL);
 	text_default(&c->cluster.ceph_conf, "/etc/ceph/ceph.conf");
 	text_default(&c->cluster.user, "admin");
 	mark = path_key(k->r, "cluster");

@@ -316,12 +316,12 @@ static void check_store(struct audit *a, const struct config_lun *l)
 	free(dir);
 }
 
-/* Returns whether a LUN is in Ceph. */
+/* Returns whether the daemon needs Ceph. */
 static bool check_paths(struct audit *a)
 {
 	const struct config *c = a->c;
 	char *snapshots = path_join(c->data_dir, "snapshots"), marks[PATH_MAX];
-	bool ceph = false;
+	bool ceph = c->cluster.name;
 
 	mark_dir(marks, sizeof(marks), c->state_dir);
 	check_directory(a, c->state_dir, true);

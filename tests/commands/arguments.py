@@ -53,8 +53,8 @@ class Sweep:
             text = self.bare("help", *name.split()).out
             synopsis = text.splitlines()[0].removeprefix(f"usage: holdfast {name}").replace("--force", "").replace("[OPTIONS]", "")
             options = re.findall(r"^  (?:-\w, |    )(--\S+) ?(\S*)", text.split("\nexample:")[0], re.M)
-            if name == "init":  # pair_init.py has the options for two servers
-                options = [option for option in options if not re.search(f"{option[0]} .*two servers:", text)]
+            if name == "init":  # pair_init.py and gateway_init.py have the other options
+                options = [option for option in options if not re.search(f"{option[0]} .*(two servers|gateways):", text)]
             yield name, [word.strip("[].") for word in synopsis.split()], dict(options)
 
     def valid_options(self, name, options):

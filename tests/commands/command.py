@@ -37,7 +37,7 @@ class Outcome:
 
 class CommandTest(unittest.TestCase):
     """The target `kvm` has the LUN `disk`, which the host `a` sees. Commands run in `self.dir`."""
-    DAEMON = "holdfastd"
+    DAEMON, CLI = "holdfastd", "holdfast"
     maxDiff = None
 
     def configuration(self):
@@ -95,7 +95,7 @@ targets:
 
     def bare(self, *arguments, stdin="", stdout=subprocess.PIPE, environment=()):
         """Runs `holdfast` with only these arguments. Surrogates stand for bytes that are not UTF-8, in both directions."""
-        done = subprocess.run([PROGRAMS / "holdfast", *arguments], input=stdin, stdout=stdout, stderr=subprocess.PIPE, cwd=self.dir,
+        done = subprocess.run([PROGRAMS / self.CLI, *arguments], input=stdin, stdout=stdout, stderr=subprocess.PIPE, cwd=self.dir,
                               env=os.environ | dict(pair.split("=", 1) for pair in environment), encoding="utf-8",
                               errors="surrogateescape", timeout=HANG_S, check=False)
         if not environment or done.returncode != -signal.SIGKILL:

@@ -138,6 +138,8 @@ int mock_rados_mon_command(rados_t cluster, const char **words, size_t nwords, c
 
 int mock_rados_ioctx_create(rados_t cluster, const char *name, rados_ioctx_t *pool)
 {
+	if (!strcmp(name, "missing"))
+		return -ENOENT;
 	((struct mock_client *)cluster)->cluster_pool = !strcmp(name, "holdfast");
 	*pool = cluster;
 	return 0;

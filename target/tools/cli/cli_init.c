@@ -15,14 +15,20 @@
 #include "target/config/config_read.h"
 #include "target/config/config_text.h"
 #include "target/tools/init/files.h"
+#include "target/tools/init/gateway.h"
 
 #define CONFIG "/etc/holdfast/holdfast.yaml"
 
-enum { EXIT_REFUSED = 1, EXIT_USAGE = 2 };
+enum { EXIT_REFUSED = 1, EXIT_USAGE = 2, CEPH_WAIT_S = 30 };
 
-/* The answers are taken in this order. */
 enum {
-	PLATFORM = 256,
+	CLUSTER = 256,
+	GATEWAY,
+	POOL,
+	STATE_POOL,
+	CEPH_USER,
+	CEPH_CONF,
+	PLATFORM,
 	NETWORK,
 	HOST,
 	DISK,
@@ -31,6 +37,7 @@ enum {
 	PORT,
 	STATE,
 	USER,
+	API,
 	FILE_NAME,
 	/* These select two servers (cli_pair.h). */
 	SERVER,
@@ -58,7 +65,21 @@ const struct cli_opt cli_init_opts[] = {
 	{ "socket", 's', .arg = "PATH", .help = "the control socket (default " CLI_CONTROL ")" },
 	{ "user", USER, .arg = "USER",
 	  .help = "the user that the daemon runs as (default " INIT_USER " if it can, else root)" },
+	{ "api", API, .arg = "ADDRESS:PORT",
+	  .help = "where the management API listens (default: off)" },
 	{ "config", FILE_NAME, .arg = "FILE", .help = "the file to create (default " CONFIG ")" },
+	{ "cluster", CLUSTER, .arg = "NAME",
+	  .help = "gateways: the cluster in Ceph to create or to join" },
+	{ "gateway", GATEWAY, .arg = "NAME",
+	  .help = "gateways: the name of this one (default: the server's name)" },
+	{ "pool", POOL, .arg = "POOL", .help = "gateways: the pool for the disks (default rbd)" },
+	{ "state-pool", STATE_POOL, .arg = "POOL",
+	  .help = "gateways: the pool for configuration and reservations "
+		  "(default " CONFIG_STATE_POOL ")" },
+	{ "ceph-user", CEPH_USER, .arg = "USER",
+	  .help = "gateways: the Ceph user (default " INIT_USER ")" },
+	{ "ceph-conf", CEPH_CONF, .arg = "FILE",
+	  .help = "gateways: Ceph's configuration (default " CONFIG_CEPH_CONF ")" },
 	{ "server", SERVER, .arg = "NAME=ADDRESS",
 	  .help = "two servers: the host name and cluster address of one; once for each" },
 	{ "volume", VOLUME, .arg = "[NAME=]DEVICE",
@@ -95,24 +116,33 @@ static bool take_disk(struct init_plan *p, const char *text, struct txn_error *e
 	return taken;
 }
 
-/* One for each of the first rows of cli_init_opts[]. */
+/* In the order in which the answers are taken. */
 static const struct question {
+	int c;
 	init_answer_fn *take;
 	const char *text; /* NULL: it has a default */
 	bool several;
 } questions[] = {
-	{ init_platform, "Platform of the hosts (kvm or hyper-v)" },
-	{ init_network, "Storage network (such as 10.0.1.0/24)", true },
-	{ init_host, "Host (NAME=IQN, or the full DNS name of a Hyper-V host)", true },
-	{ take_disk, "Disk (NAME=SIZE such as vms=1T, or NAME=PATH of a device)", true },
-	{ init_data_dir },
-	{ init_prefix },
-	{ init_port },
-	{ init_state_dir },
-	{ init_control },
-	{ init_user },
+	{ CLUSTER, init_cluster },
+	{ GATEWAY, init_gateway },
+	{ POOL, init_pool },
+	{ STATE_POOL, init_state_pool },
+	{ CEPH_USER, init_ceph_user },
+	{ CEPH_CONF, init_ceph_conf },
+	{ PLATFORM, init_platform, "Platform of the hosts (kvm or hyper-v)" },
+	{ NETWORK, init_network, "Storage network (such as 10.0.1.0/24)", true },
+	{ HOST, init_host, "Host (NAME=IQN, or the full DNS name of a Hyper-V host)", true },
+	{ DISK, take_disk, "Disk (NAME=SIZE such as vms=1T, or NAME=PATH of a device)", true },
+	{ DATA, init_data_dir },
+	{ PREFIX, init_prefix },
+	{ PORT, init_port },
+	{ STATE, init_state_dir },
+	{ 's', init_control },
+	{ USER, init_user },
+	{ API, init_api },
 };
-enum { QUESTIONS = sizeof(questions) / sizeof(questions[0]) };
+/* The first ones say where in Ceph a gateway's cluster is. */
+enum { CEPH_QUESTIONS = PLATFORM - CLUSTER, QUESTIONS = sizeof(questions) / sizeof(questions[0]) };
 
 struct options {
 	struct given {
@@ -120,7 +150,7 @@ struct options {
 		const char *text;
 	} *given; /* ends with a zeroed one */
 	const char *config, *socket;
-	bool dry_run, force, pair;
+	bool dry_run, force, pair, gateway;
 };
 
 static void print_lines(const json_t *lines)
@@ -169,6 +199,7 @@ static int parse(struct options *o, int argc, char **argv)
 		o->dry_run |= c == 'n';
 		o->force |= c == 'f';
 		o->pair |= c >= SERVER && c <= JOIN;
+		o->gateway |= c >= CLUSTER && c <= CEPH_CONF;
 		o->given[n++] = (struct given){ c, optarg };
 	}
 	if (optind < argc) {
@@ -180,6 +211,12 @@ static int parse(struct options *o, int argc, char **argv)
 	}
 	if (o->force && !o->pair) {
 		fputs("holdfast: --force is only for two servers (see 'holdfast help init')\n",
+		      stderr);
+		return EXIT_USAGE;
+	}
+	if (o->pair && o->gateway) {
+		fputs("holdfast: the options for gateways and for two servers exclude each other "
+		      "(see 'holdfast help init')\n",
 		      stderr);
 		return EXIT_USAGE;
 	}
@@ -245,62 +282,121 @@ static bool is_given(const struct options *o, int c)
 	return false;
 }
 
+static const struct cli_opt *option_of(int c)
+{
+	const struct cli_opt *opt = cli_init_opts;
+
+	while (opt->c != c)
+		opt++;
+	return opt;
+}
+
+/* Returns false after a message. */
+static bool take_given(struct init_plan *p, const struct options *o, const struct question *q)
+{
+	struct txn_error e = { 0 };
+
+	for (const struct given *g = o->given; g->c; g++) {
+		if (g->c == q->c && !q->take(p, g->text, &e)) {
+			report(&e, option_of(q->c)->name);
+			return false;
+		}
+	}
+	return true;
+}
+
+/* A cluster that exists has its hosts and disks. */
+static bool is_missing(const struct options *o, const struct question *q, bool joins)
+{
+	return q->text && !is_given(o, q->c) &&
+	       (!joins || q->c == NETWORK || (q->c == PLATFORM && is_given(o, HOST)));
+}
+
 /* Fills the plan from the options, and asks for what they lack. Returns false after a message. */
-static bool take_answers(struct init_plan *p, const struct options *o)
+static bool take_answers(struct init_plan *p, const struct options *o, bool joins)
 {
 	static const struct question data_dir = {
-		init_data_dir, "Directory for new disks (Enter for " INIT_DATA_DIR ")"
+		DATA, init_data_dir, "Directory for new disks (Enter for " INIT_DATA_DIR ")"
 	};
-	struct txn_error e = { 0 };
 	bool asked = false;
 
-	for (unsigned i = 0; i < QUESTIONS; i++) {
-		const struct cli_opt *opt = &cli_init_opts[i];
-
-		for (const struct given *g = o->given; g->c; g++) {
-			if (g->c == opt->c && !questions[i].take(p, g->text, &e)) {
-				report(&e, opt->name);
-				return false;
-			}
-		}
-		if (!questions[i].text || is_given(o, opt->c))
+	for (const struct question *q = questions + CEPH_QUESTIONS; q < questions + QUESTIONS;
+	     q++) {
+		if (!take_given(p, o, q))
+			return false;
+		if (!is_missing(o, q, joins))
 			continue;
+		if (!asked && !joins && init_is_gateway(p))
+			fprintf(stderr,
+				"holdfast: Ceph has no cluster %s, so this command creates it\n",
+				init_text(p->cluster, "name"));
 		if (!isatty(STDIN_FILENO)) {
 			fprintf(stderr,
 				"holdfast: 'init' needs --%s %s, or a terminal to ask for it "
 				"('holdfast help init' has an example)\n",
-				opt->name, opt->arg);
+				option_of(q->c)->name, option_of(q->c)->arg);
 			return false;
 		}
-		if (!ask(p, &questions[i], false))
+		if (!ask(p, q, false))
 			return false;
 		asked = true;
 	}
-	return !asked || is_given(o, DATA) || ask(p, &data_dir, true);
+	return !asked || is_given(o, DATA) || init_is_gateway(p) || ask(p, &data_dir, true);
 }
 
 /* ---- files ----------------------------------------------------------------------------------- */
 
-static void print_next_steps(const struct options *o, const json_t *files)
+static void print_cluster(const struct init_plan *p, const struct init_gateway *g)
+{
+	const char *name = init_text(p->cluster, "name");
+
+	if (g->cluster.document)
+		printf("This server joins cluster %s.\n", name);
+	else
+		printf("Created cluster %s in Ceph. Run the same command on the other gateways.\n"
+		       "It has no quorum disk, which must not be in Ceph (docs/gateways.md).\n",
+		       name);
+	if (g->incomplete)
+		puts("The cluster has hosts or targets for which 'init' writes no script: log them "
+		     "in to this gateway, too.");
+}
+
+static void print_next_steps(const struct init_plan *p, const struct options *o,
+			     const json_t *files)
 {
 	printf("Created %s. Start the target with:\n\n", o->config);
 	if (strcmp(o->config, CONFIG))
 		printf("holdfastd --config %s\n\n", o->config);
 	else
-		puts("systemctl enable --now holdfast\n");
-	puts("Then run these lines on each host. They contain its CHAP secret.");
+		printf("systemctl enable --now holdfast%s\n\n", p->api ? " holdfast-api" : "");
+	if (json_array_size(files) > 1)
+		puts("Then run these lines on each host. They contain its CHAP secret.");
 	for (size_t i = 1; i < json_array_size(files); i++)
 		printf("\n# Saved as %s\n%s", init_text(json_array_get(files, i), "path"),
 		       init_text(json_array_get(files, i), "text"));
 }
 
-static bool create(struct init_plan *p, const struct options *o, struct txn_error *e)
+/* Ceph comes first: if the files fail, the repeated command joins with the same secrets. */
+static bool store_in_ceph(const struct init_plan *p, const struct init_gateway *g,
+			  struct txn_error *e)
+{
+	bool stored;
+
+	alarm(CEPH_WAIT_S);
+	stored = init_gateway_store(g, p, e);
+	alarm(0);
+	return stored;
+}
+
+/* g: NULL unless this server is a gateway. */
+static bool create(struct init_plan *p, const struct init_gateway *g, const struct options *o,
+		   struct txn_error *e)
 {
 	json_t *files, *warnings;
 	struct config *c = init_check(p, o->config, &files, &warnings, e);
 	sigset_t all, before;
 
-	if (c && !o->dry_run) {
+	if (c && !o->dry_run && (!g || store_in_ceph(p, g, e))) {
 		/* Ctrl-C must not leave half a configuration. */
 		sigfillset(&all);
 		sigprocmask(SIG_BLOCK, &all, &before);
@@ -308,16 +404,71 @@ static bool create(struct init_plan *p, const struct options *o, struct txn_erro
 		sigprocmask(SIG_SETMASK, &before, NULL);
 	}
 	print_lines(warnings);
-	if (!e->kind && o->dry_run)
+	if (!e->kind && o->dry_run) {
 		fputs(init_text(json_array_get(files, 0), "text"), stdout);
-	else if (!e->kind)
-		print_next_steps(o, files);
+		if (g && !g->cluster.document) {
+			fputs("\n# The new cluster in Ceph would have:\n", stdout);
+			init_print_shared(stdout, p);
+		}
+	} else if (!e->kind) {
+		if (g)
+			print_cluster(p, g);
+		print_next_steps(p, o, files);
+	}
 	config_free(c);
 	json_decref(warnings);
 	json_decref(files);
 	if (fflush(stdout) || ferror(stdout))
 		txn_fail(e, TXN_FILE, "cannot write the output: %s", strerror(errno));
 	return !e->kind;
+}
+
+static void give_up(int signal_number)
+{
+	static const char text[] = "holdfast: Ceph does not answer\n"
+				   "holdfast: check 'ceph -s', then repeat the command\n";
+
+	(void)!write(STDERR_FILENO, text, sizeof(text) - 1);
+	_exit(EXIT_REFUSED);
+}
+
+/* Returns the exit status, unless *e is set. */
+static int run_gateway(struct init_plan *p, const struct options *o, struct txn_error *e)
+{
+	struct init_gateway g;
+	sigset_t all, before;
+	int status = 0;
+
+	/* The threads of librados inherit this, so that create() can hold off Ctrl-C. */
+	sigfillset(&all);
+	sigdelset(&all, SIGALRM);
+	sigprocmask(SIG_BLOCK, &all, &before);
+	/* Operations on objects have no time limit of their own. */
+	(void)signal(SIGALRM, give_up);
+	alarm(CEPH_WAIT_S);
+	init_gateway_open(&g, p, e);
+	alarm(0);
+	sigprocmask(SIG_SETMASK, &before, NULL);
+	if (!e->kind && !take_answers(p, o, g.cluster.document))
+		status = EXIT_USAGE;
+	else if (!e->kind && init_gateway_plan(&g, p, e))
+		create(p, &g, o, e);
+	init_gateway_close(&g);
+	return status;
+}
+
+/* Returns the exit status, unless *e is set. */
+static int run_plan(struct init_plan *p, const struct options *o, struct txn_error *e)
+{
+	for (unsigned i = 0; i < CEPH_QUESTIONS; i++)
+		if (!take_given(p, o, &questions[i]))
+			return EXIT_USAGE;
+	if (init_is_gateway(p))
+		return run_gateway(p, o, e);
+	if (!take_answers(p, o, false))
+		return EXIT_USAGE;
+	create(p, NULL, o, e);
+	return 0;
 }
 
 static int run(const struct options *o)
@@ -328,12 +479,8 @@ static int run(const struct options *o)
 
 	init_plan_begin(&plan);
 	/* Before the questions, so that nobody answers them in vain. */
-	if (init_check_unused(o->config, o->socket, &e)) {
-		if (take_answers(&plan, o))
-			create(&plan, o, &e);
-		else
-			status = EXIT_USAGE;
-	}
+	if (init_check_unused(o->config, o->socket, &e))
+		status = run_plan(&plan, o, &e);
 	if (e.kind) {
 		report(&e, NULL);
 		status = EXIT_REFUSED;
@@ -352,10 +499,8 @@ static int run_pair(const struct options *o)
 		n++;
 	words = must_alloc(2 * n + 1, sizeof(*words));
 	for (size_t i = 0; i < n; i++) {
-		const struct cli_opt *opt = cli_init_opts;
+		const struct cli_opt *opt = option_of(o->given[i].c);
 
-		while (opt->c != o->given[i].c)
-			opt++;
 		words[2 * i] = opt->name;
 		words[2 * i + 1] = opt->arg ? o->given[i].text : "";
 	}

@@ -12,6 +12,15 @@ static const char *iqn_of(const json_t *host)
 	return json_string_value(json_array_get(json_object_get(host, "initiators"), 0));
 }
 
+/* Gateways have no witness. */
+static void print_targets(FILE *out, const struct init_plan *p, const char *quote,
+			  const char *separator)
+{
+	if (!init_is_gateway(p))
+		fprintf(out, "%s%s:%s%s%s", quote, p->prefix, init_targets[0], quote, separator);
+	fprintf(out, "%s%s:%s%s", quote, p->prefix, init_targets[1], quote);
+}
+
 static void print_iscsiadm(FILE *out, const struct init_plan *p, const json_t *host)
 {
 	const json_t *auth = json_object_get(host, "auth");
@@ -26,12 +35,12 @@ static void print_iscsiadm(FILE *out, const struct init_plan *p, const json_t *h
 		"systemctl enable --now iscsid\n"
 		"grep -qixF 'InitiatorName=%s' /etc/iscsi/initiatorname.iscsi ||\n"
 		"  { echo 'this host does not have the IQN of %s' >&2; exit 1; }\n"
-		"for target in %s:%s %s:%s; do\n"
-		"  for portal in",
-		iqn_of(host), init_text(host, "name"), p->prefix, init_targets[0], p->prefix,
-		init_targets[1]);
+		"for target in ",
+		iqn_of(host), init_text(host, "name"));
+	print_targets(out, p, "", " ");
+	fputs("; do\n  for portal in", out);
 	json_array_foreach(p->networks, i, network)
-		fprintf(out, " '%s,%zu'", init_portal(p, network, portal), i + 1);
+		fprintf(out, " '%s,%zu'", init_portal(p, network, portal), p->group_offset + i + 1);
 	/* Status 15 means that the session exists, so the script can be run again. */
 	fprintf(out,
 		"; do\n"
@@ -62,26 +71,34 @@ static void print_powershell(FILE *out, const struct init_plan *p, const json_t 
 	fprintf(out,
 		") {\n"
 		"  New-IscsiTargetPortal -TargetPortalAddress $portal -TargetPortalPortNumber %u\n"
-		"  foreach ($target in '%s:%s', '%s:%s') {\n"
+		"  foreach ($target in ",
+		p->port);
+	print_targets(out, p, "'", ", ");
+	fprintf(out,
+		") {\n"
 		"    Connect-IscsiTarget -NodeAddress $target -IsPersistent $true%s `\n"
 		"      -TargetPortalAddress $portal -TargetPortalPortNumber %u `\n"
 		"      -AuthenticationType ONEWAYCHAP -ChapUsername '%s' -ChapSecret '%s'\n"
 		"  }\n"
 		"}\n",
-		p->port, p->prefix, init_targets[0], p->prefix, init_targets[1],
-		json_array_size(p->networks) > 1 ? " -IsMultipathEnabled $true" : "", p->port,
-		init_text(auth, "user"), init_text(auth, "secret"));
+		json_array_size(p->networks) > 1 || init_is_gateway(p)
+			? " -IsMultipathEnabled $true"
+			: "",
+		p->port, init_text(auth, "user"), init_text(auth, "secret"));
 }
 
 void init_print_script(FILE *out, const struct init_plan *p, const json_t *host)
 {
 	const bool kvm = p->platform == INIT_KVM;
+	const char *multipath = kvm ? "multipathd (docs/multipath.md)" : "MPIO (docs/hyper-v.md)";
 
 	fprintf(out, "# On %s (%s), as %s.\n", init_text(host, "name"), iqn_of(host),
 		kvm ? "root; needs open-iscsi" : "administrator in PowerShell");
-	if (json_array_size(p->networks) > 1)
+	if (init_is_gateway(p))
+		fprintf(out, "# Each gateway adds paths to each disk: set up %s first.\n",
+			multipath);
+	else if (json_array_size(p->networks) > 1)
 		fprintf(out, "# Each disk has %zu paths: set up %s first.\n",
-			json_array_size(p->networks),
-			kvm ? "multipathd (docs/multipath.md)" : "MPIO (docs/hyper-v.md)");
+			json_array_size(p->networks), multipath);
 	(kvm ? print_iscsiadm : print_powershell)(out, p, host);
 }

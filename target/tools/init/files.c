@@ -117,11 +117,14 @@ static struct config *check_config(const json_t *file, json_t **lines)
 		abort();
 	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
 	c = config_load(path, CONFIG_LOOK, errors);
-	close(fd);
+	/* The user's check of Ceph reads it again. A gateway's file has no secrets. */
+	if (c && c->cluster.name && fchmod(fd, 0644))
+		abort();
 	if (c && c->user && !user_check_new_server(c, dir, errors)) {
 		config_free(c);
 		c = NULL;
 	}
+	close(fd);
 	if (fclose(errors))
 		abort();
 	*lines = without_places(messages, path);

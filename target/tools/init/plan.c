@@ -18,8 +18,7 @@
 #include "target/tools/txn/ops.h"
 #include "target/yaml/yaml_out.h"
 
-/* Of all hosts, so that a host that is added later needs no entry in the targets. */
-#define GROUP	    "cluster"
+#define PREFIX	    "iqn.2026-11.io.holdfast."
 #define WITNESS	    "quorum"
 #define MAPPED_BITS 96 /* in front of an IPv4 address in struct login_network */
 
@@ -69,24 +68,40 @@ static bool take_name(const char *text, const char *delimiters, char name[NAME_B
 	return len && len <= NAME_BYTES && text_is_name(name, why, sizeof(why));
 }
 
-void init_plan_begin(struct init_plan *p)
+/* The start of a name, as far as it fits into an IQN. Returns out, or "server" if nothing does. */
+static const char *iqn_label(const char *name, char out[NAME_BYTES + 1])
+{
+	size_t len = 0;
+
+	for (; len < NAME_BYTES && (isalnum((unsigned char)name[len]) || name[len] == '-'); len++)
+		out[len] = (char)tolower((unsigned char)name[len]);
+	out[len] = '\0';
+	return len ? out : "server";
+}
+
+static const char *host_label(char out[NAME_BYTES + 1])
 {
 	char host[NAME_BYTES + 1] = "";
-	size_t len = 0;
+
+	gethostname(host, NAME_BYTES);
+	return iqn_label(host, out);
+}
+
+void init_plan_begin(struct init_plan *p)
+{
+	char host[NAME_BYTES + 1];
 
 	*p = (struct init_plan){ .port = 3260,
 				 .paths = json_pack("{s:s}", "data_dir", INIT_DATA_DIR),
 				 .networks = json_array(),
 				 .hosts = json_array(),
-				 .data_luns = json_array() };
+				 .data_luns = json_array(),
+				 .cluster = json_object(),
+				 .pool = "rbd" };
 	if (!geteuid() && getpwnam(INIT_USER))
 		json_object_set_new(p->paths, "user", json_string(INIT_USER));
 	/* Hosts take targets of the same name on two servers for one target. */
-	gethostname(host, NAME_BYTES);
-	for (; isalnum((unsigned char)host[len]) || host[len] == '-'; len++)
-		host[len] = (char)tolower((unsigned char)host[len]);
-	host[len] = '\0';
-	snprintf(p->prefix, sizeof(p->prefix), "iqn.2026-11.io.holdfast.%s", len ? host : "server");
+	snprintf(p->prefix, sizeof(p->prefix), PREFIX "%s", host_label(host));
 }
 
 void init_plan_free(struct init_plan *p)
@@ -95,6 +110,90 @@ void init_plan_free(struct init_plan *p)
 	json_decref(p->networks);
 	json_decref(p->hosts);
 	json_decref(p->data_luns);
+	json_decref(p->api);
+	json_decref(p->cluster);
+}
+
+/* ---- gateways -------------------------------------------------------------------------------- */
+
+bool init_is_gateway(const struct init_plan *p)
+{
+	return json_object_size(p->cluster);
+}
+
+static bool set_cluster_key(struct init_plan *p, const char *key, const char *text,
+			    struct txn_error *e)
+{
+	const struct schema_key *k = schema_find(schema_find(&config_schema, "cluster")->sub, key);
+	char why[200];
+
+	if (strcmp(key, "name") != 0 && !init_is_gateway(p))
+		return txn_fail(e, TXN_BAD_ARGUMENT,
+				"it is only for gateways (expected --cluster)");
+	return (*text && strlen(text) <= k->max &&
+		(!k->check || k->check(text, why, sizeof(why))) &&
+		!json_object_set_new(p->cluster, key, json_string(text))) ||
+	       txn_fail(e, TXN_BAD_ARGUMENT,
+			"'%.300s' is not valid (expected %s, of at most %u bytes)", text, k->expect,
+			(unsigned)k->max);
+}
+
+bool init_cluster(struct init_plan *p, const char *text, struct txn_error *e)
+{
+	char label[NAME_BYTES + 1];
+
+	if (!set_cluster_key(p, "name", text, e))
+		return false;
+	(void)snprintf(p->prefix, sizeof(p->prefix), PREFIX "%s", iqn_label(text, label));
+	json_object_set_new(p->cluster, "gateway", json_sprintf("%.32s", host_label(label)));
+	json_object_set_new(p->cluster, "user", json_string(INIT_USER));
+	return true;
+}
+
+bool init_gateway(struct init_plan *p, const char *text, struct txn_error *e)
+{
+	return set_cluster_key(p, "gateway", text, e);
+}
+
+bool init_state_pool(struct init_plan *p, const char *text, struct txn_error *e)
+{
+	return set_cluster_key(p, "pool", text, e);
+}
+
+bool init_ceph_user(struct init_plan *p, const char *text, struct txn_error *e)
+{
+	return set_cluster_key(p, "user", text, e);
+}
+
+bool init_ceph_conf(struct init_plan *p, const char *text, struct txn_error *e)
+{
+	return *text == '/' ? set_cluster_key(p, "ceph_conf", text, e)
+			    : invalid(e, text, "an absolute path");
+}
+
+bool init_pool(struct init_plan *p, const char *text, struct txn_error *e)
+{
+	/* The state pool's name has the same rules. */
+	struct init_plan probe = { .cluster = json_copy(p->cluster) };
+	const bool valid = init_state_pool(&probe, text, e);
+
+	json_decref(probe.cluster);
+	if (valid)
+		(void)snprintf(p->pool, sizeof(p->pool), "%s", text);
+	return valid;
+}
+
+/* With the cluster's name, so that a disk does not adopt an image of somebody else. */
+static void make_image(const struct init_plan *p, json_t *lun)
+{
+	json_object_del(lun, "path");
+	json_object_update_new(lun,
+			       json_pack("{s:s, s:s, s:o, s:O, s:O*}", "backend", "rbd", "pool",
+					 p->pool, "image",
+					 json_sprintf("%s-%s", init_text(p->cluster, "name"),
+						      init_text(lun, "name")),
+					 "user", json_object_get(p->cluster, "user"), "ceph_conf",
+					 json_object_get(p->cluster, "ceph_conf")));
 }
 
 /* ---- networks -------------------------------------------------------------------------------- */
@@ -229,8 +328,8 @@ bool init_host(struct init_plan *p, const char *text, struct txn_error *e)
 			       p->platform == INIT_KVM
 				       ? "NAME=IQN, such as a=iqn.1993-08.org.debian:01:5c1f0a7e"
 				       : "a DNS name such as hv1.example.com, or NAME=IQN");
-	if (!strcmp(name, GROUP))
-		return txn_fail(e, TXN_BAD_ARGUMENT, GROUP " is the name of the hosts' group");
+	if (!strcmp(name, INIT_GROUP))
+		return txn_fail(e, TXN_BAD_ARGUMENT, INIT_GROUP " is the name of the hosts' group");
 	if (has(p->hosts, "name", name))
 		return twice(e, name);
 	if (has(p->hosts, "initiators", iqn))
@@ -239,8 +338,8 @@ bool init_host(struct init_plan *p, const char *text, struct txn_error *e)
 				iqn);
 	txn_secret_generate(secret);
 	json_array_append_new(p->hosts, json_pack("{s:s, s:s, s:[s], s:{s:s, s:s}}", "name", name,
-						  "group", GROUP, "initiators", iqn, "auth", "user",
-						  name, "secret", secret));
+						  "group", INIT_GROUP, "initiators", iqn, "auth",
+						  "user", name, "secret", secret));
 	return true;
 }
 
@@ -285,11 +384,15 @@ bool init_disk(struct init_plan *p, const char *text, struct txn_error *e)
 	if (has(p->data_luns, "name", name))
 		return twice(e, name);
 	value++;
+	if (*value == '/' && init_is_gateway(p))
+		return invalid(e, text, "NAME=SIZE: gateways share only images in Ceph");
 	store = *value == '/' ? existing_lun(value) : thin_lun(name, value, e);
 	if (!store)
 		return invalid(e, text, "UTF-8");
 	lun = json_pack("{s:i, s:s}", "lun", (int)json_array_size(p->data_luns), "name", name);
 	json_object_update_new(lun, store);
+	if (init_is_gateway(p))
+		make_image(p, lun);
 	json_array_append_new(p->data_luns, lun);
 	return true;
 }
@@ -347,6 +450,17 @@ bool init_user(struct init_plan *p, const char *text, struct txn_error *e)
 	return true;
 }
 
+bool init_api(struct init_plan *p, const char *text, struct txn_error *e)
+{
+	char why[200];
+
+	if (!text_is_listen(text, why, sizeof(why)) || !strchr(strchr(text, ']') ?: text, ':'))
+		return invalid(e, text, "ADDRESS:PORT, such as 10.0.0.5:3261");
+	json_decref(p->api);
+	p->api = json_pack("{s:s}", "listen", text);
+	return true;
+}
+
 /* ---- the configuration ----------------------------------------------------------------------- */
 
 static void print_section(FILE *out, const char *comment, const char *key, json_t *value)
@@ -368,7 +482,7 @@ static json_t *portals(const struct init_plan *p)
 		json_array_append_new(list, json_pack("{s:o, s:s, s:i, s:[s]}", "name",
 						      json_sprintf("storage%zu", i + 1), "listen",
 						      init_portal(p, network, portal), "group",
-						      (int)i + 1, "networks",
+						      (int)(p->group_offset + i + 1), "networks",
 						      init_text(network, "network")));
 	return list;
 }
@@ -376,25 +490,49 @@ static json_t *portals(const struct init_plan *p)
 static json_t *target(const struct init_plan *p, const char *name, json_t *luns)
 {
 	return json_pack("{s:o, s:[s], s:o}", "name", json_sprintf("%s:%s", p->prefix, name),
-			 "hosts", GROUP, "luns", luns);
+			 "hosts", INIT_GROUP, "luns", luns);
 }
 
-void init_print_config(FILE *out, const struct init_plan *p)
+static void print_hosts_and_targets(FILE *out, const struct init_plan *p)
 {
 	json_t *witness = json_pack("[{s:i, s:s, s:s, s:s, s:s}]", "lun", 0, "name", WITNESS,
 				    "type", "witness", "path", WITNESS ".img", "size",
 				    p->platform == INIT_KVM ? "64M" : "500M");
 
-	fputs("# Written by 'holdfast init'. holdfast.yaml(5) describes every key.\n"
-	      "# This file contains CHAP secrets, so only root and the daemon may read it.\n\n",
-	      out);
-	yaml_members(out, "", p->paths);
-	print_section(out, "Each network has its own portal group, so that it is a separate path.",
-		      "portals", portals(p));
-	print_section(out, "The hosts of the group '" GROUP "' may use both targets.", "hosts",
+	print_section(out, "The hosts of the group '" INIT_GROUP "' may use both targets.", "hosts",
 		      json_incref(p->hosts));
 	print_section(out, "The witness has its own target, so that load cannot delay it.",
 		      "targets",
 		      json_pack("[o, o]", target(p, init_targets[0], witness),
 				target(p, init_targets[1], json_incref(p->data_luns))));
+}
+
+void init_print_config(FILE *out, const struct init_plan *p)
+{
+	fputs("# Written by 'holdfast init'. holdfast.yaml(5) describes every key.\n", out);
+	if (!init_is_gateway(p))
+		fputs("# This file contains CHAP secrets, so only root and the daemon may read "
+		      "it.\n",
+		      out);
+	fputc('\n', out);
+	yaml_members(out, "", p->paths);
+	print_section(out, "Each network has its own portal group, so that it is a separate path.",
+		      "portals", portals(p));
+	if (p->api)
+		print_section(out, "See holdfast-api(8).", "api", json_incref(p->api));
+	if (!init_is_gateway(p)) {
+		print_hosts_and_targets(out, p);
+		return;
+	}
+	print_section(out, "This server is a gateway.", "cluster", json_incref(p->cluster));
+	print_section(out, "Hosts and targets are in Ceph: 'holdfast cluster export' prints them.",
+		      "targets", json_array());
+}
+
+void init_print_shared(FILE *out, const struct init_plan *p)
+{
+	print_section(out, "The hosts of the group '" INIT_GROUP "' may use the target.", "hosts",
+		      json_incref(p->hosts));
+	print_section(out, "Every gateway offers it at all its portals.", "targets",
+		      json_pack("[o]", target(p, init_targets[1], json_incref(p->data_luns))));
 }

@@ -14,6 +14,8 @@
 
 #define INIT_DATA_DIR "/srv/holdfast"
 #define INIT_USER     "holdfast"
+/* Of all hosts, so that a host that is added later needs no entry in the targets. */
+#define INIT_GROUP    "cluster"
 
 enum init_platform { INIT_NO_PLATFORM, INIT_KVM, INIT_HYPER_V };
 
@@ -30,6 +32,11 @@ struct init_plan {
 	json_t *networks;  /* each has "address", the server's, and "network" */
 	json_t *hosts;	   /* the section `hosts`, with the secrets */
 	json_t *data_luns; /* the list `luns` of the data target */
+	json_t *api;	   /* the section `api`, or NULL */
+	/* For a gateway, whose targets and hosts are in Ceph (gateway.h). It has no witness. */
+	json_t *cluster;       /* the section `cluster`; empty on other servers */
+	char pool[256];	       /* of the images */
+	unsigned group_offset; /* added to the portal group tags 1, 2 ... */
 };
 
 /* Sets the defaults. */
@@ -42,13 +49,21 @@ void init_plan_free(struct init_plan *p);
  */
 typedef bool init_answer_fn(struct init_plan *p, const char *text, struct txn_error *e);
 init_answer_fn init_platform, init_network, init_host, init_disk, init_prefix, init_port;
-init_answer_fn init_data_dir, init_state_dir, init_control, init_user;
+init_answer_fn init_data_dir, init_state_dir, init_control, init_user, init_api;
+/* These come first, init_cluster() before the others. */
+init_answer_fn init_cluster, init_gateway, init_pool, init_state_pool, init_ceph_user,
+	init_ceph_conf;
+
+bool init_is_gateway(const struct init_plan *p);
 
 /* Prints the addresses of this server that hosts could reach, as " ADDRESS/BITS" each. */
 void init_print_addresses(FILE *out);
 
 /* Prints the configuration file of a complete plan. */
 void init_print_config(FILE *out, const struct init_plan *p);
+
+/* Prints the first shared configuration of a gateway's cluster. */
+void init_print_shared(FILE *out, const struct init_plan *p);
 
 /* Writes ADDRESS:PORT of the portal in one of p->networks. Returns buf. */
 enum { INIT_PORTAL_MAX = 64 };
