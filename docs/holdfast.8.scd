@@ -103,11 +103,34 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 	*--port* _PORT_, *--state-dir* _DIRECTORY_, *--socket* _PATH_
 		The portals' TCP port, and the keys *state_dir* and *control*.
 
+	*--api* _ADDRESS_:_PORT_
+		Where *holdfast-api*(8) listens. Default: it is off. Not for two servers.
+
 	*--config* _FILE_
 		The file to create. Default: /etc/holdfast/holdfast.yaml.
 
 	*-n*, *--dry-run*
 		Check and print the configuration, without creating a file.
+
+	The next options set up a gateway, as in _/usr/share/doc/holdfast/docs/gateways.md_. Hosts and
+	the target _PREFIX_:data are stored in Ceph, before the files are created. There is no witness.
+	*init* waits up to 30 s for Ceph.
+
+	*--cluster* _NAME_
+		Creates this cluster, or joins it if it exists. To join, *--network* is enough. A
+		*--host* or *--disk* that the cluster lacks is then refused, and the cluster's sizes, pool
+		and prefix stay. The default _PREFIX_ ends with the cluster's name.
+
+	*--gateway* _NAME_
+		Default: the server's host name. A name that was set up before gets its portal groups
+		again.
+
+	*--pool* _POOL_
+		The pool for the disks, whose images are named _CLUSTER_-_NAME_. Default: rbd.
+
+	*--state-pool* _POOL_, *--ceph-user* _USER_, *--ceph-conf* _FILE_
+		The keys *pool*, *user* and *ceph_conf* of the section *cluster*. Defaults: holdfast,
+		holdfast and /etc/ceph/ceph.conf. They must be the same on all gateways.
 
 	The next options set up two servers with failover, as in
 	_/usr/share/doc/holdfast/docs/two-servers.md_. *init* then asks no questions, and also

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # One of several servers that serve the same disks from Ceph and take over from each other (docs/gateways.md).
+# `holdfast init --cluster` needs no such file. This one is for gateways without a shared configuration.
 #
 # The file is the same on all of them, but for `gateway`, the addresses, and the groups: no two gateways may share one.
 #
