@@ -11,7 +11,7 @@
 
 #include "tests/gwsim/sim.h"
 
-struct server servers[GATEWAYS];
+struct server servers[GATEWAYS_MAX];
 unsigned nservers, nluns;
 bool clocks_lie;
 
@@ -138,7 +138,9 @@ static void round_run(struct server *s)
 		s->self_text[0] = '\0';
 	table_read(s->c, &s->table);
 	all_look(s, begun, clock_ms(s));
-	if (s->self_text[0]) {
+	if (!config_look(s, begun)) {
+		s->self_text[0] = '\0';
+	} else if (s->self_text[0]) {
 		s->fresh = begun;
 	} else if (may_join(s)) {
 		if (beat(s))
@@ -235,7 +237,8 @@ static void keeper(void *arg)
 	for (;;) {
 		round_run(s);
 		group_run(s);
-		seats_run(s);
+		if (!config_rules_behind(&s->config))
+			seats_run(s);
 		group_announce(s);
 		if (!s->hurry)
 			await(&s->wake, BEAT_MS * MS);
@@ -573,6 +576,8 @@ void server_start(struct server *s)
 	spawn(s->life, watcher, s);
 	spawn(s->life, asker, s);
 	spawn(s->life, fence_restorer, s);
+	if (configured)
+		spawn(s->life, config_follower, s);
 	for (unsigned i = 0; i < nluns; i++) {
 		struct opener *o = keep(sizeof(*o));
 

@@ -26,7 +26,8 @@ static bool unfences; /* fences expire, or are cleared, soon after they were mad
 
 static void restart(void *s)
 {
-	server_start(s);
+	if (!((struct server *)s)->up) /* config.c may have started it */
+		server_start(s);
 }
 
 static void back(void *arg)
@@ -194,6 +195,15 @@ void group_world_begin(bool with_hosts)
 	world_start(false);
 }
 
+void config_world_begin(unsigned gateways)
+{
+	nservers = gateways;
+	nhosts = 0;
+	nluns = LUNS;
+	clocks_lie = grouped = false;
+	world_start(false);
+}
+
 void faults_run(void)
 {
 	faults_make(rnd_chance(300));
@@ -336,12 +346,18 @@ static void world(void)
 		    unfit ? "70 s after the last fault" : "10 s after the last fault");
 }
 
-/* The seeds from GROUP_SEEDS on are the worlds of groups.c. */
-enum { GROUP_SEEDS = 1000000000 };
+/*
+ * The seeds from GROUP_SEEDS on are the worlds of groups.c, and those from CONFIG_SEEDS on of
+ * config.c.
+ */
+enum { GROUP_SEEDS = 1000000000, CONFIG_SEEDS = 2000000000 };
 
 static const char *seed_run(uint64_t seed)
 {
-	return world_run(seed, seed >= GROUP_SEEDS ? group_world : world);
+	configured = seed >= CONFIG_SEEDS;
+	return world_run(seed, configured	     ? config_world
+			       : seed >= GROUP_SEEDS ? group_world
+						     : world);
 }
 
 /* ---- planted bugs ---------------------------------------------------------------------------- */
@@ -383,6 +399,8 @@ static const struct planted {
 	{ "group-left-split", BUG_GROUP_LEFT_SPLIT, 0, 200, GROUP_SEEDS },
 	{ "group-not-avoided", 0, MUT_GROUP_NOT_AVOIDED, 200, GROUP_SEEDS },
 	{ "group-fixed-backoff", 0, MUT_GROUP_FIXED_BACKOFF, 200, GROUP_SEEDS },
+	{ "config-behind-stays", BUG_CONFIG_STAYS, 0, 200, CONFIG_SEEDS },
+	{ "config-newcomer-unasked", BUG_CONFIG_NEWCOMER, 0, 500, CONFIG_SEEDS },
 };
 enum { PLANTED = sizeof(planted) / sizeof(planted[0]) };
 

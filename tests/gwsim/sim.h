@@ -10,12 +10,13 @@
 #include "scsi/change.h"
 #include "target/cluster/protocol/reply_cache.h"
 #include "target/proxy/duplicates.h"
+#include "target/cluster/protocol/config_rules.h"
 #include "target/cluster/protocol/failover_rules.h"
 #include "target/cluster/protocol/group_rules.h"
 #include "target/cluster/protocol/ownership_step.h"
 
 enum { MS = 1000, SEC = 1000 * MS };	    /* of `now` */
-enum { GATEWAYS = 4, HOSTS = 3, LUNS = 2 }; /* at most, per world */
+enum { GATEWAYS = 4, HOSTS = 3, LUNS = 2 }; /* at most, per world with hosts */
 /* Of an image. Each host writes to an object of its own, and reads all. */
 enum { OBJECTS = HOSTS, OBJECT_BLOCKS = 2, BLOCKS = OBJECTS * OBJECT_BLOCKS };
 
@@ -89,6 +90,8 @@ enum bug {
 	BUG_FENCES_NOT_RESTORED,
 	BUG_GROUP_UNRANKED,
 	BUG_GROUP_LEFT_SPLIT,
+	BUG_CONFIG_STAYS,
+	BUG_CONFIG_NEWCOMER,
 };
 extern enum bug bug;
 extern bool strict; /* --strict: README.md */
@@ -136,7 +139,7 @@ struct line {
 	char key[TABLE_KEY_MAX], text[TABLE_TEXT_MAX];
 };
 struct table {
-	struct line lines[2 * GATEWAYS + LUNS];
+	struct line lines[GATEWAYS_MAX + LUNS + 1];
 	unsigned n;
 };
 const char *table_line(const struct table *t, const char *key); /* "": there is none */
@@ -258,6 +261,8 @@ struct server {
 	struct client *c;      /* for the table, reservations and messages */
 	struct client *images; /* for all images; another one after it was fenced */
 	struct rules rules;
+	struct config_rules config;
+	bool rejects; /* it cannot apply a shared configuration */
 	struct duplicates duplicates;
 	struct table table;
 	uint64_t fresh;
@@ -271,7 +276,7 @@ struct server {
 	struct session *sessions[HOSTS]; /* the newest of each host, or NULL */
 };
 
-extern struct server servers[GATEWAYS];
+extern struct server servers[GATEWAYS_MAX];
 extern unsigned nservers, nhosts, nluns;
 /* A clock is so wrong that a gateway may take an old answer for a new one. Data is safe. */
 extern bool clocks_lie;
@@ -316,6 +321,17 @@ void group_world(void);
 void group_world_begin(bool with_hosts);
 /* main.c: random faults, and the time in which hosts must recover from them. */
 void faults_run(void);
+
+/* ---- config.c -------------------------------------------------------------------------------- */
+
+extern bool configured; /* the gateways have a shared configuration */
+
+/* After a read of the table. Returns whether the gateway may keep up its heartbeat. */
+bool config_look(struct server *s, uint64_t begun);
+void config_follower(void *server); /* a fiber */
+void config_world(void);
+/* main.c: starts so many gateways with true clocks and without hosts. */
+void config_world_begin(unsigned gateways);
 
 /* ---- hosts.c --------------------------------------------------------------------------------- */
 
