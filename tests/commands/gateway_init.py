@@ -93,6 +93,7 @@ class Init(ClusterTest):
         first.config.parent.rename(first.dir / "old")
         self.succeeds(first)
         self.assertEqual((first.group(), self.document()["generation"]), (101, 2))
+        self.assertEqual(self.document()["files"], {"gateways/gw1": "100", "gateways/gw2": "200"})
 
     def test_a_dry_run_stores_nothing(self):
         self.assertIn("image: hv-vms", self.succeeds(self.new[0], "--dry-run", *NEW))
