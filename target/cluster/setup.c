@@ -21,7 +21,8 @@ static int explain(int err, const char *what, char *why, size_t size)
 
 int cluster_setup_open(const struct config *cfg, char *why, size_t size)
 {
-	return client_connect(cfg, 0, why, size);
+	return client_connect(cfg, 0, why, size)
+		       ?: cluster_setup_find_pool(cfg->cluster.pool, why, size);
 }
 
 void cluster_setup_close(void)
@@ -33,12 +34,22 @@ int cluster_setup_find_pool(const char *name, char *why, size_t size)
 {
 	struct connection *k = connection_get();
 	rados_ioctx_t pool;
-	const int err = client.ceph->rados_ioctx_create(k->cluster, name, &pool);
+	uint64_t bytes;
+	int err = client.ceph->rados_ioctx_create(k->cluster, name, &pool);
 
-	if (err)
+	if (err) {
 		(void)snprintf(why, size, "cannot open the pool %s: %s", name, strerror(-err));
-	else
+	} else {
+		/* Only an OSD checks the capabilities. */
+		if (client.ceph->rados_stat(pool, "rbd_directory", &bytes, NULL) == -EPERM) {
+			err = -EPERM;
+			(void)snprintf(why, size,
+				       "Ceph's user may not use the pool %s (expected the osd "
+				       "capability 'profile rbd pool=%s')",
+				       name, name);
+		}
 		client.ceph->rados_ioctx_destroy(pool);
+	}
 	connection_put(k);
 	return err;
 }

@@ -21,7 +21,7 @@ struct cluster_setup {
 /* Connects to the pool of cfg's section `cluster`. cluster_setup_close() is due in any case. */
 int cluster_setup_open(const struct config *cfg, char *why, size_t size);
 void cluster_setup_close(void);
-/* Checks that a pool for images exists. */
+/* Checks that a pool exists, and that the user has access to it. */
 int cluster_setup_find_pool(const char *name, char *why, size_t size);
 /* -EAGAIN: a change came in between. */
 int cluster_setup_read(struct cluster_setup *out, char *why, size_t size);

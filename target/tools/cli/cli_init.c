@@ -451,7 +451,12 @@ static int run_gateway(struct init_plan *p, const struct options *o, struct txn_
 	sigprocmask(SIG_SETMASK, &before, NULL);
 	if (!e->kind && !take_answers(p, o, g.cluster.document))
 		status = EXIT_USAGE;
-	else if (!e->kind && init_gateway_plan(&g, p, e))
+	if (!e->kind && !status) {
+		alarm(CEPH_WAIT_S);
+		init_gateway_plan(&g, p, e);
+		alarm(0);
+	}
+	if (!e->kind && !status)
 		create(p, &g, o, e);
 	init_gateway_close(&g);
 	return status;
