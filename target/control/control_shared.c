@@ -239,6 +239,9 @@ static json_t *verdict(struct change *c)
 		own++;
 	if (own == end || own->err == -EHOSTDOWN)
 		return control_error("refused", NOT_CHANGED, "this gateway has left its cluster");
+	if (own->err == -ETIMEDOUT) /* its own request passes through Ceph, too */
+		return control_error("refused", "check 'ceph -s'; " NOT_CHANGED,
+				     "Ceph does not answer, or this gateway is overloaded");
 	error = refusal_of(own);
 	for (const struct remote_call *call = c->calls; call < end; call++) {
 		json_t *other = call == own ? NULL : refusal_of(call);
@@ -352,8 +355,12 @@ static json_t *commit(struct change *c, const struct control_request *rq)
 		return control_error("refused", NOT_CHANGED,
 				     CONFIG_SHARED_NAME " would exceed %d bytes",
 				     CONFIG_SHARED_MAX);
+	if (err == -ETIMEDOUT)
+		return control_error("timeout",
+				     "check 'ceph -s'; then see whether the change was made",
+				     "Ceph has not answered, and may still store the change");
 	if (err)
-		return control_error(err == -ETIMEDOUT ? "timeout" : "failed", "check 'ceph -s'",
+		return control_error("failed", "check 'ceph -s'",
 				     "Ceph has not stored the change: %s", strerror(-err));
 	log_info("event=admin cmd=\"cluster commit\" generation=%" PRIu64 " uid=%d pid=%d",
 		 generation, (int)rq->who->uid, (int)rq->who->pid);
