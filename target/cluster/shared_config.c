@@ -160,6 +160,11 @@ void shared_config_failed(const json_t *document, const char *why)
 	pthread_mutex_unlock(&cluster_state.lock);
 }
 
+bool shared_config_in_use(void)
+{
+	return __atomic_load_n(&cluster_state.needs_table, __ATOMIC_ACQUIRE);
+}
+
 void shared_config_poll(void)
 {
 	heartbeat_wake();

@@ -31,6 +31,8 @@ void shared_config_applied(const struct config *cfg);
 void shared_config_failed(const json_t *document, const char *why);
 /* Reads the table now, instead of with the next heartbeat. */
 void shared_config_poll(void);
+/* Whether the LUNs come from it, and not from this gateway's own file. Takes no lock. */
+bool shared_config_in_use(void);
 
 struct shared_config_state {
 	uint64_t table, applied; /* generations; 0: none */

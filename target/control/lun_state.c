@@ -2,6 +2,7 @@
 #include "target/control/lun_state.h"
 
 #include "target/cluster/cluster.h"
+#include "target/cluster/shared_config.h"
 #include "target/config/config.h"
 #include "target/lu/lu.h"
 #include "target/manage/open.h"
@@ -19,6 +20,7 @@ enum where {
 	CEPH = 1,     /* its data is an image in Ceph */
 	GATEWAYS = 2, /* and several gateways serve it */
 	CLONING = 4,  /* it is a clone that waits for its data */
+	OWN_FILE = 8, /* this gateway's own file defines it, not the shared configuration */
 };
 
 /* One name for both, as programs know it. */
@@ -70,7 +72,7 @@ static const struct row {
 	    "use 'holdfast lun online' to serve it here again, or 'holdfast lun offline' on every "
 	    "gateway to make it unavailable to hosts",
 	    true, true, "warning" },
-	  GATEWAYS },
+	  GATEWAYS | OWN_FILE },
 	{ TROUBLE_OFFLINE,
 	  { offline, "the administrator took it offline, so hosts cannot use it",
 	    "use 'holdfast lun online' to serve it again", true, true, "warning" } },
@@ -290,12 +292,13 @@ static unsigned where_is(const struct lu *lu)
 {
 	const struct config_lun *l = lu->opening ? opening_lun(lu->opening) : NULL;
 	const unsigned cloning = l && l->cloning ? CLONING : ANYWHERE;
+	const unsigned gateways = CEPH | GATEWAYS | (shared_config_in_use() ? ANYWHERE : OWN_FILE);
 
 	if (lu->share)
-		return cloning | CEPH | GATEWAYS;
+		return cloning | gateways;
 	if (!l || !l->image)
 		return cloning;
-	return cloning | (cluster_on() ? CEPH | GATEWAYS : CEPH);
+	return cloning | (cluster_on() ? gateways : CEPH);
 }
 
 static bool applies(const struct row *row, unsigned where)

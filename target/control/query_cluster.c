@@ -349,6 +349,9 @@ static json_t *warnings_json(const struct listing *l)
 		warn(list, "critical", text, NULL);
 	} else if (is_old(s)) {
 		warn(list, "critical", "Ceph does not answer this gateway, and hosts wait", ceph);
+	} else if (!s->fresh && !cluster_admits_logins()) {
+		warn(list, "warning", "this gateway refuses logins until it has joined its cluster",
+		     "after a crash that takes a few seconds");
 	}
 	/* Two gateways that take it at the same time do not see each other soon enough. */
 	for (unsigned i = 0; me && !s->trouble[0] && i < me->g.ngroups; i++)

@@ -135,6 +135,8 @@ class Conversion(ApiTest):
         self.gives(201, second, "createDisk", {"size": M}, disk="vm")
         second.text("token", "revoke", "old")
         self.gives("unauthorized", first, "getStatus")
+        first.stop()  # its state_dir still has the token
+        self.assertIn("cannot check tokens", self.gives("unreachable", first, "getStatus")["error"]["message"])
 
 
 class Plugin(ApiTest):

@@ -128,6 +128,13 @@ class Init(ClusterTest):
         old.text("cluster", "convert")
         self.assertIn("writes no script", self.succeeds(self.new[1]))
 
+    def test_the_portal_groups_of_a_converted_gateway_are_avoided(self):
+        old = Gateway(self, 101, SECTIONS)
+        old.start()
+        old.text("cluster", "convert")
+        self.succeeds(self.new[1])
+        self.assertEqual(self.new[1].group(), 201)
+
     def test_a_secret_that_would_need_quoting_gets_no_script(self):
         first, second, _ = self.new
         self.succeeds(first, *NEW, "--host", f"b={IQN}:b")

@@ -131,6 +131,13 @@ class Behind(ClusterTest):
             self.standby.await_joined()
         self.assertEqual([self.standby.login(hosts, host) for host in "ab"], [0, FORBIDDEN])
 
+    def test_a_gateway_is_not_ok_while_it_waits_to_join(self):
+        self.standby.kill()
+        self.standby.daemon.start()
+        self.assertEqual(self.standby.login(self.hosts(), "a"), UNAVAILABLE)
+        self.assertIn("refuses logins", " ".join(self.standby.warnings()))
+        self.assertNotEqual(self.standby.holdfast("status", "--check").status, 0)
+
     def test_an_owner_that_returns_serves_nothing_before_it_has_caught_up(self):
         self.standby.text("cluster", "maintenance", "on")
         hosts = self.hosts()
@@ -215,6 +222,16 @@ class Commands(ClusterTest):
         self.standby_of("disk").text("snapshot", "delete", "disk@s")
         self.assertEqual(self.standby.json("snapshot", "list")["luns"][0]["snapshots"], [])
 
+    def test_an_offline_lun_is_not_said_to_be_served_elsewhere(self):
+        self.owner.text("lun", "offline", "disk")
+        self.assertIn("took it offline, so hosts cannot use it", self.standby.holdfast("status", "--check").out)
+
+    def test_a_command_whose_answer_is_lost_runs_once(self):
+        self.standby.text("snapshot", "create", "disk", "s")
+        self.standby.fault("lose").touch()
+        self.standby.text("snapshot", "delete", "disk@s")
+        self.assertFalse(self.standby.fault("lose").exists())
+
     def test_resize_at_the_standby(self):
         self.standby.text("lun", "resize", "disk", "+1M")
         self.assertEqual((self.ceph / "image.disk").stat().st_size, 2 << 20)
@@ -254,11 +271,14 @@ class Commands(ClusterTest):
         self.add_lun(self.owner, "foreign")
         self.assertIn("no record", self.owner.refused(1, "refused", "lun", "delete", "foreign", "--force"))
 
+    def commit_removal(self, record):
+        now = self.document()
+        change = {"generation": now["generation"], "text": now["text"].split("    luns:")[0], "files": {"deleting/disk": record}}
+        self.standby.request(cmd="cluster commit", force=True, document=change)
+
     def interrupt_deletion(self):
         """Commits the removal and its record, without the purge."""
-        record = self.standby.request(cmd="lun delete", lun="disk")["record"]
-        text = self.document()["text"].split("    luns:")[0]
-        self.standby.request(cmd="cluster commit", force=True, document={"generation": 1, "text": text, "files": {"deleting/disk": record}})
+        self.commit_removal(self.standby.request(cmd="lun delete", lun="disk")["record"])
         self.assertTrue((self.ceph / "image.disk").exists())
 
     def test_another_gateway_completes_a_deletion(self):
@@ -267,6 +287,40 @@ class Commands(ClusterTest):
         with self.time_passing():
             self.assertIn("complete now", self.owner.text("lun", "delete", "disk", "--force"))
         self.assertFalse((self.ceph / "image.disk").exists())
+
+    def test_a_deletion_waits_until_nobody_has_the_image_open(self):
+        self.interrupt_deletion()
+        lock, calls = self.ceph / "image.disk@lock", self.ceph / "all.conf.calls"
+        soon(lambda: not lock.exists())
+        lock.write_text("192.0.2.9:0/1")
+        before = calls.read_text().count("open ")
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            purge = pool.submit(self.standby.request, cmd="lun purge", name="disk")
+            soon(lambda: purge.done() or calls.read_text().count("open ") > before + 4)
+            self.assertTrue((self.ceph / "image.disk").exists())
+            lock.unlink()
+            self.assertTrue(purge.result()["purged"])
+
+    def test_a_reservation_that_came_after_the_record_keeps_the_image(self):
+        record = self.standby.request(cmd="lun delete", lun="disk")["record"]
+        hosts = self.hosts()
+        session = self.owner.login(hosts, "a")
+        hosts.does("register", session, DISK, 5)
+        hosts.does("reserve", session, DISK, 5, 1)
+        self.owner.text("lun", "offline", "disk", "--force")
+        self.commit_removal(record)
+        self.assertFalse(self.standby.request(cmd="lun purge", name="disk")["purged"])
+        self.assertEqual(((self.ceph / "image.disk").exists(), self.document()["files"]), (True, {}))
+
+    def test_another_image_of_the_same_name_is_not_deleted(self):
+        self.owner.text("lun", "offline", "disk")
+        image, other = self.ceph / "image.disk", self.ceph / "other"
+        other.write_bytes(image.read_bytes())
+        ids = [f"{path.stat().st_ino:x}" for path in (image, other)]
+        other.replace(image)
+        for attribute in self.ceph.glob("image.disk@*"):  # as if Holdfast had created it, too
+            attribute.write_text(attribute.read_text().replace(*ids))
+        self.assertIn("another image has the name", self.standby.refused(1, "refused", "lun", "delete", "disk", "--force"))
 
     def test_a_deletion_is_dropped_when_its_image_is_served_again(self):
         self.interrupt_deletion()

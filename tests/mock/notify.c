@@ -32,6 +32,7 @@ struct notification {
 	int fd;
 	char **reply;
 	size_t *reply_len;
+	char lose[MOCK_PATH]; /* the path of CONF.lose */
 };
 
 /* The path of a socket is short, so it has a hash of the object's name. */
@@ -179,6 +180,8 @@ static void *reply_main(void *arg)
 
 	*n->reply = packet_receive(n->fd, n->reply_len);
 	close(n->fd);
+	if (*n->reply_len > 4 && !memcmp(*n->reply, "HFD1", 4) && !unlink(n->lose))
+		*n->reply_len = 0;
 	n->done(n, n->arg);
 	return NULL;
 }
@@ -190,6 +193,7 @@ int mock_rados_aio_notify(rados_ioctx_t pool, const char *name, rados_completion
 	const struct sockaddr_un a = address_of(pool, name);
 	struct notification *n = c;
 
+	snprintf(n->lose, sizeof(n->lose), "%s.lose", ((struct mock_client *)pool)->conf);
 	n->reply = reply;
 	n->reply_len = reply_len;
 	n->fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
