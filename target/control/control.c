@@ -316,7 +316,9 @@ static int next_deadline(uint64_t now, uint64_t leave_at)
 
 static void control_turn(uint64_t leave_at)
 {
-	struct pollfd p[CLIENTS_MAX + 3], *remote = &p[CLIENTS_MAX + 2];
+	struct pollfd p[CLIENTS_MAX + 3], *remote = &p[2];
+	struct client *polled[CLIENTS_MAX];
+	unsigned n = 0;
 	uint64_t now = reactor_now_ms(), count;
 	bool room = !leave_at && client_slot(false) && now >= control.accept_at;
 
@@ -324,22 +326,23 @@ static void control_turn(uint64_t leave_at)
 	p[1] = (struct pollfd){ .fd = room ? control.socket.listen_fd : -1, .events = POLLIN };
 	*remote = (struct pollfd){ .fd = client_slot(true) ? control_remote_fd() : -1,
 				   .events = POLLIN };
-	for (unsigned i = 0; i < CLIENTS_MAX; i++) {
-		const struct client *c = &control.clients[i];
-
-		p[i + 2] = (struct pollfd){ .fd = c->state == CLIENT_FREE ? -1 : c->fd,
-					    .events = client_events(c) };
+	/* poll() refuses more entries than RLIMIT_NOFILE, even unused ones. */
+	for (struct client *c = control.clients; c < control.clients + CLIENTS_MAX; c++) {
+		if (c->state == CLIENT_FREE)
+			continue;
+		p[n + 3] = (struct pollfd){ .fd = c->fd, .events = client_events(c) };
+		polled[n++] = c;
 	}
-	if (poll(p, CLIENTS_MAX + 3, next_deadline(now, leave_at)) < 0)
+	if (poll(p, n + 3, next_deadline(now, leave_at)) < 0)
 		return;
 	/* Read this before checking the jobs, so that a job that ends now wakes the next turn. */
 	if (p[0].revents && read(wake_fd, &count, sizeof(count)) < 0)
 		(void)0;
 	if (p[0].revents)
 		control_job_turn();
-	for (unsigned i = 0; i < CLIENTS_MAX; i++)
-		if (control.clients[i].state != CLIENT_FREE)
-			client_ready(&control.clients[i], p[i + 2].revents);
+	for (unsigned i = 0; i < n; i++)
+		if (polled[i]->state != CLIENT_FREE)
+			client_ready(polled[i], p[i + 3].revents);
 	if (p[1].revents)
 		client_accept();
 	if (remote->revents)
