@@ -109,7 +109,7 @@ bool net_listening(const struct config_portal *portal, char *why, size_t size)
 	return true;
 }
 
-struct config *config_load(const char *file, unsigned how, FILE *errors)
+struct config *config_load_again(const struct config *running, const char *file, FILE *errors)
 {
 	return config_parse(file, world.config, strlen(world.config), errors);
 }
