@@ -166,9 +166,11 @@ static bool store_locally(const char *state_dir, const char *name, const char *t
 
 	if (lock < 0)
 		return false;
-	ok = access(api_file_path(path, state_dir, name, SUFFIX), F_OK)
-		     ? api_file_write(lock, path, text, strlen(text), e)
-		     : name_taken(name, e);
+	ok = access(api_file_path(path, state_dir, name, SUFFIX), F_OK) || name_taken(name, e);
+	if (ok && !api_file_write(lock, path, text, strlen(text), e)) {
+		unlink(path); /* it may be there, and nobody gets its secret */
+		ok = false;
+	}
 	close(lock);
 	return ok;
 }
@@ -227,15 +229,21 @@ bool api_token_revoke(const struct api_daemon *d, const char *name, struct txn_e
 {
 	enum api_shared_outcome outcome;
 	char path[PATH_MAX];
-	int err;
+	int err, unsynced;
 
 	if (!api_token_check_name(name, e))
 		return false;
-	err = unlink(api_file_path(path, d->state_dir, name, SUFFIX)) ? -errno
-								      : state_sync_dir(path);
+	err = unlink(api_file_path(path, d->state_dir, name, SUFFIX)) ? -errno : 0;
+	/* Also without a file, so that a repeat completes a removal that was not durable. */
+	unsynced = state_sync_dir(path);
 	outcome = change_shared(d, name, NULL, e);
 	if (outcome == API_SHARED_DONE || outcome == API_SHARED_FAILED)
 		return outcome == API_SHARED_DONE;
+	if (!err && unsynced)
+		return txn_fail_advice(
+			e, TXN_UNFINISHED, "repeat the command",
+			"the token is revoked, but a power failure could bring it back: %s: %s",
+			path, strerror(-unsynced));
 	if (err == -ENOENT)
 		return txn_fail_advice(e, TXN_NOT_FOUND, "'holdfast token list' shows them",
 				       "no token is named '%s'", name);
