@@ -70,7 +70,7 @@ static bool claims_each(struct claims *c, bool (*fn)(char *text, const char *has
 		for (unsigned i = 0; i < config->ntargets; i++) {
 			const struct config_target *t = &config->targets[i];
 
-			for (c->l = t->luns; c->l < t->luns + t->nluns; c->l++)
+			for (c->l = t->luns; c->l && c->l < t->luns + t->nluns; c->l++)
 				if (claim_hash(t, c->l, c->kind, hash) && fn(c->text, hash))
 					return true;
 		}

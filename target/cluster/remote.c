@@ -124,7 +124,8 @@ static unsigned exchange_step(struct exchange *x, struct remote_call *calls, uns
 		if (calls[i].err != -ETIMEDOUT)
 			continue;
 		if (slot->answer) {
-			calls[i].answer = json_incref(slot->answer);
+			calls[i].answer = slot->answer;
+			slot->answer = NULL;
 			calls[i].err = 0;
 		} else if (slot->too_old) {
 			calls[i].err = -EPROTONOSUPPORT;
@@ -289,7 +290,7 @@ bool remote_receive(const struct message_in *m)
 	} else if (running >= RUNNING_MAX || !call_start(id, body, m)) {
 		message_answer(m, NULL, 0);
 	}
+	json_decref(body); /* under the lock, as the call's thread does */
 	pthread_mutex_unlock(&serve_lock);
-	json_decref(body);
 	return true;
 }

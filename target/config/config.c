@@ -187,6 +187,16 @@ void config_text_free(struct config_text *t)
 	t->bytes = NULL;
 }
 
+/* All threads read a configuration, so it shares no reference count with its caller. */
+static json_t *must_copy(const json_t *document)
+{
+	json_t *copy = json_deep_copy(document);
+
+	if (document && !copy)
+		abort();
+	return copy;
+}
+
 struct config *config_load_text(const char *file, const struct config_text *t, unsigned how,
 				FILE *errors)
 {
@@ -205,7 +215,7 @@ struct config *config_load_text(const char *file, const struct config_text *t, u
 	if (c) {
 		c->stamp = t->stamp;
 		c->text = *t;
-		json_incref(t->shared);
+		c->text.shared = must_copy(t->shared);
 		c->text.bytes = memcpy(must_alloc(t->len, 1), t->bytes, t->len);
 	}
 	free(dir);

@@ -230,7 +230,7 @@ static bool host_is_local(const struct config *c, const struct login_host *h)
 {
 	bool local = false;
 
-	for (const struct config_target *t = c->targets; t < c->targets + c->ntargets; t++) {
+	for (const struct config_target *t = c->targets; t && t < c->targets + c->ntargets; t++) {
 		if (!access_grant(t->hosts, t->nhosts, h))
 			continue;
 		if (config_target_is_shared(c, t))
@@ -242,8 +242,8 @@ static bool host_is_local(const struct config *c, const struct login_host *h)
 
 static bool backup_is_shared(const struct config *c, const struct config_backup *b)
 {
-	for (const struct config_target *t = c->targets; t < c->targets + c->ntargets; t++)
-		for (const struct config_lun *l = t->luns; l < t->luns + t->nluns; l++)
+	for (const struct config_target *t = c->targets; t && t < c->targets + c->ntargets; t++)
+		for (const struct config_lun *l = t->luns; l && l < t->luns + t->nluns; l++)
 			if (config_is_shared(c, l) && config_backup_has(b, l->name))
 				return true;
 	return false;
@@ -253,12 +253,12 @@ static void objects_add(struct config_digest *d)
 {
 	const struct config *c = d->cfg;
 
-	for (const struct config_target *t = c->targets; t < c->targets + c->ntargets; t++) {
+	for (const struct config_target *t = c->targets; t && t < c->targets + c->ntargets; t++) {
 		if (!config_target_is_shared(c, t))
 			continue;
 		object_add(d, ACCESS, NULL, t->name, t);
 		object_add(d, TARGET, NULL, t->name, t);
-		for (const struct config_lun *l = t->luns; l < t->luns + t->nluns; l++)
+		for (const struct config_lun *l = t->luns; l && l < t->luns + t->nluns; l++)
 			if (config_is_shared(c, l))
 				object_add(d, LUN, t->name, l->name, l);
 	}

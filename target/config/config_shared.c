@@ -56,7 +56,8 @@ const char *config_shared_file(const json_t *document, const char *prefix, const
 
 json_t *config_shared_next(const json_t *document, json_t *text, json_t *files)
 {
-	json_t *all = document ? json_copy(config_shared_files(document)) : json_object(), *value;
+	json_t *all = document ? json_deep_copy(config_shared_files(document)) : json_object(),
+	       *value;
 	const char *name;
 
 	json_object_foreach(files, name, value) {
@@ -67,10 +68,10 @@ json_t *config_shared_next(const json_t *document, json_t *text, json_t *files)
 			return NULL;
 		}
 	}
-	return json_pack("{s:i, s:I, s:o, s:O, s:o}", "holdfast_config", VERSION, "generation",
+	return json_pack("{s:i, s:I, s:o, s:o, s:o}", "holdfast_config", VERSION, "generation",
 			 (json_int_t)config_shared_generation(document) + 1, "id",
 			 json_sprintf("%08x%08x", arc4random(), arc4random()), "text",
-			 text ?: json_object_get(document, "text"), "files", all);
+			 json_deep_copy(text ?: json_object_get(document, "text")), "files", all);
 }
 
 /* ---- part of config_check.h ------------------------------------------------------------------ */

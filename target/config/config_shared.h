@@ -11,6 +11,8 @@
  *	text		YAML, with only the sections of config_shared_sections
  *	files		{NAME: TEXT}: what a single server keeps under that name in state_dir
  *
+ * Threads that share a document copy its values instead of taking references.
+ *
  * Pure. A document that is passed in may be NULL, which is generation 0.
  */
 #ifndef TARGET_CONFIG_SHARED_H

@@ -164,7 +164,7 @@ static void put_provisioned(json_t *o, const char *target, const struct backend_
 	uint64_t bytes = 0, snapshot_bytes = 0, count = 0;
 	unsigned at = 0;
 
-	for (const struct config_target *t = c->targets; t < c->targets + c->ntargets; t++)
+	for (const struct config_target *t = c->targets; t && t < c->targets + c->ntargets; t++)
 		for (unsigned i = 0; i < t->nluns; i++, at++) {
 			const uint64_t size = size_of(now->lus[at], &t->luns[i]);
 

@@ -79,13 +79,15 @@ json_t *control_cluster_config(struct control_request *rq)
 		return error;
 	result = json_pack("{s:I}", "generation", (json_int_t)config_shared_generation(document));
 	if (!rq->name) {
-		json_object_set(result, "text", json_object_get(document, "text") ?: json_null());
+		json_object_set_new(result, "text",
+				    json_deep_copy(json_object_get(document, "text"))
+					    ?: json_null());
 		return control_answer(result);
 	}
 	files = json_object();
 	json_object_foreach(config_shared_files(document), name, text)
 		if (!strncmp(name, rq->name, strlen(rq->name)))
-			json_object_set(files, name, text);
+			json_object_set_new(files, name, json_deep_copy(text));
 	json_object_set_new(result, "files", files);
 	return control_answer(result);
 }

@@ -170,7 +170,7 @@ static const char *file_user(const char *path, const struct lu *own, void (*aliv
 		return NULL;
 	probes = must_alloc(now->nlus + 1, sizeof(*probes));
 	for (const struct config_target *t = now->cfg->targets;
-	     t < now->cfg->targets + now->cfg->ntargets; t++)
+	     t && t < now->cfg->targets + now->cfg->ntargets; t++)
 		for (unsigned i = 0; i < t->nluns; i++, at++) {
 			/* An open image has locked its backing files. */
 			const unsigned chain = backend_busy(now->lus[at]->be) ? PROBE_CHAIN : 0;
@@ -323,7 +323,7 @@ static uint64_t start_stamp; /* of the file that the daemon was started with */
 /* Whether the configuration has a LUN of this name, or with the data or state of `in`. */
 static bool is_configured(const struct config *c, const char *name, const struct intent *in)
 {
-	for (const struct config_target *t = c->targets; t < c->targets + c->ntargets; t++)
+	for (const struct config_target *t = c->targets; t && t < c->targets + c->ntargets; t++)
 		for (unsigned i = 0; i < t->nluns; i++)
 			if (name ? !strcmp(t->luns[i].name, name)
 				 : config_backing_id(&t->luns[i]) == in->backing ||
@@ -681,7 +681,7 @@ void deletions_poll(void)
 		    json_equal(text, json_object_get(before, name)))
 			job_put(&attempt_get(name + strlen(CONFIG_DELETING), false)->job);
 	json_decref(before);
-	before = json_incref(files);
+	before = json_deep_copy(files);
 }
 
 static void resume_main(void *unused)

@@ -344,7 +344,7 @@ static bool has_own_disk(const struct config *now, FILE *errors)
 {
 	for (unsigned t = 0; t < now->ntargets; t++)
 		for (const struct config_lun *l = now->targets[t].luns;
-		     l < now->targets[t].luns + now->targets[t].nluns; l++)
+		     l && l < now->targets[t].luns + now->targets[t].nluns; l++)
 			if (!l->image)
 				return fprintf(
 					errors,

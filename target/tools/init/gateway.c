@@ -204,8 +204,8 @@ static void take_hosts(struct init_gateway *g, struct init_plan *p, const struct
 	const bool has_target = take_target(p, cfg);
 
 	json_array_clear(p->hosts);
-	for (const struct login_host *h = cfg->hosts; has_target && h < cfg->hosts + cfg->nhosts;
-	     h++) {
+	for (const struct login_host *h = cfg->hosts;
+	     has_target && h && h < cfg->hosts + cfg->nhosts; h++) {
 		if (!h->group || strcmp(h->group, INIT_GROUP) != 0 || h->ninitiators != 1 ||
 		    *h->auth.mutual_user || !is_plain(h->initiators[0]) ||
 		    !is_plain(h->auth.user) || !is_plain(h->auth.secret))
