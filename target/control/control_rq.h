@@ -22,8 +22,8 @@ struct control_request {
 	struct visit *visit; /* for what is served, also lu */
 	struct lu *lu;	     /* "lun" */
 	bool force, dry_run, holder, brief, away, temporary, no_snapshot, new_device, owner;
-	const char *file; /* borrowed; NULL: not given */
-	json_int_t last;  /* records; 0: not given */
+	const char *file;      /* borrowed; NULL: not given */
+	json_int_t last;       /* records; 0: not given */
 	json_int_t older_than; /* seconds */
 	json_int_t since;      /* seconds since 1970, UTC; 0: not given */
 	json_int_t size;       /* bytes; 0: not given */
