@@ -102,6 +102,7 @@ static void ua_allow(struct attention *a)
 {
 	a->due++;
 	a->ever = true;
+	a->allowed = sim_now;
 }
 
 static void ua_orders(struct change *ch, const struct lu_value *old, const struct lu_value *next,
@@ -413,6 +414,8 @@ static void ua_reported(struct cmd *c)
 		 * reached this view after it.
 		 */
 		a->due = ua_coming(c->lun, p, (enum ua)ua, c->consumed);
+		/* So may a RESERVE(6), whose end is still to be reported. */
+		a->due += a->allowed && a->allowed >= c->consumed;
 		a->must = false;
 		a->reported = true;
 		return;

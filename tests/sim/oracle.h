@@ -56,6 +56,7 @@ struct attention {
 	bool must;     /* that change was answered, so the next command must report it */
 	bool ever;     /* some change caused it */
 	uint64_t since;
+	uint64_t allowed; /* when one was last allowed for the end of a RESERVE(6); 0: never */
 };
 
 struct olu {
