@@ -153,8 +153,9 @@ class Faults(CommandTest):
             g.reset()
             g.daemon.start()
             soon(lambda: g.luns()["disk"]["state"] == state)
+            if g is self.gw1:  # the ports of the second gateway cause unit attentions
+                self.as_host(self.write_and_reserve)
         soon(lambda: [g["state"] for g in self.gw1.status()["gateways"]] == ["alive", "alive"])
-        self.as_host(self.write_and_reserve)
         for name, command in operation.before:
             if command == "kill":
                 self.gateways[name].daemon.kill()

@@ -90,7 +90,8 @@ class Steps:
         targets = [[target[member] for member in ("name", "hosts", "alias")] for target in self.admin.request(cmd="target list")["targets"]]
         hosts = [[host[member] for member in ("name", "initiators", "iops")] for host in self.admin.request(cmd="host list")["hosts"]]
         luns = [[lun["target"], lun["lun"], name] for name, lun in self.admin.luns().items()]
-        snapshots = [snapshot["name"] for lun in self.admin.request(cmd="snapshot list")["luns"] for snapshot in lun["snapshots"]]
+        snapshots = [snapshot["name"] for lun in self.admin.request(cmd="snapshot list")["luns"] for snapshot in lun["snapshots"]
+                     if not snapshot["name"].startswith("auto-backup-")]  # those of a removed job go in the background
         return targets, hosts, luns, snapshots, self.admin.json("token", "list")
 
     def test_every_command(self):
