@@ -92,12 +92,16 @@ static void follow_main(void *unused)
 
 void follow_start(void)
 {
+	struct shared_config_state s;
+
 	if (!cluster_on())
 		return;
 	pthread_mutex_lock(&follower.lock);
 	follower.started = true;
 	pthread_mutex_unlock(&follower.lock);
-	shared_config_poll();
+	shared_config_state(&s);
+	if (s.behind) /* otherwise this would only hasten an attempt to connect */
+		shared_config_poll();
 }
 
 void follow_begin(void)
