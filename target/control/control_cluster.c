@@ -103,6 +103,18 @@ static void away_count(void *arg, const struct seat *s, const struct seat_age *a
 	}
 }
 
+/* This gateway's heartbeat, in the table as it was read last. */
+static uint64_t beat_read(void)
+{
+	struct cluster_status s;
+
+	cluster_status(&s);
+	for (const struct peer *p = s.rules.peers; p < s.rules.peers + s.rules.n; p++)
+		if (p->g.id == s.rules.id)
+			return p->g.beat;
+	return 0;
+}
+
 /*
  * Waits until there are none, for `ms` of the table clock. Returns how many are left. A LUN cannot
  * be closed while anybody looks at what is served, so rq->lu may be gone afterwards.
@@ -112,7 +124,10 @@ static unsigned wait_for(const struct control_request *rq, struct where *w, unsi
 	void (*count)(void *arg, const struct seat *s, const struct seat_age *age) =
 		w->lun ? move_count : away_count;
 	const uint64_t begun = reactor_now_ms(), clock_begun = cluster_table_clock();
+	/* A table with this heartbeat was read after the change. */
+	const uint64_t current = beat_read() + 2;
 	uint64_t elapsed, counted;
+	bool stale;
 
 	w->since = w->since ? w->since : begun;
 	visit_end(rq->visit);
@@ -123,7 +138,9 @@ static unsigned wait_for(const struct control_request *rq, struct where *w, unsi
 		counted = cluster_table_clock() - clock_begun;
 		w->stalled = elapsed > counted ? elapsed - counted : 0;
 		w->n = 0;
+		stale = w->lun && beat_read() < current;
 		cluster_seats(count, w);
+		w->vain &= !stale;
 	} while (w->n && !w->vain && counted < ms && elapsed < WAIT_MS &&
 		 !__atomic_load_n(&daemon_state.stopping, __ATOMIC_RELAXED));
 	visit_begin(rq->visit);
