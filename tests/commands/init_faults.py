@@ -1,12 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Fails the Nth system call of `holdfast init`, for all N (injector.py). Afterwards:
+"""Fails the Nth system call of `holdfast init`, and kills it there, for all N (injector.py). Afterwards:
 
 - an exit status of 0 means that all files are complete;
 - any other status means that no file is left;
 - a configuration that exists is complete, because the daemon would start with it;
 - unless all is done, a repeat completes the command.
-
-Kills are tried only with HF_CASE: `init` writes its files in place, so a kill can leave some of them incomplete.
 """
 import re
 import shutil
@@ -64,7 +62,7 @@ class Faults(CommandTest):
         self.assertEqual(done.status, 0, done.err)
         self.complete_files = self.files()
         self.assertEqual(sorted(self.complete_files), ["connect-a.sh", "connect-b.sh", "holdfast.yaml"])
-        sweep("init", ["command"], self.try_fault, ["fail"])
+        sweep("init", ["command"], self.try_fault)
 
 
 main()

@@ -38,7 +38,9 @@ class Injector:
         path.write_bytes(bytes(512))
         with open(path, "r+b") as file:
             self.shared = mmap.mmap(file.fileno(), 0)
-        self.environment = [f"LD_PRELOAD={PROGRAMS}/tests/commands/injector.so", f"HOLDFAST_FAULTS={path}"]
+        library = f"{PROGRAMS}/tests/commands/injector.so"
+        assert os.path.exists(library), f"{library} is not built, so no call would fail"
+        self.environment = [f"LD_PRELOAD={library}", f"HOLDFAST_FAULTS={path}"]
 
     def arm(self, mode, nth, only=""):
         """only: the name of the one function whose calls count. A call that is held stays so."""

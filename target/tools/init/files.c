@@ -6,6 +6,7 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -28,6 +29,17 @@ static bool check_absent(const char *path, const char *advice, struct txn_error 
 				       "%s exists, and 'init' replaces no file", path);
 	return errno == ENOENT || txn_fail_advice(e, TXN_FILE, errno == EACCES ? "try sudo" : NULL,
 						  "%s: %s", path, strerror(errno));
+}
+
+/*
+ * The configuration's name while the scripts are written. If it exists, an `init` was killed, and
+ * the scripts beside it belong to no configuration.
+ */
+static void unfinished_path(const char *config, char path[PATH_MAX])
+{
+	const char *slash = strrchr(config, '/'), *name = slash ? slash + 1 : config;
+
+	(void)snprintf(path, PATH_MAX, "%.*s.%.200s.init", (int)(name - config), config, name);
 }
 
 bool init_check_unused(const char *config, const char *control, struct txn_error *e)
@@ -158,14 +170,17 @@ static struct config *check_as_root(struct init_plan *p, const char *config, jso
 struct config *init_check(struct init_plan *p, const char *config, json_t **files,
 			  json_t **warnings, struct txn_error *e)
 {
+	char unfinished[PATH_MAX];
 	json_t *file, *lines;
 	struct config *c;
 	size_t i;
 
 	*files = files_of(p, config);
 	*warnings = NULL;
+	unfinished_path(config, unfinished);
 	json_array_foreach(*files, i, file) {
-		if (!check_absent(init_text(file, "path"),
+		if ((!i || access(unfinished, F_OK)) &&
+		    !check_absent(init_text(file, "path"),
 				  "remove the connect-* scripts of an earlier 'init'", e))
 			return NULL;
 	}
@@ -200,34 +215,59 @@ static void give_directories(const struct config *c, const char *config_dir, str
 			cannot_create(e, dirs[i]);
 }
 
+static void create_file(const char *path, const json_t *file, gid_t readers, struct txn_error *e)
+{
+	const int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
+
+	if (fd < 0 || !write_text(fd, file, readers))
+		cannot_create(e, init_text(file, "path"));
+	if (fd >= 0)
+		close(fd);
+}
+
+/*
+ * The configuration gets its name last, so that one that exists is complete, and has its scripts.
+ */
+static void create_files(const json_t *files, gid_t readers, int dir, struct txn_error *e)
+{
+	const char *config = init_text(json_array_get(files, 0), "path");
+	char unfinished[PATH_MAX];
+	size_t n = 1;
+
+	unfinished_path(config, unfinished);
+	create_file(unfinished, json_array_get(files, 0), readers, e);
+	for (; !e->kind && n < json_array_size(files); n++)
+		create_file(init_text(json_array_get(files, n), "path"), json_array_get(files, n),
+			    0, e);
+	if (!e->kind && (fsync(dir) || rename(unfinished, config)))
+		cannot_create(e, config);
+	if (!e->kind && fsync(dir)) {
+		cannot_create(e, config);
+		unlink(config);
+	}
+	while (e->kind && --n)
+		unlink(init_text(json_array_get(files, n), "path"));
+	unlink(unfinished);
+}
+
 bool init_create(const json_t *files, const struct config *c, struct txn_error *e)
 {
-	char *dir = path_dir(init_text(json_array_get(files, 0), "path"));
-	size_t created = 0;
+	const char *config = init_text(json_array_get(files, 0), "path");
+	char *dir = path_dir(config);
 	int fd;
 
 	if (mkdir(dir, 0700) && errno != EEXIST)
 		cannot_create(e, dir);
 	else if (c->user)
 		give_directories(c, dir, e);
-	while (!e->kind && created < json_array_size(files)) {
-		const json_t *file = json_array_get(files, created);
-
-		fd = open(init_text(file, "path"), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-		if (fd < 0 || !write_text(fd, file, created ? 0 : c->gid))
-			cannot_create(e, init_text(file, "path"));
-		if (fd >= 0) {
-			created++;
-			close(fd);
-		}
-	}
-	fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (fd < 0 || fsync(fd))
+	fd = e->kind ? -1 : open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (!e->kind && fd < 0)
 		cannot_create(e, dir);
+	flock(fd, LOCK_EX); /* against another `init`; some network file systems have no locks */
+	if (!e->kind && check_absent(config, NULL, e))
+		create_files(files, c->gid, fd, e);
 	if (fd >= 0)
 		close(fd);
-	while (e->kind && created--)
-		unlink(init_text(json_array_get(files, created), "path"));
 	free(dir);
 	return !e->kind;
 }

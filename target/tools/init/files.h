@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Checks and creates the files of `holdfast init`. It never replaces one. Main thread; blocks. */
+/*
+ * Checks and creates the files of `holdfast init`. It replaces only those of an `init` that was
+ * killed. Main thread; blocks.
+ */
 #ifndef TARGET_INIT_FILES_H
 #define TARGET_INIT_FILES_H
 
