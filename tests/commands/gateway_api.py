@@ -129,6 +129,10 @@ class Conversion(ApiTest):
         self.start_api(first)
         self.token = self.new_token(first, "old")
         self.gives("gateways", first, "createDisk", {"size": M}, disk="vm")
+        damaged = first.dir / "state/api/damaged"
+        damaged.write_bytes(b"x" * 2**16)
+        self.assertIn(f"cannot read {damaged}", first.holdfast("cluster", "convert").err)
+        damaged.unlink()
         first.text("cluster", "convert")
         second = self.add_gateway("targets: []\n")
         self.start_api(second)

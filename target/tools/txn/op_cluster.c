@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Implements cluster.h. */
 #include <dirent.h>
+#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -133,15 +134,22 @@ static void take_files(struct txn *t, const char *state_dir, const char *directo
 
 	(void)snprintf(path, sizeof(path), "%s/%s", state_dir, directory);
 	dir = opendir(path);
-	while (dir && (d = readdir(dir))) {
+	if (!dir && errno != ENOENT)
+		txn_fail(&t->error, TXN_FILE, "cannot read %s: %s", path, strerror(errno));
+	while (dir && !t->error.kind && (d = readdir(dir))) {
 		ssize_t n;
 
 		(void)snprintf(path, sizeof(path), "%s/%s/%s", state_dir, directory, d->d_name);
-		n = d->d_type == DT_REG ? state_read(path, text, STATE_FILE_MAX) : -1;
-		if (n < 0)
+		if (d->d_type != DT_REG)
 			continue;
-		text[n] = '\0';
-		txn_put_file(t, path + strlen(state_dir) + 1, text);
+		n = state_read(path, text, STATE_FILE_MAX);
+		if (n < 0 || n == STATE_FILE_MAX) {
+			txn_fail(&t->error, TXN_FILE, "cannot read %s: %s", path,
+				 strerror(n < 0 ? (int)-n : EFBIG));
+		} else {
+			text[n] = '\0';
+			txn_put_file(t, path + strlen(state_dir) + 1, text);
+		}
 	}
 	if (dir)
 		closedir(dir);
