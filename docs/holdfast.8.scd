@@ -104,7 +104,7 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 		The portals' TCP port, and the keys *state_dir* and *control*.
 
 	*--api* _ADDRESS_:_PORT_
-		Where *holdfast-api*(8) listens. Default: it is off. Not for two servers.
+		Where *holdfast-api*(8) listens. Default: it is off. For two servers, a floating address.
 
 	*--config* _FILE_
 		The file to create. Default: /etc/holdfast/holdfast.yaml.

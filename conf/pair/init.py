@@ -35,7 +35,7 @@ COROSYNC_FILE = pathlib.Path("/etc/corosync/corosync.conf")
 AUTHKEY = pathlib.Path("/etc/corosync/authkey")
 CIB = pathlib.Path("/var/lib/pacemaker/cib/cib.xml")
 DISK_MIN = 320 << 20  # mkfs.xfs needs 300 MiB
-TARGET_OPTIONS = ("platform", "network", "host", "disk", "prefix", "port")
+TARGET_OPTIONS = ("platform", "network", "host", "disk", "prefix", "port", "api")
 PAIR_OPTIONS = ("server", "volume", "replication", "fence", "user")
 START_OVER = f"to start over and erase the volume: stop pacemaker and corosync on both servers, remove {RECORD}, and add --force"
 

@@ -181,6 +181,9 @@ class Pair:
         for floating in self.floating:
             if any(floating.ip in (server.address, server.replication) for server in self.servers):
                 raise invalid("network", str(floating), "a floating address that neither server has")
+        for text in self.options.get("api", []):
+            if text.rpartition(":")[0].strip("[]") not in ("0.0.0.0", "::", *(str(floating.ip) for floating in self.floating)):
+                raise invalid("api", text, f"a floating address of --network and a port, such as {self.floating[0].ip}:3261")
         if any(len(server.fence_devices) > FENCE_LEVELS_MAX for server in self.servers):
             raise UsageError(f"--fence is given too often (expected at most {FENCE_LEVELS_MAX} devices for a server)")
         if self.drbd and self.devices:

@@ -161,11 +161,15 @@ class Takeover:
         """Those that the resource agent has published on the active server."""
         words = [word.partition("=") for word in self.attributes(self.active).get(f"holdfast-needs-{self.target}", "").split()]
         ids = next((value for key, _, value in words if key == "ids"), None)
+        volumes = tuple(values(member).get("directory", "").rstrip("/") + "/" for member in self.members
+                        if member.get("type") == "Filesystem")
         for key, _, value in [("program", "=", "holdfastd"), *words]:
             if key == "program" and not shutil.which(value):
                 yield f"{value} is not installed"
             elif key == "device" and not system.is_block_device(value):
                 yield f"the device {value} of a LUN is missing"
+            elif key == "directory" and not value.startswith(volumes) and not os.path.isdir(value):
+                yield f"the backup directory {value} is missing"
             elif key == "user" and system.user_ids(value) != ids:
                 yield f"the user {value} does not have the IDs {ids} that it has on {self.active}"
             elif key == "version" and version_of(self.version) < version_of(value):

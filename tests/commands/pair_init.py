@@ -85,12 +85,14 @@ class Init(PairTest):
 
     def test_shared_disk(self):
         self.changes_nothing(self.a, lambda: self.init(SHARED, "--dry-run"), 0, "two_node: 1")
-        self.assertIn(f"erase {VOLUME}", self.succeeded(self.init(SHARED)))
+        options = SHARED | {"api": ["10.77.1.100:3261"]}
+        self.assertIn(f"erase {VOLUME}", self.succeeded(self.init(options)))
         self.b.disk = self.make_disk()
         self.changes_nothing(self.b, self.join, 1, "two disks need --replication")
         self.b.disk = self.a.disk
         self.assertNotIn("erase", self.succeeded(self.join()))
         self.check_volume()
+        self.assertRegex(self.on_volume("cat holdfast.yaml"), r'(?m)^api:\s.*listen: "?10.77.1.100:3261')
         cib = self.check_cluster()
         self.assertEqual([member.get("id") for member in cib.iterfind(".//group/primitive")], ["volume", "target", "address", "address2"])
         self.assertEqual([(level.get("target"), level.get("index")) for level in cib.iter("fencing-level")],
@@ -100,7 +102,7 @@ class Init(PairTest):
 
         self.on_volume("echo kept > data")
         self.a.file("/calls").write_text("")
-        self.succeeded(self.init(SHARED, "--force"))
+        self.succeeded(self.init(options, "--force"))
         self.assertEqual(self.a.calls(), ["systemctl enable --now corosync pacemaker"])
         self.changes_nothing(self.a, lambda: self.init(SHARED | {"disk": ["other=1G"]}, "--force"), 1, "was set up with other options")
         self.a.file(RECORD).unlink()
@@ -186,7 +188,7 @@ class Init(PairTest):
                  ({"network": ["10.77.1.11/24"]}, 1, "expected an unused one"), ({"network": ["10.77.9.9/24"]}, 1, "has no address in"),
                  ({"disk": [f"x={VOLUME}"]}, 2, "replicates only the volume"), ({"disk": ["x=big"]}, 2, "--disk: "),
                  ({"host": ["\udcff"]}, 2, "UTF-8"), ({"config": ["/x"]}, 2, "--config cannot be given"),
-                 ({"join": ["-"]}, 2, "with --join")]
+                 ({"api": ["10.77.1.11:3261"]}, 2, "a floating address of --network"), ({"join": ["-"]}, 2, "with --join")]
         for change, status, text in cases[::STRIDE]:
             with self.subTest(change=change):
                 self.changes_nothing(self.a, lambda change=change: self.init(DRBD | change), status, text)

@@ -24,7 +24,8 @@ FILES = {
     "cib": f"""<cib><configuration>
         <crm_config><cluster_property_set><nvpair name="stonith-enabled" value="true"/></cluster_property_set></crm_config>
         <resources>{primitive("ipmi", "stonith::fence_test", pcmk_host_list="a")}
-        <group>{primitive("fs", "ocf:heartbeat:Filesystem", device=VOLUME, fstype="ext4")}{primitive("iscsi", "ocf:holdfast:server")}
+        <group>{primitive("fs", "ocf:heartbeat:Filesystem", device=VOLUME, fstype="ext4", directory="/srv/volume")}
+        {primitive("iscsi", "ocf:holdfast:server")}
         {primitive("ip", "ocf:heartbeat:IPaddr2", ip="10.77.1.100")}</group>
         <clone>{primitive("r0", "ocf:linbit:drbd", drbd_resource="r0")}</clone></resources><constraints/></configuration>
         <status><node_state uname="a" in_ccm="1790000000" crmd="1790000000"><transient_attributes><instance_attributes>
@@ -58,6 +59,8 @@ FAULTS = [
     ([("cib", "linbit", "none")], 1, "ocf:none:drbd is not installed"),
     ([("cib", "program=sh", "program=none")], 1, "none is not installed"),
     ([("cib", f"device={VOLUME}", "device=/dev/none")], 1, "the device /dev/none of a LUN is missing"),
+    ([("cib", "program=sh", "directory=/srv/volume2/backups")], 1, "the backup directory /srv/volume2/backups is missing"),
+    ([("cib", "program=sh", "directory=/srv/volume/backups directory=/run")], 0, "ready"),
     ([("cib", "902:902", "903:902")], 1, "does not have the IDs 903:902"),
     ([("cib", "0.1.0", "10.0.0")], 1, "is older than 10.0.0 on a"),
     ([("now", FILES["now"], "")], 2, "Pacemaker does not answer"),

@@ -217,7 +217,7 @@ cat >> "$D/m/a.yaml" <<-END
 	more: [{path: /dev/a/b, to: "u@nas:/x"}, {path: '/dev/c', to: /local}]
 END
 set_up recurring
-ok "the needs follow the configuration" grep -q ' program=holdfast-api user=someone program=ssh device=/dev/a/b device=/dev/c$' "$D/needs"
+ok "the needs follow the configuration" grep -q ' program=holdfast-api user=someone program=ssh directory=/local device=/dev/a/b device=/dev/c$' "$D/needs"
 set_up server stop 0
 ok "the stop ends the API" no_api
 cp "$D/plain.yaml" "$D/m/a.yaml"
