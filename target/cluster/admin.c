@@ -131,8 +131,7 @@ static bool is_unfit(const struct takeovers *all, const struct share *s, const c
 	return true;
 }
 
-/* lun: "TARGET/NAME". NULL: this gateway has no record of it. With the lock. */
-static const struct share *share_named(const char *lun)
+const struct share *share_named(const char *lun)
 {
 	const struct share *s = cluster_state.shares;
 

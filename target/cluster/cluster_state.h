@@ -136,6 +136,8 @@ int seats_run(void);
 
 /* shared_lu.c. Finds or adds the record, without a reference. NULL: no memory. With the lock. */
 struct share *share_find(const uint8_t names[16], const char *lun);
+/* lun: "TARGET/NAME". NULL: this gateway has no record of it. With the lock. */
+const struct share *share_named(const char *lun);
 /* share_offer() with the lock. */
 void seat_offer(struct share *s, uint64_t gateway, enum offer why);
 /* How many seats this gateway has. With the lock. */

@@ -117,11 +117,12 @@ unsigned lun_groups_split(char *why, size_t size)
 bool lun_group_member(const char *lun, unsigned i, char out[SEAT_LUN_MAX + 1])
 {
 	const struct group_member *m = NULL;
+	const struct share *s;
 
 	pthread_mutex_lock(&cluster_state.lock);
-	for (const struct share *s = cluster_state.shares; s && !m; s = s->next)
-		if (!strcmp(s->lun, lun))
-			m = s->group ? &s->group->member : &s->member;
+	s = share_named(lun);
+	if (s)
+		m = s->group ? &s->group->member : &s->member;
 	for (; m && i; i--)
 		m = m->next;
 	if (m)

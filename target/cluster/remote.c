@@ -56,7 +56,7 @@ struct exchange {
 	} slots[GATEWAYS_MAX];
 };
 
-struct flight {
+struct sent_request {
 	struct message_out out; /* first */
 	struct exchange *x;
 	struct slot *slot;
@@ -75,40 +75,40 @@ static void exchange_put(struct exchange *x)
 	free(x);
 }
 
-static void flight_done(struct message_out *out, const void *answer, size_t len)
+static void request_done(struct message_out *out, const void *answer, size_t len)
 {
-	struct flight *f = (struct flight *)out;
+	struct sent_request *sent = (struct sent_request *)out;
 	json_t *decoded = decode(ANSWER_MAGIC, answer, len);
 
 	pthread_mutex_lock(&send_lock);
-	f->slot->in_flight = false;
-	f->slot->answer = decoded;
-	f->slot->too_old = len && !has_magic(ANSWER_MAGIC, answer, len);
+	sent->slot->in_flight = false;
+	sent->slot->answer = decoded;
+	sent->slot->too_old = len && !has_magic(ANSWER_MAGIC, answer, len);
 	if (len) /* otherwise the next attempt waits for the end of the slice */
-		pthread_cond_signal(&f->x->changed);
-	exchange_put(f->x);
+		pthread_cond_signal(&sent->x->changed);
+	exchange_put(sent->x);
 	pthread_mutex_unlock(&send_lock);
-	free(f);
+	free(sent);
 }
 
 /* With the lock. */
-static void flight_send(struct exchange *x, struct slot *slot, const struct gateway *to,
-			json_t *body)
+static void request_send(struct exchange *x, struct slot *slot, const struct gateway *to,
+			 json_t *body)
 {
-	struct flight *f = malloc(sizeof(*f));
+	struct sent_request *sent = malloc(sizeof(*sent));
 	char *message;
 
 	json_put_int(body, "beat", __atomic_load_n(&cluster_state.beat, __ATOMIC_ACQUIRE));
 	message = encode(REQUEST_MAGIC, body);
-	if (f && message) {
-		*f = (struct flight){ .out.done = flight_done, .x = x, .slot = slot };
+	if (sent && message) {
+		*sent = (struct sent_request){ .out.done = request_done, .x = x, .slot = slot };
 		slot->in_flight =
-			!message_send(to->name, to->id, &f->out, message, strlen(message));
+			!message_send(to->name, to->id, &sent->out, message, strlen(message));
 	}
 	if (slot->in_flight)
 		x->refs++;
 	else
-		free(f);
+		free(sent);
 	free(message);
 }
 
@@ -134,13 +134,13 @@ static unsigned exchange_step(struct exchange *x, struct remote_call *calls, uns
 		} else {
 			open++;
 			if (!slot->in_flight)
-				flight_send(x, slot, &calls[i].to, body);
+				request_send(x, slot, &calls[i].to, body);
 		}
 	}
 	return open;
 }
 
-unsigned remote_gateways(struct remote_call out[GATEWAYS_MAX], bool with_self)
+unsigned remote_gateways(struct remote_call out[GATEWAYS_MAX])
 {
 	const struct rules *r = &cluster_state.rules;
 	unsigned n = 0;
@@ -148,7 +148,7 @@ unsigned remote_gateways(struct remote_call out[GATEWAYS_MAX], bool with_self)
 	pthread_mutex_lock(&cluster_state.lock);
 	for (const struct peer *p = r->peers; p < r->peers + r->n; p++)
 		if (rules_live(r, p->g.name, p->g.id) &&
-		    (strcmp(p->g.name, r->me) != 0 || (with_self && p->g.id == r->id)))
+		    (strcmp(p->g.name, r->me) != 0 || p->g.id == r->id))
 			out[n++] = (struct remote_call){ .to = p->g };
 	pthread_mutex_unlock(&cluster_state.lock);
 	return n;

@@ -25,8 +25,8 @@ struct remote_call {
 	int err;
 };
 
-/* Fills `to` of the live gateways, with or without this one. Returns how many. Does not block. */
-unsigned remote_gateways(struct remote_call out[GATEWAYS_MAX], bool with_self);
+/* Fills `to` of the live gateways, this one too. Returns how many. Does not block. */
+unsigned remote_gateways(struct remote_call out[GATEWAYS_MAX]);
 /*
  * Sends the borrowed request to n gateways at once, and waits for them. once: it must not run
  * twice. go_on is called every 100 ms, and returns false to end the wait. A thread that may block.

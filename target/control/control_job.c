@@ -76,8 +76,7 @@ void control_job_alive(void)
 bool control_job_until(void *until_ms)
 {
 	control_job_alive();
-	return reactor_now_ms() < *(const uint64_t *)until_ms &&
-	       !__atomic_load_n(&daemon_state.stopping, __ATOMIC_RELAXED);
+	return daemon_may_wait(until_ms);
 }
 
 static void job_over(struct control_job *j)

@@ -19,57 +19,6 @@ enum {
 	POLL_US = 20000,   /* of the table, which another gateway changes */
 };
 
-static const struct route {
-	const char *cmd;
-	enum {
-		PEERS_ONLY, /* control_shared.c sends it */
-		/* Without a LUN to all gateways, and each LUN's entry is that of its owner. */
-		OWNER,
-		SERVING_OWNER, /* the same, but it waits until an owner serves the LUN */
-		ALL,	       /* lists are joined, and the highest number counts */
-	} to;
-	bool changes;
-	const char *list; /* OWNER: the member of the result with an entry for each LUN or job */
-} routes[] = {
-	{ "lun list", OWNER, .list = "luns" },
-	{ "lun recover", OWNER, true },
-	{ "lun adopt", OWNER, true },
-	{ "lun resize", SERVING_OWNER, true },
-	{ "lun delete", SERVING_OWNER },
-	{ "lun number", ALL },
-	{ "snapshot create", SERVING_OWNER, true },
-	{ "snapshot list", OWNER, .list = "luns" },
-	{ "snapshot delete", SERVING_OWNER, true },
-	{ "snapshot clone", SERVING_OWNER, true },
-	{ "snapshot job", ALL },
-	{ "backup list", OWNER, .list = "jobs" },
-	{ "backup run", SERVING_OWNER, true },
-	{ "backup verify", OWNER, true },
-	{ "backup delete", OWNER, true },
-	{ "job list", ALL },
-	{ "job cancel", ALL, true },
-	{ "session close", ALL, true },
-	{ "pr show", OWNER, .list = "luns" },
-	{ "pr history", OWNER, .list = "luns" },
-	{ "pr export", SERVING_OWNER },
-	{ "pr import", SERVING_OWNER, true },
-	{ "pr prune", SERVING_OWNER, true },
-	{ "pr clear", SERVING_OWNER, true },
-	{ "witness show", OWNER, .list = "luns" },
-	{ "witness log", OWNER, .list = "luns" },
-	{ "witness explain", OWNER, .list = "luns" },
-	{ "cluster check", PEERS_ONLY },
-	{ "cluster await", PEERS_ONLY },
-};
-
-static const struct route *route_of(const struct control_request *rq)
-{
-	for (size_t i = 0; i < sizeof(routes) / sizeof(routes[0]); i++)
-		if (!strcmp(routes[i].cmd, rq->cmd->name))
-			return &routes[i];
-	return NULL;
-}
-
 /* The LUN whose owner answers, or NULL. Groups have one owner, so their first LUN counts. */
 static const struct lu *lun_of(const struct control_request *rq)
 {
@@ -83,21 +32,21 @@ static const struct lu *lun_of(const struct control_request *rq)
 	return lu;
 }
 
-static bool is_for_others(const struct control_request *rq, const struct route *r)
+static bool is_for_others(const struct control_request *rq, const struct control_route *r)
 {
 	struct snapshot_progress unused;
 	struct cluster_lun lun;
 	const struct lu *lu;
 
-	if (r->to == PEERS_ONLY || rq->tsih || (rq->cmd->args & ARG_OWNER && !rq->owner))
+	if (r->to == TO_PEERS || rq->tsih || (rq->cmd->args & ARG_OWNER && !rq->owner))
 		return false;
-	if (r->to == ALL)
+	if (r->to == TO_ALL)
 		return r->changes || !snapshot_job_progress((uint64_t)rq->job, &unused);
 	lu = lun_of(rq);
 	if (!lu || !lu->share) /* an offline LUN has no owner */
 		return !lu && r->list;
 	cluster_lun(opening_lun(lu->opening)->uuid, &lun);
-	return r->to == OWNER ? lun.owner[0] && !lun.mine : !lun.mine || !lun.served;
+	return r->to == TO_OWNER ? lun.owner[0] && !lun.mine : !lun.mine || !lun.served;
 }
 
 static bool is_ok(const json_t *answer)
@@ -127,7 +76,7 @@ static struct cluster_lun await_owner(const uint8_t names[16], uint64_t until, s
 	return lun;
 }
 
-static json_t *no_answer(const struct remote_call *call, const struct route *r)
+static json_t *no_answer(const struct remote_call *call, const struct control_route *r)
 {
 	if (call->err == -EPROTONOSUPPORT)
 		return control_error("refused", "upgrade it, or run this command there",
@@ -149,14 +98,14 @@ static bool has_moved(const uint8_t names[16], const struct cluster_lun *was)
 	return was->served && (!lun.served || lun.owner_id != was->owner_id);
 }
 
-static json_t *ask_owner(json_t *request, const struct route *r, const uint8_t names[16])
+static json_t *ask_owner(json_t *request, const struct control_route *r, const uint8_t names[16])
 {
 	uint64_t until = reactor_now_ms() + (r->changes ? CHANGE_MS : FAILOVER_MS + READ_MS);
 
 	for (;;) {
 		struct remote_call call = { .answer = NULL };
 		const struct cluster_lun lun = await_owner(
-			names, r->to == SERVING_OWNER ? reactor_now_ms() + FAILOVER_MS : 0,
+			names, r->to == TO_SERVING_OWNER ? reactor_now_ms() + FAILOVER_MS : 0,
 			&call.to);
 		bool again;
 
@@ -217,17 +166,17 @@ static void join(json_t *result, json_t *more)
 }
 
 /* The higher, the better a basis for the whole answer. */
-static int rank(const struct remote_call *call, const struct route *r)
+static int rank(const struct remote_call *call, const struct control_route *r)
 {
 	if (!call->answer)
 		return 0;
-	if (r->to == OWNER)
+	if (r->to == TO_OWNER)
 		return call->to.id == cluster_id();
 	return is_ok(call->answer) ? 3 : json_object_get(call->answer, "not_here") ? 1 : 2;
 }
 
 /* A gateway that has died has no jobs and no sessions. One that is silent may have. */
-static json_t *merge(struct remote_call *calls, unsigned n, const struct route *r)
+static json_t *merge(struct remote_call *calls, unsigned n, const struct control_route *r)
 {
 	const struct remote_call *best = calls;
 	json_t *owners = json_object(), *result;
@@ -246,17 +195,17 @@ static json_t *merge(struct remote_call *calls, unsigned n, const struct route *
 	}
 	json_decref(owners);
 	for (const struct remote_call *c = calls; c < calls + n; c++)
-		if (c->err == -ETIMEDOUT && r->to == ALL && !json_object_get(result, "job"))
+		if (c->err == -ETIMEDOUT && r->to == TO_ALL && !json_object_get(result, "job"))
 			return no_answer(c, r);
 	json_object_del(best->answer, "not_here");
 	return rank(best, r) ? json_incref(best->answer) : control_hung_ceph();
 }
 
-static json_t *ask_all(json_t *request, const struct route *r)
+static json_t *ask_all(json_t *request, const struct control_route *r)
 {
 	uint64_t until = reactor_now_ms() + (r->changes ? CHANGE_MS : READ_MS);
 	struct remote_call calls[GATEWAYS_MAX];
-	const unsigned n = remote_gateways(calls, true);
+	const unsigned n = remote_gateways(calls);
 	json_t *answer;
 
 	remote_ask(calls, n, request, r->changes, control_job_until, &until);
@@ -270,8 +219,8 @@ static json_t *ask_all(json_t *request, const struct route *r)
 
 static json_t *forward(struct control_request *rq)
 {
-	const struct route *r = route_of(rq);
-	const struct lu *lu = r->to == ALL ? NULL : lun_of(rq);
+	const struct control_route *r = &rq->cmd->route;
+	const struct lu *lu = r->to == TO_ALL ? NULL : lun_of(rq);
 	uint8_t names[16];
 	json_t *answer;
 
@@ -285,13 +234,13 @@ static json_t *forward(struct control_request *rq)
 
 json_t *control_route_choose(struct control_request *rq, json_t *request)
 {
-	const struct route *r = route_of(rq);
+	const struct control_route *r = &rq->cmd->route;
 
 	if (rq->who->uid == CONTROL_GATEWAY_UID)
-		return r ? NULL
-			 : control_error("bad_request", NULL, "gateways do not forward %s",
-					 rq->cmd->name);
-	if (r && cluster_on() && daemon_cfg()->text.shared && cluster_admits_logins() &&
+		return r->to ? NULL
+			     : control_error("bad_request", NULL, "gateways do not forward %s",
+					     rq->cmd->name);
+	if (r->to && cluster_on() && daemon_cfg()->text.shared && cluster_admits_logins() &&
 	    is_for_others(rq, r)) {
 		rq->route = forward;
 		rq->whole = request;

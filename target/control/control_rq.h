@@ -90,6 +90,20 @@ enum control_arg {
 	ARG_NEW_DEVICE = 1 << 30,
 };
 
+/* Which gateways answer a command if they share their configuration (control_route.h). */
+struct control_route {
+	enum {
+		TO_SELF,
+		TO_PEERS, /* only control_shared.c sends it, to all */
+		/* Without a LUN to all gateways, and each LUN's entry is that of its owner. */
+		TO_OWNER,
+		TO_SERVING_OWNER, /* the same, but it waits until an owner serves the LUN */
+		TO_ALL,		  /* lists are joined, and the highest number counts */
+	} to;
+	bool changes;
+	const char *list; /* TO_OWNER: the member of the result with an entry for each LUN or job */
+};
+
 struct control_cmd {
 	const char *name;
 	unsigned args; /* enum control_arg */
@@ -97,6 +111,7 @@ struct control_cmd {
 	json_t *(*run)(struct control_request *rq); /* the answer */
 	/* The result of a change that was made. */
 	json_t *(*after)(const struct control_change *c);
+	struct control_route route;
 };
 
 /*

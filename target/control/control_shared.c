@@ -170,7 +170,7 @@ static void ask_gateways(struct change *c, json_t *request, unsigned ms)
 	uint64_t until = reactor_now_ms() + ms;
 
 	calls_free(c);
-	c->ncalls = remote_gateways(c->calls, true);
+	c->ncalls = remote_gateways(c->calls);
 	remote_ask(c->calls, c->ncalls, request, false, control_job_until, &until);
 	json_decref(request);
 }
@@ -305,7 +305,7 @@ static json_t *check(struct change *c, bool force)
 static bool has_newcomer(const struct change *c)
 {
 	struct remote_call live[GATEWAYS_MAX];
-	const unsigned n = remote_gateways(live, true);
+	const unsigned n = remote_gateways(live);
 	unsigned asked = 0;
 
 	for (unsigned i = 0; i < n; i++)

@@ -146,12 +146,6 @@ int follow_await(uint64_t generation, json_t **result, bool (*go_on)(void *arg),
 	return reached ? 0 : s.failed ? -EBADMSG : -ETIMEDOUT;
 }
 
-static bool is_before(void *until)
-{
-	return reactor_now_ms() < *(const uint64_t *)until &&
-	       !__atomic_load_n(&daemon_state.stopping, __ATOMIC_RELAXED);
-}
-
 int follow_replace_file(const char *name, const char *was, const char *text)
 {
 	uint64_t until = reactor_now_ms() + REMOVE_MS;
@@ -172,7 +166,8 @@ int follow_replace_file(const char *name, const char *was, const char *text)
 		else if (!next)
 			err = -ENOMEM;
 		else if (!(err = shared_config_commit(now, next, NULL)) || err == -ECANCELED)
-			err = follow_await(config_shared_generation(next), NULL, is_before, &until)
+			err = follow_await(config_shared_generation(next), NULL, daemon_may_wait,
+					   &until)
 				      ?: err;
 		json_decref(next);
 		config_free(now);

@@ -204,8 +204,7 @@ static bool may_wait(const struct reload *r, uint64_t until)
 {
 	if (r->alive)
 		r->alive();
-	return reactor_now_ms() < until &&
-	       !__atomic_load_n(&daemon_state.stopping, __ATOMIC_RELAXED);
+	return daemon_may_wait(&until);
 }
 
 static void wait_disks(const struct reload *r)

@@ -52,3 +52,9 @@ struct readonly_hosts served_readonly_hosts(const struct lu *lu)
 {
 	return (struct readonly_hosts){ .has = may_only_read, .arg = lu };
 }
+
+bool daemon_may_wait(void *until_ms)
+{
+	return reactor_now_ms() < *(const uint64_t *)until_ms &&
+	       !__atomic_load_n(&daemon_state.stopping, __ATOMIC_RELAXED);
+}

@@ -45,6 +45,9 @@ struct daemon {
 	const char *(*upgrade)(int client, bool dry_run, bool force);
 };
 extern struct daemon daemon_state;
+
+/* False from the reactor_now_ms() in the uint64_t *until_ms on, and once the daemon stops. */
+bool daemon_may_wait(void *until_ms);
 extern const struct served served_nothing; /* before the start, and after the end */
 
 static inline const struct served *served(void)

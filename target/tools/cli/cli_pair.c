@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "target/base/health.h"
+#include "target/base/json.h"
 #include "target/config/config_look.h"
 #include "target/config/config_read.h"
 #include "target/tools/cli/cli_error.h"
@@ -95,11 +96,6 @@ static json_t *ask_script(const char *socket_path)
 	return answer;
 }
 
-static const char *text(const json_t *object, const char *member)
-{
-	return json_string_value(json_object_get(object, member)) ?: "";
-}
-
 bool cli_pair_explain(const char *socket_path)
 {
 	json_t *problem;
@@ -113,7 +109,7 @@ bool cli_pair_explain(const char *socket_path)
 		standby = ask_script(socket_path);
 	if (!standby)
 		return false;
-	cli_fail(TXN_UNREACHABLE, "%s", text(standby, "message"));
+	cli_fail(TXN_UNREACHABLE, "%s", json_get_text(standby, "message"));
 	json_array_foreach(json_object_get(standby, "problems"), i, problem)
 		cli_advise(json_string_value(problem) ?: "");
 	return true;
@@ -127,13 +123,13 @@ int cli_pair_check(bool json)
 
 	if (!standby)
 		return -1;
-	if (strcmp(text(standby, "role"), "standby") != 0)
+	if (strcmp(json_get_text(standby, "role"), "standby") != 0)
 		level = HEALTH_CRITICAL;
 	if (json) {
 		cli_show_json(stdout, standby);
 		return (int)level;
 	}
-	printf("HOLDFAST %s: %s\n", health_name(level), text(standby, "summary"));
+	printf("HOLDFAST %s: %s\n", health_name(level), json_get_text(standby, "summary"));
 	for (size_t i = 0; n > 1 && i < n; i++)
 		printf("%s: %s\n", health_name(level),
 		       json_string_value(json_array_get(problems, i)) ?: "");
