@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Format 1 of what gateways announce and keep in an image's metadata, by the names of the mock Ceph's files."""
+"""Format 1 of what gateways announce, send and keep in an image's metadata, by the names of the mock Ceph's files."""
 import json
 import os
 import pathlib
+import socket
 
 from cluster_fixture import SECTIONS, ClusterTest
 from command import IQN, PROGRAMS, main, soon
@@ -21,6 +22,24 @@ class Formats(ClusterTest):
         for name in "gen", "grp", "loc":
             name = f"holdfast.hv@{name}.gw1"
             self.assertRegex((self.ceph / name).read_text(), f"^1 [0-9a-f]{{16}} {STORED[name]}$")
+
+    def test_digest(self):
+        """Gateways compare their sums only if they have the same schema, which the second word names."""
+        self.add_gateway(SECTIONS)
+        self.await_rounds()
+        _, _, version, schema, sums = (self.ceph / "holdfast.hv@sum.gw1").read_text().split()
+        stored = STORED["holdfast.hv@sum.gw1"].split()
+        self.assertEqual((version, len(schema), len(sums)), (stored[0], len(stored[1]), len(stored[2])))
+        self.assertTrue(sums == stored[2] or schema != stored[1], sums)
+
+    def test_forwarded_request(self):
+        gateway = self.add_gateway(SECTIONS)
+        self.await_rounds()
+        sender = (self.ceph / "holdfast.hv@gw.gw1").read_text().split()[1]
+        with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as watcher:
+            watcher.connect(str(next(self.ceph.glob("watch.*"))))
+            watcher.send(b"\0" + STORED["request"].replace("ID", sender).replace("BEAT", str(gateway.beat())).encode())
+            self.assertEqual(watcher.recv(4096)[1:].decode(), STORED["answer"])
 
     def test_history_and_lineage(self):
         gateway = self.add_gateway(SECTIONS)

@@ -75,6 +75,8 @@ class Backups(ClusterTest):
         self.standby.text("backup", "list", self.to)
         self.await_applied()
         self.owner.text("backup", "run", "job")
+        self.assertEqual((self.owner.dir / "state/backup-ssh/known_hosts.shared").read_text(),
+                         self.document()["files"]["backup-ssh/known_hosts"])
 
     def test_an_earlier_key_still_works_and_a_removed_one_is_replaced(self):
         ssh = self.standby.dir / "state/backup-ssh"
