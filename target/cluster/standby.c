@@ -10,6 +10,7 @@
 #include "target/cluster/cluster_state.h"
 #include "target/cluster/takeover_check.h"
 #include "target/config/config.h"
+#include "target/loop/reactor.h"
 
 enum {
 	POLL_S = 1, /* of the keyrings */
@@ -17,6 +18,10 @@ enum {
 	/* From the end of a check to the next one. The first one waits until the LUNs are open. */
 	CHECK_MS = 60000,
 	RECHECK_MS = 10000,
+	/*
+	 * After a check that passed, changes wait for the next this many times as long as it took.
+	 */
+	PAUSE_FACTOR = 4,
 };
 
 static struct {
@@ -47,18 +52,22 @@ static bool keys_poll(void)
 	return true;
 }
 
-/* Waits for up to POLL_S. Returns the configuration, to be freed, if a check is due; or NULL. */
-static struct config *check_wait(uint64_t due)
+/*
+ * Waits for up to POLL_S. Returns the configuration, to be freed, if a check is due; or NULL. due
+ * is a cluster_now(). Before the reactor_now_ms() `pause_end`, a reload does not make it due.
+ */
+static struct config *check_wait(uint64_t due, uint64_t pause_end)
 {
+	const bool paused = reactor_now_ms() < pause_end;
 	/* The check needs the table. A gateway that has never joined reports why. */
 	const bool joined = __atomic_load_n(&cluster_state.fresh, __ATOMIC_ACQUIRE);
 	const struct timespec until = deadline_in(CLOCK_MONOTONIC, POLL_S * 1000);
 	struct config *cfg = NULL;
 
 	pthread_mutex_lock(&standby.lock);
-	if (standby.cfg && !(joined && standby.reloaded))
+	if (standby.cfg && !(joined && standby.reloaded && !paused))
 		pthread_cond_clockwait(&standby.wake, &standby.lock, CLOCK_MONOTONIC, &until);
-	if (standby.cfg && joined && (standby.reloaded || cluster_now() >= due)) {
+	if (standby.cfg && joined && ((standby.reloaded && !paused) || cluster_now() >= due)) {
 		cfg = config_share(standby.cfg);
 		standby.reloaded = false;
 	}
@@ -68,16 +77,19 @@ static struct config *check_wait(uint64_t due)
 
 static void *standby_main(void *arg)
 {
-	uint64_t due = cluster_now() + RECHECK_MS;
+	uint64_t due = cluster_now() + RECHECK_MS, pause_end = 0;
 
 	pthread_setname_np(pthread_self(), "hf-standby");
 	while (keys_poll()) {
-		struct config *cfg = check_wait(due);
+		struct config *cfg = check_wait(due, pause_end);
+		const uint64_t begun = reactor_now_ms();
+		bool passed;
 
 		if (!cfg)
 			continue;
-		due = takeover_check(cfg, keys_poll) ? CHECK_MS : RECHECK_MS;
-		due += cluster_now();
+		passed = takeover_check(cfg, keys_poll);
+		due = cluster_now() + (passed ? CHECK_MS : RECHECK_MS);
+		pause_end = passed ? begun + (reactor_now_ms() - begun) * (1 + PAUSE_FACTOR) : 0;
 		config_free(cfg);
 	}
 	return NULL;

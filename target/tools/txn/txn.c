@@ -375,6 +375,15 @@ static void verify(struct txn *t)
 		t->goal.verify(t);
 }
 
+/* The commit of a shared configuration makes the same check, but cannot show its result first. */
+static bool needs_dry_run(const struct txn *t)
+{
+	const struct txn_goal *g = &t->goal;
+
+	return !t->shared || t->options.dry_run || g->prepare || g->before_apply || g->must_serve ||
+	       g->ends_sessions;
+}
+
 bool txn_commit(struct txn *t)
 {
 	bool changes;
@@ -383,7 +392,7 @@ bool txn_commit(struct txn *t)
 	t->phase = TXN_COMMITTED;
 	t->diff = txn_diff(t);
 	changes = *t->diff || t->files;
-	t->result = changes ? txn_check(t) : result_without_change(t);
+	t->result = changes && needs_dry_run(t) ? txn_check(t) : result_without_change(t);
 	if (changes && t->result && !t->options.dry_run) {
 		const bool marked =
 			!t->shared && t->changed == &t->file && marker_put(t, is_forced(t));
