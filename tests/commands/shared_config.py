@@ -335,6 +335,7 @@ class Commands(ClusterTest):
         uuid = self.owner.luns()["disk"]["uuid"]
         for old, new in ("disk", "second"), ("second", "third"):
             self.standby.text("lun", "rename", old, new)
+            self.assertIn("ready", [gateway.luns()[new]["state"] for gateway in self.gateways])
             owner = self.owner_of(new)
             self.assertEqual((hosts.read(sessions[owner.name], DISK), owner.luns()[new]["uuid"]), (7, uuid))
             self.assertIn("0x0000000000000005", self.standby.text("--json", "pr", "show", new))

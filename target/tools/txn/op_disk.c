@@ -317,6 +317,12 @@ static bool rename_mappings(struct txn *t, const char *from, const char *to)
 	return ok;
 }
 
+/* Gateways reopen a LUN under its new name. */
+static void verify_reopened(struct txn *t)
+{
+	txn_is_unservable(t, "it has its new name, and is tried again");
+}
+
 bool txn_lun_rename(struct txn *t, const char *lun, const char *name)
 {
 	const struct doc *d = &t->edit.doc;
@@ -339,6 +345,7 @@ bool txn_lun_rename(struct txn *t, const char *lun, const char *name)
 	if (!t->options.dry_run)
 		txn_request_purge(t, name, &t->error);
 	t->goal.lun = must_strdup(name);
+	t->goal.verify = t->shared ? verify_reopened : NULL;
 	return !t->error.kind && check_snapshots(t, old) && keep_uuid(t, &l) &&
 	       move_clones(t, old, name) && rename_mappings(t, old, name) &&
 	       txn_rename_in_backups(t, old, name) && txn_find_lun(t, old, &l) &&
