@@ -131,6 +131,7 @@ targets:
 #    auth:                              # default: no authentication
 #      user: node
 #      secret_file: node.secret         # relative to the directory of this file
+#      previous_secret: an-older-secret # accepted, too, during a rotation
 #      mutual_user: array
 #      mutual_secret_file: array.secret
 #      optional: off                    # on: initiators may skip CHAP, so the secret protects nothing
@@ -140,7 +141,7 @@ targets:
         name: quorum                    # unique in this file
         type: witness                   # default: data
         path: quorum.img                # relative to data_dir; created if it does not exist
-        size: 500M
+        size: 1G
 
   - name: iqn.2026-11.com.example:cluster1
     initiators: ["iqn.1991-05.com.microsoft:hv1.example.com", "iqn.2026-11.com.example:node[0-9]"]

@@ -491,6 +491,9 @@ also have mode 0640 and that user's primary group.
 *secret_file:* _PATH_
 	A file that contains the secret, as an alternative to *secret*.
 
+*previous_secret:* _TEXT_
+	A second secret of *user*, 12 to 255 bytes, which is accepted during a rotation.
+
 *mutual_user:* _TEXT_
 	The target's CHAP name, 1 to 255 bytes.
 

@@ -113,6 +113,18 @@ static void secret_read(struct check *k, const yaml_node_t *map, const char *key
 	close(fd);
 }
 
+/* Others must not be able to read the key `secret`. otherwise: the alternative, for the message. */
+static void check_hidden(struct check *k, const yaml_node_t *map, const char *secret,
+			 const char *otherwise)
+{
+	if (reader_has(k->r, map, secret) && k->files && !k->r->shared &&
+	    !check_private(k, k->mode, k->gid))
+		reader_error_key(k->r, map, secret,
+				 "a secret in a file of mode %04o, which others can read (expected "
+				 "mode %s, or %s)",
+				 (unsigned)k->mode & 07777, check_private_modes(k), otherwise);
+}
+
 /* A user needs a secret or a secret_file, and the other way round. */
 static void check_credentials(struct check *k, const yaml_node_t *map, const char *user,
 			      const char *secret, const char *secret_file, bool allow_short,
@@ -134,11 +146,7 @@ static void check_credentials(struct check *k, const yaml_node_t *map, const cha
 	if (apart && r->shared)
 		reader_error_key(r, map, secret_file,
 				 "each gateway would read a file of its own (expected %s)", secret);
-	if (inside && k->files && !r->shared && !check_private(k, k->mode, k->gid))
-		reader_error_key(r, map, secret,
-				 "a secret in a file of mode %04o, which others can read (expected "
-				 "mode %s, or %s)",
-				 (unsigned)k->mode & 07777, check_private_modes(k), secret_file);
+	check_hidden(k, map, secret, secret_file);
 	if (k->files && !inside && reader_good(r, map, secret_file))
 		secret_read(k, map, secret_file, allow_short ? 1 : CHAP_SECRET_MIN, value);
 	if (*value && strlen(value) < CHAP_SECRET_MIN)
@@ -153,12 +161,15 @@ void check_auth(struct check *k, const yaml_node_t *map, struct login_auth *auth
 	struct reader *r = k->r;
 	bool mutual = reader_has(r, map, "mutual_user") || reader_has(r, map, "mutual_secret") ||
 		      reader_has(r, map, "mutual_secret_file");
-	bool switches = reader_has(r, map, "optional") || reader_has(r, map, "allow_short_secret");
+	bool switches = reader_has(r, map, "optional") ||
+			reader_has(r, map, "allow_short_secret") ||
+			reader_has(r, map, "previous_secret");
 
 	if (!doc_is_map(map))
 		return;
 	check_credentials(k, map, "user", "secret", "secret_file", auth->allow_short_secret,
 			  auth->secret);
+	check_hidden(k, map, "previous_secret", "no such key");
 	check_credentials(k, map, "mutual_user", "mutual_secret", "mutual_secret_file",
 			  auth->allow_short_secret, auth->mutual_secret);
 	/*
@@ -174,7 +185,8 @@ void check_auth(struct check *k, const yaml_node_t *map, struct login_auth *auth
 	 * RFC 7143 9.2.1: with equal secrets an initiator could send the target's own challenge
 	 * back and have the target compute the answer.
 	 */
-	if (auth->secret[0] && !strcmp(auth->secret, auth->mutual_secret))
+	if (auth->mutual_secret[0] && (!strcmp(auth->secret, auth->mutual_secret) ||
+				       !strcmp(auth->previous_secret, auth->mutual_secret)))
 		reader_error_key(
 			r, map,
 			reader_has(r, map, "mutual_secret") ? "mutual_secret"

@@ -105,9 +105,15 @@ void access_prove(const struct access *a, struct login_proof *p)
 	snprintf(p->host, sizeof(p->host), "%s", a->auth_host ?: "");
 }
 
+bool access_uses_previous(const struct access *a, const struct login_proof *p)
+{
+	return a->auth->previous_secret[0] && !strcmp(p->user, a->auth->user) &&
+	       !strcmp(p->secret, a->auth->previous_secret);
+}
+
 bool access_proven(const struct access *a, const struct login_proof *p)
 {
-	return !a->auth->user[0] || a->auth->optional ||
+	return !a->auth->user[0] || a->auth->optional || access_uses_previous(a, p) ||
 	       (!strcmp(p->user, a->auth->user) && !strcmp(p->secret, a->auth->secret));
 }
 

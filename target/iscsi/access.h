@@ -43,6 +43,8 @@ struct access access_to(const struct login_env *env, const struct login_target *
 
 /* Records that the credentials which `a` asks for were proved. */
 void access_prove(const struct access *a, struct login_proof *p);
+/* Whether they are the user and the previous_secret of `a`. */
+bool access_uses_previous(const struct access *a, const struct login_proof *p);
 /* Whether a login with these credentials would pass now. */
 bool access_proven(const struct access *a, const struct login_proof *p);
 /* Whether they are those of the same auth section and user, but perhaps with a former secret. */

@@ -213,7 +213,7 @@ static enum chap_result challenge_send(struct chap *chap, void (*random)(void *b
  * that the time does not tell which of them was.
  */
 static bool response_right(const struct chap *chap, const struct login_auth *auth,
-			   const struct chap_keys *in)
+			   const char *secret, const struct chap_keys *in)
 {
 	uint8_t got[CHAP_DIGEST_MAX] = { 0 }, want[CHAP_DIGEST_MAX] = { 0 };
 	unsigned len = chap->challenge_len; /* also the length of the digest */
@@ -221,7 +221,7 @@ static bool response_right(const struct chap *chap, const struct login_auth *aut
 
 	if (binary_decode(in->r, got, sizeof(got)) != (int)len)
 		return false;
-	right = chap_digest(chap->alg, chap->id, auth->secret, chap->challenge, chap->challenge_len,
+	right = chap_digest(chap->alg, chap->id, secret, chap->challenge, chap->challenge_len,
 			    want) &&
 		!CRYPTO_memcmp(got, want, len);
 	OPENSSL_cleanse(want, sizeof(want));
@@ -246,7 +246,8 @@ static enum chap_result mutual_answer(const struct chap *chap, const struct logi
 	 * 9.2.1: with the same secret in both directions, an initiator could have us compute the
 	 * response to our own challenge.
 	 */
-	if (!strcmp(auth->secret, auth->mutual_secret))
+	if (!strcmp(auth->secret, auth->mutual_secret) ||
+	    !strcmp(auth->previous_secret, auth->mutual_secret))
 		return refuse(why,
 			      "mutual CHAP needs a mutual_secret that differs from the secret");
 	if (!key_number(in->i, 255, &id))
@@ -276,7 +277,10 @@ enum chap_result chap_step(struct chap *chap, const struct login_auth *auth,
 	if (!in->n || !in->r || in->a)
 		return refuse(why, "CHAP_N and CHAP_R were expected");
 	/* With an empty secret, anybody who knows the name could log in. */
-	if (!auth->user[0] || !auth->secret[0] || !response_right(chap, auth, in))
+	chap->previous =
+		auth->previous_secret[0] && response_right(chap, auth, auth->previous_secret, in);
+	if (!auth->user[0] || !auth->secret[0] ||
+	    !(response_right(chap, auth, auth->secret, in) || chap->previous))
 		/* This text is for the log only; the initiator does not get it. */
 		return refuse(why, strcmp(in->n, auth->user)
 					   ? "CHAP_N is not the user that is configured"

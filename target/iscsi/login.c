@@ -474,6 +474,8 @@ static bool chap_run(struct step *s)
 		l->auth_done = true;
 		access_prove(&(struct access){ .auth = s->auth, .auth_host = s->auth_host },
 			     &l->proof);
+		if (l->chap.previous)
+			memcpy(l->proof.secret, s->auth->previous_secret, sizeof(l->proof.secret));
 		break;
 	case CHAP_GOING_ON:
 		break;

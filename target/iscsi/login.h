@@ -57,6 +57,7 @@ struct login_auth { /* strings NUL terminated; empty user: no authentication */
 	char mutual_user[CHAP_NAME_MAX + 1], mutual_secret[CHAP_SECRET_MAX + 1];
 	bool optional;		 /* an initiator may log in without CHAP, too */
 	bool allow_short_secret; /* only read by the checks of the configuration */
+	char previous_secret[CHAP_SECRET_MAX + 1]; /* also accepted for `user`, unless empty */
 };
 
 /* The credentials that an initiator has proved. Empty user: none. */
@@ -186,6 +187,7 @@ struct chap {
 	uint8_t state, alg, id;
 	uint8_t challenge_len;
 	uint8_t challenge[64];
+	bool previous; /* the initiator has answered with previous_secret */
 };
 
 enum login_phase { LOGIN_GOING, LOGIN_DONE, LOGIN_FAILED };

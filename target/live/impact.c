@@ -579,8 +579,10 @@ static void check_credentials(const struct run *r, const struct impact_host *h,
 	const struct login_auth *old = was->auth, *new = is->auth;
 	const bool with_chap = h->seen->attached && may_log_in(h, was, true);
 	const bool without = h->seen->attached && may_log_in(h, was, false);
-	const bool other = strcmp(old->user, new->user) != 0 ||
-			   strcmp(old->secret, new->secret) != 0 || mutual_changes(old, new);
+	const bool secret_stays =
+		!strcmp(old->secret, new->secret) || !strcmp(old->secret, new->previous_secret);
+	const bool other =
+		strcmp(old->user, new->user) != 0 || !secret_stays || mutual_changes(old, new);
 
 	if (needs_chap(was) && !needs_chap(is))
 		emit_host(r, h, (struct impact){ .kind = IMPACT_NO_CHAP });
@@ -608,6 +610,11 @@ static void check_host(const struct run *r, const struct impact_host *h)
 			continue;
 		staying++;
 		unproven += !access_proven(&is, &s->proof);
+		if (before && access_uses_previous(&was, &s->proof) &&
+		    !access_proven(&is, &s->proof))
+			emit_host(r, h,
+				  (struct impact){ .kind = IMPACT_PREVIOUS_SECRET,
+						   .verdict = IMPACT_FORCE });
 		gains |= s->restricted;
 	}
 	if (before && !after && h->seen->attached && !h->nsessions)

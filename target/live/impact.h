@@ -95,7 +95,8 @@ enum impact_kind {
 	IMPACT_RECONNECTS, /* the same */
 	IMPACT_NO_CHAP,
 	IMPACT_OTHER_CREDENTIALS,
-	IMPACT_WITHHELD, /* new rights, until it has proved the present credentials */
+	IMPACT_PREVIOUS_SECRET, /* it ends while a session would still reconnect with it */
+	IMPACT_WITHHELD,	/* new rights, until it has proved the present credentials */
 	IMPACT_KINDS
 };
 

@@ -30,6 +30,10 @@ static const struct {
 	[IMPACT_NO_CHAP] = { "no_chap", "no longer requires CHAP from" },
 	[IMPACT_OTHER_CREDENTIALS] = { "other_credentials",
 				       "requires other CHAP credentials at the next login of" },
+	[IMPACT_PREVIOUS_SECRET] = { "previous_secret",
+				     "no longer accepts the previous CHAP secret of",
+				     "its sessions still use it, and could not reconnect (first "
+				     "run 'holdfast host script' for the host, and restart it)" },
 	[IMPACT_WITHHELD] = { "withheld", "withholds new LUNs and write access from",
 			      "the sessions have not proved the present CHAP credentials "
 			      "('holdfast "

@@ -116,7 +116,7 @@ static bool renew_luns(struct session *s, const struct lun_map *offered, const s
 		restricted = map_restrict(s, offered, proven);
 		if (!restricted)
 			return false;
-	} else if (access_same_user(a, &s->proof)) {
+	} else if (access_same_user(a, &s->proof) && !access_uses_previous(a, &s->proof)) {
 		/* Only its secret was changed: later LUNs are for this session, too. */
 		access_prove(a, &s->proof);
 	}

@@ -255,7 +255,7 @@ static const char *const kind_names[] = {
 	"writable",	     "gets_disk",
 	"shut_out",	     "reconnects",
 	"no_chap",	     "other_credentials",
-	"withheld",
+	"previous_secret",   "withheld",
 };
 _Static_assert(sizeof(kind_names) / sizeof(kind_names[0]) == IMPACT_KINDS, "a name for each kind");
 
@@ -498,6 +498,9 @@ static outcome target_removed = {
 	{ path ".user", IN("{user: <u|v>, secret: the-first-secret}"), changed },		\
 	{ path ".secret", IN("{user: u, secret: the-<first|other>-secret}"), changed },		\
 	{ path ".secret_file", IN("{user: u, secret_file: /<a|b>}"), nothing },			\
+	{ path ".previous_secret",								\
+	  IN("{user: u, secret: the-<first|other>-secret, "					\
+	     "previous_secret: the-<older|first>-secret}"), nothing },				\
 	{ path ".mutual_user",									\
 	  IN("{" CHAP ", mutual_user: <m|n>, mutual_secret: a-mutual-secret}"), changed },	\
 	{ path ".mutual_secret",								\
