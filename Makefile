@@ -74,6 +74,10 @@ PAGE := $(wildcard target/web/page/*)
 $(B)/obj/target/web/page.o: $(PAGE)
 $(B)/obj/target/web/page.o: ALL_CFLAGS += -DPAGE_SUM=$(shell cat $(PAGE) | cksum | cut -d' ' -f1)
 
+# So does the script for Windows hosts.
+$(B)/obj/target/tools/init/connect.o: target/tools/init/connect.ps1
+$(B)/obj/target/tools/init/connect.o: ALL_CFLAGS += -DSCRIPT_SUM=$(shell cksum < target/tools/init/connect.ps1 | cut -d' ' -f1)
+
 # ---- two commands on a fresh machine ----------------------------------------------------------------
 deps:
 	@.ci/deps build
@@ -112,6 +116,7 @@ install: all man
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/holdfast/monitoring $(wildcard conf/monitoring/*)
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/holdfast/docs $(wildcard docs/*.md)
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/holdfast/api conf/api/openapi.yaml
+	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/holdfast conf/windows/Backup-Csv.ps1
 	install -D -m 644 conf/completion/holdfast.bash $(DESTDIR)$(PREFIX)/share/bash-completion/completions/holdfast
 	install -D -m 644 conf/completion/holdfast.zsh $(DESTDIR)$(ZSH_DIR)/_holdfast
 	install -D -m 755 -t $(DESTDIR)$(PREFIX)/lib/holdfast/pair $(addprefix conf/pair/,fence-peer init.py standby.py)

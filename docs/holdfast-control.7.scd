@@ -169,6 +169,10 @@ Further members are:
   *readonly*.
 - Of a portal: *listening* and *why*, as in *status*.
 
+*host script* returns *text* and *extension*. It sends *host logins*, which returns *host*,
+*initiators*, *deployment* ("server", "gateways" or "two-servers"), *discovery* and *logins*, each with
+*targets*, *portals* and *auth*. *discovery* and *auth* have the users and secrets of CHAP.
+
 ## lun show
 
 The result is that of *lun list*. The LUN also has *settings* (its keys, as above) and *access*, the
@@ -238,7 +242,7 @@ everything above 68.7 s. Empty buckets at the end are omitted.
 - *effects*: the effects on hosts. Each has:
 	- *effect*: "other_disk", "same_signature", "loses_reservation", "loses_registration",
 	  "loses_disk", "offline", "read_only", "moved", "writable", "gets_disk", "shut_out",
-	  "reconnects", "no_chap", "other_credentials" or "withheld";
+	  "reconnects", "no_chap", "other_credentials", "previous_secret" or "withheld";
 	- *target*, *lun* (the number that these hosts see) and *name*; the last two are null if the
 	  effect concerns the whole target;
 	- *initiators*, *force* (whether the effect needs *--force*) and *text*. For
@@ -446,7 +450,7 @@ most 2 MiB. *cmd* is the command name, and the other members are its arguments:
 
 - *lun*, *force*, *last*, *dry_run*, *holder*, *initiator*, *target* and *tsih*: as on the command
   line.
-- *host*: for *host show*.
+- *host*: for *host show* and *host logins*.
 - *owner*: if true, *lun list* shows each LUN of a shared configuration as its owner does.
 - *size*: for *lun resize*, the bytes to which a LUN grows. If it has a configured *size*, it must be
   a file, device or image, and the bytes must be at least that.

@@ -58,10 +58,8 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 	which is the ACL of both targets. Each network gets a portal in its own portal group, which
 	accepts logins only from that network.
 
-	For each host, *init* prints the *iscsiadm*(8) or PowerShell commands that log in now and at
-	every boot. It also saves them beside the configuration, as connect-_NAME_.sh or
-	connect-_NAME_.ps1. They contain the host's secret, and later changes do not update them;
-	you can delete them after use. The PowerShell commands have not been tested on Windows.
+	*init* saves the *host script* of each host beside the configuration, as connect-_NAME_.sh or
+	connect-_NAME_.ps1; on a gateway, for its own portals. Later changes do not update them.
 
 	*init* makes the checks of *holdfastd --check* first, and creates all files, with mode 0600,
 	or none. It refuses to run if one of them exists or the daemon is running. To start over,
@@ -71,7 +69,8 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 	those of its directories that are missing or empty.
 
 	*--platform* *kvm* | *hyper-v*
-		Selects the hosts' commands, and a witness of 64M or 500M.
+		Selects the hosts' commands, and a witness of 64M or 1G. *--failover* gives Windows hosts
+		the timeouts for two servers, whose setup implies it.
 
 	*--network* _NETWORK_
 		A storage network, such as 10.0.1.0/24 or fd00:1::/64. Repeat it for multipathing. The
@@ -243,6 +242,12 @@ These commands show the configuration that is in force, without secrets. CHAP is
 *host show* _HOST_
 	Shows a host, and each LUN that it sees: under which number, and through which entry of the
 	target's *hosts*. _HOST_ can also be a group, or the name of a host's initiator.
+
+*host script* _HOST_ [*platform=kvm*|*hyper-v*] [*address=*_ADDRESS_]
+	Prints a shell or PowerShell script, with secrets, that logs a host or IQN in to its targets on
+	all portals, now and at every boot. It can be repeated, but not after a newer one. The IQN
+	selects the default platform. _ADDRESS_ is for portals that listen on all addresses. See
+	_docs/hyper-v.md_ for the PowerShell script, which has not been tested on Windows.
 
 ## LUNs
 
@@ -865,16 +870,21 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 	The command is refused if a pattern, a group or another entry would still admit the host.
 	The last entry cannot be removed, because a target without an ACL admits any host.
 
-*secret set* [*--user* _NAME_] [*--mutual*] _TARGET_ | _HOST_ | *discovery* [_FILE_ | *--generate*]
+*secret set* [*--user* _NAME_] [*--mutual* | *--keep-previous*] _TARGET_ | _HOST_ | *discovery* [_FILE_ | *--generate*]
 	Sets the CHAP secret of a target, of a host, or for discovery. The secret is read from
 	_FILE_, from standard input, or from the terminal without echo. It is stored where the old
 	secret was: in the configuration, or in the *secret_file*. If other sections use the same
-	*secret_file*, their secret changes too, and the command needs *--force*.
+	*secret_file*, their secret changes too, and the command needs *--force*. So does the secret of
+	a target whose hosts all have their own, because it has no effect.
 
 	*--generate* makes a secret of 16 characters (96 random bits), and prints it once it is in
 	force. *--user* sets the CHAP user. It is required if there is none yet, except that with
 	*--generate* it defaults to the first argument. *--mutual* sets the secret with which the
-	target authenticates itself.
+	target authenticates itself. *--keep-previous* keeps the old secret valid as *previous_secret*;
+	without it, a host cannot reconnect until it has the new one.
+
+*secret retire* _TARGET_ | _HOST_ | *discovery*
+	Removes the *previous_secret*. It needs *--force* while a session has logged in with it.
 
 *reload*
 	Applies the configuration file after you have edited it, unless it has an error. The command

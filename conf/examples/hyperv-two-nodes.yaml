@@ -25,7 +25,7 @@ targets:
     auth: {user: node, secret_file: node.secret, mutual_user: array, mutual_secret_file: array.secret}
     networks: [192.0.2.0/24]
     luns:
-      - {lun: 0, name: hv-quorum, type: witness, path: hv-quorum.img, size: 500M}
+      - {lun: 0, name: hv-quorum, type: witness, path: hv-quorum.img, size: 1G}
 
   - name: iqn.2026-11.com.example:hv-storage
     alias: Hyper-V storage

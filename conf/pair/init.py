@@ -152,8 +152,8 @@ class Setup:
     def init_target(self, directory: str, *flags: str) -> str:
         """Runs `holdfast init` as for a single server."""
         options = [f"--{name}={value}" for name in TARGET_OPTIONS for value in self.pair.options.get(name, [])]
-        return run(self.holdfast, "init", *flags, *options, f"--user={self.pair.user}", f"--config={directory}/holdfast.yaml",
-                   f"--data-dir={directory}/disks", f"--state-dir={directory}/state")
+        return run(self.holdfast, "init", "--failover", *flags, *options, f"--user={self.pair.user}",
+                   f"--config={directory}/holdfast.yaml", f"--data-dir={directory}/disks", f"--state-dir={directory}/state")
 
     def target_config(self) -> str:
         with tempfile.TemporaryDirectory() as directory:

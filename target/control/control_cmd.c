@@ -106,6 +106,7 @@ static const struct control_cmd cmds[] = {
 	{ "target show", ARG_TARGET, WAITS_NOT, control_target_show, NULL },
 	{ "host list", 0, WAITS_NOT, control_host_list, NULL },
 	{ "host show", ARG_HOST, WAITS_NOT, control_host_show, NULL },
+	{ "host logins", ARG_HOST, WAITS_NOT, control_host_logins, NULL },
 	{ "portal list", 0, WAITS_NOT, control_portal_list, NULL },
 	{ "lun show", ARG_LUN | ARG_LUN_NEEDED, WAITS_NOT, control_lun_show, NULL },
 	{ "session list", 0, WAITS_NOT, control_session_list, NULL },

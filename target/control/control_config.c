@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Commands that show the configuration in force: targets, hosts, portals, and who sees which LUN.
- * The members of their results are the keys of holdfast.yaml(5), without secrets.
+ * The members of their results are the keys of holdfast.yaml(5), without secrets. Only "host
+ * logins" has those.
  */
 #include <stdlib.h>
 #include <string.h>
 
 #include "target/base/lun_name.h"
+#include "target/cluster/cluster.h"
+#include "target/config/config_logins.h"
 #include "target/config/config_lookup.h"
 #include "target/config/config_schema.h"
 #include "target/config/config_text.h"
@@ -344,6 +347,45 @@ json_t *control_host_show(struct control_request *rq)
 	json_decref(all);
 	return control_error("not_found", "'holdfast host list' shows the hosts",
 			     "no host, group or initiator of a host is called \"%.300s\"", name);
+}
+
+static void add_portal(void *list, const char *address)
+{
+	json_array_append_new(list, json_text(address));
+}
+
+/* Those that discovery names. */
+static json_t *portals_json(const void *config, const struct config_target *t)
+{
+	const struct config *cfg = config;
+	json_t *list = json_array();
+	char address[CONFIG_ADDRESS_MAX];
+
+	for (unsigned i = 0; i < t->nportals; i++) {
+		const struct config_portal *p = &cfg->portals[t->portals[i]];
+
+		config_portal_address(p, address);
+		json_array_append_new(list, json_sprintf("%s,%u", address, p->group));
+	}
+	if (config_target_is_shared(cfg, t))
+		portals_of_others(t->name, add_portal, list);
+	return list;
+}
+
+json_t *control_host_logins(struct control_request *rq)
+{
+	const struct config *cfg = daemon_cfg();
+	const char *name = rq->host ?: "";
+	json_t *result = config_logins(cfg, name, portals_json, cfg);
+
+	if (!result)
+		return control_error("not_found", "'holdfast host list' shows the hosts",
+				     "\"%.300s\" is neither a host nor an IQN", name);
+	json_put_string(result, "deployment",
+			cfg->cluster.name ? "gateways"
+			: cfg->failover	  ? "two-servers"
+					  : "server");
+	return control_answer(result);
 }
 
 /* ---- portals --------------------------------------------------------------------------------- */

@@ -4,14 +4,14 @@
 
 # disk LUN COMMAND...: runs clusdisk on csv1, dtc, sql or quorum, with both paths.
 disk() {
-	local target=cluster1 session name path lun=0 paths=()
+	local target='(cluster1|data)' session name path lun=0 paths=()
 	case $1 in
 	quorum) target=quorum ;;
 	dtc) lun=1 ;;
 	sql) lun=2 ;;
 	esac
 	for session in /sys/class/iscsi_session/session*; do
-		read -r name <"$session/targetname" && [[ $name = *:"$target" ]] || continue
+		read -r name <"$session/targetname" && [[ $name =~ :$target$ ]] || continue
 		for path in "$session"/device/target*/*:"$lun"/block/*; do
 			paths+=("/dev/${path##*/}")
 		done
@@ -21,7 +21,7 @@ disk() {
 	/hf/clusdisk "$HF_NAME" "/hf/$HF_NAME/times" "${paths[0]},${paths[1]}" "$@"
 }
 
-# cluster_login: logs in to both targets through both portals, with the secret in the guide.
+# cluster_login: logs in to both targets through both portals, with the secret that the scenario has set.
 cluster_login() {
 	initiator_start
 	iscsiadm -m discovery -t sendtargets -p 10.77.1.1

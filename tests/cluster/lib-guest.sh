@@ -278,7 +278,7 @@ guide() {
 	local debian='\["iqn\.1993-08\.org\.debian:[^]]*\]' names=
 
 	case $1 in
-	hyper-v) names='s/"iqn\.1991-05\.com\.microsoft:[^"]*"/"iqn.2026-11.com.example:[abc]"/' ;;
+	hyper-v) names="s/--host hv1[^ ]* --host [^ ]*/$(printf -- '--host %s=iqn.2026-11.com.example:%s ' a a b b c c)/" ;;
 	kvm-pacemaker) names="s/$debian/[\"iqn.2026-11.com.example:[ab]\"]/" ;;
 	two-servers) names='s/kvm1=[^ ]*/c=iqn.2026-11.com.example:c/; s/kvm2=[^ ]*/d=iqn.2026-11.com.example:d/' ;;
 	proxmox-libvirt) names='s,/dev/sdb,/dev/lun2,' ;;

@@ -11,6 +11,7 @@
 #	validation		what the cluster's validation does with the disk dtc
 #	pr_latency COUNT	reports the latency of PR commands, and checks that there were more than COUNT
 #
+# HF_DATA_TARGET: the short name of the target with csv1, dtc and sql (default cluster1).
 # HF_MPIO=mpio: the nodes send a command again over another path when it got no answer.
 
 cp "$HF_TOOLS/clusdisk" "$HF_DIR/guest-windows.sh" "$HF_RUN/share/"
@@ -56,7 +57,7 @@ validation() {
 	say "validation"
 	at_once dtc "owner" a b c
 	disk_is a dtc "keys reserve owner" "keys a2 b2 c2 reserve good owner a"
-	pr_of cluster1/1 "type 5 of a" a b c
+	pr_of "${HF_DATA_TARGET:-cluster1}/1" "type 5 of a" a b c
 	disk_is b dtc keys "keys a2 b2 c2"
 	disk_is c dtc keys "keys a2 b2 c2"
 	disk_is b dtc "reserve write read owner" "reserve conflict write good read good owner a"

@@ -70,10 +70,9 @@ server 'test -e /srv/more.img'
 
 say "a host comes and goes, and the secret changes"
 server "$(guide operate host)"
-secret=$(guide operate secret)
-server "${secret//root/run}"	# the server shares /root with this machine
+server "holdfast secret set disk /run/new-secret"
 expect "the sessions" "$(sessions)" "$before"
-guest a "$(guide operate host-secret)"
+guest a 'node_set $IQN node.session.auth.password=a-new-secret-of-the-node'
 
 say "reloads of valid and broken files"
 server "cp /etc/holdfast/holdfast.yaml /run/good.yaml

@@ -8,6 +8,7 @@
 . "$HF_DIR/lib-server.sh"
 hf_begin windows
 . "$HF_DIR/lib-clusterfs.sh"
+HF_DATA_TARGET=data
 . "$HF_DIR/lib-windows.sh"
 
 say "Holdfast is set up as in the guide, and holdfast doctor tests it"
@@ -17,9 +18,12 @@ server "$(guide hyper-v doctor)"
 grep ' passed' "$HF_RUN/server.out"
 for n in a b c; do
 	guest_boot $n
+	server_says "holdfast host script $n" >"$HF_RUN/share/connect-$n.sh"
 done
-nodes "a b c" '. /hf/guest-windows.sh; cluster_login
-	ln -s $(lun_dev $(iqn cluster1) 2) /dev/ocfs2'
+cp "$HF_DIR/guest-systemctl" "$HF_RUN/share/systemctl"
+nodes "a b c" '. /hf/guest-windows.sh; cp /hf/systemctl /usr/bin/systemctl; sh /hf/connect-$HF_NAME.sh
+	lun_dev $(iqn quorum) 0; wait_for disk sql mpio read
+	ln -s $(lun_dev $(iqn data) 2) /dev/ocfs2'
 
 say "three nodes write an OCFS2 volume"
 node a 'mkfs.ocfs2 -q --cluster-stack=o2cb --cluster-name=hf -N 4 -b 4K -C 4K -J size=4M /dev/ocfs2 131072
@@ -38,9 +42,9 @@ disk_is a csv1 "register reserve" "register good reserve good"
 for n in b c; do
 	disk_is $n csv1 "write" "write good"
 done
-guests "a c" 'ln -s $(lun_dev $(iqn cluster1) 0) /dev/csv1'
+guests "a c" 'ln -s $(lun_dev $(iqn data) 0) /dev/csv1'
 fence c a /dev/csv1 '. /hf/guest-windows.sh; disk csv1 preempt=c'
-pr_of cluster1/0 "type 5 of a" a b
+pr_of data/0 "type 5 of a" a b
 disk_is b csv1 "write" "write good"
 
 say "the quorum: a defends it against b"
@@ -80,9 +84,9 @@ server "$(guide hyper-v look)"
 server "$(guide hyper-v night)"
 
 say "upgrade"
-before=$(pr_show quorum/0; pr_show cluster1/0)
+before=$(pr_show quorum/0; pr_show data/0)
 server "$(guide hyper-v upgrade)"
-expect "reservations" "$(pr_show quorum/0; pr_show cluster1/0)" "$before"
+expect "reservations" "$(pr_show quorum/0; pr_show data/0)" "$before"
 sleep 5
 guest $won 'touch /tmp/over'
 # a is declared dead after 7 heartbeats of 2 s. Recovering its locks and journal takes some more seconds.

@@ -26,7 +26,8 @@ KEYS = {"lun add": {"path": "new.img", "size": "1M"}, "lun set": {"iops": "1000"
         "host set": {"iops": "1000"}, "host add": {"initiators": f"{IQN}:new"}, "token create": {"target": "kvm", "pool": "rbd"},
         "backup add": {"luns": "saved", "to": "/nonexistent"}, "backup set": {"every": "2d"}}
 # Keys that are not those of a section of the configuration, which is all that completion knows.
-OWN_KEYS = {"lun map": ["lun", "readonly"], "token create": ["target", "directory", "pool", "ceph_conf", "user", "quota", "role"]}
+OWN_KEYS = {"lun map": ["lun", "readonly"], "host script": ["platform", "address"],
+            "token create": ["target", "directory", "pool", "ceph_conf", "user", "quota", "role"]}
 OPTIONS = {"secret set": {"--user": "user"}}
 
 # Patterns of "COMMAND: ARGUMENT: KIND" for which the value is valid.
@@ -39,7 +40,7 @@ ACCEPTED = [
     "(snapshot (receive|base)|backup serve): --socket: .*",  # they need no daemon
     ".*: (alias|group|serial|t10_id|vendor|product|path|origin)=: unknown", "token create: (pool|user)=: unknown",
     "backup restore: (pool|image)=: unknown",
-    "secret set: --user: unknown",
+    "secret set: --user: unknown", "host script: address=: unknown",
 ]
 # A refusal says what was expected, where to find valid values, or what the system or a guard has against the value.
 EXPLAINS = re.compile(r"expected|' shows |No such file|name too long|does not exist|not a received copy|has no target or host|"

@@ -26,6 +26,7 @@ NO_STEP = {
 STEPS = [
     ("status", "ready"), ("top --once", "IOPS"), ("session list", ""), ("portal list", "net"), ("reload", ""), ("notify test", "!notify"),
     (f"host add c initiators={IQN}:c", ""), ("host set c iops=1000", ""), ("secret set c --generate", ""), ("host show c", "1000"),
+    ("secret set c --generate --keep-previous", "retire"), ("secret retire c", "hosts"), ("host script a", "iscsiadm"),
     (f"target add {IQN}:more hosts=b", ""), ("target set more alias=second", ""), ("initiator allow more c", ""),
     ("target show more", "second"), ("host list", f"{IQN}:c"), ("target list", "more"), ("initiator deny more b", ""),
     ("lun add more one STORE:one size=1M", ""), ("lun add more two STORE:two size=1M", ""), ("lun set one iops=5000", ""),

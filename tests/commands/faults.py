@@ -67,6 +67,7 @@ OPERATIONS = [
     Operation("initiator allow kvm b"),
     Operation("initiator deny kvm b", ("initiator allow kvm b",)),
     Operation("secret set b secret --user b"),
+    Operation("secret retire b", ("secret set b secret --user b", "secret set b new-secret --keep-previous")),
     Operation("token create t target=kvm pool=rbd", done_code="exists"),
     Operation("token revoke t", ("token create t target=kvm pool=rbd",), done_code="not_found"),
     Operation("reload", ("edit",)),
@@ -83,8 +84,8 @@ OPERATIONS = [
     Operation("job cancel JOB", SNAPSHOT, done_code="not_found", job="snapshot clone disk@s copy --force"),
 ]
 # Commands that store nothing, and those that other tests interrupt.
-ELSEWHERE = re.compile(r".* (list|show|status|history|export|log|explain|base)|status|top|help|complete|doctor|import .*|session close|"
-                       r"notify test|"
+ELSEWHERE = re.compile(r".* (list|show|status|history|export|log|explain|base|script)|status|top|help|complete|doctor|import .*|"
+                       r"session close|notify test|"
                        r"cluster (convert|import)|"  # shared_config.py
                        r"backup (run|restore|delete|serve|verify|key)|"  # backup_faults.py
                        r"init|"  # init_faults.py
@@ -157,6 +158,7 @@ class Faults(CommandTest):
                 path.unlink()
         (self.dir / "data").mkdir()
         (self.dir / "secret").write_text("0123456789abcdef\n")
+        (self.dir / "new-secret").write_text("fedcba9876543210\n")
         self.write_configuration()
         self.daemon.log.touch()
         self.restart()

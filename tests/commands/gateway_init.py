@@ -5,7 +5,7 @@ import os
 import re
 
 from cluster_fixture import SECTIONS, ClusterTest, Gateway
-from command import IQN, ISCSI_PORT, main, soon
+from command import IQN, ISCSI_PORT, TARGET, main, soon
 
 NEW = ["--platform", "kvm", "--host", f"a={IQN}:a", "--disk", "vms=1M", "--pool", "vms"]
 DATA = "iqn.2026-11.io.holdfast.hv:data"
@@ -70,7 +70,7 @@ class Init(ClusterTest):
         hosts = self.hosts()
         for gateway in self.new:
             self.assertEqual(gateway.chap(), first.chap())
-            self.assertIn(f"in {DATA}; do\n  for portal in '{gateway.address}:{ISCSI_PORT},{gateway.group()}';", gateway.script())
+            self.assertIn(f"in '{DATA}'; do\n  for portal in '{gateway.address}:{ISCSI_PORT},{gateway.group()}';", gateway.script())
             self.assertNotIn(first.chap()[1], gateway.config.read_text())
             hosts.tell("address", gateway.address)
             self.assertRegex(hosts.tell("login", DATA, f"{IQN}:a", *gateway.chap()), "^open")
@@ -126,7 +126,8 @@ class Init(ClusterTest):
         old = self.add_gateway(SECTIONS)
         self.assertIn("cluster convert", self.fails(self.new[1], 1))
         old.text("cluster", "convert")
-        self.assertIn("writes no script", self.succeeds(self.new[1]))
+        self.succeeds(self.new[1])
+        self.assertIn(f"for target in '{TARGET}'", self.new[1].script("b"))
 
     def test_the_portal_groups_of_a_converted_gateway_are_avoided(self):
         old = Gateway(self, 101, SECTIONS)
@@ -135,12 +136,12 @@ class Init(ClusterTest):
         self.succeeds(self.new[1])
         self.assertEqual(self.new[1].group(), 201)
 
-    def test_a_secret_that_would_need_quoting_gets_no_script(self):
+    def test_a_host_that_no_target_admits_gets_no_script(self):
         first, second, _ = self.new
-        self.succeeds(first, *NEW, "--host", f"b={IQN}:b")
+        self.succeeds(first, *NEW)
         first.start()
-        first.text("secret", "set", "b", "-", stdin="it's; reboot -f\n")
-        self.assertIn("writes no script", self.succeeds(second))
+        first.text("host", "add", "b", f"initiators={IQN}:b")
+        self.assertIn("holdfast host script", self.succeeds(second))
         self.assertEqual(sorted(os.listdir(second.config.parent)), ["connect-a.sh", "holdfast.yaml"])
 
 

@@ -37,7 +37,7 @@ class Faults(CommandTest):
         secrets = re.findall(r'secret: "?([^\s"}]+)', files.get("holdfast.yaml", (0, ""))[1])
         for number, secret in enumerate(secrets):
             files = {name: (mode, text.replace(secret, f"secret{number}")) for name, (mode, text) in files.items()}
-        return {name: (mode, re.sub(r'uuid: [-\w]+', "uuid", text.replace('"', ""))) for name, (mode, text) in files.items()}
+        return {name: (mode, re.sub(r'uuid: [-\w]+|created=\d+', "varies", text.replace('"', ""))) for name, (mode, text) in files.items()}
 
     def try_fault(self, victim, mode, nth):
         self.prepare()

@@ -142,17 +142,9 @@ ok "a wrong answer is explained and asked again" has "'1TB' is not a size: write
 ok "the IQN that Windows chooses" has "iqn.1991-05.com.microsoft:hv1.example.com" "$conf"
 ok "the network of an address" has "2001:db8::/64" "$conf"
 ok "the directory" has "data_dir: $D/data2" "$conf"
-ok "the PowerShell lines" diff - "$D/etc/connect-hv2.ps1" <<END
-# On hv2 ($IQN:x), as administrator in PowerShell.
-# Each disk has 2 paths: set up MPIO (docs/hyper-v.md) first.
-Set-Service msiscsi -StartupType Automatic; Start-Service msiscsi
-foreach (\$portal in '127.0.0.1', '2001:db8::1') {
-  New-IscsiTargetPortal -TargetPortalAddress \$portal -TargetPortalPortNumber ${ports[0]}
-  foreach (\$target in '$IQN:quorum', '$IQN:data') {
-    Connect-IscsiTarget -NodeAddress \$target -IsPersistent \$true -IsMultipathEnabled \$true \`
-      -TargetPortalAddress \$portal -TargetPortalPortNumber ${ports[0]} \`
-      -AuthenticationType ONEWAYCHAP -ChapUsername 'hv2' -ChapSecret '$(secret_of hv2)'
-  }
-}
+ok "the witness is larger than the 512 MB that Windows requires" grep -qE 'size: "?1G' "$conf"
+ok "the PowerShell script has the host's logins" diff <(sed -n "/@'\$/,/^'@/{//!p}" "$D/etc/connect-hv2.ps1" | jq -c .logins) - <<END
+[{"targets":["$IQN:quorum","$IQN:data"],"portals":["127.0.0.1:${ports[0]},1","[2001:db8::1]:${ports[0]},2"],\
+"auth":{"user":"hv2","secret":"$(secret_of hv2)","mutual_user":"","mutual_secret":""}}]
 END
 result

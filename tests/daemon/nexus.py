@@ -7,11 +7,12 @@ answers each with a line. At the end of its input it goes away without logging o
     open TARGET INITIATOR N         N sessions (ISIDs 1..N of that initiator); their numbers go on
     login TARGET INITIATOR [USER SECRET [MUTUAL]]   one session, with CHAP (SHA-256) if a user is given;
                                     "open N" or the status. The target must know the MUTUAL secret
-    discover INITIATOR              SendTargets=All in a discovery session: the values of the answer
+    discover INITIATOR [USER SECRET]   SendTargets=All in a discovery session: the values of the answer
     targets S                       SendTargets without a value, in session number S: the same
     port N                          sessions that are opened from now on go there
     address ADDRESS                 to this address instead of 127.0.0.1
     from ADDRESS                    and come from this local address
+    isid N                          the ISID of `login`, at first 1
     alias TEXT                      the alias of those that are opened from now on
     register S LUN KEY              PERSISTENT RESERVE OUT by session number S: the SCSI status
     reserve S LUN KEY TYPE
@@ -52,6 +53,7 @@ port = 0
 sessions = []
 address = "127.0.0.1"
 source = None
+login_isid = 1
 alias = "test \u00e4\x1b[31m"
 
 
@@ -288,7 +290,7 @@ def timed(session: Session, lun: int, n: int) -> str:
 
 
 def run(words):
-    global address, alias, port, source
+    global address, alias, login_isid, port, source
     wait = words[-1] != "&"
     if not wait:
         words = words[:-1]
@@ -304,6 +306,9 @@ def run(words):
     if words[0] == "port":
         port = int(words[1])
         return "port"
+    if words[0] == "isid":
+        login_isid = int(words[1])
+        return "isid"
     if words[0] == "open":
         target, initiator, n = words[1:]
         for i in range(int(n)):
@@ -311,12 +316,12 @@ def run(words):
         return f"open {len(sessions)}"
     if words[0] == "login":
         try:
-            sessions.append(Session(port, words[1], words[2], 1, words[3:]))
+            sessions.append(Session(port, words[1], words[2], login_isid, words[3:]))
         except Refused as e:
             return f"refused {e}"
         return f"open {len(sessions)}"
     if words[0] == "discover":
-        return send_targets(Session(port, None, words[1], 1), "All")
+        return send_targets(Session(port, None, words[1], 1, words[2:]), "All")
     session = sessions[int(words[1])]
     if words[0] == "targets":
         return send_targets(session, "")

@@ -20,6 +20,7 @@ files() {
 			*.py) language=python ;;
 			*.js | *.mjs) language=javascript ;;
 			*.pm) language=perl ;;
+			*.ps1) language=powershell ;; # tests/windows/lint.ps1
 			*)
 				read -r -n 80 first < "$file"
 				case $first in

@@ -393,6 +393,7 @@ static int change(const struct cli *cli)
 		.dry_run = cli->given & OPT_DRY_RUN,
 		.force = cli->given & OPT_FORCE,
 		.generate = cli->given & OPT_GENERATE,
+		.keep_previous = cli->given & OPT_KEEP_PREVIOUS,
 		.mutual = cli->given & OPT_MUTUAL,
 		.temporary = cli->given & OPT_TEMPORARY,
 		.no_wait = cli->given & OPT_NO_WAIT,

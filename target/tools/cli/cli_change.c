@@ -399,9 +399,11 @@ static bool set_secret(struct txn *t, const struct txn_secret *which, const char
 
 static int generate_secret(const struct cli_args *a)
 {
-	const struct txn_secret which = {
-		.owner = a->v[0], .user = a->user, .mutual = a->mutual, .owner_is_user = true
-	};
+	const struct txn_secret which = { .owner = a->v[0],
+					  .user = a->user,
+					  .mutual = a->mutual,
+					  .owner_is_user = true,
+					  .keep_previous = a->keep_previous };
 	char secret[TXN_SECRET_LEN + 1];
 	struct txn t;
 
@@ -417,7 +419,10 @@ static int generate_secret(const struct cli_args *a)
 
 static int read_secret(const struct cli_args *a)
 {
-	const struct txn_secret which = { .owner = a->v[0], .user = a->user, .mutual = a->mutual };
+	const struct txn_secret which = { .owner = a->v[0],
+					  .user = a->user,
+					  .mutual = a->mutual,
+					  .keep_previous = a->keep_previous };
 	struct txn t;
 	int status = cli_txn_begin(&t, a);
 	char *secret;
@@ -441,4 +446,11 @@ static int read_secret(const struct cli_args *a)
 int cli_secret_set(const struct cli_args *a)
 {
 	return a->generate ? generate_secret(a) : read_secret(a);
+}
+
+int cli_secret_retire(const struct cli_args *a)
+{
+	struct txn t;
+
+	return CLI_TXN(&t, a, txn_secret_retire(&t, a->v[0]));
 }

@@ -18,7 +18,7 @@ enum { CLI_ARGS_MAX = 64 };
 /* What is on the command line. */
 struct cli_args {
 	const char *socket;
-	bool json, dry_run, force, mutual, generate;
+	bool json, dry_run, force, mutual, generate, keep_previous;
 	bool temporary, no_wait, no_snapshot, readonly;
 	const char *user, *target, *since; /* as typed; NULL: not given */
 	char **v;			   /* what follows the name of the command */
@@ -35,8 +35,9 @@ cli_change_fn cli_lun_add, cli_lun_resize, cli_lun_offline, cli_lun_online, cli_
 cli_change_fn cli_lun_delete, cli_lun_rename;
 cli_change_fn cli_target_add, cli_target_remove, cli_initiator_allow, cli_initiator_deny;
 cli_change_fn cli_lun_set, cli_lun_map, cli_lun_unmap, cli_target_set;
-cli_change_fn cli_host_add, cli_host_set, cli_host_remove, cli_secret_set;
+cli_change_fn cli_host_add, cli_host_set, cli_host_remove, cli_secret_set, cli_secret_retire;
 cli_change_fn cli_cluster_convert, cli_cluster_export, cli_cluster_import; /* cli_cluster.c */
+cli_change_fn cli_host_script; /* cli_script.c; it changes nothing */
 
 /* Finds the file that the daemon was started with. Returns false after a message. */
 bool cli_config_path(const char *socket_path, char path[PATH_MAX]);

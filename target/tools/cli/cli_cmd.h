@@ -31,6 +31,7 @@ enum cli_opt_bit {
 	OPT_TARGET = 1 << 14,
 	OPT_READONLY = 1 << 15,
 	OPT_GENERATE = 1 << 16,
+	OPT_KEEP_PREVIOUS = 1 << 17,
 };
 
 struct cli_opt {

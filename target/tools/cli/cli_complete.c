@@ -145,6 +145,8 @@ static void offer_live(struct line *l, const struct source *s)
 
 static const struct schema *schema_of(const struct cli_cmd *c)
 {
+	if (!strcmp(c->name, "host script"))
+		return NULL;
 	if (!strncmp(c->name, "lun ", 4) || !strcmp(c->name, "snapshot clone") ||
 	    !strcmp(c->name, "backup restore"))
 		return config_lun_schema();

@@ -39,6 +39,7 @@ enum {
 	USER,
 	API,
 	FILE_NAME,
+	FAILOVER,
 	/* These select two servers (cli_pair.h). */
 	SERVER,
 	VOLUME,
@@ -90,6 +91,8 @@ const struct cli_opt cli_init_opts[] = {
 	  .help = "two servers: the agent that cuts a server's power, and its KEY=VALUE pairs" },
 	{ "join", JOIN, .arg = "FILE",
 	  .help = "two servers: set up the second one from pair.json of the first; - is stdin" },
+	{ "failover", FAILOVER,
+	  .help = "give Windows hosts the timeouts for a failover under Pacemaker" },
 	{ "force", 'f', .help = "two servers: erase a disk that contains data" },
 	{ "dry-run", 'n', .help = "check and print the configuration, without creating a file" },
 	{ "help", 'h', .help = "print this help" },
@@ -356,9 +359,6 @@ static void print_cluster(const struct init_plan *p, const struct init_gateway *
 		printf("Created cluster %s in Ceph. Run the same command on the other gateways.\n"
 		       "It has no quorum disk, which must not be in Ceph (docs/gateways.md).\n",
 		       name);
-	if (g->incomplete)
-		puts("The cluster has hosts or targets for which 'init' writes no script: log them "
-		     "in to this gateway, too.");
 }
 
 static void print_next_steps(const struct init_plan *p, const struct options *o,
@@ -370,10 +370,17 @@ static void print_next_steps(const struct init_plan *p, const struct options *o,
 	else
 		printf("systemctl enable --now holdfast%s\n\n", p->api ? " holdfast-api" : "");
 	if (json_array_size(files) > 1)
-		puts("Then run these lines on each host. They contain its CHAP secret.");
-	for (size_t i = 1; i < json_array_size(files); i++)
-		printf("\n# Saved as %s\n%s", init_text(json_array_get(files, i), "path"),
-		       init_text(json_array_get(files, i), "text"));
+		puts("Then run its script on each host. It contains the host's CHAP secret.");
+	puts("'holdfast host script HOST' prints a current one at any time.");
+	for (size_t i = 1; i < json_array_size(files); i++) {
+		const json_t *script = json_array_get(files, i);
+
+		/* The PowerShell script is too long to be pasted. */
+		printf("\n# Saved as %s\n%s", init_text(script, "path"),
+		       strcmp(init_text(script, "extension"), "sh") != 0
+			       ? "# Copy it to the host, and run it there as administrator.\n"
+			       : init_text(script, "text"));
+	}
 }
 
 /* Ceph comes first: if the files fail, the repeated command joins with the same secrets. */
@@ -483,6 +490,7 @@ static int run(const struct options *o)
 	int status = 0;
 
 	init_plan_begin(&plan);
+	plan.failover = is_given(o, FAILOVER);
 	/* Before the questions, so that nobody answers them in vain. */
 	if (init_check_unused(o->config, o->socket, &e))
 		status = run_plan(&plan, o, &e);

@@ -1,104 +1,205 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Names, addresses and generated secrets contain no quotes, so none needs to be escaped. */
+/*
+ * Each script has its time of creation, which the host stores for each path. A session that exists
+ * does not test a secret, so an outdated script would otherwise break the next login unnoticed.
+ */
 #include "target/tools/init/connect.h"
 
-const char *init_script_extension(const struct init_plan *p)
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "target/base/json.h"
+#include "target/config/config.h"
+
+#define SETTINGS_MARK "@SETTINGS@"
+
+/* clang-format off */
+__asm__(".pushsection .rodata\n"
+	".globl connect_ps1\n"
+	"connect_ps1:\n"
+	".incbin \"target/tools/init/connect.ps1\"\n"
+	".byte 0\n"
+	".popsection\n");
+/* clang-format on */
+extern const char connect_ps1[];
+
+/* ---- Linux ----------------------------------------------------------------------------------- */
+
+/* Prints a space and the text as one word of the shell. */
+static void print_word(FILE *out, const char *text)
 {
-	return p->platform == INIT_KVM ? "sh" : "ps1";
+	(void)fputs(" '", out);
+	for (; *text; text++)
+		(void)(*text == '\'' ? fputs("'\\''", out) : fputc(*text, out));
+	(void)fputc('\'', out);
 }
 
-static const char *iqn_of(const json_t *host)
+static void print_words(FILE *out, const json_t *list)
 {
-	return json_string_value(json_array_get(json_object_get(host, "initiators"), 0));
-}
-
-/* Gateways have no witness. */
-static void print_targets(FILE *out, const struct init_plan *p, const char *quote,
-			  const char *separator)
-{
-	if (!init_is_gateway(p))
-		fprintf(out, "%s%s:%s%s%s", quote, p->prefix, init_targets[0], quote, separator);
-	fprintf(out, "%s%s:%s%s", quote, p->prefix, init_targets[1], quote);
-}
-
-static void print_iscsiadm(FILE *out, const struct init_plan *p, const json_t *host)
-{
-	const json_t *auth = json_object_get(host, "auth");
-	char portal[INIT_PORTAL_MAX];
-	json_t *network;
+	json_t *item;
 	size_t i;
 
-	/* On another host it would replace a good secret, and only the next login would fail. */
-	fprintf(out,
+	json_array_foreach(list, i, item)
+		print_word(out, json_string_value(item) ?: "");
+}
+
+static void print_node_key(FILE *out, const char *key, const char *value)
+{
+	if (!*value)
+		return;
+	(void)fprintf(out, " \\\n      -n node.session.auth.%s -v", key);
+	print_word(out, value);
+}
+
+static void print_shell_login(FILE *out, const json_t *login)
+{
+	const json_t *auth = json_object_get(login, "auth");
+
+	(void)fputs("for target in", out);
+	print_words(out, json_object_get(login, "targets"));
+	(void)fputs("; do\n  for portal in", out);
+	print_words(out, json_object_get(login, "portals"));
+	(void)fputs("; do\n"
+		    "    prepare\n"
+		    "    node -o update -n node.startup -v automatic",
+		    out);
+	print_node_key(out, "authmethod", *json_get_text(auth, "user") ? "CHAP" : "None");
+	print_node_key(out, "username", json_get_text(auth, "user"));
+	print_node_key(out, "password", json_get_text(auth, "secret"));
+	print_node_key(out, "username_in", json_get_text(auth, "mutual_user"));
+	print_node_key(out, "password_in", json_get_text(auth, "mutual_secret"));
+	/* Status 15 means that the session exists, so the script can be run again. */
+	(void)fputs("\n"
+		    "    node --login || [ $? = 15 ] || status=1\n"
+		    "  done\n"
+		    "done\n",
+		    out);
+}
+
+/* It runs in a subshell, so that a failure does not end a shell into which it is pasted. */
+static void print_shell(FILE *out, const json_t *settings)
+{
+	const char *host = json_get_text(settings, "host");
+	const json_t *logins = json_object_get(settings, "logins");
+	json_t *login;
+	size_t i;
+
+	(void)fprintf(out, "# On %s as root; needs open-iscsi.\n", host);
+	if (json_is_true(json_object_get(settings, "multipath")))
+		(void)fputs("# Disks have several paths: set up multipathd first "
+			    "(docs/multipath.md).\n",
+			    out);
+	(void)fprintf(
+		out,
 		"(\n"
 		"set -e\n"
+		"created=%llu status=0 known=\n"
 		"systemctl enable --now iscsid\n"
-		"grep -qixF 'InitiatorName=%s' /etc/iscsi/initiatorname.iscsi ||\n"
-		"  { echo 'this host does not have the IQN of %s' >&2; exit 1; }\n"
-		"for target in ",
-		iqn_of(host), init_text(host, "name"));
-	print_targets(out, p, "", " ");
-	fputs("; do\n  for portal in", out);
-	json_array_foreach(p->networks, i, network)
-		fprintf(out, " '%s,%zu'", init_portal(p, network, portal), p->group_offset + i + 1);
-	/* Status 15 means that the session exists, so the script can be run again. */
-	fprintf(out,
-		"; do\n"
-		"    node() { iscsiadm -m node -T \"$target\" -p \"$portal\" \"$@\"; }\n"
-		"    node >/dev/null 2>&1 || node -o new\n"
-		"    node -o update -n node.startup -v automatic \\\n"
-		"      -n node.session.auth.authmethod -v CHAP \\\n"
-		"      -n node.session.auth.username -v '%s' \\\n"
-		"      -n node.session.auth.password -v '%s'\n"
-		"    node --login || [ $? = 15 ]\n"
-		"  done\n"
-		"done\n"
-		")\n",
-		init_text(auth, "user"), init_text(auth, "secret"));
+		"iqn=$(sed -n 's/^InitiatorName=//p' /etc/iscsi/initiatorname.iscsi | tr A-Z a-z)\n"
+		"for name in",
+		(unsigned long long)json_get_int(settings, "created"));
+	print_words(out, json_object_get(settings, "initiators"));
+	/* On another host it would replace a good secret, and only the next login would fail. */
+	(void)fputs("; do case $iqn in $name) known=yes ;; esac; done\n"
+		    "[ -n \"$known\" ] || { echo \"this script is for $name, not $iqn\" >&2; exit "
+		    "1; }\n"
+		    "node() { iscsiadm -m node -T \"$target\" -p \"$portal\" \"$@\"; }\n"
+		    "prepare() {\n"
+		    "  stamp=/etc/iscsi/holdfast/$target/$portal\n"
+		    "  if [ -s \"$stamp\" ] && [ \"$(cat \"$stamp\")\" -gt $created ]; then\n"
+		    "    echo \"a newer script has run ($stamp): use 'holdfast host script'\" >&2; "
+		    "exit 1\n"
+		    "  fi\n"
+		    "  mkdir -p \"${stamp%/*}\"; echo $created >\"$stamp\"\n"
+		    "  node >/dev/null 2>&1 || node -o new\n"
+		    "}\n",
+		    out);
+	json_array_foreach(logins, i, login)
+		print_shell_login(out, login);
+	(void)fputs("exit $status\n)\n", out);
 }
 
-static void print_powershell(FILE *out, const struct init_plan *p, const json_t *host)
-{
-	const json_t *auth = json_object_get(host, "auth");
-	json_t *network;
-	size_t i;
+/* ---- Windows --------------------------------------------------------------------------------- */
 
-	fputs("Set-Service msiscsi -StartupType Automatic; Start-Service msiscsi\n"
-	      "foreach ($portal in ",
-	      out);
-	json_array_foreach(p->networks, i, network)
-		fprintf(out, "%s'%s'", i ? ", " : "", init_text(network, "address"));
-	fprintf(out,
-		") {\n"
-		"  New-IscsiTargetPortal -TargetPortalAddress $portal -TargetPortalPortNumber %u\n"
-		"  foreach ($target in ",
-		p->port);
-	print_targets(out, p, "'", ", ");
-	fprintf(out,
-		") {\n"
-		"    Connect-IscsiTarget -NodeAddress $target -IsPersistent $true%s `\n"
-		"      -TargetPortalAddress $portal -TargetPortalPortNumber %u `\n"
-		"      -AuthenticationType ONEWAYCHAP -ChapUsername '%s' -ChapSecret '%s'\n"
-		"  }\n"
-		"}\n",
-		json_array_size(p->networks) > 1 || init_is_gateway(p)
-			? " -IsMultipathEnabled $true"
-			: "",
-		p->port, init_text(auth, "user"), init_text(auth, "secret"));
+/* In ASCII, because PowerShell 5.1 would take some bytes of UTF-8 for quotation marks. */
+static void print_powershell(FILE *out, const json_t *settings)
+{
+	const char *mark = strstr(connect_ps1, SETTINGS_MARK);
+
+	assert(mark);
+	(void)fwrite(connect_ps1, 1, (size_t)(mark - connect_ps1), out);
+	(void)json_dumpf(settings, out, JSON_INDENT(2) | JSON_ENSURE_ASCII);
+	(void)fputs(mark + strlen(SETTINGS_MARK), out);
 }
 
-void init_print_script(FILE *out, const struct init_plan *p, const json_t *host)
-{
-	const bool kvm = p->platform == INIT_KVM;
-	const char *multipath = kvm ? "multipathd (docs/multipath.md)" : "MPIO (docs/hyper-v.md)";
+/* ---- both ------------------------------------------------------------------------------------ */
 
-	fprintf(out, "# On %s (%s), as %s.\n", init_text(host, "name"), iqn_of(host),
-		kvm ? "root; needs open-iscsi" : "administrator in PowerShell");
-	if (init_is_gateway(p))
-		fprintf(out, "# Each gateway adds paths to each disk: set up %s first.\n",
-			multipath);
-	else if (json_array_size(p->networks) > 1)
-		fprintf(out, "# Each disk has %zu paths: set up %s first.\n",
-			json_array_size(p->networks), multipath);
-	(kvm ? print_iscsiadm : print_powershell)(out, p, host);
+static bool check_auth(const json_t *auth, const char *whose, bool windows, struct txn_error *e)
+{
+	static const char *const members[] = { "secret", "mutual_secret" };
+	static const char advice[] = "'holdfast secret set --generate' makes one that fits";
+
+	for (size_t i = 0; i < sizeof(members) / sizeof(members[0]); i++) {
+		const json_t *secret = json_object_get(auth, members[i]);
+
+		if (!json_is_string(secret))
+			return txn_fail_advice(e, TXN_REFUSED, advice,
+					       "the %s for %s is no text (expected UTF-8)",
+					       members[i], whose);
+		if (windows && json_string_length(secret) > WINDOWS_SECRET_MAX)
+			return txn_fail_advice(
+				e, TXN_REFUSED, advice,
+				"Windows cannot use the %s for %s (expected at most %d bytes)",
+				members[i], whose, WINDOWS_SECRET_MAX);
+	}
+	return true;
+}
+
+static const char *first_text(const json_t *object, const char *list)
+{
+	return json_string_value(json_array_get(json_object_get(object, list), 0)) ?: "";
+}
+
+json_t *init_script(const json_t *logins, enum init_platform platform, struct txn_error *e)
+{
+	const bool windows =
+		platform ? platform == INIT_HYPER_V
+			 : strstr(first_text(logins, "initiators"), "com.microsoft") != NULL;
+	const json_t *list = json_object_get(logins, "logins");
+	bool multipath = !strcmp(json_get_text(logins, "deployment"), "gateways");
+	json_t *login, *settings, *script;
+	struct timespec now;
+	char *text = NULL;
+	size_t i, len = 0;
+	FILE *out;
+
+	if (!json_array_size(list))
+		txn_fail_advice(e, TXN_REFUSED,
+				"use 'holdfast initiator allow' or 'holdfast lun map'",
+				"no target admits %s", json_get_text(logins, "host"));
+	json_array_foreach(list, i, login) {
+		check_auth(json_object_get(login, "auth"), first_text(login, "targets"), windows,
+			   e);
+		multipath |= json_array_size(json_object_get(login, "portals")) > 1;
+	}
+	if (e->kind ||
+	    (windows && !check_auth(json_object_get(logins, "discovery"), "discovery", true, e)))
+		return NULL;
+	clock_gettime(CLOCK_REALTIME, &now);
+	settings = json_deep_copy(logins);
+	json_put_bool(settings, "multipath", multipath);
+	json_put_int(settings, "created",
+		     (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000);
+	out = open_memstream(&text, &len);
+	if (!out)
+		abort();
+	(windows ? print_powershell : print_shell)(out, settings);
+	if (fclose(out))
+		abort();
+	script = json_pack("{s:s, s:s}", "extension", windows ? "ps1" : "sh", "text", text);
+	free(text);
+	json_decref(settings);
+	return script;
 }

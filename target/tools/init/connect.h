@@ -1,17 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The script with which a host logs in to the targets of a plan. Any thread. */
+/*
+ * The script with which a host logs in to its targets, for `init` and `host script`. Any thread;
+ * aborts without memory.
+ */
 #ifndef TARGET_INIT_CONNECT_H
 #define TARGET_INIT_CONNECT_H
 
 #include "target/tools/init/plan.h"
 
-/* "sh" or "ps1". */
-const char *init_script_extension(const struct init_plan *p);
-
 /*
- * host: one of p->hosts. The script contains its secret. It can also be pasted into a shell,
- * which a failure does not end.
+ * logins: the result of "host logins" (holdfast-control(7)). With INIT_NO_PLATFORM, the host's IQN
+ * selects the platform. Returns a new object with `extension` ("sh" or "ps1") and `text`, which
+ * contains the host's secrets; or NULL with *e set, if the host could not log in.
  */
-void init_print_script(FILE *out, const struct init_plan *p, const json_t *host);
+json_t *init_script(const json_t *logins, enum init_platform platform, struct txn_error *e);
 
 #endif

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "target/config/config_check.h"
+#include "target/config/config_logins.h"
 #include "target/config/config_look.h"
 #include "target/tools/init/connect.h"
 #include "target/state/mark.h"
@@ -53,41 +54,60 @@ bool init_check_unused(const char *config, const char *control, struct txn_error
 		e);
 }
 
-/* host NULL: the configuration. */
-static json_t *text_of(const struct init_plan *p, const json_t *host)
+static json_t *own_portals(const void *plan, const struct config_target *t)
 {
-	char *text = NULL;
-	size_t len = 0;
-	FILE *out = open_memstream(&text, &len);
-	json_t *string;
+	const struct init_plan *p = plan;
+	json_t *list = json_array(), *network;
+	char portal[INIT_PORTAL_MAX];
+	size_t i;
 
-	if (!out)
-		abort();
-	if (host)
-		init_print_script(out, p, host);
-	else
-		init_print_config(out, p);
-	if (fclose(out))
-		abort();
-	string = json_string(text);
-	free(text);
-	return string;
+	json_array_foreach(p->networks, i, network)
+		json_array_append_new(list, json_sprintf("%s,%zu", init_portal(p, network, portal),
+							 p->group_offset + i + 1));
+	return list;
+}
+
+/* A host of an existing cluster may be one that cannot log in. `host script` tells why. */
+static void add_script(json_t *files, const struct init_plan *p, const char *config,
+		       const struct config *cfg, const char *host)
+{
+	const char *slash = strrchr(config, '/');
+	json_t *logins = config_logins(cfg, host, own_portals, p), *script;
+	struct txn_error e = { TXN_OK };
+
+	json_object_set_new(logins, "deployment",
+			    json_string(init_is_gateway(p) ? "gateways"
+					: p->failover	   ? "two-servers"
+							   : "server"));
+	script = init_script(logins, p->platform, &e);
+	if (script) {
+		json_object_set_new(script, "path",
+				    json_sprintf("%.*sconnect-%s.%s",
+						 slash ? (int)(slash + 1 - config) : 0, config,
+						 host, init_text(script, "extension")));
+		json_array_append_new(files, script);
+	}
+	txn_error_free(&e);
+	json_decref(logins);
 }
 
 static json_t *files_of(const struct init_plan *p, const char *config)
 {
-	json_t *files = json_pack("[{s:s, s:o}]", "path", config, "text", text_of(p, NULL)), *host;
-	const char *slash = strrchr(config, '/');
-	const int dir_len = slash ? (int)(slash + 1 - config) : 0;
-	size_t i;
+	json_t *files = json_pack("[{s:s, s:o}]", "path", config, "text",
+				  init_printed(init_print_config, p));
+	json_t *text = json_incref(p->shared) ?: init_printed(init_print_shared, p);
+	/* The check of the whole configuration reports the errors. */
+	FILE *errors = fmemopen(NULL, 1, "w+");
+	struct config *cfg;
 
-	json_array_foreach(p->hosts, i, host) {
-		json_t *path = json_sprintf("%.*sconnect-%s.%s", dir_len, config,
-					    init_text(host, "name"), init_script_extension(p));
-
-		json_array_append_new(
-			files, json_pack("{s:o, s:o}", "path", path, "text", text_of(p, host)));
-	}
+	if (!errors)
+		abort();
+	cfg = config_parse(config, json_string_value(text), json_string_length(text), errors);
+	for (unsigned i = 0; cfg && i < cfg->nhosts; i++)
+		add_script(files, p, config, cfg, cfg->hosts[i].name);
+	(void)fclose(errors);
+	config_free(cfg);
+	json_decref(text);
 	return files;
 }
 
@@ -264,7 +284,7 @@ bool init_create(const json_t *files, const struct config *c, struct txn_error *
 	if (!e->kind && fd < 0)
 		cannot_create(e, dir);
 	flock(fd, LOCK_EX); /* against another `init`; some network file systems have no locks */
-	if (!e->kind && check_absent(config, NULL, e))
+	if (fd >= 0 && check_absent(config, NULL, e))
 		create_files(files, c->gid, fd, e);
 	if (fd >= 0)
 		close(fd);

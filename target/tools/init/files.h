@@ -20,7 +20,8 @@ bool init_check_unused(const char *config, const char *control, struct txn_error
  * configuration, which the caller frees, or NULL.
  *
  * *files gets a new list, each item with "path" and "text": the configuration, then the script of
- * each host, in the same directory. *warnings gets a new list of lines. config must be UTF-8.
+ * each host (connect.h), in the same directory. *warnings gets a new list of lines. config must be
+ * UTF-8.
  */
 struct config *init_check(struct init_plan *p, const char *config, json_t **files,
 			  json_t **warnings, struct txn_error *e);

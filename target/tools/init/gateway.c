@@ -23,25 +23,6 @@ static bool ceph_failed(int err, const char *why, struct txn_error *e)
 	return txn_fail_advice(e, TXN_BACKEND, CEPH_ADVICE, "%s", why);
 }
 
-/* Returns the text as a new string. */
-static json_t *printed(void (*print)(FILE *out, const struct init_plan *p),
-		       const struct init_plan *p)
-{
-	char *text = NULL;
-	size_t len = 0;
-	FILE *out = open_memstream(&text, &len);
-	json_t *string;
-
-	if (!out)
-		abort();
-	print(out, p);
-	if (fclose(out))
-		abort();
-	string = json_string(text);
-	free(text);
-	return string;
-}
-
 /* The caller frees the result. */
 static struct config *parse_shared(const json_t *text, struct txn_error *e)
 {
@@ -174,66 +155,18 @@ static bool check_nothing_new(const struct init_plan *p, const struct config *cf
 	return true;
 }
 
-/* The scripts do not escape their texts (connect.c). */
-static bool is_plain(const char *text)
-{
-	return *text &&
-	       !text[strspn(
-		       text,
-		       "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.:_-+/=")];
-}
-
-static bool take_target(struct init_plan *p, const struct config *cfg)
-{
-	for (unsigned t = 0; t < cfg->ntargets; t++) {
-		const char *name = cfg->targets[t].name, *colon = strrchr(name, ':');
-
-		if (colon && !strcmp(colon + 1, init_targets[1]) && is_plain(name) &&
-		    (size_t)(colon - name) < sizeof(p->prefix)) {
-			(void)snprintf(p->prefix, sizeof(p->prefix), "%.*s", (int)(colon - name),
-				       name);
-			return true;
-		}
-	}
-	return false;
-}
-
-/* Only what `init` itself would have created gets a script. */
-static void take_hosts(struct init_gateway *g, struct init_plan *p, const struct config *cfg)
-{
-	const bool has_target = take_target(p, cfg);
-
-	json_array_clear(p->hosts);
-	for (const struct login_host *h = cfg->hosts;
-	     has_target && h && h < cfg->hosts + cfg->nhosts; h++) {
-		if (!h->group || strcmp(h->group, INIT_GROUP) != 0 || h->ninitiators != 1 ||
-		    *h->auth.mutual_user || !is_plain(h->initiators[0]) ||
-		    !is_plain(h->auth.user) || !is_plain(h->auth.secret))
-			continue;
-		json_array_append_new(p->hosts,
-				      json_pack("{s:s, s:[s], s:{s:s, s:s}}", "name", h->name,
-						"initiators", h->initiators[0], "auth", "user",
-						h->auth.user, "secret", h->auth.secret));
-		if (!p->platform)
-			p->platform = strstr(h->initiators[0], ".com.microsoft:") ? INIT_HYPER_V
-										  : INIT_KVM;
-	}
-	g->incomplete =
-		cfg->ntargets != 1 || json_array_size(p->hosts) != cfg->nhosts || !cfg->nhosts;
-}
-
 /* ---- both cases ------------------------------------------------------------------------------ */
 
 bool init_gateway_plan(struct init_gateway *g, struct init_plan *p, struct txn_error *e)
 {
 	const json_t *document = g->cluster.document;
-	json_t *text =
-		json_incref(json_object_get(document, "text")) ?: printed(init_print_shared, p);
+	json_t *text = json_incref(json_object_get(document, "text"))
+			       ?: init_printed(init_print_shared, p);
 	struct config *cfg = parse_shared(text, e);
 	char why[WHY_MAX];
 
 	if (cfg && document && check_nothing_new(p, cfg, e))
-		take_hosts(g, p, cfg);
+		p->shared = json_incref(text);
 	if (cfg && !document && cluster_setup_find_pool(p->pool, why, sizeof(why)))
 		txn_fail_advice(e, TXN_BACKEND, "name the pool for the images with --pool", "%s",
 				why);
@@ -252,7 +185,7 @@ bool init_gateway_store(const struct init_gateway *g, const struct init_plan *p,
 
 	if (g->reserved)
 		return true;
-	text = was ? NULL : printed(init_print_shared, p);
+	text = was ? NULL : init_printed(init_print_shared, p);
 	files = json_pack("{s+:o}", RESERVATION, init_text(p->cluster, "gateway"),
 			  json_sprintf("%u", p->group_offset));
 	next = config_shared_next(was, text, files);

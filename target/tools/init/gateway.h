@@ -16,7 +16,6 @@
 struct init_gateway {
 	struct cluster_setup cluster; /* with a document, it exists */
 	bool reserved;		      /* it has this gateway's file */
-	bool incomplete;	      /* the scripts lack one of its hosts or targets */
 };
 
 /* p has the answers about Ceph. init_gateway_close() is due in any case. */
@@ -24,8 +23,8 @@ bool init_gateway_open(struct init_gateway *g, const struct init_plan *p, struct
 void init_gateway_close(struct init_gateway *g);
 
 /*
- * p has all answers. Gives it its portal groups, and the hosts of an existing cluster for which a
- * script can be written. That cluster must have the hosts and disks that p has.
+ * p has all answers. Gives it its portal groups, and the configuration of an existing cluster.
+ * That cluster must have the hosts and disks that p has.
  */
 bool init_gateway_plan(struct init_gateway *g, struct init_plan *p, struct txn_error *e);
 /* Stores what init_gateway_plan() has decided. TXN_CONFLICT: another change came first. */

@@ -112,6 +112,7 @@ void init_plan_free(struct init_plan *p)
 	json_decref(p->data_luns);
 	json_decref(p->api);
 	json_decref(p->cluster);
+	json_decref(p->shared);
 }
 
 /* ---- gateways -------------------------------------------------------------------------------- */
@@ -497,7 +498,7 @@ static void print_hosts_and_targets(FILE *out, const struct init_plan *p)
 {
 	json_t *witness = json_pack("[{s:i, s:s, s:s, s:s, s:s}]", "lun", 0, "name", WITNESS,
 				    "type", "witness", "path", WITNESS ".img", "size",
-				    p->platform == INIT_KVM ? "64M" : "500M");
+				    p->platform == INIT_KVM ? "64M" : "1G");
 
 	print_section(out, "The hosts of the group '" INIT_GROUP "' may use both targets.", "hosts",
 		      json_incref(p->hosts));
@@ -531,8 +532,29 @@ void init_print_config(FILE *out, const struct init_plan *p)
 
 void init_print_shared(FILE *out, const struct init_plan *p)
 {
+	if (!init_is_gateway(p)) {
+		print_hosts_and_targets(out, p);
+		return;
+	}
 	print_section(out, "The hosts of the group '" INIT_GROUP "' may use the target.", "hosts",
 		      json_incref(p->hosts));
 	print_section(out, "Every gateway offers it at all its portals.", "targets",
 		      json_pack("[o]", target(p, init_targets[1], json_incref(p->data_luns))));
+}
+
+json_t *init_printed(void (*print)(FILE *out, const struct init_plan *p), const struct init_plan *p)
+{
+	char *text = NULL;
+	size_t len = 0;
+	FILE *out = open_memstream(&text, &len);
+	json_t *string;
+
+	if (!out)
+		abort();
+	print(out, p);
+	if (fclose(out))
+		abort();
+	string = json_string(text);
+	free(text);
+	return string;
 }

@@ -29,6 +29,7 @@ struct init_plan {
 	char prefix[200];  /* of the targets' names, up to the colon */
 	json_t *paths;	   /* the configuration's keys data_dir, state_dir, control and user */
 	bool user_given;   /* otherwise the user is left out where it could not serve */
+	bool failover;	   /* for two servers */
 	json_t *networks;  /* each has "address", the server's, and "network" */
 	json_t *hosts;	   /* the section `hosts`, with the secrets */
 	json_t *data_luns; /* the list `luns` of the data target */
@@ -37,6 +38,7 @@ struct init_plan {
 	json_t *cluster;       /* the section `cluster`; empty on other servers */
 	char pool[256];	       /* of the images */
 	unsigned group_offset; /* added to the portal group tags 1, 2 ... */
+	json_t *shared;	       /* the text of the shared configuration, if the cluster exists */
 };
 
 /* Sets the defaults. */
@@ -62,8 +64,12 @@ void init_print_addresses(FILE *out);
 /* Prints the configuration file of a complete plan. */
 void init_print_config(FILE *out, const struct init_plan *p);
 
-/* Prints the first shared configuration of a gateway's cluster. */
+/* Prints its hosts and targets. For a gateway, they are the first shared configuration. */
 void init_print_shared(FILE *out, const struct init_plan *p);
+
+/* Returns what one of these two prints, as a new string. */
+json_t *init_printed(void (*print)(FILE *out, const struct init_plan *p),
+		     const struct init_plan *p);
 
 /* Writes ADDRESS:PORT of the portal in one of p->networks. Returns buf. */
 enum { INIT_PORTAL_MAX = 64 };

@@ -96,7 +96,7 @@ static void check_logins(struct txn *t, const struct host_change *c, const struc
 	}
 }
 
-static void note_unnamed(struct txn *t, const struct config *cfg, const struct login_host *h)
+void txn_note_unnamed(struct txn *t, const struct config *cfg, const struct login_host *h)
 {
 	for (unsigned i = 0; i < cfg->ntargets; i++)
 		if (access_grant(cfg->targets[i].hosts, cfg->targets[i].nhosts, h))
@@ -124,7 +124,7 @@ static bool check_host(struct txn *t, const struct config *before, const char *n
 	check_logins(t, &c, was, NULL);
 	check_logins(t, &c, is, was);
 	if (is && (!was || strcmp(was->group ?: "", is->group ?: "") != 0))
-		note_unnamed(t, after, is);
+		txn_note_unnamed(t, after, is);
 	config_free(after);
 	return !t->error.kind;
 }
@@ -156,6 +156,9 @@ bool txn_host_add(struct txn *t, const char *name, const struct txn_key *keys, u
 	before = item ? txn_parse(t) : NULL;
 	ok = before && txn_append(t, t->edit.doc.root, "hosts", json_incref(item)) &&
 	     check_host(t, before, name);
+	if (ok)
+		txn_note_add(t, "'holdfast host script %s' prints the script that logs it in",
+			     name);
 	json_decref(item);
 	config_free(before);
 	return ok;

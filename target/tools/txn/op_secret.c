@@ -6,9 +6,11 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-#include "target/config/config.h"
+#include "target/config/config_lookup.h"
 #include "target/config/config_read.h"
 #include "target/tools/txn/txn_edit.h"
+
+#define PREVIOUS "previous_secret"
 
 /* Which of the two secrets of a section. */
 static const struct names {
@@ -137,9 +139,8 @@ static const char *new_user(struct txn *t, const struct txn_secret *which)
 	return which->user && user && !strcmp(which->user, user) ? NULL : which->user;
 }
 
-static bool check(struct txn *t, const struct txn_secret *which, struct sharers *others)
+static bool check_owner(struct txn *t, const struct txn_secret *which)
 {
-	const struct names *n = &names[which->mutual];
 	const bool is_target = txn_has_target(t, which->owner);
 	const bool is_other = is_discovery(which) || txn_host(t, which->owner);
 
@@ -155,6 +156,73 @@ static bool check(struct txn *t, const struct txn_secret *which, struct sharers 
 		return txn_fail(&t->error, TXN_NOT_FOUND, "%s has no target or host %s", t->name,
 				which->owner);
 	}
+	return true;
+}
+
+/* The hosts that a target's ACL names use their own secrets in place of the target's. */
+static bool check_target_secret_applies(struct txn *t, const struct txn_secret *which)
+{
+	struct config *cfg = txn_parse(t);
+	const struct config_target *target;
+	const char *own = NULL;
+	bool applies;
+
+	if (!cfg)
+		return false;
+	target = &cfg->targets[txn_target_index(t, holder(t, which))];
+	applies = target->ninitiators;
+	for (unsigned i = 0; i < cfg->nhosts; i++) {
+		const struct login_host *h = &cfg->hosts[i];
+
+		if (access_grant(target->hosts, target->nhosts, h)) {
+			own = own ?: h->auth.user[0] ? h->name : NULL;
+			applies |= !h->auth.user[0];
+		}
+	}
+	if (own && !applies && !t->options.force) {
+		txn_fail(&t->error, TXN_REFUSED,
+			 "each host of %s has its own secret, so that of the target would have no "
+			 "effect",
+			 target->name);
+		txn_advise(&t->error,
+			   "change that of each host, such as 'holdfast secret set %s --generate "
+			   "--keep-previous'",
+			   own);
+	} else if (own) {
+		txn_note_add(t, "hosts with their own secret, such as %s, do not use this one",
+			     own);
+	}
+	config_free(cfg);
+	return !t->error.kind;
+}
+
+static bool check_can_keep(struct txn *t, const struct txn_secret *which)
+{
+	if (which->mutual || (which->user && new_user(t, which)))
+		return txn_fail(&t->error, TXN_BAD_ARGUMENT,
+				"--keep-previous keeps only the initiators' secret (expected "
+				"neither --mutual nor another --user)");
+	if (txn_text(t, section(t, which), names[0].file)) {
+		txn_fail(&t->error, TXN_REFUSED, "the secret has a file of its own");
+		return txn_advise(&t->error,
+				  "copy it to the key " PREVIOUS
+				  " in %s, reload, and repeat this without --keep-previous",
+				  t->name);
+	}
+	return txn_text(t, section(t, which), names[0].secret) ||
+	       txn_fail(&t->error, TXN_REFUSED, "%s has no secret that could be kept",
+			which->owner);
+}
+
+static bool check(struct txn *t, const struct txn_secret *which, struct sharers *others)
+{
+	const struct names *n = &names[which->mutual];
+
+	if (!check_owner(t, which) || (which->keep_previous && !check_can_keep(t, which)))
+		return false;
+	if (!is_discovery(which) && !txn_host(t, which->owner) &&
+	    !check_target_secret_applies(t, which))
+		return false;
 	if (!new_user(t, which) && !txn_text(t, section(t, which), n->user))
 		return txn_fail_advice(&t->error, TXN_BAD_ARGUMENT, "name one with --user",
 				       "there is no %s yet", n->user);
@@ -181,6 +249,38 @@ bool txn_secret_check(struct txn *t, const struct txn_secret *which)
 	return check(t, which, &others);
 }
 
+static bool drop_previous(struct txn *t, const struct txn_secret *which)
+{
+	return !txn_text(t, section(t, which), PREVIOUS) ||
+	       txn_edited(t, edit_unset(&t->edit, section(t, which), PREVIOUS));
+}
+
+/* Before the secret in the configuration is replaced. */
+static bool update_previous(struct txn *t, const struct txn_secret *which, const char *secret)
+{
+	const char *old = txn_text(t, section(t, which), names[0].secret);
+
+	if (!which->keep_previous)
+		return which->mutual || drop_previous(t, which);
+	txn_note_add(t, "the previous secret stays valid until 'holdfast secret retire %s'",
+		     which->owner);
+	/* A repeated command must not replace the secret that hosts still use. */
+	return !strcmp(old, secret) || set(t, which, PREVIOUS, old);
+}
+
+static bool note_host(struct txn *t, const char *name)
+{
+	struct config *cfg = txn_parse(t);
+
+	if (!cfg)
+		return false;
+	txn_note_unnamed(t, cfg, config_host_named(cfg, name));
+	txn_note_add(t, "'holdfast host script %s' prints the script that gives it the secret",
+		     name);
+	config_free(cfg);
+	return true;
+}
+
 bool txn_secret_set(struct txn *t, const struct txn_secret *which, const char *secret)
 {
 	const struct names *n = &names[which->mutual];
@@ -195,15 +295,29 @@ bool txn_secret_set(struct txn *t, const struct txn_secret *which, const char *s
 	if (strlen(secret) > WINDOWS_SECRET_MAX)
 		txn_note_add(t, "the secret has %zu bytes; Windows accepts only up to %d",
 			     strlen(secret), WINDOWS_SECRET_MAX);
+	if (txn_host(t, which->owner) && !note_host(t, which->owner))
+		return false;
 	file = txn_text(t, section(t, which), n->file);
 	if (!file)
-		return (!new_user(t, which) || set(t, which, n->user, new_user(t, which))) &&
+		return update_previous(t, which, secret) &&
+		       (!new_user(t, which) || set(t, which, n->user, new_user(t, which))) &&
 		       set(t, which, n->secret, secret);
 	if (!set_file(t, which, file, secret))
 		return false;
 	txn_note_add(t, "the secret is in %s%s%s", t->secret_file.path,
 		     *others.names ? ", and is also that of " : "", others.names);
 	return true;
+}
+
+bool txn_secret_retire(struct txn *t, const char *owner)
+{
+	const struct txn_secret which = { .owner = owner };
+
+	if (!check_owner(t, &which))
+		return false;
+	if (!txn_text(t, section(t, &which), PREVIOUS))
+		txn_note(t, "%s has no previous secret", owner);
+	return drop_previous(t, &which);
 }
 
 const char *txn_secret_user(struct txn *t, const struct txn_secret *which)

@@ -75,6 +75,7 @@ struct txn_secret {
 	const char *user;  /* NULL: the user stays */
 	bool mutual;
 	bool owner_is_user; /* if there is no user yet, and `user` is NULL */
+	bool keep_previous; /* the old secret stays valid until txn_secret_retire() */
 };
 
 /*
@@ -87,6 +88,8 @@ bool txn_secret_check(struct txn *t, const struct txn_secret *which);
  * secret_file. In the second case this call already writes a temporary file.
  */
 bool txn_secret_set(struct txn *t, const struct txn_secret *which, const char *secret);
+/* Removes the previous_secret of a target, a host or "discovery". */
+bool txn_secret_retire(struct txn *t, const char *owner);
 /* The user of that secret after txn_secret_set(). Valid until the next edit. */
 const char *txn_secret_user(struct txn *t, const struct txn_secret *which);
 

@@ -91,6 +91,8 @@ bool txn_check_initiator(struct txn *t, const char *name, const char *hint);
 void txn_note(struct txn *t, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* Adds a line to it. */
 void txn_note_add(struct txn *t, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* Adds a line if no target's `hosts` has the host, whose secret is then unused. */
+void txn_note_unnamed(struct txn *t, const struct config *cfg, const struct login_host *h);
 /* Adds a line if Windows cannot use the LUN number. */
 void txn_note_number(struct txn *t, unsigned lun);
 /*

@@ -1,0 +1,103 @@
+# SPDX-License-Identifier: Apache-2.0
+
+<#
+.SYNOPSIS
+Starts a Holdfast backup job while the cluster's running virtual machines have production checkpoints.
+.DESCRIPTION
+Run it on one cluster node, with an SSH key for the storage server. If a checkpoint fails, the job is not started. The checkpoints, named
+holdfast-backup, are removed in any case. Machines whose checkpoints are disabled get a warning, and are only crash-consistent.
+Exit status: 0 if the job has taken its snapshot, otherwise 1. 'holdfast backup list' shows how the transfer ends.
+It has not been tested on Windows itself.
+.PARAMETER Server
+The SSH destination, such as root@storage.
+.PARAMETER Job
+The name of the backup job.
+.PARAMETER VMName
+The machines on the job's LUNs; wildcards are allowed. Default: all clustered machines.
+#>
+#Requires -Version 5.1
+#Requires -RunAsAdministrator
+[CmdletBinding()]
+param(
+	[Parameter(Mandatory)][ValidatePattern('^\w[\w.@:-]*$')][string]$Server,
+	[Parameter(Mandatory)][ValidatePattern('^\w[\w.-]*$')][string]$Job,
+	[string[]]$VMName = '*'
+)
+
+$ErrorActionPreference = 'Stop'
+$checkpointName = 'holdfast-backup'
+$failed = $false
+
+function Write-Failure([string]$Text) {
+	Write-Output "Failed: $Text"
+	$script:failed = $true
+}
+
+# Asked again for each step, because machines can migrate meanwhile.
+function Get-Machine {
+	foreach ($node in Get-ClusterNode | Where-Object State -ne Down) {
+		try {
+			foreach ($machine in Get-VM -ComputerName $node.Name | Where-Object IsClustered) {
+				if ($VMName | Where-Object { $machine.Name -like $_ }) { $machine }
+			}
+		} catch {
+			Write-Warning "Cannot list the machines of $($node.Name): $_"
+			$script:failed = $true
+		}
+	}
+}
+
+function Get-Checkpoint($Machine) {
+	Get-VMSnapshot -VM $Machine | Where-Object Name -eq $checkpointName
+}
+
+# The type Production would fall back to a standard checkpoint without an error.
+function New-Checkpoint($Machine) {
+	$type = $Machine.CheckpointType
+	Set-VM -VM $Machine -CheckpointType ProductionOnly
+	try {
+		Checkpoint-VM -VM $Machine -SnapshotName $checkpointName -Passthru
+	} finally {
+		Set-VM -VM $Machine -CheckpointType $type
+	}
+}
+
+function Remove-Checkpoint {
+	foreach ($machine in Get-Machine) {
+		try {
+			Get-Checkpoint $machine | Remove-VMSnapshot -Confirm:$false
+		} catch {
+			Write-Failure "$($machine.Name) still has the checkpoint ${checkpointName}: $_"
+		}
+	}
+}
+
+try {
+	Remove-Checkpoint # those of a run that was killed
+	$machines = @(Get-Machine)
+	if ($failed) { throw 'The job was not started.' }
+	foreach ($pattern in $VMName) {
+		if (-not ($machines | Where-Object Name -like $pattern)) { throw "No clustered machine matches $pattern." }
+	}
+	$created = @(foreach ($machine in $machines | Where-Object State -notin 'Off', 'Saved') {
+		if ($machine.CheckpointType -eq 'Disabled') {
+			Write-Warning "$($machine.Name) has checkpoints disabled, so its backup is only crash-consistent."
+		} else {
+			(New-Checkpoint $machine).Id
+		}
+	})
+	& {
+		# With Stop, PowerShell 5.1 takes any redirected line on stderr, such as a login banner, for a failure.
+		$ErrorActionPreference = 'Continue'
+		ssh -n -o BatchMode=yes -o ConnectTimeout=30 -o ServerAliveInterval=30 $Server holdfast backup run --no-wait $Job 2>&1 |
+			ForEach-Object { "$_" }
+	}
+	if ($LASTEXITCODE) { throw "'holdfast backup run' on $Server exited with $LASTEXITCODE." }
+	$present = @(Get-Machine | ForEach-Object { Get-Checkpoint $_ } | ForEach-Object { $_.Id })
+	if ($created | Where-Object { $_ -notin $present }) { throw 'A checkpoint was removed meanwhile, so the backup may lack it.' }
+} catch {
+	Write-Failure $_
+} finally {
+	Remove-Checkpoint
+}
+exit [int]$failed

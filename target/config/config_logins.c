@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/config/config_logins.h"
+
+#include "target/base/json.h"
+#include "target/config/config_lookup.h"
+#include "target/iscsi/name.h"
+
+/* A secret from a file need not be UTF-8: then it is null. */
+static json_t *auth_json(const struct login_auth *auth)
+{
+	return json_pack("{s:s, s:o?, s:s, s:o?}", "user", auth->user, "secret",
+			 json_string(auth->secret), "mutual_user", auth->mutual_user,
+			 "mutual_secret", json_string(auth->mutual_secret));
+}
+
+/* Takes over portals. */
+static void add_login(json_t *logins, const char *target, json_t *portals,
+		      const struct login_auth *auth)
+{
+	json_t *login = json_pack("{s:[], s:o, s:o}", "targets", "portals", portals, "auth",
+				  auth_json(auth));
+	const json_t *last = json_last(logins);
+
+	if (!json_equal(json_object_get(last, "portals"), json_object_get(login, "portals")) ||
+	    !json_equal(json_object_get(last, "auth"), json_object_get(login, "auth")))
+		json_array_append(logins, login);
+	json_array_append_new(json_object_get(json_last(logins), "targets"), json_string(target));
+	json_decref(login);
+}
+
+json_t *config_logins(const struct config *c, const char *name, config_portals_fn *portals,
+		      const void *arg)
+{
+	const struct login_host *host = config_host_named(c, name);
+	char initiator[ISCSI_NAME_MAX + 1];
+	json_t *initiators, *logins;
+
+	if (host)
+		name_sample(host->initiators[0], initiator);
+	else if (!name_normalize(name, initiator))
+		return NULL;
+	initiators = host ? json_array() : json_pack("[s]", initiator);
+	for (unsigned i = 0; host && i < host->ninitiators; i++)
+		json_array_append_new(initiators, json_string(host->initiators[i]));
+	logins = json_array();
+	for (unsigned i = 0; i < c->ntargets; i++) {
+		const struct config_target *t = &c->targets[i];
+		const struct access a = config_admit(c, t, initiator, NULL, NULL);
+
+		if (!a.refused)
+			add_login(logins, t->name, portals(arg, t), a.auth);
+	}
+	return json_pack("{s:s, s:o, s:o, s:o}", "host", host ? host->name : initiator,
+			 "initiators", initiators, "discovery", auth_json(&c->discovery_auth),
+			 "logins", logins);
+}

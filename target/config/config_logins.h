@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* All that a host needs to log in to its targets, with the secrets. Pure. */
+#ifndef TARGET_CONFIG_LOGINS_H
+#define TARGET_CONFIG_LOGINS_H
+
+#include <jansson.h>
+
+#include "target/config/config.h"
+
+/* Returns a new array with the portals of a target, each as "ADDRESS:PORT,TAG". */
+typedef json_t *config_portals_fn(const void *arg, const struct config_target *t);
+
+/*
+ * Returns the result of "host logins" (holdfast-control(7)) without `deployment`, as a new object.
+ * name: an entry of `hosts`, or an initiator. NULL: it is neither, or memory is out.
+ */
+json_t *config_logins(const struct config *c, const char *name, config_portals_fn *portals,
+		      const void *arg);
+
+#endif

@@ -1,0 +1,245 @@
+# SPDX-License-Identifier: Apache-2.0
+
+<#
+.SYNOPSIS
+Connects this host to its Holdfast targets. The script contains CHAP secrets.
+.DESCRIPTION
+Sets up the iSCSI service, MPIO, the timeouts, and one persistent session for each path. It can be repeated, and never ends a session.
+Exit status: 0 done, 1 failed, 3010 restart the host and run the script again. It has not been tested on Windows itself.
+.PARAMETER Check
+Changes nothing. Lists what differs, and then exits with 1.
+#>
+#Requires -Version 5.1
+#Requires -RunAsAdministrator
+[CmdletBinding()]
+param([switch]$Check)
+
+$settings = ConvertFrom-Json @'
+@SETTINGS@
+'@
+
+$ErrorActionPreference = 'Stop'
+# Has the times of changes that need a restart, and for each path "TIME-OF-THE-SCRIPT HASH-OF-THE-LOGIN".
+$stateKey = 'HKLM:\SOFTWARE\Holdfast'
+# A failover between two servers includes fencing.
+$outageSeconds = if ($settings.deployment -eq 'two-servers') { 120 } else { 60 }
+$failed = $false
+
+function Get-RegistryValue([string]$Key, [string]$Name) {
+	$values = Get-ItemProperty -Path $Key -ErrorAction SilentlyContinue
+	if ($values -and $values.PSObject.Properties[$Name]) { $values.$Name }
+}
+
+function Save-State([string]$Name, [string]$Value) {
+	if (-not (Test-Path -Path $stateKey)) { $null = New-Item -Path $stateKey }
+	Set-ItemProperty -Path $stateKey -Name $Name -Value $Value
+}
+
+function Test-RestartPending([string]$Reason) {
+	$boot = (Get-CimInstance -ClassName Win32_OperatingSystem).LastBootUpTime
+	[long](Get-RegistryValue $stateKey $Reason) -gt $boot.ToUniversalTime().Ticks
+}
+
+# Runs the action, or with -Check only reports it. Restart: the reason for which the change needs one.
+function Invoke-Change([string]$Description, [scriptblock]$Action, [string]$Restart) {
+	if ($Check) {
+		Write-Output "Needed: $Description"
+		$script:failed = $true
+		return
+	}
+	Write-Output "Changing: $Description"
+	if ($Restart) { Save-State $Restart ([datetime]::UtcNow.Ticks) }
+	$null = & $Action
+}
+
+function Exit-Script([switch]$Restart) {
+	if ($failed) { exit 1 }
+	if ($Restart) {
+		Write-Output 'Restart this host (drain a cluster node first), then run this script again.'
+		exit 3010
+	}
+	Write-Output 'This host is connected on all paths.'
+	exit 0
+}
+
+function Initialize-Service {
+	$service = Get-Service -Name MSiSCSI
+	if ($service.Status -ne 'Running') {
+		Invoke-Change 'start the iSCSI service' { Start-Service -Name MSiSCSI }
+		if ($Check) { Exit-Script }
+	}
+	$iqns = @(Get-InitiatorPort | Where-Object ConnectionType -eq iSCSI | ForEach-Object { $_.NodeAddress })
+	if (-not ($settings.initiators | Where-Object { $iqns -like $_ })) {
+		throw ("This script is for $($settings.initiators), but this host is $iqns. If it is the right host, run on the server: " +
+			"holdfast host set $($settings.host) initiators=$iqns")
+	}
+	if ($service.StartType -ne 'Automatic') {
+		Invoke-Change 'start the iSCSI service at boot' { Set-Service -Name MSiSCSI -StartupType Automatic }
+	}
+}
+
+function Install-Mpio {
+	if ((Get-WindowsFeature -Name Multipath-IO).InstallState -notin 'Installed', 'InstallPending') {
+		Invoke-Change 'install MPIO' {
+			if (-not (Install-WindowsFeature -Name Multipath-IO).Success) { throw 'MPIO could not be installed.' }
+		}
+	}
+	if ((Get-WindowsFeature -Name Multipath-IO).InstallState -ne 'Installed') { Exit-Script -Restart }
+	if (-not (Get-MSDSMAutomaticClaimSettings).iSCSI) {
+		Invoke-Change 'let MPIO claim iSCSI disks' { Enable-MSDSMAutomaticClaim -BusType iSCSI -Confirm:$false } -Restart ClaimChanged
+	}
+	if ("$(Get-MSDSMGlobalDefaultLoadBalancePolicy)".Trim() -eq 'None') {
+		Invoke-Change 'use Round Robin' { Set-MSDSMGlobalDefaultLoadBalancePolicy -Policy RR }
+	}
+}
+
+# Timeouts that an administrator has raised stay as they are.
+function Set-MpioTimeout {
+	# Get-MPIOSetting is documented only by its text.
+	$now = @{}
+	Get-MPIOSetting | Out-String -Stream | ForEach-Object { if ($_ -match '(\w+)\s*:\s*(\w+)') { $now[$Matches[1]] = $Matches[2] } }
+	$new = @{}
+	if ($now.PathVerificationState -ne 'Enabled') { $new.NewPathVerificationState = 'Enabled' }
+	if ([int]$now.PDORemovePeriod -lt $outageSeconds) { $new.NewPDORemovePeriod = $outageSeconds }
+	if ([int]$now.DiskTimeoutValue -lt $outageSeconds) { $new.NewDiskTimeout = $outageSeconds }
+	if ($now.UseCustomPathRecoveryTime -ne 'Enabled') { $new.CustomPathRecovery = 'Enabled' }
+	if ([int]$now.CustomPathRecoveryTime -gt 30) { $new.NewPathRecoveryInterval = 30 }
+	if ($new.Count) {
+		$text = $new.Keys | Sort-Object | ForEach-Object { "-$_ $($new[$_])" }
+		Invoke-Change "Set-MPIOSetting $text" { Set-MPIOSetting @new } -Restart TimeoutsChanged
+	}
+}
+
+function Set-InitiatorTimeout([string]$Name, [int]$Default, [int]$Minimum = 0, [int]$Maximum = [int]::MaxValue) {
+	$adapters = 'HKLM:\SYSTEM\CurrentControlSet\Control\Class\{4D36E97B-E325-11CE-BFC1-08002BE10318}'
+	$drivers = @(Get-ItemProperty -Path "$adapters\*" -ErrorAction SilentlyContinue |
+		Where-Object { $_.DriverDesc -eq 'Microsoft iSCSI Initiator' -or $_.MatchingDeviceId -eq 'root\iscsiprt' })
+	if (-not $drivers) { throw "The iSCSI initiator has no key under $adapters." }
+	foreach ($driver in $drivers) {
+		$key = "$adapters\$($driver.PSChildName)\Parameters"
+		$now = Get-RegistryValue $key $Name
+		if ($null -eq $now) { $now = $Default }
+		$new = [Math]::Min([Math]::Max([long]$now, [long]$Minimum), [long]$Maximum)
+		if ($new -ne $now) {
+			Invoke-Change "set $Name to $new s" { Set-ItemProperty -Path $key -Name $Name -Value ([int]$new) } -Restart TimeoutsChanged
+		}
+	}
+}
+
+function Get-ChapArgument($Auth) {
+	if ($Auth.user) { @{ ChapUsername = $Auth.user; ChapSecret = $Auth.secret } } else { @{} }
+}
+
+function Get-AuthenticationType($Auth) {
+	if ($Auth.mutual_user) { 'MUTUALCHAP' } elseif ($Auth.user) { 'ONEWAYCHAP' } else { 'NONE' }
+}
+
+# Windows has one mutual secret for all targets, so that of other storage must stay.
+function Set-MutualSecret($Auth) {
+	$own = $settings.logins | ForEach-Object { $_.targets }
+	$others = Get-IscsiSession | Where-Object { $_.AuthenticationType -eq 'MUTUALCHAP' -and $_.TargetNodeAddress -notin $own }
+	if ($Auth.mutual_user -and -not $others) { Set-IscsiChapSecret -ChapSecret $Auth.mutual_secret }
+}
+
+# Windows connects only to targets that it has discovered.
+function Find-Target([string]$Target, [hashtable]$Route) {
+	$portal = Get-IscsiTargetPortal | Where-Object {
+		$_.TargetPortalAddress -eq $Route.TargetPortalAddress -and $_.TargetPortalPortNumber -eq $Route.TargetPortalPortNumber
+	}
+	if (-not $portal) {
+		$chap = Get-ChapArgument $settings.discovery
+		if ($chap.Count) { $chap.AuthenticationType = 'ONEWAYCHAP' }
+		New-IscsiTargetPortal @Route @chap
+	} elseif (-not (Get-IscsiTarget | Where-Object NodeAddress -eq $Target)) {
+		$portal | Update-IscsiTargetPortal
+	}
+}
+
+# Windows does not show a stored secret. All users can read the registry key, so the hash is a slow one.
+function Get-LoginHash([string]$Path, [string]$Source, $Auth) {
+	$text = $Source, $mpio, $Auth.user, $Auth.secret, $Auth.mutual_secret -join "`n"
+	$salt = [Text.Encoding]::UTF8.GetBytes($Path)
+	[Convert]::ToBase64String([Security.Cryptography.Rfc2898DeriveBytes]::new($text, $salt, 20000).GetBytes(18))
+}
+
+# Portal: ADDRESS:PORT,TAG
+function Connect-Path([string]$Target, [string]$Portal, $Auth) {
+	$null = $Portal -match '^\[?(.+?)\]?:(\d+),\d+$'
+	$port = [int]$Matches[2]
+	$address = [Net.Dns]::GetHostAddresses($Matches[1])[0]
+	$source = @(Find-NetRoute -RemoteIPAddress "$address")[0].IPAddress
+	$path = "$Target,$Portal"
+	$created, $storedHash = "$(Get-RegistryValue $stateKey $path)" -split ' '
+	if ([long]$created -gt $settings.created) { throw "A newer script has run ($stateKey). Use 'holdfast host script'." }
+	$hash = Get-LoginHash $path $source $Auth
+	$type = Get-AuthenticationType $Auth
+	$chap = Get-ChapArgument $Auth
+
+	$sessions = @(foreach ($candidate in Get-IscsiSession | Where-Object { $_.TargetNodeAddress -eq $Target -and $_.IsConnected }) {
+		Get-IscsiConnection -IscsiSession $candidate |
+			Where-Object { ($_.TargetAddress -as [ipaddress]) -eq $address -and $_.TargetPortNumber -eq $port } |
+			ForEach-Object { @{ Id = $candidate.SessionIdentifier; Source = $_.InitiatorAddress; Type = $candidate.AuthenticationType } }
+	})
+	# Without MPIO, a target cannot have a second session.
+	$usable = @($sessions | Where-Object { -not $mpio -or ($_.Source -eq $source -and $_.Type -eq $type) })
+	$stored = @(Get-CimInstance -Namespace root\wmi -ClassName MSiSCSIInitiator_PersistentLoginClass | Where-Object {
+		$_.TargetName -eq $Target -and ($_.TargetPortal.Address -as [ipaddress]) -eq $address -and $_.TargetPortal.Port -eq $port
+	})
+	$isStored = $stored.Count -eq 1 -and $storedHash -eq $hash
+
+	# The sessions that exist keep their secret and source address until the restart.
+	if (-not $Check -and $sessions -and ($sessions.Count -gt 1 -or -not $usable -or $storedHash -ne $hash)) {
+		Save-State SessionsChanged ([datetime]::UtcNow.Ticks)
+	}
+	if (-not $usable -or -not $isStored) {
+		$verb = if ($usable) { 'store the login' } else { 'log in' }
+		Invoke-Change "$verb to $Target at $address from $source" {
+			Set-MutualSecret $Auth
+			$id = if ($usable) { $usable[0].Id } else {
+				$route = @{ TargetPortalAddress = "$address"; TargetPortalPortNumber = $port; InitiatorPortalAddress = $source }
+				$null = Find-Target $Target $route
+				$options = @{ AuthenticationType = $type; IsMultipathEnabled = $mpio; IsPersistent = -not $stored }
+				(Connect-IscsiTarget -NodeAddress $Target @route @options @chap).SessionIdentifier
+			}
+			# Stored logins go only after a session exists that can replace them.
+			if (-not $isStored -and ($usable -or $stored)) {
+				foreach ($old in $stored) {
+					$said = iscsicli RemovePersistentTarget $old.InitiatorInstance $old.TargetName $old.InitiatorPortNumber `
+						$old.TargetPortal.Address $old.TargetPortal.Port
+					if ($LASTEXITCODE) { throw "iscsicli RemovePersistentTarget failed: $said" }
+				}
+				Register-IscsiSession -SessionIdentifier $id -IsMultipathEnabled $mpio @chap
+			}
+		}
+	}
+	if (-not $Check) { Save-State $path "$($settings.created) $hash" }
+}
+
+try {
+	Initialize-Service
+	if ($settings.multipath) { Install-Mpio }
+	$mpio = $settings.multipath -or
+		[bool]((Get-Command -Name Get-MSDSMAutomaticClaimSettings -ErrorAction SilentlyContinue) -and (Get-MSDSMAutomaticClaimSettings).iSCSI)
+	if ($mpio) { Set-MpioTimeout } else { Set-InitiatorTimeout MaxRequestHoldTime -Default 60 -Minimum $outageSeconds }
+	# I/O on the path to a failed gateway waits this long, and a takeover needs no more.
+	if ($settings.deployment -eq 'gateways') { Set-InitiatorTimeout LinkDownTime -Default 15 -Maximum 5 }
+	# Until then, each path would be a disk of its own.
+	if (Test-RestartPending ClaimChanged) { Exit-Script -Restart }
+
+	foreach ($login in $settings.logins) {
+		foreach ($name in $login.targets) {
+			foreach ($entry in $login.portals) {
+				try {
+					Connect-Path $name $entry $login.auth
+				} catch {
+					Write-Output "Failed: $name at ${entry}: $_"
+					$failed = $true
+				}
+			}
+		}
+	}
+	Exit-Script -Restart:((Test-RestartPending TimeoutsChanged) -or (Test-RestartPending SessionsChanged))
+} catch {
+	Write-Output "Failed: $_"
+	exit 1
+}

@@ -1,0 +1,147 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The rotation of CHAP secrets, and `host script` for Linux. tests/cluster/init.sh has both with open-iscsi, and windows.py for Windows."""
+import os
+import subprocess
+
+from cluster_fixture import ClusterTest
+from command import IQN, ISCSI_PORT, CommandTest, main
+from init_fixture import DATA, InitTest
+
+REFUSED = "refused 0201"
+
+
+def secret_of(server, host):
+    return server.request(cmd="host logins", host=host)["logins"][0]["auth"]["secret"]
+
+
+class Rotation(InitTest):
+    def setUp(self):
+        super().setUp()
+        self.initiators = self.hosts()
+        self.initiators.tell("address", "127.0.1.1")
+        self.initiators.tell("from", "127.0.1.21")
+        self.old = secret_of(self, "a")
+
+    def login(self, secret):
+        return self.initiators.tell("login", DATA, f"{IQN}:a", "a", secret)
+
+    def rotate(self, *options):
+        return self.json("secret", "set", "a", "--generate", *options)
+
+    def test_both_secrets_work_until_the_old_one_is_retired(self):
+        self.assertEqual(self.login(self.old), "open 1")
+        result = self.rotate("--keep-previous")
+        self.assertEqual(result["effects"], [])
+        self.assertNotIn(self.old, result["diff"] + self.text("--json", "host", "show", "a"))
+        self.assertIn("still use it", self.refused(1, "needs_force", "secret", "retire", "a"))
+        self.text("upgrade")
+        self.refused(1, "needs_force", "secret", "retire", "a")
+        self.assertTrue(self.daemon.kill())
+        self.start_daemon()
+        self.assertEqual(self.login(self.old), "open 2")
+        self.assertEqual(self.json("lun", "add", "data", "more", "path=more.img", "size=1M")["effects"][0]["effect"], "gets_disk")
+        self.initiators.write(1, {"lun": 1}, 7)
+        self.refused(1, "needs_force", "secret", "retire", "a")
+        self.refused(1, "needs_force", "secret", "set", "a", "--generate", "--keep-previous")
+        self.assertEqual(self.login("another-secret"), REFUSED)
+        self.assertEqual(self.initiators.tell("login", DATA, f"{IQN}:b", "b", self.old), REFUSED)
+        self.assertEqual(self.login(result["secret"]), "open 3")
+        self.text("secret", "retire", "a")
+        self.assertEqual(self.login(self.old), REFUSED)
+        self.assertEqual(self.initiators.read(2, {"lun": 1}), 7)
+        self.assertIn("no previous secret", self.text("secret", "retire", "a"))
+
+    def test_a_repeat_keeps_the_secret_that_hosts_use(self):
+        for _ in range(2):
+            self.text("secret", "set", "a", "--keep-previous", stdin="the-new-secret\n")
+        self.assertEqual(self.login(self.old), "open 1")
+
+    def test_without_the_option_all_older_secrets_end(self):
+        second = self.rotate("--keep-previous")["secret"]
+        third = self.rotate()["secret"]
+        self.assertEqual([self.login(secret) for secret in (self.old, second, third)], [REFUSED, REFUSED, "open 1"])
+
+    def test_the_secret_of_a_target_that_no_host_would_use(self):
+        (self.dir / "secret").write_text("the-new-secret\n")
+        for arguments in ["--generate"], ["secret"], ["secret", "--user", "all"], ["--generate", "--mutual"], ["--generate", "--dry-run"]:
+            said = self.refused(1, "refused", "secret", "set", "data", *arguments)
+            self.assertIn("'holdfast secret set a --generate --keep-previous'", said)
+        self.text("initiator", "allow", "data", f"{IQN}:c", "--force")
+        self.assertIn("such as a, do not use this one", self.text("secret", "set", "data", "secret", "--user", "all"))
+        self.assertEqual(self.initiators.tell("login", DATA, f"{IQN}:c", "all", "the-new-secret"), "open 1")
+
+    def test_mistakes(self):
+        self.refused(2, "bad_argument", "secret", "set", "a", "--generate", "--keep-previous", "--mutual")
+        self.refused(2, "bad_argument", "secret", "set", "a", "--generate", "--keep-previous", "--user", "other")
+        self.refused(1, "refused", "secret", "set", "discovery", "--generate", "--keep-previous")
+        self.rotate("--keep-previous")
+        self.assertIn("both directions", self.holdfast("secret", "set", "a", "--mutual", "--user", "target", stdin=self.old).err)
+
+    def test_others_must_not_read_the_previous_secret(self):
+        (self.dir / "secret").write_text("the-new-secret\n")
+        (self.dir / "secret").chmod(0o600)
+        self.config.write_text("discovery_auth: {user: a, secret_file: secret, previous_secret: the-old-secret}\ntargets: []\n")
+        self.config.chmod(0o644)
+        self.assertIn("previous_secret: a secret in a file of mode 0644", self.holdfast("reload").err)
+
+
+class Gateways(ClusterTest):
+    def test_a_session_on_another_gateway_keeps_the_previous_secret(self):
+        old, hosts = self.owner.json("secret", "set", "a", "--generate")["secret"], self.hosts()
+        new = self.owner.json("secret", "set", "a", "--generate", "--keep-previous")["secret"]
+        self.assertEqual(self.standby.login(hosts, "a", "a", old), 0)
+        self.assertIn("still use it", self.owner.holdfast("secret", "retire", "a").err)
+        self.assertEqual(self.standby.login(hosts, "a", "a", new), 1)
+        self.owner.text("secret", "retire", "a")
+        self.assertEqual(self.standby.login(hosts, "a", "a", old), REFUSED)
+
+
+class LinuxScript(CommandTest):
+    """iscsiadm only records its arguments. A login fails at the portal in $DOWN."""
+
+    def run_script(self, text, iqn=f"{IQN}:a", down="none"):
+        (self.dir / "initiatorname.iscsi").write_text(f"# InitiatorName=other\nInitiatorName={iqn}\n")
+        mocks = 'systemctl() { :; }\niscsiadm() { printf "%s\\n" "$@"; [ "$7" != --login ] || [ "$6" != "$DOWN" ]; }\n'
+        return subprocess.run(["sh"], input=mocks + text.replace("/etc/iscsi", str(self.dir)), env=os.environ | {"DOWN": down},
+                              capture_output=True, text=True, check=False)
+
+    def test_a_secret_stays_text(self):
+        secret = "it's; $(echo x) \"\\n"
+        self.text("secret", "set", "a", "--user", "u s'er", stdin=secret)
+        done = self.run_script(self.text("host", "script", "a"), iqn=f"{IQN}:A")
+        self.assertEqual(done.returncode, 0, done)
+        self.assertIn(f"username\n-v\nu s'er\n-n\nnode.session.auth.password\n-v\n{secret}\n", done.stdout)
+        self.assertIn("at most 16 bytes", self.refused(1, "refused", "host", "script", "a", "platform=hyper-v"))
+
+    def test_another_host_and_an_outdated_script_change_nothing(self):
+        old = self.text("host", "script", "a")
+        self.text("secret", "set", "a", "--generate")
+        self.assertEqual(self.run_script(self.text("host", "script", "a")).returncode, 0)
+        for done, message in (self.run_script(old, iqn=f"{IQN}:b"), "this script is for"), (self.run_script(old), "a newer script"):
+            self.assertEqual((done.returncode, done.stdout), (1, ""))
+            self.assertIn(message, done.stderr)
+
+    def test_a_path_that_is_down_does_not_stop_the_others(self):
+        self.text("target", "add", f"{IQN}:more", "hosts=a")
+        done = self.run_script(self.text("host", "script", "a"), down=f"127.0.0.1:{ISCSI_PORT},1")
+        self.assertEqual((done.returncode, done.stdout.count("--login")), (1, 2))
+
+    def test_any_host(self):
+        self.assertIn("'holdfast host script c'", self.text("host", "add", "c", f"initiators={IQN}:c?,{IQN}:x"))
+        self.assertIn("no target admits c", self.refused(1, "refused", "host", "script", "c"))
+        self.assertIn("no target names c", self.text("secret", "set", "c", "--generate"))
+        self.text("lun", "map", "disk", "c")
+        self.assertEqual(self.run_script(self.text("host", "script", "c"), iqn=f"{IQN}:c1").returncode, 0)
+        self.text("initiator", "allow", "kvm", "iqn.1991-05.com.microsoft:hv9")
+        self.assertEqual(self.json("host", "script", "iqn.1991-05.com.microsoft:HV9")["extension"], "ps1")
+        self.assertEqual(self.json("host", "script", "iqn.1991-05.com.microsoft:hv9", "platform=kvm")["extension"], "sh")
+
+    def test_a_portal_on_all_addresses(self):
+        self.assertTrue(self.daemon.kill())
+        self.config.write_text(self.configuration().replace("127.0.0.1", "0.0.0.0"))
+        self.start_daemon()
+        self.assertIn("address=ADDRESS", self.refused(2, "bad_argument", "host", "script", "a"))
+        self.assertIn(f"portal in '192.0.2.1:{ISCSI_PORT},1';", self.text("host", "script", "a", "address=192.0.2.1"))
+
+
+main()

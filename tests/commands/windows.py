@@ -1,0 +1,320 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The PowerShell scripts and the guides' PowerShell blocks, on a mock Windows that logs in to the daemon (tests/windows/host.ps1)."""
+import json
+import os
+import pathlib
+import re
+import subprocess
+import threading
+import types
+
+from cluster_fixture import ClusterTest
+from command import HANG_S, IQN, ISCSI_PORT, PROGRAMS, main, soon
+from fixture import Program
+from init_fixture import DATA, QUORUM, InitTest
+from service import guide
+
+TOP = pathlib.Path.cwd()
+HV1 = "iqn.1991-05.com.microsoft:hv1.example.com"
+RESTART = 3010
+PATHS = sorted((target, f"127.0.{net}.21") for target in (DATA, QUORUM) for net in (1, 2))
+
+
+class Windows:
+    """Its working directory is that of `server`, at which its `ssh` runs commands."""
+
+    def __init__(self, test, server, iqn=HV1):
+        self.test, self.server = test, server
+        self.process = subprocess.Popen(
+            ["pwsh", "-NoProfile", "-NonInteractive", "-File", TOP / "tests/windows/host.ps1", TOP, PROGRAMS / server.CLI,
+             server.socket, iqn], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, cwd=server.dir,
+            env=os.environ | {"POWERSHELL_TELEMETRY_OPTOUT": "1", "POWERSHELL_UPDATECHECK": "Off"})
+        test.addCleanup(self.process.communicate)
+
+    def attempt(self, code):
+        print(json.dumps(code), file=self.process.stdin, flush=True)
+        guard = threading.Timer(2 * HANG_S, self.process.kill)
+        guard.start()
+        answer = self.process.stdout.readline()
+        guard.cancel()
+        return types.SimpleNamespace(**json.loads(answer))
+
+    def run(self, code, status=0):
+        done = self.attempt(code)
+        self.test.assertEqual((done.status, done.thrown, "A DISK APPEARS TWICE" in done.changes), (status, False, False), done)
+        return done
+
+    def value(self, expression):
+        return json.loads(self.run(f"ConvertTo-Json -Compress -InputObject ({expression})").output)
+
+    def fetch(self, host="hv1"):
+        (self.server.dir / "connect.ps1").write_text(self.server.text("host", "script", host))
+
+    def connect(self, status=0, options=""):
+        return self.run(f"./connect.ps1 {options}", status)
+
+    def set_up(self, restarts):
+        for _ in range(restarts):
+            self.connect(RESTART)
+            self.run("Restart-Computer")
+        self.connect()
+
+    def initiator_timeouts(self):
+        return self.value("$windows.Registry[@($windows.Registry.Keys -like '*Parameters')[0]]")
+
+
+def sessions(server):
+    return [s for s in server.request(cmd="session list")["sessions"] if s["type"] == "normal"]
+
+
+class HyperV(InitTest):
+    OPTIONS = ["--platform", "hyper-v", "--host", "hv1.example.com", "--host", "hv2.example.com", "--disk", "csv1=2G", "--disk", "dtc=200M",
+               "--disk", "sql=1G"]
+
+    def setUp(self):
+        super().setUp()
+        self.host = Windows(self, self)
+        (self.dir / "connect.ps1").write_text((self.dir / "connect-hv1.ps1").read_text())
+
+    def paths(self):
+        return sorted((s["target"], s["peer"].rpartition(":")[0]) for s in sessions(self))
+
+
+class Connect(HyperV):
+    def test_a_new_host(self):
+        for _ in range(2):
+            self.assertEqual(self.host.connect(1, "-Check").changes, [])
+            self.host.connect(RESTART)
+            self.host.connect(RESTART)
+            self.assertEqual(self.paths(), [])
+            self.host.run("Restart-Computer")
+        done = self.host.connect(1, "-Check")
+        self.assertEqual((done.output.count("Needed: log in"), done.changes), (4, []))
+        self.host.connect()
+        for _ in range(2):
+            self.assertEqual(self.host.connect().changes + self.host.connect(0, "-Check").changes, [])
+            self.assertEqual(self.paths(), PATHS)
+            self.host.run("Restart-Computer")
+        mpio = self.host.value("$windows.Mpio")
+        expected = {"PDORemovePeriod": 60, "DiskTimeoutValue": 60, "CustomPathRecoveryTime": 30, "UseCustomPathRecoveryTime": "Enabled",
+                    "PathVerificationState": "Enabled"}
+        self.assertEqual(mpio, mpio | expected)
+        self.assertEqual((self.host.value("$windows.Policy"), self.host.initiator_timeouts()["LinkDownTime"]), ("RR", 15))
+        self.host.run("Set-MPIOSetting -NewPDORemovePeriod 300")
+        self.assertEqual(self.host.connect().changes, [])
+        self.text("target", "add", f"{IQN}:more", "hosts=cluster")
+        self.host.fetch()
+        self.host.connect()
+        self.assertEqual(len(self.paths()), 6)
+
+    def test_a_wrong_iqn(self):
+        done = Windows(self, self, "iqn.1991-05.com.microsoft:hv1").connect(1)
+        self.assertIn("holdfast host set hv1 initiators=iqn.1991-05.com.microsoft:hv1", done.output)
+        self.assertEqual(done.changes, ["Start-Service"])
+
+    def test_logins_that_fail(self):
+        self.text("secret", "set", "hv1", "--generate")
+        self.host.run(guide("hyper-v", "features"))
+        self.host.connect(RESTART)
+        self.host.run("Restart-Computer")
+        self.assertEqual(self.host.connect(1).output.count("refused 0201"), 4)
+        self.host.fetch()
+        self.host.run("$windows.Failing = 'Connect-IscsiTarget 127.0.1.1'")
+        self.assertEqual(self.host.connect(1).output.count("Failed"), 2)
+        self.assertEqual(len(self.paths()), 2)
+        self.host.run("$windows.Failing = @()")
+        self.host.connect()
+        self.host.run("Restart-Computer")
+        self.assertEqual(self.paths(), PATHS)
+
+    def test_a_host_with_surplus_sessions_and_no_source_addresses(self):
+        self.host.set_up(2)
+        self.host.run("Restart-Computer; $windows.Stored += $windows.Stored.ForEach({ $_.Clone() }); Restart-Computer")
+        self.host.run("$windows.Sessions | Where-Object Address -eq 127.0.1.1 | ForEach-Object { $_.Source = '0.0.0.0' }")
+        before = {s["tsih"] for s in sessions(self)}
+        self.assertEqual(len(before), 8)
+        self.host.connect(1, "-Check")
+        self.host.connect(RESTART)
+        self.assertLess(before, {s["tsih"] for s in sessions(self)})
+        self.host.run("Restart-Computer")
+        self.host.connect(0, "-Check")
+        self.assertEqual(self.paths(), PATHS)
+
+    def test_rotation(self):
+        self.host.set_up(2)
+        before = sessions(self)
+        server, retire = (block.splitlines()[0].replace(" a", " hv1", 1).split()[1:]
+                          for block in (guide("operate", "secret"), guide("operate", "secret-retire")))
+        self.text(*server)
+        self.host.fetch()
+        self.assertEqual(self.host.connect(1, "-Check").output.count("store the login"), 4)
+        self.host.run("$windows.Failing = 'Register-IscsiSession'")
+        self.host.connect(1)
+        self.host.run("$windows.Failing = @()")
+        self.host.connect(RESTART)
+        self.assertEqual([s["tsih"] for s in sessions(self)], [s["tsih"] for s in before])
+        self.refused(1, "needs_force", *retire)
+        self.host.run(guide("hyper-v", "connect"), RESTART)
+        self.host.run(guide("hyper-v", "restart"), 0)
+        self.text(*retire)
+        outdated = self.host.run("./connect-hv1.ps1", 1)
+        self.assertEqual((outdated.output.count("A newer script"), outdated.changes), (4, []))
+        self.host.run("Restart-Computer")
+        self.host.connect(0, "-Check")
+        self.assertEqual(self.paths(), PATHS)
+
+
+class OnePath(HyperV):
+    NETWORKS = ["::1/64"]
+
+    def test_it_needs_neither_mpio_nor_a_restart(self):
+        self.host.connect()
+        self.assertEqual((self.host.connect().changes, self.host.value("$windows.Features"), len(self.paths())), ([], {}, 2))
+
+    def test_mutual_chap_and_secrets_that_look_like_code(self):
+        self.text("secret", "set", "hv1", stdin="'@$(exit)\u2019`\"x")
+        self.text("secret", "set", "hv1", "--mutual", "--user", "target", "--generate")
+        self.text("secret", "set", "discovery", "--generate")
+        self.host.fetch()
+        self.assertTrue((self.dir / "connect.ps1").read_text().isascii())
+        self.host.connect()
+        self.assertEqual(self.host.value("@(Get-IscsiSession).AuthenticationType"), ["MUTUALCHAP"] * 2)
+
+
+class TwoServers(HyperV):
+    NETWORKS = ["127.0.1.1/24"]
+    OPTIONS = [*HyperV.OPTIONS, "--failover"]
+
+    def make_directory(self):
+        super().make_directory()
+        if os.geteuid():
+            print("SKIP: only root can mount the volume")
+            self.skipTest("needs root")
+        image, self.dir = self.dir / "volume.img", self.dir / "volume"
+        self.dir.mkdir()
+        for command in ["mkfs.ext4", "-q", "-E", "lazy_journal_init", image, "2G"], ["mount", "-o", "loop", image, self.dir]:
+            subprocess.run(command, check=True, capture_output=True)
+        self.addCleanup(subprocess.run, ["umount", "--lazy", self.dir], check=True)
+        self.config = self.dir / "holdfast.yaml"
+
+    def make_daemon(self, environment=()):
+        self.daemon = Program(self.dir / "daemon.log", "state=ready", PROGRAMS / self.DAEMON, "--failover", "--config", self.config)
+        self.addCleanup(self.end_daemon)
+
+    def test_the_timeouts_outlast_a_failover(self):
+        self.host.set_up(1)
+        self.assertEqual(self.host.initiator_timeouts()["MaxRequestHoldTime"], 120)
+        self.host.run("Install-WindowsFeature Multipath-IO -Restart; Enable-MSDSMAutomaticClaim -BusType iSCSI; Restart-Computer")
+        self.host.fetch()
+        self.host.set_up(1)
+        self.assertEqual(self.host.value("$windows.Mpio.PDORemovePeriod, $windows.Mpio.DiskTimeoutValue"), [120, 120])
+
+
+class Gateways(ClusterTest):
+    def test_a_path_to_each_gateway(self):
+        self.owner.text("host", "set", "a", f"initiators={HV1}")
+        self.owner.text("secret", "set", "a", "--generate")
+        self.pass_time_until(lambda: self.standby.text("host", "script", "a").count(f":{ISCSI_PORT},") == 2)
+        host = Windows(self, self.standby)
+        host.fetch("a")
+        host.set_up(2)
+        self.assertEqual([len(sessions(gateway)) for gateway in self.gateways], [1, 1])
+        self.assertEqual(host.initiator_timeouts()["LinkDownTime"], 5)
+
+
+class Guides(HyperV):
+    def disks(self):
+        """By the LUN's name: its role in the cluster, and the file system and size of its last partition."""
+        found = self.host.value("Get-Disk | Where-Object Partitions | ForEach-Object "
+                                "{ , @($_.SerialNumber, $_.Role, $_.Partitions[-1].FileSystem, ($_.Partitions[-1].Size / 1MB + 17)) }")
+        names = {lun["serial"]: name for name, lun in self.luns().items()}
+        return {names[serial]: rest for serial, *rest in found}
+
+    def test_from_a_new_host_to_a_larger_csv(self):
+        self.host.run(guide("hyper-v", "features"))
+        self.host.run(guide("hyper-v", "connect"), RESTART)
+        self.host.run("Restart-Computer")
+        done = self.host.attempt(guide("hyper-v", "disks"))
+        self.assertEqual((done.thrown, "0 disks" in done.output), (True, True), done)
+        self.host.run(guide("hyper-v", "connect"))
+        self.host.run("Update-HostStorageCache")
+        for formatted in 4, 0:
+            self.assertEqual(sum("Format" in change for change in self.host.run(guide("hyper-v", "disks")).changes), formatted)
+        self.host.run(guide("hyper-v", "cluster"))
+        self.text("lun", "resize", "csv1", "3G")
+        self.host.run(guide("operate", "grow-windows"))
+        self.assertEqual(self.disks(), {"quorum": ["witness", "NTFS", 1024], "csv1": ["CSV", "NTFS", 3072],
+                                        "dtc": ["available", "NTFS", 200], "sql": ["available", "NTFS", 1024]})
+
+    def test_each_block_is_run(self):
+        tests = pathlib.Path(__file__).read_text()
+        for page, block in blocks():
+            self.assertIn(f'guide("{page}", "{block}")', tests)
+
+    def lint(self, text, options=""):
+        (self.dir / "checked.ps1").write_text(text)
+        return self.host.run(f"& '{TOP}/tests/windows/lint.ps1' '{self.dir}/checked.ps1' {options}").output
+
+    def test_all_is_written_for_powershell_5_1(self):
+        scripts = [self.dir / "connect.ps1", *TOP.glob("conf/**/*.ps1")]
+        for text in [script.read_text() for script in scripts] + ["".join(guide(page, block) for page, block in blocks())]:
+            self.assertEqual(self.lint(text), "", text[:300])
+        for script in TOP.glob("tests/windows/*.ps1"):
+            self.assertEqual(self.lint(script.read_text(), "-SyntaxOnly"), "", script)
+        for planted in ("if (", "$a ? 1 : 2", "$a ?? 1", "ssh && ssh", "${a}?.b", "ssh &", "$IsWindows", '"`e"', "'\u00e4'", "Join-String",
+                        "ConvertFrom-Json -AsHashtable", "ForEach-Object -Parallel {}"):
+            self.assertIn("checked.ps1:1: ", self.lint(planted), planted)
+
+
+def blocks():
+    return [(page.stem, block.strip()) for page in TOP.glob("docs/*.md")
+            for block in re.findall(r"^```powershell(.*)", page.read_text(), re.M)]
+
+
+class Backup(HyperV):
+    OPTIONS = [*HyperV.OPTIONS[:6], "--disk", "csv1=1M"]
+
+    def setUp(self):
+        super().setUp()
+        (self.dir / "backups").mkdir()
+        self.text("backup", "add", "nightly", "luns=csv1", f"to={self.dir}/backups", "manual=on")
+        self.host.run("Add-Machine web hv1; Add-Machine db hv2 Standard; Add-Machine off hv1 -State Off; Add-Machine shared hv1 Disabled\n"
+                      "Add-Machine local hv1 -Clustered $false; Checkpoint-VM -VM $windows.Machines[0] -SnapshotName own")
+
+    def back_up(self, status, left=()):
+        """Returns the checkpoints that existed when the job was started, or None."""
+        done = self.host.run(guide("snapshots", "csv"), status)
+        self.assertEqual(self.host.value("@($windows.Checkpoints | ForEach-Object { $_.VMName + '/' + $_.Name })"), ["web/own", *left])
+        self.assertEqual(self.host.value("$windows.Machines.CheckpointType"),
+                         ["Production", "Standard", "Production", "Disabled", "Production"])
+        self.output = done.output
+        return next((change.split()[3:] for change in done.changes if change.startswith("ssh")), None)
+
+    def test_a_backup(self):
+        self.host.run("Checkpoint-VM -VM $windows.Machines[1] -SnapshotName holdfast-backup\n"
+                      "$windows.BeforeSsh = { $windows.Machines[0].ComputerName = 'hv2' }")
+        self.assertEqual(self.back_up(0), ["web/own/Production", "web/holdfast-backup/ProductionOnly", "db/holdfast-backup/ProductionOnly"])
+        self.assertIn("shared has checkpoints disabled", self.output)
+        soon(lambda: self.json("backup", "list", "nightly")["versions"])
+
+    def test_failures(self):
+        for failing in "Checkpoint-VM db", "Get-VM hv2":
+            self.host.run(f"$windows.Failing = @('{failing}')")
+            self.assertIsNone(self.back_up(1))
+        self.host.run("$windows.Failing = @('Remove-VMSnapshot web')")
+        self.back_up(1, ["web/holdfast-backup"])
+        self.host.run("$windows.Failing = @()")
+        self.assertIn("No clustered machine matches wbe", self.host.run("./Backup-Csv.ps1 root@storage nightly -VMName db, wbe", 1).output)
+        self.assertTrue(self.host.attempt("./Backup-Csv.ps1 root@storage 'nightly; true'").thrown)
+
+    def test_a_job_that_fails(self):
+        self.text("backup", "remove", "nightly")
+        self.assertIsNotNone(self.back_up(1))
+
+    def test_a_checkpoint_that_another_run_has_removed(self):
+        self.host.run("$windows.BeforeSsh = { $windows.Checkpoints = @($windows.Checkpoints[0, 1]) }")
+        self.back_up(1)
+        self.assertIn("removed meanwhile", self.output)
+
+
+main()

@@ -1,0 +1,148 @@
+# SPDX-License-Identifier: Apache-2.0
+# Part of host.ps1: the modules iSCSI and MPIO. A login is a hashtable: Target, Address, Port, Source, Type, User, Secret, Multipath.
+
+# Returns a new nexus.py and its answer to the command.
+function Start-Initiator([hashtable]$Login, [string]$Command) {
+	if ($windows.Service.Status -ne 'Running') { throw 'The iSCSI service has not been started.' }
+	$info = [Diagnostics.ProcessStartInfo]::new('python3', "`"$($windows.Top)/tests/daemon/nexus.py`" $($Login.Port)")
+	$info.RedirectStandardInput = $info.RedirectStandardOutput = $info.RedirectStandardError = $true
+	$process = [Diagnostics.Process]::Start($info)
+	$secrets = if ($Login.Type -ne 'NONE') { $Login.User, $Login.Secret; if ($Login.Type -eq 'MUTUALCHAP') { $windows.MutualSecret } }
+	$windows.LastIsid++
+	foreach ($text in "address $($Login.Address)", "from $($Login.Source)", "isid $($windows.LastIsid)", "$Command $secrets") {
+		$process.StandardInput.WriteLine($text)
+		$answer = $process.StandardOutput.ReadLine()
+	}
+	if ($null -eq $answer -or $answer -like 'refused*') {
+		$process.StandardInput.Close()
+		throw "The login has failed: $answer"
+	}
+	$process, $answer
+}
+
+function Open-Session([hashtable]$Login) {
+	if ($windows.Sessions | Where-Object { $_.Target -eq $Login.Target }) {
+		if (-not $Login.Multipath) { throw 'The target has already been logged in via an iSCSI session.' }
+		if (-not $windows.ClaimActive) { Add-Change 'A DISK APPEARS TWICE' }
+	}
+	$process, $null = Start-Initiator $Login "login $($Login.Target) $($windows.Iqn)"
+	$session = $Login + @{ Process = $process; Id = "ffff-$($windows.LastIsid)" }
+	$windows.Sessions += $session
+	$session
+}
+
+function Close-Session([hashtable]$Session) {
+	$Session.Process.StandardInput.WriteLine('logout 0')
+	$Session.Process.StandardInput.Close()
+	$Session.Process.WaitForExit()
+}
+
+function Invoke-Discovery([hashtable]$Login) {
+	$process, $answer = Start-Initiator $Login "discover $($windows.Iqn)"
+	$process.StandardInput.Close()
+	$windows.Discovered += $answer -split ' '
+}
+
+function ConvertTo-Session([hashtable]$Session) {
+	[pscustomobject]@{ SessionIdentifier = $Session.Id; TargetNodeAddress = $Session.Target; AuthenticationType = $Session.Type; IsConnected = $true }
+}
+
+function Get-InitiatorPort {
+	[CmdletBinding()] param()
+	[pscustomobject]@{ NodeAddress = '5001b44400000001'; ConnectionType = 'SAS' }
+	if ($windows.Service.Status -eq 'Running') { [pscustomobject]@{ NodeAddress = $windows.Iqn; ConnectionType = 'iSCSI' } }
+}
+
+function New-IscsiTargetPortal {
+	[CmdletBinding()]
+	param([Parameter(Mandatory)][string]$TargetPortalAddress, [uint16]$TargetPortalPortNumber = 3260, [string]$InitiatorPortalAddress = '0.0.0.0',
+		[ValidateSet('NONE', 'ONEWAYCHAP', 'MUTUALCHAP', IgnoreCase = $false)][string]$AuthenticationType = 'NONE',
+		[string]$ChapUsername, [string]$ChapSecret)
+	Add-Change "New-IscsiTargetPortal $TargetPortalAddress"
+	$login = @{ Address = $TargetPortalAddress; Port = $TargetPortalPortNumber; Source = $InitiatorPortalAddress
+		Type = $AuthenticationType; User = $ChapUsername; Secret = $ChapSecret }
+	$windows.Portals += $login
+	Invoke-Discovery $login
+}
+
+function Get-IscsiTargetPortal {
+	[CmdletBinding()] param()
+	$windows.Portals | ForEach-Object { [pscustomobject]@{ TargetPortalAddress = $_.Address; TargetPortalPortNumber = $_.Port } }
+}
+
+function Update-IscsiTargetPortal {
+	[CmdletBinding()] param([Parameter(Mandatory, ValueFromPipeline)][object[]]$InputObject)
+	process { $windows.Portals | Where-Object { $_.Address -eq $InputObject[0].TargetPortalAddress } | ForEach-Object { Invoke-Discovery $_ } }
+}
+
+function Get-IscsiTarget { [CmdletBinding()] param() $windows.Discovered | ForEach-Object { [pscustomobject]@{ NodeAddress = $_ } } }
+
+function Connect-IscsiTarget {
+	[CmdletBinding()]
+	param([Parameter(Mandatory)][string]$NodeAddress, [string]$TargetPortalAddress, [uint16]$TargetPortalPortNumber = 3260,
+		[string]$InitiatorPortalAddress = '0.0.0.0', [bool]$IsPersistent, [bool]$IsMultipathEnabled, [string]$ChapUsername,
+		[ValidateSet('NONE', 'ONEWAYCHAP', 'MUTUALCHAP', IgnoreCase = $false)][string]$AuthenticationType = 'NONE',
+		[ValidateLength(12, 16)][string]$ChapSecret)
+	if ($NodeAddress -notin $windows.Discovered) { throw 'The target name is not found or is marked as hidden from login.' }
+	$login = @{ Target = $NodeAddress; Address = $TargetPortalAddress; Port = $TargetPortalPortNumber; Source = $InitiatorPortalAddress
+		Type = $AuthenticationType; User = $ChapUsername; Secret = $ChapSecret; Multipath = $IsMultipathEnabled }
+	Add-Change "Connect-IscsiTarget $TargetPortalAddress"
+	ConvertTo-Session (Open-Session $login)
+	if ($IsPersistent) { $windows.Stored += $login }
+}
+
+function Get-IscsiSession { [CmdletBinding()] param() $windows.Sessions | ForEach-Object { ConvertTo-Session $_ } }
+
+function Get-IscsiConnection {
+	[CmdletBinding()] param([object]$IscsiSession)
+	$windows.Sessions | Where-Object { $_.Id -eq $IscsiSession.SessionIdentifier } |
+		ForEach-Object { [pscustomobject]@{ InitiatorAddress = $_.Source; TargetAddress = $_.Address; TargetPortNumber = $_.Port } }
+}
+
+# As documented, each call adds a session at the next restart.
+function Register-IscsiSession {
+	[CmdletBinding()]
+	param([Parameter(Mandatory)][string[]]$SessionIdentifier, [bool]$IsMultipathEnabled, [string]$ChapUsername, [string]$ChapSecret)
+	$session = @($windows.Sessions | Where-Object { $_.Id -in $SessionIdentifier })[0]
+	Add-Change 'Register-IscsiSession'
+	$windows.Stored += @{ Target = $session.Target; Address = $session.Address; Port = $session.Port; Source = $session.Source
+		Type = $session.Type; User = $ChapUsername; Secret = $ChapSecret; Multipath = $IsMultipathEnabled }
+}
+
+function iscsicli([ValidateSet('RemovePersistentTarget')]$Command, $InitiatorName, $TargetName, $PortNumber, $Address, $Socket) {
+	$old = $windows.Stored | Where-Object { "$($_.Target) $($_.Address) $($_.Port)" -eq "$TargetName $Address $Socket" } | Select-Object -First 1
+	Add-Change 'iscsicli RemovePersistentTarget'
+	$windows.Stored = @($windows.Stored | Where-Object { -not [object]::ReferenceEquals($_, $old) })
+	$global:LASTEXITCODE = [int](-not $old)
+}
+
+function Set-IscsiChapSecret { [CmdletBinding()] param([string]$ChapSecret) $windows.MutualSecret = $ChapSecret }
+
+function Get-MSDSMAutomaticClaimSettings { [CmdletBinding()] param() Assert-Feature Multipath-IO; @{ iSCSI = $windows.Claim; SAS = $false } }
+
+function Enable-MSDSMAutomaticClaim {
+	[CmdletBinding(SupportsShouldProcess)] param([Parameter(Mandatory)][ValidateSet('iSCSI')][string]$BusType)
+	Assert-Feature Multipath-IO
+	Add-Change 'Enable-MSDSMAutomaticClaim'
+	$windows.Claim = $true
+}
+
+function Get-MSDSMGlobalDefaultLoadBalancePolicy { [CmdletBinding()] param() Assert-Feature Multipath-IO; $windows.Policy }
+
+function Set-MSDSMGlobalDefaultLoadBalancePolicy {
+	[CmdletBinding()] param([Parameter(Mandatory)][ValidateSet('None', 'FOO', 'RR', 'LQD', 'LB')][string]$Policy)
+	Add-Change 'Set-MSDSMGlobalDefaultLoadBalancePolicy'
+	$windows.Policy = $Policy
+}
+
+function Get-MPIOSetting { [CmdletBinding()] param() Assert-Feature Multipath-IO; [pscustomobject]$windows.Mpio }
+
+function Set-MPIOSetting {
+	[CmdletBinding()]
+	param([ValidateSet('Enabled', 'Disabled')][string]$NewPathVerificationState, [int]$NewPDORemovePeriod, [int]$NewDiskTimeout,
+		[ValidateSet('Enabled', 'Disabled')][string]$CustomPathRecovery, [int]$NewPathRecoveryInterval)
+	$names = @{ NewPathVerificationState = 'PathVerificationState'; NewPDORemovePeriod = 'PDORemovePeriod'; NewDiskTimeout = 'DiskTimeoutValue'
+		CustomPathRecovery = 'UseCustomPathRecoveryTime'; NewPathRecoveryInterval = 'CustomPathRecoveryTime' }
+	Add-Change 'Set-MPIOSetting'
+	foreach ($name in $PSBoundParameters.Keys) { $windows.Mpio[$names[$name]] = $PSBoundParameters[$name] }
+}
