@@ -200,7 +200,7 @@ class Faults(CommandTest):
 
     def hold_job(self, command):
         """Returns the number of its job, which has lost its client."""
-        self.injectors["daemon"].arm(HOLD, *((2, "ftruncate") if "clone" in command else (1, "open")))  # as in jobs.py
+        self.injectors["daemon"].arm(HOLD, *((2, "ftruncate") if "clone" in command else (1, "open disk.img")))  # as in jobs.py
         with subprocess.Popen([PROGRAMS / "holdfast", "--socket", self.socket, *command.split()]) as client:
             soon(self.injectors["daemon"].hit)
             client.kill()

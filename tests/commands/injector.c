@@ -35,7 +35,7 @@ enum mode { OFF, FAIL, KILL, HOLD };
 /* The layout is repeated in injector.py. */
 static struct control {
 	atomic_uint mode, count, nth;
-	char only[32]; /* the name of the only function that counts; or "" */
+	char only[32]; /* "FUNCTION" or "FUNCTION PART_OF_PATH" of the calls that count; or "" */
 	char hit[464]; /* "FUNCTION PATH" of the Nth call */
 	atomic_uint
 		holding; /* a held call waits while this is set, also after the mode has changed */
@@ -86,11 +86,19 @@ static bool is_next_file(const char *function, const char *path)
 	return next;
 }
 
+static bool is_selected(const char *function, const char *path)
+{
+	const char *only = control->only;
+	const size_t len = strcspn(only, " ");
+
+	return !len || (!strncmp(function, only, len) && !function[len] &&
+			(!only[len] || strstr(path, only + len + 1)));
+}
+
 /* Returns whether the call is to fail. path: NULL if it concerns no file. */
 static bool inject(const char *function, const char *path)
 {
-	if (!control || control->mode == OFF ||
-	    (*control->only && strcmp(function, control->only) != 0) ||
+	if (!control || control->mode == OFF || !is_selected(function, path ?: "") ||
 	    (path && *path == '/' && strncmp(path, root, strlen(root)) != 0) || is_periodic() ||
 	    is_next_file(function, path ?: "") || ++control->count != control->nth)
 		return false;

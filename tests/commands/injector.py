@@ -43,7 +43,7 @@ class Injector:
         self.environment = [f"LD_PRELOAD={library}", f"HOLDFAST_FAULTS={path}"]
 
     def arm(self, mode, nth, only=""):
-        """only: the name of the one function whose calls count. A call that is held stays so."""
+        """only: the one function whose calls count, and after a blank a part of their path. A call that is held stays so."""
         self.shared[4:508] = struct.pack("II32s464x", 0, nth, only.encode())
         if mode == HOLD:
             self.shared[508:] = struct.pack("I", 1)

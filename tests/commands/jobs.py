@@ -96,7 +96,7 @@ class Jobs(CommandTest):
         self.assertEqual((self.config.read_text(), list(self.luns()), list(self.dir.glob("copy*"))), (text, ["disk"], []))
 
     def test_cancelled_snapshot_is_no_failure(self):
-        process = self.held("snapshot", "create", "disk", "three", at="open", nth=1)
+        process = self.held("snapshot", "create", "disk", "three", at="open disk.img", nth=1)
         self.cancel()
         self.ends(process, 1, "the job was cancelled")
         (lun,) = self.json("snapshot", "list")["luns"]
