@@ -11,7 +11,10 @@ rm -rf "$out"
 mkdir -p "$out"
 chmod 1777 "$out"	# some programs run as another user
 status=0
-LLVM_PROFILE_FILE=$out/%m%c.profraw python3 tests/check.py --build "$B" --shard quick "${@:2}" || status=$?
+jobs=("${@:2}")
+# The searches for planted bugs test the tests, and their seeds are those of GCC's order of evaluation.
+[[ $# -gt 1 ]] || mapfile -t jobs < <(python3 tests/check.py --shard quick --list | awk '$2 !~ /^mutant\// { print $2 }')
+LLVM_PROFILE_FILE=$out/%m%c.profraw python3 tests/check.py --build "$B" --shard quick "${jobs[@]}" || status=$?
 find "$out" -name '*.profraw' | llvm-profdata merge --input-files=- --failure-mode=all -o "$out/all.profdata"
 programs=("$B/holdfastd" --object="$B"/holdfast{,-api,-doctor,-tcmu} --instr-profile="$out/all.profdata" --ignore-filename-regex=^/usr/)
 llvm-cov show "${programs[@]}" --show-branches=count --format=html --output-dir="$out/html"

@@ -254,6 +254,7 @@ mutate:
 
 # Branch coverage of the product by the quick shard. The counters are mapped files, so a process that a test kills keeps them.
 COVER_CFLAGS := -O1 -g -fprofile-instr-generate -fcoverage-mapping -mllvm -runtime-counter-relocation -Wno-unused-command-line-argument
+%-cover/holdfast-tcmu: TCMU_LDFLAGS += -Wl,--wrap=ftruncate tests/cover_ftruncate.c
 cover:
 	@.ci/deps build test san
 	@$(MAKE) --no-print-directory CC=clang CFLAGS='$(COVER_CFLAGS)' B=$(B)-cover $(if $(TARGETS),$(TARGETS),prepare-quick)

@@ -1,14 +1,13 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Worlds of the simulation for `make check`: each seed is a test. Then half as many worlds with copies, the directed cases, an
-# eighth as many administration worlds, and the planted bugs (mutants.sh).
+# Worlds of the simulation for `make check`: each seed is a test. Then half as many worlds with copies, the directed cases, and
+# an eighth as many administration worlds.
 # Limits on processor time only guard against hangs.
 #
 #	tests/sim/run.sh [BUILD] [FIRST] [COUNT]
 set -u
 B=${1:-build}
 first=${2:-1} count=${3:-${SEEDS:-1200}}
-here=$(dirname "$0")
 passed=0 failed=0
 # worlds FIRST COUNT
 worlds() {
@@ -43,7 +42,5 @@ add() {
 }
 add prlimit --cpu=120 "$B/tests/sim/sim" --cases
 add prlimit --cpu=120 "$B/tests/sim/sim" --cases administration --seed "$first" --seeds $((count / 8 + 1))
-# Sanitizer builds have no planted bugs.
-[[ $B = *-?san ]] || add "$here/mutants.sh" "$B"
 echo "$passed passed, $failed failed, 0 skipped"
 [ $failed = 0 ]
