@@ -240,6 +240,14 @@ prepare-kernels:
 asan tsan: prepare-san
 	@$(call RUN_JOBS,--shard san $@)
 
+# A third of the time for each deployment.
+MINUTES ?= 30
+soak:
+	@.ci/deps build test ceph
+	@$(BUILD_FOR_TESTS) all rbd-tests
+	@HF_SEED=$(or $(SEED),$(shell date +%Y%m%d)) HF_SECONDS=$$(($(MINUTES) * 20)) tests/gateways/soak.sh $(B)
+.PHONY: soak
+
 # make fuzz T=60: each fuzzer for so many seconds. Unlike a replay of the corpora, that needs coverage counters in the libraries.
 T ?= 60
 fuzz:

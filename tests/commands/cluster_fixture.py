@@ -107,7 +107,7 @@ def read(path):
 
 class ClusterTest(CommandTest):
     """`self.gateways` serve SECTIONS from the shared configuration. `self.owner` has the LUN `disk`, and `self.standby` does not."""
-    GATEWAYS = 2
+    GATEWAYS, GATEWAY = 2, Gateway
 
     def setUp(self):
         self.make_cluster()
@@ -126,7 +126,7 @@ class ClusterTest(CommandTest):
         self.clock.write_text("1000000")
 
     def add_gateway(self, sections):
-        gateway = Gateway(self, len(self.gateways) + 1, sections)
+        gateway = self.GATEWAY(self, len(self.gateways) + 1, sections)
         self.gateways.append(gateway)
         gateway.start()
         return gateway

@@ -6,12 +6,10 @@ Nth. Gateways get each command at one that does not own the host's disk. A new c
 """
 import concurrent.futures
 import os
-import subprocess
 import threading
 
-from cluster_fixture import ClusterTest
-from command import IQN, PROGRAMS, CommandTest, main, soon
-from fixture import Program
+import deployment_fixture
+from command import IQN, main
 
 STRIDE = int(os.getenv("HF_STRIDE", "1"))
 DISK, KEY = {"lun": 0}, 0x11
@@ -50,8 +48,6 @@ STEPS = [
 
 
 class Steps:
-    """A deployment has `admin`, which takes commands, `server`, which serves `disk`, fail_over(), store() and place()."""
-
     def words(self, command):
         if "VERSION" in command:
             command = command.replace("VERSION", self.admin.json("backup", "list", "job", "one")["versions"][0]["name"])
@@ -116,67 +112,16 @@ class Steps:
             self.assertEqual(self.settings(), before, command)
 
 
-class Server(Steps, CommandTest):
-    def setUp(self):
-        super().setUp()
-        self.admin = self.server = self
-
-    def store(self, name):
-        return [f"path={self.dir}/{name}.img"]
-
-    def place(self):
-        return [f"directory={self.dir}"]
-
-    def fail_over(self):
-        self.assertTrue(self.daemon.kill())
-        self.start_daemon()
+class Server(Steps, deployment_fixture.Server):
+    pass
 
 
-class TwoServers(Server):
-    """Both have the same volume, and start the daemon as the resource agent does."""
-    starts = 0
-
-    def make_directory(self):
-        if os.geteuid():
-            print("SKIP: only root can mount the volume")
-            self.skipTest("needs root")
-        super().make_directory()
-        image, self.dir = self.dir / "volume.img", self.dir / "volume"
-        self.dir.mkdir()
-        for command in ["mkfs.ext4", "-q", image, "64M"], ["mount", "-o", "loop", image, self.dir]:
-            subprocess.run(command, check=True, capture_output=True)
-        self.addCleanup(subprocess.run, ["umount", "--lazy", self.dir], check=True)
-        self.config = self.dir / "holdfast.yaml"
-
-    def make_daemon(self, environment=()):
-        self.addCleanup(self.end_daemon)
-
-    def start_daemon(self):
-        self.starts += 1
-        self.daemon = Program(self.dir / "daemon.log", "state=ready", "env", f"HOLDFAST_BOOT_ID={self.starts % 2:036}",
-                              PROGRAMS / self.DAEMON, "--failover", "--config", self.config)
-        super().start_daemon()
+class TwoServers(Steps, deployment_fixture.TwoServers):
+    pass
 
 
-class Gateways(Steps, ClusterTest):
-    def setUp(self):
-        super().setUp()
-        self.admin, self.server = self.standby, self.owner
-
-    def store(self, name):
-        return [f"image={name}", f"ceph_conf={self.ceph}/all.conf"]
-
-    def place(self):
-        return ["pool=rbd"]
-
-    def fail_over(self):
-        self.admin, self.server = self.server, self.admin
-        self.admin.kill()
-        self.pass_time_until(lambda: all(lun["state"] in ("ready", "offline") for lun in self.server.luns().values()))
-        with self.time_passing():
-            self.admin.start()
-        self.await_settled()
-        soon(lambda: self.admin.luns()["disk"]["state"] == "elsewhere")
+class Gateways(Steps, deployment_fixture.Gateways):
+    pass
 
 
 if __name__ == "__main__":
