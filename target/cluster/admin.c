@@ -131,15 +131,6 @@ static bool is_unfit(const struct takeovers *all, const struct share *s, const c
 	return true;
 }
 
-const struct share *share_named(const char *lun)
-{
-	const struct share *s = cluster_state.shares;
-
-	while (s && strcmp(s->lun, lun) != 0)
-		s = s->next;
-	return s;
-}
-
 bool takeover_refuses(const char *lun, const char *gateway, char *why, size_t size)
 {
 	struct takeovers all;

@@ -175,3 +175,12 @@ void heartbeat_wake(void)
 	heartbeat_hurry();
 	pthread_mutex_unlock(&cluster_state.lock);
 }
+
+const struct share *share_named(const char *lun)
+{
+	const struct share *s = cluster_state.shares;
+
+	while (s && strcmp(s->lun, lun) != 0)
+		s = s->next;
+	return s;
+}

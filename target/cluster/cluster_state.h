@@ -111,6 +111,8 @@ unsigned other_gateways(struct gateway out[GATEWAYS_MAX], bool only_live);
 /* A line of the table; NULL: there is none. With the lock. */
 const struct row *table_row(const char *key);
 int table_row_cmp(const void *a, const void *b); /* their order, for qsort() */
+/* lun: "TARGET/NAME". NULL: this gateway has no record of it. With the lock. */
+const struct share *share_named(const char *lun);
 
 /*
  * heartbeat.c. Reads the table, keeps this gateway alive in it, and takes and gives seats. Returns
@@ -136,8 +138,6 @@ int seats_run(void);
 
 /* shared_lu.c. Finds or adds the record, without a reference. NULL: no memory. With the lock. */
 struct share *share_find(const uint8_t names[16], const char *lun);
-/* lun: "TARGET/NAME". NULL: this gateway has no record of it. With the lock. */
-const struct share *share_named(const char *lun);
 /* share_offer() with the lock. */
 void seat_offer(struct share *s, uint64_t gateway, enum offer why);
 /* How many seats this gateway has. With the lock. */

@@ -55,7 +55,8 @@ class Host:
 
     def send(self, command, *arguments):
         """Returns "" for GOOD."""
-        return self.repeated(lambda: self.session.send(0, *nexus.COMMANDS[command](*map(str, arguments))) or nexus.read_answer(self.session))
+        cdb, data = nexus.COMMANDS[command](*map(str, arguments))
+        return self.repeated(lambda: self.session.send(0, cdb, data) or nexus.read_answer(self.session))
 
     def does(self, command, *arguments):
         answer = self.send(command, *arguments)

@@ -283,11 +283,12 @@ bool init_create(const json_t *files, const struct config *c, struct txn_error *
 	fd = e->kind ? -1 : open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (!e->kind && fd < 0)
 		cannot_create(e, dir);
-	flock(fd, LOCK_EX); /* against another `init`; some network file systems have no locks */
-	if (fd >= 0 && check_absent(config, NULL, e))
-		create_files(files, c->gid, fd, e);
-	if (fd >= 0)
+	if (fd >= 0) {
+		flock(fd, LOCK_EX); /* against another `init`, if the file system has locks */
+		if (check_absent(config, NULL, e))
+			create_files(files, c->gid, fd, e);
 		close(fd);
+	}
 	free(dir);
 	return !e->kind;
 }
