@@ -136,7 +136,7 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 	configures and starts DRBD, corosync and Pacemaker. It creates an XFS volume for
 	/srv/holdfast, which holds the configuration, the state and the disks. *--network* takes the
 	floating address, such as 10.0.1.100/24. The default *--user* is root; another user needs the
-	same IDs on both servers. A *--disk* can be a device only if both servers share it.
+	same IDs on both servers. A *--disk* can be a shared device, by a stable name.
 
 	The options, the cluster's keys and the progress are saved in /etc/holdfast/pair.json. A
 	repeated command continues an interrupted setup, and never erases a finished volume. To

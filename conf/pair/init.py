@@ -34,6 +34,7 @@ DRBD_GLOBAL = pathlib.Path("/etc/drbd.d/global_common.conf")
 COROSYNC_FILE = pathlib.Path("/etc/corosync/corosync.conf")
 AUTHKEY = pathlib.Path("/etc/corosync/authkey")
 CIB = pathlib.Path("/var/lib/pacemaker/cib/cib.xml")
+LABEL = "holdfast"
 DISK_MIN = 320 << 20  # mkfs.xfs needs 300 MiB
 TARGET_OPTIONS = ("platform", "network", "host", "disk", "prefix", "port", "api")
 PAIR_OPTIONS = ("server", "volume", "replication", "fence", "user")
@@ -136,32 +137,45 @@ class Setup:
             raise Failure(f"{disk} is in use (expected a disk that is neither mounted nor part of another device)")
         own = [("xfs", self.record.uuid)] if resumed else []
         found = {kind for kind, name in system.signatures(disk) if (kind, name) not in own and not (resumed and kind == "drbd")}
+        if not self.force and "xfs" in found and system.label(disk) == LABEL:
+            raise Failure(f"{disk} has a volume of Holdfast, which the other server may be using\n"
+                          "to replace one of two servers, use --join; a shared disk takes no --replication; to erase it, add --force")
         if not self.force and (found or not resumed and not system.looks_blank(disk)):
             raise Failure(f"{disk} contains data{' (' + ', '.join(sorted(found)) + ')' if found else ''}: to erase it, add --force")
 
     def check_fencing(self) -> None:
         for device in self.peer.fence_devices:
-            if 'on_target="1"' in run(device.agent, "-o", "metadata", timeout=60):
+            metadata = run(device.agent, "-o", "metadata", timeout=60)
+            if 'on_target="1"' in metadata:
                 raise UsageError(f"--fence: {device.agent} only cuts off storage (expected a device that cuts the power)")
+            # Such fencing would report success while the lost server still writes.
+            if device in self.here.fence_devices and not device.selects_by_name(metadata):
+                raise UsageError(f"--fence: {device.agent} has the same parameters twice, and would power off the same server "
+                                 "(expected the address or plug of each)")
             lines = [f"{key}={value}\n" for key, value in device.parameters.items() if not key.startswith("pcmk_")]
             try:
                 run(device.agent, stdin="".join(lines) + "action=monitor\n", timeout=60)
             except Failure as failure:
                 raise Failure(f"--fence: the device that is to fence {self.peer.name} does not work: {failure}") from None
 
-    def init_target(self, directory: str, *flags: str) -> str:
+    def init_target(self, directory: str, *flags: str, warnings: list[str] | None = None) -> str:
         """Runs `holdfast init` as for a single server."""
         options = [f"--{name}={value}" for name in TARGET_OPTIONS for value in self.pair.options.get(name, [])]
         return run(self.holdfast, "init", "--failover", *flags, *options, f"--user={self.pair.user}",
-                   f"--config={directory}/holdfast.yaml", f"--data-dir={directory}/disks", f"--state-dir={directory}/state")
+                   f"--config={directory}/holdfast.yaml", f"--data-dir={directory}/disks", f"--state-dir={directory}/state",
+                   warnings=warnings)
 
     def target_config(self) -> str:
         with tempfile.TemporaryDirectory() as directory:
             os.chmod(directory, 0o755)
+            warnings: list[str] = []
             try:
-                return self.init_target(directory, "--dry-run").replace(directory, MOUNT_POINT)
+                text = self.init_target(directory, "--dry-run", warnings=warnings)
             except Failure as failure:
                 raise UsageError(str(failure).partition("\n")[2].replace("holdfast: ", "").replace(directory, MOUNT_POINT)) from None
+        # The others are about the temporary directory.
+        sys.stderr.writelines(f"{line}\n" for line in warnings if directory not in line)
+        return text.replace(directory, MOUNT_POINT)
 
     def check(self) -> dict[str, str]:
         """Returns the files that remain to be written, with their texts."""
@@ -204,7 +218,7 @@ class Setup:
 
     def reach(self, stage: Stage) -> None:
         self.stage = stage
-        self.record.progress = {HOSTNAME: stage}
+        self.record.progress = {HOSTNAME: stage, **({self.peer.name: Stage.CONFIGURED} if self.joining else {})}
         system.write(RECORD, self.record.text())
 
     def release_volume(self) -> None:
@@ -224,9 +238,11 @@ class Setup:
             run("modprobe", "drbd")
 
     def make_file_system(self, device: str) -> None:
-        run("mkfs.xfs", "-q", "-f", "-K", "-L", "holdfast", "-m", f"uuid={self.record.uuid}", device)
+        run("mkfs.xfs", "-q", "-f", "-K", "-L", LABEL, "-m", f"uuid={self.record.uuid}", device)
         run("mount", "-t", "xfs", device, MOUNT_POINT)
         self.init_target(MOUNT_POINT)
+        for script in ETC.glob("connect-*"):
+            script.unlink()  # of an earlier setup, whose secrets are gone
         # The volume is not mounted until both servers are up, and then perhaps on the other one.
         for script in pathlib.Path(MOUNT_POINT).glob("connect-*"):
             system.write(ETC / script.name, script.read_bytes())
@@ -287,12 +303,19 @@ def choose_record(options: Options) -> Record:
     """The settings to apply, with this server's progress from an earlier run."""
     earlier = Record.read(str(RECORD)) if RECORD.exists() else None
     stage = earlier.progress.get(HOSTNAME, Stage.NONE) if earlier else Stage.NONE
+    joined = [name for name in earlier.progress if name != HOSTNAME] if earlier and stage != Stage.NONE else []
     if "join" in options:
         record = Record.read(options["join"][-1])
         same = earlier is not None and earlier.uuid == record.uuid and stage != Stage.NONE
-        if not same and Stage.CONFIGURED not in record.progress.values():
+        if Stage.CONFIGURED not in record.progress.values():
             raise Failure("the first server is not set up completely (expected that 'holdfast init' has succeeded there)")
+        first, second = Pair(record.options).servers
+        if same and not joined and first.name == HOSTNAME:
+            raise Failure(f"this server has created the cluster, and cannot join it (expected this command on {second.name})")
         record.progress = {}
+    elif joined:
+        # It would take the other server's volume for the rest of its own attempt, and erase it.
+        raise Failure(f"this server has joined {joined[0]} (to continue: holdfast init --join {RECORD})\n{START_OVER}")
     else:
         record = Record(VERSION, options, str(uuid.uuid4()), secrets.token_hex(256), secrets.token_hex(16), 0, 0,
                         system.user_ids(Pair(options).user) or "", {})

@@ -12,7 +12,8 @@ The options of `holdfast init` for two servers, and the file that takes them to 
     size      of the first server's disk, in bytes
     block     its logical block size, in bytes
     user_ids  "UID:GID" of the daemon's user on the first server
-    progress  {SERVER: STAGE}, only for the server that wrote the file: the last stage of init.py that it has completed
+    progress  {SERVER: STAGE}: the last stage of init.py that the server which wrote the file has completed. If it has joined the other
+              server, that is listed, too
 """
 import dataclasses
 import ipaddress
@@ -89,6 +90,14 @@ class FenceDevice:
             raise UsageError("--fence: action and pcmk_host_list cannot be given, because the cluster sets them")
         return cls(agent, parameters)
 
+    def selects_by_name(self, metadata: str) -> bool:
+        """Whether the server's name tells the device what to power off. With port_as_ip, an agent's plug is only another name of ip."""
+        known = set(re.findall(r'<parameter name="([\w-]+)"', metadata))
+        plug = {"plug", "port", "nodename"}
+        if "port_as_ip" in known and "port_as_ip" not in self.parameters:
+            return False
+        return bool(plug & known) and not plug & set(self.parameters)
+
 
 @dataclasses.dataclass
 class Server:
@@ -107,6 +116,14 @@ def address_of(option: str, text: str) -> Address:
     except ValueError:
         pass
     raise invalid(option, text, "an IP address of the server")
+
+
+def stable_name(option: str, disk: str) -> str:
+    """A label or UUID is part of the data, and goes when that is overwritten."""
+    if (not re.fullmatch(r"/dev/[\w.:+@=-]+(/[\w.:+@=-]+)+", disk, re.ASCII) or os.path.normpath(disk) != disk
+            or re.match("/dev/(block|disk/by-(diskseq|uuid|label))/", disk)):
+        raise invalid(option, disk, "a name that stays the same after a reboot, such as /dev/disk/by-id/wwn-... or /dev/VG/LV")
+    return disk
 
 
 def floating_address(text: str) -> Interface:
@@ -140,7 +157,8 @@ class Pair:
             server.fence_devices.append(FenceDevice.parse(text))
         self.take_volume()
         self.floating = [floating_address(text) for text in options["network"]]
-        self.devices = [path for _, _, path in (text.partition("=") for text in options["disk"]) if path.startswith("/")]
+        self.devices = [stable_name("disk", path) for _, _, path in (text.partition("=") for text in options["disk"])
+                        if path.startswith("/")]
         self.user = options.get("user", ["root"])[-1]
         self.check()
 
@@ -169,9 +187,7 @@ class Pair:
         else:
             raise UsageError("--volume is not valid (expected one shared disk, or --replication for a disk in each server)")
         for server, disk in disks:
-            if not re.fullmatch(r"/dev/[\w.:+@=-]+(/[\w.:+@=-]+)+", disk, re.ASCII) or os.path.normpath(disk) != disk:
-                raise invalid("volume", disk, "a name that stays the same after a reboot, such as /dev/disk/by-id/wwn-... or /dev/VG/LV")
-            server.disk = disk
+            server.disk = stable_name("volume", disk)
 
     def check(self) -> None:
         first, second = self.servers

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Programs, files, disks and addresses of this server, for init.py and standby.py. Functions raise Failure."""
+import ctypes
 import errno
 import fcntl
 import ipaddress
@@ -27,8 +28,8 @@ class Failure(Exception):
     status = 1
 
 
-def run(*command: str, stdin: str = "", timeout: int | None = None) -> str:
-    """Returns the standard output of a command that must succeed. timeout: seconds."""
+def run(*command: str, stdin: str = "", timeout: int | None = None, warnings: list[str] | None = None) -> str:
+    """Returns the standard output of a command that must succeed. timeout: seconds. warnings: gets the lines of its standard error."""
     try:
         done = subprocess.run(command, input=stdin, capture_output=True, timeout=timeout, check=False, encoding="utf-8", errors="replace")
     except subprocess.TimeoutExpired:
@@ -37,6 +38,8 @@ def run(*command: str, stdin: str = "", timeout: int | None = None) -> str:
         raise Failure(f"cannot run {command[0]}: {error.strerror}") from None
     if done.returncode:
         raise Failure(f"'{' '.join(command)}' failed with status {done.returncode}:\n{(done.stderr or done.stdout).strip()}")
+    if warnings is not None:
+        warnings.extend(done.stderr.splitlines())
     return done.stdout
 
 
@@ -68,6 +71,14 @@ def write(path: pathlib.Path, content: str | bytes, mode: int = 0o600, owner: st
 
 def agent_exists(provider: str, name: str) -> bool:
     return os.access(f"{os.environ.get('OCF_ROOT', '/usr/lib/ocf')}/resource.d/{provider}/{name}", os.X_OK)
+
+
+def library_exists(name: str) -> bool:
+    try:
+        ctypes.CDLL(name)
+    except OSError:
+        return False
+    return True
 
 
 def user_ids(name: str) -> str | None:
@@ -118,6 +129,10 @@ def signatures(disk: str) -> list[tuple[str, str | None]]:
     """The type and UUID of each file system, partition table and so on."""
     found = json.loads(run("wipefs", "--no-act", "--json", disk, timeout=60) or "{}")
     return [(signature["type"], signature["uuid"]) for signature in found.get("signatures", [])]
+
+
+def label(disk: str) -> str:
+    return run("wipefs", "--no-act", "--types=xfs", "--noheadings", "--output=LABEL", disk, timeout=60).strip()
 
 
 def looks_blank(disk: str) -> bool:

@@ -32,6 +32,8 @@ class Init(PairTest):
         self.stand_in("corosync-cfgtool", "[ -e /run/cluster ]")
         self.stand_in("fence_test", '[ $# != 0 ] || { cat >> "$SERVER/fenced"; ! grep -q wrong "$SERVER/fenced"; }')
         self.stand_in("fence_fabric", "echo '<action name=\"on\" on_target=\"1\"/>'")
+        self.stand_in("fence_outlets", "echo '<parameter name=\"plug\"/>'")
+        self.stand_in("fence_controller", "echo '<parameter name=\"plug\"/><parameter name=\"port_as_ip\"/>'")
         self.recorded("systemctl", 'if [ "$1" = enable ]; then touch /run/cluster; else rm -f /run/cluster; fi')
         self.recorded("drbdadm", f'[ "$1" != sh-dev ] || echo {VOLUME}')
         for name in ("mkfs.xfs", "umount"):
@@ -170,6 +172,48 @@ class Init(PairTest):
                     self.succeeded(command(before=f"mount {VOLUME} /srv/holdfast" if mounted else ":"))
                     self.check_volume() if server is self.a else self.check_cluster()
 
+    def test_roles_do_not_change(self):
+        self.assertEqual(self.init(SHARED, KILL_AT="2").status, -9)
+        own_file = ("init", "--join", RECORD)
+        self.changes_nothing(self.a, lambda: self.a.holdfast(*own_file), 1, "not set up completely")
+        self.succeeded(self.init(SHARED))
+        self.changes_nothing(self.a, lambda: self.a.holdfast(*own_file), 1, "(expected this command on b)")
+        self.b.disk = self.a.disk
+        self.succeeded(self.join())
+        self.on_volume("echo kept > data")
+
+        # A new first server. Its join fails, and the administrator tries the command that had set up the old one.
+        for path in (RECORD, CIB, "/etc/corosync/corosync.conf", "/run/cluster"):
+            self.a.file(path).unlink()
+        self.changes_nothing(self.a, lambda: self.init(SHARED), 1, "has a volume of Holdfast")
+        self.a.file("/run/b.json").write_text(self.b.file(RECORD).read_text())
+        self.a.file("/srv/holdfast").rmdir()
+        self.assertIn("repeat the command", self.a.holdfast("init", "--join", "/run/b.json", before="mount -o remount,bind,ro /srv").err)
+        self.changes_nothing(self.a, lambda: self.init(SHARED), 1, "this server has joined b")
+        self.succeeded(self.a.holdfast(*own_file))
+        self.assertEqual(self.on_volume("cat data"), "kept\n")
+
+    def test_shared_disk_is_not_replicated(self):
+        self.succeeded(self.init(DRBD))
+        self.b.disk = self.a.disk
+        self.changes_nothing(self.b, self.join, 1, "has a volume of Holdfast")
+
+    def test_no_single_server_beside_the_cluster(self):
+        self.b.disk = self.make_disk()
+        self.succeeded(self.b.holdfast("init", "--join", "-", stdin=(TOP / "tests/commands/pair-1.json").read_text()))
+        single = words({name: SHARED[name] for name in ("platform", "host", "disk")} | {"network": ["10.77.1.0/24"]})
+        self.changes_nothing(self.b, lambda: self.b.holdfast("init", *single), 1, "this is one of two servers")
+
+    def test_warnings_and_scripts_of_the_target(self):
+        self.a.file("/etc/holdfast").mkdir()
+        self.a.file("/etc/holdfast/connect-earlier.sh").touch()
+        other = self.make_disk(8)
+        with open(other, "r+b") as disk:
+            disk.write(b"QFI\xfb\0\0\0\3")
+        done = self.init(SHARED | {"disk": [f"x={VOLUME}0"]}, before=f"mknod {VOLUME}0 b 7 {os.minor(os.stat(other).st_rdev)}")
+        self.assertEqual(re.findall(r"connect-\S+", self.succeeded(done)), ["connect-h.sh"])
+        self.assertRegex(done.err, f"warning: .*{VOLUME}0 .*expected a raw disk")
+
     def test_refusals(self):
         cases = [({"server": ["a=10.77.3.11"]}, 2, "twice"),
                  ({"fence": ["a=fence_test,password=wrong", "b=fence_test,p=wrong"]}, 1, "not work"),
@@ -178,11 +222,15 @@ class Init(PairTest):
                  ({"server": ["a=10.77.3.11", "b=fd00::1"]}, 2, "one IP version"), ({"server": ['a"=::2', "b=::3"]}, 2, "NAME=ADDRESS"),
                  ({"volume": ["/dev/sdb"]}, 2, "stays the same after a reboot"), ({"volume": [VOLUME + "0"]}, 1, "not a block device"),
                  ({"volume": [f"a={VOLUME}"]}, 2, "expected a=DISK and b=DISK"), ({"replication": ["a=x", "b=y"]}, 2, "an IP address"),
+                 ({"volume": ["/dev/disk/by-uuid/1"]}, 2, "stays the same"), ({"disk": ["x=/dev/sdb"]}, 2, "stays the same"),
                  ({"fence": []}, 2, "need --fence"), ({"fence": ["a=fence_test"]}, 2, "and b=AGENT"),
                  ({"fence": ["a=fence_test,x=\naction=off", "b=fence_test"]}, 2, "control characters"),
                  ({"fence": ["a=fence_test", "b=fence_test,action=off"]}, 2, "cannot be given"),
                  ({"fence": ["a=fence_test", "b=/bin/sh"]}, 2, "SERVER=AGENT"),
                  ({"fence": ["a=fence_test", "b=fence_none"]}, 1, "apt install"),
+                 ({"fence": ["a=fence_test,ip=x", "b=fence_test,ip=x"]}, 2, "would power off the same server"),
+                 ({"fence": ["a=fence_outlets,ip=x,plug=1", "b=fence_outlets,ip=x,plug=1"]}, 2, "would power off the same server"),
+                 ({"fence": ["a=fence_controller,ip=x", "b=fence_controller,ip=x"]}, 2, "would power off the same server"),
                  ({"fence": ["a=fence_test", "b=fence_fabric"]}, 2, "cuts the power"),
                  ({"network": ["10.77.1.0/24"]}, 2, "floating address"),
                  ({"network": ["10.77.1.11/24"]}, 1, "expected an unused one"), ({"network": ["10.77.9.9/24"]}, 1, "has no address in"),
@@ -195,6 +243,9 @@ class Init(PairTest):
             self.a.file("/fenced").unlink(missing_ok=True)
         for content in ["", "[]", json.dumps({"version": 2}), "[" * 100000][::STRIDE]:
             self.changes_nothing(self.b, lambda text=content: self.b.holdfast("init", "--join", "-", stdin=text), 1, "expected pair.json")
+
+    def test_one_fence_device_that_knows_both_names(self):
+        self.succeeded(self.init(SHARED | {"fence": ["a=fence_outlets,ip=x", "b=fence_outlets,ip=x"]}, "--dry-run"))
 
     def test_stored_version_1(self):
         record = (TOP / "tests/commands/pair-1.json").read_text()

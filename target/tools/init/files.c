@@ -45,6 +45,16 @@ static void unfinished_path(const char *config, char path[PATH_MAX])
 
 bool init_check_unused(const char *config, const char *control, struct txn_error *e)
 {
+	char pair[PATH_MAX], *dir = path_dir(config);
+
+	/* The standby has neither a daemon nor a configuration, but a takeover needs the socket. */
+	(void)snprintf(pair, sizeof(pair), "%s/pair.json", dir);
+	free(dir);
+	if (!access(pair, F_OK))
+		return txn_fail_advice(
+			e, TXN_EXISTS,
+			"run 'holdfast host add' or 'holdfast lun add' on the active one",
+			"this is one of two servers (%s)", pair);
 	/* Its file may have been moved away, and its next reload would take the new one. */
 	if (look_daemon(control))
 		return txn_fail_advice(e, TXN_EXISTS, CHANGE_ADVICE, "holdfastd is running on %s",

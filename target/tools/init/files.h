@@ -11,7 +11,10 @@
 
 /* A function that fails sets *e. */
 
-/* Whether the server is new: it has neither this configuration file nor a daemon on this socket. */
+/*
+ * Whether the server is new: it has neither this configuration file nor a daemon on this socket,
+ * and is not one of two servers.
+ */
 bool init_check_unused(const char *config, const char *control, struct txn_error *e);
 
 /*
