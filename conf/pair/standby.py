@@ -164,12 +164,18 @@ class Takeover:
         volumes = tuple(values(member).get("directory", "").rstrip("/") + "/" for member in self.members
                         if member.get("type") == "Filesystem")
         for key, _, value in [("program", "=", "holdfastd"), *words]:
-            if key == "program" and not shutil.which(value):
+            value = value.replace("%20", " ").replace("%25", "%")
+            if key == "program" and not shutil.which(value) or key == "library" and not system.library_exists(value):
                 yield f"{value} is not installed"
+            elif key == "file" and not os.path.exists(value):
+                yield f"{value} is missing"
             elif key == "device" and not system.is_block_device(value):
                 yield f"the device {value} of a LUN is missing"
-            elif key == "directory" and not value.startswith(volumes) and not os.path.isdir(value):
-                yield f"the backup directory {value} is missing"
+            elif key == "directory" and not value.startswith(volumes):
+                if not os.path.isdir(value):
+                    yield f"the backup directory {value} is missing"
+                elif os.stat(value).st_dev == os.stat("/").st_dev:
+                    yield f"the backup directory {value} is on this server's own disk (expected a file system that both servers mount)"
             elif key == "user" and system.user_ids(value) != ids:
                 yield f"the user {value} does not have the IDs {ids} that it has on {self.active}"
             elif key == "version" and version_of(self.version) < version_of(value):

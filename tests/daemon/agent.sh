@@ -218,6 +218,12 @@ cat >> "$D/m/a.yaml" <<-END
 END
 set_up recurring
 ok "the needs follow the configuration" grep -q ' program=holdfast-api user=someone program=ssh directory=/local device=/dev/a/b device=/dev/c$' "$D/needs"
+printf '%s\n' "to: '/mnt/all my 100%' # comment" "backend: rbd" >> "$D/m/a.yaml"
+set_up recurring
+ok "also a path with blanks, and Ceph" grep -q ' directory=/mnt/all%20my%20100%25 library=librbd.so.1 file=/etc/ceph/ceph.conf$' "$D/needs"
+echo "lun: {ceph_conf: /etc/other.conf, backend: rbd}" >> "$D/m/a.yaml"
+set_up recurring
+ok "and another file of Ceph" grep -q ' library=librbd.so.1 file=/etc/other.conf$' "$D/needs"
 set_up server stop 0
 ok "the stop ends the API" no_api
 cp "$D/plain.yaml" "$D/m/a.yaml"
