@@ -244,6 +244,17 @@ class Init(PairTest):
         for content in ["", "[]", json.dumps({"version": 2}), "[" * 100000][::STRIDE]:
             self.changes_nothing(self.b, lambda text=content: self.b.holdfast("init", "--join", "-", stdin=text), 1, "expected pair.json")
 
+    def test_server_in_use(self):
+        for path, text in [("/etc/holdfast/holdfast.yaml", "already set up here"), ("/srv/holdfast/vms.img", "/srv/holdfast is in use"),
+                           ("/etc/drbd.d/holdfast.res", "to replace it, add --force"),
+                           ("/etc/drbd.d/r0.res", "another DRBD resource")][::STRIDE]:
+            with self.subTest(path):
+                self.a.file(path).parent.mkdir(exist_ok=True)
+                self.a.file(path).touch()
+                self.changes_nothing(self.a, lambda: self.init(DRBD), 1, text)
+            self.a.file(path).unlink()
+        self.changes_nothing(self.a, lambda: self.init(SHARED | {"disk": [f"x={VOLUME}"]}), 2, "is the volume")
+
     def test_one_fence_device_that_knows_both_names(self):
         self.succeeded(self.init(SHARED | {"fence": ["a=fence_outlets,ip=x", "b=fence_outlets,ip=x"]}, "--dry-run"))
 

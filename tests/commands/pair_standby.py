@@ -98,7 +98,7 @@ class Standby(PairTest):
 
     def test_ready(self):
         done = self.b.holdfast("status", "--check")
-        self.assertEqual((done.status, done.out), (0, "HOLDFAST OK: standby, ready to take over from a\n"))
+        self.assertEqual((done.status, done.out, done.err), (0, "HOLDFAST OK: standby, ready to take over from a\n", ""))
         done = self.b.holdfast("status", "--check", "--json")
         self.assertEqual((done.status, done.json()["role"], done.json()["active"], done.json()["problems"]), (0, "standby", "a", []))
 

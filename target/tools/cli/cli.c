@@ -370,10 +370,7 @@ static int show(const struct cli *cli, json_t *answer)
 static int check(const struct cli *cli, json_t *answer)
 {
 	json_t *result = cli_at(answer, "result");
-	const int standby = answer ? -1 : cli_pair_check(cli->json);
 
-	if (standby >= 0)
-		return standby;
 	if (!result && access(cli->socket, W_OK) && errno == EACCES) {
 		puts("HOLDFAST UNKNOWN: this user may not ask the daemon");
 		return EXIT_UNKNOWN;
@@ -459,6 +456,8 @@ int main(int argc, char **argv)
 			rc = cli_witness_follow(cli.socket, cli.rq, cli.json);
 		} else if (cli.cmd->top) {
 			rc = cli_top(cli.socket, cli.rq, cli.json, cli.given & OPT_ONCE);
+		} else if (cli.given & OPT_CHECK && cli_pair_is_idle(cli.socket)) {
+			rc = cli_pair_check(cli.json);
 		} else {
 			answer = cli_ask(cli.socket, cli.rq);
 			rc = cli.given & OPT_CHECK ? check(&cli, answer)

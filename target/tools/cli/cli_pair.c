@@ -96,18 +96,23 @@ static json_t *ask_script(const char *socket_path)
 	return answer;
 }
 
-bool cli_pair_explain(const char *socket_path)
+bool cli_pair_is_idle(const char *socket_path)
 {
-	json_t *problem;
-	size_t i;
-
 	/* The resource agent polls its daemon, and needs no explanation. */
 	if (getenv("OCF_RESKEY_CRM_meta_timeout") || !pacemaker_knows_holdfast() ||
 	    look_daemon(socket_path))
 		return false;
 	if (!standby)
 		standby = ask_script(socket_path);
-	if (!standby)
+	return standby != NULL;
+}
+
+bool cli_pair_explain(const char *socket_path)
+{
+	json_t *problem;
+	size_t i;
+
+	if (!cli_pair_is_idle(socket_path))
 		return false;
 	cli_fail(TXN_UNREACHABLE, "%s", json_get_text(standby, "message"));
 	json_array_foreach(json_object_get(standby, "problems"), i, problem)
@@ -121,8 +126,6 @@ int cli_pair_check(bool json)
 	const size_t n = json_array_size(problems);
 	enum health level = n ? HEALTH_WARNING : HEALTH_OK;
 
-	if (!standby)
-		return -1;
 	if (strcmp(json_get_text(standby, "role"), "standby") != 0)
 		level = HEALTH_CRITICAL;
 	if (json) {

@@ -14,17 +14,16 @@
  */
 int cli_pair_init(const char *const *words);
 
+/* Whether no daemon listens on the socket, and Pacemaker is configured to run one there. */
+bool cli_pair_is_idle(const char *socket_path);
+
 /*
- * If no daemon listens on the socket, and Pacemaker is configured to run one there: reports as the
- * command's error which server is active, and why this one could not take over. Otherwise returns
- * false and prints nothing.
+ * If cli_pair_is_idle(): reports as the command's error which server is active, and why this one
+ * could not take over. Otherwise returns false and prints nothing.
  */
 bool cli_pair_explain(const char *socket_path);
 
-/*
- * `status --check` after cli_pair_explain(): prints the verdict and returns the exit status, or
- * returns -1 if that has returned false.
- */
+/* `status --check` if cli_pair_is_idle(): prints the verdict and returns the exit status. */
 int cli_pair_check(bool json);
 
 #endif
