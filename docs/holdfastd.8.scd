@@ -162,11 +162,11 @@ To convert a server that runs as root:
 To go back, remove the key, give the configuration and secret files mode 0600, and restart.
 
 A block device loses its owner at each boot and at each event of udev. Add a rule to
-_/etc/udev/rules.d/99-holdfast.rules_, with a property from *udevadm info* _DEVICE_, and run
+_/etc/udev/rules.d/99-holdfast.rules_, with the name of its link in _/dev_, and run
 *udevadm trigger --settle* _DEVICE_. The group *disk* would open all disks to the user.
 
 ```
-SUBSYSTEM=="block", ENV{DM_NAME}=="vg0-csv1", OWNER="holdfast"
+SUBSYSTEM=="block", SYMLINK=="vg0/csv1", OWNER="holdfast"
 ```
 
 With *user*, these limits apply:
