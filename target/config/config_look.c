@@ -240,16 +240,16 @@ bool look_snapshots_are_copies(const struct config_lun *l)
 	return copies;
 }
 
-int look_snapshots_dir(const struct config_lun *l)
+int look_snapshots_dir(const char *dir)
 {
 	char *parent;
 	int err;
 
-	if (!l->snapshots.dir || !faccessat(AT_FDCWD, l->snapshots.dir, W_OK | X_OK, AT_EACCESS))
+	if (!dir || !faccessat(AT_FDCWD, dir, W_OK | X_OK, AT_EACCESS))
 		return 0;
 	if (errno != ENOENT)
 		return errno;
-	parent = path_dir(l->snapshots.dir);
+	parent = path_dir(dir);
 	err = faccessat(AT_FDCWD, parent, W_OK | X_OK, AT_EACCESS) ? errno : 0;
 	free(parent);
 	return err;

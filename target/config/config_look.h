@@ -41,8 +41,8 @@ bool look_at(const struct config_lun *l, struct look *out);
 void look_here(const struct config_lun *l, struct look *out);
 /* Whether each snapshot of the LUN would be a full copy. False if that is not known. May hang. */
 bool look_snapshots_are_copies(const struct config_lun *l);
-/* Returns errno if this process cannot create snapshots in `snapshots.dir`, or 0. May hang. */
-int look_snapshots_dir(const struct config_lun *l);
+/* Returns errno if this process cannot create snapshots in dir, or 0; also for NULL. May hang. */
+int look_snapshots_dir(const char *dir);
 
 /* Returns the process that has a lock on the file, or 0 if none is known. */
 pid_t look_locked(const struct stat *st);

@@ -295,8 +295,8 @@ static void lun_file_new(struct disk_check *d, const struct config_lun *l, const
 	else if (f->create_err == EACCES)
 		error(d, "path",
 		      "%s cannot be created, because the daemon's user may not write to its "
-		      "directory (expected a directory to write to)",
-		      l->path);
+		      "directory (expected one that this user owns, such as %s)",
+		      l->path, d->c->data_dir);
 	else if (f->create_err)
 		error(d, "path", "%s cannot be created: %s (expected a directory to write to)",
 		      l->path, strerror(f->create_err));

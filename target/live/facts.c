@@ -7,6 +7,7 @@
 
 #include "backends/backing.h"
 #include "backends/trouble.h"
+#include "target/config/config_backup.h"
 #include "target/config/config_lookup.h"
 #include "target/config/config_read.h"
 #include "target/config/config_shared.h"
@@ -82,6 +83,28 @@ static bool schedule_differs(const struct config_snapshots *a, const struct conf
 	       strcmp(a->dir ?: "", b->dir ?: "") != 0;
 }
 
+static bool needs_snapshots(const struct config *c, const struct config_lun *l)
+{
+	bool needs = l->snapshots.every;
+
+	for (unsigned i = 0; i < c->nbackups; i++)
+		needs = needs || config_backup_has(&c->backups[i], l->name);
+	return needs;
+}
+
+/* Only a change is judged, so that an old problem does not block other changes. */
+static unsigned snapshot_questions(const struct config *now, const struct config_lun *was,
+				   const struct config *next, const struct config_lun *l)
+{
+	const bool same_dir = was && !strcmp(was->snapshots.dir ?: "", l->snapshots.dir ?: "");
+
+	if (!same_dir && l->snapshots.dir)
+		return PROBE_SNAPSHOTS_DIR;
+	return l->path && needs_snapshots(next, l) && !(same_dir && needs_snapshots(now, was))
+		       ? PROBE_SNAPSHOTS_DIR
+		       : 0;
+}
+
 /* was, lu, now: of the present LUN of the same name, or NULL. Returns the open questions. */
 static unsigned lun_next(struct impact_lun *f, const struct config *next,
 			 const struct config_lun *l, const struct config_lun *was,
@@ -108,8 +131,6 @@ static unsigned lun_next(struct impact_lun *f, const struct config *next,
 		questions |= PROBE_ONLINE;
 	if (l->snapshots.every && (!was || schedule_differs(&was->snapshots, &l->snapshots)))
 		questions |= PROBE_SCHEDULE;
-	if (was && l->snapshots.dir && strcmp(was->snapshots.dir ?: "", l->snapshots.dir) != 0)
-		questions |= PROBE_SNAPSHOTS_DIR;
 	return questions;
 }
 
@@ -142,13 +163,13 @@ static void ask_next(struct facts *f, struct probes *p, const struct served *now
 			first += o->nluns;
 		for (const struct config_lun *l = t->luns; l && l < t->luns + t->nluns; l++, to++) {
 			const int at = config_lun_before(next, was, t, (unsigned)(l - t->luns));
+			const struct config_lun *old = was && at >= 0 ? &was->luns[at] : NULL;
+			const unsigned questions =
+				old ? lun_next(to, next, l, old, now->lus[first + at],
+					       &f->now_luns[first + at], dry_run)
+				    : lun_next(to, next, l, NULL, NULL, NULL, dry_run);
 
-			ask(p, t, l,
-			    !was || at < 0
-				    ? lun_next(to, next, l, NULL, NULL, NULL, dry_run)
-				    : lun_next(to, next, l, &was->luns[at], now->lus[first + at],
-					       &f->now_luns[first + at], dry_run),
-			    to);
+			ask(p, t, l, questions | snapshot_questions(now->cfg, old, next, l), to);
 		}
 	}
 }
@@ -396,8 +417,10 @@ void facts_free(struct facts *f)
 {
 	for (unsigned i = 0; i < f->nnow; i++)
 		free((void *)f->now_luns[i].pr);
-	for (unsigned i = 0; i < f->nnext; i++)
+	for (unsigned i = 0; i < f->nnext; i++) {
 		free((void *)f->next_luns[i].problem);
+		free((void *)f->next_luns[i].snapshots_denied);
+	}
 	if (f->sessions)
 		explicit_bzero(f->sessions, f->nsessions * sizeof(*f->sessions));
 	free(f->now_luns);

@@ -295,17 +295,25 @@ static void check_servable(const struct run *r, int at, bool closes)
 		emit_lun(r, at, effect);
 }
 
-static void check_snapshots_dir(const struct run *r, int at)
+/* at: in `next`. A directory may be mounted later, but a denial does not end by itself. */
+static void check_snapshots_dir(const struct run *r, unsigned at)
 {
-	const int err = r->next.facts[r->successors[at].at].snapshots_dir_error;
+	const struct impact_lun *f = &r->next.facts[at];
+	struct impact effect = { .kind = IMPACT_UNSERVED,
+				 .verdict = IMPACT_REFUSED,
+				 .name = r->next.t->luns[at].name,
+				 .lun = r->next.t->luns[at].lun,
+				 .what = "would have no snapshots or backups",
+				 .why = f->snapshots_denied };
 
-	if (err)
-		emit_lun(r, at,
-			 (struct impact){ .kind = IMPACT_UNSERVED,
-					  .verdict = IMPACT_FORCE,
-					  .what = "would have no snapshots or backups, because the "
-						  "daemon cannot write to snapshots.dir",
-					  .why = strerror(err) });
+	if (!effect.why && f->snapshots_dir_error) {
+		effect.verdict = IMPACT_FORCE;
+		effect.what = "would have no snapshots or backups, because the daemon cannot write "
+			      "to snapshots.dir";
+		effect.why = strerror(f->snapshots_dir_error);
+	}
+	if (effect.why)
+		emit(r, effect);
 }
 
 /* The LUN of `next` that has the saved state of LUN `at`, or NONE. */
@@ -374,8 +382,6 @@ static void check_lun(const struct run *r, int at)
 		check_taken_away(r, at);
 	if (stays && !check_size(r, at))
 		check_servable(r, at, closes);
-	if (stays)
-		check_snapshots_dir(r, at);
 	check_reservations(r, at, closes);
 }
 
@@ -648,6 +654,8 @@ static void check_target(struct run *r, const struct config_target *was,
 		r->successors[at].fate = fate_of(r, (int)at, r->successors[at].at);
 		check_lun(r, (int)at);
 	}
+	for (unsigned at = 0; is && at < is->nluns; at++)
+		check_snapshots_dir(r, at);
 	for (unsigned i = 0; i < r->in->nhosts; i++)
 		if (!strcmp(r->in->hosts[i].seen->target, name))
 			check_host(r, &r->in->hosts[i]);

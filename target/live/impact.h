@@ -28,7 +28,9 @@ struct impact_lun {
 	bool unchecked;	  /* the problem is only that the check did not end */
 	bool advisory;	  /* the LUN may come online in spite of it, as `lun adopt` needs */
 	bool full_copies; /* its schedule is new or changed, and each snapshot copies all data */
-	int snapshots_dir_error; /* errno: its snapshots.dir is changed to one that is unusable */
+	int snapshots_dir_error; /* errno: it gets a snapshots.dir that is unusable */
+	/* It would need snapshots where the daemon's user may not write: the repair, or NULL. */
+	const char *snapshots_denied;
 	/* The rest is of the present configuration. */
 	bool open;		/* by this daemon */
 	bool standby;		/* another gateway has it open */

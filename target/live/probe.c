@@ -2,6 +2,7 @@
 #include "target/live/probe.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,6 +16,7 @@
 #include "target/config/config_read.h"
 #include "target/manage/open.h"
 #include "target/state/state_watch.h"
+#include "target/user/access.h"
 
 enum { PROBE_MS = 10000, SLICE_MS = 100 };
 
@@ -99,6 +101,21 @@ static void probe_backing(const struct config *cfg, struct probe *p)
 			      "one of the two to be online)");
 }
 
+static void probe_snapshots_dir(const struct config *cfg, struct probe *p)
+{
+	const char *dir = p->l->snapshots.dir;
+	char beside[PATH_MAX];
+	struct stat st;
+
+	p->facts.snapshots_dir_error = look_snapshots_dir(dir);
+	if (!dir && p->l->path && !p->l->handler && !stat(p->l->path, &st) && S_ISREG(st.st_mode)) {
+		(void)snprintf(beside, sizeof(beside), "%s.snapshots", p->l->path);
+		dir = beside;
+	}
+	if (dir && geteuid() && geteuid() == cfg->uid)
+		p->facts.snapshots_denied = user_check_directory(cfg, dir);
+}
+
 static void probe_answer(struct disk_check *d, struct probe *p)
 {
 	const struct config *cfg = d->c;
@@ -131,7 +148,7 @@ static void probe_answer(struct disk_check *d, struct probe *p)
 	if (p->questions & PROBE_SCHEDULE)
 		p->facts.full_copies = look_snapshots_are_copies(p->l);
 	if (p->questions & PROBE_SNAPSHOTS_DIR)
-		p->facts.snapshots_dir_error = look_snapshots_dir(p->l);
+		probe_snapshots_dir(cfg, p);
 	if (p->questions & PROBE_PR)
 		p->facts.pr = saved_look_pr(tie.state_dir, p->facts.uuid);
 }
@@ -150,8 +167,10 @@ static void probe_job_free(struct job *job)
 {
 	struct probe_job *j = (struct probe_job *)job;
 
-	for (unsigned i = 0; i < j->n; i++)
+	for (unsigned i = 0; i < j->n; i++) {
 		free((void *)j->probes[i].facts.pr);
+		free((void *)j->probes[i].facts.snapshots_denied);
+	}
 	config_free(j->now);
 	config_free(j->next);
 	free(j);
@@ -194,6 +213,7 @@ unsigned probes_run(const struct config *now, const struct config *next, struct 
 		for (; taken < __atomic_load_n(&j->answered, __ATOMIC_ACQUIRE); taken++) {
 			probes[taken] = j->probes[taken];
 			j->probes[taken].facts.pr = NULL;
+			j->probes[taken].facts.snapshots_denied = NULL;
 			since = reactor_now_ms();
 		}
 	}

@@ -31,7 +31,7 @@ struct probe {
 	const char *target;
 	const struct config_lun *l;
 	unsigned questions;	 /* enum probe_question */
-	struct impact_lun facts; /* gets the answers; the caller frees facts.pr */
+	struct impact_lun facts; /* gets the answers; the caller frees what they point to */
 	char problem[1024];	 /* the first one, for people; or "" */
 	uint64_t device, inode;	 /* of the file that it would lock; inode 0: none is known */
 };

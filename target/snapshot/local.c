@@ -110,7 +110,7 @@ static void load(struct snapshot_set *s)
 static void load_and_put(void *arg)
 {
 	struct snapshot_set *s = arg;
-	const int err = s->l->online ? look_snapshots_dir(s->l) : 0;
+	const int err = s->l->online ? look_snapshots_dir(s->l->snapshots.dir) : 0;
 	struct snapshot_error e;
 
 	/* Otherwise the status would be OK until the next backup fails. */

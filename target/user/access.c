@@ -21,6 +21,7 @@ enum { ALL_OK = R_OK | W_OK | X_OK };
 struct audit {
 	const struct config *c;
 	const char *config_dir; /* only for a new server */
+	const char *only_dir;	/* if set, nothing else is checked */
 	FILE *out;
 	json_t *reported; /* the paths, as keys */
 	bool failed;
@@ -61,9 +62,10 @@ static void print_quoted(FILE *out, const char *word)
 
 static void print_command(const struct audit *a, const char *command, const char *path)
 {
-	const struct group *group = getgrgid(a->c->gid);
-	char gid[16];
+	struct group entry, *group = NULL;
+	char gid[16], strings[4096];
 
+	(void)getgrgid_r(a->c->gid, &entry, strings, sizeof(strings), &group);
 	(void)snprintf(gid, sizeof(gid), "%u", (unsigned)a->c->gid);
 	for (const char *p = command; *p; p++) {
 		if (*p != '%')
@@ -99,8 +101,11 @@ static void report(struct audit *a, const char *given, const struct need *n)
 		return;
 	json_object_set_new_nocheck(a->reported, path, json_true());
 	a->failed |= !n->warning;
-	(void)fprintf(a->out, "%s: %suser: %s cannot %s %s", a->c->file,
-		      n->warning ? "warning: " : "", a->c->user, n->verb, path);
+	if (a->only_dir)
+		(void)fputs("the daemon's user ", a->out);
+	else
+		(void)fprintf(a->out, "%s: %suser: ", a->c->file, n->warning ? "warning: " : "");
+	(void)fprintf(a->out, "%s cannot %s %s", a->c->user, n->verb, path);
 	if (n->mode & W_OK && is_system_directory(path)) {
 		(void)fputs(" (expected a directory for Holdfast alone)\n", a->out);
 		return;
@@ -387,23 +392,26 @@ static void check_all(struct audit *a)
 }
 
 /* Runs the checks with the user as the real one, which access(2) goes by. */
-static bool audit(const struct config *c, const char *config_dir, FILE *errors)
+static bool audit(struct audit a)
 {
-	struct audit a = { .c = c, .config_dir = config_dir, .out = errors };
+	const struct config *c = a.c;
 	const bool root = !geteuid();
 	const gid_t gid = getegid();
 
 	if (root ? initgroups(c->user, c->gid) || setresgid(c->gid, -1, -1) ||
 			    setresuid(c->uid, -1, 0)
 		 : geteuid() != c->uid) {
-		(void)fprintf(errors,
+		(void)fprintf(a.out,
 			      "%s: user: cannot become %s (expected that user, or root with "
 			      "CAP_SETUID and CAP_SETGID)\n",
 			      c->file, c->user);
 		return false;
 	}
 	a.reported = json_object();
-	check_all(&a);
+	if (a.only_dir)
+		check_directory(&a, a.only_dir, false);
+	else
+		check_all(&a);
 	json_decref(a.reported);
 	if (root && (setresuid(0, 0, 0) || setresgid(gid, gid, gid) || setgroups(0, NULL)))
 		abort();
@@ -412,10 +420,27 @@ static bool audit(const struct config *c, const char *config_dir, FILE *errors)
 
 bool user_check_access(const struct config *c, FILE *errors)
 {
-	return !c->user || audit(c, NULL, errors);
+	return !c->user || audit((struct audit){ .c = c, .out = errors });
 }
 
 bool user_check_new_server(const struct config *c, const char *config_dir, FILE *errors)
 {
-	return audit(c, config_dir, errors);
+	return audit((struct audit){ .c = c, .config_dir = config_dir, .out = errors });
+}
+
+char *user_check_directory(const struct config *c, const char *dir)
+{
+	char *text = NULL;
+	size_t len;
+	FILE *f = open_memstream(&text, &len);
+	const bool ok =
+		!f || !c->user || audit((struct audit){ .c = c, .only_dir = dir, .out = f });
+
+	if (!f || fclose(f))
+		abort();
+	text[strcspn(text, "\n")] = '\0';
+	if (!ok)
+		return text;
+	free(text);
+	return NULL;
 }

@@ -20,4 +20,11 @@ bool user_check_access(const struct config *c, FILE *errors);
  */
 bool user_check_new_server(const struct config *c, const char *config_dir, FILE *errors);
 
+/*
+ * Returns NULL if c has no user, or if it can create files in dir or can create dir. Otherwise one
+ * line with the problem and its repair, for free(). A process that already is that user keeps its
+ * IDs, and may call it from any thread that may block.
+ */
+char *user_check_directory(const struct config *c, const char *dir);
+
 #endif

@@ -198,6 +198,7 @@ hf initiator allow "$A" iqn.x:hv1
 ok "a host that its group lets in" shows '"one" allows it'
 hf initiator deny "$A" iqn.x:hv1
 ok "it can be denied only with the group" says 1 '"one" allows iqn.x:hv1, too'
+ok "or taken out of it" says 1 "'holdfast host set hv1 group='"
 hf initiator allow "$A" hv2
 ok "a host is allowed by its name" [ "$rc $(grep -c 'hosts: \[one, hv2\]$' "$F")" = "0 1" ]
 hf initiator deny "$A" hv2

@@ -411,10 +411,10 @@ commands() {
 	done
 	truncate -s 1000 "$D/odd.img"
 	hf lun add "$T" b path="$D/odd.img"
-	step "and a file of an odd size" needs_force "whole"
+	step "and a file of an odd size" refused "whole"
 	mkdir "$D/state/.b.img.creating"
 	hf lun add "$T" b path=b.img size=1M
-	step "what no check foresees is undone" needs_force "LUN b cannot be served"
+	step "what no check foresees is undone" refused "LUN b cannot be served"
 	rmdir "$D/state/.b.img.creating"
 	step "the file is as it was" unchanged
 	hf lun add "$T" b path=b.img size=1M

@@ -99,11 +99,39 @@ hf lun delete copy --force
 ok "lun delete" test $rc = 0
 hf lun add "$IQN:data" old "path=$D/old.img"
 ok "lun add refuses root's file" says 1 "may not be opened by the daemon's user"
+ok "without advice to force it" test "$(grep -c -e --force "$err")" = 0
 hf lun add "$IQN:data" old "path=$D/none.img" size=8M
-ok "and root's directory" says 1 "may not write to its directory"
+ok "and root's directory" says 1 "may not write to its directory (expected one that this user owns, such as $D/data)"
+ok "likewise" test "$(grep -c -e --force "$err")" = 0
 mknod -m 600 "$D/node" b 0 0
 hf lun add "$IQN:data" old "path=$D/node"
 ok "and root's device" says 1 "a device needs a udev rule"
+
+# repaired ARGUMENT...: the command is refused without a word of --force, and succeeds after the repair that it names.
+repaired() {
+	hf "$@"
+	says 1 "the daemon's user holdfast cannot " && ! grep -q -e --force "$err" && eval "$(sed -n 's/.*; to repair: //p' "$err")" &&
+		hf "$@" && [ $rc = 0 ]
+}
+mkdir "$D/srv" "$D/srv/"{vms,snapshots,used} "$D/srv/used/other"
+for name in a b c d; do
+	install -o holdfast /dev/null "$D/srv/$name.img"
+	truncate -s 1M "$D/srv/$name.img"
+done
+hf lun add data b "path=$D/srv/b.img"
+hf lun add data c "path=$D/srv/c.img"
+ok "a token for root's directory" repaired token create vms target=data "directory=$D/srv/vms"
+ok "a new LUN with a schedule, in root's directory" repaired lun add data a "path=$D/srv/a.img" snapshots.every=1w
+ok "a schedule for such a LUN" repaired lun set b snapshots.every=1w
+ok "root's snapshots.dir" repaired lun add data d "path=$D/srv/d.img" "snapshots.dir=$D/srv/snapshots"
+ok "a backup of such a LUN" repaired backup add job luns=c "to=$D/srv/backups"
+ok "a backup to root's directory" repaired backup set job "to=$D/srv/used"
+for command in "snapshot create a one" "snapshot create d one" "backup run job" "backup remove job" "token revoke vms"; do
+	# shellcheck disable=SC2086
+	hf $command
+	ok "then: $command" test $rc = 0
+done
+rm -r "$D/state/api"
 
 # plant LINK TARGET: a link as the daemon's user would make it.
 plant() { ln -s "$2" "$1" && chown -h holdfast "$1"; }

@@ -166,8 +166,11 @@ inside() {
 	is "it is installed again" apt install "$(deb holdfast $version+2)"
 	is "and started" in_root systemctl start holdfast
 	is "the reservation is still there" reserved
+	in_root mkdir /srv/vms
+	is "a token" in_root sh -c 'holdfast token create pve "target=$(holdfast target list | sed -n "2s/ .*//p")" directory=/srv/vms role=read'
 	is "purged" apt purge holdfast holdfast-doctor
 	is "and stopped" did "start stop"
+	is "no token, key or secret stays" test ! -e "$root/var/lib/holdfast/api" -a ! -e "$root/var/lib/holdfast/applied.yaml"
 	is "the disk stays" test -s "$root/srv/csv.img"
 	is "its reservations stay" sh -c "ls '$root'/var/lib/holdfast/lu-*.state"
 	is "and apt says so" said "/var/lib/holdfast stays"

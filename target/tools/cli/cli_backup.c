@@ -4,6 +4,7 @@
 #include <pwd.h>
 #include <string.h>
 #include <unistd.h>
+#include <unistd.h>
 
 #include "target/base/json.h"
 #include "target/repository/serve.h"
@@ -14,6 +15,8 @@
 #include "target/tools/cli/cli_table.h"
 #include "target/tools/txn/restore.h"
 #include "target/tools/txn/txn_edit.h"
+#include "target/config/config_read.h"
+#include "target/user/access.h"
 #include "target/user/directory.h"
 
 enum { EXIT_REFUSED = 1, EXIT_USAGE = 2, TEXT_MAX = 1024 };
@@ -76,10 +79,25 @@ static int print_output(const struct cli_args *a, json_t *output,
 /* A typo or a missing key is to show now, not at night. */
 static bool check_destination(const struct cli_args *a, const char *to, const struct passwd *owner)
 {
+	char *problem = NULL;
 	json_t *output;
 
-	if (*to == '/' && owner)
-		directory_give(to, owner->pw_uid, owner->pw_gid, 0700);
+	if (*to == '/' && owner) {
+		char *name = must_strdup(owner->pw_name);
+		const struct config user = {
+			.file = a->v[0], .user = name, .uid = owner->pw_uid, .gid = owner->pw_gid
+		};
+
+		directory_give(to, user.uid, user.gid, 0700);
+		problem =
+			a->force || !user.uid || geteuid() ? NULL : user_check_directory(&user, to);
+		free(name);
+	}
+	if (problem) {
+		cli_fail(TXN_REFUSED, "%s", problem);
+		free(problem);
+		return false;
+	}
 	output = a->force ? json_null()
 			  : run_job(a, json_pack("{s:s, s:s}", "cmd", "backup check", "source", to),
 				    "connecting");

@@ -20,6 +20,7 @@
 #include "target/config/config_text.h"
 #include "target/tools/txn/ops.h"
 #include "target/tools/txn/txn_client.h"
+#include "target/user/access.h"
 
 enum { EXIT_REFUSED = 1, EXIT_USAGE = 2 };
 
@@ -209,6 +210,19 @@ static bool fit_to_gateways(struct api_token *t, const struct api_daemon *d,
 	return true;
 }
 
+static bool check_directory(const struct api_token *t, const struct config *cfg,
+			    struct txn_error *e)
+{
+	char *problem = *t->directory && t->role == API_ROLE_PROVISION
+				? user_check_directory(cfg, t->directory)
+				: NULL;
+
+	if (problem)
+		txn_fail(e, TXN_REFUSED, "%s", problem);
+	free(problem);
+	return !e->kind;
+}
+
 /* Without --json only the token goes to stdout. fingerprint is "" if the API is off. */
 static void show_created(const struct cli_args *a, json_t *token, const char *text,
 			 const char *fingerprint)
@@ -276,6 +290,7 @@ int cli_token_create(const struct cli_args *a)
 	if (!cfg)
 		txn_fail(&e, TXN_INVALID, "%s has errors", files.config);
 	else if (resolve_target(a, &t, &e) && fit_to_gateways(&t, &files.daemon, cfg, &e) &&
+		 check_directory(&t, cfg, &e) &&
 		 (!cfg->api.portal.listen ||
 		  certificate_load(&certificate, &files.daemon, cfg, &e)))
 		token = api_token_create(&files.daemon, &t, text, &e);

@@ -233,6 +233,22 @@ static bool drop(struct txn *t, const yaml_node_t *target, struct who *w)
 	return w->after;
 }
 
+/* by: the entry of the ACL that still admits the pattern. Returns false. */
+static bool advise_deny(struct txn *t, const struct who *w, const char *pattern, const char *by)
+{
+	char name[ISCSI_NAME_MAX + 1];
+	const struct login_host *h;
+
+	name_sample(pattern, name);
+	h = config_host_of(w->before, name);
+	if (h && h->group && by && !strcmp(h->group, by))
+		return txn_advise(&t->error,
+				  "take it out of the group, and so off all its targets, with "
+				  "'holdfast host set %s group=', or use 'holdfast host remove %s'",
+				  h->name, h->name);
+	return txn_advise(&t->error, "allow those by their names, then deny \"%s\"", by);
+}
+
 static bool deny(struct txn *t, const yaml_node_t *target, struct who *w)
 {
 	const char *still, *by;
@@ -256,7 +272,7 @@ static bool deny(struct txn *t, const yaml_node_t *target, struct who *w)
 	} else if (still) {
 		txn_fail(&t->error, TXN_REFUSED, "\"%s\" allows %s, too, and perhaps others", by,
 			 still);
-		return txn_advise(&t->error, "allow those by their names, then deny \"%s\"", by);
+		return advise_deny(t, w, still, by);
 	} else if (!w->after) {
 		txn_note(t, "%s may not log in anyway", w->name);
 	}

@@ -6,6 +6,8 @@
 
 #include "target/base/lun_name.h"
 #include "target/base/size_text.h"
+#include "target/config/config_check.h"
+#include "target/config/config_lookup.h"
 #include "target/config/config_read.h"
 #include "target/config/config_text.h"
 #include "target/tools/txn/txn_edit.h"
@@ -18,6 +20,25 @@
 static json_t *lun_status(struct txn *t)
 {
 	return txn_request_lun(t, "lun list", t->goal.lun, &t->error);
+}
+
+bool txn_may_come_later(struct txn *t)
+{
+	struct config *cfg = txn_parse(t);
+	bool may = true;
+
+	for (unsigned i = 0; cfg && i < cfg->ntargets; i++) {
+		const int at = config_lun_index(&cfg->targets[i], t->goal.lun, 0);
+		const struct config_lun *l = at < 0 ? NULL : &cfg->targets[i].luns[at];
+		char *dir = l && l->path ? path_dir(l->path) : NULL;
+
+		if (dir)
+			may = access(l->path, F_OK) &&
+			      (!l->size || dir_of_devices(dir) || access(dir, F_OK));
+		free(dir);
+	}
+	config_free(cfg);
+	return may;
 }
 
 bool txn_is_unservable(struct txn *t, const char *advice)
@@ -93,6 +114,25 @@ static unsigned after_highest(const struct txn *t, const yaml_node_t *target)
 	return next;
 }
 
+/* Each gateway knows only its own hosts. Returns `number` if no free number is better. */
+static unsigned skip_stale(const struct txn *t, const yaml_node_t *target, const json_t *stale,
+			   unsigned number)
+{
+	const yaml_node_t *luns = doc_get(&t->edit.doc, target, "luns");
+	bool taken[LUN_MAX + 1] = { false };
+	uint64_t n;
+
+	for (size_t i = 0; i < json_array_size(stale); i++)
+		taken[(size_t)json_integer_value(json_array_get(stale, i)) % sizeof(taken)] = true;
+	for (unsigned i = 0; i < doc_count(luns); i++)
+		if (text_number(txn_text(t, doc_item(&t->edit.doc, luns, i), "lun") ?: "", &n))
+			taken[n % sizeof(taken)] = true;
+	for (n = number; n <= number + LUN_MAX; n++)
+		if (!taken[n % sizeof(taken)])
+			return n % sizeof(taken);
+	return number;
+}
+
 /* Asks the daemon, which knows the numbers of removed LUNs. */
 static bool choose_number(struct txn *t, const yaml_node_t *target, unsigned *number)
 {
@@ -101,6 +141,8 @@ static bool choose_number(struct txn *t, const yaml_node_t *target, unsigned *nu
 	json_t *result = txn_request(t, rq, &t->error);
 
 	*number = (unsigned)json_integer_value(json_object_get(result, "lun"));
+	if (json_array_size(json_object_get(result, "stale")))
+		*number = skip_stale(t, target, json_object_get(result, "stale"), *number);
 	json_decref(result);
 	/* The daemon of version 0.2.0 may still be running after an upgrade. */
 	if (t->error.kind == TXN_UNSUPPORTED) {
@@ -113,7 +155,8 @@ static bool choose_number(struct txn *t, const yaml_node_t *target, unsigned *nu
 static bool keep_added(struct txn *t, json_t *result)
 {
 	return !txn_is_unserved(t, result) ||
-	       !txn_is_unservable(t, "add --force if the disk comes later");
+	       !txn_is_unservable(t, txn_may_come_later(t) ? "add --force if the disk comes later"
+							   : NULL);
 }
 
 static bool has_key(const struct txn_key *keys, unsigned nkeys, const char *name)
@@ -191,6 +234,38 @@ bool txn_lun_add(struct txn *t, const char *target, const char *name, const stru
 
 /* ---- set ------------------------------------------------------------------------------------- */
 
+static const char *group_of(const struct txn *t, const yaml_node_t *lun)
+{
+	return txn_text(t, doc_get(&t->edit.doc, lun, "snapshots"), "group") ?: "";
+}
+
+/* The LUNs of a snapshot group have one interval, so it can only change for all at once. */
+static bool set_group_interval(struct txn *t, const struct txn_key *every)
+{
+	const struct doc *d = &t->edit.doc;
+	char group[LU_NAME_MAX + 1];
+	struct txn_lun l;
+
+	if (!txn_find_lun(t, t->goal.lun, &l))
+		return false;
+	(void)snprintf(group, sizeof(group), "%s", group_of(t, l.map));
+	/* An edit invalidates all nodes. */
+	for (unsigned i = 0; *group && i < doc_count(doc_get(d, d->root, "targets")); i++) {
+		for (unsigned k = 0;; k++) {
+			const yaml_node_t *target = doc_item(d, doc_get(d, d->root, "targets"), i);
+			const yaml_node_t *luns = doc_get(d, target, "luns");
+
+			if (k >= doc_count(luns))
+				break;
+			if (!strcmp(group_of(t, doc_item(d, luns, k)), group) &&
+			    !txn_set_keys(t, doc_item(d, luns, k), &(const struct txn_key){ NULL },
+					  every, 1))
+				return false;
+		}
+	}
+	return true;
+}
+
 bool txn_lun_set(struct txn *t, const char *lun, const struct txn_key *keys, unsigned nkeys)
 {
 	static const struct txn_key fixed[] = {
@@ -212,7 +287,13 @@ bool txn_lun_set(struct txn *t, const char *lun, const struct txn_key *keys, uns
 	for (unsigned i = 0; i < nkeys; i++)
 		if (!strcmp(keys[i].name, "lun") && text_number(keys[i].value, &number))
 			txn_note_number(t, (unsigned)number);
-	return txn_set_keys(t, l.map, fixed, keys, nkeys);
+	if (!txn_set_keys(t, l.map, fixed, keys, nkeys))
+		return false;
+	for (unsigned i = 0; i < nkeys; i++)
+		if (!strcmp(keys[i].name, "snapshots.every") && *keys[i].value &&
+		    !has_key(keys, nkeys, "snapshots.group"))
+			return set_group_interval(t, &keys[i]);
+	return true;
 }
 
 /* ---- resize ---------------------------------------------------------------------------------- */

@@ -241,7 +241,9 @@ static bool check_served(struct txn *t, json_t *result)
 		drop_missing_file(t, result);
 	return !t->goal.must_serve || !txn_is_unserved(t, result) ||
 	       txn_fail_details(&t->error, TXN_BACKEND,
-				"nothing was changed; add --force if the disk comes later",
+				txn_may_come_later(t)
+					? "nothing was changed; add --force if the disk comes later"
+					: "nothing was changed",
 				json_incref(json_object_get(result, "warnings")));
 }
 

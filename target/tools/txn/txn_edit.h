@@ -47,6 +47,8 @@ bool txn_find_lun(struct txn *t, const char *text, struct txn_lun *l);
 const char *txn_backing_store(const struct txn *t, const yaml_node_t *lun);
 /* Whether the result of a reload lists t->goal.lun as not served. */
 bool txn_is_unserved(const struct txn *t, json_t *result);
+/* Whether the backing store of t->goal.lun may just be missing, so that --force makes sense. */
+bool txn_may_come_later(struct txn *t);
 /* Returns true, with t->error set, if t->goal.lun cannot be served until somebody acts. */
 bool txn_is_unservable(struct txn *t, const char *advice);
 /* The name of the LUN's image, or of its file without directory and extension; or "". */
