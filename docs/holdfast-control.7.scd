@@ -167,7 +167,8 @@ Further members are:
 - Of a host: *chap* (of its own *auth*) and *targets*, those that admit it. Each has *name*, *chap*,
   *entry* (in the target's *hosts*, or null), and in *host show* also *luns*, with *name*, *lun* and
   *readonly*.
-- Of a portal: *listening* and *why*, as in *status*.
+- Of a portal: *listening* and *why*, as in *status*. *other_gateways*, beside *portals*, has the
+  addresses of the other live gateways.
 
 *host script* returns *text* and *extension*. It sends *host logins*, which returns *host*,
 *initiators*, *deployment* ("server", "gateways" or "two-servers"), *discovery* and *logins*, each with
@@ -462,7 +463,8 @@ most 2 MiB. *cmd* is the command name, and the other members are its arguments:
 - *gateway*: the destination for *cluster move*; the gateway or LUN for *cluster forget*.
 - *away*: true for *cluster maintenance on*.
 - *snapshot*: the name of a snapshot. *luns* (a list) and *temporary*: for *snapshot create*.
-  *no_snapshot*: for *snapshot rollback*. *clone*: the new LUN's name for *snapshot clone*.
+  *no_snapshot* and *resize* (the file or image gets the snapshot's size): for *snapshot rollback*.
+  *clone*: the new LUN's name for *snapshot clone*.
 
 *snapshot create*, *delete*, *rollback* and *clone* respond at once with a *job*. Send it with the
 command *snapshot job* until *stage* has gone from "preparing" and "working" to "done", or the
@@ -475,7 +477,8 @@ take *source* (a job or destination), and the last four *name* (of a LUN there) 
 result is the job's *output*. *backup restore* only writes the data of the offline *lun*; it also
 takes *force*, *dry_run*, *no_snapshot* and *new_device*.
 
-*notify test* takes no arguments, and returns an empty object.
+*notify test* takes no arguments, and returns an empty object. *initiator forget* can be limited to
+the numbers in *luns*. It returns *target*, *initiator*, *dry_run*, the freed *luns* and their *count*.
 
 *job list* returns *jobs*, each with *job*, *kind* (the name of its command), *luns*, *snapshot*,
 *clone*, *started*, and the bytes *done* and *total* (0 if not known). *job cancel* takes *job* and
@@ -498,11 +501,11 @@ Two requests are cheap enough for a program that polls a daemon with thousands o
 
 - *lun list* with *brief* true, and optionally *target* or *lun*, returns only *target*, *lun*,
   *name*, *size*, *block_size*, *state* and *readonly*. Where they apply, it adds *naa*, *snapshots*
-  (their number), *type* ("witness"), *origin*, *path*, *pool*, *namespace*, *image* and
-  *ceph_conf*.
+  (their number), *largest_snapshot* (if above *size*), *type* ("witness"), *origin*, *path*, *pool*,
+  *namespace*, *image* and *ceph_conf*.
 - *lun space* takes an absolute *directory*, or a *pool* with optional *namespace*, *ceph_conf* and
-  *user*. It returns *total*, *used* and *free* bytes of the file system or pool. For the data LUNs
-  there, of all targets or of *target*, it returns their number (*luns*), the sum of their sizes
+  *user*. It returns *total*, *used* and *free* bytes of the file system or pool, or zeroes without
+  a Ceph manager. For the data LUNs there, of all targets or of *target*, it returns their number (*luns*), the sum of their sizes
   (*provisioned*), and the same sum over their snapshots (*snapshots_provisioned*).
 
 The response is also one line. On success, *ok* is true, and *result* is the object described in

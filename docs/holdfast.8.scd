@@ -677,8 +677,8 @@ gateways. *status*, *top*, *lun list* and *session list* show this gateway.
 	whoever created them, so give each platform its own. The keys are:
 
 	- *target*: the target. Required.
-	- *directory*: the absolute path of an existing directory. Or *pool*: a Ceph pool, with
-	  *ceph_conf* and *user* if they differ from the defaults of a LUN.
+	- *directory*: the absolute path of a directory in which the daemon's user can create files.
+	  Or *pool*: a Ceph pool, with *ceph_conf* and *user* if they differ from a LUN's defaults.
 	- *quota*: the limit for the total size of its disks, such as 10T. Default: none.
 	- *role*: *provision* (the default), or *read* for a token that can change nothing.
 
@@ -730,18 +730,18 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 
 	_NUMBER_ defaults to one more than the highest LUN number ever used in the target, including
 	the numbers mapped for individual hosts. Once 4095 has been used, the default is a number
-	that was never used or, failing that, the one that has been free longest. A host that
-	has seen another disk at that number must have logged out since.
+	that was never used or, failing that, the one that has been free longest. Numbers at which
+	a host may still have a device are skipped; see *initiator forget*.
 
 	The command refuses a backing store that overlaps that of another LUN, and, without *--force*,
 	one that cannot be opened yet.
 
 *lun set* _LUN_ _KEY_=[_VALUE_]...
 	Changes keys of *LUNS* in *holdfast.yaml*(5), except *name*, *size* and *online*, which have
-	their own commands. Write a key of a section as snapshots.every=1h. An empty _VALUE_ removes
-	the key or section, so that its default applies. If the LUN cannot be served with the new
-	keys, nothing changes. *--force* accepts a backing store that will become available later,
-	but never closes a working one that could not be opened again.
+	their own commands. Write a key of a section as snapshots.every=1h; that one applies to the
+	LUN's whole snapshot group. An empty _VALUE_ restores the default of a key or section. If the
+	LUN cannot be served with the new keys, nothing changes. *--force* accepts a backing store
+	that comes later, but never closes a working one that could not be opened again.
 
 *lun map* _LUN_ _HOST_ [*lun*=_NUMBER_] [*readonly*=*on* | *off*]
 	Lets a host or group see a LUN, or changes its number or access for that host; see *HOSTS OF
@@ -869,6 +869,10 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 
 	The command is refused if a pattern, a group or another entry would still admit the host.
 	The last entry cannot be removed, because a target without an ACL admits any host.
+
+*initiator forget --force* _TARGET_ _INITIATOR_
+	Frees the numbers of removed LUNs that an initiator has seen, as its logout would. Use it
+	only for a host that is gone or has deleted those devices: one would write to the next disk.
 
 *secret set* [*--user* _NAME_] [*--mutual* | *--keep-previous*] _TARGET_ | _HOST_ | *discovery* [_FILE_ | *--generate*]
 	Sets the CHAP secret of a target, of a host, or for discovery. The secret is read from

@@ -146,7 +146,7 @@ int image_rollback_begin(const struct image *m, const char *name, uint64_t *size
 	return c->rbd_metadata_set(m->image, ROLLBACK_KEY, text);
 }
 
-int image_rollback(const struct image *m, const struct rbd_snap *snap,
+int image_rollback(const struct image *m, const struct rbd_snap *snap, bool resize,
 		   librbd_progress_fn_t progress, void *arg)
 {
 	const struct ceph *c = m->ceph;
@@ -155,6 +155,6 @@ int image_rollback(const struct image *m, const struct rbd_snap *snap,
 
 	r = r ? r : c->rbd_snap_rollback_with_progress(m->image, snap->name, progress, arg);
 	/* That has given it the snapshot's size. */
-	r = r || size == snap->size ? r : c->rbd_resize(m->image, size);
+	r = r || resize || size == snap->size ? r : c->rbd_resize(m->image, size);
 	return r ? r : c->rbd_metadata_remove(m->image, ROLLBACK_KEY);
 }

@@ -127,11 +127,11 @@ int image_after_set(const struct image *m, const char *text);
 int image_metadata_set(const struct image *m, const char *key, const char *text);
 
 /*
- * Rolls back an image from image_take(), which does not get smaller. Until that has succeeded, now
- * or in a later call, nobody serves the image. progress() runs on librbd's threads, and must not
- * block; it returns 0, or -errno to stop.
+ * Rolls back an image from image_take(), which gets smaller only with `resize`. Until that has
+ * succeeded, now or in a later call, nobody serves the image. progress() runs on librbd's threads,
+ * and must not block; it returns 0, or -errno to stop.
  */
-int image_rollback(const struct image *m, const struct rbd_snap *snap,
+int image_rollback(const struct image *m, const struct rbd_snap *snap, bool resize,
 		   librbd_progress_fn_t progress, void *arg);
 
 /* ---- restores (rbd_restore.c): one thread ---------------------------------------------------- */

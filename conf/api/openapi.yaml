@@ -65,8 +65,8 @@ paths:
       operationId: deleteDisk
       summary: Destroys a disk with its data, snapshots, saved state and identity.
       description: |
-        Succeeds if the token has no such disk. Refused for a disk that is reserved or has I/O in
-        progress, and for data that Holdfast did not create.
+        Succeeds if the token has no such disk. Refused for a disk that has I/O in progress or,
+        without `force`, a reservation, and for data that Holdfast did not create.
       parameters:
         - name: naa
           in: query
@@ -74,6 +74,10 @@ paths:
             Only a disk with this designator is deleted. Without it, a repeated or delayed call
             also deletes a newer disk of the same name.
           schema: {$ref: "#/components/schemas/Naa"}
+        - name: force
+          in: query
+          description: Clears a reservation first, such as that of a cluster which no longer exists.
+          schema: {type: boolean, default: false}
       responses:
         "200": {$ref: "#/components/responses/Deleted"}
         default: {$ref: "#/components/responses/Error"}
@@ -186,8 +190,13 @@ paths:
       summary: Replaces a disk's data with that of a snapshot.
       description: |
         Takes the disk offline, restores the data, and brings it online. The present data is lost;
-        the size and all snapshots stay. No host may have the disk mounted. After a failure the
-        disk can stay offline until the call is repeated.
+        all snapshots stay. No host may have the disk mounted. After a failure the disk can stay
+        offline until the call is repeated.
+      parameters:
+        - name: resize
+          in: query
+          description: The disk also shrinks to the snapshot's size. It grows in any case.
+          schema: {type: boolean, default: false}
       responses:
         "200": {$ref: "#/components/responses/Disk"}
         default: {$ref: "#/components/responses/Error"}
@@ -209,9 +218,47 @@ paths:
         mount both. If this call has made the disk before, the answer is 200. A template is a disk
         with a snapshot from which clones are made. In a Ceph pool, the snapshot and its disk cannot
         be deleted while a clone exists. Until it is complete, a clone is `offline` with size 0.
+      parameters:
+        - name: linked
+          in: query
+          description: In a Ceph pool, a clone of a disk that the API has created gets a `parent`.
+          schema: {type: boolean, default: false}
       responses:
         "200": {$ref: "#/components/responses/Disk"}
         "201": {$ref: "#/components/responses/Disk"}
+        default: {$ref: "#/components/responses/Error"}
+
+  /v1/initiators/{initiator}/stale-luns:
+    parameters:
+      - $ref: "#/components/parameters/initiator"
+    get:
+      operationId: listStaleLuns
+      summary: The LUN numbers at which an initiator has seen a disk that is gone.
+      description: No other disk gets them while the initiator may still have a device there.
+      responses:
+        "200":
+          description: The numbers.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [luns]
+                properties:
+                  luns: {type: array, items: {type: integer}}
+        default: {$ref: "#/components/responses/Error"}
+
+  /v1/initiators/{initiator}/stale-luns/{lun}:
+    parameters:
+      - $ref: "#/components/parameters/initiator"
+      - name: lun
+        in: path
+        required: true
+        schema: {type: integer, minimum: 0, maximum: 4095}
+    delete:
+      operationId: deleteStaleLun
+      summary: Reports that the initiator has no device at this number. Succeeds if it is not stale.
+      responses:
+        "200": {$ref: "#/components/responses/Deleted"}
         default: {$ref: "#/components/responses/Error"}
 
 components:
@@ -233,6 +280,12 @@ components:
       in: path
       required: true
       schema: {$ref: "#/components/schemas/Name"}
+    initiator:
+      name: initiator
+      in: path
+      required: true
+      description: An iSCSI name.
+      schema: {type: string, maxLength: 223}
 
   requestBodies:
     Size:
@@ -244,7 +297,8 @@ components:
             required: [size]
             additionalProperties: false
             properties:
-              size: {type: integer, minimum: 4096, maximum: 9007199254740992, multipleOf: 4096}
+              size: {type: integer, format: int64, minimum: 4096, maximum: 9007199254740992,
+                     multipleOf: 4096}
 
   responses:
     Disk:
@@ -292,16 +346,21 @@ components:
         portals: {$ref: "#/components/schemas/Portals"}
         gateways: {type: boolean, description: "A gateway with its own file, which refuses changes."}
         disks: {type: integer, description: The number of the token's disks.}
-        quota: {type: [integer, "null"], description: The limit for `provisioned`.}
+        quota: {type: [integer, "null"], format: int64, description: The limit for `provisioned`.}
         provisioned:
           type: integer
+          format: int64
           description: The sum of the disks' sizes. Each snapshot counts like its disk.
         total:
           type: integer
-          description: The quota; without one, the size of the file system or pool (0 if unknown).
-        used: {type: integer, description: "`total` minus `free`."}
+          format: int64
+          description: |
+            The quota, or the size of the file system or pool (0 if unknown): whichever leaves less
+            free.
+        used: {type: integer, format: int64, description: "`total` minus `free`."}
         free:
           type: integer
+          format: int64
           description: The lesser of the unused quota and the free space of the backing store.
 
     DiskEntry:
@@ -309,7 +368,7 @@ components:
       required: [name, size, lun, naa, state]
       properties:
         name: {$ref: "#/components/schemas/Name"}
-        size: {type: integer}
+        size: {type: integer, format: int64}
         lun:
           type: integer
           description: The LUN number in the target. Linux adds 16384 to numbers above 255.
@@ -317,6 +376,9 @@ components:
           description: Null until the disk has been opened.
           anyOf: [{$ref: "#/components/schemas/Naa"}, {type: "null"}]
         state: {type: string, description: "`ready`, or another of STATES in holdfast(8)."}
+        parent:
+          description: Only for a linked clone; the disk from which it was cloned.
+          $ref: "#/components/schemas/Name"
 
     Disk:
       allOf:
@@ -337,7 +399,7 @@ components:
       properties:
         name: {$ref: "#/components/schemas/Name"}
         time: {type: [string, "null"], format: date-time, description: The instant.}
-        size: {type: integer, description: The size of the disk at that time.}
+        size: {type: integer, format: int64, description: The size of the disk at that time.}
         state: {enum: [creating, complete, bookmark]}
 
     Error:

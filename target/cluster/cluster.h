@@ -151,6 +151,8 @@ bool cluster_group_taken(uint16_t group, char *why, size_t size);
  * the gateway is back.
  */
 void portals_of_others(const char *target, void (*fn)(void *arg, const char *address), void *arg);
+/* The same for all targets, and only the live gateways. */
+void portals_of_live_others(void (*fn)(void *arg, const char *address), void *arg);
 
 /* ---- a shared LUN ---------------------------------------------------------------------------- */
 

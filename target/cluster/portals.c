@@ -102,3 +102,12 @@ void portals_of_others(const char *target, void (*fn)(void *arg, const char *add
 	for (unsigned i = 0; i < n; i++)
 		portals_of(&others[i], target, fn, arg);
 }
+
+void portals_of_live_others(void (*fn)(void *arg, const char *address), void *arg)
+{
+	struct gateway others[GATEWAYS_MAX];
+	const unsigned n = other_gateways(others, true);
+
+	for (unsigned i = 0; i < n; i++)
+		portals_of(&others[i], NULL, fn, arg);
+}

@@ -395,10 +395,16 @@ static const char *portal_of(const struct config *cfg, const struct query_sessio
 	return s->portal->name;
 }
 
+/* address: ADDRESS:PORT,GROUP */
+static void add_address(void *list, const char *address)
+{
+	json_array_append_new(list, json_stringn(address, strcspn(address, ",")));
+}
+
 json_t *control_portal_list(struct control_request *rq)
 {
 	const struct config *cfg = daemon_cfg();
-	json_t *all = json_object();
+	json_t *all = json_object(), *others = json_array(), *answer;
 	char why[512];
 
 	for (unsigned i = 0; i < cfg->nportals; i++) {
@@ -410,7 +416,11 @@ json_t *control_portal_list(struct control_request *rq)
 		json_put_string(o, "why", listening ? NULL : why);
 		json_object_set_new(all, p->name, o);
 	}
-	return answer_with_sessions(cfg, "portals", all, portal_of);
+	if (cluster_on())
+		portals_of_live_others(add_address, others);
+	answer = answer_with_sessions(cfg, "portals", all, portal_of);
+	json_object_set_new(json_object_get(answer, "result"), "other_gateways", others);
+	return answer;
 }
 
 /* ---- a LUN ----------------------------------------------------------------------------------- */

@@ -7,6 +7,7 @@
 
 #include "backends/rbd/rbd_pool.h"
 #include "pr/state.h"
+#include "target/base/min.h"
 #include "target/cluster/admin.h"
 #include "target/config/config_lookup.h"
 #include "target/control/control_job.h"
@@ -24,14 +25,6 @@ static uint64_t size_of(const struct lu *lu, const struct config_lun *l)
 	return __atomic_load_n(&backend_caps(lu->be)->size, __ATOMIC_ACQUIRE);
 }
 
-static unsigned snapshots_of(const struct lu *lu)
-{
-	struct snapshot_summary summary;
-
-	snapshot_set_summary(lu->snapshots, &summary);
-	return summary.count;
-}
-
 static void put_if_set(json_t *o, const char *member, const char *text)
 {
 	if (text)
@@ -41,17 +34,21 @@ static void put_if_set(json_t *o, const char *member, const char *text)
 static json_t *brief_json(const struct query_lu *q, const struct config_lun *l)
 {
 	const struct lu_ident *id = lu_known(q->lu);
-	const unsigned snapshots = snapshots_of(q->lu);
+	const uint64_t size = q->state->unserved && l->size ? l->size : q->caps.size;
 	json_t *o = query_lu_json(q->lu);
+	struct snapshot_summary snapshots;
 
-	json_put_int(o, "size", q->state->unserved && l->size ? l->size : q->caps.size);
+	snapshot_set_summary(q->lu->snapshots, &snapshots);
+	json_put_int(o, "size", size);
 	json_put_int(o, "block_size", q->block_size);
 	json_put_string(o, "state", q->state->name);
 	json_put_bool(o, "readonly", l->readonly);
 	if (lu_identified(id))
 		json_put_hex(o, "naa", id->naa, lu_naa_len(id->naa));
-	if (snapshots)
-		json_put_int(o, "snapshots", snapshots);
+	if (snapshots.count)
+		json_put_int(o, "snapshots", snapshots.count);
+	if (snapshots.largest > size)
+		json_put_int(o, "largest_snapshot", snapshots.largest);
 	put_if_set(o, "type", l->type == LUN_WITNESS ? "witness" : NULL);
 	put_if_set(o, "origin", l->origin);
 	put_if_set(o, "path", l->path);
@@ -134,9 +131,12 @@ static json_t *pool_space(const struct backend_options *place, json_t **error)
 				 &stored, "max_avail", &avail) &&
 		    !strcmp(name, place->pool))
 			space = space_json((uint64_t)stored + avail, stored, avail);
+	/* Without a manager, Ceph reports no pools at all. */
+	if (report && !json_array_size(json_object_get(report, "pools")))
+		space = space_json(0, 0, 0);
 	if (!space)
-		*error = control_error("failed", "check the name, and that a Ceph manager runs",
-				       "Ceph reports no pool %.300s", place->pool);
+		*error = control_error("failed", "check the name", "Ceph reports no pool %.300s",
+				       place->pool);
 	json_decref(report);
 	free(text);
 	return space;
@@ -167,13 +167,15 @@ static void put_provisioned(json_t *o, const char *target, const struct backend_
 	for (const struct config_target *t = c->targets; t && t < c->targets + c->ntargets; t++)
 		for (unsigned i = 0; i < t->nluns; i++, at++) {
 			const uint64_t size = size_of(now->lus[at], &t->luns[i]);
+			struct snapshot_summary snapshots;
 
 			if ((target && strcmp(target, t->name) != 0) ||
 			    t->luns[i].type == LUN_WITNESS || !is_in(&t->luns[i], place))
 				continue;
 			count++;
 			bytes += size;
-			snapshot_bytes += size * snapshots_of(now->lus[at]);
+			snapshot_set_summary(now->lus[at]->snapshots, &snapshots);
+			snapshot_bytes += max_u64(size, snapshots.largest) * snapshots.count;
 		}
 	json_put_int(o, "luns", count);
 	json_put_int(o, "provisioned", bytes);
@@ -226,7 +228,7 @@ static bool is_reserved(const struct query_lu *q)
 }
 
 /* The reload checks reservations and I/O again. */
-static json_t *check_idle(const struct lu *lu)
+static json_t *check_idle(const struct lu *lu, bool may_be_reserved, bool *reserved)
 {
 	unsigned n;
 	struct query_lu *q = query_lus(lu, &n);
@@ -234,7 +236,8 @@ static json_t *check_idle(const struct lu *lu)
 
 	if (!q)
 		return control_error("internal", NULL, "out of memory");
-	if (is_reserved(q))
+	*reserved = is_reserved(q);
+	if (*reserved && !may_be_reserved)
 		error = control_error("refused",
 				      "release it on the host, or see 'holdfast pr show' and "
 				      "'holdfast pr clear'",
@@ -255,10 +258,11 @@ json_t *control_lun_delete(struct control_request *rq)
 	const bool shared = daemon_cfg()->text.shared;
 	json_t *error, *result;
 	char *record = NULL;
+	bool reserved = false;
 
 	if (!rq->file && !shared)
 		return control_error("bad_request", NULL, "lun delete needs \"file\"");
-	error = check_idle(rq->lu);
+	error = check_idle(rq->lu, rq->force && rq->dry_run, &reserved);
 	if (error)
 		return error;
 	if (shared ? deletion_record(rq->lu, &record, &e)
@@ -267,6 +271,7 @@ json_t *control_lun_delete(struct control_request *rq)
 	if (!rq->dry_run)
 		control_log(rq);
 	result = query_lu_json(rq->lu);
+	json_put_bool(result, "reserved", reserved);
 	put_if_set(result, "record", record);
 	free(record);
 	return control_answer(result);

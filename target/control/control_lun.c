@@ -8,7 +8,6 @@
 #include "target/base/lun_name.h"
 #include "target/config/config_lookup.h"
 #include "target/control/control_job.h"
-#include "target/live/lun_number.h"
 #include "target/manage/open.h"
 #include "target/manage/openers.h"
 #include "target/lu/unflushed.h"
@@ -179,21 +178,4 @@ json_t *control_lun_adopt(struct control_request *rq)
 	if (!s)
 		return control_error("internal", NULL, "out of memory");
 	return s->unserved ? refused(rq->lu, s) : control_answer(query_lus_json(rq->lu));
-}
-
-/* ---- the number for a new LUN ---------------------------------------------------------------- */
-
-json_t *control_lun_number(struct control_request *rq)
-{
-	const struct config_target *t =
-		rq->target ? config_target_named(daemon_cfg(), rq->target, 0) : NULL;
-	int lun;
-
-	if (!t)
-		return control_error("not_found", NULL, "no target \"%.300s\"", rq->target ?: "");
-	lun = lun_number_next(t, daemon_state.state_dir);
-	if (lun < 0)
-		return control_error("refused", NULL, "target %s has %d LUNs, and cannot have more",
-				     t->name, LUN_MAX + 1);
-	return control_answer(json_pack("{s:s, s:i}", "target", t->name, "lun", lun));
 }

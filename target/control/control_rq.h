@@ -21,7 +21,7 @@ struct control_request {
 	int *fd;	     /* the connection; only with WAITS_NOT */
 	struct visit *visit; /* for what is served, also lu */
 	struct lu *lu;	     /* "lun" */
-	bool force, dry_run, holder, brief, away, temporary, no_snapshot, new_device, owner;
+	bool force, dry_run, holder, brief, away, temporary, no_snapshot, new_device, owner, resize;
 	const char *file;      /* borrowed; NULL: not given */
 	json_int_t last;       /* records; 0: not given */
 	json_int_t older_than; /* seconds */
@@ -85,9 +85,11 @@ enum control_arg {
 	ARG_PLACE = 1 << 24, /* "directory", "pool", "namespace", "ceph_conf" and "user" */
 	ARG_SIZE = 1 << 25,
 	ARG_OWNER = 1 << 26,
+	ARG_FORGET = 1 << 27, /* "initiator" and "luns" */
 	ARG_HOST = 1 << 28,
 	ARG_SOURCE = 1 << 29, /* "source" and "version" */
 	ARG_NEW_DEVICE = 1 << 30,
+	ARG_RESIZE = 1U << 31,
 };
 
 /* Which gateways answer a command if they share their configuration (control_route.h). */
@@ -177,13 +179,16 @@ const struct config_target *control_target_find(const struct config *cfg, const 
 
 /* About LUNs (control_lun.c). */
 json_t *control_lun_list(struct control_request *rq);
-json_t *control_lun_number(struct control_request *rq);
 json_t *control_lun_recover(struct control_request *rq);
 json_t *control_lun_adopt(struct control_request *rq);
 json_t *control_lun_resize(struct control_request *rq);
 json_t *control_lun_after(const struct control_change *c);
 /* The answer to commands about reservations if those of this LU are not known. NULL if they are. */
 json_t *control_lun_unready(const struct lu *lu);
+
+/* About LUN numbers (control_numbers.c). */
+json_t *control_lun_number(struct control_request *rq);
+json_t *control_initiator_forget(struct control_request *rq);
 
 /* For programs that create and delete disks (control_disks.c). */
 json_t *control_lun_brief(struct control_request *rq);

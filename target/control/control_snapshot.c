@@ -164,7 +164,9 @@ json_t *control_snapshot_delete(struct control_request *rq)
 
 json_t *control_snapshot_rollback(struct control_request *rq)
 {
-	struct snapshot_request job = { .op = SNAPSHOT_ROLLBACK, .no_snapshot = rq->no_snapshot };
+	struct snapshot_request job = { .op = SNAPSHOT_ROLLBACK,
+					.no_snapshot = rq->no_snapshot,
+					.resize = rq->resize };
 
 	if (!rq->force && !rq->dry_run)
 		return control_needs_force("this replaces all data of LUN %s", rq->lu);

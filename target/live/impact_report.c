@@ -43,10 +43,11 @@ static const struct {
 /* Why another disk behind a number matters, by the verdict. */
 static const char *const stale_devices[] = {
 	[IMPACT_NAMED] = "logged out, so no device should be left",
-	[IMPACT_FORCE] =
-		"disconnected without a logout, so an old device may write to the new disk",
+	[IMPACT_FORCE] = ("disconnected without a logout, so an old device may write to the new "
+			  "disk. For a removed LUN, see 'holdfast initiator forget'"),
 	[IMPACT_REFUSED] = ("logged in, so an old device would write to the new disk. Use another "
-			    "number, or log out first"),
+			    "number, or log out first. For a removed LUN, see 'holdfast initiator "
+			    "forget'"),
 };
 
 /* Effects that differ only in their initiator. */

@@ -9,6 +9,7 @@
 #include "target/state/shown.h"
 
 #define IN_USE UINT64_MAX
+#define STALE  (1ULL << 63) /* later than any time */
 
 /* Numbers that only hosts with maps of their own have seen have no time, and count as oldest. */
 static void add_hosts(uint64_t *used, const char *target)
@@ -16,14 +17,17 @@ static void add_hosts(uint64_t *used, const char *target)
 	unsigned n;
 	struct host_luns *hosts = host_luns_copy(&n);
 
-	for (unsigned i = 0; hosts && i < n; i++)
+	for (unsigned i = 0; hosts && i < n; i++) {
+		if (strcmp(hosts[i].target, target) != 0)
+			continue;
 		for (unsigned lun = 0; lun <= LUN_MAX && lun < hosts[i].ndisks; lun++)
-			if (!used[lun] && hosts[i].disks[lun] && !strcmp(hosts[i].target, target))
-				used[lun] = 1;
+			if (hosts[i].disks[lun])
+				used[lun] = (used[lun] ?: 1) | (hosts[i].attached ? STALE : 0);
+	}
 	free(hosts);
 }
 
-int lun_number_next(const struct config_target *t, const char *state_dir)
+int lun_number_next(const struct config_target *t, const char *state_dir, bool stale[LUN_MAX + 1])
 {
 	/* When each number was used last; 0: never. */
 	uint64_t *used = must_alloc(LUN_MAX + 1, sizeof(*used));
@@ -38,6 +42,7 @@ int lun_number_next(const struct config_target *t, const char *state_dir)
 	for (int lun = 0; lun <= LUN_MAX; lun++) {
 		highest = used[lun] ? lun : highest;
 		oldest = used[lun] < used[oldest] ? lun : oldest;
+		stale[lun] = used[lun] >= STALE && used[lun] != IN_USE;
 	}
 	next = highest < LUN_MAX ? highest + 1 : oldest;
 	if (used[next] == IN_USE)

@@ -215,7 +215,7 @@ static int roll_back(struct snapshot_job *j, const struct rbd_view *v, const str
 {
 	const struct snapshot_set *s = j->rq.sets[0];
 	struct rollback progress = { j, snap->size };
-	const int err = image_rollback(image, snap, rollback_progress, &progress);
+	const int err = image_rollback(image, snap, j->rq.resize, rollback_progress, &progress);
 
 	if (err) {
 		rbd_set_error(s, "roll back to", snap->name, err, e);
@@ -255,7 +255,7 @@ static int rollback_selected(struct snapshot_job *j, const struct rbd_view *v,
 {
 	struct snapshot_set *s = j->rq.sets[0];
 	struct image *image = NULL;
-	int err = check_size(s, v, snap, e);
+	int err = j->rq.resize ? 0 : check_size(s, v, snap, e);
 
 	err = err || j->rq.dry_run ? err : rbd_set_image(s, 0, &image, e);
 	if (err)

@@ -184,10 +184,10 @@ static int keep_present(struct restore *t, struct snapshot_error *e)
 static int overwrite(struct snapshot_reader *r, struct restore *t, struct snapshot_error *e)
 {
 	/* A file that was cut short gets its size back. */
-	if (t->size < r->info.size) {
+	if (t->size < r->info.size || (t->job->rq.resize && !t->device)) {
 		t->size = r->info.size;
 		if (ftruncate(t->fd, (off_t)t->size))
-			return snapshot_io_error(e, -errno, "extend", t->name);
+			return snapshot_io_error(e, -errno, "resize", t->name);
 	}
 	return snapshot_restore(r, t, e) ?: snapshot_rollback_end(t->job, e);
 }

@@ -396,6 +396,7 @@ static void count(struct snapshot_set *s, uint64_t number, const struct snapshot
 	sum->count = 0;
 	sum->newest = 0;
 	sum->used = 0;
+	sum->largest = 0;
 	sum->free = avail;
 	sum->total = total;
 	sum->scheduled = 0;
@@ -406,6 +407,7 @@ static void count(struct snapshot_set *s, uint64_t number, const struct snapshot
 		sum->count++;
 		sum->newest = i->time;
 		sum->used += i->used;
+		sum->largest = i->size > sum->largest ? i->size : sum->largest;
 		if (!snapshot_is_scheduled(i->name))
 			continue;
 		s->scheduled_at = s->last_scheduled = i->time;

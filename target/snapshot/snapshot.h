@@ -92,6 +92,7 @@ struct snapshot_summary {
 	bool rolling_back;	  /* that job is a rollback, which closing the LU would cancel */
 	int64_t newest;		  /* time of the newest complete one; 0: none */
 	uint64_t used;		  /* of all */
+	uint64_t largest;	  /* size of the largest complete one */
 	uint64_t free, total;	  /* of the file system that has them; 0: not known */
 	bool below_reserve;	  /* new ones are refused */
 	uint32_t every;		  /* seconds between scheduled ones; 0: no schedule */
@@ -184,6 +185,7 @@ struct snapshot_request {
 	bool overwrite;	  /* restore: the store may exist */
 	bool new_device;  /* restore: it need not be the device that was served */
 	bool no_snapshot; /* rollback: the present data is not kept as a snapshot */
+	bool resize;	  /* rollback: a file or image gets the size of the snapshot */
 	/* clone: the name of the new LUN, after which its file or image is named. */
 	char clone[LU_NAME_MAX + 1];
 	/*

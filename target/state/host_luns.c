@@ -298,6 +298,23 @@ uint64_t host_luns_get(const struct host_entry *e, uint16_t lun)
 	return disk;
 }
 
+void host_luns_forget(const char *target, const char *initiator, bool luns[LUN_MAX + 1],
+		      bool dry_run)
+{
+	struct host_entry *e;
+
+	pthread_mutex_lock(&table.lock);
+	e = *slot_of(target, initiator);
+	for (unsigned lun = 0; lun <= LUN_MAX; lun++) {
+		luns[lun] = luns[lun] && e && host_luns_disk(&e->host, lun);
+		if (luns[lun] && !dry_run) {
+			e->host.disks[lun] = 0;
+			table.dirty = true;
+		}
+	}
+	unlock_and_write();
+}
+
 struct host_sessions host_luns_sessions(const struct host_entry *e)
 {
 	struct host_sessions now;

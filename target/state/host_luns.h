@@ -64,6 +64,13 @@ void host_luns_logout(struct host_entry *e, bool logged_out);
 bool host_luns_set(struct host_entry *e, uint16_t lun, uint64_t disk);
 uint64_t host_luns_get(const struct host_entry *e, uint16_t lun);
 
+/*
+ * The host has no device at the numbers that are set in `luns`, so they can get other disks. Leaves
+ * those set at which it has seen a disk. Any reactor.
+ */
+void host_luns_forget(const char *target, const char *initiator, bool luns[LUN_MAX + 1],
+		      bool dry_run);
+
 /* A copy of the table with *n hosts, in one block for free(). NULL: out of memory. Any thread. */
 struct host_luns *host_luns_copy(unsigned *n);
 

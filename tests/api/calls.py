@@ -4,6 +4,7 @@ import collections
 import concurrent.futures
 import http.client
 import itertools
+import json
 import os
 import re
 import resource
@@ -15,7 +16,7 @@ import unittest
 import jsonschema
 
 import openapi
-from fixture import API_PORT, IQN, ISCSI_PORT, M, TARGET, Fixture, Relay, is_closed, soon
+from fixture import API_PORT, IQN, ISCSI_PORT, M, TARGET, Fixture, Relay, is_closed, soon, use_all_numbers
 
 NO_LUN = "5/25/00"
 CHANGES = [name for name, (method, _) in openapi.OPERATIONS.items() if method != "GET"]
@@ -24,7 +25,7 @@ CHANGES = [name for name, (method, _) in openapi.OPERATIONS.items() if method !=
 def valid_call(name, disk):
     """Arguments with which an operation succeeds for a disk of 1M that has the snapshot s."""
     body = {"createDisk": {"size": M}, "growDisk": {"size": 2 * M}, "renameDisk": {"name": "renamed", "naa": disk["naa"]}}.get(name)
-    return {"body": body, "disk": disk["name"], "snapshot": "s", "host": "a", "clone": "copy"}
+    return {"body": body, "disk": disk["name"], "snapshot": "s", "host": "a", "clone": "copy", "initiator": f"{IQN}:a", "lun": "4000"}
 
 
 class Calls(Fixture):
@@ -36,6 +37,8 @@ class Calls(Fixture):
         with open("target/tools/api/call.c", encoding="utf-8") as source:
             self.assertEqual(sorted(re.findall(r'\{ API_(\w+), "(v1[^"]*)"', source.read())),
                              sorted((method, path[1:]) for method, path in openapi.OPERATIONS.values()))
+        sizes = re.findall(r"""'(?:size|quota|provisioned|total|used|free)': {(.*?)}""", str(openapi.SPEC))
+        self.assertEqual(["'format': 'int64'" in size for size in sizes], [True] * 8)
         for method, path in openapi.OPERATIONS.values():
             self.assertIn(f"`{method} {path}`", openapi.GUIDE)
         for path, method in itertools.product(openapi.SPEC["paths"], openapi.METHODS):
@@ -51,7 +54,7 @@ class Calls(Fixture):
             first, second = (self.call(name, **valid_call(name, disk)) for _ in range(2))
             self.assertEqual((first[0], second[0]), (201 if name == "cloneSnapshot" else 200, 200), (name, first, second))
             if "deleted" in first[1]:
-                self.assertEqual((first[1]["deleted"], second[1]["deleted"]), (True, False))
+                self.assertEqual((first[1]["deleted"], second[1]["deleted"]), (name != "deleteStaleLun", False))
             elif name != "getStatus":
                 self.assertEqual(first[1], second[1])
             for left in self.names():
@@ -105,7 +108,7 @@ class Calls(Fixture):
         self.assertEqual(self.gives(200, "deleteDisk", disk="d", query=query), {"deleted": True})
         newer = self.create("d")
         self.assertEqual(self.gives(200, "deleteDisk", disk="d", query=query), {"deleted": False})
-        for bad in "?naa=", "?naa=x", query + "&force=true":
+        for bad in "?naa=", "?naa=x", query + "&force=1", query + "&resize=true":
             self.gives("bad_argument", "deleteDisk", disk="d", query=bad)
         self.assertEqual(self.gives(200, "getDisk", disk="d"), newer)
         self.cli("lun", "add", TARGET, "closed", f"path={self.disks}/closed.img", "online=off", "--force")
@@ -148,6 +151,81 @@ class Calls(Fixture):
         self.daemon.kill()
         for name in openapi.OPERATIONS:
             self.gives("unreachable", name, **valid_call(name, disk))
+
+    def test_reserved_disk(self):
+        (self.disks / "precious.img").write_bytes(b"x" * M)
+        self.cli("lun", "add", TARGET, "precious", f"path={self.disks}/precious.img")
+        disks, hosts = (self.create("d"), self.gives(200, "getDisk", disk="precious")), self.hosts()
+        a = hosts.login("a")
+        for disk in disks:
+            hosts.does("register", a, disk, 1)
+            hosts.does("reserve", a, disk, 1, 5)
+        hosts.close()
+        self.gives("refused", "deleteDisk", disk="d", query="?force=false")
+        self.assertFalse(self.gives(200, "deleteDisk", disk="d", query=f"?force=true&naa={disks[1]['naa']}")["deleted"])
+        self.gives("refused", "deleteDisk", disk="precious", query="?force=true")
+        self.assertEqual([bool(lun["type"]) for lun in json.loads(self.cli("--json", "pr", "show"))["luns"]
+                          if lun["name"] in ("d", "precious")], [True, True])
+        self.assertTrue(self.gives(200, "deleteDisk", disk="d", query=f"?force=true&naa={disks[0]['naa']}")["deleted"])
+        self.assertEqual(self.names(), ["precious"])
+
+    def test_stale_numbers(self):
+        def stale(host):
+            return self.gives(200, "listStaleLuns", initiator=f"{IQN}:{host}".upper())["luns"]
+
+        def forget(host, lun):
+            return self.gives(200, "deleteStaleLun", initiator=f"{IQN}:{host}", lun=str(lun))["deleted"]
+
+        def number_of_a_temporary_disk():
+            lun = self.create("d")["lun"]
+            self.gives(200, "deleteDisk", disk="d")
+            return lun
+        hosts, dying = self.hosts(), self.hosts()
+        a, _ = hosts.login("a"), dying.login("b")
+        self.assertEqual(number_of_a_temporary_disk(), 1)
+        dying.close()
+        soon(lambda: len(json.loads(self.cli("--json", "session", "list"))["sessions"]) == 1)
+        use_all_numbers(self.dir / "state")
+        self.assertEqual((stale("a"), stale("b"), stale("stranger")), ([1], [1], []))
+        self.assertEqual((forget("a", 0), forget("a", 1), forget("a", 1)), (False, True, False))
+        self.assertEqual(number_of_a_temporary_disk(), 2)  # 1 has been free longest, but the dead host may have a device there
+        self.assertEqual(self.cli("initiator", "forget", "--dry-run", "kvm", f"{IQN}:b"), "1 LUN number would be freed\n")
+        self.assertEqual(self.cli("initiator", "forget", "--force", "kvm", f"{IQN}:b"), "1 LUN number freed\n")
+        disk = self.create("new")
+        self.assertEqual((disk["lun"], hosts.read(a, disk), stale("a"), stale("b")), (1, 0, [2], []))
+        soon(lambda: re.search(":b attached 0=[0-9a-f]*\n", (self.dir / "state/host-luns").read_text()))
+        self.gives("bad_argument", "deleteStaleLun", initiator=f"{IQN}:a", lun="4096")
+
+    def test_no_number_is_left(self):
+        self.daemon.kill()
+        seen = " ".join(f"{lun}={1:016x}" for lun in range(1, 4096))
+        (self.dir / "state/host-luns").write_text(f"holdfast host-luns 1\n{TARGET} {IQN}:b attached {seen}\n")
+        self.daemon.start()
+        self.await_luns()
+        error = self.gives("needs_force", "createDisk", {"size": M}, disk="d")["error"]
+        self.assertRegex(str(error), f"{IQN}:b.*holdfast initiator forget")
+        self.cli("initiator", "forget", "--force", "kvm", f"{IQN}:b")
+        self.create("d")
+
+    def test_rollback_past_a_resize(self):
+        self.token = self.new_token("small", "quota=9M")
+        disk, hosts = self.create("d"), self.hosts()
+        a = hosts.login("a")
+        for snapshot, size in ("small", 1), ("large", 2):
+            self.gives(200, "growDisk", {"size": size * M}, disk="d")
+            hosts.write(a, disk, size)
+            self.gives(201, "createSnapshot", disk="d", snapshot=snapshot)
+        for snapshot, query, size, data in ("small", "", 2, 1), ("small", "?resize=true", 1, 1), ("large", "", 2, 2):
+            self.assertEqual(self.gives(200, "rollBack", disk="d", snapshot=snapshot, query=query), {**disk, "size": size * M})
+            self.assertEqual((hosts.read(a, disk), int(hosts.ask(a, disk, "25" + "00" * 9)[:8], 16) + 1), (data, size * M // 512))
+            self.assertEqual(self.gives(200, "getStatus")["provisioned"], (size + 4) * M)
+        self.gives(200, "rollBack", disk="d", snapshot="small", query="?resize=true")
+        self.create("e", 4 * M)
+        self.gives("quota", "rollBack", disk="d", snapshot="large")
+
+    def test_quota_above_the_free_space(self):
+        status, fs = self.gives(200, "getStatus", token=self.new_token("large", "quota=4000T")), os.statvfs(self.disks)
+        self.assertEqual((status["total"], status["used"] + status["free"]), (fs.f_blocks * fs.f_frsize,) * 2)
 
     def test_copy_of_the_configuration(self):
         self.create("d")
@@ -285,7 +363,8 @@ class Access(Fixture):
             for token in "", revoked, self.token[:-1]:
                 self.gives("unauthorized", name, token=token, **arguments)
             self.gives("forbidden" if name in CHANGES else 200, name, token=reader, **arguments)
-            expected = {"getStatus": 200, "listDisks": 200, "deleteDisk": 200, "createDisk": "exists"}.get(name, "not_found")
+            expected = {"getStatus": 200, "listDisks": 200, "deleteDisk": 200, "createDisk": "exists", "listStaleLuns": 200,
+                        "deleteStaleLun": 200}.get(name, "not_found")
             for token in foreign:
                 self.gives(expected, name, token=token, **arguments)
             for lun in "outside", "neighbour":
@@ -300,7 +379,7 @@ class Access(Fixture):
         token = self.new_token("cluster-7")
         for name in CHANGES:
             self.call(name, token=token, **valid_call(name, self.disk))
-        soon(lambda: len(re.findall("event=api_change token=cluster-7 .*/v1/disks/d", self.server.text())) == len(CHANGES))
+        soon(lambda: len(re.findall("event=api_change token=cluster-7 .*/v1/(?:disks/d|initiators/)", self.server.text())) == len(CHANGES))
         self.assertNotIn(token, self.server.text() + self.daemon.text())
 
     def test_bad_names(self):
@@ -336,7 +415,7 @@ class Access(Fixture):
             for body in bodies:
                 if not openapi.allows_body(name, body):
                     self.gives("bad_argument", name, **{**valid_call(name, self.disk), "body": body})
-            for query in "?force=1", "?force=true&x=y", "?x=y", *(["?force=true"] if name != "unmapDisk" else []):
+            for query in "?force=1", "?force=true&x=y", "?x=y", *(["?force=true"] if name not in ("unmapDisk", "deleteDisk") else []):
                 self.gives("bad_argument", name, query=query, **valid_call(name, self.disk))
         self.assertEqual(self.state(), before)
 
@@ -440,12 +519,14 @@ class Crashes(Fixture):
             self.gives(200, "deleteDisk", disk=name)
         self.assertEqual(self.files(), ["neighbour.img"])
 
-    def each_step(self, name, check, repeat=True, mapped=False, **more):
+    def each_step(self, name, check, repeat=True, mapped=False, grown=False, **more):
         for victim, after in itertools.product((self.server, self.daemon), (False, True)):
             for step in itertools.count():
                 arguments = {**valid_call(name, disk := self.prepare()), **more}
                 if mapped:
                     self.gives(200, "mapDisk", disk="d", host="a")
+                if grown:
+                    self.gives(200, "growDisk", {"size": 2 * M}, disk="d")
                 killed = self.interrupt(step, victim, after, name, arguments)
                 status, answer = self.call(name, **arguments) if repeat else (200, None)
                 self.assertLess(status, 400, (victim.log.name, step, after, answer))
@@ -491,6 +572,9 @@ class Crashes(Fixture):
 
     def test_rollback(self):
         self.each_step("rollBack", lambda old, new: self.assertEqual((new, self.data(), self.snapshots("d")), (old, [1], ["s"])))
+
+    def test_rollback_with_resize(self):
+        self.each_step("rollBack", lambda old, new: self.assertEqual((new, self.data()), (old, [1])), grown=True, query="?resize=true")
 
     def test_clone(self):
         self.each_step("cloneSnapshot", lambda _, new: self.assertEqual((new["state"], new["size"], self.data()), ("ready", M, [1, 2])))
@@ -543,6 +627,18 @@ class Images(Pool):
         for name in "other-pool", "other-namespace", "outside", "copy", "base":
             self.assertEqual(self.gives(200, "deleteDisk", disk=name), {"deleted": name in ("copy", "base")})
         self.assertEqual(self.images(), before)
+
+    def test_linked_clone(self):
+        disk = self.create("d")
+        self.gives(201, "createSnapshot", disk="d", snapshot="s")
+        self.assertNotIn("parent", self.gives(201, "cloneSnapshot", disk="d", snapshot="s", clone="plain"))
+        for status in 201, 200:
+            self.assertEqual(self.gives(status, "cloneSnapshot", disk="d", snapshot="s", clone="copy", query="?linked=true")["parent"], "d")
+        self.gives(201, "createSnapshot", disk="copy", snapshot="s")
+        self.gives(201, "cloneSnapshot", disk="copy", snapshot="s", clone="second", query="?linked=true")
+        self.gives(200, "renameDisk", {"name": "base", "naa": disk["naa"]}, disk="d")
+        self.assertEqual({disk["name"]: disk["parent"] for disk in self.gives(200, "listDisks")["disks"] if "parent" in disk},
+                         {"copy": "base", "second": "copy"})
 
     def test_other_cluster(self):
         (self.dir / "ceph/2.conf").touch()

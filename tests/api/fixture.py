@@ -64,6 +64,14 @@ def is_closed(port):
         return s.connect_ex(("127.0.0.1", int(port))) != 0
 
 
+def use_all_numbers(state_dir):
+    """As if TARGET had had a disk at each LUN number just now, except at those that it really had."""
+    prefix = next(path for path in state_dir.glob("shown-*") if f" {TARGET} " in path.read_text()).name.rpartition("-")[0]
+    for lun in range(4096):
+        with open(state_dir / f"{prefix}-{lun}", "a", encoding="utf-8"):
+            pass
+
+
 class Relay:
     """Stands at the path of the control socket. hook(request, answered) is called before and after each request; False cuts it off."""
 
@@ -115,8 +123,9 @@ class Hosts:
         self.sessions = 0
 
     def close(self):
-        self.process.kill()
-        self.process.communicate()
+        if self.process.returncode is None:
+            self.process.kill()
+            self.process.communicate()
 
     def tell(self, *words):
         print(*words, file=self.process.stdin, flush=True)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The API, its tokens and the Proxmox plugin's client on gateways with a shared configuration."""
+"""The API, its tokens and the Proxmox plugin on gateways with a shared configuration."""
 import concurrent.futures
 import http.client
 import json
@@ -9,8 +9,8 @@ import subprocess
 
 import openapi
 from cluster_fixture import SECTIONS, ClusterTest
-from command import HANG_S, ISCSI_PORT, PROGRAMS, main, soon
-from fixture import API_PORT, M, Program
+from command import HANG_S, IQN, ISCSI_PORT, PROGRAMS, main, soon
+from fixture import API_PORT, M, Program, Relay, use_all_numbers
 
 CLIENT = r"""
 use v5.36;
@@ -41,14 +41,14 @@ class ApiTest(ClusterTest):
     def new_token(self, gateway, name, *keys):
         return gateway.text("token", "create", name, "target=kvm", "pool=rbd", f"ceph_conf={self.ceph}/all.conf", *keys).strip()
 
-    def call(self, gateway, name, body=None, token=None, **parameters):
+    def call(self, gateway, name, body=None, token=None, query="", **parameters):
         """name: an operationId. Returns the status or the error's code, and the body. All must have the first gateway's certificate."""
         method, path = openapi.OPERATIONS[name]
         tls = ssl.create_default_context(cafile=self.gateways[0].dir / "state/api/certificate.pem")
         tls.check_hostname = False
         connection = http.client.HTTPSConnection(gateway.address, API_PORT, context=tls, timeout=HANG_S)
         try:
-            connection.request(method, path.format(**parameters), None if body is None else json.dumps(body),
+            connection.request(method, path.format(**parameters) + query, None if body is None else json.dumps(body),
                                {"Content-Type": "application/json", "Authorization": f"Bearer {token or self.token}"})
             response = connection.getresponse()
             status, answer = response.status, json.load(response)
@@ -86,6 +86,8 @@ class Calls(ApiTest):
         self.assertTrue(standby(200, "deleteDisk", of="copy", disk="copy")["deleted"])
         self.assertTrue(standby(200, "deleteSnapshot", snapshot="s")["deleted"])
         self.assertEqual(standby(200, "renameDisk", {"name": "base", "naa": disk["naa"]})["naa"], disk["naa"])
+        self.assertEqual(standby(200, "listStaleLuns", of="disk", initiator=f"{IQN}:a"), {"luns": []})
+        standby(200, "deleteStaleLun", of="disk", initiator=f"{IQN}:a", lun=1)
         self.assertEqual(called, set(openapi.OPERATIONS))
 
     def test_the_quota_holds_across_gateways(self):
@@ -95,6 +97,50 @@ class Calls(ApiTest):
         with concurrent.futures.ThreadPoolExecutor() as pool:
             outcomes = pool.map(lambda g: self.call(g, "createDisk", {"size": M}, token, disk=g.name)[0], self.gateways)
         self.assertEqual(set(outcomes), {201, "quota"})
+
+    def test_snapshots_at_two_gateways_stay_within_the_quota(self):
+        self.token = self.new_token(self.owner, "small", "quota=3M")
+        self.gives(201, self.owner, "createDisk", {"size": M}, disk="vm")
+        relay = Relay(self.standby.socket)
+        self.addCleanup(relay.close)
+
+        def overtake(request, answered):
+            if request["cmd"] == "snapshot create" and not answered:
+                self.gives(201, self.owner, "createSnapshot", disk="disk", snapshot="first")
+            return True
+        relay.hook = overtake
+        relay.insert()
+        self.gives("quota", self.standby, "createSnapshot", disk="vm", snapshot="second")
+        self.assertEqual(self.gives(200, self.owner, "getStatus")["provisioned"], 3 * M)
+
+    def test_a_number_is_stale_until_each_gateway_knows_that_it_is_not(self):
+        hosts = self.hosts()
+        for lun, gateway in enumerate(self.gateways, 1):
+            gateway.login(hosts, "ab"[lun - 1])
+        for name in "one", "two":
+            self.gives(201, self.owner, "createDisk", {"size": M}, disk=name)
+        for name in "one", "two":
+            self.gives(200, self.owner, "deleteDisk", disk=name)
+        self.gives(200, self.standby, "deleteStaleLun", initiator=f"{IQN}:a", lun=2)
+        self.gives(200, self.owner, "deleteStaleLun", initiator=f"{IQN}:b", lun=1)
+        for gateway in self.gateways:
+            use_all_numbers(gateway.dir / "state")
+            self.assertEqual([self.gives(200, gateway, "listStaleLuns", initiator=f"{IQN}:{host}")["luns"] for host in "ab"], [[1], [2]])
+        self.assertEqual(self.gives(201, self.owner, "createDisk", {"size": M}, disk="three")["lun"], 3)
+
+    def test_a_rollback_restores_the_size_and_a_reservation_prevents_no_forced_deletion(self):
+        disk, hosts = self.gives(201, self.owner, "createDisk", {"size": M}, disk="vm"), self.hosts()
+        for snapshot, size in ("small", M), ("large", 2 * M):
+            self.gives(200, self.owner, "growDisk", {"size": size}, disk="vm")
+            self.gives(201, self.owner, "createSnapshot", disk="vm", snapshot=snapshot)
+        for snapshot, size in ("small", M), ("large", 2 * M):
+            self.assertEqual(self.gives(200, self.standby, "rollBack", disk="vm", snapshot=snapshot, query="?resize=true")["size"], size)
+            soon(lambda: [gateway.luns()["vm"]["size"] for gateway in self.gateways] == [size] * 2)
+        a = self.owner_of("vm").login(hosts, "a")
+        hosts.does("register", a, disk, 1)
+        hosts.does("reserve", a, disk, 1, 5)
+        self.gives("refused", self.standby_of("vm"), "deleteDisk", disk="vm")
+        self.assertTrue(self.gives(200, self.standby_of("vm"), "deleteDisk", disk="vm", query="?force=true")["deleted"])
 
 
 class Tokens(ApiTest):

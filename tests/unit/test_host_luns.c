@@ -441,7 +441,7 @@ static int next_of(unsigned limit, unsigned nfree)
 	for (unsigned lun = 0; t.luns && lun < limit; lun++)
 		if (lun < 10 || lun >= 10 + nfree)
 			t.luns[t.nluns++].lun = (uint16_t)lun;
-	next = lun_number_next(&t, dir);
+	next = lun_number_next(&t, dir, (bool[LUN_MAX + 1]){ false });
 	free(t.luns);
 	return next;
 }
@@ -474,8 +474,21 @@ static void test_next_after_the_last_number(void)
 	end();
 }
 
+static void test_next_avoids_stale_numbers(void)
+{
+	begin();
+	freed_at(10, 1000);
+	freed_at(11, 2000);
+	freed_at(12, 3000);
+	restart(HEADER T " " ONE " attached 10=0000000000000001\n" T
+			 " iqn.2 detached 11=0000000000000001\n");
+	CU_ASSERT_EQUAL(next_of(LUN_MAX + 1, 3), 11);
+	CU_ASSERT_EQUAL(next_of(LUN_MAX + 1, 1), 10);
+	end();
+}
+
 UNIT_MAIN("host_luns", UNIT(test_format_1_is_read), UNIT(test_round_trip), UNIT(test_damaged_lines),
 	  UNIT(test_later_version), UNIT(test_large_file), UNIT(test_idle_limit),
 	  UNIT(test_logins_before_load), UNIT(test_stored_hashes), UNIT(test_removed_line),
 	  UNIT(test_removed_lun_of_0_1_0), UNIT(test_next_is_above_all_used),
-	  UNIT(test_next_after_the_last_number))
+	  UNIT(test_next_avoids_stale_numbers), UNIT(test_next_after_the_last_number))

@@ -1174,19 +1174,21 @@ static void test_report_reasons(void)
 {
 	static const char refused[] = OTHER_DISK ONE
 		": logged in, so an old device would write to the new disk. Use another number, or "
-		"log out first";
+		"log out first. For a removed LUN, see 'holdfast initiator forget'";
 	const struct edit e = { .target = "initiators: [\"*\"],", .lun = LUN_A ", serial: <a|b>" };
 
 	world_make(&e, OFFLINE);
 	w.seen[host_add("iqn.2")].attached = true;
 	host_add("iqn.3");
-	report_is(json_pack("[ooo]", effect("other_disk", 0, json_pack("[s]", ONE), true, refused),
-			    effect("other_disk", 0, json_pack("[s]", "iqn.2"), true,
-				   OTHER_DISK "iqn.2: disconnected without a logout, so an old "
-					      "device may write to the new disk"),
-			    effect("other_disk", 0, json_pack("[s]", "iqn.3"), false,
-				   OTHER_DISK "iqn.3: logged out, so no device should be left")),
-		  json_pack("[s]", refused));
+	report_is(
+		json_pack("[ooo]", effect("other_disk", 0, json_pack("[s]", ONE), true, refused),
+			  effect("other_disk", 0, json_pack("[s]", "iqn.2"), true,
+				 OTHER_DISK "iqn.2: disconnected without a logout, so an old "
+					    "device may write to the new disk. For a removed LUN, "
+					    "see 'holdfast initiator forget'"),
+			  effect("other_disk", 0, json_pack("[s]", "iqn.3"), false,
+				 OTHER_DISK "iqn.3: logged out, so no device should be left")),
+		json_pack("[s]", refused));
 
 	world_make(&(struct edit){ .lun = "lun: 0, name: a, path: a.img, size: <2|3>M" }, OFFLINE);
 	report_is(json_array(),

@@ -6,11 +6,12 @@
 
 #include "scsi/limits.h"
 #include "target/config/config_text.h"
+#include "target/iscsi/name.h"
 
 enum { SIZE_UNIT = 4096 };
 #define DISK_SIZE_MAX (1LL << 53) /* as in the configuration */
 
-enum { TAKES_SIZE = 1, TAKES_NAME_AND_NAA = 2, TAKES_FORCE = 4, TAKES_NAA = 8 };
+enum { TAKES_SIZE = 1, TAKES_NAME_AND_NAA = 2, TAKES_NAA = 4 };
 
 /* The paths and operations of conf/api/openapi.yaml. */
 static const struct route {
@@ -18,21 +19,26 @@ static const struct route {
 	const char *path;
 	call_fn *run;
 	unsigned takes;
+	const char *flag; /* the name of a query parameter that is true or false */
 } routes[] = {
 	{ API_GET, "v1/status", call_status },
 	{ API_GET, "v1/disks", call_list },
 	{ API_GET, "v1/disks/{disk}", call_get },
 	{ API_PUT, "v1/disks/{disk}", call_create, TAKES_SIZE },
-	{ API_DELETE, "v1/disks/{disk}", call_delete, TAKES_NAA },
+	{ API_DELETE, "v1/disks/{disk}", call_delete, TAKES_NAA, "force" },
 	{ API_POST, "v1/disks/{disk}/grow", call_grow, TAKES_SIZE },
 	{ API_POST, "v1/disks/{disk}/rename", call_rename, TAKES_NAME_AND_NAA },
 	{ API_PUT, "v1/disks/{disk}/hosts/{host}", call_map },
-	{ API_DELETE, "v1/disks/{disk}/hosts/{host}", call_unmap, TAKES_FORCE },
+	{ API_DELETE, "v1/disks/{disk}/hosts/{host}", call_unmap, .flag = "force" },
 	{ API_GET, "v1/disks/{disk}/snapshots", call_snapshot_list },
 	{ API_PUT, "v1/disks/{disk}/snapshots/{snapshot}", call_snapshot_create },
 	{ API_DELETE, "v1/disks/{disk}/snapshots/{snapshot}", call_snapshot_delete },
-	{ API_POST, "v1/disks/{disk}/snapshots/{snapshot}/rollback", call_rollback },
-	{ API_PUT, "v1/disks/{disk}/snapshots/{snapshot}/clones/{clone}", call_clone },
+	{ API_POST, "v1/disks/{disk}/snapshots/{snapshot}/rollback", call_rollback,
+	  .flag = "resize" },
+	{ API_PUT, "v1/disks/{disk}/snapshots/{snapshot}/clones/{clone}", call_clone,
+	  .flag = "linked" },
+	{ API_GET, "v1/initiators/{initiator}/stale-luns", call_stale_list },
+	{ API_DELETE, "v1/initiators/{initiator}/stale-luns/{lun}", call_stale_delete },
 };
 
 /* ---- the path -------------------------------------------------------------------------------- */
@@ -51,6 +57,10 @@ static const char **parameter(struct call *c, const char *segment, size_t len)
 		return &c->snapshot;
 	if (is_word(segment, len, "{host}"))
 		return &c->host;
+	if (is_word(segment, len, "{initiator}"))
+		return &c->initiator;
+	if (is_word(segment, len, "{lun}"))
+		return &c->lun;
 	return is_word(segment, len, "{clone}") ? &c->new_name : NULL;
 }
 
@@ -144,35 +154,45 @@ static bool take_body(struct call *c, const struct route *r, const json_t *body)
 	       txn_fail(&c->error, TXN_BAD_ARGUMENT, "this call takes no body");
 }
 
-static bool take_naa(struct call *c, const json_t *query)
-{
-	c->naa = json_string_value(json_object_get(query, "naa"));
-	return (json_object_size(query) == 1 && c->naa && is_naa(c->naa)) ||
-	       txn_fail(&c->error, TXN_BAD_ARGUMENT,
-			"expected the query naa=NAA, with the disk's naa");
-}
-
 static bool take_query(struct call *c, const struct route *r, const json_t *query)
 {
-	const char *force = json_string_value(json_object_get(query, "force")) ?: "";
+	const char *flag = r->flag ? json_string_value(json_object_get(query, r->flag)) : NULL;
+	const bool takes_naa = r->takes & TAKES_NAA;
 
 	if (!json_object_size(query))
 		return true;
-	if (r->takes & TAKES_NAA)
-		return take_naa(c, query);
-	if (!(r->takes & TAKES_FORCE))
+	if (!r->flag)
 		return txn_fail(&c->error, TXN_BAD_ARGUMENT, "this call takes no query");
-	c->force = !strcmp(force, "true");
-	return (json_object_size(query) == 1 && (c->force || !strcmp(force, "false"))) ||
+	c->naa = takes_naa ? json_string_value(json_object_get(query, "naa")) : NULL;
+	c->flag = flag && !strcmp(flag, "true");
+	c->force = c->flag && !strcmp(r->flag, "force");
+	return (json_object_size(query) == (size_t)!!flag + !!c->naa &&
+		(!flag || c->flag || !strcmp(flag, "false")) && (!c->naa || is_naa(c->naa))) ||
+	       txn_fail(&c->error, TXN_BAD_ARGUMENT, "expected the query %s=true or %s=false%s",
+			r->flag, r->flag, takes_naa ? ", or naa=NAA with the disk's naa" : "");
+}
+
+static bool check_initiator(struct call *c)
+{
+	char name[ISCSI_NAME_MAX + 1];
+
+	return !c->initiator || name_normalize(c->initiator, name) ||
 	       txn_fail(&c->error, TXN_BAD_ARGUMENT,
-			"expected the query force=true or force=false");
+			"the name of the initiator is not valid (expected an iSCSI name)");
+}
+
+static bool take_lun(struct call *c)
+{
+	return !c->lun || (text_number(c->lun, &c->number) && c->number <= LUN_MAX) ||
+	       txn_fail(&c->error, TXN_BAD_ARGUMENT, "expected a LUN number from 0 to %d", LUN_MAX);
 }
 
 static bool take_arguments(struct call *c, const struct route *r, const struct api_request *rq)
 {
 	return take_body(c, r, rq->body) && take_query(c, r, rq->query) &&
 	       check_name(c, c->disk, "disk") && check_name(c, c->snapshot, "snapshot") &&
-	       check_name(c, c->host, "host") && check_name(c, c->new_name, "new disk");
+	       check_name(c, c->host, "host") && check_name(c, c->new_name, "new disk") &&
+	       check_initiator(c) && take_lun(c);
 }
 
 /* ---- running --------------------------------------------------------------------------------- */

@@ -19,11 +19,13 @@ struct call {
 	struct txn_error error; /* becomes the response, unless api_fail() has set that */
 
 	/* The checked arguments; NULL or 0 where the call has none. */
-	const char *disk, *snapshot, *host;
+	const char *disk, *snapshot, *host, *initiator, *lun;
 	const char *new_name; /* of a renamed disk or a clone */
 	const char *naa;
-	uint64_t size; /* bytes */
-	bool force;
+	uint64_t number; /* `lun` as a number */
+	uint64_t size;	 /* bytes */
+	bool flag;	 /* the call's query parameter is true */
+	bool force;	 /* that parameter is "force" */
 
 	struct turn_claim claim;
 	uint64_t waited_us; /* for jobs */
@@ -34,7 +36,7 @@ struct call {
 /* Each returns the body of its response as a new reference, or NULL after an error. */
 typedef json_t *call_fn(struct call *c);
 call_fn call_status, call_list, call_get, call_create, call_grow, call_rename, call_delete;
-call_fn call_map, call_unmap;
+call_fn call_map, call_unmap, call_stale_list, call_stale_delete;
 call_fn call_snapshot_list, call_snapshot_create, call_snapshot_delete, call_rollback, call_clone;
 
 /* ---- the daemon (call_daemon.c). False and NULL mean that the call has failed. --------------- */
@@ -71,8 +73,10 @@ struct call_disk {
 	/* The rest is set only with CALL_OWN. */
 	uint64_t size; /* bytes; 0 if it is closed and the configuration has no size */
 	unsigned snapshots;
-	bool ready; /* that is its state */
+	uint64_t largest_snapshot; /* bytes; 0 unless it is larger than the disk */
+	bool ready;		   /* that is its state */
 	char naa[33];
+	char key[TXN_STORE_NAME_MAX]; /* of its image (clone.h); "": it has none */
 };
 bool call_look_up(struct call *c, const char *name, struct call_disk *d);
 /* The same, but a foreign LUN and a missing one give the same TXN_NOT_FOUND. */
@@ -99,6 +103,8 @@ struct call_space {
 bool call_space(struct call *c, struct call_space *s);
 /* Whether the quota allows so many more bytes, which the call then claims. */
 bool call_check_quota(struct call *c, uint64_t more);
+/* The bytes of the quota that a disk and its snapshots take if it has this size. */
+uint64_t call_disk_bytes(const struct call_disk *d, uint64_t size);
 
 enum { CALL_SIZE_TEXT_MAX = 32 }; /* bytes for a size as text */
 

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Part of call.h: the status, and the calls for disks and their hosts. */
+/* Part of call.h: the status, and the calls for disks, their hosts and their LUN numbers. */
 #include <stdio.h>
 #include <string.h>
 
 #include "target/tools/api/call.h"
+#include "scsi/limits.h"
 #include "target/base/json.h"
 #include "target/base/min.h"
 #include "target/base/size_text.h"
@@ -14,9 +15,10 @@
 
 static void put_space(json_t *o, const struct call_space *s, uint64_t quota)
 {
-	const uint64_t total = quota ?: s->total;
-	const uint64_t unused = quota ? quota - min_u64(s->provisioned, quota) : total;
-	const uint64_t available = min_u64(unused, s->free);
+	const uint64_t unused = quota - min_u64(s->provisioned, quota);
+	const bool quota_limits = quota && (unused <= s->free || !s->total);
+	const uint64_t total = quota_limits ? quota : s->total;
+	const uint64_t available = quota_limits ? unused : min_u64(s->free, total);
 
 	json_put_int(o, "disks", s->disks);
 	json_object_set_new(o, "quota", quota ? json_integer((json_int_t)quota) : json_null());
@@ -86,7 +88,8 @@ static bool edit_grow(struct call *c, struct txn *t, void *unused)
 				c->disk, size_text(d.size, size, sizeof(size)));
 	if (c->size > d.size && !d.ready)
 		return txn_fail(&c->error, TXN_REFUSED, "disk %s is not ready", c->disk);
-	return (c->size == d.size || call_check_quota(c, (c->size - d.size) * (1 + d.snapshots))) &&
+	return (c->size == d.size ||
+		call_check_quota(c, call_disk_bytes(&d, c->size) - call_disk_bytes(&d, d.size))) &&
 	       txn_lun_resize(t, c->disk, schema_size_text(c->size, size, sizeof(size)));
 }
 
@@ -132,7 +135,8 @@ static bool edit_delete(struct call *c, struct txn *t, void *found)
 		d->owner = CALL_FOREIGN; /* a newer disk has got the name */
 	}
 	/* Without a LUN, an interrupted deletion may be left to complete. */
-	return d->owner == CALL_FOREIGN || txn_lun_delete(t, c->disk, true);
+	return d->owner == CALL_FOREIGN ||
+	       txn_lun_delete(t, c->disk, TXN_MISSING_OK | (c->force ? TXN_RESERVED_OK : 0));
 }
 
 json_t *call_delete(struct call *c)
@@ -171,4 +175,41 @@ static bool edit_unmap(struct call *c, struct txn *t, void *unused)
 json_t *call_unmap(struct call *c)
 {
 	return call_change(c, edit_unmap, NULL) ? call_get(c) : NULL;
+}
+
+/* ---- stale LUN numbers ----------------------------------------------------------------------- */
+
+static json_t *forget(struct call *c, json_t *luns)
+{
+	return call_ask(c, json_pack("{s:s, s:s, s:s, s:o*, s:b}", "cmd", "initiator forget",
+				     "target", c->token->target, "initiator", c->initiator, "luns",
+				     luns, luns ? "force" : "dry_run", 1));
+}
+
+json_t *call_stale_list(struct call *c)
+{
+	json_t *result = forget(c, NULL), *luns = result ? json_array() : NULL, *lun;
+	bool listed[LUN_MAX + 1] = { false };
+	size_t i;
+
+	/* Each gateway lists its own. */
+	json_array_foreach(json_object_get(result, "luns"), i, lun) {
+		bool *seen = &listed[(size_t)json_integer_value(lun) % sizeof(listed)];
+
+		if (!*seen)
+			json_array_append(luns, lun);
+		*seen = true;
+	}
+	json_decref(result);
+	return json_pack("{s:o}", "luns", luns);
+}
+
+json_t *call_stale_delete(struct call *c)
+{
+	json_t *result = forget(c, json_pack("[I]", (json_int_t)c->number));
+	json_t *body =
+		result ? json_pack("{s:b}", "deleted", json_get_int(result, "count") > 0) : NULL;
+
+	json_decref(result);
+	return body;
 }

@@ -6,7 +6,9 @@
 #include "target/tools/api/call.h"
 #include "target/tools/api/token.h"
 #include "target/base/json.h"
+#include "target/base/min.h"
 #include "target/base/size_text.h"
+#include "target/tools/txn/clone.h"
 #include "target/tools/txn/txn_request.h"
 
 static const char *or_null(const char *text)
@@ -54,7 +56,10 @@ bool call_look_up(struct call *c, const char *name, struct call_disk *d)
 		d->size = json_get_int(lun, "size");
 		d->ready = txn_string_is(lun, "state", "ready");
 		d->snapshots = (unsigned)json_get_int(lun, "snapshots");
+		d->largest_snapshot = json_get_int(lun, "largest_snapshot");
 		(void)snprintf(d->naa, sizeof(d->naa), "%s", json_get_text(lun, "naa"));
+		if (!txn_image_key(json_get_text(lun, "image"), d->key))
+			*d->key = '\0';
 	}
 	json_decref(lun);
 	return !c->error.kind;
@@ -76,22 +81,42 @@ bool call_name_taken(struct call *c, const char *name)
 			       "the server has another LUN named %s", name);
 }
 
-static json_t *entry_json(const json_t *lun)
+/* Returns a new object from the key of each of the token's images (clone.h) to its disk's name. */
+static json_t *disks_by_key(const struct call *c, const json_t *list)
 {
-	return json_pack("{s:O, s:O, s:O, s:O?, s:O}", "name", json_object_get(lun, "name"), "size",
-			 json_object_get(lun, "size"), "lun", json_object_get(lun, "lun"), "naa",
-			 json_object_get(lun, "naa"), "state", json_object_get(lun, "state"));
+	json_t *names = json_object(), *lun;
+	char key[TXN_STORE_NAME_MAX];
+	size_t i;
+
+	json_array_foreach(json_object_get(list, "luns"), i, lun)
+		if (api_token_store(c->token, lun) &&
+		    txn_image_key(json_get_text(lun, "image"), key))
+			json_object_set(names, key, json_object_get(lun, "name"));
+	return names;
+}
+
+/* names: from disks_by_key(); may be NULL unless the LUN is a linked clone. */
+static json_t *entry_json(const json_t *lun, const json_t *names)
+{
+	char key[TXN_STORE_NAME_MAX];
+	const bool linked = txn_parent_key(json_get_text(lun, "image"), key);
+
+	return json_pack("{s:O, s:O, s:O, s:O?, s:O, s:O*}", "name", json_object_get(lun, "name"),
+			 "size", json_object_get(lun, "size"), "lun", json_object_get(lun, "lun"),
+			 "naa", json_object_get(lun, "naa"), "state", json_object_get(lun, "state"),
+			 "parent", linked ? json_object_get(names, key) : NULL);
 }
 
 json_t *call_disks_json(struct call *c)
 {
 	json_t *result = brief_list(c, "target", c->token->target);
-	json_t *disks = result ? json_array() : NULL, *lun;
+	json_t *disks = result ? json_array() : NULL, *names = disks_by_key(c, result), *lun;
 	size_t i;
 
 	json_array_foreach(json_object_get(result, "luns"), i, lun)
 		if (api_token_store(c->token, lun))
-			json_array_append_new(disks, entry_json(lun));
+			json_array_append_new(disks, entry_json(lun, names));
+	json_decref(names);
 	json_decref(result);
 	return disks;
 }
@@ -133,27 +158,6 @@ bool call_check_target(struct call *c, const char *host)
 	return !c->error.kind;
 }
 
-static void add_other_gateways(struct call *c, json_t *addresses)
-{
-	json_t *cluster = call_ask(c, json_pack("{s:s}", "cmd", "cluster status")), *gateway,
-	       *portal;
-	size_t i, k;
-
-	json_array_foreach(json_object_get(cluster, "gateways"), i, gateway) {
-		if (txn_string_is(gateway, "name", json_get_text(cluster, "gateway")) ||
-		    txn_string_is(gateway, "state", "dead"))
-			continue;
-		json_array_foreach(json_object_get(gateway, "portals"), k, portal) {
-			const char *address =
-				json_string_value(portal) ?: ""; /* ADDRESS:PORT,GROUP */
-
-			json_array_append_new(addresses,
-					      json_stringn(address, strcspn(address, ",")));
-		}
-	}
-	json_decref(cluster);
-}
-
 static bool put_portals(struct call *c, json_t *o, const json_t *target)
 {
 	json_t *result = call_ask(c, json_pack("{s:s}", "cmd", "portal list"));
@@ -168,8 +172,8 @@ static bool put_portals(struct call *c, json_t *o, const json_t *target)
 						     ? address
 						     : json_object_get(portal, "listen"));
 	}
-	if (result && c->token->shared)
-		add_other_gateways(c, addresses);
+	if (c->token->shared)
+		json_array_extend(addresses, json_object_get(result, "other_gateways"));
 	json_object_set_new(o, "portals", addresses);
 	json_decref(result);
 	return !c->error.kind;
@@ -208,11 +212,18 @@ json_t *call_with_target(struct call *c, json_t *o, const char *disk)
 json_t *call_disk_json(struct call *c, const char *name)
 {
 	json_t *lun = brief_entry(c, name), *o = NULL;
+	char key[TXN_STORE_NAME_MAX];
+	json_t *list = txn_parent_key(json_get_text(lun, "image"), key)
+			       ? brief_list(c, "target", c->token->target)
+			       : NULL;
+	json_t *names = disks_by_key(c, list);
 
 	if (api_token_store(c->token, lun))
-		o = call_with_target(c, entry_json(lun), name);
+		o = call_with_target(c, entry_json(lun, names), name);
 	else
 		no_disk(c, name);
+	json_decref(names);
+	json_decref(list);
 	json_decref(lun);
 	return o;
 }
@@ -237,7 +248,9 @@ static uint64_t snapshot_bytes_on_all_gateways(struct call *c)
 
 	json_array_foreach(json_object_get(result, "luns"), i, lun)
 		if (api_token_store(c->token, lun))
-			bytes += json_get_int(lun, "size") * json_get_int(lun, "snapshots");
+			bytes += json_get_int(lun, "snapshots") *
+				 (json_get_int(lun, "largest_snapshot")
+					  ?: json_get_int(lun, "size"));
 	json_decref(result);
 	return bytes;
 }
@@ -279,4 +292,9 @@ bool call_check_quota(struct call *c, uint64_t more)
 			size_text(more, text[0], sizeof(text[0])), c->token->name,
 			size_text(s.provisioned, text[1], sizeof(text[1])),
 			size_text(quota, text[2], sizeof(text[2])));
+}
+
+uint64_t call_disk_bytes(const struct call_disk *d, uint64_t size)
+{
+	return size + d->snapshots * max_u64(size, d->largest_snapshot);
 }

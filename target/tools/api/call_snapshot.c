@@ -5,8 +5,11 @@
 #include <string.h>
 
 #include "target/tools/api/call.h"
+#include "target/base/min.h"
+#include "target/config/config_schema.h"
 #include "target/snapshot/snapshot.h"
 #include "target/tools/txn/clone.h"
+#include "target/tools/txn/txn_edit.h"
 #include "target/tools/txn/txn_job.h"
 #include "target/tools/txn/txn_request.h"
 
@@ -37,12 +40,11 @@ static bool is_complete(const json_t *snapshot)
 }
 
 /* The same for a snapshot that must exist and have data. Returns NULL after an error. */
-static json_t *complete_snapshot(struct call *c)
+static json_t *complete_snapshot(struct call *c, struct call_disk *d)
 {
-	struct call_disk d;
 	json_t *s;
 
-	if (look_up_snapshot(c, &d, &s) && is_complete(s))
+	if (look_up_snapshot(c, d, &s) && is_complete(s))
 		return s;
 	json_decref(s);
 	txn_fail(&c->error, TXN_NOT_FOUND, "disk %s has no complete snapshot %s", c->disk,
@@ -79,6 +81,26 @@ json_t *call_snapshot_list(struct call *c)
 	return json_pack("{s:o}", "snapshots", list);
 }
 
+static bool delete_snapshot(struct call *c)
+{
+	return call_job(c, json_pack("{s:s, s:s, s:s}", "cmd", "snapshot delete", "lun", c->disk,
+				     "snapshot", c->snapshot));
+}
+
+/* A snapshot is no transaction, so a call at another gateway may have got the same quota. */
+static bool take_snapshot(struct call *c, const struct call_disk *d)
+{
+	if (!call_check_quota(c, max_u64(d->size, d->largest_snapshot)) ||
+	    !call_job(c, json_pack("{s:s, s:[s], s:s}", "cmd", "snapshot create", "luns", c->disk,
+				   "snapshot", c->snapshot)))
+		return false;
+	if (!c->token->shared || call_check_quota(c, 0))
+		return true;
+	if (!c->error.kind)
+		delete_snapshot(c);
+	return false;
+}
+
 json_t *call_snapshot_create(struct call *c)
 {
 	struct call_disk d;
@@ -92,12 +114,10 @@ json_t *call_snapshot_create(struct call *c)
 	if (!await_jobs(c) || !look_up_snapshot(c, &d, &s))
 		return NULL;
 	if (!s) {
-		if (!call_check_quota(c, d.size) ||
-		    !call_job(c, json_pack("{s:s, s:[s], s:s}", "cmd", "snapshot create", "luns",
-					   c->disk, "snapshot", c->snapshot)))
+		if (!take_snapshot(c, &d))
 			return NULL;
 		c->rs->status = 201;
-		s = complete_snapshot(c);
+		s = complete_snapshot(c, &d);
 	}
 	if (is_complete(s))
 		body = snapshot_json(s);
@@ -117,8 +137,7 @@ json_t *call_snapshot_delete(struct call *c)
 		return NULL;
 	existed = s;
 	json_decref(s);
-	if (existed && !call_job(c, json_pack("{s:s, s:s, s:s}", "cmd", "snapshot delete", "lun",
-					      c->disk, "snapshot", c->snapshot)))
+	if (existed && !delete_snapshot(c))
 		return NULL;
 	return json_pack("{s:b}", "deleted", existed);
 }
@@ -132,21 +151,44 @@ static bool edit_online(struct call *c, struct txn *t, void *online)
 	return call_own_disk(c, c->disk, &d) && txn_lun_set_online(t, c->disk, *(bool *)online);
 }
 
+/* The file or image has c->size already. */
+static bool edit_resized(struct call *c, struct txn *t, void *unused)
+{
+	char size[CALL_SIZE_TEXT_MAX];
+	struct txn_lun l;
+
+	if (!edit_online(c, t, &(bool){ true }) || !txn_find_lun(t, c->disk, &l))
+		return false;
+	t->options.force = true; /* the daemon cannot check the size of an image that is closed */
+	return txn_set(t, l.map, "size",
+		       json_string(schema_size_text(c->size, size, sizeof(size))));
+}
+
 json_t *call_rollback(struct call *c)
 {
-	if (await_jobs(c))
-		json_decref(complete_snapshot(c));
-	if (c->error.kind)
+	struct call_disk d;
+	json_t *s = await_jobs(c) ? complete_snapshot(c, &d) : NULL;
+	bool grows, resize;
+
+	if (!s)
+		return NULL;
+	c->size = json_get_int(s, "size");
+	json_decref(s);
+	grows = d.size && c->size > d.size; /* without a known size, it may be larger */
+	resize = grows || (c->flag && c->size != d.size);
+	if (grows &&
+	    !call_check_quota(c, call_disk_bytes(&d, c->size) - call_disk_bytes(&d, d.size)))
 		return NULL;
 	if (!call_change(c, edit_online, &(bool){ false }) ||
-	    !call_job(c,
-		      json_pack("{s:s, s:s, s:s, s:b, s:b}", "cmd", "snapshot rollback", "lun",
-				c->disk, "snapshot", c->snapshot, "force", 1, "no_snapshot", 1))) {
+	    !call_job(c, json_pack("{s:s, s:s, s:s, s:b, s:b, s:o*}", "cmd", "snapshot rollback",
+				   "lun", c->disk, "snapshot", c->snapshot, "force", 1,
+				   "no_snapshot", 1, "resize", resize ? json_true() : NULL))) {
 		/* The daemon does not serve a disk that is restored only in part. */
 		call_undo(c, edit_online, &(bool){ true });
 		return NULL;
 	}
-	return call_change(c, edit_online, &(bool){ true }) ? call_get(c) : NULL;
+	return call_change(c, resize ? edit_resized : edit_online, &(bool){ true }) ? call_get(c)
+										    : NULL;
 }
 
 /* ---- clone ----------------------------------------------------------------------------------- */
@@ -192,12 +234,15 @@ json_t *call_clone(struct call *c)
 	const struct txn_options options = call_options(c);
 	struct txn_clone k = { c->disk, c->snapshot, c->new_name, .generated = true,
 			       .admit = admit_clone };
+	struct call_disk d;
+	json_t *s = complete_snapshot(c, &d);
 	struct txn t;
 	bool done;
 
-	json_decref(complete_snapshot(c));
-	if (c->error.kind)
+	if (!s)
 		return NULL;
+	json_decref(s);
+	k.parent_key = c->flag && *d.key ? d.key : NULL;
 	done = txn_clone(&t, c->daemon->config, &options, &k);
 	txn_error_move(&c->error, &t.error);
 	txn_end(&t);

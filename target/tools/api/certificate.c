@@ -181,7 +181,7 @@ static bool copy_shared(const struct own_pair *p, const json_t *shared, struct t
 	       api_file_write(p->lock, p->chain, chain, strlen(chain), e);
 }
 
-/* Returns API_SHARED_MOOT if another gateway has stored its pair meanwhile. */
+/* Returns API_SHARED_UNCHANGED if another gateway has stored its pair meanwhile. */
 static enum api_shared_outcome load_own(struct certificate *c, const struct own_pair *p,
 					const struct api_daemon *d, const struct config *cfg,
 					struct txn_error *e)
@@ -216,7 +216,7 @@ bool certificate_load(struct certificate *c, const struct api_daemon *d, const s
 		return false;
 	api_file_path(p.chain, d->state_dir, CHAIN, "");
 	api_file_path(p.key, d->state_dir, KEY, "");
-	if (load_own(c, &p, d, cfg, e) == API_SHARED_MOOT)
+	if (load_own(c, &p, d, cfg, e) == API_SHARED_UNCHANGED)
 		load_own(c, &p, d, cfg, e);
 	close(p.lock);
 	return !e->kind;

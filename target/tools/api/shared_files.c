@@ -56,7 +56,7 @@ static enum api_shared_outcome change(struct txn *t, const struct api_daemon *d,
 	if (t->error.kind)
 		return API_SHARED_FAILED;
 	if (exists != json_is_null(json_object_get(files, name)))
-		return API_SHARED_MOOT;
+		return API_SHARED_UNCHANGED;
 	json_object_foreach(files, key, text) {
 		(void)snprintf(path, sizeof(path), DIRECTORY "%s", key);
 		txn_put_file(t, path, json_string_value(text));

@@ -18,8 +18,8 @@ json_t *api_shared_read(const struct api_daemon *d, const char *prefix, struct t
 enum api_shared_outcome {
 	API_SHARED_NONE, /* the server has no shared configuration */
 	API_SHARED_DONE,
-	API_SHARED_MOOT,   /* nothing was changed: the file exists already, or does not */
-	API_SHARED_FAILED, /* *e is set; the change may have been stored */
+	API_SHARED_UNCHANGED, /* the file exists already, or does not */
+	API_SHARED_FAILED,    /* *e is set; the change may have been stored */
 };
 
 /*

@@ -194,7 +194,7 @@ static bool store(const struct api_daemon *d, const char *name, const json_t *o,
 	if (!text)
 		abort();
 	outcome = change_shared(d, name, text, e);
-	if (outcome == API_SHARED_MOOT)
+	if (outcome == API_SHARED_UNCHANGED)
 		name_taken(name, e);
 	else if (outcome == API_SHARED_NONE)
 		store_locally(d->state_dir, name, text, e);

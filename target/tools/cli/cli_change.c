@@ -261,7 +261,7 @@ int cli_lun_delete(const struct cli_args *a)
 		status = confirm_deletion(name);
 	else if (answer && !lun && strcmp(code, "not_found") != 0 && !cli_result(answer))
 		status = EXIT_REFUSED;
-	status = status ?: CLI_TXN(&t, a, txn_lun_delete(&t, name, false));
+	status = status ?: CLI_TXN(&t, a, txn_lun_delete(&t, name, 0));
 	json_decref(answer);
 	json_decref(rq);
 	return status;

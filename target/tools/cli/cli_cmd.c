@@ -156,6 +156,11 @@ static bool request_target(json_t *rq, char **v, int n)
 	return !json_object_set_new(rq, "target", json_string(v[0]));
 }
 
+static bool request_initiator(json_t *rq, char **v, int n)
+{
+	return request_target(rq, v, n) && !json_object_set_new(rq, "initiator", json_string(v[1]));
+}
+
 static bool request_host(json_t *rq, char **v, int n)
 {
 	return !json_object_set_new(rq, "host", json_string(v[0]));
@@ -351,6 +356,11 @@ const struct cli_cmd cli_cmds[] = {
 	  .args = "TARGET INITIATOR|HOST", .min = 2, .max = 2,
 	  .help = "remove a host from the target's ACL and close its sessions",
 	  .example = "initiator deny cluster1 hv3" },
+	{ "initiator forget", .opts = OPT_FORCE | OPT_DRY_RUN, .force = true,
+	  .request = request_initiator, .args = "TARGET INITIATOR", .min = 2, .max = 2,
+	  .help = "free the numbers of removed LUNs that an initiator has seen",
+	  .show = cli_show_forgotten, .unsought = true,
+	  .example = "initiator forget --force data iqn.2026-11.com.example:kvm3" },
 	{ "secret set", .opts = CHANGE | OPT_USER | OPT_MUTUAL | OPT_GENERATE | OPT_KEEP_PREVIOUS,
 	  .change = cli_secret_set, .args = "TARGET|HOST [FILE]", .min = 1, .max = 2,
 	  .help = "set a CHAP secret, from a file, standard input or a prompt",

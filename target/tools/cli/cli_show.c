@@ -324,6 +324,14 @@ void cli_show_sessions(FILE *out, json_t *r)
 			number(r, "missed"));
 }
 
+void cli_show_forgotten(FILE *out, json_t *r)
+{
+	const long long n = number(r, "count");
+
+	fprintf(out, "%lld LUN number%s %s\n", n, n == 1 ? "" : "s",
+		json_is_true(cli_at(r, "dry_run")) ? "would be freed" : "freed");
+}
+
 void cli_show_closed(FILE *out, json_t *r)
 {
 	static const struct cli_column cols[] = {

@@ -17,6 +17,7 @@ void cli_show_history(FILE *out, json_t *result);
 void cli_show_pruned(FILE *out, json_t *result);
 /* What a reload changes or changed, what waits for a restart, and warnings. */
 void cli_show_reload(FILE *out, json_t *result);
+void cli_show_forgotten(FILE *out, json_t *r);
 void cli_show_closed(FILE *out, json_t *result);
 void cli_show_cluster(FILE *out, json_t *result);
 void cli_show_json(FILE *out, json_t *result);

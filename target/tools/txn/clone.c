@@ -188,7 +188,10 @@ static void plan_copy(struct sequence *s)
 	char random[TXN_STORE_NAME_MAX];
 
 	txn_store_name(random);
-	if (s->c->generated || s->old_daemon)
+	if (s->c->parent_key)
+		(void)snprintf(s->base, sizeof(s->base), "%s-%s-%s", random, s->c->parent_key,
+			       s->id);
+	else if (s->c->generated || s->old_daemon)
 		(void)snprintf(s->base, sizeof(s->base), "%s-%s", random, s->id);
 	else
 		(void)snprintf(s->base, sizeof(s->base), "%s", s->c->name);
@@ -412,4 +415,18 @@ bool txn_clone(struct txn *t, const char *path, const struct txn_options *option
 	json_decref(s.changes);
 	free(s.diff);
 	return done;
+}
+
+/* ---- generated names ------------------------------------------------------------------------- */
+
+bool txn_image_key(const char *image, char key[TXN_STORE_NAME_MAX])
+{
+	return sscanf(image, "disk-%16[0-9a-f]", key) == 1 && strlen(key) == 16;
+}
+
+bool txn_parent_key(const char *image, char key[TXN_STORE_NAME_MAX])
+{
+	char id;
+
+	return sscanf(image, "disk-%*16[0-9a-f]-%16[0-9a-f]-%c", key, &id) == 2;
 }

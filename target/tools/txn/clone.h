@@ -16,7 +16,7 @@
 
 #include <limits.h>
 
-#include "target/tools/txn/ops.h"
+#include "target/tools/txn/disks.h"
 
 struct txn_clone {
 	const char *origin, *snapshot, *name;
@@ -29,6 +29,7 @@ struct txn_clone {
 	 * of `origin`. Hosts may see both disks, and a repeat succeeds when all is done.
 	 */
 	bool generated;
+	const char *parent_key; /* with `generated`: recorded in the image's name; or NULL */
 	/*
 	 * May be NULL. Runs in step 1 with options->arg, when the members below are set, and may
 	 * give a new `store` another path to the same file. False ends the sequence without an
@@ -50,5 +51,13 @@ struct txn_clone {
  */
 bool txn_clone(struct txn *t, const char *path, const struct txn_options *options,
 	       struct txn_clone *c);
+
+/*
+ * The generated name of an image is "disk-KEY", of a clone "disk-KEY-ID", and of a linked clone
+ * "disk-KEY-PARENT-ID". KEY is random, and PARENT is the key of the image that was cloned. Both
+ * write that part of a name, or return false if it has none. Any thread.
+ */
+bool txn_image_key(const char *image, char key[TXN_STORE_NAME_MAX]);
+bool txn_parent_key(const char *image, char key[TXN_STORE_NAME_MAX]);
 
 #endif

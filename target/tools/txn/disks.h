@@ -41,9 +41,13 @@ void txn_store_name(char out[TXN_STORE_NAME_MAX]);
  * reserved, has I/O in progress or clones that need its data, or Holdfast did not create that.
  *
  * If there is no such LUN, an interrupted deletion of that name is completed. Without one the error
- * is TXN_NOT_FOUND, unless missing_ok is set. TXN_TIMEOUT: the daemon is still deleting the data.
+ * is TXN_NOT_FOUND. TXN_TIMEOUT: the daemon is still deleting the data.
  */
-bool txn_lun_delete(struct txn *t, const char *lun, bool missing_ok);
+bool txn_lun_delete(struct txn *t, const char *lun, unsigned flags);
+enum {
+	TXN_MISSING_OK = 1,  /* in place of TXN_NOT_FOUND */
+	TXN_RESERVED_OK = 2, /* a reservation is cleared, if nothing else prevents the deletion */
+};
 
 /*
  * Gives a LUN another name, also in the lists of hosts and in the key `origin` of its clones. It

@@ -90,8 +90,14 @@ static void verify_created(struct txn *t)
 	json_t *lun = txn_request_lun(t, "lun list", t->goal.lun, &t->error);
 	const char *why = json_string_value(json_object_get(lun, "why"));
 
+	/* Gateways may still be choosing its owner. */
 	if (why)
-		txn_fail(&t->error, TXN_BACKEND, "LUN %s is not served yet: %s", t->goal.lun, why);
+		txn_fail(&t->error,
+			 txn_string_is(lun, "state", "opening") ||
+					 txn_string_is(lun, "state", "elsewhere")
+				 ? TXN_UNFINISHED
+				 : TXN_BACKEND,
+			 "LUN %s is not served yet: %s", t->goal.lun, why);
 	json_decref(lun);
 }
 
@@ -200,6 +206,21 @@ static bool prepare_deletion(struct txn *t)
 	return !t->error.kind;
 }
 
+static bool prepare_reserved_deletion(struct txn *t)
+{
+	json_t *rq = json_pack("{s:s, s:s, s:s, s:b, s:b}", "cmd", "lun delete", "lun", t->goal.lun,
+			       "file", atomic_file_staged(&t->file), "dry_run", 1, "force", 1);
+	json_t *result = txn_request(t, rq, &t->error);
+
+	if (json_is_true(json_object_get(result, "reserved")) && !t->options.dry_run)
+		json_decref(txn_request(t,
+					json_pack("{s:s, s:s, s:b}", "cmd", "pr clear", "lun",
+						  t->goal.lun, "force", 1),
+					&t->error));
+	json_decref(result);
+	return !t->error.kind && prepare_deletion(t);
+}
+
 /* If the change was refused, this drops the intent record. */
 static void finish_deletion(struct txn *t)
 {
@@ -228,19 +249,20 @@ static bool delete_again(struct txn *t, const char *lun, bool missing_ok)
 	return !t->error.kind;
 }
 
-bool txn_lun_delete(struct txn *t, const char *lun, bool missing_ok)
+bool txn_lun_delete(struct txn *t, const char *lun, unsigned flags)
 {
 	struct mapping m;
 	struct txn_lun l;
 	const char *name;
 
 	if (!txn_has_lun(t, lun))
-		return delete_again(t, lun, missing_ok);
+		return delete_again(t, lun, flags & TXN_MISSING_OK);
 	if (!txn_find_lun(t, lun, &l) || !txn_check_no_backup(t, l.name) ||
 	    !txn_cancel_clone(t, &l))
 		return false;
 	t->goal = (struct txn_goal){ .lun = must_strdup(l.name),
-				     .prepare = prepare_deletion,
+				     .prepare = flags & TXN_RESERVED_OK ? prepare_reserved_deletion
+									: prepare_deletion,
 				     .finish = finish_deletion };
 	t->options.force = true;
 	name = t->goal.lun;
