@@ -55,6 +55,7 @@ gateway_config() {
 		cluster: {name: hf, gateway: gw$1, pool: holdfast, $ceph}
 		portals: [{name: fabric$1, listen: "10.77.$1.1:3260", group: $1}]
 	END
+	[ -z "$HF_API" ] || echo "api: {listen: \"10.77.$1.1:$HF_API\"}"	# here it is only the port
 	hf_targets "backend: rbd, $ceph, image: %s"
 }
 

@@ -35,6 +35,12 @@ server_boot() {
 			setsid holdfastd --config /etc/holdfast/holdfast.yaml >/run/holdfastd.log 2>&1 &
 			echo $! >/run/holdfastd.pid
 			ready grep state=ready /run/holdfastd.log ;;
+		"enable --now holdfast holdfast-api") "$0" start holdfast && "$0" start holdfast-api ;;
+		"start holdfast-api")
+			setsid holdfast-api >/run/holdfast-api.log 2>&1 &
+			echo $! >/run/holdfast-api.pid
+			ready grep event=api_ready /run/holdfast-api.log ;;
+		"stop holdfast-api") kill -TERM "$(cat /run/holdfast-api.pid)" && ready sh -c '! ss -Hltn sport = 3261 | grep .' ;;
 		"stop holdfast") kill -TERM "$(cat /run/holdfastd.pid)" ;;
 		"daemon-reload" | "disable tgt" | "enable tgt" | "enable holdfast" | "disable holdfast") ;;
 		*) echo "this systemctl does not support: $*" >&2; exit 1 ;;

@@ -12,14 +12,18 @@ from cluster_fixture import SECTIONS, ClusterTest
 from command import HANG_S, IQN, ISCSI_PORT, PROGRAMS, main, soon
 from fixture import API_PORT, M, Program, Relay, use_all_numbers
 
-CLIENT = r"""
+# Calls a function of Proxmox's library (tests/proxmox) for the storage `s`, on a node without iSCSI.
+PLUGIN = r"""
 use v5.36;
-use PVE::Storage::Custom::Holdfast::Client;
-my ($port, $fingerprint, $token, $server, $other, @path) = @ARGV;
-local @PVE::Storage::Custom::Holdfast::Client::TIMEOUT{qw(query failover)} = (120, 120);
-my $client = PVE::Storage::Custom::Holdfast::Client->new(
-    server => $server, others => [$other], port => $port, fingerprint => $fingerprint, token => $token);
-print eval { $client->create(\@path, @path == 2 ? { size => 1 << 20 } : undef) && $client->server } // $@;
+use PVE::Storage;
+my ($dir, $port, $fingerprint, $token, $server, $retry, $function, @arguments) = @ARGV;
+$PVE::Storage::Custom::Holdfast::System::RUN_DIR = $PVE::Storage::Custom::Holdfast::Settings::STATE_DIR = $dir;
+$PVE::Storage::Custom::Holdfast::System::PROBE_TIMEOUT = 120;
+@PVE::Storage::Custom::Holdfast::Client::TIMEOUT{qw(poll query change retry)} = (120, 120, 120, $retry);
+*PVE::Storage::Custom::HoldfastPlugin::log_in = sub (@) { };
+my %s = (type => 'holdfast', server => $server, port => $port, fingerprint => $fingerprint, 'holdfast-token' => $token);
+my $result = eval { PVE::Storage->can($function)->({ ids => { s => \%s } }, @arguments) };
+print $@ || (ref $result ? join ' ', map { $_->{volid} } $result->{s}->@* : $result);
 """
 
 
@@ -190,31 +194,51 @@ class Conversion(ApiTest):
 
 
 class Plugin(ApiTest):
-    def create(self, *path):
+    retry_s = HANG_S
+
+    def setUp(self):
+        super().setUp()
+        self.pve("activate_storage", "s")  # from now on the node knows both gateways
+
+    def pve(self, *arguments):
         fingerprint = re.search(r"fingerprint=(\S+)", self.owner.api.text())[1]
-        return subprocess.run(["perl", "-I", "conf/proxmox", "-e", CLIENT, API_PORT, fingerprint, self.token, self.owner.address,
-                               self.standby.address, *path], capture_output=True, text=True, timeout=HANG_S, check=True).stdout
+        return subprocess.run(["perl", "-I", "conf/proxmox", "-I", "tests/proxmox/lib", "-e", PLUGIN, self.dir / "node", API_PORT,
+                               fingerprint, self.token, self.owner.address, str(self.retry_s), *arguments], capture_output=True, text=True,
+                              timeout=HANG_S, check=True).stdout
+
+    def alloc(self, name=""):
+        return self.pve("vdisk_alloc", "s", "100", "raw", name, "1024")
 
     def test_a_call_goes_to_the_gateway_that_answers(self):
-        self.assertEqual(self.create("disks", "one"), self.owner.address)
         self.owner.stop()
-        self.assertEqual(self.create("disks", "two"), self.standby.address)
-        self.owner.api.kill()
-        self.assertEqual(self.create("disks", "two", "snapshots", "s"), self.standby.address)
-        self.assertEqual(self.create("disks", "two", "snapshots", "s"), "'s' already exists\n")
-        self.assertEqual(self.create("disks", "one"), "'one' already exists\n")
+        self.assertEqual(self.alloc(), "s:vm-100-disk-0")
+        self.assertRegex(self.alloc("vm-100-disk-0"), "already exists")
         self.standby.api.kill()
-        self.assertRegex(self.create("disks", "three"), "(?s)127.0.0.1.*127.0.0.2")
+        self.retry_s = 0
+        self.assertRegex(self.alloc(), "(?s)127.0.0.1.*127.0.0.2")
 
     def test_a_creation_whose_answer_is_lost_succeeds(self):
         self.standby.fault("config").touch()  # the first gateway waits for this one to apply the change
         generation = self.document()["generation"]
         with concurrent.futures.ThreadPoolExecutor() as pool:
-            created = pool.submit(self.create, "disks", "vm")
+            created = pool.submit(self.alloc)
             soon(lambda: self.document()["generation"] > generation)
             self.owner.api.kill()
             self.standby.fault("config").unlink()
-        self.assertEqual(created.result(), self.standby.address)
+        self.assertEqual((created.result(), sorted(self.standby.luns())), ("s:vm-100-disk-0", ["disk", "s.vm-100-disk-0"]))
+
+    def test_a_linked_clone_names_its_template(self):
+        base = self.pve("vdisk_create_base", self.alloc())
+        self.gives(201, self.owner, "cloneSnapshot", disk="s.base-100-disk-0", snapshot="holdfast.base", clone="s.vm-99-disk-0")  # as 0.3.0
+        clone = self.pve("vdisk_clone", base, "101")
+        self.assertEqual(self.pve("vdisk_list", "s"), f"{base} {base}/vm-101-disk-0 s:vm-99-disk-0")
+        self.assertRegex(self.pve("vdisk_free", base), "in use by linked clones")
+        self.assertEqual(self.pve("rename_volume", clone, "102"), f"{base}/vm-102-disk-0")
+        self.assertEqual(self.pve("vdisk_create_base", f"{base}/vm-102-disk-0"), f"{base}/base-102-disk-0")
+        self.assertEqual(self.pve("vdisk_clone", f"{base}/base-102-disk-0", "103"), "s:base-102-disk-0/vm-103-disk-0")
+        for volume in "s:base-102-disk-0/vm-103-disk-0", f"{base}/base-102-disk-0", "s:vm-99-disk-0", base:
+            self.assertEqual(self.pve("vdisk_free", volume), "")
+        self.assertEqual(list(self.owner.luns()), ["disk"])
 
 
 if __name__ == "__main__":

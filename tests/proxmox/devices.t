@@ -1,6 +1,6 @@
 #!/usr/bin/perl -T
 # SPDX-License-Identifier: Apache-2.0
-# The guards of Devices.pm, on a directory that imitates /sys and /dev of a node with one session.
+# The guards of Devices.pm, on a directory that imitates /sys and /dev of a node.
 # tests/cluster/proxmox.sh has real devices, and multipath maps.
 #
 #	devices.t DIRECTORY
@@ -18,12 +18,13 @@ BEGIN {
 	($root) = (realpath($ARGV[0]) . '/node') =~ /\A(.*)\z/s;
 	$PVE::Storage::Custom::Holdfast::Devices::ROOT = $root;
 }
-use PVE::Storage::Custom::Holdfast::Devices qw(attach detach link_path tidy);
+use PVE::Storage::Custom::Holdfast::Devices qw(attach detach link_path tidy unused_luns);
 
 my $scsi = "$root/sys/bus/scsi/devices";
 my $link = link_path('vms', 'vm-100-disk-0');
 my %served;    # NAA by LUN number
 my @commands;
+my @up = (undef, 1);    # the state of each session, by SCSI host
 
 sub put ($file, $line) {
 	make_path(dirname($file));
@@ -31,23 +32,32 @@ sub put ($file, $line) {
 }
 
 # Each device is a file that contains its NAA.
-sub add_device ($lun) {
+sub add_device ($lun, $host = 1) {
 	my $naa = $served{$lun} // return;
-	my $name = 'sd' . $lun =~ tr/0-9/a-j/r;
-	put("$scsi/1:0:0:$lun/wwid", "naa.$naa");
-	make_path("$scsi/1:0:0:$lun/block/$name", "$root/dev/disk/by-id");
+	my $name = 'sd' . "$host$lun" =~ tr/0-9/a-j/r;
+	put("$scsi/$host:0:0:$lun/wwid", "naa.$naa");
+	make_path("$scsi/$host:0:0:$lun/block/$name", "$root/dev/disk/by-id");
 	put("$root/sys/block/$name/size", 8);
 	put("$root/dev/$name", $naa);
-	symlink("$root/dev/$name", "$root/dev/disk/by-id/scsi-3$naa");
+	return udev($naa);
+}
+
+# The last device with a WWID gets its name.
+sub udev ($naa) {
+	my @paths = grep { read_line("$_/wwid") eq "naa.$naa" } map { /(.*)/ } glob "$scsi/*";
+	my ($device) = map { m{([a-z]+)\z} } map { glob "$_/block/*" } reverse @paths;
+	unlink "$root/dev/disk/by-id/scsi-3$naa";
+	symlink("$root/dev/$device", "$root/dev/disk/by-id/scsi-3$naa") if $device;
 	return;
 }
 
 sub kernel_write ($file, $line) {
-	return add_device($line =~ /(\d+)\z/) if $file =~ m{/scan\z};
+	return add_device($line =~ /(\d+)\z/, $file =~ m{host(\d+)/scan})
+	  if $file =~ m{/scan\z};
 	return write_line($file, $line) if $file !~ m{/delete\z};
 	my ($naa) = read_line(dirname($file) . '/wwid') =~ /(\w+)\z/;
-	remove_tree(dirname($file), "$root/dev/disk/by-id/scsi-3$naa");
-	return;
+	remove_tree(dirname($file));
+	return udev($naa);
 }
 
 sub disk ($lun, $naa) {
@@ -71,7 +81,7 @@ local $SIG{__WARN__} = sub ($text) { fail("warning: $text") };
 local *PVE::Storage::Custom::Holdfast::Devices::write_line = \&kernel_write;
 local *PVE::Storage::Custom::Holdfast::Devices::run = sub (@command) { push @commands, "@command" };
 local *PVE::Storage::Custom::Holdfast::Devices::sessions =
-  sub (@) { return { host => 1, portal => 'portal', up => 1 } };
+  sub (@) { return map { +{ host => $_, portal => 'portal', up => $up[$_] } } 1 .. $#up };
 $RUN_DIR = "$root/run";
 
 %served = (1 => 'aa', 2 => 'bb', 16384 + 300 => 'cc');
@@ -103,6 +113,26 @@ add_device(2);
 refused("the administrator's device", qr/has not added/, \&attach, $link, disk(2, 'dd'));
 is(devices(), '1:0:0:2', 'stays');
 remove_tree("$scsi/1:0:0:2");
+
+# Two sessions without multipath.
+@up = (undef, 0, 1);
+attach($link, disk(300, 'cc'));
+@up = (undef, 1, 1);
+attach($link, disk(300, 'cc'));
+tidy([{ link => $link, naa => 'cc', disk => disk(300, 'cc') }]);
+is(devices(), '2:0:0:16684 3cc', 'a disk keeps its one path');
+is_deeply([unused_luns('iqn', 1, 300)], [1], 'and its number');
+@up = (undef, 1, 0);
+attach($link, disk(300, 'cc'));
+is(devices(), '1:0:0:16684 3cc', 'unless that is down and not in use');
+$handle = open_volume();
+my $device = realpath($link);
+add_device(16684, 2);    # as version 0.3.0 did
+attach($link, disk(300, 'cc'));
+is(realpath($link), $device, 'the link leads to the path that is in use');
+close $handle;
+detach($link);
+@up = (undef, 1);
 
 # A backup or a resize activates the disks of a running machine again.
 attach($link, disk(1, 'aa'));

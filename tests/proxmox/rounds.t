@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # The life cycle of disks, again and again under the same names, on a node with two paths.
 #
-#	rounds.t STORAGE ROUNDS
+#	rounds.t STORAGE ROUNDS [outage]	outage: a path may fail meanwhile
 use v5.36;
 
 use Cwd qw(realpath);
@@ -11,11 +11,11 @@ use IO::Handle;
 use PVE::Storage;
 use Test::More;
 
-my ($storeid, $rounds) = map { /\A(\w+)\z/ } @ARGV;
+my ($storeid, $rounds, $outage) = map { /\A(\w+)\z/ } @ARGV;
 my $MIB = 1 << 20;
 
 local $ENV{PATH} = '/usr/sbin:/usr/bin:/sbin:/bin';
-local $SIG{__WARN__} = sub ($text) { fail("warning: $text") };
+local $SIG{__WARN__} = sub ($text) { $outage ? diag("warning: $text") : fail("warning: $text") };
 
 sub pve ($function, @arguments) {
 	return scalar PVE::Storage->can($function)->(PVE::Storage::config(), @arguments);
@@ -58,7 +58,7 @@ sub path_count ($volid) {
 	return scalar(() = glob "/sys/block/$map/slaves/*");
 }
 
-# Most rounds clone a snapshot. Every fifth also rolls back, and clones a template.
+# Most rounds clone a snapshot. Every fifth and the last also roll back, and clone a template.
 sub round ($round, $bystander) {
 	my $first = pattern("round $round, first", $MIB);
 	my $later = pattern("round $round, later", $MIB);
@@ -67,7 +67,7 @@ sub round ($round, $bystander) {
 	my $disk = pve(vdisk_alloc => $storeid, 100, 'raw', undef, 1024);
 	is($disk, "$storeid:vm-100-disk-0", 'the same name');
 	pve(activate_volumes => [$disk]);
-	is(path_count($disk), 2, 'two paths');
+	cmp_ok(path_count($disk), '>=', $outage ? 1 : 2, 'a map with its paths');
 	my $handle = open_volume($disk);
 	has('a new disk is empty', $handle, "\0" x $MIB);
 	put($handle, $first);
@@ -89,24 +89,26 @@ sub round ($round, $bystander) {
 	is_deeply(devices(), $bystander, 'no device is left');
 	pve(vdisk_free => $clone);
 
-	$disk = template_round($disk, $first . "\0" x $MIB) if $round % 5 == 0;
-	pve(vdisk_free => $disk);
+	my @volumes = $round % 5 && $round < $rounds ? $disk : template_round($disk, $first);
+	pve(vdisk_free => $_) for @volumes;
 	return;
 }
 
+# Returns the volumes that are left.
 sub template_round ($disk, $expected) {
 	pve(activate_volumes => [$disk], 's1');
-	has('an active snapshot', open_volume($disk, 's1'), substr($expected, 0, $MIB));
+	has('an active snapshot', open_volume($disk, 's1'), $expected);
 	pve(volume_snapshot_rollback => $disk, 's1');
 	pve(volume_snapshot_delete => $disk, 's1');
 	my $base = pve(vdisk_create_base => $disk);
 	my $clone = pve(vdisk_clone => $base, 101);
-	pve(vdisk_free => $base);
+	my $is_linked = $clone =~ m{/};
+	pve(vdisk_free => $base) if !$is_linked;
 	pve(activate_volumes => [$clone]);
 	has('the clone of a template that was rolled back', open_volume($clone), $expected);
 
 	# It stays active: Proxmox also deletes active volumes.
-	return $clone;
+	return $is_linked ? ($clone, $base) : $clone;
 }
 
 # A machine that runs all the time.

@@ -1,64 +1,25 @@
 #!/usr/bin/perl -T
 # SPDX-License-Identifier: Apache-2.0
 # The plugin against a real daemon and API, without iSCSI. run.sh starts them.
-#
-#	storage.t DIRECTORY PORT FINGERPRINT TOKEN READ_TOKEN
 use v5.36;
 
-use PVE::API2::Storage::Config;
-use PVE::Storage;
+use Fixture;
 use Test::More;
 
-my ($dir, $port, $fingerprint, $token, $read_token) = map { /\A(.*)\z/s } @ARGV;
 my $api = 'PVE::API2::Storage::Config';
 my $plugin = 'PVE::Storage::Custom::HoldfastPlugin';
 my $MIB = 1 << 20;
-my (@login, $attached);
+my ($dir, $token) = @GIVEN{qw(dir token)};
 
 local $SIG{__WARN__} = sub ($text) { fail("warning: $text") };
-local $PVE::Storage::CONFIG_FILE = "$dir/storage.cfg";
-local $PVE::Storage::Custom::HoldfastPlugin::SECRET_DIR = "$dir/priv";
-local $PVE::Storage::Custom::Holdfast::Client::TIMEOUT{query} = 120;
-undef &PVE::Storage::Custom::HoldfastPlugin::log_in;
-local *PVE::Storage::Custom::HoldfastPlugin::log_in = sub (@arguments) { @login = @arguments };
-undef &PVE::Storage::Custom::HoldfastPlugin::attach;
-local *PVE::Storage::Custom::HoldfastPlugin::attach = sub ($link, $disk) { $attached = $disk };
-
-sub pve ($function, @arguments) {
-	return PVE::Storage->can($function)->(PVE::Storage::config(), @arguments);
-}
-
-sub add ($id, %options) {
-	%options = (server => '127.0.0.1', port => $port, fingerprint => $fingerprint,
-		'holdfast-token' => $token, %options);
-	delete @options{ grep { !defined $options{$_} } keys %options };
-	return $api->create({ type => 'holdfast', storage => $id, %options });
-}
-
-sub refused ($name, $pattern, $function, @arguments) {
-	return like(eval { $function->(@arguments); 'it succeeded' } // $@, $pattern, $name);
-}
-
-sub volumes ($id, @filter) {
-	return join ' ', map { $_->{volid} } pve(vdisk_list => $id, @filter)->{$id}->@*;
-}
 
 sub text_of ($file) {
 	return PVE::Storage::Custom::Holdfast::System::read_line($file);
 }
 
-sub client () {
-	return PVE::Storage::Custom::Holdfast::Client->new(
-		server => '127.0.0.1', port => $port, fingerprint => $fingerprint, token => $token);
-}
-
-sub lun_count () {
-	return client()->call(GET => ['status'])->{disks};
-}
-
 sub attached_naa ($volid, $snapname = undef) {
 	pve(activate_volumes => [$volid], $snapname);
-	return $attached->{naa};
+	return $CALLED{attach}[1]{naa};
 }
 
 # ---- definition
@@ -70,26 +31,41 @@ for my $case ([10, 11], [11, 11], [13, 13], [15, 15], [16, 15]) {
 }
 is_deeply([$plugin->parse_volname('base-7-disk-1')],
 	['images', 'base-7-disk-1', 7, undef, undef, 1, 'raw'], 'the name of a template');
-for my $name ('vm-1-../x', 'vm-1-a b', "vm-1-a\n", 'vm-1-', 'vm-01-a', 'vm-1-a@b', 'view-1-2', '') {
+for my $name ('vm-1-../x', 'vm-1-a b', "vm-1-a\n", 'vm-1-', 'vm-01-a', 'vm-1-a@b', 'view-1-2', '',
+	'vm-1-a/vm-2-a', 'base-1-a/../vm-2-a') {
 	refused('a bad volume name', qr/unable to parse/, sub { $plugin->parse_volname($name) });
 }
-is_deeply([$plugin->portals({ server => 'nas' }, ['0.0.0.0:3260', '[::]:3260', '[fd00::1]:1'])],
-	['nas:3260', '[fd00::1]:1'], 'wildcard portals stand for the server');
-is_deeply([$plugin->portals({ server => 'fd00::2' }, ['[::]:3260'])], ['[fd00::2]:3260'], 'IPv6');
-is_deeply([$plugin->portals({ server => 'nas', 'holdfast-portals' => 'a,[fd00::1],b:1' }, ['c:2'])],
-	['a:3260', '[fd00::1]:3260', 'b:1'], 'configured portals');
-refused('a bad portal', qr/invalid portal/, sub { $plugin->portals({ server => 'a' }, ['a b:1']) });
+is_deeply([($plugin->parse_volname('base-7-disk-1/vm-8-disk-0'))[1 .. 4]],
+	['vm-8-disk-0', 8, 'base-7-disk-1', 7], 'the name of a linked clone');
+
+sub portals ($scfg, @offered) {
+	my $settings = 'PVE::Storage::Custom::Holdfast::Settings';
+	local *PVE::Storage::Custom::Holdfast::Client::call =
+	  sub (@) { return { target => 'iqn', portals => \@offered } };
+	local *PVE::Storage::Custom::Holdfast::Client::server = sub (@) { return $scfg->{server} };
+	$settings->can('learn')->('portals', $scfg, client());
+	return ($settings->can('login_of')->('portals', $scfg))[1];
+}
+{
+	local $SIG{__WARN__} = sub (@) { };    # this redefines functions
+	is_deeply(portals({ server => 'nas' }, '0.0.0.0:3260', '[::]:3260', '[fd00::1]:1'),
+		['nas:3260', '[fd00::1]:1'], 'wildcard portals stand for the server');
+	is_deeply(portals({ server => 'fd00::2' }, '[::]:3260'), ['[fd00::2]:3260'], 'IPv6');
+	is_deeply(portals({ server => 'nas', 'holdfast-portals' => 'a,[fd00::1],b:1' }, 'c:2'),
+		['a:3260', '[fd00::1]:3260', 'b:1'], 'configured portals');
+	refused('a bad portal', qr/invalid portal/, \&portals, { server => 'a' }, 'a/b:1');
+}
 
 # ---- adding a storage
 
 my $other_fingerprint = join ':', ('00') x 32;
 refused('no token', qr/missing option 'holdfast-token'/, \&add, 'one', 'holdfast-token' => undef);
 refused('a wrong token', qr/\(unauthorized\)/, \&add, 'one', 'holdfast-token' => 'wrong');
-refused('a token from a file with CRLF', qr/\A(?!.*\Q$token\E).*not one word/s,
+refused('a token from a file with CRLF', qr/\A(?!.*\Q$token\E).*must be one line/s,
 	\&add, 'one', 'holdfast-token' => "$token\r");
 refused('a password of two lines', qr/'password' must be one line/,
 	\&add, 'one', username => 'pve', password => "first\nsecond");
-refused('a read token', qr/role provision/, \&add, 'one', 'holdfast-token' => $read_token);
+refused('a read token', qr/role provision/, \&add, 'one', 'holdfast-token' => $GIVEN{read_token});
 refused('a wrong fingerprint', qr/check the storage's fingerprint/,
 	\&add, 'one', fingerprint => $other_fingerprint);
 refused('no fingerprint', qr/check the storage's fingerprint/, \&add, 'one', fingerprint => undef);
@@ -101,15 +77,13 @@ refused('no fingerprint', qr/check the storage's fingerprint/, \&add, 'one', fin
 	ok(pve('storage_info')->{trusted}{active}, 'a trusted certificate needs no fingerprint');
 	$api->delete({ storage => 'trusted' });
 }
-add('gateways', server => '127.0.0.9', 'holdfast-gateways' => '127.0.0.8,127.0.0.1');
-ok(pve('storage_info')->{gateways}{active}, 'the last gateway answers');
-$api->delete({ storage => 'gateways' });
 refused('half of CHAP', qr/both 'username' and 'password'/, \&add, 'one', username => 'pve');
 refused('a long ID', qr/set 'holdfast-prefix'/, \&add, 'a' x 25);
 is_deeply([glob "$dir/priv/*"], [], 'no secret is left');
 
 add('one', username => 'pve', password => 'a secret of CHAP');
-is_deeply($login[2], { username => 'pve', password => 'a secret of CHAP' }, 'the login has CHAP');
+is_deeply($CALLED{log_in}[2], { username => 'pve', password => 'a secret of CHAP' },
+	'the login has CHAP');
 unlike(text_of("$dir/storage.cfg"), qr/\Q$token\E|a secret/, 'storage.cfg has no secret');
 is((stat "$dir/priv/one.token")[2] & oct 777, oct 600, "the token's file is private");
 $api->update({ storage => 'one', password => 'another secret' });
@@ -122,15 +96,37 @@ refused('a bad token does not replace the good one', qr/must be one line/,
 }
 is_deeply([@{ pve('storage_info')->{one} }{qw(active shared total used avail)}],
 	[1, 1, 256 * $MIB, 0, 256 * $MIB], 'the status has the quota');
-is($login[2]{password}, 'another secret', 'a new password is used, and the token has stayed');
+is($CALLED{log_in}[2]{password}, 'another secret', 'a new password is used with the old token');
 add('two', 'holdfast-prefix' => 'one.two');
-ok(!$login[2], 'a storage without CHAP');
+ok(!$CALLED{log_in}[2], 'a storage without CHAP');
 
 # ---- volumes
 
 my $disk = 'one:vm-100-disk-0';
 is(pve(vdisk_alloc => 'one', 100, 'raw', undef, 1025), $disk, 'the first name');
 is(scalar pve(volume_size_info => $disk), $MIB + 4096, 'sizes are rounded up');
+for my $version (12, 15) {
+	local $SIG{__WARN__} = sub (@) { };    # in Proxmox, this redefines a constant
+	local *PVE::Storage::APIVER = sub (@) { $version };
+	my $before = join '', map { text_of($_) } "$dir/storage.cfg", glob "$dir/priv/*";
+	for my $case (
+		['holdfast-token' => 'wrong', qr/unauthorized/],
+		['holdfast-token' => $GIVEN{read_token}, qr/role provision/],
+		['holdfast-token' => $GIVEN{other_token}, qr/vm-100-disk-0 would be out of reach/],
+		[fingerprint => $other_fingerprint, qr/check the storage's fingerprint/],
+		[port => 1, qr/cannot reach/],
+		[password => 'a wrong secret', qr/refuses it with status 0201h/],
+		[username => 'another', qr/refuses it with status 0201h/],
+		['holdfast-portals' => '127.0.0.1:1', qr/cannot log in/],
+	) {
+		my ($key, $value, $pattern) = @$case;
+		refused("a bad $key", $pattern,
+			sub { $api->update({ storage => 'one', $key => $value }) });
+	}
+	is(join('', map { text_of($_) } "$dir/storage.cfg", glob "$dir/priv/*"), $before,
+		'replaces no setting');
+}
+$api->update({ storage => 'one', 'holdfast-token' => $token });
 is(pve(vdisk_alloc => 'one', 100, 'raw', undef, 1024), 'one:vm-100-disk-1', 'the next name');
 is(pve(vdisk_alloc => 'two', 100, 'raw', undef, 1024), 'two:vm-100-disk-0', 'another storage');
 my $state = 'vm-1000-state-Before_Up-1';
@@ -141,6 +137,10 @@ refused("another machine's name", qr/illegal name/,
 	\&pve, vdisk_alloc => 'one', 100, 'raw', $state, 4);
 refused('a long name', qr/at most 64/,
 	\&pve, vdisk_alloc => 'one', 1, 'raw', 'vm-1-' . 'x' x 58, 4);
+my @long = map { pve(vdisk_alloc => 'one', 123456789, 'raw', "vm-123456789-state-$_", 4) }
+  'x' x 50 . 'a', 'x' x 50 . 'b';
+like($_, qr/\Aone:vm-123456789-state-x+-\w{8}\z/, 'saved memory gets a shorter name') for @long;
+pve(vdisk_free => $_) for @long;
 refused('qcow2', qr/unsupported format/, \&pve, vdisk_alloc => 'one', 100, 'qcow2', undef, 1024);
 refused('over the quota', qr/\(quota\)/,
 	\&pve, vdisk_alloc => 'one', 100, 'raw', undef, 256 * 1024);
@@ -164,10 +164,18 @@ refused('to a name that is taken', qr/\(exists\)/,
 # ---- snapshots, templates and clones
 
 pve(volume_snapshot => $disk, 'Before_1');
-refused('the same snapshot again', qr/already exists/, \&pve, volume_snapshot => $disk, 'Before_1');
+refused('the same snapshot again', qr/already/, \&pve, volume_snapshot => $disk, 'Before_1');
 refused('a missing snapshot', qr/has no snapshot/, \&pve, volume_snapshot_rollback => $disk, 's2');
 pve(volume_resize => $disk, 4 * $MIB, 0);
 pve(volume_snapshot_rollback => $disk, 'Before_1');
+is(scalar pve(volume_size_info => $disk), 2 * $MIB + 4096, 'a rollback undoes a resize');
+pve(volume_resize => $disk, 3 * $MIB, 0);
+for my $snapname (qw(auto-daily __migration__)) {
+	pve($_ => $disk, $snapname) for qw(volume_snapshot volume_snapshot_rollback);
+	ok(attached_naa($disk, $snapname), "a snapshot named $snapname");
+	pve(volume_snapshot_delete => $disk, $snapname);
+}
+pve(volume_resize => $disk, 4 * $MIB, 0);
 is(pve(vdisk_clone => $disk, 102, 'Before_1'), 'one:vm-102-disk-0', 'a clone of a snapshot');
 is(scalar pve(volume_size_info => 'one:vm-102-disk-0'), 2 * $MIB + 4096, 'with its size');
 
@@ -203,7 +211,7 @@ is(join('', map { pve(volume_has_feature => @$_) } [clone => $base], [clone => $
 		if ($method eq 'DELETE') {
 			local *HTTP::Tiny::request = $request;
 			client()->call(DELETE => $lun);
-			client()->create($lun, { size => $MIB });
+			client()->call(PUT => $lun, { size => $MIB });
 		}
 		return $http->$request($method, @more);
 	};

@@ -110,6 +110,12 @@ sub vdisk_alloc ($cfg, $storeid, $vmid, $format, $name, $kib) {
 
 sub vdisk_free ($cfg, $volid) {
 	my ($plugin, $id, $scfg, $name) = activated($cfg, $volid);
+	my $own = ($plugin->parse_volname($name))[1];
+	for my $image ($own =~ /\Abase-/ ? $plugin->list_images($id, $scfg)->@* : ()) {
+		my $base = ($plugin->parse_volname($image->{volid} =~ s/\A.*?://r))[3];
+		die "base volume '$name' is still in use by linked clones\n"
+		  if ($base // '') eq $own;
+	}
 	my $worker = $plugin->free_image($id, $scfg, $name, ($plugin->parse_volname($name))[5, 6]);
 	$worker->() if $worker;
 	return;

@@ -2,6 +2,7 @@
 # The storage type "holdfast" of Proxmox VE: a LUN for each virtual disk (docs/proxmox.md).
 #
 # The volume vm-100-disk-0 is the LUN PREFIX.vm-100-disk-0: LUN names are unique on a server.
+# In Ceph, a linked clone is named base-100-disk-0/vm-101-disk-0, and its LUN after the second part.
 # Proxmox fixes the methods' names and arguments, and adds new ones: hence each final "@".
 package PVE::Storage::Custom::HoldfastPlugin;
 
@@ -10,24 +11,22 @@ use v5.36;
 use parent qw(PVE::Storage::Plugin);
 
 use Digest::SHA qw(sha256_hex);
-use File::Path qw(make_path);
-use List::Util qw(any max min uniq);
-use PVE::Storage::Custom::Holdfast::Client;
-use PVE::Storage::Custom::Holdfast::Devices qw(active attach detach link_path tidy);
-use PVE::Storage::Custom::Holdfast::Sessions qw(log_in);
-use PVE::Storage::Custom::Holdfast::System qw(read_line);
-use PVE::Tools;
-
-our $SECRET_DIR = '/etc/pve/priv/storage';
-
-# The sensitive properties, and the endings of their files.
-my %SECRETS = ('holdfast-token' => 'token', password => 'pw');
+use List::Util qw(any head max min uniq);
+use PVE::Storage::Custom::Holdfast::Devices qw(active attach detach link_path tidy unused_luns);
+use PVE::Storage::Custom::Holdfast::Sessions qw(log_in sessions);
+use PVE::Storage::Custom::Holdfast::Settings
+  qw(check_server check_update client forget learn login_of store_secrets %SECRETS);
+use PVE::Storage::Custom::Holdfast::System qw(entries put_line read_line valid $RUN_DIR);
+use Time::HiRes qw(sleep time);
 
 # The snapshot from which a template is cloned. Proxmox's snapshot names have no dot.
 my $BASE_SNAPSHOT = 'holdfast.base';
 
 my $VOLUME = qr/(vm|base)-([1-9]\d*)-[\w-]+/a;
-my $HOST = qr/[\w.-]+|\[[\w:.%]+\]/a;
+my $TEMPLATE = qr/base-([1-9]\d*)-[\w-]+/a;
+
+# The LUN numbers that one status poll returns to the server, with a call for each.
+my $NUMBERS_PER_POLL = 20;
 
 # Otherwise Proxmox would lock per node, and copy and then delete the disks of a migrating machine.
 push @PVE::Storage::Plugin::SHARED_STORAGE, 'holdfast';
@@ -65,7 +64,7 @@ sub properties ($class, @) {
 			pattern => '[A-Za-z0-9][A-Za-z0-9._-]{0,23}',
 		},
 		'holdfast-gateways' => {
-			description => "Other gateways of the same cluster, for when 'server' is down.",
+			description => "More addresses of the API, besides those of the portals.",
 			type => 'string',
 			format => 'pve-storage-server-list',
 		},
@@ -87,67 +86,11 @@ sub options ($class, @) {
 	};
 }
 
-# ---- secrets
-
-my sub secret_file ($storeid, $key) {
-	return "$SECRET_DIR/$storeid.$SECRETS{$key}";
-}
-
-my sub secret ($storeid, $key) {
-	my ($value) = read_line(secret_file($storeid, $key)) =~ /\A(.+)\z/
-	  or die "storage '$storeid' has no $key; set it with 'pvesm set $storeid --$key'\n";
-	return $value;
-}
-
-# An undefined value deletes the secret.
-my sub store_secrets ($storeid, %values) {
-	for my $key (grep { defined $values{$_} } sort keys %SECRETS) {
-		die "'$key' must be one line without control characters\n"
-		  if $values{$key} !~ /\A[^[:cntrl:]]+\z/a;
-	}
-	for my $key (grep { exists $values{$_} } keys %SECRETS) {
-		my $file = secret_file($storeid, $key);
-		if (defined $values{$key}) {
-			make_path($SECRET_DIR);
-			PVE::Tools::file_set_contents($file, "$values{$key}\n", oct 600);
-		} else {
-			unlink $file or $!{ENOENT} or die "cannot remove $file: $!\n";
-		}
-	}
-	return;
-}
-
 # ---- the server
 
-# Returns $value untainted.
-my sub valid ($what, $value, $pattern) {
-	my ($checked) = ($value // '') =~ /\A($pattern)\z/
-	  or die "invalid $what '" . ($value // '') . "'\n";
-	return $checked;
-}
-
-my sub client ($storeid, $scfg, $token = secret($storeid, 'holdfast-token')) {
-	my ($server, @others) = map { valid('server', $_, qr/[\w.:-]+/a) } $scfg->{server},
-	  split /[\s,;]+/, $scfg->{'holdfast-gateways'} // '';
-	return PVE::Storage::Custom::Holdfast::Client->new(
-		server => $server,
-		others => @others ? \@others : undef,
-		port => valid('port', $scfg->{port} // 3261, qr/\d+/a),
-		fingerprint => $scfg->{fingerprint},
-		token => $token,
-	);
-}
-
-# Adds `server`, the one that has answered.
-my sub server_status ($storeid, $scfg, $cache) {
-	return $cache->{holdfast}{$storeid} //= do {
-		my $client = client($storeid, $scfg);
-		+{ $client->call(GET => ['status'])->%*, server => $client->server };
-	};
-}
-
 my sub lun_name ($storeid, $scfg, $volname) {
-	return ($scfg->{'holdfast-prefix'} // $storeid) . ".$volname";
+	my $prefix = valid('prefix', $scfg->{'holdfast-prefix'} // $storeid, qr/\w[\w.-]*/a);
+	return "$prefix." . $volname =~ s{.*/}{}r;
 }
 
 # Returns the path of a volume in the API.
@@ -155,20 +98,37 @@ my sub resource ($storeid, $scfg, $volname, @more) {
 	return ['disks', lun_name($storeid, $scfg, $volname), @more];
 }
 
+# The server reserves "auto-" for its schedules, and takes no "_" at the start.
+my sub snapshot_name ($snapname) {
+	return $snapname =~ /\A(?:auto-|_)/ ? "pve.$snapname" : $snapname;
+}
+
+my sub snapshot_resource ($storeid, $scfg, $volname, $snapname) {
+	return resource($storeid, $scfg, $volname, snapshots => snapshot_name($snapname));
+}
+
 # Returns the storage's disks as a hash by name, without the prefix.
-my sub disks ($storeid, $scfg) {
+my sub disks ($storeid, $scfg, %options) {
 	my $prefix = lun_name($storeid, $scfg, '');
-	my $all = client($storeid, $scfg)->call(GET => ['disks'])->{disks};
+	my $all = client($storeid, $scfg, %options)->call(GET => ['disks'])->{disks};
 	return { map { $_->{name} =~ /\A\Q$prefix\E([\w-]+)\z/a ? ($1 => $_) : () } @$all };
 }
 
+# Waits for a disk that is being opened, as after a restart or a failover of the server.
 my sub disk ($storeid, $scfg, $volname) {
-	return client($storeid, $scfg)->find(resource($storeid, $scfg, $volname))
-	  // die "volume '$storeid:$volname' does not exist\n";
+	my $end = time + $PVE::Storage::Custom::Holdfast::Client::TIMEOUT{retry};
+	my $disk;
+	while ($disk = client($storeid, $scfg)->find(resource($storeid, $scfg, $volname))) {
+		return $disk if $disk->{state} ne 'opening' || time > $end;
+		sleep 0.5;
+	}
+	die "volume '$storeid:$volname' does not exist\n";
 }
 
-my sub valid_target ($name) {
-	return valid('target name', $name, qr/\w[\w.:-]*/a);
+# Returns the name of a disk in Proxmox, which tells it that the template is in use.
+my sub volume_name ($storeid, $scfg, $name, $disk) {
+	my $prefix = lun_name($storeid, $scfg, '');
+	return ($disk->{parent} // '') =~ /\A\Q$prefix\E($TEMPLATE)\z/ ? "$1/$name" : $name;
 }
 
 my sub naa_of ($disk) {
@@ -179,7 +139,7 @@ my sub naa_of ($disk) {
 
 my sub valid_disk ($disk, $target = $disk->{target}) {
 	return {
-		target => valid_target($target),
+		target => valid('target name', $target, qr/\w[\w.:-]*/a),
 		lun => valid('LUN number', $disk->{lun}, qr/\d+/a),
 		naa => naa_of($disk),
 		size => valid('size', $disk->{size}, qr/\d+/a),
@@ -191,51 +151,108 @@ my sub round_up ($bytes) {
 	return int(($bytes + 4095) / 4096) * 4096;
 }
 
+# ---- creating a disk
+
+# A file for each LUN that a failed creation may have left, with its NAA if the name can come again.
+my sub abandoned_dir ($storeid) {
+	return "$RUN_DIR/abandoned/$storeid";
+}
+
+# Only warns; the next status poll tries again.
+my sub delete_abandoned ($storeid, $scfg) {
+	my $dir = abandoned_dir($storeid);
+	for my $name (entries($dir, qr/(\w[\w.-]*\.(?:new|vm)-[\w-]+)/a)) {
+		my ($naa) = read_line("$dir/$name") =~ /\A([0-9a-f]+|-)\z/ or next;
+		my $disk = { name => $name, naa => $naa =~ tr/-//dr };
+		eval { client($storeid, $scfg, poll => 1)->delete_disk($disk) }
+		  // return warn "cannot delete the unfinished disk $name yet: $@";
+		unlink "$dir/$name";
+	}
+	return;
+}
+
+# $create gets a temporary LUN name, so a task that is killed leaves nothing that looks like a
+# volume. Proxmox holds the storage's lock meanwhile, so all other temporary disks are abandoned.
+# Returns the volume's name.
+my sub create_volume ($storeid, $scfg, $name, $create) {
+	my $abandon = sub ($volname, $naa = '-') {
+		put_line(abandoned_dir($storeid) . '/' . lun_name($storeid, $scfg, $volname), $naa);
+	};
+	my $client = client($storeid, $scfg);
+	my $temporary = 'new-' . substr(sha256_hex(time, $$, $name), 0, 16);
+	$client->check_name(lun_name($storeid, $scfg, $name));
+	delete_abandoned($storeid, $scfg);
+	my $disks = disks($storeid, $scfg);
+	$abandon->($_) for grep { /\Anew-[0-9a-f]{16}\z/ } keys %$disks;
+	die "volume '$storeid:$name' already exists\n" if $disks->{$name};
+
+	my $naa;
+	my $disk = eval {
+		$naa = naa_of($create->($client, lun_name($storeid, $scfg, $temporary)));
+		$client->call(POST => resource($storeid, $scfg, $temporary, 'rename'),
+			{ name => lun_name($storeid, $scfg, $name), naa => $naa });
+	};
+	return volume_name($storeid, $scfg, $name, $disk) if $disk;
+	my $error = $@;
+	$abandon->($temporary);
+	$abandon->($name, $naa) if $naa;
+	delete_abandoned($storeid, $scfg);
+	die $error;
+}
+
 # ---- the storage
 
 sub on_add_hook ($class, $storeid, $scfg, %sensitive) {
-	my $token = $sensitive{'holdfast-token'}
-	  // die "missing option 'holdfast-token'; create one with 'holdfast token create'\n";
+	die "missing option 'holdfast-token'; create one with 'holdfast token create'\n"
+	  if !defined $sensitive{'holdfast-token'};
 	die "CHAP needs both 'username' and 'password'\n"
 	  if defined $scfg->{username} xor defined $sensitive{password};
 	die "the storage ID is too long for LUN names; set 'holdfast-prefix'\n"
 	  if length($scfg->{'holdfast-prefix'} // $storeid) > 24;
 
-	my $status = client($storeid, $scfg, $token)->call(GET => ['status']);
-	die "the token '$status->{token}' needs the role provision\n"
-	  if $status->{role} ne 'provision';
-	die "this gateway cannot create disks; run 'holdfast cluster convert' there\n"
-	  if $status->{gateways};
+	# Proxmox then activates the storage, which tries the login.
+	forget($storeid);
+	check_server($storeid, { %$scfg, %sensitive });
 	store_secrets($storeid, password => undef, %sensitive);
 	return;
 }
 
-sub on_update_hook ($class, $storeid, $update, %sensitive) {
-	store_secrets($storeid, %sensitive);
+sub on_update_hook_full ($class, $storeid, $scfg, $update, $delete, $sensitive, @) {
+	my %new = (%$scfg, %$update);
+	delete @new{ ($delete // [])->@* };
+	check_update($storeid, $scfg, { %new, %$sensitive });
+	store_secrets($storeid, %$sensitive);
 	return;
+}
+
+# Before version 13 of Proxmox's interface, which does not tell which properties are deleted.
+sub on_update_hook ($class, $storeid, $update, %sensitive) {
+	my %new = %$update;
+	$new{username} = undef if exists $sensitive{password} && !defined $sensitive{password};
+	my $scfg = PVE::Storage::config()->{ids}{$storeid};
+	return $class->on_update_hook_full($storeid, $scfg, \%new, [], \%sensitive);
 }
 
 sub on_delete_hook ($class, $storeid, $scfg, @) {
 	store_secrets($storeid, map { $_ => undef } keys %SECRETS);
+	forget($storeid);
 	return;
 }
 
-# Returns the portals at which a node logs in, as ADDRESS:PORT. $offered has those of the target.
-sub portals ($class, $scfg, $offered) {
-	my $server = $scfg->{server} =~ /:/ ? "[$scfg->{server}]" : $scfg->{server};
-	my @portals = split /[\s,;]+/, $scfg->{'holdfast-portals'} // '';
-	@portals = map { s/\A(?:0\.0\.0\.0|\[::\]):/$server:/r } @$offered if !@portals;
-	return uniq map { valid('portal', /:\d+\z/ ? $_ : "$_:3260", qr/(?:$HOST):\d+/a) } @portals;
+# Returns the server's status, or {error}. Proxmox also activates the storage for each status poll.
+my sub server_status ($storeid, $scfg, $cache) {
+	return $cache->{holdfast}{$storeid} //= do {
+		my $client = client($storeid, $scfg, poll => 1);
+		eval { learn($storeid, $scfg, $client) }
+		  // ($client->interrupted ? die $@ : { error => $@ });
+	};
 }
 
+# A server that is known need not answer now: the calls that need it wait for it.
 sub activate_storage ($class, $storeid, $scfg, $cache = {}, @) {
 	my $status = server_status($storeid, $scfg, $cache);
-	my $chap = defined $scfg->{username} && {
-		username => valid('username', $scfg->{username}, qr/.+/),
-		password => secret($storeid, 'password'),
-	};
-	my @portals = $class->portals({ %$scfg, server => $status->{server} }, $status->{portals});
-	log_in(valid_target($status->{target}), \@portals, $chap);
+	my @login = login_of($storeid, $scfg) or die $status->{error};
+	log_in(@login);
 	return 1;
 }
 
@@ -249,7 +266,7 @@ my sub view_name ($disk, $snapname = undef) {
 
 my sub tidy_devices ($storeid, $scfg, $target) {
 	my %active = active($storeid);
-	my $disks = %active ? disks($storeid, $scfg) : {};
+	my $disks = %active ? disks($storeid, $scfg, poll => 1) : {};
 	my %exists = map { ($_->{naa} // '') => 1 } values %$disks;
 	my @volumes;
 	for my $name (sort keys %active) {
@@ -271,19 +288,35 @@ my sub tidy_devices ($storeid, $scfg, $target) {
 	return;
 }
 
+# The server gives a LUN number to another disk only when no node has a device there any more.
+my sub return_numbers ($storeid, $scfg, $target) {
+	my $client = client($storeid, $scfg, poll => 1);
+	for my $initiator (uniq map { $_->{initiator} } sessions($target)) {
+		my @path = (initiators => valid('IQN', $initiator, qr/[\w.:-]+/a), 'stale-luns');
+		my $stale = $client->find(\@path) or return;    # version 0.3.0
+		my @luns = map { valid('LUN number', $_, qr/\d+/a) } $stale->{luns}->@*;
+		$client->call(DELETE => [@path, $_])
+		  for head $NUMBERS_PER_POLL, unused_luns($target, @luns);
+	}
+	return;
+}
+
 # pvestatd calls this every 10 s on each node.
 sub status ($class, $storeid, $scfg, $cache = {}, @) {
 	my $status = server_status($storeid, $scfg, $cache);
+	die $status->{error} if $status->{error};
 	tidy_devices($storeid, $scfg, $status->{target});
+	delete_abandoned($storeid, $scfg);
+	eval { return_numbers($storeid, $scfg, $status->{target}); 1 } or warn $@;
 	return ($status->@{qw(total free used)}, 1);
 }
 
 # ---- volumes
 
 sub parse_volname ($class, $volname, @) {
-	my ($name, $kind, $vmid) = $volname =~ /\A($VOLUME)\z/
+	my ($base, $base_vmid, $name, $kind, $vmid) = $volname =~ m{\A(?:($TEMPLATE)/)?($VOLUME)\z}
 	  or die "unable to parse Holdfast volume name '$volname'\n";
-	return ('images', $name, $vmid, undef, undef, $kind eq 'base', 'raw');
+	return ('images', $name, $vmid, $base, $base_vmid, $kind eq 'base', 'raw');
 }
 
 sub path ($class, $scfg, $volname, $storeid, $snapname = undef, @) {
@@ -298,7 +331,7 @@ sub list_images ($class, $storeid, $scfg, $vmid = undef, $vollist = undef, @) {
 	my @images;
 	for my $name (sort keys %$disks) {
 		my (undef, $owner) = $name =~ /\A$VOLUME\z/ or next;
-		my $volid = "$storeid:$name";
+		my $volid = "$storeid:" . volume_name($storeid, $scfg, $name, $disks->{$name});
 		next if $vollist ? !any { $_ eq $volid } @$vollist : $vmid && $owner ne $vmid;
 		my $size = $disks->{$name}{size};
 		push @images, { volid => $volid, vmid => $owner, size => $size, format => 'raw' };
@@ -327,9 +360,14 @@ sub alloc_image ($class, $storeid, $scfg, $vmid, $format, $name, $kib, @) {
 	$name ||= $class->find_free_diskname($storeid, $scfg, $vmid);
 	die "illegal name '$name'; it should be 'vm-$vmid-' and then letters, digits, _ or -\n"
 	  if $name !~ /\A(?=vm-$vmid-)$VOLUME\z/;
-	client($storeid, $scfg)
-	  ->create(resource($storeid, $scfg, $name), { size => round_up($kib * 1024) });
-	return $name;
+
+	# The name for a machine's memory contains that of the snapshot. Proxmox accepts any other.
+	my $room = 64 - length lun_name($storeid, $scfg, '');
+	$name = substr($name, 0, $room - 9) . '-' . substr(sha256_hex($name), 0, 8)
+	  if length $name > $room && $name =~ /\Avm-\d+-state-/;
+	return create_volume($storeid, $scfg, $name, sub ($client, $lun) {
+		$client->call(PUT => [disks => $lun], { size => round_up($kib * 1024) });
+	});
 }
 
 my sub delete_view ($class, $storeid, $scfg, $volname, $snapname) {
@@ -341,6 +379,7 @@ my sub delete_view ($class, $storeid, $scfg, $volname, $snapname) {
 
 my sub deactivate_with_views ($class, $storeid, $scfg, $volname) {
 	my %active = active($storeid);
+	$volname = ($class->parse_volname($volname))[1];
 	for my $name (grep { /\A\Q$volname\E(?:@|\z)/ } sort keys %active) {
 		$class->deactivate_volume($storeid, $scfg, split /@/, $name);
 	}
@@ -351,9 +390,10 @@ sub free_image ($class, $storeid, $scfg, $volname, @) {
 	deactivate_with_views($class, $storeid, $scfg, $volname);
 	my $client = client($storeid, $scfg);
 	my $disks = disks($storeid, $scfg);
-	my $disk = $disks->{$volname} or return;
+	my $name = ($class->parse_volname($volname))[1];
+	my $disk = $disks->{$name} or return;
 	my @views = $disk->{naa} ? grep { index($_, view_name($disk)) == 0 } keys %$disks : ();
-	$client->delete_disk($disks->{$_}) for @views, $volname;
+	$client->delete_disk($disks->{$_}) for @views, $name;
 	return;
 }
 
@@ -362,7 +402,7 @@ sub activate_volume ($class, $storeid, $scfg, $volname, $snapname = undef, @) {
 	my $disk = disk($storeid, $scfg, $volname);
 	if ($snapname) {
 		my $view = lun_name($storeid, $scfg, view_name($disk, $snapname));
-		my $snapshot = resource($storeid, $scfg, $volname, snapshots => $snapname);
+		my $snapshot = snapshot_resource($storeid, $scfg, $volname, $snapname);
 		$disk = client($storeid, $scfg)->call(PUT => [@$snapshot, clones => $view]);
 	}
 	attach($link, valid_disk($disk));
@@ -388,9 +428,10 @@ sub rename_volume ($class, $scfg, $storeid, $volname, $vmid, $name = undef, @) {
 	$class->parse_volname($name);
 	my $naa = naa_of(disk($storeid, $scfg, $volname));
 	deactivate_with_views($class, $storeid, $scfg, $volname);
-	client($storeid, $scfg)->call(POST => resource($storeid, $scfg, $volname, 'rename'),
+	my $disk = client($storeid, $scfg)->call(
+		POST => resource($storeid, $scfg, $volname, 'rename'),
 		{ name => lun_name($storeid, $scfg, $name), naa => $naa });
-	return "$storeid:$name";
+	return "$storeid:" . volume_name($storeid, $scfg, $name, $disk);
 }
 
 # ---- snapshots, templates and clones
@@ -400,61 +441,77 @@ sub volume_snapshot_needs_fsfreeze ($class, @) {
 	return 1;
 }
 
+# Returns the state of a snapshot, or '' if there is none.
+my sub snapshot_state ($storeid, $scfg, $volname, $snapname) {
+	my $list = client($storeid, $scfg)
+	  ->call(GET => resource($storeid, $scfg, $volname, 'snapshots'));
+	my ($found) = grep { $_->{name} eq snapshot_name($snapname) } $list->{snapshots}->@*;
+	return $found ? $found->{state} : '';
+}
+
 sub volume_snapshot ($class, $scfg, $storeid, $volname, $snapname, @) {
-	client($storeid, $scfg)
-	  ->create(resource($storeid, $scfg, $volname, snapshots => $snapname));
+	my $snapshot = snapshot_resource($storeid, $scfg, $volname, $snapname);
+
+	# The answer to a repeated call cannot tell whose snapshot it is.
+	die "volume '$storeid:$volname' has a snapshot '$snapname' already\n"
+	  if snapshot_state($storeid, $scfg, $volname, $snapname);
 
 	# A snapshot that was deleted on the server leaves its view, with the old data.
 	delete_view($class, $storeid, $scfg, $volname, $snapname);
-	return;
+	return if eval { client($storeid, $scfg)->call(PUT => $snapshot) };
+
+	# Proxmox deletes only the snapshots that have succeeded.
+	my $error = $@;
+	eval { client($storeid, $scfg, poll => 1)->call(DELETE => $snapshot) }
+	  // warn "the snapshot '$snapname' may remain: $@";
+	die $error;
 }
 
 sub volume_snapshot_delete ($class, $scfg, $storeid, $volname, $snapname, @) {
 	delete_view($class, $storeid, $scfg, $volname, $snapname);
 	client($storeid, $scfg)
-	  ->call(DELETE => resource($storeid, $scfg, $volname, snapshots => $snapname));
+	  ->call(DELETE => snapshot_resource($storeid, $scfg, $volname, $snapname));
 	return;
 }
 
 # Proxmox asks this for all disks of a machine before it changes the first.
 sub volume_rollback_is_possible ($class, $scfg, $storeid, $volname, $snapname, @) {
-	my $list = client($storeid, $scfg)
-	  ->call(GET => resource($storeid, $scfg, $volname, 'snapshots'));
 	die "volume '$storeid:$volname' has no snapshot '$snapname'\n"
-	  if !any { $_->{name} eq $snapname && $_->{state} eq 'complete' } $list->{snapshots}->@*;
+	  if snapshot_state($storeid, $scfg, $volname, $snapname) ne 'complete';
 	return 1;
 }
 
+# Proxmox restores the old size in the machine's configuration, and expects it of the disk.
 sub volume_snapshot_rollback ($class, $scfg, $storeid, $volname, $snapname, @) {
+	my $snapshot = snapshot_resource($storeid, $scfg, $volname, $snapname);
 	$class->deactivate_volume($storeid, $scfg, $volname);
-	client($storeid, $scfg)
-	  ->call(POST => resource($storeid, $scfg, $volname, snapshots => $snapname, 'rollback'));
+	client($storeid, $scfg)->call_with_flag(POST => [@$snapshot, 'rollback'], 'resize');
 	return;
 }
 
 sub create_base ($class, $storeid, $scfg, $volname, @) {
 	my (undef, $name, $vmid, undef, undef, $is_base) = $class->parse_volname($volname);
 	die "volume '$storeid:$volname' is a template already\n" if $is_base;
-	my $base = $name =~ s/\Avm-/base-/r;
 	my $client = client($storeid, $scfg);
-	my $snapshot = resource($storeid, $scfg, $name, snapshots => $BASE_SNAPSHOT);
+	my $snapshot = snapshot_resource($storeid, $scfg, $name, $BASE_SNAPSHOT);
 
 	# The rename comes last, so each template has its snapshot. A failed attempt leaves one.
 	$class->deactivate_volume($storeid, $scfg, $name);
-	$client->call(DELETE => $snapshot);
-	$client->create($snapshot);
-	$class->rename_volume($scfg, $storeid, $name, $vmid, $base);
-	return $base;
+	$client->call($_ => $snapshot) for qw(DELETE PUT);
+	my $volid = $class->rename_volume($scfg, $storeid, $name, $vmid, $name =~ s/\Avm-/base-/r);
+	return $volid =~ s/\A.*?://r;
 }
 
-# A clone does not depend on its origin, so its name does not mention it.
 sub clone_image ($class, $scfg, $storeid, $volname, $vmid, $snapname = undef, @) {
 	my $is_base = ($class->parse_volname($volname))[5];
 	die "only a template or a snapshot can be cloned\n" if !$is_base && !$snapname;
 	my $name = $class->find_free_diskname($storeid, $scfg, $vmid);
-	my $source = resource($storeid, $scfg, $volname, snapshots => $snapname || $BASE_SNAPSHOT);
-	client($storeid, $scfg)->create([@$source, clones => lun_name($storeid, $scfg, $name)]);
-	return $name;
+	my $source = snapshot_resource($storeid, $scfg, $volname, $snapname || $BASE_SNAPSHOT);
+	return create_volume($storeid, $scfg, $name, sub ($client, $lun) {
+		my $clone = [@$source, clones => $lun];
+		return $client->call(PUT => $clone) if $snapname;
+		return $client->call_with_flag(PUT => $clone, 'linked');
+	});
 }
 
 1;

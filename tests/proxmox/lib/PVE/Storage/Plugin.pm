@@ -25,7 +25,7 @@ sub lookup ($class, $type) {
 
 # The lowest number that neither a disk nor a template of the machine has.
 sub find_free_diskname ($class, $storeid, $scfg, $vmid, @) {
-	my %taken = map { $_->{volid} =~ /-disk-(\d+)/ ? ($1 => 1) : () }
+	my %taken = map { $_->{volid} =~ /-$vmid-disk-(\d+)/ ? ($1 => 1) : () }
 	  $class->list_images($storeid, $scfg, $vmid)->@*;
 	my $number = 0;
 	$number++ while $taken{$number};

@@ -21,7 +21,7 @@ use PVE::Storage::Custom::Holdfast::Sessions qw(sessions);
 use PVE::Storage::Custom::Holdfast::System qw(entries locked read_line run write_line $RUN_DIR);
 use Time::HiRes qw(sleep);
 
-our @EXPORT_OK = qw(active attach detach link_path tidy);
+our @EXPORT_OK = qw(active attach detach link_path tidy unused_luns);
 
 # A test sets this before it loads the module.
 our $ROOT;
@@ -178,11 +178,15 @@ sub detach ($link) {
 
 # ---- scanning
 
+# Linux keeps the bits of the flat space addressing method in the number.
+my sub path_at ($session, $lun) {
+	return "$session->{host}:0:0:" . ($lun > 255 ? 16384 + $lun : $lun);
+}
+
 # Returns the disk's path in a session, after scanning its LUN number if necessary.
 my sub scan_path ($disk, $session) {
-	# Linux keeps the bits of the flat space addressing method in the number.
-	my $lun = $disk->{lun} > 255 ? 16384 + $disk->{lun} : $disk->{lun};
-	my $path = "$session->{host}:0:0:$lun";
+	my $path = path_at($session, $disk->{lun});
+	my $lun = $path =~ s/.*://r;
 	my $where = "LUN $disk->{lun} at $session->{portal}";
 
 	if (-e "$SCSI_DIR/$path") {
@@ -203,36 +207,51 @@ my sub scan_path ($disk, $session) {
 	die "$where is not ready\n";
 }
 
-# Returns the paths in all sessions that are up. One is enough; other failures are warnings.
+# Returns the paths in all sessions that are up, or without multipath the first. One is enough;
+# other failures are warnings.
 my sub scan ($disk) {
+	my $has_path = sub ($session) { naa_of(path_at($session, $disk->{lun})) eq $disk->{naa} };
+	my @sessions = grep { $_->{up} } sessions($disk->{target});
 	my (@paths, @errors);
-	for my $session (sessions($disk->{target})) {
-		next if !$session->{up};
+	for my $session (sort { $has_path->($b) <=> $has_path->($a) } @sessions) {
 		eval { push @paths, scan_path($disk, $session); 1 } or push @errors, $@;
+		last if @paths && !uses_multipath($disk->{naa});
 	}
 	die join('', @errors) || "no session with $disk->{target} is up\n" if !@paths;
 	warn $_ for @errors;
 	return @paths;
 }
 
-# Makes the kernel read the size again if the disk has grown.
+# Without multipath a disk has one path. With two, udev would move its name between them at each
+# event, and a mounted file system could be mounted again through the other one.
+my sub scan_one ($disk) {
+	my @paths = paths_of($disk->{naa});
+	my @kept = grep { is_open(block_device($_)) } @paths;
+	@kept = scan($disk) if !@kept;
+	for my $path (@paths) {
+		delete_path($path) if !any { $_ eq $path } @kept;
+	}
+	return @kept;
+}
+
+# Makes the kernel read the size again after a resize or a rollback.
 my sub update_size ($disk) {
-	my $is_small = sub ($device) { size_of($device) < $disk->{size} };
+	my $differs = sub ($device) { size_of($device) != $disk->{size} };
 	my ($map_device, $map) = map_of($disk->{naa});
 
 	my @paths = paths_of($disk->{naa});
-	write_line("$SCSI_DIR/$_/rescan", 1) for grep { $is_small->(block_device($_)) } @paths;
-	my @behind = grep { $is_small->(block_device($_)) } @paths;
+	write_line("$SCSI_DIR/$_/rescan", 1) for grep { $differs->(block_device($_)) } @paths;
+	my @behind = grep { $differs->(block_device($_)) } @paths;
 	die "no path reports the disk's size of $disk->{size} bytes\n" if @behind == @paths;
-	return if !$map || !$is_small->($map_device);
+	return if !$map || !$differs->($map_device);
 
-	# A path that is down would keep the map small. tidy() adds it again.
+	# A path that is down would keep the map's old size. tidy() adds it again.
 	for my $path (@behind) {
 		run('multipathd', 'del', 'path', block_device($path));
 		delete_path($path);
 	}
 	run('multipathd', 'resize', 'map', $map);
-	wait_until(sub { !$is_small->($map_device) }) or die "multipathd has not resized $map\n";
+	wait_until(sub { !$differs->($map_device) }) or die "multipathd has not resized $map\n";
 	return;
 }
 
@@ -248,7 +267,7 @@ my sub add_devices ($disk) {
 	mark($naa);
 	if (!uses_multipath($naa)) {
 		my $name = "$ROOT/dev/disk/by-id/scsi-3$naa";
-		my @devices = map { block_device($_) } scan($disk);
+		my @devices = map { block_device($_) } scan_one($disk);
 		wait_until(sub { leads_to($name, @devices) }) or die "udev has not created $name\n";
 		return $name;
 	}
@@ -311,7 +330,8 @@ sub tidy ($volumes) {
 			next if linked_naa($link) ne $naa;
 			eval {
 				fail_queued_io($naa) if $volume->{deleted};
-				$disk ? scan($disk) : remove_link($link);
+				remove_link($link) if !$disk;
+				scan($disk) if $disk && (uses_multipath($naa) || !paths_of($naa));
 				1;
 			} or warn "$link: $@";
 		}
@@ -321,6 +341,19 @@ sub tidy ($volumes) {
 		}
 	}, 'if free');
 	return;
+}
+
+# Returns those of a target's LUN numbers at which this node has no device; none during a scan.
+sub unused_luns ($target, @luns) {
+	my @unused;
+	locked('devices', sub {
+		my @sessions = sessions($target);
+		for my $lun (@luns) {
+			my @paths = map { path_at($_, $lun) } @sessions;
+			push @unused, $lun if !any { -e "$SCSI_DIR/$_" } @paths;
+		}
+	}, 'if free');
+	return @unused;
 }
 
 1;

@@ -5,15 +5,11 @@ package PVE::Storage::Custom::Holdfast::Sessions;
 use v5.36;
 
 use Exporter qw(import);
-use IO::Socket::IP;
-use PVE::Storage::Custom::Holdfast::System qw(entries locked read_line run);
+use PVE::Storage::Custom::Holdfast::System qw(entries locked probe read_line run);
 
 our @EXPORT_OK = qw(log_in sessions);
 
-# Seconds for a TCP connection. iscsiadm would wait much longer for a portal that is down.
-our $PROBE_TIMEOUT = 3;
-
-# Returns the sessions with a target, each as {host => SCSI host number, portal, up}.
+# Returns the sessions with a target, each as {host => SCSI host number, initiator, portal, up}.
 sub sessions ($target) {
 	my @sessions;
 	for my $id (entries('/sys/class/iscsi_session', qr/session(\d+)/)) {
@@ -25,6 +21,7 @@ sub sessions ($target) {
 		$address = "[$address]" if $address =~ /:/;
 		push @sessions, {
 			host => $host,
+			initiator => read_line("$session/initiatorname"),
 			portal => "$address:" . read_line("$connection/persistent_port"),
 			up => read_line("$session/state") eq 'LOGGED_IN',
 		};
@@ -60,8 +57,7 @@ sub log_in ($target, $portals, $chap) {
 	my @errors;
 	for my $portal (grep { !has_session($target, $_) } @$portals) {
 		eval {
-			IO::Socket::IP->new(PeerAddr => $portal, Timeout => $PROBE_TIMEOUT)
-			  or die "$@\n";
+			probe($portal);
 			locked('sessions', sub {
 				return if has_session($target, $portal);
 				log_in_at($target, $portal, $chap);

@@ -1,19 +1,36 @@
 # SPDX-License-Identifier: Apache-2.0
-# Files, locks and programs of the node. Proxmox runs in taint mode, so names from outside pass a
-# pattern before they are used.
+# Files, locks, programs and connections of the node. Proxmox runs in taint mode, so names from
+# outside pass a pattern before they are used.
 package PVE::Storage::Custom::Holdfast::System;
 
 use v5.36;
 
 use Exporter qw(import);
 use Fcntl qw(:flock);
+use File::Basename qw(dirname);
 use File::Path qw(make_path);
+use IO::Socket::IP;
 use PVE::Tools;
 
-our @EXPORT_OK = qw(entries locked read_line run write_line $RUN_DIR);
+our @EXPORT_OK = qw(entries locked probe put_line read_line run valid write_line $RUN_DIR);
 
 # The udev rules name this directory, too.
 our $RUN_DIR = '/run/holdfast-proxmox';
+
+# Seconds for a TCP connection. Programs would wait much longer for a network that is down.
+our $PROBE_TIMEOUT = 3;
+
+# Returns $value untainted.
+sub valid ($what, $value, $pattern) {
+	my ($checked) = ($value // '') =~ /\A($pattern)\z/
+	  or die "invalid $what '" . ($value // '') . "'\n";
+	return $checked;
+}
+
+# Returns a connection to ADDRESS:PORT, or dies.
+sub probe ($peer) {
+	return IO::Socket::IP->new(PeerAddr => $peer, Timeout => $PROBE_TIMEOUT) // die "$@\n";
+}
 
 # Returns the first capture of $pattern for each entry of a directory that matches as a whole.
 sub entries ($dir, $pattern) {
@@ -33,6 +50,13 @@ sub write_line ($file, $line) {
 	open(my $handle, '>', $file) or die "cannot open $file: $!\n";
 	print {$handle} "$line\n";
 	close $handle or die "cannot write $file: $!\n";
+	return;
+}
+
+# Replaces a private file atomically, and creates its directory.
+sub put_line ($file, $line) {
+	make_path(dirname($file));
+	PVE::Tools::file_set_contents($file, "$line\n", oct 600);
 	return;
 }
 

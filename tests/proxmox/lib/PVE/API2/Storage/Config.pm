@@ -36,7 +36,11 @@ sub update ($class, $parameters) {
 	my $cfg = PVE::Storage::config();
 	my $plugin = PVE::Storage::Plugin->lookup($cfg->{ids}{$id}{type});
 	my %sensitive = take_sensitive($plugin, \%update);
-	$plugin->on_update_hook($id, \%update, %sensitive);
+	if ($plugin->api < 13) {
+		$plugin->on_update_hook($id, \%update, %sensitive);
+	} else {
+		$plugin->on_update_hook_full($id, $cfg->{ids}{$id}, \%update, undef, \%sensitive);
+	}
 	$cfg->{ids}{$id}->@{ keys %update } = values %update;
 	return PVE::Storage::write_config($cfg);
 }
