@@ -3,7 +3,7 @@
 # Sourced by scenarios after lib.sh. Two gateways, gw1 and gw2, serve the LUNs of `disk` together: images in a Ceph cluster of plain
 # processes. gw1 is on fabric 1 in portal group 1, gw2 on fabric 2 in group 2. So a host has a path to each, and path_cut takes one away.
 #
-#	ceph_start		starts Ceph; boot guests meanwhile
+#	ceph_start [ADDRESS]	starts Ceph; boot guests meanwhile. With an address of a fabric they can reach it
 #	gateways_start		starts both gateways when Ceph is ready
 #	gateway_start N, gateway_kill N, gateway_stop N	one gateway: SIGKILL, and a clean stop
 #	gateway_signal N NAME	sends a signal to it
@@ -27,7 +27,7 @@ ceph_start() {
 	HF_CEPH=$(hf_memory_dir)/ceph
 	mkdir "$HF_CEPH"
 	# The cluster listens on the namespace's own 127.0.0.1. Its processes are in one group with this shell, which waits for them.
-	in_net_start ceph bash -c '. "$1/tests/rbd/ceph.sh"
+	in_net_start ceph env ceph_address="${1:-}" bash -c '. "$1/tests/rbd/ceph.sh"
 		ceph_up "$2" 13598 && timeout 240 ceph -c "$ceph_conf" osd pool create holdfast 8 && touch "$2/up"
 		wait' ceph "$HF_TOP" "$HF_CEPH" >"$HF_RUN/ceph.log" 2>&1
 }

@@ -4,15 +4,11 @@
 # shellcheck disable=SC2016,SC2034 # guests expand their commands; lib.sh reads the variables
 # shellcheck source=/dev/null
 . "$(dirname "$0")/lib.sh"
+. "$HF_DIR/lib-systemd.sh"
 hf_begin systemd
-[ "$HF_TARGET" = holdfast ] || skip "needs holdfastd as the target"
-! grep -qE '__(asan|tsan)_init' "$HF_DAEMON" || skip "sanitizer builds do not run in a guest"
-HF_ROOT_KIND=systemd config=/etc/holdfast/holdfast.yaml
+systemd_begin
+config=/etc/holdfast/holdfast.yaml
 
-bundle "$HF_DAEMON"
-bundle "$(dirname "$HF_DAEMON")/holdfast"
-sed 's,@PREFIX@,/usr,' "$HF_TOP/conf/holdfast.service" >"$HF_RUN/share/holdfast.service"
-cp "$HF_TOP/conf/holdfast.sysusers" "$HF_RUN/share/"
 # The disk is where PrivateTmp= would lose it. The witness needs CAP_SYS_NICE.
 cat >"$HF_RUN/share/holdfast.yaml" <<-END
 	portals: [{name: a, listen: "10.77.1.11:3260"}]
@@ -24,13 +20,11 @@ cat >"$HF_RUN/share/holdfast.yaml" <<-END
 END
 
 cat >"$HF_RUN/share/server.sh" <<-'END'
-	. /hf/guest-lib.sh
 	running() { [ "$(systemctl is-active holdfast)" = active ]; }
 	closed() { [ -z "$(ss -Htln sport = :3260)" ]; }
 END
 
-# server COMMANDS: runs them in the namespaces in which systemd is process 1.
-server_says() { guest_says a "nsenter -t \$(pgrep -xo systemd) -p -m -r -w bash -c $(printf %q ". /hf/server.sh; GUARD=$HF_GUARD; $1")"; }
+server_says() { systemd_says a ". /hf/server.sh; $1"; }
 server() { server_says "$1" >/dev/null; }
 unit() { server_says "systemctl show holdfast -p $1" | sort | cut -d= -f2 | xargs; }
 process() { guest_says a 'cat /proc/$(pgrep -x holdfastd)/status' | sed -En 's/^(Uid|CapEff|NoNewPrivs|Seccomp):\s0*(\w+).*/\2/p' | xargs; }
@@ -81,22 +75,12 @@ life_cycle() {
 	expect "uid, capabilities and sandbox" "$(process)" "$2 1 2"
 }
 
-guest_boot a
+HF_GUEST_MEMORY=448M guest_boot a # half of it is its disk, which must not get nearly full
 guest_boot b
-guest a 'cp -n /hf/holdfast*/lib/* /usr/lib/x86_64-linux-gnu/ || :
-	install /hf/holdfastd/program /usr/sbin/holdfastd
-	install /hf/holdfast/program /usr/bin/holdfast
-	install -D -m 600 -t /etc/holdfast /hf/holdfast.yaml
-	cp /hf/holdfast.service /lib/systemd/system/
-	cp /hf/holdfast.sysusers /usr/lib/sysusers.d/holdfast.conf
+systemd_boot a 'install -D -m 600 -t /etc/holdfast /hf/holdfast.yaml
 	mkdir /var/tmp/disks
-	systemctl enable holdfast
-	systemctl mask iscsid.socket {iscsid,open-iscsi,e2scrub_reap,ssh,systemd-{udevd,udev-trigger}}.service {getty,timers}.target
-	mount -t cgroup2 none /sys/fs/cgroup
-	container=other setsid unshare --pid --fork --mount-proc /lib/systemd/systemd --unit=multi-user.target --show-status=no &
-	wait_for test -S /run/systemd/journal/stdout'
-server 'wait_for running
-	setsid journalctl -f -n all -u holdfast -o short-monotonic >/hf/a/journal.log 2>&1 &'
+	systemctl enable holdfast'
+server 'wait_for running'
 guest b 'initiator_patient; initiator_start
 	iscsiadm -m discovery -t sendtargets -p 10.77.1.11:3260
 	iscsiadm -m node -T $IQN --login

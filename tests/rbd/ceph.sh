@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# A Ceph cluster for tests: one monitor and one OSD, plain processes on 127.0.0.1 that keep their data in a directory. A script sources this.
+# A Ceph cluster for tests: one monitor and one OSD, plain processes that keep their data in a directory. They listen on 127.0.0.1, or on
+# $ceph_address if that is set. A script sources this.
 #
 #	ceph_up DIR PORT	starts it; the monitor listens on PORT. 0 when a pool `rbd` can be used (8 s)
 #	ceph_down		ends the processes that ceph_up started
@@ -14,6 +15,7 @@
 # Variables that ceph_up sets: ceph_conf (for clients), mon_pid, osd_pid; osd_more: osd_more_pid. client.admin may do everything; client.holdfast has the
 # capabilities that docs/ceph.md tells administrators to give it.
 mon_pid='' osd_pid='' osd_more_pid='' osd_more_pids=''
+: "${ceph_address:=127.0.0.1}"
 
 # ceph_conf_make DIR PORT: a quick Paxos, as there is one monitor. A client that died is noticed after 12 s instead of 30, or after
 # $ceph_watch_s if that is set. One that lives renews its watches every second.
@@ -25,11 +27,11 @@ ceph_conf_make() {
 	cat <<-END
 		[global]
 		fsid = 5b7e1c1e-54a2-4b6f-9a55-0b7f1e3f9d10
-		mon_host = v2:127.0.0.1:$2
+		mon_host = v2:$ceph_address:$2
 		ms_bind_msgr1 = false
 		ms_bind_port_min = 13620
 		ms_bind_port_max = 13799
-		public_network = 127.0.0.0/8
+		public_network = ${ceph_address%.*}.0/24
 		keyring = $1/keyring
 		run_dir = $1
 		admin_socket =
@@ -75,7 +77,7 @@ ceph_up() {
 		ceph-authtool "$1/keyring" --gen-key -n client.admin --cap mon 'allow *' --cap osd 'allow *' --cap mgr 'allow *'
 		ceph-authtool "$1/keyring" --gen-key -n osd.0 --cap mon 'allow profile osd' --cap osd 'allow *'
 		ceph-authtool "$1/keyring" --gen-key -n client.holdfast --cap mon 'profile rbd' --cap osd 'profile rbd'
-		monmaptool --create --clobber --fsid 5b7e1c1e-54a2-4b6f-9a55-0b7f1e3f9d10 --addv a "[v2:127.0.0.1:$2]" "$1/monmap" &&
+		monmaptool --create --clobber --fsid 5b7e1c1e-54a2-4b6f-9a55-0b7f1e3f9d10 --addv a "[v2:$ceph_address:$2]" "$1/monmap" &&
 			ceph-mon -c "$ceph_conf" -i a --mkfs --monmap "$1/monmap" --keyring "$1/keyring"
 	} > "$1/mkfs.out" 2>&1 || { cat "$1/mkfs.out"; return 1; }
 	mon_up
