@@ -75,7 +75,7 @@ If it crashes, its connections are lost and the main process starts a new one wi
 :[ closed before TLS
 |[ Open connections
 :[ 128 from one address, 512 in all
-:[ closed before TLS
+:[ closed before TLS, or left waiting
 |[ Time to send a request, to receive a response, or idle
 :[ 10 s
 :[ closed

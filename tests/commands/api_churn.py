@@ -15,6 +15,9 @@ ROUNDS = 10000
 WINDOW = 1000
 LUN_NUMBERS = 4096
 
+# Resident memory is to show what is allocated. By default it also has the freed memory that the arena of each thread keeps.
+os.environ["GLIBC_TUNABLES"] = "glibc.malloc.arena_max=1:glibc.malloc.mmap_threshold=65536"
+
 
 def figure(name, value, unit, aim):
     """As in tests/figure.sh."""

@@ -43,6 +43,11 @@ struct exchange {
 	bool admitted;
 	size_t body_len; /* may be more than was stored */
 	char body[API_BODY_MAX];
+	/* From here on, a thread of its own has the exchange while the connection is suspended. */
+	struct MHD_Connection *connection; /* NULL: it has not been forwarded */
+	struct api_message message;
+	struct channel_reply reply;
+	char *text; /* of the reply; NULL: no channel was free */
 };
 
 static struct {
@@ -201,25 +206,54 @@ static void pool_put(struct channel_pool *pool, int fd)
 	pthread_mutex_unlock(&http.lock);
 }
 
-static enum MHD_Result forward(struct MHD_Connection *c, const struct api_message *m)
+static void *ask(void *exchange)
 {
-	const bool reads = m->method == API_GET;
+	struct exchange *x = exchange;
+	const bool reads = x->message.method == API_GET;
 	struct channel_pool *pool = reads ? &http.reads : &http.changes;
 	const int fd = pool_take(pool, reads ? READ_WAIT_S : 0);
-	struct api_response rs = { 0 };
-	struct channel_reply reply;
-	char *text;
 
-	if (fd < 0) {
-		api_fail(&rs, 503, "busy", "try again later", "too many requests are in progress");
-		return refuse(c, &rs);
+	if (fd >= 0) {
+		/* A channel that is out of step is useless. A new process gets new ones. */
+		if (!channel_send(fd, &x->message, sizeof(x->message)) ||
+		    !channel_receive(fd, &x->reply, sizeof(x->reply)))
+			_exit(1);
+		x->text = malloc((size_t)x->reply.len + 1);
+		if (!x->text || !channel_receive(fd, x->text, x->reply.len))
+			_exit(1);
+		pool_put(pool, fd);
 	}
-	/* A channel that is out of step is useless. A new process gets new ones. */
-	if (!channel_send(fd, m, sizeof(*m)) || !channel_receive(fd, &reply, sizeof(reply)) ||
-	    !(text = malloc((size_t)reply.len + 1)) || !channel_receive(fd, text, reply.len))
-		_exit(1);
-	pool_put(pool, fd);
-	return respond(c, reply.status, text, reply.len);
+	MHD_resume_connection(x->connection);
+	return NULL;
+}
+
+/*
+ * Only the library's one thread uses TLS. With a thread for each connection, GnuTLS 3.7 would keep
+ * some memory for each until the process ends.
+ */
+static enum MHD_Result forward(struct MHD_Connection *c, struct exchange *x)
+{
+	pthread_t thread;
+
+	x->connection = c;
+	MHD_suspend_connection(c);
+	if (pthread_create(&thread, NULL, ask, x))
+		MHD_resume_connection(c);
+	else
+		pthread_detach(thread);
+	return MHD_YES;
+}
+
+static enum MHD_Result pass_reply(struct MHD_Connection *c, struct exchange *x)
+{
+	struct api_response rs = { 0 };
+	char *text = x->text;
+
+	x->text = NULL;
+	if (text)
+		return respond(c, x->reply.status, text, x->reply.len);
+	api_fail(&rs, 503, "busy", "try again later", "too many requests are in progress");
+	return refuse(c, &rs);
 }
 
 /* ---- requests -------------------------------------------------------------------------------- */
@@ -239,8 +273,10 @@ static void on_completed(void *arg, struct MHD_Connection *c, void **context,
 {
 	struct exchange *x = *context;
 
-	if (x)
+	if (x) {
 		free(x->url);
+		free(x->text);
+	}
 	free(x);
 	*context = NULL;
 	set_deadline(c, clock_ns(CLIENT_S));
@@ -268,22 +304,22 @@ static bool admit(struct MHD_Connection *c, struct api_response *rs)
 	return body_fits(strtoull(header(c, "Content-Length") ?: "0", NULL, 10), rs);
 }
 
-static enum MHD_Result complete(struct MHD_Connection *c, const char *method,
-				const struct exchange *x)
+static enum MHD_Result complete(struct MHD_Connection *c, const char *method, struct exchange *x)
 {
 	const struct api_input in = { method, x->url, header(c, "Authorization"), x->body,
 				      x->body_len };
 	struct api_response rs = { 0 };
-	struct api_message m;
 
 	set_deadline(c, NEVER);
-	if (!body_fits(x->body_len, &rs) || !api_message_encode(&m, &in, &rs))
+	if (!body_fits(x->body_len, &rs) || !api_message_encode(&x->message, &in, &rs))
 		return refuse(c, &rs);
-	address_text(client_address(c), m.peer);
-	return forward(c, &m);
+	address_text(client_address(c), x->message.peer);
+	return forward(c, x);
 }
 
-/* The library calls it after the headers, for each part of the body, and at the end. */
+/*
+ * The library calls it after the headers, for each part of the body, at the end, and after ask().
+ */
 static enum MHD_Result on_request(void *arg, struct MHD_Connection *c, const char *path,
 				  const char *method, const char *version, const char *data,
 				  size_t *len, void **context)
@@ -293,6 +329,8 @@ static enum MHD_Result on_request(void *arg, struct MHD_Connection *c, const cha
 
 	if (!x || !x->url)
 		return MHD_NO;
+	if (x->connection)
+		return pass_reply(c, x);
 	if (!x->admitted) {
 		x->admitted = true;
 		return admit(c, &rs) ? MHD_YES : refuse(c, &rs);
@@ -309,7 +347,7 @@ static enum MHD_Result on_request(void *arg, struct MHD_Connection *c, const cha
 
 bool http_start(const struct http_options *o)
 {
-	const unsigned flags = MHD_USE_TLS | MHD_USE_THREAD_PER_CONNECTION |
+	const unsigned flags = MHD_USE_TLS | MHD_ALLOW_SUSPEND_RESUME |
 			       MHD_USE_INTERNAL_POLLING_THREAD | MHD_USE_POLL | MHD_USE_ITC;
 
 	http.requests.per_second = o->rate;
