@@ -147,9 +147,6 @@ static uint64_t hash_value(uint64_t h, const struct schema_key *k, const void *s
 	case SCHEMA_STRING:
 	case SCHEMA_CHARS:
 		at = k->type == SCHEMA_STRING ? *(const char *const *)at : at;
-		/* Gateways of versions without this key must get the same digest. */
-		if (!strcmp(k->name, "previous_secret") && !*at)
-			return 0;
 		return k->secret && at ? hash_secret(h, at) : hash_text(h, at);
 	case SCHEMA_UUID:
 	case SCHEMA_NETWORK:
