@@ -44,6 +44,9 @@ class Backups(ClusterTest):
     def state_of_job(self):
         return self.standby.json("backup", "list")["jobs"][0]["state"]
 
+    def test_a_directory_is_needed_on_every_gateway(self):
+        self.assertIn("every gateway must mount", self.standby.text("backup", "add", "job", "luns=disk", f"to={self.dir}/b", "manual=on"))
+
     def test_one_key_and_one_state(self):
         line = self.authorize(self.standby)
         self.assertEqual(self.owner.text("backup", "key", self.to), line)

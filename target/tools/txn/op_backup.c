@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Part of ops.h: adds, changes and removes the entries of the section `backups`. */
+#include "target/base/json.h"
 #include "target/tools/txn/txn_edit.h"
 
 static const yaml_node_t *jobs_of(const struct txn *t)
@@ -43,6 +44,9 @@ bool txn_backup_add(struct txn *t, const char *name, const struct txn_key *keys,
 	}
 	if (!json_is_true(json_object_get(item, "manual")))
 		txn_note(t, "the first backup begins at once; see 'holdfast backup list'");
+	if (t->shared && *json_get_text(item, "to") == '/')
+		txn_note_add(t, "every gateway must mount the same file system at %s",
+			     json_get_text(item, "to"));
 	return txn_append(t, t->edit.doc.root, "backups", item);
 }
 
