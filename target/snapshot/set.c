@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "target/base/min.h"
 #include "target/config/config_diff.h"
 #include "target/log/log.h"
 #include "target/lu/lu.h"
@@ -407,7 +408,7 @@ static void count(struct snapshot_set *s, uint64_t number, const struct snapshot
 		sum->count++;
 		sum->newest = i->time;
 		sum->used += i->used;
-		sum->largest = i->size > sum->largest ? i->size : sum->largest;
+		sum->largest = max_u64(i->size, sum->largest);
 		if (!snapshot_is_scheduled(i->name))
 			continue;
 		s->scheduled_at = s->last_scheduled = i->time;

@@ -4,9 +4,9 @@
 #include <pwd.h>
 #include <string.h>
 #include <unistd.h>
-#include <unistd.h>
 
 #include "target/base/json.h"
+#include "target/config/config_read.h"
 #include "target/repository/serve.h"
 #include "target/tools/cli/cli_ask.h"
 #include "target/tools/cli/cli_error.h"
@@ -15,7 +15,6 @@
 #include "target/tools/cli/cli_table.h"
 #include "target/tools/txn/restore.h"
 #include "target/tools/txn/txn_edit.h"
-#include "target/config/config_read.h"
 #include "target/user/access.h"
 #include "target/user/directory.h"
 
