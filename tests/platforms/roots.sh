@@ -46,7 +46,8 @@ root_bootstrap() {
 root_run() {
 	cp -L --remove-destination /etc/hosts /etc/resolv.conf "$1/etc" 2> /dev/null
 	# shellcheck disable=SC2016 # the inner shell's arguments
-	unshare --mount --pid --fork --kill-child sh -ec 'mount -t proc proc "$1/proc"; mount --rbind /dev "$1/dev"; exec chroot "$@"' sh "$1" \
+	unshare --mount --pid --fork --kill-child sh -ec \
+		'mount --bind "$1" "$1"; mount -t proc proc "$1/proc"; mount --rbind /dev "$1/dev"; exec chroot "$@"' sh "$1" \
 		env -i -C /src PATH=/usr/sbin:/usr/bin LC_ALL=C.UTF-8 DEBIAN_FRONTEND=noninteractive ${http_proxy:+"http_proxy=$http_proxy"} \
 		sh -ec "$2"
 }

@@ -5,6 +5,7 @@
 #	tests/platforms/run.sh NAME
 #
 #	debian12, debian13	the README's commands on a fresh machine; the installed package serves a disk (root, downloads)
+#	ceph18			the RBD backend and gateways with the Ceph of Debian 13 (root, downloads once)
 #	arm64			cross-compiles the programs (root, downloads once)
 #	gcc-O0, clang		compile the programs and the tests
 #	no-apt			`make deps` on a system that is not Debian
@@ -75,6 +76,18 @@ debian() {
 	is "the package serves a disk" serves "$server" 'mkdir -p /var/lib/holdfast /run/holdfast; holdfastd --check; holdfastd' /srv/csv.img
 }
 
+ceph18() {
+	local root=$tmp/root test
+	need_root
+	must "a root with Ceph" root_make "$root" trixie --include="$(packages 'build|ceph' | tr ' ' ,),jq,procps,libcunit1-dev,libiscsi-bin,qemu-utils,qemu-block-extra"
+	must "the sources are copied" copy_sources "$root"
+	must "it is Ceph 18" root_run "$root" 'ceph-osd --version | grep "version 18\."'
+	must "make" root_run "$root" "make -j$(nproc) WERROR=1 CFLAGS=-O0 all rbd-tests bench-tools"
+	for test in 'rbd/run.sh build' 'gateways/setup.sh build' 'gateways/soak.sh build Gateways'; do
+		is "$test" root_run "$root" "unshare --net sh -c 'ip link set lo up; tests/$test'"
+	done
+}
+
 arm64() {
 	local root=$tmp/root libraries program
 	need_root
@@ -123,10 +136,11 @@ trap 'rm -rf --one-file-system "$tmp"' EXIT
 case ${1:-} in
 debian12) debian bookworm ;;
 debian13) debian trixie ;;
+ceph18) ceph18 ;;
 arm64) arm64 ;;
 gcc-O0) compile CC=gcc CFLAGS=-O0 ;;
 clang) compile CC=clang-19 CFLAGS=-O0 ;;
 no-apt) no_apt ;;
-*) sed -n '5,10s/^#//p' "$0" >&2; exit 2 ;;
+*) sed -n '5,11s/^#//p' "$0" >&2; exit 2 ;;
 esac
 end

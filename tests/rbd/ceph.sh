@@ -53,6 +53,7 @@ ceph_conf_make() {
 		osd_data = $1/osd
 		admin_socket = $1/\$name.asok
 		osd_objectstore = bluestore
+		osd_class_dir = $(echo /usr/lib/*/rados-classes)
 		osd_client_watch_timeout = ${ceph_watch_s:-12}
 		osd_pool_default_read_lease_ratio = 180
 		bluestore_block_size = 4294967296
