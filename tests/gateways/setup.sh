@@ -10,22 +10,12 @@
 . tests/gateways/lib.sh
 # shellcheck source=/dev/null
 . tests/gateways/faults.sh
+# shellcheck source=/dev/null
+. tests/gateways/lib_init.sh
 
-NEW=(--platform kvm --host "a=${IQN}:a" --disk vms=64M --prefix "${IQN}")
 PATHS=${port[1]},${port[2]}
 
-init() { # N CLUSTER OPTION...
-	timeout 120 "${D}/holdfast" init --cluster "$2" --gateway "gw$1" --ceph-conf "${ceph_conf}" --network 127.0.0.1/8 \
-		--port "${port[$1]}" --user "$(id -un)" --config "${D}/etc.$1/holdfast.yaml" --socket "${D}/$1.sock" \
-		--state-dir "${D}/new.$1" --data-dir "${D}/data" "${@:3}" < /dev/null > "${out}" 2> "${err}"
-}
 init_fails() { ! init "${@:2}" && grep -q -- "$1" "${err}" && [[ ! -e ${D}/etc.$2 ]]; } # WHY N CLUSTER OPTION...
-launch() { # N
-	healthy "$1" 1
-	env "LD_PRELOAD=${lease_clock} ${asan}" "GW_NUMBER=$1" "${B}/holdfastd" --config "${D}/etc.$1/holdfast.yaml" 2>> "${D}/log.$1" &
-	gw[$1]=$!
-}
-healthy_status() { soon admin "$1" status --check; }
 # standby LUN: sets o to its owner, and s to the other one of two gateways
 standby() { soon owner_known "$1" && soon has "$1" "${o}" && s=$((3 - o)); }
 at_standby() { standby "$1" && admin "${s}" "${@:2}"; } # LUN ARGUMENTS...
