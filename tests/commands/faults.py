@@ -184,7 +184,7 @@ class Faults(CommandTest):
 
     def fail_flush(self):
         self.does(0, "fill", 0, 512, 0x11)
-        self.injectors["daemon"].arm(FAIL, 1, "fdatasync")
+        self.injectors["daemon"].arm(FAIL, 1, "fdatasync disk.img")
         self.session.send(0, *nexus.COMMANDS["sync"]())
         self.assertNotEqual(self.session.status(), 0)
         self.injectors["daemon"].disarm()

@@ -105,7 +105,7 @@ class Jobs(CommandTest):
     def test_rollback_needs_force(self):
         rollback = ("snapshot", "rollback", "disk@one", "--force", "--no-snapshot")
         self.text("lun", "offline", "disk", "--force")
-        process = self.held(*rollback, at="rename", nth=1)
+        process = self.held(*rollback, at="rename .changes", nth=1)
         self.refused(1, "needs_force", "job", "cancel", str(self.job()["job"]))
         self.cancel("--force")
         self.ends(process, 1, "the job was cancelled")
@@ -116,7 +116,7 @@ class Jobs(CommandTest):
         self.assertEqual(self.data("disk"), 1)
 
     def test_deletions_are_not_cancelled(self):
-        for command, at in (("snapshot delete disk@two", "rename"), ("lun delete disk --force", "rmdir")):
+        for command, at in (("snapshot delete disk@two", "rename .deleted"), ("lun delete disk --force", "rmdir")):
             process = self.held(*command.split(), at=at, nth=1)
             job = self.job()
             self.assertEqual((job["kind"], job["luns"]), (" ".join(command.split()[:2]), ["disk"]))
@@ -125,7 +125,7 @@ class Jobs(CommandTest):
             self.ends(process, 0)
 
     def test_cancelled_send(self):
-        process = self.held("snapshot", "send", "disk@one", "stream", at="pread", nth=1)
+        process = self.held("snapshot", "send", "disk@one", "stream", at="pread one.img", nth=1)
         self.assertEqual(self.job()["kind"], "snapshot send")
         self.cancel()
         self.ends(process, 1, "incomplete")
