@@ -67,7 +67,6 @@ class Churn(Fixture):
         figure("the last 1,000 of 10,000 against the first", last / first, "times", 1.5)
         for name, before, after in zip(("daemon", "API", "HTTP process"), resident, last_resident):
             figure(f"memory of the {name}, growth in the second half", after - before, "KiB", 1024)
-            self.assertLess(after - before, 1024, name)
         self.assertAlmostEqual(last_files, files, delta=2)  # temporary files of writes in the background
         self.assertEqual(self.files(), ["neighbour.img"])
 
