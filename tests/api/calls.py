@@ -640,6 +640,11 @@ class Images(Pool):
         self.assertEqual({disk["name"]: disk["parent"] for disk in self.gives(200, "listDisks")["disks"] if "parent" in disk},
                          {"copy": "base", "second": "copy"})
 
+    def test_stored_names_of_linked_clones(self):
+        for name, image in (("base", "disk-5e0c9b1a77d2f043"), ("copy", "disk-0b7f1e3f9d10c4a2-5e0c9b1a77d2f043-000663c7d25162b7")):
+            self.cli("lun", "add", "kvm", name, "backend=rbd", f"image={image}", "size=1M", *self.place())
+        self.assertEqual(self.gives(200, "getDisk", disk="copy")["parent"], "base")
+
     def test_other_cluster(self):
         (self.dir / "ceph/2.conf").touch()
         self.assertEqual(self.names(token=self.new_token("far", place=["pool=rbd", f"ceph_conf={self.dir}/ceph/2.conf"])), [])

@@ -55,6 +55,14 @@ sub portals ($scfg, @offered) {
 		['a:3260', '[fd00::1]:3260', 'b:1'], 'configured portals');
 	refused('a bad portal', qr/invalid portal/, \&portals, { server => 'a' }, 'a/b:1');
 }
+{
+	my $settings = 'PVE::Storage::Custom::Holdfast::Settings';
+	PVE::Storage::Custom::Holdfast::System::put_line("$GIVEN{dir}/node-state/stored",
+		'1 nas 3261 - iqn.2026-11.com.example:data 10.0.1.1:3260 [fd00::1]:3260');
+	is_deeply([($settings->can('login_of')->('stored', { server => 'nas', port => 3261 }))[0, 1]],
+		['iqn.2026-11.com.example:data', ['10.0.1.1:3260', '[fd00::1]:3260']],
+		"version 1 of a node's cache");
+}
 
 # ---- adding a storage
 
