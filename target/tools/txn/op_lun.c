@@ -41,6 +41,15 @@ bool txn_may_come_later(struct txn *t)
 	return may;
 }
 
+/*
+ * Gateways choose its owner a moment after the reload, and another may still be closing its image.
+ */
+static bool is_being_opened(const struct txn *t, const json_t *status)
+{
+	return txn_string_is(status, "state", "opening") ||
+	       (t->shared && txn_string_is(status, "state", "waiting_for_lock"));
+}
+
 bool txn_is_unservable(struct txn *t, const char *advice)
 {
 	static const char *const states[] = { "absent",	    "unfit",   "strange_state",
@@ -50,8 +59,7 @@ bool txn_is_unservable(struct txn *t, const char *advice)
 	json_t *status = lun_status(t);
 	bool unservable = false;
 
-	/* Gateways decide who opens it a moment after the reload. */
-	for (unsigned i = 0; i < POLLS && txn_string_is(status, "state", "opening"); i++) {
+	for (unsigned i = 0; i < POLLS && is_being_opened(t, status); i++) {
 		usleep(POLL_US);
 		json_decref(status);
 		status = lun_status(t);
