@@ -146,7 +146,7 @@ ok "its name is free" add doomed
 ok "a LUN that is online is deleted" does lun delete doomed --force
 ok "with its image" no_image doomed
 request "{\"cmd\": \"lun space\", \"pool\": \"rbd\", \"user\": \"holdfast\", \"ceph_conf\": \"$ceph_conf\"}"
-ok "a pool's space needs a manager, which this cluster lacks" json '.hint | test("Ceph manager")'
+ok "without a manager, a pool has its LUNs but no space" json '.result | .total == 0 and .luns == 4'
 
 # What was acknowledged survives a daemon that is killed, and the next one need not wait for Ceph to notice.
 ok "the image is served" soon state_is account ready
