@@ -218,8 +218,8 @@ static void test_other_texts(void)
 		text[places[i]] = 'x';
 		CU_ASSERT_FALSE(config_digest_parse(d, text, cells));
 	}
-	/* Gateways of other builds must get the same sums. */
-	CU_ASSERT_EQUAL(d->cells[DIGEST_CELLS - 1].sums[0], 1325758);
+	/* Gateways of other builds with the same keys must get the same sums. */
+	CU_ASSERT_EQUAL(d->cells[DIGEST_CELLS - 1].sums[0], 16213322);
 	config_digest_free(d);
 	config_free(c);
 }

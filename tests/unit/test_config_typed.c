@@ -51,8 +51,8 @@ static void test_blanks(void)
 	/* A secret ends at its comma, and its rest is not shown. */
 	bad(TARGET "auth: {user: u, secret: twelve-bytes,horse}\n",
 	    "t.yaml:3: targets[0].auth: unknown key (expected one of user, secret, secret_file, "
-	    "mutual_user, mutual_secret, mutual_secret_file, optional, allow_short_secret; a value "
-	    "with a comma needs quotes)\n");
+	    "previous_secret, mutual_user, mutual_secret, mutual_secret_file, optional, "
+	    "allow_short_secret; a value with a comma needs quotes)\n");
 	bad(TARGET "auth: {user: u, secret:twelve-bytes}\n",
 	    "t.yaml:3: targets[0].auth.secret: no blank behind the colon (expected KEY: VALUE)\n"
 	    "t.yaml:3: targets[0].auth.secret: missing (expected a secret, or secret_file, as user "
