@@ -232,7 +232,8 @@ prepare-ceph:
 	@$(BUILD_FOR_TESTS) CC=clang SAN=address,undefined B=$(B)-asan all
 prepare-rest:
 	@.ci/deps build deb test rest
-	@$(BUILD_FOR_TESTS) all bench-tools tools pr-tests $(B)/tests/daemon/holdfastd-steps $(B)/tests/mock/holdfastd
+	@$(BUILD_FOR_TESTS) all bench-tools tools pr-tests $(B)/tests/daemon/holdfastd-steps $(B)/tests/mock/holdfastd \
+		$(B)/tests/mock/holdfast
 prepare-kernels:
 	@.ci/deps build test ceph kernels
 	@$(BUILD_FOR_TESTS) all bench-tools tools pr-tests pr-mutants
