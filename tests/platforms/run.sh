@@ -77,9 +77,9 @@ debian() {
 }
 
 ceph18() {
-	local root=$tmp/root test
+	local root=$tmp/root test tools=jq,procps,libcunit1-dev,libiscsi-bin,qemu-utils,qemu-block-extra,python3-jsonschema,python3-yaml
 	need_root
-	must "a root with Ceph" root_make "$root" trixie --include="$(packages 'build|ceph' | tr ' ' ,),jq,procps,libcunit1-dev,libiscsi-bin,qemu-utils,qemu-block-extra"
+	must "a root with Ceph" root_make "$root" trixie --include="$(packages 'build|ceph' | tr ' ' ,),$tools"
 	must "the sources are copied" copy_sources "$root"
 	must "it is Ceph 18" root_run "$root" 'ceph-osd --version | grep "version 18\."'
 	must "make" root_run "$root" "make -j$(nproc) WERROR=1 CFLAGS=-O0 all rbd-tests bench-tools"
