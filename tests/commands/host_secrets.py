@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The rotation of CHAP secrets, and `host script` for Linux. tests/cluster/init.sh has both with open-iscsi, and windows.py for Windows."""
 import os
+import re
 import subprocess
 
 from cluster_fixture import ClusterTest
@@ -60,6 +61,19 @@ class Rotation(InitTest):
         second = self.rotate("--keep-previous")["secret"]
         third = self.rotate()["secret"]
         self.assertEqual([self.login(secret) for secret in (self.old, second, third)], [REFUSED, REFUSED, "open 1"])
+
+    def test_a_new_mutual_secret_leaves_a_rotation_alone(self):
+        self.rotate("--keep-previous")
+        self.rotate("--mutual", "--user", "target")
+        self.assertEqual(self.login(self.old), "open 1")
+
+    def test_the_previous_secret_proves_no_other_user(self):
+        self.assertEqual(self.login(self.old), "open 1")
+        self.rotate("--keep-previous")
+        self.config.write_text(re.sub(r'user: "?a"?', "user: other", self.config.read_text()))
+        self.text("reload", "--force")
+        effects = self.json("lun", "add", "data", "more", "path=more.img", "size=1M")["effects"]
+        self.assertIn("withheld", [effect["effect"] for effect in effects])
 
     def test_the_secret_of_a_target_that_no_host_would_use(self):
         (self.dir / "secret").write_text("the-new-secret\n")
@@ -137,11 +151,20 @@ class LinuxScript(CommandTest):
         self.assertEqual(self.json("host", "script", "iqn.1991-05.com.microsoft:hv9", "platform=kvm")["extension"], "sh")
 
     def test_a_portal_on_all_addresses(self):
-        self.assertTrue(self.daemon.kill())
-        self.config.write_text(self.configuration().replace("127.0.0.1", "0.0.0.0"))
-        self.start_daemon()
-        self.assertIn("address=ADDRESS", self.refused(2, "bad_argument", "host", "script", "a"))
-        self.assertIn(f"portal in '192.0.2.1:{ISCSI_PORT},1';", self.text("host", "script", "a", "address=192.0.2.1"))
+        for listen, portal in ("0.0.0.0", "192.0.2.1"), ("[::]", "[2001:db8::1]"):
+            self.assertTrue(self.daemon.kill())
+            self.config.write_text(self.configuration().replace("127.0.0.1", listen))
+            self.start_daemon()
+            self.assertIn("address=ADDRESS", self.refused(2, "bad_argument", "host", "script", "a"))
+            self.assertIn(f"portal in '{portal}:{ISCSI_PORT},1';", self.text("host", "script", "a", f"address={portal.strip('[]')}"))
+
+    def test_secrets_that_windows_cannot_use(self):
+        for owner, *options in ["discovery"], ["a"], ["a", "--mutual"]:
+            self.text("secret", "set", owner, *options, "--user", "name", stdin="seventeen-letters")
+            self.text("host", "script", "a")
+            self.assertIn("Windows cannot use", self.refused(1, "refused", "host", "script", "a", "platform=hyper-v"))
+            self.text("secret", "set", owner, *options, "--generate")
+            self.text("host", "script", "a", "platform=hyper-v")
 
 
 main()

@@ -180,6 +180,14 @@ class OnePath(HyperV):
         self.host.connect()
         self.assertEqual(self.host.value("@(Get-IscsiSession).AuthenticationType"), ["MUTUALCHAP"] * 2)
 
+    def test_the_mutual_secret_of_other_storage_stays(self):
+        self.text("secret", "set", "hv1", "--mutual", "--user", "target", "--generate")
+        self.host.fetch()
+        self.host.run("Set-IscsiChapSecret -ChapSecret of-other-storage\n"
+                      "$windows.Sessions += @{ Id = 'other'; Target = 'iqn.2026-11.org.example:other'; Type = 'MUTUALCHAP' }")
+        self.host.connect(1)
+        self.assertEqual(self.host.value("$windows.MutualSecret"), "of-other-storage")
+
 
 class TwoServers(HyperV):
     NETWORKS = ["127.0.1.1/24"]
