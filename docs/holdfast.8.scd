@@ -885,10 +885,12 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 	force. *--user* sets the CHAP user. It is required if there is none yet, except that with
 	*--generate* it defaults to the first argument. *--mutual* sets the secret with which the
 	target authenticates itself. *--keep-previous* keeps the old secret valid as *previous_secret*;
-	without it, a host cannot reconnect until it has the new one.
+	without it, a host cannot reconnect until it has the new one. It needs *--force* if there is a
+	*previous_secret* already.
 
 *secret retire* _TARGET_ | _HOST_ | *discovery*
 	Removes the *previous_secret*. It needs *--force* while a session has logged in with it.
+	Sessions do not show a host that is switched off, so first run the new script on all hosts.
 
 *reload*
 	Applies the configuration file after you have edited it, unless it has an error. The command

@@ -55,7 +55,10 @@ class Rotation(InitTest):
     def test_a_repeat_keeps_the_secret_that_hosts_use(self):
         for _ in range(2):
             self.text("secret", "set", "a", "--keep-previous", stdin="the-new-secret\n")
+        self.assertIn("'holdfast secret retire a'", self.refused(1, "needs_force", "secret", "set", "a", "--generate", "--keep-previous"))
         self.assertEqual(self.login(self.old), "open 1")
+        self.rotate("--keep-previous", "--force")
+        self.assertEqual([self.login(secret) for secret in (self.old, "the-new-secret")], [REFUSED, "open 2"])
 
     def test_without_the_option_all_older_secrets_end(self):
         second = self.rotate("--keep-previous")["secret"]
@@ -88,7 +91,10 @@ class Rotation(InitTest):
         self.refused(2, "bad_argument", "secret", "set", "a", "--generate", "--keep-previous", "--mutual")
         self.refused(2, "bad_argument", "secret", "set", "a", "--generate", "--keep-previous", "--user", "other")
         self.refused(1, "refused", "secret", "set", "discovery", "--generate", "--keep-previous")
+        self.text("secret", "retire", "data")
         self.rotate("--keep-previous")
+        self.assertIn("'holdfast secret retire a'", self.refused(1, "refused", "secret", "retire", "data"))
+        self.text("secret", "retire", "b")
         self.assertIn("both directions", self.holdfast("secret", "set", "a", "--mutual", "--user", "target", stdin=self.old).err)
 
     def test_others_must_not_read_the_previous_secret(self):

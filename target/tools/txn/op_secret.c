@@ -262,6 +262,18 @@ static bool update_previous(struct txn *t, const struct txn_secret *which, const
 
 	if (!which->keep_previous)
 		return which->mutual || drop_previous(t, which);
+	/* Sessions do not show that a host that is switched off still needs the oldest secret. */
+	if (txn_text(t, section(t, which), PREVIOUS) && strcmp(old, secret) != 0 &&
+	    !t->options.force) {
+		txn_fail(&t->error, TXN_NEEDS_FORCE,
+			 "the last rotation of %s is not finished, and its previous secret would "
+			 "end",
+			 which->owner);
+		return txn_advise(&t->error,
+				  "'holdfast host script' has the current secret; when all hosts "
+				  "use it, run 'holdfast secret retire %s'",
+				  which->owner);
+	}
 	txn_note_add(t, "the previous secret stays valid until 'holdfast secret retire %s'",
 		     which->owner);
 	/* A repeated command must not replace the secret that hosts still use. */
@@ -309,15 +321,40 @@ bool txn_secret_set(struct txn *t, const struct txn_secret *which, const char *s
 	return true;
 }
 
+/* Otherwise a success would suggest that the target accepts no old secret any more. */
+static bool check_no_host_rotates(struct txn *t, const struct txn_secret *which)
+{
+	struct config *cfg = txn_parse(t);
+	const struct config_target *target;
+
+	if (!cfg)
+		return false;
+	target = &cfg->targets[txn_target_index(t, holder(t, which))];
+	for (unsigned i = 0; i < cfg->nhosts && !t->error.kind; i++) {
+		const struct login_host *h = &cfg->hosts[i];
+
+		if (!h->auth.previous_secret[0] || !access_grant(target->hosts, target->nhosts, h))
+			continue;
+		txn_fail(&t->error, TXN_REFUSED, "%s has no previous secret, but its host %s has",
+			 which->owner, h->name);
+		txn_advise(&t->error, "use 'holdfast secret retire %s'", h->name);
+	}
+	config_free(cfg);
+	return !t->error.kind;
+}
+
 bool txn_secret_retire(struct txn *t, const char *owner)
 {
 	const struct txn_secret which = { .owner = owner };
 
 	if (!check_owner(t, &which))
 		return false;
-	if (!txn_text(t, section(t, &which), PREVIOUS))
-		txn_note(t, "%s has no previous secret", owner);
-	return drop_previous(t, &which);
+	if (txn_text(t, section(t, &which), PREVIOUS))
+		return drop_previous(t, &which);
+	if (!is_discovery(&which) && !txn_host(t, owner) && !check_no_host_rotates(t, &which))
+		return false;
+	txn_note(t, "%s has no previous secret", owner);
+	return true;
 }
 
 const char *txn_secret_user(struct txn *t, const struct txn_secret *which)
