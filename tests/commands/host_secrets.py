@@ -131,7 +131,7 @@ class LinuxScript(CommandTest):
         done = self.run_script(self.text("host", "script", "a"), iqn=f"{IQN}:A")
         self.assertEqual(done.returncode, 0, done)
         self.assertIn(f"username\n-v\nu s'er\n-n\nnode.session.auth.password\n-v\n{secret}\n", done.stdout)
-        self.assertIn("at most 16 bytes", self.refused(1, "refused", "host", "script", "a", "platform=hyper-v"))
+        self.assertIn("12 to 16 bytes", self.refused(1, "refused", "host", "script", "a", "platform=hyper-v"))
 
     def test_another_host_and_an_outdated_script_change_nothing(self):
         old = self.text("host", "script", "a")
@@ -164,6 +164,12 @@ class LinuxScript(CommandTest):
             self.assertIn("address=ADDRESS", self.refused(2, "bad_argument", "host", "script", "a"))
             self.assertIn(f"portal in '{portal}:{ISCSI_PORT},1';", self.text("host", "script", "a", f"address={portal.strip('[]')}"))
 
+    def test_secrets_that_open_iscsi_would_trim(self):
+        for secret in " space-before", "a-space-after ":
+            self.text("secret", "set", "a", "--user", "a", stdin=secret)
+            self.assertIn("the secret for a (expected no space", self.refused(1, "refused", "host", "script", "a"))
+            self.text("host", "script", "a", "platform=hyper-v")
+
     def test_secrets_that_windows_cannot_use(self):
         for owner, *options in ["discovery"], ["a"], ["a", "--mutual"]:
             self.text("secret", "set", owner, *options, "--user", "name", stdin="seventeen-letters")
@@ -171,6 +177,9 @@ class LinuxScript(CommandTest):
             self.assertIn("Windows cannot use", self.refused(1, "refused", "host", "script", "a", "platform=hyper-v"))
             self.text("secret", "set", owner, *options, "--generate")
             self.text("host", "script", "a", "platform=hyper-v")
+        self.config.write_text(self.configuration() + "discovery_auth: {user: a, secret: only-eleven, allow_short_secret: on}\n")
+        self.text("reload")
+        self.assertIn("Windows cannot use", self.refused(1, "refused", "host", "script", "a", "platform=hyper-v"))
 
 
 main()

@@ -6,6 +6,7 @@
 #include "target/tools/init/connect.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -143,16 +144,24 @@ static bool check_auth(const json_t *auth, const char *whose, bool windows, stru
 
 	for (size_t i = 0; i < sizeof(members) / sizeof(members[0]); i++) {
 		const json_t *secret = json_object_get(auth, members[i]);
+		const char *text = json_string_value(secret);
+		const size_t len = json_string_length(secret);
 
-		if (!json_is_string(secret))
+		if (!text)
 			return txn_fail_advice(e, TXN_REFUSED, advice,
 					       "the %s for %s is no text (expected UTF-8)",
 					       members[i], whose);
-		if (windows && json_string_length(secret) > WINDOWS_SECRET_MAX)
+		if (windows && len && (len < CHAP_SECRET_MIN || len > WINDOWS_SECRET_MAX))
 			return txn_fail_advice(
 				e, TXN_REFUSED, advice,
-				"Windows cannot use the %s for %s (expected at most %d bytes)",
-				members[i], whose, WINDOWS_SECRET_MAX);
+				"Windows cannot use the %s for %s (expected %d to %d bytes)",
+				members[i], whose, CHAP_SECRET_MIN, WINDOWS_SECRET_MAX);
+		if (!windows && len &&
+		    (isspace((unsigned char)text[0]) || isspace((unsigned char)text[len - 1])))
+			return txn_fail_advice(e, TXN_REFUSED, advice,
+					       "open-iscsi cannot store the %s for %s (expected no "
+					       "space at either end)",
+					       members[i], whose);
 	}
 	return true;
 }
@@ -180,7 +189,7 @@ json_t *init_script(const json_t *logins, enum init_platform platform, struct tx
 				"use 'holdfast initiator allow' or 'holdfast lun map'",
 				"no target admits %s", json_get_text(logins, "host"));
 	json_array_foreach(list, i, login) {
-		check_auth(json_object_get(login, "auth"), first_text(login, "targets"), windows,
+		check_auth(json_object_get(login, "auth"), json_get_text(logins, "host"), windows,
 			   e);
 		multipath |= json_array_size(json_object_get(login, "portals")) > 1;
 	}
