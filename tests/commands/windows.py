@@ -180,6 +180,14 @@ class OnePath(HyperV):
         self.host.connect()
         self.assertEqual(self.host.value("@(Get-IscsiSession).AuthenticationType"), ["MUTUALCHAP"] * 2)
 
+    def test_a_new_target_after_the_discovery_secret_has_changed(self):
+        for name in "one", "two":
+            self.text("secret", "set", "discovery", "--generate")
+            self.text("target", "add", f"{IQN}:{name}", "hosts=cluster")
+            self.host.fetch()
+            self.host.connect()
+        self.assertEqual((len(self.paths()), self.host.value("$windows.Portals.Count")), (4, 1))
+
     def test_the_mutual_secret_of_other_storage_stays(self):
         self.text("secret", "set", "hv1", "--mutual", "--user", "target", "--generate")
         self.host.fetch()

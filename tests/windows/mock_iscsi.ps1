@@ -67,7 +67,17 @@ function New-IscsiTargetPortal {
 
 function Get-IscsiTargetPortal {
 	[CmdletBinding()] param()
-	$windows.Portals | ForEach-Object { [pscustomobject]@{ TargetPortalAddress = $_.Address; TargetPortalPortNumber = $_.Port } }
+	$windows.Portals |
+		ForEach-Object { [pscustomobject]@{ TargetPortalAddress = $_.Address; TargetPortalPortNumber = $_.Port; InitiatorPortalAddress = $_.Source } }
+}
+
+function Remove-IscsiTargetPortal {
+	[CmdletBinding(SupportsShouldProcess)] param([Parameter(Mandatory, ValueFromPipeline)][object[]]$InputObject, [string]$InitiatorPortalAddress)
+	process {
+		Add-Change 'Remove-IscsiTargetPortal'
+		$windows.Portals = @($windows.Portals |
+			Where-Object { $_.Address -ne $InputObject[0].TargetPortalAddress -or $_.Source -ne $InitiatorPortalAddress })
+	}
 }
 
 function Update-IscsiTargetPortal {

@@ -143,16 +143,22 @@ function Set-MutualSecret($Auth) {
 
 # Windows connects only to targets that it has discovered.
 function Find-Target([string]$Target, [hashtable]$Route) {
-	$portal = Get-IscsiTargetPortal | Where-Object {
+	$portals = Get-IscsiTargetPortal | Where-Object {
 		$_.TargetPortalAddress -eq $Route.TargetPortalAddress -and $_.TargetPortalPortNumber -eq $Route.TargetPortalPortNumber
 	}
-	if (-not $portal) {
-		$chap = Get-ChapArgument $settings.discovery
-		if ($chap.Count) { $chap.AuthenticationType = 'ONEWAYCHAP' }
-		New-IscsiTargetPortal @Route @chap
-	} elseif (-not (Get-IscsiTarget | Where-Object NodeAddress -eq $Target)) {
-		$portal | Update-IscsiTargetPortal
+	foreach ($portal in $portals) {
+		try {
+			if (-not (Get-IscsiTarget | Where-Object NodeAddress -eq $Target)) { $portal | Update-IscsiTargetPortal }
+			return
+		} catch {
+			# Its secret or source address may be outdated, and no cmdlet changes them.
+			$bound = if ($portal.InitiatorPortalAddress) { @{ InitiatorPortalAddress = $portal.InitiatorPortalAddress } } else { @{} }
+			$portal | Remove-IscsiTargetPortal @bound -Confirm:$false
+		}
 	}
+	$chap = Get-ChapArgument $settings.discovery
+	if ($chap.Count) { $chap.AuthenticationType = 'ONEWAYCHAP' }
+	New-IscsiTargetPortal @Route @chap
 }
 
 # Windows does not show a stored secret. All users can read the registry key, so the hash is a slow one.
