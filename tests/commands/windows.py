@@ -262,6 +262,16 @@ class Guides(HyperV):
         self.assertEqual(self.disks(), {"quorum": ["witness", "NTFS", 1024], "csv1": ["CSV", "NTFS", 3072],
                                         "dtc": ["available", "NTFS", 200], "sql": ["available", "NTFS", 1024]})
 
+    def test_a_name_that_no_lun_has_selects_no_disk(self):
+        self.host.run("Set-StrictMode -Off")  # as in a console
+        done = self.host.attempt(guide("hyper-v", "disks").replace("'quorum'", "'witness'"))
+        self.assertEqual((done.thrown, [change for change in done.changes if "Format" in change]), (True, []), done)
+        self.assertIn("no LUN witness", done.output)
+
+    def test_a_host_whose_iqn_does_not_name_microsoft(self):
+        self.text("host", "set", "hv1", f"initiators={IQN}:hv1")
+        Windows(self, self, f"{IQN}:hv1").run(guide("hyper-v", "connect"), RESTART)
+
     def test_each_block_is_run(self):
         tests = pathlib.Path(__file__).read_text()
         for page, block in blocks():

@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 # Part of host.ps1: the modules Storage, FailoverClusters and Hyper-V.
 
-# The disks of the targets that have a session. Their numbers are not in the order of the LUNs, and disk 0 is a local one.
+# The disks of the targets that have a session. Their numbers are not in the order of the LUNs, and disk 0 is a local one without a serial number.
 function Update-HostStorageCache {
 	[CmdletBinding()] param()
 	$luns = @(@{ serial = 'local'; size = 100GB; target = '' }) + ((Invoke-Holdfast --json lun list | ConvertFrom-Json).luns | Sort-Object name)
 	foreach ($lun in $luns | Where-Object { $_.target -in @('') + @($windows.Sessions | ForEach-Object { $_.Target }) }) {
 		if (-not $windows.Disks[$lun.serial]) {
-			$windows.Disks[$lun.serial] = [pscustomobject]@{ Number = $windows.Disks.Count; SerialNumber = $lun.serial; Size = 0
-				IsOffline = $true; IsReadOnly = $true; PartitionStyle = 'RAW'; Partitions = @(); Role = '' }
+			$windows.Disks[$lun.serial] = [pscustomobject]@{ Number = $windows.Disks.Count; SerialNumber = if ($lun.target) { $lun.serial } else { $null }
+				Size = 0; IsOffline = $true; IsReadOnly = $true; PartitionStyle = 'RAW'; Partitions = @(); Role = '' }
 		}
 		$windows.Disks[$lun.serial].Size = $lun.size
 	}
