@@ -284,6 +284,7 @@ bool txn_lun_set(struct txn *t, const char *lun, const struct txn_key *keys, uns
 		{ NULL },
 	};
 	struct txn_lun l;
+	bool joins_group = false;
 	uint64_t number;
 
 	if (!txn_find_lun(t, lun, &l) || !check_not_cloning(t, &l))
@@ -292,14 +293,16 @@ bool txn_lun_set(struct txn *t, const char *lun, const struct txn_key *keys, uns
 				     .must_serve = !t->options.force,
 				     .must_finish = true,
 				     .keep = t->options.force ? NULL : keep_added };
-	for (unsigned i = 0; i < nkeys; i++)
+	for (unsigned i = 0; i < nkeys; i++) {
 		if (!strcmp(keys[i].name, "lun") && text_number(keys[i].value, &number))
 			txn_note_number(t, (unsigned)number);
+		if (!strcmp(keys[i].name, "snapshots.group"))
+			joins_group = strcmp(keys[i].value, group_of(t, l.map)) != 0;
+	}
 	if (!txn_set_keys(t, l.map, fixed, keys, nkeys))
 		return false;
 	for (unsigned i = 0; i < nkeys; i++)
-		if (!strcmp(keys[i].name, "snapshots.every") && *keys[i].value &&
-		    !has_key(keys, nkeys, "snapshots.group"))
+		if (!strcmp(keys[i].name, "snapshots.every") && *keys[i].value && !joins_group)
 			return set_group_interval(t, &keys[i]);
 	return true;
 }
