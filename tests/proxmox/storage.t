@@ -105,7 +105,10 @@ refused('a bad token does not replace the good one', qr/must be one line/,
 is_deeply([@{ pve('storage_info')->{one} }{qw(active shared total used avail)}],
 	[1, 1, 256 * $MIB, 0, 256 * $MIB], 'the status has the quota');
 is($CALLED{log_in}[2]{password}, 'another secret', 'a new password is used with the old token');
+refused("the disks of another storage, through $_", qr/storage 'one' has the same prefix/,
+	\&add, 'two', server => $_, 'holdfast-prefix' => 'one') for '127.0.0.1', 'localhost';
 add('two', 'holdfast-prefix' => 'one.two');
+refused('also under its ID', qr/storage 'two' has the same prefix/, \&add, 'one.two');
 ok(!$CALLED{log_in}[2], 'a storage without CHAP');
 
 # ---- volumes

@@ -202,6 +202,19 @@ my sub create_volume ($storeid, $scfg, $name, $create) {
 
 # ---- the storage
 
+# Proxmox would offer the other storage's disks as unused ones, and delete them as such.
+my sub check_prefix ($storeid, $scfg) {
+	my $all = PVE::Storage::config()->{ids};
+	for my $id (grep { $_ ne $storeid && $all->{$_}{type} eq 'holdfast' } sort keys %$all) {
+		my $other = $all->{$id};
+		next if lun_name($id, $other, '') ne lun_name($storeid, $scfg, '');
+		die "storage '$id' has the same prefix and server; set 'holdfast-prefix'\n"
+		  if any { $scfg->{$_} && lc $scfg->{$_} eq lc($other->{$_} // '') }
+		  qw(server fingerprint);
+	}
+	return;
+}
+
 sub on_add_hook ($class, $storeid, $scfg, %sensitive) {
 	die "missing option 'holdfast-token'; create one with 'holdfast token create'\n"
 	  if !defined $sensitive{'holdfast-token'};
@@ -209,6 +222,7 @@ sub on_add_hook ($class, $storeid, $scfg, %sensitive) {
 	  if defined $scfg->{username} xor defined $sensitive{password};
 	die "the storage ID is too long for LUN names; set 'holdfast-prefix'\n"
 	  if length($scfg->{'holdfast-prefix'} // $storeid) > 24;
+	check_prefix($storeid, $scfg);
 
 	# Proxmox then activates the storage, which tries the login.
 	forget($storeid);
