@@ -4,7 +4,7 @@
 # the daemon, with portals on 127.0.0.1 and 127.0.0.2.
 use v5.36;
 
-use File::Path qw(remove_tree);
+use File::Path qw(make_path remove_tree);
 use Fixture;
 use POSIX qw(_exit);
 use Test::More;
@@ -131,6 +131,23 @@ client()->call(PUT => [qw(disks vms.vm-100-cloudinit)], { size => $MIB });
 pve('storage_info');
 is(lun_count(), 2, "but not another node's disk of that name");
 pve(vdisk_free => 'vms:vm-100-cloudinit');
+
+make_path(my $guests = "$GIVEN{dir}/nodes/other/qemu-server");
+for my $case (['vm-100-data2', 1], ['vm-100-data', 2]) {
+	my ($attached, $count) = @$case;
+	{
+		local $NETWORK = down_after(qr/rename/);
+		refused('this node is cut off', qr/cannot reach/, \&alloc, 'vm-100-data');
+	}
+	PVE::Tools::file_set_contents("$guests/100.conf",
+		"cores: 1\nscsi0: vms:$attached,size=1M\n", oct 640);
+	pve('storage_info');
+	is(lun_count(), $count, "meanwhile the machine has got $attached, and keeps it");
+}
+unlink "$guests/100.conf";
+pve('storage_info');
+is(lun_count(), 2, 'also when its configuration is gone');
+pve(vdisk_free => 'vms:vm-100-data');
 
 if (!(fork // die "cannot fork: $!\n")) {
 	local $NETWORK = sub ($line, $send) { $line =~ /\APUT/ ? $send->() && _exit(0) : undef };

@@ -17,6 +17,7 @@ use PVE::Storage::Custom::Holdfast::Sessions qw(log_in sessions);
 use PVE::Storage::Custom::Holdfast::Settings
   qw(check_server check_update client forget learn login_of store_secrets %SECRETS);
 use PVE::Storage::Custom::Holdfast::System qw(entries put_line read_line valid $RUN_DIR);
+use PVE::Tools;
 use Time::HiRes qw(sleep time);
 
 # The snapshot from which a template is cloned. Proxmox's snapshot names have no dot.
@@ -24,6 +25,9 @@ my $BASE_SNAPSHOT = 'holdfast.base';
 
 my $VOLUME = qr/(vm|base)-([1-9]\d*)-[\w-]+/a;
 my $TEMPLATE = qr/base-([1-9]\d*)-[\w-]+/a;
+
+# Has the configurations of all guests, as NODE/TYPE/VMID.conf.
+our $NODES_DIR = '/etc/pve/nodes';
 
 # The LUN numbers that one status poll returns to the server, with a call for each.
 my $NUMBERS_PER_POLL = 20;
@@ -158,13 +162,22 @@ my sub abandoned_dir ($storeid) {
 	return "$RUN_DIR/abandoned/$storeid";
 }
 
+# Whether the configuration of a machine or container, on any node, names a LUN's volume.
+my sub is_configured ($storeid, $lun) {
+	my ($name, undef, $vmid) = $lun =~ /[.]($VOLUME)\z/ or return 0;
+	my $volid = qr{\b \Q$storeid\E : (?:$TEMPLATE/)? \Q$name\E (?![\w-])}ax;
+	return any { PVE::Tools::file_get_contents($_) =~ $volid } glob "$NODES_DIR/*/*/$vmid.conf";
+}
+
+# A disk that has its final name may have been put to use while this node could not reach the API.
 # Only warns; the next status poll tries again.
 my sub delete_abandoned ($storeid, $scfg) {
 	my $dir = abandoned_dir($storeid);
 	for my $name (entries($dir, qr/(\w[\w.-]*\.(?:new|vm)-[\w-]+)/a)) {
 		my ($naa) = read_line("$dir/$name") =~ /\A([0-9a-f]+|-)\z/ or next;
 		my $disk = { name => $name, naa => $naa =~ tr/-//dr };
-		eval { client($storeid, $scfg, poll => 1)->delete_disk($disk) }
+		my $client = client($storeid, $scfg, poll => 1);
+		eval { is_configured($storeid, $name) || $client->delete_disk($disk) }
 		  // return warn "cannot delete the unfinished disk $name yet: $@";
 		unlink "$dir/$name";
 	}
