@@ -151,4 +151,23 @@ local $PVE::Storage::Custom::Holdfast::Devices::TIMEOUT = 0;
 refused('the next start wants a map', qr/has not made a map/, \&attach, $link, disk(1, 'aa'));
 is(devices(), '', 'and leaves nothing without one');
 
+# A token for another directory makes all disks look deleted, until it is corrected.
+put("$root/sys/block/dm-0/dm/uuid", 'mpath-3aa');
+put("$root/sys/block/dm-0/dm/name", 'mpatha');
+put("$root/sys/block/dm-0/$_", 8) for qw(size slaves/sdbb);
+put("$root/dev/dm-0", 'aa');
+symlink("$root/dev/dm-0", "$root/dev/disk/by-id/dm-uuid-mpath-3aa");
+attach($link, disk(1, 'aa'));
+$handle = open_volume();
+@commands = ();
+{
+	local $SIG{__WARN__} = sub ($text) { like($text, qr/is in use/, 'an open map stays') };
+	tidy([{ link => $link, naa => 'aa', disk => 0, deleted => 1 }]);
+}
+tidy([{ link => $link, naa => 'aa', disk => disk(1, 'aa') }]) for 1, 2;
+is_deeply([grep { /queueing/ } @commands],
+	[map { "multipathd ${_}queueing map mpatha" } qw(disable restore)],
+	'and queues I/O again when its disk is back');
+close $handle;
+
 done_testing();

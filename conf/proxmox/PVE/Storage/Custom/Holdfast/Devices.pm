@@ -93,9 +93,9 @@ my sub link_counts () {
 	return \%count;
 }
 
-# udev knows a path by its ID_SERIAL, and a map by its DM_UUID.
+# udev knows a path by its ID_SERIAL, and a map by its DM_UUID. The third is for set_queueing().
 my sub markers ($naa) {
-	return ("$RUN_DIR/3$naa", "$RUN_DIR/mpath-3$naa");
+	return ("$RUN_DIR/3$naa", "$RUN_DIR/mpath-3$naa", "$RUN_DIR/no-queueing-3$naa");
 }
 
 my sub is_ours ($naa) {
@@ -311,9 +311,14 @@ sub attach ($link, $disk) {
 }
 
 # I/O that is queued for a deleted disk would never end, and would block the removal of its map.
-my sub fail_queued_io ($naa) {
+# A disk that was only missing, as with a wrong token, needs the queue again for the next failover.
+my sub set_queueing ($naa, $on) {
+	my $marker = (markers($naa))[2];
+	return if $on && !-e $marker;
 	my (undef, $map) = map_of($naa) or return;
-	run('multipathd', 'disablequeueing', 'map', $map);
+	write_line($marker, '');
+	run('multipathd', $on ? 'restorequeueing' : 'disablequeueing', 'map', $map);
+	unlink $marker if $on;
 	return;
 }
 
@@ -329,7 +334,7 @@ sub tidy ($volumes) {
 			my ($link, $naa, $disk) = $volume->@{qw(link naa disk)};
 			next if linked_naa($link) ne $naa;
 			eval {
-				fail_queued_io($naa) if $volume->{deleted};
+				set_queueing($naa, !$volume->{deleted});
 				remove_link($link) if !$disk;
 				scan($disk) if $disk && (uses_multipath($naa) || !paths_of($naa));
 				1;
