@@ -55,6 +55,8 @@ sub alloc ($name) {
 	add('vms');
 	like(shift @warnings, qr/no failover to 127.0.0.2/, 'an API that listens on one network');
 	add('list', server => '127.0.0.9', 'holdfast-gateways' => '127.0.0.8,127.0.0.1');
+	is(join(' ', map { /no failover to (\S+);/ } @warnings), '127.0.0.9 127.0.0.8 127.0.0.2',
+		'each address that does not answer is named');
 	ok(pve('storage_info')->{list}{active}, 'the last address of a list answers');
 	PVE::API2::Storage::Config->delete({ storage => 'list' });
 	@warnings = ();

@@ -114,11 +114,15 @@ my sub addresses_of (@portals) {
 	return uniq map { s/:\d+\z//r =~ tr/[]//dr } @portals;
 }
 
+my sub named_addresses ($scfg) {
+	return map { valid('server', $_, $ADDRESS) } $scfg->{server},
+	  list_of($scfg->{'holdfast-gateways'});
+}
+
 # %options are those of Client->new().
 sub client ($storeid, $scfg, %options) {
 	my (undef, @offered) = known_offer($storeid, $scfg);
-	my ($server, @others) = map { valid('server', $_, $ADDRESS) } $scfg->{server},
-	  list_of($scfg->{'holdfast-gateways'});
+	my ($server, @others) = named_addresses($scfg);
 	return PVE::Storage::Custom::Holdfast::Client->new(
 		server => $server,
 		others => \@others,
@@ -142,7 +146,8 @@ sub check_server ($storeid, $scfg) {
 	  if $status->{gateways};
 
 	my ($target, @offered) = offer_of($status, $client->server);
-	for my $address (grep { $_ ne $client->server } addresses_of(portals($scfg, @offered))) {
+	my @addresses = uniq named_addresses($scfg), addresses_of(portals($scfg, @offered));
+	for my $address (grep { $_ ne $client->server } @addresses) {
 		my $only = client($storeid, $scfg, only => $address, poll => 1);
 		eval { $only->call(GET => ['status']) }
 		  // warn "no failover to $address; does the API listen on 0.0.0.0? $@";
