@@ -113,6 +113,12 @@ reboot();
 }
 is_deeply(\@warnings, [], 'none of this is a warning');
 
+{
+	my $content = '{"error": {"code": "refused", "message": "a", "details": ["a", "b"]}}';
+	local $NETWORK = sub (@) { return { status => 409, content => $content } };
+	refused('an error has each reason once', qr/\AHoldfast: a; b \(/, \&alloc, undef);
+}
+
 # ---- what a failure leaves
 
 for my $step (qr/\APUT/, qr/rename/) {

@@ -182,8 +182,8 @@ my sub request ($self, $method, $path, $body = undef, $query = '') {
 my sub checked ($status, $answer) {
 	return $answer if $status < 300;
 	my $error = $answer->{error};
-	my $text = join '; ', grep { defined } $error->{message}, ($error->{details} // [])->@*,
-	  $error->{advice};
+	my $text = join '; ', uniq grep { defined } $error->{message},
+	  ($error->{details} // [])->@*, $error->{advice};
 	die "Holdfast: $text ($error->{code})\n";
 }
 
