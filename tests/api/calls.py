@@ -196,14 +196,29 @@ class Calls(Fixture):
         soon(lambda: re.search(":b attached 0=[0-9a-f]*\n", (self.dir / "state/host-luns").read_text()))
         self.gives("bad_argument", "deleteStaleLun", initiator=f"{IQN}:a", lun="4096")
 
+    def test_own_number_is_not_stale(self):
+        self.create("d")
+        self.gives(200, "unmapDisk", disk="d", host="b")
+        self.cli("lun", "map", "d", "b", "lun=7")
+        hosts = self.hosts()
+        self.assertEqual(hosts.read(hosts.login("b"), {"lun": 7}), 0)
+        self.assertEqual(self.gives(200, "listStaleLuns", initiator=f"{IQN}:b")["luns"], [])
+        self.gives(200, "deleteDisk", disk="d")
+        self.assertEqual(self.gives(200, "listStaleLuns", initiator=f"{IQN}:b")["luns"], [7])
+
     def test_no_number_is_left(self):
+        self.create("origin")
+        self.gives(201, "createSnapshot", disk="origin", snapshot="s")
         self.daemon.kill()
-        seen = " ".join(f"{lun}={1:016x}" for lun in range(1, 4096))
+        seen = " ".join(f"{lun}={1:016x}" for lun in range(2, 4096))
         (self.dir / "state/host-luns").write_text(f"holdfast host-luns 1\n{TARGET} {IQN}:b attached {seen}\n")
         self.daemon.start()
         self.await_luns()
         error = self.gives("needs_force", "createDisk", {"size": M}, disk="d")["error"]
         self.assertRegex(str(error), f"{IQN}:b.*holdfast initiator forget")
+        for query in "", "?linked=true":
+            self.gives("needs_force", "cloneSnapshot", disk="origin", snapshot="s", clone="d", query=query)
+        self.assertEqual(self.names(), ["origin"])
         self.cli("initiator", "forget", "--force", "kvm", f"{IQN}:b")
         self.create("d")
 

@@ -167,6 +167,23 @@ is(pve(vdisk_clone => $disk, 101, 's1'), 'vms:vm-101-disk-0', 'the next one gets
 pve('storage_info');
 is(lun_count(), 2, 'and its data is deleted');
 
+my $kept = client()->call(PUT => [qw(disks vms.new-data)], { size => $MIB });
+pve(vdisk_free => alloc(undef));
+pve('storage_info');
+is(lun_count(), 3, "but not the administrator's disk with a similar name");
+
+# ---- disks that another node has renamed or deleted
+
+{
+	my @volumes;
+	local *PVE::Storage::Custom::HoldfastPlugin::tidy = sub ($list) { @volumes = @$list };
+	local *PVE::Storage::Custom::HoldfastPlugin::active =
+	  sub (@) { return ('vm-1-deleted' => 'aa', 'vm-1-renamed' => $kept->{naa}) };
+	pve('storage_info');
+	is_deeply([map { 0 + $_->{deleted} } @volumes], [1, 0], 'a renamed disk is not deleted');
+}
+client()->delete_disk($kept);
+
 # ---- LUN numbers
 
 @warnings = ();
