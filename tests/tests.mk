@@ -235,8 +235,14 @@ prepare-rest:
 	@$(BUILD_FOR_TESTS) all bench-tools tools pr-tests $(B)/tests/daemon/holdfastd-steps $(B)/tests/mock/holdfastd \
 		$(B)/tests/mock/holdfast
 prepare-kernels:
-	@.ci/deps build test ceph kernels
+	@.ci/deps build deb test ceph kernels
 	@$(BUILD_FOR_TESTS) all bench-tools tools pr-tests pr-mutants
+	@$(MAKE) --no-print-directory test-packages
+
+# The Debian packages that the scenarios install, made of this build's object files.
+test-packages: all
+	@DEB_BUILD_OPTIONS="nocheck noautodbgsym" $(MAKE) B=$(B)/package OBJ=$(B)/obj deb > $(B)/package.log 2>&1 || { cat $(B)/package.log; false; }
+.PHONY: test-packages
 
 asan tsan: prepare-san
 	@$(call RUN_JOBS,--shard san $@)

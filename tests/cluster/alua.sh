@@ -6,13 +6,13 @@
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/lib-qemu.sh"
 . "$(dirname "$0")/lib-multipath.sh"
+. "$(dirname "$0")/lib-server.sh"
 hf_begin alua
 
-disk 1 shared 128M
-target_start
+multipath_serve
 multipath_boot a qemu_boot
-guest a "modprobe scsi_dh_alua; dmesg -C; $(guide multipath login)"
-paths a 2
+guest a 'modprobe scsi_dh_alua; dmesg -C'
+multipath_login
 
 say "the handler knows both portal groups as active/optimized"
 said=$(guest_says a 'dmesg | grep alua:')
@@ -43,11 +43,11 @@ guest a 'dmesg | grep "Failing path"; dmesg | grep "Reinstating path"'
 
 say "the target is killed and started again"
 io_start a
-target_kill
+server_kill
 sleep 1
-target_start
+server_start
 paths a 2
 io_goes_on a
 io_end a "the target killed" $HF_PATH_AIM
-target_stop
+server_stop
 say "done"

@@ -4,13 +4,13 @@
 # must not mark a path as failed.
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/lib-multipath.sh"
+. "$(dirname "$0")/lib-server.sh"
 hf_begin errors
 
-disk 1 shared 128M "filters: \"fault:op=flush,err=EOWNERDEAD,count=1,while=$HF_RUN/lost|fault:op=write,while=$HF_RUN/broken\""
-target_start
+multipath_serve
+server "holdfast lun set shared 'filters=fault:op=flush,err=EOWNERDEAD,count=1,while=$HF_RUN/lost|fault:op=write,while=$HF_RUN/broken'"
 multipath_boot a
-guest a "$(guide multipath login)"
-paths a 2
+multipath_login
 write='dd if=/dev/urandom of=/dev/mapper/mpatha bs=64k count=4 conv=notrunc'
 
 # If the host repeated the flush, the second one would be GOOD, and nobody would learn that data was lost.
@@ -31,5 +31,5 @@ rm "$HF_RUN/broken"
 guest a "paths_ready 2
 	! dmesg | grep -i 'failing path'
 	$write oflag=direct status=none"
-target_stop
+server_stop
 say "done"

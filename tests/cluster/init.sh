@@ -12,18 +12,7 @@ server_boot
 for host in a b; do
 	guest_boot $host
 done
-cp "$HF_DIR/guest-systemctl" "$HF_RUN/share/systemctl"
-guests "a b" 'initiator_patient; cp /hf/systemctl /usr/bin/systemctl'
-
-# This ssh only saves what it is to send. `deliver HOST` then runs it there.
-cat >"$HF_RUN/bin/ssh" <<-END
-	#!/bin/sh
-	[ "\$2" = sh ] && cat >"$HF_RUN/share/\${1#root@}.input"
-END
-chmod +x "$HF_RUN/bin/ssh"
-deliver() {
-	guest "$1" "sh </hf/$1.input"
-}
+guests "a b" initiator_patient
 
 sessions() {
 	holdfast --json session list | jq -r '[.sessions[] | "\(.initiator | sub(".*:"; ""))-\(.target | sub(".*:"; ""))-\(.group)"] |
@@ -39,8 +28,7 @@ both_use() {
 say "the three commands"
 commands=$(awk '/^    holdfast init/ { on = 1 } on && !/^    / { exit } on' "$HF_TOP/README.md")
 expect "commands in README.md" "$(grep -vc '\\$' <<<"$commands")" 3
-server "systemd-sysusers -" <"$HF_TOP/conf/holdfast.sysusers"
-server "rm -rf /etc/holdfast/*; $commands"
+server "$commands"
 expect "the daemon's user" "$(server_says 'stat -c %U /proc/$(cat /run/holdfastd.pid)')" holdfast
 deliver a
 deliver b
@@ -62,7 +50,7 @@ guest a "ln -s \$(lun_dev $kept 0) /dev/kept; sg_turs /dev/kept || sg_turs /dev/
 guest_start a 'until [ -e /tmp/stop ]; do dd if=/hf/data of=/dev/kept bs=1M oflag=direct status=none; sleep 0.2; done'
 server "$(guide operate secret)"
 deliver a
-server 'systemctl stop holdfast; while pgrep -x -r D,R,S holdfastd; do sleep 0.1; done; systemctl start holdfast'
+server 'systemctl stop holdfast; systemctl start holdfast'
 guest a 'dd if=/hf/data of=/dev/kept bs=1M oflag=direct; touch /tmp/stop'
 guest_wait a
 server "! $(guide operate secret-retire)"
@@ -73,7 +61,7 @@ both_use "$kept"
 
 say "starting over with two networks: the printed lines replace the old secrets, and the disks keep their data"
 guests "a b" 'iscsiadm -m node --logoutall=all'
-server 'systemctl stop holdfast; while pgrep -x -r D,R,S holdfastd; do sleep 0.1; done; rm /etc/holdfast/*'
+server 'systemctl stop holdfast; rm /etc/holdfast/*'
 server "${commands/10.77.1.0\/24/10.77.1.0/24 --network 10.77.2.0/24}"
 for host in a b; do
 	guest $host "$(sed -n "/^# On $host /,/^)/p" "$HF_RUN/server.out")"

@@ -272,16 +272,44 @@ bundle() {
 	chmod +x "$dir/run"
 }
 
+# package_share NAME...: copies these Debian packages to /hf/NAME.deb in the guests.
+package_share() {
+	local name deb
+	for name; do
+		deb=$(echo "$HF_BUILD/package/deb/$name"_*.deb)
+		[ "$deb" -nt "$HF_DAEMON" ] || skip "no package $name of this build (make test-packages builds it)"
+		cp "$deb" "$HF_RUN/share/$name.deb"
+	done
+}
+
+# holdfast_share: shares the package holdfast, and the libraries that its programs have on the host.
+holdfast_share() {
+	[ "$HF_TARGET" = holdfast ] || skip "needs holdfastd as the target"
+	package_share holdfast
+	mkdir -p "$HF_RUN/share/lib"
+	ldd "$HF_BUILD"/holdfast{,d,-api} | sed -n 's/.*=> \([^ ]*\).*/\1/p' | sort -u | xargs cp -Lt "$HF_RUN/share/lib"
+}
+
+# package_install NODE NAME: installs a shared package in a guest. There is no mirror, so libraries that the guest lacks come from
+# holdfast_share. The manual is left out, because a guest keeps its files in memory.
+package_install() {
+	guest "$1" "[ ! -d /hf/lib ] || cp -n /hf/lib/* /usr/lib/x86_64-linux-gnu/ || :
+		dpkg --force-depends --no-triggers --path-exclude='/usr/share/doc/*' --path-exclude='/usr/share/man/*' -i /hf/$2.deb"
+}
+
 # guide GUIDE BLOCK: prints the lines between "```sh BLOCK" and "```" in docs/GUIDE.md. Scenarios run the commands that a guide
 # shows, with the guests' initiator and device names in place of those of real hosts. The lint checks that a scenario runs each block.
 guide() {
-	local debian='\["iqn\.1993-08\.org\.debian:[^]]*\]' names=
+	local example=iqn.2026-11.com.example small='s/\(--disk [a-z0-9]*\)=[0-9]*[GT]/\1=256M/g' names=
 
 	case $1 in
-	hyper-v) names="s/--host hv1[^ ]* --host [^ ]*/$(printf -- '--host %s=iqn.2026-11.com.example:%s ' a a b b c c)/" ;;
-	kvm-pacemaker) names="s/$debian/[\"iqn.2026-11.com.example:[ab]\"]/" ;;
-	two-servers) names='s/kvm1=[^ ]*/c=iqn.2026-11.com.example:c/; s/kvm2=[^ ]*/d=iqn.2026-11.com.example:d/' ;;
-	proxmox-libvirt) names='s,/dev/sdb,/dev/lun2,' ;;
+	hyper-v) names="s/--host hv1[^ ]* --host [^ ]*/$(printf -- "--host %s=$example:%s " a a b b c c)/" ;;
+	kvm-pacemaker | multipath) names=$small ;;
+	two-servers) names="s/kvm1=[^ ]*/c=$example:c/; s/kvm2=[^ ]*/d=$example:d/" ;;
+	proxmox-libvirt)
+		names="$small; s,/dev/sdb,/dev/lun2,; s,/etc/chap-secret,$HF_RUN/disks/chap-secret,
+			s/initiators=[^ ]*/&$(printf ",$example:%s" a b h1 h2)/"
+		;;
 	esac
 	sed "$names" "$HF_TOP/docs/$1.md" | awk -v block="$2" '/^```/ { on = !on && $2 == block; found += on; next } on
 		END { exit !found }' || fail "docs/$1.md has no block $2"

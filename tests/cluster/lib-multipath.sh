@@ -3,7 +3,9 @@
 # Sourced by scenarios after lib.sh. Sets up a host as docs/multipath.md says, and runs verified I/O on
 # its disk.
 #
+#	multipath_serve			sets up the guide's server; needs lib-server.sh. Its LUN 0 is `shared`
 #	multipath_boot NODE [BOOT]	boots the host with guest_boot or BOOT, ready to log in
+#	multipath_login			logs a in to that server, and leaves it the two paths of /dev/mapper/mpatha
 #	paths NODE N			waits until N paths are usable
 #	io_start NODE			starts verified I/O, and waits until it runs
 #	io_goes_on NODE			waits for more of its writes
@@ -16,6 +18,23 @@
 # The aim for the longest pause in ms when a path is lost. The guide's timeouts add up to 10 s: a ping every 2 s,
 # 3 s for its answer, 5 s for a new login. A slow machine may need twice as long.
 HF_PATH_AIM=20000
+
+multipath_serve() {
+	HF_IQN=$(iqn data)
+	server_boot
+	server "$(guide multipath server)"
+}
+
+multipath_login() {
+	guest a "mkdir -p /etc/multipath
+		echo mpatha 3$(holdfast --json lun list shared | jq_value -r '.luns[0].naa') >/etc/multipath/bindings
+		multipathd reconfigure"
+	server "$(guide multipath login)"
+	deliver a
+	paths a 4
+	guest a 'iscsiadm -m node -T $(iqn quorum) --logout'
+	paths a 2
+}
 
 multipath_boot() {
 	"${2:-guest_boot}" "$1"
@@ -65,7 +84,7 @@ io_end() {
 }
 
 path_session() {
-	holdfast --json session list | jq -r --arg node "$1" --arg portal "fabric$2" '.sessions[] |
+	holdfast --json session list | jq -r --arg node "$1" --arg portal "storage$2" '.sessions[] |
 		select(.target and .portal == $portal and (.initiator | endswith(":" + $node))) |
 		"\(.peer) \(.since) \(.commands)"'
 }
@@ -107,6 +126,6 @@ hf_false_warnings() {
 }
 
 hf_sessions_two() {
-	[ "$(holdfast --json session list | jq -r '[.sessions[].portal] | sort | join(" ")')" = "fabric1 fabric2" ] &&
+	[ "$(holdfast --json session list | jq -r '[.sessions[].portal] | sort | join(" ")')" = "storage1 storage2" ] &&
 		[ "$(holdfast --json status | jq -r '"\(.connections) \(.half_open) \(.tasks)"')" = "2 0 0" ]
 }

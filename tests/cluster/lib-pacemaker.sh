@@ -3,6 +3,7 @@
 # Sourced by the Pacemaker scenarios after lib.sh. It sets up the cluster of docs/kvm-pacemaker.md with the
 # commands of that guide.
 #
+#	cluster_serve [OPTION]...	sets up the storage server, with these further options of `holdfast init`
 #	cluster_boot NODE		boots a host without cluster software running
 #	cluster_install NODE...		starts corosync and Pacemaker there; the storage must be logged in.
 #				cluster_changes: commands that change the configuration of corosync before
@@ -23,14 +24,14 @@
 #	watchdog NODE AGENT		checks that the fenced node notices it and resets itself
 #	freeze NODE, thaw NODE		stops and continues a node's processors
 
+. "$HF_DIR/lib-server.sh"
 HF_GUEST_MEMORY=${HF_GUEST_MEMORY:-384M}
-cluster_luns=(quorum/0 disk/1 disk/2)
+cluster_luns=(quorum/0 data/0 data/1)
 
-# Prints the guide's configuration with the paths of this test and smaller disks.
-target_config() {
-	guide kvm-pacemaker holdfast.yaml | sed -E "s,^(state_dir:).*,\\1 $1/state,; s,^(data_dir:).*,\\1 $1/disks,
-		s/size: [0-9]+G/size: 256M/"
-	printf 'control: %s\ndriver: %s\nreactors: 2\n' "$1/control.sock" "$HF_DRIVER"
+cluster_serve() {
+	server_boot
+	server "$(guide kvm-pacemaker server | sed "s|--prefix|$* &|")"
+	server "$(guide kvm-pacemaker login)"
 }
 
 cluster_boot() {
@@ -41,6 +42,7 @@ cluster_boot() {
 		ln -s /hf/guest-vm /usr/lib/ocf/resource.d/example/vm
 		/lib/systemd/systemd-udevd --daemon
 		udevadm trigger'
+	guest "$1" "$(guide kvm-pacemaker install)"
 }
 
 cluster_install() {

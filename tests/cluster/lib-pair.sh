@@ -3,7 +3,7 @@
 # Sourced after lib.sh by scenarios in which guests are storage servers with the resource agent.
 #
 #	pair_begin		skips the scenario if the daemon cannot run in guests, and copies what they need
-#	holdfast_install NODE	what `make install` would do there
+#	holdfast_install NODE	installs the package there
 #
 # The other functions set up and watch the cluster of docs/two-servers.md. HF_SERVER_ROOT=debian13 gives its servers that root.
 
@@ -11,26 +11,14 @@
 data_target=iqn.2026-11.io.holdfast.a:data
 
 pair_begin() {
-	local program
-	[ "$HF_TARGET" = holdfast ] || skip "needs holdfastd as the target"
-	! grep -qE '__(asan|tsan)_init' "$HF_DAEMON" || skip "sanitizer builds do not run in a guest"
-	bundle "$HF_DAEMON"
-	for program in holdfast holdfast-api; do
-		bundle "$(dirname "$HF_DAEMON")/$program"
-	done
-	cp -r "$HF_TOP"/conf/{ocf/server,pair} "$HF_DIR"/guest-{fence,systemctl,cib.xml} "$HF_RUN/share/"
+	holdfast_share
+	cp "$HF_DIR"/guest-{fence,systemctl,cib.xml} "$HF_RUN/share/"
 }
 
-# The programs go where a package would put them, with the libraries that the guest does not have: each process that a guest starts
-# takes it tens of milliseconds. There is no syslog, so what is piped into `logger -t TAG -p PRIORITY` goes to the share.
+# There is no syslog, so what is piped into `logger -t TAG -p PRIORITY` goes to the share.
 holdfast_install() {
-	guest "$1" 'install -D /hf/server /usr/lib/ocf/resource.d/holdfast/server
-		install -D -t /usr/lib/holdfast/pair /hf/pair/{*.py,fence-peer}
-		for program in holdfastd holdfast holdfast-api; do
-			cp -n /hf/$program/lib/* /usr/lib/x86_64-linux-gnu/
-			install /hf/$program/program /usr/sbin/$program
-		done
-		printf "#!/bin/sh\n[ \$# != 4 ] || exec cat >>/hf/$HF_NAME/syslog.log\n" >/usr/bin/logger
+	package_install "$1" holdfast
+	guest "$1" 'printf "#!/bin/sh\n[ \$# != 4 ] || exec cat >>/hf/$HF_NAME/syslog.log\n" >/usr/bin/logger
 		chmod +x /usr/bin/logger'
 }
 

@@ -9,14 +9,11 @@
 #	fingerprint LOG		prints that of the API's certificate
 #	rounds_start ARGUMENT..., round_begun N, and guest_wait a: tests/proxmox/rounds.t on node a
 
-# Copies the files of the Debian package, the stand-in, and functions for the jobs to the share.
+# Copies the Debian package, the stand-in, and functions for the jobs to the share.
 hf_share_plugin() {
-	local from to root=$HF_RUN/share/root
-	while read -r from to; do
-		mkdir -p "$root/usr/${to#usr/}"
-		# shellcheck disable=SC2086 # it may be a pattern
-		cp -r "$HF_TOP"/$from "$root/usr/${to#usr/}"
-	done <"$HF_TOP/debian/holdfast-proxmox.install"
+	local root=$HF_RUN/share/root
+	package_share holdfast-proxmox
+	mkdir -p "$root/usr/share/perl5"
 	cp -r "$HF_TOP/tests/proxmox/lib/PVE" "$root/usr/share/perl5"
 	install -D -t "$root/usr/sbin" "$HF_TOP"/tests/proxmox/{pvesm,rounds.t}
 	cat >"$HF_RUN/share/node.sh" <<-'EOF'
@@ -41,6 +38,8 @@ nodes_boot() {
 	multipath_boot a
 	[ -z "${1:-}" ] || guest_boot b
 	guests "a ${1:-}" 'cp -r /hf/root/usr /; mkdir -p /etc/pve'
+	package_install a holdfast-proxmox
+	[ -z "${1:-}" ] || package_install b holdfast-proxmox
 	# As on Proxmox, multipathd takes only the disks that it is told to. I/O that is queued stays so.
 	guest a 'sed -i "s/find_multipaths .*/find_multipaths strict/; s/no_path_retry .*/no_path_retry queue/" /etc/multipath.conf
 		multipathd reconfigure; udevadm control --reload'

@@ -25,9 +25,18 @@ HF_QEMU_PARTS=(bin/bash bin/dd usr/bin/flock usr/bin/sg_inq usr/bin/sg_persist u
 HF_QEMU_KEEP=(arch block crypto drivers/{block,char,md,net/*.ko,scsi,virtio} fs lib mm net)
 HF_QEMU_MODULES=(virtio_pci virtio_net virtio_console virtio_scsi sd_mod sg 9p 9pnet_virtio overlay)
 
+# vm_serve: sets up the server of docs/proxmox-libvirt.md; needs lib-server.sh. LUN 1 is the disk holdfast/web, and LUN 2 holdfast/shared.
+vm_serve() {
+	HF_IQN=$(iqn data)
+	server_boot
+	server "cd /srv
+		$(guide proxmox-libvirt server)"
+	server "$(guide proxmox-libvirt kernel)"
+}
+
 # vm_disks HOST: prints the guide's options for LUN 1 and 2 through QEMU's own initiator. In the guest LUN N is /dev/lunN.
 vm_disks() {
-	local HOST=$1 disks
+	local HOST=$1 disks secret iscsi
 	eval "$(guide proxmox-libvirt options)"
 	echo "$disks"
 }
@@ -42,8 +51,8 @@ vm_stamps() {
 	say "$1: $said"
 	[[ $said =~ ([0-9]+)\ writes ]]
 	[ "${BASH_REMATCH[1]}" -gt 100 ] || fail "too few writes to prove anything"
-	guest_says "$1" 'gzip -c /tmp/ledger | base64' | base64 -d | gunzip >"$HF_RUN/$2.ledger"
-	said=$("$HF_TOOLS/stamp-dev" check "$HF_RUN/disks/$2.img" "$HF_RUN/$2.ledger") || fail "the LUN's file: $said"
+	guest_says "$1" 'gzip -c /tmp/ledger | base64' | base64 -d | gunzip >"$HF_RUN/ledger"
+	said=$("$HF_TOOLS/stamp-dev" check "$HF_RUN/disks/$2.img" "$HF_RUN/ledger") || fail "the LUN's file: $said"
 	say "the LUN's file: $said"
 }
 

@@ -1,19 +1,28 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
 # Sourced by scenarios that run an administrator's commands on a storage server. The server is a set of namespaces with the
-# target's addresses and its own /etc, /run, /var/lib and /srv (the scenario's disks). Its systemctl is a script that does the
-# same as Debian's unit of tgt and our own. All its processes end with it. Its commands must not name files of the source tree,
-# which may be under one of those directories.
+# target's addresses, its own /etc, /usr, /run, /var/lib and /srv (the scenario's disks), and the installed Debian packages. Its
+# systemctl is a script that does the same as Debian's unit of tgt and our own. All its processes end with it. Its commands must not
+# name files of the source tree, which may be under one of those directories.
 #
 #	server_boot		starts the server
 #	server COMMANDS		runs them there in bash; an error ends the scenario
 #	server_says COMMANDS	the same, but prints their output
+#	server_patient		sets the running daemon's time-outs to HF_GUARD, for tests that cut no path
+#	server_start, server_stop, server_kill	start the daemon, stop it cleanly, and kill it with SIGKILL
+#	deliver NODE [HOST]	runs in that guest what the server has piped into `ssh root@HOST sh` (default: NODE)
 
 server_boot() {
 	case $(realpath "$HF_RUN") in
 	/srv/* | /run/*) fail "the storage server cannot see $HF_RUN (expected a TMPDIR outside /srv and /run)" ;;
 	esac
-	mkdir -p "$HF_RUN"/{bin,overlay,run/build}
+	package_share holdfast holdfast-doctor
+	cp "$HF_DIR/guest-systemctl" "$HF_RUN/share/systemctl"
+	mkdir -p "$HF_RUN"/{bin,overlay,run}
+	cat >"$HF_RUN/bin/ssh" <<-EOF
+		#!/bin/sh
+		[ "\$2" = sh ] && cat >"$HF_RUN/share/\${1#root@}.input"
+	EOF
 	cat >"$HF_RUN/bin/systemctl" <<-'EOF'
 		#!/bin/bash
 		ready() { for _ in $(seq 4800); do "$@" 2>/dev/null >&2 && return; sleep 0.05; done; return 1; }
@@ -32,8 +41,9 @@ server_boot() {
 		"kill --signal=KILL tgt") kill -9 "$(cat /run/tgtd.pid)" ;;
 		"start holdfast" | "enable --now holdfast")
 			mkdir -p /run/holdfast /var/lib/holdfast
-			setsid holdfastd --config /etc/holdfast/holdfast.yaml >/run/holdfastd.log 2>&1 &
-			echo $! >/run/holdfastd.pid
+			rm -f /run/holdfastd.{log,status}
+			setsid sh -c 'holdfastd --config /etc/holdfast/holdfast.yaml & echo $! >/run/holdfastd.pid
+				wait $!; echo $? >/run/holdfastd.status' >/run/holdfastd.log 2>&1 &
 			ready grep state=ready /run/holdfastd.log ;;
 		"enable --now holdfast holdfast-api") "$0" start holdfast && "$0" start holdfast-api ;;
 		"start holdfast-api")
@@ -41,25 +51,25 @@ server_boot() {
 			echo $! >/run/holdfast-api.pid
 			ready grep event=api_ready /run/holdfast-api.log ;;
 		"stop holdfast-api") kill -TERM "$(cat /run/holdfast-api.pid)" && ready sh -c '! ss -Hltn sport = 3261 | grep .' ;;
-		"stop holdfast") kill -TERM "$(cat /run/holdfastd.pid)" ;;
+		"stop holdfast") kill -TERM "$(cat /run/holdfastd.pid)" && ready test -s /run/holdfastd.status && grep -qx 0 /run/holdfastd.status ;;
+		"kill --signal=KILL holdfast") kill -9 "$(cat /run/holdfastd.pid)" && ready test -s /run/holdfastd.status ;;
 		"daemon-reload" | "disable tgt" | "enable tgt" | "enable holdfast" | "disable holdfast") ;;
 		*) echo "this systemctl does not support: $*" >&2; exit 1 ;;
 		esac
 	EOF
-	chmod +x "$HF_RUN/bin/systemctl"
+	chmod +x "$HF_RUN"/bin/{ssh,systemctl}
 	# The loop in the last line is process 1 of the server's pid namespace. When it ends, all others end.
 	in_net_start server unshare --mount --pid --fork --kill-child --mount-proc bash -c "
 		set -e
-		mount --bind '$HF_BUILD' '$HF_RUN/run/build'
 		o='$HF_RUN/overlay'
 		mount -t tmpfs tmpfs \$o
-		for d in etc var/lib; do
+		for d in etc usr var/lib; do
 			mkdir -p \$o/up/\$d \$o/work/\$d
 			mount -t overlay -o lowerdir=/\$d,upperdir=\$o/up/\$d,workdir=\$o/work/\$d overlay /\$d
 		done
 		mount --rbind '$HF_RUN/run' /run
 		mount --bind '$HF_RUN/disks' /srv
-		mkdir -p /etc/holdfast
+		rm -rf /etc/holdfast /var/lib/holdfast*
 		touch '$HF_RUN/server.up'
 		while :; do sleep 1000; done"
 	# The other functions expect the socket and the log there.
@@ -67,6 +77,9 @@ server_boot() {
 	ln -s run/holdfastd.log "$HF_RUN/target.1.log"
 	hf_wait test -e "$HF_RUN/server.up" || fail "the storage server did not start"
 	HF_SERVER_PID=$(cat "/proc/$(cut -d' ' -f1 "$HF_RUN/procs/server")/task/"*/children)
+	# shellcheck disable=SC2034 # it numbers the log
+	HF_STARTS=1
+	server "dpkg --no-triggers --log=/dev/null -i '$HF_RUN'/share/holdfast{,-doctor}.deb 2>&1" || fail "$(<"$HF_RUN/server.out")"
 }
 
 server() {
@@ -74,6 +87,18 @@ server() {
 }
 
 server_says() {
-	nsenter -t "${HF_SERVER_PID% }" -m -n -p env PATH="$HF_RUN/bin:/run/build:/usr/sbin:/usr/bin:/sbin:/bin" \
+	nsenter -t "${HF_SERVER_PID% }" -m -n -p env PATH="$HF_RUN/bin:/usr/sbin:/usr/bin:/sbin:/bin" \
 		bash -euo pipefail -c "$1"
+}
+
+server_patient() {
+	server "echo 'limits: {login_timeout: $HF_GUARD, nop_timeout: $HF_GUARD}' >>/etc/holdfast/holdfast.yaml; holdfast reload"
+}
+
+server_start() { server 'systemctl start holdfast'; }
+server_stop() { server 'systemctl stop holdfast'; }
+server_kill() { server 'systemctl kill --signal=KILL holdfast'; }
+
+deliver() {
+	guest "$1" "cp /hf/systemctl /usr/bin/systemctl; sh </hf/${2:-$1}.input"
 }

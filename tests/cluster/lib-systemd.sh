@@ -8,26 +8,13 @@
 # shellcheck disable=SC2016,SC2034 # guests expand their commands; lib.sh reads the variables
 
 systemd_begin() {
-	local name
-	[ "$HF_TARGET" = holdfast ] || skip "needs holdfastd as the target"
-	! grep -qE '__(asan|tsan)_init' "$HF_DAEMON" || skip "sanitizer builds do not run in a guest"
 	HF_ROOT_KIND=systemd
-	bundle "$HF_DAEMON"
-	for name in holdfast holdfast-api; do
-		bundle "$(dirname "$HF_DAEMON")/$name"
-		sed 's,@PREFIX@,/usr,' "$HF_TOP/conf/$name.service" >"$HF_RUN/share/$name.service"
-	done
-	cp "$HF_TOP/conf/holdfast.sysusers" "$HF_RUN/share/"
+	holdfast_share
 }
 
 systemd_boot() {
-	guest "$1" 'cp -n /hf/holdfast*/lib/* /usr/lib/x86_64-linux-gnu/ || :
-		install /hf/holdfastd/program /usr/sbin/holdfastd
-		install /hf/holdfast-api/program /usr/sbin/holdfast-api
-		install /hf/holdfast/program /usr/bin/holdfast
-		cp /hf/*.service /lib/systemd/system/
-		cp /hf/holdfast.sysusers /usr/lib/sysusers.d/holdfast.conf
-		uname -n >/etc/hostname
+	package_install "$1" holdfast
+	guest "$1" 'uname -n >/etc/hostname
 		'"$2"'
 		systemctl mask iscsid.socket {iscsid,open-iscsi,e2scrub_reap,ssh,systemd-{udevd,udev-trigger}}.service {getty,timers}.target
 		mount -t cgroup2 none /sys/fs/cgroup

@@ -6,6 +6,7 @@
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=/dev/null
 . "$HF_DIR/lib-qemu.sh"
+. "$HF_DIR/lib-server.sh"
 for tool in libvirtd virsh; do
 	command -v $tool >/dev/null || skip "no $tool (make test-deps installs it)"
 done
@@ -117,15 +118,15 @@ move() {	# HOST
 	say "moved to $here"
 }
 
-disk 1 data 256M
-target_patient
-target_start
+vm_serve
+server_patient
 libvirtd_start kvm1 21
 libvirtd_start kvm2 22
 hf_vm_make v
 cp "$HF_KERNEL/vmlinuz" "$HF_RUN/qemu/"
 for here in kvm2 kvm1; do
 	HF_NAP=0.5 hf_wait virsh version || fail "libvirtd on $here does not answer"
+	(cd "$HF_RUN" && eval "$(guide proxmox-libvirt secret)")
 done
 
 hf_port_start v
@@ -140,7 +141,7 @@ say "web runs on kvm1"
 
 guest_start v '/hf/stamp-dev run /dev/sda /tmp/ledger fua,flush 4 3600 /tmp/stop'
 guest v 'writes_wait /dev/sda; sg_persist -n --out --register-ignore --param-sark=abc /dev/sda'
-pause_start data
+pause_start holdfast/web
 move kvm2
 
 say "the registration has stayed with kvm1; the commands of QEMU 11's migrate-pr move it"
@@ -154,7 +155,7 @@ pr_is 1 none "kvm2 1 abc"
 move kvm1
 pause_stop
 timed "live migration, longest pause" "$HF_PAUSE_MS" 10000
-vm_stamps v data
+vm_stamps v holdfast/web
 virsh destroy web
-target_stop
+server_stop
 say "done"

@@ -6,13 +6,12 @@
 # a restart of the target, and work again when the machine has returned to that host.
 . "$(dirname "$0")/lib.sh"
 . "$HF_DIR/lib-qemu.sh"
+. "$HF_DIR/lib-server.sh"
 . "$HF_DIR/lib-kvm.sh"
 hf_begin migrate-kernel
 rounds=${HF_MOVES:-$([ "${HF_LONG:-0}" = 1 ] && echo 6 || echo 2)}
 
-disk 1 data 256M
-disk 2 quorum 16M
-target_start
+vm_serve
 v_make
 bundle "$(command -v qemu-pr-helper)"
 # shellcheck disable=SC2034 # lib-kvm.sh uses it
@@ -20,8 +19,9 @@ v_disks=$(guide proxmox-libvirt kernel-options)
 
 for host in a b; do
 	HF_GUEST_MEMORY=700M guest_boot $host
-	guest $host "initiator_start; /lib/systemd/systemd-udevd --daemon
-		$(guide proxmox-libvirt kernel); udevadm settle
+	guest $host 'initiator_start; /lib/systemd/systemd-udevd --daemon'
+	deliver $host kvm1
+	guest $host "udevadm settle
 		printf '#!/bin/sh\nexec /hf/qemu-pr-helper/run \"\$@\"\n' >/usr/bin/qemu-pr-helper
 		chmod +x /usr/bin/qemu-pr-helper
 		$(guide proxmox-libvirt helper)"
@@ -36,10 +36,10 @@ pr_is 2 "type 5 of a" "a 1 abc"
 guest_start v '/hf/stamp-dev run /dev/lun1 /tmp/ledger fua,flush 4 3600 /tmp/stop'
 guest v 'writes_wait /dev/lun1'
 
-pause_start data
+pause_start holdfast/web
 say "the target is killed"
-target_kill
-target_start
+server_kill
+server_start
 guest v 'dd if=/dev/zero of=/dev/lun2 bs=1M count=1 oflag=direct'
 pr_is 2 "type 5 of a" "a 1 abc"
 for ((i = 1; i <= rounds; i += 2)); do
@@ -51,7 +51,7 @@ done
 pause_stop
 # The aim covers a new login after the kill, and migrations of a machine that is emulated in a guest.
 timed "live migration and restarts of the target, longest pause" "$HF_PAUSE_MS" 30000
-vm_stamps v data
+vm_stamps v holdfast/web
 pr_is 2 "type 5 of a" "a 1 abc"
-target_stop
+server_stop
 say "done"

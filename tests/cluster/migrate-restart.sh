@@ -6,18 +6,17 @@
 # its reservation must stay.
 . "$(dirname "$0")/lib.sh"
 . "$HF_DIR/lib-qemu.sh"
+. "$HF_DIR/lib-server.sh"
 hf_begin migrate-restart
 
-disk 1 data 256M
-disk 2 quorum 16M
-target_start
+vm_serve
 host_make h1 21
 host_make h2 22
-# interrupt HOW: calls HOW (target_kill or target_stop), then starts the target again.
+# interrupt HOW: calls HOW (server_kill or server_stop), then starts the target again.
 interrupt() {
 	"$1"
 	sleep 0.$((RANDOM % 10))
-	target_start
+	server_start
 }
 
 migrating() {
@@ -45,22 +44,22 @@ pr_is 2 "type 5 of h1" "h1 1 abc"
 guest_start v '/hf/stamp-dev run /dev/lun1 /tmp/ledger fua,flush 4 3600 /tmp/stop'
 guest v 'writes_wait /dev/lun1'
 
-pause_start data
+pause_start holdfast/web
 say "the target is killed while v writes on h1"
-interrupt target_kill
+interrupt server_kill
 guest v 'writes_wait /dev/lun1'
 say "the target is killed while v migrates"
-interrupt_during_move h2 target_kill
+interrupt_during_move h2 server_kill
 guest v 'writes_wait /dev/lun1'
 say "the target is stopped cleanly while v migrates back"
-interrupt_during_move h1 target_stop
+interrupt_during_move h1 server_stop
 guest v 'writes_wait /dev/lun1'
 pause_stop
 # libiscsi waits 3 s before it repeats a login, and longer after each failure.
 timed "live migration and restarts of the target, longest pause" "$HF_PAUSE_MS" 30000
-vm_stamps v data
+vm_stamps v holdfast/web
 expect "state of v in QEMU" "$(qmp v-h1 query-status | jq -r .status)" running	# this also reads the latest events
 ! grep -h BLOCK_IO_ERROR "$HF_RUN"/qemu/*.events || fail "QEMU saw errors"
 pr_is 2 "type 5 of h1" "h1 1 abc"
-target_stop
+server_stop
 say "done"

@@ -8,38 +8,39 @@
 # migrate-kernel does the same with LUNs that the hosts' kernels log in to.
 . "$(dirname "$0")/lib.sh"
 . "$HF_DIR/lib-qemu.sh"
+. "$HF_DIR/lib-server.sh"
 hf_begin migrate
 moves=${HF_MOVES:-$([ "${HF_LONG:-0}" = 1 ] && echo 20 || echo 4)}
 
-disk 1 data 256M
-disk 2 quorum 16M
-disk 3 vms 64M
-target_start
+vm_serve
 
 say "host a logs in to the LUNs with its kernel"
 guest_boot a
 guest a 'initiator_start; /lib/systemd/systemd-udevd --daemon'
-guest a "$(guide proxmox-libvirt kernel); udevadm settle; $(guide proxmox-libvirt lvm)"
+deliver a kvm1
+guest a "udevadm settle; $(guide proxmox-libvirt lvm)"
 guest a 'vgs --noheadings -o name | grep -w vms'
 guest_kill a
 
 host_make h1 21
 host_make h2 22
-on_host h1 "$(guide proxmox-libvirt look)" | grep 'virtual size: 256 MiB' >/dev/null
+on_host h1 "HOST=h1; $(guide proxmox-libvirt options); $(guide proxmox-libvirt look)" | grep 'virtual size: 256 MiB' >/dev/null
 # shellcheck disable=SC2046
 vm_boot v h1 $(vm_disks h1)
 say "v runs on h1 and makes a reservation"
 guest v "$(guide proxmox-libvirt reserve)
 	dd if=/dev/zero of=/dev/lun2 bs=1M count=8 oflag=direct"
 pr_is 2 "type 5 of h1" "h1 1 abc"
-! in_net qemu-io -f raw -c 'write 0 4k' "iscsi://$HF_PORTAL/$HF_IQN/2" >/dev/null 2>&1 || fail "another initiator can write"
-used=$(disk_used quorum)
+said=$(on_host h2 "HOST=h2; $(guide proxmox-libvirt options)
+	! qemu-io -c 'write 0 4k' --object \$secret --image-opts \$iscsi,lun=2 2>&1") || fail "another initiator can write"
+[[ $said = *"write failed"* ]] || fail "another initiator did not get as far as its write: $said"
+used=$(disk_used holdfast/shared)
 guest v 'blkdiscard -o 0 -l 4194304 /dev/lun2'
-expect "bytes freed by a discard of 4 MiB" $((used - $(disk_used quorum))) 4194304
+expect "bytes freed by a discard of 4 MiB" $((used - $(disk_used holdfast/shared))) 4194304
 
 guest_start v '/hf/stamp-dev run /dev/lun1 /tmp/ledger fua,flush 4 3600 /tmp/stop'
 guest v 'writes_wait /dev/lun1'
-pause_start data
+pause_start holdfast/web
 slowest=0
 for ((i = 1; i <= moves; i++)); do
 	to=h$((i % 2 + 1))
@@ -53,7 +54,7 @@ pause_stop
 say "$moves moves, the slowest $slowest ms"
 # QEMU aims at a downtime of 300 ms. In emulation on a busy machine it took up to 2 s.
 timed "live migration, longest pause" "$HF_PAUSE_MS" 10000
-vm_stamps v data
+vm_stamps v holdfast/web
 
 say "the reservation is unchanged; the guest has another I_T nexus now and must take it over"
 pr_is 2 "type 5 of h1" "h1 1 abc"
@@ -61,5 +62,5 @@ guest v "! dd if=/dev/zero of=/dev/lun2 bs=4k count=1 oflag=direct
 	$(guide proxmox-libvirt take-over)
 	dd if=/dev/zero of=/dev/lun2 bs=4k count=1 oflag=direct"
 pr_is 2 "type 5 of $to" "$to 1 abc"
-target_stop
+server_stop
 say "done"

@@ -5,18 +5,17 @@
 # Holdfast must close dead connections.
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/lib-multipath.sh"
+. "$(dirname "$0")/lib-server.sh"
 . "$(dirname "$0")/lib-trouble.sh"
 hf_begin mtu
 
-disk 1 shared 128M
-target_start
+multipath_serve
 multipath_boot a
 trouble_ready a
 guest a "$(guide multipath retries)"
 guest a "$(guide multipath probing)"
 in_net bash -c "$(guide multipath probing)"
-guest a "$(guide multipath login)"
-paths a 2
+multipath_login
 expect "retries of the kernel" "$(guest_says a 'cat /sys/class/scsi_disk/*/max_retries' | xargs)" "1 1"
 
 say "with tcp_mtu_probing on both sides, packets over 1200 bytes are lost on fabric 2: the path still works"
@@ -54,5 +53,5 @@ io_end a "large packets lost, without probing" 30000
 say "the network works again, and Holdfast has no leftovers"
 trouble_end a 2
 target_healthy
-target_stop
+server_stop
 say "done"

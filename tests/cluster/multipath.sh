@@ -6,26 +6,25 @@
 # mpathpersist itself. alua.sh tests the kernel's ALUA handler, which these guests lack.
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/lib-multipath.sh"
+. "$(dirname "$0")/lib-server.sh"
 hf_begin multipath
 
-disk 1 shared 128M
-target_start
+multipath_serve
 multipath_boot a
 held=("type 5 of a" "a 1 a1" "a 2 a1")
 
 say "a has two paths, removes one, and reserves the disk"
-guest a "$(guide multipath login)"
-paths a 2
+multipath_login
 guest a "$(guide multipath remove)"
 paths a 1
 guest a "$(guide multipath reserve)"
-pr_is 1 "type 5 of a" "a 1 a1"
+pr_is 0 "type 5 of a" "a 1 a1"
 io_start a
 
 say "a second path is added: multipathd registers it, and a writes through it"
 guest a "$(guide multipath add)"
 paths a 2
-pr_becomes 1 "${held[@]}"
+pr_becomes 0 "${held[@]}"
 path_used a 2 300
 io_end a "a path added" $HF_PATH_AIM
 
@@ -45,7 +44,7 @@ for fabric in 1 2; do
 	io_start a
 	path_cut a $fabric
 	paths a 1
-	pr_is 1 "${held[@]}"
+	pr_is 0 "${held[@]}"
 	io_goes_on a
 	path_mend a $fabric
 	paths a 2
@@ -60,23 +59,23 @@ for fabric in 1 2; do
 	[ "$(path_session a $fabric | cut -d' ' -f1)" != "${session%% *}" ] || fail "a still has its old session"
 	grep -qE "event=close .*peer=${session%% *} .*why=\"(replaced by a new session|the connection broke)" \
 		"$HF_RUN/target.1.log" || fail "Holdfast did not end the session that was cut"
-	pr_is 1 "${held[@]}"
+	pr_is 0 "${held[@]}"
 done
 
 say "the target is killed under I/O, then stopped cleanly"
 guest a 'dmesg -C'
 io_start a
-target_kill
+server_kill
 sleep 1
-target_start
+server_start
 paths a 2
-pr_is 1 "${held[@]}"
+pr_is 0 "${held[@]}"
 io_goes_on a
-target_stop
-target_start
+server_stop
+server_start
 paths a 2
 io_goes_on a
-pr_is 1 "${held[@]}"
+pr_is 0 "${held[@]}"
 io_end a "the target killed, and stopped" $HF_PATH_AIM
 
 say "both fabrics are cut until all paths have failed: I/O waits and does not fail"
@@ -90,8 +89,8 @@ paths a 1
 path_mend a 2
 paths a 2
 io_end a "both fabrics cut" 50000
-pr_is 1 "${held[@]}"
+pr_is 0 "${held[@]}"
 guest a "$(guide multipath release)"
-pr_is 1 none
-target_stop
+pr_is 0 none
+server_stop
 say "done"

@@ -5,15 +5,14 @@
 # reported. Holdfast closes dead connections and has no leftovers at the end.
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/lib-multipath.sh"
+. "$(dirname "$0")/lib-server.sh"
 . "$(dirname "$0")/lib-trouble.sh"
 hf_begin network
 
-disk 1 shared 128M
-target_start
+multipath_serve
 multipath_boot a
 trouble_ready a
-guest a "$(guide multipath login)"
-paths a 2
+multipath_login
 
 # session_gone FABRIC PEER: waits until Holdfast has ended its session with that peer.
 session_gone() {
@@ -68,5 +67,5 @@ say "the network works again, and Holdfast has no leftovers"
 io_start a
 io_end a "no trouble" 5000
 target_healthy
-target_stop
+server_stop
 say "done"

@@ -16,12 +16,16 @@ paths() {
 		wait_for ready || { multipathd show paths; exit 1; }"
 }
 storage() {
-	guests "$1" "$(guide kvm-pacemaker storage_mpath)
-		$(with_names "$(guide kvm-pacemaker multipath)")
+	local node
+	guests "$1" "$(guide kvm-pacemaker pings)"
+	for node in $1; do
+		deliver "$node"
+	done
+	guests "$1" "$(with_names "$(guide kvm-pacemaker multipath)")
 		wait_for test -b /dev/mapper/quorum -a -b /dev/mapper/images -a -b $vm1"
 }
 
-target_start
+cluster_serve --network 10.77.2.0/24
 cluster_boot a
 cluster_boot b
 storage "a b"
@@ -63,5 +67,5 @@ keys_are -
 say "$off is back, and unfenced"
 writes_again $off
 mon $off 'Online: \[ a b \]'
-target_stop
+server_stop
 say "done"

@@ -17,8 +17,8 @@ back() {
 	watchdog "$1" fence_scsi
 	path_mend "$1" 3
 	cluster_boot "$1"
-	guest "$1" "$(guide kvm-pacemaker storage)
-		$(guide kvm-pacemaker names)"
+	deliver "$1"
+	guest "$1" "$(guide kvm-pacemaker names)"
 	cluster_install "$1"
 	keys_are -
 	say "$1 is back, and unfenced"
@@ -39,14 +39,14 @@ Why: $off fenced $on, which was logged in.
 $looks"
 }
 
-target_start
+cluster_serve
 vm1=/dev/disk/by-id/wwn-0x$(holdfast --json lun list | jq_value -r '.luns[] | select(.name == "vm1") | .naa')
-cluster_boot a
-cluster_boot b
-guests "a b" "$(guide kvm-pacemaker storage)
-	$(guide kvm-pacemaker names)"
+for node in a b; do
+	cluster_boot $node
+	deliver $node
+done
+guests "a b" "$(guide kvm-pacemaker names)"
 say "the cluster is set up with the commands of the guide"
-guest a "$(guide kvm-pacemaker install)"
 guest a "$(with_names "$(guide kvm-pacemaker format)")"
 cluster_form "$(with_names "$(guide kvm-pacemaker fencing)")"
 guest a "$(with_names "$(guide kvm-pacemaker resources)")"
@@ -80,7 +80,7 @@ vm_wrote $off "$on $off" "hung host" 120000
 acked=$(guest_says $on 'cat /tmp/acked')
 guest $off "grep -q '^$((acked)) $on ' /srv/images/journal"
 story_of_takeover
-eval "$(guide kvm-pacemaker who)"
+server_says "$(guide kvm-pacemaker who)"
 back $on
-target_stop
+server_stop
 say "done"

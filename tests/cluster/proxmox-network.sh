@@ -14,8 +14,7 @@ stale_numbers() {
 
 say "the guide"
 server_boot
-server "systemd-sysusers -" <"$HF_TOP/conf/holdfast.sysusers"
-server "rm -rf /etc/holdfast/*; cd /srv
+server "cd /srv
 $(guide proxmox server)"
 cp "$HF_RUN"/disks/{token,chap-secret} "$HF_RUN/share"
 guide proxmox lvm >"$HF_RUN/share/lvm.conf"

@@ -21,20 +21,18 @@ cat >"$HF_RUN/bin/ssh" <<-'END'
 	exec sh -c "$*"
 END
 printf '#!/bin/sh\necho "$*" >>/run/virsh.log\n' >"$HF_RUN/bin/virsh"
-chmod +x "$HF_RUN/bin/ssh" "$HF_RUN/bin/virsh"
-{
-	echo "data_dir: /srv/holdfast"
-	echo "limits: {login_timeout: $HF_GUARD, nop_timeout: $HF_GUARD}"
-	echo "targets:"
-	echo "  - name: $HF_IQN"
-	echo "    initiators: [iqn.2026-11.com.example:a]"
-	echo "    luns:"
-	printf '%s\n' "$(guide snapshots schedule)" "$(guide snapshots freeze)" | sed -E 's/^/      /; s/size: [0-9]+[GT]/size: 320M/'
-} >"$HF_RUN/run/holdfast.yaml"
+chmod +x "$HF_RUN/bin/virsh"
+HF_IQN=$(iqn data)
 server 'truncate -s 4G /srv/fs; mkfs.xfs -q /srv/fs; mount -o loop /srv/fs /srv
-	mkdir /srv/backup /srv/holdfast
-	install -m 600 /run/holdfast.yaml /etc/holdfast
+	holdfast init --platform kvm --network 10.77.1.0/24 --prefix iqn.2026-11.com.example --host a=iqn.2026-11.com.example:a \
+		--disk csv1=320M --disk sql=320M --disk vm1=320M
+	install -d -o holdfast /srv/backup
+	install -o holdfast /dev/null /run/virsh.log
 	systemctl start holdfast'
+server_patient
+server "$(guide snapshots schedule)"
+server "$(guide snapshots freeze)"
+server_says 'holdfast host script a' >"$HF_RUN/share/a.input"
 
 # File N has the number N with up to 60,000 digits. Only builtins, because a process costs a guest much.
 cat >"$HF_RUN/share/files.sh" <<-'END'
@@ -72,7 +70,8 @@ guest_boot a
 guest_boot b
 hf_wait scheduled || fail "the schedule has taken no snapshots"
 guests "a b" 'initiator_patient; initiator_start'
-guest a 'login 1; mkdir /xfs; mkfs.xfs -q $(lun_dev $IQN 0); mount $(lun_dev $IQN 0) /xfs; touch /hf/a/synced'
+deliver a
+guest a 'mkdir /xfs; mkfs.xfs -q $(lun_dev $IQN 0); mount $(lun_dev $IQN 0) /xfs; touch /hf/a/synced'
 guest_start a '. /hf/files.sh; files_write'
 
 say "a snapshot and two backups, while a writes"

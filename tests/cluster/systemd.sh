@@ -53,7 +53,7 @@ life_cycle() {
 	expect "uid, capabilities and sandbox" "$(process)" "$2 1 2"
 	before=$(unit $state && session)
 	under_load 'systemctl reload holdfast
-		install /hf/holdfastd/program /usr/sbin/holdfastd
+		cp /usr/sbin/holdfastd /tmp; install /tmp/holdfastd /usr/sbin
 		holdfast upgrade
 		wait_for running
 		systemctl reload holdfast
@@ -78,8 +78,7 @@ life_cycle() {
 HF_GUEST_MEMORY=448M guest_boot a # half of it is its disk, which must not get nearly full
 guest_boot b
 systemd_boot a 'install -D -m 600 -t /etc/holdfast /hf/holdfast.yaml
-	mkdir /var/tmp/disks
-	systemctl enable holdfast'
+	mkdir /var/tmp/disks'
 server 'wait_for running'
 guest b 'initiator_patient; initiator_start
 	iscsiadm -m discovery -t sendtargets -p 10.77.1.11:3260

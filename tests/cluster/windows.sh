@@ -20,7 +20,6 @@ for n in a b c; do
 	guest_boot $n
 	server_says "holdfast host script $n" >"$HF_RUN/share/connect-$n.sh"
 done
-cp "$HF_DIR/guest-systemctl" "$HF_RUN/share/systemctl"
 nodes "a b c" '. /hf/guest-windows.sh; cp /hf/systemctl /usr/bin/systemctl; sh /hf/connect-$HF_NAME.sh
 	lun_dev $(iqn quorum) 0; wait_for disk sql mpio read
 	ln -s $(lun_dev $(iqn data) 2) /dev/ocfs2'

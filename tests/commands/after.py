@@ -132,7 +132,7 @@ class Guide(ServiceTest):
         script = guide("snapshots", "freeze-key").replace("-u holdfast", "-u nobody").replace("/var/lib/holdfast", f"{self.dir}/state")
         subprocess.run(["sh", "-ec", script], check=True)
         self.start_sshd(self.dir / "state/.ssh")
-        keys = [f"snapshots.{key}={text}" for key, text in re.findall(r"(before|after): (.*)", guide("snapshots", "freeze"))]
+        keys = re.findall(r"'(snapshots.*?)'", guide("snapshots", "freeze"))
         self.text("lun", "set", "disk", "snapshots.reserve=0", *keys)
         self.text("snapshot", "create", "disk", "monday")
         self.assertEqual((self.dir / "calls").read_text(), "virsh domfsfreeze vm1\nvirsh domfsthaw vm1\n")
