@@ -28,7 +28,7 @@ static void add_login(json_t *logins, const char *target, json_t *portals,
 	json_decref(login);
 }
 
-json_t *config_logins(const struct config *c, const char *name, config_portals_fn *portals,
+json_t *config_logins(const struct config *c, const char *deployment, const char *name, config_portals_fn *portals,
 		      const void *arg)
 {
 	const struct login_host *host = config_host_named(c, name);
@@ -50,7 +50,7 @@ json_t *config_logins(const struct config *c, const char *name, config_portals_f
 		if (!a.refused)
 			add_login(logins, t->name, portals(arg, t), a.auth);
 	}
-	return json_pack("{s:s, s:o, s:o, s:o}", "host", host ? host->name : initiator,
+	return json_pack("{s:s, s:o, s:o, s:o, s:s}", "host", host ? host->name : initiator,
 			 "initiators", initiators, "discovery", auth_json(&c->discovery_auth),
-			 "logins", logins);
+			 "logins", logins, "deployment", deployment);
 }

@@ -10,11 +10,18 @@
 /* Returns a new array with the portals of a target, each as "ADDRESS:PORT,TAG". */
 typedef json_t *config_portals_fn(const void *arg, const struct config_target *t);
 
+static inline const char *config_deployment(bool gateways, bool failover)
+{
+	if (gateways)
+		return "gateways";
+	return failover ? "two-servers" : "server";
+}
+
 /*
- * Returns the result of "host logins" (holdfast-control(7)) without `deployment`, as a new object.
+ * Returns the result of "host logins" (holdfast-control(7)), as a new object.
  * name: an entry of `hosts`, or an initiator. NULL: it is neither, or memory is out.
  */
-json_t *config_logins(const struct config *c, const char *name, config_portals_fn *portals,
+json_t *config_logins(const struct config *c, const char *deployment, const char *name, config_portals_fn *portals,
 		      const void *arg);
 
 #endif

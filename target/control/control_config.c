@@ -376,15 +376,12 @@ json_t *control_host_logins(struct control_request *rq)
 {
 	const struct config *cfg = daemon_cfg();
 	const char *name = rq->host ?: "";
-	json_t *result = config_logins(cfg, name, portals_json, cfg);
+	const char *deployment = config_deployment(cfg->cluster.name, cfg->failover);
+	json_t *result = config_logins(cfg, deployment, name, portals_json, cfg);
 
 	if (!result)
 		return control_error("not_found", "'holdfast host list' shows the hosts",
 				     "\"%.300s\" is neither a host nor an IQN", name);
-	json_put_string(result, "deployment",
-			cfg->cluster.name ? "gateways"
-			: cfg->failover	  ? "two-servers"
-					  : "server");
 	return control_answer(result);
 }
 

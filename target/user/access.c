@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "backends/backing.h"
+#include "target/base/memstream.h"
 #include "target/config/config_check.h"
 #include "target/state/mark.h"
 #include "target/user/directory.h"
@@ -356,16 +357,15 @@ static bool check_paths(struct audit *a)
 static void check_ceph(struct audit *a)
 {
 	const struct config *c = a->c;
-	char *messages = NULL;
-	size_t len;
-	FILE *f = open_memstream(&messages, &len);
+	struct memstream m;
+	FILE *f = memstream_open(&m);
 	struct config *again;
+	char *messages;
 
-	if (!f || setegid(c->gid) || seteuid(c->uid))
+	if (setegid(c->gid) || seteuid(c->uid))
 		abort();
 	again = config_load(c->file, CONFIG_LOOK | (c->failover ? CONFIG_FAILOVER : 0), f);
-	if (fclose(f))
-		abort();
+	messages = memstream_close(&m);
 	if (!again) {
 		(void)fprintf(a->out,
 			      "%s%s: user: root has none of these errors (expected a keyring that "
@@ -430,14 +430,11 @@ bool user_check_new_server(const struct config *c, const char *config_dir, FILE 
 
 char *user_check_directory(const struct config *c, const char *dir)
 {
-	char *text = NULL;
-	size_t len;
-	FILE *f = open_memstream(&text, &len);
-	const bool ok =
-		!f || !c->user || audit((struct audit){ .c = c, .only_dir = dir, .out = f });
+	struct memstream m;
+	FILE *f = memstream_open(&m);
+	const bool ok = !c->user || audit((struct audit){ .c = c, .only_dir = dir, .out = f });
+	char *text = memstream_close(&m);
 
-	if (!f || fclose(f))
-		abort();
 	text[strcspn(text, "\n")] = '\0';
 	if (!ok)
 		return text;

@@ -9,6 +9,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "target/base/job.h"
 #include "target/tools/api/message.h"
 #include "target/tools/api/rate_limit.h"
 #include "target/base/deadline.h"
@@ -206,7 +207,7 @@ static void pool_put(struct channel_pool *pool, int fd)
 	pthread_mutex_unlock(&http.lock);
 }
 
-static void *ask(void *exchange)
+static void ask(void *exchange)
 {
 	struct exchange *x = exchange;
 	const bool reads = x->message.method == API_GET;
@@ -224,7 +225,6 @@ static void *ask(void *exchange)
 		pool_put(pool, fd);
 	}
 	MHD_resume_connection(x->connection);
-	return NULL;
 }
 
 /*
@@ -233,14 +233,10 @@ static void *ask(void *exchange)
  */
 static enum MHD_Result forward(struct MHD_Connection *c, struct exchange *x)
 {
-	pthread_t thread;
-
 	x->connection = c;
 	MHD_suspend_connection(c);
-	if (pthread_create(&thread, NULL, ask, x))
+	if (job_spawn(JOB_REQUEST, ask, x))
 		MHD_resume_connection(c);
-	else
-		pthread_detach(thread);
 	return MHD_YES;
 }
 

@@ -9,9 +9,10 @@
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
+#include "target/base/deadline.h"
 #include "target/base/json.h"
+#include "target/base/memstream.h"
 #include "target/config/config.h"
 
 #define SETTINGS_MARK "@SETTINGS@"
@@ -179,10 +180,8 @@ json_t *init_script(const json_t *logins, enum init_platform platform, struct tx
 	const json_t *list = json_object_get(logins, "logins");
 	bool multipath = !strcmp(json_get_text(logins, "deployment"), "gateways");
 	json_t *login, *settings, *script;
-	struct timespec now;
-	char *text = NULL;
-	size_t i, len = 0;
-	FILE *out;
+	struct memstream m;
+	size_t i;
 
 	if (!json_array_size(list))
 		txn_fail_advice(e, TXN_REFUSED,
@@ -196,19 +195,12 @@ json_t *init_script(const json_t *logins, enum init_platform platform, struct tx
 	if (e->kind ||
 	    (windows && !check_auth(json_object_get(logins, "discovery"), "discovery", true, e)))
 		return NULL;
-	clock_gettime(CLOCK_REALTIME, &now);
 	settings = json_deep_copy(logins);
 	json_put_bool(settings, "multipath", multipath);
-	json_put_int(settings, "created",
-		     (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000);
-	out = open_memstream(&text, &len);
-	if (!out)
-		abort();
-	(windows ? print_powershell : print_shell)(out, settings);
-	if (fclose(out))
-		abort();
-	script = json_pack("{s:s, s:s}", "extension", windows ? "ps1" : "sh", "text", text);
-	free(text);
+	json_put_int(settings, "created", clock_get_ns(CLOCK_REALTIME) / 1000000);
+	(windows ? print_powershell : print_shell)(memstream_open(&m), settings);
+	script = json_pack("{s:s, s:s}", "extension", windows ? "ps1" : "sh", "text", memstream_close(&m));
+	free(m.text);
 	json_decref(settings);
 	return script;
 }

@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "target/base/memstream.h"
 #include "target/config/config_check.h"
 #include "target/config/config_logins.h"
 #include "target/config/config_look.h"
@@ -82,13 +83,10 @@ static void add_script(json_t *files, const struct init_plan *p, const char *con
 		       const struct config *cfg, const char *host)
 {
 	const char *slash = strrchr(config, '/');
-	json_t *logins = config_logins(cfg, host, own_portals, p), *script;
+	const char *deployment = config_deployment(init_is_gateway(p), p->failover);
+	json_t *logins = config_logins(cfg, deployment, host, own_portals, p), *script;
 	struct txn_error e = { TXN_OK };
 
-	json_object_set_new(logins, "deployment",
-			    json_string(init_is_gateway(p) ? "gateways"
-					: p->failover	   ? "two-servers"
-							   : "server"));
 	script = init_script(logins, p->platform, &e);
 	if (script) {
 		json_object_set_new(script, "path",
@@ -150,12 +148,12 @@ static json_t *without_places(const char *messages, const char *file)
 static struct config *check_config(const json_t *file, json_t **lines)
 {
 	const int fd = memfd_create("holdfast.yaml", MFD_CLOEXEC);
-	char path[32], *messages = NULL, *dir = path_dir(init_text(file, "path"));
-	size_t len = 0;
-	FILE *errors = open_memstream(&messages, &len);
+	char path[32], *dir = path_dir(init_text(file, "path"));
+	struct memstream m;
+	FILE *errors = memstream_open(&m);
 	struct config *c;
 
-	if (!errors || fd < 0 || !write_text(fd, file, 0))
+	if (fd < 0 || !write_text(fd, file, 0))
 		abort();
 	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
 	c = config_load(path, CONFIG_LOOK, errors);
@@ -167,10 +165,8 @@ static struct config *check_config(const json_t *file, json_t **lines)
 		c = NULL;
 	}
 	close(fd);
-	if (fclose(errors))
-		abort();
-	*lines = without_places(messages, path);
-	free(messages);
+	*lines = without_places(memstream_close(&m), path);
+	free(m.text);
 	free(dir);
 	return c;
 }

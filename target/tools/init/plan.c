@@ -10,6 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "target/base/memstream.h"
 #include "target/config/config_look.h"
 #include "target/config/config_schema.h"
 #include "target/config/config_text.h"
@@ -544,17 +545,11 @@ void init_print_shared(FILE *out, const struct init_plan *p)
 
 json_t *init_printed(void (*print)(FILE *out, const struct init_plan *p), const struct init_plan *p)
 {
-	char *text = NULL;
-	size_t len = 0;
-	FILE *out = open_memstream(&text, &len);
+	struct memstream m;
 	json_t *string;
 
-	if (!out)
-		abort();
-	print(out, p);
-	if (fclose(out))
-		abort();
-	string = json_string(text);
-	free(text);
+	print(memstream_open(&m), p);
+	string = json_string(memstream_close(&m));
+	free(m.text);
 	return string;
 }

@@ -8,6 +8,7 @@
 
 #include "target/base/json.h"
 #include "target/base/lun_name.h"
+#include "target/base/memstream.h"
 #include "target/config/config_lookup.h"
 #include "target/config/config_read.h"
 #include "target/config/config_text.h"
@@ -212,15 +213,10 @@ bool txn_is_edited(const struct txn *t)
 
 struct config *txn_parse(struct txn *t)
 {
-	char *said = NULL;
-	size_t len = 0;
-	FILE *errors = open_memstream(&said, &len);
-	struct config *cfg;
+	struct memstream m;
+	struct config *cfg = config_parse(t->name, t->edit.text.data, t->edit.text.len, memstream_open(&m));
+	char *said = memstream_close(&m);
 
-	if (!errors)
-		abort();
-	cfg = config_parse(t->name, t->edit.text.data, t->edit.text.len, errors);
-	(void)fclose(errors);
 	if (!cfg)
 		txn_fail_invalid(t, &t->error, said);
 	free(said);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "target/base/json.h"
+#include "target/base/memstream.h"
 #include "target/tools/txn/txn_edit.h"
 
 #define DIGITS	"0123456789"
@@ -78,18 +79,13 @@ static void put_references(FILE *out, const struct doc *d, const char *text)
 
 static json_t *reword(const struct txn *t, const char *error)
 {
-	char *text = NULL;
-	size_t len = 0;
-	FILE *out = open_memstream(&text, &len);
+	struct memstream m;
+	FILE *out = memstream_open(&m);
 	json_t *line;
 
-	if (!out)
-		abort();
 	put_references(out, &t->edit.doc, put_key(out, error));
-	if (fclose(out))
-		abort();
-	line = json_text(text);
-	free(text);
+	line = json_text(memstream_close(&m));
+	free(m.text);
 	return line;
 }
 
