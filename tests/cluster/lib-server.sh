@@ -79,11 +79,11 @@ server_boot() {
 	HF_SERVER_PID=$(cat "/proc/$(cut -d' ' -f1 "$HF_RUN/procs/server")/task/"*/children)
 	# shellcheck disable=SC2034 # it numbers the log
 	HF_STARTS=1
-	server "dpkg --no-triggers --log=/dev/null -i '$HF_RUN'/share/holdfast{,-doctor}.deb 2>&1" || fail "$(<"$HF_RUN/server.out")"
+	server "dpkg --no-triggers --log=/dev/null -i '$HF_RUN'/share/holdfast{,-doctor}.deb 2>&1"
 }
 
 server() {
-	server_says "$@" >"$HF_RUN/server.out"
+	server_says "$@" >"$HF_RUN/server.out" || fail "on the server: ${1:0:300}"$'\n'"$(tail -n 5 "$HF_RUN/server.out")"
 }
 
 server_says() {

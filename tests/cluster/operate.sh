@@ -53,7 +53,7 @@ server "$(guide operate add)"
 guest a 'iscsiadm -m session --rescan; dd if=/dev/zero of=$(lun_dev $IQN 3) bs=1M count=8 oflag=direct status=none
 	echo 1 >/sys/block/$(basename $(lun_dev $IQN 3))/device/delete'
 server "$(guide operate remove)"
-server 'test -e /srv/more.img'
+server 'test -e /srv/holdfast/more.img'
 
 say "a host comes and goes, and the secret changes"
 server "$(guide operate host)"
