@@ -28,8 +28,8 @@ static void add_login(json_t *logins, const char *target, json_t *portals,
 	json_decref(login);
 }
 
-json_t *config_logins(const struct config *c, const char *deployment, const char *name, config_portals_fn *portals,
-		      const void *arg)
+json_t *config_logins(const struct config *c, const char *deployment, const char *name,
+		      config_portals_fn *portals, const void *arg)
 {
 	const struct login_host *host = config_host_named(c, name);
 	char initiator[ISCSI_NAME_MAX + 1];

@@ -21,7 +21,7 @@ static inline const char *config_deployment(bool gateways, bool failover)
  * Returns the result of "host logins" (holdfast-control(7)), as a new object.
  * name: an entry of `hosts`, or an initiator. NULL: it is neither, or memory is out.
  */
-json_t *config_logins(const struct config *c, const char *deployment, const char *name, config_portals_fn *portals,
-		      const void *arg);
+json_t *config_logins(const struct config *c, const char *deployment, const char *name,
+		      config_portals_fn *portals, const void *arg);
 
 #endif

@@ -199,7 +199,8 @@ json_t *init_script(const json_t *logins, enum init_platform platform, struct tx
 	json_put_bool(settings, "multipath", multipath);
 	json_put_int(settings, "created", clock_get_ns(CLOCK_REALTIME) / 1000000);
 	(windows ? print_powershell : print_shell)(memstream_open(&m), settings);
-	script = json_pack("{s:s, s:s}", "extension", windows ? "ps1" : "sh", "text", memstream_close(&m));
+	script = json_pack("{s:s, s:s}", "extension", windows ? "ps1" : "sh", "text",
+			   memstream_close(&m));
 	free(m.text);
 	json_decref(settings);
 	return script;

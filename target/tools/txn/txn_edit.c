@@ -214,7 +214,8 @@ bool txn_is_edited(const struct txn *t)
 struct config *txn_parse(struct txn *t)
 {
 	struct memstream m;
-	struct config *cfg = config_parse(t->name, t->edit.text.data, t->edit.text.len, memstream_open(&m));
+	struct config *cfg =
+		config_parse(t->name, t->edit.text.data, t->edit.text.len, memstream_open(&m));
 	char *said = memstream_close(&m);
 
 	if (!cfg)
