@@ -167,6 +167,7 @@ Further members are:
 - Of a host: *chap* (of its own *auth*) and *targets*, those that admit it. Each has *name*, *chap*,
   *entry* (in the target's *hosts*, or null), and in *host show* also *luns*, with *name*, *lun* and
   *readonly*.
+- Of both: *has_previous_secret*, true from *secret set --keep-previous* until *secret retire*.
 - Of a portal: *listening* and *why*, as in *status*. *other_gateways*, beside *portals*, has the
   addresses of the other live gateways.
 

@@ -128,6 +128,12 @@ static const char *chap_word(const struct login_auth *auth)
 				      : "one-way";
 }
 
+static void put_chap(json_t *o, const struct login_auth *auth)
+{
+	json_put_string(o, "chap", chap_word(auth));
+	json_put_bool(o, "has_previous_secret", auth->previous_secret[0]);
+}
+
 /* ---- sessions -------------------------------------------------------------------------------- */
 
 /* Which object of a result a session counts for: its name, or NULL. */
@@ -190,7 +196,7 @@ static json_t *target_json(const struct config *cfg, const struct config_target 
 	for (unsigned i = 0; i < t->nportals; i++)
 		json_array_append_new(portals, json_text(cfg->portals[t->portals[i]].name));
 	json_object_set_new(o, "portals", portals);
-	json_put_string(o, "chap", chap_word(&t->auth));
+	put_chap(o, &t->auth);
 	for (unsigned i = 0; i < t->nhosts; i++) {
 		json_t *entry = json_array_get(json_object_get(o, "hosts"), i);
 		json_t *members = json_array();
@@ -292,7 +298,7 @@ static json_t *host_json(const struct config *cfg, const struct login_host *h, b
 {
 	json_t *o = section_json(config_host_schema(), h, ""), *targets = json_array();
 
-	json_put_string(o, "chap", chap_word(&h->auth));
+	put_chap(o, &h->auth);
 	for (unsigned i = 0; i < cfg->ntargets; i++) {
 		const struct config_target *t = &cfg->targets[i];
 		const struct login_grant *g = access_grant(t->hosts, t->nhosts, h);

@@ -22,6 +22,7 @@ cat >"$HF_RUN/bin/ssh" <<-'END'
 END
 printf '#!/bin/sh\necho "$*" >>/run/virsh.log\n' >"$HF_RUN/bin/virsh"
 chmod +x "$HF_RUN/bin/virsh"
+# shellcheck disable=SC2034 # lib.sh passes it to the guests
 HF_IQN=$(iqn data)
 server 'truncate -s 4G /srv/fs; mkfs.xfs -q /srv/fs; mount -o loop /srv/fs /srv
 	holdfast init --platform kvm --network 10.77.1.0/24 --prefix iqn.2026-11.com.example --host a=iqn.2026-11.com.example:a \
@@ -89,7 +90,9 @@ backup_later=$(synced)
 
 say "b finds $snapshot_synced files in the clone"
 server "$(guide snapshots clone)"
-guest b "IQN=\$(iqn restore); login 1; . /hf/files.sh
+server_says 'holdfast host script recovery' >"$HF_RUN/share/b.input"
+deliver b
+guest b "IQN=\$(iqn restore); . /hf/files.sh
 	files_check \$(lun_dev \$IQN 0) $snapshot_synced $snapshot_later
 	dmesg | grep 'XFS.*Ending recovery'
 	no_io_errors

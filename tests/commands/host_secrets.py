@@ -65,6 +65,13 @@ class Rotation(InitTest):
         third = self.rotate()["secret"]
         self.assertEqual([self.login(secret) for secret in (self.old, second, third)], [REFUSED, REFUSED, "open 1"])
 
+    def test_an_unfinished_rotation_is_shown(self):
+        self.rotate("--keep-previous")
+        self.assertEqual([host["name"] for host in self.json("host", "list")["hosts"] if host["has_previous_secret"]], ["a"])
+        self.assertRegex(self.text("host", "show", "a"), "previous secret +yes")
+        self.text("secret", "retire", "a")
+        self.assertRegex(self.text("host", "show", "a"), "previous secret +no")
+
     def test_a_new_mutual_secret_leaves_a_rotation_alone(self):
         self.rotate("--keep-previous")
         self.rotate("--mutual", "--user", "target")

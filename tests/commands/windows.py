@@ -258,6 +258,8 @@ class Guides(HyperV):
             self.assertEqual(sum("Format" in change for change in self.host.run(guide("hyper-v", "disks")).changes), formatted)
         self.host.run(guide("hyper-v", "cluster"))
         self.text("lun", "resize", "csv1", "3G")
+        self.host.run("Set-StrictMode -Off")  # as in a console
+        self.assertEqual(self.host.attempt(guide("operate", "grow-windows").replace("csv1", "nope")).changes, [])
         self.host.run(guide("operate", "grow-windows"))
         self.assertEqual(self.disks(), {"quorum": ["witness", "NTFS", 1024], "csv1": ["CSV", "NTFS", 3072],
                                         "dtc": ["available", "NTFS", 200], "sql": ["available", "NTFS", 1024]})

@@ -174,6 +174,7 @@ void cli_show_target(FILE *out, json_t *result)
 		{ "CHAP user", "auth.user" },
 		{ "mutual CHAP user", "auth.mutual_user" },
 		{ "sessions", "sessions" },
+		{ "previous secret", "has_previous_secret" },
 	};
 	static const struct cli_column acl[] = {
 		{ "ACL", "entry", CLI_NAME },
@@ -259,6 +260,7 @@ void cli_show_host(FILE *out, json_t *result)
 		{ "bandwidth", "bandwidth", CLI_SIZE },
 		{ "burst", "burst" },
 		{ "sessions", "sessions" },
+		{ "previous secret", "has_previous_secret" },
 	};
 	static const struct cli_column seen[] = {
 		{ "TARGET", "target.name", CLI_NAME },	{ "ENTRY", "target.entry", CLI_NAME, 2 },
