@@ -258,8 +258,6 @@ class Guides(HyperV):
             self.assertEqual(sum("Format" in change for change in self.host.run(guide("hyper-v", "disks")).changes), formatted)
         self.host.run(guide("hyper-v", "cluster"))
         self.text("lun", "resize", "csv1", "3G")
-        self.host.run("Set-StrictMode -Off")  # as in a console
-        self.assertEqual(self.host.attempt(guide("operate", "grow-windows").replace("csv1", "nope")).changes, [])
         self.host.run(guide("operate", "grow-windows"))
         self.assertEqual(self.disks(), {"quorum": ["witness", "NTFS", 1024], "csv1": ["CSV", "NTFS", 3072],
                                         "dtc": ["available", "NTFS", 200], "sql": ["available", "NTFS", 1024]})
@@ -269,6 +267,11 @@ class Guides(HyperV):
         done = self.host.attempt(guide("hyper-v", "disks").replace("'quorum'", "'witness'"))
         self.assertEqual((done.thrown, [change for change in done.changes if "Format" in change]), (True, []), done)
         self.assertIn("no LUN witness", done.output)
+        self.host.run("Update-HostStorageCache; $d = $windows.Disks['local']\n"
+                      "$d.Partitions = @([pscustomobject]@{ Type = 'Basic'; Size = 1MB; Disk = $d })")
+        for line in guide("operate", "grow-windows").replace("csv1", "witness").splitlines():  # a console goes on after an error
+            self.host.attempt(line)
+        self.assertEqual(self.host.value("$windows.Disks['local'].Partitions[0].Size"), 1 << 20)
 
     def test_a_host_whose_iqn_does_not_name_microsoft(self):
         self.text("host", "set", "hv1", f"initiators={IQN}:hv1")
