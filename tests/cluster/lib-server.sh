@@ -18,12 +18,12 @@ server_boot() {
 	esac
 	package_share holdfast holdfast-doctor
 	cp "$HF_DIR/guest-systemctl" "$HF_RUN/share/systemctl"
-	mkdir -p "$HF_RUN"/{bin,overlay,run}
-	cat >"$HF_RUN/bin/ssh" <<-EOF
+	mkdir -p "$HF_RUN"/{overlay,run/bin}
+	cat >"$HF_RUN/run/bin/ssh" <<-EOF
 		#!/bin/sh
 		[ "\$2" = sh ] && cat >"$HF_RUN/share/\${1#root@}.input"
 	EOF
-	cat >"$HF_RUN/bin/systemctl" <<-'EOF'
+	cat >"$HF_RUN/run/bin/systemctl" <<-'EOF'
 		#!/bin/bash
 		ready() { for _ in $(seq 4800); do "$@" 2>/dev/null >&2 && return; sleep 0.05; done; return 1; }
 		case "$*" in
@@ -57,7 +57,7 @@ server_boot() {
 		*) echo "this systemctl does not support: $*" >&2; exit 1 ;;
 		esac
 	EOF
-	chmod +x "$HF_RUN"/bin/{ssh,systemctl}
+	chmod +x "$HF_RUN"/run/bin/{ssh,systemctl}
 	# The loop in the last line is process 1 of the server's pid namespace. When it ends, all others end.
 	in_net_start server unshare --mount --pid --fork --kill-child --mount-proc bash -c "
 		set -e
@@ -87,7 +87,7 @@ server() {
 }
 
 server_says() {
-	nsenter -t "${HF_SERVER_PID% }" -m -n -p env PATH="$HF_RUN/bin:/usr/sbin:/usr/bin:/sbin:/bin" \
+	nsenter -t "${HF_SERVER_PID% }" -m -n -p env PATH="/run/bin:/usr/sbin:/usr/bin:/sbin:/bin" \
 		bash -euo pipefail -c "$1"
 }
 

@@ -14,14 +14,14 @@ losetup -f >/dev/null 2>&1 || skip "no loop devices"
 
 server_boot
 # The other machines of the guide: ssh runs its command on the server itself, and virsh records its arguments.
-cat >"$HF_RUN/bin/ssh" <<-'END'
+cat >"$HF_RUN/run/bin/ssh" <<-'END'
 	#!/bin/sh
 	case $1 in -o | -F) shift 2 ;; esac
 	shift
 	exec sh -c "$*"
 END
-printf '#!/bin/sh\necho "$*" >>/run/virsh.log\n' >"$HF_RUN/bin/virsh"
-chmod +x "$HF_RUN/bin/virsh"
+printf '#!/bin/sh\necho "$*" >>/run/virsh.log\n' >"$HF_RUN/run/bin/virsh"
+chmod +x "$HF_RUN/run/bin/virsh"
 # shellcheck disable=SC2034 # lib.sh passes it to the guests
 HF_IQN=$(iqn data)
 server 'truncate -s 4G /srv/fs; mkfs.xfs -q /srv/fs; mount -o loop /srv/fs /srv
