@@ -73,10 +73,11 @@ on a 'systemctl disable --now holdfast holdfast-api'
 healthy b
 
 say "a becomes the single server of docs/ceph.md"
+add=$(guide ceph add)
 on a "rm -r /etc/holdfast/* /var/lib/holdfast*
 	holdfast init --platform kvm --network 10.77.1.0/24 --host c=iqn.2026-11.com.example:c --disk first=16M
 	systemctl start holdfast
-	$(guide ceph add | sed s/pool=rbd/pool=vms/)"
+	${add/pool=rbd/pool=vms}"
 healthy a
 expect "the size of the new image" "$(admin 'rbd info vms/csv1 --format json' | jq_value .size)" $((1 << 40))
 say "done"

@@ -29,8 +29,10 @@ HF_GUEST_MEMORY=${HF_GUEST_MEMORY:-384M}
 cluster_luns=(quorum/0 data/0 data/1)
 
 cluster_serve() {
+	local commands
+	commands=$(guide kvm-pacemaker server)
 	server_boot
-	server "$(guide kvm-pacemaker server | sed "s|--prefix|$* &|")"
+	server "${commands/--prefix/$* --prefix}"
 	server "$(guide kvm-pacemaker login)"
 }
 
