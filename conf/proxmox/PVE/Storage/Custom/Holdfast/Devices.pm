@@ -93,9 +93,13 @@ my sub link_counts () {
 	return \%count;
 }
 
-# udev knows a path by its ID_SERIAL, and a map by its DM_UUID. The third is for set_queueing().
+# udev knows a path by its ID_SERIAL, and a map by its DM_UUID.
 my sub markers ($naa) {
-	return ("$RUN_DIR/3$naa", "$RUN_DIR/mpath-3$naa", "$RUN_DIR/no-queueing-3$naa");
+	return ("$RUN_DIR/3$naa", "$RUN_DIR/mpath-3$naa");
+}
+
+my sub no_queueing_marker ($naa) {
+	return "$RUN_DIR/no-queueing-3$naa";
 }
 
 my sub is_ours ($naa) {
@@ -158,7 +162,7 @@ my sub remove_devices ($naa) {
 		eval { run('udevadm', 'settle', '--timeout=10'); 1 } or warn $@;
 	}
 	run('multipath', '-w', "3$naa") if uses_multipath($naa);
-	unlink markers($naa);
+	unlink markers($naa), no_queueing_marker($naa);
 	return;
 }
 
@@ -313,7 +317,7 @@ sub attach ($link, $disk) {
 # I/O that is queued for a deleted disk would never end, and would block the removal of its map.
 # A disk that was only missing, as with a wrong token, needs the queue again for the next failover.
 my sub set_queueing ($naa, $on) {
-	my $marker = (markers($naa))[2];
+	my $marker = no_queueing_marker($naa);
 	return if $on && !-e $marker;
 	my (undef, $map) = map_of($naa) or return;
 	write_line($marker, '');
