@@ -277,7 +277,7 @@ package_share() {
 	local name deb
 	for name; do
 		deb=$(echo "$HF_BUILD/package/deb/$name"_*.deb)
-		[ "$deb" -nt "$HF_DAEMON" ] || skip "no package $name of this build (make test-packages builds it)"
+		[ "$deb" -nt "$HF_DAEMON" ] || fail "no package $name of this build (make test-packages builds it)"
 		cp "$deb" "$HF_RUN/share/$name.deb"
 	done
 }

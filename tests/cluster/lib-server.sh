@@ -96,8 +96,14 @@ server_patient() {
 }
 
 server_start() { server 'systemctl start holdfast'; }
-server_stop() { server 'systemctl stop holdfast'; }
 server_kill() { server 'systemctl kill --signal=KILL holdfast'; }
+
+server_stop() {
+	local begin
+	begin=$(now_ms)
+	server 'systemctl stop holdfast'
+	timed "stop after SIGTERM" $(($(now_ms) - begin)) 7000
+}
 
 deliver() {
 	guest "$1" "cp /hf/systemctl /usr/bin/systemctl; sh </hf/${2:-$1}.input"

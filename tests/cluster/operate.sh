@@ -61,6 +61,9 @@ deliver b
 guest b 'dd if=$(lun_dev $IQN 2) of=/dev/null count=1 iflag=direct'
 server "$(guide operate host-remove)"
 guest_kill b
+server "holdfast host add c initiators=$(iqn c) --generate
+	holdfast initiator allow data c
+	holdfast initiator deny data c"
 server "$(guide operate secret)"
 deliver a
 expect "the sessions" "$(sessions)" "$before"
@@ -85,9 +88,10 @@ guest a 'touch /tmp/stop'
 guest_wait a
 guest a 'no_io_errors; cat /tmp/stamps >&2; umount /ext4 /xfs
 	e2fsck -fn $(lun_dev $IQN 0); xfs_repair -n $(lun_dev $IQN 1)
-	iscsiadm -m node -T $IQN --logout
-	iscsiadm -m node -T $IQN --login		# with the new secret
-	iscsiadm -m node -T $IQN --logout'
+	iscsiadm -m node --logoutall=all'
+say "only the new secret is valid, and the host has it"
+server "$(guide operate secret-retire)"
+guest a 'iscsiadm -m node -T $IQN --login; iscsiadm -m node -T $IQN --logout'
 say "the comments and the order of the configuration are as they were"
 server 'grep -q "^# The witness has its own target" /etc/holdfast/holdfast.yaml
 	grep -q "size: .*512M.*# grows" /etc/holdfast/holdfast.yaml'

@@ -18,9 +18,10 @@ server "$(guide hyper-v doctor)"
 grep ' passed' "$HF_RUN/server.out"
 for n in a b c; do
 	guest_boot $n
-	server_says "holdfast host script $n" >"$HF_RUN/share/connect-$n.sh"
+	server_says "holdfast host script $n" >"$HF_RUN/share/$n.input"
+	deliver $n
 done
-nodes "a b c" '. /hf/guest-windows.sh; cp /hf/systemctl /usr/bin/systemctl; sh /hf/connect-$HF_NAME.sh
+nodes "a b c" '. /hf/guest-windows.sh
 	lun_dev $(iqn quorum) 0; wait_for disk sql mpio read
 	ln -s $(lun_dev $(iqn data) 2) /dev/ocfs2'
 
