@@ -64,7 +64,8 @@ $(B)/holdfast-tcmu: $(call obj,$(TCMU))
 	@echo "  LD      $@"
 	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) $(TCMU_LDFLAGS) -o $@ $^
 
-$(B)/obj/%.o: %.c
+# The version and the flags are in this file.
+$(B)/obj/%.o: %.c Makefile
 	@mkdir -p $(@D)
 	@echo "  CC      $<"
 	@$(CC) $(ALL_CFLAGS) -MMD -MP -c -o $@ $<

@@ -145,7 +145,7 @@ SIM_HERE := $(filter-out tests/sim/first.c tests/sim/last.c,$(sort $(wildcard te
 SIM_RENAME := --redefine-sym backend_submit=sim_backend_submit --redefine-sym lu_change=sim_lu_change \
 	--weaken-symbol config_load_again
 
-$(B)/obj-mutants/%.o: %.c
+$(B)/obj-mutants/%.o: %.c Makefile
 	@mkdir -p $(@D)
 	@echo "  CC      $< (mutants)"
 	@$(CC) $(ALL_CFLAGS) -DMUTATE=mutation_on -MMD -MP -c -o $@ $<
