@@ -108,6 +108,14 @@ class Runs(WithVersion):
         soon(lambda: not self.snapshots())
         self.assertEqual(len(self.versions()), 3)
 
+    def test_remove_keeps_other_jobs(self):
+        for name in "second", "third":
+            self.text("lun", "add", "kvm", name, f"path={name}.img", "size=1M")
+            self.text("backup", "add", name, f"luns={name}", f"to={self.to}", "manual=on")
+        for name, left in ("second", ["job", "third"]), ("job", ["third"]), ("third", []):
+            self.text("backup", "remove", name)
+            self.assertEqual([job["name"] for job in self.json("backup", "list")["jobs"]], left)
+
     def test_a_full_destination(self):
         self.mount(self.repository, "2M")
         self.fails("No space left.*backup delete", "backup", "run", "--force", "job")

@@ -111,6 +111,8 @@ static void test_stray(void)
 	stray("a\xef\xbc\x9a"
 	      "b",
 	      2, "a full-width character");
+	/* A backslash escapes only a double quote. */
+	stray("a: '\\'\xc2\xa0", 7, "a no-break space");
 	/* Where they may be meant. */
 	stray("a: Bob\xe2\x80\x99s 1\xe2\x80\x93"
 	      "2",

@@ -228,5 +228,32 @@ static void test_largest(void)
 	CU_ASSERT_EQUAL(witness_members(&p), WITNESS_NODES);
 }
 
+static void mention(struct witness_picture *p, enum witness_kind kind, unsigned host)
+{
+	struct witness_entry e = { .kind = kind, .value = 1, .at = { 1, 1, 1 } };
+
+	snprintf(e.who.initiator, sizeof(e.who.initiator), "host%u", host);
+	witness_picture_apply(p, &e);
+}
+
+/* In a full table, a new host replaces only one that has neither a key nor a session. */
+static void test_full(void)
+{
+	static const enum witness_kind kinds[][2] = { { WITNESS_REGISTERED, WITNESS_UNREGISTERED },
+						      { WITNESS_LOGGED_IN, WITNESS_LOGGED_OUT } };
+	static struct witness_picture p;
+
+	for (unsigned k = 0; k < 2; k++) {
+		witness_picture_init(&p);
+		for (unsigned i = 0; i <= WITNESS_NODES; i++)
+			mention(&p, kinds[k][0], i);
+		CU_ASSERT_EQUAL(p.overflow, 1);
+		mention(&p, kinds[k][1], 5);
+		mention(&p, kinds[k][0], 1000);
+		CU_ASSERT_EQUAL(p.overflow, 1);
+		CU_ASSERT_EQUAL(witness_node_find(&p, "host1000"), 5);
+	}
+}
+
 UNIT_MAIN("witness picture", UNIT(test_replay), UNIT(test_truth), UNIT(test_garbage),
-	  UNIT(test_image), UNIT(test_older), UNIT(test_largest))
+	  UNIT(test_image), UNIT(test_older), UNIT(test_largest), UNIT(test_full))
