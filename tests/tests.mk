@@ -275,17 +275,12 @@ cover:
 	@$(MAKE) --no-print-directory CC=clang CFLAGS='$(COVER_CFLAGS)' B=$(B)-cover $(if $(TARGETS),$(TARGETS),prepare-quick)
 	@set -f; tests/cover.sh $(B)-cover $(ONLY)
 
+# A part that misses an aim fails the target, but the others still run.
+BENCH_PARTS = tests/bench/run.sh 'tests/bench/run.sh defaults' 'tests/bench/run.sh start' tests/bench/rbd.sh tests/bench/snapshot.sh \
+	'tests/commands/run.sh $(B) ../bench/backup' tests/bench/upgrade.sh 'tests/bench/disks.py $(B)' tests/bench/copy.sh \
+	'$(MAKE) --no-print-directory bench-latency'
 bench: all bench-tools $(B)/tests/tools/odx
-	@B=$(B) tests/bench/run.sh
-	@B=$(B) tests/bench/run.sh defaults
-	@B=$(B) tests/bench/run.sh start
-	@B=$(B) tests/bench/rbd.sh
-	@B=$(B) tests/bench/snapshot.sh
-	@tests/commands/run.sh $(B) ../bench/backup
-	@B=$(B) tests/bench/upgrade.sh
-	@$(MAKE) --no-print-directory bench-latency
-	@tests/bench/disks.py $(B)
-	@B=$(B) tests/bench/copy.sh
+	@status=0; for part in $(BENCH_PARTS); do B=$(B) $$part || status=1; done; exit $$status
 bench-latency:
 	@for shard in quick ceph rest kernels; do $(MAKE) --no-print-directory prepare-$$shard || exit; done
 	@$(call RUN_JOBS,--figures)
