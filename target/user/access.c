@@ -81,10 +81,11 @@ static void print_command(const struct audit *a, const char *command, const char
 /* The owner of such a directory can replace the files of other programs. */
 static bool is_system_directory(const char *path)
 {
-	static const char *const all[] = { "/",		 "/boot",     "/etc",	    "/home",
-					   "/opt",	 "/root",     "/run",	    "/usr",
-					   "/usr/local", "/var",      "/var/cache", "/var/lib",
-					   "/var/log",	 "/var/spool" };
+	static const char *const all[] = { "/",		"/boot",      "/etc",	  "/home",
+					   "/media",	"/mnt",	      "/opt",	  "/root",
+					   "/run",	"/srv",	      "/usr",	  "/usr/local",
+					   "/var",	"/var/cache", "/var/lib", "/var/log",
+					   "/var/spool" };
 
 	for (unsigned i = 0; i < sizeof(all) / sizeof(all[0]); i++)
 		if (!strcmp(path, all[i]))
@@ -108,7 +109,8 @@ static void report(struct audit *a, const char *given, const struct need *n)
 		(void)fprintf(a->out, "%s: %suser: ", a->c->file, n->warning ? "warning: " : "");
 	(void)fprintf(a->out, "%s cannot %s %s", a->c->user, n->verb, path);
 	if (n->mode & W_OK && is_system_directory(path)) {
-		(void)fputs(" (expected a directory for Holdfast alone)\n", a->out);
+		(void)fputs(" (expected a directory for Holdfast alone, such as a subdirectory)\n",
+			    a->out);
 		return;
 	}
 	(void)fputs("; to repair: ", a->out);

@@ -120,6 +120,10 @@ for name in a b c d; do
 done
 hf lun add data b "path=$D/srv/b.img"
 hf lun add data c "path=$D/srv/c.img"
+for dir in /srv /mnt /media; do
+	hf token create vms target=data directory=$dir
+	ok "no repair gives away $dir" says 1 "in $dir (expected a directory for Holdfast alone"
+done
 ok "a token for root's directory" repaired token create vms target=data "directory=$D/srv/vms"
 ok "a new LUN with a schedule, in root's directory" repaired lun add data a "path=$D/srv/a.img" snapshots.every=1w
 ok "a schedule for such a LUN" repaired lun set b snapshots.every=1w
