@@ -168,9 +168,12 @@ inside() {
 	is "the reservation is still there" reserved
 	in_root mkdir /srv/vms
 	is "a token" in_root sh -c 'holdfast token create pve "target=$(holdfast target list | sed -n "2s/ .*//p")" directory=/srv/vms role=read'
+	is "an SSH key for backups" in_root holdfast backup key hfbackup@127.0.0.1:/srv/backup
+	is "and one for snapshot commands" in_root sh -ec 'cd /var/lib/holdfast; mkdir .ssh; ssh-keygen -q -t ed25519 -N "" -f .ssh/id_ed25519'
 	is "purged" apt purge holdfast holdfast-doctor
 	is "and stopped" did "start stop"
 	is "no token, key or secret stays" test ! -e "$root/var/lib/holdfast/api" -a ! -e "$root/var/lib/holdfast/applied.yaml"
+	is "nor any private key" fails grep -rl "PRIVATE KEY" "$root/var/lib/holdfast"
 	is "the disk stays" test -s "$root/srv/csv.img"
 	is "its reservations stay" sh -c "ls '$root'/var/lib/holdfast/lu-*.state"
 	is "and apt says so" said "/var/lib/holdfast stays"
@@ -230,7 +233,7 @@ is "CHANGES.md has it, too" grep -qx "## $version" CHANGES.md
 is "make" make -s B="$B"
 needs=$(ldd "$B"/holdfastd "$B"/holdfast "$B"/holdfast-doctor | awk '$3 ~ "^/" { sub(".*/", "*/", $3); print $3 }' | sort -u |
 	xargs dpkg -S | sed 's/:.*//' | sort -u | paste -sd,)
-root_make "$root" "$(host_suite)" --include="$needs,passwd" > "$tmp/mmdebstrap" 2>&1 &
+root_make "$root" "$(host_suite)" --include="$needs,passwd,openssh-client" > "$tmp/mmdebstrap" 2>&1 &
 rooted=$!
 
 # Object files that are there already are linked, because compiling takes longer than all the rest.
