@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "target/base/random.h"
+
 static const char *const thread_names[JOB_CLASSES] = {
 	[JOB_SNAPSHOT] = "hf-snapshot", [JOB_PURGE] = "hf-purge",     [JOB_CONTROL] = "hf-question",
 	[JOB_RELOAD] = "hf-reload",	[JOB_PROBE] = "hf-probe",     [JOB_IMAGE] = "hf-image",
@@ -26,10 +28,8 @@ uint64_t job_new_id(void)
 
 	if (!__atomic_load_n(&last, __ATOMIC_RELAXED))
 		__atomic_compare_exchange_n(&last, &none,
-					    (100000 + (uint64_t)arc4random_uniform(800000)) *
-							    1000000000 +
-						    arc4random_uniform(1000000000),
-					    false, __ATOMIC_RELAXED, __ATOMIC_RELAXED);
+					    100000000000000 + random_u64() % 800000000000000, false,
+					    __ATOMIC_RELAXED, __ATOMIC_RELAXED);
 	return __atomic_add_fetch(&last, 1, __ATOMIC_RELAXED);
 }
 

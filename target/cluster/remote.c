@@ -10,6 +10,7 @@
 #include "target/base/deadline.h"
 #include "target/base/job.h"
 #include "target/base/json.h"
+#include "target/base/random.h"
 #include "target/cluster/cluster_state.h"
 
 #define REQUEST_MAGIC "HFC1"
@@ -158,10 +159,9 @@ void remote_ask(struct remote_call *calls, unsigned n, json_t *request, bool onc
 		bool (*go_on)(void *arg), void *arg)
 {
 	struct exchange *x = calloc(1, sizeof(*x));
-	json_t *body =
-		json_pack("{s:o, s:o, s:b, s:O}", "from", json_sprintf("%" PRIx64, cluster_id()),
-			  "call", json_sprintf("%08x%08x", arc4random(), arc4random()), "once",
-			  once, "request", request);
+	json_t *body = json_pack(
+		"{s:o, s:o, s:b, s:O}", "from", json_sprintf("%" PRIx64, cluster_id()), "call",
+		json_sprintf("%016llx", random_u64()), "once", once, "request", request);
 
 	for (unsigned i = 0; i < n; i++) {
 		calls[i].answer = NULL;

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "target/base/json.h"
+#include "target/base/random.h"
 #include "target/config/config_check.h"
 
 enum { VERSION = 1, ID_DIGITS = 16 };
@@ -70,7 +71,7 @@ json_t *config_shared_next(const json_t *document, json_t *text, json_t *files)
 	}
 	return json_pack("{s:i, s:I, s:o, s:o, s:o}", "holdfast_config", VERSION, "generation",
 			 (json_int_t)config_shared_generation(document) + 1, "id",
-			 json_sprintf("%08x%08x", arc4random(), arc4random()), "text",
+			 json_sprintf("%016llx", random_u64()), "text",
 			 json_deep_copy(text ?: json_object_get(document, "text")), "files", all);
 }
 

@@ -3,8 +3,10 @@
 #include <assert.h>
 #include <errno.h>
 #include <limits.h>
+#include <linux/time_types.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
+#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -129,12 +131,14 @@ static void epoll_del(struct driver *d, struct rfd *f)
 static bool epoll_wait_ns(struct driver *d, int64_t ns)
 {
 	struct epoll *e = epoll_of(d);
-	struct timespec ts = { .tv_sec = ns / 1000000000, .tv_nsec = ns % 1000000000 };
+	struct __kernel_timespec ts = { .tv_sec = ns / 1000000000, .tv_nsec = ns % 1000000000 };
 	int64_t ms = ns < 0 ? -1 : (ns + 999999) / 1000000;
 
 	e->n = -1;
 	if (!e->no_pwait2) {
-		e->n = epoll_pwait2(e->fd, e->ev, EPOLL_BATCH, ns < 0 ? NULL : &ts, NULL);
+		/* glibc has a wrapper only from 2.35 on. */
+		e->n = (int)syscall(SYS_epoll_pwait2, e->fd, e->ev, EPOLL_BATCH,
+				    ns < 0 ? NULL : &ts, NULL, 0);
 		e->no_pwait2 = e->n < 0 && (errno == ENOSYS || errno == EPERM);
 	}
 	if (e->no_pwait2)

@@ -9,6 +9,7 @@
 #include <inttypes.h>
 #include <signal.h>
 #include <sys/resource.h>
+#include <sys/syscall.h>
 
 #include "tests/bench/load.h"
 #include "tests/bench/proc.h"
@@ -621,7 +622,7 @@ static int wait_ready(struct epoll_event *ev, int n)
 
 		ts.tv_nsec = probe.due > now ? (long)(probe.due - now) : 0;
 	}
-	return epoll_pwait2(st.ep, ev, n, &ts, NULL);
+	return (int)syscall(SYS_epoll_pwait2, st.ep, ev, n, &ts, NULL, 0);
 }
 
 static volatile sig_atomic_t ended;

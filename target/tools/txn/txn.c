@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "target/base/json.h"
+#include "target/base/random.h"
 #include "target/config/config_shared.h"
 #include "target/tools/edit/edit_diff.h"
 #include "target/tools/txn/txn_edit.h"
@@ -74,7 +75,7 @@ bool txn_repeat(struct txn *t, unsigned *tries)
 	if (!t->lost_race || ++*tries == TRIES)
 		return false;
 	txn_end(t);
-	usleep(arc4random_uniform(DELAY_US * (*tries < DELAYS_MAX ? *tries : DELAYS_MAX)));
+	usleep((useconds_t)random_u64() % (DELAY_US * (*tries < DELAYS_MAX ? *tries : DELAYS_MAX)));
 	return true;
 }
 
