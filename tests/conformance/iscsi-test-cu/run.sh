@@ -12,7 +12,7 @@
 #	HF_KEEP		set: the temporary directory with all logs is kept
 #
 # Prints what is wrong, test by test, then `N expected` for those that `expected` lists, and as its last line
-# `N passed, N failed, 0 skipped`. Exit status 0 if nothing failed.
+# `N passed, N failed, N skipped`. Exit status 0 if nothing failed.
 set -u
 here=$(cd "$(dirname "$0")" && pwd)
 top=$(cd "$here/../../.." && pwd)
@@ -196,9 +196,19 @@ verdicts() {
 }
 
 start epoll || give_up "holdfastd does not start (driver epoll)"
-if ! start io_uring; then
+uring_wanted() {
+	local name
+	for name in $(beds | awk '$2 == "io_uring" { print $1 }'); do
+		! bed_wanted "$name" || return 0
+	done
+	return 1
+}
+if uring_wanted && ! start io_uring; then
 	grep -q 'io_uring' "$tmp/io_uring.log" || give_up "holdfastd does not start (driver io_uring)"
-	give_up "this machine does not allow io_uring"
+	echo "SKIP: the beds with io_uring, which this machine does not allow"
+	HF_BEDS=$(beds | while read -r name driver _; do [ "$driver" != epoll ] || ! bed_wanted "$name" || echo -n "$name "; done)-
+	skipped=1
+	unset 'daemon[io_uring]'
 fi
 
 running=()
@@ -290,7 +300,7 @@ if [ -z "${HF_BEDS:-}" ]; then
 fi
 
 # The daemons end in order, and said nothing that needs a look.
-for d in epoll io_uring; do
+for d in "${!daemon[@]}"; do
 	kill -TERM "${daemon[$d]}" 2>/dev/null
 	timeout 60 tail -s 0.1 -f /dev/null --pid="${daemon[$d]}" || kill -KILL "${daemon[$d]}"
 	wait "${daemon[$d]}"
@@ -305,5 +315,5 @@ for d in epoll io_uring; do
 done
 
 echo "$expected expected"
-echo "$passed passed, $failed failed, 0 skipped"
+echo "$passed passed, $failed failed, ${skipped:-0} skipped"
 [ "$failed" = 0 ]

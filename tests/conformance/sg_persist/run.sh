@@ -7,6 +7,7 @@
 #	run.sh DEVICE_A DEVICE_B
 #
 # RUN_A=, RUN_B=: a command that runs the rest of its arguments where the device is (ssh node2).
+# PASS_THROUGH=1: reads and writes with sg_raw, for devices like /dev/sg0 with blocks of 512 bytes.
 # Prints a transcript, and what of it differs from `expected` (SPC-4); last line: N passed, N
 # failed, N skipped, where each step of the transcript counts. Needs sg3-utils.
 # shellcheck disable=SC2086,SC2034
@@ -75,11 +76,24 @@ told() {
 	[ $i != 1 ] || say "$1 is told nothing"
 }
 
+# raw WHO OPTIONS OPCODE: READ(10) or WRITE(10) of block 0. Like the kernel, it repeats the command after a unit attention.
+raw() {
+	local run=RUN_$1 d=dev_$1
+	until ${!run} sg_raw $2 "${!d}" $3 0 0 0 0 0 0 0 1 0 >/dev/null 2>&1; do
+		[ $? = 6 ] || return 1
+	done
+}
+
 # io WHO: whether it may read and write. The kernel tells of a conflict as an I/O error.
 io() {
 	local run=RUN_$1 d=dev_$1 may=
-	${!run} dd if="${!d}" of=/dev/null bs=4096 count=1 iflag=direct 2>/dev/null && may=reads
-	${!run} dd if=/dev/zero of="${!d}" bs=4096 count=1 oflag=direct 2>/dev/null && may+=writes
+	if [ -n "${PASS_THROUGH:-}" ]; then
+		raw $1 "-r 512" 28 && may=reads
+		raw $1 "-s 512 -i /dev/zero" 2a && may+=writes
+	else
+		${!run} dd if="${!d}" of=/dev/null bs=4096 count=1 iflag=direct 2>/dev/null && may=reads
+		${!run} dd if=/dev/zero of="${!d}" bs=4096 count=1 oflag=direct 2>/dev/null && may+=writes
+	fi
 	case $may in
 	readswrites) say "$1 reads and writes" ;;
 	reads) say "$1 reads" ;;
@@ -153,7 +167,7 @@ again() {
 clean() {
 	again A --register-ignore --param-sark=$a
 	again A --clear --param-rk=$a
-	until at B sg_turs >/dev/null 2>&1; do :; done
+	until at B sg_turs >/dev/null 2>&1 || [ $? != 6 ]; do :; done
 }
 
 both() {
