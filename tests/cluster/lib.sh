@@ -137,9 +137,10 @@ hf_on_error() {
 
 hf_skip_unless_possible() {
 	local tool
+	[ "$(uname -m)" = x86_64 ] || skip "the guests need an x86-64 host"
 	[ "$(id -u)" = 0 ] || skip "needs root (network namespaces)"
 	for tool in ip unshare mmdebstrap gcc jq timeout tcpdump; do
-		command -v $tool >/dev/null || skip "no $tool (make test-deps installs it)"
+		command -v $tool >/dev/null || skip "no $tool (make prepare-full installs it)"
 	done
 	[ -e /dev/net/tun ] || skip "no /dev/net/tun"
 	unshare --net --mount true 2>/dev/null || skip "cannot create network namespaces here"

@@ -58,9 +58,7 @@ class BackupTest(CommandTest):
         return [f"LD_PRELOAD={PROGRAMS}/tests/commands/wall_clock.so"]
 
     def setUp(self):
-        if os.geteuid():
-            print("SKIP: only root can mount, and run sshd")
-            self.skipTest("needs root")
+        self.need_mounts()
         self.make_directory()
         self.repository = self.to = self.dir / "backups"
         self.random, self.pages, self.saved, self.session = random.Random(1), {}, {}, None

@@ -57,6 +57,11 @@ targets:
       - {{lun: 0, name: disk, path: {self.dir}/disk.img, size: 1M}}
 """
 
+    def need_mounts(self):
+        if not os.environ.get("HF_CAN_MOUNT"):
+            print(f"SKIP {self.id()}: needs root and a mount namespace")
+            self.skipTest("cannot mount")
+
     def setUp(self):
         self.make_directory()
         self.write_configuration()

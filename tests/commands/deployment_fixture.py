@@ -35,9 +35,7 @@ class TwoServers(Server):
     starts = 0
 
     def make_directory(self):
-        if os.geteuid():
-            print("SKIP: only root can mount the volume")
-            self.skipTest("needs root")
+        self.need_mounts()
         super().make_directory()
         image, self.dir = self.dir / "volume.img", self.dir / "volume"
         self.dir.mkdir()

@@ -60,9 +60,10 @@ class PairTest(CommandTest):
     """Has the servers `a` and `b`, and an installed Holdfast, but no daemon."""
 
     def setUp(self):
-        if os.geteuid() or not os.path.exists("/dev/loop-control"):
-            print("SKIP: needs root and loop devices")
-            self.skipTest("needs root and loop devices")
+        self.need_mounts()
+        if not os.path.exists("/dev/loop-control"):
+            print("SKIP: needs loop devices")
+            self.skipTest("needs loop devices")
         self.make_directory()
         self.dir.chmod(0o755)
         shutil.copytree(TOP / "conf/pair", self.dir / "usr/lib/holdfast/pair")

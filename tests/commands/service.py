@@ -19,6 +19,7 @@ def guide(page, block):
 
 def start_sshd(test, settings):
     """Listens on SECOND_PORT until the test ends. Its key is `host` in the test's directory."""
+    test.need_mounts()
     subprocess.run(["ssh-keygen", "-q", "-t", "ecdsa", "-N", "", "-f", test.dir / "host"], check=True)
     (test.dir / "sshd_config").write_text(f"ListenAddress 127.0.0.1:{SECOND_PORT}\nHostKey {test.dir}/host\n"
                                           f"AuthenticationMethods publickey\nStrictModes no\n{settings}")

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 """Backup jobs of gateways with a shared configuration: one key, one known_hosts, and one state."""
-import os
 import subprocess
 
 from cluster_fixture import ClusterTest
@@ -10,9 +9,6 @@ from service import SECOND_PORT, start_sshd
 
 class Backups(ClusterTest):
     def setUp(self):
-        if os.geteuid():
-            print("SKIP: only root can run sshd")
-            self.skipTest("needs root")
         super().setUp()
         self.sshd = start_sshd(self, f"AuthorizedKeysFile {self.dir}/authorized_keys\nKexAlgorithms ecdh-sha2-nistp256\n"
                                      f"SetEnv PATH={PROGRAMS.resolve()}:/usr/bin:/bin HOME={self.dir}\n")

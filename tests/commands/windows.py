@@ -203,9 +203,7 @@ class TwoServers(HyperV):
 
     def make_directory(self):
         super().make_directory()
-        if os.geteuid():
-            print("SKIP: only root can mount the volume")
-            self.skipTest("needs root")
+        self.need_mounts()
         image, self.dir = self.dir / "volume.img", self.dir / "volume"
         self.dir.mkdir()
         for command in ["mkfs.ext4", "-q", "-E", "lazy_journal_init", image, "2G"], ["mount", "-o", "loop", image, self.dir]:
