@@ -143,7 +143,7 @@ deb:
 	@ls $(B)/deb/*.deb
 
 clean:
-	rm -rf $(B) $(B)-asan $(B)-tsan $(B)-cover $(B)-fuzz
+	rm -rf $(B) $(B)-quick $(B)-asan $(B)-tsan $(B)-cover $(B)-fuzz
 
 include tests/tests.mk
 

@@ -22,10 +22,11 @@ from pathlib import Path
 import figures
 
 TOP = Path(__file__).resolve().parent.parent
-SHARDS = ("quick", "lint", "san", "ceph", "rest", "kernels")
+SHARDS = ("quick", "full", "lint", "san", "ceph", "rest", "kernels")
 BUILDS = ("plain", "asan", "tsan")
 FLAGS = ("figures", "online")
 SLOTS_PER_CORE = 4
+QUICK_CPU_SECONDS = 150  # `make check` has 5 minutes on two cores, and its build takes more than half of them
 HANG_SECONDS = 1800  # for one job
 KILL_SECONDS = 40  # from SIGTERM to SIGKILL: scenarios remove their guests meanwhile
 COUNTS = re.compile(r"^(?:[\w -]+: )?(\d+) passed, (\d+) failed, (\d+) skipped$", re.M)
@@ -41,6 +42,7 @@ class Job:
     build: str
     slots: float  # infinite: the job runs alone
     command: str
+    cost: float = 0  # CPU seconds, of a job of the shard quick
 
 
 @dataclass
@@ -71,6 +73,8 @@ def parse_line(line):
     if len(fields) != 5:
         raise ValueError("expected TAGS NAME BUILD SLOTS COMMAND")
     tags, name, build, slots, command = fields
+    stated = re.search(r"(?<=quick)=([\d.]+)", tags)
+    tags = tags.replace(stated[0], ",full") if stated else tags
     for word, known in [(tag, SHARDS + FLAGS) for tag in tags.split(",")] + [(build, BUILDS)]:
         if word not in known:
             raise ValueError(f"{word}: expected one of {', '.join(known)}")
@@ -83,7 +87,24 @@ def parse_line(line):
     if listed:
         words = [word for pattern in listed[2].split(",") for word in expand(pattern)]
         names = {listed[1] + word + listed[3]: command.replace("{}", word) for word in words}
-    return [Job(n, shards, flags, build, float("inf") if slots == "all" else int(slots), c) for n, c in names.items()]
+    slots, cost = float("inf") if slots == "all" else int(slots), float(stated[1]) if stated else 0
+    return [Job(n, shards, flags, build, slots, c, cost) for n, c in names.items()]
+
+
+def budget_errors(jobs):
+    """Returns the reasons why these jobs would make `make check` too slow, or dependent on the network."""
+    quick = [job for job in jobs if "quick" in job.shards]
+    errors = [f"{job.name}: expected quick=SECONDS" for job in quick if not job.cost]
+    errors += [f"{job.name}: it downloads or needs a sanitizer" for job in quick if "online" in job.flags or job.build != "plain"]
+    cost = sum(job.cost for job in quick)
+    if cost > QUICK_CPU_SECONDS:
+        errors.append(f"the jobs of quick cost {cost:.0f} s, expected at most {QUICK_CPU_SECONDS}: move some to the shard full")
+    return errors
+
+
+def programs(jobs, build):
+    """Returns the files of the build that the jobs' commands name."""
+    return list(dict.fromkeys(build + path for job in jobs for path in re.findall(r"\$B(/[\w/.-]+)", job.command)))
 
 
 def expand(pattern):
@@ -225,7 +246,8 @@ def select(jobs, shards, patterns):
 
     for pattern in patterns:
         if not any(matches(job, pattern) for job in chosen):
-            raise ValueError(f"no job of {', '.join(shards)} matches {pattern}; tests/check.py --list names all jobs")
+            others = (f"it is in `make check-{job.shards[0]}`" for job in jobs if job.shards and matches(job, pattern))
+            raise ValueError(f"no job of {', '.join(shards)} matches {pattern}; {next(others, 'tests/check.py --list names all jobs')}")
     return [job for job in chosen if not patterns or any(matches(job, pattern) for pattern in patterns)]
 
 
@@ -241,6 +263,10 @@ def summary(results):
     return 1 if failed or not results else 0
 
 
+def children_cpu():
+    return os.times().children_user + os.times().children_system
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("patterns", nargs="*", metavar="JOB", help="only these jobs: a name, its first part (unit), or a pattern with *")
@@ -250,6 +276,8 @@ def main():
     parser.add_argument("--hang-seconds", type=float, default=HANG_SECONDS, help="stop a job after this time")
     parser.add_argument("--table", default=TOP / "tests/jobs.txt")
     parser.add_argument("--list", action="store_true", help="print the jobs and their commands")
+    parser.add_argument("--programs", action="store_true", help="print the test programs that the jobs' commands name")
+    parser.add_argument("--budget", action="store_true", help="check the stated costs of the shard quick; no output is a pass")
     parser.add_argument("--figures", action="store_true", help="run the jobs that report figures, one at a time, and print the figures")
     args = parser.parse_args()
     try:
@@ -260,6 +288,11 @@ def main():
     if args.list:
         print("".join(f"{','.join(job.shards + job.flags):16} {job.name:36} {job.command}\n" for job in jobs), end="")
         return 0
+    if args.programs:
+        print(*programs(jobs, args.build))
+        return 0
+    if args.budget:
+        return "\n".join(budget_errors(jobs)) or 0
     if args.figures:
         path = TOP / args.build / "figures.tsv"
         path.parent.mkdir(parents=True, exist_ok=True)
@@ -268,17 +301,19 @@ def main():
         print(figures.table(path.read_text()))
         return summary(results)
     space = shutil.disk_usage(tempfile.gettempdir())
-    if space.free < min(space.total // 5, 2**40):
+    if space.free < min(space.total // 5, 2**40) and any("quick" not in job.shards for job in jobs):
         print(f"{tempfile.gettempdir()} has less than 20 % free. Tests with thin LUNs will get warnings about space, and fail. "
               "Free some space, or set TMPDIR.", flush=True)
     # One shard after the other: the cluster software in guests has time-outs that a busy compiler or sanitizer would exceed.
     results = {}
     for shard in args.shard or SHARDS:
         todo = [job for job in jobs if shard in job.shards and job.name not in results]
-        began = time.monotonic()
+        began, cpu = time.monotonic(), children_cpu()
         results |= run(todo, args.build, args.slots, args.hang_seconds)
         if todo:
-            print(f"shard {shard}: {len(todo)} jobs in {time.monotonic() - began:.0f} s", flush=True)
+            stated = f" (stated: {sum(job.cost for job in todo):.0f} s)" if shard == "quick" else ""
+            print(f"shard {shard}: {len(todo)} jobs in {time.monotonic() - began:.0f} s, {children_cpu() - cpu:.0f} s CPU{stated}",
+                  flush=True)
     return summary(results)
 
 

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Runs the jobs of the quick shard with a build of `make cover`, and prints the covered branches of each folder of the product.
+# Runs the jobs of the shard full with a build of `make cover`, and prints the covered branches of each folder of the product.
 # BUILD/cover/files.txt has those of each file, and BUILD/cover/html the annotated source.
 #
 #	cover.sh BUILD [JOB...]
@@ -13,8 +13,8 @@ chmod 1777 "$out"	# some programs run as another user
 status=0
 jobs=("${@:2}")
 # The searches for planted bugs test the tests, and their seeds are those of GCC's order of evaluation.
-[[ $# -gt 1 ]] || mapfile -t jobs < <(python3 tests/check.py --shard quick --list | awk '$2 !~ /^mutant\// { print $2 }')
-LLVM_PROFILE_FILE=$out/%m%c.profraw python3 tests/check.py --build "$B" --shard quick "${jobs[@]}" || status=$?
+[[ $# -gt 1 ]] || mapfile -t jobs < <(python3 tests/check.py --shard full --list | awk '$2 !~ /^mutant\// { print $2 }')
+LLVM_PROFILE_FILE=$out/%m%c.profraw python3 tests/check.py --build "$B" --shard full "${jobs[@]}" || status=$?
 find "$out" -name '*.profraw' | llvm-profdata merge --input-files=- --failure-mode=all -o "$out/all.profdata"
 programs=("$B/holdfastd" --object="$B"/holdfast{,-api,-doctor,-tcmu} --instr-profile="$out/all.profdata" --ignore-filename-regex=^/usr/)
 llvm-cov show "${programs[@]}" --show-branches=count --format=html --output-dir="$out/html"

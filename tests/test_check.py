@@ -75,11 +75,30 @@ class Runner(unittest.TestCase):
             self.assertEqual(self.run_table(table, *args)[1][-1], f"{passed} passed, 0 failed, 0 skipped")
         status, out = self.run_table(table, "--shard", "quick", "xy")
         self.assertEqual(status, 2)
-        self.assertIn("no job of quick matches xy", out[-1])
+        self.assertIn("no job of quick matches xy; it is in `make check-san`", out[-1])
+
+    def test_a_quick_job_also_runs_in_full(self):
+        table = [f"quick=1,figures a plain 1 {PASS}", f"full b plain 1 {PASS}"]
+        for args, passed in [((), 4), (("--shard", "quick"), 2), (("--shard", "full"), 4)]:
+            self.assertEqual(self.run_table(table, *args)[1][-1], f"{passed} passed, 0 failed, 0 skipped")
+
+    def test_the_budget_of_quick(self):
+        at_limit = [f"quick={check.QUICK_CPU_SECONDS / 2} {{a,b}} plain 1 true", "full,online c asan 1 true"]
+        self.assertEqual(self.run_table(at_limit, "--budget"), (0, []))
+        for table, error in [(at_limit + ["quick=0.1 d plain 1 true"], "expected at most"), (["quick a plain 1 true"], "quick=SECONDS"),
+                             (["quick=1,online a plain 1 true"], "downloads"), (["quick=1 a tsan 1 true"], "sanitizer")]:
+            status, out = self.run_table(table, "--budget")
+            self.assertEqual(status, 1)
+            self.assertIn(error, out[0])
+
+    def test_only_the_programs_of_the_selected_jobs_are_built(self):
+        table = ["quick=1 {a,b} plain 1 X=$B/x.so $B/t/test_{} $B", "full c plain 1 $B/c"]
+        out = self.run_table(table, "--shard", "quick", "--programs")[1]
+        self.assertEqual(out[0].split(), [f"{self.dir}/{name}" for name in ("x.so", "t/test_a", "t/test_b")])
 
     def test_a_wrong_table_names_its_line(self):
         for line in ["quick a plain 1", "fast a plain 1 true", "quick a msan 1 true", "quick a plain x true", "online a plain 1 true",
-                     "quick {tests/none_*.c} plain 1 true"]:
+                     "quick {tests/none_*.c} plain 1 true", "quick=x a plain 1 true", "full=1 a plain 1 true"]:
             status, out = self.run_table(["# a comment", line])
             self.assertEqual(status, 2, line)
             self.assertIn("jobs:2: ", out[-1])

@@ -71,11 +71,12 @@ $(B)/tests/gateways/lease_clock.so: tests/gateways/lease_clock.c target/cluster/
 	@$(CC) $(ALL_CFLAGS) -fPIC -shared -o $@ $< -ldl
 rbd-tests: $(B)/tests/gateways/lease_clock.so
 # Without sanitizers, which the process that loads it has itself.
-$(B)/tests/commands/%.so: tests/commands/%.c
+$(B)/tests/%.so: tests/%.c
 	@mkdir -p $(@D)
 	@echo "  LD      $@"
 	@$(CC) $(filter-out -fsanitize%,$(ALL_CFLAGS)) -U_FORTIFY_SOURCE -fPIC -shared -o $@ $< -ldl
 tools: $(B)/tests/commands/injector.so $(B)/tests/commands/wall_clock.so
+tools: $(B)/tests/conformance/sg_persist/sg_io.so
 $(DAEMON_BIN): $(B)/%: $(B)/obj/%.o $(call obj,$(DAEMON_LIB))
 	@mkdir -p $(@D)
 	@echo "  LD      $@"
@@ -203,13 +204,17 @@ JOBS = $(if $(filter -j%,$(MAKEFLAGS)),,-j$(shell nproc))
 
 # The shards of tests/jobs.txt. ONLY="JOB...": only these jobs, by name or pattern.
 $(if $(filter command line,$(origin PART)),$(error PART= is not known; choose jobs with ONLY=, see tests/check.py --list))
-CHECK_SHARDS := quick lint san ceph rest kernels
+CHECK_SHARDS := full lint san ceph rest kernels
 RUN_JOBS = set -f; $(PYTHON) tests/check.py --build $(B) $(1) $(ONLY)
 PYTHON := $(firstword $(wildcard /usr/bin/python3) python3)
 # A second make, because pkg-config answers differently once the packages are there.
 BUILD_FOR_TESTS = $(MAKE) --no-print-directory $(JOBS) WERROR=1
 
-check: check-quick
+# `make check` has its own build, which compiles in half the time. A new compiler's warnings do not fail it, except in CI.
+QUICK_JOBS = $(call RUN_JOBS,--build $(B)-quick --shard quick)
+check check-quick: test-deps
+	@programs=$$($(QUICK_JOBS) --programs) && $(MAKE) --no-print-directory $(JOBS) B=$(B)-quick CFLAGS='-Og -g1' all $$programs
+	@$(QUICK_JOBS)
 lint: check-lint
 $(CHECK_SHARDS:%=check-%): check-%: prepare-%
 	@$(call RUN_JOBS,--shard $*)
@@ -218,24 +223,24 @@ check-all:
 	@$(call RUN_JOBS)
 
 # The packages and programs that the jobs of a shard need.
-prepare-quick: test-deps
+prepare-full:
+	@.ci/deps build test full
 	@$(BUILD_FOR_TESTS) all units bench-tools tools daemon-tests pr-tests pr-mutants sims
-prepare-lint: test-deps
+prepare-lint:
+	@.ci/deps build test lint
 	@$(BUILD_FOR_TESTS) all
 prepare-san:
-	@.ci/deps build test san
+	@.ci/deps build test full san
 	@$(BUILD_FOR_TESTS) CC=clang SAN=address,undefined B=$(B)-asan all units fuzzers tools daemon-tests pr-tests $(B)-asan/tests/sim/sim
 	@$(BUILD_FOR_TESTS) SAN=thread B=$(B)-tsan all units tools daemon-tests pr-tests
 prepare-ceph:
-	@.ci/deps build test san ceph
+	@.ci/deps build test full san ceph
 	@$(BUILD_FOR_TESTS) all rbd-tests bench-tools tools
 	@$(BUILD_FOR_TESTS) CC=clang SAN=address,undefined B=$(B)-asan all
-prepare-rest:
-	@.ci/deps build deb test rest
-	@$(BUILD_FOR_TESTS) all bench-tools tools pr-tests $(B)/tests/daemon/holdfastd-steps $(B)/tests/mock/holdfastd \
-		$(B)/tests/mock/holdfast
+prepare-rest: prepare-full
+	@.ci/deps deb rest
 prepare-kernels:
-	@.ci/deps build deb test ceph kernels
+	@.ci/deps build deb test full ceph kernels
 	@$(BUILD_FOR_TESTS) all bench-tools tools pr-tests pr-mutants
 	@$(MAKE) --no-print-directory test-packages
 
@@ -247,12 +252,12 @@ test-packages: all
 asan tsan: prepare-san
 	@$(call RUN_JOBS,--shard san $@)
 
-# A third of the time for each deployment.
+# A third of the time for each deployment. Then the jobs that have a long form.
 MINUTES ?= 30
-soak:
-	@.ci/deps build test ceph
-	@$(BUILD_FOR_TESTS) all rbd-tests
+soak: prepare-kernels
+	@$(BUILD_FOR_TESTS) tools rbd-tests
 	@HF_SEED=$(or $(SEED),$(shell date +%Y%m%d)) HF_SECONDS=$$(($(MINUTES) * 20)) tests/gateways/soak.sh $(B)
+	@HF_LONG=1 $(PYTHON) tests/check.py --build $(B) --hang-seconds 7200 commands/api_churn kernel/proxmox
 .PHONY: soak
 
 # make fuzz T=60: each fuzzer for so many seconds. Unlike a replay of the corpora, that needs coverage counters in the libraries.
@@ -267,12 +272,12 @@ mutate:
 		$(if $(filter-out 0,$(SURVIVORS)),--survivors) $(if $(SHARDS),--shards $(SHARDS)) $(if $(ONLY),--jobs $(ONLY:%='%'))
 .PHONY: mutate
 
-# Branch coverage of the product by the quick shard. The counters are mapped files, so a process that a test kills keeps them.
+# Branch coverage of the product by the shard full. The counters are mapped files, so a process that a test kills keeps them.
 COVER_CFLAGS := -O1 -g -fprofile-instr-generate -fcoverage-mapping -mllvm -runtime-counter-relocation -Wno-unused-command-line-argument
 %-cover/holdfast-tcmu: TCMU_LDFLAGS += -Wl,--wrap=ftruncate tests/cover_ftruncate.c
 cover:
-	@.ci/deps build test san
-	@$(MAKE) --no-print-directory CC=clang CFLAGS='$(COVER_CFLAGS)' B=$(B)-cover $(if $(TARGETS),$(TARGETS),prepare-quick)
+	@.ci/deps build test full san
+	@$(MAKE) --no-print-directory CC=clang CFLAGS='$(COVER_CFLAGS)' B=$(B)-cover $(if $(TARGETS),$(TARGETS),prepare-full)
 	@set -f; tests/cover.sh $(B)-cover $(ONLY)
 
 # A part that misses an aim fails the target, but the others still run.
@@ -282,7 +287,7 @@ BENCH_PARTS = tests/bench/run.sh 'tests/bench/run.sh defaults' 'tests/bench/run.
 bench: all bench-tools $(B)/tests/tools/odx
 	@status=0; for part in $(BENCH_PARTS); do B=$(B) $$part || status=1; done; exit $$status
 bench-latency:
-	@for shard in quick ceph rest kernels; do $(MAKE) --no-print-directory prepare-$$shard || exit; done
+	@for shard in full ceph rest kernels; do $(MAKE) --no-print-directory prepare-$$shard || exit; done
 	@$(call RUN_JOBS,--figures)
 bench-witness: all bench-tools
 	@B=$(B) tests/bench/run.sh witness
@@ -290,5 +295,5 @@ bench-witness: all bench-tools
 cluster: prepare-kernels
 	@HF_BUILD=$(B) tests/cluster/run.sh
 
-.PHONY: sim sims units rbd-tests fuzzers bench-tools tools daemon-tests pr-tests pr-mutants check lint check-all \
+.PHONY: sim sims units rbd-tests fuzzers bench-tools tools daemon-tests pr-tests pr-mutants check check-quick lint check-all \
 	$(CHECK_SHARDS:%=check-%) $(CHECK_SHARDS:%=prepare-%) asan tsan fuzz cover bench bench-latency bench-witness cluster

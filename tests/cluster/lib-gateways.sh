@@ -22,7 +22,7 @@ ceph_start() {
 	local tool
 	[ "$HF_TARGET" = holdfast ] || skip "tgtd has no gateways"
 	for tool in ceph-mon ceph-osd ceph rbd; do
-		command -v $tool >/dev/null || skip "no $tool (make test-deps installs it)"
+		command -v $tool >/dev/null || skip "no $tool (make prepare-kernels installs it)"
 	done
 	HF_CEPH=$(hf_memory_dir)/ceph
 	mkdir "$HF_CEPH"

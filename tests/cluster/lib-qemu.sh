@@ -72,7 +72,7 @@ pause_stop() {
 hf_qemu_make() {
 	local tool
 	for tool in "${HF_QEMU_NEEDS[@]}"; do
-		command -v "$tool" >/dev/null || skip "no $tool (make test-deps installs it)"
+		command -v "$tool" >/dev/null || skip "no $tool (make prepare-kernels installs it)"
 	done
 	hf_root_make
 	hf_cached kernel hf_kernel_build "${HF_ROOT##*/} ${HF_QEMU_PARTS[*]} ${HF_QEMU_KEEP[*]} ${HF_QEMU_MODULES[*]}

@@ -8,7 +8,7 @@
 . "$HF_DIR/lib-qemu.sh"
 . "$HF_DIR/lib-server.sh"
 for tool in libvirtd virsh; do
-	command -v $tool >/dev/null || skip "no $tool (make test-deps installs it)"
+	command -v $tool >/dev/null || skip "no $tool (make prepare-kernels installs it)"
 done
 hf_begin libvirt
 

@@ -4,7 +4,7 @@
 . "$(dirname "$0")/lib.sh"
 hf_begin qemu-img
 for tool in qemu-img iscsi-ls iscsi-inq iscsi-readcapacity16; do
-	command -v $tool >/dev/null || skip "no $tool (make test-deps installs it)"
+	command -v $tool >/dev/null || skip "no $tool (make prepare-kernels installs it)"
 done
 qemu-img --help | grep -q ' iscsi' || skip "qemu-img has no iSCSI support (package qemu-block-extra)"
 

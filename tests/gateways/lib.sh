@@ -34,7 +34,7 @@ trap leave EXIT
 trap 'exit 1' INT TERM HUP PIPE	# PIPE: the hosts of the wire tests have ended
 
 for tool in ceph-mon ceph-osd ceph rbd jq "$G/host" "$G/hammer" "$G/lease_clock.so"; do
-	have "$tool" || { echo "FAILED: no $tool (make test-deps, make rbd-tests)"; failed=1; result; }
+	have "$tool" || { echo "FAILED: no $tool (make prepare-ceph)"; failed=1; result; }
 done
 touch "$out" "$err"
 ok "a Ceph cluster" ceph_up "$C" "${ports[5]}" || result

@@ -41,7 +41,7 @@ check() {
 	out=$(xargs -r -d '\n' "$@" 2>&1) || grep -vE '^[0-9]+ warnings? generated' <<< "$out" || echo "$linter failed"
 }
 
-[ "$linter" = license ] || command -v "$linter" > /dev/null || { echo "$linter is not installed (make test-deps)"; exit; }
+[ "$linter" = license ] || command -v "$linter" > /dev/null || { echo "$linter is not installed (make prepare-lint)"; exit; }
 case $linter in
 clang-tidy-19)
 	# Headers are checked on their own, too. With its default of 225,000 nodes, the analyzer takes seconds for a function full of assertions.

@@ -79,6 +79,7 @@ if command -v clang-format-19 > /dev/null; then
 	printf '%s\n' "${C[@]}" | xargs -P 2 -n 40 clang-format-19 --dry-run -Werror 2>&1 | grep -E 'error:' |
 		rule "clang-format-19 changes nothing (tables that keep their columns stand between clang-format off and on)"
 fi
+python3 tests/check.py --budget 2>&1 | rule "make check stays within its time"
 git grep -nE '^(<{7}|>{7}) ' | rule "no merge was left half done"
 git ls-files 'scsi/*.c' 'pr/*.c' 'target/*.c' 'backends/*.c' | xargs -r grep -nE '\b(strcpy|strcat|gets|strtok)\('  | rule "no string functions without bounds"
 git ls-files '*.sh' .ci/run .ci/deps conf/ocf | xargs -r shellcheck -S error -s bash 2>&1 | rule "shellcheck finds no error in scripts"
@@ -96,6 +97,6 @@ awk 'FNR == 1 { in_block = 0 } /^```/ { in_block = !in_block
 		grep -qE "\(guide $block\)" tests/cluster/*.sh || grep -qF "guide(\"${block/ /\", \"}\")" tests/commands/*.py || echo "docs: $block"
 	done | rule "each block of shell commands in a guide is run by a scenario"
 for tool in shellcheck scdoc mandoc clang-format-19 python3 eslint tidy; do
-	command -v $tool > /dev/null || { echo "BROKEN: $tool is not installed (make test-deps)"; failed=$((failed + 1)); }
+	command -v $tool > /dev/null || { echo "BROKEN: $tool is not installed (make prepare-lint)"; failed=$((failed + 1)); }
 done
 result

@@ -8,7 +8,7 @@ set -u
 cd "$(dirname "$0")/../.." || exit 1
 B=${1:-build}
 if ! command -v chromium > /dev/null; then
-	echo "SKIP: all of it: no chromium (make test-deps)"
+	echo "SKIP: all of it: no chromium (make prepare-full)"
 	echo "0 passed, 0 failed, 1 skipped"
 	exit 0
 fi

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Holdfast builds, without a warning, on other systems and with other compilers than this machine's.
+# Holdfast builds, without a warning, and its tests run on other systems and with other compilers than this machine's.
 #
 #	tests/platforms/run.sh NAME
 #
@@ -8,6 +8,9 @@
 #	ceph18			the RBD backend and gateways with the Ceph of Debian 13 (root, downloads once)
 #	arm64			cross-compiles the programs (root, downloads once)
 #	gcc-O0, clang		compile the programs and the tests
+#	glibc234		builds and serves with the C library and kernel headers of RHEL 9 (micromamba, downloads once)
+#	services		installing the tests' packages starts and enables no service (root, downloads)
+#	restricted		the jobs of `make check`, from $HF_BUILD: as nobody, without io_uring, on a disk that is 90 % full (root)
 #	no-apt			`make deps` on a system that is not Debian
 # shellcheck disable=SC2317 # `is` calls the functions
 set -u -o pipefail
@@ -17,6 +20,7 @@ cd "$(dirname "$0")/../.." || exit 1
 . tests/platforms/roots.sh
 unset MAKEFLAGS MAKELEVEL B
 IQN=iqn.2026-11.com.example:cluster1
+SERVING=(wire/data wire/data-epoll sg_persist commands/jobs) # jobs that show that a build works
 
 end() {
 	echo "$passed passed, $failed failed, $skipped skipped"
@@ -56,7 +60,7 @@ debian() {
 	cp -a --reflink=auto "$builder" "$server"
 	must "the sources are copied" copy_sources "$builder"
 	must "make deb" root_run "$builder" 'DEB_BUILD_OPTIONS=noautodbgsym DEB_CFLAGS_STRIP=-g make WERROR=1 deb'
-	is "the release has every package of the tests" root_run "$builder" "apt-get --simulate install $(packages 'test|san|ceph|kernels|rest')"
+	is "the release has every package of the tests" root_run "$builder" "apt-get --simulate install $(packages 'test|full|lint|san|ceph|kernels|rest')"
 	# With the object files of the package, so that nothing is compiled twice.
 	cp -a "$builder"/src/build/deb/holdfast-*/build/obj "$builder/src/build"
 	is "make run serves a disk" serves "$builder" 'make run' /src/run/data/csv.img
@@ -115,6 +119,69 @@ compile() {
 	is "the tests" make_tests "$@"
 }
 
+# The other libraries are the host's, so they must not need a newer glibc. That holds for Debian 12.
+glibc234() {
+	local prefix=$HF_CACHE/glibc-2.34 sysroot host=/usr/lib/x86_64-linux-gnu
+	sysroot=$prefix/x86_64-conda-linux-gnu/sysroot
+	[ "$(uname -m) $(host_suite)" = 'x86_64 bookworm' ] || { skip "all of it: needs Debian 12 on x86-64"; end; }
+	if [ ! -e "$prefix/installed" ]; then
+		command -v micromamba > /dev/null || { skip "all of it: no micromamba, with which this test installs glibc"; end; }
+		rm -rf "$prefix"
+		must "conda-forge's sysroot" micromamba create --yes --quiet --prefix "$prefix" --channel conda-forge sysroot_linux-64=2.34
+		touch "$prefix/installed"
+	fi
+	# shellcheck disable=SC2046 # one word for each program
+	must "make" make_quietly CFLAGS="-O0 --sysroot=$sysroot -idirafter /usr/include -idirafter /usr/include/x86_64-linux-gnu" \
+		LDFLAGS="-B$sysroot/usr/lib64 -L$sysroot/usr/lib64 -L$host -Wl,-rpath-link,$host,--disable-new-dtags,-rpath,$sysroot/lib64:$host \
+			-Wl,--dynamic-linker=$sysroot/lib64/ld-linux-x86-64.so.2" all $(tests/check.py --build "$tmp/build" --programs "${SERVING[@]}")
+	is "the daemon runs with that library" grep -qF "libc.so.6 => $sysroot/" <(LD_TRACE_LOADED_OBJECTS=1 "$tmp/build/holdfastd")
+	is "it is version 2.34" grep -q 'version 2\.34' <("$sysroot/lib64/ld-linux-x86-64.so.2" --version)
+	is "it serves" env -u HOLDFASTD tests/check.py --build "$tmp/build" "${SERVING[@]}"
+}
+
+enabled() { (cd "$1/etc" && find systemd/system rc?.d -type l ! -name 'K*' | sort); }
+# With sysvinit's scripts, services start in a chroot, too.
+services() {
+	local root=$tmp/root run='export RUNLEVEL=2; .ci/deps'
+	need_root
+	must "a root with systemd and a service" root_make "$root" "$(host_suite)" --include=systemd,cron,procps
+	mkdir -p "$root/src/tests/services"
+	cp -a .ci "$root/src"
+	printf '%s\n' 'first: tgt cron' 'second: openssh-server' 'unknown: no-such-package' > "$root/src/tests/services/packages"
+	printf '#!/bin/sh\necho N 2\n' | install /dev/stdin "$root/usr/sbin/runlevel"
+	enabled "$root" > "$tmp/before"
+	is "tgt is installed, and does not run" root_run "$root" "$run first; tgtd --version; ! pgrep -x tgtd"
+	is "no policy is left" test ! -e "$root/usr/sbin/policy-rc.d"
+	printf '#!/bin/sh\nexit 0\n' | tee "$tmp/policy" | install /dev/stdin "$root/usr/sbin/policy-rc.d"
+	is "nor does sshd, with a policy that allows it" root_run "$root" "$run second; test -x /usr/sbin/sshd; ! pgrep -x sshd"
+	is "a failure is reported" root_run "$root" "! .ci/deps unknown"
+	is "the administrator's policy is back" cmp "$tmp/policy" "$root/usr/sbin/policy-rc.d"
+	is "the same services are enabled" diff "$tmp/before" <(enabled "$root")
+	is "an upgrade of the packages" root_run "$root" 'apt-get -qy reinstall tgt openssh-server'
+	is "it enables none either" diff "$tmp/before" <(enabled "$root")
+}
+
+# restricted_run DIR: for a mount namespace.
+restricted_run() {
+	local disk=$1/disk build=${HF_BUILD:-build} size free
+	mount -o loop "$1/image" "$disk" && copy_sources "$disk" && mkdir "$disk/tmp" "$disk/src/build" || return
+	# shellcheck disable=SC2046 # one word for each program
+	tar -c -C "$build" holdfast{,d,-api,-doctor,-tcmu} $(tests/check.py --shard quick --build . --programs) | tar -x -C "$disk/src/build"
+	chown -R nobody "$disk"
+	read -r size free < <(df --output=size,avail "$disk" | tail -n 1)
+	fallocate -l $((free - size / 10))K "$disk/filler" || return
+	setpriv --reuid nobody --regid nogroup --clear-groups --bounding-set -all "$1/no_io_uring" \
+		env -i -C "$disk/src" PATH=/usr/bin:/bin HOME=/nonexistent TMPDIR="$disk/tmp" CI=true tests/check.py --shard quick
+}
+restricted() {
+	unshare --mount losetup -f > /dev/null 2>&1 || { skip "all of it: needs root, a mount namespace and loop devices"; end; }
+	chmod 755 "$tmp"
+	mkdir "$tmp/disk"
+	must "a file system" mkfs.ext4 -q -m 0 -E lazy_journal_init "$tmp/image" 20G
+	must "a filter for system calls" "${CC:-gcc}" -o "$tmp/no_io_uring" tests/platforms/no_io_uring.c
+	is "all jobs pass, and none skips a test" unshare --mount bash -c "$(declare -f restricted_run copy_sources sources); restricted_run $tmp"
+}
+
 no_apt() {
 	local tool name
 	mkdir "$tmp/bin"
@@ -140,7 +207,10 @@ ceph18) ceph18 ;;
 arm64) arm64 ;;
 gcc-O0) compile CC=gcc CFLAGS=-O0 ;;
 clang) compile CC=clang-19 CFLAGS=-O0 ;;
+glibc234) glibc234 ;;
+services) services ;;
+restricted) restricted ;;
 no-apt) no_apt ;;
-*) sed -n '5,11s/^#//p' "$0" >&2; exit 2 ;;
+*) sed -n '5,14s/^#//p' "$0" >&2; exit 2 ;;
 esac
 end

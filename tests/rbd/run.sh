@@ -27,7 +27,7 @@ trap leave EXIT
 trap 'exit 1' INT TERM HUP
 
 for tool in ceph-mon ceph-osd ceph rbd "$bench" "$B/tests/rbd/test_rbd"; do
-	have "$tool" || { echo "FAILED: no $tool (make test-deps)"; failed=1; result; }
+	have "$tool" || { echo "FAILED: no $tool (make prepare-ceph)"; failed=1; result; }
 done
 # Ceph takes no client for dead, unless a test asks for that.
 ceph_watch_s=3600

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Worlds of the simulation for `make check`: each seed is a test. Then half as many worlds with copies, the directed cases, and
+# Worlds of the simulation for `make check-full`: each seed is a test. Then half as many worlds with copies, the directed cases, and
 # an eighth as many administration worlds.
 # Limits on processor time only guard against hangs.
 #

@@ -7,7 +7,7 @@
 . "$(dirname "$0")/../daemon/local_lib.sh"
 URL=iscsi://127.0.0.1:${ports[0]}/$IQN:t
 
-# A plugin that is not installed is a failure here, as `make check` installs it.
+# A plugin that is not installed is a failure here, as `make check-full` installs it.
 conf() { # LUNS
 	cat > "$D/a.yaml" <<-END
 		state_dir: $D/state
