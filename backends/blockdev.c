@@ -2,7 +2,9 @@
 /* Reads the properties of block devices. */
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <linux/fs.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,18 +18,34 @@
 #include "backends/impl.h"
 #include "scsi/limits.h"
 
-bool blockdev_line(dev_t dev, const char *what, char *out, size_t size)
+static bool sysfs_line(const char *dir, const char *what, char *out, size_t size)
 {
-	char path[128];
+	char path[PATH_MAX];
 	FILE *in;
 	bool got;
 
-	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u/%s", major(dev), minor(dev), what);
+	if (snprintf(path, sizeof(path), "%s/%s", dir, what) >= (int)sizeof(path))
+		return false;
 	in = fopen(path, "re");
 	got = in && fgets(out, (int)size, in);
 	if (in)
 		fclose(in);
 	return got;
+}
+
+enum { SYSFS_DIR_MAX = 48 };
+
+static const char *sysfs_dir(dev_t dev, char dir[SYSFS_DIR_MAX])
+{
+	snprintf(dir, SYSFS_DIR_MAX, "/sys/dev/block/%u:%u", major(dev), minor(dev));
+	return dir;
+}
+
+bool blockdev_line(dev_t dev, const char *what, char *out, size_t size)
+{
+	char dir[SYSFS_DIR_MAX];
+
+	return sysfs_line(sysfs_dir(dev, dir), what, out, size);
 }
 
 bool blockdev_queue(dev_t dev, const char *what, uint64_t *out)
@@ -51,20 +69,64 @@ static bool queue_supports(dev_t dev, const char *limit)
 	return blockdev_queue(dev, limit, &bytes) && bytes;
 }
 
+/* Whether the pattern has matches below dir, and all of them pass the test. */
+static bool sysfs_all(const char *dir, const char *pattern, bool (*test)(const char *dir))
+{
+	char path[PATH_MAX];
+	glob_t found;
+	bool all;
+
+	snprintf(path, sizeof(path), "%s/%s", dir, pattern);
+	all = !glob(path, GLOB_NOSORT, NULL, &found);
+	for (size_t i = 0; all && i < found.gl_pathc; i++)
+		all = test(found.gl_pathv[i]);
+	globfree(&found);
+	return all;
+}
+
+/* sd sets the UNMAP bit of WRITE SAME only for a disk that reports LBPRZ. QEMU's disks do not. */
+static bool sd_zeroing_unmaps(const char *dir)
+{
+	char mode[32];
+
+	return sysfs_line(dir, "zeroing_mode", mode, sizeof(mode)) && strstr(mode, "_unmap");
+}
+
 /*
- * After a discard (BLKDISCARD) a device may return any data. Only "write zeroes" with permission to
- * unmap guarantees zeroes, and fallocate(PUNCH_HOLE) uses that. LVM thin volumes, ZFS volumes and
- * many SATA SSDs have only discard.
+ * Linux 6.1 never sets NVMe's DEAC bit, and 6.12 does not show whether it does; newer kernels have
+ * write_zeroes_unmap_max_bytes. virtio-blk only permits the hypervisor to deallocate. A loop device
+ * punches a hole for zeroes as for a discard. dm and md pass the request on to their members.
  */
-static uint32_t discard_granularity(dev_t dev, uint32_t logical, bool write_zeroes)
+bool blockdev_zeroing_unmaps(const char *dir)
+{
+	char line[32];
+
+	if (sysfs_line(dir, "partition", line, sizeof(line)))
+		return sysfs_all(dir, "..", blockdev_zeroing_unmaps);
+	if (!sysfs_line(dir, "queue/write_zeroes_max_bytes", line, sizeof(line)) || *line == '0')
+		return false;
+	if (sysfs_line(dir, "queue/write_zeroes_unmap_max_bytes", line, sizeof(line)) &&
+	    *line != '0')
+		return true;
+	return sysfs_line(dir, "loop/offset", line, sizeof(line)) ||
+	       sysfs_all(dir, "device/scsi_disk/*", sd_zeroing_unmaps) ||
+	       sysfs_all(dir, "slaves/*", blockdev_zeroing_unmaps);
+}
+
+/*
+ * After a discard (BLKDISCARD) a device may return any data. "Write zeroes" with permission to
+ * unmap, which fallocate(PUNCH_HOLE) uses, guarantees zeroes but may allocate the range. So UNMAP
+ * is a discard, unless zeroing is known to deallocate.
+ */
+static uint32_t discard_granularity(dev_t dev, uint32_t logical, bool zeroing_unmaps)
 {
 	uint64_t granularity;
 
-	if ((!write_zeroes && !queue_supports(dev, "discard_max_bytes")) ||
+	if ((!zeroing_unmaps && !queue_supports(dev, "discard_max_bytes")) ||
 	    !blockdev_queue(dev, "discard_granularity", &granularity) || !granularity)
 		return 0;
 	/* A discard frees only whole granules, so one request must be able to cover a granule. */
-	if (!write_zeroes && granularity > IO_DISCARD_UNIT_MAX)
+	if (!zeroing_unmaps && granularity > IO_DISCARD_UNIT_MAX)
 		return 0;
 	if (granularity < 4096)
 		return 4096;
@@ -83,7 +145,7 @@ int blockdev_read(int fd, struct blockdev *out)
 	uint64_t rotational;
 	struct stat st;
 	int logical, readonly;
-	char line[32];
+	char line[32], dir[SYSFS_DIR_MAX];
 
 	if (fstat(fd, &st) < 0 || blockdev_size(fd, &out->size) ||
 	    ioctl(fd, BLKSSZGET, &logical) < 0 || ioctl(fd, BLKROGET, &readonly) < 0 ||
@@ -92,8 +154,9 @@ int blockdev_read(int fd, struct blockdev *out)
 	    ioctl(fd, BLKALIGNOFF, &out->alignment_offset) < 0)
 		return -errno;
 	out->logical = (uint32_t)logical;
-	out->write_zeroes = queue_supports(st.st_rdev, "write_zeroes_max_bytes");
-	out->discard_granularity = discard_granularity(st.st_rdev, out->logical, out->write_zeroes);
+	out->zeroing_unmaps = blockdev_zeroing_unmaps(sysfs_dir(st.st_rdev, dir));
+	out->discard_granularity =
+		discard_granularity(st.st_rdev, out->logical, out->zeroing_unmaps);
 	out->rotational = blockdev_queue(st.st_rdev, "rotational", &rotational) && rotational;
 	out->readonly = readonly;
 	out->discards = queue_supports(st.st_rdev, "discard_max_bytes");
@@ -127,7 +190,7 @@ void blockdev_caps(const struct blockdev *dev, uint32_t block_size, struct io_ca
 	caps->readonly |= dev->readonly;
 	caps->rotational = dev->rotational;
 	caps->discard_granularity = caps->readonly ? 0 : dev->discard_granularity;
-	caps->discard_is_hint = caps->discard_granularity && !dev->write_zeroes;
+	caps->discard_is_hint = caps->discard_granularity && !dev->zeroing_unmaps;
 	if (caps->discard_granularity && dev->discard_alignment % block_size == 0)
 		caps->discard_alignment = dev->discard_alignment % caps->discard_granularity;
 	/* Of a plain disk, the LUN's physical_block_size says what hosts are told. */

@@ -13,7 +13,7 @@ struct blockdev {
 	uint64_t size;		      /* bytes */
 	uint32_t logical;	      /* bytes */
 	uint32_t discard_granularity; /* bytes; 0: it cannot deallocate */
-	bool write_zeroes;	      /* it can deallocate a range so that it reads as zeroes */
+	bool zeroing_unmaps;	      /* it can deallocate a range so that it reads as zeroes */
 	bool rotational;
 	bool readonly;
 	bool discards;		    /* also if discard_granularity is 0 because it is too large */
@@ -27,6 +27,8 @@ struct blockdev {
 int blockdev_size(int fd, uint64_t *out);
 /* Reads the first line of a file that sysfs has for the device. False: there is none. */
 bool blockdev_line(dev_t dev, const char *what, char *out, size_t size);
+/* Whether "write zeroes" is known to deallocate. dir: the device's directory in sysfs. */
+bool blockdev_zeroing_unmaps(const char *dir);
 /* Reads the properties of the device fd. Returns 0 or -errno. May block. */
 int blockdev_read(int fd, struct blockdev *out);
 /* Puts the properties that hosts are told into caps. caps->readonly is only ever set. */

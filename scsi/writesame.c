@@ -25,8 +25,11 @@ static enum scsi_next write_same_start(struct scsi_cmd *c, const struct lu_value
 {
 	uint64_t total;
 
-	/* VPD B2h reports LBPWS and LBPWS10 as zero in this case. */
-	if (c->cdb[1] & CDB_UNMAP && !lu_unmap_zeroes(v))
+	/*
+	 * A thin LU accepts UNMAP even without LBPWS: a host may have read that bit before a restart,
+	 * and Linux stops discarding after this error. The blocks get the pattern in any case.
+	 */
+	if (c->cdb[1] & CDB_UNMAP && !lu_thin(v))
 		return scsi_bad_cdb(c, 1, 3);
 	if (!c->nblocks) /* WSNZ=0: to the end of the LU (SBC-3 5.44) */
 		c->nblocks = lu_blocks(v) - c->lba;

@@ -331,7 +331,7 @@ static int file_ready(struct backend *be, struct file *f)
 
 	file_mode_apply(be, f);
 	trouble_set(be, TROUBLE_READONLY, be->caps.readonly && !f->readonly);
-	if (!be->caps.discard_granularity || be->caps.discard_is_hint)
+	if (!be->caps.discard_granularity)
 		atomic_fetch_or(&f->cannot, FILE_NO_PUNCH);
 	/* Shared blocks need new space when they are written, which preallocation rules out. */
 	be->reflinks = (struct backend_reflinks){ .dev = f->dev };

@@ -85,7 +85,9 @@ static void range_ended(struct fileio *r)
 /* Starts the next method to clear the range. io->step counts the methods tried. */
 static void range_next(struct file *f, struct io_req *io)
 {
-	bool deallocate = io->op == IO_DISCARD || (io->flags & IO_F_UNMAP);
+	/* Without LBPRZ hosts do not ask for it, but the device may still be able to. */
+	bool deallocate =
+		io->op == IO_DISCARD || (io->flags & IO_F_UNMAP) || io->be->caps.discard_is_hint;
 	const uint8_t *order = deallocate ? range_deallocate : range_keep;
 	uint32_t cannot = atomic_load_explicit(&f->cannot, memory_order_relaxed);
 	struct fileio *r = &io->fileio;
@@ -178,7 +180,8 @@ static void thin_zero_run(struct work *w)
 
 void file_zero(struct file *f, struct io_req *io)
 {
-	if (f->device && atomic_load_explicit(&f->cannot, memory_order_relaxed) & FILE_NO_PUNCH)
+	if (io->be->caps.discard_is_hint ||
+	    (f->device && atomic_load_explicit(&f->cannot, memory_order_relaxed) & FILE_NO_PUNCH))
 		range_work(io, thin_zero_run);
 	else
 		range_next(f, io);

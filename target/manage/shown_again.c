@@ -91,7 +91,7 @@ static struct shown shown_of(const struct lu *lu, const struct config_lun *l)
 	if (v.caps.readonly)
 		s.flags |= SHOWN_READONLY;
 	if (lu_thin(&v))
-		s.flags |= SHOWN_THIN;
+		s.flags |= SHOWN_THIN | (lu_unmap_zeroes(&v) ? 0 : SHOWN_NO_LBPRZ);
 	if (__atomic_load_n(&l->copy_offload, __ATOMIC_RELAXED))
 		s.flags |= SHOWN_COPY_OFFLOAD;
 	return s;
@@ -105,7 +105,8 @@ static uint32_t differs(const struct shown *was, const struct shown *is)
 
 	if (memcmp(was->uuid, is->uuid, sizeof(was->uuid)) != 0)
 		return 1u << UA_LUNS_CHANGED;
-	if (was->size != is->size || was->block_size != is->block_size || flags & SHOWN_THIN)
+	if (was->size != is->size || was->block_size != is->block_size ||
+	    flags & (SHOWN_THIN | SHOWN_NO_LBPRZ))
 		ua |= 1u << UA_CAPACITY_CHANGED;
 	if (flags & (SHOWN_WRITE_CACHE | SHOWN_NO_CACHE | SHOWN_READONLY))
 		ua |= 1u << UA_MODE_CHANGED;

@@ -27,6 +27,7 @@ enum shown_flag {
 	SHOWN_READONLY = 0x08,
 	SHOWN_THIN = 0x10,
 	SHOWN_COPY_OFFLOAD = 0x20,
+	SHOWN_NO_LBPRZ = 0x40, /* of a thin LU; not written up to 0.4.0 */
 };
 
 /* Bytes of "TARGET" or "TARGET/HOST". */

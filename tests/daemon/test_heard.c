@@ -417,6 +417,21 @@ static void test_configured_while_away(void)
 	daemon_stop();
 }
 
+/* The record of the last start is made to say that the disk had no LBPRZ. */
+static void test_lbprz_changed(void)
+{
+	char edit[WIRE_PATH + 64];
+
+	start_uncached("lbprz.img");
+	returns_to(0);
+	daemon_stop();
+	snprintf(edit, sizeof(edit), "sed -i 's/ 31$/ 71/' %s/shown-*", daemon_path("state"));
+	CU_ASSERT_EQUAL(system(edit), 0);
+	daemon_restart();
+	returns_to(CAPACITY);
+	daemon_stop();
+}
+
 UNIT_MAIN("daemon heard", UNIT(test_attention), UNIT(test_replaced), UNIT(test_request_sense),
 	  UNIT(test_reserve6), UNIT(test_lost_writes), UNIT(test_other_disk),
-	  UNIT(test_changed_while_away), UNIT(test_configured_while_away))
+	  UNIT(test_changed_while_away), UNIT(test_configured_while_away), UNIT(test_lbprz_changed))

@@ -15,8 +15,10 @@ enum { LEN = 1 << 20, PASS_ON = -1 };
 
 static struct limits {
 	const char *write_zeroes_max_bytes, *discard_max_bytes, *discard_granularity;
+	bool not_loop; /* so nothing shows that its zeroing deallocates */
 } limits;
 static const struct limits thin_volume = { "0\n", "1073741824\n", "65536\n" };
+static const struct limits virtual_disk = { "1073741824\n", "1073741824\n", "4096\n", true };
 
 static atomic_int discard_errno; /* the result of discards that do nothing; or PASS_ON */
 static atomic_uint discards;
@@ -32,6 +34,8 @@ FILE *__wrap_fopen(const char *path, const char *mode)
 {
 	const char *text = NULL;
 
+	if (limits.not_loop && (strstr(path, "/loop/") || strstr(path, "/write_zeroes_unmap_")))
+		return NULL;
 	if (strstr(path, "/queue/write_zeroes_max_bytes"))
 		text = limits.write_zeroes_max_bytes;
 	else if (strstr(path, "/queue/discard_max_bytes"))
@@ -94,6 +98,8 @@ static void test_capabilities(void)
 {
 	NEED_DEVICE();
 	check_caps(thin_volume, 65536, true);
+	check_caps(virtual_disk, 4096, true);
+	check_caps((struct limits){ "65536", "0", "512", true }, 0, false);
 	check_caps((struct limits){ "65536", "65536", "65536" }, 65536, false);
 	check_caps((struct limits){ "0", "0", "512" }, 0, false);
 	check_caps((struct limits){ "0", "1073741824", "33554432" }, 32 << 20, true);
@@ -164,13 +170,30 @@ static void test_zero_never_discards(void)
 	}
 }
 
+static void test_virtual_disk(void)
+{
+	struct backend *be;
+	uint64_t before;
+
+	NEED_DEVICE();
+	be = device_open(virtual_disk, true, NULL);
+	before = allocated();
+	CU_ASSERT_EQUAL(suite_io(be, IO_DISCARD, 0, LEN, NULL), 0);
+	CU_ASSERT(discards == 1 && discard_len == LEN);
+	/* Zeroes do not rely on a discard, but the device is permitted to deallocate them. */
+	CU_ASSERT_EQUAL(suite_io(be, IO_ZERO, 0, LEN, NULL), 0);
+	CU_ASSERT_EQUAL(suite_io(be, IO_READ, 0, LEN, buf), 0);
+	CU_ASSERT(discards == 1 && suite_is_zero(buf, LEN));
+	CU_ASSERT(allocated() + LEN / 2 < before);
+	backend_close(be);
+}
+
 int main(void)
 {
 	static const struct unit_test tests[] = {
-		UNIT(test_capabilities),
-		UNIT(test_discard_frees_whole_pages),
-		UNIT(test_discard_errors),
-		UNIT(test_zero_never_discards),
+		UNIT(test_capabilities),   UNIT(test_discard_frees_whole_pages),
+		UNIT(test_discard_errors), UNIT(test_zero_never_discards),
+		UNIT(test_virtual_disk),
 	};
 
 	media_make();

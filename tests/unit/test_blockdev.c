@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Each property of a block device reaches the hosts, or is reported. */
+#include <ftw.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "backends/blockdev.h"
 #include "tests/unit/unit.h"
@@ -61,4 +65,68 @@ static void test_properties(void)
 	}
 }
 
-UNIT_MAIN("blockdev", UNIT(test_properties))
+/* Creates a file with its directories. Text that begins with "../" makes a symbolic link. */
+static void sysfs_put(const char *device, const char *name, const char *text)
+{
+	char path[TEXT_MAX];
+	FILE *out;
+
+	(void)snprintf(path, sizeof(path), "%s/%s", device, name);
+	for (char *slash = strchr(path, '/'); slash; slash = strchr(slash + 1, '/')) {
+		*slash = '\0';
+		(void)mkdir(path, 0700);
+		*slash = '/';
+	}
+	if (!strncmp(text, "../", 3)) {
+		CU_ASSERT_EQUAL(symlink(text, path), 0);
+		return;
+	}
+	out = fopen(path, "we");
+	if (!out)
+		abort();
+	CU_ASSERT(fprintf(out, "%s\n", text) > 0);
+	CU_ASSERT_EQUAL(fclose(out), 0);
+}
+
+static int remove_entry(const char *path, const struct stat *st, int type, struct FTW *ftw)
+{
+	return remove(path);
+}
+
+static void test_zeroing_unmaps(void)
+{
+	static const char mode[] = "device/scsi_disk/2:0:0:1/zeroing_mode";
+	/* Each row adds a file to its device. */
+	static const struct {
+		const char *device, *file, *text;
+		bool unmaps;
+	} table[] = {
+		{ "sda", mode, "writesame", false },
+		{ "sdb", mode, "writesame_16_unmap", true },
+		{ "sdc", mode, "writesame_10_unmap", true },
+		{ "sda/sda1", "partition", "1", false },
+		{ "sdb/sdb1", "partition", "1", true },
+		{ "loop0", "loop/offset", "0", true },
+		{ "vda", "serial", "1", false },
+		{ "nvme0n1", "queue/write_zeroes_unmap_max_bytes", "0", false },
+		{ "nvme1n1", "queue/write_zeroes_unmap_max_bytes", "131072", true },
+		{ "md0", "slaves/sdb1", "../../sdb/sdb1", true },
+		{ "md0", "slaves/sdc", "../../sdc", true },
+		{ "dm-0", "slaves/md0", "../../md0", true },
+		{ "dm-0", "slaves/sda1", "../../sda/sda1", false },
+		{ "md0", "queue/write_zeroes_max_bytes", "0", false },
+		{ "drbd0", "slaves/md0", "../../md0", false },
+	};
+	char top[] = "/tmp/hf-sysfs-XXXXXX";
+
+	CU_ASSERT_FATAL(mkdtemp(top) && !chdir(top));
+	for (unsigned i = 0; i < sizeof(table) / sizeof(table[0]); i++) {
+		if (!strchr(table[i].device, '/'))
+			sysfs_put(table[i].device, "queue/write_zeroes_max_bytes", "131072");
+		sysfs_put(table[i].device, table[i].file, table[i].text);
+		CU_ASSERT_EQUAL(blockdev_zeroing_unmaps(table[i].device), table[i].unmaps);
+	}
+	CU_ASSERT_EQUAL(nftw(top, remove_entry, 8, FTW_DEPTH | FTW_PHYS), 0);
+}
+
+UNIT_MAIN("blockdev", UNIT(test_properties), UNIT(test_zeroing_unmaps))

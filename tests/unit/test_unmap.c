@@ -208,7 +208,8 @@ static void test_write_same_refused(void)
 	TRACE(&w, OUT, 1024, zeroes, "CHECK 5/0e/03 want=512", 0x41, 0x08, B4(0), 0, B2(1), 0);
 	TRACE(&w, OUT, 512, zeroes, "CHECK 5/21/00 info=16384", 0x41, 0, B4(CAPACITY), 0, B2(1), 0);
 	w.v.caps.discard_is_hint = true;
-	TRACE(&w, OUT, 512, zeroes, "CHECK 5/24/00 cdb:1.3", 0x41, 0x08, B4(0), 0, B2(1), 0);
+	TRACE(&w, OUT, 512, zeroes, "gather 512; zero 0+512 unmap; GOOD want=512", 0x41, 0x08,
+	      B4(0), 0, B2(1), 0);
 	w.v.caps.discard_is_hint = false;
 	w.v.caps.discard_granularity = 0;
 	TRACE(&w, OUT, 512, zeroes, "CHECK 5/24/00 cdb:1.3", 0x41, 0x08, B4(0), 0, B2(1), 0);
