@@ -268,6 +268,7 @@ fuzz:
 
 # Mutation testing. tests/mutate/README.md describes the variables.
 mutate:
+	@.ci/deps build test full
 	@tests/mutate/mutate.py --work $(B)/mutate $(if $(SEED),--seed $(SEED)) $(if $(COUNT),--count $(COUNT)) $(if $(FILES),--files $(FILES)) \
 		$(if $(filter-out 0,$(SURVIVORS)),--survivors) $(if $(SHARDS),--shards $(SHARDS)) $(if $(ONLY),--jobs $(ONLY:%='%'))
 .PHONY: mutate

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Negates or removes conditions in a seeded sample of the product's code, and reports the mutants that no test catches."""
+"""Plants a seeded sample of small bugs in the product's code, and reports those that no test catches."""
 
 import argparse
 import fcntl
@@ -12,8 +12,8 @@ import sys
 from pathlib import Path
 from typing import Any
 
-import conditions
 import report
+import source
 import tree
 from search import Results, Search
 from trial import Interrupted, Trials
@@ -31,7 +31,7 @@ def arguments() -> argparse.Namespace:
     parser.add_argument("--count", type=int, default=200)
     parser.add_argument("--files", nargs="+", default=FOLDERS, help="C files or folders")
     parser.add_argument("--survivors", action="store_true", help="keep the last run's sample and catches although the tree has changed")
-    parser.add_argument("--shards", nargs="+", default=["quick"], choices=["quick", "ceph"], help="of tests/jobs.txt")
+    parser.add_argument("--shards", nargs="+", default=["full"], choices=["quick", "full", "ceph"], help="of tests/jobs.txt")
     parser.add_argument("--jobs", nargs="+", default=[], help="only these jobs, as for tests/check.py")
     parser.add_argument("--without", nargs="+", default=[], help="patterns of jobs to leave out")
     parser.add_argument("--parallel", type=int, default=3 * len(os.sched_getaffinity(0)), help="jobs at a time")
@@ -46,9 +46,9 @@ def arguments() -> argparse.Namespace:
     return args
 
 
-def all_mutants(top: Path, paths: list[str]) -> list[conditions.Mutant]:
+def all_mutants(top: Path, paths: list[str]) -> list[source.Mutant]:
     files = [file for path in paths for file in (sorted((top / path).rglob("*.c")) if (top / path).is_dir() else [top / path])]
-    return [mutant for file in dict.fromkeys(files) for mutant in conditions.find(str(file.relative_to(top)), file.read_text())]
+    return [mutant for file in dict.fromkeys(files) for mutant in source.find(str(file.relative_to(top)), file.read_text())]
 
 
 def choose_jobs(check: Any, args: argparse.Namespace) -> list[Any]:
@@ -61,7 +61,7 @@ def run(args: argparse.Namespace, top: Path, work: Path) -> int:
     last = Results.load(path) if path.exists() else None
     equivalent = report.read_equivalent(top / "tests/mutate/equivalent.txt")
     if not args.survivors:
-        mutants = conditions.sample(all_mutants(top, args.files), args.seed, args.count)
+        mutants = source.sample(all_mutants(top, args.files), args.seed, args.count)
         names = [mutant.name for mutant in mutants]
     elif last:
         names = last.names
@@ -100,7 +100,7 @@ def main() -> int:
     top, work = args.top.resolve(), args.work.resolve()
     try:
         if args.list:
-            print("\n".join(map(str, conditions.sample(all_mutants(top, args.files), args.seed, args.count))))
+            print("\n".join(map(str, source.sample(all_mutants(top, args.files), args.seed, args.count))))
             return 0
         (work / "logs").mkdir(parents=True, exist_ok=True)
         with open(work / "lock", "wb") as lock:

@@ -4,8 +4,8 @@
 from collections import Counter
 from pathlib import Path
 
-from conditions import Mutant
 from search import Results
+from source import SHIFTED, Mutant
 
 
 def read_equivalent(path: Path) -> set[str]:
@@ -41,7 +41,7 @@ def report(mutants: list[Mutant], results: Results, equivalent: set[str], comple
             if infecting:
                 why = f"not noticed by {', '.join(infecting[:4])}" + (f" and {len(infecting) - 4} more" if len(infecting) > 4 else "")
             elif any(mutant.name in baseline.reached for baseline in counted.values()):
-                why = "the condition has that value in every job"
+                why = "no job meets the bound" if mutant.kind == SHIFTED else "the condition has that value in every job"
             else:
                 why = "no job reaches it"
             lines.append(f"survived: {mutant}\n    {why}")

@@ -11,7 +11,7 @@ enum mutant_change { MUTANT_FALSE, MUTANT_TRUE, MUTANT_NEGATE };
 
 struct mutant {
 	unsigned on;
-	unsigned reached;  /* the condition was evaluated */
+	unsigned reached;  /* its code was executed */
 	unsigned infected; /* 0: the mutant never had another value; else its rank by that time */
 };
 
@@ -34,5 +34,19 @@ static inline _Bool mutant_value(unsigned number, enum mutant_change change, _Bo
 		m->infected = __atomic_add_fetch(&mutant_table[0].infected, 1, __ATOMIC_RELAXED);
 	return m->on ? mutated : value;
 }
+
+/*
+ * Exchanges < and <=, or > and >=, which differ only for equal operands. Adding 0 gives a bit-field
+ * a type that a variable can have.
+ */
+#define MUTANT_BOUND(number, left, relation, right)                                              \
+	({                                                                                       \
+		const __auto_type mutant_left = (left) + 0;                                      \
+		const __auto_type mutant_right = (right) + 0;                                    \
+		const _Bool mutant_holds = mutant_left relation mutant_right;                    \
+		const _Bool mutant_shifted = mutant_holds != (mutant_left == mutant_right);      \
+                                                                                                 \
+		mutant_value(number, mutant_shifted ? MUTANT_TRUE : MUTANT_FALSE, mutant_holds); \
+	})
 
 #endif

@@ -7,7 +7,7 @@ import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
-from conditions import Mutant, instrument
+from source import Mutant, instrument
 
 BUILD = "build"  # within the copy
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Finds the conditions in C source, chooses mutants among them, and writes them into the source."""
+"""Finds the possible mutants of C source, chooses among them, and writes them into the source."""
 
 import hashlib
 import re
@@ -9,11 +9,16 @@ from dataclasses import dataclass
 from typing import Optional
 
 TOKEN = re.compile(r"""(?P<skip>/\*.*?\*/|//[^\n]*|^[ \t]*\#(?:\\\n|[^\n])*)
-                       |"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|\w+|<<=|>>=|&&|\|\||->|[-+*/%&|^<>=!]=|\S""", re.S | re.M | re.X)
+                       |"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|\w+|<<=?|>>=?|&&|\|\||->|[-+*/%&|^<>=!]=|\S""", re.S | re.M | re.X)
 SEPARATORS = set("; , ? : { = += -= *= /= %= &= |= ^= <<= >>= return else do case".split())
-STATEMENT_HEAD = re.compile(r"if|while|for|switch|\w*for_each\w*")
+STATEMENT_HEAD = re.compile(r"if|while|for|switch|\w*for_?each\w*")
 NOT_MUTATED = {"assert", "_Static_assert", "static_assert", "sizeof"}
 JUMPS = {"return", "goto", "break", "continue"}
+RELATIONS = {"<", "<=", ">", ">="}
+BELOW_RELATIONS = {"==", "!=", "&", "^", "|", "&&", "||"}  # in precedence
+DECLARATION_START = re.compile(r"void|bool|char|int|long|unsigned|\w+_t|struct|union|enum|_*typeof_*|__attribute__|CDS_LIST_HEAD")
+
+NEGATED, TRUE, FALSE, SHIFTED, DELETED = "negated", "always true", "always false", "bound shifted", "deleted"
 
 
 @dataclass
@@ -30,27 +35,25 @@ class Mutant:
     file: str
     line: int
     function: str
-    condition: str          # with white space normalised
-    occurrence: int         # of the same condition and kind in this function, from 1
-    value: Optional[bool]   # replaces the value of the condition; None negates it
+    text: str        # the condition, comparison or statement, with white space normalised
+    occurrence: int  # of the same text and kind in this function, from 1
+    kind: str
     start: int
     end: int
-
-    @property
-    def kind(self) -> str:
-        return {None: "negated", True: "always true", False: "always false"}[self.value]
+    operator: tuple[int, int]  # SHIFTED: its start and end
+    in_block: bool             # DELETED: it is not the whole body of an if, an else or a loop
 
     @property
     def name(self) -> str:
         """Identifies the mutant. It does not depend on other code in the file."""
         suffix = f" #{self.occurrence}" if self.occurrence > 1 else ""
-        return f"{self.file} {self.function}(): {self.kind}: {self.condition}{suffix}"
+        return f"{self.file} {self.function}(): {self.kind}: {self.text}{suffix}"
 
     def __str__(self) -> str:
         return self.name.replace(" ", f":{self.line} ", 1)
 
 
-Change = tuple[list[Node], Optional[bool]]
+Change = tuple[list[Node], str]
 
 
 def parse(source: str) -> list[Node]:
@@ -100,11 +103,11 @@ def is_planted(nodes: list[Node]) -> bool:
     return all(any(texts(operand) == ["MUTATION", "("] for operand in split(term, "&&")) for term in split(nodes, "||"))
 
 
-def operand_changes(nodes: list[Node], removed: Optional[bool]) -> Iterator[Change]:
-    """Negates and removes each operand of && and ||. `removed` is the value that removes `nodes` as a whole, if any."""
+def operand_changes(nodes: list[Node], removed: Optional[str]) -> Iterator[Change]:
+    """Negates and removes each operand of && and ||. `removed` is the kind that removes `nodes` as a whole, if any."""
     if is_constant(nodes) or is_planted(nodes):
         return
-    for operator, neutral in (("||", False), ("&&", True)):
+    for operator, neutral in (("||", FALSE), ("&&", TRUE)):
         operands = split(nodes, operator)
         if len(operands) > 1 and not SEPARATORS.intersection(texts(nodes)):
             operands = [operand for operand in operands if not is_constant(operand) and not is_planted(operand)]
@@ -112,7 +115,7 @@ def operand_changes(nodes: list[Node], removed: Optional[bool]) -> Iterator[Chan
                 yield from operand_changes(operand, neutral if len(operands) > 1 else removed)
             return
     if not is_compound(nodes):  # changes() comes to the operands in brackets by itself
-        yield nodes, None
+        yield nodes, NEGATED
     if removed is not None:
         yield nodes, removed
 
@@ -133,7 +136,7 @@ def jumps(statement: list[Node]) -> bool:
 
 def head_changes(keyword: str, head: list[Node], body: list[Node]) -> Iterator[Change]:
     if keyword == "if":
-        removed = not jumps(body)
+        removed = FALSE if jumps(body) else TRUE
         found = list(operand_changes(head, removed))
         yield from found
         if len(found) > 2:
@@ -142,6 +145,20 @@ def head_changes(keyword: str, head: list[Node], body: list[Node]) -> Iterator[C
         yield from operand_changes(head, None)
     elif keyword == "for":
         yield from operand_changes(split(head, ";")[1], None)
+
+
+def bound_changes(expression: list[Node]) -> Iterator[Change]:
+    """The comparisons in an expression without separators, outside of its brackets."""
+    if is_planted(expression):
+        return
+    operands: list[list[Node]] = [[]]
+    for node, following in zip(expression, expression[1:] + expression[-1:]):
+        takes_address = node.text == "&" and node.end == following.start  # by the project's format
+        if node.text in BELOW_RELATIONS and not takes_address:
+            operands.append([])
+        else:
+            operands[-1].append(node)
+    yield from ((operand, SHIFTED) for operand in operands if RELATIONS.intersection(texts(operand[1:-1])))
 
 
 def changes(nodes: list[Node]) -> Iterator[Change]:
@@ -166,8 +183,9 @@ def changes(nodes: list[Node]) -> Iterator[Change]:
                 yield from nested_changes(node.inside)
             continue
         if node.text in SEPARATORS:
+            yield from bound_changes(expression)
             if node.text == "?" and nodes[i + 1].text != ":":
-                yield from operand_changes(expression, True)
+                yield from operand_changes(expression, TRUE)
             elif "&&" in texts(expression) or "||" in texts(expression):
                 yield from operand_changes(expression, None)
             expression = []
@@ -182,8 +200,38 @@ def nested_changes(head: list[Node]) -> Iterator[Change]:
     if SEPARATORS.intersection(texts(head)):
         yield from changes(head)
         return
+    yield from bound_changes(head)
     for node in head:
         yield from changes(node.inside)
+
+
+def has_effect(statement: list[Node]) -> bool:
+    """Whether a simple statement is an assignment, an increment or a call."""
+    words = texts(statement)
+    if len(words) < 2 or words[0] in JUMPS | NOT_MUTATED or DECLARATION_START.fullmatch(words[0]):
+        return False
+    declares = words[0].isidentifier() and (words[1].isidentifier() or words[1] == "*")
+    return not declares and not (texts(statement[0].inside) == ["void"] and len(words) == 2)
+
+
+def statements(block: list[Node]) -> Iterator[tuple[list[Node], bool]]:
+    """The statements that can be deleted, each with its semicolon, and Mutant.in_block."""
+    words, i, in_block = texts(block), 0, True
+    while i < len(block):
+        if words[i] == "{":
+            yield from statements(block[i].inside)
+            i, in_block = i + 1, True
+        elif words[i] in ("else", "do"):
+            i, in_block = i + 1, False
+        elif words[i] == "case" or words[i + 1:i + 2] == [":"]:
+            i = words.index(":", i) + 1
+        elif STATEMENT_HEAD.fullmatch(words[i]) and words[i + 1] == "(":
+            i, in_block = (statement_end(block, i), True) if is_planted(block[i + 1].inside) else (i + 2, False)
+        else:
+            end = (words + [";"]).index(";", i)  # a macro may bring its own
+            if end < len(block) and has_effect(block[i:end]):
+                yield block[i:end + 1], in_block
+            i, in_block = end + 1, True
 
 
 def find(file: str, source: str) -> list[Mutant]:
@@ -193,12 +241,16 @@ def find(file: str, source: str) -> list[Mutant]:
     for name, parameters, body in zip(top, top[1:], top[2:]):
         if parameters.text != "(" or body.text != "{":
             continue
-        seen: Counter[tuple[str, Optional[bool]]] = Counter()
-        places = {(nodes[0].start, nodes[-1].end, value) for nodes, value in changes(body.inside)}
-        for start, end, value in sorted(places, key=lambda place: (place[0], place[1], str(place[2]))):
-            condition = " ".join(source[start:end].split())
-            seen[condition, value] += 1
-            mutants.append(Mutant(file, source.count("\n", 0, start) + 1, name.text, condition, seen[condition, value], value, start, end))
+        seen: Counter[tuple[str, str]] = Counter()
+        found = [(nodes, kind, False) for nodes, kind in changes(body.inside)]
+        found += [(nodes, DELETED, in_block) for nodes, in_block in statements(body.inside)]
+        places = {(nodes[0].start, nodes[-1].end, kind): (nodes, in_block) for nodes, kind, in_block in found}
+        for (start, end, kind), (nodes, in_block) in sorted(places.items()):
+            text = " ".join(source[start:end].split())
+            seen[text, kind] += 1
+            operator = next(((node.start, node.end) for node in nodes if node.text in RELATIONS), (0, 0))
+            line = source.count("\n", 0, start) + 1
+            mutants.append(Mutant(file, line, name.text, text, seen[text, kind], kind, start, end, operator, in_block))
     return mutants
 
 
@@ -208,13 +260,27 @@ def sample(mutants: list[Mutant], seed: int, count: int) -> list[Mutant]:
     return [mutant for mutant in mutants if mutant in chosen]
 
 
+def wrapping(mutant: Mutant, number: int) -> tuple[str, str]:
+    """The code before and behind the mutant's text."""
+    if mutant.kind == SHIFTED:
+        return f"MUTANT_BOUND({number}, (", "))"
+    if mutant.kind == DELETED:
+        # A new block would end the lifetime of the statement's compound literals.
+        before, behind = f"if (mutant_value({number}, MUTANT_TRUE, 0)) goto deleted_{number}; ", f" deleted_{number}:;"
+        return (before, behind) if mutant.in_block else ("{ " + before, behind + " }")
+    change = {NEGATED: "MUTANT_NEGATE", TRUE: "MUTANT_TRUE", FALSE: "MUTANT_FALSE"}[mutant.kind]
+    return f"mutant_value({number}, {change}, (", "))"
+
+
 def instrument(source: str, numbered: dict[Mutant, int]) -> str:
-    """Wraps each condition in a call of mutant_value() (switch.h). Line numbers stay."""
+    """Makes each mutant depend on its switch (switch.h). Line numbers stay."""
     insertions = []
-    for mutant, number in numbered.items():
-        change = {None: "MUTANT_NEGATE", True: "MUTANT_TRUE", False: "MUTANT_FALSE"}[mutant.value]
-        insertions.append((mutant.start, -mutant.end, f"mutant_value({number}, {change}, ("))
-        insertions.append((mutant.end, 0, "))"))
+    outer_first = sorted(numbered, key=lambda mutant: (mutant.start - mutant.end, mutant.kind == SHIFTED))
+    for depth, mutant in enumerate(outer_first, 1):
+        before, behind = wrapping(mutant, numbered[mutant])
+        insertions += [(mutant.start, depth, before), (mutant.end, -depth, behind)]
+        if mutant.kind == SHIFTED:
+            insertions += [(mutant.operator[0], 0, "), "), (mutant.operator[1], 0, ", (")]
     for offset, _, text in sorted(insertions, reverse=True):
         source = source[:offset] + text + source[offset:]
     return source
