@@ -22,7 +22,7 @@ for f in usr/sbin/holdfastd usr/bin/holdfast usr/bin/holdfast-doctor usr/lib/hol
 	$(cd conf && ls pair/*.py pair/fence-peer | sed 's|^|usr/lib/holdfast/|') \
 	usr/share/holdfast/Backup-Csv.ps1 usr/share/bash-completion/completions/holdfast usr/share/zsh/vendor-completions/_holdfast \
 	$(cd conf && ls api/* examples/*.yaml monitoring/* | sed 's|^|usr/share/doc/holdfast/|') \
-	$(grep -o '](docs/[a-z-]*\.md)' README.md | sort -u | sed 's|](\(.*\))|usr/share/doc/holdfast/\1|'); do
+	usr/share/doc/holdfast/docs/README.md $(grep -o ']([a-z-]*\.md)' docs/README.md | sed 's|](\(.*\))|usr/share/doc/holdfast/docs/\1|'); do
 	is "$f is installed" test -s "$tmp/root/$f"
 done
 is "the unit starts the installed daemon" grep -q '^ExecStart=/usr/sbin/holdfastd' "$tmp/root/usr/lib/systemd/system/holdfast.service"

@@ -96,6 +96,7 @@ awk 'FNR == 1 { in_block = 0 } /^```/ { in_block = !in_block
 	while read -r block; do
 		grep -qE "\(guide $block\)" tests/cluster/*.sh || grep -qF "guide(\"${block/ /\", \"}\")" tests/commands/*.py || echo "docs: $block"
 	done | rule "each block of shell commands in a guide is run by a scenario"
+for f in docs/[a-z]*.md; do [ "$f" = docs/README.md ] || grep -qF "](${f#docs/})" docs/README.md || echo "$f"; done | rule "docs/README.md lists each guide"
 for tool in shellcheck scdoc mandoc clang-format-19 python3 eslint tidy; do
 	command -v $tool > /dev/null || { echo "BROKEN: $tool is not installed (make prepare-lint)"; failed=$((failed + 1)); }
 done
