@@ -20,7 +20,7 @@ cd "$(dirname "$0")/../.." || exit 1
 . tests/platforms/roots.sh
 unset MAKEFLAGS MAKELEVEL B
 IQN=iqn.2026-11.com.example:cluster1
-SERVING=(wire/data wire/data-epoll sg_persist commands/mistakes) # jobs that show that a build works
+SERVING=(wire/data wire/data-epoll sg_persist daemon/hosts) # jobs that show that a build works
 
 end() {
 	echo "$passed passed, $failed failed, $skipped skipped"
