@@ -252,8 +252,12 @@ and *--check* fails. This also applies to read-only LUNs.
 - Device mapper (LVM) and md devices are recognized by their UUID.
 - DRBD devices are recognized by their resource and volume, whatever disk is below them.
 - ZFS volumes are recognized by their name, and loop devices by their file.
-- A disk without any identifier is recognized by its partition UUID or its bus address. Without
-  these, only a smaller disk is refused. Give virtual disks a serial number.
+- A disk without any identifier, or with a default such as QEMU's QM00001, is recognized by its
+  partition UUID or its bus address. Without these, only a smaller disk is refused. Give each
+  virtual disk a unique serial number, the same on both servers.
+
+A LUN learns identifiers that appear later, as after a kernel update. It refuses a disk that has
+another value for a recorded identifier, or has none of them.
 
 Attach the right disk, or set *path* to its stable name; the log and *--check* suggest one for a
 name that can change. If the data was copied to the disk that has the path now, run *holdfast lun

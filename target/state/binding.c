@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/state/binding.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "target/base/hex.h"
 #include "target/log/log.h"
 #include "target/state/device_id.h"
 #include "target/state/state_file.h"
@@ -60,19 +62,17 @@ static int identify(const struct binding *b, struct bound *now)
 	return S_ISBLK(b->store->st_mode) ? device_id_read(b->store->st_rdev, &now->id) : 0;
 }
 
-/* Its most reliable identifier, and its offset. */
-static void describe(const struct device_id *id, char out[DEVICE_VALUE_MAX])
+/* Whether they are different disks. Both are described by what differs. */
+static bool differ(const struct bound *was, const struct bound *now, char before[DEVICE_VALUE_MAX],
+		   char is[DEVICE_VALUE_MAX])
 {
-	const char *start = strstr(id->text, "\nstart ");
-	const int len = (int)strcspn(id->text, "\n");
+	char kind[DEVICE_KIND_MAX];
 
-	if (!len)
-		(void)snprintf(out, DEVICE_VALUE_MAX, "a file");
-	else if (!start || start[strlen("\nstart ")] == '0')
-		(void)snprintf(out, DEVICE_VALUE_MAX, "%.*s", len, id->text);
-	else
-		(void)snprintf(out, DEVICE_VALUE_MAX, "%.*s, %.*s", len, id->text,
-			       (int)strcspn(start + 1, "\n"), start + 1);
+	if (device_id_compare(&was->id, &now->id, kind) != DEVICE_OTHER)
+		return false;
+	device_id_describe(&was->id, kind, before);
+	device_id_describe(&now->id, kind, is);
+	return true;
 }
 
 int binding_check(const struct binding *b, char *err, size_t errlen)
@@ -101,10 +101,8 @@ int binding_check(const struct binding *b, char *err, size_t errlen)
 		(void)snprintf(err, errlen, "cannot identify %s: %s", b->path, strerror(-r));
 		return r;
 	}
-	if (strcmp(was.path, now.path) != 0 || device_id_same(&was.id, &now.id))
+	if (strcmp(was.path, now.path) != 0 || !differ(&was, &now, expected, is))
 		return 0;
-	describe(&now.id, is);
-	describe(&was.id, expected);
 	(void)snprintf(err, errlen,
 		       "%s leads to another disk than the one with which the LUN was served: "
 		       "attach that one, or set the LUN's path to its stable name. Only if this "
@@ -119,10 +117,8 @@ bool binding_would_move(const struct binding *b, char *text, size_t size)
 	struct bound was, now;
 
 	record_path(b, file);
-	if (record_read(file, &was) || identify(b, &now) || device_id_same(&was.id, &now.id))
+	if (record_read(file, &was) || identify(b, &now) || !differ(&was, &now, before, is))
 		return false;
-	describe(&now.id, is);
-	describe(&was.id, before);
 	(void)snprintf(text, size,
 		       "%s is another disk than %s was: hosts would get it under the same identity "
 		       "(expected a copy of the LUN's data; found %s; before %s)",
@@ -142,22 +138,12 @@ static int record_replace(const char *file, const struct bound *now)
 	return err ?: state_sync_dir(file);
 }
 
-static void log_moved(const struct binding *b, const struct bound *was, const struct bound *now)
+static int keep(const struct binding *b, bool log_move)
 {
-	char is[DEVICE_VALUE_MAX], before[DEVICE_VALUE_MAX];
-
-	describe(&now->id, is);
-	describe(&was->id, before);
-	log_warn("event=lun_rebound lun=%s path=%s disk=%s before=%s msg=\"hosts get another disk "
-		 "under the same identity, which must have the LUN's data\"",
-		 b->name, LOG_Q(b->path), LOG_Q(is), LOG_Q(before));
-}
-
-static int keep(const struct binding *b)
-{
+	char file[PATH_MAX], is[DEVICE_VALUE_MAX], before[DEVICE_VALUE_MAX];
 	struct bound was, now;
-	char file[PATH_MAX];
 	int unread, err = identify(b, &now);
+	bool same;
 
 	if (err)
 		return err;
@@ -165,21 +151,20 @@ static int keep(const struct binding *b)
 	unread = record_read(file, &was);
 	if (unread == -ENOENT && !now.id.text[0])
 		return 0;
-	if (unread)
-		return record_replace(file, &now);
-	if (!device_id_same(&was.id, &now.id)) {
-		log_moved(b, &was, &now);
-		return record_replace(file, &now);
-	}
-	device_id_merge(&now.id, &was.id);
-	if (!strcmp(was.path, now.path) && !strcmp(was.id.text, now.id.text))
+	same = !unread && !differ(&was, &now, before, is);
+	if (!unread && !same && log_move)
+		log_warn("event=lun_rebound lun=%s path=%s disk=%s before=%s msg=\"hosts get "
+			 "another disk under the same identity, which must have the LUN's data\"",
+			 b->name, LOG_Q(b->path), LOG_Q(is), LOG_Q(before));
+	device_id_learn(&now.id, same ? &was.id : NULL);
+	if (same && !strcmp(was.path, now.path) && !strcmp(was.id.text, now.id.text))
 		return 0;
 	return record_replace(file, &now);
 }
 
 void binding_keep(const struct binding *b)
 {
-	const int err = keep(b);
+	const int err = keep(b, true);
 	char advice[512];
 
 	if (err)
@@ -189,4 +174,67 @@ void binding_keep(const struct binding *b)
 	if (S_ISBLK(b->store->st_mode) &&
 	    device_name_is_unstable(b->path, b->store->st_rdev, advice, sizeof(advice)))
 		log_warn("event=lun_unstable_name lun=%s msg=%s", b->name, LOG_Q(advice));
+}
+
+/* ---- from a device to its LU ----------------------------------------------------------------- */
+
+/* Whether the recorded path leads to a second device with these identifiers. */
+static bool is_duplicate(const struct bound *was, dev_t dev)
+{
+	struct device_id id;
+	struct stat st;
+
+	return !stat(was->path, &st) && S_ISBLK(st.st_mode) && st.st_rdev != dev &&
+	       !device_id_read(st.st_rdev, &id) &&
+	       device_id_compare(&was->id, &id, NULL) == DEVICE_SAME;
+}
+
+static bool is_bound_to(const struct binding *b, const struct bound *now)
+{
+	char file[PATH_MAX];
+	struct bound was;
+
+	record_path(b, file);
+	return !record_read(file, &was) &&
+	       device_id_compare(&was.id, &now->id, NULL) == DEVICE_SAME &&
+	       !is_duplicate(&was, b->store->st_rdev);
+}
+
+bool binding_find(const struct binding *b, uint8_t uuid[16])
+{
+	struct binding other = *b;
+	const struct dirent *d;
+	bool found = false;
+	struct bound now;
+	char hex[33];
+	DIR *dir;
+
+	if (identify(b, &now) || device_id_is_anonymous(&now.id) ||
+	    (b->uuid && is_bound_to(b, &now)))
+		return false;
+	dir = opendir(b->state_dir);
+	if (!dir)
+		return false;
+	other.uuid = uuid;
+	while (!found && (d = readdir(dir)))
+		found = sscanf(d->d_name, "lu-%32[0-9a-f]", hex) == 1 && strlen(hex) == 32 &&
+			strstr(d->d_name, ".device") && hex_get(hex, uuid, 16) &&
+			is_bound_to(&other, &now);
+	closedir(dir);
+	return found;
+}
+
+int binding_claim(const struct binding *b)
+{
+	struct binding former = *b;
+	char file[PATH_MAX];
+	uint8_t uuid[16];
+
+	former.uuid = uuid;
+	if (binding_find(b, uuid)) {
+		record_path(&former, file);
+		if (unlink(file))
+			return -errno;
+	}
+	return keep(b, false);
 }

@@ -44,4 +44,14 @@ bool binding_would_move(const struct binding *b, char *text, size_t size);
 /* Binds the LU to this store. A failure is logged, and does not keep the LU from being served. */
 void binding_keep(const struct binding *b);
 
+/*
+ * These two are for the second set of records, in the directory of marks (mark.h).
+ *
+ * Finds the LU that an identifier binds to this store, under any path. False: there is none, or it
+ * is b->uuid, which may be NULL.
+ */
+bool binding_find(const struct binding *b, uint8_t uuid[16]);
+/* Binds this LU to the store, in place of any other LU. Logs nothing. Returns 0 or -errno. */
+int binding_claim(const struct binding *b);
+
 #endif

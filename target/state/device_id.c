@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/state/device_id.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,7 +16,7 @@
 
 #include "target/state/state_file.h"
 
-enum { DRBD_MAJOR = 147, SECTOR = 512, KIND_MAX = 80, LOOPS_MAX = 4, ZVOL_NAME_MAX = 256 };
+enum { DRBD_MAJOR = 147, SECTOR = 512, LOOPS_MAX = 4, ZVOL_NAME_MAX = 256, SYSFS_PATH_MAX = 128 };
 
 /* BLKZNAME of OpenZFS. */
 #define ZVOL_GET_NAME _IOR(0x12, 125, char[ZVOL_NAME_MAX])
@@ -44,12 +46,18 @@ static bool file_line(const char *file, const char *prefix, char *out, size_t si
 	return rest && *out;
 }
 
+static const char *sysfs_path(char file[SYSFS_PATH_MAX], dev_t dev, const char *name)
+{
+	(void)snprintf(file, SYSFS_PATH_MAX, "/sys/dev/block/%u:%u/%s", major(dev), minor(dev),
+		       name);
+	return file;
+}
+
 static bool sysfs_line(dev_t dev, const char *name, const char *prefix, char *out, size_t size)
 {
-	char file[128];
+	char file[SYSFS_PATH_MAX];
 
-	(void)snprintf(file, sizeof(file), "/sys/dev/block/%u:%u/%s", major(dev), minor(dev), name);
-	return file_line(file, prefix, out, size);
+	return file_line(sysfs_path(file, dev, name), prefix, out, size);
 }
 
 bool device_attribute(dev_t dev, const char *name, char *out, size_t size)
@@ -73,6 +81,29 @@ static unsigned long long number_attribute(dev_t dev, const char *name)
 	return device_attribute(dev, name, text, sizeof(text)) ? strtoull(text, NULL, 10) : 0;
 }
 
+/*
+ * The Unit Serial Number VPD page, without padding. Linux 6.1 and 6.12 have only this file; later
+ * versions have the same text in device/serial.
+ */
+static bool scsi_serial(dev_t dev, const char *name, char *out, size_t size)
+{
+	enum { HEADER = 4 };
+	char file[SYSFS_PATH_MAX];
+	unsigned char page[HEADER + DEVICE_VALUE_MAX];
+	size_t from = HEADER, to;
+	FILE *f = fopen(sysfs_path(file, dev, name), "re");
+
+	if (!f)
+		return false;
+	to = fread(page, 1, sizeof(page), f);
+	(void)fclose(f);
+	while (from < to && isspace(page[from]))
+		from++;
+	while (from < to && isspace(page[to - 1]))
+		to--;
+	return from < to && snprintf(out, size, "%.*s", (int)(to - from), page + from) > 0;
+}
+
 /* ---- the text -------------------------------------------------------------------------------- */
 
 void device_value(char out[DEVICE_VALUE_MAX], const char *text)
@@ -86,7 +117,7 @@ void device_value(char out[DEVICE_VALUE_MAX], const char *text)
 }
 
 struct line {
-	char kind[KIND_MAX], value[DEVICE_VALUE_MAX];
+	char kind[DEVICE_KIND_MAX], value[DEVICE_VALUE_MAX];
 };
 
 /* Reads the line at *at, and advances that. False: there is none. */
@@ -121,29 +152,182 @@ static void add_line(struct device_id *id, const char *kind, const char *value)
 		id->text[len] = '\0';
 }
 
-bool device_id_same(const struct device_id *was, const struct device_id *now)
-{
-	struct line a, b;
+/* ---- comparison ------------------------------------------------------------------------------ */
 
-	if (find_line(was, "start", &a) && find_line(now, "start", &b) &&
-	    strcmp(a.value, b.value) != 0)
-		return false;
-	for (const char *at = now->text; next_line(&at, &b);) {
-		if (!strcmp(b.kind, "start") || !find_line(was, b.kind, &a))
-			continue;
-		if (!strcmp(b.kind, "size"))
-			return strtoull(b.value, NULL, 10) >= strtoull(a.value, NULL, 10);
-		return !strcmp(a.value, b.value);
+/* patterns: those of fnmatch(), separated by '|'. */
+static bool matches(const char *text, const char *patterns)
+{
+	char pattern[32];
+
+	for (int len = 0; sscanf(patterns, "%31[^|]%n", pattern, &len) == 1;) {
+		if (!fnmatch(pattern, text, 0))
+			return true;
+		patterns += len + (patterns[len] == '|');
 	}
 	return false;
 }
 
-void device_id_merge(struct device_id *id, const struct device_id *was)
+static bool is_hint(const struct line *l)
+{
+	return matches(l->kind, "partuuid|port@*|size|start");
+}
+
+/* QEMU numbers ATA disks by their slot, and USB bridges often have a constant. */
+static bool is_placeholder(const struct line *l)
+{
+	const char *rest = matches(l->value, "part[0-9]*-*") ? strchr(l->value, '-') + 1 : l->value;
+	char last_word[DEVICE_VALUE_MAX] = "";
+
+	for (int len = 0; sscanf(rest, "%255s%n", last_word, &len) == 1;)
+		rest += len;
+	return matches(l->kind, "serial|wwid") &&
+	       matches(last_word, "QM000[0-9][0-9]|0123456789ABCDEF|123456789ABC");
+}
+
+/* Finds the first line that identifies the device. */
+static bool find_identifier(const struct device_id *id, struct line *l)
+{
+	for (const char *at = id->text; next_line(&at, l);)
+		if (!is_hint(l) && !is_placeholder(l))
+			return true;
+	return false;
+}
+
+bool device_id_is_anonymous(const struct device_id *id)
 {
 	struct line l;
 
-	for (const char *at = was->text; next_line(&at, &l);)
-		add_line(id, l.kind, l.value);
+	return !find_identifier(id, &l);
+}
+
+/* A disk's identifiers depend on the kernel and the hypervisor. A volume always has its own. */
+static bool is_volume(const struct device_id *id)
+{
+	struct line l;
+
+	for (const char *at = id->text; next_line(&at, &l);)
+		if (matches(l.kind, "dm|dm-name|md|bcache|rbd|drbd|zvol|loop"))
+			return true;
+	return false;
+}
+
+/* Version 0.4.0 does not read the VPD page, so it may see only the hints of such a disk. */
+static bool has_at_most_serial(const struct device_id *id)
+{
+	struct line l;
+
+	for (const char *at = id->text; next_line(&at, &l);)
+		if (!is_hint(&l) && !is_placeholder(&l) && strcmp(l.kind, "serial") != 0)
+			return false;
+	return true;
+}
+
+/* Linux shows either the NGUID or the shorter EUI-64 of a namespace as "eui". */
+static bool are_comparable(const struct line *a, const struct line *b)
+{
+	return is_placeholder(a) == is_placeholder(b) &&
+	       (strcmp(a->kind, "eui") != 0 || strlen(a->value) == strlen(b->value));
+}
+
+/* A WWID that comes from a SCSI name string has capitals. */
+static bool are_equal(const struct line *a, const struct line *b)
+{
+	return !(matches(a->kind, "naa|eui") ? strcasecmp : strcmp)(a->value, b->value);
+}
+
+/*
+ * Whether agreement on it overrides less reliable kinds. Some models of drives all have one WWID,
+ * whereas a volume of an array (NAA 6) may have the serial number of its current controller.
+ */
+static bool is_conclusive(const struct line *l)
+{
+	if (!strcmp(l->kind, "naa"))
+		return matches(l->value, "6*|part*-6*");
+	return !matches(l->kind, "eui|serial|wwid");
+}
+
+static enum device_match contradiction(const struct line *l, char kind[DEVICE_KIND_MAX])
+{
+	if (kind)
+		memcpy(kind, l->kind, DEVICE_KIND_MAX);
+	return DEVICE_OTHER;
+}
+
+/* For devices without a common identifier. Returns `otherwise` if they have no common hint. */
+static enum device_match compare_hints(const struct device_id *was, const struct device_id *now,
+				       enum device_match otherwise, char kind[DEVICE_KIND_MAX])
+{
+	const bool identified = !device_id_is_anonymous(was);
+	struct line a, b;
+
+	if (is_volume(was) || is_volume(now))
+		return DEVICE_OTHER;
+	for (const char *at = now->text; next_line(&at, &b);) {
+		if (!is_hint(&b) || !strcmp(b.kind, "start") || !find_line(was, b.kind, &a))
+			continue;
+		/* Only a server that has never seen the identifiers has its port in the record. */
+		if (identified && !after(b.kind, "port@"))
+			continue;
+		if (!strcmp(b.kind, "size") && has_at_most_serial(now) &&
+		    strtoull(b.value, NULL, 10) > strtoull(a.value, NULL, 10))
+			return DEVICE_PLAUSIBLE;
+		return are_equal(&a, &b) ? DEVICE_PLAUSIBLE : contradiction(&b, kind);
+	}
+	return identified ? DEVICE_OTHER : otherwise;
+}
+
+enum device_match device_id_compare(const struct device_id *was, const struct device_id *now,
+				    char kind[DEVICE_KIND_MAX])
+{
+	enum device_match match = DEVICE_OTHER;
+	struct line a, b;
+
+	if (kind)
+		*kind = '\0';
+	if (find_line(was, "start", &a) && find_line(now, "start", &b) && !are_equal(&a, &b))
+		return DEVICE_OTHER;
+	for (const char *at = now->text; next_line(&at, &b);) {
+		if (is_hint(&b) || !find_line(was, b.kind, &a) || !are_comparable(&a, &b))
+			continue;
+		if (!are_equal(&a, &b))
+			return contradiction(&b, kind);
+		if (match != DEVICE_SAME)
+			match = is_placeholder(&b) ? DEVICE_PLAUSIBLE : DEVICE_SAME;
+		if (is_conclusive(&b))
+			break;
+	}
+	return match == DEVICE_SAME ? match : compare_hints(was, now, match, kind);
+}
+
+void device_id_learn(struct device_id *id, const struct device_id *was)
+{
+	const struct device_id now = *id;
+	const char *unneeded = device_id_is_anonymous(id) ? ""
+			       : has_at_most_serial(id)	  ? "port@*"
+							  : "partuuid|port@*|size";
+	struct line l, current;
+
+	id->text[0] = '\0';
+	for (const char *at = now.text; next_line(&at, &l);)
+		if (!matches(l.kind, unneeded))
+			add_line(id, l.kind, l.value);
+	for (const char *at = was ? was->text : ""; next_line(&at, &l);)
+		if (!find_line(&now, l.kind, &current))
+			add_line(id, l.kind, l.value);
+}
+
+void device_id_describe(const struct device_id *id, const char *kind, char out[DEVICE_VALUE_MAX])
+{
+	const char *first = id->text;
+	struct line l, start;
+
+	if (!find_line(id, kind, &l) && !find_identifier(id, &l) && !next_line(&first, &l))
+		(void)snprintf(out, DEVICE_VALUE_MAX, "a file");
+	else if (!find_line(id, "start", &start) || !strcmp(start.value, "0"))
+		(void)snprintf(out, DEVICE_VALUE_MAX, "%.40s %.210s", l.kind, l.value);
+	else
+		(void)snprintf(out, DEVICE_VALUE_MAX, "%.40s %.180s, start %.20s", l.kind, l.value,
+			       start.value);
 }
 
 /* ---- reading --------------------------------------------------------------------------------- */
@@ -290,12 +474,14 @@ static void read_attributes(struct reading *r)
 	/* clang-format off */
 	static const struct {
 		const char *file, *kind;
+		bool (*read)(dev_t dev, const char *name, char *out, size_t size);
 	} sources[] = {
-		{ "md/uuid", "md" },
-		{ "bcache/backing_dev_uuid", "bcache" },
-		{ "device/image_id", "rbd" },
-		{ "serial", "serial" },
-		{ "device/serial", "serial" },
+		{ "md/uuid", "md", device_attribute },
+		{ "bcache/backing_dev_uuid", "bcache", device_attribute },
+		{ "device/image_id", "rbd", device_attribute },
+		{ "serial", "serial", device_attribute },
+		{ "device/vpd_pg80", "serial", scsi_serial },
+		{ "device/serial", "serial", device_attribute },
 	};
 	/* clang-format on */
 	char wwid[DEVICE_VALUE_MAX] = "", text[DEVICE_VALUE_MAX], value[2 * DEVICE_VALUE_MAX];
@@ -307,7 +493,7 @@ static void read_attributes(struct reading *r)
 		*wwid = '\0';
 	for (size_t i = 0; i < sizeof(sources) / sizeof(sources[0]); i++) {
 		/* An array with external metadata has a UUID of zeroes. */
-		if (!device_attribute(r->disk, sources[i].file, text, sizeof(text)) ||
+		if (!sources[i].read(r->disk, sources[i].file, text, sizeof(text)) ||
 		    !text[strspn(text, "0- ")])
 			continue;
 		/* The namespaces of an NVMe drive share its serial number. */
@@ -318,9 +504,9 @@ static void read_attributes(struct reading *r)
 		add(r, "wwid", wwid);
 }
 
-static void read_anonymous(struct reading *r, dev_t dev)
+static void read_hints(struct reading *r, dev_t dev)
 {
-	char text[DEVICE_VALUE_MAX], kind[KIND_MAX] = "port@";
+	char text[DEVICE_VALUE_MAX], kind[DEVICE_KIND_MAX] = "port@";
 
 	if (udev_line(dev, "E:ID_PART_ENTRY_UUID=", text, sizeof(text)) ||
 	    sysfs_line(dev, "uevent", "PARTUUID=", text, sizeof(text)))
@@ -348,8 +534,7 @@ int device_id_read(dev_t dev, struct device_id *id)
 	if (err)
 		return err;
 	read_attributes(&r);
-	if (!id->text[0])
-		read_anonymous(&r, dev);
+	read_hints(&r, dev);
 	(void)snprintf(start, sizeof(start), "%llu", r.start);
 	/* For a partition of a mapping it is not known. */
 	if (r.start || !device_attribute(dev, "dm/name", mapping, sizeof(mapping)))

@@ -14,7 +14,8 @@
  *	dm-name		the name of a mapping without a UUID
  *
  * For a partition they are those of its disk, and VALUE begins with "partN-". A device with none
- * of them is anonymous, and has these instead:
+ * of them, or with only a well-known default, is anonymous. Hints follow, which count only if two
+ * devices have no kind of identifier in common:
  *
  *	partuuid	the UUID of the partition
  *	port@HOST	where it is attached to that server
@@ -31,7 +32,7 @@
 #include <stddef.h>
 #include <sys/types.h>
 
-enum { DEVICE_ID_MAX = 2048, DEVICE_VALUE_MAX = 256 };
+enum { DEVICE_ID_MAX = 2048, DEVICE_KIND_MAX = 80, DEVICE_VALUE_MAX = 256 };
 
 struct device_id {
 	char text[DEVICE_ID_MAX]; /* "": it is no block device */
@@ -39,13 +40,29 @@ struct device_id {
 
 /* Returns 0 or -errno. May block. */
 int device_id_read(dev_t dev, struct device_id *id);
+/* Pure. */
+bool device_id_is_anonymous(const struct device_id *id);
+
+enum device_match {
+	DEVICE_OTHER,
+	DEVICE_PLAUSIBLE, /* only hints can be compared, and they agree */
+	DEVICE_SAME,	  /* an identifier agrees */
+};
 /*
- * Whether both are the same disk. The first kind that both have decides; by size, a disk may have
- * grown. Pure.
+ * Compares a record with a result of device_id_read(). A disk may gain identifiers, and lose some.
+ * One that lacks all recorded identifiers is another disk, unless this server has only ever seen
+ * it that way. kind, unless NULL, gets the kind whose values contradict each other, or "". Pure.
  */
-bool device_id_same(const struct device_id *was, const struct device_id *now);
-/* Adds the kinds that id lacks: another server, or this one later, may know only those. Pure. */
-void device_id_merge(struct device_id *id, const struct device_id *was);
+enum device_match device_id_compare(const struct device_id *was, const struct device_id *now,
+				    char kind[DEVICE_KIND_MAX]);
+/*
+ * Turns a result of device_id_read() into the next record: drops the hints that it does not need,
+ * and adds the other kinds of `was` (may be NULL), because another server or kernel may know only
+ * those. Pure.
+ */
+void device_id_learn(struct device_id *id, const struct device_id *was);
+/* For messages: the line of this kind, or else the best one, and the offset. Pure. */
+void device_id_describe(const struct device_id *id, const char *kind, char out[DEVICE_VALUE_MAX]);
 
 /* Copies text as one printable line. If it is too long, it ends with a checksum of all. Pure. */
 void device_value(char out[DEVICE_VALUE_MAX], const char *text);

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "target/base/hex.h"
+#include "target/state/binding.h"
 #include "target/state/device_id.h"
 #include "target/state/state_file.h"
 
@@ -56,11 +57,10 @@ bool mark_parse(const char *text, size_t len, struct disk_mark *m)
 /* ---- where the mark of a device is kept ------------------------------------------------------ */
 
 /*
- * Writes an identifier of the device that is unique in the world or on this host. Returns false if
- * there is none. The t10. WWIDs are not used: virtual disks without a serial number all have the
- * same one.
+ * Writes the name under which all versions look for the device's mark, so it must not change.
+ * Returns false if that is made from the path.
  */
-static bool device_id(dev_t dev, const char *prefix, char *out, size_t size)
+static bool stored_name(dev_t dev, const char *prefix, char *out, size_t size)
 {
 	/* clang-format off */
 	static const struct {
@@ -81,6 +81,9 @@ static bool device_id(dev_t dev, const char *prefix, char *out, size_t size)
 		if (!device_attribute(dev, tells[i].file, line, sizeof(line)) ||
 		    strncmp(line, tells[i].begins, strlen(tells[i].begins)))
 			continue;
+		/* All arrays with external metadata have a UUID of zeroes. */
+		if (!line[strspn(line, "0-")])
+			continue;
 		snprintf(out, size, "%s%s", prefix, line);
 		return true;
 	}
@@ -100,14 +103,14 @@ static void disk_name(const char *path, const struct stat *st, char *out, size_t
 		snprintf(out, size, "file%s", path);
 		return;
 	}
-	if (device_id(st->st_rdev, "", out, size))
+	if (stored_name(st->st_rdev, "", out, size))
 		return;
 	/* A partition is named after its disk and its number. */
 	if (device_attribute(st->st_rdev, "partition", number, sizeof(number)) &&
 	    device_attribute(st->st_rdev, "../dev", disk, sizeof(disk)) &&
 	    sscanf(disk, "%u:%u", &ma, &mi) == 2) {
 		snprintf(prefix, sizeof(prefix), "part%s-", number);
-		if (device_id(makedev(ma, mi), prefix, out, size))
+		if (stored_name(makedev(ma, mi), prefix, out, size))
 			return;
 	}
 	snprintf(out, size, "path%s", path);
@@ -179,6 +182,38 @@ static int record_write(const char *dir, const char *file, const char *text, siz
 	return state_replace(file, text, len);
 }
 
+static void lu_record_path(const char *dir, const uint8_t uuid[16], char *file, size_t size)
+{
+	char name[STATE_NAME_MAX];
+
+	state_name(name, uuid, "mark");
+	snprintf(file, size, "%.4000s/%s", dir, name);
+}
+
+/*
+ * text has the n bytes (or -errno) that were found under the device's name. If that is no mark, or
+ * another device's, the mark with the device's identity replaces it. Returns the new n.
+ */
+static ssize_t read_by_identity(const char *path, const char *dir, const struct stat *st,
+				char *text, ssize_t n)
+{
+	struct binding b = { .state_dir = dir, .path = path, .store = st };
+	struct disk_mark named;
+	uint8_t uuid[16];
+	char file[4096];
+
+	if (n != -ENODATA) {
+		b.uuid = named.uuid;
+		if (n < 0 || !mark_parse(text, (size_t)n, &named) ||
+		    !binding_would_move(&b, NULL, 0))
+			return n;
+	}
+	if (!binding_find(&b, uuid))
+		return n;
+	lu_record_path(dir, uuid, file, sizeof(file));
+	return record_read(file, text);
+}
+
 /* The file system does not support extended attributes, or does not let us set them. */
 static bool no_attributes(int err)
 {
@@ -202,6 +237,8 @@ int mark_get(const char *path, const char *state_dir, struct disk_mark *m, bool 
 	if (n == -ENODATA) {
 		record_path(path, state_dir, &st, dir, file, sizeof(file));
 		n = record_read(file, text);
+		if (S_ISBLK(st.st_mode))
+			n = read_by_identity(path, dir, &st, text, n);
 	}
 	if (n < 0)
 		return (int)n;
@@ -217,6 +254,7 @@ int mark_put(const char *path, const char *state_dir, struct disk_mark *m)
 	struct stat st;
 	uint64_t born;
 	size_t len;
+	int err;
 
 	if (stat(path, &st))
 		return -errno;
@@ -235,7 +273,12 @@ int mark_put(const char *path, const char *state_dir, struct disk_mark *m)
 			return -errno;
 	}
 	record_path(path, state_dir, &st, dir, file, sizeof(file));
-	return record_write(dir, file, text, len);
+	err = record_write(dir, file, text, len);
+	if (err || !S_ISBLK(st.st_mode))
+		return err;
+	lu_record_path(dir, m->uuid, file, sizeof(file));
+	return state_replace(file, text, len)
+		       ?: binding_claim(&(struct binding){ dir, m->uuid, m->lun, path, &st });
 }
 
 int mark_home_get(const struct mark_home *h, struct disk_mark *m, bool *copied)

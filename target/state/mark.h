@@ -9,6 +9,10 @@
  * file system if state_dir is a mount point. Such a file is named after the identifier of the
  * device if that is unique (WWID, device mapper, loop), otherwise after its path.
  *
+ * That name can change with the path, the kernel or the server. So the directory also has, for each
+ * LU on a device, the same text in lu-UUID.mark and the device's identity in lu-UUID.device
+ * (binding.h). Versions up to 0.4.0 ignore these two.
+ *
  * mark_text() in mark.c defines the text and its version.
  */
 #ifndef TARGET_MARK_H

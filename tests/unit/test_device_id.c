@@ -19,11 +19,14 @@ struct device {
 	const char *const *files; /* pairs of a pattern and the text; the first match counts */
 	const char *host, *zvol;
 };
-#define FILES(...) .files = ((const char *const[]){ __VA_ARGS__, NULL })
-#define DISK(...)  (&(const struct device){ 8, 0, FILES(__VA_ARGS__) })
-#define WWID(text) "*/8:0/device/wwid", (text "\n")
-#define UDEV(text) "/run/udev/data/*", (text)
-#define MAPPED(id) DISK("*/dm/uuid", (id "\n"), "*/dm/name", "a\n")
+#define FILES(...)	 .files = ((const char *const[]){ __VA_ARGS__, NULL })
+#define DISK(...)	 (&(const struct device){ 8, 0, FILES(__VA_ARGS__) })
+#define WWID(text)	 "*/8:0/device/wwid", (text "\n")
+#define UDEV(text)	 "/run/udev/data/*", (text)
+#define PG80(text)	 "*/8:0/device/vpd_pg80", ("\0\200\0\n" text)
+#define SLOT(port, size) UDEV("E:ID_PATH=" port "\n"), "*/size", (size)
+#define ON_B(...)	 (&(const struct device){ 8, 0, FILES(__VA_ARGS__), "b" })
+#define MAPPED(id)	 DISK("*/dm/uuid", (id "\n"), "*/dm/name", "a\n")
 #define PART(number, start, ...)                                                        \
 	(&(const struct device){ 8, 1,                                                  \
 				 FILES("*/8:1/partition", number, "*/8:1/start", start, \
@@ -42,11 +45,13 @@ int wrap_gethostname(char *name, size_t size) __asm__("__wrap_gethostname");
 
 FILE *wrap_fopen(const char *path, const char *mode)
 {
+	const size_t header = strstr(path, "vpd_pg80") ? 4 : 0;
+
 	if (fnmatch("/sys/*", path, 0) && fnmatch("/run/udev/*", path, 0))
 		return real_fopen(path, mode);
 	for (const char *const *file = present->files; *file; file += 2)
 		if (!fnmatch(file[0], path, 0))
-			return fmemopen((char *)file[1], strlen(file[1]), "r");
+			return fmemopen((char *)file[1], header + strlen(file[1] + header), "r");
 	errno = ENOENT;
 	return NULL;
 }
@@ -117,7 +122,6 @@ static void test_disks(void)
 	CU_ASSERT(!same(DISK(WWID("t10.ATA   X   1")), DISK(WWID("t10.ATA   X   2"))));
 	CU_ASSERT(!same(DISK("*/8:0/serial", "1"), DISK("*/8:0/serial", "2")));
 	CU_ASSERT(!same(DISK(WWID("naa.5001")), DISK("*/size", "8")));
-	CU_ASSERT(!same(DISK("*/size", "8"), DISK(WWID("naa.5001"), "*/size", "8")));
 }
 
 static void test_nvme(void)
@@ -127,6 +131,7 @@ static void test_nvme(void)
 	CU_ASSERT(same(NVME("eui.01", "1"), NVME("nvme.144d-53-1", "1")));
 	CU_ASSERT(!same(NVME("eui.01", "1"), NVME("nvme.144d-53-2", "2")));
 	CU_ASSERT(!same(NVME("eui.01", "1"), NVME("eui.02", "1")));
+	CU_ASSERT(same(NVME("eui.01", "1"), NVME("eui.0002", "1")));
 }
 
 static void test_volumes(void)
@@ -219,6 +224,91 @@ static void test_anonymous(void)
 	CU_ASSERT(!same(DISK("*/size", "10"), DISK("*/size", "9")));
 }
 
+static void test_scsi_serial(void)
+{
+	const struct device *first = DISK(PG80("  csv1    "), SLOT("1", "8"));
+
+	CU_ASSERT(same(first, DISK("*/device/serial", "csv1\n", SLOT("2", "8"))));
+	CU_ASSERT(!same(first, DISK(PG80("csv2"), SLOT("1", "8"))));
+	CU_ASSERT_PTR_NOT_NULL(strstr(err, "(found serial csv2; expected serial csv1)"));
+	CU_ASSERT(!same(first, DISK(SLOT("1", "8"))));
+	CU_ASSERT(!same(first, ON_B(SLOT("1", "8"))));
+	CU_ASSERT(!same(PART("1", "8", PG80("csv1")), PART("1", "8", PG80("csv2"))));
+}
+
+static void test_new_identifiers(void)
+{
+	const struct device *plain = DISK(SLOT("1", "8"));
+
+	CU_ASSERT(same(plain, DISK(PG80("csv1"), SLOT("1", "16"))));
+	CU_ASSERT_EQUAL(offer(plain, false), -EMEDIUMTYPE);
+	CU_ASSERT_EQUAL(offer(DISK(PG80("csv2"), SLOT("1", "16")), false), -EMEDIUMTYPE);
+	CU_ASSERT_EQUAL(offer(DISK(PG80("csv1"), WWID("naa.5001")), true), 0);
+	CU_ASSERT_EQUAL(offer(MAPPED("mpath-35001"), true), 0);
+	CU_ASSERT_EQUAL(offer(DISK(PG80("csv1")), true), 0);
+	CU_ASSERT(!same(plain, DISK(PG80("csv1"), SLOT("2", "8"))));
+	CU_ASSERT_PTR_NOT_NULL(strstr(err, "(found port@a 2; expected port@a 1)"));
+	CU_ASSERT(same(plain, ON_B(WWID("naa.5001"), "*/size", "8")));
+	CU_ASSERT(!same(plain, ON_B(WWID("naa.5001"), "*/size", "9")));
+	CU_ASSERT(!same(plain, DISK("*/md/uuid", "1-1\n", "*/size", "8")));
+}
+
+static void test_serial_on_one_server(void)
+{
+	CU_ASSERT(same(ON_B(SLOT("2", "8")), DISK(PG80("csv1"), SLOT("1", "8"))));
+	CU_ASSERT_EQUAL(offer(ON_B(SLOT("3", "8")), false), -EMEDIUMTYPE);
+	CU_ASSERT_EQUAL(offer(ON_B(SLOT("2", "8")), true), 0);
+	CU_ASSERT_EQUAL(offer(DISK(PG80("csv2"), SLOT("1", "8")), false), -EMEDIUMTYPE);
+}
+
+#define ATA(serial) PG80(serial "  "), WWID("t10.ATA     QEMU HARDDISK   " serial "  ")
+
+static void test_shared_identifiers(void)
+{
+#define TELLS_SLOTS(...) !same(DISK(__VA_ARGS__, SLOT("1", "8")), DISK(__VA_ARGS__, SLOT("2", "8")))
+	CU_ASSERT(TELLS_SLOTS(PG80("")) && TELLS_SLOTS(PG80("   ")) && TELLS_SLOTS(PG80("0000")));
+	CU_ASSERT(TELLS_SLOTS(PG80("0123456789ABCDEF")) && TELLS_SLOTS(ATA("QM00001")));
+	CU_ASSERT(!TELLS_SLOTS(ATA("9QM00001")));
+	CU_ASSERT(same(DISK(ATA("QM00001"), SLOT("1", "8")), DISK(ATA("csv1"), SLOT("1", "8"))));
+	CU_ASSERT(same(PART("1", "8", ATA("QM00001"), SLOT("1", "8")),
+		       PART("1", "8", ATA("csv1"), SLOT("1", "8"))));
+	CU_ASSERT(!same(DISK(ATA("QM00001")), DISK(ATA("QM00002"))));
+	/* One WWID for all drives of a model; one serial number for all volumes of a controller. */
+	CU_ASSERT(!same(DISK(WWID("naa.5001"), PG80("1")), DISK(WWID("naa.5001"), PG80("2"))));
+	CU_ASSERT(!same(DISK(WWID("eui.01"), PG80("1")), DISK(WWID("eui.01"), PG80("2"))));
+	CU_ASSERT(!same(DISK(WWID("t10.X 1"), PG80("1")), DISK(WWID("t10.X 2"), PG80("1"))));
+	CU_ASSERT(same(DISK(WWID("naa.600a"), PG80("1")), DISK(WWID("naa.600A"), PG80("2"))));
+}
+
+/* Whether d is served with a record that has the lines `before`, which then has `after`. */
+static bool rewrites(const char *before, const struct device *d, const char *after)
+{
+	static const char head[] = "holdfast device 1\npath /dev/disk\n";
+	char text[512], expected[512];
+	const size_t len = (size_t)snprintf(text, sizeof(text), "%s%sstart 0\n", head, before);
+
+	(void)snprintf(text + len, sizeof(text) - len, "crc %08x\n", state_crc(text, len));
+	(void)snprintf(expected, sizeof(expected), "%s%sstart 0\ncrc", head, after);
+	return !state_replace(record(), text, strlen(text)) && !offer(d, true) &&
+	       state_read(record(), text, sizeof(text)) > 0 &&
+	       !strncmp(text, expected, strlen(expected));
+}
+
+/* That version needs a kind that it can read, and with a size it accepts any anonymous disk. */
+static void test_records_of_0_4_0(void)
+{
+#define QM "wwid t10.ATA     QEMU HARDDISK   QM00001  \n"
+	const struct device *scsi = DISK(PG80("csv1"), SLOT("1", "9"));
+
+	CU_ASSERT(rewrites("size 8\n", scsi, "serial csv1\nsize 9\n"));
+	CU_ASSERT(rewrites("port@a 1\nsize 9\n", scsi, "serial csv1\nsize 9\n"));
+	CU_ASSERT(rewrites("serial csv1\n", scsi, "serial csv1\nsize 9\n"));
+	CU_ASSERT(rewrites("naa 5001\n", DISK(WWID("naa.5001"), PG80("1"), SLOT("1", "9")),
+			   "naa 5001\nserial 1\n"));
+	CU_ASSERT(rewrites(QM, DISK(ATA("QM00001"), SLOT("1", "9")),
+			   "serial QM00001\n" QM "port@a 1\nsize 9\n"));
+}
+
 static void test_format_1(void)
 {
 	static const char stored[] = "holdfast device 1\npath /dev/disk\nnaa part1-5001\n"
@@ -266,10 +356,22 @@ static void test_unstable_names(void)
 int main(void)
 {
 	static const struct unit_test tests[] = {
-		UNIT(test_disks),     UNIT(test_nvme),		 UNIT(test_volumes),
-		UNIT(test_multipath), UNIT(test_partitions),	 UNIT(test_drbd),
-		UNIT(test_zvol),      UNIT(test_loop_devices),	 UNIT(test_anonymous),
-		UNIT(test_format_1),  UNIT(test_unstable_names),
+		UNIT(test_disks),
+		UNIT(test_nvme),
+		UNIT(test_volumes),
+		UNIT(test_multipath),
+		UNIT(test_partitions),
+		UNIT(test_drbd),
+		UNIT(test_zvol),
+		UNIT(test_loop_devices),
+		UNIT(test_anonymous),
+		UNIT(test_format_1),
+		UNIT(test_unstable_names),
+		UNIT(test_scsi_serial),
+		UNIT(test_new_identifiers),
+		UNIT(test_serial_on_one_server),
+		UNIT(test_shared_identifiers),
+		UNIT(test_records_of_0_4_0),
 	};
 	int failed;
 

@@ -11,6 +11,7 @@
 #include <sys/sysmacros.h>
 
 #include "target/state/mark.h"
+#include "target/state/state_file.h"
 #include "tests/unit/unit.h"
 
 static char dir[128], state[160];
@@ -38,6 +39,8 @@ FILE *__wrap_fopen(const char *path, const char *mode)
 {
 	static const char top[] = "/sys/dev/block/";
 
+	if (!fnmatch("/run/udev/*", path, 0))
+		return NULL;
 	if (strncmp(path, top, strlen(top)))
 		return __real_fopen(path, mode);
 	for (const char *const *file = sysfs; *file; file += 2)
@@ -99,6 +102,89 @@ static void test_partitions(void)
 	CU_ASSERT(!SAME_DISK(DISKS, "*/partition", "1\n", "*/dev", "9\n"));
 }
 
+#define SYSFS(...) (sysfs = (const char *const[]){ __VA_ARGS__, NULL })
+
+static void mark_as(const char *path, uint8_t lu)
+{
+	struct disk_mark m = { .uuid = { lu }, .lun = "t/a", .keeper = "host:/state" };
+
+	CU_ASSERT_EQUAL(mark_put(path, state, &m), 0);
+}
+
+/* The first byte of the UUID in the mark, or -errno. */
+static int lu_of(const char *path)
+{
+	struct disk_mark m;
+	bool copied;
+
+	return mark_get(path, state, &m, &copied) ?: m.uuid[0];
+}
+
+static void test_swapped_names(void)
+{
+	SYSFS("9:1/serial", "a", "9:2/serial", "b");
+	mark_as("9:1", 1);
+	mark_as("9:2", 2);
+	SYSFS("9:1/serial", "b", "9:2/serial", "a");
+	CU_ASSERT(lu_of("9:1") == 2 && lu_of("9:2") == 1);
+	mark_as("9:1", 2);
+	CU_ASSERT(lu_of("9:1") == 2 && lu_of("9:2") == 1);
+	/* Other LUNs adopt one. */
+	for (uint8_t lu = 20; lu < 30; lu++) {
+		SYSFS("9:2/serial", "a");
+		mark_as("9:2", lu);
+		SYSFS("9:3/serial", "a");
+		CU_ASSERT_EQUAL(lu_of("9:3"), lu);
+	}
+	/* If state_dir is lost, too, only this keeps an unknown disk from being served as new. */
+	SYSFS("9:1/serial", "unknown");
+	CU_ASSERT_EQUAL(lu_of("9:1"), 2);
+}
+
+static void test_changed_identifiers(void)
+{
+	SYSFS("10:1/wwid", "eui.10\n", "10:1/device/serial", "n\n", "10:2/device/wwid", "naa.61\n");
+	mark_as("10:1", 4);
+	mark_as("10:2", 5);
+	SYSFS("10:1/wwid", "nvme.1\n", "10:1/device/serial", "n\n", "10:2/dm/uuid", "mpath-361\n");
+	CU_ASSERT(lu_of("10:1") == 4 && lu_of("10:2") == 5);
+}
+
+static void test_duplicate_identifiers(void)
+{
+	CU_ASSERT(!SAME_DISK("*/md/uuid", "0000-0000\n"));
+	SYSFS("*/serial", "cut-after-20-letters");
+	mark_as("11:1", 6);
+	CU_ASSERT_EQUAL(lu_of("11:2"), -ENODATA);
+	mark_as("11:2", 7);
+	CU_ASSERT(lu_of("11:1") == 6 && lu_of("11:2") == 7);
+}
+
+static void store(const char *name, const char *text)
+{
+	char file[sizeof(state) + 80];
+
+	(void)snprintf(file, sizeof(file), "%s.disks/%s", state, name);
+	CU_ASSERT_EQUAL(state_replace(file, text, strlen(text)), 0);
+}
+
+static void test_stored_files(void)
+{
+#define UUID "08000000000000000000000000000000"
+	static const char mark[] = "holdfast 1\nuuid " UUID "\ntie " UUID "\nversion 2\nfile 0 0\n"
+				   "lun t/a\nstate host:/state\ncrc 7a627bb3\n";
+
+	SYSFS("12:1/serial", "s1", "12:2/serial", "s2");
+	mark_as("12:1", 9);
+	/* A peer with version 0.4.0 gives the disk to another LUN. */
+	store("path12:1-dac32cd8", mark);
+	CU_ASSERT_EQUAL(lu_of("12:1"), 8);
+	store("lu-" UUID ".mark", mark);
+	store("lu-" UUID ".device",
+	      "holdfast device 1\npath 12:3\nserial s2\nsize 8\nstart 0\ncrc ff8dbc12\n");
+	CU_ASSERT_EQUAL(lu_of("12:2"), 8);
+}
+
 static void test_long_text_is_no_mark(void)
 {
 	static char text[16 * MARK_TEXT_MAX];
@@ -115,7 +201,9 @@ int main(void)
 	static const struct unit_test tests[] = {
 		UNIT(test_unique_identifiers),	 UNIT(test_other_identifiers),
 		UNIT(test_loop_devices),	 UNIT(test_partitions),
-		UNIT(test_long_text_is_no_mark),
+		UNIT(test_long_text_is_no_mark), UNIT(test_swapped_names),
+		UNIT(test_changed_identifiers),	 UNIT(test_duplicate_identifiers),
+		UNIT(test_stored_files),
 	};
 	char command[sizeof(dir) + 16];
 	int failed;
