@@ -8,9 +8,10 @@
 hf_begin proxmox
 HF_API=0.0.0.0:3261
 secret=a-secret-of-chap
+rounds=$([ "${HF_LONG:-0}" = 1 ] && echo 50 || echo 3)
 
 # The numbers of the plugin's LUNs follow this one, and so pass 255, where Linux's numbering changes.
-disk 240 foreign 1M
+disk 252 foreign 1M
 target_auth pve "$secret"
 target_patient
 target_start
@@ -31,14 +32,14 @@ guests "a b" "cd /hf; fingerprint=$fingerprint
 $(guide proxmox add)"
 node a 'sessions_up 2; no_devices'
 
-say "50 rounds"
+say "$rounds rounds"
 begin=$(now_ms)
-rounds_start 50
-for round in {1..50}; do
+rounds_start "$rounds"
+for round in $(seq "$rounds"); do
 	round_begun "$round"
 done
 guest_wait a
-timed "a round" $((($(now_ms) - begin) / 50)) 5000
+timed "a round" $((($(now_ms) - begin) / rounds)) 5000
 
 say "a disk is shared, as in a live migration, and stays while it is open"
 node a 'pvesm call vdisk_alloc vms 100 raw "" 16384; pvesm call activate_volumes $V; put "from a"'

@@ -6,7 +6,7 @@
 #	HF_BUILD=DIR	build directory with the daemon
 #	HF_JOBS=N	scenarios at the same time (default 2, because they mostly wait)
 #	HF_LOGS=DIR	keep the output of each scenario there
-#	HF_LONG=1	more rounds in two-servers, gateways, migrate and migrate-kernel
+#	HF_LONG=1	more rounds in two-servers, gateways, proxmox, migrate and migrate-kernel
 #
 # lib.sh has more variables.
 set -u
