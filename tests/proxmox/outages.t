@@ -4,7 +4,7 @@
 # the daemon, with portals on 127.0.0.1 and 127.0.0.2.
 use v5.36;
 
-use File::Path qw(make_path remove_tree);
+use File::Path qw(remove_tree);
 use Fixture;
 use POSIX qw(_exit);
 use Test::More;
@@ -123,38 +123,28 @@ is_deeply(\@warnings, [], 'none of this is a warning');
 
 for my $step (qr/\APUT/, qr/rename/) {
 	{
-		local $NETWORK = down_after($step);
-		refused('the API fails for good', qr/cannot reach/, \&alloc, 'vm-100-cloudinit');
+		my $down = down_after($step);
+		local $NETWORK = sub ($line, $send) {
+			return $down->($line, $line =~ /rename/ ? sub () { } : $send);
+		};
+		refused('the API fails before the rename', qr/cannot reach/, \&alloc, undef);
 	}
-	is(lun_count(), 2, 'after it has created the disk');
+	is(lun_count(), 2, 'but after it has created the disk');
 	pve('storage_info');
 	is(lun_count(), 1, 'the next poll deletes that');
 }
 {
 	local $NETWORK = down_after(qr/rename/);
-	refused('once more', qr/cannot reach/, \&alloc, 'vm-100-cloudinit');
+	refused('it fails after the rename', qr/vm-100-data' may exist/, \&alloc, 'vm-100-data');
 }
-client()->call(DELETE => [qw(disks vms.vm-100-cloudinit)]);
-client()->call(PUT => [qw(disks vms.vm-100-cloudinit)], { size => $MIB });
 pve('storage_info');
-is(lun_count(), 2, "but not another node's disk of that name");
-pve(vdisk_free => 'vms:vm-100-cloudinit');
-
-make_path(my $guests = "$GIVEN{dir}/nodes/other/qemu-server");
-for my $case (['vm-100-data2', 1], ['vm-100-data', 2]) {
-	my ($attached, $count) = @$case;
-	{
-		local $NETWORK = down_after(qr/rename/);
-		refused('this node is cut off', qr/cannot reach/, \&alloc, 'vm-100-data');
-	}
-	PVE::Tools::file_set_contents("$guests/100.conf",
-		"cores: 1\nscsi0: vms:$attached,size=1M\n", oct 640);
-	pve('storage_info');
-	is(lun_count(), $count, "meanwhile the machine has got $attached, and keeps it");
-}
-unlink "$guests/100.conf";
+pve(vdisk_free => alloc(undef));
+is(volumes('vms'), "vms:vm-100-data $disk", 'the volume stays, because any machine may use it');
+PVE::Storage::Custom::Holdfast::System::put_line(
+	"$PVE::Storage::Custom::Holdfast::System::RUN_DIR/abandoned/vms/vms.vm-100-data",
+	client()->call(GET => [qw(disks vms.vm-100-data)])->{naa});
 pve('storage_info');
-is(lun_count(), 2, 'also when its configuration is gone');
+is(lun_count(), 2, 'also if version 0.4.0 has noted it for deletion');
 pve(vdisk_free => 'vms:vm-100-data');
 
 if (!(fork // die "cannot fork: $!\n")) {

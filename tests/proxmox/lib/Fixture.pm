@@ -19,7 +19,6 @@ our %GIVEN;
 @GIVEN{qw(dir port fingerprint token read_token other_token)} = map { /\A(.*)\z/s } @ARGV;
 
 $PVE::Storage::CONFIG_FILE = "$GIVEN{dir}/storage.cfg";
-$PVE::Storage::Custom::HoldfastPlugin::NODES_DIR = "$GIVEN{dir}/nodes";
 $PVE::Storage::Custom::Holdfast::Settings::SECRET_DIR = "$GIVEN{dir}/priv";
 $PVE::Storage::Custom::Holdfast::Settings::STATE_DIR = "$GIVEN{dir}/node-state";
 $PVE::Storage::Custom::Holdfast::System::RUN_DIR = "$GIVEN{dir}/node-run";

@@ -17,7 +17,6 @@ use PVE::Storage::Custom::Holdfast::Sessions qw(log_in sessions);
 use PVE::Storage::Custom::Holdfast::Settings
   qw(check_server check_update client forget learn login_of store_secrets %SECRETS);
 use PVE::Storage::Custom::Holdfast::System qw(entries put_line read_line valid $RUN_DIR);
-use PVE::Tools;
 use Time::HiRes qw(sleep time);
 
 # The snapshot from which a template is cloned. Proxmox's snapshot names have no dot.
@@ -25,9 +24,7 @@ my $BASE_SNAPSHOT = 'holdfast.base';
 
 my $VOLUME = qr/(vm|base)-([1-9]\d*)-[\w-]+/a;
 my $TEMPLATE = qr/base-([1-9]\d*)-[\w-]+/a;
-
-# Has the configurations of all guests, as NODE/TYPE/VMID.conf.
-our $NODES_DIR = '/etc/pve/nodes';
+my $TEMPORARY = qr/new-[0-9a-f]{16}/;
 
 # The LUN numbers that one status poll returns to the server, with a call for each.
 my $NUMBERS_PER_POLL = 20;
@@ -157,27 +154,17 @@ my sub round_up ($bytes) {
 
 # ---- creating a disk
 
-# A file for each LUN that a failed creation may have left, with its NAA if the name can come again.
+# A file for each temporary LUN that a failed creation may have left.
 my sub abandoned_dir ($storeid) {
 	return "$RUN_DIR/abandoned/$storeid";
 }
 
-# Whether the configuration of a machine or container, on any node, names a LUN's volume.
-my sub is_configured ($storeid, $lun) {
-	my ($name, undef, $vmid) = $lun =~ /[.]($VOLUME)\z/ or return 0;
-	my $volid = qr{\b \Q$storeid\E : (?:$TEMPLATE/)? \Q$name\E (?![\w-])}ax;
-	return any { PVE::Tools::file_get_contents($_) =~ $volid } glob "$NODES_DIR/*/*/$vmid.conf";
-}
-
-# A disk that has its final name may have been put to use while this node could not reach the API.
-# Only warns; the next status poll tries again.
+# Never a disk that has its final name: any node may have put it to use. Version 0.4.0 has also left
+# files for those. Only warns; the next status poll tries again.
 my sub delete_abandoned ($storeid, $scfg) {
 	my $dir = abandoned_dir($storeid);
-	for my $name (entries($dir, qr/(\w[\w.-]*\.(?:new|vm)-[\w-]+)/a)) {
-		my ($naa) = read_line("$dir/$name") =~ /\A([0-9a-f]+|-)\z/ or next;
-		my $disk = { name => $name, naa => $naa =~ tr/-//dr };
-		my $client = client($storeid, $scfg, poll => 1);
-		eval { is_configured($storeid, $name) || $client->delete_disk($disk) }
+	for my $name (entries($dir, qr/(\w[\w.-]*\.$TEMPORARY)/a)) {
+		eval { client($storeid, $scfg, poll => 1)->delete_disk({ name => $name }) }
 		  // return warn "cannot delete the unfinished disk $name yet: $@";
 		unlink "$dir/$name";
 	}
@@ -188,15 +175,15 @@ my sub delete_abandoned ($storeid, $scfg) {
 # volume. Proxmox holds the storage's lock meanwhile, so all other temporary disks are abandoned.
 # Returns the volume's name.
 my sub create_volume ($storeid, $scfg, $name, $create) {
-	my $abandon = sub ($volname, $naa = '-') {
-		put_line(abandoned_dir($storeid) . '/' . lun_name($storeid, $scfg, $volname), $naa);
+	my $abandon = sub ($volname) {
+		put_line(abandoned_dir($storeid) . '/' . lun_name($storeid, $scfg, $volname), '-');
 	};
 	my $client = client($storeid, $scfg);
 	my $temporary = 'new-' . substr(sha256_hex(time, $$, $name), 0, 16);
 	$client->check_name(lun_name($storeid, $scfg, $name));
 	delete_abandoned($storeid, $scfg);
 	my $disks = disks($storeid, $scfg);
-	$abandon->($_) for grep { /\Anew-[0-9a-f]{16}\z/ } keys %$disks;
+	$abandon->($_) for grep { /\A$TEMPORARY\z/ } keys %$disks;
 	die "volume '$storeid:$name' already exists\n" if $disks->{$name};
 
 	my $naa;
@@ -208,7 +195,8 @@ my sub create_volume ($storeid, $scfg, $name, $create) {
 	return volume_name($storeid, $scfg, $name, $disk) if $disk;
 	my $error = $@;
 	$abandon->($temporary);
-	$abandon->($name, $naa) if $naa;
+	$error .= "the volume '$storeid:$name' may exist; if it is unused, run 'pvesm free' on it\n"
+	  if $naa;
 	delete_abandoned($storeid, $scfg);
 	die $error;
 }
