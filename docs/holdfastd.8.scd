@@ -348,7 +348,8 @@ Pacemaker and the resource agent *ocf:holdfast:server*. The option has these eff
   reload or undo them. A start does apply the file if only keys that need a restart differ, if the
   file was saved after a clean stop, or if the same server restarts after a clean stop and no reload
   has refused the file. Only the last two cases apply *state\_dir*, *control* and *user*. To force
-  it, remove _applied.yaml_ from *state\_dir*.
+  it, remove _applied.yaml_ from *state\_dir*. After a peer with version 0.3.0 has served, only the
+  file counts.
 - *pr\_retain* must be always. *write\_cache* defaults to off, and must not be on. Hosts cannot
   enable the write cache, and a saved mode page that enables it is ignored. A server failure
   therefore loses neither reservations nor acknowledged writes.

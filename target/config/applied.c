@@ -2,6 +2,7 @@
 #include "target/config/applied.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <jansson.h>
 #include <limits.h>
@@ -13,12 +14,15 @@
 
 #include "target/config/config_check.h"
 #include "target/config/config_diff.h"
+#include "target/io/volume.h"
 #include "target/log/log.h"
 #include "target/state/state_file.h"
 
 #define STOPPED_NAME "applied.stopped"
+#define TAG	     "applied 1\n"
+#define TAGGED	     "tagged\n"
 
-enum { LOCATOR_VERSION = 1, STOPPED_MAX = 16 + 1 + STATE_BOOT_ID + 2 };
+enum { LOCATOR_VERSION = 1, STOPPED_MAX = 16 + 1 + STATE_BOOT_ID + 1 + sizeof(TAGGED) };
 
 static atomic_int store_error;
 static _Atomic uint64_t refused_stamp;
@@ -38,6 +42,50 @@ static bool read_quietly(const char *path, struct config_text *t)
 static bool same_text(const struct config_text *a, const struct config_text *b)
 {
 	return a->len == b->len && !memcmp(a->bytes, b->bytes, a->len);
+}
+
+/* Returns its length or -errno. */
+static ssize_t stopped_read(const char *state_dir, char text[STOPPED_MAX + 1])
+{
+	char *path = path_join(state_dir, STOPPED_NAME);
+	const ssize_t n = state_read(path, text, STOPPED_MAX);
+
+	free(path);
+	text[n < 0 ? 0 : n] = '\0';
+	return n;
+}
+
+/* ---- peers that do not store the text -------------------------------------------------------- */
+
+/* Returns 1 if the tag is there, 0 if it is not, or -errno. */
+static int tag_read(const char *state_dir)
+{
+	char *path = path_join(state_dir, VOLUME_FILE), text[VOLUME_TEXT_BYTES + sizeof(TAG)] = "";
+	const ssize_t n = state_read(path, text, sizeof(text) - 1);
+
+	free(path);
+	return n < 0 ? (int)n : !strcmp(text + VOLUME_TEXT_BYTES, TAG);
+}
+
+static bool tag_write(const char *state_dir)
+{
+	char *path = path_join(state_dir, VOLUME_FILE);
+	const int fd = open(path, O_WRONLY | O_NOFOLLOW | O_CLOEXEC);
+	const bool written =
+		fd >= 0 && !state_write(fd, TAG, strlen(TAG), VOLUME_TEXT_BYTES) && !fdatasync(fd);
+
+	if (fd >= 0)
+		close(fd);
+	free(path);
+	return written;
+}
+
+static bool is_outdated(const char *state_dir)
+{
+	char text[STOPPED_MAX + 1];
+
+	return (!stopped_read(state_dir, text) || strstr(text, "\n" TAGGED)) &&
+	       !tag_read(state_dir);
 }
 
 /* ---- while the daemon runs ------------------------------------------------------------------- */
@@ -70,11 +118,15 @@ void applied_refuse(uint64_t stamp)
 
 void applied_started(const struct config *c)
 {
-	char *path = path_join(c->state_dir, STOPPED_NAME);
+	char *path = path_join(c->state_dir, STOPPED_NAME), text[STOPPED_MAX + 1];
+	bool recorded;
 
 	/* In this order, a crash in between still finds that the edit was deliberate. */
 	applied_store(c);
-	if (!unlink(path))
+	/* Writes only what is missing, because hosts wait during a handover. */
+	recorded = (tag_read(c->state_dir) > 0 || tag_write(c->state_dir)) &&
+		   (!stopped_read(c->state_dir, text) || !state_replace_durably(path, "", 0));
+	if (!recorded && !unlink(path))
 		(void)state_sync_dir(path);
 	free(path);
 	if (c->fallback)
@@ -92,8 +144,9 @@ void applied_stopped(const struct config *c)
 	const uint64_t stamp = stat(c->file, &st) ? 0 : config_stamp(&st);
 
 	state_boot_id(boot);
-	(void)snprintf(line, sizeof(line), "%" PRIx64 " %s\n", stamp,
-		       stamp == refused_stamp || !*boot ? "-" : boot);
+	(void)snprintf(line, sizeof(line), "%" PRIx64 " %s\n%s", stamp,
+		       stamp == refused_stamp || !*boot ? "-" : boot,
+		       tag_read(c->state_dir) > 0 ? TAGGED : "");
 	/* Without it the next start counts as a failover, which is safe. */
 	(void)state_replace_durably(path, line, strlen(line));
 	free(path);
@@ -172,12 +225,9 @@ static void locator_store(const struct config *c, const char *path, FILE *errors
 /* After a clean stop: the file was saved since, or the same server is being restarted. */
 static bool is_deliberate(const char *state_dir, uint64_t stamp)
 {
-	char *path = path_join(state_dir, STOPPED_NAME), *rest;
-	char line[STOPPED_MAX + 1] = "", boot[STATE_BOOT_ID + 1];
-	const bool stopped = state_read(path, line, STOPPED_MAX) > 0;
+	char line[STOPPED_MAX + 1], boot[STATE_BOOT_ID + 1], *rest;
 
-	free(path);
-	if (!stopped)
+	if (stopped_read(state_dir, line) <= 0)
 		return false;
 	line[strcspn(line, "\n")] = '\0';
 	state_boot_id(boot);
@@ -248,7 +298,7 @@ struct config *applied_choose(const char *file, FILE *errors)
 	locator_path(file, path);
 	last = json_load_file(path, 0, NULL);
 	state_dir = json_string_value(json_object_get(last ?: own, "state_dir"));
-	applied = state_dir ? path_join(state_dir, APPLIED_NAME) : NULL;
+	applied = state_dir && !is_outdated(state_dir) ? path_join(state_dir, APPLIED_NAME) : NULL;
 	if (applied && read_quietly(applied, &text) && (!c || !is_deliberate(state_dir, c->stamp)))
 		c = as_before(file, &text, c, last ?: own, errors);
 	if (c && !has_locator(c, last))

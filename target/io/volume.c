@@ -13,15 +13,13 @@
 #include "target/log/log.h"
 #include "target/loop/inherit.h"
 
-enum { BLOCK = 4096 };
-
 bool volume_watched;
 static int volume_fd = -1;
 
 /* Overwrites the same block each time. Its text tells people which server had the volume last. */
 static int volume_write(void)
 {
-	char block[BLOCK] = "", host[65] = "";
+	char block[VOLUME_TEXT_BYTES] = "", host[65] = "";
 	ssize_t n;
 
 	gethostname(host, sizeof(host) - 1);
@@ -29,7 +27,7 @@ static int volume_write(void)
 	n = pwrite(volume_fd, block, sizeof(block), 0);
 	if (n < 0 || fdatasync(volume_fd))
 		return -errno;
-	return n == BLOCK ? 0 : -ENOSPC;
+	return n == VOLUME_TEXT_BYTES ? 0 : -ENOSPC;
 }
 
 int volume_watch(const char *dir)
@@ -41,7 +39,7 @@ int volume_watch(const char *dir)
 	volume_watched = volume_fd >= 0;
 	if (volume_watched)
 		return 0;
-	snprintf(path, sizeof(path), "%s/server", dir);
+	snprintf(path, sizeof(path), "%s/" VOLUME_FILE, dir);
 	volume_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	err = volume_fd < 0 ? -errno : volume_write();
 	volume_watched = !err;

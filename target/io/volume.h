@@ -11,6 +11,10 @@
 
 #include <stdbool.h>
 
+/* The file whose first bytes are written. The rest of it belongs to config/applied.h. */
+#define VOLUME_FILE "server"
+enum { VOLUME_TEXT_BYTES = 2048 };
+
 extern bool volume_watched; /* does not change once there are reactors */
 /*
  * dir: a directory on the volume. Writes to it, except after a handover, in which hosts would wait

@@ -101,7 +101,7 @@ storm=''
 ok "the agent starts the daemon" server start 0
 read -r daemon _ < "$pid_file"
 old=$daemon
-echo unchanged > "$D/m/state/server"
+echo unchanged 1<> "$D/m/state/server"
 monitors_pass() {
 	local out=$D/monitor.out err=$D/monitor.err
 	while server monitor 0; do
