@@ -807,9 +807,9 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 
 	It deletes only data that Holdfast created through *lun add*, a reload or *snapshot clone*.
 	Holdfast records that in the file's extended attribute user.holdfast.created, or in the
-	image's metadata key holdfast_created. A copy, a file on a file system without extended
-	attributes, and a disk that version 0.2.0 or a gateway created do not count: use
-	*lun remove*, and delete the data yourself.
+	image's metadata key holdfast_created. A LUN's file that was moved with its attributes still
+	counts. A copy that became another LUN, a file without extended attributes, and a disk that
+	version 0.2.0 or a gateway created do not: use *lun remove*, and delete the data yourself.
 
 	If the command or the daemon is killed, either the LUN is intact, or it is gone from the
 	configuration file. In the second case the next *lun delete* or *lun add* of that name, or

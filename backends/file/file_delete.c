@@ -18,6 +18,11 @@
 
 enum { ID_AT = sizeof(VERSION) - 1, RECORD_MAX = ID_AT + FILE_ID_MAX };
 
+static void record_text(char record[RECORD_MAX], unsigned long long ino, unsigned long long born)
+{
+	(void)snprintf(record, RECORD_MAX, VERSION "%llx-%llx", ino, born);
+}
+
 /* The record that this file must have. -ENODATA: it is no regular file. */
 static int record_of(int dir, const char *path, int flags, char record[RECORD_MAX])
 {
@@ -28,8 +33,7 @@ static int record_of(int dir, const char *path, int flags, char record[RECORD_MA
 		return -errno;
 	if (sx.stx_mask & STATX_BTIME)
 		born = sx.stx_btime.tv_sec * 1000000000ULL + sx.stx_btime.tv_nsec;
-	(void)snprintf(record, RECORD_MAX, VERSION "%llx-%llx", (unsigned long long)sx.stx_ino,
-		       born);
+	record_text(record, sx.stx_ino, born);
 	return S_ISREG(sx.stx_mode) ? 0 : -ENODATA;
 }
 
@@ -41,17 +45,36 @@ void file_set_created(int fd)
 		(void)fsetxattr(fd, ATTRIBUTE, record, strlen(record), 0);
 }
 
-int file_created_id(const char *path, char id[FILE_ID_MAX])
+/* Returns 0 if the file has this record; -ENODATA: it has not; or another -errno. */
+static int record_check(const char *path, const char *record)
 {
-	char record[RECORD_MAX] = "", stored[RECORD_MAX] = "";
-	const int err = record_of(AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, record);
+	char stored[RECORD_MAX] = "";
 
-	if (err)
-		return err;
 	if (lgetxattr(path, ATTRIBUTE, stored, sizeof(stored) - 1) < 0)
 		return errno == EOPNOTSUPP || errno == ERANGE ? -ENODATA : -errno;
-	memcpy(id, record + ID_AT, FILE_ID_MAX);
 	return strcmp(stored, record) != 0 ? -ENODATA : 0;
+}
+
+int file_created_id(const char *path, char id[FILE_ID_MAX])
+{
+	char record[RECORD_MAX] = "";
+	const int err = record_of(AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, record);
+
+	memcpy(id, record + ID_AT, FILE_ID_MAX);
+	return err ?: record_check(path, record);
+}
+
+int file_inherit_created(const char *path, uint64_t ino, uint64_t born, bool dry_run)
+{
+	char original[RECORD_MAX], record[RECORD_MAX] = "";
+	int err;
+
+	record_text(original, ino, born);
+	err = record_of(AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, record)
+		      ?: record_check(path, original);
+	if (err || dry_run)
+		return err;
+	return lsetxattr(path, ATTRIBUTE, record, strlen(record), 0) ? -errno : 0;
 }
 
 /* Returns a descriptor that holds the lock, or -errno. Over NFS that lock needs O_RDWR. */

@@ -222,7 +222,19 @@ static bool is_planned(const struct lu *lu, const struct config_lun *l)
 	return !l->online && !lu_identified(lu_known(lu));
 }
 
-static int check_store(const struct lu *lu, bool planned, char id[FILE_ID_MAX],
+/* As file_created_id(). A LUN may have been offline or read-only ever since its file was moved. */
+static int created_id(const struct lu *lu, const char *path, bool dry_run, char id[FILE_ID_MAX])
+{
+	int err = file_created_id(path, id);
+	struct disk_mark m;
+
+	if (err != -ENODATA || !mark_is_moved(path, daemon_state.state_dir, lu_known(lu)->uuid, &m))
+		return err;
+	err = file_inherit_created(path, m.ino, m.born, dry_run);
+	return err || dry_run ? err : file_created_id(path, id);
+}
+
+static int check_store(const struct lu *lu, bool planned, bool dry_run, char id[FILE_ID_MAX],
 		       struct snapshot_error *e)
 {
 	const struct config_lun *l = opening_lun(lu->opening);
@@ -234,7 +246,7 @@ static int check_store(const struct lu *lu, bool planned, char id[FILE_ID_MAX],
 	if (l->image)
 		err = image_check_deletable(&store, !backend_busy(lu->be), id, why, sizeof(why));
 	else if (l->path && !l->handler)
-		err = file_created_id(l->path, id);
+		err = created_id(lu, l->path, dry_run, id);
 	else if (!l->path && !l->config)
 		return snapshot_fail(e, err, "refused", "use 'holdfast lun remove'",
 				     "LUN %s has no file or image to delete", l->name);
@@ -271,7 +283,7 @@ int deletion_prepare(struct lu *lu, const char *file, bool dry_run, void (*alive
 			"run 'holdfast cluster convert' first; or 'holdfast lun remove' "
 			"on each gateway, and then 'rbd rm'",
 			"LUN %s is not deleted: other gateways serve it, too", l->name);
-	err = check_store(lu, planned, id, e);
+	err = check_store(lu, planned, dry_run, id, e);
 	if (!err && l->path)
 		err = check_file_is_own(lu, l->path, alive, e);
 	if (!err && !planned)
@@ -302,7 +314,7 @@ int deletion_record(struct lu *lu, char **record, struct snapshot_error *e)
 		return snapshot_fail(
 			e, err, "refused", "'holdfast cluster status' says why",
 			"LUN %s is not deleted: this gateway cannot tell who serves it", l->name);
-	err = check_store(lu, !l->online && err == -ENOENT, id, e)
+	err = check_store(lu, !l->online && err == -ENOENT, false, id, e)
 		      ?: snapshot_purge_check(lu->snapshots, unused, e);
 	if (err)
 		return err;

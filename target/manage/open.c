@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "backends/file/file_delete.h"
 #include "target/cluster/cluster.h"
 #include "target/config/config_check.h"
 #include "target/loop/rcall.h"
@@ -51,6 +52,16 @@ static void data_dir_make(const struct opening *o)
 
 	if (o->l->path && !strncmp(o->l->path, dir, strlen(dir)))
 		(void)state_make_dir(dir);
+}
+
+/* Before tie_open() renews the mark, which alone tells a moved disk from any other copy. */
+static void keep_deletable(const struct opening *o, const struct tie_lun *tie)
+{
+	struct disk_mark m;
+
+	if (tie->path && !tie->readonly && o->known_as &&
+	    mark_is_moved(tie->path, tie->state_dir, o->uuid, &m))
+		(void)file_inherit_created(tie->path, m.ino, m.born, false);
 }
 
 int opening_open_stores(struct opening *o, bool early, char *err, size_t errlen)
@@ -102,6 +113,7 @@ int opening_open_stores(struct opening *o, bool early, char *err, size_t errlen)
 			return r;
 	}
 	opening_tie_store(o, &tie, &st);
+	keep_deletable(o, &tie);
 	e = tie_open(&tie, &o->saved_state, &o->img, &o->verdict, err, errlen);
 	if (!e && tie.adopt)
 		opening_adopt(o, false);

@@ -248,6 +248,14 @@ int mark_get(const char *path, const char *state_dir, struct disk_mark *m, bool 
 	return 0;
 }
 
+bool mark_is_moved(const char *path, const char *state_dir, const uint8_t uuid[16],
+		   struct disk_mark *m)
+{
+	bool copied;
+
+	return !mark_get(path, state_dir, m, &copied) && copied && !memcmp(m->uuid, uuid, 16);
+}
+
 int mark_put(const char *path, const char *state_dir, struct disk_mark *m)
 {
 	char text[MARK_TEXT_MAX], dir[4096], file[4096];

@@ -58,6 +58,9 @@ void mark_keeper(char out[MARK_KEEPER_MAX + 1], const char *state_dir);
  * or another -errno. May block.
  */
 int mark_get(const char *path, const char *state_dir, struct disk_mark *m, bool *copied);
+/* Whether the file is a copy of the one that was last served as this LU. Sets *m. May block. */
+bool mark_is_moved(const char *path, const char *state_dir, const uint8_t uuid[16],
+		   struct disk_mark *m);
 /*
  * Marks the disk at path. If m->ino is 0, any file is accepted and its identity is stored in m->ino
  * and m->born. Otherwise it must still be the same file (-ESTALE). The mark is not synced, because

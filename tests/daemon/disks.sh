@@ -124,6 +124,37 @@ deleting() {
 	step "and finds the new disk there" reads "$s" "$number" 00
 }
 
+# As "Move to another server" of docs/operate.md: each file gets another inode.
+move_server() {
+	finish TERM
+	for dir in "$DATA" "$D/state"; do
+		cp -a "$dir" "$D/moved" && rm -r "$dir" && mv "$D/moved" "$dir"
+	done
+	step "the daemon starts with copies of its files" start "$F"
+	step "and serves them" soon eval 'hf --json lun list && json "all(.luns[]; .state == \"ready\" or .name == \"off\")"'
+}
+
+moving() {
+	local lun
+	serve
+	truncate -s 1M "$DATA/old.img"
+	cp -a "$DATA/keep.img" "$DATA/copy.img"
+	for lun in a off old copy; do step "LUN $lun is added" add $lun; done
+	step "a snapshot" does snapshot create a s
+	step "a clone" does snapshot clone a@s b --force
+	step "an offline LUN" does lun offline off
+	move_server
+	move_server
+	for lun in a b off; do
+		step "LUN $lun could be deleted" does lun delete $lun --force --dry-run
+		step "and is deleted" does lun delete $lun --force
+	done
+	for lun in old copy; do
+		step "LUN $lun still is not" refuses "no record that Holdfast created" lun delete $lun --force
+	done
+	step "only their files are gone" [ "$(cd "$DATA" && echo *)" = "copy.img keep.img old.img" ]
+}
+
 guards() {
 	local foreign="no record that Holdfast created"
 	serve 'hosts: [{name: one}, {name: two, luns: [a]}]' \

@@ -680,3 +680,8 @@ void fs_stop(void)
 
 /* Simulated files have no extended attributes. */
 void file_set_created(int fd) {}
+
+int file_inherit_created(const char *path, uint64_t ino, uint64_t born, bool dry_run)
+{
+	return -ENODATA;
+}
