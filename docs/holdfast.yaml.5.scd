@@ -605,7 +605,7 @@ also have mode 0640 and that user's primary group.
 	the event loops use it (*driver*); otherwise the LUN fails when it is opened, which
 	*holdfastd --check* does not predict. Default: auto.
 
-	With direct I/O, all engines but workers may use a libaio context for each busy LUN and
+	With direct I/O, all engines but workers use libaio, with a context for each busy LUN and
 	reactor. If the sysctl _fs.aio-max-nr_ allows no more, the log has *aio\_unavailable*, and
 	slower worker threads do the I/O until you raise it. No restart is needed.
 
@@ -630,10 +630,6 @@ also have mode 0640 and that user's primary group.
 	With direct I/O, commands of 128 KiB or more give up about 15 % of their throughput to shorter
 	ones, so a file copy delays a database on the same LUN less. The engine workers does not do
 	this.
-
-	on differs from auto for files: an event loop submits reads itself while the disk responds.
-	That saves a thread switch, but if the disk hangs at that moment, the event loop's other
-	LUNs may wait, too.
 
 *write_cache:* _SWITCH_
 	The initial state of the write cache (WCE in the caching mode page). When on, only flushes

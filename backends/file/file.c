@@ -98,10 +98,6 @@ void file_io_ended(struct fileio *r)
 	struct io_req *io = container(r, struct io_req, fileio);
 	struct file *f = io->be->priv;
 
-	/* Set the bit only once, because a write takes the cache line from other reactors. */
-	if (r->may_wait && r->result != -EOPNOTSUPP &&
-	    !(atomic_load_explicit(&f->cannot, memory_order_relaxed) & FILE_NO_NOWAIT))
-		atomic_fetch_or(&f->cannot, FILE_NO_NOWAIT);
 	if (io->op == IO_WRITE && !r->result && dirties(f, r) && file_sync_wrote(&f->sync, io))
 		return;
 	backend_complete(io, file_result(f, io, r->result));

@@ -50,8 +50,7 @@ enum {
 enum {
 	FILE_NO_PUNCH = 1,
 	FILE_NO_ZERO_RANGE = 2,
-	FILE_NO_READ_NOW = 4, /* fileio_read_now() */
-	FILE_NO_NOWAIT = 8,   /* rio.may_wait */
+	FILE_NO_READ_NOW = 4, /* fileio_read_now() and file_cached_now() */
 	FILE_READS_NOW = 32,  /* fileio_read_now() was tried */
 	FILE_SHRANK = 16,     /* all I/O fails: see file_watch.c */
 };
@@ -162,9 +161,6 @@ static inline void file_fileio(const struct file *f, struct fileio *r)
 	r->fd = f->fd;
 	r->direct = f->direct;
 	r->yields = false;
-	r->device = f->device;
-	r->disk = (uint32_t)f->dev;
-	r->may_wait = atomic_load_explicit(&f->cannot, memory_order_relaxed) & FILE_NO_NOWAIT;
 	r->engine = f->engine;
 }
 
@@ -391,8 +387,8 @@ enum file_cached file_cached(struct file *f, uint64_t off, uint64_t len);
 /* Call this if the data at off was not in the cache after all. On a reactor. */
 void file_not_cached(const struct file *f, uint64_t off);
 /*
- * Asks the kernel whether the range is in the cache. Bytes after the end count as cached. Any
- * thread.
+ * Asks the kernel whether the range is in the cache. Bytes after the end count as cached. With
+ * FILE_NO_READ_NOW it returns false without asking. Any thread.
  */
 bool file_cached_now(struct file *f, uint64_t off, uint64_t len);
 /* Returns a new number for a store, which is unique in this process and not 0. Any thread. */

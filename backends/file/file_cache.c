@@ -3,7 +3,7 @@
  * Finds out which parts of a buffered file are in the page cache. A reactor reads only those, and
  * never makes the kernel read from the disk. If the disk hangs and its queue is full, such a read
  * would block even with RWF_NOWAIT. cachestat(2) and mincore(2) access neither the data nor the
- * disk.
+ * disk, on the stores for which file_mode.c allows them.
  *
  * A system call for each read would be too expensive. So each reactor remembers for some seconds
  * which chunks were completely in the cache. If the kernel has dropped a page meanwhile, the read
@@ -56,12 +56,10 @@ static pthread_mutex_t disks_lock = PTHREAD_MUTEX_INITIALIZER;
  * Sets how much is read ahead. A file keeps the kernel's value of the time when it was opened, so
  * the largest one counts. Readers need twice as much from us, to have that much ahead of them.
  */
-static void disk_set_ahead(struct file_disk *d)
+static void disk_set_ahead(struct file_disk *d, uint64_t kernel)
 {
-	uint64_t kib, kernel = KERNEL_AHEAD, ahead;
+	uint64_t ahead;
 
-	if (blockdev_queue(d->dev, "read_ahead_kb", &kib))
-		kernel = kib << 10;
 	if (kernel < atomic_load(&d->kernel_ahead))
 		return;
 	atomic_store(&d->kernel_ahead, kernel);
@@ -73,11 +71,15 @@ struct file_disk *file_disk_find(int fd)
 {
 	struct file_disk *d;
 	struct stat st;
+	uint64_t kib;
 	dev_t dev;
 
 	if (fstat(fd, &st) < 0)
 		return NULL;
 	dev = S_ISBLK(st.st_mode) ? st.st_rdev : st.st_dev;
+	/* Not under the lock: sysfs may wait for the queue of a disk that hangs. */
+	if (!blockdev_queue(dev, "read_ahead_kb", &kib))
+		kib = KERNEL_AHEAD >> 10;
 	pthread_mutex_lock(&disks_lock);
 	for (d = disks; d && d->dev != dev; d = d->next)
 		;
@@ -87,7 +89,7 @@ struct file_disk *file_disk_find(int fd)
 		disks = d;
 	}
 	if (d)
-		disk_set_ahead(d);
+		disk_set_ahead(d, kib << 10);
 	pthread_mutex_unlock(&disks_lock);
 	return d;
 }
@@ -207,6 +209,8 @@ bool file_cached_now(struct file *f, uint64_t off, uint64_t len)
 {
 	uint64_t end = off + len, size = f->sync.size;
 
+	if (atomic_load_explicit(&f->cannot, memory_order_relaxed) & FILE_NO_READ_NOW)
+		return false;
 	return off >= size || range_cached(f->fd, off, end < size ? end : size);
 }
 

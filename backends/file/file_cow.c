@@ -88,6 +88,11 @@ bool file_on_ext4_or_xfs(int fd)
 	return magic == MAGIC_EXT4 || magic == MAGIC_XFS;
 }
 
+bool file_cache_is_local(int fd)
+{
+	return file_on_ext4_or_xfs(fd) || magic_of(fd) == MAGIC_BTRFS;
+}
+
 uint32_t file_xfs_block(int fd)
 {
 	struct statfs fs;

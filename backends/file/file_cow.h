@@ -53,6 +53,11 @@ uint32_t file_direct_align(int fd);
 /* Whether fd is on ext2, ext3, ext4 or XFS. May block. Any thread. */
 bool file_on_ext4_or_xfs(int fd);
 /*
+ * Whether fd's file system is known to map a file and to read its cached pages without waiting. NFS
+ * and cluster file systems first validate their cache, even in mmap(2). May block. Any thread.
+ */
+bool file_cache_is_local(int fd);
+/*
  * Returns the block size of fd's file system in bytes if that is XFS, else 0. Once a file has been
  * reflinked, XFS writes parts of blocks through the page cache in spite of O_DIRECT, and leaves
  * them dirty. May block. Any thread.

@@ -91,6 +91,18 @@ static void leave_direct(struct file *f)
 		 LOG_Q(f->name), LOG_Q(f->path));
 }
 
+/*
+ * Whether a reactor may look into the store's page cache and read from it. Only the owner gets
+ * O_NOATIME. Another user's read of a file updates the access time, which waits for the journal,
+ * and mincore(2) tells a user who may not write that everything is cached.
+ */
+static bool cache_never_waits(const struct file *f)
+{
+	const bool owner = fcntl(f->fd, F_GETFL) & O_NOATIME;
+
+	return f->device ? owner || !f->readonly : owner && file_cache_is_local(f->fd);
+}
+
 void file_mode_apply(struct backend *be, struct file *f)
 {
 	const char *why;
@@ -100,12 +112,8 @@ void file_mode_apply(struct backend *be, struct file *f)
 		leave_direct(f);
 	if (fileio_engine(f->want_engine, f->direct, &f->engine, &why))
 		f->engine = FILEIO_WORKERS;
-	/*
-	 * Even with RWF_NOWAIT a read of a file may wait: for the disk's queue, and on ext4 for
-	 * the extent tree. inline_submit.h only makes that unlikely, so the default does without.
-	 */
-	if (f->direct_auto && f->direct && !f->device)
-		atomic_fetch_or(&f->cannot, FILE_NO_NOWAIT);
+	if (!f->direct && f->fd >= 0 && !cache_never_waits(f))
+		atomic_fetch_or(&f->cannot, FILE_NO_READ_NOW);
 	if (f->direct)
 		fileio_prepare_direct();
 	f->together = f->engine == FILEIO_URING && !f->prompt;

@@ -6,8 +6,6 @@
 #include <libaio.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
-#include <sys/resource.h>
-#include <sys/uio.h>
 #include <unistd.h>
 
 #include "target/io/fd_table.h"
@@ -17,8 +15,6 @@
 struct aio {
 	io_context_t ctx;
 	struct rfd event;
-	struct fileio *queue, **tail; /* requests to submit */
-	struct defer flush;	      /* submits them */
 	void (*completed)(struct fileio *r, int64_t res);
 	unsigned handed; /* atomic; only for the thread sanitizer */
 	struct pool *pool;
@@ -40,8 +36,6 @@ enum { RETRY_NS = 1000000000 };
  * is not enough left, try the smaller size.
  */
 enum { ASK = AIO_DEPTH / 2, ASK_LEAST = 8 };
-
-static void aio_flush(struct defer *d);
 
 int aio_probe(const char **why)
 {
@@ -106,8 +100,6 @@ static int pool_grow(struct pool *p)
 	err = rfd_add(&a->event, FD_READ);
 	if (err)
 		goto no_watch;
-	a->tail = &a->queue;
-	a->flush.fn = aio_flush;
 	a->pool = p;
 	a->next = p->all;
 	p->all = a;
@@ -170,14 +162,13 @@ struct aio *aio_get(void (*completed)(struct fileio *r, int64_t res))
 
 void aio_put(struct aio *a)
 {
-	assert(!a->queue);
 	a->next_unused = a->pool->unused;
 	a->pool->unused = a;
 }
 
 /* ---- submitting ----------------------------------------------------------------------------- */
 
-static void aio_fill(const struct aio *a, struct iocb *cb, struct fileio *r, int flags)
+static void aio_fill(const struct aio *a, struct iocb *cb, struct fileio *r)
 {
 	void *buf = transfer_buf(r);
 	long long at = (long long)r->off + (long long)r->pos;
@@ -186,77 +177,9 @@ static void aio_fill(const struct aio *a, struct iocb *cb, struct fileio *r, int
 		io_prep_pread(cb, r->fd, buf, transfer_len(r), at);
 	else
 		io_prep_pwrite(cb, r->fd, buf, transfer_len(r), at);
-	cb->aio_rw_flags = flags;
+	cb->aio_rw_flags = transfer_sync_flag(r);
 	io_set_eventfd(cb, a->event.fd);
 	cb->data = r;
-}
-
-/* Returns how often this thread has slept in the kernel. */
-static long sleeps(void)
-{
-	struct rusage ru;
-
-	getrusage(RUSAGE_THREAD, &ru);
-	return ru.ru_nvcsw;
-}
-
-int aio_submit_now(struct aio *a, struct fileio *r, bool *blocked)
-{
-	long before = sleeps();
-	struct iocb cb, *one = &cb;
-	int took;
-
-	aio_fill(a, &cb, r, transfer_direct_flags(r));
-	do
-		took = io_submit(a->ctx, 1, &one);
-	while (took == -EINTR);
-	*blocked = sleeps() != before;
-	if (took < 0)
-		return took;
-	return took ? 0 : -EAGAIN;
-}
-
-void aio_submit(struct aio *a, struct fileio *r)
-{
-	r->next = NULL;
-	*a->tail = r;
-	a->tail = &r->next;
-	reactor_defer_submit(&a->flush);
-}
-
-static struct fileio *aio_take(struct aio *a)
-{
-	struct fileio *r = a->queue;
-
-	a->queue = r->next;
-	if (!a->queue)
-		a->tail = &a->queue;
-	return r;
-}
-
-/* Submits the queue of a context. The kernel copies the iocbs during the call. */
-static void aio_flush(struct defer *d)
-{
-	struct aio *a = caa_container_of(d, struct aio, flush);
-	struct iocb cbs[AIO_BATCH], *batch[AIO_BATCH];
-
-	while (a->queue) {
-		int n = 0, took;
-
-		for (struct fileio *r = a->queue; r && n < AIO_BATCH; r = r->next, n++) {
-			/* With RWF_NOWAIT the result is EAGAIN where the call would block. */
-			aio_fill(a, &cbs[n], r, transfer_direct_flags(r));
-			batch[n] = &cbs[n];
-		}
-		took = io_submit(a->ctx, n, batch);
-		if (took == -EINTR)
-			continue;
-		/* The kernel refused the first request: complete it with the error and continue. */
-		if (took <= 0)
-			a->completed(aio_take(a), took ? took : -EAGAIN);
-		while (took-- > 0)
-			aio_take(a);
-	}
 }
 
 int aio_submit_blocking(struct aio *a, struct fileio *const *requests, unsigned n)
@@ -266,7 +189,7 @@ int aio_submit_blocking(struct aio *a, struct fileio *const *requests, unsigned 
 
 	assert(n <= AIO_BATCH);
 	for (unsigned i = 0; i < n; i++) {
-		aio_fill(a, &cbs[i], requests[i], transfer_sync_flag(requests[i]));
+		aio_fill(a, &cbs[i], requests[i]);
 		batch[i] = &cbs[i];
 	}
 	/* From here on the requests belong to the reactor. */

@@ -28,13 +28,6 @@ struct aio *aio_get(void (*completed)(struct fileio *r, int64_t res));
 /* Gives back a context that has no requests. On its reactor. */
 void aio_put(struct aio *a);
 
-/* Submits r together with the other requests of this turn. On the context's reactor. */
-void aio_submit(struct aio *a, struct fileio *r);
-/*
- * Submits r now. Returns 0, or -errno if the kernel refused it; then completed() is not called.
- * *blocked: the thread slept in the system call. On the context's reactor.
- */
-int aio_submit_now(struct aio *a, struct fileio *r, bool *blocked);
 /*
  * Submits up to AIO_BATCH requests now, and may block. Returns how many the kernel took, from the
  * first on; those belong to the reactor again. Or returns -errno for the first one. On a worker.

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Submits direct reads and writes. If a device supports RWF_NOWAIT, the reactor submits the
- * requests itself, as many as the device accepts at a time (fileio_queue.h). In other cases the
- * submitting thread may block: for files, because file systems do not pass the flag on; for devices
- * without the flag; and for requests that must be split. Then a worker submits them, several at a
- * time, and the completions still go straight to the reactor. For a file the reactor submits only
- * reads, only while inline_submit.h allows it, and then each one at once.
+ * Direct reads and writes. A worker submits them with libaio, several at a time, and their
+ * completions go straight to the reactor.
+ *
+ * A reactor submits none, because a submission can wait for the disk even with RWF_NOWAIT. md
+ * accepts the flag, but waits for its members' superblocks and bitmaps, also below a logical
+ * volume. File systems wait for their metadata, for the disk's queue, and while they are frozen.
  */
 #ifndef TARGET_IO_DIRECT_H
 #define TARGET_IO_DIRECT_H

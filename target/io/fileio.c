@@ -56,7 +56,6 @@ void fileio_submit(struct fileio *r)
 	r->result = 0;
 	r->pos = 0;
 	r->retries = 0;
-	r->by_worker = false;
 	if (r->op != FILEIO_FDATASYNC && !r->len) {
 		transfer_finish_later(r, 0);
 		return;

@@ -9,8 +9,7 @@
  *    start the read, and wait if the disk's queue is full.
  *  - Buffered writes always go to a worker (blocking_io.h), because no file system keeps the
  *    promise of RWF_NOWAIT for them. So do syncs, fallocate(), and everything with FILEIO_WORKERS.
- *  - Direct reads and writes go to io_uring or libaio, from the reactor if that cannot block and
- *    otherwise from a worker (direct.h).
+ *  - Direct reads and writes are submitted by a worker, and complete on the reactor (direct.h).
  *
  * All paths use transfer.h for the result of each system call, and fd_table.h for their state.
  */
@@ -62,15 +61,8 @@ struct fileio {
 	int mode;	   /* FILEIO_FALLOCATE: fallocate(2) mode; FILEIO_READ: see above, or 0 */
 	uint64_t off, len; /* bytes */
 	void *buf;
-	bool direct; /* fd was opened with O_DIRECT */
-	/*
-	 * The file or device does not support RWF_NOWAIT, or is not trusted to keep it. Also set
-	 * when a request finds that out.
-	 */
-	bool may_wait;
+	bool direct;		   /* fd was opened with O_DIRECT */
 	bool yields;		   /* with direct: the LUN has short requests (bulk_window.h) */
-	bool device;		   /* with direct: fd is a block device, not a file */
-	uint32_t disk;		   /* with direct: st_dev of a file; see inline_submit.h */
 	enum fileio_engine engine; /* the result of fileio_engine() */
 	int result;
 	void (*done)(struct fileio *r);
@@ -83,7 +75,6 @@ struct fileio {
 	struct fileio *next;
 	void *owner;	  /* the engine's state for fd */
 	unsigned retries; /* EAGAIN results in a row */
-	bool by_worker;	  /* direct.c: a worker submits it */
 };
 void fileio_submit(struct fileio *r); /* on a reactor */
 /*

@@ -5,7 +5,6 @@
 #include <signal.h>
 
 #include "target/io/fd_table.h"
-#include "target/io/inline_submit.h"
 #include "target/io/workers.h"
 #include "target/log/log.h"
 #include "target/loop/reactors.h"
@@ -52,7 +51,6 @@ void runtime_stop(void)
 	/* Until they have ended, workers use the table's entries and send to the reactors. */
 	workers_stop();
 	fd_table_free();
-	inline_submit_free_all();
 	reactors_free();
 	log_thread_stop();
 }

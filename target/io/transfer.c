@@ -16,18 +16,18 @@ enum { BLOCKING_RETRIES = 1000 }; /* EAGAIN results in a row after which a reque
 
 /*
  * Whether the file or device ends before the range of the next system call. Does not access the
- * disk.
+ * disk, whereas fstat() on NFS would ask the server.
  */
 static bool past_end(const struct fileio *r)
 {
 	uint64_t end = r->off + r->pos + (r->op == FILEIO_WRITE ? r->len - r->pos : 1), size;
-	struct stat st;
+	struct statx st;
 
-	if (fstat(r->fd, &st))
+	if (statx(r->fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_TYPE | STATX_SIZE, &st))
 		return false;
-	if (S_ISREG(st.st_mode))
-		return end > (uint64_t)st.st_size;
-	return S_ISBLK(st.st_mode) && !ioctl(r->fd, BLKGETSIZE64, &size) && end > size;
+	if (S_ISREG(st.stx_mode))
+		return end > st.stx_size;
+	return S_ISBLK(st.stx_mode) && !ioctl(r->fd, BLKGETSIZE64, &size) && end > size;
 }
 
 static bool end_with(struct fileio *r, int result)
@@ -137,9 +137,6 @@ void transfer_finish_later(struct fileio *r, int result)
 
 void transfer_prepare(const struct fileio *r, struct io_uring_sqe *sqe, int flags)
 {
-	if (r->op == FILEIO_READ)
-		io_uring_prep_read(sqe, r->fd, transfer_buf(r), transfer_len(r), r->off + r->pos);
-	else
-		io_uring_prep_write(sqe, r->fd, transfer_buf(r), transfer_len(r), r->off + r->pos);
+	io_uring_prep_read(sqe, r->fd, transfer_buf(r), transfer_len(r), r->off + r->pos);
 	sqe->rw_flags = flags;
 }

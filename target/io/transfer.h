@@ -43,13 +43,7 @@ static inline int transfer_sync_flag(const struct fileio *r)
 	return r->op == FILEIO_WRITE && r->mode == FILEIO_DURABLE ? RWF_DSYNC : 0;
 }
 
-/* Returns the RWF_* flags with which a reactor submits a direct read or write. */
-static inline int transfer_direct_flags(const struct fileio *r)
-{
-	return (r->may_wait ? 0 : RWF_NOWAIT) | transfer_sync_flag(r);
-}
-
-/* Fills in sqe, except for its user data, for the next read or write. flags: RWF_*. */
+/* Fills in sqe, except for its user data, for the next part of a read. flags: RWF_*. */
 void transfer_prepare(const struct fileio *r, struct io_uring_sqe *sqe, int flags);
 
 /*

@@ -6,16 +6,14 @@
 #include <fcntl.h>
 #include <libaio.h>
 #include <stdatomic.h>
-#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
 #include "backends/file/file.h"
-#include "backends/file/file_cow.h"
+#include "target/io/aio.h"
 #include "target/io/bulk_window.h"
-#include "target/io/inline_submit.h"
 #include "target/loop/huge_buf.h"
 #include "tests/unit/backend_suite.h"
 #include "tests/unit/clock.h"
@@ -23,16 +21,15 @@
 enum { MIB = 1 << 20 };
 
 static struct {
-	atomic_bool unknown;   /* RWF_NOWAIT is */
 	_Atomic int32_t fault; /* answered to what is at fault_at */
 	_Atomic uint64_t fault_at;
-	_Atomic unsigned asked, nowait; /* requests; of these with RWF_NOWAIT */
-	_Atomic long largest;		/* most requests in one call */
-	atomic_bool no_contexts;	/* io_setup() fails, except for aio_probe() */
-	_Atomic unsigned contexts;	/* created, without those of aio_probe() */
-	atomic_bool no_fallocate;
-	atomic_bool sleeps; /* each io_submit() of a reactor seems to sleep */
-	atomic_bool hold;   /* keeps the next request in held, without starting it */
+	_Atomic unsigned asked;	   /* requests */
+	_Atomic long largest;	   /* most requests in one call */
+	atomic_bool no_contexts;   /* io_setup() fails, except for aio_probe() */
+	_Atomic unsigned contexts; /* created, without those of aio_probe() */
+	atomic_bool stalled; /* io_submit() waits from 1 MiB on, as md does for a slow member */
+	atomic_bool waiting; /* it has begun to wait */
+	atomic_bool hold;    /* keeps the next request in held, without starting it */
 	struct iocb held;
 	_Atomic(io_context_t) held_in, last_in; /* contexts of that and of the last request */
 } kernel;
@@ -51,14 +48,6 @@ void __wrap_reactor_count_disk_requests(int n)
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
-int fallocate(int fd, int mode, off_t offset, off_t len)
-{
-	if (!kernel.no_fallocate)
-		return (int)syscall(SYS_fallocate, fd, mode, offset, len);
-	errno = EOPNOTSUPP;
-	return -1;
-}
-
 int io_setup(int maxevents, io_context_t *ctxp)
 {
 	if (maxevents > 1 && kernel.no_contexts)
@@ -69,10 +58,7 @@ int io_setup(int maxevents, io_context_t *ctxp)
 
 static int kernel_submit(io_context_t ctx, struct iocb *cb)
 {
-	bool nowait = cb->aio_rw_flags & RWF_NOWAIT;
-
 	atomic_fetch_add(&kernel.asked, 1);
-	atomic_fetch_add(&kernel.nowait, nowait);
 	atomic_fetch_add(&reactor_submits, reactor_self() != NULL);
 	kernel.last_in = ctx;
 	if (atomic_exchange(&kernel.hold, false)) {
@@ -80,8 +66,10 @@ static int kernel_submit(io_context_t ctx, struct iocb *cb)
 		kernel.held_in = ctx;
 		return 1;
 	}
-	if (nowait && kernel.unknown)
-		return -EOPNOTSUPP;
+	while (kernel.stalled && (uint64_t)cb->u.c.offset >= MIB && !reactor_self()) {
+		kernel.waiting = true;
+		usleep(1000);
+	}
 	if (kernel.fault && (uint64_t)cb->u.c.offset == kernel.fault_at)
 		return kernel.fault;
 	return syscall(SYS_io_submit, ctx, 1, &cb) < 0 ? -errno : 1;
@@ -101,23 +89,10 @@ int io_submit(io_context_t ctx, long nr, struct iocb **ios)
 	return i > 1 ? i - 1 : r;
 }
 
-/*
- * Only reactors use RWF_NOWAIT, and they submit only while inline_submit.h allows it. Here it
- * always is after its first request: the clock is stopped, and no thread seems to have slept.
- */
-int getrusage(__rusage_who_t who, struct rusage *usage)
-{
-	static _Atomic long slept;
-
-	memset(usage, 0, sizeof(*usage));
-	usage->ru_nvcsw = atomic_fetch_add(&slept, kernel.sleeps);
-	return 0;
-}
-
 static char path[64];
 
 /* A LUN of 8 MiB, all written; NULL: no O_DIRECT here. */
-static struct backend *lun_open_as(enum direct_mode direct)
+static struct backend *lun_open(void)
 {
 	struct backend_options o = {
 		.type = "file",
@@ -125,16 +100,15 @@ static struct backend *lun_open_as(enum direct_mode direct)
 		.size = 8 * MIB,
 		.block_size = 4096,
 		.name = "lun",
-		.direct = direct,
+		.direct = DIRECT_ON,
 		.engine = FILEIO_AIO,
 	};
 	char err[256] = "", *buf = suite_buf(MIB);
 	struct backend *be;
 	int r;
 
-	kernel.unknown = false;
 	kernel.fault = 0;
-	kernel.asked = kernel.nowait = 0;
+	kernel.asked = 0;
 	snprintf(path, sizeof(path), "./test_backend_direct.%d", getpid());
 	unlink(path);
 	r = backend_open(&o, &be, err, sizeof(err));
@@ -150,11 +124,6 @@ static struct backend *lun_open_as(enum direct_mode direct)
 	free(buf);
 	CU_ASSERT_EQUAL(kernel.asked > 0, !kernel.no_contexts);
 	return be;
-}
-
-static struct backend *lun_open(void)
-{
-	return lun_open_as(DIRECT_ON);
 }
 
 static void lun_close(struct backend *be)
@@ -182,7 +151,6 @@ static void read_block(struct backend *be)
 static void test_no_context(void)
 {
 	struct backend *be;
-	struct stat st;
 	char *buf;
 
 	kernel.no_contexts = true;
@@ -193,9 +161,6 @@ static void test_no_context(void)
 	buf = suite_buf(4096);
 	CU_ASSERT_EQUAL(suite_io(be, IO_WRITE, 0, 4096, buf), 0);
 	CU_ASSERT_EQUAL(kernel.asked, 0);
-	/* Handing a request to a worker is no sign that the disk works. */
-	CU_ASSERT_EQUAL_FATAL(stat(path, &st), 0);
-	CU_ASSERT(!inline_submit_allowed(inline_submit_of(st.st_dev), clock_read()));
 	clock_advance(2000);
 	CU_ASSERT_EQUAL(suite_io(be, IO_WRITE, 0, 4096, buf), 0);
 	CU_ASSERT(kernel.asked > 0);
@@ -216,9 +181,10 @@ static void test_contexts_are_shared(void)
 		lun_close(be[i]);
 }
 
-enum { BURST = INLINE_DEPTH_MAX + 16 };
+enum { BURST = AIO_DEPTH + 16 };
 static struct suite_io burst[BURST];
 static unsigned asked_in_turn;
+static int active_in_turn;
 
 static void burst_submit(struct msg *m)
 {
@@ -226,11 +192,12 @@ static void burst_submit(struct msg *m)
 		suite_submit(&burst[i].msg);
 	usleep(20000); /* time for a worker that was woken too early */
 	asked_in_turn = kernel.asked;
+	active_in_turn = disk_requests;
 }
 
 /*
- * The reactor submits the first requests of a turn at once. A worker gets the others at the end of
- * the turn, as one batch. Must run before other reads, whose worker could still be awake.
+ * A worker gets the requests of a turn at its end, in batches, and only as many as a context holds.
+ * Must run before other reads, whose worker could still be awake.
  */
 static void test_burst(void)
 {
@@ -251,42 +218,14 @@ static void test_burst(void)
 		CU_ASSERT_EQUAL(burst[i].io.result, 0);
 	}
 	CU_ASSERT(suite_is(buf, 0, (uint64_t)BURST * 4096, 1));
-	CU_ASSERT_EQUAL(asked_in_turn, INLINE_DEPTH_MAX);
-	CU_ASSERT(kernel.largest >= BURST - INLINE_DEPTH_MAX);
+	CU_ASSERT_EQUAL(asked_in_turn, 0);
+	CU_ASSERT_EQUAL(active_in_turn, AIO_DEPTH);
+	CU_ASSERT_EQUAL(kernel.largest, AIO_BATCH);
 	lun_close(be);
 	free(buf);
 }
 
-/* A file that does not know RWF_NOWAIT is asked with it until it has said so, and no more. */
-static void test_nowait_unknown(void)
-{
-	struct backend *be = lun_open();
-	char *buf;
-
-	if (!be)
-		SUITE_SKIP("the file system here does not do direct I/O");
-	buf = suite_buf(4096);
-	kernel.unknown = true;
-	kernel.asked = kernel.nowait = 0;
-	for (uint64_t at = 0; at < 64; at++) {
-		suite_fill(buf, at * 4096, 4096, 2);
-		CU_ASSERT_EQUAL(suite_io(be, IO_WRITE, at * 4096, 4096, buf), 0);
-		CU_ASSERT_EQUAL(suite_io(be, IO_READ, at * 4096, 4096, buf), 0);
-		CU_ASSERT(suite_is(buf, at * 4096, 4096, 2));
-	}
-	CU_ASSERT_EQUAL(kernel.nowait, 1);
-	CU_ASSERT_EQUAL(kernel.asked, 1 + 2 * 64);
-	lun_close(be);
-
-	/* Another file, and be it on the same descriptor, is asked anew. */
-	be = lun_open();
-	CU_ASSERT_EQUAL(suite_io(be, IO_READ, 0, 4096, buf), 0);
-	CU_ASSERT(kernel.nowait > 0);
-	lun_close(be);
-	free(buf);
-}
-
-/* What is not supported for another reason is an error, and says nothing of RWF_NOWAIT. */
+/* A request that the kernel refuses fails alone. */
 static void test_not_supported(void)
 {
 	struct backend *be = lun_open();
@@ -298,45 +237,41 @@ static void test_not_supported(void)
 	kernel.fault = -EOPNOTSUPP;
 	kernel.fault_at = 4096;
 	CU_ASSERT_EQUAL(suite_io(be, IO_READ, 4096, 4096, buf), -EOPNOTSUPP);
-	kernel.asked = kernel.nowait = 0;
 	CU_ASSERT_EQUAL(suite_io(be, IO_READ, 0, 4096, buf), 0);
-	CU_ASSERT_EQUAL(kernel.nowait, 1);
 	lun_close(be);
 	free(buf);
 }
 
-/* io_submit() of a write waits while the file system is frozen, even with RWF_NOWAIT. */
-static void test_reactor_submits_no_write(void)
+/* While a submission waits, the reactor serves another LUN. */
+static void check_stalled_submission(enum io_op op)
 {
-	struct backend *be = lun_open();
+	struct backend *slow = lun_open(), *other = lun_open();
+	struct suite_io s;
+	char *buf;
 
-	if (!be)
+	if (!slow || !other)
 		SUITE_SKIP("the file system here does not do direct I/O");
-	CU_ASSERT_EQUAL(kernel.nowait, 0);
-	lun_close(be);
+	buf = suite_buf(4096);
+	suite_fill(buf, MIB, 4096, 1);
+	reactor_submits = 0;
+	kernel.waiting = false;
+	kernel.stalled = true;
+	suite_start(&s, 0, slow, op, 0, MIB, 4096, buf);
+	CU_ASSERT(UNIT_AWAIT(kernel.waiting || reactor_submits));
+	read_block(other);
+	CU_ASSERT_EQUAL(reactor_submits, 0);
+	kernel.stalled = false;
+	CU_ASSERT_FATAL(suite_wait(&s, UNIT_HANG_MS));
+	CU_ASSERT_EQUAL(s.io.result, 0);
+	lun_close(slow);
+	lun_close(other);
+	free(buf);
 }
 
-/* With `direct: auto` it submits no read of a file either, because that may wait for the disk. */
-static void test_auto_reactor_submits_no_read(void)
+static void test_stalled_submission(void)
 {
-	struct backend *be = lun_open();
-
-	if (!be)
-		SUITE_SKIP("the file system here does not do direct I/O");
-	read_block(be);
-	CU_ASSERT_EQUAL(kernel.nowait, 1);
-	if (!file_on_ext4_or_xfs(((struct file *)be->priv)->fd)) {
-		lun_close(be);
-		SUITE_SKIP("the file system here is neither ext4 nor XFS");
-	}
-	lun_close(be);
-	be = lun_open_as(DIRECT_AUTO);
-	kernel.asked = 0;
-	reactor_submits = 0;
-	read_block(be);
-	CU_ASSERT_EQUAL(kernel.asked, 1);
-	CU_ASSERT_EQUAL(reactor_submits, 0);
-	lun_close(be);
+	check_stalled_submission(IO_WRITE);
+	check_stalled_submission(IO_READ);
 }
 
 /* A LUN keeps its context while a request hangs, also when others of its requests complete. */
@@ -417,64 +352,6 @@ static void test_long_requests_yield(void)
 	free(buf);
 }
 
-/* Moves a LUN to a disk that has had no request, and returns the state of that disk. */
-static struct inline_submit *lun_move(struct backend *be)
-{
-	static dev_t disk = UINT32_MAX;
-	struct file *f = be->priv;
-
-	f->dev = disk--;
-	return inline_submit_of(f->dev);
-}
-
-/* The number of a descriptor may come to stand for a file on another disk. */
-static void test_disk_changes(void)
-{
-	struct backend *be = lun_open();
-
-	if (!be)
-		SUITE_SKIP("the file system here does not do direct I/O");
-	read_block(be);
-	lun_move(be);
-	kernel.nowait = 0;
-	read_block(be);
-	CU_ASSERT_EQUAL(kernel.nowait, 0);
-	read_block(be);
-	CU_ASSERT_EQUAL(kernel.nowait, 1);
-	lun_close(be);
-}
-
-static void test_worker_submits_after_a_sleep(void)
-{
-	struct backend *be = lun_open();
-
-	if (!be)
-		SUITE_SKIP("the file system here does not do direct I/O");
-	lun_move(be);
-	kernel.sleeps = true;
-	for (unsigned i = 0; i < 8; i++)
-		read_block(be);
-	kernel.sleeps = false;
-	CU_ASSERT_EQUAL(kernel.nowait, 1);
-	lun_close(be);
-}
-
-/* Zeroes that must be written count for the file's disk, as other writes do. */
-static void test_written_zeroes(void)
-{
-	struct backend *be = lun_open();
-	struct inline_submit *disk;
-
-	if (!be)
-		SUITE_SKIP("the file system here does not do direct I/O");
-	disk = lun_move(be);
-	kernel.no_fallocate = true;
-	CU_ASSERT_EQUAL(suite_io(be, IO_ZERO, 0, 4096, NULL), 0);
-	kernel.no_fallocate = false;
-	CU_ASSERT(inline_submit_allowed(disk, clock_read()));
-	lun_close(be);
-}
-
 /* Must be the first test, because the region stays. */
 static void test_buffered_takes_no_huge_pages(void)
 {
@@ -508,15 +385,10 @@ int main(void)
 		UNIT(test_no_context),
 		UNIT(test_contexts_are_shared),
 		UNIT(test_burst),
-		UNIT(test_nowait_unknown),
 		UNIT(test_not_supported),
-		UNIT(test_reactor_submits_no_write),
-		UNIT(test_auto_reactor_submits_no_read),
+		UNIT(test_stalled_submission),
 		UNIT(test_hung_context_is_not_shared),
 		UNIT(test_long_requests_yield),
-		UNIT(test_disk_changes),
-		UNIT(test_worker_submits_after_a_sleep),
-		UNIT(test_written_zeroes),
 		UNIT(test_open_prepares_huge_pages),
 	};
 

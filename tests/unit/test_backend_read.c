@@ -9,6 +9,7 @@
 #include <liburing.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
+#include <sys/fsuid.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -19,7 +20,7 @@
 
 enum { MIB = 1 << 20, SIZE = 48 * MIB, DEPTH = 16 };
 
-static _Atomic unsigned worker_reads;
+static _Atomic unsigned worker_reads, reactor_reads;
 static struct suite_io s[DEPTH];
 static char *buf[DEPTH];
 
@@ -28,6 +29,13 @@ ssize_t pread(int fd, void *to, size_t n, off_t off)
 {
 	atomic_fetch_add(&worker_reads, 1);
 	return syscall(SYS_pread64, fd, to, n, off);
+}
+
+/* A reactor's first read of a store uses this. */
+ssize_t preadv2(int fd, const struct iovec *v, int count, off_t off, int flags)
+{
+	atomic_fetch_add(&reactor_reads, reactor_self() != NULL);
+	return syscall(SYS_preadv2, fd, v, count, off, 0L, flags);
 }
 
 /* liburing's; or with it. What is short is a doorbell. */
@@ -224,6 +232,46 @@ TEST_ON(ext4)
 TEST_ON(xfs)
 TEST_ON(loop512)
 
+/* Checks that reactors leave a cached file to the workers, if this user has opened it. */
+static void check_workers_read(const struct medium *m, uid_t user)
+{
+	char path[200], link[32], err[256];
+	struct backend_options o = { .type = "file", .path = link, .block_size = 512, .name = "a" };
+	struct backend *be;
+	int fd, r;
+
+	snprintf(path, sizeof(path), "%s/lun.img", m->path);
+	fd = open(path, O_RDWR | O_CREAT, 0600);
+	suite_fill(buf[0], 0, MIB, 1);
+	CU_ASSERT_FATAL(write(fd, buf[0], MIB) == MIB && !fchmod(fd, 0666));
+	snprintf(link, sizeof(link), "/proc/self/fd/%d", fd); /* the directory is private */
+	setfsuid(user);
+	r = backend_open(&o, &be, err, sizeof(err));
+	setfsuid(geteuid());
+	CU_ASSERT_EQUAL_FATAL(r, 0);
+	reactor_reads = 0;
+	read_many(be, 32, 0, 4096, false);
+	CU_ASSERT_EQUAL(reactor_reads, 0);
+	CU_ASSERT(!file_cached_now(be->priv, 0, 4096));
+	backend_close(be);
+	close(fd);
+	unlink(path);
+}
+
+/* tmpfs stands for NFS, where even mmap() waits for the server. */
+static void test_other_file_system(void)
+{
+	check_workers_read(media_find("tmpfs"), geteuid());
+}
+
+/* Its reads update the access time. */
+static void test_file_of_another_user(void)
+{
+	if (media_find("ext4")->why[0])
+		SUITE_SKIP(media_find("ext4")->why);
+	check_workers_read(media_find("ext4"), 65534);
+}
+
 /* Kernels before 6.5, and containers that forbid what is new: there is mincore(). The last test. */
 static void test_without_cachestat(void)
 {
@@ -247,6 +295,8 @@ int main(int argc, char **argv)
 		UNIT(test_ext4),
 		UNIT(test_xfs),
 		UNIT(test_loop512),
+		UNIT(test_other_file_system),
+		UNIT(test_file_of_another_user),
 		UNIT(test_without_cachestat),
 	};
 
