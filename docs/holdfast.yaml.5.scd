@@ -637,6 +637,10 @@ also have mode 0640 and that user's primary group.
 	When off, each write is durable before it is acknowledged, and several times slower. With
 	*holdfastd --failover*, it is always off. Default: on for data, off for a witness.
 
+	A host may not notice that the cache was turned on, here or by MODE SELECT. So on a LUN whose
+	cache has ever been off, each write of a session is durable until that session has flushed
+	new writes four times. Linux begins to flush after a rescan of the disk.
+
 *block_size:* _WORD_
 	The logical block size in bytes: 512 or 4096. Default: 512.
 

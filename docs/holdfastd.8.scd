@@ -121,8 +121,6 @@ An initiator that reconnects gets a unit attention if mode parameters, *write_ca
 *copy_offload*, write protection, the capacity or its LUN list changed while it was disconnected,
 or if space ran low. This also works across a restart of the daemon. The initiator must use the
 same ISID and portal group as before. Each target tracks the 1024 I_T nexuses that logged in or out most recently.
-Some hosts ignore MODE PARAMETERS CHANGED, so rescan the disk on each host after you enable the
-write cache.
 
 If an event loop stalls for 5 s, the daemon aborts, and systemd restarts it.
 

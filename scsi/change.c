@@ -33,6 +33,7 @@ static void change_mode_select(const struct lu_value *old, const struct lu_reque
 			       struct lu_value *next, struct lu_fx *fx)
 {
 	mode_select(old, rq, next, fx);
+	next->wce_changed |= old->modes.wce != next->modes.wce;
 	/*
 	 * The initiator that sent the command gets no unit attention (SPC-4 6.11). Values that were
 	 * only saved do not change anything for others yet.
@@ -112,6 +113,7 @@ static void reset_with(struct lu_value *next, struct lu_fx *fx, enum ua ua, uint
 
 	next->reserved6 = false;
 	memset(&next->reserved6_by, 0, sizeof(next->reserved6_by));
+	next->wce_changed |= next->modes.wce != next->saved.wce;
 	next->modes = next->saved;
 	event_set(next, fx, ua, seq, NULL);
 	fx->abort_all = true;
@@ -206,6 +208,7 @@ static void change_caps(const struct lu_value *old, const struct lu_request *rq,
 		next->pr = rq->pr;
 		next->failed = next->failed_stored = rq->failed;
 		next->stored = rq->stored;
+		next->wce_changed |= rq->wce_changed;
 		next->modes = next->saved = rq->has_saved ? rq->saved : old->defaults;
 		if (rq->has_modes)
 			next->modes = rq->modes;

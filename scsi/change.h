@@ -75,6 +75,7 @@ struct lu_request {
 	struct lu_modes saved;
 	bool has_modes; /* with pr: `modes` are in force, and not `saved` */
 	struct lu_modes modes;
+	bool wce_changed; /* with pr */
 	/* LU_CHANGE_TARGET: it lives as long as a published value refers to it. */
 	const struct scsi_target *target;
 	uint32_t uid;	   /* LU_CHANGE_PR_*: user id of the administrator */

@@ -55,5 +55,9 @@ void gate_derive(struct gate *g, const struct lu_value *v, const struct nexus *w
 	g->access = lu_access(v, who);
 	g->protected = v->modes.swp;
 	g->unready = v->not_ready;
+	if (!v->modes.wce)
+		g->flushes = 0;
+	g->write_through =
+		!v->caps.durable && (!v->modes.wce || v->wce_changed) && g->flushes < GATE_FLUSHES;
 	g->epoch = v->epoch;
 }

@@ -57,7 +57,18 @@ struct gate {
 	uint32_t access; /* allowed classes: 1 << enum pr_class */
 	/* Nothing may change the medium any more: SWP is set; the LU is being closed. */
 	bool protected, unready;
+	/*
+	 * Each write is made durable, because the host may not flush: WCE is 0, or it has been
+	 * (lu_value.wce_changed). Linux ignores MODE PARAMETERS CHANGED, also over reconnects, and
+	 * MODE SENSE or a single flush may come from a tool instead of the kernel. So this lasts
+	 * until the session has flushed new writes GATE_FLUSHES times with WCE set.
+	 */
+	bool write_through;
+	bool wrote; /* since the last flush that was counted */
+	uint8_t flushes;
 };
+
+enum { GATE_FLUSHES = 4 };
 
 /* Whether the nexus may not write now. */
 static inline bool gate_no_writes(const struct gate *g)

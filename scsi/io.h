@@ -15,7 +15,7 @@ enum io_op {
 	IO_FLUSH, /* makes everything durable that was completed before it */
 	/* From here on a unit may be longer than IO_UNIT_MAX. */
 	IO_DISCARD, /* deallocate; the range then reads as zeroes, unless caps.discard_is_hint */
-	IO_ZERO,    /* write zeroes; may deallocate with IO_F_UNMAP, or on an LVM thin volume */
+	IO_ZERO,    /* write zeroes; may deallocate with IO_F_UNMAP, or with caps.discard_is_hint */
 	IO_EXTENT, /* whether the data at off is allocated, and how far that extends (within len) */
 	IO_SPACE,  /* used and free space for the LU */
 	IO_PREFETCH, /* a hint: read into the cache */

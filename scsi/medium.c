@@ -173,6 +173,19 @@ bool medium_owes_flush(const struct scsi_cmd *c, const struct lu_value *v)
 	       !(c->io.op == IO_WRITE && c->io.flags & IO_F_DURABLE && c->io.answer.durable);
 }
 
+void medium_write_through(struct scsi_cmd *c, const struct lu_value *v, struct gate *g)
+{
+	if (io_changes_medium(c->io.op)) {
+		if (!medium_must_flush(c, v) && c->io.op == IO_WRITE &&
+		    c->io.len == c->nblocks * v->block_size)
+			c->io.flags |= IO_F_DURABLE;
+		c->fua = g->wrote = true;
+	} else if (c->op->plan == plan_sync_cache && v->modes.wce && g->wrote) {
+		g->wrote = false;
+		g->write_through = ++g->flushes < GATE_FLUSHES;
+	}
+}
+
 enum scsi_next medium_flush(struct scsi_cmd *c)
 {
 	c->io = (struct scsi_io){ .op = IO_FLUSH };

@@ -80,6 +80,11 @@ enum scsi_next medium_flush(struct scsi_cmd *c);
  * data, it fails c instead, because no later flush may report success.
  */
 enum scsi_next medium_sync(struct scsi_cmd *c, const struct lu_value *v);
+/*
+ * Call this before each unit of c is submitted while g->write_through is set. Makes a write
+ * durable, and counts the host's flushes.
+ */
+void medium_write_through(struct scsi_cmd *c, const struct lu_value *v, struct gate *g);
 
 /*
  * Ends a command that has written: with medium_flush() and phase `flushing` if necessary, otherwise

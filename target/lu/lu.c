@@ -581,6 +581,7 @@ static void changes_begin(struct lu *lu)
 		img.has_modes = memcmp(&v->saved, &v->defaults, sizeof(v->saved)) != 0;
 		img.has_now = memcmp(&v->modes, &v->saved, sizeof(v->modes)) != 0;
 		img.now = v->modes;
+		img.wce_changed = v->wce_changed;
 		ua_change_save(lu, &img, persisted);
 		return;
 	}

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "scsi/failure.h"
+#include "scsi/medium.h"
 #include "scsi/table.h"
 #include "target/base/mutate.h"
 #include "target/log/log.h"
@@ -234,6 +235,8 @@ enum lu_io lu_view_submit(struct lu_cmd *c, bool at_once)
 	    !(MUTATION(MUT_COPY_DESTINATION_GATE) && c->may_submit) &&
 	    !scsi_recheck(&c->scsi, &g->g))
 		return LU_IO_REFUSED;
+	if (g->g.write_through)
+		medium_write_through(&c->scsi, &p->value->v, &g->g);
 	if (changes && g->noted != NOTED)
 		unflushed_write(c);
 	/* Who has still to learn that writes were lost is told by a flush. */

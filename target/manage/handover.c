@@ -170,6 +170,7 @@ static void state_save(const struct lu *lu, struct lu_handover *h)
 		.saved = v->saved,
 		.has_now = memcmp(&v->modes, &v->saved, sizeof(v->modes)) != 0,
 		.now = v->modes,
+		.wce_changed = v->wce_changed,
 		.failed = v->failed_stored,
 		.pr = v->pr, /* the value is frozen */
 	};

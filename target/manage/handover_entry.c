@@ -69,6 +69,7 @@ static const struct record_member members[] = {
 	NUMBER(img.saved.d_sense),
 	NUMBER(img.saved.swp),
 	NUMBER(img.saved.tas),
+	NUMBER(img.wce_changed),
 	NUMBER(img.has_now),
 	NUMBER(img.now.wce),
 	NUMBER(img.now.d_sense),

@@ -206,6 +206,7 @@ static struct lu *lu_make(struct opening *o, const struct config *cfg, struct lu
 	v.saved = o->img.has_modes ? o->img.saved : modes;
 	v.id = o->known_as ? &id : &o->unknown;
 	v.modes = o->img.has_now ? o->img.now : v.saved;
+	v.wce_changed = o->img.wce_changed;
 	mode_limit(&v);
 	v.pr = o->img.pr;
 	lu = lu_new(&id, o->node, map, o->be, o->saved_state, &v, lun_home(l));

@@ -213,6 +213,7 @@ static int attempt(struct opening *o)
 	else if (o->l->path)
 		unflushed_open(o->lu, daemon_state.state_dir);
 	shown = opening_compare_shown(o, 0);
+	o->img.wce_changed |= shown_again_wce_changed(shown);
 	__atomic_store_n(&o->known, true, __ATOMIC_RELEASE);
 	opening_start_journals(o, &o->img);
 	opening_serve(o);

@@ -114,6 +114,7 @@ bool opening_serve(struct opening *o)
 	c->rq.saved = o->img.saved;
 	c->rq.has_modes = o->img.has_now;
 	c->rq.modes = o->img.now;
+	c->rq.wce_changed = o->img.wce_changed;
 	c->rq.failed = o->img.failed;
 	c->rq.stored = o->img.version;
 	c->rq.active = o->seat.active;

@@ -28,8 +28,9 @@ struct shown_again {
 	const char *state_dir;	 /* the daemon's */
 	struct shown now;
 	struct record *records;
-	uint32_t told;		    /* see shown_again_look() */
-	bool owed;		    /* somebody has to be told */
+	uint32_t told; /* see shown_again_look() */
+	bool owed;     /* somebody has to be told */
+	bool wce_changed;
 	struct lu *lu;		    /* until the work begins: then it may be closed */
 	char name[LU_NAME_MAX + 1]; /* of the LU */
 	/* While known_nexus_each() runs. */
@@ -122,6 +123,9 @@ static bool tell(struct shown_again *a, const struct shown *was, uint16_t lun, c
 	a->uas = differs(was, &a->now);
 	if (!a->uas)
 		return !was->flags;
+	if (a->uas & 1u << UA_MODE_CHANGED &&
+	    (was->flags ^ a->now.flags) & (SHOWN_WRITE_CACHE | SHOWN_NO_CACHE))
+		a->wce_changed = true;
 	if (a->uas == a->told) {
 		a->owed |= ua_unsaved(a->lu);
 		return true;
@@ -209,6 +213,11 @@ struct shown_again *shown_again_look(struct lu *lu, const char *state_dir,
 	return NULL;
 }
 
+bool shown_again_wce_changed(const struct shown_again *a)
+{
+	return a && a->wce_changed;
+}
+
 static void keep_run(struct work *w)
 {
 	struct shown_again *a = caa_container_of(w, struct shown_again, work);
@@ -246,7 +255,7 @@ void shown_again_keep(struct shown_again *a)
 {
 	if (!a)
 		return;
-	if (!a->owed) {
+	if (!a->owed && !a->wce_changed) {
 		keep_run(&a->work);
 		free_all(a);
 		return;

@@ -22,6 +22,11 @@ struct shown_again;
  */
 struct shown_again *shown_again_look(struct lu *lu, const char *state_dir,
 				     const struct config_lun *l, uint32_t told);
+/*
+ * Whether hosts saw another cache mode. The LU's value must have that before shown_again_keep(),
+ * which saves it. NULL is fine.
+ */
+bool shown_again_wce_changed(const struct shown_again *a);
 /* The LU is served. The same thread; NULL is fine. */
 void shown_again_keep(struct shown_again *a);
 

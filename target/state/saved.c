@@ -9,7 +9,8 @@
  *	unit attentions
  *
  * The lower half of the byte "modes" has the saved mode values; the upper half has the current ones
- * if bit 3 of the flags is set. pr/image.c has the format of the PR image.
+ * if bit 3 of the flags is set. Bit 4 says that WCE has ever changed; versions up to 0.4.0 ignore
+ * it. pr/image.c has the format of the PR image.
  *
  * The unit attentions (ua_saved.c) are there if bit 2 of the flags is set. They have a length and a
  * checksum of their own: a version of Holdfast that does not know them reads the rest.
@@ -34,7 +35,7 @@
 #include "target/io/workers.h"
 #include "target/state/slot_file.h"
 
-enum { FLAG_MODES = 1, FLAG_FAILED = 2, FLAG_UAS = 4, FLAG_NOW = 8 };
+enum { FLAG_MODES = 1, FLAG_FAILED = 2, FLAG_UAS = 4, FLAG_NOW = 8, FLAG_WCE_CHANGED = 16 };
 enum { FLAGS_AT = SLOT_USER, MODES_AT = FLAGS_AT + 1, BOOT_AT = FLAGS_AT + 2 };
 enum { RESERVED = 5 * SLOT_PAGE };
 enum { OPEN_BUCKETS = 1024 };
@@ -152,7 +153,8 @@ static void image_stage(struct slot_file *f, const struct saved_image *img)
 	memset(f->buf + SLOT_HEADER + n, 0, at - SLOT_HEADER - n);
 	f->buf[FLAGS_AT] =
 		(uint8_t)((img->has_modes ? FLAG_MODES : 0) | (img->failed ? FLAG_FAILED : 0) |
-			  (uas ? FLAG_UAS : 0) | (img->has_now ? FLAG_NOW : 0));
+			  (uas ? FLAG_UAS : 0) | (img->has_now ? FLAG_NOW : 0) |
+			  (img->wce_changed ? FLAG_WCE_CHANGED : 0));
 	f->buf[MODES_AT] =
 		(uint8_t)(modes_put(&img->saved) | (img->has_now ? modes_put(&img->now) << 4 : 0));
 	slot_file_stage(f, n, at + uas);
@@ -223,6 +225,7 @@ int saved_reload(struct saved *s, struct saved_image *img)
 	img->failed = f->buf[FLAGS_AT] & FLAG_FAILED;
 	img->saved = modes_get(f->buf[MODES_AT]);
 	img->has_now = f->buf[FLAGS_AT] & FLAG_NOW;
+	img->wce_changed = f->buf[FLAGS_AT] & FLAG_WCE_CHANGED;
 	img->now = modes_get(f->buf[MODES_AT] >> 4);
 	img->power_on = s->standard && !slot_file_same_boot(f);
 	if (img->power_on && !s->pr->aptpl && s->pr->nregs && !uas_for_registrants(s))

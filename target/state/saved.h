@@ -29,7 +29,8 @@ struct saved_image {
 	/* The current modes, if they differ from saved ones: a restart is no reset for hosts. */
 	bool has_now;
 	struct lu_modes now;
-	bool failed; /* a flush failed, and no administrator has repaired the LU */
+	bool wce_changed; /* as in struct lu_value */
+	bool failed;	  /* a flush failed, and no administrator has repaired the LU */
 	const struct pr_state *pr;
 	/*
 	 * On reading without orders. A loss of power that took registrations away is in it (2A/03).

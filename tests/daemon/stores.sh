@@ -8,7 +8,7 @@
 # tests/daemon/stores/VERSION.tar.xz has the state directory and the disks that `make` left, with the daemon of that version as BUILD.
 # Make one for each version that changes a format. 0.2.0-modes was made shortly after 0.2.0, when a LU began to keep its current mode
 # pages; 0.2.0-hosts after the file host-luns, the flags in shown-* and "seen" in the journal of sessions were added;
-# 0.2.0-copy after shown-* got the flag for copy offload.
+# 0.2.0-copy after shown-* got the flag for copy offload; 0.4.0-wce after the saved state began to record that WCE has changed.
 . "$(dirname "$0")/local_lib.sh"
 stores=$PWD/tests/daemon/stores
 T=$IQN:kept

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Writes to a file whose write cache is off are on the medium when they are answered, also those
- * that were under way when somebody turned the cache on.
+ * that were under way when somebody turned the cache on, and those of a host that has not noticed.
  */
 #include <signal.h>
 #include <string.h>
 
+#include "tests/daemon/control.h"
 #include "tests/daemon/wire.h"
 
 /* MODE SELECT(6), PF: the caching page with WCE. */
@@ -101,4 +102,173 @@ static void test_off_stays_off(void)
 	daemon_stop();
 }
 
-UNIT_MAIN("daemon write_cache", UNIT(test_turned_on_under_a_write), UNIT(test_off_stays_off))
+/* ---- hosts that take the cache for off ---- */
+
+static struct wire *start_with(const char *keys)
+{
+	char luns[1024], busy[WIRE_PATH];
+
+	daemon_remove("v.img");
+	strcpy(busy, daemon_path("busy"));
+	snprintf(luns, sizeof(luns),
+		 "      - {lun: 0, name: m0, path: %s, size: 1M, %s, filters: "
+		 "\"fault:op=flush,err=EAGAIN,while=%s\"}\n",
+		 daemon_path("v.img"), keys, busy);
+	daemon_start(NULL, luns, NULL);
+	return wire_open(NULL, 1);
+}
+
+/* Flushes cannot begin meanwhile, so a write that waits for one gets BUSY. */
+static bool write_is_durable(struct wire *w)
+{
+	static uint8_t data[BLOCK];
+	static unsigned count;
+	struct io io;
+
+	io_write(&io, 0, 0, 1, data);
+	if (++count % 2)
+		io.cdb[0] = io.cdb[0] == 0x2a ? 0x41 : 0x93; /* WRITE SAME */
+	daemon_touch("busy");
+	CU_ASSERT_FATAL(io_run(w, &io));
+	daemon_remove("busy");
+	CU_ASSERT(io.status == ST_GOOD || io.status == ST_BUSY);
+	return io.status == ST_BUSY;
+}
+
+static void flush(struct wire *w)
+{
+	struct io io = { .attr = ATTR_SIMPLE, .cdb = { 0x35 } };
+
+	CU_ASSERT(io_good(w, &io));
+}
+
+/* Many writes, because the first ones of any nexus are durable (lu/unflushed.h). */
+static void expect_write_through(struct wire *w)
+{
+	unsigned lost = 0;
+
+	CU_ASSERT(has_cache(w));
+	for (unsigned i = 0; i < 200; i++)
+		lost += !write_is_durable(w);
+	CU_ASSERT_EQUAL(lost, 0);
+}
+
+static void expect_cached(struct wire *w)
+{
+	const uint64_t start = wire_now();
+
+	while (write_is_durable(w))
+		CU_ASSERT_FATAL(wire_now() - start < WIRE_MS);
+}
+
+static void write_and_flush(struct wire *w, unsigned n)
+{
+	while (n--) {
+		(void)write_is_durable(w);
+		flush(w);
+	}
+}
+
+static void cache_set(struct wire *w, bool on)
+{
+	static uint8_t page[24];
+	struct io io;
+
+	CU_ASSERT_NOT_EQUAL(has_cache(w), on);
+	io_cache_on(&io, page);
+	page[6] = on ? 0x04 : 0;
+	CU_ASSERT(io_good(w, &io));
+}
+
+static struct wire *crash(void)
+{
+	kill(wire_daemon.pid, SIGKILL);
+	CU_ASSERT_FATAL(daemon_wait(WIRE_MS));
+	daemon_restart();
+	return wire_open(NULL, 1);
+}
+
+static void test_turned_on_by_reload(void)
+{
+	struct wire *w = start_with("write_cache: off"), *other;
+
+	write_and_flush(w, 4);
+	daemon_edit("write_cache: off", "write_cache: on");
+	daemon_reload();
+	daemon_log_await("event=lun target", 2);
+	expect_write_through(w);
+	for (unsigned i = 0; i < 8; i++) /* sg_sync */
+		flush(w);
+	other = wire_open(&(struct login_opts){ .isid = 9 }, 1);
+	write_and_flush(other, 4);
+	expect_cached(other);
+	expect_write_through(w);
+	daemon_upgrade();
+	expect_write_through(w);
+	expect_write_through(crash());
+	daemon_stop();
+}
+
+static void test_turned_on_over_restart(void)
+{
+	static const char *const keys[] = { "write_cache: off", "type: witness" };
+
+	for (unsigned i = 0; i < 2; i++) {
+		CU_ASSERT_FALSE(has_cache(start_with(keys[i])));
+		daemon_stop();
+		daemon_edit(keys[i], "write_cache: on");
+		for (unsigned k = 0; k < 2; k++) {
+			daemon_restart();
+			expect_write_through(wire_open(NULL, 1));
+			daemon_stop();
+		}
+	}
+}
+
+static void test_turned_on_by_upgrade(void)
+{
+	struct wire *w = start_with("write_cache: off");
+
+	daemon_edit("write_cache: off", "write_cache: on");
+	daemon_upgrade();
+	expect_write_through(w);
+	daemon_stop();
+}
+
+static void test_turned_on_by_other_host(void)
+{
+	struct wire *w = start_with("write_cache: on");
+	struct wire *other = wire_open(&(struct login_opts){ .isid = 9 }, 1);
+
+	cache_set(other, false);
+	cache_set(other, true);
+	expect_write_through(w);
+	write_and_flush(w, 3);
+	expect_write_through(w);
+	flush(w);
+	expect_cached(w);
+	/* Earlier flushes do not count, nor those without WCE. A reset restores the saved value. */
+	cache_set(other, false);
+	CU_ASSERT_FALSE(has_cache(w));
+	write_and_flush(w, 4);
+	CU_ASSERT_EQUAL(wire_tmf(other, TMF_LU_RESET, 0, ISCSI_TAG_NONE, 0), TMF_RSP_COMPLETE);
+	expect_write_through(w);
+	expect_write_through(crash());
+	daemon_stop();
+}
+
+static void test_always_on_needs_no_flush(void)
+{
+	struct wire *w = start_with("write_cache: on");
+
+	expect_cached(w);
+	daemon_upgrade();
+	expect_cached(w);
+	expect_cached(crash());
+	daemon_stop();
+}
+
+UNIT_MAIN("daemon write_cache", UNIT(test_turned_on_under_a_write), UNIT(test_off_stays_off),
+	  UNIT(test_turned_on_by_reload), UNIT(test_turned_on_over_restart),
+	  UNIT(test_turned_on_by_upgrade), UNIT(test_turned_on_by_other_host),
+	  UNIT(test_always_on_needs_no_flush))
