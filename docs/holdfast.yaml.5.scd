@@ -199,6 +199,10 @@ The base directory of a relative path depends on the key:
 	*commands* if the session uses several LUNs, and all of *commands* if it uses one.
 	Default: 0.
 
+	If several hung LUNs fill the window, a quarter of it opens again within 4 s, and they get
+	TASK SET FULL. The host needs free slots, too: on Linux, *node.session.cmds_max* should
+	exceed the sum of its LUNs' queue depths.
+
 *buffers:* _SIZE_
 	The daemon's total memory for data buffers, 16M to 1T. Three reserves, each one
 	sixteenth of this size, are added: one for logins and reservations, one for witness

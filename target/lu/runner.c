@@ -37,7 +37,12 @@ static inline bool lu_has_too_much(const struct lun_gate *g, uint32_t n)
 
 static inline bool has_room(const struct lun_gate *g, uint32_t n)
 {
-	return g->nexus->held[g->witness] + n <= buf_share() && !lu_has_too_much(g, n);
+	const uint64_t share = buf_share();
+	/* LUs that hang may hold all of the nexus's share. */
+	const uint64_t extra =
+		g->view->bufs + n <= LU_BUFS_LITTLE || !g->view->bufs ? share / 8 : 0;
+
+	return g->nexus->held[g->witness] + n <= share + extra && !lu_has_too_much(g, n);
 }
 
 bool runner_has_room(const struct lun_gate *g, uint32_t n)

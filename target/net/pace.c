@@ -231,7 +231,7 @@ static bool too_many(const struct pace *p, const struct task *t)
 	const struct session *s = t->session;
 	uint64_t most = s->nsets > 1 ? WAIT_MS : WAIT_ALONE_MS;
 
-	if (s->nsets > 1 && s->inuse > s->window - s->window / 4)
+	if (s->nsets > 1 && s->inuse > session_lun_window(s))
 		return true;
 	for (unsigned i = 0; i < LU_LIMITS; i++)
 		if (rate_ms(&p->limits.hands[i], p->queued) > most)

@@ -6,6 +6,7 @@
 #include "target/net/admit.h"
 #include "target/net/reply.h"
 #include "target/net/request.h"
+#include "target/net/stall.h"
 #include "target/net/tmf.h"
 #include "target/copy/copy.h"
 #include "target/net/conn.h"
@@ -76,13 +77,13 @@ static unsigned lun_share(const struct session *s)
 
 	if (n)
 		return n;
-	return s->nsets > 1 ? s->window - s->window / 4 : s->window;
+	return s->nsets > 1 ? session_lun_window(s) : s->window;
 }
 
 /* Commands that a quiesce holds, on however many LUs, leave room for fences and the witness. */
 static bool held_too_many(const struct session *s, const struct task_set *ts)
 {
-	return s->inuse >= s->window - s->window / 4 && s->nsets > 1 &&
+	return s->inuse >= session_lun_window(s) && s->nsets > 1 &&
 	       __atomic_load_n(&ts->gate.view->lu->quiesces, __ATOMIC_RELAXED);
 }
 
@@ -187,7 +188,9 @@ static void cmd_begin(struct conn *c)
 		c->rx.skip = true;
 		return;
 	}
-	if (t->set && (t->set->ntasks >= lun_share(s) || held_too_many(s, t->set)) &&
+	if (t->set &&
+	    (t->set->ntasks >= lun_share(s) || held_too_many(s, t->set) ||
+	     stall_refuses(s, t->set)) &&
 	    !beyond_share(t))
 		t->refuse = SAM_TASK_SET_FULL;
 	plan_data_out(c, t);
@@ -214,6 +217,7 @@ static void cmd_end(struct conn *c)
 		return;
 	case CMDSN_NOW:
 		session_add_task(s, t);
+		stall_watch(s);
 		task_deliver(t);
 		run_early(c);
 		return;

@@ -120,6 +120,7 @@ void session_free(struct session *s, const char *why)
 	struct early *e, *etmp;
 
 	s->closing = true;
+	timer_cancel(&s->stall_timer);
 	cds_list_for_each_entry_safe(e, etmp, &s->early, link) {
 		cds_list_del(&e->link);
 		buf_put(e->buf);

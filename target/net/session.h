@@ -61,8 +61,10 @@ struct session {
 	uint64_t since_ns;  /* wall clock, ns */
 
 	uint32_t expcmdsn, maxcmdsn;
-	unsigned window; /* the most commands at once */
-	unsigned inuse;	 /* non-immediate commands that occupy the window */
+	unsigned window;  /* the most commands at once */
+	unsigned inuse;	  /* non-immediate commands that occupy the window */
+	unsigned stalled; /* those of them on LUs that hang (stall.h) */
+	struct timer stall_timer;
 	/* Requests that came before their predecessors: struct early, by CmdSN. */
 	struct cds_list_head early;
 	struct unacked unacked;
@@ -144,8 +146,11 @@ static inline void session_del_task(struct session *s, struct task *t)
 	cds_list_del(&t->hash);
 	s->ntasks--;
 	s->inuse -= !t->immediate;
-	if (t->set)
-		t->set->ntasks--;
+	if (!t->set)
+		return;
+	t->set->ntasks--;
+	t->set->stalled -= t->stalled;
+	s->stalled -= t->stalled;
 }
 
 /*
@@ -187,10 +192,18 @@ static inline bool sn_lt(uint32_t a, uint32_t b)
 	return (int32_t)(a - b) < 0;
 }
 
+/* How much of the window may wait for some LUs, so that the others stay within reach. */
+static inline unsigned session_lun_window(const struct session *s)
+{
+	return s->window - s->window / 4;
+}
+
 /* MaxCmdSN follows ExpCmdSN and the commands under way. */
 static inline void session_window_update(struct session *s)
 {
-	uint32_t room = s->inuse < s->window ? s->window - s->inuse : 0;
+	const unsigned most = session_lun_window(s);
+	uint32_t used = s->stalled > most ? s->inuse - (s->stalled - most) : s->inuse;
+	uint32_t room = used < s->window ? s->window - used : 0;
 	uint32_t max = s->expcmdsn + room - 1;
 
 	/* It never shrinks (RFC 7143 4.2.2.1). */

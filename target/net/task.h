@@ -27,6 +27,7 @@ struct task {
 	struct task_set *set;	 /* cmd.gate is its gate; NULL: no such LU */
 	bool paced;		 /* waits for a rate limit (pace.h) */
 	bool enabled;		 /* counted in set->running */
+	bool stalled;		 /* counted in set->stalled and session->stalled */
 	bool immediate;
 	uint8_t refuse; /* enum scsi_status to end with instead of running; 0: run */
 	uint32_t itt, cmdsn;

@@ -22,6 +22,11 @@ struct task_set {
 	bool kicking;
 	struct cds_list_head dormant; /* tasks that are not enabled yet, in order */
 	struct pace *pace;	      /* NULL: no limit has concerned it yet */
+	/* For stall.h: its stalled tasks, and what the last check found. */
+	unsigned stalled;
+	uint32_t oldest_cmdsn;
+	uint64_t checked_ns;
+	bool hangs;
 };
 
 /* The session's task set on a LU, made on first use. NULL: no such LUN, or out of memory. */

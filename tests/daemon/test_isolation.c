@@ -569,7 +569,63 @@ static void test_hung_buffers(void)
 	daemon_stop();
 }
 
+/* A LUN that hangs holds all of a host's share of the buffers. */
+static void test_hung_share_of_buffers(void)
+{
+	enum { N = 40, LONG = 256 };
+	static uint8_t data[LONG * BLOCK];
+	struct wire *w;
+	struct io r;
+
+	start("limits: {buffers: 16M}\n", "backend: memory, size: 16M");
+	w = wire_open(NULL, 2);
+	for (unsigned i = 0; i < N; i++) {
+		io_read(&hung[i], 1, 0, LONG, data);
+		io_start(w, &hung[i]);
+	}
+	CU_ASSERT(io_wait(&hung[N - 1], WIRE_MS) && hung[N - 1].status == ST_FULL);
+	io_write(&r, 0, 0, LONG, data);
+	CU_ASSERT(io_good(w, &r));
+	daemon_remove("hang");
+	for (unsigned i = 0; i < N; i++)
+		CU_ASSERT(io_wait(&hung[i], WIRE_MS));
+	daemon_stop();
+}
+
+/* Ten LUNs hang, with more commands than the window has. */
+static void test_many_hung_luns(void)
+{
+	enum { HUNG = 10, N = 20 };
+	char luns[8192] = "      - {lun: 0, name: m0, backend: memory, size: 1M}\n";
+	struct wire *w;
+	struct io r;
+
+	daemon_touch("hang");
+	for (unsigned i = 1; i <= HUNG; i++)
+		snprintf(luns + strlen(luns), sizeof(luns) - strlen(luns),
+			 "      - {lun: %u, name: m%u, backend: memory, size: 1M, "
+			 "filters: \"fault:while=%s,hang\"}\n",
+			 i, i, daemon_path("hang"));
+	daemon_start("limits: {commands: 16}\n", luns, NULL);
+	w = wire_open(NULL, HUNG + 1);
+	for (unsigned i = 0; i < N; i++) {
+		io_write(&hung[i], 1 + i / 2, 8 * i, 8, bufs[i]);
+		io_start(w, &hung[i]);
+		for (uint64_t t = wire_now(); (int32_t)(w->maxcmdsn - w->cmdsn) < 0;) {
+			CU_ASSERT_FATAL(wire_now() - t < WIRE_MS);
+			(void)io_wait(&hung[0], 20);
+		}
+	}
+	io_read(&r, 0, 0, 8, in);
+	CU_ASSERT(io_good(w, &r));
+	daemon_remove("hang");
+	for (unsigned i = 0; i < N; i++)
+		CU_ASSERT(io_wait(&hung[i], WIRE_MS) && hung[i].status == ST_GOOD);
+	daemon_stop();
+}
+
 UNIT_MAIN("daemon isolation", UNIT(test_reads_memory), UNIT(test_writes_memory),
 	  UNIT(test_writes_file), UNIT(test_share), UNIT(test_share_spares_reservations),
 	  UNIT(test_lone_lun), UNIT(test_relogin), UNIT(test_sessions), UNIT(test_slow_reader),
-	  UNIT(test_ping_flood), UNIT(test_text_hoard), UNIT(test_buffers), UNIT(test_hung_buffers))
+	  UNIT(test_ping_flood), UNIT(test_text_hoard), UNIT(test_buffers), UNIT(test_hung_buffers),
+	  UNIT(test_hung_share_of_buffers), UNIT(test_many_hung_luns))

@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The command window of a session whose LUNs hang, or are only slow (target/net/stall.h). */
+#include "scsi/io.h"
+#include "tests/sim/cases.h"
+
+enum { WINDOW = 128 };
+
+static struct request *writes[WINDOW];
+
+static uint32_t free_slots(const struct client *c)
+{
+	return c->maxcmdsn + 1 - c->cmdsn;
+}
+
+/* Fills the window with writes that LUNs 0 and 1 hold. */
+static struct client *fill_window(void)
+{
+	struct client *a;
+
+	server_start((struct setup){ 0 });
+	a = client_login("a", 1, LUNS);
+	disk_hold(0, 1U << IO_WRITE);
+	disk_hold(1, 1U << IO_WRITE);
+	for (unsigned i = 0; i < WINDOW; i++)
+		writes[i] = send_write(a, i % 2, 8 * i, 1, 0x11);
+	return a;
+}
+
+static void release_all(void)
+{
+	disk_hold(0, 0);
+	disk_hold(1, 0);
+	for (unsigned i = 0; i < WINDOW; i++)
+		expect_good(writes[i]);
+}
+
+CASE(hung_luns_leave_a_quarter_of_the_window)
+{
+	struct client *a = fill_window();
+	struct request *unmap;
+
+	sim_run_on(1990 * MS);
+	expect_count("free slots before the check", free_slots(a), 0, 0);
+	sim_run_on(20 * MS);
+	expect_count("free slots", free_slots(a), WINDOW / 4, WINDOW / 4);
+	expect_answer("a write to a hung LUN", send_write(a, 0, 4000, 1, 1), SAM_TASK_SET_FULL, 0);
+	expect_good(send_pr_out(a, 0, REGISTER, 0, 0xa));
+	/* One long command does not make a LUN count as hung. */
+	disk_hold(2, 1U << IO_DISCARD);
+	unmap = send_unmap(a, 2, 4000, 1);
+	sim_run_on(5000 * MS);
+	expect_answer("a read from the healthy LUN", send_read(a, 2, 0, 1), SAM_GOOD, 0);
+	disk_hold(2, 0);
+	expect_good(unmap);
+	release_all();
+	expect_good(send_write(a, 0, 4000, 1, 1));
+	expect_count("free slots afterwards", free_slots(a), WINDOW, WINDOW);
+}
+
+/* Each write takes over a minute, and the host uses every slot that becomes free. */
+CASE(slow_luns_are_not_refused)
+{
+	struct client *a = fill_window();
+
+	for (unsigned i = 0; i < 40; i++) {
+		sim_run_on(500 * MS);
+		disk_release_oldest(i % 2);
+		expect_good(writes[i]);
+		expect_count("free slots", free_slots(a), 1, 1);
+		request_send(writes[i]);
+	}
+	release_all();
+}
+
+CASE(session_ends_with_stalled_commands)
+{
+	struct client *a = fill_window();
+
+	sim_run_on(3000 * MS);
+	client_vanish(a, true);
+	sim_run_on(3000 * MS);
+	disk_hold(0, 0);
+	disk_hold(1, 0);
+	expect_good(send_write(client_login("a", 1, LUNS), 0, 0, 1, 1));
+}
