@@ -702,9 +702,9 @@ also have mode 0640 and that user's primary group.
 	When off, the backing store is closed; see *lun offline* in *holdfast*(8). Default: on.
 
 *on_full:* _WORD_
-	The response to a write when the backing file system is full. With error, the write
-	fails immediately. With pause, it gets BUSY. Hosts then retry it for 30 seconds to three
-	minutes, and lose no data if space is freed in that time. Default: error.
+	The response to a write, WRITE SAME, UNMAP or copy when the backing file system is full.
+	With error, it fails immediately. With pause, it gets BUSY. Hosts then retry it for 30
+	seconds to three minutes, and lose no data if space is freed in that time. Default: error.
 
 *iops:* _NUMBER_
 	The maximum number of reads and writes per second on this LUN, summed over all hosts,

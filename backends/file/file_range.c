@@ -58,7 +58,7 @@ static void range_written(struct fileio *r)
 	uint64_t at = r->off + r->len;
 
 	if (r->result || at == io->off + io->len) {
-		backend_complete(io, r->result);
+		backend_complete(io, file_result(io->be->priv, io, r->result));
 		return;
 	}
 	r->off = at;
@@ -79,7 +79,7 @@ static void range_ended(struct fileio *r)
 		range_next(f, io);
 		return;
 	}
-	backend_complete(io, r->result);
+	backend_complete(io, file_result(io->be->priv, io, r->result));
 }
 
 /* Starts the next method to clear the range. io->step counts the methods tried. */

@@ -368,11 +368,34 @@ static void check_cached_writes_are_bounded(void)
 	backend_close(to);
 }
 
+static void check_zero_full(void)
+{
+	struct backend *fails = disk_at("m/fails", buffered);
+	struct backend *waits = disk_at("m/waits", (struct backend_options){ .pause_full = true });
+	const int fill = make("fill");
+	off_t end = 0;
+
+	while (!fallocate(fill, 0, end, MIB))
+		end += MIB;
+	CU_ASSERT_EQUAL(suite_io(fails, IO_ZERO, 0, SIZE, NULL), -ENOSPC);
+	CU_ASSERT_EQUAL(suite_io(waits, IO_ZERO, 0, SIZE, NULL), -EAGAIN);
+	/* As on a file system without fallocate(). */
+	((struct file *)waits->priv)->cannot |= FILE_NO_PUNCH | FILE_NO_ZERO_RANGE;
+	CU_ASSERT_EQUAL(suite_io(waits, IO_ZERO, 0, SIZE, NULL), -EAGAIN);
+	CU_ASSERT_EQUAL(suite_io(waits, IO_DISCARD, 0, SIZE, NULL), -EAGAIN);
+	CU_ASSERT_EQUAL(ftruncate(fill, 0), 0);
+	CU_ASSERT_EQUAL(suite_io(waits, IO_ZERO, 0, SIZE, NULL), 0);
+	close(fill);
+	backend_close(fails);
+	backend_close(waits);
+}
+
 static void test_reflink_xfs(void)
 {
 	if (shell("mkdir -p m && rm -f img && truncate -s 300M img && mkfs.xfs -q img && "
 		  "mount -o loop img m"))
 		SUITE_SKIP("no XFS (root, mkfs.xfs, and a kernel that has it)");
+	check_zero_full();
 	check_reflink();
 	check_clones(false);
 	check_cached_writes_are_bounded();
