@@ -698,6 +698,11 @@ also have mode 0640 and that user's primary group.
 	provisioned) file. Writes then cannot fail on a full file system, unless the file shares
 	blocks with a reflink copy or a snapshot. Default: off for data, on for a witness.
 
+	On XFS, clones and empty sparse files with direct I/O get an extent size hint of 1 MiB against
+	fragmentation. A small write to a hole, or to blocks shared with a snapshot, then takes up to
+	1 MiB. For another size, run *xfs_io -c "extsize 64k"* on the directory first. XFS cannot add
+	the hint to a file that has data.
+
 *online:* _SWITCH_
 	When off, the backing store is closed; see *lun offline* in *holdfast*(8). Default: on.
 

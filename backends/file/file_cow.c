@@ -15,6 +15,7 @@
 #include <sys/vfs.h>
 
 enum {
+	EXTENT_SIZE_HINT = 1 << 20,
 	EXTENTS = 256, /* for one FS_IOC_FIEMAP */
 	/* Older headers lack STATX_DIO_READ_ALIGN of Linux 6.14, and its field. */
 	READ_ALIGN_MASK = 0x20000,
@@ -98,6 +99,18 @@ uint32_t file_xfs_block(int fd)
 	struct statfs fs;
 
 	return !fstatfs(fd, &fs) && (unsigned)fs.f_type == MAGIC_XFS ? (uint32_t)fs.f_bsize : 0;
+}
+
+void file_hint_extent_size(int fd)
+{
+	struct fsxattr attr;
+
+	if (magic_of(fd) != MAGIC_XFS || ioctl(fd, FS_IOC_FSGETXATTR, &attr) < 0 ||
+	    attr.fsx_extsize || attr.fsx_nextents)
+		return;
+	attr.fsx_xflags |= FS_XFLAG_EXTSIZE;
+	attr.fsx_extsize = EXTENT_SIZE_HINT;
+	(void)ioctl(fd, FS_IOC_FSSETXATTR, &attr);
 }
 
 uint32_t file_reflink_align(int fd, bool *nocow)

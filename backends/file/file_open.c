@@ -361,6 +361,9 @@ static int file_prepare(struct backend *be, struct file *f)
 		return backend_fail(be, -ESTALE,
 				    "%s changed its size while the daemon waited for its lock",
 				    f->path);
+	/* Buffered writes are better off with delayed allocation, which the hint turns off. */
+	if (f->direct && !f->preallocate && !f->readonly && !f->device)
+		file_hint_extent_size(f->fd);
 	if (f->preallocate && !f->readonly && !f->device) {
 		/* This does not change existing data. It is quick if all blocks are allocated. */
 		cow = file_cow(f->fd);

@@ -70,6 +70,7 @@ static int fill(struct snapshot_reader *r, struct restore *t, const char *source
 	int err;
 
 	file_cow(t->fd); /* as for the file of any LUN */
+	file_hint_extent_size(t->fd);
 	file_set_created(t->fd);
 	if (ftruncate(t->fd, (off_t)t->size))
 		return snapshot_io_error(e, -errno, "create", t->name);

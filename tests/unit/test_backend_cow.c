@@ -4,6 +4,7 @@
  * btrfs is full, one that was only allocated cannot, and that is told before. And reflinks.
  */
 #include <fcntl.h>
+#include <linux/fs.h>
 #include <sched.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
@@ -390,12 +391,55 @@ static void check_zero_full(void)
 	backend_close(waits);
 }
 
+static struct fsxattr attributes(const struct backend *be)
+{
+	struct fsxattr attr = { 0 };
+
+	CU_ASSERT_EQUAL(ioctl(((struct file *)be->priv)->fd, FS_IOC_FSGETXATTR, &attr), 0);
+	return attr;
+}
+
+static uint32_t extent_size_hint(const char *name, struct backend_options o)
+{
+	struct backend *be = disk_at(name, o);
+	const uint32_t hint = attributes(be).fsx_extsize;
+
+	backend_close(be);
+	return hint;
+}
+
+static void check_extent_size(void)
+{
+	enum { PIECE = 65536 };
+	const struct backend_options direct = { .direct = DIRECT_ON };
+	struct backend *a = disk_at("m/a", direct), *b = disk_at("m/b", direct);
+	union io_answer answer;
+
+	/* The rest of the allocation is no data for GET LBA STATUS and snapshots. */
+	CU_ASSERT_EQUAL(put(a, 0, PIECE, 1), 0);
+	CU_ASSERT_EQUAL(suite_io_answer(a, IO_EXTENT, 0, 0, SIZE, NULL, &answer), 0);
+	CU_ASSERT(answer.extent.mapped && answer.extent.len == PIECE);
+	for (uint64_t off = 0; off < SIZE; off += PIECE)
+		CU_ASSERT(!put(a, off, PIECE, 1) && !put(b, off, PIECE, 1));
+	CU_ASSERT(attributes(a).fsx_nextents <= SIZE / MIB);
+	CU_ASSERT_EQUAL(suite_io(a, IO_DISCARD, 0, SIZE, NULL), 0);
+	CU_ASSERT_EQUAL(attributes(a).fsx_nextents, 0);
+	backend_close(a);
+	backend_close(b);
+
+	CU_ASSERT_EQUAL(extent_size_hint("m/empty", buffered), 0);
+	CU_ASSERT_EQUAL(extent_size_hint("m/empty", direct), MIB);
+	CU_ASSERT_EQUAL(shell("mkdir m/own && xfs_io -c 'extsize 4k' m/own"), 0);
+	CU_ASSERT_EQUAL(extent_size_hint("m/own/disk", direct), 4096);
+}
+
 static void test_reflink_xfs(void)
 {
 	if (shell("mkdir -p m && rm -f img && truncate -s 300M img && mkfs.xfs -q img && "
 		  "mount -o loop img m"))
 		SUITE_SKIP("no XFS (root, mkfs.xfs, and a kernel that has it)");
 	check_zero_full();
+	check_extent_size();
 	check_reflink();
 	check_clones(false);
 	check_cached_writes_are_bounded();
