@@ -26,8 +26,8 @@ static enum scsi_next write_same_start(struct scsi_cmd *c, const struct lu_value
 	uint64_t total;
 
 	/*
-	 * A thin LU accepts UNMAP even without LBPWS: a host may have read that bit before a restart,
-	 * and Linux stops discarding after this error. The blocks get the pattern in any case.
+	 * A thin LU accepts UNMAP even without LBPWS: a host may have read that bit before a
+	 * restart, and Linux stops discarding after this error. The blocks still get the pattern.
 	 */
 	if (c->cdb[1] & CDB_UNMAP && !lu_thin(v))
 		return scsi_bad_cdb(c, 1, 3);
