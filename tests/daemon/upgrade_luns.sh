@@ -6,7 +6,7 @@
 # shellcheck disable=SC2154 # variables of the sourced files
 # shellcheck source=tests/daemon/upgrade_disks_lib.sh
 . "$(dirname "$0")/upgrade_disks_lib.sh"
-CACHING=1a080800ff00 CACHE_ON=0812040000000000000000000000000000000000
+CACHING=1a080800ff00
 is_unreserved() { hf --json pr show "$1" && json '.reserve6 == null'; }
 descriptors() { find /proc/"$daemon"/fd -lname "$D/*.img" -o -lname '*.state' -o -lname '*.writers' -o -lname '*holdfast-memory*' | wc -l; }
 
@@ -128,15 +128,21 @@ ok "stores it" soon grep -qsF "$IQN:a" "${obstacle%.new}"
 end_daemon
 
 # A write may reach the cache after the flush that removes the inherited names has begun.
-flushes() { [ "$(grep -c 'event=fault lun=held' "$D/log")" -ge "$1" ]; }
-serve "      - {lun: 0, name: held, path: $D/held.img, size: 1M, write_cache: off, filters: \"fault:op=flush,hang,while=$D/hold\"}"
+# A killed daemon leaves a name. Its successors repeat that flush as long as it ends with EAGAIN.
+flushes() { grep -c 'event=fault lun=held' "$D/log"; }
+flushed_since() { [ "$(flushes)" -gt "$1" ]; }
+serve "      - {lun: 0, name: held, path: $D/held.img, size: 1M, filters: \"fault:op=flush,err=EAGAIN,while=$D/hold\"}"
 set_up ready 0
-set_up good modes_now 0 0 $CACHE_ON
-tell write 0 0 512
 touch "$D/hold"
-ok "an upgrade, after which the daemon flushes" eval 'upgrade && soon flushes 1'
-tell write 0 0 512 "&"
-ok "a write meanwhile has a flush of its own" soon flushes 2
+set_up soon good write 0 0 512
+end_daemon KILL
+set_up start "$D/a.yaml"
+log_in
+set_up ready 0
+set_up soon good write 0 0 512
+ok "an upgrade" upgrade
+ok "after which the daemon flushes" soon flushed_since "$(flushes)"
+ok "a write meanwhile has a flush of its own" told "status 08" write 0 0 512
 rm "$D/hold"
 end_daemon
 
