@@ -44,6 +44,7 @@
 #include "target/loop/notify.h"
 #include "target/snapshot/snapshot.h"
 #include "target/state/presence.h"
+#include "target/state/state_file.h"
 #include "target/state/state_watch.h"
 #include "target/stop.h"
 #include "target/upgrade/check.h"
@@ -244,7 +245,7 @@ static bool volume_taken(const struct config *cfg)
 {
 	int err;
 
-	mkdir(cfg->state_dir, 0700);
+	(void)state_make_dir(cfg->state_dir);
 	err = volume_watch(cfg->state_dir);
 	if (err)
 		log_error("event=volume dir=%s msg=\"this server cannot write to it: %s\"",

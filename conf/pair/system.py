@@ -64,9 +64,10 @@ def write(path: pathlib.Path, content: str | bytes, mode: int = 0o600, owner: st
         os.fchmod(file.fileno(), mode)
         os.fsync(file.fileno())
     new.replace(path)
-    directory = os.open(path.parent, os.O_RDONLY)
-    os.fsync(directory)
-    os.close(directory)
+    for parent in path.parent, path.parent.parent:  # the directory may be new, too
+        directory = os.open(parent, os.O_RDONLY)
+        os.fsync(directory)
+        os.close(directory)
 
 
 def agent_exists(provider: str, name: str) -> bool:

@@ -192,7 +192,7 @@ int versions_commit(struct versions *v, json_t *manifest)
 	if (!text || strlen(text) >= MANIFEST_MAX)
 		err = -EMSGSIZE;
 	else
-		err = state_replace(PATH_OF(v, name, ".pending"), text, strlen(text));
+		err = state_replace_durably(PATH_OF(v, name, ".pending"), text, strlen(text));
 	free(text);
 	err = err ?: versions_unlink(v, name, ".expired");
 	err = err ?: versions_rename(v, VERSION_INCOMING, ".qcow2", name, ".qcow2");
@@ -344,7 +344,7 @@ static void record_damage(const struct versions *v, json_t *version, const char 
 	json_put_string(version, "damaged", damage);
 	snprintf(line, sizeof(line), "%s\n", damage ?: "");
 	if (damage)
-		state_replace(PATH_OF(v, name, ".damaged"), line, strlen(line));
+		state_replace_durably(PATH_OF(v, name, ".damaged"), line, strlen(line));
 	else
 		versions_unlink(v, name, ".damaged");
 }

@@ -177,9 +177,7 @@ static ssize_t record_read(const char *file, char *text)
 
 static int record_write(const char *dir, const char *file, const char *text, size_t len)
 {
-	if (mkdir(dir, 0700) && errno != EEXIST)
-		return -errno;
-	return state_replace(file, text, len);
+	return state_make_dir(dir) ?: state_replace(file, text, len);
 }
 
 static void lu_record_path(const char *dir, const uint8_t uuid[16], char *file, size_t size)
@@ -287,6 +285,28 @@ int mark_put(const char *path, const char *state_dir, struct disk_mark *m)
 	lu_record_path(dir, m->uuid, file, sizeof(file));
 	return state_replace(file, text, len)
 		       ?: binding_claim(&(struct binding){ dir, m->uuid, m->lun, path, &st });
+}
+
+int mark_sync(const char *path, const char *state_dir)
+{
+	char dir[4096], file[4096];
+	struct stat st;
+	int fd, err;
+
+	if (stat(path, &st))
+		return -errno;
+	if (!S_ISREG(st.st_mode) || getxattr(path, attribute, NULL, 0) < 0) {
+		if (S_ISREG(st.st_mode) && errno != ENODATA && errno != EOPNOTSUPP)
+			return -errno;
+		record_path(path, state_dir, &st, dir, file, sizeof(file));
+		return state_sync_dir(file);
+	}
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (fd < 0)
+		return -errno;
+	err = fsync(fd) ? -errno : 0;
+	close(fd);
+	return err;
 }
 
 int mark_home_get(const struct mark_home *h, struct disk_mark *m, bool *copied)

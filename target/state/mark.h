@@ -67,6 +67,8 @@ bool mark_is_moved(const char *path, const char *state_dir, const uint8_t uuid[1
  * a mark that is older than the state does no harm. Returns 0 or -errno. May block.
  */
 int mark_put(const char *path, const char *state_dir, struct disk_mark *m);
+/* Makes the mark durable, for one that has replaced another tie. Returns 0 or -errno. May block. */
+int mark_sync(const char *path, const char *state_dir);
 
 /* How a disk that is neither a file nor a device keeps its mark itself. Both may block. */
 struct backend;

@@ -408,6 +408,11 @@ static int tie_make(const struct tie_lun *l, const uint8_t uuid[16], struct save
 		log_warn("event=lun_unmarked lun=%s path=%s msg=\"the disk cannot be marked: %s. "
 			 "If its reservations get lost, nobody will notice\"",
 			 l->name, LOG_Q(l->path ?: ""), strerror(-t->err));
+	err = stale && t->path ? mark_sync(t->path, t->state_dir) : 0;
+	if (err)
+		log_warn("event=lun_unmarked lun=%s path=%s msg=\"its new mark cannot be synced: "
+			 "%s. After a power failure it may have to be adopted again\"",
+			 l->name, LOG_Q(l->path), strerror(-err));
 	saved_watch(s, &t->watch);
 	return 0;
 }

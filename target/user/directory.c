@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "target/config/config_check.h"
+#include "target/state/state_file.h"
 
 static bool is_socket_file(const char *name, const char *socket)
 {
@@ -59,7 +60,8 @@ static bool give(const char *dir, const char *socket, uid_t uid, gid_t gid, mode
 	DIR *d;
 	int fd;
 
-	if (mkdir(dir, 0700) && errno != EEXIST)
+	errno = -state_make_dir(dir);
+	if (errno)
 		return false;
 	d = open_if_new(dir, socket);
 	if (!d)
@@ -67,7 +69,7 @@ static bool give(const char *dir, const char *socket, uid_t uid, gid_t gid, mode
 	fd = dirfd(d);
 	/* Others must still get through a directory such as /srv. */
 	ok = fd >= 0 && !fstat(fd, &st) && !fchmod(fd, (st.st_mode & ALLPERMS) | mode) &&
-	     !fchown(fd, uid, gid);
+	     !fchown(fd, uid, gid) && !fsync(fd);
 	rewinddir(d);
 	while (ok && (e = readdir(d)))
 		if (is_socket_file(e->d_name, socket))

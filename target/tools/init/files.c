@@ -17,6 +17,7 @@
 #include "target/config/config_look.h"
 #include "target/tools/init/connect.h"
 #include "target/state/mark.h"
+#include "target/state/state_file.h"
 #include "target/user/access.h"
 #include "target/user/directory.h"
 
@@ -282,7 +283,8 @@ bool init_create(const json_t *files, const struct config *c, struct txn_error *
 	char *dir = path_dir(config);
 	int fd;
 
-	if (mkdir(dir, 0700) && errno != EEXIST)
+	errno = -state_make_dir(dir);
+	if (errno)
 		cannot_create(e, dir);
 	else if (c->user)
 		give_directories(c, dir, e);
