@@ -1,18 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """As faults.py, for the commands that use a destination. The Nth call is one of the daemon or of `holdfast backup serve`."""
-import itertools
 import shutil
 
 from backup_fixture import BackupTest
 from command import main, soon
-from injector import FAIL, KILL, STRIDE, Injector
+from injector import MODES, Injector, sweep
+from power_cut import PowerCuts
 
 
-class Faults(BackupTest):
-    def preload(self):
-        self.injector = Injector(self.dir / "faults")
-        library, control = self.injector.environment
-        return [f"{super().preload()[0]}:{library.partition('=')[2]}", control]
+class Cases:
+    """In sweep(command, check), command() prepares and returns the arguments. check(succeeded) follows the fault and a restart."""
 
     def prepare(self):
         self.write_configuration()
@@ -27,22 +24,6 @@ class Faults(BackupTest):
         self.write(2, zero=True)
         self.backup()
         self.write(3)
-
-    def sweep(self, command, check):
-        """command() prepares and returns the arguments. check(succeeded) follows the fault and a crash."""
-        for mode in FAIL, KILL:
-            for nth in itertools.count(1 + mode * 5 % STRIDE, STRIDE):
-                self.prepare()
-                arguments = command()
-                self.injector.arm(mode, nth)
-                done = self.holdfast("backup", *arguments)
-                self.injector.disarm()
-                if not self.injector.hit():
-                    self.assertEqual(done.status, 0, done)
-                    break
-                with self.subTest(mode=mode, nth=nth, call=self.injector.hit(), outcome=done):
-                    self.crash()
-                    check(done.status == 0)
 
     def check_versions(self):
         for version in self.json("backup", "verify", "job")["versions"]:
@@ -98,6 +79,79 @@ class Faults(BackupTest):
             self.assert_data(self.dir / "data/copy.img", self.saved[self.newest])
 
         self.sweep(lambda: arguments, check)
+
+
+class Faults(Cases, BackupTest):
+    def preload(self):
+        self.injector = Injector(self.dir / "faults")
+        library, control = self.injector.environment
+        return [f"{super().preload()[0]}:{library.partition('=')[2]}", control]
+
+    def sweep(self, command, check):
+        def try_fault(victim, mode, nth):
+            self.prepare()
+            arguments = command()
+            self.injector.arm(MODES[mode], nth)
+            done = self.holdfast("backup", *arguments)
+            self.injector.disarm()
+            if not self.injector.hit():
+                self.assertEqual(done.status, 0, done)
+                return False
+            with self.subTest(case=f"{victim} {mode} {nth}", call=self.injector.hit(), outcome=done):
+                self.crash()
+                check(done.status == 0)
+            return True
+
+        sweep(self.id(), ["daemon"], try_fault)
+
+
+class Power(Cases, BackupTest):
+    def preload(self):
+        self.cuts = PowerCuts(self, self.dir, ("daemon.log", "time", "converted"))
+        return self.cuts.environment(super().preload())
+
+    def holdfast(self, *arguments):
+        return super().holdfast(*arguments, environment=self.cuts.environment())
+
+    def sweep(self, command, check):
+        def restart_and_check(ended):
+            self.newest, self.pages, self.saved = newest, dict(pages), dict(saved)
+            self.crash()
+            check(ended)
+
+        self.prepare()
+        self.daemon.process.terminate()  # so that the host has no unflushed writes to lose
+        self.log_out()
+        self.daemon.process.wait()
+        self.crash()
+        arguments = command()
+        newest, pages, saved = self.newest, self.pages, self.saved
+        self.cuts.sweep(lambda: self.text("backup", *arguments), restart_and_check, self.daemon.kill)
+
+    def test_damage_stays_known(self):
+        def check(ended):
+            self.crash()
+            self.assertIn(self.versions()[self.newest], ["damaged"] if ended else ["damaged", before])
+
+        self.prepare()
+        self.damage(self.newest, self.pages[16])
+        before = self.versions()[self.newest]
+        self.cuts.sweep(lambda: self.fails("damaged", "backup", "verify", "job"), check, self.daemon.kill)
+
+    def test_first_run(self):
+        def command():
+            shutil.rmtree(self.repository)
+            return "run", "job", "--force"
+
+        def check(succeeded):
+            self.saved = {}
+            if succeeded:
+                self.assertEqual(len(self.versions()), 1)
+            else:
+                self.backup("--force")
+            self.check_versions()
+
+        self.sweep(command, check)
 
 
 main()

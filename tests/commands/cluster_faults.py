@@ -29,13 +29,14 @@ class Operation:
     before: tuple = ()  # (gateway, command)
     after: tuple = ()  # (gateway, command): they bring the LUN back
     done_code: str = ""  # the error of a repeat when all is done
+    gateways: tuple = ("gw1",)  # those that work for it
 
 
 OFFLINE = (("gw2", "lun offline disk --force"), ("gw1", "lun offline disk --force"))
 REMOVED = (("gw2", "lun remove disk --force"), ("gw1", "lun remove disk --force"))
 OPERATIONS = [
-    Operation("cluster move disk gw2"),
-    Operation("cluster maintenance on"),
+    Operation("cluster move disk gw2", gateways=("gw1", "gw2")),
+    Operation("cluster maintenance on", gateways=("gw1", "gw2")),
     Operation("cluster maintenance off", (("gw1", "cluster maintenance on"),)),
     Operation("cluster redefine disk", OFFLINE, (("gw1", "lun online disk"),)),
     Operation("cluster forget gw2", (("gw2", "kill"),), done_code="refused"),
@@ -225,7 +226,7 @@ class Faults(CommandTest):
         self.assertEqual(self.run_command(operation), "", self.output)
         after = self.observe()
         self.assertNotEqual(before, after)
-        sweep(operation.command, ["command", *(g.name for g in self.running())], functools.partial(self.try_fault, operation, after))
+        sweep(operation.command, ["command", *operation.gateways], functools.partial(self.try_fault, operation, after))
 
 
 for row in OPERATIONS:

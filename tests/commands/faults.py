@@ -8,7 +8,8 @@ Both `holdfast` and the daemon take turns as the victim. Afterwards:
 - "nothing was changed" is true;
 - a repeat completes the command, and the result survives a crash.
 
-injector.py says how to try a sample, or one case.
+The class Power cuts the power instead (power_cut.py), which must leave the old or the new state. injector.py says how to try
+a sample, or one case.
 """
 import concurrent.futures
 import dataclasses
@@ -19,10 +20,12 @@ import re
 import shutil
 import signal
 import subprocess
+import unittest.mock
 
 import nexus
 from command import HANG_S, IQN, ISCSI_PORT, PROGRAMS, TARGET, CommandTest, main, soon
 from injector import FAIL, HOLD, MODES, UNDECIDED, Injector, sweep
+from power_cut import PowerCuts
 
 READ_BLOCK, READ_RESERVATION = "28000000000000000100", "5e010000000000001800"
 
@@ -35,6 +38,7 @@ class Operation:
     done_code: str = ""  # the error of a repeat when all is done
     repairs: tuple = ()  # the states of `disk` that it ends
     job: str = ""  # a command whose job is held until it has been cancelled
+    in_steps: tuple = ()  # the parts of observe() that a power cut may leave neither old nor new, until the repeat
 
 
 SNAPSHOT = ("snapshot create disk s",)
@@ -55,9 +59,13 @@ OPERATIONS = [
     Operation("snapshot create disk other s", done_code="refused"),
     Operation("snapshot delete disk@s", SNAPSHOT, done_code="not_found"),
     Operation("snapshot rollback disk@s --force --no-snapshot", (*SNAPSHOT, "write", "lun offline disk --force"), serves=False),
-    Operation("snapshot clone disk@s copy --force", SNAPSHOT, done_code="exists"),
+    Operation("snapshot clone disk@s copy --force", SNAPSHOT, done_code="exists",
+              in_steps=("configuration", "luns", "snapshots", "keys")),
     Operation("snapshot send disk@s data/stream --force", SNAPSHOT),
     Operation("snapshot receive data/received.img stream", (*SNAPSHOT, "snapshot send disk@s stream")),
+    Operation("snapshot receive data/received.img increment",
+              (*SNAPSHOT, "snapshot send disk@s stream", "snapshot receive data/received.img stream", "write", "snapshot create disk t",
+               "snapshot send disk@t increment --since s"), in_steps=("data",)),
     Operation(f"target add {IQN}:new hosts=b", done_code="exists"),
     Operation("target set kvm alias=x"),
     Operation("target remove new --force", (f"target add {IQN}:new hosts=b",), done_code="not_found"),
@@ -78,11 +86,13 @@ OPERATIONS = [
     Operation("backup set job every=2d", BACKUP),
     Operation("backup remove job", BACKUP, done_code="not_found"),
     Operation("lun recover disk", ("fail flush",), repairs=("failed",)),
-    Operation("lun adopt disk", ("register", "lose state"), done_code="refused", repairs=("lost_state", "strange_state")),
+    Operation("lun adopt disk", ("register", "lose state"), done_code="refused", repairs=("lost_state", "strange_state"),
+              in_steps=("luns",)),
     Operation("upgrade", ("edit",)),
     Operation("job cancel JOB", done_code="not_found", job="snapshot create disk s"),
     Operation("job cancel JOB", SNAPSHOT, done_code="not_found", job="snapshot clone disk@s copy --force"),
 ]
+WITHOUT_DAEMON = ("snapshot receive", "token ")  # it accesses no file for them
 # Commands that store nothing, and those that other tests interrupt.
 ELSEWHERE = re.compile(r".* (list|show|status|history|export|log|explain|base|script)|status|top|help|complete|doctor|import .*|"
                        r"session close|notify test|initiator forget|"
@@ -92,7 +102,7 @@ ELSEWHERE = re.compile(r".* (list|show|status|history|export|log|explain|base|sc
                        r"cluster .*")  # cluster_faults.py
 
 
-class Faults(CommandTest):
+class OperationTest(CommandTest):
     def configuration(self):
         other = f"      - {{lun: 1, name: other, path: {self.dir}/data/other.img, size: 1M}}\n"
         return super().configuration().replace(f"{self.dir}/disk.img", f"{self.dir}/data/disk.img") + other
@@ -100,9 +110,12 @@ class Faults(CommandTest):
     def setUp(self):
         self.make_directory()
         self.injectors = {name: Injector(self.dir / f"{name}.faults") for name in ("daemon", "command")}
-        self.make_daemon(self.injectors["daemon"].environment)
+        self.make_daemon(self.environment("daemon"))
         self.session = None
         self.addCleanup(self.log_out)
+
+    def environment(self, process):
+        return self.injectors[process].environment
 
     # ---- the host ----
 
@@ -149,7 +162,7 @@ class Faults(CommandTest):
         self.start_daemon()
         self.log_in()
 
-    def prepare(self, operation):
+    def new_server(self):
         self.kill_daemon()
         for path in self.dir.iterdir():
             if path.is_dir():
@@ -161,12 +174,18 @@ class Faults(CommandTest):
         (self.dir / "new-secret").write_text("fedcba9876543210\n")
         self.write_configuration()
         self.daemon.log.touch()
+
+    def start_and_write(self):
         self.restart()
         self.written = {}
         self.write(0, 0x11)
         self.write(1, 0x22)
         self.does(1, "register", "0xa1")
         self.does(1, "reserve", "0xa1", 5)
+
+    def prepare(self, operation):
+        self.new_server()
+        self.start_and_write()
         for step in operation.before:
             if step == "write":
                 self.write(0, 0x33)
@@ -228,7 +247,7 @@ class Faults(CommandTest):
         return {"configuration": re.sub(r"(uuid|cloning): [-\w\"]+", r"\1", self.config.read_text()), "luns": luns, "snapshots": snapshots,
                 "keys": keys, "data": data, "stream": [path.stat().st_size for path in self.dir.glob("data/stream")],
                 "hosts": self.request(cmd="host list"), "targets": self.request(cmd="target list"),
-                "tokens": [path.name for path in self.dir.glob("state/api/*.token")]}
+                "tokens": [(path.name, path.stat().st_size) for path in self.dir.glob("state/api/*.token")]}
 
     def settled(self):
         """None while a job is held, which may have locked the list of snapshots."""
@@ -259,13 +278,23 @@ class Faults(CommandTest):
         """Returns the code of its error: "" after a success."""
         words = operation.command.replace("DIR", str(self.dir)).replace("JOB", self.job).split()
         with concurrent.futures.ThreadPoolExecutor() as pool:
-            command = pool.submit(self.bare, "--socket", self.socket, "--json", *words, environment=self.injectors["command"].environment)
+            command = pool.submit(self.bare, "--socket", self.socket, "--json", *words, environment=self.environment("command"))
             soon(lambda: command.done() or not self.is_held())
             if not self.is_held():
                 self.injectors["daemon"].release()
         self.output = command.result()
         return self.output.code()
 
+    def before_and_after(self, operation):
+        self.prepare(operation)
+        before = self.settled()
+        self.assertEqual(self.run_command(operation), "", self.output)
+        after = self.settled()
+        self.assertNotEqual(before, after)
+        return before, after
+
+
+class Faults(OperationTest):
     def has_ended(self, operation, mode, code):
         if operation.command != "upgrade":
             return mode == "kill" and self.daemon.process.wait(HANG_S) == -signal.SIGKILL
@@ -308,13 +337,86 @@ class Faults(CommandTest):
         return True
 
     def sweep(self, operation):
-        self.prepare(operation)
-        before = self.settled()
-        self.assertEqual(self.run_command(operation), "", self.output)
-        after = self.settled()
-        self.assertNotEqual(before, after)
-        sweep(operation.command, self.injectors, functools.partial(self.try_fault, operation, before, after))
+        before, after = self.before_and_after(operation)
+        victims = ["command"] if operation.command.startswith(WITHOUT_DAEMON) else self.injectors
+        sweep(operation.command, victims, functools.partial(self.try_fault, operation, before, after))
         self.restart()
+
+
+class PowerTest:
+    def make_directory(self):
+        super().make_directory()
+        self.cuts = PowerCuts(self, self.dir, ("daemon.log", "daemon.faults", "command.faults"))
+
+    def environment(self, process):
+        return self.cuts.environment(super().environment(process))
+
+    def boot(self):
+        self.restart()
+        for name, lun in self.luns().items():
+            if lun["state"] == "lost_writes":  # the host is listed as a writer until a moment after its flush
+                self.text("lun", "recover", name)
+        soon(lambda: all(lun["state"] != "lost_writes" for lun in self.luns().values()))
+
+    def check(self, operation, before, after, ended):
+        self.boot()
+        state = self.settled()
+        self.check_host(operation.serves and not operation.repairs)
+        if not ended:
+            for part in state.keys() - set(operation.in_steps):
+                self.assertIn(state[part], (before[part], after[part]), part)
+            self.assertIn(self.run_command(operation), ("", operation.done_code), self.output)
+            state = self.settled()
+        self.assertEqual(state, after)
+        self.check_host(operation.serves)
+        if operation.command.startswith("lun delete"):
+            self.assertEqual([*self.dir.glob("data/disk*"), *self.dir.glob(f"state/lu-{self.uuid.replace('-', '')}*")], [])
+        elif operation.command.startswith("lun rename"):
+            self.assertEqual(self.luns()["renamed"]["uuid"], self.uuid)
+        elif operation.command.startswith("snapshot rollback"):
+            self.text("lun", "online", "disk", "--force")
+            self.boot()
+            self.assertEqual(self.ask(0, READ_BLOCK), "11" * 512)
+
+    def sweep(self, operation):
+        before, after = self.before_and_after(operation)
+        self.prepare(operation)
+        self.uuid = self.luns()["disk"].get("uuid")
+        self.cuts.sweep(lambda: self.assertEqual(self.run_command(operation), "", self.output),
+                        functools.partial(self.check, operation, before, after), self.kill_daemon)
+
+    def test_first_start(self):
+        uuids = {}
+
+        def start():
+            self.start_and_write()
+            uuids.update({name: lun["uuid"] for name, lun in self.luns().items()})
+
+        def check(ended):
+            self.boot()
+            self.assertEqual([lun["state"] for lun in self.luns().values()], ["ready"] * 2)
+            if ended:
+                self.assertEqual({name: lun["uuid"] for name, lun in self.luns().items()}, uuids)
+                self.check_host(True)
+
+        self.new_server()
+        self.cuts.sweep(start, check, self.kill_daemon)
+
+
+class Power(PowerTest, OperationTest):
+    pass
+
+
+class FailoverPower(PowerTest, OperationTest):
+    """The daemon wants its files on a volume, and starts with applied.yaml."""
+
+    def setUp(self):
+        with unittest.mock.patch("tempfile.tempdir", "/dev/shm"):
+            super().setUp()
+        self.daemon.command += ("--failover",)
+
+    def test_change(self):
+        self.sweep(Operation("initiator deny kvm b", ("initiator allow kvm b",)))
 
 
 class Table(CommandTest):
@@ -323,7 +425,11 @@ class Table(CommandTest):
             self.assertTrue(ELSEWHERE.fullmatch(name) or any(f"{o.command} ".startswith(f"{name} ") for o in OPERATIONS), name)
 
 
-for index, row in enumerate(OPERATIONS):
-    setattr(Faults, f"test_{'_'.join(row.command.split()[:2])}_{index}", lambda self, row=row: self.sweep(row))
+def add_tests():
+    for index, row in enumerate(OPERATIONS):
+        for cases in [Faults] if row.job else [Faults, Power]:  # a cut ends a job, too
+            setattr(cases, f"test_{'_'.join(row.command.split()[:2])}_{index}", lambda self, row=row: self.sweep(row))
 
+
+add_tests()
 main()

@@ -18,6 +18,7 @@ UNDECIDED = {"killed", "unreachable", "timeout", "unfinished"}
 def sweep(name, victims, try_fault, modes=tuple(MODES)):
     """Calls try_fault(victim, "fail" or "kill", N) for rising N, until it returns False because there are fewer calls.
 
+    Fails if a victim makes no call at all.
     HF_STRIDE=K tries only each Kth N. HF_CASE="daemon kill 17" tries one.
     """
     if case := os.getenv("HF_CASE"):
@@ -26,9 +27,10 @@ def sweep(name, victims, try_fault, modes=tuple(MODES)):
         return
     for victim, mode in itertools.product(victims, modes):
         # The commands share most of their calls, so each begins at another one.
-        for nth in itertools.count(1 + zlib.crc32(f"{name} {MODES[mode]}".encode()) % STRIDE, STRIDE):
-            if not try_fault(victim, mode, nth):
-                break
+        first = nth = 1 + zlib.crc32(f"{name} {MODES[mode]}".encode()) % STRIDE
+        while try_fault(victim, mode, nth):
+            nth += STRIDE
+        assert nth > first or try_fault(victim, mode, 1), f"{name}: no fault was injected: {victim} {mode}"
 
 
 class Injector:

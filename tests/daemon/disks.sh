@@ -372,6 +372,7 @@ crash_command() {
 		step "step $n: a killed add does not block the next" [ "$(field a state)" = ready ]
 		does lun delete a --force
 	done
+	step "adding has steps" [ $n -gt 2 ]
 }
 
 # The daemon is killed with it.

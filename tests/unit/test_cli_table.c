@@ -293,9 +293,15 @@ static void test_views_of_nothing(void)
 							   cli_show_pr,	    cli_show_cluster };
 
 	for (unsigned i = 0; i < sizeof(views) / sizeof(views[0]); i++) {
-		free(printed(views[i], "{}"));
-		free(printed(views[i], "[]"));
-		free(printed(views[i], "{\"luns\": [{}], \"sessions\": [{}], \"reactors\": [{}]}"));
+		char *empty = printed(views[i], "{}"), *array = printed(views[i], "[]");
+		char *rows = printed(views[i],
+				     "{\"luns\": [{}], \"sessions\": [{}], \"reactors\": [{}]}");
+
+		CU_ASSERT_STRING_EQUAL(empty, array);
+		CU_ASSERT(!strstr(empty, "(null)") && !strstr(rows, "(null)"));
+		free(empty);
+		free(array);
+		free(rows);
 	}
 }
 
