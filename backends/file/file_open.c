@@ -474,6 +474,8 @@ static int file_inherit(struct backend *be, struct file *f, struct backend_hando
 	f->fd = h->fd;
 	if (!h->reconfigured)
 		be->caps = h->caps;
+	if (S_ISBLK(st.st_mode))
+		blockdev_caps_inherit(st.st_rdev, &be->caps);
 	r = identity_read(be, f, &st) ?: h->reconfigured ? file_settle(be, f) : file_ready(be, f);
 	be->inherited = !r;
 	if (r)
