@@ -252,7 +252,8 @@ and *--check* fails. This also applies to read-only LUNs.
 - ZFS volumes are recognized by their name, and loop devices by their file.
 - A disk without any identifier, or with a default such as QEMU's QM00001, is recognized by its
   partition UUID or its bus address. Without these, only a smaller disk is refused. Give each
-  virtual disk a unique serial number, the same on both servers.
+  virtual disk a unique serial number, the same on both servers. SCSI disks that share one are
+  told apart by their bus address.
 
 A LUN learns identifiers that appear later, as after a kernel update. It refuses a disk that has
 another value for a recorded identifier, or has none of them.

@@ -169,7 +169,7 @@ static bool matches(const char *text, const char *patterns)
 
 static bool is_hint(const struct line *l)
 {
-	return matches(l->kind, "partuuid|port@*|size|start");
+	return matches(l->kind, "partuuid|port@*|slot@*|duplicate|size|start");
 }
 
 /* QEMU numbers ATA disks by their slot, and USB bridges often have a constant. */
@@ -276,6 +276,20 @@ static enum device_match compare_hints(const struct device_id *was, const struct
 	return identified ? DEVICE_OTHER : otherwise;
 }
 
+/* For devices whose identifiers agree. */
+static enum device_match compare_slots(const struct device_id *was, const struct device_id *now,
+				       char kind[DEVICE_KIND_MAX])
+{
+	struct line a, b;
+
+	if (!find_line(was, "duplicate", &a) && !find_line(now, "duplicate", &b))
+		return DEVICE_SAME;
+	for (const char *at = now->text; next_line(&at, &b);)
+		if (after(b.kind, "slot@") && find_line(was, b.kind, &a) && !are_equal(&a, &b))
+			return contradiction(&b, kind);
+	return DEVICE_SAME;
+}
+
 enum device_match device_id_compare(const struct device_id *was, const struct device_id *now,
 				    char kind[DEVICE_KIND_MAX])
 {
@@ -296,7 +310,8 @@ enum device_match device_id_compare(const struct device_id *was, const struct de
 		if (is_conclusive(&b))
 			break;
 	}
-	return match == DEVICE_SAME ? match : compare_hints(was, now, match, kind);
+	return match == DEVICE_SAME ? compare_slots(was, now, kind)
+				    : compare_hints(was, now, match, kind);
 }
 
 void device_id_learn(struct device_id *id, const struct device_id *was)
@@ -504,16 +519,49 @@ static void read_attributes(struct reading *r)
 		add(r, "wwid", wwid);
 }
 
+static bool other_disk_has_serial(dev_t disk, const char *serial)
+{
+	char text[DEVICE_VALUE_MAX], *rest;
+	FILE *f = fopen("/proc/partitions", "re");
+	bool found = false;
+
+	if (!f)
+		return false;
+	while (!found && fgets(text, sizeof(text), f)) {
+		const unsigned ma = (unsigned)strtoul(text, &rest, 10);
+		const dev_t dev = makedev(ma, (unsigned)strtoul(rest, NULL, 10));
+
+		found = dev != disk && scsi_serial(dev, "device/vpd_pg80", text, sizeof(text)) &&
+			!strcmp(text, serial);
+	}
+	(void)fclose(f);
+	return found;
+}
+
+static void read_port(struct reading *r, const char *prefix)
+{
+	char text[DEVICE_VALUE_MAX], kind[DEVICE_KIND_MAX];
+	const int len = snprintf(kind, sizeof(kind), "%s@", prefix);
+
+	if (udev_line(r->disk, "E:ID_PATH=", text, sizeof(text)) &&
+	    !gethostname(kind + len, HOST_NAME_MAX + 1) && !strpbrk(kind, " \t\n"))
+		add(r, kind, text);
+}
+
 static void read_hints(struct reading *r, dev_t dev)
 {
-	char text[DEVICE_VALUE_MAX], kind[DEVICE_KIND_MAX] = "port@";
+	char text[DEVICE_VALUE_MAX];
 
 	if (udev_line(dev, "E:ID_PART_ENTRY_UUID=", text, sizeof(text)) ||
 	    sysfs_line(dev, "uevent", "PARTUUID=", text, sizeof(text)))
 		add_line(r->id, "partuuid", text);
-	if (udev_line(r->disk, "E:ID_PATH=", text, sizeof(text)) &&
-	    !gethostname(kind + strlen(kind), HOST_NAME_MAX + 1) && !strpbrk(kind, " \t\n"))
-		add(r, kind, text);
+	read_port(r, "port");
+	if (!device_id_is_anonymous(r->id) && has_at_most_serial(r->id) &&
+	    scsi_serial(r->disk, "device/vpd_pg80", text, sizeof(text))) {
+		read_port(r, "slot");
+		if (other_disk_has_serial(r->disk, text))
+			add_line(r->id, "duplicate", "serial");
+	}
 	(void)snprintf(text, sizeof(text), "%llu", number_attribute(dev, "size"));
 	add_line(r->id, "size", text);
 }

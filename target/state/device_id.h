@@ -21,6 +21,11 @@
  *	port@HOST	where it is attached to that server
  *	size		in sectors of 512 bytes
  *
+ * SCSI disks that have only a serial number may share it. They have two more kinds:
+ *
+ *	duplicate	another disk has, or once had, this serial number
+ *	slot@HOST	as port@HOST; it must agree if there is a duplicate
+ *
  * Last comes "start": the offset in bytes of a partition or loop device in what is below it.
  *
  * These texts are stored (binding.h), so a kind never changes its meaning. Any thread.

@@ -47,7 +47,8 @@ FILE *wrap_fopen(const char *path, const char *mode)
 {
 	const size_t header = strstr(path, "vpd_pg80") ? 4 : 0;
 
-	if (fnmatch("/sys/*", path, 0) && fnmatch("/run/udev/*", path, 0))
+	if (fnmatch("/sys/*", path, 0) && fnmatch("/run/udev/*", path, 0) &&
+	    fnmatch("/proc/partitions", path, 0))
 		return real_fopen(path, mode);
 	for (const char *const *file = present->files; *file; file += 2)
 		if (!fnmatch(file[0], path, 0))
@@ -300,13 +301,31 @@ static void test_records_of_0_4_0(void)
 #define QM "wwid t10.ATA     QEMU HARDDISK   QM00001  \n"
 	const struct device *scsi = DISK(PG80("csv1"), SLOT("1", "9"));
 
-	CU_ASSERT(rewrites("size 8\n", scsi, "serial csv1\nsize 9\n"));
-	CU_ASSERT(rewrites("port@a 1\nsize 9\n", scsi, "serial csv1\nsize 9\n"));
-	CU_ASSERT(rewrites("serial csv1\n", scsi, "serial csv1\nsize 9\n"));
+	CU_ASSERT(rewrites("size 8\n", scsi, "serial csv1\nslot@a 1\nsize 9\n"));
+	CU_ASSERT(rewrites("port@a 1\nsize 9\n", scsi, "serial csv1\nslot@a 1\nsize 9\n"));
+	CU_ASSERT(rewrites("serial csv1\n", scsi, "serial csv1\nslot@a 1\nsize 9\n"));
 	CU_ASSERT(rewrites("naa 5001\n", DISK(WWID("naa.5001"), PG80("1"), SLOT("1", "9")),
 			   "naa 5001\nserial 1\n"));
 	CU_ASSERT(rewrites(QM, DISK(ATA("QM00001"), SLOT("1", "9")),
 			   "serial QM00001\n" QM "port@a 1\nsize 9\n"));
+}
+
+static void test_duplicate_serial(void)
+{
+#define BESIDE(other, port)                                                                 \
+	DISK(PG80("csv1"), SLOT(port, "8"), "*/8:16/device/vpd_pg80", ("\0\200\0\n" other), \
+	     "/proc/partitions", "major minor\n\n 8 0 4 sda\n 8 16 4 sdb\n")
+	static const char stored[] = "serial csv1\nslot@a 1\nduplicate serial\nsize 8\n";
+
+	CU_ASSERT(same(BESIDE("csv2", "1"), BESIDE("csv2", "2")));
+	CU_ASSERT(same(BESIDE("csv2", "1"), BESIDE("csv1", "1")));
+	CU_ASSERT(!same(BESIDE("csv2", "1"), BESIDE("csv1", "2")));
+	CU_ASSERT(rewrites("port@a 1\nsize 8\n", BESIDE("csv1", "1"), stored));
+	CU_ASSERT(rewrites(stored, BESIDE("csv1", "1"), stored));
+	/* Either disk may be missing for a while. */
+	CU_ASSERT_EQUAL(offer(BESIDE("csv2", "1"), true), 0);
+	CU_ASSERT_EQUAL(offer(BESIDE("csv2", "2"), false), -EMEDIUMTYPE);
+	CU_ASSERT_PTR_NOT_NULL(strstr(err, "(found slot@a 2; expected slot@a 1)"));
 }
 
 static void test_format_1(void)
@@ -372,6 +391,7 @@ int main(void)
 		UNIT(test_serial_on_one_server),
 		UNIT(test_shared_identifiers),
 		UNIT(test_records_of_0_4_0),
+		UNIT(test_duplicate_serial),
 	};
 	int failed;
 
