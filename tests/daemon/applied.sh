@@ -252,6 +252,12 @@ printf '%2048sapplied 1\n' b > "$D/m/state/server"
 set_up on a
 ok "and the tag" fell_back "two one"
 finish TERM
+stamp=$(head -n 1 "$D/m/state/applied.stopped")
+printf '%s -\ntagged\n' "${stamp% *}" > "$D/m/state/applied.stopped"
+start_0_3_0
+set_up on b
+ok "and the line that says that there was a tag" luns_are "one two"
+finish TERM
 
 # ---- a missing device ----------------------------------------------------------------------------
 configure

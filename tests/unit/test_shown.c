@@ -60,6 +60,7 @@ static void test_format_1(void)
 		{ DISK " d\n", SHOWN_KNOWN | SHOWN_NO_CACHE | SHOWN_READONLY },
 		{ DISK " 13\n", SHOWN_KNOWN | SHOWN_WRITE_CACHE | SHOWN_THIN },
 		{ DISK " 21\n", SHOWN_KNOWN | SHOWN_COPY_OFFLOAD },
+		{ DISK " 51\n", SHOWN_KNOWN | SHOWN_THIN | SHOWN_NO_LBPRZ },
 	};
 	char path[128];
 
