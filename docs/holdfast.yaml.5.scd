@@ -641,9 +641,10 @@ also have mode 0640 and that user's primary group.
 	When off, each write is durable before it is acknowledged, and several times slower. With
 	*holdfastd --failover*, it is always off. Default: on for data, off for a witness.
 
-	A host may not notice that the cache was turned on, here or by MODE SELECT. So on a LUN whose
-	cache has ever been off, each write of a session is durable until that session has flushed
-	new writes four times. Linux begins to flush after a rescan of the disk.
+	A host may not notice that the cache was turned on, here or by MODE SELECT, or a reservation
+	may keep it from reading the caching mode page. On a LUN where either has ever happened, each
+	write of a session is durable until that session has flushed new writes four times. Linux
+	begins to flush after a rescan of the disk.
 
 *block_size:* _WORD_
 	The logical block size in bytes: 512 or 4096. Default: 512.
@@ -701,7 +702,10 @@ also have mode 0640 and that user's primary group.
 	On XFS, clones and empty sparse files with direct I/O get an extent size hint of 1 MiB against
 	fragmentation. A small write to a hole, or to blocks shared with a snapshot, then takes up to
 	1 MiB. For another size, run *xfs_io -c "extsize 64k"* on the directory first. XFS cannot add
-	the hint to a file that has data.
+	the hint to a file that has data, such as one from *snapshot receive*. Space that it has set
+	aside for writes to shared blocks, at most the LUN's size, counts as used, also against
+	*reserve*. It can outlast UNMAP and the snapshot; *xfs_spaceman -c "prealloc -s"* _MOUNT_
+	frees it.
 
 *online:* _SWITCH_
 	When off, the backing store is closed; see *lun offline* in *holdfast*(8). Default: on.

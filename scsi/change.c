@@ -296,6 +296,15 @@ static void change_copy_offload(const struct lu_value *old, const struct lu_requ
 		event_set(next, fx, UA_INQUIRY_CHANGED, rq->seq, NULL);
 }
 
+static void change_wce_unread(const struct lu_value *old, const struct lu_request *rq,
+			      struct lu_value *next, struct lu_fx *fx)
+{
+	next->wce_changed = true;
+	fx->changed = !old->wce_changed;
+	fx->persist = fx->changed && !old->not_ready;
+	fx->refusable = false;
+}
+
 /* clang-format off */
 static change_fn *const change_kinds[] = {
 	[LU_CHANGE_CMD]			= change_cmd,
@@ -312,6 +321,7 @@ static change_fn *const change_kinds[] = {
 	[LU_CHANGE_OWED]		= change_owed,
 	[LU_CHANGE_TARGET]		= change_target,
 	[LU_CHANGE_COPY_OFFLOAD]	= change_copy_offload,
+	[LU_CHANGE_WCE_UNREAD]		= change_wce_unread,
 };
 /* clang-format on */
 

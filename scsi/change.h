@@ -33,6 +33,7 @@ enum lu_change_kind {
 	/* The administrator switches copy offload: rq->copy_offload. */
 	LU_CHANGE_COPY_OFFLOAD,
 	LU_CHANGE_RELAY, /* a command for the gateway that serves the LU; never for lu_change() */
+	LU_CHANGE_WCE_UNREAD, /* a reservation kept a host from reading the caching mode page */
 };
 
 /* Tells which initiators the configuration restricts to reading a LU. has == NULL: none. */

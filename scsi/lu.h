@@ -122,7 +122,7 @@ struct lu_value {
 	struct lu_active active;
 	struct lu_modes modes, saved; /* current and saved values */
 	struct lu_modes defaults;     /* as configured */
-	bool wce_changed; /* ever, so a host may take WCE for 0: see gate.write_through */
+	bool wce_changed; /* ever, or a host could not read WCE: see gate.write_through */
 	const struct lu_ident *id;
 	const struct scsi_target *target;
 	uint64_t stored; /* version of the saved state */

@@ -17,6 +17,7 @@ enum {
 	OPCODE_MODE_SENSE_10 = 0x5a,
 	OPCODE_PR_IN = 0x5e,
 	OPCODE_PR_OUT = 0x5f,
+	PAGE_CACHING = 0x08, /* byte 2 of MODE SENSE, for the current values */
 };
 
 /* runner_ops.recall, if this reactor has lent memory since it last changed a medium. */
@@ -401,6 +402,32 @@ __attribute__((noinline)) static void report_failed_flush(struct runner *r)
 	lu_change_submit(r->cmd.gate->view->lu, ch);
 }
 
+static bool is_mode_sense(uint8_t opcode)
+{
+	return opcode == OPCODE_MODE_SENSE_6 || opcode == OPCODE_MODE_SENSE_10;
+}
+
+/*
+ * r has a reservation conflict. If Linux cannot read the caching page at a scan, it assumes that
+ * there is no cache, and never flushes. NOT READY is harmless: READ CAPACITY fails, too, so the
+ * host has to scan again before it can write. True: r waits until home has saved that.
+ */
+__attribute__((noinline)) static bool report_unread_wce(struct runner *r)
+{
+	const uint8_t *cdb = r->cmd.scsi.cdb;
+	struct lun_gate *g = r->cmd.gate;
+
+	if (!g || !is_mode_sense(cdb[0]) || cdb[2] != PAGE_CACHING || !g->view->value->v.modes.wce)
+		return false;
+	g->g.flushes = 0;
+	g->g.write_through = true;
+	if (g->view->value->v.wce_changed)
+		return false;
+	request_new(r, RUNNER_REPORTING)->rq.kind = LU_CHANGE_WCE_UNREAD;
+	lu_change_submit(g->view->lu, &r->change);
+	return true;
+}
+
 /*
  * An initiator may have given up a change, perhaps with its session, and now asks what became of
  * it. The answer must not change a moment later. True: r waits for such changes.
@@ -437,7 +464,8 @@ static void run(struct runner *r, enum scsi_event ev)
 		next = scsi_step(&r->cmd.scsi, g ? &g->view->value->v : NULL, g ? &g->g : NULL, ev);
 		switch (next) {
 		case SCSI_COMPLETE:
-			runner_complete(r);
+			if (r->cmd.scsi.status != SAM_RESERVATION_CONFLICT || !report_unread_wce(r))
+				runner_complete(r);
 			return;
 		case SCSI_BUFFERS:
 			if (!need_buffers(r, false))
@@ -483,9 +511,7 @@ void runner_start(struct runner *r)
 	const uint8_t opcode = r->cmd.scsi.cdb[0];
 
 	assert(r->state == RUNNER_NEW);
-	if ((opcode == OPCODE_PR_IN || opcode == OPCODE_MODE_SENSE_6 ||
-	     opcode == OPCODE_MODE_SENSE_10) &&
-	    await_own_changes(r))
+	if ((opcode == OPCODE_PR_IN || is_mode_sense(opcode)) && await_own_changes(r))
 		return;
 	run(r, SCSI_EV_ARRIVED);
 }

@@ -43,7 +43,7 @@ enum runner_state {
 	RUNNER_CHANGING,       /* its change, at the LU's home */
 	RUNNER_FORWARDED,      /* the gateway that owns the LU */
 	RUNNER_COPYING,	       /* runner_copied() */
-	RUNNER_REPORTING,      /* home, which learns that its flush has failed */
+	RUNNER_REPORTING,      /* home, which learns that its flush or MODE SENSE has failed */
 	RUNNER_LOST,	       /* an abort: see runner_ops.lost */
 	RUNNER_DONE,
 };

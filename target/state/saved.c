@@ -9,8 +9,8 @@
  *	unit attentions
  *
  * The lower half of the byte "modes" has the saved mode values; the upper half has the current ones
- * if bit 3 of the flags is set. Bit 4 says that WCE has ever changed; versions up to 0.4.0 ignore
- * it. pr/image.c has the format of the PR image.
+ * if bit 3 of the flags is set. Bit 4 says that WCE may be taken for 0; versions up to 0.4.0
+ * ignore it. pr/image.c has the format of the PR image.
  *
  * The unit attentions (ua_saved.c) are there if bit 2 of the flags is set. They have a length and a
  * checksum of their own: a version of Holdfast that does not know them reads the rest.

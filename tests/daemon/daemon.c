@@ -258,7 +258,7 @@ void daemon_restart(void)
 		prctl(PR_SET_PDEATHSIG, SIGKILL);
 		dup2(fd, 1);
 		dup2(fd, 2);
-		execl(program, "holdfastd", "--config", d->config, (char *)NULL);
+		execl(program, "holdfastd", "--config", d->config, d->option, (char *)NULL);
 		fprintf(stderr, "%s: %s\n", program, strerror(errno));
 		_exit(127);
 	}

@@ -4,6 +4,7 @@
  * that were under way when somebody turned the cache on, and those of a host that has not noticed.
  */
 #include <signal.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "tests/daemon/control.h"
@@ -257,6 +258,82 @@ static void test_turned_on_by_other_host(void)
 	daemon_stop();
 }
 
+static void test_turned_on_while_offline_and_renamed(void)
+{
+	struct wire *w = start_with(
+		"write_cache: off, online: on, uuid: 0a0b0c0d-0000-4000-8000-000000000001");
+
+	daemon_edit("online: on", "online: off");
+	daemon_reload();
+	daemon_edit("write_cache: off", "write_cache: on");
+	daemon_edit("name: m0", "name: m1");
+	daemon_reload();
+	daemon_edit("online: off", "online: on");
+	daemon_reload();
+	expect_write_through(w);
+	daemon_stop();
+}
+
+/* A host scans a new number, but may still have its device for the old one. */
+static void test_turned_on_at_another_number(void)
+{
+	CU_ASSERT_FALSE(has_cache(start_with("write_cache: off")));
+	daemon_stop();
+	daemon_edit("write_cache: off", "write_cache: on");
+	daemon_edit("lun: 0", "lun: 1");
+	daemon_restart();
+	daemon_edit("lun: 1", "lun: 0");
+	expect_write_through(crash());
+	daemon_stop();
+}
+
+/* --failover refuses a configuration on the root file system. */
+__attribute__((constructor)) static void use_other_file_system(void)
+{
+	setenv("TMPDIR", "/dev/shm", 1);
+}
+
+static void test_turned_on_by_leaving_failover(void)
+{
+	wire_daemon.option = "--failover";
+	CU_ASSERT_FALSE(has_cache(start_with("online: on")));
+	wire_daemon.option = NULL;
+	expect_write_through(crash());
+	daemon_stop();
+}
+
+/* MODE SENSE(6) under another host's RESERVE(6). */
+static void sense_in_conflict(struct wire *w, struct wire *holder, uint8_t page)
+{
+	static uint8_t data[4];
+	struct io io = { .attr = ATTR_SIMPLE, .cdb = { 0x16 } };
+
+	CU_ASSERT(io_good(holder, &io));
+	io_sense(&io, 0, data, sizeof(data));
+	io.cdb[0] = 0x1a;
+	io.cdb[2] = page;
+	CU_ASSERT(io_run(w, &io) && io.status == ST_CONFLICT);
+	io = (struct io){ .attr = ATTR_SIMPLE, .cdb = { 0x17 } };
+	CU_ASSERT(io_good(holder, &io));
+}
+
+static void test_scanned_under_reservation(void)
+{
+	struct wire *w = start_with("write_cache: on");
+	struct wire *holder = wire_open(&(struct login_opts){ .isid = 9 }, 1);
+
+	sense_in_conflict(w, holder, 0x0a);
+	expect_cached(w);
+	for (unsigned scan = 0; scan < 2; scan++) {
+		sense_in_conflict(w, holder, 0x08);
+		expect_write_through(w);
+		write_and_flush(w, 4);
+		expect_cached(w);
+	}
+	expect_write_through(crash());
+	daemon_stop();
+}
+
 static void test_always_on_needs_no_flush(void)
 {
 	struct wire *w = start_with("write_cache: on");
@@ -271,4 +348,6 @@ static void test_always_on_needs_no_flush(void)
 UNIT_MAIN("daemon write_cache", UNIT(test_turned_on_under_a_write), UNIT(test_off_stays_off),
 	  UNIT(test_turned_on_by_reload), UNIT(test_turned_on_over_restart),
 	  UNIT(test_turned_on_by_upgrade), UNIT(test_turned_on_by_other_host),
+	  UNIT(test_turned_on_while_offline_and_renamed), UNIT(test_turned_on_at_another_number),
+	  UNIT(test_turned_on_by_leaving_failover), UNIT(test_scanned_under_reservation),
 	  UNIT(test_always_on_needs_no_flush))

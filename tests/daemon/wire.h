@@ -58,6 +58,7 @@ struct daemon {
 	int status;	      /* from waitpid, when it has ended */
 	uint16_t port, port2; /* port2 is only used by tests with portals of their own */
 	char dir[WIRE_PATH - 40], config[WIRE_PATH], log[WIRE_PATH];
+	const char *option; /* of holdfastd at its next starts, or NULL */
 };
 extern struct daemon wire_daemon;
 
