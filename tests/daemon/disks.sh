@@ -139,6 +139,8 @@ moving() {
 	serve
 	truncate -s 1M "$DATA/old.img"
 	cp -a "$DATA/keep.img" "$DATA/copy.img"
+	cp -a "$DATA/keep.img" "$DATA/other.img"
+	step "a copy with a given UUID is added" add other uuid=0a0b0c0d-0000-4000-8000-000000000001
 	for lun in a off old copy; do step "LUN $lun is added" add $lun; done
 	step "a snapshot" does snapshot create a s
 	step "a clone" does snapshot clone a@s b --force
@@ -149,10 +151,10 @@ moving() {
 		step "LUN $lun could be deleted" does lun delete $lun --force --dry-run
 		step "and is deleted" does lun delete $lun --force
 	done
-	for lun in old copy; do
+	for lun in old copy other; do
 		step "LUN $lun still is not" refuses "no record that Holdfast created" lun delete $lun --force
 	done
-	step "only their files are gone" [ "$(cd "$DATA" && echo *)" = "copy.img keep.img old.img" ]
+	step "only their files are gone" [ "$(cd "$DATA" && echo *)" = "copy.img keep.img old.img other.img" ]
 }
 
 guards() {

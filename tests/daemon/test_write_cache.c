@@ -3,9 +3,11 @@
  * Writes to a file whose write cache is off are on the medium when they are answered, also those
  * that were under way when somebody turned the cache on, and those of a host that has not noticed.
  */
+#include <glob.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "tests/daemon/control.h"
 #include "tests/daemon/wire.h"
@@ -105,9 +107,10 @@ static void test_off_stays_off(void)
 
 /* ---- hosts that take the cache for off ---- */
 
-static struct wire *start_with(const char *keys)
+static void serve_with(const char *keys)
 {
 	char luns[1024], busy[WIRE_PATH];
+	glob_t shown;
 
 	daemon_remove("v.img");
 	strcpy(busy, daemon_path("busy"));
@@ -116,6 +119,16 @@ static struct wire *start_with(const char *keys)
 		 "\"fault:op=flush,err=EAGAIN,while=%s\"}\n",
 		 daemon_path("v.img"), keys, busy);
 	daemon_start(NULL, luns, NULL);
+	/* The cache mode is recorded just after the LUN has become ready. */
+	for (const uint64_t start = wire_now();
+	     glob(daemon_path("state/shown-*-0"), 0, NULL, &shown); usleep(1000))
+		CU_ASSERT_FATAL(wire_now() - start < WIRE_MS);
+	globfree(&shown);
+}
+
+static struct wire *start_with(const char *keys)
+{
+	serve_with(keys);
 	return wire_open(NULL, 1);
 }
 
@@ -224,6 +237,17 @@ static void test_turned_on_over_restart(void)
 			daemon_stop();
 		}
 	}
+}
+
+/* A target remembers only so many nexuses, so no unit attention may be owed. */
+static void test_turned_on_for_unknown_host(void)
+{
+	serve_with("write_cache: off");
+	daemon_stop();
+	daemon_edit("write_cache: off", "write_cache: on");
+	daemon_restart();
+	expect_write_through(crash());
+	daemon_stop();
 }
 
 static void test_turned_on_by_upgrade(void)
@@ -347,7 +371,7 @@ static void test_always_on_needs_no_flush(void)
 
 UNIT_MAIN("daemon write_cache", UNIT(test_turned_on_under_a_write), UNIT(test_off_stays_off),
 	  UNIT(test_turned_on_by_reload), UNIT(test_turned_on_over_restart),
-	  UNIT(test_turned_on_by_upgrade), UNIT(test_turned_on_by_other_host),
-	  UNIT(test_turned_on_while_offline_and_renamed), UNIT(test_turned_on_at_another_number),
-	  UNIT(test_turned_on_by_leaving_failover), UNIT(test_scanned_under_reservation),
-	  UNIT(test_always_on_needs_no_flush))
+	  UNIT(test_turned_on_for_unknown_host), UNIT(test_turned_on_by_upgrade),
+	  UNIT(test_turned_on_by_other_host), UNIT(test_turned_on_while_offline_and_renamed),
+	  UNIT(test_turned_on_at_another_number), UNIT(test_turned_on_by_leaving_failover),
+	  UNIT(test_scanned_under_reservation), UNIT(test_always_on_needs_no_flush))

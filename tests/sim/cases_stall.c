@@ -72,6 +72,27 @@ CASE(slow_luns_are_not_refused)
 	release_all();
 }
 
+CASE(head_of_queue_cannot_widen_the_window_for_ever)
+{
+	struct client *a = fill_window();
+	unsigned sent = 0;
+
+	disk_hold(0, 1U << IO_WRITE | 1U << IO_READ);
+	for (unsigned round = 0; round < 4; round++) {
+		sim_run_on(4000 * MS);
+		for (; free_slots(a); sent++) {
+			struct request *urgent = request_new(a, 0, 0x28, false, DISK_BLOCK);
+
+			urgent->cdb[4] = 0x0f; /* an LBA beyond the writes */
+			urgent->cdb[8] = 1;
+			urgent->head_of_queue = true;
+			request_send(urgent);
+		}
+	}
+	expect_count("further commands", sent, 3 * WINDOW / 4, 3 * WINDOW / 4);
+	release_all();
+}
+
 CASE(session_ends_with_stalled_commands)
 {
 	struct client *a = fill_window();

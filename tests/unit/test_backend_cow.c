@@ -412,6 +412,7 @@ static void check_extent_size(void)
 {
 	enum { PIECE = 65536 };
 	const struct backend_options direct = { .direct = DIRECT_ON };
+	const struct backend_options readonly = { .direct = DIRECT_ON, .readonly = true };
 	struct backend *a = disk_at("m/a", direct), *b = disk_at("m/b", direct);
 	union io_answer answer;
 
@@ -428,6 +429,7 @@ static void check_extent_size(void)
 	backend_close(b);
 
 	CU_ASSERT_EQUAL(extent_size_hint("m/empty", buffered), 0);
+	CU_ASSERT_EQUAL(extent_size_hint("m/empty", readonly), 0);
 	CU_ASSERT_EQUAL(extent_size_hint("m/empty", direct), MIB);
 	CU_ASSERT_EQUAL(shell("mkdir m/own && xfs_io -c 'extsize 4k' m/own"), 0);
 	CU_ASSERT_EQUAL(extent_size_hint("m/own/disk", direct), 4096);

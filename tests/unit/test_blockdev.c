@@ -114,6 +114,11 @@ static void test_zeroing_unmaps(void)
 		{ "md0", "slaves/sdc", "../../sdc", true },
 		{ "dm-0", "slaves/md0", "../../md0", true },
 		{ "dm-0", "slaves/sda1", "../../sda/sda1", false },
+		/* In whichever order the directory lists them. */
+		{ "md1", "slaves/a", "../../sdb", true },
+		{ "md1", "slaves/b", "../../sda", false },
+		{ "md2", "slaves/a", "../../sda", false },
+		{ "md2", "slaves/b", "../../sdb", false },
 		{ "md0", "queue/write_zeroes_max_bytes", "0", false },
 		{ "drbd0", "slaves/md0", "../../md0", false },
 	};

@@ -144,6 +144,21 @@ static void test_nexus_lost(void)
 	lu_world_fini(&w);
 }
 
+/* Version 0.4.0 has not recorded the MODE SELECT that turned the cache off. */
+static void test_reset_turns_cache_on(void)
+{
+	struct lu_world w;
+
+	lu_world_init(&w);
+	w.v.saved.wce = true;
+	for (unsigned on = 0; on < 2; on++) {
+		w.v.modes.wce = on;
+		lu_world_change(&w, LU_CHANGE_RESET, &w.a, NULL, 0, NULL, 0);
+		CU_ASSERT_EQUAL(w.next.wce_changed, !on);
+	}
+	lu_world_fini(&w);
+}
+
 static void test_failed_and_repaired(void)
 {
 	struct lu_world w;
@@ -307,6 +322,7 @@ static void test_sender_no_longer_writes(void)
 
 UNIT_MAIN("change", UNIT(test_reserve_and_release), UNIT(test_pr_out_makes_the_next_value),
 	  UNIT(test_lu_reset), UNIT(test_target_reset), UNIT(test_nexus_lost),
-	  UNIT(test_failed_and_repaired), UNIT(test_caps), UNIT(test_identity),
-	  UNIT(test_identity_after_busy), UNIT(test_mode_select_tells_the_others),
-	  UNIT(test_command_no_longer_supported), UNIT(test_sender_no_longer_writes))
+	  UNIT(test_reset_turns_cache_on), UNIT(test_failed_and_repaired), UNIT(test_caps),
+	  UNIT(test_identity), UNIT(test_identity_after_busy),
+	  UNIT(test_mode_select_tells_the_others), UNIT(test_command_no_longer_supported),
+	  UNIT(test_sender_no_longer_writes))
