@@ -52,7 +52,7 @@ out() {
 	at $1 sg_persist -n --out "${@:2}" >/dev/null 2>&1 || status=$?
 	case $status in
 	0) said=good ;;
-	5) said="illegal request" ;;
+	5 | 19) said="illegal request" ;;	# 19: in the parameter list, with sg3_utils 1.48
 	6) said="unit attention" ;;
 	11) said="aborted command" ;;
 	24) said="reservation conflict" ;;
@@ -62,11 +62,19 @@ out() {
 	say "${*//=$rtpi_B/ of B}: $said"
 }
 
+# ready WHO: TEST UNIT READY; sets text. sg_turs of sg3_utils 1.48 sends no command, and reports success.
+ready() {
+	local run=RUN_$1 d=dev_$1 status=0
+	${!run} sg_raw "${!d}" 0 0 0 0 0 0 >"$got.text" 2>&1 || status=$?
+	text=$(<"$got.text")
+	return $status
+}
+
 # told WHO: its unit attentions, all of them.
 told() {
 	local i text
 	for i in 1 2 3 4 5 6; do
-		output_of $1 sg_turs -v && break
+		ready $1 && break
 		if [[ $text =~ 'Additional sense: '([^$'\n']*) ]]; then
 			say "$1 is told: ${BASH_REMATCH[1]}"
 		else
@@ -167,7 +175,7 @@ again() {
 clean() {
 	again A --register-ignore --param-sark=$a
 	again A --clear --param-rk=$a
-	until at B sg_turs >/dev/null 2>&1 || [ $? != 6 ]; do :; done
+	until ready B || [ $? != 6 ]; do :; done
 }
 
 both() {

@@ -3,7 +3,7 @@
 # run.sh against the daemon without a kernel initiator, and so without privileges: see sg_io.c. usage: userspace.sh BUILD SG_IO_LIBRARY
 # shellcheck source=../../daemon/local_lib.sh disable=SC2034,SC2154
 . "$(dirname "$0")/../../daemon/local_lib.sh"
-need sg_persist sg_raw sg_turs
+need sg_persist sg_raw
 here=tests/conformance/sg_persist
 
 cat > "$D/a.yaml" <<END
