@@ -68,11 +68,11 @@ ok "in that group" credential Gid "$gid $gid $gid $gid"
 ok "and in no other" credential Groups
 ok "without capabilities" credential CapPrm 0000000000000000
 ok "other processes of that user cannot read its memory" test "$(stat -c %u "/proc/$child/mem")" = 0
-ok "it has inherited no open file" test -z "$(find "/proc/$child/fd" -lname '/*' ! -name '[12]')"
 if (("16#$(awk '/^CapEff/ { print $2 }' /proc/$$/status)" >> 19 & 1)); then
+	ok "it has inherited no open file" test -z "$(find "/proc/$child/fd" -lname '/*' ! -name '[12]')"
 	ok "it sees no file" test "$(ls -A "/proc/$child/root/" 2>&1)" = ''
 else
-	skip "its root directory: needs CAP_SYS_PTRACE"
+	skip "its open files and its root directory: needs CAP_SYS_PTRACE"
 fi
 
 # ---- limits --------------------------------------------------------------------------------------

@@ -11,6 +11,7 @@ if [ -z "${DEVICES_UNSHARED:-}" ] && [ "$(id -u)" = 0 ] && unshare -m true 2> /d
 fi
 # shellcheck source=tests/daemon/local_lib.sh
 . "$(dirname "$0")/local_lib.sh"
+[ -n "${DEVICES_UNSHARED:-}" ] || { skip "all of it: needs root and a mount namespace"; result; }
 have_loop_devices || { skip "all of it: needs root and loop devices"; result; }
 need python3 jq mkfs.ext4
 devices=()

@@ -21,7 +21,7 @@ trap 'kill -9 "${hosts[@]}" 2> /dev/null; cleanup' EXIT
 
 # An upgrade logs a session out if its disk stalls for a second, which other tests can cause. The scenario `upgrade` has a real disk.
 mkdir "$D/m"
-[ "$(id -u)" != 0 ] || set_up mount -t tmpfs -o size=256M tmpfs "$D/m"
+! unshare -m true 2> /dev/null || set_up mount -t tmpfs -o size=256M tmpfs "$D/m"
 cat > "$D/conf.yaml" <<END
 state_dir: $D/m/state
 data_dir: $D/m

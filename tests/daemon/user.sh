@@ -5,11 +5,11 @@
 #
 #	tests/daemon/user.sh [BUILD]
 # shellcheck source=/dev/null disable=SC2154,SC2034
-if [ "$(id -u)" = 0 ] && [ "${2:-}" != inside ]; then
+if [ "$(id -u)" = 0 ] && [ "${2:-}" != inside ] && unshare --net --mount true 2> /dev/null; then
 	exec unshare --net --mount "$0" "${1:-build}" inside
 fi
 . "$(dirname "$0")/../api/lib.sh"
-[ "$(id -u)" = 0 ] || { skip "all of it: needs root"; result; }
+[ "${2:-}" = inside ] || { skip "all of it: needs root, a mount and a network namespace"; result; }
 need ip setpriv
 ip link set lo up
 umask 022
