@@ -138,6 +138,22 @@ class Power(Cases, BackupTest):
         before = self.versions()[self.newest]
         self.cuts.sweep(lambda: self.fails("damaged", "backup", "verify", "job"), check, self.daemon.kill)
 
+    def test_new_table(self):
+        """The merge adds an L2 table, which covers 8192 blocks, to the file that all versions depend on."""
+        def check(ended):
+            self.crash()
+            self.text("backup", "verify", "job")
+            self.assert_readable(self.newest)
+
+        self.add_job("manual=on")
+        self.text("lun", "resize", "disk", "513M")
+        self.write(0)
+        self.backup()
+        first = self.newest
+        self.write(8192)
+        self.backup()
+        self.cuts.sweep(lambda: self.text("backup", "delete", "--force", "job", f"disk@{first}"), check, self.daemon.kill)
+
     def test_first_run(self):
         def command():
             shutil.rmtree(self.repository)
