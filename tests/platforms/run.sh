@@ -5,6 +5,7 @@
 #	tests/platforms/run.sh NAME
 #
 #	debian12, debian13	the README's commands on a fresh machine; the installed package serves a disk (root, downloads)
+#	check13			`make check` as an ordinary user of a fresh Debian 13, with only its own packages (root, downloads)
 #	ceph18			the RBD backend and gateways with the Ceph of Debian 13 (root, downloads once)
 #	arm64			cross-compiles the programs (root, downloads once)
 #	gcc-O0, clang		compile the programs and the tests
@@ -140,25 +141,56 @@ glibc234() {
 }
 
 enabled() { (cd "$1/etc" && find systemd/system rc?.d -type l ! -name 'K*' | sort); }
-# With sysvinit's scripts, services start in a chroot, too.
+# offline ROOT SCRIPT: root_run() in a network namespace, so that a service that does start takes no port of this machine.
+offline() { unshare --net bash -c "$(declare -f root_run); ip link set lo up && root_run \"\$@\"" bash "$@"; }
+# With sysvinit's scripts, services start in a chroot, too, if it seems to have an init and a runlevel.
 services() {
-	local root=$tmp/root run='export RUNLEVEL=2; .ci/deps'
+	local root=$tmp/root policy=$tmp/root/usr/sbin/policy-rc.d
 	need_root
 	must "a root with systemd and a service" root_make "$root" "$(host_suite)" --include=systemd,cron,procps
 	mkdir -p "$root/src/tests/services"
 	cp -a .ci "$root/src"
 	printf '%s\n' 'first: tgt cron' 'second: openssh-server' 'unknown: no-such-package' > "$root/src/tests/services/packages"
 	printf '#!/bin/sh\necho N 2\n' | install /dev/stdin "$root/usr/sbin/runlevel"
+	touch "$root/usr/sbin/init"
+	must "the packages are downloaded" root_run "$root" 'apt-get -q update; apt-get -qy --download-only install tgt openssh-server'
+	echo 'Acquire::Retries "0";' > "$root/etc/apt/apt.conf.d/zz-offline"
 	enabled "$root" > "$tmp/before"
-	is "tgt is installed, and does not run" root_run "$root" "$run first; tgtd --version; ! pgrep -x tgtd"
-	is "no policy is left" test ! -e "$root/usr/sbin/policy-rc.d"
-	printf '#!/bin/sh\nexit 0\n' | tee "$tmp/policy" | install /dev/stdin "$root/usr/sbin/policy-rc.d"
-	is "nor does sshd, with a policy that allows it" root_run "$root" "$run second; test -x /usr/sbin/sshd; ! pgrep -x sshd"
-	is "a failure is reported" root_run "$root" "! .ci/deps unknown"
-	is "the administrator's policy is back" cmp "$tmp/policy" "$root/usr/sbin/policy-rc.d"
+	is "a user is not sent to apt-get, which enables services" offline "$root" \
+		'setpriv --reuid nobody .ci/deps first 2>&1 | grep -x " *.ci/deps first"'
+	is "two runs at once install tgt, and it does not run" offline "$root" '.ci/deps first & .ci/deps first; wait $!; tgtd --version; ! pgrep -x tgtd'
+	is "no policy is left" test ! -e "$policy"
+
+	printf '#!/bin/sh\nexit 0\n' | tee "$tmp/policy" | install /dev/stdin "$policy"
+	# shellcheck disable=SC2016 # dpkg's shell expands them
+	echo 'post-invoke=test $DPKG_HOOK_ACTION != unpack || kill -INT -$(cat /src/group)' > "$root/etc/dpkg/dpkg.cfg.d/interrupt"
+	is "Ctrl-C after sshd is unpacked, with a policy that allows it" offline "$root" \
+		"! env --default-signal setsid -w sh -c 'echo \$\$ > group; exec .ci/deps second' && ! pgrep -x sshd"
+	rm "$root/etc/dpkg/dpkg.cfg.d/interrupt"
+	is "the next use of dpkg does not start it" offline "$root" 'dpkg --configure -a; test -x /usr/sbin/sshd; ! pgrep -x sshd'
+	is "a failure is reported" offline "$root" '! .ci/deps unknown'
+	is "the administrator's policy is back" cmp "$tmp/policy" "$policy"
+	mv "$policy" "$policy.holdfast-saved"
+	sed -n 's/^marker="\(.*\)"$/\1/p' .ci/deps > "$policy"
+	is "a run with nothing to install, after one that was killed" offline "$root" '.ci/deps first'
+	is "it restores the policy" cmp "$tmp/policy" "$policy"
+	rm "$policy"
+
 	is "the same services are enabled" diff "$tmp/before" <(enabled "$root")
-	is "an upgrade of the packages" root_run "$root" 'apt-get -qy reinstall tgt openssh-server'
+	is "an upgrade of the packages" offline "$root" 'dpkg -i /var/cache/apt/archives/tgt_* /var/cache/apt/archives/openssh-server_*'
 	is "it enables none either" diff "$tmp/before" <(enabled "$root")
+	is "the packages do start enabled services here" offline "$root" \
+		'update-rc.d tgt enable; update-rc.d ssh enable; dpkg-reconfigure tgt openssh-server; pgrep -x tgtd; pgrep -x sshd'
+}
+
+check13() {
+	local root=$tmp/root
+	need_root
+	must "a root with git, make and a compiler" root_make "$root" trixie --include=git,make,gcc,libc6-dev
+	must "the sources are copied" copy_sources "$root"
+	must "make test-deps" root_run "$root" 'make test-deps; chown -R nobody .'
+	is "all jobs pass, and none skips a test" offline "$root" \
+		'setpriv --reuid nobody --regid nogroup --clear-groups env PATH=/usr/bin CI=true make check'
 }
 
 # restricted_run DIR: for a mount namespace.
@@ -203,6 +235,7 @@ trap 'rm -rf --one-file-system "$tmp"' EXIT
 case ${1:-} in
 debian12) debian bookworm ;;
 debian13) debian trixie ;;
+check13) check13 ;;
 ceph18) ceph18 ;;
 arm64) arm64 ;;
 gcc-O0) compile CC=gcc CFLAGS=-O0 ;;
@@ -211,6 +244,6 @@ glibc234) glibc234 ;;
 services) services ;;
 restricted) restricted ;;
 no-apt) no_apt ;;
-*) sed -n '5,14s/^#//p' "$0" >&2; exit 2 ;;
+*) sed -n '5,15s/^#//p' "$0" >&2; exit 2 ;;
 esac
 end
