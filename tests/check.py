@@ -183,6 +183,7 @@ class Running:
         self.job = job
         self.log = TOP / build / "check" / (job.name.replace("/", "-") + ".log")
         self.log.parent.mkdir(parents=True, exist_ok=True)
+        self.log.unlink(missing_ok=True)  # it may be from a run as root
         self.began = time.monotonic()
         self.stopped = None  # when it got SIGTERM
         self.process = start(job, build, self.log, env)
@@ -280,11 +281,13 @@ def main():
     parser.add_argument("--budget", action="store_true", help="check the stated costs of the shard quick; no output is a pass")
     parser.add_argument("--figures", action="store_true", help="run the jobs that report figures, one at a time, and print the figures")
     args = parser.parse_args()
+    if sys.version_info < (3, 11):
+        return f"{sys.executable} is too old: the tests need Python 3.11 or later"
     try:
         everything = SHARDS + ("figures",) if args.list else SHARDS
         jobs = select(read_jobs(args.table), ["figures"] if args.figures else args.shard or everything, args.patterns)
     except ValueError as e:
-        parser.error(str(e))
+        parser.exit(2, f"{parser.prog}: {e}\n")
     if args.list:
         print("".join(f"{','.join(job.shards + job.flags):16} {job.name:36} {job.command}\n" for job in jobs), end="")
         return 0
@@ -293,6 +296,9 @@ def main():
         return 0
     if args.budget:
         return "\n".join(budget_errors(jobs)) or 0
+    logs = TOP / args.build / "check"
+    if logs.exists() and not os.access(logs, os.W_OK):
+        return f"{logs} is not writable. If root has run the tests before, run `make clean` as root"
     if args.figures:
         path = TOP / args.build / "figures.tsv"
         path.parent.mkdir(parents=True, exist_ok=True)

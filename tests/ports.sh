@@ -6,7 +6,7 @@ ports=()
 ports_claim() {
 	local p fd
 	for p in {14000..14999}; do
-		exec {fd}> "/tmp/.holdfast-test-port-$p" || continue
+		{ exec {fd}> "/tmp/.holdfast-test-port-$p"; } 2> /dev/null || continue # another user's file
 		if flock -n "$fd" && ! (exec 3<> "/dev/tcp/127.0.0.1/$p") 2> /dev/null; then
 			ports+=("$p")
 			[ ${#ports[@]} = "$1" ] && return

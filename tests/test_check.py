@@ -7,6 +7,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import unittest.mock
 from pathlib import Path
 
 import check
@@ -92,9 +93,19 @@ class Runner(unittest.TestCase):
             self.assertIn(error, out[0])
 
     def test_only_the_programs_of_the_selected_jobs_are_built(self):
-        table = ["quick=1 {a,b} plain 1 X=$B/x.so $B/t/test_{} $B", "full c plain 1 $B/c"]
+        table = ["quick=1 {a,b} plain 1 X=$B/x-1.so $B/t/test_{} $B", "full c plain 1 $B/c"]
         out = self.run_table(table, "--shard", "quick", "--programs")[1]
-        self.assertEqual(out[0].split(), [f"{self.dir}/{name}" for name in ("x.so", "t/test_a", "t/test_b")])
+        self.assertEqual(out[0].split(), [f"{self.dir}/{name}" for name in ("x-1.so", "t/test_a", "t/test_b")])
+
+    def test_an_old_python_is_refused_before_the_build(self):
+        with unittest.mock.patch.multiple(sys, version_info=(3, 10, 12), argv=["check.py", "--programs"]):
+            self.assertIn("need Python 3.11", check.main())
+
+    def test_the_log_directory_of_another_user_is_named(self):
+        (self.dir / "check").mkdir()
+        with unittest.mock.patch("sys.argv", ["check.py", "--build", str(self.dir), "unit/vpd"]), \
+                unittest.mock.patch("os.access", return_value=False):
+            self.assertIn(f"{self.dir}/check is not writable", check.main())
 
     def test_a_wrong_table_names_its_line(self):
         for line in ["quick a plain 1", "fast a plain 1 true", "quick a msan 1 true", "quick a plain x true", "online a plain 1 true",

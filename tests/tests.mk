@@ -214,7 +214,7 @@ BUILD_FOR_TESTS = $(MAKE) --no-print-directory $(JOBS) WERROR=1
 # `make check` has its own build, which compiles in half the time. A new compiler's warnings do not fail it, except in CI.
 QUICK_JOBS = $(call RUN_JOBS,--build $(B)-quick --shard quick)
 check check-quick: test-deps
-	@programs=$$($(QUICK_JOBS) --programs) && $(MAKE) --no-print-directory $(JOBS) B=$(B)-quick CFLAGS='-Og -g1' all $$programs
+	@programs=$$($(QUICK_JOBS) --programs) && $(MAKE) -s $(JOBS) B=$(B)-quick CFLAGS='-Og -g1' all $$programs
 	@$(QUICK_JOBS)
 lint: check-lint
 $(CHECK_SHARDS:%=check-%): check-%: prepare-%
