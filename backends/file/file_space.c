@@ -12,6 +12,7 @@
 #include "backends/file/file.h"
 #include "backends/file/file_reclaim.h"
 #include "backends/trouble.h"
+#include "scsi/limits.h"
 #include "target/log/log.h"
 
 /* Free space, in percent of the file system. There is a warning below each of these values. */
@@ -22,6 +23,8 @@ enum {
 	 * Hysteresis in percent: a level ends this far above its value, against repeated warnings.
 	 */
 	BACK = 2,
+	/* Bytes. A full file system keeps some blocks free, and XFS allocates whole extents. */
+	ROOM = 2 * IO_UNIT_MAX,
 };
 
 void file_space_look(struct file *f, struct file_space *s)
@@ -68,9 +71,10 @@ void file_space_judge(struct file *f, const struct file_space *s)
 {
 	const unsigned old = f->space_level;
 	unsigned level = f->grows ? level_of(s, old) : 0;
+	const bool room = s->free >= ROOM || (s->free && s->free >= s->grow);
 	void (*warn)(void *arg);
 
-	if (s->free && !atomic_exchange(&f->full, false) && trouble_set(f->be, TROUBLE_FULL, false))
+	if (room && !atomic_exchange(&f->full, false) && trouble_set(f->be, TROUBLE_FULL, false))
 		log_warn("event=lun_writes lun=%s path=%s msg=\"there is space again\"",
 			 LOG_Q(f->name), LOG_Q(f->path));
 	__atomic_store_n(&f->be->space.size, f->grows ? s->all : 0, __ATOMIC_RELAXED);

@@ -241,6 +241,31 @@ static void test_no_thread(void)
 	backend_close(be);
 }
 
+/* A full XFS still reports some free blocks. */
+static void test_full_until_there_is_room(void)
+{
+	static struct backend be;
+	static struct file f = { .be = &be, .path = "lun.img", .grows = SIZE };
+	const struct {
+		uint64_t free, grow;
+		bool full;
+	} rows[] = {
+		{ 0, 0, true },
+		{ 65536, SIZE, true },
+		{ 65536, 65536, false },
+		{ SIZE / 2, SIZE, false },
+	};
+
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		const struct file_space space = { rows[i].free, SIZE, rows[i].grow };
+
+		file_full(&f, -ENOSPC);
+		file_space_judge(&f, &space);
+		file_space_judge(&f, &space);
+		CU_ASSERT_EQUAL(!!(troubles(&be) & 1U << TROUBLE_FULL), rows[i].full);
+	}
+}
+
 int main(void)
 {
 	/* clang-format off */
@@ -249,6 +274,7 @@ int main(void)
 		UNIT(test_cut),
 		UNIT(test_device_shrinks),
 		UNIT(test_recover_shows_the_medium),
+		UNIT(test_full_until_there_is_room),
 		UNIT(test_no_thread),
 	};
 	/* clang-format on */
