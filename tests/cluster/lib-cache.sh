@@ -4,7 +4,7 @@
 
 # Guests are Debian 12 on every host: the guides describe its programs, and uml-shim.c its kernel.
 HF_SUITE=bookworm
-# `full` (guest-packages), or `small`, `systemd` or `debian13` (guest-packages-KIND). A scenario sets it before its first guest boots.
+# `full` (guest-packages), or `small`, `systemd`, `stores` or `debian13` (guest-packages-KIND). A scenario sets it before its first guest boots.
 HF_ROOT_KIND=full
 
 # hf_cached NAME BUILD INPUT: sets HF_CACHED to the directory NAME-HASH in the cache, where HASH is that of the text INPUT and of
@@ -101,7 +101,7 @@ hf_apt_unpack() {
 hf_root_make() {
 	hf_sources_find
 	hf_cached "root-$HF_ROOT_KIND" "hf_root_build_$HF_ROOT_KIND" \
-		"$HF_SUITE $(hf_root_packages; declare -f hf_apt_unpack hf_root_finish)"
+		"$HF_SUITE $(hf_root_packages; declare -f hf_apt_unpack hf_root_unpack hf_root_finish)"
 	HF_ROOT=$HF_CACHED
 	HF_UML=$HF_ROOT/usr/bin/linux.uml
 }
@@ -134,9 +134,9 @@ hf_root_build_debian13() {
 	hf_root_finish "$1"
 }
 
-# The packages are only unpacked, which takes a fraction of the processor time. Most dependencies of fence-agents are for other agents
-# than fence_scsi.
-hf_root_build_small() {
+# hf_root_unpack DIR PACKAGE...: only unpacks the root's packages, which takes a fraction of the processor time, and these without
+# their dependencies.
+hf_root_unpack() {
 	local dir
 	for dir in bin sbin lib lib64; do
 		mkdir -p "$1/usr/$dir"
@@ -144,7 +144,7 @@ hf_root_build_small() {
 	done
 	hf_apt_begin "$1.apt"
 	hf_root_packages | xargs apt-get -qy --download-only install
-	hf_apt_unpack "$1" user-mode-linux fence-agents
+	hf_apt_unpack "$@"
 	# What the scripts of the packages would do, as far as guests need it.
 	mkdir -p "$1"/{media,mnt}
 	ln -s /run "$1/var/run"
@@ -152,9 +152,19 @@ hf_root_build_small() {
 	cp "$1/usr/share/base-passwd/group.master" "$1/etc/group"
 	ln -s mawk "$1/usr/bin/awk"
 	chroot "$1" /sbin/ldconfig
+}
+
+# Most dependencies of fence-agents are for other agents than fence_scsi.
+hf_root_build_small() {
+	hf_root_unpack "$1" user-mode-linux fence-agents
 	# This leaves the compiled modules in the root.
 	chroot "$1" /usr/sbin/fence_scsi -o metadata
 	hf_root_finish "$1"
+}
+
+# Only for guests in QEMU. guest-init needs the directory /etc/iscsi of open-iscsi.
+hf_root_build_stores() {
+	hf_root_unpack "$1" open-iscsi
 }
 
 hf_root_finish() {

@@ -18,11 +18,13 @@
 #	qmp PROCESS COMMAND [ARGUMENTS]	sends a command with JSON arguments to QEMU and prints the result.
 #					PROCESS is NAME, or VM-HOST
 
-HF_QEMU_NEEDS=(qemu-system-x86_64 busybox cpio depmod)
+HF_QEMU_NEEDS=(qemu-system-x86_64 busybox cpio depmod unxz)
+# The release of Debian whose kernel the next guest boots.
+HF_KERNEL_SUITE=$HF_SUITE
 # Programs that the initramfs gets in addition to busybox, by their path in the guests' root.
 HF_QEMU_PARTS=(bin/bash bin/dd usr/bin/flock usr/bin/sg_inq usr/bin/sg_persist usr/bin/sg_turs usr/bin/sg_unmap usr/bin/sg_vpd)
 # Directories of kernel modules to keep, and modules that a guest needs for booting.
-HF_QEMU_KEEP=(arch block crypto drivers/{block,char,md,net/*.ko,scsi,virtio} fs lib mm net)
+HF_QEMU_KEEP=(arch block crypto drivers/{block,char,md,net/*.ko*,nvme,scsi,virtio} fs lib mm net)
 HF_QEMU_MODULES=(virtio_pci virtio_net virtio_console virtio_scsi sd_mod sg 9p 9pnet_virtio overlay)
 
 # vm_serve: sets up the server of docs/proxmox-libvirt.md; needs lib-server.sh. LUN 1 is the disk holdfast/web, and LUN 2 holdfast/shared.
@@ -75,28 +77,29 @@ hf_qemu_make() {
 		command -v "$tool" >/dev/null || skip "no $tool (make prepare-kernels installs it)"
 	done
 	hf_root_make
-	hf_cached kernel hf_kernel_build "${HF_ROOT##*/} ${HF_QEMU_PARTS[*]} ${HF_QEMU_KEEP[*]} ${HF_QEMU_MODULES[*]}
+	hf_cached kernel hf_kernel_build "$HF_KERNEL_SUITE ${HF_ROOT##*/} ${HF_QEMU_PARTS[*]} ${HF_QEMU_KEEP[*]} ${HF_QEMU_MODULES[*]}
 		$(declare -f hf_initrd_build; cat "$HF_DIR/qemu-init")"
 	HF_KERNEL=$HF_CACHED
 }
 
 # hf_kernel_build DIR
 hf_kernel_build() {
-	local new=$1 version keep
-	mkdir -p "$new/usr/lib/modules" "$new.deb"
-	hf_apt_begin "$new.apt"
-	hf_apt_unpack "$new.deb" "$(apt-cache depends linux-image-amd64 | sed -n 's/.*Depends: //p')"
+	local new=$1 version
+	mkdir -p "$new.deb/usr/lib"
+	ln -s usr/lib "$new.deb/lib"
+	HF_SUITE=$HF_KERNEL_SUITE hf_apt_begin "$new.apt"
+	hf_apt_unpack "$new.deb" "$(apt-cache depends linux-image-amd64 | sed -n 's/.*Depends: \(linux-image-\)/\1/p')"
 	cp "$new.deb"/boot/vmlinuz-* "$new/vmlinuz"
 	version=$(ls "$new.deb/lib/modules")
+	mkdir -p "$new/usr/lib/modules/$version"
 	(
-		cd "$new.deb/lib/modules/$version/kernel"
+		cd "$new.deb/lib/modules/$version"
 		# shellcheck disable=SC2068
-		for keep in ${HF_QEMU_KEEP[@]}; do
-			mkdir -p "$new/usr/lib/modules/$version/kernel/$(dirname "$keep")"
-			cp -a "$keep" "$new/usr/lib/modules/$version/kernel/$(dirname "$keep")"
-		done
+		cp -al --parents modules.{builtin,order}* ${HF_QEMU_KEEP[@]/#/kernel/} "$new/usr/lib/modules/$version"
 	)
-	cp "$new.deb/lib/modules/$version"/modules.{builtin,order}* "$new/usr/lib/modules/$version/"
+	rm -r "$new.deb"
+	# An emulated guest would take long to decompress them.
+	find "$new" -name '*.ko.xz' -exec unxz {} +
 	ln -s usr/lib "$new/lib"
 	depmod -b "$new" "$version"
 	hf_initrd_build "$new" "$version"

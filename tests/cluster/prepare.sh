@@ -3,15 +3,16 @@
 # Fills the cache ($HF_CACHE), so that no scenario has to. Needs no build of Holdfast.
 #
 #	prepare.sh small	what basic, sg_persist and fence_scsi need
-#	prepare.sh		what all scenarios need
+#	prepare.sh stores	what stores and stores-debian13 need; ZFS takes 15 CPU minutes
+#	prepare.sh		what all other scenarios need
 #
 # The last line is `N passed, N failed, N skipped`. A failed download is a failure.
 # shellcheck source=/dev/null
 . "$(dirname "$0")/lib.sh"
 
 case $* in
-small | '') ;;
-*) fail "usage: prepare.sh [small]" ;;
+small | stores | '') ;;
+*) fail "usage: prepare.sh [small|stores]" ;;
 esac
 
 report() {
@@ -25,11 +26,19 @@ trap report EXIT
 
 hf_skip_unless_possible
 hf_tools_make
+# shellcheck source=/dev/null
+. "$HF_DIR/lib-qemu.sh"
+if [ "$*" = stores ]; then
+	# shellcheck source=/dev/null
+	. "$HF_DIR/lib-zfs.sh"
+	HF_ROOT_KIND=stores HF_KERNEL_SUITE=trixie hf_qemu_make
+	HF_ROOT_KIND=stores hf_qemu_make
+	hf_zfs_make "$(ls "$HF_KERNEL/usr/lib/modules")"
+	exit
+fi
 HF_ROOT_KIND=small hf_root_make
 if [ $# = 0 ]; then
 	HF_ROOT_KIND=systemd hf_root_make
 	HF_ROOT_KIND=debian13 hf_root_make
-	# shellcheck source=/dev/null
-	. "$HF_DIR/lib-qemu.sh"
 	hf_qemu_make
 fi

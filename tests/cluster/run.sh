@@ -13,7 +13,7 @@ set -u
 jobs=${HF_JOBS:-2}
 limit=1800			# seconds for one scenario: a guard against hangs
 # Long ones come first.
-all=(drbd drbd-debian13 two-servers two-servers-debian13
+all=(drbd drbd-debian13 two-servers two-servers-debian13 stores stores-debian13
 	pacemaker_scsi pacemaker_mpath gateways gateways-migrate migrate-kernel proxmox proxmox-network proxmox-gateways
 	sanlock mtu network ocfs2 gateways-alua gateways-systemd
 	gateways-windows windows upgrade sbd multipath alua gfs2 powercut ocf-agent migrate-restart migrate mpathpersist moving operate
@@ -88,7 +88,7 @@ settle() {
 
 # Fill the cache first, so that this time does not count for a scenario. A single scenario makes what it needs by itself.
 if [ -z "${ONLY:-}" ]; then
-	begin prepare $limit ./prepare.sh
+	begin prepare $((2 * limit)) sh -c './prepare.sh && ./prepare.sh stores'
 	wait "${!running[@]}" || { cat "$work/prepare.out"; exit 1; }
 	running=()
 fi
