@@ -135,7 +135,8 @@ url() {
 	echo "iscsi://10.77.1.11/$target/${lun[$1]}"
 }
 
-# io LUN COMMAND...: runs commands of qemu-io in a new session.
+# io LUN COMMAND...: runs commands of qemu-io in a new session. Before a read of 32 KiB or more it may send GET LBA STATUS, and
+# then skips the read of a hole.
 io() {
 	local commands=("${@:2}") status=0
 	in_net timeout "$HF_GUARD" qemu-io -f raw -t none "${commands[@]/#/-c}" "$(url "$1")" >"$HF_RUN/$1.io" 2>&1 || status=$?
@@ -235,7 +236,7 @@ event_stall() {
 	done
 	during stall
 	for s; do
-		data_check "$s" &
+		works "$s" "read -P $((lun[$s] + 1)) 0 4K" &
 		hosts+=($!)
 	done
 	# Longer than the watchdog waits for a reactor.
@@ -291,7 +292,7 @@ event_unmap() {
 		before=$(used_kib "$s")
 		provisioning=$(in_net iscsi-readcapacity16 "$(url "$s")" | grep LBPME)
 		works "$s" "discard $from $length" flush "read -P 253 8M 64K" "read -P 253 $((from + length)) 64K"
-		[[ $provisioning != *LBPRZ:1* ]] || works "$s" "read -P 0 $from 3M" "read -P 0 31M 64K"
+		[[ $provisioning != *LBPRZ:1* ]] || works "$s" "read -P 0 "{$from,9M,10M,31M}" 16K" "read -P 0 $from 3M"
 		if [ "${cell[$s.unmap]}" = frees ]; then
 			hf_becomes uses_at_most "$s" $((before - 2048))
 		else
@@ -342,7 +343,7 @@ for store in "${!lun[@]}"; do
 	data_write "$store"
 done
 
-for event in ${HF_EVENTS:-unmap stall errors full reboot}; do
+for event in ${HF_EVENTS:-stall unmap errors full reboot}; do
 	[[ $(type -t "event_$event") == function && $boot == 1 ]] || fail "HF_EVENTS: expected events of the table, with reboot last, not $event"
 	hit=()
 	for store in "${stores[@]}"; do
