@@ -427,7 +427,8 @@ class Table(CommandTest):
 
 def add_tests():
     for index, row in enumerate(OPERATIONS):
-        for cases in [Faults] if row.job else [Faults, Power]:  # a cut ends a job, too
+        power = FailoverPower if "edit" in row.before else Power  # only with --failover is an edit stored before the answer
+        for cases in [Faults] if row.job else [Faults, power]:  # a cut ends a job, too
             setattr(cases, f"test_{'_'.join(row.command.split()[:2])}_{index}", lambda self, row=row: self.sweep(row))
 
 

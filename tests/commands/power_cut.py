@@ -205,7 +205,8 @@ class PowerCuts:
         if self.recording:
             self.recording.note(event, tree.open(descriptor), path.relative_to(self.root), int(at), int(length))
         if event == "unlink":
-            tree.keep(path)
+            with contextlib.suppress(FileNotFoundError):  # another thread has removed it, and so has had it kept
+                tree.keep(path)
 
     def serve(self, listener, tree, errors):
         while True:
