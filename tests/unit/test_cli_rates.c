@@ -2,8 +2,8 @@
 /* `holdfast top`: from two answers of the daemon to what happens per second. */
 #include <string.h>
 
-#include "target/tools/cli/cli_rates.h"
-#include "target/tools/cli/cli_table.h"
+#include "target/tools/cli/query/cli_rates.h"
+#include "target/tools/cli/terminal/cli_table.h"
 #include "tests/unit/unit.h"
 
 /* What cli_rates() makes of two answers. The caller's. */

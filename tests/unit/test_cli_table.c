@@ -3,9 +3,9 @@
 #include <string.h>
 
 #include "target/base/size_text.h"
-#include "target/tools/cli/cli_check.h"
-#include "target/tools/cli/cli_show.h"
-#include "target/tools/cli/cli_table.h"
+#include "target/tools/cli/query/cli_check.h"
+#include "target/tools/cli/query/cli_show.h"
+#include "target/tools/cli/terminal/cli_table.h"
 #include "tests/unit/unit.h"
 
 #define COLS(a) (a), (unsigned)(sizeof(a) / sizeof((a)[0]))

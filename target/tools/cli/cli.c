@@ -12,18 +12,18 @@
 #include <unistd.h>
 
 #include "target/base/utf8.h"
-#include "target/tools/cli/cli_ask.h"
-#include "target/tools/cli/cli_change.h"
-#include "target/tools/cli/cli_check.h"
+#include "target/tools/cli/query/cli_ask.h"
+#include "target/tools/cli/commands/cli_change.h"
+#include "target/tools/cli/query/cli_check.h"
 #include "target/tools/cli/cli_cmd.h"
-#include "target/tools/cli/cli_document.h"
-#include "target/tools/cli/cli_error.h"
+#include "target/tools/cli/terminal/cli_document.h"
+#include "target/tools/cli/terminal/cli_error.h"
 #include "target/tools/cli/cli_help.h"
-#include "target/tools/cli/cli_pair.h"
-#include "target/tools/cli/cli_show.h"
-#include "target/tools/cli/cli_table.h"
-#include "target/tools/cli/cli_top.h"
-#include "target/tools/cli/cli_witness.h"
+#include "target/tools/cli/query/cli_pair.h"
+#include "target/tools/cli/query/cli_show.h"
+#include "target/tools/cli/terminal/cli_table.h"
+#include "target/tools/cli/query/cli_top.h"
+#include "target/tools/cli/query/cli_witness.h"
 #include "target/config/config_text.h"
 
 enum { EXIT_REFUSED = 1, EXIT_USAGE = 2, EXIT_UNKNOWN = 3, EXIT_INCOMPLETE = 4 };

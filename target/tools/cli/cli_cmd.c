@@ -8,19 +8,19 @@
 #include <time.h>
 
 #include "target/config/config_text.h"
-#include "target/tools/cli/cli_backup.h"
-#include "target/tools/cli/cli_config.h"
+#include "target/tools/cli/commands/cli_backup.h"
+#include "target/tools/cli/query/cli_config.h"
 #include "target/tools/cli/cli_complete.h"
 #include "target/tools/cli/cli_doctor.h"
 #include "target/tools/cli/cli_help.h"
 #include "target/tools/cli/cli_init.h"
-#include "target/tools/cli/cli_job.h"
-#include "target/tools/cli/cli_show.h"
-#include "target/tools/cli/cli_snapshot.h"
-#include "target/tools/cli/cli_stream.h"
-#include "target/tools/cli/cli_token.h"
-#include "target/tools/cli/cli_upgrade.h"
-#include "target/tools/cli/cli_witness.h"
+#include "target/tools/cli/commands/cli_job.h"
+#include "target/tools/cli/query/cli_show.h"
+#include "target/tools/cli/commands/cli_snapshot.h"
+#include "target/tools/cli/commands/cli_stream.h"
+#include "target/tools/cli/commands/cli_token.h"
+#include "target/tools/cli/commands/cli_upgrade.h"
+#include "target/tools/cli/query/cli_witness.h"
 #include "target/tools/import/import.h"
 
 /* ---- options --------------------------------------------------------------------------------- */

@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 
-#include "target/tools/cli/cli_change.h"
+#include "target/tools/cli/commands/cli_change.h"
 #include "target/tools/import/import.h"
 
 #define CLI_CONTROL "/run/holdfast/control.sock"

@@ -6,9 +6,9 @@
 
 #include "target/base/json.h"
 #include "target/tools/api/token.h"
-#include "target/tools/cli/cli_ask.h"
+#include "target/tools/cli/query/cli_ask.h"
 #include "target/tools/cli/cli_help.h"
-#include "target/tools/cli/cli_table.h"
+#include "target/tools/cli/terminal/cli_table.h"
 #include "target/config/config_read.h"
 
 enum { EXIT_FILES = 3, WORD_BYTES = 512 };

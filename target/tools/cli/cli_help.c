@@ -6,7 +6,7 @@
 
 #include "target/base/nearest.h"
 #include "target/tools/cli/cli_doctor.h"
-#include "target/tools/cli/cli_error.h"
+#include "target/tools/cli/terminal/cli_error.h"
 
 enum { EXIT_USAGE = 2, TEXT_AT = 35, WIDTH = 79 };
 

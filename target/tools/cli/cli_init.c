@@ -9,9 +9,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "target/tools/cli/cli_ask.h"
+#include "target/tools/cli/query/cli_ask.h"
 #include "target/tools/cli/cli_help.h"
-#include "target/tools/cli/cli_pair.h"
+#include "target/tools/cli/query/cli_pair.h"
 #include "target/config/config_read.h"
 #include "target/config/config_text.h"
 #include "target/tools/init/files.h"

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/tools/cli/cli_upgrade.h"
+#include "target/tools/cli/commands/cli_upgrade.h"
 
 #include <unistd.h>
 
-#include "target/tools/cli/cli_ask.h"
-#include "target/tools/cli/cli_error.h"
-#include "target/tools/cli/cli_show.h"
-#include "target/tools/cli/cli_table.h"
+#include "target/tools/cli/query/cli_ask.h"
+#include "target/tools/cli/terminal/cli_error.h"
+#include "target/tools/cli/query/cli_show.h"
+#include "target/tools/cli/terminal/cli_table.h"
 
 enum { EXIT_OLD_SERVES = 1, EXIT_UNKNOWN = 3, EXIT_NEEDS_RESTART = 5 };
 

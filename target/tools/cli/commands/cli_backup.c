@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/tools/cli/cli_backup.h"
+#include "target/tools/cli/commands/cli_backup.h"
 
 #include <pwd.h>
 #include <string.h>
@@ -8,11 +8,11 @@
 #include "target/base/json.h"
 #include "target/config/config_read.h"
 #include "target/repository/serve.h"
-#include "target/tools/cli/cli_ask.h"
-#include "target/tools/cli/cli_error.h"
-#include "target/tools/cli/cli_job.h"
-#include "target/tools/cli/cli_show.h"
-#include "target/tools/cli/cli_table.h"
+#include "target/tools/cli/query/cli_ask.h"
+#include "target/tools/cli/terminal/cli_error.h"
+#include "target/tools/cli/commands/cli_job.h"
+#include "target/tools/cli/query/cli_show.h"
+#include "target/tools/cli/terminal/cli_table.h"
 #include "target/tools/txn/restore.h"
 #include "target/tools/txn/txn_edit.h"
 #include "target/user/access.h"

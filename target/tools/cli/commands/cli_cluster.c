@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "target/config/config_read.h"
-#include "target/tools/cli/cli_change.h"
-#include "target/tools/cli/cli_error.h"
-#include "target/tools/cli/cli_show.h"
+#include "target/tools/cli/commands/cli_change.h"
+#include "target/tools/cli/terminal/cli_error.h"
+#include "target/tools/cli/query/cli_show.h"
 #include "target/tools/txn/cluster.h"
 
 enum { EXIT_REFUSED = 1 };

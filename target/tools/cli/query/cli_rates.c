@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/tools/cli/cli_rates.h"
+#include "target/tools/cli/query/cli_rates.h"
 
 #include <stdint.h>
 #include <stdlib.h>
@@ -7,7 +7,7 @@
 
 #include "target/base/json.h"
 #include "target/base/latency.h"
-#include "target/tools/cli/cli_table.h"
+#include "target/tools/cli/terminal/cli_table.h"
 
 enum { COUNT_BYTES = 65536 /* this much data counts like a command when the busiest are sought */ };
 

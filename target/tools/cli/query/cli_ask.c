@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/tools/cli/cli_ask.h"
+#include "target/tools/cli/query/cli_ask.h"
 
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "target/tools/cli/cli_error.h"
-#include "target/tools/cli/cli_pair.h"
-#include "target/tools/cli/cli_table.h"
+#include "target/tools/cli/terminal/cli_error.h"
+#include "target/tools/cli/query/cli_pair.h"
+#include "target/tools/cli/terminal/cli_table.h"
 #include "target/tools/txn/txn_client.h"
 
 static void report(struct txn_error *e, const char *socket_path)

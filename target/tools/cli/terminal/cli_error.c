@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/tools/cli/cli_error.h"
+#include "target/tools/cli/terminal/cli_error.h"
 
 #include <stdarg.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/tools/cli/cli_prompt.h"
+#include "target/tools/cli/terminal/cli_prompt.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "target/base/utf8.h"
-#include "target/tools/cli/cli_error.h"
+#include "target/tools/cli/terminal/cli_error.h"
 
 enum { SECRET_FILE_MAX = 4096 /* bytes; a secret has 255 at most */ };
 

@@ -6,7 +6,7 @@
 #include <jansson.h>
 #include <stdio.h>
 
-#include "target/tools/cli/cli_change.h"
+#include "target/tools/cli/commands/cli_change.h"
 
 /* Splits LUN@NAME in place, so that text is the LUN. Returns NAME, or NULL after a message. */
 const char *cli_snapshot_split(char *text);

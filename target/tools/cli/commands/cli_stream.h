@@ -3,7 +3,7 @@
 #ifndef TARGET_CLI_STREAM_H
 #define TARGET_CLI_STREAM_H
 
-#include "target/tools/cli/cli_change.h"
+#include "target/tools/cli/commands/cli_change.h"
 
 cli_change_fn cli_snapshot_send, cli_snapshot_receive, cli_snapshot_base;
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/tools/cli/cli_config.h"
+#include "target/tools/cli/query/cli_config.h"
 
 #include <limits.h>
 #include <string.h>
 
-#include "target/tools/cli/cli_table.h"
+#include "target/tools/cli/terminal/cli_table.h"
 #include "target/config/config_schema.h"
 
 #define COUNT(a) ((unsigned)(sizeof(a) / sizeof((a)[0])))

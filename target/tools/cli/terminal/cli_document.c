@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/tools/cli/cli_document.h"
+#include "target/tools/cli/terminal/cli_document.h"
 
 #include <errno.h>
 #include <stdbool.h>
@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "target/base/utf8.h"
-#include "target/tools/cli/cli_error.h"
+#include "target/tools/cli/terminal/cli_error.h"
 
 enum { DOCUMENT_MAX = 16 << 20 }; /* bytes; 1024 registrants with long names need 1 million */
 

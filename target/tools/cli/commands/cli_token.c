@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/tools/cli/cli_token.h"
+#include "target/tools/cli/commands/cli_token.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -12,10 +12,10 @@
 #include "target/tools/api/token.h"
 #include "target/base/json.h"
 #include "target/base/lun_name.h"
-#include "target/tools/cli/cli_ask.h"
-#include "target/tools/cli/cli_error.h"
-#include "target/tools/cli/cli_show.h"
-#include "target/tools/cli/cli_table.h"
+#include "target/tools/cli/query/cli_ask.h"
+#include "target/tools/cli/terminal/cli_error.h"
+#include "target/tools/cli/query/cli_show.h"
+#include "target/tools/cli/terminal/cli_table.h"
 #include "target/config/config_schema.h"
 #include "target/config/config_text.h"
 #include "target/tools/txn/ops.h"

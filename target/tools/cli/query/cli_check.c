@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/tools/cli/cli_check.h"
+#include "target/tools/cli/query/cli_check.h"
 
 #include <stdlib.h>
 
 #include "target/base/health.h"
-#include "target/tools/cli/cli_table.h"
+#include "target/tools/cli/terminal/cli_table.h"
 
 static void print(FILE *out, json_t *problems, json_t *worst, json_t *status)
 {

@@ -8,9 +8,9 @@
 
 #include "target/base/json.h"
 #include "target/base/size_text.h"
-#include "target/tools/cli/cli_error.h"
-#include "target/tools/cli/cli_show.h"
-#include "target/tools/cli/cli_stream.h"
+#include "target/tools/cli/terminal/cli_error.h"
+#include "target/tools/cli/query/cli_show.h"
+#include "target/tools/cli/commands/cli_stream.h"
 #include "target/stream/copy.h"
 
 /* Closes the copy, prints what the user must know, and returns the exit status. */

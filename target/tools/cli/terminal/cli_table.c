@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/tools/cli/cli_table.h"
+#include "target/tools/cli/terminal/cli_table.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/tools/cli/cli_change.h"
+#include "target/tools/cli/commands/cli_change.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -7,12 +7,12 @@
 #include <unistd.h>
 
 #include "target/base/json.h"
-#include "target/tools/cli/cli_ask.h"
-#include "target/tools/cli/cli_error.h"
-#include "target/tools/cli/cli_job.h"
-#include "target/tools/cli/cli_prompt.h"
-#include "target/tools/cli/cli_show.h"
-#include "target/tools/cli/cli_table.h"
+#include "target/tools/cli/query/cli_ask.h"
+#include "target/tools/cli/terminal/cli_error.h"
+#include "target/tools/cli/commands/cli_job.h"
+#include "target/tools/cli/terminal/cli_prompt.h"
+#include "target/tools/cli/query/cli_show.h"
+#include "target/tools/cli/terminal/cli_table.h"
 #include "target/config/config_text.h"
 #include "target/tools/txn/clone.h"
 #include "target/tools/txn/disks.h"

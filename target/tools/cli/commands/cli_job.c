@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/tools/cli/cli_job.h"
+#include "target/tools/cli/commands/cli_job.h"
 
 #include <signal.h>
 #include <unistd.h>
 
-#include "target/tools/cli/cli_ask.h"
-#include "target/tools/cli/cli_error.h"
-#include "target/tools/cli/cli_table.h"
+#include "target/tools/cli/query/cli_ask.h"
+#include "target/tools/cli/terminal/cli_error.h"
+#include "target/tools/cli/terminal/cli_table.h"
 #include "target/tools/txn/txn_request.h"
 
 static volatile sig_atomic_t stopped_by;

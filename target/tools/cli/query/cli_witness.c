@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/tools/cli/cli_witness.h"
+#include "target/tools/cli/query/cli_witness.h"
 
 #include <poll.h>
 #include <stdlib.h>
@@ -8,9 +8,9 @@
 #include <unistd.h>
 
 #include "target/base/json.h"
-#include "target/tools/cli/cli_ask.h"
-#include "target/tools/cli/cli_error.h"
-#include "target/tools/cli/cli_table.h"
+#include "target/tools/cli/query/cli_ask.h"
+#include "target/tools/cli/terminal/cli_error.h"
+#include "target/tools/cli/terminal/cli_table.h"
 #include "target/tools/txn/txn_client.h"
 
 #define NCOLS(cols) (sizeof(cols) / sizeof((cols)[0]))

@@ -3,7 +3,7 @@
 #ifndef TARGET_CLI_TOKEN_H
 #define TARGET_CLI_TOKEN_H
 
-#include "target/tools/cli/cli_change.h"
+#include "target/tools/cli/commands/cli_change.h"
 
 cli_change_fn cli_token_create, cli_token_list, cli_token_revoke;
 

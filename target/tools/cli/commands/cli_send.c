@@ -14,13 +14,13 @@
 
 #include "scsi/wire.h"
 #include "target/base/snapshot_file.h"
-#include "target/tools/cli/cli_ask.h"
-#include "target/tools/cli/cli_error.h"
-#include "target/tools/cli/cli_progress.h"
-#include "target/tools/cli/cli_show.h"
-#include "target/tools/cli/cli_snapshot.h"
-#include "target/tools/cli/cli_stream.h"
-#include "target/tools/cli/cli_table.h"
+#include "target/tools/cli/query/cli_ask.h"
+#include "target/tools/cli/terminal/cli_error.h"
+#include "target/tools/cli/terminal/cli_progress.h"
+#include "target/tools/cli/query/cli_show.h"
+#include "target/tools/cli/commands/cli_snapshot.h"
+#include "target/tools/cli/commands/cli_stream.h"
+#include "target/tools/cli/terminal/cli_table.h"
 #include "target/stream/stream.h"
 
 enum {

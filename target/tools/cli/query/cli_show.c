@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/tools/cli/cli_show.h"
+#include "target/tools/cli/query/cli_show.h"
 
 #include <string.h>
 
 #include "target/config/config_diff.h"
-#include "target/tools/cli/cli_table.h"
-#include "target/tools/cli/cli_witness.h"
+#include "target/tools/cli/terminal/cli_table.h"
+#include "target/tools/cli/query/cli_witness.h"
 
 #define NCOLS(a) ((unsigned)(sizeof(a) / sizeof((a)[0])))
 

@@ -7,8 +7,8 @@
 
 #include <stdio.h>
 
-#include "target/tools/cli/cli_change.h"
-#include "target/tools/cli/cli_progress.h"
+#include "target/tools/cli/commands/cli_change.h"
+#include "target/tools/cli/terminal/cli_progress.h"
 #include "target/tools/txn/txn_job.h"
 
 /* Set the first three members, and the rest to zero. */

@@ -3,7 +3,7 @@
 #ifndef TARGET_CLI_UPGRADE_H
 #define TARGET_CLI_UPGRADE_H
 
-#include "target/tools/cli/cli_change.h"
+#include "target/tools/cli/commands/cli_change.h"
 
 /* The exit status tells a script which program serves: see holdfast(8). */
 cli_change_fn cli_upgrade;

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 
 #include "target/base/json.h"
-#include "target/tools/cli/cli_show.h"
-#include "target/tools/cli/cli_table.h"
+#include "target/tools/cli/query/cli_show.h"
+#include "target/tools/cli/terminal/cli_table.h"
 
 #define NCOLS(a)	((unsigned)(sizeof(a) / sizeof((a)[0])))
 /* A value as text. It is valid until the end of the enclosing block. */

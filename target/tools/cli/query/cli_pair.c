@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/tools/cli/cli_pair.h"
+#include "target/tools/cli/query/cli_pair.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -14,8 +14,8 @@
 #include "target/base/json.h"
 #include "target/config/config_look.h"
 #include "target/config/config_read.h"
-#include "target/tools/cli/cli_error.h"
-#include "target/tools/cli/cli_show.h"
+#include "target/tools/cli/terminal/cli_error.h"
+#include "target/tools/cli/query/cli_show.h"
 
 #define CIB "/var/lib/pacemaker/cib/cib.xml"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/tools/cli/cli_progress.h"
+#include "target/tools/cli/terminal/cli_progress.h"
 
 #include <stdbool.h>
 #include <stdio.h>

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/tools/cli/cli_snapshot.h"
+#include "target/tools/cli/commands/cli_snapshot.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "target/base/json.h"
-#include "target/tools/cli/cli_error.h"
-#include "target/tools/cli/cli_job.h"
-#include "target/tools/cli/cli_show.h"
-#include "target/tools/cli/cli_table.h"
+#include "target/tools/cli/terminal/cli_error.h"
+#include "target/tools/cli/commands/cli_job.h"
+#include "target/tools/cli/query/cli_show.h"
+#include "target/tools/cli/terminal/cli_table.h"
 #include "target/tools/txn/clone.h"
 
 enum { EXIT_REFUSED = 1, EXIT_USAGE = 2, TEXT_MAX = 1024 };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "target/tools/cli/cli_top.h"
+#include "target/tools/cli/query/cli_top.h"
 
 #include <poll.h>
 #include <signal.h>
@@ -9,10 +9,10 @@
 #include <unistd.h>
 
 #include "target/base/deadline.h"
-#include "target/tools/cli/cli_ask.h"
-#include "target/tools/cli/cli_rates.h"
-#include "target/tools/cli/cli_show.h"
-#include "target/tools/cli/cli_table.h"
+#include "target/tools/cli/query/cli_ask.h"
+#include "target/tools/cli/query/cli_rates.h"
+#include "target/tools/cli/query/cli_show.h"
+#include "target/tools/cli/terminal/cli_table.h"
 
 enum {
 	EVERY_MS = 1000,
