@@ -721,6 +721,9 @@ refused while the file has changes that have not been applied.
 All accept *--force*, and *--dry-run*, which shows the diff of the file and what the daemon would
 do. Every change is subject to the rules in *WHAT A CHANGE DOES TO HOSTS*.
 
+A secret is never an argument. Write _KEY_=*-*, such as auth.secret=-, and give one line for each
+such key on standard input, in their order. A terminal asks for them without echo.
+
 Windows cannot use a CHAP secret of more than 16 bytes, or a LUN number above 254. These commands
 warn of both, as does *holdfastd --check* for initiators whose name contains "com.microsoft".
 
@@ -834,7 +837,7 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 
 *target set* _TARGET_ _KEY_=[_VALUE_]...
 	Changes *alias*, *portals*, *networks* or *auth* of a target, in the way of *lun set*. A
-	list is replaced as a whole. auth= removes CHAP; secrets are set with *secret set*.
+	list is replaced as a whole. auth= removes CHAP.
 
 *target remove* *--force* _TARGET_
 	Removes a target. The rules of *lun remove* apply to each of its LUNs.

@@ -189,4 +189,23 @@ class LinuxScript(CommandTest):
         self.assertIn("Windows cannot use", self.refused(1, "refused", "host", "script", "a", "platform=hyper-v"))
 
 
+class StandardInput(CommandTest):
+    KEYS = ("target", "set", "kvm", "auth.user=u", "auth.secret=-", "alias=-", "auth.mutual_user=m", "auth.mutual_secret=-", "--force")
+
+    def test_each_secret_key_takes_a_line(self):
+        shown = self.text("--json", *self.KEYS, stdin="first-0123456\r\nsecond-0123456789\r\n")
+        self.assertNotIn("0123456", shown)
+        self.assertIn("Windows accepts only", shown)
+        self.assertRegex(self.config.read_text(), r'(?s) secret: "?first-0123456\b.*mutual_secret: "?second-0123456789\b')
+        self.assertEqual(self.json("target", "show", "kvm")["targets"][0]["alias"], "-")
+
+    def test_wrong_input_changes_nothing(self):
+        before, line = self.state(), "first-0123456\n"
+        for stdin in ("", line, line + "\n", "\n" + line, line * 3, line + "x" * 5000, line + "\udcff", line + "0123456"):
+            done = self.holdfast("--json", *self.KEYS, stdin=stdin)
+            self.assertIn("expected", done.json()["error"]["message"], stdin)
+            self.assertNotIn("0123456", done.out + done.err)
+            self.assertEqual(self.state(), before)
+
+
 main()

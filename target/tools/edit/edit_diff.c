@@ -14,7 +14,7 @@ static const char stars[] = "********";
 
 /* ---- without secrets ------------------------------------------------------------------------- */
 
-static bool is_secret(const char *key)
+bool edit_is_secret(const char *key)
 {
 	for (unsigned i = 0; config_schema_section(i); i++) {
 		const struct schema_key *k = schema_find(config_schema_section(i), key);
@@ -47,7 +47,7 @@ static void hide_all(const struct edit *e, const yaml_node_t *n, struct edit_spl
 		yaml_node_t *key, *value;
 
 		doc_pair(&e->doc, n, i, &key, &value);
-		if (doc_text(key) && is_secret(doc_text(key))) {
+		if (doc_text(key) && edit_is_secret(doc_text(key))) {
 			size_t from = value->start_mark.index, to = edit_end(e, value);
 
 			s[(*count)++] = (struct edit_splice){ from, to, hide(e, from, to) };

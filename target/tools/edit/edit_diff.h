@@ -11,5 +11,7 @@
  * frees it.
  */
 char *edit_diff(const struct edit *old, const struct edit *new);
+/* Whether a key of this name holds a secret in any section of the schema. */
+bool edit_is_secret(const char *key);
 
 #endif

@@ -304,9 +304,7 @@ bool txn_secret_set(struct txn *t, const struct txn_secret *which, const char *s
 	if (!*secret || strchr(secret, '\n'))
 		return txn_fail(&t->error, TXN_BAD_ARGUMENT,
 				"the secret is empty or has several lines (expected one line)");
-	if (strlen(secret) > WINDOWS_SECRET_MAX)
-		txn_note_add(t, "the secret has %zu bytes; Windows accepts only up to %d",
-			     strlen(secret), WINDOWS_SECRET_MAX);
+	txn_note_secret(t, secret);
 	if (txn_host(t, which->owner) && !note_host(t, which->owner))
 		return false;
 	file = txn_text(t, section(t, which), n->file);

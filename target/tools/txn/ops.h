@@ -22,8 +22,8 @@ bool txn_lun_add(struct txn *t, const char *target, const char *name, const stru
 		 unsigned nkeys);
 
 /*
- * All operations with keys also take SECTION.KEY, but no secrets. In those that set keys, an empty
- * value removes the key or section, so that its default applies.
+ * All operations with keys also take SECTION.KEY. In those that set keys, an empty value removes
+ * the key or section, so that its default applies.
  */
 bool txn_lun_set(struct txn *t, const char *lun, const struct txn_key *keys, unsigned nkeys);
 

@@ -283,6 +283,13 @@ void txn_note_number(struct txn *t, unsigned lun)
 			     WINDOWS_LUN_MAX);
 }
 
+void txn_note_secret(struct txn *t, const char *secret)
+{
+	if (strlen(secret) > WINDOWS_SECRET_MAX)
+		txn_note_add(t, "the secret has %zu bytes; Windows accepts only up to %d",
+			     strlen(secret), WINDOWS_SECRET_MAX);
+}
+
 void txn_note_no_chap(struct txn *t, const struct config *cfg, const struct config_target *target,
 		      const char *who)
 {
@@ -446,11 +453,9 @@ static const struct schema_key *find_inner_key(struct txn *t, const struct schem
 {
 	const struct schema_key *k = find_key(t, section->sub, name);
 
-	if (!k || !k->secret || !*text)
-		return k;
-	txn_fail_advice(&t->error, TXN_BAD_ARGUMENT, "use 'holdfast secret set'",
-			"other users can read a secret on the command line");
-	return NULL;
+	if (k && k->secret && strstr(section->name, "auth"))
+		txn_note_secret(t, text);
+	return k;
 }
 
 static bool take_key(struct txn *t, const struct schema *s, const struct txn_key *key,

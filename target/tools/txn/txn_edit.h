@@ -97,6 +97,8 @@ void txn_note_add(struct txn *t, const char *fmt, ...) __attribute__((format(pri
 void txn_note_unnamed(struct txn *t, const struct config *cfg, const struct login_host *h);
 /* Adds a line if Windows cannot use the LUN number. */
 void txn_note_number(struct txn *t, unsigned lun);
+/* The same for a CHAP secret. */
+void txn_note_secret(struct txn *t, const char *secret);
 /*
  * Adds a warning if a new entry of the ACL needs no CHAP, whereas another host of the target does.
  * cfg: before the edit. who: an initiator, a pattern, a host or a group.

@@ -14,6 +14,7 @@
 #include "target/tools/cli/query/cli_show.h"
 #include "target/tools/cli/terminal/cli_table.h"
 #include "target/config/config_text.h"
+#include "target/tools/edit/edit_diff.h"
 #include "target/tools/txn/clone.h"
 #include "target/tools/txn/disks.h"
 
@@ -148,6 +149,28 @@ static int report_generated(struct txn *t, const struct cli_args *a, const char 
 
 /* ---- the commands ---------------------------------------------------------------------------- */
 
+static bool read_secrets(struct txn_key *keys, int nkeys)
+{
+	struct txn_key *secrets[CLI_ARGS_MAX];
+	unsigned n = 0;
+
+	for (struct txn_key *k = keys; k < keys + nkeys; k++) {
+		const char *dot = strrchr(k->name, '.');
+
+		if (!*k->value || !edit_is_secret(dot ? dot + 1 : k->name))
+			continue;
+		if (strcmp(k->value, "-") != 0) {
+			cli_fail(TXN_BAD_ARGUMENT,
+				 "other users can read a secret on the command line (expected %s=- "
+				 "and the secret on standard input)",
+				 k->name);
+			return false;
+		}
+		secrets[n++] = k;
+	}
+	return !n || cli_prompt_values(secrets, n);
+}
+
 int cli_parse_keys(const struct cli_args *a, int first, struct txn_key *keys)
 {
 	for (int i = first; i < a->n; i++) {
@@ -161,7 +184,7 @@ int cli_parse_keys(const struct cli_args *a, int first, struct txn_key *keys)
 		*equals = '\0';
 		keys[i - first] = (struct txn_key){ a->v[i], equals + 1 };
 	}
-	return 0;
+	return read_secrets(keys, a->n - first) ? 0 : EXIT_USAGE;
 }
 
 int cli_lun_add(const struct cli_args *a)

@@ -64,7 +64,10 @@ bool cli_txn_commit(struct txn *t, bool edited, unsigned *tries);
 /* The same with the report. The value is the exit status. */
 #define CLI_TXN(t, a, edit) (CLI_TXN_RUN(t, a, edit) ?: cli_txn_report(t, a))
 
-/* Splits the KEY=VALUE arguments from a->v[first] on, in place. Returns 0 or the exit status. */
+/*
+ * Splits the KEY=VALUE arguments from a->v[first] on, in place. A key that has `.secret` in the
+ * schema must be empty or KEY=-, which gets a line of standard input. Returns 0 or the exit status.
+ */
 int cli_parse_keys(const struct cli_args *a, int first, struct txn_key *keys);
 /* Returns the exit status. */
 int cli_clone(const struct cli_args *a, struct txn_clone *c);

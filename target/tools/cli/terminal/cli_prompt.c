@@ -12,6 +12,7 @@
 
 #include "target/base/utf8.h"
 #include "target/tools/cli/terminal/cli_error.h"
+#include "target/tools/txn/ops.h"
 
 enum { SECRET_FILE_MAX = 4096 /* bytes; a secret has 255 at most */ };
 
@@ -93,12 +94,23 @@ static ssize_t read_file(const char *file, char *buf, size_t size)
 	return good ? (ssize_t)n : -1;
 }
 
-char *cli_prompt_secret(const char *file, const char *what)
+static unsigned count_lines(const char *text)
+{
+	unsigned n = 1;
+
+	for (; *text; text++)
+		n += *text == '\n';
+	return n;
+}
+
+/* As cli_prompt_secret(), for so many lines. */
+static char *read_lines(const char *file, const char *what, unsigned lines)
 {
 	const char *name = file && strcmp(file, "-") ? file : NULL;
 	char buf[SECRET_FILE_MAX], *text = NULL;
 	struct utf8_error why = { .line = 0 };
 	size_t len = 0;
+	bool empty;
 	ssize_t n;
 
 	n = !name && isatty(0) ? ask(what, buf, sizeof(buf)) : read_file(name, buf, sizeof(buf));
@@ -107,11 +119,16 @@ char *cli_prompt_secret(const char *file, const char *what)
 	explicit_bzero(buf, sizeof(buf));
 	if (text && len && text[len - 1] == '\n')
 		text[--len] = '\0';
-	if (text && len && !strchr(text, '\n'))
+	/* An empty value would remove the secret. */
+	empty = !text || !len || *text == '\n' || text[len - 1] == '\n' || strstr(text, "\n\n");
+	if (!empty && count_lines(text) == lines)
 		return text;
 	if (n == -1)
 		cli_fail(TXN_FILE, "cannot read the secret from %s: %s",
 			 name ? name : "standard input", strerror(errno));
+	else if (text && lines > 1)
+		cli_fail(TXN_BAD_ARGUMENT, "standard input: expected %u lines, each with a secret",
+			 lines);
 	else if (n >= 0)
 		cli_fail(TXN_BAD_ARGUMENT, "%s: %s (expected one line with the secret)",
 			 name ? name : "standard input",
@@ -122,4 +139,34 @@ char *cli_prompt_secret(const char *file, const char *what)
 		explicit_bzero(text, len);
 	free(text);
 	return NULL;
+}
+
+char *cli_prompt_secret(const char *file, const char *what)
+{
+	return read_lines(file, what, 1);
+}
+
+bool cli_prompt_values(struct txn_key *const *keys, unsigned n)
+{
+	static char values[SECRET_FILE_MAX];
+	const unsigned lines = isatty(0) ? 1 : n;
+	size_t used = 0;
+
+	for (unsigned i = 0; i < n;) {
+		char *text = read_lines(NULL, keys[i]->name, lines), *rest = values + used;
+
+		if (!text)
+			return false;
+		used += (size_t)snprintf(rest, sizeof(values) - used, "%s", text) + 1;
+		explicit_bzero(text, strlen(text));
+		free(text);
+		if (used >= sizeof(values)) {
+			cli_fail(TXN_BAD_ARGUMENT, "%s is too long (expected a secret)",
+				 keys[i]->name);
+			return false;
+		}
+		while (rest)
+			keys[i++]->value = strsep(&rest, "\n");
+	}
+	return true;
 }

@@ -12,4 +12,11 @@
  */
 char *cli_prompt_secret(const char *file, const char *what);
 
+struct txn_key;
+/*
+ * The same for the values of n keys, one line of standard input each. They are valid until the next
+ * call. Returns false after a message.
+ */
+bool cli_prompt_values(struct txn_key *const *keys, unsigned n);
+
 #endif
