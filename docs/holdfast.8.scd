@@ -167,7 +167,8 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 		replace the configuration of a stopped cluster. A disk in use is never erased.
 
 *help* [_COMMAND_]
-	Shows the arguments, options and an example of a command, or lists a group such as *lun*.
+	Shows the arguments, keys, options and an example of a command, or lists a group such as
+	*lun*, or *all* commands.
 
 *complete* _WORD_...
 	Prints the completions of the last word, one per line, for bash (with bash-completion) and
@@ -1143,7 +1144,7 @@ apply, they show the first one below. The name in parentheses is the *event=* in
 	Print the version.
 
 *-h*, *--help*
-	Print a summary of commands and options; after a command, the same as *help*.
+	List the commands by task; after a command, the same as *help*.
 
 # EXIT STATUS
 

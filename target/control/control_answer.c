@@ -56,3 +56,23 @@ json_t *control_hung(const struct control_request *rq)
 	return control_error("timeout", "check the kernel log for disk errors",
 			     "the disk of LUN %s does not answer", rq->lu->id.name);
 }
+
+json_t *control_member(const struct control_request *rq, const char *name)
+{
+	return json_object_get(rq->whole, name);
+}
+
+const char *control_text(const struct control_request *rq, const char *name)
+{
+	return json_string_value(control_member(rq, name));
+}
+
+json_int_t control_number(const struct control_request *rq, const char *name)
+{
+	return json_integer_value(control_member(rq, name));
+}
+
+bool control_flag(const struct control_request *rq, const char *name)
+{
+	return json_is_true(control_member(rq, name));
+}

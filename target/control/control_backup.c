@@ -13,8 +13,8 @@ json_t *control_backup_list(struct control_request *rq)
 static json_t *started(const struct control_request *rq, uint64_t job)
 {
 	log_info("event=admin cmd=\"%s\" source=%s name=%s version=%s uid=%d pid=%d", rq->cmd->name,
-		 LOG_Q(rq->source), rq->name ?: "-", LOG_Q(rq->version ?: "-"), (int)rq->who->uid,
-		 (int)rq->who->pid);
+		 LOG_Q(control_text(rq, "source")), control_text(rq, "name") ?: "-",
+		 LOG_Q(control_text(rq, "version") ?: "-"), (int)rq->who->uid, (int)rq->who->pid);
 	return control_answer(
 		json_pack("{s:I, s:s}", "job", (json_int_t)job, "stage", "preparing"));
 }
@@ -24,13 +24,16 @@ json_t *control_backup_run(struct control_request *rq)
 	struct snapshot_error e;
 	uint64_t job;
 
-	return backup_start_run(rq->source ?: "", rq->force, &job, &e) ? control_snapshot_error(&e)
-								       : started(rq, job);
+	return backup_start_run(control_text(rq, "source") ?: "", rq->force, &job, &e)
+		       ? control_snapshot_error(&e)
+		       : started(rq, job);
 }
 
 json_t *control_backup_request(struct control_request *rq)
 {
-	const struct backup_request what = { rq->source ?: "", rq->name, rq->version };
+	const struct backup_request what = { control_text(rq, "source") ?: "",
+					     control_text(rq, "name"),
+					     control_text(rq, "version") };
 	struct snapshot_error e;
 	uint64_t job;
 
@@ -40,14 +43,15 @@ json_t *control_backup_request(struct control_request *rq)
 
 json_t *control_backup_restore(struct control_request *rq)
 {
-	const struct backup_request what = { rq->source ?: "", rq->name ?: rq->lu->id.name,
-					     rq->version };
+	const struct backup_request what = { control_text(rq, "source") ?: "",
+					     control_text(rq, "name") ?: rq->lu->id.name,
+					     control_text(rq, "version") };
 	struct snapshot_request into = { .sets = { rq->lu->snapshots },
 					 .nsets = 1,
 					 .dry_run = rq->dry_run,
 					 .overwrite = rq->force || rq->dry_run,
-					 .new_device = rq->new_device,
-					 .no_snapshot = rq->no_snapshot };
+					 .new_device = control_flag(rq, "new_device"),
+					 .no_snapshot = control_flag(rq, "no_snapshot") };
 	struct snapshot_error e;
 	uint64_t job;
 

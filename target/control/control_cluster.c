@@ -149,16 +149,15 @@ static unsigned wait_for(const struct control_request *rq, struct where *w, unsi
 
 json_t *control_cluster_move(struct control_request *rq)
 {
+	const char *gateway = control_text(rq, "gateway");
 	char lun[SEAT_LUN_MAX + 1], member[SEAT_LUN_MAX + 1], why[SEAT_LUN_MAX + 256];
 	char what[SEAT_LUN_MAX + GATEWAY_NAME_MAX + 2];
-	struct where w = { .lun = member, .gateway = rq->gateway };
+	struct where w = { .lun = member, .gateway = gateway };
 	json_t *error = not_now();
 	int err;
 
 	if (error)
 		return error;
-	if (!rq->gateway)
-		return control_error("bad_request", NULL, "cluster move needs \"gateway\"");
 	if (!rq->lu->share && opening_lun(rq->lu->opening)->image &&
 	    !opening_lun(rq->lu->opening)->online)
 		return control_error("refused", "use this command on another gateway",
@@ -168,13 +167,13 @@ json_t *control_cluster_move(struct control_request *rq)
 				     "LUN %s is a disk of this server only (expected an image in "
 				     "Ceph)",
 				     rq->lu->id.name);
-	snprintf(what, sizeof(what), "%s %s", rq->lu->id.name, rq->gateway);
+	snprintf(what, sizeof(what), "%s %s", rq->lu->id.name, gateway);
 	log_admin(rq, what);
 	snprintf(lun, sizeof(lun), "%s/%s", rq->lu->node->name, rq->lu->id.name);
-	error = unfit(rq, lun, rq->gateway);
+	error = unfit(rq, lun, gateway);
 	if (error)
 		return error;
-	err = cluster_move(lun, rq->gateway, why, sizeof(why));
+	err = cluster_move(lun, gateway, why, sizeof(why));
 	if (err)
 		return failed(err, why);
 	for (unsigned i = 0; lun_group_member(lun, i, member); i++)
@@ -184,12 +183,13 @@ json_t *control_cluster_move(struct control_request *rq)
 				w.vain ? "gateway %s does not serve LUN %s: another one serves "
 					 "it again"
 				       : "gateway %s does not serve LUN %s yet",
-				rq->gateway, member);
+				gateway, member);
 	return control_cluster_status(rq);
 }
 
 json_t *control_cluster_maintenance(struct control_request *rq)
 {
+	const bool away = control_flag(rq, "away");
 	struct cluster_status s;
 	struct where w = { .gateway = s.rules.me };
 	json_t *error = not_now();
@@ -200,15 +200,15 @@ json_t *control_cluster_maintenance(struct control_request *rq)
 		return error;
 	cluster_status(&s);
 	w.since = reactor_now_ms();
-	log_admin(rq, rq->away ? "on" : "off");
-	error = rq->away ? unfit(rq, NULL, NULL) : NULL;
+	log_admin(rq, away ? "on" : "off");
+	error = away ? unfit(rq, NULL, NULL) : NULL;
 	if (error)
 		return error;
-	err = cluster_away(rq->away, why, sizeof(why));
+	err = cluster_away(away, why, sizeof(why));
 	if (err)
 		return failed(err, why);
 	usleep(TOLD_US);
-	if (rq->away && wait_for(rq, &w, WAIT_MS))
+	if (away && wait_for(rq, &w, WAIT_MS))
 		return control_error("timeout",
 				     "'holdfast cluster status' says which; 'holdfast cluster "
 				     "maintenance off' lets this gateway serve them again",
@@ -219,16 +219,15 @@ json_t *control_cluster_maintenance(struct control_request *rq)
 
 json_t *control_cluster_forget(struct control_request *rq)
 {
+	const char *gateway = control_text(rq, "gateway");
 	json_t *error = not_now();
 	char why[2 * SEAT_LUN_MAX + 128];
 	int err;
 
 	if (error)
 		return error;
-	if (!rq->gateway)
-		return control_error("bad_request", NULL, "cluster forget needs \"gateway\"");
-	log_admin(rq, rq->gateway);
-	err = cluster_forget(rq->gateway, why, sizeof(why));
+	log_admin(rq, gateway);
+	err = cluster_forget(gateway, why, sizeof(why));
 	if (err)
 		return failed(err, why);
 	usleep(TOLD_US);

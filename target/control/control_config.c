@@ -262,7 +262,7 @@ static json_t *luns_json(const struct config_target *t)
 json_t *control_target_show(struct control_request *rq)
 {
 	const struct config *cfg = daemon_cfg();
-	const char *name = rq->target ?: "";
+	const char *name = control_text(rq, "target") ?: "";
 	json_t *error = NULL, *luns, *o;
 	const struct config_target *t = control_target_find(cfg, name, strlen(name), &error);
 
@@ -336,7 +336,7 @@ json_t *control_host_list(struct control_request *rq)
 json_t *control_host_show(struct control_request *rq)
 {
 	const struct config *cfg = daemon_cfg();
-	const char *name = rq->host ?: "";
+	const char *name = control_text(rq, "host") ?: "";
 	json_t *all = json_object();
 	char normal[ISCSI_NAME_MAX + 1];
 	const struct login_host *owner =
@@ -381,7 +381,7 @@ static json_t *portals_json(const void *config, const struct config_target *t)
 json_t *control_host_logins(struct control_request *rq)
 {
 	const struct config *cfg = daemon_cfg();
-	const char *name = rq->host ?: "";
+	const char *name = control_text(rq, "host") ?: "";
 	const char *deployment = config_deployment(cfg->cluster.name, cfg->failover);
 	json_t *result = config_logins(cfg, deployment, name, portals_json, cfg);
 

@@ -61,13 +61,16 @@ static json_t *brief_json(const struct query_lu *q, const struct config_lun *l)
 
 static json_t *check_target(const struct control_request *rq)
 {
-	if (!rq->target || config_target_named(daemon_cfg(), rq->target, 0))
+	const char *target = control_text(rq, "target");
+
+	if (!target || config_target_named(daemon_cfg(), target, 0))
 		return NULL;
-	return control_error("not_found", NULL, "no target \"%.300s\"", rq->target);
+	return control_error("not_found", NULL, "no target \"%.300s\"", target);
 }
 
 json_t *control_lun_brief(struct control_request *rq)
 {
+	const char *target = control_text(rq, "target");
 	const struct config *c = daemon_cfg();
 	const struct config_target *t = NULL;
 	json_t *luns, *error = check_target(rq);
@@ -84,7 +87,7 @@ json_t *control_lun_brief(struct control_request *rq)
 		t = config_target_named(c, q->lu->node->name, t ? (unsigned)(t - c->targets) : 0);
 		at = config_lun_index(t, q->lu->id.name, next);
 		next = (unsigned)(at + 1);
-		if (t && at >= 0 && (!rq->target || !strcmp(rq->target, t->name)))
+		if (t && at >= 0 && (!target || !strcmp(target, t->name)))
 			json_array_append_new(luns, brief_json(q, &t->luns[at]));
 	}
 	free(all);
@@ -184,11 +187,13 @@ static void put_provisioned(json_t *o, const char *target, const struct backend_
 
 json_t *control_lun_space(struct control_request *rq)
 {
-	const struct backend_options place = { .path = rq->directory,
-					       .pool = rq->pool,
-					       .rbd_namespace = rq->rbd_namespace,
-					       .ceph_conf = rq->ceph_conf ?: CONFIG_CEPH_CONF,
-					       .user = rq->user ?: CONFIG_CEPH_USER };
+	const struct backend_options place = {
+		.path = control_text(rq, "directory"),
+		.pool = control_text(rq, "pool"),
+		.rbd_namespace = control_text(rq, "namespace"),
+		.ceph_conf = control_text(rq, "ceph_conf") ?: CONFIG_CEPH_CONF,
+		.user = control_text(rq, "user") ?: CONFIG_CEPH_USER
+	};
 	json_t *space, *error;
 
 	if (!place.path == !place.pool || (place.path && *place.path != '/'))
@@ -203,7 +208,7 @@ json_t *control_lun_space(struct control_request *rq)
 	visit_begin(rq->visit);
 	if (!space)
 		return error;
-	put_provisioned(space, rq->target, &place);
+	put_provisioned(space, control_text(rq, "target"), &place);
 	return control_answer(space);
 }
 
@@ -254,19 +259,20 @@ static json_t *check_idle(const struct lu *lu, bool may_be_reserved, bool *reser
 
 json_t *control_lun_delete(struct control_request *rq)
 {
+	const char *file = control_text(rq, "file");
 	struct snapshot_error e;
 	const bool shared = daemon_cfg()->text.shared;
 	json_t *error, *result;
 	char *record = NULL;
 	bool reserved = false;
 
-	if (!rq->file && !shared)
+	if (!file && !shared)
 		return control_error("bad_request", NULL, "lun delete needs \"file\"");
 	error = check_idle(rq->lu, rq->force && rq->dry_run, &reserved);
 	if (error)
 		return error;
 	if (shared ? deletion_record(rq->lu, &record, &e)
-		   : deletion_prepare(rq->lu, rq->file, rq->dry_run, control_job_alive, &e))
+		   : deletion_prepare(rq->lu, file, rq->dry_run, control_job_alive, &e))
 		return control_snapshot_error(&e);
 	if (!rq->dry_run)
 		control_log(rq);
@@ -282,10 +288,8 @@ json_t *control_lun_purge(struct control_request *rq)
 	struct snapshot_error e;
 	int r;
 
-	if (!rq->name)
-		return control_error("bad_request", NULL, "lun purge needs \"name\"");
 	visit_end(rq->visit);
-	r = deletion_purge(rq->name, control_job_alive, &e);
+	r = deletion_purge(control_text(rq, "name"), control_job_alive, &e);
 	visit_begin(rq->visit);
 	return r < 0 ? control_snapshot_error(&e) : control_answer(json_pack("{s:b}", "purged", r));
 }

@@ -86,11 +86,9 @@ static json_t *cancel(const struct control_request *rq, const struct search *s)
 
 json_t *control_job_cancel(struct control_request *rq)
 {
-	struct search s = { .id = (uint64_t)rq->job };
+	struct search s = { .id = (uint64_t)control_number(rq, "job") };
 	json_t *answer;
 
-	if (!rq->job)
-		return control_error("bad_request", NULL, "job cancel needs \"job\"");
 	jobs_each(find, &s);
 	if (!s.job)
 		return control_not_here(rq, control_error("not_found", "see 'holdfast job list'",

@@ -122,16 +122,17 @@ static bool may_get_size(const struct lu *lu, uint64_t size)
 /* Its file or device was enlarged, or is to be. */
 json_t *control_lun_resize(struct control_request *rq)
 {
+	const json_int_t size = control_number(rq, "size");
 	const uint64_t end = reactor_now_ms() + ADOPT_MS;
 	char why[900];
 
-	if (rq->size && !may_get_size(rq->lu, (uint64_t)rq->size))
+	if (size && !may_get_size(rq->lu, (uint64_t)size))
 		return control_error("bad_request", NULL,
 				     "\"size\" must be a multiple of the block size. If the LUN "
 				     "has a configured size, it must be at least that, and is only "
 				     "for a file, device or image");
 	control_log(rq);
-	openers_grow(rq->lu, (uint64_t)rq->size ?: opening_lun(rq->lu->opening)->size);
+	openers_grow(rq->lu, (uint64_t)size ?: opening_lun(rq->lu->opening)->size);
 	while (!openers_wait(LOOK_US / 1000) && reactor_now_ms() < end)
 		control_job_alive();
 	if (lun_grow_why(rq->lu, why, sizeof(why)))

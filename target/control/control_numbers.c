@@ -25,13 +25,14 @@ static json_t *numbers_json(const bool luns[LUN_MAX + 1])
 
 json_t *control_lun_number(struct control_request *rq)
 {
+	const char *target = control_text(rq, "target");
 	const struct config_target *t =
-		rq->target ? config_target_named(daemon_cfg(), rq->target, 0) : NULL;
+		target ? config_target_named(daemon_cfg(), target, 0) : NULL;
 	bool stale[LUN_MAX + 1] = { false };
 	int lun;
 
 	if (!t)
-		return control_error("not_found", NULL, "no target \"%.300s\"", rq->target ?: "");
+		return control_error("not_found", NULL, "no target \"%.300s\"", target ?: "");
 	lun = lun_number_next(t, daemon_state.state_dir, stale);
 	if (lun < 0)
 		return control_error("refused", NULL, "target %s has %d LUNs, and cannot have more",
@@ -86,19 +87,21 @@ static void forget_here(void *arg)
 
 json_t *control_initiator_forget(struct control_request *rq)
 {
+	const char *initiator = control_text(rq, "initiator");
+	const char *target = control_text(rq, "target");
 	const struct config *cfg = daemon_cfg();
 	struct forgetting f = { .dry_run = rq->dry_run };
 	json_t *error = NULL, *luns;
 
-	if (!rq->target || !rq->initiator || !name_normalize(rq->initiator, f.initiator))
+	if (!target || !initiator || !name_normalize(initiator, f.initiator))
 		return control_error("bad_request", NULL,
 				     "expected a target, and the iSCSI name of an initiator");
-	if (!take_numbers(&f, rq->luns))
+	if (!take_numbers(&f, control_member(rq, "luns")))
 		return control_error("bad_request", NULL, "\"luns\" is not a list of LUN numbers");
 	if (!rq->force && !rq->dry_run)
 		return control_error("bad_request", NULL,
 				     "initiator forget needs \"force\" or \"dry_run\"");
-	f.t = control_target_find(cfg, rq->target, strlen(rq->target), &error);
+	f.t = control_target_find(cfg, target, strlen(target), &error);
 	if (!f.t)
 		return error;
 	keep_visible(&f, cfg);

@@ -24,8 +24,9 @@ json_t *control_pr_show(struct control_request *rq)
 
 json_t *control_pr_history(struct control_request *rq)
 {
-	return control_answer(
-		query_history_json(rq->lu, rq->last ? (uint64_t)rq->last : HISTORY_LAST));
+	const json_int_t last = control_number(rq, "last");
+
+	return control_answer(query_history_json(rq->lu, last ? (uint64_t)last : HISTORY_LAST));
 }
 
 json_t *control_pr_clear(struct control_request *rq)
@@ -72,8 +73,8 @@ json_t *control_pr_import(struct control_request *rq)
 	pr = malloc(pr_state_max());
 	if (!pr)
 		return no_memory();
-	if (!pr_doc_get(rq->document, lu_known(rq->lu), &node_map(rq->lu->node)->scsi, pr, err,
-			sizeof(err))) {
+	if (!pr_doc_get(control_member(rq, "document"), lu_known(rq->lu),
+			&node_map(rq->lu->node)->scsi, pr, err, sizeof(err))) {
 		free(pr);
 		return control_error(
 			"bad_document",
@@ -107,9 +108,10 @@ static json_t *prune_json(const struct lu *lu, bool dry_run, json_t *pruned, jso
 /* The reason to keep a registration, or NULL. age: since it was logged in last, ns. */
 static const char *prune_keeps(const struct prune *p, unsigned i, bool known, uint64_t age)
 {
-	uint64_t older_than = (uint64_t)p->rq->older_than;
+	uint64_t older_than = (uint64_t)control_number(p->rq, "older_than");
 
-	if (p->q->pr->type != PR_NONE && pr_is_holder(p->q->pr, i) && !p->rq->holder)
+	if (p->q->pr->type != PR_NONE && pr_is_holder(p->q->pr, i) &&
+	    !control_flag(p->rq, "holder"))
 		return "holder";
 	if (older_than && !known)
 		return "unknown";
@@ -162,7 +164,7 @@ static json_t *prune_do(struct control_request *rq, struct prune *p)
 		free(p->gone);
 		return control_answer(plan);
 	}
-	return control_change(rq, LU_CHANGE_PR_PRUNE, rq->holder, p->gone, plan);
+	return control_change(rq, LU_CHANGE_PR_PRUNE, control_flag(rq, "holder"), p->gone, plan);
 }
 
 json_t *control_pr_prune(struct control_request *rq)

@@ -35,14 +35,15 @@ json_t *control_reload_answer(struct reload *r, int end)
 
 json_t *control_reload(struct control_request *rq)
 {
-	struct reload r = { .file = rq->file,
+	const char *file = control_text(rq, "file");
+	struct reload r = { .file = file,
 			    .dry_run = rq->dry_run,
 			    .force = rq->force,
 			    .visit = rq->visit,
 			    .alive = control_job_alive };
 
 	/* The next start would serve something else. */
-	if (rq->file && !rq->dry_run)
+	if (file && !rq->dry_run)
 		return control_error(
 			"bad_request", NULL,
 			"\"file\" needs \"dry_run\": only the file that the daemon was "

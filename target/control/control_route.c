@@ -22,9 +22,10 @@ enum {
 /* The LUN whose owner answers, or NULL. Groups have one owner, so their first LUN counts. */
 static const struct lu *lun_of(const struct control_request *rq)
 {
-	const struct config_backup *job =
-		rq->source ? config_backup_named(daemon_cfg(), rq->source) : NULL;
-	const char *name = job ? job->luns[0] : json_string_value(json_array_get(rq->luns, 0));
+	const char *source = control_text(rq, "source");
+	const struct config_backup *job = source ? config_backup_named(daemon_cfg(), source) : NULL;
+	const char *name = job ? job->luns[0]
+			       : json_string_value(json_array_get(control_member(rq, "luns"), 0));
 	json_t *error = NULL;
 	const struct lu *lu = rq->lu ?: name ? control_lu_find(name, &error) : NULL;
 
@@ -38,10 +39,12 @@ static bool is_for_others(const struct control_request *rq, const struct control
 	struct cluster_lun lun;
 	const struct lu *lu;
 
-	if (r->to == TO_PEERS || rq->tsih || (rq->cmd->args & ARG_OWNER && !rq->owner))
+	if (r->to == TO_PEERS || control_number(rq, "tsih") ||
+	    (r->only_with && !control_flag(rq, r->only_with)))
 		return false;
 	if (r->to == TO_ALL)
-		return r->changes || !snapshot_job_progress((uint64_t)rq->job, &unused);
+		return r->changes ||
+		       !snapshot_job_progress((uint64_t)control_number(rq, "job"), &unused);
 	lu = lun_of(rq);
 	if (!lu || !lu->share) /* an offline LUN has no owner */
 		return !lu && r->list;
@@ -232,7 +235,7 @@ static json_t *forward(struct control_request *rq)
 	return answer;
 }
 
-json_t *control_route_choose(struct control_request *rq, json_t *request)
+json_t *control_route_choose(struct control_request *rq)
 {
 	const struct control_route *r = &rq->cmd->route;
 
@@ -241,10 +244,8 @@ json_t *control_route_choose(struct control_request *rq, json_t *request)
 			     : control_error("bad_request", NULL, "gateways do not forward %s",
 					     rq->cmd->name);
 	if (r->to && cluster_on() && daemon_cfg()->text.shared && cluster_admits_logins() &&
-	    is_for_others(rq, r)) {
+	    is_for_others(rq, r))
 		rq->route = forward;
-		rq->whole = request;
-	}
 	return NULL;
 }
 

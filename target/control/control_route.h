@@ -13,7 +13,7 @@
  * Sets rq->route if other gateways have to answer. Returns NULL, or an error if the request is
  * from a gateway, and none that gateways send. The control thread.
  */
-json_t *control_route_choose(struct control_request *rq, json_t *request);
+json_t *control_route_choose(struct control_request *rq);
 /* Marks an error that another gateway's answer overrides, because it may have the job. */
 json_t *control_not_here(const struct control_request *rq, json_t *error);
 

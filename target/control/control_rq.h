@@ -21,28 +21,17 @@ struct control_request {
 	int *fd;	     /* the connection; only with WAITS_NOT */
 	struct visit *visit; /* for what is served, also lu */
 	struct lu *lu;	     /* "lun" */
-	bool force, dry_run, holder, brief, away, temporary, no_snapshot, new_device, owner, resize;
-	const char *file;      /* borrowed; NULL: not given */
-	json_int_t last;       /* records; 0: not given */
-	json_int_t older_than; /* seconds */
-	json_int_t since;      /* seconds since 1970, UTC; 0: not given */
-	json_int_t size;       /* bytes; 0: not given */
-	json_int_t tsih;       /* 0: not given */
-	const char *initiator; /* names; borrowed, or NULL */
-	const char *target;
-	const char *gateway, *host;
-	const char *name; /* of a LUN that need not exist */
-	const char *directory, *pool, *rbd_namespace, *ceph_conf, *user;
-	const char *snapshot, *clone, *base;
-	const char *source, *version; /* of backups: a job or a destination */
-	json_int_t job;		      /* 0: not given */
-	json_t *luns;		      /* an array; borrowed */
-	json_t *after;		      /* {NAME: sequence}; borrowed */
-	json_t *document;	      /* borrowed */
+	bool force, dry_run;
+	json_t *whole; /* the request, checked against the command's row; borrowed */
 	/* If other gateways answer (control_route.h): what runs in place of the command. */
 	json_t *(*route)(struct control_request *rq);
-	json_t *whole; /* then the request itself; borrowed */
 };
+
+/* An argument of the request: borrowed, and NULL, 0 or false if it is not given. */
+json_t *control_member(const struct control_request *rq, const char *name);
+const char *control_text(const struct control_request *rq, const char *name);
+json_int_t control_number(const struct control_request *rq, const char *name);
+bool control_flag(const struct control_request *rq, const char *name);
 
 /*
  * What a command may have to wait for. A command that waits runs on a thread of its own
@@ -56,40 +45,13 @@ enum control_waits {
 	WAITS_CEPH,  /* what gateways agree on */
 };
 
-/* Arguments that a command takes. */
-enum control_arg {
-	ARG_LUN = 1 << 0,
-	ARG_LUN_NEEDED = 1 << 1, /* with ARG_LUN */
-	ARG_LUN_READY = 1 << 2,	 /* with ARG_LUN_NEEDED: the LUN's reservations must be known */
-	ARG_FORCE = 1 << 3,
-	ARG_LAST = 1 << 4,
-	ARG_DRY_RUN = 1 << 5,
-	ARG_HOLDER = 1 << 6,
-	ARG_OLDER_THAN = 1 << 7,
-	ARG_DOCUMENT = 1 << 8,
-	ARG_SINCE = 1 << 9,
-	ARG_AFTER = 1 << 10,
-	ARG_BRIEF = 1 << 11,
-	ARG_FILE = 1 << 12,
-	ARG_SESSION = 1 << 13, /* "initiator" and "tsih" */
-	ARG_GATEWAY = 1 << 14,
-	ARG_AWAY = 1 << 15,
-	ARG_TARGET = 1 << 16,
-	ARG_SNAPSHOT = 1 << 17,
-	ARG_CREATE = 1 << 18, /* "luns" and "temporary" */
-	ARG_NO_SNAPSHOT = 1 << 19,
-	ARG_CLONE = 1 << 20,
-	ARG_JOB = 1 << 21,
-	ARG_BASE = 1 << 22,
-	ARG_NAME = 1 << 23,
-	ARG_PLACE = 1 << 24, /* "directory", "pool", "namespace", "ceph_conf" and "user" */
-	ARG_SIZE = 1 << 25,
-	ARG_OWNER = 1 << 26,
-	ARG_FORGET = 1 << 27, /* "initiator" and "luns" */
-	ARG_HOST = 1 << 28,
-	ARG_SOURCE = 1 << 29, /* "source" and "version" */
-	ARG_NEW_DEVICE = 1 << 30,
-	ARG_RESIZE = 1U << 31,
+/* A member that a request may have. Numbers are 1 or more. ARG_LUN sets rq->lu. */
+struct control_arg {
+	const char *name;
+	enum { ARG_FLAG, ARG_NUMBER, ARG_TEXT, ARG_OBJECT, ARG_LIST, ARG_LUN } type;
+	bool required;
+	bool ready;	      /* ARG_LUN: its reservations must be known */
+	const char *expected; /* for messages, if the type does not say enough */
 };
 
 /* Which gateways answer a command if they share their configuration (control_route.h). */
@@ -104,11 +66,12 @@ struct control_route {
 	} to;
 	bool changes;
 	const char *list; /* TO_OWNER: the member of the result with an entry for each LUN or job */
+	const char *only_with; /* a flag without which this gateway answers alone; or NULL */
 };
 
 struct control_cmd {
 	const char *name;
-	unsigned args; /* enum control_arg */
+	const struct control_arg *args; /* ends with one without a name; or NULL */
 	enum control_waits waits;
 	json_t *(*run)(struct control_request *rq); /* the answer */
 	/* The result of a change that was made. */

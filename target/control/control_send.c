@@ -260,11 +260,13 @@ static enum job_cancel send_cancel(struct job *job, bool force)
 
 json_t *control_snapshot_send(struct control_request *rq)
 {
+	const char *snapshot = control_text(rq, "snapshot");
+	const char *base = control_text(rq, "base");
 	struct send *s;
 	int err;
 
-	if (!rq->snapshot || strlen(rq->snapshot) > SNAPSHOT_NAME_MAX ||
-	    strlen(rq->base ?: "") > STREAM_NAME_MAX)
+	if (!snapshot || strlen(snapshot) > SNAPSHOT_NAME_MAX ||
+	    strlen(base ?: "") > STREAM_NAME_MAX)
 		return control_error(
 			"bad_request", NULL,
 			"a snapshot's name is missing or too long (expected at most %d "
@@ -286,8 +288,8 @@ json_t *control_snapshot_send(struct control_request *rq)
 			    .set = snapshot_set_get(rq->lu->snapshots),
 			    .dry_run = rq->dry_run };
 	snprintf(s->lun, sizeof(s->lun), "%s", rq->lu->id.name);
-	snprintf(s->name, sizeof(s->name), "%s", rq->snapshot);
-	snprintf(s->base, sizeof(s->base), "%s", rq->base ?: "");
+	snprintf(s->name, sizeof(s->name), "%s", snapshot);
+	snprintf(s->base, sizeof(s->base), "%s", base ?: "");
 	err = job_start(&s->job);
 	if (err) {
 		snapshot_set_put(s->set);

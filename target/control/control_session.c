@@ -37,31 +37,32 @@ static void close_conns(void *arg)
 	conn_each(close_conn, arg);
 }
 
-static bool is_meant(const struct control_request *rq, json_t *session)
+/* name NULL: any. */
+static bool has_name(json_t *session, const char *member, const char *name)
 {
-	const char *target = json_string_value(json_object_get(session, "target"));
-	const char *initiator = json_string_value(json_object_get(session, "initiator"));
+	const char *has = json_string_value(json_object_get(session, member));
 
-	return (!rq->tsih || json_integer_value(json_object_get(session, "tsih")) == rq->tsih) &&
-	       (!rq->initiator || (initiator && !strcasecmp(initiator, rq->initiator))) &&
-	       (!rq->target || (target && !strcasecmp(target, rq->target)));
+	return !name || (has && !strcasecmp(has, name));
 }
 
 json_t *control_session_close(struct control_request *rq)
 {
+	const json_int_t tsih = control_number(rq, "tsih");
+	const char *initiator = control_text(rq, "initiator");
+	const char *target = control_text(rq, "target");
 	json_t *all, *list, *s, *closed, *error;
 	struct close_these these = { NULL, 0 };
 	size_t i;
 
-	if (!rq->tsih && !rq->initiator)
+	if (!tsih && !initiator)
 		return control_error("bad_request", NULL,
 				     "session close needs \"initiator\" or \"tsih\"");
-	if (rq->target) {
+	if (target) {
 		const struct config_target *t =
-			control_target_find(daemon_cfg(), rq->target, strlen(rq->target), &error);
+			control_target_find(daemon_cfg(), target, strlen(target), &error);
 
 		if (t)
-			rq->target = t->name;
+			target = t->name;
 		else
 			json_decref(error); /* it has no sessions either */
 	}
@@ -75,7 +76,8 @@ json_t *control_session_close(struct control_request *rq)
 	}
 	closed = json_array();
 	json_array_foreach(list, i, s) {
-		if (!is_meant(rq, s))
+		if ((tsih && json_integer_value(json_object_get(s, "tsih")) != tsih) ||
+		    !has_name(s, "initiator", initiator) || !has_name(s, "target", target))
 			continue;
 		these.ids[these.n++] =
 			(unsigned)json_integer_value(json_object_get(s, "connection"));
@@ -84,9 +86,8 @@ json_t *control_session_close(struct control_request *rq)
 	if (these.n) {
 		log_info("event=admin cmd=\"session close\" initiator=%s target=%s tsih=%u "
 			 "sessions=%u uid=%d pid=%d",
-			 LOG_Q(rq->initiator ? rq->initiator : "-"),
-			 LOG_Q(rq->target ? rq->target : "-"), (unsigned)rq->tsih, these.n,
-			 (int)rq->who->uid, (int)rq->who->pid);
+			 LOG_Q(initiator ? initiator : "-"), LOG_Q(target ? target : "-"),
+			 (unsigned)tsih, these.n, (int)rq->who->uid, (int)rq->who->pid);
 		rcall_each(close_conns, &these);
 	}
 	free(these.ids);

@@ -78,7 +78,7 @@ json_t *control_cluster_config(struct control_request *rq)
 	if (error)
 		return error;
 	result = json_pack("{s:I}", "generation", (json_int_t)config_shared_generation(document));
-	if (!rq->name) {
+	if (!control_text(rq, "name")) {
 		json_object_set_new(result, "text",
 				    json_deep_copy(json_object_get(document, "text"))
 					    ?: json_null());
@@ -86,7 +86,7 @@ json_t *control_cluster_config(struct control_request *rq)
 	}
 	files = json_object();
 	json_object_foreach(config_shared_files(document), name, text)
-		if (!strncmp(name, rq->name, strlen(rq->name)))
+		if (!strncmp(name, control_text(rq, "name"), strlen(control_text(rq, "name"))))
 			json_object_set_new(files, name, json_deep_copy(text));
 	json_object_set_new(result, "files", files);
 	return control_answer(result);
@@ -114,15 +114,16 @@ static json_t *confirm_differences(json_t *answer)
 
 json_t *control_cluster_check(struct control_request *rq)
 {
-	const uint64_t generation = config_shared_generation(rq->document);
-	struct reload r = { .shared = rq->document,
+	json_t *document = control_member(rq, "document");
+	const uint64_t generation = config_shared_generation(document);
+	struct reload r = { .shared = document,
 			    .dry_run = true,
 			    .force = rq->force,
 			    .visit = rq->visit,
 			    .alive = control_job_alive };
 	json_t *answer;
 
-	if (!cluster_on() || !config_shared_is_valid(rq->document))
+	if (!cluster_on() || !config_shared_is_valid(document))
 		return control_error("bad_request", NULL,
 				     "\"document\" is no shared configuration of this gateway");
 	answer = await(rq, generation - 1, CATCH_UP_MS, NULL);
@@ -143,7 +144,8 @@ json_t *control_cluster_await(struct control_request *rq)
 {
 	json_t *result = NULL;
 
-	return await(rq, config_shared_generation(rq->document), APPLY_MS, &result)
+	return await(rq, config_shared_generation(control_member(rq, "document")), APPLY_MS,
+		     &result)
 		       ?: control_answer(result ?: json_object());
 }
 
@@ -414,10 +416,11 @@ static json_t *prepare(struct change *c, const json_t *change)
 
 json_t *control_cluster_commit(struct control_request *rq)
 {
+	json_t *document = control_member(rq, "document");
 	struct change c = { NULL };
 	json_t *error;
 
-	if (!is_change(rq->document))
+	if (!is_change(document))
 		return control_error("bad_request", NULL,
 				     "\"document\" needs \"generation\", and may have the string "
 				     "\"text\" and the object \"files\"");
@@ -426,14 +429,13 @@ json_t *control_cluster_commit(struct control_request *rq)
 		return error;
 	c.now = config_share(daemon_cfg());
 	visit_end(rq->visit);
-	error = prepare(&c, rq->document) ?: check(&c, rq->force);
+	error = prepare(&c, document) ?: check(&c, rq->force);
 	if (!error && !rq->dry_run)
 		error = commit(&c, rq);
 	visit_begin(rq->visit);
 	/* So that the repeated edit begins with the winner's text. */
 	if (weight(error) == 3)
-		json_decref(
-			await(rq, config_shared_generation(rq->document) + 1, CATCH_UP_MS, NULL));
+		json_decref(await(rq, config_shared_generation(document) + 1, CATCH_UP_MS, NULL));
 	if (!error) {
 		json_put_string(c.result, "file", c.now->file);
 		json_put_bool(c.result, "dry_run", rq->dry_run);

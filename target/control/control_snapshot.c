@@ -43,20 +43,19 @@ static json_t *progress_json(uint64_t id, const struct snapshot_progress *p)
 
 json_t *control_snapshot_job(struct control_request *rq)
 {
+	const json_int_t job = control_number(rq, "job");
 	struct snapshot_progress p;
 
-	if (!rq->job)
-		return control_error("bad_request", NULL, "snapshot job needs \"job\"");
-	if (!snapshot_job_progress((uint64_t)rq->job, &p))
+	if (!snapshot_job_progress((uint64_t)job, &p))
 		return control_not_here(
 			rq, control_error(
 				    "not_found", "'holdfast snapshot list' shows the snapshots",
 				    "job %lld is not known: the daemon has restarted, or %d later "
 				    "jobs have ended",
-				    (long long)rq->job, SNAPSHOT_JOBS_MAX));
+				    (long long)job, SNAPSHOT_JOBS_MAX));
 	if (p.stage == SNAPSHOT_FAILED)
 		return control_snapshot_error(&p.error);
-	return control_answer(progress_json((uint64_t)rq->job, &p));
+	return control_answer(progress_json((uint64_t)job, &p));
 }
 
 /* Copies a name. what: "snapshot" or "LUN". Returns an error or NULL. */
@@ -79,7 +78,8 @@ static json_t *take_name(char *to, size_t size, const char *name, const char *wh
 static json_t *start(struct control_request *rq, struct snapshot_request *job,
 		     struct lu *const *lus, unsigned n)
 {
-	json_t *error = take_name(job->name, sizeof(job->name), rq->snapshot, "snapshot");
+	json_t *error =
+		take_name(job->name, sizeof(job->name), control_text(rq, "snapshot"), "snapshot");
 	struct snapshot_error e;
 	json_t *o, *names;
 	uint64_t id;
@@ -134,8 +134,10 @@ static void warn_of_lun_name(json_t *result, const char *name, struct lu *const 
 
 json_t *control_snapshot_create(struct control_request *rq)
 {
-	struct snapshot_request job = { .op = SNAPSHOT_CREATE, .temporary = rq->temporary };
-	const size_t n = json_array_size(rq->luns);
+	json_t *luns = control_member(rq, "luns");
+	struct snapshot_request job = { .op = SNAPSHOT_CREATE,
+					.temporary = control_flag(rq, "temporary") };
+	const size_t n = json_array_size(luns);
 	struct lu *lus[SNAPSHOT_LUNS_MAX];
 	json_t *answer = NULL, *name;
 	size_t i;
@@ -144,7 +146,7 @@ json_t *control_snapshot_create(struct control_request *rq)
 		return control_error("bad_request", NULL,
 				     "a snapshot of %zu LUNs (expected 1 to %d)", n,
 				     SNAPSHOT_LUNS_MAX);
-	json_array_foreach(rq->luns, i, name) {
+	json_array_foreach(luns, i, name) {
 		if (!json_is_string(name))
 			return control_error("bad_request", NULL,
 					     "\"luns\" is not a list of strings");
@@ -165,8 +167,8 @@ json_t *control_snapshot_delete(struct control_request *rq)
 json_t *control_snapshot_rollback(struct control_request *rq)
 {
 	struct snapshot_request job = { .op = SNAPSHOT_ROLLBACK,
-					.no_snapshot = rq->no_snapshot,
-					.resize = rq->resize };
+					.no_snapshot = control_flag(rq, "no_snapshot"),
+					.resize = control_flag(rq, "resize") };
 
 	if (!rq->force && !rq->dry_run)
 		return control_needs_force("this replaces all data of LUN %s", rq->lu);
@@ -176,7 +178,7 @@ json_t *control_snapshot_rollback(struct control_request *rq)
 json_t *control_snapshot_clone(struct control_request *rq)
 {
 	struct snapshot_request job = { .op = SNAPSHOT_CLONE };
-	json_t *error = take_name(job.clone, sizeof(job.clone), rq->clone, "LUN");
+	json_t *error = take_name(job.clone, sizeof(job.clone), control_text(rq, "clone"), "LUN");
 
 	return error ?: start(rq, &job, &rq->lu, 1);
 }

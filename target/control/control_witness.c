@@ -30,11 +30,12 @@ json_t *control_witness_explain(struct control_request *rq)
 
 json_t *control_witness_log(struct control_request *rq)
 {
+	const json_int_t last = control_number(rq, "last");
 	struct query_witness_log q = {
-		.last = rq->last ? (uint64_t)rq->last : LOG_LAST,
-		.since_ns = (uint64_t)rq->since * 1000000000u,
-		.brief = rq->brief,
-		.after = rq->after,
+		.last = last ? (uint64_t)last : LOG_LAST,
+		.since_ns = (uint64_t)control_number(rq, "since") * 1000000000u,
+		.brief = control_flag(rq, "brief"),
+		.after = control_member(rq, "after"),
 	};
 	json_t *error = not_a_witness(rq);
 

@@ -25,9 +25,6 @@ VALID = {
 KEYS = {"lun add": {"path": "new.img", "size": "1M"}, "lun set": {"iops": "1000"}, "target set": {"alias": "x"},
         "host set": {"iops": "1000"}, "host add": {"initiators": f"{IQN}:new"}, "token create": {"target": "kvm", "pool": "rbd"},
         "backup add": {"luns": "saved", "to": "/nonexistent"}, "backup set": {"every": "2d"}}
-# Keys that are not those of a section of the configuration, which is all that completion knows.
-OWN_KEYS = {"lun map": ["lun", "readonly"], "host script": ["platform", "address"],
-            "token create": ["target", "directory", "pool", "ceph_conf", "user", "quota", "role"]}
 OPTIONS = {"secret set": {"--user": "user"}}
 
 # Patterns of "COMMAND: ARGUMENT: KIND" for which the value is valid.
@@ -85,8 +82,8 @@ class Sweep:
         if "KEY=VALUE" in words:
             yield "KEY=VALUE", [*plain, *pairs({}), value], given
             yield "KEY", [*plain, *pairs({value: "1"})], given
-            known = OWN_KEYS.get(name) or [key.rstrip("=") for key in self.complete(*name.split(), *plain)]
-            self.assertTrue(known, f"OWN_KEYS lacks {name}")
+            known = [key.rstrip("=") for key in self.complete(*name.split(), *plain) if "." not in key]
+            self.assertTrue(known, f"the row of {name} lacks .keys or .own_keys")
             for key in known:
                 yield f"{key}=", [*plain, *pairs({key: value})], given
         for option in filter(options.get, options):
@@ -148,7 +145,7 @@ class Server(Sweep, CommandTest):
 
     def test_every_argument(self):
         commands = list(self.commands())
-        self.assertEqual(len(commands), len(re.findall(r"^  [a-z]", self.bare("--help").out, re.M)))
+        self.assertEqual(len(commands), len(re.findall(r"^  [a-z]", self.bare("help", "all").out, re.M)))
         for name, words, options in commands:
             if name == "snapshot rollback":
                 self.text("lun", "offline", "disk")

@@ -150,7 +150,7 @@ again
 hf lun remove csv
 ok "removing asks for --force" says 2 "--force"
 hf lun add "$A"
-ok "an argument missing" says 2 "expected: holdfast lun add TARGET NAME KEY=VALUE..."
+ok "an argument missing" says 2 "expected: holdfast lun add TARGET NAME [KEY=VALUE...]"
 hf upgrade now
 ok "an argument too many" says 2 "(expected: holdfast upgrade)"
 hf lun add "$A" csv2 pth=x

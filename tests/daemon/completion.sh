@@ -54,7 +54,9 @@ ok "initiators, hosts and groups" offers "hv1 $IQN:node rack" initiator allow cl
 ok "tokens" offers "pve" token revoke ''
 ok "fixed words" offers "off on" cluster maintenance ''
 ok "keys" offers "size=" lun add cluster1 new path=x si
-ok "but no sections" offers "" lun add cluster1 new snap
+ok "the keys of a section" offers "snapshots.every=" lun add cluster1 new snapshots.e
+ok "but no lists of sections" offers "" target set cluster1 lun
+ok "keys of the command itself" offers "role=provision role=read" token create new role=
 ok "a key's values" offers "type=data type=witness" lun add cluster1 new type=
 ok "a switch" offers "readonly=off readonly=on" lun add cluster1 new readonly=
 ok "no daemon, no names" offers "" --socket="$D/none" lun list ''

@@ -50,7 +50,10 @@ accepted() {
 plain --help
 general=$(< "$out")
 mapfile -t all < <(commands)
-ok "the test finds every command of the general help" \
+ok "the general help and the prompt fit 24 lines" test "$(wc -l < "$out")" -lt 24
+summary=$(sed -z 's/|\n */|/g' "$out" | sed '1,2d; /^$/,$d')
+plain help all
+ok "the test finds every command" \
 	test ${#all[@]} = "$(sed -n '/^commands/,/^$/p' "$out" | grep -c '^  [a-z]')"
 
 for command in "${all[@]}"; do
@@ -59,6 +62,9 @@ for command in "${all[@]}"; do
 	text=$(< "$out")
 	example=$(sed -n '/^example:/,/^$/p' "$out" | sed 1d)
 	ok "help $command" shows "^usage: holdfast $command( |\$)"
+	ok "the general help has '$command' (tasks[] in cli_help.c)" \
+		grep -qE "  ${command/ / ([a-z-]+[|])*}([| ]|\$)" <<< "$summary"
+	! grep -q '^usage:.*KEY=' "$out" || ok "help $command has keys" shows '^  [a-z_.]+='
 	ok "help $command fits a terminal" lacks '.{80}'
 	ok "'$command' has an example (.example in cli_cmd.c)" shows "^  holdfast $command( |\$)"
 	ok "the example of '$command' is accepted" accepted "$example"
@@ -88,7 +94,7 @@ plain help witness log
 ok "only the command's options" lacks '--force|--version'
 ok "only its part of a shared option" shows '--since TIME +omit entries older than TIME$'
 plain help snapshot send
-ok "and the other command's part" shows '--since TIME +send only the changes since'
+ok "and the other command's part" shows '--since NAME +send only the changes since'
 plain help lun lst
 ok "help for a misspelt command" says 2 "did you mean 'lun list'?"
 hf init

@@ -3,6 +3,7 @@
  * holdfast: the command line. It sends one command to the control socket and shows the answer. Some
  * commands do without the daemon.
  */
+#include <ctype.h>
 #include <errno.h>
 #include <getopt.h>
 #include <limits.h>
@@ -29,14 +30,10 @@
 enum { EXIT_REFUSED = 1, EXIT_USAGE = 2, EXIT_UNKNOWN = 3, EXIT_INCOMPLETE = 4 };
 
 struct cli {
-	const char *socket;
-	bool json, wide;
-	unsigned given; /* enum cli_opt_bit: the options on the command line */
+	struct cli_args a;
+	bool wide;
 	const struct cli_cmd *cmd;
-	const char *since; /* a time or a snapshot, depending on the command */
-	const char *file;  /* of a command that imports one */
-	char **args;	   /* of a command that has names for them */
-	int nargs;
+	const char *file;	      /* the argument FILE, or NULL */
 	json_t *rq;		      /* the request */
 	char size[1 + TEXT_SIZE_MAX]; /* replaces the argument SIZE or +SIZE */
 	char flaw[CLI_FLAW_MAX];      /* of an argument: shown if the command fails */
@@ -44,39 +41,54 @@ struct cli {
 
 /* ---- command line ---------------------------------------------------------------------------- */
 
-static int take_lun(struct cli *cli, const char *text)
+/* Adds an argument or option to the request: "GATEWAY|LUN" as "gateway". Takes over the value. */
+static bool put_member(json_t *rq, const char *name, json_t *value)
 {
-	json_t *lun = json_string(text);
+	char member[CLI_WORD_MAX] = "";
 
-	if (!lun) {
-		cli_fail(TXN_BAD_ARGUMENT,
-			 "the argument is not valid UTF-8 (expected TARGET/LUN, or the name "
-			 "of a LUN)");
-		return EXIT_USAGE;
-	}
-	json_object_set_new(cli->rq, "lun", lun);
-	return -1;
+	for (size_t i = 0; i < strcspn(name, "|") && i < sizeof(member) - 1; i++)
+		member[i] = name[i] == '-' ? '_' : (char)tolower((unsigned char)name[i]);
+	return !json_object_set_new(rq, member, value);
 }
 
-/* Reports options that the command does not support, and a missing --force. */
-static int check_options(const struct cli *cli)
+static bool take_option(const struct cli *cli, const char *name, const char *text)
 {
-	for (unsigned i = 0; cli_opts[i].name; i++) {
-		if (cli->given & cli_opts[i].bit && !(cli->cmd->opts & cli_opts[i].bit)) {
-			cli_fail(TXN_BAD_ARGUMENT, "'%s' has no option --%s", cli->cmd->name,
-				 cli_opts[i].name);
+	const struct cli_opt *o = cli_option_named(cli->cmd, name);
+	json_t *v = !o ? NULL : o->arg ? (o->value ?: json_string)(text) : json_true();
+
+	if (!o)
+		cli_fail(TXN_BAD_ARGUMENT, "'%s' has no option --%s", cli->cmd->name, name);
+	else if (!v)
+		cli_fail(TXN_BAD_ARGUMENT, "--%s: '%s' is not valid (expected %s)", name, text,
+			 o->expected ?: "text in UTF-8");
+	else if (o->local)
+		json_decref(v);
+	else
+		put_member(cli->rq, name, v);
+	return v != NULL;
+}
+
+/* Also reports a missing --force. Returns -1 on success, else the exit status. */
+static int take_options(struct cli *cli)
+{
+	const char *name;
+	json_t *text;
+
+	json_object_foreach(cli->a.options, name, text)
+		if (!take_option(cli, name, json_string_value(text)))
 			return EXIT_USAGE;
-		}
-	}
-	if (cli->cmd->import && cli->json) {
+	cli->a.force = cli_flag(&cli->a, "force");
+	cli->a.dry_run = cli_flag(&cli->a, "dry-run");
+	if (cli->cmd->import && cli->a.json) {
 		cli_fail(TXN_BAD_ARGUMENT, "'%s' has no option --json", cli->cmd->name);
 		return EXIT_USAGE;
 	}
-	if (cli->cmd->force && !(cli->given & (OPT_FORCE | OPT_DRY_RUN))) {
+	if (cli->cmd->force && !cli->a.force && !cli->a.dry_run) {
 		cli_fail(TXN_BAD_ARGUMENT, "'%s' takes something away: confirm it with --force%s",
 			 cli->cmd->name,
-			 cli->cmd->opts & OPT_DRY_RUN ? ", or use --dry-run to see the result"
-						      : "");
+			 cli_option_named(cli->cmd, "dry-run")
+				 ? ", or use --dry-run to see the result"
+				 : "");
 		return EXIT_USAGE;
 	}
 	return -1;
@@ -96,39 +108,47 @@ static bool take_size(struct cli *cli, char **arg)
 	return !*why;
 }
 
-/* Takes all arguments of a command that has names for them. */
-static int take_args(struct cli *cli, int argc, char **argv)
+/* Returns false after a message. */
+static bool take_args(struct cli *cli, int argc, char **argv)
 {
-	if (argc < cli->cmd->min || argc > cli->cmd->max) {
-		cli_fail(TXN_BAD_ARGUMENT, "'%s' %s (expected: holdfast %s%s%s)", cli->cmd->name,
-			 argc < cli->cmd->min ? "needs more arguments" : "takes fewer arguments",
-			 cli->cmd->name, *cli->cmd->args ? " " : "", cli->cmd->args);
-		return EXIT_USAGE;
-	}
-	cli->args = argv;
-	cli->nargs = argc;
-	if (cli->cmd->sized && argc == cli->cmd->max && !take_size(cli, &argv[argc - 1]))
-		return EXIT_USAGE;
-	if (!cli->cmd->request || cli->cmd->request(cli->rq, argv, argc))
-		return check_options(cli);
-	for (int i = 0; i < argc; i++) {
-		json_t *text = json_string(argv[i]);
+	const struct cli_cmd *c = cli->cmd;
+	char name[CLI_WORD_MAX];
+	bool valid = true;
 
-		json_decref(text);
-		if (text)
-			continue;
-		cli_fail(TXN_BAD_ARGUMENT, "an argument is not valid UTF-8");
-		return EXIT_USAGE;
+	if (argc < cli_min_arguments(c)) {
+		cli_fail(TXN_BAD_ARGUMENT, "'%s' needs more arguments (expected: holdfast %s %s)",
+			 c->name, c->name, c->args);
+		if (cli_argument(c, argc, INT_MAX, name) && !strcmp(name, "LUN"))
+			cli_advise("give the LUN's name or TARGET/LUN; 'holdfast lun list' shows "
+				   "them");
+		return false;
 	}
-	cli_fail(TXN_BAD_ARGUMENT, "'%s' does not take that (expected: holdfast %s %s)",
-		 cli->cmd->name, cli->cmd->name, cli->cmd->args);
-	return EXIT_USAGE;
+	for (int i = 0; i < argc; i++) {
+		if (!cli_argument(c, i, argc, name)) {
+			cli_fail(TXN_BAD_ARGUMENT,
+				 "unexpected argument '%.100s' (expected: holdfast %s%s%s)",
+				 argv[i], c->name, c->args ? " " : "", c->args ?: "");
+			return false;
+		}
+		if (!strcmp(name, "SIZE") && !take_size(cli, &argv[i]))
+			return false;
+		if (!strcmp(name, "FILE"))
+			cli->file = argv[i];
+		else if (!c->change && !c->request)
+			valid &= put_member(cli->rq, name, json_string(argv[i]));
+	}
+	cli->a.v = argv;
+	cli->a.n = argc;
+	if (c->request ? c->request(cli->rq, argv, argc) : valid)
+		return true;
+	cli_fail(TXN_BAD_ARGUMENT, "'%s' does not take that (expected: holdfast %s %s)", c->name,
+		 c->name, c->args);
+	return false;
 }
 
 /* Fills in the request. Returns -1 on success, else the exit status. */
 static int parse_command(struct cli *cli, int argc, char **argv)
 {
-	const char *file = NULL;
 	unsigned words = 0;
 	int rc;
 
@@ -145,89 +165,15 @@ static int parse_command(struct cli *cli, int argc, char **argv)
 	argc -= (int)words;
 	argv += words;
 	cli_find_flaw(cli->cmd, argc, argv, cli->flaw);
-	if (cli->cmd->args)
-		return take_args(cli, argc, argv);
-	if (cli->cmd->lun == LUN_NEEDED && !argc) {
-		cli_fail(TXN_BAD_ARGUMENT,
-			 "'%s' needs a LUN (expected: holdfast %s TARGET/LUN; 'holdfast "
-			 "lun list' shows them)",
-			 cli->cmd->name, cli->cmd->name);
-		return EXIT_USAGE;
-	}
-	if (cli->cmd->lun != LUN_NONE && argc) {
-		rc = take_lun(cli, argv[0]);
-		if (rc >= 0)
-			return rc;
-		argc--;
-		argv++;
-	}
-	if (cli->cmd->import && !argc) {
-		cli_fail(TXN_BAD_ARGUMENT, "'%s' needs a file (expected: holdfast %s FILE)",
-			 cli->cmd->name, cli->cmd->name);
-		return EXIT_USAGE;
-	}
-	if ((cli->cmd->file || cli->cmd->import) && argc) {
-		file = cli->file = argv[0];
-		argc--;
-		argv++;
-	}
-	if (argc) {
-		cli_fail(TXN_BAD_ARGUMENT, "unexpected argument '%s' after '%s'", argv[0],
-			 cli->cmd->name);
-		return EXIT_USAGE;
-	}
-	rc = check_options(cli);
+	rc = take_args(cli, argc, argv) ? take_options(cli) : EXIT_USAGE;
 	if (rc < 0 && cli->cmd->file) {
-		json_t *doc = cli_document(file);
+		json_t *doc = cli_document(cli->file);
 
 		if (!doc)
 			return EXIT_REFUSED;
 		json_object_set_new(cli->rq, "document", doc);
 	}
 	return rc;
-}
-
-/* Adds an option of a command to the request. Returns -1 on success, else the exit status. */
-static int take_value(struct cli *cli, const struct cli_opt *o, const char *text)
-{
-	json_t *v = o->value(text);
-
-	if (!v) {
-		cli_fail(TXN_BAD_ARGUMENT, "--%s: '%s' is not valid (expected %s)", o->name, text,
-			 o->expected);
-		return EXIT_USAGE;
-	}
-	json_object_set_new(cli->rq, o->member, v);
-	return -1;
-}
-
-static int take_option(struct cli *cli, int c)
-{
-	const struct cli_opt *o = cli_opts;
-	json_t *utf8;
-
-	while (o->c != c)
-		o++;
-	cli->given |= o->bit;
-	if (o->bit != OPT_SINCE)
-		return take_value(cli, o, optarg);
-	cli->since = optarg;
-	utf8 = json_string(optarg);
-	json_decref(utf8);
-	if (utf8)
-		return -1;
-	cli_fail(TXN_BAD_ARGUMENT, "--since is not valid UTF-8 (expected a time or a snapshot)");
-	return EXIT_USAGE;
-}
-
-/* For a command that sends --since to the daemon as a time. */
-static int take_since(struct cli *cli)
-{
-	const struct cli_opt *o = cli_opts;
-
-	while (o->bit != OPT_SINCE)
-		o++;
-	return take_value(cli, o, cli->since);
 }
 
 /*
@@ -251,13 +197,8 @@ static const char *skip_dashes(const char **word)
 
 static int parse(struct cli *cli, int argc, char **argv)
 {
-	struct option longs[2 * CLI_OPTS_MAX + 6] = {
-		{ "socket", required_argument, NULL, 's' }, { "json", no_argument, NULL, 'j' },
-		{ "wide", no_argument, NULL, 'w' },	    { "version", no_argument, NULL, 'V' },
-		{ "help", no_argument, NULL, 'h' },
-	};
-	unsigned n = 5;
-	int c, rc;
+	const struct cli_opt *o;
+	int c;
 
 	for (int i = 1; i < argc; i++) {
 		const char *word = argv[i], *dash = skip_dashes(&word);
@@ -268,20 +209,14 @@ static int parse(struct cli *cli, int argc, char **argv)
 			 word);
 		return EXIT_USAGE;
 	}
-	for (const struct cli_opt *o = cli_opts; o->name; o++) {
-		int arg = o->arg ? required_argument : no_argument;
-
-		longs[n++] = (struct option){ o->name, arg, NULL, o->c };
-		if (o->abbreviation)
-			longs[n++] = (struct option){ o->abbreviation, arg, NULL, o->c };
-	}
-	while ((c = getopt_long(argc, argv, "s:jwfnFVh", longs, NULL)) != -1) {
+	/* Options may precede the command, so take_options() checks them later. */
+	while ((c = cli_getopt(NULL, argc, argv, &o)) != -1) {
 		switch (c) {
 		case 's':
-			cli->socket = optarg;
+			cli->a.socket = optarg;
 			break;
 		case 'j':
-			cli->json = true;
+			cli->a.json = true;
 			break;
 		case 'w':
 			cli->wide = true;
@@ -295,14 +230,12 @@ static int parse(struct cli *cli, int argc, char **argv)
 			fputs("holdfast: 'holdfast --help' shows the options\n", stderr);
 			return EXIT_USAGE;
 		default:
-			rc = take_option(cli, c);
-			if (rc >= 0)
-				return rc;
+			json_object_set_new(cli->a.options, o->name,
+					    json_string_nocheck(o->arg ? optarg : ""));
 			break;
 		}
 	}
-	rc = parse_command(cli, argc - optind, argv + optind);
-	return rc < 0 && cli->since && !cli->cmd->change ? take_since(cli) : rc;
+	return parse_command(cli, argc - optind, argv + optind);
 }
 
 /* ---- the answer ------------------------------------------------------------------------------ */
@@ -322,7 +255,7 @@ static void show_forced(const struct cli *cli)
 	json_t *answer, *result;
 
 	json_object_set_new(cli->rq, "force", json_true());
-	answer = cli_ask(cli->socket, cli->rq);
+	answer = cli_ask(cli->a.socket, cli->rq);
 	result = json_is_true(cli_at(answer, "ok")) ? cli_at(answer, "result") : NULL;
 	if (result) {
 		puts("with --force:");
@@ -350,20 +283,20 @@ static int show(const struct cli *cli, json_t *answer)
 	const char *code = json_string_value(cli_at(answer, "code")) ?: "";
 
 	if (!result) {
-		if (cli->cmd->show == cli_show_reload && !strcmp(code, "refused") && !cli->json &&
-		    (cli->given & (OPT_DRY_RUN | OPT_FORCE)) == OPT_DRY_RUN)
+		if (cli->cmd->show == cli_show_reload && !strcmp(code, "refused") && !cli->a.json &&
+		    cli->a.dry_run && !cli->a.force)
 			show_forced(cli);
 		return EXIT_REFUSED;
 	}
-	if (!(cli->given & OPT_DRY_RUN))
+	if (!cli->a.dry_run)
 		attach_unfinished(result);
-	if (cli->json)
+	if (cli->a.json)
 		cli_show_json(stdout, result);
 	else
 		cli->cmd->show(stdout, result);
 	if (written())
 		return EXIT_REFUSED;
-	return !(cli->given & OPT_DRY_RUN) && cli_show_unfinished(result) ? EXIT_REFUSED : 0;
+	return !cli->a.dry_run && cli_show_unfinished(result) ? EXIT_REFUSED : 0;
 }
 
 /* A monitoring system reads only stdout and the exit status. */
@@ -371,40 +304,14 @@ static int check(const struct cli *cli, json_t *answer)
 {
 	json_t *result = cli_at(answer, "result");
 
-	if (!result && access(cli->socket, W_OK) && errno == EACCES) {
+	if (!result && access(cli->a.socket, W_OK) && errno == EACCES) {
 		puts("HOLDFAST UNKNOWN: this user may not ask the daemon");
 		return EXIT_UNKNOWN;
 	}
-	if (!cli->json || !result)
+	if (!cli->a.json || !result)
 		return cli_check(stdout, result);
 	cli_show_json(stdout, result);
 	return cli_check(NULL, result);
-}
-
-/* Runs a command that makes its own requests. Returns the exit status. */
-static int change(const struct cli *cli)
-{
-	const struct cli_args args = {
-		.socket = cli->socket,
-		.json = cli->json,
-		.dry_run = cli->given & OPT_DRY_RUN,
-		.force = cli->given & OPT_FORCE,
-		.generate = cli->given & OPT_GENERATE,
-		.keep_previous = cli->given & OPT_KEEP_PREVIOUS,
-		.mutual = cli->given & OPT_MUTUAL,
-		.temporary = cli->given & OPT_TEMPORARY,
-		.no_wait = cli->given & OPT_NO_WAIT,
-		.no_snapshot = cli->given & OPT_NO_SNAPSHOT,
-		.readonly = cli->given & OPT_READONLY,
-		.target = json_string_value(json_object_get(cli->rq, "target")),
-		.since = cli->since,
-		.user = json_string_value(json_object_get(cli->rq, "user")),
-		.v = cli->args,
-		.n = cli->nargs,
-	};
-	int rc = cli->cmd->change(&args);
-
-	return rc ? rc : written();
 }
 
 /* Converts another target's configuration. Returns the exit status. */
@@ -422,17 +329,17 @@ static int import(const struct cli *cli)
 /* Whether a failure is reported as JSON. A usage error can stop parse() before it sees --json. */
 static bool wants_json_error(const struct cli *cli, int argc, char **argv)
 {
-	bool json = cli->json;
+	bool json = cli->a.json;
 
 	for (int i = 1; i < argc && strcmp(argv[i], "--"); i++)
 		json |= !strcmp(argv[i], "--json") || !strcmp(argv[i], "-j");
-	return json && !(cli->given & OPT_CHECK) && !(cli->cmd && cli->cmd->import);
+	return json && !cli_flag(&cli->a, "check") && !(cli->cmd && cli->cmd->import);
 }
 
 int main(int argc, char **argv)
 {
 	const struct cli_cmd *first = cli_find(argc - 1, argv + 1);
-	struct cli cli = { .socket = CLI_CONTROL };
+	struct cli cli = { .a.socket = CLI_CONTROL };
 	unsigned columns, lines;
 	json_t *answer;
 	int rc;
@@ -440,6 +347,7 @@ int main(int argc, char **argv)
 	if (first && first->main)
 		return first->main(argc - 1, argv + 1);
 	cli.rq = json_object();
+	cli.a.options = json_object();
 	rc = parse(&cli, argc, argv);
 	if (cli.wide)
 		cli_table_room(CLI_WIDE);
@@ -447,22 +355,22 @@ int main(int argc, char **argv)
 		cli_table_room(columns);
 
 	if (rc < 0 && cli.cmd->change) {
-		rc = change(&cli);
+		rc = cli.cmd->change(&cli.a) ?: written();
 	} else if (rc < 0 && cli.cmd->import) {
 		rc = import(&cli);
 	} else if (rc < 0) {
 		json_object_set_new(cli.rq, "cmd", json_string(cli.cmd->name));
-		if (cli.given & OPT_FOLLOW) {
-			rc = cli_witness_follow(cli.socket, cli.rq, cli.json);
+		if (cli_flag(&cli.a, "follow")) {
+			rc = cli_witness_follow(cli.a.socket, cli.rq, cli.a.json);
 		} else if (cli.cmd->top) {
-			rc = cli_top(cli.socket, cli.rq, cli.json, cli.given & OPT_ONCE);
-		} else if (cli.given & OPT_CHECK && cli_pair_is_idle(cli.socket)) {
-			rc = cli_pair_check(cli.json);
+			rc = cli_top(cli.a.socket, cli.rq, cli.a.json, cli_flag(&cli.a, "once"));
+		} else if (cli_flag(&cli.a, "check") && cli_pair_is_idle(cli.a.socket)) {
+			rc = cli_pair_check(cli.a.json);
 		} else {
-			answer = cli_ask(cli.socket, cli.rq);
-			rc = cli.given & OPT_CHECK ? check(&cli, answer)
-			     : answer		   ? show(&cli, answer)
-						   : EXIT_REFUSED;
+			answer = cli_ask(cli.a.socket, cli.rq);
+			rc = cli_flag(&cli.a, "check") ? check(&cli, answer)
+			     : answer		       ? show(&cli, answer)
+						       : EXIT_REFUSED;
 			json_decref(answer);
 		}
 	}
@@ -470,6 +378,7 @@ int main(int argc, char **argv)
 		cli_advise(cli.flaw);
 	if (rc && wants_json_error(&cli, argc, argv))
 		cli_error_print_json(rc == EXIT_USAGE ? TXN_BAD_ARGUMENT : TXN_FAILED);
+	json_decref(cli.a.options);
 	json_decref(cli.rq);
 	return rc;
 }

@@ -12,38 +12,21 @@
 
 #define CLI_CONTROL "/run/holdfast/control.sock"
 
-/* Options that belong to certain commands. */
-enum cli_opt_bit {
-	OPT_FORCE = 1 << 0,
-	OPT_LAST = 1 << 1,
-	OPT_OLDER_THAN = 1 << 2,
-	OPT_DRY_RUN = 1 << 3,
-	OPT_HOLDER = 1 << 4,
-	OPT_SINCE = 1 << 5,
-	OPT_FOLLOW = 1 << 6,
-	OPT_CHECK = 1 << 7,
-	OPT_ONCE = 1 << 8,
-	OPT_USER = 1 << 9,
-	OPT_MUTUAL = 1 << 10,
-	OPT_TEMPORARY = 1 << 11,
-	OPT_NO_WAIT = 1 << 12,
-	OPT_NO_SNAPSHOT = 1 << 13,
-	OPT_TARGET = 1 << 14,
-	OPT_READONLY = 1 << 15,
-	OPT_GENERATE = 1 << 16,
-	OPT_KEEP_PREVIOUS = 1 << 17,
-};
+struct schema;
+struct schema_key;
 
+/*
+ * An option. Commands may share its name if they agree on `c` and on whether it has a value. Lists
+ * of options end with one without a name.
+ */
 struct cli_opt {
-	const char *name; /* --name */
-	int c;		  /* value for getopt_long(). A letter is also the short option. */
-	enum cli_opt_bit bit;
-	const char *member;		    /* member of the request, or NULL if it is not sent */
-	json_t *(*value)(const char *text); /* as JSON, a new reference; NULL: it is invalid */
-	const char *arg, *expected;	    /* NULL if the option has no value */
-	const char *help;
-	/* A prefix that worked in a release and that a later option made ambiguous, or NULL. */
-	const char *abbreviation;
+	const char *name; /* --name; in a request with '_' for '-' */
+	int c; /* a letter is the short option; values from 256 on are for a cli_main_fn */
+	const char *arg; /* what its value is called, or NULL if it has none */
+	/* Returns a new reference, or NULL if the text is not `expected`. Default: any UTF-8. */
+	json_t *(*value)(const char *text);
+	const char *expected, *help;
+	bool local; /* is not sent to the daemon */
 };
 
 /* argv[0] is the command's name. Returns the exit status. */
@@ -51,34 +34,38 @@ typedef int cli_main_fn(int argc, char **argv);
 
 struct cli_cmd {
 	const char *name;
-	enum { LUN_NONE, LUN_OPTIONAL, LUN_NEEDED } lun;
-	unsigned opts; /* enum cli_opt_bit: the options it supports */
-	bool force;    /* needs --force or --dry-run */
-	bool file;     /* reads a JSON document from a file or from standard input */
+	/*
+	 * The synopsis, such as "LUN [SIZE] [KEY=VALUE...]", or NULL. It gives the number of
+	 * arguments, their completion, and in lower case their members in the request.
+	 */
+	const char *args;
+	int min;		    /* if a short form has fewer arguments than the synopsis */
+	const struct cli_opt *opts; /* or NULL */
+	/* What KEY may be: the keys of a section of the configuration, and others. Or NULL. */
+	const struct schema *(*keys)(void);
+	const struct cli_opt *own_keys;
+	bool force; /* needs --force or --dry-run */
+	bool file;  /* sends the JSON document in FILE, or from standard input */
 	const char *help;
 	void (*show)(FILE *out, json_t *result);
 	/* Reads a file that must be given, and asks no daemon. */
 	enum import_result (*import)(const char *file, FILE *out, FILE *errors);
-	/* Other arguments: what they are called, and how many there must and may be. */
-	const char *args;
-	int min, max;
-	/* Puts them into the request; or runs the whole command with them. */
+	/* For arguments that are not sent as strings. Returns whether they are valid. */
 	bool (*request)(json_t *rq, char **v, int n);
-	cli_change_fn *change;
-	bool sized; /* its last possible argument is SIZE or +SIZE, which it gets as text_size() */
-	bool top;   /* asks again and again: cli_top() */
-	bool unsought; /* never proposed in place of a mistyped one: hosts may lose data */
+	cli_change_fn *change; /* runs the whole command, in place of one request and show() */
+	bool top;	       /* asks again and again: cli_top() */
+	bool unsought;	       /* never proposed in place of a mistyped one: hosts may lose data */
 	/* A typical use, as it follows "holdfast " in a shell. */
 	const char *example;
 	/* Runs a command that parses its own options, and so must be the first argument. */
 	cli_main_fn *main;
-	const struct cli_opt *own_opts; /* for help and completion; or NULL */
 };
 
-/* Both end with a row without a name, which the maximum counts, too. */
-enum { CLI_OPTS_MAX = 32, CLI_CMDS_MAX = 96 };
-extern const struct cli_opt cli_opts[];
+/* It ends with a row without a name, which the maximum counts, too. */
+enum { CLI_CMDS_MAX = 256 };
 extern const struct cli_cmd cli_cmds[];
+
+/* ---- what follows from the rows (cli_syntax.c) ----------------------------------------------- */
 
 /*
  * Returns how many words of the command's name the arguments begin with. *words gets their total.
@@ -87,5 +74,23 @@ extern const struct cli_cmd cli_cmds[];
 unsigned cli_words_typed(const struct cli_cmd *c, int argc, char **argv, unsigned *words);
 /* Returns the command that the arguments begin with, or NULL. */
 const struct cli_cmd *cli_find(int argc, char **argv);
+
+enum { CLI_WORD_MAX = 64 };
+int cli_min_arguments(const struct cli_cmd *c);
+/* Writes the name of argument i of n, without brackets and dots. False: it is one too many. */
+bool cli_argument(const struct cli_cmd *c, int i, int n, char name[CLI_WORD_MAX]);
+
+/* These return NULL if there is no such option. c NULL: of all commands without a `main`. */
+const struct cli_opt *cli_option(const struct cli_cmd *c, unsigned i);
+const struct cli_opt *cli_option_named(const struct cli_cmd *c, const char *name);
+/*
+ * getopt_long(3) for these options, with the abbreviations of all releases. Returns -1, or '?'
+ * after a message; or else sets *found and returns its `c`.
+ */
+int cli_getopt(const struct cli_cmd *c, int argc, char **argv, const struct cli_opt **found);
+
+/* Calls back for each of c->keys that the command accepts. name: KEY or SECTION.KEY. */
+typedef void cli_key_fn(void *arg, const char *name, const struct schema_key *k);
+void cli_each_key(const struct cli_cmd *c, cli_key_fn *fn, void *arg);
 
 #endif

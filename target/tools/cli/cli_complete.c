@@ -143,37 +143,31 @@ static void offer_live(struct line *l, const struct source *s)
 
 /* ---- keys of the configuration --------------------------------------------------------------- */
 
-static const struct schema *schema_of(const struct cli_cmd *c)
+static void offer_key(void *line, const char *name, const struct schema_key *k)
 {
-	if (!strcmp(c->name, "host script"))
-		return NULL;
-	if (!strncmp(c->name, "lun ", 4) || !strcmp(c->name, "snapshot clone") ||
-	    !strcmp(c->name, "backup restore"))
-		return config_lun_schema();
-	if (!strncmp(c->name, "backup ", 7))
-		return config_backup_schema();
-	if (!strncmp(c->name, "target ", 7))
-		return config_target_schema();
-	return strncmp(c->name, "host ", 5) ? NULL : config_host_schema();
+	struct line *l = line;
+
+	if (!strchr(l->last, '=')) {
+		offer_joined(l, name, "=", "");
+	} else if (k->type == SCHEMA_BOOL) {
+		offer_joined(l, name, "=", "on");
+		offer_joined(l, name, "=", "off");
+	} else {
+		for (const struct schema_word *w = k->words; w && w->word; w++)
+			offer_joined(l, name, "=", w->word);
+	}
 }
 
-static void offer_keys(struct line *l, const struct schema *s)
+static void offer_keys(struct line *l, const struct cli_cmd *c)
 {
-	for (unsigned i = 0; s && i < s->nkeys; i++) {
-		const struct schema_key *k = &s->keys[i];
+	cli_each_key(c, offer_key, l);
+	for (const struct cli_opt *k = c->own_keys; k && k->name; k++) {
+		char values[WORD_BYTES], *rest = values;
 
-		if (k->type == SCHEMA_MAP || !strcmp(k->name, "name") ||
-		    (k->sub && k->sub->items == SCHEMA_MAPPINGS))
-			continue;
-		if (!strchr(l->last, '=')) {
-			offer_joined(l, k->name, "=", "");
-		} else if (k->type == SCHEMA_BOOL) {
-			offer_joined(l, k->name, "=", "on");
-			offer_joined(l, k->name, "=", "off");
-		} else {
-			for (const struct schema_word *w = k->words; w && w->word; w++)
-				offer_joined(l, k->name, "=", w->word);
-		}
+		snprintf(values, sizeof(values), "%s",
+			 strchr(l->last, '=') && strchr(k->arg, '|') ? k->arg : "");
+		while (rest)
+			offer_joined(l, k->name, "=", strsep(&rest, "|"));
 	}
 }
 
@@ -187,7 +181,7 @@ static void offer_placeholder(struct line *l, const struct cli_cmd *c, const cha
 	if (*name >= 'a' && *name <= 'z')
 		offer(l, name);
 	if (c && !strcmp(name, "KEY=VALUE"))
-		offer_keys(l, schema_of(c));
+		offer_keys(l, c);
 	for (unsigned i = 0; i < sizeof(paths) / sizeof(paths[0]); i++)
 		l->files |= !strcmp(name, paths[i]);
 	for (unsigned i = 0; i < sizeof(sources) / sizeof(sources[0]); i++)
@@ -208,15 +202,12 @@ static void offer_argument(struct line *l, const struct cli_cmd *c, const char *
 /* position: how many arguments are complete. */
 static void offer_arguments(struct line *l, const struct cli_cmd *c, int position)
 {
-	char synopsis[CLI_SYNOPSIS_MAX], *rest;
-	char *word = strtok_r(cli_arguments(c, synopsis), " ", &rest);
+	char word[CLI_WORD_MAX];
 
-	/* The name of a new target or host. */
-	if (!position && (!strcmp(c->name, "target add") || !strcmp(c->name, "host add")))
+	/* That TARGET is a new name. */
+	if (!position && !strcmp(c->name, "target add"))
 		return;
-	for (; word && position && !strstr(word, "..."); position--)
-		word = strtok_r(NULL, " ", &rest);
-	if (word)
+	if (cli_argument(c, position, INT_MAX, word))
 		offer_argument(l, c, word);
 }
 

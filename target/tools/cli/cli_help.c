@@ -5,80 +5,11 @@
 #include <string.h>
 
 #include "target/base/nearest.h"
+#include "target/config/config_schema.h"
 #include "target/tools/cli/cli_doctor.h"
 #include "target/tools/cli/terminal/cli_error.h"
 
-enum { EXIT_USAGE = 2, TEXT_AT = 35, WIDTH = 79 };
-
-/* ---- arguments and options ------------------------------------------------------------------- */
-
-/* Those that cli.c handles for all commands. */
-static const struct cli_opt common_opts[] = {
-	{ "socket", 's', .arg = "PATH",
-	  .help = "the daemon's control socket (default " CLI_CONTROL ")" },
-	{ "json", 'j', .help = "print JSON" },
-	{ "wide", 'w', .help = "print all table columns, regardless of the terminal width" },
-	{ "version", 'V', .help = "print the version" },
-	{ "help", 'h', .help = "print this help" },
-	{ NULL },
-};
-
-static bool has_option(const struct cli_cmd *c, const struct cli_opt *o)
-{
-	if (!c)
-		return true;
-	if (o->bit)
-		return c->opts & o->bit;
-	return o->c != 'V' && (o->c == 'h' || !(c->import || c->change == cli_help));
-}
-
-const struct cli_opt *cli_option(const struct cli_cmd *c, unsigned i)
-{
-	const struct cli_opt *const tables[] = { cli_opts, common_opts };
-
-	if (c && c->main)
-		return c->own_opts && c->own_opts[i].name ? &c->own_opts[i] : NULL;
-	for (unsigned t = 0; t < sizeof(tables) / sizeof(tables[0]); t++)
-		for (const struct cli_opt *o = tables[t]; o->name; o++)
-			if (has_option(c, o) && !i--)
-				return o;
-	return NULL;
-}
-
-char *cli_arguments(const struct cli_cmd *c, char buf[CLI_SYNOPSIS_MAX])
-{
-	static const char *const luns[] = { "", [LUN_OPTIONAL] = "[LUN]", [LUN_NEEDED] = "LUN" };
-
-	snprintf(buf, CLI_SYNOPSIS_MAX, "%s%s%s", c->args ?: luns[c->lun], c->file ? " [FILE]" : "",
-		 c->import ? "FILE" : "");
-	return buf;
-}
-
-/* Returns the length of "pr history, witness log: " at the start of an option's help, or 0. */
-static size_t label_length(const char *text)
-{
-	const char *end = strstr(text, ": ");
-
-	for (const struct cli_cmd *c = cli_cmds; end && c->name; c++)
-		if (!strncmp(text, c->name, strlen(c->name)) && strchr(":,", text[strlen(c->name)]))
-			return (size_t)(end + 2 - text);
-	return 0;
-}
-
-/* Writes the part of an option's help that is labelled with the command, or all of it. */
-static void option_text(const struct cli_cmd *c, const char *help, char *buf, size_t size)
-{
-	snprintf(buf, size, "%s", help);
-	for (const char *part = help, *end; c && part; part = end ? end + 2 : NULL) {
-		const size_t label = label_length(part);
-
-		for (end = strstr(part, "; "); end && !label_length(end + 2);)
-			end = strstr(end + 2, "; ");
-		if (memmem(part, label, c->name, strlen(c->name)))
-			snprintf(buf, size, "%.*s", (int)((end ?: strchr(part, 0)) - part - label),
-				 part + label);
-	}
-}
+enum { EXIT_USAGE = 2, TASK_AT = 10, KEY_TEXT_AT = 24, TEXT_AT = 35, WIDTH = 79 };
 
 /* ---- help ------------------------------------------------------------------------------------ */
 
@@ -106,11 +37,8 @@ static void put_wrapped(FILE *out, size_t at, size_t indent, const char *text)
 /* Returns the number of columns. */
 static size_t put_synopsis(FILE *out, const char *before, const struct cli_cmd *c)
 {
-	char args[CLI_SYNOPSIS_MAX];
-
-	cli_arguments(c, args);
 	return (size_t)fprintf(out, "%s%s%s%s%s", before, c->name, c->force ? " --force" : "",
-			       *args ? " " : "", args);
+			       c->args ? " " : "", c->args ?: "");
 }
 
 /* group: their first word, or NULL for all. */
@@ -129,28 +57,94 @@ static void put_options(FILE *out, const struct cli_cmd *c)
 	const struct cli_opt *o;
 
 	for (unsigned i = 0; (o = cli_option(c, i)); i++) {
-		char text[512], letter[8] = "    ";
+		char letter[8] = "    ";
 		int at;
 
 		if (!i)
 			fputs("\noptions:\n", out);
-		if (o->c < 256)
+		if (o->c && o->c < 256)
 			snprintf(letter, sizeof(letter), "-%c, ", o->c);
 		at = fprintf(out, "  %s--%s%s%s", letter, o->name, o->arg ? " " : "", o->arg ?: "");
-		option_text(c, o->help, text, sizeof(text));
-		put_wrapped(out, (size_t)at, TEXT_AT, text);
+		put_wrapped(out, (size_t)at, TEXT_AT, o->help);
 	}
 }
 
-static const char more[] = "\n'holdfast help COMMAND' shows a command's options and an example.\n"
-			   "'ls' stands for 'list'; 'add' and 'create' stand for each other.\n";
+static void put_key(void *out, const char *name, const struct schema_key *k)
+{
+	const char *def = k->def ?: k->deftext;
+	char text[2048], expected[512];
+
+	snprintf(text, sizeof(text), "%s Value: %s%s%s.", k->doc,
+		 schema_expect(k, expected, sizeof(expected)), def ? ". Default: " : "", def ?: "");
+	put_wrapped(out, (size_t)fprintf(out, "  %s=", name), KEY_TEXT_AT, text);
+}
+
+static void put_keys(FILE *out, const struct cli_cmd *c)
+{
+	if (c->keys || c->own_keys)
+		fputs("\nkeys:\n", out);
+	for (const struct cli_opt *k = c->own_keys; k && k->name; k++)
+		put_wrapped(out, (size_t)fprintf(out, "  %s=%s", k->name, k->arg), KEY_TEXT_AT,
+			    k->help);
+	cli_each_key(c, put_key, out);
+}
+
+/* The first words of all commands. */
+static const struct {
+	const char *title;
+	char *groups[12]; /* ends with NULL */
+} tasks[] = {
+	{ "Set up", { "init", "import", "doctor", "reload", "upgrade", "portal", "token" } },
+	{ "Monitor", { "status", "top", "session", "job", "notify" } },
+	{ "Disks", { "lun" } },
+	{ "Access", { "target", "host", "initiator", "secret" } },
+	{ "Backup", { "snapshot", "backup" } },
+	{ "Clusters", { "pr", "witness", "cluster" } },
+	{ "Help", { "help", "complete" } },
+};
+
+/* Prints "job list|cancel" at column `at`, or on a new line. Returns the column after it. */
+static size_t put_group(FILE *out, size_t at, char *group)
+{
+	char text[512];
+	size_t len = 0;
+	unsigned words;
+
+	for (const struct cli_cmd *c = cli_cmds; c->name && len < sizeof(text); c++)
+		if (cli_words_typed(c, 1, &group, &words))
+			len += (size_t)snprintf(text + len, sizeof(text) - len, "%s%s",
+						len ? "|" : "",
+						c->name + (len ? strlen(group) + 1 : 0));
+	if (at > TASK_AT && at + 3 + len <= WIDTH)
+		return at + (size_t)fprintf(out, "   %s", text);
+	if (at > TASK_AT)
+		fprintf(out, "\n%*s", TASK_AT, "");
+	at = TASK_AT;
+	for (const char *rest = text, *bar;; rest = bar + 1) {
+		bar = at + strlen(rest) > WIDTH ? memrchr(rest, '|', WIDTH - at) : NULL;
+		if (!bar)
+			return at + (size_t)fprintf(out, "%s", rest);
+		at = TASK_AT + strlen(group) + 1;
+		fprintf(out, "%.*s|\n%*s", (int)(bar - rest), rest, (int)at, "");
+	}
+}
+
+static const char more[] =
+	"\n'holdfast help COMMAND' shows a command's options, keys and an example.\n";
 
 void cli_usage(FILE *out)
 {
-	fputs("usage: holdfast [--socket PATH] [--json] COMMAND\n\n", out);
-	put_commands(out, NULL);
-	put_options(out, NULL);
-	fputs(more, out);
+	fputs("usage: holdfast [--socket PATH] [--json] [--wide] COMMAND | --version\n\n", out);
+	for (unsigned i = 0; i < sizeof(tasks) / sizeof(tasks[0]); i++) {
+		size_t at = (size_t)fprintf(out, "%-*s", TASK_AT, tasks[i].title);
+
+		for (char *const *group = tasks[i].groups; *group; group++)
+			at = put_group(out, at, *group);
+		fputc('\n', out);
+	}
+	fprintf(out,
+		"%s'holdfast help lun' describes a group, and 'holdfast help all' every command.\n",
+		more);
 }
 
 static void put_command(FILE *out, const struct cli_cmd *c)
@@ -158,6 +152,7 @@ static void put_command(FILE *out, const struct cli_cmd *c)
 	put_synopsis(out, "usage: holdfast ", c);
 	fputs("\n\n", out);
 	put_wrapped(out, 0, 2, c->help);
+	put_keys(out, c);
 	put_options(out, c);
 	if (c->example)
 		fprintf(out, "\nexample:\n  holdfast %s\n", c->example);
@@ -185,9 +180,10 @@ int cli_help_words(int argc, char **argv)
 		put_command(stdout, c);
 	} else if (!argc) {
 		cli_usage(stdout);
-	} else if (argc == 1 && is_group(argv)) {
-		put_commands(stdout, argv);
-		fputs(more, stdout);
+	} else if (argc == 1 && (is_group(argv) || !strcmp(argv[0], "all"))) {
+		put_commands(stdout, is_group(argv) ? argv : NULL);
+		printf("%s'ls' stands for 'list'; 'add' and 'create' stand for each other.\n",
+		       more);
 	} else {
 		cli_unknown(argc, argv);
 		return EXIT_USAGE;
@@ -297,22 +293,15 @@ static void describe_flaw(const char *name, const char *value, char flaw[CLI_FLA
 	else if (!utf8 && !path)
 		is = "in another encoding (expected UTF-8)";
 	json_decref(utf8);
-	name += *name == '[';
 	if (is)
-		snprintf(flaw, CLI_FLAW_MAX, "the argument %.*s is %s", (int)strcspn(name, "]."),
-			 name, is);
+		snprintf(flaw, CLI_FLAW_MAX, "the argument %s is %s", name, is);
 }
 
 void cli_find_flaw(const struct cli_cmd *c, int argc, char **argv, char flaw[CLI_FLAW_MAX])
 {
-	char synopsis[CLI_SYNOPSIS_MAX], *rest;
-	const char *name = strtok_r(cli_arguments(c, synopsis), " ", &rest);
+	char name[CLI_WORD_MAX];
 
 	*flaw = '\0';
-	for (int i = 0; i < argc && name && !*flaw; i++) {
+	for (int i = 0; i < argc && !*flaw && cli_argument(c, i, argc, name); i++)
 		describe_flaw(name, argv[i], flaw);
-		/* A repeated argument leaves the last one to the word that follows it. */
-		if (!strstr(name, "...") || (*rest && i == argc - 2))
-			name = strtok_r(NULL, " ", &rest);
-	}
 }

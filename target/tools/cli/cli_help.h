@@ -18,12 +18,6 @@ cli_change_fn cli_help;
 int cli_help_words(int argc, char **argv);
 int cli_help_option(int argc, char **argv);
 
-/* Writes the arguments as the synopsis shows them, such as "LUN [FILE]". Returns buf. */
-enum { CLI_SYNOPSIS_MAX = 128 };
-char *cli_arguments(const struct cli_cmd *c, char buf[CLI_SYNOPSIS_MAX]);
-/* Returns the command's option number i, or NULL after the last. c NULL: of any command. */
-const struct cli_opt *cli_option(const struct cli_cmd *c, unsigned i);
-
 /* Reports an unknown, incomplete or misplaced command on stderr. argc: 1 or more. */
 void cli_unknown(int argc, char **argv);
 

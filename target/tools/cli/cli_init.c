@@ -98,7 +98,6 @@ const struct cli_opt cli_init_opts[] = {
 	{ "help", 'h', .help = "print this help" },
 	{ NULL },
 };
-enum { OPTIONS = sizeof(cli_init_opts) / sizeof(cli_init_opts[0]) };
 
 /* init_disk() for a size in any spelling. */
 static bool take_disk(struct init_plan *p, const char *text, struct txn_error *e)
@@ -183,14 +182,11 @@ static void report(struct txn_error *e, const char *option)
 /* Returns -1 on success, else the exit status. */
 static int parse(struct options *o, int argc, char **argv)
 {
-	struct option longs[OPTIONS] = { { 0 } };
+	const struct cli_opt *opt;
 	json_t *config;
 	int c, n = 0;
 
-	for (unsigned i = 0; cli_init_opts[i].name; i++)
-		longs[i] = (struct option){ cli_init_opts[i].name, !!cli_init_opts[i].arg, NULL,
-					    cli_init_opts[i].c };
-	while ((c = getopt_long(argc, argv, "s:fnh", longs, NULL)) != -1) {
+	while ((c = cli_getopt(cli_find(1, argv), argc, argv, &opt)) != -1) {
 		if (c == 'h')
 			return cli_help_words(1, argv);
 		if (c == '?') {

@@ -53,8 +53,9 @@ static json_t *run_job(const struct cli_args *a, json_t *rq, const char *doing)
 	struct txn_error e = { TXN_OK };
 	json_t *output = NULL;
 
-	if (cli_job_run(&j, rq, a->no_wait ? TXN_UNTIL_INSTANT : TXN_UNTIL_DONE))
-		output = json_incref(a->no_wait ? j.state : txn_job_output(j.state, &e));
+	if (cli_job_run(&j, rq, cli_flag(a, "no-wait") ? TXN_UNTIL_INSTANT : TXN_UNTIL_DONE))
+		output =
+			json_incref(cli_flag(a, "no-wait") ? j.state : txn_job_output(j.state, &e));
 	if (e.kind)
 		cli_fail(e.kind, "%s", e.message);
 	txn_error_free(&e);
@@ -176,7 +177,8 @@ int cli_backup_run(const struct cli_args *a)
 	json_t *rq = request_for(a, "backup run");
 
 	json_put_bool(rq, "force", a->force);
-	return print_output(a, run_job(a, rq, "backing up"), a->no_wait ? show_instant : show_run);
+	return print_output(a, run_job(a, rq, "backing up"),
+			    cli_flag(a, "no-wait") ? show_instant : show_run);
 }
 
 /* ---- list and verify ------------------------------------------------------------------------- */
@@ -266,10 +268,10 @@ int cli_backup_restore(const struct cli_args *a)
 				 .lun = a->v[1],
 				 .version = split_version(a->v[1]),
 				 .name = a->v[first_key - 1],
-				 .target = a->target,
+				 .target = cli_given(a, "target"),
 				 .keys = keys,
 				 .nkeys = (unsigned)(a->n - first_key),
-				 .no_snapshot = a->no_snapshot };
+				 .no_snapshot = cli_flag(a, "no-snapshot") };
 	struct cli_job j = { a, "restoring" };
 	char path[PATH_MAX];
 	struct txn t;

@@ -24,7 +24,7 @@ enum { EXIT_REFUSED = 1, EXIT_USAGE = 2 };
 
 static void print_result(const struct txn *t, const struct cli_args *a)
 {
-	const char *chap = a->mutual ? "mutual CHAP" : "CHAP";
+	const char *chap = cli_flag(a, "mutual") ? "mutual CHAP" : "CHAP";
 
 	if (a->json) {
 		json_object_set_new(t->result, "dry_run", json_boolean(a->dry_run));
@@ -358,7 +358,7 @@ int cli_host_add(const struct cli_args *a)
 	struct txn t;
 	const int status = cli_parse_keys(a, 1, keys);
 
-	if (status || !a->generate)
+	if (status || !cli_flag(a, "generate"))
 		return status ?: CLI_TXN(&t, a, txn_host_add(&t, a->v[0], keys, nkeys, NULL));
 	txn_secret_generate(secret);
 	return CLI_TXN_RUN(&t, a, txn_host_add(&t, a->v[0], keys, nkeys, secret))
@@ -423,10 +423,10 @@ static bool set_secret(struct txn *t, const struct txn_secret *which, const char
 static int generate_secret(const struct cli_args *a)
 {
 	const struct txn_secret which = { .owner = a->v[0],
-					  .user = a->user,
-					  .mutual = a->mutual,
+					  .user = cli_given(a, "user"),
+					  .mutual = cli_flag(a, "mutual"),
 					  .owner_is_user = true,
-					  .keep_previous = a->keep_previous };
+					  .keep_previous = cli_flag(a, "keep-previous") };
 	char secret[TXN_SECRET_LEN + 1];
 	struct txn t;
 
@@ -443,9 +443,9 @@ static int generate_secret(const struct cli_args *a)
 static int read_secret(const struct cli_args *a)
 {
 	const struct txn_secret which = { .owner = a->v[0],
-					  .user = a->user,
-					  .mutual = a->mutual,
-					  .keep_previous = a->keep_previous };
+					  .user = cli_given(a, "user"),
+					  .mutual = cli_flag(a, "mutual"),
+					  .keep_previous = cli_flag(a, "keep-previous") };
 	struct txn t;
 	int status = cli_txn_begin(&t, a);
 	char *secret;
@@ -456,8 +456,8 @@ static int read_secret(const struct cli_args *a)
 		return cli_txn_report(&t, a);
 	txn_end(&t); /* the file must not stay locked while somebody types */
 	secret = cli_prompt_secret(a->n > 1 ? a->v[1] : NULL,
-				   a->mutual ? "secret of the target (not shown)"
-					     : "secret of the initiators (not shown)");
+				   cli_flag(a, "mutual") ? "secret of the target (not shown)"
+							 : "secret of the initiators (not shown)");
 	if (!secret)
 		return EXIT_REFUSED;
 	status = CLI_TXN(&t, a, set_secret(&t, &which, secret));
@@ -468,7 +468,7 @@ static int read_secret(const struct cli_args *a)
 
 int cli_secret_set(const struct cli_args *a)
 {
-	return a->generate ? generate_secret(a) : read_secret(a);
+	return cli_flag(a, "generate") ? generate_secret(a) : read_secret(a);
 }
 
 int cli_secret_retire(const struct cli_args *a)

@@ -6,6 +6,7 @@
 #ifndef TARGET_CLI_CHANGE_H
 #define TARGET_CLI_CHANGE_H
 
+#include <jansson.h>
 #include <limits.h>
 #include <stdbool.h>
 
@@ -18,12 +19,22 @@ enum { CLI_ARGS_MAX = 64 };
 /* What is on the command line. */
 struct cli_args {
 	const char *socket;
-	bool json, dry_run, force, mutual, generate, keep_previous;
-	bool temporary, no_wait, no_snapshot, readonly;
-	const char *user, *target, *since; /* as typed; NULL: not given */
-	char **v;			   /* what follows the name of the command */
-	int n;				   /* within the limits of the command's row */
+	bool json, dry_run, force;
+	json_t *options; /* {NAME: the value as typed, or ""} */
+	char **v;	 /* what follows the name of the command */
+	int n;		 /* within the limits of the command's row */
 };
+
+/* The value of the option --name as typed, "" if it takes none, or NULL if it is not given. */
+static inline const char *cli_given(const struct cli_args *a, const char *name)
+{
+	return json_string_value(json_object_get(a->options, name));
+}
+
+static inline bool cli_flag(const struct cli_args *a, const char *name)
+{
+	return cli_given(a, name) != NULL;
+}
 
 /*
  * Returns the exit status. Once a file may be written, SIGINT, SIGTERM and SIGHUP stay blocked

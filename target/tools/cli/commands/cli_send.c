@@ -269,7 +269,7 @@ static json_t *send_to(const struct cli_args *a, json_t *rq, const char *file)
 int cli_snapshot_send(const struct cli_args *a)
 {
 	const char *file = a->n > 1 && strcmp(a->v[1], "-") != 0 ? a->v[1] : NULL;
-	const char *name = cli_snapshot_split(a->v[0]), *since = a->since ?: "";
+	const char *name = cli_snapshot_split(a->v[0]), *since = cli_given(a, "since") ?: "";
 	const bool piped = !file && !a->dry_run;
 	json_t *rq, *result;
 

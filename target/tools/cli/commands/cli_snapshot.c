@@ -107,7 +107,7 @@ static json_t *create_request(const struct cli_args *a, int nluns, const char *n
 			luns = NULL;
 		}
 	return with(json_pack("{s:s, s:s, s:b, s:b}", "cmd", "snapshot create", "snapshot", name,
-			      "temporary", a->temporary, "dry_run", a->dry_run),
+			      "temporary", cli_flag(a, "temporary"), "dry_run", a->dry_run),
 		    "luns", luns);
 }
 
@@ -130,7 +130,7 @@ int cli_snapshot_create(const struct cli_args *a)
 	ok = cli_job_run(&j, create_request(a, a->n == 1 ? 1 : a->n - 1, name), TXN_UNTIL_INSTANT);
 	if (ok && !a->dry_run)
 		print_instant(a, j.state);
-	if (ok && (a->dry_run || !a->no_wait)) {
+	if (ok && (a->dry_run || !cli_flag(a, "no-wait"))) {
 		ok = cli_job_wait(&j);
 		if (ok)
 			print_created(a, j.state);
@@ -193,7 +193,7 @@ int cli_snapshot_rollback(const struct cli_args *a)
 	if (!name)
 		return EXIT_USAGE;
 	rq = job_request("snapshot rollback", a->v[0], name, a->dry_run);
-	rq = with(rq, "no_snapshot", json_boolean(a->no_snapshot));
+	rq = with(rq, "no_snapshot", json_boolean(cli_flag(a, "no-snapshot")));
 	ok = cli_job_run(&j, with(rq, "force", json_boolean(a->force)), TXN_UNTIL_DONE);
 	if (ok && a->json)
 		cli_show_json(stdout, j.state);
@@ -211,10 +211,10 @@ int cli_snapshot_clone(const struct cli_args *a)
 	struct txn_clone c = { .origin = a->v[0],
 			       .snapshot = cli_snapshot_split(a->v[0]),
 			       .name = a->v[1],
-			       .target = a->target,
+			       .target = cli_given(a, "target"),
 			       .keys = keys,
 			       .nkeys = (unsigned)a->n - 2,
-			       .readonly = a->readonly };
+			       .readonly = cli_flag(a, "readonly") };
 
 	return !c.snapshot || cli_parse_keys(a, 2, keys) ? EXIT_USAGE : cli_clone(a, &c);
 }
