@@ -17,35 +17,14 @@
 #include "backends/blockdev.h"
 #include "backends/impl.h"
 #include "scsi/limits.h"
+#include "target/base/sysfs.h"
 
-static bool sysfs_line(const char *dir, const char *what, char *out, size_t size)
+static bool dir_attribute(const char *dir, const char *name, char *out, size_t size)
 {
 	char path[PATH_MAX];
-	FILE *in;
-	bool got;
 
-	if (snprintf(path, sizeof(path), "%s/%s", dir, what) >= (int)sizeof(path))
-		return false;
-	in = fopen(path, "re");
-	got = in && fgets(out, (int)size, in);
-	if (in)
-		fclose(in);
-	return got;
-}
-
-enum { SYSFS_DIR_MAX = 48 };
-
-static const char *sysfs_dir(dev_t dev, char dir[SYSFS_DIR_MAX])
-{
-	snprintf(dir, SYSFS_DIR_MAX, "/sys/dev/block/%u:%u", major(dev), minor(dev));
-	return dir;
-}
-
-bool blockdev_line(dev_t dev, const char *what, char *out, size_t size)
-{
-	char dir[SYSFS_DIR_MAX];
-
-	return sysfs_line(sysfs_dir(dev, dir), what, out, size);
+	return snprintf(path, sizeof(path), "%s/%s", dir, name) < PATH_MAX &&
+	       file_line(path, "", out, size);
 }
 
 bool blockdev_queue(dev_t dev, const char *what, uint64_t *out)
@@ -56,7 +35,7 @@ bool blockdev_queue(dev_t dev, const char *what, uint64_t *out)
 
 	for (unsigned i = 0; i < 2; i++) {
 		snprintf(name, sizeof(name), forms[i], what);
-		if (blockdev_line(dev, name, line, sizeof(line)))
+		if (device_attribute(dev, name, line, sizeof(line)))
 			return sscanf(line, "%" SCNu64, out) == 1;
 	}
 	return false;
@@ -89,7 +68,7 @@ static bool sd_zeroing_unmaps(const char *dir)
 {
 	char mode[32];
 
-	return sysfs_line(dir, "zeroing_mode", mode, sizeof(mode)) && strstr(mode, "_unmap");
+	return dir_attribute(dir, "zeroing_mode", mode, sizeof(mode)) && strstr(mode, "_unmap");
 }
 
 /*
@@ -101,24 +80,24 @@ bool blockdev_zeroing_unmaps(const char *dir)
 {
 	char line[32];
 
-	if (sysfs_line(dir, "partition", line, sizeof(line)))
+	if (dir_attribute(dir, "partition", line, sizeof(line)))
 		return sysfs_all(dir, "..", blockdev_zeroing_unmaps);
-	if (!sysfs_line(dir, "queue/write_zeroes_max_bytes", line, sizeof(line)) || *line == '0')
+	if (!dir_attribute(dir, "queue/write_zeroes_max_bytes", line, sizeof(line)) || *line == '0')
 		return false;
-	if (sysfs_line(dir, "queue/write_zeroes_unmap_max_bytes", line, sizeof(line)) &&
+	if (dir_attribute(dir, "queue/write_zeroes_unmap_max_bytes", line, sizeof(line)) &&
 	    *line != '0')
 		return true;
-	return sysfs_line(dir, "loop/offset", line, sizeof(line)) ||
+	return dir_attribute(dir, "loop/offset", line, sizeof(line)) ||
 	       sysfs_all(dir, "device/scsi_disk/*", sd_zeroing_unmaps) ||
 	       sysfs_all(dir, "slaves/*", blockdev_zeroing_unmaps);
 }
 
 void blockdev_caps_inherit(dev_t dev, struct io_caps *caps)
 {
-	char dir[SYSFS_DIR_MAX];
+	char dir[SYSFS_PATH_MAX];
 
 	if (caps->discard_granularity && !caps->discard_is_hint)
-		caps->discard_is_hint = !blockdev_zeroing_unmaps(sysfs_dir(dev, dir));
+		caps->discard_is_hint = !blockdev_zeroing_unmaps(sysfs_path(dir, dev, ""));
 }
 
 /*
@@ -153,7 +132,7 @@ int blockdev_read(int fd, struct blockdev *out)
 	uint64_t rotational;
 	struct stat st;
 	int logical, readonly;
-	char line[32], dir[SYSFS_DIR_MAX];
+	char line[32], dir[SYSFS_PATH_MAX];
 
 	if (fstat(fd, &st) < 0 || blockdev_size(fd, &out->size) ||
 	    ioctl(fd, BLKSSZGET, &logical) < 0 || ioctl(fd, BLKROGET, &readonly) < 0 ||
@@ -162,17 +141,18 @@ int blockdev_read(int fd, struct blockdev *out)
 	    ioctl(fd, BLKALIGNOFF, &out->alignment_offset) < 0)
 		return -errno;
 	out->logical = (uint32_t)logical;
-	out->zeroing_unmaps = blockdev_zeroing_unmaps(sysfs_dir(st.st_rdev, dir));
+	out->zeroing_unmaps = blockdev_zeroing_unmaps(sysfs_path(dir, st.st_rdev, ""));
 	out->discard_granularity =
 		discard_granularity(st.st_rdev, out->logical, out->zeroing_unmaps);
 	out->rotational = blockdev_queue(st.st_rdev, "rotational", &rotational) && rotational;
 	out->readonly = readonly;
 	out->discards = queue_supports(st.st_rdev, "discard_max_bytes");
-	out->sequential = blockdev_line(st.st_rdev, "queue/zoned", line, sizeof(line)) &&
-			  !strcmp(line, "host-managed\n");
-	out->discard_alignment = blockdev_line(st.st_rdev, "discard_alignment", line, sizeof(line))
-					 ? (uint32_t)strtoul(line, NULL, 10)
-					 : 0;
+	out->sequential = device_attribute(st.st_rdev, "queue/zoned", line, sizeof(line)) &&
+			  !strcmp(line, "host-managed");
+	out->discard_alignment =
+		device_attribute(st.st_rdev, "discard_alignment", line, sizeof(line))
+			? (uint32_t)strtoul(line, NULL, 10)
+			: 0;
 	return 0;
 }
 

@@ -25,8 +25,6 @@ struct blockdev {
 };
 /* Reads the current size in bytes. Returns 0 or -errno. */
 int blockdev_size(int fd, uint64_t *out);
-/* Reads the first line of a file that sysfs has for the device. False: there is none. */
-bool blockdev_line(dev_t dev, const char *what, char *out, size_t size);
 /* Whether "write zeroes" is known to deallocate. dir: the device's directory in sysfs. */
 bool blockdev_zeroing_unmaps(const char *dir);
 /* Corrects caps from a handover: up to 0.4.0, all zeroing was taken to deallocate. Reads sysfs. */

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "backends/blockdev.h"
+#include "target/base/sysfs.h"
 
 struct search {
 	dev_t dev;
@@ -46,8 +47,8 @@ static bool is_partition_of(dev_t part, dev_t disk)
 {
 	char line[32];
 
-	return blockdev_line(part, "partition", line, sizeof(line)) &&
-	       blockdev_line(part, "../dev", line, sizeof(line)) && dev_of(line) == disk;
+	return device_attribute(part, "partition", line, sizeof(line)) &&
+	       device_attribute(part, "../dev", line, sizeof(line)) && dev_of(line) == disk;
 }
 
 /* A claim of a disk excludes claims of its partitions, and the other way round. */

@@ -88,6 +88,8 @@ __attribute__((no_sanitize("thread"), noinline)) static void relaxed_zero(void *
 #define relaxed_zero(to, n) memset((to), 0, (n))
 #if defined(__x86_64__)
 #include <emmintrin.h>
+
+#include "target/base/write_all.h"
 #define STORE_PAST_CACHE 1
 #endif
 #endif
@@ -432,19 +434,6 @@ static void memory_close(struct backend *be)
 
 /* ---- handover -------------------------------------------------------------------------------- */
 
-static bool write_all(int fd, const void *from, size_t len, uint64_t off)
-{
-	for (size_t done = 0; done < len;) {
-		const ssize_t n =
-			pwrite(fd, (const char *)from + done, len - done, (off_t)(off + done));
-
-		if (n <= 0)
-			return false;
-		done += (size_t)n;
-	}
-	return true;
-}
-
 /* Moves the granules [g, end), and the words of the map that have their bits. */
 static bool granules_move(const struct memory *m, int fd, uint64_t g, uint64_t end)
 {
@@ -452,12 +441,12 @@ static bool granules_move(const struct memory *m, int fd, uint64_t g, uint64_t e
 	const uint64_t word = g / BITS, words = (end - 1) / BITS + 1 - word;
 	const uint64_t whole = off / MAP_ALIGN * MAP_ALIGN;
 
-	if (!write_all(fd, m->base + off, stop - off, off))
+	if (write_all(fd, m->base + off, stop - off, off))
 		return false;
 	/* All granules before `stop` have been moved. */
 	madvise(m->base + whole, stop / MAP_ALIGN * MAP_ALIGN - whole, MADV_DONTNEED);
-	return write_all(fd, (const void *)&m->map[word], words * sizeof(*m->map),
-			 map_offset(m) + word * sizeof(*m->map));
+	return !write_all(fd, (const void *)&m->map[word], words * sizeof(*m->map),
+			  map_offset(m) + word * sizeof(*m->map));
 }
 
 /* Returns a memfd with the data, or -1. */

@@ -9,7 +9,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
-#include "backends/blockdev.h"
+#include "target/base/sysfs.h"
 
 /* The `len` bytes of p begin at `start` in the store `whole`. */
 static struct place place_in(struct place whole, const struct place *p, uint64_t start,
@@ -29,12 +29,12 @@ static bool partition_in(const struct place *p, struct place *out)
 	char line[64];
 
 	/* sysfs counts in sectors of 512 bytes, whatever the disk has. */
-	if (!blockdev_line(p->dev, "partition", line, sizeof(line)) ||
-	    !blockdev_line(p->dev, "start", line, sizeof(line)) ||
+	if (!device_attribute(p->dev, "partition", line, sizeof(line)) ||
+	    !device_attribute(p->dev, "start", line, sizeof(line)) ||
 	    sscanf(line, "%llu", &start) != 1 ||
-	    !blockdev_line(p->dev, "size", line, sizeof(line)) ||
+	    !device_attribute(p->dev, "size", line, sizeof(line)) ||
 	    sscanf(line, "%llu", &sectors) != 1 ||
-	    !blockdev_line(p->dev, "../dev", line, sizeof(line)) ||
+	    !device_attribute(p->dev, "../dev", line, sizeof(line)) ||
 	    sscanf(line, "%u:%u", &ma, &mi) != 2)
 		return false;
 	*out = place_in((struct place){ .device = true, .dev = makedev(ma, mi) }, p, start * 512,

@@ -13,6 +13,7 @@
 #include <sys/vfs.h>
 
 #include "backends/file/file.h"
+#include "target/base/write_all.h"
 
 bool file_durable_one_step(int fd)
 {
@@ -32,21 +33,9 @@ bool file_durable_one_step(int fd)
 	return false;
 }
 
-/* Writes all of io. Returns 0 or -errno. */
-static int write_all(int fd, const struct io_req *io, int flags)
+static ssize_t pwrite_dsync(int fd, const void *buf, size_t len, off_t off)
 {
-	uint64_t pos = 0;
-
-	while (pos < io->len) {
-		struct iovec v = { (char *)io->buf + pos, io->len - pos };
-		ssize_t n = pwritev2(fd, &v, 1, (off_t)(io->off + pos), flags);
-
-		if (n > 0)
-			pos += (uint64_t)n;
-		else if (!n || errno != EINTR)
-			return n ? -errno : -EIO;
-	}
-	return 0;
+	return pwritev2(fd, &(struct iovec){ (void *)buf, len }, 1, off, RWF_DSYNC);
 }
 
 bool file_durable_lost(int err)
@@ -67,11 +56,11 @@ bool file_durable_lost(int err)
 
 int file_durable_make(int fd, struct io_req *io, bool *synced)
 {
-	int err = *synced ? write_all(fd, io, RWF_DSYNC) : 0;
+	int err = *synced ? write_all_with(pwrite_dsync, fd, io->buf, io->len, io->off) : 0;
 
 	*synced &= !err;
 	/* Write again without a sync, to find out which of the two failed. */
-	io->result = *synced ? 0 : write_all(fd, io, 0);
+	io->result = *synced ? 0 : write_all(fd, io->buf, io->len, io->off);
 	return !io->result && file_durable_lost(err) ? err : 0;
 }
 

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "backends/blockdev.h"
+#include "target/base/sysfs.h"
 
 enum {
 	CHUNK_MIN = 64 << 10, /* every chunk size is a multiple of it */
@@ -40,10 +41,7 @@ static bool only_slave(dev_t dev, char *number, size_t size)
 		snprintf(path, sizeof(path), "slaves/%s/dev", entry->d_name);
 	}
 	closedir(dir);
-	if (slaves != 1 || !blockdev_line(dev, path, number, size))
-		return false;
-	number[strcspn(number, "\n")] = '\0';
-	return true;
+	return slaves == 1 && device_attribute(dev, path, number, size);
 }
 
 /* Not cached, because `lvchange --zero` changes it while the volume is served. */

@@ -5,7 +5,6 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "target/base/spawn.h"
 #include "target/log/log.h"
 
 extern char **environ;
@@ -51,15 +51,6 @@ static bool program_find(char *path, size_t size)
 }
 
 /*
- * Descriptors above those that the process expects, so that none is overwritten while they are put
- * in place.
- */
-static int fd_above(int fd)
-{
-	return fcntl(fd, F_DUPFD_CLOEXEC, TCMU_FD_MEMORY + 1);
-}
-
-/*
  * The process gets no signal that is meant for the daemon: it has to finish its work and ends when
  * the daemon closes the socket. With `detach` it does not inherit stdin, stdout and stderr: if it
  * hangs, a program that reads the output of --check must not wait for it.
@@ -67,32 +58,17 @@ static int fd_above(int fd)
 static int spawn(const char *path, const char *name, int sock, int memory, bool detach, pid_t *pid)
 {
 	char *argv[] = { (char *)"holdfast-tcmu", (char *)name, NULL };
-	posix_spawn_file_actions_t files;
-	posix_spawnattr_t attr;
-	sigset_t none;
-	int err;
+	const int std = detach ? SPAWN_NULL : SPAWN_INHERIT;
+	const int fds[] = { std, std, std, [TCMU_FD_SOCKET] = sock, [TCMU_FD_MEMORY] = memory };
 
-	sigemptyset(&none);
-	posix_spawn_file_actions_init(&files);
-	posix_spawnattr_init(&attr);
-	posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK);
-	posix_spawnattr_setsigmask(&attr, &none);
-	err = posix_spawn_file_actions_adddup2(&files, sock, TCMU_FD_SOCKET);
-	if (!err)
-		err = posix_spawn_file_actions_adddup2(&files, memory, TCMU_FD_MEMORY);
-	for (int fd = 0; detach && !err && fd <= STDERR_FILENO; fd++)
-		err = posix_spawn_file_actions_addopen(&files, fd, "/dev/null", O_RDWR, 0);
-	if (!err)
-		err = posix_spawn(pid, path, &files, &attr, argv, environ);
-	posix_spawnattr_destroy(&attr);
-	posix_spawn_file_actions_destroy(&files);
-	return -err;
+	return spawn_program(pid, path, argv, environ, fds, TCMU_FD_MEMORY + 1,
+			     SPAWN_OWN_GROUP | SPAWN_UNBLOCK_SIGNALS);
 }
 
 static int helper_spawn(struct tcmu_helper *h, const char *name, bool detach, char *err,
 			size_t errlen)
 {
-	int socks[2], sock, memory, r;
+	int socks[2], r;
 	char path[4096];
 
 	if (!program_find(path, sizeof(path))) {
@@ -106,14 +82,8 @@ static int helper_spawn(struct tcmu_helper *h, const char *name, bool detach, ch
 		snprintf(err, errlen, "no socket: %s", strerror(errno));
 		return -errno;
 	}
-	sock = fd_above(socks[1]);
-	memory = fd_above(h->memory);
-	r = sock < 0 || memory < 0 ? -errno : spawn(path, name, sock, memory, detach, &h->pid);
+	r = spawn(path, name, socks[1], h->memory, detach, &h->pid);
 	close(socks[1]);
-	if (sock >= 0)
-		close(sock);
-	if (memory >= 0)
-		close(memory);
 	if (r) {
 		snprintf(err, errlen, "%s cannot be started: %s", path, strerror(-r));
 		close(socks[0]);

@@ -19,8 +19,8 @@
 #include <unistd.h>
 
 #include "target/base/mutate.h"
+#include "target/base/write_all.h"
 #include "target/log/log.h"
-#include "target/state/state_file.h"
 #include "target/capture/capture_impl.h"
 
 enum {
@@ -98,7 +98,7 @@ static void write_run(struct work *w)
 	while (at < len && !s->result && capture_is_open(s->capture)) {
 		const uint64_t end = skip_pages(s->buf, at, len, false);
 
-		s->result = state_write(s->capture->o.fd, s->buf + at, end - at, step_off(s) + at);
+		s->result = write_all(s->capture->o.fd, s->buf + at, end - at, step_off(s) + at);
 		s->stored += end - at;
 		at = skip_pages(s->buf, end, len, true);
 	}

@@ -4,11 +4,11 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/random.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "target/base/deadline.h"
+#include "target/base/random.h"
 #include "target/cluster/announce.h"
 #include "target/cluster/table_client.h"
 #include "target/cluster/differences.h"
@@ -176,13 +176,10 @@ static void self_init(const struct config *cfg, uint64_t seed)
 int cluster_start(const struct config *cfg, const struct cluster_hooks *hooks)
 {
 	pthread_condattr_t a;
-	uint64_t seed;
 	int err;
 
 	if (!cfg->cluster.name)
 		return 0;
-	if (getrandom(&seed, sizeof(seed), 0) != sizeof(seed))
-		return -errno;
 	pthread_condattr_init(&a);
 	pthread_condattr_setclock(&a, CLOCK_MONOTONIC);
 	pthread_cond_init(&cluster_state.wake, &a);
@@ -190,7 +187,7 @@ int cluster_start(const struct config *cfg, const struct cluster_hooks *hooks)
 	pthread_condattr_destroy(&a);
 	cluster_state.cfg = config_share(cfg);
 	cluster_state.hooks = hooks;
-	self_init(cfg, seed);
+	self_init(cfg, random_u64());
 	portals_announce(cfg);
 	differences_renew(cfg);
 	client.look = heartbeat_wake;

@@ -12,6 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "target/base/write_all.h"
 #include "target/config/config_check.h"
 #include "target/config/config_diff.h"
 #include "target/io/volume.h"
@@ -72,7 +73,7 @@ static bool tag_write(const char *state_dir)
 	char *path = path_join(state_dir, VOLUME_FILE);
 	const int fd = open(path, O_WRONLY | O_NOFOLLOW | O_CLOEXEC);
 	const bool written =
-		fd >= 0 && !state_write(fd, TAG, strlen(TAG), VOLUME_TEXT_BYTES) && !fdatasync(fd);
+		fd >= 0 && !write_all(fd, TAG, strlen(TAG), VOLUME_TEXT_BYTES) && !fdatasync(fd);
 
 	if (fd >= 0)
 		close(fd);

@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "scsi/wire.h"
+#include "target/base/write_all.h"
 #include "target/config/config_read.h"
-#include "target/state/state_file.h"
 
 #define SUFFIX ".qcow2"
 #define COPIED (UINT64_C(1) << 63) /* in L1 and L2 entries: the refcount is 1 */
@@ -79,7 +79,7 @@ static int write_header(const struct qcow2 *q)
 	uint8_t h[HEADER_BYTES];
 
 	encode_header(q, h);
-	return state_write(q->fd, h, sizeof(h), 0) ?: sync_data(q);
+	return write_all(q->fd, h, sizeof(h), 0) ?: sync_data(q);
 }
 
 static int read_header(struct qcow2 *q)
@@ -267,7 +267,7 @@ int qcow2_put_block(struct qcow2 *q, struct qcow2_table *t, unsigned at, const v
 	else if (t->entries[at] <= QCOW2_ZERO)
 		t->entries[at] = allocate(q, 1);
 	t->hashes[at] = hash;
-	return data ? state_write(q->fd, data, BLOCK_BYTES, t->entries[at]) : 0;
+	return data ? write_all(q->fd, data, BLOCK_BYTES, t->entries[at]) : 0;
 }
 
 int qcow2_write_table(struct qcow2 *q, uint64_t index, struct qcow2_table *t)
@@ -279,7 +279,7 @@ int qcow2_write_table(struct qcow2 *q, uint64_t index, struct qcow2_table *t)
 	assert(q->l1 && index < tables_of(q));
 	for (unsigned i = 0; i < TABLE_BLOCKS; i++)
 		t->entries[i] = htobe64(t->entries[i] | (t->entries[i] > QCOW2_ZERO ? COPIED : 0));
-	err = state_write(q->fd, t, sizeof(*t), offset);
+	err = write_all(q->fd, t, sizeof(*t), offset);
 	if (!err)
 		q->l1[index] = htobe64(offset | COPIED);
 	return decode_table(q, t) ?: err;
@@ -290,7 +290,7 @@ int qcow2_sync(struct qcow2 *q)
 {
 	int err = sync_data(q);
 
-	err = err ?: state_write(q->fd, q->l1, tables_of(q) * sizeof(*q->l1), q->l1_offset);
+	err = err ?: write_all(q->fd, q->l1, tables_of(q) * sizeof(*q->l1), q->l1_offset);
 	err = err ?: sync_data(q);
 	posix_fadvise(q->fd, 0, 0, POSIX_FADV_DONTNEED);
 	return err;
@@ -330,9 +330,9 @@ static int write_refcounts(struct qcow2 *q)
 	}
 	for (uint64_t i = 0; i < q->used_bytes / BLOCK_BYTES; i++)
 		table[i] = htobe64(blocks_at + i * BLOCK_BYTES);
-	err = state_write(q->fd, table, table_bytes, q->refcount_offset);
+	err = write_all(q->fd, table, table_bytes, q->refcount_offset);
 	free(table);
-	return err ?: state_write(q->fd, q->used, q->used_bytes, blocks_at) ?: sync_data(q);
+	return err ?: write_all(q->fd, q->used, q->used_bytes, blocks_at) ?: sync_data(q);
 }
 
 int qcow2_finish(struct qcow2 *q)

@@ -20,6 +20,7 @@
 #include "backends/handover.h"
 #include "target/base/job.h"
 #include "target/base/mutate.h"
+#include "target/base/sysfs.h"
 #include "target/log/log.h"
 #include "target/loop/rcall.h"
 #include "target/lu/lu.h"

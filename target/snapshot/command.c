@@ -5,7 +5,6 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,8 +13,9 @@
 #include <unistd.h>
 
 #include "target/base/job.h"
+#include "target/base/spawn.h"
+#include "target/base/write_all.h"
 #include "target/loop/reactor.h"
-#include "target/state/state_file.h"
 
 enum {
 	/* How late the exit is noticed if a background process keeps the pipes open. */
@@ -127,35 +127,20 @@ static char **environment_inherited(void)
 int command_spawn(char *const argv[], char *const env[], const int fds[3], pid_t *pid)
 {
 	char **inherited = env ? NULL : environment_inherited();
-	posix_spawn_file_actions_t files;
-	posix_spawnattr_t attr;
-	sigset_t none;
-	int r = 0;
+	int r = -ENOMEM;
 
-	if (!env && !inherited)
-		return -ENOMEM;
-	sigemptyset(&none);
-	posix_spawnattr_init(&attr);
-	posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK);
-	posix_spawnattr_setsigmask(&attr, &none);
-	posix_spawn_file_actions_init(&files);
-	for (int i = STDERR_FILENO; !r && i >= STDIN_FILENO; i--)
-		r = fds[i] < 0 ? posix_spawn_file_actions_addopen(&files, i, "/dev/null", O_RDWR, 0)
-			       : posix_spawn_file_actions_adddup2(&files, fds[i], i);
-	/* A descriptor that a library has left inheritable could keep a disk locked. */
-	r = r ? r : posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
-	r = r ? r : posix_spawnp(pid, argv[0], &files, &attr, argv, env ? env : inherited);
-	posix_spawn_file_actions_destroy(&files);
-	posix_spawnattr_destroy(&attr);
+	if (env || inherited)
+		r = spawn_program(pid, argv[0], argv, env ?: inherited, fds, 3,
+				  SPAWN_OWN_GROUP | SPAWN_UNBLOCK_SIGNALS);
 	free((void *)inherited);
-	return -r;
+	return r;
 }
 
 /* Unlike a pipe, a file in memory cannot block us if the command does not read it. */
 static int input_open(const char *text, int *fd)
 {
 	*fd = memfd_create("input", MFD_CLOEXEC);
-	return *fd < 0 ? -errno : state_write(*fd, text, strlen(text), 0);
+	return *fd < 0 ? -errno : write_all(*fd, text, strlen(text), 0);
 }
 
 static int spawn(const struct snapshot_command *c, int in, int out, int err, pid_t *pid)

@@ -13,6 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "target/base/write_all.h"
 #include "target/snapshot/provider.h"
 #include "target/state/state_file.h"
 
@@ -72,7 +73,7 @@ void snapshot_group_done(const char *state_dir, uint64_t group, unsigned index)
 	fd = open(path, O_RDWR | O_CLOEXEC);
 	if (fd < 0)
 		return;
-	if (index < SNAPSHOT_LUNS_MAX && !state_write(fd, "+", 1, HEAD_LEN + index) && !fsync(fd))
+	if (index < SNAPSHOT_LUNS_MAX && !write_all(fd, "+", 1, HEAD_LEN + index) && !fsync(fd))
 		n = pread(fd, text, sizeof(text), 0);
 	close(fd);
 	if (n > HEAD_LEN && !memchr(text + HEAD_LEN, '-', (size_t)n - HEAD_LEN))

@@ -10,7 +10,7 @@
 
 #include "backends/file/file_cow.h"
 #include "backends/file/file_thin.h"
-#include "target/state/state_file.h"
+#include "target/base/write_all.h"
 
 enum {
 	BLOCK = 64 << 10,      /* compared at a time */
@@ -101,7 +101,7 @@ static int update(struct run *run, uint64_t off, const uint8_t *data, uint64_t l
 		if ((pread(fd, run->old, n, (off_t)(off + at)) != (ssize_t)n ||
 		     memcmp(run->old, want, n) != 0) &&
 		    (data || !deallocate(run->t, off + at, n)))
-			err = state_write(fd, want, n, off + at);
+			err = write_all(fd, want, n, off + at);
 		run->cached += n;
 		err = err ? write_error(run, err) : advance(run, off + at + n);
 	}
@@ -129,7 +129,7 @@ static int put_range(void *arg, uint64_t off, const void *data, uint64_t len)
 	const struct restore *t = run->t;
 
 	if (t->fresh && data) {
-		const int err = state_write(t->fd, data, len, off);
+		const int err = write_all(t->fd, data, len, off);
 
 		if (err)
 			return write_error(run, err);

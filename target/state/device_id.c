@@ -14,9 +14,10 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "target/base/sysfs.h"
 #include "target/state/state_file.h"
 
-enum { DRBD_MAJOR = 147, SECTOR = 512, LOOPS_MAX = 4, ZVOL_NAME_MAX = 256, SYSFS_PATH_MAX = 128 };
+enum { DRBD_MAJOR = 147, SECTOR = 512, LOOPS_MAX = 4, ZVOL_NAME_MAX = 256 };
 
 /* BLKZNAME of OpenZFS. */
 #define ZVOL_GET_NAME _IOR(0x12, 125, char[ZVOL_NAME_MAX])
@@ -28,42 +29,6 @@ static const char *after(const char *text, const char *prefix)
 }
 
 /* ---- sysfs and udev -------------------------------------------------------------------------- */
-
-/* Writes the rest of the first line that begins with prefix. False: it is missing or empty. */
-static bool file_line(const char *file, const char *prefix, char *out, size_t size)
-{
-	FILE *f = fopen(file, "re");
-	const char *rest = NULL;
-	char line[PATH_MAX];
-
-	if (!f)
-		return false;
-	while (!rest && fgets(line, sizeof(line), f))
-		rest = after(line, prefix);
-	(void)fclose(f);
-	if (rest)
-		(void)snprintf(out, size, "%.*s", (int)strcspn(rest, "\n"), rest);
-	return rest && *out;
-}
-
-static const char *sysfs_path(char file[SYSFS_PATH_MAX], dev_t dev, const char *name)
-{
-	(void)snprintf(file, SYSFS_PATH_MAX, "/sys/dev/block/%u:%u/%s", major(dev), minor(dev),
-		       name);
-	return file;
-}
-
-static bool sysfs_line(dev_t dev, const char *name, const char *prefix, char *out, size_t size)
-{
-	char file[SYSFS_PATH_MAX];
-
-	return file_line(sysfs_path(file, dev, name), prefix, out, size);
-}
-
-bool device_attribute(dev_t dev, const char *name, char *out, size_t size)
-{
-	return sysfs_line(dev, name, "", out, size);
-}
 
 /* udev has "E:KEY=VALUE" for each property, and "S:NAME" for each link in /dev. */
 static bool udev_line(dev_t dev, const char *prefix, char *out, size_t size)

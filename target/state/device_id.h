@@ -71,8 +71,6 @@ void device_id_describe(const struct device_id *id, const char *kind, char out[D
 
 /* Copies text as one printable line. If it is too long, it ends with a checksum of all. Pure. */
 void device_value(char out[DEVICE_VALUE_MAX], const char *text);
-/* Reads the first line of a file that sysfs has for the device. False: it is missing or empty. */
-bool device_attribute(dev_t dev, const char *name, char *out, size_t size);
 /*
  * Whether path, which leads to the device dev, may lead to another one after a reboot. Then advice
  * gets a sentence with the name to use instead. May block.

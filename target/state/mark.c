@@ -13,8 +13,8 @@
 #include <unistd.h>
 
 #include "target/base/hex.h"
+#include "target/base/sysfs.h"
 #include "target/state/binding.h"
-#include "target/state/device_id.h"
 #include "target/state/state_file.h"
 
 static const char attribute[] = "user.holdfast";

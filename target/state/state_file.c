@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "target/base/hex.h"
+#include "target/base/write_all.h"
 #include "target/log/log.h"
 #include "target/state/state_file.h"
 
@@ -40,24 +41,6 @@ uint32_t state_crc(const void *p, size_t n)
 	return crc32_iscsi((unsigned char *)(uintptr_t)p, (int)n, 0xffffffffu);
 }
 
-int state_write(int fd, const void *p, size_t n, uint64_t off)
-{
-	const uint8_t *at = p;
-
-	while (n) {
-		ssize_t w = pwrite(fd, at, n, (off_t)off);
-
-		if (w < 0 && errno == EINTR)
-			continue;
-		if (w <= 0)
-			return w ? -errno : -EIO;
-		at += w;
-		off += (uint64_t)w;
-		n -= (size_t)w;
-	}
-	return 0;
-}
-
 ssize_t state_read(const char *file, char *text, size_t size)
 {
 	int fd = open(file, O_RDONLY | O_CLOEXEC), err;
@@ -81,7 +64,7 @@ int state_replace(const char *file, const char *text, size_t len)
 	fd = open(tmp, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
 	if (fd < 0)
 		return -errno;
-	err = state_write(fd, text, len, 0);
+	err = write_all(fd, text, len, 0);
 	if (!err && fsync(fd))
 		err = -errno;
 	close(fd);

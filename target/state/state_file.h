@@ -18,8 +18,6 @@ void state_name(char out[STATE_NAME_MAX], const uint8_t uuid[16], const char *ki
 void state_boot_id(char out[STATE_BOOT_ID + 1]);
 /* The checksum in all files of the state directory: CRC32C without the final inversion. */
 uint32_t state_crc(const void *p, size_t n);
-/* Writes all n bytes at offset off. Returns 0 or -errno. A thread that may block. */
-int state_write(int fd, const void *p, size_t n, uint64_t off);
 /* Reads a short file, at most size bytes. Returns their number or -errno. May block. */
 ssize_t state_read(const char *file, char *text, size_t size);
 /*

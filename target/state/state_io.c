@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "target/base/write_all.h"
 #include "target/state/state_file.h"
 
 const struct state_objects *state_objects;
@@ -59,8 +60,7 @@ int sfile_write(const struct sfile *f, const void *p, size_t n, uint64_t off)
 {
 	const struct state_part part = { .data = p, .len = n, .off = off };
 
-	return f->object ? state_objects->write(f->object, &part, 1)
-			 : state_write(f->fd, p, n, off);
+	return f->object ? state_objects->write(f->object, &part, 1) : write_all(f->fd, p, n, off);
 }
 
 bool sfile_atomic(const struct sfile *f)
@@ -75,7 +75,7 @@ int sfile_write_parts(const struct sfile *f, const struct state_part *parts, uns
 	if (f->object)
 		return state_objects->write(f->object, parts, n);
 	for (unsigned i = 0; i < n && !err; i++)
-		err = state_write(f->fd, parts[i].data, parts[i].len, parts[i].off);
+		err = write_all(f->fd, parts[i].data, parts[i].len, parts[i].off);
 	return err;
 }
 

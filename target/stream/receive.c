@@ -9,7 +9,7 @@
 
 #include "target/base/min.h"
 #include "target/base/size_text.h"
-#include "target/state/state_file.h"
+#include "target/base/write_all.h"
 #include "target/stream/copy.h"
 
 enum {
@@ -228,8 +228,8 @@ static int diff_sink(void *arg, const void *head, size_t head_len, const void *d
 	const struct pass *s = arg;
 	const uint64_t at = s->diff.bytes - len;
 
-	return state_write(s->c->lock, head, head_len, at - head_len)
-		       ?: state_write(s->c->lock, data, len, at);
+	return write_all(s->c->lock, head, head_len, at - head_len)
+		       ?: write_all(s->c->lock, data, len, at);
 }
 
 /* A gap would keep the copy's old data. */
@@ -290,7 +290,7 @@ static int write_zeroes(int fd, uint64_t off, uint64_t len)
 		return -errno;
 	for (size_t n; len && !err; off += n, len -= n) {
 		n = len < sizeof(zeroes) ? (size_t)len : sizeof(zeroes);
-		err = state_write(fd, zeroes, n, off);
+		err = write_all(fd, zeroes, n, off);
 	}
 	return err;
 }
@@ -302,7 +302,7 @@ static bool write_range(struct pass *s)
 	int err = 0;
 
 	if (s->p->range.data) {
-		err = state_write(fd, s->p->range.data, (size_t)len, off);
+		err = write_all(fd, s->p->range.data, (size_t)len, off);
 		s->written = off + len > s->written ? off + len : s->written;
 	} else if (s->kind == APPLY || off < s->written) {
 		err = write_zeroes(fd, off, len);
@@ -364,7 +364,7 @@ static bool run_with(struct pass *s, uint8_t *buf)
 		if (s->kind != VERIFY && s->kind != APPLY &&
 		    !has_space(c, s->kind == DIFF ? 0 : have))
 			return false;
-		errno = s->kind == SPOOL ? -state_write(c->lock, buf, have, s->p->bytes - have) : 0;
+		errno = s->kind == SPOOL ? -write_all(c->lock, buf, have, s->p->bytes - have) : 0;
 		if (errno)
 			return copy_errno(c, "write", COPY_INCOMING);
 		have = 0;

@@ -7,15 +7,14 @@
 #include <sched.h>
 #include <semaphore.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/auxv.h>
-#include <sys/param.h>
 #include <sys/prctl.h>
 #include <unistd.h>
 
+#include "target/base/spawn.h"
 #include "target/loop/inherit.h"
 #include "target/loop/notify.h"
 #include "target/loop/reactor.h"
@@ -87,30 +86,14 @@ static char **list_with(char **list, const char *first, const char *second)
 
 int program_spawn(int fd, const char *option, int record_fd, int output, pid_t *pid)
 {
-	/* The child's descriptors. They go via higher numbers, so that none replaces another. */
-	const int wanted[] = { output, output, fd, record_fd }, count = 4;
-	const int above = MAX(MAX(fd, record_fd), MAX(output, count)) + 1;
+	const int fds[] = { SPAWN_INHERIT, output, output, fd, record_fd };
 	char **argv = list_with(arguments, option, NULL);
 	char **env = list_with(environ, INHERIT_VARIABLE "=4", NULL);
-	posix_spawn_file_actions_t files;
-	posix_spawnattr_t attr;
-	int err = 0;
+	const int err = spawn_program(pid, "/proc/self/fd/3", argv, env, fds, 5, SPAWN_OWN_GROUP);
 
-	posix_spawnattr_init(&attr);
-	posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETPGROUP);
-	posix_spawn_file_actions_init(&files);
-	for (int i = 0; i < count; i++)
-		err = err ?: posix_spawn_file_actions_adddup2(&files, wanted[i], above + i);
-	for (int i = 0; i < count; i++)
-		err = err ?: posix_spawn_file_actions_adddup2(&files, above + i, 1 + i);
-	/* A child that hangs must not keep a disk locked. */
-	err = err ?: posix_spawn_file_actions_addclosefrom_np(&files, 1 + count);
-	err = err ?: posix_spawn(pid, "/proc/self/fd/3", &files, &attr, argv, env);
-	posix_spawn_file_actions_destroy(&files);
-	posix_spawnattr_destroy(&attr);
 	free(argv);
 	free(env);
-	return -err;
+	return err;
 }
 
 /* ---- the exec -------------------------------------------------------------------------------- */

@@ -5,7 +5,6 @@
 #include <grp.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
@@ -14,10 +13,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "target/base/spawn.h"
 #include "target/tools/api/dispatch.h"
 #include "target/log/log.h"
 
-enum { NICE = 5 }; /* during a flood, the daemon's threads go first */
+enum { NICE = 5 };		       /* during a flood, the daemon's threads go first */
+enum { FD_LISTENER = 3, FD_CHANNELS }; /* in the HTTP process */
 
 /* ---- in the privileged process --------------------------------------------------------------- */
 
@@ -36,20 +37,11 @@ static int spawn(pid_t *pid, int input, const struct http_options *o)
 {
 	static char name[] = "holdfast-api", option[] = CHILD_OPTION;
 	char *const argv[] = { name, option, NULL };
-	posix_spawn_file_actions_t actions;
-	int err = posix_spawn_file_actions_init(&actions);
+	int fds[FD_CHANNELS + CHANNELS] = { input, SPAWN_INHERIT, SPAWN_INHERIT, o->listener };
 
-	if (err)
-		return err;
-	/* A descriptor that is duplicated to itself loses FD_CLOEXEC. */
-	err = posix_spawn_file_actions_adddup2(&actions, o->listener, o->listener);
-	for (unsigned i = 0; i < CHANNELS && !err; i++)
-		err = posix_spawn_file_actions_adddup2(&actions, o->channels[i], o->channels[i]);
-	err = err ?: posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO);
+	memcpy(fds + FD_CHANNELS, o->channels, sizeof(o->channels));
 	/* After an upgrade this is still the running version. */
-	err = err ?: posix_spawn(pid, "/proc/self/exe", &actions, NULL, argv, environ);
-	posix_spawn_file_actions_destroy(&actions);
-	return err;
+	return -spawn_program(pid, "/proc/self/exe", argv, environ, fds, FD_CHANNELS + CHANNELS, 0);
 }
 
 static int launch(struct child *c, const struct http_options *o)
@@ -156,6 +148,9 @@ void child_main(void)
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);
 	must(channel_receive(STDIN_FILENO, &setup, sizeof(setup)), "read the setup");
+	setup.http.listener = FD_LISTENER;
+	for (int i = 0; i < CHANNELS; i++)
+		setup.http.channels[i] = FD_CHANNELS + i;
 	json_object_seed(0); /* it reads /dev/urandom, which is about to disappear */
 	setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + NICE);
 	drop_privileges(setup.uid, setup.gid);

@@ -23,6 +23,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include "target/base/write_all.h"
 #include "target/tools/tcmu/disk.h"
 #include "target/tools/tcmu/plugin.h"
 #include "target/tools/tcmu/qcow2.h"
@@ -141,20 +142,10 @@ ssize_t qcow_pread(int fd, void *buf, size_t len, off_t off)
 	return syscall(SYS_pread64, fd, buf, len, off);
 }
 
-/* Writes all of it, or returns -1. */
-static ssize_t write_all(int fd, const void *buf, size_t len, off_t off)
+/* In this program, pwrite() is qcow_pwrite(). */
+static ssize_t sys_pwrite(int fd, const void *buf, size_t len, off_t off)
 {
-	size_t done = 0;
-
-	while (done < len) {
-		long n = syscall(SYS_pwrite64, fd, (const char *)buf + done, len - done,
-				 off + (off_t)done);
-
-		if (n <= 0)
-			return -1;
-		done += (size_t)n;
-	}
-	return (ssize_t)len;
+	return syscall(SYS_pwrite64, fd, buf, len, off);
 }
 
 /* Data. The plugin takes a short write for a whole one. */
@@ -163,7 +154,7 @@ ssize_t qcow_pwritev(int fd, const struct iovec *iov, int count, off_t off)
 	ssize_t all = 0;
 
 	for (int i = 0; i < count; all += (ssize_t)iov[i++].iov_len)
-		if (write_all(fd, iov[i].iov_base, iov[i].iov_len, off + all) < 0)
+		if (write_all_with(sys_pwrite, fd, iov[i].iov_base, iov[i].iov_len, off + all))
 			return -1;
 	return all;
 }
@@ -183,14 +174,14 @@ ssize_t qcow_pwrite(int fd, const void *buf, size_t len, off_t off)
 		memcpy(&entry, buf, sizeof(entry));
 		if ((be64toh(entry) & ~(1ull << 63)) == copy.cluster) {
 			copy.data = NULL;
-			if (write_all(fd, data, cluster, (off_t)copy.cluster) < 0 ||
+			if (write_all_with(sys_pwrite, fd, data, cluster, copy.cluster) ||
 			    qcow_fdatasync(fd)) {
 				failed.tables = true;
 				return -1;
 			}
 		}
 	}
-	if (write_all(fd, buf, len, off) == (ssize_t)len)
+	if (!write_all_with(sys_pwrite, fd, buf, len, off))
 		return (ssize_t)len;
 	failed.tables = true;
 	return -1;

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "backends/qemu_lock.h"
+#include "target/base/write_all.h"
 #include "target/tools/tcmu/disk.h"
 
 #define MAGIC			 0x514649fbu
@@ -60,11 +61,6 @@ static bool read_all(const struct image *m, void *buf, size_t len, uint64_t off)
 	if (m->o->check)
 		disk_reply(&(const struct tcmu_reply){ .slot = TCMU_PROGRESS });
 	return pread(m->fd, buf, len, (off_t)off) == (ssize_t)len;
-}
-
-static bool write_all(int fd, const void *buf, size_t len, uint64_t off)
-{
-	return pwrite(fd, buf, len, (off_t)off) == (ssize_t)len;
 }
 
 /* ---- locks ----------------------------------------------------------------------------------- */
@@ -258,7 +254,7 @@ static int block_new(struct image *m, uint64_t i, uint64_t *entry)
 		return 0;
 	if (fallocate(m->fd, 0, (off_t)(at * m->cluster), (off_t)m->cluster) ||
 	    fallocate(m->fd, FALLOC_FL_ZERO_RANGE, (off_t)(at * m->cluster), (off_t)m->cluster) ||
-	    fdatasync(m->fd) || !write_all(m->fd, entry, 8, m->h.table_at + i * 8))
+	    fdatasync(m->fd) || write_all(m->fd, entry, 8, m->h.table_at + i * 8))
 		return disk_fail(m->err, -EIO, "%s cannot be repaired: %s", m->path,
 				 strerror(errno));
 	return 0;
@@ -289,7 +285,7 @@ static long block_mend(struct image *m, uint64_t i, uint64_t *entry, uint16_t *b
 	}
 	if (m->o->check)
 		return r;
-	if (!r && mended && !write_all(m->fd, block, m->cluster, at))
+	if (!r && mended && write_all(m->fd, block, m->cluster, at))
 		r = disk_fail(m->err, -EIO, "%s cannot be repaired: %s", m->path, strerror(errno));
 	return r ? r : mended;
 }
@@ -356,7 +352,7 @@ static int autoclear(const struct image *m)
 	const uint64_t none = 0;
 
 	if (m->h.autoclear && !m->o->check &&
-	    !write_all(m->fd, &none, sizeof(none), offsetof(struct header, autoclear)))
+	    write_all(m->fd, &none, sizeof(none), offsetof(struct header, autoclear)))
 		return disk_fail(m->err, -errno, "cannot write to %s: %s", m->path,
 				 strerror(errno));
 	return 0;

@@ -11,6 +11,7 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include "target/base/write_all.h"
 #include "target/yaml/yaml.h"
 
 enum { ATTRIBUTE_MAX = 65536 /* bytes of one value, the kernel's limit */ };
@@ -104,21 +105,6 @@ static void copy_attributes(int from, int to)
 	free(value);
 }
 
-static bool write_all(int fd, const char *data, size_t len)
-{
-	while (len) {
-		ssize_t n = write(fd, data, len);
-
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n <= 0)
-			return false;
-		data += n;
-		len -= (size_t)n;
-	}
-	return true;
-}
-
 static void remove_temp(struct atomic_file *f)
 {
 	if (*f->link)
@@ -166,7 +152,7 @@ bool atomic_file_stage(struct atomic_file *f, const void *data, size_t len, stru
 	good = !fchown(fd, f->st.st_uid, f->st.st_gid) && !fchmod(fd, f->st.st_mode & 07777);
 	if (good)
 		copy_attributes(f->fd, fd);
-	good = good && write_all(fd, data, len) && !fsync(fd);
+	good = good && !write_all(fd, data, len, 0) && !fsync(fd);
 	if (!good)
 		fail(e, f->temp, "cannot write it");
 	close(fd);

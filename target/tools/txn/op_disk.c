@@ -3,8 +3,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 
+#include "target/base/random.h"
 #include "target/config/config.h"
 #include "target/config/config_read.h"
 #include "target/config/config_shared.h"
@@ -22,11 +22,7 @@ static bool same(const char *a, const char *b)
 
 void txn_store_name(char out[TXN_STORE_NAME_MAX])
 {
-	uint64_t n;
-
-	if (getrandom(&n, sizeof(n), 0) != sizeof(n))
-		abort(); /* a name that repeats would show old data */
-	(void)snprintf(out, TXN_STORE_NAME_MAX, "disk-%016" PRIx64, n);
+	(void)snprintf(out, TXN_STORE_NAME_MAX, "disk-%016llx", random_u64());
 }
 
 static bool is_in(const struct txn *t, const yaml_node_t *lun, const struct txn_place *p)

@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
@@ -12,6 +11,7 @@
 
 #include "target/base/health.h"
 #include "target/base/json.h"
+#include "target/base/spawn.h"
 #include "target/config/config_look.h"
 #include "target/config/config_read.h"
 #include "target/tools/cli/terminal/cli_error.h"
@@ -75,7 +75,6 @@ static json_t *ask_script(const char *socket_path)
 {
 	char program[PATH_MAX], script[PATH_MAX];
 	char *argv[] = { script, (char *)socket_path, (char *)HOLDFAST_VERSION, NULL };
-	posix_spawn_file_actions_t files;
 	json_t *answer = NULL;
 	int fds[2], err;
 	pid_t pid;
@@ -83,10 +82,8 @@ static json_t *ask_script(const char *socket_path)
 	if (pipe2(fds, O_CLOEXEC))
 		return NULL;
 	locate("standby.py", program, script);
-	posix_spawn_file_actions_init(&files);
-	err = posix_spawn_file_actions_adddup2(&files, fds[1], STDOUT_FILENO)
-		      ?: posix_spawn(&pid, script, &files, NULL, argv, environ);
-	posix_spawn_file_actions_destroy(&files);
+	err = spawn_program(&pid, script, argv, environ,
+			    (int[]){ SPAWN_INHERIT, fds[1], SPAWN_INHERIT }, 3, 0);
 	close(fds[1]);
 	if (!err)
 		answer = json_loadfd(fds[0], 0, NULL);

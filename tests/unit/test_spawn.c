@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* target/base/spawn.h and write_all.h */
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+
+#include "target/base/spawn.h"
+#include "target/base/write_all.h"
+#include "tests/unit/unit.h"
+
+static void expect_content(int fd, const char *expected)
+{
+	char text[16] = "";
+
+	CU_ASSERT(pread(fd, text, sizeof(text) - 1, 0) > 0);
+	CU_ASSERT_STRING_EQUAL(text, expected);
+}
+
+/* 3 and 4 change places, and 6 would be the first spare number. */
+static void test_descriptors(void)
+{
+	static char sh[] = "sh", option[] = "-c";
+	static char script[] = "cat && echo a && echo b >&3 && echo c >&4 && ! [ -e /dev/fd/5 ]";
+	char *argv[] = { sh, option, script, NULL };
+	const int fds[] = { SPAWN_NULL, 6, SPAWN_INHERIT, 4, 3 };
+	int status = -1;
+	pid_t pid = 0;
+
+	closefrom(3);
+	for (int fd = 3; fd <= 6; fd++)
+		CU_ASSERT_EQUAL(memfd_create("test", 0), fd);
+	CU_ASSERT_EQUAL(spawn_program(&pid, sh, argv, environ, fds, 5, 0), 0);
+	CU_ASSERT(waitpid(pid, &status, 0) == pid && !status);
+	expect_content(6, "a\n");
+	expect_content(4, "b\n");
+	expect_content(3, "c\n");
+}
+
+static ssize_t put_one_byte(int fd, const void *buf, size_t len, off_t off)
+{
+	static unsigned calls;
+
+	errno = EINTR;
+	return calls++ % 2 ? -1 : pwrite(fd, buf, off < 4, off);
+}
+
+static void test_short_writes(void)
+{
+	const int fd = memfd_create("test", 0);
+
+	CU_ASSERT_EQUAL(write_all_with(put_one_byte, fd, "abc", 3, 0), 0);
+	CU_ASSERT_EQUAL(write_all_with(put_one_byte, fd, "de", 2, 3), -EIO);
+	expect_content(fd, "abcd");
+	CU_ASSERT_EQUAL(write_all(-1, "a", 1, 0), -EBADF);
+}
+
+UNIT_MAIN("spawn", UNIT(test_descriptors), UNIT(test_short_writes))
