@@ -220,6 +220,11 @@ static inline size_t login_text(char *text, const struct offer *o)
 	n = key_number(text, n, "MaxOutstandingR2T", o->max_r2t);
 	n = key_put(text, n, "ErrorRecoveryLevel", "0");
 	n = key_put(text, n, "MaxConnections", "1");
+	/* The defaults. LIO would offer these keys itself, and wait for our answers. */
+	n = key_put(text, n, "DefaultTime2Wait", "2");
+	n = key_put(text, n, "DefaultTime2Retain", "20");
+	n = key_put(text, n, "DataPDUInOrder", "Yes");
+	n = key_put(text, n, "DataSequenceInOrder", "Yes");
 	return n;
 }
 
