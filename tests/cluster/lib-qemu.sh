@@ -21,6 +21,8 @@
 HF_QEMU_NEEDS=(qemu-system-x86_64 busybox cpio depmod unxz)
 # The release of Debian whose kernel the next guest boots.
 HF_KERNEL_SUITE=$HF_SUITE
+# The threads of the emulator: multi, or single, which -icount needs.
+HF_QEMU_THREAD=multi
 # Programs that the initramfs gets in addition to busybox, by their path in the guests' root.
 HF_QEMU_PARTS=(bin/bash bin/dd usr/bin/flock usr/bin/sg_inq usr/bin/sg_persist usr/bin/sg_turs usr/bin/sg_unmap usr/bin/sg_vpd)
 # Directories of kernel modules to keep, and modules that a guest needs for booting.
@@ -157,7 +159,7 @@ hf_qemu() {
 	rm -f "$base.in" "$base.out"
 	mkfifo "$base.in" "$base.out"
 	setsid ip netns exec "$ns" qemu-system-x86_64 -name "$process" -nodefaults -no-user-config \
-		-accel tcg,thread=multi -cpu Nehalem -m "$(hf_qemu_memory)" -display none -no-reboot \
+		-accel "tcg,thread=$HF_QEMU_THREAD" -cpu Nehalem -m "$(hf_qemu_memory)" -display none -no-reboot \
 		-kernel "$HF_KERNEL/vmlinuz" -initrd "$HF_RUN/qemu/$g.initrd" \
 		-append "console=ttyS0 loglevel=5 mitigations=off norandmaps panic=-1 HF_NAME=$g $words" \
 		-chardev "file,id=console,path=$HF_RUN/$g.console,append=on" -serial chardev:console \
