@@ -11,7 +11,8 @@ Programs can run *holdfast --json*, or send requests to the control socket of *h
 
 # JSON
 
-With *--json*, *holdfast* prints one object. Later versions may add members, but the members listed
+These are the results; *JSON OUTPUT* in *holdfast*(8) describes errors and progress.
+Later versions may add members, but the members listed
 here keep their names and meanings. Numbers are integers, except *uptime_s*. Sizes are in bytes. The
 suffixes *\_s*, *\_ms* and *\_us* mean seconds, milliseconds and microseconds. Times are in UTC,
 such as 2026-11-21T23:04:57.123Z. ISIDs, NAA identifiers and serial numbers are hexadecimal digits.
@@ -19,50 +20,15 @@ such as 2026-11-21T23:04:57.123Z. ISIDs, NAA identifiers and serial numbers are 
 Unless stated otherwise, *target*, *lun* (a number) and *name* identify a LUN, and *initiator*,
 *isid* and *group* (the portal group) identify an I_T nexus.
 
-## Errors
+## init, import, help, complete
 
-A command that exits with 1 or 2, or *upgrade* with 3 or 5, prints its message on standard error,
-and this line on standard output:
+*init* prints *dry_run*, *config* (a path), *warnings*, and *files* with the *path* and *text* of the
+configuration and of each host's script. *cluster* is null, or has a gateway's cluster: *name*,
+*joined*, and the *text* of a new one. Two servers add *steps* and *join* (the command for the
+second, or null); their *files* are the configurations in a dry run, and otherwise the scripts.
 
-```
-{"error": {"code": "not_found", "message": "...", "advice": null, "details": []}}
-```
-
-*message*, *advice* (or null) and *details* (a list of lines) are for people, and may change. If a
-change was applied but has not taken full effect, *error* is a member of its result instead.
-*snapshot send* prints the line on standard error if the stream goes to standard output.
-*status --check* prints no such line. *code* is one of these words, to which later versions may add:
-
-[[ *code*
-:[ *Meaning*
-|  bad_argument
-:  The command line or the input is invalid.
-|  not_found
-:  There is no such target, LUN, host, snapshot or session, or a short name is ambiguous.
-|  exists
-:  The name, number or file is taken.
-|  needs_force
-:  The change is refused, but *--force* would make it.
-|  refused
-:  The command is refused in the present state.
-|  invalid
-:  The configuration would have errors; *details* lists them.
-|  conflict
-:  Somebody has edited the configuration file, and the edit is not applied.
-|  file
-:  A file cannot be read, edited or written.
-|  backend
-:  A backing store cannot be opened, grown or closed.
-|  unfinished
-:  The change is applied, but earlier writes can still land, or a flush failed.
-|  unreachable
-:  There is no connection to the daemon.
-|  timeout
-:  The daemon has no result yet, and may still do what was asked.
-|  unsupported
-:  The running daemon is too old for the command, or *upgrade* needs a restart.
-|  failed
-:  Any other error.
+*import* prints *text*, *complete* and *remarks*; *help* prints *text*; *complete* prints *words*,
+and *files* (whether file names fit).
 
 ## status
 

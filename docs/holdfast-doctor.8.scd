@@ -78,8 +78,9 @@ designator, so its checks are skipped if another LUN of the target has the same 
 	them: the information that the LUN reports about itself, read latency, and the program's
 	own registrations. All other checks are skipped.
 
-*-j*, *--json*
-	Print one JSON document, including all commands and responses.
+*-j*, *--json*[*=lines*]
+	Print one JSON document, including all commands and responses. *lines* adds progress, as in
+	*holdfast*(8).
 
 *-v*, *--verbose*
 	Also print the commands and responses of checks that passed.
@@ -116,6 +117,7 @@ designator, so its checks are skipped if another LUN of the target has the same 
 # ENVIRONMENT
 
 Pass CHAP credentials in the environment instead of the URL, so that *ps*(1) does not show them.
+The password *-* is read from a line of standard input.
 
 *LIBISCSI_CHAP_USERNAME*, *LIBISCSI_CHAP_PASSWORD*
 	The initiator's user name and secret.
@@ -144,7 +146,8 @@ Pass CHAP credentials in the environment instead of the URL, so that *ps*(1) doe
 - *version*, *target*, *lun*, *portal*, *second_portal* (or null), *allow_writes*, *real_time*,
   *blocks*, *block_size* and *seconds*.
 - *summary*: the counts *pass*, *warn*, *fail* and *skipped*.
-- *error*: null, the reason that no check ran, or a description of an incomplete cleanup.
+- *error*: null, the reason that no check ran, or a description of an incomplete cleanup. After an
+  invalid command line it is the only member.
 - *checks*: a list. Each check has:
 	- *name*, *title*, *seconds* and *verdict* ("pass", "warn", "fail" or "skipped");
 	- *text*: the problem found, the reason for skipping, or the measured value;

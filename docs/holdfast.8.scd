@@ -51,7 +51,7 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 
 *init* [_OPTIONS_]
 	Creates the first configuration of a server, for one Hyper-V or KVM cluster. On a terminal,
-	it asks for those of the first four options that are missing. It must be the first argument.
+	it asks for those of the first four options that are missing. Only *--json* may precede it.
 
 	The configuration has two targets: _PREFIX_:quorum with the witness disk, and _PREFIX_:data
 	with the other disks. Each host gets a generated CHAP secret and is in the group *cluster*,
@@ -155,7 +155,8 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 
 	*--fence* _NAME_=_AGENT_[,_KEY_=_VALUE_]...
 		The fence agent that cuts this server's power, and its parameters. Write a comma in a
-		value twice. Up to 9 devices for a server are tried in their order. *init* checks that
+		value twice. _KEY_=*-* reads the value, such as a password, from a line of standard input.
+		Up to 9 devices for a server are tried in their order. *init* checks that
 		those of the other server answer.
 
 	*--join* _FILE_
@@ -1127,8 +1128,8 @@ apply, they show the first one below. The name in parentheses is the *event=* in
 	The control socket (*control* in the daemon's configuration). Default:
 	/run/holdfast/control.sock.
 
-*-j*, *--json*
-	Print JSON; see *holdfast-control*(7).
+*-j*, *--json*[*=lines*]
+	Print JSON; see *JSON OUTPUT*.
 
 *-w*, *--wide*
 	Print all table columns, regardless of the terminal width.
@@ -1146,6 +1147,68 @@ apply, they show the first one below. The name in parentheses is the *event=* in
 *-h*, *--help*
 	List the commands by task; after a command, the same as *help*.
 
+# JSON OUTPUT
+
+With *--json*, a command or its dry run asks no questions, and prints one object on standard output:
+its result (*holdfast-control*(7)) or, if it fails, this line:
+
+```
+{"error": {"code": "invalid", "message": "...", "advice": null, "details": [], "field": "size"}}
+```
+
+*message*, *advice* (or null) and *details* (a list of lines) are for people, and may change; standard
+error has them as text. *field* is null, or the input at fault: a key (auth.secret), an option
+(--disk), or an argument in lower case (lun, size; name for a new name). If a change was applied but
+has not taken full effect, *error* is a member of its result instead.
+
+With *--json=lines*, each object is one line, and these can come before or after the result:
+
+```
+{"progress": {"text": "copying", "done": 1048576, "total": 4194304, "job": 179851249812345}}
+{"notice": "a warning, or what a failed command has left behind"}
+```
+
+*done* and *total* are bytes, or 0 if unknown. *job* is null, or the number for *job cancel*. The work
+continues if the reader closes the pipe.
+
+*snapshot create* and *witness log --follow* print several results, one per line. *snapshot send* uses
+standard error if the stream goes to standard output. *backup serve* has no result. The *error* of
+*doctor* is a text (*holdfast-doctor*(8)). Without a daemon, *status --check* prints its line for
+Nagios, unless *--json=lines* is given.
+
+*code* is one of these words, to which later versions may add:
+
+[[ *code*
+:[ *Meaning*
+|  bad_argument
+:  The command line or the input is invalid.
+|  not_found
+:  There is no such target, LUN, host, snapshot or session, or a short name is ambiguous.
+|  exists
+:  The name, number or file is taken.
+|  needs_force
+:  The change is refused, but *--force* would make it.
+|  refused
+:  The command is refused in the present state.
+|  invalid
+:  The configuration would have errors; *details* lists them.
+|  conflict
+:  Somebody has edited the configuration file, and the edit is not applied.
+|  file
+:  A file cannot be read, edited or written.
+|  backend
+:  A backing store cannot be opened, grown or closed.
+|  unfinished
+:  The change is applied, but earlier writes can still land, or a flush failed.
+|  unreachable
+:  There is no connection to the daemon.
+|  timeout
+:  The daemon has no result yet, and may still do what was asked.
+|  unsupported
+:  The running daemon is too old for the command, or *upgrade* needs a restart.
+|  failed
+:  Any other error.
+
 # EXIT STATUS
 
 *0*
@@ -1155,8 +1218,7 @@ apply, they show the first one below. The name in parentheses is the *event=* in
 	The daemon did not respond or refused the command, or a file cannot be used. Standard error
 	gives the reason and the recommended action. Standard output is empty, except after
 	*reload --dry-run*, after a change that was applied but has not taken full effect, and after
-	a snapshot that failed after its instant. With *--json* it has the error;
-	see *holdfast-control*(7).
+	a snapshot that failed after its instant. With *--json* it has the error.
 
 *2*
 	The command line is invalid.

@@ -10,8 +10,10 @@ HOLDFAST is the path of that program. Options have no dashes, and flags have an 
 It checks everything first, and then works through the stages. Each can be repeated from its beginning, and pair.json records the last
 complete one. The cluster starts only after the volume is recorded as complete, so a repetition never erases data of hosts.
 """
+import contextlib
 import enum
 import fcntl
+import json
 import os
 import pathlib
 import re
@@ -20,11 +22,12 @@ import shutil
 import sys
 import tempfile
 import uuid
+from collections.abc import Callable
 
 import system
 import templates
-from settings import VERSION, Options, Pair, Record, UsageError
-from system import HOSTNAME, Failure, run
+from settings import VERSION, Options, Pair, Record, UsageError, with_secrets
+from system import HOSTNAME, Failure, NeedsForce, run
 from templates import CONFIG, DRBD_DEVICE, DRBD_RESOURCE, MOUNT_POINT
 
 ETC = pathlib.Path("/etc/holdfast")
@@ -64,6 +67,7 @@ class Setup:
         self.here, self.peer = (first, second) if HOSTNAME == first.name else (second, first)
         self.stage = record.progress.get(HOSTNAME, Stage.NONE)
         self.writes_disk = self.pair.drbd or not joining
+        self.warnings: list[str] = []
 
     # ---- checks, which change nothing
 
@@ -89,7 +93,7 @@ class Setup:
             raise Failure(f"{MOUNT_POINT} is in use (expected an empty directory, on which the volume can be mounted)")
         if self.pair.drbd:
             if DRBD_FILE.exists() and not self.force:
-                raise Failure(f"{DRBD_FILE} exists (to replace it, add --force)")
+                raise NeedsForce(f"{DRBD_FILE} exists (to replace it, add --force)")
             if others := [str(path) for path in DRBD_FILE.parent.glob("*.res") if path != DRBD_FILE]:
                 raise Failure(f"{others[0]} defines another DRBD resource (expected none, because the volume will be {DRBD_DEVICE})")
 
@@ -141,7 +145,7 @@ class Setup:
             raise Failure(f"{disk} has a volume of Holdfast, which the other server may be using\n"
                           "to replace one of two servers, use --join; a shared disk takes no --replication; to erase it, add --force")
         if not self.force and (found or not resumed and not system.looks_blank(disk)):
-            raise Failure(f"{disk} contains data{' (' + ', '.join(sorted(found)) + ')' if found else ''}: to erase it, add --force")
+            raise NeedsForce(f"{disk} contains data{' (' + ', '.join(sorted(found)) + ')' if found else ''}: to erase it, add --force")
 
     def check_fencing(self) -> None:
         for device in self.peer.fence_devices:
@@ -174,7 +178,8 @@ class Setup:
             except Failure as failure:
                 raise UsageError(str(failure).partition("\n")[2].replace("holdfast: ", "").replace(directory, MOUNT_POINT)) from None
         # The others are about the temporary directory.
-        sys.stderr.writelines(f"{line}\n" for line in warnings if directory not in line)
+        self.warnings = [line.removeprefix("holdfast: ") for line in warnings if directory not in line]
+        sys.stderr.writelines(f"holdfast: {line}\n" for line in self.warnings)
         return text.replace(directory, MOUNT_POINT)
 
     def check(self) -> dict[str, str]:
@@ -274,18 +279,31 @@ class Setup:
             old.unlink()
         system.write(CIB, files[str(CIB)], owner="hacluster")
 
-    def apply(self, files: dict[str, str]) -> None:
+    def apply(self, files: dict[str, str], progress: Callable[[str], None]) -> None:
         if self.stage < Stage.CONFIGURED:
             # They stay disabled meanwhile, so that a reboot starts no half-configured cluster.
             run("systemctl", "disable", "--now", "pacemaker", "corosync")
         if self.stage < Stage.VOLUME:
+            progress("creating the volume")
             self.reach(Stage.CHECKED)
             self.make_volume(files)
             self.reach(Stage.VOLUME)
         if self.stage < Stage.CONFIGURED:
+            progress("configuring the cluster")
             self.configure_cluster(files)
             self.reach(Stage.CONFIGURED)
+        progress("starting the cluster")
         run("systemctl", "enable", "--now", "corosync", "pacemaker")
+
+    def join_command(self) -> str:
+        return f"ssh root@{self.here.address} cat {RECORD} | holdfast init --join -"
+
+    def print_json(self, dry_run: bool, steps: list[str], files: dict[str, str]) -> None:
+        if not dry_run:
+            files = {str(path): read_text(path) for path in sorted(ETC.glob("connect-*")) if not self.joining}
+        print(json.dumps({"dry_run": dry_run, "config": CONFIG, "files": [{"path": path, "text": text} for path, text in files.items()],
+                          "warnings": self.warnings, "cluster": None, "steps": steps,
+                          "join": None if self.joining else self.join_command()}))
 
     def print_next_steps(self) -> None:
         if self.joining:
@@ -294,7 +312,7 @@ class Setup:
                 print("There is no failover until DRBD has copied the volume.")
             return
         print(f"\n{HOSTNAME} is set up. The service starts when {self.peer.name} has joined. Run there:\n\n"
-              f"ssh root@{self.here.address} cat {RECORD} | holdfast init --join -\n\n"
+              f"{self.join_command()}\n\n"
               "Then run each of these scripts on its host. They contain its CHAP secret.\n")
         print(*sorted(ETC.glob("connect-*")), sep="\n")
 
@@ -331,11 +349,31 @@ def choose_record(options: Options) -> Record:
     return record
 
 
+def print_progress(text: str) -> None:
+    # A reader that goes away must not interrupt the setup.
+    with contextlib.suppress(OSError):
+        os.write(1, json.dumps({"progress": {"text": text, "done": 0, "total": 0, "job": None}}).encode() + b"\n")
+
+
+def print_error(problem: BaseException, as_json: bool) -> None:
+    message = f"{problem.filename}: {problem.strerror}" if isinstance(problem, OSError) else str(problem)
+    lines = ["".join(c if c.isprintable() else "?" for c in line)
+             for line in (message or "interrupted: repeat the command to continue").splitlines()]
+    sys.stderr.writelines(f"holdfast: {line}\n" for line in lines)
+    if as_json:
+        code = problem.code if isinstance(problem, Failure) else "file" if isinstance(problem, OSError) else "failed"
+        option = re.match("--[a-z-]+", message)
+        print(json.dumps({"error": {"code": code, "message": lines[0], "advice": None, "details": lines if lines[1:] else [],
+                                    "field": option[0] if option else None}}))
+
+
 def main(holdfast: str, arguments: list[str]) -> None:
     options: Options = {}
     for name, value in zip(arguments[::2], arguments[1::2]):
         options.setdefault(name, []).append(value)
     dry_run, force = (options.pop(flag, None) is not None for flag in ("dry-run", "force"))
+    formats = options.pop("json", [])
+    progress = print_progress if "lines" in formats else lambda text: None
     joining = "join" in options
     for name in options:
         if name not in (("join",) if joining else TARGET_OPTIONS + PAIR_OPTIONS):
@@ -343,6 +381,7 @@ def main(holdfast: str, arguments: list[str]) -> None:
                                                              if joining else f"for two servers (expected all files in {MOUNT_POINT})"))
     if not joining:
         Pair(options)
+        options["fence"] = [with_secrets(fence, not formats) for fence in options["fence"]]
     if os.geteuid():
         raise Failure("two servers can only be set up by root (try sudo)")
     with open(__file__, "rb") as lock:
@@ -351,24 +390,27 @@ def main(holdfast: str, arguments: list[str]) -> None:
         except BlockingIOError:
             raise Failure("another 'holdfast init' is running") from None
         setup = Setup(holdfast, choose_record(options), joining, force)
-        files = setup.check()
-        print(f"On {HOSTNAME}, 'init' {'would' if dry_run else 'will'}:", *setup.steps(), sep="\n  - ", flush=True)
-        if dry_run:
-            for path, text in files.items():
-                print(f"\n==> {path} <==\n{text}", end="")
-            return
+        progress("checking")
+        files, steps = setup.check(), setup.steps()
+        if not formats:
+            print(f"On {HOSTNAME}, 'init' {'would' if dry_run else 'will'}:", *steps, sep="\n  - ", flush=True)
         try:
-            setup.apply(files)
+            if not dry_run:
+                setup.apply(files, progress)
         except (Failure, OSError) as error:
             raise Failure(f"{error}\ncorrect that and repeat the command, which continues the setup") from None
-        setup.print_next_steps()
+        if formats:
+            setup.print_json(dry_run, steps, files)
+        elif dry_run:
+            for path, text in files.items():
+                print(f"\n==> {path} <==\n{text}", end="")
+        else:
+            setup.print_next_steps()
 
 
 if __name__ == "__main__":
     try:
         main(sys.argv[1], sys.argv[2:])
     except (Failure, OSError, KeyboardInterrupt) as problem:
-        message = f"{problem.filename}: {problem.strerror}" if isinstance(problem, OSError) else str(problem)
-        for line in (message or "interrupted: repeat the command to continue").splitlines():
-            print("holdfast:", "".join(c if c.isprintable() else "?" for c in line), file=sys.stderr)
+        print_error(problem, "json" in sys.argv[2::2])
         sys.exit(problem.status if isinstance(problem, Failure) else 1)

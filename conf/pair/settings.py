@@ -16,10 +16,12 @@ The options of `holdfast init` for two servers, and the file that takes them to 
               server, that is listed, too
 """
 import dataclasses
+import getpass
 import ipaddress
 import json
 import os
 import re
+import sys
 import typing
 
 from system import Failure, Interface
@@ -32,7 +34,7 @@ Address = ipaddress.IPv4Address | ipaddress.IPv6Address
 
 
 class UsageError(Failure):
-    status = 2
+    status, code = 2, "bad_argument"
 
 
 def invalid(option: str, text: str, expected: str) -> UsageError:
@@ -71,6 +73,23 @@ class Record:
             pass
         raise Failure(f"{'the input' if path == '-' else path} is not valid "
                       f"(expected pair.json of version {VERSION}, as 'holdfast init' writes it on the first server)")
+
+
+def with_secrets(fence: str, may_prompt: bool) -> str:
+    """Gives each KEY=- in the value of --fence a line of standard input."""
+    def read(match: re.Match[str]) -> str:
+        line = ""
+        try:
+            if not sys.stdin.isatty():
+                line = sys.stdin.buffer.readline(FILE_MAX).decode("utf-8-sig").rstrip("\r\n")
+            elif may_prompt:
+                line = getpass.getpass(f"{match[1]} of {fence.partition(',')[0]}: ")
+        except (UnicodeError, EOFError):
+            pass
+        if not line or not line.isprintable():
+            raise UsageError(f"--fence: found no value for {match[1]}=- (expected a line of text on standard input)")
+        return f",{match[1]}={line.replace(',', ',,')}"
+    return re.sub(r",([\w-]+)=-(?=,|$)", read, fence.replace(",,", "\0")).replace("\0", ",,")
 
 
 @dataclasses.dataclass

@@ -25,7 +25,11 @@ SAMPLES, SAMPLE_BYTES = 16, 1 << 20
 
 class Failure(Exception):
     """Its text is for the administrator, and may have several lines."""
-    status = 1
+    status, code = 1, "failed"
+
+
+class NeedsForce(Failure):
+    code = "needs_force"
 
 
 def run(*command: str, stdin: str = "", timeout: int | None = None, warnings: list[str] | None = None) -> str:

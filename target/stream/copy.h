@@ -75,6 +75,9 @@ struct receive {
 	int in;	      /* the stream */
 	bool force;   /* a full stream may replace any file that is not in use */
 	bool dry_run; /* verifies the stream, and changes nothing */
+	/* Called with the bytes of the stream that have been read; or NULL. */
+	void (*progress)(void *arg, uint64_t bytes);
+	void *arg;
 	/* Results. */
 	struct stream_parser stream;
 	bool up_to_date; /* the copy has had this increment already */

@@ -358,6 +358,8 @@ static bool run_with(struct pass *s, uint8_t *buf)
 			return stream_parse_end(s->p) || copy_fail(c, NULL, "%s", s->p->error);
 		if (!take_input(s, buf + have, buf + have + n))
 			return false;
+		if (s->r && s->r->progress)
+			s->r->progress(s->r->arg, s->p->bytes);
 		have += (size_t)n;
 		if (!s->p->in_body)
 			continue;

@@ -85,6 +85,18 @@ class Init(PairTest):
                 self.assertEqual(server.file(path).stat().st_mode & 0o077, 0)
         return cibs[0]
 
+    def test_json_and_passwords_from_standard_input(self):
+        options = SHARED | {"fence": ["a=fence_test,password=-", "b=fence_test,password=-,plug=x,,y=-"]}
+        error = self.init(options, "--json", stdin="one\n").json()["error"]
+        self.assertEqual((error["code"], error["field"]), ("bad_argument", "--fence"))
+        plan = self.init(options, "--json", "--dry-run", stdin="one\nt,wo,\n").json()
+        self.assertEqual((plan["steps"][0], plan["files"][-1]["path"], self.a.calls()), (f"erase {VOLUME}", CIB, []))
+        self.assertIn("password=t,wo,\nplug=x,y=-\n", self.a.file("/fenced").read_text())
+        *events, result = map(json.loads, self.succeeded(self.init(options, "--json=lines", stdin="one\ntwo\n")).splitlines())
+        self.assertIn("creating the volume", [event["progress"]["text"] for event in events])
+        self.assertEqual([file["path"] for file in result["files"]], ["/etc/holdfast/connect-h.sh"])
+        self.assertIn('value="one"', self.a.file(CIB).read_text())
+
     def test_shared_disk(self):
         self.changes_nothing(self.a, lambda: self.init(SHARED, "--dry-run"), 0, "two_node: 1")
         options = SHARED | {"api": ["10.77.1.100:3261"]}

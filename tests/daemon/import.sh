@@ -22,7 +22,7 @@ ok "half a command" says 2 "expected 'import tgt' or 'import lio'"
 hf import tgt
 ok "no file" says 2 "expected: holdfast import tgt FILE"
 hf --json import tgt "$D/none"
-ok "--json means nothing" says 2 "has no option --json"
+ok "--json still has the message" says 1 "No such file"
 hf import lio "$D/none"
 ok "a missing file" says 1 "$D/none: cannot read it: No such file"
 ok "prints nothing" [ ! -s "$out" ]

@@ -13,6 +13,9 @@
 #include <unistd.h>
 
 #include "target/base/utf8.h"
+#include "target/base/json.h"
+#include "target/base/memstream.h"
+#include "target/tools/cli/cli_complete.h"
 #include "target/tools/cli/query/cli_ask.h"
 #include "target/tools/cli/commands/cli_change.h"
 #include "target/tools/cli/query/cli_check.h"
@@ -22,6 +25,7 @@
 #include "target/tools/cli/cli_help.h"
 #include "target/tools/cli/query/cli_pair.h"
 #include "target/tools/cli/query/cli_show.h"
+#include "target/tools/cli/terminal/cli_json.h"
 #include "target/tools/cli/terminal/cli_table.h"
 #include "target/tools/cli/query/cli_top.h"
 #include "target/tools/cli/query/cli_witness.h"
@@ -65,6 +69,8 @@ static bool take_option(const struct cli *cli, const char *name, const char *tex
 		json_decref(v);
 	else
 		put_member(cli->rq, name, v);
+	if (!v)
+		cli_blame("--", name);
 	return v != NULL;
 }
 
@@ -79,16 +85,13 @@ static int take_options(struct cli *cli)
 			return EXIT_USAGE;
 	cli->a.force = cli_flag(&cli->a, "force");
 	cli->a.dry_run = cli_flag(&cli->a, "dry-run");
-	if (cli->cmd->import && cli->a.json) {
-		cli_fail(TXN_BAD_ARGUMENT, "'%s' has no option --json", cli->cmd->name);
-		return EXIT_USAGE;
-	}
 	if (cli->cmd->force && !cli->a.force && !cli->a.dry_run) {
-		cli_fail(TXN_BAD_ARGUMENT, "'%s' takes something away: confirm it with --force%s",
-			 cli->cmd->name,
-			 cli_option_named(cli->cmd, "dry-run")
-				 ? ", or use --dry-run to see the result"
-				 : "");
+		cli_fail_field(TXN_BAD_ARGUMENT, "--force",
+			       "'%s' takes something away: confirm it with --force%s",
+			       cli->cmd->name,
+			       cli_option_named(cli->cmd, "dry-run")
+				       ? ", or use --dry-run to see the result"
+				       : "");
 		return EXIT_USAGE;
 	}
 	return -1;
@@ -104,7 +107,8 @@ static bool take_size(struct cli *cli, char **arg)
 	if (text_size_typed(*arg + relative, cli->size + 1, why) == cli->size + 1)
 		*arg = cli->size + !relative;
 	if (*why)
-		cli_fail(TXN_BAD_ARGUMENT, "found size \"%s\": %s", *arg + relative, why);
+		cli_fail_field(TXN_BAD_ARGUMENT, "size", "found size \"%s\": %s", *arg + relative,
+			       why);
 	return !*why;
 }
 
@@ -121,6 +125,9 @@ static bool take_args(struct cli *cli, int argc, char **argv)
 		if (cli_argument(c, argc, INT_MAX, name) && !strcmp(name, "LUN"))
 			cli_advise("give the LUN's name or TARGET/LUN; 'holdfast lun list' shows "
 				   "them");
+		for (char *p = name; *p; p++)
+			*p = (char)tolower((unsigned char)*p);
+		cli_blame("", strchr(name, '=') ? "" : name);
 		return false;
 	}
 	for (int i = 0; i < argc; i++) {
@@ -153,7 +160,11 @@ static int parse_command(struct cli *cli, int argc, char **argv)
 	int rc;
 
 	if (!argc) {
-		cli_usage(stderr);
+		if (cli_json_mode())
+			cli_fail(TXN_BAD_ARGUMENT,
+				 "expected a command ('holdfast --help' shows them)");
+		else
+			cli_usage(stderr);
 		return EXIT_USAGE;
 	}
 	cli->cmd = cli_find(argc, argv);
@@ -303,8 +314,15 @@ static int show(const struct cli *cli, json_t *answer)
 static int check(const struct cli *cli, json_t *answer)
 {
 	json_t *result = cli_at(answer, "result");
+	const bool denied = !result && access(cli->a.socket, W_OK) && errno == EACCES;
 
-	if (!result && access(cli->a.socket, W_OK) && errno == EACCES) {
+	if (!result && cli_json_mode() == CLI_JSON_LINES) {
+		if (answer)
+			cli_result(answer);
+		cli_error_print_json(TXN_FAILED);
+		return denied ? EXIT_UNKNOWN : cli_check(NULL, NULL);
+	}
+	if (denied) {
 		puts("HOLDFAST UNKNOWN: this user may not ask the daemon");
 		return EXIT_UNKNOWN;
 	}
@@ -314,41 +332,80 @@ static int check(const struct cli *cli, json_t *answer)
 	return cli_check(NULL, result);
 }
 
+static enum import_result import_json(const struct cli *cli)
+{
+	struct memstream text, said;
+	const enum import_result result =
+		cli->cmd->import(cli->file, memstream_open(&text), memstream_open(&said));
+	json_t *remarks = txn_lines(memstream_close(&said));
+	struct txn_error e = { .kind = TXN_OK };
+
+	memstream_close(&text);
+	fputs(said.text, stderr);
+	if (result == IMPORT_FAILED)
+		txn_fail_details(&e, TXN_FILE, NULL, remarks);
+	else
+		cli_json_line(json_pack("{s:o, s:b, s:o}", "text", json_text(text.text), "complete",
+					result == IMPORT_COMPLETE, "remarks", remarks));
+	cli_error_keep(&e);
+	txn_error_free(&e);
+	free(text.text);
+	free(said.text);
+	return result;
+}
+
 /* Converts another target's configuration. Returns the exit status. */
 static int import(const struct cli *cli)
 {
 	enum import_result result;
 
 	setlinebuf(stderr); /* remarks are printed character by character */
-	result = cli->cmd->import(cli->file, stdout, stderr);
+	result = cli->a.json ? import_json(cli) : cli->cmd->import(cli->file, stdout, stderr);
 	if (result == IMPORT_FAILED || written())
 		return EXIT_REFUSED;
 	return result == IMPORT_INCOMPLETE ? EXIT_INCOMPLETE : 0;
 }
 
-/* Whether a failure is reported as JSON. A usage error can stop parse() before it sees --json. */
-static bool wants_json_error(const struct cli *cli, int argc, char **argv)
+/* A usage error can stop the parsing before it reaches --json. */
+static void print_json_error(int status, int argc, char **argv)
 {
-	bool json = cli->a.json;
-
 	for (int i = 1; i < argc && strcmp(argv[i], "--"); i++)
-		json |= !strcmp(argv[i], "--json") || !strcmp(argv[i], "-j");
-	return json && !cli_flag(&cli->a, "check") && !(cli->cmd && cli->cmd->import);
+		cli_json_select_word(argv[i]);
+	cli_error_print_json(status == EXIT_USAGE ? TXN_BAD_ARGUMENT : TXN_FAILED);
+}
+
+/* Runs a command that parses its own options. at: its place, which is 2 after --json. */
+static int run_main(const struct cli_cmd *c, int at, int argc, char **argv)
+{
+	char *name = argv[at];
+	int status;
+
+	argv[at] = argv[1];
+	argv[1] = name;
+	status = c->main(argc - 1, argv + 1);
+	if (status)
+		print_json_error(status, argc, argv);
+	return status;
 }
 
 int main(int argc, char **argv)
 {
-	const struct cli_cmd *first = cli_find(argc - 1, argv + 1);
+	const int at = argc > 1 && cli_json_select_word(argv[1]) ? 2 : 1;
+	const struct cli_cmd *first = cli_find(argc - at, argv + at);
 	struct cli cli = { .a.socket = CLI_CONTROL };
 	unsigned columns, lines;
 	json_t *answer;
+	bool parsed;
 	int rc;
 
+	if (first && first->main == cli_complete) /* its arguments are not its options */
+		return cli_complete(argc - at, argv + at);
 	if (first && first->main)
-		return first->main(argc - 1, argv + 1);
+		return run_main(first, at, argc, argv);
 	cli.rq = json_object();
 	cli.a.options = json_object();
 	rc = parse(&cli, argc, argv);
+	parsed = rc < 0;
 	if (cli.wide)
 		cli_table_room(CLI_WIDE);
 	else if (cli_terminal(&columns, &lines))
@@ -376,8 +433,8 @@ int main(int argc, char **argv)
 	}
 	if (rc && *cli.flaw)
 		cli_advise(cli.flaw);
-	if (rc && wants_json_error(&cli, argc, argv))
-		cli_error_print_json(rc == EXIT_USAGE ? TXN_BAD_ARGUMENT : TXN_FAILED);
+	if (rc && rc != EXIT_INCOMPLETE && !(parsed && cli_flag(&cli.a, "check")))
+		print_json_error(rc, argc, argv);
 	json_decref(cli.a.options);
 	json_decref(cli.rq);
 	return rc;

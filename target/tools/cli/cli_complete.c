@@ -8,6 +8,7 @@
 #include "target/tools/api/token.h"
 #include "target/tools/cli/query/cli_ask.h"
 #include "target/tools/cli/cli_help.h"
+#include "target/tools/cli/terminal/cli_json.h"
 #include "target/tools/cli/terminal/cli_table.h"
 #include "target/config/config_read.h"
 
@@ -291,12 +292,18 @@ int cli_complete(int argc, char **argv)
 			  .last = argc > 1 ? argv[argc - 1] : "",
 			  .offers = json_object() };
 	const char *word;
-	json_t *unused;
+	json_t *unused, *words = json_array();
 
 	complete(&l, argc > 1 ? argc - 2 : 0, argv + 1);
 	json_object_foreach(l.offers, word, unused)
-		puts(word);
+		if (cli_json_mode())
+			json_array_append_new(words, json_text(word));
+		else
+			puts(word);
+	if (cli_json_mode())
+		cli_json_line(json_pack("{s:O, s:b}", "words", words, "files", l.files));
+	json_decref(words);
 	json_decref(l.offers);
 	free(l.words);
-	return l.files ? EXIT_FILES : 0;
+	return l.files && !cli_json_mode() ? EXIT_FILES : 0;
 }

@@ -6,6 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "target/tools/cli/terminal/cli_error.h"
+
 enum { EXIT_USAGE = 2 };
 
 int cli_doctor(int argc, char **argv)
@@ -23,9 +25,9 @@ int cli_doctor(int argc, char **argv)
 		execv(path, argv);
 	}
 	execvp(name, argv);
-	fprintf(stderr,
-		"holdfast: cannot run %s: %s (it must be installed in the directory of this "
-		"program or in PATH)\n",
-		name, strerror(errno));
+	cli_fail(TXN_FILE,
+		 "cannot run %s: %s (it must be installed in the directory of this "
+		 "program or in PATH)",
+		 name, strerror(errno));
 	return EXIT_USAGE;
 }

@@ -4,10 +4,12 @@
 #include <limits.h>
 #include <string.h>
 
+#include "target/base/memstream.h"
 #include "target/base/nearest.h"
 #include "target/config/config_schema.h"
 #include "target/tools/cli/cli_doctor.h"
 #include "target/tools/cli/terminal/cli_error.h"
+#include "target/tools/cli/terminal/cli_json.h"
 
 enum { EXIT_USAGE = 2, TASK_AT = 10, KEY_TEXT_AT = 24, TEXT_AT = 35, WIDTH = 79 };
 
@@ -172,18 +174,18 @@ static bool is_group(char **word)
 	return false;
 }
 
-int cli_help_words(int argc, char **argv)
+static int put_help(FILE *out, int argc, char **argv)
 {
 	const struct cli_cmd *c = cli_find(argc, argv);
 
 	if (c) {
-		put_command(stdout, c);
+		put_command(out, c);
 	} else if (!argc) {
-		cli_usage(stdout);
+		cli_usage(out);
 	} else if (argc == 1 && (is_group(argv) || !strcmp(argv[0], "all"))) {
-		put_commands(stdout, is_group(argv) ? argv : NULL);
-		printf("%s'ls' stands for 'list'; 'add' and 'create' stand for each other.\n",
-		       more);
+		put_commands(out, is_group(argv) ? argv : NULL);
+		fprintf(out, "%s'ls' stands for 'list'; 'add' and 'create' stand for each other.\n",
+			more);
 	} else {
 		cli_unknown(argc, argv);
 		return EXIT_USAGE;
@@ -191,9 +193,24 @@ int cli_help_words(int argc, char **argv)
 	return 0;
 }
 
+int cli_help_words(int argc, char **argv)
+{
+	return put_help(stdout, argc, argv);
+}
+
 int cli_help(const struct cli_args *args)
 {
-	return cli_help_words(args->n, args->v);
+	struct memstream m;
+	int status;
+
+	if (!args->json)
+		return cli_help_words(args->n, args->v);
+	status = put_help(memstream_open(&m), args->n, args->v);
+	memstream_close(&m);
+	if (!status)
+		cli_json_line(json_pack("{s:s}", "text", m.text));
+	free(m.text);
+	return status;
 }
 
 int cli_help_option(int argc, char **argv)

@@ -9,11 +9,17 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "target/base/json.h"
+#include "target/base/memstream.h"
 #include "target/tools/cli/query/cli_ask.h"
 #include "target/tools/cli/cli_help.h"
 #include "target/tools/cli/query/cli_pair.h"
 #include "target/config/config_read.h"
 #include "target/config/config_text.h"
+#include "target/tools/cli/query/cli_show.h"
+#include "target/tools/cli/terminal/cli_error.h"
+#include "target/tools/cli/terminal/cli_json.h"
+#include "target/tools/cli/terminal/cli_prompt.h"
 #include "target/tools/init/files.h"
 #include "target/tools/init/gateway.h"
 
@@ -167,6 +173,9 @@ static void print_lines(const json_t *lines)
 /* Prints and frees the error. option: the one that it is about, or NULL. */
 static void report(struct txn_error *e, const char *option)
 {
+	cli_error_keep(e);
+	if (option)
+		cli_blame("--", option);
 	if (e->details)
 		print_lines(e->details);
 	else if (option)
@@ -193,6 +202,8 @@ static int parse(struct options *o, int argc, char **argv)
 			fputs("holdfast: 'holdfast help init' shows the options\n", stderr);
 			return EXIT_USAGE;
 		}
+		if (c == 'j')
+			continue;
 		o->config = c == FILE_NAME ? optarg : o->config;
 		o->socket = c == 's' ? optarg : o->socket;
 		o->dry_run |= c == 'n';
@@ -202,32 +213,33 @@ static int parse(struct options *o, int argc, char **argv)
 		o->given[n++] = (struct given){ c, optarg };
 	}
 	if (optind < argc) {
-		fprintf(stderr,
-			"holdfast: unexpected argument '%s' after 'init' (expected an option in "
-			"front of each value)\n",
-			argv[optind]);
+		cli_fail(TXN_BAD_ARGUMENT,
+			 "unexpected argument '%s' after 'init' (expected an option in "
+			 "front of each value)",
+			 argv[optind]);
 		return EXIT_USAGE;
 	}
 	if (o->force && !o->pair) {
-		fputs("holdfast: --force is only for two servers (see 'holdfast help init')\n",
-		      stderr);
+		cli_fail_field(TXN_BAD_ARGUMENT, "--force",
+			       "--force is only for two servers (see 'holdfast help init')");
 		return EXIT_USAGE;
 	}
 	if (o->pair && o->gateway) {
-		fputs("holdfast: the options for gateways and for two servers exclude each other "
-		      "(see 'holdfast help init')\n",
-		      stderr);
+		cli_fail(TXN_BAD_ARGUMENT,
+			 "the options for gateways and for two servers exclude each other "
+			 "(see 'holdfast help init')");
 		return EXIT_USAGE;
 	}
 	if (!*o->socket) {
-		fputs("holdfast: --socket is empty (expected a path)\n", stderr);
+		cli_fail_field(TXN_BAD_ARGUMENT, "--socket", "--socket is empty (expected a path)");
 		return EXIT_USAGE;
 	}
 	config = json_string(o->config);
 	json_decref(config);
 	if (config && *o->config)
 		return -1;
-	fputs("holdfast: --config is not valid (expected a path in UTF-8)\n", stderr);
+	cli_fail_field(TXN_BAD_ARGUMENT, "--config",
+		       "--config is not valid (expected a path in UTF-8)");
 	return EXIT_USAGE;
 }
 
@@ -326,14 +338,15 @@ static bool take_answers(struct init_plan *p, const struct options *o, bool join
 		if (!is_missing(o, q, joins))
 			continue;
 		if (!asked && !joins && init_is_gateway(p))
-			fprintf(stderr,
-				"holdfast: Ceph has no cluster %s, so this command creates it\n",
-				init_text(p->cluster, "name"));
-		if (!isatty(STDIN_FILENO)) {
-			fprintf(stderr,
-				"holdfast: 'init' needs --%s %s, or a terminal to ask for it "
-				"('holdfast help init' has an example)\n",
-				option_of(q->c)->name, option_of(q->c)->arg);
+			cli_notice("Ceph has no cluster %s, so this command creates it",
+				   init_text(p->cluster, "name"));
+		if (!cli_may_prompt()) {
+			cli_fail(TXN_BAD_ARGUMENT,
+				 "'init' needs --%s %s%s "
+				 "('holdfast help init' has an example)",
+				 option_of(q->c)->name, option_of(q->c)->arg,
+				 cli_json_mode() ? "" : ", or a terminal to ask for it");
+			cli_blame("--", option_of(q->c)->name);
 			return false;
 		}
 		if (!ask(p, q, false))
@@ -379,6 +392,31 @@ static void print_next_steps(const struct init_plan *p, const struct options *o,
 	}
 }
 
+static json_t *cluster_json(const struct init_plan *p, const struct init_gateway *g)
+{
+	json_t *o = json_pack("{s:s, s:b, s:n}", "name", init_text(p->cluster, "name"), "joined",
+			      g->cluster.document != NULL, "text");
+	struct memstream m;
+
+	if (g->cluster.document)
+		return o;
+	init_print_shared(memstream_open(&m), p);
+	json_put_string(o, "text", memstream_close(&m));
+	free(m.text);
+	return o;
+}
+
+static void print_json(const struct init_plan *p, const struct init_gateway *g,
+		       const struct options *o, json_t *files, json_t *warnings)
+{
+	json_t *result = json_pack("{s:b, s:s, s:O, s:O, s:o?}", "dry_run", o->dry_run, "config",
+				   o->config, "files", files, "warnings", warnings, "cluster",
+				   g ? cluster_json(p, g) : NULL);
+
+	cli_show_json(stdout, result);
+	json_decref(result);
+}
+
 /* Ceph comes first: if the files fail, the repeated command joins with the same secrets. */
 static bool store_in_ceph(const struct init_plan *p, const struct init_gateway *g,
 			  struct txn_error *e)
@@ -407,7 +445,9 @@ static bool create(struct init_plan *p, const struct init_gateway *g, const stru
 		sigprocmask(SIG_SETMASK, &before, NULL);
 	}
 	print_lines(warnings);
-	if (!e->kind && o->dry_run) {
+	if (!e->kind && cli_json_mode()) {
+		print_json(p, g, o, files, warnings);
+	} else if (!e->kind && o->dry_run) {
 		fputs(init_text(json_array_get(files, 0), "text"), stdout);
 		if (g && !g->cluster.document) {
 			fputs("\n# The new cluster in Ceph would have:\n", stdout);
@@ -426,11 +466,19 @@ static bool create(struct init_plan *p, const struct init_gateway *g, const stru
 	return !e->kind;
 }
 
+static volatile sig_atomic_t give_up_in_json;
+
 static void give_up(int signal_number)
 {
 	static const char text[] = "holdfast: Ceph does not answer\n"
 				   "holdfast: check 'ceph -s', then repeat the command\n";
+	static const char json[] =
+		"{\"error\": {\"code\": \"timeout\", \"message\": \"Ceph does not answer\", "
+		"\"advice\": \"check 'ceph -s', then repeat the command\", "
+		"\"details\": [], \"field\": null}}\n";
 
+	if (give_up_in_json)
+		(void)!write(STDOUT_FILENO, json, sizeof(json) - 1);
 	(void)!write(STDERR_FILENO, text, sizeof(text) - 1);
 	_exit(EXIT_REFUSED);
 }
@@ -447,6 +495,7 @@ static int run_gateway(struct init_plan *p, const struct options *o, struct txn_
 	sigdelset(&all, SIGALRM);
 	sigprocmask(SIG_BLOCK, &all, &before);
 	/* Operations on objects have no time limit of their own. */
+	give_up_in_json = cli_json_mode() != CLI_JSON_OFF;
 	(void)signal(SIGALRM, give_up);
 	alarm(CEPH_WAIT_S);
 	init_gateway_open(&g, p, e);
@@ -506,12 +555,16 @@ static int run_pair(const struct options *o)
 
 	while (o->given[n].c)
 		n++;
-	words = must_alloc(2 * n + 1, sizeof(*words));
+	words = must_alloc(2 * n + 3, sizeof(*words));
 	for (size_t i = 0; i < n; i++) {
 		const struct cli_opt *opt = option_of(o->given[i].c);
 
 		words[2 * i] = opt->name;
 		words[2 * i + 1] = opt->arg ? o->given[i].text : "";
+	}
+	if (cli_json_mode()) {
+		words[2 * n] = "json";
+		words[2 * n + 1] = cli_json_mode() == CLI_JSON_LINES ? "lines" : "";
 	}
 	status = cli_pair_init(words);
 	free(words);

@@ -6,6 +6,7 @@
 
 #include "target/config/config_schema.h"
 #include "target/tools/cli/cli_help.h"
+#include "target/tools/cli/terminal/cli_error.h"
 
 /* ---- commands -------------------------------------------------------------------------------- */
 
@@ -112,7 +113,7 @@ void cli_each_key(const struct cli_cmd *c, cli_key_fn *fn, void *arg)
 static const struct cli_opt common_opts[] = {
 	{ "socket", 's', .arg = "PATH",
 	  .help = "the daemon's control socket (default " CLI_CONTROL ")" },
-	{ "json", 'j', .help = "print JSON" },
+	{ "json", 'j', .help = "print JSON; --json=lines adds progress" },
 	{ "wide", 'w', .help = "print all table columns, regardless of the terminal width" },
 	{ "version", 'V', .help = "print the version" },
 	{ "help", 'h', .help = "print this help" },
@@ -121,6 +122,8 @@ static const struct cli_opt common_opts[] = {
 
 static bool has_common_option(const struct cli_cmd *c, const struct cli_opt *o)
 {
+	if (o->c == 'j')
+		return !c->main || c->opts;
 	return !c->main && o->c != 'V' && (o->c == 'h' || !(c->import || c->change == cli_help));
 }
 
@@ -198,19 +201,24 @@ int cli_getopt(const struct cli_cmd *c, int argc, char **argv, const struct cli_
 
 	for (unsigned i = 0; (o = cli_option(c, i)); i++) {
 		const bool has_letter = o->c && o->c < FIRST_LONG;
+		const int has_arg = o->c == 'j' ? optional_argument : !!o->arg;
 		const struct option *same = longs;
 
 		while (same->name && strcmp(same->name, o->name) != 0)
 			same++;
-		assert(same->name ? same->has_arg == !!o->arg : n < NAMES_MAX - 1);
+		assert(same->name ? same->has_arg == has_arg : n < NAMES_MAX - 1);
 		if (same->name || (released && strcmp(o->name, only) != 0))
 			continue;
-		longs[n++] = (struct option){ o->name, !!o->arg, NULL,
+		longs[n++] = (struct option){ o->name, has_arg, NULL,
 					      has_letter ? o->c : FIRST_LONG + (int)i };
 		if (has_letter)
 			end += snprintf(end, 3, "%c%s", o->c, o->arg ? ":" : "");
 	}
 	got = getopt_long(argc, argv, shorts, longs, NULL);
+	if (got == '?')
+		cli_keep_getopt_error(argv, shorts);
+	if (got == 'j' && !cli_take_json(optarg))
+		return '?';
 	for (int i = 0; i < n; i++) {
 		if (longs[i].val == got) {
 			*found = cli_option_named(c, longs[i].name);

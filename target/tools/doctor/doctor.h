@@ -10,6 +10,7 @@
 #ifndef TARGET_DOCTOR_H
 #define TARGET_DOCTOR_H
 
+#include <jansson.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -214,7 +215,7 @@ struct result {
 struct doctor {
 	/* the command line */
 	const char *url, *second, *initiator;
-	bool writes, foreign_ok, json, verbose, real_time;
+	bool writes, foreign_ok, json, json_lines, verbose, real_time;
 	unsigned limit_ms;
 	const char *only, *restart;
 	/* the target */
@@ -374,5 +375,7 @@ void printable(char *s);
 void print_result(const struct doctor *d, const struct result *r);
 void print_summary(const struct doctor *d, const struct result *r, unsigned n, double seconds);
 void print_json(const struct doctor *d, const struct result *r, unsigned n, double seconds);
+void print_json_line(const char *name, json_t *value); /* {name: value}; takes over the value */
+void print_json_error(const struct doctor *d);	       /* only d->why */
 
 #endif

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
+#include <unistd.h>
 
 #include <iscsi/iscsi.h>
 
@@ -63,20 +64,43 @@ static void usage(FILE *out)
 	      out);
 }
 
-static void list(void)
+static void list(const struct doctor *d)
 {
+	json_t *checks = json_array();
+
 	for (unsigned g = 0; g < NGROUPS; g++)
 		for (const struct check *c = groups[g]; c->name; c++)
-			printf("%-24s%s%s\n", c->name, c->title,
-			       c->needs & NEED_WRITES ? " (--allow-writes)" : "");
+			if (d->json)
+				json_array_append_new(checks,
+						      json_pack("{s:s, s:s, s:b}", "name", c->name,
+								"title", c->title, "writes",
+								c->needs & NEED_WRITES));
+			else
+				printf("%-24s%s%s\n", c->name, c->title,
+				       c->needs & NEED_WRITES ? " (--allow-writes)" : "");
+	if (d->json)
+		print_json_line("checks", json_incref(checks));
+	json_decref(checks);
 }
 
-static int refuse(const char *fmt, const char *arg)
+static int refuse(struct doctor *d, const char *fmt, const char *arg)
 {
 	fputs("holdfast doctor: ", stderr);
 	fprintf(stderr, fmt, arg);
 	fputs("\n", stderr);
+	snprintf(d->why, sizeof(d->why), fmt, arg);
 	return EXIT_USAGE;
+}
+
+/* Replaces "-" by a line of standard input. Returns false if there is none. */
+static bool read_password(char *password, size_t size)
+{
+	if (strcmp(password, "-"))
+		return true;
+	if (isatty(STDIN_FILENO) || !fgets(password, (int)size, stdin))
+		return false;
+	password[strcspn(password, "\r\n")] = '\0';
+	return *password;
 }
 
 static bool name_in(const char *list, const char *name)
@@ -108,12 +132,11 @@ static int parse_url(struct doctor *d)
 	struct iscsi_url *u = ctx ? iscsi_parse_full_url(ctx, d->url) : NULL;
 
 	if (!u) {
-		fprintf(stderr,
-			"holdfast doctor: '%s' is not the URL of a LUN (expected "
-			"iscsi://[USER%%PASSWORD@]HOST[:PORT]/TARGET/LUN)\n",
-			d->url);
 		iscsi_destroy_context(ctx);
-		return EXIT_USAGE;
+		return refuse(d,
+			      "'%s' is not the URL of a LUN (expected "
+			      "iscsi://[USER%%PASSWORD@]HOST[:PORT]/TARGET/LUN)",
+			      d->url);
 	}
 	snprintf(d->portal, sizeof(d->portal), "%s", u->portal);
 	snprintf(d->target, sizeof(d->target), "%s", u->target);
@@ -134,7 +157,12 @@ static int parse_url(struct doctor *d)
 	}
 	iscsi_destroy_context(ctx);
 	if (d->second && !d->portal2[0])
-		return refuse("'%s' is not a portal (expected HOST[:PORT])", d->second);
+		return refuse(d, "'%s' is not a portal (expected HOST[:PORT])", d->second);
+	if (!read_password(d->password, sizeof(d->password)) ||
+	    !read_password(d->target_password, sizeof(d->target_password)))
+		return refuse(d,
+			      "found no password for '%s' (expected a line from a pipe or a file)",
+			      "-");
 	return -1;
 }
 
@@ -145,7 +173,7 @@ static int parse(struct doctor *d, int argc, char **argv)
 		{ "second-portal", required_argument, NULL, '2' },
 		{ "allow-writes", no_argument, NULL, 'w' },
 		{ "foreign-ok", no_argument, NULL, 'F' },
-		{ "json", no_argument, NULL, 'j' },
+		{ "json", optional_argument, NULL, 'j' },
 		{ "verbose", no_argument, NULL, 'v' },
 		{ "only", required_argument, NULL, 'o' },
 		{ "list", no_argument, NULL, 'l' },
@@ -161,6 +189,9 @@ static int parse(struct doctor *d, int argc, char **argv)
 	long s;
 	int c;
 
+	/* An error or --list can end the parsing before --json. */
+	for (int i = 1; i < argc; i++)
+		d->json |= !strcmp(argv[i], "-j") || !strncmp(argv[i], "--json", 6);
 	while ((c = getopt_long(argc, argv, "2:wFjvo:lt:ri:R:Vh", longs, NULL)) != -1) {
 		switch (c) {
 		case '2':
@@ -174,6 +205,12 @@ static int parse(struct doctor *d, int argc, char **argv)
 			break;
 		case 'j':
 			d->json = true;
+			if (optarg && strcmp(optarg, "lines"))
+				return refuse(
+					d,
+					"--json: '%s' is not valid (expected lines, or no value)",
+					optarg);
+			d->json_lines |= optarg != NULL;
 			break;
 		case 'v':
 			d->verbose = true;
@@ -183,17 +220,18 @@ static int parse(struct doctor *d, int argc, char **argv)
 			for (const char *p = optarg; p;
 			     p = strchr(p, ',') ? strchr(p, ',') + 1 : NULL)
 				if (!known(p))
-					return refuse("there is no check '%s' (--list shows them)",
-						      p);
+					return refuse(
+						d, "there is no check '%s' (--list shows them)", p);
 			break;
 		case 'l':
-			list();
+			list(d);
 			return 0;
 		case 't':
 			errno = 0;
 			s = strtol(optarg, &end, 10);
 			if (errno || *end || end == optarg || s < 1 || s > LIMIT_MAX_S)
-				return refuse("the time limit must be 1 to 600 seconds, not '%s'",
+				return refuse(d,
+					      "the time limit must be 1 to 600 seconds, not '%s'",
 					      optarg);
 			d->limit_ms = (unsigned)s * 1000;
 			break;
@@ -202,7 +240,7 @@ static int parse(struct doctor *d, int argc, char **argv)
 			break;
 		case 'i':
 			if (strlen(optarg) > 223)
-				return refuse("'%s' is too long for an initiator name", optarg);
+				return refuse(d, "'%s' is too long for an initiator name", optarg);
 			d->initiator = optarg;
 			break;
 		case 'R':
@@ -215,11 +253,12 @@ static int parse(struct doctor *d, int argc, char **argv)
 			usage(stdout);
 			return 0;
 		default:
-			return refuse("%s shows the options", "'holdfast doctor --help'");
+			return refuse(d, "%s shows the options", "'holdfast doctor --help'");
 		}
 	}
 	if (optind + 1 != argc) {
 		usage(stderr);
+		snprintf(d->why, sizeof(d->why), "expected one URL");
 		return EXIT_USAGE;
 	}
 	d->url = argv[optind];
@@ -354,6 +393,10 @@ static unsigned run_all(struct doctor *d, struct result *results)
 			if (d->only && !name_in(d->only, c->name))
 				continue;
 			results[n].check = c;
+			if (d->json_lines)
+				print_json_line("progress",
+						json_pack("{s:s, s:i, s:i, s:n}", "text", c->title,
+							  "done", 0, "total", 0, "job"));
 			run_check(d, &results[n]);
 			if (!d->json && !doctor_stop) {
 				print_result(d, &results[n]);
@@ -424,6 +467,8 @@ int main(int argc, char **argv)
 	struct sigaction sa = { .sa_handler = on_signal };
 	int rc = parse(&d, argc, argv);
 
+	if (rc > 0 && d.json)
+		print_json_error(&d);
 	if (rc >= 0)
 		return rc;
 	sigaction(SIGINT, &sa, NULL);

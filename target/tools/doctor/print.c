@@ -103,6 +103,21 @@ static json_t *json_of(const struct result *r)
 			 r->seconds, "exchange", lines);
 }
 
+void print_json_line(const char *name, json_t *value)
+{
+	json_t *doc = json_pack("{s:o}", name, value);
+
+	json_dumpf(doc, stdout, 0);
+	putchar('\n');
+	fflush(stdout);
+	json_decref(doc);
+}
+
+void print_json_error(const struct doctor *d)
+{
+	print_json_line("error", text_of(d->why));
+}
+
 void print_json(const struct doctor *d, const struct result *r, unsigned n, double seconds)
 {
 	json_t *checks = json_array(), *doc;
@@ -121,7 +136,7 @@ void print_json(const struct doctor *d, const struct result *r, unsigned n, doub
 		"pass", (int)v[PASS], "warn", (int)v[WARN], "fail", (int)v[FAIL], "skipped",
 		(int)v[SKIPPED], "checks", checks, "error",
 		d->why[0] ? text_of(d->why) : json_null());
-	json_dumpf(doc, stdout, JSON_INDENT(2));
+	json_dumpf(doc, stdout, d->json_lines ? 0 : JSON_INDENT(2));
 	putchar('\n');
 	json_decref(doc);
 }

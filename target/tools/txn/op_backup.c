@@ -19,9 +19,9 @@ static int find_job(struct txn *t, const char *name)
 	const int at = txn_position(t, t->edit.doc.root, "backups", name);
 
 	if (at < 0)
-		txn_fail(&t->error, TXN_NOT_FOUND,
-			 "%s has no backup job %s ('holdfast backup list' shows them)", t->name,
-			 name);
+		txn_fail_field(&t->error, TXN_NOT_FOUND, "backup",
+			       "%s has no backup job %s ('holdfast backup list' shows them)",
+			       t->name, name);
 	return at;
 }
 
@@ -30,7 +30,8 @@ bool txn_backup_add(struct txn *t, const char *name, const struct txn_key *keys,
 	json_t *item;
 
 	if (txn_position(t, t->edit.doc.root, "backups", name) >= 0)
-		return txn_fail(&t->error, TXN_EXISTS, "there is a backup job %s already", name);
+		return txn_fail_field(&t->error, TXN_EXISTS, "name",
+				      "there is a backup job %s already", name);
 	item = json_pack("{s:s}", "name", name);
 	if (!item)
 		return txn_fail(&t->error, TXN_BAD_ARGUMENT,

@@ -354,7 +354,8 @@ bool txn_lun_rename(struct txn *t, const char *lun, const char *name)
 		return true;
 	}
 	if (txn_has_lun(t, name))
-		return txn_fail(&t->error, TXN_EXISTS, "there is a LUN %s already", name);
+		return txn_fail_field(&t->error, TXN_EXISTS, "name", "there is a LUN %s already",
+				      name);
 	if (doc_get(d, d->root, "cluster") && txn_text(t, l.map, "image"))
 		return txn_fail_advice(
 			&t->error, TXN_REFUSED, "run 'holdfast cluster convert' first",

@@ -13,8 +13,9 @@ static const yaml_node_t *find_host(struct txn *t, const char *name)
 	const yaml_node_t *map = txn_host(t, name);
 
 	if (!map)
-		txn_fail(&t->error, TXN_NOT_FOUND,
-			 "%s has no host %s ('holdfast host list' shows them)", t->name, name);
+		txn_fail_field(&t->error, TXN_NOT_FOUND, "host",
+			       "%s has no host %s ('holdfast host list' shows them)", t->name,
+			       name);
 	return map;
 }
 
@@ -139,7 +140,8 @@ bool txn_host_add(struct txn *t, const char *name, const struct txn_key *keys, u
 	bool ok;
 
 	if (txn_host(t, name))
-		return txn_fail(&t->error, TXN_EXISTS, "there is a host %s already", name);
+		return txn_fail_field(&t->error, TXN_EXISTS, "name", "there is a host %s already",
+				      name);
 	item = json_pack("{s:s}", "name", name);
 	if (!item)
 		return txn_fail(&t->error, TXN_BAD_ARGUMENT,

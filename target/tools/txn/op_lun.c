@@ -207,7 +207,8 @@ bool txn_lun_add(struct txn *t, const char *target, const char *name, const stru
 		return txn_fail(&t->error, TXN_REFUSED, "found LUN number %s (expected 0 to %u)",
 				target + len + 1, max);
 	if (numbered && txn_has_lun(t, target))
-		return txn_fail(&t->error, TXN_EXISTS, "there is a LUN %s already", target);
+		return txn_fail_field(&t->error, TXN_EXISTS, "target", "there is a LUN %s already",
+				      target);
 	target_name = must_strdup(target);
 	if (numbered)
 		target_name[len] = '\0';
@@ -216,7 +217,7 @@ bool txn_lun_add(struct txn *t, const char *target, const char *name, const stru
 	if (!map)
 		return false;
 	if (txn_has_lun(t, name)) {
-		txn_fail(&t->error, TXN_EXISTS, "there is a LUN %s already", name);
+		txn_fail_field(&t->error, TXN_EXISTS, "name", "there is a LUN %s already", name);
 		return txn_advise(&t->error, "see 'holdfast lun list %s'", name);
 	}
 	if (!numbered && !choose_number(t, map, &number))
@@ -409,7 +410,7 @@ static bool add_present_size(struct txn *t, const struct txn_lun *l, uint64_t *b
 		return txn_fail_advice(&t->error, TXN_REFUSED, "give the new size without '+'",
 				       "LUN %s is not open, so its size is not known", l->name);
 	return !__builtin_add_overflow(*bytes, now, bytes) ||
-	       txn_fail(&t->error, TXN_BAD_ARGUMENT, "the size is too large");
+	       txn_fail_field(&t->error, TXN_BAD_ARGUMENT, "size", "the size is too large");
 }
 
 bool txn_lun_resize(struct txn *t, const char *lun, const char *size)
@@ -424,11 +425,11 @@ bool txn_lun_resize(struct txn *t, const char *lun, const char *size)
 		return adopt_backend_size(t, lun);
 	size += relative;
 	if (!text_size(size, &bytes))
-		return txn_fail(&t->error, TXN_BAD_ARGUMENT, "found size \"%s\" (expected %s)",
-				size,
-				text_size_meant(size, meant, sizeof(meant))
-					? meant
-					: "a number with K, M, G or T, such as 500G");
+		return txn_fail_field(&t->error, TXN_BAD_ARGUMENT, "size",
+				      "found size \"%s\" (expected %s)", size,
+				      text_size_meant(size, meant, sizeof(meant))
+					      ? meant
+					      : "a number with K, M, G or T, such as 500G");
 	if (!txn_find_lun(t, lun, &l) || !check_not_cloning(t, &l) ||
 	    (relative && !add_present_size(t, &l, &bytes)))
 		return false;

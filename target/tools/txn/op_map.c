@@ -180,8 +180,9 @@ static bool choose_number(struct txn *t, const struct pair *p, const char *text,
 	uint64_t n = *lun;
 
 	if (text && (!text_number(text, &n) || n > max))
-		return txn_fail(&t->error, TXN_BAD_ARGUMENT,
-				"found LUN number \"%s\" (expected 0 to %u)", text, (unsigned)max);
+		return txn_fail_field(&t->error, TXN_BAD_ARGUMENT, "lun",
+				      "found LUN number \"%s\" (expected 0 to %u)", text,
+				      (unsigned)max);
 	*lun = (uint16_t)n;
 	for (unsigned i = 0; i < p->target->nluns; i++) {
 		const struct config_lun *l = &p->target->luns[i];

@@ -8,7 +8,8 @@ bool txn_target_add(struct txn *t, const char *name, const struct txn_key *keys,
 	size_t i;
 
 	if (txn_has_target(t, name))
-		return txn_fail(&t->error, TXN_EXISTS, "there is a target %s already", name);
+		return txn_fail_field(&t->error, TXN_EXISTS, "name", "there is a target %s already",
+				      name);
 	item = json_pack("{s:s}", "name", name);
 	if (!item)
 		return txn_fail(&t->error, TXN_BAD_ARGUMENT,

@@ -9,6 +9,7 @@
 
 #include "target/base/json.h"
 #include "target/base/random.h"
+#include "target/config/config_schema.h"
 #include "target/config/config_shared.h"
 #include "target/tools/edit/edit_diff.h"
 #include "target/tools/txn/txn_edit.h"
@@ -236,6 +237,17 @@ static void drop_missing_file(const struct txn *t, json_t *result)
 	json_decref(about);
 }
 
+/* A problem of the disk check begins with its key. */
+static bool blame_disk_key(struct txn *t)
+{
+	char key[32];
+
+	if (sscanf(t->error.message, "LUN %*s would not be served: %31[^:]", key) == 1 &&
+	    schema_find(config_lun_schema(), key))
+		txn_blame(&t->error, key);
+	return false;
+}
+
 static bool check_served(struct txn *t, json_t *result)
 {
 	if (t->goal.planned)
@@ -245,7 +257,8 @@ static bool check_served(struct txn *t, json_t *result)
 				txn_may_come_later(t)
 					? "nothing was changed; add --force if the disk comes later"
 					: "nothing was changed",
-				json_incref(json_object_get(result, "warnings")));
+				json_incref(json_object_get(result, "warnings"))) ||
+	       blame_disk_key(t);
 }
 
 /* The daemon is forced when the purpose is to end sessions, but that confirms no other effect. */

@@ -78,10 +78,11 @@ bool txn_has_target(const struct txn *t, const char *name)
 bool txn_check_unambiguous(struct txn *t, const char *name, size_t len)
 {
 	return target_index(t, name, len) != TARGET_AMBIGUOUS ||
-	       txn_fail(&t->error, TXN_NOT_FOUND,
-			"several targets end in \"%.*s\" (expected the full name; 'holdfast target "
-			"list' shows them)",
-			(int)len, name);
+	       txn_fail_field(
+		       &t->error, TXN_NOT_FOUND, "target",
+		       "several targets end in \"%.*s\" (expected the full name; 'holdfast target "
+		       "list' shows them)",
+		       (int)len, name);
 }
 
 const yaml_node_t *txn_find_target(struct txn *t, const char *name)
@@ -89,8 +90,9 @@ const yaml_node_t *txn_find_target(struct txn *t, const char *name)
 	const yaml_node_t *map = find_target(t, name, strlen(name));
 
 	if (!map && txn_check_unambiguous(t, name, strlen(name)))
-		txn_fail(&t->error, TXN_NOT_FOUND,
-			 "%s has no target %s ('holdfast target list' shows them)", t->name, name);
+		txn_fail_field(&t->error, TXN_NOT_FOUND, "target",
+			       "%s has no target %s ('holdfast target list' shows them)", t->name,
+			       name);
 	return map;
 }
 
@@ -170,10 +172,10 @@ bool txn_find_lun(struct txn *t, const char *text, struct txn_lun *l)
 	if (lun_name_split(text, &len, &lun) && !txn_check_unambiguous(t, text, len))
 		return false;
 	return find_lun(t, text, l) ||
-	       txn_fail(&t->error, TXN_NOT_FOUND,
-			"%s has no LUN %s (expected TARGET/LUN or the name of a LUN; "
-			"'holdfast lun list' shows them)",
-			t->name, text);
+	       txn_fail_field(&t->error, TXN_NOT_FOUND, "lun",
+			      "%s has no LUN %s (expected TARGET/LUN or the name of a LUN; "
+			      "'holdfast lun list' shows them)",
+			      t->name, text);
 }
 
 const char *txn_backing_store(const struct txn *t, const yaml_node_t *lun)
@@ -325,11 +327,12 @@ bool txn_check_initiator(struct txn *t, const char *name, const char *hint)
 	if (!check_initiator_length(t, name))
 		return false;
 	return name_possible(name) ||
-	       txn_fail(&t->error, TXN_BAD_ARGUMENT,
-			"no initiator has the name %s (expected one that begins with iqn., "
-			"eui. or naa.; a Linux host has it in /etc/iscsi/initiatorname.iscsi, "
-			"Windows in the tab Configuration of the iSCSI Initiator; %s)",
-			name, hint);
+	       txn_fail_field(
+		       &t->error, TXN_BAD_ARGUMENT, "initiator",
+		       "no initiator has the name %s (expected one that begins with iqn., "
+		       "eui. or naa.; a Linux host has it in /etc/iscsi/initiatorname.iscsi, "
+		       "Windows in the tab Configuration of the iSCSI Initiator; %s)",
+		       name, hint);
 }
 
 /* ---- keys ------------------------------------------------------------------------------------ */
@@ -486,7 +489,7 @@ json_t *txn_item(struct txn *t, const struct schema *s, json_t *given, const str
 	bool good = true;
 
 	for (unsigned i = 0; i < nkeys && good; i++)
-		good = take_key(t, s, &keys[i], given);
+		good = take_key(t, s, &keys[i], given) || txn_blame(&t->error, keys[i].name);
 	if (good) {
 		item = json_object();
 		for (unsigned i = 0; i < s->nkeys; i++)
@@ -587,10 +590,10 @@ bool txn_set_keys(struct txn *t, const yaml_node_t *map, const struct txn_key *f
 	for (unsigned i = 0; i < nkeys; i++) {
 		for (unsigned k = 0; k < i; k++)
 			if (!strcmp(keys[k].name, keys[i].name))
-				return txn_fail(&t->error, TXN_BAD_ARGUMENT, "%s is given twice",
-						keys[i].name);
+				return txn_fail_field(&t->error, TXN_BAD_ARGUMENT, keys[i].name,
+						      "%s is given twice", keys[i].name);
 		if (!set_path(t, index, s, fixed, &keys[i]))
-			return false;
+			return txn_blame(&t->error, keys[i].name);
 	}
 	return true;
 }

@@ -67,6 +67,26 @@ bool txn_advise(struct txn_error *e, const char *fmt, ...)
 	return false;
 }
 
+bool txn_blame(struct txn_error *e, const char *field)
+{
+	if (e->kind && !*e->field)
+		(void)snprintf(e->field, sizeof(e->field), "%s", field);
+	return false;
+}
+
+bool txn_fail_field(struct txn_error *e, enum txn_error_kind kind, const char *field,
+		    const char *fmt, ...)
+{
+	va_list ap;
+
+	if (e->kind)
+		return false;
+	va_start(ap, fmt);
+	error_set(e, kind, NULL, fmt, ap);
+	va_end(ap);
+	return txn_blame(e, field);
+}
+
 bool txn_error_move(struct txn_error *e, struct txn_error *from)
 {
 	if (e->kind)

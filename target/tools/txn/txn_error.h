@@ -33,6 +33,7 @@ struct txn_error {
 	char *message;	 /* what went wrong */
 	char *advice;	 /* what to do about it, or NULL */
 	json_t *details; /* array of lines, such as the check's errors; or NULL */
+	char field[64];	 /* the key, option or argument at fault, as in holdfast(8); or "" */
 };
 
 /*
@@ -49,6 +50,11 @@ bool txn_fail_details(struct txn_error *e, enum txn_error_kind kind, const char 
 		      json_t *details);
 /* Adds advice that needs a format to the error that was just set. */
 bool txn_advise(struct txn_error *e, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* Names the field at fault in the error that was just set, unless it has one. */
+bool txn_blame(struct txn_error *e, const char *field);
+/* txn_fail() with a field. */
+bool txn_fail_field(struct txn_error *e, enum txn_error_kind kind, const char *field,
+		    const char *fmt, ...) __attribute__((format(printf, 4, 5)));
 /* Makes *from the error unless e is set, and clears it. Returns whether e is still unset. */
 bool txn_error_move(struct txn_error *e, struct txn_error *from);
 void txn_error_free(struct txn_error *e);

@@ -89,20 +89,39 @@ static json_t *reword(const struct txn *t, const char *error)
 	return line;
 }
 
+/* Blames the key with which an error begins. A whole target, host, job or LUN is no key. */
+static void blame_key(struct txn_error *e, const char *error)
+{
+	struct memstream m;
+	const char *end = put_key(memstream_open(&m), error);
+	char *key = memstream_close(&m);
+	const bool is_item = end > error && end[-1] == ']';
+	const bool is_lun = !strcmp(key, "luns") && !strncmp(error, "targets[", strlen("targets["));
+
+	if (!is_item || (!is_lun && memchr(error, '.', (size_t)(end - error))))
+		txn_blame(e, key);
+	free(key);
+}
+
 void txn_fail_invalid(const struct txn *t, struct txn_error *e, const char *errors)
 {
 	static const char warning[] = "warning: ";
 	json_t *lines = txn_lines(errors),
 	       *details = txn_is_edited(t) && !t->verbatim ? json_array() : NULL, *line;
+	const char *first = NULL;
 	size_t i;
 
 	json_array_foreach(lines, i, line) {
 		const char *error = skip_place(json_string_value(line), t->name);
 
 		/* A warning is no reason for the refusal, and may be about any part of the file. */
-		if (details && strncmp(error, warning, strlen(warning)) != 0)
+		if (details && strncmp(error, warning, strlen(warning)) != 0) {
 			json_array_append_new(details, reword(t, error));
+			first = first || e->kind ? first : error;
+		}
 	}
 	txn_fail_details(e, TXN_INVALID, "nothing was changed", details ?: json_incref(lines));
+	if (first)
+		blame_key(e, first);
 	json_decref(lines);
 }

@@ -103,7 +103,7 @@ static bool check_destination(const struct cli_args *a, const char *to, const st
 				    "connecting");
 	json_decref(output);
 	if (!output)
-		cli_print_lines("nothing was changed; add --force if the destination comes later");
+		cli_notice("nothing was changed; add --force if the destination comes later");
 	return output;
 }
 
@@ -131,8 +131,10 @@ static int edit_job(const struct cli_args *a,
 	owner = getpwnam(json_string_value(user) ?: "");
 	json_decref(user);
 	txn_end(&t); /* the file must not stay locked while ssh connects */
-	if (to && !a->dry_run && !check_destination(a, to, owner))
+	if (to && !a->dry_run && !check_destination(a, to, owner)) {
+		cli_blame("", "to");
 		return EXIT_REFUSED;
+	}
 	return CLI_TXN(&t, a, op(&t, a->v[0], keys, nkeys));
 }
 
@@ -285,10 +287,9 @@ int cli_backup_restore(const struct cli_args *a)
 	cli_job_clear(&j);
 	status = cli_txn_report(&t, a);
 	if (r.incomplete)
-		fprintf(stderr,
-			"holdfast: LUN %s is incomplete and offline: repeat this command to "
-			"complete it\n",
-			r.name);
+		cli_notice("LUN %s is incomplete and offline: repeat this command to "
+			   "complete it",
+			   r.name);
 	cli_job_end(&j);
 	return status;
 }

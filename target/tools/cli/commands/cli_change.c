@@ -56,23 +56,21 @@ int cli_txn_report(struct txn *t, const struct cli_args *a)
 	const char *path = t->shared ? t->name : t->changed->path;
 
 	if (t->changed->sync_errno)
-		fprintf(stderr, "holdfast: %s: a loss of power may bring the old file back: %s\n",
-			path, strerror(t->changed->sync_errno));
+		cli_notice("%s: a loss of power may bring the old file back: %s", path,
+			   strerror(t->changed->sync_errno));
 	cli_error_keep(&t->error);
 	if (t->result)
 		print_result(t, a);
 	cli_print_error(&t->error);
 	cli_print_error(&t->undo_error);
 	if (t->state == TXN_UNDONE)
-		fprintf(stderr, "holdfast: %s is again as it was before this command\n", path);
+		cli_notice("%s is again as it was before this command", path);
 	if (t->state == TXN_UNCONFIRMED && t->shared)
-		fprintf(stderr,
-			"holdfast: %s may have the change: check, and repeat this command\n", path);
+		cli_notice("%s may have the change: check, and repeat this command", path);
 	else if (t->state == TXN_UNCONFIRMED)
-		fprintf(stderr,
-			"holdfast: %s has the change, and 'holdfast reload' applies it if the "
-			"daemon has not done so yet\n",
-			path);
+		cli_notice("%s has the change, and 'holdfast reload' applies it if the "
+			   "daemon has not done so yet",
+			   path);
 	txn_end(t);
 	return kind == TXN_OK ? 0 : kind == TXN_BAD_ARGUMENT ? EXIT_USAGE : EXIT_REFUSED;
 }
@@ -160,10 +158,11 @@ static bool read_secrets(struct txn_key *keys, int nkeys)
 		if (!*k->value || !edit_is_secret(dot ? dot + 1 : k->name))
 			continue;
 		if (strcmp(k->value, "-") != 0) {
-			cli_fail(TXN_BAD_ARGUMENT,
-				 "other users can read a secret on the command line (expected %s=- "
-				 "and the secret on standard input)",
-				 k->name);
+			cli_fail_field(
+				TXN_BAD_ARGUMENT, k->name,
+				"other users can read a secret on the command line (expected %s=- "
+				"and the secret on standard input)",
+				k->name);
 			return false;
 		}
 		secrets[n++] = k;
@@ -210,10 +209,9 @@ int cli_clone(const struct cli_args *a, struct txn_clone *c)
 	cli_job_clear(&j);
 	status = cli_txn_report(&t, a);
 	if (c->incomplete) {
-		fprintf(stderr,
-			"holdfast: LUN %s is incomplete and offline: repeat this command to "
-			"complete it, or use 'holdfast lun delete'\n",
-			c->name);
+		cli_notice("LUN %s is incomplete and offline: repeat this command to "
+			   "complete it, or use 'holdfast lun delete'",
+			   c->name);
 	}
 	cli_job_end(&j);
 	return c->job_failed ? EXIT_REFUSED : status;
@@ -252,7 +250,7 @@ static int confirm_deletion(const char *name)
 {
 	char typed[256];
 
-	if (!isatty(STDIN_FILENO)) {
+	if (!cli_may_prompt()) {
 		cli_fail(TXN_NEEDS_FORCE, "'lun delete' destroys data: confirm it with --force, or "
 					  "use --dry-run to see the result");
 		return EXIT_USAGE;
@@ -387,10 +385,10 @@ static int parse_mapping(const struct cli_args *a, struct txn_mapping *m)
 			   text_bool(k->value, &readonly)) {
 			m->access = readonly ? TXN_READ_ONLY : TXN_READ_WRITE;
 		} else {
-			cli_fail(TXN_BAD_ARGUMENT,
-				 "unexpected argument '%s=%s' (expected lun=NUMBER and "
-				 "readonly=on|off, each at most once)",
-				 k->name, k->value);
+			cli_fail_field(TXN_BAD_ARGUMENT, k->name,
+				       "unexpected argument '%s=%s' (expected lun=NUMBER and "
+				       "readonly=on|off, each at most once)",
+				       k->name, k->value);
 			return EXIT_USAGE;
 		}
 	}
@@ -431,7 +429,8 @@ static int generate_secret(const struct cli_args *a)
 	struct txn t;
 
 	if (a->n > 1) {
-		cli_fail(TXN_BAD_ARGUMENT, "--generate takes no file (found '%s')", a->v[1]);
+		cli_fail_field(TXN_BAD_ARGUMENT, "--generate",
+			       "--generate takes no file (found '%s')", a->v[1]);
 		return EXIT_USAGE;
 	}
 	txn_secret_generate(secret);

@@ -42,8 +42,7 @@ static json_t *request(void *arg, json_t *rq)
 
 	if (json_is_string(warning) && !json_equal(warning, j->warning)) {
 		cli_job_clear(j);
-		(void)fprintf(stderr, "holdfast: WARNING: %s\n",
-			      cli_text(warning, CLI_TEXT, text, sizeof(text)));
+		cli_notice("WARNING: %s", cli_text(warning, CLI_TEXT, text, sizeof(text)));
 		json_decref(j->warning);
 		j->warning = json_incref(warning);
 	}
@@ -55,6 +54,7 @@ static bool show_progress(void *arg, const json_t *job, unsigned us)
 	struct cli_job *j = arg;
 
 	j->line.what = txn_string_is(job, "stage", "working") ? j->doing : "preparing";
+	j->line.job = json_get_int(job, "job");
 	cli_progress_show(&j->line, json_get_int(job, "done"), json_get_int(job, "total"));
 	if (!stopped_by)
 		usleep(us);
@@ -83,9 +83,9 @@ static bool report(struct cli_job *j, struct txn_error *e)
 	cli_print_error(e);
 	txn_error_free(e);
 	if (lost)
-		cli_print_lines("the outcome of the job is not known");
+		cli_notice("the outcome of the job is not known");
 	if ((lost || (kind && stopped_by)) && !j->args->dry_run)
-		cli_print_lines(j->unattended);
+		cli_notice("%s", j->unattended);
 	return !kind;
 }
 
@@ -111,6 +111,7 @@ void cli_job_end(struct cli_job *j)
 	json_decref(j->warning);
 	if (!stopped_by)
 		return;
+	cli_error_print_json(TXN_OK);
 	(void)fflush(stdout);
 	(void)raise(stopped_by);
 }

@@ -12,14 +12,15 @@
 #include "target/tools/cli/query/cli_show.h"
 #include "target/tools/cli/commands/cli_stream.h"
 #include "target/stream/copy.h"
+#include "target/tools/cli/terminal/cli_json.h"
+#include "target/tools/cli/terminal/cli_progress.h"
 
 /* Closes the copy, prints what the user must know, and returns the exit status. */
 static int finish(struct copy *c, bool good)
 {
 	copy_close(c);
 	if (c->resumed)
-		fprintf(stderr, "holdfast: completed the interrupted receive into %s\n",
-			c->path[COPY_FILE]);
+		cli_notice("completed the interrupted receive into %s", c->path[COPY_FILE]);
 	if (!good)
 		cli_fail(TXN_FAILED, "%s", c->error);
 	if (!good && c->hint)
@@ -79,9 +80,20 @@ static void show(const struct copy *c, const struct receive *r)
 	       r->stream.checksum ? "" : ", without a checksum");
 }
 
+static void show_progress(void *progress, uint64_t bytes)
+{
+	cli_progress_show(progress, bytes, 0);
+}
+
 int cli_snapshot_receive(const struct cli_args *a)
 {
-	struct receive r = { .in = STDIN_FILENO, .force = a->force, .dry_run = a->dry_run };
+	struct cli_progress progress = { .what = "receiving" };
+	struct receive r = { .in = STDIN_FILENO,
+			     .force = a->force,
+			     .dry_run = a->dry_run,
+			     /* In a pipeline, the sender has the terminal's line. */
+			     .progress = cli_json_mode() == CLI_JSON_LINES ? show_progress : NULL,
+			     .arg = &progress };
 	struct copy c;
 	int rc;
 

@@ -42,10 +42,11 @@ static bool take_key(const struct txn_key *k, enum init_platform *platform, cons
 	else if (!strcmp(k->name, "address") && !*address && is_address(k->value))
 		*address = k->value;
 	else
-		txn_fail(e, TXN_BAD_ARGUMENT,
-			 "unexpected argument '%.100s=%.100s' (expected platform=kvm|hyper-v and "
-			 "address=ADDRESS, each at most once)",
-			 k->name, k->value);
+		txn_fail_field(
+			e, TXN_BAD_ARGUMENT, k->name,
+			"unexpected argument '%.100s=%.100s' (expected platform=kvm|hyper-v and "
+			"address=ADDRESS, each at most once)",
+			k->name, k->value);
 	return !e->kind;
 }
 
@@ -64,8 +65,8 @@ static bool replace_wildcards(const json_t *logins, const char *address, struct 
 			if (strncmp(text, "0.0.0.0:", 8) != 0 && strncmp(text, "[::]:", 5) != 0)
 				continue;
 			if (!address)
-				return txn_fail(
-					e, TXN_BAD_ARGUMENT,
+				return txn_fail_field(
+					e, TXN_BAD_ARGUMENT, "address",
 					"a portal listens on all addresses (expected "
 					"address=ADDRESS, at which the host reaches this server)");
 			json_array_set_new(portals, k, with_port(address, strrchr(text, ':')));

@@ -16,6 +16,7 @@
 #include "target/base/snapshot_file.h"
 #include "target/tools/cli/query/cli_ask.h"
 #include "target/tools/cli/terminal/cli_error.h"
+#include "target/tools/cli/terminal/cli_json.h"
 #include "target/tools/cli/terminal/cli_progress.h"
 #include "target/tools/cli/query/cli_show.h"
 #include "target/tools/cli/commands/cli_snapshot.h"
@@ -90,7 +91,7 @@ static bool may_write(const char *file, bool force)
 		why = "exists; add --force to replace it";
 	else
 		return true;
-	cli_fail(TXN_EXISTS, "%s %s", file, why);
+	cli_fail_field(TXN_EXISTS, "file", "%s %s", file, why);
 	return false;
 }
 
@@ -274,7 +275,7 @@ int cli_snapshot_send(const struct cli_args *a)
 	json_t *rq, *result;
 
 	if (piped)
-		cli_error_avoid_stdout();
+		cli_json_avoid_stdout();
 	if (!name)
 		return 2;
 	if (piped && isatty(STDOUT_FILENO)) {
@@ -287,9 +288,9 @@ int cli_snapshot_send(const struct cli_args *a)
 	if (!strncmp(since, a->v[0], strlen(a->v[0])) && since[strlen(a->v[0])] == '@')
 		since += strlen(a->v[0]);
 	if (*since != '@' && strchr(since, '@')) {
-		cli_fail(TXN_BAD_ARGUMENT,
-			 "--since %s names another LUN (expected a snapshot of %s)", since,
-			 a->v[0]);
+		cli_fail_field(TXN_BAD_ARGUMENT, "--since",
+			       "--since %s names another LUN (expected a snapshot of %s)", since,
+			       a->v[0]);
 		return 2;
 	}
 	rq = json_pack("{s:s, s:s, s:s, s:s, s:b}", "cmd", "snapshot send", "lun", a->v[0],

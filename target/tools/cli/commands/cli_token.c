@@ -30,7 +30,7 @@ static int report(struct txn_error *e)
 	const enum txn_error_kind kind = e->kind;
 
 	if (kind)
-		cli_fail(kind, "%s", e->message);
+		cli_fail_field(kind, e->field, "%s", e->message);
 	if (e->advice)
 		cli_advise(e->advice);
 	txn_error_free(e);
@@ -155,7 +155,7 @@ static bool take_keys(struct api_token *t, const struct txn_key *keys, int n, st
 				return txn_fail(e, TXN_BAD_ARGUMENT, "%s is given twice",
 						keys[i].name);
 		if (!take_key(t, &keys[i], e))
-			return false;
+			return txn_blame(e, keys[i].name);
 	}
 	if (!*t->target || !*t->directory == !*t->pool)
 		return txn_fail(
@@ -240,9 +240,8 @@ static void show_created(const struct cli_args *a, json_t *token, const char *te
 				fingerprint);
 	}
 	if (!*fingerprint)
-		fputs("holdfast: warning: the API is off, because the configuration has no section "
-		      "'api'; see holdfast-api(8)\n",
-		      stderr);
+		cli_notice("warning: the API is off, because the configuration has no section "
+			   "'api'; see holdfast-api(8)");
 }
 
 /* A directory that holds the disks of others is an easy mistake. */
@@ -259,11 +258,10 @@ static void warn_of_disks(const struct cli_args *a, const struct api_token *t)
 		if (api_token_store(t, lun) && !n++)
 			first = json_string_value(cli_at(lun, "name"));
 	if (first)
-		fprintf(stderr,
-			"holdfast: warning: the token can overwrite or delete %u existing LUN%s "
-			"%s; "
-			"revoke it if that is a mistake\n",
-			n, n == 1 ? "," : "s, such as", first);
+		cli_notice("warning: the token can overwrite or delete %u existing LUN%s "
+			   "%s; "
+			   "revoke it if that is a mistake",
+			   n, n == 1 ? "," : "s, such as", first);
 	json_decref(answer);
 	json_decref(rq);
 }
@@ -323,10 +321,9 @@ static void show_tokens(json_t *tokens)
 	fflush(stdout);
 	json_array_foreach(tokens, i, token)
 		if (!json_is_true(cli_at(token, "usable")))
-			fprintf(stderr,
-				"holdfast: warning: the API refuses the token '%s', because its "
-				"file is damaged or from a later version: revoke it\n",
-				json_string_value(cli_at(token, "name")));
+			cli_notice("warning: the API refuses the token '%s', because its "
+				   "file is damaged or from a later version: revoke it",
+				   json_string_value(cli_at(token, "name")));
 }
 
 int cli_token_list(const struct cli_args *a)

@@ -1,26 +1,86 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/tools/cli/terminal/cli_error.h"
 
+#include <limits.h>
 #include <stdarg.h>
 #include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
 
 #include "target/base/json.h"
+#include "target/tools/cli/terminal/cli_json.h"
 
 static struct txn_error kept;
-static enum { TO_STDOUT, TO_STDERR, ATTACHED } destination;
+static bool printed; /* as JSON, alone or in a result */
 
-void cli_fail(enum txn_error_kind kind, const char *fmt, ...)
+/* Prints the message. The caller frees it. */
+__attribute__((format(printf, 1, 0))) static char *print_message(const char *fmt, va_list ap)
+{
+	char *text;
+
+	if (vasprintf(&text, fmt, ap) < 0)
+		abort();
+	fprintf(stderr, "holdfast: %s\n", text);
+	return text;
+}
+
+void cli_fail_field(enum txn_error_kind kind, const char *field, const char *fmt, ...)
 {
 	char *text;
 	va_list ap;
 
 	va_start(ap, fmt);
-	if (vasprintf(&text, fmt, ap) < 0)
-		abort();
+	text = print_message(fmt, ap);
 	va_end(ap);
-	fprintf(stderr, "holdfast: %s\n", text);
-	txn_fail(&kept, kind, "%s", text);
+	txn_fail_field(&kept, kind, field, "%s", text);
 	free(text);
+}
+
+void cli_notice(const char *fmt, ...)
+{
+	char *text;
+	va_list ap;
+
+	va_start(ap, fmt);
+	text = print_message(fmt, ap);
+	va_end(ap);
+	cli_json_event("notice", json_text(text));
+	free(text);
+}
+
+void cli_blame(const char *prefix, const char *name)
+{
+	char field[sizeof(kept.field)];
+
+	(void)snprintf(field, sizeof(field), "%s%s", prefix, name);
+	txn_blame(&kept, field);
+}
+
+void cli_keep_getopt_error(char *const *argv, const char *letters)
+{
+	const bool bad_letter = optopt && optopt <= UCHAR_MAX && !strchr(letters, optopt);
+	const char *word = argv[optind - 1];
+	char name[sizeof(kept.field)];
+
+	/* Inside a group of letters, optind has not advanced yet. */
+	if (bad_letter)
+		(void)snprintf(name, sizeof(name), "-%c", optopt);
+	else
+		(void)snprintf(name, sizeof(name), "%.*s", (int)strcspn(word, "="), word);
+	txn_fail_field(&kept, TXN_BAD_ARGUMENT, name, "the option %s %s", name,
+		       !optopt		   ? "is unknown or ambiguous"
+		       : bad_letter	   ? "is unknown"
+		       : strchr(word, '=') ? "takes no value"
+					   : "needs a value");
+}
+
+bool cli_take_json(const char *value)
+{
+	if (cli_json_select(value))
+		return true;
+	cli_fail_field(TXN_BAD_ARGUMENT, "--json",
+		       "--json: '%s' is not valid (expected lines, or no value)", value);
+	return false;
 }
 
 void cli_advise(const char *text)
@@ -36,6 +96,7 @@ void cli_error_keep(const struct txn_error *e)
 		return;
 	txn_fail_advice(&kept, e->kind, e->advice, "%s", e->message);
 	kept.details = json_incref(e->details);
+	txn_blame(&kept, e->field);
 }
 
 void cli_error_clear(void)
@@ -43,31 +104,29 @@ void cli_error_clear(void)
 	txn_error_free(&kept);
 }
 
-void cli_error_attach(json_t *result)
+static json_t *error_json(void)
 {
-	if (!kept.kind)
-		return;
-	json_object_update_new(result, txn_error_json(&kept));
-	destination = ATTACHED;
+	json_t *o = txn_error_json(&kept);
+
+	json_object_set_new(json_object_get(o, "error"), "field",
+			    json_text(*kept.field ? kept.field : NULL));
+	printed = true;
+	return o;
 }
 
-void cli_error_avoid_stdout(void)
+void cli_error_attach(json_t *result)
 {
-	destination = TO_STDERR;
+	if (kept.kind)
+		json_object_update_new(result, error_json());
 }
 
 void cli_error_print_json(enum txn_error_kind kind)
 {
-	json_t *error;
-	char *line;
-
-	if (destination == ATTACHED)
+	if (printed || !cli_json_mode() || (!kind && !kept.kind))
 		return;
-	txn_fail(&kept, kind, "%s; standard error says why",
-		 kind == TXN_BAD_ARGUMENT ? "the command line is invalid" : "the command failed");
-	error = txn_error_json(&kept);
-	line = json_line(error, 0);
-	fprintf(destination == TO_STDERR ? stderr : stdout, "%s\n", line ?: "");
-	free(line);
-	json_decref(error);
+	if (!kept.kind)
+		txn_fail(&kept, kind, "%s; standard error says why",
+			 kind == TXN_BAD_ARGUMENT ? "the command line is invalid"
+						  : "the command failed");
+	cli_json_line(error_json());
 }

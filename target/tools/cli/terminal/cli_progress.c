@@ -7,6 +7,7 @@
 
 #include "target/base/deadline.h"
 #include "target/base/size_text.h"
+#include "target/tools/cli/terminal/cli_json.h"
 
 enum { TERMINAL_MS = 250, LOG_MS = 60000 };
 
@@ -18,6 +19,14 @@ void cli_progress_show(struct cli_progress *p, uint64_t done, uint64_t total)
 
 	if (now < p->next_ms)
 		return;
+	if (cli_json_mode() == CLI_JSON_LINES) {
+		p->next_ms = now + TERMINAL_MS;
+		cli_json_event("progress",
+			       json_pack("{s:s, s:I, s:I, s:o?}", "text", p->what, "done",
+					 (json_int_t)done, "total", (json_int_t)total, "job",
+					 p->job ? json_integer((json_int_t)p->job) : NULL));
+		return;
+	}
 	p->next_ms = now + (terminal ? TERMINAL_MS : LOG_MS);
 	if (first) /* a short command shows nothing */
 		return;

@@ -12,11 +12,17 @@
 
 #include "target/base/utf8.h"
 #include "target/tools/cli/terminal/cli_error.h"
+#include "target/tools/cli/terminal/cli_json.h"
 #include "target/tools/txn/ops.h"
 
 enum { SECRET_FILE_MAX = 4096 /* bytes; a secret has 255 at most */ };
 
 /* ---- a terminal ------------------------------------------------------------------------------ */
+
+bool cli_may_prompt(void)
+{
+	return !cli_json_mode() && isatty(0);
+}
 
 static volatile sig_atomic_t stopped;
 
@@ -113,6 +119,11 @@ static char *read_lines(const char *file, const char *what, unsigned lines)
 	bool empty;
 	ssize_t n;
 
+	if (!name && isatty(0) && !cli_may_prompt()) {
+		cli_fail(TXN_BAD_ARGUMENT,
+			 "--json asks no questions (expected the secret from a pipe or a file)");
+		return NULL;
+	}
 	n = !name && isatty(0) ? ask(what, buf, sizeof(buf)) : read_file(name, buf, sizeof(buf));
 	if (n >= 0)
 		text = utf8_read(buf, (size_t)n, &len, &why);
@@ -155,8 +166,10 @@ bool cli_prompt_values(struct txn_key *const *keys, unsigned n)
 	for (unsigned i = 0; i < n;) {
 		char *text = read_lines(NULL, keys[i]->name, lines), *rest = values + used;
 
-		if (!text)
+		if (!text) {
+			cli_blame("", lines == 1 ? keys[i]->name : "");
 			return false;
+		}
 		used += (size_t)snprintf(rest, sizeof(values) - used, "%s", text) + 1;
 		explicit_bzero(text, strlen(text));
 		free(text);
