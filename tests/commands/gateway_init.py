@@ -57,6 +57,11 @@ class Init(ClusterTest):
         self.assertEqual(table.exists() and table.read_text(), before)
         return done.err
 
+    def test_json_says_whether_the_cluster_is_new(self):
+        created, joined = (gateway.init(*NEW, "--json").json()["cluster"] for gateway in self.new[:2])
+        self.assertIn(DATA, created["text"])
+        self.assertEqual((created["joined"], joined), (False, {"name": "hv", "joined": True, "text": None}))
+
     def test_a_host_logs_in_to_each_gateway_with_its_script(self):
         first, second, third = self.new
         self.assertIn("Created cluster hv", self.succeeds(first, *NEW))
