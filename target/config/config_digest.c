@@ -19,23 +19,18 @@ static const struct schema *whole_file(void)
 	return &config_schema;
 }
 
-/* `only` and `except` name keys, between spaces. All other keys are compared. */
 static const struct class_rules {
 	const char *noun;
 	unsigned cell, ncells;
 	const struct schema *(*schema)(void);
-	const char *only, *except;
+	enum schema_compare keys;
 } classes[CLASSES] = {
-	[ACCESS] = { "target", 0, 8, config_target_schema, .only = " hosts initiators networks " },
-	[TARGET] = { "target", 8, 6, config_target_schema,
-		     .except = " hosts initiators networks luns " },
+	[ACCESS] = { "target", 0, 8, config_target_schema, COMPARE_ACCESS },
+	[TARGET] = { "target", 8, 6, config_target_schema },
 	[HOST] = { "host", 14, 8, config_host_schema },
-	/* The first two may differ, and lun_fingerprint.h has the others. */
-	[LUN] = { "LUN", 22, 14, config_lun_schema,
-		  .except = " ceph_conf user pool namespace image block_size naa serial t10_id lun "
-			    "copy_offload " },
+	[LUN] = { "LUN", 22, 14, config_lun_schema },
 	[BACKUP] = { "backup job", 36, 4, config_backup_schema },
-	[DISCOVERY] = { "the file", 40, 1, whole_file, .only = " discovery_auth " },
+	[DISCOVERY] = { "the file", 40, 1, whole_file, COMPARE_GLOBAL },
 };
 
 struct digest_object {
@@ -134,12 +129,21 @@ static uint64_t number_at(const void *at, size_t width)
 	}
 }
 
+static enum schema_compare comparison(const struct schema_key *k, const char *section)
+{
+	if (k->compare != COMPARE_IF_SET)
+		return k->compare;
+	for (size_t i = 0; i < k->width; i++)
+		if (section[k->offset + i])
+			return COMPARE_VALUE;
+	return COMPARE_NEVER;
+}
+
 static uint64_t hash_value(uint64_t h, const struct schema_key *k, const void *section)
 {
 	const char *at;
 
-	/* snapshots.dir has data_dir in front, and Ceph's snapshots are in no directory. */
-	if (k->offset == SCHEMA_NOWHERE || !strcmp(k->name, "dir"))
+	if (k->offset == SCHEMA_NOWHERE || comparison(k, section) == COMPARE_NEVER)
 		return 0;
 	at = (const char *)section + k->offset;
 	h = hash_text(h, k->name);
@@ -184,14 +188,6 @@ static uint64_t hash_grants(uint64_t h, const struct config *c, const struct con
 
 /* ---- the digest ------------------------------------------------------------------------------ */
 
-static bool is_compared(const struct class_rules *c, const struct schema_key *k)
-{
-	char word[64];
-
-	snprintf(word, sizeof(word), " %s ", k->name);
-	return c->only ? strstr(c->only, word) != NULL : !c->except || !strstr(c->except, word);
-}
-
 static void cell_add(struct digest_cell *to, const struct digest_cell *c, bool subtract)
 {
 	for (unsigned i = 0; i < DIGEST_SUMS; i++)
@@ -213,7 +209,7 @@ static void object_add(struct config_digest *d, enum class class, const char *pa
 	for (const struct schema_key *k = s->keys; k < s->keys + s->nkeys; k++) {
 		uint32_t v;
 
-		if (!is_compared(c, k))
+		if (comparison(k, section) != c->keys)
 			continue;
 		v = nonzero(class == ACCESS && !strcmp(k->name, "hosts")
 				    ? hash_grants(h, d->cfg, section)
@@ -271,16 +267,6 @@ static void objects_add(struct config_digest *d)
 	object_add(d, DISCOVERY, NULL, "", c);
 }
 
-static uint32_t schema_id(void)
-{
-	uint64_t h = 0;
-
-	for (unsigned i = 0; config_schema_section(i); i++)
-		for (unsigned k = 0; k < config_schema_section(i)->nkeys; k++)
-			h = hash_text(h, config_schema_section(i)->keys[k].name);
-	return nonzero(h);
-}
-
 enum { HEAD_LEN = 3 + DIGITS, TEXT_LEN = HEAD_LEN + DIGEST_CELLS * DIGEST_SUMS * DIGITS };
 _Static_assert((int)TEXT_LEN < (int)DIGEST_TEXT_MAX, "the text fits");
 
@@ -294,7 +280,7 @@ struct config_digest *config_digest_new(const struct config *cfg)
 	d->cfg = config_share(cfg);
 	d->objects = must_alloc(n, sizeof(*d->objects));
 	objects_add(d);
-	n = (size_t)snprintf(d->text, sizeof(d->text), "1 %06x ", schema_id());
+	n = (size_t)snprintf(d->text, sizeof(d->text), "1 9dcf1b ");
 	for (unsigned i = 0; i < DIGEST_CELLS; i++)
 		for (unsigned k = 0; k < DIGEST_SUMS; k++)
 			n += (size_t)snprintf(d->text + n, sizeof(d->text) - n, "%06x",

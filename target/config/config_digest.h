@@ -13,8 +13,8 @@
  * A secret enters V through PBKDF2, salted with the names of the cluster and the object. So a guess
  * costs more than one against a recorded CHAP login, and with 24 bits it cannot be confirmed.
  *
- * Format 1 of the text: "1 SCHEMA SUMS". SCHEMA is a hash of the names of all keys, and SUMS are
- * the sums of all cells; each is 6 hex digits.
+ * Format 1 of the text: "1 9dcf1b SUMS", with 6 hex digits for each sum of each cell. 0.4.0 expects
+ * the second word, which is a hash of its keys' names. Later keys have COMPARE_IF_SET.
  */
 #ifndef TARGET_CONFIG_DIGEST_H
 #define TARGET_CONFIG_DIGEST_H
@@ -39,7 +39,7 @@ struct config_digest {
 /* Aborts without memory. */
 struct config_digest *config_digest_new(const struct config *cfg);
 void config_digest_free(struct config_digest *d); /* d may be NULL */
-/* Reads the text of another gateway. False: it has another format, or other keys than d. */
+/* Reads the text of another gateway. False: it has another format. */
 bool config_digest_parse(const struct config_digest *d, const char *text,
 			 struct digest_cell cells[DIGEST_CELLS]);
 

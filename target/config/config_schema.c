@@ -97,12 +97,13 @@ static void set_data_digest(void *section, unsigned value)
 /* clang-format off */
 #define RATE_KEYS(s, m)									\
 	{ "iops", SCHEMA_INT, .live = true, FIELD(s, m.iops), .min = 10,		\
-	  .max = 100000000, .deftext = "no limit",					\
+	  .max = 100000000, .deftext = "no limit", .restore = RESTORE_ALWAYS,		\
 	  .doc = "The most reads and writes a second, of any size." },			\
 	{ "bandwidth", SCHEMA_SIZE, .live = true, FIELD(s, m.bandwidth), .min = MI,	\
-	  .max = TI, .deftext = "no limit",						\
+	  .max = TI, .deftext = "no limit", .restore = RESTORE_ALWAYS,			\
 	  .doc = "The most bytes read and written a second." },				\
 	{ "burst", SCHEMA_INT, .live = true, FIELD(s, m.burst), .max = 86400, .def = "0",\
+	  .restore = RESTORE_ALWAYS,							\
 	  .doc = "Seconds: what was not used of the limits in this time may be used later." }
 /* clang-format on */
 
@@ -146,26 +147,31 @@ static const struct schema schema_auth = {
 
 static const struct schema_key keys_snapshots[] = {
 	{ "every", SCHEMA_SECONDS, FIELD(config_snapshots, every), .min = 1, .max = 52 * 604800,
-	  .deftext = "no schedule", .doc = "The interval between scheduled snapshots." },
+	  .deftext = "no schedule", .restore = RESTORE_SAME_NAME,
+	  .doc = "The interval between scheduled snapshots." },
 	{ "keep", SCHEMA_INT, FIELD(config_snapshots, keep), .min = 1, .max = 200, .def = "24",
-	  .doc = "How many scheduled snapshots are kept." },
+	  .restore = RESTORE_SAME_NAME, .doc = "How many scheduled snapshots are kept." },
 	{ "group", SCHEMA_STRING, FIELD(config_snapshots, group), .min = 1, .max = LU_NAME_MAX,
 	  .check = text_is_name,
 	  .expect = "letters, digits, '.', '_' and '-', first a letter or digit", .deftext = "none",
+	  .restore = RESTORE_SAME_NAME,
 	  .doc = "LUNs of one group get their scheduled snapshots at the same instant." },
 	{ "dir", SCHEMA_STRING, FIELD(config_snapshots, dir), .min = 1, .max = 512,
 	  .expect = "a path", .deftext = "beside the file, or in data_dir",
-	  .doc = "The directory for the snapshots." },
+	  .compare = COMPARE_NEVER, .doc = "The directory for the snapshots." },
 	{ "reserve", SCHEMA_INT, FIELD(config_snapshots, reserve), .max = 90, .def = "10",
+	  .restore = RESTORE_FILE,
 	  .doc = "The percentage of the file system that snapshots leave free." },
 	COMMAND_KEY(before, "A command that runs before the instant."),
 	COMMAND_KEY(after, "A command that runs after the instant."),
 	COMMAND_KEY(create, "A command that creates the snapshot while writes are paused."),
 	COMMAND_KEY(delete, "A command that deletes such a snapshot."),
 	{ "timeout", SCHEMA_SECONDS, FIELD(config_snapshots, timeout), .min = 1, .max = 3600,
-	  .def = "1m", .doc = "The time limit of the commands before, after and delete." },
+	  .def = "1m", .restore = RESTORE_SAME_NAME,
+	  .doc = "The time limit of the commands before, after and delete." },
 	{ "max_pause", SCHEMA_SECONDS, FIELD(config_snapshots, max_pause), .min = 1, .max = 20,
-	  .def = "5s", .doc = "How long writes may be paused for create, or for Ceph." },
+	  .def = "5s", .restore = RESTORE_SAME_NAME,
+	  .doc = "How long writes may be paused for create, or for Ceph." },
 };
 /* clang-format on */
 static const struct schema schema_snapshots = { .title = "SNAPSHOTS",
@@ -176,98 +182,110 @@ static const struct schema schema_snapshots = { .title = "SNAPSHOTS",
 /* clang-format off */
 static const struct schema_key keys_lun[] = {
 	{ "lun", SCHEMA_INT, .required = true, FIELD(config_lun, lun), .max = LUN_MAX,
+	  .restore = RESTORE_REPLACED, .compare = COMPARE_NEVER,
 	  .doc = "The logical unit number within the target." },
 	{ "name", SCHEMA_STRING, .required = true, FIELD(config_lun, name), .min = 1,
-	  .max = LU_NAME_MAX,
-	  .check = text_is_name,
+	  .max = LU_NAME_MAX, .check = text_is_name,
 	  .expect = "letters, digits, '.', '_' and '-', first a letter or digit",
-	  .doc = "Its name, unique in the file." },
+	  .restore = RESTORE_REPLACED, .doc = "Its name, unique in the file." },
 	{ "type", SCHEMA_WORD, FIELD(config_lun, type), .words = words_lun_type, .def = "data",
+	  .clone = CLONE_FIXED, .restore = RESTORE_REPLACED,
 	  .doc = "data, or witness for a cluster's quorum disk." },
 	{ "backend", SCHEMA_STRING, FIELD(config_lun, backend), .min = 1, .max = 16,
-	  .words = words_backend,
-	  .def = "file", .doc = "Where the data is." },
+	  .words = words_backend, .def = "file", .clone = CLONE_FIXED, .restore = RESTORE_REPLACED,
+	  .doc = "Where the data is." },
 	{ "path", SCHEMA_STRING, FIELD(config_lun, path), .min = 1, .max = 4095, .expect = "a path",
+	  .clone = CLONE_FIXED, .restore = RESTORE_REPLACED,
 	  .doc = "The file or block device of the file backend." },
 	{ "handler", SCHEMA_STRING, FIELD(config_lun, handler), .min = 1, .max = 32,
-	  .words = words_handler,
+	  .words = words_handler, .clone = CLONE_FIXED,
 	  .doc = "The plugin of tcmu-runner that has the data." },
 	{ "config", SCHEMA_STRING, FIELD(config_lun, config), .min = 1, .max = 4095,
-	  .expect = "a path", .doc = "What the plugin is to open." },
+	  .expect = "a path", .clone = CLONE_FIXED, .doc = "What the plugin is to open." },
 	{ "backing_dir", SCHEMA_STRING, FIELD(config_lun, backing_dir), .min = 1, .max = 4095,
 	  .expect = "a path",
 	  .doc = "Where backing files of a qcow2 image may be, besides the image's directory." },
 	{ "pool", SCHEMA_STRING, FIELD(config_lun, pool), .min = 1, .max = 255,
-	  .check = text_is_ceph_name, .expect = "a name", .deftext = "rbd",
+	  .check = text_is_ceph_name, .expect = "a name", .deftext = "rbd", .clone = CLONE_INHERIT,
+	  .restore = RESTORE_IMAGE, .compare = COMPARE_NEVER,
 	  .doc = "The pool of the rbd backend's image." },
 	{ "namespace", SCHEMA_STRING, FIELD(config_lun, rbd_namespace), .min = 1, .max = 255,
-	  .check = text_is_ceph_name, .expect = "a name", .deftext = "none",
+	  .check = text_is_ceph_name, .expect = "a name", .deftext = "none", .clone = CLONE_INHERIT,
+	  .restore = RESTORE_IMAGE, .compare = COMPARE_NEVER,
 	  .doc = "The namespace of the image in its pool." },
 	{ "image", SCHEMA_STRING, FIELD(config_lun, image), .min = 1, .max = 255,
-	  .check = text_is_ceph_name, .expect = "a name",
+	  .check = text_is_ceph_name, .expect = "a name", .clone = CLONE_FIXED,
+	  .restore = RESTORE_REPLACED, .compare = COMPARE_NEVER,
 	  .doc = "The image of the rbd backend." },
 	{ "ceph_conf", SCHEMA_STRING, FIELD(config_lun, ceph_conf), .min = 1, .max = 4095,
-	  .expect = "a path", .deftext = "/etc/ceph/ceph.conf",
+	  .expect = "a path", .deftext = "/etc/ceph/ceph.conf", .clone = CLONE_INHERIT,
+	  .compare = COMPARE_NEVER,
 	  .doc = "The cluster's ceph.conf, which names its monitors and the keyring." },
 	{ "user", SCHEMA_STRING, FIELD(config_lun, user), .min = 1, .max = 255,
 	  .check = text_is_ceph_user, .expect = "a name", .deftext = "admin",
+	  .clone = CLONE_INHERIT, .restore = RESTORE_IMAGE, .compare = COMPARE_NEVER,
 	  .doc = "The Ceph user, without client." },
 	{ "size", SCHEMA_SIZE, .live = true, FIELD(config_lun, size), .min = 4 * KI,
-	  .max = 8192 * TI,
-	  .deftext = "the size of the backing store", .doc = "How large the disk is." },
+	  .max = 8192 * TI, .deftext = "the size of the backing store", .clone = CLONE_FIXED,
+	  .restore = RESTORE_REPLACED, .doc = "How large the disk is." },
 	{ "format", SCHEMA_WORD, FIELD(config_lun, raw), .words = words_format,
 	  .deftext = "raw, with a warning if the file is an image of another format",
+	  .clone = CLONE_FIXED, .restore = RESTORE_REPLACED,
 	  .doc = "That the file is the disk, byte by byte, whatever it looks like." },
 	{ "engine", SCHEMA_WORD, FIELD(config_lun, engine), .words = words_engine, .def = "auto",
-	  .doc = "How the kernel is asked for file I/O." },
+	  .restore = RESTORE_FILE, .doc = "How the kernel is asked for file I/O." },
 	{ "direct", SCHEMA_WORD, FIELD(config_lun, direct), .words = words_direct,
-	  .is_switch = true, .def = "auto",
+	  .is_switch = true, .def = "auto", .restore = RESTORE_FILE,
 	  .doc = "Bypass the page cache (O_DIRECT); auto: if that suits the backing store." },
 	{ "write_cache", SCHEMA_BOOL, FIELD(config_lun, write_cache), .def = "on",
-	  .deftext = "on for data, off for a witness",
+	  .deftext = "on for data, off for a witness", .restore = RESTORE_ALWAYS,
 	  .doc = "WCE at start: a write may be answered before it is durable." },
 	{ "block_size", SCHEMA_WORD, FIELD(config_lun, block_size), .words = words_block_size,
-	  .def = "512",
+	  .def = "512", .clone = CLONE_INHERIT, .restore = RESTORE_ALWAYS, .compare = COMPARE_NEVER,
 	  .doc = "Bytes in a logical block." },
 	{ "physical_block_size", SCHEMA_SIZE, FIELD(config_lun, physical_block_size), .min = 512,
-	  .max = 64 * KI,
-	  .def = "4096", .doc = "Bytes in a physical block, as initiators are told." },
+	  .max = 64 * KI, .def = "4096", .clone = CLONE_INHERIT, .restore = RESTORE_ALWAYS,
+	  .doc = "Bytes in a physical block, as initiators are told." },
 	{ "readonly", SCHEMA_BOOL, FIELD(config_lun, readonly), .def = "off",
-	  .doc = "Refuse every write." },
+	  .restore = RESTORE_ALWAYS, .doc = "Refuse every write." },
 	{ "uuid", SCHEMA_UUID, FIELD(config_lun, uuid),
-	  .deftext = "a random UUID, stored in state_dir",
+	  .deftext = "a random UUID, stored in state_dir", .restore = RESTORE_REPLACED,
 	  .doc = "The identity that initiators see, in place of a random one (state/identity.h)." },
 	{ "naa", SCHEMA_CHARS, FIELD(config_lun, naa), .min = 16, .max = 2 * LU_NAA_LEN,
 	  .check = text_is_naa,
 	  .expect = "32 hex digits that begin with 6, or 16 that begin with 2, 3 or 5",
-	  .deftext = "derived from uuid",
+	  .deftext = "derived from uuid", .restore = RESTORE_SAME_NAME, .compare = COMPARE_NEVER,
 	  .doc = "The NAA designator of another target, to keep it." },
 	{ "serial", SCHEMA_CHARS, FIELD(config_lun, serial), .min = 1, .max = LU_SERIAL_MAX,
 	  .check = text_is_ascii, .expect = "ASCII", .deftext = "derived from uuid",
+	  .restore = RESTORE_SAME_NAME, .compare = COMPARE_NEVER,
 	  .doc = "The unit serial number of another target, to keep it." },
 	{ "t10_id", SCHEMA_CHARS, FIELD(config_lun, t10_id), .min = 1, .max = LU_T10_ID_MAX,
 	  .check = text_is_ascii, .expect = "ASCII", .deftext = "the serial",
+	  .restore = RESTORE_SAME_NAME, .compare = COMPARE_NEVER,
 	  .doc = "What follows the vendor in the T10 designator." },
 	{ "vendor", SCHEMA_CHARS, FIELD(config_lun, vendor), .min = 1, .max = LU_VENDOR_LEN,
 	  .check = text_is_ascii, .expect = "ASCII", .deftext = "HOLDFAST",
-	  .doc = "The vendor INQUIRY names." },
+	  .restore = RESTORE_ALWAYS, .doc = "The vendor INQUIRY names." },
 	{ "product", SCHEMA_CHARS, FIELD(config_lun, product), .min = 1, .max = LU_PRODUCT_LEN,
 	  .check = text_is_ascii, .expect = "ASCII",
-	  .deftext = "VIRTUAL-DISK, WITNESS for a witness",
+	  .deftext = "VIRTUAL-DISK, WITNESS for a witness", .restore = RESTORE_ALWAYS,
 	  .doc = "The product INQUIRY names." },
 	{ "reserve6", SCHEMA_BOOL, FIELD(config_lun, reserve6), .def = "on",
-	  .deftext = "on for data, off for a witness",
+	  .deftext = "on for data, off for a witness", .restore = RESTORE_ALWAYS,
 	  .doc = "Support RESERVE and RELEASE, the older kind of reservations." },
 	{ "copy_offload", SCHEMA_BOOL, .live = true, FIELD(config_lun, copy_offload), .def = "on",
-	  .deftext = "on; off for a witness, an optical or a zoned disk",
+	  .deftext = "on; off for a witness, an optical or a zoned disk", .restore = RESTORE_ALWAYS,
+	  .compare = COMPARE_NEVER,
 	  .doc = "Support ODX and EXTENDED COPY, as a source and as a destination." },
 	{ "preallocate", SCHEMA_BOOL, FIELD(config_lun, preallocate), .def = "off",
-	  .deftext = "off for data, on for a witness",
+	  .deftext = "off for data, on for a witness", .restore = RESTORE_FILE,
 	  .doc = "Allocate every block when the file is created, instead of a sparse file." },
 	{ "online", SCHEMA_BOOL, FIELD(config_lun, online), .def = "on",
+	  .restore = RESTORE_REPLACED,
 	  .doc = "Off: the disk is closed, and hosts are told that it is not ready." },
 	{ "on_full", SCHEMA_WORD, FIELD(config_lun, on_full), .words = words_on_full,
-	  .def = "error",
+	  .def = "error", .restore = RESTORE_FILE,
 	  .doc = "What hosts get for a write when the file system is full: an error, "
 		 "or they wait." },
 	RATE_KEYS(config_lun, rate),
@@ -276,13 +294,14 @@ static const struct schema_key keys_lun[] = {
 	  .doc = "The schedule and the location of its snapshots." },
 	{ "origin", SCHEMA_STRING, .live = true, FIELD(config_lun, origin), .min = 1,
 	  .max = LU_NAME_MAX, .check = text_is_name, .expect = "the name of a LUN",
-	  .deftext = "none", .doc = "The LUN of which it is a clone." },
+	  .deftext = "none", .clone = CLONE_FIXED, .restore = RESTORE_SAME_NAME,
+	  .doc = "The LUN of which it is a clone." },
 	{ "cloning", SCHEMA_STRING, FIELD(config_lun, cloning), .min = 1, .max = 16,
 	  .check = text_is_name, .expect = "the id of a snapshot", .deftext = "none",
-	  .doc = "Marks a clone whose data is not complete yet." },
-	{ "pr_retain", SCHEMA_WORD, .live = true,
-	  FIELD(config_lun, pr_retain), .words = words_pr_retain,
-	  .deftext = "the top-level pr_retain", .doc = "The same for this LUN." },
+	  .clone = CLONE_FIXED, .doc = "Marks a clone whose data is not complete yet." },
+	{ "pr_retain", SCHEMA_WORD, .live = true, FIELD(config_lun, pr_retain),
+	  .words = words_pr_retain, .deftext = "the top-level pr_retain", .restore = RESTORE_ALWAYS,
+	  .doc = "The same for this LUN." },
 	{ "filters", SCHEMA_STRING, FIELD(config_lun, filters), .min = 1, .max = 1023,
 	  .expect = "filters such as delay:ms=50|log", .deftext = "none",
 	  .doc = "Filters between the LUN and its backend: faults and delays for tests." },
@@ -389,23 +408,22 @@ static const struct schema_key keys_target[] = {
 	{ "hosts", SCHEMA_LIST, FIELD(config_target, hosts),
 	  .count = offsetof(struct config_target, nhosts), .min = 1, .max = 4096,
 	  .sub = &schema_grant, .expect = "names of hosts or groups, or mappings",
-	  .deftext = "none (only the initiators key applies)",
+	  .deftext = "none (only the initiators key applies)", .compare = COMPARE_ACCESS,
 	  .doc = "Who may log in." },
 	{ "initiators", SCHEMA_STRINGS, FIELD(config_target, initiators),
-	  .count = offsetof(struct config_target, ninitiators),
-	  .min = 1, .max = 1024, .check = text_is_pattern,
-	  .expect = "initiator names or shell patterns in lower case",
-	  .deftext = "any initiator, or none if hosts is set",
+	  .count = offsetof(struct config_target, ninitiators), .min = 1, .max = 1024,
+	  .check = text_is_pattern, .expect = "initiator names or shell patterns in lower case",
+	  .deftext = "any initiator, or none if hosts is set", .compare = COMPARE_ACCESS,
 	  .doc = "Which initiators may log in." },
 	{ "networks", SCHEMA_LIST, FIELD(config_target, networks),
 	  .count = offsetof(struct config_target, nnetworks), .min = 1, .max = 256,
-	  .sub = &schema_network, .expect = EXPECT_NETWORKS,
-	  .deftext = "any address", .doc = "From where hosts may log in." },
+	  .sub = &schema_network, .expect = EXPECT_NETWORKS, .deftext = "any address",
+	  .compare = COMPARE_ACCESS, .doc = "From where hosts may log in." },
 	{ "auth", SCHEMA_MAP, FIELD(config_target, auth), .sub = &schema_auth, .deftext = "none",
 	  .doc = "How initiators authenticate." },
 	{ "luns", SCHEMA_LIST, FIELD(config_target, luns),
-	  .count = offsetof(struct config_target, nluns),
-	  .max = LUN_MAX + 1, .sub = &schema_lun, .deftext = "none", .doc = "The disks." },
+	  .count = offsetof(struct config_target, nluns), .max = LUN_MAX + 1, .sub = &schema_lun,
+	  .deftext = "none", .compare = COMPARE_NEVER, .doc = "The disks." },
 };
 /* clang-format on */
 /* clang-format off */
@@ -676,7 +694,7 @@ static const struct schema_key keys_config[] = {
 	  .deftext = "the defaults of its keys",
 	  .doc = "What is offered in login negotiation." },
 	{ "discovery_auth", SCHEMA_MAP, FIELD(config, discovery_auth), .sub = &schema_auth,
-	  .deftext = "none",
+	  .deftext = "none", .compare = COMPARE_GLOBAL,
 	  .doc = "How initiators authenticate to discover." },
 	{ "limits", SCHEMA_MAP, FIELD(config, limits), .sub = &schema_limits,
 	  .deftext = "the defaults of its keys",
@@ -764,22 +782,25 @@ const struct schema_key *schema_find(const struct schema *s, const char *name)
 	return schema_find_n(s, name, strlen(name));
 }
 
-const char *config_schema_doc(const char *path)
+const struct schema_key *schema_at_path(const struct schema *s, const char *path)
 {
-	const struct schema *s = &config_schema;
-
 	for (;;) {
 		const char *dot = strchrnul(path, '.');
 		const struct schema_key *k =
 			s ? schema_find_n(s, path, (size_t)(dot - path)) : NULL;
 
-		if (!k)
-			return NULL;
-		if (!*dot)
-			return k->doc;
+		if (!k || !*dot)
+			return k;
 		s = k->sub;
 		path = dot + 1;
 	}
+}
+
+const char *config_schema_doc(const char *path)
+{
+	const struct schema_key *k = schema_at_path(&config_schema, path);
+
+	return k ? k->doc : NULL;
 }
 
 const struct schema_key *schema_nearest(const struct schema *s, const char *name)

@@ -43,6 +43,28 @@ struct schema_word {
  */
 typedef bool schema_check(const char *text, char *why, size_t size);
 
+/* What a clone does with a key of its origin. Only with CLONE_DEFAULT may the command give it. */
+enum schema_clone { CLONE_DEFAULT, CLONE_INHERIT, CLONE_FIXED };
+
+/* When a new LUN gets a key from a backup. Never a path or a command: see txn/restore.h. */
+enum schema_restore {
+	RESTORE_NEVER, /* and the command says so */
+	RESTORE_ALWAYS,
+	RESTORE_SAME_NAME,
+	RESTORE_FILE,
+	RESTORE_IMAGE,
+	RESTORE_REPLACED, /* the restore chooses the value */
+};
+
+/* How gateways compare a key of a target, LUN, host or backup job (config_digest.h). */
+enum schema_compare {
+	COMPARE_VALUE,
+	COMPARE_IF_SET, /* 0.4.0 lacks the key, so it counts only if its field is not 0 or NULL */
+	COMPARE_NEVER,	/* it may differ, or cluster/ compares it in another way */
+	COMPARE_ACCESS, /* it decides who may log in to a target */
+	COMPARE_GLOBAL, /* no other top-level key is compared */
+};
+
 struct schema_key {
 	const char *name;
 	enum schema_type type;
@@ -52,6 +74,9 @@ struct schema_key {
 	 * not be closed and opened again for it.
 	 */
 	bool restart, live;
+	enum schema_clone clone;
+	enum schema_restore restore;
+	enum schema_compare compare;
 	/* SCHEMA_WORD with the words on (1), off (0) and auto. JSON has it as two booleans. */
 	bool is_switch;
 	bool prose;	    /* a text for people: curly quotes and the like may be meant */
@@ -132,5 +157,7 @@ const char *schema_seconds_text(uint64_t seconds, char *buf, size_t size);
 /* Returns the key with the most similar spelling, or NULL if none is similar. */
 const struct schema_key *schema_nearest(const struct schema *s, const char *name);
 const struct schema_key *schema_find(const struct schema *s, const char *name);
+/* The key at a path such as "snapshots.every", or NULL. */
+const struct schema_key *schema_at_path(const struct schema *s, const char *path);
 
 #endif

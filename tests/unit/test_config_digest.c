@@ -5,6 +5,7 @@
 #include "target/config/config_digest.h"
 #include "target/config/config.h"
 #include "target/config/config_read.h"
+#include "target/state/state_file.h"
 #include "tests/unit/unit.h"
 
 #define IQN	"iqn.2026-11.com.example"
@@ -218,8 +219,8 @@ static void test_other_texts(void)
 		text[places[i]] = 'x';
 		CU_ASSERT_FALSE(config_digest_parse(d, text, cells));
 	}
-	/* Gateways of other builds with the same keys must get the same sums. */
-	CU_ASSERT_EQUAL(d->cells[DIGEST_CELLS - 1].sums[0], 16213322);
+	/* The text of version 0.4.0. A new key that changes it needs COMPARE_IF_SET. */
+	CU_ASSERT_EQUAL(state_crc(d->text, strlen(d->text)), 0x5b26e6c8);
 	config_digest_free(d);
 	config_free(c);
 }

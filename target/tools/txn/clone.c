@@ -29,29 +29,20 @@ struct sequence {
 
 /* ---- the LUN's keys -------------------------------------------------------------------------- */
 
-/* Keys that a clone takes from its origin. Only RBD images have the last four. */
-static const char *const inherited[] = { "block_size", "physical_block_size", "pool",
-					 "namespace",  "ceph_conf",	      "user" };
-enum { INHERITED = sizeof(inherited) / sizeof(inherited[0]), CLONE_KEYS = INHERITED + 4 };
-
 static bool check_clone_key(struct txn *t, const char *key)
 {
-	static const char *const fixed[] = { "type",	"backend", "path", "image",  "format",
-					     "handler", "config",  "size", "origin", "cloning" };
-	bool is_fixed = false;
+	const struct schema_key *k = schema_find(config_lun_schema(), key);
 
-	for (size_t i = 0; i < sizeof(fixed) / sizeof(fixed[0]); i++)
-		is_fixed |= !strcmp(key, fixed[i]);
-	for (size_t i = 0; i < INHERITED; i++)
-		is_fixed |= !strcmp(key, inherited[i]);
-	return !is_fixed || txn_fail(&t->error, TXN_BAD_ARGUMENT,
-				     "%s cannot be given: it follows from the snapshot", key);
+	return !k || k->clone == CLONE_DEFAULT ||
+	       txn_fail(&t->error, TXN_BAD_ARGUMENT,
+			"%s cannot be given: it follows from the snapshot", key);
 }
 
-/* Writes at most CLONE_KEYS keys, and returns their number. */
+/* Writes at most SCHEMA_KEYS_MAX keys, and returns their number. */
 static unsigned clone_keys(const struct txn *t, const struct txn_clone *c,
 			   const struct txn_lun *origin, struct txn_key *keys)
 {
+	const struct schema *s = config_lun_schema();
 	const bool image = txn_text(t, origin->map, "image");
 	unsigned n = 0;
 
@@ -65,10 +56,9 @@ static unsigned clone_keys(const struct txn *t, const struct txn_clone *c,
 					      txn_text(t, origin->map, "origin") ?: origin->name };
 	if (c->readonly)
 		keys[n++] = (struct txn_key){ "readonly", "on" };
-	for (size_t i = 0; i < INHERITED; i++)
-		if (txn_text(t, origin->map, inherited[i]))
-			keys[n++] = (struct txn_key){ inherited[i],
-						      txn_text(t, origin->map, inherited[i]) };
+	for (const struct schema_key *k = s->keys; k < s->keys + s->nkeys; k++)
+		if (k->clone == CLONE_INHERIT && txn_text(t, origin->map, k->name))
+			keys[n++] = (struct txn_key){ k->name, txn_text(t, origin->map, k->name) };
 	return n;
 }
 
@@ -86,7 +76,7 @@ static bool add_lun(struct txn *t, const struct txn_clone *c)
 
 	if (!txn_find_lun(t, c->origin, &origin))
 		return false;
-	keys = must_alloc(CLONE_KEYS + c->nkeys, sizeof(*keys));
+	keys = must_alloc(SCHEMA_KEYS_MAX + c->nkeys, sizeof(*keys));
 	n = clone_keys(t, c, &origin, keys);
 	for (unsigned i = 0; i < c->nkeys; i++)
 		keys[n++] = c->keys[i];

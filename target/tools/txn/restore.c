@@ -99,30 +99,11 @@ static bool write_data(struct sequence *s, struct txn_error *e)
 
 /* ---- the keys of a new LUN ------------------------------------------------------------------- */
 
-/* Keys that are not listed stay behind. */
-static const struct {
-	enum { ALWAYS, WITH_IDENTITY, FOR_FILE, FOR_IMAGE, REPLACED } when;
-	const char *keys; /* between spaces */
-} key_rules[] = {
-	{ ALWAYS, " write_cache block_size physical_block_size readonly vendor product reserve6 "
-		  "copy_offload iops bandwidth burst pr_retain " },
-	{ WITH_IDENTITY, " naa serial t10_id origin snapshots.every snapshots.keep snapshots.group "
-			 "snapshots.timeout snapshots.max_pause " },
-	{ FOR_FILE, " engine direct preallocate on_full snapshots.reserve " },
-	{ FOR_IMAGE, " pool namespace user " },
-	{ REPLACED, " lun name type backend path image size format uuid online " },
-};
-
-/* Returns a `when`, or -1. */
-static int rule_for(const char *key)
+static enum schema_restore rule_for(const char *key)
 {
-	char word[80];
+	const struct schema_key *k = schema_at_path(config_lun_schema(), key);
 
-	snprintf(word, sizeof(word), " %.64s ", key);
-	for (size_t i = 0; i < sizeof(key_rules) / sizeof(key_rules[0]); i++)
-		if (strstr(key_rules[i].keys, word))
-			return (int)key_rules[i].when;
-	return -1;
+	return k ? k->restore : RESTORE_NEVER;
 }
 
 /* Returns a new object of texts, without the keys of the command. */
@@ -136,8 +117,9 @@ static json_t *default_keys(const struct sequence *s, const uint8_t new_uuid[16]
 	const char *key;
 
 	json_object_foreach(saved, key, value)
-		if (rule_for(key) == ALWAYS || rule_for(key) == (image ? FOR_IMAGE : FOR_FILE) ||
-		    (rule_for(key) == WITH_IDENTITY && !is_copy(r)))
+		if (rule_for(key) == RESTORE_ALWAYS ||
+		    rule_for(key) == (image ? RESTORE_IMAGE : RESTORE_FILE) ||
+		    (rule_for(key) == RESTORE_SAME_NAME && !is_copy(r)))
 			json_object_set(keys, key, value);
 	json_put_string(keys, image ? "backend" : "format", image ? "rbd" : "raw");
 	json_object_set_new(keys, image ? "image" : "path",
@@ -342,7 +324,7 @@ static void describe_outcome(struct txn *t, const struct sequence *s)
 			     "online %s'.",
 			     name);
 	json_object_foreach(json_object_get(s->manifest, "settings"), key, value)
-		if (s->mode != IN_PLACE && !is_copy(s->r) && rule_for(key) < 0 &&
+		if (s->mode != IN_PLACE && !is_copy(s->r) && rule_for(key) == RESTORE_NEVER &&
 		    !given_key(s->r, key) &&
 		    !key[strspn(key, "abcdefghijklmnopqrstuvwxyz0123456789._")])
 			txn_note_add(t,
