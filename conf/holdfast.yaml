@@ -178,6 +178,7 @@ targets:
 #        burst: 0                       # seconds of unused iops and bandwidth that can be saved up for bursts
 #        snapshots:                     # manual snapshots need none of these keys
 #          every: 1h                    # default: no schedule
+#          at: "22:30"                  # local time; default: aligned to UTC
 #          keep: 24
 #          group: sql                   # LUNs of one group get their snapshots at the same instant
 #          dir: /srv/snapshots          # default: beside the file

@@ -756,10 +756,13 @@ The keys of a LUN's section *snapshots*. A _DURATION_ is a whole number followed
 or w.
 
 *every:* _DURATION_
-	The interval between scheduled snapshots, 1s to 52w. Intervals are aligned to UTC, so
-	with 1h a snapshot is taken on the hour. If the current interval has no scheduled
+	The interval between scheduled snapshots, 1s to 52w. If the current interval has no scheduled
 	snapshot yet, as after a downtime, it is taken at once. The names have the form
 	auto-20261226-140000, in UTC. Default: no schedule.
+
+*at:* _TEXT_
+	The local time from which the intervals count, such as 22:30; weeks begin on Sunday.
+	Default: aligned to UTC. With 1h, a snapshot is then taken on the hour.
 
 *keep:* _NUMBER_
 	How many scheduled snapshots are kept, 1 to 200. The oldest is deleted after a new one
@@ -769,7 +772,7 @@ or w.
 
 *group:* _TEXT_
 	LUNs with the same group, at most 64, get their scheduled snapshots at the same instant.
-	They must have the same *every*. Default: none.
+	They must have the same *every* and *at*. Default: none.
 
 *dir:* _TEXT_
 	The directory for the snapshots, absolute or relative to *data_dir*. Reflinks need the

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "target/backup/policy.h"
+#include "target/base/interval.h"
 #include "target/base/json.h"
 #include "target/config/config_backup.h"
 #include "target/log/log.h"
@@ -94,7 +95,7 @@ static json_t *lock_entry(const struct config_backup *b, bool create)
 static int64_t next_run(const struct config_backup *b, const json_t *entry, int64_t success,
 			int64_t now)
 {
-	const int64_t start = policy_interval_start(b, now),
+	const int64_t start = interval_start(b->every, text_time_of_day(b->at), now),
 		      tried = (int64_t)json_get_int(entry, "tried");
 	const unsigned attempts = (unsigned)json_get_int(entry, "attempts");
 	const int64_t last = attempts ? tried : success;

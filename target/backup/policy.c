@@ -3,14 +3,13 @@
 
 #include <time.h>
 
+#include "target/base/interval.h"
 #include "target/base/json.h"
 #include "target/base/min.h"
-#include "target/config/config_backup.h"
 
 enum {
 	HOUR = 3600,
 	DAY = 24 * HOUR,
-	FIRST_SUNDAY = 3 * DAY, /* of 1970 */
 	RETRY_FIRST = 60,
 	RETRY_MAX = HOUR,
 };
@@ -21,14 +20,6 @@ static struct tm local_time(time_t t)
 
 	localtime_r(&t, &tm);
 	return tm;
-}
-
-int64_t policy_interval_start(const struct config_backup *b, int64_t now)
-{
-	const int64_t since =
-		now + local_time(now).tm_gmtoff - FIRST_SUNDAY - text_time_of_day(b->at);
-
-	return now - (since % b->every + b->every) % b->every;
 }
 
 int64_t policy_retry_delay(const struct config_backup *b, unsigned attempts)

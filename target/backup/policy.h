@@ -10,8 +10,6 @@
 
 #include "target/config/config.h"
 
-/* The start of the interval that contains `now`. Weeks begin on Sunday. */
-int64_t policy_interval_start(const struct config_backup *b, int64_t now);
 /* Seconds until the next attempt, after so many in a row have failed. */
 int64_t policy_retry_delay(const struct config_backup *b, unsigned attempts);
 /* age: of the newest version. duration: of its run. The next run may take a little longer. */

@@ -52,6 +52,7 @@ enum config_on_full {
 /* The section `snapshots` of a LUN. Strings that are not given are NULL. */
 struct config_snapshots {
 	uint32_t every; /* seconds; 0: no schedule */
+	char at[6];	/* HH:MM, or "" */
 	uint32_t keep;
 	char *group;
 	char *dir;	 /* a relative one already has data_dir in front */

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "target/config/config_backup.h"
 #include "target/config/config_check.h"
 
 enum { CONFIG_GROUP_LUNS_MAX = 64 }; /* SNAPSHOT_LUNS_MAX */
@@ -26,6 +27,7 @@ static void check_keys(struct check *k, const yaml_node_t *map, struct config_lu
 			reader_error_key(r, map, local[i],
 					 "has no meaning with backend: rbd (expected none: Ceph "
 					 "keeps the snapshots)");
+	needs(r, map, "at", "every");
 	needs(r, map, "keep", "every");
 	needs(r, map, "group", "every");
 	if (l->image)
@@ -69,7 +71,14 @@ static void check_group(struct check *k, const yaml_node_t *map, const struct co
 	if (members == CONFIG_GROUP_LUNS_MAX)
 		reader_error_key(k->r, map, "group", "has too many LUNs (expected at most %d)",
 				 CONFIG_GROUP_LUNS_MAX);
-	if (first && first->snapshots.every && first->snapshots.every != l->snapshots.every)
+	if (!first || !first->snapshots.every)
+		return;
+	if (text_time_of_day(first->snapshots.at) != text_time_of_day(l->snapshots.at))
+		reader_error_key(
+			k->r, map, "group",
+			"has a LUN with another 'at' on line %u (expected the same in one group)",
+			first->line);
+	if (first->snapshots.every != l->snapshots.every)
 		reader_error_key(
 			k->r, map, "every",
 			"differs from that of another LUN on line %u (expected the same in "

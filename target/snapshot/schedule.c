@@ -11,7 +11,9 @@
 #include <time.h>
 
 #include "target/base/deadline.h"
+#include "target/base/interval.h"
 #include "target/base/job.h"
+#include "target/config/config_backup.h"
 #include "target/log/log.h"
 #include "target/snapshot/provider.h"
 
@@ -25,12 +27,15 @@ static sem_t stop;
 static bool started;
 static atomic_uint runs;
 
-bool schedule_is_due(const struct snapshot_schedule *s, uint32_t every, int64_t newest, int64_t now)
+bool schedule_is_due(const struct snapshot_schedule *s, uint32_t every, int at, int64_t newest,
+		     int64_t now)
 {
-	if (!every || newest / every == now / every)
+	const int64_t start = every ? interval_start(every, at, now) : 0;
+
+	if (!every || (newest >= start && newest < start + every))
 		return false;
 	/* The snapshot may be deleted, or not be the newest because the clock was set back. */
-	if (s->tried_at / every == now / every)
+	if (s->tried_at >= start && s->tried_at < start + every)
 		return s->failed && now >= s->tried_at + SCHEDULE_RETRY_S;
 	return true;
 }
@@ -70,6 +75,7 @@ unsigned schedule_prune(struct snapshot_set *s, unsigned keep, unsigned limit)
 /* What the timer thread needs to know of a set. */
 struct plan {
 	uint32_t every, keep;
+	int at;
 	int64_t newest;
 	bool open, changing;
 	char group[LU_NAME_MAX + 1];
@@ -82,6 +88,7 @@ static struct plan plan_of(struct snapshot_set *s)
 	pthread_mutex_lock(&s->lock);
 	p = (struct plan){ .every = s->l->online ? s->latest->snapshots.every : 0,
 			   .keep = s->latest->snapshots.keep,
+			   .at = text_time_of_day(s->latest->snapshots.at),
 			   .newest = s->last_scheduled,
 			   .open = s->state == SNAPSHOT_SET_OPEN,
 			   .changing = s->changing };
@@ -161,7 +168,7 @@ static void check_set(struct snapshot_set *s, struct snapshot_set **sets, unsign
 	const char *missing = NULL;
 
 	if (!p.open || atomic_load(&s->schedule.creating) ||
-	    !schedule_is_due(&s->schedule, p.every, p.newest, now))
+	    !schedule_is_due(&s->schedule, p.every, p.at, p.newest, now))
 		return;
 	if (!*p.group) {
 		sets = &s;

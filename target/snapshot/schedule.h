@@ -32,8 +32,8 @@ struct snapshot_schedule {
 
 enum { SCHEDULE_RETRY_S = 300 };
 
-/* Whether a snapshot is due. newest: time of the last scheduled one, or 0. Pure. */
-bool schedule_is_due(const struct snapshot_schedule *s, uint32_t every, int64_t newest,
+/* Whether a snapshot is due (base/interval.h). newest: time of the last scheduled one, or 0. */
+bool schedule_is_due(const struct snapshot_schedule *s, uint32_t every, int at, int64_t newest,
 		     int64_t now);
 /*
  * Deletes the oldest scheduled snapshots of a set that are not in use: at most `limit`, and not the

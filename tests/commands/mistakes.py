@@ -46,7 +46,7 @@ class Changes(CommandTest):
         soon(lambda: self.request(cmd="snapshot list", lun="new")["luns"][0]["snapshots"])
         self.assertIn("that of another LUN", self.holdfast("lun", "set", "disk", "snapshots.every=2h", "snapshots.group=g").err)
         self.text("lun", "set", "disk", "snapshots.every=1h", "snapshots.group=g", "snapshots.reserve=0")
-        for keys in ["snapshots.every=2h"], ["snapshots.every=3h", "snapshots.group=g"]:
+        for keys in ["snapshots.every=2h"], ["snapshots.every=3h", "snapshots.group=g"], ["snapshots.at=22:30"], ["snapshots.at="]:
             self.assertEqual([change["name"] for change in self.json("lun", "set", "new", *keys)["changes"]], ["disk", "new"])
 
     def test_a_directory_for_snapshots_that_cannot_be_used(self):

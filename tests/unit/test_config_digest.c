@@ -205,6 +205,15 @@ static void test_many(void)
 	}
 }
 
+static void test_later_key(void)
+{
+	CU_ASSERT_STRING_EQUAL(
+		findings(
+			edited(base, "image: one", "image: one, snapshots: {every: 1d}"),
+			edited(base, "image: one", "image: one, snapshots: {every: 1d, at: 1:00}")),
+		"LUN one differs in snapshots;");
+}
+
 static void test_other_texts(void)
 {
 	struct config *c = parse(base);
@@ -226,4 +235,5 @@ static void test_other_texts(void)
 }
 
 UNIT_MAIN("config_digest", UNIT(test_what_may_differ), UNIT(test_access), UNIT(test_settings),
-	  UNIT(test_objects), UNIT(test_each_key_of_a_lun), UNIT(test_many), UNIT(test_other_texts))
+	  UNIT(test_objects), UNIT(test_each_key_of_a_lun), UNIT(test_many), UNIT(test_later_key),
+	  UNIT(test_other_texts))

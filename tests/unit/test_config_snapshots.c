@@ -46,6 +46,7 @@ static void test_defaults(void)
 
 static void test_keys_that_need_others(void)
 {
+	bad(SECTION("at: 22:30"), AT ".at: has no meaning alone (expected every beside it)\n");
 	bad(SECTION("keep: 3"), AT ".keep: has no meaning alone (expected every beside it)\n");
 	bad(SECTION("group: g"), AT ".group: has no meaning alone (expected every beside it)\n");
 	bad(SECTION("create: x"), AT ".create: has no meaning alone (expected delete beside it)\n");
@@ -73,6 +74,9 @@ static void test_group_has_one_interval(void)
 	"  luns: [{lun: 0, name: b, path: b, snapshots: {" keys "}}]\n"
 	config_free(good(SECOND("every: 60m, group: g")));
 	config_free(good(SECOND("every: 2h, group: h")));
+	bad(SECOND("every: 1h, at: 0:30, group: g"),
+	    "t.yaml:7: targets[2].luns[0].snapshots.group: has a LUN with another 'at' on line 4 "
+	    "(expected the same in one group)\n");
 	bad(SECOND("every: 2h, group: g"),
 	    "t.yaml:7: targets[2].luns[0].snapshots.every: differs from that of another LUN on "
 	    "line 4 (expected the same in one group)\n");

@@ -694,6 +694,7 @@ static const struct row {
 	{ "targets.luns.burst", LUN("iops: 100, burst: <2|1>"), nothing },
 	{ "targets.luns.snapshots", LUN("<|snapshots: {every: 1h}, >direct: off"), nothing },
 	{ "targets.luns.snapshots.every", LUN("snapshots: {every: <1|2>h}"), nothing },
+	{ "targets.luns.snapshots.at", LUN("snapshots: {every: 1d, at: '0<1|2>:00'}"), nothing },
 	{ "targets.luns.snapshots.keep", LUN("snapshots: {every: 1h, keep: <1|2>}"), nothing },
 	{ "targets.luns.snapshots.group", LUN("snapshots: {every: 1h, group: <a|b>}"), nothing },
 	{ "targets.luns.snapshots.dir", LUN("snapshots: {dir: /<a|b>}"), reopened },

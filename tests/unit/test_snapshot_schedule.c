@@ -11,12 +11,12 @@ static bool due(int64_t tried_at, bool failed, int64_t newest, int64_t now)
 {
 	const struct snapshot_schedule s = { .tried_at = tried_at, .failed = failed };
 
-	return schedule_is_due(&s, HOUR, newest, now);
+	return schedule_is_due(&s, HOUR, -1, newest, now);
 }
 
 static void test_once_in_each_interval(void)
 {
-	CU_ASSERT(!schedule_is_due(&(struct snapshot_schedule){ 0 }, 0, 0, NOON));
+	CU_ASSERT(!schedule_is_due(&(struct snapshot_schedule){ 0 }, 0, -1, 0, NOON));
 	CU_ASSERT(due(0, false, 0, NOON + 1800));
 	CU_ASSERT(!due(NOON + 1800, false, NOON + 1800, NOON + HOUR - 1));
 	CU_ASSERT(due(NOON + 1800, false, NOON + 1800, NOON + HOUR));
@@ -28,6 +28,20 @@ static void test_once_in_each_interval(void)
 static void test_a_deleted_snapshot_is_not_repeated(void)
 {
 	CU_ASSERT(!due(NOON, false, 0, NOON + 1800));
+}
+
+static void test_time_of_day(void)
+{
+	const struct snapshot_schedule s = { 0 };
+	const int at = 15 * HOUR, day = 24 * HOUR;
+
+	setenv("TZ", "EAST-2", 1); /* NOON is a Saturday, 14:00 there */
+	tzset();
+	CU_ASSERT(!schedule_is_due(&s, day, at, NOON + HOUR - day, NOON + HOUR - 1));
+	CU_ASSERT(schedule_is_due(&s, day, at, NOON, NOON + HOUR));
+	CU_ASSERT(!schedule_is_due(&s, 7 * day, at, NOON, NOON + day));
+	CU_ASSERT(schedule_is_due(&s, 7 * day, at, NOON, NOON + day + HOUR));
+	CU_ASSERT(!schedule_is_due(&s, day, -1, NOON, NOON + day / 2 - 1));
 }
 
 static void test_retry(void)
@@ -59,5 +73,5 @@ static void test_writes_wait_only_for_an_offer(void)
 }
 
 UNIT_MAIN("snapshot_schedule", UNIT(test_once_in_each_interval),
-	  UNIT(test_a_deleted_snapshot_is_not_repeated), UNIT(test_retry),
+	  UNIT(test_a_deleted_snapshot_is_not_repeated), UNIT(test_time_of_day), UNIT(test_retry),
 	  UNIT(test_clock_set_back), UNIT(test_writes_wait_only_for_an_offer))

@@ -248,8 +248,8 @@ static const char *group_of(const struct txn *t, const yaml_node_t *lun)
 	return txn_text(t, doc_get(&t->edit.doc, lun, "snapshots"), "group") ?: "";
 }
 
-/* The LUNs of a snapshot group have one interval, so it can only change for all at once. */
-static bool set_group_interval(struct txn *t, const struct txn_key *every)
+/* The LUNs of a snapshot group have one schedule, so it can only change for all at once. */
+static bool set_group_schedule(struct txn *t, const struct txn_key *key)
 {
 	const struct doc *d = &t->edit.doc;
 	char group[LU_NAME_MAX + 1];
@@ -268,7 +268,7 @@ static bool set_group_interval(struct txn *t, const struct txn_key *every)
 				break;
 			if (!strcmp(group_of(t, doc_item(d, luns, k)), group) &&
 			    !txn_set_keys(t, doc_item(d, luns, k), &(const struct txn_key){ NULL },
-					  every, 1))
+					  key, 1))
 				return false;
 		}
 	}
@@ -302,9 +302,11 @@ bool txn_lun_set(struct txn *t, const char *lun, const struct txn_key *keys, uns
 	}
 	if (!txn_set_keys(t, l.map, fixed, keys, nkeys))
 		return false;
-	for (unsigned i = 0; i < nkeys; i++)
-		if (!strcmp(keys[i].name, "snapshots.every") && *keys[i].value && !joins_group)
-			return set_group_interval(t, &keys[i]);
+	for (const struct txn_key *k = keys; !joins_group && k < keys + nkeys; k++)
+		if ((!strcmp(k->name, "snapshots.at") ||
+		     (!strcmp(k->name, "snapshots.every") && *k->value)) &&
+		    !set_group_schedule(t, k))
+			return false;
 	return true;
 }
 
