@@ -35,7 +35,7 @@ cluster1, or cluster1/0 for its LUN 0. Scripts should use full names, because a 
 a short one ambiguous. *secret set* prefers a host of that name.
 
 A size can be lower case or have a fraction, such as 10g or 1.5T, if it is a whole number of bytes.
-Units count in powers of 1024, so 1TB is refused as ambiguous. *ls* stands for *list*, and alone for
+Units count in powers of 1024. 1TB is ambiguous: write 1T or 1000000000000. *ls* stands for *list*, and alone for
 *lun list*; *add* and *create* are interchangeable.
 
 On a terminal, a table shows the most important columns that fit, and long names are truncated on

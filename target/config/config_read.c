@@ -261,7 +261,7 @@ static bool value_number(const struct schema_key *k, const char *text, bool plai
 			 char *why, size_t size)
 {
 	bool is_size = k->type == SCHEMA_SIZE;
-	char meant[32];
+	char meant[TEXT_SIZE_MAX], advice[TEXT_WHY_MAX] = "";
 	uint64_t v;
 
 	if (k->type == SCHEMA_INT && !plain) {
@@ -271,8 +271,10 @@ static bool value_number(const struct schema_key *k, const char *text, bool plai
 	if (!(is_size ? text_size : k->type == SCHEMA_INT ? text_number : text_seconds)(text, &v)) {
 		if (text[0] == '0' && text[1] >= '0' && text[1] <= '9')
 			snprintf(why, size, "has a leading zero");
-		else if (is_size && text_size_meant(text, meant, sizeof(meant)))
+		else if (is_size && text_size_typed(text, meant, advice))
 			snprintf(why, size, "write %s", meant);
+		else
+			snprintf(why, size, "%s", advice);
 		return false;
 	}
 	if (v < k->min || v > k->max)

@@ -113,38 +113,8 @@ bool text_seconds(const char *text, uint64_t *value)
 	return false;
 }
 
-bool text_size_meant(const char *text, char *buf, size_t size)
-{
-	static const char units[] = "KMGTP", spelled[] = "kmgtp";
-	uint64_t whole, part = 0, scale = 1;
-	const char *p, *unit;
-	int power;
-
-	if (!text_digits(text, &p, &whole) || whole > UINT32_MAX)
-		return false;
-	/* A decimal comma may be a separator of thousands. */
-	if (*p == '.')
-		for (p++; is_digit(*p) && scale < 10000; p++, scale *= 10)
-			part = part * 10 + (uint64_t)(*p - '0');
-	p += strspn(p, " ");
-	unit = *p ? strchr(is_upper(*p) ? units : spelled, *p) : NULL;
-	power = unit ? (int)(unit - (is_upper(*p) ? units : spelled)) : -1;
-	p += unit != NULL;
-	if (*p && strcasecmp(p, "b") && (!unit || (strcasecmp(p, "ib") && strcasecmp(p, "i"))))
-		return false;
-	/* What is no whole number of its unit may be one of the next smaller unit. */
-	if (power == 4 || part) {
-		if (power < 0 || part * 1024 % scale)
-			return false;
-		whole = whole * 1024 + part * 1024 / scale;
-		power--;
-	}
-	snprintf(buf, size, "%" PRIu64 "%.*s", whole, power >= 0, power < 0 ? "" : units + power);
-	return strcmp(buf, text) != 0; /* else it is too large */
-}
-
 /* Writes a size with the largest unit that divides it. */
-static const char *size_write(uint64_t bytes, char buf[TEXT_SIZE_MAX])
+static void size_write(uint64_t bytes, char buf[TEXT_SIZE_MAX])
 {
 	static const char *const units[] = { "", "K", "M", "G", "T" };
 	unsigned power = 0;
@@ -152,47 +122,48 @@ static const char *size_write(uint64_t bytes, char buf[TEXT_SIZE_MAX])
 	for (; power < 4 && bytes && bytes % 1024 == 0; power++)
 		bytes /= 1024;
 	snprintf(buf, TEXT_SIZE_MAX, "%" PRIu64 "%s", bytes, units[power]);
-	return buf;
 }
 
 const char *text_size_typed(const char *text, char buf[TEXT_SIZE_MAX], char why[TEXT_WHY_MAX])
 {
 	static const char units[] = "KkMmGgTtPp";
 	unsigned __int128 part = 0, scale = 1;
-	uint64_t bytes, factor = 1;
+	uint64_t bytes, whole, factor = 1, si = 1;
 	const char *p, *unit;
-	bool decimal;
+	bool decimal, inexact;
 
 	*why = '\0';
 	if (text_size(text, &bytes))
 		return text;
-	if (!text_digits(text, &p, &bytes))
+	if (!text_digits(text, &p, &whole))
 		return NULL;
 	if (*p == '.' && is_digit(p[1]))
 		for (p++; is_digit(*p) && scale < UINT64_MAX; p++, scale *= 10)
 			part = part * 10 + (unsigned)(*p - '0');
 	p += *p == ' ' && p[1];
 	unit = *p ? strchr(units, *p) : NULL;
-	if (unit) {
-		factor <<= 10 * ((unit - units) / 2 + 1);
-		p++;
+	for (long i = 0; unit && i <= unit - units; i += 2) {
+		factor *= 1024;
+		si *= 1000;
 	}
+	p += unit != NULL;
 	decimal = unit && !strcasecmp(p, "b");
 	/* A lone "b" means blocks of 512 bytes to dd. */
 	if (*p && !decimal && (unit ? strcasecmp(p, "i") && strcasecmp(p, "ib") : strcmp(p, "B")))
 		return NULL;
-	if (__builtin_mul_overflow(bytes, factor, &bytes) ||
+	if (__builtin_mul_overflow(whole, factor, &bytes) ||
 	    __builtin_add_overflow(bytes, part * factor / scale, &bytes))
 		return NULL;
-	if (part * factor % scale)
+	inexact = part * factor % scale != 0;
+	size_write(inexact ? bytes - bytes % (factor / 1024 ?: 1) : bytes, buf);
+	if (decimal)
 		snprintf(why, TEXT_WHY_MAX,
-			 "write %s, for example, which is a whole number of bytes",
-			 size_write(bytes - bytes % (factor / 1024 ?: 1), buf));
-	else if (decimal)
+			 "write %s%s for powers of 1024, or %" PRIu64 " for powers of 1000", buf,
+			 inexact ? " (rounded)" : "", whole * si + (uint64_t)(part * si / scale));
+	else if (inexact)
 		snprintf(why, TEXT_WHY_MAX,
-			 "write %s for powers of 1024; %cB can also mean powers of 1000",
-			 size_write(bytes, buf), units[(unit - units) & ~1]);
-	return *why ? NULL : size_write(bytes, buf);
+			 "write %s, for example, which is a whole number of bytes", buf);
+	return *why ? NULL : buf;
 }
 
 bool text_hex(const char *text, uint8_t *bytes)

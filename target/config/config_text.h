@@ -24,11 +24,6 @@ bool text_number(const char *text, uint64_t *value);
 
 /* As text_number(), in bytes; K, M, G, T or KiB, MiB, GiB, TiB may follow (powers of 1024). */
 bool text_size(const char *text, uint64_t *value);
-/*
- * Writes what text_size() takes for a size that it refuses because of its spelling: "500M" for
- * "500 MB", "1536G" for "1.5T". Returns false if that is not clear.
- */
-bool text_size_meant(const char *text, char *buf, size_t size);
 
 enum { TEXT_SIZE_MAX = 32, TEXT_WHY_MAX = 128 }; /* bytes */
 /*

@@ -348,15 +348,11 @@ bool init_host(struct init_plan *p, const char *text, struct txn_error *e)
 static json_t *thin_lun(const char *name, const char *size, struct txn_error *e)
 {
 	const uint64_t max = schema_find(config_lun_schema(), "size")->max;
-	char meant[32];
 	uint64_t bytes;
 
 	if (text_size(size, &bytes) && bytes >= SIZE_MIN && bytes <= max && bytes % SECTOR == 0)
 		return json_pack("{s:o, s:s}", "path", json_sprintf("%s.img", name), "size", size);
-	if (text_size_meant(size, meant, sizeof(meant)))
-		txn_fail(e, TXN_BAD_ARGUMENT, "'%s' is not a size: write %s", size, meant);
-	else
-		invalid(e, size, "a size from 1M to 8192T, or an absolute path");
+	invalid(e, size, "a size from 1M to 8192T, or an absolute path");
 	return NULL;
 }
 

@@ -420,18 +420,17 @@ bool txn_lun_resize(struct txn *t, const char *lun, const char *size)
 	uint64_t bytes, now, there;
 	const char *configured;
 	struct txn_lun l;
-	char meant[32], sum[32];
+	char sum[32];
 	const bool relative = size && *size == '+';
 
 	if (!size)
 		return adopt_backend_size(t, lun);
 	size += relative;
 	if (!text_size(size, &bytes))
-		return txn_fail_field(&t->error, TXN_BAD_ARGUMENT, "size",
-				      "found size \"%s\" (expected %s)", size,
-				      text_size_meant(size, meant, sizeof(meant))
-					      ? meant
-					      : "a number with K, M, G or T, such as 500G");
+		return txn_fail_field(
+			&t->error, TXN_BAD_ARGUMENT, "size",
+			"found size \"%s\" (expected a number with K, M, G or T, such as 500G)",
+			size);
 	if (!txn_find_lun(t, lun, &l) || !check_not_cloning(t, &l) ||
 	    (relative && !add_present_size(t, &l, &bytes)))
 		return false;
