@@ -8,7 +8,7 @@
 #include "target/config/config_read.h"
 #include "target/config/config_text.h"
 #include "target/tools/txn/disks.h"
-#include "target/tools/txn/txn_edit.h"
+#include "target/tools/txn/fill.h"
 #include "target/tools/txn/txn_job.h"
 #include "target/tools/txn/txn_request.h"
 
@@ -16,8 +16,8 @@ enum { ID_MAX = 17 }; /* bytes of a snapshot's id, with the NUL */
 
 struct sequence {
 	struct txn_clone *c;
-	const char *path; /* of the configuration */
 	const struct txn_options *options;
+	struct txn_fill fill;
 	char id[ID_MAX];
 	char base[NAME_MAX + 1];     /* after which the daemon names the copy */
 	bool copy;		     /* false: the snapshot itself is served */
@@ -188,22 +188,28 @@ static void plan_copy(struct sequence *s)
 	run_copy(s, true, &s->plan_error);
 }
 
-static bool copy(const struct sequence *s, struct txn_error *e)
+static bool copy(struct txn_error *e, void *arg)
 {
+	struct sequence *s = arg;
+
 	if (s->c->found == TXN_CLONE_NEW)
-		return run_copy(s, false, e);
-	if (txn_jobs_await_clone(s->options, s->base, false, e) && !run_copy(s, false, e) &&
-	    e->kind == TXN_EXISTS)
+		run_copy(s, false, e);
+	else if (txn_jobs_await_clone(s->options, s->base, false, e) && !run_copy(s, false, e) &&
+		 e->kind == TXN_EXISTS)
 		txn_error_free(e);
+	/* Otherwise the job may still run. */
+	s->fill.no_data =
+		e->kind != TXN_TIMEOUT && e->kind != TXN_UNREACHABLE && e->kind != TXN_NOT_FOUND;
+	s->c->job_failed = e->kind != TXN_OK;
 	return !e->kind;
 }
 
 /* ---- the transactions ------------------------------------------------------------------------ */
 
-static bool job_failed(struct txn *t, struct sequence *s, struct txn_error *e)
+static bool plan_failed(struct txn *t, struct sequence *s)
 {
 	s->c->job_failed = true;
-	return txn_error_move(&t->error, e);
+	return txn_error_move(&t->error, &s->plan_error);
 }
 
 /* The LUN does not go to another address, or with other rights, than this command says. */
@@ -232,7 +238,7 @@ static bool find_earlier(struct txn *t, struct sequence *s)
 	struct txn_lun l;
 
 	if (!txn_has_lun(t, c->name))
-		return !s->plan_error.kind || job_failed(t, s, &s->plan_error);
+		return !s->plan_error.kind || plan_failed(t, s);
 	txn_find_lun(t, c->name, &l);
 	if (!s->copy || !is_of_snapshot(t, &l, s) || !(c->generated || may_be_unfinished(t, &l)) ||
 	    !is_same_request(t, &l, c))
@@ -246,8 +252,6 @@ static bool find_earlier(struct txn *t, struct sequence *s)
 
 static bool make_unfinished(struct txn *t, struct sequence *s)
 {
-	struct txn_lun l;
-
 	/* The rule for clones does not count an offline LUN, so it would refuse only at the end. */
 	if (!s->c->generated) {
 		json_t *result = txn_check(t);
@@ -260,56 +264,34 @@ static bool make_unfinished(struct txn *t, struct sequence *s)
 		s->diff = txn_diff(t);
 		json_decref(result);
 	}
-	if (!txn_find_lun(t, s->c->name, &l) ||
-	    (!s->old_daemon && !txn_set(t, l.map, "cloning", json_string(s->id))))
-		return false;
-	return txn_find_lun(t, s->c->name, &l) && txn_set(t, l.map, "online", json_false());
+	return txn_fill_mark(t, s->c->name, s->old_daemon ? NULL : s->id);
 }
 
-static bool begin_clone(struct txn *t, struct sequence *s)
+static bool begin_clone(struct txn *t, void *arg)
 {
+	struct sequence *s = arg;
 	struct txn_clone *c = s->c;
 
-	if (!txn_begin(t, s->path, s->options) || !find_earlier(t, s) ||
-	    (c->admit && !c->admit(s->options->arg, c)))
+	if (!find_earlier(t, s) || (c->admit && !c->admit(s->options->arg, c)))
 		return false;
-	if (c->found == TXN_CLONE_NEW) {
-		if (!add_lun(t, c))
-			return false;
-		t->goal.planned = s->copy;
-		if (s->copy && !s->options->dry_run && !make_unfinished(t, s))
-			return false;
-	}
-	txn_commit(t);
-	c->incomplete = s->copy && t->state != TXN_UNCHANGED && t->state != TXN_UNDONE;
-	return !t->error.kind;
-}
-
-/* The configuration was not locked during the copy. */
-static bool begin_again(struct txn *t, const struct sequence *s, struct txn_lun *l)
-{
-	if (!txn_begin(t, s->path, s->options))
-		return false;
-	if (txn_find_lun(t, s->c->name, l) && may_be_unfinished(t, l) && is_of_snapshot(t, l, s) &&
-	    !strcmp(store_of(t, l), s->c->store))
+	if (c->found != TXN_CLONE_NEW) {
+		s->fill.mode = c->found == TXN_CLONE_COMPLETE ? FILL_NOTHING : FILL_RESUMED;
 		return true;
-	s->c->incomplete = false;
-	return name_taken(t, s->c);
+	}
+	s->fill.mode = s->copy ? FILL_ADDED : FILL_NOTHING;
+	if (!add_lun(t, c))
+		return false;
+	t->goal.planned = s->copy;
+	return !s->copy || s->options->dry_run || make_unfinished(t, s);
 }
 
-static void drop_clone(const struct sequence *s)
+static bool is_same_lun(struct txn *t, const struct txn_lun *l, void *arg)
 {
-	unsigned tries = 0;
-	struct txn_lun l;
-	struct txn t;
+	const struct sequence *s = arg;
 
-	do {
-		if (begin_again(&t, s, &l) && txn_lun_remove(&t, s->c->name)) {
-			t.options.force = true;
-			s->c->incomplete = !txn_commit(&t);
-		}
-	} while (txn_repeat(&t, &tries));
-	txn_end(&t);
+	return (may_be_unfinished(t, l) && is_of_snapshot(t, l, s) &&
+		!strcmp(store_of(t, l), s->c->store)) ||
+	       name_taken(t, s->c);
 }
 
 static bool stays_offline(const struct txn_clone *c)
@@ -322,16 +304,13 @@ static bool stays_offline(const struct txn_clone *c)
 	return !online;
 }
 
-static bool finish_clone(struct txn *t, struct sequence *s)
+static bool finish_clone(struct txn *t, void *arg)
 {
-	struct txn_clone *c = s->c;
+	const struct txn_clone *c = ((struct sequence *)arg)->c;
 	struct txn_lun l;
 	char size[32];
 
-	if (!begin_again(t, s, &l) ||
-	    (txn_text(t, l.map, "cloning") &&
-	     !txn_edited(t, edit_unset(&t->edit, l.map, "cloning"))) ||
-	    !txn_find_lun(t, c->name, &l))
+	if (!txn_find_lun(t, c->name, &l))
 		return false;
 	/* A repeated command may have other keys. */
 	if (c->found == TXN_CLONE_INTERRUPTED &&
@@ -348,21 +327,11 @@ static bool finish_clone(struct txn *t, struct sequence *s)
 	t->goal.keep = keep_cloned;
 	t->goal.verify = NULL;
 	*t->note = '\0';
-	txn_commit(t);
-	c->incomplete = t->state != TXN_APPLIED;
-	if (t->result && s->changes) {
-		json_object_set(t->result, "changes", s->changes);
-		free(t->diff);
-		t->diff = must_strdup(s->diff);
-	}
-	return !t->error.kind;
+	return true;
 }
 
-static bool run_sequence(struct txn *t, struct sequence *s)
+static bool plan_clone(struct txn *t, struct sequence *s)
 {
-	struct txn_error e = { TXN_OK };
-	unsigned tries = 0;
-
 	for (unsigned i = 0; i < s->c->nkeys; i++)
 		if (!check_clone_key(t, s->c->keys[i].name))
 			return false;
@@ -371,36 +340,26 @@ static bool run_sequence(struct txn *t, struct sequence *s)
 	if (s->copy)
 		plan_copy(s);
 	if (s->plan_error.kind == TXN_UNREACHABLE || s->plan_error.kind == TXN_TIMEOUT)
-		return job_failed(t, s, &s->plan_error);
-	while (!begin_clone(t, s))
-		if (!txn_repeat(t, &tries))
-			return false;
-	if (!s->copy || s->options->dry_run || s->c->found == TXN_CLONE_COMPLETE)
-		return true;
-	txn_end(t);
-	txn_init(t, s->options);
-	s->c->incomplete = true;
-	if (copy(s, &e)) {
-		while (!finish_clone(t, s))
-			if (!txn_repeat(t, &tries))
-				return false;
-		return true;
-	}
-	/* Otherwise the job may still run. A copy that an earlier job has completed stays. */
-	if (e.kind != TXN_TIMEOUT && e.kind != TXN_UNREACHABLE && e.kind != TXN_NOT_FOUND &&
-	    s->c->found == TXN_CLONE_NEW)
-		drop_clone(s);
-	return job_failed(t, s, &e);
+		return plan_failed(t, s);
+	return true;
 }
 
 bool txn_clone(struct txn *t, const char *path, const struct txn_options *options,
 	       struct txn_clone *c)
 {
-	struct sequence s = { c, path, options };
+	struct sequence s = { c,
+			      options,
+			      { c->name, &s, begin_clone, copy, is_same_lun, finish_clone } };
 	bool done;
 
 	txn_init(t, options);
-	done = run_sequence(t, &s);
+	done = plan_clone(t, &s) && txn_fill(t, path, options, &s.fill);
+	c->incomplete = s.fill.incomplete;
+	if (t->result && s.changes && !c->incomplete) {
+		json_object_set(t->result, "changes", s.changes);
+		free(t->diff);
+		t->diff = must_strdup(s.diff);
+	}
 	txn_error_free(&s.plan_error);
 	json_decref(s.changes);
 	free(s.diff);

@@ -1,13 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A new LUN with the data of a snapshot, as a sequence that a repeat completes:
- *
- * 1. A transaction (txn.h) checks the finished LUN, and adds it offline and without a size.
- * 2. The daemon copies the data, while the configuration is unlocked. The copy gets its name only
- *    when it is complete.
- * 3. A second transaction brings the LUN online. If the copy has failed, it removes the LUN.
- *
- * So a crash leaves no data that no LUN owns, and a missing copy is never created as an empty disk.
+ * A new LUN with the data of a snapshot (fill.h). The copy gets its name only when it is complete.
  * A repeat knows its LUN by the snapshot's id: in the key `cloning`, or at the end of a generated
  * name of the file or image.
  */

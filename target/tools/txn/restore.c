@@ -6,7 +6,7 @@
 
 #include "target/base/json.h"
 #include "target/state/identity.h"
-#include "target/tools/txn/txn_edit.h"
+#include "target/tools/txn/fill.h"
 #include "target/tools/txn/txn_job.h"
 #include "target/tools/txn/txn_request.h"
 
@@ -14,14 +14,13 @@ enum { ID_DIGITS = 8 }; /* of the manifest's checksum in `cloning`; random ones 
 
 struct sequence {
 	struct txn_restore *r;
-	const char *path; /* of the configuration */
 	const struct txn_options *options;
+	struct txn_fill fill;
 	json_t *versions; /* the given one, or all */
 	json_t *manifest; /* one of them */
 	json_t *job;	  /* the last one */
-	enum { IN_PLACE, ADDED, RESUMED } mode;
 	char cloning[2 * ID_DIGITS + 1];
-	bool other_identity; /* IN_PLACE */
+	bool other_identity; /* FILL_IN_PLACE */
 };
 
 static const char *given_key(const struct txn_restore *r, const char *name)
@@ -85,16 +84,19 @@ static bool choose_version(struct sequence *s, struct txn_error *e)
 	return !e->kind;
 }
 
-static bool write_data(struct sequence *s, struct txn_error *e)
+static bool write_data(struct txn_error *e, void *arg)
 {
+	struct sequence *s = arg;
 	const struct txn_restore *r = s->r;
 
-	return txn_jobs_await_lun(s->options, r->name, e) &&
-	       run_job(s, "backup restore",
-		       json_pack("{s:s, s:b, s:b, s:b, s:b}", "lun", r->name, "force",
-				 s->options->force, "dry_run", s->options->dry_run, "no_snapshot",
-				 r->no_snapshot, "new_device", given_key(r, "path") != NULL),
-		       e);
+	if (txn_jobs_await_lun(s->options, r->name, e))
+		run_job(s, "backup restore",
+			json_pack("{s:s, s:b, s:b, s:b, s:b}", "lun", r->name, "force",
+				  s->options->force, "dry_run", s->options->dry_run, "no_snapshot",
+				  r->no_snapshot, "new_device", given_key(r, "path") != NULL),
+			e);
+	s->fill.no_data = e->kind == TXN_REFUSED || e->kind == TXN_NEEDS_FORCE;
+	return !e->kind;
 }
 
 /* ---- the keys of a new LUN ------------------------------------------------------------------- */
@@ -148,14 +150,6 @@ static bool set_keys(struct txn *t, const struct sequence *s, const struct txn_k
 	return txn_find_lun(t, s->r->name, &l) && txn_set_keys(t, l.map, fixed, keys, n);
 }
 
-static bool set_value(struct txn *t, const struct sequence *s, const char *key, json_t *value)
-{
-	struct txn_lun l;
-
-	txn_find_lun(t, s->r->name, &l);
-	return txn_set(t, l.map, key, value);
-}
-
 /* ---- the first transaction ------------------------------------------------------------------- */
 
 static bool add_at_address(struct txn *t, const struct sequence *s)
@@ -199,8 +193,7 @@ static bool add_lun(struct txn *t, struct sequence *s)
 	snprintf(s->cloning, sizeof(s->cloning), "%.*s%02x%02x%02x%02x", ID_DIGITS,
 		 json_get_text(s->manifest, "checksum"), random[0], random[1], random[2],
 		 random[3]);
-	return !t->error.kind && set_value(t, s, "cloning", json_text(s->cloning)) &&
-	       set_value(t, s, "online", json_false());
+	return !t->error.kind && txn_fill_mark(t, s->r->name, s->cloning);
 }
 
 static bool has_given_store(const struct txn *t, const struct txn_lun *l,
@@ -231,28 +224,29 @@ static bool prepare_in_place(struct txn *t, struct sequence *s, const struct txn
 		s->other_identity = !json_equal(json_object_get(status, "uuid"),
 						json_object_get(s->manifest, "uuid"));
 	else if (txn_string_is(status, "state", "offline") && txn_text(t, l->map, "path"))
-		set_value(t, s, "uuid", json_text(json_get_text(s->manifest, "uuid")));
+		txn_set(t, l->map, "uuid", json_text(json_get_text(s->manifest, "uuid")));
 	json_decref(status);
 	return !t->error.kind;
 }
 
-static bool prepare_lun(struct txn *t, struct sequence *s)
+static bool prepare_lun(struct txn *t, void *arg)
 {
+	struct sequence *s = arg;
 	const struct txn_restore *r = s->r;
 	struct txn_lun l;
 
-	s->mode = ADDED;
+	s->fill.mode = FILL_ADDED;
 	if (!txn_has_lun(t, r->name))
 		return choose_version(s, &t->error) && add_lun(t, s);
 	txn_find_lun(t, r->name, &l);
 	snprintf(s->cloning, sizeof(s->cloning), "%s", txn_text(t, l.map, "cloning") ?: "");
-	s->mode = *s->cloning ? RESUMED : IN_PLACE;
+	s->fill.mode = *s->cloning ? FILL_RESUMED : FILL_IN_PLACE;
 	if (!choose_version(s, &t->error))
 		return false;
-	if (s->mode == IN_PLACE && is_copy(r))
+	if (s->fill.mode == FILL_IN_PLACE && is_copy(r))
 		return txn_fail_advice(&t->error, TXN_EXISTS, "choose another name",
 				       "there is a LUN %s already", r->name);
-	if (s->mode == IN_PLACE)
+	if (s->fill.mode == FILL_IN_PLACE)
 		return prepare_in_place(t, s, &l);
 	return (was_begun_with(s, s->manifest) && has_given_store(t, &l, r)) ||
 	       txn_fail_advice(&t->error, TXN_EXISTS,
@@ -262,44 +256,20 @@ static bool prepare_lun(struct txn *t, struct sequence *s)
 
 /* ---- the second transaction ------------------------------------------------------------------ */
 
-/* The configuration was not locked meanwhile. */
-static bool begin_again(struct txn *t, const struct sequence *s, struct txn_lun *l)
+static bool is_same_lun(struct txn *t, const struct txn_lun *l, void *arg)
 {
-	return txn_begin(t, s->path, s->options) && txn_find_lun(t, s->r->name, l) &&
-	       (!strcmp(txn_text(t, l->map, "cloning") ?: "", s->cloning) ||
-		txn_fail(&t->error, TXN_CONFLICT, "LUN %s was changed during the restore",
-			 s->r->name));
+	const struct sequence *s = arg;
+
+	return !strcmp(txn_text(t, l->map, "cloning") ?: "", s->cloning) ||
+	       txn_fail(&t->error, TXN_CONFLICT, "LUN %s was changed during the restore",
+			s->r->name);
 }
 
-static void drop_lun(const struct sequence *s)
+static bool finish_lun(struct txn *t, void *arg)
 {
-	unsigned tries = 0;
-	struct txn_lun l;
-	struct txn t;
+	const struct sequence *s = arg;
 
-	do {
-		if (begin_again(&t, s, &l) && txn_lun_remove(&t, s->r->name)) {
-			t.options.force = true;
-			s->r->incomplete = !txn_commit(&t);
-		}
-	} while (txn_repeat(&t, &tries));
-	txn_end(&t);
-}
-
-static bool finish_lun(struct txn *t, const struct sequence *s)
-{
-	struct txn_lun l;
-
-	if (!begin_again(t, s, &l))
-		return false;
-	if (s->mode != IN_PLACE &&
-	    !(txn_edited(t, edit_unset(&t->edit, l.map, "cloning")) &&
-	      set_keys(t, s, s->r->keys, s->r->nkeys) && txn_lun_set_online(t, s->r->name, true)))
-		return false;
-	txn_commit(t);
-	s->r->incomplete &= t->state != TXN_APPLIED;
-	return !t->error.kind && (s->mode == IN_PLACE || s->options->dry_run ||
-				  !txn_is_unservable(t, "its data is restored"));
+	return set_keys(t, s, s->r->keys, s->r->nkeys) && txn_lun_set_online(t, s->r->name, true);
 }
 
 static void describe_outcome(struct txn *t, const struct sequence *s)
@@ -318,14 +288,14 @@ static void describe_outcome(struct txn *t, const struct sequence *s)
 	if (s->other_identity)
 		txn_note_add(t, "WARNING: it keeps its own WWID. For that of the backup, delete "
 				"the LUN and restore again");
-	if (s->mode == IN_PLACE && !dry_run)
+	if (s->fill.mode == FILL_IN_PLACE && !dry_run)
 		txn_note_add(t,
 			     "Make sure that no host still has it mounted, then run 'holdfast lun "
 			     "online %s'.",
 			     name);
 	json_object_foreach(json_object_get(s->manifest, "settings"), key, value)
-		if (s->mode != IN_PLACE && !is_copy(s->r) && rule_for(key) == RESTORE_NEVER &&
-		    !given_key(s->r, key) &&
+		if (s->fill.mode != FILL_IN_PLACE && !is_copy(s->r) &&
+		    rule_for(key) == RESTORE_NEVER && !given_key(s->r, key) &&
 		    !key[strspn(key, "abcdefghijklmnopqrstuvwxyz0123456789._")])
 			txn_note_add(t,
 				     "the key %s is not restored; 'holdfast --json backup list' "
@@ -333,44 +303,19 @@ static void describe_outcome(struct txn *t, const struct sequence *s)
 				     key);
 }
 
-static bool run_sequence(struct txn *t, struct sequence *s)
-{
-	unsigned tries = 0;
-
-	if (!load_versions(s, s->options->dry_run, &t->error))
-		return false;
-	do {
-		if (!txn_begin(t, s->path, s->options) || !prepare_lun(t, s))
-			return false;
-		txn_commit(t);
-	} while (txn_repeat(t, &tries));
-	if (s->options->dry_run && (s->mode != IN_PLACE || t->error.kind || *t->diff))
-		return !t->error.kind;
-	s->r->incomplete = s->mode == RESUMED || (s->mode == ADDED && t->state != TXN_UNCHANGED &&
-						  t->state != TXN_UNDONE);
-	if (t->error.kind)
-		return false;
-	txn_end(t);
-	txn_init(t, s->options);
-	if (write_data(s, &t->error)) {
-		while (!finish_lun(t, s))
-			if (!txn_repeat(t, &tries))
-				return false;
-		return true;
-	}
-	if (s->mode == ADDED && (t->error.kind == TXN_REFUSED || t->error.kind == TXN_NEEDS_FORCE))
-		drop_lun(s);
-	return false;
-}
-
 bool txn_restore(struct txn *t, const char *path, const struct txn_options *options,
 		 struct txn_restore *r)
 {
-	struct sequence s = { r, path, options };
+	struct sequence s = { r,
+			      options,
+			      { r->name, &s, prepare_lun, write_data, is_same_lun, finish_lun } };
 
 	txn_init(t, options);
-	if (run_sequence(t, &s))
+	if (load_versions(&s, options->dry_run, &t->error) && txn_fill(t, path, options, &s.fill) &&
+	    (s.fill.mode == FILL_IN_PLACE || options->dry_run ||
+	     !txn_is_unservable(t, "its data is restored")))
 		describe_outcome(t, &s);
+	r->incomplete = s.fill.incomplete;
 	json_decref(s.versions);
 	json_decref(s.job);
 	return !t->error.kind;

@@ -2,7 +2,7 @@
 /*
  * Restores a version of a backup, as a sequence that a repeat completes.
  *
- * A LUN that exists is overwritten, and stays offline. Any other is added like a clone (clone.h):
+ * A LUN that exists is overwritten, and stays offline. Any other is added like a clone (fill.h):
  * offline and with the key `cloning`, until the daemon has written its data. Under its original
  * name it gets its identity back, and under another name a new one.
  *

@@ -80,6 +80,17 @@ bool txn_repeat(struct txn *t, unsigned *tries)
 	return true;
 }
 
+bool txn_run(struct txn *t, const char *path, const struct txn_options *options,
+	     bool (*edit)(struct txn *t, void *arg), void *arg)
+{
+	unsigned tries = 0;
+
+	while (!txn_begin(t, path, options) || !edit(t, arg) || !txn_commit(t))
+		if (!txn_repeat(t, &tries))
+			return false;
+	return true;
+}
+
 /* ---- a transaction that was killed ----------------------------------------------------------- */
 
 /*

@@ -129,6 +129,9 @@ bool txn_commit(struct txn *t);
  * random delay, and the caller begins again. *tries starts at 0, and limits that.
  */
 bool txn_repeat(struct txn *t, unsigned *tries);
+/* Begins, edits, commits and repeats; txn_end() is due. `edit` may fail without an error. */
+bool txn_run(struct txn *t, const char *path, const struct txn_options *options,
+	     bool (*edit)(struct txn *t, void *arg), void *arg);
 /* With t->shared: txn_commit() also stores a file of the shared configuration. NULL removes it. */
 void txn_put_file(struct txn *t, const char *name, const char *text);
 /* In place of txn_begin(), for requests (txn_request.h) and errors. It locks nothing. */
