@@ -241,7 +241,8 @@ list*), *why* (the reason that its snapshots cannot be listed, or null) and *sna
 end. With *--no-wait* it prints only the first, and with *--dry-run* only the second. *snapshot
 clone* prints the result of a configuration command.
 
-- *luns* (a list of names), *snapshot*, *dry_run* and *job* (a number).
+- *luns* (a list of names), *snapshot*, *dry_run* and *job* (a number). The dry run of a rollback
+  of an online LUN has only the first three.
 - *stage*: "instant" or "done". *done* and *total*: the progress in bytes; *total* is 0 if unknown.
 - *instant* (a time, or null) and *pause_us*, for which writes were held.
 - *result*: for *rollback*, the snapshot with the previous data, or null.

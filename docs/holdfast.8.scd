@@ -322,10 +322,11 @@ shows their progress on standard error. If you interrupt it, the job continues.
 	Deletes a snapshot or bookmark. It is refused while the snapshot is being read, or served
 	by *snapshot clone --readonly*.
 
-*snapshot rollback* *--force* [*--no-snapshot*] _LUN_@_NAME_
+*snapshot rollback* *--force* [*--no-snapshot*] [*--online*] _LUN_@_NAME_
 	Replaces the data of a LUN with that of a snapshot. Unmount the LUN on all hosts and take it
 	offline first: a host that keeps it mounted would write its cached metadata over the
 	restored data. The LUN keeps its identity, size and present reservations, and stays offline.
+	With *--online*, the command takes the unmounted LUN offline itself, and brings it online.
 
 	The present data is first kept as the snapshot before-rollback-_TIME_, unless you give
 	*--no-snapshot*. If a rollback does not end, for example after a crash, the LUN is not

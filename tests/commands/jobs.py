@@ -115,6 +115,29 @@ class Jobs(CommandTest):
         self.text("lun", "online", "disk")
         self.assertEqual(self.data("disk"), 1)
 
+    def test_rollback_online(self):
+        rollback = ("snapshot", "rollback", "--online", "--force")
+        self.refused(1, "not_found", *rollback, "--dry-run", "disk@none")
+        self.assertIn("would be kept", self.text(*rollback, "--dry-run", "disk@one"))
+        self.assertEqual(self.data("disk"), 3)
+        before = self.config.read_text()
+        self.text("lun", "offline", "disk")  # which makes that system call, too
+        process = self.held(*rollback, "--no-snapshot", "disk@two", at="rename .changes", nth=1)
+        self.cancel("--force")
+        self.ends(process, 1, "the job was cancelled")
+        self.text(*rollback, "disk@two")
+        self.assertEqual((self.data("disk"), self.config.read_text()), (2, before))
+        self.assertNotIn("lun online", self.text(*rollback, "disk@one"))
+        self.assertEqual((self.data("disk"), self.config.read_text()), (1, before))
+
+    def test_refused_rollback_changes_nothing(self):
+        self.text("lun", "set", "disk", "readonly=on", "--force")
+        for state in "online", "offline":
+            self.text("lun", state, "disk")
+            before = self.config.read_text()
+            self.refused(1, "refused", "snapshot", "rollback", "--online", "--force", "disk@one")
+            self.assertEqual(self.config.read_text(), before)
+
     def test_deletions_are_not_cancelled(self):
         for command, at in (("snapshot delete disk@two", "rename .deleted"), ("lun delete disk --force", "rmdir")):
             process = self.held(*command.split(), at=at, nth=1)

@@ -54,8 +54,6 @@ bool call_tolerate(struct call *c, enum txn_error_kind kind);
  */
 typedef bool call_edit_fn(struct call *c, struct txn *t, void *arg);
 bool call_change(struct call *c, call_edit_fn *edit, void *arg);
-/* The same after a step that has failed, whose error stays. A failure here is like a crash. */
-void call_undo(const struct call *c, call_edit_fn *edit, void *arg);
 
 /* Takes over the request for a snapshot job, and waits for its end. */
 bool call_job(struct call *c, json_t *rq);

@@ -83,15 +83,6 @@ bool call_change(struct call *c, call_edit_fn *edit, void *arg)
 	return done;
 }
 
-void call_undo(const struct call *c, call_edit_fn *edit, void *arg)
-{
-	struct call again = *c;
-
-	again.error = (struct txn_error){ TXN_OK };
-	call_change(&again, edit, arg);
-	txn_error_free(&again.error);
-}
-
 bool call_job(struct call *c, json_t *rq)
 {
 	const struct txn_options options = call_options(c);

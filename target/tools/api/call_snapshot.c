@@ -6,10 +6,9 @@
 
 #include "target/tools/api/call.h"
 #include "target/base/min.h"
-#include "target/config/config_schema.h"
 #include "target/snapshot/snapshot.h"
 #include "target/tools/txn/clone.h"
-#include "target/tools/txn/txn_edit.h"
+#include "target/tools/txn/rollback.h"
 #include "target/tools/txn/txn_job.h"
 #include "target/tools/txn/txn_request.h"
 
@@ -144,51 +143,37 @@ json_t *call_snapshot_delete(struct call *c)
 
 /* ---- rollback -------------------------------------------------------------------------------- */
 
-static bool edit_online(struct call *c, struct txn *t, void *online)
+static bool admit_rollback(void *call)
 {
+	struct call *c = call;
 	struct call_disk d;
 
-	return call_own_disk(c, c->disk, &d) && txn_lun_set_online(t, c->disk, *(bool *)online);
-}
-
-/* The file or image has c->size already. */
-static bool edit_resized(struct call *c, struct txn *t, void *unused)
-{
-	char size[CALL_SIZE_TEXT_MAX];
-	struct txn_lun l;
-
-	if (!edit_online(c, t, &(bool){ true }) || !txn_find_lun(t, c->disk, &l))
-		return false;
-	t->options.force = true; /* the daemon cannot check the size of an image that is closed */
-	return txn_set(t, l.map, "size",
-		       json_string(schema_size_text(c->size, size, sizeof(size))));
+	return call_own_disk(c, c->disk, &d);
 }
 
 json_t *call_rollback(struct call *c)
 {
+	const struct txn_options options = call_options(c);
+	struct txn_rollback r = { c->disk, c->snapshot, .no_snapshot = true, .keep_online = true,
+				  .admit = admit_rollback };
+	struct txn_error e = { TXN_OK };
 	struct call_disk d;
 	json_t *s = await_jobs(c) ? complete_snapshot(c, &d) : NULL;
-	bool grows, resize;
+	bool grows, done;
 
 	if (!s)
 		return NULL;
 	c->size = json_get_int(s, "size");
 	json_decref(s);
 	grows = d.size && c->size > d.size; /* without a known size, it may be larger */
-	resize = grows || (c->flag && c->size != d.size);
+	r.size = grows || (c->flag && c->size != d.size) ? c->size : 0;
 	if (grows &&
 	    !call_check_quota(c, call_disk_bytes(&d, c->size) - call_disk_bytes(&d, d.size)))
 		return NULL;
-	if (!call_change(c, edit_online, &(bool){ false }) ||
-	    !call_job(c, json_pack("{s:s, s:s, s:s, s:b, s:b, s:o*}", "cmd", "snapshot rollback",
-				   "lun", c->disk, "snapshot", c->snapshot, "force", 1,
-				   "no_snapshot", 1, "resize", resize ? json_true() : NULL))) {
-		/* The daemon does not serve a disk that is restored only in part. */
-		call_undo(c, edit_online, &(bool){ true });
-		return NULL;
-	}
-	return call_change(c, resize ? edit_resized : edit_online, &(bool){ true }) ? call_get(c)
-										    : NULL;
+	done = txn_rollback(c->daemon->config, &options, &r, &s, &e);
+	json_decref(s);
+	txn_error_move(&c->error, &e);
+	return done ? call_get(c) : NULL;
 }
 
 /* ---- clone ----------------------------------------------------------------------------------- */

@@ -127,20 +127,14 @@ static bool name_taken(struct txn *t, const struct txn_clone *c)
 static bool look_up_snapshot(struct txn *t, struct sequence *s)
 {
 	struct txn_clone *c = s->c;
-	json_t *lun = txn_request_lun(t, "snapshot list", c->origin, &t->error), *snapshot;
-	size_t i;
+	json_t *snapshot = txn_request_snapshot(t, c->origin, c->snapshot);
 
 	/* If there is none, the plan says why. */
-	json_array_foreach(json_object_get(lun, "snapshots"), i, snapshot) {
-		if (!txn_string_is(snapshot, "name", c->snapshot) ||
-		    !txn_string_is(snapshot, "state", "complete"))
-			continue;
-		(void)snprintf(s->id, sizeof(s->id), "%s", json_get_text(snapshot, "id"));
-		c->size = json_get_int(snapshot, "size");
-		if (c->readonly)
-			(void)snprintf(c->store, PATH_MAX, "%s", json_get_text(snapshot, "path"));
-	}
-	json_decref(lun);
+	(void)snprintf(s->id, sizeof(s->id), "%s", json_get_text(snapshot, "id"));
+	c->size = json_get_int(snapshot, "size");
+	if (c->readonly)
+		(void)snprintf(c->store, PATH_MAX, "%s", json_get_text(snapshot, "path"));
+	json_decref(snapshot);
 	s->copy = !*c->store;
 	return !t->error.kind;
 }
@@ -308,7 +302,6 @@ static bool finish_clone(struct txn *t, void *arg)
 {
 	const struct txn_clone *c = ((struct sequence *)arg)->c;
 	struct txn_lun l;
-	char size[32];
 
 	if (!txn_find_lun(t, c->name, &l))
 		return false;
@@ -316,14 +309,9 @@ static bool finish_clone(struct txn *t, void *arg)
 	if (c->found == TXN_CLONE_INTERRUPTED &&
 	    !txn_set_keys(t, l.map, &(const struct txn_key){ NULL }, c->keys, c->nkeys))
 		return false;
-	if (c->generated && !(txn_find_lun(t, c->name, &l) &&
-			      txn_set(t, l.map, "size",
-				      json_string(schema_size_text(c->size, size, sizeof(size))))))
+	if (!txn_lun_set_online(t, c->name, !stays_offline(c)) ||
+	    (c->generated && !txn_lun_record_size(t, c->name, c->size)))
 		return false;
-	if (!txn_lun_set_online(t, c->name, !stays_offline(c)))
-		return false;
-	/* The daemon cannot check the size of an image that is closed. */
-	t->options.force |= c->generated;
 	t->goal.keep = keep_cloned;
 	t->goal.verify = NULL;
 	*t->note = '\0';

@@ -312,6 +312,16 @@ bool txn_lun_set(struct txn *t, const char *lun, const struct txn_key *keys, uns
 
 /* ---- resize ---------------------------------------------------------------------------------- */
 
+bool txn_lun_record_size(struct txn *t, const char *lun, uint64_t bytes)
+{
+	char size[TEXT_SIZE_MAX];
+	struct txn_lun l;
+
+	t->options.force = true; /* the daemon cannot check the size of an image that is closed */
+	return txn_find_lun(t, lun, &l) &&
+	       txn_set(t, l.map, "size", json_string(schema_size_text(bytes, size, sizeof(size))));
+}
+
 static bool adopt_backend_size(struct txn *t, const char *lun)
 {
 	const bool dry_run = t->options.dry_run;

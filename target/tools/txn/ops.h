@@ -32,6 +32,8 @@ bool txn_lun_set(struct txn *t, const char *lun, const struct txn_key *keys, uns
  * stays.
  */
 bool txn_lun_resize(struct txn *t, const char *lun, const char *size);
+/* Sets the key `size` to the bytes that the closed backing store has already. */
+bool txn_lun_record_size(struct txn *t, const char *lun, uint64_t bytes);
 bool txn_lun_set_online(struct txn *t, const char *lun, bool online);
 bool txn_lun_remove(struct txn *t, const char *lun);
 

@@ -104,3 +104,16 @@ bool txn_string_is(const json_t *object, const char *member, const char *text)
 {
 	return !strcmp(json_get_text(object, member), text);
 }
+
+json_t *txn_request_snapshot(struct txn *t, const char *lun, const char *name)
+{
+	json_t *entry = txn_request_lun(t, "snapshot list", lun, &t->error), *s, *found = NULL;
+	size_t i;
+
+	json_array_foreach(json_object_get(entry, "snapshots"), i, s)
+		if (!found && txn_string_is(s, "name", name) &&
+		    txn_string_is(s, "state", "complete"))
+			found = json_incref(s);
+	json_decref(entry);
+	return found;
+}

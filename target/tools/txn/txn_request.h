@@ -12,6 +12,8 @@
 json_t *txn_request(struct txn *t, json_t *rq, struct txn_error *e);
 /* Sends `cmd` about a LUN (TARGET/NUMBER or its name). Returns its entry, as in "lun list". */
 json_t *txn_request_lun(struct txn *t, const char *cmd, const char *lun, struct txn_error *e);
+/* The entry of a complete snapshot as a new reference. NULL: there is none, or t->error is set. */
+json_t *txn_request_snapshot(struct txn *t, const char *lun, const char *name);
 
 /* Completes an interrupted deletion of that name. Returns whether it has; if not, see *e. */
 bool txn_request_purge(struct txn *t, const char *name, struct txn_error *e);

@@ -73,7 +73,7 @@ const struct txn_options *cli_job_begin(struct cli_job *j)
 	return &j->options;
 }
 
-static bool report(struct cli_job *j, struct txn_error *e)
+bool cli_job_report(struct cli_job *j, struct txn_error *e)
 {
 	const enum txn_error_kind kind = e->kind;
 	const bool lost = kind == TXN_UNREACHABLE && cli_at(j->state, "job");
@@ -94,7 +94,7 @@ bool cli_job_run(struct cli_job *j, json_t *rq, enum txn_job_until until)
 	struct txn_error e = { TXN_OK };
 
 	txn_job_run(cli_job_begin(j), rq, until, &j->state, &e);
-	return report(j, &e);
+	return cli_job_report(j, &e);
 }
 
 bool cli_job_wait(struct cli_job *j)
@@ -102,7 +102,7 @@ bool cli_job_wait(struct cli_job *j)
 	struct txn_error e = { TXN_OK };
 
 	txn_job_wait(&j->options, j->state, TXN_UNTIL_DONE, &e);
-	return report(j, &e);
+	return cli_job_report(j, &e);
 }
 
 void cli_job_end(struct cli_job *j)

@@ -33,6 +33,8 @@ const struct txn_options *cli_job_begin(struct cli_job *j);
  */
 bool cli_job_run(struct cli_job *j, json_t *rq, enum txn_job_until until);
 bool cli_job_wait(struct cli_job *j);
+/* After another wait with the options: prints and frees *e. Returns whether it was unset. */
+bool cli_job_report(struct cli_job *j, struct txn_error *e);
 /* Erases the progress line. */
 void cli_job_clear(struct cli_job *j);
 void cli_job_end(struct cli_job *j);

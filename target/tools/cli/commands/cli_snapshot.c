@@ -5,11 +5,13 @@
 #include <string.h>
 
 #include "target/base/json.h"
+#include "target/tools/cli/commands/cli_change.h"
 #include "target/tools/cli/terminal/cli_error.h"
 #include "target/tools/cli/commands/cli_job.h"
 #include "target/tools/cli/query/cli_show.h"
 #include "target/tools/cli/terminal/cli_table.h"
 #include "target/tools/txn/clone.h"
+#include "target/tools/txn/rollback.h"
 
 enum { EXIT_REFUSED = 1, EXIT_USAGE = 2, TEXT_MAX = 1024 };
 
@@ -32,22 +34,6 @@ const char *cli_snapshot_split(char *text)
 	}
 	*at = '\0';
 	return at + 1;
-}
-
-/* The request for a job on one snapshot. NULL: an argument is not UTF-8. */
-static json_t *job_request(const char *cmd, const char *lun, const char *name, bool dry_run)
-{
-	return json_pack("{s:s, s:s, s:s, s:b}", "cmd", cmd, "lun", lun, "snapshot", name,
-			 "dry_run", dry_run);
-}
-
-/* Adds a member, and takes over its value. Returns NULL if either is NULL. */
-static json_t *with(json_t *rq, const char *member, json_t *value)
-{
-	if (!json_object_set_new(rq, member, value))
-		return rq;
-	json_decref(rq);
-	return NULL;
 }
 
 /* Prints "LUN@NAME" for each LUN of a job. */
@@ -106,9 +92,9 @@ static json_t *create_request(const struct cli_args *a, int nluns, const char *n
 			json_decref(luns);
 			luns = NULL;
 		}
-	return with(json_pack("{s:s, s:s, s:b, s:b}", "cmd", "snapshot create", "snapshot", name,
-			      "temporary", cli_flag(a, "temporary"), "dry_run", a->dry_run),
-		    "luns", luns);
+	return json_pack("{s:s, s:o, s:s, s:b, s:b}", "cmd", "snapshot create", "luns", luns,
+			 "snapshot", name, "temporary", cli_flag(a, "temporary"), "dry_run",
+			 a->dry_run);
 }
 
 int cli_snapshot_create(const struct cli_args *a)
@@ -149,7 +135,9 @@ int cli_snapshot_delete(const struct cli_args *a)
 
 	if (!name)
 		return EXIT_USAGE;
-	ok = cli_job_run(&j, job_request("snapshot delete", a->v[0], name, a->dry_run),
+	ok = cli_job_run(&j,
+			 json_pack("{s:s, s:s, s:s, s:b}", "cmd", "snapshot delete", "lun", a->v[0],
+				   "snapshot", name, "dry_run", a->dry_run),
 			 TXN_UNTIL_DONE);
 	if (ok && a->json) {
 		cli_show_json(stdout, j.state);
@@ -170,15 +158,18 @@ static void print_rolled_back(const struct cli_args *a, json_t *job)
 	printf("%s %s back to %s\n", a->dry_run ? "would roll" : "rolled", lun,
 	       TEXT(job, "snapshot", CLI_TEXT));
 	if (a->dry_run) {
-		puts(json_is_string(cli_at(job, "result"))
+		puts(json_is_string(cli_at(job, "result")) ||
+				     !(cli_at(job, "job") || cli_flag(a, "no-snapshot"))
 			     ? "its present data would be kept as a snapshot"
 			     : "its present data would be lost");
 		return;
 	}
 	if (json_is_string(cli_at(job, "result")))
 		printf("its previous data is in %s@%s\n", lun, TEXT(job, "result", CLI_TEXT));
-	printf("Make sure that no host still has it mounted, then run 'holdfast lun online %s'.\n",
-	       lun);
+	if (!cli_flag(a, "online"))
+		printf("Make sure that no host still has it mounted, then run 'holdfast lun online "
+		       "%s'.\n",
+		       lun);
 }
 
 int cli_snapshot_rollback(const struct cli_args *a)
@@ -186,15 +177,21 @@ int cli_snapshot_rollback(const struct cli_args *a)
 	struct cli_job j = { a, "rolling back",
 			     "the LUN is not served until the rollback has ended; see "
 			     "'holdfast snapshot list'" };
-	const char *name = cli_snapshot_split(a->v[0]);
-	json_t *rq;
+	const struct txn_rollback r = { a->v[0], cli_snapshot_split(a->v[0]),
+					cli_flag(a, "no-snapshot") };
+	const bool online = cli_flag(a, "online");
+	struct txn_error e = { TXN_OK };
+	char path[PATH_MAX];
 	bool ok;
 
-	if (!name)
+	if (!r.snapshot)
 		return EXIT_USAGE;
-	rq = job_request("snapshot rollback", a->v[0], name, a->dry_run);
-	rq = with(rq, "no_snapshot", json_boolean(cli_flag(a, "no-snapshot")));
-	ok = cli_job_run(&j, with(rq, "force", json_boolean(a->force)), TXN_UNTIL_DONE);
+	if (online && !cli_config_path(a->socket, path))
+		return EXIT_REFUSED;
+	cli_job_begin(&j);
+	j.options.force = false; /* --force confirms the rollback, and overrides no other guard */
+	txn_rollback(online ? path : NULL, &j.options, &r, &j.state, &e);
+	ok = cli_job_report(&j, &e);
 	if (ok && a->json)
 		cli_show_json(stdout, j.state);
 	else if (ok)
