@@ -254,7 +254,7 @@ static const struct schema_key keys_lun[] = {
 	  .restore = RESTORE_ALWAYS, .doc = "Refuse every write." },
 	{ "uuid", SCHEMA_UUID, FIELD(config_lun, uuid),
 	  .deftext = "a random UUID, stored in state_dir", .restore = RESTORE_REPLACED,
-	  .doc = "The identity that initiators see, in place of a random one (state/identity.h)." },
+	  .doc = "The identity that initiators see, in place of a random one." },
 	{ "naa", SCHEMA_CHARS, FIELD(config_lun, naa), .min = 16, .max = 2 * LU_NAA_LEN,
 	  .check = text_is_naa,
 	  .expect = "32 hex digits that begin with 6, or 16 that begin with 2, 3 or 5",
@@ -305,7 +305,8 @@ static const struct schema_key keys_lun[] = {
 	  .clone = CLONE_FIXED, .doc = "Marks a clone whose data is not complete yet." },
 	{ "pr_retain", SCHEMA_WORD, .live = true, FIELD(config_lun, pr_retain),
 	  .words = words_pr_retain, .deftext = "the top-level pr_retain", .restore = RESTORE_ALWAYS,
-	  .doc = "The same for this LUN." },
+	 
+	  .doc = "Whether registrations without APTPL survive a restart of the daemon." },
 	{ "filters", SCHEMA_STRING, FIELD(config_lun, filters), .min = 1, .max = 1023,
 	  .expect = "filters such as delay:ms=50|log", .deftext = "none",
 	  .doc = "Filters between the LUN and its backend: faults and delays for tests." },

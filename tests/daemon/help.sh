@@ -95,6 +95,14 @@ ok "only the command's options" lacks '--force|--version'
 ok "only its part of a shared option" shows '--since TIME +omit entries older than TIME$'
 plain help snapshot send
 ok "and the other command's part" shows '--since NAME +send only the changes since'
+plain help lun set
+ok "a key has the text of the schema" shows '^  readonly= +Refuse every write. Value: on or off. Default: off.$'
+ok "the keys of a section" shows '^  snapshots.keep= '
+ok "no key that the command refuses" lacks '^  (name|size|snapshots)='
+plain help snapshot clone
+ok "nor one that a clone inherits" lacks '^  (path|block_size)='
+plain help host set
+ok "a secret comes from standard input" shows '^  auth.secret=- '
 plain help lun lst
 ok "help for a misspelt command" says 2 "did you mean 'lun list'?"
 hf init

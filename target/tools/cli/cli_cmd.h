@@ -44,8 +44,11 @@ struct cli_cmd {
 	/* What KEY may be: the keys of a section of the configuration, and others. Or NULL. */
 	const struct schema *(*keys)(void);
 	const struct cli_opt *own_keys;
-	bool force; /* needs --force or --dry-run */
-	bool file;  /* sends the JSON document in FILE, or from standard input */
+	const char
+		*except; /* those of the section that the command refuses, such as "size online" */
+	bool clones;	 /* it also refuses those that follow from the origin */
+	bool force;	 /* needs --force or --dry-run */
+	bool file;	 /* sends the JSON document in FILE, or from standard input */
 	const char *help;
 	void (*show)(FILE *out, json_t *result);
 	/* Reads a file that must be given, and asks no daemon. */

@@ -76,9 +76,11 @@ static void put_key(void *out, const char *name, const struct schema_key *k)
 	const char *def = k->def ?: k->deftext;
 	char text[2048], expected[512];
 
-	snprintf(text, sizeof(text), "%s Value: %s%s%s.", k->doc,
+	snprintf(text, sizeof(text), "%s Value%s: %s%s%s.", k->doc,
+		 k->secret ? ", on standard input" : "",
 		 schema_expect(k, expected, sizeof(expected)), def ? ". Default: " : "", def ?: "");
-	put_wrapped(out, (size_t)fprintf(out, "  %s=", name), KEY_TEXT_AT, text);
+	put_wrapped(out, (size_t)fprintf(out, "  %s=%s", name, k->secret ? "-" : ""), KEY_TEXT_AT,
+		    text);
 }
 
 static void put_keys(FILE *out, const struct cli_cmd *c)

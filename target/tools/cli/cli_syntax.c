@@ -83,10 +83,13 @@ bool cli_argument(const struct cli_cmd *c, int i, int n, char name[CLI_WORD_MAX]
 	return *name && (i < CLI_ARGS_MAX || !strchr(name, '='));
 }
 
-/* Sections, lists of them and secrets have their own commands. */
-static bool is_value(const struct schema_key *k)
+static bool is_refused(const struct cli_cmd *c, const struct schema_key *k)
 {
-	return !k->secret && !(k->sub && k->sub->items == SCHEMA_MAPPINGS);
+	for (const char *word = c->except ?: ""; *word; word = next_word(word))
+		if (is_first_word(k->name, word))
+			return true;
+	return !strcmp(k->name, "name") || (c->clones && k->clone != CLONE_DEFAULT) ||
+	       (k->sub && k->sub->items == SCHEMA_MAPPINGS);
 }
 
 void cli_each_key(const struct cli_cmd *c, cli_key_fn *fn, void *arg)
@@ -97,12 +100,11 @@ void cli_each_key(const struct cli_cmd *c, cli_key_fn *fn, void *arg)
 		const struct schema_key *k = &s->keys[i];
 		char name[CLI_WORD_MAX];
 
-		if (is_value(k) && strcmp(k->name, "name") != 0)
+		if (!is_refused(c, k))
 			fn(arg, k->name, k);
 		for (unsigned j = 0; k->type == SCHEMA_MAP && k->sub && j < k->sub->nkeys; j++) {
 			snprintf(name, sizeof(name), "%s.%s", k->name, k->sub->keys[j].name);
-			if (is_value(&k->sub->keys[j]))
-				fn(arg, name, &k->sub->keys[j]);
+			fn(arg, name, &k->sub->keys[j]);
 		}
 	}
 }
