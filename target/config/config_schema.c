@@ -305,7 +305,6 @@ static const struct schema_key keys_lun[] = {
 	  .clone = CLONE_FIXED, .doc = "Marks a clone whose data is not complete yet." },
 	{ "pr_retain", SCHEMA_WORD, .live = true, FIELD(config_lun, pr_retain),
 	  .words = words_pr_retain, .deftext = "the top-level pr_retain", .restore = RESTORE_ALWAYS,
-	 
 	  .doc = "Whether registrations without APTPL survive a restart of the daemon." },
 	{ "filters", SCHEMA_STRING, FIELD(config_lun, filters), .min = 1, .max = 1023,
 	  .expect = "filters such as delay:ms=50|log", .deftext = "none",
