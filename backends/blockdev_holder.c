@@ -22,15 +22,10 @@ struct search {
 static const char *first_line(const char *dir, const char *name, char *out, size_t size)
 {
 	char path[PATH_MAX];
-	FILE *in;
 
 	(void)snprintf(path, sizeof(path), "%s%s", dir, name);
-	in = fopen(path, "re");
-	if (!in || !fgets(out, (int)size, in))
+	if (!file_line(path, "", out, size))
 		*out = '\0';
-	if (in)
-		(void)fclose(in);
-	out[strcspn(out, "\n")] = '\0';
 	return out;
 }
 

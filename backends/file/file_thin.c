@@ -11,7 +11,6 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
-#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include "backends/blockdev.h"
@@ -25,42 +24,33 @@ enum {
 /* Reads "MAJOR:MINOR" of the only device below dev. With an external origin there are two. */
 static bool only_slave(dev_t dev, char *number, size_t size)
 {
-	char path[NAME_MAX + 32];
+	char path[SYSFS_PATH_MAX], name[NAME_MAX + 32];
 	const struct dirent *entry;
 	unsigned slaves = 0;
-	DIR *dir;
+	DIR *dir = opendir(sysfs_path(path, dev, "slaves"));
 
-	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u/slaves", major(dev), minor(dev));
-	dir = opendir(path);
 	if (!dir)
 		return false;
 	while ((entry = readdir(dir))) {
 		if (entry->d_name[0] == '.')
 			continue;
 		slaves++;
-		snprintf(path, sizeof(path), "slaves/%s/dev", entry->d_name);
+		snprintf(name, sizeof(name), "slaves/%s/dev", entry->d_name);
 	}
 	closedir(dir);
-	return slaves == 1 && device_attribute(dev, path, number, size);
+	return slaves == 1 && device_attribute(dev, name, number, size);
 }
 
 /* Not cached, because `lvchange --zero` changes it while the volume is served. */
 static bool in_zeroing_pool(dev_t dev)
 {
 	char number[32], line[256];
-	bool found = false;
-	FILE *in;
 
 	if (!only_slave(dev, number, sizeof(number)))
 		return false;
 	snprintf(line, sizeof(line), "/run/udev/data/b%s", number);
-	in = fopen(line, "re");
-	if (!in)
-		return false;
-	while (!found && fgets(line, sizeof(line), in))
-		found = !strcmp(line, "E:HOLDFAST_POOL_ZEROES=1\n");
-	fclose(in);
-	return found;
+	return file_line(line, "E:HOLDFAST_POOL_ZEROES=", number, sizeof(number)) &&
+	       !strcmp(number, "1");
 }
 
 /* Errors do not matter, because the range is read afterwards. */

@@ -29,6 +29,7 @@
 
 #include "backends/rbd/rbd.h"
 #include "backends/rbd/rbd_snapshot.h"
+#include "target/base/sysfs.h"
 #include "target/log/log.h"
 
 enum { HOLDER_MAX = 480, GATEWAYS_TEXT = 192, OWNERS = 4, WAITERS_MAX = 1024, RESTART_S = 60 };
@@ -67,15 +68,9 @@ static uint64_t process_start(long pid)
 static bool place_text(char *out, size_t size)
 {
 	char boot[64] = "", space[64];
-	FILE *f = fopen("/proc/sys/kernel/random/boot_id", "re");
 	ssize_t n = readlink("/proc/self/ns/pid", space, sizeof(space) - 1);
 
-	if (f && !fgets(boot, sizeof(boot), f))
-		boot[0] = '\0';
-	if (f)
-		fclose(f);
-	boot[strcspn(boot, "\n")] = '\0';
-	if (!boot[0] || n <= 0)
+	if (!file_line("/proc/sys/kernel/random/boot_id", "", boot, sizeof(boot)) || n <= 0)
 		return false;
 	space[n] = '\0';
 	snprintf(out, size, "%s/%s", boot, space);

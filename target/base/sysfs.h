@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reads what sysfs has for a block device. Any thread that may block. */
+/* Reads lines of sysfs, procfs and udev's database. Any thread that may block. */
 #ifndef TARGET_BASE_SYSFS_H
 #define TARGET_BASE_SYSFS_H
 

@@ -22,6 +22,7 @@
 #include "backends/file/file_cow.h"
 #include "backends/image.h"
 #include "backends/qemu_lock.h"
+#include "target/base/sysfs.h"
 #include "target/config/config_check.h"
 
 enum { ANSWER_MS = 3000 };
@@ -277,17 +278,11 @@ pid_t look_locked(const struct stat *st)
 
 bool look_child(pid_t parent, pid_t process)
 {
-	char path[32], line[256];
-	int found = 0;
-	FILE *f;
+	char path[32], line[32];
 
 	snprintf(path, sizeof(path), "/proc/%d/status", (int)process);
-	f = fopen(path, "re");
-	while (f && fgets(line, sizeof(line), f) && sscanf(line, "PPid: %d", &found) != 1)
-		;
-	if (f)
-		fclose(f);
-	return parent && found == parent;
+	return parent && file_line(path, "PPid:", line, sizeof(line)) &&
+	       strtol(line, NULL, 10) == parent;
 }
 
 int look_deleted(pid_t process, const char *path, dev_t *device)

@@ -800,13 +800,6 @@ const struct schema_key *schema_at_path(const struct schema *s, const char *path
 	}
 }
 
-const char *config_schema_doc(const char *path)
-{
-	const struct schema_key *k = schema_at_path(&config_schema, path);
-
-	return k ? k->doc : NULL;
-}
-
 const struct schema_key *schema_nearest(const struct schema *s, const char *name)
 {
 	int i = nearest_word(name, &s->keys[0].name, sizeof(s->keys[0]), s->nkeys);
@@ -815,22 +808,6 @@ const struct schema_key *schema_nearest(const struct schema *s, const char *name
 }
 
 /* ---- description of valid values ---- */
-
-const char *schema_size_text(uint64_t bytes, char *buf, size_t size)
-{
-	static const char units[] = "KMGT";
-	int unit = -1;
-
-	while (bytes && bytes % 1024 == 0 && unit < 3) {
-		bytes /= 1024;
-		unit++;
-	}
-	if (unit < 0)
-		snprintf(buf, size, "%" PRIu64, bytes);
-	else
-		snprintf(buf, size, "%" PRIu64 "%c", bytes, units[unit]);
-	return buf;
-}
 
 const char *schema_seconds_text(uint64_t seconds, char *buf, size_t size)
 {

@@ -137,21 +137,12 @@ const struct schema *config_target_schema(void);
 const struct schema *config_schema_section(unsigned i);
 
 /*
- * Returns the sentence about the key at a path without indices ("targets.luns.size"), or NULL if
- * there is no such key.
- */
-const char *config_schema_doc(const char *path);
-
-/*
  * Describes the valid values of a key for messages and manual pages, such as "on or off" or "a
  * whole number from 0 to 256". Returns buf.
  */
 const char *schema_expect(const struct schema_key *k, char *buf, size_t size);
 
-/* Writes a size with the largest unit that divides it, such as "64M". Returns buf. */
-const char *schema_size_text(uint64_t bytes, char *buf, size_t size);
-
-/* The same for a duration, such as "2h". */
+/* Writes a duration with the largest unit that divides it, such as "2h". Returns buf. */
 const char *schema_seconds_text(uint64_t seconds, char *buf, size_t size);
 
 /* Returns the key with the most similar spelling, or NULL if none is similar. */

@@ -113,15 +113,15 @@ bool text_seconds(const char *text, uint64_t *value)
 	return false;
 }
 
-/* Writes a size with the largest unit that divides it. */
-static void size_write(uint64_t bytes, char buf[TEXT_SIZE_MAX])
+const char *schema_size_text(uint64_t bytes, char *buf, size_t size)
 {
 	static const char *const units[] = { "", "K", "M", "G", "T" };
 	unsigned power = 0;
 
 	for (; power < 4 && bytes && bytes % 1024 == 0; power++)
 		bytes /= 1024;
-	snprintf(buf, TEXT_SIZE_MAX, "%" PRIu64 "%s", bytes, units[power]);
+	snprintf(buf, size, "%" PRIu64 "%s", bytes, units[power]);
+	return buf;
 }
 
 const char *text_size_typed(const char *text, char buf[TEXT_SIZE_MAX], char why[TEXT_WHY_MAX])
@@ -155,7 +155,8 @@ const char *text_size_typed(const char *text, char buf[TEXT_SIZE_MAX], char why[
 	    __builtin_add_overflow(bytes, part * factor / scale, &bytes))
 		return NULL;
 	inexact = part * factor % scale != 0;
-	size_write(inexact ? bytes - bytes % (factor / 1024 ?: 1) : bytes, buf);
+	schema_size_text(inexact ? bytes - bytes % (factor / 1024 ?: 1) : bytes, buf,
+			 TEXT_SIZE_MAX);
 	if (decimal)
 		snprintf(why, TEXT_WHY_MAX,
 			 "write %s%s for powers of 1024, or %" PRIu64 " for powers of 1000", buf,

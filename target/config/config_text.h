@@ -24,6 +24,8 @@ bool text_number(const char *text, uint64_t *value);
 
 /* As text_number(), in bytes; K, M, G, T or KiB, MiB, GiB, TiB may follow (powers of 1024). */
 bool text_size(const char *text, uint64_t *value);
+/* Writes a size with the largest unit that divides it, such as "64M". Returns buf. */
+const char *schema_size_text(uint64_t bytes, char *buf, size_t size);
 
 enum { TEXT_SIZE_MAX = 32, TEXT_WHY_MAX = 128 }; /* bytes */
 /*

@@ -15,6 +15,7 @@
 #include "backends/tcmu/tcmu_plugin.h"
 #include "target/config/config_check.h"
 #include "target/config/config_lookup.h"
+#include "target/config/config_text.h"
 #include "target/state/device_id.h"
 #include "target/state/identity.h"
 #include "target/state/state_file.h"

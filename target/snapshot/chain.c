@@ -15,7 +15,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/sysmacros.h>
 
 #include "backends/handover.h"
 #include "target/base/job.h"
@@ -37,16 +36,6 @@ typedef unsigned long long ull;
 static const char ctime_part[] = " ctime ", loop_part[] = " loop ";
 enum { CRC_DIGITS = 8, MARK_POLL_US = 1000 };
 
-static void read_attribute(dev_t dev, const char *name, char *text, size_t size)
-{
-	char path[64];
-	ssize_t n;
-
-	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u/%s", major(dev), minor(dev), name);
-	n = state_read(path, text, size - 1);
-	text[n > 0 ? n : 0] = '\0';
-}
-
 /*
  * A device has no time of modification, but the kernel counts the sectors that are written and
  * discarded: fields 7 and 14 of Documentation/block/stat.rst. That shows writes through this device
@@ -54,18 +43,17 @@ static void read_attribute(dev_t dev, const char *name, char *text, size_t size)
  */
 static void device_fingerprint(dev_t dev, char out[SNAPSHOT_FINGERPRINT_MAX])
 {
-	char text[512], disk[32], boot[STATE_BOOT_ID + 1], *at = text;
+	char text[512] = "", disk[32] = "", iostats[8] = "", boot[STATE_BOOT_ID + 1], *at = text;
 	ull field[14];
 
-	read_attribute(dev, "stat", text, sizeof(text));
+	device_attribute(dev, "stat", text, sizeof(text));
 	for (size_t i = 0; i < sizeof(field) / sizeof(field[0]); i++)
 		field[i] = strtoull(at, &at, 10);
-	read_attribute(dev, "diskseq", disk, sizeof(disk));
-	if (!disk[0])
-		read_attribute(dev, "../diskseq", disk, sizeof(disk));
-	read_attribute(dev, "queue/iostats", text, sizeof(text));
+	if (!device_attribute(dev, "diskseq", disk, sizeof(disk)))
+		device_attribute(dev, "../diskseq", disk, sizeof(disk));
+	device_attribute(dev, "queue/iostats", iostats, sizeof(iostats));
 	state_boot_id(boot);
-	if (boot[0] && text[0] != '0' && (field[0] || field[4]))
+	if (boot[0] && iostats[0] != '0' && (field[0] || field[4]))
 		snprintf(out, SNAPSHOT_FINGERPRINT_MAX, "device %s %llx %llu %llu %llu", boot,
 			 (ull)dev, strtoull(disk, NULL, 10), field[6], field[13]);
 }

@@ -11,18 +11,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "target/base/sysfs.h"
 #include "target/user/directory.h"
 
 static unsigned long first_unprivileged_port(void)
 {
-	FILE *f = fopen("/proc/sys/net/ipv4/ip_unprivileged_port_start", "re");
-	char line[16];
-	const unsigned long port =
-		f && fgets(line, sizeof(line), f) ? strtoul(line, NULL, 10) : 1024;
+	char line[16] = "1024";
 
-	if (f)
-		(void)fclose(f);
-	return port;
+	file_line("/proc/sys/net/ipv4/ip_unprivileged_port_start", "", line, sizeof(line));
+	return strtoul(line, NULL, 10);
 }
 
 /* Returns a port of c that needs CAP_NET_BIND_SERVICE, or 0. */

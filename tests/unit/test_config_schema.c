@@ -6,6 +6,7 @@
 #include <stdarg.h>
 
 #include "target/config/config_schema.h"
+#include "target/config/config_text.h"
 
 /* ---- what is delivered ---- */
 
@@ -92,12 +93,13 @@ static void test_schema(void)
 
 static void test_schema_doc(void)
 {
-	CU_ASSERT_STRING_EQUAL(config_schema_doc("targets.luns.size"), "How large the disk is.");
-	CU_ASSERT_STRING_EQUAL(config_schema_doc("reactors"),
+	CU_ASSERT_STRING_EQUAL(schema_at_path(&config_schema, "targets.luns.size")->doc,
+			       "How large the disk is.");
+	CU_ASSERT_STRING_EQUAL(schema_at_path(&config_schema, "reactors")->doc,
 			       "Threads that serve; 0 is one per core.");
-	CU_ASSERT_PTR_NULL(config_schema_doc("targets.luns.siz"));
-	CU_ASSERT_PTR_NULL(config_schema_doc("targets.luns.size.x"));
-	CU_ASSERT_PTR_NULL(config_schema_doc(""));
+	CU_ASSERT_PTR_NULL(schema_at_path(&config_schema, "targets.luns.siz"));
+	CU_ASSERT_PTR_NULL(schema_at_path(&config_schema, "targets.luns.size.x"));
+	CU_ASSERT_PTR_NULL(schema_at_path(&config_schema, ""));
 }
 
 /* Blanks and newlines are one blank, so that filling lines changes nothing. */

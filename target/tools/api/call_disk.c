@@ -3,12 +3,12 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "target/config/config_text.h"
 #include "target/tools/api/call.h"
 #include "scsi/limits.h"
 #include "target/base/json.h"
 #include "target/base/min.h"
 #include "target/base/size_text.h"
-#include "target/config/config_schema.h"
 #include "target/tools/txn/txn_request.h"
 
 /* ---- reading --------------------------------------------------------------------------------- */

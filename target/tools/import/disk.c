@@ -9,10 +9,10 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
-#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include "target/base/json.h"
+#include "target/base/sysfs.h"
 
 enum { PHYSICAL_DEFAULT = 4096, PHYSICAL_MAX = 65536 }; /* physical_block_size, bytes */
 
@@ -72,24 +72,15 @@ uint64_t disk_device_physical(const char *path)
 
 int disk_device_cache(const char *path)
 {
-	char name[96], line[32];
+	char line[32];
 	struct stat st;
-	FILE *in;
-	bool got;
 
 	if (stat(path, &st) || !S_ISBLK(st.st_mode))
 		return -1;
 	/* A partition has the queue of its disk. */
-	for (unsigned up = 0; up < 2; up++) {
-		snprintf(name, sizeof(name), "/sys/dev/block/%u:%u/%squeue/write_cache",
-			 major(st.st_rdev), minor(st.st_rdev), up ? "../" : "");
-		in = fopen(name, "re");
-		if (!in)
-			continue;
-		got = fgets(line, sizeof(line), in);
-		fclose(in);
-		return got ? !strcmp(line, "write back\n") : -1;
-	}
+	if (device_attribute(st.st_rdev, "queue/write_cache", line, sizeof(line)) ||
+	    device_attribute(st.st_rdev, "../queue/write_cache", line, sizeof(line)))
+		return !strcmp(line, "write back");
 	return -1;
 }
 

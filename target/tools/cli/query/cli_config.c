@@ -4,6 +4,7 @@
 #include <limits.h>
 #include <string.h>
 
+#include "target/config/config_text.h"
 #include "target/tools/cli/terminal/cli_table.h"
 #include "target/config/config_schema.h"
 
