@@ -78,8 +78,8 @@ The base directory of a relative path depends on the key:
 	the others. Default: 0.
 
 *driver:* _WORD_
-	The kernel interface for the event loops: auto, io_uring or epoll. auto uses io_uring
-	if the kernel allows it. Default: auto.
+	Whether reads of buffered files use io_uring: auto (if the kernel allows it), io_uring,
+	or epoll (never). Sockets always use epoll. Default: auto.
 
 *poll_us:* _NUMBER_
 	How long a reactor may poll for work before it sleeps, in microseconds, 0 to 1000. 0

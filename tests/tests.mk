@@ -41,7 +41,7 @@ $(B)/tests/unit/test_backend_cow: ALL_LDFLAGS += -Wl,--wrap=file_reflink
 $(B)/tests/unit/test_backend_direct: ALL_LDFLAGS += -Wl,--wrap=reactor_count_disk_requests
 $(B)/tests/unit/test_backend_discard: ALL_LDFLAGS += -Wl,--wrap=ioctl,--wrap=fopen
 $(B)/tests/unit/test_file_create: ALL_LDFLAGS += -Wl,--wrap=fsync,--wrap=flock,--wrap=renameat2
-$(B)/tests/unit/test_reactor: ALL_LDFLAGS += -Wl,--wrap=sched_yield
+$(B)/tests/unit/test_reactor: ALL_LDFLAGS += -Wl,--wrap=sched_yield,--wrap=driver_wait
 $(BENCH_BIN): $(B)/%: $(B)/obj/%.o
 	@mkdir -p $(@D)
 	@echo "  LD      $@"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Inside the reactor: the interface of the drivers (io_uring, epoll), and functions that the files
+ * Inside the reactor: the driver, which watches its descriptors, and functions that the files
  * of the event loop share. Only files in target/loop/ include this header.
  */
 #ifndef TARGET_DRIVER_H
@@ -11,38 +11,19 @@
 
 #include "target/loop/reactor.h"
 
-struct driver {
-	const struct driver_ops *ops;
-};
+struct driver;
 
-/* Everything but probe() runs on the reactor's own thread. */
-struct driver_ops {
-	const char *name;
-	/*
-	 * Whether this process may use it: 0, or -errno with a static sentence in *why. Any thread.
-	 */
-	int (*probe)(const char **why);
-	/* wake_fd: an eventfd that ends wait(). Returns 0, or -errno with *why. */
-	int (*open)(struct driver **out, int wake_fd, const char **why);
-	void (*close)(struct driver *d);	     /* drops running requests */
-	int (*add)(struct driver *d, struct rfd *f); /* f->want is set; 0 or -errno */
-	void (*want)(struct driver *d, struct rfd *f, uint32_t old); /* f->want has changed */
-	void (*del)(struct driver *d, struct rfd *f);
-	/* Queues an operation, which the next wait() submits. NULL: not supported. */
-	void (*submit)(struct driver *d, struct ring_op *op);
-	/*
-	 * Submits queued requests and waits for events. ns < 0: without limit; 0: not at all. Calls
-	 * no callbacks. Returns false if there is more to submit; then call it again without
-	 * sleeping.
-	 */
-	bool (*wait)(struct driver *d, int64_t ns);
-	bool (*ready)(const struct driver *d); /* whether there are events to dispatch */
-	void (*dispatch)(struct driver *d);    /* calls the callbacks for the events */
-};
+/* On the reactor. wake_fd: an eventfd that ends driver_wait(). Returns 0, or -errno with *why. */
+int driver_open(struct driver **out, int wake_fd, const char **why);
+void driver_close(struct driver *e);
+int driver_add(struct driver *e, struct rfd *f);   /* f->want is set; 0 or -errno */
+void driver_want(struct driver *e, struct rfd *f); /* f->want has changed */
+void driver_del(struct driver *e, struct rfd *f);
+/* Waits for events. ns < 0: without limit; 0: not at all. Calls no callbacks. */
+void driver_wait(struct driver *e, int64_t ns);
+bool driver_ready(const struct driver *e); /* whether there are events to dispatch */
+void driver_dispatch(struct driver *e);	   /* calls the callbacks for the events */
 
-extern const struct driver_ops driver_uring, driver_epoll;
-
-struct driver *reactor_driver(void);			       /* of this reactor */
 uint64_t reactor_turns(const struct reactor *r, bool *asleep); /* any thread; for the watchdog */
 int reactor_tid(const struct reactor *r); /* gettid(2) of its thread; for the watchdog */
 uint64_t clock_ns(void);		  /* CLOCK_MONOTONIC, now */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The epoll driver, for systems where io_uring is missing or forbidden. */
+/* Watches a reactor's descriptors with epoll. */
 #include <assert.h>
 #include <errno.h>
 #include <limits.h>
@@ -14,28 +14,16 @@
 
 enum { EPOLL_BATCH = 256 }; /* events per turn */
 
-struct epoll {
-	struct driver driver;
+struct driver {
 	int fd;
-	int wake_fd;
 	bool no_pwait2; /* no epoll_pwait2(): before Linux 5.11; then timeouts are in ms */
 	int n, at;	/* collected events; index of the next one to dispatch */
 	struct epoll_event ev[EPOLL_BATCH];
 };
 
-static struct epoll *epoll_of(struct driver *d)
+int driver_open(struct driver **out, int wake_fd, const char **why)
 {
-	return (struct epoll *)(void *)d;
-}
-
-static int epoll_probe(const char **why)
-{
-	return 0;
-}
-
-static int epoll_open(struct driver **out, int wake_fd, const char **why)
-{
-	struct epoll *e = calloc(1, sizeof(*e));
+	struct driver *e = calloc(1, sizeof(*e));
 	/*
 	 * Edge triggered: each write to the eventfd is a new event, so nobody has to read its
 	 * counter.
@@ -56,21 +44,17 @@ static int epoll_open(struct driver **out, int wake_fd, const char **why)
 		free(e);
 		return err;
 	}
-	e->driver.ops = &driver_epoll;
-	e->wake_fd = wake_fd;
-	*out = &e->driver;
+	*out = e;
 	return 0;
 }
 
-static void epoll_close(struct driver *d)
+void driver_close(struct driver *e)
 {
-	struct epoll *e = epoll_of(d);
-
 	close(e->fd);
 	free(e);
 }
 
-static int epoll_set(struct epoll *e, struct rfd *f, int op)
+static int epoll_set(struct driver *e, struct rfd *f, int op)
 {
 	struct epoll_event ev = { .data.ptr = f };
 
@@ -85,9 +69,8 @@ static int epoll_set(struct epoll *e, struct rfd *f, int op)
  * If f->want is 0, removes the descriptor from the epoll set. Otherwise epoll would report its
  * errors and hang-ups in every turn. f->priv is not NULL while it is in the set.
  */
-static void epoll_want(struct driver *d, struct rfd *f, uint32_t old)
+void driver_want(struct driver *e, struct rfd *f)
 {
-	struct epoll *e = epoll_of(d);
 	int op = !f->want ? EPOLL_CTL_DEL : f->priv ? EPOLL_CTL_MOD : EPOLL_CTL_ADD;
 	int err = epoll_set(e, f, op);
 
@@ -100,9 +83,8 @@ static void epoll_want(struct driver *d, struct rfd *f, uint32_t old)
 	f->priv = f->want ? f : NULL;
 }
 
-static int epoll_add(struct driver *d, struct rfd *f)
+int driver_add(struct driver *e, struct rfd *f)
 {
-	struct epoll *e = epoll_of(d);
 	int err;
 
 	/* Add it even if f->want is 0, to find out whether epoll can watch it. */
@@ -111,14 +93,12 @@ static int epoll_add(struct driver *d, struct rfd *f)
 		return err;
 	f->priv = f;
 	if (!f->want)
-		epoll_want(d, f, FD_READ);
+		driver_want(e, f);
 	return 0;
 }
 
-static void epoll_del(struct driver *d, struct rfd *f)
+void driver_del(struct driver *e, struct rfd *f)
 {
-	struct epoll *e = epoll_of(d);
-
 	if (f->priv)
 		(void)epoll_set(e, f, EPOLL_CTL_DEL);
 	f->priv = NULL;
@@ -128,9 +108,8 @@ static void epoll_del(struct driver *d, struct rfd *f)
 			e->ev[i].data.ptr = NULL;
 }
 
-static bool epoll_wait_ns(struct driver *d, int64_t ns)
+void driver_wait(struct driver *e, int64_t ns)
 {
-	struct epoll *e = epoll_of(d);
 	struct __kernel_timespec ts = { .tv_sec = ns / 1000000000, .tv_nsec = ns % 1000000000 };
 	int64_t ms = ns < 0 ? -1 : (ns + 999999) / 1000000;
 
@@ -146,18 +125,15 @@ static bool epoll_wait_ns(struct driver *d, int64_t ns)
 	if (e->n < 0)
 		e->n = 0; /* EINTR */
 	e->at = 0;
-	return true;
 }
 
-static bool epoll_ready(const struct driver *d)
+bool driver_ready(const struct driver *e)
 {
-	return ((const struct epoll *)(const void *)d)->n > 0;
+	return e->n > 0;
 }
 
-static void epoll_dispatch(struct driver *d)
+void driver_dispatch(struct driver *e)
 {
-	struct epoll *e = epoll_of(d);
-
 	while (e->at < e->n) {
 		const struct epoll_event *ev = &e->ev[e->at++];
 		struct rfd *f = ev->data.ptr;
@@ -180,16 +156,3 @@ static void epoll_dispatch(struct driver *d)
 	}
 	e->at = e->n = 0;
 }
-
-const struct driver_ops driver_epoll = {
-	.name = "epoll",
-	.probe = epoll_probe,
-	.open = epoll_open,
-	.close = epoll_close,
-	.add = epoll_add,
-	.want = epoll_want,
-	.del = epoll_del,
-	.wait = epoll_wait_ns,
-	.ready = epoll_ready,
-	.dispatch = epoll_dispatch,
-};

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * One reactor and its loop; reactors.c starts and stops all of them. A turn handles events and
- * completed I/O, then messages, timers and deferred calls. Then one system call submits all new
- * requests to the kernel, and waits if there is nothing else to do.
+ * completed I/O, then messages, timers and deferred calls. Then it submits the new I/O requests,
+ * and waits if there is nothing else to do.
  */
 #include <assert.h>
 #include <errno.h>
@@ -19,6 +19,7 @@
 #include "target/loop/polling.h"
 #include "target/loop/prompt.h"
 #include "target/loop/reactor_life.h"
+#include "target/loop/ring.h"
 #include "target/loop/timers.h"
 
 enum {
@@ -32,7 +33,8 @@ struct reactor {
 	struct reactor_stats stats
 		__attribute__((aligned(64))); /* written by this reactor, read by all */
 	struct driver *driver;
-	uint64_t now; /* ns */
+	struct ring *ring; /* NULL without io_uring */
+	uint64_t now;	   /* ns */
 	struct timers timers;
 	struct defer *defers, **defers_tail;
 	struct defer *running; /* deferred calls of this round */
@@ -40,7 +42,6 @@ struct reactor {
 	struct prompt prompt;
 	bool looking;	 /* in reactor_look() */
 	uint64_t looked; /* when its last look ended, clock_ns() */
-	bool again;	 /* do not sleep before the next turn */
 	bool stopping;
 	struct polling polling;
 	bool lane;
@@ -62,12 +63,6 @@ struct reactor *reactor_self(void)
 unsigned reactor_index(const struct reactor *r)
 {
 	return r->index;
-}
-
-struct driver *reactor_driver(void)
-{
-	assert(self);
-	return self->driver;
 }
 
 uint64_t clock_ns(void)
@@ -219,7 +214,7 @@ int rfd_add(struct rfd *f, uint32_t want)
 	assert(self && f->fn && !(want & ~(uint32_t)(FD_READ | FD_WRITE)));
 	f->want = want;
 	f->priv = NULL;
-	return self->driver->ops->add(self->driver, f);
+	return driver_add(self->driver, f);
 }
 
 void rfd_want(struct rfd *f, uint32_t want)
@@ -230,21 +225,19 @@ void rfd_want(struct rfd *f, uint32_t want)
 	if (want == old)
 		return;
 	f->want = want;
-	self->driver->ops->want(self->driver, f, old);
+	driver_want(self->driver, f);
 }
 
 void rfd_del(struct rfd *f)
 {
 	assert(self);
-	self->driver->ops->del(self->driver, f);
+	driver_del(self->driver, f);
 }
 
 void reactor_ring_submit(struct ring_op *op)
 {
-	struct driver *d = reactor_driver();
-
-	assert(d->ops->submit);
-	d->ops->submit(d, op);
+	assert(self->ring);
+	ring_submit(self->ring, op);
 }
 
 /* ---- the loop ------------------------------------------------------------------------------- */
@@ -254,7 +247,7 @@ static int64_t loop_patience(struct reactor *r)
 {
 	uint64_t next = timers_next(&r->timers), now;
 
-	if (r->again || r->defers)
+	if (r->defers)
 		return 0;
 	if (next == UINT64_MAX)
 		return -1;
@@ -275,7 +268,7 @@ static void loop_pause(void)
 
 static bool loop_came(struct reactor *r)
 {
-	return r->driver->ops->ready(r->driver) || !mailbox_empty(&r->mailbox);
+	return driver_ready(r->driver) || !mailbox_empty(&r->mailbox);
 }
 
 /* Polls if that pays, for at most ns if that is not -1. Returns true if something came. */
@@ -290,8 +283,8 @@ static bool loop_poll(struct reactor *r, uint64_t from, int64_t ns)
 	if (!polling_pays(p, from))
 		return false;
 	do {
-		r->again = !r->driver->ops->wait(r->driver, 0);
-		found = r->again || loop_came(r);
+		driver_wait(r->driver, 0);
+		found = loop_came(r);
 		if (found)
 			break;
 		if (polling_yields(p))
@@ -321,7 +314,7 @@ static void loop_wait(struct reactor *r)
 		ns = 0;
 	if (ns)
 		counter_add(&r->stats.sleeps, 1);
-	r->again = !r->driver->ops->wait(r->driver, ns);
+	driver_wait(r->driver, ns);
 	if (ns)
 		doorbell_awake(&r->mailbox.bell);
 	r->now = clock_ns();
@@ -342,7 +335,7 @@ static void loop_messages(struct reactor *r)
 	/* If messages are left, mailbox_sleep() sees them, and the reactor does not sleep. */
 }
 
-/* Runs the calls of reactor_defer_submit(). The driver submits its own requests when it waits. */
+/* Runs the calls of reactor_defer_submit(). */
 static void loop_submit(struct reactor *r)
 {
 	struct defer *d;
@@ -400,7 +393,7 @@ void reactor_run(struct reactor *r)
 {
 	while (!r->stopping) {
 		loop_wait(r);
-		r->driver->ops->dispatch(r->driver);
+		driver_dispatch(r->driver);
 		loop_messages(r);
 		timers_run(&r->timers, r->now);
 		loop_defers(r);
@@ -443,20 +436,25 @@ void reactor_free(struct reactor *r)
 	free(r);
 }
 
-int reactor_open(struct reactor *r, const struct driver_ops *ops, const char **why)
+int reactor_open(struct reactor *r, bool ring, const char **why)
 {
+	int err;
+
 	self = r;
 	r->thread = pthread_self();
 	__atomic_store_n(&r->tid, gettid(), __ATOMIC_RELAXED);
 	r->now = clock_ns();
 	r->driver = NULL;
-	return ops->open(&r->driver, r->mailbox.bell.fd, why);
+	r->ring = NULL;
+	err = driver_open(&r->driver, r->mailbox.bell.fd, why);
+	return !err && ring ? ring_open(&r->ring, why) : err;
 }
 
 void reactor_close(struct reactor *r)
 {
+	ring_close(r->ring);
 	if (r->driver)
-		r->driver->ops->close(r->driver);
+		driver_close(r->driver);
 	timers_fini(&r->timers);
 	prompt_fini(&r->prompt);
 	self = NULL;

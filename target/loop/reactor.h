@@ -157,7 +157,7 @@ bool reactor_look(void);
 
 struct io_uring_sqe;
 
-/* An operation that shares the ring, and so the system call of each turn, with the sockets. */
+/* The operations of a turn share one system call. */
 struct ring_op {
 	struct ring_op *next; /* private */
 	/* Fills in the submission queue entry, except for its user data. */

@@ -36,7 +36,7 @@ static struct {
 static struct reactor *reactors[REACTORS_MAX];
 static unsigned reactors_n;
 static bool have_lane; /* the last reactor is the witness's */
-static const struct driver_ops *driver_ops;
+static bool have_ring;
 /* The thread of each reactor. */
 static struct {
 	pthread_t id;
@@ -67,12 +67,12 @@ struct reactor *reactor_at(unsigned i)
 
 const char *reactor_driver_name(void)
 {
-	return driver_ops->name;
+	return have_ring ? "io_uring" : "epoll";
 }
 
 bool reactor_has_ring(void)
 {
-	return driver_ops->submit;
+	return have_ring;
 }
 
 /* ---- the thread of a reactor ---------------------------------------------------------------- */
@@ -112,7 +112,7 @@ static void *reactor_main(void *arg)
 	struct reactor *r = arg;
 	unsigned i = reactor_index(r);
 
-	threads[i].err = reactor_open(r, driver_ops, &threads[i].why);
+	threads[i].err = reactor_open(r, have_ring, &threads[i].why);
 	if (start_opened()) {
 		if (r == reactor_witness())
 			lane_priority(r);
@@ -221,10 +221,8 @@ static int reactors_open_driver(enum reactor_driver asked, const char **why)
 	int err = -ENOTSUP;
 
 	if (asked != DRIVER_EPOLL) {
-		driver_ops = &driver_uring;
-		err = driver_ops->probe(&cannot);
-		if (!err)
-			err = reactors_open(&cannot);
+		have_ring = true;
+		err = reactors_open(&cannot);
 		if (!err)
 			*why = asked == DRIVER_AUTO ? "the kernel allows it" : "as configured";
 		if (!err || asked == DRIVER_URING) {
@@ -232,7 +230,7 @@ static int reactors_open_driver(enum reactor_driver asked, const char **why)
 			return err;
 		}
 	}
-	driver_ops = &driver_epoll;
+	have_ring = false;
 	*why = cannot;
 	err = reactors_open(&cannot);
 	if (err)

@@ -27,7 +27,7 @@ enum {
 	BACKLOG = 1024,
 	ACCEPTS_PER_TURN = 64,
 	/*
-	 * A killed daemon's io_uring releases its listening socket a moment after its death. A
+	 * A killed daemon may release its listening socket only a moment after its death. A
 	 * start waits so long before it complains.
 	 */
 	DEATH_MS = 300,
@@ -159,7 +159,7 @@ static bool socket_fits(int fd, const struct config_portal *p)
 	return fits;
 }
 
-/* Frees the port at once, even while the service manager or io_uring has the socket, too. */
+/* Frees the port at once, even while the service manager has the socket, too. */
 static void socket_end(int fd)
 {
 	shutdown(fd, SHUT_RDWR);

@@ -821,29 +821,28 @@ static void idle_start(struct msg *m)
 	sem_post(&finished);
 }
 
-/* A driver that notes how its reactor waits. */
-static const struct driver_ops *real_ops;
-static struct driver_ops noting_ops;
+/* Notes how the reactor that has run noting_start() waits. */
+static __thread bool noting;
 static atomic_uint timed_waits;
 static atomic_bool waits_for_ever;
 
-static bool noting_wait(struct driver *d, int64_t ns)
-{
-	bool all;
+void __real_driver_wait(struct driver *d, int64_t ns);
+void __wrap_driver_wait(struct driver *d, int64_t ns);
 
-	timed_waits += ns > 0;
-	waits_for_ever = ns < 0;
-	all = real_ops->wait(d, ns);
-	waits_for_ever = false;
-	return all;
+void __wrap_driver_wait(struct driver *d, int64_t ns)
+{
+	if (noting) {
+		timed_waits += ns > 0;
+		waits_for_ever = ns < 0;
+	}
+	__real_driver_wait(d, ns);
+	if (noting)
+		waits_for_ever = false;
 }
 
 static void noting_start(struct msg *m)
 {
-	real_ops = reactor_driver()->ops;
-	noting_ops = *real_ops;
-	noting_ops.wait = noting_wait;
-	reactor_driver()->ops = &noting_ops;
+	noting = true;
 	sem_post(&finished);
 }
 
