@@ -8,16 +8,19 @@
 
 #include "backends/impl.h"
 #include "scsi/limits.h"
+#include "target/base/reactor_local.h"
 #include "target/io/volume.h"
 
 /* Nesting of backend_submit() on this thread. done() must not be called there. */
-static _Thread_local unsigned submitting;
+static __thread unsigned submitting;
+#define submitting REACTOR_LOCAL(submitting)
 
 /* I/O that this reactor completes at the end of its turn. */
-static _Thread_local struct {
+static __thread struct {
 	struct io_req *head, **tail;
 	struct defer defer;
 } ready;
+#define ready REACTOR_LOCAL(ready)
 
 /* Returns -errno for I/O that this store cannot do, or 0. */
 static int io_refuse(const struct backend *be, const struct io_req *io)

@@ -33,6 +33,7 @@ $(B)/tests/unit/test_copy: ALL_LDFLAGS += $(foreach f,pwrite ftruncate fallocate
 $(B)/tests/unit/test_buf: ALL_LDFLAGS += -Wl,--wrap=madvise
 $(B)/tests/unit/test_unflushed: ALL_LDFLAGS += -Wl,--wrap=writers_take,--wrap=writers_write,--wrap=pthread_mutex_unlock
 $(B)/tests/unit/test_order: ALL_LDFLAGS += -Wl,--wrap=calloc
+$(B)/tests/unit/test_spare: ALL_LDFLAGS += -Wl,--wrap=pthread_create,--wrap=nanosleep
 $(B)/tests/unit/test_job: ALL_LDFLAGS += -Wl,--wrap=pthread_create
 $(B)/tests/unit/test_runner: ALL_LDFLAGS += -Wl,--wrap=lu_change_submit
 $(B)/tests/unit/test_device_mark: ALL_LDFLAGS += -Wl,--wrap=stat,--wrap=fopen
@@ -90,6 +91,7 @@ $(PR_BIN): $(B)/%: $(B)/obj/%.o $(call obj,$(DAEMON_LIB) $(PR_LIB))
 	@mkdir -p $(@D)
 	@echo "  LD      $@"
 	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ -lcunit -lisal -ljansson
+$(B)/tests/pr/hammer: | $(B)/tests/slow_submit.so
 $(B)/tests/pr/witness: | $(B)/tests/pr/holdfastd-clock
 $(B)/tests/pr/holdfastd-clock: ALL_LDFLAGS += -Wl,--wrap=runtime_start,--wrap=runtime_stop
 $(B)/tests/pr/holdfastd-clock: $(call obj,tests/pr/daemon_clock.c target/main.c) $(LIBS)

@@ -27,6 +27,7 @@
 #include "backends/blockdev.h"
 #include "backends/impl.h"
 #include "backends/place.h"
+#include "target/base/reactor_local.h"
 
 enum {
 	/*
@@ -344,7 +345,8 @@ enum {
 	FILE_CHUNK_LOG = 21,
 	FILE_SEEN_LOG = 14, /* chunks a reactor remembers: 32 GiB; 384 KiB of memory */
 };
-extern __thread struct file_seen *file_seen_here; /* this reactor's table */
+extern __thread struct file_seen *file_seen_local; /* this reactor's table */
+#define file_seen_here REACTOR_LOCAL(file_seen_local)
 
 static inline uint64_t file_seen_key(const struct file *f, uint64_t chunk)
 {

@@ -45,7 +45,7 @@ enum {
 };
 
 static struct file_seen *seen_by[REACTORS_MAX];
-__thread struct file_seen *file_seen_here;
+__thread struct file_seen *file_seen_local;
 
 /* ---- the disk -------------------------------------------------------------------------------- */
 

@@ -7,6 +7,7 @@
 
 #include "target/base/min.h"
 #include "target/base/mutate.h"
+#include "target/base/reactor_local.h"
 #include "target/copy/child.h"
 
 enum {
@@ -23,6 +24,7 @@ enum {
 static __thread struct {
 	uint64_t now, bytes;
 } turn;
+#define turn REACTOR_LOCAL(turn)
 
 static const uint64_t MS = 1000000;
 

@@ -30,7 +30,7 @@ void aio_put(struct aio *a);
 
 /*
  * Submits up to AIO_BATCH requests now, and may block. Returns how many the kernel took, from the
- * first on; those belong to the reactor again. Or returns -errno for the first one. On a worker.
+ * first on; those belong to the reactor again. Or returns -errno for the first one. Any thread.
  */
 int aio_submit_blocking(struct aio *a, struct fileio *const *requests, unsigned n);
 

@@ -6,6 +6,7 @@
 #include <urcu/list.h>
 
 #include "target/base/mailbox.h"
+#include "target/base/reactor_local.h"
 #include "target/io/fd_table.h"
 #include "target/io/thread_pool.h"
 #include "target/io/transfer.h"
@@ -60,6 +61,7 @@ static __thread struct {
 	struct timer timer;
 	unsigned ms; /* 0: not armed */
 } stall;
+#define stall REACTOR_LOCAL(stall)
 
 /*
  * Whether the request is usually quick: a write to the page cache, or the start of reading ahead.

@@ -3,6 +3,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <sys/resource.h>
 
 #include "target/base/mailbox.h"
 #include "target/io/aio.h"
@@ -20,6 +21,7 @@
 struct submitter {
 	struct pile pile;
 	unsigned busy; /* atomic: a thread submits the requests, or will */
+	bool slow;     /* its last system call was; owned by the thread that has set busy */
 	struct msg job;
 	struct defer wake;
 	struct job_group *group;
@@ -92,8 +94,20 @@ static unsigned submitter_take(struct submitter *s, struct fileio **batch)
 	return n;
 }
 
+/* Returns how often this thread has slept. Time alone would count a preempted call as slow. */
+static long thread_sleeps(void)
+{
+	struct rusage usage = { 0 };
+
+	(void)getrusage(RUSAGE_THREAD, &usage);
+	return usage.ru_nvcsw;
+}
+
 static void submitter_submit(struct submitter *s, struct fileio **batch, unsigned n)
 {
+	const uint64_t due = reactor_now() + (uint64_t)n * DIRECT_SLOW_NS;
+	const long sleeps = thread_sleeps();
+
 	while (n) {
 		int took = aio_submit_blocking(s->of->aio, batch, n);
 
@@ -108,6 +122,21 @@ static void submitter_submit(struct submitter *s, struct fileio **batch, unsigne
 		batch += took;
 		n -= (unsigned)took;
 	}
+	s->slow = reactor_now() > due && thread_sleeps() != sleeps;
+}
+
+/* Returns true if there are requests, and the caller must now see that they are submitted. */
+static bool submitter_claim(struct submitter *s)
+{
+	return !pile_empty(&s->pile) && !__atomic_exchange_n(&s->busy, 1, __ATOMIC_SEQ_CST);
+}
+
+/* Ends a thread's work. Returns true if it must go on. */
+static bool submitter_release(struct submitter *s)
+{
+	__atomic_store_n(&s->busy, 0, __ATOMIC_SEQ_CST);
+	/* A request may have come before the store, without a new job. So check again. */
+	return submitter_claim(s);
 }
 
 static void submitter_serve(struct msg *job)
@@ -119,9 +148,26 @@ static void submitter_serve(struct msg *job)
 	do {
 		while ((n = submitter_take(s, batch)))
 			submitter_submit(s, batch, n);
-		__atomic_store_n(&s->busy, 0, __ATOMIC_SEQ_CST);
-		/* A request may have come before the store, without a new job. So check again. */
-	} while (!pile_empty(&s->pile) && !__atomic_exchange_n(&s->busy, 1, __ATOMIC_SEQ_CST));
+	} while (submitter_release(s));
+}
+
+/*
+ * For reactor_try_blocking(). One request at a time, so that the disk works while the next ones are
+ * submitted. After a slow call a worker does the rest.
+ */
+static bool submitter_serve_inline(void *arg)
+{
+	struct submitter *s = arg;
+	bool slow = false;
+	struct msg *m;
+
+	while (!slow && (m = pile_get(&s->pile))) {
+		submitter_submit(s, &(struct fileio *){ fileio_of(m) }, 1);
+		slow = s->slow;
+	}
+	if (submitter_release(s))
+		thread_pool_submit(s->group, &s->job);
+	return slow;
 }
 
 /*
@@ -132,7 +178,8 @@ static void submitter_wake(struct defer *wake)
 {
 	struct submitter *s = caa_container_of(wake, struct submitter, wake);
 
-	if (!pile_empty(&s->pile) && !__atomic_exchange_n(&s->busy, 1, __ATOMIC_SEQ_CST))
+	if (submitter_claim(s) && (s->slow || s->of->active > DIRECT_INLINE_DEPTH ||
+				   !reactor_try_blocking(submitter_serve_inline, s)))
 		thread_pool_submit(s->group, &s->job);
 }
 

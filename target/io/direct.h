@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Direct reads and writes. A worker submits them with libaio, several at a time, and their
- * completions go straight to the reactor.
+ * Direct reads and writes, with libaio. Their completions go straight to the reactor. It submits
+ * them itself through reactor_try_blocking(), unless the disk is busy or its last submission was
+ * slow. Then a worker does, several at a time.
  *
- * A reactor submits none, because a submission can wait for the disk even with RWF_NOWAIT. md
+ * Nothing predicts whether a submission will wait for the disk, not even RWF_NOWAIT. md
  * accepts the flag, but waits for its members' superblocks and bitmaps, also below a logical
  * volume. File systems wait for their metadata, for the disk's queue, and while they are frozen.
  */
@@ -11,6 +12,11 @@
 #define TARGET_IO_DIRECT_H
 
 #include "target/io/fileio.h"
+
+enum {
+	DIRECT_INLINE_DEPTH = 32, /* with more requests of a reactor the disk is busy */
+	DIRECT_SLOW_NS = 100000,  /* for each request; a submission that waits longer is slow */
+};
 
 /* Takes r, whose engine is FILEIO_URING or FILEIO_AIO, and finishes it later. On a reactor. */
 void direct_submit(struct fileio *r);

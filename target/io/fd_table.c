@@ -5,9 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "target/base/reactor_local.h"
+
 enum { BUCKETS = 1024, ALIGN = 64 };
 
 static __thread struct fd_entry *buckets[BUCKETS];
+#define buckets REACTOR_LOCAL(buckets)
 static struct fd_entry *all; /* atomic: the entries of all reactors */
 
 /* Not inlined, so that a lookup need not save registers. */

@@ -9,7 +9,8 @@
  *    start the read, and wait if the disk's queue is full.
  *  - Buffered writes always go to a worker (blocking_io.h), because no file system keeps the
  *    promise of RWF_NOWAIT for them. So do syncs, fallocate(), and everything with FILEIO_WORKERS.
- *  - Direct reads and writes are submitted by a worker, and complete on the reactor (direct.h).
+ *  - Direct reads and writes are the exception: if one blocks, a spare thread takes the reactor
+ *    over (direct.h).
  *
  * All paths use transfer.h for the result of each system call, and fd_table.h for their state.
  */

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "target/loop/buf.h"
+#include "target/base/reactor_local.h"
 #include "target/loop/huge_buf.h"
 #include "target/loop/reactor.h"
 
@@ -30,6 +31,9 @@ static __thread struct {
 } pool[CLASSES];
 static __thread struct buf *huge_free[CLASSES];
 static __thread uint64_t kept; /* bytes in pool */
+#define pool	  REACTOR_LOCAL(pool)
+#define huge_free REACTOR_LOCAL(huge_free)
+#define kept	  REACTOR_LOCAL(kept)
 
 static unsigned class_of(uint32_t n)
 {

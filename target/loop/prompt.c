@@ -18,7 +18,10 @@ int prompt_set(struct prompt *p, struct rfd *f, bool on)
 			return -errno;
 		p->fd = fd;
 	}
-	return epoll_ctl(p->fd, on ? EPOLL_CTL_ADD : EPOLL_CTL_DEL, f->fd, &ev) ? -errno : 0;
+	if (epoll_ctl(p->fd, on ? EPOLL_CTL_ADD : EPOLL_CTL_DEL, f->fd, &ev))
+		return -errno;
+	p->count = on ? p->count + 1 : p->count - 1;
+	return 0;
 }
 
 void prompt_run(struct prompt *p)

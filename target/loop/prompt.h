@@ -10,6 +10,7 @@
 
 struct prompt {
 	int fd; /* the epoll set; 0: there was no prompt descriptor yet */
+	unsigned count;
 };
 
 int prompt_set(struct prompt *p, struct rfd *f, bool on); /* 0 or -errno */

@@ -16,10 +16,12 @@
 #include "target/base/deadline.h"
 #include "target/loop/driver.h"
 #include "target/base/mailbox.h"
+#include "target/log/log.h"
 #include "target/loop/polling.h"
 #include "target/loop/prompt.h"
 #include "target/loop/reactor_life.h"
 #include "target/loop/ring.h"
+#include "target/loop/spare.h"
 #include "target/loop/timers.h"
 
 enum {
@@ -46,8 +48,11 @@ struct reactor {
 	struct polling polling;
 	bool lane;
 	struct msg stop;
+	struct spare spare;
+	struct msg resume; /* to the spare thread: the own one is back */
+	bool resuming;
 	unsigned index;
-	int tid; /* atomic: gettid(2) of its thread, 0 before it runs */
+	int tid; /* atomic: gettid(2) of the thread that runs it, or 0 */
 	pthread_t thread;
 };
 
@@ -91,7 +96,8 @@ void reactor_stats(const struct reactor *r, struct reactor_stats *out)
 	out->rios = counter_get(&r->stats.rios);
 	if (!pthread_getcpuclockid(r->thread, &clock))
 		clock_gettime(clock, &ts);
-	out->cpu_ns = (uint64_t)ts.tv_sec * 1000000000 + (uint64_t)ts.tv_nsec;
+	out->cpu_ns =
+		(uint64_t)ts.tv_sec * 1000000000 + (uint64_t)ts.tv_nsec + spare_cpu_ns(&r->spare);
 }
 
 void reactor_count_io(void)
@@ -391,7 +397,7 @@ static void loop_defers(struct reactor *r)
 
 void reactor_run(struct reactor *r)
 {
-	while (!r->stopping) {
+	while (!r->stopping && !r->resuming) {
 		loop_wait(r);
 		driver_dispatch(r->driver);
 		loop_messages(r);
@@ -399,6 +405,50 @@ void reactor_run(struct reactor *r)
 		loop_defers(r);
 		loop_submit(r);
 	}
+}
+
+/* ---- calls that may block ------------------------------------------------------------------- */
+
+static void reactor_adopt(struct reactor *r)
+{
+	self = r;
+	__atomic_store_n(&r->tid, gettid(), __ATOMIC_RELAXED);
+}
+
+static void reactor_resume(struct msg *m)
+{
+	self->resuming = true;
+}
+
+static void reactor_run_spare(struct spare *s)
+{
+	struct reactor *r = caa_container_of(s, struct reactor, spare);
+
+	reactor_adopt(r);
+	log_debug("event=reactor_takeover reactor=%u", r->index);
+	loop_submit(r); /* the rest of the interrupted turn */
+	reactor_run(r);
+	r->resuming = false;
+}
+
+bool reactor_try_blocking(bool (*job)(void *arg), void *arg)
+{
+	struct reactor *r = self;
+	bool slow;
+
+	/* In reactor_look() a connection is in the middle of its work. */
+	if (r->lane || r->prompt.count || r->looking || r->stopping ||
+	    !spare_enter(&r->spare, clock_ns()))
+		return false;
+	self = NULL;
+	slow = job(arg);
+	self = r;
+	if (!spare_leave(&r->spare, slow, clock_ns())) {
+		reactor_send(r, &r->resume);
+		spare_wait(&r->spare);
+		reactor_adopt(r);
+	}
+	return true;
 }
 
 /* ---- its life ------------------------------------------------------------------------------- */
@@ -421,6 +471,8 @@ int reactor_new(struct reactor **out, unsigned index, uint64_t poll_ns, bool lan
 	r->lane = lane;
 	r->defers_tail = &r->defers;
 	r->stop.fn = reactor_stop;
+	r->resume.fn = reactor_resume;
+	r->spare.run = reactor_run_spare;
 	err = mailbox_init(&r->mailbox);
 	if (err) {
 		free(r);
@@ -440,9 +492,8 @@ int reactor_open(struct reactor *r, bool ring, const char **why)
 {
 	int err;
 
-	self = r;
 	r->thread = pthread_self();
-	__atomic_store_n(&r->tid, gettid(), __ATOMIC_RELAXED);
+	reactor_adopt(r);
 	r->now = clock_ns();
 	r->driver = NULL;
 	r->ring = NULL;
@@ -452,6 +503,7 @@ int reactor_open(struct reactor *r, bool ring, const char **why)
 
 void reactor_close(struct reactor *r)
 {
+	spare_stop(&r->spare);
 	ring_close(r->ring);
 	if (r->driver)
 		driver_close(r->driver);

@@ -102,6 +102,14 @@ void reactor_defer_cancel(struct defer *d); /* slow if many calls are queued; fo
  * submitting the requests of a turn as one batch. It cannot be cancelled.
  */
 void reactor_defer_submit(struct defer *d);
+/*
+ * Runs job(arg), which is usually quick but may block, on this thread, to save a worker's wake-up.
+ * If it blocks, a spare thread runs the reactor until it ends (spare.h). So the job must follow the
+ * rules for a worker, and this must be the last action of a call of reactor_defer_submit(). The job
+ * returns whether it was slow. Returns false without running it if the reactor cannot risk the
+ * delay, such as with a witness.
+ */
+bool reactor_try_blocking(bool (*job)(void *arg), void *arg);
 
 /* ---- timers --------------------------------------------------------------------------------- */
 

@@ -3,6 +3,7 @@
 #include <stdbool.h>
 
 #include "target/loop/second_timer.h"
+#include "target/base/reactor_local.h"
 #include "target/loop/reactor.h"
 
 enum { SLOTS = 64 }; /* one for each second; later timers pass through their slot several times */
@@ -16,6 +17,7 @@ static __thread struct {
 	uint64_t next;	/* s: the first second that wheel_turn() has not handled */
 	uint64_t wake;	/* s: when timer fires; UINT64_MAX: not armed */
 } wheel;
+#define wheel REACTOR_LOCAL(wheel)
 
 static void wheel_tick(struct timer *t);
 

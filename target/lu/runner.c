@@ -8,6 +8,7 @@
 #include "scsi/internal.h"
 #include "scsi/table.h"
 #include "target/base/mutate.h"
+#include "target/base/reactor_local.h"
 #include "target/lu/ua.h"
 
 enum {
@@ -22,6 +23,7 @@ enum {
 
 /* runner_ops.recall, if this reactor has lent memory since it last changed a medium. */
 static __thread void (*recall_loans)(void);
+#define recall_loans REACTOR_LOCAL(recall_loans)
 
 static void run(struct runner *r, enum scsi_event ev);
 

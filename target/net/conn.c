@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "target/base/mutate.h"
+#include "target/base/reactor_local.h"
 #include "target/log/log.h"
 #include "target/base/address.h"
 #include "target/net/conn.h"
@@ -25,6 +26,8 @@ enum {
 
 static __thread struct cds_list_head conns;
 static __thread bool conns_ready;
+#define conns	    REACTOR_LOCAL(conns)
+#define conns_ready REACTOR_LOCAL(conns_ready)
 static unsigned conn_ids;
 
 /* ---- sending -------------------------------------------------------------------------------- */

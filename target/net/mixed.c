@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "scsi/table.h"
+#include "target/base/reactor_local.h"
 #include "target/net/conn.h"
 #include "target/net/mixed.h"
 
@@ -12,18 +13,20 @@ enum {
 	PROMPT_MOST = 64,  /* sessions of a reactor */
 };
 
-static __thread struct cds_list_head prompt; /* connections; next is NULL before the first one */
+static __thread struct cds_list_head prompt_conns; /* next is NULL before the first one */
 static __thread unsigned nprompt;
+#define prompt_conns REACTOR_LOCAL(prompt_conns)
+#define nprompt	     REACTOR_LOCAL(nprompt)
 
 static void prompt_add(struct conn *c)
 {
-	if (!prompt.next)
-		CDS_INIT_LIST_HEAD(&prompt);
+	if (!prompt_conns.next)
+		CDS_INIT_LIST_HEAD(&prompt_conns);
 	if (c->prompt || nprompt == PROMPT_MOST || rfd_prompt(&c->rfd, true))
 		return;
 	c->prompt = true;
 	nprompt++;
-	cds_list_add_tail(&c->prompts, &prompt);
+	cds_list_add_tail(&c->prompts, &prompt_conns);
 }
 
 void mixed_leave(struct conn *c)
@@ -90,9 +93,9 @@ void mixed_look(void)
 {
 	struct conn *c;
 
-	if (!prompt.next || cds_list_empty(&prompt) || !reactor_look())
+	if (!prompt_conns.next || cds_list_empty(&prompt_conns) || !reactor_look())
 		return;
-	cds_list_for_each_entry(c, &prompt, prompts)
+	cds_list_for_each_entry(c, &prompt_conns, prompts)
 		if (c->tx_head)
 			conn_tx_early(c);
 }

@@ -6,6 +6,7 @@
 #include <sys/socket.h>
 #include <sys/uio.h>
 
+#include "target/base/reactor_local.h"
 #include "target/iscsi/digest.h"
 #include "target/net/conn.h"
 #include "target/net/hold.h"
@@ -22,16 +23,19 @@ enum {
 	RX_BEHIND = 1024,
 	READS_PER_TURN = 4, /* then others have their turn */
 	MIXED_READS = 1,    /* the same, if a witness's commands may wait for it */
-	LONE_BATCH = 8,	    /* PDUs */
+	LONE_BATCH = 8,    /* PDUs */
 };
 
 static __thread uint8_t *scratch;
+#define scratch REACTOR_LOCAL(scratch)
 /*
  * The connection that was read last, and whether it is the only one that sends. Then nobody waits
  * for the end of the turn, and its initiator may have some answers while the others are made.
  */
 static __thread const struct conn *last_read;
 static __thread bool lone;
+#define last_read REACTOR_LOCAL(last_read)
+#define lone	  REACTOR_LOCAL(lone)
 
 static void rx_next_header(struct conn *c)
 {

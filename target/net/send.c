@@ -8,6 +8,7 @@
 #include <sys/uio.h>
 
 #include "target/base/mutate.h"
+#include "target/base/reactor_local.h"
 #include "target/net/conn.h"
 #include "target/iscsi/digest.h"
 #include "target/net/send.h"
@@ -32,6 +33,9 @@ static __thread struct {
 } pool;
 static __thread struct conn *lender; /* has queued PDUs with lent memory */
 static __thread unsigned nmixed;     /* sessions of this reactor with both data and a witness */
+#define pool   REACTOR_LOCAL(pool)
+#define lender REACTOR_LOCAL(lender)
+#define nmixed REACTOR_LOCAL(nmixed)
 
 /* ---- the queue ------------------------------------------------------------------------------ */
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "scsi/table.h"
+#include "target/base/reactor_local.h"
 #include "target/copy/copy.h"
 #include "target/net/conn.h"
 #include "target/net/pace.h"
@@ -20,6 +21,7 @@ static __thread struct {
 	struct task *free;
 	unsigned n;
 } pool;
+#define pool REACTOR_LOCAL(pool)
 
 static struct task *task_of(struct runner *r)
 {

@@ -51,7 +51,7 @@ fi
 tests/lint/folders_test.sh | rule "the check of folders finds what is planted"
 git ls-files 'pr/*.[ch]' | includes | grep -E '"scsi/' |
 	grep -vE '"scsi/(wire|cursor|sense|nexus|io|gate|limits|lu|change)\.h"' | rule "pr/ sees leaf headers only"
-git ls-files 'backends/*.[ch]' | includes | grep -E '"' | grep -vE '"(backends/[a-z_/]+|target/loop/reactor|target/io/(fileio|workers|volume)|target/log/log|target/base/(deadline|job|spawn|sysfs|write_all)|scsi/(io|limits))\.h"' |
+git ls-files 'backends/*.[ch]' | includes | grep -E '"' | grep -vE '"(backends/[a-z_/]+|target/loop/reactor|target/io/(fileio|workers|volume)|target/log/log|target/base/(deadline|job|reactor_local|spawn|sysfs|write_all)|scsi/(io|limits))\.h"' |
 	rule "backends/ sees the interfaces of the reactor, of jobs and of file I/O, and scsi/io.h only"
 git ls-files 'target/tools/doctor/*.[ch]' | includes | grep -E '"' | grep -vE '"(target/tools/doctor/doctor|scsi/wire)\.h"' |
 	rule "target/tools/doctor/ judges any target and sees nothing of this one but how bytes are put"
@@ -67,6 +67,10 @@ git ls-files target/net/{conn,receive,send,request,session,task,task_set,reply,x
 	grep -vE "$shared_ok|registry_lock|pthread_mutex_lock\(&s->lock\)" | rule "reads and writes change nothing that reactors share"
 git ls-files 'target/*.[ch]' ':!target/lu/ua.c' | xargs -r grep -nE '(\.|->)ua *[|&^]?=[^=]' | grep -vE '\bfx\.ua = malloc\(' |
 	rule "only target/lu/ua.c sets or clears unit attentions"
+# The files that are left out have variables that really belong to a thread.
+git grep -lE '__thread|_Thread_local' target backends ':!target/base/reactor_local.*' ':!'target/{log/log_text,control/control_job,loop/reactor}.c |
+	xargs awk '/^(static|extern) (__thread|_Thread_local) |^\t+static (__thread|_Thread_local) / { n[FILENAME]++ } /^#define .* REACTOR_LOCAL\(/ { n[FILENAME]-- }
+		END { for (f in n) if (n[f]) print f }' | rule "a reactor's thread-local variables use REACTOR_LOCAL, for its spare thread"
 git ls-files 'tests/*.sh' | grep -vx tests/jq.sh | xargs -r grep -nE '\bjq( -[a-z]+)* (-[a-z]*e[a-z]*|--exit-status) ' |
 	rule "tests judge JSON with tests/jq.sh, because jq alone accepts empty input"
 grep -L 'SPDX-License-Identifier: Apache-2.0' "${C[@]}" Makefile .ci/run .ci/deps | rule "each file names its license"

@@ -6,6 +6,7 @@
  *
  *	hammer abort [ROUNDS]	with PREEMPT AND ABORT
  *	hammer preempt [ROUNDS]	with PREEMPT, and now and then with RESERVE
+ *	hammer takeover [ROUNDS] as abort, on a file with direct I/O; preload slow_submit.so
  *	hammer copy [ROUNDS]	with both in turn; most writes of A are WRITE USING TOKEN or
  *				EXTENDED COPY from a second LUN
  *	hammer kill [ROUNDS]	the daemon is killed (kill -9) under A's writes and started again;
@@ -15,7 +16,7 @@
  *				program runs and upgrades. No data is withheld and no connection
  *				is lost, so every session can drain at any time
  *
- * In the first three every write (WRITE, WRITE SAME, UNMAP) lies in the delay filter for 0 to 50 ms
+ * In the first four every write (WRITE, WRITE SAME, UNMAP) lies in the delay filter for 0 to 50 ms
  * between submit and medium. In half of the rounds the disk first holds them until the daemon has
  * read B's command. Of A's writes some wait for data that A withholds until B has its answer, some
  * have brought half of it, some are sent in the very moment of the PREEMPT, some after the answer.
@@ -573,6 +574,8 @@ static void nodes_open(void)
 	b = bs[0];
 }
 
+static bool takeover_mode;
+
 static void test_hammer(void)
 {
 	uint32_t *sorted = calloc(rounds, sizeof(*sorted));
@@ -581,14 +584,15 @@ static void test_hammer(void)
 	times = calloc(rounds, sizeof(*times));
 	CU_ASSERT_FATAL(times && sorted);
 	snprintf(lun, sizeof(lun),
-		 "      - {lun: 0, name: m0, backend: memory, size: 16M, filters: "
+		 "      - {lun: 0, name: m0, %s, size: 16M, filters: "
 		 "\"fault:op=write+zero+discard,hang,while=%s|"
 		 "delay:op=write+zero+discard,max_us=%u\"}\n%s",
+		 takeover_mode ? "path: m0.img, direct: on" : "backend: memory",
 		 daemon_path("hold"), DELAY_MS * 1000,
 		 copy_mode ? "      - {lun: 1, name: m1, backend: memory, size: 1M, "
 			     "filters: \"delay:op=read,max_us=5000\"}\n"
 			   : "");
-	pr_daemon(NULL, lun);
+	pr_daemon(takeover_mode ? "log_level: debug\n" : NULL, lun);
 	nodes_open();
 	if (copy_mode)
 		source_prepare();
@@ -607,7 +611,8 @@ static void test_hammer(void)
 	CU_ASSERT_EQUAL(bad, 0);
 	CU_ASSERT(in_flight_rounds * 100 > held_rounds * 80);
 	CU_ASSERT(!copy_mode || copy_counter("m0", "bytes") > 0);
-	if (!copy_mode)
+	CU_ASSERT(!takeover_mode || daemon_log_await("event=reactor_takeover", 5) >= 5);
+	if (!copy_mode && !takeover_mode)
 		figure(abort_mode ? "PREEMPT AND ABORT under writes, maximum latency"
 				  : "PREEMPT under writes, maximum latency",
 		       sorted[round_no - 1] / 1e3, "ms", FIGURE_MAX, AIM_MS);
@@ -726,10 +731,13 @@ int main(int argc, char **argv)
 		test.fn = test_kill;
 	else if (!strcmp(mode, "abort"))
 		abort_mode = true;
+	else if (!strcmp(mode, "takeover"))
+		abort_mode = takeover_mode = true;
 	else if (!strcmp(mode, "copy"))
 		copy_mode = true;
 	else if (strcmp(mode, "preempt")) {
-		fprintf(stderr, "hammer abort|preempt|copy|kill [ROUNDS] | attach PORT TARGET\n");
+		fprintf(stderr,
+			"hammer abort|preempt|takeover|copy|kill [ROUNDS] | attach PORT TARGET\n");
 		return 2;
 	}
 	if (argc > 2 && atoi(argv[2]) > 0)

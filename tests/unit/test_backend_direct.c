@@ -14,6 +14,7 @@
 #include "backends/file/file.h"
 #include "target/io/aio.h"
 #include "target/io/bulk_window.h"
+#include "target/loop/driver.h"
 #include "target/loop/huge_buf.h"
 #include "tests/unit/backend_suite.h"
 #include "tests/unit/clock.h"
@@ -35,6 +36,7 @@ static struct {
 } kernel;
 
 static _Atomic unsigned reactor_submits; /* requests */
+static _Atomic int reactor_submitter;	 /* the thread of the last one */
 static _Atomic int disk_requests;	 /* of all reactors */
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
@@ -56,17 +58,28 @@ int io_setup(int maxevents, io_context_t *ctxp)
 	return syscall(SYS_io_setup, maxevents, ctxp) < 0 ? -errno : 0;
 }
 
+static bool on_reactor_thread(void)
+{
+	char name[16] = "";
+
+	pthread_getname_np(pthread_self(), name, sizeof(name));
+	return !strncmp(name, "hf-r", 4);
+}
+
 static int kernel_submit(io_context_t ctx, struct iocb *cb)
 {
 	atomic_fetch_add(&kernel.asked, 1);
-	atomic_fetch_add(&reactor_submits, reactor_self() != NULL);
+	if (on_reactor_thread()) {
+		reactor_submitter = gettid();
+		atomic_fetch_add(&reactor_submits, 1);
+	}
 	kernel.last_in = ctx;
 	if (atomic_exchange(&kernel.hold, false)) {
 		kernel.held = *cb;
 		kernel.held_in = ctx;
 		return 1;
 	}
-	while (kernel.stalled && (uint64_t)cb->u.c.offset >= MIB && !reactor_self()) {
+	while (kernel.stalled && (uint64_t)cb->u.c.offset >= MIB) {
 		kernel.waiting = true;
 		usleep(1000);
 	}
@@ -242,7 +255,20 @@ static void test_not_supported(void)
 	free(buf);
 }
 
-/* While a submission waits, the reactor serves another LUN. */
+/* Does a request. Returns whether the first reactor submitted it, with its own thread. */
+static bool reactor_submitted(struct backend *be, enum io_op op, char *buf)
+{
+	struct suite_io s;
+
+	reactor_submits = 0;
+	suite_start(&s, 0, be, op, 0, MIB, 4096, buf);
+	CU_ASSERT_FATAL(suite_wait(&s, UNIT_HANG_MS));
+	CU_ASSERT_EQUAL(s.io.result, 0);
+	/* On a busy machine the spare can take over at any call. */
+	return reactor_submits && UNIT_AWAIT(reactor_tid(reactor_at(0)) == reactor_submitter);
+}
+
+/* While a submission waits, the reactor serves another LUN. Then a worker tries the disk. */
 static void check_stalled_submission(enum io_op op)
 {
 	struct backend *slow = lun_open(), *other = lun_open();
@@ -253,16 +279,22 @@ static void check_stalled_submission(enum io_op op)
 		SUITE_SKIP("the file system here does not do direct I/O");
 	buf = suite_buf(4096);
 	suite_fill(buf, MIB, 4096, 1);
+	clock_advance(1000);
+	CU_ASSERT(UNIT_AWAIT(reactor_submitted(slow, op, buf)));
 	reactor_submits = 0;
 	kernel.waiting = false;
 	kernel.stalled = true;
 	suite_start(&s, 0, slow, op, 0, MIB, 4096, buf);
-	CU_ASSERT(UNIT_AWAIT(kernel.waiting || reactor_submits));
+	CU_ASSERT(UNIT_AWAIT(kernel.waiting));
 	read_block(other);
-	CU_ASSERT_EQUAL(reactor_submits, 0);
+	CU_ASSERT_EQUAL(reactor_submits, 1);
+	clock_advance(1);
 	kernel.stalled = false;
 	CU_ASSERT_FATAL(suite_wait(&s, UNIT_HANG_MS));
 	CU_ASSERT_EQUAL(s.io.result, 0);
+	CU_ASSERT(UNIT_AWAIT(reactor_submitted(other, op, buf)));
+	CU_ASSERT(!reactor_submitted(slow, op, buf));
+	CU_ASSERT(UNIT_AWAIT(reactor_submitted(slow, op, buf)));
 	lun_close(slow);
 	lun_close(other);
 	free(buf);

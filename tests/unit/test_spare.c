@@ -1,0 +1,195 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* reactor_try_blocking() and the spare thread. The clock stands still; ticks are real. */
+#include <errno.h>
+#include <sys/eventfd.h>
+
+#include "target/base/reactor_local.h"
+#include "target/io/runtime.h"
+#include "target/loop/driver.h"
+#include "target/loop/spare.h"
+#include "tests/unit/clock.h"
+#include "tests/unit/unit.h"
+
+static __thread unsigned calls_here;
+#define calls_here REACTOR_LOCAL(calls_here)
+
+static atomic_bool no_threads;
+static atomic_uint ticks;
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+__typeof__(pthread_create) __real_pthread_create, __wrap_pthread_create;
+__typeof__(nanosleep) __real_nanosleep, __wrap_nanosleep;
+
+int __wrap_pthread_create(pthread_t *t, const pthread_attr_t *attr, void *(*fn)(void *), void *arg)
+{
+	return no_threads ? EAGAIN : __real_pthread_create(t, attr, fn, arg);
+}
+
+int __wrap_nanosleep(const struct timespec *time, struct timespec *left)
+{
+	ticks += reactor_local_offset != 0;
+	return __real_nanosleep(time, left);
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+
+/* One call of reactor_try_blocking(). */
+struct call {
+	struct msg msg;
+	struct defer defer;
+	struct call *later; /* in the same turn */
+	uint64_t slow_ms;
+	atomic_bool hold, entered, ended;
+	bool ran;
+	int tid;
+	unsigned number; /* on its reactor */
+};
+
+static bool job(void *arg)
+{
+	struct call *c = arg;
+
+	c->entered = true;
+	while (c->hold)
+		usleep(1000);
+	clock_stopped_at += c->slow_ms * CLOCK_MS;
+	return c->slow_ms;
+}
+
+static void call_run(struct defer *d)
+{
+	struct call *c = caa_container_of(d, struct call, defer);
+
+	c->tid = gettid();
+	c->number = ++calls_here;
+	c->ran = reactor_try_blocking(job, c);
+	c->ended = true;
+}
+
+static void call_defer(struct msg *m)
+{
+	struct call *c = caa_container_of(m, struct call, msg);
+
+	if (c->later) {
+		c->later->defer.fn = call_run;
+		reactor_defer_submit(&c->later->defer);
+	}
+	c->defer.fn = call_run;
+	reactor_defer_submit(&c->defer);
+}
+
+static void call_start(struct call *c, struct reactor *r)
+{
+	c->msg.fn = call_defer;
+	reactor_send(r, &c->msg);
+}
+
+/* Returns whether the job has run. */
+static bool call_on(struct reactor *r, uint64_t slow_ms)
+{
+	struct call c = { .slow_ms = slow_ms };
+
+	call_start(&c, r);
+	CU_ASSERT_FATAL(UNIT_AWAIT(c.ended));
+	CU_ASSERT_EQUAL(c.ran, c.entered);
+	return c.ran;
+}
+
+static struct reactor *start(void)
+{
+	clock_stop();
+	CU_ASSERT_FATAL(!runtime_start(&(struct reactor_options){ .count = 1, .lane = true }, 2));
+	return reactor_at(0);
+}
+
+static bool ticks_stand_still(void)
+{
+	const unsigned before = ticks;
+
+	usleep(20000);
+	return ticks == before;
+}
+
+/* The spare ends the turn, with the reactor's variables. Later rounds wake it from its sleep. */
+static void test_takeover(void)
+{
+	struct reactor *r = start();
+
+	for (unsigned i = 0; i < 3; i++) {
+		struct call later = { 0 }, blocked = { .hold = true, .later = &later };
+
+		call_start(&blocked, r);
+		CU_ASSERT_FATAL(UNIT_AWAIT(later.ended && blocked.entered));
+		CU_ASSERT(!later.ran && later.tid != blocked.tid);
+		CU_ASSERT_EQUAL(later.number, blocked.number + 1);
+		CU_ASSERT_EQUAL(reactor_tid(r), later.tid);
+		CU_ASSERT(!call_on(r, 0));
+		blocked.hold = false;
+		CU_ASSERT_FATAL(UNIT_AWAIT(blocked.ended));
+		CU_ASSERT(blocked.ran);
+		CU_ASSERT_EQUAL(reactor_tid(r), blocked.tid);
+		CU_ASSERT(call_on(r, 0));
+		CU_ASSERT(ticks && UNIT_AWAIT(ticks_stand_still()));
+	}
+	runtime_stop();
+}
+
+static void test_slow_calls_have_a_share(void)
+{
+	struct reactor *r = start();
+	unsigned ran = 0;
+
+	while (ran < 100 && call_on(r, 1))
+		ran++;
+	CU_ASSERT_EQUAL(ran, 3);
+	for (unsigned i = ran = 0; i < 40; i++) {
+		clock_advance(8);
+		ran += call_on(r, 1);
+	}
+	CU_ASSERT_EQUAL(ran, 10);
+	/* A disk that has hung for long cost the reactor only two ticks. */
+	clock_advance(1000);
+	CU_ASSERT(call_on(r, 1000));
+	CU_ASSERT(call_on(r, 0));
+	runtime_stop();
+}
+
+static struct rfd witness_socket;
+
+static void prompt_toggle(struct msg *m)
+{
+	static bool on;
+
+	on = !on;
+	CU_ASSERT_EQUAL(rfd_prompt(&witness_socket, on), 0);
+}
+
+static void test_witnesses_are_not_delayed(void)
+{
+	struct reactor *r = start();
+	struct msg toggle = { .fn = prompt_toggle };
+
+	CU_ASSERT(!call_on(reactor_witness(), 0));
+	witness_socket.fd = eventfd(0, 0);
+	reactor_send(r, &toggle);
+	CU_ASSERT(!call_on(r, 0));
+	reactor_send(r, &toggle);
+	CU_ASSERT(call_on(r, 0));
+	runtime_stop();
+	close(witness_socket.fd);
+}
+
+static void test_no_call_without_a_spare(void)
+{
+	struct reactor *r = start();
+
+	no_threads = true;
+	CU_ASSERT(!call_on(r, 0));
+	no_threads = false;
+	CU_ASSERT(!call_on(r, 0));
+	clock_advance(SPARE_RETRY_NS / CLOCK_MS);
+	CU_ASSERT(call_on(r, 0));
+	runtime_stop();
+}
+
+UNIT_MAIN("spare", UNIT(test_takeover), UNIT(test_slow_calls_have_a_share),
+	  UNIT(test_witnesses_are_not_delayed), UNIT(test_no_call_without_a_spare))
