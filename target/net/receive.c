@@ -23,7 +23,7 @@ enum {
 	RX_BEHIND = 1024,
 	READS_PER_TURN = 4, /* then others have their turn */
 	MIXED_READS = 1,    /* the same, if a witness's commands may wait for it */
-	LONE_BATCH = 8,    /* PDUs */
+	LONE_BATCH = 16,    /* PDUs */
 };
 
 static __thread uint8_t *scratch;
