@@ -62,11 +62,8 @@ static void aio_event(struct rfd *f, uint32_t ready)
 {
 	struct aio *a = caa_container_of(f, struct aio, event);
 	struct io_event ev[64];
-	uint64_t count;
 	int n;
 
-	if (read(f->fd, &count, sizeof(count)) < 0)
-		return;
 	do {
 		struct timespec none = { 0, 0 };
 
@@ -97,6 +94,7 @@ static int pool_grow(struct pool *p)
 	if (err)
 		goto no_eventfd;
 	a->event.fn = aio_event;
+	a->event.edge = true;
 	err = rfd_add(&a->event, FD_READ);
 	if (err)
 		goto no_watch;

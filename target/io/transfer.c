@@ -137,6 +137,7 @@ void transfer_finish_later(struct fileio *r, int result)
 
 void transfer_prepare(const struct fileio *r, struct io_uring_sqe *sqe, int flags)
 {
+	assert(r->op == FILEIO_READ);
 	io_uring_prep_read(sqe, r->fd, transfer_buf(r), transfer_len(r), r->off + r->pos);
 	sqe->rw_flags = flags;
 }

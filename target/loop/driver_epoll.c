@@ -56,7 +56,7 @@ void driver_close(struct driver *e)
 
 static int epoll_set(struct driver *e, struct rfd *f, int op)
 {
-	struct epoll_event ev = { .data.ptr = f };
+	struct epoll_event ev = { .events = f->edge ? EPOLLET : 0, .data.ptr = f };
 
 	if (f->want & FD_READ)
 		ev.events |= EPOLLIN;

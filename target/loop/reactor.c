@@ -402,6 +402,7 @@ void reactor_run(struct reactor *r)
 		driver_dispatch(r->driver);
 		loop_messages(r);
 		timers_run(&r->timers, r->now);
+		loop_submit(r); /* so that the disks work while the answers are sent */
 		loop_defers(r);
 		loop_submit(r);
 	}

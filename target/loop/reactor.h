@@ -98,7 +98,7 @@ struct defer {
 void reactor_defer(struct defer *d);
 void reactor_defer_cancel(struct defer *d); /* slow if many calls are queued; for cleanup */
 /*
- * Like reactor_defer(), but fn runs after all of those calls, and also in reactor_look(). It is for
+ * Like reactor_defer(), but fn runs before or after all of those calls, or in reactor_look(). It is for
  * submitting the requests of a turn as one batch. It cannot be cancelled.
  */
 void reactor_defer_submit(struct defer *d);
@@ -137,6 +137,7 @@ struct rfd {
 	int fd;
 	uint32_t want; /* FD_READ | FD_WRITE; change it with rfd_want() */
 	void (*fn)(struct rfd *f, uint32_t ready);
+	bool edge;  /* edge triggered: for an eventfd that is never read */
 	void *priv; /* for the driver */
 };
 int rfd_add(struct rfd *f, uint32_t want);   /* 0 or -errno */
