@@ -3,7 +3,7 @@
 # Compares Holdfast with the raw TCP floor and with Debian's tgtd and istgt. All targets get the same load in turn, several times,
 # and the tables show medians. tests/bench/README.md explains the columns.
 #
-#	run.sh [bench]		the whole table (about 15 minutes); also written to $B/bench.json and $B/bench.svg
+#	run.sh [bench]		the whole table (about 30 minutes); also written to $B/bench.json and $B/bench.svg
 #	run.sh check [smoke|pr|witness|cost]...	test for `make check-rest` (about 2 minutes): data verification with the generator, the floor and
 #				the targets, and short tables; the last line is "N passed, N failed, N skipped"
 #	run.sh syscalls		system calls per I/O of each target, counted by strace
@@ -20,11 +20,12 @@
 #
 #	B=build				build directory
 #	BENCH_SECONDS=1			measured time of a row in `bench`. If you set it to 1 and give no argument, the script runs `check`
-#	BENCH_REPEAT=3			repeats of each row
+#	BENCH_REPEAT=5			repeats of each row
 #	BENCH_IDLE=0.3			seconds without I/O before each run that uses the disk (media.sh)
 #	BENCH_SIZE=1G			size of the memory LUN
 #	BENCH_DRIVERS="io_uring epoll"	drivers of holdfastd
 #	BENCH_TARGETS="floor floor-store device holdfast tgtd istgt"	(check: "floor holdfast tgtd")
+#					`default` in place of `holdfast`: each build once, with default settings
 #	BENCH_FLOOR=-H			options of the floors. -H: huge pages, as Holdfast uses them
 #	BENCH_ROWS=PATTERN		run only these rows. In `bench`, the idle sessions at the end are the row `idle`
 #	BENCH_PLACES="own beside same"		sessions of the probe in `witness`
@@ -63,7 +64,7 @@ tools=$B/tests/bench
 holdfastds=${BENCH_HOLDFASTD:-$B/holdfastd}
 holdfastd1=${holdfastds%% *} holdfastd1=${holdfastd1#*=}	# used by measurements with one daemon
 case $mode in
-bench) seconds=${BENCH_SECONDS:-1} repeat=${BENCH_REPEAT:-3} size=${BENCH_SIZE:-1G} ;;
+bench) seconds=${BENCH_SECONDS:-1} repeat=${BENCH_REPEAT:-5} size=${BENCH_SIZE:-1G} ;;
 check) seconds=${BENCH_SECONDS:-0.5} repeat=1 size=${BENCH_SIZE:-128M}
 	[ "$seconds" = 1 ] && seconds=0.5 ;;
 syscalls) seconds=10 repeat=1 size=${BENCH_SIZE:-128M} ;;
@@ -436,6 +437,10 @@ targets_up() {
 			if [[ $mode = @(bench|profile) ]] && config_knows "poll_us: 50"; then
 				holdfast_up ${d:-io_uring} $((port + 11)) "holdfast-polling=$holdfastd1" ""
 			fi ;;
+		default)
+			for f in $holdfastds; do
+				holdfast_up auto $((port + n++)) "$f" ""
+			done ;;
 		tgtd)
 			if ! command -v tgtd >/dev/null || ! command -v tgtadm >/dev/null; then
 				skip "tgtd: not installed (Debian package tgt)"

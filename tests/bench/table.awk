@@ -87,7 +87,8 @@ function print_table(    i, j, r, t, short) {
 }
 
 # Compares Holdfast with SPDK. The polling daemon has the default settings. It skips the rows in which polling changes nothing.
-function print_spdk(    i, j, r, t, own, x, n, logs) {
+# The spread is the least and the greatest ratio of two runs that followed each other.
+function print_spdk(    i, j, r, t, own, x, n, logs, least, most) {
 	for (i = 1; i <= rows; i++) {
 		r = row_name[i]
 		own = ""
@@ -99,10 +100,16 @@ function print_spdk(    i, j, r, t, own, x, n, logs) {
 		if (own == "" || !count[r, "spdk"] || !median(r, "spdk", "iops") || !median(r, "spdk", "p99"))
 			continue
 		if (!n++)
-			printf "\n%-22s %9s %9s\n", "Holdfast / SPDK", "IOPS", "p99"
+			printf "\n%-22s %9s %9s %9s %9s\n", "Holdfast / SPDK", "IOPS", "p99", "least", "most"
+		least = most = 0
+		for (j = 1; j <= count[r, own] && j <= count[r, "spdk"]; j++) {
+			x = all[r, own, "iops", j] / all[r, "spdk", "iops", j]
+			least = j == 1 || x < least ? x : least
+			most = x > most ? x : most
+		}
 		x = median(r, own, "iops") / median(r, "spdk", "iops")
 		logs += log(x)
-		printf "%-22s %9.2f %9.2f\n", r, x, median(r, own, "p99") / median(r, "spdk", "p99")
+		printf "%-22s %9.2f %9.2f %9.2f %9.2f\n", r, x, median(r, own, "p99") / median(r, "spdk", "p99"), least, most
 	}
 	if (n)
 		printf "%-22s %9.2f\n", "geometric mean", exp(logs / n)
