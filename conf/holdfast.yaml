@@ -31,8 +31,16 @@ data_dir: /srv/holdfast                 # default: state_dir
 # error, warn, info or debug.
 #log_level: info
 
-# A command that runs when the health state changes. docs/monitoring.md has an example for mail.
+# A command that runs when the health state changes.
 #notify: logger -t holdfast "$HOLDFAST_SUMMARY"
+
+# Mail or a webhook for the same. `holdfast notify set` writes this section, with the secrets password and webhook.
+#notifications:
+#  mail_to: [admin@example.com]
+#  mail_from: holdfast@example.com
+#  smtp: smtp://localhost
+#  starttls: off
+#  ca_file: /etc/ssl/certs/ca-certificates.crt
 
 # Whether registrations and reservations made without APTPL survive a restart. "always" keeps them. "standard" removes them if
 # the server was rebooted, as SPC-4 requires after a power loss.

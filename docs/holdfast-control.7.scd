@@ -120,6 +120,11 @@ sessions in *closed*. Each session has:
   *max_burst_length*, *first_burst_length*, *max_outstanding_r2t*, *max_connections*,
   *default_time2wait*, *default_time2retain*, *error_recovery_level* and *task_reporting*.
 
+## config show
+
+*settings* has the global keys in force, such as "metrics.enabled", with stars for a secret.
+*pending* has those that differ in the file. *failover* is true on two servers.
+
 ## target list, target show, host list, host show, portal list
 
 The results have the list *targets*, *hosts* or *portals*. Each object has *sessions* (a number) and
@@ -445,7 +450,7 @@ take *source* (a job or destination), and the last four *name* (of a LUN there) 
 result is the job's *output*. *backup restore* only writes the data of the offline *lun*; it also
 takes *force*, *dry_run*, *no_snapshot* and *new_device*.
 
-*notify test* takes no arguments, and returns an empty object. *initiator forget* can be limited to
+*notify test* takes no arguments, and lists the channels in *sent*. *initiator forget* can be limited to
 the numbers in *luns*. It returns *target*, *initiator*, *dry_run*, the freed *luns* and their *count*.
 
 *job list* returns *jobs*, each with *job*, *kind* (the name of its command), *luns*, *snapshot*,

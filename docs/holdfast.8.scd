@@ -210,8 +210,7 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 	root. Without *--check*, commands that need the daemon fail there and name the active server.
 
 *notify test*
-	Has the daemon run its *notify* command (*holdfast.yaml*(5)) with a test message, and prints
-	the error if it fails.
+	Has the daemon send a test message by mail, webhook and *notify* command, as configured.
 
 *top* [*--once*]
 	Shows the load of LUNs and hosts every second, busiest first, until you press *q*. IOPS
@@ -731,8 +730,9 @@ Windows cannot use a CHAP secret of more than 16 bytes, or a LUN number above 25
 warn of both, as does *holdfastd --check* for initiators whose name contains "com.microsoft".
 
 *lun add* _TARGET_[/_NUMBER_] _NAME_ [_KEY_=_VALUE_]...
-	Adds a LUN. The keys are those of *LUNS* in *holdfast.yaml*(5), such as path=csv2.img
-	size=1T snapshots.every=1h.
+	Adds a LUN. The keys are those of *LUNS* in *holdfast.yaml*(5). With *size* and no backing
+	store, it gets _NAME_.img in *data_dir*; on gateways, the image _CLUSTER_-_NAME_ in the pool of
+	the target's first image.
 
 	_NUMBER_ defaults to one more than the highest LUN number ever used in the target, including
 	the numbers mapped for individual hosts. Once 4095 has been used, the default is a number
@@ -845,9 +845,11 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 *target remove* *--force* _TARGET_
 	Removes a target. The rules of *lun remove* apply to each of its LUNs.
 
-*host add* [*--generate*] _NAME_ _KEY_=_VALUE_...
-	Adds a host. The keys are those of *HOSTS* in *holdfast.yaml*(5); initiators=IQN is
-	required. *--generate* gives it a CHAP secret, with _NAME_ as the user. A target admits the
+*host add* [*--generate*] _NAME_ [_KEY_=_VALUE_]...
+	Adds a host. The keys are those of *HOSTS* in *holdfast.yaml*(5). Without *initiators*, _NAME_
+	is as for *init --host*: the host gets a secret, and joins the group cluster if that exists
+	(not with group=).
+	*--generate* gives it a CHAP secret, with _NAME_ as the user. A target admits the
 	host after *initiator allow* or *lun map*, or at once if its ACL has the host's *group*.
 
 	A host without a secret needs *--force* to join a group whose members have one, if it could
@@ -863,7 +865,24 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 	*--force* if the host is logged in, or if a pattern or an entry of *initiators* would admit
 	it afterwards. The last entry of an ACL cannot be removed.
 
-*initiator allow* _TARGET_ _INITIATOR_ | _HOST_
+*portal add* _NETWORK_ | _NAME_ [_KEY_=_VALUE_]...
+	Adds a portal in a new portal group: as *init --network* does, or by name with the key *listen*.
+	It needs *--force* if the server lacks the address, or the port is in use. On two servers, first
+	add the floating address to Pacemaker's group storage.
+
+*portal set* _PORTAL_ _KEY_=[_VALUE_]..., *portal remove* _PORTAL_
+	Change or remove a portal. They need *--force* if a host would lose a session.
+
+*config show*, *config set* _KEY_=[_VALUE_]...
+	Show and change all other keys, such as metrics.enabled=on, and name those that await *upgrade*
+	or a restart. Keys that can lose state or prevent logins need *--force*. On a gateway, portals
+	and these keys are its own, except *discovery_auth* and *notifications*.
+
+*notify set* [*--test*] _KEY_=[_VALUE_]...
+	Changes the keys of *NOTIFICATIONS* in *holdfast.yaml*(5). *--test* then runs *notify test*;
+	the change stays if that fails.
+
+*initiator allow* _TARGET_ _INITIATOR_ | _HOST_ [readonly=on|off]
 	Adds an initiator name, a pattern, a host or a group to the target's ACL. The first entry needs
 	*--force*, because it locks out all other hosts. So does an entry that would let a host log
 	in without its own CHAP secret.

@@ -93,8 +93,10 @@ The base directory of a relative path depends on the key:
 *notify:* _TEXT_
 	A command that runs when a problem of *holdfast status --check* begins or ends, in the same
 	way as those in *SNAPSHOTS*. Its input lists the problems. HOLDFAST\_STATE is OK, WARNING,
-	CRITICAL or TEST, and HOLDFAST\_SUMMARY is one line of ASCII. For the timing and an example
-	for mail, see _/usr/share/doc/holdfast/docs/monitoring.md_. Default: none.
+	CRITICAL or TEST, and HOLDFAST\_SUMMARY is one line of ASCII. Default: none.
+
+*notifications:* _MAPPING_
+	Mail and a webhook for the same; see *NOTIFICATIONS*. Default: none.
 
 *pr_retain:* _WORD_
 	Whether registrations and persistent reservations made without APTPL survive a reboot
@@ -247,6 +249,35 @@ to 8K, because unsolicited data would delay witness commands.
 The server handles 32 connections at a time, and allows 10 s for each request and response. Idle or
 slow clients do not block scrapes. See _/usr/share/doc/holdfast/docs/monitoring.md_.
 
+# NOTIFICATIONS
+
+*curl*(1) sends the messages. Gateways share this section.
+
+*mail_to:* _LIST_
+	1 to 32 recipients. Default: no mail.
+
+*mail_from:* _TEXT_
+	Default: user if that is an address, otherwise the first recipient.
+
+*smtp:* _TEXT_
+	smtp://HOST[:PORT], or smtps:// for implicit TLS. Default: smtp://localhost.
+
+*starttls:* _SWITCH_
+	Require TLS even without a login. Default: off.
+
+*user:* _TEXT_
+	The login at the mail server, which requires TLS. Default: no login.
+
+*password:* _TEXT_
+	Its secret.
+
+*webhook:* _TEXT_
+	A secret URL. It gets a POST of a JSON object with *host*, *state*, *summary* and the whole
+	message as *text*. Default: none.
+
+*ca_file:* _PATH_
+	The trusted certificates. Default: those of the system.
+
 # API
 
 This section configures *holdfast-api*(8).
@@ -277,7 +308,8 @@ Servers with the same *name* and *pool* are the gateways of one cluster, and sha
 *backend: rbd*. See _/usr/share/doc/holdfast/docs/gateways.md_.
 
 A cluster can have a *shared configuration* in Ceph: the sections *hosts*, *targets*, *backups* and
-*discovery_auth*, which replace those of each gateway's file. Write "targets: []" there. It has up to
+*discovery_auth*, as well as *notifications*,
+which replace those of each gateway's file. Write "targets: []" there. It has up to
 1 MiB and only RBD images, and neither *secret_file* nor a target's *portals*. *holdfast lun add*
 writes *backend*, and this section's *ceph_conf* and *user*, so these must be valid on all gateways.
 Whoever has the Ceph key can read its secrets, and change it, also its shell commands.

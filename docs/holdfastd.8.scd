@@ -382,7 +382,7 @@ _/var/lib/holdfast_
 	- _lu-\*.after_, _lu-\*.rollback_, _deleting/_: records of an unfinished *after* command,
 	  rollback or restore, and *lun delete*.
 	- _lu-\*.reclaimed_: the warning that snapshots were deleted for space.
-	- _notified.json_: the problems that *notify* has reported.
+	- _notified\*.json_: the problems that each channel has reported.
 
 _/var/lib/holdfast/backups.json_, _lu-\*.lineage_, _backup-ssh/_
 	The results of backup jobs, the proof that a disk descends from its backup, and the SSH key.

@@ -151,6 +151,16 @@ struct config_backup {
 	uint64_t bandwidth; /* bytes a second; 0: no limit */
 };
 
+/* The section `notifications`. Texts that are not given are NULL, and secrets "". */
+struct config_notifications {
+	char **mail_to;
+	unsigned nmail_to;
+	char *mail_from, *smtp, *user, *ca_file;
+	bool starttls;
+	char password[256];
+	char webhook[2048];
+};
+
 /* The contents of a configuration file. */
 struct config_text {
 	const void *bytes;
@@ -185,6 +195,7 @@ struct config {
 	enum config_pr_retain pr_retain; /* for LUNs without their own pr_retain */
 	struct iscsi_offer offer;	 /* section `iscsi:` */
 	struct login_auth discovery_auth;
+	struct config_notifications notifications;
 	/* section `witness:` */
 	struct {
 		bool lane; /* on: witness LUNs have a reactor of their own */

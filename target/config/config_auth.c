@@ -113,9 +113,8 @@ static void secret_read(struct check *k, const yaml_node_t *map, const char *key
 	close(fd);
 }
 
-/* Others must not be able to read the key `secret`. otherwise: the alternative, for the message. */
-static void check_hidden(struct check *k, const yaml_node_t *map, const char *secret,
-			 const char *otherwise)
+void check_hidden(struct check *k, const yaml_node_t *map, const char *secret,
+		  const char *otherwise)
 {
 	if (reader_has(k->r, map, secret) && k->files && !k->r->shared &&
 	    !check_private(k, k->mode, k->gid))

@@ -277,6 +277,7 @@ void config_check(struct check *k)
 	check_portals(k, doc_get(d, root, "portals"));
 	check_metrics(k, doc_get(d, root, "metrics"));
 	check_api(k, doc_get(d, root, "api"));
+	check_notifications(k);
 	check_hosts(k);
 	check_targets(k, doc_get(d, root, "targets"));
 	check_secrets(k);

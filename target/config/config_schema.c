@@ -9,6 +9,7 @@
 #include "target/base/nearest.h"
 #include "target/config/config.h"
 #include "target/config/config_backup.h"
+#include "target/config/config_notify.h"
 #include "target/config/config_text.h"
 #include "target/log/log.h"
 
@@ -654,6 +655,39 @@ static const struct schema schema_backup = { .title = "BACKUPS",
 					     KEYS(keys_backup) };
 
 /* clang-format off */
+static const struct schema_key keys_notifications[] = {
+	{ "mail_to", SCHEMA_STRINGS, FIELD(config_notifications, mail_to),
+	  .count = offsetof(struct config_notifications, nmail_to), .min = 1, .max = 32,
+	  .check = text_is_mail_address, .expect = "mail addresses", .deftext = "no mail",
+	  .doc = "The recipients of mail." },
+	{ "mail_from", SCHEMA_STRING, FIELD(config_notifications, mail_from), .min = 3, .max = 254,
+	  .check = text_is_mail_address, .expect = "a mail address",
+	  .deftext = "user if that is an address, otherwise the first recipient",
+	  .doc = "The sender." },
+	{ "smtp", SCHEMA_STRING, FIELD(config_notifications, smtp), .min = 1, .max = 512,
+	  .check = text_is_smtp_url, .expect = "smtp://HOST[:PORT] or smtps://HOST[:PORT]",
+	  .def = "smtp://localhost", .doc = "The mail server." },
+	{ "starttls", SCHEMA_BOOL, FIELD(config_notifications, starttls), .def = "off",
+	  .doc = "Require TLS even without a login." },
+	{ "user", SCHEMA_STRING, FIELD(config_notifications, user), .min = 1, .max = 255,
+	  .check = text_is_smtp_user, .expect = "a name", .deftext = "no login",
+	  .doc = "The login at the mail server, which requires TLS." },
+	{ "password", SCHEMA_CHARS, .secret = true, FIELD(config_notifications, password), .min = 1,
+	  .max = 255, .expect = "a password", .doc = "The password of that user." },
+	{ "webhook", SCHEMA_CHARS, .secret = true, FIELD(config_notifications, webhook), .min = 1,
+	  .max = 2047, .check = text_is_http_url, .expect = "a URL with https:// or http://",
+	  .deftext = "none", .doc = "The URL to which messages are posted as JSON." },
+	{ "ca_file", SCHEMA_STRING, FIELD(config_notifications, ca_file), .min = 1, .max = 4095,
+	  .check = text_is_absolute, .expect = "an absolute path", .deftext = "those of the system",
+	  .doc = "The trusted certificates, in PEM format." },
+};
+/* clang-format on */
+static const struct schema schema_notifications = { .title = "NOTIFICATIONS",
+						    .size = sizeof(struct config_notifications),
+						    .line = SCHEMA_NOWHERE,
+						    KEYS(keys_notifications) };
+
+/* clang-format off */
 static const struct schema_key keys_config[] = {
 	{ "state_dir", SCHEMA_STRING, .restart = true,
 	  FIELD(config, state_dir), .min = 1, .max = 4000,
@@ -727,6 +761,8 @@ static const struct schema_key keys_config[] = {
 	{ "backups", SCHEMA_LIST, FIELD(config, backups),
 	  .count = offsetof(struct config, nbackups), .max = 256, .sub = &schema_backup,
 	  .deftext = "none", .doc = "The backup jobs." },
+	{ "notifications", SCHEMA_MAP, FIELD(config, notifications), .sub = &schema_notifications,
+	  .deftext = "none", .doc = "Mail and a webhook for changes of the health state." },
 };
 /* clang-format on */
 const struct schema config_schema = { .title = "THE FILE",
@@ -735,13 +771,18 @@ const struct schema config_schema = { .title = "THE FILE",
 				      KEYS(keys_config) };
 
 static const struct schema *const sections[] = {
-	&config_schema,	 &schema_iscsi, &schema_limits,	   &schema_witness,
-	&schema_metrics, &schema_api,	&schema_cluster,   &schema_portal,
-	&schema_target,	 &schema_auth,	&schema_lun,	   &schema_host,
-	&schema_grant,	 &schema_seen,	&schema_snapshots, &schema_backup
+	&config_schema, &schema_iscsi,	      &schema_limits, &schema_witness, &schema_metrics,
+	&schema_api,	&schema_cluster,      &schema_portal, &schema_target,  &schema_auth,
+	&schema_lun,	&schema_host,	      &schema_grant,  &schema_seen,    &schema_snapshots,
+	&schema_backup, &schema_notifications
 };
 
 /* ---- lookup ---- */
+
+const struct schema *config_root_schema(void)
+{
+	return &config_schema;
+}
 
 const struct schema *config_backup_schema(void)
 {
@@ -756,6 +797,11 @@ const struct schema *config_host_schema(void)
 const struct schema *config_lun_schema(void)
 {
 	return &schema_lun;
+}
+
+const struct schema *config_notifications_schema(void)
+{
+	return &schema_notifications;
 }
 
 const struct schema *config_portal_schema(void)

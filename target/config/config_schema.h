@@ -122,11 +122,13 @@ struct schema {
 	unsigned nkeys;
 };
 
-extern const struct schema config_schema; /* the whole file: struct config */
-/* The sections of a backup job, a host, a LUN, a portal and a target. */
+extern const struct schema config_schema;      /* the whole file: struct config */
+const struct schema *config_root_schema(void); /* the same, for tables of functions */
+/* The sections of a backup job, a host, a LUN, notifications, a portal and a target. */
 const struct schema *config_backup_schema(void);
 const struct schema *config_host_schema(void);
 const struct schema *config_lun_schema(void);
+const struct schema *config_notifications_schema(void);
 const struct schema *config_portal_schema(void);
 const struct schema *config_target_schema(void);
 

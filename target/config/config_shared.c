@@ -11,7 +11,8 @@
 
 enum { VERSION = 1, ID_DIGITS = 16 };
 
-const char *const config_shared_sections[] = { "discovery_auth", "hosts", "targets", "backups" };
+const char *const config_shared_sections[] = { "discovery_auth", "hosts", "targets", "backups",
+					       "notifications" };
 
 bool config_shared_has_key(const char *path)
 {
@@ -87,10 +88,11 @@ static void check_sections(struct reader *r, const struct doc *shared)
 		if (doc_text(key) && !strpbrk(doc_text(key), ".[") &&
 		    config_shared_has_key(doc_text(key)))
 			continue;
-		(void)snprintf(what, sizeof(what),
-			       "found the key %s (expected discovery_auth, hosts, targets or "
-			       "backups: all others belong in each gateway's own file)",
-			       doc_describe(key, found, sizeof(found)));
+		(void)snprintf(
+			what, sizeof(what),
+			"found the key %s (expected discovery_auth, hosts, targets, backups or "
+			"notifications: all others belong in each gateway's own file)",
+			doc_describe(key, found, sizeof(found)));
 		reader_error_shared(r, doc_line(key), what);
 	}
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The shared configuration of a cluster of gateways: the sections that hosts see, stored once in
+ * The shared configuration of a cluster of gateways: their common sections, stored once in
  * Ceph (cluster/shared_config.h). They replace the same sections of each gateway's own file.
  *
  * Format 1 of the document is a JSON object, which is never changed in memory:
@@ -26,7 +26,7 @@
 #define CONFIG_DELETING	   "deleting/"		      /* + a LUN's name: live/deletion.h */
 
 enum {
-	CONFIG_SHARED_SECTIONS = 4,
+	CONFIG_SHARED_SECTIONS = 5,
 	CONFIG_SHARED_MAX = 3 << 20, /* bytes of the document as JSON */
 };
 extern const char *const config_shared_sections[CONFIG_SHARED_SECTIONS];

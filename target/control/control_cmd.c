@@ -64,25 +64,22 @@ static json_t *cmd_top(struct control_request *rq)
 
 static json_t *cmd_notify_test(struct control_request *rq)
 {
-	const char *configured = daemon_cfg()->notify;
+	struct config *cfg = config_share(daemon_cfg());
 	struct snapshot_error e;
-	char *command;
-	int err;
+	json_t *sent;
 
-	if (!configured)
-		return control_error("refused", "add it, and run 'holdfast reload'",
-				     "the configuration has no key 'notify'");
-	command = strdup(configured);
-	if (!command)
-		return control_answer(NULL);
 	visit_end(rq->visit); /* a slow command must not delay the closing of LUNs */
-	err = notifier_test(command, control_job_alive, &e);
+	sent = notifier_test(cfg, control_job_alive, &e);
 	visit_begin(rq->visit);
-	free(command);
-	if (err)
+	config_free(cfg);
+	if (*e.text)
 		return control_error("failed", "it runs with the daemon's user and restrictions",
 				     "%s", e.text);
-	return control_answer(json_object());
+	if (!sent || json_array_size(sent))
+		return control_answer(json_pack("{s:o}", "sent", sent));
+	json_decref(sent);
+	return control_error("refused", "see 'holdfast help notify set'",
+			     "no mail, webhook or 'notify' command is configured");
 }
 
 static json_t *cmd_lun_list(struct control_request *rq)
@@ -117,6 +114,7 @@ static const struct control_cmd cmds[] = {
 	{ "host list", NULL, WAITS_NOT, control_host_list },
 	{ "host show", ARGS(TEXT("host")), WAITS_NOT, control_host_show },
 	{ "host logins", ARGS(TEXT("host")), WAITS_NOT, control_host_logins },
+	{ "config show", NULL, WAITS_DISKS, control_config_show },
 	{ "portal list", NULL, WAITS_NOT, control_portal_list },
 	{ "lun show", ARGS(LUN), WAITS_NOT, control_lun_show },
 	{ "session list", NULL, WAITS_NOT, control_session_list },

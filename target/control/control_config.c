@@ -9,6 +9,7 @@
 
 #include "target/base/lun_name.h"
 #include "target/cluster/cluster.h"
+#include "target/config/config_diff.h"
 #include "target/config/config_logins.h"
 #include "target/config/config_lookup.h"
 #include "target/config/config_schema.h"
@@ -424,6 +425,71 @@ json_t *control_portal_list(struct control_request *rq)
 	answer = answer_with_sessions(cfg, "portals", all, portal_of);
 	json_object_set_new(json_object_get(answer, "result"), "other_gateways", others);
 	return answer;
+}
+
+/* ---- global settings ------------------------------------------------------------------------- */
+
+/* A word that is stored by a function is the one that changes nothing. */
+static json_t *stored_word_json(const struct schema *s, const struct schema_key *k,
+				const void *section)
+{
+	void *copy = config_section_copy(s, section);
+	const struct schema_word *w = k->words;
+
+	for (; w->word; w++) {
+		k->set(copy, w->value);
+		if (!memcmp(copy, section, s->size))
+			break;
+	}
+	config_section_free(s, copy);
+	return json_text(w->word);
+}
+
+/* Adds a member for each key outside of the lists, named as `config set` takes it. */
+static void put_settings(json_t *o, const char *prefix, const struct schema *s, const char *section)
+{
+	char name[128];
+
+	for (const struct schema_key *k = s->keys; k < s->keys + s->nkeys; k++) {
+		snprintf(name, sizeof(name), "%s%s%s", prefix, k->name, k->sub ? "." : "");
+		if (k->type == SCHEMA_MAP)
+			put_settings(o, name, k->sub, section + k->offset);
+		else if (k->secret)
+			json_put_string(o, name, section[k->offset] ? "********" : NULL);
+		else if (k->set)
+			json_object_set_new(o, name, stored_word_json(s, k, section));
+		else if (!k->sub && k->offset != SCHEMA_NOWHERE)
+			json_object_set_new(o, name, value_json(k, section));
+	}
+}
+
+/* The settings that differ in the file. If that has errors, the status reports them. */
+static json_t *pending_json(const struct config *cfg, json_t *settings)
+{
+	FILE *errors = fopen("/dev/null", "we");
+	struct config *next = errors ? config_load_again(cfg, cfg->file, errors) : NULL;
+	json_t *pending = json_object(), *value;
+	const char *name;
+
+	if (next)
+		put_settings(pending, "", &config_schema, (const char *)next);
+	json_object_foreach(settings, name, value)
+		if (json_equal(value, json_object_get(pending, name)))
+			json_object_del(pending, name);
+	config_free(next);
+	if (errors)
+		fclose(errors);
+	return pending;
+}
+
+json_t *control_config_show(struct control_request *rq)
+{
+	const struct config *cfg = daemon_cfg();
+	json_t *settings = json_object();
+
+	put_settings(settings, "", &config_schema, (const char *)cfg);
+	return control_answer(json_pack("{s:o, s:o, s:b}", "settings", settings, "pending",
+					pending_json(cfg, settings), "failover", cfg->failover));
 }
 
 /* ---- a LUN ----------------------------------------------------------------------------------- */

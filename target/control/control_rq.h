@@ -134,6 +134,7 @@ json_t *control_target_show(struct control_request *rq);
 json_t *control_host_list(struct control_request *rq);
 json_t *control_host_show(struct control_request *rq);
 json_t *control_host_logins(struct control_request *rq);
+json_t *control_config_show(struct control_request *rq);
 json_t *control_portal_list(struct control_request *rq);
 json_t *control_lun_show(struct control_request *rq);
 /* Finds a target by len bytes of its full or short name. NULL: not found, and *error is set. */

@@ -11,22 +11,24 @@
 #include "target/base/job.h"
 #include "target/base/json.h"
 #include "target/control/alerts.h"
+#include "target/control/notify_send.h"
 #include "target/log/log.h"
 #include "target/loop/visit.h"
 #include "target/manage/daemon_state.h"
-#include "target/snapshot/command.h"
+#include "target/snapshot/snapshot.h"
 #include "target/state/state_json.h"
 
 enum {
 	POLL_S = 5,
-	PAUSE_S = 60, /* between two commands; and after the start, while LUNs and hosts arrive */
-	COMMAND_MS = 30000,
+	PAUSE_S = 60,  /* between two commands; and after the start, while LUNs and hosts arrive */
 	STOP_MS = 100, /* a stop or a handover waits so long for each job */
 };
 
 struct delivery {
-	struct job job; /* first */
-	char *command;
+	struct job job;	    /* first */
+	struct config *cfg; /* a share */
+	enum notify_channel channel;
+	char host[HOST_NAME_MAX + 1];
 	const char *state;
 	struct alert_message message;
 	json_t *active; /* the problems in the message; the control thread's */
@@ -41,22 +43,26 @@ struct file_job {
 };
 
 /* The control thread's. */
-static struct {
+static struct notifier {
+	enum notify_channel channel;
+	const char *file_name;
 	struct alerts alerts;
 	struct delivery *delivery; /* or NULL */
 	struct file_job *file;	   /* or NULL */
 	bool unsaved;
-	int64_t not_before; /* 0: there was no poll with a command yet */
-} notifier;
+	int64_t not_before;		 /* 0: there was no poll with this channel yet */
+	char failure[SNAPSHOT_TEXT_MAX]; /* other threads read it, with failure_lock */
+} notifiers[NOTIFY_CHANNELS] = { { NOTIFY_COMMAND, "notified.json" },
+				 { NOTIFY_MAIL, "notified-mail.json" },
+				 { NOTIFY_WEBHOOK, "notified-webhook.json" } };
 
 static atomic_bool stopped;
 static pthread_mutex_t failure_lock = PTHREAD_MUTEX_INITIALIZER;
-static char failure[SNAPSHOT_TEXT_MAX]; /* only the control thread writes it */
 
-static void failure_set(const char *text)
+static void failure_set(struct notifier *n, const char *text)
 {
 	pthread_mutex_lock(&failure_lock);
-	(void)snprintf(failure, sizeof(failure), "%s", text);
+	(void)snprintf(n->failure, sizeof(n->failure), "%s", text);
 	pthread_mutex_unlock(&failure_lock);
 }
 
@@ -65,9 +71,11 @@ json_t *notifier_json(void)
 	json_t *o = json_null();
 
 	pthread_mutex_lock(&failure_lock);
-	if (*failure)
-		o = json_pack("{s:o, s:s}", "text", json_text(failure), "advice",
-			      "it is repeated every minute; try it with 'holdfast notify test'");
+	for (unsigned i = 0; i < NOTIFY_CHANNELS && json_is_null(o); i++)
+		if (*notifiers[i].failure)
+			o = json_pack(
+				"{s:o, s:s}", "text", json_text(notifiers[i].failure), "advice",
+				"it is repeated every minute; try it with 'holdfast notify test'");
 	pthread_mutex_unlock(&failure_lock);
 	return o;
 }
@@ -98,51 +106,45 @@ static void file_free(struct job *j)
 	free(j);
 }
 
-static void file_start(void (*run)(struct job *j))
+static void file_start(struct notifier *n, void (*run)(struct job *j))
 {
 	struct file_job *f = calloc(1, sizeof(*f));
 
 	if (!f)
 		return;
 	f->job = (struct job){ JOB_NOTIFY, run, file_free };
-	(void)snprintf(f->path, sizeof(f->path), "%s/notified.json", daemon_state.state_dir);
+	(void)snprintf(f->path, sizeof(f->path), "%s/%s", daemon_state.state_dir, n->file_name);
 	if (run == file_store)
 		f->document = json_pack("{s:i, s:o?}", "version", 1, "problems",
-					json_deep_copy(notifier.alerts.delivered));
-	notifier.file = f;
-	notifier.unsaved = job_start(&f->job) && run == file_store;
+					json_deep_copy(n->alerts.delivered));
+	n->file = f;
+	n->unsaved = job_start(&f->job) && run == file_store;
 }
 
-static void file_poll(int64_t now)
+static void file_poll(struct notifier *n, int64_t now)
 {
-	struct file_job *f = notifier.file;
+	struct file_job *f = n->file;
 
 	if (f && job_wait(&f->job, 0)) {
-		if (f->job.run == file_load && !notifier.alerts.delivered && f->document)
-			alerts_delivered(&notifier.alerts,
+		if (f->job.run == file_load && !n->alerts.delivered && f->document)
+			alerts_delivered(&n->alerts,
 					 json_deep_copy(json_object_get(f->document, "problems")),
 					 now);
 		job_put(&f->job);
-		notifier.file = NULL;
+		n->file = NULL;
 	}
-	if (!notifier.file && notifier.unsaved)
-		file_start(file_store);
+	if (!n->file && n->unsaved)
+		file_start(n, file_store);
 }
 
-/* ---- the command ----------------------------------------------------------------------------- */
+/* ---- the message ----------------------------------------------------------------------------- */
 
 static void delivery_run(struct job *j)
 {
 	struct delivery *d = (struct delivery *)j;
-	struct snapshot_command c = { .key = "notify",
-				      .text = d->command,
-				      .state = d->state,
-				      .summary = d->message.summary,
-				      .input = d->message.body,
-				      .timeout_ms = COMMAND_MS,
-				      .cancel = &stopped };
+	const struct notification n = { d->host, d->state, d->message.summary, d->message.body };
 
-	d->err = c.text && c.input ? snapshot_command_run(&c, &d->error) : -ENOMEM;
+	d->err = n.body ? notify_send(d->cfg, d->channel, &n, &stopped, &d->error) : -ENOMEM;
 }
 
 static void delivery_free(struct job *j)
@@ -151,71 +153,88 @@ static void delivery_free(struct job *j)
 
 	json_decref(d->active);
 	free(d->message.body);
-	free(d->command);
+	config_free(d->cfg);
 	free(d);
 }
 
 /* alerts NULL: a test message. Returns NULL if memory is out. */
-static struct delivery *delivery_start(const char *command, const struct alerts *alerts)
+static struct delivery *delivery_start(const struct config *cfg, enum notify_channel channel,
+				       const struct alerts *alerts)
 {
 	struct delivery *d = calloc(1, sizeof(*d));
-	char host[HOST_NAME_MAX + 1] = "";
 
 	if (!d)
 		return NULL;
-	gethostname(host, sizeof(host) - 1);
+	gethostname(d->host, sizeof(d->host) - 1);
 	d->job = (struct job){ JOB_NOTIFY, delivery_run, delivery_free };
-	d->command = strdup(command);
+	d->cfg = config_share(cfg);
+	d->channel = channel;
 	if (alerts) {
-		alerts_message(alerts, host, &d->message);
+		alerts_message(alerts, d->host, &d->message);
 		d->active = alerts_active(alerts);
 		d->state = health_name(d->message.level);
 	} else {
 		(void)snprintf(d->message.summary, sizeof(d->message.summary),
-			       "Holdfast TEST on %s", host);
+			       "Holdfast TEST on %s", d->host);
 		d->message.body = strdup("This message was sent by 'holdfast notify test'.\n");
 		d->state = "TEST";
 	}
 	/* The result unless the job replaces it. */
 	d->err = snapshot_fail(&d->error, -EAGAIN, "failed", NULL,
-			       "no thread or memory for the 'notify' command");
+			       "no thread or memory for a notification");
 	(void)job_start(&d->job);
 	return d;
 }
 
-static void delivery_poll(int64_t now, unsigned wait_ms)
+static void delivery_poll(struct notifier *n, int64_t now, unsigned wait_ms)
 {
-	struct delivery *d = notifier.delivery;
+	struct delivery *d = n->delivery;
 
 	if (!d || !job_wait(&d->job, wait_ms))
 		return;
 	if (d->err) {
-		log_warn("event=notify state=%s msg=%s", d->state, LOG_Q(d->error.text));
+		log_warn("event=notify state=%s channel=%s msg=%s", d->state,
+			 notify_channel_names[n->channel], LOG_Q(d->error.text));
 	} else {
-		log_info("event=notify state=%s msg=%s", d->state, LOG_Q(d->message.summary));
-		alerts_delivered(&notifier.alerts, d->active, now);
+		log_info("event=notify state=%s channel=%s msg=%s", d->state,
+			 notify_channel_names[n->channel], LOG_Q(d->message.summary));
+		alerts_delivered(&n->alerts, d->active, now);
 		d->active = NULL;
-		notifier.unsaved = true;
+		n->unsaved = true;
 	}
-	failure_set(d->err ? d->error.text : "");
-	notifier.not_before = now + PAUSE_S;
-	notifier.delivery = NULL;
+	failure_set(n, d->err ? d->error.text : "");
+	n->not_before = now + PAUSE_S;
+	n->delivery = NULL;
 	job_put(&d->job);
 }
 
-int notifier_test(const char *command, void (*alive)(void), struct snapshot_error *e)
+json_t *notifier_test(const struct config *cfg, void (*alive)(void), struct snapshot_error *e)
 {
-	struct delivery *d = delivery_start(command, NULL);
-	int err;
+	struct delivery *all[NOTIFY_CHANNELS] = { NULL };
+	json_t *sent = json_array();
 
-	if (!d)
-		return snapshot_fail(e, -ENOMEM, "internal", NULL, "out of memory");
-	while (!job_wait(&d->job, 1000))
-		alive();
-	err = d->err;
-	*e = d->error;
-	job_put(&d->job);
-	return err;
+	*e->text = '\0';
+	for (unsigned i = 0; i < NOTIFY_CHANNELS; i++) {
+		if (!notify_is_configured(cfg, i))
+			continue;
+		all[i] = delivery_start(cfg, i, NULL);
+		if (!all[i])
+			snapshot_fail(e, -ENOMEM, "internal", NULL, "out of memory");
+	}
+	for (unsigned i = 0; i < NOTIFY_CHANNELS; i++) {
+		if (!all[i])
+			continue;
+		while (!job_wait(&all[i]->job, 1000))
+			alive();
+		if (all[i]->err)
+			*e = all[i]->error;
+		json_array_append_new(sent, json_string(notify_channel_names[i]));
+		job_put(&all[i]->job);
+	}
+	if (!*e->text)
+		return sent;
+	json_decref(sent);
+	return NULL;
 }
 
 /* ---- polling --------------------------------------------------------------------------------- */
@@ -226,43 +245,46 @@ static unsigned second_ms(void)
 	return getenv("HOLDFAST_NOTIFY_FAST") ? 10 : 1000;
 }
 
-/* Takes over status. */
-static void check_health(const char *command, json_t *status, int64_t now)
+static void check_health(struct notifier *n, const struct config *cfg, json_t *status, int64_t now)
 {
 	json_t *problems;
 
-	if (!notifier.not_before) {
-		notifier.not_before = now + PAUSE_S;
-		file_start(file_load);
+	if (!n->not_before) {
+		n->not_before = now + PAUSE_S;
+		file_start(n, file_load);
 	}
 	/* A message that arrives would be wrong about the command's failure. */
 	json_object_del(status, "notify");
 	problems = status ? health_problems(status) : NULL;
-	if (problems && (alerts_update(&notifier.alerts, problems, now) || *failure) &&
-	    !notifier.delivery && now >= notifier.not_before)
-		notifier.delivery = delivery_start(command, &notifier.alerts);
+	if (problems && (alerts_update(&n->alerts, problems, now) || *n->failure) && !n->delivery &&
+	    now >= n->not_before)
+		n->delivery = delivery_start(cfg, n->channel, &n->alerts);
 	json_decref(problems);
-	json_decref(status);
 }
 
 unsigned notifier_poll(json_t *(*status)(uint64_t uptime_ms))
 {
 	static int64_t now; /* counts polls, so that a stalled daemon does not age a problem */
-	const char *command;
+	json_t *current = NULL;
+	const struct config *cfg;
 	struct visit visit;
 
 	now += POLL_S;
-	delivery_poll(now, 0);
-	file_poll(now);
 	visit_begin(&visit);
-	command = daemon_cfg() ? daemon_cfg()->notify : NULL;
-	if (!command) {
-		notifier.unsaved |= notifier.alerts.delivered != NULL;
-		alerts_reset(&notifier.alerts);
-		failure_set("");
-	} else if (!atomic_load(&stopped)) {
-		check_health(command, status(0), now);
+	cfg = daemon_cfg();
+	for (struct notifier *n = notifiers; n < notifiers + NOTIFY_CHANNELS; n++) {
+		delivery_poll(n, now, 0);
+		file_poll(n, now);
+		if (!cfg || !notify_is_configured(cfg, n->channel)) {
+			n->unsaved |= n->alerts.delivered != NULL;
+			alerts_reset(&n->alerts);
+			failure_set(n, "");
+		} else if (!atomic_load(&stopped)) {
+			current = current ?: status(0);
+			check_health(n, cfg, current, now);
+		}
 	}
+	json_decref(current);
 	visit_end(&visit);
 	return POLL_S * second_ms();
 }
@@ -271,8 +293,10 @@ void notifier_stop(void)
 {
 	if (atomic_exchange(&stopped, true))
 		return;
-	delivery_poll(0, STOP_MS);
-	file_poll(0);
-	if (notifier.file)
-		job_wait(&notifier.file->job, STOP_MS);
+	for (struct notifier *n = notifiers; n < notifiers + NOTIFY_CHANNELS; n++) {
+		delivery_poll(n, 0, STOP_MS);
+		file_poll(n, 0);
+		if (n->file)
+			job_wait(&n->file->job, STOP_MS);
+	}
 }

@@ -383,7 +383,8 @@ static enum reload_end reload_locked(struct reload *r)
 	}
 	if (cfg && cfg->overridden && !r->shared)
 		fprintf(f,
-			"%s: warning: its hosts, targets and backups are ignored, because the "
+			"%s: warning: its hosts, targets, backups and notifications are ignored, "
+			"because the "
 			"cluster has a shared configuration ('holdfast cluster convert' removes "
 			"them)\n",
 			cfg->file);

@@ -20,22 +20,24 @@ VALID = {
     ("target add", "TARGET"): f"{IQN}:new", ("host remove", "HOST"): "b", ("secret set", "FILE"): "secret",
     ("pr import", "FILE"): "document", "BACKUP": "job", "LUN[@VERSION": "saved", "LUN@VERSION": "saved@20260101-000000", "DIRECTORY": "/",
     ("snapshot send", "FILE"): "new", ("snapshot receive", "FILE"): "new", ("snapshot base", "FILE"): "copy",
-    ("cluster import", "FILE"): "sections",
+    ("cluster import", "FILE"): "sections", "NETWORK|NAME": "127.0.0.3/8", "PORTAL": "storage2",
 }
 KEYS = {"lun add": {"path": "new.img", "size": "1M"}, "lun set": {"iops": "1000"}, "target set": {"alias": "x"},
         "host set": {"iops": "1000"}, "host add": {"initiators": f"{IQN}:new"}, "token create": {"target": "kvm", "pool": "rbd"},
-        "backup add": {"luns": "saved", "to": "/nonexistent"}, "backup set": {"every": "2d"}}
+        "backup add": {"luns": "saved", "to": "/nonexistent"}, "backup set": {"every": "2d"}, "portal set": {"group": "7"},
+        "config set": {"log_level": "warn"}, "notify set": {"starttls": "on"}}
 OPTIONS = {"secret set": {"--user": "user"}}
 
 # Patterns of "COMMAND: ARGUMENT: KIND" for which the value is valid.
 ACCEPTED = [
     "complete: .*",  # it offers nothing
-    "((lun|target|host|backup) set|backup restore): .*=: empty",  # restores the default
+    "((lun|target|host|backup|portal|config|notify) set|backup restore): .*=: empty",  # restores the default
     "snapshot (send|receive): FILE: not UTF-8",  # a file name is any bytes
     "init: --(data-dir|state-dir|socket|config): unknown",
     "snapshot send: --since: empty",  # a full stream, for the first run of a backup script
     "(snapshot (receive|base)|backup serve): --socket: .*",  # they need no daemon
     ".*: (alias|group|serial|t10_id|vendor|product|path|origin)=: unknown", "token create: (pool|user)=: unknown",
+    "portal add: networks=: empty", "portal (add|set): congestion=: unknown", "config set: notify=: unknown",
     "backup restore: (pool|image)=: unknown",
     "secret set: --user: unknown", "host script: address=: unknown",
 ]
@@ -133,6 +135,7 @@ class Server(Sweep, CommandTest):
     def setUp(self):
         super().setUp()
         self.text("snapshot", "create", "disk", "snap")
+        self.text("portal", "add", "127.0.0.2/8")
         self.text("snapshot", "send", "disk@snap", "stream")
         self.text("snapshot", "receive", "copy", "stream")
         self.text("target", "add", f"{IQN}:other", "hosts=a")

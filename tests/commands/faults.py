@@ -43,6 +43,7 @@ class Operation:
 
 SNAPSHOT = ("snapshot create disk s",)
 BACKUP = ("backup add job luns=disk to=/nonexistent manual=on --force",)
+PORTAL = ("portal add 127.0.0.2/8",)
 OPERATIONS = [
     Operation("lun add kvm new path=DIR/data/new.img size=1M", done_code="exists"),
     Operation("lun set disk iops=5000"),
@@ -72,6 +73,11 @@ OPERATIONS = [
     Operation(f"host add c initiators={IQN}:c", done_code="exists"),
     Operation("host set b iops=1000"),
     Operation("host remove b", done_code="not_found"),
+    Operation(PORTAL[0], done_code="exists"),
+    Operation("portal set storage2 group=7", PORTAL),
+    Operation("portal remove storage2", PORTAL, done_code="not_found"),
+    Operation("config set limits.logins=99"),
+    Operation("notify set mail_from=a@example.com"),
     Operation("initiator allow kvm b"),
     Operation("initiator deny kvm b", ("initiator allow kvm b",)),
     Operation("secret set b secret --user b"),
@@ -247,6 +253,8 @@ class OperationTest(CommandTest):
         return {"configuration": re.sub(r"(uuid|cloning): [-\w\"]+", r"\1", self.config.read_text()), "luns": luns, "snapshots": snapshots,
                 "keys": keys, "data": data, "stream": [path.stat().st_size for path in self.dir.glob("data/stream")],
                 "hosts": self.request(cmd="host list"), "targets": self.request(cmd="target list"),
+                "portals": [(portal["listen"], portal["group"]) for portal in self.request(cmd="portal list")["portals"]],
+                "settings": self.request(cmd="config show")["settings"],
                 "tokens": [(path.name, path.stat().st_size) for path in self.dir.glob("state/api/*.token")]}
 
     def settled(self):

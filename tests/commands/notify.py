@@ -1,12 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """The key `notify` and `holdfast notify test`. tests/unit/test_alerts.c has the timing."""
-import email
 import shutil
-import socketserver
-import threading
 
 from command import HANG_S, CommandTest, main, soon
-from service import STORED, ServiceTest, guide
+from service import STORED
 
 OFFLINE = "the administrator took it offline, so hosts cannot use it"
 
@@ -90,34 +87,6 @@ class Notify(CommandTest):
         self.configure(self.record)
         self.message("New", text + " Bcc: x")
         self.assertFalse((self.dir / "ran").exists())
-
-
-class Smtp(socketserver.StreamRequestHandler):
-    def handle(self):
-        self.wfile.write(b"220 mock\r\n")
-        for line in self.rfile:
-            self.server.commands.append(line)
-            if line == b"DATA\r\n":
-                self.wfile.write(b"354 go on\r\n")
-                self.server.mail = b"".join(iter(lambda: next(self.rfile), b".\r\n"))
-            self.wfile.write(b"250 ok\r\n")
-
-
-class Guide(ServiceTest):
-    def test_mail(self):
-        with socketserver.TCPServer(("127.0.0.1", 0), Smtp) as smtp:
-            smtp.commands = []
-            threading.Thread(target=smtp.handle_request, daemon=True).start()
-            example = guide("monitoring", "mail").replace("mail.example.com", f"127.0.0.1:{smtp.server_address[1]}")
-            self.assertIn("smtp://127.0.0.1:", example)
-            self.config.write_text(self.configuration() + example)
-            self.text("reload")
-            self.text("notify", "test")
-        self.assertIn(b"RCPT TO:<admin@example.com>\r\n", smtp.commands)
-        self.assertNotRegex(smtp.mail, b"[^\r]\n")
-        mail = email.message_from_bytes(smtp.mail)
-        self.assertRegex(mail["Subject"], "^Holdfast TEST on ")
-        self.assertIn("holdfast notify test", mail.get_payload())
 
 
 if __name__ == "__main__":

@@ -233,7 +233,7 @@ is "CHANGES.md has it, too" grep -qx "## $version" CHANGES.md
 is "make" make -s B="$B"
 needs=$(ldd "$B"/holdfastd "$B"/holdfast "$B"/holdfast-doctor | awk '$3 ~ "^/" { sub(".*/", "*/", $3); print $3 }' | sort -u |
 	xargs dpkg -S | sed 's/:.*//' | sort -u | paste -sd,)
-root_make "$root" "$(host_suite)" --include="$needs,passwd,openssh-client" > "$tmp/mmdebstrap" 2>&1 &
+root_make "$root" "$(host_suite)" --include="$needs,ca-certificates,curl,passwd,openssh-client" > "$tmp/mmdebstrap" 2>&1 &
 rooted=$!
 
 # Object files that are there already are linked, because compiling takes longer than all the rest.

@@ -188,7 +188,7 @@ static void test_unknown_key(void)
 	    "workers, driver, poll_us, log_level, notify, pr_retain, import_incomplete, iscsi, "
 	    "discovery_auth, limits, "
 	    "witness, metrics, api, cluster, portals, hosts, "
-	    "targets, backups)\n");
+	    "targets, backups, notifications)\n");
 	bad("? [a]\n: 1\n" NO_TARGETS, "t.yaml:1: found a list as a key (expected a word)\n");
 	bad("'': 1\n" NO_TARGETS, "t.yaml:1: found \"\" as a key (expected a word)\n");
 	bad("\"log_level\\0\": debug\n" NO_TARGETS,

@@ -746,7 +746,7 @@ static void test_all_errors_at_once(void)
 	    "workers, driver, poll_us, log_level, notify, "
 	    "pr_retain, import_incomplete, iscsi, discovery_auth, limits, witness, metrics, "
 	    "api, cluster, portals, hosts, "
-	    "targets, backups)\n");
+	    "targets, backups, notifications)\n");
 	for (unsigned i = 0; i < 70; i++)
 		sprintf(text + strlen(text), "key%u: 1\n", i);
 	CU_ASSERT_PTR_NULL(parse(text));

@@ -123,6 +123,7 @@ static const struct source {
 	{ "TARGET", "{\"cmd\": \"target list\"}", "targets", offer_target },
 	{ "HOST", "{\"cmd\": \"host list\"}", "hosts", offer_host },
 	{ "INITIATOR", "{\"cmd\": \"session list\"}", "sessions", offer_initiator },
+	{ "PORTAL", "{\"cmd\": \"portal list\"}", "portals", offer_name },
 	{ "GATEWAY", "{\"cmd\": \"cluster status\"}", "gateways", offer_name },
 	{ "BACKUP", "{\"cmd\": \"backup list\"}", "jobs", offer_name },
 	{ "TOKEN", "{\"cmd\": \"status\"}", NULL, offer_tokens },

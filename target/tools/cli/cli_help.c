@@ -98,7 +98,8 @@ static const struct {
 	const char *title;
 	char *groups[12]; /* ends with NULL */
 } tasks[] = {
-	{ "Set up", { "init", "import", "doctor", "reload", "upgrade", "portal", "token" } },
+	{ "Set up",
+	  { "init", "import", "doctor", "reload", "upgrade", "config", "portal", "token" } },
 	{ "Monitor", { "status", "top", "session", "job", "notify" } },
 	{ "Disks", { "lun" } },
 	{ "Access", { "target", "host", "initiator", "secret" } },

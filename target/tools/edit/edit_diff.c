@@ -57,12 +57,12 @@ static void hide_all(const struct edit *e, const yaml_node_t *n, struct edit_spl
 	}
 }
 
-/* Hides what follows "secret:" in a comment. */
+/* Hides what follows the key of a secret in a comment. */
 static void hide_comment(char *line)
 {
 	char *at = strchr(line, '#');
 
-	at = at ? strstr(at, "secret") : NULL;
+	at = at ? strstr(at, "secret") ?: strstr(at, "password") ?: strstr(at, "webhook") : NULL;
 	at = at ? strchr(at, ':') : NULL;
 	if (at && at[1] && strlen(at) > sizeof(stars))
 		memcpy(at + 1, stars, sizeof(stars));

@@ -186,16 +186,20 @@ bool init_pool(struct init_plan *p, const char *text, struct txn_error *e)
 }
 
 /* With the cluster's name, so that a disk does not adopt an image of somebody else. */
+json_t *init_store_name(const char *cluster, const char *lun)
+{
+	return cluster ? json_sprintf("%s-%s", cluster, lun) : json_sprintf("%s.img", lun);
+}
+
 static void make_image(const struct init_plan *p, json_t *lun)
 {
 	json_object_del(lun, "path");
-	json_object_update_new(lun,
-			       json_pack("{s:s, s:s, s:o, s:O, s:O*}", "backend", "rbd", "pool",
-					 p->pool, "image",
-					 json_sprintf("%s-%s", init_text(p->cluster, "name"),
-						      init_text(lun, "name")),
-					 "user", json_object_get(p->cluster, "user"), "ceph_conf",
-					 json_object_get(p->cluster, "ceph_conf")));
+	json_object_update_new(
+		lun,
+		json_pack("{s:s, s:s, s:o, s:O, s:O*}", "backend", "rbd", "pool", p->pool, "image",
+			  init_store_name(init_text(p->cluster, "name"), init_text(lun, "name")),
+			  "user", json_object_get(p->cluster, "user"), "ceph_conf",
+			  json_object_get(p->cluster, "ceph_conf")));
 }
 
 /* ---- networks -------------------------------------------------------------------------------- */
@@ -322,8 +326,8 @@ bool init_host(struct init_plan *p, const char *text, struct txn_error *e)
 		return invalid(e, text,
 			       "NAME=IQN; the host has its IQN in /etc/iscsi/initiatorname.iscsi");
 	/* Windows makes its IQN from its full DNS name. */
-	snprintf(given, sizeof(given), "%s%s",
-		 equals ? "" : "iqn.1991-05.com.microsoft:", equals ? equals + 1 : text);
+	snprintf(given, sizeof(given), "%s%s", equals ? "" : INIT_WINDOWS,
+		 equals ? equals + 1 : text);
 	if (!take_name(text, equals ? "=" : ".", name) || (!equals && is_iqn_or_address) ||
 	    !name_normalize(given, iqn))
 		return invalid(e, text,
@@ -351,19 +355,25 @@ static json_t *thin_lun(const char *name, const char *size, struct txn_error *e)
 	uint64_t bytes;
 
 	if (text_size(size, &bytes) && bytes >= SIZE_MIN && bytes <= max && bytes % SECTOR == 0)
-		return json_pack("{s:o, s:s}", "path", json_sprintf("%s.img", name), "size", size);
+		return json_pack("{s:o, s:s}", "path", init_store_name(NULL, name), "size", size);
 	invalid(e, size, "a size from 1M to 8192T, or an absolute path");
 	return NULL;
 }
 
 /* The check of the configuration reports the other properties of a device, and all errors. */
-static json_t *existing_lun(const char *path)
+bool init_is_4kn(const char *path)
 {
 	const struct config_lun l = { .path = (char *)path };
-	json_t *store = json_pack("{s:s}", "path", path);
 	struct look found;
 
-	if (store && look_at(&l, &found) && found.dev.logical == SECTOR_4KN)
+	return look_at(&l, &found) && found.dev.logical == SECTOR_4KN;
+}
+
+static json_t *existing_lun(const char *path)
+{
+	json_t *store = json_pack("{s:s}", "path", path);
+
+	if (store && init_is_4kn(path))
 		json_object_set_new(store, "block_size", json_integer(SECTOR_4KN));
 	return store;
 }
@@ -478,10 +488,10 @@ static json_t *portals(const struct init_plan *p)
 
 	json_array_foreach(p->networks, i, network)
 		json_array_append_new(list, json_pack("{s:o, s:s, s:i, s:[s]}", "name",
-						      json_sprintf("storage%zu", i + 1), "listen",
-						      init_portal(p, network, portal), "group",
-						      (int)(p->group_offset + i + 1), "networks",
-						      init_text(network, "network")));
+						      json_sprintf(INIT_PORTAL "%zu", i + 1),
+						      "listen", init_portal(p, network, portal),
+						      "group", (int)(p->group_offset + i + 1),
+						      "networks", init_text(network, "network")));
 	return list;
 }
 

@@ -13,6 +13,8 @@
 #include "target/tools/txn/txn_error.h"
 
 #define INIT_DATA_DIR "/srv/holdfast"
+#define INIT_WINDOWS  "iqn.1991-05.com.microsoft:"
+#define INIT_PORTAL   "storage" /* + a number */
 #define INIT_USER     "holdfast"
 /* Of all hosts, so that a host that is added later needs no entry in the targets. */
 #define INIT_GROUP    "cluster"
@@ -57,6 +59,11 @@ init_answer_fn init_cluster, init_gateway, init_pool, init_state_pool, init_ceph
 	init_ceph_conf;
 
 bool init_is_gateway(const struct init_plan *p);
+
+/* The image of a new LUN, or its file if cluster is NULL. A new string; NULL if it is not UTF-8. */
+json_t *init_store_name(const char *cluster, const char *lun);
+/* Whether path is a device with logical blocks of 4096 bytes. Blocks for a limited time. */
+bool init_is_4kn(const char *path);
 
 /* Prints the addresses of this server that hosts could reach, as " ADDRESS/BITS" each. */
 void init_print_addresses(FILE *out);

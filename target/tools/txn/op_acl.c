@@ -312,3 +312,26 @@ bool txn_deny(struct txn *t, const char *target, const char *who)
 {
 	return run(t, target, who, deny);
 }
+
+bool txn_allow_readonly(struct txn *t, const char *target, const char *who, bool readonly)
+{
+	const struct txn_key key = { "readonly", readonly ? "on" : "" };
+	const yaml_node_t *map = txn_find_target(t, target), *entry;
+	const int at = txn_position(t, map, "hosts", who);
+	json_t *item;
+	bool ok;
+
+	if (at < 0)
+		return txn_fail(&t->error, TXN_REFUSED,
+				"%s has no entry of its own in the hosts of %s (expected a host or "
+				"group that has)",
+				who, target);
+	t->goal.must_finish = true;
+	entry = doc_item(&t->edit.doc, doc_get(&t->edit.doc, map, "hosts"), (unsigned)at);
+	if (doc_is_map(entry))
+		return txn_set_keys(t, entry, &(const struct txn_key){ NULL }, &key, 1);
+	item = json_pack("{s:s, s:b}", "name", who, "readonly", true);
+	ok = !readonly || txn_edited(t, edit_set_item(&t->edit, map, "hosts", (unsigned)at, item));
+	json_decref(item);
+	return ok;
+}

@@ -167,24 +167,16 @@ static bool keep_added(struct txn *t, json_t *result)
 							   : NULL);
 }
 
-static bool has_key(const struct txn_key *keys, unsigned nkeys, const char *name)
-{
-	while (nkeys--)
-		if (!strcmp(keys[nkeys].name, name))
-			return true;
-	return false;
-}
-
 /* A LUN of a shared configuration is an image, in the gateway's Ceph unless it says otherwise. */
 static void put_ceph_keys(const struct txn *t, json_t *item, const struct txn_key *keys,
 			  unsigned nkeys)
 {
 	static const char *const inherited[] = { "ceph_conf", "user" };
 
-	if (!has_key(keys, nkeys, "backend"))
+	if (!txn_key_value(keys, nkeys, "backend"))
 		json_put_string(item, "backend", "rbd");
 	for (size_t i = 0; i < sizeof(inherited) / sizeof(inherited[0]); i++)
-		if (!has_key(keys, nkeys, inherited[i]))
+		if (!txn_key_value(keys, nkeys, inherited[i]))
 			json_object_set_new(item, inherited[i],
 					    txn_own_key(t, "cluster", inherited[i]));
 }
@@ -230,7 +222,7 @@ bool txn_lun_add(struct txn *t, const char *target, const char *name, const stru
 	if (!item)
 		return txn_fail(&t->error, TXN_BAD_ARGUMENT,
 				"the name of the LUN is not valid UTF-8");
-	if (t->shared && !has_key(keys, nkeys, "path"))
+	if (t->shared && !txn_key_value(keys, nkeys, "path"))
 		put_ceph_keys(t, item, keys, nkeys);
 	item = txn_item(t, config_lun_schema(), item, keys, nkeys);
 	if (!item || !txn_append(t, map, "luns", item))

@@ -41,6 +41,15 @@ bool txn_target_add(struct txn *t, const char *name, const struct txn_key *keys,
 bool txn_target_set(struct txn *t, const char *name, const struct txn_key *keys, unsigned nkeys);
 bool txn_target_remove(struct txn *t, const char *name);
 
+/* On a gateway, these change its own file. */
+bool txn_portal_add(struct txn *t, const char *name, const struct txn_key *keys, unsigned nkeys);
+bool txn_portal_set(struct txn *t, const char *name, const struct txn_key *keys, unsigned nkeys);
+bool txn_portal_remove(struct txn *t, const char *name);
+
+bool txn_config_set(struct txn *t, const struct txn_key *keys, unsigned nkeys);
+/* test: the commit ends with a test message, whose failure undoes nothing. */
+bool txn_notify_set(struct txn *t, const struct txn_key *keys, unsigned nkeys, bool test);
+
 bool txn_backup_add(struct txn *t, const char *name, const struct txn_key *keys, unsigned nkeys);
 bool txn_backup_set(struct txn *t, const char *name, const struct txn_key *keys, unsigned nkeys);
 bool txn_backup_remove(struct txn *t, const char *name);
@@ -55,6 +64,8 @@ bool txn_host_remove(struct txn *t, const char *name);
 /* who: the name of an initiator, a pattern, or a host or group of the section `hosts`. */
 bool txn_allow(struct txn *t, const char *target, const char *who);
 bool txn_deny(struct txn *t, const char *target, const char *who);
+/* After txn_allow(): sets the key `readonly` in the entry of a host or group. */
+bool txn_allow_readonly(struct txn *t, const char *target, const char *who, bool readonly);
 
 /* How a host sees a LUN. */
 struct txn_mapping {

@@ -214,6 +214,12 @@ static bool open_text(struct txn *t, const char *text, size_t len)
 	return true;
 }
 
+static bool open_file(struct txn *t)
+{
+	resume_killed(t);
+	return check_no_pending_edit(t) && open_text(t, t->file.old, t->file.old_len);
+}
+
 bool txn_begin(struct txn *t, const char *path, const struct txn_options *options)
 {
 	json_t *shared;
@@ -229,8 +235,20 @@ bool txn_begin(struct txn *t, const char *path, const struct txn_options *option
 		json_decref(shared);
 		return begun;
 	}
-	resume_killed(t);
-	return check_no_pending_edit(t) && open_text(t, t->file.old, t->file.old_len);
+	return open_file(t);
+}
+
+bool txn_use_own_file(struct txn *t)
+{
+	assert(t->phase == TXN_EDITING && !txn_is_edited(t));
+	if (!t->shared)
+		return true;
+	edit_close(&t->before);
+	edit_close(&t->edit);
+	t->phase = TXN_CLOSED;
+	t->shared = false;
+	t->name = t->file.path;
+	return open_file(t);
 }
 
 /* ---- check ----------------------------------------------------------------------------------- */

@@ -132,6 +132,8 @@ bool txn_repeat(struct txn *t, unsigned *tries);
 /* Begins, edits, commits and repeats; txn_end() is due. `edit` may fail without an error. */
 bool txn_run(struct txn *t, const char *path, const struct txn_options *options,
 	     bool (*edit)(struct txn *t, void *arg), void *arg);
+/* Before any edit: changes a gateway's own file instead of the shared configuration. */
+bool txn_use_own_file(struct txn *t);
 /* With t->shared: txn_commit() also stores a file of the shared configuration. NULL removes it. */
 void txn_put_file(struct txn *t, const char *name, const char *text);
 /* In place of txn_begin(), for requests (txn_request.h) and errors. It locks nothing. */

@@ -68,6 +68,14 @@ json_t *txn_own_key(const struct txn *t, const char *section, const char *key)
 	return value;
 }
 
+const char *txn_key_value(const struct txn_key *keys, unsigned nkeys, const char *name)
+{
+	while (nkeys--)
+		if (!strcmp(keys[nkeys].name, name))
+			return keys[nkeys].value;
+	return NULL;
+}
+
 bool txn_has_target(const struct txn *t, const char *name)
 {
 	const int at = target_index(t, name, strlen(name));
@@ -276,6 +284,15 @@ void txn_note_add(struct txn *t, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(t->note + len, sizeof(t->note) - len, fmt, ap);
 	va_end(ap);
+}
+
+bool txn_confirm(struct txn *t, const char *key, const char *effect, const char *advice)
+{
+	if (!t->options.force && !t->options.dry_run)
+		return txn_fail_advice(&t->error, TXN_NEEDS_FORCE, advice, "%s: %s", key, effect);
+	txn_note_add(t, "WARNING: %s: %s%s", key, effect,
+		     t->options.force ? "" : " (needs --force)");
+	return true;
 }
 
 void txn_note_number(struct txn *t, unsigned lun)

@@ -21,6 +21,11 @@ const char *txn_text(const struct txn *t, const yaml_node_t *map, const char *ke
  */
 json_t *txn_own_key(const struct txn *t, const char *section, const char *key);
 
+/* The value of an argument, or NULL. */
+const char *txn_key_value(const struct txn_key *keys, unsigned nkeys, const char *name);
+/* Whether the daemon runs on one of two servers in turn. May set t->error. */
+bool txn_is_failover(struct txn *t);
+
 /* By its full name only. */
 bool txn_has_target(const struct txn *t, const char *name);
 /* Fails if len bytes of name are the short name of several targets. */
@@ -88,6 +93,9 @@ bool txn_check_no_backup(struct txn *t, const char *lun);
 bool txn_rename_in_backups(struct txn *t, const char *from, const char *to);
 /* Whether an initiator can have this name or match this pattern. hint ends the error message. */
 bool txn_check_initiator(struct txn *t, const char *name, const char *hint);
+
+/* Fails unless the change is forced or a dry run; then the effect is a warning in t->note. */
+bool txn_confirm(struct txn *t, const char *key, const char *effect, const char *advice);
 
 /* Sets t->note. */
 void txn_note(struct txn *t, const char *fmt, ...) __attribute__((format(printf, 2, 3)));

@@ -15,6 +15,7 @@
 #include "target/tools/cli/terminal/cli_table.h"
 #include "target/config/config_text.h"
 #include "target/tools/edit/edit_diff.h"
+#include "target/tools/init/infer.h"
 #include "target/tools/txn/clone.h"
 #include "target/tools/txn/disks.h"
 
@@ -193,7 +194,7 @@ int cli_lun_add(const struct cli_args *a)
 	struct txn t;
 	const int status = cli_parse_keys(a, 2, keys);
 
-	return status ?: CLI_TXN(&t, a, txn_lun_add(&t, a->v[0], a->v[1], keys, nkeys));
+	return status ?: CLI_TXN(&t, a, infer_lun_add(&t, a->v[0], a->v[1], keys, nkeys));
 }
 
 int cli_clone(const struct cli_args *a, struct txn_clone *c)
@@ -304,9 +305,19 @@ int cli_target_remove(const struct cli_args *a)
 
 int cli_initiator_allow(const struct cli_args *a)
 {
+	static const char key[] = "readonly=";
+	bool readonly = false;
 	struct txn t;
 
-	return CLI_TXN(&t, a, txn_allow(&t, a->v[0], a->v[1]));
+	if (a->n > 2 && (strncmp(a->v[2], key, strlen(key)) != 0 ||
+			 !text_bool(a->v[2] + strlen(key), &readonly))) {
+		cli_fail(TXN_BAD_ARGUMENT,
+			 "unexpected argument '%.100s' (expected readonly=on|off)", a->v[2]);
+		return EXIT_USAGE;
+	}
+	return CLI_TXN(&t, a,
+		       txn_allow(&t, a->v[0], a->v[1]) &&
+			       (a->n == 2 || txn_allow_readonly(&t, a->v[0], a->v[1], readonly)));
 }
 
 int cli_initiator_deny(const struct cli_args *a)
@@ -338,6 +349,42 @@ int cli_target_set(const struct cli_args *a)
 	return run_with_keys(a, txn_target_set);
 }
 
+int cli_portal_add(const struct cli_args *a)
+{
+	return run_with_keys(a, infer_portal_add);
+}
+
+int cli_portal_set(const struct cli_args *a)
+{
+	return run_with_keys(a, txn_portal_set);
+}
+
+int cli_portal_remove(const struct cli_args *a)
+{
+	struct txn t;
+
+	return CLI_TXN(&t, a, txn_portal_remove(&t, a->v[0]));
+}
+
+int cli_config_set(const struct cli_args *a)
+{
+	struct txn_key keys[CLI_ARGS_MAX];
+	struct txn t;
+
+	return cli_parse_keys(a, 0, keys)
+		       ?: CLI_TXN(&t, a, txn_config_set(&t, keys, (unsigned)a->n));
+}
+
+int cli_notify_set(const struct cli_args *a)
+{
+	struct txn_key keys[CLI_ARGS_MAX];
+	struct txn t;
+
+	return cli_parse_keys(a, 0, keys)
+		       ?: CLI_TXN(&t, a,
+				  txn_notify_set(&t, keys, (unsigned)a->n, cli_flag(a, "test")));
+}
+
 int cli_lun_set(const struct cli_args *a)
 {
 	return run_with_keys(a, txn_lun_set);
@@ -352,15 +399,17 @@ int cli_host_add(const struct cli_args *a)
 {
 	struct txn_key keys[CLI_ARGS_MAX];
 	const unsigned nkeys = (unsigned)a->n - 1;
-	char secret[TXN_SECRET_LEN + 1];
+	char secret[TXN_SECRET_LEN + 1], name[INFER_NAME_SIZE];
 	struct txn t;
 	const int status = cli_parse_keys(a, 1, keys);
 
 	if (status || !cli_flag(a, "generate"))
-		return status ?: CLI_TXN(&t, a, txn_host_add(&t, a->v[0], keys, nkeys, NULL));
+		return status
+			       ?: CLI_TXN(&t, a,
+					  infer_host_add(&t, a->v[0], keys, nkeys, NULL, name));
 	txn_secret_generate(secret);
-	return CLI_TXN_RUN(&t, a, txn_host_add(&t, a->v[0], keys, nkeys, secret))
-		       ?: report_generated(&t, a, a->v[0], secret);
+	return CLI_TXN_RUN(&t, a, infer_host_add(&t, a->v[0], keys, nkeys, secret, name))
+		       ?: report_generated(&t, a, name, secret);
 }
 
 int cli_host_remove(const struct cli_args *a)

@@ -47,6 +47,7 @@ cli_change_fn cli_lun_delete, cli_lun_rename;
 cli_change_fn cli_target_add, cli_target_remove, cli_initiator_allow, cli_initiator_deny;
 cli_change_fn cli_lun_set, cli_lun_map, cli_lun_unmap, cli_target_set;
 cli_change_fn cli_host_add, cli_host_set, cli_host_remove, cli_secret_set, cli_secret_retire;
+cli_change_fn cli_portal_add, cli_portal_set, cli_portal_remove, cli_config_set, cli_notify_set;
 cli_change_fn cli_cluster_convert, cli_cluster_export, cli_cluster_import; /* cli_cluster.c */
 cli_change_fn cli_host_script; /* cli_script.c; it changes nothing */
 

@@ -6,7 +6,7 @@
 
 #include "target/config/config_text.h"
 #include "target/tools/cli/terminal/cli_table.h"
-#include "target/config/config_schema.h"
+#include "target/config/config_diff.h"
 
 #define COUNT(a) ((unsigned)(sizeof(a) / sizeof((a)[0])))
 
@@ -305,6 +305,53 @@ void cli_show_portals(FILE *out, json_t *result)
 				cli_text(cli_at(p, "why"), CLI_TEXT, why, sizeof(why)));
 }
 
+/* ---- global settings ------------------------------------------------------------------------- */
+
+/* A switch, size or duration as commands take it; NULL for other values. */
+static const char *as_typed(const struct schema_key *k, const json_t *value, char *buf, size_t size)
+{
+	const uint64_t n = (uint64_t)json_integer_value(value);
+
+	if (json_is_boolean(value))
+		return json_is_true(value) ? "on" : "off";
+	if (n && k->type == SCHEMA_SIZE)
+		return schema_size_text(n, buf, size);
+	return n && k->type == SCHEMA_SECONDS ? schema_seconds_text(n, buf, size) : NULL;
+}
+
+static const char *setting_text(const struct schema_key *k, json_t *value, char buf[PATH_MAX])
+{
+	return as_typed(k, value, buf, PATH_MAX) ?: cli_text(value, CLI_TEXT, buf, PATH_MAX);
+}
+
+static void global_settings(FILE *out, const char *prefix, const struct schema *s, json_t *result)
+{
+	for (const struct schema_key *k = s->keys; k < s->keys + s->nkeys; k++) {
+		char name[64], text[PATH_MAX];
+		json_t *value, *pending;
+
+		snprintf(name, sizeof(name), "%s%s%s", prefix, k->name, k->sub ? "." : "");
+		if (k->type == SCHEMA_MAP)
+			global_settings(out, name, k->sub, result);
+		value = json_object_get(cli_at(result, "settings"), name);
+		pending = json_object_get(cli_at(result, "pending"), name);
+		if (!value)
+			continue;
+		fprintf(out, "%-35s %s", name, setting_text(k, value, text));
+		if (pending)
+			fprintf(out, " (%s after %s)", setting_text(k, pending, text),
+				config_key_is_fixed(name) ? "a restart"
+				: k->restart		  ? "'holdfast upgrade'"
+							  : "'holdfast reload'");
+		fputc('\n', out);
+	}
+}
+
+void cli_show_config(FILE *out, json_t *result)
+{
+	global_settings(out, "", &config_schema, result);
+}
+
 /* ---- a LUN ----------------------------------------------------------------------------------- */
 
 /* Prints the keys that have a value, as `lun set` takes them. */
@@ -312,14 +359,8 @@ static void settings(FILE *out, const char *prefix, const struct schema *s, json
 {
 	for (const struct schema_key *k = s->keys; k < s->keys + s->nkeys; k++) {
 		json_t *value = json_incref(json_object_get(section, k->name));
-		const uint64_t n = (uint64_t)json_integer_value(value);
 		char label[64], text[32];
-		const char *word = json_is_boolean(value) ? (json_is_true(value) ? "on" : "off")
-				   : n && k->type == SCHEMA_SIZE
-					   ? schema_size_text(n, text, sizeof(text))
-				   : n && k->type == SCHEMA_SECONDS
-					   ? schema_seconds_text(n, text, sizeof(text))
-					   : NULL;
+		const char *word = as_typed(k, value, text, sizeof(text));
 
 		snprintf(label, sizeof(label), "%s_auto", k->name);
 		if (json_is_true(json_object_get(section, label)))

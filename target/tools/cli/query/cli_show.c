@@ -156,7 +156,17 @@ static void show_backups(FILE *out, json_t *backups)
 
 void cli_show_notified(FILE *out, json_t *result)
 {
-	fputs("the 'notify' command has succeeded\n", out);
+	json_t *sent = cli_at(result, "sent");
+
+	for (size_t i = 0; !i || i < json_array_size(sent); i++) {
+		/* A daemon of version 0.4.0 has no such list. */
+		const char *channel = json_string_value(json_array_get(sent, i)) ?: "command";
+
+		if (!strcmp(channel, "command"))
+			fputs("the 'notify' command has succeeded\n", out);
+		else
+			fprintf(out, "a test message was sent by %s\n", channel);
+	}
 }
 
 /* Prints what is not about one LUN. */
@@ -580,7 +590,9 @@ void cli_show_reload(FILE *out, json_t *r)
 	if (json_array_size(changes))
 		cli_table(out, "", reload_cols, NCOLS(reload_cols), changes);
 	else
-		fputs("nothing changes\n", out);
+		fputs(json_array_size(cli_at(r, "restart")) ? "no change takes effect yet\n"
+							    : "nothing changes\n",
+		      out);
 	json_array_foreach(cli_at(r, "restart"), i, v)
 		upgrade &= !config_key_is_fixed(TEXT(v, "key", CLI_TEXT));
 	json_array_foreach(cli_at(r, "restart"), i, v) {

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Sends one notification: through the `notify` command, or with curl(1) as the section
+ * `notifications` says. curl reads its options from standard input, so that no secret is in an
+ * argument list, in the environment or in a file. Any thread that may block.
+ */
+#ifndef TARGET_CONTROL_NOTIFY_SEND_H
+#define TARGET_CONTROL_NOTIFY_SEND_H
+
+#include <stdatomic.h>
+#include <stdbool.h>
+
+struct config;
+struct snapshot_error;
+
+enum notify_channel { NOTIFY_COMMAND, NOTIFY_MAIL, NOTIFY_WEBHOOK, NOTIFY_CHANNELS };
+extern const char *const notify_channel_names[NOTIFY_CHANNELS];
+
+struct notification {
+	const char *host, *state;
+	const char *summary; /* one line of ASCII */
+	const char *body;    /* lines of UTF-8 */
+};
+
+/* Does not block. */
+bool notify_is_configured(const struct config *cfg, enum notify_channel channel);
+/* Takes at most 30 s. Returns 0, or -errno with *e set. */
+int notify_send(const struct config *cfg, enum notify_channel channel, const struct notification *n,
+		const atomic_bool *cancel, struct snapshot_error *e);
+
+#endif

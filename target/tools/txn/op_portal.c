@@ -1,0 +1,187 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Part of ops.h: adds, changes and removes portals. */
+#include <errno.h>
+#include <netdb.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "target/base/json.h"
+#include "target/tools/txn/txn_edit.h"
+#include "target/tools/txn/txn_request.h"
+
+static const yaml_node_t *portals_of(const struct txn *t)
+{
+	return doc_get(&t->edit.doc, t->edit.doc.root, "portals");
+}
+
+/*
+ * Returns the configuration before the change, or NULL. A file without the key gets its default
+ * portal as an item, which a new one would otherwise replace.
+ */
+static struct config *open_portals(struct txn *t)
+{
+	struct config *cfg = txn_use_own_file(t) ? txn_parse(t) : NULL;
+
+	if (!cfg || portals_of(t) ||
+	    txn_append(t, t->edit.doc.root, "portals",
+		       json_pack("{s:s, s:s}", "name", cfg->portals->name, "listen",
+				 cfg->portals->listen)))
+		return cfg;
+	config_free(cfg);
+	return NULL;
+}
+
+/* Returns its position, or -1 with t->error set. */
+static int find_portal(struct txn *t, const char *name)
+{
+	const int at = txn_position(t, t->edit.doc.root, "portals", name);
+
+	if (at < 0)
+		txn_fail(&t->error, TXN_NOT_FOUND,
+			 "%s has no portal %s ('holdfast portal list' shows them)", t->name, name);
+	return at;
+}
+
+/* ---- guards ---------------------------------------------------------------------------------- */
+
+bool txn_is_failover(struct txn *t)
+{
+	json_t *result = txn_request(t, json_pack("{s:s}", "cmd", "config show"), &t->error);
+	const bool is = json_is_true(json_object_get(result, "failover"));
+
+	json_decref(result);
+	return is;
+}
+
+/* Returns 0 or errno. The socket never listens. */
+static int try_bind(const struct config_portal *p, unsigned port)
+{
+	const struct addrinfo hints = { .ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_STREAM };
+	const int on = 1;
+	struct addrinfo *a;
+	char service[16];
+	int fd, err;
+
+	(void)snprintf(service, sizeof(service), "%u", port);
+	if (getaddrinfo(p->host, service, &hints, &a))
+		return EINVAL;
+	fd = socket(a->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	err = fd < 0 ? errno : 0;
+	if (fd >= 0) {
+		(void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
+		(void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof(on));
+		err = bind(fd, a->ai_addr, a->ai_addrlen) ? errno : 0;
+		close(fd);
+	}
+	freeaddrinfo(a);
+	return err;
+}
+
+/* Discovery would send hosts to an address at which nothing answers. was: NULL for a new portal. */
+static void check_address(struct txn *t, const struct config_portal *was,
+			  const struct config_portal *p)
+{
+	/* Its present socket may be in the way. */
+	const int err = try_bind(p, was && was->port == p->port ? 0 : p->port);
+	const bool failover = txn_is_failover(t);
+
+	if (err == EADDRINUSE)
+		txn_confirm(t, p->listen, "another portal or program has this port",
+			    "see 'holdfast portal list'; add --force if it becomes free later");
+	else if (err == EADDRNOTAVAIL)
+		txn_confirm(t, p->listen, "this server does not have the address",
+			    failover ? "add it to Pacemaker's group 'storage' first, or add --force"
+				     : "add --force if it comes later");
+	if (failover)
+		txn_note_add(t, "%s must be a floating address, or this path ends at a failover",
+			     p->host);
+}
+
+static bool check_portal(struct txn *t, const struct config *before, const char *name)
+{
+	struct config *after = txn_parse(t);
+	const struct config_portal *was = config_portal_named(before, name);
+	const struct config_portal *is = after ? config_portal_named(after, name) : NULL;
+
+	if (is && (!was || strcmp(was->listen, is->listen) != 0)) {
+		check_address(t, was, is);
+		txn_note_add(t,
+			     "'holdfast host script HOST' prints the script that adds this path");
+	}
+	config_free(after);
+	return !t->error.kind;
+}
+
+/* ---- operations ------------------------------------------------------------------------------ */
+
+/* A separate path, as in `holdfast init`; and within the tags that it reserves for a gateway. */
+static int next_group(const struct config *cfg)
+{
+	int highest = 0;
+
+	for (unsigned i = 0; i < cfg->nportals; i++)
+		if (cfg->portals[i].group > highest)
+			highest = cfg->portals[i].group;
+	return highest + 1;
+}
+
+static bool add_portal(struct txn *t, const struct config *before, const char *name,
+		       const struct txn_key *keys, unsigned nkeys)
+{
+	json_t *item;
+
+	if (config_portal_named(before, name))
+		return txn_fail(&t->error, TXN_EXISTS, "there is a portal %s already", name);
+	item = json_pack("{s:o}", "name", json_text(name));
+	if (!txn_key_value(keys, nkeys, "group"))
+		json_object_set_new(item, "group", json_integer(next_group(before)));
+	item = txn_item(t, config_portal_schema(), item, keys, nkeys);
+	return item && txn_append(t, t->edit.doc.root, "portals", item) &&
+	       check_portal(t, before, name);
+}
+
+bool txn_portal_add(struct txn *t, const char *name, const struct txn_key *keys, unsigned nkeys)
+{
+	struct config *before = open_portals(t);
+	const bool ok = before && add_portal(t, before, name, keys, nkeys);
+
+	config_free(before);
+	return ok;
+}
+
+bool txn_portal_set(struct txn *t, const char *name, const struct txn_key *keys, unsigned nkeys)
+{
+	static const struct txn_key fixed[] = { { "name", "remove the portal, and add it again" },
+						{ NULL } };
+	struct config *before = open_portals(t);
+	const int at = before ? find_portal(t, name) : -1;
+	const bool ok = at >= 0 &&
+			txn_set_keys(t, doc_item(&t->edit.doc, portals_of(t), (unsigned)at), fixed,
+				     keys, nkeys) &&
+			check_portal(t, before, name);
+
+	t->goal.must_finish = true;
+	config_free(before);
+	return ok;
+}
+
+bool txn_portal_remove(struct txn *t, const char *name)
+{
+	struct config *before = open_portals(t);
+	const int at = before ? find_portal(t, name) : -1;
+
+	for (unsigned i = 0; at >= 0 && i < before->ntargets; i++)
+		if (txn_position(t, txn_target_at(t, i), "portals", name) >= 0)
+			txn_fail_advice(&t->error, TXN_REFUSED,
+					"change that first, with 'holdfast target set'",
+					"target %s has %s in its key portals",
+					before->targets[i].name, name);
+	config_free(before);
+	if (t->error.kind)
+		return false;
+	if (doc_count(portals_of(t)) == 1)
+		return txn_fail_advice(&t->error, TXN_REFUSED, "add another one first",
+				       "%s is the only portal", name);
+	t->goal.must_finish = true;
+	return txn_edited(t, edit_drop(&t->edit, t->edit.doc.root, "portals", (unsigned)at));
+}

@@ -1,0 +1,185 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`holdfast notify set`: mail and webhooks, against servers on loopback."""
+import base64
+import contextlib
+import email
+import http.server
+import json
+import os
+import pathlib
+import shutil
+import socketserver
+import ssl
+import subprocess
+import threading
+
+import deployment_fixture
+from command import CommandTest, main, soon
+from service import STORED, ServiceTest, guide
+
+PASSWORD, TOKEN = 'pa"ss\\ #:wörd-3f9a', "/hook/[t0ken-77c1]"
+os.environ["no_proxy"] = "*"
+
+
+class Smtp(socketserver.StreamRequestHandler):
+    def ask(self, text):
+        self.wfile.write(f"{text}\r\n".encode())
+        return self.rfile.readline().decode().strip()
+
+    def handle(self):
+        answer = "220 mock"
+        with contextlib.suppress(OSError):  # the client may reject the certificate
+            while line := self.ask(answer):
+                answer = self.command(line)
+        self.request.close()
+
+    def command(self, line):
+        if line == "STARTTLS":
+            self.wfile.write(b"220 go on\r\n")
+            self.request = self.server.tls.wrap_socket(self.request, server_side=True)
+            self.setup()
+            line = self.rfile.readline().decode()
+        self.server.commands.append(line)
+        if line.startswith("EHLO"):
+            return "250-mock\r\n" + "250-STARTTLS\r\n" * bool(self.server.tls) + "250 AUTH PLAIN"
+        if line == "AUTH PLAIN":
+            self.server.during_login()
+            return "235 ok" if base64.b64decode(self.ask("334 ")).decode() == f"\0holdfast@example.com\0{PASSWORD}" else "535 no"
+        if line == "DATA":
+            self.wfile.write(b"354 go on\r\n")
+            lines = iter(lambda: next(self.rfile), b".\r\n")
+            self.server.received.append(email.message_from_bytes(b"".join(part.removeprefix(b".") for part in lines)))
+        return "550 unknown" if "TO:<gone@" in line else "250 ok"
+
+
+class Webhook(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        document = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        status = self.server.status if (self.path, self.headers["Content-Type"]) == (TOKEN, "application/json") else 404
+        self.server.received += [document] * (status == 200)
+        self.send_response_only(status)
+        self.end_headers()
+
+
+class Mocks:
+    def serve(self, handler, **members):
+        server = socketserver.TCPServer(("127.0.0.1", 0), handler)
+        vars(server).update(members, received=[], at=f"127.0.0.1:{server.server_address[1]}")
+        threading.Thread(target=server.serve_forever, args=[0.05], daemon=True).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        return server
+
+    def setUp(self):
+        self.smtp, self.hook = self.serve(Smtp, tls=None, commands=[]), self.serve(Webhook, status=200)
+        self.url = f"http://{self.hook.at}{TOKEN}\n"
+        super().setUp()
+
+    def set_both(self, admin, to="a@example.com"):
+        admin.text("notify", "set", f"mail_to={to}", f"smtp=smtp://{self.smtp.at}", "webhook=-", stdin=self.url)
+
+    def mails(self, section, text):
+        bodies = [mail.get_payload(0).get_payload(decode=True).decode() for mail in self.smtp.received]
+        return [part for body in bodies for part in body.split("\r\n\r\n") if part.startswith(section) and text in part]
+
+
+class Service(Mocks, ServiceTest):
+    def record_children(self):
+        for children in pathlib.Path(f"/proc/{self.daemon.process.pid}/task").glob("*/children"):
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+                self.seen += [pathlib.Path(f"/proc/{pid}/cmdline").read_text() for pid in children.read_text().split()]
+
+    def example(self, line, secret, *more):
+        words = guide("monitoring", "notify").splitlines()[line].replace("mail.example.com:587", self.smtp.at).split()[1:]
+        self.assertTrue(line or f"smtp=smtp://{self.smtp.at}" in words)
+        done = self.holdfast(*words, *more, stdin=secret)
+        self.seen += [done.out, done.err]
+        return done
+
+    def test_guide(self):
+        self.seen, self.smtp.during_login = [], self.record_children
+        self.assertIn("password:", self.example(0, PASSWORD, "--dry-run").out)
+        self.assertEqual(self.smtp.commands, [])
+        self.assertIn("STARTTLS", self.example(0, PASSWORD).err)
+        certificate, key = self.dir / "ca.pem", self.dir / "key.pem"
+        subprocess.run([*"openssl req -x509 -newkey ed25519 -nodes -subj /CN=mock -addext subjectAltName=IP:127.0.0.1".split(),
+                        "-out", certificate, "-keyout", key], check=True, capture_output=True)
+        certificate.chmod(0o644)
+        self.smtp.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        self.smtp.tls.load_cert_chain(certificate, key)
+        self.assertIn("certificate", self.example(0, PASSWORD).err)
+        self.assertNotIn("AUTH PLAIN", self.smtp.commands)
+        self.assertIn("Login denied", self.example(0, "wrong", f"ca_file={certificate}").err)
+        self.assertIn("test message was sent", self.example(0, PASSWORD).out)
+        self.assertIn("MAIL FROM:<holdfast@example.com>", self.smtp.commands)
+        self.assertIn("RCPT TO:<admin@example.com>", self.smtp.commands)
+        self.assertRegex(self.smtp.received[0]["Subject"], "^Holdfast TEST on ")
+        self.assertEqual(self.example(1, self.url, "--json").json()["sent"], ["mail", "webhook"])
+        self.assertEqual(self.hook.received[0]["state"], "TEST")
+        self.assertEqual(self.example(1, f"file://{TOKEN}").status, 1)
+        self.assertTrue(any(text.startswith("curl\0") for text in self.seen))
+        self.assertNotRegex(str([self.seen, self.daemon.text(), self.json("config", "show"), self.json("status")]), "rd-3f9a|t0ken")
+
+
+class Alerts(Mocks, CommandTest):
+    def make_daemon(self):
+        super().make_daemon(["HOLDFAST_NOTIFY_FAST=1"])
+
+    def test_channels_are_independent(self):
+        self.hook.status = 302
+        self.set_both(self, "gone@example.com,a@example.com")
+        self.text("lun", "offline", "disk")
+        soon(lambda: self.mails("New", "offline") and "HTTP status 302" in str(self.request(cmd="status")["notify"]))
+        self.text("lun", "online", "disk")
+        soon(lambda: self.mails("Resolved", "offline"))
+        self.assertEqual(len(self.mails("New", "offline")), 1)
+        self.assertEqual(self.smtp.received[0]["To"].split(), ["gone@example.com,", "a@example.com"])
+        self.hook.status = 200
+        soon(lambda: "offline" in str(self.hook.received) and not self.request(cmd="status")["notify"])
+        self.assertIn("550", self.holdfast("notify", "test").err)
+
+    def restart_with(self, problems):
+        self.set_both(self)
+        self.daemon.kill()
+        for channel in "mail", "webhook":
+            shutil.copy(problems, self.dir / f"state/notified-{channel}.json")
+        self.start_daemon()
+
+    def test_problem_of_an_earlier_daemon_ends(self):
+        self.restart_with(STORED / "0.3.1.notified.json")
+        soon(lambda: self.mails("Resolved", "offline") and "offline" in str(self.hook.received))
+
+    def test_long_message_with_special_characters(self):
+        text = 'ä "quoted";type=x \\" \\n @file =41 %{url} ' + "\\" * 200
+        problems = {str(n): {"level": 1, "text": text} for n in range(500)}
+        (self.dir / "problems").write_text(json.dumps({"version": 1, "problems": problems}))
+        self.restart_with(self.dir / "problems")
+        soon(lambda: self.mails("Resolved", text) and any(text in document["text"] for document in self.hook.received))
+
+    def test_bad_settings(self):
+        for key in "mail_to=admin", "mail_from=a b@example.com", "smtp=127.0.0.1", "smtp=smtp://u@127.0.0.1", "user=u":
+            self.refused(1, "invalid", "notify", "set", key)
+        self.refused(2, "bad_argument", "notify", "set", "user=u", "password=visible")
+        self.config.chmod(0o644)
+        self.assertIn("others can read", self.holdfast("notify", "set", "webhook=-", stdin=self.url).err)
+
+
+class Failover(Mocks):
+    def test_the_other_server_sends(self):
+        self.set_both(self.server)
+        self.fail_over()
+        self.assertIn("sent by webhook", self.server.text("notify", "test"))
+        self.assertTrue(self.mails("This message", "notify test"))
+        self.assertIn("TEST", [document["state"] for document in self.hook.received])
+
+
+class TwoServers(Failover, deployment_fixture.TwoServers):
+    pass
+
+
+class Gateways(Failover, deployment_fixture.Gateways):
+    pass
+
+
+if __name__ == "__main__":
+    main()
