@@ -19,8 +19,8 @@ data_dir: /srv/holdfast                 # default: state_dir
 # The user that the daemon runs as; see USER in holdfastd(8). Default: the user that starts it.
 #user: holdfast
 
-# Number of event loop threads (0: one per core), number of threads for blocking file I/O (0: automatic), and the event loop
-# driver: auto, io_uring or epoll.
+# Number of event loop threads (0: one per core), number of threads for blocking file I/O (0: automatic), and whether
+# reads of buffered files use io_uring: auto, io_uring or epoll (never).
 #reactors: 0
 #workers: 0
 #driver: auto

@@ -713,7 +713,7 @@ static const struct schema_key keys_config[] = {
 	  .doc = "Threads for what may block; 0 lets the daemon choose." },
 	{ "driver", SCHEMA_WORD, .restart = true,
 	  FIELD(config, driver), .words = words_driver, .def = "auto",
-	  .doc = "What the event loops run on." },
+	  .doc = "Whether reads of buffered files use io_uring." },
 	{ "poll_us", SCHEMA_INT, .restart = true,
 	  FIELD(config, poll_us), .max = 1000, .def = "50",
 	  .doc = "Microseconds a reactor may look for work before it sleeps; 0 is never." },

@@ -97,7 +97,7 @@ int fileio_engine(enum fileio_engine asked, bool direct, enum fileio_engine *got
 	switch (asked) {
 	case FILEIO_AUTO:
 		if (uring)
-			return engine_is(FILEIO_URING, "the reactors run on io_uring", got, why);
+			return engine_is(FILEIO_URING, "the reactors have an io_uring", got, why);
 		if (!direct)
 			return engine_is(
 				FILEIO_WORKERS,

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * One reactor and its loop; reactors.c starts and stops all of them. A turn handles events and
- * completed I/O, then messages, timers and deferred calls. Then it submits the new I/O requests,
- * and waits if there is nothing else to do.
+ * completed I/O, then messages and timers. It submits the new I/O requests before and after the
+ * deferred calls, and waits if there is nothing else to do.
  */
 #include <assert.h>
 #include <errno.h>
@@ -395,6 +395,13 @@ static void loop_defers(struct reactor *r)
 	}
 }
 
+static void loop_end_turn(struct reactor *r)
+{
+	loop_submit(r); /* so that the disks work while the answers are sent */
+	loop_defers(r);
+	loop_submit(r);
+}
+
 void reactor_run(struct reactor *r)
 {
 	while (!r->stopping && !r->resuming) {
@@ -402,9 +409,7 @@ void reactor_run(struct reactor *r)
 		driver_dispatch(r->driver);
 		loop_messages(r);
 		timers_run(&r->timers, r->now);
-		loop_submit(r); /* so that the disks work while the answers are sent */
-		loop_defers(r);
-		loop_submit(r);
+		loop_end_turn(r);
 	}
 }
 
@@ -427,7 +432,7 @@ static void reactor_run_spare(struct spare *s)
 
 	reactor_adopt(r);
 	log_debug("event=reactor_takeover reactor=%u", r->index);
-	loop_submit(r); /* the rest of the interrupted turn */
+	loop_end_turn(r); /* the rest of the interrupted turn */
 	reactor_run(r);
 	r->resuming = false;
 }

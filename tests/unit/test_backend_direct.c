@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <libaio.h>
 #include <stdatomic.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
@@ -31,6 +32,7 @@ static struct {
 	atomic_bool stalled; /* io_submit() waits from 1 MiB on, as md does for a slow member */
 	atomic_bool waiting; /* it has begun to wait */
 	atomic_bool hold;    /* keeps the next request in held, without starting it */
+	atomic_bool slow;    /* the next request sleeps briefly, while 2 ms pass on the clock */
 	struct iocb held;
 	_Atomic(io_context_t) held_in, last_in; /* contexts of that and of the last request */
 } kernel;
@@ -66,6 +68,19 @@ static bool on_reactor_thread(void)
 	return !strncmp(name, "hf-r", 4);
 }
 
+/* A short sleep can be over before the thread has left the processor. */
+static void sleep_briefly(void)
+{
+	struct rusage before, after;
+
+	getrusage(RUSAGE_THREAD, &before);
+	do {
+		usleep(1);
+		getrusage(RUSAGE_THREAD, &after);
+	} while (after.ru_nvcsw == before.ru_nvcsw);
+	clock_stopped_at += 2 * CLOCK_MS;
+}
+
 static int kernel_submit(io_context_t ctx, struct iocb *cb)
 {
 	atomic_fetch_add(&kernel.asked, 1);
@@ -79,6 +94,8 @@ static int kernel_submit(io_context_t ctx, struct iocb *cb)
 		kernel.held_in = ctx;
 		return 1;
 	}
+	if (atomic_exchange(&kernel.slow, false))
+		sleep_briefly();
 	while (kernel.stalled && (uint64_t)cb->u.c.offset >= MIB) {
 		kernel.waiting = true;
 		usleep(1000);
@@ -410,6 +427,67 @@ static void test_open_prepares_huge_pages(void)
 	lun_close(be);
 }
 
+static void pair_submit(struct msg *m)
+{
+	suite_submit(&burst[0].msg);
+	suite_submit(&burst[1].msg);
+}
+
+/* After a slow submission a worker does the rest. Several use up the share of the reactor. */
+static void test_slow_submissions(void)
+{
+	struct backend *slow = lun_open(), *other = lun_open();
+	struct msg m = { .fn = pair_submit };
+	char *buf;
+
+	if (!slow || !other)
+		SUITE_SKIP("the file system here does not do direct I/O");
+	buf = suite_buf(8192);
+	suite_fill(buf, MIB, 4096, 1);
+	clock_advance(1000);
+	CU_ASSERT(UNIT_AWAIT(reactor_submitted(other, IO_READ, buf)));
+	CU_ASSERT(UNIT_AWAIT(reactor_submitted(slow, IO_READ, buf)));
+	CU_ASSERT(UNIT_AWAIT(reactor_submitted(slow, IO_WRITE, buf)));
+	kernel.slow = true;
+	CU_ASSERT(reactor_submitted(slow, IO_WRITE, buf));
+	for (uint64_t i = 0; i < 2; i++)
+		suite_prepare(&burst[i], slow, IO_READ, i * 4096, 4096, buf + i * 4096);
+	reactor_submits = 0;
+	kernel.slow = true;
+	reactor_send(reactor_at(0), &m);
+	CU_ASSERT_FATAL(suite_wait(&burst[0], UNIT_HANG_MS) && suite_wait(&burst[1], UNIT_HANG_MS));
+	CU_ASSERT_EQUAL(reactor_submits, 1);
+	CU_ASSERT(!reactor_submitted(other, IO_READ, buf));
+	lun_close(slow);
+	lun_close(other);
+	free(buf);
+}
+
+static bool reactor_sleeps(void)
+{
+	char name[64], state = 0;
+	FILE *in;
+
+	snprintf(name, sizeof(name), "/proc/self/task/%d/stat", reactor_tid(reactor_at(0)));
+	in = fopen(name, "re");
+	CU_ASSERT_PTR_NOT_NULL_FATAL(in);
+	CU_ASSERT_EQUAL(fscanf(in, "%*s %*s %c", &state), 1);
+	fclose(in);
+	return state == 'S';
+}
+
+/* Nobody reads the eventfd of the completions. */
+static void test_reactor_sleeps_after_io(void)
+{
+	struct backend *be = lun_open();
+
+	if (!be)
+		SUITE_SKIP("the file system here does not do direct I/O");
+	read_block(be);
+	CU_ASSERT(UNIT_AWAIT(reactor_sleeps()));
+	lun_close(be);
+}
+
 int main(void)
 {
 	static const struct unit_test tests[] = {
@@ -422,6 +500,8 @@ int main(void)
 		UNIT(test_hung_context_is_not_shared),
 		UNIT(test_long_requests_yield),
 		UNIT(test_open_prepares_huge_pages),
+		UNIT(test_slow_submissions),
+		UNIT(test_reactor_sleeps_after_io),
 	};
 
 	clock_stop();

@@ -580,7 +580,7 @@ static void test_port_free_after_stop(void)
 	}
 }
 
-/* More descriptors than the ring has entries. */
+/* More descriptors than one turn collects. */
 enum { MANY = 800 };
 static struct rfd many[MANY];
 static int many_peer[MANY];

@@ -191,5 +191,78 @@ static void test_no_call_without_a_spare(void)
 	runtime_stop();
 }
 
+static void call_defer_and_look(struct msg *m)
+{
+	call_defer(m);
+	CU_ASSERT(reactor_look());
+}
+
+/* The caller of reactor_look() has state on its stack, so no other thread may take over. */
+static void test_no_call_within_a_callback(void)
+{
+	struct call c = { .msg.fn = call_defer_and_look };
+
+	reactor_send(start(), &c.msg);
+	CU_ASSERT_FATAL(UNIT_AWAIT(c.ended));
+	runtime_stop();
+	CU_ASSERT(!c.ran);
+}
+
+/* A deferred call in the turn of a blocked call. */
+static struct {
+	struct call blocked;
+	struct defer defer;
+	uint64_t queued_in, ran_in; /* turns */
+	bool overlapped;	    /* with the reactor's own thread */
+} answer;
+
+static void answer_run(struct defer *d)
+{
+	answer.ran_in = reactor_turn();
+	answer.blocked.hold = false;
+	usleep(20000); /* time for a thread that does not wait for the spare */
+	answer.overlapped = answer.blocked.ended;
+}
+
+static void answer_defer(struct msg *m)
+{
+	answer.queued_in = reactor_turn();
+	answer.defer.fn = answer_run;
+	reactor_defer(&answer.defer);
+	call_defer(m);
+}
+
+static void test_spare_runs_deferred_calls_first_and_alone(void)
+{
+	answer.blocked.hold = true;
+	answer.blocked.msg.fn = answer_defer;
+	reactor_send(start(), &answer.blocked.msg);
+	CU_ASSERT_FATAL(UNIT_AWAIT(answer.blocked.ended));
+	runtime_stop();
+	CU_ASSERT_EQUAL(answer.ran_in, answer.queued_in);
+	CU_ASSERT(!answer.overlapped);
+}
+
+/* Also if the job does not report that it was slow. */
+static void test_takeovers_count_towards_the_share(void)
+{
+	struct reactor *r = start();
+
+	for (unsigned i = 0; i < 2; i++) {
+		struct call blocked = { .hold = true };
+
+		call_start(&blocked, r);
+		CU_ASSERT_FATAL(UNIT_AWAIT(blocked.entered));
+		clock_advance(SPARE_BURST_NS / CLOCK_MS);
+		blocked.hold = false;
+		CU_ASSERT_FATAL(UNIT_AWAIT(blocked.ended));
+	}
+	CU_ASSERT(!call_on(r, 0));
+	runtime_stop();
+}
+
 UNIT_MAIN("spare", UNIT(test_takeover), UNIT(test_slow_calls_have_a_share),
-	  UNIT(test_witnesses_are_not_delayed), UNIT(test_no_call_without_a_spare))
+	  UNIT(test_witnesses_are_not_delayed), UNIT(test_no_call_without_a_spare),
+	  UNIT(test_no_call_within_a_callback),
+	  UNIT(test_spare_runs_deferred_calls_first_and_alone),
+	  UNIT(test_takeovers_count_towards_the_share))
