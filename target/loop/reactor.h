@@ -98,8 +98,8 @@ struct defer {
 void reactor_defer(struct defer *d);
 void reactor_defer_cancel(struct defer *d); /* slow if many calls are queued; for cleanup */
 /*
- * Like reactor_defer(), but fn runs before or after all of those calls, or in reactor_look(). It is for
- * submitting the requests of a turn as one batch. It cannot be cancelled.
+ * Like reactor_defer(), but fn runs before or after all of those calls, or in reactor_look().
+ * It is for submitting the requests of a turn as one batch. It cannot be cancelled.
  */
 void reactor_defer_submit(struct defer *d);
 /*
