@@ -24,7 +24,7 @@ VALID = {
 }
 KEYS = {"lun add": {"path": "new.img", "size": "1M"}, "lun set": {"iops": "1000"}, "target set": {"alias": "x"},
         "host set": {"iops": "1000"}, "host add": {"initiators": f"{IQN}:new"}, "token create": {"target": "kvm", "pool": "rbd"},
-        "backup add": {"luns": "saved", "to": "/nonexistent"}, "backup set": {"every": "2d"}, "portal set": {"group": "7"},
+        "backup add": {"luns": "saved", "to": "/proc/nonexistent"}, "backup set": {"every": "2d"}, "portal set": {"group": "7"},
         "config set": {"log_level": "warn"}, "notify set": {"starttls": "on"}}
 OPTIONS = {"secret set": {"--user": "user"}}
 

@@ -42,7 +42,7 @@ class Operation:
 
 
 SNAPSHOT = ("snapshot create disk s",)
-BACKUP = ("backup add job luns=disk to=/nonexistent manual=on --force",)
+BACKUP = ("backup add job luns=disk to=/proc/nonexistent manual=on --force",)
 PORTAL = ("portal add 127.0.0.2/8",)
 OPERATIONS = [
     Operation("lun add kvm new path=DIR/data/new.img size=1M", done_code="exists"),

@@ -92,7 +92,7 @@ class Contract(arguments.Sweep, CommandTest):
             "lun set disk iops=x": "iops", "lun set disk snapshots.every=x": "snapshots.every", "lun set disk nosuch=1": "nosuch",
             "lun set nosuch iops=1": "lun", "lun resize disk x": "size", "lun show": "lun", "target set kvm networks=x": "networks",
             "host set a auth.secret=-": "auth.secret", "host set a auth.secret=x": "auth.secret", "token create t quota=x": "quota",
-            "backup add job luns=nosuch to=/nonexistent": "luns", "pr history --last x": "--last", "pr history --last": "--last",
+            "backup add job luns=nosuch to=/proc/nonexistent": "luns", "pr history --last x": "--last", "pr history --last": "--last",
             "status --force": "--force", "status -xw": "-x", "status --json=x": "--json", "lun remove disk": "--force",
             "nosuch": None, "": None,
         }.items():

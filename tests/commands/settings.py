@@ -51,7 +51,7 @@ class EveryKey(CommandTest):
         self.fail(outcomes)
 
     def test_has_a_command(self):
-        self.text(*"backup add job luns=disk to=/nonexistent manual=on --force".split())
+        self.text(*"backup add job luns=disk to=/proc/nonexistent manual=on --force".split())
         own = {name: how for names, how in OWN_COMMANDS.items() for name in re.findall(r"\w[A-Z ]+\.\w+", names)}
         keys = list(documented_keys())
         self.assertEqual({section for section, _ in keys}, set(SETTERS))

@@ -124,7 +124,7 @@ static void test_fault_counts(void)
 		{ "fault:ms=1", ".........." },
 		{ "fault:ms=1,err=EIO,count=2", "EE........" },
 		{ "fault:op=flush|fault:op=write,count=1", "E........." },
-		{ "fault:while=/nonexistent", ".........." },
+		{ "fault:while=/proc/nonexistent", ".........." },
 		{ "fault:while=/", "EEEEEEEEEE" },
 	};
 	char got[16];

@@ -273,7 +273,7 @@ static void test_bad_paths(void)
 	memcpy(longpath, "/tmp/", 5);
 	longpath[sizeof(longpath) - 1] = 0;
 	CU_ASSERT_EQUAL(control_start(&c), -1);
-	c.control = (char[]){ "/nonexistent/deeper/control.sock" };
+	c.control = (char[]){ "/proc/nonexistent/deeper/control.sock" };
 	CU_ASSERT_EQUAL(control_start(&c), -1);
 }
 

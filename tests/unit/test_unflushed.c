@@ -17,7 +17,7 @@ enum { NOBODY, ONLY_A, ONLY_B, BOTH };
 enum { QUIET_MS = 20, QUIET_MAX_MS = 2000, IDLE_MS = 5000, LONG_MS = 60000, MESSAGES_MAX = 16 };
 
 static const struct scsi_op write_op = { .flags = OP_WRITE, .pr = PRC_WRITE };
-static const char state_dir[] = "/nonexistent";
+static const char state_dir[] = "/proc/nonexistent";
 static struct lu_ref value = { .v.modes.wce = true };
 
 static struct world {
