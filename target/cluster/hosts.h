@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The hosts' sessions at all gateways. Each gateway publishes its own (host_reports.h), and knows
+ * those of the others about a second later. They decide where a LUN should go, never who may write.
+ *
+ * Any thread; nothing waits for Ceph. On a server that is no gateway the functions do nothing.
+ */
+#ifndef TARGET_CLUSTER_HOSTS_H
+#define TARGET_CLUSTER_HOSTS_H
+
+#include <jansson.h>
+
+#include "target/cluster/cluster.h"
+
+/* A normal session through a portal of this group begins or ends. Also for reactors. */
+void cluster_session(const char *target, const char *initiator, uint16_t group, bool begins);
+/*
+ * Publishes what else the others should know about hosts, such as refused logins. Takes the
+ * reference to an object that nobody changes any more. An equal one causes no write. Notes that
+ * would make the report longer than 1 MiB are left out.
+ */
+void cluster_hosts_note(json_t *notes);
+
+enum member_state { MEMBER_ALIVE, MEMBER_MAINTENANCE, MEMBER_DEAD, MEMBER_STOPPED };
+enum { MEMBERS_MAX = 2 * GATEWAYS_MAX };
+
+struct cluster_member {
+	struct gateway g; /* portals_of() in admin.h gives its portals, in any state */
+	enum member_state state;
+	bool self;
+	/*
+	 * {TARGET: {INITIATOR: [GROUP, ...]}}, with the portal group of each session. Empty if it is
+	 * dead or stopped. NULL: unknown, as for version 0.4.0. Read-only, like the notes.
+	 */
+	json_t *sessions;
+	json_t *notes; /* or NULL */
+};
+/* Copies the gateways, this one too once it has joined, and returns how many. */
+unsigned cluster_members(struct cluster_member out[MEMBERS_MAX]);
+void cluster_members_free(struct cluster_member *members, unsigned n);
+
+/*
+ * The hosts that have a session to a LUN's owner, and would have none to its next owner. With lun
+ * ("TARGET/NAME"): if it and its group moved to `gateway`. With both NULL: if this gateway gave all
+ * its LUNs away. Returns a new array of {"host", "initiator", "luns": [TARGET/NAME, ...],
+ * "gateway"}, one for each initiator and next owner. "host" is the initiator if no host has it, and
+ * "gateway" is null if no other can take the LUNs. Unknown sessions count as present. Not on a
+ * reactor.
+ */
+json_t *cluster_hosts_cut_off(const char *lun, const char *gateway);
+
+#endif
