@@ -152,10 +152,11 @@ struct backend_ops {
 struct backend_plan;
 struct backing_chain;
 
-/* The file system of a thin disk, in bytes, when it was looked at last. */
+/* The file system of a writable file, in bytes, at its last check. Otherwise all are 0. */
 struct backend_space {
 	uint64_t size, free;
 	uint64_t grow; /* what this disk has not allocated yet */
+	uint64_t dev;  /* identifies the file system */
 };
 
 /* Two backends can share blocks if these are equal, and align is not 0. */

@@ -53,6 +53,7 @@ struct backend_space backend_space(const struct backend *be)
 		.size = __atomic_load_n(&be->space.size, __ATOMIC_RELAXED),
 		.free = __atomic_load_n(&be->space.free, __ATOMIC_RELAXED),
 		.grow = __atomic_load_n(&be->space.grow, __ATOMIC_RELAXED),
+		.dev = __atomic_load_n(&be->space.dev, __ATOMIC_RELAXED),
 	};
 }
 

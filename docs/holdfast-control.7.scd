@@ -47,8 +47,14 @@ null), *problems* (a list of reasons why it could not take over), and the texts 
   reason: *authentication*, *forbidden*, *not_found*, *limit*, *other*.
 - *buffers*: *used* and *budget*.
 - *luns*: *total*, and a count for each state.
+- *health*: "ok", or the highest *level* of the problems that are not acknowledged.
+- *problems*: each has *kind*, *subject* (or ""), *level* ("warning" or "critical"), *degree* (rises
+  when it gets worse), *text*, *advice*, *repair* (a shell command, or null), *acknowledged*, an
+  opaque *key*, and *since*. A restart or upgrade resets *since* unless it is acknowledged.
+- *stores*: *type* ("file_system" or "pool"), *name*, *size*, *used*, *free*, the number of *luns*,
+  and the sum of their sizes, *promised*. A pool's space is read every 5 minutes; null if not known.
 - *troubles*: LUNs that need attention. Each has *target*, *lun*, *name*, *type*, *state*,
-  *state_text*, *advice*, *why* and *severity* ("critical" or "warning").
+  *state_text*, *advice*, *why*, *served*, *repair*, *degree* and *severity* (as *level*).
 - *one_path*: hosts that have lost all paths to a target but one. Each has *target*, *initiator*,
   *had* (the previous number of paths) and *for_s* (the time since the loss).
 - *duplicate_initiators*: sessions that two hosts keep taking from each other. Each has *initiator*,
@@ -160,6 +166,7 @@ The result has *luns*; *lun list* also returns *one_path*, as in *status*. Each 
   *physical_block_size*, *minimum_io_size*, *optimal_io_size* and *rotational*, as hosts are told.
 - *state*, *state_text*, *advice* (null if no action is needed) and *why* (the reason that the LUN
   is not served, its last I/O error, or null).
+- *served*: whether this daemon has the LUN open and executes its commands.
 - *uuid*, *naa* and *serial*: null until a new LUN is served for the first time.
 - *backend* ("file", "memory", "null", "rbd" or "tcmu"), *path* (or null), *engine*, *about*
   (details found when the backing store was opened) and *home* (reactor).
@@ -449,6 +456,9 @@ response is the job's error. For *snapshot create*, *instant* is set as soon as 
 take *source* (a job or destination), and the last four *name* (of a LUN there) and *version*. The
 result is the job's *output*. *backup restore* only writes the data of the offline *lun*; it also
 takes *force*, *dry_run*, *no_snapshot* and *new_device*.
+
+*problem list* returns *problems* as in *status*. *problem ack* and *problem unack* take *kind* and
+optionally *subject*, and return the matching ones.
 
 *notify test* takes no arguments, and lists the channels in *sent*. *initiator forget* can be limited to
 the numbers in *luns*. It returns *target*, *initiator*, *dry_run*, the freed *luns* and their *count*.

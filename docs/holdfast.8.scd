@@ -177,24 +177,23 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 
 ## Status and sessions
 
-*status* [*--check*]
-	Shows the daemon's state and load, and a line that begins with WARNING for each problem.
+*status* [*--check*] [*--counts*]
+	Shows the daemon's state and load, and the free, used and promised space of each file system
+	and Ceph pool. Up to 10 problems of each kind have a line that begins with WARNING.
+
+	*--counts* prints lines of a name and a value: *version*, *pid*, *oldest_s* (the age of the
+	oldest command), and the numbers of LUNs: *served*, *total*, and in each state.
 
 	With *--check*, the command is a plugin for Nagios and Icinga. It prints one status line with
 	performance data and, if there are several problems, a line for each. The exit status is:
 
 	*0* (OK)
-		There is no problem.
+		There is no problem, or all are acknowledged.
 
 	*1* (WARNING)
-		A LUN is nearly full, slow or offline; a witness LUN has a warning; a portal is not
-		listening; a host has only one path left; two hosts use the same initiator name and
-		ISID; any host can write to a target (see *initiators* in *holdfast.yaml*(5)); 90 %
-		of the session limit is in use; 80 % of the registration limit of a LUN or host is
-		in use; a snapshot or backup has failed or is overdue; snapshots have no space or
-		were deleted for space; a gateway is dead; a DRBD replica is disconnected or out of
-		date; the configuration file is not applied; or an *after* or *notify* command is
-		being repeated.
+		Redundancy is lost, a limit is near, a LUN is slow or offline, a snapshot or backup
+		has failed, or the configuration needs attention. A new installation has no warning:
+		it needs no LUN, and a scheduled backup job has a day for its first version.
 
 	*2* (CRITICAL)
 		Hosts cannot use a LUN or may lose data; no portal is listening; this gateway is not
@@ -208,6 +207,18 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 	On the standby of two servers, the result is OK if it could take over, and WARNING if not.
 	It is CRITICAL if Pacemaker does not run there or neither server is active. The check needs
 	root. Without *--check*, commands that need the daemon fail there and name the active server.
+
+*problem list*
+	Lists all problems with their kind, subject, level, beginning and repair command.
+
+*problem ack* _KIND_ [_SUBJECT_]
+	Acknowledges the current problems of this kind, or those of one subject. They stay visible,
+	but do not count for *status --check*, notifications or the alert. That lasts over restarts,
+	upgrades and failovers, until the problem ends or gets worse; the daemon checks at least every
+	30 s. After a start, the problem has 10 minutes to return. Each gateway has its own list.
+
+*problem unack* _KIND_ [_SUBJECT_]
+	Ends the acknowledgement.
 
 *notify test*
 	Has the daemon send a test message by mail, webhook and *notify* command, as configured.

@@ -383,6 +383,7 @@ _/var/lib/holdfast_
 	  rollback or restore, and *lun delete*.
 	- _lu-\*.reclaimed_: the warning that snapshots were deleted for space.
 	- _notified\*.json_: the problems that each channel has reported.
+	- _acknowledged.json_: the acknowledged problems.
 
 _/var/lib/holdfast/backups.json_, _lu-\*.lineage_, _backup-ssh/_
 	The results of backup jobs, the proof that a disk descends from its backup, and the SSH key.

@@ -72,13 +72,15 @@ void file_space_judge(struct file *f, const struct file_space *s)
 	const unsigned old = f->space_level;
 	unsigned level = f->grows ? level_of(s, old) : 0;
 	const bool room = s->free >= ROOM || (s->free && s->free >= s->grow);
+	const bool counts = !f->device && !f->readonly;
 	void (*warn)(void *arg);
 
 	if (room && !atomic_exchange(&f->full, false) && trouble_set(f->be, TROUBLE_FULL, false))
 		log_warn("event=lun_writes lun=%s path=%s msg=\"there is space again\"",
 			 LOG_Q(f->name), LOG_Q(f->path));
-	__atomic_store_n(&f->be->space.size, f->grows ? s->all : 0, __ATOMIC_RELAXED);
-	__atomic_store_n(&f->be->space.free, f->grows ? s->free : 0, __ATOMIC_RELAXED);
+	__atomic_store_n(&f->be->space.dev, counts ? f->dev : 0, __ATOMIC_RELAXED);
+	__atomic_store_n(&f->be->space.size, counts ? s->all : 0, __ATOMIC_RELAXED);
+	__atomic_store_n(&f->be->space.free, counts ? s->free : 0, __ATOMIC_RELAXED);
 	__atomic_store_n(&f->be->space.grow, f->grows, __ATOMIC_RELAXED);
 	/* The first check may lack files that are still being opened. The next would warn again. */
 	if (f->space_inherited && level < old)

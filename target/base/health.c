@@ -4,27 +4,37 @@
 #include <ctype.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "target/base/json.h"
 #include "target/base/utf8.h"
 
 enum {
-	SESSIONS_PERCENT = 90, /* of sessions_max: a warning */
-	TEXT_MAX = 900,	       /* a line of a mail has at most 998 bytes (RFC 5322 2.1.1) */
+	SESSIONS_PERCENT = 90,	/* of sessions_max: a warning */
+	SESSIONS_MAX = 65535,	/* of limits.sessions */
+	FIRST_BACKUP_S = 86400, /* the time that a new job has for it */
+	TEXT_MAX = 900,		/* a line of a mail has at most 998 bytes (RFC 5322 2.1.1) */
 };
 
 struct verdict {
 	json_t *status;
 	json_t *problems; /* NULL: memory is out */
 	const char *part; /* the member of the status that is being checked */
+	json_t *source;	  /* the item of that member; or NULL */
 };
 
-/* Identifies a problem within its part of the status. */
-struct key {
-	const char *subject, *kind;
+/* Only `kind` is required. The source's own "advice" and "repair" take precedence. */
+struct problem {
+	const char *kind; /* a final '_' is followed by `detail` */
+	const char *subject;
+	const char *detail; /* with `subject`, identifies it within its part of the status */
+	const char *advice;
+	const char *repair; /* a template for health_command(), with `subject` */
+	bool critical;
+	long long degree, grace_s;
 };
-#define KEY(subject, kind) ((struct key){ subject, kind })
+#define PROBLEM(...) (&(const struct problem){ __VA_ARGS__ })
 
 static const char *text(const json_t *o, const char *member)
 {
@@ -41,9 +51,9 @@ static long long number(const json_t *o, const char *member)
 	return json_integer_value(json_object_get(o, member));
 }
 
-static enum health severity(const json_t *o)
+static bool is(const json_t *o, const char *member, const char *value)
 {
-	return strcmp(text(o, "severity"), "critical") != 0 ? HEALTH_WARNING : HEALTH_CRITICAL;
+	return !strcmp(text(o, member), value);
 }
 
 /* Without "kind": the text up to its first colon, less the words that begin with a digit. */
@@ -63,24 +73,74 @@ static const char *kind_of(const json_t *warning, char buf[TEXT_MAX])
 	return buf;
 }
 
-static void __attribute__((format(printf, 4, 5))) add(struct verdict *v, enum health level,
-						      struct key key, const char *fmt, ...)
+static void put_quoted(FILE *f, const char *word)
 {
-	char raw[2 * TEXT_MAX], line[TEXT_MAX];
+	bool plain = *word;
+
+	for (const char *c = word; *c; c++)
+		plain &= isalnum((unsigned char)*c) || strchr("_-.:/@", *c);
+	if (plain) {
+		(void)fputs(word, f);
+		return;
+	}
+	(void)fputc('\'', f);
+	for (const char *c = word; *c; c++)
+		(void)(*c == '\'' ? fputs("'\\''", f) : fputc(*c, f));
+	(void)fputc('\'', f);
+}
+
+json_t *health_command(const char *template, const char *word)
+{
+	char *line = NULL;
+	size_t len;
+	FILE *f = template ? open_memstream(&line, &len) : NULL;
+	json_t *command;
+
+	if (!f)
+		return json_null();
+	for (const char *at; (at = strstr(template, "%s")); template = at + 2) {
+		(void)fprintf(f, "%.*s%s", (int)(at - template), template,
+			      *word == '-' ? "-- " : "");
+		put_quoted(f, word);
+	}
+	(void)fputs(template, f);
+	command = fclose(f) ? json_null() : json_text(line);
+	free(line);
+	return command;
+}
+
+static void __attribute__((format(printf, 3, 4))) add(struct verdict *v, const struct problem *p,
+						      const char *fmt, ...)
+{
+	const bool critical = p->critical || is(v->source, "severity", "critical");
+	const char *subject = p->subject ?: "", *detail = p->detail ?: "";
+	const char *last = strrchr(p->kind, '_');
+	char raw[2 * TEXT_MAX], line[TEXT_MAX], name[TEXT_MAX];
+	json_t *o;
 	va_list ap;
 
 	va_start(ap, fmt);
 	(void)vsnprintf(raw, sizeof(raw), fmt, ap);
 	va_end(ap);
 	utf8_printable(raw, line, sizeof(line));
+	utf8_printable(subject, name, sizeof(name));
 	/* After '|' a monitoring system expects performance data. */
 	for (char *c = line; (c = strchr(c, '|'));)
 		*c = '/';
-	(void)snprintf(raw, sizeof(raw), "%s/%s/%s/%s", health_name(level), v->part, key.subject,
-		       key.kind);
-	if (json_array_append_new(v->problems,
-				  json_pack("{s:i, s:o, s:o}", "level", (int)level, "text",
-					    json_text(line), "key", json_text(raw)))) {
+	/* notified.json has such keys of earlier versions. */
+	(void)snprintf(raw, sizeof(raw), "%s/%s/%s/%s",
+		       health_name(critical ? HEALTH_CRITICAL : HEALTH_WARNING), v->part, subject,
+		       detail);
+	o = json_pack("{s:s+, s:o, s:s, s:o, s:s?, s:o, s:I, s:o, s:o*}", "kind", p->kind,
+		      last && !last[1] ? detail : "", "subject", json_text(name), "level",
+		      critical ? "critical" : "warning", "text", json_text(line), "advice",
+		      has_text(v->source, "advice") ? text(v->source, "advice") : p->advice,
+		      "repair",
+		      has_text(v->source, "repair") ? json_text(text(v->source, "repair"))
+						    : health_command(p->repair, name),
+		      "degree", (json_int_t)(p->degree ?: number(v->source, "degree")), "key",
+		      json_text(raw), "grace_s", p->grace_s ? json_integer(p->grace_s) : NULL);
+	if (json_array_append_new(v->problems, o)) {
 		json_decref(v->problems);
 		v->problems = NULL;
 	}
@@ -88,28 +148,29 @@ static void __attribute__((format(printf, 4, 5))) add(struct verdict *v, enum he
 
 static void check_lun(struct verdict *v, json_t *o)
 {
-	const char *why = has_text(o, "why") ? text(o, "why") : "";
+	const char *why = json_get_text(o, "why");
 
-	add(v, severity(o), KEY(text(o, "name"), text(o, "state")), "%s: %s%s%s", text(o, "name"),
+	add(v, PROBLEM("lun_", text(o, "name"), text(o, "state")), "%s: %s%s%s", text(o, "name"),
 	    text(o, "state_text"), *why ? ": " : "", why);
 }
 
 static void check_portal(struct verdict *v, json_t *o)
 {
-	enum health level = HEALTH_CRITICAL;
+	struct problem p = {
+		"portal_down", text(o, "name"), .critical = true,
+		.advice = "assign the address to this server, or correct it in the configuration"
+	};
 	json_t *other;
 	size_t i;
 
 	if (!json_is_false(json_object_get(o, "listening")))
 		return;
 	json_array_foreach(json_object_get(v->status, "portals"), i, other)
-		if (!json_is_false(json_object_get(other, "listening")))
-			level = HEALTH_WARNING;
-	add(v, level, KEY(text(o, "name"), ""), "portal %s does not listen: %s", text(o, "name"),
-	    text(o, "why"));
+		p.critical &= json_is_false(json_object_get(other, "listening"));
+	add(v, &p, "portal %s does not listen: %s", p.subject, text(o, "why"));
 }
 
-static void check_witness(struct verdict *v, json_t *o)
+static void add_witness(struct verdict *v, const char *name, json_t *o)
 {
 	json_t *lun;
 	size_t i;
@@ -118,19 +179,36 @@ static void check_witness(struct verdict *v, json_t *o)
 	json_array_foreach(json_object_get(v->status, "troubles"), i, lun) {
 		const char *state = text(lun, "state_text");
 
-		if (!strcmp(text(lun, "name"), text(o, "lun")) &&
-		    !strncmp(text(o, "text"), state, strlen(state)))
+		if (is(lun, "name", name) && !strncmp(text(o, "text"), state, strlen(state)))
 			return;
 	}
-	add(v, HEALTH_WARNING, KEY(text(o, "lun"), text(o, "name")), "%s: %s", text(o, "lun"),
-	    text(o, "text"));
+	v->source = o;
+	add(v,
+	    PROBLEM("witness_", name, text(o, "name"),
+		    .repair = is(o, "name", "no_lane") ? "holdfast upgrade" : NULL),
+	    "%s: %s", name, text(o, "text"));
+}
+
+static void check_witness(struct verdict *v, json_t *o)
+{
+	json_t *lun, *w;
+	size_t i, k;
+
+	json_array_foreach(json_object_get(o, "warnings"), i, w)
+		add_witness(v, text(w, "lun"), w);
+	/* The status for the page has them by LUN. */
+	json_array_foreach(json_object_get(o, "luns"), i, lun)
+		json_array_foreach(json_object_get(lun, "warnings"), k, w)
+			add_witness(v, text(lun, "name"), w);
 }
 
 static void check_duplicate(struct verdict *v, json_t *o)
 {
 	const json_t *addresses = json_object_get(o, "addresses");
 
-	add(v, HEALTH_WARNING, KEY(text(o, "initiator"), text(o, "target")),
+	add(v,
+	    PROBLEM("duplicate_initiator", text(o, "initiator"), text(o, "target"),
+		    .advice = "give each host its own initiator name"),
 	    "%s and %s both log in to %s as %s, and replace each other's session",
 	    json_string_value(json_array_get(addresses, 0)) ?: "-",
 	    json_string_value(json_array_get(addresses, 1)) ?: "-", text(o, "target"),
@@ -139,15 +217,22 @@ static void check_duplicate(struct verdict *v, json_t *o)
 
 static void check_path(struct verdict *v, json_t *o)
 {
-	add(v, HEALTH_WARNING, KEY(text(o, "initiator"), text(o, "target")),
-	    "%s has one path left to %s", text(o, "initiator"), text(o, "target"));
+	if (json_object_get(v->status, "hosts")) /* its warnings cover this */
+		return;
+	add(v,
+	    PROBLEM("one_path", text(o, "initiator"), text(o, "target"),
+		    .advice = "check the host's network adapters, cables and iSCSI sessions"),
+	    "%s has one path left to %s, and had %lld", text(o, "initiator"), text(o, "target"),
+	    number(o, "had"));
 }
 
 static void check_open_target(struct verdict *v, json_t *o)
 {
 	const char *name = json_string_value(o) ?: "-";
 
-	add(v, HEALTH_WARNING, KEY(name, ""),
+	add(v,
+	    PROBLEM("open_target", name,
+		    .advice = "configure an ACL with 'holdfast initiator allow'"),
 	    "everybody may write to the disks of %s (initiators: [\"*\"] in the "
 	    "configuration says that this is meant)",
 	    name);
@@ -157,43 +242,73 @@ static void check_registrations(struct verdict *v, json_t *o)
 {
 	const char *who = has_text(o, "initiator") ? text(o, "initiator") : "all hosts together";
 
-	add(v, HEALTH_WARNING, KEY(text(o, "name"), who),
+	add(v,
+	    PROBLEM("registrations", text(o, "name"), who,
+		    .advice = "'holdfast pr prune' removes stale ones",
+		    .repair = "holdfast pr prune --force --older-than 30d %s",
+		    .degree = number(o, "used") >= number(o, "max")),
 	    "%s: %lld of %lld registrations are in use by %s", text(o, "name"), number(o, "used"),
 	    number(o, "max"), who);
 }
 
-static void check_named(struct verdict *v, json_t *o)
+static void check_snapshot(struct verdict *v, json_t *o)
 {
 	char kind[TEXT_MAX];
 
-	add(v, HEALTH_WARNING, KEY(text(o, "name"), kind_of(o, kind)), "%s: %s", text(o, "name"),
-	    text(o, "text"));
+	add(v,
+	    PROBLEM("snapshot_", text(o, "name"), kind_of(o, kind),
+		    .repair = is(o, "kind", "failed") ? "holdfast snapshot create %s retry" : NULL),
+	    "%s: %s", text(o, "name"), text(o, "text"));
+}
+
+static void check_backup(struct verdict *v, json_t *o)
+{
+	const json_t *jobs = json_object_get(json_object_get(v->status, "backups"), "jobs");
+	const json_t *job = json_find_named(jobs, text(o, "name"));
+	char kind[TEXT_MAX];
+	struct problem p = { "backup_", text(o, "name"), kind_of(o, kind) };
+
+	if (!json_is_true(json_object_get(job, "running")))
+		p.repair = "holdfast backup run %s";
+	if (is(o, "kind", "none") && json_is_false(json_object_get(job, "manual")))
+		p.grace_s = FIRST_BACKUP_S;
+	add(v, &p, "%s: %s", p.subject, text(o, "text"));
 }
 
 static void check_state_dir(struct verdict *v, json_t *o)
 {
-	add(v, severity(o), KEY("", text(o, "state")), "state_dir %s: %s", text(o, "path"),
-	    text(o, "text"));
+	add(v, PROBLEM("state_dir_", .detail = text(o, "state")), "state_dir %s: %s",
+	    text(o, "path"), text(o, "text"));
 }
 
 static void check_config_file(struct verdict *v, json_t *o)
 {
-	add(v, HEALTH_WARNING, KEY("", text(o, "state")), "%s: %s", text(o, "path"),
-	    text(o, "text"));
+	add(v,
+	    PROBLEM("config_", .detail = text(o, "state"),
+		    .repair = is(o, "state", "needs_restart") ? "holdfast upgrade"
+							      : "holdfast reload"),
+	    "%s: %s", text(o, "path"), text(o, "text"));
 }
 
 static void check_replica(struct verdict *v, json_t *o)
 {
 	if (has_text(o, "text"))
-		add(v, HEALTH_WARNING, KEY(text(o, "device"), text(o, "state")), "%s: %s",
-		    text(o, "device"), text(o, "text"));
+		add(v,
+		    PROBLEM("replica_", text(o, "device"), text(o, "state"),
+			    .repair = is(o, "connection", "StandAlone") ? "drbdadm connect all"
+									: NULL),
+		    "%s: %s", text(o, "device"), text(o, "text"));
 }
 
-static void check_unnamed(struct verdict *v, json_t *o)
+/* Its source has described it completely. Without a "kind", it gets the name of its part. */
+static void check_warning(struct verdict *v, json_t *o)
 {
 	char kind[TEXT_MAX];
 
-	add(v, severity(o), KEY("", kind_of(o, kind)), "%s", text(o, "text"));
+	add(v,
+	    PROBLEM(has_text(o, "kind") ? text(o, "kind") : v->part, json_get_text(o, "subject"),
+		    kind_of(o, kind)),
+	    "%s", text(o, "text"));
 }
 
 /* check() gets the member if that is an object, and each element if it is an array. */
@@ -204,18 +319,19 @@ static const struct part {
 } parts[] = {
 	{ "troubles", check_lun },
 	{ "portals", check_portal },
-	{ "witness", check_witness, "warnings" },
+	{ "witness", check_witness },
 	{ "duplicate_initiators", check_duplicate },
+	{ "hosts", check_warning, "warnings" },
 	{ "one_path", check_path },
 	{ "open_targets", check_open_target },
 	{ "registrations", check_registrations },
-	{ "snapshots", check_named, "warnings" },
-	{ "backups", check_named, "warnings" },
+	{ "snapshots", check_snapshot, "warnings" },
+	{ "backups", check_backup, "warnings" },
 	{ "state_dir", check_state_dir },
 	{ "config_file", check_config_file },
 	{ "replicas", check_replica },
-	{ "cluster", check_unnamed, "warnings" },
-	{ "notify", check_unnamed },
+	{ "cluster", check_warning, "warnings" },
+	{ "notify", check_warning },
 };
 
 static void check_part(struct verdict *v, const struct part *p)
@@ -226,31 +342,45 @@ static void check_part(struct verdict *v, const struct part *p)
 	v->part = p->member;
 	if (p->inner)
 		o = json_object_get(o, p->inner);
+	v->source = o;
 	if (json_is_object(o))
 		p->check(v, o);
-	json_array_foreach(o, i, element)
+	json_array_foreach(o, i, element) {
+		v->source = element;
 		p->check(v, element);
+	}
+	v->source = NULL;
 }
 
 json_t *health_problems(json_t *status)
 {
 	const long long sessions = number(status, "sessions"), max = number(status, "sessions_max");
-	struct verdict v = { status, json_array(), "daemon" };
+	struct verdict v = { status, json_object_get(status, "problems"), "daemon" };
+	char repair[64];
 
+	if (v.problems)
+		return json_incref(v.problems);
+	v.problems = json_array();
 	if (!status) {
-		add(&v, HEALTH_CRITICAL, KEY("", "down"), "holdfastd does not answer");
+		add(&v, PROBLEM("daemon_", .detail = "down", .critical = true),
+		    "holdfastd does not answer");
 		return v.problems;
 	}
 	if (strcmp(text(status, "state"), "ready") != 0)
-		add(&v, HEALTH_WARNING, KEY("", "stopping"), "the daemon is stopping");
-	if (!number(json_object_get(status, "luns"), "total"))
-		add(&v, HEALTH_WARNING, KEY("", "no_luns"),
-		    "no LUN is served: the configuration has none");
+		add(&v,
+		    PROBLEM("daemon_", .detail = "stopping",
+			    .advice = "start it again; hosts wait and then reconnect"),
+		    "the daemon is stopping");
 	for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++)
 		check_part(&v, &parts[i]);
 	v.part = "sessions";
+	(void)snprintf(repair, sizeof(repair), "holdfast config set limits.sessions=%lld",
+		       2 * max < SESSIONS_MAX ? 2 * max : SESSIONS_MAX);
 	if (sessions * 100 >= max * SESSIONS_PERCENT)
-		add(&v, HEALTH_WARNING, KEY("", ""),
+		add(&v,
+		    PROBLEM("session_limit",
+			    .advice = "logins are refused at the limit, so raise it",
+			    .repair = repair, .degree = sessions >= max),
 		    "%lld of %lld sessions are in use (limits.sessions)", sessions, max);
 	return v.problems;
 }
@@ -264,10 +394,47 @@ const char *health_name(enum health level)
 
 enum health health_level(const json_t *problem)
 {
-	return (enum health)number(problem, "level");
+	if (has_text(problem, "level"))
+		return is(problem, "level", "critical") ? HEALTH_CRITICAL : HEALTH_WARNING;
+	return (enum health)number(problem, "level"); /* as in stored files */
 }
 
 const char *health_text(const json_t *problem)
 {
 	return text(problem, "text");
+}
+
+bool health_acknowledged(const json_t *problem)
+{
+	return json_is_true(json_object_get(problem, "acknowledged"));
+}
+
+json_t *health_worst(const json_t *problems)
+{
+	json_t *worst = NULL, *p;
+	size_t i;
+
+	json_array_foreach(problems, i, p)
+		if (!health_acknowledged(p) && health_level(p) > health_level(worst))
+			worst = p;
+	return worst;
+}
+
+bool health_lun_served(const json_t *lun)
+{
+	/* The states of 0.4.0. Later ones come with the flag. */
+	static const char *const unserved[] = {
+		"wrong_disk", "strange_state", "lost_state", "offline",
+		"damaged",    "absent",	       "unfit",	     "rollback_incomplete",
+		"no_answer",  "elsewhere",     "opening",    "waiting_for_lock",
+		"fenced"
+	};
+	const json_t *flag = json_object_get(lun, "served");
+
+	if (flag || !lun)
+		return json_is_true(flag);
+	for (size_t i = 0; i < sizeof(unserved) / sizeof(unserved[0]); i++)
+		if (is(lun, "state", unserved[i]))
+			return false;
+	return true;
 }

@@ -1,21 +1,33 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The verdict on the daemon's status, for `status --check` and for `notify`. Any thread. */
+/*
+ * The list of problems, which follows from the other members of the daemon's status. The daemon
+ * publishes it (control/problems.h), and all outputs show that list. Any thread.
+ */
 #ifndef TARGET_BASE_HEALTH_H
 #define TARGET_BASE_HEALTH_H
 
 #include <jansson.h>
+#include <stdbool.h>
 
 /* Also the exit status of `status --check`. */
 enum health { HEALTH_OK, HEALTH_WARNING, HEALTH_CRITICAL };
 
 const char *health_name(enum health level);
 /*
- * Returns a new array, or NULL if memory is out. status NULL: the daemon does not answer. Each
- * problem has "level", "text" (one line, without control characters and '|') and "key", which stays
- * the same while only the figures or details in the text change.
+ * Returns a new reference to the status's "problems" (holdfast-control(7)), or NULL if memory is
+ * out. Derives them if it has none: in the daemon, and for daemons up to 0.4.0. status NULL: the
+ * daemon does not answer. A derived problem with "grace_s" is normal for so many seconds.
  */
 json_t *health_problems(json_t *status);
+/* The first of the worst problems that are not acknowledged: borrowed, or NULL. */
+json_t *health_worst(const json_t *problems);
 enum health health_level(const json_t *problem); /* NULL: HEALTH_OK */
 const char *health_text(const json_t *problem);
+bool health_acknowledged(const json_t *problem);
+/* A new string, with `word` quoted for a shell in place of each %s. template NULL: null. */
+json_t *health_command(const char *template, const char *word);
+
+/* The flag "served" of a LUN in an answer, also in one of a daemon up to 0.4.0. NULL: false. */
+bool health_lun_served(const json_t *lun);
 
 #endif

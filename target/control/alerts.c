@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Besides "level" and "text", a known problem has: "present", whether the last update had it;
- * "since", when that changed; "active"; and "doublings" of ALERT_CLEAR_S.
+ * "since", when that changed; "active"; "doublings" of ALERT_CLEAR_S; "acknowledged"; and "repair".
  */
 #include "target/control/alerts.h"
 
@@ -69,9 +69,17 @@ bool alerts_update(struct alerts *a, json_t *problems, int64_t now)
 	size_t i;
 
 	json_array_foreach(problems, i, p) {
+		json_t *alert;
+
 		key = json_string_value(json_object_get(p, "key"));
-		json_put_string(find_or_add(a, key, p, now), "text", health_text(p));
-		json_put_bool(present, key, true);
+		alert = find_or_add(a, key, p, now);
+		json_put_string(alert, "text", health_text(p));
+		json_put_string(alert, "repair", json_get_text(p, "repair"));
+		json_put_bool(alert, "acknowledged", health_acknowledged(p));
+		if (health_acknowledged(p))
+			json_put_bool(alert, "active", false);
+		else
+			json_put_bool(present, key, true);
 	}
 	json_object_foreach_safe(a->known, next, key, p) {
 		const bool delivered = json_object_get(a->delivered, key);
@@ -116,18 +124,22 @@ void alerts_reset(struct alerts *a)
 
 /* Lists the problems in this state. Returns the worst, or NULL. */
 static const json_t *put_section(FILE *f, const struct alerts *a, const char *title, bool active,
-				 bool delivered)
+				 bool delivered, bool acknowledged)
 {
 	json_t *worst = NULL, *p;
 	const char *key;
 
 	json_object_foreach(a->known, key, p) {
-		if (flag(p, "active") != active || !json_object_get(a->delivered, key) == delivered)
+		if (flag(p, "active") != active ||
+		    !json_object_get(a->delivered, key) == delivered ||
+		    health_acknowledged(p) != acknowledged)
 			continue;
 		if (!worst)
 			(void)fprintf(f, "\n%s:\n", title);
 		(void)fprintf(f, "%s: %s%s\n", health_name(health_level(p)), health_text(p),
 			      active && !flag(p, "present") ? " (absent at the last check)" : "");
+		if (active && *json_get_text(p, "repair"))
+			(void)fprintf(f, "  repair: %s\n", json_get_text(p, "repair"));
 		if (health_level(p) > health_level(worst))
 			worst = p;
 	}
@@ -136,7 +148,8 @@ static const json_t *put_section(FILE *f, const struct alerts *a, const char *ti
 
 void alerts_message(const struct alerts *a, const char *host, struct alert_message *m)
 {
-	const json_t *raised, *resolved, *unchanged, *subject;
+	const json_t *raised, *resolved, *acknowledged, *unchanged, *subject;
+	const char *change = "";
 	size_t len;
 	FILE *f;
 
@@ -146,16 +159,19 @@ void alerts_message(const struct alerts *a, const char *host, struct alert_messa
 		return;
 	(void)fprintf(f, "The health of Holdfast on %s has changed. See 'holdfast status'.\n",
 		      host);
-	raised = put_section(f, a, "New", true, false);
-	resolved = put_section(f, a, "Resolved", false, true);
-	unchanged = put_section(f, a, "Unchanged", true, true);
+	raised = put_section(f, a, "New", true, false, false);
+	resolved = put_section(f, a, "Resolved", false, true, false);
+	acknowledged = put_section(f, a, "Acknowledged", false, true, true);
+	unchanged = put_section(f, a, "Unchanged", true, true, false);
 	(void)fclose(f);
 	m->level =
 		health_level(health_level(raised) > health_level(unchanged) ? raised : unchanged);
 	subject = raised ?: resolved;
+	subject = subject ?: acknowledged;
+	if (subject && !raised)
+		change = resolved ? "resolved: " : "acknowledged: ";
 	(void)snprintf(m->summary, sizeof(m->summary), "Holdfast %s on %s: %s%s",
-		       health_name(m->level), host, !raised && resolved ? "resolved: " : "",
-		       health_text(subject ?: unchanged));
+		       health_name(m->level), host, change, health_text(subject ?: unchanged));
 	for (char *c = m->summary; *c; c++)
 		if (*c < ' ' || *c > '~')
 			*c = '?';

@@ -6,7 +6,7 @@
  * A problem becomes active when it has lasted ALERT_RAISE_S. It stays active until it has been
  * delivered, and absent for ALERT_CLEAR_S. That time doubles, up to ALERT_DOUBLINGS times, whenever
  * the problem returns within ALERT_FORGET_S. A message is due while the active problems differ from
- * the delivered ones.
+ * the delivered ones. An acknowledged problem is never active.
  */
 #ifndef TARGET_CONTROL_ALERTS_H
 #define TARGET_CONTROL_ALERTS_H

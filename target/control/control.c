@@ -22,6 +22,7 @@
 #include "target/control/control_send.h"
 #include "target/control/control_socket.h"
 #include "target/control/notifier.h"
+#include "target/control/problems.h"
 #include "target/log/log.h"
 #include "target/observe/recent.h"
 
@@ -403,6 +404,8 @@ int control_start(const struct config *cfg)
 	if (control_socket_open(&control.socket, cfg->control))
 		return -1;
 	__atomic_store_n(&control.stop, false, __ATOMIC_RELEASE);
+	if (daemon_cfg())
+		problems_start(daemon_state.state_dir, reactor_now());
 	control.accept_at = 0;
 	sem_init(&control.over, 0, 0);
 	err = pthread_create(&control.thread, NULL, control_main, NULL);

@@ -36,10 +36,10 @@ void control_set_started_ms(uint64_t ms)
 void control_look(void)
 {
 	struct visit visit;
-	unsigned n;
 
 	visit_begin(&visit);
-	free(query_lus(NULL, &n));
+	if (daemon_cfg())
+		json_decref(query_status_json(0));
 	paths_log();
 	visit_end(&visit);
 }
@@ -55,6 +55,17 @@ static json_t *cmd_status(struct control_request *rq)
 {
 	config_watch_refresh();
 	return control_answer(query_status_json(control_uptime_ms()));
+}
+
+static json_t *cmd_problem_list(struct control_request *rq)
+{
+	json_t *status, *result;
+
+	config_watch_refresh();
+	status = query_status_json(0);
+	result = json_pack("{s:O}", "problems", json_object_get(status, "problems"));
+	json_decref(status);
+	return control_answer(result);
 }
 
 static json_t *cmd_top(struct control_request *rq)
@@ -108,6 +119,11 @@ static json_t *cmd_lun_list(struct control_request *rq)
 static const struct control_cmd cmds[] = {
 	{ "status", NULL, WAITS_NOT, cmd_status },
 	{ "top", NULL, WAITS_NOT, cmd_top },
+	{ "problem list", NULL, WAITS_NOT, cmd_problem_list },
+	{ "problem ack", ARGS(TEXT("kind", REQUIRED), TEXT("subject")), WAITS_STATE,
+	  control_problem_ack },
+	{ "problem unack", ARGS(TEXT("kind", REQUIRED), TEXT("subject")), WAITS_STATE,
+	  control_problem_unack },
 	{ "notify test", NULL, WAITS_DISKS, cmd_notify_test },
 	{ "target list", NULL, WAITS_NOT, control_target_list },
 	{ "target show", ARGS(TEXT("target")), WAITS_NOT, control_target_show },

@@ -11,6 +11,7 @@
 #include "target/cluster/admin.h"
 #include "target/config/config_lookup.h"
 #include "target/control/control_job.h"
+#include "target/control/pool_space.h"
 #include "target/live/deletion.h"
 #include "target/manage/open.h"
 #include "target/state/state_io.h"
@@ -42,6 +43,7 @@ static json_t *brief_json(const struct query_lu *q, const struct config_lun *l)
 	json_put_int(o, "size", size);
 	json_put_int(o, "block_size", q->block_size);
 	json_put_string(o, "state", q->state->name);
+	json_put_bool(o, "served", lun_state_served(q->state));
 	json_put_bool(o, "readonly", l->readonly);
 	if (lu_identified(id))
 		json_put_hex(o, "naa", id->naa, lu_naa_len(id->naa));
@@ -114,35 +116,16 @@ static json_t *directory_space(const char *dir, json_t **error)
 	return NULL;
 }
 
-/* Both numbers are of data before replication. */
 static json_t *pool_space(const struct backend_options *place, json_t **error)
 {
-	json_t *report, *pool, *space = NULL;
-	json_int_t stored, avail;
-	char why[512], *text;
-	const char *name;
-	size_t i;
+	uint64_t used, avail;
+	char why[512];
+	const int err = pool_space_read(place, &used, &avail, why, sizeof(why));
 
-	if (pool_report(place, &text, why, sizeof(why))) {
-		*error = control_error("failed", NULL, "%s", why);
-		return NULL;
-	}
-	report = json_loads(text, 0, NULL);
-	json_array_foreach(json_object_get(report, "pools"), i, pool)
-		if (!space &&
-		    !json_unpack(pool, "{s:s, s:{s:I, s:I}}", "name", &name, "stats", "stored",
-				 &stored, "max_avail", &avail) &&
-		    !strcmp(name, place->pool))
-			space = space_json((uint64_t)stored + avail, stored, avail);
-	/* Without a manager, Ceph reports no pools at all. */
-	if (report && !json_array_size(json_object_get(report, "pools")))
-		space = space_json(0, 0, 0);
-	if (!space)
-		*error = control_error("failed", "check the name", "Ceph reports no pool %.300s",
-				       place->pool);
-	json_decref(report);
-	free(text);
-	return space;
+	if (!err)
+		return space_json(used + avail, used, avail);
+	*error = control_error("failed", err == -ENXIO ? "check the name" : NULL, "%s", why);
+	return NULL;
 }
 
 /* place->path is a directory. */

@@ -124,6 +124,10 @@ json_t *control_no_thread(int err);
 json_t *control_session_list(struct control_request *rq);
 json_t *control_session_close(struct control_request *rq);
 
+/* control_problem.c */
+json_t *control_problem_ack(struct control_request *rq);
+json_t *control_problem_unack(struct control_request *rq);
+
 /* control_reload.c */
 json_t *control_reload(struct control_request *rq);
 json_t *control_upgrade(struct control_request *rq);

@@ -71,11 +71,12 @@ static const struct row {
 	    "gateways may still serve it",
 	    "use 'holdfast lun online' to serve it here again, or 'holdfast lun offline' on every "
 	    "gateway to make it unavailable to hosts",
-	    true, true, "warning" },
+	    true, true, "warning", "holdfast lun online %s" },
 	  GATEWAYS | OWN_FILE },
 	{ TROUBLE_OFFLINE,
 	  { offline, "the administrator took it offline, so hosts cannot use it",
-	    "use 'holdfast lun online' to serve it again", true, true, "warning" } },
+	    "use 'holdfast lun online' to serve it again", true, true, "warning",
+	    "holdfast lun online %s" } },
 	{ IS_DAMAGED,
 	  { "damaged", "its reservations cannot be read, so hosts cannot use it",
 	    "restore the file that the log names, or move it away and use 'holdfast lun adopt'",
@@ -141,18 +142,19 @@ static const struct row {
 	  { "fenced",
 	    "another server has taken over its image, or Ceph denies access to it, so hosts cannot "
 	    "use it through this server",
-	    "see the log for details; 'holdfast reload' reopens it", true, true, "critical" } },
+	    "see the log for details; 'holdfast reload' reopens it", true, true, "critical",
+	    "holdfast reload" } },
 	{ TROUBLE_SHRUNK,
 	  { "shrunk",
 	    "its file or device is smaller than the capacity reported to hosts, so I/O beyond its "
 	    "end fails",
 	    "reattach the disk or restore its size, check the data, then use 'holdfast lun "
 	    "recover'",
-	    false, false, "critical" } },
+	    false, false, "critical", "holdfast lun recover %s" } },
 	{ IS_FAILED,
 	  { "failed", "cached data could not be written to its backing store, so writes fail",
 	    "repair the disk (see the kernel log), then use 'holdfast lun recover'", false, false,
-	    "critical" } },
+	    "critical", "holdfast lun recover %s" } },
 	{ TROUBLE_EXCHANGED,
 	  { "exchanged",
 	    "its plugin process has exited and its file has been replaced, so hosts get errors",
@@ -212,13 +214,13 @@ static const struct row {
 	  { io_errors, "Ceph fails reads or writes, and hosts get errors",
 	    "check 'ceph -s'; the state ends 30 s after the last error, once such a request has "
 	    "succeeded, or with 'holdfast lun recover'",
-	    false, false, "critical" },
+	    false, false, "critical", "holdfast lun recover %s" },
 	  CEPH },
 	{ TROUBLE_IO_ERRORS,
 	  { io_errors, "its backing store fails reads or writes, and hosts get errors",
 	    "check the kernel log for disk errors; the state ends 30 s after the last error, once "
 	    "such a request has succeeded, or with 'holdfast lun recover'",
-	    false, false, "critical" } },
+	    false, false, "critical", "holdfast lun recover %s" } },
 	{ TROUBLE_SHARED,
 	  { "shared",
 	    "its backing store overlaps that of another LUN, so writes to one can corrupt the "
@@ -257,7 +259,7 @@ static const struct row {
 	  { "device_readonly", "its device is read-only, so hosts see a write-protected disk",
 	    "make the device writable, then use 'holdfast lun offline' and 'holdfast lun online'; "
 	    "or set 'readonly: on' for the LUN",
-	    false, false, "warning" } },
+	    false, false, "warning", "holdfast lun offline %s && holdfast lun online %s" } },
 	{ TROUBLE_SPACE,
 	  { "nearly_full", "its file system is nearly full, and writes will fail when it fills up",
 	    "free space in the file system or enlarge it", false, false, "warning" } },
@@ -343,6 +345,11 @@ bool lun_state_elsewhere(const struct lun_state *s)
 	return s->unknown && !s->advice;
 }
 
+bool lun_state_served(const struct lun_state *s)
+{
+	return !s->unserved && !lun_state_elsewhere(s);
+}
+
 const struct lun_state *lun_state_at(unsigned i)
 {
 	return i < ROWS ? &rows[i].state : NULL;
@@ -351,6 +358,7 @@ const struct lun_state *lun_state_at(unsigned i)
 void lun_state_put(json_t *o, const struct lun_state *s)
 {
 	json_object_set_new(o, "state", json_string(s->name));
+	json_object_set_new(o, "served", json_boolean(lun_state_served(s)));
 	json_object_set_new(o, "state_text", json_string(s->text));
 	json_object_set_new(o, "advice", s->advice ? json_string(s->advice) : json_null());
 }

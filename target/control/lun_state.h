@@ -24,6 +24,7 @@ struct lun_state {
 	bool unknown;	    /* the reservations we have for it may be wrong */
 	/* "critical": hosts miss something or will lose data; "warning"; NULL: all is well */
 	const char *severity;
+	const char *repair; /* a template for health_command(), with the LUN's name; or NULL */
 };
 
 /*
@@ -43,10 +44,13 @@ const struct lun_state *lun_state_with_errors(const struct lu *lu, const struct 
 /* Whether all is well, but another gateway serves it. lun_open_why() tells which one. */
 bool lun_state_elsewhere(const struct lun_state *s);
 
+/* Whether this daemon has the LUN open and executes its commands. */
+bool lun_state_served(const struct lun_state *s);
+
 /* All states, the worst first. NULL: there are no more. */
 const struct lun_state *lun_state_at(unsigned i);
 
-/* Puts "state", "state_text" and "advice" into an object. */
+/* Puts "state", "served", "state_text" and "advice" into an object. */
 void lun_state_put(json_t *o, const struct lun_state *s);
 /* "TEXT: ADVICE", a new string. */
 json_t *lun_state_warning(const struct lun_state *s);

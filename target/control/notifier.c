@@ -247,19 +247,19 @@ static unsigned second_ms(void)
 
 static void check_health(struct notifier *n, const struct config *cfg, json_t *status, int64_t now)
 {
-	json_t *problems;
+	json_t *problems = json_object_get(status, "problems");
 
 	if (!n->not_before) {
 		n->not_before = now + PAUSE_S;
 		file_start(n, file_load);
 	}
 	/* A message that arrives would be wrong about the command's failure. */
-	json_object_del(status, "notify");
-	problems = status ? health_problems(status) : NULL;
+	for (size_t i = json_array_size(problems); i--;)
+		if (!strcmp(json_get_text(json_array_get(problems, i), "kind"), "notify"))
+			json_array_remove(problems, i);
 	if (problems && (alerts_update(&n->alerts, problems, now) || *n->failure) && !n->delivery &&
 	    now >= n->not_before)
 		n->delivery = delivery_start(cfg, n->channel, &n->alerts);
-	json_decref(problems);
 }
 
 unsigned notifier_poll(json_t *(*status)(uint64_t uptime_ms))

@@ -203,7 +203,9 @@ static void take_home(const struct lu *lu, struct query_lu *q)
 	q->write_protected = lu_write_protected(v);
 	q->thin = lu_thin(v);
 	q->copies = lu_copies(v);
-	q->space = backend_space(lu->be);
+	q->store = backend_space(lu->be);
+	if (q->store.grow)
+		q->space = q->store;
 	q->modes = v->modes;
 	q->pr_type = v->pr->type;
 	q->pr_generation = v->pr->generation;
@@ -225,6 +227,7 @@ static void delays_plus(struct delays *a, const struct delays *b)
 /* Returns how many list entries it visited. */
 static unsigned take_port(const struct lu_view *p, struct query_lu *q)
 {
+	const struct lu_cmd *c;
 	struct lun_gate *g;
 	/* The histograms of a view are several cache lines. */
 	unsigned looked = p->state == VIEW_NONE ? 1 : 8;
@@ -252,12 +255,16 @@ static unsigned take_port(const struct lu_view *p, struct query_lu *q)
 			most(&q->oldest_us, oldest_us(ts->session, ts, &looked));
 	}
 	q->busy += p->pending;
-	/* The first is the oldest, except for tasks that had to wait for others. */
-	if (p->pending && p->order.active.next != &p->order.active) {
-		const struct runner *r =
-			cds_list_first_entry(&p->order.active, struct runner, cmd.order.link);
-
-		most(&q->stuck_us, (reactor_now() - r->came_ns) / 1000);
+	q->slow_units += p->slow_units;
+	if (!p->pending)
+		return looked;
+	/* Oldest first. The time that a command has waited for its host is not the disk's. */
+	cds_list_for_each_entry(c, &p->order.active, order.link) {
+		looked++;
+		if (lu_cmd_pending(c)) {
+			most(&q->stuck_us, (reactor_now() - c->submitted_ns) / 1000);
+			break;
+		}
 	}
 	return looked;
 }
@@ -293,7 +300,7 @@ static void judge(struct query_lu *q)
 {
 	q->state = lun_state_with_errors(q->lu, q->state, &q->io_errors);
 	memcpy(q->recent, q->totals.latency, sizeof(q->recent));
-	if (recent_take(q->lu->recent, q->lu->id.name, reactor_now_ms(), q->recent))
+	if (recent_take(q->lu->recent, q->lu->id.name, reactor_now_ms(), q->recent, q->slow_units))
 		q->state = lun_state_worse(q->lu, q->state, TROUBLE_SLOW);
 	most(&q->oldest_us, q->stuck_us); /* I/O in the backend outlives its session */
 	if (q->stuck_us > HUNG_US)

@@ -60,7 +60,8 @@ struct query_lu {
 	uint8_t phys_exp;
 	const struct lun_state *state;
 	bool write_protected, thin, copies;
-	struct backend_space space;
+	struct backend_space store; /* its file system */
+	struct backend_space space; /* the same if it can still grow; else 0 */
 	struct lu_modes modes;
 	uint8_t pr_type; /* enum pr_type */
 	uint32_t pr_generation;
@@ -76,9 +77,10 @@ struct query_lu {
 	struct lu_totals totals;
 	struct latency recent[OP_DIRS]; /* totals.latency of the last 30 to 60 s (recent.h) */
 	struct io_errors_evidence io_errors;
-	unsigned sessions;  /* sessions that have used it since their login */
-	unsigned busy;	    /* commands with I/O in the backend */
-	uint64_t stuck_us;  /* age of the oldest of them */
+	unsigned sessions; /* sessions that have used it since their login */
+	unsigned busy;	   /* commands with I/O in the backend */
+	uint64_t stuck_us; /* how long the backend has had the oldest of them */
+	uint64_t slow_units;
 	uint64_t oldest_us; /* age of the oldest command, also of ended sessions */
 };
 

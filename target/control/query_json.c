@@ -15,15 +15,18 @@
 #include "target/observe/paths.h"
 #include "target/observe/clones.h"
 #include "target/net/registry.h"
+#include "target/base/health.h"
 #include "target/base/hex.h"
 #include "target/observe/history.h"
 #include "target/log/log.h"
 #include "target/manage/open.h"
 #include "target/control/query.h"
 #include "target/control/notifier.h"
+#include "target/control/problems.h"
 #include "target/control/query_backup.h"
 #include "target/control/query_replica.h"
 #include "target/control/query_snapshot.h"
+#include "target/control/query_stores.h"
 #include "target/control/query_times.h"
 #include "target/control/query_witness.h"
 #include "target/live/config_watch.h"
@@ -88,6 +91,17 @@ void query_put_why(json_t *o, const struct lu *lu)
 	json_put_string(o, "why", known ? why : NULL);
 }
 
+/* A state hides the lesser troubles of its LUN, but a new one must end an acknowledgement. */
+static unsigned count_troubles(const struct query_lu *q)
+{
+	char why[512];
+
+	if (!lun_state_served(q->state))
+		return 0;
+	return (unsigned)__builtin_popcount(trouble_of(q->lu->be)) +
+	       io_errors_why(q->lu, why, sizeof(why));
+}
+
 /* The LUNs for which an administrator should do something. */
 static json_t *lu_troubles_json(const struct query_lu *v, unsigned n)
 {
@@ -102,6 +116,9 @@ static json_t *lu_troubles_json(const struct query_lu *v, unsigned n)
 		json_put_string(o, "type", v[i].lu->id.witness ? "witness" : "data");
 		lun_state_put(o, v[i].state);
 		json_put_string(o, "severity", v[i].state->severity);
+		json_object_set_new(o, "repair",
+				    health_command(v[i].state->repair, v[i].lu->id.name));
+		json_put_int(o, "degree", count_troubles(&v[i]));
 		query_put_why(o, v[i].lu);
 		json_array_append_new(a, o);
 	}
@@ -292,6 +309,13 @@ static json_t *state_dir_json(void)
 	json_put_string(o, "severity", rows[t].severity);
 	json_put_string(o, "text", rows[t].text);
 	json_object_set_new(o, "advice", state_dir_advice(t));
+	if (t == STATE_HIDDEN) {
+		char copy[64];
+
+		snprintf(copy, sizeof(copy), "cp -au /proc/%d/fd/%d/. %%s/", getpid(),
+			 state_watch_fd());
+		json_object_set_new(o, "repair", health_command(copy, daemon_state.state_dir));
+	}
 	return o;
 }
 
@@ -302,6 +326,7 @@ json_t *query_status_json(uint64_t uptime_ms)
 
 json_t *query_status_with(uint64_t uptime_ms, json_t *witness)
 {
+	const uint64_t begun_ns = reactor_now();
 	struct query_sessions q;
 	struct query_lu *lus;
 	unsigned nlus, conns = 0, tasks = 0;
@@ -347,6 +372,7 @@ json_t *query_status_with(uint64_t uptime_ms, json_t *witness)
 	json_object_set_new(o, "cluster", query_cluster_brief_json());
 	json_object_set_new(o, "recent", query_recent_all_json(lus, nlus));
 	json_object_set_new(o, "space", query_tightest_json(lus, nlus));
+	json_object_set_new(o, "stores", query_stores_json(lus, nlus));
 	json_object_set_new(o, "snapshots", query_snapshot_status_json());
 	json_object_set_new(o, "backups", query_backups_json());
 	json_object_set_new(o, "reactors", reactors);
@@ -354,7 +380,10 @@ json_t *query_status_with(uint64_t uptime_ms, json_t *witness)
 	json_object_set_new(o, "witness", witness);
 	free(lus);
 	query_sessions_free(&q);
-	return o;
+	if (problems_publish(o, begun_ns))
+		return o;
+	json_decref(o);
+	return NULL;
 }
 
 /* What a limit has delayed. */

@@ -203,6 +203,7 @@ struct lu_view {
 		uint64_t what, since;
 	} oldest;
 	uint64_t rare[LU_RARES];
+	uint64_t slow_units; /* units that the backend took more than a second for */
 	struct io_errors_mark error_marks[IO_ERRORS_DIRS];
 	/* By the command's direction: flushes, reads, writes. From its arrival to its answer. */
 	struct {

@@ -16,6 +16,8 @@
 #include "target/lu/view.h"
 #include "target/lu/write_hook.h"
 
+enum { SLOW_UNIT_NS = 1000000000 };
+
 /* ---- the end -------------------------------------------------------------------------------- */
 
 void lu_cmd_end(struct lu_cmd *c)
@@ -111,6 +113,8 @@ static void unit_done(struct io_req *io)
 {
 	struct lu_cmd *c = caa_container_of(io, struct lu_cmd, io);
 
+	if (reactor_now() - c->submitted_ns > SLOW_UNIT_NS)
+		c->gate->view->slow_units++;
 	unit_ended(c);
 	/* A failed flush concerns all initiators, also if this one has given up the command. */
 	if (c->dead && io->op == IO_FLUSH && io->result && failure_sticks(io->result))
@@ -279,6 +283,7 @@ enum lu_io lu_view_submit(struct lu_cmd *c, bool at_once)
 		tokens_revoke_changed(p->lu, io);
 	if (!backend_submit(p->be, io)) {
 		c->refs++; /* until unit_done() */
+		c->submitted_ns = reactor_now();
 		return LU_IO_PENDING;
 	}
 	unit_ended(c);

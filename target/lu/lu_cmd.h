@@ -108,7 +108,8 @@ enum lu_cmd_state {
 /* One command on its way through a gate. */
 struct lu_cmd {
 	/* These are not cleared: most commands use little of them. */
-	struct io_req io; /* the unit in the backend */
+	struct io_req io;      /* the unit in the backend */
+	uint64_t submitted_ns; /* reactor_now() when that unit became pending */
 	struct order_req order;
 	struct cds_list_head deciding_link; /* view->deciding */
 	struct cds_list_head unmap_link;    /* view->unmaps */

@@ -21,9 +21,10 @@ struct recent *recent_new(void); /* to be freed with free(); NULL: out of memory
 /*
  * Subtracts from the histograms, which begin with the daemon, all that is not recent. Returns
  * whether the disk is slow: one of 100 reads, writes or flushes takes longer than a second. The log
- * is told when that begins and when it ends. Any thread.
+ * is told when that begins and when it ends. slow_units: the sum of lu_view.slow_units. No more
+ * commands than that count, because the others have waited for their hosts. Any thread.
  */
 bool recent_take(struct recent *r, const char *name, uint64_t now_ms,
-		 struct latency latency[OP_DIRS]);
+		 struct latency latency[OP_DIRS], uint64_t slow_units);
 
 #endif

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "target/base/health.h"
 #include "target/control/control_cmd.h"
 #include "target/control/query.h"
 #include "target/web/metric.h"
@@ -217,6 +218,30 @@ static void warnings_put(FILE *f, json_t *warnings)
 	}
 }
 
+static void problems_put(FILE *f, json_t *problems)
+{
+	static const char name[] = "holdfast_problem";
+	json_t *written = json_object(), *p;
+	size_t i;
+
+	metric_family(f, name, "gauge",
+		      "1 for each problem of 'holdfast status'; 0 if it is acknowledged.");
+	/* Problems with the same labels share a line, which is 1 if any of them counts. */
+	for (int counts = 1; counts >= 0; counts--)
+		json_array_foreach(problems, i, p) {
+			struct labels l = { 0 };
+
+			labels_add(&l, "kind", text(p, "kind"));
+			labels_add(&l, "subject", text(p, "subject"));
+			labels_add(&l, "severity", text(p, "level"));
+			if (health_acknowledged(p) == counts || json_object_get(written, l.text))
+				continue;
+			json_put_bool(written, l.text, true);
+			metric_put(f, name, &l, counts);
+		}
+	json_decref(written);
+}
+
 bool metrics_daemon(FILE *f)
 {
 	json_t *status = query_status_json(control_uptime_ms());
@@ -224,6 +249,7 @@ bool metrics_daemon(FILE *f)
 	if (!status)
 		return false;
 	daemon_put(f, status);
+	problems_put(f, json_object_get(status, "problems"));
 	metric_family(f, "holdfast_refused_logins_total", "counter", "Refused logins, by reason.");
 	members_put(f, "holdfast_refused_logins_total", "reason",
 		    json_object_get(json_object_get(status, "logins"), "refused"), NULL);

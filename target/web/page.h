@@ -22,6 +22,7 @@ extern char page_policy[];
  * PAGE_TROUBLES LUNs of each state in "troubles", and
  *	host		the name of this server
  *	time		UTC
+ *	problems	as many of each "group"; "problem_groups" has the numbers of all
  *	snapshots	as many "warnings" of each kind; "kinds" has the numbers of all
  *	witness		luns: as `holdfast witness show`, with the "story" of `witness explain`; a
  *			node has "lost", the number of lost paths, instead of "paths"; "change"

@@ -4,6 +4,7 @@
 
 #include <unistd.h>
 
+#include "target/base/health.h"
 #include "target/base/json.h"
 #include "target/control/control_cmd.h"
 #include "target/control/query.h"
@@ -28,6 +29,21 @@ static json_t *list_limit(json_t *o, const char *list, const char *kind_member)
 	}
 	json_object_set_new(o, list, some);
 	return taken;
+}
+
+/* The same for problems. "problem_groups" gets the numbers of all by their "group". */
+static void problems_limit(json_t *o)
+{
+	json_t *p;
+	size_t i;
+
+	json_array_foreach(json_object_get(o, "problems"), i, p)
+		json_object_set_new(p, "group",
+				    json_sprintf("%s %s", json_get_text(p, "kind"),
+						 health_acknowledged(p)
+							 ? "acknowledged"
+							 : json_get_text(p, "level")));
+	json_object_set_new(o, "problem_groups", list_limit(o, "problems", "group"));
 }
 
 static void paths_count(json_t *nodes)
@@ -55,6 +71,7 @@ char *page_now(size_t *len)
 	if (!o)
 		return NULL;
 	json_decref(list_limit(o, "troubles", "state")); /* "luns" has their numbers */
+	problems_limit(o);
 	snapshots = json_object_get(o, "snapshots");
 	if (json_is_object(snapshots))
 		json_object_set_new(snapshots, "kinds", list_limit(snapshots, "warnings", "kind"));

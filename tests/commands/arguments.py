@@ -20,7 +20,7 @@ VALID = {
     ("target add", "TARGET"): f"{IQN}:new", ("host remove", "HOST"): "b", ("secret set", "FILE"): "secret",
     ("pr import", "FILE"): "document", "BACKUP": "job", "LUN[@VERSION": "saved", "LUN@VERSION": "saved@20260101-000000", "DIRECTORY": "/",
     ("snapshot send", "FILE"): "new", ("snapshot receive", "FILE"): "new", ("snapshot base", "FILE"): "copy",
-    ("cluster import", "FILE"): "sections", "NETWORK|NAME": "127.0.0.3/8", "PORTAL": "storage2",
+    ("cluster import", "FILE"): "sections", "NETWORK|NAME": "127.0.0.3/8", "PORTAL": "storage2", "KIND": "lun_offline", "SUBJECT": "disk",
 }
 KEYS = {"lun add": {"path": "new.img", "size": "1M"}, "lun set": {"iops": "1000"}, "target set": {"alias": "x"},
         "host set": {"iops": "1000"}, "host add": {"initiators": f"{IQN}:new"}, "token create": {"target": "kvm", "pool": "rbd"},

@@ -102,6 +102,7 @@ WITHOUT_DAEMON = ("snapshot receive", "token ")  # it accesses no file for them
 # Commands that store nothing, and those that other tests interrupt.
 ELSEWHERE = re.compile(r".* (list|show|status|history|export|log|explain|base|script)|status|top|help|complete|doctor|import .*|"
                        r"session close|notify test|initiator forget|"
+                       r"problem (ack|unack)|"  # problems.py
                        r"cluster (convert|import)|"  # shared_config.py
                        r"backup (run|restore|delete|serve|verify|key)|"  # backup_faults.py
                        r"init|"  # init_faults.py

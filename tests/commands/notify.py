@@ -47,6 +47,17 @@ class Notify(CommandTest):
             self.text("lun", "online", lun)
         self.message("OK\n", "resolved: ")
 
+    def test_acknowledged_problem(self):
+        self.configure(self.record)
+        self.text("lun", "offline", "disk")
+        self.message("New", "repair: holdfast lun online disk")
+        self.text("problem", "ack", "lun_offline")
+        self.message("Acknowledged", f"disk: {OFFLINE}")
+        self.text("lun", "offline", "--force", "other")
+        self.assertNotIn(f"disk: {OFFLINE}", self.message("New", f"other: {OFFLINE}"))
+        self.text("problem", "unack", "lun_offline")
+        soon(lambda: len(self.messages("New", f"disk: {OFFLINE}")) == 2)
+
     def test_problem_of_an_earlier_daemon_ends(self):
         self.configure(self.record)
         self.daemon.kill()

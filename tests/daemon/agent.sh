@@ -245,6 +245,39 @@ set_up server start 0
 control=$D/wrong ok "it names the socket" server monitor 1 "does not answer on $D/wrong"
 control=$D/wrong missing=holdfast ok "or the program" server monitor 1 "holdfast is not installed"
 
+# ---- LUNs that are not served
+set_up server stop 0
+mv "$D/m/csv.img" "$D/m/good.img"
+mkdir "$D/m/csv.img"
+echo "      - {lun: 1, name: other, backend: memory, size: 1M}" >> "$D/m/a.yaml"
+rm -f "$D/m/state/applied.yaml"
+ok "an unserved LUN does not keep another from starting" server start 0
+ok "nor restart it" server monitor 0
+ok "but is logged" shows "^warn 1 of 2 disks cannot be used: csv: "
+hf lun offline other
+ok "alone, it fails the monitor" server monitor 1 "cannot use any of its 1 disks: csv: "
+for kind in lun_unfit lun_offline; do hf problem ack $kind && set_up test "$rc" = 0; done
+ok "even if it is acknowledged" server monitor 1 "1 disks: acknowledged: csv: "
+ok "and a repeated start" server start 1 "cannot use any"
+set_up server stop 0
+ok "and a new start" server start 1 "cannot use any"
+set_up server stop 0
+rmdir "$D/m/csv.img"
+mv "$D/m/good.img" "$D/m/csv.img"
+cp "$D/plain.yaml" "$D/m/a.yaml"
+rm -f "$D/m/state/applied.yaml"
+set_up server start 0
+hosts_start
+tell open "$IQN:t" "$IQN:holder" 1 && tell ready 0 0
+tell register 0 0 0x11
+hosts_stop
+set_up server stop 0
+rm "$D"/m/state/lu-*.state
+ok "lost reservations leave a daemon for the repair" server start 0
+ok "which is degraded" server monitor 190 "cannot use any of its 1 disks: csv: it had reservations"
+hf lun adopt csv
+ok "until then" server monitor 0
+
 # ---- offline LUNs
 read -r daemon _ < "$pid_file"
 hf lun offline csv

@@ -77,10 +77,10 @@ not_ready=$(jq -r '.panels[] | select(.title == "LUNs not ready").targets[0].exp
 ok "the failed LUN is not ready, but those of a standby do not count" soon query "${not_ready//\$instance/.*} == 1"
 evaluated() {
 	run curl -sS "http://127.0.0.1:$prometheus/api/v1/rules"
-	json '[.data.groups[].rules[].health] | length > 10 and all(. == "ok")'
+	json '[.data.groups[].rules[].health] | length == '"$(grep -c 'alert: ' "$rules")"' and all(. == "ok")'
 }
 ok "Prometheus can evaluate all rules" soon evaluated
-ok "the alert for the failed disk" soon query 'ALERTS{alertname="HoldfastLunFailed",lun="dtc",alertstate="firing"}'
+ok "the alert for the failed disk" soon query 'ALERTS{alertname="HoldfastProblem",kind="lun_failed",subject="dtc",alertstate="firing"}'
 finish KILL
 ok "and for the daemon that is gone" soon query 'ALERTS{alertname="HoldfastDown"}'
 result

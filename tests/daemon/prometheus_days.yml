@@ -18,15 +18,3 @@ tests:
         eval_time: 7h
         exp_samples:
           - {labels: 'ALERTS{alertname="HoldfastSpaceRunsOut",alertstate="firing",severity="warning",instance="a",lun="day"}', value: 1}
-
-  - name: a path is lost, and counts as usual after some days
-    interval: 30m
-    input_series:
-      - {series: 'holdfast_host_paths{instance="a",initiator="i",target="t"}', values: '2x100 1x200'}
-    promql_expr_test:
-      - {expr: 'ALERTS', eval_time: 49h}
-      - expr: 'ALERTS{alertstate="firing"}'
-        eval_time: 53h
-        exp_samples:
-          - {labels: 'ALERTS{alertname="HoldfastOnePathLeft",alertstate="firing",severity="warning",instance="a",initiator="i",target="t"}', value: 1}
-      - {expr: 'ALERTS', eval_time: 120h}

@@ -272,6 +272,11 @@ def check_snapshots(b, daemon, pictures):
        b.until(f"{text(cell)}.split(/[ ,]/)[0] === '1' && {text(cell)}.endsWith(' ago')") is not None,
        b.js(text("#luns")))
     b.picture(f"{pictures}/snapshots.png")
+    shows(b, "the repair", "document.querySelector('#problems')", "Repair: holdfast snapshot create csv")
+    subprocess.run([f"{BUILD}/holdfast", "--socket", f"{daemon.home}/control.sock", "problem", "ack", "snapshot_failed"], check=True)
+    shows(b, "an acknowledged problem does not count", "document.querySelector('#verdict')", "✔ 1 acknowledged problem")
+    shows(b, "but stays visible", "document.querySelector('#problems')", "csv: snapshot failed")
+    shows(b, "the space of the file system", "document.querySelector('#facts')", "used, 1 TiB promised")
     os.unlink(f"{daemon.home}/fail")
     ok("a success ends the warning",
        daemon.snapshot("two") and b.until(f"{text('#verdict')} === '✔ Healthy'") is not None, b.js(text("#state")))
@@ -332,7 +337,7 @@ def test(b, daemon, home, pictures):
     ok("no errors", not b.errors, b.errors)
 
     hosts.tell("drop 2")
-    took = b.until(f"{text('#problems')}.includes('long-name-: only one path left to cluster1.')")
+    took = b.until(f"/long-name- .*path/.test({text('#problems')})")
     ok("a host with one path left is a warning", took is not None, b.js(text("#problems")))
 
     hosts.end()

@@ -10,14 +10,17 @@
 static struct latency all[OP_DIRS]; /* since the start, as query.c has it */
 static struct latency now[OP_DIRS]; /* what is recent of it */
 
+static uint64_t slow_units;
+
 static bool take(struct recent *r, uint64_t ms)
 {
 	memcpy(now, all, sizeof(now));
-	return recent_take(r, "disk", ms, now);
+	return recent_take(r, "disk", ms, now, slow_units);
 }
 
 static void add(enum op_dir dir, unsigned n, uint64_t ms)
 {
+	slow_units += ms > 1000 ? n : 0;
 	while (n--)
 		latency_add(&all[dir], ms * MS);
 }
@@ -28,6 +31,7 @@ static struct recent *begin(void)
 
 	CU_ASSERT_PTR_NOT_NULL_FATAL(r);
 	memset(all, 0, sizeof(all));
+	slow_units = 0;
 	return r;
 }
 
@@ -76,4 +80,17 @@ static void test_slow(void)
 	free(r);
 }
 
-UNIT_MAIN("recent", UNIT(test_how_long), UNIT(test_slow))
+static void test_slow_host(void)
+{
+	struct recent *r = begin();
+
+	add(OP_DIR_OUT, 5, 2000);
+	CU_ASSERT(take(r, 1000000));
+	take(r, 1030000);
+	for (unsigned i = 0; i < 5; i++)
+		latency_add(&all[OP_DIR_OUT], 2000 * MS);
+	CU_ASSERT(!take(r, 1031000));
+	free(r);
+}
+
+UNIT_MAIN("recent", UNIT(test_how_long), UNIT(test_slow), UNIT(test_slow_host))

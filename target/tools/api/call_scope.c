@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "target/base/health.h"
 #include "target/tools/api/call.h"
 #include "target/tools/api/token.h"
 #include "target/base/json.h"
@@ -54,7 +55,7 @@ bool call_look_up(struct call *c, const char *name, struct call_disk *d)
 	*d = (struct call_disk){ .owner = store ? CALL_OWN : lun ? CALL_FOREIGN : CALL_NO_LUN };
 	if (store) {
 		d->size = json_get_int(lun, "size");
-		d->ready = txn_string_is(lun, "state", "ready");
+		d->ready = health_lun_served(lun);
 		d->snapshots = (unsigned)json_get_int(lun, "snapshots");
 		d->largest_snapshot = json_get_int(lun, "largest_snapshot");
 		(void)snprintf(d->naa, sizeof(d->naa), "%s", json_get_text(lun, "naa"));

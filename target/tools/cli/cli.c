@@ -303,6 +303,8 @@ static int show(const struct cli *cli, json_t *answer)
 		attach_unfinished(result);
 	if (cli->a.json)
 		cli_show_json(stdout, result);
+	else if (cli_flag(&cli->a, "counts"))
+		cli_show_counts(stdout, result);
 	else
 		cli->cmd->show(stdout, result);
 	if (written())

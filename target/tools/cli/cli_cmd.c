@@ -16,6 +16,7 @@
 #include "target/tools/cli/cli_help.h"
 #include "target/tools/cli/cli_init.h"
 #include "target/tools/cli/commands/cli_job.h"
+#include "target/tools/cli/query/cli_problems.h"
 #include "target/tools/cli/query/cli_show.h"
 #include "target/tools/cli/commands/cli_snapshot.h"
 #include "target/tools/cli/commands/cli_stream.h"
@@ -137,9 +138,18 @@ const struct cli_cmd cli_cmds[] = {
 	{ "status",
 	  .opts = OPTS({ "check", .local = true,
 			 .help = "run as a Nagios or Icinga plugin (exit status 0 OK, 1 warning, "
-				 "2 critical, 3 unknown)" }),
+				 "2 critical, 3 unknown)" },
+		       { "counts", .local = true,
+			 .help = "print the number of LUNs in each state, for scripts" }),
 	  .help = "show the state of the daemon", .show = cli_show_status,
 	  .example = "status --check" },
+	{ "problem list", .help = "list the current problems, and how to repair them",
+	  .show = cli_show_problems, .example = "problem list" },
+	{ "problem ack", "KIND [SUBJECT]",
+	  .help = "acknowledge a problem: no alarm until it ends or gets worse",
+	  .show = cli_show_problems, .example = "problem ack lun_offline csv1" },
+	{ "problem unack", "KIND [SUBJECT]", .help = "let an acknowledged problem count again",
+	  .show = cli_show_problems, .example = "problem unack lun_offline csv1" },
 	{ "top",
 	  .opts = OPTS({ "once", .local = true,
 			 .help = "measure for one second, print the result and exit" }),

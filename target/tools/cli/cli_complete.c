@@ -60,6 +60,17 @@ static void offer_initiator(struct line *l, json_t *session, json_t *list)
 	offer(l, json_string_value(cli_at(session, "initiator")));
 }
 
+static void offer_kind(struct line *l, json_t *problem, json_t *list)
+{
+	offer(l, json_string_value(cli_at(problem, "kind")));
+}
+
+static void offer_subject(struct line *l, json_t *problem, json_t *list)
+{
+	if (json_string_length(cli_at(problem, "subject")))
+		offer(l, json_string_value(cli_at(problem, "subject")));
+}
+
 static void offer_host(struct line *l, json_t *host, json_t *list)
 {
 	offer(l, name_of(host));
@@ -126,6 +137,8 @@ static const struct source {
 	{ "PORTAL", "{\"cmd\": \"portal list\"}", "portals", offer_name },
 	{ "GATEWAY", "{\"cmd\": \"cluster status\"}", "gateways", offer_name },
 	{ "BACKUP", "{\"cmd\": \"backup list\"}", "jobs", offer_name },
+	{ "KIND", "{\"cmd\": \"problem list\"}", "problems", offer_kind },
+	{ "SUBJECT", "{\"cmd\": \"problem list\"}", "problems", offer_subject },
 	{ "TOKEN", "{\"cmd\": \"status\"}", NULL, offer_tokens },
 };
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "target/base/health.h"
 #include "target/base/random.h"
 #include "target/config/config.h"
 #include "target/config/config_read.h"
@@ -87,7 +88,7 @@ static void verify_created(struct txn *t)
 	const char *why = json_string_value(json_object_get(lun, "why"));
 
 	/* Gateways may still be choosing its owner. */
-	if (why)
+	if (why && !health_lun_served(lun))
 		txn_fail(&t->error,
 			 txn_string_is(lun, "state", "opening") ||
 					 txn_string_is(lun, "state", "elsewhere")

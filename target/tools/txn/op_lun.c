@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "target/base/health.h"
 #include "target/base/lun_name.h"
 #include "target/base/size_text.h"
 #include "target/config/config_check.h"
@@ -52,20 +53,21 @@ static bool is_being_opened(const struct txn *t, const json_t *status)
 
 bool txn_is_unservable(struct txn *t, const char *advice)
 {
-	static const char *const states[] = { "absent",	    "unfit",   "strange_state",
-					      "lost_state", "damaged", "rollback_incomplete",
-					      "wrong_disk" };
+	/* These are intended, or end by themselves. */
+	static const char *const states[] = { "offline", "elsewhere", "opening", "waiting_for_lock",
+					      "no_answer" };
 	enum { POLLS = 100, POLL_US = 50000 };
 	json_t *status = lun_status(t);
-	bool unservable = false;
+	bool unservable;
 
 	for (unsigned i = 0; i < POLLS && is_being_opened(t, status); i++) {
 		usleep(POLL_US);
 		json_decref(status);
 		status = lun_status(t);
 	}
+	unservable = status && !health_lun_served(status);
 	for (size_t i = 0; i < sizeof(states) / sizeof(states[0]); i++)
-		unservable |= txn_string_is(status, "state", states[i]);
+		unservable &= !txn_string_is(status, "state", states[i]);
 	if (unservable)
 		txn_fail_details(
 			&t->error, TXN_BACKEND, advice,

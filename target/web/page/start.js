@@ -17,6 +17,9 @@ function showFacts(now) {
 		facts.push(["Gateway", `${now.cluster.gateway} of ${now.cluster.cluster}, ${now.cluster.state.replace("_", " ")}; ` +
 			(now.cluster.states.unknown ? "state of the other gateways unknown"
 				: `${now.cluster.alive} of ${now.cluster.gateways} gateways alive`)]);
+	if (now.stores.length)
+		facts.push(["Backing stores", now.stores.map((store) => `${store.type === "pool" ? "pool " : ""}${store.name}: ` +
+			`${store.size ? `${bytes(store.free)} free, ${bytes(store.used)} used, ` : ""}${bytes(store.promised)} promised`)]);
 	for (const job of now.backups.jobs)
 		facts.push([`Backup ${job.name}`,
 			`${job.state}${job.age_s === null ? "" : `, ${span(job.age_s * 1000)} old`}${job.running ? ", running" : ""}`]);

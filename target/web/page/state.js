@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What is wrong, the worst first, and what to do about it. The rules are those of `holdfast status --check`.
+// The daemon's list of problems, the worst first, and what to do about them.
 
 const NAMES_SHOWN = 5;
 const SILENT_MS = 2500; // a restart of the daemon may take less, and then there is nothing to tell
@@ -10,173 +10,52 @@ function someOf(names, noun, all = names.length) {
 	return all > NAMES_SHOWN ? `${shown} and ${many(all - NAMES_SHOWN, `other ${noun}`)}` : shown;
 }
 
-// LUNs in the same state have one entry: a file system that is gone can be behind thousands of them.
-function lunProblems(now) {
-	const states = new Map();
-	for (const lun of now.troubles) {
-		if (!states.has(lun.state)) states.set(lun.state, []);
-		states.get(lun.state).push(lun);
-	}
-	return [...states].map(([state, luns]) => {
-		const all = now.luns[state] ?? luns.length;
-		return {
-			key: `lun ${state}`,
-			level: luns[0].severity,
-			what: someOf(luns.map((lun) => lun.name), "LUN", all),
-			text: all === 1 && luns[0].why ? `${luns[0].state_text}: ${luns[0].why}` : luns[0].state_text,
-			todo: luns[0].advice,
-		};
-	});
+const LEVELS = ["critical", "warning", "acknowledged"];
+
+function entryOf(problem, now) {
+	const named = problem.text.startsWith(`${problem.subject}: `);
+	return {
+		key: `${problem.key} ${now.problems.filter((other) => other.key === problem.key).indexOf(problem)}`,
+		level: problem.acknowledged ? "acknowledged" : problem.level,
+		count: 1,
+		what: named ? problem.subject : "",
+		text: named ? problem.text.slice(problem.subject.length + 2) : problem.text,
+		todo: problem.advice,
+		repair: problem.repair,
+		since: clock(problem.since, now.time),
+	};
 }
 
-function portalProblems(now) {
-	const deaf = now.portals.filter((portal) => !portal.listening);
-	return deaf.map((portal) => ({
-		key: `portal ${portal.name}`,
-		level: deaf.length === now.portals.length ? "critical" : "warning",
-		what: `Portal ${portal.name}`,
-		text: `not listening on ${portal.listen}: ${portal.why}`,
-		todo: "assign the address to this server, or correct it in the configuration; hosts cannot log in through this portal",
-	}));
-}
-
-// A switch that fails takes a path from all hosts of a target.
-function pathProblems(now) {
-	return [...new Set(now.one_path.map((host) => host.target))].map((target) => ({
-		key: `one path ${target}`,
-		level: "warning",
-		what: someOf(now.one_path.filter((host) => host.target === target).map((host) => host.initiator), "host"),
-		text: `only one path left to ${target}`,
-		todo: "check network adapters, cables and iSCSI sessions; if the last path fails, the host loses access to its LUNs",
-	}));
-}
-
-function duplicateProblems(now) {
-	return now.duplicate_initiators.map((conflict) => ({
-		key: `duplicate ${conflict.initiator} ${conflict.isid} ${conflict.target} ${conflict.group}`,
-		level: "warning",
-		what: conflict.initiator,
-		text: `${conflict.addresses.join(" and ")} keep replacing each other's session with ${conflict.target}`,
-		todo: "give each host a unique initiator name (IQN)",
-	}));
-}
-
-function openProblems(now) {
-	return now.open_targets.map((target) => ({
-		key: `open ${target}`,
-		level: "warning",
-		what: target,
-		text: "any host that can reach this server can write to the target's LUNs",
-		todo: "configure an ACL, or explicitly allow all hosts; see 'initiators' in holdfast.yaml(5)",
-	}));
-}
-
-function registrationProblems(now) {
-	return now.registrations.map((limit) => ({
-		key: `registrations ${limit.name} ${limit.initiator}`,
-		level: "warning",
-		what: limit.name,
-		text: `${limit.used} of ${limit.max} registrations are in use by ${limit.initiator ?? "all hosts together"}`,
-		todo: "remove stale registrations with 'holdfast pr prune'",
-	}));
-}
-
-// A full file system fails the snapshots of all its LUNs, so each kind of warning has one entry.
-function snapshotProblems(now) {
-	return Object.entries(now.snapshots?.kinds ?? {}).map(([kind, all]) => {
-		const warnings = now.snapshots.warnings.filter((warning) => warning.kind === kind);
-		return {
-			key: `snapshots ${kind}`,
-			level: "warning",
-			what: someOf(warnings.map((warning) => warning.name), "LUN", all),
-			text: all === 1 ? warnings[0].text : `${warnings[0].text} (details for ${warnings[0].name})`,
-			todo: warnings[0].advice,
-		};
-	});
-}
-
-function backupProblems(now) {
-	return now.backups.warnings.map((warning) => ({
-		key: `backup ${warning.name}`, level: "warning", what: warning.name, text: warning.text, todo: warning.advice,
-	}));
-}
-
-function witnessProblems(now) {
-	return now.witness.luns.flatMap((lun) =>
-		lun.warnings.filter((warning) => warning.name !== lun.state).map((warning) => ({
-			key: `witness ${lun.target}/${lun.lun} ${warning.name}`,
-			level: "warning",
-			what: lun.name,
-			text: warning.text,
-			todo: warning.advice,
-		})));
-}
-
-function gatewayProblems(now) {
-	return (now.cluster?.warnings ?? []).map((warning) => ({
-		key: `gateways ${warning.text}`,
-		level: warning.severity,
-		what: `Gateways of ${now.cluster.cluster}`,
-		text: warning.text,
-		todo: warning.advice,
-	}));
-}
-
-function replicaProblems(now) {
-	return now.replicas.filter((replica) => replica.text).map((replica) => ({
-		key: `replica ${replica.device}`,
-		level: "warning",
-		what: replica.device,
-		text: replica.text,
-		todo: replica.advice,
-	}));
-}
-
-function daemonProblems(now) {
-	const found = [];
-	if (now.state !== "ready")
-		found.push({ key: "stopping", level: "warning", what: "Daemon", text: "shutting down",
-			todo: "start the daemon again; hosts wait and then reconnect" });
-	if (now.state_dir)
-		found.push({ key: `state_dir ${now.state_dir.state}`, level: now.state_dir.severity,
-			what: `state_dir ${now.state_dir.path}`, text: now.state_dir.text, todo: now.state_dir.advice });
-	if (now.config_file)
-		found.push({ key: `config_file ${now.config_file.state}`, level: "warning",
-			what: now.config_file.path, text: now.config_file.text, todo: now.config_file.advice });
-	if (now.notify)
-		found.push({ key: "notify", level: "warning", what: "Daemon", text: now.notify.text, todo: now.notify.advice });
-	if (!now.luns.total)
-		found.push({ key: "no luns", level: "warning", what: "Daemon", text: "no LUNs are configured",
-			todo: `add a LUN to ${now.config}` });
-	if (now.sessions * 100 >= now.sessions_max * 90)
-		found.push({ key: "sessions", level: "warning", what: "Daemon",
-			text: `${now.sessions} of ${now.sessions_max} sessions are in use; logins are refused at the limit`,
-			todo: "raise limits.sessions in the configuration" });
-	return found;
-}
-
+// Many problems of one kind have one entry: a file system that is gone can be behind thousands of LUNs.
 function problemsOf(now) {
-	const all = [lunProblems, gatewayProblems, portalProblems, witnessProblems, duplicateProblems, pathProblems,
-		openProblems, registrationProblems, snapshotProblems, backupProblems, replicaProblems, daemonProblems]
-		.flatMap((find) => find(now));
-	return [...all.filter((p) => p.level === "critical"), ...all.filter((p) => p.level !== "critical")];
+	return Object.entries(now.problem_groups).flatMap(([group, count]) => {
+		const some = now.problems.filter((problem) => problem.group === group);
+		if (count === some.length && (count <= 3 || !some[0].subject)) return some.map((problem) => entryOf(problem, now));
+		const what = someOf(some.map((problem) => problem.subject || problem.kind), "problem", count);
+		return [{ ...entryOf(some[0], now), key: group, count, what, text: `for example, ${some[0].text}` }];
+	}).sort((a, b) => LEVELS.indexOf(a.level) - LEVELS.indexOf(b.level));
 }
 
 function makeProblem() {
 	const item = make("li");
 	const head = make("p");
-	head.append(make("span", "level"), make("strong", "what"), make("span", "text"));
+	head.append(make("span", "level"), make("strong", "what"), make("span", "text"), make("span", "quiet"));
 	const todo = make("p", "todo");
 	todo.append(make("strong", "", "Action: "), make("span", "do"));
-	item.append(head, todo);
+	const repair = make("p", "repair");
+	repair.append(make("strong", "", "Repair: "), make("code"));
+	item.append(head, todo, repair);
 	return item;
 }
 
 function showProblem(item, problem) {
 	setClass(item, problem.level);
 	setText(item.querySelector(".level"), problem.level);
-	setText(item.querySelector(".what"), `${shortNames(problem.what)}: `);
+	setText(item.querySelector(".what"), problem.what ? `${shortNames(problem.what)}: ` : "");
 	setText(item.querySelector(".text"), `${shortNames(problem.text).replace(/\.$/u, "")}.`);
+	setText(item.querySelector(".quiet"), problem.since ? ` Since ${problem.since}.` : "");
+	item.querySelector(".repair").hidden = !problem.repair;
+	setText(item.querySelector("code"), problem.repair ?? "");
 	item.querySelector(".todo").hidden = !problem.todo;
 	setText(item.querySelector(".do"), problem.todo ? `${problem.todo}.` : "");
 }
@@ -188,7 +67,7 @@ function showState(level, verdict, summary, problems) {
 	setText(byId("summary"), summary);
 	keep(byId("problems"), problems, (p) => p.key, makeProblem, showProblem);
 	setClass(byId("lamp"), level);
-	setText(byId("lamp"), `${marks[level]} ${level === "good" ? verdict : level[0].toUpperCase() + level.slice(1)}`);
+	setText(byId("lamp"), `${marks[level]} ${level === "good" ? "Healthy" : level[0].toUpperCase() + level.slice(1)}`);
 	document.title = `${marks[level]} ${verdict} – Holdfast`;
 }
 
@@ -212,15 +91,12 @@ function newsOf(now) {
 
 function showVerdict(now) {
 	const problems = problemsOf(now);
-	const critical = problems.filter((p) => p.level === "critical").length;
-	const warnings = problems.length - critical;
-	const served = `${many(now.luns.total, "LUN")}, ${many(now.sessions, "session")}.`;
-	if (!problems.length)
-		showState("good", "Healthy", served, newsOf(now));
-	else
-		showState(critical ? "critical" : "warning",
-			[critical && many(critical, "critical problem"), warnings && many(warnings, "warning")]
-				.filter(Boolean).join(", "), served, [...problems, ...newsOf(now)]);
+	const [critical, warnings, known] =
+		LEVELS.map((level) => problems.reduce((sum, p) => sum + (p.level === level ? p.count : 0), 0));
+	const verdict = [critical && many(critical, "critical problem"), warnings && many(warnings, "warning"),
+		known && many(known, "acknowledged problem")].filter(Boolean).join(", ");
+	showState(now.health === "ok" ? "good" : now.health, verdict || "Healthy",
+		`${many(now.luns.total, "LUN")}, ${many(now.sessions, "session")}.`, [...problems, ...newsOf(now)]);
 }
 
 // The daemon has been silent for so long. The rest of the page shows what was true before.

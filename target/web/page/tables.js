@@ -39,16 +39,30 @@ const addressOf = (peer) => peer.replace(/:\d+$/u, "");
 // What the status says of hosts, by initiator name: `order` is larger for worse states.
 let hostStates = new Map();
 
+function pathStateOf(host, now) {
+	const warning = now.hosts.warnings.find((w) => w.subject === host.initiator);
+	const refusal = host.last_refusal;
+	return {
+		state: host.state === "ok" ? "connected" : host.state,
+		level: warning?.severity ?? (host.state === "ok" ? "good" : ""),
+		order: warning ? 2 : 0,
+		why: host.paths < host.expected_paths ? `${host.paths} of ${many(host.expected_paths, "path")}` : "",
+		refusal: refusal && `${clock(refusal.time, now.time)} from ${refusal.address}: ${refusal.why}`,
+	};
+}
+
 function noteHosts(now) {
 	const nodes = now.witness.luns.filter((lun) => lun.known && lun.watched).flatMap((lun) => lun.nodes);
 	const preempted = (host) => [host.initiator, {
 		...host.abort ? { state: "fenced", level: "critical", order: 4 } : { state: "preempted", level: "", order: 1 },
 		why: preemptionText(host, now), luns: someOf(host.luns, "LUN"),
 	}];
+	const listed = (now.hosts?.list ?? []).map((host) => [host.initiator, pathStateOf(host, now)]);
 	// Later entries win.
 	hostStates = new Map([
+		...listed,
 		...now.preempted.filter((host) => !host.abort).map(preempted),
-		...now.one_path.map((host) => [host.initiator, { state: "one path", level: "warning", order: 2 }]),
+		...listed.filter(([, host]) => host.order),
 		...nodes.filter((node) => node.gone && !node.sessions && (node.keys || node.heartbeat)).map((node) => [node.initiator,
 			{ state: "disconnected", level: "warning", order: 3, why: `since ${clock(node.gone, now.time)}` }]),
 		...now.preempted.filter((host) => host.abort).map(preempted),
@@ -88,6 +102,7 @@ const hostDetails = (host) => [
 	["IQN", host.name],
 	host.alias && ["Alias", host.alias],
 	host.luns && ["Registrations removed", `${host.why}, on ${host.luns}`],
+	host.refusal && ["Last refused login", host.refusal],
 	["Sessions", brief(host.sessions)],
 	["Since login", `${bytes(host.read)} read, ${bytes(host.written)} written`],
 ];

@@ -12,5 +12,7 @@
  * Returns the exit status: 0 all is well, 1 warning, 2 critical.
  */
 int cli_check(FILE *out, json_t *status);
+/* `status --counts`: lines "NAME VALUE" for shell scripts, such as the resource agent. */
+void cli_show_counts(FILE *out, json_t *status);
 
 #endif

@@ -5,6 +5,7 @@
 
 #include "target/config/config_diff.h"
 #include "target/tools/cli/terminal/cli_table.h"
+#include "target/tools/cli/query/cli_problems.h"
 #include "target/tools/cli/query/cli_witness.h"
 
 #define NCOLS(a) ((unsigned)(sizeof(a) / sizeof((a)[0])))
@@ -102,16 +103,21 @@ static void show_space(FILE *out, json_t *s)
 		TEXT(s, "grow", CLI_SIZE));
 }
 
-static void show_named_warnings(FILE *out, json_t *section)
+static void show_stores(FILE *out, json_t *stores)
 {
-	char text[1024];
-	json_t *w;
+	json_t *s;
 	size_t i;
 
-	json_array_foreach(cli_at(section, "warnings"), i, w)
-		fprintf(out, "%-18sWARNING: %s: %s: %s\n", "", TEXT(w, "name", CLI_TEXT),
-			cli_text(cli_at(w, "text"), CLI_TEXT, text, sizeof(text)),
-			TEXT(w, "advice", CLI_TEXT));
+	json_array_foreach(stores, i, s) {
+		fprintf(out, "%-18s%s%s: ", i ? "" : "backing stores",
+			strcmp(TEXT(s, "type", CLI_TEXT), "pool") ? "" : "pool ",
+			TEXT(s, "name", CLI_TEXT));
+		if (number(s, "size"))
+			fprintf(out, "%s free, %s used, ", TEXT(s, "free", CLI_SIZE),
+				TEXT(s, "used", CLI_SIZE));
+		fprintf(out, "%s promised to %lld LUN%s\n", TEXT(s, "promised", CLI_SIZE),
+			number(s, "luns"), plural(number(s, "luns")));
+	}
 }
 
 static void show_snapshots(FILE *out, json_t *s)
@@ -134,7 +140,6 @@ static void show_snapshots(FILE *out, json_t *s)
 		fprintf(out, ", %lld failure%s", number(s, "failures"),
 			plural(number(s, "failures")));
 	fputc('\n', out);
-	show_named_warnings(out, s);
 }
 
 static void show_backups(FILE *out, json_t *backups)
@@ -151,7 +156,6 @@ static void show_backups(FILE *out, json_t *backups)
 				cli_duration((uint64_t)number(j, "age_s"), age, sizeof(age)));
 		fputs(json_is_true(cli_at(j, "running")) ? ", running\n" : "\n", out);
 	}
-	show_named_warnings(out, backups);
 }
 
 void cli_show_notified(FILE *out, json_t *result)
@@ -169,68 +173,32 @@ void cli_show_notified(FILE *out, json_t *result)
 	}
 }
 
-/* Prints what is not about one LUN. */
-static void show_warnings(FILE *out, const char *indent, json_t *r)
+static void show_one_path(FILE *out, json_t *hosts)
 {
-	size_t n = json_array_size(cli_at(r, "one_path")), i;
-	json_t *o = cli_at(r, "state_dir");
+	json_t *o;
+	size_t i;
 
-	if (json_is_object(o))
-		fprintf(out, "%sWARNING: state_dir %s: %s: %s\n", indent, TEXT(o, "path", CLI_TEXT),
-			TEXT(o, "text", CLI_TEXT), TEXT(o, "advice", CLI_TEXT));
-	o = cli_at(r, "config_file");
-	if (json_is_object(o))
-		fprintf(out, "%sWARNING: %s: %s: %s\n", indent, TEXT(o, "path", CLI_TEXT),
-			cli_text(cli_at(o, "text"), CLI_TEXT, (char[2048]){ 0 }, 2048),
-			TEXT(o, "advice", CLI_TEXT));
-	o = cli_at(r, "notify");
-	if (json_is_object(o))
-		fprintf(out, "%sWARNING: %s: %s\n", indent, TEXT(o, "text", CLI_TEXT),
-			TEXT(o, "advice", CLI_TEXT));
-	json_array_foreach(cli_at(r, "replicas"), i, o)
-		if (json_is_string(cli_at(o, "text")))
-			fprintf(out, "%sWARNING: %s: %s: %s\n", indent, TEXT(o, "device", CLI_TEXT),
-				TEXT(o, "text", CLI_TEXT), TEXT(o, "advice", CLI_TEXT));
-	json_array_foreach(cli_at(r, "duplicate_initiators"), i, o)
-		fprintf(out,
-			"%sWARNING: %s and %s both log in to %s as %s, and replace each other's "
-			"session: give each host its own initiator name\n",
-			indent, TEXT(json_array_get(cli_at(o, "addresses"), 0), NULL, CLI_TEXT),
-			TEXT(json_array_get(cli_at(o, "addresses"), 1), NULL, CLI_TEXT),
-			TEXT(o, "target", CLI_TEXT), TEXT(o, "initiator", CLI_TEXT));
-	json_array_foreach(cli_at(r, "registrations"), i, o)
-		fprintf(out,
-			"%sWARNING: %s: %lld of %lld registrations are in use by %s: 'holdfast pr "
-			"prune' removes stale ones\n",
-			indent, TEXT(o, "name", CLI_TEXT), number(o, "used"), number(o, "max"),
-			json_is_string(cli_at(o, "initiator")) ? TEXT(o, "initiator", CLI_TEXT)
-							       : "all hosts together");
-	json_array_foreach(cli_at(r, "one_path"), i, o) {
+	json_array_foreach(hosts, i, o) {
 		if (i == HOSTS_MAX) {
-			fprintf(out, "%sWARNING: %zu more hosts have one path left\n", indent,
-				n - i);
+			fprintf(out, "WARNING: %zu more hosts have one path left\n",
+				json_array_size(hosts) - i);
 			break;
 		}
-		fprintf(out, "%sWARNING: %s has one path left to %s, and had %lld\n", indent,
+		fprintf(out, "WARNING: %s has one path left to %s, and had %lld\n",
 			TEXT(o, "initiator", CLI_TEXT), TEXT(o, "target", CLI_TEXT),
 			number(o, "had"));
 	}
-	json_array_foreach(cli_at(r, "open_targets"), i, o)
-		fprintf(out,
-			"%sWARNING: everybody who reaches this server may write to the disks of "
-			"%s: see 'initiators' in holdfast.yaml(5)\n",
-			indent, TEXT(o, NULL, CLI_TEXT));
 }
 
 /* What is wrong with the gateways, and what to do about it. */
-static void show_cluster_warnings(FILE *out, const char *indent, json_t *c)
+static void show_cluster_warnings(FILE *out, json_t *c)
 {
 	char text[1024];
 	json_t *w;
 	size_t i;
 
 	json_array_foreach(cli_at(c, "warnings"), i, w) {
-		fprintf(out, "%sWARNING: %s", indent,
+		fprintf(out, "WARNING: %s",
 			cli_text(cli_at(w, "text"), CLI_TEXT, text, sizeof(text)));
 		if (json_is_string(cli_at(w, "advice")))
 			fprintf(out, ": %s", TEXT(w, "advice", CLI_TEXT));
@@ -249,7 +217,6 @@ static void show_gateways(FILE *out, json_t *c)
 	else
 		fprintf(out, "%lld of %lld gateways are alive\n", number(c, "alive"),
 			number(c, "gateways"));
-	show_cluster_warnings(out, "                  ", c);
 }
 
 void cli_show_status(FILE *out, json_t *r)
@@ -260,6 +227,7 @@ void cli_show_status(FILE *out, json_t *r)
 
 	fprintf(out, "holdfastd %s, %s\n", TEXT(r, "version", CLI_TEXT),
 		TEXT(r, "state", CLI_TEXT));
+	cli_show_health(out, r);
 	fprintf(out, "%-18s%s\n", "up",
 		cli_duration((uint64_t)json_real_value(cli_at(r, "uptime_s")), up, sizeof(up)));
 	fprintf(out, "%-18s%lld\n", "pid", number(r, "pid"));
@@ -279,11 +247,6 @@ void cli_show_status(FILE *out, json_t *r)
 	fprintf(out, "%-18s%lld", "LUNs", number(r, "luns.total"));
 	show_lun_states(out, cli_at(r, "luns"));
 	fputc('\n', out);
-	/* cli_show_witness_status() shows the problems of witness LUNs. */
-	json_array_foreach(cli_at(r, "troubles"), i, p)
-		if (strcmp(TEXT(p, "type", CLI_TEXT), "witness"))
-			show_problem(out, "                  WARNING: ", p);
-	show_warnings(out, "                  ", r);
 	cli_show_witness_status(out, cli_at(r, "witness"));
 	fprintf(out, "%-18s%lld of %lld\n", "sessions", number(r, "sessions"),
 		number(r, "sessions_max"));
@@ -292,6 +255,7 @@ void cli_show_status(FILE *out, json_t *r)
 	fprintf(out, "%-18s%lld in flight, the oldest for %s\n", "commands", number(r, "tasks"),
 		TEXT(r, "oldest_us", CLI_CPU));
 	show_latency(out, cli_at(r, "recent"));
+	show_stores(out, cli_at(r, "stores"));
 	show_space(out, cli_at(r, "space"));
 	show_snapshots(out, cli_at(r, "snapshots"));
 	show_backups(out, cli_at(r, "backups"));
@@ -415,7 +379,7 @@ void cli_show_cluster(FILE *out, json_t *r)
 		TEXT(r, "gateway", CLI_TEXT), TEXT(r, "state", CLI_TEXT));
 	if (number(r, "generation"))
 		fprintf(out, "shared configuration: generation %lld\n", number(r, "generation"));
-	show_cluster_warnings(out, "", r);
+	show_cluster_warnings(out, r);
 	if (number(r, "age_ms") > OLD_MS)
 		fprintf(out, "What follows was known %s ago.\n",
 			cli_duration((uint64_t)number(r, "age_ms") / 1000, age, sizeof(age)));
@@ -486,7 +450,7 @@ void cli_show_luns(FILE *out, json_t *r)
 	json_array_foreach(rows, i, l)
 		if (json_is_string(cli_at(l, "advice")))
 			show_problem(out, "WARNING: ", l);
-	show_warnings(out, "", r);
+	show_one_path(out, cli_at(r, "one_path"));
 }
 
 void cli_show_recovered(FILE *out, json_t *r)

@@ -148,16 +148,12 @@ void cli_show_witness(FILE *out, json_t *r)
 
 void cli_show_witness_status(FILE *out, json_t *w)
 {
-	json_t *a = cli_at(w, "warnings"), *e;
-	size_t i;
+	json_t *a = cli_at(w, "warnings");
 
 	if (!number(w, "luns"))
 		return;
 	fprintf(out, "%-18s%lld LUN%s%s\n", "witness", number(w, "luns"),
 		number(w, "luns") == 1 ? "" : "s", json_array_size(a) ? "" : ", no warnings");
-	json_array_foreach(a, i, e)
-		fprintf(out, "%-18sWARNING: %s: %s\n", "", TEXT(e, "lun", CLI_TEXT),
-			SENTENCE(e, "text"));
 }
 
 /* ---- log ------------------------------------------------------------------------------------- */

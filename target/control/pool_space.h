@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The space of Ceph pools, in bytes of data before replication. Both numbers are 0 if not known. */
+#ifndef TARGET_CONTROL_POOL_SPACE_H
+#define TARGET_CONTROL_POOL_SPACE_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+struct backend_options;
+struct config_lun;
+
+/* Asks Ceph. Returns 0, or -errno with `why`; -ENXIO: no such pool. A thread that may block. */
+int pool_space_read(const struct backend_options *place, uint64_t *used, uint64_t *avail, char *why,
+		    size_t size);
+/* The last result for the LUN's pool. Starts a job if that is old. Any thread; does not block. */
+void pool_space_recent(const struct config_lun *l, uint64_t *used, uint64_t *avail);
+
+#endif

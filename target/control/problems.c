@@ -1,0 +1,220 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/control/problems.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "target/base/health.h"
+#include "target/base/job.h"
+#include "target/base/json.h"
+#include "target/log/log.h"
+#include "target/state/state_json.h"
+
+enum { LOAD_MS = 200 /* the start waits so long for the file */ };
+#define SECOND_NS UINT64_C(1000000000)
+
+static pthread_mutex_t file_lock = PTHREAD_MUTEX_INITIALIZER; /* taken before `lock` */
+static char path[PATH_MAX];
+static bool loaded;
+
+/* The objects are indexed by ID, and share nothing with any status. */
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static json_t *present;	     /* "since", "acknowledged", and "seen_ns" on the monotonic clock */
+static json_t *acknowledged; /* as in the file */
+static json_t *awaited;	     /* acknowledgements from the file whose problem has not returned yet */
+static uint64_t started_ns, updated_ns;
+static bool unsaved;
+
+/* ---- the file -------------------------------------------------------------------------------- */
+
+static void load(void)
+{
+	json_t *document, *record;
+	const int err = state_json_load(path, "version", 1, &document);
+	const char *id;
+
+	if (err && err != -ENOENT)
+		log_warn("event=problems path=%s msg=\"it %s, so no problem is acknowledged\"",
+			 LOG_Q(path), state_json_problem(err));
+	pthread_mutex_lock(&lock);
+	json_object_foreach(json_object_get(document, "problems"), id, record) {
+		if (json_object_get(acknowledged, id))
+			continue;
+		json_object_set(acknowledged, id, record);
+		json_put_bool(awaited, id, true);
+	}
+	json_decref(document);
+	pthread_mutex_unlock(&lock);
+	loaded = true;
+}
+
+int problems_save(void)
+{
+	json_t *document = NULL;
+	bool changed;
+	int err;
+
+	pthread_mutex_lock(&file_lock);
+	if (!loaded)
+		load();
+	pthread_mutex_lock(&lock);
+	changed = unsaved;
+	unsaved = false;
+	if (changed)
+		document = json_pack("{s:i, s:o}", "version", 1, "problems",
+				     json_deep_copy(acknowledged));
+	pthread_mutex_unlock(&lock);
+	err = changed ? state_json_store(path, document) : 0;
+	json_decref(document);
+	if (err) {
+		log_warn("event=problems path=%s msg=\"cannot write it: %s\"", LOG_Q(path),
+			 strerror(-err));
+		pthread_mutex_lock(&lock);
+		unsaved = true;
+		pthread_mutex_unlock(&lock);
+	}
+	pthread_mutex_unlock(&file_lock);
+	return err;
+}
+
+static void save_run(struct job *j)
+{
+	(void)problems_save();
+}
+
+static void save_free(struct job *j)
+{
+	free(j);
+}
+
+static void save_in_background(unsigned wait_ms)
+{
+	struct job *j = malloc(sizeof(*j));
+
+	if (!j)
+		return;
+	*j = (struct job){ JOB_STATE, save_run, save_free };
+	if (!job_start(j))
+		job_wait(j, wait_ms);
+	job_put(j);
+}
+
+static void replace(json_t **object, json_t *next)
+{
+	json_decref(*object);
+	*object = next;
+}
+
+void problems_start(const char *state_dir, uint64_t now_ns)
+{
+	pthread_mutex_lock(&file_lock);
+	pthread_mutex_lock(&lock);
+	(void)snprintf(path, sizeof(path), "%s/acknowledged.json", state_dir);
+	replace(&present, NULL);
+	replace(&acknowledged, json_object());
+	replace(&awaited, json_object());
+	started_ns = updated_ns = now_ns;
+	loaded = unsaved = false;
+	pthread_mutex_unlock(&lock);
+	pthread_mutex_unlock(&file_lock);
+	save_in_background(LOAD_MS);
+}
+
+/* ---- the list -------------------------------------------------------------------------------- */
+
+static const char *id_of(const json_t *problem)
+{
+	return strchrnul(json_get_text(problem, "key"), '/');
+}
+
+/* Completes a problem, and records it in `next`. Returns false within its grace period. */
+static bool annotate(json_t *p, json_t *next, uint64_t now_ns)
+{
+	const char *id = id_of(p);
+	const json_t *ack = json_object_get(acknowledged, id), *last = json_object_get(present, id);
+	const uint64_t since = json_get_int(ack ?: last, "since") ?: (uint64_t)time(NULL);
+	const uint64_t seen_ns = last ? json_get_int(last, "seen_ns") : now_ns;
+	const uint64_t grace_ns = json_get_int(p, "grace_s") * SECOND_NS;
+	const bool covered = health_level(p) <= health_level(ack) &&
+			     json_get_int(p, "degree") <= json_get_int(ack, "degree");
+
+	json_object_set_new(next, id,
+			    json_pack("{s:I, s:I, s:b}", "since", (json_int_t)since, "seen_ns",
+				      (json_int_t)seen_ns, "acknowledged", covered));
+	json_put_time(p, "since", since * SECOND_NS);
+	json_put_bool(p, "acknowledged", covered);
+	json_object_del(p, "grace_s");
+	return !grace_ns || now_ns >= seen_ns + grace_ns;
+}
+
+/* Returns whether one has ended. */
+static bool expire_acknowledgements(void)
+{
+	const size_t before = json_object_size(acknowledged);
+	const char *id;
+	json_t *ack;
+	void *next;
+
+	if (updated_ns >= started_ns + PROBLEMS_SETTLE_S * SECOND_NS)
+		json_object_clear(awaited);
+	json_object_foreach_safe(acknowledged, next, id, ack) {
+		if (health_acknowledged(json_object_get(present, id)))
+			json_object_del(awaited, id);
+		else if (!json_object_get(awaited, id))
+			json_object_del(acknowledged, id);
+	}
+	return json_object_size(acknowledged) < before;
+}
+
+bool problems_publish(json_t *status, uint64_t begun_ns)
+{
+	json_t *all = health_problems(status), *list = json_array(), *next = json_object(), *p;
+	bool complete = all && list && next, ended = false;
+	size_t i;
+
+	pthread_mutex_lock(&lock);
+	json_array_foreach(all, i, p)
+		if (annotate(p, next, begun_ns) && json_array_append(list, p))
+			complete = false;
+	/* Another thread may have a newer status. A stop ends problems without repairing them. */
+	if (complete && begun_ns >= updated_ns &&
+	    !strcmp(json_get_text(status, "state"), "ready")) {
+		replace(&present, json_incref(next));
+		updated_ns = begun_ns;
+		ended = expire_acknowledgements();
+		unsaved |= ended;
+	}
+	json_decref(next);
+	pthread_mutex_unlock(&lock);
+	json_decref(all);
+	if (ended)
+		save_in_background(0);
+	p = health_worst(list);
+	json_put_string(status, "health", p ? json_get_text(p, "level") : "ok");
+	return !json_object_set_new(status, "problems", list) && complete;
+}
+
+void problems_acknowledge(json_t *problem, bool on)
+{
+	const char *id = id_of(problem);
+	const json_t *record;
+
+	pthread_mutex_lock(&lock);
+	record = json_object_get(present, id);
+	json_object_del(awaited, id);
+	json_object_del(acknowledged, id);
+	if (on && record)
+		json_object_set_new(acknowledged, id,
+				    json_pack("{s:i, s:I, s:I}", "level",
+					      (int)health_level(problem), "degree",
+					      (json_int_t)json_get_int(problem, "degree"), "since",
+					      (json_int_t)json_get_int(record, "since")));
+	json_put_bool(problem, "acknowledged", json_object_get(acknowledged, id));
+	unsaved = true;
+	pthread_mutex_unlock(&lock);
+}

@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/control/query_stores.h"
+
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "target/control/pool_space.h"
+#include "target/manage/open.h"
+
+/* size 0: it is not known. */
+static json_t *store_new(const char *type, const char *name, uint64_t size, uint64_t avail)
+{
+	json_t *o = json_pack("{s:s, s:o, s:n, s:n, s:n}", "type", type, "name", json_text(name),
+			      "size", "used", "free");
+
+	if (size) {
+		json_put_int(o, "size", size);
+		json_put_int(o, "used", size > avail ? size - avail : 0);
+		json_put_int(o, "free", avail);
+	}
+	return o;
+}
+
+/* A file system is named after the directory of its first LUN. */
+static json_t *file_system_new(const char *path, const struct backend_space *s)
+{
+	const char *slash = strrchr(path, '/') ?: path;
+	char dir[PATH_MAX];
+
+	(void)snprintf(dir, sizeof(dir), "%.*s", (int)(slash - path) ?: 1, path);
+	return store_new("file_system", dir, s->size, s->free);
+}
+
+static json_t *pool_new(const struct config_lun *l)
+{
+	uint64_t used, avail;
+
+	pool_space_recent(l, &used, &avail);
+	return store_new("pool", l->pool, used + avail, avail);
+}
+
+json_t *query_stores_json(const struct query_lu *v, unsigned n)
+{
+	json_t *list = json_array(), *by_id = json_object();
+
+	for (const struct query_lu *q = v; q < v + n; q++) {
+		const struct config_lun *l = opening_lun(q->lu->opening);
+		char id[PATH_MAX];
+		json_t *o;
+
+		if (l && l->image)
+			(void)snprintf(id, sizeof(id), "%s %s", l->pool, l->ceph_conf);
+		else if (l && l->path && q->store.size)
+			(void)snprintf(id, sizeof(id), "%" PRIu64, q->store.dev);
+		else
+			continue;
+		o = json_object_get(by_id, id);
+		if (!o) {
+			o = l->image ? pool_new(l) : file_system_new(l->path, &q->store);
+			if (json_array_append_new(list, o))
+				continue;
+			json_object_set_nocheck(by_id, id, o);
+		}
+		json_put_int(o, "luns", json_get_int(o, "luns") + 1);
+		json_put_int(o, "promised",
+			     json_get_int(o, "promised") +
+				     (q->state->unserved ? l->size : q->caps.size));
+	}
+	json_decref(by_id);
+	return list;
+}

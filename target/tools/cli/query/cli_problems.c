@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/tools/cli/query/cli_problems.h"
+
+#include <stdlib.h>
+
+#include "target/base/health.h"
+#include "target/base/json.h"
+#include "target/tools/cli/terminal/cli_table.h"
+
+enum { STATUS_INDENT = 18, STATUS_PER_KIND = 10 };
+
+static void put_member(FILE *out, const char *before, json_t *p, const char *member)
+{
+	char text[2048];
+
+	if (*json_get_text(p, member))
+		fprintf(out, "%s%s", before,
+			cli_text(cli_at(p, member), CLI_TEXT, text, sizeof(text)));
+}
+
+/* Scripts search for WARNING, so a critical problem begins with that word, too. */
+static void show_problem(FILE *out, int indent, json_t *p)
+{
+	char since[CLI_CELL_MAX];
+
+	fprintf(out, "%*s", indent, "");
+	put_member(out, health_acknowledged(p) ? "acknowledged: " : "WARNING: ", p, "text");
+	put_member(out, ": ", p, "advice");
+	fprintf(out, "\n%*s", indent, "");
+	put_member(out, "  ", p, "kind");
+	put_member(out, " ", p, "subject");
+	put_member(out, ", ", p, "level");
+	if (cli_at(p, "since"))
+		fprintf(out, " since %s",
+			cli_text(cli_at(p, "since"), CLI_TIME, since, sizeof(since)));
+	if (*json_get_text(p, "repair"))
+		fprintf(out, "\n%*s", indent, "");
+	put_member(out, "  repair: ", p, "repair");
+	fputc('\n', out);
+}
+
+/* 0 is the least urgent. */
+static int rank_of(const json_t *p)
+{
+	return health_acknowledged(p) ? HEALTH_OK : (int)health_level(p);
+}
+
+static void show_list(FILE *out, int indent, json_t *problems, uint64_t per_kind)
+{
+	json_t *counts = json_object(), *p;
+	size_t omitted = json_array_size(problems), i;
+
+	for (int rank = HEALTH_CRITICAL; rank >= HEALTH_OK; rank--)
+		json_array_foreach(problems, i, p) {
+			const char *kind = json_get_text(p, "kind");
+
+			if (rank_of(p) != rank || json_get_int(counts, kind) == per_kind)
+				continue;
+			json_put_int(counts, kind, json_get_int(counts, kind) + 1);
+			show_problem(out, indent, p);
+			omitted--;
+		}
+	if (omitted)
+		fprintf(out, "%*sand %zu more of these kinds: see 'holdfast problem list'\n",
+			indent, "", omitted);
+	json_decref(counts);
+}
+
+void cli_show_problems(FILE *out, json_t *result)
+{
+	json_t *problems = cli_at(result, "problems");
+
+	if (!json_array_size(problems))
+		fputs("no problems\n", out);
+	show_list(out, 0, problems, UINT64_MAX);
+}
+
+void cli_show_health(FILE *out, json_t *status)
+{
+	json_t *problems = health_problems(status);
+	const json_t *worst = health_worst(problems);
+
+	if (!problems)
+		abort();
+	fprintf(out, "%-*s%s\n", STATUS_INDENT, "health",
+		worst ? json_get_text(worst, "level") : "ok");
+	/* Daemons up to 0.4.0 have no "problem list" for the rest. */
+	show_list(out, STATUS_INDENT, problems,
+		  cli_at(status, "problems") ? STATUS_PER_KIND : UINT64_MAX);
+	json_decref(problems);
+}

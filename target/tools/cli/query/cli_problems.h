@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Prints the daemon's list of problems (base/health.h). One thread. */
+#ifndef TARGET_CLI_PROBLEMS_H
+#define TARGET_CLI_PROBLEMS_H
+
+#include <jansson.h>
+#include <stdio.h>
+
+/* All of a result's "problems". */
+void cli_show_problems(FILE *out, json_t *result);
+/* The section of `status`: the verdict, and the first problems of each kind. */
+void cli_show_health(FILE *out, json_t *status);
+
+#endif

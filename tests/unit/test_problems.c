@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* How long acknowledgements and grace periods last, on a virtual clock. */
+#include "tests/unit/unit.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "target/base/health.h"
+#include "target/base/job.h"
+#include "target/base/json.h"
+#include "target/control/problems.h"
+
+static char dir[64];
+static uint64_t now_s = 1000;
+static json_t *status;
+
+static bool has_health(const char *expected, const char *member, json_t *value)
+{
+	json_decref(status);
+	status = json_pack("{s:s, s:i, s:o}", "state", "ready", "sessions_max", 9, member, value);
+	CU_ASSERT(problems_publish(status, now_s * 1000000000));
+	return !strcmp(json_get_text(status, "health"), expected);
+}
+
+/* severity NULL: the host has no problem. */
+static bool host_gives(const char *severity, int degree, const char *expected)
+{
+	return has_health(expected, "hosts",
+			  json_pack("{s:[o*]}", "warnings",
+				    severity ? json_pack("{s:s, s:s, s:i}", "kind", "k", "severity",
+							 severity, "degree", degree)
+					     : NULL));
+}
+
+static void acknowledge(void)
+{
+	problems_acknowledge(json_last(json_object_get(status, "problems")), true);
+	CU_ASSERT_EQUAL(problems_save(), 0);
+}
+
+static void restart(void)
+{
+	problems_start(dir, now_s * 1000000000);
+	CU_ASSERT_EQUAL(problems_save(), 0);
+}
+
+static void begin(void)
+{
+	(void)snprintf(dir, sizeof(dir), "/tmp/hf-problems.XXXXXX");
+	CU_ASSERT_PTR_NOT_NULL_FATAL(mkdtemp(dir));
+	restart();
+	CU_ASSERT(host_gives("warning", 1, "warning"));
+	acknowledge();
+}
+
+static void end(void)
+{
+	char file[128];
+
+	while (jobs_running(JOB_STATE))
+		usleep(1000);
+	(void)snprintf(file, sizeof(file), "%s/acknowledged.json", dir);
+	CU_ASSERT(!unlink(file) && !rmdir(dir));
+}
+
+static void test_worse(void)
+{
+	begin();
+	CU_ASSERT(host_gives("warning", 1, "ok"));
+	CU_ASSERT(host_gives("warning", 2, "warning"));
+	CU_ASSERT(host_gives("warning", 1, "warning"));
+	acknowledge();
+	CU_ASSERT(host_gives("critical", 1, "critical"));
+	acknowledge();
+	CU_ASSERT(host_gives("warning", 0, "ok"));
+	end();
+}
+
+static void test_restart(void)
+{
+	begin();
+	restart();
+	CU_ASSERT(host_gives(NULL, 0, "ok"));
+	CU_ASSERT(host_gives("warning", 2, "warning"));
+	CU_ASSERT(host_gives("warning", 1, "ok"));
+	restart();
+	now_s += PROBLEMS_SETTLE_S;
+	CU_ASSERT(host_gives(NULL, 0, "ok"));
+	CU_ASSERT(host_gives("warning", 1, "warning"));
+	end();
+}
+
+static void test_outdated_status(void)
+{
+	begin();
+	now_s--;
+	CU_ASSERT(host_gives(NULL, 0, "ok"));
+	now_s++;
+	CU_ASSERT(host_gives("warning", 1, "ok"));
+	end();
+}
+
+static void test_first_backup(void)
+{
+	json_t *backups = json_pack("{s:[{s:s, s:b}], s:[{s:s, s:s}]}", "jobs", "name", "j",
+				    "manual", 0, "warnings", "name", "j", "kind", "none");
+
+	begin();
+	CU_ASSERT(has_health("ok", "backups", json_incref(backups)));
+	now_s += 86400;
+	CU_ASSERT(has_health("warning", "backups", backups));
+	end();
+}
+
+static void test_names_stay_text(void)
+{
+	json_t *command = health_command("a %s b", "-x'; $y");
+
+	CU_ASSERT_STRING_EQUAL(json_string_value(command), "a -- '-x'\\''; $y' b");
+	json_decref(command);
+}
+
+UNIT_MAIN("problems", UNIT(test_worse), UNIT(test_restart), UNIT(test_outdated_status),
+	  UNIT(test_first_backup), UNIT(test_names_stay_text))
