@@ -181,6 +181,7 @@ $(SIM_BIN): $(call obj,$(SIM_HERE)) $(B)/obj/target/loop/timers.o $(B)/libpure.a
 GWSIM_BIN := $(B)/tests/gwsim/gwsim
 GWSIM_REAL := $(patsubst %.c,$(B)/obj-mutants/%.o,target/cluster/protocol/table.c target/cluster/protocol/failover_rules.c \
 	target/cluster/protocol/ownership_step.c target/cluster/protocol/reply_cache.c target/proxy/relay_wire.c \
+	target/cluster/protocol/host_counts.c \
 	target/proxy/duplicates.c target/cluster/protocol/group_rules.c target/cluster/protocol/config_rules.c)
 $(GWSIM_BIN): $(call obj,$(sort $(wildcard tests/gwsim/*.c))) $(GWSIM_REAL) $(B)/libpure.a
 	@mkdir -p $(@D)

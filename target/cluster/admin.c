@@ -30,6 +30,8 @@ void cluster_status(struct cluster_status *out)
 {
 	pthread_mutex_lock(&cluster_state.lock);
 	out->rules = cluster_state.rules;
+	memcpy(out->stopped, cluster_state.stopped, sizeof(out->stopped));
+	out->nstopped = cluster_state.nstopped;
 	unlike_count(out);
 	out->taken = cluster_state.taken;
 	for (unsigned i = 0; i < GATEWAYS_MAX; i++)
@@ -141,7 +143,7 @@ bool takeover_refuses(const char *lun, const char *gateway, char *why, size_t si
 	pthread_mutex_lock(&cluster_state.lock);
 	named = lun ? share_named(lun) : NULL;
 	for (const struct share *s = cluster_state.shares; s && !refuses; s = s->next) {
-		const bool moves = s == named || (named && s->group && s->group == named->group);
+		const bool moves = lun_moves_with(s, named);
 
 		if (!lun && s->is == SEAT_MINE && s->refs)
 			refuses = is_unfit(&all, s, lun_heir(s), why, size);
@@ -176,11 +178,22 @@ static const struct row *row_of_lun(const char *lun, unsigned from, struct seat 
 	return NULL;
 }
 
+/* With the lock. */
+static bool is_stopped(const char *gateway)
+{
+	for (unsigned i = 0; i < cluster_state.nstopped; i++)
+		if (!strcmp(cluster_state.stopped[i].name, gateway))
+			return true;
+	return false;
+}
+
 /* Why this gateway shall not get the LUN, with a %s for its name; NULL: it may. With the lock. */
 static const char *unfit(const struct seat *s, const char *gateway)
 {
 	const struct peer *p = rules_peer(&cluster_state.rules, gateway);
 
+	if (is_stopped(gateway))
+		return "gateway %s is stopped";
 	return !p					       ? "there is no gateway %s"
 	       : !rules_live(&cluster_state.rules, gateway, 0) ? "gateway %s is dead"
 	       : p->g.away ? "gateway %s is in maintenance: run 'holdfast cluster maintenance off' "
@@ -292,7 +305,7 @@ static const char *tied(const char **lun)
 	return NULL;
 }
 
-int cluster_away(bool away, char *why, size_t size)
+int cluster_away(bool away, bool force, char *why, size_t size)
 {
 	const char *reason, *lun;
 
@@ -300,8 +313,10 @@ int cluster_away(bool away, char *why, size_t size)
 		return fail(-ENOTCONN, why, size, "%s", "this gateway has not joined its cluster");
 	pthread_mutex_lock(&cluster_state.lock);
 	reason = away ? tied(&lun) : NULL;
-	if (!reason)
+	if (!reason) {
 		cluster_state.self.away = away;
+		cluster_state.forced = away && force;
+	}
 	pthread_mutex_unlock(&cluster_state.lock);
 	if (reason)
 		return fail(-EHOSTDOWN, why, size, reason, lun);
@@ -370,7 +385,7 @@ static int forget_once(const char *name, char *why, size_t size)
 	char key[TABLE_KEY_MAX];
 	const struct row *row;
 	struct gateway g;
-	struct row was;
+	struct row was = { .text = "" };
 	struct seat s, other;
 	bool live, is_lun, ambiguous = false;
 	int err;
@@ -379,7 +394,7 @@ static int forget_once(const char *name, char *why, size_t size)
 	pthread_mutex_lock(&cluster_state.lock);
 	row = table_row(key);
 	live = row && rules_live(&cluster_state.rules, name, 0);
-	is_lun = !row;
+	is_lun = !row && !is_stopped(name);
 	if (is_lun) {
 		row = row_of_lun(name, 0, &s);
 		ambiguous =
@@ -391,7 +406,7 @@ static int forget_once(const char *name, char *why, size_t size)
 	if (row)
 		was = *row;
 	pthread_mutex_unlock(&cluster_state.lock);
-	if (!row)
+	if (!row && is_lun)
 		return fail(-ENOENT, why, size, "there is no gateway or LUN %s", name);
 	if (ambiguous) {
 		snprintf(why, size,

@@ -14,6 +14,8 @@
 /* Times are milliseconds of CLOCK_BOOTTIME. */
 struct cluster_status {
 	struct rules rules;    /* the gateways */
+	struct gateway stopped[GATEWAYS_MAX]; /* further members, which were shut down */
+	unsigned nstopped;
 	bool fresh;	       /* this gateway's lease is valid */
 	bool cut_off;	       /* cluster_is_cut_off() */
 	bool new_client_waits; /* a new client of Ceph has connected, and is not in use yet */
@@ -110,14 +112,15 @@ bool takeover_refuses(const char *lun, const char *gateway, char *why, size_t si
 /*
  * Asks the owners to hand a LUN ("TARGET/NAME" or "NAME") and its group to `gateway`, and does not
  * wait for that. -ENOENT: no such LUN. -ENODEV: no such gateway, or it lacks one of the LUNs.
- * -EHOSTDOWN: the gateway is dead or in maintenance.
+ * -EHOSTDOWN: the gateway is dead, stopped or in maintenance.
  */
 int cluster_move(const char *lun, const char *gateway, char *why, size_t size);
 /*
  * Starts or ends maintenance, in which this gateway gives all its LUNs away. -ENOTCONN: it has not
- * joined yet. -EHOSTDOWN: a LUN would be left without an owner.
+ * joined yet. -EHOSTDOWN: a LUN would be left without an owner. Without force, a LUN stays for as
+ * long as its move would cut a host off.
  */
-int cluster_away(bool away, char *why, size_t size);
+int cluster_away(bool away, bool force, char *why, size_t size);
 /*
  * Removes a gateway or a LUN ("TARGET/NAME" or "NAME") from the table. -ENOENT: there is none.
  * -EBUSY: it is in use. -ENOTUNIQ: several targets have a LUN of that name.

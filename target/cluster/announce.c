@@ -9,8 +9,10 @@
 #include "target/cluster/cluster_state.h"
 
 static const char *const prefixes[ANNOUNCE_KINDS] = {
-	[ANNOUNCE_PORTALS] = "net.",	[ANNOUNCE_TAKEOVER] = "chk.", [ANNOUNCE_GROUPS] = "grp.",
-	[ANNOUNCE_GENERATION] = "gen.", [ANNOUNCE_DIGEST] = "sum.",   [ANNOUNCE_LOCAL] = "loc.",
+	[ANNOUNCE_PORTALS] = TABLE_PORTALS, [ANNOUNCE_TAKEOVER] = "chk.",
+	[ANNOUNCE_GROUPS] = "grp.",	    [ANNOUNCE_GENERATION] = "gen.",
+	[ANNOUNCE_DIGEST] = "sum.",	    [ANNOUNCE_LOCAL] = "loc.",
+	[ANNOUNCE_SESSIONS] = "ses.",	    [ANNOUNCE_STOPPED] = TABLE_STOPPED,
 };
 
 static char own[ANNOUNCE_KINDS][ANNOUNCE_MAX]; /* protected by cluster_state.lock */
@@ -100,4 +102,25 @@ int announce_remove_gateway(const char *name, const char *was)
 		list[i] = keys[i];
 	}
 	return client_remove_if(keys[0], was, list, 1 + ANNOUNCE_KINDS);
+}
+
+int announce_stopped(void)
+{
+	const char *name = cluster_state.self.name, *line = cluster_state.self_text;
+	const size_t len = strlen(line);
+	char key[TABLE_KEY_MAX];
+	const char *const keys[] = { key };
+	rados_write_op_t op;
+
+	key_of(TABLE_GATEWAY, name, key);
+	op = client_if_still(key, line);
+	client.ceph->rados_write_op_omap_rm_keys(op, keys, 1);
+	for (unsigned kind = 0; kind < ANNOUNCE_KINDS; kind++) {
+		key_of(prefixes[kind], name, key);
+		if (kind == ANNOUNCE_STOPPED)
+			client.ceph->rados_write_op_omap_set(op, keys, &line, &len, 1);
+		else if (kind != ANNOUNCE_PORTALS)
+			client.ceph->rados_write_op_omap_rm_keys(op, keys, 1);
+	}
+	return client_operate(op, client.name);
 }

@@ -16,6 +16,8 @@ enum announce_kind {
 	ANNOUNCE_GENERATION, /* gen.NAME: shared_config.h */
 	ANNOUNCE_DIGEST,     /* sum.NAME: differences.h */
 	ANNOUNCE_LOCAL,	     /* loc.NAME: likewise */
+	ANNOUNCE_SESSIONS,   /* ses.NAME: host_reports.h */
+	ANNOUNCE_STOPPED,    /* off.NAME: announce_stopped(); a running gateway withdraws it */
 	ANNOUNCE_KINDS,
 };
 
@@ -36,9 +38,14 @@ bool cluster_announced(enum announce_kind kind, const struct gateway *g, char ou
 /* Writes the announcements that differ. Returns 0 or -errno. The heartbeat thread only. */
 int announce_run(void);
 /*
- * Removes a gateway's `gw.` line, if its text is still `was`, and its announcements in one step.
+ * Removes all lines of a gateway in one step, if its `gw.` line is still `was` ("": it has none).
  * Blocks; returns as client_remove().
  */
 int announce_remove_gateway(const char *name, const char *was);
+/*
+ * The same for this gateway, but leaves its portals and off.NAME, so that it stays a member. For
+ * the rules, and for versions up to 0.4.0, it is gone. The heartbeat thread only.
+ */
+int announce_stopped(void);
 
 #endif

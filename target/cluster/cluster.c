@@ -13,6 +13,7 @@
 #include "target/cluster/table_client.h"
 #include "target/cluster/differences.h"
 #include "target/cluster/fences.h"
+#include "target/cluster/host_reports.h"
 #include "target/cluster/cluster_state.h"
 #include "target/cluster/lun_groups.h"
 #include "target/cluster/portals.h"
@@ -83,8 +84,9 @@ static void *heartbeat_main(void *arg)
 	}
 	pthread_join(cluster_state.watcher, NULL);
 	pthread_join(cluster_state.fences, NULL);
+	pthread_join(cluster_state.reports, NULL);
 	if (connected && cluster_state.self_text[0])
-		announce_remove_gateway(cluster_state.self.name, cluster_state.self_text);
+		announce_stopped();
 	message_drain();
 	if (connected)
 		client_close();
@@ -195,6 +197,7 @@ int cluster_start(const struct config *cfg, const struct cluster_hooks *hooks)
 	shared_config_applied(cfg);
 	err = pthread_create(&cluster_state.watcher, NULL, watcher_main, NULL);
 	err = err ? err : pthread_create(&cluster_state.fences, NULL, fences_main, NULL);
+	err = err ? err : pthread_create(&cluster_state.reports, NULL, host_reports_main, NULL);
 	err = err ? err : pthread_create(&cluster_state.heartbeat, NULL, heartbeat_main, NULL);
 	/* cluster_stop() waits for `over` instead, with a time limit. */
 	err = err ? err : pthread_detach(cluster_state.heartbeat);

@@ -106,7 +106,7 @@ unsigned cluster_leave(void);
 bool standby_stop(void);
 /* Afterwards no message and no reply of another gateway is delivered. */
 void message_end(void);
-/* When all LUNs are closed: gives up their ownership and leaves the table. Waits for up to 4 s. */
+/* When all LUNs are closed: gives up their ownership and records the stop. Waits for up to 4 s. */
 void cluster_stop(void);
 /* Whether a probe (share_hangs()) still runs. Then Ceph's destructors must not run either. */
 bool reach_busy(void);
@@ -147,7 +147,7 @@ unsigned cluster_groups(uint16_t *out, unsigned n);
 bool cluster_group_taken(uint16_t group, char *why, size_t size);
 /*
  * Calls fn with the TargetAddress of each portal of the other gateways that have this target. Dead
- * ones count: open-iscsi drops a portal that discovery no longer names, and would not use it when
+ * and stopped ones count: open-iscsi drops a portal that discovery no longer names, and would not use it when
  * the gateway is back.
  */
 void portals_of_others(const char *target, void (*fn)(void *arg, const char *address), void *arg);

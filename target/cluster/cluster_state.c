@@ -5,6 +5,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "target/base/deadline.h"
 #include "target/cluster/admin.h"
 #include "target/cluster/cluster.h"
 #include "target/cluster/cluster_state.h"
@@ -161,6 +162,21 @@ void cluster_trouble(const char *what)
 	else
 		log_info("event=gateway_joined gateway=%s cluster=%s", cluster_state.self.name,
 			 cluster_state.cfg->cluster.name);
+}
+
+bool cluster_pause(unsigned ms)
+{
+	const struct timespec until = deadline_in(CLOCK_MONOTONIC, ms);
+	bool more;
+
+	pthread_mutex_lock(&cluster_state.lock);
+	while (!cluster_state.stop &&
+	       !pthread_cond_clockwait(&cluster_state.wake, &cluster_state.lock, CLOCK_MONOTONIC,
+				       &until))
+		;
+	more = !cluster_state.stop;
+	pthread_mutex_unlock(&cluster_state.lock);
+	return more;
 }
 
 void heartbeat_hurry(void)

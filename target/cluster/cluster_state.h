@@ -55,6 +55,7 @@ struct share {
 	struct share *group; /* the first member of its group (lun_groups.h); NULL: it has none */
 	struct group_member member;
 	char preferred[GATEWAY_NAME_MAX + 1]; /* in the first member: group_preferred(), or "" */
+	struct host_counts hosts;	      /* lun_hosts.h */
 	struct vote vote;
 	struct { /* the last question of another gateway about it */
 		uint64_t id, number;
@@ -68,9 +69,10 @@ struct share {
 extern struct cluster_state {
 	pthread_mutex_t lock; /* of everything but what is atomic */
 	pthread_cond_t wake, ended;
-	pthread_t heartbeat, watcher, fences;
+	pthread_t heartbeat, watcher, fences, reports;
 	bool on, stop, hurry;
 	bool leaving; /* cluster_leave() was called */
+	bool forced;  /* maintenance began with --force, and LUNs are left */
 	bool over;    /* the heartbeat thread has ended */
 	/* Atomic: cluster_suspend(), and whether the heartbeat thread has complied. */
 	bool seats_suspended, messages_suspended, suspended;
@@ -79,6 +81,8 @@ extern struct cluster_state {
 	struct gateway self;
 	char self_text[TABLE_TEXT_MAX]; /* our line; "": we are not in the table */
 	struct rules rules;
+	struct gateway stopped[GATEWAYS_MAX]; /* other members, which the rules do not know */
+	unsigned nstopped;
 	uint64_t beat;	/* atomic: the last one that is in the table for sure */
 	uint64_t fresh; /* atomic: begin of the last whole round; 0: none */
 	bool cut;	/* atomic */
@@ -101,6 +105,8 @@ extern struct cluster_state {
 uint64_t cluster_now(void);
 /* Whether nobody can have taken our seats since the last round. */
 bool lease_is_valid(void);
+/* Sleeps. Returns false as soon as the gateway stops. Without the lock. */
+bool cluster_pause(unsigned ms);
 /* The next round begins now. With the lock. */
 void heartbeat_hurry(void);
 void heartbeat_wake(void); /* the same, without the lock */

@@ -9,7 +9,6 @@
 
 #include "backends/rbd/rbd_client.h"
 #include "backends/rbd/rbd_fence.h"
-#include "target/base/deadline.h"
 #include "target/cluster/connection.h"
 #include "target/cluster/cluster_state.h"
 #include "target/log/log.h"
@@ -135,22 +134,6 @@ static int fences_check(rados_t cluster)
 	return err;
 }
 
-/* Returns false when the gateway stops. */
-static bool pause_or_stop(void)
-{
-	const struct timespec until = deadline_in(CLOCK_MONOTONIC, CHECK_MS);
-	bool more;
-
-	pthread_mutex_lock(&cluster_state.lock);
-	while (!cluster_state.stop &&
-	       !pthread_cond_clockwait(&cluster_state.wake, &cluster_state.lock, CLOCK_MONOTONIC,
-				       &until))
-		;
-	more = !cluster_state.stop;
-	pthread_mutex_unlock(&cluster_state.lock);
-	return more;
-}
-
 void *fences_main(void *arg)
 {
 	bool more = true;
@@ -162,7 +145,7 @@ void *fences_main(void *arg)
 		struct connection *k;
 		int err;
 
-		more = pause_or_stop();
+		more = cluster_pause(CHECK_MS);
 		if (!lease_is_valid())
 			continue;
 		k = connection_get();

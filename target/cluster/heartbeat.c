@@ -74,6 +74,23 @@ static unsigned gateways_of(const struct reading *r, struct gateway out[GATEWAYS
 	return n;
 }
 
+/* With the lock. */
+static void stopped_read(const struct reading *r)
+{
+	const size_t len = strlen(TABLE_STOPPED);
+	unsigned n = 0;
+
+	for (unsigned i = 0; i < r->n && n < GATEWAYS_MAX; i++) {
+		const char *name = r->rows[i].key + len;
+
+		if (!strncmp(r->rows[i].key, TABLE_STOPPED, len) &&
+		    !rules_peer(&cluster_state.rules, name) &&
+		    strcmp(name, cluster_state.self.name) != 0)
+			n += gateway_parse(name, r->rows[i].text, &cluster_state.stopped[n]);
+	}
+	cluster_state.nstopped = n;
+}
+
 /* With the lock. Returns whether they are others than before. */
 static bool groups_look(void)
 {
@@ -151,6 +168,7 @@ static struct news all_look(struct reading *r, uint64_t begun, uint64_t ended)
 	cluster_state.rows = r->rows;
 	cluster_state.nrows = r->n;
 	rules_read(&cluster_state.rules, now, gateways_of(r, now), begun, ended);
+	stopped_read(r);
 	liveness_update(cluster_state.signs, &cluster_state.rules);
 	config = table_row(TABLE_CONFIG);
 	config_rules_read(&cluster_state.config, config ? config->text : "", begun);

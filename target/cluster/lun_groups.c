@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "target/cluster/admin.h"
+#include "target/cluster/lun_hosts.h"
 #include "target/config/config_groups.h"
 #include "target/config/config_read.h"
 
@@ -37,6 +38,7 @@ void lun_groups_set(const struct config *cfg, struct share **shares,
 		s->member.next = NULL;
 		s->member.seat = &s->seat;
 		s->member.names = s->names;
+		s->member.hosts = &s->hosts;
 	}
 	for (unsigned i = 0; i < n; i++)
 		if (first[i] != i)
@@ -50,6 +52,7 @@ void lun_groups_set(const struct config *cfg, struct share **shares,
 			s->member.split_since = 0;
 	pthread_mutex_unlock(&cluster_state.lock);
 	free(first);
+	lun_hosts_renew(cfg);
 }
 
 struct share *lun_group_next(const struct share *s)
@@ -59,20 +62,25 @@ struct share *lun_group_next(const struct share *s)
 	return s->member.next ? share_of(s->member.next) : s->group;
 }
 
+bool lun_moves_with(const struct share *s, const struct share *named)
+{
+	return s == named || (named && s->group && s->group == named->group);
+}
+
 struct ranking lun_ranking(const struct share *s)
 {
 	/* Gateways that rank each other differently would wait for each other in a failover. */
 	if (!s->group ||
 	    (cluster_state.old_peer && s->seat.gateway[0] && s->seat.id != cluster_state.self.id))
-		return (struct ranking){ s->names, NULL };
-	return (struct ranking){ s->group->names, s->group->preferred };
+		return (struct ranking){ .hosts = &s->hosts, .names = s->names };
+	return (struct ranking){ s->group->preferred, &s->group->hosts, s->group->names };
 }
 
 const char *lun_heir(const struct share *s)
 {
 	const struct ranking by = lun_ranking(s);
 
-	return rules_heir(&cluster_state.rules, &s->seat, by.names, by.first);
+	return rules_heir(&cluster_state.rules, &s->seat, &by);
 }
 
 /* ---- status ---------------------------------------------------------------------------------- */

@@ -22,13 +22,10 @@ static inline struct share *share_of(const struct group_member *m)
 
 /* The others need the lock. The member of its group after s, in a circle; s if it has no group. */
 struct share *lun_group_next(const struct share *s);
-/* The arguments `names` and `first` of failover_rules.h for a LUN. */
-struct ranking {
-	const uint8_t *names;
-	const char *first;
-};
+/* Whether s is `named`, which may be NULL, or in its group. */
+bool lun_moves_with(const struct share *s, const struct share *named);
 struct ranking lun_ranking(const struct share *s);
-/* rules_heir() with these. */
+/* rules_heir() with that ranking. */
 const char *lun_heir(const struct share *s);
 
 #endif

@@ -22,7 +22,7 @@ void seat_judge(struct share *s)
 	const struct ranking by = lun_ranking(s);
 	bool valid;
 
-	s->is = rules_judge(&cluster_state.rules, &s->seat, by.names, by.first, &s->free_since);
+	s->is = rules_judge(&cluster_state.rules, &s->seat, &by, &s->free_since);
 	valid = (s->is == SEAT_MINE || s->is == SEAT_GIVE) && s->seat.epoch != s->let_go;
 	__atomic_store_n(&s->valid, valid ? s->seat.epoch : 0, __ATOMIC_RELEASE);
 }
@@ -77,16 +77,15 @@ static uint64_t next_epoch(void)
 /* Returns false if the seat stays as it is. With the lock. */
 static bool seat_next(const struct share *s, struct seat *next)
 {
-	const struct ranking by = lun_ranking(s);
 	uint8_t uuid[16];
 	struct seat_here here = {
 		.is = s->is,
-		.names = by.names,
-		.first = by.first,
+		.by = lun_ranking(s),
 		.lun = s->lun,
 		.uuid = s->has_uuid ? s->uuid : NULL,
 		.wanted = seat_wanted(s),
 		.stops = cluster_state.stop,
+		.forced = cluster_state.forced || cluster_state.leaving,
 		.in_use = s->entered,
 		.open = s->open,
 		.failed = s->failed,
@@ -274,6 +273,8 @@ int seats_run(void)
 	err = config_rules_behind(&cluster_state.config) ? 0 : seats_put(true, &told);
 	err = err ? err : fingerprint_put();
 	err = err ? err : seats_put(false, &told);
+	if (cluster_state.forced && !seats_count())
+		cluster_state.forced = false;
 	if (err == -EAGAIN) {
 		cluster_state.hurry = true;
 		err = 0;

@@ -94,11 +94,32 @@ void portals_of(const struct gateway *g, const char *target,
 			fn(arg, word);
 }
 
+/* Without those that a gateway of another name has replaced: it has one of their groups. */
+static unsigned stopped_gateways(struct gateway out[GATEWAYS_MAX])
+{
+	unsigned n = 0;
+
+	pthread_mutex_lock(&cluster_state.lock);
+	for (unsigned i = 0; i < cluster_state.nstopped; i++) {
+		const struct gateway *g = &cluster_state.stopped[i];
+		bool replaced = false;
+
+		for (unsigned k = 0; k < g->ngroups; k++)
+			for (unsigned j = 0; j < cluster_state.ngroups; j++)
+				replaced |= g->groups[k] == cluster_state.groups[j];
+		if (!replaced)
+			out[n++] = *g;
+	}
+	pthread_mutex_unlock(&cluster_state.lock);
+	return n;
+}
+
 void portals_of_others(const char *target, void (*fn)(void *arg, const char *address), void *arg)
 {
-	struct gateway others[GATEWAYS_MAX];
-	const unsigned n = other_gateways(others, false);
+	struct gateway others[2 * GATEWAYS_MAX];
+	unsigned n = other_gateways(others, false);
 
+	n += stopped_gateways(others + n);
 	for (unsigned i = 0; i < n; i++)
 		portals_of(&others[i], target, fn, arg);
 }

@@ -59,6 +59,20 @@ struct reading {
 	char config[CONFIG_LINE_MAX];
 };
 
+/* line: "1 ID TARGETS ADDRESS..." (portals.h) */
+static json_t *addresses_of(const char *line)
+{
+	char copy[TABLE_TEXT_MAX], *rest = copy;
+	json_t *list = json_array();
+	const char *word;
+
+	(void)snprintf(copy, sizeof(copy), "%s", strncmp(line, "1 ", 2) ? "" : line);
+	for (unsigned i = 0; (word = strsep(&rest, " ")); i++)
+		if (i >= 3)
+			json_array_append_new(list, json_text(word));
+	return list;
+}
+
 static void take_row(void *reading, const char *key, const char *text)
 {
 	struct reading *r = reading;
@@ -69,7 +83,11 @@ static void take_row(void *reading, const char *key, const char *text)
 		(void)snprintf(r->config, sizeof(r->config), "%s", text);
 		return;
 	}
-	r->out->in_use = true;
+	if (!strncmp(key, TABLE_PORTALS, strlen(TABLE_PORTALS)))
+		json_object_set_new(r->out->portals, key + strlen(TABLE_PORTALS),
+				    addresses_of(text));
+	else if (strncmp(key, TABLE_STOPPED, strlen(TABLE_STOPPED)) != 0)
+		r->out->in_use = true;
 	if (strncmp(key, TABLE_GATEWAY, strlen(TABLE_GATEWAY)) != 0 ||
 	    !gateway_parse(key + strlen(TABLE_GATEWAY), text, &g))
 		return;
@@ -84,7 +102,7 @@ int cluster_setup_read(struct cluster_setup *out, char *why, size_t size)
 	struct reading r = { .out = out };
 	int err;
 
-	*out = (struct cluster_setup){ .gateways = json_object() };
+	*out = (struct cluster_setup){ .gateways = json_object(), .portals = json_object() };
 	err = client_read(take_row, &r);
 	if (err)
 		return explain(err == -ENOENT ? 0 : err, "read the gateways' table", why, size);

@@ -15,6 +15,7 @@
 struct cluster_setup {
 	json_t *document; /* NULL: the cluster has none */
 	json_t *gateways; /* {NAME: [GROUP, ...]}: those that run, or have died */
+	json_t *portals;  /* {NAME: [TargetAddress, ...]}: also of stopped gateways */
 	bool in_use;	  /* it has a gateway or a LUN */
 };
 

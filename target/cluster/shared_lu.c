@@ -27,6 +27,18 @@ static void config_keep(struct share *s, const struct config_lun *l)
 	s->config = l ? config_section_copy(config_lun_schema(), l) : NULL;
 }
 
+/* A new LUN gets an owner before its hosts are counted. Those of its target are a good guess. */
+static void hosts_estimate(struct share *s)
+{
+	const size_t len = strcspn(s->lun, "/") + 1;
+	const struct share *other = cluster_state.shares;
+
+	while (other && (!other->refs || strncmp(other->lun, s->lun, len) != 0))
+		other = other->next;
+	if (other)
+		s->hosts = other->hosts;
+}
+
 struct share *share_find(const uint8_t names[16], const char *lun)
 {
 	struct share *s;
@@ -40,6 +52,7 @@ struct share *share_find(const uint8_t names[16], const char *lun)
 	memcpy(s->names, names, 16);
 	snprintf(s->lun, sizeof(s->lun), "%s", lun);
 	s->is = SEAT_FREE;
+	hosts_estimate(s);
 	s->next = cluster_state.shares;
 	cluster_state.shares = s;
 	if (cluster_state.on)

@@ -132,6 +132,7 @@ int client_watch(void)
 	r = c->rados_watch3(k->pool, client.box, &client.watch, arrived, lost, WATCH_S, NULL);
 	connection_put(k);
 	client.watching = r >= 0;
+	__atomic_add_fetch(&client.watches, client.watching, __ATOMIC_RELEASE);
 	return r < 0 ? r : 0;
 }
 
@@ -150,7 +151,7 @@ bool client_monitors(void)
 
 /* ---- the table ------------------------------------------------------------------------------- */
 
-static rados_write_op_t if_still(const char *key, const char *was)
+rados_write_op_t client_if_still(const char *key, const char *was)
 {
 	const struct ceph *c = client.ceph;
 	rados_write_op_t op = c->rados_create_write_op();
@@ -163,7 +164,7 @@ static rados_write_op_t if_still(const char *key, const char *was)
 
 rados_write_op_t client_swap_begin(const char *key, const char *was, const char *now)
 {
-	rados_write_op_t op = if_still(key, was);
+	rados_write_op_t op = client_if_still(key, was);
 	const size_t len = strlen(now);
 
 	client.ceph->rados_write_op_omap_set(op, &key, &now, &len, 1);
@@ -182,7 +183,7 @@ int client_swap(const char *key, const char *was, const char *now, const struct 
 
 int client_remove_if(const char *key, const char *was, const char *const *keys, size_t n)
 {
-	rados_write_op_t op = if_still(key, was);
+	rados_write_op_t op = client_if_still(key, was);
 
 	client.ceph->rados_write_op_omap_rm_keys(op, keys, n);
 	return client_operate(op, client.name);

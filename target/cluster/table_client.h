@@ -19,6 +19,7 @@ struct client {
 	uint64_t watch;
 	bool watching;	    /* `watch` is valid */
 	bool broken;	    /* atomic: nothing arrives there any more */
+	uint64_t watches;   /* atomic: how often the box was watched */
 	uint64_t latest;    /* atomic: client_latest_epoch() */
 	void (*look)(void); /* somebody has changed the table, and wants it to be read */
 };
@@ -62,6 +63,8 @@ struct row {
 int client_swap(const char *key, const char *was, const char *now, const struct row *also);
 /* The same as an operation, to which more can be added before client_operate(). */
 rados_write_op_t client_swap_begin(const char *key, const char *was, const char *now);
+/* An operation with only the condition. */
+rados_write_op_t client_if_still(const char *key, const char *was);
 /* Removes a key from the table if its text is still `was`. The same results. */
 int client_remove(const char *key, const char *was);
 /* Removes n keys at once, on the same condition. */

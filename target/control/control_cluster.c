@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "target/cluster/admin.h"
+#include "target/cluster/hosts.h"
 #include "target/control/control_job.h"
 #include "target/log/log.h"
 #include "target/manage/open.h"
@@ -18,6 +19,9 @@ enum {
 	WAIT_MS = 45000, /* the limit of any wait, stalls included; below JOB_MS */
 	LOOK_US = 50000,
 	TOLD_US = 2 * BEAT_MS * 1000, /* until all gateways have read the table again */
+	REPORT_BEATS = 6,	      /* until a login at another gateway is known here */
+	HOSTS_SHOWN = 5,
+	CUT_OFF_TEXT_MAX = HOSTS_SHOWN * (SEAT_LUN_MAX + GATEWAY_NAME_MAX + 128),
 };
 
 static json_t *alone(void)
@@ -56,13 +60,73 @@ static json_t *failed(int err, const char *why)
 			     why);
 }
 
+static bool takes_luns(const struct rules *r, const char *gateway)
+{
+	return rules_live(r, gateway, 0) && !rules_peer(r, gateway)->g.away;
+}
+
+/* Names the hosts of cluster_hosts_cut_off(), and returns how many there are. */
+static unsigned cut_off_text(const char *lun, const char *gateway, char text[CUT_OFF_TEXT_MAX])
+{
+	json_t *hosts = cluster_hosts_cut_off(lun, gateway), *h;
+	struct cluster_status s;
+	size_t i, len = 0;
+	unsigned n = 0;
+
+	cluster_status(&s);
+	json_array_foreach(hosts, i, h) {
+		const json_t *luns = json_object_get(h, "luns");
+		const char *first = json_string_value(json_array_get(luns, 0));
+		char more[32] = "";
+
+		/* An impossible move has an error of its own, which --force does not override. */
+		if (!first || !takes_luns(&s.rules, json_get_text(h, "gateway")) ||
+		    n++ >= HOSTS_SHOWN)
+			continue;
+		if (json_array_size(luns) > 1)
+			snprintf(more, sizeof(more), " and %zu more", json_array_size(luns) - 1);
+		len += (size_t)snprintf(
+			text + len, CUT_OFF_TEXT_MAX - len,
+			"%shost %.*s has no session at gateway %s and would lose LUN %s%s",
+			len ? "; " : "", ISCSI_NAME_MAX, json_get_text(h, "host"),
+			json_get_text(h, "gateway"), strrchr(first, '/') + 1, more);
+	}
+	if (n > HOSTS_SHOWN)
+		snprintf(text + len, CUT_OFF_TEXT_MAX - len, "; likewise %u more", n - HOSTS_SHOWN);
+	json_decref(hosts);
+	return n;
+}
+
+/* Waits for the report of a login that has just happened, so rq->lu may be gone afterwards. */
+static json_t *cuts_off(const struct control_request *rq, const char *lun, const char *gateway)
+{
+	char text[CUT_OFF_TEXT_MAX];
+	unsigned n = cut_off_text(lun, gateway, text);
+
+	visit_end(rq->visit);
+	for (unsigned i = 0; n && !rq->force && i < REPORT_BEATS; i++) {
+		usleep(BEAT_MS * 1000);
+		control_job_alive();
+		n = cut_off_text(lun, gateway, text);
+	}
+	visit_begin(rq->visit);
+	if (n && rq->force)
+		log_warn("event=host_cut_off msg=%s", LOG_Q(text));
+	if (!n || rq->force)
+		return NULL;
+	return control_error("refused",
+			     "run the script of 'holdfast host script HOST' on each such host, or "
+			     "repair its network; --force cuts it off",
+			     "%s", text);
+}
+
 /* The arguments of takeover_refuses(). NULL: the LUNs may move. */
 static json_t *unfit(const struct control_request *rq, const char *lun, const char *gateway)
 {
 	char why[SEAT_LUN_MAX + 512];
 
 	if (rq->force || !takeover_refuses(lun, gateway, why, sizeof(why)))
-		return NULL;
+		return cuts_off(rq, lun, gateway);
 	return control_error("refused",
 			     "correct that, and repeat the check with 'holdfast reload' there; "
 			     "--force tries all the same",
@@ -204,7 +268,7 @@ json_t *control_cluster_maintenance(struct control_request *rq)
 	error = away ? unfit(rq, NULL, NULL) : NULL;
 	if (error)
 		return error;
-	err = cluster_away(away, why, sizeof(why));
+	err = cluster_away(away, rq->force, why, sizeof(why));
 	if (err)
 		return failed(err, why);
 	usleep(TOLD_US);

@@ -3,10 +3,12 @@
  * The gateways of a cluster as JSON. holdfast-control(7) promises these member names: add new ones,
  * but do not rename or remove any.
  */
+#include <ctype.h>
 #include <string.h>
 
 #include "target/base/deadline.h"
 #include "target/cluster/admin.h"
+#include "target/cluster/hosts.h"
 #include "target/cluster/shared_config.h"
 #include "target/config/config_shared.h"
 #include "target/control/query.h"
@@ -26,7 +28,7 @@ struct listing {
 	json_t *single;	  /* names of those that no other gateway could take over */
 	const struct cluster_status *s;
 	struct takeovers checks;
-	unsigned n[GATEWAYS_MAX]; /* LUNs of each gateway */
+	unsigned n[2 * GATEWAYS_MAX]; /* LUNs of each gateway */
 };
 
 static json_t *name_json(const char *name)
@@ -93,13 +95,26 @@ static void seat_list(void *arg, const struct seat *s, const struct seat_age *ag
 
 /* ---- gateways -------------------------------------------------------------------------------- */
 
-enum { ALIVE, MAINTENANCE, DEAD, UNKNOWN, STATES };
-static const char *const states[STATES] = { "alive", "maintenance", "dead", "unknown" };
+enum { ALIVE, MAINTENANCE, DEAD, UNKNOWN, STOPPED, STATES };
+static const char *const states[STATES] = { "alive", "maintenance", "dead", "unknown", "stopped" };
+
+static unsigned members_count(const struct cluster_status *s)
+{
+	return s->rules.n + s->nstopped;
+}
+
+static const struct gateway *member_at(const struct cluster_status *s, unsigned i)
+{
+	return i < s->rules.n ? &s->rules.peers[i].g : &s->stopped[i - s->rules.n];
+}
 
 static unsigned state_at(const struct cluster_status *s, unsigned i)
 {
-	const struct peer *p = &s->rules.peers[i];
+	const struct peer *p;
 
+	if (i >= s->rules.n)
+		return is_old(s) ? UNKNOWN : STOPPED;
+	p = &s->rules.peers[i];
 	return is_old(s)				    ? UNKNOWN
 	       : !rules_live(&s->rules, p->g.name, p->g.id) ? DEAD
 	       : p->g.away				    ? MAINTENANCE
@@ -134,31 +149,51 @@ static json_t *check_json(const struct takeover *t)
 	return o;
 }
 
+/* The number of initiators that have a session at a gateway; null if that is unknown. */
+static json_t *hosts_json(const struct cluster_member *members, unsigned n, uint64_t id)
+{
+	json_t *sessions = NULL, *all = json_object(), *hosts, *count;
+	const char *target;
+
+	for (unsigned i = 0; i < n; i++)
+		if (members[i].g.id == id)
+			sessions = members[i].sessions;
+	json_object_foreach(sessions, target, hosts)
+		json_object_update(all, hosts);
+	count = sessions ? json_integer((json_int_t)json_object_size(all)) : json_null();
+	json_decref(all);
+	return count;
+}
+
 static json_t *gateways_json(const struct listing *l)
 {
+	struct cluster_member members[MEMBERS_MAX];
+	const unsigned n = cluster_members(members);
 	json_t *list = json_array();
 
-	for (unsigned i = 0; i < l->s->rules.n; i++) {
-		const struct peer *p = &l->s->rules.peers[i];
+	for (unsigned i = 0; i < members_count(l->s); i++) {
+		const struct gateway *g = member_at(l->s, i);
 		json_t *o = json_object(), *groups = json_array(), *portals = json_array();
 		uint64_t generation;
 
-		for (unsigned k = 0; k < p->g.ngroups; k++)
-			json_array_append_new(groups, json_integer(p->g.groups[k]));
-		json_put_string(o, "name", p->g.name);
+		for (unsigned k = 0; k < g->ngroups; k++)
+			json_array_append_new(groups, json_integer(g->groups[k]));
+		json_put_string(o, "name", g->name);
 		json_put_string(o, "state", states[state_at(l->s, i)]);
 		put_since(o, l->s, i);
 		json_put_int(o, "luns", l->n[i]);
+		json_object_set_new(o, "hosts", hosts_json(members, n, g->id));
 		json_object_set_new(o, "groups", groups);
-		json_object_set_new(o, "host", json_text(p->g.host));
-		portals_of(&p->g, NULL, portal_list, portals);
+		json_object_set_new(o, "host", json_text(g->host));
+		portals_of(g, NULL, portal_list, portals);
 		json_object_set_new(o, "portals", portals);
 		json_object_set_new(o, "takeover_check",
-				    check_json(takeovers_find(&l->checks, p->g.name)));
-		shared_config_of(&p->g, &generation);
+				    check_json(takeovers_find(&l->checks, g->name)));
+		shared_config_of(g, &generation);
 		json_put_int(o, "generation", generation);
 		json_array_append_new(list, o);
 	}
+	cluster_members_free(members, n);
 	return list;
 }
 
@@ -167,7 +202,7 @@ static json_t *counts_json(const struct cluster_status *s)
 	unsigned n[STATES] = { 0 };
 	json_t *o = json_object();
 
-	for (unsigned i = 0; i < s->rules.n; i++)
+	for (unsigned i = 0; i < members_count(s); i++)
 		n[state_at(s, i)]++;
 	for (unsigned i = 0; i < STATES; i++)
 		json_put_int(o, states[i], n[i]);
@@ -176,19 +211,37 @@ static json_t *counts_json(const struct cluster_status *s)
 
 /* ---- what is wrong --------------------------------------------------------------------------- */
 
-static void warn(json_t *list, const char *severity, const char *text, const char *advice)
+/* subject: a gateway, or "" for the cluster. */
+static void warn(json_t *list, const char *kind, const char *subject, const char *severity,
+		 const char *text, const char *advice)
 {
 	json_t *o = json_object();
 
+	json_put_string(o, "kind", kind);
+	json_object_set_new(o, "subject",
+			    json_text(*subject ? subject : daemon_cfg()->cluster.name));
 	json_put_string(o, "severity", severity);
 	json_object_set_new(o, "text", json_text(text));
 	json_put_string(o, "advice", advice);
+	json_put_string(o, "repair", NULL);
 	json_array_append_new(list, o);
 }
 
+/* Gives the last warning a command that repairs it on a gateway's server. */
+static void repair_at(json_t *list, const char *host, const char *command)
+{
+	bool plain = isalnum((unsigned char)host[0]);
+
+	for (const char *p = host; *p; p++)
+		plain &= isalnum((unsigned char)*p) || *p == '.' || *p == '-';
+	if (plain)
+		json_object_set_new(json_last(list), "repair",
+				    json_sprintf("ssh %s %s", host, command));
+}
+
 /* begin: the text, which ends with the names of the LUNs. */
-static void warn_of_luns(json_t *list, const char *severity, const char *begin, json_t *names,
-			 const char *advice)
+static void warn_of_luns(json_t *list, const char *kind, const char *severity, const char *begin,
+			 json_t *names, const char *advice)
 {
 	const size_t n = json_array_size(names);
 	char text[(NAMES_SHOWN + 2) * (LU_NAME_MAX + 16)];
@@ -204,7 +257,8 @@ static void warn_of_luns(json_t *list, const char *severity, const char *begin, 
 						json_string_value(name));
 	if (n > NAMES_SHOWN)
 		snprintf(text + len, sizeof(text) - len, " and %zu more", n - NAMES_SHOWN);
-	warn(list, severity, text, advice);
+	warn(list, kind, "", severity, text, advice);
+	json_put_int(json_last(list), "degree", n);
 }
 
 static void warn_of_numbers(json_t *list)
@@ -216,7 +270,7 @@ static void warn_of_numbers(json_t *list)
 		return;
 	snprintf(text, sizeof(text), "the gateways give %u disk%s different LUN numbers, %s %s", n,
 		 n == 1 ? "" : "s", n == 1 ? "namely" : "such as", why);
-	warn(list, "warning", text,
+	warn(list, "lun_numbers_differ", "", "warning", text,
 	     "use the same numbers on all gateways: a host that addresses the disk by its number "
 	     "finds no disk or another one over some of its paths");
 }
@@ -230,7 +284,7 @@ static void warn_of_copy_offload(json_t *list)
 		return;
 	snprintf(text, sizeof(text), "the gateways differ in copy_offload of %u LUN%s, %s %s", n,
 		 n == 1 ? "" : "s", n == 1 ? "namely" : "such as", why);
-	warn(list, "warning", text,
+	warn(list, "copy_offload_differs", "", "warning", text,
 	     "use the same value on all gateways: a host may read it over any path");
 }
 
@@ -244,7 +298,7 @@ static void warn_of_groups(json_t *list)
 	snprintf(text, sizeof(text),
 		 "%u group%s of LUNs %s split, and get%s no snapshots or backups: %s", n,
 		 n == 1 ? "" : "s", n == 1 ? "is" : "are", n == 1 ? "s" : "", why);
-	warn(list, "warning", text,
+	warn(list, "lun_group_split", "", "warning", text,
 	     "the gateways reunite a group when one of them can serve all its LUNs; their logs say "
 	     "why a LUN moved alone, and 'holdfast cluster move' tries at once");
 }
@@ -256,20 +310,21 @@ static void warn_of_difference(void *list, const char *gateway, enum difference 
 		"make the same change on each gateway, or give them one shared configuration with "
 		"'holdfast cluster convert'; 'holdfast status' there names what only it has";
 	static const struct {
-		const char *severity, *text, *advice;
+		const char *name, *severity, *text, *advice;
 	} kinds[] = {
-		[DIFFERENCE_ACCESS] = { "critical",
+		[DIFFERENCE_ACCESS] = { "acl_differs", "critical",
 					"has another ACL, so a host that one gateway denies may "
 					"get "
 					"in through the other",
 					same },
-		[DIFFERENCE_SETTINGS] = { "warning", "has another configuration", same },
-		[DIFFERENCE_IDENTITY] = { "critical",
+		[DIFFERENCE_SETTINGS] = { "config_differs", "warning", "has another configuration",
+					  same },
+		[DIFFERENCE_IDENTITY] = { "local_lun_identity", "critical",
 					  "has a local LUN that hosts take for one of this gateway",
 					  "remove one of the two or change that key: hosts that "
 					  "use "
 					  "both corrupt them" },
-		[DIFFERENCE_NUMBER] = { "warning",
+		[DIFFERENCE_NUMBER] = { "local_lun_number", "warning",
 					"has a local LUN at the address of one of this gateway",
 					"give local LUNs a target that only their gateway has, or "
 					"use an image in Ceph: hosts see two disks behind one "
@@ -278,7 +333,7 @@ static void warn_of_difference(void *list, const char *gateway, enum difference 
 	char text[1280];
 
 	snprintf(text, sizeof(text), "gateway %s %s: %s", gateway, kinds[kind].text, what);
-	warn(list, kinds[kind].severity, text, kinds[kind].advice);
+	warn(list, kinds[kind].name, gateway, kinds[kind].severity, text, kinds[kind].advice);
 }
 
 static void warn_of_check(json_t *list, const struct takeover *t, bool is_own)
@@ -295,7 +350,7 @@ static void warn_of_check(json_t *list, const struct takeover *t, bool is_own)
 	else
 		snprintf(text, sizeof(text), "%s could not take over%s %s", who,
 			 t->failing ? " LUN" : ":", t->reason);
-	warn(list, is_own ? "critical" : "warning", text,
+	warn(list, "takeover_check", t->gateway, is_own ? "critical" : "warning", text,
 	     "correct that before you stop another gateway; the log of that gateway names each "
 	     "LUN, and 'holdfast reload' there repeats the check");
 }
@@ -308,13 +363,16 @@ static void warn_of_shared_config(json_t *list, const struct cluster_status *s)
 
 	shared_config_state(&config);
 	if (config.behind && !config.failed && config.behind_ms > STEADY_MS && !is_old(s))
-		warn(list, "critical",
+		warn(list, "shared_config_behind", s->rules.me, "critical",
 		     "this gateway has not applied the last change of " CONFIG_SHARED_NAME,
 		     "it refuses logins until then; the log says what it waits for");
-	if (config.applied && config.read && !config.table)
-		warn(list, "critical",
+	if (config.applied && config.read && !config.table) {
+		warn(list, "shared_config_lost", "", "critical",
 		     "Ceph has lost " CONFIG_SHARED_NAME ", so a restart would serve nothing",
 		     "restore it with 'holdfast cluster export | holdfast cluster import -'");
+		json_put_string(json_last(list), "repair",
+				"holdfast cluster export | holdfast cluster import -");
+	}
 	for (unsigned i = 0; config.applied && i < s->rules.n; i++) {
 		const struct peer *p = &s->rules.peers[i];
 
@@ -325,8 +383,26 @@ static void warn_of_shared_config(json_t *list, const struct cluster_status *s)
 		snprintf(text, sizeof(text),
 			 "gateway %s ignores " CONFIG_SHARED_NAME ", and may admit other hosts",
 			 p->g.name);
-		warn(list, "critical", text, "it runs an older version: upgrade or stop it");
+		warn(list, "shared_config_ignored", p->g.name, "critical", text,
+		     "it runs an older version: upgrade or stop it");
 	}
+}
+
+static void warn_of_member(json_t *list, const struct cluster_status *s, unsigned i)
+{
+	const struct gateway *g = member_at(s, i);
+	const unsigned state = state_at(s, i);
+	char text[256], advice[256];
+
+	if (state != DEAD && state != STOPPED)
+		return;
+	snprintf(text, sizeof(text), "gateway %s on host %s is %s", g->name, g->host,
+		 states[state]);
+	snprintf(advice, sizeof(advice),
+		 "start it; if it is gone for good: 'holdfast cluster forget %s'", g->name);
+	warn(list, state == DEAD ? "gateway_dead" : "gateway_stopped", g->name, "warning", text,
+	     advice);
+	repair_at(list, g->host, "systemctl start holdfast");
 }
 
 static const char ceph[] = "check 'ceph -s'";
@@ -342,23 +418,27 @@ static json_t *warnings_json(const struct listing *l)
 	char text[sizeof(s->unlike) + 128];
 
 	if (s->cut_off) {
-		warn(list, "critical", cut_off, ceph);
+		warn(list, "gateway_cut_off", s->rules.me, "critical", cut_off, ceph);
 	} else if (s->trouble[0]) {
 		snprintf(text, sizeof(text), "this gateway takes no part in its cluster: %s",
 			 s->trouble);
-		warn(list, "critical", text, NULL);
+		warn(list, "gateway_alone", s->rules.me, "critical", text,
+		     "it joins by itself when that is corrected");
 	} else if (is_old(s)) {
-		warn(list, "critical", "Ceph does not answer this gateway, and hosts wait", ceph);
+		warn(list, "ceph_stalled", s->rules.me, "critical",
+		     "Ceph does not answer this gateway, and hosts wait", ceph);
 	} else if (!s->fresh && !cluster_admits_logins()) {
-		warn(list, "warning", "this gateway refuses logins until it has joined its cluster",
+		warn(list, "gateway_joining", s->rules.me, "warning",
+		     "this gateway refuses logins until it has joined its cluster",
 		     "after a crash that takes a few seconds");
 	}
 	/* Two gateways that take it at the same time do not see each other soon enough. */
 	for (unsigned i = 0; me && !s->trouble[0] && i < me->g.ngroups; i++)
 		if (rules_group_taken(&s->rules, me->g.groups[i], text, sizeof(text)))
-			warn(list, "critical", text, NULL);
+			warn(list, "portal_group_taken", s->rules.me, "critical", text,
+			     "use 'holdfast portal set PORTAL group=NUMBER'");
 	if (is_old(s) && s->new_client_waits)
-		warn(list, "critical",
+		warn(list, "ceph_client_hangs", s->rules.me, "critical",
 		     "Ceph accepts a new client of this gateway, but the one in use hangs",
 		     "if that lasts while 'ceph -s' shows no problem, restart Holdfast here");
 	warn_of_shared_config(list, s);
@@ -369,7 +449,7 @@ static json_t *warnings_json(const struct listing *l)
 		snprintf(text, sizeof(text), "this gateway cannot serve %u LUN%s, %s %s",
 			 s->nunlike, s->nunlike == 1 ? "" : "s",
 			 s->nunlike == 1 ? "namely" : "such as", s->unlike);
-		warn(list, "critical", text,
+		warn(list, "lun_keys_differ", s->rules.me, "critical", text,
 		     "correct its configuration before you stop another gateway; if the change is "
 		     "intended, take the LUN offline on all gateways and use 'holdfast cluster "
 		     "redefine LUN'");
@@ -379,31 +459,26 @@ static json_t *warnings_json(const struct listing *l)
 			 "this gateway does not reach all of Ceph, and others do: they got %u of "
 			 "its LUNs",
 			 gone);
-		warn(list, "warning", text,
+		warn(list, "ceph_partly_reached", s->rules.me, "warning", text,
 		     "look at the network between this server and each of Ceph's hosts: cables, "
 		     "switches, MTU");
 	}
-	warn_of_luns(list, "critical", "nobody serves", l->unserved,
+	warn_of_luns(list, "luns_unowned", "critical", "nobody serves", l->unserved,
 		     "start the gateway that had it, or add the LUN to the configuration of "
 		     "another one; if it is gone for good: 'holdfast cluster forget LUN'");
-	warn_of_luns(list, "critical", "the gateway that has it cannot serve", l->stuck,
+	warn_of_luns(list, "luns_unopened", "critical", "the gateway that has it cannot serve",
+		     l->stuck,
 		     "'holdfast status' on that gateway says why; 'holdfast cluster move' gives it "
 		     "to another one");
-	warn_of_luns(list, "warning", "no other gateway could take over", l->single,
+	warn_of_luns(list, "luns_without_standby", "warning", "no other gateway could take over",
+		     l->single,
 		     "add the LUN to the configurations of the others, with the same values");
 	differences_report(warn_of_difference, list);
 	warn_of_groups(list);
 	warn_of_numbers(list);
 	warn_of_copy_offload(list);
-	for (unsigned i = 0; i < s->rules.n; i++) {
-		const struct gateway *g = &s->rules.peers[i].g;
-
-		if (state_at(s, i) != DEAD)
-			continue;
-		snprintf(text, sizeof(text), "gateway %s on host %s is dead", g->name, g->host);
-		warn(list, "warning", text,
-		     "start it; if it is gone for good: 'holdfast cluster forget GATEWAY'");
-	}
+	for (unsigned i = 0; i < members_count(s); i++)
+		warn_of_member(list, s, i);
 	return list;
 }
 
@@ -458,7 +533,7 @@ json_t *query_cluster_brief_json(void)
 		return json_null();
 	o = brief(&l, &s, NULL);
 	states_n = counts_json(&s);
-	json_put_int(o, "gateways", s.rules.n);
+	json_put_int(o, "gateways", members_count(&s));
 	json_put_int(
 		o, "alive",
 		(uint64_t)(json_integer_value(json_object_get(states_n, states[ALIVE])) +

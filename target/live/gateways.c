@@ -4,7 +4,9 @@
 #include <stdbool.h>
 #include <unistd.h>
 
+#include "target/base/json.h"
 #include "target/cluster/cluster.h"
+#include "target/cluster/hosts.h"
 #include "target/cluster/remote.h"
 #include "target/live/deletion.h"
 #include "target/live/follow.h"
@@ -182,6 +184,20 @@ void gateways_drain(unsigned ms)
 	}
 }
 
+/* A signal cannot be refused. */
+static void log_cut_off_hosts(void)
+{
+	json_t *hosts = cluster_hosts_cut_off(NULL, NULL), *h;
+	size_t i;
+
+	json_array_foreach(hosts, i, h)
+		log_warn("event=host_cut_off ini=%s luns=%zu msg=\"this gateway stops, and the "
+			 "host has no session at a gateway that takes these LUNs\"",
+			 json_get_text(h, "initiator"),
+			 json_array_size(json_object_get(h, "luns")));
+	json_decref(hosts);
+}
+
 void gateways_leave(void)
 {
 	/* Who has taken a seat opens the LUN. Hosts that ask here are sent there meanwhile. */
@@ -190,6 +206,7 @@ void gateways_leave(void)
 	bool had = false;
 	unsigned left;
 
+	log_cut_off_hosts();
 	while ((left = cluster_leave()) && reactor_now_ms() < until) {
 		usleep(LOOK_US);
 		had = true;

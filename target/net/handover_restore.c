@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "target/cluster/hosts.h"
 #include "target/config/config_lookup.h"
 #include "target/log/log.h"
 #include "target/loop/inherit.h"
@@ -171,6 +172,7 @@ static bool luns_restore(struct session *s, const struct saved_session *v, uint3
 	struct saved_lun l;
 	bool ok = true;
 
+	cluster_session(v->target, v->nexus.initiator, v->nexus.tpgt, true);
 	host_luns_resume(s->host, v->host);
 	path_resumes(v->target, v->nexus.initiator, v->paths);
 	ua_resume(s->map, &v->nexus, s->tsih);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "target/base/deadline.h"
+#include "target/cluster/hosts.h"
 #include "target/copy/copy.h"
 #include "target/net/conn.h"
 #include "target/log/log.h"
@@ -95,6 +96,7 @@ struct session *session_new(struct conn *c, const struct login *l, const struct 
 	s->expcmdsn = l->cmdsn;
 	s->maxcmdsn = s->expcmdsn + s->window - 1;
 	if (node) {
+		cluster_session(node->name, n->initiator, n->tpgt, true);
 		record_luns(s, true);
 		s->missed = ua_login(map, n, s->tsih);
 		path_begins(node->name, n->initiator);
@@ -146,6 +148,7 @@ void session_free(struct session *s, const char *why)
 		witness_logout(s->map, &s->nexus->nexus, s->logged_out, stopping);
 	}
 	if (s->node) {
+		cluster_session(target, s->nexus->nexus.initiator, s->nexus->nexus.tpgt, false);
 		record_luns(s, false);
 		/* A host that logs out because the daemon asks for it keeps its devices. */
 		host_luns_logout(s->host, s->logged_out && !stopping);

@@ -6,7 +6,7 @@ import pathlib
 import socket
 
 from cluster_fixture import SECTIONS, ClusterTest
-from command import IQN, PROGRAMS, main, soon
+from command import IQN, PROGRAMS, TARGET, main, soon
 
 STORED = json.loads(pathlib.Path(__file__).with_name("gateway-formats-1.json").read_text())
 
@@ -22,6 +22,25 @@ class Formats(ClusterTest):
         for name in "gen", "grp", "loc":
             name = f"holdfast.hv@{name}.gw1"
             self.assertRegex((self.ceph / name).read_text(), f"^1 [0-9a-f]{{16}} {STORED[name]}$")
+
+    def test_own_report_and_stop(self):
+        gateway = self.add_gateway(SECTIONS)
+        gateway.login(self.hosts(), "a")
+        own = (self.ceph / "holdfast.hv@gw.gw1").read_text().split()[1]
+        soon(lambda: f'{{"version":1,"sessions":{{"{TARGET}":{{"{IQN}:a":[1]}}}}' in (self.ceph / f"holdfast.hv.gw1.{own}").read_text())
+        soon((self.ceph / "holdfast.hv@ses.gw1").exists)
+        self.assertRegex((self.ceph / "holdfast.hv@ses.gw1").read_text(), f"^1 {own} [0-9a-f]{{16}}$")
+        gateway.stop()
+        self.assertRegex((self.ceph / "holdfast.hv@off.gw1").read_text(), rf"^1 {own} \d+ here 1 \S+$")
+
+    def test_stored_members(self):
+        """gw2 reports its sessions, gw3 runs 0.4.0, gw4 has a later format, and gw5 is stopped."""
+        gateway = self.add_gateway(SECTIONS)
+        with self.ceph_locked():
+            for name, text in STORED["members"].items():
+                (self.ceph / name).write_text(text)
+        soon(lambda: [(g["state"], g["hosts"], g["portals"]) for g in gateway.status()["gateways"][1:]] == [
+            ("alive", 2, []), ("alive", None, []), ("alive", None, []), ("stopped", 0, ["192.0.2.5:3260,5"])])
 
     def test_digest(self):
         """Gateways compare their sums only if they have the same schema, which the second word names."""

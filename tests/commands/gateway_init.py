@@ -68,14 +68,16 @@ class Init(ClusterTest):
         self.assertIn("joins cluster hv", self.succeeds(second, *NEW))
         first.start()
         second.start()
-        self.succeeds(third)
+        soon(lambda: len(list(self.ceph.glob("holdfast.hv@net.*"))) == 2)
+        self.assertIn("When all gateways run", self.succeeds(third))
         third.start()
         self.assertEqual([gateway.group() for gateway in self.new], [101, 201, 301])
         soon(lambda: sorted(gateway.luns()["vms"]["state"] for gateway in self.new) == ["elsewhere", "elsewhere", "ready"])
         hosts = self.hosts()
         for gateway in self.new:
             self.assertEqual(gateway.chap(), first.chap())
-            self.assertIn(f"in '{DATA}'; do\n  for portal in '{gateway.address}:{ISCSI_PORT},{gateway.group()}';", gateway.script())
+            for script in gateway.script(), third.script():
+                self.assertIn(f"{gateway.address}:{ISCSI_PORT},{gateway.group()}", script)
             self.assertNotIn(first.chap()[1], gateway.config.read_text())
             hosts.tell("address", gateway.address)
             self.assertRegex(hosts.tell("login", DATA, f"{IQN}:a", *gateway.chap()), "^open")

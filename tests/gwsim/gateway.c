@@ -76,10 +76,9 @@ static int beat(struct server *s)
 void share_judge(struct server *s, unsigned lun)
 {
 	struct share *sh = &s->shares[lun];
-	const char *first;
-	const uint8_t *names = group_names(s, lun, &first);
+	const struct ranking by = lun_ranking(s, lun);
 
-	sh->is = rules_judge(&s->rules, &sh->seat, names, first, &sh->free_since);
+	sh->is = rules_judge(&s->rules, &sh->seat, &by, &sh->free_since);
 }
 
 void share_offer(struct server *s, unsigned lun, const char *to)
@@ -113,6 +112,7 @@ static void all_look(struct server *s, uint64_t begun, uint64_t ended)
 	rules_read(&s->rules, live, n, begun, ended);
 	if (bug == BUG_STALL_COUNTS)
 		s->rules.clock = ended - s->rules.started;
+	hosts_count(s);
 	for (unsigned i = 0; i < nluns; i++)
 		share_look(s, i);
 }
@@ -159,12 +159,10 @@ static bool seat_next(const struct server *s, unsigned lun, struct seat *next)
 	const struct share *sh = &s->shares[lun];
 	const uint8_t uuid[16] = { (uint8_t)(lun + 1) };
 	char name[SEAT_LUN_MAX + 1];
-	const char *first;
-	const uint8_t *names = group_names(s, lun, &first);
+	const struct ranking by = lun_ranking(s, lun);
 	const struct seat_here here = {
 		.is = sh->is,
-		.names = names,
-		.first = first,
+		.by = by,
 		.lun = name,
 		.uuid = uuid,
 		.wanted = true,

@@ -22,14 +22,14 @@ static const char *announced(const struct server *s, const char *gateway)
 	return table_line(&s->table, key);
 }
 
-const uint8_t *group_names(const struct server *s, unsigned lun, const char **first)
+struct ranking lun_ranking(const struct server *s, unsigned lun)
 {
 	const struct seat *seat = &s->shares[lun].seat;
 	const bool alone = !grouped || s->old || bug == BUG_GROUP_UNRANKED ||
 			   (s->old_peer && seat->gateway[0] && seat->id != s->self.id);
 
-	*first = alone ? NULL : s->preferred;
-	return names_of[alone ? lun : 0];
+	return (struct ranking){ alone ? NULL : s->preferred, &s->hosts,
+				 names_of[alone ? lun : 0] };
 }
 
 static void read_announcements(struct server *s)
@@ -41,6 +41,7 @@ static void read_announcements(struct server *s)
 		m->next = k + 1 < LUNS ? &s->shares[k + 1].member : NULL;
 		m->seat = &s->shares[k].seat;
 		m->names = names_of[k];
+		m->hosts = &s->hosts;
 		m->unfit = 0;
 	}
 	for (unsigned i = 0; i < s->rules.n; i++) {
@@ -240,4 +241,64 @@ void group_world(void)
 		quiet[kind % 4]();
 	else
 		unfit_world();
+}
+
+/* ---- worlds with reports of sessions --------------------------------------------------------- */
+
+static uint32_t reported[HOSTS]; /* for each host, bit n: it has a session at servers[n] */
+static bool reports_random;	 /* each gateway gets other ones in each round */
+
+void reports_reset(void)
+{
+	memset(reported, 0, sizeof(reported));
+	reports_random = false;
+}
+
+/* As in target/cluster/lun_hosts.c. */
+void hosts_count(struct server *s)
+{
+	s->hosts = (struct host_counts){ 0 };
+	for (unsigned i = 0; i < nservers; i++)
+		s->hosts.at[i].id = servers[i].self.id;
+	for (unsigned h = 0; h < HOSTS && bug != BUG_HOSTS_IGNORED; h++)
+		host_counts_add(&s->hosts, s->self.id,
+				reports_random ? (uint32_t)rnd_below(1U << nservers) : reported[h]);
+}
+
+/* Only one other gateway, or none, has all hosts of the owner. */
+static void reached_world(void)
+{
+	struct server *from = server_of(0), *to = other_than(from);
+
+	for (unsigned h = 0; h < HOSTS; h++)
+		reported[h] =
+			1U << from->n | (h ? 1U << to->n | (uint32_t)rnd_below(1U << nservers) : 0);
+	run_for(SEC, 0, "because of sessions");
+	from->self.away = rnd_chance(500);
+	run_for(PROMPT, 0, "although a host reaches only their owner");
+	reported[0] |= 1U << to->n;
+	if (!from->self.away)
+		server_kill(from);
+	run_for(PROMPT, LUNS, "when their owner went");
+	if (server_of(0) != to || (grouped && !is_whole()))
+		broken("a LUN is not at the gateway that all hosts reach");
+}
+
+void sessions_world(void)
+{
+	const bool faults = rnd_chance(500);
+
+	group_world_begin(faults);
+	grouped = rnd_chance(500);
+	reports_random = faults;
+	if (faults) {
+		faults_run();
+	} else {
+		rados_quick();
+		run_until(7 * SEC);
+		reports_random = true;
+		run_for(REUNITED, 0, "because of sessions");
+		reports_random = false;
+		reached_world();
+	}
 }

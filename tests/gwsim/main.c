@@ -161,6 +161,7 @@ enum {
 
 static void world_start(bool busy)
 {
+	reports_reset();
 	chase = 0;
 	unfences = false;
 	memset(servers, 0, sizeof(servers));
@@ -350,14 +351,15 @@ static void world(void)
  * The seeds from GROUP_SEEDS on are the worlds of groups.c, and those from CONFIG_SEEDS on of
  * config.c.
  */
-enum { GROUP_SEEDS = 1000000000, CONFIG_SEEDS = 2000000000 };
+enum { GROUP_SEEDS = 1000000000, SESSION_SEEDS = 1500000000, CONFIG_SEEDS = 2000000000 };
 
 static const char *seed_run(uint64_t seed)
 {
 	configured = seed >= CONFIG_SEEDS;
-	return world_run(seed, configured	     ? config_world
-			       : seed >= GROUP_SEEDS ? group_world
-						     : world);
+	return world_run(seed, configured	       ? config_world
+			       : seed >= SESSION_SEEDS ? sessions_world
+			       : seed >= GROUP_SEEDS   ? group_world
+						       : world);
 }
 
 /* ---- planted bugs ---------------------------------------------------------------------------- */
@@ -396,6 +398,7 @@ static const struct planted {
 	{ "passed-twice-late", 0, MUT_PASSED_LATE, 200 },
 	{ "refusal-forgotten", 0, MUT_REFUSAL_FORGOTTEN, 8000, 648 },
 	{ "group-unranked", BUG_GROUP_UNRANKED, 0, 200, GROUP_SEEDS },
+	{ "hosts-ignored", BUG_HOSTS_IGNORED, 0, 200, SESSION_SEEDS },
 	{ "group-left-split", BUG_GROUP_LEFT_SPLIT, 0, 200, GROUP_SEEDS },
 	{ "group-not-avoided", 0, MUT_GROUP_NOT_AVOIDED, 200, GROUP_SEEDS },
 	{ "group-fixed-backoff", 0, MUT_GROUP_FIXED_BACKOFF, 200, GROUP_SEEDS },

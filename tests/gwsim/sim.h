@@ -90,6 +90,7 @@ enum bug {
 	BUG_FENCES_NOT_RESTORED,
 	BUG_GROUP_UNRANKED,
 	BUG_GROUP_LEFT_SPLIT,
+	BUG_HOSTS_IGNORED,
 	BUG_CONFIG_STAYS,
 	BUG_CONFIG_NEWCOMER,
 };
@@ -255,6 +256,7 @@ struct server {
 	unsigned unfit;		    /* LUNs that it cannot open, as bits */
 	bool old, old_peer;	    /* it knows no groups; another one that lives knows none */
 	char preferred[GATEWAY_NAME_MAX + 1]; /* for the group */
+	struct host_counts hosts;
 	struct gateway self;
 	char self_text[TABLE_TEXT_MAX];
 	uint64_t beat;	       /* the last one that is in the table for sure */
@@ -312,8 +314,11 @@ void serve_letter(void *letter);
 
 extern bool grouped; /* the LUNs are one group */
 
-/* Returns the names by which gateways are ranked for a LUN, and sets who comes first. */
-const uint8_t *group_names(const struct server *s, unsigned lun, const char **first);
+struct ranking lun_ranking(const struct server *s, unsigned lun);
+/* Sets s->hosts from the reports of sessions. */
+void hosts_count(struct server *s);
+void reports_reset(void);
+void sessions_world(void);
 void group_run(struct server *s);
 void group_announce(struct server *s);
 void group_world(void);

@@ -384,19 +384,19 @@ static void test_maintenance(void)
 	seat_set('a', 1, 0, "1");
 	configure('a', 512);
 	round_after(0);
-	CU_ASSERT(cluster_away(true, why, sizeof(why)) == -EHOSTDOWN && strstr(why, "t/a"));
+	CU_ASSERT(cluster_away(true, false, why, sizeof(why)) == -EHOSTDOWN && strstr(why, "t/a"));
 	CU_ASSERT(!cluster_state.self.away);
 	seat_set('a', 1, 0, "12");
 	round_after(0);
-	CU_ASSERT_EQUAL(cluster_away(true, why, sizeof(why)), 0);
+	CU_ASSERT_EQUAL(cluster_away(true, false, why, sizeof(why)), 0);
 	round_after(0);
 	CU_ASSERT(strstr(line("gw.gw1"), " away ") && goes_to('a', "gw2"));
 	/* It can always be ended. */
 	heartbeat(2, true);
 	heartbeat(3, true);
 	round_after(0);
-	CU_ASSERT_EQUAL(cluster_away(false, why, sizeof(why)), 0);
-	CU_ASSERT(cluster_away(true, why, sizeof(why)) && strstr(why, "no other gateway"));
+	CU_ASSERT_EQUAL(cluster_away(false, false, why, sizeof(why)), 0);
+	CU_ASSERT(cluster_away(true, false, why, sizeof(why)) && strstr(why, "no other gateway"));
 }
 
 /* A gateway that stops waits for its own LUNs, and for those that nobody has taken yet. */

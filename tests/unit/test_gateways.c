@@ -16,6 +16,7 @@
 #include "tests/unit/unit.h"
 
 static const uint8_t names[16] = { 1, 2, 3 };
+static const struct ranking by = { .names = names };
 
 /* ---- the table ------------------------------------------------------------------------------- */
 
@@ -411,15 +412,15 @@ static void test_takeover(void)
 
 	_Static_assert(DEAD_MS >= LEASE_MS + BEAT_MS, "others wait until the lease has run out");
 	do {
-		CU_ASSERT_EQUAL(rules_judge(&r, &s, names, NULL, &since), SEAT_OTHER);
+		CU_ASSERT_EQUAL(rules_judge(&r, &s, &by, &since), SEAT_OTHER);
 		now = round_at(&r, now + BEAT_MS, 5);
 	} while (now < last + DEAD_MS);
-	CU_ASSERT_EQUAL(rules_judge(&r, &s, names, NULL, &since), SEAT_TAKE);
+	CU_ASSERT_EQUAL(rules_judge(&r, &s, &by, &since), SEAT_TAKE);
 	/* It lives after all; or it has started again, and does not have its seats any more. */
 	round_at(&r, now + BEAT_MS, 6);
-	CU_ASSERT_EQUAL(rules_judge(&r, &s, names, NULL, &since), SEAT_OTHER);
+	CU_ASSERT_EQUAL(rules_judge(&r, &s, &by, &since), SEAT_OTHER);
 	s.id = 99;
-	CU_ASSERT_NOT_EQUAL(rules_judge(&r, &s, names, NULL, &since), SEAT_OTHER);
+	CU_ASSERT_NOT_EQUAL(rules_judge(&r, &s, &by, &since), SEAT_OTHER);
 }
 
 /* Who could not read the table for a while knows nothing of the others. */
@@ -431,7 +432,7 @@ static void test_gap(void)
 
 	round_at(&r, 20000, 5);
 	round_at(&r, 30000, 5);
-	CU_ASSERT_EQUAL(rules_judge(&r, &s, names, NULL, &since), SEAT_OTHER);
+	CU_ASSERT_EQUAL(rules_judge(&r, &s, &by, &since), SEAT_OTHER);
 }
 
 /* A gateway that was dead before the gap stays dead until its beat changes. */
@@ -456,21 +457,21 @@ static void test_own_seat(void)
 	uint64_t since = 0;
 
 	round_at(&r, 20000, 5);
-	CU_ASSERT_EQUAL(rules_judge(&r, &s, names, NULL, &since), SEAT_MINE);
+	CU_ASSERT_EQUAL(rules_judge(&r, &s, &by, &since), SEAT_MINE);
 	snprintf(s.to, sizeof(s.to), "gw2");
-	CU_ASSERT_EQUAL(rules_judge(&r, &s, names, NULL, &since), SEAT_GIVE);
+	CU_ASSERT_EQUAL(rules_judge(&r, &s, &by, &since), SEAT_GIVE);
 	snprintf(s.to, sizeof(s.to), "gw3"); /* which is not there */
-	CU_ASSERT_EQUAL(rules_judge(&r, &s, names, NULL, &since), SEAT_MINE);
+	CU_ASSERT_EQUAL(rules_judge(&r, &s, &by, &since), SEAT_MINE);
 	/* Of an earlier start: nobody need be waited for. */
 	s = seat_of("gw1", 77);
-	CU_ASSERT_EQUAL(rules_judge(&r, &s, names, NULL, &since), SEAT_TAKE);
+	CU_ASSERT_EQUAL(rules_judge(&r, &s, &by, &since), SEAT_TAKE);
 	/* It was given to the other one. */
 	s = seat_of("", 0);
 	snprintf(s.to, sizeof(s.to), "gw2");
 	since = 0;
-	CU_ASSERT_EQUAL(rules_judge(&r, &s, names, NULL, &since), SEAT_FREE);
+	CU_ASSERT_EQUAL(rules_judge(&r, &s, &by, &since), SEAT_FREE);
 	snprintf(s.to, sizeof(s.to), "gw1");
-	CU_ASSERT_EQUAL(rules_judge(&r, &s, names, NULL, &since), SEAT_TAKE);
+	CU_ASSERT_EQUAL(rules_judge(&r, &s, &by, &since), SEAT_TAKE);
 }
 
 /* Reads the table each BEAT_MS from `at` on. Returns after how long gw1 may take the LUN. */
@@ -480,7 +481,7 @@ static uint64_t wait_to_take(struct rules *r, const struct seat *s, uint64_t at,
 
 	for (; ms < 60000; ms += BEAT_MS) {
 		round_at(r, at + ms, at + ms);
-		if (rules_judge(r, s, names, NULL, since) == SEAT_TAKE)
+		if (rules_judge(r, s, &by, since) == SEAT_TAKE)
 			break;
 	}
 	return ms;
@@ -495,7 +496,7 @@ static void test_stall_during_move(void)
 
 	snprintf(s.to, sizeof(s.to), "gw2");
 	round_at(&r, 20000, 5);
-	CU_ASSERT_EQUAL(rules_judge(&r, &s, names, NULL, &since), SEAT_FREE);
+	CU_ASSERT_EQUAL(rules_judge(&r, &s, &by, &since), SEAT_FREE);
 	ms = wait_to_take(&r, &s, 50000, &since);
 	CU_ASSERT(ms >= DEAD_MS - BEAT_MS);
 	CU_ASSERT(ms <= DEAD_MS); /* a destination that does not take it loses its turn */
@@ -523,7 +524,7 @@ static void test_slow_rounds(void)
 	snprintf(s.to, sizeof(s.to), "gw2");
 	for (uint64_t at = 20000; at < 40000; at += 2 * GAP_MS) {
 		round_at(&r, at, at);
-		is = rules_judge(&r, &s, names, NULL, &since);
+		is = rules_judge(&r, &s, &by, &since);
 	}
 	CU_ASSERT_EQUAL(is, SEAT_TAKE);
 }
@@ -549,7 +550,8 @@ static void test_shares(void)
 
 			snprintf(r.me, sizeof(r.me), "%s", all[k]);
 			rules_read(&r, g, 3, 20000, 20001);
-			if (rules_judge(&r, &s, lun, NULL, &since) != SEAT_TAKE)
+			if (rules_judge(&r, &s, &(struct ranking){ .names = lun }, &since) !=
+			    SEAT_TAKE)
 				continue;
 			takers++;
 			got[k]++;
@@ -571,13 +573,13 @@ static void test_away(void)
 	g[0].away = true;
 	seat_set_able(&s, "gw1", true);
 	rules_read(&r, g, 2, 20000, 20001);
-	CU_ASSERT_EQUAL(rules_judge(&r, &s, names, NULL, &since), SEAT_FREE);
-	CU_ASSERT_PTR_NULL(rules_heir(&r, &s, names, NULL)); /* it does not have the LUN */
+	CU_ASSERT_EQUAL(rules_judge(&r, &s, &by, &since), SEAT_FREE);
+	CU_ASSERT_PTR_NULL(rules_heir(&r, &s, &by)); /* it does not have the LUN */
 	seat_set_able(&s, "gw2", true);
-	CU_ASSERT_STRING_EQUAL(rules_heir(&r, &s, names, NULL), "gw2");
+	CU_ASSERT_STRING_EQUAL(rules_heir(&r, &s, &by), "gw2");
 	g[1].away = true;
 	rules_read(&r, g, 2, 20300, 20301);
-	CU_ASSERT_PTR_NULL(rules_heir(&r, &s, names, NULL));
+	CU_ASSERT_PTR_NULL(rules_heir(&r, &s, &by));
 }
 
 /* Who cannot open a LUN passes it on until each has tried. */

@@ -140,7 +140,7 @@ static void test_step(void)
 		char text[TABLE_TEXT_MAX];
 		bool changes;
 
-		here.names = names;
+		here.by.names = names;
 		here.lun = "t/l";
 		here.epoch = 50;
 		here.offer = here.offer ? here.offer : "";

@@ -117,7 +117,7 @@ static bool takes(unsigned me, uint64_t ms)
 		all[me].beat++;
 		rules_read(&r, all, 2, now, now);
 	}
-	return rules_judge(&r, &s, names, NULL, &free_since) == SEAT_TAKE;
+	return rules_judge(&r, &s, &(struct ranking){ .names = names }, &free_since) == SEAT_TAKE;
 }
 
 /* When all start, the second choice waits for the first, also while that one counts as dead. */
@@ -143,7 +143,8 @@ static uint64_t takeover_ms(uint64_t owner_id, uint64_t dies)
 		all[0].beat++;
 		all[1].beat += ms <= dies;
 		rules_read(&r, all, 2, r.started + ms, r.started + ms);
-		if (rules_judge(&r, &s, names, NULL, &free_since) == SEAT_TAKE)
+		if (rules_judge(&r, &s, &(struct ranking){ .names = names }, &free_since) ==
+		    SEAT_TAKE)
 			break;
 	}
 	return ms;

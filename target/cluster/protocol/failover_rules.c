@@ -113,27 +113,30 @@ static uint64_t weight(const uint8_t names[16], const char *gateway)
 	return h ^ h >> 33;
 }
 
-bool rules_before(const struct gateway *a, const struct gateway *b, const uint8_t names[16],
-		  const char *first)
+bool rules_before(const struct gateway *a, const struct gateway *b, const struct ranking *by)
 {
-	const uint64_t wa = weight(names, a->name), wb = weight(names, b->name);
+	const uint64_t wa = weight(by->names, a->name), wb = weight(by->names, b->name);
+	const unsigned ha = hosts_reaching(by->hosts, a->id), hb = hosts_reaching(by->hosts, b->id);
+	const char *first = by->first;
 
 	if (a->away != b->away)
 		return b->away;
 	if (first && (!strcmp(a->name, first) || !strcmp(b->name, first)))
 		return strcmp(b->name, first) != 0;
+	if (ha != hb)
+		return ha > hb;
 	return wa != wb ? wa > wb : strcmp(a->name, b->name) > 0;
 }
 
 /* How many others come before this gateway. with_dead: also those that may be starting. */
-static unsigned rank_of(const struct rules *r, const struct gateway *me, const uint8_t names[16],
-			const char *first, bool with_dead)
+static unsigned rank_of(const struct rules *r, const struct gateway *me, const struct ranking *by,
+			bool with_dead)
 {
 	unsigned n = 0;
 
 	for (unsigned i = 0; i < r->n; i++)
 		n += (with_dead || is_live(r, &r->peers[i])) &&
-		     rules_before(&r->peers[i].g, me, names, first);
+		     rules_before(&r->peers[i].g, me, by);
 	return n;
 }
 
@@ -145,8 +148,8 @@ static bool owner_was_alive(const struct rules *r, const struct seat *s)
 	return p && p->g.id == s->id && p->last[0].after;
 }
 
-static bool may_take(const struct rules *r, const struct seat *s, const uint8_t names[16],
-		     const char *first, uint64_t free_since)
+static bool may_take(const struct rules *r, const struct seat *s, const struct ranking *by,
+		     uint64_t free_since)
 {
 	const struct peer *me = rules_peer(r, r->me);
 	unsigned rank;
@@ -159,13 +162,13 @@ static bool may_take(const struct rules *r, const struct seat *s, const uint8_t 
 		return true;
 	/* When all start again, each waits for the others, which had LUNs, too. */
 	if (r->clock < GRACE_MS && !owner_was_alive(r, s))
-		return !s->gateway[0] && !rank_of(r, &me->g, names, first, true);
-	rank = rank_of(r, &me->g, names, first, false);
+		return !s->gateway[0] && !rank_of(r, &me->g, by, true);
+	rank = rank_of(r, &me->g, by, false);
 	return r->clock >= free_since + rank * RANK_MS;
 }
 
-enum verdict rules_judge(const struct rules *r, const struct seat *s, const uint8_t names[16],
-			 const char *first, uint64_t *free_since)
+enum verdict rules_judge(const struct rules *r, const struct seat *s, const struct ranking *by,
+			 uint64_t *free_since)
 {
 	if (s->gateway[0] && !strcmp(s->gateway, r->me) && s->id == r->id) {
 		*free_since = 0;
@@ -178,7 +181,7 @@ enum verdict rules_judge(const struct rules *r, const struct seat *s, const uint
 	}
 	if (!*free_since)
 		*free_since = r->clock;
-	return may_take(r, s, names, first, *free_since) ? SEAT_TAKE : SEAT_FREE;
+	return may_take(r, s, by, *free_since) ? SEAT_TAKE : SEAT_FREE;
 }
 
 static bool takes_luns(const struct rules *r, const struct peer *p)
@@ -200,18 +203,29 @@ bool rules_others(const struct rules *r)
 	return any;
 }
 
-const char *rules_heir(const struct rules *r, const struct seat *s, const uint8_t names[16],
-		       const char *first)
+const char *rules_heir(const struct rules *r, const struct seat *s, const struct ranking *by)
 {
 	const struct gateway *best = NULL;
+	unsigned lowest = 0;
 
 	for (unsigned i = 0; i < r->n; i++) {
 		const struct gateway *g = &r->peers[i].g;
+		const unsigned risk = hosts_risk(by->hosts, g->id);
 
-		if (can_have(r, &r->peers[i], s) && (!best || rules_before(g, best, names, first)))
+		if (can_have(r, &r->peers[i], s) &&
+		    (!best || risk < lowest || (risk == lowest && rules_before(g, best, by)))) {
 			best = g;
+			lowest = risk;
+		}
 	}
 	return best ? best->name : NULL;
+}
+
+bool rules_cuts_off(const struct rules *r, const struct host_counts *hosts, const char *gateway)
+{
+	const struct peer *p = rules_peer(r, gateway);
+
+	return p && hosts_risk(hosts, p->g.id) >= HOSTS_LOST;
 }
 
 const struct gateway *rules_next(const struct rules *r, const struct seat *s, const uint64_t *but,

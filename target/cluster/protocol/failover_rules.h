@@ -11,6 +11,7 @@
 #ifndef TARGET_CLUSTER_PROTOCOL_FAILOVER_RULES_H
 #define TARGET_CLUSTER_PROTOCOL_FAILOVER_RULES_H
 
+#include "target/cluster/protocol/host_counts.h"
 #include "target/cluster/protocol/table.h"
 
 enum {
@@ -67,12 +68,14 @@ bool rules_live(const struct rules *r, const char *name, uint64_t id);
  */
 bool rules_recent(const struct rules *r, uint64_t id, uint64_t beat, uint64_t now);
 
-/*
- * Whether a should rather have a LUN than b. `names` determines the order: those of the LUN, or of
- * its group. first: a gateway that comes before all others (group_rules.h); NULL or "": none.
- */
-bool rules_before(const struct gateway *a, const struct gateway *b, const uint8_t names[16],
-		  const char *first);
+/* What orders the candidates for a LUN. Those in maintenance always come last. */
+struct ranking {
+	const char *first; /* comes before all others (group_rules.h); NULL or "": none */
+	const struct host_counts *hosts; /* then those that more hosts reach; may be NULL */
+	const uint8_t *names; /* then a hash of these 16 bytes, of the LUN or of its group */
+};
+/* Whether a should rather have a LUN than b. */
+bool rules_before(const struct gateway *a, const struct gateway *b, const struct ranking *by);
 
 enum verdict {
 	SEAT_MINE,
@@ -82,13 +85,17 @@ enum verdict {
 	SEAT_TAKE,  /* nobody has it, and this gateway may take it now */
 };
 /* free_since: 0 at first; the table clock when it was seen first that nobody has the LUN. */
-enum verdict rules_judge(const struct rules *r, const struct seat *s, const uint8_t names[16],
-			 const char *first, uint64_t *free_since);
+enum verdict rules_judge(const struct rules *r, const struct seat *s, const struct ranking *by,
+			 uint64_t *free_since);
 /* Whether another gateway takes LUNs. */
 bool rules_others(const struct rules *r);
-/* The gateway that should have a LUN of this one, which is away; or NULL: no other one can. */
-const char *rules_heir(const struct rules *r, const struct seat *s, const uint8_t names[16],
-		       const char *first);
+/*
+ * The gateway that should have a LUN of this one, which is away: the first of those with the lowest
+ * hosts_risk(). NULL: no other one can.
+ */
+const char *rules_heir(const struct rules *r, const struct seat *s, const struct ranking *by);
+/* Whether a host is known to lose a LUN that moves from here to that gateway. */
+bool rules_cuts_off(const struct rules *r, const struct host_counts *hosts, const char *gateway);
 /*
  * The gateway after this one, in a circle of those that can have the LUN, without the n whose ids
  * are in `but`; or NULL.

@@ -93,13 +93,19 @@ static int members_at(const struct rules *r, unsigned i, const struct group_memb
 const char *group_preferred(const struct rules *r, const struct group_member *first)
 {
 	const struct gateway *best = NULL;
+	const struct ranking by = { .names = first->names, .hosts = first->hosts };
 	int most = -1;
 
 	for (unsigned i = 0; i < r->n; i++) {
 		const struct gateway *g = &r->peers[i].g;
 		const int n = members_at(r, i, first);
+		const bool by_hosts =
+			best && first->split_since &&
+			hosts_reaching(by.hosts, g->id) != hosts_reaching(by.hosts, best->id);
 
-		if (n > most || (best && n == most && rules_before(g, best, first->names, NULL))) {
+		if (n < 0)
+			continue;
+		if (!best || (by_hosts || n == most ? rules_before(g, best, &by) : n > most)) {
 			best = g;
 			most = n;
 		}
@@ -112,7 +118,7 @@ bool group_hands_over(const struct rules *r, const struct group_member *first,
 {
 	if (!preferred || !first->split_since || !strcmp(preferred, r->me) ||
 	    strcmp(m->seat->gateway, r->me) != 0 || m->seat->id != r->id ||
-	    backs_off(r, &m->handover))
+	    backs_off(r, &m->handover) || rules_cuts_off(r, m->hosts, preferred))
 		return false;
 	for (const struct group_member *k = first; k; k = k->next)
 		if (!k->steady_since || r->clock < k->steady_since + GROUP_STEADY_MS)

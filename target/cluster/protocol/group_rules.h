@@ -28,11 +28,12 @@ struct backoff {
 	unsigned count;
 };
 
-/* A gateway's record of a LUN. Zeroed at first; the caller maintains the first four fields. */
+/* A gateway's record of a LUN. Zeroed at first; the caller maintains the first five fields. */
 struct group_member {
 	struct group_member *next; /* in its group; NULL: the last one */
 	const struct seat *seat;
 	const uint8_t *names; /* 16 bytes; those of the first member rank gateways for all */
+	const struct host_counts *hosts; /* of the whole group; may be NULL */
 	uint32_t unfit;	      /* bit i: rules.peers[i] avoids it, or could not open it in a check */
 	uint64_t epoch;	      /* of the seat at the last group_observe() */
 	uint64_t steady_since; /* served in that epoch, with no move pending; 0: it is not */
@@ -45,11 +46,14 @@ void group_observe(const struct rules *r, struct group_member *first);
 /* Whether one gateway has all members, and is going to keep them. Needs no `unfit`. */
 bool group_is_settled(const struct rules *r, const struct group_member *first);
 /*
- * Of the gateways that can have all members, the one that has most of them; or NULL. The result
- * points into r.
+ * Of the gateways that can have all members, the one that has most of them; or NULL. For a split
+ * group, the number of hosts that reach a gateway counts first. The result points into r.
  */
 const char *group_preferred(const struct rules *r, const struct group_member *first);
-/* Whether this gateway hands m over to `preferred` now, which may be NULL. Notes that it does. */
+/*
+ * Whether this gateway hands m over to `preferred` now, which may be NULL. Notes that it does. It
+ * does not while a host would be cut off.
+ */
 bool group_hands_over(const struct rules *r, const struct group_member *first,
 		      struct group_member *m, const char *preferred);
 

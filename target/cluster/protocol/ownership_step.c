@@ -73,7 +73,9 @@ bool seat_step(const struct rules *r, const struct seat *s, const struct seat_he
 		return true;
 	}
 	/* One that is dead is not named any more: nothing moves when it comes back much later. */
-	to = me && me->g.away ? rules_heir(r, s, here->names, here->first) : NULL;
+	to = me && me->g.away ? rules_heir(r, s, &here->by) : NULL;
+	if (to && !here->forced && rules_cuts_off(r, here->by.hosts, to))
+		to = NULL;
 	to = to ? to : here->offer[0] ? here->offer : nobody_else(r, s, here);
 	snprintf(next->to, sizeof(next->to), "%s", to);
 	next->size = here->size ? here->size : s->size;

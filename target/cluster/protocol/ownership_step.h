@@ -8,12 +8,12 @@
 /* What this gateway knows of the LUN beside its line in the table. */
 struct seat_here {
 	enum verdict is;
-	const uint8_t *names; /* 16 bytes */
-	const char *first;    /* see rules_before() */
+	struct ranking by;
 	const char *lun;      /* TARGET/NAME */
 	const uint8_t *uuid;  /* 16 bytes; NULL: as in the table, which has one then */
 	bool wanted;	      /* it is in the configuration, as in those of the others */
 	bool stops;	      /* the gateway does */
+	bool forced;	      /* in maintenance it gives the LUN away even if hosts lose it */
 	bool in_use;	      /* an opening uses the seat */
 	bool open;	      /* hosts are served */
 	bool failed;	      /* it could not be opened, or not any more */

@@ -10,6 +10,8 @@
  *	net.NAME	1 ID TEXT, and chk.NAME likewise: see announce.h, takeover_result.h
  *	grp.NAME	likewise: see lun_groups.h; and sum.NAME, loc.NAME: see differences.h
  *	gen.NAME	1 ID GENERATION, likewise: that of the shared configuration in force there
+ *	ses.NAME	likewise: see host_reports.h
+ *	off.NAME	the last gw.NAME of a gateway that was stopped; its net.NAME stays too
  *	cfg		see config_rules.h
  *	fence.HASH	1 ADDRESS GATEWAY SINCE: see struct fence; HASH is that of ADDRESS
  *	lun.NAMES	1 EPOCH GATEWAY ID TO UUID SIZE TARGET/NAME GATEWAY,GATEWAY...
@@ -43,6 +45,8 @@ enum {
 	ANNOUNCE_MAX = 1024, /* bytes of the TEXT of an announcement, with its NUL */
 };
 #define TABLE_GATEWAY "gw."
+#define TABLE_STOPPED "off."
+#define TABLE_PORTALS "net."
 #define TABLE_FENCE   "fence."
 #define TABLE_LUN     "lun."
 #define TABLE_DISK    "disk."

@@ -378,6 +378,17 @@ static void print_next_steps(const struct init_plan *p, const struct options *o,
 		printf("holdfastd --config %s\n\n", o->config);
 	else
 		printf("systemctl enable --now holdfast%s\n\n", p->api ? " holdfast-api" : "");
+	if (init_is_gateway(p)) {
+		puts("Each host must log in to every gateway, also one that already uses the "
+		     "cluster.\n"
+		     "When all gateways run, print its script with 'holdfast host script HOST', "
+		     "and\n"
+		     "run that on the host. 'holdfast host list' then shows its paths.");
+		if (json_array_size(files) > 1)
+			puts("The connect-* scripts beside the configuration lack gateways that "
+			     "start later.");
+		return;
+	}
 	if (json_array_size(files) > 1)
 		puts("Then run its script on each host. It contains the host's CHAP secret.");
 	puts("'holdfast host script HOST' prints a current one at any time.");

@@ -66,16 +66,19 @@ bool init_check_unused(const char *config, const char *control, struct txn_error
 		e);
 }
 
-static json_t *own_portals(const void *plan, const struct config_target *t)
+static json_t *all_portals(const void *plan, const struct config_target *t)
 {
 	const struct init_plan *p = plan;
-	json_t *list = json_array(), *network;
+	json_t *list = json_array(), *network, *others;
+	const char *gateway;
 	char portal[INIT_PORTAL_MAX];
 	size_t i;
 
 	json_array_foreach(p->networks, i, network)
 		json_array_append_new(list, json_sprintf("%s,%zu", init_portal(p, network, portal),
 							 p->group_offset + i + 1));
+	json_object_foreach(p->other_portals, gateway, others)
+		json_array_extend(list, others);
 	return list;
 }
 
@@ -85,7 +88,7 @@ static void add_script(json_t *files, const struct init_plan *p, const char *con
 {
 	const char *slash = strrchr(config, '/');
 	const char *deployment = config_deployment(init_is_gateway(p), p->failover);
-	json_t *logins = config_logins(cfg, deployment, host, own_portals, p), *script;
+	json_t *logins = config_logins(cfg, deployment, host, all_portals, p), *script;
 	struct txn_error e = { TXN_OK };
 
 	script = init_script(logins, p->platform, &e);

@@ -79,6 +79,7 @@ void init_gateway_close(struct init_gateway *g)
 	cluster_setup_close();
 	json_decref(g->cluster.document);
 	json_decref(g->cluster.gateways);
+	json_decref(g->cluster.portals);
 }
 
 /* ---- portal groups --------------------------------------------------------------------------- */
@@ -170,6 +171,8 @@ bool init_gateway_plan(struct init_gateway *g, struct init_plan *p, struct txn_e
 	if (cfg && !document && cluster_setup_find_pool(p->pool, why, sizeof(why)))
 		txn_fail_advice(e, TXN_BACKEND, "name the pool for the images with --pool", "%s",
 				why);
+	p->other_portals = json_copy(g->cluster.portals);
+	json_object_del(p->other_portals, init_text(p->cluster, "gateway"));
 	config_free(cfg);
 	json_decref(text);
 	return !e->kind && choose_groups(g, p, e);

@@ -113,6 +113,7 @@ void init_plan_free(struct init_plan *p)
 	json_decref(p->data_luns);
 	json_decref(p->api);
 	json_decref(p->cluster);
+	json_decref(p->other_portals);
 	json_decref(p->shared);
 }
 

@@ -40,6 +40,7 @@ struct init_plan {
 	json_t *cluster;       /* the section `cluster`; empty on other servers */
 	char pool[256];	       /* of the images */
 	unsigned group_offset; /* added to the portal group tags 1, 2 ... */
+	json_t *other_portals; /* {GATEWAY: [TargetAddress, ...]} of the others; or NULL */
 	json_t *shared;	       /* the text of the shared configuration, if the cluster exists */
 };
 

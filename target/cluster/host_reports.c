@@ -1,0 +1,291 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/cluster/host_reports.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "target/base/json.h"
+#include "target/base/random.h"
+#include "target/cluster/announce.h"
+#include "target/cluster/cluster_state.h"
+#include "target/cluster/hosts.h"
+#include "target/cluster/lun_hosts.h"
+
+enum {
+	VERSION = 1,
+	REPORT_MAX = 1 << 20,
+	POLL_MS = 100,
+	BYTES_PER_MS = 256, /* limits the load on the OSDs that also carry the heartbeats */
+	TAG_SIZE = 17,
+};
+
+struct report {
+	uint64_t id;
+	char tag[TAG_SIZE]; /* the announcement before it was read */
+	json_t *body;	    /* NULL: unknown */
+};
+
+/* Never held together with another lock. JSON values are replaced, not changed. */
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static json_t *own_sessions, *own_notes;
+static uint64_t own_changes = 1;
+static struct report reports[GATEWAYS_MAX]; /* of the live others; only the thread changes them */
+static unsigned nreports;
+
+/* ---- this gateway ---------------------------------------------------------------------------- */
+
+/* Takes the reference to value. An empty one removes the member. */
+static void set_or_remove(json_t *o, const char *name, json_t *value)
+{
+	if (json_array_size(value) || json_object_size(value))
+		json_object_set(o, name, value);
+	else
+		json_object_del(o, name);
+	json_decref(value);
+}
+
+void cluster_session(const char *target, const char *initiator, uint16_t group, bool begins)
+{
+	json_t *all, *hosts, *groups;
+	size_t at = 0;
+
+	if (!cluster_on())
+		return;
+	pthread_mutex_lock(&lock);
+	all = json_copy(own_sessions) ?: json_object();
+	hosts = json_copy(json_object_get(all, target)) ?: json_object();
+	groups = json_copy(json_object_get(hosts, initiator)) ?: json_array();
+	while (at < json_array_size(groups) &&
+	       json_integer_value(json_array_get(groups, at)) != group)
+		at++;
+	if (begins)
+		json_array_insert_new(groups, at, json_integer(group));
+	else
+		json_array_remove(groups, at);
+	set_or_remove(hosts, initiator, groups);
+	set_or_remove(all, target, hosts);
+	json_decref(own_sessions);
+	own_sessions = all;
+	own_changes++;
+	pthread_mutex_unlock(&lock);
+}
+
+static json_t *own_notes_get(void)
+{
+	json_t *notes;
+
+	pthread_mutex_lock(&lock);
+	notes = json_incref(own_notes);
+	pthread_mutex_unlock(&lock);
+	return notes;
+}
+
+void cluster_hosts_note(json_t *notes)
+{
+	json_t *before = own_notes_get(), *unused = notes;
+
+	if (cluster_on() && !json_equal(before, notes)) {
+		pthread_mutex_lock(&lock);
+		unused = own_notes;
+		own_notes = notes;
+		own_changes++;
+		pthread_mutex_unlock(&lock);
+	}
+	json_decref(unused);
+	json_decref(before);
+}
+
+/* NULL without memory. */
+static char *own_report_text(void)
+{
+	json_t *body;
+	char *text;
+
+	pthread_mutex_lock(&lock);
+	body = json_pack("{s:i, s:o, s:O*}", "version", VERSION, "sessions",
+			 json_incref(own_sessions) ?: json_object(), "notes", own_notes);
+	pthread_mutex_unlock(&lock);
+	while ((text = json_dumps(body, JSON_COMPACT)) && strlen(text) > REPORT_MAX) {
+		free(text);
+		json_object_del(body, json_object_get(body, "notes") ? "notes" : "sessions");
+	}
+	json_decref(body);
+	return text;
+}
+
+/* Returns its length, or 0 after a failure. */
+static size_t own_report_write(void)
+{
+	char *text = own_report_text(), tag[TAG_SIZE];
+	const size_t len = text ? strlen(text) : 0;
+	rados_write_op_t op;
+	int err;
+
+	if (!text)
+		return 0;
+	op = client.ceph->rados_create_write_op();
+	client.ceph->rados_write_op_write(op, text, len, 0);
+	client.ceph->rados_write_op_truncate(op, len);
+	err = client_operate(op, client.box);
+	free(text);
+	if (err)
+		return 0;
+	(void)snprintf(tag, sizeof(tag), "%016" PRIx64, random_u64());
+	cluster_announce(ANNOUNCE_SESSIONS, tag);
+	return len;
+}
+
+/* ---- the others ------------------------------------------------------------------------------ */
+
+static const struct report *report_of(uint64_t id)
+{
+	for (unsigned i = 0; i < nreports; i++)
+		if (reports[i].id == id)
+			return &reports[i];
+	return NULL;
+}
+
+/* Returns false if it should be tried again. *body is NULL unless the report is valid. */
+static bool report_read(const struct gateway *g, json_t **body)
+{
+	struct connection *k = connection_get();
+	char *text = malloc(REPORT_MAX), box[NAME_BOX_MAX];
+	int n;
+
+	name_box(client.name, g->name, g->id, box);
+	n = text ? client.ceph->rados_read(k->pool, box, text, REPORT_MAX, 0) : -1;
+	connection_put(k);
+	*body = n > 0 ? json_loadb(text, (size_t)n, 0, NULL) : NULL;
+	free(text);
+	if (json_get_int(*body, "version") != VERSION ||
+	    !json_is_object(json_object_get(*body, "sessions"))) {
+		json_decref(*body);
+		*body = NULL;
+	}
+	return n >= 0;
+}
+
+/* Returns whether anything has changed. */
+static bool reports_update(void)
+{
+	struct gateway live[GATEWAYS_MAX];
+	struct report next[GATEWAYS_MAX], old[GATEWAYS_MAX];
+	const unsigned nlive = other_gateways(live, true), nold = nreports;
+	bool changed = false;
+	unsigned n = 0;
+
+	for (const struct gateway *g = live; g < live + nlive; g++) {
+		const struct report *was = report_of(g->id);
+		struct report *r = &next[n];
+		char tag[ANNOUNCE_MAX];
+		const bool announced = cluster_announced(ANNOUNCE_SESSIONS, g, tag);
+
+		/* The first report follows the first heartbeats. */
+		if (!was && !announced && g->beat < 2ULL * BEATS_KNOWN)
+			continue;
+		*r = was ? *was : (struct report){ .id = g->id };
+		if (!announced || !strncmp(tag, r->tag, TAG_SIZE - 1))
+			json_incref(r->body); /* a handover withdraws the announcement briefly */
+		else if (report_read(g, &r->body))
+			(void)snprintf(r->tag, TAG_SIZE, "%.*s", TAG_SIZE - 1, tag);
+		changed |= !was || was->body != r->body;
+		n++;
+	}
+	pthread_mutex_lock(&lock);
+	memcpy(old, reports, sizeof(old));
+	memcpy(reports, next, n * sizeof(next[0]));
+	nreports = n;
+	pthread_mutex_unlock(&lock);
+	for (unsigned i = 0; i < nold; i++)
+		json_decref(old[i].body);
+	return changed || n != nold;
+}
+
+/* ---- members --------------------------------------------------------------------------------- */
+
+/* With the lock. */
+static void member_add_report(struct cluster_member *m)
+{
+	const struct report *r = m->state < MEMBER_DEAD ? report_of(m->g.id) : NULL;
+
+	if (m->self) {
+		m->sessions = json_incref(own_sessions) ?: json_object();
+		m->notes = json_incref(own_notes);
+	} else if (r) {
+		m->sessions = json_incref(json_object_get(r->body, "sessions"));
+		m->notes = json_incref(json_object_get(r->body, "notes"));
+	} else {
+		m->sessions = json_object();
+	}
+}
+
+unsigned cluster_members(struct cluster_member out[MEMBERS_MAX])
+{
+	const struct rules *r = &cluster_state.rules;
+	unsigned n = 0;
+
+	pthread_mutex_lock(&cluster_state.lock);
+	for (const struct peer *p = r->peers; p < r->peers + r->n; p++)
+		out[n++] = (struct cluster_member){
+			.g = p->g,
+			.state = !rules_live(r, p->g.name, 0) ? MEMBER_DEAD
+				 : p->g.away		      ? MEMBER_MAINTENANCE
+							      : MEMBER_ALIVE,
+			.self = p->g.id == r->id,
+		};
+	for (unsigned i = 0; i < cluster_state.nstopped; i++)
+		out[n++] = (struct cluster_member){ .g = cluster_state.stopped[i],
+						    .state = MEMBER_STOPPED };
+	pthread_mutex_unlock(&cluster_state.lock);
+	pthread_mutex_lock(&lock);
+	for (unsigned i = 0; i < n; i++)
+		member_add_report(&out[i]);
+	pthread_mutex_unlock(&lock);
+	return n;
+}
+
+void cluster_members_free(struct cluster_member *members, unsigned n)
+{
+	for (unsigned i = 0; i < n; i++) {
+		json_decref(members[i].sessions);
+		json_decref(members[i].notes);
+	}
+}
+
+/* ---- the thread ------------------------------------------------------------------------------ */
+
+/* Grows whenever the report must be written. A box that is watched anew may have been removed. */
+static uint64_t own_version(void)
+{
+	uint64_t n;
+
+	pthread_mutex_lock(&lock);
+	n = own_changes;
+	pthread_mutex_unlock(&lock);
+	return n + __atomic_load_n(&client.watches, __ATOMIC_ACQUIRE);
+}
+
+void *host_reports_main(void *arg)
+{
+	uint64_t written = 0;
+	size_t len = 0;
+
+	pthread_setname_np(pthread_self(), "hf-hosts");
+	while (cluster_pause(POLL_MS + (unsigned)(len / BYTES_PER_MS))) {
+		const uint64_t version = own_version();
+
+		len = 0;
+		/* In a handover the sessions are incomplete. */
+		if (!lease_is_valid() ||
+		    __atomic_load_n(&cluster_state.messages_suspended, __ATOMIC_ACQUIRE))
+			continue;
+		lun_hosts_update(reports_update() || version != written);
+		if (version != written)
+			len = own_report_write();
+		if (len)
+			written = version;
+	}
+	return NULL;
+}

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * How gateways exchange the sessions and notes of hosts.h. A gateway's report is the data of its
+ * box (protocol/object_names.h), so it is as reachable as the table and is removed with the
+ * gateway. Version 1 is JSON of at most 1 MiB, without the members that do not fit:
+ *
+ *	{"version": 1, "sessions": {TARGET: {INITIATOR: [GROUP, ...]}}, "notes": {...}}
+ *
+ * The announcement ses.NAME (announce.h) is a random word that changes after each write. The
+ * heartbeat carries only that; a separate thread writes and reads the reports.
+ */
+#ifndef TARGET_CLUSTER_HOST_REPORTS_H
+#define TARGET_CLUSTER_HOST_REPORTS_H
+
+/* The thread. It ends with cluster_state.stop. */
+void *host_reports_main(void *arg);
+
+#endif

@@ -1,0 +1,221 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/cluster/lun_hosts.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "target/base/json.h"
+#include "target/cluster/hosts.h"
+#include "target/cluster/lun_groups.h"
+#include "target/config/config_lookup.h"
+
+static struct config *config; /* a share; protected by cluster_state.lock */
+static bool outdated;	      /* atomic */
+
+void lun_hosts_renew(const struct config *cfg)
+{
+	struct config *old;
+
+	pthread_mutex_lock(&cluster_state.lock);
+	old = config;
+	config = config_share(cfg);
+	pthread_mutex_unlock(&cluster_state.lock);
+	config_free(old);
+	__atomic_store_n(&outdated, true, __ATOMIC_RELEASE);
+}
+
+/* ---- each host of each LUN ------------------------------------------------------------------- */
+
+struct survey {
+	struct config *cfg; /* NULL before the LUNs are served */
+	struct cluster_member members[MEMBERS_MAX];
+	unsigned n;
+	json_t *luns; /* {TARGET/NAME: value}: the LUNs to visit */
+	/* at: bit i is set if the initiator has a session at members[i]. */
+	void (*visit)(const struct survey *v, json_t *value, const char *initiator, uint32_t at);
+	void *result;
+};
+
+static void survey_begin(struct survey *v)
+{
+	v->n = cluster_members(v->members);
+	v->luns = json_object();
+	pthread_mutex_lock(&cluster_state.lock);
+	v->cfg = config ? config_share(config) : NULL;
+	pthread_mutex_unlock(&cluster_state.lock);
+}
+
+static void survey_end(struct survey *v)
+{
+	cluster_members_free(v->members, v->n);
+	json_decref(v->luns);
+	config_free(v->cfg);
+}
+
+static void survey_host(const struct survey *v, const struct config_target *t,
+			const char *initiator, uint32_t at)
+{
+	const struct access a = config_admit(v->cfg, t, initiator, NULL, NULL);
+	char lun[SEAT_LUN_MAX + 1];
+	struct login_lun unused;
+
+	for (unsigned i = 0; !a.refused && i < t->nluns; i++) {
+		json_t *value;
+
+		(void)snprintf(lun, sizeof(lun), "%s/%s", t->name, t->luns[i].name);
+		value = json_object_get(v->luns, lun);
+		if (value && (!a.grant || config_grant_shows(a.grant, &t->luns[i], &unused)))
+			v->visit(v, value, initiator, at);
+	}
+}
+
+static void survey_run(const struct survey *v)
+{
+	for (unsigned k = 0; v->cfg && k < v->cfg->ntargets; k++) {
+		const struct config_target *t = &v->cfg->targets[k];
+		json_t *hosts = json_object(), *value;
+		const char *name;
+
+		for (unsigned i = 0; i < v->n; i++) {
+			json_t *there = json_object_get(v->members[i].sessions, t->name);
+
+			json_object_foreach(there, name, value)
+				json_put_int(hosts, name, json_get_int(hosts, name) | 1U << i);
+		}
+		json_object_foreach(hosts, name, value)
+			survey_host(v, t, name, (uint32_t)json_integer_value(value));
+		json_decref(hosts);
+	}
+}
+
+/* ---- counts for the rules -------------------------------------------------------------------- */
+
+static void count_host(const struct survey *v, json_t *index, const char *initiator, uint32_t at)
+{
+	struct host_counts *all = v->result;
+
+	host_counts_add(&all[json_integer_value(index)], cluster_id(), at);
+}
+
+/* Numbers the LUNs; those of a group get the same number. Returns how many numbers there are. */
+static unsigned luns_number(json_t *luns)
+{
+	unsigned n = 0;
+
+	pthread_mutex_lock(&cluster_state.lock);
+	for (const struct share *s = cluster_state.shares; s; s = s->next) {
+		if (!s->refs || (s->group && s->group != s))
+			continue;
+		for (const struct group_member *m = &s->member; m; m = m->next)
+			json_put_int(luns, share_of(m)->lun, n);
+		n++;
+	}
+	pthread_mutex_unlock(&cluster_state.lock);
+	return n;
+}
+
+static void counts_store(const json_t *luns, const struct host_counts *all)
+{
+	pthread_mutex_lock(&cluster_state.lock);
+	for (struct share *s = cluster_state.shares; s; s = s->next)
+		if (json_object_get(luns, s->lun))
+			s->hosts = all[json_get_int(luns, s->lun)];
+	pthread_mutex_unlock(&cluster_state.lock);
+}
+
+void lun_hosts_update(bool sessions_changed)
+{
+	struct survey v = { .visit = count_host };
+	struct host_counts none = { 0 }, *all;
+	unsigned n;
+
+	if (!__atomic_exchange_n(&outdated, false, __ATOMIC_ACQ_REL) && !sessions_changed)
+		return;
+	survey_begin(&v);
+	/* The stopped members come last, so the others fit. */
+	for (unsigned i = 0; i < v.n && i < GATEWAYS_MAX; i++) {
+		none.at[i].id = v.members[i].g.id;
+		none.unknown |= (uint32_t)!v.members[i].sessions << i;
+	}
+	n = luns_number(v.luns);
+	v.result = all = malloc((n + 1) * sizeof(*all));
+	if (all) {
+		for (unsigned i = 0; i < n; i++)
+			all[i] = none;
+		survey_run(&v);
+		counts_store(v.luns, all);
+	} else {
+		__atomic_store_n(&outdated, true, __ATOMIC_RELEASE);
+	}
+	free(all);
+	survey_end(&v);
+}
+
+/* ---- hosts that a move would cut off --------------------------------------------------------- */
+
+/* An index into members, or -1. name may be NULL. */
+static int member_index(const struct survey *v, const char *name)
+{
+	for (unsigned i = 0; name && i < v->n; i++)
+		if (!strcmp(v->members[i].g.name, name))
+			return (int)i;
+	return -1;
+}
+
+static void check_move(const struct survey *v, json_t *move, const char *initiator, uint32_t at)
+{
+	const int to = (int)json_integer_value(json_object_get(move, "to"));
+	char key[ISCSI_NAME_MAX + 16];
+
+	if (!(at >> json_get_int(move, "from") & 1) ||
+	    (to >= 0 && (at >> to & 1 || !v->members[to].sessions)))
+		return;
+	(void)snprintf(key, sizeof(key), "%d %s", to, initiator);
+	if (!json_object_get(v->result, key)) {
+		const struct login_host *host = config_host_of(v->cfg, initiator);
+
+		json_object_set_new(v->result, key,
+				    json_pack("{s:s, s:s, s:[], s:s?}", "host",
+					      host ? host->name : initiator, "initiator", initiator,
+					      "luns", "gateway",
+					      to < 0 ? NULL : v->members[to].g.name));
+	}
+	json_array_append(json_object_get(json_object_get(v->result, key), "luns"),
+			  json_object_get(move, "lun"));
+}
+
+static void moves_list(const struct survey *v, const char *lun, const char *gateway)
+{
+	const struct share *named;
+
+	pthread_mutex_lock(&cluster_state.lock);
+	named = lun ? share_named(lun) : NULL;
+	for (const struct share *s = cluster_state.shares; s; s = s->next) {
+		const bool moves = lun ? lun_moves_with(s, named) : s->is == SEAT_MINE;
+		const int from = member_index(v, s->seat.gateway);
+
+		if (moves && s->refs && from >= 0)
+			json_object_set_new(v->luns, s->lun,
+					    json_pack("{s:s, s:i, s:i}", "lun", s->lun, "from",
+						      from, "to",
+						      member_index(v, gateway ?: lun_heir(s))));
+	}
+	pthread_mutex_unlock(&cluster_state.lock);
+}
+
+json_t *cluster_hosts_cut_off(const char *lun, const char *gateway)
+{
+	json_t *found = json_object(), *list = json_array(), *entry;
+	struct survey v = { .visit = check_move, .result = found };
+	const char *key;
+
+	survey_begin(&v);
+	moves_list(&v, lun, gateway);
+	survey_run(&v);
+	survey_end(&v);
+	json_object_foreach(found, key, entry)
+		json_array_append(list, entry);
+	json_decref(found);
+	return list;
+}

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Which gateways the hosts of each LUN reach: share.hosts, and cluster_hosts_cut_off() of hosts.h.
+ * A LUN's hosts are the initiators that have a session to its target at a live gateway, and to
+ * which this gateway's ACL shows it. The functions are called without cluster_state.lock.
+ */
+#ifndef TARGET_CLUSTER_LUN_HOSTS_H
+#define TARGET_CLUSTER_LUN_HOSTS_H
+
+#include <stdbool.h>
+
+struct config;
+
+/* The served LUNs, their groups or their ACLs may have changed. Any thread. */
+void lun_hosts_renew(const struct config *cfg);
+/* Recomputes share.hosts after that, or if sessions have changed. host_reports_main() only. */
+void lun_hosts_update(bool sessions_changed);
+
+#endif

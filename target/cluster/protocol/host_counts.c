@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/cluster/protocol/host_counts.h"
+
+static int index_of(const struct host_counts *c, uint64_t id)
+{
+	for (int i = 0; i < GATEWAYS_MAX; i++)
+		if (c->at[i].id == id)
+			return i;
+	return -1;
+}
+
+void host_counts_add(struct host_counts *c, uint64_t self, uint32_t sessions)
+{
+	const int own = index_of(c, self);
+	const bool here = own >= 0 && sessions >> own & 1;
+
+	c->here += here;
+	for (unsigned i = 0; i < GATEWAYS_MAX; i++)
+		if (sessions >> i & 1) {
+			c->at[i].hosts++;
+			c->at[i].common += here;
+		}
+}
+
+unsigned hosts_reaching(const struct host_counts *c, uint64_t id)
+{
+	const int i = c ? index_of(c, id) : -1;
+
+	return i < 0 || c->unknown ? 0 : c->at[i].hosts;
+}
+
+unsigned hosts_risk(const struct host_counts *c, uint64_t id)
+{
+	const int i = c ? index_of(c, id) : -1;
+	const unsigned lost = !c ? 0 : c->here - (i < 0 ? 0 : c->at[i].common);
+
+	if (!lost)
+		return HOSTS_KEPT;
+	return i >= 0 && c->unknown >> i & 1 ? HOSTS_UNKNOWN : HOSTS_LOST + lost - 1;
+}

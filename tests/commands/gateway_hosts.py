@@ -1,0 +1,104 @@
+# SPDX-License-Identifier: Apache-2.0
+"""LUNs go where their hosts have sessions, and a stopped gateway stays a member."""
+from cluster_fixture import SECTIONS, ClusterTest, Gateway
+from command import IQN, ISCSI_PORT, main, soon
+
+
+class Sessions(ClusterTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.initiators = self.hosts()
+
+    def login(self, host: str, *gateways: Gateway) -> list[int]:
+        sessions = [gateway.login(self.initiators, host) for gateway in gateways]
+        self.assertTrue(all(isinstance(session, int) for session in sessions), sessions)
+        return sessions
+
+    def await_hosts(self, *counts: int) -> None:
+        soon(lambda: all(tuple(g["hosts"] for g in gateway.status()["gateways"]) == counts for gateway in self.running()))
+        self.await_rounds()
+
+    def refusal(self, gateway: Gateway, *words: str) -> str:
+        done = gateway.bare("--socket", gateway.socket, "cluster", *words)
+        self.assertEqual(done.status, 1, done)
+        return str(done.err)
+
+    def owners(self) -> set[str]:
+        return {lun["served"] and lun["gateway"] for lun in self.running()[0].status()["luns"]}
+
+    def test_luns_avoid_a_new_gateway_without_sessions(self) -> None:
+        self.add_gateway("targets: []\n")
+        self.login("a", self.owner, self.standby)
+        self.await_hosts(1, 1, 0)
+        for number in range(5):
+            self.add_lun(self.owner, f"d{number}")
+        self.pass_time_until(lambda: self.owners() == {"gw1", "gw2"})
+        self.await_settled()
+        self.owner.text("cluster", "maintenance", "on")
+        soon(lambda: self.owners() == {"gw2"})
+        self.owner.text("cluster", "maintenance", "off")
+        self.standby.stop()
+        soon(lambda: self.owners() == {"gw1"})
+        self.standby.start()
+        self.login("a", self.standby)
+        self.await_hosts(1, 1, 0)
+        self.owner.kill()
+        while any(lun["alive"] for lun in self.standby.status()["luns"] if lun["gateway"] == "gw1"):
+            self.tick()
+        soon(lambda: self.owners() == {"gw2"})
+
+    def test_a_host_that_reaches_only_the_owner(self) -> None:
+        self.login("a", self.owner)
+        self.login("b", self.owner, self.standby)
+        self.await_hosts(2, 1)
+        for said in self.refusal(self.owner, "maintenance", "on"), self.refusal(self.standby, "move", "disk", "gw2"):
+            self.assertRegex(said, "(?s): host a has no session at gateway gw2 and would lose LUN disk\n.*--force")
+        self.assertIn("no gateway gw9", self.refusal(self.owner, "move", "disk", "gw9"))
+        self.owner.text("cluster", "move", "disk", "gw2", "--force")
+        self.owner.text("cluster", "move", "disk", "gw1")
+        self.owner.text("cluster", "maintenance", "on", "--force")
+        self.assertEqual(self.owners(), {"gw2"})
+
+    def test_hosts_that_lose_nothing_refuse_nothing(self) -> None:
+        lun = "      - {lun: 1, name: other, backend: rbd, image: other, size: 1M, ceph_conf: CEPH/all.conf}\n"
+        text = SECTIONS.replace("[a, b]", "[a, {name: b, luns: [other]}]") + lun
+        self.owner.text("cluster", "import", "-", stdin=text.replace("CEPH", str(self.ceph)))
+        self.login("b", self.owner)
+        self.initiators.tell("logout", *self.login("a", self.owner))
+        self.owner.text("cluster", "move", "disk", "gw2")
+
+    def test_a_gateway_in_maintenance_waits_for_hosts_to_return(self) -> None:
+        self.login("a", self.owner, self.standby)
+        self.await_hosts(1, 1)
+        self.owner.text("cluster", "maintenance", "on")
+        self.standby.stop()
+        soon(lambda: self.owners() == {"gw1"})
+        self.standby.start()
+        self.await_hosts(1, 0)
+        self.await_rounds()
+        self.assertEqual(self.owners(), {"gw1"})
+        self.login("a", self.standby)
+        soon(lambda: self.owners() == {"gw2"})
+
+    def test_a_stopped_gateway_stays_a_member(self) -> None:
+        def seen() -> tuple[list[str], list[tuple[str, str]], bool, bool]:
+            status, portal = self.owner.status(), f"{self.standby.address}:{ISCSI_PORT}"
+            return ([g["state"] for g in status["gateways"]], [(w["kind"], w["subject"]) for w in status["warnings"]],
+                    portal in self.owner.text("host", "script", "a"), portal in self.initiators.tell("discover", f"{IQN}:a"))
+        stopped = (["alive", "stopped"], [("gateway_stopped", "gw2")], True, True)
+        self.standby.stop()
+        soon(lambda: seen() == stopped)
+        self.assertIn("gw2 is stopped", self.refusal(self.owner, "move", "disk", "gw2"))
+        self.standby.start()
+        soon(lambda: seen() == (["alive", "alive"], [], True, True))
+        self.standby.stop()
+        self.owner.stop()
+        self.owner.start()
+        soon(lambda: seen() == stopped)
+        self.owner.text("cluster", "forget", "gw2")
+        soon(lambda: seen() == (["alive"], [], False, False))
+        self.assertEqual(list(self.ceph.glob("holdfast.hv*gw2*")), [])
+
+
+if __name__ == "__main__":
+    main()

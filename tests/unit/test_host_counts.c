@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* How sessions decide where a LUN goes (target/cluster/protocol/host_counts.h). */
+#include "target/cluster/protocol/group_rules.h"
+#include "target/cluster/protocol/ownership_step.h"
+#include "tests/unit/unit.h"
+
+enum { A = 1, B = 2, C = 4, GATEWAYS = 3, HASHES = 16 };
+
+static struct rules rules;
+static struct host_counts hosts;
+static struct seat seat;
+static uint8_t names[16];
+static const struct ranking by = { .hosts = &hosts, .names = names };
+
+/* This is gateway a, which owns the LUN. The arguments are the sessions of three hosts. */
+static void setup(uint32_t first, uint32_t second, uint32_t third)
+{
+	const struct gateway all[GATEWAYS] = { { .name = "a", .id = A },
+					       { .name = "b", .id = B },
+					       { .name = "c", .id = C } };
+
+	rules = (struct rules){ .me = "a", .id = A, .clock = GRACE_MS };
+	rules_read(&rules, all, GATEWAYS, 1, 1);
+	seat = (struct seat){
+		.epoch = 1, .gateway = "a", .id = A, .able = { "a", "b", "c" }, .nable = GATEWAYS
+	};
+	hosts = (struct host_counts){ .at = { { .id = A }, { .id = B }, { .id = C } } };
+	host_counts_add(&hosts, A, first);
+	host_counts_add(&hosts, A, second);
+	host_counts_add(&hosts, A, third);
+}
+
+static bool heir_is_always(const char *gateway)
+{
+	for (names[0] = 0; names[0] < HASHES; names[0]++)
+		if (strcmp(rules_heir(&rules, &seat, &by), gateway) != 0)
+			return false;
+	return true;
+}
+
+static void test_heir(void)
+{
+	setup(A | B | C, 0, 0);
+	CU_ASSERT(!heir_is_always("b") && !heir_is_always("c"));
+	setup(A | B | C, A | B, 0);
+	CU_ASSERT(heir_is_always("b"));
+	setup(A | B | C, C, 0);
+	CU_ASSERT(heir_is_always("c"));
+	setup(A | B, C, C); /* a host that has the LUN counts more than two that wait for it */
+	CU_ASSERT(heir_is_always("b"));
+}
+
+static void test_unknown_sessions(void)
+{
+	setup(A | B, 0, 0);
+	hosts.unknown = C;
+	CU_ASSERT(heir_is_always("b"));
+	CU_ASSERT_EQUAL(hosts_reaching(&hosts, B), hosts_reaching(&hosts, C));
+	setup(A | B, A, 0);
+	hosts.unknown = C;
+	CU_ASSERT(heir_is_always("c") && !rules_cuts_off(&rules, &hosts, "c"));
+}
+
+static void test_failover(void)
+{
+	const struct seat orphan = { .epoch = 1, .gateway = "dead", .id = 9 };
+
+	for (names[0] = 0; names[0] < HASHES; names[0]++) {
+		uint64_t since = 0;
+
+		setup(A | B | C, A, 0);
+		CU_ASSERT_EQUAL(rules_judge(&rules, &orphan, &by, &since), SEAT_TAKE);
+		setup(B | C, 0, 0);
+		CU_ASSERT_EQUAL(rules_judge(&rules, &orphan, &by, &since), SEAT_FREE);
+		rules.clock += 2ULL * RANK_MS;
+		CU_ASSERT_EQUAL(rules_judge(&rules, &orphan, &by, &since), SEAT_TAKE);
+	}
+}
+
+static void test_maintenance_waits_for_hosts(void)
+{
+	struct seat_here here = {
+		.is = SEAT_MINE, .by = by, .lun = "", .wanted = true, .open = true, .offer = ""
+	};
+	struct seat next;
+
+	setup(A, A | C, 0);
+	rules.peers[0].g.away = true;
+	CU_ASSERT_FALSE(seat_step(&rules, &seat, &here, &next));
+	here.forced = true;
+	CU_ASSERT(seat_step(&rules, &seat, &here, &next) && !strcmp(next.to, "c"));
+}
+
+static void test_split_group(void)
+{
+	struct seat other;
+	struct group_member second = { .seat = &other, .names = names, .hosts = &hosts };
+	struct group_member first = {
+		.next = &second, .seat = &seat, .names = names, .hosts = &hosts
+	};
+
+	setup(A | C, B | C, 0);
+	other = seat;
+	CU_ASSERT_STRING_EQUAL(group_preferred(&rules, &first), "a");
+	other.gateway[0] = 'b';
+	other.id = B;
+	group_observe(&rules, &first);
+	rules.clock += GROUP_STEADY_MS;
+	CU_ASSERT_STRING_EQUAL(group_preferred(&rules, &first), "c");
+	CU_ASSERT_FALSE(group_hands_over(&rules, &first, &first, "b"));
+	CU_ASSERT(group_hands_over(&rules, &first, &first, "c"));
+}
+
+UNIT_MAIN("host_counts", UNIT(test_heir), UNIT(test_unknown_sessions), UNIT(test_failover),
+	  UNIT(test_maintenance_waits_for_hosts), UNIT(test_split_group))
