@@ -389,10 +389,12 @@ The result has *luns*. Each LUN has *target*, *lun*, *name* and *story*, a list 
   *trouble* gives the reason, or is null.
 - *generation*: that of the shared configuration in force here; 0 if there is none.
 - *age_ms*: the age of the information below, or null.
-- *warnings*: each has *severity* ("critical" or "warning"), *text* and *advice* (or null).
+- *warnings*: each has *severity* ("critical" or "warning"), *kind*, *subject* (a gateway or the
+  cluster), *text*, *advice* and *repair* (a command, or null); one about LUNs has their number in *degree*.
 - *gateways*: a list. Each gateway has:
 	- *name*, *host*, *generation*, *groups* (portal groups) and *luns* (the number that it serves);
-	- *state* ("alive", "maintenance", "dead" or "unknown") and *since* (when it died, or null);
+	- *state* ("alive", "maintenance", "dead", "stopped" or "unknown") and *since* (when it died, or null);
+	- *hosts*: the number of initiators with a session there; null if unknown;
 	- *portals*: as other gateways report them in discovery, "ADDRESS:PORT,GROUP";
 	- *takeover_check*: the number of LUNs *checked* and *failing*, and one *reason* (or null).
 	  *takeover_check* is null if the gateway is dead, has not run the check yet, or runs

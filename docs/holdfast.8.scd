@@ -627,7 +627,7 @@ gateways. *status*, *top*, *lun list* and *session list* show this gateway.
 	respond).
 
 	In the table, a gateway is *alive*, in *maintenance*, *dead* (no heartbeat for 2 s; SINCE
-	gives the time), or *unknown* (this gateway cannot reach Ceph).
+	gives the time), *stopped*, or *unknown* (this gateway cannot reach Ceph).
 
 	TAKEOVER (+) is the result of the gateway's last check that it could take over each LUN: *ok*,
 	*failing* (a warning gives the reason), or "-" if there is none yet.
@@ -635,8 +635,9 @@ gateways. *status*, *top*, *lun list* and *session list* show this gateway.
 *cluster move* [*--force*] _LUN_ _GATEWAY_
 	Moves a LUN to another gateway, with its reservations, and with the other LUNs of its
 	snapshot group and backup jobs. I/O pauses for up to a second. The command refuses a
-	destination that is dead, in maintenance, or lacks one of these LUNs. Without *--force*, it
-	also refuses one that failed the takeover check for one of them. If the destination cannot
+	destination that is not running, is in maintenance, or lacks one of these LUNs. Without *--force*, it
+	also refuses one that failed the takeover check for one of them, or at which a host that is
+	connected to the owner has no session. If the destination cannot
 	open a LUN, another gateway serves it again.
 
 	The command waits up to 15 s for the move to complete, or up to 45 s if Ceph stalls. If the
@@ -646,13 +647,12 @@ gateways. *status*, *top*, *lun list* and *session list* show this gateway.
 	*on* moves all LUNs from this gateway to the others. Maintenance mode lasts until you turn
 	it *off* or restart the daemon. The command is refused if there is a LUN that no other
 	gateway can serve. Without *--force*, it is also refused if a LUN would move to a gateway
-	that failed the takeover check for it.
+	that failed the takeover check for it, or a connected host would lose a LUN.
 
 *cluster forget* _GATEWAY_ | _LUN_
-	With _GATEWAY_, removes a gateway that has failed permanently, so that its ports are no
-	longer reported to hosts. Power it off first, because the other gateways then stop
-	maintaining its entry in the Ceph blocklist. A gateway that was stopped cleanly leaves the
-	cluster by itself.
+	With _GATEWAY_, removes a gateway that is stopped or dead, so that its portals are no
+	longer reported to hosts. Power a dead one off first, because the other gateways then stop
+	maintaining its entry in the Ceph blocklist.
 
 	With _LUN_, removes the cluster's record of a LUN that you have removed from the
 	separate file of every gateway. If you add the LUN again, it gets the identity that is

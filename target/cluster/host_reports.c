@@ -13,6 +13,8 @@
 #include "target/cluster/hosts.h"
 #include "target/cluster/lun_hosts.h"
 
+#define NO_REPORT "-"
+
 enum {
 	VERSION = 1,
 	REPORT_MAX = 1 << 20,
@@ -181,13 +183,14 @@ static bool reports_update(void)
 		struct report *r = &next[n];
 		char tag[ANNOUNCE_MAX];
 		const bool announced = cluster_announced(ANNOUNCE_SESSIONS, g, tag);
+		const bool starts = announced ? !strcmp(tag, NO_REPORT) : g->beat < BEATS_KNOWN;
 
-		/* The first report follows the first heartbeats. */
-		if (!was && !announced && g->beat < 2ULL * BEATS_KNOWN)
+		/* It counts as having no sessions yet. After a handover it has its earlier ones. */
+		if (starts && !was)
 			continue;
 		*r = was ? *was : (struct report){ .id = g->id };
-		if (!announced || !strncmp(tag, r->tag, TAG_SIZE - 1))
-			json_incref(r->body); /* a handover withdraws the announcement briefly */
+		if (starts || !announced || !strncmp(tag, r->tag, TAG_SIZE - 1))
+			json_incref(r->body);
 		else if (report_read(g, &r->body))
 			(void)snprintf(r->tag, TAG_SIZE, "%.*s", TAG_SIZE - 1, tag);
 		changed |= !was || was->body != r->body;
@@ -273,6 +276,7 @@ void *host_reports_main(void *arg)
 	size_t len = 0;
 
 	pthread_setname_np(pthread_self(), "hf-hosts");
+	cluster_announce(ANNOUNCE_SESSIONS, NO_REPORT);
 	while (cluster_pause(POLL_MS + (unsigned)(len / BYTES_PER_MS))) {
 		const uint64_t version = own_version();
 

@@ -6,8 +6,8 @@
  *
  *	{"version": 1, "sessions": {TARGET: {INITIATOR: [GROUP, ...]}}, "notes": {...}}
  *
- * The announcement ses.NAME (announce.h) is a random word that changes after each write. The
- * heartbeat carries only that; a separate thread writes and reads the reports.
+ * The announcement ses.NAME (announce.h) is "-" at first, and then a new random word after each
+ * write. The heartbeat carries only that; a separate thread writes and reads the reports.
  */
 #ifndef TARGET_CLUSTER_HOST_REPORTS_H
 #define TARGET_CLUSTER_HOST_REPORTS_H

@@ -70,6 +70,7 @@ healthy a
 on a 'holdfast cluster maintenance on'
 hf_becomes owners_are b "b b"
 on a 'systemctl disable --now holdfast holdfast-api'
+on b 'holdfast cluster forget a'
 healthy b
 
 say "a becomes the single server of docs/ceph.md"

@@ -5,7 +5,7 @@ import os
 import pathlib
 import socket
 
-from cluster_fixture import SECTIONS, ClusterTest
+from cluster_fixture import SECTIONS, ClusterTest, read
 from command import IQN, PROGRAMS, TARGET, main, soon
 
 STORED = json.loads(pathlib.Path(__file__).with_name("gateway-formats-1.json").read_text())
@@ -28,7 +28,7 @@ class Formats(ClusterTest):
         gateway.login(self.hosts(), "a")
         own = (self.ceph / "holdfast.hv@gw.gw1").read_text().split()[1]
         soon(lambda: f'{{"version":1,"sessions":{{"{TARGET}":{{"{IQN}:a":[1]}}}}' in (self.ceph / f"holdfast.hv.gw1.{own}").read_text())
-        soon((self.ceph / "holdfast.hv@ses.gw1").exists)
+        soon(lambda: read(self.ceph / "holdfast.hv@ses.gw1")[-1:].isalnum())
         self.assertRegex((self.ceph / "holdfast.hv@ses.gw1").read_text(), f"^1 {own} [0-9a-f]{{16}}$")
         gateway.stop()
         self.assertRegex((self.ceph / "holdfast.hv@off.gw1").read_text(), rf"^1 {own} \d+ here 1 \S+$")

@@ -173,10 +173,11 @@ unlike() {
 # A host has begun a write and does not send its data. That holds up no other gateway.
 stalled() {
 	local how
-	for how in "moved data 2" "admin 1 lun offline data"; do
+	for how in "moved data 2 1 --force" "admin 1 lun offline data"; do
 		ok "gateway 1 gets the disk" moved data 1
 		sessions 1
 		ok "which a host can use" soon told "" ask 0 0 000000000000
+		ok "and would lose in a move" refused "h1 has no session at gateway gw2" 1 cluster move data gw2
 		ok "it is asked for the data of a write" told asked stall 0 0
 		# shellcheck disable=SC2086
 		ok "the disk is taken from gateway 1" $how

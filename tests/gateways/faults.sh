@@ -231,6 +231,7 @@ far() {
 }
 near() {
 	ok "the third gateway ends" gw_end 3 TERM
+	ok "and is removed" soon cluster 1 forget gw3
 	kill "${tunnels[@]}" $space
 	wait "${tunnels[@]}" $space 2> /dev/null
 	tunnels=() space=''
@@ -248,7 +249,7 @@ three_hosts() {
 	hosts_start
 	for n in 1 2 3; do tell port "${port[$n]}" && tell open "$T" "$IQN:on$n" 1; done
 	for o in 1 2 3; do
-		ok "gateway $o gets the disk" moved data $o
+		ok "gateway $o gets the disk" moved data $o 1 --force
 		# Session N is on gateway N + 1, and has the key N + 1. Neither of the two that fight is on the owner.
 		other=$((o - 1)) by=$((o % 3)) victim=$(((o + 1) % 3))
 		for n in 0 1 2; do ok "host $n sees that" soon active $n "$o"; done

@@ -33,6 +33,7 @@ registers() {
 	ok "four gateways" all_joined 1 2 3 4
 	for n in 1 2; do measure 4 $n; done
 	for n in 3 4; do ok "gateway $n ends" gw_end $n TERM; done
+	for n in 3 4; do ok "and is removed" soon cluster 1 forget gw$n; done
 }
 
 # How long a reservation waits when one of two OSDs, each with a copy of all, dies without a word: docs/gateways.md.

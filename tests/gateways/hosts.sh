@@ -9,6 +9,9 @@ discovery() {
 	tell port "${port[1]}"
 	ok "gateway 1 names both" soon told "${T} ${one} ${two}" discover "${IQN}:h1"
 	ok "gateway 2 stops" gw_end 2 TERM
+	ok "which draws a warning" soon prints 1 "gateway gw2 on host .* is stopped" cluster status
+	ok "it is still named" told "${T} ${one} ${two}" discover "${IQN}:h1"
+	ok "it is removed" cluster 1 forget gw2
 	ok "and is not named" soon told "${T} ${one}" discover "${IQN}:h1"
 	gw_start 2
 	ok "it comes back" all_joined 1 2

@@ -124,12 +124,12 @@ has() {
 }
 # serves LUN N: the same, and the first gateway agrees
 serves() { [ "$(owner "$1")" = "$2" ] && has "$1" "$2"; }
-# moved LUN TO [ASKED]: gateway ASKED, or 1, is told to move it, and reports success. The command stops waiting if a gateway stalls,
-# but the move goes on.
+# moved LUN TO [ASKED [--force]]: gateway ASKED, or 1, is told to move it, and reports success. The command stops waiting if a gateway
+# stalls, but the move goes on.
 moved() {
 	local before
 	before=$(clock_paused)
-	cluster "${3:-1}" move "$1" "gw$2" && return
+	cluster "${3:-1}" move "$1" "gw$2" "${@:4}" && return
 	cat "$D/cluster" "$err" > "$out"
 	[ "$(clock_paused)" != "$before" ] && grep -q "gateway gw$2 does not serve LUN" "$out" && soon serves "$1" "$2"
 }

@@ -122,7 +122,8 @@ convert() {
 	ok "now it does" init 3 hv
 	launch 3
 	ok "the new gateway takes part" all_joined 3
-	ok "and gets the disk" soon moved data 3
+	ok "the host has no path to it" soon refused "has no session at gateway gw3" 1 cluster move data gw3
+	ok "it gets the disk by force" soon moved data 3 1 --force
 	ok "and gives it back" moved data 1
 	ok "with the reservations of before" kept 1 3
 	writer_end

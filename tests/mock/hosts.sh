@@ -54,7 +54,7 @@ ok "and warns" soon warns 2 "give 1 disk different LUN numbers, namely ${T}/data
 on 2 status
 ok "also in its status" shows 'WARNING: .*LUN 7 here'
 ok "it still stands by" soon lun_is 2 elsewhere
-on 1 cluster move data gw2
+on 1 cluster move data gw2 --force
 ok "and takes the LUN" becomes 2 ready
 ok "then the other one warns" soon warns 1 "LUN 0 here, but LUN 7 on gateway gw2"
 ok "the owner gets the old number" edit 2 's/lun: 7/lun: 0/'
@@ -106,6 +106,7 @@ ok "until it is forgotten" soon names_two "${IQN}:more"
 gateway_start 2
 ok "it is named when it is back" soon names_two "127.0.0.1:${ports[1]},2"
 ok "it stops" gateway_end 2 TERM
+ok "and is forgotten" soon on 1 cluster forget gw2
 ok "and is not named any more" soon names_two "${IQN}:more"
 ok "nor in the table" test ! -e "${C}/holdfast.hv@net.gw2"
 
@@ -115,7 +116,7 @@ gateway_run 2
 ok "gateway 2 stands by" becomes 2 elsewhere
 registrants() { curl -fsS "http://127.0.0.1:${ports[2]}/metrics" > "${out}" && [[ $(grep '^holdfast_lun_registrants' "${out}") = "$1" ]]; }
 ok "it has no series of registrations" soon registrants ''
-on 1 cluster move data gw2
+on 1 cluster move data gw2 --force
 ok "until it serves the LUN" soon registrants 'holdfast_lun_registrants{lun="data"} 1'
 hosts_stop
 ok "gateway 2 stops" gateway_end 2 TERM
