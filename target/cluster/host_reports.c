@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/cluster/host_reports.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -134,7 +133,7 @@ static size_t own_report_write(void)
 	free(text);
 	if (err)
 		return 0;
-	(void)snprintf(tag, sizeof(tag), "%016" PRIx64, random_u64());
+	(void)snprintf(tag, sizeof(tag), "%016llx", random_u64());
 	cluster_announce(ANNOUNCE_SESSIONS, tag);
 	return len;
 }
