@@ -59,6 +59,12 @@ class Sessions(ClusterTest):
         self.owner.text("cluster", "maintenance", "on", "--force")
         self.assertEqual(self.owners(), {"gw2"})
 
+    def test_sessions_are_known_after_a_handover(self) -> None:
+        self.login("a", self.owner)
+        self.owner.text("upgrade")
+        self.login("b", self.owner, self.standby)
+        self.await_hosts(2, 1)
+
     def test_hosts_that_lose_nothing_refuse_nothing(self) -> None:
         lun = "      - {lun: 1, name: other, backend: rbd, image: other, size: 1M, ceph_conf: CEPH/all.conf}\n"
         text = SECTIONS.replace("[a, b]", "[a, {name: b, luns: [other]}]") + lun

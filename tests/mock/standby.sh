@@ -98,6 +98,6 @@ touch "${C}/2.conf.unknown.second"
 ok "which is checked as that user" finds '.checked == 5 and .failing == 1 and (.reason | test("^own: .*wrong one"))'
 
 ok "the gateway stops" gateway_end 2 TERM
-ok "and its result is gone" soon says 1 '^HOLDFAST OK'
+ok "and its result is gone" soon cluster_is 1 '[.warnings[].kind] == ["gateway_stopped"]'
 ok "the other one stops" gateway_end 1 TERM
 result

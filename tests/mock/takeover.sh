@@ -45,7 +45,7 @@ ok "the new owner has waited for the fences of others" called 2 osdmap -ge 1
 ok "the owner stops" gateway_end 2 TERM
 ok "and hands the LUN over" becomes 1 ready
 ok "with its reservation" does 18 write 0 512
-ok "it has left the cluster" soon cluster_is 1 '[.gateways[].name] == ["gw1"]'
+ok "it stays a member" soon cluster_is 1 '[.gateways[].state] == ["alive", "stopped"]'
 
 gateway_start 2
 ok "it comes back" becomes 2 elsewhere
