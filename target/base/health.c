@@ -257,7 +257,8 @@ static void check_snapshot(struct verdict *v, json_t *o)
 
 	add(v,
 	    PROBLEM("snapshot_", text(o, "name"), kind_of(o, kind),
-		    .repair = is(o, "kind", "failed") ? "holdfast snapshot create %s retry" : NULL),
+		    .repair = is(o, "kind", "failed") ? "holdfast snapshot create %s retry-$$"
+						      : NULL),
 	    "%s: %s", text(o, "name"), text(o, "text"));
 }
 

@@ -31,7 +31,8 @@ class Problems(CommandTest):
             with socket.socket() as s:
                 return not s.connect_ex(("127.0.0.1", int(API_PORT)))
         soon(listens)
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://127.0.0.1:{API_PORT}/{path}", timeout=HANG_S) as answer:
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        with opener.open(f"http://127.0.0.1:{API_PORT}/{path}", timeout=HANG_S) as answer:
             return answer.read().decode()
 
     def problems(self):
@@ -108,7 +109,8 @@ class Problems(CommandTest):
 
     def test_stored_format(self):
         self.text("lun", "offline", "disk")
-        for text, health, kind in (("{", "warning", "lun_offline"), ((STORED / "0.4.1.acknowledged.json").read_text(), "ok", "(lun_offline)")):
+        for text, health, kind in (("{", "warning", "lun_offline"),
+                                   ((STORED / "0.4.1.acknowledged.json").read_text(), "ok", "(lun_offline)")):
             self.daemon.kill()
             (self.dir / "state/acknowledged.json").write_text(text)
             self.start_daemon()
@@ -139,7 +141,7 @@ class Problems(CommandTest):
         soon(lambda: [store["luns"] for store in self.request(cmd="status")["stores"]] == [2])
         store, fs = self.request(cmd="status")["stores"][0], os.statvfs(self.dir)
         self.assertEqual(store["free"] + store["used"], fs.f_blocks * fs.f_frsize)
-        self.assertRegex(self.text("status"), f"{self.dir}: .* free, .* used, 6(.0)?M promised to 2 LUNs")
+        self.assertRegex(self.text("status"), f"{self.dir}:\n .* free, .* used, 6(.0)?M promised to 2 LUNs")
 
     def test_daemon_of_0_4_0(self):
         self.text("lun", "offline", "disk")
@@ -168,7 +170,7 @@ class Problems(CommandTest):
         self.assertIn("holdfast lun online %s", repairs)
         for command in sorted(repairs):
             with self.subTest(command):
-                done = self.holdfast(*re.sub(r"%[.\d]*s", "nosuch", command.replace("%lld", "20")).split()[1:])
+                done = self.holdfast(*re.sub(r"%[.\d]*s", "nosuch", re.sub(r"%lld|\$\$", "20", command)).split()[1:])
                 self.assertNotEqual(done.status, 2, done.err)
         names = self.command_names()
         for command in sorted(set(re.findall(r"'holdfast ([a-z][^'\"]*)'", source))):

@@ -249,7 +249,7 @@ control=$D/wrong missing=holdfast ok "or the program" server monitor 1 "holdfast
 set_up server stop 0
 mv "$D/m/csv.img" "$D/m/good.img"
 mkdir "$D/m/csv.img"
-echo "      - {lun: 1, name: other, backend: memory, size: 1M}" >> "$D/m/a.yaml"
+echo "      - {lun: 1, name: other, path: $D/m/other.img, size: 1M}" >> "$D/m/a.yaml"
 rm -f "$D/m/state/applied.yaml"
 ok "an unserved LUN does not keep another from starting" server start 0
 ok "nor restart it" server monitor 0

@@ -109,9 +109,9 @@ static void show_stores(FILE *out, json_t *stores)
 	size_t i;
 
 	json_array_foreach(stores, i, s) {
-		fprintf(out, "%-18s%s%s: ", i ? "" : "backing stores",
+		fprintf(out, "%-18s%s%s:\n%20s", i ? "" : "backing stores",
 			strcmp(TEXT(s, "type", CLI_TEXT), "pool") ? "" : "pool ",
-			TEXT(s, "name", CLI_TEXT));
+			TEXT(s, "name", CLI_TEXT), "");
 		if (number(s, "size"))
 			fprintf(out, "%s free, %s used, ", TEXT(s, "free", CLI_SIZE),
 				TEXT(s, "used", CLI_SIZE));
