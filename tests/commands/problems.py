@@ -166,7 +166,7 @@ class Problems(CommandTest):
         files = [*pathlib.Path("target/control").glob("*.c"), *map(pathlib.Path, ["target/base/health.c", "target/live/config_watch.c",
                                                                                   "witness/health.c"])]
         source = re.sub(r'"\s+"', "", "".join(file.read_text() for file in files))
-        repairs = {command for line in re.findall(r'"(holdfast [^"]*)"', source) for command in line.split(" && ")}
+        repairs = {command for line in re.findall(r'"(holdfast [^"]*)"', source) for command in re.split(r" && | \| ", line)}
         self.assertIn("holdfast lun online %s", repairs)
         for command in sorted(repairs):
             with self.subTest(command):
