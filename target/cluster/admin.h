@@ -13,7 +13,7 @@
 
 /* Times are milliseconds of CLOCK_BOOTTIME. */
 struct cluster_status {
-	struct rules rules;    /* the gateways */
+	struct rules rules;		      /* the gateways */
 	struct gateway stopped[GATEWAYS_MAX]; /* further members, which were shut down */
 	unsigned nstopped;
 	bool fresh;	       /* this gateway's lease is valid */

@@ -16,6 +16,7 @@
 #include "target/cluster/host_reports.h"
 #include "target/cluster/cluster_state.h"
 #include "target/cluster/lun_groups.h"
+#include "target/cluster/lun_hosts.h"
 #include "target/cluster/portals.h"
 #include "target/cluster/message.h"
 #include "target/cluster/shared_config.h"
@@ -138,6 +139,13 @@ static void *watcher_main(void *arg)
 	return NULL;
 }
 
+static void *reports_main(void *arg)
+{
+	pthread_setname_np(pthread_self(), "hf-hosts");
+	host_reports_run(lun_hosts_update);
+	return NULL;
+}
+
 static void own_groups(const struct config *cfg)
 {
 	cluster_state.self.ngroups = 0;
@@ -197,7 +205,7 @@ int cluster_start(const struct config *cfg, const struct cluster_hooks *hooks)
 	shared_config_applied(cfg);
 	err = pthread_create(&cluster_state.watcher, NULL, watcher_main, NULL);
 	err = err ? err : pthread_create(&cluster_state.fences, NULL, fences_main, NULL);
-	err = err ? err : pthread_create(&cluster_state.reports, NULL, host_reports_main, NULL);
+	err = err ? err : pthread_create(&cluster_state.reports, NULL, reports_main, NULL);
 	err = err ? err : pthread_create(&cluster_state.heartbeat, NULL, heartbeat_main, NULL);
 	/* cluster_stop() waits for `over` instead, with a time limit. */
 	err = err ? err : pthread_detach(cluster_state.heartbeat);

@@ -77,6 +77,8 @@ extern struct cluster_state {
 	/* Atomic: cluster_suspend(), and whether the heartbeat thread has complied. */
 	bool seats_suspended, messages_suspended, suspended;
 	const struct config *cfg;
+	struct config *served; /* a share of that of the last lun_groups_set(); or NULL */
+	bool hosts_outdated;   /* atomic: lun_hosts_update() has not seen it */
 	const struct cluster_hooks *hooks;
 	struct gateway self;
 	char self_text[TABLE_TEXT_MAX]; /* our line; "": we are not in the table */

@@ -10,7 +10,6 @@
 #include "target/cluster/announce.h"
 #include "target/cluster/cluster_state.h"
 #include "target/cluster/hosts.h"
-#include "target/cluster/lun_hosts.h"
 
 #define NO_REPORT "-"
 
@@ -269,12 +268,11 @@ static uint64_t own_version(void)
 	return n + __atomic_load_n(&client.watches, __ATOMIC_ACQUIRE);
 }
 
-void *host_reports_main(void *arg)
+void host_reports_run(void (*polled)(bool changed))
 {
 	uint64_t written = 0;
 	size_t len = 0;
 
-	pthread_setname_np(pthread_self(), "hf-hosts");
 	cluster_announce(ANNOUNCE_SESSIONS, NO_REPORT);
 	while (cluster_pause(POLL_MS + (unsigned)(len / BYTES_PER_MS))) {
 		const uint64_t version = own_version();
@@ -284,11 +282,10 @@ void *host_reports_main(void *arg)
 		if (!lease_is_valid() ||
 		    __atomic_load_n(&cluster_state.messages_suspended, __ATOMIC_ACQUIRE))
 			continue;
-		lun_hosts_update(reports_update() || version != written);
+		polled(reports_update() || version != written);
 		if (version != written)
 			len = own_report_write();
 		if (len)
 			written = version;
 	}
-	return NULL;
 }

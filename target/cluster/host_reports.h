@@ -12,7 +12,9 @@
 #ifndef TARGET_CLUSTER_HOST_REPORTS_H
 #define TARGET_CLUSTER_HOST_REPORTS_H
 
-/* The thread. It ends with cluster_state.stop. */
-void *host_reports_main(void *arg);
+#include <stdbool.h>
+
+/* Exchanges reports until the gateway stops, and calls `polled` after each check for changes. */
+void host_reports_run(void (*polled)(bool changed));
 
 #endif

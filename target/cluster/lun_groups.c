@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "target/cluster/admin.h"
-#include "target/cluster/lun_hosts.h"
 #include "target/config/config_groups.h"
 #include "target/config/config_read.h"
 
@@ -30,6 +29,7 @@ void lun_groups_set(const struct config *cfg, struct share **shares,
 		    const struct config_lun *const *luns, unsigned n)
 {
 	unsigned *first = must_alloc(n + 1, sizeof(*first));
+	struct config *old;
 
 	config_groups(cfg, luns, n, first);
 	pthread_mutex_lock(&cluster_state.lock);
@@ -50,9 +50,12 @@ void lun_groups_set(const struct config *cfg, struct share **shares,
 	for (struct share *s = cluster_state.shares; s; s = s->next)
 		if (s->group != s)
 			s->member.split_since = 0;
+	old = cluster_state.served;
+	cluster_state.served = config_share(cfg);
+	__atomic_store_n(&cluster_state.hosts_outdated, true, __ATOMIC_RELEASE);
 	pthread_mutex_unlock(&cluster_state.lock);
+	config_free(old);
 	free(first);
-	lun_hosts_renew(cfg);
 }
 
 struct share *lun_group_next(const struct share *s)

@@ -10,21 +10,6 @@
 #include "target/cluster/lun_groups.h"
 #include "target/config/config_lookup.h"
 
-static struct config *config; /* a share; protected by cluster_state.lock */
-static bool outdated;	      /* atomic */
-
-void lun_hosts_renew(const struct config *cfg)
-{
-	struct config *old;
-
-	pthread_mutex_lock(&cluster_state.lock);
-	old = config;
-	config = config_share(cfg);
-	pthread_mutex_unlock(&cluster_state.lock);
-	config_free(old);
-	__atomic_store_n(&outdated, true, __ATOMIC_RELEASE);
-}
-
 /* ---- each host of each LUN ------------------------------------------------------------------- */
 
 struct survey {
@@ -42,7 +27,7 @@ static void survey_begin(struct survey *v)
 	v->n = cluster_members(v->members);
 	v->luns = json_object();
 	pthread_mutex_lock(&cluster_state.lock);
-	v->cfg = config ? config_share(config) : NULL;
+	v->cfg = cluster_state.served ? config_share(cluster_state.served) : NULL;
 	pthread_mutex_unlock(&cluster_state.lock);
 }
 
@@ -130,7 +115,8 @@ void lun_hosts_update(bool sessions_changed)
 	struct host_counts none = { 0 }, *all;
 	unsigned n;
 
-	if (!__atomic_exchange_n(&outdated, false, __ATOMIC_ACQ_REL) && !sessions_changed)
+	if (!__atomic_exchange_n(&cluster_state.hosts_outdated, false, __ATOMIC_ACQ_REL) &&
+	    !sessions_changed)
 		return;
 	survey_begin(&v);
 	/* The stopped members come last, so the others fit. */
@@ -146,7 +132,7 @@ void lun_hosts_update(bool sessions_changed)
 		survey_run(&v);
 		counts_store(v.luns, all);
 	} else {
-		__atomic_store_n(&outdated, true, __ATOMIC_RELEASE);
+		__atomic_store_n(&cluster_state.hosts_outdated, true, __ATOMIC_RELEASE);
 	}
 	free(all);
 	survey_end(&v);

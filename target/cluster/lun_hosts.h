@@ -9,11 +9,7 @@
 
 #include <stdbool.h>
 
-struct config;
-
-/* The served LUNs, their groups or their ACLs may have changed. Any thread. */
-void lun_hosts_renew(const struct config *cfg);
-/* Recomputes share.hosts after that, or if sessions have changed. host_reports_main() only. */
+/* Recomputes share.hosts if sessions or LUNs have changed. The thread hf-hosts only. */
 void lun_hosts_update(bool sessions_changed);
 
 #endif

@@ -34,8 +34,8 @@ struct group_member {
 	const struct seat *seat;
 	const uint8_t *names; /* 16 bytes; those of the first member rank gateways for all */
 	const struct host_counts *hosts; /* of the whole group; may be NULL */
-	uint32_t unfit;	      /* bit i: rules.peers[i] avoids it, or could not open it in a check */
-	uint64_t epoch;	      /* of the seat at the last group_observe() */
+	uint32_t unfit; /* bit i: rules.peers[i] avoids it, or could not open it in a check */
+	uint64_t epoch; /* of the seat at the last group_observe() */
 	uint64_t steady_since; /* served in that epoch, with no move pending; 0: it is not */
 	uint64_t split_since;  /* in the first member; 0: the group is not split */
 	struct backoff avoid, handover;

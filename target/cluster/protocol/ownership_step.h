@@ -9,18 +9,18 @@
 struct seat_here {
 	enum verdict is;
 	struct ranking by;
-	const char *lun;      /* TARGET/NAME */
-	const uint8_t *uuid;  /* 16 bytes; NULL: as in the table, which has one then */
-	bool wanted;	      /* it is in the configuration, as in those of the others */
-	bool stops;	      /* the gateway does */
-	bool forced;	      /* in maintenance it gives the LUN away even if hosts lose it */
-	bool in_use;	      /* an opening uses the seat */
-	bool open;	      /* hosts are served */
-	bool failed;	      /* it could not be opened, or not any more */
-	bool outdated;	      /* its saved state is from a later epoch than that of the seat */
-	uint64_t epoch;	      /* the next one is at least this */
-	uint64_t size;	      /* of the disk, bytes; 0: not known */
-	const char *offer;    /* the gateway that shall have it; "": nobody else */
+	const char *lun;     /* TARGET/NAME */
+	const uint8_t *uuid; /* 16 bytes; NULL: as in the table, which has one then */
+	bool wanted;	     /* it is in the configuration, as in those of the others */
+	bool stops;	     /* the gateway does */
+	bool forced;	     /* in maintenance it gives the LUN away even if hosts lose it */
+	bool in_use;	     /* an opening uses the seat */
+	bool open;	     /* hosts are served */
+	bool failed;	     /* it could not be opened, or not any more */
+	bool outdated;	     /* its saved state is from a later epoch than that of the seat */
+	uint64_t epoch;	     /* the next one is at least this */
+	uint64_t size;	     /* of the disk, bytes; 0: not known */
+	const char *offer;   /* the gateway that shall have it; "": nobody else */
 };
 
 /*
