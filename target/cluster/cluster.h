@@ -147,8 +147,8 @@ unsigned cluster_groups(uint16_t *out, unsigned n);
 bool cluster_group_taken(uint16_t group, char *why, size_t size);
 /*
  * Calls fn with the TargetAddress of each portal of the other gateways that have this target. Dead
- * and stopped ones count: open-iscsi drops a portal that discovery no longer names, and would not use it when
- * the gateway is back.
+ * and stopped ones count: open-iscsi drops a portal that discovery no longer names, and would not
+ * use it when the gateway is back.
  */
 void portals_of_others(const char *target, void (*fn)(void *arg, const char *address), void *arg);
 /* The same for all targets, and only the live gateways. */

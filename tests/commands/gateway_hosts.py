@@ -32,7 +32,7 @@ class Sessions(ClusterTest):
         self.await_hosts(1, 1, 0)
         for number in range(5):
             self.add_lun(self.owner, f"d{number}")
-        self.pass_time_until(lambda: self.owners() == {"gw1", "gw2"})
+        soon(lambda: self.owners() == {"gw1", "gw2"})
         self.await_settled()
         self.owner.text("cluster", "maintenance", "on")
         soon(lambda: self.owners() == {"gw2"})
@@ -43,6 +43,7 @@ class Sessions(ClusterTest):
         self.login("a", self.standby)
         self.await_hosts(1, 1, 0)
         self.owner.kill()
+        self.await_rounds()  # both see its last heartbeat at the same time
         while any(lun["alive"] for lun in self.standby.status()["luns"] if lun["gateway"] == "gw1"):
             self.tick()
         soon(lambda: self.owners() == {"gw2"})
