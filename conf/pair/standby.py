@@ -1,10 +1,11 @@
 #!/usr/bin/python3 -BEs
 # SPDX-License-Identifier: Apache-2.0
 """
-Tells `holdfast` which of two servers is active, and whether this one could take over. It changes nothing, and also understands clusters
-that were configured by hand.
+Tells `holdfast` which of two servers is active, and whether this one could take over. It also understands clusters that were configured
+by hand. It changes only the private node attribute holdfast-standby-RESOURCE, by which the active server learns the result:
+"SECONDS:PROBLEMS", the time of the check since 1970 and the number of problems.
 
-    standby.py SOCKET VERSION
+    standby.py SOCKET VERSION [stop]
 
 It prints nothing if no resource ocf:holdfast:server has this control socket. Otherwise it prints a JSON object:
 
@@ -13,7 +14,10 @@ It prints nothing if no resource ocf:holdfast:server has this control socket. Ot
     message   why a command fails here
     summary   the line of `status --check`
     problems  a line for each reason why this server could not take over
+
+With `stop` it prints a JSON array instead: the reasons not to turn this server off.
 """
+import contextlib
 import ipaddress
 import json
 import os
@@ -21,6 +25,7 @@ import pathlib
 import re
 import shutil
 import sys
+import time
 import typing
 import xml.etree.ElementTree as ET
 
@@ -30,6 +35,7 @@ from system import HOSTNAME, Failure
 CIB = os.environ.get("CIB_file", "/var/lib/pacemaker/cib/cib.xml")
 CONTROL = "/run/holdfast/control.sock"
 TIMEOUT_S = 20
+CHECK_VALID_S = 600
 Problems = typing.Iterator[str]
 
 
@@ -72,7 +78,7 @@ class Takeover:
         state = self.cib.find(f"status/node_state[@uname='{server}']")
         return {} if state is None else values(state, "transient_attributes/instance_attributes")
 
-    def scheduler(self) -> Problems:
+    def would_start_on(self, server: str) -> bool:
         """Lets Pacemaker's scheduler decide on a copy of the CIB in which the active server is lost."""
         cib = ET.fromstring(ET.tostring(self.cib))
         # --node-fail would end the XML output of Pacemaker 3.0 early.
@@ -80,7 +86,10 @@ class Takeover:
             state.attrib.update(in_ccm="false", crmd="offline")
         result = ask("crm_simulate", "--xml-pipe", "--simulate", "--output-as=xml", stdin=ET.tostring(cib, encoding="unicode"))
         after = ET.fromstring(result).find("revised_cluster_status")
-        if after is None or any(running_on(after, member.get("id", "")) != [HOSTNAME] for member in self.members):
+        return after is not None and all(running_on(after, member.get("id", "")) == [server] for member in self.members)
+
+    def scheduler(self) -> Problems:
+        if not self.would_start_on(HOSTNAME):
             yield f"Pacemaker would not start the service here: {self.obstacle()}"
 
     def obstacle(self) -> str:
@@ -214,17 +223,67 @@ def examine(target: str, version: str) -> dict[str, object]:
         problems = Takeover(target, servers[0], status, version).problems()
     except (Failure, ET.ParseError):
         return verdict("Pacemaker does not answer on this server, so it cannot take over (see systemctl status pacemaker corosync)")
+    # Without the attribute the active server assumes the worst.
+    with contextlib.suppress(Failure):
+        ask("attrd_updater", "--private", "--name", f"holdfast-standby-{target}", "--update", f"{int(time.time())}:{len(problems)}")
     return verdict(f"this server is the standby{', but cannot take over' if problems else ''}: run the command on {servers[0]}, "
                    "the active server", servers[0], problems)
 
 
-def main(socket: str, version: str) -> None:
+def standby_objections(target: str, standby: str) -> Problems:
+    """Only the standby can check its disks, links and programs."""
+    result = None
+    with contextlib.suppress(Failure):
+        answer = ask("attrd_updater", "--query", "--name", f"holdfast-standby-{target}", "--node", standby)
+        result = re.search(r'value="(\d+):(\d+)"', answer)
+    if not result or abs(time.time() - int(result[1])) > CHECK_VALID_S:
+        yield f"{standby} has not been checked in the last {CHECK_VALID_S // 60} minutes: run 'holdfast status --check' there"
+    elif int(result[2]):
+        yield f"{standby} could not take over: 'holdfast status --check' there says why"
+
+
+def replica_objections(cib: ET.Element, is_active: bool) -> Problems:
+    """An active server whose disk has failed, or is being synchronised, reads from the standby."""
+    for primitive in cib.iterfind("configuration/resources//primitive[@type='drbd']"):
+        try:
+            disks = ask("drbdadm", "dstate", values(primitive).get("drbd_resource", ""))
+        except Failure:
+            if is_active:
+                raise
+            continue  # DRBD is down here
+        harmless = ("UpToDate",) if is_active else ("UpToDate", "DUnknown", "")
+        if any(disk.partition("/")[2] not in harmless for disk in disks.split()):
+            yield f"the other server's DRBD replica is not up to date ({disks}; see /proc/drbd)"
+
+
+def stop_objections(cib: ET.Element, target: str, version: str) -> Problems:
     try:
-        target = find_target(ET.parse(CIB).getroot(), socket)
+        status = ET.fromstring(ask("crm_mon", "--output-as=xml", "--inactive"))
+        servers = running_on(status, target)
+        yield from replica_objections(cib, HOSTNAME in servers)
+        if not servers:
+            yield "neither server is active, and this one may be needed to start the service (see crm_mon -1)"
+        if HOSTNAME not in servers:
+            return
+        takeover = Takeover(target, HOSTNAME, status, version)
+        online = (node.get("name", "") for node in status.iterfind("nodes/node[@online='true']"))
+        standby = next((name for name in online if name != HOSTNAME and takeover.would_start_on(name)), None)
+        if standby:
+            yield from standby_objections(target, standby)
+        else:
+            yield "Pacemaker would not start the service on the other server (see crm_mon -1)"
+    except (Failure, ET.ParseError) as error:
+        yield f"the state of the cluster is unknown: {error}"
+
+
+def main(socket: str, version: str, mode: str = "") -> None:
+    try:
+        cib = ET.parse(CIB).getroot()
     except (OSError, ET.ParseError):
         return
+    target = find_target(cib, socket)
     if target:
-        print(json.dumps(examine(target, version)))
+        print(json.dumps(list(stop_objections(cib, target, version)) if mode == "stop" else examine(target, version)))
 
 
 if __name__ == "__main__":

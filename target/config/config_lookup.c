@@ -177,6 +177,30 @@ static bool has_group(const struct config *c, const struct config_target *t, uin
 	return false;
 }
 
+static bool is_among(const char *name, char *const *names, unsigned n)
+{
+	for (unsigned i = 0; i < n; i++)
+		if (!strcmp(names[i], name))
+			return true;
+	return false;
+}
+
+bool config_names_initiator(const struct config *c, const char *initiator)
+{
+	for (unsigned i = 0; i < c->nhosts; i++)
+		if (is_among(initiator, c->hosts[i].initiators, c->hosts[i].ninitiators))
+			return true;
+	for (unsigned i = 0; i < c->ntargets; i++)
+		if (is_among(initiator, c->targets[i].initiators, c->targets[i].ninitiators))
+			return true;
+	return false;
+}
+
+bool config_knows_initiator(const struct config *c, const char *initiator)
+{
+	return config_host_of(c, initiator) || config_names_initiator(c, initiator);
+}
+
 struct access config_admit(const struct config *c, const struct config_target *t,
 			   const char *initiator, const struct config_portal *portal,
 			   const uint8_t *peer)

@@ -46,6 +46,10 @@ bool config_grant_shows(const struct login_grant *g, const struct config_lun *l,
 const struct login_host *config_host_named(const struct config *c, const char *name);
 /* The entry of `hosts` that an initiator belongs to, or NULL. */
 const struct login_host *config_host_of(const struct config *c, const char *initiator);
+/* Whether a host or a target lists exactly this name. */
+bool config_names_initiator(const struct config *c, const char *initiator);
+/* Whether it is so listed, or matches a pattern of a host. */
+bool config_knows_initiator(const struct config *c, const char *initiator);
 /*
  * What a login would get. t NULL: the target was removed. portal NULL: through any portal. peer (16
  * bytes, as IPv6) NULL: from any address. The result points into c.

@@ -21,6 +21,7 @@
 #include "target/control/control_remote.h"
 #include "target/control/control_send.h"
 #include "target/control/control_socket.h"
+#include "target/control/host_survey.h"
 #include "target/control/notifier.h"
 #include "target/control/problems.h"
 #include "target/log/log.h"
@@ -61,6 +62,7 @@ static struct {
 	uint64_t leave_at;  /* atomic, ms: the limit of control_hand_over(); or 0 */
 	sem_t over;	    /* posted by the thread at its end */
 	uint64_t accept_at; /* ms: not before */
+	uint64_t paths_at;  /* ms: host_survey_publish() */
 	uint64_t look_at;   /* ms: control_look() */
 	uint64_t notify_at; /* ms: notifier_poll() */
 	struct client clients[CLIENTS_MAX];
@@ -302,6 +304,8 @@ static int next_deadline(uint64_t now, uint64_t leave_at)
 
 	if (control.notify_at < at)
 		at = control.notify_at;
+	if (control.paths_at < at)
+		at = control.paths_at;
 	if (control.accept_at > now && control.accept_at < at)
 		at = control.accept_at;
 	for (unsigned i = 0; i < CLIENTS_MAX; i++) {
@@ -348,6 +352,8 @@ static void control_turn(uint64_t leave_at)
 		client_accept();
 	if (remote->revents)
 		client_adopt();
+	if (now >= control.paths_at)
+		control.paths_at = now + host_survey_publish();
 	if (now >= control.look_at) {
 		control.look_at = now + RECENT_MS;
 		control_look();

@@ -10,7 +10,7 @@
 #include "target/control/notifier.h"
 #include "target/control/query_times.h"
 #include "target/live/config_watch.h"
-#include "target/observe/paths.h"
+#include "target/control/query_paths.h"
 #include "target/log/log.h"
 #include "target/snapshot/snapshot.h"
 
@@ -38,9 +38,10 @@ void control_look(void)
 	struct visit visit;
 
 	visit_begin(&visit);
-	if (daemon_cfg())
+	if (daemon_cfg()) {
 		json_decref(query_status_json(0));
-	paths_log();
+		query_log_paths();
+	}
 	visit_end(&visit);
 }
 
@@ -129,13 +130,17 @@ static const struct control_cmd cmds[] = {
 	{ "target show", ARGS(TEXT("target")), WAITS_NOT, control_target_show },
 	{ "host list", NULL, WAITS_NOT, control_host_list },
 	{ "host show", ARGS(TEXT("host")), WAITS_NOT, control_host_show },
+	{ "host paths", ARGS(TEXT("host")), WAITS_NOT, control_host_paths },
+	{ "host forget-paths", ARGS(TEXT("host", REQUIRED)), WAITS_NOT, control_host_forget_paths,
+	  .route = { TO_ALL, .changes = true } },
+	{ "can-stop", NULL, WAITS_NOT, control_can_stop },
 	{ "host logins", ARGS(TEXT("host")), WAITS_NOT, control_host_logins },
 	{ "config show", NULL, WAITS_DISKS, control_config_show },
 	{ "portal list", NULL, WAITS_NOT, control_portal_list },
 	{ "lun show", ARGS(LUN), WAITS_NOT, control_lun_show },
 	{ "session list", NULL, WAITS_NOT, control_session_list },
-	{ "session close", ARGS(TEXT("initiator"), NUMBER("tsih"), TEXT("target")), WAITS_NOT,
-	  control_session_close, .route = { TO_ALL, .changes = true } },
+	{ "session close", ARGS(TEXT("initiator"), NUMBER("tsih"), TEXT("target"), FORCE),
+	  WAITS_NOT, control_session_close, .route = { TO_ALL, .changes = true } },
 	{ "reload", ARGS(TEXT("file"), FORCE, DRY_RUN), WAITS_DISKS, control_reload },
 	{ "upgrade", ARGS(FORCE, DRY_RUN), WAITS_NOT, control_upgrade },
 	{ "lun list", ARGS(OPTIONAL_LUN, FLAG("brief"), TEXT("target"), FLAG("owner")), WAITS_NOT,

@@ -15,6 +15,7 @@
 #include "target/config/config_schema.h"
 #include "target/config/config_text.h"
 #include "target/control/control_rq.h"
+#include "target/control/query_paths.h"
 #include "target/iscsi/name.h"
 #include "target/net/net.h"
 
@@ -331,6 +332,7 @@ json_t *control_host_list(struct control_request *rq)
 
 	for (unsigned i = 0; i < cfg->nhosts; i++)
 		json_object_set_new(all, cfg->hosts[i].name, host_json(cfg, &cfg->hosts[i], false));
+	query_put_host_states(all);
 	return answer_with_sessions(cfg, "hosts", all, host_of);
 }
 
@@ -349,6 +351,7 @@ json_t *control_host_show(struct control_request *rq)
 		if (access_names_host(name, h) || (owner && h == owner))
 			json_object_set_new(all, h->name, host_json(cfg, h, true));
 	}
+	query_put_host_states(all);
 	if (json_object_size(all))
 		return answer_with_sessions(cfg, "hosts", all, host_of);
 	json_decref(all);

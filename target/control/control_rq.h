@@ -128,6 +128,11 @@ json_t *control_session_close(struct control_request *rq);
 json_t *control_problem_ack(struct control_request *rq);
 json_t *control_problem_unack(struct control_request *rq);
 
+/* control_paths.c */
+json_t *control_host_paths(struct control_request *rq);
+json_t *control_host_forget_paths(struct control_request *rq);
+json_t *control_can_stop(struct control_request *rq);
+
 /* control_reload.c */
 json_t *control_reload(struct control_request *rq);
 json_t *control_upgrade(struct control_request *rq);

@@ -18,6 +18,7 @@ json_t *control_session_list(struct control_request *rq)
 /* Connections by their number in the log. */
 struct close_these {
 	unsigned *ids, n;
+	struct nexus stale; /* of one that could not log in again, or empty */
 };
 
 static void close_conn(struct conn *c, void *arg)
@@ -35,6 +36,20 @@ static void close_conn(struct conn *c, void *arg)
 static void close_conns(void *arg)
 {
 	conn_each(close_conn, arg);
+}
+
+static void find_stale(struct conn *c, void *arg)
+{
+	struct close_these *these = arg;
+
+	for (unsigned i = 0; c->session && c->session->stale && i < these->n; i++)
+		if (these->ids[i] == c->id)
+			these->stale = c->session->nexus->nexus;
+}
+
+static void find_stale_here(void *arg)
+{
+	conn_each(find_stale, arg);
 }
 
 /* name NULL: any. */
@@ -83,7 +98,11 @@ json_t *control_session_close(struct control_request *rq)
 			(unsigned)json_integer_value(json_object_get(s, "connection"));
 		json_array_append(closed, s);
 	}
-	if (these.n) {
+	if (!rq->force)
+		rcall_each(find_stale_here, &these);
+	if (*these.stale.initiator) {
+		json_array_clear(closed);
+	} else if (these.n) {
 		log_info("event=admin cmd=\"session close\" initiator=%s target=%s tsih=%u "
 			 "sessions=%u uid=%d pid=%d",
 			 LOG_Q(initiator ? initiator : "-"), LOG_Q(target ? target : "-"),
@@ -95,6 +114,11 @@ json_t *control_session_close(struct control_request *rq)
 	if (json_array_size(closed))
 		return control_answer(json_pack("{s:o}", "closed", closed));
 	json_decref(closed);
+	if (*these.stale.initiator)
+		return control_error("needs_force", "add --force to cut it off",
+				     "%s could not log in again: the CHAP credentials have changed "
+				     "since its login",
+				     these.stale.initiator);
 	return control_error("not_found",
 			     "'holdfast session list --wide' shows the sessions, with whole names",
 			     "there is no such session");

@@ -12,7 +12,7 @@
 #include "scsi/inquiry.h"
 #include "target/loop/buf.h"
 #include "target/net/net.h"
-#include "target/observe/paths.h"
+#include "target/control/query_paths.h"
 #include "target/observe/clones.h"
 #include "target/net/registry.h"
 #include "target/base/health.h"
@@ -223,30 +223,6 @@ static json_t *duplicates_json(void)
 	return a;
 }
 
-/* Hosts that have lost all paths to a target but one. The witnesses' have their own warnings. */
-static json_t *one_path_json(void)
-{
-	unsigned n;
-	struct path_left *v = paths_left(reactor_now_ms(), &n);
-	json_t *a = json_array();
-
-	for (unsigned i = 0; i < n; i++) {
-		const struct node *node = served_node(served(), v[i].target, 0);
-		json_t *o;
-
-		if (node && node_lane(node))
-			continue;
-		o = json_object();
-		json_put_string(o, "target", v[i].target);
-		json_put_string(o, "initiator", v[i].initiator);
-		json_put_int(o, "had", v[i].had);
-		json_put_int(o, "for_s", (reactor_now_ms() - v[i].since_ms) / 1000);
-		json_array_append_new(a, o);
-	}
-	free(v);
-	return a;
-}
-
 /* Targets that everybody may write to, and nobody has said that this is meant. */
 static json_t *open_json(const struct config *cfg)
 {
@@ -361,7 +337,8 @@ json_t *query_status_with(uint64_t uptime_ms, json_t *witness)
 	json_object_set_new(o, "luns", lu_counts_json(lus, nlus));
 	json_object_set_new(o, "troubles", lu_troubles_json(lus, nlus));
 	json_object_set_new(o, "duplicate_initiators", duplicates_json());
-	json_object_set_new(o, "one_path", one_path_json());
+	json_object_set_new(o, "one_path", query_one_path_json());
+	json_object_set_new(o, "hosts", query_hosts_json());
 	json_object_set_new(o, "open_targets", open_json(daemon_cfg()));
 	json_object_set_new(o, "state_dir", state_dir_json());
 	json_object_set_new(o, "config_file", config_watch_json());
@@ -652,6 +629,6 @@ json_t *query_lus_json(const struct lu *only)
 		json_array_append_new(a, lu_json(&v[i]));
 	free(v);
 	json_object_set_new(o, "luns", a);
-	json_object_set_new(o, "one_path", one_path_json());
+	json_object_set_new(o, "one_path", query_one_path_json());
 	return o;
 }

@@ -334,6 +334,7 @@ static void session_take(struct conn *c, void *arg)
 				       .target = t->name,
 				       .portal = c->portal,
 				       .proof = s->proof,
+				       .stale = s->stale,
 				       .restricted = s->restricted };
 	memcpy(to->peer, c->from, sizeof(to->peer));
 }

@@ -527,6 +527,14 @@ static const char *why_reconnect(const struct run *r, const struct impact_sessio
 	return NULL;
 }
 
+static bool could_log_in(const struct run *r, const struct impact_session *s)
+{
+	const struct access a =
+		config_admit(r->next.cfg, r->next.t, s->nexus.initiator, NULL, NULL);
+
+	return access_proven(&a, &s->proof) && !(s->stale && config_needs_chap(a.auth));
+}
+
 /* Returns whether the session stays. */
 static bool check_session(const struct run *r, const struct impact_host *h,
 			  const struct impact_session *s)
@@ -542,6 +550,8 @@ static bool check_session(const struct run *r, const struct impact_host *h,
 		effect.why =
 			config_admit(r->next.cfg, r->next.t, s->nexus.initiator, portal, s->peer)
 				.refused;
+	if (!effect.why && why_reconnect(r, s, portal) && !could_log_in(r, s))
+		effect.why = "it has to reconnect, and its CHAP credentials have changed";
 	if (!effect.why)
 		effect = (struct impact){ .kind = IMPACT_RECONNECTS,
 					  .why = why_reconnect(r, s, portal) };

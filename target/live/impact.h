@@ -48,6 +48,7 @@ struct impact_session {
 	const struct config_portal *portal; /* through which it logged in */
 	uint8_t peer[16];		    /* its address, as IPv6 */
 	struct login_proof proof;
+	bool stale;	 /* an earlier change has ended the credentials of its login */
 	bool restricted; /* it has less than the present configuration allows (live/renew.h) */
 };
 

@@ -12,6 +12,7 @@
 #include "target/net/admit.h"
 #include "target/net/conn.h"
 #include "target/net/net.h"
+#include "target/net/session_path.h"
 #include "target/state/host_luns.h"
 
 /* ---- sessions -------------------------------------------------------------------------------- */
@@ -136,6 +137,8 @@ static void renew(struct conn *c, void *arg)
 
 	if (why)
 		s->nexus->revoked = true;
+	if (luns)
+		session_path_renew(s, &a);
 	if (net_gone(c->portal))
 		why = "its portal was removed from the configuration";
 	else if (luns && node_lane(s->node) != (c->reactor == reactor_witness()))
@@ -159,6 +162,7 @@ void renew_sessions(const uint64_t *disks)
 	rcall_flush();
 	rcall_each(renew_here, NULL);
 	planned_disks = NULL;
+	paths_reconfigured();
 }
 
 static void record(struct conn *c, void *arg)

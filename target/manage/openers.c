@@ -18,6 +18,7 @@
 #include "target/manage/open.h"
 #include "target/manage/openers.h"
 #include "target/proxy/proxy.h"
+#include "target/observe/paths.h"
 #include "target/state/host_luns.h"
 #include "target/state/presence.h"
 #include "target/state/state_file.h"
@@ -109,6 +110,7 @@ static int state_dir_open(char *err, size_t errlen)
 	} else if (!there) {
 		presence_start(dir);
 		host_luns_load(dir);
+		paths_load(dir);
 		there = true;
 	}
 	pthread_mutex_unlock(&one);

@@ -12,6 +12,7 @@
 #include "target/net/admit.h"
 #include "target/observe/clones.h"
 #include "target/net/conn.h"
+#include "target/net/session_path.h"
 #include "target/qos/places.h"
 #include "target/log/log.h"
 #include "target/observe/witness.h"
@@ -96,6 +97,7 @@ static void refused(struct conn *c, const struct bhs_login_rsp *rsp, const char 
 	const struct login *l = c->login;
 
 	count_refusal(l);
+	session_path_refused(c);
 	log_about(LOG_LEVEL_WARN, (c->peer, l->initiator, l->target, l->why),
 		  "event=login_refused conn=%u peer=%s ini=%s target=%s status=%02x%02x "
 		  "why=\"%s\"%s%s",

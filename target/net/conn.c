@@ -54,6 +54,7 @@ static void conn_push(struct conn *c)
 		return;
 	}
 	if (err) {
+		c->hung_up = err == -ECONNRESET || err == -EPIPE;
 		conn_close(c, "the connection broke while sending");
 		return;
 	}

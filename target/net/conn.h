@@ -35,6 +35,7 @@ struct conn {
 	struct reactor *move_to;
 	struct timer timer;	  /* limits the login, or the time until a connection ends */
 	struct second_timer look; /* conn_look(): whether the peer still lives */
+	bool hung_up;		  /* the peer has closed or reset the connection */
 	uint64_t last_sign;	  /* reactor_now() of its last sign of life */
 	bool pinged;
 	bool close_after_tx;

@@ -46,6 +46,7 @@ static const struct record_member session_members[] = {
 	RECORD_TEXT(struct session, proof.user),
 	RECORD_TEXT(struct session, proof.secret),
 	RECORD_TEXT(struct session, proof.host),
+	RECORD_NUMBER(struct session, credentials),
 	RECORD_TEXT(struct session, alias),
 	RECORD_NUMBER(struct session, cid),
 	RECORD_NUMBER(struct session, since_ns),

@@ -18,6 +18,7 @@
 #include "target/net/hold.h"
 #include "target/net/net.h"
 #include "target/net/xfer.h"
+#include "target/net/session_path.h"
 #include "target/observe/witness.h"
 #include "target/state/presence.h"
 
@@ -174,7 +175,7 @@ static bool luns_restore(struct session *s, const struct saved_session *v, uint3
 
 	cluster_session(v->target, v->nexus.initiator, v->nexus.tpgt, true);
 	host_luns_resume(s->host, v->host);
-	path_resumes(v->target, v->nexus.initiator, v->paths);
+	session_path_resume(s, v->paths);
 	ua_resume(s->map, &v->nexus, s->tsih);
 	witness_resume(s->map, &v->nexus);
 	for (struct rcur c = v->luns; saved_lun_next(&c, &l);)

@@ -134,7 +134,7 @@ static void session_save(struct saving *x, struct conn *c, struct rcur output)
 	if (s->node) {
 		v.ports = saved_ports(&s->map->scsi);
 		v.host = host_luns_sessions(s->host);
-		v.paths = paths_lost(v.target, v.nexus.initiator);
+		v.paths = paths_lost(s->path);
 		v.luns = luns_of(x, s);
 		v.responses = responses_of(x, s);
 	}

@@ -205,6 +205,7 @@ static void conn_readable(struct conn *c)
 		if (got < 0 && errno == EAGAIN)
 			return;
 		if (got <= 0) {
+			c->hung_up = !got || errno == ECONNRESET;
 			conn_close(c, got ? "the connection broke" : "closed by the initiator");
 			return;
 		}

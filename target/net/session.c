@@ -11,7 +11,7 @@
 #include "target/log/log.h"
 #include "target/manage/open.h"
 #include "target/state/host_luns.h"
-#include "target/observe/paths.h"
+#include "target/net/session_path.h"
 #include "target/net/session.h"
 #include "target/observe/witness.h"
 
@@ -99,7 +99,7 @@ struct session *session_new(struct conn *c, const struct login *l, const struct 
 		cluster_session(node->name, n->initiator, n->tpgt, true);
 		record_luns(s, true);
 		s->missed = ua_login(map, n, s->tsih);
-		path_begins(node->name, n->initiator);
+		session_path_begin(s);
 	}
 	return s;
 }
@@ -153,7 +153,7 @@ void session_free(struct session *s, const char *why)
 		/* A host that logs out because the daemon asks for it keeps its devices. */
 		host_luns_logout(s->host, s->logged_out && !stopping);
 		ua_logout(&s->missed, s->map, &s->nexus->nexus, s->tsih, s->nsets > 0);
-		path_ends(target, s->nexus->nexus.initiator, s->logged_out);
+		session_path_end(s, stopping);
 	}
 	registry_tsih_put(s->tsih);
 	__atomic_sub_fetch(&logins.nsessions, 1, __ATOMIC_RELAXED);

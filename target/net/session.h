@@ -52,6 +52,9 @@ struct session {
 	bool copies;	 /* it has sent a copy command */
 	bool logged_out; /* the initiator has sent a Logout request */
 	bool dismissed; /* it could not be handed over, so its Logout request is not its own wish */
+	bool stale;	/* a new login with its CHAP credentials would be refused */
+	uint32_t credentials; /* a checksum of these, since reloads update `proof`; or still 0 */
+	struct path_entry *path;
 	uint16_t tsih, cid;
 	char alias[64];
 	struct ua_login missed;

@@ -1,239 +1,519 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/observe/paths.h"
 
+#include <assert.h>
+#include <errno.h>
+#include <limits.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <urcu/list.h>
 
+#include "scsi/nexus.h"
+#include "target/base/deadline.h"
+#include "target/io/workers.h"
 #include "target/log/log.h"
-#include "target/loop/reactor.h"
+#include "target/observe/path_json.h"
+#include "target/state/state_json.h"
 
 enum {
 	BUCKETS = 1024,
-	/*
-	 * Hosts that have lost all paths and may come back on fewer. If there are more, all of them
-	 * are forgotten: anybody can make up names.
-	 */
-	AWAY_MAX = 1024,
+	ADDRESS_MAX = 48, /* bytes */
+	WHY_MAX = 160,	  /* bytes */
+	/* Repeated refusals are stored at most this often, because anybody can cause them. */
+	REFUSAL_US = 60000000,
 };
 
+struct path_entry {
+	struct host_path path;
+	struct host *host;
+	struct path_entry *next;
+	char address[ADDRESS_MAX], why[WHY_MAX], portal[];
+};
+
+/* An initiator on one target. */
 struct host {
-	struct host *next;
-	unsigned paths;
-	unsigned lost; /* and not come back */
-	uint64_t since_ms;
-	bool logged;
-	const char *initiator; /* behind the target in names */
-	char names[];
+	struct host *same_hash;
+	struct cds_list_head idle; /* in table.idle while it has no session */
+	struct path_entry *paths;
+	unsigned sessions;
+	bool kept; /* also without a session */
+	struct paths_lost lost;
+	uint64_t refusal_stored_us;
+	const char *initiator;
+	char target[];
 };
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static struct host *buckets[BUCKETS];
-static unsigned away;
+static struct {
+	pthread_mutex_t lock;
+	struct host *buckets[BUCKETS];
+	struct cds_list_head idle; /* oldest first */
+	unsigned nidle;
+	uint64_t version;
+	bool loaded, dirty, writing;
+	char file[PATH_MAX];
+	int err; /* the worker's: of the last write */
+	struct work work;
+} table = { .lock = PTHREAD_MUTEX_INITIALIZER, .idle = CDS_LIST_HEAD_INIT(table.idle) };
 
-/* FNV-1a. */
-static struct host **find(const char *target, const char *initiator)
+static uint64_t now_us(void)
 {
-	uint32_t h = 2166136261u;
-	struct host **at;
+	return clock_get_ns(CLOCK_REALTIME) / 1000;
+}
 
-	for (const char *p = initiator; *p; p++)
-		h = (h ^ (uint8_t)*p) * 16777619u;
-	for (const char *p = target; *p; p++)
-		h = (h ^ (uint8_t)*p) * 16777619u;
-	at = &buckets[h % BUCKETS];
-	while (*at && (strcmp((*at)->initiator, initiator) || strcmp((*at)->names, target)))
-		at = &(*at)->next;
+/* ---- the table; with the lock ---------------------------------------------------------------- */
+
+static struct host **slot_of(const char *target, const char *initiator)
+{
+	struct host **at =
+		&table.buckets[(initiator_hash(initiator) * 31 + initiator_hash(target)) % BUCKETS];
+
+	while (*at &&
+	       (strcmp((*at)->initiator, initiator) != 0 || strcmp((*at)->target, target) != 0))
+		at = &(*at)->same_hash;
 	return at;
 }
 
-static struct host *host_new(const char *target, const char *initiator)
+static void drop_missing(struct host *h)
 {
-	size_t t = strlen(target) + 1, i = strlen(initiator) + 1;
-	struct host *h = calloc(1, sizeof(*h) + t + i);
-
-	if (!h)
-		return NULL;
-	memcpy(h->names, target, t);
-	memcpy(h->names + t, initiator, i);
-	h->initiator = h->names + t;
-	return h;
+	for (struct path_entry **at = &h->paths, *e; (e = *at);) {
+		if (e->path.sessions) {
+			at = &e->next;
+		} else {
+			*at = e->next;
+			free(e);
+		}
+	}
 }
 
-static void forget(struct host **at)
+static void host_free(struct host *h)
 {
-	struct host *h = *at;
-
-	*at = h->next;
+	assert(!h->sessions);
+	*slot_of(h->target, h->initiator) = h->same_hash;
+	cds_list_del(&h->idle);
+	table.nidle--;
+	drop_missing(h);
 	free(h);
 }
 
-/* The caller has the lock. */
-static void forget_away(void)
+static void idle_trim(unsigned keep)
 {
-	for (unsigned i = 0; i < BUCKETS; i++)
-		for (struct host **at = &buckets[i]; *at;)
-			if ((*at)->paths)
-				at = &(*at)->next;
-			else
-				forget(at);
-	away = 0;
+	struct host *h, *next;
+
+	cds_list_for_each_entry_safe(h, next, &table.idle, idle) {
+		if (table.nidle <= keep)
+			return;
+		host_free(h);
+	}
 }
 
-/* Adds a path; returns its host, or NULL. The caller has the lock. */
-static struct host *path_add(const char *target, const char *initiator)
+static void idle_add(struct host *h)
 {
-	struct host **at = find(target, initiator), *h = *at;
+	idle_trim(PATHS_IDLE_MAX - 1);
+	cds_list_add_tail(&h->idle, &table.idle);
+	table.nidle++;
+}
 
+/* NULL: out of memory. */
+static struct host *host_get(const char *target, const char *initiator)
+{
+	const size_t t = strlen(target) + 1, i = strlen(initiator) + 1;
+	struct host **at = slot_of(target, initiator), *h = *at;
+
+	if (h)
+		return h;
+	h = *at = calloc(1, sizeof(*h) + t + i);
 	if (!h)
-		h = *at = host_new(target, initiator);
-	if (h) {
-		away -= !h->paths && h->lost;
-		h->paths++;
-	}
+		return NULL;
+	memcpy(h->target, target, t);
+	h->initiator = memcpy(h->target + t, initiator, i);
+	idle_add(h);
 	return h;
 }
 
-void path_begins(const char *target, const char *initiator)
+static struct path_entry *entry_new(struct host *h, const char *portal)
 {
-	struct host *h;
-	bool back = false;
+	const size_t size = strlen(portal) + 1;
+	struct path_entry *e = calloc(1, sizeof(*e) + size);
 
-	pthread_mutex_lock(&lock);
-	h = path_add(target, initiator);
-	if (h) {
-		h->lost -= h->lost != 0;
-		back = h->logged;
-		h->logged = false;
+	if (!e)
+		return NULL;
+	memcpy(e->portal, portal, size);
+	e->host = h;
+	e->next = h->paths;
+	h->paths = e;
+	return e;
+}
+
+/* address NULL: any that is down. */
+static struct path_entry *entry_find(const struct host *h, const char *portal, const char *address,
+				     bool refusal)
+{
+	for (struct path_entry *e = h->paths; e; e = e->next)
+		if ((e->path.state == PATH_REFUSED) == refusal && !strcmp(e->portal, portal) &&
+		    (address ? !strcmp(e->address, address) : !e->path.sessions))
+			return e;
+	return NULL;
+}
+
+/* A new address replaces one that is down: the host was renumbered. NULL: out of memory. */
+static struct path_entry *entry_get(const struct path_key *key, bool refusal)
+{
+	struct host *h = host_get(key->target, key->initiator);
+	const char *port = strrchr(key->peer, ':');
+	char address[ADDRESS_MAX] = "";
+	struct path_entry *e;
+
+	if (!h)
+		return NULL;
+	(void)snprintf(address, sizeof(address), "%.*s", port ? (int)(port - key->peer) : 0,
+		       key->peer);
+	e = entry_find(h, key->portal, address, refusal);
+	e = e ?: entry_find(h, key->portal, NULL, refusal);
+	e = e ?: entry_new(h, key->portal);
+	if (!e)
+		return NULL;
+	memcpy(e->address, address, sizeof(address));
+	h->kept |= key->configured || e->next;
+	return e;
+}
+
+static void changed(const struct host *h)
+{
+	table.version++;
+	table.dirty |= h->kept;
+}
+
+/* ---- copies ---------------------------------------------------------------------------------- */
+
+/* Without `paths`, it only measures. */
+struct copy {
+	struct host_path *paths;
+	char *text;
+	unsigned n;
+	size_t len;
+	uint64_t now_us, now_ms;
+};
+
+static const char *copy_text(struct copy *c, const char *text)
+{
+	const size_t at = c->len;
+
+	c->len += strlen(text) + 1;
+	return c->paths ? memcpy(c->text + at, text, c->len - at) : NULL;
+}
+
+static void copy_host(struct copy *c, const struct host *h)
+{
+	const char *initiator = copy_text(c, h->initiator), *target = copy_text(c, h->target);
+
+	for (const struct path_entry *e = h->paths; e; e = e->next) {
+		struct host_path p = e->path;
+
+		p.initiator = initiator;
+		p.target = target;
+		p.portal = copy_text(c, e->portal);
+		p.address = copy_text(c, e->address);
+		p.why = copy_text(c, e->why);
+		p.broken = h->lost.count;
+		p.broken_us = c->now_us - (c->now_ms - h->lost.since_ms) * 1000;
+		if (p.sessions)
+			p.seen_us = c->now_us;
+		if (c->paths)
+			c->paths[c->n] = p;
+		c->n++;
 	}
-	pthread_mutex_unlock(&lock);
-	if (back)
-		log_info("event=path_back ini=%s target=%s", initiator, target);
 }
 
-void path_ends(const char *target, const char *initiator, bool logged_out)
+static void copy_hosts(struct copy *c, bool only_kept)
 {
-	struct host **at;
-
-	pthread_mutex_lock(&lock);
-	at = find(target, initiator);
-	if (*at && (*at)->paths) {
-		struct host *h = *at;
-
-		h->paths--;
-		if (!logged_out) {
-			h->lost++;
-			h->since_ms = reactor_now_ms();
-		}
-		if (!h->paths && (logged_out || !h->lost))
-			forget(at);
-		else if (!h->paths && ++away > AWAY_MAX)
-			forget_away();
-	}
-	pthread_mutex_unlock(&lock);
-}
-
-struct paths_lost paths_lost(const char *target, const char *initiator)
-{
-	struct paths_lost lost = { 0 };
-	const struct host *h;
-
-	pthread_mutex_lock(&lock);
-	h = *find(target, initiator);
-	if (h)
-		lost = (struct paths_lost){ h->lost, h->since_ms, h->logged };
-	pthread_mutex_unlock(&lock);
-	return lost;
-}
-
-void path_resumes(const char *target, const char *initiator, struct paths_lost lost)
-{
-	struct host *h;
-
-	pthread_mutex_lock(&lock);
-	h = path_add(target, initiator);
-	if (h) {
-		h->lost = lost.count;
-		h->since_ms = lost.since_ms;
-		h->logged = lost.logged;
-	}
-	pthread_mutex_unlock(&lock);
-}
-
-static bool has_one_left(const struct host *h, uint64_t now)
-{
-	return h->paths == 1 && h->lost && now >= h->since_ms + PATHS_MS;
-}
-
-/* Calls fn for each host with one path left; with `fresh` only if that was not logged yet. */
-static unsigned left_each(uint64_t now, bool fresh,
-			  void (*fn)(struct host *h, struct path_left *to), struct path_left *v)
-{
-	unsigned n = 0;
-
 	for (unsigned i = 0; i < BUCKETS; i++)
-		for (struct host *h = buckets[i]; h; h = h->next)
-			if (has_one_left(h, now) && !(fresh && h->logged)) {
-				if (fn)
-					fn(h, &v[n]);
-				n++;
-			}
-	return n;
+		for (const struct host *h = table.buckets[i]; h; h = h->same_hash)
+			if (h->kept || !only_kept)
+				copy_host(c, h);
 }
 
-static void left_put(struct host *h, struct path_left *to)
+static struct host_path *copy_table(unsigned *n, bool only_kept)
 {
-	snprintf(to->target, sizeof(to->target), "%s", h->names);
-	snprintf(to->initiator, sizeof(to->initiator), "%s", h->initiator);
-	to->had = h->paths + h->lost;
-	to->since_ms = h->since_ms;
+	struct copy size = { 0 }, c = { 0 };
+
+	pthread_mutex_lock(&table.lock);
+	copy_hosts(&size, only_kept);
+	c.paths = malloc((size.n + 1) * sizeof(*c.paths) + size.len);
+	if (c.paths) {
+		c.text = (char *)(c.paths + size.n);
+		c.now_us = now_us();
+		c.now_ms = reactor_now_ms();
+		copy_hosts(&c, only_kept);
+	}
+	pthread_mutex_unlock(&table.lock);
+	*n = c.n;
+	return c.paths;
 }
 
-static struct path_left *left(uint64_t now, unsigned *n, bool fresh)
+struct host_path *paths_copy(unsigned *n)
 {
-	struct path_left *v;
-
-	pthread_mutex_lock(&lock);
-	*n = left_each(now, fresh, NULL, NULL);
-	v = *n ? calloc(*n, sizeof(*v)) : NULL;
-	*n = v ? left_each(now, fresh, left_put, v) : 0;
-	pthread_mutex_unlock(&lock);
-	return v;
+	return copy_table(n, false);
 }
 
-static int order(const void *a, const void *b)
+uint64_t paths_version(void)
 {
-	const struct path_left *x = a, *y = b;
-	int d = strcmp(x->target, y->target);
+	uint64_t version;
 
-	return d ? d : strcmp(x->initiator, y->initiator);
+	pthread_mutex_lock(&table.lock);
+	version = table.version;
+	pthread_mutex_unlock(&table.lock);
+	return version;
 }
 
-struct path_left *paths_left(uint64_t now_ms, unsigned *n)
+void paths_reconfigured(void)
 {
-	struct path_left *v = left(now_ms, n, false);
-
-	if (*n)
-		qsort(v, *n, sizeof(*v), order);
-	return v;
+	pthread_mutex_lock(&table.lock);
+	table.version++;
+	pthread_mutex_unlock(&table.lock);
 }
 
-void paths_log(void)
+/* ---- the file -------------------------------------------------------------------------------- */
+
+static void write_run(struct work *w)
 {
 	unsigned n;
-	struct path_left *v = left(reactor_now_ms(), &n, true);
+	struct host_path *paths = copy_table(&n, true);
+	json_t *document = paths ? paths_to_json(paths, n) : NULL;
+	const int err = state_json_store(table.file, document);
 
-	for (unsigned i = 0; i < n; i++)
-		log_warn("event=path_lost ini=%s target=%s had=%u msg=\"this host has one path "
-			 "left\"",
-			 v[i].initiator, v[i].target, v[i].had);
-	free(v);
+	if (err && err != table.err)
+		log_warn("event=host_paths path=%s msg=\"%s: after a restart, missing paths may go "
+			 "unnoticed\"",
+			 LOG_Q(table.file), strerror(-err));
+	table.err = err;
+	json_decref(document);
+	free(paths);
+}
+
+static void write_done(struct work *w);
+
+static void unlock_and_write(void)
+{
+	const bool begin = table.dirty && table.loaded && !table.writing;
+
+	table.writing |= begin;
+	table.dirty &= !begin;
+	pthread_mutex_unlock(&table.lock);
+	if (!begin)
+		return;
+	table.work = (struct work){
+		.class = WORK_RECORD, .about = &table, .run = write_run, .done = write_done
+	};
+	work_submit(&table.work);
+}
+
+static void write_done(struct work *w)
+{
+	pthread_mutex_lock(&table.lock);
+	table.writing = false;
+	unlock_and_write();
+}
+
+/* Sessions that began before the file was read are newer. */
+static void load_path(void *arg, const struct host_path *p)
+{
+	struct host *h = host_get(p->target, p->initiator);
+	struct path_entry *e;
+
+	if (!h || entry_find(h, p->portal, p->address, p->state == PATH_REFUSED))
+		return;
+	h->kept = true;
+	e = entry_new(h, p->portal);
+	if (!e)
+		return;
+	(void)snprintf(e->address, sizeof(e->address), "%s", p->address);
+	(void)snprintf(e->why, sizeof(e->why), "%s", p->why);
+	e->path = (struct host_path){ .state = p->state == PATH_UP ? PATH_LOST : p->state,
+				      .up_us = p->up_us,
+				      .down_us = p->state == PATH_UP ? now_us() : p->down_us,
+				      .seen_us = p->seen_us };
+}
+
+void paths_load(const char *dir)
+{
+	json_t *document;
+	int err;
+
+	(void)snprintf(table.file, sizeof(table.file), "%s/host-paths", dir);
+	err = state_json_load(table.file, PATH_JSON_MEMBER, PATH_JSON_VERSION, &document);
+	if (err && err != -ENOENT)
+		log_warn("event=host_paths path=%s msg=\"it %s: paths that are missing now go "
+			 "unnoticed\"",
+			 LOG_Q(table.file), state_json_problem(err));
+	pthread_mutex_lock(&table.lock);
+	paths_from_json(document, load_path, NULL);
+	table.loaded = true;
+	table.version++;
+	pthread_mutex_unlock(&table.lock);
+	json_decref(document);
 }
 
 void paths_forget(void)
 {
-	pthread_mutex_lock(&lock);
-	forget_away();
-	pthread_mutex_unlock(&lock);
+	pthread_mutex_lock(&table.lock);
+	table.loaded = false;
+	if (!table.writing) /* it would store an empty table */
+		idle_trim(0);
+	pthread_mutex_unlock(&table.lock);
+}
+
+/* ---- sessions -------------------------------------------------------------------------------- */
+
+/* With the lock. */
+static struct path_entry *session_add(const struct path_key *key, bool resumes)
+{
+	struct path_entry *e = entry_get(key, false);
+
+	if (!e)
+		return NULL;
+	if (!e->host->sessions++) {
+		cds_list_del(&e->host->idle);
+		table.nidle--;
+	}
+	if (!e->path.sessions++) {
+		e->path.state = PATH_UP;
+		if (!resumes)
+			e->path.up_us = now_us();
+		e->host->refusal_stored_us = 0;
+		changed(e->host);
+	}
+	return e;
+}
+
+struct path_entry *path_begins(const struct path_key *key)
+{
+	struct path_entry *e;
+	bool back = false;
+
+	pthread_mutex_lock(&table.lock);
+	e = session_add(key, false);
+	if (e) {
+		struct paths_lost *lost = &e->host->lost;
+
+		lost->count -= lost->count != 0;
+		back = lost->logged && e->host->sessions > 1;
+		lost->logged &= !back;
+	}
+	unlock_and_write();
+	if (back)
+		log_info("event=path_back ini=%s target=%s", key->initiator, key->target);
+	return e;
+}
+
+struct path_entry *path_resumes(const struct path_key *key, struct paths_lost lost)
+{
+	struct path_entry *e;
+
+	pthread_mutex_lock(&table.lock);
+	e = session_add(key, true);
+	if (e)
+		e->host->lost = lost;
+	unlock_and_write();
+	return e;
+}
+
+struct paths_lost paths_lost(const struct path_entry *e)
+{
+	struct paths_lost lost = { 0 };
+
+	pthread_mutex_lock(&table.lock);
+	if (e)
+		lost = e->host->lost;
+	pthread_mutex_unlock(&table.lock);
+	return lost;
+}
+
+void path_count_stale(struct path_entry *e, bool stale)
+{
+	pthread_mutex_lock(&table.lock);
+	if (e)
+		e->path.stale = stale ? e->path.stale + 1 : e->path.stale - 1;
+	table.version++;
+	pthread_mutex_unlock(&table.lock);
+}
+
+void path_ends(struct path_entry *e, enum path_end how, uint64_t silent_us)
+{
+	struct host *h = e ? e->host : NULL;
+
+	if (!h)
+		return;
+	pthread_mutex_lock(&table.lock);
+	assert(e->path.sessions && h->sessions);
+	if (--e->path.sessions) {
+		if (how != PATH_END_LOGOUT) {
+			h->lost.count++;
+			h->lost.since_ms = reactor_now_ms();
+		}
+	} else if (how != PATH_END_SHUTDOWN) { /* then it is stored as up, like after a crash */
+		e->path.state = how == PATH_END_LOST ? PATH_LOST : PATH_CLOSED;
+		e->path.down_us = now_us();
+		e->path.seen_us = e->path.down_us - silent_us;
+		changed(h);
+	} else {
+		e->path.seen_us = now_us();
+	}
+	if (!--h->sessions) {
+		h->lost.count = 0;
+		idle_add(h);
+		if (!h->kept)
+			host_free(h);
+	}
+	unlock_and_write();
+}
+
+void path_refused(const struct path_key *key, const char *why)
+{
+	struct path_entry *e = NULL;
+
+	pthread_mutex_lock(&table.lock);
+	if (key->configured || *slot_of(key->target, key->initiator))
+		e = entry_get(key, true);
+	if (e) {
+		const bool first = !e->path.down_us;
+
+		e->path.state = PATH_REFUSED;
+		e->path.down_us = now_us();
+		(void)snprintf(e->why, sizeof(e->why), "%s", why);
+		table.version++;
+		if (first || e->path.down_us - e->host->refusal_stored_us >= REFUSAL_US) {
+			e->host->refusal_stored_us = e->path.down_us;
+			changed(e->host);
+		}
+	}
+	unlock_and_write();
+}
+
+void paths_forget_missing(const char *initiator)
+{
+	pthread_mutex_lock(&table.lock);
+	for (unsigned i = 0; i < BUCKETS; i++)
+		for (struct host *h = table.buckets[i]; h; h = h->same_hash)
+			if (!strcmp(h->initiator, initiator)) {
+				drop_missing(h);
+				h->lost = (struct paths_lost){ 0 };
+				changed(h);
+			}
+	unlock_and_write();
+}
+
+bool paths_mark_logged(const char *target, const char *initiator)
+{
+	struct host *h;
+	bool fresh;
+
+	pthread_mutex_lock(&table.lock);
+	h = *slot_of(target, initiator);
+	fresh = h && !h->lost.logged;
+	if (fresh)
+		h->lost.logged = true;
+	pthread_mutex_unlock(&table.lock);
+	return fresh;
 }

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Hosts that have one path left. A host with two paths goes on when it loses one, and nobody
- * notices until it loses the other. So here is how many sessions each host has with each target,
- * and how many have ended without a logout and not come back.
+ * The paths that hosts have or had on this server, and their refused logins: the input of
+ * path_rules.h. A worker writes the table to the file host-paths in state_dir (path_json.h) after
+ * each change; nothing waits for that. The file also carries it over a handover.
  *
- * Any thread. Reactors take the mutex at login and logout only.
+ * Functions that change the table run on a reactor, which takes the mutex at login and logout only.
  */
 #ifndef TARGET_OBSERVE_PATHS_H
 #define TARGET_OBSERVE_PATHS_H
@@ -12,36 +12,52 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "scsi/nexus.h"
+/* So many pairs of host and target without a session are kept; the longest inactive ones go. */
+enum { PATHS_IDLE_MAX = 16384 };
 
-void path_begins(const char *target, const char *initiator);
-/* logged_out: the host did so. Then it does not miss the path. */
-void path_ends(const char *target, const char *initiator, bool logged_out);
+struct path_key {
+	const char *target, *initiator, *portal;
+	const char *peer; /* "ADDRESS:PORT" */
+	bool configured;  /* otherwise the host is remembered only if it has had several paths */
+};
 
-/* The paths that a host misses. A handover passes them on with each of its sessions. */
+/* struct host_path.broken of a host and a target. A handover passes it on with each session. */
 struct paths_lost {
 	unsigned count;
 	uint64_t since_ms; /* reactor_now_ms() when it lost the last of them */
-	bool logged;
+	bool logged;	   /* paths_mark_logged() */
 };
-struct paths_lost paths_lost(const char *target, const char *initiator);
-/* Instead of path_begins(), for a session that the previous program has handed over. */
-void path_resumes(const char *target, const char *initiator, struct paths_lost lost);
 
-struct path_left {
-	char target[ISCSI_NAME_MAX + 1], initiator[ISCSI_NAME_MAX + 1];
-	unsigned had;	   /* paths */
-	uint64_t since_ms; /* reactor_now_ms() when it lost the last of them */
-};
-/*
- * The hosts that have had only one path for PATHS_MS: an array of *n, to be freed. NULL: there are
- * none, or no memory. now_ms: reactor_now_ms().
- */
-enum { PATHS_MS = 10000 };
-struct path_left *paths_left(uint64_t now_ms, unsigned *n);
-/* Logs which hosts are new among them. To be called now and then. */
-void paths_log(void);
-/* At the end, when nobody is logged in. */
+/* A session's path, valid until path_ends(). NULL, for lack of memory, may be passed on. */
+struct path_entry;
+struct path_entry *path_begins(const struct path_key *key);
+/* The same for a session that the previous program has handed over. */
+struct path_entry *path_resumes(const struct path_key *key, struct paths_lost lost);
+struct paths_lost paths_lost(const struct path_entry *e);
+/* One more, or one less, of its sessions could not log in again. */
+void path_count_stale(struct path_entry *e, bool stale);
+
+enum path_end { PATH_END_LOGOUT, PATH_END_HANGUP, PATH_END_LOST, PATH_END_SHUTDOWN };
+/* silent_us: for how long the host has not answered. */
+void path_ends(struct path_entry *e, enum path_end how, uint64_t silent_us);
+
+/* Records a refused login, if the host is configured or in the table. */
+void path_refused(const struct path_key *key, const char *why);
+/* Drops the refusals of an initiator, and its paths that are down. */
+void paths_forget_missing(const char *initiator);
+
+/* Returns false if it is marked already. Its next login logs path_back. Any thread. */
+bool paths_mark_logged(const char *target, const char *initiator);
+/* *n paths with their strings, in one block for free(). NULL: out of memory. Any thread. */
+struct host_path *paths_copy(unsigned *n);
+/* Rises with each change. Any thread. */
+uint64_t paths_version(void);
+/* Raises it, because another configuration may offer other paths. Any thread. */
+void paths_reconfigured(void);
+
+/* Reads the file; until then nothing is written. Once, on a thread that may block. */
+void paths_load(const char *dir);
+/* Frees the hosts without a session, and ends the writing. Any thread. */
 void paths_forget(void);
 
 #endif

@@ -30,6 +30,7 @@ STEPS = [
     ("secret set c --generate --keep-previous", "retire"), ("secret retire c", "hosts"), ("host script a", "iscsiadm"),
     (f"target add {IQN}:more hosts=b", ""), ("target set more alias=second", ""), ("initiator allow more c", ""),
     ("target show more", "second"), ("host list", f"{IQN}:c"), ("target list", "more"), ("initiator deny more b", ""),
+    ("host paths a", "net"), ("host forget-paths b", "no paths"), ("can-stop --json", "!cannot be turned off"),
     (f"initiator forget --force more {IQN}:b", "0 LUN numbers"),
     ("lun add more one STORE:one size=1M", ""), ("lun add more two STORE:two size=1M", ""), ("lun set one iops=5000", ""),
     ("lun resize one 2M", ""), ("lun unmap one c", ""), ("lun map one c", ""), ("lun rename two second", ""), ("lun show one", "5000"),

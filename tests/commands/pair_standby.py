@@ -114,6 +114,32 @@ class Standby(PairTest):
         done = self.b.holdfast("--socket", "/run/other.sock", "status", "--check")
         self.assertEqual((done.status, done.out), (2, "HOLDFAST CRITICAL: holdfastd does not answer\n"))
 
+    def can_stop(self, changes):
+        self.change(changes)
+        done = self.b.holdfast("can-stop")
+        self.assertEqual(done.status, int(done.out.startswith("no: ")), done)
+        return done.out
+
+    def test_stopping_the_standby(self):
+        self.assertIn("yes: ", self.can_stop([("dstate", "UpToDate/", "Inconsistent/")]))
+        self.assertIn("replica is not up to date", self.can_stop([("dstate", "/UpToDate", "/Diskless")]))
+        self.assertIn("neither server is active", self.can_stop([("now", 'id="iscsi"', 'id="other"')]))
+        self.assertIn("is unknown", self.can_stop([("now", FILES["now"], "")]))
+
+    def test_stopping_the_active_server(self):
+        """b plays both servers in turn."""
+        active = [("now", 'name="a"', 'name="b"'), ("now", 'name="b" online', 'name="a" online'), ("after", 'name="b"', 'name="a"')]
+        self.stand_in("crm_simulate", "cat > /dev/null; cat /run/after")
+        self.stand_in("attrd_updater", """if [ $1 = --query ]; then cat /run/$3; else echo 'value="'$5'"' > /run/$3; fi""")
+        self.b.file("/run/holdfast-standby-iscsi").write_text('value="1000:0"')
+        self.assertIn("a has not been checked", self.can_stop(active))
+        for changes, text in ([("cib", "program=sh", "program=none")], "a could not take over"), ([], "yes: "):
+            self.change(changes)
+            self.b.holdfast("status", "--check")
+            self.assertIn(text, self.can_stop(active))
+        self.assertIn("would not start the service", self.can_stop(active[:2]))
+        self.assertIn("replica is not up to date", self.can_stop([*active, ("dstate", "/UpToDate", "/DUnknown")]))
+
     def test_faults(self):
         for changes, status, text in FAULTS[::STRIDE]:
             with self.subTest(text):

@@ -5,6 +5,7 @@
 #include "scsi/io.h"
 #include "target/io/workers.h"
 #include "target/loop/reactor.h"
+#include "target/observe/path_rules.h"
 #include "target/observe/paths.h"
 #include "tests/sim/hooks.h"
 #include "tests/sim/cases.h"
@@ -239,12 +240,28 @@ CASE(logout_response_is_not_read)
 	expect_closed("end of the connection", c, client_logout(c)->sent_at, 2 * SEC);
 }
 
+static unsigned one_portal(void *arg, unsigned server, const char *target, const char *portal)
+{
+	return 1;
+}
+
 /* As `holdfast status` counts them. */
 static unsigned hosts_with_one_path_left(void)
 {
-	unsigned n = 0;
+	struct path_input in = { .servers = &(struct path_server){ .alive = true },
+				 .nservers = 1,
+				 .loss_us = PATH_LOSS_US,
+				 .boot_us = PATH_BOOT_US,
+				 .offers = one_portal };
+	struct host_path *copy = paths_copy(&in.npaths);
+	unsigned n;
 
-	sim_free(paths_left(sim_now / MS, &n));
+	in.paths = copy;
+	for (unsigned i = 0; i < in.npaths; i++)
+		if (copy[i].sessions)
+			in.now_us = copy[i].seen_us;
+	n = paths_judge(&in).state == HOST_DEGRADED;
+	sim_free(copy);
 	return n;
 }
 

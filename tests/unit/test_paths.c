@@ -1,119 +1,207 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Which hosts have one path left, of those that had several. */
+/* The table of the hosts' paths, its stored format, and the rules that judge them. */
 #include <string.h>
 
-#include "target/loop/reactor.h"
+#include "target/observe/path_json.h"
 #include "target/observe/paths.h"
-#include "tests/unit/clock.h"
 #include "tests/unit/unit.h"
 
-#define T "iqn.2026-11.com.example:t"
+/* ---- the rules; times are in seconds --------------------------------------------------------- */
 
-/* How many paths the host had, if it has one left; 0: it has none, several, or never had more. */
-static unsigned had(const char *initiator)
+enum { NOW = 1000, LOSS = 10, BOOT = 60 };
+
+#define PATH(target, portal, ...) { "host", target, portal, "", "", __VA_ARGS__ }
+#define UP(t, p, at, ...)	  PATH(t, p, .state = PATH_UP, .sessions = 1, .up_us = (at), __VA_ARGS__)
+#define DOWN(t, p, at, ...)	  PATH(t, p, .down_us = (at), .seen_us = (at), __VA_ARGS__)
+#define CLOSED(t, p, at, ...)	  DOWN(t, p, at, .state = PATH_CLOSED, __VA_ARGS__)
+#define LOST(t, p, at, ...)	  DOWN(t, p, at, .state = PATH_LOST, __VA_ARGS__)
+#define REFUSED(t, p, at)	  DOWN(t, p, at, .state = PATH_REFUSED)
+
+/* The verdict has "!" if a path is overdue. */
+static const struct row {
+	const char *what, *verdict;
+	struct host_path paths[5];
+	enum { NO_PEER, PEER_ALIVE, PEER_DEAD } peer;
+	bool stranger;
+} rows[] = {
+	{ "new installation", "new 0/0" },
+	{ "single card", "ok 1/1", { UP("t", "a", 1) } },
+	{ "two cards", "ok 2/2", { UP("t", "a", 1), UP("t", "b", 1) } },
+	{ "just lost", "connecting 1/2", { UP("t", "a", 1), LOST("t", "b", 991) } },
+	{ "lost", "degraded 1/2!", { UP("t", "a", 980), LOST("t", "b", 990) } },
+	{ "clock set back", "degraded 1/2!", { UP("t", "a", 1), LOST("t", "b", 5000) } },
+	{ "logging out", "connecting 1/2", { UP("t", "a", 1), CLOSED("t", "b", 999) } },
+	{ "shut down", "off 0/2", { CLOSED("t", "a", 5), CLOSED("t", "b", 5) } },
+	{ "shut down on one path", "off 0/2", { CLOSED("t", "a", 50), LOST("t", "b", 5) } },
+	{ "booting", "connecting 1/2", { UP("t", "a", 941, .down_us = 6), CLOSED("t", "b", 5) } },
+	{ "booted", "degraded 1/2!", { UP("t", "a", 940, .down_us = 6), CLOSED("t", "b", 5) } },
+	{ "rebooted on one path",
+	  "degraded 1/2!",
+	  { UP("t", "a", NOW, .down_us = 900), LOST("t", "b", 5) } },
+	{ "daemon restarted", "connecting 0/2", { LOST("t", "a", 941), LOST("t", "b", 941) } },
+	{ "restarted on one path", "degraded 0/2!", { LOST("t", "a", NOW), LOST("t", "b", 5) } },
+	{ "cut off", "lost 0/1", { LOST("t", "a", 940) } },
+	{ "stranger vanished", "off 0/1", { LOST("t", "a", 5) }, .stranger = true },
+	{ "two sessions behind NAT",
+	  "degraded 1/2!",
+	  { UP("t", "a", 1, .broken = 1, .broken_us = 5) } },
+	{ "target left", "ok 1/1", { UP("t", "a", 1), CLOSED("u", "a", 5) } },
+	{ "target left, restart", "connecting 0/1", { LOST("t", "a", NOW), CLOSED("u", "a", 5) } },
+	{ "target unreachable", "degraded 0/1!", { UP("t", "a", 1), LOST("u", "b", 5) } },
+	{ "a portal for each target", "ok 1/1", { UP("t", "a", 1), UP("u", "b", 1) } },
+	{ "second target on one path",
+	  "degraded 1/2!",
+	  { UP("t", "a", 1), UP("t", "b", 1), UP("u", "a", 940) } },
+	{ "second target just added",
+	  "connecting 1/2",
+	  { UP("t", "a", 1), UP("t", "b", 1), UP("u", "a", 941) } },
+	{ "target with one portal",
+	  "ok 1/1",
+	  { UP("t", "a", 1), UP("t", "b", 1), UP("only-a", "a", 1) } },
+	{ "refused", "refused 0/0", { REFUSED("t", "a", 5) } },
+	{ "refused at one portal", "refused 1/1", { UP("t", "a", 9), REFUSED("t", "b", 5) } },
+	{ "refused at boot", "refused 0/1", { CLOSED("t", "a", 4), REFUSED("t", "a", 5) } },
+	{ "refused, then off", "off 0/1", { CLOSED("t", "a", 6), REFUSED("t", "b", 5) } },
+	{ "refused, then admitted",
+	  "lost 0/1",
+	  { LOST("t", "a", 7, .up_us = 6), REFUSED("t", "a", 5) } },
+	{ "impostor", "ok 1/1", { UP("t", "a", 1), REFUSED("t", "a", 5) } },
+	{ "denied on purpose", "new 0/0", { REFUSED("only-a", "b", 5) } },
+	{ "discovery refused", "refused 0/0", { REFUSED("", "a", 5) } },
+	{ "discovery not needed", "ok 1/1", { REFUSED("", "a", 5), UP("t", "a", 1) } },
+	{ "secret changed", "degraded 1/1", { UP("t", "a", 1, .stale = 1) } },
+	{ "one of two gateways", "degraded 1/2!", { UP("t", "a", 1) }, PEER_ALIVE },
+	{ "single card, gateways",
+	  "ok 2/2",
+	  { UP("t", "a", 1), UP("t", "a", 1, .server = 1) },
+	  PEER_ALIVE },
+	{ "three of four",
+	  "degraded 3/4!",
+	  { UP("t", "a", 1), UP("t", "b", 1), UP("t", "a", 1, .server = 1) },
+	  PEER_ALIVE },
+	{ "the gateway is to blame",
+	  "degraded 1/2",
+	  { UP("t", "a", 1), LOST("t", "a", 5, .server = 1) },
+	  PEER_DEAD },
+};
+
+static unsigned offers(void *arg, unsigned server, const char *target, const char *portal)
 {
-	unsigned n, had = 0;
-	struct path_left *v = paths_left(reactor_now_ms() + PATHS_MS, &n);
+	if (!strcmp(target, "only-a"))
+		return !portal || !strcmp(portal, "a");
+	return portal ? 1 : 2;
+}
+
+static void test_rules(void)
+{
+	for (const struct row *r = rows; r < rows + sizeof(rows) / sizeof(*rows); r++) {
+		const struct path_server servers[] = { { "1", true },
+						       { "2", r->peer == PEER_ALIVE } };
+		struct path_input in = { r->paths, 0,	 !r->stranger, servers, r->peer ? 2 : 1,
+					 NOW,	   LOSS, BOOT,	       offers };
+		struct host_verdict h;
+		char verdict[64];
+
+		while (r->paths[in.npaths].target)
+			in.npaths++;
+		h = paths_judge(&in);
+		(void)snprintf(verdict, sizeof(verdict), "%s %u/%u%s", host_state_name(h.state),
+			       h.worst.have, h.worst.expected, h.worst.overdue ? "!" : "");
+		if (strcmp(verdict, r->verdict) != 0)
+			printf("%s: %s\n", r->what, verdict);
+		CU_ASSERT_STRING_EQUAL(verdict, r->verdict);
+	}
+}
+
+/* ---- the table ------------------------------------------------------------------------------- */
+
+#define KEY(host, peer, configured) (&(struct path_key){ "t", host, "a", peer, configured })
+
+static unsigned count(enum path_state state)
+{
+	unsigned n, found = 0;
+	struct host_path *paths = paths_copy(&n);
 
 	for (unsigned i = 0; i < n; i++)
-		if (!strcmp(v[i].initiator, initiator) && !strcmp(v[i].target, T))
-			had = v[i].had;
-	free(v);
-	return had;
+		found += paths[i].state == state;
+	free(paths);
+	return found;
 }
 
-static void login(const char *initiator, unsigned n)
+static void test_addresses(void)
 {
-	while (n--)
-		path_begins(T, initiator);
-}
+	struct path_entry *one = path_begins(KEY("host", "[::1]:7", true));
+	struct path_entry *two = path_begins(KEY("host", "[::2]:7", true));
 
-static void test_one_left(void)
-{
-	unsigned n;
-
-	clock_stop();
-	login("one", 1);
-	login("two", 2);
-	CU_ASSERT_EQUAL(had("one"), 0);
-	CU_ASSERT_EQUAL(had("two"), 0);
-	path_ends(T, "two", false);
-	CU_ASSERT_EQUAL(had("two"), 2);
-	/* It may be back in a moment. */
-	CU_ASSERT_PTR_NULL(paths_left(reactor_now_ms() + PATHS_MS - 1, &n));
-	CU_ASSERT_EQUAL(n, 0);
-	login("two", 1);
-	CU_ASSERT_EQUAL(had("two"), 0);
-	/* Of four paths two are still two. */
-	login("four", 4);
-	path_ends(T, "four", false);
-	path_ends(T, "four", false);
-	CU_ASSERT_EQUAL(had("four"), 0);
-	path_ends(T, "four", false);
-	CU_ASSERT_EQUAL(had("four"), 4);
-	path_ends("another", "four", false);
-	CU_ASSERT_EQUAL(had("four"), 4);
-	CU_ASSERT_EQUAL(had("one"), 0);
-}
-
-/* A host that logs out does not miss the path. */
-static void test_logged_out(void)
-{
-	login("out", 2);
-	path_ends(T, "out", true);
-	CU_ASSERT_EQUAL(had("out"), 0);
-	path_ends(T, "out", true);
-	login("out", 1);
-	CU_ASSERT_EQUAL(had("out"), 0);
-}
-
-/* Both were lost, and one has come back. */
-static void test_away(void)
-{
-	login("away", 2);
-	path_ends(T, "away", false);
-	path_ends(T, "away", false);
-	CU_ASSERT_EQUAL(had("away"), 0);
-	login("away", 1);
-	CU_ASSERT_EQUAL(had("away"), 2);
-	/* It means what it has when it logs out of all and comes again. */
-	path_ends(T, "away", true);
-	login("away", 1);
-	CU_ASSERT_EQUAL(had("away"), 0);
-}
-
-/* Names that anybody makes up take no memory for ever, and hosts that are there stay. */
-static void test_many(void)
-{
-	char name[32];
-
-	login("stays", 2);
-	path_ends(T, "stays", false);
-	for (unsigned i = 0; i < 5000; i++) {
-		snprintf(name, sizeof(name), "made-up-%u", i);
-		login(name, 2);
-		path_ends(T, name, false);
-		path_ends(T, name, false);
-	}
-	CU_ASSERT_EQUAL(had("stays"), 2);
-	login("made-up-0", 1);
-	CU_ASSERT_EQUAL(had("made-up-0"), 0);
-	login(name, 1);
-	CU_ASSERT_EQUAL(had(name), 2);
+	CU_ASSERT_EQUAL(count(PATH_UP), 2);
+	path_ends(two, PATH_END_LOST, 0);
+	CU_ASSERT_EQUAL(count(PATH_LOST), 1);
+	two = path_begins(KEY("host", "[::3]:7", true));
+	CU_ASSERT_EQUAL(count(PATH_LOST), 0);
+	path_ends(two, PATH_END_HANGUP, 0);
+	CU_ASSERT_EQUAL(count(PATH_CLOSED), 1);
+	paths_forget_missing("host");
+	CU_ASSERT(!count(PATH_CLOSED) && count(PATH_UP) == 1);
+	path_ends(one, PATH_END_LOGOUT, 0);
 	paths_forget();
-	CU_ASSERT_EQUAL(had("stays"), 2);
 }
 
 /* "after" stands for the same host in the next program. */
-static void test_handover(void)
+static void test_sessions_on_one_path(void)
 {
-	login("before", 2);
-	path_ends(T, "before", false);
-	path_resumes(T, "after", paths_lost(T, "before"));
-	CU_ASSERT_EQUAL(had("after"), 2);
-	login("after", 1);
-	CU_ASSERT_EQUAL(had("after"), 0);
+	struct path_entry *before = path_begins(KEY("before", "[::1]:7", false)), *after;
+
+	path_ends(path_begins(KEY("before", "[::1]:8", false)), PATH_END_HANGUP, 0);
+	after = path_resumes(KEY("after", "[::1]:7", false), paths_lost(before));
+	CU_ASSERT_EQUAL(paths_lost(after).count, 1);
+	path_ends(path_begins(KEY("after", "[::1]:9", false)), PATH_END_LOGOUT, 0);
+	CU_ASSERT_EQUAL(paths_lost(after).count, 0);
+	path_ends(before, PATH_END_LOST, 0);
+	path_ends(after, PATH_END_LOST, 0);
+	CU_ASSERT_EQUAL(count(PATH_LOST), 0);
 }
 
-UNIT_MAIN("paths", UNIT(test_one_left), UNIT(test_logged_out), UNIT(test_away), UNIT(test_many),
-	  UNIT(test_handover))
+static void test_memory_is_bounded(void)
+{
+	struct path_entry *stays = path_begins(KEY("stays", "[::1]:7", true));
+	char name[32];
+
+	for (unsigned i = 0; i < PATHS_IDLE_MAX + 10; i++) {
+		(void)snprintf(name, sizeof(name), "%u:7", i);
+		path_refused(KEY(name, "[::1]:7", false), "a stranger");
+		path_refused(KEY("stays", name, true), "from any address");
+		path_ends(path_begins(KEY(name, "[::1]:7", true)), PATH_END_LOST, 0);
+	}
+	CU_ASSERT_EQUAL(count(PATH_REFUSED), 1);
+	CU_ASSERT_EQUAL(count(PATH_LOST), PATHS_IDLE_MAX);
+	CU_ASSERT_EQUAL(count(PATH_UP), 1);
+	path_ends(stays, PATH_END_LOGOUT, 0);
+	paths_forget();
+}
+
+static void keep(void *to, const struct host_path *p)
+{
+	*(struct host_path *)to = *p;
+}
+
+static void test_format_1(void)
+{
+	json_t *stored = json_loads("{\"host_paths\": 1, \"hosts\": {\"i\": {\"t\": "
+				    "[[\"p\", \"a\", \"lost\", \"w\", 1, 2, 3, 4, 5]]}}}",
+				    0, NULL);
+	struct host_path p = PATH("", "");
+	json_t *again;
+
+	CU_ASSERT(paths_from_json(stored, keep, &p));
+	CU_ASSERT(*p.initiator == 'i' && *p.target == 't' && *p.portal == 'p' && *p.address == 'a');
+	CU_ASSERT(p.state == PATH_LOST && p.stale == 2 && p.up_us == 3 && p.down_us == 4);
+	again = paths_to_json(&p, 1);
+	CU_ASSERT(json_equal(stored, again));
+	json_object_set_new(again, "host_paths", json_integer(2));
+	CU_ASSERT(!paths_from_json(again, keep, &p));
+	json_decref(stored);
+	json_decref(again);
+}
+
+UNIT_MAIN("paths", UNIT(test_rules), UNIT(test_addresses), UNIT(test_sessions_on_one_path),
+	  UNIT(test_memory_is_bounded), UNIT(test_format_1))

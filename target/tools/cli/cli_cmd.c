@@ -103,6 +103,7 @@ static json_t *value_since(const char *text)
 /* "session close": a number is a TSIH. */
 static bool request_session(json_t *rq, char **v, int n)
 {
+	const size_t options = json_object_size(rq);
 	json_t *tsih = value_count(v[0]);
 
 	if (tsih)
@@ -111,7 +112,7 @@ static bool request_session(json_t *rq, char **v, int n)
 		json_object_set_new(rq, "initiator", json_string(v[0]));
 	if (n > 1)
 		json_object_set_new(rq, "target", json_string(v[1]));
-	return json_object_size(rq) == (size_t)n;
+	return json_object_size(rq) == options + (size_t)n;
 }
 
 static bool request_job(json_t *rq, char **v, int n)
@@ -300,6 +301,10 @@ const struct cli_cmd cli_cmds[] = {
 	{ "host show", "HOST",
 	  .help = "show a host or the hosts of a group, and the LUNs that they see",
 	  .show = cli_show_host, .example = "host show hv1" },
+	{ "host paths", "[HOST]", .help = "list the paths that hosts have or should have",
+	  .show = cli_show_paths, .example = "host paths hv1" },
+	{ "host forget-paths", "HOST", .help = "stop expecting the paths that a host lacks now",
+	  .show = cli_show_forgotten_paths, .example = "host forget-paths hv1" },
 	{ "host script", "HOST [KEY=VALUE...]",
 	  .own_keys = OPTS({ "platform", .arg = "kvm|hyper-v", .help = "what the host runs" },
 			   { "address", .arg = "ADDRESS",
@@ -370,12 +375,15 @@ const struct cli_cmd cli_cmds[] = {
 	  .example = "token list" },
 	{ "token revoke", "TOKEN", .change = cli_token_revoke,
 	  .help = "revoke an API token at once; its disks stay", .example = "token revoke pve" },
-	{ "session close", "INITIATOR [TARGET]", .request = request_session,
+	{ "session close", "INITIATOR [TARGET]", .opts = OPTS(FORCE), .request = request_session,
 	  .help = "close an initiator's sessions, or one session by its TSIH",
 	  .show = cli_show_closed,
 	  .example = "session close iqn.1991-05.com.microsoft:hv1.example.com" },
 	{ "reload", .opts = CHANGE, .help = "apply the configuration file without a restart",
 	  .show = cli_show_reload, .example = "reload --dry-run" },
+	{ "can-stop", .change = cli_can_stop,
+	  .help = "tell whether this server can be turned off now (exit status 0)",
+	  .example = "can-stop" },
 	{ "upgrade", .opts = CHANGE, .change = cli_upgrade,
 	  .help = "switch to the installed holdfastd; hosts stay connected",
 	  .example = "upgrade --dry-run" },

@@ -50,6 +50,7 @@ cli_change_fn cli_host_add, cli_host_set, cli_host_remove, cli_secret_set, cli_s
 cli_change_fn cli_portal_add, cli_portal_set, cli_portal_remove, cli_config_set, cli_notify_set;
 cli_change_fn cli_cluster_convert, cli_cluster_export, cli_cluster_import; /* cli_cluster.c */
 cli_change_fn cli_host_script; /* cli_script.c; it changes nothing */
+cli_change_fn cli_can_stop;    /* cli_can_stop.c; nor does this */
 
 /* Finds the file that the daemon was started with. Returns false after a message. */
 bool cli_config_path(const char *socket_path, char path[PATH_MAX]);

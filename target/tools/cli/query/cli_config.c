@@ -207,6 +207,40 @@ void cli_show_target(FILE *out, json_t *result)
 
 /* ---- hosts ----------------------------------------------------------------------------------- */
 
+void cli_show_paths(FILE *out, json_t *result)
+{
+	static const struct cli_column cols[] = {
+		{ "HOST", "host", CLI_NAME },	    { "TARGET", "target", CLI_NAME },
+		{ "GATEWAY", "gateway", CLI_NAME }, { "PORTAL", "portal", CLI_NAME },
+		{ "FROM", "address", CLI_TEXT, 1 }, { "STATE", "state", CLI_TEXT },
+		{ "SINCE", "since", CLI_TIME, 2 },
+	};
+	json_t *path;
+	size_t i;
+
+	json_array_foreach(cli_at(result, "paths"), i, path)
+		if (!*string(path, "host"))
+			json_object_set(path, "host", cli_at(path, "initiator"));
+	table(out, cols, COUNT(cols), cli_at(result, "paths"), "no paths");
+}
+
+void cli_show_forgotten_paths(FILE *out, json_t *result)
+{
+	fputs("No longer expected:\n", out);
+	cli_show_paths(out, result);
+}
+
+/* Adds "3 of 4 paths", or the state of a host that has none. */
+static void put_paths_text(json_t *h)
+{
+	const json_int_t paths = json_integer_value(cli_at(h, "paths"));
+
+	json_object_set_new(h, "paths_text",
+			    paths ? json_sprintf("%lld of %lld paths", paths,
+						 json_integer_value(cli_at(h, "expected_paths")))
+				  : json_incref(cli_at(h, "state")));
+}
+
 void cli_show_hosts(FILE *out, json_t *result)
 {
 	static const struct cli_column cols[] = {
@@ -218,6 +252,7 @@ void cli_show_hosts(FILE *out, json_t *result)
 		{ "BANDWIDTH", "bandwidth", CLI_SIZE, 3 },
 		{ "TARGETS", "target_count", CLI_COUNT, 2 },
 		{ "INITIATORS", "initiators", CLI_NAME },
+		{ "PATHS", "paths_text", CLI_TEXT, .late = true },
 	};
 	json_t *h;
 	size_t i;
@@ -225,6 +260,7 @@ void cli_show_hosts(FILE *out, json_t *result)
 	json_array_foreach(cli_at(result, "hosts"), i, h) {
 		json_t *chaps = json_array(), *targets = cli_at(h, "targets");
 
+		put_paths_text(h);
 		collect(chaps, targets, "chap");
 		json_object_set_new(h, "chaps", chaps);
 		if_empty(h, "chaps", string(h, "chap"));
@@ -255,6 +291,11 @@ void cli_show_host(FILE *out, json_t *result)
 		{ "host", "name" },
 		{ "group", "group" },
 		{ "initiators", "initiators" },
+		{ "state", "state" },
+		{ "paths", "paths" },
+		{ "expected paths", "expected_paths" },
+		{ "last refused", "last_refusal.time", CLI_TIME },
+		{ "refused because", "last_refusal.why" },
 		{ "CHAP user", "auth.user" },
 		{ "mutual CHAP user", "auth.mutual_user" },
 		{ "iops", "iops" },

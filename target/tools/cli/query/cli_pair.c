@@ -71,10 +71,12 @@ static bool pacemaker_knows_holdfast(void)
 	return found;
 }
 
-static json_t *ask_script(const char *socket_path)
+/* mode: its last argument, or NULL. */
+static json_t *ask_script(const char *socket_path, const char *mode)
 {
 	char program[PATH_MAX], script[PATH_MAX];
-	char *argv[] = { script, (char *)socket_path, (char *)HOLDFAST_VERSION, NULL };
+	char *argv[] = { script, (char *)socket_path, (char *)HOLDFAST_VERSION, (char *)mode,
+			 NULL };
 	json_t *answer = NULL;
 	int fds[2], err;
 	pid_t pid;
@@ -100,8 +102,20 @@ bool cli_pair_is_idle(const char *socket_path)
 	    look_daemon(socket_path))
 		return false;
 	if (!standby)
-		standby = ask_script(socket_path);
+		standby = ask_script(socket_path, NULL);
 	return standby != NULL;
+}
+
+json_t *cli_pair_objections(const char *socket_path)
+{
+	json_t *reasons = pacemaker_knows_holdfast() ? ask_script(socket_path, "stop") : NULL;
+
+	if (json_is_array(reasons))
+		return reasons;
+	json_decref(reasons);
+	return json_pack("[s]",
+			 "the other server cannot be checked (expected root, and a Pacemaker "
+			 "resource for this daemon)");
 }
 
 bool cli_pair_explain(const char *socket_path)

@@ -6,6 +6,7 @@
 #ifndef TARGET_CLI_PAIR_H
 #define TARGET_CLI_PAIR_H
 
+#include <jansson.h>
 #include <stdbool.h>
 
 /*
@@ -25,5 +26,8 @@ bool cli_pair_explain(const char *socket_path);
 
 /* `status --check` if cli_pair_is_idle(): prints the verdict and returns the exit status. */
 int cli_pair_check(bool json);
+
+/* On either server: a new array with the reasons not to turn it off. */
+json_t *cli_pair_objections(const char *socket_path);
 
 #endif

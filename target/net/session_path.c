@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/net/session_path.h"
+
+#include "target/base/crc32c_text.h"
+#include "target/config/config_lookup.h"
+
+static struct path_key key_of(const struct session *s)
+{
+	const char *initiator = s->nexus->nexus.initiator;
+
+	return (struct path_key){ s->node->name, initiator, s->conn->portal->name, s->conn->peer,
+				  config_knows_initiator(daemon_cfg(), initiator) };
+}
+
+void session_path_begin(struct session *s)
+{
+	const struct path_key key = key_of(s);
+
+	s->path = path_begins(&key);
+}
+
+void session_path_resume(struct session *s, struct paths_lost lost)
+{
+	const struct path_key key = key_of(s);
+
+	s->path = path_resumes(&key, lost);
+}
+
+static uint32_t checksum(const char *user, const char *secret)
+{
+	return (crc32c_text(user) * 31 + crc32c_text(secret)) ?: 1;
+}
+
+static bool is_accepted(const struct session *s, const struct login_auth *auth)
+{
+	if (!s->proof.user[0] || !auth->user[0])
+		return !config_needs_chap(auth);
+	return s->credentials == checksum(auth->user, auth->secret) ||
+	       s->credentials == checksum(auth->user, auth->previous_secret);
+}
+
+static void set_stale(struct session *s, bool stale)
+{
+	if (stale != s->stale)
+		path_count_stale(s->path, stale);
+	s->stale = stale;
+}
+
+void session_path_renew(struct session *s, const struct access *a)
+{
+	if (!s->credentials)
+		s->credentials = checksum(s->proof.user, s->proof.secret);
+	set_stale(s, !is_accepted(s, a->auth));
+}
+
+static enum path_end end_of(const struct session *s, bool stopping)
+{
+	if (stopping)
+		return PATH_END_SHUTDOWN;
+	if (s->logged_out)
+		return PATH_END_LOGOUT;
+	return s->conn->hung_up && !s->dismissed ? PATH_END_HANGUP : PATH_END_LOST;
+}
+
+void session_path_end(struct session *s, bool stopping)
+{
+	const struct conn *c = s->conn;
+
+	set_stale(s, false);
+	path_ends(s->path, end_of(s, stopping),
+		  c->pinged && !c->hung_up ? (reactor_now() - c->last_sign) / 1000 : 0);
+}
+
+void session_path_refused(const struct conn *c)
+{
+	const struct config *cfg = daemon_cfg();
+	const struct login *l = c->login;
+	const unsigned status = (unsigned)l->status_class << 8 | l->status_detail;
+	/* Names that only match a pattern, and unknown targets, are unlimited. */
+	const struct path_key key = { l->discovery ? "" : l->target, l->initiator, c->portal->name,
+				      c->peer, config_names_initiator(cfg, l->initiator) };
+
+	/* Initiators get over these by themselves. */
+	if (status == LOGIN_ST_UNAVAILABLE || status == LOGIN_ST_NO_SESSION)
+		return;
+	if (l->discovery || config_target_named(cfg, l->target, 0))
+		path_refused(&key, l->why ?: "");
+}
