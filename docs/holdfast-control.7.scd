@@ -55,6 +55,8 @@ null), *problems* (a list of reasons why it could not take over), and the texts 
   and the sum of their sizes, *promised*. A pool's space is read every 5 minutes; null if not known.
 - *troubles*: LUNs that need attention. Each has *target*, *lun*, *name*, *type*, *state*,
   *state_text*, *advice*, *why*, *served*, *repair*, *degree* and *severity* (as *level*).
+- *hosts*: *warnings* (they are also in *problems*), and *list*, with *host* (or null), *initiator*
+  and the four members on paths of *host list*.
 - *one_path*: hosts that have lost all paths to a target but one. Each has *target*, *initiator*,
   *had* (the previous number of paths) and *for_s* (the time since the loss).
 - *duplicate_initiators*: sessions that two hosts keep taking from each other. Each has *initiator*,
@@ -144,6 +146,9 @@ Further members are:
 - Of a host: *chap* (of its own *auth*) and *targets*, those that admit it. Each has *name*, *chap*,
   *entry* (in the target's *hosts*, or null), and in *host show* also *luns*, with *name*, *lun* and
   *readonly*.
+- Of a host's paths: *state* ("new", "off", "connecting", "ok", "degraded", "lost" or "refused"),
+  *paths* and *expected_paths* (to its worst target), and *last_refusal* (null, or *time*, *target*,
+  *gateway*, *portal*, *address* and *why*).
 - Of both: *has_previous_secret*, true from *secret set --keep-previous* until *secret retire*.
 - Of a portal: *listening* and *why*, as in *status*. *other_gateways*, beside *portals*, has the
   addresses of the other live gateways.
@@ -151,6 +156,12 @@ Further members are:
 *host script* returns *text* and *extension*. It sends *host logins*, which returns *host*,
 *initiators*, *deployment* ("server", "gateways" or "two-servers"), *discovery* and *logins*, each with
 *targets*, *portals* and *auth*. *discovery* and *auth* have the users and secrets of CHAP.
+
+## host paths, host forget-paths, can-stop
+
+The first two return *paths*, each with *initiator* and *state*, and with *host*, *target*, *gateway*,
+*portal*, *address* and *since*, which may be null. *can-stop* prints *can_stop* and *reasons* (texts).
+The daemon returns *deployment* and its own *reasons*, without those of Pacemaker.
 
 ## lun show
 

@@ -236,9 +236,15 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 *session list*
 	Lists the sessions. Discovery sessions have no target.
 
-*session close* _INITIATOR_ | _TSIH_ [_TARGET_]
+*session close* [*--force*] _INITIATOR_ | _TSIH_ [_TARGET_]
 	Closes the sessions of an initiator, only those with _TARGET_, or the one with a TSIH from
-	*session list --wide*. The host logs in again; to keep it out, use *initiator deny*.
+	*session list --wide*. The host logs in again; to keep it out, use *initiator deny*. If it could
+	not, because its CHAP credentials have changed, the command needs *--force*.
+
+*can-stop*
+	Tells whether this server can be turned off without taking a LUN from a connected host, and
+	changes nothing. The exit status is 0 for yes, and 1 for no or if the answer is unknown. The
+	active one of two servers needs a *status --check* on the standby within the last 10 minutes.
 
 ## Targets, hosts and portals
 
@@ -246,7 +252,22 @@ These commands show the configuration that is in force, without secrets. CHAP is
 *mutual*, or *optional* if a login without it is allowed, too.
 
 *target list*, *host list*, *portal list*
-	List these objects with their settings and number of sessions.
+	List these objects with their settings and number of sessions. On a terminal or with *--wide*,
+	*host list* also shows the paths of each host to its worst target, such as "3 of 4 paths".
+
+*host paths* [_HOST_]
+	Lists the paths that hosts should have, on all gateways. A path leads from an address of the
+	host through a portal to a target's LUNs. It is *up*, *closed* (by the host), *lost*,
+	*refused* or *unused* (never seen). A host should have each path that it has ever had, its
+	redundant portals for every target that it uses, and as many portals on each gateway.
+
+	A missing path is a problem after 10 s, or 60 s after the host's first login. So is a
+	configured host that is refused by a target which admits it, that has lost all paths for 60 s
+	without closing them, or whose sessions have outdated CHAP credentials.
+
+*host forget-paths* _HOST_
+	Forgets the host's refusals and the paths that are down, as after a network card was removed.
+	Gateways that are off, or that do not share their configuration, need their own call.
 
 *target show* _TARGET_
 	Shows a target's settings, its LUNs, and what each host of its ACL sees.
@@ -1287,6 +1308,9 @@ _lu-UUID.history.N_, _lu-UUID.witness.N_, _sessions.N_
 
 _host-luns_
 	The disk that each host last saw at each LUN number, and whether the host has logged out.
+
+_host-paths_
+	The paths that hosts have had, and their last refused logins.
 
 # SEE ALSO
 

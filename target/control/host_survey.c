@@ -250,7 +250,7 @@ unsigned host_survey_publish(void)
 		return INT_MAX;
 	visit_begin(&visit);
 	version = paths_version();
-	if (version != published && publish())
+	if (daemon_cfg() && version != published && publish())
 		published = version;
 	visit_end(&visit);
 	return PUBLISH_MS / speedup();

@@ -1,0 +1,105 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Expected and actual paths, refused hosts, and the commands that would cut a host off. tests/unit/test_paths.c has the timing."""
+from command import CommandTest, main, soon
+from redundancy_fixture import Host, TwoNetworks
+
+
+class Paths(TwoNetworks, CommandTest):
+    def setUp(self):
+        super().setUp()
+        self.a = Host(self, "a")
+        self.a.connect(self)
+
+    def becomes(self, state, *kinds):
+        def matches():
+            status = self.request(cmd="status")
+            return (status["hosts"]["list"][0]["state"], *(problem["kind"] for problem in status["problems"])) == (state, *kinds)
+        soon(matches)
+
+    def restart(self):
+        self.daemon.process.terminate()
+        soon(lambda: not self.socket.exists())
+        self.a.drop()
+        self.assertEqual(self.daemon.process.wait(), 0)
+        self.start_daemon()
+
+    def test_a_lost_path_is_missed_until_it_is_forgotten(self):
+        self.a.unplug(2)
+        for event in self.a.writes, self.a.log_out, lambda: self.text("upgrade"), self.restart:
+            event()
+            self.a.connect(self)
+            self.becomes("degraded", "host_paths")
+            self.assertEqual([host["had"] for host in self.request(cmd="status")["one_path"]], [2])
+        self.assertRegex(self.text("--wide", "host", "list"), r"\na .* 1 of 2 paths\nb .* new\n")
+        self.assertRegex(self.text("host", "paths", "a"), r"net1 +127.0.1.97 +up .*\n.* net2 +127.0.2.97 +lost")
+        self.assertEqual([path["portal"] for path in self.json("host", "forget-paths", "a")["paths"]], ["net2"])
+        self.restart()
+        self.a.connect(self)
+        self.becomes("ok")
+
+    def test_removed_portals_and_denied_hosts_are_not_missed(self):
+        self.assertIn(self.a.initiator, self.refused(1, "needs_force", "portal", "remove", "net2"))
+        self.text("portal", "remove", "net2", "--force")
+        self.becomes("ok")
+        self.text("initiator", "deny", "kvm", "a")
+        self.a.drop()
+        self.a.cards = [1]
+        self.a.connect(self)
+        self.becomes("new")
+        self.assertIn("admits other hosts", self.text("host", "show", "a"))
+
+    def test_changes_that_cut_a_host_off(self):
+        for command in ("portal set net1 group=9", "portal set net1 networks=127.9.0.0/16", "target set kvm networks=127.9.0.0/16",
+                        "target set kvm portals=net1", f"host set a initiators={self.a.initiator}2", "host remove a", "lun unmap disk a"):
+            with self.subTest(command):
+                self.assertIn(self.a.initiator, self.refused(1, "needs_force", *command.split()))
+
+    def test_a_silent_host_is_lost(self):
+        self.a.drop()
+        self.becomes("off")
+        self.config.write_text(self.config.read_text().replace("nop_interval: 3600", "nop_interval: 1, nop_timeout: 1"))
+        self.restart()
+        self.a.connect(self)
+        self.becomes("lost", "host_lost")
+
+    def test_strangers(self):
+        Host(self, "stranger").connect(self)
+        self.assertEqual([host["host"] for host in self.request(cmd="status")["hosts"]["list"]], ["a", "b"])
+        self.becomes("ok")
+
+    def test_changed_secret(self):
+        self.a.log_out()
+        self.a.secret = self.json("secret", "set", "a", "--generate", "--user", "a")["secret"]
+        self.a.connect(self)
+        secret = self.json("secret", "set", "a", "--generate", "--keep-previous")["secret"]
+        self.becomes("ok")
+        self.text("secret", "retire", "a", "--force")
+        self.text("upgrade")
+        self.becomes("degraded", "host_credentials")
+        for command in ["session", "close", self.a.initiator], ["portal", "set", "net1", "congestion=reno"]:
+            self.assertIn(self.a.initiator, self.refused(1, "needs_force", *command))
+        self.assertTrue(self.a.writes())
+        self.text("session", "close", "--force", self.a.initiator)
+        self.a.drop()
+        self.a.connect(self)
+        self.becomes("refused", "host_refused")
+        self.assertRegex(self.text("host", "show", "a"), "refused because .*CHAP")
+        self.a.secret = secret
+        self.a.connect(self)
+        self.becomes("ok")
+
+    def test_can_stop(self):
+        done = self.holdfast("can-stop")
+        self.assertEqual((done.status, done.out), (1, "no: a would lose LUN disk, which only this server has\n"))
+        self.a.log_out()
+        self.assertEqual(self.json("can-stop"), {"can_stop": True, "reasons": []})
+
+    def test_damaged_file(self):
+        self.assertTrue(self.daemon.kill())
+        (self.dir / "state/host-paths").write_text('{"host_paths": 1, "hos')
+        self.start_daemon()
+        soon(lambda: "event=host_paths" in self.daemon.text())
+        self.becomes("new")
+
+
+main()
