@@ -307,9 +307,8 @@ This section configures *holdfast-api*(8).
 Servers with the same *name* and *pool* are the gateways of one cluster, and share the LUNs with
 *backend: rbd*. See _/usr/share/doc/holdfast/docs/gateways.md_.
 
-A cluster can have a *shared configuration* in Ceph: the sections *hosts*, *targets*, *backups* and
-*discovery_auth*, as well as *notifications*,
-which replace those of each gateway's file. Write "targets: []" there. It has up to
+A cluster can have a *shared configuration* in Ceph: the sections *hosts*, *targets*, *backups*,
+*discovery_auth* and *notifications*, which replace those of each gateway's file. Write "targets: []" there. It has up to
 1 MiB and only RBD images, and neither *secret_file* nor a target's *portals*. *holdfast lun add*
 writes *backend*, and this section's *ceph_conf* and *user*, so these must be valid on all gateways.
 Whoever has the Ceph key can read its secrets, and change it, also its shell commands.
@@ -794,6 +793,7 @@ or w.
 
 *at:* _TEXT_
 	The local time from which the intervals count, such as 22:30; weeks begin on Sunday.
+	A new time zone takes effect at *holdfast upgrade* or a restart.
 	Default: aligned to UTC. With 1h, a snapshot is then taken on the hour.
 
 *keep:* _NUMBER_

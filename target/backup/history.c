@@ -95,14 +95,14 @@ static json_t *lock_entry(const struct config_backup *b, bool create)
 static int64_t next_run(const struct config_backup *b, const json_t *entry, int64_t success,
 			int64_t now)
 {
-	const int64_t start = interval_start(b->every, text_time_of_day(b->at), now),
-		      tried = (int64_t)json_get_int(entry, "tried");
+	const struct interval current = interval_around(b->every, text_time_of_day(b->at), now);
+	const int64_t tried = (int64_t)json_get_int(entry, "tried");
 	const unsigned attempts = (unsigned)json_get_int(entry, "attempts");
 	const int64_t last = attempts ? tried : success;
 
 	if (attempts && !json_is_true(json_object_get(entry, "cancelled")))
 		return tried > now ? now : tried + policy_retry_delay(b, attempts);
-	return last >= start && last < start + b->every ? start + b->every : now;
+	return interval_has(current, last) ? current.end : now;
 }
 
 void backup_history_status(const struct config_backup *b, bool running, struct backup_status *out)
@@ -129,7 +129,7 @@ void backup_history_status(const struct config_backup *b, bool running, struct b
 		out->state = BACKUP_FAILED;
 	else if (!out->success)
 		out->state = BACKUP_NONE;
-	else if (policy_is_overdue(b, llabs(now - out->success), out->duration))
+	else if (policy_is_overdue(b, out->success, out->duration, now))
 		out->state = BACKUP_OVERDUE;
 }
 

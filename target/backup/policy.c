@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/backup/policy.h"
 
+#include <stdlib.h>
 #include <time.h>
 
 #include "target/base/interval.h"
 #include "target/base/json.h"
 #include "target/base/min.h"
+#include "target/config/config_backup.h"
 
 enum {
 	HOUR = 3600,
@@ -29,9 +31,15 @@ int64_t policy_retry_delay(const struct config_backup *b, unsigned attempts)
 	return (int64_t)min_u64(delay, min_u64(RETRY_MAX, b->every));
 }
 
-bool policy_is_overdue(const struct config_backup *b, int64_t age, int64_t duration)
+bool policy_is_overdue(const struct config_backup *b, int64_t success, int64_t duration,
+		       int64_t now)
 {
-	return age > b->every + (int64_t)min_u64(b->every / 10 + 2 * (uint64_t)duration, b->every);
+	/* It is longer than `every` when daylight saving time ends. */
+	const struct interval then = interval_around(b->every, text_time_of_day(b->at), success);
+
+	return llabs(now - success) >
+	       then.end - then.start +
+		       (int64_t)min_u64(b->every / 10 + 2 * (uint64_t)duration, b->every);
 }
 
 static uint64_t period_of(enum backup_keep rule, const json_t *version)

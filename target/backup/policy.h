@@ -12,8 +12,9 @@
 
 /* Seconds until the next attempt, after so many in a row have failed. */
 int64_t policy_retry_delay(const struct config_backup *b, unsigned attempts);
-/* age: of the newest version. duration: of its run. The next run may take a little longer. */
-bool policy_is_overdue(const struct config_backup *b, int64_t age, int64_t duration);
+/* success: the time of the newest version. duration: of its run; the next may take longer. */
+bool policy_is_overdue(const struct config_backup *b, int64_t success, int64_t duration,
+		       int64_t now);
 /*
  * Returns a new array with the names of the versions (repository/versions.h) that no rule keeps.
  * Only periods that have a version count, so nothing expires while backups fail. Versions of an

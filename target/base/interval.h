@@ -3,23 +3,25 @@
 #ifndef TARGET_BASE_INTERVAL_H
 #define TARGET_BASE_INTERVAL_H
 
+#include <stdbool.h>
 #include <stdint.h>
-#include <time.h>
 
 enum { FIRST_SUNDAY = 3 * 86400 }; /* of 1970 */
 
-/*
- * The start of the interval that contains `now`. Intervals count from the local time of day `at` on
- * a Sunday or, if that is -1, from 1970 in UTC.
- */
-static inline int64_t interval_start(int64_t every, int at, time_t now)
-{
-	int64_t since = now;
-	struct tm tm;
+struct interval {
+	int64_t start, end; /* the end is the start of the next one */
+};
 
-	if (at >= 0 && localtime_r(&now, &tm))
-		since += tm.tm_gmtoff - FIRST_SUNDAY - at;
-	return now - (since % every + every) % every;
+/*
+ * The interval that contains `now`. Intervals count from the local time of day `at` on a Sunday or,
+ * if that is -1, from 1970 in UTC. Those of more than an hour follow the local clock: if daylight
+ * saving time repeats their start, the first one counts, and if it skips it, they start late.
+ */
+struct interval interval_around(int64_t every, int at, int64_t now);
+
+static inline bool interval_has(struct interval i, int64_t time)
+{
+	return time >= i.start && time < i.end;
 }
 
 #endif

@@ -30,12 +30,12 @@ static atomic_uint runs;
 bool schedule_is_due(const struct snapshot_schedule *s, uint32_t every, int at, int64_t newest,
 		     int64_t now)
 {
-	const int64_t start = every ? interval_start(every, at, now) : 0;
+	const struct interval current = interval_around(every ?: 1, at, now);
 
-	if (!every || (newest >= start && newest < start + every))
+	if (!every || interval_has(current, newest))
 		return false;
 	/* The snapshot may be deleted, or not be the newest because the clock was set back. */
-	if (s->tried_at >= start && s->tried_at < start + every)
+	if (interval_has(current, s->tried_at))
 		return s->failed && now >= s->tried_at + SCHEDULE_RETRY_S;
 	return true;
 }
