@@ -4,6 +4,7 @@ import json
 import os
 import pty
 import re
+import select
 import signal
 import subprocess
 
@@ -80,8 +81,8 @@ class Contract(arguments.Sweep, CommandTest):
         return ["init", *(f"{option}={value}" for option, value in self.valid_options("init", {}).items() if option != without)]
 
     def start(self, *words, **streams):
-        process = subprocess.Popen([PROGRAMS / self.CLI, *words], cwd=self.dir, stderr=subprocess.DEVNULL,
-                                   **{"stdout": subprocess.PIPE} | streams)
+        process = subprocess.Popen([PROGRAMS / self.CLI, *words], cwd=self.dir,
+                                   **{"stdout": subprocess.PIPE, "stderr": subprocess.DEVNULL} | streams)
         self.addCleanup(process.communicate)
         self.addCleanup(process.kill)
         return process
@@ -109,15 +110,26 @@ class Contract(arguments.Sweep, CommandTest):
         self.assertEqual([file["text"] for file in files], [(self.dir / name).read_text() for name in ("new-config", "connect-a.sh")])
         self.assertEqual(self.bare("--json", *self.init_line()).code(), "exists")
 
-    def test_no_question_on_a_terminal(self):
-        terminal = pty.openpty()
-        for end in terminal:
-            self.addCleanup(os.close, end)
-        lines = ("lun delete disk", "secret set a --user a", "host set a auth.secret=-")
-        for words in (self.init_line("--disk"), *(["-s", self.socket, *line.split()] for line in lines)):
-            process = self.start("--json", *words, stdin=terminal[1])
-            process.wait(HANG_S)
-            self.assertIn(json.load(process.stdout)["error"]["code"], ("bad_argument", "needs_force"))
+    def on_terminal(self, words, *dialogue):
+        keyboard, terminal = pty.openpty()
+        self.addCleanup(os.close, keyboard)
+        process = self.start("--json", *words, stdin=terminal, stderr=terminal)
+        os.close(terminal)
+        for prompt, answer in dialogue:
+            shown = ""
+            while prompt not in shown:
+                self.assertTrue(select.select([keyboard], [], [], HANG_S)[0], shown)
+                shown += os.read(keyboard, 4096).decode()
+            os.write(keyboard, f"{answer}\n".encode())
+        process.wait(HANG_S)
+        return json.load(process.stdout)
+
+    def test_questions_on_a_terminal(self):
+        self.assertEqual(self.on_terminal(self.init_line("--disk"))["error"]["field"], "--disk")
+        for line, *dialogue in (("secret set a --user a", ("not shown", "0123456789ab"), ("once more", "0123456789ab")),
+                                ("host set a auth.secret=-", ("auth.secret", "ba9876543210"), ("once more", "ba9876543210")),
+                                ("lun delete disk", ("to confirm", "disk"))):
+            self.assertTrue(self.on_terminal(["-s", self.socket, *line.split()], *dialogue)["changes"])
 
     def test_progress_of_an_interrupted_job(self):
         (self.dir / "hold").touch()

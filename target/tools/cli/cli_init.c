@@ -19,7 +19,6 @@
 #include "target/tools/cli/query/cli_show.h"
 #include "target/tools/cli/terminal/cli_error.h"
 #include "target/tools/cli/terminal/cli_json.h"
-#include "target/tools/cli/terminal/cli_prompt.h"
 #include "target/tools/init/files.h"
 #include "target/tools/init/gateway.h"
 
@@ -340,7 +339,7 @@ static bool take_answers(struct init_plan *p, const struct options *o, bool join
 		if (!asked && !joins && init_is_gateway(p))
 			cli_notice("Ceph has no cluster %s, so this command creates it",
 				   init_text(p->cluster, "name"));
-		if (!cli_may_prompt()) {
+		if (cli_json_mode() || !isatty(0)) {
 			cli_fail(TXN_BAD_ARGUMENT,
 				 "'init' needs --%s %s%s "
 				 "('holdfast help init' has an example)",

@@ -251,7 +251,7 @@ static int confirm_deletion(const char *name)
 {
 	char typed[256];
 
-	if (!cli_may_prompt()) {
+	if (!isatty(0)) {
 		cli_fail(TXN_NEEDS_FORCE, "'lun delete' destroys data: confirm it with --force, or "
 					  "use --dry-run to see the result");
 		return EXIT_USAGE;

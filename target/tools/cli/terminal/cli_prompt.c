@@ -12,17 +12,11 @@
 
 #include "target/base/utf8.h"
 #include "target/tools/cli/terminal/cli_error.h"
-#include "target/tools/cli/terminal/cli_json.h"
 #include "target/tools/txn/ops.h"
 
 enum { SECRET_FILE_MAX = 4096 /* bytes; a secret has 255 at most */ };
 
 /* ---- a terminal ------------------------------------------------------------------------------ */
-
-bool cli_may_prompt(void)
-{
-	return !cli_json_mode() && isatty(0);
-}
 
 static volatile sig_atomic_t stopped;
 
@@ -119,11 +113,6 @@ static char *read_lines(const char *file, const char *what, unsigned lines)
 	bool empty;
 	ssize_t n;
 
-	if (!name && isatty(0) && !cli_may_prompt()) {
-		cli_fail(TXN_BAD_ARGUMENT,
-			 "--json asks no questions (expected the secret from a pipe or a file)");
-		return NULL;
-	}
 	n = !name && isatty(0) ? ask(what, buf, sizeof(buf)) : read_file(name, buf, sizeof(buf));
 	if (n >= 0)
 		text = utf8_read(buf, (size_t)n, &len, &why);

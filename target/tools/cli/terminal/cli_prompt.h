@@ -5,9 +5,6 @@
 
 #include <stdbool.h>
 
-/* Whether a command may ask a question: only on a terminal, and never with --json. */
-bool cli_may_prompt(void);
-
 /*
  * Returns one line without its end, as UTF-8. file: NULL or "-": standard input, and if that is a
  * terminal, it asks twice and does not show what is typed. what: what it asks for. NULL after a
