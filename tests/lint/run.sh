@@ -71,6 +71,18 @@ git ls-files 'target/*.[ch]' ':!target/lu/ua.c' | xargs -r grep -nE '(\.|->)ua *
 git grep -lE '__thread|_Thread_local' target backends ':!target/base/reactor_local.*' ':!'target/{log/log_text,control/control_job,loop/reactor}.c |
 	xargs awk '/^(static|extern) (__thread|_Thread_local) |^\t+static (__thread|_Thread_local) / { n[FILENAME]++ } /^#define .* REACTOR_LOCAL\(/ { n[FILENAME]-- }
 		END { for (f in n) if (n[f]) print f }' | rule "a reactor's thread-local variables use REACTOR_LOCAL, for its spare thread"
+# undeclared FUNCTIONS BEFORE TABLE: the names that these functions read, and that do not follow BEFORE in the table.
+undeclared() {
+	local name
+	git grep -lE "\b($1)\(" target | xargs cat | tr -d '\n\t' | grep -oP "\b($1)\([^,()]+, ?\K\"[^\"]*\"" | sort -u | { grep . || echo "is never called"; } |
+		while read -r name; do grep -qE "$2$name" "$3" || echo "$1 $name"; done
+}
+{
+	for type in flag:FLAG number:NUMBER text:TEXT 'member:OBJECT|LIST'; do
+		undeclared "control_${type%:*}" "(${type#*:})\(" target/control/control_cmd.c
+	done
+	undeclared 'cli_flag|cli_given' '[ (]\{ ' target/tools/cli/cli_cmd.c
+} | rule "handlers read only arguments and options that a row declares, with that type"
 git ls-files 'tests/*.sh' | grep -vx tests/jq.sh | xargs -r grep -nE '\bjq( -[a-z]+)* (-[a-z]*e[a-z]*|--exit-status) ' |
 	rule "tests judge JSON with tests/jq.sh, because jq alone accepts empty input"
 grep -L 'SPDX-License-Identifier: Apache-2.0' "${C[@]}" Makefile .ci/run .ci/deps | rule "each file names its license"
