@@ -151,11 +151,12 @@ class Portals(CommandTest):
 class TwoServers(deployment_fixture.TwoServers):
     def test_changes_survive_a_failover(self):
         self.assertIn("floating", self.refused(2, "bad_argument", "portal", "add", "127.0.0.0/8"))
-        self.text("portal", "add", "127.0.0.2/8")
+        self.assertIn("Pacemaker is not changed", self.text("portal", "add", "127.0.0.2/8"))
         self.text("config", "set", "poll_us=0", "limits.logins=99")
         self.fail_over()
         settings = self.json("config", "show")["settings"]
         self.assertEqual((settings["poll_us"], settings["limits.logins"], len(self.json("portal", "list")["portals"])), (0, 99, 2))
+        self.assertIn("Pacemaker is not changed", self.text("portal", "remove", "storage2"))
 
 
 class Gateways(deployment_fixture.Gateways):

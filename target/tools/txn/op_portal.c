@@ -93,7 +93,9 @@ static void check_address(struct txn *t, const struct config_portal *was,
 			    failover ? "add it to Pacemaker's group 'storage' first, or add --force"
 				     : "add --force if it comes later");
 	if (failover)
-		txn_note_add(t, "%s must be a floating address, or this path ends at a failover",
+		txn_note_add(t,
+			     "Pacemaker is not changed: this path survives a failover only if its "
+			     "group 'storage' has %s as a floating address",
 			     p->host);
 }
 
@@ -182,6 +184,10 @@ bool txn_portal_remove(struct txn *t, const char *name)
 	if (doc_count(portals_of(t)) == 1)
 		return txn_fail_advice(&t->error, TXN_REFUSED, "add another one first",
 				       "%s is the only portal", name);
+	if (txn_is_failover(t))
+		txn_note_add(t, "Pacemaker is not changed: delete the floating address from its "
+				"group 'storage' before you disconnect that network");
 	t->goal.must_finish = true;
-	return txn_edited(t, edit_drop(&t->edit, t->edit.doc.root, "portals", (unsigned)at));
+	return !t->error.kind &&
+	       txn_edited(t, edit_drop(&t->edit, t->edit.doc.root, "portals", (unsigned)at));
 }
