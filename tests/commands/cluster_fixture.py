@@ -196,6 +196,13 @@ class ClusterTest(CommandTest):
         with self.ceph_locked():
             return json.loads((self.ceph / "holdfast.hv").read_text())
 
+    def commit_unchecked(self, **members):
+        """As a gateway of a later version would."""
+        document = self.document() | {"generation": 2, "id": "1" * 16} | members
+        with self.ceph_locked():
+            (self.ceph / "holdfast.hv").write_text(json.dumps(document))
+            (self.ceph / "holdfast.hv@cfg").write_text(f"1 2 {'1' * 16}")
+
     def add_lun(self, gateway, name, *keys):
         gateway.text("lun", "add", "kvm", name, f"image={name}", "size=1M", f"ceph_conf={self.ceph}/all.conf", *keys)
         return gateway.luns()[name]

@@ -178,7 +178,23 @@ class TwoServers(Failover, deployment_fixture.TwoServers):
 
 
 class Gateways(Failover, deployment_fixture.Gateways):
-    pass
+    def test_stored_section_is_read(self):
+        stored = pathlib.Path(__file__).with_name("shared-config-1-notifications.json").read_text()
+        stored = stored.replace("SERVER", self.smtp.at).replace("WEBHOOK", self.url.strip()).replace("CEPH", str(self.ceph))
+        self.commit_unchecked(**json.loads(stored))
+        soon(lambda: self.admin.status()["generation"] == 2)
+        settings = self.admin.json("config", "show")["settings"]
+        self.assertEqual([settings[f"notifications.{key}"] for key in ("mail_to", "mail_from", "starttls", "user", "password")],
+                         [["a@example.com", "b@example.com"], "storage@example.com", True, "login", "********"])
+        self.assertIn("STARTTLS", self.admin.holdfast("notify", "test").err)
+        self.assertIn("TEST", [document["state"] for document in self.hook.received])
+
+    def test_no_section_without_keys(self):
+        """A gateway of 0.4.0 rejects even an empty one."""
+        before = self.document()["text"]
+        self.set_both(self.admin)
+        self.admin.text("notify", "set", "mail_to=", "smtp=", "webhook=")
+        self.assertEqual(self.document()["text"], before)
 
 
 if __name__ == "__main__":

@@ -171,13 +171,6 @@ class Behind(ClusterTest):
         self.pass_time_until(lambda: self.standby.luns()["disk"]["state"] == "ready")
         self.assertEqual(self.standby.login(hosts, "b"), FORBIDDEN)
 
-    def commit_unchecked(self, **members):
-        """As a gateway of a later version would."""
-        document = self.document() | {"generation": 2, "id": "1" * 16} | members
-        with self.ceph_locked():
-            (self.ceph / "holdfast.hv").write_text(json.dumps(document))
-            (self.ceph / "holdfast.hv@cfg").write_text(f"1 2 {'1' * 16}")
-
     def check_leaves_cluster(self, reason):
         for gateway in self.gateways:
             gateway.beats = False
