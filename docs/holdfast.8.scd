@@ -899,8 +899,9 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 
 *portal add* _NETWORK_ | _NAME_ [_KEY_=_VALUE_]...
 	Adds a portal in a new portal group: as *init --network* does, or by name with the key *listen*.
-	It needs *--force* if the server lacks the address, or the port is in use. On two servers, first
-	add the floating address to Pacemaker's group storage.
+	It needs *--force* if the server lacks the address, or the port is in use. On two servers, these
+	commands do not change Pacemaker: first append an IPaddr2 resource for the floating address to the
+	group storage, and delete it after *portal remove*.
 
 *portal set* _PORTAL_ _KEY_=[_VALUE_]..., *portal remove* _PORTAL_
 	Change or remove a portal. They need *--force* if a host would lose a session.
@@ -1201,7 +1202,7 @@ apply, they show the first one below. The name in parentheses is the *event=* in
 
 # JSON OUTPUT
 
-With *--json*, a command or its dry run asks no questions, and prints one object on standard output:
+With *--json*, a command or its dry run prints one object on standard output:
 its result (*holdfast-control*(7)) or, if it fails, this line:
 
 ```
@@ -1222,6 +1223,9 @@ With *--json=lines*, each object is one line, and these can come before or after
 
 *done* and *total* are bytes, or 0 if unknown. *job* is null, or the number for *job cancel*. The work
 continues if the reader closes the pipe.
+
+If standard input is a terminal, commands ask for secrets and confirmations on standard error;
+*init* asks for no missing option.
 
 *snapshot create* and *witness log --follow* print several results, one per line. *snapshot send* uses
 standard error if the stream goes to standard output. *backup serve* has no result. The *error* of
