@@ -130,6 +130,17 @@ class Jobs(CommandTest):
         self.assertNotIn("lun online", self.text(*rollback, "disk@one"))
         self.assertEqual((self.data("disk"), self.config.read_text()), (1, before))
 
+    def test_force_of_a_rollback_overrides_no_other_guard(self):
+        self.text(*CLONE)
+        self.text("lun", "offline", "disk")
+        self.refused(1, "needs_force", "lun", "online", "disk")
+        done = self.holdfast("snapshot", "rollback", "--online", "--force", "disk@one")
+        self.assertEqual((done.status, self.luns()["disk"]["state"]), (1, "offline"))
+        self.assertIn("the data is rolled back", done.err)
+        self.assertNotIn("nothing was changed", done.err)
+        self.text("lun", "online", "--force", "disk")
+        self.assertEqual(self.data("disk"), 1)
+
     def test_refused_rollback_changes_nothing(self):
         self.text("lun", "set", "disk", "readonly=on", "--force")
         for state in "online", "offline":

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/tools/txn/rollback.h"
 
+#include <stdlib.h>
+
 #include "target/tools/txn/ops.h"
 #include "target/tools/txn/txn_job.h"
 #include "target/tools/txn/txn_request.h"
@@ -44,6 +46,20 @@ static bool run_step(const char *path, const struct txn_options *options, struct
 	return done;
 }
 
+static bool finish_rollback(const char *path, const struct txn_options *options,
+			    const struct txn_rollback *r, struct txn_error *e)
+{
+	if (run_step(path, options, &(struct step){ r, true, r->size != 0 }, e))
+		return true;
+	if (!e->kind)
+		return false;
+	/* The transaction's own advice may say that nothing was changed. */
+	free(e->advice);
+	e->advice = NULL;
+	return txn_advise(e, "the data is rolled back, but the LUN may still be offline: %s",
+			  r->size ? "repeat the rollback" : "use 'holdfast lun online'");
+}
+
 bool txn_rollback(const char *path, const struct txn_options *options, const struct txn_rollback *r,
 		  json_t **job, struct txn_error *e)
 {
@@ -63,10 +79,12 @@ bool txn_rollback(const char *path, const struct txn_options *options, const str
 		       r->lun, "snapshot", r->snapshot, "force", 1, "dry_run", options->dry_run,
 		       "no_snapshot", r->no_snapshot, "resize", r->size ? json_true() : NULL);
 	done = txn_job_run(options, rq, TXN_UNTIL_DONE, job, e);
+	if (!path || options->dry_run)
+		return done;
+	if (done)
+		return finish_rollback(path, options, r, e);
 	/* Also after a failure: the daemon does not serve a disk that is restored only in part. */
-	if (path && !options->dry_run &&
-	    (done || r->keep_online || (offline.changed && e->kind != TXN_TIMEOUT)))
-		return run_step(path, options, &(struct step){ r, true, done && r->size }, e) &&
-		       done;
-	return done;
+	if (r->keep_online || (offline.changed && e->kind != TXN_TIMEOUT))
+		run_step(path, options, &(struct step){ r, true }, e);
+	return false;
 }
