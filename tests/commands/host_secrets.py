@@ -199,6 +199,10 @@ class StandardInput(CommandTest):
         self.assertRegex(self.config.read_text(), r'(?s) secret: "?first-0123456\b.*mutual_secret: "?second-0123456789\b')
         self.assertEqual(self.json("target", "show", "kvm")["targets"][0]["alias"], "-")
 
+    def test_an_empty_line_removes_no_secret(self):
+        done = self.holdfast(*self.KEYS, "auth.previous_secret=-", stdin="first-0123456\n\nthird-0123456\n")
+        self.assertIn("expected 3 lines", done.err)
+
     def test_wrong_input_changes_nothing(self):
         before, line = self.state(), "first-0123456\n"
         for stdin in ("", line, line + "\n", "\n" + line, line * 3, line + "x" * 5000, line + "\udcff", line + "0123456"):

@@ -156,6 +156,11 @@ class Alerts(Mocks, CommandTest):
         self.restart_with(self.dir / "problems")
         soon(lambda: self.mails("Resolved", text) and any(text in document["text"] for document in self.hook.received))
 
+    def test_required_tls_without_a_login(self):
+        done = self.holdfast("notify", "set", "--test", "mail_to=a@example.com", f"smtp=smtp://{self.smtp.at}", "starttls=on")
+        self.assertIn("STARTTLS", done.err)
+        self.assertEqual((done.status, self.smtp.received), (1, []))
+
     def test_bad_settings(self):
         for key in "mail_to=admin", "mail_from=a b@example.com", "smtp=127.0.0.1", "smtp=smtp://u@127.0.0.1", "user=u":
             self.refused(1, "invalid", "notify", "set", key)
