@@ -904,11 +904,13 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 	group storage, and delete it after *portal remove*.
 
 *portal set* _PORTAL_ _KEY_=[_VALUE_]..., *portal remove* _PORTAL_
-	Change or remove a portal. They need *--force* if a host would lose a session.
+	Change or remove a portal. They need *--force* if a host would lose a session, or if *listen*
+	leaves the portal's *networks*.
 
 *config show*, *config set* _KEY_=[_VALUE_]...
 	Show and change all other keys, such as metrics.enabled=on, and name those that await *upgrade*
-	or a restart. Keys that can lose state or prevent logins need *--force*. On a gateway, portals
+	or a restart. Keys that can lose state or prevent logins need *--force*, as does an address
+	or *ca_file* that the server lacks. On a gateway, portals
 	and these keys are its own, except *discovery_auth* and *notifications*.
 
 *notify set* [*--test*] _KEY_=[_VALUE_]...

@@ -35,6 +35,7 @@ class Server(CommandTest):
         self.assertEqual([(host["name"], host["group"], host["chap"]) for host in self.json("host", "list")["hosts"][1:]],
                          [("b", None, "one-way"), ("c.example.com", None, "none")])
         self.refused(1, "exists", "host", "add", "hv1.example.com")
+        self.assertIn("size=SIZE", self.refused(1, "invalid", "lun", "add", "data", "csv2"))
 
     def test_file_of_an_earlier_lun(self):
         self.text("lun", "rename", "csv1", "sql")
@@ -72,6 +73,8 @@ class Gateways(ClusterTest):
         self.assertEqual(added, first | {"lun": 1, "name": "more", "image": "hv-more"})
         self.assertIn(f"127.0.0.99:{ISCSI_PORT},102", gateway.text("host", "script", "b"))
         self.assertIn("NAME=IQN", gateway.refused(2, "bad_argument", "host", "add", "kvm3.example.com"))
+        gateway.text("lun", "add", "data", "other", "image=hv-taken", "size=1M", *(f"{key}={first[key]}" for key in ("pool", "ceph_conf")))
+        self.assertIn("/hv-taken-2\n", gateway.text("lun", "add", "data", "taken", "size=1M"))
 
 
 if __name__ == "__main__":

@@ -3,6 +3,7 @@
 import http.client
 import pathlib
 import re
+import socket
 
 import deployment_fixture
 from command import HANG_S, IQN, ISCSI_PORT, CommandTest, main, soon
@@ -104,8 +105,8 @@ class Config(CommandTest):
         hosts = self.hosts()
         for name in "ab":
             hosts.login(name)
-        for key in f"state_dir={self.dir}/new", "state_dir=", f"control={self.dir}/s", "user=nobody", "iscsi.header_digest=required", \
-                "limits.sessions=1":
+        for key in f"state_dir={self.dir}/new", "state_dir=", f"control={self.dir}/s", "user=nobody", "limits.sessions=1", \
+                *(f"iscsi.{part}_digest={value}" for part in ("header", "data") for value in ("required", "off")):
             self.refused(1, "needs_force", "config", "set", key)
         self.text("config", "set", "limits.sessions=2", f"control={self.socket}", "iscsi.header_digest=allowed")
         for key in "data_dir=relative", "portals=", "nosuch=1":
@@ -113,16 +114,37 @@ class Config(CommandTest):
         self.refused(1, "invalid", "config", "set", "limits.commands=1")
         self.assertIn("restart of holdfast-api", self.text("config", "set", f"api.listen=127.0.0.1:{SECOND_PORT}"))
 
+    def test_address_or_file_that_is_not_there(self):
+        for key in "metrics.listen", "api.listen":
+            self.assertIn("not have the address", self.refused(1, "needs_force", "config", "set", f"{key}=203.0.113.77:{SECOND_PORT}"))
+            self.assertNotIn("--force", self.text("config", "set", "--dry-run", f"{key}=0.0.0.0:{SECOND_PORT}"))
+        ca_file = f"notifications.ca_file={self.dir}/ca.pem"
+        self.refused(1, "needs_force", "config", "set", ca_file)
+        self.text("config", "set", "--force", ca_file, f"metrics.listen=203.0.113.77:{SECOND_PORT}")
+        self.text("config", "set", "log_level=warn")
+
     def test_disks_stay(self):
         self.text("config", "set", f"data_dir={self.dir}")
         self.text("config", "set", "data_dir=")
         self.text("lun", "add", "kvm", "new", "size=1M")
         self.assertIn("would lose", self.refused(1, "refused", "config", "set", "--force", f"data_dir={self.dir}"))
+        self.text("lun", "offline", "new")
+        (self.dir / "state/new.img").rename(self.dir / "new.img")
+        self.assertIn("are not moved", self.refused(1, "needs_force", "config", "set", f"data_dir={self.dir}"))
         self.assertIn("needs a restart: state_dir", self.text("config", "set", "--force", f"state_dir={self.dir}/new"))
         self.assertEqual(self.setting("data_dir"), f"{self.dir}/state")
 
 
 class Portals(CommandTest):
+    def test_move_to_another_network(self):
+        self.text("portal", "set", "net", "networks=127.0.0.0/24")
+        self.text("portal", "set", "net", f"listen=127.0.0.2:{ISCSI_PORT}")
+        self.assertNotIn("--force", self.text("portal", "set", "--dry-run", "net", f"listen=0.0.0.0:{ISCSI_PORT}"))
+        self.assertIn("networks=", self.refused(1, "needs_force", "portal", "set", "net", f"listen=127.0.1.1:{ISCSI_PORT}"))
+        self.text("portal", "set", "net", f"listen=127.0.1.1:{ISCSI_PORT}", "networks=127.0.1.0/24")
+        self.text("portal", "set", "net", "networks=127.0.9.0/24")  # behind a router
+        self.text("portal", "set", "net", f"listen=127.0.1.2:{ISCSI_PORT}")
+
     def test_add_use_remove(self):
         before = self.config.read_text()
         self.text("portal", "add", "127.0.0.2/8")
@@ -144,6 +166,9 @@ class Portals(CommandTest):
         self.assertIn("not have the address", self.refused(1, "needs_force", "portal", "add", "203.0.113.77/24"))
         self.text("portal", "set", "net", f"listen=127.0.0.3:{ISCSI_PORT}")
         self.text("portal", "add", "127.0.0.0/8")
+        self.assertIn("not have the address", self.refused(1, "needs_force", "portal", "set", "net", f"listen=203.0.113.77:{ISCSI_PORT}"))
+        with socket.create_server(("127.0.0.3", 0)) as other:
+            self.assertIn("has this port", self.refused(1, "needs_force", "portal", "set", "net", f"listen=127.0.0.3:{other.getsockname()[1]}"))
         self.text("target", "set", "kvm", "portals=net")
         self.assertIn("target set", self.refused(1, "refused", "portal", "remove", "net"))
 

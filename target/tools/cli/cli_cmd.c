@@ -324,7 +324,8 @@ const struct cli_cmd cli_cmds[] = {
 	  .show = cli_show_portals, .example = "portal list" },
 	{ "portal add", "NETWORK|NAME [KEY=VALUE...]", .keys = config_portal_schema, .opts = CHANGE,
 	  .change = cli_portal_add,
-	  .help = "listen in another network, or add a portal with the key listen",
+	  .help = "add a portal for a network, or by name with the key listen; without the key "
+		  "group, it gets a new one",
 	  .example = "portal add 10.0.2.0/24" },
 	{ "portal set", "PORTAL KEY=VALUE...", .keys = config_portal_schema, .opts = CHANGE,
 	  .change = cli_portal_set, .help = "change keys of a portal; KEY= restores the default",

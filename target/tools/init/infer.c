@@ -154,6 +154,15 @@ static json_t *infer_store(struct txn *t, struct inference *in, const char *targ
 	return store;
 }
 
+/* The check of the configuration would ask for a path. */
+static bool fail_without_size(struct txn *t)
+{
+	txn_fail_details(&t->error, TXN_INVALID, NULL,
+			 txn_lines("size: missing (expected size=SIZE for a new disk, or the path "
+				   "or image of an existing one)"));
+	return txn_blame(&t->error, "size");
+}
+
 bool infer_lun_add(struct txn *t, const char *target, const char *name, const struct txn_key *keys,
 		   unsigned nkeys)
 {
@@ -164,6 +173,8 @@ bool infer_lun_add(struct txn *t, const char *target, const char *name, const st
 
 	if (txn_key_value(keys, nkeys, "image") || !text_is_lun_name(name))
 		return txn_lun_add(t, target, name, keys, nkeys);
+	if (!nkeys)
+		return txn_lun_add(t, target, name, keys, nkeys) && fail_without_size(t);
 	if (!inference_begin(&in, t, keys, nkeys))
 		return false;
 	if (path && !strncmp(path, "/dev/", strlen("/dev/")) && init_is_4kn(path))

@@ -87,6 +87,21 @@ static void check_digest(struct txn *t, const char *key)
 		txn_confirm(t, key, "hosts with another setting cannot log in again", IF_MEANT);
 }
 
+/* Not the port: the running program may have it, whatever the file said. */
+static void check_listener(struct txn *t, const struct config_portal *was,
+			   const struct config_portal *is)
+{
+	if (is->listen && strcmp(was->host, is->host) != 0)
+		txn_check_listen(t, is, 0);
+}
+
+static void check_ca_file(struct txn *t, const char *was, const char *is)
+{
+	if (is && strcmp(is, was ?: "") != 0 && access(is, F_OK))
+		txn_confirm(t, is, "without this file, no alert can be sent with TLS",
+			    "add --force if it comes later");
+}
+
 static bool check_settings(struct txn *t, const struct config *before)
 {
 	struct config *after = txn_parse(t);
@@ -96,6 +111,9 @@ static bool check_settings(struct txn *t, const struct config *before)
 	if (strcmp(before->data_dir, after->data_dir) != 0)
 		check_data_dir(t, before, after);
 	config_section_diff(&config_schema, before, after, check_key, t);
+	check_listener(t, &before->metrics.portal, &after->metrics.portal);
+	check_listener(t, &before->api.portal, &after->api.portal);
+	check_ca_file(t, before->notifications.ca_file, after->notifications.ca_file);
 	check_digest(t, "header_digest");
 	check_digest(t, "data_digest");
 	if (!t->error.kind && after->limits.sessions < before->limits.sessions)

@@ -6,6 +6,8 @@
 #include <unistd.h>
 
 #include "target/base/json.h"
+#include "target/config/config_text.h"
+#include "target/iscsi/access.h"
 #include "target/tools/txn/txn_edit.h"
 #include "target/tools/txn/txn_request.h"
 
@@ -77,22 +79,41 @@ static int try_bind(const struct config_portal *p, unsigned port)
 	return err;
 }
 
-/* Discovery would send hosts to an address at which nothing answers. was: NULL for a new portal. */
-static void check_address(struct txn *t, const struct config_portal *was,
-			  const struct config_portal *p)
+void txn_check_listen(struct txn *t, const struct config_portal *p, unsigned port)
 {
-	/* Its present socket may be in the way. */
-	const int err = try_bind(p, was && was->port == p->port ? 0 : p->port);
-	const bool failover = txn_is_failover(t);
+	const int err = try_bind(p, port);
 
 	if (err == EADDRINUSE)
 		txn_confirm(t, p->listen, "another portal or program has this port",
 			    "see 'holdfast portal list'; add --force if it becomes free later");
 	else if (err == EADDRNOTAVAIL)
 		txn_confirm(t, p->listen, "this server does not have the address",
-			    failover ? "add it to Pacemaker's group 'storage' first, or add --force"
-				     : "add --force if it comes later");
-	if (failover)
+			    txn_is_failover(t)
+				    ? "add it to Pacemaker's group 'storage' first, or add --force"
+				    : "add --force if it comes later");
+}
+
+/* Whether the portal admits its own address, and so the hosts of that network. */
+static bool admits_neighbours(const struct config_portal *p)
+{
+	struct login_network own;
+	char why[200];
+
+	return !strcmp(p->host, "0.0.0.0") || !strcmp(p->host, "::") ||
+	       !text_network(p->host, &own, why, sizeof(why)) ||
+	       access_from(p->networks, p->nnetworks, own.address);
+}
+
+/* Discovery would send hosts to an address at which nothing answers. was: NULL for a new portal. */
+static void check_address(struct txn *t, const struct config_portal *was,
+			  const struct config_portal *p)
+{
+	/* Its present socket may be in the way. */
+	txn_check_listen(t, p, was && was->port == p->port ? 0 : p->port);
+	if (was && admits_neighbours(was) && !admits_neighbours(p))
+		txn_confirm(t, p->listen, "the portal's key networks does not include this network",
+			    "give networks= too, or add --force if the hosts are behind a router");
+	if (txn_is_failover(t))
 		txn_note_add(t,
 			     "Pacemaker is not changed: this path survives a failover only if its "
 			     "group 'storage' has %s as a floating address",

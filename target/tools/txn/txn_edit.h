@@ -25,6 +25,8 @@ json_t *txn_own_key(const struct txn *t, const char *section, const char *key);
 const char *txn_key_value(const struct txn_key *keys, unsigned nkeys, const char *name);
 /* Whether the daemon runs on one of two servers in turn. May set t->error. */
 bool txn_is_failover(struct txn *t);
+/* txn_confirm() if this server lacks the address, or if the port is in use. port 0: any. */
+void txn_check_listen(struct txn *t, const struct config_portal *p, unsigned port);
 
 /* By its full name only. */
 bool txn_has_target(const struct txn *t, const char *name);
