@@ -1227,7 +1227,7 @@ With *--json=lines*, each object is one line, and these can come before or after
 continues if the reader closes the pipe.
 
 If standard input is a terminal, commands ask for secrets and confirmations on standard error;
-*init* asks for no missing option.
+*init* and *doctor* ask nothing.
 
 *snapshot create* and *witness log --follow* print several results, one per line. *snapshot send* uses
 standard error if the stream goes to standard output. *backup serve* has no result. The *error* of

@@ -168,7 +168,8 @@ class Portals(CommandTest):
         self.text("portal", "add", "127.0.0.0/8")
         self.assertIn("not have the address", self.refused(1, "needs_force", "portal", "set", "net", f"listen=203.0.113.77:{ISCSI_PORT}"))
         with socket.create_server(("127.0.0.3", 0)) as other:
-            self.assertIn("has this port", self.refused(1, "needs_force", "portal", "set", "net", f"listen=127.0.0.3:{other.getsockname()[1]}"))
+            taken = f"listen=127.0.0.3:{other.getsockname()[1]}"
+            self.assertIn("has this port", self.refused(1, "needs_force", "portal", "set", "net", taken))
         self.text("target", "set", "kvm", "portals=net")
         self.assertIn("target set", self.refused(1, "refused", "portal", "remove", "net"))
 
