@@ -113,8 +113,9 @@ static void secret_read(struct check *k, const yaml_node_t *map, const char *key
 	close(fd);
 }
 
-void check_hidden(struct check *k, const yaml_node_t *map, const char *secret,
-		  const char *otherwise)
+/* Others must not be able to read the key `secret`. otherwise: the alternative, for the message. */
+static void check_hidden(struct check *k, const yaml_node_t *map, const char *secret,
+			 const char *otherwise)
 {
 	if (reader_has(k->r, map, secret) && k->files && !k->r->shared &&
 	    !check_private(k, k->mode, k->gid))
@@ -304,4 +305,18 @@ void check_secrets(struct check *k)
 			secret_reused(k, &all[i], &all[lo]);
 	}
 	free(all);
+}
+
+void check_notifications(struct check *k)
+{
+	const yaml_node_t *map = doc_get(&k->r->doc, k->r->doc.root, "notifications");
+	const bool user = reader_has(k->r, map, "user");
+	const size_t mark = path_key(k->r, "notifications");
+
+	if (user != reader_has(k->r, map, "password"))
+		reader_error_key(k->r, map, user ? "password" : "user",
+				 "missing (expected both user and password, or neither)");
+	check_hidden(k, map, "password", "no such key");
+	check_hidden(k, map, "webhook", "no such key");
+	path_pop(k->r, mark);
 }

@@ -46,9 +46,6 @@ void check_user(struct check *k);
 /* After check_user(): whether a file may have secrets, and the modes that allow it, for errors. */
 bool check_private(const struct check *k, mode_t mode, gid_t gid);
 const char *check_private_modes(const struct check *k);
-/* Others must not be able to read the key `secret`. otherwise: the alternative, for the message. */
-void check_hidden(struct check *k, const yaml_node_t *map, const char *secret,
-		  const char *otherwise);
 /*
  * Checks an `auth` section. map is NULL if there is none. The reader's path is that of the section.
  */

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/config/config_notify.h"
 
+#include <stdio.h>
 #include <string.h>
-
-#include "target/config/config_check.h"
 
 enum { MAIL_ADDRESS_MAX = 254 }; /* RFC 5321 4.5.3.1.3 */
 
@@ -50,18 +49,4 @@ bool text_is_smtp_user(const char *text, char *why, size_t size)
 bool text_is_http_url(const char *text, char *why, size_t size)
 {
 	return strcspn(after_scheme(text, "http"), ":/") && has_only_graphic(text, "", why, size);
-}
-
-void check_notifications(struct check *k)
-{
-	const yaml_node_t *map = doc_get(&k->r->doc, k->r->doc.root, "notifications");
-	const bool user = reader_has(k->r, map, "user");
-	const size_t mark = path_key(k->r, "notifications");
-
-	if (user != reader_has(k->r, map, "password"))
-		reader_error_key(k->r, map, user ? "password" : "user",
-				 "missing (expected both user and password, or neither)");
-	check_hidden(k, map, "password", "no such key");
-	check_hidden(k, map, "webhook", "no such key");
-	path_pop(k->r, mark);
 }
