@@ -318,7 +318,7 @@ static void lun_engine(struct disk_check *d, const struct config_lun *l)
 	    !fileio_engine(l->engine, l->direct == DIRECT_ON, &engine, &why))
 		return;
 	if (!why && l->engine == FILEIO_URING && d->c->driver == DRIVER_EPOLL)
-		why = "io_uring was asked for, but the reactors run on epoll";
+		why = "io_uring was asked for, but the driver is epoll";
 	if (why)
 		error(d, "engine", "%s (expected engine: auto)", why);
 }

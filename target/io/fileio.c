@@ -110,7 +110,7 @@ int fileio_engine(enum fileio_engine asked, bool direct, enum fileio_engine *got
 	case FILEIO_URING:
 		if (uring)
 			return engine_is(FILEIO_URING, "as configured", got, why);
-		*why = "io_uring was asked for, but the reactors run on epoll";
+		*why = "io_uring was asked for, but the driver is epoll";
 		return -ENOTSUP;
 	case FILEIO_AIO:
 		if (!direct)

@@ -22,7 +22,7 @@ CHANGES = {
     "path": ("other.img", "on another disk"),
     "size": ("20T", "can hold in one file"),
     "format": ("qcow2", "expected raw"),
-    "engine": ("io_uring", "run on epoll"),
+    "engine": ("io_uring", "the driver is epoll"),
     "direct": ("on", "needs blocks of 4096"),
     "block_size": ("4096", "other blocks"),
     "physical_block_size": ("3072", "power of two"),
