@@ -4,9 +4,9 @@
 .SYNOPSIS
 Starts a Holdfast backup job while the cluster's running virtual machines have production checkpoints.
 .DESCRIPTION
-Run it on one cluster node, with an SSH key for the storage server. If a checkpoint fails, the job is not started. The checkpoints, named
-holdfast-backup, are removed in any case. Machines whose checkpoints are disabled get a warning, and are only crash-consistent.
-Exit status: 0 if the job has taken its snapshot, otherwise 1. 'holdfast backup list' shows how the transfer ends.
+Run it on one cluster node, with an SSH key for the storage server. The checkpoints, named holdfast-backup, are removed in any case.
+A machine whose checkpoint fails or is disabled is reported, and its backup is only crash-consistent.
+Exit status: 0 if the job has taken its snapshot and nothing has failed, otherwise 1. 'holdfast backup list' shows how the transfer ends.
 It has not been tested on Windows itself.
 .PARAMETER Server
 The SSH destination, such as root@storage.
@@ -75,17 +75,21 @@ function Remove-Checkpoint {
 try {
 	Remove-Checkpoint # those of a run that was killed
 	$machines = @(Get-Machine)
-	if ($failed) { throw 'The job was not started.' }
 	foreach ($pattern in $VMName) {
-		if (-not ($machines | Where-Object Name -like $pattern)) { throw "No clustered machine matches $pattern." }
+		if (-not ($machines | Where-Object Name -like $pattern)) { Write-Failure "No clustered machine matches $pattern." }
 	}
-	$created = @(foreach ($machine in $machines | Where-Object State -notin 'Off', 'Saved') {
+	$created = @()
+	foreach ($machine in $machines | Where-Object State -notin 'Off', 'Saved') {
 		if ($machine.CheckpointType -eq 'Disabled') {
 			Write-Warning "$($machine.Name) has checkpoints disabled, so its backup is only crash-consistent."
 		} else {
-			(New-Checkpoint $machine).Id
+			try {
+				$created += (New-Checkpoint $machine).Id
+			} catch {
+				Write-Failure "$($machine.Name) has no checkpoint, so its backup is only crash-consistent: $_"
+			}
 		}
-	})
+	}
 	& {
 		# With Stop, PowerShell 5.1 takes any redirected line on stderr, such as a login banner, for a failure.
 		$ErrorActionPreference = 'Continue'
@@ -93,6 +97,7 @@ try {
 			ForEach-Object { "$_" }
 	}
 	if ($LASTEXITCODE) { throw "'holdfast backup run' on $Server exited with $LASTEXITCODE." }
+	Write-Output "The job $Job has taken its snapshot."
 	$present = @(Get-Machine | ForEach-Object { Get-Checkpoint $_ } | ForEach-Object { $_.Id })
 	if ($created | Where-Object { $_ -notin $present }) { throw 'A checkpoint was removed meanwhile, so the backup may lack it.' }
 } catch {

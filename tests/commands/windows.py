@@ -96,7 +96,7 @@ class Connect(HyperV):
             self.assertEqual(self.paths(), PATHS)
             self.host.run("Restart-Computer")
         mpio = self.host.value("$windows.Mpio")
-        expected = {"PDORemovePeriod": 60, "DiskTimeoutValue": 60, "CustomPathRecoveryTime": 30, "UseCustomPathRecoveryTime": "Enabled",
+        expected = {"PDORemovePeriod": 60, "CustomPathRecoveryTime": 30, "UseCustomPathRecoveryTime": "Enabled",
                     "PathVerificationState": "Enabled"}
         self.assertEqual(mpio, mpio | expected)
         self.assertEqual((self.host.value("$windows.Policy"), self.host.initiator_timeouts()["LinkDownTime"]), ("RR", 15))
@@ -140,6 +140,16 @@ class Connect(HyperV):
         self.host.connect(0, "-Check")
         self.assertEqual(self.paths(), PATHS)
 
+    def test_a_second_card_in_one_network(self):
+        self.host.set_up(2)
+        self.host.run("$second = $windows.Stored[0].Clone(); $second.Source = '127.0.1.22'; $windows.Stored += $second; Restart-Computer")
+        paths = self.paths()
+        self.assertEqual((len(paths), self.host.connect().changes), (5, []))
+        self.text("secret", "set", "hv1", "--generate")
+        self.host.fetch()
+        self.host.set_up(1)
+        self.assertEqual(self.paths(), paths)
+
     def test_rotation(self):
         self.host.set_up(2)
         before = sessions(self)
@@ -170,6 +180,23 @@ class OnePath(HyperV):
     def test_it_needs_neither_mpio_nor_a_restart(self):
         self.host.connect()
         self.assertEqual((self.host.connect().changes, self.host.value("$windows.Features"), len(self.paths())), ([], {}, 2))
+
+    def test_the_first_secret(self):
+        self.text("host", "add", "plain", f"initiators={HV1}.plain")
+        self.text("target", "add", f"{IQN}:plain", "hosts=plain")
+        host = Windows(self, self, f"{HV1}.plain")
+        host.fetch("plain")
+        host.connect()
+        self.assertEqual(host.value("@(Get-IscsiSession)[0].AuthenticationType"), "NONE")
+        self.text("secret", "set", "plain", "--user", "plain", stdin='*a"secret-0123')
+        host.fetch("plain")
+        host.connect(RESTART)
+        host.run("$windows.Stored[0].Type = 'NONE'")  # as the script of 0.4.0 has left it
+        host.connect(1, "-Check")
+        host.connect(RESTART)
+        host.run("Restart-Computer")
+        host.connect(0, "-Check")
+        self.assertEqual(host.value("@(Get-IscsiSession)[0].AuthenticationType"), "ONEWAYCHAP")
 
     def test_mutual_chap_and_secrets_that_look_like_code(self):
         self.text("secret", "set", "hv1", stdin="'@$(exit)\u2019`\"x")
@@ -221,7 +248,7 @@ class TwoServers(HyperV):
         self.host.run("Install-WindowsFeature Multipath-IO -Restart; Enable-MSDSMAutomaticClaim -BusType iSCSI; Restart-Computer")
         self.host.fetch()
         self.host.set_up(1)
-        self.assertEqual(self.host.value("$windows.Mpio.PDORemovePeriod, $windows.Mpio.DiskTimeoutValue"), [120, 120])
+        self.assertEqual(self.host.value("$windows.Mpio.PDORemovePeriod, $windows.Registry[$diskKey].TimeOutValue"), [120, 120])
 
 
 class Gateways(ClusterTest):
@@ -327,9 +354,11 @@ class Backup(HyperV):
         soon(lambda: self.json("backup", "list", "nightly")["versions"])
 
     def test_failures(self):
-        for failing in "Checkpoint-VM db", "Get-VM hv2":
+        for failing, kept, message in ("Checkpoint-VM web", "db", "web has no checkpoint"), ("Get-VM hv2", "web", "machines of hv2"):
             self.host.run(f"$windows.Failing = @('{failing}')")
-            self.assertIsNone(self.back_up(1))
+            self.assertEqual(self.back_up(1), ["web/own/Production", f"{kept}/holdfast-backup/ProductionOnly"])
+            self.assertIn(message, self.output)
+        soon(lambda: self.json("backup", "list", "nightly")["versions"])
         self.host.run("$windows.Failing = @('Remove-VMSnapshot web')")
         self.back_up(1, ["web/holdfast-backup"])
         self.host.run("$windows.Failing = @()")

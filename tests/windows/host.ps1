@@ -10,6 +10,7 @@ param([string]$Top, [string]$Program, [string]$Socket, [string]$Iqn)
 
 Set-StrictMode -Version 3
 $driverKey = 'HKLM:\SYSTEM\CurrentControlSet\Control\Class\{4D36E97B-E325-11CE-BFC1-08002BE10318}\0003'
+$diskKey = 'HKLM:\SYSTEM\CurrentControlSet\Services\Disk'
 $global:windows = @{
 	Top = $Top; Program = $Program; Socket = $Socket; Iqn = $Iqn; Boot = Get-Date; LastIsid = 0
 	Changes = [Collections.Generic.List[string]]::new() # the calls that have changed something
@@ -17,8 +18,9 @@ $global:windows = @{
 	Service = @{ Status = 'Stopped'; StartType = 'Manual' }
 	Features = @{}; Claim = $false; ClaimActive = $false; Policy = 'None'; MutualSecret = ''
 	Mpio = [ordered]@{ PathVerificationState = 'Disabled'; PathVerificationPeriod = 30; PDORemovePeriod = 20; RetryCount = 3
-		RetryInterval = 1; UseCustomPathRecoveryTime = 'Disabled'; CustomPathRecoveryTime = 40; DiskTimeoutValue = 60 }
+		RetryInterval = 1; UseCustomPathRecoveryTime = 'Disabled'; CustomPathRecoveryTime = 40 }
 	Registry = @{
+		$diskKey = @{ TimeOutValue = 60 }
 		$driverKey = @{ DriverDesc = 'Microsoft iSCSI Initiator'; MatchingDeviceId = 'ROOT\iSCSIPrt' }
 		"$driverKey\Parameters" = @{ LinkDownTime = 15; MaxRequestHoldTime = 60 }
 	}

@@ -119,8 +119,31 @@ function Register-IscsiSession {
 		Type = $session.Type; User = $ChapUsername; Secret = $ChapSecret; Multipath = $IsMultipathEnabled }
 }
 
-function iscsicli([ValidateSet('RemovePersistentTarget')]$Command, $InitiatorName, $TargetName, $PortNumber, $Address, $Socket) {
-	$old = $windows.Stored | Where-Object { "$($_.Target) $($_.Address) $($_.Port)" -eq "$TargetName $Address $Socket" } | Select-Object -First 1
+# The number of an initiator port is the last part of its address.
+function Get-PortNumber([hashtable]$Login) {
+	if ($Login.Source -eq '0.0.0.0') { [uint32]::MaxValue } else { [uint32]($Login.Source -replace '.*[.:]') }
+}
+
+function iscsicli {
+	$command, $rest = $args
+	& "Invoke-$command" @rest
+}
+
+# The arguments are those of iscsicli's usage text.
+function Invoke-PersistentLoginTarget($TargetName, [ValidateSet('T')]$ReportToPnp, $Address, $Socket, $Instance, $PortNumber, $SecurityFlags,
+	[int]$LoginFlags, $HeaderDigest, $DataDigest, $MaxConnections, $Time2Wait, $Time2Retain, $User, $Password, [int]$AuthType, $Key, $MappingCount) {
+	if ($MappingCount -ne 0 -or $args) { throw 'Wrong number of arguments.' }
+	if ($Password -like '0x*') { $Password = [Text.Encoding]::UTF8.GetString([Convert]::FromHexString($Password.Substring(2))) }
+	Add-Change 'iscsicli PersistentLoginTarget'
+	$windows.Stored += @{ Target = $TargetName; Address = $Address; Port = $Socket; User = $User; Secret = $Password
+		Source = if ("$PortNumber" -eq '*') { '0.0.0.0' } else { $Address -replace '\d+$', $PortNumber }
+		Type = ('NONE', 'ONEWAYCHAP', 'MUTUALCHAP')[$AuthType]; Multipath = [bool]($LoginFlags -band 2) }
+	$global:LASTEXITCODE = 0
+}
+
+function Invoke-RemovePersistentTarget($InitiatorName, $TargetName, $PortNumber, $Address, $Socket) {
+	$old = $windows.Stored | Where-Object { "$($_.Target) $(Get-PortNumber $_) $($_.Address) $($_.Port)" -eq "$TargetName $PortNumber $Address $Socket" } |
+		Select-Object -First 1
 	Add-Change 'iscsicli RemovePersistentTarget'
 	$windows.Stored = @($windows.Stored | Where-Object { -not [object]::ReferenceEquals($_, $old) })
 	$global:LASTEXITCODE = [int](-not $old)
@@ -149,9 +172,9 @@ function Get-MPIOSetting { [CmdletBinding()] param() Assert-Feature Multipath-IO
 
 function Set-MPIOSetting {
 	[CmdletBinding()]
-	param([ValidateSet('Enabled', 'Disabled')][string]$NewPathVerificationState, [int]$NewPDORemovePeriod, [int]$NewDiskTimeout,
+	param([ValidateSet('Enabled', 'Disabled')][string]$NewPathVerificationState, [int]$NewPDORemovePeriod,
 		[ValidateSet('Enabled', 'Disabled')][string]$CustomPathRecovery, [int]$NewPathRecoveryInterval)
-	$names = @{ NewPathVerificationState = 'PathVerificationState'; NewPDORemovePeriod = 'PDORemovePeriod'; NewDiskTimeout = 'DiskTimeoutValue'
+	$names = @{ NewPathVerificationState = 'PathVerificationState'; NewPDORemovePeriod = 'PDORemovePeriod'
 		CustomPathRecovery = 'UseCustomPathRecoveryTime'; NewPathRecoveryInterval = 'CustomPathRecoveryTime' }
 	Add-Change 'Set-MPIOSetting'
 	foreach ($name in $PSBoundParameters.Keys) { $windows.Mpio[$names[$name]] = $PSBoundParameters[$name] }

@@ -54,7 +54,8 @@ function Get-CimInstance {
 		'root\cimv2:Win32_OperatingSystem' { [pscustomobject]@{ LastBootUpTime = $windows.Boot } }
 		'root\wmi:MSiSCSIInitiator_PersistentLoginClass' {
 			foreach ($login in $windows.Stored) {
-				[pscustomobject]@{ TargetName = $login.Target; InitiatorInstance = 'ROOT\ISCSIPRT\0000_0'; InitiatorPortNumber = 1
+				[pscustomobject]@{ TargetName = $login.Target; InitiatorInstance = 'ROOT\ISCSIPRT\0000_0'; InitiatorPortNumber = Get-PortNumber $login
+					LoginOptions = [pscustomobject]@{ AuthType = ('NONE', 'ONEWAYCHAP', 'MUTUALCHAP').IndexOf($login.Type) }
 					TargetPortal = [pscustomobject]@{ Address = $login.Address; Port = $login.Port } }
 			}
 		}

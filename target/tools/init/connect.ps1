@@ -24,6 +24,9 @@ $stateKey = 'HKLM:\SOFTWARE\Holdfast'
 # A failover between two servers includes fencing.
 $outageSeconds = if ($settings.deployment -eq 'two-servers') { 120 } else { 60 }
 $failed = $false
+# ISCSI_AUTH_TYPES, and the initiator port of a login without a source address.
+$authNumbers = @{ NONE = 0; ONEWAYCHAP = 1; MUTUALCHAP = 2 }
+$anyPort = [uint32]::MaxValue
 
 function Get-RegistryValue([string]$Key, [string]$Name) {
 	$values = Get-ItemProperty -Path $Key -ErrorAction SilentlyContinue
@@ -101,12 +104,18 @@ function Set-MpioTimeout {
 	$new = @{}
 	if ($now.PathVerificationState -ne 'Enabled') { $new.NewPathVerificationState = 'Enabled' }
 	if ([int]$now.PDORemovePeriod -lt $outageSeconds) { $new.NewPDORemovePeriod = $outageSeconds }
-	if ([int]$now.DiskTimeoutValue -lt $outageSeconds) { $new.NewDiskTimeout = $outageSeconds }
 	if ($now.UseCustomPathRecoveryTime -ne 'Enabled') { $new.CustomPathRecovery = 'Enabled' }
 	if ([int]$now.CustomPathRecoveryTime -gt 30) { $new.NewPathRecoveryInterval = 30 }
 	if ($new.Count) {
 		$text = $new.Keys | Sort-Object | ForEach-Object { "-$_ $($new[$_])" }
 		Invoke-Change "Set-MPIOSetting $text" { Set-MPIOSetting @new } -Restart TimeoutsChanged
+	}
+	# Set-MPIOSetting -NewDiskTimeout sets the same value, but may refuse more than 100.
+	$key = 'HKLM:\SYSTEM\CurrentControlSet\Services\Disk'
+	if ([long](Get-RegistryValue $key TimeOutValue) -lt $outageSeconds) {
+		Invoke-Change "set the disk timeout to $outageSeconds s" {
+			Set-ItemProperty -Path $key -Name TimeOutValue -Value $outageSeconds
+		} -Restart TimeoutsChanged
 	}
 }
 
@@ -168,6 +177,59 @@ function Get-LoginHash([string]$Path, [string]$Source, $Auth) {
 	[Convert]::ToBase64String([Security.Cryptography.Rfc2898DeriveBytes]::new($text, $salt, 20000).GetBytes(18))
 }
 
+function Get-StoredLogin([string]$Target, [ipaddress]$Address, [int]$Port) {
+	Get-CimInstance -Namespace root\wmi -ClassName MSiSCSIInitiator_PersistentLoginClass | Where-Object {
+		$_.TargetName -eq $Target -and ($_.TargetPortal.Address -as [ipaddress]) -eq $Address -and $_.TargetPortal.Port -eq $Port
+	}
+}
+
+# Stores a login without a session. Old: a stored login whose network card it is to use.
+function Add-StoredLogin([string]$Target, [ipaddress]$Address, [int]$Port, $Auth, $Old) {
+	$instance, $card, $user, $secret = '*', '*', '*', '*'
+	if ($Old -and $Old.InitiatorPortNumber -ne $anyPort) { $instance, $card = $Old.InitiatorInstance, $Old.InitiatorPortNumber }
+	if ($Auth.user) {
+		if ($Auth.user -match '^[*-]|"') { throw 'iscsicli cannot store this CHAP user (expected no quotes, and no * or - at its start).' }
+		# In hexadecimal, because PowerShell 5.1 and iscsicli both interpret some characters.
+		$user, $secret = $Auth.user, ('0x' + [BitConverter]::ToString([Text.Encoding]::UTF8.GetBytes($Auth.secret)).Replace('-', ''))
+	}
+	$flags = if ($mpio) { 2 } else { 0 } # ISCSI_LOGIN_FLAG_MULTIPATH_ENABLED
+	$type = $authNumbers[(Get-AuthenticationType $Auth)]
+	$said = iscsicli PersistentLoginTarget $Target T "$Address" $Port $instance $card '*' $flags '*' '*' '*' '*' '*' $user $secret $type '*' 0
+	if ($LASTEXITCODE) { throw "iscsicli PersistentLoginTarget failed: $said" }
+}
+
+# Replaces the stored logins to a portal: one for the session, and with MPIO one for each other network card that had one.
+function Update-StoredLogin([string]$Target, [ipaddress]$Address, [int]$Port, $Auth, [hashtable]$Session) {
+	$stored = @(Get-StoredLogin $Target $Address $Port)
+	try {
+		foreach ($old in $stored) {
+			$said = iscsicli RemovePersistentTarget $old.InitiatorInstance $old.TargetName $old.InitiatorPortNumber `
+				$old.TargetPortal.Address $old.TargetPortal.Port
+			if ($LASTEXITCODE) { throw "iscsicli RemovePersistentTarget failed: $said" }
+		}
+		# Register-IscsiSession has no parameter for the type of authentication.
+		if ($Session.Type -eq (Get-AuthenticationType $Auth)) {
+			$chap = Get-ChapArgument $Auth
+			Register-IscsiSession -SessionIdentifier $Session.Id -IsMultipathEnabled $mpio @chap
+		} else {
+			Add-StoredLogin $Target $Address $Port $Auth $(if ($stored) { $stored[0] })
+		}
+	} finally {
+		foreach ($old in $stored | Where-Object { $mpio -and $_.InitiatorPortNumber -ne $anyPort }) {
+			if (-not (Get-StoredLogin $Target $Address $Port | Where-Object InitiatorPortNumber -eq $old.InitiatorPortNumber)) {
+				Add-StoredLogin $Target $Address $Port $Auth $old
+			}
+		}
+	}
+}
+
+# Whether the sessions or stored logins to one portal, given by their network cards, are more than one for each path.
+function Test-Surplus([object[]]$Cards) {
+	$distinct = @{}
+	foreach ($card in $Cards) { $distinct["$card"] = $true }
+	$Cards.Count -gt 1 -and (-not $mpio -or $distinct.Count -lt $Cards.Count)
+}
+
 # Portal: ADDRESS:PORT,TAG
 function Connect-Path([string]$Target, [string]$Portal, $Auth) {
 	$null = $Portal -match '^\[?(.+?)\]?:(\d+),\d+$'
@@ -188,34 +250,28 @@ function Connect-Path([string]$Target, [string]$Portal, $Auth) {
 	})
 	# Without MPIO, a target cannot have a second session.
 	$usable = @($sessions | Where-Object { -not $mpio -or ($_.Source -eq $source -and $_.Type -eq $type) })
-	$stored = @(Get-CimInstance -Namespace root\wmi -ClassName MSiSCSIInitiator_PersistentLoginClass | Where-Object {
-		$_.TargetName -eq $Target -and ($_.TargetPortal.Address -as [ipaddress]) -eq $address -and $_.TargetPortal.Port -eq $port
-	})
-	$isStored = $stored.Count -eq 1 -and $storedHash -eq $hash
+	$stored = @(Get-StoredLogin $Target $address $port)
+	# If only another network card has a session, the stored login may be that card's.
+	$isStored = $stored -and $storedHash -eq $hash -and ($usable -or -not $sessions) -and -not (Test-Surplus $stored.InitiatorPortNumber) -and
+		-not ($stored | Where-Object { $_.LoginOptions.AuthType -ne $authNumbers[$type] })
 
 	# The sessions that exist keep their secret and source address until the restart.
-	if (-not $Check -and $sessions -and ($sessions.Count -gt 1 -or -not $usable -or $storedHash -ne $hash)) {
+	if (-not $Check -and $sessions -and ((Test-Surplus $sessions.Source) -or -not $usable -or $storedHash -ne $hash)) {
 		Save-State SessionsChanged ([datetime]::UtcNow.Ticks)
 	}
 	if (-not $usable -or -not $isStored) {
 		$verb = if ($usable) { 'store the login' } else { 'log in' }
-		Invoke-Change "$verb to $Target at $address from $source" {
+		$others = if ($stored.Count -gt 1) { ", and replace $($stored.Count) stored logins with one for each path" } else { '' }
+		Invoke-Change "$verb to $Target at $address from $source$others" {
 			Set-MutualSecret $Auth
-			$id = if ($usable) { $usable[0].Id } else {
+			$session = if ($usable) { $usable[0] } else {
 				$route = @{ TargetPortalAddress = "$address"; TargetPortalPortNumber = $port; InitiatorPortalAddress = $source }
 				$null = Find-Target $Target $route
 				$options = @{ AuthenticationType = $type; IsMultipathEnabled = $mpio; IsPersistent = -not $stored }
-				(Connect-IscsiTarget -NodeAddress $Target @route @options @chap).SessionIdentifier
+				@{ Id = (Connect-IscsiTarget -NodeAddress $Target @route @options @chap).SessionIdentifier; Type = $type }
 			}
 			# Stored logins go only after a session exists that can replace them.
-			if (-not $isStored -and ($usable -or $stored)) {
-				foreach ($old in $stored) {
-					$said = iscsicli RemovePersistentTarget $old.InitiatorInstance $old.TargetName $old.InitiatorPortNumber `
-						$old.TargetPortal.Address $old.TargetPortal.Port
-					if ($LASTEXITCODE) { throw "iscsicli RemovePersistentTarget failed: $said" }
-				}
-				Register-IscsiSession -SessionIdentifier $id -IsMultipathEnabled $mpio @chap
-			}
+			if (-not $isStored -and ($usable -or $stored)) { Update-StoredLogin $Target $address $port $Auth $session }
 		}
 	}
 	if (-not $Check) { Save-State $path "$($settings.created) $hash" }
