@@ -75,9 +75,10 @@ PAGE := $(wildcard target/web/page/*)
 $(B)/obj/target/web/page.o: $(PAGE)
 $(B)/obj/target/web/page.o: ALL_CFLAGS += -DPAGE_SUM=$(shell cat $(PAGE) | cksum | cut -d' ' -f1)
 
-# So does the script for Windows hosts.
-$(B)/obj/target/tools/init/connect.o: target/tools/init/connect.ps1
-$(B)/obj/target/tools/init/connect.o: ALL_CFLAGS += -DSCRIPT_SUM=$(shell cksum < target/tools/init/connect.ps1 | cut -d' ' -f1)
+# So do the hosts' scripts.
+HOST_SCRIPTS := target/tools/init/connect.ps1 target/tools/init/connect.sh
+$(B)/obj/target/tools/init/connect.o: $(HOST_SCRIPTS)
+$(B)/obj/target/tools/init/connect.o: ALL_CFLAGS += -DSCRIPT_SUM=$(shell cat $(HOST_SCRIPTS) | cksum | cut -d' ' -f1)
 
 # ---- two commands on a fresh machine ----------------------------------------------------------------
 deps:

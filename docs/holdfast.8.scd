@@ -279,8 +279,13 @@ These commands show the configuration that is in force, without secrets. CHAP is
 *host script* _HOST_ [*platform=kvm*|*hyper-v*] [*address=*_ADDRESS_]
 	Prints a shell or PowerShell script, with secrets, that logs a host or IQN in to its targets on
 	all portals, now and at every boot. It can be repeated, but not after a newer one. The IQN
-	selects the default platform. _ADDRESS_ is for portals that listen on all addresses. See
-	_docs/hyper-v.md_ for the PowerShell script, which has not been tested on Windows.
+	selects the default platform. _ADDRESS_ is for portals that listen on all addresses.
+
+	The shell script sets the timeouts and dm-multipath up, installs _holdfast-login.service_, which
+	repeats logins that fail at boot, and exits with 1 unless all paths work. With *--check* it
+	changes nothing; *--wait=*_SECONDS_ (30) limits a login, and the wait for disks. See
+	_docs/multipath.md_, and _docs/hyper-v.md_ for the PowerShell script, which has not been tested
+	on Windows.
 
 ## LUNs
 

@@ -11,7 +11,7 @@ hf_begin gateways-alua
 
 disk 1 shared 128M
 ceph_start
-multipath_boot a qemu_boot
+multipath_boot_manual a qemu_boot
 gateways_start
 guest a "modprobe scsi_dh_alua; $(gateway_login)"
 gateway_paths a

@@ -17,7 +17,7 @@ v_disks='disks="-device virtio-scsi-pci
 	-blockdev driver=host_device,node-name=lun1,filename=/dev/mapper/mpatha,cache.direct=on,aio=native
 	-device scsi-hd,drive=lun1,scsi-id=1,rerror=stop,werror=stop"'
 for host in a b; do
-	HF_GUEST_MEMORY=700M multipath_boot $host
+	HF_GUEST_MEMORY=700M multipath_boot_manual $host
 done
 gateways_start
 guests "a b" "$(gateway_login)"

@@ -25,8 +25,7 @@ done
 gateways_start
 # An owner renews its reservation every 3 s, and a challenger takes the disk after 7 s. So a path that is lost may hold a command for less
 # than 4 s, or an owner that lives loses its disk. Windows calls this time LinkDownTime.
-guests "a b c" "$(guide multipath timeouts)
-	sed -i 's/replacement_timeout = 5/replacement_timeout = 3/' /etc/iscsi/iscsid.conf
+guests "a b c" "initiator_multipath 3
 	. /hf/guest-windows.sh; cluster_login"
 ask_gateway_of dtc
 validation

@@ -18,7 +18,7 @@ hosts="a b c"
 disk 1 shared 512M
 ceph_start
 for n in $hosts; do
-	multipath_boot "$n"
+	multipath_boot_manual "$n"
 done
 gateways_start
 guests "$hosts" "$(gateway_login)"

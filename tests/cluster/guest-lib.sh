@@ -60,6 +60,13 @@ initiator_patient() {
 	printf "discovery.sendtargets.timeo.%s_timeout = $GUARD\n" login auth active >>/etc/iscsi/iscsid.conf
 }
 
+# initiator_multipath REPLACEMENT_TIMEOUT: sets the time-outs of docs/multipath.md, for a host that logs in without its script.
+initiator_multipath() {
+	sed -i -E "s/^(node.startup) = .*/\1 = automatic/; s/^(node.*replacement_timeout) = .*/\1 = $1/
+		s/^(node.*login_timeout) = .*/\1 = 5/; s/^(node.*noop_out_interval) = .*/\1 = 2/
+		s/^(node.*noop_out_timeout) = .*/\1 = 3/" /etc/iscsi/iscsid.conf
+}
+
 # Status 21 means that there are no sessions.
 iscsid_answers() {
 	local status=0

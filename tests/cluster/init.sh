@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # The three commands of README.md lead from a new server to a disk that two hosts use. Then the same with two storage networks,
-# where the hosts run the lines that `holdfast init` has printed.
+# where the hosts lack multipath-tools. host-script.sh has the script with them.
 # shellcheck source=/dev/null disable=SC2016,SC2034
 . "$(dirname "$0")/lib.sh"
 . "$HF_DIR/lib-server.sh"
@@ -59,12 +59,14 @@ guest a 'iscsiadm -m node --logoutall=all; iscsiadm -m node --loginall=automatic
 server "$(guide operate secret-retire)"
 both_use "$kept"
 
-say "starting over with two networks: the printed lines replace the old secrets, and the disks keep their data"
+say "starting over with two networks: the scripts replace the old secrets, and the disks keep their data"
 guests "a b" 'iscsiadm -m node --logoutall=all'
 server 'systemctl stop holdfast; rm /etc/holdfast/*'
 server "${commands/10.77.1.0\/24/10.77.1.0/24 --network 10.77.2.0/24}"
 for host in a b; do
-	guest $host "$(sed -n "/^# On $host /,/^)/p" "$HF_RUN/server.out")"
+	guest $host "fails sh /hf/$host.input 2>/tmp/said; grep 'install multipath-tools' /tmp/said; fails iscsiadm -m session
+		echo multipath=no login_timeout= noop_out_interval= noop_out_timeout= >/etc/iscsi/holdfast.conf"
+	deliver $host
 done
 expect "sessions" "$(sessions)" \
 	"a-data-1 a-data-2 a-quorum-1 a-quorum-2 b-data-1 b-data-2 b-quorum-1 b-quorum-2"

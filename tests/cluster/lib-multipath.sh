@@ -4,7 +4,8 @@
 # its disk.
 #
 #	multipath_serve			sets up the guide's server; needs lib-server.sh. Its LUN 0 is `shared`
-#	multipath_boot NODE [BOOT]	boots the host with guest_boot or BOOT, ready to log in
+#	multipath_boot NODE [BOOT]	boots the host with guest_boot or BOOT, ready for its script
+#	multipath_boot_manual NODE [BOOT]	the same, ready to log in with iscsiadm
 #	multipath_login			logs a in to that server, and leaves it the two paths of /dev/mapper/mpatha
 #	paths NODE N			waits until N paths are usable
 #	io_start NODE			starts verified I/O, and waits until it runs
@@ -38,8 +39,19 @@ multipath_login() {
 
 multipath_boot() {
 	"${2:-guest_boot}" "$1"
-	guest "$1" "$(guide multipath timeouts)
-$(guide multipath multipath-conf)"
+	hf_multipath_start "$1"
+}
+
+multipath_boot_manual() {
+	"${2:-guest_boot}" "$1"
+	sed 's/no_path_retry queue/no_path_retry 60/; $a defaults {\n\tfind_multipaths no\n}' \
+		"$HF_TOP/conf/proxmox/holdfast-proxmox.conf" >"$HF_RUN/share/$1.multipath"
+	guest "$1" 'initiator_multipath 5; cp /hf/$HF_NAME.multipath /etc/multipath.conf'
+	hf_multipath_start "$1"
+}
+
+hf_multipath_start() {
+	guest "$1" "$(guide multipath defaults)"
 	# Guests have no systemd, so start the services here.
 	guest "$1" 'initiator_start
 		modprobe -a dm_multipath dm_service_time

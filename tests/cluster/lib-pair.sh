@@ -67,13 +67,13 @@ server_restore() {
 # cluster_start NODE...: what their boot would do.
 cluster_start() { guests "$*" 'systemctl enable --now corosync pacemaker'; }
 
-# host_login NODE: with the settings of the guide and the script of init. /dev/csv1 is then a path to the data LUN. The host waits for a
+# host_login NODE: with the script of init, and without multipath. /dev/csv1 is then a path to the data LUN. The host waits for a
 # server that boots, however slow the machine is.
 host_login() {
 	guest "$1" "cp /hf/guest-systemctl /usr/bin/systemctl
-		$(guide two-servers timeouts)
+		echo multipath=no >/etc/iscsi/holdfast.conf
 		sed -i \"s/replacement_timeout = .*/replacement_timeout = \$GUARD/\" /etc/iscsi/iscsid.conf
-		sh /hf/connect-$1.sh
+		sh /hf/connect-$1.sh --wait=\$GUARD
 		ln -s \$(lun_dev $data_target 0) /dev/csv1"
 }
 

@@ -40,9 +40,7 @@ nodes_boot() {
 	guests "a ${1:-}" 'cp -r /hf/root/usr /; mkdir -p /etc/pve'
 	package_install a holdfast-proxmox
 	[ -z "${1:-}" ] || package_install b holdfast-proxmox
-	# As on Proxmox, multipathd takes only the disks that it is told to. I/O that is queued stays so.
-	guest a 'sed -i "s/find_multipaths .*/find_multipaths strict/; s/no_path_retry .*/no_path_retry queue/" /etc/multipath.conf
-		multipathd reconfigure; udevadm control --reload'
+	guest a 'multipathd reconfigure; udevadm control --reload'
 	[ -z "${1:-}" ] || guest b 'rm /sbin/multipath{,d} /lib/udev/rules.d/*-multipath.rules; initiator_patient; initiator_start
 		/lib/systemd/systemd-udevd --daemon'
 }

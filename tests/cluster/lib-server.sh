@@ -106,5 +106,5 @@ server_stop() {
 }
 
 deliver() {
-	guest "$1" "cp /hf/systemctl /usr/bin/systemctl; sh </hf/${2:-$1}.input"
+	guest "$1" "cp /hf/systemctl /usr/bin/systemctl; sh -s -- --wait=\$GUARD </hf/${2:-$1}.input"
 }

@@ -19,6 +19,7 @@ grep ' passed' "$HF_RUN/server.out"
 for n in a b c; do
 	guest_boot $n
 	server_says "holdfast host script $n" >"$HF_RUN/share/$n.input"
+	guest $n 'echo multipath=no login_timeout= noop_out_interval= noop_out_timeout= >/etc/iscsi/holdfast.conf'	# clusdisk plays MPIO
 	deliver $n
 done
 nodes "a b c" '. /hf/guest-windows.sh

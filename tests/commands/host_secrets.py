@@ -124,20 +124,85 @@ class Gateways(ClusterTest):
 
 
 class LinuxScript(CommandTest):
-    """iscsiadm only records its arguments. A login fails at the portal in $DOWN."""
+    """The host's programs are linux_host.sh."""
 
-    def run_script(self, text, iqn=f"{IQN}:a", down="none"):
-        (self.dir / "initiatorname.iscsi").write_text(f"# InitiatorName=other\nInitiatorName={iqn}\n")
-        mocks = 'systemctl() { :; }\niscsiadm() { printf "%s\\n" "$@"; [ "$7" != --login ] || [ "$6" != "$DOWN" ]; }\n'
-        return subprocess.run(["sh"], input=mocks + text.replace("/etc/iscsi", str(self.dir)), env=os.environ | {"DOWN": down},
-                              capture_output=True, text=True, check=False)
+    def setUp(self):
+        super().setUp()
+        self.root = self.dir / "host"
+        self.etc = self.root / "etc"
+        (self.etc / "iscsi").mkdir(parents=True)
+        for program in "iscsiadm", "systemctl", "multipath", "multipathd":
+            (self.root / program).symlink_to(os.path.abspath("tests/commands/linux_host.sh"))
+
+    def run_script(self, text, *options, iqn=f"{IQN}:a", **mock):
+        (self.etc / "iscsi/initiatorname.iscsi").write_text(f"# InitiatorName=other\nInitiatorName={iqn}\n")
+        return subprocess.run(["sh", "-s", "--", "--wait=120", *options], input=re.sub("/(etc|sys)/", r"\1/", text), cwd=self.root,
+                              env={"PATH": f"{self.root}:/usr/bin:/bin", **mock}, capture_output=True, text=True, check=False)
+
+    def says(self, status, text, *options, **mock):
+        done = self.run_script(text, *options, **mock)
+        self.assertEqual(done.returncode, status, done)
+        return done.stdout + done.stderr
+
+    def files(self, pattern="**/*"):
+        return "".join(f"{path}\n{path.read_text()}" for path in sorted(self.etc.glob(pattern)) if path.is_file())
+
+    def two_portals(self):
+        self.text("portal", "add", "second", f"listen=127.0.0.2:{ISCSI_PORT}", "group=2")
+        return self.text("host", "script", "a")
+
+    def test_a_check_and_a_repeat_change_nothing(self):
+        script = self.two_portals()
+        self.assertIn("expected --check", self.says(1, script, "--chekc"))
+        before = self.files()
+        self.assertEqual((self.says(1, script, "--check").count("no session"), self.files()), (2, before))
+        self.says(0, script)
+        for options in [], ["--check"]:
+            self.assertEqual(self.says(0, script, *options), "This host is connected on all paths.\n")
+        (self.etc / "iscsi/holdfast.conf").write_text("noop_out_timeout=9 no_path_retry=7\n")
+        before = self.files()
+        self.assertEqual((self.says(1, script, "--check").count("Needed"), self.files()), (3, before))
+        self.assertIn("at the next login", self.says(0, script))
+        self.assertIn("no_path_retry 7", self.files("multipath/*/*"))
+
+    def test_the_timeouts_suit_the_deployment(self):
+        def timeouts():
+            return dict(re.findall(r"(\w+_timeout|retry_max) = (\d+)", self.files("nodes/*")))
+
+        self.says(0, self.text("host", "script", "a"), REPLACEMENT="5")
+        self.assertEqual((timeouts(), self.files("multipath/*/*")), ({"replacement_timeout": "120"}, ""))
+        script = self.two_portals()
+        for deployment, login, retries, ping, queue in ("gateways", "5", "24", "3", 60), ("two-servers", "2", "60", "2", "queue"):
+            self.says(0, script.replace("deployment=server", f"deployment={deployment}"), REPLACEMENT="600")
+            self.assertEqual(timeouts(),
+                             {"replacement_timeout": "600", "login_timeout": login, "retry_max": retries, "noop_out_timeout": ping})
+            self.assertIn(f"no_path_retry {queue}", self.files("multipath/*/*"))
+        self.says(0, script)
+        self.assertIn("no_path_retry queue", self.files("multipath/*/*"))
+
+    def test_paths_that_do_not_work(self):
+        script = self.two_portals()
+        self.says(0, script, STATE="active ghost")
+        self.assertIn("is failed faulty", self.says(1, script, "--check", STATE="failed faulty"))
+        (self.root / "maps").unlink()
+        self.assertIn("in no multipath map", self.says(1, script, "--wait=1", BUSY="yes"))
+        (self.root / "disks").write_text("")
+        self.assertIn("blacklist", self.says(1, script, "--check"))
+        for state in self.root.glob("sys/class/iscsi_session/*/state"):
+            state.write_text("FREE\n")
+        self.assertIn("the session is down", self.says(1, script))
+
+    def test_an_imported_lun_is_configured_by_its_wwid(self):
+        self.says(0, self.two_portals(), VENDOR="IET")
+        self.assertIn("wwid " + (self.etc / "wwids").read_text(), self.files("multipath/*/*"))
+        self.assertNotRegex(self.files("multipath/*/*"), r'"\^?IET|(defaults|blacklist|overrides) {')
 
     def test_a_secret_stays_text(self):
         secret = "it's; $(echo x) \"\\n"
         self.text("secret", "set", "a", "--user", "u s'er", stdin=secret)
         done = self.run_script(self.text("host", "script", "a"), iqn=f"{IQN}:A")
         self.assertEqual(done.returncode, 0, done)
-        self.assertIn(f"username\n-v\nu s'er\n-n\nnode.session.auth.password\n-v\n{secret}\n", done.stdout)
+        self.assertIn(f"username = u s'er\nnode.session.auth.password = {secret}\n", self.files("nodes/*"))
         self.assertIn("12 to 16 bytes", self.refused(1, "refused", "host", "script", "a", "platform=hyper-v"))
 
     def test_another_host_and_an_outdated_script_change_nothing(self):
@@ -150,8 +215,10 @@ class LinuxScript(CommandTest):
 
     def test_a_path_that_is_down_does_not_stop_the_others(self):
         self.text("target", "add", f"{IQN}:more", "hosts=a")
-        done = self.run_script(self.text("host", "script", "a"), down=f"127.0.0.1:{ISCSI_PORT},1")
-        self.assertEqual((done.returncode, done.stdout.count("--login")), (1, 2))
+        said = self.says(1, self.two_portals(), DOWN=f"127.0.0.1:{ISCSI_PORT},1")
+        self.assertEqual((said.count("no session"), len((self.root / "maps").read_text().split())), (2, 2))
+        self.assertEqual((self.root / "logins").read_text().count("127.0.0.1"), 1)
+        self.assertTrue((self.etc / "start/holdfast-login").exists())
 
     def test_any_host(self):
         self.assertIn("'holdfast host script c'", self.text("host", "add", "c", f"initiators={IQN}:c?,{IQN}:x"))

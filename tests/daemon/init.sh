@@ -74,8 +74,8 @@ ok "has no warning" test ! -s "$err"
 ok "only root can read the secrets" \
 	test "$(cd "$D/etc" && stat -c '%a %n' . -- * | xargs)" = \
 	"700 . 600 connect-a.sh 600 connect-b.sh 600 holdfast.yaml"
-ok "it prints the scripts that it saves" \
-	test "$(sed -n '/^# Saved as/,$p' "$out" | grep -v '^# Saved as\|^$')" = "$(cat "$D"/etc/*.sh)"
+ok "it names the scripts that it saves" \
+	test "$(sed -n 's/^# Saved as //p' "$out")" = "$(ls "$D"/etc/*.sh)"
 a=$(secret_of a) b=$(secret_of b)
 ok "each host has its own secret, of a length that Windows accepts" \
 	test ${#a} = 16 -a ${#b} = 16 -a "$a" != "$b"

@@ -394,11 +394,10 @@ static void print_next_steps(const struct init_plan *p, const struct options *o,
 	for (size_t i = 1; i < json_array_size(files); i++) {
 		const json_t *script = json_array_get(files, i);
 
-		/* The PowerShell script is too long to be pasted. */
-		printf("\n# Saved as %s\n%s", init_text(script, "path"),
-		       strcmp(init_text(script, "extension"), "sh") != 0
-			       ? "# Copy it to the host, and run it there as administrator.\n"
-			       : init_text(script, "text"));
+		printf("\n# Saved as %s\n# Copy it to the host, and run it there as %s.\n",
+		       init_text(script, "path"),
+		       strcmp(init_text(script, "extension"), "sh") != 0 ? "administrator"
+									 : "root, with sh");
 	}
 }
 

@@ -16,6 +16,7 @@
 #include "target/config/config.h"
 
 #define SETTINGS_MARK "@SETTINGS@"
+#define SHELL_MARK    "#" SETTINGS_MARK "\n"
 
 /* clang-format off */
 __asm__(".pushsection .rodata\n"
@@ -23,9 +24,13 @@ __asm__(".pushsection .rodata\n"
 	"connect_ps1:\n"
 	".incbin \"target/tools/init/connect.ps1\"\n"
 	".byte 0\n"
+	".globl connect_sh\n"
+	"connect_sh:\n"
+	".incbin \"target/tools/init/connect.sh\"\n"
+	".byte 0\n"
 	".popsection\n");
 /* clang-format on */
-extern const char connect_ps1[];
+extern const char connect_ps1[], connect_sh[];
 
 /* ---- Linux ----------------------------------------------------------------------------------- */
 
@@ -49,8 +54,6 @@ static void print_words(FILE *out, const json_t *list)
 
 static void print_node_key(FILE *out, const char *key, const char *value)
 {
-	if (!*value)
-		return;
 	(void)fprintf(out, " \\\n      -n node.session.auth.%s -v", key);
 	print_word(out, value);
 }
@@ -63,64 +66,34 @@ static void print_shell_login(FILE *out, const json_t *login)
 	print_words(out, json_object_get(login, "targets"));
 	(void)fputs("; do\n  for portal in", out);
 	print_words(out, json_object_get(login, "portals"));
-	(void)fputs("; do\n"
-		    "    prepare\n"
-		    "    node -o update -n node.startup -v automatic",
-		    out);
+	(void)fputs("; do\n    \"$1\"", out);
 	print_node_key(out, "authmethod", *json_get_text(auth, "user") ? "CHAP" : "None");
 	print_node_key(out, "username", json_get_text(auth, "user"));
 	print_node_key(out, "password", json_get_text(auth, "secret"));
 	print_node_key(out, "username_in", json_get_text(auth, "mutual_user"));
 	print_node_key(out, "password_in", json_get_text(auth, "mutual_secret"));
-	/* Status 15 means that the session exists, so the script can be run again. */
-	(void)fputs("\n"
-		    "    node --login || [ $? = 15 ] || status=1\n"
-		    "  done\n"
-		    "done\n",
-		    out);
+	(void)fputs("\n  done\ndone\n", out);
 }
 
-/* It runs in a subshell, so that a failure does not end a shell into which it is pasted. */
 static void print_shell(FILE *out, const json_t *settings)
 {
-	const char *host = json_get_text(settings, "host");
-	const json_t *logins = json_object_get(settings, "logins");
+	const char *mark = strstr(connect_sh, SHELL_MARK);
 	json_t *login;
 	size_t i;
 
-	(void)fprintf(out, "# On %s as root; needs open-iscsi.\n", host);
-	if (json_is_true(json_object_get(settings, "multipath")))
-		(void)fputs("# Disks have several paths: set up multipathd first "
-			    "(docs/multipath.md).\n",
-			    out);
-	(void)fprintf(
-		out,
-		"(\n"
-		"set -e\n"
-		"created=%llu status=0 known=\n"
-		"systemctl enable --now iscsid\n"
-		"iqn=$(sed -n 's/^InitiatorName=//p' /etc/iscsi/initiatorname.iscsi | tr A-Z a-z)\n"
-		"for name in",
-		(unsigned long long)json_get_int(settings, "created"));
+	assert(mark);
+	(void)fwrite(connect_sh, 1, (size_t)(mark - connect_sh), out);
+	(void)fprintf(out, "# For the host %s.\ncreated=%llu deployment=%s multipath=%s\n",
+		      json_get_text(settings, "host"),
+		      (unsigned long long)json_get_int(settings, "created"),
+		      json_get_text(settings, "deployment"),
+		      json_is_true(json_object_get(settings, "multipath")) ? "yes" : "no");
+	(void)fputs("with_initiators() { \"$1\"", out);
 	print_words(out, json_object_get(settings, "initiators"));
-	/* On another host it would replace a good secret, and only the next login would fail. */
-	(void)fputs("; do case $iqn in $name) known=yes ;; esac; done\n"
-		    "[ -n \"$known\" ] || { echo \"this script is for $name, not $iqn\" >&2; exit "
-		    "1; }\n"
-		    "node() { iscsiadm -m node -T \"$target\" -p \"$portal\" \"$@\"; }\n"
-		    "prepare() {\n"
-		    "  stamp=/etc/iscsi/holdfast/$target/$portal\n"
-		    "  if [ -s \"$stamp\" ] && [ \"$(cat \"$stamp\")\" -gt $created ]; then\n"
-		    "    echo \"a newer script has run ($stamp): use 'holdfast host script'\" >&2; "
-		    "exit 1\n"
-		    "  fi\n"
-		    "  mkdir -p \"${stamp%/*}\"; echo $created >\"$stamp\"\n"
-		    "  node >/dev/null 2>&1 || node -o new\n"
-		    "}\n",
-		    out);
-	json_array_foreach(logins, i, login)
+	(void)fputs("; }\neach_path() {\n", out);
+	json_array_foreach(json_object_get(settings, "logins"), i, login)
 		print_shell_login(out, login);
-	(void)fputs("exit $status\n)\n", out);
+	(void)fprintf(out, "}\n%s", mark + strlen(SHELL_MARK));
 }
 
 /* ---- Windows --------------------------------------------------------------------------------- */

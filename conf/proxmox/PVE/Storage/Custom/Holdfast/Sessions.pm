@@ -40,7 +40,16 @@ my sub log_in_at ($target, $portal, $chap) {
 		'node.startup' => 'manual',
 		'node.session.scan' => 'manual',
 		'node.session.initial_login_retry_max' => 1,
+		'node.session.reopen_max' => 0,
 	);
+
+	# A path that hangs must fail soon, so that I/O and scans go on through the others.
+	if (-x '/sbin/multipathd') {
+		$settings{'node.session.timeo.replacement_timeout'} = 5;
+		$settings{'node.conn[0].timeo.login_timeout'} = 5;
+		$settings{'node.conn[0].timeo.noop_out_interval'} = 2;
+		$settings{'node.conn[0].timeo.noop_out_timeout'} = 3;
+	}
 	if ($chap) {
 		$settings{'node.session.auth.authmethod'} = 'CHAP';
 		$settings{"node.session.auth.$_"} = $chap->{$_} for qw(username password);

@@ -1,0 +1,393 @@
+#!/bin/sh
+# SPDX-License-Identifier: Apache-2.0
+# Connects this host to its Holdfast targets, now and at every boot. It contains CHAP secrets.
+# Run it as root. It can be repeated, and never ends a session. Exit status: 0 if all paths work.
+#
+#	--check		changes nothing; lists what differs, and then exits with 1
+#	--wait=SECONDS	how long a login or a new disk may take (default: 30)
+#
+# It is a subshell, so that a failure does not end a shell into which it is pasted.
+# shellcheck disable=SC2154,SC2317 # the settings define variables, and each_path calls functions
+(
+set -e
+#@SETTINGS@
+
+# Has a file TARGET/PORTAL for each path, with the time of the last script.
+stamps=/etc/iscsi/holdfast
+drop_ins=/etc/multipath/conf.d
+nl='
+'
+check='' wait=30 status=0 changed='' unreachable=''
+
+fail() { printf 'Failed: %s\n' "$*" >&2; status=1; }
+die() { fail "$@"; exit 1; }
+
+# change DESCRIPTION COMMAND...: runs the command, or with --check only reports it.
+change() {
+	if [ -n "$check" ]; then
+		printf 'Needed: %s\n' "$1"
+		status=1
+		return
+	fi
+	printf 'Changing: %s\n' "$1"
+	description=$1 changed=yes
+	shift
+	"$@" >/dev/null || die "$description"
+}
+
+write_file() {
+	mkdir -p "${1%/*}" && printf '%s\n' "$2" >"$1.new" && sync "$1.new" && mv "$1.new" "$1"
+}
+
+# install_file PATH TEXT
+install_file() {
+	set -- "$1" "# Written by the script of 'holdfast host script', which undoes any edit.$nl$2"
+	[ "$(cat "$1" 2>/dev/null)" = "$2" ] || change "write $1" write_file "$@"
+}
+
+enable_unit() {
+	systemctl is-enabled --quiet "$1" 2>/dev/null || change "enable $1" systemctl enable "$1"
+}
+
+start_unit() {
+	enable_unit "$1"
+	systemctl is-active --quiet "$1" || change "start $1" systemctl start "$1"
+}
+
+# Sets value to the first line of a file, or to nothing: devices can vanish at any time.
+get() { read -r value 2>/dev/null <"$1" || value=''; }
+
+# ---- settings
+
+choose_settings() {
+	login_timeout='' noop_out_interval='' noop_out_timeout='' time2wait=''
+	fast_io_fail_tmo=5 no_path_retry=60
+	if [ "$deployment" = two-servers ]; then
+		login_timeout=2 noop_out_interval=1 noop_out_timeout=2 time2wait=0
+		no_path_retry=queue
+	elif [ "$multipath" = yes ]; then
+		login_timeout=5 noop_out_interval=2 noop_out_timeout=3
+	fi
+	# The administrator, or the script of another installation, may depend on it.
+	if grep -Eqs '^\s*no_path_retry\s+"?queue' /etc/multipath.conf "$drop_ins"/*.conf; then
+		no_path_retry=queue
+	fi
+	# shellcheck source=/dev/null
+	[ ! -e /etc/iscsi/holdfast.conf ] || . /etc/iscsi/holdfast.conf
+	case $login_timeout$noop_out_interval$noop_out_timeout$fast_io_fail_tmo in
+	*[!0-9]*) die "/etc/iscsi/holdfast.conf has a bad timeout (expected seconds)" ;;
+	esac
+}
+
+# On another host the script would replace a good secret, and only the next login would fail.
+check_host() {
+	command -v iscsiadm >/dev/null || die "no iscsiadm (expected root, and open-iscsi)"
+	[ "$multipath" != yes ] || command -v multipathd >/dev/null ||
+		die "each disk would appear once for each path: install multipath-tools"
+	# Its first start generates the IQN.
+	start_unit iscsid
+	iqn=$(sed -n 's/^InitiatorName=\(.*\)/\L\1/p' /etc/iscsi/initiatorname.iscsi)
+	with_initiators check_iqn
+}
+
+check_iqn() {
+	for name; do
+		# shellcheck disable=SC2254 # it is a pattern
+		case $iqn in $name) return ;; esac
+	done
+	die "this script is for $*, not $iqn"
+}
+
+check_stamp() {
+	get "$stamps/$target/$portal"
+	[ "${value:-0}" -le "$created" ] ||
+		die "a newer script has run ($stamps/$target/$portal): use 'holdfast host script'"
+}
+
+# ---- open-iscsi
+
+node() { iscsiadm -m node -T "$target" -p "$portal" "$@"; }
+
+# differences [-n KEY -v VALUE]...: sets keys to those that have another value in the record.
+differences() {
+	keys=''
+	while [ $# != 0 ]; do
+		case $record$nl in
+		*"$nl$2 = ${4:-<empty>}$nl"*) ;;
+		*) keys="$keys ${2##*.}" ;;
+		esac
+		shift 4
+	done
+}
+
+store_record() {
+	get "$stamps/$target/$portal"
+	[ -n "$check" ] || [ "$value" = "$created" ] ||
+		write_file "$stamps/$target/$portal" "$created"
+	if ! record=$(node --show 2>/dev/null); then
+		change "add $target at $portal" node -o new
+		[ -z "$check" ] || return 0
+		record=$(node --show)
+	fi
+	set -- "$@" -n node.startup -v automatic -n node.leading_login -v No \
+		-n node.session.reopen_max -v 0
+	# multipathd shortens it in the sessions whose disks it has claimed.
+	value=${record#*.replacement_timeout = }
+	value=${value%%"$nl"*}
+	[ "$value" -ge 120 ] || [ "$value" -lt 0 ] ||
+		set -- "$@" -n node.session.timeo.replacement_timeout -v 120
+	# The boot waits for the product of the two while any portal is down, so it stays at 120 s.
+	[ -z "$login_timeout" ] ||
+		set -- "$@" -n 'node.conn[0].timeo.login_timeout' -v "$login_timeout" \
+			-n node.session.initial_login_retry_max -v $((119 / login_timeout + 1))
+	[ -z "$noop_out_interval" ] ||
+		set -- "$@" -n 'node.conn[0].timeo.noop_out_interval' -v "$noop_out_interval"
+	[ -z "$noop_out_timeout" ] ||
+		set -- "$@" -n 'node.conn[0].timeo.noop_out_timeout' -v "$noop_out_timeout"
+	[ -z "$time2wait" ] || set -- "$@" -n node.session.iscsi.DefaultTime2Wait -v "$time2wait"
+	differences "$@"
+	[ -z "$keys" ] || change "set$keys for $target at $portal" node -o update "$@"
+}
+
+# open-iscsi reconnects a session for ever, but gives up a first login.
+install_login_service() {
+	changed=''
+	# shellcheck disable=SC2016 # the text of a script
+	install_file /etc/iscsi/holdfast-login.sh '
+# Repeats each login until it succeeds or is refused (24), or its record is removed or manual.
+for path in '$stamps'/*/*; do
+	portal=${path##*/} target=${path%/*}
+	target=${target##*/}
+	while iscsiadm -m node -T "$target" -p "$portal" | grep -qx "node.startup = automatic" &&
+		! iscsiadm -m session 2>/dev/null | grep -qF " $portal $target "; do
+		iscsiadm -m node -T "$target" -p "$portal" --login
+		case $? in 0 | 24) break ;; esac
+		sleep 5
+	done &
+done
+wait'
+	install_file /etc/systemd/system/holdfast-login.service '[Unit]
+Description=Login to Holdfast portals that were unreachable at boot
+Wants=open-iscsi.service
+After=open-iscsi.service iscsi.service iscsid.service
+
+[Service]
+ExecStart=/bin/sh /etc/iscsi/holdfast-login.sh
+
+[Install]
+WantedBy=multi-user.target'
+	[ -z "$changed" ] || systemctl daemon-reload
+	enable_unit holdfast-login
+}
+
+# Sets sessions to the path's directories in sysfs. There is one for each iface.
+find_sessions() {
+	sessions=''
+	for session in /sys/class/iscsi_session/session*; do
+		get "$session/targetname"
+		[ "$value" = "$target" ] || continue
+		connection=/sys/class/iscsi_connection/connection${session##*session}:0
+		get "$connection/persistent_address"
+		address=$value
+		get "$connection/persistent_port"
+		case ${portal%,*} in
+		"$address:$value" | "[$address]:$value") sessions="$sessions $session" ;;
+		esac
+	done
+}
+
+log_in() {
+	find_sessions
+	[ -z "$sessions" ] || return 0
+	case $unreachable in *" $portal "*) return ;; esac
+	echo "Changing: log in to $target at $portal"
+	timeout "$wait" iscsiadm -m node -T "$target" -p "$portal" --login >/dev/null || case $? in
+	19 | 24) fail "$target at $portal refuses the login: see 'holdfast status' on the server" ;;
+	*) unreachable="$unreachable $portal " ;;
+	esac
+}
+
+# Finds new LUNs, and returns only when the scan of a new session is complete. The plugin for
+# Proxmox scans the LUNs of its target itself.
+scan() {
+	case $(node) in *'node.session.scan = manual'*) return ;; esac
+	find_sessions
+	for session in $sessions; do
+		get "$session/state"
+		[ "$value" = LOGGED_IN ] || continue
+		for file in "$session"/device/../scsi_host/host*/scan; do
+			echo '- - -' >"$file"
+		done
+	done
+}
+
+# ---- multipath
+
+print_policy() {
+	printf '\t\t%s\n' 'path_grouping_policy group_by_prio' 'prio alua' 'failback immediate' \
+		'path_selector "service-time 0"' "no_path_retry $no_path_retry"
+}
+
+# print_device VENDOR REVISION
+print_device() {
+	printf '\tdevice {\n'
+	printf '\t\t%s\n' "vendor \"$1\"" 'product ".*"' "revision \"$2\"" 'path_checker tur' \
+		"fast_io_fail_tmo $fast_io_fail_tmo"
+	print_policy
+	printf '\t}\n'
+}
+
+# The built-in entry for LIO checks a path by reading, which fails on a standby path. A LUN that was
+# imported from LIO has Holdfast's version as its revision; LIO's own have 4.0 or 0002.
+install_drop_in() {
+	install_file "$drop_ins/holdfast.conf" "devices {
+$(print_device '^HOLDFAST' '.*'; print_device '^LIO-ORG' '^[01][.]')
+}"
+}
+
+# An imported LUN has the vendor and product of other storage, so only its WWID identifies it.
+install_imported() {
+	install_file "$drop_ins/holdfast-$wwid.conf" "multipaths {
+	multipath {
+		wwid $wwid
+$(print_policy)
+	}
+}"
+}
+
+reconfigure() {
+	[ -z "$changed" ] || multipathd reconfigure >/dev/null || die "multipathd does not answer"
+	changed=''
+}
+
+# ---- live paths
+
+# A problem that may pass while the kernel, udev and multipathd set a disk up.
+pending() { problems="$problems${nl}Failed: $target at $portal: $*" waiting=yes; }
+broken() { problems="$problems${nl}Failed: $target at $portal: $*"; }
+
+# Configures and verifies the multipath map of $disk.
+examine_map() {
+	case $paths in
+	*"$nl$disk|"*) value=${paths#*"$nl$disk|"} ;;
+	*) value='' ;;
+	esac
+	IFS='|' read -r wwid map state <<-END
+		${value%%"$nl"*}
+	END
+	case $map in '['*) map='' ;; esac
+	[ -n "$map" ] || [ "$multipath" = yes ] || return 0
+	case $wwid in '' | *[!0-9a-f]*)
+		pending "multipathd ignores $disk: check the blacklist in /etc/multipath.conf"
+		return ;;
+	esac
+	case $configured in *" $wwid "*) ;; *)
+		# multipathd can be set to claim disks with one path, too.
+		[ "$multipath" = yes ] || [ -n "$configured" ] || install_drop_in
+		configured="$configured $wwid "
+		get "$device/vendor"
+		[ "$value" = HOLDFAST ] || install_imported
+		# By default, multipathd claims only the WWIDs that it was given.
+		[ -n "$map" ] || change "let multipathd claim $wwid" multipath -a "$wwid" ;;
+	esac
+	case $map:$state in
+	:*) pending "$disk is in no multipath map: if it is in use, restart this host" ;;
+	*':active ready' | *':active ghost') ;;
+	*) pending "$disk of $map is $state" ;;
+	esac
+}
+
+examine_session() {
+	for device in "$session"/device/target*/*:*; do
+		get "$device/type"
+		[ "$value" = 0 ] || continue
+		set -- "$device"/block/*
+		disk=${1##*/}
+		get "$device/state"
+		if [ ! -e "$1" ] || [ "$value" != running ]; then
+			pending "LUN ${device##*:} has no working disk (state: $value)"
+		else
+			examine_map
+		fi
+	done
+}
+
+examine_path() {
+	find_sessions
+	[ -n "$sessions" ] || broken "no session"
+	for session in $sessions; do
+		get "$session/state"
+		if [ "$value" = LOGGED_IN ]; then
+			examine_session
+		else
+			# A restart of iscsid would take the old secret from the kernel.
+			broken "the session is down. If its secret was replaced, restart this host," \
+				"or stop using its disks, log out, and run this script again"
+		fi
+	done
+}
+
+examine_paths() {
+	configured='' seconds=0
+	while :; do
+		problems='' waiting='' changed='' paths=''
+		# A query would start multipathd through its socket.
+		if systemctl is-active --quiet multipathd; then
+			paths=$nl$(multipathd show paths raw format '%d|%w|%m|%t %T') || paths=''
+		fi
+		each_path examine_path
+		if [ -n "$changed" ]; then
+			reconfigure
+		elif [ -z "$waiting" ] || [ -n "$check" ] || [ $seconds -ge "$wait" ]; then
+			break
+		else
+			sleep 1
+			seconds=$((seconds + 1))
+		fi
+	done
+	[ -z "$problems" ] || { printf '%s\n' "${problems#"$nl"}" >&2; status=1; }
+}
+
+note_old_timeouts() {
+	find_sessions
+	for session in $sessions; do
+		get "/sys/class/iscsi_connection/connection${session##*session}:0/ping_tmo"
+		[ "$value" = "${noop_out_timeout:-$value}" ] ||
+			echo "Note: $target at $portal gets its timeouts at the next login or boot."
+	done
+}
+
+# ---- main
+
+for option; do
+	case $option in
+	--check) check=yes ;;
+	--wait=[1-9]*) wait=${option#*=} ;;
+	*) wait=bad ;;
+	esac
+	case $wait in *[!0-9]*) die "bad option $option (expected --check or --wait=SECONDS)" ;; esac
+done
+choose_settings
+check_host
+each_path check_stamp
+if [ "$multipath" = yes ]; then
+	start_unit multipathd
+	changed=''
+	install_drop_in
+	reconfigure
+fi
+each_path store_record
+install_login_service
+if [ -z "$check" ]; then
+	each_path log_in
+	each_path scan
+fi
+examine_paths
+each_path note_old_timeouts
+if [ -n "$unreachable" ]; then
+	systemctl restart --no-block holdfast-login
+	echo "holdfast-login.service keeps trying:$unreachable"
+fi
+[ $status != 0 ] || echo 'This host is connected on all paths.'
+exit $status
+)

@@ -1,0 +1,60 @@
+#!/bin/sh
+# SPDX-License-Identifier: Apache-2.0
+# iscsiadm, systemctl, multipath and multipathd for host_secrets.py, selected by the name of a link. Their state is in the working directory,
+# which also has etc/ and sys/. Each target has one disk, of $VENDOR. Logins fail at the portal $DOWN, and with $BUSY no map can be made.
+# tests/cluster/host-script.sh has the real programs.
+put() { mkdir -p "${1%/*}" && echo "$2" >"$1"; }
+
+log_in() {
+	echo "$portal" >>logins
+	[ "$portal" != "${DOWN:-}" ] || exit 8
+	n=$(wc -l <logins) address=${portal%,*}
+	session=sys/class/iscsi_session/session$n connection=sys/class/iscsi_connection/connection$n:0
+	device=$session/device/target$n/$n:0:0:0
+	put "$session/targetname" "$target"
+	put "$session/state" LOGGED_IN
+	put "$session/scsi_host/host$n/scan" ''
+	put "$connection/persistent_address" "${address%:*}"
+	put "$connection/persistent_port" "${address##*:}"
+	put "$connection/ping_tmo" "$(sed -n 's/.*noop_out_timeout = //p' "$record")"
+	put "$device/type" 0
+	put "$device/state" running
+	put "$device/vendor" "${VENDOR:-HOLDFAST}"
+	put "$device/block/sd$n" ''
+	echo "sd$n 3$(echo "$target" | md5sum | cut -c-32)" >>disks
+}
+
+node() {
+	case $* in
+	'-o new') put "$record" "# BEGIN RECORD
+node.session.timeo.replacement_timeout = ${REPLACEMENT:-120}" ;;
+	'-o update'*)
+		shift 2
+		while [ $# != 0 ]; do
+			printf '%s\n' "$(grep -vF "$2 = " "$record")" "$2 = ${4:-<empty>}" >record
+			mv record "$record"
+			shift 4
+		done ;;
+	--login) log_in ;;
+	*) cat "$record" ;;
+	esac
+}
+
+case "${0##*/} $*" in
+'iscsiadm -m node'*)
+	target=$4 portal=$6 record=etc/nodes/$4,$6
+	shift 6
+	node "$@" ;;
+'systemctl is-enabled'*) [ -e "etc/enable/$3" ] ;;
+'systemctl is-active'*) [ -e "etc/start/$3" ] ;;
+'systemctl enable'* | 'systemctl start'*) put "etc/$1/$2" '' ;;
+'systemctl restart --no-block'*) put "etc/start/$3" '' ;;
+'systemctl daemon-reload') ;;
+'multipath -a'*) echo "$2" >>etc/wwids ;;
+'multipathd reconfigure') [ -n "${BUSY:-}" ] || [ ! -e etc/wwids ] || cp etc/wwids maps ;;
+'multipathd show paths'*)
+	while read -r disk wwid; do
+		if grep -qsx "$wwid" maps; then echo "$disk|$wwid|$wwid|${STATE:-active ready}"; else echo "$disk|$wwid|[orphan]|undef undef"; fi
+	done <disks ;;
+*) exit 2 ;;
+esac
