@@ -65,7 +65,7 @@ def edited(text, key, value):
 
 def schema_keys():
     offered = subprocess.check_output([holdfast[0], "complete", "lun", "add", "target", "name", ""], text=True).split()
-    return {re.split("[.=]", word)[0] for word in offered} | {"name", "snapshots"}
+    return {re.split("[.=]", word)[0] for word in offered} | {"name", "snapshots", "cloning"}
 
 
 def main():
