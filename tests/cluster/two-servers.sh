@@ -28,6 +28,7 @@ serves_both() { logged "$1" "Result of start operation for address2 on $1: ok"; 
 serves_both "$on"
 services_add
 standby_ready
+for node in a b; do guest $node "holdfast can-stop"; done
 guest "$off" "rm /dev/disk/by-id/wwn-0x5000c500a1b2c3d4"
 standby_warns "the shared disk /dev/disk/by-id/wwn-0x5000c500a1b2c3d4 is missing"
 guest "$off" "ln -s /dev/ubda /dev/disk/by-id/wwn-0x5000c500a1b2c3d4
