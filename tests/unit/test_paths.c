@@ -12,7 +12,9 @@ enum { NOW = 1000, LOSS = 10, BOOT = 60 };
 
 #define PATH(target, portal, ...) { "host", target, portal, "", "", __VA_ARGS__ }
 
+/* With one session. */
 #define UP(t, p, at, ...)	  PATH(t, p, .state = PATH_UP, .sessions = 1, .up_us = (at), __VA_ARGS__)
+/* The host was alive until then. */
 
 #define DOWN(t, p, at, ...)	  PATH(t, p, .down_us = (at), .seen_us = (at), __VA_ARGS__)
 #define CLOSED(t, p, at, ...)	  DOWN(t, p, at, .state = PATH_CLOSED, __VA_ARGS__)
