@@ -27,10 +27,17 @@ struct report {
 	json_t *body;	    /* NULL: unknown */
 };
 
-/* Never held together with another lock. JSON values are replaced, not changed. */
+/*
+ * JSON values are shared between threads, so they are replaced, not changed. References are dropped
+ * with their lock, because Jansson's counter does not order a read before another thread's free.
+ * Reactors take only sessions_lock, which comes second; no other lock is held with these.
+ */
+static pthread_mutex_t sessions_lock = PTHREAD_MUTEX_INITIALIZER;
+static json_t *own_sessions;
+static uint64_t own_changes = 1; /* atomic */
+
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static json_t *own_sessions, *own_notes;
-static uint64_t own_changes = 1;
+static json_t *own_notes, *own_failing;
 static struct report reports[GATEWAYS_MAX]; /* of the live others; only the thread changes them */
 static unsigned nreports;
 
@@ -53,7 +60,7 @@ void cluster_session(const char *target, const char *initiator, uint16_t group, 
 
 	if (!cluster_on())
 		return;
-	pthread_mutex_lock(&lock);
+	pthread_mutex_lock(&sessions_lock);
 	all = json_copy(own_sessions) ?: json_object();
 	hosts = json_copy(json_object_get(all, target)) ?: json_object();
 	groups = json_copy(json_object_get(hosts, initiator)) ?: json_array();
@@ -68,50 +75,65 @@ void cluster_session(const char *target, const char *initiator, uint16_t group, 
 	set_or_remove(all, target, hosts);
 	json_decref(own_sessions);
 	own_sessions = all;
-	own_changes++;
-	pthread_mutex_unlock(&lock);
+	pthread_mutex_unlock(&sessions_lock);
+	__atomic_add_fetch(&own_changes, 1, __ATOMIC_RELEASE);
 }
 
-static json_t *own_notes_get(void)
+/* Takes the reference to value, which may be NULL. */
+static void own_replace(json_t **own, json_t *value)
 {
-	json_t *notes;
-
 	pthread_mutex_lock(&lock);
-	notes = json_incref(own_notes);
+	if (cluster_on() && *own != value && !json_equal(*own, value)) {
+		json_decref(*own);
+		*own = json_incref(value);
+		__atomic_add_fetch(&own_changes, 1, __ATOMIC_RELEASE);
+	}
+	json_decref(value);
 	pthread_mutex_unlock(&lock);
-	return notes;
 }
 
 void cluster_hosts_note(json_t *notes)
 {
-	json_t *before = own_notes_get(), *unused = notes;
+	own_replace(&own_notes, notes);
+}
 
-	if (cluster_on() && !json_equal(before, notes)) {
-		pthread_mutex_lock(&lock);
-		unused = own_notes;
-		own_notes = notes;
-		own_changes++;
-		pthread_mutex_unlock(&lock);
-	}
-	json_decref(unused);
-	json_decref(before);
+void cluster_failing_luns(json_t *names)
+{
+	own_replace(&own_failing, names);
+}
+
+/* With the lock. */
+static void member_add_own(struct cluster_member *m)
+{
+	pthread_mutex_lock(&sessions_lock);
+	m->sessions = json_incref(own_sessions) ?: json_object();
+	pthread_mutex_unlock(&sessions_lock);
+	m->notes = json_incref(own_notes);
+	m->failing = json_incref(own_failing);
 }
 
 /* NULL without memory. */
 static char *own_report_text(void)
 {
+	static const char *const omitted[] = { "notes", "sessions", "failing" };
+	struct cluster_member own = { .self = true };
 	json_t *body;
 	char *text;
 
 	pthread_mutex_lock(&lock);
-	body = json_pack("{s:i, s:o, s:O*}", "version", VERSION, "sessions",
-			 json_incref(own_sessions) ?: json_object(), "notes", own_notes);
+	member_add_own(&own);
 	pthread_mutex_unlock(&lock);
-	while ((text = json_dumps(body, JSON_COMPACT)) && strlen(text) > REPORT_MAX) {
+	body = json_pack("{s:i, s:O, s:O*, s:O*}", "version", VERSION, "sessions", own.sessions,
+			 "notes", own.notes, "failing", own.failing);
+	text = json_dumps(body, JSON_COMPACT);
+	for (size_t i = 0;
+	     text && strlen(text) > REPORT_MAX && i < sizeof(omitted) / sizeof(omitted[0]); i++) {
 		free(text);
-		json_object_del(body, json_object_get(body, "notes") ? "notes" : "sessions");
+		json_object_del(body, omitted[i]);
+		text = json_dumps(body, JSON_COMPACT);
 	}
 	json_decref(body);
+	cluster_members_free(&own, 1);
 	return text;
 }
 
@@ -198,9 +220,9 @@ static bool reports_update(void)
 	memcpy(old, reports, sizeof(old));
 	memcpy(reports, next, n * sizeof(next[0]));
 	nreports = n;
-	pthread_mutex_unlock(&lock);
 	for (unsigned i = 0; i < nold; i++)
 		json_decref(old[i].body);
+	pthread_mutex_unlock(&lock);
 	return changed || n != nold;
 }
 
@@ -212,11 +234,11 @@ static void member_add_report(struct cluster_member *m)
 	const struct report *r = m->state < MEMBER_DEAD ? report_of(m->g.id) : NULL;
 
 	if (m->self) {
-		m->sessions = json_incref(own_sessions) ?: json_object();
-		m->notes = json_incref(own_notes);
+		member_add_own(m);
 	} else if (r) {
 		m->sessions = json_incref(json_object_get(r->body, "sessions"));
 		m->notes = json_incref(json_object_get(r->body, "notes"));
+		m->failing = json_incref(json_object_get(r->body, "failing"));
 	} else {
 		m->sessions = json_object();
 	}
@@ -249,10 +271,19 @@ unsigned cluster_members(struct cluster_member out[MEMBERS_MAX])
 
 void cluster_members_free(struct cluster_member *members, unsigned n)
 {
-	for (unsigned i = 0; i < n; i++) {
-		json_decref(members[i].sessions);
-		json_decref(members[i].notes);
+	pthread_mutex_lock(&lock);
+	for (const struct cluster_member *m = members; m < members + n; m++) {
+		json_decref(m->notes);
+		json_decref(m->failing);
+		if (m->self) {
+			pthread_mutex_lock(&sessions_lock);
+			json_decref(m->sessions);
+			pthread_mutex_unlock(&sessions_lock);
+		} else {
+			json_decref(m->sessions);
+		}
 	}
+	pthread_mutex_unlock(&lock);
 }
 
 /* ---- the thread ------------------------------------------------------------------------------ */
@@ -260,12 +291,8 @@ void cluster_members_free(struct cluster_member *members, unsigned n)
 /* Grows whenever the report must be written. A box that is watched anew may have been removed. */
 static uint64_t own_version(void)
 {
-	uint64_t n;
-
-	pthread_mutex_lock(&lock);
-	n = own_changes;
-	pthread_mutex_unlock(&lock);
-	return n + __atomic_load_n(&client.watches, __ATOMIC_ACQUIRE);
+	return __atomic_load_n(&own_changes, __ATOMIC_ACQUIRE) +
+	       __atomic_load_n(&client.watches, __ATOMIC_ACQUIRE);
 }
 
 void host_reports_run(void (*polled)(bool changed))

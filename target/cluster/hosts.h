@@ -20,6 +20,8 @@ void cluster_session(const char *target, const char *initiator, uint16_t group, 
  * would make the report longer than 1 MiB are left out.
  */
 void cluster_hosts_note(json_t *notes);
+/* Likewise an array with the names of the LUNs that are served here, but in a critical state. */
+void cluster_failing_luns(json_t *names);
 
 enum member_state { MEMBER_ALIVE, MEMBER_MAINTENANCE, MEMBER_DEAD, MEMBER_STOPPED };
 enum { MEMBERS_MAX = 2 * GATEWAYS_MAX };
@@ -33,7 +35,7 @@ struct cluster_member {
 	 * dead or stopped. NULL: unknown, as for version 0.4.0. Read-only, like the notes.
 	 */
 	json_t *sessions;
-	json_t *notes; /* or NULL */
+	json_t *notes, *failing; /* or NULL */
 };
 /* Copies the gateways, this one too once it has joined, and returns how many. */
 unsigned cluster_members(struct cluster_member out[MEMBERS_MAX]);

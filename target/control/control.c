@@ -24,6 +24,7 @@
 #include "target/control/host_survey.h"
 #include "target/control/notifier.h"
 #include "target/control/problems.h"
+#include "target/control/query.h"
 #include "target/log/log.h"
 #include "target/observe/recent.h"
 
@@ -63,6 +64,7 @@ static struct {
 	sem_t over;	    /* posted by the thread at its end */
 	uint64_t accept_at; /* ms: not before */
 	uint64_t paths_at;  /* ms: host_survey_publish() */
+	uint64_t luns_at;   /* ms: query_cluster_publish() */
 	uint64_t look_at;   /* ms: control_look() */
 	uint64_t notify_at; /* ms: notifier_poll() */
 	struct client clients[CLIENTS_MAX];
@@ -306,6 +308,8 @@ static int next_deadline(uint64_t now, uint64_t leave_at)
 		at = control.notify_at;
 	if (control.paths_at < at)
 		at = control.paths_at;
+	if (control.luns_at < at)
+		at = control.luns_at;
 	if (control.accept_at > now && control.accept_at < at)
 		at = control.accept_at;
 	for (unsigned i = 0; i < CLIENTS_MAX; i++) {
@@ -354,6 +358,8 @@ static void control_turn(uint64_t leave_at)
 		client_adopt();
 	if (now >= control.paths_at)
 		control.paths_at = now + host_survey_publish();
+	if (now >= control.luns_at)
+		control.luns_at = now + query_cluster_publish();
 	if (now >= control.look_at) {
 		control.look_at = now + RECENT_MS;
 		control_look();

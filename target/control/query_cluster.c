@@ -4,6 +4,8 @@
  * but do not rename or remove any.
  */
 #include <ctype.h>
+#include <limits.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "target/base/deadline.h"
@@ -12,6 +14,7 @@
 #include "target/cluster/shared_config.h"
 #include "target/config/config_shared.h"
 #include "target/control/query.h"
+#include "target/loop/visit.h"
 #include "target/manage/openers.h"
 
 enum {
@@ -19,6 +22,7 @@ enum {
 	/* Before that a LUN may be on its way, or the others may just have learned of it. */
 	STEADY_MS = 5000,
 	NAMES_SHOWN = 5, /* in one warning */
+	PUBLISH_MS = 2000,
 };
 
 struct listing {
@@ -254,7 +258,7 @@ static void warn_of_luns(json_t *list, const char *kind, const char *severity, c
 		if (i < NAMES_SHOWN)
 			len += (size_t)snprintf(text + len, sizeof(text) - len, "%s%.*s",
 						i ? ", " : "", LU_NAME_MAX,
-						json_string_value(name));
+						json_string_value(name) ?: "-");
 	if (n > NAMES_SHOWN)
 		snprintf(text + len, sizeof(text) - len, " and %zu more", n - NAMES_SHOWN);
 	warn(list, kind, "", severity, text, advice);
@@ -405,6 +409,48 @@ static void warn_of_member(json_t *list, const struct cluster_status *s, unsigne
 	repair_at(list, g->host, "systemctl start holdfast");
 }
 
+static void warn_of_failing_luns(json_t *list)
+{
+	struct cluster_member members[MEMBERS_MAX];
+	const unsigned n = cluster_members(members);
+	char begin[GATEWAY_NAME_MAX + 64];
+
+	for (const struct cluster_member *m = members; m < members + n; m++) {
+		if (m->self || !json_array_size(m->failing))
+			continue;
+		snprintf(begin, sizeof(begin), "gateway %s has a critical problem with", m->g.name);
+		warn_of_luns(list, "luns_failing", "critical", begin, m->failing,
+			     "'holdfast status' on that gateway says what it is");
+		json_put_string(json_last(list), "subject", m->g.name);
+	}
+	cluster_members_free(members, n);
+}
+
+unsigned query_cluster_publish(void)
+{
+	struct query_lu *lus;
+	struct visit visit;
+	unsigned n = 0;
+
+	if (!cluster_on())
+		return INT_MAX;
+	visit_begin(&visit);
+	lus = daemon_cfg() ? query_lus(NULL, &n) : NULL;
+	if (lus) {
+		json_t *names = json_array();
+
+		/* The table tells the others of the LUNs that are not served. */
+		for (const struct query_lu *q = lus; q < lus + n; q++)
+			if (q->lu->share && lun_state_served(q->state) &&
+			    !strcmp(q->state->severity ?: "", "critical"))
+				json_array_append_new(names, json_text(q->lu->id.name));
+		cluster_failing_luns(names);
+	}
+	free(lus);
+	visit_end(&visit);
+	return PUBLISH_MS;
+}
+
 static const char ceph[] = "check 'ceph -s'";
 static const char cut_off[] = "Ceph does not answer this gateway; hosts use the others, if those "
 			      "reach Ceph";
@@ -473,6 +519,8 @@ static json_t *warnings_json(const struct listing *l)
 	warn_of_luns(list, "luns_without_standby", "warning", "no other gateway could take over",
 		     l->single,
 		     "add the LUN to the configurations of the others, with the same values");
+	if (!is_old(s))
+		warn_of_failing_luns(list);
 	differences_report(warn_of_difference, list);
 	warn_of_groups(list);
 	warn_of_numbers(list);

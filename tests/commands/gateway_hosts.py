@@ -87,6 +87,20 @@ class Sessions(ClusterTest):
         self.login("a", self.standby)
         soon(lambda: self.owners() == {"gw2"})
 
+    def test_all_gateways_report_a_failing_lun(self) -> None:
+        def seen() -> list[tuple[str, str, str]]:
+            return [(p["kind"], p["subject"], p["level"]) for p in standby.request(cmd="problem list")["problems"]]
+        self.owner.text("lun", "set", "disk", f"filters=fault:op=write,while={self.dir}/broken")
+        owner, standby = self.owner_of("disk"), self.standby_of("disk")
+        session, _ = self.login("a", owner, standby)
+        (self.dir / "broken").touch()
+        soon(lambda: self.initiators.tell("write_at", session, 0, 0, 512) and owner.luns()["disk"]["state"] == "io_errors")
+        soon(lambda: seen() == [("luns_failing", owner.name, "critical")])
+        self.assertEqual(owner.warnings(), [])
+        (self.dir / "broken").unlink()
+        standby.text("lun", "recover", "disk")
+        soon(lambda: not seen())
+
     def test_a_stopped_gateway_stays_a_member(self) -> None:
         def seen() -> tuple[list[str], list[tuple[str, str]], bool, bool]:
             status, portal = self.owner.status(), f"{self.standby.address}:{ISCSI_PORT}"
