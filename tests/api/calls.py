@@ -66,7 +66,7 @@ class Calls(Fixture):
         a = hosts.login("a")
         disk = self.create("vm-100-disk-0")
         self.assertEqual(disk, {"name": "vm-100-disk-0", "size": M, "lun": 1, "naa": disk["naa"], "state": "ready", "target": TARGET,
-                                "portals": [f"127.0.0.1:{ISCSI_PORT}"], "hosts": ["a", "b"]})
+                                "served": True, "portals": [f"127.0.0.1:{ISCSI_PORT}"], "hosts": ["a", "b"]})
         self.assertIn(disk["naa"], hosts.ask(a, disk, "12018300ff00"))
         self.gives("exists", "createDisk", {"size": 2 * M}, disk="vm-100-disk-0")
         hosts.write(a, disk, 1)
@@ -296,7 +296,7 @@ class Calls(Fixture):
             return True
         relay.hook = replace
         self.gives("exists", "cloneSnapshot", disk="d", snapshot="s", clone="copy")
-        self.assertEqual(self.gives(200, "getDisk", disk="copy")["state"], "offline")
+        self.assertEqual([self.gives(200, "getDisk", disk="copy")[key] for key in ("state", "served")], ["offline", False])
 
     def test_clone_stays_in_scope(self):
         self.create("d")

@@ -171,6 +171,19 @@ is(lun_count(), 3, "but not the administrator's disk with a similar name");
 	  sub (@) { return ('vm-1-deleted' => 'aa', 'vm-1-renamed' => $kept->{naa}) };
 	pve('storage_info');
 	is_deeply([map { 0 + $_->{deleted} } @volumes], [1, 0], 'a renamed disk is not deleted');
+
+	for my $case (
+		[2, '"slow", "served": true'], [1, '"absent", "served": false'],
+		[2, '"ready"'], [1, '"absent"'],
+	) {
+		my ($count, $state) = @$case;
+		my $disk = qq("name": "vms.vm-1-deleted", "naa": "bb", "state": $state);
+		my $list = { status => 200, success => 1, content => qq({"disks": [{$disk}]}) };
+		local $NETWORK = sub ($line, @) { $line =~ /disks\z/ ? $list : undef };
+		@volumes = ();
+		pve('storage_info');
+		is(scalar @volumes, $count, "only served disks are checked: $state");
+	}
 }
 client()->delete_disk($kept);
 

@@ -72,7 +72,7 @@ struct call_disk {
 	uint64_t size; /* bytes; 0 if it is closed and the configuration has no size */
 	unsigned snapshots;
 	uint64_t largest_snapshot; /* bytes; 0 unless it is larger than the disk */
-	bool ready;		   /* that is its state */
+	bool ready;		   /* it is served */
 	char naa[33];
 	char key[TXN_STORE_NAME_MAX]; /* of its image (clone.h); "": it has none */
 };

@@ -291,7 +291,9 @@ my sub tidy_devices ($storeid, $scfg, $target) {
 		# A server that has just started may not know a disk's NAA yet.
 		next if $disk && !defined $disk->{naa};
 		$disk &&= $disks->{ view_name($disk, $snapname) } if $snapname;
-		next if $disk && $disk->{state} ne 'ready';
+
+		# Servers up to 0.4.0 do not have the flag.
+		next if $disk && !($disk->{served} // $disk->{state} eq 'ready');
 		push @volumes, {
 			link => link_path($storeid, $name),
 			naa => $naa,
