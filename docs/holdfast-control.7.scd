@@ -71,6 +71,7 @@ null), *problems* (a list of reasons why it could not take over), and the texts 
 - *config_file*: null, or why the next start would not serve the configuration in force: *path*,
   *state* ("invalid", "changed", "needs_restart", "not_grown" or "not_stored"), *text* and *advice*.
 - *notify*: null, or *text* and *advice* if the last notification has failed.
+- *metrics*: the same if the HTTP server cannot listen.
 - *replicas*: with *holdfastd --failover*, the DRBD 8.4 devices for which this server is primary.
   Each has *device*, *state* ("in_sync", "disconnected", "out_of_date", "disk_failed",
   "peer_disk_failed" or "asynchronous"), DRBD's own states *connection*, *disk* and *peer_disk*,

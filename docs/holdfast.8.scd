@@ -212,8 +212,8 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 	Lists all problems with their kind, subject, level, beginning and repair command.
 
 *problem ack* _KIND_ [_SUBJECT_]
-	Acknowledges the current problems of this kind, or those of one subject. They stay visible,
-	but do not count for *status --check*, notifications or the alert. That lasts over restarts,
+	Acknowledges the current problems of this kind, or those of one subject or host. They stay
+	visible, but do not count for *status --check*, notifications or the alert. That lasts over restarts,
 	upgrades and failovers, until the problem ends or gets worse; the daemon checks at least every
 	30 s. After a start, the problem has 10 minutes to return. Each gateway has its own list.
 

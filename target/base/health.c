@@ -333,6 +333,7 @@ static const struct part {
 	{ "replicas", check_replica },
 	{ "cluster", check_warning, "warnings" },
 	{ "notify", check_warning },
+	{ "metrics", check_warning },
 };
 
 static void check_part(struct verdict *v, const struct part *p)

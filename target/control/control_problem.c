@@ -2,9 +2,19 @@
 /* The commands that acknowledge problems (problems.h). */
 #include <string.h>
 
+#include "target/config/config_lookup.h"
 #include "target/control/control_rq.h"
 #include "target/control/problems.h"
 #include "target/log/log.h"
+
+/* The name of a host stands for its initiators. */
+static bool is_about(const json_t *problem, const char *name)
+{
+	const char *subject = json_get_text(problem, "subject");
+	const struct login_host *host = config_host_of(daemon_cfg(), subject);
+
+	return !strcmp(subject, name) || (host && !strcmp(host->name, name));
+}
 
 static json_t *acknowledge(struct control_request *rq, bool on)
 {
@@ -18,7 +28,7 @@ static json_t *acknowledge(struct control_request *rq, bool on)
 	found = json_array();
 	json_array_foreach(json_object_get(status, "problems"), i, p) {
 		if (strcmp(json_get_text(p, "kind"), kind) != 0 ||
-		    (subject && strcmp(json_get_text(p, "subject"), subject) != 0))
+		    (subject && !is_about(p, subject)))
 			continue;
 		problems_acknowledge(p, on);
 		json_array_append(found, p);

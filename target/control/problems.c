@@ -29,6 +29,7 @@ static json_t *acknowledged; /* as in the file */
 static json_t *awaited;	     /* acknowledgements from the file whose problem has not returned yet */
 static uint64_t started_ns, updated_ns;
 static bool unsaved;
+static char metrics_failure[512];
 
 /* ---- the file -------------------------------------------------------------------------------- */
 
@@ -171,12 +172,37 @@ static bool expire_acknowledgements(void)
 	return json_object_size(acknowledged) < before;
 }
 
+void problems_set_metrics(const char *address, const char *why)
+{
+	pthread_mutex_lock(&lock);
+	*metrics_failure = '\0';
+	if (why)
+		(void)snprintf(metrics_failure, sizeof(metrics_failure),
+			       "metrics and the status page are not served: %s: %s", address, why);
+	pthread_mutex_unlock(&lock);
+}
+
+static json_t *metrics_json(void)
+{
+	json_t *o = json_null();
+
+	pthread_mutex_lock(&lock);
+	if (*metrics_failure)
+		o = json_pack("{s:o, s:s}", "text", json_text(metrics_failure), "advice",
+			      "make the address available, or change metrics.listen");
+	pthread_mutex_unlock(&lock);
+	return o;
+}
+
 bool problems_publish(json_t *status, uint64_t begun_ns)
 {
-	json_t *all = health_problems(status), *list = json_array(), *next = json_object(), *p;
-	bool complete = all && list && next, ended = false;
+	json_t *all, *list = json_array(), *next = json_object(), *p;
+	bool complete, ended = false;
 	size_t i;
 
+	json_object_set_new(status, "metrics", metrics_json());
+	all = health_problems(status);
+	complete = all && list && next;
 	pthread_mutex_lock(&lock);
 	json_array_foreach(all, i, p)
 		if (annotate(p, next, begun_ns) && json_array_append(list, p))

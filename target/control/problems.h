@@ -31,4 +31,7 @@ bool problems_publish(json_t *status, uint64_t begun_ns);
 void problems_acknowledge(json_t *problem, bool on);
 int problems_save(void); /* 0 or -errno */
 
+/* Why the HTTP server does not listen; NULL: it does. It becomes "metrics" in the status. */
+void problems_set_metrics(const char *address, const char *why);
+
 #endif

@@ -19,6 +19,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "target/control/problems.h"
 #include "target/log/log.h"
 #include "target/loop/inherit.h"
 #include "target/loop/reactor.h"
@@ -312,6 +313,7 @@ static bool http_start_patiently(void)
 
 	while (!__atomic_load_n(&web.stop, __ATOMIC_ACQUIRE)) {
 		web.http = http_start(why, sizeof(why));
+		problems_set_metrics(web.listen, web.http ? NULL : why);
 		if (web.http) {
 			log_info("event=metrics listen=%s", web.listen);
 			return true;
@@ -372,6 +374,7 @@ void web_start(const struct config *cfg)
 	err = web.wake_fd < 0 ? errno : pthread_create(&web.thread, NULL, web_main, NULL);
 	if (err) {
 		log_error("event=metrics msg=\"cannot start its thread: %s\"", strerror(err));
+		problems_set_metrics(web.listen, strerror(err));
 		return;
 	}
 	pthread_setname_np(web.thread, "hf-web");

@@ -83,6 +83,14 @@ class Problems(CommandTest):
         self.agree("critical", "state_dir_deleted")
         self.assertIn("only until the next start", self.holdfast("problem", "ack", "state_dir_deleted").err)
 
+    def test_metrics_address_in_use(self):
+        self.daemon.kill()
+        with socket.create_server(("127.0.0.1", int(API_PORT))):
+            self.start_daemon()
+            soon(lambda: [p["kind"] for p in self.problems()] == ["metrics"])
+            self.assertRegex(self.holdfast("status", "--check").out, f"^HOLDFAST WARNING: .*:{API_PORT}: .*in use")
+        self.agree("ok")
+
     def test_no_luns(self):
         for lun in "disk", "other":
             self.text("lun", "remove", "--force", lun)
@@ -106,6 +114,14 @@ class Problems(CommandTest):
         self.text("lun", "offline", "disk")
         self.agree("warning", "lun_offline", "lun_offline")
         soon(lambda: "offline" not in (self.dir / "state/acknowledged.json").read_text())
+
+    def test_acknowledgement_by_host_name(self):
+        self.text("secret", "set", "a", "--generate", "--user", "a")
+        self.hosts().tell("login", TARGET, f"{IQN}:a")
+        self.agree("warning", "host_refused")
+        self.refused(1, "not_found", "problem", "ack", "host_refused", "b")
+        self.text("problem", "ack", "host_refused", "a")
+        self.agree("ok", "(host_refused)")
 
     def test_stored_format(self):
         self.text("lun", "offline", "disk")
