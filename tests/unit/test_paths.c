@@ -11,11 +11,8 @@
 enum { NOW = 1000, LOSS = 10, BOOT = 60 };
 
 #define PATH(target, portal, ...) { "host", target, portal, "", "", __VA_ARGS__ }
-
-/* With one session. */
-#define UP(t, p, at, ...)	  PATH(t, p, .state = PATH_UP, .sessions = 1, .up_us = (at), __VA_ARGS__)
-/* The host was alive until then. */
-
+#define LIVE(t, p, ...)		  PATH(t, p, .sessions = 1, __VA_ARGS__)
+#define UP(t, p, s, ...)	  LIVE(t, p, .up_us = (s), .state = PATH_UP, __VA_ARGS__)
 #define DOWN(t, p, at, ...)	  PATH(t, p, .down_us = (at), .seen_us = (at), __VA_ARGS__)
 #define CLOSED(t, p, at, ...)	  DOWN(t, p, at, .state = PATH_CLOSED, __VA_ARGS__)
 #define LOST(t, p, at, ...)	  DOWN(t, p, at, .state = PATH_LOST, __VA_ARGS__)
