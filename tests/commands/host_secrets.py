@@ -220,6 +220,16 @@ class LinuxScript(CommandTest):
         self.assertEqual((self.root / "logins").read_text().count("127.0.0.1"), 1)
         self.assertTrue((self.etc / "start/holdfast-login").exists())
 
+    def test_a_host_with_one_card(self):
+        self.two_portals()
+        self.text("target", "add", f"{IQN}:more", "hosts=a", "portals=net")
+        self.says(0, self.text("host", "script", "a", "network=127.0.0.2/31"))
+        self.assertEqual((self.root / "logins").read_text(), f"127.0.0.2:{ISCSI_PORT},2\n")
+        self.text("portal", "set", "second", "address=[2001:db8::1]:3260")
+        self.assertIn("portal in '[2001:db8::1]:3260,2';", self.text("host", "script", "a", "network=2001:db8::/32"))
+        for network, message in ("192.0.2.0/24", "no portal"), ("second", "bad network"):
+            self.assertIn(message, self.refused(2, "bad_argument", "host", "script", "a", f"network={network}"))
+
     def test_any_host(self):
         self.assertIn("'holdfast host script c'", self.text("host", "add", "c", f"initiators={IQN}:c?,{IQN}:x"))
         self.assertIn("no target admits c", self.refused(1, "refused", "host", "script", "c"))

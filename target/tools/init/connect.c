@@ -13,6 +13,8 @@
 #include "target/base/deadline.h"
 #include "target/base/json.h"
 #include "target/base/memstream.h"
+#include "target/config/config_text.h"
+#include "target/iscsi/access.h"
 #include "target/config/config.h"
 
 #define SETTINGS_MARK "@SETTINGS@"
@@ -143,6 +145,47 @@ static bool check_auth(const json_t *auth, const char *whose, bool windows, stru
 static const char *first_text(const json_t *object, const char *list)
 {
 	return json_string_value(json_array_get(json_object_get(object, list), 0)) ?: "";
+}
+
+/* portal: ADDRESS:PORT,GROUP. A DNS name is in no network. */
+static bool is_in_network(const char *portal, const struct login_network *network)
+{
+	const bool ipv6 = *portal == '[';
+	char text[INET6_ADDRSTRLEN], why[200];
+	struct login_network host;
+
+	(void)snprintf(text, sizeof(text), "%.*s", (int)strcspn(portal + ipv6, ipv6 ? "]" : ":"),
+		       portal + ipv6);
+	return text_network(text, &host, why, sizeof(why)) && access_from(network, 1, host.address);
+}
+
+bool init_limit_logins(json_t *logins, const char *network, struct txn_error *e)
+{
+	json_t *list = json_object_get(logins, "logins");
+	const size_t before = json_array_size(list);
+	struct login_network parsed;
+	char why[200];
+
+	if (!text_network(network, &parsed, why, sizeof(why)))
+		return txn_fail_field(e, TXN_BAD_ARGUMENT, "network",
+				      "bad network '%.100s' (expected one such as 192.0.2.0/24)",
+				      network);
+	for (size_t i = before; i--;) {
+		json_t *portals = json_object_get(json_array_get(list, i), "portals");
+
+		for (size_t k = json_array_size(portals); k--;)
+			if (!is_in_network(json_string_value(json_array_get(portals, k)) ?: "",
+					   &parsed))
+				json_array_remove(portals, k);
+		if (!json_array_size(portals))
+			json_array_remove(list, i);
+	}
+	if (before && !json_array_size(list))
+		return txn_fail_field(e, TXN_BAD_ARGUMENT, "network",
+				      "the host has no portal in %s (expected the network of one "
+				      "in 'holdfast portal list')",
+				      network);
+	return true;
 }
 
 json_t *init_script(const json_t *logins, enum init_platform platform, struct txn_error *e)

@@ -14,5 +14,10 @@
  * contains the host's secrets; or NULL with *e set, if the host could not log in.
  */
 json_t *init_script(const json_t *logins, enum init_platform platform, struct txn_error *e);
+/*
+ * Leaves in `logins` only the portals with an address in `network`, and the targets that have one.
+ * Returns false with *e set if the network is invalid or has no portal.
+ */
+bool init_limit_logins(json_t *logins, const char *network, struct txn_error *e);
 
 #endif

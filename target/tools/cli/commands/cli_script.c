@@ -33,7 +33,7 @@ static bool is_address(const char *text)
 }
 
 static bool take_key(const struct txn_key *k, enum init_platform *platform, const char **address,
-		     struct txn_error *e)
+		     const char **network, struct txn_error *e)
 {
 	struct init_plan plan = { .platform = INIT_NO_PLATFORM };
 
@@ -41,11 +41,13 @@ static bool take_key(const struct txn_key *k, enum init_platform *platform, cons
 		*platform = plan.platform;
 	else if (!strcmp(k->name, "address") && !*address && is_address(k->value))
 		*address = k->value;
+	else if (!strcmp(k->name, "network") && !*network)
+		*network = k->value;
 	else
 		txn_fail_field(
 			e, TXN_BAD_ARGUMENT, k->name,
-			"unexpected argument '%.100s=%.100s' (expected platform=kvm|hyper-v and "
-			"address=ADDRESS, each at most once)",
+			"unexpected argument '%.100s=%.100s' (expected platform=kvm|hyper-v, "
+			"address=ADDRESS and network=NETWORK, each at most once)",
 			k->name, k->value);
 	return !e->kind;
 }
@@ -77,11 +79,12 @@ static bool replace_wildcards(const json_t *logins, const char *address, struct 
 
 /* Returns whether it has printed the script. Otherwise *e is set, or a message was printed. */
 static bool print_script(const struct cli_args *a, enum init_platform platform, const char *address,
-			 struct txn_error *e)
+			 const char *network, struct txn_error *e)
 {
 	json_t *rq = json_pack("{s:s, s:o}", "cmd", "host logins", "host", json_text(a->v[0]));
 	json_t *answer = cli_ask(a->socket, rq), *logins = answer ? cli_result(answer) : NULL;
-	json_t *script = logins && replace_wildcards(logins, address, e)
+	json_t *script = logins && replace_wildcards(logins, address, e) &&
+					 (!network || init_limit_logins(logins, network, e))
 				 ? init_script(logins, platform, e)
 				 : NULL;
 	const bool printed = script;
@@ -101,12 +104,12 @@ int cli_host_script(const struct cli_args *a)
 	enum init_platform platform = INIT_NO_PLATFORM;
 	struct txn_key keys[CLI_ARGS_MAX];
 	struct txn_error e = { TXN_OK };
-	const char *address = NULL;
+	const char *address = NULL, *network = NULL;
 	int status = cli_parse_keys(a, 1, keys);
 
 	for (int i = 0; !status && i < a->n - 1; i++)
-		status = take_key(&keys[i], &platform, &address, &e) ? 0 : EXIT_USAGE;
-	if (!status && !print_script(a, platform, address, &e))
+		status = take_key(&keys[i], &platform, &address, &network, &e) ? 0 : EXIT_USAGE;
+	if (!status && !print_script(a, platform, address, network, &e))
 		status = e.kind == TXN_BAD_ARGUMENT ? EXIT_USAGE : EXIT_REFUSED;
 	cli_error_keep(&e);
 	cli_print_error(&e);
