@@ -365,13 +365,14 @@ static const char *setting_text(const struct schema_key *k, json_t *value, char 
 	return as_typed(k, value, buf, PATH_MAX) ?: cli_text(value, CLI_TEXT, buf, PATH_MAX);
 }
 
+/* NOLINTNEXTLINE(misc-no-recursion): as deep as the schema */
 static void global_settings(FILE *out, const char *prefix, const struct schema *s, json_t *result)
 {
 	for (const struct schema_key *k = s->keys; k < s->keys + s->nkeys; k++) {
 		char name[64], text[PATH_MAX];
 		json_t *value, *pending;
 
-		snprintf(name, sizeof(name), "%s%s%s", prefix, k->name, k->sub ? "." : "");
+		(void)snprintf(name, sizeof(name), "%s%s%s", prefix, k->name, k->sub ? "." : "");
 		if (k->type == SCHEMA_MAP)
 			global_settings(out, name, k->sub, result);
 		value = json_object_get(cli_at(result, "settings"), name);
