@@ -41,6 +41,7 @@ class Formats(ClusterTest):
                 (self.ceph / name).write_text(text)
         soon(lambda: [(g["state"], g["hosts"], g["portals"]) for g in gateway.status()["gateways"][1:]] == [
             ("alive", 2, []), ("alive", None, []), ("alive", None, []), ("stopped", 0, ["192.0.2.5:3260,5"])])
+        self.assertIn("gateway gw2 has a critical problem with disk", gateway.warnings())
 
     def test_digest(self):
         """Gateways compare their sums only if they have the same schema, which the second word names."""

@@ -94,6 +94,26 @@ class Paths(TwoNetworks, CommandTest):
         self.a.log_out()
         self.assertEqual(self.json("can-stop"), {"can_stop": True, "reasons": []})
 
+    def test_can_stop_ignores_luns_that_the_host_cannot_use(self):
+        self.text("lun", "add", "kvm", "other", "backend=memory", "size=1M")
+        self.text("lun", "unmap", "--force", "disk", "a")
+        self.assertIn("a would lose LUN other", self.holdfast("can-stop").out)
+        self.text("lun", "offline", "--force", "other")
+        self.text("can-stop")
+
+    def test_can_stop_waits_for_hosts_that_reconnect(self):
+        soon((self.dir / "state/host-paths").exists)
+        self.daemon.kill()
+        self.daemon.command = ("env", "-u", "HOLDFAST_PATHS_FAST", *self.daemon.command)
+        self.start_daemon()
+        self.assertIn("a would lose LUN disk", self.holdfast("can-stop").out)
+
+    def test_an_outdated_secret_does_not_protect_other_hosts(self):
+        Host(self, "b").connect(self)
+        self.text("secret", "set", "b", "--generate", "--user", "b")
+        self.becomes("ok", "host_credentials")
+        self.text("session", "close", self.a.initiator)
+
     def test_damaged_file(self):
         self.assertTrue(self.daemon.kill())
         (self.dir / "state/host-paths").write_text('{"host_paths": 1, "hos')

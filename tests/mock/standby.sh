@@ -51,6 +51,8 @@ ok "status has the number for the metric" json '.cluster.takeover_failing == 1'
 ok "the log has the LUN" gateway_logs 2 'event=takeover_check_failed lun=data .*rbd_cache'
 ok "a move there is refused" refuses 'gateway gw2 could not open LUN .*/data .*rbd_cache' move data gw2
 ok "and so is maintenance" refuses 'gateway gw2 could not open LUN .*/data' maintenance on
+on 1 can-stop
+ok "and a stop" grep -q '^no: gateway gw2 could not open LUN .*/data' "${out}"
 ok "the LUN has stayed" cluster_is 1 '.luns[0] | .gateway == "gw1" and .served and .to == null'
 rm "${C}/image.data@rbd_cache"
 ok "a failed check is repeated by itself" ticks_until shows '.failing == 0'
