@@ -593,7 +593,7 @@ its cluster software, such as sbd, regularly reads or writes the same sectors.
 
 	*path_lost*
 		A host is still logged in, but one of its paths has been down for 10 s, or did not
-		reconnect after a daemon restart.
+		reconnect after a daemon restart. *status* reports the host's paths instead.
 
 	*heartbeat_lost*
 		A host's heartbeat stopped without a logout, or did not resume within 2 minutes of a

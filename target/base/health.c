@@ -175,6 +175,9 @@ static void add_witness(struct verdict *v, const char *name, json_t *o)
 	json_t *lun;
 	size_t i;
 
+	/* The host's own problem covers it, and can be ended with `host forget-paths`. */
+	if (is(o, "name", "path_lost") && json_object_get(v->status, "hosts"))
+		return;
 	/* A warning may only repeat the state of its LUN. */
 	json_array_foreach(json_object_get(v->status, "troubles"), i, lun) {
 		const char *state = text(lun, "state_text");

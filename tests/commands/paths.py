@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Expected and actual paths, refused hosts, and the commands that would cut a host off. tests/unit/test_paths.c has the timing."""
+import time
+
 from command import CommandTest, main, soon
 from redundancy_fixture import Host, TwoNetworks
 
@@ -35,6 +37,18 @@ class Paths(TwoNetworks, CommandTest):
         self.assertEqual([path["portal"] for path in self.json("host", "forget-paths", "a")["paths"]], ["net2"])
         self.restart()
         self.a.connect(self)
+        self.becomes("ok")
+
+    def test_a_witness_does_not_repeat_a_lost_path(self):
+        self.a.log_out()
+        self.text("lun", "add", "kvm", "quorum", "backend=memory", "size=1M", "type=witness")
+        self.text("lun", "remove", "--force", "disk")
+        self.text("upgrade", "--force")
+        self.a.connect(self)
+        self.a.unplug(2)
+        soon(lambda: time.sleep(0.2) or "has lost a path" in self.text("witness", "show"))
+        self.becomes("degraded", "host_paths")
+        self.text("host", "forget-paths", "a")
         self.becomes("ok")
 
     def test_removed_portals_and_denied_hosts_are_not_missed(self):
