@@ -146,7 +146,7 @@ json_t *query_lus_json(const struct lu *only);
  */
 json_t *query_cluster_brief_json(void);
 json_t *query_cluster_json(void);
-/* Tells the other gateways which LUNs fail here. Outside a visit. Returns the ms until it is due. */
+/* Tells the other gateways which LUNs fail here. Not in a visit. Returns the ms until it is due. */
 unsigned query_cluster_publish(void);
 /*
  * Whether a nexus reaches the LU over another gateway, which alone knows if it is logged in; and

@@ -133,8 +133,8 @@ class Model:
         broken = {what for what, _ in self.repairs} - {host.name for host in self.all_hosts if not host.running}
         for server in self.running():
             status = server.request(cmd="status")
-            # Only a write shows that the disk is broken, and only to the gateway that owns it.
-            if broken != {"disk"} or self.live_hosts() and server.luns()["disk"]["state"] != "elsewhere":
+            # Only a write shows that the disk is broken.
+            if broken != {"disk"} or self.live_hosts():
                 self.assertEqual(status["health"] == "ok", not broken, (server.number, broken, status["problems"]))
             named = {problem["subject"] for problem in status["problems"]}
             for host, listed, row in zip(self.all_hosts, status["hosts"]["list"], server.request(cmd="host list")["hosts"], strict=True):

@@ -177,8 +177,8 @@ is(lun_count(), 3, "but not the administrator's disk with a similar name");
 		[2, '"ready"'], [1, '"absent"'],
 	) {
 		my ($count, $state) = @$case;
-		my $disk = qq("name": "vms.vm-1-deleted", "naa": "bb", "state": $state);
-		my $list = { status => 200, success => 1, content => qq({"disks": [{$disk}]}) };
+		my $entry = qq("name": "vms.vm-1-deleted", "naa": "bb", "state": $state);
+		my $list = { status => 200, success => 1, content => qq({"disks": [{$entry}]}) };
 		local $NETWORK = sub ($line, @) { $line =~ /disks\z/ ? $list : undef };
 		@volumes = ();
 		pve('storage_info');
