@@ -165,7 +165,9 @@ for path in '$stamps'/*/*; do
 		sleep 5
 	done &
 done
-wait'
+wait
+# A failed unit would not log out at shutdown.
+! systemctl is-failed --quiet open-iscsi || systemctl start --no-block open-iscsi'
 	install_file /etc/systemd/system/holdfast-login.service '[Unit]
 Description=Login to Holdfast portals that were unreachable at boot
 Wants=open-iscsi.service
