@@ -79,6 +79,7 @@ class BackupTest(CommandTest):
     def crash(self):
         self.log_out()
         self.daemon.kill()
+        (self.dir / "state/host-paths").unlink(missing_ok=True)  # it may lack that logout, and the host would be reported as lost
         self.start_daemon()
 
     def lose_server(self, bare):

@@ -215,7 +215,7 @@ class Plugin(ApiTest):
         self.assertRegex(self.alloc("vm-100-disk-0"), "already exists")
         self.standby.api.kill()
         self.retry_s = 0
-        self.assertRegex(self.alloc(), "(?s)127.0.0.1.*127.0.0.2")
+        self.assertCountEqual(re.findall(r"127\.0\.0\.\d", self.alloc()), ["127.0.0.1", "127.0.0.2"])  # a slow one is tried last
 
     def test_a_creation_whose_answer_is_lost_succeeds(self):
         self.standby.fault("config").touch()  # the first gateway waits for this one to apply the change
