@@ -418,7 +418,8 @@ static void warn_of_failing_luns(json_t *list)
 	for (const struct cluster_member *m = members; m < members + n; m++) {
 		if (m->self || !json_array_size(m->failing))
 			continue;
-		snprintf(begin, sizeof(begin), "gateway %s has a critical problem with", m->g.name);
+		snprintf(begin, sizeof(begin), "gateway %.*s has a critical problem with",
+			 GATEWAY_NAME_MAX, m->g.name);
 		warn_of_luns(list, "luns_failing", "critical", begin, m->failing,
 			     "'holdfast status' on that gateway says what it is");
 		json_put_string(json_last(list), "subject", m->g.name);
