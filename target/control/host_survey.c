@@ -207,8 +207,11 @@ static void judge_host(struct collection *c, const struct host_path *paths, unsi
 bool host_survey_run(struct host_survey *s)
 {
 	struct collection c = { .survey = s };
-	struct host_path *local = collect_local(&c);
+	struct host_path *local;
 
+	if (!daemon_cfg())
+		return true;
+	local = collect_local(&c);
 	collect_gateways(&c);
 	s->servers = c.servers;
 	s->now_us = clock_get_ns(CLOCK_REALTIME) / 1000;
