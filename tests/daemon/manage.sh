@@ -79,7 +79,7 @@ ok "a dry run warns of that" query '.note | test("^WARNING.*without CHAP$")' hos
 ok "hosts are listed" prints "^hv2 +cluster +0 +one-way, none +500 +20M +2 +$IQN:hv2$" host list
 ok "a name twice" fails 1 exists "there is a host hv1" host add hv1 "initiators=$IQN:x"
 ok "an initiator twice" fails 1 invalid "belongs to host hv1" host add hv9 "initiators=$IQN:hv1"
-ok "no initiator" fails 2 bad_argument "expected initiators=IQN" host add hv9
+ok "no initiator" fails 2 bad_argument "expected NAME=IQN" host add hv9
 ok "a secret as an argument" fails 2 bad_argument "expected auth.secret=-" host set hv1 auth.secret=0123456789abc
 ok "a secret from two sources" fails 2 bad_argument "takes no file" secret set hv1 /dev/null --generate
 ok "a list is replaced" good host set hv2 "initiators=$IQN:old,$IQN:hv2"
