@@ -493,7 +493,7 @@ static void lasting(json_t *o)
 	static const char *const passing[] = {
 		"home",	       "sessions",    "tasks",	  "oldest_us", "recent",    "space",
 		"changes",     "counters",    "pid",	  "uptime_s",  "half_open", "logins",
-		"log_dropped", "connections", "reactors", "used",      "load",
+		"log_dropped", "connections", "reactors", "used",      "load",	    "stores",
 	};
 	json_t *v;
 	const char *key;
