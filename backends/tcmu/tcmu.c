@@ -8,7 +8,7 @@
  *
  * Such crashes happen: handler_qcow crashes after two billion commands, when a counter overflows. A
  * process may also block, and keeps foreign symbols out of the daemon. It is no slower than a
- * thread of the daemon (docs/performance.md). ZBC and MMC commands go to the plugin as whole CDBs
+ * thread of the daemon (tests/bench/plugin.c). ZBC and MMC commands go to the plugin as whole CDBs
  * (scsi/pass.c).
  *
  * Plugins keep no written data in their memory, so a crash loses nothing that was answered. I/O
