@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #include "backends/impl.h"
+#include "target/base/write_all.h"
 
 enum {
 	GRANULE = 32768, /* bytes; Windows' TRIM works with this granularity */
@@ -88,8 +89,6 @@ __attribute__((no_sanitize("thread"), noinline)) static void relaxed_zero(void *
 #define relaxed_zero(to, n) memset((to), 0, (n))
 #if defined(__x86_64__)
 #include <emmintrin.h>
-
-#include "target/base/write_all.h"
 #define STORE_PAST_CACHE 1
 #endif
 #endif
