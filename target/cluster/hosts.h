@@ -31,8 +31,8 @@ struct cluster_member {
 	enum member_state state;
 	bool self;
 	/*
-	 * {TARGET: {INITIATOR: [GROUP, ...]}}, with the portal group of each session. Empty if it is
-	 * dead or stopped. NULL: unknown, as for version 0.4.0. Read-only, like the notes.
+	 * {TARGET: {INITIATOR: [GROUP, ...]}}, with the portal group of each session. Empty if it
+	 * is dead or stopped. NULL: unknown, as for version 0.4.0. Read-only, like the notes.
 	 */
 	json_t *sessions;
 	json_t *notes, *failing; /* or NULL */

@@ -454,8 +454,10 @@ static void put_settings(json_t *o, const char *prefix, const struct schema *s, 
 	char name[128];
 
 	for (const struct schema_key *k = s->keys; k < s->keys + s->nkeys; k++) {
-		snprintf(name, sizeof(name), "%s%s%s", prefix, k->name, k->sub ? "." : "");
-		if (k->type == SCHEMA_MAP)
+		const bool is_section = k->type == SCHEMA_MAP;
+
+		snprintf(name, sizeof(name), "%s%s%s", prefix, k->name, is_section ? "." : "");
+		if (is_section)
 			put_settings(o, name, k->sub, section + k->offset);
 		else if (k->secret)
 			json_put_string(o, name, section[k->offset] ? "********" : NULL);
