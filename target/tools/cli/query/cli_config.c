@@ -369,11 +369,13 @@ static const char *setting_text(const struct schema_key *k, json_t *value, char 
 static void global_settings(FILE *out, const char *prefix, const struct schema *s, json_t *result)
 {
 	for (const struct schema_key *k = s->keys; k < s->keys + s->nkeys; k++) {
+		const bool is_section = k->type == SCHEMA_MAP;
 		char name[64], text[PATH_MAX];
 		json_t *value, *pending;
 
-		(void)snprintf(name, sizeof(name), "%s%s%s", prefix, k->name, k->sub ? "." : "");
-		if (k->type == SCHEMA_MAP)
+		(void)snprintf(name, sizeof(name), "%s%s%s", prefix, k->name,
+			       is_section ? "." : "");
+		if (is_section)
 			global_settings(out, name, k->sub, result);
 		value = json_object_get(cli_at(result, "settings"), name);
 		pending = json_object_get(cli_at(result, "pending"), name);
