@@ -8,6 +8,7 @@ import json
 import os
 import pathlib
 import signal
+import socket
 import ssl
 import subprocess
 import sys
@@ -80,7 +81,9 @@ def trickle():
 
 
 def connections():
-    held = [connect("127.0.0.2") for _ in range(128)]
+    # Without TLS: so many handshakes can take longer than the server waits for the first client's request.
+    held = [socket.create_connection(("127.0.0.1", PORT), HANG_S, ("127.0.0.2", 0)) for _ in range(127)]
+    held.append(connect("127.0.0.2"))
     assert not can_connect("127.0.0.2")
     assert call(connect()) == 200
     held.pop().close()
