@@ -491,9 +491,10 @@ static json_t *seen_by(struct wire *w)
 static void lasting(json_t *o)
 {
 	static const char *const passing[] = {
-		"home",	       "sessions",    "tasks",	  "oldest_us", "recent",    "space",
-		"changes",     "counters",    "pid",	  "uptime_s",  "half_open", "logins",
-		"log_dropped", "connections", "reactors", "used",      "load",	    "stores",
+		"home",	     "sessions", "tasks",	"oldest_us",   "recent",
+		"space",     "changes",	 "counters",	"pid",	       "uptime_s",
+		"half_open", "logins",	 "log_dropped", "connections", "reactors",
+		"used",	     "load",	 "stores",	"since",
 	};
 	json_t *v;
 	const char *key;
