@@ -53,7 +53,7 @@ create() {
 	[[ ${failed} = 0 ]] || return
 	for n in 1 2; do launch "${n}"; done
 	for n in 1 2; do ok "gateway ${n} is healthy" healthy_status "${n}"; done
-	secret=$(sed -n "s/.*password -v '\(.*\)'/\1/p" "${D}/etc.1/connect-a.sh")
+	secret=$(sed -n "s/.*password -v '\([^']*\)'.*/\1/p" "${D}/etc.1/connect-a.sh")
 	hosts_start
 	for n in 1 2; do ok "the first script's secret works at gateway ${n}" login_is open "${n}" a a "${secret}"; done
 	hosts_stop
