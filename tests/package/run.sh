@@ -86,7 +86,7 @@ inside() {
 	is "as its own user" test "$(in_root stat -c %U "/proc/$(< "$root/pid")")" = holdfast
 	for host in n1 n2; do
 		is "$host logs in with the secret of its script" in_root LIBISCSI_CHAP_USERNAME=$host \
-			LIBISCSI_CHAP_PASSWORD="$(sed -n "s/.*password -v '\(.*\)'/\1/p" "$root/etc/holdfast/connect-$host.sh")" \
+			LIBISCSI_CHAP_PASSWORD="$(sed -n "s/.*password -v '\([^']*\)'.*/\1/p" "$root/etc/holdfast/connect-$host.sh")" \
 			holdfast doctor -t 600 --only inquiry -i $IQN:$host iscsi://127.0.0.1/$IQN:data/0
 	done
 	in_root systemctl stop holdfast
