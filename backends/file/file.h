@@ -436,6 +436,8 @@ int file_result(struct file *f, const struct io_req *io, int r);
 struct file_space {
 	uint64_t free, all, grow;
 };
+/* Sets backend_space() before f is watched, so that status counts f at once. May block. */
+void file_space_init(struct file *f);
 /* Adds f to s, and reads the free space of its file system. May block. */
 void file_space_look(struct file *f, struct file_space *s);
 /* Call this for each f after all were added. Warns if the free space is too small for them. */

@@ -4,7 +4,7 @@
  * When a thin disk cannot grow, the virtual machines on it stop, so the administrator and the hosts
  * get a warning early. Blocks that a file shares with a reflink copy count as not allocated, since
  * overwriting them takes new space. The thread that watches the file system (file_watch.c) calls
- * these functions, except file_full(): any thread may call it.
+ * these functions, except file_space_init() and file_full(): any thread may call them.
  */
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -44,6 +44,27 @@ void file_space_look(struct file *f, struct file_space *s)
 	s->all = (uint64_t)v.f_blocks * v.f_frsize;
 }
 
+static void publish(struct file *f, const struct file_space *s)
+{
+	const bool counts = !f->device && !f->readonly;
+
+	/* f was opened during a check that saw only read-only files, or the check failed. */
+	if (counts && !s->all)
+		return;
+	__atomic_store_n(&f->be->space.dev, counts ? f->dev : 0, __ATOMIC_RELAXED);
+	__atomic_store_n(&f->be->space.size, counts ? s->all : 0, __ATOMIC_RELAXED);
+	__atomic_store_n(&f->be->space.free, counts ? s->free : 0, __ATOMIC_RELAXED);
+	__atomic_store_n(&f->be->space.grow, f->grows, __ATOMIC_RELAXED);
+}
+
+void file_space_init(struct file *f)
+{
+	struct file_space s = { 0 };
+
+	file_space_look(f, &s);
+	publish(f, &s);
+}
+
 static unsigned level_at(uint64_t percent)
 {
 	unsigned level = 0;
@@ -72,16 +93,12 @@ void file_space_judge(struct file *f, const struct file_space *s)
 	const unsigned old = f->space_level;
 	unsigned level = f->grows ? level_of(s, old) : 0;
 	const bool room = s->free >= ROOM || (s->free && s->free >= s->grow);
-	const bool counts = !f->device && !f->readonly;
 	void (*warn)(void *arg);
 
 	if (room && !atomic_exchange(&f->full, false) && trouble_set(f->be, TROUBLE_FULL, false))
 		log_warn("event=lun_writes lun=%s path=%s msg=\"there is space again\"",
 			 LOG_Q(f->name), LOG_Q(f->path));
-	__atomic_store_n(&f->be->space.dev, counts ? f->dev : 0, __ATOMIC_RELAXED);
-	__atomic_store_n(&f->be->space.size, counts ? s->all : 0, __ATOMIC_RELAXED);
-	__atomic_store_n(&f->be->space.free, counts ? s->free : 0, __ATOMIC_RELAXED);
-	__atomic_store_n(&f->be->space.grow, f->grows, __ATOMIC_RELAXED);
+	publish(f, s);
 	/* The first check may lack files that are still being opened. The next would warn again. */
 	if (f->space_inherited && level < old)
 		level = old;

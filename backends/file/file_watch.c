@@ -273,6 +273,7 @@ int file_watch(struct file *f)
 	struct watch *w;
 	int r = 0;
 
+	file_space_init(f);
 	pthread_mutex_lock(&lock);
 	for (w = watches; w && w->dev != dev; w = w->next)
 		;

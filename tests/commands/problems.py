@@ -154,7 +154,7 @@ class Problems(CommandTest):
 
     def test_stores(self):
         self.text("lun", "add", "kvm", "thin", f"path={self.dir}/thin.img", "size=5M")
-        soon(lambda: [store["luns"] for store in self.request(cmd="status")["stores"]] == [2])
+        self.assertEqual([store["luns"] for store in self.request(cmd="status")["stores"]], [2])
         store, fs = self.request(cmd="status")["stores"][0], os.statvfs(self.dir)
         self.assertEqual(store["free"] + store["used"], fs.f_blocks * fs.f_frsize)
         self.assertRegex(self.text("status"), f"{self.dir}:\n .* free, .* used, 6(.0)?M promised to 2 LUNs")

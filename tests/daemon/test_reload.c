@@ -491,10 +491,9 @@ static json_t *seen_by(struct wire *w)
 static void lasting(json_t *o)
 {
 	static const char *const passing[] = {
-		"home",	     "sessions", "tasks",	"oldest_us",   "recent",
-		"space",     "changes",	 "counters",	"pid",	       "uptime_s",
-		"half_open", "logins",	 "log_dropped", "connections", "reactors",
-		"used",	     "load",	 "stores",	"since",
+		"home",	       "sessions",    "tasks",	  "oldest_us", "recent",    "space",
+		"changes",     "counters",    "pid",	  "uptime_s",  "half_open", "logins",
+		"log_dropped", "connections", "reactors", "used",      "load",
 	};
 	json_t *v;
 	const char *key;
@@ -502,6 +501,10 @@ static void lasting(json_t *o)
 
 	for (i = 0; i < sizeof(passing) / sizeof(passing[0]); i++)
 		json_object_del(o, passing[i]);
+	json_array_foreach(json_object_get(o, "stores"), i, v)
+		json_object_del(v, "free");
+	json_array_foreach(json_object_get(o, "problems"), i, v)
+		json_object_del(v, "since");
 	json_object_foreach(o, key, v)
 		lasting(v);
 	json_array_foreach(o, i, v)
