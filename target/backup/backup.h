@@ -44,6 +44,7 @@ struct backup_status {
 	uint64_t sent;	  /* bytes, likewise */
 	char error[SNAPSHOT_TEXT_MAX], advice[SNAPSHOT_TEXT_MAX]; /* with BACKUP_FAILED */
 	char warning[SNAPSHOT_TEXT_MAX];			  /* of the last success; or "" */
+	char damage[SNAPSHOT_TEXT_MAX]; /* names damaged versions; or "" */
 };
 
 void backup_status(const struct config_backup *b, struct backup_status *out);
@@ -55,6 +56,8 @@ int backup_start_run(const char *name, bool force, uint64_t *job, struct snapsho
 struct backup_request {
 	const char *source;	   /* the name of a job, or a destination */
 	const char *lun, *version; /* there; NULL: all */
+	bool salvage;		   /* a restore writes zeroes for damaged blocks */
+	bool rehearsal;		   /* the restored disk does not descend from the backup */
 };
 
 /* command: "backup key", "check", "versions", "verify" or "delete" of holdfast-control(7). */

@@ -13,7 +13,7 @@
 
 #define HISTORY_FILE "%s/backups.json"
 
-enum { FORMAT = 1 };
+enum { FORMAT = 1, DAMAGED_LUNS_MAX = 16 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* never held across I/O */
 static json_t *entries;
@@ -105,6 +105,21 @@ static int64_t next_run(const struct config_backup *b, const json_t *entry, int6
 	return interval_has(current, last) ? current.end : now;
 }
 
+static void describe_damage(const struct config_backup *b, const json_t *entry,
+			    char out[SNAPSHOT_TEXT_MAX])
+{
+	const char *lun;
+	json_t *text;
+
+	json_object_foreach(json_object_get(entry, "damage"), lun, text) {
+		const size_t len = strlen(out);
+
+		if (config_backup_has(b, lun))
+			snprintf(out + len, SNAPSHOT_TEXT_MAX - len, "%s%s", len ? "; " : "",
+				 json_string_value(text) ?: "");
+	}
+}
+
 void backup_history_status(const struct config_backup *b, bool running, struct backup_status *out)
 {
 	const json_t *entry = lock_entry(b, false);
@@ -124,6 +139,7 @@ void backup_history_status(const struct config_backup *b, bool running, struct b
 	snprintf(out->error, sizeof(out->error), "%s", error);
 	snprintf(out->advice, sizeof(out->advice), "%s", json_get_text(entry, "advice"));
 	snprintf(out->warning, sizeof(out->warning), "%s", json_get_text(entry, "warning"));
+	describe_damage(b, entry, out->damage);
 	pthread_mutex_unlock(&lock);
 	if (*out->error)
 		out->state = BACKUP_FAILED;
@@ -141,6 +157,7 @@ void backup_history_begin(struct backup_run *r)
 
 	for (unsigned i = 0; i < r->job->nluns; i++)
 		r->known[i] = json_has_text(json_object_get(entry, "luns"), r->job->luns[i]);
+	r->retry = json_get_int(entry, "attempts");
 	json_put_int(entry, "attempts", json_get_int(entry, "attempts") + 1);
 	json_put_int(entry, "tried", (uint64_t)snapshot_now());
 	json_object_del(entry, "cancelled");
@@ -151,10 +168,13 @@ void backup_history_succeeded(const struct backup_run *r, int64_t duration)
 {
 	json_t *entry = lock_entry(r->job, true), *luns = json_array();
 	const uint64_t serial = json_get_int(entry, "serial");
+	json_t *damage = json_incref(json_object_get(entry, "damage"));
 
 	for (unsigned i = 0; i < r->job->nluns; i++)
 		json_array_append_new(luns, json_string(r->job->luns[i]));
 	json_object_clear(entry);
+	if (damage)
+		json_object_set_new(entry, "damage", damage);
 	if (serial)
 		json_put_int(entry, "serial", serial);
 	json_put_string(entry, "to", r->job->to);
@@ -181,6 +201,40 @@ void backup_history_failed(const struct config_backup *b, const struct snapshot_
 	pthread_mutex_unlock(&lock);
 	log_error("event=backup_failed job=%s msg=%s", b->name,
 		  log_quote(quoted, sizeof(quoted), text));
+}
+
+/* A new reference; NULL: all are good. */
+static json_t *damage_text(const char *lun, const json_t *versions)
+{
+	const json_t *version, *newest = NULL;
+	char text[SNAPSHOT_TEXT_MAX];
+	size_t i, n = 0;
+
+	json_array_foreach(versions, i, version) {
+		if (*json_get_text(version, "damaged")) {
+			newest = version;
+			n++;
+		}
+	}
+	snprintf(text, sizeof(text), "damage in %zu of %zu versions, up to %s@%.32s: %.128s", n, i,
+		 lun, json_get_text(newest, "name"), json_get_text(newest, "damaged"));
+	return n ? json_text(text) : NULL;
+}
+
+bool backup_history_damage(const struct config_backup *b, const char *lun, const json_t *versions)
+{
+	json_t *text = damage_text(lun, versions), *entry = lock_entry(b, false);
+	json_t *all = json_object_get(entry, "damage"), *was = json_object_get(all, lun);
+	const bool changed = (text || was) && !json_equal(text, was);
+
+	json_object_del(all, lun);
+	if (text && !all)
+		json_object_set_new(entry, "damage", json_pack("{s:O}", lun, text));
+	else if (text && json_object_size(all) < DAMAGED_LUNS_MAX)
+		json_object_set(all, lun, text);
+	json_decref(text);
+	pthread_mutex_unlock(&lock);
+	return changed;
 }
 
 /* The time in the serial orders two copies of which one never reached the images. */

@@ -12,6 +12,7 @@
  *	attempts, tried		how many runs have begun since; when the last one began or failed
  *	error, advice		why the last one that ended has failed
  *	cancelled		by the administrator, so it is not retried
+ *	damage			{LUN: a text about its damaged versions}, for at most 16 LUNs
  *	serial			grows with each copy for other gateways (shared_history.h)
  *
  * If the file is lost, each job runs at once. If it cannot be read, each also counts as failed
@@ -35,6 +36,8 @@ void backup_history_succeeded(const struct backup_run *r, int64_t duration);
 /* Also logs it. Follows backup_history_begin(), or reports that the newest version is unusable. */
 void backup_history_failed(const struct config_backup *b, const struct snapshot_error *e,
 			   bool cancelled);
+/* Notes which of a LUN's versions (repository/versions.h) are damaged. Returns whether that is new. */
+bool backup_history_damage(const struct config_backup *b, const char *lun, const json_t *versions);
 /* The entry with a new serial, as a new reference; NULL: the job has none. */
 json_t *backup_history_export(const struct config_backup *b);
 /* Takes a copy of an entry if it is newer. Returns its serial; 0: it has another destination. */

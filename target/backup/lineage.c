@@ -2,6 +2,7 @@
 #include "target/backup/lineage.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -19,6 +20,35 @@ static void lineage_path(const struct snapshot_set *s, char out[PATH_MAX])
 
 	state_name(name, s->uuid, "lineage");
 	snprintf(out, PATH_MAX, "%s/%s", s->state_dir, name);
+}
+
+static uint64_t number_at(const json_t *array, size_t i)
+{
+	return (uint64_t)json_integer_value(json_array_get(array, i));
+}
+
+static void heads_decode(struct lineage *l, const json_t *heads)
+{
+	for (unsigned i = 0; i < LINEAGE_HEADS; i++) {
+		const json_t *h = json_array_get(heads, i);
+
+		l->heads[i] =
+			(struct lineage_head){ (uint32_t)number_at(h, 0), (uint32_t)number_at(h, 1),
+					       (uint32_t)number_at(h, 2), number_at(h, 3),
+					       number_at(h, 4) };
+	}
+}
+
+static json_t *heads_encode(const struct lineage *l)
+{
+	json_t *heads = json_array();
+
+	for (const struct lineage_head *h = l->heads; h < l->heads + LINEAGE_HEADS && h->time; h++)
+		json_array_append_new(heads,
+				      json_pack("[IIIII]", (json_int_t)h->destination,
+						(json_int_t)h->version, (json_int_t)h->previous,
+						(json_int_t)h->sequence, (json_int_t)h->time));
+	return heads;
 }
 
 int lineage_load(struct snapshot_set *s, bool replace_damaged, struct lineage *l,
@@ -44,6 +74,9 @@ int lineage_load(struct snapshot_set *s, bool replace_damaged, struct lineage *l
 	snprintf(l->id, sizeof(l->id), "%s", json_get_text(o, "id"));
 	snprintf(l->cloning, sizeof(l->cloning), "%s", json_get_text(o, "cloning"));
 	l->restored = (int64_t)json_get_int(o, "restored");
+	snprintf(l->writer, sizeof(l->writer), "%s", json_get_text(o, "writer"));
+	l->since = json_get_int(o, "since") ?: (uint64_t)l->restored;
+	heads_decode(l, json_object_get(o, "heads"));
 	json_decref(o);
 	if (!err || err == -ENOENT || (err == -EBADMSG && replace_damaged))
 		return 0;
@@ -69,8 +102,9 @@ static int store_in_image(struct snapshot_set *s, const json_t *o, const char *p
 
 int lineage_store(struct snapshot_set *s, const struct lineage *l, struct snapshot_error *e)
 {
-	json_t *o = json_pack("{s:i, s:s, s:I, s:s}", KEY, FORMAT, "id", l->id, "restored",
-			      (json_int_t)l->restored, "cloning", l->cloning);
+	json_t *o = json_pack("{s:i, s:s, s:I, s:s, s:s, s:I, s:o}", KEY, FORMAT, "id", l->id,
+			      "restored", (json_int_t)l->restored, "cloning", l->cloning, "writer",
+			      l->writer, "since", (json_int_t)l->since, "heads", heads_encode(l));
 	char path[PATH_MAX];
 	int err;
 
@@ -90,4 +124,101 @@ int lineage_migrate(struct snapshot_set *s, struct snapshot_error *e)
 
 	lineage_path(s, path);
 	return access(path, F_OK) ? 0 : lineage_load(s, false, &l, e) ?: lineage_store(s, &l, e);
+}
+
+/* ---- heads ----------------------------------------------------------------------------------- */
+
+static uint32_t hash_of(const char *text)
+{
+	size_t len = strlen(text);
+
+	while (len && text[len - 1] == '/')
+		len--;
+	return state_crc(text, len);
+}
+
+static uint32_t version_hash(const json_t *manifest)
+{
+	char text[128];
+
+	snprintf(text, sizeof(text), "%s %s %s", json_get_text(manifest, "name"),
+		 json_get_text(manifest, "id"), json_get_text(manifest, "writer"));
+	return hash_of(text);
+}
+
+static void set_head(struct lineage *l, struct lineage_head head)
+{
+	unsigned at = 0;
+
+	while (at < LINEAGE_HEADS - 1 && l->heads[at].destination != head.destination)
+		at++;
+	memmove(l->heads + 1, l->heads, at * sizeof(head));
+	l->heads[0] = head;
+}
+
+bool lineage_continues(const struct lineage *l, const char *to, const json_t *newest)
+{
+	const char *writer = json_get_text(newest, "writer");
+	const uint64_t time = json_get_int(newest, "time");
+	const uint32_t version = version_hash(newest);
+	const struct lineage_head *head = NULL;
+
+	for (const struct lineage_head *h = l->heads; h < l->heads + LINEAGE_HEADS; h++) {
+		if (h->version == version || h->previous == version)
+			return true; /* a destination can have several addresses */
+		if (h->destination == hash_of(to))
+			head = h;
+	}
+	/* The newest versions were deleted, or the destination was rolled back. */
+	if (head && json_get_int(newest, "sequence") < head->sequence && time <= head->time)
+		return true;
+	/* It was restored from another destination. */
+	if (time <= l->since && (!head || head->time < l->since))
+		return true;
+	/* Version 0.4.0 has recorded no head, or it was dropped for newer ones. */
+	return !head && (!*writer || !strcmp(writer, l->writer));
+}
+
+bool lineage_replaces_writer(const struct lineage *l, const char *to, const json_t *newest)
+{
+	struct snapshot_set **sets = NULL;
+	const int n = l->restored ? snapshot_sets(&sets) : 0;
+	json_t *identity = json_object();
+	bool replaces = false;
+
+	for (int i = 0; i < n; i++) {
+		struct snapshot_error e;
+		struct lineage other;
+
+		json_put_uuid(identity, "uuid", sets[i]->uuid);
+		if (!strcmp(json_get_text(identity, "uuid"), json_get_text(newest, "uuid")) &&
+		    !lineage_load(sets[i], false, &other, &e))
+			replaces =
+				!strcmp(other.id, l->id) && lineage_continues(&other, to, newest);
+		snapshot_set_put(sets[i]);
+	}
+	free((void *)sets);
+	json_decref(identity);
+	return replaces;
+}
+
+void lineage_will_write(struct lineage *l, const char *to, const json_t *newest, json_t *manifest)
+{
+	if (!*l->writer)
+		snprintf(l->writer, sizeof(l->writer), "%016" PRIx64, snapshot_random());
+	json_put_string(manifest, "writer", l->writer);
+	set_head(l, (struct lineage_head){ hash_of(to), version_hash(manifest),
+					   version_hash(newest), json_get_int(manifest, "sequence"),
+					   json_get_int(manifest, "time") });
+}
+
+void lineage_restored(struct lineage *l, const char *to, const json_t *newest, const char *id)
+{
+	if (strcmp(l->id, id))
+		*l = (struct lineage){ 0 };
+	snprintf(l->id, sizeof(l->id), "%s", id);
+	l->restored = snapshot_now();
+	l->since = (uint64_t)l->restored;
+	set_head(l, (struct lineage_head){ hash_of(to), version_hash(newest), version_hash(newest),
+					   json_get_int(newest, "sequence"), l->since });
 }

@@ -2,6 +2,7 @@
 #include "target/backup/policy.h"
 
 #include <stdlib.h>
+#include <string.h>
 #include <time.h>
 
 #include "target/base/interval.h"
@@ -58,9 +59,16 @@ static uint64_t period_of(enum backup_keep rule, const json_t *version)
 	return periods[rule];
 }
 
+bool policy_holds(const json_t *versions, const json_t *version)
+{
+	const json_t *newest = json_last(versions);
+
+	return json_get_int(version, "series") != json_get_int(newest, "series") ||
+	       !strcmp(json_get_text(version, "name"), json_get_text(newest, "taken_over"));
+}
+
 json_t *policy_expired(const struct config_backup *b, const json_t *versions)
 {
-	const uint64_t series = json_get_int(json_last(versions), "series");
 	uint64_t last[KEEP_RULES] = { 0 };
 	unsigned kept[KEEP_RULES] = { 0 };
 	json_t *names = json_array();
@@ -69,7 +77,7 @@ json_t *policy_expired(const struct config_backup *b, const json_t *versions)
 		const json_t *v = json_array_get(versions, i);
 		bool keep = false;
 
-		if (json_get_int(v, "series") != series)
+		if (policy_holds(versions, v))
 			continue;
 		for (unsigned rule = 0; rule < KEEP_RULES; rule++) {
 			if (kept[rule] == b->keep[rule] || period_of(rule, v) == last[rule])

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "target/backup/history.h"
+#include "target/backup/policy.h"
 #include "target/backup/shared_history.h"
 #include "target/base/json.h"
 #include "target/config/config_read.h"
@@ -61,6 +62,8 @@ int request_start(const char *kind, int (*run)(struct request_task *t, struct sn
 	snprintf(t->to, sizeof(t->to), "%s", b ? b->to : rq->source);
 	snprintf(t->lun, sizeof(t->lun), "%s", rq->lun ?: "");
 	snprintf(t->version, sizeof(t->version), "%s", rq->version ?: "");
+	t->salvage = rq->salvage;
+	t->rehearsal = rq->rehearsal;
 	job->task = &t->task;
 	return snapshot_job_start(job, id, e);
 }
@@ -126,6 +129,8 @@ static int ask_and_judge(struct request_task *t, const char *op, json_t *argumen
 
 	if (!success || success != last_success(b))
 		return err;
+	if (!err && backup_history_damage(b, t->lun, versions_of(t)))
+		shared_history_save(t->cfg, b);
 	if (err == -EREMOTEIO && !strcmp(op, "verify") && strcmp(e->code, "not_found"))
 		why = *e;
 	else if (!err && (*json_get_text(newest, "damaged") ||
@@ -163,15 +168,14 @@ static int report_lun(struct request_task *t, const char *op, json_t *list,
 {
 	json_t *chosen, *v;
 	const int err = request_version(t, op, &chosen, e);
-	const uint64_t series = json_get_int(json_last(versions_of(t)), "series");
 
 	for (size_t i = 0; !err && i < json_array_size(versions_of(t)); i++) {
 		v = json_array_get(versions_of(t), i);
 		json_put_string(v, "lun", t->lun);
 		json_put_string(v, "state",
-				*json_get_text(v, "damaged")	      ? "damaged"
-				: json_get_int(v, "series") == series ? "ok"
-								      : "held");
+				*json_get_text(v, "damaged")	  ? "damaged"
+				: policy_holds(versions_of(t), v) ? "held"
+								  : "ok");
 		if (json_get_int(v, "time"))
 			json_put_time(v, "time", json_get_int(v, "time") * 1000000000);
 		if (!*t->version || v == chosen)

@@ -14,8 +14,9 @@ struct request_task {
 	const struct config_backup *job; /* NULL: the source is a destination */
 	char to[DESTINATION_MAX + 1];
 	char lun[LU_NAME_MAX + 1], version[VERSION_NAME_MAX]; /* "": all */
-	struct destination destination;			      /* closed after run() */
-	json_t *answer;					      /* the last one */
+	bool salvage, rehearsal;
+	struct destination destination; /* closed after run() */
+	json_t *answer;			/* the last one */
 };
 
 /* kind is static. Does not block. */

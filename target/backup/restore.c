@@ -12,6 +12,8 @@
 #include "target/base/min.h"
 #include "target/log/log.h"
 
+enum { LOST_RANGES_MAX = 1000 }; /* the last one covers all further damage */
+
 /* It can only be read once, in order. */
 struct version_reader {
 	struct snapshot_reader reader; /* first */
@@ -21,14 +23,46 @@ struct version_reader {
 	struct snapshot_error error;
 };
 
+static void note_loss(const struct version_reader *v)
+{
+	json_t *output = v->task->destination.job->output;
+	json_t *lost = json_object_get(output, "lost"), *last = json_last(lost);
+	const uint64_t offset = v->frame.offset * BLOCK_BYTES, begun = json_get_int(last, "offset");
+	const uint64_t len = min_u64(v->frame.count * BLOCK_BYTES, v->reader.info.size - offset);
+
+	json_put_int(output, "lost_bytes", json_get_int(output, "lost_bytes") + len);
+	if (last && (begun + json_get_int(last, "length") == offset ||
+		     json_array_size(lost) == LOST_RANGES_MAX))
+		json_put_int(last, "length", offset + len - begun);
+	else
+		json_array_append_new(lost, json_pack("{s:I, s:I}", "offset", (json_int_t)offset,
+						      "length", (json_int_t)len));
+}
+
+static int begin_reading(struct request_task *t, struct snapshot_error *e)
+{
+	const int err = request_ask(t, "read", json_pack("{s:b}", "salvage", t->salvage), e);
+
+	if (!err && t->salvage)
+		json_object_update_new(
+			t->destination.job->output,
+			json_pack("{s:[], s:i, s:b}", "lost", "lost_bytes", 0, "uncertain",
+				  json_is_true(json_object_get(t->answer, "uncertain"))));
+	return err;
+}
+
 static int next_frame(struct version_reader *v)
 {
 	const uint64_t next = v->frame.offset + v->frame.count;
 	struct destination *d = &v->task->destination;
 	struct frame *f = &v->frame;
-	int err = next ? 0 : request_ask(v->task, "read", json_object(), &v->error);
+	int err = next ? 0 : begin_reading(v->task, &v->error);
 
 	err = err ?: destination_receive(d, f, &v->error);
+	if (!err && f->type == FRAME_LOST && v->task->salvage) {
+		note_loss(v);
+		f->type = FRAME_ZERO;
+	}
 	if (!err && ((f->type != FRAME_DATA && f->type != FRAME_ZERO) || f->offset != next ||
 		     !f->count || f->count > TABLE_BLOCKS))
 		return destination_failed(d, -EPROTO, &v->error);
@@ -60,19 +94,32 @@ static int version_read(struct snapshot_reader *r, uint64_t off, void *buf, size
 static int refuse_damaged(const struct request_task *t, const json_t *version,
 			  struct snapshot_error *e)
 {
-	return snapshot_fail(
-		e, -EBADMSG, "refused",
-		"restore another version; docs/backups.md says how to recover the rest of this one",
-		"version %s@%s is damaged: %s", t->lun, t->version,
-		json_get_text(version, "damaged"));
+	return snapshot_fail(e, -EBADMSG, "refused",
+			     "restore another version, or the rest of this one with --salvage",
+			     "version %s@%s is damaged: %s", t->lun, t->version,
+			     json_get_text(version, "damaged"));
+}
+
+/* Shows that it can be read to its end before the LUN is changed, and finds the lost ranges. */
+static int try_salvage(struct version_reader *v, struct snapshot_error *e)
+{
+	while (!v->err && (v->frame.offset + v->frame.count) * BLOCK_BYTES < v->reader.info.size)
+		v->err = next_frame(v);
+	v->frame = (struct frame){ .type = FRAME_ZERO };
+	if (v->err)
+		*e = v->error;
+	return v->err;
 }
 
 static int version_verify(struct snapshot_reader *r, struct snapshot_error *e)
 {
 	struct request_task *t = ((struct version_reader *)r)->task;
 	json_t *version;
-	const int err = request_version(t, "verify", &version, e);
+	int err;
 
+	if (t->salvage)
+		return try_salvage((struct version_reader *)r, e);
+	err = request_version(t, "verify", &version, e);
 	return err || !*json_get_text(version, "damaged") ? err : refuse_damaged(t, version, e);
 }
 
@@ -89,7 +136,8 @@ static int describe_version(struct version_reader *v, const struct config_lun *l
 	if (err)
 		return err;
 	snprintf(t->version, sizeof(t->version), "%s", json_get_text(version, "name"));
-	snprintf(lineage->id, sizeof(lineage->id), "%s", json_get_text(version, "lineage"));
+	lineage_restored(lineage, t->to, json_last(json_object_get(t->answer, "versions")),
+			 t->rehearsal ? "" : json_get_text(version, "lineage"));
 	v->reader.info.size = size;
 	v->reader.info.used = json_get_int(version, "data");
 	if (!size || size > BACKUP_SIZE_MAX)

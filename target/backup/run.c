@@ -6,7 +6,8 @@
  *	job		its name at that time
  *	block_size	of the LUN
  *	snapshot, id	the name of the snapshot, and its id in hexadecimal
- *	lineage		lineage.h
+ *	lineage, writer	lineage.h
+ *	taken_over	the last version of the previous writer in its series; or ""
  *	series		the sequence of the oldest version from which it descends
  */
 #include "target/backup/run.h"
@@ -17,6 +18,7 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "target/backup/history.h"
 #include "target/backup/lineage.h"
 #include "target/backup/manifest.h"
 #include "target/backup/policy.h"
@@ -194,6 +196,22 @@ static const char other_disk_hint[] =
 	"restore it with 'holdfast backup restore'. If the disk is right, 'holdfast backup run "
 	"--force' backs it up, and keeps the old versions until you delete them";
 
+static int check_head(struct run *r, struct member *m, struct snapshot_error *e)
+{
+	const char *to = r->destination.to;
+
+	m->descends = lineage_continues(&m->lineage, to, m->previous) ||
+		      lineage_replaces_writer(&m->lineage, to, m->previous);
+	if (m->descends || r->pub->force)
+		return 0;
+	return snapshot_fail(e, -ESTALE, "needs_force",
+			     "remove the job from the server that hosts do not use. If they use "
+			     "this one, 'holdfast backup run --force' takes the backups over",
+			     "another server or disk has added %s@%s to %s since this one last "
+			     "wrote or restored a version",
+			     m->set->l->name, json_get_text(m->previous, "name"), to);
+}
+
 /* The base also counts, because another gateway may have made that version. */
 static int check_descent(struct run *r, struct member *m, struct snapshot_error *e)
 {
@@ -204,6 +222,8 @@ static int check_descent(struct run *r, struct member *m, struct snapshot_error 
 		return found;
 	m->has_base = found && base.id == strtoull(json_get_text(m->previous, "id"), NULL, 16);
 	m->descends = m->has_base || !strcmp(m->lineage.id, json_get_text(m->previous, "lineage"));
+	if (m->descends && !m->has_base)
+		return check_head(r, m, e);
 	if (m->descends || r->pub->force)
 		return 0;
 	if (m->previous)
@@ -313,6 +333,15 @@ static int send_member(struct run *r, struct member *m, struct snapshot_error *e
 	return err || tracked ? err : check_contents(r, m, e);
 }
 
+/* The former writer may be the disk that hosts use, so its last version is held. */
+static const char *taken_over(const struct member *m)
+{
+	const bool now = m->lineage.since && !m->has_base &&
+			 strcmp(json_get_text(m->previous, "writer"), m->lineage.writer);
+
+	return m->descends ? json_get_text(m->previous, now ? "name" : "taken_over") : "";
+}
+
 static int commit_member(struct run *r, struct member *m, struct snapshot_error *e)
 {
 	int err;
@@ -320,7 +349,10 @@ static int commit_member(struct run *r, struct member *m, struct snapshot_error 
 	json_put_int(m->manifest, "series",
 		     m->descends ? json_get_int(m->previous, "series")
 				 : json_get_int(m->manifest, "sequence"));
-	err = ask(r, m, "commit", json_pack("{s:O}", "manifest", m->manifest), e);
+	lineage_will_write(&m->lineage, r->destination.to, m->previous, m->manifest);
+	json_put_string(m->manifest, "taken_over", taken_over(m));
+	err = lineage_store(m->set, &m->lineage, e);
+	err = err ?: ask(r, m, "commit", json_pack("{s:O}", "manifest", m->manifest), e);
 	m->committed = !err;
 	if (err || !m->lineage.restored)
 		return err;
@@ -328,33 +360,87 @@ static int commit_member(struct run *r, struct member *m, struct snapshot_error 
 	return lineage_store(m->set, &m->lineage, e);
 }
 
-static int expire_member(struct run *r, struct member *m, struct snapshot_error *e)
-{
-	json_t *names = policy_expired(r->pub->job, json_object_get(m->answer, "versions"));
-	const int err = ask(r, m, "expire", json_pack("{s:o}", "names", names), e);
-	const char *damage =
-		json_get_text(json_last(json_object_get(m->answer, "versions")), "damaged");
+/* ---- verification and retention -------------------------------------------------------------- */
 
-	if (!err && *damage)
-		return snapshot_fail(
-			e, -EBADMSG, "failed",
-			"check the destination's disk; the next run repairs the backup",
-			"version %s@%s is damaged: %s", m->set->l->name, r->version, damage);
+static void add_to_output(struct run *r, const struct member *m, const char *name)
+{
+	json_put_int(r->job->output, name,
+		     json_get_int(r->job->output, name) + json_get_int(m->answer, name));
+}
+
+static int scrub_member(struct run *r, struct member *m, struct snapshot_error *e)
+{
+	/* A destination with version 0.4.0 cannot. */
+	const int err =
+		json_object_get(m->listed, "scrubs") ? ask(r, m, "scrub", json_object(), e) : 0;
+
+	add_to_output(r, m, "verified");
+	add_to_output(r, m, "healed");
+	if (json_get_int(m->answer, "healed"))
+		log_warn("event=backup_healed job=%s lun=%s bytes=%" PRIu64, r->pub->job->name,
+			 m->set->l->name, json_get_int(m->answer, "healed"));
 	return err;
 }
 
-/* ---- the run --------------------------------------------------------------------------------- */
+static int expire_member(struct run *r, struct member *m, struct snapshot_error *e)
+{
+	json_t *names = policy_expired(r->pub->job, json_object_get(m->answer, "versions"));
+
+	return ask(r, m, "expire", json_pack("{s:o}", "names", names), e);
+}
+
+/* An error of the step is a warning. If the destination has reported it, the others go on. */
+static int try_step(struct run *r, struct member *m, step_fn *step, const char *undone,
+		    struct snapshot_error *e)
+{
+	int err = r->destination.pid ? 0 : destination_open(&r->destination, true, e);
+
+	err = err ?: step(r, m, e);
+	if (err)
+		destination_close(&r->destination);
+	if (err && err != -ECANCELED && undone)
+		snprintf(r->pub->warning, sizeof(r->pub->warning),
+			 "old versions were not %s: %.400s", undone, e->text);
+	return err == -EREMOTEIO ? 0 : err;
+}
+
+static int maintain_member(struct run *r, struct member *m, struct snapshot_error *e)
+{
+	const int err = try_step(r, m, scrub_member, "verified", e)
+				?: try_step(r, m, expire_member, "deleted", e);
+
+	backup_history_damage(r->pub->job, m->set->l->name, json_object_get(m->answer, "versions"));
+	return err;
+}
+
+static int check_newest(struct run *r, struct member *m, struct snapshot_error *e)
+{
+	const char *damage =
+		json_get_text(json_last(json_object_get(m->answer, "versions")), "damaged");
+
+	if (!*damage)
+		return 0;
+	return snapshot_fail(e, -EBADMSG, "failed",
+			     "check the destination's disk; the next run repairs the backup",
+			     "version %s@%s is damaged: %s", m->set->l->name, r->version, damage);
+}
 
 /* The new version exists, even if this fails. */
 static int apply_retention(struct run *r, struct snapshot_error *e)
 {
-	const int err = each_member(r, expire_member, e);
-
-	if (err && err != -ECANCELED)
-		snprintf(r->pub->warning, sizeof(r->pub->warning),
-			 "old versions were not deleted: %.400s", e->text);
-	return err == -EBADMSG ? err : 0;
+	each_member(r, maintain_member, e);
+	return each_member(r, check_newest, e);
 }
+
+/* The last run may have lacked the space of versions that no rule keeps any more. */
+static int make_room(struct run *r, struct member *m, struct snapshot_error *e)
+{
+	if (!r->pub->retry || !m->descends || *json_get_text(m->previous, "damaged"))
+		return 0;
+	return try_step(r, m, expire_member, NULL, e);
+}
+
+/* ---- the run --------------------------------------------------------------------------------- */
 
 /* No LUN is committed before all are transferred, so that they have the same versions. */
 static int make_version(struct run *r, struct snapshot_error *e)
@@ -383,6 +469,7 @@ int backup_run(struct backup_run *pub, struct snapshot_job *j, struct snapshot_e
 	r.manifests = manifest_settings(pub->cfg, pub->job);
 	/* Before guests are frozen. The snapshot may take longer than a connection may be idle. */
 	err = destination_open(&r.destination, true, e) ?: each_member(&r, check_member, e);
+	err = err ?: each_member(&r, make_room, e);
 	destination_close(&r.destination);
 	err = err ?: make_version(&r, e);
 	destination_close(&r.destination);

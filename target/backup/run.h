@@ -14,6 +14,7 @@ struct backup_run {
 	const struct config *cfg;
 	const struct config_backup *job;
 	bool force;
+	bool retry;			    /* the run before it has not succeeded */
 	bool known[CONFIG_BACKUP_LUNS_MAX]; /* the LUN has had a version at this destination */
 	/* Results. */
 	int64_t instant;

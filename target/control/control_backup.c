@@ -45,7 +45,9 @@ json_t *control_backup_restore(struct control_request *rq)
 {
 	const struct backup_request what = { control_text(rq, "source") ?: "",
 					     control_text(rq, "name") ?: rq->lu->id.name,
-					     control_text(rq, "version") };
+					     control_text(rq, "version"),
+					     .salvage = control_flag(rq, "salvage"),
+					     .rehearsal = control_flag(rq, "rehearsal") };
 	struct snapshot_request into = { .sets = { rq->lu->snapshots },
 					 .nsets = 1,
 					 .dry_run = rq->dry_run,

@@ -64,6 +64,14 @@ static json_t *warning_json(const struct config_backup *b, const struct backup_s
 			 json_text(text), "advice", json_text(advice));
 }
 
+static json_t *damage_json(const struct config_backup *b, const struct backup_status *s)
+{
+	return json_pack("{s:s, s:s, s:o, s:s}", "name", b->name, "kind", "damaged", "text",
+			 json_text(s->damage), "advice",
+			 "check the destination's disk. A run heals the blocks that the LUN still "
+			 "has; 'holdfast backup delete' removes a version that stays damaged");
+}
+
 json_t *query_backups_json(void)
 {
 	const struct config *cfg = daemon_cfg();
@@ -76,6 +84,8 @@ json_t *query_backups_json(void)
 		json_array_append_new(jobs, job_json(&cfg->backups[i], &s));
 		if (*s.warning || (s.state != BACKUP_OK && s.state != BACKUP_ELSEWHERE))
 			json_array_append_new(warnings, warning_json(&cfg->backups[i], &s));
+		if (*s.damage && s.state != BACKUP_FAILED)
+			json_array_append_new(warnings, damage_json(&cfg->backups[i], &s));
 	}
 	return json_pack("{s:o, s:o}", "jobs", jobs, "warnings", warnings);
 }

@@ -5,7 +5,9 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/statvfs.h>
+#include <unistd.h>
 
+#include "target/base/hex.h"
 #include "target/base/json.h"
 #include "target/base/min.h"
 #include "target/config/config_read.h"
@@ -30,7 +32,7 @@ struct incoming {
 	bool loaded, dirty;	  /* these are about `table` */
 	struct qcow2_table table; /* of `file` */
 	struct link_hashes view;  /* of `file` on top of `below` */
-	block_hash digest;	  /* this and the next two: of the tables before the current one */
+	block_hash digest;	  /* this and the next two: of `below` and the completed tables */
 	uint64_t data, common, written; /* blocks */
 };
 
@@ -80,15 +82,17 @@ static int complete_table(struct incoming *in)
 	const int err = load_table(in) ?: store_table(in);
 
 	for (unsigned i = 0; !err && i < TABLE_BLOCKS; i++) {
-		const block_hash h = in->view.hashes[i];
+		const block_hash h = in->view.hashes[i], was = in->below.blocks[i].hash;
 
 		if (block_hash_equal(h, unknown))
 			return -EPROTO;
-		if (block_hash_is_zero(h))
+		if (block_hash_equal(h, was))
 			continue;
+		block_hash_add(&in->digest, was); /* which removes it */
 		block_hash_add(&in->digest, h);
-		in->data++;
-		in->common += block_hash_equal(h, in->below.blocks[i].hash);
+		in->data += !block_hash_is_zero(h);
+		in->data -= !block_hash_is_zero(was);
+		in->common -= !block_hash_is_zero(was);
 	}
 	in->loaded = false;
 	return err ?: link_progress(in->versions->link, in->index * TABLE_BYTES, in->file.size);
@@ -99,7 +103,9 @@ static int advance_to(struct incoming *in, uint64_t index)
 	int err = index < in->index ? -EPROTO : 0;
 
 	for (; !err && in->index < index; in->index++)
-		err = has_table(in) ? complete_table(in) : 0;
+		if (in->loaded || qcow2_has_table(&in->file, in->index) ||
+		    (in->repair && has_table(in)))
+			err = complete_table(in);
 	return err;
 }
 
@@ -169,22 +175,37 @@ int incoming_take(struct incoming *in, const struct frame *f)
 
 /* ---- begin and end --------------------------------------------------------------------------- */
 
+static uint64_t last_damaged(const struct versions *v)
+{
+	for (size_t i = json_array_size(v->list); i--;)
+		if (version_is_damaged(json_array_get(v->list, i)))
+			return json_get_int(json_array_get(v->list, i), "sequence");
+	return 0;
+}
+
+bool incoming_needs_only_changes(const struct versions *v)
+{
+	const json_t *previous = versions_find(v, "");
+
+	return previous && last_damaged(v) <= json_get_int(previous, "repaired") &&
+	       faccessat(v->dir, VERSION_INCOMING ".qcow2", F_OK, 0);
+}
+
 /* A version that is larger, or whose tables are damaged, cannot be a backing file. */
 static int open_previous(struct incoming *in, uint64_t size)
 {
 	struct versions *v = in->versions;
-	json_t *previous = versions_find(v, ""), *version;
-	size_t i;
+	json_t *previous = versions_find(v, "");
 	int err;
 
-	json_array_foreach(v->list, i, version)
-		if (*json_get_text(version, "damaged"))
-			in->last_damaged = json_get_int(version, "sequence");
+	in->last_damaged = last_damaged(v);
 	if (!previous || json_get_int(previous, "size") > size)
 		return 0;
 	err = versions_check(v, previous, false);
 	if (err)
 		return err == -EBADMSG ? 0 : err;
+	hex_get(json_get_text(previous, "digest"), in->digest.digest, sizeof(in->digest));
+	in->data = in->common = json_get_int(previous, "data") / BLOCK_BYTES;
 	/* A version that was added during a check has inherited the damage, but has no record. */
 	in->repair = in->last_damaged > json_get_int(previous, "repaired");
 	return layers_open(&in->below, v->dir, json_get_text(previous, "name"));

@@ -18,6 +18,8 @@ struct incoming;
  *	compare		struct link_hashes names blocks that the sender must compare
  */
 int incoming_begin(struct incoming **out, struct versions *v, uint64_t size, json_t *answer);
+/* Whether the next transfer is expected to be incremental, with nothing to compare. */
+bool incoming_needs_only_changes(const struct versions *v);
 /* Stores FRAME_DATA and FRAME_ZERO, and answers FRAME_HASHES. */
 int incoming_take(struct incoming *in, const struct frame *f);
 /*

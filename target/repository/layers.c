@@ -8,18 +8,19 @@
 #include "target/base/min.h"
 #include "target/config/config_read.h"
 
-enum { MERGE_SYNC_BLOCKS = 4096 };
-
 int layers_open(struct layers *l, int dir, const char *name)
 {
 	for (l->n = 0; *name && l->n < VERSIONS_MAX; name = l->files[l->n - 1].backing) {
 		struct qcow2 *q = &l->files[l->n++];
-		const int err = qcow2_open(q, dir, name, O_RDONLY);
+		int err = qcow2_open(q, dir, name, O_RDONLY);
 
+		if (err == -ENOENT || (!err && l->n > 1 && q->size > q[-1].size))
+			err = -EBADMSG;
+		l->broken = (err == -EBADMSG || err == -EIO) && l->salvage && l->n > 1;
+		if (l->broken)
+			qcow2_close(&l->files[--l->n]);
 		if (err)
-			return err == -ENOENT ? -EBADMSG : err;
-		if (l->n > 1 && q->size > q[-1].size)
-			return -EBADMSG;
+			return l->broken ? 0 : err;
 	}
 	return *name ? -EBADMSG : 0;
 }
@@ -46,6 +47,8 @@ static int apply_table(struct layers *l, const struct qcow2 *q, uint64_t index)
 	if (!qcow2_has_table(q, index))
 		return 0;
 	err = qcow2_read_table(q, index, &l->table);
+	if (l->salvage)
+		err = 0;
 	for (unsigned i = 0; !err && i < TABLE_BLOCKS; i++)
 		if (t->entries[i] != QCOW2_BACKING)
 			l->blocks[i] = (struct layer_block){ t->entries[i] == QCOW2_ZERO ? NULL : q,
@@ -58,6 +61,8 @@ int layers_load(struct layers *l, uint64_t index)
 	int err = 0;
 
 	memset(l->blocks, 0, sizeof(l->blocks));
+	for (unsigned i = 0; l->broken && i < TABLE_BLOCKS; i++)
+		l->blocks[i] = (struct layer_block){ l->files, QCOW2_DAMAGED };
 	for (unsigned i = l->n; !err && i--;)
 		err = apply_table(l, &l->files[i], index);
 	return err;
@@ -87,7 +92,9 @@ static int check_blocks(struct layers *l, uint64_t index, struct layer_check *c,
 			continue;
 		block_hash_add(&c->digest, b->hash);
 		if (data && b->state == BLOCK_UNCHECKED) {
-			layer_block_read(b, number, l->buf);
+			if (!layer_block_read(b, number, l->buf) && l->healer)
+				l->healer->heal(l->healer, b, number);
+			l->verified++;
 			err = link_progress(link, index * TABLE_BYTES, l->files->size);
 		}
 		if (b->state == BLOCK_DAMAGED && !c->damaged++)
@@ -96,26 +103,61 @@ static int check_blocks(struct layers *l, uint64_t index, struct layer_check *c,
 	return err;
 }
 
-int layers_check(struct layers *l, struct layer_check *checks, bool data, struct link *link)
+void layers_drop_cache(const struct layers *l)
+{
+	for (unsigned i = 0; i < l->n; i++)
+		posix_fadvise(l->files[i].fd, 0, 0, POSIX_FADV_DONTNEED);
+}
+
+int layers_check_table(struct layers *l, uint64_t index, struct layer_check *checks, bool data,
+		       struct link *link)
 {
 	int err = 0;
 
-	for (unsigned i = 0; data && i < l->n; i++) /* the disk is to be checked, not the cache */
-		posix_fadvise(l->files[i].fd, 0, 0, POSIX_FADV_DONTNEED);
-	for (uint64_t index = 0; !err && index * TABLE_BYTES < l->files->size; index++) {
-		if (!layers_have_table(l, index))
-			continue;
-		memset(l->blocks, 0, sizeof(l->blocks));
-		for (unsigned i = l->n; !err && i--;) {
-			err = apply_table(l, &l->files[i], index);
-			if (!err && checks[i].wanted)
-				err = check_blocks(l, index, &checks[i], data, link);
-		}
+	if (!layers_have_table(l, index))
+		return 0;
+	memset(l->blocks, 0, sizeof(l->blocks));
+	for (unsigned i = l->n; !err && i--;) {
+		err = apply_table(l, &l->files[i], index);
+		if (!err && checks[i].wanted)
+			err = check_blocks(l, index, &checks[i], data, link);
 	}
 	return err;
 }
 
+int layers_check(struct layers *l, struct layer_check *checks, bool data, struct link *link)
+{
+	int err = 0;
+
+	if (data)
+		layers_drop_cache(l);
+	for (uint64_t index = 0; !err && index * TABLE_BYTES < l->files->size; index++)
+		err = layers_check_table(l, index, checks, data, link);
+	return err;
+}
+
+int layer_check_file(int dir, const char *name, struct link *link)
+{
+	struct layers *l = must_alloc(1, sizeof(*l));
+	struct layer_check check = { .wanted = true };
+	int err = qcow2_open(l->files, dir, name, O_RDONLY);
+
+	l->n = 1;
+	err = err ?: layers_check(l, &check, true, link);
+	layers_close(l);
+	free(l);
+	return err ?: check.damaged ? -EBADMSG : 0;
+}
+
 /* ---- send ------------------------------------------------------------------------------------ */
+
+static enum frame_type read_for_frame(struct layer_block *b, uint64_t number, void *buf)
+{
+	if (!b->file)
+		return FRAME_ZERO;
+	return b->state != BLOCK_DAMAGED && layer_block_read(b, number, buf) ? FRAME_DATA
+									     : FRAME_LOST;
+}
 
 static int send_table(struct layers *l, uint64_t first, uint64_t count, struct link *link)
 {
@@ -123,12 +165,18 @@ static int send_table(struct layers *l, uint64_t first, uint64_t count, struct l
 
 	for (unsigned i = 0; !err && i < count;) {
 		const bool zero = !l->blocks[i].file;
-		struct frame f = { zero ? FRAME_ZERO : FRAME_DATA, first + i, .payload = l->buf };
+		struct frame f = { .offset = first + i, .payload = l->buf };
 
 		for (; i < count && zero == !l->blocks[i].file && f.len < sizeof(l->buf); i++) {
-			if (!zero && !layer_block_read(&l->blocks[i], first + i, l->buf + f.len))
+			const enum frame_type type =
+				read_for_frame(&l->blocks[i], first + i, l->buf + f.len);
+
+			if (type == FRAME_LOST && !l->salvage)
 				return -EBADMSG;
-			f.len += zero ? 0 : BLOCK_BYTES;
+			if (f.count && type != f.type)
+				break;
+			f.type = type;
+			f.len += type == FRAME_DATA ? BLOCK_BYTES : 0;
 			f.count++;
 		}
 		err = link_send(link, &f);
@@ -146,56 +194,4 @@ int layers_send(struct layers *l, struct link *link)
 	for (uint64_t first = 0; !err && first < blocks; first += TABLE_BLOCKS)
 		err = send_table(l, first, min_u64(TABLE_BLOCKS, blocks - first), link);
 	return err;
-}
-
-/* ---- merge ----------------------------------------------------------------------------------- */
-
-struct merge {
-	const struct qcow2 *from;
-	struct qcow2 *into;
-	struct qcow2_table source, target;
-	uint64_t copied; /* blocks */
-	uint8_t buf[BLOCK_BYTES];
-};
-
-/* A damaged block keeps its hash, and so remains known as damaged. */
-static int merge_block(struct merge *m, uint64_t number)
-{
-	const unsigned at = number % TABLE_BLOCKS;
-	struct layer_block b = { m->from, m->source.entries[at], m->source.hashes[at] };
-	const bool zero = b.offset == QCOW2_ZERO;
-	int err;
-
-	if (!m->into)
-		return zero || layer_block_read(&b, number, m->buf) ? 0 : -EBADMSG;
-	err = zero ? 0 : qcow2_read_block(m->from, b.offset, m->buf);
-	err = err ?: qcow2_put_block(m->into, &m->target, at, zero ? NULL : m->buf, b.hash);
-	return err || zero || ++m->copied % MERGE_SYNC_BLOCKS ? err : qcow2_sync(m->into);
-}
-
-static int merge_table(struct merge *m, uint64_t index, struct link *link)
-{
-	int err = qcow2_read_table(m->from, index, &m->source);
-
-	if (!err && m->into)
-		err = qcow2_read_table(m->into, index, &m->target);
-	for (unsigned i = 0; !err && i < TABLE_BLOCKS; i++)
-		if (m->source.entries[i] != QCOW2_BACKING)
-			err = merge_block(m, index * TABLE_BLOCKS + i)
-				      ?: link_progress(link, index * TABLE_BYTES, m->from->size);
-	return err || !m->into ? err : qcow2_write_table(m->into, index, &m->target);
-}
-
-int layer_merge(const struct qcow2 *from, struct qcow2 *into, struct link *link)
-{
-	struct merge *m = must_alloc(1, sizeof(*m));
-	int err = !into ? 0 : into->size > from->size ? -EBADMSG : qcow2_begin(into, from->size);
-
-	m->from = from;
-	m->into = into;
-	for (uint64_t index = 0; !err && index * TABLE_BYTES < from->size; index++)
-		if (qcow2_has_table(from, index))
-			err = merge_table(m, index, link);
-	free(m);
-	return err || !into ? err : qcow2_finish(into);
 }

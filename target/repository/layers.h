@@ -18,8 +18,17 @@ struct layer_block {
 	enum { BLOCK_UNCHECKED, BLOCK_GOOD, BLOCK_DAMAGED } state;
 };
 
+/* Gets each damaged block that a check finds, and may make it good. */
+struct layer_healer {
+	void (*heal)(struct layer_healer *h, struct layer_block *b, uint64_t number);
+};
+
 /* All zeroes is a chain without files. Too large for the stack. */
 struct layers {
+	struct layer_healer *healer; /* the caller's; or NULL */
+	bool salvage; /* the caller's: a damaged file or table is no error, but has damaged blocks */
+	bool broken;  /* with that: the last file's backing file is unusable */
+	uint64_t verified; /* blocks that checks have read */
 	unsigned n;
 	struct qcow2 files[VERSIONS_MAX]; /* newest first */
 	struct layer_block blocks[TABLE_BLOCKS];
@@ -44,13 +53,13 @@ struct layer_check {
 };
 /* checks: one for each file. With `data` it reads each block of the wanted versions, once. */
 int layers_check(struct layers *l, struct layer_check *checks, bool data, struct link *link);
-/* Sends all blocks in order. -EBADMSG at the first damaged one. */
+/* The same for one table. Drop the cache first, so that it is the disk that is checked. */
+int layers_check_table(struct layers *l, uint64_t index, struct layer_check *checks, bool data,
+		       struct link *link);
+void layers_drop_cache(const struct layers *l);
+/* Checks the blocks of one file, without its backing files. -EBADMSG: one is damaged. */
+int layer_check_file(int dir, const char *name, struct link *link);
+/* Sends all blocks in order. -EBADMSG at the first damaged one, unless l->salvage. */
 int layers_send(struct layers *l, struct link *link);
-
-/*
- * Copies the blocks of a file into its backing file, which then has the same contents. The version
- * `from` stays valid throughout. With `into` NULL it only checks the hashes of those blocks.
- */
-int layer_merge(const struct qcow2 *from, struct qcow2 *into, struct link *link);
 
 #endif

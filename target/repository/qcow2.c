@@ -5,6 +5,7 @@
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -30,7 +31,7 @@ static int read_at(int fd, void *buf, size_t len, uint64_t offset)
 	return n < 0 ? -errno : (size_t)n < len ? -EBADMSG : 0;
 }
 
-static int sync_data(const struct qcow2 *q)
+int qcow2_flush(const struct qcow2 *q)
 {
 	return fdatasync(q->fd) ? -errno : 0;
 }
@@ -79,7 +80,7 @@ static int write_header(const struct qcow2 *q)
 	uint8_t h[HEADER_BYTES];
 
 	encode_header(q, h);
-	return write_all(q->fd, h, sizeof(h), 0) ?: sync_data(q);
+	return write_all(q->fd, h, sizeof(h), 0) ?: qcow2_flush(q);
 }
 
 static int read_header(struct qcow2 *q)
@@ -138,32 +139,40 @@ static uint64_t table_offset(const struct qcow2 *q, uint64_t index)
 
 static int decode_table(const struct qcow2 *q, struct qcow2_table *t)
 {
+	int err = 0;
+
 	for (unsigned i = 0; i < TABLE_BLOCKS; i++) {
 		const uint64_t entry = be64toh(t->entries[i]);
 
 		t->entries[i] = entry & ~COPIED;
-		if (entry <= QCOW2_ZERO)
+		if (entry <= QCOW2_ZERO) {
 			t->hashes[i] = (block_hash){ 0 };
-		else if (!is_cluster(q, entry ^ COPIED))
-			return -EBADMSG;
+		} else if (!is_cluster(q, entry ^ COPIED)) {
+			t->entries[i] = QCOW2_DAMAGED;
+			err = -EBADMSG;
+		}
 	}
-	return 0;
+	return err;
 }
 
 int qcow2_read_table(const struct qcow2 *q, uint64_t index, struct qcow2_table *t)
 {
+	int err = -EBADMSG;
+
 	if (!qcow2_has_table(q, index)) {
 		memset(t, 0, sizeof(*t));
 		return 0;
 	}
-	if (!is_cluster(q, table_offset(q, index)))
-		return -EBADMSG;
-	return read_at(q->fd, t, sizeof(*t), table_offset(q, index)) ?: decode_table(q, t);
+	if (is_cluster(q, table_offset(q, index)))
+		err = read_at(q->fd, t, sizeof(*t), table_offset(q, index));
+	for (unsigned i = 0; err && i < TABLE_BLOCKS; i++)
+		t->entries[i] = QCOW2_DAMAGED;
+	return err ?: decode_table(q, t);
 }
 
 int qcow2_read_block(const struct qcow2 *q, uint64_t offset, void *buf)
 {
-	return read_at(q->fd, buf, BLOCK_BYTES, offset);
+	return offset == QCOW2_DAMAGED ? -EBADMSG : read_at(q->fd, buf, BLOCK_BYTES, offset);
 }
 
 /* ---- clusters -------------------------------------------------------------------------------- */
@@ -238,19 +247,57 @@ static int find_used(struct qcow2 *q)
 
 /* ---- writing --------------------------------------------------------------------------------- */
 
-int qcow2_begin(struct qcow2 *q, uint64_t size)
+/* QEMU's block/file-posix.c takes read locks from bytes 100 and 200 on, in each file of a chain. */
+int qcow2_lock(const struct qcow2 *q)
 {
-	const uint64_t tables = tables_of(q), clusters = l1_clusters(q);
-	int err = sync_data(q);
+	struct flock lock = { .l_type = F_WRLCK, .l_start = 100, .l_len = 200 };
 
-	assert(size >= q->size && size <= BACKUP_SIZE_MAX);
+	if (!fcntl(q->fd, F_OFD_SETLK, &lock))
+		return 0;
+	return errno == EAGAIN || errno == EACCES ? -ETXTBSY : -errno;
+}
+
+int qcow2_scan(struct qcow2 *q)
+{
+	int err = qcow2_flush(q);
+
 	/* After a failed writeback the page cache has data that the disk lacks. */
 	posix_fadvise(q->fd, 0, 0, POSIX_FADV_DONTNEED);
 	err = err ?: find_used(q);
-	if (err)
-		return err;
 	if (is_cluster(q, q->refcount_offset)) /* QEMU reads that table, even only to copy data */
 		mark_used(q, q->refcount_offset, 1);
+	return err;
+}
+
+static uint64_t encode_entry(uint64_t entry)
+{
+	return htobe64(entry | (entry > QCOW2_ZERO ? COPIED : 0));
+}
+
+int qcow2_set_entry(const struct qcow2 *q, uint64_t number, uint64_t entry)
+{
+	const uint64_t index = number / TABLE_BLOCKS, at = number % TABLE_BLOCKS;
+
+	assert(qcow2_has_table(q, index));
+	entry = encode_entry(entry);
+	return write_all(q->fd, &entry, sizeof(entry), table_offset(q, index) + at * sizeof(entry));
+}
+
+int qcow2_punch(const struct qcow2 *q, uint64_t offset, uint64_t clusters)
+{
+	const int mode = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE;
+
+	return fallocate(q->fd, mode, (off_t)offset, (off_t)(clusters * BLOCK_BYTES)) ? -errno : 0;
+}
+
+int qcow2_begin(struct qcow2 *q, uint64_t size)
+{
+	const uint64_t tables = tables_of(q), clusters = l1_clusters(q);
+	const int err = qcow2_scan(q);
+
+	assert(size >= q->size && size <= BACKUP_SIZE_MAX);
+	if (err)
+		return err;
 	q->size = size;
 	q->l1 = grow_zeroed(q->l1, tables * sizeof(*q->l1), tables_of(q) * sizeof(*q->l1));
 	if (l1_clusters(q) > clusters)
@@ -270,6 +317,20 @@ int qcow2_put_block(struct qcow2 *q, struct qcow2_table *t, unsigned at, const v
 	return data ? write_all(q->fd, data, BLOCK_BYTES, t->entries[at]) : 0;
 }
 
+int qcow2_stage_block(struct qcow2 *q, uint64_t number, uint64_t *entry, const void *data,
+		      block_hash hash)
+{
+	const uint64_t index = number / TABLE_BLOCKS;
+	const uint64_t at =
+		offsetof(struct qcow2_table, hashes) + number % TABLE_BLOCKS * sizeof(hash);
+
+	assert(q->used && qcow2_has_table(q, index));
+	if (*entry <= QCOW2_ZERO)
+		*entry = allocate(q, 1);
+	return write_all(q->fd, data, BLOCK_BYTES, *entry)
+		       ?: write_all(q->fd, &hash, sizeof(hash), table_offset(q, index) + at);
+}
+
 int qcow2_write_table(struct qcow2 *q, uint64_t index, struct qcow2_table *t)
 {
 	const uint64_t offset =
@@ -278,7 +339,7 @@ int qcow2_write_table(struct qcow2 *q, uint64_t index, struct qcow2_table *t)
 
 	assert(q->l1 && index < tables_of(q));
 	for (unsigned i = 0; i < TABLE_BLOCKS; i++)
-		t->entries[i] = htobe64(t->entries[i] | (t->entries[i] > QCOW2_ZERO ? COPIED : 0));
+		t->entries[i] = encode_entry(t->entries[i]);
 	err = write_all(q->fd, t, sizeof(*t), offset);
 	if (!err)
 		q->l1[index] = htobe64(offset | COPIED);
@@ -288,10 +349,10 @@ int qcow2_write_table(struct qcow2 *q, uint64_t index, struct qcow2_table *t)
 /* A new table is durable before the L1 table points to it: its clusters may have had data. */
 int qcow2_sync(struct qcow2 *q)
 {
-	int err = sync_data(q);
+	int err = qcow2_flush(q);
 
 	err = err ?: write_all(q->fd, q->l1, tables_of(q) * sizeof(*q->l1), q->l1_offset);
-	err = err ?: sync_data(q);
+	err = err ?: qcow2_flush(q);
 	posix_fadvise(q->fd, 0, 0, POSIX_FADV_DONTNEED);
 	return err;
 }
@@ -305,12 +366,15 @@ static int release_unused(const struct qcow2 *q)
 		if (!is_used(q, c))
 			continue;
 		if (c > end)
-			(void)fallocate(q->fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
-					(off_t)(end * BLOCK_BYTES),
-					(off_t)((c - end) * BLOCK_BYTES));
+			(void)qcow2_punch(q, end * BLOCK_BYTES, c - end);
 		end = c + 1;
 	}
 	return ftruncate(q->fd, (off_t)(end * BLOCK_BYTES)) ? -errno : 0;
+}
+
+int qcow2_trim(struct qcow2 *q)
+{
+	return qcow2_scan(q) ?: release_unused(q) ?: qcow2_flush(q);
 }
 
 /* With one bit for each cluster, `used` has the layout of the refcount blocks. */
@@ -332,7 +396,7 @@ static int write_refcounts(struct qcow2 *q)
 		table[i] = htobe64(blocks_at + i * BLOCK_BYTES);
 	err = write_all(q->fd, table, table_bytes, q->refcount_offset);
 	free(table);
-	return err ?: write_all(q->fd, q->used, q->used_bytes, blocks_at) ?: sync_data(q);
+	return err ?: write_all(q->fd, q->used, q->used_bytes, blocks_at) ?: qcow2_flush(q);
 }
 
 int qcow2_finish(struct qcow2 *q)

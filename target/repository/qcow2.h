@@ -15,8 +15,8 @@
 
 #include "target/repository/block.h"
 
-/* Entries other than these two are the offset of the block's data in the file. */
-enum { QCOW2_BACKING = 0, QCOW2_ZERO = 1 };
+/* Entries other than these are the offset of the block's data in the file. */
+enum { QCOW2_BACKING = 0, QCOW2_ZERO = 1, QCOW2_DAMAGED = 2 /* only in memory */ };
 
 struct qcow2_table {
 	uint64_t entries[TABLE_BLOCKS];
@@ -40,19 +40,35 @@ struct qcow2 {
 int qcow2_open(struct qcow2 *q, int dir, const char *name, int flags);
 void qcow2_close(struct qcow2 *q);
 bool qcow2_has_table(const struct qcow2 *q, uint64_t index);
+/* After an error, the entries that are not known are QCOW2_DAMAGED. */
 int qcow2_read_table(const struct qcow2 *q, uint64_t index, struct qcow2_table *t);
 /* Reads BLOCK_BYTES at an entry's offset. */
 int qcow2_read_block(const struct qcow2 *q, uint64_t offset, void *buf);
+
+/* Keeps QEMU from opening the file until it is closed. -ETXTBSY: QEMU has it open. */
+int qcow2_lock(const struct qcow2 *q);
+/* Makes data and existing tables durable. */
+int qcow2_flush(const struct qcow2 *q);
+/* Flushes, and reads all tables. -EBADMSG: a write to one block could change another. */
+int qcow2_scan(struct qcow2 *q);
+/* Changes one entry of an existing table atomically. */
+int qcow2_set_entry(const struct qcow2 *q, uint64_t number, uint64_t entry);
+int qcow2_punch(const struct qcow2 *q, uint64_t offset, uint64_t clusters);
+/* Returns the space that no reader needs. The refcounts are wrong until qcow2_finish(). */
+int qcow2_trim(struct qcow2 *q);
 
 /* Prepares for the functions below, and stores q->backing and a size that is not smaller. */
 int qcow2_begin(struct qcow2 *q, uint64_t size);
 /* data NULL: zeroes. It counts once the table has been written. */
 int qcow2_put_block(struct qcow2 *q, struct qcow2_table *t, unsigned at, const void *data,
 		    block_hash hash);
+/* Writes data and hash for qcow2_set_entry(). *entry gets a cluster if it has none. */
+int qcow2_stage_block(struct qcow2 *q, uint64_t number, uint64_t *entry, const void *data,
+		      block_hash hash);
 int qcow2_write_table(struct qcow2 *q, uint64_t index, struct qcow2_table *t);
 /* Makes the tables that were written durable, with their data. */
 int qcow2_sync(struct qcow2 *q);
-/* Syncs, returns unused space and writes the refcounts. Only qcow2_close() may follow. */
+/* Syncs, returns unused space and writes the refcounts and then q->backing. Close it next. */
 int qcow2_finish(struct qcow2 *q);
 
 #endif

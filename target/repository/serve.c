@@ -10,8 +10,10 @@
 
 #include "target/base/json.h"
 #include "target/config/config_check.h"
+#include "target/config/config_schema.h"
 #include "target/config/config_text.h"
 #include "target/repository/incoming.h"
+#include "target/repository/scrub.h"
 #include "target/state/state_file.h"
 
 enum { POSTPONED_MAX = 12 }; /* expired versions that may stay without a warning */
@@ -25,6 +27,7 @@ struct writer {
 struct server {
 	struct link link;
 	char *root;
+	uint64_t min_age_s;
 	bool greeted;
 	struct writer writers[CONFIG_BACKUP_LUNS_MAX];
 	unsigned nwriters;
@@ -147,19 +150,54 @@ static int op_commit(struct server *s)
 
 	if (!s->writer || json_object_update(manifest, s->writer->finished))
 		return -EPROTO;
+	/* The order decides which versions count as superseded. */
+	if (s->min_age_s && json_get_int(manifest, "sequence") !=
+				    json_get_int(versions_find(s->versions, ""), "sequence") + 1)
+		return -EPROTO;
 	json_decref(s->writer->finished);
 	s->writer->finished = NULL;
 	return versions_commit(s->versions, manifest);
 }
 
+static int op_scrub(struct server *s)
+{
+	return versions_find(s->versions, "") ? scrub_versions(s->versions, s->answer) : -ENODATA;
+}
+
+/* Adds the requested versions that are old enough to `names`. Retention asks again for the rest. */
+static int choose_expired(struct server *s, json_t *names)
+{
+	json_t *version;
+	char age[32];
+	size_t i;
+
+	json_array_foreach(s->versions->list, i, version) {
+		const char *name = json_get_text(version, "name");
+
+		if (!json_has_text(json_object_get(s->request, "names"), name))
+			continue;
+		if (!s->min_age_s || versions_superseded_for(s->versions, i) >= s->min_age_s)
+			json_array_append_new(names, json_string(name));
+		else if (flag_arg(s, "force"))
+			return refuse(s, -EPERM, "refused",
+				      "this key cannot delete %s@%s until the next version is %s "
+				      "old (--min-age in authorized_keys there)",
+				      text_arg(s, "lun"), name,
+				      schema_seconds_text(s->min_age_s, age, sizeof(age)));
+	}
+	return 0;
+}
+
 static int op_expire(struct server *s)
 {
 	const bool force = flag_arg(s, "force");
-	const json_t *names = json_object_get(s->request, "names");
-	const int err = versions_expire(s->versions, names, force);
+	json_t *names = json_array();
+	const int err = choose_expired(s, names) ?: versions_expire(s->versions, names, force);
+	const bool can_wait = !force && json_array_size(names) <= POSTPONED_MAX;
 
+	json_decref(names);
 	/* While versions are read, it is left to a later run. */
-	return err == -EBUSY && !force && json_array_size(names) <= POSTPONED_MAX ? 0 : err;
+	return (err == -EBUSY || err == -ETXTBSY) && can_wait ? 0 : err;
 }
 
 /* ---- reading --------------------------------------------------------------------------------- */
@@ -169,6 +207,8 @@ static int op_list(struct server *s)
 	/* A run finds such damage itself, and repairs it. */
 	if (!flag_arg(s, "write"))
 		versions_find_broken_chains(s->versions);
+	json_put_bool(s->answer, "scrubs", true);
+	json_put_bool(s->answer, "changes_suffice", incoming_needs_only_changes(s->versions));
 	return 0;
 }
 
@@ -189,6 +229,11 @@ static int op_read(struct server *s)
 	struct layers *l = must_alloc(1, sizeof(*l));
 	int err = version ? versions_check(s->versions, version, false) : -ENODATA;
 
+	l->salvage = flag_arg(s, "salvage");
+	if (l->salvage && (err == -EBADMSG || err == -EIO)) {
+		json_put_bool(s->answer, "uncertain", true);
+		err = 0;
+	}
 	err = err ?: layers_open(l, s->versions->dir, json_get_text(version, "name"));
 	err = err ?: send_answer(s) ?: layers_send(l, &s->link);
 	layers_close(l);
@@ -212,6 +257,7 @@ static const struct op {
 	{ "begin", op_begin, true, VERSIONS_ADD },
 	{ "finish", op_finish, true, VERSIONS_LIST },
 	{ "commit", op_commit, true, VERSIONS_LIST },
+	{ "scrub", op_scrub, true, VERSIONS_CHANGE },
 	{ "expire", op_expire, true, VERSIONS_CHANGE },
 	{ "verify", op_verify, true, VERSIONS_READ },
 	{ "read", op_read, true, VERSIONS_READ },
@@ -267,11 +313,17 @@ static void explain_error(struct server *s, int err)
 		const char *code, *text;
 	} known[] = {
 		{ -EBUSY, "refused", "another backup, restore or check uses its versions" },
+		{ -ETXTBSY, "refused", "another program, such as QEMU, has its versions open" },
+		{ -EOPNOTSUPP, "refused",
+		  "its file system cannot punch holes, and lacks the space to merge this version "
+		  "with the next; enlarge it, or delete another version" },
 		{ -ENODATA, "not_found", "there is no such version" },
 		{ -EBADMSG, "damaged", "this version is damaged" },
 		{ -ENOSPC, "failed",
-		  "No space left on device; enlarge it, or use 'holdfast backup delete'" },
-		{ -EMLINK, "refused", "it has too many versions; delete some" },
+		  "No space left on device; enlarge it, keep fewer versions, or use "
+		  "'holdfast backup delete'" },
+		{ -EMLINK, "refused",
+		  "it has too many versions; delete some, or lower the key's --min-age" },
 		{ -EPROTONOSUPPORT, "refused", "this needs a later holdfast on the destination" },
 	};
 	const char *lun = text_arg(s, "lun"), *code = "failed", *text = strerror(-err);
@@ -283,7 +335,7 @@ static void explain_error(struct server *s, int err)
 	refuse(s, err, code, "%.64s%s%s", lun, *lun ? ": " : "", text);
 }
 
-int repository_serve(const char *root)
+int repository_serve(const char *root, uint64_t min_age_s)
 {
 	struct server *s = must_alloc(1, sizeof(*s));
 	struct frame f;
@@ -292,6 +344,7 @@ int repository_serve(const char *root)
 	signal(SIGPIPE, SIG_IGN);
 	signal(SIGXFSZ, SIG_IGN);
 	s->root = path_join("/", root);
+	s->min_age_s = min_age_s;
 	s->link = (struct link){ .in = STDIN_FILENO, .out = STDOUT_FILENO };
 	fcntl(s->link.in, F_SETFL, O_NONBLOCK);
 	fcntl(s->link.out, F_SETFL, O_NONBLOCK);

@@ -8,21 +8,28 @@
  *
  *	hello	"protocol", "directory"; "write": it must be writable, and is created
  *	luns	answers with "luns", the names of its directories
- *	list	"write": as the next writer will find it
+ *	list	"write": as the next writer will find it. Since 0.4.0 the answer has gained
+ *		"scrubs": true, and "changes_suffice" (incoming_needs_only_changes())
  *	begin	"size"; "previous", the newest version or "". Blocks follow (incoming.h)
  *	finish	ends them
  *	commit	"manifest"
+ *	scrub	scrub.h
  *	expire	"names", "force"
  *	verify	"version", or none for all
- *	read	"version". All its blocks follow the answer
+ *	read	"version", "salvage". All its blocks follow the answer, which has "uncertain" if
+ *		its tables are damaged
  */
 #ifndef TARGET_REPOSITORY_SERVE_H
 #define TARGET_REPOSITORY_SERVE_H
 
+#include <stdint.h>
+
 /*
  * Serves standard input and output until they end. Nothing outside `root` is used. Changes the
  * working directory. Returns 0 or -errno; the peer has been told why.
+ *
+ * min_age_s: if not 0, no request deletes a version until it has had a successor for so long.
  */
-int repository_serve(const char *root);
+int repository_serve(const char *root, uint64_t min_age_s);
 
 #endif

@@ -9,10 +9,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "target/base/hex.h"
 #include "target/base/json.h"
+#include "target/base/min.h"
 #include "target/config/config_read.h"
 #include "target/state/state_file.h"
 
@@ -57,7 +59,7 @@ int directory_names(const char *path, const char *suffix, json_t **names)
 
 		if (*name != '.' && len <= strlen(name) && !strcmp(name + len, suffix)) {
 			name[len] = '\0';
-			if (!*suffix || version_name_is_valid(name))
+			if (!*suffix || (version_name_is_valid(name) && all[i]->d_type != DT_DIR))
 				json_array_append_new(*names, json_string(name));
 		}
 		free(all[i]);
@@ -138,7 +140,7 @@ static int load_manifest(struct versions *v, const char *name)
 			     json_get_int(m, "sequence"))
 		at--;
 	json_array_insert_new(v->list, at, m);
-	if (n < 0 && n != -ENOENT)
+	if (n < 0 && n != -ENOENT && n != -EISDIR)
 		return (int)n;
 	return json_get_int(m, "holdfast_backup") > FORMAT ? -EPROTONOSUPPORT : 0;
 }
@@ -164,6 +166,28 @@ static int load_list(struct versions *v)
 json_t *versions_find(const struct versions *v, const char *name)
 {
 	return *name ? json_find_named(v->list, name) : json_last(v->list);
+}
+
+bool version_is_damaged(const json_t *version)
+{
+	return *json_get_text(version, "damaged");
+}
+
+static uint64_t age_at(const struct versions *v, size_t at)
+{
+	const char *name = json_get_text(json_array_get(v->list, at), "name");
+	const time_t now = time(NULL);
+	struct stat st;
+
+	if (!*name || stat(PATH_OF(v, name, ".json"), &st) || st.st_mtime > now)
+		return 0;
+	return (uint64_t)(now - st.st_mtime);
+}
+
+/* Its own age counts, too, because a damaged manifest is listed first. */
+uint64_t versions_superseded_for(const struct versions *v, size_t at)
+{
+	return min_u64(age_at(v, at), age_at(v, at + 1));
 }
 
 /* ---- commit ---------------------------------------------------------------------------------- */
@@ -290,13 +314,17 @@ void versions_close(struct versions *v)
 
 /* ---- check ----------------------------------------------------------------------------------- */
 
-/* A merge renames the backing file to the name of q, and may have done so just now. */
+/* A merge gives the version another backing file, and may have done so just now. */
 static bool lacks_backing_file(const struct versions *v, const struct qcow2 *q)
 {
-	struct stat opened, named;
+	struct qcow2 again;
+	bool same;
 
-	return *q->backing && !has_file(v, q->backing, ".qcow2") && !fstat(q->fd, &opened) &&
-	       !stat(PATH_OF(v, q->name, ".qcow2"), &named) && opened.st_ino == named.st_ino;
+	if (!*q->backing || has_file(v, q->backing, ".qcow2"))
+		return false;
+	same = !qcow2_open(&again, v->dir, q->name, O_RDONLY) && !strcmp(again.backing, q->backing);
+	qcow2_close(&again);
+	return same;
 }
 
 /* Returns a new object: for each file the name of its backing file, or false if that is missing. */
@@ -349,7 +377,7 @@ static void record_damage(const struct versions *v, json_t *version, const char 
 		versions_unlink(v, name, ".damaged");
 }
 
-static bool tables_match(const json_t *version, const struct qcow2 *q, const struct layer_check *c)
+bool version_matches(const json_t *version, const struct qcow2 *q, const struct layer_check *c)
 {
 	char digest[2 * sizeof(c->digest) + 1];
 
@@ -375,13 +403,14 @@ static int check_chain(struct versions *v, json_t *head, json_t *todo, bool data
 	struct layers *l = must_alloc(1, sizeof(*l));
 	int err = layers_open(l, v->dir, json_get_text(head, "name"));
 
+	l->healer = v->healer;
 	for (unsigned i = 0; i < l->n; i++)
 		checks[i].wanted = json_object_get(todo, l->files[i].name);
 	err = err ?: layers_check(l, checks, data, v->link);
 	for (unsigned i = 0; !err && i < l->n; i++) {
 		json_t *version = json_object_get(todo, l->files[i].name);
 
-		if (!version || !tables_match(version, &l->files[i], &checks[i]))
+		if (!version || !version_matches(version, &l->files[i], &checks[i]))
 			continue;
 		if (data)
 			record_blocks(v, version, &checks[i]);

@@ -3,11 +3,13 @@
  * The versions of one LUN: the directory REPOSITORY/LUN. Format 1 has these files:
  *
  *	VERSION.qcow2	its data (qcow2.h). VERSION is a time in UTC, YYYYMMDD-HHMMSS
- *	VERSION.json	its manifest. Only versions with this file are listed
+ *	VERSION.json	its manifest. Only versions with this file are listed. Its mtime is when
+ *			the version was received
  *	VERSION.pending	the manifest during the commit, which is the rename to VERSION.qcow2
  *	VERSION.expired	the manifest of a deleted version, until its file is merged or removed
  *	VERSION.damaged	the result of a check that has found damage, as a line of text
  *	incoming.qcow2	the next version, as far as it was received
+ *	scrub		how far the versions are verified (scrub.h)
  *	lock		byte 0 is locked by a writer; byte 1 by readers, or by a merge
  *
  * A manifest is a JSON object. The daemon provides most members (backup/run.c). These are used
@@ -41,7 +43,8 @@ enum versions_access {
 struct versions {
 	char path[PATH_MAX];
 	int dir, lock;
-	struct link *link; /* for progress */
+	struct link *link;	     /* for progress */
+	struct layer_healer *healer; /* for versions_check(); or NULL */
 	/*
 	 * The manifests, oldest first, with the members "stored" (bytes) and "damaged" (a text or
 	 * null). One that cannot be read has only these and "name".
@@ -50,6 +53,9 @@ struct versions {
 };
 
 bool version_name_is_valid(const char *name);
+bool version_is_damaged(const json_t *version);
+/* Whether the file and the check of all its tables are those of this manifest. */
+bool version_matches(const json_t *version, const struct qcow2 *q, const struct layer_check *c);
 /* *names gets a new, sorted array: the versions with a file of this suffix; with "" all entries. */
 int directory_names(const char *path, const char *suffix, json_t **names);
 
@@ -62,6 +68,8 @@ int versions_open(struct versions *v, const char *lun, const char *uuid,
 void versions_close(struct versions *v);
 /* Borrowed from v->list; or NULL. With the name "" it is the newest. */
 json_t *versions_find(const struct versions *v, const char *name);
+/* Seconds by this machine's clock since the version at this index got a successor; or 0. */
+uint64_t versions_superseded_for(const struct versions *v, size_t at);
 /* Makes the finished incoming file a version. */
 int versions_commit(struct versions *v, json_t *manifest);
 /*
@@ -76,11 +84,11 @@ void versions_find_broken_chains(struct versions *v);
 int versions_check(struct versions *v, json_t *version, bool data);
 /*
  * Deletes versions, and returns their space (expire.c). Without `force`, a good version stays if
- * its successor is damaged. -EBUSY: a version is being read.
+ * its successor is damaged. -EBUSY: a version is being read. Other errors are as in merge.h.
  */
 int versions_expire(struct versions *v, const json_t *names, bool force);
 
-/* For expire.c. Both are durable. A file that is missing counts as removed. */
+/* For expire.c and merge.c. Both are durable. A file that is missing counts as removed. */
 int versions_rename(const struct versions *v, const char *from, const char *from_suffix,
 		    const char *to, const char *to_suffix);
 int versions_unlink(const struct versions *v, const char *name, const char *suffix);

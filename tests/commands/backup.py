@@ -252,7 +252,7 @@ class Damage(WithVersion):
         self.fails(f"disk@{self.newest} is damaged: 1 damaged block of 64 KiB, the first at byte {3 * BLOCK}", "backup", "verify", "job")
         self.fails("newest version of LUN disk is damaged", "status", "--check")
         self.assertEqual(self.backup(), (1, 1))
-        self.assertEqual(list(self.versions().values()), ["damaged", "damaged", "ok"])
+        self.assertEqual(list(self.versions().values()), ["ok"] * 3)
         self.backup()
         self.backup()
         self.assert_all_good()
@@ -287,6 +287,7 @@ class Damage(WithVersion):
         self.backup()
         self.damage(self.newest, self.pages[BLOCK // PAGE])
         self.fails("is damaged", "backup", "verify", "job")
+        self.write(1)
         self.backup()
         self.assertEqual(list(self.versions().values()), ["ok", "ok", "damaged", "ok"])
 
@@ -456,7 +457,7 @@ class BareServer(WithVersion):
         self.assert_data(self.disk, self.pages)
         self.add_job("manual=on")
         self.assertEqual(self.backup()[1], 0)
-        self.assertEqual(set(self.versions().values()), {"ok"})
+        self.assertEqual(list(self.versions().values()), ["held", "ok"])
 
     def test_another_target_keeps_the_number(self):
         before = self.identity("disk")

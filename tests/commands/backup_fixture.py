@@ -17,6 +17,7 @@ from command import IQN, ISCSI_PORT, PROGRAMS, TARGET, CommandTest, soon
 from service import SECOND_PORT, start_sshd
 
 PAGE, BLOCK, M, HOUR, DAY = 4096, 65536, 1 << 20, 3600, 86400
+SCRUB_DAYS = 28
 FIRST_NIGHT = calendar.timegm((2027, 1, 4, 1, 0, 0))  # a Monday
 
 
@@ -93,6 +94,25 @@ class BackupTest(CommandTest):
             self.config.write_text(self.config.read_text().partition("    luns:")[0] + "    luns: []\n")
         self.start_daemon()
 
+    def swap_server(self):
+        """Turns this server off, and the other one on. At first that has only the target."""
+        self.log_out()
+        self.daemon.kill()
+        off, other, configuration = self.dir / "off", self.dir / "other", self.config.read_text()
+        off.mkdir()
+        for name in "state", "state.disks", "data":
+            for source, target in (self.dir, off), (other, self.dir):
+                if (source / name).exists():
+                    (source / name).rename(target / name)
+        known = other.exists()
+        off.rename(other)
+        (text, self.pages), self.other = self.other if known else (configuration, {}), (configuration, self.pages)
+        self.config.write_text(text)
+        if known:
+            self.crash()
+        else:
+            self.lose_server(bare=True)
+
     def mount(self, path, size):
         path.mkdir(exist_ok=True)
         run("mount", "-t", "tmpfs", "-o", f"size={size}", "none", path)
@@ -148,6 +168,13 @@ class BackupTest(CommandTest):
         cut = "stdbuf -o0 head -c {}".format
         stages = [cut(sent)] * bool(sent) + [f'{PROGRAMS}/holdfast "$@"'] + [cut(received)] * bool(received)
         (self.dir / "bin/holdfast").write_text("#!/bin/sh\n" + " | ".join(stages) + "\n")
+
+    def free_space(self):
+        return shutil.disk_usage(self.repository).free
+
+    def fill_destination(self, leave=0):
+        with open(self.repository / "filler", "wb") as filler:
+            os.posix_fallocate(filler.fileno(), 0, self.free_space() - leave)
 
     def file_of(self, version):
         return self.repository / "disk" / f"{version}.qcow2"

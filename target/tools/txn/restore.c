@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/tools/txn/restore.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -75,12 +76,17 @@ static bool choose_version(struct sequence *s, struct txn_error *e)
 		    (!json_get_int(v, "sequence") &&
 		     strcmp(json_get_text(v, "name"), json_get_text(s->manifest, "name")) > 0))
 			s->manifest = v;
-	if (*json_get_text(s->manifest, "damaged"))
-		txn_fail_advice(
-			e, TXN_REFUSED,
-			"restore another version. After a repair, run 'holdfast backup verify'",
-			"version %s@%s is damaged: %s", s->r->lun,
-			json_get_text(s->manifest, "name"), json_get_text(s->manifest, "damaged"));
+	if (*json_get_text(s->manifest, "damaged") &&
+	    !(s->r->salvage && json_get_int(s->manifest, "size")))
+		txn_fail_advice(e, TXN_REFUSED,
+				json_get_int(s->manifest, "size")
+					? "restore another version, or the rest of this one with "
+					  "--salvage. After a repair, run 'holdfast backup verify'"
+					: "restore another version, or this one with qemu-img "
+					  "(docs/backups.md)",
+				"version %s@%s is damaged: %s", s->r->lun,
+				json_get_text(s->manifest, "name"),
+				json_get_text(s->manifest, "damaged"));
 	return !e->kind;
 }
 
@@ -91,9 +97,11 @@ static bool write_data(struct txn_error *e, void *arg)
 
 	if (txn_jobs_await_lun(s->options, r->name, e))
 		run_job(s, "backup restore",
-			json_pack("{s:s, s:b, s:b, s:b, s:b}", "lun", r->name, "force",
+			json_pack("{s:s, s:b, s:b, s:b, s:b, s:o*, s:o*}", "lun", r->name, "force",
 				  s->options->force, "dry_run", s->options->dry_run, "no_snapshot",
-				  r->no_snapshot, "new_device", given_key(r, "path") != NULL),
+				  r->no_snapshot, "new_device", given_key(r, "path") != NULL,
+				  "salvage", r->salvage ? json_true() : NULL, "rehearsal",
+				  r->rehearsal ? json_true() : NULL),
 			e);
 	s->fill.no_data = e->kind == TXN_REFUSED || e->kind == TXN_NEEDS_FORCE;
 	return !e->kind;
@@ -272,6 +280,38 @@ static bool finish_lun(struct txn *t, void *arg)
 	return set_keys(t, s, s->r->keys, s->r->nkeys) && txn_lun_set_online(t, s->r->name, true);
 }
 
+static void describe_loss(struct txn *t, const struct sequence *s)
+{
+	enum { SHOWN_MAX = 20 };
+	const json_t *output = json_object_get(s->job, "output");
+	const bool uncertain = json_is_true(json_object_get(output, "uncertain"));
+	const uint64_t bytes = json_get_int(output, "lost_bytes");
+	json_t *lost = json_object_get(output, "lost");
+
+	if (!lost) {
+		txn_note_add(t, "WARNING: any damaged blocks become zeroes (%s)",
+			     *json_get_text(s->manifest, "damaged")
+				     ? json_get_text(s->manifest, "damaged")
+				     : "none are known");
+		return;
+	}
+	json_object_set(t->result, "lost", lost);
+	json_put_int(t->result, "lost_bytes", bytes);
+	json_put_bool(t->result, "uncertain", uncertain);
+	if (bytes)
+		txn_note_add(t, "WARNING: %" PRIu64 " bytes are damaged, and %s zeroes:", bytes,
+			     s->options->dry_run ? "would be" : "are now");
+	for (size_t i = 0; i < json_array_size(lost) && i < SHOWN_MAX; i++)
+		txn_note_add(t, "  %" PRIu64 " bytes at byte %" PRIu64,
+			     json_get_int(json_array_get(lost, i), "length"),
+			     json_get_int(json_array_get(lost, i), "offset"));
+	if (json_array_size(lost) > SHOWN_MAX)
+		txn_note_add(t, "  and more, which --json lists");
+	if (uncertain)
+		txn_note_add(t, "WARNING: tables of this version are damaged, so other ranges may "
+				"have zeroes or older data");
+}
+
 static void describe_outcome(struct txn *t, const struct sequence *s)
 {
 	const char *name = s->r->name, *kept = json_get_text(s->job, "result"), *key;
@@ -282,6 +322,8 @@ static void describe_outcome(struct txn *t, const struct sequence *s)
 	json_put_string(t->result, "snapshot", *kept ? kept : NULL);
 	txn_note(t, "%s LUN %s from %s@%s", dry_run ? "would restore" : "restored", name, s->r->lun,
 		 json_get_text(s->manifest, "name"));
+	if (s->r->salvage)
+		describe_loss(t, s);
 	if (*kept)
 		txn_note_add(t, "its previous data %s in %s@%s", dry_run ? "would be" : "is", name,
 			     kept);

@@ -21,6 +21,7 @@ struct txn_restore {
 	const char *target;	  /* as for txn_lun_add(); NULL: the original one */
 	const struct txn_key *keys;
 	unsigned nkeys;
+	bool salvage, rehearsal; /* backup/backup.h */
 	bool no_snapshot;
 
 	bool incomplete; /* result: a new LUN remains offline until the sequence is repeated */

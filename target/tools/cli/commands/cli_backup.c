@@ -7,6 +7,7 @@
 
 #include "target/base/json.h"
 #include "target/config/config_read.h"
+#include "target/config/config_text.h"
 #include "target/repository/serve.h"
 #include "target/tools/cli/query/cli_ask.h"
 #include "target/tools/cli/terminal/cli_error.h"
@@ -172,6 +173,8 @@ static void show_run(FILE *out, json_t *output)
 		fprintf(out, "created %s@%s: %s read, %s sent\n", TEXT(l, "name", CLI_TEXT),
 			TEXT(output, "version", CLI_TEXT), TEXT(l, "read", CLI_SIZE),
 			TEXT(l, "sent", CLI_SIZE));
+	if (json_get_int(output, "healed"))
+		fprintf(out, "healed %s of older versions\n", TEXT(output, "healed", CLI_SIZE));
 }
 
 int cli_backup_run(const struct cli_args *a)
@@ -273,6 +276,8 @@ int cli_backup_restore(const struct cli_args *a)
 				 .target = cli_given(a, "target"),
 				 .keys = keys,
 				 .nkeys = (unsigned)(a->n - first_key),
+				 .salvage = cli_flag(a, "salvage"),
+				 .rehearsal = cli_flag(a, "rehearsal"),
 				 .no_snapshot = cli_flag(a, "no-snapshot") };
 	struct cli_job j = { a, "restoring" };
 	char path[PATH_MAX];
@@ -319,8 +324,16 @@ int cli_backup_key(const struct cli_args *a)
 
 int cli_backup_serve(const struct cli_args *a)
 {
+	const char *min_age = cli_given(a, "min-age");
+	uint64_t min_age_s = 0;
+
+	if (min_age && !text_seconds(min_age, &min_age_s)) {
+		cli_fail(TXN_BAD_ARGUMENT,
+			 "--min-age: found \"%.100s\" (expected a duration, such as 7d)", min_age);
+		return EXIT_USAGE;
+	}
 	if (*a->v[0] == '/' && !isatty(STDIN_FILENO))
-		return repository_serve(a->v[0]) ? EXIT_REFUSED : 0;
+		return repository_serve(a->v[0], min_age_s) ? EXIT_REFUSED : 0;
 	cli_fail(TXN_BAD_ARGUMENT,
 		 "found \"%.100s\" (expected an absolute directory, and a daemon on standard "
 		 "input; see 'holdfast backup key')",

@@ -1,0 +1,347 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Backups that are left alone: a full destination, a second server, bit rot, and a key with a minimum age."""
+import json
+import os
+import struct
+import subprocess
+import time
+
+from backup import ONLY_LAST, WithVersion, frame
+from backup_fixture import BLOCK, DAY, M, PAGE, SCRUB_DAYS, BackupTest
+from command import HANG_S, PROGRAMS, main
+
+
+def serve(test, *requests, options=(), prefix=()):
+    """Returns the output of `backup serve`."""
+    hello = {"op": "hello", "protocol": 1, "directory": str(test.repository)}
+    stream = b"".join(frame(b"J", json.dumps({"lun": "disk"} | r).encode()) for r in (hello, *requests))
+    return subprocess.run([*prefix, PROGRAMS / "holdfast", "backup", "serve", *options, test.repository], input=stream,
+                          stdout=subprocess.PIPE, timeout=HANG_S, check=False).stdout.decode("latin-1")
+
+
+class Space(BackupTest):
+    def setUp(self):
+        super().setUp()
+        self.mount(self.repository, "12M")
+        self.add_job("manual=on", *ONLY_LAST)
+
+    def make(self, *ranges):
+        for blocks in ranges:
+            self.write(*blocks)
+            self.backup()
+        return list(self.versions())
+
+    def delete(self, version):
+        self.text("backup", "delete", "--force", "job", f"disk@{version}")
+
+    def assert_merged(self):
+        self.assertEqual(sorted(path.stem for path in self.repository.glob("disk/*.qcow2")), list(self.versions()))
+        self.assert_all_good()
+
+    def test_growth_from_empty(self):
+        self.assertEqual(len(self.make([], range(120), [1], [2], [3])), 3)
+        self.text("status", "--check")
+        self.assert_merged()
+
+    def test_a_merge_needs_little_in_either_direction(self):
+        for version in self.make(range(40), range(40, 90), range(90, 125))[:2]:
+            self.fill_destination(leave=8 * BLOCK)
+            self.delete(version)
+            self.assert_merged()
+
+    def test_deleting_frees_space_on_a_full_disk(self):
+        first = self.make(range(60), range(40, 90))[0]
+        self.fill_destination()
+        self.delete(first)
+        self.assertGreaterEqual(self.free_space(), 20 * BLOCK)
+        self.assert_merged()
+
+    def test_a_merge_that_has_to_wait_holds_no_blocks(self):
+        for version in self.make(range(40), range(40, 70), range(20))[:2]:
+            self.fill_destination()
+            self.delete(version)
+            self.assert_readable(self.newest)
+        self.assertGreaterEqual(self.free_space(), 20 * BLOCK)
+        self.backup()
+        self.assert_merged()
+
+    def test_the_rest_of_a_failed_merge_is_freed(self):
+        """As version 0.4.0 has left it."""
+        first = self.file_of(self.make([], range(120))[0])
+        first.with_suffix(".json").rename(first.with_suffix(".expired"))
+        with open(first, "ab") as file:
+            file.write(b"x" * self.free_space())
+        self.fails("No space left", "backup", "run", "job")
+        self.backup()
+        self.assert_merged()
+
+    def test_keeping_fewer_versions_makes_room(self):
+        self.make(*[range(50)] * 3)
+        self.write(*range(50))
+        self.fails("No space left.*keep fewer", "backup", "run", "job")
+        self.text("backup", "set", "job", "keep_last=2")
+        self.backup()
+        self.assert_merged()
+
+    def test_a_file_system_without_holes(self):
+        def delete():
+            return serve(self, {"op": "expire", "names": versions[:1], "force": True},
+                         prefix=["strace", "-o/dev/null", "-einject=fallocate:error=EOPNOTSUPP"])
+
+        versions = self.make(range(30), range(30, 90))
+        self.fill_destination(leave=20 * BLOCK)
+        self.assertIn("cannot punch holes", delete())
+        self.assertEqual(list(self.versions()), versions)
+        self.fill_destination(leave=40 * BLOCK)
+        self.assertNotIn('"error"', delete())
+        self.assertEqual(list(self.versions()), versions[1:])
+        self.assert_merged()
+
+    def test_qemu_keeps_its_version(self):
+        first = self.make(range(9), [1], [2])[0]
+        before = self.file_of(first).read_bytes()
+        with subprocess.Popen(["qemu-io", "-r", self.file_of(first)], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as qemu:
+            self.assertTrue(qemu.stdout.read(1))  # its prompt
+            self.assertIn(first, self.make([3]))
+            self.fails("such as QEMU", "backup", "delete", "--force", "job", f"disk@{first}")
+            self.assertTrue(self.file_of(first).read_bytes() == before)
+            self.text("status", "--check")
+        self.assertEqual(len(self.make([4])), 3)
+        self.assert_merged()
+
+
+class Servers(WithVersion):
+    def recover(self, *flags):
+        """Onto a new server. The former one is put aside."""
+        self.swap_server()
+        self.text("backup", "restore", *flags, self.to, "disk")
+        self.pages = dict(self.saved[self.newest])
+        self.add_job("manual=on", *ONLY_LAST)
+
+    def assert_stale(self):
+        before = self.versions()
+        for command in ("backup", "run", "job"), ("backup", "run", "job"), ("status", "--check"):
+            self.fails(f"another server or disk has added disk@{self.newest}", *command)
+        self.assertEqual(self.versions(), before)
+
+    def test_the_former_server_is_refused_until_it_is_forced(self):
+        self.recover()
+        for block in range(4):
+            self.write(block)
+            self.backup()
+        self.assertEqual(list(self.versions().values()), ["held", "ok", "ok", "ok"])
+        self.swap_server()
+        self.assert_stale()
+        self.backup("--force")
+        self.backup()
+        self.swap_server()
+        self.assert_stale()
+        self.restore_in_place(self.newest)
+        self.backup()
+        self.assert_all_good()
+
+    def test_a_spare_that_has_fallen_behind(self):
+        self.recover()
+        self.swap_server()
+        self.set_time(self.now - DAY)
+        self.backup()
+        self.swap_server()
+        self.assert_stale()
+
+    def test_a_rehearsal_takes_nothing_over(self):
+        self.recover("--rehearsal")
+        self.fails("is not the disk", "backup", "run", "job")
+        self.swap_server()
+        self.backup()
+        self.assertEqual(set(self.versions().values()), {"ok"})
+
+    def forget_base(self):
+        self.text("snapshot", "delete", f"disk@auto-backup-{self.newest}.job")
+
+    def test_an_earlier_image_of_this_server(self):
+        [path] = self.dir.glob("state/*.lineage")
+        earlier = path.read_text()
+        self.backup()
+        self.forget_base()
+        path.write_text(earlier)
+        self.assert_stale()
+
+    def test_the_writer_is_not_refused(self):
+        self.text("snapshot", "create", "disk", "early")
+        for version in [self.backup() and self.newest for _ in range(2)]:
+            self.text("backup", "delete", "--force", "job", f"disk@{version}")
+        self.backup()
+        self.forget_base()
+        self.text("lun", "offline", "--force", "disk")
+        self.text("snapshot", "rollback", "--force", "disk@early")
+        self.text("lun", "online", "--force", "disk")
+        self.backup()
+        self.forget_base()
+        self.restore_in_place(self.first)
+        (self.dir / "alias").symlink_to(self.repository)
+        self.text("backup", "set", "job", f"to={self.dir}/alias")
+        self.backup()
+        self.assertEqual(set(self.versions().values()), {"ok"})
+
+    def test_a_second_destination_after_a_recovery(self):
+        for step in self.recover, self.backup:
+            self.text("backup", "add", "far", "luns=disk", f"to={self.dir}/far", "manual=on")
+            self.text("backup", "run", "far")
+            step()
+        self.swap_server()
+        self.fails("another server or disk", "backup", "run", "far")
+
+    def test_a_copy_takes_the_place_of_the_original(self):
+        self.text("backup", "restore", "--force", "job", "disk", "copy")
+        self.backup()
+        self.text("lun", "rename", "--force", "disk", "spoilt")
+        self.text("lun", "rename", "--force", "copy", "disk")
+        self.text("backup", "set", "job", "luns=disk")
+        self.backup()
+        self.assert_all_good()
+
+
+class Rot(WithVersion):
+    def page(self, block):
+        return self.pages[block * BLOCK // PAGE]
+
+    def flip_entry(self, version, block, bits):
+        data = bytearray(self.file_of(version).read_bytes())
+        at = struct.unpack_from(">Q", data, struct.unpack_from(">Q", data, 40)[0])[0] % (1 << 63) + 8 * block
+        struct.pack_into(">Q", data, at, struct.unpack_from(">Q", data, at)[0] ^ bits)
+        self.file_of(version).write_bytes(data)
+
+    def run_after(self, days):
+        self.set_time(self.now + days * DAY)
+        return self.json("backup", "run", "job")
+
+    def salvage(self, lost):
+        result = self.json("backup", "restore", "--force", "--salvage", "job", "disk", "copy")
+        self.assertEqual([(r["offset"] // BLOCK, r["length"] // BLOCK) for r in result["lost"]], lost)
+        self.assert_data(self.dir / "data/copy.img",
+                         {n: page for n, page in self.pages.items() if not any(0 <= n * PAGE // BLOCK - at < count for at, count in lost)})
+        self.text("lun", "delete", "--force", "copy")
+        return result
+
+    def test_a_cycle_reads_each_block_once(self):
+        self.text("lun", "resize", "disk", "7G")
+        self.write(*range(8192, 14 * 8192, 8192))
+        blocks = [self.run_after(days)["verified"] // BLOCK for days in (4, 4, -4, 4, 4, 4, 4)]
+        self.assertEqual(sum(blocks), 40 + 13)
+        self.assertLessEqual(set(blocks[:-1]), {1, 2, 3})
+
+    def test_the_stored_position(self):
+        (self.repository / "disk/scrub").write_text(f'{{"holdfast_scrub": 1, "time": {self.now}, "position": 2246400, "unhealed": []}}')
+        self.assertEqual([self.run_after(1)["verified"] for _ in range(3)], [0, 40 * BLOCK, 0])
+
+    def test_all_versions_are_healed(self):
+        self.damage(self.first, self.page(3))
+        self.set_time(self.now + SCRUB_DAYS * DAY)
+        for command in ("backup", "run", "job"), ("status", "--check"):
+            self.fails(f"1 damaged block of 64 KiB, the first at byte {3 * BLOCK}", *command)
+        self.assertEqual(self.run_after(0)["healed"], BLOCK)
+        self.text("status", "--check")
+        self.assert_restores(self.first)
+
+    def test_a_block_that_the_lun_has_lost_is_a_problem(self):
+        self.damage(self.first, self.page(3))
+        self.write(3)
+        self.assertEqual(self.run_after(SCRUB_DAYS)["healed"], 0)
+        self.crash()
+        self.fails(f"damage in 1 of 2 versions, up to disk@{self.first}", "status", "--check")
+        self.assertEqual([p["kind"] for p in self.json("problem", "list")["problems"]], ["backup_damaged"])
+        self.text("backup", "delete", "--force", "job", f"disk@{self.first}")
+        self.text("status", "--check")
+
+    def test_a_lost_entry_of_an_older_version(self):
+        self.write(3, zero=True)
+        self.backup()
+        older = self.newest
+        self.write(3)
+        self.backup()
+        self.flip_entry(older, 3, 1)
+        self.run_after(SCRUB_DAYS)
+        self.assertEqual(self.versions()[older], "damaged")
+
+    def test_healing_follows_no_wrong_entry(self):
+        self.flip_entry(self.first, 3, BLOCK)
+        self.fails("1 damaged block", "backup", "verify", "job")
+        self.assertEqual(self.run_after(0)["healed"], 0)
+        self.text("backup", "verify", "job", f"disk@{list(self.versions())[-1]}")
+
+    def test_salvage(self):
+        for block in 0, 15, 16, 39:
+            self.damage(self.first, self.page(block))
+        self.fails("--salvage", "backup", "restore", "--dry-run", "job", "disk", "copy")
+        result = self.salvage([(0, 1), (15, 2), (39, 1)])
+        self.assertEqual((result["lost_bytes"], result["uncertain"]), (4 * BLOCK, False))
+        self.text("lun", "offline", "--force", "disk")
+        for flag in "--dry-run", "--force":
+            self.assert_data(self.disk, self.pages)
+            self.assertRegex(self.text("backup", "restore", flag, "--salvage", "job", "disk"),
+                             f"(?s){4 * BLOCK} bytes are damaged.*{2 * BLOCK} bytes at byte {15 * BLOCK}")
+        self.assert_data(self.disk, {n: page for n, page in self.pages.items() if n * PAGE // BLOCK not in (0, 15, 16, 39)})
+
+    def test_salvage_with_damaged_tables(self):
+        self.write(5)
+        self.backup()
+        self.flip_entry(self.first, 7, 1 << 50)
+        self.assertTrue(self.salvage([(7, 1)])["uncertain"])
+        self.file_of(self.first).unlink()
+        self.salvage([(0, 5), (6, 122)])
+
+    def test_an_idle_run_reads_each_table_once(self):
+        manifest = {"name": "20300101-000000", "sequence": 2, "time": self.now}
+        output = serve(self, {"op": "begin", "size": self.SIZE, "previous": self.first}, {"op": "finish"},
+                       {"op": "commit", "manifest": manifest}, {"op": "scrub"}, {"op": "expire", "names": [self.first]},
+                       prefix=["strace", "-epread64", f"-o{self.dir}/trace"])
+        self.assertEqual(list(self.versions()), [manifest["name"]], output)
+        self.assertEqual((self.dir / "trace").read_text().count(f"= {3 * BLOCK}\n"), 1)
+
+
+class MinimumAge(WithVersion):
+    SSH = True
+
+    def authorize(self):
+        key = self.text("backup", "key", self.to).partition('" ')[2]
+        (self.dir / "authorized_keys").write_text(f'restrict,command="holdfast backup serve --min-age 7d {self.repository}" {key}')
+
+    def age(self, version, days):
+        os.utime(self.file_of(version).with_suffix(".json"), (time.time() - days * DAY,) * 2)
+
+    def test_the_clock_of_the_destination_counts(self):
+        self.text("backup", "set", "job", "keep_last=1")
+        self.age(self.first, 100)
+        self.fails("cannot delete", "backup", "delete", "--force", "job", f"disk@{self.first}")
+        self.set_time(self.now + 400 * DAY)
+        self.backup()
+        second = self.newest
+        self.age(second, 6)
+        self.fails("until the next version is (7d|1w) old", "backup", "delete", "--force", "job", f"disk@{self.first}")
+        self.text("status", "--check")
+        self.age(second, 8)
+        self.backup()
+        self.assertEqual(list(self.versions()), [second, self.newest])
+
+    def test_no_request_changes_a_version(self):
+        def add(lun="disk", **manifest):
+            begin = {"op": "begin", "size": M, "previous": self.first, "uuid": self.luns()["disk"]["uuid"]}
+            return [request | {"lun": lun} for request in (begin, {"op": "finish"}, {"op": "commit", "manifest": manifest})]
+
+        before = self.file_of(self.first).read_bytes()
+        self.age(self.first, 100)
+        for suffix in "damaged", "pending", "expired":  # a destination may be any directory below that of the key
+            self.file_of(self.first).with_suffix(f".{suffix}").mkdir()
+        for requests in add(name=self.first, sequence=2), add(name="20000101-000000", sequence=0):
+            self.assertIn('"error"', serve(self, *requests, options=["--min-age=7d"]))
+        self.assertIn("cannot delete", serve(self, *add("other", name="20000101-000000", sequence=2, time=1), {"op": "scrub", "lun": "other"},
+                                             {"op": "expire", "lun": "other", "names": [self.first], "force": True}, options=["--min-age=7d"]))
+        self.assertTrue((self.repository / f"other/{self.first}.qcow2").read_bytes() == before)
+        self.text("backup", "verify", self.to, f"other@{self.first}")
+
+    def test_a_bad_age_serves_nothing(self):
+        for age in "7", "-1d", "", "99999999999999999999w":
+            self.assertEqual(serve(self, options=[f"--min-age={age}"]), "", age)
+
+
+main()
