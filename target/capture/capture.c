@@ -236,6 +236,7 @@ static void free_memory(struct work *w)
 	for (unsigned i = 0; i < STEPS; i++)
 		free(c->steps[i].buf);
 	free(c->preserved);
+	change_map_free(c->needed);
 	tracker_put(c->tracker);
 	free(c);
 }
@@ -283,14 +284,21 @@ void capture_start(struct capture *c)
 	assert(size > 0);
 	__atomic_store_n(&c->size, size, __ATOMIC_RELAXED); /* for capture_status() */
 	c->ranges = bitmap_bits(size, c->shift);
-	c->preserved = calloc(bitmap_words(c->ranges), sizeof(*c->preserved));
+	c->preserved = calloc(2 * bitmap_words(c->ranges), sizeof(*c->preserved));
 	if (!c->preserved) {
 		capture_end(c, END_NO_MEMORY, -ENOMEM);
 		return;
 	}
+	c->dropped = c->preserved + bitmap_words(c->ranges);
 	__atomic_store_n(&t->captures[c->o.temporary], c, __ATOMIC_RELEASE);
 	write_hook_set(t->lu, &t->hook);
 	reactor_send(t->home, &capture_get(c)->start_msg);
+}
+
+void capture_restrict(struct capture *c, struct change_map *needed)
+{
+	assert(c->o.temporary && c->shift == CHANGE_BLOCK_SHIFT && !c->needed);
+	__atomic_store_n(&c->needed, needed, __ATOMIC_RELEASE);
 }
 
 void capture_status(const struct capture *c, struct capture_status *out)

@@ -92,6 +92,12 @@ struct capture *capture_new(struct tracker *t, const struct capture_options *o);
  * not), which another thread may still have to free, but which must not be read any more.
  */
 void capture_start(struct capture *c);
+/*
+ * From now on a temporary capture preserves only the blocks that count as changed in `needed`,
+ * which it takes over. Any other can be read until it is overwritten. Call it at most once, after
+ * capture_start(). Does not block.
+ */
+void capture_restrict(struct capture *c, struct change_map *needed);
 /* These two do not block. Any thread, at any time before capture_free(). */
 void capture_status(const struct capture *c, struct capture_status *out);
 void capture_cancel(struct capture *c); /* breaks it, if it is open */
@@ -110,7 +116,8 @@ void capture_free(struct capture *c);
 
 /*
  * These read the data of the instant, as in struct snapshot_reader_ops; *zero is true for a hole.
- * They return 0 or -errno; -ESTALE if the capture is broken. Several threads at a time. May block.
+ * They return 0 or -errno; -ESTALE if the capture is broken, or has not preserved that data.
+ * Several threads at a time. May block.
  */
 int capture_read(struct capture *c, uint64_t off, void *buf, size_t len);
 int capture_extent(struct capture *c, uint64_t off, uint64_t *len, bool *zero);

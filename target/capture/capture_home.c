@@ -22,6 +22,7 @@
 #include "target/base/write_all.h"
 #include "target/log/log.h"
 #include "target/capture/capture_impl.h"
+#include "target/capture/change_map.h"
 
 enum {
 	COPY_BYTES = IO_UNIT_MAX,
@@ -375,6 +376,19 @@ static void demand_return_if_met(struct capture *c, struct demand *d)
 	reactor_send(d->from, &d->msg);
 }
 
+static void drop_unneeded(struct capture *c, const struct demand *d)
+{
+	const struct change_map *needed = __atomic_load_n(&c->needed, __ATOMIC_ACQUIRE);
+	const uint64_t stop = capture_offset(c, d->end);
+
+	for (uint64_t off = capture_offset(c, d->first), len; needed && off < stop; off += len) {
+		if (change_map_extent(needed, off, stop, &len))
+			continue;
+		bitmap_set(c->dropped, off >> c->shift, bitmap_bits(off + len, c->shift));
+		preserve(c, off >> c->shift, bitmap_bits(off + len, c->shift));
+	}
+}
+
 /* A demand that gets a step goes to the tail, so a long UNMAP does not hold up small writes. */
 static bool serve_a_demand(struct capture *c, struct step *s)
 {
@@ -494,6 +508,7 @@ void capture_demanded(struct msg *demand_msg)
 	struct demand *d = caa_container_of(demand_msg, struct demand, msg);
 	struct capture *c = d->capture;
 
+	drop_unneeded(c, d);
 	d->since = c->ticks;
 	cds_list_add_tail(&d->link, &c->demands);
 	demand_return_if_met(c, d);

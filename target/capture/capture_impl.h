@@ -87,9 +87,12 @@ struct capture {
 	unsigned shift; /* a range has 1 << shift bytes */
 	uint64_t size, ranges;
 	uint64_t *preserved; /* bitmap.h; only home sets bits */
+	/* Likewise: ranges that count as preserved, but whose data is lost. This bit is set first. */
+	uint64_t *dropped;
 
-	uint32_t outcome; /* atomic: enum capture_end, and an errno above it */
-	bool written;	  /* atomic: a host has written since the last step of the sweep */
+	struct change_map *needed; /* atomic: capture_restrict(); NULL: all */
+	uint32_t outcome;	   /* atomic: enum capture_end, and an errno above it */
+	bool written;		   /* atomic: a host has written since the last step of the sweep */
 
 	unsigned refs __attribute__((aligned(64))); /* atomic */
 	uint64_t done, stored;			    /* atomic: ranges; bytes */

@@ -76,6 +76,15 @@ static uint64_t run_end(const struct capture *c, uint64_t off, uint64_t end, boo
 	return range == off >> c->shift ? off : min_u64(range << c->shift, end);
 }
 
+/* How many of these bytes precede the first dropped range. It is asked after they were read. */
+static uint64_t intact_length(const struct capture *c, uint64_t off, uint64_t len)
+{
+	const uint64_t range =
+		bitmap_find(c->dropped, off >> c->shift, bitmap_bits(off + len, c->shift), true);
+
+	return range == off >> c->shift ? 0 : min_u64((range << c->shift) - off, len);
+}
+
 static int read_file(struct capture *c, uint64_t off, uint8_t *buf, uint64_t len)
 {
 	for (uint64_t at = 0; at < len;) {
@@ -112,7 +121,7 @@ int capture_read(struct capture *c, uint64_t off, void *buf, size_t len)
 		err = read_file(c, at, (uint8_t *)buf + (at - off), stop - at);
 		at = stop;
 	}
-	return is_broken(c) ? -ESTALE : err;
+	return is_broken(c) || intact_length(c, off, len) < len ? -ESTALE : err;
 }
 
 /* For a preserved range. Holes are reported in whole ranges; data may still be zeroes. */
@@ -152,5 +161,7 @@ int capture_extent(struct capture *c, uint64_t off, uint64_t *len, bool *zero)
 		return -ESTALE;
 	if (!err && !*len)
 		file_extent(c, off, len, zero);
-	return is_broken(c) ? -ESTALE : err;
+	if (!err && *zero)
+		*len = intact_length(c, off, *len);
+	return is_broken(c) || (!err && !*len) ? -ESTALE : err;
 }

@@ -228,8 +228,11 @@ static int instant(struct creation *c, struct snapshot_error *e)
 		snapshot_set_leave(c->parts[--entered].m.set);
 	if (err)
 		return err;
-	for (unsigned i = 0; i < c->n; i++)
-		show(&c->parts[i], true);
+	for (struct part *p = c->parts; p < c->parts + c->n; p++) {
+		if (p->m.set->provider->resumed)
+			p->m.set->provider->resumed(&p->m);
+		show(p, true);
+	}
 	snapshot_job_instant(c->job, c->parts[0].m.info.time, c->pause_us);
 	return 0;
 }

@@ -279,6 +279,7 @@ const struct snapshot_provider snapshot_local_provider = {
 	.prepare = local_prepare,
 	.instant = local_instant,
 	.instant_wait = local_instant_wait,
+	.resumed = local_resumed,
 	.work = local_work,
 	.sync = local_sync,
 	.commit = local_commit,

@@ -213,6 +213,7 @@ int local_read(struct snapshot_set *s, const char *name, const char *since,
 int local_prepare(struct snapshot_member *m, struct snapshot_error *e);
 int local_instant(struct snapshot_member *m, struct snapshot_error *e);
 int local_instant_wait(struct snapshot_member *m, struct snapshot_error *e);
+void local_resumed(struct snapshot_member *m);
 int local_work(struct snapshot_member *m, struct snapshot_error *e);
 int local_sync(struct snapshot_member *m, struct snapshot_error *e);
 int local_commit(struct snapshot_member *m, struct snapshot_error *e);

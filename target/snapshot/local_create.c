@@ -26,6 +26,8 @@ struct draft {
 	struct temporary *temporary; /* has the capture of a temporary one */
 	struct change_map *next;     /* the LU's live map from the instant on */
 	struct change_map *map;	     /* its own */
+	struct change_map *earlier;  /* from the request's base to `newest`; NULL: not known */
+	struct record newest;	     /* of the snapshot before it */
 	struct flush *flush;
 	bool pending;	/* it has files */
 	bool chained;	/* chain_settle() is due */
@@ -191,6 +193,20 @@ static int check_space(struct snapshot_member *m, uint64_t *floor, struct snapsh
 
 /* ---- prepare --------------------------------------------------------------------------------- */
 
+/* With the catalog's lock. */
+static void find_earlier_changes(const struct catalog *c, uint64_t base, struct draft *d)
+{
+	for (unsigned i = 0; base && i < c->n && !d->earlier; i++) {
+		if (c->entries[i].r.id != base)
+			continue;
+		d->newest = c->entries[c->n - 1].r;
+		if (i == c->n - 1)
+			d->earlier = change_map_new(d->newest.size);
+		else
+			catalog_changes(c, &c->entries[i], &c->entries[c->n - 1], &d->earlier);
+	}
+}
+
 /* Makes the draft and its files. In a dry run the data file has no name, or does not exist. */
 static int begin(struct snapshot_member *m, struct snapshot_error *e)
 {
@@ -214,6 +230,7 @@ static int begin(struct snapshot_member *m, struct snapshot_error *e)
 	if (err)
 		return err;
 	d->n.r.seq = c->n ? c->entries[c->n - 1].r.seq + 1 : 1;
+	find_earlier_changes(c, m->job->rq.bases[m->index], d);
 	err = catalog_begin(m->set, &d->n, dry_run, e);
 	catalog_unlock(m->set);
 	d->pending = !err && !dry_run;
@@ -374,6 +391,18 @@ int local_instant_wait(struct snapshot_member *m, struct snapshot_error *e)
 	return run_create(m, (unsigned)(until_ms - now_ms), e);
 }
 
+void local_resumed(struct snapshot_member *m)
+{
+	struct draft *d = m->priv;
+
+	if (!d->temporary || !d->earlier || !d->map || d->n.r.chain != d->newest.chain ||
+	    d->n.r.from > d->newest.seq)
+		return;
+	change_map_merge(d->earlier, d->map);
+	capture_restrict(d->capture, d->earlier);
+	d->earlier = NULL;
+}
+
 /* ---- copy and commit ------------------------------------------------------------------------- */
 
 /* Takes over the capture's size and progress. Returns its error if it has broken. */
@@ -489,6 +518,7 @@ void local_finish(struct snapshot_member *m, bool keep)
 	flush_put(d->flush);
 	change_map_free(d->next);
 	change_map_free(d->map);
+	change_map_free(d->earlier);
 	free(d->temporary);
 	free(d);
 }

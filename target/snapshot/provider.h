@@ -305,13 +305,15 @@ struct snapshot_provider {
 	/*
 	 * Creating, for an online LUN that has fewer than SNAPSHOTS_MAX and none of this name. Each
 	 * step runs for all members before the next one begins. The set is entered only during
-	 * instant() and instant_wait(). These may be NULL: instant_wait, work, sync, commit.
+	 * instant() and instant_wait(). These may be NULL: instant_wait, resumed, work, sync, commit.
 	 */
 	int (*prepare)(struct snapshot_member *m, struct snapshot_error *e); /* heeds rq.dry_run */
 	/* Writes are held. Slow work should only begin here, so that all members overlap. */
 	int (*instant)(struct snapshot_member *m, struct snapshot_error *e);
 	/* Writes are still held. Follows each successful instant(), even if another has failed. */
 	int (*instant_wait)(struct snapshot_member *m, struct snapshot_error *e);
+	/* Writes have just been released. Must not block. */
+	void (*resumed)(struct snapshot_member *m);
 	/* Waits some 100 ms at most. Returns -EINPROGRESS to be called again. */
 	int (*work)(struct snapshot_member *m, struct snapshot_error *e);
 	/* Makes it durable, so that it can be committed after a crash. */

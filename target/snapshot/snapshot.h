@@ -178,14 +178,17 @@ struct snapshot_request {
 	struct snapshot_set *sets[SNAPSHOT_LUNS_MAX]; /* one, except to create and for a task */
 	unsigned nsets;
 	char name[SNAPSHOT_NAME_MAX + 1];
-	bool dry_run;	  /* makes all checks, and changes nothing */
-	bool scheduled;	  /* create: the name may have SNAPSHOT_SCHEDULED_PREFIX */
-	bool temporary;	  /* create: SNAPSHOT_TEMPORARY; with `scheduled` only where possible */
-	bool bookmark;	  /* delete: a raw file becomes a bookmark */
-	bool overwrite;	  /* restore: the store may exist */
-	bool new_device;  /* restore: it need not be the device that was served */
-	bool no_snapshot; /* rollback: the present data is not kept as a snapshot */
-	bool resize;	  /* rollback: a file or image gets the size of the snapshot */
+	bool dry_run;	   /* makes all checks, and changes nothing */
+	bool scheduled;	   /* create: the name may have SNAPSHOT_SCHEDULED_PREFIX */
+	bool temporary;	   /* create: SNAPSHOT_TEMPORARY; with `scheduled` only where possible */
+	bool bookmark;	   /* delete: a raw file becomes a bookmark */
+	bool overwrite;	   /* restore: the store may exist */
+	bool new_device;   /* restore: it need not be the device that was served */
+	bool new_identity; /* restore: the store may have been served with another UUID */
+	bool no_snapshot;  /* rollback: the present data is not kept as a snapshot */
+	bool resize;	   /* rollback: a file or image gets the size of the snapshot */
+	/* create: for each set 0, or an id. A temporary one preserves only the changes since that. */
+	uint64_t bases[SNAPSHOT_LUNS_MAX];
 	/* clone: the name of the new LUN, after which its file or image is named. */
 	char clone[LU_NAME_MAX + 1];
 	/*
