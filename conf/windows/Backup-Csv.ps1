@@ -4,7 +4,7 @@
 .SYNOPSIS
 Starts a Holdfast backup job while the cluster's running virtual machines have production checkpoints.
 .DESCRIPTION
-Run it on one cluster node, with an SSH key for the storage server. The checkpoints, named holdfast-backup, are removed in any case.
+Run it on one cluster node, first with -NewKey. The checkpoints, named holdfast-backup, are removed in any case.
 A machine whose checkpoint fails or is disabled is reported, and its backup is only crash-consistent.
 Exit status: 0 if the job has taken its snapshot and nothing has failed, otherwise 1. 'holdfast backup list' shows how the transfer ends.
 It has not been tested on Windows itself.
@@ -14,6 +14,10 @@ The SSH destination, such as root@storage.
 The name of the backup job.
 .PARAMETER VMName
 The machines on the job's LUNs; wildcards are allowed. Default: all clustered machines.
+.PARAMETER NewKey
+Only creates the SSH key if it is missing, and prints its line for authorized_keys. With that line the key can only start this job.
+.PARAMETER KeyFile
+The private key. Default: .ssh/holdfast-JOB in the home directory. If it does not exist, ssh uses the account's own keys.
 #>
 #Requires -Version 5.1
 #Requires -RunAsAdministrator
@@ -21,12 +25,33 @@ The machines on the job's LUNs; wildcards are allowed. Default: all clustered ma
 param(
 	[Parameter(Mandatory)][ValidatePattern('^\w[\w.@:-]*$')][string]$Server,
 	[Parameter(Mandatory)][ValidatePattern('^\w[\w.-]*$')][string]$Job,
-	[string[]]$VMName = '*'
+	[string[]]$VMName = '*',
+	[switch]$NewKey,
+	[string]$KeyFile = "$HOME/.ssh/holdfast-$Job"
 )
 
 $ErrorActionPreference = 'Stop'
 $checkpointName = 'holdfast-backup'
 $failed = $false
+
+if ($NewKey) {
+	if (-not (Test-Path -LiteralPath $KeyFile)) {
+		$KeyFile = $ExecutionContext.SessionState.Path.GetUnresolvedProviderPathFromPSPath($KeyFile)
+		$null = [IO.Directory]::CreateDirectory((Split-Path $KeyFile))
+		# A direct call would lose the empty passphrase in PowerShell 5.1.
+		Start-Process ssh-keygen -Wait -NoNewWindow -ArgumentList "-q -t ed25519 -N `"`" -C holdfast-$Job -f `"$KeyFile`""
+	}
+	$public = Get-Content -LiteralPath "$KeyFile.pub"
+	Write-Output "restrict,command=`"holdfast backup run --no-wait $Job`" $public"
+	exit 0
+}
+
+$sshOptions = '-n', '-o', 'BatchMode=yes', '-o', 'ConnectTimeout=30', '-o', 'ServerAliveInterval=30'
+if (Test-Path -LiteralPath $KeyFile) {
+	$sshOptions += '-o', 'IdentitiesOnly=yes', '-i', $KeyFile
+} else {
+	Write-Warning "$KeyFile does not exist, so ssh uses this account's keys. -NewKey creates one that can only start the job."
+}
 
 function Write-Failure([string]$Text) {
 	Write-Output "Failed: $Text"
@@ -93,7 +118,7 @@ try {
 	& {
 		# With Stop, PowerShell 5.1 takes any redirected line on stderr, such as a login banner, for a failure.
 		$ErrorActionPreference = 'Continue'
-		ssh -n -o BatchMode=yes -o ConnectTimeout=30 -o ServerAliveInterval=30 $Server holdfast backup run --no-wait $Job 2>&1 |
+		ssh @sshOptions $Server holdfast backup run --no-wait $Job 2>&1 |
 			ForEach-Object { "$_" }
 	}
 	if ($LASTEXITCODE) { throw "'holdfast backup run' on $Server exited with $LASTEXITCODE." }

@@ -12,7 +12,7 @@ from cluster_fixture import ClusterTest
 from command import HANG_S, IQN, ISCSI_PORT, PROGRAMS, main, soon
 from fixture import Program
 from init_fixture import DATA, QUORUM, InitTest
-from service import guide
+from service import SECOND_PORT, guide, start_sshd
 
 TOP = pathlib.Path.cwd()
 HV1 = "iqn.1991-05.com.microsoft:hv1.example.com"
@@ -364,6 +364,25 @@ class Backup(HyperV):
         self.host.run("$windows.Failing = @()")
         self.assertIn("No clustered machine matches wbe", self.host.run("./Backup-Csv.ps1 root@storage nightly -VMName db, wbe", 1).output)
         self.assertTrue(self.host.attempt("./Backup-Csv.ps1 root@storage 'nightly; true'").thrown)
+
+    def test_the_key_can_only_start_the_job(self):
+        self.need_mounts()
+        key = self.dir / "new keys/key"
+        script = f"& '{TOP}/conf/windows/Backup-Csv.ps1' root@storage nightly -KeyFile '{key}'"
+        line = self.host.run(f"{script} -NewKey").output
+        self.assertEqual(self.host.run(f"{script} -NewKey").output, line)
+        (self.dir / "authorized_keys").write_text(line)
+        wrapper = self.dir / "forced/holdfast"
+        wrapper.parent.mkdir()
+        wrapper.write_text(f'#!/bin/sh\nexec {PROGRAMS}/holdfast --socket {self.socket} "$@"\n')
+        wrapper.chmod(0o755)
+        start_sshd(self, f"AuthorizedKeysFile {self.dir}/authorized_keys\nSetEnv PATH={wrapper.parent}:/usr/bin HOME={wrapper.parent}\n")
+        self.host.run(script)
+        words = self.host.value("$windows.SshWords")
+        subprocess.run(["ssh", "-Fnone", "-oStrictHostKeyChecking=no", f"-oUserKnownHostsFile={self.dir}/known", f"-p{SECOND_PORT}",
+                        *words[:words.index("root@storage")], "root@127.0.0.1", f"touch {self.dir}/ran"], capture_output=True, check=True)
+        self.assertFalse((self.dir / "ran").exists())
+        soon(lambda: len(self.json("backup", "list", "nightly")["versions"]) == 2)
 
     def test_a_job_that_fails(self):
         self.text("backup", "remove", "nightly")

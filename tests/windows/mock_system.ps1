@@ -97,6 +97,7 @@ function ssh {
 	$words = @($args | ForEach-Object { "$_" })
 	$at = $words.IndexOf('root@storage')
 	if ($at -lt 0 -or $words[$at + 1] -ne 'holdfast') { throw "Unexpected command: ssh $words" }
+	$windows.SshWords = $words
 	& $windows.BeforeSsh
 	Add-Change "ssh with checkpoints: $(($windows.Checkpoints | ForEach-Object { "$($_.VMName)/$($_.Name)/$($_.Type)" }) -join ' ')"
 	Invoke-Holdfast @($words | Select-Object -Skip ($at + 2))
