@@ -288,6 +288,9 @@ If *snapshot send* writes the stream to standard output, it prints the JSON on s
 Without arguments, *backup list* has *warnings* (*name*, *kind*, *text*, *advice*) and *jobs*. A job
 has its keys, *state* ("ok", "none", "failed", "overdue", or "elsewhere" on another gateway),
 *running*, *error*, *next*, and *last_success* with its *age_s*, *duration_s* and bytes *sent*.
+Its *luns* include those of its targets, and *listed_luns* is the key. *skipped* names those that its
+last run left out, and *leader* the one whose gateway runs it. Beside *jobs*, *without_backup* names
+the LUNs that have no version in any job. In *backup run*, *skipped* has *name*, *error* and *advice*.
 
 With arguments it has *destination* and *versions*, like *backup verify*. A version has *lun*,
 *name*, *time*, *state*, *damaged* (the reason, or null), *size*, *data*, *stored*, *uuid*,
@@ -469,7 +472,8 @@ response is the job's error. For *snapshot create*, *instant* is set as soon as 
 *backup versions*, *backup verify*, *backup delete* and *backup restore* start such jobs, too. They
 take *source* (a job or destination), and the last four *name* (of a LUN there) and *version*. The
 result is the job's *output*. *backup restore* only writes the data of the offline *lun*; it also
-takes *force*, *dry_run*, *no_snapshot* and *new_device*.
+takes *force*, *dry_run*, *no_snapshot*, *new_device* and *new_identity*. *backup key* takes
+*min_age*, such as "1w".
 
 *problem list* returns *problems* as in *status*. *problem ack* and *problem unack* take *kind* and
 optionally *subject*, and return the matching ones.

@@ -399,6 +399,7 @@ docs/backups.md is the guide. _BACKUP_ is the name of a job. For *list*, *verify
 
 *backup run* [*--force*] [*--no-wait*] _BACKUP_
 	Runs a job now, after any other run of its LUNs. *--no-wait* exits after the instant.
+	Otherwise the exit status is 1 if a LUN was skipped.
 	*--force* also backs up a disk that does not descend from the versions at the destination.
 
 *backup list* [_BACKUP_ [_LUN_]]
@@ -411,13 +412,15 @@ docs/backups.md is the guide. _BACKUP_ is the name of a job. For *list*, *verify
 *backup restore* [*--force*] [*--no-snapshot*] [*--target* _TARGET_] _BACKUP_ _LUN_[@_VERSION_] [_NEW_] [_KEY_=_VALUE_...]
 	Restores a version, by default the newest. If _LUN_ exists, it must be offline, and is
 	overwritten. Otherwise it is added with its original identity, or as _NEW_ with a new one.
-	Overwriting any file, device or image needs *--force*.
+	Overwriting any file, device or image needs *--force*. An existing file or device LUN gets the
+	WWID of the backup with *--with-wwid*.
 
 *backup delete* *--force* _BACKUP_ _LUN_@_VERSION_
 	Deletes a version. The others stay valid.
 
-*backup key* _BACKUP_
+*backup key* [*--min-age* _DURATION_] _BACKUP_
 	Prints the line for authorized_keys with which this server can use that destination.
+	*--min-age* is that of *backup serve*: 1w by default, and 0s for none.
 
 *backup serve* _DIRECTORY_
 	Keeps the versions in or below _DIRECTORY_, for a daemon on standard input and output.

@@ -38,6 +38,8 @@ struct backup_status {
 		BACKUP_OVERDUE,
 	} state;
 	bool running;
+	bool partial;	  /* BACKUP_FAILED only because the last run has skipped LUNs */
+	bool not_mounted; /* the destination was in /mnt or /media, but on the root file system */
 	int64_t success;  /* the instant of the newest version; or 0 */
 	int64_t next;	  /* of a scheduled run; 0: there is none */
 	int64_t duration; /* seconds, of the last success */
@@ -48,6 +50,12 @@ struct backup_status {
 };
 
 void backup_status(const struct config_backup *b, struct backup_status *out);
+/* New arrays of names: the LUNs that the job's last run has skipped; those without any version. */
+json_t *backup_skipped_luns(const struct config_backup *b);
+json_t *backup_missing_luns(const struct config *cfg);
+/* A LUN in no job that has the former name of the job's LUN *renamed; or NULL. Borrowed from cfg. */
+const char *backup_replaced_lun(const struct config *cfg, const struct config_backup *b,
+				const char **renamed);
 
 /* Starts a run, which waits for others of its LUNs. force: also if a disk is not the known one. */
 int backup_start_run(const char *name, bool force, uint64_t *job, struct snapshot_error *e);
@@ -58,6 +66,7 @@ struct backup_request {
 	const char *lun, *version; /* there; NULL: all */
 	bool salvage;		   /* a restore writes zeroes for damaged blocks */
 	bool rehearsal;		   /* the restored disk does not descend from the backup */
+	uint64_t min_age;	   /* "backup key": seconds; 0: none */
 };
 
 /* command: "backup key", "check", "versions", "verify" or "delete" of holdfast-control(7). */

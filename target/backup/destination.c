@@ -3,7 +3,10 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
+#include <isa-l.h>
 #include <poll.h>
+#include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -12,6 +15,7 @@
 #include "target/backup/ssh_files.h"
 #include "target/base/json.h"
 #include "target/config/config_backup.h"
+#include "target/config/config_check.h"
 #include "target/snapshot/command.h"
 #include "target/state/state_file.h"
 
@@ -20,6 +24,8 @@ enum {
 	EXIT_MS = 2000,
 	EXIT_POLL_MS = 2,
 	ERRORS_MAX = 280,
+	TAG_SIZE = 18,
+	IDENTITIES_MAX = 5, /* sshd allows six attempts by default */
 	SOCKET_BUFFER = 2 * LINK_DATA_MAX,
 };
 
@@ -82,6 +88,9 @@ void destination_close(struct destination *d)
 
 /* ---- errors ---------------------------------------------------------------------------------- */
 
+static const char key_hint[] =
+	"add the line that 'holdfast backup key' prints to authorized_keys there";
+
 /* Returns 0 unless the frame is an answer with an error. */
 static int check_frame(const struct destination *d, const struct frame *f, struct snapshot_error *e)
 {
@@ -94,7 +103,8 @@ static int check_frame(const struct destination *d, const struct frame *f, struc
 			      !strcmp(code, "refused")	   ? "refused"
 			      : !strcmp(code, "not_found") ? "not_found"
 							   : "failed",
-			      NULL, "%s: %s", d->to, text);
+			      strstr(text, "this key may use only") ? key_hint : NULL, "%s: %s",
+			      d->to, text);
 	json_decref(answer);
 	return err;
 }
@@ -102,10 +112,13 @@ static int check_frame(const struct destination *d, const struct frame *f, struc
 static const char *advice_for(const char *errors)
 {
 	if (strstr(errors, "Permission denied"))
-		return "add the line that 'holdfast backup key' prints to authorized_keys there";
+		return key_hint;
 	if (strstr(errors, "Host key verification failed"))
 		return "if that server was reinstalled, remove it from backup-ssh/known_hosts in "
 		       "state_dir";
+	if (strstr(errors, "min-age"))
+		return "upgrade Holdfast there, or remove --min-age and its value from "
+		       "authorized_keys";
 	if (strstr(errors, "not found") || strstr(errors, "holdfast: "))
 		return "install this version of Holdfast there; it needs no daemon";
 	return NULL;
@@ -178,38 +191,53 @@ static int run_keygen(struct snapshot_command *c, struct snapshot_error *e)
 	return err;
 }
 
-static int create_key(const struct destination *d, const char *key, struct snapshot_error *e)
+static void tag_of(const char *directory, char tag[TAG_SIZE])
 {
-	struct snapshot_command c = {
-		.path = key,
-		.text = "k=$HOLDFAST_PATH; ssh-keygen -q -t ed25519 -N '' -f \"$k\" && "
-			"sync \"$k\" \"${k%/*}\""
-	};
-	char dir[PATH_MAX];
+	char *normal = path_join("/", directory);
+
+	snprintf(tag, TAG_SIZE, "-%016" PRIx64,
+		 crc64_ecma_refl(0, (const uint8_t *)normal, strlen(normal)));
+	free(normal);
+}
+
+static int create_key(const struct destination *d, const char *key, const char *tag,
+		      struct snapshot_error *e)
+{
+	char dir[PATH_MAX], text[256];
+	struct snapshot_command c = { .path = key, .text = text };
 	int err;
 
+	snprintf(text, sizeof(text),
+		 "k=$HOLDFAST_PATH; ssh-keygen -q -t ed25519 -N '' -C \"holdfast%s@$(uname -n)\" "
+		 "-f \"$k\" && sync \"$k\" \"${k%%/*}\"",
+		 tag);
 	snprintf(dir, sizeof(dir), SSH_DIR, d->state_dir);
 	err = state_make_dir(d->state_dir) ?: state_make_dir(dir);
 	return err ? snapshot_io_error(e, err, "create", dir) : run_keygen(&c, e);
 }
 
-static int find_key(struct destination *d, char key[PATH_MAX], struct snapshot_error *e)
+/* suffix: "" or a tag. A missing key is created with `tag` in its comment, unless that is NULL. */
+static int find_key(const struct destination *d, const char *suffix, const char *tag,
+		    char key[PATH_MAX], struct snapshot_error *e)
 {
 	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+	char file[sizeof("id_ed25519") + TAG_SIZE];
 	int err;
 
-	snprintf(key, PATH_MAX, SSH_DIR "/id_ed25519", d->state_dir);
+	snprintf(file, sizeof(file), "id_ed25519%s", suffix);
+	snprintf(key, PATH_MAX, SSH_DIR "/%s", d->state_dir, file);
 	pthread_mutex_lock(&lock);
-	err = ssh_files_sync_key(d->state_dir, e);
-	if (!err && access(key, F_OK))
-		err = create_key(d, key, e) ?: ssh_files_sync_key(d->state_dir, e);
+	err = ssh_files_sync_key(d->state_dir, file, e);
+	if (!err && tag && access(key, F_OK))
+		err = create_key(d, key, tag, e) ?: ssh_files_sync_key(d->state_dir, file, e);
 	pthread_mutex_unlock(&lock);
 	return err;
 }
 
-int destination_key(struct destination *d, char line[DESTINATION_KEY_MAX], struct snapshot_error *e)
+int destination_key(struct destination *d, uint64_t min_age_s, char line[DESTINATION_KEY_MAX],
+		    struct snapshot_error *e)
 {
-	char key[PATH_MAX];
+	char key[PATH_MAX], tag[TAG_SIZE], age[24], option[40] = "";
 	struct snapshot_command c = { .text = "ssh-keygen -y -f \"$HOLDFAST_PATH\"", .path = key };
 	struct destination_address a;
 	int err;
@@ -218,12 +246,54 @@ int destination_key(struct destination *d, char line[DESTINATION_KEY_MAX], struc
 	if (!*a.login)
 		return snapshot_fail(e, -EINVAL, "refused", NULL,
 				     "%s is on this server, and needs no key", d->to);
-	err = find_key(d, key, e) ?: run_keygen(&c, e);
+	tag_of(a.directory, tag);
+	err = find_key(d, "", tag, key, e) ?: run_keygen(&c, e);
+	if (!err && !strstr(c.output, tag))
+		err = find_key(d, tag, tag, key, e) ?: run_keygen(&c, e);
+	if (min_age_s)
+		snprintf(option, sizeof(option), "--min-age %s ",
+			 schema_seconds_text(min_age_s, age, sizeof(age)));
 	if (!err)
 		snprintf(line, DESTINATION_KEY_MAX,
-			 "restrict,command=\"holdfast backup serve %s\" %.700s", a.directory,
-			 c.output);
+			 "restrict,command=\"holdfast backup serve %s%s\" %.660s", option,
+			 a.directory, c.output);
 	return err;
+}
+
+/* The keys that ssh offers, in order. */
+struct identities {
+	char paths[IDENTITIES_MAX][PATH_MAX + sizeof(SSH_OWN_SUFFIX)];
+	unsigned n;
+};
+
+static void offer_if_present(struct identities *ids, const char *key, const char *suffix)
+{
+	snprintf(ids->paths[ids->n], sizeof(ids->paths[0]), "%s%s", key, suffix);
+	ids->n += !access(ids->paths[ids->n], F_OK);
+}
+
+/* A line also covers the directories below its own. */
+static int find_identities(const struct destination *d, const char *directory,
+			   struct identities *ids, struct snapshot_error *e)
+{
+	char key[PATH_MAX], tag[TAG_SIZE], *dir = path_join("/", directory);
+	int err = 0;
+
+	for (char *end = strchr(dir, '\0'); !err && end && ids->n < IDENTITIES_MAX - 2;
+	     end = strrchr(dir, '/')) {
+		*end = '\0';
+		tag_of(*dir ? dir : "/", tag);
+		err = find_key(d, tag, NULL, key, e);
+		offer_if_present(ids, key, "");
+	}
+	free(dir);
+	tag_of(directory, tag);
+	err = err ?: find_key(d, "", tag, key, e);
+	if (err)
+		return err;
+	offer_if_present(ids, key, "");
+	offer_if_present(ids, key, SSH_OWN_SUFFIX);
+	return 0;
 }
 
 /* ---- open ------------------------------------------------------------------------------------ */
@@ -231,13 +301,12 @@ int destination_key(struct destination *d, char line[DESTINATION_KEY_MAX], struc
 static int start_ssh(struct destination *d, const struct destination_address *a,
 		     struct snapshot_error *e)
 {
-	char key[PATH_MAX], own_key[PATH_MAX], config[PATH_MAX], hosts[PATH_MAX];
+	struct identities ids = { .n = 0 };
+	char config[PATH_MAX], hosts[PATH_MAX];
 	const char *argv[32] = { "ssh",
 				 "-T",
 				 "-F",
 				 config,
-				 "-i",
-				 key,
 				 "-o",
 				 hosts,
 				 "-oBatchMode=yes",
@@ -248,7 +317,7 @@ static int start_ssh(struct destination *d, const struct destination_address *a,
 				 "-oServerAliveInterval=30" };
 	const char *const rest[] = { "-p",	  a->port, "--", a->login, "holdfast backup serve",
 				     a->directory };
-	const int err = find_key(d, key, e);
+	const int err = find_identities(d, a->directory, &ids, e);
 	size_t n = 0;
 
 	if (err)
@@ -256,10 +325,9 @@ static int start_ssh(struct destination *d, const struct destination_address *a,
 	ssh_files_sync_hosts(d->state_dir);
 	while (argv[n])
 		n++;
-	snprintf(own_key, sizeof(own_key), SSH_DIR "/" SSH_OWN_KEY, d->state_dir);
-	if (!access(own_key, F_OK)) {
+	for (unsigned i = 0; i < ids.n; i++) {
 		argv[n++] = "-i";
-		argv[n++] = own_key;
+		argv[n++] = ids.paths[i];
 	}
 	for (size_t i = *a->port ? 0 : 2; i < sizeof(rest) / sizeof(rest[0]); i++)
 		argv[n++] = rest[i];
@@ -301,6 +369,7 @@ int destination_open(struct destination *d, bool write, struct snapshot_error *e
 						 LINK_PROTOCOL, "directory", a.directory, "write",
 						 write),
 				       &answer, e);
+	d->not_mounted = json_is_true(json_object_get(answer, "not_mounted"));
 	if (!err && *a.login) /* ssh may have added it */
 		ssh_files_sync_hosts(d->state_dir);
 	json_decref(answer);

@@ -5,6 +5,10 @@
  * administrator's config, if any. So they follow the service in a failover; for gateways see
  * ssh_files.h.
  *
+ * sshd uses only the first line that has a key, so each directory needs its own. id_ed25519 is for
+ * the directory that its comment names, and for lines of version 0.4.0. The others are
+ * id_ed25519-TAG, where TAG is the CRC-64/XZ of the directory in hexadecimal.
+ *
  * Functions block, on a job's thread, until that job is cancelled. They return 0, or -errno and
  * fill in e. After an error only destination_close() may follow.
  */
@@ -22,8 +26,9 @@ struct destination {
 	const char *state_dir;
 	const char *to; /* valid for text_destination() */
 	struct link link;
-	pid_t pid;  /* 0: closed */
-	int errors; /* its standard error */
+	pid_t pid;	  /* 0: closed */
+	int errors;	  /* its standard error */
+	bool not_mounted; /* from its answer to "hello" */
 };
 
 /* write: the directory must be writable, and is created. destination_close() is due. */
@@ -38,7 +43,7 @@ int destination_receive(struct destination *d, struct frame *f, struct snapshot_
 /* Explains an error of the link. Returns an error. */
 int destination_failed(struct destination *d, int err, struct snapshot_error *e);
 /* Writes the line for authorized_keys. Creates the key if necessary. d is not open. */
-int destination_key(struct destination *d, char line[DESTINATION_KEY_MAX],
+int destination_key(struct destination *d, uint64_t min_age_s, char line[DESTINATION_KEY_MAX],
 		    struct snapshot_error *e);
 
 #endif

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "target/backup/policy.h"
+#include "target/base/hex.h"
 #include "target/base/interval.h"
 #include "target/base/json.h"
 #include "target/config/config_backup.h"
@@ -89,6 +90,116 @@ static json_t *lock_entry(const struct config_backup *b, bool create)
 	return json_object_get(entries, b->name);
 }
 
+/* ---- the LUNs -------------------------------------------------------------------------------- */
+
+/* With the lock. Returns a copy of the items of "skipped" whose LUNs are still in the job. */
+static json_t *skipped_of(const struct config_backup *b, const json_t *entry)
+{
+	json_t *list = json_array(), *item;
+	size_t i;
+
+	json_array_foreach(json_object_get(entry, "skipped"), i, item)
+		if (config_backup_has(b, json_get_text(item, "name")))
+			json_array_append_new(list, json_deep_copy(item));
+	return list;
+}
+
+json_t *backup_skipped_luns(const struct config_backup *b)
+{
+	json_t *list = skipped_of(b, lock_entry(b, false)), *item;
+	size_t i;
+
+	pthread_mutex_unlock(&lock);
+	json_array_foreach(list, i, item)
+		json_array_set(list, i, json_object_get(item, "name"));
+	return list;
+}
+
+bool backup_history_awaits(const struct config_backup *b, bool (*fn)(const char *lun))
+{
+	const json_t *entry = lock_entry(b, false);
+	json_t *list = json_get_int(entry, "attempts") ? NULL : skipped_of(b, entry), *item;
+	bool found = false;
+	size_t i;
+
+	pthread_mutex_unlock(&lock);
+	json_array_foreach(list, i, item)
+		found |= json_is_true(json_object_get(item, "unavailable")) &&
+			 fn(json_get_text(item, "name"));
+	json_decref(list);
+	return found;
+}
+
+json_t *backup_history_luns(const struct config_backup *b)
+{
+	json_t *luns = json_deep_copy(json_object_get(lock_entry(b, false), "luns"));
+
+	pthread_mutex_unlock(&lock);
+	return luns;
+}
+
+bool backup_history_is_current(const struct config_backup *b, const char *lun)
+{
+	const json_t *entry = lock_entry(b, false);
+	const bool current = json_has_text(json_object_get(entry, "luns"), lun) &&
+			     !json_find_named(json_object_get(entry, "skipped"), lun);
+
+	pthread_mutex_unlock(&lock);
+	return current;
+}
+
+/* The listed LUN with this UUID; or NULL. A rename puts the UUID into the configuration. */
+static const char *renamed_to(const struct config *cfg, const struct config_backup *b,
+			      const json_t *uuid)
+{
+	char text[33];
+
+	for (unsigned i = 0; i < b->nlisted; i++) {
+		const struct config_lun *l = config_lun_named(cfg, b->listed[i]);
+
+		hex_put(text, l->uuid, sizeof(l->uuid));
+		if (!strcmp(text, json_string_value(uuid) ?: ""))
+			return l->name;
+	}
+	return NULL;
+}
+
+const char *backup_replaced_lun(const struct config *cfg, const struct config_backup *b,
+				const char **renamed)
+{
+	json_t *names = json_object_get(lock_entry(b, false), "names"), *uuid;
+	const char *name, *found = NULL;
+
+	json_object_foreach(names, name, uuid) {
+		const struct config_lun *l =
+			found || config_backup_has(b, name) || config_in_any_backup(cfg, name)
+				? NULL
+				: config_lun_named(cfg, name);
+
+		if (l && config_wants_backup(l)) {
+			*renamed = renamed_to(cfg, b, uuid);
+			found = *renamed ? l->name : NULL;
+		}
+	}
+	pthread_mutex_unlock(&lock);
+	return found;
+}
+
+/* Returns the new value of "names". */
+static json_t *names_after(const struct backup_run *r, json_t *before)
+{
+	json_t *names = json_object(), *uuid;
+	const char *name;
+
+	json_object_foreach(before, name, uuid)
+		if (config_backup_has(r->job, name) || renamed_to(r->cfg, r->job, uuid))
+			json_object_set(names, name, uuid);
+	for (unsigned i = 0; i < r->nsets && i < r->job->nlisted; i++)
+		json_put_hex(names, r->sets[i]->l->name, r->sets[i]->uuid,
+			     sizeof(r->sets[i]->uuid));
+	return names;
+}
+
 /* ---- the status ------------------------------------------------------------------------------ */
 
 /* Times in the future mean that the clock was set back, and postpone nothing. */
@@ -120,6 +231,21 @@ static void describe_damage(const struct config_backup *b, const json_t *entry,
 	}
 }
 
+static void report_skipped(const struct config_backup *b, const json_t *entry,
+			   struct backup_status *out)
+{
+	json_t *list = skipped_of(b, entry);
+	const json_t *first = json_array_get(list, 0);
+
+	out->partial = first;
+	if (first) {
+		snprintf(out->error, sizeof(out->error), "it skipped %zu of %u LUNs: %.440s",
+			 json_array_size(list), b->nluns, json_get_text(first, "error"));
+		snprintf(out->advice, sizeof(out->advice), "%s", json_get_text(first, "advice"));
+	}
+	json_decref(list);
+}
+
 void backup_history_status(const struct config_backup *b, bool running, struct backup_status *out)
 {
 	const json_t *entry = lock_entry(b, false);
@@ -130,8 +256,11 @@ void backup_history_status(const struct config_backup *b, bool running, struct b
 				       .success = (int64_t)json_get_int(entry, "success"),
 				       .duration = (int64_t)json_get_int(entry, "duration"),
 				       .sent = json_get_int(entry, "sent") };
-	for (unsigned i = 0; i < b->nluns; i++)
-		if (!json_has_text(json_object_get(entry, "luns"), b->luns[i]))
+	out->not_mounted = json_is_true(json_object_get(entry, "not_mounted"));
+	/* A target's new LUN waits for the next run. */
+	for (unsigned i = 0; i < b->nlisted; i++)
+		if (!json_has_text(json_object_get(entry, "luns"), b->luns[i]) &&
+		    !json_find_named(json_object_get(entry, "skipped"), b->luns[i]))
 			out->success = 0;
 	out->next = b->manual ? 0 : next_run(b, entry, out->success, now);
 	if (!*error && b->manual && !running && json_get_int(entry, "attempts"))
@@ -140,8 +269,12 @@ void backup_history_status(const struct config_backup *b, bool running, struct b
 	snprintf(out->advice, sizeof(out->advice), "%s", json_get_text(entry, "advice"));
 	snprintf(out->warning, sizeof(out->warning), "%s", json_get_text(entry, "warning"));
 	describe_damage(b, entry, out->damage);
+	if (!*out->error)
+		report_skipped(b, entry, out);
 	pthread_mutex_unlock(&lock);
-	if (*out->error)
+	if (!b->nluns)
+		*out = (struct backup_status){ .state = BACKUP_OK, .running = running };
+	else if (*out->error)
 		out->state = BACKUP_FAILED;
 	else if (!out->success)
 		out->state = BACKUP_NONE;
@@ -151,30 +284,42 @@ void backup_history_status(const struct config_backup *b, bool running, struct b
 
 /* ---- changes --------------------------------------------------------------------------------- */
 
-void backup_history_begin(struct backup_run *r)
+bool backup_history_begin(const struct config_backup *b)
 {
-	json_t *entry = lock_entry(r->job, true);
+	json_t *entry = lock_entry(b, true);
+	const uint64_t attempts = json_get_int(entry, "attempts");
 
-	for (unsigned i = 0; i < r->job->nluns; i++)
-		r->known[i] = json_has_text(json_object_get(entry, "luns"), r->job->luns[i]);
-	r->retry = json_get_int(entry, "attempts");
-	json_put_int(entry, "attempts", json_get_int(entry, "attempts") + 1);
+	json_put_int(entry, "attempts", attempts + 1);
 	json_put_int(entry, "tried", (uint64_t)snapshot_now());
 	json_object_del(entry, "cancelled");
 	pthread_mutex_unlock(&lock);
+	return attempts;
 }
 
 void backup_history_succeeded(const struct backup_run *r, int64_t duration)
 {
 	json_t *entry = lock_entry(r->job, true), *luns = json_array();
+	json_t *names = names_after(r, json_object_get(entry, "names"));
 	const uint64_t serial = json_get_int(entry, "serial");
 	json_t *damage = json_incref(json_object_get(entry, "damage"));
 
-	for (unsigned i = 0; i < r->job->nluns; i++)
-		json_array_append_new(luns, json_string(r->job->luns[i]));
+	for (unsigned i = 0; i < r->job->nluns; i++) {
+		const char *name = r->job->luns[i];
+		const json_t *skipped = json_find_named(r->skipped, name);
+
+		if (skipped)
+			log_warn("event=backup_warning job=%s msg=%s", r->job->name,
+				 LOG_Q(json_get_text(skipped, "error")));
+		if (!skipped || (json_is_true(json_object_get(skipped, "unavailable")) &&
+				 json_has_text(r->known, name)))
+			json_array_append_new(luns, json_string(name));
+	}
 	json_object_clear(entry);
 	if (damage)
 		json_object_set_new(entry, "damage", damage);
+	json_object_set_new(entry, "names", names);
+	json_object_set_new(entry, "skipped", json_deep_copy(r->skipped));
+	json_put_bool(entry, "not_mounted", r->not_mounted);
 	if (serial)
 		json_put_int(entry, "serial", serial);
 	json_put_string(entry, "to", r->job->to);

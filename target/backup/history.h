@@ -9,6 +9,10 @@
  *	luns			those that have a version there
  *	success			the instant of the last successful run
  *	duration, sent, warning	of that run
+ *	not_mounted		likewise (backup.h)
+ *	skipped			its LUNs without a new version: "name", "error", "advice", and
+ *				"unavailable" (offline or not open; otherwise the disk was refused)
+ *	names			{NAME: UUID}: present and former names of the LUNs that the job lists
  *	attempts, tried		how many runs have begun since; when the last one began or failed
  *	error, advice		why the last one that ended has failed
  *	cancelled		by the administrator, so it is not retried
@@ -30,8 +34,14 @@ void backup_history_save(const struct config *cfg);
 
 /* Fills in what does not depend on the LUNs. */
 void backup_history_status(const struct config_backup *b, bool running, struct backup_status *out);
-/* Also sets r->known. */
-void backup_history_begin(struct backup_run *r);
+/* A copy of "luns"; or NULL. */
+json_t *backup_history_luns(const struct config_backup *b);
+/* Whether the last successful run has made a version of the LUN. */
+bool backup_history_is_current(const struct config_backup *b, const char *lun);
+/* Whether the last run has succeeded, but skipped an unavailable LUN for which fn is true. */
+bool backup_history_awaits(const struct config_backup *b, bool (*fn)(const char *lun));
+/* Returns whether the run before it has not succeeded. */
+bool backup_history_begin(const struct config_backup *b);
 void backup_history_succeeded(const struct backup_run *r, int64_t duration);
 /* Also logs it. Follows backup_history_begin(), or reports that the newest version is unusable. */
 void backup_history_failed(const struct config_backup *b, const struct snapshot_error *e,

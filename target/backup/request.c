@@ -58,7 +58,9 @@ int request_start(const char *kind, int (*run)(struct request_task *t, struct sn
 				     "found the version \"%.100s\" (expected LUN@YYYYMMDD-HHMMSS)",
 				     rq->version);
 	t = must_alloc(1, sizeof(*t));
-	*t = (struct request_task){ { kind, task_run, task_free }, run, config_share(cfg), b };
+	*t = (struct request_task){
+		{ kind, task_run, task_free }, run, config_share(cfg), b, rq->min_age
+	};
 	snprintf(t->to, sizeof(t->to), "%s", b ? b->to : rq->source);
 	snprintf(t->lun, sizeof(t->lun), "%s", rq->lun ?: "");
 	snprintf(t->version, sizeof(t->version), "%s", rq->version ?: "");
@@ -114,7 +116,7 @@ static int64_t last_success(const struct config_backup *b)
 
 	if (b)
 		backup_history_status(b, false, &status);
-	return status.state == BACKUP_FAILED ? 0 : status.success;
+	return status.state == BACKUP_FAILED && !status.partial ? 0 : status.success;
 }
 
 /* As request_ask(). The status must not call a job OK whose newest version cannot be restored. */
@@ -127,7 +129,7 @@ static int ask_and_judge(struct request_task *t, const char *op, json_t *argumen
 	const json_t *newest = json_last(versions_of(t));
 	struct snapshot_error why;
 
-	if (!success || success != last_success(b))
+	if (!success || success != last_success(b) || !backup_history_is_current(b, t->lun))
 		return err;
 	if (!err && backup_history_damage(b, t->lun, versions_of(t)))
 		shared_history_save(t->cfg, b);
@@ -202,7 +204,10 @@ static int report_luns(struct request_task *t, const char *op, bool must_exist,
 
 		snprintf(t->lun, sizeof(t->lun), "%s", t->job ? t->job->luns[i] : listed);
 		err = report_lun(t, op, list, e);
-		if (err == -ENODATA && !must_exist)
+		/* A target's new LUN waits for the next run. */
+		if (err == -ENODATA &&
+		    (!must_exist ||
+		     (i >= t->job->nlisted && !backup_history_is_current(t->job, t->lun))))
 			err = 0;
 	}
 	json_decref(names);
@@ -214,7 +219,7 @@ static int report_luns(struct request_task *t, const char *op, bool must_exist,
 static int run_key(struct request_task *t, struct snapshot_error *e)
 {
 	char line[DESTINATION_KEY_MAX] = "";
-	const int err = destination_key(&t->destination, line, e);
+	const int err = destination_key(&t->destination, t->min_age, line, e);
 
 	json_put_string(t->destination.job->output, "key", line);
 	return err;

@@ -12,6 +12,7 @@ struct request_task {
 	int (*run)(struct request_task *t, struct snapshot_error *e);
 	struct config *cfg;		 /* a share */
 	const struct config_backup *job; /* NULL: the source is a destination */
+	uint64_t min_age;
 	char to[DESTINATION_MAX + 1];
 	char lun[LU_NAME_MAX + 1], version[VERSION_NAME_MAX]; /* "": all */
 	bool salvage, rehearsal;

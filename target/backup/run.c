@@ -24,7 +24,9 @@
 #include "target/backup/policy.h"
 #include "target/backup/transfer.h"
 #include "target/base/json.h"
+#include "target/base/min.h"
 #include "target/base/size_text.h"
+#include "target/config/config_read.h"
 #include "target/log/log.h"
 
 enum { BUSY_MS = 200, NAME_AHEAD_S = 60 };
@@ -39,6 +41,8 @@ struct member {
 	json_t *manifest;	/* of the new version; in run->manifests */
 	json_t *answer;		/* the last one */
 	bool committed;
+	bool known;
+	bool displaced; /* another member has its former name, and continues those versions */
 };
 
 struct run {
@@ -48,7 +52,9 @@ struct run {
 	char version[16], snapshot[SNAPSHOT_NAME_MAX + 1];
 	json_t *manifests;
 	uint64_t done, total; /* bytes */
-	struct member members[CONFIG_BACKUP_LUNS_MAX];
+	struct member *members;
+	unsigned nmembers;
+	unsigned first, end; /* the members of each_member(): all, or one batch */
 };
 
 typedef int step_fn(struct run *r, struct member *m, struct snapshot_error *e);
@@ -57,8 +63,23 @@ static int each_member(struct run *r, step_fn *step, struct snapshot_error *e)
 {
 	int err = 0;
 
-	for (unsigned i = 0; !err && i < r->job->rq.nsets; i++)
+	for (unsigned i = r->first; !err && i < r->end; i++)
 		err = step(r, &r->members[i], e);
+	return err;
+}
+
+/* A snapshot and a connection each take only so many LUNs. */
+static int each_batch(struct run *r, int (*step)(struct run *r, struct snapshot_error *e),
+		      struct snapshot_error *e)
+{
+	int err = 0;
+
+	for (; !err && r->first < r->nmembers; r->first = r->end) {
+		r->end = (unsigned)min_u64(r->first + CONFIG_BACKUP_LUNS_MAX, r->nmembers);
+		err = step(r, e);
+	}
+	r->first = 0;
+	r->end = r->nmembers;
 	return err;
 }
 
@@ -68,7 +89,8 @@ static int ask(struct run *r, struct member *m, const char *op, json_t *argument
 {
 	json_put_string(arguments, "op", op);
 	json_put_string(arguments, "lun", m->set->l->name);
-	json_put_uuid(arguments, "uuid", m->set->uuid);
+	if (!m->displaced)
+		json_put_uuid(arguments, "uuid", m->set->uuid);
 	return destination_call(&r->destination, arguments, &m->answer, e);
 }
 
@@ -130,7 +152,7 @@ static bool name_is_taken(struct run *r, time_t t)
 	struct tm tm;
 
 	strftime(r->version, sizeof(r->version), "%Y%m%d-%H%M%S", gmtime_r(&t, &tm));
-	for (unsigned i = 0; i < r->job->rq.nsets; i++)
+	for (unsigned i = 0; i < r->nmembers; i++)
 		if (json_find_named(json_object_get(r->members[i].listed, "versions"), r->version))
 			return true;
 	return false;
@@ -161,6 +183,20 @@ static bool is_changing(const struct snapshot_request *rq)
 	return changing;
 }
 
+/* The id of the base, if the run will read only the changes since then; or 0. A repair reads more. */
+static uint64_t sufficient_base(const struct member *m)
+{
+	const json_t *versions = json_object_get(m->listed, "versions");
+	bool damaged = false;
+
+	for (size_t i = 0; i < json_array_size(versions); i++)
+		damaged |= *json_get_text(json_array_get(versions, i), "damaged") != '\0';
+	if (!m->has_base ||
+	    (damaged && !json_is_true(json_object_get(m->listed, "changes_suffice"))))
+		return 0;
+	return strtoull(json_get_text(m->previous, "id"), NULL, 16);
+}
+
 /* It waits for other snapshots. One may begin just before it, and then it tries again. */
 static int take_snapshot(struct run *r, struct snapshot_error *e)
 {
@@ -169,14 +205,17 @@ static int take_snapshot(struct run *r, struct snapshot_error *e)
 	struct snapshot_progress result;
 	int err = -EBUSY;
 
-	memcpy(rq.sets, r->job->rq.sets, sizeof(rq.sets));
-	rq.nsets = r->job->rq.nsets;
+	for (unsigned i = r->first; i < r->end; i++) {
+		rq.bases[rq.nsets] = sufficient_base(&r->members[i]);
+		rq.sets[rq.nsets++] = r->members[i].set;
+	}
 	for (unsigned i = 0; err == -EBUSY && i < TRIES; i++) {
 		while (!r->job->cancel && is_changing(&rq))
 			poll(NULL, 0, BUSY_MS);
 		if (r->job->cancel)
 			return snapshot_cancelled(e);
-		choose_name(r);
+		if (!r->first)
+			choose_name(r);
 		memcpy(rq.name, r->snapshot, sizeof(rq.name));
 		err = snapshot_job_run(&rq, &result);
 	}
@@ -184,17 +223,19 @@ static int take_snapshot(struct run *r, struct snapshot_error *e)
 		*e = result.error;
 		return err;
 	}
-	r->pub->instant = result.instant;
-	snapshot_job_warn(r->job, result.warning);
-	snapshot_job_instant(r->job, result.instant, result.pause_us);
+	r->pub->instant = r->pub->instant ?: result.instant;
+	if (*result.warning)
+		snapshot_job_warn(r->job, result.warning);
+	if (r->end == r->nmembers)
+		snapshot_job_instant(r->job, result.instant, result.pause_us);
 	return 0;
 }
 
 /* ---- descent --------------------------------------------------------------------------------- */
 
 static const char other_disk_hint[] =
-	"restore it with 'holdfast backup restore'. If the disk is right, 'holdfast backup run "
-	"--force' backs it up, and keeps the old versions until you delete them";
+	"restore it with 'holdfast backup restore --with-wwid'. If the disk is right, 'holdfast "
+	"backup run --force' backs it up, and keeps the old versions until you delete them";
 
 static int check_head(struct run *r, struct member *m, struct snapshot_error *e)
 {
@@ -230,7 +271,7 @@ static int check_descent(struct run *r, struct member *m, struct snapshot_error 
 		return snapshot_fail(e, -ESTALE, "needs_force", other_disk_hint,
 				     "LUN %s is not the disk whose versions are in %s",
 				     m->set->l->name, r->destination.to);
-	if (r->pub->known[m - r->members])
+	if (m->known)
 		return snapshot_fail(e, -ENOENT, "needs_force",
 				     "check that its file system is mounted; 'holdfast backup run "
 				     "--force' starts anew",
@@ -443,20 +484,87 @@ static int make_room(struct run *r, struct member *m, struct snapshot_error *e)
 /* ---- the run --------------------------------------------------------------------------------- */
 
 /* No LUN is committed before all are transferred, so that they have the same versions. */
-static int make_version(struct run *r, struct snapshot_error *e)
+static int send_batch(struct run *r, struct snapshot_error *e)
 {
-	int err = each_member(r, keep_only_base, e) ?: take_snapshot(r, e);
+	int err;
 
-	r->job->output = json_pack("{s:s, s:s, s:[]}", "name", r->pub->job->name, "version",
-				   r->version, "luns");
-	err = err ?: each_member(r, describe_member, e);
-	err = err ?: destination_open(&r->destination, true, e);
+	destination_close(&r->destination);
+	err = destination_open(&r->destination, true, e);
 	r->destination.link.bandwidth = r->pub->job->bandwidth;
 	err = err ?: each_member(r, send_member, e) ?: each_member(r, commit_member, e);
-	r->pub->sent = r->destination.link.sent;
-	json_put_int(r->job->output, "received", r->destination.link.received);
-	each_member(r, keep_only_base, e);
+	r->pub->sent += r->destination.link.sent;
+	json_put_int(r->job->output, "received",
+		     json_get_int(r->job->output, "received") + r->destination.link.received);
+	return err ?: each_member(r, keep_only_base, e);
+}
+
+static int make_version(struct run *r, struct snapshot_error *e)
+{
+	int err = each_member(r, keep_only_base, e) ?: each_batch(r, take_snapshot, e);
+
+	r->job->output = json_pack("{s:s, s:s, s:[], s:o}", "name", r->pub->job->name, "version",
+				   r->version, "luns", "skipped", json_deep_copy(r->pub->skipped));
+	err = err ?: each_member(r, describe_member, e) ?: each_batch(r, send_batch, e);
+	if (err)
+		each_member(r, keep_only_base, e);
 	return err ?: apply_retention(r, e);
+}
+
+void backup_run_skip(struct backup_run *r, const char *lun, bool unavailable,
+		     const struct snapshot_error *why)
+{
+	json_array_append_new(r->skipped, json_pack("{s:s, s:b, s:o, s:s?}", "name", lun,
+						    "unavailable", unavailable, "error",
+						    json_text(why->text), "advice", why->hint));
+}
+
+static void member_free(struct member *m)
+{
+	json_decref(m->listed);
+	json_decref(m->answer);
+}
+
+/* The destination finds the versions of a renamed LUN by its UUID, and would move them. */
+static int yield_former_name(struct run *r, struct member *m, struct snapshot_error *e)
+{
+	const char *former = json_get_text(m->previous, "lun");
+
+	for (const struct member *other = r->members; other < r->members + r->nmembers; other++)
+		m->displaced |= other != m && !strcmp(other->set->l->name, former) &&
+				!strcmp(json_get_text(other->previous, "checksum"),
+					json_get_text(m->previous, "checksum"));
+	if (m->displaced) {
+		m->previous = NULL;
+		m->has_base = m->descends = false;
+	}
+	return 0;
+}
+
+/* A disk that is not the known one is skipped, unless no other remains. */
+static int choose_members(struct run *r, struct snapshot_error *e)
+{
+	int err = 0;
+
+	for (unsigned i = 0; i < r->pub->nsets; i++) {
+		struct member *m = &r->members[r->nmembers];
+
+		*m = (struct member){ r->pub->sets[i] };
+		m->known = json_has_text(r->pub->known, m->set->l->name);
+		err = check_member(r, m, e);
+		if (!err) {
+			r->end = ++r->nmembers;
+			continue;
+		}
+		member_free(m);
+		if (err != -ESTALE)
+			return err;
+		backup_run_skip(r->pub, m->set->l->name, false, e);
+	}
+	if (!r->nmembers)
+		return err;
+	if (json_array_size(r->pub->skipped)) /* for those who wait only for the instant */
+		snapshot_job_warn(r->job, "this backup skips some LUNs; see 'holdfast status'");
+	return each_member(r, yield_former_name, e);
 }
 
 int backup_run(struct backup_run *pub, struct snapshot_job *j, struct snapshot_error *e)
@@ -464,22 +572,21 @@ int backup_run(struct backup_run *pub, struct snapshot_job *j, struct snapshot_e
 	struct run r = { pub, j, { j, pub->cfg->state_dir, pub->job->to } };
 	int err;
 
-	for (unsigned i = 0; i < j->rq.nsets; i++)
-		r.members[i].set = j->rq.sets[i];
+	r.members = must_alloc(pub->nsets, sizeof(*r.members));
 	r.manifests = manifest_settings(pub->cfg, pub->job);
 	/* Before guests are frozen. The snapshot may take longer than a connection may be idle. */
-	err = destination_open(&r.destination, true, e) ?: each_member(&r, check_member, e);
+	err = destination_open(&r.destination, true, e) ?: choose_members(&r, e);
 	err = err ?: each_member(&r, make_room, e);
 	destination_close(&r.destination);
 	err = err ?: make_version(&r, e);
 	destination_close(&r.destination);
+	pub->not_mounted = r.destination.not_mounted;
 	if (!err)
 		log_info("event=backup_done job=%s version=%s sent=%" PRIu64, pub->job->name,
 			 r.version, pub->sent);
-	for (unsigned i = 0; i < j->rq.nsets; i++) {
-		json_decref(r.members[i].listed);
-		json_decref(r.members[i].answer);
-	}
+	for (unsigned i = 0; i < r.nmembers; i++)
+		member_free(&r.members[i]);
+	free(r.members);
 	json_decref(r.manifests);
 	return err;
 }

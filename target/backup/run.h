@@ -14,15 +14,22 @@ struct backup_run {
 	const struct config *cfg;
 	const struct config_backup *job;
 	bool force;
-	bool retry;			    /* the run before it has not succeeded */
-	bool known[CONFIG_BACKUP_LUNS_MAX]; /* the LUN has had a version at this destination */
+	bool retry;		    /* the run before it has not succeeded */
+	struct snapshot_set **sets; /* of the job's LUNs that are available; at least one */
+	unsigned nsets;
+	json_t *known;	 /* names of the LUNs that have had a version at this destination */
+	json_t *skipped; /* as in history.h; the run adds to it */
 	/* Results. */
+	bool not_mounted;
 	int64_t instant;
 	uint64_t sent; /* bytes */
 	char warning[SNAPSHOT_TEXT_MAX];
 };
 
-/* j has the sets of the job's LUNs, in their order. Returns 0, or -errno and fills in e. */
+/* Adds a LUN to r->skipped. Does not block. */
+void backup_run_skip(struct backup_run *r, const char *lun, bool unavailable,
+		     const struct snapshot_error *why);
+/* Returns 0, or -errno and fills in e. */
 int backup_run(struct backup_run *r, struct snapshot_job *j, struct snapshot_error *e);
 /* Deletes the snapshots of a job, as far as possible, but not the base with this name. */
 void backup_drop_snapshots(struct snapshot_set *s, const char *job, const char *base);

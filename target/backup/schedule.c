@@ -7,11 +7,13 @@
 #include "target/backup/shared_history.h"
 #include "target/base/deadline.h"
 #include "target/base/json.h"
+#include "target/cluster/admin.h"
 #include "target/config/config_backup.h"
 #include "target/config/config_read.h"
 #include "target/log/log.h"
 #include "target/loop/visit.h"
 #include "target/manage/daemon_state.h"
+#include "target/manage/open.h"
 
 enum {
 	SCHEDULED_MAX = 4,  /* runs at a time */
@@ -34,12 +36,19 @@ static uint64_t started_ms;
 
 /* ---- LUNs ------------------------------------------------------------------------------------ */
 
-static struct snapshot_set *set_named(const struct served *now, const char *name)
+static const struct lu *lu_named(const struct served *now, const char *name)
 {
 	for (unsigned i = 0; i < now->nlus; i++)
 		if (!strcmp(now->lus[i]->id.name, name))
-			return now->lus[i]->snapshots;
+			return now->lus[i];
 	return NULL;
+}
+
+static struct snapshot_set *set_named(const struct served *now, const char *name)
+{
+	const struct lu *lu = lu_named(now, name);
+
+	return lu ? lu->snapshots : NULL;
 }
 
 static bool is_open(struct snapshot_set *s)
@@ -51,15 +60,33 @@ static bool is_open(struct snapshot_set *s)
 	return open;
 }
 
+static bool is_available(struct snapshot_set *s)
+{
+	return is_open(s) && s->l->online;
+}
+
+static bool is_served_elsewhere(const struct lu *lu)
+{
+	struct cluster_lun lun = { .served = false };
+
+	if (lu && lu->share)
+		cluster_lun(opening_lun(lu->opening)->uuid, &lun);
+	return lun.served && !lun.mine;
+}
+
+/* An offline LUN has no owner, so it does not count. */
 static bool is_elsewhere(const struct served *now, const struct config_backup *b)
 {
+	bool online = false;
+
 	for (unsigned i = 0; i < b->nluns; i++) {
 		struct snapshot_set *s = now->cfg->cluster.name ? set_named(now, b->luns[i]) : NULL;
 
-		if (!s || !config_is_shared(now->cfg, s->l) || is_open(s))
+		if (!s || !config_is_shared(now->cfg, s->l) || is_available(s))
 			return false;
+		online |= s->l->online;
 	}
-	return true;
+	return online;
 }
 
 /* Since when this server knows the results that other gateways had; 0: it does not yet. */
@@ -72,23 +99,49 @@ static uint64_t history_known_since(const struct served *now, const struct confi
 	return openings ? shared_history_read_at(b, openings) : started_ms;
 }
 
-static int find_sets(const struct config_backup *b, struct snapshot_request *rq,
-		     struct snapshot_error *e)
+static int explain_unavailable(const struct served *now, const char *name, struct snapshot_error *e)
 {
-	const struct served *now = served();
+	const struct snapshot_set *s = set_named(now, name);
 
-	for (rq->nsets = 0; rq->nsets < b->nluns; rq->nsets++) {
-		rq->sets[rq->nsets] = set_named(now, b->luns[rq->nsets]);
-		if (!is_open(rq->sets[rq->nsets]))
-			return snapshot_fail(e, -ENXIO, "refused",
-					     now->cfg->cluster.name
-						     ? "a job runs on the gateway that serves all "
-						       "its LUNs: see 'holdfast cluster status'"
-						     : "'holdfast status' says why",
-					     "LUN %s is not open on this server",
-					     b->luns[rq->nsets]);
+	if (s && !s->l->online)
+		return snapshot_fail(
+			e, -ESHUTDOWN, "refused",
+			"bring it online, or take it out of the job with 'holdfast backup set'",
+			"LUN %s is offline", name);
+	return snapshot_fail(e, -ENXIO, "refused",
+			     now->cfg->cluster.name ? "a job runs on the gateway that serves all "
+						      "its LUNs: see 'holdfast cluster status'"
+						    : "'holdfast status' says why",
+			     "LUN %s is not open on this server", name);
+}
+
+/* Fills in r->sets and r->skipped. patient: a LUN that may still open is an error, -ENXIO. */
+static int find_sets(struct backup_run *r, bool patient, struct snapshot_error *e)
+{
+	const struct config_backup *b = r->job;
+	const struct served *now = served();
+	int err = snapshot_fail(e, -ENOENT, "refused", NULL, "the job %s has no LUNs yet", b->name);
+
+	r->sets = (struct snapshot_set **)must_alloc(b->nluns + 1, sizeof(struct snapshot_set *));
+	r->skipped = json_array();
+	for (unsigned i = 0; i < b->nluns; i++) {
+		struct snapshot_set *s = set_named(now, b->luns[i]);
+
+		if (is_available(s)) {
+			r->sets[r->nsets++] = snapshot_set_get(s);
+			continue;
+		}
+		err = explain_unavailable(now, b->luns[i], e);
+		if (err == -ENXIO && (patient || is_served_elsewhere(lu_named(now, b->luns[i]))))
+			return err;
+		backup_run_skip(r, b->luns[i], true, e);
 	}
-	return 0;
+	return r->nsets ? 0 : err;
+}
+
+static bool has_returned(const char *lun)
+{
+	return is_available(set_named(served(), lun));
 }
 
 /* ---- runs ------------------------------------------------------------------------------------ */
@@ -137,7 +190,8 @@ static int run_recorded(struct run_task *t, struct snapshot_job *j, struct snaps
 	int err;
 
 	shared_history_read(t->cfg, t->run.job);
-	backup_history_begin(&t->run);
+	t->run.known = backup_history_luns(t->run.job);
+	t->run.retry = backup_history_begin(t->run.job);
 	shared_history_save(t->cfg, t->run.job);
 	err = backup_run(&t->run, j, e);
 	if (!err)
@@ -167,33 +221,50 @@ static void run_free(struct snapshot_task *task)
 	struct run_task *t = (struct run_task *)task;
 
 	leave_runs(t);
+	for (unsigned i = 0; i < t->run.nsets; i++)
+		snapshot_set_put(t->run.sets[i]);
+	free((void *)t->run.sets);
+	json_decref(t->run.known);
+	json_decref(t->run.skipped);
 	config_free(t->cfg);
 	free(t);
 }
 
-int backup_start_run(const char *name, bool force, uint64_t *job, struct snapshot_error *e)
+static int start_run(const struct config *cfg, const struct config_backup *b, bool force,
+		     bool patient, uint64_t *job, struct snapshot_error *e)
 {
 	struct snapshot_request rq = { SNAPSHOT_TASK, .name = SNAPSHOT_BACKUP_PREFIX "run" };
-	const struct config *cfg = daemon_cfg();
-	const struct config_backup *b = config_backup_named(cfg, name);
-	struct run_task *t;
+	struct run_task *t = must_alloc(1, sizeof(*t));
 	int err;
 
-	if (!b)
-		return snapshot_fail(e, -ENOENT, "not_found", "'holdfast backup list' shows them",
-				     "there is no backup job \"%.100s\"", name);
-	err = find_sets(b, &rq, e);
-	if (err)
-		return err;
-	t = must_alloc(1, sizeof(*t));
 	*t = (struct run_task){ { "backup run", run_in_turn, run_free },
 				config_share(cfg),
 				{ cfg, b, force } };
+	CDS_INIT_LIST_HEAD(&t->link);
+	err = find_sets(&t->run, patient, e);
+	if (err) {
+		run_free(&t->task);
+		return err;
+	}
+	/* Closing one of these cancels the run. Closing a further one makes its reader fail. */
+	for (; rq.nsets < t->run.nsets && rq.nsets < SNAPSHOT_LUNS_MAX; rq.nsets++)
+		rq.sets[rq.nsets] = t->run.sets[rq.nsets];
 	rq.task = &t->task;
 	pthread_mutex_lock(&lock);
 	cds_list_add_tail(&t->link, &runs);
 	pthread_mutex_unlock(&lock);
 	return snapshot_job_start(&rq, job, e);
+}
+
+int backup_start_run(const char *name, bool force, uint64_t *job, struct snapshot_error *e)
+{
+	const struct config *cfg = daemon_cfg();
+	const struct config_backup *b = config_backup_named(cfg, name);
+
+	if (!b)
+		return snapshot_fail(e, -ENOENT, "not_found", "'holdfast backup list' shows them",
+				     "there is no backup job \"%.100s\"", name);
+	return start_run(cfg, b, force, false, job, e);
 }
 
 void backup_status(const struct config_backup *b, struct backup_status *out)
@@ -209,6 +280,41 @@ void backup_status(const struct config_backup *b, struct backup_status *out)
 	pthread_mutex_unlock(&lock);
 	if (!known || is_elsewhere(served(), b))
 		*out = (struct backup_status){ .state = BACKUP_ELSEWHERE };
+	else if (out->partial && out->next && backup_history_awaits(b, has_returned))
+		out->next = snapshot_now();
+}
+
+/* Another gateway reports the LUNs of the jobs that it runs. */
+static void add_saved_luns(json_t *saved, const struct config_backup *b)
+{
+	const bool elsewhere = !history_known_since(served(), b) || is_elsewhere(served(), b);
+	json_t *luns = backup_history_luns(b);
+
+	for (size_t i = 0; i < (elsewhere ? b->nluns : json_array_size(luns)); i++) {
+		const char *name =
+			elsewhere ? b->luns[i] : json_string_value(json_array_get(luns, i));
+
+		if (name && config_backup_has(b, name))
+			json_put_bool(saved, name, true);
+	}
+	json_decref(luns);
+}
+
+json_t *backup_missing_luns(const struct config *cfg)
+{
+	json_t *saved = json_object(), *missing = json_array();
+
+	for (unsigned i = 0; i < cfg->nbackups; i++)
+		add_saved_luns(saved, &cfg->backups[i]);
+	for (unsigned i = 0; i < cfg->ntargets; i++)
+		for (unsigned k = 0; k < cfg->targets[i].nluns; k++) {
+			const struct config_lun *l = &cfg->targets[i].luns[k];
+
+			if (config_wants_backup(l) && !json_object_get(saved, l->name))
+				json_array_append_new(missing, json_text(l->name));
+		}
+	json_decref(saved);
+	return missing;
 }
 
 /* ---- removed jobs ---------------------------------------------------------------------------- */
@@ -313,11 +419,12 @@ static void read_histories_if_needed(const struct config *cfg)
 
 /* ---- the timer ------------------------------------------------------------------------------- */
 
-static bool start_if_due(const struct config_backup *b)
+static bool start_if_due(const struct config *cfg, const struct config_backup *b)
 {
 	struct backup_status status;
 	struct snapshot_error e;
 	uint64_t job, since;
+	bool patient;
 	int err;
 
 	pthread_mutex_lock(&lock);
@@ -326,11 +433,11 @@ static bool start_if_due(const struct config_backup *b)
 	backup_status(b, &status);
 	if (err || !status.next || status.next > snapshot_now())
 		return false;
-	err = backup_start_run(b->name, false, &job, &e);
 	since = history_known_since(served(), b);
-	if (err && (err != -ENXIO || (since && !is_elsewhere(served(), b) &&
-				      reactor_now_ms() > since + OPENING_MS))) {
-		backup_history_begin(&(struct backup_run){ .job = b });
+	patient = !since || reactor_now_ms() <= since + OPENING_MS;
+	err = start_run(cfg, b, false, patient, &job, &e);
+	if (err && (err != -ENXIO || (!patient && !is_elsewhere(served(), b)))) {
+		backup_history_begin(b);
 		backup_history_failed(b, &e, false);
 	}
 	return !err;
@@ -350,7 +457,7 @@ static void check_jobs(void)
 	if (!running)
 		forget_removed(cfg);
 	for (unsigned i = 0; i < cfg->nbackups && running < SCHEDULED_MAX; i++)
-		running += start_if_due(&cfg->backups[next++ % cfg->nbackups]);
+		running += start_if_due(cfg, &cfg->backups[next++ % cfg->nbackups]);
 	visit_end(&visit);
 }
 

@@ -14,16 +14,15 @@
 
 #define KEY "holdfast_backup"
 
-enum { FORMAT = 1, TEXT_MAX = 32 << 10, KEY_SIZE = sizeof(KEY ".") + CONFIG_BACKUP_NAME_MAX };
+enum { FORMAT = 1, TEXT_MAX = 1 << 20, KEY_SIZE = sizeof(KEY ".") + CONFIG_BACKUP_NAME_MAX };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* never held across I/O */
 static json_t *readings;				 /* {JOB: {"openings", "at"}} */
 
 /* The LUNs of a job that are shared, and open here. */
 struct members {
-	struct snapshot_set *sets[CONFIG_BACKUP_LUNS_MAX]; /* references */
-	unsigned n;
-	bool all_served; /* all LUNs of the job are online here */
+	struct snapshot_set **sets; /* references */
+	unsigned n, online;
 	uint64_t openings;
 };
 
@@ -45,28 +44,26 @@ static void members_get(const struct config *cfg, const struct config_backup *b,
 {
 	struct snapshot_set **all = NULL;
 	const int n = cfg->cluster.name ? snapshot_sets(&all) : 0;
-	unsigned served = 0;
 
-	*m = (struct members){ .n = 0 };
+	*m = (struct members){ all };
 	for (int i = 0; i < n; i++) {
 		const bool member = config_backup_has(b, all[i]->l->name) && is_open(all[i]);
 
-		served += member && all[i]->l->online;
-		if (member && snapshot_set_is_shared(all[i]) && m->n < CONFIG_BACKUP_LUNS_MAX) {
+		if (member && snapshot_set_is_shared(all[i])) {
 			m->sets[m->n++] = all[i];
+			m->online += all[i]->l->online;
 			m->openings += all[i]->id;
 		} else {
 			snapshot_set_put(all[i]);
 		}
 	}
-	free((void *)all);
-	m->all_served = served == b->nluns;
 }
 
 static void members_put(struct members *m)
 {
 	for (unsigned i = 0; i < m->n; i++)
 		snapshot_set_put(m->sets[i]);
+	free((void *)m->sets);
 }
 
 static void key_of(const char *job, char out[KEY_SIZE])
@@ -100,12 +97,13 @@ static void copies_write(const struct config_backup *b, const struct members *m)
 	static pthread_mutex_t in_order = PTHREAD_MUTEX_INITIALIZER;
 	json_t *entry;
 
-	if (!m->n || !m->all_served)
+	if (!m->online)
 		return;
 	pthread_mutex_lock(&in_order);
 	entry = backup_history_export(b);
 	for (unsigned i = 0; entry && i < m->n; i++)
-		copy_write(m->sets[i], b->name, entry);
+		if (m->sets[i]->l->online)
+			copy_write(m->sets[i], b->name, entry);
 	pthread_mutex_unlock(&in_order);
 	json_decref(entry);
 }
@@ -190,7 +188,8 @@ void shared_history_read(const struct config *cfg, const struct config_backup *b
 			failure = e;
 			err = -EIO;
 		}
-		oldest = serial < oldest ? serial : oldest;
+		if (m.sets[i]->l->online)
+			oldest = serial < oldest ? serial : oldest;
 		newest = serial > newest ? serial : newest;
 	}
 	if (err && !newest)

@@ -122,7 +122,7 @@ static int merge_key(const struct versions *v, char **out)
 		return 0;
 	}
 	if (strcmp(v->local, v->shared) != 0) {
-		snprintf(path, sizeof(path), "%s/" SSH_OWN_KEY, v->dir);
+		snprintf(path, sizeof(path), "%s" SSH_OWN_SUFFIX, v->path);
 		err = *v->base ? 0 : write_text(path, "", v->local);
 		snprintf(path, sizeof(path), "%s.pub", v->path);
 		unlink(path); /* ssh would offer that one */
@@ -131,9 +131,9 @@ static int merge_key(const struct versions *v, char **out)
 	return err;
 }
 
-int ssh_files_sync_key(const char *state_dir, struct snapshot_error *e)
+int ssh_files_sync_key(const char *state_dir, const char *file, struct snapshot_error *e)
 {
-	return sync_file(state_dir, "id_ed25519", merge_key, e);
+	return sync_file(state_dir, file, merge_key, e);
 }
 
 /* ---- known_hosts ----------------------------------------------------------------------------- */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Gateways with a shared configuration (config_shared.h) have one key and one known_hosts, as its
- * files backup-ssh/id_ed25519 and backup-ssh/known_hosts. ssh uses the copies in state_dir. Beside
+ * Gateways with a shared configuration (config_shared.h) share their keys and known_hosts, as its
+ * files backup-ssh/id_ed25519* and backup-ssh/known_hosts. ssh uses the copies in state_dir. Beside
  * each, NAME.shared has the shared text as this gateway saw it last, so that the changes of ssh and
  * of administrators at any gateway can be told from those of the others, and are passed on.
  *
@@ -12,12 +12,12 @@
 
 #include "target/snapshot/provider.h"
 
-#define SSH_DIR	    "%s/backup-ssh"
+#define SSH_DIR	       "%s/backup-ssh"
 /* A key that the gateway had before it got the shared one. Destinations may still know only it. */
-#define SSH_OWN_KEY "id_ed25519.own"
+#define SSH_OWN_SUFFIX ".own"
 
 /* The key stays missing if a new one is to be created. Returns 0, or -errno and fills in e. */
-int ssh_files_sync_key(const char *state_dir, struct snapshot_error *e);
+int ssh_files_sync_key(const char *state_dir, const char *file, struct snapshot_error *e);
 /* Logs an error. */
 void ssh_files_sync_hosts(const char *state_dir);
 

@@ -272,7 +272,8 @@ static void check_backup(struct verdict *v, json_t *o)
 	char kind[TEXT_MAX];
 	struct problem p = { "backup_", text(o, "name"), kind_of(o, kind) };
 
-	if (!json_is_true(json_object_get(job, "running")))
+	if (!json_is_true(json_object_get(job, "running")) && !is(o, "kind", "renamed") &&
+	    !is(o, "kind", "not_mounted"))
 		p.repair = "holdfast backup run %s";
 	if (is(o, "kind", "none") && json_is_false(json_object_get(job, "manual")))
 		p.grace_s = FIRST_BACKUP_S;

@@ -24,6 +24,8 @@ void config_free(struct config *c)
 		for (unsigned k = 0; k < c->targets[i].nluns; k++)
 			free(c->targets[i].luns[k].backing);
 	}
+	for (unsigned i = 0; i < c->nbackups; i++)
+		free(c->backups[i].luns);
 	for (unsigned i = 0; i < c->nsecret_files; i++)
 		free(c->secret_files[i]);
 	free(c->secret_files);

@@ -141,7 +141,9 @@ enum backup_keep { KEEP_LAST, KEEP_HOURLY, KEEP_DAILY, KEEP_WEEKLY, KEEP_MONTHLY
 
 struct config_backup {
 	char *name;
-	char **luns;
+	char **listed, **targets, **exclude; /* the first is the key `luns` */
+	unsigned nlisted, ntargets, nexclude;
+	const char **luns; /* borrowed: those listed, then those of its targets in sorted order */
 	unsigned nluns;
 	char *to;	/* config_backup.h */
 	uint32_t every; /* seconds */

@@ -27,5 +27,12 @@ bool text_is_time_of_day(const char *text, char *why, size_t size);
 /* NULL: there is none of that name. */
 const struct config_backup *config_backup_named(const struct config *c, const char *name);
 bool config_backup_has(const struct config_backup *b, const char *lun);
+bool config_in_any_backup(const struct config *c, const char *lun);
+/* Whether it has complete, persistent data, and can have snapshots. */
+bool config_wants_backup(const struct config_lun *l);
+/* In any target; or NULL. */
+const struct config_lun *config_lun_named(const struct config *c, const char *name);
+/* The LUN whose owner runs the job: its first one that is online, if any. NULL: it has none. */
+const char *config_backup_leader(const struct config *c, const struct config_backup *b);
 
 #endif

@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Commands for backups. All but "backup list" start a job, which "snapshot job" polls. */
 #include "target/backup/backup.h"
+#include "target/config/config_text.h"
 #include "target/control/control_rq.h"
 #include "target/control/query_backup.h"
 #include "target/log/log.h"
+
+enum { MIN_AGE_MAX_S = 520 * 7 * 86400 };
 
 json_t *control_backup_list(struct control_request *rq)
 {
@@ -31,12 +34,15 @@ json_t *control_backup_run(struct control_request *rq)
 
 json_t *control_backup_request(struct control_request *rq)
 {
-	const struct backup_request what = { control_text(rq, "source") ?: "",
-					     control_text(rq, "name"),
-					     control_text(rq, "version") };
+	const char *age = control_text(rq, "min_age") ?: "1w";
+	struct backup_request what = { control_text(rq, "source") ?: "", control_text(rq, "name"),
+				       control_text(rq, "version") };
 	struct snapshot_error e;
 	uint64_t job;
 
+	if (!text_seconds(age, &what.min_age) || what.min_age > MIN_AGE_MAX_S)
+		return control_error("bad_request", NULL,
+				     "found the minimum age \"%.100s\" (expected 0s to 520w)", age);
 	return backup_start_request(rq->cmd->name, &what, &job, &e) ? control_snapshot_error(&e)
 								    : started(rq, job);
 }
@@ -53,6 +59,7 @@ json_t *control_backup_restore(struct control_request *rq)
 					 .dry_run = rq->dry_run,
 					 .overwrite = rq->force || rq->dry_run,
 					 .new_device = control_flag(rq, "new_device"),
+					 .new_identity = control_flag(rq, "new_identity"),
 					 .no_snapshot = control_flag(rq, "no_snapshot") };
 	struct snapshot_error e;
 	uint64_t job;

@@ -24,7 +24,7 @@ static const struct lu *lun_of(const struct control_request *rq)
 {
 	const char *source = control_text(rq, "source");
 	const struct config_backup *job = source ? config_backup_named(daemon_cfg(), source) : NULL;
-	const char *name = job ? job->luns[0]
+	const char *name = job ? config_backup_leader(daemon_cfg(), job)
 			       : json_string_value(json_array_get(control_member(rq, "luns"), 0));
 	json_t *error = NULL;
 	const struct lu *lu = rq->lu ?: name ? control_lu_find(name, &error) : NULL;
@@ -142,8 +142,7 @@ static void take_owned(json_t *result, const struct remote_call *from, const cha
 
 	json_array_foreach(entries, i, entry) {
 		const char *name = json_get_text(entry, "name");
-		const char *lun =
-			json_string_value(json_array_get(json_object_get(entry, "luns"), 0));
+		const char *lun = json_string_value(json_object_get(entry, "leader"));
 		json_t *other = json_array_get(json_object_get(theirs, list), i);
 
 		if (strcmp(json_get_text(owners, lun ?: name), from->to.name) != 0)
@@ -153,6 +152,11 @@ static void take_owned(json_t *result, const struct remote_call *from, const cha
 		if (other)
 			json_array_set(entries, i, other);
 	}
+	json_array_foreach(json_object_get(theirs, "without_backup"), i, entry)
+		if (!strcmp(json_get_text(owners, json_string_value(entry) ?: ""), from->to.name) &&
+		    !json_has_text(json_object_get(result, "without_backup"),
+				   json_string_value(entry) ?: ""))
+			json_array_append(json_object_get(result, "without_backup"), entry);
 	json_array_extend(json_object_get(result, "warnings"), json_object_get(theirs, "warnings"));
 }
 

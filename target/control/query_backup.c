@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "target/backup/backup.h"
+#include "target/config/config_backup.h"
 #include "target/config/config_schema.h"
 #include "target/control/query_snapshot.h"
 #include "target/manage/daemon_state.h"
@@ -14,7 +15,17 @@ static const char *const states[] = { [BACKUP_OK] = "ok",
 				      [BACKUP_FAILED] = "failed",
 				      [BACKUP_OVERDUE] = "overdue" };
 
-static json_t *job_json(const struct config_backup *b, const struct backup_status *s)
+static void put_names(json_t *o, const char *member, char *const *names, unsigned n)
+{
+	json_t *list = json_array();
+
+	for (unsigned i = 0; i < n; i++)
+		json_array_append_new(list, json_text(names[i]));
+	json_object_set_new(o, member, list);
+}
+
+static json_t *job_json(const struct config *cfg, const struct config_backup *b,
+			const struct backup_status *s)
 {
 	static const char *const keep[KEEP_RULES] = { "keep_last", "keep_hourly", "keep_daily",
 						      "keep_weekly", "keep_monthly" };
@@ -40,6 +51,11 @@ static json_t *job_json(const struct config_backup *b, const struct backup_statu
 	json_put_int(o, "sent", s->sent);
 	query_put_seconds(o, "next", s->running ? 0 : s->next);
 	json_put_string(o, "error", *s->error ? s->error : NULL);
+	put_names(o, "listed_luns", b->listed, b->nlisted);
+	put_names(o, "targets", b->targets, b->ntargets);
+	put_names(o, "exclude", b->exclude, b->nexclude);
+	json_put_string(o, "leader", config_backup_leader(cfg, b));
+	json_object_set_new(o, "skipped", s->partial ? backup_skipped_luns(b) : json_array());
 	return o;
 }
 
@@ -72,6 +88,35 @@ static json_t *damage_json(const struct config_backup *b, const struct backup_st
 			 "has; 'holdfast backup delete' removes a version that stays damaged");
 }
 
+/* Takes over the text. */
+static void add_warning(json_t *warnings, const struct config_backup *b, const char *kind,
+			json_t *text, const char *advice)
+{
+	json_array_append_new(warnings, json_pack("{s:s, s:s, s:o, s:s}", "name", b->name, "kind",
+						  kind, "text", text, "advice", advice));
+}
+
+/* Another run does not end these. */
+static void add_setup_warnings(json_t *warnings, const struct config *cfg,
+			       const struct config_backup *b, const struct backup_status *s)
+{
+	const char *renamed = NULL, *name = backup_replaced_lun(cfg, b, &renamed);
+
+	if (name)
+		add_warning(warnings, b, "renamed",
+			    json_sprintf("LUN %s has no backup: the job has followed the previous "
+					 "disk of that name, now %s",
+					 name, renamed),
+			    "change its luns with 'holdfast backup set'");
+	if (s->not_mounted)
+		add_warning(warnings, b, "not_mounted",
+			    json_sprintf("nothing is mounted at %s, so the backups are on the root "
+					 "file system",
+					 b->to),
+			    "mount it, move the backups there, and run the job; or use 'holdfast "
+			    "problem ack'");
+}
+
 json_t *query_backups_json(void)
 {
 	const struct config *cfg = daemon_cfg();
@@ -81,11 +126,14 @@ json_t *query_backups_json(void)
 		struct backup_status s;
 
 		backup_status(&cfg->backups[i], &s);
-		json_array_append_new(jobs, job_json(&cfg->backups[i], &s));
+		json_array_append_new(jobs, job_json(cfg, &cfg->backups[i], &s));
 		if (*s.warning || (s.state != BACKUP_OK && s.state != BACKUP_ELSEWHERE))
 			json_array_append_new(warnings, warning_json(&cfg->backups[i], &s));
-		if (*s.damage && s.state != BACKUP_FAILED)
+		if (*s.damage && (s.state != BACKUP_FAILED || s.partial))
 			json_array_append_new(warnings, damage_json(&cfg->backups[i], &s));
+		if (s.state != BACKUP_ELSEWHERE)
+			add_setup_warnings(warnings, cfg, &cfg->backups[i], &s);
 	}
-	return json_pack("{s:o, s:o}", "jobs", jobs, "warnings", warnings);
+	return json_pack("{s:o, s:o, s:o}", "jobs", jobs, "warnings", warnings, "without_backup",
+			 backup_missing_luns(cfg));
 }

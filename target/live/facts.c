@@ -85,11 +85,7 @@ static bool schedule_differs(const struct config_snapshots *a, const struct conf
 
 static bool needs_snapshots(const struct config *c, const struct config_lun *l)
 {
-	bool needs = l->snapshots.every;
-
-	for (unsigned i = 0; i < c->nbackups; i++)
-		needs = needs || config_backup_has(&c->backups[i], l->name);
-	return needs;
+	return l->snapshots.every || config_in_any_backup(c, l->name);
 }
 
 /* Only a change is judged, so that an old problem does not block other changes. */

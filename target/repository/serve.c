@@ -13,6 +13,7 @@
 #include "target/config/config_schema.h"
 #include "target/config/config_text.h"
 #include "target/repository/incoming.h"
+#include "target/repository/mounts.h"
 #include "target/repository/scrub.h"
 #include "target/state/state_file.h"
 
@@ -76,10 +77,16 @@ static int enter_directory(struct server *s, const char *dir)
 {
 	const size_t len = strcmp(s->root, "/") ? strlen(s->root) : 0;
 	const bool write = flag_arg(s, "write");
+	enum mount_verdict mount;
+	char point[PATH_MAX];
 	int err = 0;
 
 	if (strncmp(dir, s->root, len) || (dir[len] && dir[len] != '/') || strstr(dir + len, "/.."))
 		return refuse(s, -EACCES, "refused", "this key may use only %s", s->root);
+	mount = write ? mount_check(dir, point) : MOUNT_OK;
+	if (mount == MOUNT_MISSING)
+		return refuse(s, -ENODEV, "refused", MOUNT_MISSING_TEXT, point);
+	json_put_bool(s->answer, "not_mounted", mount == MOUNT_DOUBTFUL);
 	if (write && access(dir, F_OK))
 		err = state_make_dir(dir);
 	if (!err && (chdir(dir) || (write && access(".", W_OK))))

@@ -6,7 +6,8 @@
  * Requests (link.h) are objects with "op". All but the first two have "lun", and may have "uuid".
  * Their answers have "versions" (versions.h). An answer with "error" and "code" is the last one.
  *
- *	hello	"protocol", "directory"; "write": it must be writable, and is created
+ *	hello	"protocol", "directory"; "write": it must be writable, and is created. Answers with
+ *		"not_mounted" (MOUNT_DOUBTFUL of mounts.h)
  *	luns	answers with "luns", the names of its directories
  *	list	"write": as the next writer will find it. Since 0.4.0 the answer has gained
  *		"scrubs": true, and "changes_suffice" (incoming_needs_only_changes())

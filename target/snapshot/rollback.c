@@ -29,13 +29,14 @@
 static const char wrong_disk_hint[] = "correct the LUN's path, or clone the snapshot instead";
 
 /* While the LUN was offline, its path may have come to name another disk, as /dev/sdb can. */
-static int check_mark(const struct snapshot_set *s, bool device, struct snapshot_error *e)
+static int check_mark(const struct snapshot_set *s, const uint8_t uuid[16], bool device,
+		      struct snapshot_error *e)
 {
 	struct disk_mark mark;
 	bool copied;
 	const int err = mark_get(s->l->path, s->state_dir, &mark, &copied);
 
-	if (!err && memcmp(mark.uuid, s->uuid, sizeof(s->uuid)) != 0)
+	if (!err && memcmp(mark.uuid, uuid, sizeof(s->uuid)) != 0)
 		return snapshot_fail(e, -ESTALE, "refused", wrong_disk_hint,
 				     "%s is the disk of another LUN (%s)", s->l->path, mark.lun);
 	if (err == -ENODATA && device)
@@ -46,10 +47,11 @@ static int check_mark(const struct snapshot_set *s, bool device, struct snapshot
 				      : 0;
 }
 
-static int check_binding(const struct snapshot_set *s, int fd, struct snapshot_error *e)
+static int check_binding(const struct snapshot_set *s, const uint8_t uuid[16], int fd,
+			 struct snapshot_error *e)
 {
 	struct stat st;
-	const struct binding b = { s->state_dir, s->uuid, s->l->name, s->l->path, &st };
+	const struct binding b = { s->state_dir, uuid, s->l->name, s->l->path, &st };
 	char why[SNAPSHOT_TEXT_MAX];
 	int err;
 
@@ -74,9 +76,38 @@ static int bind_store(const struct snapshot_set *s, int fd, struct snapshot_erro
 	return 0;
 }
 
+/* With rq.new_identity: whether the store was served under the LUN's name, but another UUID. */
+static bool has_former_identity(const struct snapshot_job *j, struct disk_mark *mark)
+{
+	const struct snapshot_set *s = j->rq.sets[0];
+	bool copied;
+
+	return j->rq.new_identity && !mark_get(s->l->path, s->state_dir, mark, &copied) &&
+	       memcmp(mark->uuid, s->uuid, sizeof(s->uuid)) != 0 &&
+	       !strcmp((strrchr(mark->lun, '/') ?: "/") + 1, s->l->name);
+}
+
+/* Follows the intent: until then, the old mark keeps the old data from having the new WWID. */
+static int take_identity(const struct restore *t, struct snapshot_error *e)
+{
+	const struct snapshot_set *s = t->job->rq.sets[0];
+	struct disk_mark mark;
+	int err;
+
+	if (!has_former_identity(t->job, &mark))
+		return 0;
+	memcpy(mark.uuid, s->uuid, sizeof(mark.uuid));
+	mark.version = 1; /* no reservations */
+	mark.ino = 0;
+	err = mark_put(t->name, s->state_dir, &mark) ?: mark_sync(t->name, s->state_dir);
+	return err ? snapshot_io_error(e, err, "mark", t->name) : bind_store(s, t->fd, e);
+}
+
 /* Opens and locks the store as the file backend does. t->fd may be open after an error. */
 static int store_open(const struct snapshot_set *s, struct restore *t, struct snapshot_error *e)
 {
+	struct disk_mark mark;
+	const uint8_t *uuid = has_former_identity(t->job, &mark) ? mark.uuid : s->uuid;
 	const char *path = s->l->path;
 	struct stat st;
 	off_t size;
@@ -104,8 +135,8 @@ static int store_open(const struct snapshot_set *s, struct restore *t, struct sn
 		return snapshot_io_error(e, -errno, "read the size of", path);
 	t->size = (uint64_t)size;
 	if (t->job->rq.new_device)
-		return check_mark(s, false, e);
-	return check_binding(s, t->fd, e) ?: check_mark(s, t->device, e);
+		return check_mark(s, uuid, false, e);
+	return check_binding(s, uuid, t->fd, e) ?: check_mark(s, uuid, t->device, e);
 }
 
 /* ---- the snapshot of the present ------------------------------------------------------------- */
@@ -211,7 +242,7 @@ static int roll_back(struct snapshot_reader *r, struct restore *t, struct snapsh
 	err = snapshot_restore_may_go_on(t, e) ?: snapshot_rollback_begin(j, e);
 	if (err)
 		return err;
-	err = (j->rq.new_device ? bind_store(j->rq.sets[0], t->fd, e) : 0) ?: overwrite(r, t, e);
+	err = (j->rq.new_device ? bind_store(j->rq.sets[0], t->fd, e) : 0) ?: take_identity(t, e) ?: overwrite(r, t, e);
 	if (err)
 		e->hint = snapshot_unfinished_hint(j);
 	else if (!j->rq.task)

@@ -161,7 +161,7 @@ class BackupTest(CommandTest):
         self.to = f"ssh://root@127.0.0.1:{SECOND_PORT}{self.repository}"
 
     def authorize(self):
-        (self.dir / "authorized_keys").write_text(self.text("backup", "key", self.to))
+        (self.dir / "authorized_keys").write_text(self.text("backup", "key", "--min-age", "0s", self.to))
 
     def cut_link(self, sent=0, received=0):
         """Each connection ends after the daemon has sent or received so many bytes."""

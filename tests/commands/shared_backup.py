@@ -61,6 +61,19 @@ class Backups(ClusterTest):
         self.fails(self.standby, "damaged", "backup", "verify", "job")
         self.assertEqual(self.state_of_job(), "failed")
 
+    def test_a_second_directory_and_an_offline_lun(self):
+        self.owner.text("backup", "key", f"{self.to}-first")
+        self.authorize(self.standby)
+        self.owner.text("lun", "add", "kvm", "archive", "backend=rbd", "image=archive", "size=1M", f"ceph_conf={self.ceph}/all.conf")
+        self.owner.text("lun", "offline", "archive")
+        self.owner.text("backup", "add", "job", "targets=kvm", f"to={self.to}", "manual=on")
+        for count in 1, 2:
+            self.fails(self.standby, "archive is offline, so it was skipped", "backup", "run", "job")
+            self.assertEqual([v["lun"] for v in self.standby.json("backup", "list", "job")["versions"]], ["disk"] * count)
+            self.move()
+            soon(lambda: self.standby.json("backup", "list")["jobs"][0]["skipped"] == ["archive"])
+            soon(lambda: self.standby.status()["backups"]["jobs"][0]["state"] == "elsewhere")
+
     def test_a_host_key_is_known_everywhere_until_it_is_removed(self):
         self.authorize(self.owner)
         self.add_job(self.owner)

@@ -539,6 +539,8 @@ static const struct row {
 	  { .top = "backups: [{name: j, luns: [<a|b>], to: /x}]", .more_luns = "{" LUN_B "}" },
 	  nothing },
 	{ "backups.to", TOP("backups: [{name: j, luns: [a], to: /<x|y>}]"), nothing },
+	{ "backups.targets", TOP("backups: [{name: j, luns: [a], to: /x<|, targets: [\"" IQN ":t\"]>}]"), nothing },
+	BACKUP_ROW("exclude", "[<x|y>]"),
 	BACKUP_ROW("every", "<1|2>d"),
 	BACKUP_ROW("at", "'<1|2>:00'"),
 	BACKUP_ROW("manual", "<off|on>"),

@@ -59,6 +59,11 @@ static json_t *value_duration(const char *text)
 	return value_scaled(text, "smhdw", scale);
 }
 
+static json_t *value_age(const char *text)
+{
+	return strcmp(text, "0s") ? value_duration(text) : json_integer(0);
+}
+
 /* Converts a UTC time, or a duration before now, to seconds since 1970. */
 static json_t *value_since(const char *text)
 {
@@ -92,6 +97,10 @@ static json_t *value_since(const char *text)
 	.help = "show the last N entries of each LUN" }
 #define NO_WAIT { "no-wait", .help = "exit after the instant, without waiting for completion" }
 #define NO_SNAPSHOT { "no-snapshot", .help = "do not keep the present data as a snapshot" }
+#define WITH_WWID { "with-wwid", .help = "give an existing LUN the WWID of the backup" }
+#define KEY_AGE { "min-age", .arg = "DURATION", .value = value_age, \
+	.expected = "a duration, such as 14d, or 0s", \
+	.help = "the key cannot delete younger versions (default: 1w)" }
 #define TARGET { "target", .arg = "TARGET[/NUMBER]", \
 	.help = "where to add the LUN (default: the origin's target)" }
 #define GENERATE { "generate", \
@@ -258,7 +267,7 @@ const struct cli_cmd cli_cmds[] = {
 	  .example = "backup verify nightly" },
 	{ "backup restore", "BACKUP LUN[@VERSION] [NEW] [KEY=VALUE...]", .keys = config_lun_schema,
 	  .except = "size online cloning",
-	  .opts = OPTS(FORCE, DRY_RUN, TARGET, NO_SNAPSHOT,
+	  .opts = OPTS(FORCE, DRY_RUN, TARGET, NO_SNAPSHOT, WITH_WWID,
 		       { "salvage", .help = "write zeroes for damaged blocks, and list them" },
 		       { "rehearsal", .help = "the restored disk cannot continue these backups" }),
 	  .change = cli_backup_restore, .help = "restore a version in place, or as a new LUN",
@@ -266,7 +275,7 @@ const struct cli_cmd cli_cmds[] = {
 	{ "backup delete", "BACKUP LUN@VERSION", .opts = OPTS(FORCE), .force = true,
 	  .change = cli_backup_delete, .help = "delete a version", .unsought = true,
 	  .example = "backup delete --force nightly csv1@20261201-010000" },
-	{ "backup key", "BACKUP", .change = cli_backup_key,
+	{ "backup key", "BACKUP", .opts = OPTS(KEY_AGE), .change = cli_backup_key,
 	  .help = "print the line for authorized_keys at a destination",
 	  .example = "backup key backup@nas:/srv/backup" },
 	{ "backup serve", "DIRECTORY", .change = cli_backup_serve,

@@ -25,6 +25,29 @@ static int find_job(struct txn *t, const char *name)
 	return at;
 }
 
+/* Commands accept short names of targets, which a later target could make ambiguous. */
+static bool expand_targets(struct txn *t, int at)
+{
+	const struct doc *d = &t->edit.doc;
+
+	for (unsigned i = 0; i < doc_count(doc_get(d, job_at(t, at), "targets")); i++) {
+		const char *given = doc_text(doc_item(d, doc_get(d, job_at(t, at), "targets"), i));
+		const yaml_node_t *target = txn_find_target(t, given ?: "");
+		json_t *name;
+		bool ok;
+
+		txn_error_free(&t->error); /* the check reports it, with its key */
+		if (!target || txn_has_target(t, given))
+			continue;
+		name = json_string(txn_text(t, target, "name"));
+		ok = txn_edited(t, edit_set_item(&t->edit, job_at(t, at), "targets", i, name));
+		json_decref(name);
+		if (!ok)
+			return false;
+	}
+	return true;
+}
+
 bool txn_backup_add(struct txn *t, const char *name, const struct txn_key *keys, unsigned nkeys)
 {
 	json_t *item;
@@ -37,18 +60,20 @@ bool txn_backup_add(struct txn *t, const char *name, const struct txn_key *keys,
 		return txn_fail(&t->error, TXN_BAD_ARGUMENT,
 				"the name of the job is not valid UTF-8");
 	item = txn_item(t, config_backup_schema(), item, keys, nkeys);
-	if (!json_object_get(item, "luns") || !json_object_get(item, "to")) {
+	if ((!json_object_get(item, "luns") && !json_object_get(item, "targets")) ||
+	    !json_object_get(item, "to")) {
 		json_decref(item);
 		return txn_fail(&t->error, TXN_BAD_ARGUMENT,
 				"a backup job needs LUNs and a destination (expected luns=LUN,LUN "
-				"to=DESTINATION)");
+				"or targets=TARGET, and to=DESTINATION)");
 	}
 	if (!json_is_true(json_object_get(item, "manual")))
 		txn_note(t, "the first backup begins at once; see 'holdfast backup list'");
 	if (t->shared && *json_get_text(item, "to") == '/')
 		txn_note_add(t, "every gateway must mount the same file system at %s",
 			     json_get_text(item, "to"));
-	return txn_append(t, t->edit.doc.root, "backups", item);
+	return txn_append(t, t->edit.doc.root, "backups", item) &&
+	       expand_targets(t, (int)doc_count(jobs_of(t)) - 1);
 }
 
 bool txn_backup_set(struct txn *t, const char *name, const struct txn_key *keys, unsigned nkeys)
@@ -57,7 +82,8 @@ bool txn_backup_set(struct txn *t, const char *name, const struct txn_key *keys,
 						{ NULL } };
 	const int at = find_job(t, name);
 
-	return at >= 0 && txn_set_keys(t, job_at(t, at), fixed, keys, nkeys);
+	return at >= 0 && txn_set_keys(t, job_at(t, at), fixed, keys, nkeys) &&
+	       expand_targets(t, at);
 }
 
 bool txn_backup_remove(struct txn *t, const char *name)
@@ -75,29 +101,58 @@ bool txn_backup_remove(struct txn *t, const char *name)
 
 /* ---- their LUNs ------------------------------------------------------------------------------ */
 
-bool txn_check_no_backup(struct txn *t, const char *lun)
+/* The name of the first job that has `name` in the list under this key; or NULL. */
+static const char *job_with(const struct txn *t, const char *key, const char *name)
 {
-	for (int i = 0; i < (int)doc_count(jobs_of(t)); i++)
-		if (txn_position(t, job_at(t, i), "luns", lun) >= 0)
-			return txn_fail_advice(&t->error, TXN_REFUSED,
-					       "take it out with 'holdfast backup set' or "
-					       "'holdfast backup remove' first",
-					       "LUN %s is in the backup job %s", lun,
-					       txn_text(t, job_at(t, i), "name"));
-	return true;
+	for (int i = 0; name && i < (int)doc_count(jobs_of(t)); i++)
+		if (txn_position(t, job_at(t, i), key, name) >= 0)
+			return txn_text(t, job_at(t, i), "name");
+	return NULL;
 }
 
-bool txn_rename_in_backups(struct txn *t, const char *from, const char *to)
+static bool check_unlisted(struct txn *t, const char *key, const char *noun, const char *name)
+{
+	const char *job = job_with(t, key, name);
+
+	return !job || txn_fail_advice(&t->error, TXN_REFUSED,
+				       "take it out with 'holdfast backup set' or "
+				       "'holdfast backup remove' first",
+				       "%s %s is in the backup job %s", noun, name, job);
+}
+
+bool txn_check_no_backup(struct txn *t, const char *lun)
+{
+	return check_unlisted(t, "luns", "LUN", lun);
+}
+
+bool txn_check_no_target_backup(struct txn *t, const char *target)
+{
+	return check_unlisted(t, "targets", "target", target);
+}
+
+static bool rename_under(struct txn *t, const char *key, const char *from, const char *to)
 {
 	json_t *name = json_string(to);
 	bool ok = true;
 
 	for (int i = 0; ok && i < (int)doc_count(jobs_of(t)); i++) {
-		const int at = txn_position(t, job_at(t, i), "luns", from);
+		const int at = txn_position(t, job_at(t, i), key, from);
 
-		ok = at < 0 || txn_edited(t, edit_set_item(&t->edit, job_at(t, i), "luns",
-							   (unsigned)at, name));
+		ok = at < 0 ||
+		     txn_edited(t, edit_set_item(&t->edit, job_at(t, i), key, (unsigned)at, name));
 	}
 	json_decref(name);
 	return ok;
+}
+
+bool txn_rename_in_backups(struct txn *t, const char *from, const char *to)
+{
+	const char *job = job_with(t, "luns", from);
+
+	if (job)
+		txn_note_add(t,
+			     "the backup job %s stays with this disk, and does not cover another "
+			     "LUN that gets the name %s",
+			     job, from);
+	return rename_under(t, "luns", from, to) && rename_under(t, "exclude", from, to);
 }

@@ -52,7 +52,7 @@ bool txn_target_remove(struct txn *t, const char *name)
 	const struct doc *d = &t->edit.doc;
 	unsigned kept = 0;
 
-	if (!target)
+	if (!target || !txn_check_no_target_backup(t, txn_text(t, target, "name")))
 		return false;
 	luns = doc_get(d, target, "luns");
 	for (unsigned i = 0; i < doc_count(luns); i++) {

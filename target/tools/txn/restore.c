@@ -13,6 +13,8 @@
 
 enum { ID_DIGITS = 8 }; /* of the manifest's checksum in `cloning`; random ones follow */
 
+#define KEEPS_WWID "it keeps its own WWID. For that of the backup, "
+
 struct sequence {
 	struct txn_restore *r;
 	const struct txn_options *options;
@@ -21,7 +23,7 @@ struct sequence {
 	json_t *manifest; /* one of them */
 	json_t *job;	  /* the last one */
 	char cloning[2 * ID_DIGITS + 1];
-	bool other_identity; /* FILL_IN_PLACE */
+	const char *wwid_advice; /* FILL_IN_PLACE: follows KEEPS_WWID; NULL: it has the right one */
 };
 
 static const char *given_key(const struct txn_restore *r, const char *name)
@@ -47,6 +49,8 @@ static bool run_job(struct sequence *s, const char *cmd, json_t *arguments, stru
 
 	if (s->manifest || s->r->version)
 		json_put_string(rq, "version", s->r->version ?: json_get_text(s->manifest, "name"));
+	if (s->r->with_wwid && s->manifest)
+		json_put_bool(rq, "new_identity", true);
 	json_object_update_new(rq, arguments);
 	json_decref(s->job);
 	return txn_job_run(s->options, rq, TXN_UNTIL_DONE, &s->job, e);
@@ -95,6 +99,13 @@ static bool write_data(struct txn_error *e, void *arg)
 	struct sequence *s = arg;
 	const struct txn_restore *r = s->r;
 
+	if (s->wwid_advice && r->announce) {
+		char text[256];
+
+		snprintf(text, sizeof(text), "LUN %s gets the data, but " KEEPS_WWID "%s", r->name,
+			 s->wwid_advice);
+		r->announce(text);
+	}
 	if (txn_jobs_await_lun(s->options, r->name, e))
 		run_job(s, "backup restore",
 			json_pack("{s:s, s:b, s:b, s:b, s:b, s:o*, s:o*}", "lun", r->name, "force",
@@ -212,9 +223,29 @@ static bool has_given_store(const struct txn *t, const struct txn_lun *l,
 	return !store || !strcmp(store, txn_backing_store(t, l->map) ?: "");
 }
 
+/* Snapshots belong to a UUID, so their files would stay behind unlisted. */
+static bool check_no_snapshots(struct txn *t, const char *name)
+{
+	json_t *lun = txn_request_lun(t, "snapshot list", name, &t->error), *snapshot;
+	size_t i;
+
+	json_array_foreach(json_object_get(lun, "snapshots"), i, snapshot)
+		if (!t->error.kind && txn_string_is(snapshot, "state", "complete"))
+			txn_fail_advice(&t->error, TXN_REFUSED, "delete the LUN's snapshots first",
+					"snapshot %s@%s belongs to the present WWID", name,
+					json_get_text(snapshot, "name"));
+	json_decref(lun);
+	return !t->error.kind;
+}
+
 static bool prepare_in_place(struct txn *t, struct sequence *s, const struct txn_lun *l)
 {
 	const struct txn_restore *r = s->r;
+	static const char image_advice[] =
+		"take the LUN out of its job, delete it, and restore it from the destination";
+	const char *uuid = json_get_text(s->manifest, "uuid");
+	const bool local = txn_text(t, l->map, "path");
+	bool offline, unknown, differs;
 	json_t *status;
 
 	if (r->target || r->nkeys > (given_key(r, "path") != NULL) || !has_given_store(t, l, r))
@@ -222,18 +253,28 @@ static bool prepare_in_place(struct txn *t, struct sequence *s, const struct txn
 			&t->error, TXN_EXISTS,
 			"change it with 'holdfast lun set', or give the name of a new LUN",
 			"LUN %s exists, and keeps its target and settings", r->name);
+	status = txn_request_lun(t, "lun list", r->name, &t->error);
+	offline = txn_string_is(status, "state", "offline");
+	unknown = !*json_get_text(status, "uuid");
+	differs = !unknown && strcmp(json_get_text(status, "uuid"), uuid) != 0;
+	json_decref(status);
+	if (t->error.kind)
+		return false;
+	if (differs && !r->with_wwid)
+		s->wwid_advice = local ? "add --with-wwid" : image_advice;
+	if (differs && r->with_wwid && !local)
+		return txn_fail_advice(&t->error, TXN_REFUSED, image_advice,
+				       "LUN %s is not a file or device, so its WWID cannot change",
+				       r->name);
 	if (!s->options->force && !s->options->dry_run)
 		return txn_fail_advice(
 			&t->error, TXN_NEEDS_FORCE,
 			"take it offline and add --force, or give the name of a new LUN",
-			"this replaces all data of LUN %s", r->name);
-	status = txn_request_lun(t, "lun list", r->name, &t->error);
-	if (*json_get_text(status, "uuid"))
-		s->other_identity = !json_equal(json_object_get(status, "uuid"),
-						json_object_get(s->manifest, "uuid"));
-	else if (txn_string_is(status, "state", "offline") && txn_text(t, l->map, "path"))
-		txn_set(t, l->map, "uuid", json_text(json_get_text(s->manifest, "uuid")));
-	json_decref(status);
+			"this replaces all data of LUN %s%s%s", r->name,
+			s->wwid_advice ? ", but " KEEPS_WWID : "", s->wwid_advice ?: "");
+	if (offline && local &&
+	    (unknown || (differs && r->with_wwid && check_no_snapshots(t, r->name))))
+		txn_set(t, l->map, "uuid", json_text(uuid));
 	return !t->error.kind;
 }
 
@@ -243,6 +284,10 @@ static bool prepare_lun(struct txn *t, void *arg)
 	const struct txn_restore *r = s->r;
 	struct txn_lun l;
 
+	if (r->with_wwid && is_copy(r))
+		return txn_fail(
+			&t->error, TXN_BAD_ARGUMENT,
+			"a copy gets a new WWID (expected either --with-wwid or a new name)");
 	s->fill.mode = FILL_ADDED;
 	if (!txn_has_lun(t, r->name))
 		return choose_version(s, &t->error) && add_lun(t, s);
@@ -327,9 +372,8 @@ static void describe_outcome(struct txn *t, const struct sequence *s)
 	if (*kept)
 		txn_note_add(t, "its previous data %s in %s@%s", dry_run ? "would be" : "is", name,
 			     kept);
-	if (s->other_identity)
-		txn_note_add(t, "WARNING: it keeps its own WWID. For that of the backup, delete "
-				"the LUN and restore again");
+	if (s->wwid_advice)
+		txn_note_add(t, "WARNING: " KEEPS_WWID "%s", s->wwid_advice);
 	if (s->fill.mode == FILL_IN_PLACE && !dry_run)
 		txn_note_add(t,
 			     "Make sure that no host still has it mounted, then run 'holdfast lun "

@@ -22,6 +22,8 @@ struct txn_restore {
 	const struct txn_key *keys;
 	unsigned nkeys;
 	bool salvage, rehearsal; /* backup/backup.h */
+	bool with_wwid;		 /* a LUN that exists gets the identity of the version */
+	void (*announce)(const char *warning); /* before the transfer; may be NULL */
 	bool no_snapshot;
 
 	bool incomplete; /* result: a new LUN remains offline until the sequence is repeated */

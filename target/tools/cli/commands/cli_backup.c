@@ -3,11 +3,14 @@
 
 #include <pwd.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "target/base/json.h"
+#include "target/config/config_backup.h"
 #include "target/config/config_read.h"
 #include "target/config/config_text.h"
+#include "target/repository/mounts.h"
 #include "target/repository/serve.h"
 #include "target/tools/cli/query/cli_ask.h"
 #include "target/tools/cli/terminal/cli_error.h"
@@ -80,9 +83,14 @@ static int print_output(const struct cli_args *a, json_t *output,
 /* A typo or a missing key is to show now, not at night. */
 static bool check_destination(const struct cli_args *a, const char *to, const struct passwd *owner)
 {
-	char *problem = NULL;
+	char *problem = NULL, point[PATH_MAX];
 	json_t *output;
 
+	if (*to == '/' && mount_check(to, point) == MOUNT_MISSING) {
+		if (!a->force)
+			cli_fail(TXN_REFUSED, MOUNT_MISSING_TEXT, point);
+		return a->force;
+	}
 	if (*to == '/' && owner) {
 		char *name = must_strdup(owner->pw_name);
 		const struct config user = {
@@ -108,6 +116,25 @@ static bool check_destination(const struct cli_args *a, const char *to, const st
 	return output;
 }
 
+static void warn_of_same_file_system(const struct config *cfg, const char *job)
+{
+	const struct config_backup *b = cfg ? config_backup_named(cfg, job) : NULL;
+	struct stat to, disk;
+
+	if (!b || *b->to != '/' || stat(b->to, &to))
+		return;
+	for (unsigned i = 0; i < b->nluns; i++) {
+		const char *path = config_lun_named(cfg, b->luns[i])->path;
+
+		if (path && !stat(path, &disk) && disk.st_dev == to.st_dev) {
+			cli_notice("warning: %s is on the file system of LUN %s, so its backups "
+				   "can fill that, and are lost with it. Is a mount missing?",
+				   b->to, b->luns[i]);
+			return;
+		}
+	}
+}
+
 static int edit_job(const struct cli_args *a,
 		    bool (*op)(struct txn *t, const char *name, const struct txn_key *keys,
 			       unsigned nkeys))
@@ -115,6 +142,7 @@ static int edit_job(const struct cli_args *a,
 	const unsigned nkeys = (unsigned)a->n - 1;
 	struct txn_key keys[CLI_ARGS_MAX];
 	const struct passwd *owner;
+	struct config *cfg = NULL;
 	const char *to = NULL;
 	json_t *user;
 	struct txn t;
@@ -125,7 +153,7 @@ static int edit_job(const struct cli_args *a,
 	for (unsigned i = 0; i < nkeys; i++)
 		to = strcmp(keys[i].name, "to") ? to : keys[i].value;
 	if (op(&t, a->v[0], keys, nkeys))
-		config_free(txn_parse(&t));
+		cfg = txn_parse(&t);
 	if (t.error.kind)
 		return cli_txn_report(&t, a);
 	user = txn_own_key(&t, NULL, "user");
@@ -134,8 +162,12 @@ static int edit_job(const struct cli_args *a,
 	txn_end(&t); /* the file must not stay locked while ssh connects */
 	if (to && !a->dry_run && !check_destination(a, to, owner)) {
 		cli_blame("", "to");
+		config_free(cfg);
 		return EXIT_REFUSED;
 	}
+	if (to)
+		warn_of_same_file_system(cfg, a->v[0]);
+	config_free(cfg);
 	return CLI_TXN(&t, a, op(&t, a->v[0], keys, nkeys));
 }
 
@@ -179,11 +211,19 @@ static void show_run(FILE *out, json_t *output)
 
 int cli_backup_run(const struct cli_args *a)
 {
-	json_t *rq = request_for(a, "backup run");
+	json_t *rq = request_for(a, "backup run"), *output, *skipped;
+	size_t i;
 
 	json_put_bool(rq, "force", a->force);
-	return print_output(a, run_job(a, rq, "backing up"),
-			    cli_flag(a, "no-wait") ? show_instant : show_run);
+	output = run_job(a, rq, "backing up");
+	json_array_foreach(cli_at(output, "skipped"), i, skipped)
+		cli_fail(TXN_REFUSED, "%s, so it was skipped: %s", TEXT(skipped, "error", CLI_TEXT),
+			 TEXT(skipped, "advice", CLI_TEXT));
+	if (i)
+		cli_error_attach(output);
+	return print_output(a, output, cli_flag(a, "no-wait") ? show_instant : show_run) || i
+		       ? EXIT_REFUSED
+		       : 0;
 }
 
 /* ---- list and verify ------------------------------------------------------------------------- */
@@ -265,6 +305,11 @@ int cli_backup_verify(const struct cli_args *a)
 
 /* ---- restore and delete ---------------------------------------------------------------------- */
 
+static void announce(const char *warning)
+{
+	cli_notice("warning: %s", warning);
+}
+
 int cli_backup_restore(const struct cli_args *a)
 {
 	const int first_key = a->n > 2 && !strchr(a->v[2], '=') ? 3 : 2;
@@ -274,6 +319,8 @@ int cli_backup_restore(const struct cli_args *a)
 				 .version = split_version(a->v[1]),
 				 .name = a->v[first_key - 1],
 				 .target = cli_given(a, "target"),
+				 .with_wwid = cli_flag(a, "with-wwid"),
+				 .announce = announce,
 				 .keys = keys,
 				 .nkeys = (unsigned)(a->n - first_key),
 				 .salvage = cli_flag(a, "salvage"),
@@ -319,7 +366,11 @@ static void show_key(FILE *out, json_t *output)
 
 int cli_backup_key(const struct cli_args *a)
 {
-	return print_output(a, run_job(a, request_for(a, "backup key"), "creating"), show_key);
+	json_t *rq = request_for(a, "backup key");
+
+	if (cli_given(a, "min-age"))
+		json_put_string(rq, "min_age", cli_given(a, "min-age"));
+	return print_output(a, run_job(a, rq, "creating"), show_key);
 }
 
 int cli_backup_serve(const struct cli_args *a)

@@ -144,6 +144,8 @@ static void show_snapshots(FILE *out, json_t *s)
 
 static void show_backups(FILE *out, json_t *backups)
 {
+	enum { SHOWN = 8 };
+	const json_t *missing = cli_at(backups, "without_backup");
 	char age[32];
 	json_t *j;
 	size_t i;
@@ -156,6 +158,15 @@ static void show_backups(FILE *out, json_t *backups)
 				cli_duration((uint64_t)number(j, "age_s"), age, sizeof(age)));
 		fputs(json_is_true(cli_at(j, "running")) ? ", running\n" : "\n", out);
 	}
+	if (!i || !json_array_size(missing))
+		return;
+	fprintf(out, "%-18s", "without backup");
+	for (i = 0; i < json_array_size(missing) && i < SHOWN; i++)
+		fprintf(out, "%s%s", i ? ", " : "",
+			json_string_value(json_array_get(missing, i)) ?: "-");
+	if (i < json_array_size(missing))
+		fprintf(out, " and %zu more", json_array_size(missing) - i);
+	fputc('\n', out);
 }
 
 void cli_show_notified(FILE *out, json_t *result)

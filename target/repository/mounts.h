@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Whether a directory is on the file system that is meant for it. Blocks; one thread. */
+#ifndef TARGET_REPOSITORY_MOUNTS_H
+#define TARGET_REPOSITORY_MOUNTS_H
+
+#include <limits.h>
+
+enum mount_verdict {
+	MOUNT_OK,
+	MOUNT_DOUBTFUL, /* it is in /mnt or /media, but on the root file system */
+	MOUNT_MISSING, /* /etc/fstab or a mount unit has a file system for it that is not mounted */
+};
+
+#define MOUNT_MISSING_TEXT \
+	"%s is not mounted: mount it, or remove its mount unit or line in /etc/fstab"
+
+/* dir is absolute, and need not exist. With MOUNT_MISSING, `point` gets the mount point. */
+enum mount_verdict mount_check(const char *dir, char point[PATH_MAX]);
+
+#endif

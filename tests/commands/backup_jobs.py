@@ -1,0 +1,302 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Backup jobs that are left alone: their LUNs, mounts, keys and snapshots, and a new server."""
+import pathlib
+import shutil
+
+from backup_fixture import BLOCK, DAY, HOUR, BackupTest, OnDevice, run
+from command import PROGRAMS, TARGET, main, soon
+
+
+class JobTest(BackupTest):
+    def add_lun(self, name, *keys):
+        self.text("lun", "add", "kvm", name, "size=1M", *keys)
+
+    def run_job(self, status=0):
+        """Returns the LUNs that got a version."""
+        self.set_time(self.now + 1)
+        before = self.all_versions()
+        done = self.holdfast("backup", "run", "job")
+        self.assertEqual(done.status, status, done)
+        return sorted(lun for lun, _ in self.all_versions() - before)
+
+    def all_versions(self):
+        return {(v["lun"], v["name"]) for v in self.json("backup", "list", "job")["versions"]}
+
+    def without_backup(self):
+        return self.json("status")["backups"]["without_backup"]
+
+    def warnings(self):
+        return [warning["kind"] for warning in self.json("backup", "list")["warnings"]]
+
+    def wait_for(self, state):
+        soon(lambda: (job := self.job())["state"] == state and not job["running"])
+
+
+class Coverage(JobTest):
+    def add_target_job(self, *keys):
+        self.text("backup", "add", "job", "targets=kvm", f"to={self.to}", *keys)
+
+    def swap(self):
+        """The restored copy of an older version takes the name of the spoilt disk."""
+        self.write(*range(10))
+        self.backup()
+        good = self.newest
+        self.write(1)
+        self.backup()
+        self.text("backup", "restore", "--force", "job", f"disk@{good}", "copy")
+        self.assertEqual(self.warnings(), [])
+        self.text("lun", "rename", "--force", "disk", "bad")
+        self.text("lun", "rename", "--force", "copy", "disk")
+        return self.saved[good]
+
+    def assert_newest(self, pages):
+        newest = list(self.versions())[-1]
+        self.saved[newest] = pages
+        self.assert_readable(newest)
+
+    def test_a_target_with_its_future_luns(self):
+        self.text("lun", "add", "kvm", "quorum", "type=witness", "size=16M")
+        self.add_lun("scratch")
+        self.add_target_job("exclude=scratch")
+        self.wait_for("ok")
+        self.assertEqual((self.job()["targets"], self.job()["luns"]), ([TARGET], ["disk"]))
+        self.text("lun", "rename", "--force", "scratch", "temporary")
+        self.add_lun("new")
+        self.assertRegex(self.text("status"), r"without backup +temporary, new\n")
+        self.text("backup", "verify", "job")
+        self.assertEqual(self.warnings(), [])
+        self.set_time(self.now + DAY)
+        soon(lambda: self.without_backup() == ["temporary"])
+        self.idle()
+        self.text("lun", "delete", "--force", "new")
+        self.assertEqual(self.run_job(), ["disk"])
+        self.assertIn("in the backup job", self.refused(1, "refused", "target", "remove", "--force", "kvm"))
+        for keys in ["targets=other"], ["targets="], ["luns=temporary"]:
+            self.refused(1, "invalid", "backup", "set", "job", *keys)
+
+    def test_a_job_that_lists_a_lun_takes_it(self):
+        self.add_target_job("manual=on")
+        self.text("backup", "add", "own", "luns=disk", f"to={self.to}", "manual=on")
+        self.assertEqual((self.job()["luns"], self.job()["state"]), ([], "ok"))
+        self.fails("has no LUNs yet", "backup", "run", "job")
+
+    def test_more_luns_than_one_snapshot_takes(self):
+        self.mount(self.repository, "64M")
+        self.mount(self.dir / "data/more", "64M")
+        with self.config.open("a") as config:
+            config.writelines(f"      - {{lun: {i}, name: a{i}, path: more/{i}.img, size: 1M}}\n" for i in range(1, 66))
+        self.text("reload")
+        soon(lambda: all(lun["state"] != "opening" for lun in self.luns().values()))
+        self.add_target_job("manual=on")
+        self.write(3)
+        self.assertEqual(len(self.run_job()), 66)
+        self.assertEqual(len({name for _, name in self.all_versions()}), 1)
+        self.assert_newest(self.pages)
+
+    def test_an_offline_lun_is_skipped_until_it_returns(self):
+        self.add_lun("log")
+        self.add_target_job()
+        self.wait_for("ok")
+        self.text("lun", "offline", "log")
+        self.assertEqual(self.run_job(1), ["disk"])
+        self.crash()
+        self.text("backup", "verify", "job")
+        self.fails("skipped 1 of 2 LUNs: LUN log is offline", "status", "--check")
+        self.assertEqual((self.job()["skipped"], self.job()["next"], self.without_backup()), (["log"], "2027-01-05T01:00:00.000Z", []))
+        self.set_time(self.now + HOUR)
+        self.text("lun", "online", "log")
+        self.wait_for("ok")
+        self.assertIn(("log", "20270104-020001"), self.all_versions())
+        self.text("lun", "offline", "log")
+        self.assertEqual(self.holdfast("--json", "backup", "run", "job").json()["error"]["code"], "refused")
+        self.text("backup", "set", "job", "exclude=log")
+        self.assertEqual(self.warnings(), [])
+
+    def test_a_reused_name_stops_no_other_lun(self):
+        self.add_lun("log")
+        self.add_target_job("manual=on")
+        self.run_job()
+        self.text("lun", "delete", "--force", "log")
+        self.add_lun("log")
+        self.assertEqual(self.run_job(1), ["disk"])
+        self.assertEqual((self.warnings(), self.without_backup()), (["failed"], ["log"]))
+        self.backup("--force")
+        self.assertEqual((self.warnings(), self.without_backup()), ([], []))
+
+    def test_swapped_names_are_reported(self):
+        self.add_job("manual=on")
+        good = self.swap()
+        self.backup()
+        self.crash()
+        self.fails("LUN disk has no backup: .* now bad", "status", "--check")
+        self.text("backup", "set", "job", "luns=disk")
+        self.run_job()
+        self.assertEqual((self.warnings(), self.without_backup()), ([], ["bad"]))
+        self.assert_newest(good)
+
+    def test_swapped_names_in_a_target(self):
+        self.add_target_job("manual=on")
+        good = self.swap()
+        for _ in range(2):
+            self.assertEqual(self.run_job(), ["bad", "disk"])
+        self.assertEqual(self.warnings(), [])
+        self.assert_newest(good)
+
+
+class Mounts(JobTest):
+    def overlay_etc(self):
+        self.mount(self.dir / "etc", "1M")
+        for name in "upper", "work":
+            (self.dir / "etc" / name).mkdir()
+        run("mount", "-t", "overlay", "-o", f"lowerdir=/etc,upperdir={self.dir}/etc/upper,workdir={self.dir}/etc/work", "none", "/etc")
+        self.addCleanup(run, "umount", "-l", "/etc")
+
+    def check_share(self, file, text):
+        self.overlay_etc()
+        share, self.to = self.dir / "nas", self.dir / "link/backups"
+        share.mkdir()
+        (self.dir / "link").symlink_to(share)
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_text(text.format(share))
+        self.assertIn("nas is not mounted", self.refused(1, "refused", "backup", "add", "job", "luns=disk", f"to={self.to}"))
+        self.add_job("manual=on", "--force")
+        self.fails("nas is not mounted", "backup", "run", "--force", "job")
+        self.assertEqual((list(share.iterdir()), self.warnings()), ([], ["failed"]))
+        self.mount(share, "8M")
+        self.backup()
+        self.assertEqual(self.holdfast("backup", "set", "job", f"to={self.to}").err, "")
+        self.assertIn("on the file system of LUN disk", self.holdfast("backup", "set", "job", f"to={share}2").err)
+        self.backup()
+        self.assertEqual(self.warnings(), [])
+
+    def test_fstab(self):
+        self.check_share(pathlib.Path("/etc/fstab"), "/dev/root / ext4 defaults 0 1\nnas:/backup {}/ nfs nofail 0 0\n")
+
+    def test_a_mount_unit(self):
+        self.check_share(pathlib.Path("/etc/systemd/system/nas.mount"), "[Mount]\nWhat=nas:/backup\nWhere={}\n")
+
+
+class Keys(JobTest):
+    def install(self, line):
+        with open(self.dir / "authorized_keys", "a") as file:
+            file.write(line)
+
+    def test_a_line_for_each_directory(self):
+        self.use_ssh()
+        for name in "first", "second":
+            self.fails("holdfast backup key", "backup", "add", name, "luns=disk", f"to={self.to}-{name}")
+            self.install(line := self.text("backup", "key", f"{self.to}-{name}"))
+            self.assertIn(f'serve --min-age 1w {self.repository}-{name}"', line)
+            self.text("backup", "add", name, "luns=disk", f"to={self.to}-{name}", "manual=on")
+            self.assertEqual(self.text("backup", "key", name), line)
+        self.text("backup", "set", "second", f"to={self.to}-second/below/")
+        for name in "first", "second":
+            version = self.json("backup", "run", name)["version"]
+            self.fails("--min-age", "backup", "delete", "--force", name, f"disk@{version}")
+        self.assertIn("serve --min-age 30d /", self.text("backup", "key", "--min-age", "30d", "first"))
+        self.assertIn("serve /", self.text("backup", "key", "--min-age", "0s", "first"))
+
+    def test_a_line_of_0_4_0(self):
+        self.use_ssh()
+        ssh = self.dir / "state/backup-ssh"
+        ssh.mkdir()
+        run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", ssh / "id_ed25519")
+        self.install(f'restrict,command="holdfast backup serve {self.repository}" {(ssh / "id_ed25519.pub").read_text()}')
+        self.add_job("manual=on")
+        self.text("backup", "key", "job")  # not installed
+        self.install(self.text("backup", "key", f"{self.to}2"))
+        self.text("backup", "add", "second", "luns=disk", f"to={self.to}2", "manual=on")
+        self.backup()
+
+
+class Increments(JobTest):
+    def test_only_changed_blocks_are_preserved(self):
+        self.use_ssh()
+        self.authorize()
+        self.write(*range(100))
+        self.add_job("manual=on")
+        self.backup()
+        hold = self.dir / "hold"
+        (self.dir / "bin/holdfast").write_text(f'#!/bin/sh\nwhile [ -e {hold} ]; do sleep 0.02; done\nexec {PROGRAMS}/holdfast "$@"\n')
+        for between in False, True:
+            self.write(1, 2)
+            if between:
+                self.text("snapshot", "create", "disk", "between")
+            self.write(50)
+            self.text("lun", "set", "disk", f"snapshots.before=touch {hold}")
+            self.text("backup", "run", "--no-wait", "job")
+            self.text("lun", "set", "disk", "snapshots.before=")
+            instant = dict(self.pages)
+            self.write(*range(100))
+            snapshot = self.request(cmd="snapshot list", lun="disk")["luns"][0]["snapshots"][-1]
+            self.assertIn(snapshot["used"], range(1, 3 * BLOCK + 1))
+            with open(self.dir / "stream", "wb") as stream:
+                self.assertEqual(self.holdfast("snapshot", "send", f"disk@{snapshot['name']}", stdout=stream).status, 1)
+            hold.unlink()
+            self.idle()
+            self.assertEqual(self.job()["state"], "ok")
+            self.saved[list(self.versions())[-1]] = instant
+            self.backup()
+            self.assert_all_good()
+
+    def test_a_resumed_run_reads_no_overwritten_block(self):
+        """The interrupted transfer has blocks that the next run compares, although they have not changed."""
+        self.use_ssh()
+        self.authorize()
+        self.write(*range(40))
+        self.add_job("manual=on")
+        self.backup()
+        shutil.copy(self.file_of(self.newest), self.file_of("incoming"))
+        hold = self.dir / "hold"
+        self.text("lun", "set", "disk", f"snapshots.after=touch {hold}; while [ -e {hold} ]; do sleep 0.02; done", "snapshots.timeout=1h")
+        self.request(cmd="backup run", source="job")
+        soon(hold.exists)
+        self.write(5)
+        self.text("lun", "set", "disk", "snapshots.after=")
+        hold.unlink()
+        self.idle()
+        self.assertEqual((self.job()["state"], len(self.versions())), ("failed", 1))
+        self.backup()
+        self.assert_all_good()
+
+
+class NewServer(JobTest):
+    def test_the_advice_leads_to_the_old_wwid(self):
+        self.write(*range(10))
+        self.add_job("manual=on")
+        self.backup()
+        wwid = self.luns()["disk"]["naa"]
+        self.lose_server(bare=False)
+        self.assertNotEqual(self.luns()["disk"]["naa"], wwid)
+        self.fails("holdfast backup restore --with-wwid", "backup", "run", "job")
+        self.fails("keeps its own WWID.*--with-wwid", "backup", "restore", "job", "disk")
+        self.fails("(?s)keeps its own WWID.*is online", "backup", "restore", "--force", "job", "disk")
+        self.refused(1, "refused", "backup", "restore", "--force", "--with-wwid", "job", "disk")
+        self.text("lun", "offline", "disk")
+        self.text("backup", "restore", "--dry-run", "--with-wwid", "job", "disk")
+        self.before_restore()
+        self.assertNotIn("WWID", self.text("backup", "restore", "--force", "--with-wwid", "job", "disk"))
+        self.text("lun", "online", "disk")
+        self.crash()
+        self.assertEqual((self.luns()["disk"]["naa"], self.sense()), (wwid, ""))
+        self.assert_data(self.disk, self.pages)
+        self.assertEqual(self.backup()[1], 0)
+        self.assertEqual(self.warnings(), [])
+
+    def before_restore(self):
+        pass
+
+
+class NewDevice(OnDevice, NewServer):
+    pass
+
+
+class SecondAttempt(NewServer):
+    def before_restore(self):
+        kept = self.json("backup", "restore", "--force", "job", "disk")["snapshot"]
+        self.assertIn(kept, self.refused(1, "refused", "backup", "restore", "--force", "--with-wwid", "job", "disk"))
+        self.text("snapshot", "delete", f"disk@{kept}")
+
+
+if __name__ == "__main__":
+    main()
