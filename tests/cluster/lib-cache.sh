@@ -4,7 +4,7 @@
 
 # Guests are Debian 12 on every host: the guides describe its programs, and uml-shim.c its kernel.
 HF_SUITE=bookworm
-# `full` (guest-packages), or `small`, `systemd`, `stores` or `debian13` (guest-packages-KIND). A scenario sets it before its first guest boots.
+# `full` (guest-packages), or `small`, `systemd`, `stores`, `shares` or `debian13` (guest-packages-KIND). Set it before a guest boots.
 HF_ROOT_KIND=full
 
 # hf_cached NAME BUILD INPUT: sets HF_CACHED to the directory NAME-HASH in the cache, where HASH is that of the text INPUT and of
@@ -165,6 +165,11 @@ hf_root_build_small() {
 # Only for guests in QEMU. guest-init needs the directory /etc/iscsi of open-iscsi.
 hf_root_build_stores() {
 	hf_root_unpack "$1" open-iscsi
+}
+
+hf_root_build_shares() {
+	hf_root_unpack "$1" user-mode-linux open-iscsi
+	hf_root_finish "$1"
 }
 
 hf_root_finish() {

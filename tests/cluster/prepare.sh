@@ -39,6 +39,7 @@ fi
 HF_ROOT_KIND=small hf_root_make
 if [ $# = 0 ]; then
 	HF_ROOT_KIND=systemd hf_root_make
+	HF_ROOT_KIND=shares hf_root_make
 	HF_ROOT_KIND=debian13 hf_root_make
 	hf_qemu_make
 fi

@@ -18,6 +18,7 @@ all=(drbd drbd-debian13 two-servers two-servers-debian13 stores stores-debian13
 	sanlock mtu network ocfs2 gateways-alua gateways-systemd
 	gateways-windows windows upgrade sbd multipath alua gfs2 powercut ocf-agent migrate-restart migrate mpathpersist moving operate
 	ocfs2-restart pr-powercut snapshot lvm fence_mpath restart fence_scsi basic sg_persist errors snapshot-lvm stale-device thin-pool thin-volume
+	backup-shares
 	swapped-disks speed refused systemd init host-script libvirt qemu-img)
 
 HF_BUILD=$(realpath -m "${HF_BUILD:-$(dirname "$0")/../../build}")
