@@ -296,9 +296,11 @@ With arguments it has *destination* and *versions*, like *backup verify*. A vers
 *name*, *time*, *state*, *damaged* (the reason, or null), *size*, *data*, *stored*, *uuid*,
 *block_size*, *target* and *settings*.
 
-*backup run* has *name*, *version*, the bytes *received*, and *luns*: each with *name*, *read*,
+*backup run* has *name*, *version*, the bytes *received*, *verified* and *healed*, and *luns*: each with *name*, *read*,
 *sent*, and *tracked* (false if hashes were compared). *backup restore* is a configuration command,
 and adds *version* and *snapshot* (of the replaced data, or null). *backup key* has *key*.
+*--salvage* adds *lost_bytes*, *lost* (at most 1000 ranges with *offset* and *length*; the last covers
+the rest) and *uncertain* (tables are damaged, so other ranges may be wrong).
 
 ## pr show, pr import, pr clear
 
@@ -472,8 +474,8 @@ response is the job's error. For *snapshot create*, *instant* is set as soon as 
 *backup versions*, *backup verify*, *backup delete* and *backup restore* start such jobs, too. They
 take *source* (a job or destination), and the last four *name* (of a LUN there) and *version*. The
 result is the job's *output*. *backup restore* only writes the data of the offline *lun*; it also
-takes *force*, *dry_run*, *no_snapshot*, *new_device* and *new_identity*. *backup key* takes
-*min_age*, such as "1w".
+takes *force*, *dry_run*, *no_snapshot*, *salvage*, *rehearsal*, *new_device* and *new_identity*.
+*backup key* takes *min_age*, such as "1w".
 
 *problem list* returns *problems* as in *status*. *problem ack* and *problem unack* take *kind* and
 optionally *subject*, and return the matching ones.

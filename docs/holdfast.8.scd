@@ -409,11 +409,13 @@ docs/backups.md is the guide. _BACKUP_ is the name of a job. For *list*, *verify
 *backup verify* _BACKUP_ [_LUN_[@_VERSION_]]
 	Reads all blocks on the destination, and exits with 1 if a version is damaged.
 
-*backup restore* [*--force*] [*--no-snapshot*] [*--target* _TARGET_] _BACKUP_ _LUN_[@_VERSION_] [_NEW_] [_KEY_=_VALUE_...]
+*backup restore* [*--force*] [*--salvage*] [*--rehearsal*] [*--no-snapshot*] [*--target* _TARGET_] _BACKUP_ _LUN_[@_VERSION_] [_NEW_] [_KEY_=_VALUE_...]
 	Restores a version, by default the newest. If _LUN_ exists, it must be offline, and is
 	overwritten. Otherwise it is added with its original identity, or as _NEW_ with a new one.
 	Overwriting any file, device or image needs *--force*. An existing file or device LUN gets the
 	WWID of the backup with *--with-wwid*.
+	*--salvage* writes zeroes for damaged blocks, and lists them. After *--rehearsal*, the disk
+	cannot continue these backups.
 
 *backup delete* *--force* _BACKUP_ _LUN_@_VERSION_
 	Deletes a version. The others stay valid.
@@ -422,8 +424,9 @@ docs/backups.md is the guide. _BACKUP_ is the name of a job. For *list*, *verify
 	Prints the line for authorized_keys with which this server can use that destination.
 	*--min-age* is that of *backup serve*: 1w by default, and 0s for none.
 
-*backup serve* _DIRECTORY_
+*backup serve* [*--min-age* _DURATION_] _DIRECTORY_
 	Keeps the versions in or below _DIRECTORY_, for a daemon on standard input and output.
+	With *--min-age*, it deletes no version until the next one is so old.
 
 ## Jobs
 

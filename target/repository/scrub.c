@@ -28,6 +28,7 @@ struct scrub {
 	struct layer_check checks[VERSIONS_MAX];
 	uint64_t loaded; /* while healing: the index of its table, plus 1 */
 	struct qcow2 writable;
+	bool try_again;	 /* an I/O error may have kept a block from being healed */
 	uint64_t healed; /* blocks */
 };
 
@@ -99,29 +100,40 @@ static bool read_good_copy(struct scrub *s, uint64_t number, block_hash hash)
 
 	if (s->loaded != index + 1)
 		s->loaded = layers_load(&s->layers, index) ? 0 : index + 1;
-	return s->loaded && copy->file && block_hash_equal(copy->hash, hash) &&
-	       layer_block_read(copy, number, s->layers.buf);
+	if (s->loaded && (!copy->file || !block_hash_equal(copy->hash, hash)))
+		return false;
+	if (s->loaded && layer_block_read(copy, number, s->layers.buf))
+		return true;
+	s->try_again = true;
+	return false;
 }
 
 /* The scan fails if it is the entry that is damaged, and points to the data of another block. */
 static bool open_writable(struct scrub *s, const char *name)
 {
+	int err;
+
 	if (!strcmp(s->writable.name, name))
 		return true;
 	qcow2_close(&s->writable);
-	if (qcow2_open(&s->writable, s->versions->dir, name, O_RDWR) || qcow2_scan(&s->writable))
+	err = qcow2_open(&s->writable, s->versions->dir, name, O_RDWR) ?: qcow2_scan(&s->writable);
+	if (err)
 		qcow2_close(&s->writable);
-	return s->writable.fd >= 0;
+	s->try_again |= err && err != -EBADMSG;
+	return !err;
 }
 
 static void heal_block(struct layer_healer *h, struct layer_block *b, uint64_t number)
 {
 	struct scrub *s = (struct scrub *)h;
 
-	if (!read_good_copy(s, number, b->hash) || !open_writable(s, b->file->name) ||
-	    write_all(s->writable.fd, s->layers.buf, BLOCK_BYTES, b->offset) ||
-	    qcow2_flush(&s->writable))
+	if (!read_good_copy(s, number, b->hash) || !open_writable(s, b->file->name))
 		return;
+	if (write_all(s->writable.fd, s->layers.buf, BLOCK_BYTES, b->offset) ||
+	    qcow2_flush(&s->writable)) {
+		s->try_again = true;
+		return;
+	}
 	posix_fadvise(b->file->fd, (off_t)b->offset, BLOCK_BYTES, POSIX_FADV_DONTNEED);
 	s->healed += layer_block_read(b, number, s->layers.buf);
 }
@@ -144,7 +156,7 @@ static int heal_all(struct scrub *s, json_t *unhealed)
 	layers_close(&s->layers);
 	json_array_clear(unhealed);
 	json_array_foreach(v->list, i, version)
-		if (version_is_damaged(version) && !version_is_damaged(newest))
+		if (version_is_damaged(version) && !version_is_damaged(newest) && !s->try_again)
 			json_array_append(unhealed, json_object_get(version, "name"));
 	return err;
 }

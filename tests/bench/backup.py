@@ -3,16 +3,18 @@
 
     tests/commands/run.sh BUILD ../bench/backup        BENCH_MIB: the size of the LUN (2048)
 """
+import json
 import os
 import pathlib
 import re
 import statistics
+import subprocess
 import sys
 import time
 
 sys.path.append("tests/commands")
-from backup_fixture import BLOCK, M, BackupTest, run  # noqa: E402
-from command import main  # noqa: E402
+from backup_fixture import BLOCK, M, BackupTest, frame, run  # noqa: E402
+from command import PROGRAMS, main  # noqa: E402
 
 
 class Bench(BackupTest):
@@ -64,6 +66,41 @@ class Bench(BackupTest):
             return sum(map(int, re.findall(r"VmRSS:\s+(\d+)", text))) / 1024
         except OSError:  # a thread or process has just ended
             return 0
+
+    def stored(self):
+        try:
+            return sum(path.stat().st_blocks * 512 for path in self.repository.glob("disk/*.qcow2"))
+        except FileNotFoundError:  # the merge has just ended
+            return 0
+
+    def expire_oldest(self, case):
+        old, successor = self.json("backup", "list", "job")["versions"][:2]
+        requests = {"op": "hello", "protocol": 1, "directory": str(self.to)}, {"op": "expire", "lun": "disk", "names": [old["name"]]}
+        before = peak = self.stored()
+        with subprocess.Popen([PROGRAMS / "holdfast", "backup", "serve", self.to], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL) as serve:
+            serve.stdin.write(b"".join(frame(b"J", json.dumps(request).encode()) for request in requests))
+            serve.stdin.close()
+            while not os.waitid(os.P_PID, serve.pid, os.WEXITED | os.WNOHANG | os.WNOWAIT):
+                peak = max(peak, self.stored())
+                time.sleep(0.002)
+            read, written = map(int, re.findall(r"[rw]char: (\d+)", pathlib.Path(f"/proc/{serve.pid}/io").read_text()))
+        self.assertFalse(self.file_of(old["name"]).exists())
+        self.report(f"expiry, {case}: MiB of extra space", (peak - before) / M, 66)
+        self.report(f"expiry, {case}: written / the smaller file", written / min(old["stored"], successor["stored"]), 1.2)
+        self.report(f"expiry, {case}: read / the successor", read / successor["stored"], 2.3)
+
+    def test_expiry(self):
+        self.text("lun", "offline", "disk")
+        run("fallocate", "--punch-hole", "-l", str(self.SIZE), self.disk)
+        self.text("lun", "online", "disk")
+        self.add_job("manual=on")
+        self.backup()
+        blocks = self.SIZE // BLOCK
+        for case, changed in (("growth from empty", range(0, blocks, 2)), ("data doubled", range(1, blocks, 2)),
+                              ("1 % changed", range(0, blocks, 100))):
+            self.write(*changed)
+            self.backup()
+            self.expire_oldest(case)
 
     def test_figures(self):
         self.add_job("manual=on")

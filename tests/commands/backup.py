@@ -7,7 +7,7 @@ import shutil
 import struct
 import subprocess
 
-from backup_fixture import BLOCK, DAY, FIRST_NIGHT, HOUR, M, PAGE, BackupTest, OnDevice, OnImage, pages_of, run
+from backup_fixture import BLOCK, DAY, FIRST_NIGHT, HOUR, M, PAGE, BackupTest, OnDevice, OnImage, frame, pages_of, run
 from command import HANG_S, IQN, PROGRAMS, main, soon
 from service import SECOND_PORT, STORED
 
@@ -581,10 +581,6 @@ class Schedule(BackupTest):
         self.text("job", "cancel", str(self.request(cmd="job list")["jobs"][0]["job"]))
         self.assertEqual((self.job()["state"], self.job()["next"]), ("failed", "2027-01-05T01:00:00.000Z"))
         self.assertEqual(self.request(cmd="snapshot list")["luns"][0]["snapshots"], [])
-
-
-def frame(kind, payload=b"", offset=0, count=0):
-    return b"HFB" + kind + struct.pack(">IQQ", len(payload), offset, count) + payload
 
 
 class Protocol(WithVersion):

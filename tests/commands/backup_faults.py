@@ -11,12 +11,15 @@ from power_cut import PowerCuts
 class Cases:
     """In sweep(command, check), command() prepares and returns the arguments. check(succeeded) follows the fault and a restart."""
 
-    def prepare(self):
+    def start_anew(self):
         self.write_configuration()
         shutil.rmtree(self.repository, ignore_errors=True)
         self.lose_server(bare=False)
         self.pages = {}
         self.add_job("manual=on", "keep_last=2", "keep_daily=0", "keep_weekly=0")
+
+    def prepare(self):
+        self.start_anew()
         self.write(*range(8))
         self.backup()
         self.first = self.newest
@@ -49,6 +52,40 @@ class Cases:
             self.check_versions()
 
         self.sweep(lambda: ("delete", "--force", "job", f"disk@{self.first}"), check)
+
+    def sweep_merge(self, old, new):
+        """Of a version with the blocks `old`, and its successor. It takes more than one batch."""
+        def prepare():
+            self.start_anew()
+            self.write(*old)
+            self.backup()
+            self.first = self.newest
+            self.write(*new)
+            self.write(1, zero=True)
+            self.backup()
+
+        self.prepare = prepare
+        self.test_delete()
+
+    def test_merge_up(self):
+        self.sweep_merge(range(9), range(8, 19))
+
+    def test_merge_down(self):
+        self.sweep_merge(range(11), range(10, 18))
+
+    def test_heal(self):
+        def command():
+            self.text("backup", "set", "job", "keep_last=9")
+            self.damage(self.first, self.pages[0])
+            self.fails("damaged", "backup", "verify", "job")
+            return "run", "job"
+
+        def check(succeeded):
+            self.backup()
+            self.text("backup", "verify", "job")
+            self.assert_readable(self.first)
+
+        self.sweep(command, check)
 
     def test_overwrite(self):
         def command():

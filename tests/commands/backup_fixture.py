@@ -25,6 +25,10 @@ def run(*command):
     return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout.strip()
 
 
+def frame(kind, payload=b"", offset=0, count=0):
+    return b"HFB" + kind + struct.pack(">IQQ", len(payload), offset, count) + payload
+
+
 def pages_of(path):
     pages, at, sparse = {}, 0, os.path.isfile(path)
     with open(path, "rb", buffering=0) as file:
@@ -163,10 +167,10 @@ class BackupTest(CommandTest):
     def authorize(self):
         (self.dir / "authorized_keys").write_text(self.text("backup", "key", "--min-age", "0s", self.to))
 
-    def cut_link(self, sent=0, received=0):
+    def cut_link(self, sent=0, received=0, environment=()):
         """Each connection ends after the daemon has sent or received so many bytes."""
         cut = "stdbuf -o0 head -c {}".format
-        stages = [cut(sent)] * bool(sent) + [f'{PROGRAMS}/holdfast "$@"'] + [cut(received)] * bool(received)
+        stages = [cut(sent)] * bool(sent) + [f'{" ".join(environment)} {PROGRAMS}/holdfast "$@"'] + [cut(received)] * bool(received)
         (self.dir / "bin/holdfast").write_text("#!/bin/sh\n" + " | ".join(stages) + "\n")
 
     def free_space(self):

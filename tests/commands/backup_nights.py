@@ -1,15 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A seeded model of nightly backups over SSH, with kills, cut links, full disks, resizes, restores and a lost server.
+"""A seeded model of nightly backups over SSH. The disk begins empty, and the destination is tight. There are kills, cut links, full disks,
+power cuts, bit rot, resizes, restores, a lost server and a second one.
 
-Every listed version has the data of its instant, and the status is OK exactly if tonight's version exists.
+Every listed version has the data of its instant. The status is OK exactly if tonight's version of the live disk is the newest, and no
+damage is older than SCRUB_DAYS.
 HF_NIGHTS (60) and HF_SEED change the run.
 """
-import contextlib
 import os
+import shutil
 import time
 
-from backup_fixture import BLOCK, DAY, FIRST_NIGHT, HOUR, M, BackupTest, OnDevice, OnImage, run
+from backup_fixture import BLOCK, DAY, FIRST_NIGHT, HOUR, M, SCRUB_DAYS, BackupTest, OnDevice, OnImage, run
 from command import main, soon
+from power_cut import PowerCuts
 
 
 class Files(BackupTest):
@@ -26,15 +29,18 @@ class Files(BackupTest):
         self.saved[self.due] = dict(self.pages)
         self.set_time(seconds)
 
-    def scheduled_run(self, succeeds=True):
+    def status_after_run(self):
         def ended():
             job = self.job()
             return not job["running"] and job["next"][:19] > time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(self.now))
 
         soon(ended)
         self.idle()
-        status = self.holdfast("status", "--check")
-        self.assertEqual((self.due in self.versions(), status.status), (succeeds, int(not succeeds)), status)
+        return self.holdfast("status", "--check")
+
+    def scheduled_run(self, succeeds=True):
+        status = self.status_after_run()
+        self.assertEqual((list(self.versions())[-1] == self.due, status.status), (succeeds, int(not succeeds)), status)
         if succeeds:
             self.assert_readable(self.due)
 
@@ -63,11 +69,60 @@ class Files(BackupTest):
         self.cut_link()
 
     def destination_full(self, night):
-        with open(self.repository / "filler", "wb") as filler, contextlib.suppress(OSError):
-            os.posix_fallocate(filler.fileno(), 0, os.statvfs(self.repository).f_bavail * 4096 - self.random.randrange(3) * BLOCK)
+        self.fill_destination(leave=self.random.randrange(3) * BLOCK)
         self.at(night)
         self.scheduled_run(succeeds=False)
         (self.repository / "filler").unlink()
+
+    def tight(self, night):
+        """Beyond the reserve of 2 %, there is room for the changes of some nights, but not for a copy of the disk."""
+        self.fill_destination(leave=5 * M)
+        self.quiet(night)
+        (self.repository / "filler").unlink()
+        self.assertEqual(list(self.repository.glob("disk/*.expired")), [])
+
+    def power_cut(self, night):
+        """Of the destination, at any point of the run. The server restarts, too."""
+        cuts = PowerCuts(self, self.repository / "disk", scratch=self.repository)
+        self.cut_link(environment=cuts.environment())
+        cuts.sweep(lambda: self.quiet(night), lambda ended: self.cut_link(), choose=self.random.choice)
+        shutil.rmtree(cuts.own)
+        self.crash()
+        for version in self.versions():
+            self.assert_readable(version)
+        self.quiet(night + DAY)
+
+    def bit_rot(self, night):
+        self.quiet(night)
+        page = self.random.choice(list(self.pages.values()))
+        self.damage(next(v for v in reversed(self.versions()) if page in self.file_of(v).read_bytes()), page)
+        for days in SCRUB_DAYS // 2, SCRUB_DAYS:
+            self.at(night + days * DAY)
+            if (status := self.status_after_run()).status:
+                break
+        self.assertIn("1 damaged block", status.out)
+        self.quiet(self.now + HOUR)
+        self.assert_all_good()
+
+    def second_server(self, night):
+        """A spare follows the guide, and adds the job after the live server has run again."""
+        disk = self.disk
+        self.other_server()
+        self.text("backup", "restore", "--force", "--no-snapshot", self.to, "disk", *self.new_store())
+        self.disk = disk
+        self.other_server()
+        self.quiet(night)
+        self.other_server()
+        self.at(night + HOUR)
+        self.add_job()
+        self.scheduled_run(succeeds=False)
+        self.assertIn("another server", self.job()["error"])
+        self.other_server()
+        shutil.rmtree(self.dir / "other")
+
+    def other_server(self):
+        self.swap_server()
+        self.authorize()
 
     def resized(self, night):
         self.grow()
@@ -91,15 +146,21 @@ class Files(BackupTest):
         self.scheduled_run()
 
     def test_nights(self):
-        events = [self.quiet, self.quiet, self.quiet, self.killed_before, self.killed_during, self.link_cut, self.destination_full,
-                  self.resized, self.restored, self.server_lost]
+        events = [self.quiet, self.tight, self.killed_before, self.killed_during, self.link_cut, self.destination_full, self.power_cut,
+                  self.bit_rot, self.resized, self.restored, self.server_lost, self.second_server]
         self.random.seed(os.getenv("HF_SEED", "1") + type(self).__name__)
         self.mount(self.repository, "128M")
         self.use_ssh()
         self.authorize()
-        self.write(*range(120))
         self.add_job()
         self.quiet(FIRST_NIGHT)
+        empty = self.due
+        self.write(*range(120))
+        self.quiet(self.now + DAY)
+        self.text("backup", "set", "job", "keep_last=1", "keep_daily=2")
+        self.tight(self.now + DAY)
+        self.assertNotIn(empty, self.versions())
+        self.text("backup", "set", "job", "keep_last=", "keep_daily=")
         for night in range(int(os.getenv("HF_NIGHTS", "60"))):
             if night % len(events) == 0:
                 self.random.shuffle(events)
@@ -107,7 +168,7 @@ class Files(BackupTest):
             self.write(*blocks[:5])
             self.write(*blocks[5:], zero=True)
             print(night, events[night % len(events)].__name__, flush=True)
-            events[night % len(events)](FIRST_NIGHT + (night + 1) * DAY)
+            events[night % len(events)](self.now - (self.now - FIRST_NIGHT) % DAY + DAY)
             if (night + 1) % len(events) == 0:
                 self.assert_all_good()
         self.assertLessEqual(list(self.versions().values()).count("ok"), 3 + 7 + 4)

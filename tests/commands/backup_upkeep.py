@@ -6,9 +6,10 @@ import struct
 import subprocess
 import time
 
-from backup import ONLY_LAST, WithVersion, frame
-from backup_fixture import BLOCK, DAY, M, PAGE, SCRUB_DAYS, BackupTest
+from backup import ONLY_LAST, WithVersion
+from backup_fixture import BLOCK, DAY, M, PAGE, SCRUB_DAYS, BackupTest, frame, run
 from command import HANG_S, PROGRAMS, main
+from service import STORED
 
 
 def serve(test, *requests, options=(), prefix=()):
@@ -147,6 +148,21 @@ class Servers(WithVersion):
         self.backup()
         self.swap_server()
         self.assert_stale()
+
+    def test_the_guide_finds_the_newest_version(self):
+        self.set_time(self.now - DAY)
+        self.backup()
+        with open("docs/backups.md") as guide:
+            line = next(line for line in guide if line.startswith("newest=")).replace("/srv/backup/csv1", f"{self.to}/disk")
+        self.assertEqual(run("sh", "-c", line + 'echo "$newest"'), str(self.file_of(self.newest)))
+
+    def test_the_stored_head(self):
+        self.lose_server(bare=True)
+        self.repository.rename(self.dir / "unused")
+        run("tar", "-C", self.dir, "-xf", STORED / "0.4.0.backups.tar.xz", "backups")
+        self.text("backup", "restore", self.to, "disk")
+        [path] = self.dir.glob("state/*.lineage")
+        self.assertEqual(json.loads(path.read_text())["heads"][0][1:], [2102930670, 2102930670, 2, self.now])
 
     def test_a_rehearsal_takes_nothing_over(self):
         self.recover("--rehearsal")
@@ -303,8 +319,7 @@ class MinimumAge(WithVersion):
     SSH = True
 
     def authorize(self):
-        key = self.text("backup", "key", self.to).partition('" ')[2]
-        (self.dir / "authorized_keys").write_text(f'restrict,command="holdfast backup serve --min-age 7d {self.repository}" {key}')
+        (self.dir / "authorized_keys").write_text(self.text("backup", "key", self.to))
 
     def age(self, version, days):
         os.utime(self.file_of(version).with_suffix(".json"), (time.time() - days * DAY,) * 2)
@@ -317,7 +332,7 @@ class MinimumAge(WithVersion):
         self.backup()
         second = self.newest
         self.age(second, 6)
-        self.fails("until the next version is (7d|1w) old", "backup", "delete", "--force", "job", f"disk@{self.first}")
+        self.fails("until the next version is 1w old", "backup", "delete", "--force", "job", f"disk@{self.first}")
         self.text("status", "--check")
         self.age(second, 8)
         self.backup()

@@ -185,11 +185,11 @@ class Recording:
 
 
 class PowerCuts:
-    """For the files below `root`, except those with the names in `spared`."""
+    """For the files below `root`, except those with the names in `spared`. scratch: a directory on their file system."""
 
-    def __init__(self, test, root, spared=()):
+    def __init__(self, test, root, spared=(), scratch=None):
         self.test, self.root, self.spared = test, root, spared
-        self.own = pathlib.Path(test.enterContext(tempfile.TemporaryDirectory()))
+        self.own = pathlib.Path(test.enterContext(tempfile.TemporaryDirectory(dir=scratch)))
         self.lock, self.recording = threading.Lock(), None
 
     def environment(self, other=()):
@@ -241,10 +241,10 @@ class PowerCuts:
         if errors:
             raise errors[0]
 
-    def sweep(self, command, check, stop=lambda: None):
+    def sweep(self, command, check, stop=lambda: None, choose=None):
         """Calls command(). Then for each state: stop(), which ends all processes, and check(whether the command had ended).
 
-        HF_STRIDE=K tries the states at the end, and each Kth of the others.
+        HF_STRIDE=K tries the states at the end, and each Kth of the others. choose(states) returns the only one to try.
         """
         with self.listening() as tree:
             with self.lock:
@@ -253,7 +253,8 @@ class PowerCuts:
             with self.lock:
                 final, self.recording = recording.cut("at the end"), None
             self.test.assertTrue(recording.syncs, "no sync was recorded")
-            for state in dict.fromkeys(final + list(recording.states)[STRIDE // 2::STRIDE]):
+            states = list(recording.states)
+            for state in [choose(states)] if choose else dict.fromkeys(final + states[STRIDE // 2::STRIDE]):
                 stop()
                 with self.lock:
                     tree.restore(state)
