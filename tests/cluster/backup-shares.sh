@@ -76,7 +76,7 @@ on_server 'modprobe -a nfsd nfsv4 cifs
 	wait_for grep -q state=ready /hf/a/target.log
 	change 0 6'
 
-for share in nfs smb; do
+for share in smb nfs; do
 	say "$share: not mounted, versions that expire, a restore, and not mounted again"
 	on_server "to=/mnt/$share"'
 		says "$to is not mounted" backup add job luns=disk to=$to
@@ -90,7 +90,7 @@ for share in nfs smb; do
 		night 3 2
 		[ "$(versions | wc -l)" = 3 ]
 		holdfast backup delete --force job "disk@$(versions | sed -n 2p)"
-		[ "$(ls $to/disk/*.qcow2 | wc -l)" = 2 ]
+		[ "$(ls ${to/mnt/export}/disk/*.qcow2 | wc -l)" = 2 ]
 		umount $to
 		says "$to is not mounted" backup run --force job
 		says "$to is not mounted" status --check
