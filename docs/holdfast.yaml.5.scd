@@ -856,14 +856,15 @@ The keys of a backup job; see docs/backups.md. A version stays if any of the *ke
 
 *luns:* _LIST_
 	The names of 1 to 64 LUNs, which are backed up at one instant. This key or *targets* is
-	required.
+	required. Default: none.
 
 *targets:* _LIST_
 	The full names of 1 to 256 targets. The job also has their present and future files, devices
 	and images, except witnesses, zoned disks and the LUNs of another job with the same *to*.
+	Default: none.
 
 *exclude:* _LIST_
-	The names of 1 to 1024 LUNs that *targets* leaves out.
+	The names of 1 to 1024 LUNs that *targets* leaves out. Default: none.
 
 *to:* _TEXT_
 	The destination: /DIRECTORY, USER@HOST:/DIRECTORY or ssh://USER@HOST:PORT/DIRECTORY. A remote
