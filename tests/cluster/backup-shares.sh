@@ -21,12 +21,9 @@ cat >"$HF_RUN/share/holdfast.yaml" <<-END
 END
 cat >"$HF_RUN/share/smb.conf" <<-END
 	[global]
-	map to guest = bad user
-	guest account = backup
 	load printers = no
 	[backup]
 	path = /export/smb
-	guest ok = yes
 	writable = yes
 END
 cat >"$HF_RUN/share/server.sh" <<-'END'
@@ -64,10 +61,11 @@ on_server 'modprobe -a nfsd nfsv4 cifs
 	exportfs -r
 	rpc.mountd -N 2 -N 3
 	rpc.nfsd -N 3 --grace-time 10 2
+	printf "test\ntest\n" | smbpasswd -c /hf/smb.conf -sa backup
 	smbd -s /hf/smb.conf
 	wait_for sh -c "ss -ltn | grep -q :445"
 	echo "127.0.0.1:/ /mnt/nfs nfs4 defaults 0 0
-		//127.0.0.1/backup /mnt/smb cifs guest,sec=none,uid=$(id -u backup) 0 0" >/etc/fstab
+		//127.0.0.1/backup /mnt/smb cifs username=backup,password=test,uid=$(id -u backup) 0 0" >/etc/fstab
 	sed "s,^d=.*,d=/hf/holdfast," /hf/holdfast/run >/usr/bin/holdfast
 	chmod 755 /usr/bin/holdfast
 	install -D -m 640 -g backup /hf/holdfast.yaml /etc/holdfast/holdfast.yaml
