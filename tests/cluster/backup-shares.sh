@@ -41,7 +41,8 @@ cat >"$HF_RUN/share/server.sh" <<-'END'
 	restores() { # LUN[@VERSION] FILE
 		holdfast backup restore --force job "$1" copy
 		cmp /data/disks/copy.img "$2"
-		holdfast lun delete --force copy
+		holdfast lun remove --force copy
+		rm /data/disks/copy.img
 	}
 	versions() { holdfast backup list job | awk '$1 == "disk" { print $2 }'; }
 END
