@@ -77,7 +77,8 @@ class Bench(BackupTest):
         old, successor = self.json("backup", "list", "job")["versions"][:2]
         requests = {"op": "hello", "protocol": 1, "directory": str(self.to)}, {"op": "expire", "lun": "disk", "names": [old["name"]]}
         before = peak = self.stored()
-        with subprocess.Popen([PROGRAMS / "holdfast", "backup", "serve", self.to], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL) as serve:
+        with subprocess.Popen([PROGRAMS / "holdfast", "backup", "serve", self.to], stdin=subprocess.PIPE,
+                              stdout=subprocess.DEVNULL) as serve:
             serve.stdin.write(b"".join(frame(b"J", json.dumps(request).encode()) for request in requests))
             serve.stdin.close()
             while not os.waitid(os.P_PID, serve.pid, os.WEXITED | os.WNOHANG | os.WNOWAIT):

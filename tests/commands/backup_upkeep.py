@@ -349,8 +349,9 @@ class MinimumAge(WithVersion):
             self.file_of(self.first).with_suffix(f".{suffix}").mkdir()
         for requests in add(name=self.first, sequence=2), add(name="20000101-000000", sequence=0):
             self.assertIn('"error"', serve(self, *requests, options=["--min-age=7d"]))
-        self.assertIn("cannot delete", serve(self, *add("other", name="20000101-000000", sequence=2, time=1), {"op": "scrub", "lun": "other"},
-                                             {"op": "expire", "lun": "other", "names": [self.first], "force": True}, options=["--min-age=7d"]))
+        requests = [*add("other", name="20000101-000000", sequence=2, time=1), {"op": "scrub", "lun": "other"},
+                    {"op": "expire", "lun": "other", "names": [self.first], "force": True}]
+        self.assertIn("cannot delete", serve(self, *requests, options=["--min-age=7d"]))
         self.assertTrue((self.repository / f"other/{self.first}.qcow2").read_bytes() == before)
         self.text("backup", "verify", self.to, f"other@{self.first}")
 
