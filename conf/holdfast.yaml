@@ -217,7 +217,7 @@ targets:
 #  - name: nightly
 #    luns: [scratch]                    # at one instant
 #    targets: [iqn.2026-11.com.example:cluster1]   # also all their LUNs, present and future
-#    exclude: [swap]                    # but not these
+#    exclude: [csv1]                    # but not these
 #    to: hfbackup@nas:/srv/backup       # or a directory on this server
 #    every: 1d
 #    at: "01:00"                        # local time

@@ -151,10 +151,12 @@ static void check_coverage(struct check *k, const yaml_node_t *map, const struct
 				b->targets[i]);
 	}
 	for (unsigned i = 0; i < b->nexclude; i++)
-		if (b->exclude[i] && times_listed(b, b->exclude[i]))
-			reader_error_key(k->r, map, "exclude",
-					 "%.100s is also in luns (expected other LUNs)",
-					 b->exclude[i]);
+		if (b->exclude[i] &&
+		    (!config_lun_named(k->c, b->exclude[i]) || times_listed(b, b->exclude[i])))
+			reader_error_key(
+				k->r, map, "exclude",
+				"found %.100s (expected LUNs that exist, and are not in luns)",
+				b->exclude[i]);
 }
 
 static void check_member(struct check *k, const yaml_node_t *map, const struct config_backup *b,

@@ -73,6 +73,8 @@ class Coverage(JobTest):
         self.assertIn("in the backup job", self.refused(1, "refused", "target", "remove", "--force", "kvm"))
         for keys in ["targets=other"], ["targets="], ["luns=temporary"]:
             self.refused(1, "invalid", "backup", "set", "job", *keys)
+        self.text("lun", "delete", "--force", "temporary")
+        self.assertEqual(self.job()["exclude"], [])
 
     def test_a_job_that_lists_a_lun_takes_it(self):
         self.add_target_job("manual=on")

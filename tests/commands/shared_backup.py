@@ -72,7 +72,7 @@ class Backups(ClusterTest):
             self.assertEqual([v["lun"] for v in self.standby.json("backup", "list", "job")["versions"]], ["disk"] * count)
             self.move()
             soon(lambda: self.standby.json("backup", "list")["jobs"][0]["skipped"] == ["archive"])
-            soon(lambda: self.standby.status()["backups"]["jobs"][0]["state"] == "elsewhere")
+            soon(lambda: self.standby.json("status")["backups"]["jobs"][0]["state"] == "elsewhere")
 
     def test_a_host_key_is_known_everywhere_until_it_is_removed(self):
         self.authorize(self.owner)

@@ -540,7 +540,7 @@ static const struct row {
 	  nothing },
 	{ "backups.to", TOP("backups: [{name: j, luns: [a], to: /<x|y>}]"), nothing },
 	{ "backups.targets", TOP("backups: [{name: j, luns: [a], to: /x<|, targets: [\"" IQN ":t\"]>}]"), nothing },
-	BACKUP_ROW("exclude", "[<x|y>]"),
+	{ "backups.exclude", { .top = "backups: [{name: j, luns: [a], to: /x<|, exclude: [b]>}]", .more_luns = "{" LUN_B "}" }, nothing },
 	BACKUP_ROW("every", "<1|2>d"),
 	BACKUP_ROW("at", "'<1|2>:00'"),
 	BACKUP_ROW("manual", "<off|on>"),

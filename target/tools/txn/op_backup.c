@@ -130,6 +130,25 @@ bool txn_check_no_target_backup(struct txn *t, const char *target)
 	return check_unlisted(t, "targets", "target", target);
 }
 
+bool txn_prune_exclusions(struct txn *t)
+{
+	const struct doc *d = &t->edit.doc;
+	bool ok = true;
+
+	for (int i = 0; ok && i < (int)doc_count(jobs_of(t)); i++) {
+		for (unsigned k = doc_count(doc_get(d, job_at(t, i), "exclude")); ok && k--;) {
+			const yaml_node_t *job = job_at(t, i), *list = doc_get(d, job, "exclude");
+
+			if (txn_has_lun(t, doc_text(doc_item(d, list, k)) ?: ""))
+				continue;
+			ok = txn_edited(t, doc_count(list) == 1
+						   ? edit_unset(&t->edit, job, "exclude")
+						   : edit_drop(&t->edit, job, "exclude", k));
+		}
+	}
+	return ok;
+}
+
 static bool rename_under(struct txn *t, const char *key, const char *from, const char *to)
 {
 	json_t *name = json_string(to);

@@ -271,7 +271,8 @@ bool txn_lun_delete(struct txn *t, const char *lun, unsigned flags)
 		if (!txn_edited(t, edit_drop(&t->edit, m.host, "luns", m.at)))
 			return false;
 	return txn_find_lun(t, name, &l) &&
-	       txn_edited(t, edit_drop(&t->edit, l.target, "luns", l.at));
+	       txn_edited(t, edit_drop(&t->edit, l.target, "luns", l.at)) &&
+	       txn_prune_exclusions(t);
 }
 
 /* ---- rename ---------------------------------------------------------------------------------- */

@@ -558,5 +558,6 @@ bool txn_lun_remove(struct txn *t, const char *lun)
 		txn_note(t, "%s is left as it is", store);
 	else
 		txn_note(t, "the data of LUN %s is gone: it was in no file", l.name);
-	return txn_edited(t, edit_drop(&t->edit, l.target, "luns", l.at));
+	return txn_edited(t, edit_drop(&t->edit, l.target, "luns", l.at)) &&
+	       txn_prune_exclusions(t);
 }

@@ -64,5 +64,7 @@ bool txn_target_remove(struct txn *t, const char *name)
 		txn_note(t, "the data of %u of its %u LUNs is left as it is", kept,
 			 doc_count(luns));
 	t->goal.must_finish = true;
-	return txn_edited(t, edit_drop(&t->edit, d->root, "targets", txn_target_index(t, target)));
+	return txn_edited(t,
+			  edit_drop(&t->edit, d->root, "targets", txn_target_index(t, target))) &&
+	       txn_prune_exclusions(t);
 }

@@ -93,6 +93,7 @@ bool txn_set_keys(struct txn *t, const yaml_node_t *map, const struct txn_key *f
 /* For a LUN or target that is removed, and a LUN that is renamed (op_backup.c). */
 bool txn_check_no_backup(struct txn *t, const char *lun);
 bool txn_check_no_target_backup(struct txn *t, const char *target);
+bool txn_prune_exclusions(struct txn *t); /* after the removal */
 bool txn_rename_in_backups(struct txn *t, const char *from, const char *to);
 /* Whether an initiator can have this name or match this pattern. hint ends the error message. */
 bool txn_check_initiator(struct txn *t, const char *name, const char *hint);
