@@ -34,20 +34,20 @@ $ErrorActionPreference = 'Stop'
 $checkpointName = 'holdfast-backup'
 $failed = $false
 
+$KeyFile = $ExecutionContext.SessionState.Path.GetUnresolvedProviderPathFromPSPath($KeyFile)
 if ($NewKey) {
-	if (-not (Test-Path -LiteralPath $KeyFile)) {
-		$KeyFile = $ExecutionContext.SessionState.Path.GetUnresolvedProviderPathFromPSPath($KeyFile)
-		$null = [IO.Directory]::CreateDirectory((Split-Path $KeyFile))
+	if (-not [IO.File]::Exists($KeyFile)) {
+		$null = [IO.Directory]::CreateDirectory([IO.Path]::GetDirectoryName($KeyFile))
 		# A direct call would lose the empty passphrase in PowerShell 5.1.
-		Start-Process ssh-keygen -Wait -NoNewWindow -ArgumentList "-q -t ed25519 -N `"`" -C holdfast-$Job -f `"$KeyFile`""
+		[Diagnostics.Process]::Start('ssh-keygen', "-q -t ed25519 -N `"`" -C holdfast-$Job -f `"$KeyFile`"").WaitForExit()
 	}
-	$public = Get-Content -LiteralPath "$KeyFile.pub"
+	$public = [IO.File]::ReadAllText("$KeyFile.pub").Trim()
 	Write-Output "restrict,command=`"holdfast backup run --no-wait $Job`" $public"
 	exit 0
 }
 
 $sshOptions = '-n', '-o', 'BatchMode=yes', '-o', 'ConnectTimeout=30', '-o', 'ServerAliveInterval=30'
-if (Test-Path -LiteralPath $KeyFile) {
+if ([IO.File]::Exists($KeyFile)) {
 	$sshOptions += '-o', 'IdentitiesOnly=yes', '-i', $KeyFile
 } else {
 	Write-Warning "$KeyFile does not exist, so ssh uses this account's keys. -NewKey creates one that can only start the job."

@@ -4,6 +4,7 @@
 # shellcheck disable=SC2016 # the guest expands its commands
 # shellcheck source=lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck disable=SC2034 # lib-cache.sh uses it
 HF_ROOT_KIND=shares
 hf_begin backup-shares
 [ "$HF_TARGET" = holdfast ] || skip "needs holdfastd as the target"
