@@ -201,8 +201,9 @@ struct backend {
 	bool inherited;
 	struct backend_reflinks reflinks; /* valid unless busy; all 0 in a filter */
 	char image_id[IMAGE_ID_MAX];	  /* of an RBD image that is open; see backend_image_id() */
-	char errbuf[256];		  /* why open failed, for the administrator */
-	char about[128];		  /* properties for the log: "engine=io_uring ..." */
+	int64_t data_pool; /* atomic: the id of that image's data pool; 0: not known */
+	char errbuf[256];  /* why open failed, for the administrator */
+	char about[128];   /* properties for the log: "engine=io_uring ..." */
 };
 
 /* "read", "write", ...; never NULL. Any thread. */
@@ -226,6 +227,7 @@ void backend_existing(struct backend *be, bool existing);
 void backend_bind(struct backend *be, const char id[IMAGE_ID_MAX]);
 /* The id of the RBD image that backend_try() has opened; "" if it has none. The same thread. */
 const char *backend_image_id(const struct backend *be);
+int64_t backend_data_pool(const struct backend *be); /* any thread */
 /*
  * After a failed flush all later flushes fail, too. The kernel reports lost data only once, but
  * later flushes also cover that data. This function ends that, when the administrator asks for it.

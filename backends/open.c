@@ -455,6 +455,13 @@ const char *backend_image_id(const struct backend *be)
 	return be->image_id;
 }
 
+int64_t backend_data_pool(const struct backend *be)
+{
+	while (be->next)
+		be = be->next;
+	return __atomic_load_n(&be->data_pool, __ATOMIC_RELAXED);
+}
+
 void backend_clear_error(struct backend *be)
 {
 	for (; be; be = be->next)

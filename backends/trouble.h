@@ -23,7 +23,7 @@ enum trouble {
 	TROUBLE_OPENING,       /* it is being opened */
 	TROUBLE_NO_ANSWER,     /* opening it takes long: its disk or state_dir does not answer */
 	TROUBLE_OFFLINE,       /* the administrator has closed it */
-	TROUBLE_FULL,	       /* its file system is full */
+	TROUBLE_FULL,	       /* its file system or Ceph pool is full */
 	TROUBLE_SPACE,	       /* its file system is nearly full */
 	TROUBLE_SLOW,	       /* it answers, but late (target/observe/recent.h) */
 	TROUBLE_IMAGE,	       /* it has an image or an archive, and hosts see an empty disk */

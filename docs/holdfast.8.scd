@@ -1143,7 +1143,7 @@ apply, they show the first one below. The name in parentheses is the *event=* in
 
 *full* (lun\_full)
 	The file system is full. Writes fail, and Windows takes the disk offline; but see *on_full*
-	in *holdfast.yaml*(5).
+	in *holdfast.yaml*(5). If a Ceph pool is full, writes wait.
 
 *no_space*, *io_errors* (lun\_io\_errors, lun\_io\_recovered)
 	The backing store fails reads or writes, and hosts get errors. With *no_space* its thin pool

@@ -50,6 +50,7 @@ struct notify_timeout_t {
 };
 
 enum { LIBRADOS_CREATE_IDEMPOTENT = 0, LIBRADOS_CREATE_EXCLUSIVE = 1 };
+enum { LIBRADOS_OPERATION_FULL_FORCE = 128 };
 enum { LIBRADOS_CMPXATTR_OP_EQ = 1, LIBRADOS_CMPXATTR_OP_GTE = 4 };
 
 typedef struct {
@@ -117,6 +118,7 @@ enum { RBD_WRITE_ZEROES_FLAG_THICK_PROVISION = 1 };
 	F(int64_t, rados_ioctx_get_id, (rados_ioctx_t))					\
 	F(int, rados_ioctx_get_pool_name, (rados_ioctx_t, char *, unsigned))		\
 	F(void, rados_ioctx_set_namespace, (rados_ioctx_t, const char *))		\
+	F(void, rados_set_pool_full_try, (rados_ioctx_t))				\
 	F(void, rados_ioctx_destroy, (rados_ioctx_t))					\
 	F(int, rados_wait_for_latest_osdmap, (rados_t))					\
 	F(int, rados_read, (rados_ioctx_t, const char *, char *, size_t, uint64_t))	\

@@ -136,6 +136,9 @@ void image_lock_prepare(const struct image *m);
  * that is dead is fenced first. On a thread that may block.
  */
 int image_lock(struct image *m);
+/* Whether this client took the lock as a gateway of the cluster "POOL/NAME". May block. */
+bool image_locked_by_gateway(const struct ceph *c, rbd_image_t image, const char *client,
+			     const char *cluster);
 /* Before the image is closed: notes who may take the lock during a restart. May block. */
 void image_unlocking(const struct image *m);
 

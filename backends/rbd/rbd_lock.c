@@ -87,15 +87,26 @@ struct holder {
 	char gateway[RBD_GATEWAY_MAX]; /* its name; "": a single server, or version 0.2.0 */
 };
 
-static void holder_get(const struct image *m, struct holder *h)
+static void holder_get(const struct ceph *c, rbd_image_t image, struct holder *h)
 {
 	char text[HOLDER_MAX];
 	size_t size = sizeof(text);
 
 	memset(h, 0, sizeof(*h));
-	if (m->ceph->rbd_metadata_get(m->image, HOLDER_KEY, text, &size) >= 0)
+	if (c->rbd_metadata_get(image, HOLDER_KEY, text, &size) >= 0)
 		sscanf(text, "%159s %ld %" SCNu64 " %95s %191s %32s", h->place, &h->pid, &h->start,
 		       h->address, h->gateways, h->gateway);
+}
+
+bool image_locked_by_gateway(const struct ceph *c, rbd_image_t image, const char *client,
+			     const char *cluster)
+{
+	const char *slash;
+	struct holder h;
+
+	holder_get(c, image, &h);
+	slash = strchr(h.gateways, '/');
+	return !strcmp(h.address, client) && slash && !strcmp(slash + 1, cluster);
 }
 
 /* Whether it was a process of this host that has ended. */
@@ -418,7 +429,7 @@ int image_lock(struct image *m)
 	if (r && r != -ENOENT)
 		return backend_fail(m->be, r, "cannot read the lock of the image %s: %s", m->label,
 				    strerror(-r));
-	holder_get(m, &last);
+	holder_get(m->ceph, m->image, &last);
 	if (!r) {
 		noted = !strcmp(last.address, owner);
 		ask = alive && !noted;

@@ -449,6 +449,7 @@ static int image_settle(struct image *m)
 		return backend_fail(be, -ESTALE,
 				    "the image %s changed its size while it was opened", m->label);
 	be->caps = caps;
+	__atomic_store_n(&be->data_pool, m->ceph->rbd_get_data_pool_id(m->image), __ATOMIC_RELAXED);
 	limit_set(m, NO_LIMIT);
 	r = image_watch(m);
 	if (r)

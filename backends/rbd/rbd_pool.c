@@ -102,6 +102,7 @@ int image_delete(const struct backend_options *o, const char *id, char *why, siz
 	*why = '\0';
 	if (!r && strcmp(v.image_id, id) != 0)
 		return finish(&v, o, 0, why, size);
+	v.ceph->rados_set_pool_full_try(v.pool);
 	r = v.n ? remove_snapshots(&v) : 0;
 	if (r)
 		return finish(&v, o, r, why, size);
@@ -109,7 +110,104 @@ int image_delete(const struct backend_options *o, const char *id, char *why, siz
 	return finish(&v, o, r == -ENOENT ? 0 : r, why, size);
 }
 
-int pool_report(const struct backend_options *o, char **report, char *why, size_t size)
+/* ---- space ----------------------------------------------------------------------------------- */
+
+static int ask_monitor(const struct ceph *c, rados_t cluster, const char *command, json_t **answer)
+{
+	char *text = NULL;
+	size_t len = 0;
+	const int r = c->rados_mon_command(cluster, &command, 1, NULL, 0, &text, &len, NULL, NULL);
+
+	*answer = r < 0 ? NULL : json_loadb(text ?: "", len, 0, NULL);
+	if (text)
+		c->rados_buffer_free(text);
+	return r < 0 ? r : *answer ? 0 : -EBADMSG;
+}
+
+/* The monitors set this flag on each pool that has a full OSD, or has reached its quota. */
+static json_t *full_pools(const struct ceph *c, rados_t cluster)
+{
+	enum { FLAG_FULL = 2 };
+	json_t *full = json_object(), *pools, *pool;
+	size_t i;
+
+	ask_monitor(c, cluster,
+		    "{\"prefix\": \"osd pool ls\", \"detail\": \"detail\", \"format\": \"json\"}",
+		    &pools);
+	json_array_foreach(pools, i, pool)
+		if (json_integer_value(json_object_get(pool, "flags")) & FLAG_FULL)
+			json_object_set(full, json_string_value(json_object_get(pool, "pool_name")),
+					json_object_get(pool, "pool_id") ?: json_null());
+	json_decref(pools);
+	return full;
+}
+
+bool pool_is_among(json_t *full, const char *name, int64_t id)
+{
+	const char *key;
+	json_t *value;
+
+	json_object_foreach(full, key, value)
+		if (!strcmp(key, name) || (id && json_integer_value(value) == id))
+			return true;
+	return false;
+}
+
+/* Copies the address of the image's only client, if that is a gateway of the cluster. */
+static bool only_gateway(const struct rbd_view *v, const char *cluster,
+			 char client[RBD_ADDRESS_MAX])
+{
+	rbd_image_watcher_t watchers[2];
+	size_t n = sizeof(watchers) / sizeof(watchers[0]);
+
+	if (v->ceph->rbd_watchers_list(v->image, watchers, &n) < 0)
+		return false;
+	(void)snprintf(client, RBD_ADDRESS_MAX, "%s", n == 1 ? watchers[0].addr : "");
+	v->ceph->rbd_watchers_list_cleanup(watchers, n);
+	return *client && image_locked_by_gateway(v->ceph, v->image, client, cluster);
+}
+
+/* The client is not fenced, because it also has the gateway's other images. */
+static int empty_image(const struct rbd_view *v, const char *client)
+{
+	const struct ceph *c = v->ceph;
+	rbd_image_t image = NULL;
+	int r = c->rados_conf_set(v->cluster, FENCE_OPTION, "false");
+
+	c->rados_set_pool_full_try(v->pool);
+	r = r ?: c->rbd_open_by_id(v->pool, v->image_id, &image, NULL);
+	if (r < 0)
+		return r;
+	r = c->rbd_lock_break(image, RBD_LOCK_MODE_EXCLUSIVE, client);
+	if (!r || r == -ENOENT)
+		r = remove_snapshots(v) ?: c->rbd_resize(image, 0);
+	c->rbd_close(image);
+	return r;
+}
+
+int image_empty_if_full(const struct backend_options *o, const char *id, const char *cluster,
+			char *why, size_t size)
+{
+	char client[RBD_ADDRESS_MAX];
+	struct rbd_view v;
+	int r = rbd_view_open(&v, o, why, size);
+	json_t *full = r ? NULL : full_pools(v.ceph, v.cluster);
+	const bool stuck = !r && !strcmp(v.image_id, id) && pool_is_among(full, o->pool, 0) &&
+			   only_gateway(&v, cluster, client);
+
+	json_decref(full);
+	if (!stuck)
+		return finish(&v, o, 0, why, size);
+	(void)snprintf(why, size, "%s",
+		       v.size ? ""
+			      : "its data is gone, but the empty image stays until Ceph is no "
+				"longer full");
+	r = v.size ? empty_image(&v, client) : -ENOSPC;
+	return finish(&v, o, r, why, size) ?: 1;
+}
+
+int pool_report(const struct backend_options *o, json_t **space, json_t **full, char *why,
+		size_t size)
 {
 	static const struct ceph_setting settings[] = { { "client_mount_timeout", "2", NULL },
 							{ "rados_mon_op_timeout", "2", NULL },
@@ -122,20 +220,16 @@ int pool_report(const struct backend_options *o, char **report, char *why, size_
 	const struct ceph *c = ceph_load(why, size);
 	rados_ioctx_t pool = NULL;
 	rados_t cluster = NULL;
-	char *text = NULL;
-	size_t len = 0;
 	int r = c ? ceph_connect(c, &at, &cluster, &pool, why, size) : -ENOPKG;
 
-	*report = NULL;
+	*space = NULL;
 	if (!r) {
-		r = c->rados_mon_command(cluster, &command, 1, NULL, 0, &text, &len, NULL, NULL);
-		*report = r < 0 ? NULL : strndup(text ?: "", len);
-		r = r < 0 ? r : *report ? 0 : -ENOMEM;
+		r = ask_monitor(c, cluster, command, space);
 		if (r)
 			(void)snprintf(why, size, "'ceph df' fails: %s", strerror(-r));
 	}
-	if (text)
-		c->rados_buffer_free(text);
+	if (full)
+		*full = r ? NULL : full_pools(c, cluster);
 	if (cluster)
 		c->rados_shutdown(cluster);
 	return r;

@@ -6,6 +6,8 @@
 #ifndef BACKENDS_RBD_POOL_H
 #define BACKENDS_RBD_POOL_H
 
+#include <jansson.h>
+
 #include "backends/backend.h"
 
 /*
@@ -17,8 +19,22 @@ int image_check_deletable(const struct backend_options *o, bool is_open, char id
 			  char *why, size_t size);
 /* Deletes o->image with its snapshots, if it has this id. Also 0 if there is no such image. */
 int image_delete(const struct backend_options *o, const char *id, char *why, size_t size);
+/*
+ * In a full pool librbd cannot close an image, and an open one cannot be deleted. If its pool is
+ * full, and its only client is a gateway of the cluster "POOL/NAME", this breaks that client's lock
+ * and deletes the snapshots and the data. No gateway may serve it any more. Returns 1 then; 0 if
+ * these conditions are not met; or -ENOSPC if it is empty already.
+ */
+int image_empty_if_full(const struct backend_options *o, const char *id, const char *cluster,
+			char *why, size_t size);
 
-/* *report gets the output of `ceph df --format json` for o's cluster. The caller frees it. */
-int pool_report(const struct backend_options *o, char **report, char *why, size_t size);
+/*
+ * Asks o's cluster. *space gets the output of `ceph df`. *full, unless that is NULL, gets the pools
+ * that are full or at their quota, as {NAME: ID}. Both are new references, or NULL after an error.
+ */
+int pool_report(const struct backend_options *o, json_t **space, json_t **full, char *why,
+		size_t size);
+/* Whether *full has the pool of this name, or that with this id. Does not block. */
+bool pool_is_among(json_t *full, const char *name, int64_t id);
 
 #endif

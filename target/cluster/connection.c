@@ -47,6 +47,8 @@ void connection_put(struct connection *k)
 
 static void connection_free(struct connection *k)
 {
+	if (k->watch_pool)
+		k->ceph->rados_ioctx_destroy(k->watch_pool);
 	if (k->pool)
 		k->ceph->rados_ioctx_destroy(k->pool);
 	if (k->cluster)
@@ -99,10 +101,17 @@ int connection_open(const struct ceph *c, const struct config *cfg, char *why, s
 	}
 	k->ceph = c;
 	r = ceph_connect(c, &at, &k->cluster, &k->pool, why, size);
+	if (!r) {
+		r = c->rados_ioctx_create2(k->cluster, c->rados_ioctx_get_id(k->pool),
+					   &k->watch_pool);
+		if (r)
+			snprintf(why, size, "cannot open the pool %s", at.pool);
+	}
 	if (r) {
 		connection_free(k);
 		return r;
 	}
+	c->rados_set_pool_full_try(k->watch_pool);
 	pthread_mutex_lock(&lock);
 	k->refs = 1;
 	k->next = all;

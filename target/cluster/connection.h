@@ -15,6 +15,7 @@ struct config;
 struct connection {
 	rados_t cluster;
 	rados_ioctx_t pool;
+	rados_ioctx_t watch_pool; /* the same with FULL_TRY, because a watch counts as a write */
 	/* Private. */
 	const struct ceph *ceph;
 	uint64_t key; /* ceph_key() */

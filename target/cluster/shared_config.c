@@ -193,3 +193,17 @@ bool shared_config_of(const struct gateway *g, uint64_t *generation)
 	*generation = strtoull(text, NULL, 10);
 	return can;
 }
+
+bool shared_config_settled(void)
+{
+	struct gateway live[GATEWAYS_MAX];
+	const unsigned n = other_gateways(live, true);
+	struct shared_config_state s;
+	uint64_t generation;
+
+	shared_config_state(&s);
+	for (unsigned i = 0; i < n; i++)
+		if (!shared_config_of(&live[i], &generation) || generation != s.table)
+			return false;
+	return !s.behind && lease_is_valid();
+}

@@ -43,6 +43,8 @@ struct shared_config_state {
 void shared_config_state(struct shared_config_state *out);
 /* Whether g can use a shared configuration. Then *generation is the one that it has applied. */
 bool shared_config_of(const struct gateway *g, uint64_t *generation);
+/* Whether this gateway and all other live ones have applied the newest generation. */
+bool shared_config_settled(void);
 /* The compare-and-swap of shared_config_commit() alone, for setup.h. was may be NULL. */
 int shared_config_store(const json_t *was, const json_t *document);
 

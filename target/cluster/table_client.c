@@ -19,12 +19,20 @@ enum {
 
 struct client client;
 
+/*
+ * Heartbeats, reservations and the deletion of a LUN must work in a full Ceph, and these objects
+ * are small. FULL_TRY would not let them grow, and would ignore an OSD's fail-safe limit.
+ */
 int client_operate(rados_write_op_t op, const char *object)
 {
 	struct connection *k = connection_get();
-	const int r = client.ceph->rados_write_op_operate(op, k->pool, object, NULL, 0);
+	int r = -ENOTCONN;
 
-	connection_put(k);
+	if (k) {
+		r = client.ceph->rados_write_op_operate(op, k->pool, object, NULL,
+							LIBRADOS_OPERATION_FULL_FORCE);
+		connection_put(k);
+	}
 	client.ceph->rados_release_write_op(op);
 	return r < 0 ? r : 0;
 }
@@ -65,7 +73,7 @@ void client_unwatch(void)
 	struct connection *k = connection_get();
 
 	if (client.watching) {
-		client.ceph->rados_unwatch2(k->pool, client.watch);
+		client.ceph->rados_unwatch2(k->watch_pool, client.watch);
 		client.ceph->rados_watch_flush(k->cluster);
 	}
 	client.watching = false;
@@ -129,7 +137,7 @@ int client_watch(void)
 	if (r)
 		return r;
 	k = connection_get();
-	r = c->rados_watch3(k->pool, client.box, &client.watch, arrived, lost, WATCH_S, NULL);
+	r = c->rados_watch3(k->watch_pool, client.box, &client.watch, arrived, lost, WATCH_S, NULL);
 	connection_put(k);
 	client.watching = r >= 0;
 	__atomic_add_fetch(&client.watches, client.watching, __ATOMIC_RELEASE);

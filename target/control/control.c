@@ -17,12 +17,14 @@
 #include <unistd.h>
 
 #include "target/base/json.h"
+#include "target/base/min.h"
 #include "target/control/control_job.h"
 #include "target/control/control_remote.h"
 #include "target/control/control_send.h"
 #include "target/control/control_socket.h"
 #include "target/control/host_survey.h"
 #include "target/control/notifier.h"
+#include "target/control/pool_space.h"
 #include "target/control/problems.h"
 #include "target/control/query.h"
 #include "target/log/log.h"
@@ -64,7 +66,7 @@ static struct {
 	sem_t over;	    /* posted by the thread at its end */
 	uint64_t accept_at; /* ms: not before */
 	uint64_t paths_at;  /* ms: host_survey_publish() */
-	uint64_t luns_at;   /* ms: query_cluster_publish() */
+	uint64_t luns_at;   /* ms: pool_space_poll(), query_cluster_publish() */
 	uint64_t look_at;   /* ms: control_look() */
 	uint64_t notify_at; /* ms: notifier_poll() */
 	struct client clients[CLIENTS_MAX];
@@ -359,7 +361,7 @@ static void control_turn(uint64_t leave_at)
 	if (now >= control.paths_at)
 		control.paths_at = now + host_survey_publish();
 	if (now >= control.luns_at)
-		control.luns_at = now + query_cluster_publish();
+		control.luns_at = now + min_u64(pool_space_poll(), query_cluster_publish());
 	if (now >= control.look_at) {
 		control.look_at = now + RECENT_MS;
 		control_look();

@@ -17,16 +17,20 @@ _Static_assert(TROUBLES <= 32 && IS_SERVED < 64, "lun_state_of() has a bit for e
 /* What is told of some LUNs only. */
 enum where {
 	ANYWHERE,
-	CEPH = 1,     /* its data is an image in Ceph */
-	GATEWAYS = 2, /* and several gateways serve it */
-	CLONING = 4,  /* it is a clone that waits for its data */
-	OWN_FILE = 8, /* this gateway's own file defines it, not the shared configuration */
+	CEPH = 1,	/* its data is an image in Ceph */
+	GATEWAYS = 2,	/* and several gateways serve it */
+	CLONING = 4,	/* it is a clone that waits for its data */
+	OWN_FILE = 8,	/* this gateway's own file defines it, not the shared configuration */
+	POOL_FULL = 16, /* TROUBLE_FULL, which explains why Ceph does not answer */
 };
 
 /* One name for both, as programs know it. */
 static const char lost_state[] = "lost_state", offline[] = "offline", deleted[] = "deleted",
 		  absent[] = "absent", unfit[] = "unfit", replaced[] = "replaced",
 		  moved[] = "moved", no_space[] = "no_space", io_errors[] = "io_errors";
+
+static const char make_room[] =
+	"see 'ceph df'; add OSDs, raise the quota, or free space with 'holdfast lun delete'";
 
 /* The first state that applies is the one that is shown: the worse ones come first. */
 static const struct row {
@@ -106,6 +110,11 @@ static const struct row {
 	    true, true, "critical" } },
 	{ TROUBLE_NO_ANSWER,
 	  { "no_answer",
+	    "it cannot be opened while its pool in Ceph is full, so hosts cannot use it", make_room,
+	    true, true, "critical" },
+	  CEPH | POOL_FULL },
+	{ TROUBLE_NO_ANSWER,
+	  { "no_answer",
 	    "it cannot be opened while Ceph does not respond or the gateways have not agreed on "
 	    "its owner, so hosts cannot use it",
 	    "check 'holdfast cluster status' and 'ceph -s'", true, true, "critical" },
@@ -165,6 +174,10 @@ static const struct row {
 	  { "crashed", "its plugin process has exited, and hosts wait for it to restart",
 	    "the log says why; the daemon tries to restart it every second", false, false,
 	    "critical" } },
+	{ TROUBLE_FULL,
+	  { "full", "its pool in Ceph is full or has reached its quota, and hosts' writes wait",
+	    make_room, false, false, "critical" },
+	  CEPH },
 	{ TROUBLE_HUNG,
 	  { "hung", "Ceph has not responded for several seconds, and I/O is stalled",
 	    "check 'ceph -s'; I/O resumes when Ceph responds", false, false, "critical" },
@@ -294,13 +307,15 @@ static unsigned where_is(const struct lu *lu)
 {
 	const struct config_lun *l = lu->opening ? opening_lun(lu->opening) : NULL;
 	const unsigned cloning = l && l->cloning ? CLONING : ANYWHERE;
-	const unsigned gateways = CEPH | GATEWAYS | (shared_config_in_use() ? ANYWHERE : OWN_FILE);
+	const unsigned ceph =
+		CEPH | (trouble_of(lu->be) & 1U << TROUBLE_FULL ? POOL_FULL : ANYWHERE);
+	const unsigned gateways = ceph | GATEWAYS | (shared_config_in_use() ? ANYWHERE : OWN_FILE);
 
 	if (lu->share)
 		return cloning | gateways;
 	if (!l || !l->image)
 		return cloning;
-	return cloning | (cluster_on() ? gateways : CEPH);
+	return cloning | (cluster_on() ? gateways : ceph);
 }
 
 static bool applies(const struct row *row, unsigned where)

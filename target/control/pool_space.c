@@ -9,13 +9,21 @@
 
 #include "backends/backend.h"
 #include "backends/rbd/rbd_pool.h"
+#include "backends/trouble.h"
 #include "target/base/deadline.h"
 #include "target/base/job.h"
 #include "target/config/config.h"
+#include "target/log/log.h"
+#include "target/loop/visit.h"
+#include "target/manage/daemon_state.h"
+#include "target/manage/open.h"
 
 enum {
 	FIRST_MS = 25000, /* the LUNs are opened first */
 	EVERY_MS = 300000,
+	STALLED_MS = 5000, /* in place of EVERY_MS */
+	POLL_MS = 2000,
+	NO_POOL_MS = 30000,
 	TEXT_MAX = 512,
 };
 
@@ -24,26 +32,26 @@ struct known_pool {
 	struct known_pool *next;
 	char name[TEXT_MAX], ceph_conf[TEXT_MAX], user[TEXT_MAX];
 	uint64_t used, avail;
+	json_t *full; /* of pool_report() */
+	uint64_t read_ms;
 	uint64_t due_ms; /* UINT64_MAX while its job runs */
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct known_pool *pools;
 
-int pool_space_read(const struct backend_options *place, uint64_t *used, uint64_t *avail, char *why,
-		    size_t size)
+static int space_read(const struct backend_options *place, uint64_t *used, uint64_t *avail,
+		      json_t **full, char *why, size_t size)
 {
 	json_int_t stored, max_avail;
 	json_t *report, *pool;
 	const char *name;
-	char *text;
 	size_t i;
-	int err = pool_report(place, &text, why, size);
+	int err = pool_report(place, &report, full, why, size);
 
 	*used = *avail = 0;
 	if (err)
 		return err;
-	report = json_loads(text, 0, NULL);
 	/* Without a manager, Ceph reports no pools at all. */
 	err = report && !json_array_size(json_object_get(report, "pools")) ? 0 : -ENXIO;
 	json_array_foreach(json_object_get(report, "pools"), i, pool)
@@ -57,8 +65,13 @@ int pool_space_read(const struct backend_options *place, uint64_t *used, uint64_
 	if (err)
 		(void)snprintf(why, size, "Ceph reports no pool %.300s", place->pool);
 	json_decref(report);
-	free(text);
 	return err;
+}
+
+int pool_space_read(const struct backend_options *place, uint64_t *used, uint64_t *avail, char *why,
+		    size_t size)
+{
+	return space_read(place, used, avail, NULL, why, size);
 }
 
 static void refresh(void *arg)
@@ -69,13 +82,17 @@ static void refresh(void *arg)
 					       .user = p->user };
 	uint64_t used, avail;
 	char why[TEXT_MAX];
+	json_t *full;
 
 	/* The states of its LUNs report a Ceph that fails. */
-	(void)pool_space_read(&place, &used, &avail, why, sizeof(why));
+	(void)space_read(&place, &used, &avail, &full, why, sizeof(why));
 	pthread_mutex_lock(&lock);
 	p->used = used;
 	p->avail = avail;
-	p->due_ms = monotonic_ms() + EVERY_MS;
+	json_decref(p->full);
+	p->full = full;
+	p->read_ms = monotonic_ms();
+	p->due_ms = p->read_ms + EVERY_MS;
 	pthread_mutex_unlock(&lock);
 }
 
@@ -98,6 +115,14 @@ static struct known_pool *find_or_add(const struct config_lun *l)
 	return p;
 }
 
+static void refresh_if_due(struct known_pool *p, bool stalled)
+{
+	if (p && p->due_ms != UINT64_MAX &&
+	    monotonic_ms() >= (stalled ? p->read_ms + STALLED_MS : p->due_ms) &&
+	    !job_spawn(JOB_PROBE, refresh, p))
+		p->due_ms = UINT64_MAX;
+}
+
 void pool_space_recent(const struct config_lun *l, uint64_t *used, uint64_t *avail)
 {
 	struct known_pool *p;
@@ -106,7 +131,43 @@ void pool_space_recent(const struct config_lun *l, uint64_t *used, uint64_t *ava
 	p = find_or_add(l);
 	*used = p ? p->used : 0;
 	*avail = p ? p->avail : 0;
-	if (p && monotonic_ms() >= p->due_ms && !job_spawn(JOB_PROBE, refresh, p))
-		p->due_ms = UINT64_MAX;
+	refresh_if_due(p, false);
 	pthread_mutex_unlock(&lock);
+}
+
+static void mark_if_full(struct backend *be, const struct config_lun *l)
+{
+	const uint32_t stalled = 1U << TROUBLE_HUNG | 1U << TROUBLE_NO_ANSWER | 1U << TROUBLE_FULL;
+	struct known_pool *p;
+	bool full;
+
+	pthread_mutex_lock(&lock);
+	p = find_or_add(l);
+	full = p && pool_is_among(p->full, l->pool, backend_data_pool(be));
+	refresh_if_due(p, trouble_of(be) & stalled);
+	pthread_mutex_unlock(&lock);
+	if (trouble_set(be, TROUBLE_FULL, full) && full)
+		log_error("event=lun_full lun=%s msg=\"its pool in Ceph is full or has reached its "
+			  "quota\"",
+			  l->name);
+}
+
+unsigned pool_space_poll(void)
+{
+	unsigned wait_ms = NO_POOL_MS;
+	const struct served *now;
+	struct visit visit;
+
+	visit_begin(&visit);
+	now = served();
+	for (unsigned i = 0; now && i < now->nlus; i++) {
+		const struct config_lun *l = opening_lun(now->lus[i]->opening);
+
+		if (l && l->image && l->online && !l->readonly) {
+			mark_if_full(now->lus[i]->be, l);
+			wait_ms = POLL_MS;
+		}
+	}
+	visit_end(&visit);
+	return wait_ms;
 }

@@ -14,5 +14,10 @@ int pool_space_read(const struct backend_options *place, uint64_t *used, uint64_
 		    size_t size);
 /* The last result for the LUN's pool. Starts a job if that is old. Any thread; does not block. */
 void pool_space_recent(const struct config_lun *l, uint64_t *used, uint64_t *avail);
+/*
+ * Sets or ends TROUBLE_FULL of each LUN in Ceph. Pools whose LUNs stall are checked every few
+ * seconds. Returns the ms until the next call. The control thread, without a visit.
+ */
+unsigned pool_space_poll(void);
 
 #endif

@@ -20,6 +20,7 @@
 #include "target/base/hex.h"
 #include "target/base/job.h"
 #include "target/cluster/admin.h"
+#include "target/cluster/shared_config.h"
 #include "target/config/config_lookup.h"
 #include "target/config/config_read.h"
 #include "target/config/config_shared.h"
@@ -42,7 +43,7 @@
 
 enum { VERSION = 1, RECORD_MAX = 4 * PATH_MAX, WAIT_MS = 20000, SLICE_MS = 100, POLL_US = 2000 };
 /* Ceph forgets a dead client's watch after 30 s. */
-enum { UNWATCHED_MS = 40000, UNWATCHED_POLL_US = 200000, ABANDONED_MS = 30000 };
+enum { UNWATCHED_MS = 40000, UNWATCHED_POLL_US = 200000, FULL_POLLS = 5, ABANDONED_MS = 30000 };
 
 static const char keep_data[] = "'holdfast lun remove' removes the LUN, and leaves its data";
 
@@ -457,13 +458,20 @@ static int purge_data(const struct intent *in, struct snapshot_error *e)
 	return err ? snapshot_io_error(e, err, "delete", in->store.path) : 0;
 }
 
-/* A host can reserve the LUN until it is closed, which is much later if the command was killed. */
-static bool was_reserved(const char *name, const struct intent *in)
+static bool is_reserved(const struct intent *in)
 {
 	struct pr_state *saved = saved_look_pr(in->state, in->uuid);
 	const bool reserved = saved && saved->type;
 
 	free(saved);
+	return reserved;
+}
+
+/* A host can reserve the LUN until it is closed, which is much later if the command was killed. */
+static bool was_reserved(const char *name, const struct intent *in)
+{
+	const bool reserved = is_reserved(in);
+
 	if (reserved)
 		log_warn(
 			"event=lun_delete_dropped lun=%s msg=\"a host has reserved it since, so it "
@@ -472,39 +480,72 @@ static bool was_reserved(const char *name, const struct intent *in)
 	return reserved;
 }
 
-/* Until then another gateway may serve it, and hosts may reserve it. */
-static int await_unwatched(const struct intent *in, struct snapshot_error *e)
+/* The data is gone. The record stays, so that deletions_poll() removes the rest later. */
+enum { EMPTIED = 2 };
+
+/* Returns 0, EMPTIED or -errno. */
+static int empty_if_full(const char *name, const struct intent *in, struct snapshot_error *e)
+{
+	char cluster[2 * NAME_MAX], why[SNAPSHOT_TEXT_MAX];
+	struct visit visit;
+	bool wanted;
+	int r;
+
+	if (!shared_config_settled())
+		return 0;
+	visit_begin(&visit);
+	wanted = is_configured(daemon_cfg(), NULL, in);
+	(void)snprintf(cluster, sizeof(cluster), "%s/%s", daemon_cfg()->cluster.pool,
+		       daemon_cfg()->cluster.name);
+	visit_end(&visit);
+	if (wanted || is_reserved(in))
+		return 0;
+	r = image_empty_if_full(&in->store, in->id, cluster, why, sizeof(why));
+	if (r <= 0)
+		return r ? snapshot_fail(e, r, "failed", NULL, "%s", why) : 0;
+	log_info("event=lun_emptied lun=%s msg=\"its data is deleted; the empty image follows when "
+		 "Ceph is no longer full\"",
+		 name);
+	return EMPTIED;
+}
+
+/* Until then another gateway may serve it, and hosts may reserve it. Returns as the last. */
+static int await_unwatched(const char *name, const struct intent *in, struct snapshot_error *e)
 {
 	const uint64_t until = reactor_now_ms() + UNWATCHED_MS;
 	char id[IMAGE_ID_MAX], why[SNAPSHOT_TEXT_MAX];
+	unsigned polls = 0;
 
 	while (image_check_deletable(&in->store, false, id, why, sizeof(why)) == -EWOULDBLOCK &&
 	       !strcmp(id, in->id)) {
+		const int r = ++polls % FULL_POLLS ? 0 : empty_if_full(name, in, e);
+
+		if (r)
+			return r;
 		if (reactor_now_ms() > until ||
 		    __atomic_load_n(&daemon_state.stopping, __ATOMIC_RELAXED))
 			return snapshot_fail(e, -EBUSY, "failed", NULL, "%s", why);
 		usleep(UNWATCHED_POLL_US);
 	}
-	return cluster_admits_logins()
-		       ? 0
-		       : snapshot_fail(e, -ENOTCONN, "failed", NULL,
-				       "this gateway's configuration may be outdated");
+	return 0;
 }
 
 static int purge(const char *name, const struct intent *in, struct snapshot_error *e)
 {
 	struct visit visit;
 	bool wanted;
-	int err;
+	int err = state_is_shared(in->state) ? await_unwatched(name, in, e) : 0;
 
+	if (err)
+		return err;
 	while (openers_is_closing(name)) {
 		if (__atomic_load_n(&daemon_state.stopping, __ATOMIC_RELAXED))
 			return snapshot_fail(e, -ESHUTDOWN, "failed", NULL, "the daemon is ending");
 		usleep(POLL_US);
 	}
-	err = state_is_shared(in->state) ? await_unwatched(in, e) : 0;
-	if (err)
-		return err;
+	if (state_is_shared(in->state) && !cluster_admits_logins())
+		return snapshot_fail(e, -ENOTCONN, "failed", NULL,
+				     "this gateway's configuration may be outdated");
 	visit_begin(&visit);
 	wanted = is_wanted(name, in);
 	visit_end(&visit);
@@ -532,7 +573,8 @@ static int complete_shared(const char *name, char *text, struct snapshot_error *
 	(void)snprintf(file, sizeof(file), CONFIG_DELETING "%s", name);
 	r = r ? snapshot_io_error(e, r, "read", file) : purge(name, &in, e);
 	json_decref(in.json);
-	err = r < 0 ? 0 : follow_remove_file(file, text);
+	err = r < 0 || r == EMPTIED ? 0 : follow_remove_file(file, text);
+	r = r == EMPTIED ? 1 : r;
 	free(text);
 	return err ? snapshot_io_error(e, err, "remove its record from", CONFIG_SHARED_NAME) : r;
 }

@@ -21,7 +21,8 @@
  *
  * With a shared configuration the record is its file deleting/NAME (config/config_shared.h),
  * without a stamp of any meaning. The change that removes the LUN adds it, so steps 1 and 2 are
- * one. Any gateway purges, and then removes the file.
+ * one. Any gateway purges, and then removes the file. In a full pool it first only empties the
+ * image (rbd_pool.h), which counts as success.
  *
  * All functions may block, and need a visit unless they say otherwise.
  */

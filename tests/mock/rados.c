@@ -102,7 +102,7 @@ int mock_rados_getaddrs(rados_t cluster, char **address)
 	return 0;
 }
 
-/* Knows "df", "osd blocklist add" and "osd blocklist ls". */
+/* Knows "df", "osd pool ls", "osd blocklist add" and "osd blocklist ls". */
 int mock_rados_mon_command(rados_t cluster, const char **words, size_t nwords, const char *in,
 			   size_t in_len, char **out, size_t *out_len, char **status,
 			   size_t *status_len)
@@ -116,6 +116,11 @@ int mock_rados_mon_command(rados_t cluster, const char **words, size_t nwords, c
 	if (strstr(words[0], "\"df\"")) {
 		*out = strdup("{\"pools\": [{\"name\": \"rbd\", \"stats\": "
 			      "{\"stored\": 1000, \"max_avail\": 5000, \"bytes_used\": 3000}}]}");
+		*out_len = strlen(*out);
+		return 0;
+	}
+	if (strstr(words[0], "osd pool ls")) {
+		*out = strdup(store_get(cluster, "full", NULL, list) < 0 ? "[]" : list);
 		*out_len = strlen(*out);
 		return 0;
 	}
@@ -162,6 +167,11 @@ int mock_rados_ioctx_get_pool_name(rados_ioctx_t pool, char *name, unsigned size
 }
 
 void mock_rados_ioctx_set_namespace(rados_ioctx_t pool, const char *name) {}
+
+void mock_rados_set_pool_full_try(rados_ioctx_t pool)
+{
+	((struct mock_client *)pool)->full_try = true;
+}
 
 void mock_rados_ioctx_destroy(rados_ioctx_t pool) {}
 
@@ -453,7 +463,8 @@ int mock_rados_write_op_operate(rados_write_op_t op, rados_ioctx_t pool, const c
 		return -ETIMEDOUT;
 	if (store_fault(pool, "stall"))
 		store_log(pool, "stalled", name);
-	while (store_fault(pool, "stall"))
+	while (store_fault(pool, "stall") ||
+	       (!(flags & LIBRADOS_OPERATION_FULL_FORCE) && store_is_full(pool)))
 		usleep(10000);
 	lock = store_lock(pool);
 	err = ((struct mock_client *)pool)->readonly ? -EPERM : steps_check(op, pool, name);

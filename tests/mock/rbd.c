@@ -159,7 +159,7 @@ int mock_rbd_close(rbd_image_t image)
 {
 	struct mock_image *m = image;
 
-	while (m->pending)
+	while (m->pending || (!m->readonly && !m->client->full_try && store_is_full(m->client)))
 		usleep(1000);
 	/* A read-only handle must leave the lock to the client's other one. */
 	if (!m->readonly && !mock_rbd_lock_break(m, RBD_LOCK_MODE_EXCLUSIVE, m->client->address))

@@ -106,6 +106,13 @@ bool store_denies(struct mock_client *c)
 	return c->denied;
 }
 
+bool store_is_full(const struct mock_client *c)
+{
+	char path[MOCK_PATH];
+
+	return !access(store_path(path, c, "full", NULL), F_OK);
+}
+
 void store_log(const struct mock_client *c, const char *call, const char *argument)
 {
 	char path[MOCK_PATH], line[MOCK_PATH];

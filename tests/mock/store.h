@@ -17,6 +17,7 @@ struct mock_client {
 	_Atomic bool denied;	   /* store_denies() */
 	_Atomic bool fences;	   /* rbd_blocklist_on_break_lock */
 	_Atomic bool cluster_pool; /* the pool that it opened last is the cluster's, "holdfast" */
+	_Atomic bool full_try;
 	/* As they were when it connected. */
 	char key[32];
 	bool readonly, weak;
@@ -38,6 +39,8 @@ bool store_fault(const struct mock_client *c, const char *fault);
 bool store_injects(const char *call, const char *object);
 /* Whether CONF.denied exists, or did at an earlier call: a client keeps its capabilities. */
 bool store_denies(struct mock_client *c);
+/* Whether the cluster's file `full` exists. */
+bool store_is_full(const struct mock_client *c);
 /* Appends a line to CONF.calls. */
 void store_log(const struct mock_client *c, const char *call, const char *argument);
 /* Whether the client is on the blocklist. */
