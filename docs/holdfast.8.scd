@@ -708,11 +708,13 @@ gateways. *status*, *top*, *lun list* and *session list* show this gateway.
 	the sections, which they ignore anyway. Their own API tokens no longer work.
 
 *cluster export*
-	Prints the shared configuration, with its secrets.
+	Prints the shared configuration, with its secrets. If Ceph is down or has lost it, this is the
+	gateway's own copy.
 
 *cluster import* [*--force*] [*--dry-run*] _FILE_
 	Replaces the shared configuration with _FILE_ ("-": standard input), or creates it. If the
-	cluster has changed since _FILE_ was exported, this needs *--force*.
+	cluster has changed since _FILE_ was exported, this needs *--force*. If Ceph has lost it, the
+	gateway adds the tokens and keys of its copy, and refuses if a running one has a newer copy.
 
 ## API tokens
 

@@ -14,6 +14,7 @@ enum announce_kind {
 	ANNOUNCE_TAKEOVER,   /* chk.NAME: the result of the takeover check */
 	ANNOUNCE_GROUPS,     /* grp.NAME: lun_groups.h */
 	ANNOUNCE_GENERATION, /* gen.NAME: shared_config.h */
+	ANNOUNCE_COPY,	     /* cpy.NAME: config_copy.h */
 	ANNOUNCE_DIGEST,     /* sum.NAME: differences.h */
 	ANNOUNCE_LOCAL,	     /* loc.NAME: likewise */
 	ANNOUNCE_SESSIONS,   /* ses.NAME: host_reports.h */

@@ -11,6 +11,7 @@
 #include "target/base/random.h"
 #include "target/cluster/announce.h"
 #include "target/cluster/table_client.h"
+#include "target/cluster/config_copy.h"
 #include "target/cluster/differences.h"
 #include "target/cluster/fences.h"
 #include "target/cluster/host_reports.h"
@@ -66,14 +67,21 @@ static void *heartbeat_main(void *arg)
 	int err = 0;
 
 	pthread_setname_np(pthread_self(), "hf-gateway");
+	config_copy_load(cluster_state.cfg);
 	while (more) {
 		connected = connected || connect_to_ceph();
 		if (connected)
 			err = heartbeat_round();
-		if (ceph_denied(err))
+		if (ceph_denied(err) || err == -ENODEV)
 			connection_denied();
 		pthread_mutex_lock(&cluster_state.lock);
-		if (err) {
+		if (err == -ENODEV) {
+			snprintf(what, sizeof(what),
+				 "its state pool %.64s was deleted: create it again, and keep the "
+				 "gateways running",
+				 cluster_state.cfg->cluster.pool);
+			cluster_trouble(what);
+		} else if (err) {
 			snprintf(what, sizeof(what), "Ceph does not do what this gateway needs: %s",
 				 strerror(-err));
 			cluster_trouble(err == -EPERM || err == -EACCES ? CEPH_NO_WRITE : what);

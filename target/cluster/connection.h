@@ -37,7 +37,7 @@ bool connection_waits(void);
 /* The heartbeat thread only. Does not block. */
 void connection_switch(void);
 
-/* Asks for a new connection, because Ceph has denied something. Any thread; does not block. */
+/* Asks for a new connection, after a denial or the loss of the pool. Any thread; does not block. */
 void connection_denied(void);
 /* The same if the current one has another key than this one, which Ceph accepts. */
 void connection_key_works(uint64_t key);

@@ -10,6 +10,7 @@
 #include "target/cluster/cluster_state.h"
 #include "target/cluster/differences.h"
 #include "target/cluster/lun_groups.h"
+#include "target/cluster/state_mirror.h"
 
 /* ---- reading the table ----------------------------------------------------------------------- */
 
@@ -184,7 +185,8 @@ static struct news all_look(struct reading *r, uint64_t begun, uint64_t ended)
 
 /*
  * Our line in the table. One of an earlier start is replaced when nobody keeps it alive any more.
- * Another daemon with our name would make one LUN appear twice. Returns 0 or -errno.
+ * Another daemon with our name would make one LUN appear twice. Returns 0 or -errno; -ENODEV: the
+ * pool is gone. A new one of its name has another id, and needs a new connection.
  */
 static int beat(void)
 {
@@ -198,7 +200,7 @@ static int beat(void)
 	pthread_mutex_unlock(&cluster_state.lock);
 	r = client_swap(key, cluster_state.self_text, text, NULL);
 	if (r)
-		return r;
+		return r == -ENOENT ? -ENODEV : r;
 	memcpy(cluster_state.self_text, text, sizeof(text));
 	__atomic_store_n(&cluster_state.beat, cluster_state.self.beat, __ATOMIC_RELEASE);
 	return 0;
@@ -238,6 +240,15 @@ static bool may_join(void)
 	return true;
 }
 
+/* Whether the table has lost the configuration that it had. Only this thread writes the latter. */
+static bool is_wiped(const struct reading *r)
+{
+	for (unsigned i = 0; i < r->n; i++)
+		if (!strcmp(r->rows[i].key, TABLE_CONFIG))
+			return false;
+	return *cluster_state.config.table;
+}
+
 /* One round. Returns 0 or -errno. */
 static int round_run(void)
 {
@@ -249,6 +260,8 @@ static int round_run(void)
 	uint64_t ended, id;
 	int err = joined ? beat() : 0;
 
+	if (err == -ENODEV)
+		state_mirrors_rescue();
 	if (err == -ECANCELED) {
 		/* Somebody else has our name, or an administrator has removed our line. */
 		cluster_state.self_text[0] = '\0';
@@ -262,6 +275,8 @@ static int round_run(void)
 		return err;
 	}
 	ended = cluster_now();
+	if (joined && !cluster_state.self_text[0] && is_wiped(&r))
+		state_mirrors_rescue();
 	pthread_mutex_lock(&cluster_state.lock);
 	n = all_look(&r, begun, ended);
 	if (!config_rules_may_stay(&cluster_state.config, lease_is_valid())) {

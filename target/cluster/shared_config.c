@@ -10,6 +10,7 @@
 #include "target/base/json.h"
 #include "target/cluster/announce.h"
 #include "target/cluster/cluster_state.h"
+#include "target/cluster/config_copy.h"
 #include "target/config/config_shared.h"
 
 static void line_of(const json_t *document, char out[CONFIG_LINE_MAX])
@@ -137,6 +138,7 @@ void shared_config_applied(const struct config *cfg)
 	(void)snprintf(generation, sizeof(generation), "%" PRIu64,
 		       config_shared_generation(cfg->text.shared));
 	cluster_announce(ANNOUNCE_GENERATION, generation);
+	config_copy_applied(cfg);
 	pthread_mutex_lock(&cluster_state.lock);
 	line_of(cfg->text.shared, cluster_state.config.applied);
 	__atomic_store_n(&cluster_state.needs_table, cfg->text.shared || !cfg->ntargets,
@@ -180,6 +182,7 @@ void shared_config_state(struct shared_config_state *out)
 					     .read = cluster_state.rules.ended,
 					     .behind = config_rules_behind(c),
 					     .failed = config_rules_failed(c) };
+	out->lost = out->read && !*c->table && (out->applied || shared_config_awaited());
 	if (out->behind)
 		out->behind_ms = cluster_now() - (c->current ?: cluster_state.rules.started);
 	pthread_mutex_unlock(&cluster_state.lock);

@@ -38,6 +38,7 @@ struct shared_config_state {
 	uint64_t table, applied; /* generations; 0: none */
 	bool read;		 /* the table has been read */
 	bool behind, failed;
+	bool lost; /* Ceph has none, but this gateway has a copy */
 	uint64_t behind_ms;
 };
 void shared_config_state(struct shared_config_state *out);
@@ -47,5 +48,17 @@ bool shared_config_of(const struct gateway *g, uint64_t *generation);
 bool shared_config_settled(void);
 /* The compare-and-swap of shared_config_commit() alone, for setup.h. was may be NULL. */
 int shared_config_store(const json_t *was, const json_t *document);
+
+/* ---- this gateway's copy (config_copy.h); only the first function blocks --------------------- */
+
+/* Stores cfg's document durably, if it has one. One thread at a time. */
+int shared_config_keep(const struct config *cfg);
+int shared_config_keep_error(void); /* its last result */
+/* Whether it has a copy, and has applied nothing since its start. Takes no lock. */
+bool shared_config_awaited(void);
+/* Returns a new copy of now's document, or else of the stored one; or NULL. */
+json_t *shared_config_copy(const struct config *now);
+/* Whether other live gateways have a later generation. Then names the one with the latest. */
+bool shared_config_newer_copy(uint64_t generation, char gateway[GATEWAY_NAME_MAX + 1]);
 
 #endif

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "target/cluster/cluster_state.h"
+#include "target/cluster/state_mirror.h"
 #include "target/config/config.h"
 #include "target/state/state_io.h"
 
@@ -21,6 +22,7 @@ enum { GUARD_LEN = 20 };
 struct object {
 	char guard[GUARD_LEN + 1];
 	bool is_new; /* it exists from the first change on */
+	struct state_mirror *mirror;
 	char name[];
 };
 
@@ -100,6 +102,7 @@ static int object_open(const char *path, int flags, void **out)
 		r = operate(o, op);
 		if (r == -ESHUTDOWN)
 			refused(o);
+		o->mirror = r ? NULL : state_mirror_new(o->name);
 	}
 	if (r < 0)
 		free(o);
@@ -127,6 +130,7 @@ uint64_t client_latest_epoch(void)
 
 static void object_close(void *object)
 {
+	state_mirror_free(((struct object *)object)->mirror);
 	free(object);
 }
 
@@ -137,6 +141,8 @@ static ssize_t object_read(void *object, void *p, size_t n, uint64_t off)
 	const int r = client.ceph->rados_read(k->pool, o->name, p, n, off);
 
 	connection_put(k);
+	if (r > 0)
+		state_mirror_put(o->mirror, &(struct state_part){ p, (size_t)r, off });
 	return r;
 }
 
@@ -156,6 +162,8 @@ static int object_write(void *object, const struct state_part *parts, unsigned n
 	for (unsigned i = 0; i < n; i++)
 		client.ceph->rados_write_op_write(op, parts[i].data, parts[i].len, parts[i].off);
 	r = operate(o, op);
+	for (unsigned i = 0; !r && i < n; i++)
+		state_mirror_put(o->mirror, &parts[i]);
 	o->is_new &= r != 0;
 	return r;
 }

@@ -220,7 +220,7 @@ static const struct control_cmd cmds[] = {
 	  control_cluster_maintenance },
 	{ "cluster redefine", ARGS(LUN), WAITS_CEPH, control_cluster_redefine },
 	{ "cluster forget", ARGS(TEXT("gateway", REQUIRED)), WAITS_CEPH, control_cluster_forget },
-	{ "cluster config", ARGS(TEXT("name")), WAITS_CEPH, control_cluster_config },
+	{ "cluster config", ARGS(TEXT("name"), FLAG("copy")), WAITS_CEPH, control_cluster_config },
 	{ "cluster commit", ARGS(OBJECT("document", REQUIRED), FORCE, DRY_RUN), WAITS_CEPH,
 	  control_cluster_commit },
 	{ "cluster check", ARGS(OBJECT("document", REQUIRED), FORCE), WAITS_DISKS,

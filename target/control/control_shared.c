@@ -69,12 +69,27 @@ static json_t *catch_up(struct control_request *rq)
 
 /* ---- reading --------------------------------------------------------------------------------- */
 
+/* Has no text if the configuration in force is Ceph's. Takes over the result of catch_up(). */
+static json_t *copy_answer(json_t *error)
+{
+	json_t *copy = error || shared_config_awaited() ? shared_config_copy(daemon_cfg()) : NULL;
+	json_t *result = json_pack("{s:b, s:O*, s:O*}", "copy", copy != NULL, "generation",
+				   json_object_get(copy, "generation"), "text",
+				   json_object_get(copy, "text"));
+
+	json_decref(error);
+	json_decref(copy);
+	return control_answer(result);
+}
+
 json_t *control_cluster_config(struct control_request *rq)
 {
 	json_t *error = catch_up(rq), *result, *files, *text;
 	const json_t *document = daemon_cfg()->text.shared;
 	const char *name;
 
+	if (control_flag(rq, "copy"))
+		return copy_answer(error);
 	if (error)
 		return error;
 	result = json_pack("{s:I}", "generation", (json_int_t)config_shared_generation(document));
@@ -121,12 +136,14 @@ json_t *control_cluster_check(struct control_request *rq)
 			    .force = rq->force,
 			    .visit = rq->visit,
 			    .alive = control_job_alive };
+	struct shared_config_state s;
 	json_t *answer;
 
 	if (!cluster_on() || !config_shared_is_valid(document))
 		return control_error("bad_request", NULL,
 				     "\"document\" is no shared configuration of this gateway");
-	answer = await(rq, generation - 1, CATCH_UP_MS, NULL);
+	shared_config_state(&s);
+	answer = s.table ? await(rq, generation - 1, CATCH_UP_MS, NULL) : NULL;
 	if (answer)
 		return answer;
 	answer = control_reload_answer(&r, reload_run(&r));
@@ -386,6 +403,44 @@ static bool is_change(const json_t *document)
 	return valid;
 }
 
+/* An import leaves an empty line in place of the export's header. */
+static bool is_text_of(const json_t *document, const json_t *text)
+{
+	const char *a = json_get_text(document, "text"), *b = json_string_value(text);
+
+	return document && b && !strcmp(a + (*a == '\n'), b + (*b == '\n'));
+}
+
+/*
+ * If Ceph has no document, the change continues this gateway's copy, with its tokens and keys. The
+ * copy's own text needs no check, which could not cover many images in time: *text becomes NULL.
+ */
+static json_t *next_document(const struct config *now, json_t **text, json_t *files)
+{
+	json_t *copy = now->text.shared ? NULL : shared_config_copy(now), *next;
+
+	if (is_text_of(copy, *text))
+		*text = NULL;
+	next = config_shared_next(copy ?: now->text.shared, *text, files);
+	json_decref(copy);
+	return next;
+}
+
+static json_t *check_newest_copy(const json_t *next)
+{
+	char gateway[GATEWAY_NAME_MAX + 1];
+	struct shared_config_state s;
+	const bool newer = shared_config_newer_copy(config_shared_generation(next) - 1, gateway);
+
+	shared_config_state(&s);
+	if (s.table || !newer)
+		return NULL;
+	return control_error("refused", "restore it there; " NOT_CHANGED,
+			     "Ceph has lost " CONFIG_SHARED_NAME
+			     ", and gateway %s has the newest copy",
+			     gateway);
+}
+
 /* Returns an error or NULL. */
 static json_t *prepare(struct change *c, const json_t *change)
 {
@@ -396,8 +451,7 @@ static json_t *prepare(struct change *c, const json_t *change)
 
 	if (config_shared_generation(change) != config_shared_generation(c->now->text.shared))
 		return conflict();
-	c->document =
-		config_shared_next(c->now->text.shared, text, json_object_get(change, "files"));
+	c->document = next_document(c->now, &text, json_object_get(change, "files"));
 	errors = c->document ? open_memstream(&said, &len) : NULL;
 	if (!errors)
 		return control_error("internal", NULL, "out of memory");
@@ -429,7 +483,7 @@ json_t *control_cluster_commit(struct control_request *rq)
 		return error;
 	c.now = config_share(daemon_cfg());
 	visit_end(rq->visit);
-	error = prepare(&c, document) ?: check(&c, rq->force);
+	error = prepare(&c, document) ?: check_newest_copy(c.document) ?: check(&c, rq->force);
 	if (!error && !rq->dry_run)
 		error = commit(&c, rq);
 	visit_begin(rq->visit);

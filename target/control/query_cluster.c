@@ -370,9 +370,17 @@ static void warn_of_shared_config(json_t *list, const struct cluster_status *s)
 		warn(list, "shared_config_behind", s->rules.me, "critical",
 		     "this gateway has not applied the last change of " CONFIG_SHARED_NAME,
 		     "it refuses logins until then; the log says what it waits for");
-	if (config.applied && config.read && !config.table) {
+	if (shared_config_keep_error()) {
+		snprintf(text, sizeof(text),
+			 "this gateway cannot store its copy of " CONFIG_SHARED_NAME ": %s",
+			 strerror(-shared_config_keep_error()));
+		warn(list, "shared_config_not_kept", s->rules.me, "warning", text,
+		     "repair state_dir; the copy is needed if Ceph loses the state pool");
+	}
+	if (config.lost) {
 		warn(list, "shared_config_lost", "", "critical",
-		     "Ceph has lost " CONFIG_SHARED_NAME ", so a restart would serve nothing",
+		     "Ceph has lost " CONFIG_SHARED_NAME
+		     ", so a gateway that starts serves nothing",
 		     "restore it with 'holdfast cluster export | holdfast cluster import -'");
 		json_put_string(json_last(list), "repair",
 				"holdfast cluster export | holdfast cluster import -");

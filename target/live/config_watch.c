@@ -14,6 +14,7 @@
 #include "target/base/deadline.h"
 #include "target/base/job.h"
 #include "target/base/json.h"
+#include "target/cluster/shared_config.h"
 #include "target/config/applied.h"
 #include "target/config/config_check.h"
 #include "target/config/config_diff.h"
@@ -138,7 +139,7 @@ static void store_text(void)
 	static struct config *stored; /* a share */
 	const struct config *c = watch.last.running;
 
-	if (!c || c->failover || c == stored || applied_store(c))
+	if (!c || c->failover || c == stored || shared_config_keep(c) || applied_store(c))
 		return;
 	config_free(stored);
 	stored = config_share(c);

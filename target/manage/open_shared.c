@@ -20,20 +20,31 @@ int opening_import_state(struct opening *o, const struct tie_lun *tie, char *err
 {
 	char name[STATE_NAME_MAX], from[4096], to[128];
 	struct disk_mark m;
-	bool copied;
+	bool copied, rescued;
 	int r;
 
-	if (mark_home_get(&tie->home, &m, &copied) || copied || o->l->uuid_given)
+	if (mark_home_get(&tie->home, &m, &copied) || copied)
 		return 0;
 	if (memcmp(m.uuid, tie->uuid, sizeof(m.uuid)) != 0) {
+		if (o->l->uuid_given)
+			return 0;
 		share_rename(o->share, m.uuid);
 		snprintf(err, errlen, "it gets the identity by which hosts know it");
 		return -EWOULDBLOCK;
 	}
-	state_name(name, m.uuid, "state");
+	state_name(name, m.uuid, "rescued"); /* cluster/state_mirror.h */
 	snprintf(from, sizeof(from), "%s/%s", daemon_state.state_dir, name);
+	rescued = state_exists(from);
+	/* The file of a former single server is outdated once gateways have served the image. */
+	if (!rescued && (o->l->uuid_given || mark_is_shared(&m)))
+		return 0;
+	state_name(name, m.uuid, "state");
+	if (!rescued)
+		snprintf(from, sizeof(from), "%s/%s", daemon_state.state_dir, name);
 	snprintf(to, sizeof(to), "%s/%s", opening_state(o), name);
 	r = state_exists(to) ? -EEXIST : state_copy(from, to);
+	if (rescued && (!r || r == -EEXIST))
+		(void)state_remove(from);
 	if (!r)
 		log_info("event=state_moved lun=%s from=%s msg=\"its reservations are in Ceph from "
 			 "now on\"",

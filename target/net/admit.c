@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "target/cluster/cluster.h"
+#include "target/cluster/shared_config.h"
 #include "target/config/config_lookup.h"
 #include "target/net/admit.h"
 #include "target/observe/clones.h"
@@ -45,7 +46,7 @@ void admit_login_env(struct conn *c, const struct served *now, struct login_env 
 		.networks = portal->networks,
 		.nnetworks = portal->nnetworks,
 		.local_address = c->local,
-		.unavailable = !cluster_admits_logins(),
+		.unavailable = !cluster_admits_logins() || shared_config_awaited(),
 		.random = random_bytes,
 	};
 	memcpy(env->peer, c->from, sizeof(env->peer));

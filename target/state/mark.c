@@ -16,6 +16,7 @@
 #include "target/base/sysfs.h"
 #include "target/state/binding.h"
 #include "target/state/state_file.h"
+#include "target/state/state_io.h"
 
 static const char attribute[] = "user.holdfast";
 
@@ -154,6 +155,11 @@ void mark_keeper(char out[MARK_KEEPER_MAX + 1], const char *state_dir)
 		if (*p == '\n')
 			*p = '?';
 	free(real);
+}
+
+bool mark_is_shared(const struct disk_mark *m)
+{
+	return strstr(m->keeper, ":" STATE_CEPH);
 }
 
 /* ---- get and put ----------------------------------------------------------------------------- */

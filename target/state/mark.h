@@ -88,4 +88,7 @@ int mark_home_put(const struct mark_home *h, struct disk_mark *m);
 /* Writes the directory that has the marks of disks that cannot carry one. */
 void mark_dir(char *dir, size_t size, const char *state_dir);
 
+/* Whether gateways have served the disk last, so that its saved state was in Ceph. Pure. */
+bool mark_is_shared(const struct disk_mark *m);
+
 #endif

@@ -80,6 +80,13 @@ static void explain(const struct tie_lun *l, enum tie_verdict v, const struct di
 	bool state = v == TIE_OTHER_LUN; /* the state file, not the mark, names the other LUN */
 	char uuid[33], whose[MARK_TEXT_MAX] = "";
 
+	if (v == TIE_LOST && state_is_shared(l->state_dir) && mark_is_shared(m)) {
+		snprintf(err, errlen,
+			 "they were in another state pool. If that is lost, start the gateway on "
+			 "%.*s, which has them if it ran at that time",
+			 (int)strcspn(m->keeper, ":"), m->keeper);
+		return;
+	}
 	if (v == TIE_LOST && state_is_shared(l->state_dir)) {
 		explain_alone(l, m, err, errlen);
 		return;

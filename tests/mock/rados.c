@@ -141,11 +141,26 @@ int mock_rados_mon_command(rados_t cluster, const char **words, size_t nwords, c
 	return 0;
 }
 
+/* 0: the state pool is deleted. */
+static int state_pool_id(const struct mock_client *c)
+{
+	char value[MOCK_VALUE];
+
+	return store_get(c, "state_pool", NULL, value) < 0 ? 1 : (int)strtol(value, NULL, 10);
+}
+
 int mock_rados_ioctx_create(rados_t cluster, const char *name, rados_ioctx_t *pool)
 {
+	struct mock_client *c = cluster;
+
 	if (!strcmp(name, "missing"))
 		return -ENOENT;
-	((struct mock_client *)cluster)->cluster_pool = !strcmp(name, "holdfast");
+	c->cluster_pool = !strcmp(name, "holdfast");
+	if (c->cluster_pool) {
+		c->pool_id = state_pool_id(c);
+		if (!c->pool_id)
+			return -ENOENT;
+	}
 	*pool = cluster;
 	return 0;
 }
@@ -397,6 +412,8 @@ static int steps_check(const struct write_op *op, const struct mock_client *c, c
 	char path[MOCK_PATH], value[MOCK_VALUE];
 	bool exists = !access(store_path(path, c, name, NULL), F_OK);
 
+	if (c->pool_id && c->pool_id != state_pool_id(c))
+		return -ENOENT;
 	for (const struct step *s = op->steps; s < op->steps + op->n; s++) {
 		const bool compares = s->kind == EQUAL || s->kind == NOT_ABOVE;
 

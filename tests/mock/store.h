@@ -20,6 +20,7 @@ struct mock_client {
 	_Atomic bool full_try;
 	/* As they were when it connected. */
 	char key[32];
+	int pool_id;
 	bool readonly, weak;
 };
 

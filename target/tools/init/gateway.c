@@ -63,7 +63,9 @@ bool init_gateway_open(struct init_gateway *g, const struct init_plan *p, struct
 		return ceph_failed(err, why, e);
 	if (!g->cluster.document && g->cluster.in_use)
 		return txn_fail_advice(
-			e, TXN_REFUSED, "run 'holdfast cluster convert' on one of them first",
+			e, TXN_REFUSED,
+			"run 'holdfast cluster convert' on one of them first; if Ceph has lost "
+			"their configuration, see 'holdfast status' there",
 			"the gateways of cluster %s have separate configuration files",
 			cfg.cluster.name);
 	return !json_object_get(g->cluster.gateways, cfg.cluster.gateway) ||

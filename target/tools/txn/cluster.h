@@ -13,6 +13,11 @@ bool txn_cluster_convert(struct txn *t);
 /* Returns the text for txn_cluster_import(), with its secrets; or NULL with t->error set. */
 char *txn_cluster_export(struct txn *t);
 /*
+ * The same from this gateway's copy, if it cannot get the text from Ceph; otherwise NULL, without
+ * an error. Needs only txn_init().
+ */
+char *txn_cluster_export_copy(struct txn *t);
+/*
  * Replaces the shared configuration, or creates it. An export of an earlier generation needs force,
  * because it would undo the changes since.
  */

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "target/base/json.h"
 #include "target/base/utf8.h"
 #include "target/config/config_read.h"
 #include "target/config/config_shared.h"
@@ -221,22 +222,42 @@ bool txn_cluster_convert(struct txn *t)
 
 /* ---- export and import ----------------------------------------------------------------------- */
 
-char *txn_cluster_export(struct txn *t)
+static char *export_text(uint64_t generation, const char *body, size_t len)
 {
-	const char *body = t->edit.text.data;
 	const size_t skip = *body == '\n';
 	char *text;
 
+	if (asprintf(&text, EXPORT_HEADER "%" PRIu64 "\n%.*s", generation, (int)(len - skip),
+		     body + skip) < 0)
+		abort();
+	return text;
+}
+
+char *txn_cluster_export_copy(struct txn *t)
+{
+	struct txn_error ignored = { TXN_OK };
+	json_t *result = txn_request(t, json_pack("{s:s, s:b}", "cmd", "cluster config", "copy", 1),
+				     &ignored);
+	const char *body = json_get_text(result, "text");
+	char *text = NULL;
+
+	t->generation = json_get_int(result, "generation");
+	if (json_is_true(json_object_get(result, "copy")))
+		text = export_text(t->generation, body, strlen(body));
+	txn_error_free(&ignored);
+	json_decref(result);
+	return text;
+}
+
+char *txn_cluster_export(struct txn *t)
+{
 	if (!t->shared) {
 		txn_fail_advice(&t->error, TXN_REFUSED,
 				"gateways get one with 'holdfast cluster convert'",
 				"this server has no shared configuration");
 		return NULL;
 	}
-	if (asprintf(&text, EXPORT_HEADER "%" PRIu64 "\n%.*s", t->generation,
-		     (int)(t->edit.text.len - skip), body + skip) < 0)
-		abort();
-	return text;
+	return export_text(t->generation, t->edit.text.data, t->edit.text.len);
 }
 
 bool txn_cluster_import(struct txn *t, const char *data, size_t len)

@@ -102,12 +102,17 @@ bool cli_config_path(const char *socket_path, char path[PATH_MAX])
 	return found;
 }
 
+struct txn_options cli_txn_options(const struct cli_args *a)
+{
+	return (struct txn_options){ .dry_run = a->dry_run,
+				     .force = a->force,
+				     .request = request,
+				     .arg = (void *)a->socket };
+}
+
 int cli_txn_begin(struct txn *t, const struct cli_args *a)
 {
-	const struct txn_options options = { .dry_run = a->dry_run,
-					     .force = a->force,
-					     .request = request,
-					     .arg = (void *)a->socket };
+	const struct txn_options options = cli_txn_options(a);
 	char path[PATH_MAX];
 
 	if (!cli_config_path(a->socket, path))

@@ -54,6 +54,7 @@ cli_change_fn cli_can_stop;    /* cli_can_stop.c; nor does this */
 
 /* Finds the file that the daemon was started with. Returns false after a message. */
 bool cli_config_path(const char *socket_path, char path[PATH_MAX]);
+struct txn_options cli_txn_options(const struct cli_args *a);
 /* Returns 0 if the transaction has begun, else the exit status. */
 int cli_txn_begin(struct txn *t, const struct cli_args *a);
 /* Prints the outcome and ends the transaction. Returns the exit status. */

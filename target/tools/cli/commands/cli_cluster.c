@@ -21,11 +21,22 @@ int cli_cluster_convert(const struct cli_args *a)
 
 int cli_cluster_export(const struct cli_args *a)
 {
-	struct txn t;
-	const int status = cli_txn_begin(&t, a);
-	char *text = status ? NULL : txn_cluster_export(&t);
+	const struct txn_options options = cli_txn_options(a);
 	json_t *result;
+	int status = 0;
+	struct txn t;
+	char *text;
 
+	txn_init(&t, &options);
+	text = txn_cluster_export_copy(&t);
+	if (text) {
+		cli_notice("this is the gateway's own copy; another gateway may have a later "
+			   "generation");
+	} else {
+		txn_end(&t);
+		status = cli_txn_begin(&t, a);
+		text = status ? NULL : txn_cluster_export(&t);
+	}
 	if (!text)
 		return status ?: cli_txn_report(&t, a);
 	result = json_pack("{s:I, s:s}", "generation", (json_int_t)t.generation, "text", text);

@@ -1,0 +1,150 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "target/cluster/config_copy.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "target/cluster/announce.h"
+#include "target/cluster/cluster_state.h"
+#include "target/cluster/shared_config.h"
+#include "target/config/config_shared.h"
+#include "target/log/log.h"
+#include "target/state/state_file.h"
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static json_t *_Atomic loaded; /* only its presence is tested without the lock */
+static atomic_int store_error;
+
+static void copy_path(const struct config *cfg, const char *suffix, char path[PATH_MAX])
+{
+	(void)snprintf(path, PATH_MAX, "%s/cluster-%s.json%s", cfg->state_dir, cfg->cluster.name,
+		       suffix);
+}
+
+/* Returns NULL if there is no valid one. */
+static json_t *copy_read(const char *path)
+{
+	char *text = malloc(CONFIG_SHARED_MAX);
+	const ssize_t n = text ? state_read(path, text, CONFIG_SHARED_MAX) : -ENOMEM;
+	json_t *document = n > 0 ? json_loadb(text, (size_t)n, 0, NULL) : NULL;
+
+	if (n > 0)
+		explicit_bzero(text, (size_t)n);
+	free(text);
+	if (config_shared_is_valid(document))
+		return document;
+	if (n != -ENOENT && !store_error)
+		log_warn("event=config_copy path=%s msg=\"it cannot be read: %s\"", LOG_Q(path),
+			 n < 0 ? strerror((int)-n) : "it is damaged, or of a later version");
+	json_decref(document);
+	return NULL;
+}
+
+/* Takes the reference to document, which may be NULL. */
+static void loaded_set(json_t *document)
+{
+	char generation[24] = "";
+
+	if (document)
+		(void)snprintf(generation, sizeof(generation), "%" PRIu64,
+			       config_shared_generation(document));
+	pthread_mutex_lock(&lock);
+	json_decref(atomic_exchange(&loaded, document));
+	pthread_mutex_unlock(&lock);
+	cluster_announce(ANNOUNCE_COPY, generation);
+}
+
+void config_copy_load(const struct config *cfg)
+{
+	char path[PATH_MAX];
+
+	copy_path(cfg, "", path);
+	if (!cfg->text.shared && !cfg->ntargets)
+		loaded_set(copy_read(path));
+}
+
+void config_copy_applied(const struct config *cfg)
+{
+	if (cfg->text.shared || cfg->ntargets)
+		loaded_set(NULL);
+}
+
+bool shared_config_awaited(void)
+{
+	return loaded;
+}
+
+json_t *shared_config_copy(const struct config *now)
+{
+	json_t *copy;
+
+	pthread_mutex_lock(&lock);
+	copy = json_deep_copy(now->text.shared ? now->text.shared : loaded);
+	pthread_mutex_unlock(&lock);
+	return copy;
+}
+
+bool shared_config_newer_copy(uint64_t generation, char gateway[GATEWAY_NAME_MAX + 1])
+{
+	struct gateway live[GATEWAYS_MAX];
+	const unsigned n = other_gateways(live, true);
+
+	*gateway = '\0';
+	for (const struct gateway *g = live; g < live + n; g++) {
+		char text[ANNOUNCE_MAX];
+		uint64_t has;
+
+		shared_config_of(g, &has);
+		if (!has && cluster_announced(ANNOUNCE_COPY, g, text))
+			has = strtoull(text, NULL, 10);
+		if (has > generation) {
+			generation = has;
+			memcpy(gateway, g->name, sizeof(g->name));
+		}
+	}
+	return *gateway;
+}
+
+static int copy_write(const char *path, const json_t *document)
+{
+	char *text = json_dumps(document, JSON_COMPACT);
+	const int err = text ? state_replace_durably(path, text, strlen(text)) : -ENOMEM;
+
+	if (text)
+		explicit_bzero(text, strlen(text));
+	free(text);
+	return err;
+}
+
+int shared_config_keep(const struct config *cfg)
+{
+	const json_t *document = cfg->text.shared;
+	char path[PATH_MAX], old[PATH_MAX];
+	json_t *was;
+	int err = 0;
+
+	if (!document)
+		return 0;
+	copy_path(cfg, "", path);
+	copy_path(cfg, ".old", old);
+	was = copy_read(path);
+	if (!json_equal(was, document)) {
+		err = state_make_dir(cfg->state_dir);
+		if (!err && config_shared_generation(was) >= config_shared_generation(document))
+			err = copy_write(old, was);
+		err = err ?: copy_write(path, document);
+	}
+	json_decref(was);
+	store_error = err;
+	return err;
+}
+
+int shared_config_keep_error(void)
+{
+	return store_error;
+}
