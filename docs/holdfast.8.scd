@@ -1056,7 +1056,7 @@ These checks have limits:
 - A restart applies the file without these checks, so *status* warns while it differs from the
   configuration in force. The log then warns when a host finds a different disk at a LUN number
   (event=lun_other_disk). For a failover, see *TWO SERVERS* in *holdfastd*(8).
-- Each gateway considers only the hosts that have logged in to it.
+- Of a gateway that is off, only the LUN numbers of its hosts are checked, and not if it ran 0.4.0.
 
 # STATES
 

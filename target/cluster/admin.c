@@ -10,6 +10,7 @@
 #include "target/cluster/table_client.h"
 #include "target/cluster/cluster_state.h"
 #include "target/cluster/lun_groups.h"
+#include "target/cluster/lun_records.h"
 #include "target/cluster/message.h"
 
 /* ---- status ---------------------------------------------------------------------------------- */
@@ -421,6 +422,8 @@ static int forget_once(const char *name, char *why, size_t size)
 		return fail(err, why, size, "%s", strerror(-err));
 	if (gateway_parse(name, was.text, &g))
 		client_box_remove(name, g.id);
+	if (!is_lun)
+		lun_records_remove(name);
 	heartbeat_wake();
 	return 0;
 }

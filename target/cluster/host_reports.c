@@ -10,6 +10,7 @@
 #include "target/cluster/announce.h"
 #include "target/cluster/cluster_state.h"
 #include "target/cluster/hosts.h"
+#include "target/cluster/lun_records.h"
 
 #define NO_REPORT "-"
 
@@ -309,6 +310,7 @@ void host_reports_run(void (*polled)(bool changed))
 		if (!lease_is_valid() ||
 		    __atomic_load_n(&cluster_state.messages_suspended, __ATOMIC_ACQUIRE))
 			continue;
+		lun_records_publish();
 		polled(reports_update() || version != written);
 		if (version != written)
 			len = own_report_write();

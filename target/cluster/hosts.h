@@ -51,4 +51,12 @@ void cluster_members_free(struct cluster_member *members, unsigned n);
  */
 json_t *cluster_hosts_cut_off(const char *lun, const char *gateway);
 
+struct host_luns;
+/*
+ * Calls fn for each host that a gateway had recorded when it last ran (lun_records.h). Unlike the
+ * others it waits for Ceph. Returns 0, also if there is no record, or -errno.
+ */
+int cluster_host_luns(const char *gateway, void (*fn)(void *arg, const struct host_luns *h),
+		      void *arg);
+
 #endif

@@ -33,7 +33,7 @@ json_t *control_lun_number(struct control_request *rq)
 
 	if (!t)
 		return control_error("not_found", NULL, "no target \"%.300s\"", target ?: "");
-	lun = lun_number_next(t, daemon_state.state_dir, stale);
+	lun = lun_number_next(t, daemon_state.state_dir, daemon_cfg()->text.shared, stale);
 	if (lun < 0)
 		return control_error("refused", NULL, "target %s has %d LUNs, and cannot have more",
 				     t->name, LUN_MAX + 1);

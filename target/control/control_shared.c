@@ -3,7 +3,8 @@
  * Commands for the shared configuration (cluster/shared_config.h). "cluster commit" is one change:
  *
  * 1. Check. Each live gateway dry-runs the new document ("cluster check"), because only it knows
- *    its sessions. Any refusal refuses the change. A dead gateway is not asked.
+ *    its sessions. Any refusal refuses the change. Of a dead or stopped gateway only the record of
+ *    its hosts' LUN numbers is checked.
  * 2. Commit, by compare-and-swap. The loser of a race gets "conflict", and repeats its edit.
  * 3. Confirm. Each live gateway says when it has applied the change ("cluster await").
  */
@@ -13,12 +14,14 @@
 #include <string.h>
 
 #include "target/cluster/admin.h"
+#include "target/cluster/hosts.h"
 #include "target/cluster/remote.h"
 #include "target/cluster/shared_config.h"
 #include "target/config/config_shared.h"
 #include "target/control/control_job.h"
 #include "target/live/deletion.h"
 #include "target/live/follow.h"
+#include "target/live/lun_number.h"
 #include "target/live/reload.h"
 #include "target/log/log.h"
 
@@ -307,6 +310,33 @@ static json_t *check_all_can_follow(void)
 	return NULL;
 }
 
+static bool has_answered(const struct change *c, const struct gateway *g)
+{
+	for (unsigned i = 0; i < c->ncalls; i++)
+		if (c->calls[i].to.id == g->id)
+			return c->calls[i].answer;
+	return false;
+}
+
+static json_t *check_absent(struct change *c, bool force)
+{
+	struct cluster_member members[MEMBERS_MAX];
+	const unsigned n = cluster_members(members);
+	json_t *effect = NULL, *error = NULL;
+
+	for (unsigned i = 0; i < n && !effect; i++)
+		if (!has_answered(c, &members[i].g))
+			effect = lun_numbers_check_absent(members[i].g.name, c->now, c->next);
+	cluster_members_free(members, n);
+	if (effect && !force) {
+		error = control_error("refused", NOT_CHANGED "; add --force if you mean it", "%s",
+				      json_get_text(effect, "text"));
+		json_put_bool(error, "needs_force", true);
+	}
+	json_array_append_new(json_object_get(c->result, "effects"), effect);
+	return error;
+}
+
 static json_t *check(struct change *c, bool force)
 {
 	if (!c->next) {
@@ -318,7 +348,7 @@ static json_t *check(struct change *c, bool force)
 		     json_pack("{s:s, s:O, s:b}", "cmd", "cluster check", "document", c->document,
 			       "force", force),
 		     CHECK_MS);
-	return verdict(c);
+	return verdict(c) ?: check_absent(c, force);
 }
 
 static bool has_newcomer(const struct change *c)
@@ -459,8 +489,10 @@ static json_t *prepare(struct change *c, const json_t *change)
 		c->next = config_parse(CONFIG_SHARED_NAME, json_string_value(text),
 				       json_string_length(text), errors);
 	(void)fclose(errors);
-	if (c->next)
+	if (c->next) {
 		deletions_drop_wanted(config_shared_files(c->document), c->next);
+		lun_numbers_retire(config_shared_files(c->document), c->now, c->next);
+	}
 	error = text && !c->next ? control_error("invalid", NOT_CHANGED, "%s", "") : NULL;
 	if (error)
 		json_object_set_new(error, "error", json_text(said));

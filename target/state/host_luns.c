@@ -42,6 +42,7 @@ static struct {
 	unsigned nidle;
 	const char *dir; /* NULL: not loaded yet */
 	bool dirty, writing;
+	uint64_t version;
 	int err; /* the worker's: of the last write */
 	struct work work;
 } table = { .lock = PTHREAD_MUTEX_INITIALIZER,
@@ -170,19 +171,36 @@ static char *text_of(const struct host_luns *hosts, unsigned n, size_t *len)
 	return text;
 }
 
+char *host_luns_text(size_t *len)
+{
+	unsigned n;
+	struct host_luns *hosts = host_luns_copy(&n);
+	char *text = hosts ? text_of(hosts, n, len) : NULL;
+
+	free(hosts);
+	return text;
+}
+
+uint64_t host_luns_version(void)
+{
+	uint64_t version;
+
+	pthread_mutex_lock(&table.lock);
+	version = table.dir ? table.version + 1 : 0;
+	pthread_mutex_unlock(&table.lock);
+	return version;
+}
+
 static void write_run(struct work *w)
 {
 	char file[PATH_MAX], *text;
-	struct host_luns *hosts;
 	size_t len = 0;
-	unsigned n;
 	int err;
 
 	pthread_mutex_lock(&table.lock);
 	table.dirty = false;
 	pthread_mutex_unlock(&table.lock);
-	hosts = host_luns_copy(&n);
-	text = hosts ? text_of(hosts, n, &len) : NULL;
+	text = host_luns_text(&len);
 	file_name(file, table.dir);
 	err = text ? state_replace_durably(file, text, len) : -ENOMEM;
 	if (err && err != table.err)
@@ -191,7 +209,6 @@ static void write_run(struct work *w)
 			 LOG_Q(file), strerror(-err));
 	table.err = err;
 	free(text);
-	free(hosts);
 }
 
 static void write_done(struct work *w);
@@ -201,6 +218,7 @@ static void unlock_and_write(void)
 {
 	const bool begin = table.dirty && table.dir && !table.writing;
 
+	table.version += table.dirty;
 	table.writing |= begin;
 	pthread_mutex_unlock(&table.lock);
 	if (!begin)
@@ -335,22 +353,18 @@ void host_luns_resume(struct host_entry *e, struct host_sessions was)
 
 /* ---- reading --------------------------------------------------------------------------------- */
 
-/* What sessions have recorded before the file was read is newer. Returns whether it is whole. */
-static bool line_take(char *line)
+/* Returns whether it is whole. h keeps an empty target if even the names are damaged. */
+static bool line_parse(char *line, struct host_luns *h)
 {
 	const char *target = strsep(&line, " "), *initiator = strsep(&line, " ");
 	const char *state = strsep(&line, " ");
-	const bool attached = state && !strcmp(state, "attached");
-	struct host_entry *e;
 
-	if (!state || (!attached && strcmp(state, "detached") != 0) ||
+	h->attached = state && !strcmp(state, "attached");
+	if (!state || (!h->attached && strcmp(state, "detached") != 0) ||
 	    strlen(target) > ISCSI_NAME_MAX || strlen(initiator) > ISCSI_NAME_MAX)
 		return false;
-	e = entry_get(target, initiator);
-	if (!e)
-		return false;
-	e->host.attached |= attached;
-	e->returned |= attached;
+	(void)snprintf(h->target, sizeof(h->target), "%s", target);
+	(void)snprintf(h->initiator, sizeof(h->initiator), "%s", initiator);
 	for (char *word; (word = strsep(&line, " "));) {
 		char *digits, *end;
 		const unsigned long lun = strtoul(word, &digits, 10);
@@ -361,10 +375,42 @@ static bool line_take(char *line)
 		disk = strtoull(digits, &end, 16);
 		if (*end || end - digits != 16)
 			return false;
-		if (!host_luns_disk(&e->host, (unsigned)lun))
-			disk_put(&e->host, (unsigned)lun, disk);
+		if (!host_luns_disk(h, (unsigned)lun))
+			disk_put(h, (unsigned)lun, disk);
 	}
 	return true;
+}
+
+bool host_luns_parse(char *text, void (*fn)(void *arg, const struct host_luns *h), void *arg)
+{
+	bool whole = !strncmp(text, HEADER, strlen(HEADER));
+	char *rest = whole ? text + strlen(HEADER) : NULL;
+
+	for (char *line; (line = strsep(&rest, "\n"));) {
+		struct host_luns h = { .disks = NULL };
+
+		whole &= !*line || line_parse(line, &h);
+		if (*h.target)
+			fn(arg, &h);
+		free(h.disks);
+	}
+	return whole;
+}
+
+/* What sessions have recorded before the file was read is newer. */
+static void host_take(void *damaged, const struct host_luns *h)
+{
+	struct host_entry *e = entry_get(h->target, h->initiator);
+
+	if (!e) {
+		*(bool *)damaged = true;
+		return;
+	}
+	e->host.attached |= h->attached;
+	e->returned |= h->attached;
+	for (unsigned lun = 0; lun < h->ndisks; lun++)
+		if (h->disks[lun] && !host_luns_disk(&e->host, lun))
+			disk_put(&e->host, lun, h->disks[lun]);
 }
 
 /* Returns its text for free(), or NULL and sets *err. */
@@ -390,21 +436,18 @@ static char *file_read(const char *file, int *err)
 
 void host_luns_load(const char *dir)
 {
-	char file[PATH_MAX], *text, *rest = NULL;
-	unsigned damaged = 0;
+	char file[PATH_MAX], *text;
+	bool damaged;
 	int err;
 
 	if (__atomic_load_n(&table.dir, __ATOMIC_ACQUIRE) || access(dir, F_OK))
 		return;
 	file_name(file, dir);
 	text = file_read(file, &err);
-	if (text && !strncmp(text, HEADER, strlen(HEADER)))
-		rest = text + strlen(HEADER);
-	else if (text || err != -ENOENT)
-		damaged++;
+	damaged = !text && err != -ENOENT;
 	pthread_mutex_lock(&table.lock);
-	for (char *line; !table.dir && (line = strsep(&rest, "\n"));)
-		damaged += *line && !line_take(line);
+	if (text && !table.dir && !host_luns_parse(text, host_take, &damaged))
+		damaged = true;
 	idle_trim(HOST_LUNS_IDLE_MAX);
 	__atomic_store_n(&table.dir, dir, __ATOMIC_RELEASE);
 	pthread_mutex_unlock(&table.lock);

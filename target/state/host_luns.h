@@ -16,6 +16,7 @@
 #define TARGET_STATE_HOST_LUNS_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include "scsi/limits.h"
@@ -73,6 +74,14 @@ void host_luns_forget(const char *target, const char *initiator, bool luns[LUN_M
 
 /* A copy of the table with *n hosts, in one block for free(). NULL: out of memory. Any thread. */
 struct host_luns *host_luns_copy(unsigned *n);
+
+/* For other gateways (cluster/lun_records.h). These three: any thread. */
+/* Grows with each change; 0 until the file is loaded. */
+uint64_t host_luns_version(void);
+/* The text of the file, for free(). NULL: out of memory. */
+char *host_luns_text(size_t *len);
+/* Calls fn for each host of such a text, which is overwritten. Returns whether all was valid. */
+bool host_luns_parse(char *text, void (*fn)(void *arg, const struct host_luns *h), void *arg);
 
 /* What the file does not have of a host with sessions. A handover passes it on. Any reactor. */
 struct host_sessions {

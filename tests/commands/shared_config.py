@@ -8,6 +8,7 @@ from cluster_fixture import SECTIONS, ClusterTest
 from command import IQN, TARGET, main, soon
 
 DISK = {"lun": 0}
+RETIRED = {f"numbers/{TARGET}": "0"}  # the only file after its removal
 UNAVAILABLE, FORBIDDEN, WRONG_SECRET = "refused 0301", "refused 0202", "refused 0201"
 
 
@@ -255,7 +256,7 @@ class Commands(ClusterTest):
         uuid = self.owner.luns()["disk"]["uuid"]
         self.standby.text("lun", "delete", "disk", "--force")
         self.assertEqual([path.name for path in self.ceph.iterdir() if path.name.startswith("image.") or "lu-" in path.name], [])
-        self.assertEqual((self.document()["files"], self.owner.status()["luns"], self.owner.warnings()), ({}, [], []))
+        self.assertEqual((self.document()["files"], self.owner.status()["luns"], self.owner.warnings()), (RETIRED, [], []))
         self.standby.text("lun", "add", "kvm", "disk", "image=other", "size=2M", f"ceph_conf={self.ceph}/all.conf")
         self.assertNotEqual(self.owner_of("disk").luns()["disk"]["uuid"], uuid)
 
@@ -303,7 +304,7 @@ class Commands(ClusterTest):
         self.owner.text("lun", "offline", "disk", "--force")
         self.commit_removal(record)
         self.assertFalse(self.standby.request(cmd="lun purge", name="disk")["purged"])
-        self.assertEqual(((self.ceph / "image.disk").exists(), self.document()["files"]), (True, {}))
+        self.assertEqual(((self.ceph / "image.disk").exists(), self.document()["files"]), (True, RETIRED))
 
     def test_another_image_of_the_same_name_is_not_deleted(self):
         self.owner.text("lun", "offline", "disk")
@@ -318,7 +319,7 @@ class Commands(ClusterTest):
     def test_a_deletion_is_dropped_when_its_image_is_served_again(self):
         self.interrupt_deletion()
         self.owner.text("lun", "add", "kvm", "again", "image=disk", f"ceph_conf={self.ceph}/all.conf")
-        self.assertEqual(self.document()["files"], {})
+        self.assertEqual(self.document()["files"], RETIRED)
 
     def test_rename_keeps_data_identity_and_reservation(self):
         hosts = self.hosts()

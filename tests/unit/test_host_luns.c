@@ -441,7 +441,7 @@ static int next_of(unsigned limit, unsigned nfree)
 	for (unsigned lun = 0; t.luns && lun < limit; lun++)
 		if (lun < 10 || lun >= 10 + nfree)
 			t.luns[t.nluns++].lun = (uint16_t)lun;
-	next = lun_number_next(&t, dir, (bool[LUN_MAX + 1]){ false });
+	next = lun_number_next(&t, dir, NULL, (bool[LUN_MAX + 1]){ false });
 	free(t.luns);
 	return next;
 }
