@@ -102,6 +102,9 @@ class Init(ClusterTest):
         self.assertEqual((first.group(), self.document()["generation"]), (101, 2))
         self.assertEqual(self.document()["files"], {"gateways/gw1": "100", "gateways/gw2": "200"})
 
+    def test_the_creation_warns_who_can_read_the_secrets(self):
+        self.assertEqual(["ceph auth ls" in gateway.init(*NEW).err for gateway in self.new[:2]], [True, False])
+
     def test_a_dry_run_stores_nothing(self):
         self.assertIn("image: hv-vms", self.succeeds(self.new[0], "--dry-run", *NEW))
         self.assertEqual(os.listdir(self.ceph).count("holdfast.hv") + self.new[0].config.exists(), 0)

@@ -21,6 +21,7 @@
 #include "target/tools/cli/terminal/cli_json.h"
 #include "target/tools/init/files.h"
 #include "target/tools/init/gateway.h"
+#include "target/tools/txn/cluster.h"
 
 #define CONFIG "/etc/holdfast/holdfast.yaml"
 
@@ -453,6 +454,8 @@ static bool create(struct init_plan *p, const struct init_gateway *g, const stru
 		init_create(files, c, e);
 		sigprocmask(SIG_SETMASK, &before, NULL);
 	}
+	if (!e->kind && g && !g->cluster.document)
+		json_array_append_new(warnings, json_string("warning: " TXN_SECRETS_WARNING));
 	print_lines(warnings);
 	if (!e->kind && cli_json_mode()) {
 		print_json(p, g, o, files, warnings);

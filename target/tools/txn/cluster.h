@@ -6,6 +6,15 @@
 #include "target/tools/txn/txn.h"
 
 /*
+ * For whoever puts the secrets into Ceph. Such capabilities cover all namespaces, and the gateways'
+ * user may not list them. A key for encryption would have to be copied to each gateway.
+ */
+#define TXN_SECRETS_WARNING                                                                    \
+	"any Ceph user whose osd capability names no pool, even 'profile rbd-read-only', can " \
+	"read the CHAP secrets and private keys in the state pool: check 'ceph auth ls' "      \
+	"(docs/gateways.md)"
+
+/*
  * Makes the hosts, targets and backup jobs of this gateway's file the shared configuration, unless
  * there is one. Then it removes them from the file. Can be repeated, also on the other gateways.
  */
