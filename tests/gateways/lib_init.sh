@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
 # Gateways that `holdfast init` has set up. Comes after lib.sh.
-# shellcheck disable=SC2154,SC2034 # variables of lib.sh
+# shellcheck disable=SC2154,SC2034,SC2016 # variables of lib.sh, and code that `ok` runs
 
 NEW=(--platform kvm --host "a=${IQN}:a" --disk vms=64M --prefix "${IQN}")
 
@@ -16,3 +16,22 @@ launch() { # N
 	gw[$1]=$!
 }
 healthy_status() { soon admin "$1" status --check; }
+
+# A host that writes to LUN 0 over gateways 1 and 2. It needs faults.sh.
+PATHS=${port[1]},${port[2]}
+writer_start() {
+	rm -f "${D}/ledger"
+	: > "${D}/host"
+	LD_PRELOAD=${lease_clock} "${G}/host" run "${PATHS}" "${T}/0" "${D}/ledger" through,fua,flush 3 3600 \
+		> "${D}/host" 2> "${D}/host.err" &
+	host=$!
+	ok "a host writes" host_says again 0
+}
+still_writes() { mark && writes_again; }
+writer_end() {
+	kill "${host}" 2> /dev/null
+	ok "the host saw no error" eval 'wait "${host}" || ! cp "${D}/host.err" "${out}"'
+	host=''
+	ok "no acknowledged write is lost" \
+		eval 'LD_PRELOAD=${lease_clock} "${G}/host" check "${PATHS}" "${T}/0" "${D}/ledger" > "${out}" 2> "${err}"'
+}

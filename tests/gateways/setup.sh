@@ -13,31 +13,12 @@
 # shellcheck source=/dev/null
 . tests/gateways/lib_init.sh
 
-PATHS=${port[1]},${port[2]}
-
 init_fails() { ! init "${@:2}" && grep -q -- "$1" "${err}" && [[ ! -e ${D}/etc.$2 ]]; } # WHY N CLUSTER OPTION...
 # standby LUN: sets o to its owner, and s to the other one of two gateways
 standby() { soon owner_known "$1" && soon has "$1" "${o}" && s=$((3 - o)); }
 at_standby() { standby "$1" && admin "${s}" "${@:2}"; } # LUN ARGUMENTS...
 login_is() { tell port "${port[$2]}" && tell login "${T}" "${IQN}:$3" "${@:4}" && [[ ${answer} = "$1"* ]]; } # ANSWER N HOST [USER SECRET]
 has_images() { rbd_admin ls vms > "${out}" && [[ $(sort "${out}" | xargs) = "$*" ]]; }
-
-writer_start() {
-	rm -f "${D}/ledger"
-	: > "${D}/host"
-	LD_PRELOAD=${lease_clock} "${G}/host" run "${PATHS}" "${T}/0" "${D}/ledger" through,fua,flush 3 3600 \
-		> "${D}/host" 2> "${D}/host.err" &
-	host=$!
-	ok "a host writes" host_says again 0
-}
-still_writes() { mark && writes_again; }
-writer_end() {
-	kill "${host}" 2> /dev/null
-	ok "the host saw no error" eval 'wait "${host}" || ! cp "${D}/host.err" "${out}"'
-	host=''
-	ok "no acknowledged write is lost" \
-		eval 'LD_PRELOAD=${lease_clock} "${G}/host" check "${PATHS}" "${T}/0" "${D}/ledger" > "${out}" 2> "${err}"'
-}
 
 create() {
 	local n

@@ -1,0 +1,203 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Gateways whose Ceph is down, full or has lost the state pool, and LUN numbers while a gateway is off."""
+import json
+import pathlib
+
+from cluster_fixture import ClusterTest, read
+from command import IQN, TARGET, main, soon
+
+DISK = {"lun": 0}
+STORED = json.loads(pathlib.Path(__file__).with_name("gateway-formats-1.json").read_text())
+
+
+def copy_of(gateway):
+    return gateway.dir / "state/cluster-hv.json"
+
+
+def kinds(gateway):
+    return [warning["kind"] for warning in gateway.status()["warnings"]]
+
+
+class Copies(ClusterTest):
+    def await_copies(self):
+        soon(lambda: all(json.loads(read(copy_of(gateway)) or "0") == self.document() for gateway in self.running()))
+
+    def set_pool(self, number):
+        with self.ceph_locked():
+            (self.ceph / "state_pool").write_text(str(number))
+            for path in self.ceph.glob("holdfast.hv*"):
+                path.unlink()
+
+    def lose_pool_while_stopped(self):
+        self.await_copies()
+        for gateway in self.running():
+            gateway.stop()
+        self.set_pool(2)
+
+    def restore(self, gateway):
+        soon(lambda: "shared_config_lost" in kinds(gateway) and gateway.status()["state"] == "joined")
+        return gateway.holdfast("cluster", "import", "-", stdin=gateway.text("cluster", "export"))
+
+    def test_export_after_a_start_without_ceph(self):
+        before = self.standby.holdfast("cluster", "export")
+        self.await_copies()
+        self.assertEqual((before.err, copy_of(self.standby).stat().st_mode & 0o777), ("", 0o600))
+        self.standby.stop()
+        self.standby.fault("down").touch()
+        self.standby.daemon.start()
+        soon(lambda: self.standby.status()["trouble"])
+        after = self.standby.holdfast("cluster", "export")
+        self.assertEqual(after.out, before.out)
+        self.assertIn("own copy", after.err)
+
+    def check_keeps_reservation(self, lose):
+        hosts = self.hosts()
+        session = self.owner.login(hosts, "a")
+        hosts.does("register", session, DISK, 5)
+        hosts.does("reserve", session, DISK, 5, 1)
+        soon(lambda: "version 3" in read(self.ceph / "image.disk@holdfast_mark"))
+        before = [hosts.ask(session, DISK, cdb) for cdb in ("5e030000000000100000", "12018010000000")]
+        lose()
+        soon(lambda: all((self.ceph / f"holdfast.hv@gen.{gateway.name}").exists() for gateway in self.gateways))
+        self.await_rounds()
+        self.assertEqual(self.restore(self.standby).status, 0)
+        self.pass_time_until(lambda: list(self.ceph.glob("holdfast.hv%*.state")) and self.owner.luns()["disk"]["state"] == "ready")
+        session = self.owner.login(hosts, "b")
+        self.assertEqual([hosts.ask(session, DISK, cdb) for cdb in ("5e030000000000100000", "12018010000000")], before)
+        self.assertEqual(list(self.owner.dir.glob("state/*.rescued")), [])
+
+    def test_a_new_pool_needs_no_restart(self):
+        def lose():
+            self.set_pool(0)
+            soon(lambda: all("was deleted" in " ".join(gateway.warnings()) for gateway in self.gateways))
+            self.set_pool(2)
+        self.check_keeps_reservation(lose)
+
+    def test_an_emptied_pool(self):
+        self.check_keeps_reservation(lambda: self.set_pool(1))
+
+    def test_only_the_newest_copy_is_restored(self):
+        self.await_copies()
+        self.standby.stop()
+        self.owner.request(cmd="cluster commit", document={"generation": 1, "files": {"api/note": "text"}})
+        self.owner.text("initiator", "deny", "kvm", "b")
+        before, hosts = self.document(), self.hosts()
+        self.lose_pool_while_stopped()
+        for gateway in self.gateways:
+            gateway.start()
+            self.assertEqual(gateway.login(hosts, "b"), "refused 0301")
+        soon(lambda: read(self.ceph / "holdfast.hv@cpy.gw1").split()[::2] == ["1", "3"])
+        self.await_rounds()
+        self.assertIn("gateway gw1 has the newest copy", self.restore(self.standby).err)
+        self.assertEqual(self.restore(self.owner).status, 0)
+        self.assertEqual(self.document() | {"id": ""}, before | {"id": "", "generation": 4})
+        self.assertEqual([self.standby.login(hosts, host) for host in "ab"], [0, "refused 0202"])
+
+    def test_a_copy_of_format_1_is_edited_and_restored(self):
+        self.lose_pool_while_stopped()
+        copy_of(self.owner).write_text(STORED["cluster-hv.json"])
+        for gateway in self.gateways:
+            gateway.start()
+        self.await_rounds()
+        self.owner.text("cluster", "import", "-", stdin=self.owner.text("cluster", "export").replace("stored", "edited"))
+        self.assertIn("edited", self.standby.text("target", "list"))
+        self.assertEqual((self.document()["generation"], self.document()["files"]), (8, {"api/note": "text"}))
+
+    def test_a_new_cluster_does_not_destroy_the_copy(self):
+        before = self.document()
+        self.lose_pool_while_stopped()
+        self.assertIn("ceph auth ls", self.add_gateway("targets: []\n").text("cluster", "import", "-", stdin="targets: []\n"))
+        self.owner.start()
+        self.await_copies()
+        self.assertEqual(json.loads(read(f"{copy_of(self.owner)}.old")), before)
+
+    def test_a_copy_that_cannot_be_stored_is_reported(self):
+        self.await_copies()
+        obstacle = pathlib.Path(f"{copy_of(self.owner)}.new")
+        obstacle.mkdir()
+        self.owner.text("initiator", "deny", "kvm", "b")
+        soon(lambda: "shared_config_not_kept" in kinds(self.owner))
+        obstacle.rmdir()
+        soon(lambda: not kinds(self.owner))
+        self.await_copies()
+
+
+class Numbers(ClusterTest):
+    def add_at(self, number, name):
+        return "lun", "add", f"kvm/{number}", name, f"image={name}", "size=1M", f"ceph_conf={self.ceph}/all.conf"
+
+    def test_a_number_that_only_a_dead_gateway_has_shown(self):
+        self.standby.stop()
+        self.assertEqual(self.add_lun(self.owner, "old")["lun"], 1)
+        self.owner_of("old")
+        self.owner.login(self.hosts(), "a")
+        soon(lambda: " 1=" in read(self.ceph / "holdfast.hv%host-luns.gw1"))
+        self.owner.text("lun", "remove", "old", "--force")
+        self.owner.kill()
+        self.standby.start()
+        self.pass_time_until(lambda: self.standby.luns()["disk"]["state"] == "ready")
+        self.assertIn(f"{IQN}:a at gateway gw1", self.standby.refused(1, "needs_force", *self.add_at(1, "new")))
+        self.assertIn("needs --force", self.standby.text(*self.add_at(1, "new"), "--dry-run"))
+        self.standby.refused(1, "needs_force", "lun", "map", "disk", "a", "lun=1")
+        self.standby.text("lun", "map", "disk", "b", "lun=1")
+        self.assertEqual(self.add_lun(self.standby, "new")["lun"], 2)
+        self.standby.text(*self.add_at(1, "old"))
+
+    def test_a_removed_number_outlasts_the_gateway(self):
+        self.standby.stop()
+        self.owner.text(*self.add_at(7, "old"))
+        self.owner.text("lun", "remove", "old", "--force")
+        self.owner.stop()
+        self.standby.start()
+        self.standby.text("cluster", "forget", "gw1")
+        self.assertEqual(list(self.ceph.glob("*host-luns.gw1")), [])
+        self.assertEqual(self.standby.request(cmd="lun number", target=TARGET)["lun"], 8)
+
+    def test_a_record_of_format_1(self):
+        """Host a may have a device at number 1. Host b had one at 2, and has logged out."""
+        name = "holdfast.hv%host-luns.gw2"
+        self.standby.stop()
+        soon(lambda: "gateway_stopped" in kinds(self.owner))
+        (self.ceph / name).write_text(STORED[name].replace("IQN", IQN))
+        self.owner.request(cmd="cluster commit", document={"generation": 1, "files": {f"numbers/{TARGET}": "4095"}})
+        self.assertEqual(self.add_lun(self.owner, "next")["lun"], 3)
+        self.owner.text(*self.add_at(2, "two"))
+        self.owner.refused(1, "needs_force", *self.add_at(1, "one"))
+        self.owner.text(*self.add_at(1, "one"), "--force")
+        self.owner.text("initiator", "deny", "kvm", "b")
+        (self.ceph / name).write_text("damaged")
+        self.assertIn("cannot be read", self.owner.refused(1, "needs_force", *self.add_at(9, "nine")))
+
+
+class Full(ClusterTest):
+    def fill(self, name, number):
+        (self.ceph / "full").write_text(json.dumps([{"pool_name": name, "pool_id": number, "flags": 3}]))
+        self.addCleanup((self.ceph / "full").unlink, missing_ok=True)
+
+    def test_a_full_data_pool_is_named(self):
+        (self.ceph / "image.disk@data_pool").touch()
+        self.owner.text("cluster", "move", "disk", "gw2")
+        hosts = self.hosts()
+        session = self.standby.login(hosts, "a")
+        hosts.write(session, DISK, 1)
+        self.fill("erasure", 2)
+        (self.ceph / "all.conf.hang").touch()
+        hosts.tell("write", session, 0, 512, "&")
+        soon(lambda: self.standby.luns()["disk"]["state"] == "full")
+        self.assertIn("pool in Ceph is full", self.standby.holdfast("status").out)
+        for name in "full", "all.conf.hang":
+            (self.ceph / name).unlink()
+        soon(lambda: self.standby.luns()["disk"]["state"] in ("ready", "slow"))
+
+    def test_a_deletion_frees_the_space(self):
+        self.owner.text("snapshot", "create", "disk", "s")
+        self.fill("rbd", 1)
+        self.standby.text("lun", "delete", "disk", "--force")
+        self.assertEqual([read(self.ceph / name) for name in ("image.disk", "image.disk@snapshots", "blocklist")], [""] * 3)
+        (self.ceph / "full").unlink()
+        self.standby.request(cmd="lun purge", name="disk")
+        self.assertEqual(list(self.ceph.glob("image.*")), [])
+
+
+if __name__ == "__main__":
+    main()
