@@ -59,7 +59,7 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 	accepts logins only from that network.
 
 	*init* saves the *host script* of each host beside the configuration, as connect-_NAME_.sh or
-	connect-_NAME_.ps1; on a gateway, for its own portals. Later changes do not update them.
+	connect-_NAME_.ps1; on a gateway, for the portals known so far. Later changes do not update them.
 
 	*init* makes the checks of *holdfastd --check* first, and creates all files, with mode 0600,
 	or none. It refuses to run if one of them exists or the daemon is running. To start over,
@@ -322,10 +322,9 @@ These commands show the configuration that is in force, without secrets. CHAP is
 	In the state *wrong_disk*, it binds the LUN to the device to which its path leads now. Hosts
 	take that for their disk and write to it, so it must have the LUN's data.
 
-	On a gateway, *lost_state* means that the reservations are not in Ceph. They may still be in
-	the *state_dir* of the standalone server that served the LUN before. If that server is now a
-	gateway, move the LUN there with *cluster move*. Use *lun adopt* only if the reservations
-	are permanently lost.
+	On a gateway, *lost_state* means that the reservations are not in Ceph. The server that served
+	the LUN last may have them; the log names it. Move the LUN there with *cluster move*, and use
+	*lun adopt* only if they are permanently lost.
 
 ## Snapshots
 
@@ -696,7 +695,7 @@ gateways. *status*, *top*, *lun list* and *session list* show this gateway.
 
 *cluster redefine* _LUN_
 	Allows a LUN to use a different image, or different values for the keys that must match on
-	all gateways (see *CLUSTER* in *holdfast.yaml*(5)). Take the LUN offline on all gateways
+	all gateways (see *CLUSTER* in *holdfast.yaml*(5)). Take the LUN offline
 	first. The next gateway that serves it sets the values for the whole cluster. The LUN keeps
 	its UUID and its reservations.
 
@@ -757,12 +756,12 @@ gateways. *status*, *top*, *lun list* and *session list* show this gateway.
 
 # COMMANDS THAT CHANGE THE CONFIGURATION
 
-These commands edit the configuration file and make the daemon apply it without a restart. On
-gateways with separate files, run them on each.
+These commands edit the configuration file and make the daemon apply it without a restart.
 
-With a shared configuration they change that. Each live gateway checks the change against its own
+On gateways they change the shared configuration. Each live gateway checks the change against its own
 sessions, and the command ends when all have applied it. A dead gateway delays it by 2 s, and
-catches up before it serves again. While Ceph is down, nothing can be changed.
+catches up before it serves again. While Ceph is down, nothing can be changed. Gateways that still
+have separate files differ; see _/usr/share/doc/holdfast/docs/gateways.md_.
 
 An edit preserves comments, order and quoting, and is validated before it replaces the file. It is
 refused while the file has changes that have not been applied.
@@ -814,7 +813,7 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 *lun resize* _LUN_ [[+]_SIZE_]
 	Grows a LUN to _SIZE_, such as 2T, or by a size, such as +100G, while hosts are using it. If
 	you have already enlarged the file or device, you can omit _SIZE_. An offline LUN cannot
-	grow. With several gateways, start on the gateway that serves the LUN.
+	grow.
 
 	Holdfast never shrinks a backing store, because only the hosts know whether its end is in
 	use. To shrink a LUN manually, take it offline, truncate its file or device, run
@@ -822,8 +821,8 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 
 *lun offline* _LUN_, *lun online* _LUN_
 	*lun offline* closes the backing store, so that you can move or repair it. Hosts get NOT
-	READY, and reservations are kept. *lun online* returns the LUN to service. With several
-	gateways, another gateway takes over unless the LUN is offline on all of them.
+	READY, and reservations are kept. *lun online* returns the LUN to service. Both act on all
+	gateways; to free one gateway, use *cluster move*.
 
 	*lun offline* exits with 1 if the backing store has not completed all I/O within 8 s, or if
 	the final flush failed. Do not touch the backing store until the command succeeds. *lun
@@ -845,11 +844,11 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 	Removes a LUN, also from the lists of its target's *hosts*, and destroys its file or RBD
 	image, its snapshots, its saved state and its identity. A later LUN of that name is an empty
 	disk with another NAA id. The command asks for the LUN's name; *--force* skips the question,
-	and is required without a terminal.
+	and is required without a terminal. On a gateway it destroys the image for all.
 
 	Hosts may be logged in and may have used the LUN, so remove their devices first. Even with
-	*--force*, the command refuses a LUN that is reserved, has I/O or a snapshot job in
-	progress, or is served by several gateways. It also refuses while a snapshot is served as a
+	*--force*, the command refuses a LUN that is reserved, or has I/O or a snapshot job in
+	progress. It also refuses while a snapshot is served as a
 	LUN, was made by *snapshots.create*, or has a clone in Ceph. Clones of a file are
 	independent, and stay.
 
@@ -862,7 +861,8 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 	Holdfast records that in the file's extended attribute user.holdfast.created, or in the
 	image's metadata key holdfast_created. A LUN's file that was moved with its attributes still
 	counts. A copy that became another LUN, a file without extended attributes, and a disk that
-	version 0.2.0 or a gateway created do not: use *lun remove*, and delete the data yourself.
+	version 0.2.0 or a gateway of 0.3.0 created do not: use *lun remove*, and delete the data
+	yourself.
 
 	If the command or the daemon is killed, either the LUN is intact, or it is gone from the
 	configuration file. In the second case the next *lun delete* or *lun add* of that name, or
@@ -878,8 +878,7 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 	commands get BUSY for a moment, and its counters restart.
 
 	It needs *--force* if that would end a RESERVE(6) reservation or a temporary snapshot, or
-	lose the data of a memory LUN, and if a snapshot was made by *snapshots.create*. A LUN that
-	several gateways serve cannot be renamed this way.
+	lose the data of a memory LUN, and if a snapshot was made by *snapshots.create*.
 
 *target add* _TARGET_ [_KEY_=_VALUE_]...
 	Adds a target. The keys are those of *TARGETS* in *holdfast.yaml*(5). Separate list items
