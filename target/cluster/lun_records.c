@@ -41,7 +41,7 @@ static void write_end(int err)
 	own.writing = false;
 }
 
-/* A job, because this object may hang while the table and the reports do not. */
+/* A job, because this object may hang while the table and the reports do not. With this class the daemon's exit runs no destructors of librados under it. */
 static void write_main(void *unused)
 {
 	rados_write_op_t op = client.ceph->rados_create_write_op();
@@ -68,7 +68,7 @@ void lun_records_publish(void)
 	own.text = host_luns_text(&own.len);
 	err = !own.text		     ? -ENOMEM
 	      : own.len > RECORD_MAX ? -EFBIG
-				     : job_spawn(JOB_CEPH, write_main, NULL);
+				     : job_spawn(JOB_PROBE, write_main, NULL);
 	if (err)
 		write_end(err);
 }

@@ -19,6 +19,7 @@
 #include "pr/state.h"
 #include "target/base/hex.h"
 #include "target/base/job.h"
+#include "target/base/random.h"
 #include "target/cluster/admin.h"
 #include "target/cluster/shared_config.h"
 #include "target/config/config_lookup.h"
@@ -440,6 +441,21 @@ void deletions_reloaded(const char *deleted)
 
 /* ---- purge ----------------------------------------------------------------------------------- */
 
+/* Gateways that have waited for the same image begin together, and make each other fail. */
+static int purge_image(const struct intent *in, char *why, size_t size)
+{
+	uint64_t until = reactor_now_ms() + UNWATCHED_MS;
+
+	for (;;) {
+		const int err = image_delete(&in->store, in->id, why, size);
+
+		if ((err != -ESTALE && err != -EBUSY) || !state_is_shared(in->state) ||
+		    !daemon_may_wait(&until))
+			return err;
+		usleep((useconds_t)(1 + random_u64() % 5) * UNWATCHED_POLL_US);
+	}
+}
+
 static int purge_data(const struct intent *in, struct snapshot_error *e)
 {
 	char why[SNAPSHOT_TEXT_MAX] = "";
@@ -448,7 +464,7 @@ static int purge_data(const struct intent *in, struct snapshot_error *e)
 	if (err)
 		return snapshot_io_error(e, err, "delete the snapshots in", in->snapshots);
 	if (!in->store.path) {
-		err = image_delete(&in->store, in->id, why, sizeof(why));
+		err = purge_image(in, why, sizeof(why));
 		return err ? snapshot_fail(e, err, "failed", NULL, "%s", why) : 0;
 	}
 	err = file_delete(in->store.path, in->id);

@@ -10,6 +10,7 @@
 #include "target/cluster/remote.h"
 #include "target/live/deletion.h"
 #include "target/live/follow.h"
+#include "target/live/renew.h"
 #include "target/live/reopen.h"
 #include "target/log/log.h"
 #include "target/loop/rcall.h"
@@ -78,6 +79,19 @@ static void cut_off(bool cut)
 		rcall_each(leave_here, NULL);
 }
 
+/* A LUN can open after a reload or a login. If this gateway dies, no later change records it. */
+static void record_new_disks(const struct served *s)
+{
+	static uint64_t recorded;
+	uint64_t sum = 0;
+
+	for (unsigned i = 0; i < s->nlus; i++)
+		sum = sum * 31 + opening_disk_id(s->lus[i]->opening);
+	if (sum != recorded && s->cfg->text.shared)
+		renew_record_luns();
+	recorded = sum;
+}
+
 static void look(void)
 {
 	const struct served *s;
@@ -87,6 +101,7 @@ static void look(void)
 		return;
 	visit_begin(&visit);
 	s = served();
+	record_new_disks(s);
 	reach_look(s->lus, s->nlus);
 	deletions_poll();
 	visit_end(&visit);

@@ -128,10 +128,9 @@ class Numbers(ClusterTest):
 
     def test_a_number_that_only_a_dead_gateway_has_shown(self):
         self.standby.stop()
-        self.assertEqual(self.add_lun(self.owner, "old")["lun"], 1)
-        self.owner_of("old")
         self.owner.login(self.hosts(), "a")
-        soon(lambda: " 1=" in read(self.ceph / "holdfast.hv%host-luns.gw1"))
+        self.assertEqual(self.add_lun(self.owner, "old")["lun"], 1)
+        self.pass_time_until(lambda: " 1=" in read(self.ceph / "holdfast.hv%host-luns.gw1"))
         self.owner.text("lun", "remove", "old", "--force")
         self.owner.kill()
         self.standby.start()
@@ -142,6 +141,13 @@ class Numbers(ClusterTest):
         self.standby.text("lun", "map", "disk", "b", "lun=1")
         self.assertEqual(self.add_lun(self.standby, "new")["lun"], 2)
         self.standby.text(*self.add_at(1, "old"))
+
+    def test_a_lun_that_opens_after_the_change_is_recorded(self):
+        self.owner.login(self.hosts(), "a")
+        self.owner.text("lun", "add", "kvm", "late", "image=late", f"ceph_conf={self.ceph}/all.conf", "--force")
+        (self.dir / "image").write_bytes(bytes(1 << 20))
+        (self.dir / "image").rename(self.ceph / "image.late")
+        self.pass_time_until(lambda: " 1=" in read(self.ceph / "holdfast.hv%host-luns.gw1"))
 
     def test_a_removed_number_outlasts_the_gateway(self):
         self.standby.stop()

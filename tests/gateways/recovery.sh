@@ -16,6 +16,11 @@
 T=${IQN}:data
 state_pool() { timeout 120 rados -c "${ceph_conf}" -p holdfast "$@" > "${out}" 2> "${err}"; }
 state_is() { owner_known "$1" && answers "${o}" ".luns[0].state == \"$2\"" lun list "$1"; } # LUN STATE
+# deleted N LUN: the command stops waiting after 20 s, but the gateways go on.
+deleted() {
+	admin "$1" lun delete "$2" --force || grep -q "still being deleted" "${err}" || return
+	soon grep -qE "event=lun_(purged|emptied) lun=$2 " "${D}"/log.*
+}
 
 create() {
 	local n
@@ -41,14 +46,14 @@ numbers() {
 	ok "gateway 1 stops" gw_end 1 TERM
 	ok "a LUN is added" admin 2 lun add data old size=8M
 	ok "the host has seen it" soon eval 'state_pool get holdfast.new/host-luns.gw2 - && grep -q ":host attached.* 3=" "${out}"'
-	ok "it is deleted" admin 2 lun delete old --force
+	ok "it is deleted" deleted 2 old
 	launch 1
 	ok "gateway 1 is back" all_joined 1
 	gw_end 2 KILL
 	ok "its number is refused" refused ":host at gateway gw2" 1 lun add data/3 next size=8M
 	ok "the next LUN" admin 1 lun add data next size=8M
 	ok "gets another" answers 1 '.luns[0].lun == 4' lun list next
-	ok "and is deleted" eval 'soon has next 1 && admin 1 lun delete next --force'
+	ok "and is deleted" eval 'soon has next 1 && deleted 1 next'
 	launch 2
 }
 
@@ -66,13 +71,15 @@ full_ceph() {
 	ceph osd set-nearfull-ratio 0.0001 && ceph osd set-backfillfull-ratio 0.0002 && ceph osd set-full-ratio 0.0003
 	ok "the host's disk is full" soon state_is vms full
 	ok "status names the cause" eval 'prints "${o}" "pool in Ceph is full" status && ! grep -q "not answer\|not respond" "${out}"'
+	ok "Ceph lists the ids by which data pools are found" eval 'ceph osd pool ls detail -f json > "${out}" && jq_true "all(.pool_id > 0)" "${out}"'
 	ok "reservations are answered" kept 1 2
-	ok "the other disk is deleted" admin 1 lun delete spare --force
+	ok "the other disk is deleted" deleted 1 spare
 	ok "with its data" eval '! has_data "${prefix}"'
 	ok "its name is not free yet" refused "no longer full" 1 lun add data spare size=8M
 	ceph osd set-full-ratio 0.95
 	ok "the host goes on" still_writes
-	ok "now it is" admin 1 lun add data spare size=8M
+	ok "the gateways remove the rest" soon grep -q "event=lun_purged lun=spare " "${D}"/log.*
+	ok "now it is free" admin 1 lun add data spare size=8M
 	ok "nobody was fenced" test "$(ceph osd blocklist ls)" = "${fenced}"
 }
 
