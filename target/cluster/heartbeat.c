@@ -240,11 +240,14 @@ static bool may_join(void)
 	return true;
 }
 
-/* Whether the table has lost the configuration that it had. Only this thread writes the latter. */
+/* Whether the table has lost the configuration and our line. Only this thread writes `config.table`. */
 static bool is_wiped(const struct reading *r)
 {
+	char own[TABLE_KEY_MAX];
+
+	snprintf(own, sizeof(own), TABLE_GATEWAY "%s", cluster_state.self.name);
 	for (unsigned i = 0; i < r->n; i++)
-		if (!strcmp(r->rows[i].key, TABLE_CONFIG))
+		if (!strcmp(r->rows[i].key, TABLE_CONFIG) || !strcmp(r->rows[i].key, own))
 			return false;
 	return *cluster_state.config.table;
 }
@@ -275,7 +278,7 @@ static int round_run(void)
 		return err;
 	}
 	ended = cluster_now();
-	if (joined && !cluster_state.self_text[0] && is_wiped(&r))
+	if (joined && is_wiped(&r))
 		state_mirrors_rescue();
 	pthread_mutex_lock(&cluster_state.lock);
 	n = all_look(&r, begun, ended);

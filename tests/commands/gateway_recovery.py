@@ -2,6 +2,7 @@
 """Gateways whose Ceph is down, full or has lost the state pool, and LUN numbers while a gateway is off."""
 import json
 import pathlib
+import re
 
 from cluster_fixture import ClusterTest, read
 from command import IQN, TARGET, main, soon
@@ -55,7 +56,7 @@ class Copies(ClusterTest):
         session = self.owner.login(hosts, "a")
         hosts.does("register", session, DISK, 5)
         hosts.does("reserve", session, DISK, 5, 1)
-        soon(lambda: "version 3" in read(self.ceph / "image.disk@holdfast_mark"))
+        soon(lambda: int(re.search(r"version (\d+)", read(self.ceph / "image.disk@holdfast_mark"))[1]) >= 3)
         before = [hosts.ask(session, DISK, cdb) for cdb in ("5e030000000000100000", "12018010000000")]
         lose()
         soon(lambda: all((self.ceph / f"holdfast.hv@gen.{gateway.name}").exists() for gateway in self.gateways))
@@ -201,8 +202,9 @@ class Full(ClusterTest):
         self.standby.text("lun", "delete", "disk", "--force")
         self.assertEqual([read(self.ceph / name) for name in ("image.disk", "image.disk@snapshots", "blocklist")], [""] * 3)
         (self.ceph / "full").unlink()
-        self.standby.request(cmd="lun purge", name="disk")
-        self.assertEqual(list(self.ceph.glob("image.*")), [])
+        self.standby.answer(cmd="lun purge", name="disk")  # the gateways may be at it themselves
+        soon(lambda: "deleting/disk" not in self.document()["files"])
+        self.assertFalse((self.ceph / "image.disk").exists())
 
 
 if __name__ == "__main__":
