@@ -10,7 +10,7 @@
  *	net.NAME	1 ID TEXT, and chk.NAME likewise: see announce.h, takeover_result.h
  *	grp.NAME	likewise: see lun_groups.h; and sum.NAME, loc.NAME: see differences.h
  *	gen.NAME	1 ID GENERATION, likewise: that of the shared configuration in force there
- *	ses.NAME	likewise: see host_reports.h
+ *	ses.NAME	likewise: see host_reports.h; and cpy.NAME: see config_copy.h
  *	off.NAME	the last gw.NAME of a gateway that was stopped; its net.NAME stays too
  *	cfg		see config_rules.h
  *	fence.HASH	1 ADDRESS GATEWAY SINCE: see struct fence; HASH is that of ADDRESS
