@@ -240,7 +240,7 @@ static bool may_join(void)
 	return true;
 }
 
-/* Whether the table has lost the configuration and our line. Only this thread writes `config.table`. */
+/* Whether the table has lost the configuration and our line. Only this thread writes `table`. */
 static bool is_wiped(const struct reading *r)
 {
 	char own[TABLE_KEY_MAX];

@@ -41,7 +41,10 @@ static void write_end(int err)
 	own.writing = false;
 }
 
-/* A job, because this object may hang while the table and the reports do not. With this class the daemon's exit runs no destructors of librados under it. */
+/*
+ * A job, because this object may hang while the table and the reports do not. While one of its
+ * class runs, the daemon exits without the destructors of librados.
+ */
 static void write_main(void *unused)
 {
 	rados_write_op_t op = client.ceph->rados_create_write_op();
