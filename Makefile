@@ -121,9 +121,10 @@ install: all man
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/holdfast conf/windows/Backup-Csv.ps1
 	install -D -m 644 conf/completion/holdfast.bash $(DESTDIR)$(PREFIX)/share/bash-completion/completions/holdfast
 	install -D -m 644 conf/completion/holdfast.zsh $(DESTDIR)$(ZSH_DIR)/_holdfast
-	install -D -m 755 -t $(DESTDIR)$(PREFIX)/lib/holdfast/pair $(addprefix conf/pair/,fence-peer init.py standby.py)
-	install -D -m 644 -t $(DESTDIR)$(PREFIX)/lib/holdfast/pair $(addprefix conf/pair/,settings.py system.py templates.py)
-	install -D -m 755 conf/ocf/server $(DESTDIR)/usr/lib/ocf/resource.d/holdfast/server
+	install -D -m 755 -t $(DESTDIR)$(PREFIX)/lib/holdfast/pair $(addprefix conf/pair/,fence-peer init.py monitor.py pair.py standby.py)
+	install -D -m 644 -t $(DESTDIR)$(PREFIX)/lib/holdfast/pair \
+		$(patsubst %,conf/pair/%.py,cluster neighbors operations plan recovery replica settings status system templates)
+	install -D -m 755 -t $(DESTDIR)/usr/lib/ocf/resource.d/holdfast conf/ocf/monitor conf/ocf/server
 	mkdir -p $(DESTDIR)$(PREFIX)/lib/systemd/system
 	sed 's|@PREFIX@|$(PREFIX)|g' conf/holdfast.service > $(DESTDIR)$(PREFIX)/lib/systemd/system/holdfast.service
 	sed 's|@PREFIX@|$(PREFIX)|g' conf/holdfast-api.service > $(DESTDIR)$(PREFIX)/lib/systemd/system/holdfast-api.service

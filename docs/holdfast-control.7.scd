@@ -76,6 +76,7 @@ null), *problems* (a list of reasons why it could not take over), and the texts 
   Each has *device*, *state* ("in_sync", "disconnected", "out_of_date", "disk_failed",
   "peer_disk_failed" or "asynchronous"), DRBD's own states *connection*, *disk* and *peer_disk*,
   and *text* and *advice* (null for "in_sync").
+- *pair*: on two servers with a monitor, *warnings* as in *pair status*. Otherwise null.
 - *cluster*: null, except on a gateway. It has:
 	- *cluster*, *gateway*, *state*, *trouble*, *age_ms* and *warnings*, as in *cluster status*;
 	- *gateways*, *alive* and *states*: the number of gateways in total, alive, and in each
@@ -429,6 +430,19 @@ The result has *luns*. Each LUN has *target*, *lun*, *name* and *story*, a list 
 *cluster export* prints *generation* and *text*. *cluster convert* and *cluster import* print what
 other changes do. Each change of a shared configuration adds its *generation*, and *behind*: the live
 gateways that have not applied it.
+
+## pair status, and the other pair commands
+
+*pair status* prints:
+
+- *server* (this one), *active* (or null), *quorum*, *fencing* ("power" or "watchdog"), *third_vote*
+  (whether this server reaches it, or null) and *hosts_probed* (a number of addresses).
+- *servers*: each has *name*, *state* ("active", "standby", "maintenance", "offline" or "lost"), and
+  *disk* (DRBD's state) and *hosts_reached*, which may be null.
+- *replica*: null, or *connection*, *in_sync* and *out_of_sync* (bytes).
+- *warnings*: each has *kind*, *subject*, *severity*, *text*, *advice* and *repair*.
+
+The others print *dry_run*, *steps* and *warnings* (lists of texts).
 
 ## token create, token list, token revoke
 

@@ -159,9 +159,13 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 		Up to 9 devices for a server are tried in their order. *init* checks that
 		those of the other server answer.
 
+	*--third-vote* _ADDRESS_
+		In place of *--fence*: a third machine with corosync-qnetd decides which server
+		continues, and sbd resets the other with a watchdog. Needs *--replication*.
+
 	*--join* _FILE_
 		Sets up the second server from the first one's pair.json. With *-*, it is read from
-		standard input.
+		standard input. With DRBD, *--volume* may name another disk.
 
 	*-f*, *--force*
 		Erase a disk that has a signature, or other data at one of 17 sampled places, and
@@ -245,7 +249,8 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 *can-stop*
 	Tells whether this server can be turned off without taking a LUN from a connected host, and
 	changes nothing. The exit status is 0 for yes, and 1 for no or if the answer is unknown. The
-	active one of two servers needs a *status --check* on the standby within the last 10 minutes.
+	active one of two servers needs a check of the standby, by its monitor or by *status --check*
+	there, within the last 10 minutes.
 
 ## Targets, hosts and portals
 
@@ -714,6 +719,40 @@ gateways. *status*, *top*, *lun list* and *session list* show this gateway.
 	Replaces the shared configuration with _FILE_ ("-": standard input), or creates it. If the
 	cluster has changed since _FILE_ was exported, this needs *--force*. If Ceph has lost it, the
 	gateway adds the tokens and keys of its copy, and refuses if a running one has a newer copy.
+
+## Two servers
+
+These commands drive Pacemaker and DRBD. They need root, and no daemon. Those that change something
+print their steps, take *--dry-run*, wait up to 5 minutes for a step, and can be repeated.
+
+*pair status*
+	Shows each server's state, the replica, and the problems with their repair commands. A server
+	is active, standby, in maintenance, offline, or lost (not yet fenced).
+
+*pair switch* [*--force*] _SERVER_
+	Moves the service to _SERVER_. It refuses if the replica is not in sync, and needs *--force*
+	if that server's check fails or a host could not log in again.
+
+*pair maintenance* [*--force*] *on*|*off* [_SERVER_]
+	Moves the service away from a server (default: this one) and stops DRBD there, also over
+	reboots; or ends that. It has the guards of *pair switch*, and needs *--force* while the
+	third vote is missing.
+
+*pair take-over* *--force* [*--accept-data-loss*]
+	Lets this server run alone. *--force* confirms that the other one is powered off. A copy that is
+	not known to be current needs *--accept-data-loss*, and an inconsistent one is refused.
+
+*pair repair* [*--force*] [*--join* _FILE_] [_PATH_]
+	Attaches this server's disk, connects the replica, and clears failed operations. _PATH_
+	names a new disk, which gets a full copy. *--force* is needed to erase data on it, and to
+	discard the standby's changes after a split brain. *--join* sets up a new server, as in *init*.
+
+*pair grow*
+	On the active server: grows DRBD and the file system to the size of the smaller disk.
+
+*pair update*
+	Adds the monitor to a pair of an earlier version, and raises the resync rate of one that *init*
+	has set up. Both servers need the new package. Hosts are not interrupted.
 
 ## API tokens
 

@@ -10,9 +10,7 @@ HOLDFAST is the path of that program. Options have no dashes, and flags have an 
 It checks everything first, and then works through the stages. Each can be repeated from its beginning, and pair.json records the last
 complete one. The cluster starts only after the volume is recorded as complete, so a repetition never erases data of hosts.
 """
-import contextlib
 import enum
-import fcntl
 import json
 import os
 import pathlib
@@ -24,15 +22,16 @@ import tempfile
 import uuid
 from collections.abc import Callable
 
+import replica
 import system
 import templates
-from settings import VERSION, Options, Pair, Record, UsageError, with_secrets
-from system import HOSTNAME, Failure, NeedsForce, run
+from plan import print_error, print_progress, wait_until
+from settings import RECORD, VERSION, Options, Pair, Record, UsageError, parse_options, with_secrets
+from system import HOSTNAME, Failure, NeedsForce, read_text, run
 from templates import CONFIG, DRBD_DEVICE, DRBD_RESOURCE, MOUNT_POINT
 
-ETC = pathlib.Path("/etc/holdfast")
-RECORD = ETC / "pair.json"
-DRBD_FILE = pathlib.Path(f"/etc/drbd.d/{DRBD_RESOURCE}.res")
+ETC = RECORD.parent
+DRBD_FILE = replica.FILE
 DRBD_GLOBAL = pathlib.Path("/etc/drbd.d/global_common.conf")
 COROSYNC_FILE = pathlib.Path("/etc/corosync/corosync.conf")
 AUTHKEY = pathlib.Path("/etc/corosync/authkey")
@@ -40,7 +39,7 @@ CIB = pathlib.Path("/var/lib/pacemaker/cib/cib.xml")
 LABEL = "holdfast"
 DISK_MIN = 320 << 20  # mkfs.xfs needs 300 MiB
 TARGET_OPTIONS = ("platform", "network", "host", "disk", "prefix", "port", "api")
-PAIR_OPTIONS = ("server", "volume", "replication", "fence", "user")
+PAIR_OPTIONS = ("server", "volume", "replication", "fence", "third-vote", "user")
 START_OVER = f"to start over and erase the volume: stop pacemaker and corosync on both servers, remove {RECORD}, and add --force"
 
 
@@ -51,8 +50,11 @@ class Stage(enum.IntEnum):
     CONFIGURED = 3
 
 
-def read_text(path: pathlib.Path) -> str:
-    return path.read_text(errors="replace") if path.exists() else ""
+def service_runs() -> bool:
+    try:
+        return bool(run("crm_resource", "--resource", "target", "--locate", "--quiet", timeout=60).strip())
+    except Failure:
+        return False
 
 
 class Setup:
@@ -74,6 +76,7 @@ class Setup:
     def check_software(self) -> None:
         programs = {"corosync": "corosync", "pacemakerd": "pacemaker", "cibadmin": "pacemaker-cli-utils", "mkfs.xfs": "xfsprogs",
                     "ip": "iproute2", "systemctl": "systemd", **({"drbdadm": "drbd-utils"} if self.pair.drbd else {}),
+                    **({"sbd": "sbd", "corosync-qdevice": "corosync-qdevice"} if self.pair.third_vote else {}),
                     **{device.agent: "fence-agents" for device in self.peer.fence_devices}}
         missing = {name: package for name, package in programs.items() if not shutil.which(name)}
         for provider, agent, package in (("heartbeat", "IPaddr2", "resource-agents"), ("holdfast", "server", "holdfast")):
@@ -162,6 +165,24 @@ class Setup:
             except Failure as failure:
                 raise Failure(f"--fence: the device that is to fence {self.peer.name} does not work: {failure}") from None
 
+    def check_third_vote(self) -> None:
+        if not system.accepts_connections(str(self.pair.third_vote), templates.QNETD_PORT):
+            raise Failure(f"--third-vote: {self.pair.third_vote} does not answer on TCP port {templates.QNETD_PORT} "
+                          "(expected there: apt install corosync-qnetd)")
+        if any(interface.ip == self.pair.third_vote for interface in system.interfaces()):
+            raise UsageError(f"--third-vote: {HOSTNAME} has the address {self.pair.third_vote} (expected a third machine)")
+        if not os.path.exists("/dev/watchdog"):
+            if not system.succeeds("modprobe", "--dry-run", "softdog"):
+                raise Failure("this server has no watchdog (expected /dev/watchdog, or the kernel module softdog)")
+            self.warnings.append("warning: there is no /dev/watchdog, so sbd will use softdog, which cannot reset a kernel that hangs")
+            print(f"holdfast: {self.warnings[-1]}", file=sys.stderr)
+
+    def check_replica(self) -> None:
+        drbd = replica.Replica(DRBD_RESOURCE)
+        if not drbd.state().attached and not drbd.metadata():
+            raise Failure(f"this server is set up, but {self.here.disk} is missing or has no replica "
+                          "(for a new disk, run 'holdfast pair repair PATH')")
+
     def init_target(self, directory: str, *flags: str, warnings: list[str] | None = None) -> str:
         """Runs `holdfast init` as for a single server."""
         options = [f"--{name}={value}" for name in TARGET_OPTIONS for value in self.pair.options.get(name, [])]
@@ -188,6 +209,8 @@ class Setup:
         self.check_software()
         if self.stage < Stage.CONFIGURED:
             self.check_no_cluster()
+        elif self.pair.drbd:
+            self.check_replica()
         if self.stage == Stage.NONE:
             self.check_unused()
         if self.stage < Stage.VOLUME:
@@ -201,7 +224,10 @@ class Setup:
             if self.pair.drbd:
                 files[str(DRBD_FILE)] = templates.drbd(self.pair, self.record.secret, system.FENCE_PEER)
         if self.stage < Stage.CONFIGURED:
-            files[str(COROSYNC_FILE)] = templates.corosync(self.pair)
+            if self.pair.third_vote:
+                self.check_third_vote()
+                files.update(templates.WATCHDOG_FILES)
+            files[str(COROSYNC_FILE)] = templates.corosync(self.pair, self.record.uuid)
             files[str(CIB)] = templates.cib(self.pair, run("cibadmin", "--empty"), self.joining)
             run("crm_verify", "--xml-pipe", stdin=files[str(CIB)])
         return files
@@ -217,7 +243,9 @@ class Setup:
                 steps.append(f"create an XFS file system with {CONFIG}")
         if self.stage < Stage.CONFIGURED:
             steps.append(f"replace the configuration of corosync and Pacemaker ({COROSYNC_FILE}, {AUTHKEY}, {CIB})")
-        return [*steps, "start corosync and Pacemaker, now and at each boot"]
+            if self.pair.third_vote:
+                steps.append("configure sbd, which resets this server when it loses the quorum")
+        return [*steps, "start corosync and Pacemaker, now and at each boot" + (", which takes a minute" if self.pair.third_vote else "")]
 
     # ---- changes
 
@@ -278,6 +306,10 @@ class Setup:
         for old in CIB.parent.glob("cib*"):
             old.unlink()
         system.write(CIB, files[str(CIB)], owner="hacluster")
+        if self.pair.third_vote:
+            for path, text in templates.WATCHDOG_FILES.items():
+                system.write(pathlib.Path(path), text, 0o644)
+            run("systemctl", "enable", "sbd")
 
     def apply(self, files: dict[str, str], progress: Callable[[str], None]) -> None:
         if self.stage < Stage.CONFIGURED:
@@ -294,6 +326,10 @@ class Setup:
             self.reach(Stage.CONFIGURED)
         progress("starting the cluster")
         run("systemctl", "enable", "--now", "corosync", "pacemaker")
+        if self.pair.third_vote and not self.joining:
+            # This server has the quorum, and first fences the absent one, which would reset itself if it joined meanwhile.
+            progress("waiting for the service")
+            wait_until(service_runs, "the service to start")
 
     def join_command(self) -> str:
         return f"ssh root@{self.here.address} cat {RECORD} | holdfast init --join -"
@@ -311,7 +347,8 @@ class Setup:
             if self.pair.drbd:
                 print("There is no failover until DRBD has copied the volume.")
             return
-        print(f"\n{HOSTNAME} is set up. The service starts when {self.peer.name} has joined. Run there:\n\n"
+        print(f"\n{HOSTNAME} is set up. {'Failover is possible' if self.pair.third_vote else 'The service starts'} "
+              f"when {self.peer.name} has joined. Run there:\n\n"
               f"{self.join_command()}\n\n"
               "Then run each of these scripts on its host. They contain its CHAP secret.\n")
         print(*sorted(ETC.glob("connect-*")), sep="\n")
@@ -329,8 +366,14 @@ def choose_record(options: Options) -> Record:
             raise Failure("the first server is not set up completely (expected that 'holdfast init' has succeeded there)")
         first, second = Pair(record.options).servers
         if same and not joined and first.name == HOSTNAME:
-            raise Failure(f"this server has created the cluster, and cannot join it (expected this command on {second.name})")
+            raise Failure(f"this server has created the cluster, and cannot join it (expected this command on {second.name})\n"
+                          "for a new disk, run 'holdfast pair repair PATH'")
         record.progress = {}
+        if "volume" in options:
+            record.set_disk(HOSTNAME, options["volume"][-1].removeprefix(f"{HOSTNAME}="))
+            if same and earlier and earlier.options != record.options and stage >= Stage.VOLUME:
+                raise Failure("this server is set up with another disk (to replace that, run 'holdfast pair repair PATH')")
+            same = same and stage >= Stage.VOLUME
     elif joined:
         # It would take the other server's volume for the rest of its own attempt, and erase it.
         raise Failure(f"this server has joined {joined[0]} (to continue: holdfast init --join {RECORD})\n{START_OVER}")
@@ -349,46 +392,22 @@ def choose_record(options: Options) -> Record:
     return record
 
 
-def print_progress(text: str) -> None:
-    # A reader that goes away must not interrupt the setup.
-    with contextlib.suppress(OSError):
-        os.write(1, json.dumps({"progress": {"text": text, "done": 0, "total": 0, "job": None}}).encode() + b"\n")
-
-
-def print_error(problem: BaseException, as_json: bool) -> None:
-    message = f"{problem.filename}: {problem.strerror}" if isinstance(problem, OSError) else str(problem)
-    lines = ["".join(c if c.isprintable() else "?" for c in line)
-             for line in (message or "interrupted: repeat the command to continue").splitlines()]
-    sys.stderr.writelines(f"holdfast: {line}\n" for line in lines)
-    if as_json:
-        code = problem.code if isinstance(problem, Failure) else "file" if isinstance(problem, OSError) else "failed"
-        option = re.match("--[a-z-]+", message)
-        print(json.dumps({"error": {"code": code, "message": lines[0], "advice": None, "details": lines if lines[1:] else [],
-                                    "field": option[0] if option else None}}))
-
-
-def main(holdfast: str, arguments: list[str]) -> None:
-    options: Options = {}
-    for name, value in zip(arguments[::2], arguments[1::2]):
-        options.setdefault(name, []).append(value)
+def main(holdfast: str, options: Options) -> None:
     dry_run, force = (options.pop(flag, None) is not None for flag in ("dry-run", "force"))
     formats = options.pop("json", [])
     progress = print_progress if "lines" in formats else lambda text: None
     joining = "join" in options
     for name in options:
-        if name not in (("join",) if joining else TARGET_OPTIONS + PAIR_OPTIONS):
+        if name not in (("join", "volume") if joining else TARGET_OPTIONS + PAIR_OPTIONS):
             raise UsageError(f"--{name} cannot be given " + ("with --join (expected the first server's options only in its file)"
                                                              if joining else f"for two servers (expected all files in {MOUNT_POINT})"))
     if not joining:
         Pair(options)
+    if "fence" in options:
         options["fence"] = [with_secrets(fence, not formats) for fence in options["fence"]]
     if os.geteuid():
         raise Failure("two servers can only be set up by root (try sudo)")
-    with open(__file__, "rb") as lock:
-        try:
-            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except BlockingIOError:
-            raise Failure("another 'holdfast init' is running") from None
+    with system.exclusive():
         setup = Setup(holdfast, choose_record(options), joining, force)
         progress("checking")
         files, steps = setup.check(), setup.steps()
@@ -410,7 +429,7 @@ def main(holdfast: str, arguments: list[str]) -> None:
 
 if __name__ == "__main__":
     try:
-        main(sys.argv[1], sys.argv[2:])
+        main(sys.argv[1], parse_options(sys.argv[2:]))
     except (Failure, OSError, KeyboardInterrupt) as problem:
         print_error(problem, "json" in sys.argv[2::2])
         sys.exit(problem.status if isinstance(problem, Failure) else 1)

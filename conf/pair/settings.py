@@ -20,12 +20,14 @@ import getpass
 import ipaddress
 import json
 import os
+import pathlib
 import re
 import sys
 import typing
 
 from system import Failure, Interface
 
+RECORD = pathlib.Path("/etc/holdfast/pair.json")
 VERSION = 1
 FILE_MAX = 1 << 20
 FENCE_LEVELS_MAX = 9  # Pacemaker's limit
@@ -38,7 +40,16 @@ class UsageError(Failure):
 
 
 def invalid(option: str, text: str, expected: str) -> UsageError:
-    return UsageError(f"--{option}: '{text}' is not valid (expected {expected})")
+    """option "": the text is an argument."""
+    return UsageError(f"{option and f'--{option}: '}'{text}' is not valid (expected {expected})")
+
+
+def parse_options(words: list[str]) -> Options:
+    """words: the name and the value of each."""
+    options: Options = {}
+    for name, value in zip(words[::2], words[1::2]):
+        options.setdefault(name, []).append(value)
+    return options
 
 
 @dataclasses.dataclass
@@ -56,6 +67,12 @@ class Record:
 
     def text(self) -> str:
         return json.dumps(dataclasses.asdict(self), indent=2) + "\n"
+
+    def set_disk(self, name: str, disk: str) -> None:
+        pair = Pair(self.options)
+        if not pair.drbd:
+            raise UsageError("--volume: this pair has a shared disk (expected the same name on both servers)")
+        self.options["volume"] = [f"{server.name}={disk if server.name == name else server.disk}" for server in pair.servers]
 
     @classmethod
     def read(cls, path: str) -> "Record":
@@ -166,9 +183,12 @@ class Pair:
         self.servers = [self.parse_server(text) for text in options.get("server", [])]
         if len(self.servers) != 2 or self.servers[0].name == self.servers[1].name:
             raise UsageError("two servers need --server NAME=ADDRESS twice (expected once for each, with different names)")
-        for option in ("volume", "fence", "platform", "network", "host", "disk"):
+        for option in ("volume", "platform", "network", "host", "disk"):
             if option not in options:
                 raise UsageError(f"two servers need --{option} (expected the options in docs/two-servers.md)")
+        if ("fence" in options) == ("third-vote" in options):
+            raise UsageError("two servers need --fence or --third-vote (expected one of them, as in docs/two-servers.md)")
+        self.third_vote = address_of("third-vote", options["third-vote"][-1]) if "third-vote" in options else None
         self.drbd = "replication" in options
         for server, text in self.per_server("replication", "ADDRESS"):
             server.replication = address_of("replication", text)
@@ -221,5 +241,10 @@ class Pair:
                 raise invalid("api", text, f"a floating address of --network and a port, such as {self.floating[0].ip}:3261")
         if any(len(server.fence_devices) > FENCE_LEVELS_MAX for server in self.servers):
             raise UsageError(f"--fence is given too often (expected at most {FENCE_LEVELS_MAX} devices for a server)")
+        if self.third_vote and not self.drbd:
+            raise UsageError("--third-vote needs --replication, because a server that was paused would go on writing to a shared disk")
+        if self.third_vote and self.third_vote in (first.address, first.replication, second.address, second.replication,
+                                                   *(floating.ip for floating in self.floating)):
+            raise invalid("third-vote", str(self.third_vote), "the address of a third machine")
         if self.drbd and self.devices:
             raise invalid("disk", self.devices[0], "a size, because DRBD replicates only the volume")

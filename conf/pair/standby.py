@@ -56,7 +56,38 @@ def find_target(cib: ET.Element, socket: str) -> str | None:
 
 
 def running_on(status: ET.Element, resource: str) -> list[str]:
-    return [node.get("name", "") for node in status.iterfind(f"resources//resource[@id='{resource}'][@failed='false']/node")]
+    return [node.get("name", "") for found in status.iterfind(f"resources//resource[@id='{resource}'][@failed='false']")
+            if "Starting" not in (found.get("role"), found.get("pending")) for node in found.iterfind("node")]
+
+
+def has_watchdog(cib: ET.Element) -> bool:
+    return values(cib, "configuration/crm_config/cluster_property_set").get("stonith-watchdog-timeout", "0").rstrip("s") != "0"
+
+
+def fence_devices(cib: ET.Element, status: ET.Element, server: str) -> dict[str, bool]:
+    """Those that can power this server off, each with whether it works."""
+    devices = {}
+    for device in cib.iterfind("configuration/resources//primitive[@class='stonith']"):
+        name, agent, parameters = device.get("id", ""), device.get("type", ""), values(device)
+        hosts = re.split(r"[\s,;:=]+", f"{parameters.get('pcmk_host_list', '')} {parameters.get('pcmk_host_map', '')}".strip())
+        if server in hosts or hosts == [""]:
+            devices[name] = bool(running_on(status, name) and (server == HOSTNAME or shutil.which(agent) or not agent.startswith("fence_")))
+    return devices
+
+
+def third_vote() -> bool | None:
+    """Whether this server is connected to corosync-qnetd. None: the cluster has no quorum device."""
+    if not re.search(r"^\s*model:\s*net", system.read_text(pathlib.Path("/etc/corosync/corosync.conf")), re.M):
+        return None
+    with contextlib.suppress(Failure):
+        return re.search(r"^State:\s*Connected", ask("corosync-qdevice-tool", "-s"), re.M) is not None
+    return False
+
+
+def publish(target: str, problems: list[str]) -> None:
+    # Without the attribute the active server assumes the worst.
+    with contextlib.suppress(Failure):
+        ask("attrd_updater", "--private", "--name", f"holdfast-standby-{target}", "--update", f"{int(time.time())}:{len(problems)}")
 
 
 def version_of(text: str) -> list[int]:
@@ -66,9 +97,10 @@ def version_of(text: str) -> list[int]:
 class Takeover:
     """The checks of this server while another one is active."""
 
-    def __init__(self, target: str, active: str, status: ET.Element, version: str) -> None:
+    def __init__(self, target: str, active: str, status: ET.Element, version: str, cib: ET.Element | None = None) -> None:
         self.target, self.active, self.status, self.version = target, active, status, version
-        self.cib = ET.fromstring(ask("cibadmin", "--query"))
+        self.cib = ET.fromstring(ask("cibadmin", "--query")) if cib is None else cib
+        self.could_serve = True  # problems() has found nothing missing that the daemon needs
         self.properties = values(self.cib, "configuration/crm_config/cluster_property_set")
         self.primitives = self.cib.findall("configuration/resources//primitive")
         self.members = self.cib.findall(f"configuration/resources/group/primitive[@id='{target}']/../primitive") or [
@@ -104,7 +136,7 @@ class Takeover:
         for name, count in self.attributes(HOSTNAME).items():
             if name.startswith("fail-count-") and count == "INFINITY":
                 resource = name.removeprefix("fail-count-").partition("#")[0]
-                return f"{resource} has failed here (see crm_mon -1; then: crm_resource --cleanup)"
+                return f"{resource} has failed here (see crm_mon -1; then: holdfast pair repair)"
         for location in self.cib.iterfind("configuration/constraints/rsc_location"):
             if location.get("id", "").startswith(("drbd-fence-by-handler", "cli-ban")):
                 return f"the constraint {location.get('id')} forbids it"
@@ -113,22 +145,16 @@ class Takeover:
     def fencing(self) -> Problems:
         if self.properties.get("stonith-enabled", "true").lower() in ("false", "off", "no", "n", "0"):
             yield "fencing is off (stonith-enabled=false)"
-        if self.properties.get("stonith-watchdog-timeout", "0").rstrip("s") != "0":
-            return
-        for device in self.primitives:
-            parameters = values(device)
-            hosts = re.split(r"[\s,;:=]+", f"{parameters.get('pcmk_host_list', '')} {parameters.get('pcmk_host_map', '')}".strip())
-            if (device.get("class") == "stonith" and (self.active in hosts or hosts == [""])
-                    and running_on(self.status, device.get("id", ""))
-                    and (shutil.which(device.get("type", "")) or not device.get("type", "").startswith("fence_"))):
-                return
-        yield f"no working fence device can power off {self.active} (see crm_mon -1)"
+        if not has_watchdog(self.cib) and not any(fence_devices(self.cib, self.status, self.active).values()):
+            yield f"no working fence device can power off {self.active} (see crm_mon -1)"
+        if third_vote() is False:
+            yield "the third vote does not answer (see corosync-qdevice-tool -s)"
 
     def replica(self, resource: str) -> Problems:
         connection, disks = ask("drbdadm", "cstate", resource), ask("drbdadm", "dstate", resource)
         # The active server may have lost its disk.
         if connection != "Connected" or not all(disk.startswith("UpToDate/") for disk in disks.split()):
-            yield f"the DRBD replica is not up to date ({connection}, {disks}; see /proc/drbd)"
+            yield f"the DRBD replica is not up to date ({connection}, {disks}; see 'holdfast pair status')"
         has_times = any(state.get("crmd", "").isdigit() for state in self.cib.iterfind("status/node_state"))
         handler = re.search(r'^\s*fence-peer\s+"?(/[^\s";]+)', ask("drbdadm", "dump", resource), re.M)
         if handler and not os.access(handler[1], os.X_OK):
@@ -193,11 +219,15 @@ class Takeover:
     def problems(self) -> list[str]:
         replicas = [primitive for primitive in self.primitives if primitive.get("type") == "drbd"]
         found: list[str] = []
-        for check in (*map(self.resource, replicas + self.members), self.needs(), self.fencing(), self.scheduler()):
+        # A planned move needs no fencing, and the scheduler and the monitor weigh the replica and the links themselves.
+        checks = [(self.resource(primitive), primitive.get("type") not in ("drbd", "IPaddr2")) for primitive in replicas + self.members]
+        for check, essential in (*checks, (self.needs(), True), (self.fencing(), False), (self.scheduler(), False)):
+            before = len(found)
             try:
                 found.extend(check)
             except (Failure, OSError, ValueError, ET.ParseError) as error:
                 found.append(str(error))
+            self.could_serve &= not essential or len(found) == before
         return found
 
 
@@ -217,15 +247,15 @@ def examine(target: str, version: str) -> dict[str, object]:
         servers = running_on(status, target)
         if HOSTNAME in servers:
             return verdict("Pacemaker runs Holdfast on this server, but holdfastd does not answer (see crm_mon -1)", HOSTNAME)
-        if not servers:
-            has_quorum = status.find("summary/current_dc[@with_quorum='true']") is not None
-            return verdict("neither server is active" + (" (see crm_mon -1)" if has_quorum else ": the cluster waits for the other server"))
+        if not servers or status.find(f"nodes/node[@name='{servers[0]}'][@online='false']") is not None:
+            if status.find("nodes/node[@online='false']") is None:
+                return verdict("neither server is active (see 'holdfast pair status')")
+            return verdict("neither server is active: the cluster waits for the other server "
+                           "(if that stays off, see 'holdfast pair take-over --dry-run')")
         problems = Takeover(target, servers[0], status, version).problems()
     except (Failure, ET.ParseError):
         return verdict("Pacemaker does not answer on this server, so it cannot take over (see systemctl status pacemaker corosync)")
-    # Without the attribute the active server assumes the worst.
-    with contextlib.suppress(Failure):
-        ask("attrd_updater", "--private", "--name", f"holdfast-standby-{target}", "--update", f"{int(time.time())}:{len(problems)}")
+    publish(target, problems)
     return verdict(f"this server is the standby{', but cannot take over' if problems else ''}: run the command on {servers[0]}, "
                    "the active server", servers[0], problems)
 
@@ -261,6 +291,8 @@ def stop_objections(cib: ET.Element, target: str, version: str) -> Problems:
         status = ET.fromstring(ask("crm_mon", "--output-as=xml", "--inactive"))
         servers = running_on(status, target)
         yield from replica_objections(cib, HOSTNAME in servers)
+        if third_vote() is False:
+            yield "the third vote does not answer, so the other server would reset itself"
         if not servers:
             yield "neither server is active, and this one may be needed to start the service (see crm_mon -1)"
         if HOSTNAME not in servers:

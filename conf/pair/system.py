@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Programs, files, disks and addresses of this server, for init.py and standby.py. Functions raise Failure."""
+"""Programs, files, disks and addresses of this server. Functions raise Failure."""
 import ctypes
 import errno
 import fcntl
@@ -12,6 +12,7 @@ import socket
 import stat
 import struct
 import subprocess
+import typing
 
 # Cron and monitoring agents often run without these directories.
 os.environ["PATH"] = os.environ.get("PATH", "/usr/bin:/bin") + ":/usr/sbin:/sbin"
@@ -30,6 +31,20 @@ class Failure(Exception):
 
 class NeedsForce(Failure):
     code = "needs_force"
+
+
+class Refused(Failure):
+    code = "refused"
+
+
+def exclusive() -> typing.BinaryIO:
+    """Excludes other commands that change this server, until the result is closed."""
+    lock = open(__file__, "rb")
+    try:
+        fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except BlockingIOError:
+        raise Failure("another 'holdfast init' or 'holdfast pair' is running") from None
+    return lock
 
 
 def run(*command: str, stdin: str = "", timeout: int | None = None, warnings: list[str] | None = None) -> str:
@@ -55,10 +70,14 @@ def succeeds(*command: str) -> bool:
     return True
 
 
+def read_text(path: pathlib.Path) -> str:
+    return path.read_text(errors="replace") if path.exists() else ""
+
+
 def write(path: pathlib.Path, content: str | bytes, mode: int = 0o600, owner: str = "root") -> None:
     """Replaces a file atomically and durably."""
     user = pwd.getpwnam(owner)
-    path.parent.mkdir(mode=0o700, exist_ok=True)
+    path.parent.mkdir(mode=0o755 if mode & 0o004 else 0o700, exist_ok=True)
     new = path.with_name(f".{path.name}.new")
     new.unlink(missing_ok=True)
     with open(os.open(new, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as file:
@@ -128,6 +147,14 @@ def geometry(disk: str) -> tuple[int, int]:
     """The size of a disk and of its logical blocks, in bytes."""
     with open(disk, "rb") as file:
         return file.seek(0, os.SEEK_END), struct.unpack("i", fcntl.ioctl(file, BLKSSZGET, bytes(4)))[0]
+
+
+def device_size(path: str) -> int:
+    """In bytes, without opening the device. 0: it is missing."""
+    if not is_block_device(path):
+        return 0
+    number = os.stat(path).st_rdev
+    return 512 * int(read_text(pathlib.Path(f"/sys/dev/block/{os.major(number)}:{os.minor(number)}/size")) or 0)
 
 
 def signatures(disk: str) -> list[tuple[str, str | None]]:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The configuration of DRBD, corosync and Pacemaker for a pair of servers. No I/O."""
+"""The configuration of DRBD, corosync, sbd and Pacemaker for a pair of servers. No I/O."""
 import xml.etree.ElementTree as ET
 
 from settings import Pair, Server
@@ -8,6 +8,41 @@ MOUNT_POINT = "/srv/holdfast"
 CONFIG = f"{MOUNT_POINT}/holdfast.yaml"
 DRBD_RESOURCE, DRBD_DEVICE, DRBD_PORT = "holdfast", "/dev/drbd0", 7789
 HEADER = "# Written by 'holdfast init'. Keep it the same on both servers.\n"
+DRBD_CONSTRAINT = "drbd-fence-by-handler"
+# By section. A resync requests at most half of max-buffers (pages) each 100 ms, which allows 780 MiB/s.
+DRBD_RESYNC = {"net": ("max-buffers", "40000"), "disk": ("c-max-rate", "1000M")}
+MONITOR, PREFERRED = "holdfast-monitor", "holdfast-preferred"
+QNETD_PORT = 5403
+# A server learns within VOTE_S that it has lost the quorum, and resets itself. sbd demands a longer WATCHDOG_S, and starts to count that
+# up to 4 s late. The other server waits for SELF_FENCE_S.
+VOTE_S, WATCHDOG_S, SELF_FENCE_S = 8, 10, 20
+WATCHDOG_FILES = {
+    "/etc/default/sbd": HEADER + f"""\
+SBD_WATCHDOG_DEV=/dev/watchdog
+SBD_WATCHDOG_TIMEOUT={WATCHDOG_S}
+# A flush would wait for the suspended DRBD device.
+SBD_TIMEOUT_ACTION=noflush,reboot
+SBD_PACEMAKER=yes
+SBD_SYNC_RESOURCE_STARTUP=yes
+""",
+    "/etc/systemd/system/sbd.service.d/holdfast.conf": HEADER + """\
+[Unit]
+After=corosync.service
+[Service]
+ExecStartPre=/bin/sh -c 'test -e /dev/watchdog || modprobe softdog'
+""",
+    "/etc/systemd/system/corosync.service.d/holdfast.conf": HEADER + f"""\
+[Service]
+# A virtual machine must not rejoin while the other server still waits for its reset.
+ExecStartPre=/bin/sleep {SELF_FENCE_S + 10}
+""",
+    "/etc/systemd/system/pacemaker.service.d/holdfast.conf": HEADER + """\
+[Unit]
+# The last server needs the third vote until Pacemaker has stopped, or it resets itself.
+Wants=corosync-qdevice.service
+After=corosync-qdevice.service
+""",
+}
 
 
 def drbd_host(server: Server) -> str:
@@ -23,12 +58,13 @@ resource {DRBD_RESOURCE} {{
     {drbd_host(pair.servers[0])}
     {drbd_host(pair.servers[1])}
     net {{
+        {" ".join(DRBD_RESYNC["net"])};
         protocol C;
         cram-hmac-alg sha256;
         shared-secret "{secret}";
-        # Detect a lost peer after 1 s plus 1.5 s, before Pacemaker wants to promote the standby.
+        # Detect a lost peer before Pacemaker wants to promote the standby. The timeout is in tenths of a second.
         ping-int 1;
-        ping-timeout 15;
+        ping-timeout {40 if pair.third_vote else 15};
         connect-int 2;
     }}
     disk {{
@@ -36,6 +72,7 @@ resource {DRBD_RESOURCE} {{
         fencing resource-and-stonith;
         # By default a resync gets only 250 KiB/s while hosts are busy.
         c-min-rate 20M;
+        {" ".join(DRBD_RESYNC["disk"])};
         c-fill-target 1M;
     }}
     handlers {{
@@ -46,29 +83,53 @@ resource {DRBD_RESOURCE} {{
 """
 
 
+def drbd_constraint(resource: str, clone: str, server: str) -> str:
+    """As the fence-peer handler of drbd-utils writes it, which recognises and later removes it."""
+    prefix = f"{DRBD_CONSTRAINT}-{resource}"
+    location = ET.Element("rsc_location", rsc=clone, id=f"{prefix}-{clone}")
+    rule = ET.SubElement(location, "rule", role="Master", score="-INFINITY", id=f"{prefix}-rule-{clone}")
+    ET.SubElement(rule, "expression", attribute="#uname", operation="ne", value=server, id=f"{prefix}-expr-{clone}")
+    return ET.tostring(location, encoding="unicode")
+
+
+def quorum_device(pair: Pair) -> str:
+    return f"""device {{
+        model: net
+        votes: 1
+        timeout: {VOTE_S * 500}
+        sync_timeout: {VOTE_S * 1000}
+        net {{
+            host: {pair.third_vote}
+            algorithm: ffsplit
+            tls: off
+        }}
+    }}"""
+
+
 def corosync_node(number: int, server: Server, two_links: bool) -> str:
     second = f"        ring1_addr: {server.replication}\n" if two_links else ""
     return f"    node {{\n        name: {server.name}\n        nodeid: {number}\n        ring0_addr: {server.address}\n{second}    }}\n"
 
 
-def corosync(pair: Pair) -> str:
+def corosync(pair: Pair, uuid: str) -> str:
+    """uuid: of the volume. corosync-qnetd tells its clusters apart by their names."""
     two_links = pair.drbd and all(server.replication != server.address for server in pair.servers)
     nodes = "".join(corosync_node(i + 1, server, two_links) for i, server in enumerate(pair.servers))
     return HEADER + f"""\
 totem {{
     version: 2
-    cluster_name: holdfast
+    cluster_name: holdfast{"-" + uuid[:8] if pair.third_vote else ""}
     transport: knet
     crypto_cipher: aes256
     crypto_hash: sha256
     # Milliseconds after which an unresponsive server is fenced. Use 3000 or more on virtual machines.
-    token: 1000
+    token: {3000 if pair.third_vote else 1000}
 }}
 nodelist {{
 {nodes}}}
 quorum {{
     provider: corosync_votequorum
-    two_node: 1
+    {quorum_device(pair) if pair.third_vote else "two_node: 1"}
 }}
 logging {{
     to_syslog: yes
@@ -133,6 +194,23 @@ def add_replica(resources: ET.Element, constraints: ET.Element) -> None:
                   {"id": "storage-after-primary", "first": "replica", "first-action": "promote", "then": "storage", "then-action": "start"})
 
 
+def monitor(control: str | None = None) -> ET.Element:
+    clone = ET.Element("clone", id=f"{MONITOR}-clone")
+    add_primitive(clone, MONITOR, "ocf:holdfast:monitor", {"control": control} if control else {},
+                  "start 0 60s", "stop 0 60s", "monitor 30s 60s")
+    # Otherwise a server whose package was downgraded would be fenced.
+    clone.findall(".//op[@name='stop']")[0].set("on-fail", "ignore")
+    return clone
+
+
+def preference(group: str) -> ET.Element:
+    """The score outweighs the group's stickiness, but not the 9000 by which DRBD's agent prefers a replica that is in sync."""
+    location = ET.Element("rsc_location", id=PREFERRED, rsc=group)
+    rule = ET.SubElement(location, "rule", id=f"{PREFERRED}-rule", score="3000")
+    ET.SubElement(rule, "expression", id=f"{PREFERRED}-expression", attribute=PREFERRED, operation="eq", value="1")
+    return location
+
+
 def cib(pair: Pair, empty: str, joining: bool) -> str:
     """empty: the output of `cibadmin --empty`, which names the schema of the installed Pacemaker."""
     root = ET.Element("cib", ET.fromstring(empty).attrib)
@@ -142,11 +220,17 @@ def cib(pair: Pair, empty: str, joining: bool) -> str:
     properties, _, resources, constraints = (ET.SubElement(configuration, tag)
                                              for tag in ("crm_config", "nodes", "resources", "constraints"))
     ET.SubElement(root, "status")
-    # After a split the standby waits, so that the active server fences it first.
-    add_values(properties, "cluster_property_set", "cib-bootstrap-options", {"stonith-enabled": "true", "priority-fencing-delay": "3s"})
-    add_fencing(pair, configuration, resources, constraints)
+    if pair.third_vote:
+        fencing = {"stonith-watchdog-timeout": f"{SELF_FENCE_S}s", "no-quorum-policy": "suicide", "have-watchdog": "true"}
+    else:
+        # After a split the standby waits, so that the active server fences it first.
+        fencing = {"priority-fencing-delay": "3s"}
+        add_fencing(pair, configuration, resources, constraints)
+    add_values(properties, "cluster_property_set", "cib-bootstrap-options", {"stonith-enabled": "true", **fencing})
     add_storage(pair, resources)
     if pair.drbd:
         add_replica(resources, constraints)
+    resources.append(monitor())
+    constraints.append(preference("storage"))
     ET.indent(root)
     return ET.tostring(root, encoding="unicode") + "\n"

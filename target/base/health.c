@@ -300,7 +300,7 @@ static void check_replica(struct verdict *v, json_t *o)
 	if (has_text(o, "text"))
 		add(v,
 		    PROBLEM("replica_", text(o, "device"), text(o, "state"),
-			    .repair = is(o, "connection", "StandAlone") ? "drbdadm connect all"
+			    .repair = is(o, "connection", "StandAlone") ? "holdfast pair repair"
 									: NULL),
 		    "%s: %s", text(o, "device"), text(o, "text"));
 }
@@ -335,6 +335,7 @@ static const struct part {
 	{ "state_dir", check_state_dir },
 	{ "config_file", check_config_file },
 	{ "replicas", check_replica },
+	{ "pair", check_warning, "warnings" },
 	{ "cluster", check_warning, "warnings" },
 	{ "notify", check_warning },
 	{ "metrics", check_warning },

@@ -345,6 +345,7 @@ json_t *query_status_with(uint64_t uptime_ms, json_t *witness)
 	json_object_set_new(o, "notify", notifier_json());
 	json_object_set_new(o, "replicas",
 			    daemon_cfg()->failover ? query_replicas_json() : json_array());
+	json_object_set_new(o, "pair", daemon_cfg()->failover ? query_pair_json() : json_null());
 	json_object_set_new(o, "registrations", registrations_json(lus, nlus));
 	json_object_set_new(o, "cluster", query_cluster_brief_json());
 	json_object_set_new(o, "recent", query_recent_all_json(lus, nlus));

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "target/base/json.h"
 
@@ -26,18 +27,17 @@ static const struct replica_state
 	in_sync = { "in_sync", NULL, NULL },
 	disk_failed = { "disk_failed",
 		"this server's disk has failed, so only the other server has the data",
-		"see the kernel log, replace the disk, and attach it with drbdadm" },
+		"see the kernel log, replace the disk, and run 'holdfast pair repair'" },
 	standalone = { "disconnected",
 		"the replica is disconnected and DRBD does not try to reconnect, so there is no "
 		"failover",
-		"look for a split brain in the kernel log, then run 'drbdadm connect all' on both "
-		"servers" },
+		"after a split brain, run 'holdfast pair repair' on the standby; otherwise here" },
 	disconnected = { "disconnected",
 		"the replica is disconnected, so there is no failover",
 		"check the other server and the replication link" },
 	peer_disk_failed = { "peer_disk_failed",
 		"the other server's disk has failed, so there is no failover",
-		"see the kernel log there, replace the disk, and attach it with drbdadm" },
+		"see the kernel log there, replace the disk, and run 'holdfast pair repair' there" },
 	out_of_date = { "out_of_date",
 		"one server's copy is out of date, so there is no failover",
 		"keep both servers running until the resync has finished; see /proc/drbd" },
@@ -103,4 +103,26 @@ json_t *query_replicas_json(void)
 			json_array_append_new(replicas, device_json(&d));
 	fclose(f);
 	return replicas;
+}
+
+json_t *query_pair_json(void)
+{
+	FILE *f = fopen(getenv("HOLDFAST_PAIR_WARNINGS") ?: "/run/holdfast-pair.json", "re");
+	json_t *file, *warnings, *pair;
+	struct timespec now;
+
+	if (!f)
+		return json_null();
+	file = json_loadf(f, 0, NULL);
+	(void)fclose(f);
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	warnings = json_object_get(file, "warnings");
+	if (json_is_array(warnings) && now.tv_sec < (time_t)json_get_int(file, "valid_until_s"))
+		pair = json_pack("{s:O}", "warnings", warnings);
+	else
+		pair = json_pack("{s:[{s:s, s:s, s:s}]}", "warnings", "kind", "pair_monitor",
+				 "text", "the monitor of the two servers has stopped reporting",
+				 "advice", "see journalctl -t holdfast-monitor");
+	json_decref(file);
+	return pair;
 }

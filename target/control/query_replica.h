@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The state of the DRBD devices under a pair of servers (docs/two-servers.md). */
+/* The state of a pair of servers and of its DRBD devices (docs/two-servers.md). */
 #ifndef TARGET_CONTROL_QUERY_REPLICA_H
 #define TARGET_CONTROL_QUERY_REPLICA_H
 
@@ -13,5 +13,12 @@
  * Any thread. The kernel makes that file without waiting for a disk, the peer or a handler.
  */
 json_t *query_replicas_json(void);
+
+/*
+ * Returns a new value, "pair" of holdfast-control(7): the warnings of conf/pair/monitor.py, which
+ * describes their file. It is JSON's null if no monitor runs. HOLDFAST_PAIR_WARNINGS in the
+ * environment names another file, for tests. Any thread; the file is in memory.
+ */
+json_t *query_pair_json(void);
 
 #endif

@@ -1,8 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# docs/two-servers.md with DRBD 8.4, set up by `holdfast init`: servers a and b have a disk each, and replicate over network 2. Host c holds a
-# reservation and writes verified data during each event. It sees no error, no acknowledged write and no change of its reservation is
-# lost, and there are never two primaries. After each event both disks become equal again.
+# docs/two-servers.md with DRBD 8.4, set up by `holdfast init`: failures of servers and links. lib-drbd.sh says what each event checks.
 #
 #	HF_EVENTS="switch ..."	only these of the functions event_*, in this order
 #	HF_OUTAGE=620		seconds for which the fence device is silent; 620 also outlasts the default limit of drbdadm
@@ -11,125 +9,9 @@
 . "$(dirname "$0")/lib.sh"
 . "$HF_DIR/lib-pair.sh"
 hf_begin "drbd${HF_SERVER_ROOT:+-$HF_SERVER_ROOT}"
-pair_begin
+. "$HF_DIR/lib-drbd.sh"
 events=${HF_EVENTS:-upgrade switch services active_lost failback old_handler standby_lost fencing_fails link_split stale_standby
-	all_split both_lost last_resort}
-share=$HF_RUN/share
-data_mib=319 # the disks have one more, for DRBD's metadata
-key=1        # of the reservation
-stop=/hf/stop-writer
-
-peer() { [ "$1" = a ] && echo b || echo a; }
-
-# on_server NODE COMMANDS: like guest, with the functions of guest-drbd.sh.
-on_server() {
-	guest "$1" ". /hf/guest-drbd.sh; $2"
-}
-
-# powered COMMAND...: waits until the command succeeds, and is the fence device meanwhile.
-powered() {
-	hf_wait switch_and "$@" || fail "waited too long for: $*"
-}
-
-switch_and() {
-	power_switch
-	"$@"
-}
-
-replica_boot() {
-	server_up "$1" ubd "$HF_RUN/$1.disk"
-	rm -f "$share/fenced.$1"
-	guest "$1" 'modprobe drbd'
-	guest_start "$1" ". /hf/guest-drbd.sh; watch_role $(peer "$1")"
-}
-
-# servers_back NODE...: they boot and join the cluster.
-servers_back() {
-	local node
-	for node; do
-		replica_boot "$node"
-		server_restore "$node"
-	done
-	servers_join "$@"
-}
-
-servers_join() {
-	local node
-	cluster_start "$@"
-	for node; do
-		logged "$node" "Result of start operation for drbd on $node: ok"
-	done
-}
-
-# primary_is NODE: checks that it is the only primary that runs, and sets on to it and off to the other server.
-primary_is() {
-	on=$1 off=$(peer "$1")
-	[ ! -e "$share/two-primaries" ] || fail "there were two primaries"
-	[ -e "$share/$on/primary" ] || fail "$on is not primary"
-	[ ! -e "$share/$off/primary" ] || hf_guest_gone "$off" || fail "$off is primary, too"
-}
-
-# redundant: waits until `off` could take over, and checks that it has the same data.
-redundant() {
-	on_server "$on" 'wait_for drbd_says "cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate"
-		wait_for unconstrained'
-	HF_NAP=0.5 hf_wait cmp -n "${data_mib}M" "$HF_RUN/a.disk" "$HF_RUN/b.disk" || fail "the disks differ after the resync"
-	primary_is "$on"
-	guest "$on" 'holdfast --json status | tr -d " \n" | grep -F "\"device\":\"/dev/drbd0\",\"state\":\"in_sync\""'
-	standby_ready
-	say "$on serves, $off is up to date"
-}
-
-# writer_start: c changes the key of its reservation, and begins to write. The job's last write, elsewhere, makes it outlast the event
-# even if the writer has missed that.
-writer_start() {
-	guest c "sg_persist --out --register --param-rk=$key --param-sark=$((key + 1)) /dev/csv1
-		rm -f $stop"
-	key=$((key + 1))
-	guest_start c "background; /hf/stamp-dev -w 30 run /dev/csv1 /tmp/ledger through 2 3600 $stop
-		dd if=/dev/zero of=/dev/csv1 bs=4k seek=8k count=1 oflag=direct status=none"
-	guest c 'writes_wait /dev/csv1 20'
-}
-
-# writer_check [WHAT AIM]: call it when the event has stalled the host. The writer ends after the writes that are waiting now, because
-# later ones could overwrite a lost write and hide it. Reports the pause, and checks data and reservation.
-writer_check() {
-	local said
-	sleep 0.5
-	: >"$share/${stop##*/}"
-	powered test -s "$share/c/${HF_BACK[c]}.rc"
-	said=$(guest_wait c)
-	[[ $said =~ pause\ ([0-9]+) ]]
-	[ $# = 0 ] || timed "$1, longest pause" "${BASH_REMATCH[1]}" "$2"
-	data_check
-}
-
-data_check() {
-	guest c "/hf/stamp-dev check /dev/csv1 /tmp/ledger
-		sg_persist --in --read-reservation /dev/csv1 | grep -x ' *Key=0x$key'"
-}
-
-# diverge: c writes while only `on` gets the data, and its status says so.
-diverge() {
-	writer_start
-	writer_check
-	guest "$on" 'holdfast status | grep "WARNING: /dev/drbd0: the replica is disconnected, so"'
-}
-
-# switch_over WHAT: moves the service to `off`.
-switch_over() {
-	local stops
-	stops=$(address_stops)
-	writer_start
-	guest_start "$on" "$(move_to "$off")"
-	powered address_stopped "$stops"
-	writer_check "$1" 3000
-	guest_wait "$on" >/dev/null
-	primary_is "$off"
-}
-
-address_stops() { grep -ciF "Result of stop operation for address on $on: ok" "$share/$on/pacemaker.log" || :; }
-address_stopped() { [ "$(address_stops)" -gt "$1" ]; }
+	all_split both_lost}
 
 # One upgrade follows the other while Pacemaker runs three monitor operations, each of which ends by writing the agent's list of devices.
 # The daemon gets priority, because a pause of 2 s in a guest with one busy processor would let the host's ping time out.
@@ -152,8 +34,6 @@ event_upgrade() {
 	expect "sessions" "$(grep ^sessions <<<"$said" | sort -u)" "sessions: 2 handed over, 0 logged out"
 	say "$(grep -c ^upgraded <<<"$said") upgrades, $(grep ^upgraded <<<"$said" | sort -u | wc -l) processes"
 }
-
-reconnects() { grep -c "after recovery" "$share/c/iscsid.log" || :; }
 
 event_switch() { switch_over "planned switch"; }
 
@@ -189,7 +69,7 @@ event_standby_lost() {
 # The active server cannot tell a dead standby from one that will fence it and take over. So no write may end before the administrator
 # confirms that the standby is off, not even after the 90 s for which DRBD's handler waits by default. The service keeps running.
 event_fencing_fails() {
-	local outage=${HF_OUTAGE:-105} ended confirm stops
+	local outage=${HF_OUTAGE:-105} ended stops
 	stops=$(address_stops)
 	guest c "echo $((outage + HF_GUARD)) >/sys/dev/block/\$(stat -L -c %Hr:%Lr /dev/csv1)/device/timeout"
 	writer_start
@@ -198,8 +78,7 @@ event_fencing_fails() {
 	ended=$(writes_ended)
 	sleep "$outage"
 	expect "writes that have ended" "$(writes_ended)" "$ended"
-	confirm=$(guide two-servers confirm)
-	guest "$on" "${confirm/--confirm b/--confirm $off}"
+	guest "$on" "$(guide two-servers confirm)"
 	guest c 'writes_wait /dev/csv1 20
 		echo 30 >/sys/dev/block/$(stat -L -c %Hr:%Lr /dev/csv1)/device/timeout'
 	writer_check
@@ -227,7 +106,7 @@ event_link_split() {
 	link_cut "split of the replication link" 15000
 	standby_warns "the DRBD replica is not up to date"
 	standby_warns "the constraint drbd-fence-by-handler-holdfast-replica forbids it"
-	guest "$on" "$(move_to "$off")"
+	refuses "$on" "$(move_to "$off") --force" "its replica is not in sync"
 	expect "stops of the address" "$(address_stops)" "$stops"
 	path_mend "$off" 2
 }
@@ -274,50 +153,7 @@ event_both_lost() {
 	if [ -e "$share/a/primary" ]; then primary_is a; else primary_is b; fi
 }
 
-# The server with the only current data never returns, and the other one knows that its copy is old, as after `pcs node standby`.
-# The host then finds the data and the reservation from before the link was cut.
-event_last_resort() {
-	writer_start
-	writer_check
-	guest c 'cp /tmp/ledger /tmp/old-ledger'
-	path_cut "$off" 2
-	diverge
-	guest "$off" 'drbdadm outdate holdfast'
-	guest_kill "$on"
-	path_mend "$off" 2
-	powered test -e "$share/fenced.$on"
-	guest "$off" "$(guide two-servers last-resort)"
-	key=$((key - 1))
-	guest c 'mv /tmp/old-ledger /tmp/ledger'
-	data_check
-	primary_is "$off"
-	on_server "$on" 'fails unconstrained'
-	replica_boot "$off"
-	server_restore "$off"
-	guest "$off" "$(guide two-servers discard)"
-	servers_join "$off"
-}
-
-# ---- the servers
-cp "$HF_DIR/guest-drbd.sh" "$share/"
-truncate -s "$((data_mib + 1))M" "$HF_RUN/a.disk" "$HF_RUN/b.disk"
-replica_boot a
-replica_boot b
-pair_init "$(guide two-servers init-drbd)"
-primary_is a
+replicas_boot 320
+replicas_init "$(guide two-servers init-drbd)"
 services_add
-
-# ---- the host
-HF_GUEST_MEMORY=192M guest_boot c
-host_login c
-guest c "sg_persist --out --register --param-sark=$key /dev/csv1
-	sg_persist --out --reserve --param-rk=$key --prout-type=5 /dev/csv1"
-redundant
-
-for event in $events; do
-	say "event: $event"
-	"event_$event"
-	redundant
-done
-guest c no_io_errors
-say "done"
+run_events "$events"

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# Functions for the servers of drbd.sh. Source it after guest-lib.sh.
+# Functions for the servers of lib-drbd.sh. Source it after guest-lib.sh.
 
 # watch_role PEER: keeps the file /hf/NAME/primary while this server is DRBD's primary. Makes /hf/two-primaries if it becomes that
 # while the peer is primary and has not been fenced.
@@ -18,11 +18,29 @@ watch_role() {
 	done
 }
 
-# drbd_says TEXT: whether /proc/drbd has this text.
-drbd_says() {
-	local text
-	read -rd '' text </proc/drbd || :
-	[[ $text = *"$1"* ]]
+# file_says FILE TEXT: whether it has this text.
+file_says() {
+	local text=
+	read -rd '' text <"$1" || :
+	[[ $text = *"$2"* ]]
+}
+
+drbd_says() { file_says /proc/drbd "$1"; }
+
+# both_reach N: whether both monitors reach so many hosts, and neither leads.
+both_reach() {
+	sleep 2
+	[ "$(attrd_updater --query --all --name holdfast-report | grep -cF "reach%22:[$1,$1,1],%22lead%22:0,")" = 2 ]
+}
+
+# partition add|resize MIB: makes /dev/ubda1 the first MIB of the disk, whose own size cannot change.
+partition() {
+	python3 -S - "$@" <<-'END'
+		import array, fcntl, struct, sys
+		BLKPG = 0x1269
+		part = array.array("B", struct.pack("qqi132x", 0, int(sys.argv[2]) << 20, 1))
+		fcntl.ioctl(open("/dev/ubda"), BLKPG, struct.pack("iiiP", {"add": 1, "resize": 3}[sys.argv[1]], 0, len(part), part.buffer_info()[0]))
+	END
 }
 
 # unconstrained: whether the constraint of DRBD's fence-peer handler is gone.

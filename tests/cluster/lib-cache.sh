@@ -95,6 +95,20 @@ hf_apt_unpack() {
 	done
 }
 
+# hf_third_vote_make SUITE: sets HF_CACHED to a directory with the programs that third-vote.sh adds to its guests.
+hf_third_vote_make() {
+	hf_sources_find
+	HF_SUITE=$1 hf_cached third-vote hf_third_vote_build "$1"
+}
+
+hf_third_vote_build() {
+	hf_apt_begin "$1.apt"
+	case $HF_SUITE in
+	bookworm) hf_apt_unpack "$1" corosync-qdevice corosync-qnetd libnss3-tools ;;
+	*) hf_apt_unpack "$1" corosync-qdevice sbd libaio1t64 ;;
+	esac
+}
+
 # ---- the guests' root file systems
 
 # hf_root_make: sets HF_ROOT, the guests' root file system of HF_ROOT_KIND, and HF_UML, their kernel.

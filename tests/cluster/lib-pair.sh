@@ -44,7 +44,7 @@ pair_init() {
 	guest b "ssh() { cat /hf/pair.json; }
 		$(guide two-servers join)"
 	say "both servers are set up by init"
-	guests "a b" 'tar -cf /hf/kept-$HF_NAME.tar -C / etc/{holdfast,corosync,drbd.d} --no-recursion srv/holdfast'
+	files_keep a b
 	HF_NAP=0.25 hf_wait somebody_serves || fail "no server serves: $(guest_says a 'crm_mon -1')"
 	cib_keep "$on"
 }
@@ -57,7 +57,9 @@ somebody_serves() {
 	return 1
 }
 
-# Guests forget their files. server_restore NODE gives one back what init wrote, and Pacemaker's configuration as of the last cib_keep NODE.
+# Guests forget their files. server_restore NODE gives one back what init wrote as of files_keep NODE..., and Pacemaker's configuration as
+# of the last cib_keep NODE.
+files_keep() { guests "$*" 'tar -cf /hf/kept-$HF_NAME.tar -C / etc/{holdfast,corosync,drbd.d,default} --no-recursion srv/holdfast'; }
 cib_keep() { guest "$1" 'cibadmin --query >/hf/kept-cib.xml'; }
 server_restore() {
 	guest "$1" 'tar -xf /hf/kept-$HF_NAME.tar -C /
@@ -79,7 +81,8 @@ host_login() {
 
 # standby_ready: waits until `off` says that it could take over.
 standby_ready() {
-	expect "the check of $off" "$(guest_says "$off" "wait_for $(guide two-servers status) || :; $(guide two-servers status) 2>/dev/null")" \
+	expect "the check of $off" "$(guest_says "$off" "ready() { $(guide two-servers status) >/tmp/check || { sleep 3; false; }; }
+		wait_for ready || :; cat /tmp/check")" \
 		"HOLDFAST OK: standby, ready to take over from $on"
 }
 
@@ -115,11 +118,11 @@ api_answers() {
 		-H "Authorization: Bearer $(cat "$HF_RUN/share/token")" https://10.77.1.100:3261/v1/disks
 }
 
-# move_to NODE: prints the commands that move the service there.
+# move_to NODE: prints the command that moves the service there.
 move_to() {
 	local move
 	move=$(guide two-servers move)
-	echo "${move/--node b/--node $1}"
+	echo "${move/switch b/switch $1}"
 }
 
 # processor NODE own|shared: with `own` the guest need not share a processor with other tests, as a real server does not. For one guest

@@ -152,7 +152,7 @@ class Server(Sweep, CommandTest):
         for name, words, options in commands:
             if name == "snapshot rollback":
                 self.text("lun", "offline", "disk")
-            if not name.startswith("cluster "):
+            if not name.startswith(("cluster ", "pair ")):  # pair_commands.py has the latter
                 self.sweep(name, words, options)
             if name == "snapshot rollback":
                 self.text("lun", "online", "disk")

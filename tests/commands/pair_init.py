@@ -17,6 +17,13 @@ SHARED = {"server": ["a=10.77.3.11", "b=10.77.3.12"], "volume": [VOLUME], "netwo
           "fence": ['a=fence_test,password=<a,,"&', "b=fence_test,password=b", "b=fence_test,plug=2"],
           "platform": ["kvm"], "host": [f"h={IQN}:h"], "disk": ["vms=1G"]}
 DRBD = SHARED | {"replication": ["a=10.77.2.11", "b=10.77.2.12"]}
+THIRD_VOTE = {"fence": [], "third-vote": ["10.77.3.13"]}
+
+
+def listening(address, port):
+    """A command that runs its arguments while this port accepts connections."""
+    return (f"python3 -Sc \"import os, socket, sys; s = socket.create_server(('{address}', {port})); s.set_inheritable(True); "
+            'os.execv(sys.argv[1], sys.argv[1:])"')
 
 
 def words(options):
@@ -36,6 +43,7 @@ class Init(PairTest):
         self.stand_in("fence_controller", "echo '<parameter name=\"plug\"/><parameter name=\"port_as_ip\"/>'")
         self.recorded("systemctl", 'if [ "$1" = enable ]; then touch /run/cluster; else rm -f /run/cluster; fi')
         self.recorded("drbdadm", f'[ "$1" != sh-dev ] || echo {VOLUME}')
+        self.stand_in("drbdmeta", "[ ! -e /run/blank ] && echo 4:0:0:0:0:0:0:0:0:0:0")
         for name in ("mkfs.xfs", "umount"):
             self.recorded(name, f'{shutil.which(name)} "$@"')
         self.a.disk = self.make_disk()
@@ -122,8 +130,7 @@ class Init(PairTest):
         self.a.file(RECORD).unlink()
         self.changes_nothing(self.a, lambda: self.init(SHARED, "--force"), 1, "already belongs to a cluster")
         self.a.file("/run/cluster").unlink()
-        target = "python3 -Sc \"import os, socket, sys; s = socket.create_server(('10.77.1.100', 3260)); s.set_inheritable(True); " \
-                 "os.execv(sys.argv[1], sys.argv[1:])\""
+        target = listening("10.77.1.100", 3260)
         self.changes_nothing(self.a, lambda: self.init(SHARED, "--force", through=target), 1, "a target already runs on 10.77.1.100")
         self.assertEqual(self.on_volume("cat data"), "kept\n")
 
@@ -147,6 +154,29 @@ class Init(PairTest):
         self.assertEqual(resource, self.b.file("/etc/drbd.d/holdfast.res").read_text())
         self.assertTrue(os.access(re.search('fence-peer "(.*)"', resource)[1], os.X_OK))
         self.assertEqual(self.a.file(GLOBAL).read_text(), "# global {\nglobal {\n\tcmd-timeout-long 0;\n\tusage-count no;\n}\n")
+
+    def test_new_server_and_new_disk(self):
+        record = (TOP / "tests/commands/pair-1.json").read_text()
+        self.b.disk = self.make_disk()
+        self.succeeded(self.b.holdfast("pair", "repair", "--join", "-", f"{VOLUME}0", stdin=record, before=f"mv {VOLUME} {VOLUME}0"))
+        self.assertRegex(self.b.file("/etc/drbd.d/holdfast.res").read_text(), f'on "a" .*"{VOLUME}".*\n.*on "b" .*"{VOLUME}0"')
+        self.b.file("/run/blank").touch()
+        done = self.b.holdfast("init", "--join", "-", "--force", stdin=record)
+        self.assertEqual((done.status, "holdfast pair repair" in done.err), (1, True), done)
+
+    def test_third_vote(self):
+        for name in ("sbd", "corosync-qdevice", "crm_resource"):
+            self.stand_in(name, "echo a")
+        self.a.file("/etc/systemd/system").mkdir(parents=True)
+        self.changes_nothing(self.a, lambda: self.init(DRBD | THIRD_VOTE), 1, "does not answer on TCP port 5403")
+        done = self.init(DRBD | THIRD_VOTE, through=listening("10.77.3.13", 5403))
+        self.assertEqual((done.status, "softdog" in done.err), (0, True), done)
+        corosync, cib, sbd = (self.a.file(path).read_text() for path in ("/etc/corosync/corosync.conf", CIB, "/etc/default/sbd"))
+        self.assertNotIn("two_node", corosync)
+        watchdog = int(re.search(r"WATCHDOG_TIMEOUT=(\d+)", sbd)[1])
+        self.assertLess(int(re.search(r"sync_timeout: (\d+)", corosync)[1]), watchdog * 1000)
+        self.assertIn(f'name="stonith-watchdog-timeout" value="{2 * watchdog}s"', cib)
+        self.assertIn("systemctl enable sbd", self.a.calls())
 
     def test_data_is_erased_only_with_force(self):
         with open(self.a.disk, "r+b") as disk:
@@ -248,7 +278,9 @@ class Init(PairTest):
                  ({"network": ["10.77.1.11/24"]}, 1, "expected an unused one"), ({"network": ["10.77.9.9/24"]}, 1, "has no address in"),
                  ({"disk": [f"x={VOLUME}"]}, 2, "replicates only the volume"), ({"disk": ["x=big"]}, 2, "--disk: "),
                  ({"host": ["\udcff"]}, 2, "UTF-8"), ({"config": ["/x"]}, 2, "--config cannot be given"),
-                 ({"api": ["10.77.1.11:3261"]}, 2, "a floating address of --network"), ({"join": ["-"]}, 2, "with --join")]
+                 ({"api": ["10.77.1.11:3261"]}, 2, "a floating address of --network"), ({"join": ["-"]}, 2, "with --join"),
+                 ({"third-vote": ["10.77.3.13"]}, 2, "one of them"), (THIRD_VOTE | {"replication": []}, 2, "needs --replication"),
+                 (THIRD_VOTE | {"third-vote": ["10.77.2.12"]}, 2, "a third machine")]
         for change, status, text in cases[::STRIDE]:
             with self.subTest(change=change):
                 self.changes_nothing(self.a, lambda change=change: self.init(DRBD | change), status, text)
@@ -289,6 +321,24 @@ class FencePeer(PairTest):
                               env={"PATH": f"{self.dir}/usr/bin:/usr/bin:/bin", "HOLDFAST_DRBD_HANDLER": str(handler)})
         self.assertEqual((done.returncode, done.stdout.splitlines()),
                          (7, ["--timeout 999999999 --dc-timeout 999999999", *(f"<node_state {state}/>" for state in states.values())]))
+
+    def test_a_resumed_primary_resets_itself(self):
+        self.stand_in("crmadmin")
+        self.stand_in("cibadmin", """case $* in *'--node b') owner=$THERE ;; *) owner=$HERE ;; esac
+            [ "$owner" != silent ] || exit 1
+            [ -z "$owner" ] || echo '<expression value="'$owner'" id="drbd-fence-by-handler-r-expr-replica"/>'""")
+        (self.dir / "handler").write_text('#!/bin/bash\n[ "$HERE" != b ] && crmadmin -t 1 -S b && exit 4; exit 1\n')
+        (self.dir / "handler").chmod(0o755)
+        self.a.file("/run/sbd.pid").touch()
+        for role, here, there, status, reset in [("Primary", "", "", 4, ""), ("Primary", "", "a", 4, ""), ("Primary", "", "b", 1, "b\n"),
+                                                 ("Primary", "b", "b", 1, "b\n"), ("Primary", "", "silent", 1, ""),
+                                                 ("Secondary", "b", "b", 1, "")]:
+            self.a.file("/run/drbd").write_text(f" 0: cs:WFConnection ro:{role}/Unknown\n")
+            self.a.file("/run/sysrq").write_text("")
+            done = self.a.holdfast(through="../usr/lib/holdfast/pair/fence-peer", HOLDFAST_DRBD_HANDLER="../handler", HOSTNAME="a",
+                                   HOLDFAST_PROC_DRBD="/run/drbd", HOLDFAST_SYSRQ="/run/sysrq", DRBD_RESOURCE="r", DRBD_MINOR="0",
+                                   HERE=here, THERE=there)
+            self.assertEqual((done.status, self.a.file("/run/sysrq").read_text()), (status, reset), (role, here, there))
 
 
 main()

@@ -90,7 +90,7 @@ check_config "$D/m/a.yaml"
 ok "without --failover it warns" says 0 "no interface has this address"
 
 # ---- DRBD ----------------------------------------------------------------------------------------
-export HOLDFAST_PROC_DRBD=$D/drbd
+export HOLDFAST_PROC_DRBD=$D/drbd HOLDFAST_PAIR_WARNINGS=$D/pair
 # proc_drbd STATE...: writes the file as DRBD 8.4 does, with a device for each state
 proc_drbd() {
 	local state minor=9
@@ -120,6 +120,15 @@ config "$D/m/drbd.yaml" "metrics: {enabled: on, listen: \"127.0.0.1:${ports[1]}\
 sed -i 's/size: 8M/size: 1M/; s/\.img/-drbd.img/; s/name: csv/name: drbd/; /name: bad/d' "$D/m/drbd.yaml"
 ok "it starts without DRBD" start "$D/m/drbd.yaml" --failover
 ok "and does not warn" well
+echo '{"valid_until_s": 2000000000, "warnings": [{"kind": "pair_fencing", "subject": "b", "text": "no device"}]}' > "$D/pair"
+hf --json status
+ok "the monitor's warnings are problems" json '[.problems[] | .kind, .subject] == ["pair_fencing", "b"]'
+for text in '{"valid_until_s": 1, "warnings": []}' '{'; do
+	echo "$text" > "$D/pair"
+	hf status
+	ok "so is an old or invalid report" shows "WARNING: the monitor of the two servers has stopped"
+done
+echo '{"valid_until_s": 2000000000, "warnings": []}' > "$D/pair"
 printf 'version: 9.2.8 (api:2/proto:86-122)\nTransports (api:20): tcp (9.2.8)\n' > "$HOLDFAST_PROC_DRBD"
 hf --json status
 ok "DRBD 9 lists no devices" json '.replicas == []'

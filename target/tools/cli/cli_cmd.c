@@ -16,6 +16,7 @@
 #include "target/tools/cli/cli_help.h"
 #include "target/tools/cli/cli_init.h"
 #include "target/tools/cli/commands/cli_job.h"
+#include "target/tools/cli/query/cli_pair.h"
 #include "target/tools/cli/query/cli_problems.h"
 #include "target/tools/cli/query/cli_show.h"
 #include "target/tools/cli/commands/cli_snapshot.h"
@@ -463,6 +464,33 @@ const struct cli_cmd cli_cmds[] = {
 	  .example = "witness log --since 2h quorum" },
 	{ "witness explain", "[LUN]", .help = "explain the last ownership change of witness LUNs",
 	  .show = cli_show_witness_story, .example = "witness explain quorum" },
+	{ "pair status", .change = cli_pair_status,
+	  .help = "show the roles, the replica and the problems of two servers",
+	  .example = "pair status" },
+	{ "pair switch", "SERVER", .opts = CHANGE, .change = cli_pair_switch,
+	  .help = "make one of two servers the active one", .example = "pair switch b" },
+	{ "pair maintenance", "on|off [SERVER]", .opts = CHANGE, .change = cli_pair_maintenance,
+	  .help = "take one of two servers out of service, or bring it back",
+	  .example = "pair maintenance on" },
+	{ "pair take-over",
+	  .opts = OPTS(FORCE, DRY_RUN,
+		       { "accept-data-loss", .help = "serve a copy that may be out of date" }),
+	  .change = cli_pair_take_over, .unsought = true,
+	  .help = "let this server run alone, when the other one is powered off",
+	  .example = "pair take-over --dry-run" },
+	{ "pair repair", "[PATH]",
+	  .opts = OPTS(FORCE, DRY_RUN,
+		       { "join", .arg = "FILE",
+			 .help = "set up a new server from pair.json of the other; - is stdin" }),
+	  .change = cli_pair_repair,
+	  .help = "restore failover after a new disk, a new server, a split brain or a failure",
+	  .example = "pair repair /dev/disk/by-id/wwn-0x5000c500e5f6a7b8" },
+	{ "pair grow", .opts = OPTS(DRY_RUN), .change = cli_pair_grow,
+	  .help = "grow the volume of two servers to the size of its disks",
+	  .example = "pair grow" },
+	{ "pair update", .opts = OPTS(DRY_RUN), .change = cli_pair_update,
+	  .help = "add this version's resources to two servers that an earlier one set up",
+	  .example = "pair update" },
 	{ "import tgt", "FILE",
 	  .help = "convert tgt's targets.conf and print the Holdfast configuration",
 	  .import = import_tgt, .example = "import tgt /etc/tgt/targets.conf >holdfast.yaml" },

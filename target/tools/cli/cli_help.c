@@ -104,7 +104,7 @@ static const struct {
 	{ "Disks", { "lun" } },
 	{ "Access", { "target", "host", "initiator", "secret" } },
 	{ "Backup", { "snapshot", "backup" } },
-	{ "Clusters", { "pr", "witness", "cluster" } },
+	{ "Clusters", { "pr", "witness", "cluster", "pair" } },
 	{ "Help", { "help", "complete" } },
 };
 

@@ -51,6 +51,7 @@ enum {
 	VOLUME,
 	REPLICATION,
 	FENCE,
+	THIRD_VOTE,
 	JOIN,
 };
 
@@ -95,6 +96,8 @@ const struct cli_opt cli_init_opts[] = {
 	  .help = "two servers: use DRBD, over this address of a server; once for each" },
 	{ "fence", FENCE, .arg = "NAME=AGENT,...",
 	  .help = "two servers: the agent that cuts a server's power, and its KEY=VALUE pairs" },
+	{ "third-vote", THIRD_VOTE, .arg = "ADDRESS",
+	  .help = "two servers: use corosync-qnetd there and a watchdog, in place of --fence" },
 	{ "join", JOIN, .arg = "FILE",
 	  .help = "two servers: set up the second one from pair.json of the first; - is stdin" },
 	{ "failover", FAILOVER,

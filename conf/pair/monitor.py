@@ -1,0 +1,168 @@
+#!/usr/bin/python3 -BEs
+# SPDX-License-Identifier: Apache-2.0
+"""
+Runs on both servers as the resource ocf:holdfast:monitor:
+
+    monitor.py HOLDFAST SOCKET
+
+The main thread probes the hosts, and exchanges a Report with the other server. The server that reaches more sets the node attribute
+holdfast-preferred, which attracts the service. A lead counts only if the other server has probed again after hearing of it, and is still
+behind. So hosts that go down or return move nothing, whichever server notices first.
+
+A second thread runs the slower checks. It gives the daemon their result in /run/holdfast-pair.json, whose members may only be added:
+
+    valid_until_s  in CLOCK_MONOTONIC
+    warnings       as in `holdfast pair status`
+"""
+import contextlib
+import dataclasses
+import ipaddress
+import json
+import os
+import pathlib
+import sys
+import syslog
+import threading
+import time
+import typing
+
+import neighbors
+import replica
+import standby
+import status
+import system
+import templates
+from cluster import LEAD_CONFIRMED, RECONNECT, REPORT, Cluster, Report, attribute, read_reports
+from standby import ask
+from system import HOSTNAME, Failure
+
+WARNINGS = pathlib.Path("/run/holdfast-pair.json")
+PROBE_S, COMPARE_S, HOSTS_S = 4, 1, 15
+CHECK_S, SETTLE_S, VALID_S = 50, 10, 300
+SAMPLE = 4  # switches with ARP inspection shut a port down at 15 packets a second
+
+
+def choose_hosts(paths: list[dict[str, str]]) -> dict[str, int]:
+    """paths: of `host paths`. At each portal it takes the SAMPLE addresses that came up last, and those that went down last."""
+    groups: dict[tuple[str, bool], dict[str, str]] = {}
+    for path in sorted(paths, key=lambda path: path["since"] or "", reverse=True):
+        group = groups.setdefault((path["portal"], path["state"] == "up"), {})
+        if path["address"] and path["state"] in ("up", "closed", "lost") and len(group) < SAMPLE:
+            group[path["address"].strip("[]").removeprefix("::ffff:")] = path["initiator"]
+    chosen = sorted(item for group in groups.values() for item in group.items())
+    initiators = [initiator for _, initiator in chosen]
+    return {address: initiators.index(initiator) for address, initiator in chosen}
+
+
+def compare(own: Report, peer: Report | None) -> None:
+    """Updates the lead and the echo. peer was read before the probe that gave own.reach."""
+    own.echo = peer.lead if peer else 0
+    if not peer or own.reach <= peer.reach:
+        own.lead = 0
+    elif peer.echo == own.lead and peer.hosts == own.hosts:
+        own.lead = min(own.lead + 1, LEAD_CONFIRMED)
+
+
+def repeat(step: typing.Callable[[], None]) -> None:
+    logged = ""
+    while True:
+        try:
+            step()
+        except Exception as error:  # the tools fail in many ways while the cluster changes
+            if repr(error) != logged:
+                syslog.syslog(syslog.LOG_WARNING, logged := repr(error))
+            time.sleep(PROBE_S)
+
+
+class Monitor:
+    def __init__(self, holdfast: str, socket: str) -> None:
+        self.holdfast, self.socket, self.version = holdfast, socket, ask(holdfast, "--version").split()[1]
+        self.program = os.stat(__file__).st_ctime_ns
+        self.report = Report()
+        self.changed = threading.Event()
+        # Set by the second thread.
+        self.cluster = Cluster(socket, self.version)
+        self.could_serve, self.disk = False, ""
+        self.problems: list[status.Problem] = []
+        # Set by the main thread.
+        self.preferred: bool | None = None
+        self.reconnected: str | None = None
+        self.seen: object = None
+        self.hosts_due = 0.0
+
+    def check(self) -> None:
+        self.changed.clear()
+        cluster = Cluster(self.socket, self.version)
+        self.disk = cluster.replica.backing_disk() if cluster.replica else cluster.volume().get("device", "")
+        problems = list(status.failover_problems(cluster))
+        self.report.problems, self.report.diverged, self.report.third_vote = cluster.own_problems[:3], cluster.diverged, cluster.third_vote
+        self.cluster, self.could_serve = cluster, cluster.takeover.could_serve
+        if cluster.active == cluster.peer:
+            standby.publish(cluster.target, cluster.own_problems)
+        # A problem that only one check finds belongs to a transition.
+        earlier = {(problem.kind, problem.subject) for problem in self.problems}
+        lasting = [dataclasses.asdict(problem) for problem in problems if (problem.kind, problem.subject) in earlier]
+        system.write(WARNINGS, json.dumps({"valid_until_s": int(time.monotonic()) + VALID_S, "warnings": lasting}), 0o644)
+        self.problems = problems
+        if cluster.active and not problems and not cluster.own_problems:
+            self.changed.wait(CHECK_S)
+        time.sleep(SETTLE_S)
+
+    def learn_hosts(self, peer: Report | None) -> None:
+        if not os.path.exists(self.socket):
+            self.report.serving = False
+        elif time.monotonic() >= self.hosts_due:
+            self.hosts_due, self.report.serving = time.monotonic() + HOSTS_S, False
+            with contextlib.suppress(Failure):
+                paths = json.loads(ask(self.holdfast, "--socket", self.socket, "--json", "host", "paths"))["paths"]
+                # After a switch, this daemon may not have heard of any host yet.
+                self.report.hosts, self.report.serving = choose_hosts(paths) or self.report.hosts, True
+        if peer and peer.serving and not self.report.serving:
+            self.report.hosts = peer.hosts
+
+    def reconnect(self, drbd: replica.Replica) -> None:
+        """After a split brain both sides must connect again. `pair repair` on the other server asks for that with a new value."""
+        request = attribute(RECONNECT).get(self.cluster.peer)
+        if request and request != self.reconnected:
+            self.reconnected = request
+            drbd.drbdadm("connect")
+
+    def probe(self) -> None:
+        cluster, own, reports = self.cluster, self.report, read_reports()
+        peer = reports.get(cluster.peer)
+        self.learn_hosts(peer)
+        links = neighbors.storage_links([ipaddress.ip_address(address["ip"]) for address in cluster.parameters("IPaddr2")])
+        reached = neighbors.reached(list(own.hosts), links)
+        own.reach = [len({own.hosts[address] for address in reached}), len(reached), len(links)]
+        own.disk_size, own.volume_size = system.device_size(self.disk), system.device_size(cluster.volume().get("device", ""))
+        compare(own, peer)
+        if own != reports.get(HOSTNAME):
+            ask("attrd_updater", "--private", "--name", REPORT, "--update", own.encode())
+        preferred = own.lead == LEAD_CONFIRMED and self.could_serve
+        if preferred != self.preferred or HOSTNAME not in reports:
+            ask("attrd_updater", "--name", templates.PREFERRED, "--update", str(int(preferred)))
+            self.preferred = preferred
+            if preferred and peer:
+                syslog.syslog(f"this server is preferred: its hosts, paths and links are {own.reach}, against {peer.reach}")
+
+        drbd = cluster.replica.state() if cluster.replica else None
+        if cluster.replica and drbd and drbd.connection == "StandAlone":
+            self.reconnect(cluster.replica)
+        if (seen := (drbd, peer, own.reach, own.serving)) != self.seen:
+            self.seen = seen
+            self.changed.set()
+        time.sleep(COMPARE_S if {own.lead, own.echo} - {0, LEAD_CONFIRMED} else PROBE_S)
+        if os.stat(__file__).st_ctime_ns != self.program:
+            os.execv(__file__, sys.argv)  # the package was upgraded
+
+
+def main() -> None:
+    replica.raise_resync_rate()
+    monitor = Monitor(*sys.argv[1:])
+    threading.Thread(target=repeat, args=(monitor.check,), daemon=True).start()
+    repeat(monitor.probe)
+
+
+if __name__ == "__main__":
+    syslog.openlog("holdfast-monitor", facility=syslog.LOG_DAEMON)
+    repeat(main)

@@ -1,0 +1,73 @@
+#!/usr/bin/python3 -BEs
+# SPDX-License-Identifier: Apache-2.0
+"""
+`holdfast pair` (docs/two-servers.md), which runs it as
+
+    pair.py HOLDFAST command VERB socket PATH version VERSION [OPTION VALUE]... [argument WORD]...
+
+Options have no dashes, and flags have an empty value.
+"""
+import json
+import os
+import pathlib
+import signal
+import sys
+import xml.etree.ElementTree as ET
+from collections.abc import Callable
+
+import operations
+import recovery
+import standby
+import status
+import system
+from cluster import Cluster
+from plan import Plan, print_error
+from settings import Options, UsageError, parse_options
+from system import Failure, Refused
+
+COMMANDS: dict[str, Callable[..., None]] = {
+    "switch": operations.switch, "maintenance": operations.maintenance, "grow": operations.grow, "update": operations.update,
+    "take-over": recovery.take_over, "repair": recovery.repair}
+
+
+def join(holdfast: str, options: Options) -> None:
+    names = {"join": "join", "argument": "volume", "dry-run": "dry-run", "force": "force", "json": "json"}
+    script = str(pathlib.Path(__file__).with_name("init.py"))
+    os.execv(script, [script, holdfast, *(word for name in names for value in options.get(name, []) for word in (names[name], value))])
+
+
+def main(holdfast: str, options: Options) -> None:
+    verb, arguments, socket = options["command"][0], options.get("argument", []), os.path.abspath(options["socket"][0])
+    if verb == "maintenance" and arguments[0] not in ("on", "off"):
+        raise UsageError(f"'{arguments[0][:100]}' is not valid (expected on or off)")
+    if os.geteuid():
+        raise Refused("only root can operate two servers (try sudo)")
+    if "join" in options:
+        join(holdfast, options)
+    if 'provider="holdfast"' not in system.read_text(pathlib.Path(standby.CIB)):
+        raise Refused("this is not one of two servers (expected a pair of docs/two-servers.md; a new server needs 'pair repair --join')")
+    # A switch kills the processes that use the volume, and ends logins to a floating address.
+    os.chdir("/")
+    signal.signal(signal.SIGHUP, signal.SIG_IGN)
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    if verb == "status":
+        document = status.document(Cluster(socket, options["version"][0]))
+        if "json" in options:
+            print(json.dumps(document))
+        else:
+            status.show(document)
+        return
+    with system.exclusive():
+        cluster, plan = Cluster(socket, options["version"][0]), Plan()
+        if not cluster.is_managed and verb not in ("grow", "repair", "take-over"):
+            raise Refused("Pacemaker does not manage the service now (expected no maintenance-mode: see crm_mon -1)")
+        COMMANDS[verb](cluster, plan, *arguments)
+        plan.execute(options)
+
+
+if __name__ == "__main__":
+    try:
+        main(sys.argv[1], parse_options(sys.argv[2:]))
+    except (Failure, OSError, ET.ParseError, KeyboardInterrupt) as problem:
+        print_error(problem, "json" in sys.argv[2::2])
+        sys.exit(problem.status if isinstance(problem, Failure) else 1)

@@ -1,0 +1,214 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`holdfast pair take-over` and `pair repair`. Each adds its steps to a plan."""
+import functools
+import os
+import re
+import time
+
+import operations
+import replica
+import system
+import templates
+from cluster import RECONNECT, Cluster
+from plan import Plan, size_text, wait_until
+from replica import Replica
+from settings import RECORD, Record, UsageError, stable_name
+from system import HOSTNAME, Failure, Refused, run
+
+UNFENCE_PEER = "/usr/lib/drbd/crm-unfence-peer.sh"
+
+
+def check_peer_is_gone(cluster: Cluster) -> None:
+    """Silence proves nothing, but any sign of life refutes --force."""
+    node = cluster.cib.find(f"status/node_state[@uname='{cluster.peer}']")
+    port = int(Record.read(str(RECORD)).options.get("port", ["3260"])[-1]) if RECORD.exists() else 3260
+    own = [str(interface.ip) for interface in system.interfaces()]
+    if cluster.node_is(cluster.peer, "online") or node is not None and node.get("in_ccm", "0") not in ("0", "false"):
+        sign = "it is in the cluster"
+    elif cluster.replica and cluster.replica.state().connected:
+        sign = "DRBD is connected to it"
+    elif cluster.third_vote and not cluster.has_quorum:
+        sign = "it has the third vote"
+    elif any(system.accepts_connections(address["ip"], port) for address in cluster.parameters("IPaddr2") if address["ip"] not in own):
+        sign = "a floating address answers"
+    else:
+        return
+    raise Refused(f"{cluster.peer} is running: {sign} (expected that it is powered off; to move the service, use 'holdfast pair switch')")
+
+
+def force_current(drbd: Replica) -> None:
+    wait_until(lambda: drbd.state().attached, "Pacemaker to start DRBD")
+    if drbd.state().disk != "UpToDate":
+        drbd.drbdadm("primary", "--force")
+        # udev opens the device after each change.
+        wait_until(lambda: system.succeeds("drbdadm", "secondary", drbd.resource), "DRBD to become secondary")
+
+
+def check_copy(cluster: Cluster, plan: Plan, drbd: Replica) -> bool:
+    """Returns whether this server's copy may be out of date."""
+    state, peer = drbd.state(), cluster.peer
+    metadata = None if state.running else drbd.metadata()
+    disk = metadata.disk if metadata else state.disk
+    if disk not in ("UpToDate", "Consistent", "Outdated"):
+        raise Refused(f"this server has no usable copy: {'a resync was interrupted' if disk == 'Inconsistent' else 'its disk has failed'} "
+                      f"(bring {peer} back, or restore a backup)")
+    if disk == "Outdated" or cluster.only_current_copy() == peer:
+        risk = f"this copy is out of date: all writes and reservation changes since {peer} went on alone are lost"
+    elif disk == "Consistent":
+        risk = f"this copy may be out of date: if {peer} kept running after this server had stopped, its writes since then are lost"
+    else:
+        return False
+    plan.confirm(f"{risk}. Stop the hosts first, and check their file systems afterwards", "accept-data-loss")
+    return True
+
+
+def take_over(cluster: Cluster, plan: Plan) -> None:
+    peer, drbd, lost = cluster.peer, cluster.replica, cluster.node_is(cluster.peer, "unclean")
+    if cluster.serves(HOSTNAME) and not lost:
+        return
+    if cluster.status.find("summary/current_dc[@present='false']") is not None:
+        raise Refused("Pacemaker is still starting on this server (repeat the command in a minute)")
+    check_peer_is_gone(cluster)
+    plan.confirm(f"{peer} must be powered off: if it still runs, both servers write and data is destroyed")
+    stale = drbd is not None and check_copy(cluster, plan, drbd)
+    if cluster.active != HOSTNAME:
+        # The highest admin_epoch wins when the servers meet. The time also outranks an earlier take-over on the other one.
+        epoch = max(int(cluster.cib.get("admin_epoch", "0")) + 1, int(time.time()) // 60)
+        plan.add_command(f"give this server's cluster configuration precedence over that of {peer}",
+                         "cibadmin", "--modify", "--xml-text", f'<cib admin_epoch="{epoch}"/>')
+    if stale and drbd and cluster.clone is not None:
+        plan.add_command(f"forbid {peer} to serve until it has been synchronised", "cibadmin", "--modify", "--allow-create", "--scope",
+                         "constraints", "--xml-text", templates.drbd_constraint(drbd.resource, cluster.clone.get("id", ""), HOSTNAME))
+    if lost:
+        plan.add_command(f"tell the cluster that {peer} is off", "stonith_admin", "--confirm", peer)
+    if not cluster.has_quorum:
+        plan.add_command(f"stop waiting for {peer}", *(("corosync-cmapctl", "-s", "quorum.cancel_wait_for_all", "u8", "1")
+                                                       if cluster.third_vote is None else ("corosync-quorumtool", "-e", "1")))
+    if cluster.node_is(HOSTNAME, "standby"):
+        plan.add("end the maintenance of this server", lambda: operations.set_maintenance(HOSTNAME, "off"))
+    if cluster.failures() and cluster.active != HOSTNAME:
+        plan.add_command("clear the failed operations", "crm_resource", "--cleanup", "--node", HOSTNAME)
+    if stale and drbd and cluster.clone is not None:
+        plan.add("declare this copy current", functools.partial(force_current, drbd))
+        plan.add_command("let Pacemaker probe DRBD again", "crm_resource", "--refresh", "--resource", cluster.clone.get("id", ""),
+                         "--node", HOSTNAME)
+        plan.warnings.append(f"if {peer} returns, run 'holdfast pair repair' there")
+    plan.add("wait for the service", lambda: wait_until(
+        lambda: cluster.refresh_status().serves(HOSTNAME) and not cluster.node_is(peer, "unclean"), "the service to start"))
+
+
+def check_size(cluster: Cluster, disk: str) -> None:
+    size, block = system.geometry(disk)
+    record, report = Record.read(str(RECORD)) if RECORD.exists() else None, cluster.reports.get(cluster.peer)
+    needed = report.volume_size if report else replica.capacity(record.size) if record else 0
+    if replica.capacity(size) < needed:
+        raise Refused(f"{disk} is too small: it has room for {replica.capacity(size)} bytes (expected {needed}, besides DRBD's metadata)")
+    if record and block != record.block:
+        raise Refused(f"{disk} has blocks of {block} bytes (expected {record.block})")
+
+
+def rename_disk(plan: Plan, disk: str) -> None:
+    text, found = re.subn(rf'(on "{re.escape(HOSTNAME)}" .* disk ")[^"]*', rf"\g<1>{disk}", system.read_text(replica.FILE))
+    if found != 1 or not RECORD.exists():
+        raise Refused(f"DRBD was configured by hand (expected that you first put {disk} into its resource file)")
+
+    def write() -> None:
+        record = Record.read(str(RECORD))
+        record.set_disk(HOSTNAME, disk)
+        system.write(RECORD, record.text())
+        system.write(replica.FILE, text)
+
+    plan.add(f"put {disk} into {RECORD} and {replica.FILE}", write)
+
+
+def new_disk(cluster: Cluster, plan: Plan, drbd: Replica, disk: str) -> None:
+    state, configured = drbd.state(), drbd.backing_disk()
+    if state.peer_disk != "UpToDate" and (state.connected or cluster.active != cluster.peer):
+        raise Refused(f"this server may have the only copy (expected that {cluster.peer} is active, and its disk up to date)")
+    if not system.is_block_device(disk):
+        raise Refused(f"{disk} is not a block device (expected: holdfast pair repair PATH, with a name from 'ls -l /dev/disk/by-id')")
+    check_size(cluster, disk)
+    if not (state.attached and os.path.realpath(disk) == os.path.realpath(configured)) and system.is_in_use(disk):
+        raise Refused(f"{disk} is in use (expected a disk that is neither mounted nor part of another device)")
+    if state.attached:
+        plan.confirm(f"this discards the copy on {configured}")
+        plan.add(f"detach {configured}", lambda: drbd.drbdadm("detach"))
+    if (found := sorted({kind for kind, _ in system.signatures(disk)})) or not system.looks_blank(disk):
+        plan.confirm(f"{disk} contains data{' (' + ', '.join(found) + ')' if found else ''}, which is erased")
+    plan.add_command(f"erase {disk}", "wipefs", "--all", "--force", disk)
+    if disk != configured:
+        rename_disk(plan, disk)
+    plan.add("create DRBD's metadata", lambda: drbd.drbdadm("create-md", "--force"))
+    plan.warnings.append(f"there is no failover until DRBD has copied the whole volume from {cluster.peer}")
+
+
+def connect(cluster: Cluster, drbd: Replica, discard: bool) -> None:
+    def connected() -> bool:
+        state = drbd.state()
+        if state.connection == "StandAlone":
+            raise Failure("DRBD has refused the connection: see the kernel log\n"
+                          "on the standby, 'holdfast pair repair' resolves a split brain, and with the path of its disk it copies all data")
+        return state.connected
+
+    wait_until(lambda: drbd.state().running, "Pacemaker to start DRBD")
+    if discard:
+        drbd.drbdadm("disconnect")
+        drbd.drbdadm("connect", "--discard-my-data")
+    elif drbd.state().connection == "StandAlone":
+        system.succeeds("drbdadm", "connect", drbd.resource)  # the resource agent may just have done it
+    run("attrd_updater", "--private", "--name", RECONNECT, "--update", str(time.time_ns()))
+    try:
+        wait_until(connected, "DRBD to connect", f"check the replication link, and run this command on {cluster.peer}, too")
+    finally:
+        run("attrd_updater", "--private", "--name", RECONNECT, "--delete")
+
+
+def repair_disk(cluster: Cluster, plan: Plan, drbd: Replica, disk: str | None) -> bool:
+    """Returns whether the disk is erased."""
+    state, configured = drbd.state(), drbd.backing_disk()
+    if disk and state.attached and state.connected and os.path.realpath(disk) == os.path.realpath(configured):
+        return False
+    metadata = drbd.metadata()
+    # An earlier run has prepared it.
+    if disk == configured and metadata and metadata.disk == "Inconsistent":
+        disk = None
+    erase = disk is not None or not state.attached and not metadata
+    if erase:
+        new_disk(cluster, plan, drbd, disk or configured)
+    elif not state.connected:
+        check_size(cluster, configured)
+    if state.running and (erase or not state.attached):
+        plan.add(f"attach {disk or configured}", lambda: drbd.drbdadm("attach"))
+    return erase
+
+
+def repair(cluster: Cluster, plan: Plan, disk: str | None = None) -> None:
+    drbd = cluster.replica
+    if disk is not None:
+        stable_name("", disk)
+        if not drbd:
+            raise UsageError("this pair has a shared disk (expected no PATH, which is for DRBD)")
+    erased = drbd is not None and repair_disk(cluster, plan, drbd, disk)
+    operations.unpin(cluster, plan)
+    if failures := cluster.failures():
+        plan.add_command(f"clear the failed operations ({'; '.join(failures)})", "crm_resource", "--cleanup")
+    absent = [server for server in cluster.servers if cluster.state(server) not in ("active", "standby")]
+    plan.warnings += [f"there is no failover while the state of {server} is '{cluster.state(server)}'" for server in absent]
+    if not drbd:
+        return
+    state = drbd.state()
+    if absent:
+        if state.connection == "StandAlone":
+            plan.add(f"let DRBD wait for {cluster.peer}", functools.partial(drbd.drbdadm, "connect"))
+    elif not state.connected:
+        discard = cluster.diverged and state.running and not erased
+        if discard:
+            plan.confirm(f"split brain: this discards what hosts wrote to {HOSTNAME} while it ran alone "
+                         f"(up to {size_text(state.out_of_sync)}), and keeps the data of {cluster.peer}")
+        plan.add(f"connect DRBD to {cluster.peer}", functools.partial(connect, cluster, drbd, discard))
+    elif state.in_sync and cluster.only_current_copy() == HOSTNAME:
+        # Only here does the script exclude the fence-peer handler, which may rely on the constraint at any moment.
+        plan.add_command(f"allow {cluster.peer} to take over again",
+                         "env", f"DRBD_RESOURCE={drbd.resource}", UNFENCE_PEER, "--flock-required")
+    elif state.in_sync and cluster.only_current_copy() or state.peer_disk in ("Diskless", "Failed"):
+        plan.warnings.append(f"run this command on {cluster.peer}, too")

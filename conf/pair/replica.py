@@ -1,0 +1,90 @@
+# SPDX-License-Identifier: Apache-2.0
+"""This server's side of a DRBD 8.4 resource with one volume. Functions raise Failure."""
+import dataclasses
+import os
+import pathlib
+import re
+
+import system
+import templates
+from system import Failure, run
+
+FILE = pathlib.Path(f"/etc/drbd.d/{templates.DRBD_RESOURCE}.res")
+PROC = pathlib.Path(os.environ.get("HOLDFAST_PROC_DRBD", "/proc/drbd"))
+
+
+@dataclasses.dataclass
+class State:
+    connection: str = "Unconfigured"
+    role: str = "Unknown"
+    peer_role: str = "Unknown"
+    disk: str = "DUnknown"
+    peer_disk: str = "DUnknown"
+    out_of_sync: int = dataclasses.field(default=0, compare=False)  # bytes
+
+    @property
+    def running(self) -> bool:
+        return self.connection != "Unconfigured"
+
+    @property
+    def connected(self) -> bool:
+        return self.peer_role != "Unknown"
+
+    @property
+    def attached(self) -> bool:
+        return self.disk in ("Inconsistent", "Outdated", "Consistent", "UpToDate")
+
+    @property
+    def in_sync(self) -> bool:
+        return self.connected and self.disk == self.peer_disk == "UpToDate"
+
+
+@dataclasses.dataclass
+class Metadata:
+    disk: str  # the state that it has after an attach without a connection
+    ran_alone: bool  # it has been primary without its peer, which has not been synchronised since
+
+
+class Replica:
+    def __init__(self, resource: str) -> None:
+        self.resource = resource
+        self.minor = self.drbdadm("sh-minor")
+
+    def drbdadm(self, *words: str) -> str:
+        return run("drbdadm", *words, self.resource, timeout=600).strip()
+
+    def backing_disk(self) -> str:
+        return self.drbdadm("sh-ll-dev")
+
+    def state(self) -> State:
+        found = re.search(rf"^ *{self.minor}: cs:(\S+) ro:(\w+)/(\w+) ds:(\w+)/(\w+).*\n.* oos:(\d+)", system.read_text(PROC), re.M)
+        return State(found[1], found[2], found[3], found[4], found[5], int(found[6]) << 10) if found else State()
+
+    def metadata(self) -> Metadata | None:
+        """None: the disk is missing, or has none. `drbdadm show-gi` explains the fields."""
+        try:
+            text = self.drbdadm("get-gi") if self.state().attached else run(
+                "drbdmeta", self.minor, "v08", self.backing_disk(), "internal", "get-gi", timeout=60)
+            _, bitmap, _, _, consistent, up_to_date, _, _, _, peer_outdated, *_ = text.strip().split(":")
+        except (Failure, ValueError):
+            return None
+        disk = "UpToDate" if peer_outdated == "1" else "Consistent"
+        return Metadata("Inconsistent" if consistent != "1" else "Outdated" if up_to_date != "1" else disk, int(bitmap, 16) > 1)
+
+
+def capacity(disk_bytes: int) -> int:
+    """What internal metadata leaves: it takes 36 KiB, and 4 KiB of bitmap for each 128 MiB."""
+    return (disk_bytes // 4096 - 9 - -(-disk_bytes // (128 << 20))) * 4096
+
+
+def raise_resync_rate() -> None:
+    """Gives a file of 0.4.0's `init` the options that it lacks, and applies them."""
+    old = text = system.read_text(FILE)
+    for section, (option, value) in templates.DRBD_RESYNC.items():
+        if text.startswith(templates.HEADER) and option not in text:
+            text = text.replace(f"    {section} {{\n", f"    {section} {{\n        {option} {value};\n", 1)
+    if text != old:
+        system.write(FILE, text)
+        # These fail while DRBD is stopped. It then reads the file when it starts.
+        for section in templates.DRBD_RESYNC:
+            system.succeeds("drbdadm", f"{section}-options", templates.DRBD_RESOURCE)

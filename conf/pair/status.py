@@ -1,0 +1,124 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`holdfast pair status`, and the warnings that monitor.py passes to the daemon. holdfast-control(7) describes the JSON."""
+import dataclasses
+import typing
+
+import standby
+from cluster import LEAD_CONFIRMED, Cluster
+from plan import printable, size_text
+from system import HOSTNAME
+
+TAKE_OVER = "holdfast pair take-over --dry-run"
+
+
+@dataclasses.dataclass(frozen=True)
+class Problem:
+    kind: str
+    subject: str
+    text: str
+    advice: str | None = None
+    repair: str | None = None
+    severity: str = "warning"
+
+
+Problems = typing.Iterator[Problem]
+
+
+def service_problems(cluster: Cluster) -> Problems:
+    """A daemon that runs knows these better."""
+    if not cluster.active:
+        if cluster.node_is(cluster.peer, "online"):
+            advice, repair = "; ".join(cluster.failures()) or "see crm_mon -1", "holdfast pair repair"
+        else:
+            advice, repair = f"start {cluster.peer}, or power it off and let this server run alone", TAKE_OVER
+        yield Problem("pair_stopped", "", "neither server is active", advice, repair, "critical")
+    elif cluster.replica and not cluster.replica.state().in_sync:
+        yield Problem("pair_replica", "", "the replica is not in sync, so there is no failover",
+                      "wait for the resync" if cluster.replica.state().connection.startswith("Sync")
+                      else "check the replication link and the disks, then run 'holdfast pair repair' on the standby")
+
+
+def fencing_problems(cluster: Cluster, server: str) -> Problems:
+    # The other server runs, and so checks, the devices.
+    if cluster.state(cluster.other(server)) not in ("active", "standby") or not cluster.has_quorum:
+        return
+    devices = standby.fence_devices(cluster.cib, cluster.status, server)
+    advice = "check the device, its address and its password; see crm_mon -1"
+    if not any(devices.values()) and not cluster.has_watchdog:
+        yield Problem("pair_fencing", server, f"no working fence device can power off {server}, so "
+                      + ("all I/O stalls if it fails" if cluster.replica or server == cluster.active else "its failure blocks the cluster"),
+                      advice)
+    elif broken := [name for name, works in devices.items() if not works]:
+        yield Problem("pair_fence_device", server, f"the fence device {broken[0]} for {server} does not work", advice)
+
+
+def member_problems(cluster: Cluster, server: str) -> Problems:
+    report, other = cluster.reports.get(server), cluster.reports.get(cluster.other(server))
+    if server == HOSTNAME:
+        reasons, diverged, vote = cluster.own_problems, cluster.diverged, cluster.third_vote
+    else:
+        reasons, diverged, vote = (report.problems, report.diverged, report.third_vote) if report else ([], False, None)
+    if cluster.has_monitor and cluster.active and not report:
+        yield Problem("pair_monitor", server, f"the monitor does not run on {server}, so a lost storage link causes no failover",
+                      "install this version of Holdfast there", "holdfast pair update")
+    if vote is False:
+        yield Problem("pair_third_vote", server, f"{server} does not reach the third vote, so it resets itself if the other server stops",
+                      "check corosync-qnetd on the third machine, and corosync-qdevice")
+    if other and other.lead == LEAD_CONFIRMED:
+        yield Problem("pair_network", server, f"{server} has fewer paths to the hosts than {cluster.other(server)}",
+                      "check its storage cables and switch ports")
+    if cluster.active != cluster.other(server):
+        return
+    if diverged:
+        yield Problem("pair_split_brain", server, f"split brain: {server} has writes that {cluster.active} lacks",
+                      f"run 'holdfast pair repair' on {server}")
+    elif reasons and (not cluster.replica or cluster.replica.state().in_sync):
+        yield Problem("pair_standby", server, f"{server} cannot take over: {reasons[0]}", f"see 'holdfast status --check' on {server}")
+
+
+def failover_problems(cluster: Cluster) -> Problems:
+    for server in cluster.servers:
+        state = cluster.state(server)
+        if state == "lost":
+            stalls = cluster.replica is not None and cluster.replica.state().peer_disk == "DUnknown"
+            yield Problem("pair_not_fenced", server, f"{server} is lost and has not been fenced{', so I/O stalls' if stalls else ''}",
+                          "if that lasts, power it off and confirm it", TAKE_OVER, "critical" if stalls else "warning")
+        elif state == "maintenance":
+            yield Problem("pair_maintenance", server, f"{server} is in maintenance, so there is no failover",
+                          repair=f"holdfast pair maintenance off {server}")
+        elif state == "offline":
+            yield Problem("pair_offline", server, f"{server} is offline, so there is no failover", "start it, or Pacemaker on it")
+        else:
+            yield from member_problems(cluster, server)
+        yield from fencing_problems(cluster, server)
+    if not cluster.has_monitor:
+        yield Problem("pair_monitor", "", "this pair has no monitor, so a lost storage link causes no failover",
+                      repair="holdfast pair update")
+
+
+def document(cluster: Cluster) -> dict[str, typing.Any]:
+    drbd = cluster.replica.state() if cluster.replica else None
+    reports = cluster.reports
+    return {"server": HOSTNAME, "active": cluster.active, "quorum": cluster.has_quorum,
+            "fencing": "watchdog" if cluster.has_watchdog else "power", "third_vote": cluster.third_vote,
+            "servers": [{"name": name, "state": cluster.state(name), "disk": drbd and (drbd.disk if name == HOSTNAME else drbd.peer_disk),
+                         "hosts_reached": reports[name].reach[1] if name in reports else None} for name in cluster.servers],
+            "hosts_probed": max((len(report.hosts) for report in reports.values()), default=0),
+            "replica": drbd and {"connection": drbd.connection, "in_sync": drbd.in_sync, "out_of_sync": drbd.out_of_sync},
+            "warnings": [dataclasses.asdict(problem) for problem in (*service_problems(cluster), *failover_problems(cluster))]}
+
+
+def show(status: dict[str, typing.Any]) -> None:
+    width = max(len("SERVER"), *(len(server["name"]) for server in status["servers"]))
+    print(f"{'SERVER':{width}}  {'STATE':11}  {'DISK':12}  HOST ADDRESSES REACHED")
+    for server in status["servers"]:
+        reached = "-" if server["hosts_reached"] is None else f"{server['hosts_reached']} of {status['hosts_probed']}"
+        print(f"{server['name']:{width}}  {server['state']:11}  {server['disk'] or 'shared':12}  {reached}")
+    print(f"\nfencing: {status['fencing']}\nquorum:  {'yes' if status['quorum'] else 'no'}"
+          + {None: "", True: ", the third vote answers", False: ", the third vote does not answer"}[status["third_vote"]])
+    if drbd := status["replica"]:
+        print("replica:", "in sync" if drbd["in_sync"] else f"{drbd['connection']}, {size_text(drbd['out_of_sync'])} known to differ")
+    for problem in status["warnings"]:
+        print(printable(": ".join(filter(None, (problem["severity"].upper(), problem["text"], problem["advice"])))))
+        if problem["repair"]:
+            print(f"  repair: {problem['repair']}")

@@ -1,0 +1,149 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What `holdfast pair` on server b reports, plans and refuses in each state. tests/cluster/pair*.sh carry the plans out."""
+import json
+import subprocess
+import sys
+import time
+import urllib.parse
+
+from command import main
+from pair_fixture import TOP, VOLUME, PairTest
+
+CIB, RESOURCE = "/var/lib/pacemaker/cib/cib.xml", "/etc/drbd.d/holdfast.res"
+GROUP = ("volume", "target", "address", "address2")
+SIZE = 320 << 20
+ACTIVE = {"active": "b", "drbd": "Connected Primary/Secondary UpToDate/UpToDate"}
+CUT = {"drbd": "WFConnection Secondary/Unknown UpToDate/DUnknown"}
+SPLIT = {"drbd": "StandAlone Secondary/Unknown UpToDate/DUnknown", "metadata": "8:6:0:0:1:1:0:0:0:1:0", "only": "a"}
+LOST = {"a": 'online="false" unclean="true"'}
+BOOTED = LOST | {"active": None, "quorum": False, "drbd": None}
+DISKLESS = {"drbd": "Connected Secondary/Primary Diskless/UpToDate"}
+# The state, and the kinds and subjects of its warnings.
+WARNINGS = [
+    ({}, ""), (ACTIVE, ""), (ACTIVE | {"fences": "b"}, "fencing:a"), (ACTIVE | {"report": {"problems": ["x"]}}, "standby:a"),
+    ({"report": {"lead": 3}}, "network:b"), ({"report": {"lead": 2, "later": 1}}, ""), (SPLIT, "replica: split_brain:b"), (CUT, "replica:"),
+    (BOOTED, "stopped: not_fenced:a"), (ACTIVE | {"vote": "Connect failed"}, "third_vote:b"), ({"report": None}, "monitor:a"),
+    (ACTIVE | {"a": 'online="true" standby="true"', "fences": "a"}, "maintenance:a"),
+]
+# The state, the command, its error code, and a pattern for the message. Without a code it is a dry run, and the pattern is for the steps.
+PLANS = [
+    ({}, "switch a", None, "^$"), ({}, "switch b", None, "^move the service from a to b$"), (ACTIVE, "switch a", None, "from b to a"),
+    ({}, "switch \udcff']", "bad_argument", "expected a or b"), (CUT, "switch b --force", "refused", "not in sync"),
+    ({"report": {"lead": 3}}, "switch b", "refused", "would move back"), (ACTIVE | {"checked": 1}, "switch a", "needs_force", "could not"),
+    ({}, "maintenance maybe", "bad_argument", "on or off"), ({}, "maintenance off", None, "^$"),
+    (ACTIVE, "maintenance on", None, "^move .*; put b into maintenance; wait"), (CUT, "maintenance on", None, "^put b"),
+    ({"drbd": "Connected Secondary/Primary UpToDate/Diskless"}, "maintenance on --force", "refused", "a needs the disk of b"),
+    (ACTIVE | {"a": 'online="true" standby="true"'}, "maintenance on --force", "refused", "its state is 'maintenance'"),
+    ({"vote": "Connect failed"}, "maintenance on", "needs_force", "a resets itself"),
+    ({}, "take-over --force", "refused", "in the cluster"), (LOST, "take-over --force", "refused", "DRBD is connected"),
+    (BOOTED | {"vote": "Connected"}, "take-over --force", "refused", "it has the third vote"), (ACTIVE, "take-over", None, "^$"),
+    (LOST | CUT, "take-over", "needs_force", "must be powered off.*add --force$"),
+    (LOST | CUT | {"only": "a"}, "take-over --force", "needs_force", "is out of date.*add --accept-data-loss$"),
+    (BOOTED, "take-over --force", "needs_force", "may be out of date"), (BOOTED, "take-over", None, "precedence.*forbid a.*declare"),
+    (BOOTED | {"metadata": SPLIT["metadata"]}, "take-over", None, "that of a; tell .* off; stop waiting for a; wait for the service$"),
+    (BOOTED | {"metadata": "4:0:0:0:0:0:0:0:0:0:0"}, "take-over --force --accept-data-loss", "refused", "resync was interrupted"),
+    ({}, "repair", None, "^$"), ({}, f"repair {VOLUME}", None, "^$"), ({}, "repair /dev/sdb", "bad_argument", "stays the same"),
+    (SPLIT, "repair", "needs_force", r"discards .* \(up to 2 MiB\)"), (DISKLESS, "repair", None, "^attach"),
+    (DISKLESS | {"metadata": ""}, "repair", None, "^erase .*; create .*; attach"),
+    (DISKLESS, f"repair {VOLUME}1", "refused", "not a block device"), (CUT, f"repair {VOLUME}", "needs_force", "discards the copy"),
+    (DISKLESS | {"report": {"volume_size": SIZE}}, f"repair {VOLUME}", "refused", "too small"),
+    (BOOTED, f"repair {VOLUME} --force", "refused", "only copy"), (ACTIVE | {"only": "b"}, "repair", None, "^allow a"),
+    (SPLIT | {"active": "b"}, f"repair {VOLUME} --force", "refused", "only copy"),
+    ({}, "grow", "refused", "this command on a"), (ACTIVE, "grow", None, "from 300 MiB to 320 MiB"),
+    (ACTIVE | {"report": {"disk_size": 300 << 20}}, "grow", None, "^$"), (ACTIVE | {"report": None}, "grow", "refused", "unknown"),
+    ({}, "update", None, "^$"), ({"report": None}, "update", None, "^start the monitor again"),
+]
+
+
+def resources(server, *names):
+    return "".join(f'<resource id="{name}" managed="true" failed="false"><node name="{server}"/></resource>' for name in names if server)
+
+
+def peer(server):
+    return "b" if server == "a" else "a"
+
+
+class Commands(PairTest):
+    def setUp(self):
+        super().setUp()
+        self.b.disk = self.make_disk()
+        record = json.loads((TOP / "tests/commands/pair-1.json").read_text())
+        record["options"]["fence"] = ["a=fence_test", "b=fence_test"]
+        self.b.file("/etc/holdfast").mkdir()
+        self.b.file("/etc/holdfast/pair.json").write_text(json.dumps(record))
+        script = f"import json, templates as t; p = t.Pair({record['options']}); print(json.dumps([t.cib(p, '<c/>', 0), t.drbd(p, 0, 0)]))"
+        self.cib, resource = json.loads(subprocess.check_output([sys.executable, "-Bc", script], cwd=TOP / "conf/pair"))
+        self.b.file(RESOURCE).write_text(resource)
+        record_call = 'echo "${0##*/} $*" >> "$SERVER/calls"'
+        for name, text in {
+                "cibadmin": f"if [ $1 = --query ]; then cat {CIB}; else {record_call}; fi", "crm_mon": "cat /run/now",
+                "crm_simulate": "cat > /dev/null; cat /run/after", "attrd_updater": "cat /run/attributes", "drbdmeta": "cat /run/get-gi",
+                "drbdadm": f"cat /run/$1 || {record_call}", "corosync-qdevice-tool": "cat /run/vote",
+                "xfs_growfs": "echo data = bsize=4096 blocks=76800,", "holdfastd": "", "fence_test": "", "modprobe": ""}.items():
+            self.stand_in(name, text)
+        self.recorded("crm_resource", "cp /run/moved /run/now")
+
+    def state(self, active="a", a='online="true"', quorum=True, drbd="Connected Secondary/Primary UpToDate/UpToDate", only=None,
+              metadata="8:0:0:0:1:1:0:1:0:0:0", fences="ab", report=(), vote=None, checked=0):
+        """only: the server that DRBD's constraint allows. fences: those that can be fenced. report: of a's monitor."""
+        connection, roles, disks = (drbd or "- - -").split()
+        reports = {"b": {}} | ({} if report is None else {"a": {"disk_size": SIZE, **dict(report)}})
+        constraint = f'<rsc_location><rule><expression id="drbd-fence-by-handler" value="{only}"/></rule></rsc_location>' if only else ""
+        self.b.file(CIB).write_text(self.cib.replace("<constraints>", "<constraints>" + constraint))
+        self.b.file("/etc/corosync/corosync.conf").write_text("model: net" if vote else "")
+        for name, text in {
+                "now": f"""<r><summary><current_dc with_quorum="{json.dumps(quorum)}"/></summary>
+                    <nodes><node name="a" {a}/><node name="b" online="true"/></nodes><resources>{resources(active, *GROUP)}
+                    {"".join(resources(peer(server), f"fence-{server}-1") for server in fences)}</resources></r>""",
+                "after": f"<r><revised_cluster_status><resources>{resources(peer(active), *GROUP)}</resources>"
+                         "</revised_cluster_status></r>",
+                "attributes": f'value="{int(time.time())}:{checked}"\n' + "".join(
+                    f'host="{server}" value="{urllib.parse.quote(json.dumps(members), "{")}"\n' for server, members in reports.items()),
+                "drbd": f" 0: cs:{connection} ro:{roles} ds:{disks} C r-----\n    ns:0 oos:2048\n" if drbd else "", "cstate": connection,
+                "dstate": disks, "dump": "", "sh-minor": "0", "sh-ll-dev": VOLUME, "get-gi": metadata, "vote": f"State:\t{vote}"}.items():
+            self.b.file(f"/run/{name}").write_text(text)
+
+    def pair(self, command):
+        return self.b.holdfast("pair", *command.split(), HOLDFAST_PROC_DRBD="/run/drbd",
+                               before=f"ln -s {VOLUME} /dev/drbd0; ln -s {VOLUME} {VOLUME}0")
+
+    def test_no_pair(self):
+        self.assertEqual(self.pair("status --json").json()["error"]["code"], "refused")
+
+    def test_status(self):
+        for state, expected in WARNINGS:
+            with self.subTest(state):
+                self.state(**state)
+                warnings = self.pair("status --json").json()["warnings"]
+                self.assertEqual(" ".join(f"{w['kind'].removeprefix('pair_')}:{w['subject']}" for w in warnings), expected, warnings)
+        self.state(**BOOTED)
+        self.assertRegex(self.pair("status").out, r"(?s)\na +lost .*CRITICAL: neither .*repair: holdfast pair take-over")
+        self.assertIn("holdfast pair take-over", self.b.holdfast("status").err)
+
+    def test_plans_and_refusals_change_nothing(self):
+        for state, command, code, pattern in PLANS:
+            with self.subTest(ascii(command), state=state):
+                self.state(**state)
+                result = self.pair(f"{command} --json {'' if code else '--dry-run'}").json()
+                error = result.get("error", {})
+                self.assertEqual((error.get("code"), self.b.calls()), (code, []), result)
+                self.assertRegex("; ".join(error["details"] or [error["message"]] if code else result["steps"]), pattern)
+
+    def test_a_failed_switch_leaves_no_constraint(self):
+        self.state()
+        self.b.file("/run/moved").write_text('<r><failures><failure op_key="target_start_0" node="b" exitreason="no disk"/></failures></r>')
+        done = self.pair("switch b")
+        self.assertEqual((done.status, "no disk" in done.err, self.b.calls()[-1]), (1, True, "crm_resource --resource storage --clear"))
+
+    def test_a_used_disk_with_another_name(self):
+        self.state(**DISKLESS)
+        subprocess.check_call(["mkfs.ext4", "-q", self.b.disk])
+        self.assertIn("contains data (ext4)", self.pair(f"repair {VOLUME}0").err)
+        *events, result = map(json.loads, self.pair(f"repair {VOLUME}0 --force --json=lines").out.splitlines())
+        self.assertEqual([event["progress"]["text"] for event in events], result["steps"])
+        self.assertEqual(self.b.calls(), ["drbdadm create-md --force holdfast", "drbdadm attach holdfast"])
+        self.assertRegex(self.b.file(RESOURCE).read_text(), f'on "a" .*"{VOLUME}".*\n.*on "b" .*"{VOLUME}0"')
+        self.assertIn(f"b={VOLUME}0", self.b.file("/etc/holdfast/pair.json").read_text())
+
+
+main()

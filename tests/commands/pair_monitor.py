@@ -1,0 +1,70 @@
+# SPDX-License-Identifier: Apache-2.0
+"""How the monitors of two servers probe the hosts, and agree on which is better connected."""
+import importlib
+import random
+import subprocess
+import sys
+
+from command import HANG_S, CommandTest, main
+from pair_fixture import TOP
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(TOP / "conf/pair"))
+monitor = importlib.import_module("monitor")
+
+
+def server(name, published, reach):
+    """The loop of a monitor. It can be delayed at each yield."""
+    own = monitor.Report()
+    while True:
+        peer = monitor.Report.decode(published[1 - name]) if 1 - name in published else None
+        yield own.lead
+        own.reach = [reach[name]]
+        yield own.lead
+        monitor.compare(own, peer)
+        published[name] = own.encode()
+        yield own.lead
+
+
+class Monitor(CommandTest):
+    def setUp(self):
+        """Needs no daemon."""
+
+    def test_only_a_real_lead_is_confirmed(self):
+        for seed in range(30):
+            rng, published, reach = random.Random(seed), {}, [0, 0]
+            servers = [server(name, published, reach) for name in (0, 1)]
+            for hosts in (3, 0, 1, 2, 0):
+                reach[:] = hosts, hosts
+                for _ in range(12):
+                    running = rng.choice(servers)
+                    self.assertLess(max(next(running) for _ in range(rng.choice((1, 2, 20)))), monitor.LEAD_CONFIRMED, seed)
+            for reach[:], expected in ((1, 2), [0, monitor.LEAD_CONFIRMED]), ((2, 2), [0, 0]):
+                self.assertEqual([list(map(next, servers)) for _ in range(30)][-1], expected, seed)
+
+    def test_the_sample_of_64_hosts_has_lost_ones(self):
+        paths = [{"initiator": f"h{i}", "portal": network, "address": f"10.77.{network}.{i}", "since": f"{i:02}",
+                  "state": "lost" if i == 1 else "refused" if i == 2 else "up"} for i in range(1, 65) for network in "1122"]
+        hosts = monitor.choose_hosts([*paths, {"initiator": "x", "portal": None, "address": None, "since": None, "state": "unused"}])
+        self.assertEqual(set(hosts), {f"10.77.{network}.{i}" for network in "12" for i in (1, 61, 62, 63, 64)})
+        self.assertEqual(len(set(hosts.values())), 5)
+
+    def test_probes(self):
+        self.need_mounts()
+        probe = ("import ipaddress, sys, neighbors as n; n.ATTEMPTS = int(sys.argv[1]);"
+                 "links = n.storage_links([ipaddress.ip_address(ip) for ip in ('10.77.1.100', 'fd77::100')]);"
+                 "print(len(links), *n.reached(sys.argv[2:], links))")
+        script = f"""mount -t tmpfs tmpfs /run; ip netns add host
+            ip link add near up type veth peer far netns host
+            ip address add 10.77.1.11/24 dev near; ip address add fd77::11/64 dev near nodad
+            ip -n host address add 10.77.1.13/24 dev far; ip -n host address add fd77::13/64 dev far nodad
+            {sys.executable} -Bc "$0" 0 10.77.1.13
+            ip -n host link set far up; ip route add 10.77.9.0/24 via 10.77.1.13
+            {sys.executable} -Bc "$0" 60 10.77.1.13 fd77::13 10.77.9.1
+            {sys.executable} -Bc "$0" 1 10.77.1.14 fd77::14 10.77.8.1"""
+        said = subprocess.check_output(["unshare", "--mount", "--net", "sh", "-ec", script, probe], cwd=TOP / "conf/pair", text=True,
+                                       timeout=HANG_S)
+        self.assertEqual(said.splitlines(), ["0", "2 10.77.1.13 fd77::13 10.77.9.1", "2"])
+
+
+main()
