@@ -145,6 +145,9 @@ class Cluster:
     def volume(self) -> dict[str, str]:
         return next(iter(self.parameters("Filesystem")), {})
 
+    def disk(self) -> str:
+        return self.replica.backing_disk() if self.replica else self.volume().get("device", "")
+
     def only_current_copy(self) -> str | None:
         """The server that the constraint of DRBD's fence-peer handler allows to be primary."""
         return next((expression.get("value") for expression in self.cib.iterfind("configuration/constraints/rsc_location/rule/expression")

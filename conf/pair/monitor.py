@@ -37,7 +37,7 @@ from standby import ask
 from system import HOSTNAME, Failure
 
 WARNINGS = pathlib.Path("/run/holdfast-pair.json")
-PROBE_S, COMPARE_S, HOSTS_S = 4, 1, 15
+PROBE_S, COMPARE_S, HOSTS_S, QUIET_S = 4, 1, 15, 30
 CHECK_S, SETTLE_S, VALID_S = 50, 10, 300
 SAMPLE = 4  # switches with ARP inspection shut a port down at 15 packets a second
 
@@ -82,7 +82,7 @@ class Monitor:
         self.changed = threading.Event()
         # Set by the second thread.
         self.cluster = Cluster(socket, self.version)
-        self.could_serve, self.disk = False, ""
+        self.could_serve, self.disk = False, self.cluster.disk()
         self.problems: list[status.Problem] = []
         # Set by the main thread.
         self.preferred: bool | None = None
@@ -92,8 +92,9 @@ class Monitor:
 
     def check(self) -> None:
         self.changed.clear()
+        begin = time.monotonic()
         cluster = Cluster(self.socket, self.version)
-        self.disk = cluster.replica.backing_disk() if cluster.replica else cluster.volume().get("device", "")
+        self.disk = cluster.disk()
         problems = list(status.failover_problems(cluster))
         self.report.problems, self.report.diverged, self.report.third_vote = cluster.own_problems[:3], cluster.diverged, cluster.third_vote
         self.cluster, self.could_serve = cluster, cluster.takeover.could_serve
@@ -104,9 +105,11 @@ class Monitor:
         lasting = [dataclasses.asdict(problem) for problem in problems if (problem.kind, problem.subject) in earlier]
         system.write(WARNINGS, json.dumps({"valid_until_s": int(time.monotonic()) + VALID_S, "warnings": lasting}), 0o644)
         self.problems = problems
-        if cluster.active and not problems and not cluster.own_problems:
+        # On an overloaded server, the checks must not compete with a failover.
+        pause = min(SETTLE_S + 3 * (time.monotonic() - begin), CHECK_S)
+        if not problems and not cluster.own_problems:
             self.changed.wait(CHECK_S)
-        time.sleep(SETTLE_S)
+        time.sleep(pause)
 
     def learn_hosts(self, peer: Report | None) -> None:
         if not os.path.exists(self.socket):
@@ -127,15 +130,28 @@ class Monitor:
             self.reconnected = request
             drbd.drbdadm("connect")
 
+    def local_state(self) -> object:
+        drbd = self.cluster.replica
+        return self.report.encode(), os.path.exists(self.socket), drbd and drbd.state(), system.device_size(self.disk)
+
+    def wait_for_change(self, state: object, reached: list[str], floating: list[str], links: list[neighbors.Link]) -> None:
+        """Probes for up to QUIET_S without running Pacemaker's tools."""
+        for _ in range(QUIET_S // PROBE_S):
+            time.sleep(PROBE_S)
+            if self.local_state() != state or neighbors.reached([*self.report.hosts, *floating], links) != reached + floating:
+                return
+
     def probe(self) -> None:
         cluster, own, reports = self.cluster, self.report, read_reports()
         peer = reports.get(cluster.peer)
         self.learn_hosts(peer)
-        links = neighbors.storage_links([ipaddress.ip_address(address["ip"]) for address in cluster.parameters("IPaddr2")])
+        floating = [address["ip"] for address in cluster.parameters("IPaddr2")]
+        links = neighbors.storage_links([ipaddress.ip_address(ip) for ip in floating])
         reached = neighbors.reached(list(own.hosts), links)
         own.reach = [len({own.hosts[address] for address in reached}), len(reached), len(links)]
         own.disk_size, own.volume_size = system.device_size(self.disk), system.device_size(cluster.volume().get("device", ""))
         compare(own, peer)
+        state = self.local_state()
         if own != reports.get(HOSTNAME):
             ask("attrd_updater", "--private", "--name", REPORT, "--update", own.encode())
         preferred = own.lead == LEAD_CONFIRMED and self.could_serve
@@ -151,7 +167,13 @@ class Monitor:
         if (seen := (drbd, peer, own.reach, own.serving)) != self.seen:
             self.seen = seen
             self.changed.set()
-        time.sleep(COMPARE_S if {own.lead, own.echo} - {0, LEAD_CONFIRMED} else PROBE_S)
+        if {own.lead, own.echo} - {0, LEAD_CONFIRMED}:
+            time.sleep(COMPARE_S)
+        elif peer and peer.reach != own.reach and peer.hosts == own.hosts:
+            time.sleep(PROBE_S)
+        else:
+            # The standby notices a lost link of the active server by its floating address.
+            self.wait_for_change(state, reached, floating if peer and peer.serving else [], links)
         if os.stat(__file__).st_ctime_ns != self.program:
             os.execv(__file__, sys.argv)  # the package was upgraded
 
@@ -164,5 +186,6 @@ def main() -> None:
 
 
 if __name__ == "__main__":
+    os.environ.pop("OCF_RESKEY_CRM_meta_on_node", None)  # attrd_updater 2.1.5 would query only that server, despite --all
     syslog.openlog("holdfast-monitor", facility=syslog.LOG_DAEMON)
     repeat(main)

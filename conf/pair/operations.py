@@ -125,7 +125,7 @@ def grow(cluster: Cluster, plan: Plan) -> None:
     # Also with a shared disk: a server that still sees the old size could not mount the volume.
     if cluster.peer not in cluster.reports or not (there := cluster.reports[cluster.peer].disk_size):
         raise Refused(f"the size of the disk on {cluster.peer} is unknown (expected a monitor there: see 'holdfast pair status')")
-    here = system.device_size(drbd.backing_disk() if drbd else volume["device"])
+    here = system.device_size(cluster.disk())
     size = replica.capacity(min(here, there)) if drbd else min(here, there)
     geometry = re.search(r"^data\s*=\s*bsize=(\d+)\s+blocks=(\d+)", run("xfs_growfs", "-n", volume["directory"]), re.M)
     if not geometry:
@@ -139,7 +139,7 @@ def grow(cluster: Cluster, plan: Plan) -> None:
 
     def resize(drbd: replica.Replica) -> None:
         # XFS reads no block that it has not written, and during a resync there would be no failover.
-        drbd.drbdadm("resize", "--assume-clean")
+        drbd.drbdadm("--", "--assume-clean", "resize")
         wait_until(lambda: system.device_size(volume["device"]) >= size, "DRBD to grow", "see the kernel log on both servers")
 
     if drbd and system.device_size(volume["device"]) < size:

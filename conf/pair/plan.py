@@ -45,10 +45,14 @@ def print_error(problem: BaseException, as_json: bool) -> None:
 
 def wait_until(condition: Callable[[], object], what: str, advice: str = "see 'holdfast pair status' and crm_mon -1") -> None:
     end = time.monotonic() + WAIT_S
-    while not condition():
+    while True:
+        begin = time.monotonic()
+        if condition():
+            return
         if time.monotonic() > end:
             raise Failure(f"waited {WAIT_S} s for {what} ({advice})")
-        time.sleep(POLL_S)
+        # On an overloaded server, polling must not delay what it waits for.
+        time.sleep(POLL_S + 2 * (time.monotonic() - begin))
 
 
 class Plan:

@@ -79,12 +79,10 @@ def capacity(disk_bytes: int) -> int:
 
 def raise_resync_rate() -> None:
     """Gives a file of 0.4.0's `init` the options that it lacks, and applies them."""
-    old = text = system.read_text(FILE)
+    text = system.read_text(FILE)
     for section, (option, value) in templates.DRBD_RESYNC.items():
         if text.startswith(templates.HEADER) and option not in text:
             text = text.replace(f"    {section} {{\n", f"    {section} {{\n        {option} {value};\n", 1)
-    if text != old:
-        system.write(FILE, text)
-        # These fail while DRBD is stopped. It then reads the file when it starts.
-        for section in templates.DRBD_RESYNC:
-            system.succeeds("drbdadm", f"{section}-options", templates.DRBD_RESOURCE)
+            system.write(FILE, text)
+            # This fails while DRBD is stopped. It then reads the file when it starts.
+            system.succeeds("drbdadm", "--", f"--{option}={value}", f"{section}-options", templates.DRBD_RESOURCE)
