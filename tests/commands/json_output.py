@@ -88,6 +88,7 @@ class Contract(arguments.Sweep, CommandTest):
         return process
 
     def test_an_error_names_its_field(self):
+        self.text("snapshot", "create", "disk", "snap")
         for line, field in {
             "lun add kvm new path=new.img size=huge": "size", "lun add kvm disk path=new.img size=1M": "name",
             "lun add kvm a/b path=new.img size=1M": "name", "lun add nosuch new": "target", "lun add kvm new path=disk.img": "path",
@@ -96,6 +97,8 @@ class Contract(arguments.Sweep, CommandTest):
             "host set a auth.secret=-": "auth.secret", "host set a auth.secret=x": "auth.secret", "token create t quota=x": "quota",
             "backup add job luns=nosuch to=/proc/nonexistent": "luns", "pr history --last x": "--last", "pr history --last": "--last",
             "status --force": "--force", "status -xw": "-x", "status --json=x": "--json", "lun remove disk": "--force",
+            "lun rename disk a/b": "name", "host add c=bad": "name", "portal add bad": "network", "portal add 127.0.0.1/8": "network",
+            "snapshot create disk a/b": "name", "snapshot clone disk@snap a/b": "name", "snapshot clone disk@snap disk": "name",
             "nosuch": None, "": None,
         }.items():
             with self.subTest(line):

@@ -235,7 +235,8 @@ bool infer_host_add(struct txn *t, const char *host, const struct txn_key *keys,
 		return false;
 	init_plan_begin(&p);
 	p.platform = platform_of(in.cfg, host);
-	ok = init_host(&p, host, &t->error) && add_planned_host(t, &in, json_last(p.hosts), secret);
+	ok = (init_host(&p, host, &t->error) || txn_blame(&t->error, "name")) &&
+	     add_planned_host(t, &in, json_last(p.hosts), secret);
 	if (ok)
 		(void)snprintf(name, INFER_NAME_SIZE, "%s", init_text(json_last(p.hosts), "name"));
 	init_plan_free(&p);
@@ -255,8 +256,9 @@ static bool add_planned_portal(struct txn *t, struct inference *in, const struct
 	drop_if_empty(in, "networks");
 	for (unsigned i = 0; i < in->cfg->nportals; i++)
 		if (!strcmp(in->cfg->portals[i].listen, listen))
-			return txn_fail(&t->error, TXN_EXISTS, "portal %s listens on %s already",
-					in->cfg->portals[i].name, listen);
+			return txn_fail_field(&t->error, TXN_EXISTS, "network",
+					      "portal %s listens on %s already",
+					      in->cfg->portals[i].name, listen);
 	do
 		(void)snprintf(name, sizeof(name), INIT_PORTAL "%u", ++number);
 	while (config_portal_named(in->cfg, name));
@@ -283,7 +285,8 @@ bool infer_portal_add(struct txn *t, const char *portal, const struct txn_key *k
 		return false;
 	init_plan_begin(&p);
 	p.port = in.cfg->portals[0].port;
-	ok = init_network(&p, portal, &t->error) && add_planned_portal(t, &in, &p);
+	ok = (init_network(&p, portal, &t->error) || txn_blame(&t->error, "network")) &&
+	     add_planned_portal(t, &in, &p);
 	init_plan_free(&p);
 	inference_end(&in);
 	return ok;

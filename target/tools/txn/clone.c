@@ -118,8 +118,9 @@ static bool is_of_snapshot(const struct txn *t, const struct txn_lun *l, const s
 
 static bool name_taken(struct txn *t, const struct txn_clone *c)
 {
-	return txn_fail_advice(&t->error, TXN_EXISTS, "choose another name",
-			       "there is a LUN %s already", c->name);
+	txn_fail_advice(&t->error, TXN_EXISTS, "choose another name", "there is a LUN %s already",
+			c->name);
+	return txn_blame(&t->error, "name");
 }
 
 /* ---- the copy -------------------------------------------------------------------------------- */
@@ -342,6 +343,8 @@ bool txn_clone(struct txn *t, const char *path, const struct txn_options *option
 
 	txn_init(t, options);
 	done = plan_clone(t, &s) && txn_fill(t, path, options, &s.fill);
+	if (!text_is_lun_name(c->name))
+		txn_blame(&t->error, "name");
 	c->incomplete = s.fill.incomplete;
 	if (t->result && s.changes && !c->incomplete) {
 		json_object_set(t->result, "changes", s.changes);

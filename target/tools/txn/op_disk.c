@@ -101,10 +101,11 @@ static void verify_created(struct txn *t)
 static bool check_name(struct txn *t, const char *name)
 {
 	return text_is_lun_name(name) ||
-	       txn_fail(&t->error, TXN_BAD_ARGUMENT,
-			"found the name \"%s\" (expected a letter or digit, and then letters, "
-			"digits, '.', '_' and '-'; %d at most)",
-			name, LU_NAME_MAX);
+	       txn_fail_field(
+		       &t->error, TXN_BAD_ARGUMENT, "name",
+		       "found the name \"%s\" (expected a letter or digit, and then letters, "
+		       "digits, '.', '_' and '-'; %d at most)",
+		       name, LU_NAME_MAX);
 }
 
 bool txn_disk_create(struct txn *t, const struct txn_disk *d)

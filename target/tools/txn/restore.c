@@ -298,7 +298,8 @@ static bool prepare_lun(struct txn *t, void *arg)
 		return false;
 	if (s->fill.mode == FILL_IN_PLACE && is_copy(r))
 		return txn_fail_advice(&t->error, TXN_EXISTS, "choose another name",
-				       "there is a LUN %s already", r->name);
+				       "there is a LUN %s already", r->name) ||
+		       txn_blame(&t->error, "name");
 	if (s->fill.mode == FILL_IN_PLACE)
 		return prepare_in_place(t, s, &l);
 	return (was_begun_with(s, s->manifest) && has_given_store(t, &l, r)) ||

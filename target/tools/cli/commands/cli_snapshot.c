@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "target/base/json.h"
+#include "target/config/config_text.h"
 #include "target/tools/cli/commands/cli_change.h"
 #include "target/tools/cli/terminal/cli_error.h"
 #include "target/tools/cli/commands/cli_job.h"
@@ -114,6 +115,8 @@ int cli_snapshot_create(const struct cli_args *a)
 	if (!name)
 		return EXIT_USAGE;
 	ok = cli_job_run(&j, create_request(a, a->n == 1 ? 1 : a->n - 1, name), TXN_UNTIL_INSTANT);
+	if (!ok && !text_is_lun_name(name))
+		cli_blame("", "name");
 	if (ok && !a->dry_run)
 		print_instant(a, j.state);
 	if (ok && (a->dry_run || !cli_flag(a, "no-wait"))) {
