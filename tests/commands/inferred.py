@@ -4,7 +4,7 @@ import subprocess
 
 import deployment_fixture
 from cluster_fixture import ClusterTest
-from command import IQN, ISCSI_PORT, CommandTest, main
+from command import IQN, ISCSI_PORT, PROGRAMS, CommandTest, main
 from gateway_init import NEW, NewGateway
 
 
@@ -18,6 +18,13 @@ class Server(CommandTest):
 
     def shown(self):
         return self.json("host", "list"), self.json("portal", "list"), self.json("lun", "show", "csv2")["luns"][0]["settings"]
+
+    def test_the_addresses_of_the_server_are_offered(self):
+        self.need_mounts()
+        script = 'ip link add n1 up type veth peer n2; ip address add 10.0.1.5/24 dev n1; ip link set lo up; exec "$@" ""'
+        for words in ("init", "--network"), ("portal", "add"):
+            offers = subprocess.check_output(["unshare", "--net", "sh", "-ec", script, "sh", PROGRAMS / self.CLI, "complete", *words])
+            self.assertEqual(offers, b"10.0.1.5/24\n")
 
     def test_same_as_init(self):
         for command in "lun add data csv2 size=2M", "host add HV3.example.com", f"host add k={IQN}:k", "portal add 127.0.0.2/8":

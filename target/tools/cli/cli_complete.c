@@ -5,11 +5,13 @@
 #include <string.h>
 
 #include "target/base/json.h"
+#include "target/base/memstream.h"
 #include "target/tools/api/token.h"
 #include "target/tools/cli/query/cli_ask.h"
 #include "target/tools/cli/cli_help.h"
 #include "target/tools/cli/terminal/cli_json.h"
 #include "target/tools/cli/terminal/cli_table.h"
+#include "target/tools/init/plan.h"
 #include "target/config/config_read.h"
 
 enum { EXIT_FILES = 3, WORD_BYTES = 512 };
@@ -27,7 +29,7 @@ struct line {
 static void offer(struct line *l, const char *word)
 {
 	static const char safe[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
-				   "0123456789._:@=-";
+				   "0123456789._:@=/-";
 
 	if (word && *word && !word[strspn(word, safe)] && !strncmp(word, l->last, strlen(l->last)))
 		json_object_set_new(l->offers, word, json_true());
@@ -188,6 +190,16 @@ static void offer_keys(struct line *l, const struct cli_cmd *c)
 
 /* ---- arguments ------------------------------------------------------------------------------- */
 
+static void offer_networks(struct line *l)
+{
+	struct memstream m;
+
+	init_print_addresses(memstream_open(&m));
+	for (char *rest = memstream_close(&m); rest;)
+		offer(l, strsep(&rest, " "));
+	free(m.text);
+}
+
 /* c may be NULL. A word in lower case stands for itself. */
 static void offer_placeholder(struct line *l, const struct cli_cmd *c, const char *name)
 {
@@ -197,6 +209,8 @@ static void offer_placeholder(struct line *l, const struct cli_cmd *c, const cha
 		offer(l, name);
 	if (c && !strcmp(name, "KEY=VALUE"))
 		offer_keys(l, c);
+	if (!strcmp(name, "NETWORK"))
+		offer_networks(l);
 	for (unsigned i = 0; i < sizeof(paths) / sizeof(paths[0]); i++)
 		l->files |= !strcmp(name, paths[i]);
 	for (unsigned i = 0; i < sizeof(sources) / sizeof(sources[0]); i++)
