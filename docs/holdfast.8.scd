@@ -419,7 +419,7 @@ docs/backups.md is the guide. _BACKUP_ is the name of a job. For *list*, *verify
 	Overwriting any file, device or image needs *--force*. An existing file or device LUN gets the
 	WWID of the backup with *--with-wwid*.
 	*--salvage* writes zeroes for damaged blocks, and lists them. After *--rehearsal*, the disk
-	cannot continue these backups.
+	cannot continue these backups. *--online* is as for *snapshot rollback*.
 
 *backup delete* *--force* _BACKUP_ _LUN_@_VERSION_
 	Deletes a version. The others stay valid.

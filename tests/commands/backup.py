@@ -353,6 +353,19 @@ class InPlace:
         self.text("lun", "online", "disk")
         self.assert_data(self.disk, self.pages)
 
+    def test_online(self):
+        restore = ("backup", "restore", "--online", "job", "disk")
+        self.write(0)
+        self.fails("replaces all data", *restore)
+        self.assertEqual([effect["effect"] for effect in self.json(*restore, "--dry-run")["effects"]], ["offline"])
+        self.assert_data(self.disk, self.pages)
+        self.assertNotIn("lun online", self.text(*restore, "--force"))
+        self.assertEqual(self.sense(), "")
+        self.assert_data(self.disk, self.saved[self.first])
+        self.damage(self.first, self.pages[39 * BLOCK // PAGE])
+        self.fails("is damaged", *restore, "--force")
+        self.assertEqual(self.sense(), "")
+
     def test_a_half_restored_disk_is_not_served(self):
         self.write(*range(0, 60, 3))
         self.fails("is online", "backup", "restore", "--force", "job", "disk")

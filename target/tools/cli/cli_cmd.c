@@ -102,6 +102,7 @@ static json_t *value_since(const char *text)
 #define KEY_AGE { "min-age", .arg = "DURATION", .value = value_age, \
 	.expected = "a duration, such as 14d, or 0s", \
 	.help = "the key cannot delete younger versions (default: 1w)" }
+#define ONLINE { "online", .help = "take it offline, then online; no host may have it mounted" }
 #define TARGET { "target", .arg = "TARGET[/NUMBER]", \
 	.help = "where to add the LUN (default: the origin's target)" }
 #define GENERATE { "generate", \
@@ -221,10 +222,7 @@ const struct cli_cmd cli_cmds[] = {
 	{ "snapshot delete", "LUN@NAME", .opts = OPTS(DRY_RUN), .change = cli_snapshot_delete,
 	  .help = "delete a snapshot", .example = "snapshot delete csv1@monday" },
 	{ "snapshot rollback", "LUN@NAME", .force = true,
-	  .opts = OPTS(FORCE, DRY_RUN, NO_SNAPSHOT,
-		       { "online",
-			 .help = "take it offline, then online; no host may have it mounted" }),
-	  .change = cli_snapshot_rollback,
+	  .opts = OPTS(FORCE, DRY_RUN, NO_SNAPSHOT, ONLINE), .change = cli_snapshot_rollback,
 	  .help = "replace the data of an offline LUN with that of a snapshot",
 	  .example = "snapshot rollback --force csv1@monday" },
 	{ "snapshot clone", "LUN@NAME NEW [KEY=VALUE...]", .keys = config_lun_schema,
@@ -268,7 +266,7 @@ const struct cli_cmd cli_cmds[] = {
 	  .example = "backup verify nightly" },
 	{ "backup restore", "BACKUP LUN[@VERSION] [NEW] [KEY=VALUE...]", .keys = config_lun_schema,
 	  .except = "size online cloning",
-	  .opts = OPTS(FORCE, DRY_RUN, TARGET, NO_SNAPSHOT, WITH_WWID,
+	  .opts = OPTS(FORCE, DRY_RUN, TARGET, NO_SNAPSHOT, WITH_WWID, ONLINE,
 		       { "salvage", .help = "write zeroes for damaged blocks, and list them" },
 		       { "rehearsal", .help = "the restored disk cannot continue these backups" }),
 	  .change = cli_backup_restore, .help = "restore a version in place, or as a new LUN",

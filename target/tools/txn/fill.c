@@ -32,6 +32,12 @@ static bool drop_lun(struct txn *t, void *fill)
 	return true;
 }
 
+static bool bring_online(struct txn *t, void *fill)
+{
+	t->options.force = false;
+	return txn_lun_set_online(t, ((struct txn_fill *)fill)->lun, true);
+}
+
 static bool finish_lun(struct txn *t, void *fill)
 {
 	struct txn_fill *f = fill;
@@ -40,7 +46,9 @@ static bool finish_lun(struct txn *t, void *fill)
 	if (!find_again(t, f, &l) || (txn_text(t, l.map, "cloning") &&
 				      !txn_edited(t, edit_unset(&t->edit, l.map, "cloning"))))
 		return false;
-	return f->mode == FILL_IN_PLACE || f->finish(t, f->arg);
+	if (f->mode == FILL_IN_PLACE)
+		return !f->online || bring_online(t, f);
+	return f->finish(t, f->arg);
 }
 
 bool txn_fill(struct txn *t, const char *path, const struct txn_options *options,
@@ -65,6 +73,10 @@ bool txn_fill(struct txn *t, const char *path, const struct txn_options *options
 	} else if (f->mode == FILL_ADDED && f->no_data) {
 		if (txn_run(&undo, path, options, drop_lun, f))
 			f->incomplete = false;
+		txn_end(&undo);
+	} else if (f->was_online && t->error.kind != TXN_TIMEOUT) {
+		/* The daemon does not serve a disk that is restored only in part. */
+		txn_run(&undo, path, options, bring_online, f);
 		txn_end(&undo);
 	}
 	return !t->error.kind;

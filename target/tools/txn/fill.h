@@ -23,6 +23,8 @@ struct txn_fill {
 	bool (*finish)(struct txn *t, void *arg); /* edits for step 3; not with FILL_IN_PLACE */
 
 	enum { FILL_ADDED, FILL_RESUMED, FILL_IN_PLACE, FILL_NOTHING } mode;
+	/* FILL_IN_PLACE: bring the LUN online after a success, and after a failure. */
+	bool online, was_online;
 	bool no_data;
 	bool incomplete; /* result: the LUN may remain offline until the sequence is repeated */
 };

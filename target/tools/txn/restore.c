@@ -278,6 +278,17 @@ static bool prepare_in_place(struct txn *t, struct sequence *s, const struct txn
 	return !t->error.kind;
 }
 
+static bool take_offline(struct txn *t, struct sequence *s)
+{
+	json_t *status = txn_request_lun(t, "lun list", s->r->name, &t->error);
+
+	s->fill.online = true;
+	s->fill.was_online = status && !txn_string_is(status, "state", "offline");
+	json_decref(status);
+	t->options.force = false; /* --force confirms the restore, and overrides no other guard */
+	return !t->error.kind && txn_lun_set_online(t, s->r->name, false);
+}
+
 static bool prepare_lun(struct txn *t, void *arg)
 {
 	struct sequence *s = arg;
@@ -301,7 +312,7 @@ static bool prepare_lun(struct txn *t, void *arg)
 				       "there is a LUN %s already", r->name) ||
 		       txn_blame(&t->error, "name");
 	if (s->fill.mode == FILL_IN_PLACE)
-		return prepare_in_place(t, s, &l);
+		return prepare_in_place(t, s, &l) && (!r->online || take_offline(t, s));
 	return (was_begun_with(s, s->manifest) && has_given_store(t, &l, r)) ||
 	       txn_fail_advice(&t->error, TXN_EXISTS,
 			       "repeat that command, or use 'holdfast lun remove'",
@@ -375,7 +386,7 @@ static void describe_outcome(struct txn *t, const struct sequence *s)
 			     kept);
 	if (s->wwid_advice)
 		txn_note_add(t, "WARNING: " KEEPS_WWID "%s", s->wwid_advice);
-	if (s->fill.mode == FILL_IN_PLACE && !dry_run)
+	if (s->fill.mode == FILL_IN_PLACE && !dry_run && !s->r->online)
 		txn_note_add(t,
 			     "Make sure that no host still has it mounted, then run 'holdfast lun "
 			     "online %s'.",

@@ -19,6 +19,7 @@ struct txn_restore {
 	const char *version;	  /* NULL: the newest */
 	const char *name;	  /* of the LUN that gets the data */
 	const char *target;	  /* as for txn_lun_add(); NULL: the original one */
+	bool online; /* take an existing LUN offline first, and bring it online at the end */
 	const struct txn_key *keys;
 	unsigned nkeys;
 	bool salvage, rehearsal; /* backup/backup.h */

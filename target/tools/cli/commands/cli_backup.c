@@ -321,6 +321,7 @@ int cli_backup_restore(const struct cli_args *a)
 				 .target = cli_given(a, "target"),
 				 .with_wwid = cli_flag(a, "with-wwid"),
 				 .announce = announce,
+				 .online = cli_flag(a, "online"),
 				 .keys = keys,
 				 .nkeys = (unsigned)(a->n - first_key),
 				 .salvage = cli_flag(a, "salvage"),
