@@ -147,6 +147,7 @@ deb:
 clean:
 	rm -rf $(B) $(B)-quick $(B)-asan $(B)-tsan $(B)-cover $(B)-fuzz
 
+include target/console/console.mk
 include tests/tests.mk
 
 .PHONY: all deps test-deps run man install deb clean

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { Backup } from "../cli/results";
+import { completions } from "../cli/run";
+import type { ActionSet } from "../forms/Actions";
+import { choices, edited, type Field, flag, type Form, given } from "../forms/form";
+import { bandwidthField, intervals, nameField, targetChoices } from "./fields";
+
+const destination = (initial = ""): Field => ({
+	name: "to", label: "Destination", required: true, initial,
+	help: "A directory such as /mnt/backup, or USER@HOST:/DIRECTORY on a server that has Holdfast and this server's SSH key.",
+});
+
+async function jobFields(job?: Backup): Promise<Field[]> {
+	const [targets, luns] = await Promise.all([targetChoices(), completions("lun show")]);
+	const every = job?.every ?? "1d";
+	return [
+		{
+			name: "targets", label: "Whole targets", type: "several", choices: targets.all, initial: job?.targets?.join(","),
+			help: "With all their present and future disks.",
+		},
+		{ name: "luns", label: "Single disks", type: "several", choices: choices(luns), initial: job?.listed_luns?.join(",") },
+		destination(job?.to),
+		{ name: "every", label: "Interval", type: "select", choices: intervals(every), initial: every },
+		{ name: "at", label: "Starting at", type: "time", initial: job?.at ?? "01:00", help: "The server's local time." },
+		{ name: "keep_daily", label: "Daily versions", initial: String(job?.keep_daily ?? 7) },
+		{ name: "keep_weekly", label: "Weekly versions", initial: String(job?.keep_weekly ?? 4) },
+		{ name: "keep_monthly", label: "Monthly versions", initial: String(job?.keep_monthly ?? 0) },
+		bandwidthField(job?.bandwidth),
+	];
+}
+
+export async function addBackup(): Promise<Form> {
+	const fields = await jobFields();
+	return {
+		title: "Add a backup job", verb: "Add", fields: [nameField("nightly"), ...fields],
+		text: "The first backup begins at once. Later ones send only the changes.",
+		command: values => ({ name: "backup add", args: [values.name, ...given(values, ...fields.map(field => field.name))] }),
+	};
+}
+
+async function editBackup(job: Backup): Promise<Form> {
+	const fields = await jobFields(job);
+	return {
+		title: `Edit ${job.name}`, verb: "Save", fields,
+		command: values => ({ name: "backup set", args: [job.name, ...edited(values, fields)] }),
+	};
+}
+
+export const showKey = (show: (line?: string) => void): Form => ({
+	title: "Get the SSH key for a backup server", verb: "Show key", dryRun: "none",
+	fields: [{ ...destination(), help: "USER@HOST:/DIRECTORY. The key can only store backups there." }],
+	command: values => ({ name: "backup key", args: [values.to] }),
+	done: result => show(result.key),
+});
+
+export const openedDestinations = new Set<string>();
+
+export const openDestination = (): Form => ({
+	title: "Open a destination", verb: "Open", dryRun: "none",
+	text: "Lists versions without a job, such as those of a server that was lost.",
+	fields: [destination()],
+	command: values => ({ name: "backup list", args: [values.to] }),
+	done(_, values) {
+		openedDestinations.add(values.to);
+		cockpit.location.go(["backups", values.to]);
+	},
+});
+
+const runBackup = ({ name, state }: Backup): Form => ({
+	title: `Run ${name}`, verb: "Run", dryRun: "none",
+	text: "Writes pause for a moment. Hosts keep using the disks during the backup.",
+	fields: [{
+		name: "--force", type: "checkbox", when: () => state === "failed",
+		label: "Also back up disks that do not descend from the versions at the destination",
+	}],
+	command: values => ({ name: "backup run", options: flag(values, "--force"), args: [name] }),
+});
+
+const removeBackup = ({ name }: Backup): Form => ({
+	title: `Remove ${name}`, verb: "Remove",
+	text: "No more backups are made. The versions stay at the destination.",
+	command: () => ({ name: "backup remove", args: [name] }),
+	done: () => cockpit.location.go(["backups"]),
+});
+
+export const backupActions = (job: Backup): Record<"buttons" | "menu", ActionSet> => ({
+	buttons: { "Run now": () => runBackup(job) },
+	menu: { "Edit": () => editBackup(job), "Remove": () => removeBackup(job) },
+});

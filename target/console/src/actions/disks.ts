@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { Lun } from "../cli/results";
+import { size } from "../format";
+import type { ActionSet } from "../forms/Actions";
+import { edited, type Field, type Form, given } from "../forms/form";
+import { bandwidthField, nameField, targetChoices } from "./fields";
+
+const toList = () => cockpit.location.go(["disks"]);
+
+export const addDisk = async (): Promise<Form> => ({
+	title: "Add a disk", verb: "Add",
+	fields: [
+		nameField(),
+		{ name: "existing", label: "Storage", type: "select", choices: [["", "New thin disk"], ["on", "Existing device or file"]] },
+		{ name: "size", label: "Size", type: "size", required: true, when: values => !values.existing },
+		{ name: "path", label: "Path", required: true, when: values => !!values.existing, help: "A stable name, such as /dev/vg/csv2." },
+		{ name: "target", label: "Target", type: "select", required: true, choices: (await targetChoices()).all },
+	],
+	command: values => ({ name: "lun add", args: [values.target, values.name, ...given(values, "size", "path")] }),
+	next: "Rescan the disks on each host.",
+});
+
+export const growDisk = (lun: Lun): Form => ({
+	title: `Grow ${lun.name}`, verb: "Grow",
+	text: `It has ${size(lun.size)} now. Hosts can keep using it. It cannot shrink again.`,
+	fields: [lun.backing_store?.startsWith("/dev/")
+		? { name: "size", label: "New size", type: "size", help: "Enlarge the device first. Leave this empty to use all of it." }
+		: { name: "size", label: "New size", type: "size", required: true }],
+	command: values => ({ name: "lun resize", args: [lun.name, values.size].filter(Boolean) }),
+	next: "Rescan the disks on each host, and then extend the volume.",
+});
+
+const renameDisk = ({ name }: Lun): Form => ({
+	title: `Rename ${name}`, verb: "Rename",
+	text: "Hosts keep the disk. Their commands wait for a moment.",
+	fields: [nameField(name)],
+	command: values => ({ name: "lun rename", args: [name, values.name] }),
+	done: toList,
+});
+
+function limitDisk({ name, limits }: Lun): Form {
+	const fields: Field[] = [
+		{ name: "iops", label: "IOPS", initial: String(limits.iops || ""), help: "Empty for no limit." },
+		bandwidthField(limits.bandwidth),
+	];
+	return {
+		title: `Limit ${name}`, verb: "Save", fields,
+		text: "All hosts share these limits. Commands above them are delayed.",
+		command: values => ({ name: "lun set", args: [name, ...edited(values, fields)] }),
+	};
+}
+
+const takeOffline = ({ name }: Lun): Form => ({
+	title: `Take ${name} offline`, verb: "Take offline",
+	text: "Hosts get errors until it is online again. Its data and reservations stay.",
+	command: () => ({ name: "lun offline", args: [name] }),
+});
+
+const bringOnline = ({ name }: Lun): Form => ({
+	title: `Bring ${name} online`, verb: "Bring online",
+	command: () => ({ name: "lun online", args: [name] }),
+});
+
+const removeDisk = ({ name }: Lun): Form => ({
+	title: `Remove ${name}`, verb: "Remove", confirm: name,
+	text: "Hosts lose the disk. Its file, device or image stays.",
+	command: () => ({ name: "lun remove", options: ["--force"], args: [name] }),
+	done: toList,
+});
+
+const deleteDisk = ({ name }: Lun): Form => ({
+	title: `Delete ${name}`, verb: "Delete", confirm: name,
+	text: "This destroys all its data and snapshots. First remove the disk on each host.",
+	command: () => ({ name: "lun delete", options: ["--force"], args: [name] }),
+	done: toList,
+});
+
+export const diskMenu = (lun: Lun): ActionSet => ({
+	"Rename": () => renameDisk(lun),
+	"Limit": lun.type === "data" && (() => limitDisk(lun)),
+	"Take offline": lun.state !== "offline" && (() => takeOffline(lun)),
+	"Bring online": lun.state === "offline" && (() => bringOnline(lun)),
+	"Remove and keep data": () => removeDisk(lun),
+	"Delete": () => deleteDisk(lun),
+});

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+import { Button, Form as FormLayout, Modal, ModalBody, ModalFooter, ModalHeader } from "@patternfly/react-core";
+import { type FormEvent, useEffect, useRef, useState } from "react";
+import type { Failure } from "../cli/run";
+import { FailureAlert } from "../widgets/FailureAlert";
+import { JobProgress } from "../widgets/JobProgress";
+import { FieldRow } from "./FieldRow";
+import type { Field, Form, Values } from "./form";
+import { Preview } from "./Preview";
+import { useChange } from "./useChange";
+
+const ABOUT_INPUT = ["bad_argument", "invalid", "exists", "refused"];
+const NO_CONSENT = { name: "", force: "" };
+
+const initialValue = (field: Field) => field.initial ?? (field.type === "select" ? field.choices[0]?.[0] : undefined) ?? "";
+
+function blamedField(fields: Field[], error?: Failure) {
+	if (error && fields.length === 1 && fields[0].required && ABOUT_INPUT.includes(error.code))
+		return fields[0];
+	return fields.find(field => error?.field === field.name || error?.field?.endsWith(`.${field.name}`));
+}
+
+export function FormDialog({ form, close }: { form: Form; close: () => void }) {
+	const all = form.fields ?? [];
+	const [typed, setTyped] = useState<Values>(() => Object.fromEntries(all.map(field => [field.name, initialValue(field)])));
+	const [consent, setConsent] = useState(NO_CONSENT);
+	const [missing, setMissing] = useState<Field[]>([]);
+	const fields = all.filter(field => field.when?.(typed) ?? true);
+	const valueOf = (field: Field) => (field.type === "password" ? typed[field.name] : typed[field.name].trim());
+	const values = Object.fromEntries(all.map(field => [field.name, fields.includes(field) ? valueOf(field) : ""]));
+
+	const { step, command, needsForce, check, apply, reset, skipCheck } = useChange(form, values, close);
+	const applying = step.name === "applying", busy = applying || step.name === "checking";
+	const reviewed = applying || step.name === "reviewing";
+	const blocked = busy || (reviewed && (consent.name !== (form.confirm ?? "") || (needsForce && !consent.force)));
+	const blamed = blamedField(fields, step.error);
+
+	const atOpening = useRef(!all.length && !reviewed ? check : null);
+	useEffect(() => void atOpening.current?.(), []);
+	useEffect(() => {
+		document.querySelector("#change .pf-m-error, #change-outcome:not(:empty)")?.scrollIntoView({ block: "nearest" });
+	}, [step.name, missing]);
+
+	function edit(field: Field, value: string) {
+		setTyped(old => ({ ...old, [field.name]: value }));
+		if (missing.includes(field))
+			setMissing(missing.filter(other => other !== field));
+		setConsent(NO_CONSENT);
+		reset();
+	}
+
+	function submit(event: FormEvent) {
+		const empty = fields.filter(field => field.required && !values[field.name]);
+		event.preventDefault();
+		setMissing(empty);
+		if (!empty.length && !blocked)
+			(reviewed ? apply : check)();
+	}
+
+	function leave() {
+		reset();
+		close();
+	}
+
+	return (
+		<Modal isOpen variant="medium" position="top" onClose={leave} aria-labelledby="change-title"
+			elementToFocus={all.length ? "#change :is(input, select), #change-submit" : undefined}>
+			<ModalHeader title={form.title} labelId="change-title" titleIconVariant={form.confirm ? "warning" : undefined} />
+			<ModalBody>
+				<FormLayout id="change" isHorizontal onSubmit={submit}>
+					{form.text && <p>{form.text}</p>}
+					<fieldset className="stack" disabled={applying}>
+						{fields.map(field => (
+							<FieldRow key={field.name} field={field} value={typed[field.name]} onChange={value => edit(field, value)}
+								error={field === blamed ? step.error : undefined} isMissing={missing.includes(field)} />
+						))}
+					</fieldset>
+					<div id="change-outcome" className="stack" aria-live="polite">
+						{reviewed && <Preview step={step} commands={form.followUp ? [command, form.followUp] : [command]} />}
+						{reviewed && needsForce && (
+							<FieldRow field={{ name: "force", type: "checkbox", label: "Apply it despite this warning" }}
+								value={consent.force} onChange={force => setConsent({ ...consent, force })} />
+						)}
+						{reviewed && form.confirm && (
+							<FieldRow field={{ name: "confirm", label: "Confirm", help: `Type ${form.confirm} to confirm.` }}
+								value={consent.name} onChange={name => setConsent({ ...consent, name })} />
+						)}
+						{step.error && !blamed && <FailureAlert error={step.error} />}
+						{step.progress && <JobProgress {...step.progress} text={applying ? step.progress.text : "checking"} />}
+					</div>
+				</FormLayout>
+			</ModalBody>
+			<ModalFooter>
+				<Button id="change-submit" type="submit" form="change" isAriaDisabled={blocked} isLoading={busy || undefined}
+					variant={reviewed && (form.confirm || needsForce) ? "danger" : "primary"}>
+					{reviewed ? form.verb : "Review"}
+				</Button>
+				{step.name === "checking" && form.dryRun === "slow" && (
+					<Button variant="secondary" onClick={skipCheck}>Skip the check</Button>
+				)}
+				<Button variant="link" onClick={leave}>{applying ? "Continue in the background" : "Cancel"}</Button>
+			</ModalFooter>
+		</Modal>
+	);
+}

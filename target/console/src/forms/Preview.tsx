@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+import { Alert, ExpandableSection } from "@patternfly/react-core";
+import { type Command, commandLine } from "../cli/command";
+import { Copyable } from "../widgets/Copyable";
+import { FailureAlert } from "../widgets/FailureAlert";
+import { Lines } from "../widgets/Lines";
+import type { Step } from "./useChange";
+
+/** What a change will do, according to its dry run. */
+export function Preview({ step: { preview = {}, objection }, commands }: { step: Step; commands: Command[] }) {
+	const { effects, pruned, steps, warnings, note, diff } = preview;
+	const onHosts = effects?.map(effect => effect.text) ?? pruned?.map(({ initiator }) => `${initiator} loses its registration`);
+	return (
+		<>
+			{onHosts && (
+				<Alert isInline variant={effects?.some(effect => effect.force) ? "warning" : "info"} title="Effect on hosts">
+					<Lines lines={onHosts.length ? onHosts : ["No connected host loses access."]} />
+				</Alert>
+			)}
+			{steps && <Alert isInline variant="info" title="Steps"><Lines lines={steps.length ? steps : ["Nothing to do."]} /></Alert>}
+			{warnings?.map(warning => <Alert key={warning} isInline variant="warning" title={warning} />)}
+			{objection && <FailureAlert error={objection} variant="warning" />}
+			{note && <Lines lines={[`Note: ${note}`]} />}
+			<div>
+				<strong>Equivalent command</strong>
+				{commands.map(command => <Copyable key={command.name} text={commandLine(command)} />)}
+			</div>
+			{diff && <ExpandableSection toggleText="Changes to the configuration"><pre>{diff}</pre></ExpandableSection>}
+		</>
+	);
+}

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+// A form describes one change as data. FormDialog shows it, and useChange runs it. The command line judges all values.
+import type { Command } from "../cli/command";
+import type { Change } from "../cli/results";
+
+/** By the fields' names, in the syntax of the command line. A field that is not shown has "". */
+export type Values = Record<string, string>;
+export type Choice = [value: string, label: string];
+
+export type Input =
+	| { type?: "text" | "password" | "time" }
+	/** "on" or "". */
+	| { type: "checkbox" }
+	/** A number and its unit, such as "500G". */
+	| { type: "size" | "rate" }
+	/** "several" separates its values by commas. */
+	| { type: "select" | "several"; choices: Choice[] }
+	/** One line of LEFT=RIGHT for each row. */
+	| { type: "rows"; columns: [string, string]; add: string };
+
+export type Field = Input & {
+	/** As `field` in the command's errors, so that they appear beside it. */
+	name: string;
+	label: string;
+	help?: string;
+	initial?: string;
+	required?: boolean;
+	when?: (values: Values) => boolean;
+};
+
+export interface Form {
+	title: string;
+	/** The label of the button that applies it. */
+	verb: string;
+	/** Consequences that the dry run does not report. */
+	text?: string;
+	fields?: Field[];
+	command: (values: Values) => Command;
+	/** Runs after a success. */
+	followUp?: Command;
+	/** "none": the command has none. "slow": it reads all data, so the user may skip it. */
+	dryRun?: "none" | "slow";
+	/** The name that must be typed, because data is at stake. */
+	confirm?: string;
+	/** What the user does next. The report of the success then stays until it is closed. */
+	next?: string;
+	done?: (result: Change, values: Values) => void;
+}
+
+export const choices = (names: string[]) => names.map((name): Choice => [name, name]);
+export const flag = (values: Values, option: string) => (values[option] ? [option] : []);
+
+/** KEY=VALUE for those of these fields that have a value. */
+export const given = (values: Values, ...names: string[]) => names.filter(name => values[name]).map(name => `${name}=${values[name]}`);
+
+/** KEY=VALUE for the fields that were edited, so that other keys stay as they are. If there are none, the first one. */
+export function edited(values: Values, fields: Field[]) {
+	const differing = fields.filter(field => values[field.name] !== (field.initial ?? ""));
+	return (differing.length ? differing : fields.slice(0, 1)).map(field => `${field.name}=${values[field.name]}`);
+}

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+// The inputs that consist of several controls. form.ts describes their values.
+import { Button, Checkbox, FormSelect, FormSelectOption, SearchInput, TextInput } from "@patternfly/react-core";
+import TrashIcon from "@patternfly/react-icons/dist/esm/icons/trash-icon";
+import { useState } from "react";
+import type { Choice } from "./form";
+
+export interface InputProps {
+	common: { id: string; "aria-describedby": string; validated: "error" | "default" };
+	value: string;
+	onChange: (value: string) => void;
+}
+
+const SEARCH_ABOVE = 10;
+
+export function SizeInput({ common, value, onChange, isRate }: InputProps & { isRate: boolean }) {
+	const [unit, setUnit] = useState(value.slice(-1) || (isRate ? "M" : "G"));
+	const number = value.slice(0, -1);
+	const update = (newNumber: string, newUnit: string) => {
+		setUnit(newUnit);
+		onChange(newNumber && newNumber + newUnit);
+	};
+	return (
+		<div className="inputs size">
+			<TextInput {...common} inputMode="decimal" autoComplete="off" value={number}
+				onChange={(_, text) => update(text.trim(), unit)} />
+			<FormSelect aria-label="Unit" value={unit} onChange={(_, chosen) => update(number, chosen)}>
+				{["M", "G", "T"].map(prefix => <FormSelectOption key={prefix} value={prefix} label={`${prefix}iB${isRate ? "/s" : ""}`} />)}
+			</FormSelect>
+		</div>
+	);
+}
+
+export function SeveralInput({ common, value, onChange, choices }: InputProps & { choices: Choice[] }) {
+	const [search, setSearch] = useState("");
+	const chosen = value ? value.split(",") : [];
+	return (
+		<>
+			{choices.length > SEARCH_ABOVE && <SearchInput placeholder="Search" value={search} onChange={(_, text) => setSearch(text)} />}
+			<div className="choices">
+				{choices.filter(([, label]) => label.includes(search)).map(([choice, label]) => (
+					<Checkbox key={choice} id={`${common.id}-${choice}`} label={label} isChecked={chosen.includes(choice)}
+						onChange={(_, on) => onChange((on ? [...chosen, choice] : chosen.filter(other => other !== choice)).join(","))} />
+				))}
+				{!choices.length && "There are none."}
+			</div>
+		</>
+	);
+}
+
+export function RowsInput({ common, onChange, columns, add }: InputProps & { columns: string[]; add: string }) {
+	const [rows, setRows] = useState([["", ""]]);
+	const update = (next: string[][]) => {
+		setRows(next);
+		onChange(next.map(([left, right]) => (right ? `${left}=${right}` : left)).filter(Boolean).join("\n"));
+	};
+	const edit = (row: string[], column: number, text: string) =>
+		update(rows.map(other => (other === row ? row.map((cell, i) => (i === column ? text.trim() : cell)) : other)));
+	return (
+		<div className="rows">
+			{rows.map((row, n) => (
+				<div key={n} className="inputs">
+					{columns.map((label, i) => (
+						<TextInput {...common} key={label} id={undefined} aria-label={`${label} ${n + 1}`} placeholder={label}
+							spellCheck={false} value={row[i]} onChange={(_, text) => edit(row, i, text)} />
+					))}
+					<Button variant="plain" icon={<TrashIcon />} aria-label={`Remove row ${n + 1}`} isDisabled={rows.length === 1}
+						onClick={() => update(rows.filter(other => other !== row))} />
+				</div>
+			))}
+			<div><Button variant="link" isInline onClick={() => setRows([...rows, ["", ""]])}>{add}</Button></div>
+		</div>
+	);
+}

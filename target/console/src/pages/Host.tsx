@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+import { hostActions } from "../actions/hosts";
+import type { Host, Path } from "../cli/results";
+import { useQuery } from "../cli/useQuery";
+import { shortName, some, time } from "../format";
+import { Actions } from "../forms/Actions";
+import { Facts } from "../widgets/Facts";
+import { List } from "../widgets/List";
+import { Loaded, Section } from "../widgets/Section";
+import { PathState, State } from "../widgets/State";
+
+const Paths = ({ host }: { host: string }) => (
+	<Section title="Paths">
+		<Loaded query={useQuery<{ paths: Path[] }>({ name: "host paths", args: [host] })}>
+			{({ paths }) => (
+				<List noun="paths" rows={paths} id={path => Object.values(path).join(" ")} empty="Run the script on the host." columns={{
+					"Target": path => shortName(path.target ?? "–"),
+					"Network": path => [path.gateway, path.portal].filter(Boolean).join(": "),
+					"From": path => path.address ?? "–",
+					"State": path => <State state={path.state} />,
+					"Since": path => time(path.since),
+				}} />
+			)}
+		</Loaded>
+	</Section>
+);
+
+export const HostPage = ({ name }: { name: string }) => (
+	<Loaded query={useQuery<{ hosts: Host[] }>({ name: "host show", args: [name] })}>
+		{({ hosts: [host] }) => (
+			<>
+				<Section title={host.name} actions={<Actions {...hostActions(host)} />}>
+					<Facts facts={{
+						"State": <PathState host={host} />,
+						"IQN": host.initiators.join(", "),
+						"Group": host.group,
+						"CHAP": host.chap + (host.has_previous_secret ? "; the old secret is still valid" : ""),
+						"Targets": some(host.targets.map(target => shortName(target.name))) || "None admits this host",
+						"Last refused login": host.last_refusal && `${time(host.last_refusal.time)}: ${host.last_refusal.why}`,
+					}} />
+				</Section>
+				<Paths host={host.name} />
+			</>
+		)}
+	</Loaded>
+);

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+// The daemon's running jobs, whoever started them. They appear above every page.
+import { useEffect, useRef } from "react";
+import type { Job } from "../cli/results";
+import { refresh, useQuery } from "../cli/useQuery";
+import { some } from "../format";
+import { Actions } from "../forms/Actions";
+import type { Form } from "../forms/form";
+import { JobProgress } from "../widgets/JobProgress";
+import { Section } from "../widgets/Section";
+
+const describe = (job: Job) => (job.luns.length ? `${job.kind}: ${some(job.luns)}` : job.kind);
+
+const cancel = (job: Job): Form => ({
+	title: `Stop ${describe(job)}`, verb: "Stop job", dryRun: "none",
+	command: () => ({ name: "job cancel", args: [String(job.job)] }),
+});
+
+export function Jobs() {
+	// Listing versions is a job, too, and each refresh starts one.
+	const jobs = useQuery<{ jobs: Job[] }>({ name: "job list" }).result?.jobs.filter(job => job.kind !== "backup versions") ?? [];
+	const busy = jobs.length > 0, wasBusy = useRef(false);
+	useEffect(() => {
+		if (wasBusy.current && !busy)
+			refresh();
+		wasBusy.current = busy;
+	}, [busy]);
+	return busy && (
+		<Section title="Running jobs">
+			{jobs.map(job => (
+				<div key={job.job} className="heading">
+					<JobProgress {...job} text={describe(job)} />
+					<Actions buttons={{ "Stop": job.kind !== "lun delete" && (() => cancel(job)) }} />
+				</div>
+			))}
+		</Section>
+	);
+}

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+// Shown in place of all pages while there is no status.
+import { Button, EmptyState, EmptyStateBody, EmptyStateFooter } from "@patternfly/react-core";
+import ExclamationIcon from "@patternfly/react-icons/dist/esm/icons/exclamation-circle-icon";
+import LockIcon from "@patternfly/react-icons/dist/esm/icons/lock-icon";
+import ServerIcon from "@patternfly/react-icons/dist/esm/icons/server-icon";
+import { setUp, start } from "../actions/setup";
+import type { Failure } from "../cli/run";
+import { useQuery } from "../cli/useQuery";
+import { Actions } from "../forms/Actions";
+import { FailureAlert } from "../widgets/FailureAlert";
+
+function NoDaemon({ error }: { error: Failure }) {
+	// `init` asks for its first option only if the server has no configuration.
+	const init = useQuery({ name: "init", options: ["--dry-run"] }).error;
+	if (init?.field === "--platform") {
+		return (
+			<EmptyState variant="lg" headingLevel="h1" icon={ServerIcon} titleText="Holdfast is not set up yet">
+				<EmptyStateBody>
+					Give a Hyper-V or KVM cluster shared disks from this server. You need the names of its hosts, and an address in each
+					storage network. For two servers or Ceph gateways, use <code>holdfast init</code> instead.
+				</EmptyStateBody>
+				<EmptyStateFooter><Actions isPrimary buttons={{ "Set up this server": setUp }} /></EmptyStateFooter>
+			</EmptyState>
+		);
+	}
+	return init && (
+		<EmptyState variant="lg" headingLevel="h1" icon={ExclamationIcon} status="danger" titleText="Holdfast is not running">
+			<EmptyStateBody>{error.message}</EmptyStateBody>
+			<EmptyStateFooter>
+				<Actions isPrimary buttons={{ "Start Holdfast": start }} />
+				<Button variant="link" onClick={() => cockpit.jump("/system/services#/holdfast.service")}>Show the service's log</Button>
+			</EmptyStateFooter>
+		</EmptyState>
+	);
+}
+
+export function Unavailable({ error }: { error: Failure }) {
+	if (error.code === "access-denied") {
+		return (
+			<EmptyState variant="lg" headingLevel="h1" icon={LockIcon} titleText="Administrative access is required">
+				<EmptyStateBody>To see and change disks and hosts, select “Limited access” at the top of this window.</EmptyStateBody>
+			</EmptyState>
+		);
+	}
+	return error.code === "unreachable" ? <NoDaemon error={error} /> : <FailureAlert error={error} />;
+}

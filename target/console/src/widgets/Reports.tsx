@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+// The outcomes of changes. Only a plain success disappears by itself.
+import { Alert, AlertActionCloseButton, AlertGroup } from "@patternfly/react-core";
+import type { Failure } from "../cli/run";
+import { createStore } from "../store";
+import { explanation } from "./FailureAlert";
+import { Lines } from "./Lines";
+
+interface Report {
+	title: string;
+	variant: "success" | "warning" | "danger";
+	lines: (string | null | undefined)[];
+	stays: boolean;
+}
+
+const reports = createStore<Report[]>([]);
+const remove = (report: Report) => reports.update(all => all.filter(other => other !== report));
+const add = (report: Report) =>
+	reports.update(all => [report, ...all.filter(other => other.variant !== "success" && other.title !== report.title)]);
+
+export function reportFailure(title: string, error: Failure) {
+	add({ title: `${title}: failed`, variant: "danger", lines: [error.message, ...explanation(error)], stays: true });
+}
+
+export function reportSuccess(title: string, { note, warnings, next }: { note?: string | null; warnings: string[]; next?: string }) {
+	const warns = warnings.length > 0 || Boolean(note?.includes("WARNING"));
+	add({ title: `${title}: done`, variant: warns ? "warning" : "success", lines: [note, ...warnings, next], stays: warns || !!next });
+}
+
+export const Reports = () => (
+	<AlertGroup isToast isLiveRegion>
+		{reports.useValue().map(report => (
+			<Alert key={report.title} variant={report.variant} title={report.title} timeout={!report.stays} onTimeout={() => remove(report)}
+				actionClose={<AlertActionCloseButton onClose={() => remove(report)} />}>
+				<Lines lines={report.lines} />
+			</Alert>
+		))}
+	</AlertGroup>
+);
