@@ -232,7 +232,7 @@ prepare-full:
 	@$(BUILD_FOR_TESTS) all units bench-tools tools daemon-tests pr-tests pr-mutants sims
 prepare-lint:
 	@.ci/deps build test lint
-	@$(BUILD_FOR_TESTS) all
+	@$(BUILD_FOR_TESTS) all console-source
 prepare-san:
 	@.ci/deps build test full san
 	@$(BUILD_FOR_TESTS) CC=clang SAN=address,undefined B=$(B)-asan all units fuzzers tools daemon-tests pr-tests $(B)-asan/tests/sim/sim
@@ -243,6 +243,7 @@ prepare-ceph:
 	@$(BUILD_FOR_TESTS) CC=clang SAN=address,undefined B=$(B)-asan all
 prepare-rest: prepare-full
 	@.ci/deps deb rest
+	@$(MAKE) --no-print-directory test-packages console-deb
 prepare-kernels:
 	@.ci/deps build deb test full ceph kernels
 	@$(BUILD_FOR_TESTS) all bench-tools tools pr-tests pr-mutants
@@ -288,8 +289,8 @@ cover:
 # A part that misses an aim fails the target, but the others still run.
 BENCH_PARTS = tests/bench/run.sh 'tests/bench/run.sh defaults' 'tests/bench/run.sh start' tests/bench/rbd.sh tests/bench/snapshot.sh \
 	'tests/commands/run.sh $(B) ../bench/backup' tests/bench/upgrade.sh 'tests/bench/disks.py $(B)' tests/bench/copy.sh \
-	tests/bench/lio.sh '$(MAKE) --no-print-directory bench-latency'
-bench: all bench-tools $(B)/tests/tools/odx
+	'tests/console/run.sh $(B) bookworm bench' tests/bench/lio.sh '$(MAKE) --no-print-directory bench-latency'
+bench: all bench-tools console $(B)/tests/tools/odx
 	@status=0; for part in $(BENCH_PARTS); do B=$(B) $$part || status=1; done; exit $$status
 bench-latency:
 	@for shard in full ceph rest kernels; do $(MAKE) --no-print-directory prepare-$$shard || exit; done

@@ -19,6 +19,7 @@ files() {
 			*.sh) language=shell ;;
 			*.py) language=python ;;
 			*.js | *.mjs) language=javascript ;;
+			*.ts | *.tsx) language=typescript ;; # console.sh
 			*.pm) language=perl ;;
 			*.ps1) language=powershell ;; # tests/windows/lint.ps1
 			*)
@@ -53,8 +54,8 @@ shellcheck) files shell | check shellcheck --severity=style --external-sources -
 flake8) files python | check flake8 --config "$top/.flake8" ;;
 mypy) files python | grep -v '^tests/' | check mypy --strict --scripts-are-modules --cache-dir=/dev/null ;;
 eslint)
-	# The files of the web page are one script, which run.sh checks as a whole.
-	files javascript | grep -v '^target/web/page/' |
+	# The files of the web page are one script, which run.sh checks as a whole. console.sh checks those of the console.
+	files javascript | grep -vE '^target/(web/page|console)/' |
 		NODE_PATH=/usr/share/nodejs check eslint --no-eslintrc -c "$top/tests/lint/eslint.json" -f unix
 	;;
 perlcritic) files perl | check perlcritic --quiet --profile "$top/.perlcriticrc" ;;

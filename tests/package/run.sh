@@ -231,8 +231,7 @@ is "CHANGES.md has it, too" grep -qx "## $version" CHANGES.md
 
 # The root has Debian's smallest system and the libraries that the programs need. It is made while the packages are built.
 is "make" make -s B="$B"
-needs=$(ldd "$B"/holdfastd "$B"/holdfast "$B"/holdfast-doctor | awk '$3 ~ "^/" { sub(".*/", "*/", $3); print $3 }' | sort -u |
-	xargs dpkg -S | sed 's/:.*//' | sort -u | paste -sd,)
+needs=$(library_packages "$B"/holdfastd "$B"/holdfast "$B"/holdfast-doctor)
 root_make "$root" "$(host_suite)" --include="$needs,ca-certificates,curl,passwd,openssh-client" > "$tmp/mmdebstrap" 2>&1 &
 rooted=$!
 

@@ -17,6 +17,11 @@ debian_mirror() {
 	} | grep -m 1 . || { echo "apt's sources name no Debian mirror" >&2; return 1; }
 }
 
+# library_packages PROGRAM...: prints the host's packages that have their libraries, separated by commas.
+library_packages() {
+	ldd "$@" | awk '$3 ~ "^/" { sub(".*/", "*/", $3); print $3 }' | sort -u | xargs dpkg -S | sed 's/:.*//' | sort -u | paste -sd,
+}
+
 # root_make DIR SUITE MMDEBSTRAP_OPTION...: creates DIR as a copy of the cached root with apt and with what the options add.
 root_make() {
 	local dir=$1 cached

@@ -1,0 +1,19 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# The type checker and eslint on the web console, in the copy that `make console-source` has made.
+#
+#	console.sh BUILD
+set -u
+cd "$(dirname "$0")/../.." || exit 1
+# shellcheck source=../is.sh
+. tests/is.sh
+tmp=$(mktemp -d)
+trap 'rm -rf "$tmp"' EXIT
+copy=$1/console/source
+
+is "the copy is current (make prepare-lint)" diff -r target/console/src "$copy/src"
+is "the lock file names no registry" test "$(grep -c '"resolved"' target/console/package-lock.json)" = 0
+is "the types are right" env -C "$copy" node_modules/.bin/tsc
+is "eslint finds nothing" env -C "$copy" node_modules/.bin/eslint --max-warnings 0 src build.js eslint.config.js
+echo "$passed passed, $failed failed, $skipped skipped"
+[ "$failed" = 0 ]
