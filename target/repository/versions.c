@@ -246,6 +246,15 @@ int versions_exclude_readers(const struct versions *v)
 	return lock_byte(v, READER_BYTE, F_WRLCK, 0);
 }
 
+static int check_not_moved(const struct versions *v)
+{
+	struct stat named, opened;
+
+	if (stat(v->path, &named) || fstat(v->dir, &opened))
+		return -errno;
+	return named.st_dev == opened.st_dev && named.st_ino == opened.st_ino ? 0 : -EBUSY;
+}
+
 static int take_lock(struct versions *v, bool writer)
 {
 	v->lock = openat(v->dir, "lock",
@@ -255,7 +264,36 @@ static int take_lock(struct versions *v, bool writer)
 	if (!writer)
 		return lock_byte(v, READER_BYTE, F_RDLCK, UINT64_MAX);
 	return lock_byte(v, WRITER_BYTE, F_WRLCK, WRITER_WAIT_MS)
-		       ?: for_each_file(v, ".pending", complete_commit);
+		       ?: check_not_moved(v) ?: for_each_file(v, ".pending", complete_commit);
+}
+
+static int open_directory(struct versions *v, enum versions_access access)
+{
+	v->dir = open(v->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (v->dir < 0)
+		return -errno;
+	return access == VERSIONS_LIST ? 0 : take_lock(v, access != VERSIONS_READ);
+}
+
+static void close_directory(struct versions *v)
+{
+	if (v->lock >= 0)
+		close(v->lock);
+	if (v->dir >= 0)
+		close(v->dir);
+	v->lock = v->dir = -1;
+}
+
+/* With the lock: a writer uses the path, and would delete files of the next LUN of that name. */
+static int rename_directory(struct versions *v, const char *lun)
+{
+	const int lock_err = open_directory(v, VERSIONS_CHANGE);
+	int err = lock_err ?: rename(v->path, lun) ? -errno : 0;
+
+	close_directory(v);
+	if (!lock_err && (err == -EACCES || err == -EBUSY)) /* SMB, while a file in it is open */
+		err = rename(v->path, lun) ? -errno : 0;
+	return err;
 }
 
 /* Sets v->path to the directory that the LU had under an earlier name, but not to a moved one. */
@@ -287,7 +325,7 @@ int versions_open(struct versions *v, const char *lun, const char *uuid,
 	*v = (struct versions){ .dir = -1, .lock = -1, .link = link, .list = json_array() };
 	renamed = missing && find_renamed(v, uuid);
 	if (missing && access == VERSIONS_ADD)
-		err = (renamed ? rename(v->path, lun) : mkdir(lun, 0700)) ? -errno : 0;
+		err = renamed ? rename_directory(v, lun) : mkdir(lun, 0700) ? -errno : 0;
 	else if (missing && !renamed)
 		return 0;
 	if (access == VERSIONS_ADD)
@@ -296,19 +334,12 @@ int versions_open(struct versions *v, const char *lun, const char *uuid,
 		return err;
 	if (!renamed || access == VERSIONS_ADD)
 		snprintf(v->path, sizeof(v->path), "%s", lun);
-	v->dir = open(v->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (v->dir < 0)
-		return -errno;
-	err = access == VERSIONS_LIST ? 0 : take_lock(v, access != VERSIONS_READ);
-	return err ?: load_list(v);
+	return open_directory(v, access) ?: load_list(v);
 }
 
 void versions_close(struct versions *v)
 {
-	if (v->lock >= 0)
-		close(v->lock);
-	if (v->dir >= 0)
-		close(v->dir);
+	close_directory(v);
 	json_decref(v->list);
 }
 

@@ -1,14 +1,17 @@
 # SPDX-License-Identifier: Apache-2.0
 """Backups that are left alone: a full destination, a second server, bit rot, and a key with a minimum age."""
+import fcntl
 import json
 import os
+import shutil
 import struct
 import subprocess
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from backup import ONLY_LAST, WithVersion
 from backup_fixture import BLOCK, DAY, M, PAGE, SCRUB_DAYS, BackupTest, frame, run
-from command import HANG_S, PROGRAMS, main
+from command import HANG_S, PROGRAMS, main, soon
 from service import STORED
 
 
@@ -354,6 +357,23 @@ class MinimumAge(WithVersion):
         self.assertIn("cannot delete", serve(self, *requests, options=["--min-age=7d"]))
         self.assertTrue((self.repository / f"other/{self.first}.qcow2").read_bytes() == before)
         self.text("backup", "verify", self.to, f"other@{self.first}")
+
+    def test_a_directory_in_use_is_not_renamed(self):
+        begin = {"op": "begin", "size": M, "previous": self.first, "uuid": self.luns()["disk"]["uuid"]}
+        self.assertIn("another backup", serve(self, begin, {"op": "finish"}, begin | {"lun": "other"}))
+        self.assertEqual(os.listdir(self.repository), ["disk"])
+
+    def test_a_directory_is_replaced_while_a_writer_waits(self):
+        directory, trace = self.repository / "disk", self.dir / "trace"
+        shutil.copytree(directory, self.dir / "copy")
+        with ThreadPoolExecutor() as pool, open(directory / "lock", "w") as lock:
+            fcntl.lockf(lock, fcntl.LOCK_EX)
+            output = pool.submit(serve, self, {"op": "expire", "names": [self.first]}, prefix=["strace", "-efcntl", f"-o{trace}"])
+            soon(lambda: trace.exists() and "EAGAIN" in trace.read_text())
+            directory.rename(self.dir / "moved")
+            (self.dir / "copy").rename(directory)
+        self.assertIn("another backup", output.result())
+        self.assert_readable(self.first)
 
     def test_a_bad_age_serves_nothing(self):
         for age in "7", "-1d", "", "99999999999999999999w":
