@@ -289,6 +289,40 @@ class NewServer(JobTest):
         pass
 
 
+class Online(JobTest):
+    RESTORE = ("backup", "restore", "--online", "--with-wwid", "job", "disk")
+
+    def setUp(self):
+        super().setUp()
+        self.write(*range(10))
+        self.add_job("manual=on")
+        self.backup()
+        self.wwid = self.luns()["disk"]["naa"]
+        self.lose_server(bare=False)
+
+    def assert_served_as(self, wwid):
+        self.assertEqual((self.luns()["disk"]["naa"], self.sense()), (wwid, ""))
+
+    def test_an_online_lun_gets_the_wwid(self):
+        before = self.config.read_text()
+        self.text(*self.RESTORE, "--dry-run")
+        self.assertEqual(self.config.read_text(), before)
+        self.text(*self.RESTORE, "--force")
+        self.assert_served_as(self.wwid)
+        self.assert_data(self.disk, self.pages)
+
+    def test_an_offline_lun_gets_the_wwid(self):
+        self.text("lun", "offline", "disk")
+        self.test_an_online_lun_gets_the_wwid()
+
+    def test_a_refused_restore_leaves_the_lun_as_it_was(self):
+        before, wwid = self.config.read_text(), self.luns()["disk"]["naa"]
+        self.damage(self.newest, self.pages[0])
+        self.fails("is damaged", *self.RESTORE, "--force")
+        self.assertEqual(self.config.read_text(), before)
+        self.assert_served_as(wwid)
+
+
 class NewDevice(OnDevice, NewServer):
     pass
 

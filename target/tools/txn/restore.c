@@ -24,6 +24,8 @@ struct sequence {
 	json_t *job;	  /* the last one */
 	char cloning[2 * ID_DIGITS + 1];
 	const char *wwid_advice; /* FILL_IN_PLACE: follows KEEPS_WWID; NULL: it has the right one */
+	const char *path;	 /* of the configuration */
+	json_t *former_uuid;	 /* the key, or null, before --with-wwid has replaced it; or NULL */
 };
 
 static const char *given_key(const struct txn_restore *r, const char *name)
@@ -94,9 +96,8 @@ static bool choose_version(struct sequence *s, struct txn_error *e)
 	return !e->kind;
 }
 
-static bool write_data(struct txn_error *e, void *arg)
+static bool write_data(struct sequence *s, struct txn_error *e)
 {
-	struct sequence *s = arg;
 	const struct txn_restore *r = s->r;
 
 	if (s->wwid_advice && r->announce) {
@@ -238,7 +239,8 @@ static bool check_no_snapshots(struct txn *t, const char *name)
 	return !t->error.kind;
 }
 
-static bool prepare_in_place(struct txn *t, struct sequence *s, const struct txn_lun *l)
+static bool prepare_in_place(struct txn *t, struct sequence *s, const struct txn_lun *l,
+			     bool set_uuid)
 {
 	const struct txn_restore *r = s->r;
 	static const char image_advice[] =
@@ -272,10 +274,13 @@ static bool prepare_in_place(struct txn *t, struct sequence *s, const struct txn
 			"take it offline and add --force, or give the name of a new LUN",
 			"this replaces all data of LUN %s%s%s", r->name,
 			s->wwid_advice ? ", but " KEEPS_WWID : "", s->wwid_advice ?: "");
-	if (offline && local &&
-	    (unknown || (differs && r->with_wwid && check_no_snapshots(t, r->name))))
-		txn_set(t, l->map, "uuid", json_text(uuid));
-	return !t->error.kind;
+	if (!local || !(unknown || (differs && r->with_wwid && check_no_snapshots(t, r->name))))
+		return !t->error.kind;
+	if (!offline || !set_uuid)
+		return true;
+	if (differs && !s->former_uuid)
+		s->former_uuid = json_pack("s?", txn_text(t, l->map, "uuid"));
+	return txn_set(t, l->map, "uuid", json_text(uuid));
 }
 
 static bool take_offline(struct txn *t, struct sequence *s)
@@ -312,11 +317,59 @@ static bool prepare_lun(struct txn *t, void *arg)
 				       "there is a LUN %s already", r->name) ||
 		       txn_blame(&t->error, "name");
 	if (s->fill.mode == FILL_IN_PLACE)
-		return prepare_in_place(t, s, &l) && (!r->online || take_offline(t, s));
+		return prepare_in_place(t, s, &l, !r->online) && (!r->online || take_offline(t, s));
 	return (was_begun_with(s, s->manifest) && has_given_store(t, &l, r)) ||
 	       txn_fail_advice(&t->error, TXN_EXISTS,
 			       "repeat that command, or use 'holdfast lun remove'",
 			       "LUN %s is an incomplete clone or restore of other data", r->name);
+}
+
+/* ---- the data -------------------------------------------------------------------------------- */
+
+static bool set_identity(struct txn *t, void *arg)
+{
+	struct sequence *s = arg;
+	struct txn_lun l;
+
+	return txn_find_lun(t, s->r->name, &l) && prepare_in_place(t, s, &l, true);
+}
+
+static bool reset_identity(struct txn *t, void *arg)
+{
+	const struct sequence *s = arg;
+	struct txn_lun l;
+
+	if (!txn_find_lun(t, s->r->name, &l))
+		return false;
+	return json_is_null(s->former_uuid)
+		       ? txn_edited(t, edit_unset(&t->edit, l.map, "uuid"))
+		       : txn_set(t, l.map, "uuid", json_incref(s->former_uuid));
+}
+
+/* An earlier error in `e` stays. */
+static void run_edit(struct sequence *s, bool (*edit)(struct txn *t, void *arg),
+		     struct txn_error *e)
+{
+	struct txn t;
+
+	if (!txn_run(&t, s->path, s->options, edit, s) && !e->kind) {
+		*e = t.error;
+		t.error = (struct txn_error){ 0 };
+	}
+	txn_end(&t);
+}
+
+static bool fill_lun(struct txn_error *e, void *arg)
+{
+	struct sequence *s = arg;
+
+	/* A new UUID needs --force, which must not apply to taking the LUN offline. */
+	if (s->fill.online)
+		run_edit(s, set_identity, e);
+	/* The old data is not served under the new UUID. */
+	if (!e->kind && !write_data(s, e) && s->fill.no_data && s->former_uuid)
+		run_edit(s, reset_identity, e);
+	return !e->kind;
 }
 
 /* ---- the second transaction ------------------------------------------------------------------ */
@@ -406,7 +459,8 @@ bool txn_restore(struct txn *t, const char *path, const struct txn_options *opti
 {
 	struct sequence s = { r,
 			      options,
-			      { r->name, &s, prepare_lun, write_data, is_same_lun, finish_lun } };
+			      { r->name, &s, prepare_lun, fill_lun, is_same_lun, finish_lun },
+			      .path = path };
 
 	txn_init(t, options);
 	if (load_versions(&s, options->dry_run, &t->error) && txn_fill(t, path, options, &s.fill) &&
@@ -416,5 +470,6 @@ bool txn_restore(struct txn *t, const char *path, const struct txn_options *opti
 	r->incomplete = s.fill.incomplete;
 	json_decref(s.versions);
 	json_decref(s.job);
+	json_decref(s.former_uuid);
 	return !t->error.kind;
 }
