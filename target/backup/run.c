@@ -288,6 +288,9 @@ static int check_member(struct run *r, struct member *m, struct snapshot_error *
 	m->listed = json_incref(m->answer);
 	m->previous = json_last(json_object_get(m->listed, "versions"));
 	if (!err && !*m->lineage.id) {
+		/* After a rehearsal in place, a base would still show descent. */
+		for (unsigned i = 0; m->lineage.restored && i < r->pub->cfg->nbackups; i++)
+			backup_drop_snapshots(m->set, r->pub->cfg->backups[i].name, "");
 		snprintf(m->lineage.id, sizeof(m->lineage.id), "%016" PRIx64, snapshot_random());
 		err = lineage_store(m->set, &m->lineage, e);
 	}

@@ -174,6 +174,13 @@ class Servers(WithVersion):
         self.backup()
         self.assertEqual(set(self.versions().values()), {"ok"})
 
+    def test_a_rehearsal_on_an_image_of_the_server(self):
+        self.restore_in_place(self.first, "--rehearsal")
+        for _ in range(2):
+            self.fails("is not the disk", "backup", "run", "job")
+        self.restore_in_place(self.first)
+        self.backup()
+
     def forget_base(self):
         self.text("snapshot", "delete", f"disk@auto-backup-{self.newest}.job")
 
