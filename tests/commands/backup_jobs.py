@@ -322,6 +322,11 @@ class Online(JobTest):
         self.assertEqual(self.config.read_text(), before)
         self.assert_served_as(wwid)
 
+    def test_a_lun_that_stays_offline_has_the_data(self):
+        self.text("backup", "restore", "--force", "job", "disk", "copy")
+        self.fails("(?s)copies of one disk.*the data is restored, but", *self.RESTORE, "--force")
+        self.assert_data(self.disk, self.pages)
+
 
 class NewDevice(OnDevice, NewServer):
     pass

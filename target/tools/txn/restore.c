@@ -26,6 +26,7 @@ struct sequence {
 	const char *wwid_advice; /* FILL_IN_PLACE: follows KEEPS_WWID; NULL: it has the right one */
 	const char *path;	 /* of the configuration */
 	json_t *former_uuid;	 /* the key, or null, before --with-wwid has replaced it; or NULL */
+	bool written;
 };
 
 static const char *given_key(const struct txn_restore *r, const char *name)
@@ -352,10 +353,8 @@ static void run_edit(struct sequence *s, bool (*edit)(struct txn *t, void *arg),
 {
 	struct txn t;
 
-	if (!txn_run(&t, s->path, s->options, edit, s) && !e->kind) {
-		*e = t.error;
-		t.error = (struct txn_error){ 0 };
-	}
+	txn_run(&t, s->path, s->options, edit, s);
+	txn_error_move(e, &t.error);
 	txn_end(&t);
 }
 
@@ -369,6 +368,7 @@ static bool fill_lun(struct txn_error *e, void *arg)
 	/* The old data is not served under the new UUID. */
 	if (!e->kind && !write_data(s, e) && s->fill.no_data && s->former_uuid)
 		run_edit(s, reset_identity, e);
+	s->written = !e->kind && !s->options->dry_run;
 	return !e->kind;
 }
 
@@ -454,6 +454,17 @@ static void describe_outcome(struct txn *t, const struct sequence *s)
 				     key);
 }
 
+/* The last transaction's own advice may say that nothing was changed. */
+static void advise_on_state(struct txn_error *e, const struct sequence *s)
+{
+	if (!e->kind || !s->fill.online || !s->written)
+		return;
+	free(e->advice);
+	e->advice = NULL;
+	txn_advise(e, "the data is restored, but the LUN may still be offline: use 'holdfast lun "
+		      "online'");
+}
+
 bool txn_restore(struct txn *t, const char *path, const struct txn_options *options,
 		 struct txn_restore *r)
 {
@@ -467,6 +478,7 @@ bool txn_restore(struct txn *t, const char *path, const struct txn_options *opti
 	    (s.fill.mode == FILL_IN_PLACE || options->dry_run ||
 	     !txn_is_unservable(t, "its data is restored")))
 		describe_outcome(t, &s);
+	advise_on_state(&t->error, &s);
 	r->incomplete = s.fill.incomplete;
 	json_decref(s.versions);
 	json_decref(s.job);
