@@ -16,7 +16,6 @@
 #include "target/tools/cli/cli_help.h"
 #include "target/tools/cli/cli_init.h"
 #include "target/tools/cli/commands/cli_job.h"
-#include "target/tools/cli/query/cli_pair.h"
 #include "target/tools/cli/query/cli_problems.h"
 #include "target/tools/cli/query/cli_show.h"
 #include "target/tools/cli/commands/cli_snapshot.h"

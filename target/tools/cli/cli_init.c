@@ -581,7 +581,7 @@ static int run_pair(const struct options *o)
 		words[2 * n] = "json";
 		words[2 * n + 1] = cli_json_mode() == CLI_JSON_LINES ? "lines" : "";
 	}
-	status = cli_pair_init(words);
+	status = cli_pair_exec("init.py", words);
 	free(words);
 	return status;
 }

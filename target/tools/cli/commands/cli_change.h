@@ -52,6 +52,10 @@ cli_change_fn cli_cluster_convert, cli_cluster_export, cli_cluster_import; /* cl
 cli_change_fn cli_host_script; /* cli_script.c; it changes nothing */
 cli_change_fn cli_can_stop;    /* cli_can_stop.c; nor does this */
 
+/* cli_pair_change.c. They return only if their script cannot be executed. */
+cli_change_fn cli_pair_status, cli_pair_switch, cli_pair_maintenance, cli_pair_take_over;
+cli_change_fn cli_pair_repair, cli_pair_grow, cli_pair_update;
+
 /* Finds the file that the daemon was started with. Returns false after a message. */
 bool cli_config_path(const char *socket_path, char path[PATH_MAX]);
 struct txn_options cli_txn_options(const struct cli_args *a);

@@ -9,17 +9,11 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-#include "target/tools/cli/commands/cli_change.h"
-
 /*
- * Replaces this process by init.py. words: the name and the value of each option, and NULL.
+ * Replaces this process by that script. words: the name and the value of each option, and NULL.
  * Returns only after a message, with the exit status.
  */
-int cli_pair_init(const char *const *words);
-
-/* `holdfast pair`. These replace this process by pair.py in the same way. */
-cli_change_fn cli_pair_status, cli_pair_switch, cli_pair_maintenance, cli_pair_take_over;
-cli_change_fn cli_pair_repair, cli_pair_grow, cli_pair_update;
+int cli_pair_exec(const char *name, const char *const *words);
 
 /* Whether no daemon listens on the socket, and Pacemaker is configured to run one there. */
 bool cli_pair_is_idle(const char *socket_path);
