@@ -53,7 +53,7 @@ void backup_status(const struct config_backup *b, struct backup_status *out);
 /* New arrays of names: the LUNs that the job's last run has skipped; those without any version. */
 json_t *backup_skipped_luns(const struct config_backup *b);
 json_t *backup_missing_luns(const struct config *cfg);
-/* A LUN in no job that has the former name of the job's LUN *renamed; or NULL. Borrowed from cfg. */
+/* A LUN in no job that has the former name of the job's LUN *renamed; or NULL. Owned by cfg. */
 const char *backup_replaced_lun(const struct config *cfg, const struct config_backup *b,
 				const char **renamed);
 

@@ -12,7 +12,7 @@
  *	not_mounted		likewise (backup.h)
  *	skipped			its LUNs without a new version: "name", "error", "advice", and
  *				"unavailable" (offline or not open; otherwise the disk was refused)
- *	names			{NAME: UUID}: present and former names of the LUNs that the job lists
+ *	names			{NAME: UUID}: present and former names of the job's listed LUNs
  *	attempts, tried		how many runs have begun since; when the last one began or failed
  *	error, advice		why the last one that ended has failed
  *	cancelled		by the administrator, so it is not retried
@@ -46,7 +46,7 @@ void backup_history_succeeded(const struct backup_run *r, int64_t duration);
 /* Also logs it. Follows backup_history_begin(), or reports that the newest version is unusable. */
 void backup_history_failed(const struct config_backup *b, const struct snapshot_error *e,
 			   bool cancelled);
-/* Notes which of a LUN's versions (repository/versions.h) are damaged. Returns whether that is new. */
+/* Notes which of a LUN's versions (repository/versions.h) are damaged. True: that is new. */
 bool backup_history_damage(const struct config_backup *b, const char *lun, const json_t *versions);
 /* The entry with a new serial, as a new reference; NULL: the job has none. */
 json_t *backup_history_export(const struct config_backup *b);

@@ -183,7 +183,7 @@ static bool is_changing(const struct snapshot_request *rq)
 	return changing;
 }
 
-/* The id of the base, if the run will read only the changes since then; or 0. A repair reads more. */
+/* The base's id, if the run will read only the changes since then; or 0. A repair reads more. */
 static uint64_t sufficient_base(const struct member *m)
 {
 	const json_t *versions = json_object_get(m->listed, "versions");

@@ -87,7 +87,7 @@ struct capture {
 	unsigned shift; /* a range has 1 << shift bytes */
 	uint64_t size, ranges;
 	uint64_t *preserved; /* bitmap.h; only home sets bits */
-	/* Likewise: ranges that count as preserved, but whose data is lost. This bit is set first. */
+	/* Likewise: ranges that count as preserved, but whose data is lost. Set first. */
 	uint64_t *dropped;
 
 	struct change_map *needed; /* atomic: capture_restrict(); NULL: all */

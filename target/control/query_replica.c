@@ -37,7 +37,7 @@ static const struct replica_state
 		"check the other server and the replication link" },
 	peer_disk_failed = { "peer_disk_failed",
 		"the other server's disk has failed, so there is no failover",
-		"see the kernel log there, replace the disk, and run 'holdfast pair repair' there" },
+		"see its kernel log, replace the disk, and run 'holdfast pair repair' there" },
 	out_of_date = { "out_of_date",
 		"one server's copy is out of date, so there is no failover",
 		"keep both servers running until the resync has finished; see /proc/drbd" },

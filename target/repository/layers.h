@@ -26,8 +26,8 @@ struct layer_healer {
 /* All zeroes is a chain without files. Too large for the stack. */
 struct layers {
 	struct layer_healer *healer; /* the caller's; or NULL */
-	bool salvage; /* the caller's: a damaged file or table is no error, but has damaged blocks */
-	bool broken;  /* with that: the last file's backing file is unusable */
+	bool salvage;	   /* the caller's: a damaged file or table only yields damaged blocks */
+	bool broken;	   /* with that: the last file's backing file is unusable */
 	uint64_t verified; /* blocks that checks have read */
 	unsigned n;
 	struct qcow2 files[VERSIONS_MAX]; /* newest first */

@@ -305,7 +305,7 @@ struct snapshot_provider {
 	/*
 	 * Creating, for an online LUN that has fewer than SNAPSHOTS_MAX and none of this name. Each
 	 * step runs for all members before the next one begins. The set is entered only during
-	 * instant() and instant_wait(). These may be NULL: instant_wait, resumed, work, sync, commit.
+	 * instant() and instant_wait(). May be NULL: instant_wait, resumed, work, sync, commit.
 	 */
 	int (*prepare)(struct snapshot_member *m, struct snapshot_error *e); /* heeds rq.dry_run */
 	/* Writes are held. Slow work should only begin here, so that all members overlap. */

@@ -242,7 +242,8 @@ static int roll_back(struct snapshot_reader *r, struct restore *t, struct snapsh
 	err = snapshot_restore_may_go_on(t, e) ?: snapshot_rollback_begin(j, e);
 	if (err)
 		return err;
-	err = (j->rq.new_device ? bind_store(j->rq.sets[0], t->fd, e) : 0) ?: take_identity(t, e) ?: overwrite(r, t, e);
+	err = j->rq.new_device ? bind_store(j->rq.sets[0], t->fd, e) : 0;
+	err = err ?: take_identity(t, e) ?: overwrite(r, t, e);
 	if (err)
 		e->hint = snapshot_unfinished_hint(j);
 	else if (!j->rq.task)

@@ -187,7 +187,7 @@ struct snapshot_request {
 	bool new_identity; /* restore: the store may have been served with another UUID */
 	bool no_snapshot;  /* rollback: the present data is not kept as a snapshot */
 	bool resize;	   /* rollback: a file or image gets the size of the snapshot */
-	/* create: for each set 0, or an id. A temporary one preserves only the changes since that. */
+	/* create: for each set 0, or an id. A temporary one preserves only changes since that. */
 	uint64_t bases[SNAPSHOT_LUNS_MAX];
 	/* clone: the name of the new LUN, after which its file or image is named. */
 	char clone[LU_NAME_MAX + 1];
