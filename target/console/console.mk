@@ -2,16 +2,13 @@
 # The web console. Only these targets need Node.js. They work on a copy, so that npm and Debian's tools write nothing into the tree.
 CONSOLE := $(B)/console/source
 
-$(CONSOLE)/node_modules/.installed: target/console/package-lock.json
+console-source:
 	@command -v npm > /dev/null || .ci/deps console
-	@mkdir -p $(CONSOLE)
-	@cp $(addprefix target/console/,package.json package-lock.json .npmrc) $(CONSOLE)
-	cd $(CONSOLE) && npm ci --include=dev
-	@touch $@
-
-console-source: $(CONSOLE)/node_modules/.installed
 	@rm -rf $(addprefix $(CONSOLE)/,src static debian)
+	@mkdir -p $(CONSOLE)
 	@tar -c -C target/console --exclude=node_modules . | tar -x -C $(CONSOLE)
+	@cd $(CONSOLE) && if ! cmp -s package-lock.json node_modules/.installed; then \
+		npm ci --include=dev && cp package-lock.json node_modules/.installed; fi
 
 console: console-source
 	cd $(CONSOLE) && node build.js

@@ -39,8 +39,9 @@ export function Navigation({ status }: { status: Status }) {
 	const current = titles.find(title => title.toLowerCase() === wanted) ?? titles[0];
 	return (
 		<>
-			<Tabs className="tabs" component="nav" aria-label="Holdfast" activeKey={current} inset={{ md: "insetMd" }}>
-				{titles.map(title => <Tab key={title} eventKey={title} title={title} href={`#/${title.toLowerCase()}`} />)}
+			<Tabs className="tabs" component="nav" aria-label="Holdfast" activeKey={current} inset={{ md: "insetMd" }}
+				onSelect={(_, title) => cockpit.location.go([String(title).toLowerCase()])}>
+				{titles.map(title => <Tab key={title} eventKey={title} title={title} />)}
 			</Tabs>
 			<main className="stack">
 				{name && (

@@ -70,4 +70,4 @@ export async function ask<T>(name: string, ...args: string[]) {
 }
 
 /** What the shell's completion offers after these words. */
-export const completions = async (typed: string) => (await ask<{ words: string[] }>(`complete ${typed}`, "")).words;
+export const completions = async (typed: string) => (await ask<{ words: string[] }>(`complete ${typed}`, "")).words.sort();

@@ -82,7 +82,7 @@ export function FormDialog({ form, close }: { form: Form; close: () => void }) {
 								value={consent.force} onChange={force => setConsent({ ...consent, force })} />
 						)}
 						{reviewed && form.confirm && (
-							<FieldRow field={{ name: "confirm", label: "Confirm", help: `Type ${form.confirm} to confirm.` }}
+							<FieldRow field={{ name: "confirm", label: "Confirm", help: `Type “${form.confirm}” to confirm.` }}
 								value={consent.name} onChange={name => setConsent({ ...consent, name })} />
 						)}
 						{step.error && !blamed && <FailureAlert error={step.error} />}

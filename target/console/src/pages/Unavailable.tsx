@@ -39,7 +39,7 @@ export function Unavailable({ error }: { error: Failure }) {
 	if (error.code === "access-denied") {
 		return (
 			<EmptyState variant="lg" headingLevel="h1" icon={LockIcon} titleText="Administrative access is required">
-				<EmptyStateBody>To see and change disks and hosts, select “Limited access” at the top of this window.</EmptyStateBody>
+				<EmptyStateBody>To see and change disks and hosts, select “Limited access” in Cockpit's toolbar.</EmptyStateBody>
 			</EmptyState>
 		);
 	}

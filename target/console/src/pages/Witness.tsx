@@ -38,7 +38,7 @@ function History({ witness }: { witness: Witness }) {
 			<div className="cards">
 				<Section title="Witness"><Owner witness={witness} /></Section>
 				<Section title="Last change of owner">
-					<Loaded query={story}>{({ luns }) => <div><Lines lines={luns[0].story} /></div>}</Loaded>
+					<Loaded query={story}>{({ luns }) => <div className="rows"><Lines lines={luns[0].story} /></div>}</Loaded>
 				</Section>
 			</div>
 			<Section title="Timeline" actions={filter}>
