@@ -31,6 +31,7 @@ fi
 mount --bind "$HF_ROOT" "$HF_ROOT"
 mount -t proc proc "$HF_ROOT/proc"
 mount --rbind /dev "$HF_ROOT/dev"
+mount -t tmpfs tmpfs "$HF_ROOT/mnt"	# for backups
 hostname storage
 echo "127.0.0.1 localhost storage" > "$HF_ROOT/etc/hosts"
 ip link set lo up

@@ -1,0 +1,132 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What holds for every page: rights, a browser that goes away, untrusted names, and the keyboard."""
+import subprocess
+
+from command import IQN, main, soon
+from console_fixture import CONFIG, NETWORKS, PASSWORD, ROOT, SQL, VMS, ServerTest, holdfast, in_root, lun
+
+# A destination that does not answer once the restore has taken its disk offline.
+SLOW_SSH = """#!/bin/sh
+while [ -e /srv/hold ] && grep -q 'online: ' /etc/holdfast/holdfast.yaml; do sleep 0.2; done
+exec holdfast backup serve /mnt/job
+"""
+
+
+class Access(ServerTest):
+    def assert_locked_out(self):
+        self.ui.sees("Administrative access is required")
+        self.assertEqual(self.ui.js("ui.all('main button').length"), 0)
+
+    def test_only_administrative_access_changes_anything(self):
+        ui, before = self.ui, CONFIG.read_text()
+        ui.log_in("guest", PASSWORD)
+        self.assert_locked_out()
+        ui.look("no-access")
+        ui.log_in("administrator", PASSWORD, administrative=False)
+        self.assert_locked_out()
+        self.assertEqual(CONFIG.read_text(), before)
+
+        ui.js("ui.named(ui.all('button', document), 'Limited access').click()")
+        ui.wait("!!document.querySelector('input[type=password]')")
+        ui.js("document.querySelector('input[type=password]').focus()")
+        ui.call("Input.insertText", text=PASSWORD)
+        ui.press("Enter")
+        ui.sees("No problems")
+        ui.wait("ui.all('[role=dialog] button', document).filter(b => b.innerText === 'Close').map(b => b.click()).length")
+        ui.click("Disks")
+        ui.menu("Take offline", "sql")
+        ui.apply("Take offline")
+        self.assertEqual(lun("sql")["state"], "offline")
+
+
+class Rules(ServerTest):
+    def test_a_restore_outlives_the_session(self):
+        ui, host = self.ui, self.connect("b")
+        host.write(0, SQL, 1)
+        hold, ssh = ROOT / "srv/hold", ROOT / "usr/sbin/ssh"
+        hold.touch()
+        ssh.touch(0o755)
+        ssh.write_text(SLOW_SSH)
+        self.addCleanup(ssh.unlink)
+        in_root("install", "-d", "-o", "holdfast", "/mnt/job")
+        holdfast("backup", "add", "job", "luns=sql", "to=backup@127.0.0.1:/mnt/job", "manual=on")
+        holdfast("backup", "run", "job")
+        host.write(0, SQL, 2)
+        ui.reload("backups/job")
+        ui.menu("Restore in place", "sql")
+        ui.review({})
+        ui.confirm("Restore", "sql")
+        ui.click("Restore")
+        soon(lambda: lun("sql")["state"] == "offline")
+        ui.sees("Continue in the background")
+        ui.look("progress")
+        ui.reload()
+        ui.sees("backup restore: sql", "Running jobs")
+        ui.look("jobs")
+        ui.js("ui.frame().contentWindow.cockpit.logout()")
+        soon(lambda: subprocess.run(["pgrep", "-x", "setsid"], stdout=subprocess.DEVNULL, check=False).returncode)
+        hold.unlink()
+        soon(lambda: lun("sql")["state"] == "ready")
+        self.assertEqual(host.read(0, SQL), 1)
+        ui.log_in("administrator", PASSWORD)
+
+    def test_a_job_in_the_background_can_be_stopped(self):
+        ui = self.ui
+        in_root("dd", "if=/dev/urandom", "of=/srv/holdfast/sql.img", "bs=1M", "count=60", "conv=notrunc")
+        holdfast("backup", "add", "slow", "luns=sql", "to=/mnt/slow", "manual=on", "bandwidth=64K")
+        ui.click("Backups")
+        ui.click("Run now")
+        ui.click("Run")
+        ui.sees("Backing up")
+        ui.click("Continue in the background")
+        ui.sees(" of ", "Running jobs")
+        ui.click("Stop")
+        ui.apply("Stop job")
+        ui.loses("Running jobs")
+        self.assertEqual(holdfast("backup", "list", "slow")["versions"], [])
+
+    def test_names_stay_text(self):
+        ui, host, name = self.ui, self.initiator(), f"{IQN}:<i>x</i>&amp;"
+        holdfast("target", "add", f"{IQN}:open")
+        holdfast("lun", "add", "open", "shared", "size=1M")
+        host.tell("address", NETWORKS[0])
+        self.assertEqual(host.tell("login", f"{IQN}:open", name), "open 1")
+        host.does("register", 0, VMS, 1)
+        ui.sees(name, "Hosts")
+        ui.reload("disks/shared")
+        ui.sees(name, "Reservation")
+        ui.menu("Clear reservation", "Reservation")
+        ui.sees(f"may still be connected: {name}")
+        ui.click("Cancel")
+        ui.menu("Rename", "shared")
+        for text in "--force", "a b; c":
+            ui.rejects({"Name": text}, "Name", f'"{text}"')
+
+    def test_keyboard(self):
+        ui = self.ui
+
+        def tab_to(name):
+            ui.sees(name)
+            soon(lambda: ui.press("Tab") or ui.js("ui.frame().contentDocument.activeElement.innerText") == name)
+            ui.press("Enter")
+
+        ui.js("ui.frame().focus()")
+        tab_to("Disks")
+        tab_to("Add disk")
+        ui.sees("Add a disk")
+        ui.press("Escape")
+        ui.loses("Add a disk")
+        tab_to("Add disk")
+        ui.wait("ui.input('Name')?.matches(':focus')")
+        ui.call("Input.insertText", text="typed")
+        ui.press("Tab")
+        ui.press("Tab")
+        ui.call("Input.insertText", text="1")
+        ui.press("Enter")
+        ui.sees("Equivalent command")
+        ui.press("Enter")
+        ui.sees("1 GiB", "typed")
+
+
+if __name__ == "__main__":
+    main()
