@@ -116,7 +116,7 @@ install: all man
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/holdfast conf/holdfast.yaml README.md CHANGES.md LICENSE
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/holdfast/examples $(wildcard conf/examples/*.yaml)
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/holdfast/monitoring $(wildcard conf/monitoring/*)
-	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/holdfast/docs $(wildcard docs/*.md docs/*.svg)
+	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/holdfast/docs $(wildcard docs/*.md docs/*.png docs/*.svg)
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/holdfast/api conf/api/openapi.yaml
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/holdfast conf/windows/Backup-Csv.ps1
 	install -D -m 644 conf/completion/holdfast.bash $(DESTDIR)$(PREFIX)/share/bash-completion/completions/holdfast
