@@ -146,4 +146,5 @@ class Commands(PairTest):
         self.assertIn(f"b={VOLUME}0", self.b.file("/etc/holdfast/pair.json").read_text())
 
 
-main()
+if __name__ == "__main__":
+    main()
