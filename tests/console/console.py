@@ -62,8 +62,8 @@ class Console(Browser):
         self.wait(ui("text"))
 
     def reload(self, location=""):
-        self.js(f"(w => {{ w.location.hash = '/{location}'; w.document.body.remove(); w.location.reload(); }})(ui.frame().contentWindow)")
-        self.wait(ui("text"))
+        self.js(f"(w => {{ w.location.hash = '/{location}'; w.isOld = true; w.location.reload(); }})(ui.frame().contentWindow)")
+        self.wait("!ui.frame().contentWindow.isOld && ui.text()")
 
     def press(self, key):
         event = {"key": key, "windowsVirtualKeyCode": {"Tab": 9, "Enter": 13, "Escape": 27}[key]}

@@ -3,7 +3,7 @@
 import subprocess
 
 from command import IQN, main, soon
-from console_fixture import CONFIG, NETWORKS, PASSWORD, ROOT, SQL, VMS, ServerTest, holdfast, in_root, lun
+from console_fixture import CONFIG, PASSWORD, ROOT, SQL, ServerTest, holdfast, in_root, lun
 
 # A destination that does not answer once the restore has taken its disk offline.
 SLOW_SSH = """#!/bin/sh
@@ -32,7 +32,6 @@ class Access(ServerTest):
         ui.call("Input.insertText", text=PASSWORD)
         ui.press("Enter")
         ui.sees("No problems")
-        ui.wait("ui.all('[role=dialog] button', document).filter(b => b.innerText === 'Close').map(b => b.click()).length")
         ui.click("Disks")
         ui.menu("Take offline", "sql")
         ui.apply("Take offline")
@@ -61,7 +60,7 @@ class Rules(ServerTest):
         ui.sees("Continue in the background")
         ui.look("progress")
         ui.reload()
-        ui.sees("backup restore: sql", "Running jobs")
+        ui.sees("Backup restore: sql", "Running jobs")
         ui.look("jobs")
         ui.js("ui.frame().contentWindow.cockpit.logout()")
         soon(lambda: subprocess.run(["pgrep", "-x", "setsid"], stdout=subprocess.DEVNULL, check=False).returncode)
@@ -86,19 +85,16 @@ class Rules(ServerTest):
         self.assertEqual(holdfast("backup", "list", "slow")["versions"], [])
 
     def test_names_stay_text(self):
-        ui, host, name = self.ui, self.initiator(), f"{IQN}:<i>x</i>&amp;"
-        holdfast("target", "add", f"{IQN}:open")
-        holdfast("lun", "add", "open", "shared", "size=1M")
-        host.tell("address", NETWORKS[0])
-        self.assertEqual(host.tell("login", f"{IQN}:open", name), "open 1")
-        host.does("register", 0, VMS, 1)
-        ui.sees(name, "Hosts")
-        ui.reload("disks/shared")
+        # A login cannot have such a name, but a host can register it with SPEC_I_PT.
+        ui, name = self.ui, f"{IQN}:<i>x</i>&amp;"
+        self.connect("b").does("register", 0, SQL, 1)
+        in_root("holdfast", "pr", "import", "--force", "sql", stdin=in_root("holdfast", "pr", "export", "sql").replace(f"{IQN}:b", name))
+        ui.reload("disks/sql")
         ui.sees(name, "Reservation")
         ui.menu("Clear reservation", "Reservation")
-        ui.sees(f"may still be connected: {name}")
+        ui.sees(f"lose their registration: {name}")
         ui.click("Cancel")
-        ui.menu("Rename", "shared")
+        ui.menu("Rename", "sql")
         for text in "--force", "a b; c":
             ui.rejects({"Name": text}, "Name", f'"{text}"')
 

@@ -97,6 +97,10 @@ class Pair(ConsoleTest):
         ui.click("Make active", "b")
         ui.sees("move the service from a to b")
         ui.look("switch")
+        # The root has no `ip`, so the takeover check fails. Only the real run asks for --force.
+        ui.click("Switch")
+        ui.fill({"Apply it despite this warning": True})
+        self.assertNotIn("crm_resource", (ROOT / "calls").read_text())
         ui.apply("Switch")
         ui.sees("Active", "b")
         self.assertRegex((ROOT / "calls").read_text(), "(?s)--update on.*--update off.*crm_resource")

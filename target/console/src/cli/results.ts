@@ -36,7 +36,6 @@ export interface Standby {
 	role: string;
 	active: string | null;
 	message: string;
-	problems: string[];
 }
 
 export interface Config {

@@ -33,6 +33,9 @@ function Input({ field, ...props }: InputProps & { field: Field }) {
 	}
 }
 
+const besideField = (error: Failure) =>
+	[error.message.replace(`${error.field}: `, ""), ...explanation(error).filter(line => line !== "nothing was changed")];
+
 interface Props extends Omit<InputProps, "common"> {
 	field: Field;
 	error?: Failure;
@@ -41,7 +44,7 @@ interface Props extends Omit<InputProps, "common"> {
 
 export function FieldRow({ field, error, isMissing, ...props }: Props) {
 	const id = useId();
-	const complaint = error ? [error.message.replace(`${error.field}: `, ""), ...explanation(error)] : isMissing && ["This is required."];
+	const complaint = error ? besideField(error) : isMissing && ["This is required."];
 	return (
 		<FormGroup fieldId={id} label={field.type === "checkbox" ? undefined : field.label} isRequired={field.required}
 			role={field.type === "several" || field.type === "rows" ? "group" : undefined} hasNoPaddingTop={field.type === "several"}>

@@ -7,7 +7,6 @@ import { size } from "../format";
 import { Actions } from "../forms/Actions";
 import { Copyable } from "../widgets/Copyable";
 import { Facts } from "../widgets/Facts";
-import { Lines } from "../widgets/Lines";
 import { ServerLink } from "../widgets/links";
 import { List } from "../widgets/List";
 import { Loaded, Section } from "../widgets/Section";
@@ -46,14 +45,13 @@ export const PairPage = () => (
 	</Section>
 );
 
-export const StandbyPage = ({ standby: { role, active, message, problems } }: { standby: Standby }) => (
+export const StandbyPage = ({ standby: { role, active, message } }: { standby: Standby }) => (
 	<main className="stack">
 		{role === "standby" && active ? (
 			<Alert isInline variant="info" title={`This server is the standby. Disks and hosts are managed on ${active}.`}>
 				<ServerLink host={active} />
 			</Alert>
 		) : <Alert isInline variant="danger" title={message} />}
-		{problems.length > 0 && <Alert isInline variant="warning" title="This server cannot take over"><Lines lines={problems} /></Alert>}
 		<PairPage />
 	</main>
 );
