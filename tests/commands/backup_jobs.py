@@ -5,6 +5,7 @@ import shutil
 
 from backup_fixture import BLOCK, DAY, HOUR, BackupTest, OnDevice, run
 from command import PROGRAMS, TARGET, main, soon
+from service import STORED
 
 
 class JobTest(BackupTest):
@@ -136,6 +137,14 @@ class Coverage(JobTest):
         self.assertEqual((self.warnings(), self.without_backup()), ([], ["bad"]))
         self.assert_newest(good)
 
+    def test_the_stored_results(self):
+        self.add_lun("renamed", "uuid=01234567-89ab-4def-8123-456789abcdef")
+        self.add_lun("log")
+        self.text("backup", "add", "job", "luns=renamed,log", f"to={self.to}", "manual=on")
+        (self.dir / "state/backups.json").write_text((STORED / "0.4.1.backups.json").read_text().replace("DIR", str(self.to)))
+        self.crash()
+        self.assertEqual((self.job()["skipped"], self.warnings()), (["log"], ["failed", "damaged", "renamed", "not_mounted"]))
+
     def test_swapped_names_in_a_target(self):
         self.add_target_job("manual=on")
         good = self.swap()
@@ -197,6 +206,15 @@ class Keys(JobTest):
             self.fails("--min-age", "backup", "delete", "--force", name, f"disk@{version}")
         self.assertIn("serve --min-age 30d /", self.text("backup", "key", "--min-age", "30d", "first"))
         self.assertIn("serve /", self.text("backup", "key", "--min-age", "0s", "first"))
+
+    def test_the_stored_keys(self):
+        ssh, tag = self.dir / "state/backup-ssh", "e9cb12bbd726445c"  # of /srv/second
+        ssh.mkdir()
+        for name, comment in (f"id_ed25519-{tag}", "any"), ("id_ed25519", f"holdfast-{tag}@server"):
+            (ssh / "id_ed25519").unlink(missing_ok=True)
+            run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", comment, "-f", ssh / name)
+            self.text("backup", "key", "root@127.0.0.1:/srv/first")
+            self.assertIn((ssh / f"{name}.pub").read_text(), self.text("backup", "key", "root@127.0.0.1:/srv/second/"))
 
     def test_a_line_of_0_4_0(self):
         self.use_ssh()
@@ -321,6 +339,14 @@ class Online(JobTest):
         self.fails("is damaged", *self.RESTORE, "--force")
         self.assertEqual(self.config.read_text(), before)
         self.assert_served_as(wwid)
+
+    def test_the_disk_of_another_lun_is_refused(self):
+        self.add_lun("other")
+        for name in "other", "disk":
+            self.text("lun", "offline", name)
+        (self.dir / "data/other.img").rename(self.disk)
+        self.fails("the disk of another LUN", *self.RESTORE, "--force")
+        self.assert_data(self.disk, {})
 
     def test_a_lun_that_stays_offline_has_the_data(self):
         self.text("backup", "restore", "--force", "job", "disk", "copy")

@@ -3,6 +3,7 @@
 import fcntl
 import json
 import os
+import re
 import shutil
 import struct
 import subprocess
@@ -101,6 +102,22 @@ class Space(BackupTest):
         self.assertEqual(list(self.versions()), versions[1:])
         self.assert_merged()
 
+    def test_all_writes_are_durable_before_a_hole_is_punched(self):
+        """A hole can reach the disk before an earlier write, such as that of the entry which pointed there."""
+        for version in self.make(range(20), range(20, 50), range(50, 70))[:2]:
+            serve(self, {"op": "expire", "names": [version]}, prefix=["strace", "-epwrite64,fdatasync,fallocate", f"-o{self.dir}/trace"])
+            unsynced, at_holes = set(), []
+            for call, fd in re.findall(r"(?m)^(\w+)\((\d+)", (self.dir / "trace").read_text()):
+                if call == "pwrite64":
+                    unsynced.add(fd)
+                elif call == "fdatasync":
+                    unsynced.discard(fd)
+                else:
+                    at_holes.append(len(unsynced))
+            self.assertGreater(len(at_holes), 3)
+            self.assertEqual(set(at_holes), {0})
+        self.assert_merged()
+
     def test_qemu_keeps_its_version(self):
         first = self.make(range(9), [1], [2])[0]
         before = self.file_of(first).read_bytes()
@@ -151,6 +168,28 @@ class Servers(WithVersion):
         self.backup()
         self.swap_server()
         self.assert_stale()
+
+    def test_a_later_version_with_a_lower_sequence(self):
+        later = [self.backup() and self.newest for _ in range(2)]
+        self.recover()
+        for version in later:
+            self.text("backup", "delete", "--force", "job", f"disk@{version}")
+        self.backup()
+        self.swap_server()
+        self.assert_stale()
+
+    def test_a_forced_retry_of_another_disk_deletes_nothing(self):
+        self.backup()
+        self.lose_server(bare=False)
+        self.text("backup", "set", "job", "keep_last=1")
+        self.fails("is not the disk", "backup", "run", "job")
+        self.backup("--force")
+        self.assertEqual(list(self.versions().values()), ["held", "held", "ok"])
+
+    def test_the_stored_change_of_servers(self):
+        manifest = {"name": "20300101-000000", "sequence": 2, "series": 1, "taken_over": self.first}
+        serve(self, {"op": "begin", "size": self.SIZE, "previous": self.first}, {"op": "finish"}, {"op": "commit", "manifest": manifest})
+        self.assertEqual(list(self.versions().values()), ["held", "ok"])
 
     def test_the_guide_finds_the_newest_version(self):
         self.set_time(self.now - DAY)
@@ -272,7 +311,9 @@ class Rot(WithVersion):
     def test_a_block_that_the_lun_has_lost_is_a_problem(self):
         self.damage(self.first, self.page(3))
         self.write(3)
+        before = self.file_of(self.first).read_bytes()
         self.assertEqual(self.run_after(SCRUB_DAYS)["healed"], 0)
+        self.assertTrue(self.file_of(self.first).read_bytes() == before)
         self.crash()
         self.fails(f"damage in 1 of 2 versions, up to disk@{self.first}", "status", "--check")
         self.assertEqual([p["kind"] for p in self.json("problem", "list")["problems"]], ["backup_damaged"])
@@ -347,6 +388,12 @@ class MinimumAge(WithVersion):
         self.age(second, 8)
         self.backup()
         self.assertEqual(list(self.versions()), [second, self.newest])
+
+    def test_a_young_version_with_a_damaged_manifest(self):
+        self.backup()
+        self.age(self.first, 100)
+        self.file_of(self.newest).with_suffix(".json").write_text("damaged")
+        self.fails("cannot delete", "backup", "delete", "--force", "job", f"disk@{self.newest}")
 
     def test_no_request_changes_a_version(self):
         def add(lun="disk", **manifest):
