@@ -68,6 +68,16 @@ class ApiTest(ClusterTest):
 
 
 class Calls(ApiTest):
+    def test_a_disk_that_opens_slowly_is_no_error(self):
+        slow = self.ceph / "all.conf.open"
+        slow.touch()
+        self.standby.text("lun", "add", "--force", "kvm", "vm", "image=vm", "size=1M", f"ceph_conf={self.ceph}/all.conf")
+        soon(lambda: self.gives(200, self.standby, "getDisk", disk="vm")["state"] == "no_answer")
+        self.gives("unfinished", self.standby, "createDisk", {"size": M}, disk="vm")
+        slow.unlink()
+        soon(lambda: self.gives(200, self.standby, "getDisk", disk="vm")["state"] == "ready")
+        self.gives(200, self.standby, "createDisk", {"size": M}, disk="vm")
+
     def test_every_call_works_at_a_gateway_that_does_not_serve_the_disk(self):
         called = set()
 

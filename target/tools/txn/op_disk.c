@@ -87,13 +87,8 @@ static void verify_created(struct txn *t)
 	json_t *lun = txn_request_lun(t, "lun list", t->goal.lun, &t->error);
 	const char *why = json_string_value(json_object_get(lun, "why"));
 
-	/* Gateways may still be choosing its owner. */
 	if (why && !health_lun_served(lun))
-		txn_fail(&t->error,
-			 txn_string_is(lun, "state", "opening") ||
-					 txn_string_is(lun, "state", "elsewhere")
-				 ? TXN_UNFINISHED
-				 : TXN_BACKEND,
+		txn_fail(&t->error, txn_lun_is_pending(lun) ? TXN_UNFINISHED : TXN_BACKEND,
 			 "LUN %s is not served yet: %s", t->goal.lun, why);
 	json_decref(lun);
 }

@@ -51,11 +51,19 @@ static bool is_being_opened(const struct txn *t, const json_t *status)
 	       (t->shared && txn_string_is(status, "state", "waiting_for_lock"));
 }
 
+bool txn_lun_is_pending(const json_t *status)
+{
+	static const char *const states[] = { "elsewhere", "opening", "waiting_for_lock",
+					      "no_answer" };
+
+	for (size_t i = 0; i < sizeof(states) / sizeof(states[0]); i++)
+		if (txn_string_is(status, "state", states[i]))
+			return true;
+	return false;
+}
+
 bool txn_is_unservable(struct txn *t, const char *advice)
 {
-	/* These are intended, or end by themselves. */
-	static const char *const states[] = { "offline", "elsewhere", "opening", "waiting_for_lock",
-					      "no_answer" };
 	enum { POLLS = 100, POLL_US = 50000 };
 	json_t *status = lun_status(t);
 	bool unservable;
@@ -65,9 +73,8 @@ bool txn_is_unservable(struct txn *t, const char *advice)
 		json_decref(status);
 		status = lun_status(t);
 	}
-	unservable = status && !health_lun_served(status);
-	for (size_t i = 0; i < sizeof(states) / sizeof(states[0]); i++)
-		unservable &= !txn_string_is(status, "state", states[i]);
+	unservable = status && !health_lun_served(status) && !txn_lun_is_pending(status) &&
+		     !txn_string_is(status, "state", "offline");
 	if (unservable)
 		txn_fail_details(
 			&t->error, TXN_BACKEND, advice,
