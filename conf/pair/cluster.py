@@ -101,7 +101,7 @@ class Cluster:
     @functools.cached_property
     def diverged(self) -> bool:
         """Whether this is the standby after a split brain."""
-        if not self.replica or self.active != self.peer or self.replica.state().connected:
+        if not self.replica or self.active != self.peer or (state := self.replica.state()).connected or not state.attached:
             return False
         metadata = self.replica.metadata()
         return metadata is not None and metadata.ran_alone and metadata.disk != "Inconsistent"
@@ -126,6 +126,10 @@ class Cluster:
 
     def serves(self, server: str) -> bool:
         return all(running_on(self.status, member.get("id", "")) == [server] for member in self.members)
+
+    def runs_drbd(self) -> bool:
+        return any(HOSTNAME in running_on(self.status, primitive.get("id", ""))
+                   for primitive in self.cib.iterfind("configuration/resources//primitive[@type='drbd']"))
 
     def is_idle(self, server: str) -> bool:
         return self.status.find(f"resources//resource/node[@name='{server}']") is None

@@ -167,10 +167,8 @@ class Monitor:
         if (seen := (drbd, peer, own.reach, own.serving)) != self.seen:
             self.seen = seen
             self.changed.set()
-        if {own.lead, own.echo} - {0, LEAD_CONFIRMED}:
-            time.sleep(COMPARE_S)
-        elif peer and peer.reach != own.reach and peer.hosts == own.hosts:
-            time.sleep(PROBE_S)
+        if peer and (own.lead or own.echo or peer.reach != own.reach and peer.hosts == own.hosts):
+            time.sleep(PROBE_S if LEAD_CONFIRMED in (own.lead, own.echo) else COMPARE_S)
         else:
             # The standby notices a lost link of the active server by its floating address.
             self.wait_for_change(state, reached, floating if peer and peer.serving else [], links)

@@ -36,8 +36,13 @@ def check_peer_is_gone(cluster: Cluster) -> None:
     raise Refused(f"{cluster.peer} is running: {sign} (expected that it is powered off; to move the service, use 'holdfast pair switch')")
 
 
-def force_current(drbd: Replica) -> None:
-    wait_until(lambda: drbd.state().attached, "Pacemaker to start DRBD")
+def await_drbd(cluster: Cluster, drbd: Replica) -> None:
+    """A command during the resource agent's start could make its `drbdadm connect` fail."""
+    wait_until(lambda: drbd.state().running and cluster.refresh_status().runs_drbd(), "Pacemaker to start DRBD")
+
+
+def force_current(cluster: Cluster, drbd: Replica) -> None:
+    await_drbd(cluster, drbd)
     if drbd.state().disk != "UpToDate":
         drbd.drbdadm("primary", "--force")
         # udev opens the device after each change.
@@ -89,7 +94,7 @@ def take_over(cluster: Cluster, plan: Plan) -> None:
     if cluster.failures() and cluster.active != HOSTNAME:
         plan.add_command("clear the failed operations", "crm_resource", "--cleanup", "--node", HOSTNAME)
     if stale and drbd and cluster.clone is not None:
-        plan.add("declare this copy current", functools.partial(force_current, drbd))
+        plan.add("declare this copy current", functools.partial(force_current, cluster, drbd))
         plan.add_command("let Pacemaker probe DRBD again", "crm_resource", "--refresh", "--resource", cluster.clone.get("id", ""),
                          "--node", HOSTNAME)
         plan.warnings.append(f"if {peer} returns, run 'holdfast pair repair' there")
@@ -150,12 +155,13 @@ def connect(cluster: Cluster, drbd: Replica, discard: bool) -> None:
                           "on the standby, 'holdfast pair repair' resolves a split brain, and with the path of its disk it copies all data")
         return state.connected
 
-    wait_until(lambda: drbd.state().running, "Pacemaker to start DRBD")
+    await_drbd(cluster, drbd)
     if discard:
-        drbd.drbdadm("disconnect")
+        if drbd.state().connection != "StandAlone":
+            drbd.drbdadm("disconnect")
         drbd.drbdadm("connect", "--discard-my-data")
     elif drbd.state().connection == "StandAlone":
-        system.succeeds("drbdadm", "connect", drbd.resource)  # the resource agent may just have done it
+        drbd.drbdadm("connect")
     run("attrd_updater", "--private", "--name", RECONNECT, "--update", str(time.time_ns()))
     try:
         wait_until(connected, "DRBD to connect", f"check the replication link, and run this command on {cluster.peer}, too")
@@ -201,7 +207,7 @@ def repair(cluster: Cluster, plan: Plan, disk: str | None = None) -> None:
         if state.connection == "StandAlone":
             plan.add(f"let DRBD wait for {cluster.peer}", functools.partial(drbd.drbdadm, "connect"))
     elif not state.connected:
-        discard = cluster.diverged and state.running and not erased
+        discard = cluster.diverged and not erased
         if discard:
             plan.confirm(f"split brain: this discards what hosts wrote to {HOSTNAME} while it ran alone "
                          f"(up to {size_text(state.out_of_sync)}), and keeps the data of {cluster.peer}")

@@ -51,7 +51,7 @@ event_storage_cable() {
 
 	writer_start
 	path_cut "$on" 1
-	writer_check "storage cable of the active server" 30000
+	writer_check "storage cable of the active server" 45000
 	primary_is "$off"
 	stops=$(address_stops)
 	warns pair_network

@@ -22,7 +22,7 @@ resets() {
 
 # softdog would see the time of a pause in User-Mode Linux, which it does not in a virtual machine. sbd.sh tests its reset.
 server_prepare() {
-	guest "$1" 'cp -rs --remove-destination /hf/server-programs/. /usr/
+	guest "$1" 'cp -r /hf/server-programs/. /usr/
 		modprobe softdog soft_noboot=1'
 }
 
@@ -105,6 +105,7 @@ hf_third_vote_make bookworm
 cp -r "$HF_CACHED/usr" "$share/vote-programs"
 [ -z "${HF_SERVER_ROOT:-}" ] || hf_third_vote_make trixie
 cp -r "$HF_CACHED/usr" "$share/server-programs"
+rm -rf "$share"/server-programs/{bin,share}
 replicas_boot 320
 # As its package sets it up.
 guest c 'cp -rs /hf/vote-programs/bin /usr/
