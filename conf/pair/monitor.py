@@ -87,6 +87,7 @@ class Monitor:
         # Set by the main thread.
         self.preferred: bool | None = None
         self.reconnected: str | None = None
+        self.peer_missing = False
         self.seen: object = None
         self.hosts_due = 0.0
 
@@ -99,7 +100,10 @@ class Monitor:
         self.report.problems, self.report.diverged, self.report.third_vote = cluster.own_problems[:3], cluster.diverged, cluster.third_vote
         self.cluster, self.could_serve = cluster, cluster.takeover.could_serve
         if cluster.active == cluster.peer:
-            standby.publish(cluster.target, cluster.own_problems)
+            # A `status --check` may meanwhile have found the problems gone.
+            last = standby.last_check(cluster.target, HOSTNAME) if cluster.own_problems else None
+            if not last or last[0] > time.monotonic() - begin + 1:
+                standby.publish(cluster.target, cluster.own_problems)
         # A problem that only one check finds belongs to a transition.
         earlier = {(problem.kind, problem.subject) for problem in self.problems}
         lasting = [dataclasses.asdict(problem) for problem in problems if (problem.kind, problem.subject) in earlier]
@@ -123,10 +127,11 @@ class Monitor:
         if peer and peer.serving and not self.report.serving:
             self.report.hosts = peer.hosts
 
-    def reconnect(self, drbd: replica.Replica) -> None:
-        """After a split brain both sides must connect again. `pair repair` on the other server asks for that with a new value."""
+    def reconnect(self, drbd: replica.Replica, peer_is_new: bool) -> None:
+        """DRBD gives up after a split brain, or when it meets a second primary. It gets one more attempt when the other server returns, and
+        for each request of `pair repair` there."""
         request = attribute(RECONNECT).get(self.cluster.peer)
-        if request and request != self.reconnected:
+        if peer_is_new or request and request != self.reconnected:
             self.reconnected = request
             drbd.drbdadm("connect")
 
@@ -162,13 +167,17 @@ class Monitor:
                 syslog.syslog(f"this server is preferred: its hosts, paths and links are {own.reach}, against {peer.reach}")
 
         drbd = cluster.replica.state() if cluster.replica else None
-        if cluster.replica and drbd and drbd.connection == "StandAlone":
-            self.reconnect(cluster.replica)
+        standalone = drbd is not None and (drbd.connection, drbd.role) == ("StandAlone", "Primary")
+        peer_is_new, self.peer_missing = self.peer_missing and peer is not None, peer is None
+        if cluster.replica and standalone:
+            self.reconnect(cluster.replica, peer_is_new)
         if (seen := (drbd, peer, own.reach, own.serving)) != self.seen:
             self.seen = seen
             self.changed.set()
         if peer and (own.lead or own.echo or peer.reach != own.reach and peer.hosts == own.hosts):
             time.sleep(PROBE_S if LEAD_CONFIRMED in (own.lead, own.echo) else COMPARE_S)
+        elif standalone:
+            time.sleep(PROBE_S)
         else:
             # The standby notices a lost link of the active server by its floating address.
             self.wait_for_change(state, reached, floating if peer and peer.serving else [], links)

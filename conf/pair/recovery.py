@@ -211,6 +211,8 @@ def repair(cluster: Cluster, plan: Plan, disk: str | None = None) -> None:
         if discard:
             plan.confirm(f"split brain: this discards what hosts wrote to {HOSTNAME} while it ran alone "
                          f"(up to {size_text(state.out_of_sync)}), and keeps the data of {cluster.peer}")
+        if cluster.peer in cluster.reports and cluster.reports[cluster.peer].diverged:
+            raise Refused(f"split brain: {cluster.peer} has writes that this server lacks (expected this command there, to discard them)")
         plan.add(f"connect DRBD to {cluster.peer}", functools.partial(connect, cluster, drbd, discard))
     elif state.in_sync and cluster.only_current_copy() == HOSTNAME:
         # Only here does the script exclude the fence-peer handler, which may rely on the constraint at any moment.

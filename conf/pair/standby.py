@@ -90,6 +90,15 @@ def publish(target: str, problems: list[str]) -> None:
         ask("attrd_updater", "--private", "--name", f"holdfast-standby-{target}", "--update", f"{int(time.time())}:{len(problems)}")
 
 
+def last_check(target: str, server: str) -> tuple[float, int] | None:
+    """The age in seconds and the number of problems of what it has published."""
+    with contextlib.suppress(Failure):
+        answer = ask("attrd_updater", "--query", "--name", f"holdfast-standby-{target}", "--node", server)
+        if result := re.search(r'value="(\d+):(\d+)"', answer):
+            return abs(time.time() - int(result[1])), int(result[2])
+    return None
+
+
 def version_of(text: str) -> list[int]:
     return [int(number) for number in re.findall(r"\d+", text)[:3]]
 
@@ -262,13 +271,10 @@ def examine(target: str, version: str) -> dict[str, object]:
 
 def standby_objections(target: str, standby: str) -> Problems:
     """Only the standby can check its disks, links and programs."""
-    result = None
-    with contextlib.suppress(Failure):
-        answer = ask("attrd_updater", "--query", "--name", f"holdfast-standby-{target}", "--node", standby)
-        result = re.search(r'value="(\d+):(\d+)"', answer)
-    if not result or abs(time.time() - int(result[1])) > CHECK_VALID_S:
+    result = last_check(target, standby)
+    if not result or result[0] > CHECK_VALID_S:
         yield f"{standby} has not been checked in the last {CHECK_VALID_S // 60} minutes: run 'holdfast status --check' there"
-    elif int(result[2]):
+    elif result[1]:
         yield f"{standby} could not take over: 'holdfast status --check' there says why"
 
 

@@ -49,6 +49,7 @@ PLANS = [
     (DISKLESS | {"report": {"volume_size": SIZE}}, f"repair {VOLUME}", "refused", "too small"),
     (BOOTED, f"repair {VOLUME} --force", "refused", "only copy"), (ACTIVE | {"only": "b"}, "repair", None, "^allow a"),
     (SPLIT | {"active": "b"}, f"repair {VOLUME} --force", "refused", "only copy"),
+    (SPLIT | {"active": "b", "report": {"diverged": True}}, "repair --force", "refused", "this command there"),
     ({}, "grow", "refused", "this command on a"), (ACTIVE, "grow", None, "from 300 MiB to 320 MiB"),
     (ACTIVE | {"report": {"disk_size": 300 << 20}}, "grow", None, "^$"), (ACTIVE | {"report": None}, "grow", "refused", "unknown"),
     ({}, "update", None, "^$"), ({"report": None}, "update", None, "^start the monitor again"),

@@ -337,7 +337,7 @@ class FencePeer(PairTest):
             self.a.file("/run/sysrq").write_text("")
             done = self.a.holdfast(through="../usr/lib/holdfast/pair/fence-peer", HOLDFAST_DRBD_HANDLER="../handler", HOSTNAME="a",
                                    HOLDFAST_PROC_DRBD="/run/drbd", HOLDFAST_SYSRQ="/run/sysrq", DRBD_RESOURCE="r", DRBD_MINOR="0",
-                                   HERE=here, THERE=there)
+                                   DRBD_PEER="b", HERE=here, THERE=there)
             self.assertEqual((done.status, self.a.file("/run/sysrq").read_text()), (status, reset), (role, here, there))
 
 
