@@ -102,6 +102,7 @@ event_paused() {
 }
 
 hf_third_vote_make bookworm
+# shellcheck disable=SC2153 # lib-cache.sh sets it
 cp -r "$HF_CACHED/usr" "$share/vote-programs"
 [ -z "${HF_SERVER_ROOT:-}" ] || hf_third_vote_make trixie
 cp -r "$HF_CACHED/usr" "$share/server-programs"
