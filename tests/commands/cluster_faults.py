@@ -157,6 +157,8 @@ class Faults(CommandTest):
             if g is self.gw1:  # the ports of the second gateway cause unit attentions
                 self.as_host(self.write_and_reserve)
         soon(lambda: [g["state"] for g in self.gw1.status()["gateways"]] == ["alive", "alive"])
+        self.next_round()  # gw2 offers to take the LUN
+        self.next_round()  # gw1 reads that
         for name, command in operation.before:
             if command == "kill":
                 self.gateways[name].daemon.kill()
