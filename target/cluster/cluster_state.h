@@ -74,9 +74,9 @@ extern struct cluster_state {
 	bool leaving; /* cluster_leave() was called */
 	bool forced;  /* maintenance began with --force, and LUNs are left */
 	bool over;    /* the heartbeat thread has ended */
+	const struct config *cfg;
 	/* Atomic: cluster_suspend(), and whether the heartbeat thread has complied. */
 	bool seats_suspended, messages_suspended, suspended;
-	const struct config *cfg;
 	struct config *served; /* a share of that of the last lun_groups_set(); or NULL */
 	bool hosts_outdated;   /* atomic: lun_hosts_update() has not seen it */
 	const struct cluster_hooks *hooks;
