@@ -139,8 +139,10 @@ bool opening_is_new(const struct opening *o)
 
 bool opening_is_awaited(const struct opening *o)
 {
-	return o->share && o->away == LU_ELSEWHERE && o->free_since &&
-	       reactor_now_ms() - o->free_since < AWAITED_MS;
+	const uint64_t since = o->free_since;
+
+	return o->share && o->away == LU_ELSEWHERE && since &&
+	       reactor_now_ms() - since < AWAITED_MS;
 }
 
 /* With the former capacity, hosts get no unit attention if the LU is opened late. */

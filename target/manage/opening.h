@@ -37,22 +37,22 @@ struct opening {
 	bool journals;		 /* they are open, too */
 	/* Several gateways serve it, each for a time. NULL: only this server does. */
 	struct share *share;
-	bool released;		/* the share was put back; it can still be looked at */
-	bool shared;		/* it would have a share, if it were not offline here */
-	struct share_view seat; /* as it was when it was tried last */
-	uint64_t free_since;	/* reactor_now_ms() when no other gateway had it any more; or 0 */
-	bool entered;		/* until share_leave() */
-	bool gone;		/* atomic: see opening_is_gone() */
-	uint64_t asked;		/* ms since its try began, when others were asked last */
-	unsigned failures;	/* tries with the seat */
-	char gateways[192];	/* as in struct backend_options */
-	char state[32];		/* the directory of a shared LUN's state: state_io.h */
+	bool released;		     /* the share was put back; it can still be looked at */
+	bool shared;		     /* it would have a share, if it were not offline here */
+	struct share_view seat;	     /* as it was when it was tried last */
+	_Atomic uint64_t free_since; /* reactor_now_ms() when the other gateway lost it; or 0 */
+	bool entered;		     /* until share_leave() */
+	bool gone;		     /* atomic: see opening_is_gone() */
+	uint64_t asked;		     /* ms since its try began, when others were asked last */
+	unsigned failures;	     /* tries with the seat */
+	char gateways[192];	     /* as in struct backend_options */
+	char state[32];		     /* the directory of a shared LUN's state: state_io.h */
 	/* Atomic: the administrator says that the disk and its state belong together. */
 	bool adopt;
-	bool added;	 /* opening_added() */
-	bool was_served; /* opening_was_served() */
-	bool soon;	 /* hosts were told that it may be there soon, or */
-	enum lu_away away;
+	bool added;		   /* opening_added() */
+	bool was_served;	   /* opening_was_served() */
+	bool soon;		   /* hosts were told that it may be there soon, or */
+	_Atomic enum lu_away away; /* opening_is_awaited() reads it without the lock */
 	/* With LU_ELSEWHERE: of its seat. */
 	uint64_t told_epoch, told_size;
 	struct lu_active told_active;
