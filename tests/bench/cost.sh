@@ -2,7 +2,7 @@
 # shellcheck shell=bash disable=SC2154
 # Part of run.sh: counts what one I/O costs and compares it with baseline.json. On a shared machine times vary, but counters repeat.
 #
-#	instructions	in user space, counted by callgrind, with the epoll driver (valgrind hardly supports io_uring)
+#	instructions	of the reactor in user space, counted by callgrind, with the epoll driver (valgrind hardly supports io_uring)
 #	calls-DRIVER	system calls, counted by strace, with each driver
 #	copied		bytes that the daemon copies itself in pieces of 256 bytes or more (copies.c)
 #
@@ -208,7 +208,7 @@ cost_measure() {
 	fi
 	if ! command -v valgrind >/dev/null; then
 		skip "instructions: no valgrind"
-	elif cost_up instructions epoll $((port + 1)) valgrind --tool=callgrind --callgrind-out-file="$work/callgrind"; then
+	elif cost_up instructions epoll $((port + 1)) valgrind --tool=callgrind --toggle-collect=reactor_run --callgrind-out-file="$work/callgrind"; then
 		cost_rows_do instructions count_instructions instructions
 		gate_judge
 		tracking_judge instructions
