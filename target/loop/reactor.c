@@ -328,7 +328,7 @@ static void loop_wait(struct reactor *r)
 		polling_slept(&r->polling, r->now - from, loop_came(r));
 }
 
-static void loop_messages(struct reactor *r)
+static inline void loop_messages(struct reactor *r)
 {
 	unsigned n = 0;
 	struct msg *m;
@@ -379,7 +379,7 @@ bool reactor_look(void)
  * completes and then the connection sends the answers. DEFER_ROUNDS limits this, so that sockets do
  * not wait too long.
  */
-static void loop_defers(struct reactor *r)
+static inline void loop_defers(struct reactor *r)
 {
 	for (unsigned i = 0; i < DEFER_ROUNDS && r->defers; i++) {
 		r->running = r->defers;
@@ -395,7 +395,7 @@ static void loop_defers(struct reactor *r)
 	}
 }
 
-static void loop_end_turn(struct reactor *r)
+static inline void loop_end_turn(struct reactor *r)
 {
 	loop_submit(r); /* so that the disks work while the answers are sent */
 	loop_defers(r);
@@ -408,7 +408,8 @@ void reactor_run(struct reactor *r)
 		loop_wait(r);
 		driver_dispatch(r->driver);
 		loop_messages(r);
-		timers_run(&r->timers, r->now);
+		if (timers_next(&r->timers) <= r->now)
+			timers_run(&r->timers, r->now);
 		loop_end_turn(r);
 	}
 }

@@ -86,11 +86,6 @@ void timers_cancel(struct timers *ts, struct timer *t)
 	heap_remove(ts, t->slot);
 }
 
-uint64_t timers_next(const struct timers *ts)
-{
-	return ts->n ? ts->heap[1].at : UINT64_MAX;
-}
-
 void timers_run(struct timers *ts, uint64_t now_ns)
 {
 	uint64_t since = ts->orders;

@@ -22,7 +22,12 @@ void timers_fini(struct timers *ts); /* disarms all timers */
 /* Replaces the previous time if the timer is armed. Calls abort() if there is no memory. */
 void timers_arm(struct timers *ts, struct timer *t, uint64_t at_ns);
 void timers_cancel(struct timers *ts, struct timer *t); /* it need not be armed */
-uint64_t timers_next(const struct timers *ts); /* time of the first timer, ns; UINT64_MAX: none */
+
+/* Time of the first timer, ns; UINT64_MAX: none. */
+static inline uint64_t timers_next(const struct timers *ts)
+{
+	return ts->n ? ts->heap[1].at : UINT64_MAX;
+}
 
 /*
  * Fires the timers that are due, in order. Timers that are armed meanwhile wait for the next call.

@@ -123,7 +123,8 @@ static inline void conn_rx_release(struct conn *c)
 		task_put(c->rx.task);
 	c->rx.task = NULL;
 	c->rx.r2t = NULL;
-	buf_put(c->rx.buf);
+	if (c->rx.buf)
+		buf_put(c->rx.buf);
 	c->rx.buf = NULL;
 }
 

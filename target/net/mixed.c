@@ -89,13 +89,20 @@ void mixed_witness(const struct task *t)
 		count_work(t, WORK_WITNESS);
 }
 
-void mixed_look(void)
+/* Not inlined, so that mixed_look(), which runs twice for each command, saves no registers. */
+__attribute__((noinline)) static void serve_prompt_conns(void)
 {
 	struct conn *c;
 
-	if (!prompt_conns.next || cds_list_empty(&prompt_conns) || !reactor_look())
+	if (!reactor_look())
 		return;
 	cds_list_for_each_entry(c, &prompt_conns, prompts)
 		if (c->tx_head)
 			conn_tx_early(c);
+}
+
+void mixed_look(void)
+{
+	if (nprompt)
+		serve_prompt_conns();
 }

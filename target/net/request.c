@@ -219,7 +219,8 @@ static void cmd_end(struct conn *c)
 		session_add_task(s, t);
 		stall_watch(s);
 		task_deliver(t);
-		run_early(c);
+		if (c->state == CONN_FULL && !cds_list_empty(&s->early))
+			run_early(c);
 		return;
 	}
 }

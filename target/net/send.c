@@ -60,7 +60,8 @@ static void txd_free(struct txd *d)
 {
 	if (d->task)
 		task_put(d->task);
-	buf_put(d->buf);
+	if (d->buf)
+		buf_put(d->buf);
 	if (pool.n >= TXD_KEEP) {
 		free(d);
 		return;

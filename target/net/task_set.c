@@ -84,7 +84,8 @@ void task_set_leave(struct task *t)
 	t->enabled = false;
 	ts->running--;
 	ts->barriers -= is_barrier(t);
-	set_kick(ts);
+	if (!cds_list_empty(&ts->dormant))
+		set_kick(ts);
 }
 
 /* Whether t may run although the gate is closed: it does not use the medium. */
@@ -209,14 +210,14 @@ struct task_set *session_task_set_peek(struct session *s, uint16_t lun)
 	return page ? page[lun % SET_PAGE] : NULL;
 }
 
-struct task_set *session_task_set(struct session *s, uint16_t lun)
+/* For the first command to a LUN. Not inlined, so that later ones save no registers for it. */
+__attribute__((noinline)) static struct task_set *add_task_set(struct session *s, uint16_t lun)
 {
-	struct task_set *ts = session_task_set_peek(s, lun);
-	struct lu *lu = ts || !s->map ? NULL : lun_map_find(s->map, lun);
-	struct task_set ***page;
+	struct lu *lu = s->map ? lun_map_find(s->map, lun) : NULL;
+	struct task_set ***page, *ts;
 
 	if (!lu)
-		return ts;
+		return NULL;
 	page = &s->sets[lun / SET_PAGE];
 	if (!*page)
 		*page = calloc(SET_PAGE, sizeof(**page));
@@ -235,6 +236,13 @@ struct task_set *session_task_set(struct session *s, uint16_t lun)
 	(*page)[lun % SET_PAGE] = ts;
 	s->nsets++;
 	return ts;
+}
+
+struct task_set *session_task_set(struct session *s, uint16_t lun)
+{
+	struct task_set *ts = session_task_set_peek(s, lun);
+
+	return ts ? ts : add_task_set(s, lun);
 }
 
 /* Whether its nexus holds a RESERVE(6/10) of this session, as far as this reactor knows. */
