@@ -41,11 +41,12 @@ class CommandTest(unittest.TestCase):
     maxDiff = None
 
     def configuration(self):
+        # With more buffers, each start fills huge pages, which takes a fifth of a fault sweep's time.
         return f"""\
 state_dir: {self.dir}/state
 control: {self.socket}
 reactors: 1
-limits: {{nop_interval: 3600, login_timeout: 3600}}
+limits: {{buffers: 128M, nop_interval: 3600, login_timeout: 3600}}
 portals: [{{name: net, listen: "127.0.0.1:{ISCSI_PORT}"}}]
 hosts:
   - {{name: a, initiators: ["{IQN}:a"]}}

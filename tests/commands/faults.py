@@ -14,13 +14,13 @@ a sample, or one case.
 import concurrent.futures
 import dataclasses
 import functools
-import hashlib
 import os
 import re
 import shutil
 import signal
 import subprocess
 import unittest.mock
+import zlib
 
 import nexus
 from command import HANG_S, IQN, ISCSI_PORT, PROGRAMS, TARGET, CommandTest, main, soon
@@ -251,7 +251,7 @@ class OperationTest(CommandTest):
         luns = {name: [lun[member] for member in ("lun", "state", "size", "readonly", "limits")] for name, lun in self.luns().items()}
         snapshots = {lun["name"]: [(s["name"], s["state"]) for s in lun["snapshots"]] for lun in self.request(cmd="snapshot list")["luns"]}
         keys = {lun["name"]: re.findall(r"'key': '(\w+)'", str(lun)) for lun in self.request(cmd="pr show")["luns"]}
-        data = {str(path.relative_to(self.dir)): hashlib.sha1(path.read_bytes()).hexdigest()[:8] for path in self.dir.glob("data/**/*.img")}
+        data = {str(path.relative_to(self.dir)): zlib.crc32(path.read_bytes()) for path in self.dir.glob("data/**/*.img")}
         return {"configuration": re.sub(r"(uuid|cloning): [-\w\"]+", r"\1", self.config.read_text()), "luns": luns, "snapshots": snapshots,
                 "keys": keys, "data": data, "stream": [path.stat().st_size for path in self.dir.glob("data/stream")],
                 "hosts": self.request(cmd="host list"), "targets": self.request(cmd="target list"),
