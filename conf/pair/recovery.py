@@ -74,6 +74,10 @@ def take_over(cluster: Cluster, plan: Plan) -> None:
     if cluster.status.find("summary/current_dc[@present='false']") is not None:
         raise Refused("Pacemaker is still starting on this server (repeat the command in a minute)")
     check_peer_is_gone(cluster)
+    # corosync never expects fewer votes than those of this server and the quorum device.
+    if cluster.third_vote is False:
+        raise Refused("this server cannot run alone without the third vote "
+                      "(expected corosync-qnetd at its address; a new installation on any machine will do)")
     plan.confirm(f"{peer} must be powered off: if it still runs, both servers write and data is destroyed")
     stale = drbd is not None and check_copy(cluster, plan, drbd)
     if cluster.active != HOSTNAME:
@@ -87,8 +91,7 @@ def take_over(cluster: Cluster, plan: Plan) -> None:
     if lost:
         plan.add_command(f"tell the cluster that {peer} is off", "stonith_admin", "--confirm", peer)
     if not cluster.has_quorum:
-        plan.add_command(f"stop waiting for {peer}", *(("corosync-cmapctl", "-s", "quorum.cancel_wait_for_all", "u8", "1")
-                                                       if cluster.third_vote is None else ("corosync-quorumtool", "-e", "1")))
+        plan.add_command(f"stop waiting for {peer}", "corosync-cmapctl", "-s", "quorum.cancel_wait_for_all", "u8", "1")
     if cluster.node_is(HOSTNAME, "standby"):
         plan.add("end the maintenance of this server", lambda: operations.set_maintenance(HOSTNAME, "off"))
     if cluster.failures() and cluster.active != HOSTNAME:

@@ -37,6 +37,7 @@ PLANS = [
     ({"vote": "Connect failed"}, "maintenance on", "needs_force", "a resets itself"),
     ({}, "take-over --force", "refused", "in the cluster"), (LOST, "take-over --force", "refused", "DRBD is connected"),
     (BOOTED | {"vote": "Connected"}, "take-over --force", "refused", "it has the third vote"), (ACTIVE, "take-over", None, "^$"),
+    (BOOTED | {"vote": "Connect failed"}, "take-over --force --accept-data-loss", "refused", "without the third vote"),
     (LOST | CUT, "take-over", "needs_force", "must be powered off.*add --force$"),
     (LOST | CUT | {"only": "a"}, "take-over --force", "needs_force", "is out of date.*add --accept-data-loss$"),
     (BOOTED, "take-over --force", "needs_force", "may be out of date"), (BOOTED, "take-over", None, "precedence.*forbid a.*declare"),
