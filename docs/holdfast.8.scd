@@ -745,7 +745,8 @@ print their steps, take *--dry-run*, wait up to 5 minutes for a step, and can be
 *pair repair* [*--force*] [*--join* _FILE_] [_PATH_]
 	Attaches this server's disk, connects the replica, and clears failed operations. _PATH_
 	names a new disk, which gets a full copy. *--force* is needed to erase data on it, and to
-	discard the standby's changes after a split brain. *--join* sets up a new server, as in *init*.
+	discard the standby's changes after a split brain. *--join* sets up a new server, as in *init*,
+	but keeps a replica on its disk if no floating address answers.
 
 *pair grow*
 	On the active server: grows DRBD and the file system to the size of the smaller disk.

@@ -5,7 +5,7 @@
 
     init.py HOLDFAST [OPTION VALUE]...
 
-HOLDFAST is the path of that program. Options have no dashes, and flags have an empty value.
+HOLDFAST is the path of that program. Options have no dashes, and flags have an empty value. `pair repair --join` adds the flag `repair`.
 
 It checks everything first, and then works through the stages. Each can be repeated from its beginning, and pair.json records the last
 complete one. The cluster starts only after the volume is recorded as complete, so a repetition never erases data of hosts.
@@ -58,8 +58,8 @@ def service_runs() -> bool:
 
 
 class Setup:
-    def __init__(self, holdfast: str, record: Record, joining: bool, force: bool) -> None:
-        self.holdfast, self.record, self.joining, self.force = holdfast, record, joining, force
+    def __init__(self, holdfast: str, record: Record, joining: bool, force: bool, repair: bool) -> None:
+        self.holdfast, self.record, self.joining, self.force, self.repair = holdfast, record, joining, force, repair
         self.pair = Pair(record.options)
         first, second = self.pair.servers
         if HOSTNAME not in (first.name, second.name):
@@ -106,6 +106,9 @@ class Setup:
         if configured and (self.stage == Stage.NONE and not self.force or system.succeeds("corosync-cfgtool", "-s")):
             raise Failure("this server already belongs to a cluster (to replace that: stop pacemaker and corosync, and add --force)")
 
+    def answers(self, floating: system.Interface) -> bool:
+        return system.accepts_connections(str(floating.ip), int(self.pair.options.get("port", ["3260"])[-1]))
+
     def check_addresses(self) -> None:
         own = system.interfaces()
         for option, address in (("server", self.here.address), ("replication", self.here.replication)):
@@ -117,7 +120,7 @@ class Setup:
             if floating.network not in (interface.network for interface in own):
                 raise Failure(f"--network: {HOSTNAME} has no address in {floating.network} (expected one on each server)")
             # On a reinstalled server, --force would erase the shared disk under the other one.
-            if not self.joining and system.accepts_connections(str(floating.ip), int(self.pair.options.get("port", ["3260"])[-1])):
+            if not self.joining and self.answers(floating):
                 raise Failure(f"--network: a target already runs on {floating.ip} (expected an unused address; "
                               "to replace one of two servers, use --join)")
 
@@ -138,15 +141,21 @@ class Setup:
             raise Failure(f"{disk} does not have the volume that {self.peer.name} has created "
                           "(expected a disk that both servers share; two disks need --replication)")
 
+    def may_have_only_copy(self) -> bool:
+        """Whether a reinstalled server still has its replica, and the other one does not serve. DRBD then finds the newer copy."""
+        found = dict(system.signatures(self.here.disk))
+        return found.get("xfs") == self.record.uuid and "drbd" in found and not any(map(self.answers, self.pair.floating))
+
     def check_erasable(self) -> None:
         disk, resumed = self.here.disk, self.stage == Stage.CHECKED
         if not resumed and system.is_in_use(disk):
             raise Failure(f"{disk} is in use (expected a disk that is neither mounted nor part of another device)")
-        own = [("xfs", self.record.uuid)] if resumed else []
+        own = [("xfs", self.record.uuid)] if resumed and not self.joining else []
         found = {kind for kind, name in system.signatures(disk) if (kind, name) not in own and not (resumed and kind == "drbd")}
-        if not self.force and "xfs" in found and system.label(disk) == LABEL:
+        if not self.force and not self.repair and "xfs" in found and system.label(disk) == LABEL:
             raise Failure(f"{disk} has a volume of Holdfast, which the other server may be using\n"
-                          "to replace one of two servers, use --join; a shared disk takes no --replication; to erase it, add --force")
+                          "to replace one of two servers, use 'holdfast pair repair --join'; a shared disk takes no --replication; "
+                          "to erase it, add --force")
         if not self.force and (found or not resumed and not system.looks_blank(disk)):
             raise NeedsForce(f"{disk} contains data{' (' + ', '.join(sorted(found)) + ')' if found else ''}: to erase it, add --force")
 
@@ -218,6 +227,8 @@ class Setup:
                 files[CONFIG] = self.target_config()
             self.check_addresses()
             self.check_disks()
+            if self.repair and self.may_have_only_copy():
+                self.writes_disk = False
             if self.writes_disk:
                 self.check_erasable()
             self.check_fencing()
@@ -237,8 +248,11 @@ class Setup:
         if self.stage < Stage.VOLUME:
             if self.writes_disk:
                 steps.append(f"erase {self.here.disk}")
+            elif self.pair.drbd:
+                steps.append(f"keep the copy on {self.here.disk}, because {self.peer.name} does not serve")
             if self.pair.drbd:
-                steps.append(f"replicate it {'from' if self.joining else 'to'} {self.peer.name} with DRBD ({DRBD_FILE}, {DRBD_GLOBAL})")
+                direction = "to" if not self.joining else "from" if self.writes_disk else "to or from"
+                steps.append(f"replicate it {direction} {self.peer.name} with DRBD ({DRBD_FILE}, {DRBD_GLOBAL})")
             if not self.joining:
                 steps.append(f"create an XFS file system with {CONFIG}")
         if self.stage < Stage.CONFIGURED:
@@ -289,8 +303,8 @@ class Setup:
             if system.is_in_use(self.here.disk):
                 raise Failure(f"{self.here.disk} is in use (expected a disk that is neither mounted nor part of another device)")
             run("wipefs", "--all", "--force", self.here.disk)
-        if self.pair.drbd:
-            run("drbdadm", "create-md", "--force", DRBD_RESOURCE)
+            if self.pair.drbd:
+                run("drbdadm", "create-md", "--force", DRBD_RESOURCE)
         if self.joining:
             return
         if self.pair.drbd:
@@ -393,7 +407,7 @@ def choose_record(options: Options) -> Record:
 
 
 def main(holdfast: str, options: Options) -> None:
-    dry_run, force = (options.pop(flag, None) is not None for flag in ("dry-run", "force"))
+    dry_run, force, repair = (options.pop(flag, None) is not None for flag in ("dry-run", "force", "repair"))
     formats = options.pop("json", [])
     progress = print_progress if "lines" in formats else lambda text: None
     joining = "join" in options
@@ -408,7 +422,7 @@ def main(holdfast: str, options: Options) -> None:
     if os.geteuid():
         raise Failure("two servers can only be set up by root (try sudo)")
     with system.exclusive():
-        setup = Setup(holdfast, choose_record(options), joining, force)
+        setup = Setup(holdfast, choose_record(options), joining, force, repair)
         progress("checking")
         files, steps = setup.check(), setup.steps()
         if not formats:

@@ -33,7 +33,8 @@ COMMANDS: dict[str, Callable[..., None]] = {
 def join(holdfast: str, options: Options) -> None:
     names = {"join": "join", "argument": "volume", "dry-run": "dry-run", "force": "force", "json": "json"}
     script = str(pathlib.Path(__file__).with_name("init.py"))
-    os.execv(script, [script, holdfast, *(word for name in names for value in options.get(name, []) for word in (names[name], value))])
+    os.execv(script, [script, holdfast, "repair", "",
+                      *(word for name in names for value in options.get(name, []) for word in (names[name], value))])
 
 
 def main(holdfast: str, options: Options) -> None:

@@ -164,6 +164,16 @@ class Init(PairTest):
         done = self.b.holdfast("init", "--join", "-", "--force", stdin=record)
         self.assertEqual((done.status, "holdfast pair repair" in done.err), (1, True), done)
 
+    def test_a_reinstalled_server_keeps_what_may_be_the_only_copy(self):
+        record = (TOP / "tests/commands/pair-1.json").read_text()
+        found = [{"type": "xfs", "uuid": json.loads(record)["uuid"]}, {"type": "drbd", "uuid": "1"}]
+        self.recorded("wipefs", f"echo '{json.dumps({'signatures': found})}'")
+        self.b.disk = self.make_disk()
+        done = self.b.holdfast("pair", "repair", "--join", "-", stdin=record, through=listening("10.77.1.100", 3260))
+        self.assertIn("contains data (drbd, xfs)", done.err)
+        self.assertIn("keep the copy", self.succeeded(self.b.holdfast("pair", "repair", "--join", "-", "--force", stdin=record)))
+        self.assertNotRegex(" ".join(self.b.calls()), "create-md|wipefs --all")
+
     def test_third_vote(self):
         for name in ("sbd", "corosync-qdevice", "crm_resource"):
             self.stand_in(name, "echo a")
