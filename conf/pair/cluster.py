@@ -31,6 +31,7 @@ class Report:
     third_vote: bool | None = None
     disk_size: int = 0  # bytes
     volume_size: int = 0
+    disk: str | None = None  # DRBD's state of it
 
     def encode(self) -> str:
         return urllib.parse.quote(json.dumps(dataclasses.asdict(self), separators=(",", ":")), safe="{}[]:,")

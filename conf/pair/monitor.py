@@ -135,15 +135,19 @@ class Monitor:
             self.reconnected = request
             drbd.drbdadm("connect")
 
-    def local_state(self) -> object:
-        drbd = self.cluster.replica
-        return self.report.encode(), os.path.exists(self.socket), drbd and drbd.state(), system.device_size(self.disk)
+    def drbd_state(self) -> replica.State | None:
+        return self.cluster.replica.state() if self.cluster.replica else None
+
+    def local_state(self, drbd: replica.State | None) -> object:
+        return self.report.encode(), os.path.exists(self.socket), drbd, system.device_size(self.disk)
 
     def wait_for_change(self, state: object, reached: list[str], floating: list[str], links: list[neighbors.Link]) -> None:
         """Probes for up to QUIET_S without running Pacemaker's tools."""
         for _ in range(QUIET_S // PROBE_S):
             time.sleep(PROBE_S)
-            if self.local_state() != state or neighbors.reached([*self.report.hosts, *floating], links) != reached + floating:
+            if self.local_state(self.drbd_state()) != state:
+                return
+            if neighbors.reached([*self.report.hosts, *floating], links) != reached + floating:
                 return
 
     def probe(self) -> None:
@@ -155,8 +159,10 @@ class Monitor:
         reached = neighbors.reached(list(own.hosts), links)
         own.reach = [len({own.hosts[address] for address in reached}), len(reached), len(links)]
         own.disk_size, own.volume_size = system.device_size(self.disk), system.device_size(cluster.volume().get("device", ""))
+        drbd = self.drbd_state()
+        own.disk = drbd.disk if drbd else None
         compare(own, peer)
-        state = self.local_state()
+        state = self.local_state(drbd)
         if own != reports.get(HOSTNAME):
             ask("attrd_updater", "--private", "--name", REPORT, "--update", own.encode())
         preferred = own.lead == LEAD_CONFIRMED and self.could_serve
@@ -166,7 +172,6 @@ class Monitor:
             if preferred and peer:
                 syslog.syslog(f"this server is preferred: its hosts, paths and links are {own.reach}, against {peer.reach}")
 
-        drbd = cluster.replica.state() if cluster.replica else None
         standalone = drbd is not None and (drbd.connection, drbd.role) == ("StandAlone", "Primary")
         peer_is_new, self.peer_missing = self.peer_missing and peer is not None, peer is None
         if cluster.replica and standalone:

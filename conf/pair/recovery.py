@@ -129,10 +129,20 @@ def rename_disk(plan: Plan, disk: str) -> None:
     plan.add(f"put {disk} into {RECORD} and {replica.FILE}", write)
 
 
+def check_other_copy(cluster: Cluster, state: replica.State) -> None:
+    """Before this server's copy is discarded. The other one counts as active for a while after it has lost both its disk and the link."""
+    report = cluster.reports.get(cluster.peer)
+    if state.connected:
+        current = state.peer_disk == "UpToDate"
+    else:
+        current = cluster.active == cluster.peer and (not report or report.disk in (None, "UpToDate"))
+    if not current:
+        raise Refused(f"this server may have the only copy (expected that {cluster.peer} is active, and its disk up to date)")
+
+
 def new_disk(cluster: Cluster, plan: Plan, drbd: Replica, disk: str) -> None:
     state, configured = drbd.state(), drbd.backing_disk()
-    if state.peer_disk != "UpToDate" and (state.connected or cluster.active != cluster.peer):
-        raise Refused(f"this server may have the only copy (expected that {cluster.peer} is active, and its disk up to date)")
+    check_other_copy(cluster, state)
     if not system.is_block_device(disk):
         raise Refused(f"{disk} is not a block device (expected: holdfast pair repair PATH, with a name from 'ls -l /dev/disk/by-id')")
     check_size(cluster, disk)
@@ -212,6 +222,7 @@ def repair(cluster: Cluster, plan: Plan, disk: str | None = None) -> None:
     elif not state.connected:
         discard = cluster.diverged and not erased
         if discard:
+            check_other_copy(cluster, state)
             plan.confirm(f"split brain: this discards what hosts wrote to {HOSTNAME} while it ran alone "
                          f"(up to {size_text(state.out_of_sync)}), and keeps the data of {cluster.peer}")
         if cluster.peer in cluster.reports and cluster.reports[cluster.peer].diverged:

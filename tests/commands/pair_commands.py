@@ -49,6 +49,8 @@ PLANS = [
     (DISKLESS, f"repair {VOLUME}1", "refused", "not a block device"), (CUT, f"repair {VOLUME}", "needs_force", "discards the copy"),
     (DISKLESS | {"report": {"volume_size": SIZE}}, f"repair {VOLUME}", "refused", "too small"),
     (BOOTED, f"repair {VOLUME} --force", "refused", "only copy"), (ACTIVE | {"only": "b"}, "repair", None, "^allow a"),
+    (CUT | {"report": {"disk": "Diskless"}}, f"repair {VOLUME} --force", "refused", "only copy"),
+    (SPLIT | {"report": {"disk": "Diskless"}}, "repair --force", "refused", "only copy"),
     (SPLIT | {"active": "b"}, f"repair {VOLUME} --force", "refused", "only copy"),
     (SPLIT | {"active": "b", "report": {"diverged": True}}, "repair --force", "refused", "this command there"),
     ({}, "grow", "refused", "this command on a"), (ACTIVE, "grow", None, "from 300 MiB to 320 MiB"),
@@ -89,7 +91,7 @@ class Commands(PairTest):
               metadata="8:0:0:0:1:1:0:1:0:0:0", fences="ab", report=(), vote=None, checked=0):
         """only: the server that DRBD's constraint allows. fences: those that can be fenced. report: of a's monitor."""
         connection, roles, disks = (drbd or "- - -").split()
-        reports = {"b": {}} | ({} if report is None else {"a": {"disk_size": SIZE, **dict(report)}})
+        reports = {"b": {}} | ({} if report is None else {"a": {"disk_size": SIZE, "disk": "UpToDate", **dict(report)}})
         constraint = f'<rsc_location><rule><expression id="drbd-fence-by-handler" value="{only}"/></rule></rsc_location>' if only else ""
         self.b.file(CIB).write_text(self.cib.replace("<constraints>", "<constraints>" + constraint))
         self.b.file("/etc/corosync/corosync.conf").write_text("model: net" if vote else "")
