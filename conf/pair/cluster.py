@@ -32,6 +32,7 @@ class Report:
     disk_size: int = 0  # bytes
     volume_size: int = 0
     disk: str | None = None  # DRBD's state of it
+    addresses: list[str] = dataclasses.field(default_factory=list)  # of this server
 
     def encode(self) -> str:
         return urllib.parse.quote(json.dumps(dataclasses.asdict(self), separators=(",", ":")), safe="{}[]:,")

@@ -54,6 +54,12 @@ def choose_hosts(paths: list[dict[str, str]]) -> dict[str, int]:
     return {address: initiators.index(initiator) for address, initiator in chosen}
 
 
+def exclude_servers(own: Report, peer: Report | None) -> None:
+    """A server that has logged in, say to import an image, answers only the other one's probes, and would give that a lead."""
+    servers = own.addresses + (peer.addresses if peer else [])
+    own.hosts = {address: host for address, host in own.hosts.items() if address not in servers}
+
+
 def compare(own: Report, peer: Report | None) -> None:
     """Updates the lead and the echo. peer was read before the probe that gave own.reach."""
     own.echo = peer.lead if peer else 0
@@ -155,6 +161,8 @@ class Monitor:
         peer = reports.get(cluster.peer)
         self.learn_hosts(peer)
         floating = [address["ip"] for address in cluster.parameters("IPaddr2")]
+        own.addresses = sorted({*floating, *(str(interface.ip) for interface in system.interfaces())})
+        exclude_servers(own, peer)
         links = neighbors.storage_links([ipaddress.ip_address(ip) for ip in floating])
         reached = neighbors.reached(list(own.hosts), links)
         own.reach = [len({own.hosts[address] for address in reached}), len(reached), len(links)]

@@ -49,6 +49,11 @@ class Monitor(CommandTest):
         self.assertEqual(set(hosts), {f"10.77.{network}.{i}" for network in "12" for i in (1, 61, 62, 63, 64)})
         self.assertEqual(len(set(hosts.values())), 5)
 
+    def test_the_servers_are_not_probed(self):
+        own = monitor.Report(hosts={"10.77.1.11": 0, "10.77.1.12": 1, "10.77.1.13": 2}, addresses=["10.77.1.11"])
+        monitor.exclude_servers(own, monitor.Report.decode(monitor.Report(addresses=["10.77.1.12"]).encode()))
+        self.assertEqual(own.hosts, {"10.77.1.13": 2})
+
     def test_probes(self):
         self.need_mounts()
         probe = ("import ipaddress, sys, neighbors as n; n.ATTEMPTS = int(sys.argv[1]);"
