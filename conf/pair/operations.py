@@ -98,6 +98,8 @@ def maintenance(cluster: Cluster, plan: Plan, mode: str, server: str = HOSTNAME)
             plan.add(f"end the maintenance of {server}", lambda: set_maintenance(server, "off"))
             if cluster.replica:
                 plan.warnings.append("there is no failover until DRBD has copied the changes")
+        if cluster.node_is(other, "standby"):
+            plan.warnings.append(f"{other} stays in maintenance, so there is no failover until 'holdfast pair maintenance off {other}'")
         return
     if not cluster.node_is(server, "standby"):
         if cluster.active != other:

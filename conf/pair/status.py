@@ -32,7 +32,7 @@ def service_problems(cluster: Cluster) -> Problems:
         else:
             advice, repair = f"start {cluster.peer}, or power it off and let this server run alone", TAKE_OVER
         yield Problem("pair_stopped", "", "neither server is active", advice, repair, "critical")
-    elif cluster.replica and not cluster.replica.state().in_sync:
+    elif cluster.replica and not cluster.replica.state().in_sync and cluster.state(cluster.other(cluster.active)) == "standby":
         yield Problem("pair_replica", "", "the replica is not in sync, so there is no failover",
                       "wait for the resync" if cluster.replica.state().connection.startswith("Sync")
                       else "check the replication link and the disks, then run 'holdfast pair repair' on the standby")
@@ -91,6 +91,10 @@ def failover_problems(cluster: Cluster) -> Problems:
         else:
             yield from member_problems(cluster, server)
         yield from fencing_problems(cluster, server)
+    # The constraint of `pair switch` has a rule instead, and expires.
+    for pin in cluster.cib.iterfind(f"configuration/constraints/rsc_location[@id='cli-prefer-{cluster.group}'][@node]"):
+        yield Problem("pair_pinned", "", f"an earlier move keeps the service on {pin.get('node')}, even if that loses a storage link",
+                      repair="holdfast pair repair")
     if not cluster.has_monitor:
         yield Problem("pair_monitor", "", "this pair has no monitor, so a lost storage link causes no failover",
                       repair="holdfast pair update")

@@ -24,6 +24,7 @@ WARNINGS = [
     ({"report": {"lead": 3}}, "network:b"), ({"report": {"lead": 2, "later": 1}}, ""), (SPLIT, "replica: split_brain:b"), (CUT, "replica:"),
     (BOOTED, "stopped: not_fenced:a"), (ACTIVE | {"vote": "Connect failed"}, "third_vote:b"), ({"report": None}, "monitor:a"),
     (ACTIVE | {"a": 'online="true" standby="true"', "fences": "a"}, "maintenance:a"),
+    (CUT | {"active": "b", "a": 'online="true" standby="true"'}, "maintenance:a"), ({"pin": 'node="a"'}, "pinned:"), ({"pin": ""}, ""),
 ]
 # The state, the command, its error code, and a pattern for the message. Without a code it is a dry run, and the pattern is for the steps.
 PLANS = [
@@ -88,11 +89,13 @@ class Commands(PairTest):
         self.recorded("crm_resource", "cp /run/moved /run/now")
 
     def state(self, active="a", a='online="true"', quorum=True, drbd="Connected Secondary/Primary UpToDate/UpToDate", only=None,
-              metadata="8:0:0:0:1:1:0:1:0:0:0", fences="ab", report=(), vote=None, checked=0):
-        """only: the server that DRBD's constraint allows. fences: those that can be fenced. report: of a's monitor."""
+              metadata="8:0:0:0:1:1:0:1:0:0:0", fences="ab", report=(), vote=None, checked=0, pin=None):
+        """only: the server that DRBD's constraint allows. fences: those that can be fenced. report: of a's monitor. pin: the attributes of a
+        move's constraint."""
         connection, roles, disks = (drbd or "- - -").split()
         reports = {"b": {}} | ({} if report is None else {"a": {"disk_size": SIZE, "disk": "UpToDate", **dict(report)}})
         constraint = f'<rsc_location><rule><expression id="drbd-fence-by-handler" value="{only}"/></rule></rsc_location>' if only else ""
+        constraint += "" if pin is None else f'<rsc_location id="cli-prefer-storage" {pin}/>'
         self.b.file(CIB).write_text(self.cib.replace("<constraints>", "<constraints>" + constraint))
         self.b.file("/etc/corosync/corosync.conf").write_text("model: net" if vote else "")
         for name, text in {
@@ -132,6 +135,10 @@ class Commands(PairTest):
                 error = result.get("error", {})
                 self.assertEqual((error.get("code"), self.b.calls()), (code, []), result)
                 self.assertRegex("; ".join(error["details"] or [error["message"]] if code else result["steps"]), pattern)
+
+    def test_ending_maintenance_on_the_wrong_server(self):
+        self.state(**ACTIVE, a='online="true" standby="true"')
+        self.assertIn("holdfast pair maintenance off a", self.pair("maintenance off").out)
 
     def test_a_failed_switch_leaves_no_constraint(self):
         self.state()
