@@ -1,13 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """What `holdfast pair` on server b reports, plans and refuses in each state. tests/cluster/pair*.sh carry the plans out."""
 import json
+import os
+import re
 import subprocess
 import sys
 import time
 import urllib.parse
 
 from command import main
-from pair_fixture import TOP, VOLUME, PairTest
+from pair_fixture import TOP, VOLUME, PairTest, listening
 
 CIB, RESOURCE = "/var/lib/pacemaker/cib/cib.xml", "/etc/drbd.d/holdfast.res"
 GROUP = ("volume", "target", "address", "address2")
@@ -43,6 +45,7 @@ PLANS = [
     (LOST | CUT | {"only": "a"}, "take-over --force", "needs_force", "is out of date.*add --accept-data-loss$"),
     (BOOTED, "take-over --force", "needs_force", "may be out of date"), (BOOTED, "take-over", None, "precedence.*forbid a.*declare"),
     (BOOTED | {"metadata": SPLIT["metadata"]}, "take-over", None, "that of a; tell .* off; stop waiting for a; wait for the service$"),
+    (BOOTED | {"metadata": "8:0:0:0:1:0:0:0:0:0:0"}, "take-over --force", "needs_force", "is out of date"),
     (BOOTED | {"metadata": "4:0:0:0:0:0:0:0:0:0:0"}, "take-over --force --accept-data-loss", "refused", "resync was interrupted"),
     ({}, "repair", None, "^$"), ({}, f"repair {VOLUME}", None, "^$"), ({}, "repair /dev/sdb", "bad_argument", "stays the same"),
     (SPLIT, "repair", "needs_force", r"discards .* \(up to 2 MiB\)"), (DISKLESS, "repair", None, "^attach"),
@@ -54,6 +57,7 @@ PLANS = [
     (SPLIT | {"report": {"disk": "Diskless"}}, "repair --force", "refused", "only copy"),
     (SPLIT | {"active": "b"}, f"repair {VOLUME} --force", "refused", "only copy"),
     (SPLIT | {"active": "b", "report": {"diverged": True}}, "repair --force", "refused", "this command there"),
+    (SPLIT | {"active": "b"}, "repair", None, "^connect"), (SPLIT | {"active": None}, "repair", None, "^connect"),
     ({}, "grow", "refused", "this command on a"), (ACTIVE, "grow", None, "from 300 MiB to 320 MiB"),
     (ACTIVE | {"report": {"disk_size": 300 << 20}}, "grow", None, "^$"), (ACTIVE | {"report": None}, "grow", "refused", "unknown"),
     ({}, "update", None, "^$"), ({"report": None}, "update", None, "^start the monitor again"),
@@ -90,7 +94,7 @@ class Commands(PairTest):
 
     def state(self, active="a", a='online="true"', quorum=True, drbd="Connected Secondary/Primary UpToDate/UpToDate", only=None,
               metadata="8:0:0:0:1:1:0:1:0:0:0", fences="ab", report=(), vote=None, checked=0, pin=None):
-        """only: the server that DRBD's constraint allows. fences: those that can be fenced. report: of a's monitor. pin: the attributes of a
+        """only: the server that DRBD's constraint allows. fences: those that can be fenced. report: of a's monitor. pin: attributes of a
         move's constraint."""
         connection, roles, disks = (drbd or "- - -").split()
         reports = {"b": {}} | ({} if report is None else {"a": {"disk_size": SIZE, "disk": "UpToDate", **dict(report)}})
@@ -110,8 +114,8 @@ class Commands(PairTest):
                 "dstate": disks, "dump": "", "sh-minor": "0", "sh-ll-dev": VOLUME, "get-gi": metadata, "vote": f"State:\t{vote}"}.items():
             self.b.file(f"/run/{name}").write_text(text)
 
-    def pair(self, command):
-        return self.b.holdfast("pair", *command.split(), HOLDFAST_PROC_DRBD="/run/drbd",
+    def pair(self, command, through=""):
+        return self.b.holdfast("pair", *command.split(), HOLDFAST_PROC_DRBD="/run/drbd", through=through,
                                before=f"ln -s {VOLUME} /dev/drbd0; ln -s {VOLUME} {VOLUME}0")
 
     def test_no_pair(self):
@@ -145,6 +149,21 @@ class Commands(PairTest):
         self.b.file("/run/moved").write_text('<r><failures><failure op_key="target_start_0" node="b" exitreason="no disk"/></failures></r>')
         done = self.pair("switch b")
         self.assertEqual((done.status, "no disk" in done.err, self.b.calls()[-1]), (1, True, "crm_resource --resource storage --clear"))
+
+    def test_take_over(self):
+        self.state(**BOOTED, metadata=SPLIT["metadata"])
+        self.assertIn("a floating address answers", self.pair("take-over --dry-run", listening("10.77.1.100", 3260)).err)
+        self.recorded("stonith_admin")
+        self.recorded("corosync-cmapctl", "cp /run/moved /run/now")
+        self.b.file("/run/moved").write_text(f"<r><resources>{resources('b', *GROUP)}</resources></r>")
+        minute = time.time() // 60
+        self.assertEqual(self.pair("take-over --force").status, 0)
+        self.assertGreaterEqual(int(re.search(r'admin_epoch="(\d+)"', self.b.calls()[0])[1]), minute)
+
+    def test_a_disk_in_use_is_not_erased(self):
+        self.state(**DISKLESS)
+        self.addCleanup(os.close, os.open(self.b.disk, os.O_RDONLY | os.O_EXCL))
+        self.assertIn("is in use", self.pair(f"repair {VOLUME} --force").err)
 
     def test_a_used_disk_with_another_name(self):
         self.state(**DISKLESS)

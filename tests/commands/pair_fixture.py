@@ -13,6 +13,12 @@ TOP = pathlib.Path(__file__).resolve().parents[2]
 VOLUME = "/dev/disk/by-id/wwn-1"
 
 
+def listening(address, port):
+    """A command that runs its arguments while this port accepts connections."""
+    return (f"python3 -Sc \"import os, socket, sys; s = socket.create_server(('{address}', {port})); s.set_inheritable(True); "
+            'os.execv(sys.argv[1], sys.argv[1:])"')
+
+
 class Server:
     def __init__(self, test, name, number):
         self.test, self.name, self.dir = test, name, test.dir / name

@@ -8,7 +8,7 @@ import subprocess
 import xml.etree.ElementTree as ET
 
 from command import IQN, PROGRAMS, main
-from pair_fixture import TOP, VOLUME, PairTest
+from pair_fixture import TOP, VOLUME, PairTest, listening
 
 STRIDE = int(os.getenv("HF_STRIDE", "1"))
 CIB, RECORD = "/var/lib/pacemaker/cib/cib.xml", "/etc/holdfast/pair.json"
@@ -18,12 +18,6 @@ SHARED = {"server": ["a=10.77.3.11", "b=10.77.3.12"], "volume": [VOLUME], "netwo
           "platform": ["kvm"], "host": [f"h={IQN}:h"], "disk": ["vms=1G"]}
 DRBD = SHARED | {"replication": ["a=10.77.2.11", "b=10.77.2.12"]}
 THIRD_VOTE = {"fence": [], "third-vote": ["10.77.3.13"]}
-
-
-def listening(address, port):
-    """A command that runs its arguments while this port accepts connections."""
-    return (f"python3 -Sc \"import os, socket, sys; s = socket.create_server(('{address}', {port})); s.set_inheritable(True); "
-            'os.execv(sys.argv[1], sys.argv[1:])"')
 
 
 def words(options):
