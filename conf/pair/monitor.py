@@ -69,6 +69,10 @@ def compare(own: Report, peer: Report | None) -> None:
         own.lead = min(own.lead + 1, LEAD_CONFIRMED)
 
 
+def write_warnings(warnings: list[dict[str, typing.Any]]) -> None:
+    system.write(WARNINGS, json.dumps({"valid_until_s": int(time.monotonic()) + VALID_S, "warnings": warnings}), 0o644)
+
+
 def repeat(step: typing.Callable[[], None]) -> None:
     logged = ""
     while True:
@@ -90,6 +94,7 @@ class Monitor:
         self.cluster = Cluster(socket, self.version)
         self.could_serve, self.disk = False, self.cluster.disk()
         self.problems: list[status.Problem] = []
+        self.checked = time.monotonic()
         # Set by the main thread.
         self.preferred: bool | None = None
         self.reconnected: str | None = None
@@ -113,8 +118,8 @@ class Monitor:
         # A problem that only one check finds belongs to a transition.
         earlier = {(problem.kind, problem.subject) for problem in self.problems}
         lasting = [dataclasses.asdict(problem) for problem in problems if (problem.kind, problem.subject) in earlier]
-        system.write(WARNINGS, json.dumps({"valid_until_s": int(time.monotonic()) + VALID_S, "warnings": lasting}), 0o644)
-        self.problems = problems
+        write_warnings(lasting)
+        self.problems, self.checked = problems, time.monotonic()
         # On an overloaded server, the checks must not compete with a failover.
         pause = min(SETTLE_S + 3 * (time.monotonic() - begin), CHECK_S)
         if not problems and not cluster.own_problems:
@@ -159,6 +164,8 @@ class Monitor:
     def probe(self) -> None:
         cluster, own, reports = self.cluster, self.report, read_reports()
         peer = reports.get(cluster.peer)
+        if time.monotonic() > self.checked + VALID_S:
+            own.problems = ["its checks fail (see journalctl -t holdfast-monitor there)"]
         self.learn_hosts(peer)
         floating = [address["ip"] for address in cluster.parameters("IPaddr2")]
         own.addresses = sorted({*floating, *(str(interface.ip) for interface in system.interfaces())})
@@ -199,6 +206,9 @@ class Monitor:
 
 
 def main() -> None:
+    # The daemon warns when the file expires, but not if there has never been one.
+    if not WARNINGS.exists():
+        write_warnings([])
     replica.raise_resync_rate()
     monitor = Monitor(*sys.argv[1:])
     threading.Thread(target=repeat, args=(monitor.check,), daemon=True).start()

@@ -4,6 +4,7 @@ import importlib
 import random
 import subprocess
 import sys
+from unittest import mock
 
 from command import HANG_S, CommandTest, main
 from pair_fixture import TOP
@@ -49,10 +50,30 @@ class Monitor(CommandTest):
         self.assertEqual(set(hosts), {f"10.77.{network}.{i}" for network in "12" for i in (1, 61, 62, 63, 64)})
         self.assertEqual(len(set(hosts.values())), 5)
 
-    def test_the_servers_are_not_probed(self):
-        own = monitor.Report(hosts={"10.77.1.11": 0, "10.77.1.12": 1, "10.77.1.13": 2}, addresses=["10.77.1.11"])
-        monitor.exclude_servers(own, monitor.Report.decode(monitor.Report(addresses=["10.77.1.12"]).encode()))
-        self.assertEqual(own.hosts, {"10.77.1.13": 2})
+    def isolate(self):
+        """Replaces everything by which a monitor on a sees its server. b serves, and both servers have logged in."""
+        peer = monitor.Report(serving=True, hosts={f"10.77.1.{i}": i for i in (11, 12, 13)}, addresses=["10.77.1.12"])
+        self.enterContext(mock.patch.multiple(monitor, read_reports=lambda: {"b": peer}, **dict.fromkeys(
+            ("Cluster", "ask", "neighbors", "replica", "system", "time", "WARNINGS"), mock.DEFAULT)))
+        monitor.Cluster.return_value.configure_mock(peer="b", **{"replica.state.return_value.disk": "Diskless"})
+        monitor.system.interfaces.return_value = [mock.Mock(ip="10.77.1.11")]
+        monitor.system.device_size.return_value = monitor.time.monotonic.return_value = 0
+
+    def test_the_report(self):
+        self.isolate()
+        standby = monitor.Monitor("holdfast", "")
+        standby.probe()
+        self.assertEqual((standby.report.hosts, standby.report.disk, standby.report.problems), ({"10.77.1.13": 13}, "Diskless", []))
+        monitor.time.monotonic.return_value = monitor.VALID_S + 1
+        standby.probe()
+        self.assertIn("its checks fail", standby.report.problems[0])
+
+    def test_a_monitor_that_cannot_start_leaves_a_file_that_expires(self):
+        self.isolate()
+        monitor.replica.raise_resync_rate.side_effect = OSError
+        for monitor.WARNINGS.exists.return_value in False, True:
+            self.assertRaises(OSError, monitor.main)
+            monitor.system.write.assert_called_once()
 
     def test_probes(self):
         self.need_mounts()
