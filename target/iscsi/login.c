@@ -476,6 +476,12 @@ static bool chap_run(struct step *s)
 			     &l->proof);
 		if (l->chap.previous)
 			memcpy(l->proof.secret, s->auth->previous_secret, sizeof(l->proof.secret));
+		if (s->chap.c) {
+			memcpy(l->proof.mutual_user, s->auth->mutual_user,
+			       sizeof(l->proof.mutual_user));
+			memcpy(l->proof.mutual_secret, s->auth->mutual_secret,
+			       sizeof(l->proof.mutual_secret));
+		}
 		break;
 	case CHAP_GOING_ON:
 		break;

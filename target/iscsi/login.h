@@ -64,6 +64,8 @@ struct login_auth { /* strings NUL terminated; empty user: no authentication */
 struct login_proof {
 	char user[CHAP_NAME_MAX + 1], secret[CHAP_SECRET_MAX + 1];
 	char host[65]; /* the entry of `hosts` that had them; "": the target */
+	/* Those that the target has proved in return; empty without mutual CHAP. */
+	char mutual_user[CHAP_NAME_MAX + 1], mutual_secret[CHAP_SECRET_MAX + 1];
 };
 
 /* The addresses whose first `bits` bits are these. IPv4: ::ffff:192.0.2.0 and 96 bits more. */

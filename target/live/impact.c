@@ -571,7 +571,7 @@ static bool needs_chap(const struct access *a)
 	return !access_proven(a, &(const struct login_proof){ .user = "" });
 }
 
-/* A host that uses mutual CHAP would reject the target. It is not recorded which hosts use it. */
+/* A host that uses mutual CHAP would reject the target. One without a session may use it. */
 static bool mutual_changes(const struct login_auth *was, const struct login_auth *is)
 {
 	return was->mutual_user[0] && (strcmp(was->mutual_user, is->mutual_user) != 0 ||

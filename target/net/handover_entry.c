@@ -46,6 +46,8 @@ static const struct record_member session_members[] = {
 	RECORD_TEXT(struct session, proof.user),
 	RECORD_TEXT(struct session, proof.secret),
 	RECORD_TEXT(struct session, proof.host),
+	RECORD_TEXT(struct session, proof.mutual_user),
+	RECORD_TEXT(struct session, proof.mutual_secret),
 	RECORD_NUMBER(struct session, credentials),
 	RECORD_TEXT(struct session, alias),
 	RECORD_NUMBER(struct session, cid),

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/net/session_path.h"
 
+#include <string.h>
+
 #include "target/base/crc32c_text.h"
 #include "target/config/config_lookup.h"
 
@@ -33,6 +35,10 @@ static uint32_t checksum(const char *user, const char *secret)
 
 static bool is_accepted(const struct session *s, const struct login_auth *auth)
 {
+	/* The host would reject the target, which sees no refusal then. */
+	if (s->proof.mutual_user[0] && (strcmp(s->proof.mutual_user, auth->mutual_user) != 0 ||
+					strcmp(s->proof.mutual_secret, auth->mutual_secret) != 0))
+		return false;
 	if (!s->proof.user[0] || !auth->user[0])
 		return !config_needs_chap(auth);
 	return s->credentials == checksum(auth->user, auth->secret) ||

@@ -102,6 +102,23 @@ class Paths(TwoNetworks, CommandTest):
         self.a.connect(self)
         self.becomes("ok")
 
+    def test_changed_mutual_secret(self):
+        def rotate():
+            return self.json("secret", "set", "a", "--generate", "--mutual", "--user", "target")["secret"]
+        self.a.log_out()
+        self.a.secret = self.json("secret", "set", "a", "--generate", "--user", "a")["secret"]
+        rotate()
+        self.a.connect(self)
+        self.a.mutual = rotate()
+        self.becomes("ok")  # these sessions have not asked for it
+        self.a.log_out()
+        self.a.connect(self)
+        self.text("upgrade")
+        self.becomes("ok")
+        rotate()
+        self.becomes("degraded", "host_credentials")
+        self.refused(1, "needs_force", "session", "close", self.a.initiator)
+
     def test_can_stop(self):
         done = self.holdfast("can-stop")
         self.assertEqual((done.status, done.out), (1, "no: a would lose LUN disk, which only this server has\n"))

@@ -27,6 +27,7 @@ class TwoNetworks:
 
 class Host:
     """`sessions` is by server and network."""
+    mutual = None
 
     def __init__(self, test, name, cards=NETWORKS):
         self.name, self.initiator, self.cards = name, f"{IQN}:{name}", cards
@@ -38,7 +39,7 @@ class Host:
             for network in self.cards:
                 if network not in self.unplugged and (server, network) not in self.sessions:
                     nexus.address, nexus.source = f"127.0.{network}.{server.number}", (f"127.0.{network}.{ord(self.name[0])}", 0)
-                    chap = (self.name, self.secret) if self.secret else ()
+                    chap = (self.name, self.secret, self.mutual) if self.secret else ()
                     with contextlib.suppress(nexus.Refused):
                         self.sessions[server, network] = nexus.Session(int(ISCSI_PORT), TARGET, self.initiator, 1, chap)
 
