@@ -130,16 +130,24 @@ static bool is_running(const struct survey *s)
 	return s->working.n || (s->in->may_be_lost && s->lost_us > s->closed_us);
 }
 
-/* A host that has left a target although it reaches one of its portals does not want it. */
+/*
+ * A host that has left a target although it reaches one of its portals does not want it. One that
+ * lost its last session there has not left.
+ */
 static bool is_wanted(const struct survey *s, struct span target)
 {
+	const struct host_path *last = NULL;
 	bool reachable = false;
 
 	for (const struct host_path *p = target.first; p < target.end; p++) {
 		if (p->state == PATH_UP || (p->state == PATH_LOST && !s->working.n))
 			return true;
 		reachable |= is_path(p) && portals_have(&s->working, p);
+		if (is_path(p) && (!last || p->seen_us > last->seen_us))
+			last = p;
 	}
+	if (s->in->may_be_lost && last && last->state == PATH_LOST)
+		return true;
 	return s->working.n ? !reachable : !is_running(s);
 }
 
