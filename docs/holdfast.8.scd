@@ -250,7 +250,8 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 	Tells whether this server can be turned off without taking a LUN from a connected host, and
 	changes nothing. The exit status is 0 for yes, and 1 for no or if the answer is unknown. The
 	active one of two servers needs a check of the standby, by its monitor or by *status --check*
-	there, within the last 10 minutes.
+	there, within the last 10 minutes. A deleted disk, or a deleted or hidden *state_dir*, means no
+	until it is acknowledged, because only the running daemon still has those files.
 
 ## Targets, hosts and portals
 

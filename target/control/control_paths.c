@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "target/base/health.h"
 #include "target/cluster/admin.h"
 #include "target/cluster/hosts.h"
 #include "target/config/config_logins.h"
@@ -138,6 +139,25 @@ static void check_path(const struct host_survey *s, const struct host_path *p)
 		o->last = s->initiator;
 }
 
+/* The daemon's open files may be the only copy of a disk or of its reservations. */
+static void check_open_files(struct objections *o)
+{
+	json_t *status = query_status_json(0), *p;
+	size_t i;
+
+	o->failed |= !status;
+	json_array_foreach(json_object_get(status, "problems"), i, p) {
+		const char *kind = json_get_text(p, "kind");
+
+		if (!health_acknowledged(p) &&
+		    (!strcmp(kind, "lun_deleted") || !strcmp(kind, "state_dir_deleted") ||
+		     !strcmp(kind, "state_dir_hidden")))
+			object(o,
+			       json_sprintf("%s: see 'holdfast status'", json_get_text(p, "text")));
+	}
+	json_decref(status);
+}
+
 static void check_replicas(struct objections *o)
 {
 	json_t *replicas = query_replicas_json(), *replica;
@@ -184,6 +204,7 @@ json_t *control_can_stop(struct control_request *rq)
 	const struct config *cfg = daemon_cfg();
 	struct objections o = { json_array() };
 
+	check_open_files(&o);
 	if (cfg->failover)
 		check_replicas(&o);
 	if (cfg->cluster.name)

@@ -81,7 +81,15 @@ class Problems(CommandTest):
         soon((self.dir / "state/applied.yaml").exists)
         shutil.rmtree(self.dir / "state")
         self.agree("critical", "state_dir_deleted")
+        self.assertIn("no: state_dir ", self.holdfast("can-stop").out)
         self.assertIn("only until the next start", self.holdfast("problem", "ack", "state_dir_deleted").err)
+        self.text("can-stop")
+
+    def test_a_stop_would_lose_open_files(self):
+        (self.dir / "disk.img").unlink()
+        (self.dir / "state").rename(self.dir / "moved")
+        self.agree("critical", "lun_deleted", "state_dir_hidden")
+        self.assertRegex(self.holdfast("can-stop").out, "^no: disk: .*\nno: state_dir ")
 
     def test_metrics_address_in_use(self):
         self.daemon.kill()
