@@ -383,6 +383,19 @@ static bool is_start(const struct options *o)
 	return !o->check && !o->upgrade_check && !inherit_record();
 }
 
+/* The repair of a disk, such as `lun adopt`, may need a permission to be repaired first. */
+static void report_access(const char *file, unsigned how)
+{
+	FILE *repeated = fopen("/dev/null", "we");
+	struct config *cfg = repeated ? config_load(file, how & ~CONFIG_LOOK, repeated) : NULL;
+
+	if (cfg)
+		user_report_access(cfg, stderr);
+	config_free(cfg);
+	if (repeated)
+		fclose(repeated);
+}
+
 int main(int argc, char **argv)
 {
 	struct options o = { .config = "/etc/holdfast/holdfast.yaml" };
@@ -406,6 +419,8 @@ int main(int argc, char **argv)
 	}
 	how = (o.check ? CONFIG_LOOK : 0) | (o.failover ? CONFIG_FAILOVER : 0);
 	cfg = resume_config(o.config, how);
+	if (!cfg && o.check)
+		report_access(o.config, how);
 	if (!cfg)
 		return is_start(&o) ? bad_config_await(log_first_error(), o.config, how) : 1;
 	if (o.upgrade_check)

@@ -106,7 +106,8 @@ static int state_dir_open(char *err, size_t errlen)
 
 	pthread_mutex_lock(&one);
 	if (!there && (r = state_make_dir(dir))) {
-		snprintf(err, errlen, "state_dir: %s cannot be created: %s", dir, strerror(-r));
+		snprintf(err, errlen, "state_dir: %s cannot be created: %s%s", dir, strerror(-r),
+			 r == -EACCES ? " (see 'holdfastd --check')" : "");
 	} else if (!there) {
 		presence_start(dir);
 		host_luns_load(dir);

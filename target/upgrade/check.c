@@ -3,6 +3,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -56,6 +58,17 @@ static bool engines_exist(const struct config *cfg)
 	return true;
 }
 
+/* No LU opens without the directory, not even one whose files are handed over. */
+static bool state_dir_is_usable(const char *dir)
+{
+	char copy[PATH_MAX], *existing = copy;
+
+	(void)snprintf(copy, sizeof(copy), "%s", dir);
+	while (strlen(existing) > 1 && access(existing, F_OK) && errno == ENOENT)
+		existing = dirname(existing);
+	return !state_dir_is_denied(existing);
+}
+
 void check_answer(const struct config *cfg, int (*start_threads)(const struct config *))
 {
 	struct record_entry e = { 0 };
@@ -78,8 +91,9 @@ void check_answer(const struct config *cfg, int (*start_threads)(const struct co
 		_exit(CHECK_FAILED);
 	if (!engines_exist(cfg))
 		_exit(CHECK_FAILED);
-	if (state_dir_is_denied(cfg->state_dir)) {
-		fprintf(stderr, "the daemon's user may not use %s: see 'holdfastd --check'\n",
+	if (!state_dir_is_usable(cfg->state_dir)) {
+		fprintf(stderr,
+			"the daemon's user may not use %s, or create it: see 'holdfastd --check'\n",
 			cfg->state_dir);
 		_exit(CHECK_FAILED);
 	}

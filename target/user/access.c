@@ -430,6 +430,12 @@ bool user_check_new_server(const struct config *c, const char *config_dir, FILE 
 	return audit((struct audit){ .c = c, .config_dir = config_dir, .out = errors });
 }
 
+void user_report_access(const struct config *c, FILE *errors)
+{
+	if (c->user)
+		(void)audit((struct audit){ .c = c, .out = errors, .failed = true });
+}
+
 char *user_check_directory(const struct config *c, const char *dir)
 {
 	struct memstream m;

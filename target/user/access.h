@@ -13,6 +13,8 @@
 
 /* For --check. Returns false after an error; true if c has no user. */
 bool user_check_access(const struct config *c, FILE *errors);
+/* The same for a configuration whose disks have failed their check. It does not ask Ceph. */
+void user_report_access(const struct config *c, FILE *errors);
 
 /*
  * For `holdfast init`, which will create the configuration file in config_dir, and give new

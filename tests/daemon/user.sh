@@ -198,6 +198,15 @@ chmod g-rw "$conf"
 hf reload
 ok "a reload says who cannot read" says 1 "a file that the daemon's user can read"
 chmod g+r "$conf"
+mv "$D/state" "$D/moved"
+hf upgrade
+ok "no upgrade without a state_dir that the user can create" says 1 "may not use $D/state, or create it"
+ok "the disks are still served" all_ready
+sed 's/size: .*/size: 1T/' "$conf" | install -m 600 /dev/stdin "$D/etc/larger.yaml"
+check_config "$D/etc/larger.yaml"
+ok "--check reports a disk" says 1 "luns[0]"
+ok "and also the repair of state_dir" says 1 "cannot create $D/state; to repair: install -d"
+mv "$D/moved" "$D/state"
 ok "the daemon stops" finish TERM
 ok "without a sanitizer's report" clean_log
 
