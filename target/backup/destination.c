@@ -88,9 +88,6 @@ void destination_close(struct destination *d)
 
 /* ---- errors ---------------------------------------------------------------------------------- */
 
-static const char key_hint[] =
-	"add the line that 'holdfast backup key' prints to authorized_keys there";
-
 /* Returns 0 unless the frame is an answer with an error. */
 static int check_frame(const struct destination *d, const struct frame *f, struct snapshot_error *e)
 {
@@ -103,8 +100,7 @@ static int check_frame(const struct destination *d, const struct frame *f, struc
 			      !strcmp(code, "refused")	   ? "refused"
 			      : !strcmp(code, "not_found") ? "not_found"
 							   : "failed",
-			      strstr(text, "this key may use only") ? key_hint : NULL, "%s: %s",
-			      d->to, text);
+			      NULL, "%s: %s", d->to, text);
 	json_decref(answer);
 	return err;
 }
@@ -112,7 +108,7 @@ static int check_frame(const struct destination *d, const struct frame *f, struc
 static const char *advice_for(const char *errors)
 {
 	if (strstr(errors, "Permission denied"))
-		return key_hint;
+		return "add the line that 'holdfast backup key' prints to authorized_keys there";
 	if (strstr(errors, "Host key verification failed"))
 		return "if that server was reinstalled, remove it from backup-ssh/known_hosts in "
 		       "state_dir";

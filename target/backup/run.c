@@ -28,6 +28,7 @@
 #include "target/base/size_text.h"
 #include "target/config/config_read.h"
 #include "target/log/log.h"
+#include "target/repository/versions.h"
 
 enum { BUSY_MS = 200, NAME_AHEAD_S = 60 };
 
@@ -54,32 +55,39 @@ struct run {
 	uint64_t done, total; /* bytes */
 	struct member *members;
 	unsigned nmembers;
-	unsigned first, end; /* the members of each_member(): all, or one batch */
+};
+
+/* A range of the members. A snapshot and a connection each take only so many LUNs. */
+struct batch {
+	unsigned first, end;
 };
 
 typedef int step_fn(struct run *r, struct member *m, struct snapshot_error *e);
 
-static int each_member(struct run *r, step_fn *step, struct snapshot_error *e)
+static int each_in(struct run *r, struct batch b, step_fn *step, struct snapshot_error *e)
 {
 	int err = 0;
 
-	for (unsigned i = r->first; !err && i < r->end; i++)
+	for (unsigned i = b.first; !err && i < b.end; i++)
 		err = step(r, &r->members[i], e);
 	return err;
 }
 
-/* A snapshot and a connection each take only so many LUNs. */
-static int each_batch(struct run *r, int (*step)(struct run *r, struct snapshot_error *e),
+static int each_member(struct run *r, step_fn *step, struct snapshot_error *e)
+{
+	return each_in(r, (struct batch){ 0, r->nmembers }, step, e);
+}
+
+static int each_batch(struct run *r,
+		      int (*step)(struct run *r, struct batch b, struct snapshot_error *e),
 		      struct snapshot_error *e)
 {
 	int err = 0;
 
-	for (; !err && r->first < r->nmembers; r->first = r->end) {
-		r->end = (unsigned)min_u64(r->first + CONFIG_BACKUP_LUNS_MAX, r->nmembers);
-		err = step(r, e);
+	for (struct batch b = { 0 }; !err && b.first < r->nmembers; b.first = b.end) {
+		b.end = (unsigned)min_u64(b.first + CONFIG_BACKUP_LUNS_MAX, r->nmembers);
+		err = step(r, b, e);
 	}
-	r->first = 0;
-	r->end = r->nmembers;
 	return err;
 }
 
@@ -190,7 +198,7 @@ static uint64_t sufficient_base(const struct member *m)
 	bool damaged = false;
 
 	for (size_t i = 0; i < json_array_size(versions); i++)
-		damaged |= *json_get_text(json_array_get(versions, i), "damaged") != '\0';
+		damaged |= version_is_damaged(json_array_get(versions, i));
 	if (!m->has_base ||
 	    (damaged && !json_is_true(json_object_get(m->listed, "changes_suffice"))))
 		return 0;
@@ -198,14 +206,14 @@ static uint64_t sufficient_base(const struct member *m)
 }
 
 /* It waits for other snapshots. One may begin just before it, and then it tries again. */
-static int take_snapshot(struct run *r, struct snapshot_error *e)
+static int take_snapshot(struct run *r, struct batch b, struct snapshot_error *e)
 {
 	enum { TRIES = 10 };
 	struct snapshot_request rq = { SNAPSHOT_CREATE, .scheduled = true, .temporary = true };
 	struct snapshot_progress result;
 	int err = -EBUSY;
 
-	for (unsigned i = r->first; i < r->end; i++) {
+	for (unsigned i = b.first; i < b.end; i++) {
 		rq.bases[rq.nsets] = sufficient_base(&r->members[i]);
 		rq.sets[rq.nsets++] = r->members[i].set;
 	}
@@ -214,7 +222,7 @@ static int take_snapshot(struct run *r, struct snapshot_error *e)
 			poll(NULL, 0, BUSY_MS);
 		if (r->job->cancel)
 			return snapshot_cancelled(e);
-		if (!r->first)
+		if (!b.first)
 			choose_name(r);
 		memcpy(rq.name, r->snapshot, sizeof(rq.name));
 		err = snapshot_job_run(&rq, &result);
@@ -226,7 +234,7 @@ static int take_snapshot(struct run *r, struct snapshot_error *e)
 	r->pub->instant = r->pub->instant ?: result.instant;
 	if (*result.warning)
 		snapshot_job_warn(r->job, result.warning);
-	if (r->end == r->nmembers)
+	if (b.end == r->nmembers)
 		snapshot_job_instant(r->job, result.instant, result.pause_us);
 	return 0;
 }
@@ -479,7 +487,7 @@ static int apply_retention(struct run *r, struct snapshot_error *e)
 /* The last run may have lacked the space of versions that no rule keeps any more. */
 static int make_room(struct run *r, struct member *m, struct snapshot_error *e)
 {
-	if (!r->pub->retry || !m->descends || *json_get_text(m->previous, "damaged"))
+	if (!r->pub->retry || !m->descends || version_is_damaged(m->previous))
 		return 0;
 	return try_step(r, m, expire_member, NULL, e);
 }
@@ -487,18 +495,18 @@ static int make_room(struct run *r, struct member *m, struct snapshot_error *e)
 /* ---- the run --------------------------------------------------------------------------------- */
 
 /* No LUN is committed before all are transferred, so that they have the same versions. */
-static int send_batch(struct run *r, struct snapshot_error *e)
+static int send_batch(struct run *r, struct batch b, struct snapshot_error *e)
 {
 	int err;
 
 	destination_close(&r->destination);
 	err = destination_open(&r->destination, true, e);
 	r->destination.link.bandwidth = r->pub->job->bandwidth;
-	err = err ?: each_member(r, send_member, e) ?: each_member(r, commit_member, e);
+	err = err ?: each_in(r, b, send_member, e) ?: each_in(r, b, commit_member, e);
 	r->pub->sent += r->destination.link.sent;
 	json_put_int(r->job->output, "received",
 		     json_get_int(r->job->output, "received") + r->destination.link.received);
-	return err ?: each_member(r, keep_only_base, e);
+	return err ?: each_in(r, b, keep_only_base, e);
 }
 
 static int make_version(struct run *r, struct snapshot_error *e)
@@ -555,7 +563,7 @@ static int choose_members(struct run *r, struct snapshot_error *e)
 		m->known = json_has_text(r->pub->known, m->set->l->name);
 		err = check_member(r, m, e);
 		if (!err) {
-			r->end = ++r->nmembers;
+			r->nmembers++;
 			continue;
 		}
 		member_free(m);

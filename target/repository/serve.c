@@ -82,7 +82,10 @@ static int enter_directory(struct server *s, const char *dir)
 	int err = 0;
 
 	if (strncmp(dir, s->root, len) || (dir[len] && dir[len] != '/') || strstr(dir + len, "/.."))
-		return refuse(s, -EACCES, "refused", "this key may use only %s", s->root);
+		return refuse(s, -EACCES, "refused",
+			      "this key may use only %s; another directory needs its own line "
+			      "from 'holdfast backup key' in authorized_keys",
+			      s->root);
 	mount = write ? mount_check(dir, point) : MOUNT_OK;
 	if (mount == MOUNT_MISSING)
 		return refuse(s, -ENODEV, "refused", MOUNT_MISSING_TEXT, point);
@@ -226,8 +229,7 @@ static int op_verify(struct server *s)
 	const int err = *name && !version ? -ENODATA : versions_check(s->versions, version, true);
 
 	/* Other versions may share a damaged block. */
-	return err || !*json_get_text(version, "damaged") ? err
-							  : versions_check(s->versions, NULL, true);
+	return err || !version_is_damaged(version) ? err : versions_check(s->versions, NULL, true);
 }
 
 static int op_read(struct server *s)
