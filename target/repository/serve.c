@@ -73,6 +73,15 @@ static int send_answer(struct server *s)
 
 /* ---- the repository -------------------------------------------------------------------------- */
 
+static bool has_entries(const char *dir)
+{
+	json_t *names;
+	const bool has = !directory_names(dir, "", &names) && json_array_size(names);
+
+	json_decref(names);
+	return has;
+}
+
 static int enter_directory(struct server *s, const char *dir)
 {
 	const size_t len = strcmp(s->root, "/") ? strlen(s->root) : 0;
@@ -86,7 +95,8 @@ static int enter_directory(struct server *s, const char *dir)
 			      "this key may use only %s; another directory needs its own line "
 			      "from 'holdfast backup key' in authorized_keys",
 			      s->root);
-	mount = write ? mount_check(dir, point) : MOUNT_OK;
+	/* Versions that were written without the mount stay readable. */
+	mount = write || !has_entries(dir) ? mount_check(dir, point) : MOUNT_OK;
 	if (mount == MOUNT_MISSING)
 		return refuse(s, -ENODEV, "refused", MOUNT_MISSING_TEXT, point);
 	json_put_bool(s->answer, "not_mounted", mount == MOUNT_DOUBTFUL);

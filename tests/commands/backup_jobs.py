@@ -172,6 +172,9 @@ class Mounts(JobTest):
         self.assertIn("nas is not mounted", self.refused(1, "refused", "backup", "add", "job", "luns=disk", f"to={self.to}"))
         self.add_job("manual=on", "--force")
         self.fails("nas is not mounted", "backup", "run", "--force", "job")
+        for source in "job", share:
+            self.fails("nas is not mounted", "backup", "list", source)
+            self.fails("nas is not mounted", "backup", "restore", source, "disk", "copy")
         self.assertEqual((list(share.iterdir()), self.warnings()), ([], ["failed"]))
         self.mount(share, "8M")
         self.backup()
@@ -179,6 +182,9 @@ class Mounts(JobTest):
         self.assertIn("on the file system of LUN disk", self.holdfast("backup", "set", "job", f"to={share}2").err)
         self.backup()
         self.assertEqual(self.warnings(), [])
+        self.to = f"{share}2"
+        file.write_text(text.format(self.to))
+        self.assert_restores(self.newest)
 
     def test_fstab(self):
         self.check_share(pathlib.Path("/etc/fstab"), "/dev/root / ext4 defaults 0 1\nnas:/backup {}/ nfs nofail 0 0\n")
