@@ -244,6 +244,9 @@ static int take_snapshot(struct run *r, struct batch b, struct snapshot_error *e
 static const char other_disk_hint[] =
 	"restore it with 'holdfast backup restore --with-wwid'. If the disk is right, 'holdfast "
 	"backup run --force' backs it up, and keeps the old versions until you delete them";
+static const char other_server_hint[] =
+	"remove the job from the server that hosts do not use. If they use this one, 'holdfast "
+	"backup run --force' takes the backups over";
 
 static int check_head(struct run *r, struct member *m, struct snapshot_error *e)
 {
@@ -253,9 +256,7 @@ static int check_head(struct run *r, struct member *m, struct snapshot_error *e)
 		      lineage_replaces_writer(&m->lineage, to, m->previous);
 	if (m->descends || r->pub->force)
 		return 0;
-	return snapshot_fail(e, -ESTALE, "needs_force",
-			     "remove the job from the server that hosts do not use. If they use "
-			     "this one, 'holdfast backup run --force' takes the backups over",
+	return snapshot_fail(e, -ESTALE, "needs_force", other_server_hint,
 			     "another server or disk has added %s@%s to %s since this one last "
 			     "wrote or restored a version",
 			     m->set->l->name, json_get_text(m->previous, "name"), to);
@@ -275,8 +276,10 @@ static int check_descent(struct run *r, struct member *m, struct snapshot_error 
 		return check_head(r, m, e);
 	if (m->descends || r->pub->force)
 		return 0;
+	/* After a rehearsal, another restore would take the backups from the server in use. */
 	if (m->previous)
-		return snapshot_fail(e, -ESTALE, "needs_force", other_disk_hint,
+		return snapshot_fail(e, -ESTALE, "needs_force",
+				     m->lineage.restored ? other_server_hint : other_disk_hint,
 				     "LUN %s is not the disk whose versions are in %s",
 				     m->set->l->name, r->destination.to);
 	if (m->known)

@@ -208,7 +208,7 @@ class Servers(WithVersion):
 
     def test_a_rehearsal_takes_nothing_over(self):
         self.recover("--rehearsal")
-        self.fails("is not the disk", "backup", "run", "job")
+        self.fails("(?s)is not the disk.*remove the job", "backup", "run", "job")
         self.swap_server()
         self.backup()
         self.assertEqual(set(self.versions().values()), {"ok"})
@@ -216,7 +216,7 @@ class Servers(WithVersion):
     def test_a_rehearsal_on_an_image_of_the_server(self):
         self.restore_in_place(self.first, "--rehearsal")
         for _ in range(2):
-            self.fails("is not the disk", "backup", "run", "job")
+            self.fails("(?s)is not the disk.*remove the job", "backup", "run", "job")
         self.restore_in_place(self.first)
         self.backup()
 
