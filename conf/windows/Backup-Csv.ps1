@@ -35,6 +35,10 @@ $checkpointName = 'holdfast-backup'
 $failed = $false
 
 $KeyFile = $ExecutionContext.SessionState.Path.GetUnresolvedProviderPathFromPSPath($KeyFile)
+# The server starts the job in the key's first line, whatever is asked for.
+if ([IO.File]::Exists("$KeyFile.pub") -and [IO.File]::ReadAllText("$KeyFile.pub") -match ' holdfast-(\S+)\s*$' -and $Matches[1] -cne $Job) {
+	throw "$KeyFile is the key of the job $($Matches[1]). Expected a -KeyFile for $Job alone, which -NewKey creates."
+}
 if ($NewKey) {
 	if (-not [IO.File]::Exists($KeyFile)) {
 		$null = [IO.Directory]::CreateDirectory([IO.Path]::GetDirectoryName($KeyFile))

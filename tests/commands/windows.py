@@ -371,6 +371,8 @@ class Backup(HyperV):
         script = f"& '{TOP}/conf/windows/Backup-Csv.ps1' root@storage nightly -KeyFile '{key}'"
         line = self.host.run(f"{script} -NewKey").output
         self.assertEqual(self.host.run(f"{script} -NewKey").output, line)
+        for option in "", " -NewKey":
+            self.assertIn("key of the job nightly", self.host.attempt(script.replace(" nightly ", " weekly ") + option).thrown)
         (self.dir / "authorized_keys").write_text(line)
         wrapper = self.dir / "forced/holdfast"
         wrapper.parent.mkdir()
