@@ -85,6 +85,22 @@ static json_t *copy_answer(json_t *error)
 	return control_answer(result);
 }
 
+/* If Ceph has lost the document, "lost" and "text" get the generation and text of the copy. */
+static void add_copy_if_lost(json_t *result)
+{
+	struct shared_config_state s;
+	json_t *copy;
+
+	shared_config_state(&s);
+	copy = s.lost || !json_get_int(result, "generation") ? shared_config_copy(daemon_cfg())
+							     : NULL;
+	if (!copy)
+		return;
+	json_object_set(result, "lost", json_object_get(copy, "generation"));
+	json_object_set(result, "text", json_object_get(copy, "text"));
+	json_decref(copy);
+}
+
 json_t *control_cluster_config(struct control_request *rq)
 {
 	json_t *error = catch_up(rq), *result, *files, *text;
@@ -95,11 +111,16 @@ json_t *control_cluster_config(struct control_request *rq)
 		return copy_answer(error);
 	if (error)
 		return error;
+	/* Generation 0 would make the API use the tokens and the key in state_dir. */
+	if (!document && control_text(rq, "name") && shared_config_awaited())
+		return control_error("unreachable", "see 'holdfast status'",
+				     "Ceph has lost " CONFIG_SHARED_NAME);
 	result = json_pack("{s:I}", "generation", (json_int_t)config_shared_generation(document));
 	if (!control_text(rq, "name")) {
 		json_object_set_new(result, "text",
 				    json_deep_copy(json_object_get(document, "text"))
 					    ?: json_null());
+		add_copy_if_lost(result);
 		return control_answer(result);
 	}
 	files = json_object();

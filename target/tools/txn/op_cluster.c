@@ -264,19 +264,23 @@ char *txn_cluster_export(struct txn *t)
 bool txn_cluster_import(struct txn *t, const char *data, size_t len)
 {
 	char *text = as_utf8(t, data, len, &len), *body = text;
+	const uint64_t current = t->lost_generation ?: t->generation;
 	uint64_t generation = 0;
 
 	if (text && !strncmp(text, EXPORT_HEADER, strlen(EXPORT_HEADER))) {
 		generation = strtoull(text + strlen(EXPORT_HEADER), NULL, 10);
 		body = strchrnul(text, '\n'); /* the line stays, so that errors have its numbers */
 	}
-	if (t->shared && generation && generation != t->generation && !t->options.force &&
-	    !t->options.dry_run)
+	if (t->lost_generation)
+		txn_note(t, CONFIG_SHARED_NAME " %s restored",
+			 t->options.dry_run ? "would be" : "is");
+	if (t->shared && generation && !t->options.force && !t->options.dry_run &&
+	    (t->lost_generation ? generation < current : generation != current))
 		txn_fail_advice(&t->error, TXN_NEEDS_FORCE,
 				"export it again; or see --dry-run, and add --force if you mean it",
 				"this is generation %" PRIu64 ", and the cluster has %" PRIu64
 				": the changes since would be undone",
-				generation, t->generation);
+				generation, current);
 	if (!t->error.kind && (t->shared || begin_sharing(t)) &&
 	    replace_text(t, body, len - (size_t)(body - text))) {
 		/* Also an unchanged text is stored, in case Ceph has lost it. */

@@ -55,7 +55,8 @@ static json_t *shared_text(struct txn *t)
 	if (t->error.kind == TXN_UNSUPPORTED) /* version 0.3.0 still runs */
 		txn_error_free(&t->error);
 	t->generation = json_get_int(result, "generation");
-	t->shared = t->generation;
+	t->lost_generation = json_get_int(result, "lost");
+	t->shared = t->generation || t->lost_generation;
 	t->name = t->shared ? CONFIG_SHARED_NAME : t->name;
 	text = t->shared ? json_incref(text) : NULL;
 	json_decref(result);
@@ -435,6 +436,11 @@ bool txn_commit(struct txn *t)
 
 	assert(t->phase == TXN_EDITING && !t->error.kind);
 	t->phase = TXN_COMMITTED;
+	/* Any change would restore the copy, perhaps before the images are back. */
+	if (t->shared && t->lost_generation && !t->verbatim)
+		return txn_fail_advice(&t->error, TXN_REFUSED,
+				       "restore it first: see 'holdfast status'",
+				       "Ceph has lost " CONFIG_SHARED_NAME);
 	t->diff = txn_diff(t);
 	changes = *t->diff || t->files;
 	t->result = changes && needs_dry_run(t) ? txn_check(t) : result_without_change(t);

@@ -109,8 +109,9 @@ struct txn {
 	struct edit before, edit;
 	struct atomic_file secret_file;
 	struct txn_goal goal;
-	uint64_t generation; /* with `shared`: of the text that is in force */
-	json_t *files;	     /* likewise: changes for config_shared_next(), or NULL */
+	uint64_t generation;	  /* with `shared`: of the text that is in force */
+	json_t *files;		  /* likewise: changes for config_shared_next(), or NULL */
+	uint64_t lost_generation; /* of the text, if it is only this gateway's copy; else 0 */
 	bool lost_race;
 	bool verbatim;	    /* the user wrote the whole text, so errors keep their line numbers */
 	bool prepared;	    /* goal.prepare() has succeeded */
