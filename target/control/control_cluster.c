@@ -9,6 +9,7 @@
 #include "target/cluster/admin.h"
 #include "target/cluster/hosts.h"
 #include "target/control/control_job.h"
+#include "target/control/pool_space.h"
 #include "target/log/log.h"
 #include "target/manage/open.h"
 
@@ -125,6 +126,10 @@ static json_t *unfit(const struct control_request *rq, const char *lun, const ch
 {
 	char why[SEAT_LUN_MAX + 512];
 
+	if (!rq->force && pool_space_blocks_move(lun ? rq->lu : NULL, why, sizeof(why)))
+		return control_error("refused",
+				     "free space first; with --force hosts cannot read it either",
+				     "%s", why);
 	if (rq->force || !takeover_refuses(lun, gateway, why, sizeof(why)))
 		return cuts_off(rq, lun, gateway);
 	return control_error("refused",

@@ -10,6 +10,7 @@
 #include "target/config/config_lookup.h"
 #include "target/control/control_rq.h"
 #include "target/control/host_survey.h"
+#include "target/control/pool_space.h"
 #include "target/control/query_paths.h"
 #include "target/control/query_replica.h"
 #include "target/iscsi/name.h"
@@ -182,7 +183,8 @@ static void check_gateways(struct objections *o)
 	if (!status.fresh)
 		object(o, json_string("this gateway has no contact with Ceph, so the state of the "
 				      "others is unknown"));
-	if (takeover_refuses(NULL, NULL, why, sizeof(why)))
+	if (pool_space_blocks_move(NULL, why, sizeof(why)) ||
+	    takeover_refuses(NULL, NULL, why, sizeof(why)))
 		object(o, json_text(why));
 	o->failed |= !hosts;
 	json_array_foreach(hosts, i, host) {

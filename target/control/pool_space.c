@@ -12,6 +12,8 @@
 #include "backends/trouble.h"
 #include "target/base/deadline.h"
 #include "target/base/job.h"
+#include "target/cluster/cluster.h"
+#include "target/cluster/hosts.h"
 #include "target/config/config.h"
 #include "target/log/log.h"
 #include "target/loop/visit.h"
@@ -135,7 +137,20 @@ void pool_space_recent(const struct config_lun *l, uint64_t *used, uint64_t *ava
 	pthread_mutex_unlock(&lock);
 }
 
-static void mark_if_full(struct backend *be, const struct config_lun *l)
+/* A gateway without waiting writes has no other sign of a full pool. */
+static bool luns_fail_elsewhere(void)
+{
+	struct cluster_member members[MEMBERS_MAX];
+	const unsigned n = cluster_members(members);
+	bool fail = false;
+
+	for (unsigned i = 0; i < n; i++)
+		fail |= !members[i].self && json_array_size(members[i].failing);
+	cluster_members_free(members, n);
+	return fail;
+}
+
+static void mark_if_full(struct backend *be, const struct config_lun *l, bool suspect)
 {
 	const uint32_t stalled = 1U << TROUBLE_HUNG | 1U << TROUBLE_NO_ANSWER | 1U << TROUBLE_FULL;
 	struct known_pool *p;
@@ -144,7 +159,7 @@ static void mark_if_full(struct backend *be, const struct config_lun *l)
 	pthread_mutex_lock(&lock);
 	p = find_or_add(l);
 	full = p && pool_is_among(p->full, l->pool, backend_data_pool(be));
-	refresh_if_due(p, trouble_of(be) & stalled);
+	refresh_if_due(p, suspect || trouble_of(be) & stalled);
 	pthread_mutex_unlock(&lock);
 	if (trouble_set(be, TROUBLE_FULL, full) && full)
 		log_error("event=lun_full lun=%s msg=\"its pool in Ceph is full or has reached its "
@@ -154,6 +169,7 @@ static void mark_if_full(struct backend *be, const struct config_lun *l)
 
 unsigned pool_space_poll(void)
 {
+	const bool suspect = cluster_on() && luns_fail_elsewhere();
 	unsigned wait_ms = NO_POOL_MS;
 	const struct served *now;
 	struct visit visit;
@@ -164,10 +180,29 @@ unsigned pool_space_poll(void)
 		const struct config_lun *l = opening_lun(now->lus[i]->opening);
 
 		if (l && l->image && l->online && !l->readonly) {
-			mark_if_full(now->lus[i]->be, l);
+			mark_if_full(now->lus[i]->be, l, suspect);
 			wait_ms = POLL_MS;
 		}
 	}
 	visit_end(&visit);
 	return wait_ms;
+}
+
+bool pool_space_blocks_move(const struct lu *only, char *why, size_t size)
+{
+	const struct served *now = served();
+
+	for (unsigned i = 0; now && i < now->nlus; i++) {
+		const struct lu *lu = now->lus[i];
+		const uint32_t trouble = trouble_of(lu->be);
+		const bool moves = only ? lu == only : !(trouble & 1U << TROUBLE_ELSEWHERE);
+
+		if (moves && lu->share && trouble & 1U << TROUBLE_FULL) {
+			(void)snprintf(why, size,
+				       "no gateway can take over LUN %s while its pool is full",
+				       lu->id.name);
+			return true;
+		}
+	}
+	return false;
 }

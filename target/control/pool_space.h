@@ -3,11 +3,13 @@
 #ifndef TARGET_CONTROL_POOL_SPACE_H
 #define TARGET_CONTROL_POOL_SPACE_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 struct backend_options;
 struct config_lun;
+struct lu;
 
 /* Asks Ceph. Returns 0, or -errno with `why`; -ENXIO: no such pool. A thread that may block. */
 int pool_space_read(const struct backend_options *place, uint64_t *used, uint64_t *avail, char *why,
@@ -19,5 +21,10 @@ void pool_space_recent(const struct config_lun *l, uint64_t *used, uint64_t *ava
  * seconds. Returns the ms until the next call. The control thread, without a visit.
  */
 unsigned pool_space_poll(void);
+/*
+ * Whether the LUN cannot move to another gateway because its pool is full, with a sentence in
+ * `why`. only NULL: any LUN that this gateway owns. Needs a visit; does not block.
+ */
+bool pool_space_blocks_move(const struct lu *only, char *why, size_t size);
 
 #endif
