@@ -3,9 +3,10 @@
 import json
 import pathlib
 import re
+import socket
 
 from cluster_fixture import ClusterTest, read
-from command import IQN, TARGET, main, soon
+from command import IQN, ISCSI_PORT, TARGET, main, soon
 
 DISK = {"lun": 0}
 STORED = json.loads(pathlib.Path(__file__).with_name("gateway-formats-1.json").read_text())
@@ -93,6 +94,34 @@ class Copies(ClusterTest):
         self.assertEqual(self.restore(self.owner).status, 0)
         self.assertEqual(self.document() | {"id": ""}, before | {"id": "", "generation": 4})
         self.assertEqual([self.standby.login(hosts, host) for host in "ab"], [0, "refused 0202"])
+
+    def test_only_an_import_replaces_a_lost_configuration(self):
+        old = self.owner.text("cluster", "export")
+        self.owner.text("initiator", "deny", "kvm", "b")
+        before = self.document()["text"]
+        self.await_copies()
+        self.standby.stop()
+        self.set_pool(1)
+        self.standby.start()
+        for gateway in self.standby, self.owner:
+            soon(lambda g=gateway: "shared_config_lost" in kinds(g) and g.status()["state"] == "joined")
+            for change in ("cluster", "convert"), ("host", "add", "c", f"initiators={IQN}:c"):
+                self.assertIn("Ceph has lost", gateway.refused(1, "refused", *change, "--force"))
+            self.assertIn("would be undone", gateway.holdfast("cluster", "import", "-", stdin=old).err)
+        self.assertIn("Ceph has lost", self.standby.answer(cmd="cluster config", name="api/")["error"])
+        self.standby.text("portal", "add", "more", f"listen=127.0.0.9:{ISCSI_PORT}", "group=9", "--dry-run")
+        self.assertIn("is restored", self.restore(self.standby).out)
+        self.assertEqual(self.document()["text"], before)
+
+    def test_a_gateway_that_kept_running_has_the_newest_copy(self):
+        self.await_copies()
+        self.standby.stop()
+        self.owner.text("initiator", "deny", "kvm", "b")
+        self.set_pool(1)
+        self.standby.start()
+        soon((self.ceph / "holdfast.hv@gen.gw1").exists)
+        self.await_rounds()
+        self.assertIn("gateway gw1 has the newest copy", self.restore(self.standby).err)
 
     def test_a_copy_of_format_1_is_edited_and_restored(self):
         self.lose_pool_while_stopped()
@@ -192,9 +221,51 @@ class Full(ClusterTest):
         hosts.tell("write", session, 0, 512, "&")
         soon(lambda: self.standby.luns()["disk"]["state"] == "full")
         self.assertIn("pool in Ceph is full", self.standby.holdfast("status").out)
+        for command in ("can-stop",), ("cluster", "maintenance", "on"), ("cluster", "move", "disk", "gw1"):
+            done = self.standby.holdfast(*command)
+            self.assertEqual((done.status, "its pool is full" in done.out + done.err), (1, True), done)
+        self.owner.text("can-stop")
         for name in "full", "all.conf.hang":
             (self.ceph / name).unlink()
         soon(lambda: self.standby.luns()["disk"]["state"] in ("ready", "slow"))
+
+    def test_a_gateway_without_writes_learns_of_it(self):
+        hosts = self.hosts()
+        session = self.owner.login(hosts, "a")
+        hosts.write(session, DISK, 1)
+        self.fill("rbd", 1)
+        (self.ceph / "all.conf.hang").touch()
+        self.addCleanup((self.ceph / "all.conf.hang").unlink)
+        hosts.tell("write", session, 0, 512, "&")
+        soon(lambda: "its pool is full" in self.standby.holdfast("cluster", "move", "disk", "nowhere").err)
+        self.standby.text("can-stop")
+
+    def check_keeps_data(self, record):
+        """A purge first considers emptying the image after a second. Waiting longer cannot make this fail."""
+        self.fill("rbd", 1)
+        now = self.document()
+        change = {"generation": now["generation"], "text": now["text"].split("    luns:")[0], "files": {"deleting/disk": record}}
+        self.standby.request(cmd="cluster commit", force=True, document=change)
+        with socket.socket(socket.AF_UNIX) as purge:
+            purge.connect(str(self.standby.socket))
+            purge.sendall(b'{"cmd": "lun purge", "name": "disk"}\n')
+            for _ in range(6):
+                self.await_rounds()
+            self.assertEqual((self.ceph / "image.disk").stat().st_size, 1 << 20)
+
+    def test_an_image_with_another_client_is_not_emptied(self):
+        record = self.standby.request(cmd="lun delete", lun="disk")["record"]
+        (self.ceph / "image.disk@command").write_text("127.0.0.9:0/9")
+        self.check_keeps_data(record)
+
+    def test_an_image_that_was_reserved_meanwhile_is_not_emptied(self):
+        record, hosts = self.standby.request(cmd="lun delete", lun="disk")["record"], self.hosts()
+        session = self.owner.login(hosts, "a")
+        hosts.does("register", session, DISK, 5)
+        hosts.does("reserve", session, DISK, 5, 1)
+        self.fill("rbd", 1)
+        self.owner.holdfast("lun", "offline", "disk", "--force")
+        self.check_keeps_data(record)
 
     def test_a_deletion_frees_the_space(self):
         self.owner.text("snapshot", "create", "disk", "s")
