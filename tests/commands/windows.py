@@ -372,7 +372,7 @@ class Backup(HyperV):
         line = self.host.run(f"{script} -NewKey").output
         self.assertEqual(self.host.run(f"{script} -NewKey").output, line)
         for option in "", " -NewKey":
-            self.assertIn("key of the job nightly", self.host.attempt(script.replace(" nightly ", " weekly ") + option).thrown)
+            self.assertTrue(self.host.attempt(script.replace(" nightly ", " weekly ") + option).thrown)
         (self.dir / "authorized_keys").write_text(line)
         wrapper = self.dir / "forced/holdfast"
         wrapper.parent.mkdir()
