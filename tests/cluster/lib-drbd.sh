@@ -8,6 +8,7 @@
 pair_begin
 share=$HF_RUN/share
 data_mib=319 # the disks have one more, for DRBD's metadata
+grown_mib=0  # by `pair grow`
 key=1        # of the reservation
 stop=/hf/stop-writer
 
@@ -65,11 +66,16 @@ primary_is() {
 	[ ! -e "$share/$off/primary" ] || hf_guest_gone "$off" || fail "$off is primary, too"
 }
 
+# `pair grow` does not copy the new space, which begins with each server's old metadata.
+disks_equal() {
+	cmp -n "${data_mib}M" "$HF_RUN"/{a,b}.disk && cmp -i "$((data_mib + 1))M" -n "$((grown_mib ? grown_mib - 1 : 0))M" "$HF_RUN"/{a,b}.disk
+}
+
 # redundant: waits until `off` could take over, and checks that it has the same data.
 redundant() {
 	on_server "$on" 'wait_for drbd_says "cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate"
 		wait_for unconstrained'
-	HF_NAP=0.5 hf_wait cmp -n "${data_mib}M" "$HF_RUN/a.disk" "$HF_RUN/b.disk" || fail "the disks differ after the resync"
+	HF_NAP=0.5 hf_wait disks_equal || fail "the disks differ after the resync: $(disks_equal)"
 	primary_is "$on"
 	guest "$on" 'holdfast --json status | tr -d " \n" | grep -F "\"device\":\"/dev/drbd0\",\"state\":\"in_sync\""'
 	standby_ready

@@ -10,7 +10,7 @@ hf_begin "pair${HF_SERVER_ROOT:+-$HF_SERVER_ROOT}"
 new_disk=/dev/disk/by-id/wwn-new
 
 server_prepare() {
-	on_server "$1" "partition add $((data_mib + 1))
+	on_server "$1" "partition add $((data_mib + grown_mib + 1))
 		for name in /dev/disk/by-id/* $new_disk{,2}; do ln -sf /dev/ubda1 \$name; done"
 }
 
@@ -61,7 +61,7 @@ event_storage_cable() {
 }
 
 event_grow() {
-	data_mib=383
+	grown_mib=64
 	writer_start
 	on_server "$off" "partition resize 384
 		reported() { sleep 2; attrd_updater --query --name holdfast-report | grep disk_size%22:$((384 << 20)); }
