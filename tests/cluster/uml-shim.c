@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * LD_PRELOAD library for User-Mode Linux (UML) 6.1, to avoid two problems.
+ * LD_PRELOAD library for User-Mode Linux (UML) 6.1, to avoid three problems.
  *
  * Registers: UML saves and restores the registers of its processes with ptrace, in a buffer of 2696
  * bytes. The host accepts only the complete state, which has 11008 bytes on processors with AMX. So
@@ -11,7 +11,12 @@
  * Network: when a write to a tap fails once, for instance because the tap is down, UML's driver
  * disables the interface for good. This library reports success instead, so only that packet is
  * lost. It prints the first few of them on the console.
+ *
+ * Timer: UML drops a timer signal that becomes pending inside its handler (unblock_signals() in
+ * arch/um/os-Linux/signal.c). Only that handler sets the one-shot timer again, so the guest's clock
+ * stops for good. This library repeats the signal until the timer is set again.
  */
+#include <dlfcn.h>
 #include <elf.h>
 #include <errno.h>
 #include <linux/if_tun.h>
@@ -25,6 +30,7 @@
 #include <sys/ptrace.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
+#include <time.h>
 #include <unistd.h>
 
 #ifndef NT_X86_XSTATE
@@ -33,6 +39,7 @@
 enum {
 	XSTATE_MAX = 65536,
 	LOST_PRINTED = 10,
+	TIMER_REPEAT_NS = 100000000,
 };
 
 /* Does what glibc's ptrace() does: for PEEK requests the system call stores the result at data. */
@@ -169,4 +176,21 @@ ssize_t readv(int fd, const struct iovec *iov, int n)
 	while (r < 0 && errno != EAGAIN && errno != EINTR && errno != EBADF && errno != EBADFD &&
 	       errno != EIO && tap_lost(fd, iov, 0, &len));
 	return r;
+}
+
+static __typeof__(timer_settime) *libc_timer_settime;
+
+/* Not at the first call, which is on a small kernel stack. */
+__attribute__((constructor)) static void find_timer_settime(void)
+{
+	libc_timer_settime = dlsym(RTLD_NEXT, "timer_settime");
+}
+
+int timer_settime(timer_t timer, int flags, const struct itimerspec *value, struct itimerspec *old)
+{
+	struct itimerspec repeated = *value;
+
+	if (!repeated.it_interval.tv_sec && !repeated.it_interval.tv_nsec)
+		repeated.it_interval.tv_nsec = TIMER_REPEAT_NS;
+	return libc_timer_settime(timer, flags, &repeated, old);
 }
