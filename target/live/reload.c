@@ -209,10 +209,16 @@ static bool may_wait(const struct reload *r, uint64_t until)
 
 static void wait_disks(const struct reload *r)
 {
-	const uint64_t until = reactor_now_ms() + OPEN_MS;
+	uint64_t until = reactor_now_ms() + OPEN_MS;
+	unsigned closing = openers_closing();
 
-	while (!openers_wait(SLICE_MS) && may_wait(r, until))
-		;
+	while (!openers_wait(SLICE_MS) && may_wait(r, until)) {
+		/* Many LUs take longer than one, although no disk hangs. */
+		if (openers_closing() < closing) {
+			closing = openers_closing();
+			until = reactor_now_ms() + OPEN_MS;
+		}
+	}
 	while (renew_revoked_writes().count && may_wait(r, until))
 		usleep(POLL_US);
 }
