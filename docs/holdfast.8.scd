@@ -1083,9 +1083,9 @@ logs in again. Changing only the secret in the *auth* section that the session u
 restrict the session.
 
 When a host loses write access, the command waits up to 5 s for that host's writes in flight. If
-they do not complete, or if a LUN does not close in that time, the change remains in effect, and
-standard error lists the unfinished work. *reload*, *initiator deny*, *lun offline*, *lun remove*
-and *target remove* then exit with 1.
+they do not complete, or if 5 s pass in which no further LUN closes, the change remains in effect,
+and standard error lists the unfinished work. *reload*, *initiator deny*, *lun offline*,
+*lun remove* and *target remove* then exit with 1.
 
 These checks have limits:
 

@@ -388,6 +388,16 @@ closing() {
 	hf lun remove --force a
 	step "lun remove fails while the disk of an offline LUN is still closing" says 1 "LUN a is not closed yet"
 	rm "$D/hang"
+
+	serve <<- END
+		targets:
+		  - name: $T
+		    luns:
+		      - {lun: 0, name: a, path: a.img, size: 1M}
+		$(for n in {1..7}; do echo "      - {lun: $n, name: m$n, path: m$n.img, size: 1M, filters: 'delay:op=flush,ms=${n}000'}"; done)
+	END
+	reload /delay:/d --force
+	step "a reload waits longer while one LUN closes after the other" [ "$rc" = 0 ]
 }
 
 commands() {
