@@ -89,6 +89,15 @@ bool openers_is_closing(const char *name)
 	return false;
 }
 
+unsigned openers_closing(void)
+{
+	unsigned n = 0;
+
+	for (unsigned i = 0; i < njobs; i++)
+		n += jobs[i].task == CLOSE;
+	return n;
+}
+
 static bool has_io(const struct lu *lu)
 {
 	for (unsigned i = 0; i < reactor_count(); i++)
