@@ -40,6 +40,7 @@ LABEL = "holdfast"
 DISK_MIN = 320 << 20  # mkfs.xfs needs 300 MiB
 TARGET_OPTIONS = ("platform", "network", "host", "disk", "prefix", "port", "api")
 PAIR_OPTIONS = ("server", "volume", "replication", "fence", "third-vote", "user")
+HAS_VOLUME = "to replace one of two servers, use 'holdfast pair repair --join'; a shared disk takes no --replication"
 START_OVER = f"to start over and erase the volume: stop pacemaker and corosync on both servers, remove {RECORD}, and add --force"
 
 
@@ -154,8 +155,7 @@ class Setup:
         found = {kind for kind, name in system.signatures(disk) if (kind, name) not in own and not (resumed and kind == "drbd")}
         if not self.force and not self.repair and "xfs" in found and system.label(disk) == LABEL:
             raise Failure(f"{disk} has a volume of Holdfast, which the other server may be using\n"
-                          "to replace one of two servers, use 'holdfast pair repair --join'; a shared disk takes no --replication; "
-                          "to erase it, add --force")
+                          f"{HAS_VOLUME}; to erase it, add --force")
         if not self.force and (found or not resumed and not system.looks_blank(disk)):
             raise NeedsForce(f"{disk} contains data{' (' + ', '.join(sorted(found)) + ')' if found else ''}: to erase it, add --force")
 
@@ -227,7 +227,11 @@ class Setup:
                 files[CONFIG] = self.target_config()
             self.check_addresses()
             self.check_disks()
-            if self.repair and self.may_have_only_copy():
+            if self.joining and self.may_have_only_copy():
+                # At the first setup, a shared disk that was given --replication looks the same, and must not be attached twice.
+                if not self.repair:
+                    raise Failure(f"{self.here.disk} has a volume of Holdfast, perhaps its only copy\n"
+                                  f"{HAS_VOLUME}; erase a clone with wipefs --all")
                 self.writes_disk = False
             if self.writes_disk:
                 self.check_erasable()

@@ -165,6 +165,9 @@ class Init(PairTest):
         self.b.disk = self.make_disk()
         done = self.b.holdfast("pair", "repair", "--join", "-", stdin=record, through=listening("10.77.1.100", 3260))
         self.assertIn("contains data (drbd, xfs)", done.err)
+        self.assertIn("perhaps its only copy", self.b.holdfast("init", "--join", "-", "--force", stdin=record).err)
+        done = self.b.holdfast("init", "--join", "-", "--force", "--dry-run", stdin=record, through=listening("10.77.1.100", 3260))
+        self.assertIn(f"erase {VOLUME}", self.succeeded(done))
         self.assertIn("keep the copy", self.succeeded(self.b.holdfast("pair", "repair", "--join", "-", "--force", stdin=record)))
         self.assertNotRegex(" ".join(self.b.calls()), "create-md|wipefs --all")
 
