@@ -134,8 +134,11 @@ def check_other_copy(cluster: Cluster, state: replica.State) -> None:
     report = cluster.reports.get(cluster.peer)
     if state.connected:
         current = state.peer_disk == "UpToDate"
+    elif report:
+        current = cluster.active == cluster.peer and report.disk == "UpToDate"
     else:
-        current = cluster.active == cluster.peer and (not report or report.disk in (None, "UpToDate"))
+        raise Refused(f"this server may have the only copy (expected that {cluster.peer} is active, and that its monitor reports its disk: "
+                      "see 'holdfast pair status')")
     if not current:
         raise Refused(f"this server may have the only copy (expected that {cluster.peer} is active, and its disk up to date)")
 

@@ -55,6 +55,8 @@ PLANS = [
     (BOOTED, f"repair {VOLUME} --force", "refused", "only copy"), (ACTIVE | {"only": "b"}, "repair", None, "^allow a"),
     (CUT | {"report": {"disk": "Diskless"}}, f"repair {VOLUME} --force", "refused", "only copy"),
     (SPLIT | {"report": {"disk": "Diskless"}}, "repair --force", "refused", "only copy"),
+    (SPLIT | {"report": None}, "repair --force", "refused", "its monitor reports"),
+    (DISKLESS | {"report": None, "metadata": ""}, "repair", None, "^erase"),
     (SPLIT | {"active": "b"}, f"repair {VOLUME} --force", "refused", "only copy"),
     (SPLIT | {"active": "b", "report": {"diverged": True}}, "repair --force", "refused", "this command there"),
     (SPLIT | {"active": "b"}, "repair", None, "^connect"), (SPLIT | {"active": None}, "repair", None, "^connect"),
