@@ -33,6 +33,7 @@ import status
 import system
 import templates
 from cluster import LEAD_CONFIRMED, RECONNECT, REPORT, Cluster, Report, attribute, read_reports
+from settings import RECORD, Record
 from standby import ask
 from system import HOSTNAME, Failure
 
@@ -71,6 +72,15 @@ def compare(own: Report, peer: Report | None) -> None:
 
 def write_warnings(warnings: list[dict[str, typing.Any]]) -> None:
     system.write(WARNINGS, json.dumps({"valid_until_s": int(time.monotonic()) + VALID_S, "warnings": warnings}), 0o644)
+
+
+def record_growth(volume_size: int) -> None:
+    """A new server learns from pair.json how large its disk must be."""
+    # A pair that was set up by hand has no such file. While a command holds the lock, this waits for the next check.
+    with contextlib.suppress(Failure, OSError):
+        if Record.read(str(RECORD)).size < volume_size:
+            with system.exclusive():
+                system.write(RECORD, dataclasses.replace(Record.read(str(RECORD)), size=volume_size).text())
 
 
 def repeat(step: typing.Callable[[], None]) -> None:
@@ -120,6 +130,7 @@ class Monitor:
         lasting = [dataclasses.asdict(problem) for problem in problems if (problem.kind, problem.subject) in earlier]
         write_warnings(lasting)
         self.problems, self.checked = problems, time.monotonic()
+        record_growth(self.report.volume_size)
         # On an overloaded server, the checks must not compete with a failover.
         pause = min(SETTLE_S + 3 * (time.monotonic() - begin), CHECK_S)
         if not problems and not cluster.own_problems:

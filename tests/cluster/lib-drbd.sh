@@ -7,9 +7,10 @@
 # shellcheck disable=SC2016
 pair_begin
 share=$HF_RUN/share
-data_mib=319 # the disks have one more, for DRBD's metadata
-grown_mib=0  # by `pair grow`
-key=1        # of the reservation
+disk_mib=320
+metadata_kib=48 # DRBD's, at the end of a disk of 257 to 384 MiB
+copied_mib=320  # the size of the disks at the last full resync
+key=1           # of the reservation
 stop=/hf/stop-writer
 
 peer() { [ "$1" = a ] && echo b || echo a; }
@@ -68,7 +69,8 @@ primary_is() {
 
 # `pair grow` does not copy the new space, which begins with each server's old metadata.
 disks_equal() {
-	cmp -n "${data_mib}M" "$HF_RUN"/{a,b}.disk && cmp -i "$((data_mib + 1))M" -n "$((grown_mib ? grown_mib - 1 : 0))M" "$HF_RUN"/{a,b}.disk
+	cmp -n "$((copied_mib * 1024 - metadata_kib))K" "$HF_RUN"/{a,b}.disk || return
+	((disk_mib == copied_mib)) || cmp -i "${copied_mib}M" -n "$(((disk_mib - copied_mib) * 1024 - metadata_kib))K" "$HF_RUN"/{a,b}.disk
 }
 
 # redundant: waits until `off` could take over, and checks that it has the same data.

@@ -10,8 +10,13 @@ hf_begin "pair${HF_SERVER_ROOT:+-$HF_SERVER_ROOT}"
 new_disk=/dev/disk/by-id/wwn-new
 
 server_prepare() {
-	on_server "$1" "partition add $((data_mib + grown_mib + 1))
+	on_server "$1" "partition add $disk_mib
 		for name in /dev/disk/by-id/* $new_disk{,2}; do ln -sf /dev/ubda1 \$name; done"
+}
+
+swap_disk() {
+	fallocate --punch-hole --length 384M "$HF_RUN/$off.disk"
+	copied_mib=$disk_mib
 }
 
 # repeated NODE COMMAND: runs it, and checks that this leaves nothing to do.
@@ -61,7 +66,7 @@ event_storage_cable() {
 }
 
 event_grow() {
-	grown_mib=64
+	disk_mib=384
 	writer_start
 	on_server "$off" "partition resize 384
 		reported() { sleep 2; attrd_updater --query --name holdfast-report | grep disk_size%22:$((384 << 20)); }
@@ -70,6 +75,7 @@ event_grow() {
 	repeated "$on" "$(guide two-servers grow)"
 	guest "$on" "xfs_growfs -n /srv/holdfast | grep 'blocks=$((384 * 256 - 12)),'"
 	writer_check
+	guests "a b" "wait_for grep 'size.: $(((384 * 256 - 12) * 4096)),' /etc/holdfast/pair.json"
 }
 
 # The disk is swapped during maintenance, after which DRBD fails to start.
@@ -82,7 +88,7 @@ event_new_disk() {
 	writer_check
 	guest_wait "$on" >/dev/null
 	primary_is "$off"
-	fallocate --punch-hole --length 384M "$HF_RUN/$off.disk"
+	swap_disk
 	writer_start
 	guest "$off" 'holdfast pair maintenance off'
 	logged "$off" "Result of start operation for drbd on $off: error"
@@ -95,7 +101,7 @@ event_new_disk() {
 event_hot_swap() {
 	writer_start
 	guest "$off" 'drbdadm detach holdfast'
-	fallocate --punch-hole --length 384M "$HF_RUN/$off.disk"
+	swap_disk
 	guest "$off" "holdfast pair repair"
 	writer_check
 }
@@ -104,7 +110,7 @@ event_new_server() {
 	writer_start
 	guest_kill "$off"
 	writer_check
-	fallocate --punch-hole --length 384M "$HF_RUN/$off.disk"
+	swap_disk
 	replica_boot "$off"
 	guest "$on" 'cp /etc/holdfast/pair.json /hf/'
 	guest "$off" "holdfast pair repair --join - ${new_disk}2 </hf/pair.json"

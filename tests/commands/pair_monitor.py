@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """How the monitors of two servers probe the hosts, and agree on which is better connected."""
 import importlib
+import pathlib
 import random
 import subprocess
 import sys
+import tempfile
 from unittest import mock
 
 from command import HANG_S, CommandTest, main
@@ -74,6 +76,18 @@ class Monitor(CommandTest):
         for monitor.WARNINGS.exists.return_value in False, True:
             self.assertRaises(OSError, monitor.main)
             monitor.system.write.assert_called_once()
+
+    def test_the_record_follows_the_growth_of_the_volume(self):
+        path = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "pair.json")
+        self.enterContext(mock.patch.object(monitor, "RECORD", path))
+        self.enterContext(mock.patch.object(monitor.system, "exclusive"))
+        monitor.record_growth(1 << 30)
+        self.assertFalse(path.exists())
+        record = monitor.Record.read(TOP / "tests/commands/pair-1.json")
+        path.write_text(record.text())
+        for volume_size, record.size in (record.size - 4096, record.size), (1 << 30, 1 << 30), (0, 1 << 30):
+            monitor.record_growth(volume_size)
+            self.assertEqual(monitor.Record.read(path), record)
 
     def test_probes(self):
         self.need_mounts()
