@@ -159,10 +159,12 @@ static const struct release {
 	{ "", "wide check once user mutual" },
 	{ "", "temporary no-wait no-snapshot target readonly generate" },
 	{ "", "keep-previous" },
+	{ "", "counts online with-wwid salvage rehearsal min-age test accept-data-loss join" },
 	{ "init", "platform network host disk data-dir prefix port state-dir socket user config "
 		  "dry-run help" },
 	{ "init", "api cluster gateway pool state-pool ceph-user ceph-conf server volume "
 		  "replication fence join force" },
+	{ "init", "third-vote failover json" },
 	{ NULL },
 };
 
