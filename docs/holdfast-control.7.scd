@@ -7,7 +7,6 @@ holdfast-control - JSON output and control socket of the Holdfast iSCSI target
 # DESCRIPTION
 
 Programs can run *holdfast --json*, or send requests to the control socket of *holdfastd*(8).
-*holdfast*(8) describes the commands and the states of a LUN.
 
 # JSON
 
@@ -18,7 +17,8 @@ suffixes *\_s*, *\_ms* and *\_us* mean seconds, milliseconds and microseconds. T
 such as 2026-11-21T23:04:57.123Z. ISIDs, NAA identifiers and serial numbers are hexadecimal digits.
 
 Unless stated otherwise, *target*, *lun* (a number) and *name* identify a LUN, and *initiator*,
-*isid* and *group* (the portal group) identify an I_T nexus.
+*isid* and *group* (the portal group) identify an I_T nexus. A _LUN list_ is a result with the list
+*luns*, whose entries have these three members of a LUN.
 
 ## init, import, help, complete
 
@@ -253,8 +253,8 @@ first session until the last one was served again.
 
 ## snapshot list
 
-The result has *luns*. Each LUN has *target*, *lun*, *name*, *summary* (as *snapshots* in *lun
-list*), *why* (the reason that its snapshots cannot be listed, or null) and *snapshots*. Each has:
+The result is a LUN list with *summary* (as *snapshots* in *lun list*), *why* (the reason that its
+snapshots cannot be listed, or null) and *snapshots*. Each has:
 
 - *name*, *id* (16 hexadecimal digits, unique even if a name is reused), *state* and *method*.
 - *time* (the instant), *size*, *used* (or null) and *path* (or null).
@@ -274,8 +274,6 @@ clone* prints the result of a configuration command.
 - *warning*: a message, for example about a failed *after* command, or null.
 
 ## snapshot send, snapshot receive, snapshot base
-
-If *snapshot send* writes the stream to standard output, it prints the JSON on standard error.
 
 - All three: *snapshot* (its name), *label*, and *size* (of the disk).
 - *send* and *receive*: *since* (the base, or null for a full stream), *dry_run*, *bytes* (of the
@@ -305,9 +303,9 @@ the rest) and *uncertain* (tables are damaged, so other ranges may be wrong).
 
 ## pr show, pr import, pr clear
 
-The result has *luns*. Each LUN has:
+The result is a LUN list with:
 
-- *target*, *lun* and *name*; *state* and *why* as in *lun list*.
+- *state* and *why* as in *lun list*.
 - *known*: if false, as in the states "damaged" and "waiting_for_lock", the reservations are
   unknown.
 - *type* (the SPC-4 code, or 0 for none), *type_name*, *scope* ("LU" or null), *generation* and
@@ -319,9 +317,9 @@ The result has *luns*. Each LUN has:
 
 ## pr history
 
-The result has *luns*. Each LUN has *target*, *lun*, *name*, *damaged_lines* (lines of the history
-files that were skipped), *lost* (records lost since the daemon started), *error* (the reason that
-the files cannot be read, or null) and *changes*.
+The result is a LUN list with *damaged_lines* (lines of the history files that were skipped), *lost*
+(records lost since the daemon started), *error* (the reason that the files cannot be read, or null)
+and *changes*.
 
 Each change has *seq* and *time*. A record that marks a gap has *lost*, the number of records
 missing before it. All other records have:
@@ -360,9 +358,9 @@ have *why*: "holder", "recent", "unknown" or "gateway".
 
 ## witness show
 
-The result has *luns*. Each LUN has:
+The result is a LUN list with:
 
-- *target*, *lun* and *name*; *state* as in *lun list*.
+- *state* as in *lun list*.
 - *known*: if false, the reservations are unknown, and *owner* is the last known owner.
 - *watched* (whether the LUN is monitored) and *run* (the number of this daemon run in the journal).
 - *owner*: null, or *initiator*, *everybody* (true for an all registrants type), *type*,
@@ -386,8 +384,8 @@ The result has *luns*. Each LUN has:
 
 ## witness log
 
-The result has *luns*. Each LUN has *target*, *lun*, *name*, *sequence* (of the last record),
-*damaged_lines*, *error* (or null) and *entries*. Each entry has:
+The result is a LUN list with *sequence* (of the last record), *damaged_lines*, *error* (or null)
+and *entries*. Each entry has:
 
 - *seq*, *time* (of the event), *written* (when it was written to the journal), *kind* and *text* (a
   description).
@@ -398,7 +396,7 @@ The result has *luns*. Each LUN has *target*, *lun*, *name*, *sequence* (of the 
 
 ## witness explain
 
-The result has *luns*. Each LUN has *target*, *lun*, *name* and *story*, a list of sentences.
+The result is a LUN list with *story*, a list of sentences.
 
 ## cluster status, and the other cluster commands
 
@@ -455,8 +453,8 @@ The others print *dry_run*, *steps* and *warnings* (lists of texts).
 
 # THE SOCKET
 
-Other programs can use the control socket directly. A request is a JSON object on one line, of at
-most 2 MiB. *cmd* is the command name, and the other members are its arguments:
+A request is a JSON object on one line, of at most 2 MiB. *cmd* is the command name, and the other
+members are its arguments:
 
 ```
 {"cmd": "pr show", "lun": "iqn.2026-11.com.example:cluster1/0"}
@@ -538,9 +536,8 @@ is "timeout". The change is still made when the I/O completes.
 A client can send several requests on one connection, one after another. The connection is closed
 after 10 s without a request.
 
-The socket has mode 0600, so only root and the user that runs *holdfastd* can connect. A lock file
-with the same name and the suffix .lock identifies the daemon that owns the socket. The lock file
-remains after the daemon exits.
+The socket has mode 0600, so only root and the user that runs *holdfastd* can connect. A file with
+the suffix .lock identifies the daemon that owns the socket, and remains after it exits.
 
 # SEE ALSO
 

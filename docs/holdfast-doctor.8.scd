@@ -40,18 +40,14 @@ blocks cannot be restored, *cleanup* saves their original content to a file in *
 /var/tmp, and prints its name. The next run reports leftover registrations; their keys begin
 with 484644 ("HFD" in ASCII).
 
-On a witness LUN, Holdfast recognises the program's sessions by their ISIDs, which end in 4844.
-For their effect on the witness reports, see *witness show* in *holdfast*(8).
+A witness LUN recognises the program by its ISIDs, which end in 4844; see *witness show* in
+*holdfast*(8).
 
 # COPY OFFLOAD
 
 The checks *vpd-8f*, *odx-\** and *xcopy\** tell whether a target's copy offload is safe to use.
-Except for *vpd-8f* they need *--allow-writes*. They test that:
-
-- the blocks that a copy reports as written have the right data, and no others change;
-- a token is refused after a write to its source, or delivers the old data;
-- a forged token is refused, and the zero token writes zeroes;
-- a fenced host's copies are refused and change nothing.
+Except for *vpd-8f* they need *--allow-writes*. They test the copied data and the blocks around it,
+stale and forged tokens, the zero token, and copies of a fenced host.
 
 If the target lacks the commands, the checks are skipped. A refused copy is a warning, because
 hosts then copy by themselves. If one of these checks fails, switch copy offload off on the target.

@@ -8,21 +8,13 @@ holdfast - monitor and configure a running Holdfast iSCSI target
 
 *holdfast* [*--socket* _PATH_] [*--json*] [*--wide*] _COMMAND_
 
-*holdfast* *init* [_OPTIONS_]
-
-*holdfast* *import* *tgt* | *lio* _FILE_
-
-*holdfast* *doctor* [_OPTIONS_] _URL_
-
-*holdfast* *help* [_COMMAND_]
-
 *holdfast* *--version* | *--help*
 
 # DESCRIPTION
 
 *holdfast* sends a command to a running *holdfastd*(8) over its control socket, and prints the
 result as a table or as JSON (*holdfast-control*(7)). *init*, *import* and *doctor* work without the
-daemon.
+daemon. The guides named below are in _/usr/share/doc/holdfast_.
 
 _TARGET_ and _INITIATOR_ are iSCSI names (IQNs). _HOST_ is a host that is defined in the
 configuration (*HOSTS* in *holdfast.yaml*(5)). _LUN_ is either the LUN's name in the configuration,
@@ -111,9 +103,9 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 	*-n*, *--dry-run*
 		Check and print the configuration, without creating a file.
 
-	The next options set up a gateway, as in _/usr/share/doc/holdfast/docs/gateways.md_. Hosts and
-	the target _PREFIX_:data are stored in Ceph, before the files are created. There is no witness.
-	*init* waits up to 30 s for Ceph.
+	The next options set up a gateway, as in _docs/gateways.md_. Hosts and the target _PREFIX_:data
+	are stored in Ceph, before the files are created. There is no witness. *init* waits up to 30 s
+	for Ceph.
 
 	*--cluster* _NAME_
 		Creates this cluster, or joins it if it exists. To join, *--network* is enough. A
@@ -132,11 +124,11 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 		holdfast and /etc/ceph/ceph.conf. They must be the same on all gateways.
 
 	The next options set up two servers with failover, as in
-	_/usr/share/doc/holdfast/docs/two-servers.md_. *init* then asks no questions, and also
-	configures and starts DRBD, corosync and Pacemaker. It creates an XFS volume for
-	/srv/holdfast, which holds the configuration, the state and the disks. *--network* takes the
-	floating address, such as 10.0.1.100/24. The default *--user* is root; another user needs the
-	same IDs on both servers. A *--disk* can be a shared device, by a stable name.
+	_docs/two-servers.md_. *init* then asks no questions, and also configures and starts DRBD,
+	corosync and Pacemaker. It creates an XFS volume for /srv/holdfast, which holds the
+	configuration, the state and the disks. *--network* takes the floating address, such as
+	10.0.1.100/24. The default *--user* is root. A *--disk* can be a shared device, by a stable
+	name.
 
 	The options, the cluster's keys and the progress are saved in /etc/holdfast/pair.json. A
 	repeated command continues an interrupted setup, and never erases a finished volume. To
@@ -209,9 +201,7 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 		The user has no access to the control socket. Let the monitoring system run the
 		command with sudo.
 
-	On the standby of two servers, the result is OK if it could take over, and WARNING if not.
-	It is CRITICAL if Pacemaker does not run there or neither server is active. The check needs
-	root. Without *--check*, commands that need the daemon fail there and name the active server.
+	For the standby of two servers, see _docs/two-servers.md_.
 
 *problem list*
 	Lists all problems with their kind, subject, level, beginning and repair command.
@@ -248,10 +238,9 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 
 *can-stop*
 	Tells whether this server can be turned off without taking a LUN from a connected host, and
-	changes nothing. The exit status is 0 for yes, and 1 for no or if the answer is unknown. The
-	active one of two servers needs a check of the standby, by its monitor or by *status --check*
-	there, within the last 10 minutes. A deleted disk, or a deleted or hidden *state_dir*, means no
-	until it is acknowledged, because only the running daemon still has those files.
+	changes nothing. The exit status is 0 for yes, and 1 for no or if the answer is unknown.
+	Besides the conditions in _docs/operate.md_, a deleted disk, or a deleted or hidden *state_dir*,
+	means no until it is acknowledged, because only the running daemon still has those files.
 
 ## Targets, hosts and portals
 
@@ -289,11 +278,8 @@ These commands show the configuration that is in force, without secrets. CHAP is
 	selects the default platform. _ADDRESS_ is for portals that listen on all addresses. _NETWORK_
 	leaves out the portals of other networks, for a host with one card.
 
-	The shell script sets the timeouts and dm-multipath up, installs _holdfast-login.service_, which
-	repeats logins that fail at boot, and exits with 1 unless all paths work. With *--check* it
-	changes nothing; *--wait=*_SECONDS_ (30) limits a login, and the wait for disks. See
-	_docs/multipath.md_, and _docs/hyper-v.md_ for the PowerShell script, which has not been tested
-	on Windows.
+	_docs/multipath.md_ and _docs/hyper-v.md_ describe the scripts. The shell script takes
+	*--check*, and *--wait=*_SECONDS_ (30), which limits a login and the wait for disks.
 
 ## LUNs
 
@@ -313,17 +299,17 @@ These commands show the configuration that is in force, without secrets. CHAP is
 
 *lun recover* _LUN_
 	Returns a *failed* or *shrunk* LUN to service, and ends the states *io_errors* and *no_space*.
-	Writes that were in the cache at the time of the failure may be lost, and the error is not
-	reported again. Therefore repair the backing store first, and stop the machines that use the
-	LUN or check their data. The command drops the cached data, and fails while the backing store
-	is still too small. It has no effect on a LUN that is ready.
+	Cached writes may be lost, and the error is not reported again. Therefore repair the backing
+	store first, and stop the machines that use the LUN or check their data. The command drops the
+	cached data, and fails while the backing store is still too small. It has no effect on a LUN
+	that is ready.
 
 *lun adopt* _LUN_
 	Serves a LUN although its saved reservations are missing or do not match its backing store
 	(states *lost_state* and *strange_state*). The LUN gets the reservations that are now in
 	*state_dir*, if there are any. Fenced hosts can then write again, so use this command only
-	if no host has to remain fenced, or if all hosts are stopped. For other ways to recover,
-	see the log and *RESERVATION STATE* in *holdfastd*(8).
+	if no host has to remain fenced, or if all hosts are stopped. For other ways to recover, see
+	*RESERVATION STATE* in *holdfastd*(8).
 
 	In the state *wrong_disk*, it binds the LUN to the device to which its path leads now. Hosts
 	take that for their disk and write to it, so it must have the LUN's data.
@@ -344,10 +330,9 @@ shows their progress on standard error. If you interrupt it, the job continues.
 	Takes a snapshot of up to 64 LUNs at one instant, while hosts use them. Either all of them
 	get the snapshot, or none. For one LUN, you can also write _LUN_@_NAME_.
 
-	The command prints and flushes one line as soon as the instant has passed, so that a script
-	can thaw its guests, and a second when the snapshot is complete. It can still fail in between,
-	with exit status 1. *--no-wait* exits after the first line; check the result with
-	*snapshot list*.
+	The command prints one line as soon as the instant has passed, so that a script can thaw its
+	guests, and a second when the snapshot is complete. It can still fail in between, with exit
+	status 1. *--no-wait* exits after the first line; check the result with *snapshot list*.
 
 	*--temporary* copies only the data that hosts overwrite, which suits a single backup of a
 	LUN without reflinks. A LUN can have one such snapshot. When it is deleted or the LUN is
@@ -367,8 +352,7 @@ shows their progress on standard error. If you interrupt it, the job continues.
 
 *snapshot rollback* *--force* [*--no-snapshot*] [*--online*] _LUN_@_NAME_
 	Replaces the data of a LUN with that of a snapshot. Unmount the LUN on all hosts and take it
-	offline first: a host that keeps it mounted would write its cached metadata over the
-	restored data. The LUN keeps its identity, size and present reservations, and stays offline.
+	offline first. The LUN keeps its identity, size and present reservations, and stays offline.
 	With *--online*, the command takes the unmounted LUN offline itself, and brings it online.
 
 	The present data is first kept as the snapshot before-rollback-_TIME_, unless you give
@@ -384,14 +368,11 @@ shows their progress on standard error. If you interrupt it, the job continues.
 	the block sizes of _LUN_, and the key *origin*. Other keys are given as for *lun add*, except
 	those that describe the backing store. The default target is that of _LUN_.
 
-	The command needs *--force* if a host would see both the clone and its origin, whose data has
-	the same signature.
-
 	The LUN is added first, and is offline until its data is complete. If the copy fails, the LUN
 	is removed. After an interruption or a crash, repeat the command, or use *lun delete*.
 
 	*--readonly* adds a read-only LUN. If the snapshot has a path, that is served without a
-	copy. Most file systems need a writable clone to replay their journal.
+	copy.
 
 ## Backups
 
@@ -414,13 +395,14 @@ docs/backups.md is the guide. _BACKUP_ is the name of a job. For *list*, *verify
 *backup verify* _BACKUP_ [_LUN_[@_VERSION_]]
 	Reads all blocks on the destination, and exits with 1 if a version is damaged.
 
-*backup restore* [*--force*] [*--salvage*] [*--rehearsal*] [*--no-snapshot*] [*--target* _TARGET_] _BACKUP_ _LUN_[@_VERSION_] [_NEW_] [_KEY_=_VALUE_...]
+*backup restore* [_OPTIONS_] _BACKUP_ _LUN_[@_VERSION_] [_NEW_] [_KEY_=_VALUE_...]
 	Restores a version, by default the newest. If _LUN_ exists, it must be offline, and is
 	overwritten. Otherwise it is added with its original identity, or as _NEW_ with a new one.
 	Overwriting any file, device or image needs *--force*. An existing file or device LUN gets the
 	WWID of the backup with *--with-wwid*.
 	*--salvage* writes zeroes for damaged blocks, and lists them. After *--rehearsal*, the disk
-	cannot continue these backups. *--online* is as for *snapshot rollback*.
+	cannot continue these backups. *--online* and *--no-snapshot* are as for *snapshot rollback*,
+	and *--target* as for *snapshot clone*.
 
 *backup delete* *--force* _BACKUP_ _LUN_@_VERSION_
 	Deletes a version. The others stay valid.
@@ -435,7 +417,7 @@ docs/backups.md is the guide. _BACKUP_ is the name of a job. For *list*, *verify
 
 ## Jobs
 
-Other commands and changes do not wait for a job.
+Other commands do not wait for a job.
 
 *job list*
 	Lists the running snapshot and backup jobs, also scheduled ones, and deletions of LUNs.
@@ -448,9 +430,9 @@ Other commands and changes do not wait for a job.
 ## Sending and receiving snapshots
 
 A stream has the data of a snapshot (a full stream), or the 64 KiB blocks that have changed since an
-older one (an increment). Holes and blocks of zeroes take almost no room in it. Its format is Ceph's
-"rbd diff v1" with a checksum after its end, so *rbd import-diff* reads it too, but does not verify
-it. It is neither compressed nor encrypted.
+older one (an increment). Holes and zeroes take almost no room in it. Its format is Ceph's "rbd diff
+v1" with a checksum after its end, so *rbd import-diff* reads it too, but does not verify it. It is
+neither compressed nor encrypted.
 
 A stream names a snapshot by its *label*: the name, a hash of the LUN's identity and the snapshot's
 *id*, such as nightly-5c1e07aa-8f3b2d90c4e6a711. An increment is therefore never applied to another
@@ -690,8 +672,8 @@ gateways. *status*, *top*, *lun list* and *session list* show this gateway.
 
 *cluster forget* _GATEWAY_ | _LUN_
 	With _GATEWAY_, removes a gateway that is stopped or dead, so that its portals are no
-	longer reported to hosts. Power a dead one off first, because the other gateways then stop
-	maintaining its entry in the Ceph blocklist.
+	longer reported to hosts. Power a dead one off first, because its entry in the Ceph blocklist
+	can expire afterwards.
 
 	With _LUN_, removes the cluster's record of a LUN that you have removed from the
 	separate file of every gateway. If you add the LUN again, it gets the identity that is
@@ -707,10 +689,10 @@ gateways. *status*, *top*, *lun list* and *session list* show this gateway.
 
 *cluster convert* [*--force*] [*--dry-run*]
 	Makes this gateway's hosts, targets, backup jobs, secrets and API tokens the shared
-	configuration of all gateways, and removes these sections from its file. Hosts notice nothing.
-	It needs *--force* if the file of another gateway differs, and is refused while a gateway has a
-	LUN that is no RBD image, or runs version 0.3.0. On the other gateways the command only removes
-	the sections, which they ignore anyway. Their own API tokens no longer work.
+	configuration of all gateways, and removes these sections from its file. It needs *--force* if
+	the file of another gateway differs, and is refused while a gateway has a LUN that is no RBD
+	image, or runs version 0.3.0. After it, the other gateways ignore these sections of their files,
+	and their own API tokens.
 
 *cluster export*
 	Prints the shared configuration, with its secrets. If Ceph is down or has lost it, this is the
@@ -718,8 +700,8 @@ gateways. *status*, *top*, *lun list* and *session list* show this gateway.
 
 *cluster import* [*--force*] [*--dry-run*] _FILE_
 	Replaces the shared configuration with _FILE_ ("-": standard input), or creates it. If the
-	cluster has changed since _FILE_ was exported, this needs *--force*. If Ceph has lost it, the
-	gateway adds the tokens and keys of its copy, and refuses if a running one has a newer copy.
+	cluster has changed since _FILE_ was exported, this needs *--force*. It also rebuilds a lost
+	state pool (_docs/gateways.md_).
 
 ## Two servers
 
@@ -754,7 +736,7 @@ print their steps, take *--dry-run*, wait up to 5 minutes for a step, and can be
 
 *pair update*
 	Adds the monitor to a pair of an earlier version, and raises the resync rate of one that *init*
-	has set up. Both servers need the new package. Hosts are not interrupted.
+	has set up.
 
 ## API tokens
 
@@ -762,8 +744,7 @@ print their steps, take *--dry-run*, wait up to 5 minutes for a step, and can be
 	Creates a token for *holdfast-api*(8) and prints it. Only its hash is stored, so it cannot be
 	shown again. The fingerprint of the server's certificate goes to standard error.
 
-	The token's disks are all LUNs of its target whose data is in its directory or pool,
-	whoever created them, so give each platform its own. The keys are:
+	Give each platform its own directory or pool; _docs/api.md_ defines the scope. The keys are:
 
 	- *target*: the target. Required.
 	- *directory*: the absolute path of a directory in which the daemon's user can create files.
@@ -801,8 +782,8 @@ These commands edit the configuration file and make the daemon apply it without 
 
 On gateways they change the shared configuration. Each live gateway checks the change against its own
 sessions, and the command ends when all have applied it. A dead gateway delays it by 2 s, and
-catches up before it serves again. While Ceph is down, nothing can be changed. Gateways that still
-have separate files differ; see _/usr/share/doc/holdfast/docs/gateways.md_.
+catches up before it serves again. While Ceph is down, nothing can be changed. For gateways with
+separate files, see _docs/gateways.md_.
 
 An edit preserves comments, order and quoting, and is validated before it replaces the file. It is
 refused while the file has changes that have not been applied.
@@ -844,8 +825,7 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 
 *lun unmap* _LUN_ _HOST_
 	Hides a LUN from a host or group. It needs *--force* if the host is logged in, or has a
-	registration. Remove the disk on the host first. The host can still log in, even without any
-	LUN.
+	registration. Remove the disk on the host first.
 
 	If *lun map* or *lun unmap* changes something for a host that saw all LUNs, or those of its
 	group, the host gets a list of its own. It then sees a new LUN only after *lun map*. A
@@ -878,8 +858,7 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 	offline first. If you add the same file again under the same LUN name, it regains its
 	identity and its reservations. Any other file under that name is a new disk.
 
-	Its snapshots stay, too, but are no longer listed or deleted by the schedule. Delete them
-	first if you do not need them.
+	Its snapshots stay, too, but are no longer listed or deleted by the schedule.
 
 *lun delete* _LUN_
 	Removes a LUN, also from the lists of its target's *hosts*, and destroys its file or RBD
@@ -905,10 +884,9 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 	version 0.2.0 or a gateway of 0.3.0 created do not: use *lun remove*, and delete the data
 	yourself.
 
-	If the command or the daemon is killed, either the LUN is intact, or it is gone from the
-	configuration file. In the second case the next *lun delete* or *lun add* of that name, or
-	the next start of the daemon, deletes the rest. If deleting takes more than 20 s, the command
-	exits with 1, and the daemon continues (event=lun_purged). The rest stays if the
+	After a crash the LUN is either intact or gone from the configuration. The next *lun delete* or
+	*lun add* of that name, or the next start, then deletes the rest. After 20 s of deleting, the
+	command exits with 1, and the daemon continues (event=lun_purged). The rest stays if the
 	configuration has the backing store again, or if a host has reserved the LUN meanwhile
 	(event=lun_delete_dropped).
 
@@ -923,7 +901,7 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 
 *target add* _TARGET_ [_KEY_=_VALUE_]...
 	Adds a target. The keys are those of *TARGETS* in *holdfast.yaml*(5). Separate list items
-	with commas: initiators=NAME,NAME. Without *initiators* or *hosts*, any host can log in.
+	with commas: initiators=NAME,NAME. Without an ACL, any host can log in.
 
 *target set* _TARGET_ _KEY_=[_VALUE_]...
 	Changes *alias*, *portals*, *networks* or *auth* of a target, in the way of *lun set*. A
@@ -1005,7 +983,6 @@ warn of both, as does *holdfastd --check* for initiators whose name contains "co
 
 *secret retire* _TARGET_ | _HOST_ | *discovery*
 	Removes the *previous_secret*. It needs *--force* while a session has logged in with it.
-	Sessions do not show a host that is switched off, so first run the new script on all hosts.
 
 *reload*
 	Applies the configuration file after you have edited it, unless it has an error. The command
@@ -1073,9 +1050,8 @@ Backing stores get the checks of *holdfastd --check* before any of them is close
 nothing of a change that is refused. For the mark, see *RESERVATION STATE* in *holdfastd*(8).
 
 The rule for clones follows the key *origin*. It covers all initiators that the ACLs admit, even if
-they have never logged in, and ignores *networks* and CHAP. A target without an ACL shows its LUNs
-to every host. Offline LUNs do not count, so a clone can replace an offline origin. After you have
-given a clone a new signature, remove its *origin*.
+they have never logged in, and ignores *networks* and CHAP. Offline LUNs do not count, so a clone
+can replace an offline origin. After you have given a clone a new signature, remove its *origin*.
 
 *A session's rights depend on the credentials that it logged in with.* A session that does not
 satisfy the new *auth* settings stays open, but gains no new LUNs and no new write access until it
@@ -1226,8 +1202,7 @@ apply, they show the first one below. The name in parentheses is the *event=* in
 	The file is an image in another format, or an archive; see *format* in *holdfast.yaml*(5).
 
 *lost_writes* (writes\_lost)
-	The server lost power before all data was flushed. The next flush from each affected host
-	fails once; see *FAILURE HANDLING* in *holdfastd*(8).
+	The server lost power before all data was flushed. See *FAILURE HANDLING* in *holdfastd*(8).
 
 *ready*
 	The LUN is working normally.
@@ -1245,11 +1220,10 @@ apply, they show the first one below. The name in parentheses is the *event=* in
 	Print all table columns, regardless of the terminal width.
 
 *-f*, *--force*
-	Confirm a destructive or disruptive command, or move LUNs despite a failed takeover check.
+	Confirm a destructive or disruptive command.
 
 *-n*, *--dry-run*
-	Show what would change, without changing anything. Applies to *pr prune*, the *snapshot*
-	commands, *reload* and the other commands that change the configuration.
+	Show what would change, without changing anything. *help* shows which commands take it.
 
 *-V*, *--version*
 	Print the version.
@@ -1331,21 +1305,19 @@ Nagios, unless *--json=lines* is given.
 	The daemon did not respond or refused the command, or a file cannot be used. Standard error
 	gives the reason and the recommended action. Standard output is empty, except after
 	*reload --dry-run*, after a change that was applied but has not taken full effect, and after
-	a snapshot that failed after its instant. With *--json* it has the error.
+	a snapshot that failed after its instant.
 
 *2*
 	The command line is invalid.
 
 *3*
-	*upgrade* got no answer: the daemon does not run, or ended during the handover. After 0 the
-	new program serves, and after 1 or 5 the old one.
+	*upgrade* got no answer; see _docs/upgrade.md_.
 
 *4*
 	*import* printed a configuration that lacks a target, a LUN or the discovery secret.
 
 *5*
-	*upgrade* is not possible without a restart: the running or the installed program is too old,
-	or a key such as *state_dir* has changed.
+	*upgrade* is not possible without a restart.
 
 *status --check* has its own exit statuses; see *status* under *COMMANDS*.
 
@@ -1355,23 +1327,7 @@ Nagios, unless *--json=lines* is given.
 # holdfast --json lun list | jq -r '.luns[] | select(.state != "ready") | .name'
 # holdfast snapshot create csv1 csv2 nightly | { read -r; thaw-guests; cat; }
 # holdfast pr export csv > csv.pr && holdfast pr import --force csv csv.pr
-# holdfast --json witness show | jq -r '.luns[] | .name as $n | .warnings[] | "\\($n): \\(.text)"'
 ```
-
-# FILES
-
-These files are in *state_dir*. For the other files there, see *holdfastd*(8).
-
-_lu-UUID.history.N_, _lu-UUID.witness.N_, _sessions.N_
-	The journals of *pr history*, of *witness log*, and of logins and logouts. Each record is one
-	line with a CRC32C and a JSON object. The files 0 and 1 are used in rotation. You can delete
-	the history while the daemon is stopped.
-
-_host-luns_
-	The disk that each host last saw at each LUN number, and whether the host has logged out.
-
-_host-paths_
-	The paths that hosts have had, and their last refused logins.
 
 # SEE ALSO
 

@@ -8,8 +8,8 @@ holdfast.yaml - configuration of the Holdfast iSCSI target
 
 *holdfastd*(8) reads this file at startup. The file is a YAML mapping of the keys below,
 encoded in UTF-8 or in UTF-16 as written by Windows, and at most 1 MiB long. That size limits
-the total number of targets, LUNs and hosts, whatever the ranges of the lists below allow. The
-benchmarks have run 9,600 LUNs. Anchors, aliases, tags and multiple documents are not allowed.
+the total number of targets, LUNs and hosts, whatever the ranges of the lists below allow. Anchors,
+aliases, tags and multiple documents are not allowed.
 
 The daemon does not start if the file has an unknown key, an invalid value, or a duplicate key or
 name.
@@ -509,9 +509,9 @@ Each entry is the name of one of the target's LUNs, or a mapping:
 
 # AUTH
 
-This section configures CHAP (RFC 7143 section 12.1.3). For one-way CHAP, set *user* and a
-secret. For mutual CHAP, also set *mutual_user* and a mutual secret; the target then
-authenticates itself to initiators that request it.
+For one-way CHAP (RFC 7143 section 12.1.3), set *user* and a secret. For mutual CHAP, also set
+*mutual_user* and a mutual secret; the target then authenticates itself to initiators that request
+it.
 
 This file may contain secrets only if it has mode 0600. A secret file must also have mode
 0600, and contains the secret on a single line. With the top-level key *user*, both may
@@ -624,8 +624,8 @@ also have mode 0640 and that user's primary group.
 
 	If an existing file, device or image has a different size at startup, the daemon leaves
 	it unchanged and does not serve the LUN. However, a disk that the LUN has served before
-	and that has grown since is served whole. To enlarge a LUN, use *holdfast lun resize*. If
-	*size* is not set, an RBD LUN grows automatically when its image is enlarged in Ceph.
+	and that has grown since is served whole. If *size* is not set, an RBD LUN grows automatically
+	when its image is enlarged in Ceph.
 
 *format:* _WORD_
 	Set this to raw to confirm that the file is a raw disk, whatever its contents.
@@ -722,8 +722,7 @@ also have mode 0640 and that user's primary group.
 *copy_offload:* _SWITCH_
 	Support ODX and EXTENDED COPY with this LUN as the source or destination. A reload applies
 	the key without closing the backing store, and hosts get the unit attention INQUIRY DATA HAS
-	CHANGED. Witness, optical and zoned disks do not support it. Default: on; off for a witness,
-	an optical or a zoned disk.
+	CHANGED. Default: on; off for a witness, an optical or a zoned disk.
 
 *preallocate:* _SWITCH_
 	Allocate all blocks when the file is created, instead of creating a sparse (thin
@@ -764,8 +763,8 @@ also have mode 0640 and that user's primary group.
 	need no configuration. Not for a witness. Default: no schedule.
 
 *origin:* _TEXT_
-	The name of the LUN of which this one is a clone; *holdfast snapshot clone* sets it. A
-	change that shows both LUNs to one host needs *--force*. Default: none.
+	The name of the LUN of which this one is a clone; *holdfast snapshot clone* sets it. Showing
+	both to one host needs *--force*. Default: none.
 
 *cloning:* _TEXT_
 	The id of a snapshot. *snapshot clone*, *backup restore* and the API set it until the data is
@@ -798,9 +797,8 @@ or w.
 
 *keep:* _NUMBER_
 	How many scheduled snapshots are kept, 1 to 200. The oldest is deleted after a new one
-	is complete. Only names of the form above count, so manual snapshots are never deleted
-	automatically. One that is in use, such as the parent of an RBD clone, stays until a later
-	run finds it unused. Default: 24.
+	is complete. Only names of the form above count. One that is in use, such as the parent of an
+	RBD clone, stays until a later run finds it unused. Default: 24.
 
 *group:* _TEXT_
 	LUNs with the same group, at most 64, get their scheduled snapshots at the same instant.
@@ -812,9 +810,8 @@ or w.
 	existing snapshots. Not for backend rbd. Default: beside the file, or in data_dir.
 
 *reserve:* _NUMBER_
-	The percentage of that directory's file system that snapshots leave free, 0 to 90. With
-	less free space, new snapshots are refused, and scheduled ones are deleted, oldest first,
-	if that restores the reserve. Not for backend rbd. Default: 10.
+	The percentage of that directory's file system that snapshots leave free, 0 to 90.
+	_docs/snapshots.md_ says what happens below it. Not for backend rbd. Default: 10.
 
 *before:* _TEXT_
 	A command that runs before the instant of each snapshot, for example to freeze the file
@@ -917,12 +914,10 @@ fails if the first attempt had already advanced the write pointer.
 
 An image must have a cluster size of at most 64K and must not use compression or encryption.
 Internal snapshots are allowed only with *readonly*. A backing file must have the same virtual
-size as the image. The daemon rejects other images and explains how to convert them. It also
-rejects external data files and qcow version 1.
+size as the image. The daemon rejects other images, external data files and qcow version 1.
 
-The daemon repairs reference counts left inconsistent by a crash. While an image is served, it
-is locked against QEMU's tools. After a plugin crash, the LUN resumes only if the image and its
-backing files are still the same files.
+The daemon repairs reference counts left inconsistent by a crash. After a plugin crash, the LUN
+resumes only if the image and its backing files are still the same files.
 
 An image may have a chain of up to 16 backing files, which *holdfast lun list* and
 *holdfastd --check* display. Each backing file is read in the format, raw or qcow2, that its
@@ -954,8 +949,6 @@ When a host's queued commands would take more than about 5 seconds at the limit 
 session that uses only one LUN), further commands get TASK SET FULL. The host then queues them
 itself, so they do not time out. Even so, an operating system is barely usable with less than a
 few MiB per second.
-
-*holdfast lun list --json* shows the delays caused by rate limits.
 
 # EXAMPLES
 

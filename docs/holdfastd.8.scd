@@ -13,8 +13,7 @@ holdfastd - iSCSI target for clusters
 # DESCRIPTION
 
 *holdfastd* exports files, block devices, Ceph RBD images and memory as LUNs over iSCSI
-(RFC 7143). It is designed for clusters whose nodes share LUNs and arbitrate access with
-SCSI-3 persistent reservations. Its configuration is described in *holdfast.yaml*(5).
+(RFC 7143). Its configuration is described in *holdfast.yaml*(5).
 
 The daemon runs in the foreground. When it accepts logins, it logs *state=ready* and, under
 systemd, reports readiness with *sd_notify*(3).
@@ -62,9 +61,8 @@ The systemd unit keeps the portals' listening sockets in systemd's descriptor st
 daemon. They close with *systemctl stop*, and when the daemon rejects its configuration or fails
 later in its start. If the program is missing or its options are wrong, they stay open, and logins
 time out. systemd repeats a failed start until it succeeds, unless the configuration is wrong. Then
-the service stays failed with status 78, *systemctl status holdfast* shows the first error, and the
-repair needs *systemctl start holdfast*. If the cause may be temporary (the file, a *secret_file* or
-the *user* is not available), the daemon first waits up to 30 s for it.
+the service stays failed with status 78 until you start it. If the cause may be temporary (the file,
+a *secret_file* or the *user* is not available), the daemon first waits up to 30 s for it.
 
 For a restart the unit sends *SIGINT*. The daemon then answers the commands that are running, and
 drops each connection with Async Message event 2 and Time2Wait 0, so hosts reconnect at once. A
@@ -74,8 +72,6 @@ host after a crash, waits as long as it is configured to: 2 s on Linux.
 The daemon uses the store only if *FDSTORE* in its environment gives the store's size, and never
 with *--failover*. To turn it off, set FileDescriptorStoreMax=0 and Environment=FDSTORE=0 in a
 drop-in.
-
-*holdfast upgrade* replaces the program without closing any connection.
 
 # EXIT STATUS
 
@@ -122,7 +118,8 @@ An initiator that reconnects gets a unit attention if mode parameters, *write_ca
 or if space ran low. This also works across a restart of the daemon. The initiator must use the
 same ISID and portal group as before. Each target tracks the 1024 I_T nexuses that logged in or out most recently.
 
-If an event loop stalls for 5 s, the daemon aborts, and systemd restarts it.
+If an event loop stalls for 5 s, the daemon aborts. After that or any other crash, systemd restarts
+it, with all data and reservations.
 
 # USER
 
@@ -149,7 +146,6 @@ The user must be able to:
 The daemon gives the control socket's directory to the user if it has no other files. It changes
 no other owner. For each path that the user cannot use, *holdfastd --check* prints the command
 that repairs it, unless that would give away a system directory such as _/var/lib_.
-*holdfast lun add* refuses a file or device that the user cannot open.
 
 To convert a server that runs as root:
 
@@ -169,8 +165,7 @@ SUBSYSTEM=="block", SYMLINK=="vg0/csv1", OWNER="holdfast"
 
 With *user*, these limits apply:
 
-- The commands under *snapshots* run as that user. LVM and ZFS commands need root, so a server
-  that uses them must not set the key.
+- The commands under *snapshots* run as that user, so they cannot use LVM or ZFS.
 - *congestion* can name only the algorithms that the kernel allows to all users.
 - The blocks that a file system reserves for root are not available.
 - With *--failover*, the user and its group must have the same IDs on both servers.
@@ -180,7 +175,7 @@ With *user*, these limits apply:
 # FAILURE HANDLING
 
 Most failures put one LUN into one of the *STATES* in *holdfast*(8). This section lists the others,
-each with its *event=* in the log. See also _/usr/share/doc/holdfast/docs/troubleshooting.md_.
+each with its *event=* in the log.
 
 *A write or flush fails* (io\_failed, with the error code, such as ENOSPC)
 	The host gets HARDWARE ERROR, and often does not show the cause. After a failed flush, the
@@ -195,8 +190,8 @@ each with its *event=* in the log. See also _/usr/share/doc/holdfast/docs/troubl
 	Reservation commands wait until it responds; reads and writes continue.
 
 *A snapshot fails, or the daemon ends while creating one* (snapshot\_failed, snapshot\_removed)
-	Its files are removed, for all of its LUNs. Hosts' writes continue, and the next increment
-	includes the changes since the last complete snapshot, unless the daemon has crashed.
+	Its files are removed, for all of its LUNs. The next increment includes the changes since the
+	last complete snapshot, unless the daemon has crashed.
 
 *The daemon ends while it deletes a snapshot in Ceph* (snapshot\_purged, snapshot\_left)
 	The snapshot is in the image's trash, and keeps its space. It is removed when the LUN is
@@ -206,9 +201,7 @@ each with its *event=* in the log. See also _/usr/share/doc/holdfast/docs/troubl
 	The next *holdfast snapshot send --since* sends a full stream. The causes are a crash, a
 	rollback, a failed flush, and a write to the backing store while the LUN was closed. For a
 	block device, a reboot is also a cause; with *snapshots.create*, so is any close of the LUN,
-	because its volume may be rolled back. Holdfast cannot detect writes that bypass it while
-	the LUN is open, or that reach a block device by another path or from another server. Make
-	a full backup after such a write.
+	because its volume may be rolled back.
 
 *A snapshot's record is damaged or belongs to another disk* (snapshot\_ignored)
 	The snapshot is not listed, and its files are not changed. _NAME.img_ is still a raw image.
@@ -227,10 +220,6 @@ each with its *event=* in the log. See also _/usr/share/doc/holdfast/docs/troubl
 	QEMU with *werror=stop* pauses the virtual machine when a flush fails and retries the flush
 	on *cont*, so the guest never learns of the lost write. The default, *werror=enospc*,
 	reports the error to the guest.
-
-*The daemon is killed* (no log entry)
-	Connections close. systemd restarts the daemon, and hosts log in again. Data and
-	reservations are preserved.
 
 *The system's thread limit is reached* (threads\_short, with the limit)
 	Latency rises for reads that miss the cache. Raise the limit.
@@ -273,14 +262,10 @@ version of its reservation state. If this mark does not match the files in *stat
 the LUN could let a fenced host write again. The LUN therefore reports NOT READY, and the log
 names the state file and the remedies. Other LUNs are not affected.
 
-- If *state_dir* is unmounted, empty or still on the old server, mount it or restore the files
-  _lu-UUID.\*_. No restart is needed.
-- If *state_dir* or a file in it is an old copy or belongs to another LUN, restore the latest
-  version.
-- If the LUN or its target was renamed, set the *uuid* given in the log. The LUN keeps its
-  identity and reservations.
-- If the backing store was moved from another server, bring its files _lu-UUID.\*_ too, and set
-  the *uuid* given in the log.
+- If *state_dir* is unmounted, empty, outdated or another server's, mount it or restore the latest
+  files _lu-UUID.\*_. No restart is needed.
+- If the LUN or its target was renamed, or the backing store was moved from another server with its
+  files _lu-UUID.\*_, set the *uuid* given in the log. The LUN keeps its identity and reservations.
 - If the backing store is a copy from another server, run *holdfast lun adopt* _LUN_. This makes
   it an independent disk without reservations.
 - If no host needs to stay fenced, run *holdfast lun adopt* _LUN_.
@@ -335,8 +320,8 @@ are read-only.
 # TWO SERVERS
 
 With *--failover*, two servers form an active/passive pair and serve the same LUNs from a volume
-that moves between them. _/usr/share/doc/holdfast/docs/two-servers.md_ describes the setup with
-Pacemaker and the resource agent *ocf:holdfast:server*. The option has these effects:
+that moves between them. _/usr/share/doc/holdfast/docs/two-servers.md_ describes the setup with the
+resource agent *ocf:holdfast:server*. The option has these effects:
 
 - The configuration file, *state\_dir*, backing files and secret files must be on the shared
   volume. Otherwise the daemon does not start, so it never serves from an empty mount point. LUNs
@@ -358,8 +343,6 @@ Pacemaker and the resource agent *ocf:holdfast:server*. The option has these eff
   If that write also fails, the volume is considered lost (*event=volume\_lost*): the daemon
   closes all connections and exits with status 1, and hosts wait for the other server without an
   I/O error. If the write succeeds, only one backing store has failed, and the host gets the error.
-- *holdfast status* warns about each DRBD 8.4 device for which this server is primary, while its
-  replica is disconnected or out of date.
 
 File locks give protection only within one server. Before the daemon starts on one server, the
 cluster manager or administrator must make sure that it has stopped on the other.
@@ -386,9 +369,13 @@ _/var/lib/holdfast_
 	- _lu-\*.reclaimed_: the warning that snapshots were deleted for space.
 	- _notified\*.json_: the problems that each channel has reported.
 	- _acknowledged.json_: the acknowledged problems.
-
-_/var/lib/holdfast/backups.json_, _lu-\*.lineage_, _backup-ssh/_
-	The results of backup jobs, the proof that a disk descends from its backup, and the SSH key.
+	- _backups.json_, _lu-\*.lineage_, _backup-ssh/_: the results of backup jobs, the proof that a
+	  disk descends from its backup, and the SSH key.
+	- _host-luns_: the disk that each host last saw at each LUN number, and whether it logged out.
+	- _host-paths_: the paths that hosts have had, and their last refused logins.
+	- _lu-\*.history.N_, _lu-\*.witness.N_, _sessions.N_: the journals of *pr history*, of *witness
+	  log*, and of logins and logouts. Each record is one line with a CRC32C and a JSON object. The
+	  files 0 and 1 are used in rotation. You can delete the history while the daemon is stopped.
 
 _PATH.snapshots/_, _DATA\_DIR/snapshots/lu-UUID/_
 	The snapshots of a LUN that is a file, and of any other local LUN. With *snapshots.dir* they
