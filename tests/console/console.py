@@ -65,9 +65,9 @@ class Console(Browser):
         self.js(f"(w => {{ w.location.hash = '/{location}'; w.isOld = true; w.location.reload(); }})(ui.frame().contentWindow)")
         self.wait("!ui.frame().contentWindow.isOld && ui.text()")
 
-    def press(self, key):
+    def press(self, key, held=False):
         event = {"key": key, "windowsVirtualKeyCode": {"Tab": 9, "Enter": 13, "Escape": 27}[key]}
-        self.call("Input.dispatchKeyEvent", type="keyDown", text="\r" * (key == "Enter"), **event)
+        self.call("Input.dispatchKeyEvent", type="keyDown", text="\r" * (key == "Enter"), autoRepeat=held, **event)
         self.call("Input.dispatchKeyEvent", type="keyUp", **event)
 
     def text(self, place=None):

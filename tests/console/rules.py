@@ -124,5 +124,20 @@ class Rules(ServerTest):
         ui.sees("1 GiB", "typed")
 
 
+class Guards(ServerTest):
+    def test_a_double_click_or_a_held_key_only_reviews(self):
+        ui = self.ui
+        ui.click("Disks")
+        ui.menu("Grow", "sql")
+        ui.review({"New size": "2"})
+        ui.press("Enter", held=True)
+        ui.js("ui.button('Grow').focus()")
+        ui.press("Enter", held=True)
+        ui.js("ui.button('Grow').dispatchEvent(new MouseEvent('click', {bubbles: true, cancelable: true, detail: 2}))")
+        ui.review({"New size": "1"})
+        ui.apply("Grow")
+        self.assertEqual(lun("sql")["size"], 1 << 30)
+
+
 if __name__ == "__main__":
     main()

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { Button, Form as FormLayout, Modal, ModalBody, ModalFooter, ModalHeader } from "@patternfly/react-core";
-import { type FormEvent, useEffect, useRef, useState } from "react";
+import { type FormEvent, type KeyboardEvent, type MouseEvent, useEffect, useRef, useState } from "react";
 import type { Failure } from "../cli/run";
 import { FailureAlert } from "../widgets/FailureAlert";
 import { JobProgress } from "../widgets/JobProgress";
@@ -13,6 +13,10 @@ const ABOUT_INPUT = ["bad_argument", "invalid", "exists", "refused"];
 const NO_CONSENT = { name: "", force: "" };
 
 const initialValue = (field: Field) => field.initial ?? (field.type === "select" ? field.choices[0]?.[0] : undefined) ?? "";
+
+// One button reviews and then applies, so these would apply a change whose preview nobody has read.
+const ignoreDoubleClick = (event: MouseEvent) => event.detail > 1 && event.preventDefault();
+const ignoreHeldEnter = (event: KeyboardEvent) => event.key === "Enter" && event.repeat && event.preventDefault();
 
 function blamedField(fields: Field[], error?: Failure) {
 	if (error && fields.length === 1 && fields[0].required && ABOUT_INPUT.includes(error.code))
@@ -67,7 +71,7 @@ export function FormDialog({ form, close }: { form: Form; close: () => void }) {
 			elementToFocus={all.length ? "#change :is(input, select), #change-submit" : undefined}>
 			<ModalHeader title={form.title} labelId="change-title" titleIconVariant={form.confirm ? "warning" : undefined} />
 			<ModalBody>
-				<FormLayout id="change" isHorizontal onSubmit={submit}>
+				<FormLayout id="change" isHorizontal onSubmit={submit} onKeyDown={ignoreHeldEnter}>
 					{form.text && <p>{form.text}</p>}
 					<fieldset className="stack" disabled={applying}>
 						{fields.map(field => (
@@ -90,7 +94,7 @@ export function FormDialog({ form, close }: { form: Form; close: () => void }) {
 					</div>
 				</FormLayout>
 			</ModalBody>
-			<ModalFooter>
+			<ModalFooter onKeyDown={ignoreHeldEnter} onClick={ignoreDoubleClick}>
 				<Button id="change-submit" type="submit" form="change" isAriaDisabled={blocked} isLoading={busy || undefined}
 					variant={reviewed && (form.confirm || needsForce) ? "danger" : "primary"}>
 					{reviewed ? form.verb : "Review"}
