@@ -138,6 +138,30 @@ class Guards(ServerTest):
         ui.apply("Grow")
         self.assertEqual(lun("sql")["size"], 1 << 30)
 
+    def test_a_host_that_connects_after_the_review_needs_a_new_one(self):
+        ui = self.ui
+        ui.reload("disks/sql")
+        ui.menu("Delete", "sql")
+        ui.confirm("Delete", "sql")
+        host = self.connect("b")
+        ui.click("Delete")
+        ui.sees("has changed since the review")
+        ui.sees(f"{IQN}:b")
+        self.assertFalse(ui.can_click("Delete"))
+        ui.click("Cancel")
+
+        host.does("register", 0, SQL, 1)
+        host.close()
+        soon(lambda: holdfast("status")["sessions"] == 1)
+        ui.menu("Clear reservation", "Reservation")
+        ui.sees("None of them is connected")
+        ui.confirm("Clear", "sql")
+        self.connect("b")
+        ui.click("Clear")
+        ui.sees(f"may still be connected: {IQN}:b")
+        ui.confirm("Clear", "sql")
+        ui.apply("Clear")
+
 
 if __name__ == "__main__":
     main()

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { LunDetails } from "../cli/results";
+import type { Change, LunDetails } from "../cli/results";
+import { ask } from "../cli/run";
 import { duration } from "../format";
 import { edited, type Field, flag, type Form, given, type Values } from "../forms/form";
 import { intervals, nameField, recoveryTargetField } from "./fields";
@@ -44,6 +45,7 @@ export const rollBack = (lun: string, snapshot: string): Form => ({
 	title: `Roll ${lun} back to ${snapshot}`, verb: "Roll back", confirm: lun,
 	text: `This replaces all data of ${lun}. ${UNMOUNT_FIRST}`,
 	fields: [NO_SNAPSHOT],
+	effects: async () => (await ask<Change>("lun offline --dry-run", lun)).effects ?? [],
 	command: values => ({
 		name: "snapshot rollback", options: ["--force", "--online", ...flag(values, "--no-snapshot")], args: [`${lun}@${snapshot}`],
 	}),

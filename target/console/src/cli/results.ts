@@ -172,9 +172,14 @@ export interface Pair {
 	warnings: { severity: string; text: string; advice: string | null; repair: string | null }[];
 }
 
+export interface Effect {
+	text: string;
+	force: boolean;
+}
+
 /** Of a change or its dry run. Each command has only some of the members. */
 export interface Change {
-	effects?: { text: string; force: boolean }[];
+	effects?: Effect[];
 	warnings?: string[];
 	steps?: string[];
 	pruned?: { initiator: string }[];

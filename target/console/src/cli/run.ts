@@ -19,7 +19,7 @@ export interface Progress {
 }
 
 export type Outcome<T> = ({ result: T; error?: undefined } | { result?: undefined; error: Failure }) & { notices: string[]; bytes: number };
-type OnProgress = (progress: Progress) => void;
+export type OnProgress = (progress: Progress) => void;
 
 // Cockpit kills its child and closes the pipes when the browser goes away. A change must run to its end.
 const DETACHED = ["setsid", "--fork", "--wait", "env", "--ignore-signal=PIPE"];

@@ -33,7 +33,7 @@ export function FormDialog({ form, close }: { form: Form; close: () => void }) {
 	const valueOf = (field: Field) => (field.type === "password" ? typed[field.name] : typed[field.name].trim());
 	const values = Object.fromEntries(all.map(field => [field.name, fields.includes(field) ? valueOf(field) : ""]));
 
-	const { step, command, needsForce, check, apply, reset, skipCheck } = useChange(form, values, close);
+	const { step, command, needsForce, check, apply, reset, skipCheck } = useChange(form, values, close, () => setConsent(NO_CONSENT));
 	const applying = step.name === "applying", busy = applying || step.name === "checking";
 	const reviewed = applying || step.name === "reviewing";
 	const blocked = busy || (reviewed && (consent.name !== (form.confirm ?? "") || (needsForce && !consent.force)));

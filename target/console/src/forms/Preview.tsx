@@ -4,12 +4,13 @@ import { type Command, commandLine } from "../cli/command";
 import { Copyable } from "../widgets/Copyable";
 import { FailureAlert } from "../widgets/FailureAlert";
 import { Lines } from "../widgets/Lines";
+import { effectTexts } from "./dryRun";
 import type { Step } from "./useChange";
 
 /** What a change will do, according to its dry run. */
 export function Preview({ step: { preview = {}, objection }, commands }: { step: Step; commands: Command[] }) {
-	const { effects, pruned, steps, warnings, note, diff } = preview;
-	const onHosts = effects?.map(effect => effect.text) ?? pruned?.map(({ initiator }) => `${initiator} loses its registration`);
+	const { effects, steps, warnings, note, diff } = preview;
+	const onHosts = effectTexts(preview);
 	return (
 		<>
 			{onHosts && (
@@ -20,7 +21,9 @@ export function Preview({ step: { preview = {}, objection }, commands }: { step:
 			{steps && <Alert isInline variant="info" title="Steps"><Lines lines={steps.length ? steps : ["Nothing to do."]} /></Alert>}
 			{warnings?.map(warning => <Alert key={warning} isInline variant="warning" title={warning} />)}
 			{objection && <FailureAlert error={objection} variant="warning" />}
-			{note && <Lines lines={[`Note: ${note}`]} />}
+			{note?.includes("WARNING")
+				? <Alert isInline variant="warning" title="Note"><Lines lines={[note]} /></Alert>
+				: <Lines lines={[note && `Note: ${note}`]} />}
 			<div>
 				<strong>Equivalent command</strong>
 				{commands.map(command => <Copyable key={command.name} text={commandLine(command)} />)}

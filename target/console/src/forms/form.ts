@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A form describes one change as data. FormDialog shows it, and useChange runs it. The command line judges all values.
 import type { Command } from "../cli/command";
-import type { Change } from "../cli/results";
+import type { Change, Effect } from "../cli/results";
 
 /** By the fields' names, in the syntax of the command line. A field that is not shown has "". */
 export type Values = Record<string, string>;
@@ -40,6 +40,8 @@ export interface Form {
 	followUp?: Command;
 	/** "none": the command has none. "slow": it reads all data, so the user may skip it. */
 	dryRun?: "none" | "slow";
+	/** For a command whose dry run does not report them. Throws a Failure. */
+	effects?: () => Promise<Effect[]>;
 	/** The name that must be typed, because data is at stake. */
 	confirm?: string;
 	/** What the user does next. The report of the success then stays until it is closed. */

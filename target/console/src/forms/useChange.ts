@@ -3,31 +3,29 @@
 import { useEffect, useRef, useState } from "react";
 import { withOption } from "../cli/command";
 import type { Change } from "../cli/results";
-import { change, type Failure, type Progress, query } from "../cli/run";
+import { change, type Failure, type Progress } from "../cli/run";
 import { refresh } from "../cli/useQuery";
 import { reportFailure, reportSuccess } from "../widgets/Reports";
+import { type DryRun, dryRun, effectTexts } from "./dryRun";
 import type { Form, Values } from "./form";
 
-export interface Step {
+export interface Step extends DryRun {
 	name: "editing" | "checking" | "reviewing" | "applying";
-	preview?: Change;
-	/** Why the command asks for --force. */
-	objection?: Failure;
-	error?: Failure;
 	progress?: Progress;
 }
 
-export function useChange(form: Form, values: Values, close: () => void) {
-	const first: Step = { name: form.dryRun === "none" ? "reviewing" : "editing" };
+const OUTDATED: Failure = { code: "outdated", message: "The effect on hosts has changed since the review, so nothing was applied." };
+
+export function useChange(form: Form, values: Values, close: () => void, revokeConsent: () => void) {
+	const first: Step = { name: form.dryRun === "none" && !form.effects ? "reviewing" : "editing" };
 	const [step, setStep] = useState(first);
 	// Counts up when the dialog stops waiting for a command.
 	const attempt = useRef(0);
 	useEffect(() => () => void attempt.current++, []);
 
 	const plain = form.command(values);
-	const forced = withOption(plain, "--force");
 	const needsForce = !plain.options?.includes("--force") && Boolean(step.objection || step.preview?.effects?.some(e => e.force));
-	const command = needsForce ? forced : plain;
+	const command = needsForce ? withOption(plain, "--force") : plain;
 
 	function begin(next: Step) {
 		const mine = ++attempt.current;
@@ -38,15 +36,30 @@ export function useChange(form: Form, values: Values, close: () => void) {
 
 	async function check() {
 		const { isAwaited, onProgress } = begin({ name: "checking" });
-		const unforced = await query<Change>(withOption(plain, "--dry-run"), onProgress);
-		const objection = unforced.error?.code === "needs_force" ? unforced.error : undefined;
-		const { result, error } = objection ? await query<Change>(withOption(forced, "--dry-run"), onProgress) : unforced;
+		const outcome = await dryRun(form, plain, onProgress);
 		if (isAwaited())
-			setStep(error ? { name: "editing", error } : { name: "reviewing", preview: result, objection });
+			setStep({ name: outcome.error ? "editing" : "reviewing", ...outcome });
+	}
+
+	/** A host may have connected while the dialog was open, and --force would cover it, too. Returns the step to go back to, if any. */
+	async function recheck(): Promise<Step | undefined> {
+		const reviewed = effectTexts(step.preview);
+		if (!reviewed || form.dryRun === "slow")
+			return undefined;
+		const now = await dryRun(form, plain);
+		if (now.error)
+			return { ...first, ...now };
+		const isOutdated = effectTexts(now.preview)?.some(text => !reviewed.includes(text));
+		return isOutdated ? { name: "reviewing", ...now, error: OUTDATED } : undefined;
 	}
 
 	async function apply() {
 		const { isAwaited, onProgress } = begin({ ...step, name: "applying", error: undefined });
+		const back = await recheck();
+		if (back?.error) {
+			revokeConsent();
+			return isAwaited() ? setStep(back) : reportFailure(form.title, back.error);
+		}
 		const { result = {}, notices, error: own } = await change<Change>(command, onProgress);
 		const failure = own ?? (form.followUp && (await change(form.followUp)).error);
 		const error = failure && { ...failure, details: [...(failure.details ?? []), ...notices] };

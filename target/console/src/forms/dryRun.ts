@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+// Finds out what a change would do.
+import { type Command, withOption } from "../cli/command";
+import type { Change } from "../cli/results";
+import { type Failure, type OnProgress, query } from "../cli/run";
+import type { Form } from "./form";
+
+export interface DryRun {
+	preview?: Change;
+	/** Why the command asks for --force. */
+	objection?: Failure;
+	error?: Failure;
+}
+
+export const effectTexts = ({ effects, pruned }: Change = {}) =>
+	effects?.map(effect => effect.text) ?? pruned?.map(({ initiator }) => `${initiator} loses its registration`);
+
+async function askCommand(plain: Command, onProgress?: OnProgress): Promise<DryRun> {
+	const command = withOption(plain, "--dry-run");
+	const unforced = await query<Change>(command, onProgress);
+	const objection = unforced.error?.code === "needs_force" ? unforced.error : undefined;
+	const { result, notices, error } = objection ? await query<Change>(withOption(command, "--force"), onProgress) : unforced;
+	return error ? { error } : { preview: { ...result, warnings: [...(result.warnings ?? []), ...notices] }, objection };
+}
+
+export async function dryRun(form: Form, command: Command, onProgress?: OnProgress): Promise<DryRun> {
+	const own = form.dryRun === "none" ? {} : await askCommand(command, onProgress);
+	if (own.error || !form.effects)
+		return own;
+	return form.effects().then(effects => ({ ...own, preview: { ...own.preview, effects } }), (error: Failure) => ({ error }));
+}
