@@ -162,6 +162,31 @@ class Guards(ServerTest):
         ui.confirm("Clear", "sql")
         ui.apply("Clear")
 
+    def test_destroying_data_needs_the_name(self):
+        ui = self.ui
+        holdfast("backup", "add", "kept", "luns=sql", "to=/mnt/kept", "manual=on")
+        version = holdfast("backup", "run", "kept")["version"]
+        for name in "one", "two":
+            holdfast("snapshot", "create", "sql", name)
+        ui.reload("disks/sql")
+        ui.click("Schedule")
+        ui.review({"Interval": "Hourly", "Keep": "1"})
+        ui.confirm("Save", "sql")
+        ui.click("Cancel")
+        ui.click("Hosts")
+        ui.menu("Remove", f"{IQN}:quorum")
+        ui.confirm("Remove", "quorum")
+        ui.apply("Remove")
+        ui.reload("backups/kept")
+        ui.menu("Edit", "kept")
+        ui.review({"Daily versions": "1"})
+        ui.confirm("Save", "kept")
+        ui.apply("Save")
+        ui.menu("Delete", "sql")
+        ui.confirm("Delete", version)
+        ui.apply("Delete")
+        ui.sees("No versions")
+
 
 if __name__ == "__main__":
     main()

@@ -5,6 +5,8 @@ import type { ActionSet } from "../forms/Actions";
 import { choices, edited, type Field, flag, type Form, given } from "../forms/form";
 import { bandwidthField, intervals, nameField, targetChoices } from "./fields";
 
+const RETENTION = ["keep_daily", "keep_weekly", "keep_monthly"] as const;
+
 const destination = (initial = ""): Field => ({
 	name: "to", label: "Destination", required: true, initial,
 	help: "A directory such as /mnt/backup, or USER@HOST:/DIRECTORY on a server that has Holdfast and this server's SSH key.",
@@ -42,6 +44,8 @@ async function editBackup(job: Backup): Promise<Form> {
 	const fields = await jobFields(job);
 	return {
 		title: `Edit ${job.name}`, verb: "Save", fields,
+		text: "If you keep fewer versions, the next run deletes the others.",
+		confirm: values => (RETENTION.some(key => Number(values[key]) < job[key]) ? job.name : undefined),
 		command: values => ({ name: "backup set", args: [job.name, ...edited(values, fields)] }),
 	};
 }

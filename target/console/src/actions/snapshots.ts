@@ -19,7 +19,7 @@ export const takeSnapshot = (lun: string): Form => ({
 	command: values => ({ name: "snapshot create", args: [lun, values.name] }),
 });
 
-export function scheduleSnapshots({ name, settings: { snapshots } }: LunDetails): Form {
+export function scheduleSnapshots({ name, snapshots: present, settings: { snapshots } }: LunDetails): Form {
 	const every = snapshots.every ? duration(snapshots.every) : "";
 	const when = (values: Values) => Boolean(values["snapshots.every"]);
 	const fields: Field[] = [
@@ -29,6 +29,8 @@ export function scheduleSnapshots({ name, settings: { snapshots } }: LunDetails)
 	];
 	return {
 		title: `Schedule snapshots of ${name}`, verb: "Save", fields,
+		confirm: values =>
+			(when(values) && Number(values["snapshots.keep"]) < Math.min(snapshots.keep, present?.count ?? Infinity) ? name : undefined),
 		command: values => ({ name: "lun set", args: [name, ...edited(values, fields)] }),
 	};
 }

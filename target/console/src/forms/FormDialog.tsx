@@ -36,7 +36,8 @@ export function FormDialog({ form, close }: { form: Form; close: () => void }) {
 	const { step, command, needsForce, check, apply, reset, skipCheck } = useChange(form, values, close, () => setConsent(NO_CONSENT));
 	const applying = step.name === "applying", busy = applying || step.name === "checking";
 	const reviewed = applying || step.name === "reviewing";
-	const blocked = busy || (reviewed && (consent.name !== (form.confirm ?? "") || (needsForce && !consent.force)));
+	const confirm = typeof form.confirm === "function" ? form.confirm(values) : form.confirm;
+	const blocked = busy || (reviewed && (consent.name !== (confirm ?? "") || (needsForce && !consent.force)));
 	const blamed = blamedField(fields, step.error);
 
 	const atOpening = useRef(!all.length && !reviewed ? check : null);
@@ -69,7 +70,7 @@ export function FormDialog({ form, close }: { form: Form; close: () => void }) {
 	return (
 		<Modal isOpen variant="medium" position="top" onClose={leave} aria-labelledby="change-title"
 			elementToFocus={all.length ? "#change :is(input, select), #change-submit" : undefined}>
-			<ModalHeader title={form.title} labelId="change-title" titleIconVariant={form.confirm ? "warning" : undefined} />
+			<ModalHeader title={form.title} labelId="change-title" titleIconVariant={confirm ? "warning" : undefined} />
 			<ModalBody>
 				<FormLayout id="change" isHorizontal onSubmit={submit} onKeyDown={ignoreHeldEnter}>
 					{form.text && <p>{form.text}</p>}
@@ -85,8 +86,8 @@ export function FormDialog({ form, close }: { form: Form; close: () => void }) {
 							<FieldRow field={{ name: "force", type: "checkbox", label: "Apply it despite this warning" }}
 								value={consent.force} onChange={force => setConsent({ ...consent, force })} />
 						)}
-						{reviewed && form.confirm && (
-							<FieldRow field={{ name: "confirm", label: "Confirm", help: `Type “${form.confirm}” to confirm.` }}
+						{reviewed && confirm && (
+							<FieldRow field={{ name: "confirm", label: "Confirm", help: `Type “${confirm}” to confirm.` }}
 								value={consent.name} onChange={name => setConsent({ ...consent, name })} />
 						)}
 						{step.error && !blamed && <FailureAlert error={step.error} />}
@@ -96,7 +97,7 @@ export function FormDialog({ form, close }: { form: Form; close: () => void }) {
 			</ModalBody>
 			<ModalFooter onKeyDown={ignoreHeldEnter} onClick={ignoreDoubleClick}>
 				<Button id="change-submit" type="submit" form="change" isAriaDisabled={blocked} isLoading={busy || undefined}
-					variant={reviewed && (form.confirm || needsForce) ? "danger" : "primary"}>
+					variant={reviewed && (confirm || needsForce) ? "danger" : "primary"}>
 					{reviewed ? form.verb : "Review"}
 				</Button>
 				{step.name === "checking" && form.dryRun === "slow" && (

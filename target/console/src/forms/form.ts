@@ -43,7 +43,7 @@ export interface Form {
 	/** For a command whose dry run does not report them. Throws a Failure. */
 	effects?: () => Promise<Effect[]>;
 	/** The name that must be typed, because data is at stake. */
-	confirm?: string;
+	confirm?: string | ((values: Values) => string | undefined);
 	/** What the user does next. The report of the success then stays until it is closed. */
 	next?: string;
 	done?: (result: Change, values: Values) => void;
