@@ -39,6 +39,11 @@ class Large(ServerTest):
             self.ui.look(f"many-{page.lower()}")
             self.ui.fill({f"Search {page.lower()}": name.upper()})
             self.ui.sees(name, page)
+        self.ui.click("Backups")
+        self.ui.click("Add backup job")
+        self.ui.fill({"Search input": "DISK996"})
+        self.ui.loses("disk995")
+        self.ui.sees("disk996")
 
     def test_with_an_open_page(self):
         hosts, used = self.initiator(), {}

@@ -18,7 +18,7 @@ async function jobFields(job?: Backup): Promise<Field[]> {
 	return [
 		{
 			name: "targets", label: "Whole targets", type: "several", choices: targets.all, initial: job?.targets?.join(","),
-			help: "With all their present and future disks.",
+			help: "With all their present and future disks.", errors: /needs LUNs/,
 		},
 		{ name: "luns", label: "Single disks", type: "several", choices: choices(luns), initial: job?.listed_luns?.join(",") },
 		destination(job?.to),

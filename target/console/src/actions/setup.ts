@@ -28,6 +28,7 @@ export const setUp = async (): Promise<Form> => ({
 		{
 			name: "--disk", label: "Disks", type: "rows", required: true, columns: ["Disk name", "Size or device"], add: "Add another disk",
 			help: "A size such as 500G or 2T creates a thin file. A path such as /dev/vg/csv1 uses that device.",
+			errors: /^targets\[1\]\.luns/,
 		},
 		{ name: "--data-dir", label: "Directory", initial: "/srv/holdfast", help: "For the files of new disks and of the witness." },
 	],

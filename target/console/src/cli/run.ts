@@ -53,7 +53,7 @@ async function spawn<T>(prefix: string[], command: Command, onProgress?: OnProgr
 		const { problem, message } = exception as CockpitProcessError;
 		// The exit status of `status --check` is a part of its result.
 		if (problem || !result || command.name !== "status")
-			error ??= { code: problem ?? "failed", message };
+			error ??= { code: problem ?? "failed", message: message || `${command.program ?? "holdfast"} failed without a message` };
 	}
 	return error ? { ...outcome, error } : { ...outcome, result: result ?? ({} as T) };
 }

@@ -21,6 +21,8 @@ export type Input =
 export type Field = Input & {
 	/** As `field` in the command's errors, so that they appear beside it. */
 	name: string;
+	/** Matches messages about it whose error names no field. */
+	errors?: RegExp;
 	label: string;
 	help?: string;
 	initial?: string;

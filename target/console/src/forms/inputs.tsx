@@ -13,20 +13,25 @@ export interface InputProps {
 
 const SEARCH_ABOVE = 10;
 
+const hasUnit = (text: string) => /[a-z]$/i.test(text);
+
 export function SizeInput({ common, value, onChange, isRate }: InputProps & { isRate: boolean }) {
-	const [unit, setUnit] = useState(value.slice(-1) || (isRate ? "M" : "G"));
-	const number = value.slice(0, -1);
+	const [unit, setUnit] = useState(/[MGT]$/.exec(value)?.[0] ?? (isRate ? "M" : "G"));
+	const [number, setNumber] = useState(value.replace(/[MGT]$/, ""));
 	const update = (newNumber: string, newUnit: string) => {
 		setUnit(newUnit);
-		onChange(newNumber && newNumber + newUnit);
+		setNumber(newNumber);
+		onChange(!newNumber || hasUnit(newNumber) ? newNumber : newNumber + newUnit);
 	};
 	return (
 		<div className="inputs size">
 			<TextInput {...common} inputMode="decimal" autoComplete="off" value={number}
 				onChange={(_, text) => update(text.trim(), unit)} />
-			<FormSelect aria-label="Unit" value={unit} onChange={(_, chosen) => update(number, chosen)}>
-				{["M", "G", "T"].map(prefix => <FormSelectOption key={prefix} value={prefix} label={`${prefix}iB${isRate ? "/s" : ""}`} />)}
-			</FormSelect>
+			{!hasUnit(number) && (
+				<FormSelect aria-label="Unit" value={unit} onChange={(_, chosen) => update(number, chosen)}>
+					{["M", "G", "T"].map(name => <FormSelectOption key={name} value={name} label={`${name}iB${isRate ? "/s" : ""}`} />)}
+				</FormSelect>
+			)}
 		</div>
 	);
 }
@@ -38,7 +43,7 @@ export function SeveralInput({ common, value, onChange, choices }: InputProps & 
 		<>
 			{choices.length > SEARCH_ABOVE && <SearchInput placeholder="Search" value={search} onChange={(_, text) => setSearch(text)} />}
 			<div className="choices">
-				{choices.filter(([, label]) => label.includes(search)).map(([choice, label]) => (
+				{choices.filter(([, label]) => label.toLowerCase().includes(search.toLowerCase())).map(([choice, label]) => (
 					<Checkbox key={choice} id={`${common.id}-${choice}`} label={label} isChecked={chosen.includes(choice)}
 						onChange={(_, on) => onChange((on ? [...chosen, choice] : chosen.filter(other => other !== choice)).join(","))} />
 				))}
