@@ -12,6 +12,12 @@ export const start = (): Form => ({
 	command: () => START,
 });
 
+export const upgrade = (): Form => ({
+	title: "Upgrade Holdfast", verb: "Upgrade",
+	text: "The installed version takes the sessions over. It also applies pending changes of the configuration file.",
+	command: () => ({ name: "upgrade" }),
+});
+
 export const setUp = async (): Promise<Form> => ({
 	title: "Set up this server", verb: "Set up and start",
 	text: "Only these hosts get access, each with its own CHAP secret. They also get a witness (quorum) disk.",

@@ -4,7 +4,7 @@ import { Button, EmptyState, EmptyStateBody, EmptyStateFooter } from "@patternfl
 import ExclamationIcon from "@patternfly/react-icons/dist/esm/icons/exclamation-circle-icon";
 import LockIcon from "@patternfly/react-icons/dist/esm/icons/lock-icon";
 import ServerIcon from "@patternfly/react-icons/dist/esm/icons/server-icon";
-import { setUp, start } from "../actions/setup";
+import { setUp, start, upgrade } from "../actions/setup";
 import type { Failure } from "../cli/run";
 import { useQuery } from "../cli/useQuery";
 import { Actions } from "../forms/Actions";
@@ -34,6 +34,14 @@ function NoDaemon({ error }: { error: Failure }) {
 		</EmptyState>
 	);
 }
+
+/** An update of the package may leave the daemon running. Before 0.5.0, its status lacks members that the pages need. */
+export const OldDaemon = ({ version }: { version: string }) => (
+	<EmptyState variant="lg" headingLevel="h1" icon={ServerIcon} titleText={`Holdfast ${version} is still running`}>
+		<EmptyStateBody>The console needs the newer version that is installed.</EmptyStateBody>
+		<EmptyStateFooter><Actions isPrimary buttons={{ "Upgrade": upgrade }} /></EmptyStateFooter>
+	</EmptyState>
+);
 
 export function Unavailable({ error }: { error: Failure }) {
 	if (error.code === "access-denied") {
