@@ -105,8 +105,9 @@ export function FormDialog({ form, close }: { form: Form; close: () => void }) {
 					</div>
 				</FormLayout>
 			</ModalBody>
-			<ModalFooter onKeyDown={ignoreHeldEnter} onClick={ignoreDoubleClick}>
+			<ModalFooter>
 				<Button id="change-submit" type="submit" form="change" isAriaDisabled={blocked} isLoading={busy || undefined}
+					onKeyDown={ignoreHeldEnter} onClick={ignoreDoubleClick}
 					variant={reviewed && (confirm || needsForce) ? "danger" : "primary"}>
 					{reviewed ? form.verb : "Review"}
 				</Button>
