@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What holds for every page: rights, a browser that goes away, untrusted names, and the keyboard."""
+"""What holds for every page: rights, a browser that goes away, untrusted names, the keyboard, and the guards of a change."""
 import subprocess
 
 from command import IQN, main, soon
@@ -95,7 +95,7 @@ class Rules(ServerTest):
         ui.sees(f"lose their registration: {name}")
         ui.click("Cancel")
         ui.menu("Rename", "sql")
-        for text in "--force", "a b; c":
+        for text in "--force", "a b; c", "<i>x</i>":
             ui.rejects({"Name": text}, "Name", f'"{text}"')
 
     def test_keyboard(self):
@@ -201,6 +201,34 @@ class Guards(ServerTest):
         ui.confirm("Delete", version)
         ui.apply("Delete")
         ui.sees("No versions")
+
+    def test_an_edit_ends_the_review(self):
+        ui, hold = self.ui, ROOT / "srv/hold"
+        holdfast("snapshot", "create", "sql", "good")
+        holdfast("lun", "offline", "sql")  # which must not hinder the preview
+        ui.reload("disks/sql")
+        ui.menu("Roll back", "good")
+        ui.review({})
+        ui.confirm("Roll back", "sql")
+        ui.review({"Discard the present data": True})
+        self.assertFalse(ui.can_click("Roll back"))
+        ui.click("Cancel")
+
+        # The answer about the earlier value arrives last.
+        hold.touch()
+        self.wrap_holdfast('case "$*" in *"sql early") while [ -e /srv/hold ]; do sleep 0.2; done; esac; exec /usr/bin/holdfast "$@"')
+        ui.js("""(c => { const spawn = c.spawn; c.spawn = (argv, options) => {
+            const child = spawn(argv, options);
+            if (argv.includes('early')) child.then(() => setTimeout(() => { c.answered = true; }, 500));
+            return child;
+        }; })(ui.frame().contentWindow.cockpit)""")
+        ui.menu("Rename", "sql")
+        ui.fill({"Name": "early"})
+        ui.click("Review")
+        ui.fill({"Name": "late"})
+        hold.unlink()
+        ui.wait("ui.frame().contentWindow.cockpit.answered")
+        self.assertNotIn("Equivalent command", ui.text())
 
 
 if __name__ == "__main__":
