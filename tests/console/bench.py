@@ -12,12 +12,12 @@ SECONDS = int(os.getenv("HF_SECONDS", "90"))
 AIM_PERCENT = 5
 
 
-def server_ticks():
-    """Of all processes in the root, and of their children that have ended."""
+def server_ticks(program):
+    """Of the processes in the root whose program's name begins so, and of their children that have ended."""
     ticks = 0
     for process in pathlib.Path("/proc").glob("[0-9]*"):
         with contextlib.suppress(OSError):
-            if (process / "root").samefile(ROOT):
+            if (process / "root").samefile(ROOT) and (process / "exe").readlink().name.startswith(program):
                 ticks += sum(map(int, (process / "stat").read_text().rpartition(")")[2].split()[11:15]))
     return ticks
 
@@ -25,11 +25,11 @@ def server_ticks():
 class Large(ServerTest):
     OPTIONS = [f"--disk=disk{n}=1M" for n in range(997)] + [f"--host=host{n}={IQN}:host{n}" for n in range(62)]
 
-    def percent_of_a_core(self):
-        ticks, start = server_ticks(), time.monotonic()
+    def percent_of_a_core(self, program=""):
+        ticks, start = server_ticks(program), time.monotonic()
         while time.monotonic() < start + SECONDS:
             self.ui.take(1)
-        return 100 * (server_ticks() - ticks) / os.sysconf("SC_CLK_TCK") / (time.monotonic() - start)
+        return 100 * (server_ticks(program) - ticks) / os.sysconf("SC_CLK_TCK") / (time.monotonic() - start)
 
     def test_search(self):
         for page, name in ("Hosts", "host61"), ("Disks", "disk996"):
@@ -55,7 +55,8 @@ class Large(ServerTest):
             self.ui.click(page)
             used[page] = self.percent_of_a_core()
         self.ui.leave()
-        idle = self.percent_of_a_core()
+        # Cockpit's processes end meanwhile, which would subtract all of their earlier time.
+        idle = self.percent_of_a_core("holdfastd")
         print(f"without the console: {idle:.1f} % of a core")
         for page, percent in used.items():
             print(f"{page}: {percent - idle:.1f} % more (aim: under {AIM_PERCENT})")
