@@ -107,6 +107,8 @@ exec {lock}<&-
 mv "${path[thick]}" "$D/m/aside"
 hf snapshot rollback thick@old --force
 ok "a missing file, with advice" says 1 "clone the snapshot instead"
+truncate -s 20M "${path[thick]}"
+ok "a new file without a mark is accepted" good snapshot rollback thick@old --force --no-snapshot --dry-run
 cp --preserve=xattr "${path[shared]}" "${path[thick]}"
 hf snapshot rollback thick@old --force
 ok "the file of another LUN" says 1 "is the disk of another LUN ($IQN:t/shared)"

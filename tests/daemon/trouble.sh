@@ -131,6 +131,7 @@ if mount -t tmpfs -o size=40M tmpfs "$D/full" 2> /dev/null; then
 	ok "without space a write is an error" told "status 02" write 0 2 512
 	ok "which is logged" logs 'event=lun_full lun=thin .*do="free space'
 	ok "and shown" thin thin full
+	ok "the next write fails, too" told "status 02" write 0 2 512
 	ok "a host of another disk there is warned, too" soon told 6/38/07 ask 0 3 000000000000
 	# A second warning may still come.
 	write_3() { tell write 0 3 512 && [ "$answer" != "status 02" ]; }
@@ -142,6 +143,7 @@ if mount -t tmpfs -o size=40M tmpfs "$D/full" 2> /dev/null; then
 	ok "for both" soon thin waits ready
 	hosts_stop
 	ok "it ends" finish TERM
+	ok "only the first failed write was logged" [ "$(grep -c 'event=lun_full lun=thin ' "$D/log")" = 1 ]
 	ok "it starts again" start "$D/a.yaml"
 else
 	skip "a full file system: no tmpfs can be mounted"

@@ -151,6 +151,8 @@ static void test_space(void)
 		img.pr = pr;
 		CU_ASSERT_EQUAL(put(s, &img), 0);
 		CU_ASSERT((allocated() <= 56 << 10) == (i == 200));
+		/* The next version must fit into the other slot on a full file system. */
+		CU_ASSERT(i == 200 || allocated() >= 2 * pr_image_max());
 		CU_ASSERT_FATAL(reopen(&s, &img, false) == 0);
 		CU_ASSERT_EQUAL(img.pr->nregs, i);
 		CU_ASSERT(!memcmp(img.pr, pr, pr->size));

@@ -155,7 +155,7 @@ static void test_state_is_gone(void)
 	run("rm -r %s", state);
 	refused(start(), TIE_LOST);
 	refused(start(), TIE_LOST); /* nothing was made that would be taken for it */
-	CU_ASSERT(strstr(err, "iqn.t/a") && strstr(err, state));
+	CU_ASSERT(strstr(err, "the disk was iqn.t/a") && strstr(err, state));
 	/* It is mounted after all: no restart is needed, the next try finds it. */
 	served();
 	run("mv %s %s.away", state, state);
@@ -185,7 +185,7 @@ static void test_other_luns_file(void)
 	run("truncate -s 1M %s", b);
 	run("cp %s/lu-aa*.state %s/lu-bb020000000000000000000000000000.state", state, state);
 	refused(start_as(state, b, uuid_b, "b", false), TIE_OTHER_LUN);
-	CU_ASSERT(strstr(err, "iqn.t/a") != NULL);
+	CU_ASSERT(strstr(err, "the file was iqn.t/a") != NULL);
 }
 
 /* Two servers with the same configuration and state directories of their own. */
