@@ -79,6 +79,13 @@ reboot();
 	ok(pve('storage_info')->{vms}{active}, 'a machine starts as soon as it is back');
 }
 reboot();
+{
+	local $NETWORK = sub (@) { sleep 1.1; return { %$lost, content => 'cannot verify' } };
+	local $timeout->{backoff} = 3600;
+	refused('a slow check of a wrong certificate', qr/fingerprint/, \&pve, 'storage_info');
+	local $NETWORK = sub (@) { };
+	ok(pve('storage_info')->{vms}{active}, 'does not count as a timeout');
+}
 
 # ---- repeated calls
 

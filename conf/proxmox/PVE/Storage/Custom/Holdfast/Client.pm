@@ -138,7 +138,8 @@ my sub send_to_any ($self, $method, $path, $message) {
 		}
 
 		# A refused connection costs no time, and a change can be slow for good reasons.
-		next if $method ne 'GET' || time - $begin < 1;
+		# A wrong fingerprint must not keep other storages from that address.
+		next if $method ne 'GET' || time - $begin < 1 || $results[-1]{final};
 		put_line(silence_file($self, $address), '');
 	}
 	return @results;
