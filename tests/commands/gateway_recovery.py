@@ -36,6 +36,9 @@ class Copies(ClusterTest):
             gateway.stop()
         self.set_pool(2)
 
+    def await_reopening(self):
+        self.pass_time_until(lambda: list(self.ceph.glob("holdfast.hv%*.state")) and self.owner.luns()["disk"]["state"] == "ready")
+
     def restore(self, gateway):
         soon(lambda: "shared_config_lost" in kinds(gateway) and gateway.status()["state"] == "joined")
         return gateway.holdfast("cluster", "import", "-", stdin=gateway.text("cluster", "export"))
@@ -63,7 +66,7 @@ class Copies(ClusterTest):
         soon(lambda: all((self.ceph / f"holdfast.hv@gen.{gateway.name}").exists() for gateway in self.gateways))
         self.await_rounds()
         self.assertEqual(self.restore(self.standby).status, 0)
-        self.pass_time_until(lambda: list(self.ceph.glob("holdfast.hv%*.state")) and self.owner.luns()["disk"]["state"] == "ready")
+        self.await_reopening()
         session = self.owner.login(hosts, "b")
         self.assertEqual([hosts.ask(session, DISK, cdb) for cdb in ("5e030000000000100000", "12018010000000")], before)
         self.assertEqual(list(self.owner.dir.glob("state/*.rescued")), [])
@@ -103,6 +106,8 @@ class Copies(ClusterTest):
         self.standby.stop()
         self.set_pool(1)
         self.standby.start()
+        # The owner reopens the LUN, which refused() would take for an effect of the command.
+        self.await_reopening()
         for gateway in self.standby, self.owner:
             soon(lambda g=gateway: "shared_config_lost" in kinds(g) and g.status()["state"] == "joined")
             for change in ("cluster", "convert"), ("host", "add", "c", f"initiators={IQN}:c"):
