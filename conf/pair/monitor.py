@@ -74,13 +74,14 @@ def write_warnings(warnings: list[dict[str, typing.Any]]) -> None:
     system.write(WARNINGS, json.dumps({"valid_until_s": int(time.monotonic()) + VALID_S, "warnings": warnings}), 0o644)
 
 
-def record_growth(volume_size: int) -> None:
+def record_growth(volume_size: int, replicated: bool) -> None:
     """A new server learns from pair.json how large its disk must be."""
+    size = replica.disk_needed(volume_size) if replicated else volume_size
     # A pair that was set up by hand has no such file. While a command holds the lock, this waits for the next check.
-    with contextlib.suppress(Failure, OSError):
-        if Record.read(str(RECORD)).size < volume_size:
+    with contextlib.suppress(Failure, FileNotFoundError):
+        if Record.read(str(RECORD)).size < size:
             with system.exclusive():
-                system.write(RECORD, dataclasses.replace(Record.read(str(RECORD)), size=volume_size).text())
+                system.write(RECORD, dataclasses.replace(Record.read(str(RECORD)), size=size).text())
 
 
 def repeat(step: typing.Callable[[], None]) -> None:
@@ -130,12 +131,12 @@ class Monitor:
         lasting = [dataclasses.asdict(problem) for problem in problems if (problem.kind, problem.subject) in earlier]
         write_warnings(lasting)
         self.problems, self.checked = problems, time.monotonic()
-        record_growth(self.report.volume_size)
         # On an overloaded server, the checks must not compete with a failover.
         pause = min(SETTLE_S + 3 * (time.monotonic() - begin), CHECK_S)
         if not problems and not cluster.own_problems:
             self.changed.wait(CHECK_S)
         time.sleep(pause)
+        record_growth(self.report.volume_size, cluster.replica is not None)  # last, so that an error does not skip the pause
 
     def learn_hosts(self, peer: Report | None) -> None:
         if not os.path.exists(self.socket):

@@ -77,6 +77,14 @@ def capacity(disk_bytes: int) -> int:
     return (disk_bytes // 4096 - 9 - -(-disk_bytes // (128 << 20))) * 4096
 
 
+def disk_needed(volume_bytes: int) -> int:
+    """The size of the smallest disk with that capacity()."""
+    size = volume_bytes
+    while capacity(size) < volume_bytes:
+        size += volume_bytes - capacity(size)
+    return size
+
+
 def raise_resync_rate() -> None:
     """Gives a file of 0.4.0's `init` the options that it lacks, and applies them."""
     text = system.read_text(FILE)

@@ -9,7 +9,7 @@ The options of `holdfast init` for two servers, and the file that takes them to 
     uuid      of the file system on the volume
     authkey   corosync's key, in hexadecimal
     secret    DRBD's shared secret
-    size      of the first server's disk, or of the volume once that has grown, in bytes
+    size      of the first server's disk, or of the disk that the volume needs once it has grown, in bytes
     block     its logical block size, in bytes
     user_ids  "UID:GID" of the daemon's user on the first server
     progress  {SERVER: STAGE}: the last stage of init.py that the server which wrote the file has completed. If it has joined the other

@@ -75,7 +75,7 @@ event_grow() {
 	repeated "$on" "$(guide two-servers grow)"
 	guest "$on" "xfs_growfs -n /srv/holdfast | grep 'blocks=$((384 * 256 - 12)),'"
 	writer_check
-	guests "a b" "wait_for grep 'size.: $(((384 * 256 - 12) * 4096)),' /etc/holdfast/pair.json"
+	guests "a b" "wait_for grep 'size.: $((384 << 20)),' /etc/holdfast/pair.json"
 }
 
 # The disk is swapped during maintenance, after which DRBD fails to start.

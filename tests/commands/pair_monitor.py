@@ -81,13 +81,22 @@ class Monitor(CommandTest):
         path = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "pair.json")
         self.enterContext(mock.patch.object(monitor, "RECORD", path))
         self.enterContext(mock.patch.object(monitor.system, "exclusive"))
-        monitor.record_growth(1 << 30)
+        monitor.record_growth(1 << 30, False)
         self.assertFalse(path.exists())
         record = monitor.Record.read(TOP / "tests/commands/pair-1.json")
         path.write_text(record.text())
-        for volume_size, record.size in (record.size - 4096, record.size), (1 << 30, 1 << 30), (0, 1 << 30):
-            monitor.record_growth(volume_size)
+        for volume_size, replicated, record.size in (
+                (record.size - 4096, False, record.size), (monitor.replica.capacity(record.size), True, record.size),
+                (1 << 30, False, 1 << 30), (0, True, 1 << 30), (1 << 30, True, (1 << 30) + (72 << 10))):
+            monitor.record_growth(volume_size, replicated)
             self.assertEqual(monitor.Record.read(path), record)
+        with mock.patch.object(monitor.system, "write", side_effect=PermissionError):
+            self.assertRaises(PermissionError, monitor.record_growth, 2 << 30, True)
+
+    def test_the_needed_disk_is_the_smallest(self):
+        for volume_size in (*range((128 << 20) - 65536, (128 << 20) + 65536, 4096), 10 << 40):
+            size = monitor.replica.disk_needed(volume_size)
+            self.assertEqual([monitor.replica.capacity(size - less) >= volume_size for less in (0, 512)], [True, False], volume_size)
 
     def test_probes(self):
         self.need_mounts()
