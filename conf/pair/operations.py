@@ -81,7 +81,7 @@ def switch(cluster: Cluster, plan: Plan, server: str, leaving: bool = False) -> 
     for risk in cluster.own_problems if server == HOSTNAME else (*standby.standby_objections(cluster.target, server),
                                                                  *daemon_objections(cluster.socket)):
         plan.confirm(risk)
-    plan.warnings.append("host I/O stalls for several seconds")
+    plan.warnings.append(f"host I/O stalls until the service has started on {server}")
     plan.add(f"move the service from {cluster.active} to {server}", lambda: move(cluster, server))
 
 
