@@ -163,8 +163,8 @@ static const struct release {
 	{ "init", "platform network host disk data-dir prefix port state-dir socket user config "
 		  "dry-run help" },
 	{ "init", "api cluster gateway pool state-pool ceph-user ceph-conf server volume "
-		  "replication fence join force" },
-	{ "init", "third-vote failover json" },
+		  "replication fence join force failover" },
+	{ "init", "third-vote json" },
 	{ NULL },
 };
 
