@@ -6,6 +6,7 @@ A job ends its output with "N passed, N failed, N skipped". One that ends withou
 failed. No job is ever run again. If CI is set in the environment, a skipped test is a failure. Logs: BUILD/check/JOB.log.
 """
 import argparse
+import contextlib
 import fnmatch
 import functools
 import os
@@ -16,6 +17,7 @@ import subprocess
 import sys
 import tempfile
 import time
+import uuid
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -148,9 +150,12 @@ def start(job, build, log, env=None):
     argv = ["bash", "-c", job.command]
     if "online" not in job.flags and can_isolate():
         argv = ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"] + argv
+    mark = f"HF_JOB_{uuid.uuid4().hex}"  # in the name, so that the jobs of a nested runner have both marks
     with open(log, "wb") as out:
-        return subprocess.Popen(argv, cwd=TOP, env=environment(job, build) | (env or {}), stdin=subprocess.DEVNULL, stdout=out,
-                                stderr=subprocess.STDOUT, process_group=0)
+        process = subprocess.Popen(argv, cwd=TOP, env=environment(job, build) | (env or {}) | {mark: "1"}, stdin=subprocess.DEVNULL,
+                                   stdout=out, stderr=subprocess.STDOUT, process_group=0)
+    process.mark = mark
+    return process
 
 
 def signal_group(process, number):
@@ -158,6 +163,17 @@ def signal_group(process, number):
         os.killpg(process.pid, number)
     except ProcessLookupError:
         pass
+
+
+def kill_leftovers(process, stopped):
+    """Of a job that has ended. If it has failed or was stopped, it may not have ended the daemons that left its process group."""
+    signal_group(process, signal.SIGKILL)
+    if not stopped and not process.returncode:
+        return
+    for pid in filter(str.isdigit, os.listdir("/proc")):
+        with contextlib.suppress(OSError):
+            if f"{process.mark}=1".encode() in Path("/proc", pid, "environ").read_bytes().split(b"\0"):
+                os.kill(int(pid), signal.SIGKILL)
 
 
 def judge(output, status, strict):
@@ -201,7 +217,7 @@ class Running:
         if not pid:
             return None
         self.process.returncode = os.waitstatus_to_exitcode(status)
-        signal_group(self.process, signal.SIGKILL)
+        kill_leftovers(self.process, self.stopped is not None)
         lines = self.log.read_text(errors="replace").splitlines()
         result = judge("\n".join(lines), self.process.returncode, bool(os.environ.get("CI")))
         seconds = time.monotonic() - self.began

@@ -61,6 +61,18 @@ class Runner(unittest.TestCase):
         self.assertEqual(status, 1)
         self.assertTrue(any(line.startswith("failed: a: stopped after") for line in out))
 
+    def test_the_daemons_of_a_failed_or_stopped_job_end(self):
+        daemon = "setsid flock -F DIR/{0} sleep 600 & while flock -n DIR/{0} true; do sleep 0.01; done"
+        self.run_table([f"quick a plain 1 trap 'exit 0' TERM; {daemon.format('stopped')}; kill $PPID; wait"])
+        subprocess.run(["flock", "--timeout", "120", self.dir / "stopped", "true"], check=True)
+        out = self.run_table([
+            f"quick good plain 1 {daemon.format('kept')}; until [ -e DIR/done ]; do sleep 0.01; done; kill $!; wait $!; "
+            f"[ $? = 143 ] && {PASS}",
+            f"quick bad plain 1 {daemon.format('failed')}; while flock -n DIR/kept true; do sleep 0.01; done; false",
+            f"quick next plain 1 flock --timeout 120 DIR/failed {PASS}; touch DIR/done",
+        ], "--slots", "2")[1]
+        self.assertEqual(out[-1], "4 passed, 1 failed, 0 skipped")
+
     def test_jobs_run_together_but_one_alone(self):
         meet = "touch DIR/{}; until [ -e DIR/a -a -e DIR/b ]; do sleep 0.01; done; sleep 0.1; touch DIR/{}.done"
         status, out = self.run_table([

@@ -67,11 +67,11 @@ set_up() {
 	result
 }
 
-# freeze, thaw: the file system at $D/m. A process outside of the test's session thaws it if the test is killed.
+# freeze, thaw: the file system at $D/m. A process outside of the test's session and environment thaws it if the test is killed.
 frozen=''
 freeze() {
 	# shellcheck disable=SC2016
-	setsid bash -c 'while kill -0 "$0"; do read -rt 1 <> <(:); done; fsfreeze -u "$1"' $$ "$D/m" > /dev/null 2>&1 &
+	env -i PATH="$PATH" setsid bash -c 'while kill -0 "$0"; do read -rt 1 <> <(:); done; fsfreeze -u "$1"' $$ "$D/m" > /dev/null 2>&1 &
 	frozen=$!
 	fsfreeze -f "$D/m"
 }

@@ -91,7 +91,7 @@ class Trials:
             pid, status, usage = os.wait4(process.pid, os.WNOHANG)
             if pid:
                 process.returncode = os.waitstatus_to_exitcode(status)
-                self.check.signal_group(process, signal.SIGKILL)
+                self.check.kill_leftovers(process, stopped is not None)
                 return why, usage.ru_utime + usage.ru_stime
             now = time.monotonic()
             if stopped is None:
