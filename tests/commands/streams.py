@@ -2,9 +2,12 @@
 """No command changes a complete snapshot, and no stream destroys a good copy."""
 import os
 import shutil
+import subprocess
 
-from command import TARGET, main
+from command import PROGRAMS, TARGET, main
 from volume import MIB, VolumeTest, overwrite
+
+NOBODY = 65534
 
 
 class StreamTest(VolumeTest):
@@ -104,6 +107,16 @@ class Copies(StreamTest):
         self.crash()
         self.receive(self.send("after-crash"))
         self.keeps_copy("is newer", "one")
+
+    def test_a_full_stream_keeps_the_owner_if_it_may(self):
+        for name, prefix, owner in ("two", [], NOBODY), ("three", ["setpriv", "--bounding-set", "-chown"], 0):
+            os.chown(self.copy, NOBODY, NOBODY)
+            self.copy.chmod(0o640)
+            overwrite(self.disk, 8)
+            self.crash()
+            subprocess.run([*prefix, PROGRAMS / self.CLI, "snapshot", "receive", self.copy, self.dir / self.send(name)], check=True)
+            self.assertTrue(self.copy.read_bytes() == self.disk.read_bytes())
+            self.assertEqual((self.copy.stat().st_uid, self.copy.stat().st_mode & 0o777), (owner, 0o640))
 
     def test_no_room_for_a_second_copy(self):
         self.copy = self.mount("tmpfs", 13) / "copy"

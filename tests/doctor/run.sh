@@ -385,6 +385,11 @@ part_bugs() {
 		ok "the daemon without them, as slow" status 0
 		triggered "${ports[0]}" "$WRITE_WITHOUT_DATA" 1 'sleep 0.3' -- --json --allow-writes --only lun-reset "$PROXY/0"
 		ok "writes that are slow to arrive are not taken for writes that a reset has missed" status 0
+		triggered "${ports[0]}" $PREEMPT all @33=1f -- --json --only arbitration-defended "$PROXY/0"
+		ok "a target without PREEMPT fails the arbitration" status 1
+		ok "which ends at the first refusal" json '[.checks[0].exchange[] | tostring | select(test("PREEMPT"))] | length == 1'
+		triggered "${ports[0]}" '^5[ef]' all @32=ff -- --json --only inquiry,pr-reserve "$PROXY/0"
+		ok "a target without reservations is examined" [ "$(verdicts | xargs)" = "inquiry pass pr-reserve fail cleanup pass" ]
 		stop
 	}
 }

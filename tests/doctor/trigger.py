@@ -10,7 +10,7 @@ lower-case hexadecimal digits, a space, and the length of its immediate data. No
 ACTION. The proxy prints "ready" when it listens.
 
 An ACTION of the form @OFFSET=HEX changes the command instead: it overwrites the PDU from that byte on. The CDB is at 32, immediate data
-at 48. A correct target then behaves like a faulty one.
+at 48. A correct target then behaves like a faulty one. If N is "all", the rule applies to each command that matches.
 """
 import contextlib
 import re
@@ -27,15 +27,16 @@ reservation_lock = threading.Lock()
 
 class Rule:
     def __init__(self, pattern: str, n: str, action: str) -> None:
-        self.pattern, self.left, self.action = re.compile(pattern), int(n), action
+        self.pattern, self.left, self.action = re.compile(pattern), None if n == "all" else int(n), action
         self.lock = threading.Lock()
 
     def passes(self, command: str, pdu: bytearray) -> bool:
         if not self.pattern.search(command):
             return True
         with self.lock:
-            self.left -= 1
-            due = self.left == 0
+            if self.left is not None:
+                self.left -= 1
+            due = not self.left
         if due and (patch := re.fullmatch(r"@(\d+)=(\w+)", self.action)):
             at, data = int(patch[1]), bytes.fromhex(patch[2])
             pdu[at:at + len(data)] = data

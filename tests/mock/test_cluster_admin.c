@@ -163,6 +163,34 @@ static int move(const char *lun, const char *gateway)
 
 /* ---- tests ----------------------------------------------------------------------------------- */
 
+static void test_lun_lookup(void)
+{
+	static const struct {
+		unsigned owner, to;
+		const char *shown;
+		bool served;
+	} t[] = {
+		{ 2, 0, "gw2", true },
+		{ 2, 3, "gw2", false },
+		{ 4, 0, "", false },
+		{ 0, 0, "", false },
+	};
+	const uint8_t names[16] = { 'a' };
+	struct cluster_lun lun;
+
+	begin();
+	CU_ASSERT_EQUAL(cluster_lun(names, &lun), -ENOENT);
+	for (size_t i = 0; i < sizeof(t) / sizeof(t[0]); i++) {
+		seat_set('a', t[i].owner, t[i].to, "234");
+		round_after(0);
+		CU_ASSERT_EQUAL(cluster_lun(names, &lun), 0);
+		CU_ASSERT_STRING_EQUAL(lun.owner, t[i].shown);
+		CU_ASSERT_EQUAL(lun.owner_id, t[i].owner);
+		CU_ASSERT_EQUAL(lun.served, t[i].served);
+		CU_ASSERT(lun.online && !lun.mine);
+	}
+}
+
 static void test_move_names_one_lun(void)
 {
 	begin();
@@ -601,6 +629,7 @@ static void test_name_in_use(void)
 int main(void)
 {
 	static const struct unit_test tests[] = {
+		UNIT(test_lun_lookup),
 		UNIT(test_move_names_one_lun),
 		UNIT(test_move_to_unfit_gateway),
 		UNIT(test_move_after_change),

@@ -193,6 +193,21 @@ static void test_old_conclusions(void)
 	CU_ASSERT(ww_sure(WITNESS_WINDOWS) == WITNESS_SURE && ww_only(WITNESS_WINDOWS));
 }
 
+/* An upgrade in the middle of a run keeps the paths that have a session or a registration. */
+static void test_old_picture(void)
+{
+	ww_world();
+	ww_login(doctor('a'));
+	join(doctor('b'), KEY);
+	ww_logout(doctor('b'), false);
+	ww_login(doctor('c'));
+	ww_logout(doctor('c'), false);
+	for (unsigned i = 0; i < WITNESS_NODES; i++)
+		ww.picture.node[i].doctor = false;
+	witness_doctor_upgrade(&ww.picture);
+	CU_ASSERT(listed(doctor('a')) && listed(doctor('b')) && !listed(doctor('c')));
+}
+
 /* The journal may have a stored picture from the middle of a run. */
 static void test_stored(void)
 {
@@ -210,4 +225,4 @@ static void test_stored(void)
 
 UNIT_MAIN("witness doctor", UNIT(test_no_trace), UNIT(test_borrowed_name), UNIT(test_impostor),
 	  UNIT(test_in_the_way), UNIT(test_beside_a_host), UNIT(test_old_conclusions),
-	  UNIT(test_stored))
+	  UNIT(test_old_picture), UNIT(test_stored))
