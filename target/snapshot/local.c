@@ -206,12 +206,16 @@ static int check_unused(struct snapshot_set *s, const struct snapshot_info *info
 			struct snapshot_error *e)
 {
 	char name[SNAPSHOT_NAME_MAX + 1], lun[LU_NAME_MAX + 1];
+	int pending;
 
 	if (info->path[0] && snapshot_path_is_served(info->path, lun))
 		return snapshot_fail(e, -EBUSY, "refused", "remove that LUN first",
 				     "snapshot %s@%s is served as LUN %s", s->l->name, info->name,
 				     lun);
-	if (snapshot_rollback_pending(s, name) > 0 && !strcmp(name, info->name))
+	pending = snapshot_rollback_pending(s, name);
+	if (pending < 0)
+		return snapshot_io_error(e, pending, "read the rollback record of LUN", s->l->name);
+	if (pending && !strcmp(name, info->name))
 		return snapshot_fail(e, -EBUSY, "refused", "run the rollback again",
 				     "the rollback of LUN %s to %s has not ended", s->l->name,
 				     name);

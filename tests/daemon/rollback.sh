@@ -160,6 +160,11 @@ ok "and has not ended" not cmp -s "${path[copied]}" "$D/copied.old"
 ok "it starts after the crash" start "$D/a.yaml"
 hf snapshot delete copied@old
 ok "the snapshot is not deleted" says 1 "roll"
+record=$(find "$D" -name 'lu-*.rollback')
+mv "$record" "$D/record" && mkdir "$record"
+hf snapshot delete copied@old
+ok "nor if the record cannot be read" says 1 "read the rollback record"
+rmdir "$record" && mv "$D/record" "$record"
 hf lun online copied --force
 ok "the LUN is not served" soon lun_is copied '.state == "rollback_incomplete" and (.why | contains("rollback copied@old"))'
 ok "hosts cannot read it" not qio copied -c "read 0 4k"
