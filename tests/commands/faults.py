@@ -327,9 +327,11 @@ class Faults(OperationTest):
             if victim == "daemon" and self.has_ended(operation, mode, code):
                 self.restart()
             self.settled()
+            # A LUN that the command has failed to repair was not served before either.
+            served = ("other",) if operation.repairs and code else ("disk", "other")
             for name, state in self.repair(operation).items():
                 # An upgrade opens all LUNs again, and none is served before its files in state_dir have been read.
-                self.assertTrue(state == "failed" or not operation.serves or name not in ("disk", "other")
+                self.assertTrue(state == "failed" or not operation.serves or name not in served
                                 or (operation.command, state) == ("upgrade", "unfit") and ".rollback" in injector.hit(), (name, state))
             state = self.settled()
             self.check_host(operation.serves and not operation.repairs)
