@@ -548,6 +548,8 @@ static int recover(struct snapshot_set *s, const struct entry *n, struct snapsho
 	catalog_path(c, n->name, ".record", text);
 	if (!access(text, F_OK))
 		return 0;
+	if (errno != ENOENT)
+		return snapshot_io_error(e, -errno, "read", text);
 	if (committed < 0)
 		return snapshot_io_error(e, committed, "read", s->state_dir);
 	if (committed)

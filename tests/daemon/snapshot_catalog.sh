@@ -217,6 +217,12 @@ part_records() {
 	ok "also under another path" failed_with "is in use"
 	ok "until those LUNs are gone" eval 'configure && reload && delete a@s1 a@s3'
 	ok "it stops" down
+
+	mv "$A/s9.record" "$A/s9.pending" && ln -s s9.record "$A/s9.record"
+	ok "it starts with a record that cannot be looked up" up
+	hf snapshot list a
+	ok "whose snapshot is not taken for an incomplete one" whole a s9
+	ok "it stops again" down
 }
 
 # step NUMBER ACTION COMMAND...: runs a command of holdfast with that fault. Fails if its job has fewer steps.
