@@ -135,7 +135,7 @@ struct backend_ops {
 	int (*retry)(struct backend *be);
 	/* retry is expensive: when others have the lock for long, it is called once a second. */
 	bool retry_costs;
-	void (*clear_error)(struct backend *be);	/* see backend_clear_error(); may be NULL */
+	int (*clear_error)(struct backend *be);		/* see backend_clear_error(); may be NULL */
 	int (*grow)(struct backend *be, uint64_t size); /* see backend_grow(); may be NULL */
 	/* See backend_mark_get(). NULL: the store has no place for a mark, or is a file. */
 	ssize_t (*mark_get)(struct backend *be, char *text, size_t size, uint64_t *id);
@@ -231,9 +231,9 @@ int64_t backend_data_pool(const struct backend *be); /* any thread */
 /*
  * After a failed flush all later flushes fail, too. The kernel reports lost data only once, but
  * later flushes also cover that data. This function ends that, when the administrator asks for it.
- * Any thread.
+ * Returns 0, or -errno if the store has failed again, so that flushes still fail. Any thread.
  */
-void backend_clear_error(struct backend *be);
+int backend_clear_error(struct backend *be);
 /*
  * Opens and locks the store and its filters. Returns 0; -EWOULDBLOCK if another process has the
  * lock; or another -errno with the reason in be->errbuf. After an error it may be called again. May

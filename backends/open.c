@@ -462,11 +462,14 @@ int64_t backend_data_pool(const struct backend *be)
 	return __atomic_load_n(&be->data_pool, __ATOMIC_RELAXED);
 }
 
-void backend_clear_error(struct backend *be)
+int backend_clear_error(struct backend *be)
 {
-	for (; be; be = be->next)
+	int err = 0;
+
+	for (; be && !err; be = be->next)
 		if (be->ops->clear_error && !__atomic_load_n(&be->busy, __ATOMIC_ACQUIRE))
-			be->ops->clear_error(be);
+			err = be->ops->clear_error(be);
+	return err;
 }
 
 void backend_close(struct backend *be)

@@ -16,14 +16,16 @@
 /* Long requests yield for YIELD_MS after a short one. Its time is stored every NOTE_MS at most. */
 enum { YIELD_MS = 250, NOTE_MS = 20 };
 
-static void file_clear_error(struct backend *be)
+static int file_clear_error(struct backend *be)
 {
 	struct file *f = be->priv;
+	int err;
 
 	if (f->fd < 0)
-		return;
+		return 0;
 	file_whole_again(f);
-	file_sync_clear(&f->sync);
+	err = file_sync_clear(&f->sync);
+	return f->readonly ? 0 : err; /* a read-only file system may have no fdatasync() */
 }
 
 /* ---- open and close -------------------------------------------------------------------------- */

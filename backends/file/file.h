@@ -231,9 +231,9 @@ void file_sync_fini(struct file_sync *s);
 /*
  * Clears the error of failed flushes, and drops cached data that could not be written to the disk.
  * Blocks for 2 s at most. If that is not enough, the thread finishes it before the next flush. Do
- * not call it on a reactor.
+ * not call it on a reactor. Returns 0, or -errno if a sync has failed again within that time.
  */
-void file_sync_clear(struct file_sync *s);
+int file_sync_clear(struct file_sync *s);
 /* IO_FLUSH. Reactor. */
 void file_sync_flush(struct file_sync *s, struct io_req *io);
 /*

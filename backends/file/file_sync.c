@@ -378,9 +378,10 @@ static int loan_take(struct file_sync *s)
 
 /* ---- the reactors ---------------------------------------------------------------------------- */
 
-void file_sync_clear(struct file_sync *s)
+int file_sync_clear(struct file_sync *s)
 {
 	struct timespec until;
+	int err;
 
 	clock_gettime(CLOCK_REALTIME, &until);
 	until.tv_sec += CLEAR_S;
@@ -391,7 +392,9 @@ void file_sync_clear(struct file_sync *s)
 	pthread_cond_broadcast(&s->wake);
 	while (s->forget && !pthread_cond_timedwait(&s->wake, &s->lock, &until))
 		;
+	err = s->forget ? 0 : s->error;
 	pthread_mutex_unlock(&s->lock);
+	return err;
 }
 
 /*

@@ -169,7 +169,7 @@ void image_refresh(struct image *m);
 
 /* See struct backend_ops. */
 void image_submit(struct backend *be, struct io_req *io);
-void image_clear_error(struct backend *be);
+int image_clear_error(struct backend *be);
 /* Goes on with I/O that waits for the lease. Returns whether some still waits. The watch thread. */
 bool image_resume(struct image *m);
 

@@ -268,12 +268,13 @@ void image_submit(struct backend *be, struct io_req *io)
 	backend_complete_later(io, r);
 }
 
-void image_clear_error(struct backend *be)
+int image_clear_error(struct backend *be)
 {
 	struct image *m = be->priv;
 
-	if (atomic_load(&m->has) < be->caps.size)
-		return;
-	atomic_store(&m->shrunk, false);
-	trouble_set(be, TROUBLE_SHRUNK, false);
+	if (atomic_load(&m->has) >= be->caps.size) {
+		atomic_store(&m->shrunk, false);
+		trouble_set(be, TROUBLE_SHRUNK, false);
+	}
+	return 0;
 }

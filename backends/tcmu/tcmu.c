@@ -577,11 +577,12 @@ static void tcmu_close(struct backend *be)
 	tcmu_free(t);
 }
 
-static void tcmu_clear_error(struct backend *be)
+static int tcmu_clear_error(struct backend *be)
 {
 	struct tcmu *t = be->priv;
 
 	__atomic_store_n(&t->lost, false, __ATOMIC_RELAXED);
+	return 0;
 }
 
 const struct backend_ops tcmu_ops = {

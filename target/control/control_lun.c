@@ -92,12 +92,17 @@ json_t *control_lun_unready(const struct lu *lu)
  */
 json_t *control_lun_recover(struct control_request *rq)
 {
-	backend_clear_error(rq->lu->be);
+	const int err = backend_clear_error(rq->lu->be);
+
 	if (trouble_of(rq->lu->be) & 1u << TROUBLE_SHRUNK) {
 		const struct lun_state *s = state_of(rq->lu);
 
 		return s ? refused(rq->lu, s) : control_error("internal", NULL, "out of memory");
 	}
+	if (err)
+		return control_error("failed", "repair the backing store, and repeat the command",
+				     "LUN %s: flushing its backing store has failed: %s",
+				     rq->lu->id.name, strerror(-err));
 	unflushed_forgive(rq->lu);
 	io_errors_clear(rq->lu);
 	return control_change(rq, LU_CHANGE_REPAIRED, false, NULL, NULL);

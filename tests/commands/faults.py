@@ -27,7 +27,7 @@ from command import HANG_S, IQN, ISCSI_PORT, PROGRAMS, TARGET, CommandTest, main
 from injector import FAIL, HOLD, MODES, UNDECIDED, Injector, sweep
 from power_cut import PowerCuts
 
-READ_BLOCK, READ_RESERVATION = "28000000000000000100", "5e010000000000001800"
+READ_BLOCK, READ_RESERVATION, SYNCHRONIZE_CACHE = "28000000000000000100", "5e010000000000001800", "35000000000000000000"
 
 
 @dataclasses.dataclass
@@ -326,6 +326,9 @@ class Faults(OperationTest):
         with self.subTest(case=f"{victim} {mode} {nth}", call=injector.hit(), outcome=self.output):
             if victim == "daemon" and self.has_ended(operation, mode, code):
                 self.restart()
+            elif victim == "daemon" and (flushed := re.fullmatch("fdatasync .*/data/(disk|other).img", injector.hit())):
+                # A background flush may have been hit. That of a host is answered only when the LUN's state shows the error.
+                self.ask(int(flushed[1] == "other"), SYNCHRONIZE_CACHE)
             self.settled()
             # A LUN that the command has failed to repair was not served before either.
             served = ("other",) if operation.repairs and code else ("disk", "other")
@@ -353,6 +356,31 @@ class Faults(OperationTest):
         victims = ["command"] if operation.command.startswith(WITHOUT_DAEMON) else self.injectors
         sweep(operation.command, victims, functools.partial(self.try_fault, operation, before, after))
         self.restart()
+
+
+class Recovery(OperationTest):
+    def recover_with_error(self, *before):
+        operation = Operation("lun recover disk", before)
+        self.prepare(operation)
+        self.restart()
+        # Only after a clean stop is no background flush due, which could take the fault.
+        self.log_out()
+        self.daemon.process.terminate()
+        self.assertEqual(self.daemon.process.wait(HANG_S), 0)
+        self.restart()
+        self.injectors["daemon"].arm(FAIL, 1, "fdatasync disk.img")
+        code = self.run_command(operation)
+        self.assertTrue(self.injectors["daemon"].hit())
+        return code, self.luns()["disk"]["state"]
+
+    def test_lun_recover_reports_a_failed_flush(self):
+        self.assertEqual(self.recover_with_error("fail flush"), ("failed", "failed"))
+        self.assertIn("Input/output error", self.output.err)
+        self.text("lun", "recover", "disk")
+        self.write(0, 0x33)
+
+    def test_lun_recover_needs_no_flush_if_read_only(self):
+        self.assertEqual(self.recover_with_error("lun set disk readonly=on --force"), ("", "ready"))
 
 
 class PowerTest:
