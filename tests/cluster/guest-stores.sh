@@ -166,6 +166,8 @@ nfs_up() {
 	! creating || mkfs.ext4 -q -b 4096 -m 0 -O ^has_journal /dev/slot/nfs-1
 	mount -m -t ext4 /dev/slot/nfs-1 /export
 	chown holdfast /export
+	# A periodic write-back during the I/O errors would lose metadata, which ext4 reports to a write after the repair.
+	echo 0 >/proc/sys/vm/dirty_writeback_centisecs
 	mount -t nfsd nfsd /proc/fs/nfsd
 	mount -m -t tmpfs tmpfs /var/lib/nfs
 	mkdir /var/lib/nfs/v4recovery
