@@ -164,6 +164,11 @@ class OperationTest(CommandTest):
             self.daemon.process.wait()
         self.daemon.kill()
 
+    def stop_daemon(self):
+        self.daemon.process.terminate()
+        self.log_out()
+        self.assertEqual(self.daemon.process.wait(HANG_S), 0)
+
     def restart(self):
         self.kill_daemon()
         self.injectors["daemon"].disarm()
@@ -219,9 +224,7 @@ class OperationTest(CommandTest):
 
     def lose_state(self):
         uuid = self.luns()["disk"]["uuid"].replace("-", "")
-        self.daemon.process.terminate()  # it waits for the disk's mark
-        self.log_out()
-        self.daemon.process.wait()
+        self.stop_daemon()  # it waits for the disk's mark
         (self.dir / f"state/lu-{uuid}.state").unlink()
         self.restart()
 
@@ -330,12 +333,11 @@ class Faults(OperationTest):
                 # A background flush may have been hit. That of a host is answered only when the LUN's state shows the error.
                 self.ask(int(flushed[1] == "other"), SYNCHRONIZE_CACHE)
             self.settled()
-            # A LUN that the command has failed to repair was not served before either.
-            served = ("other",) if operation.repairs and code else ("disk", "other")
             for name, state in self.repair(operation).items():
-                # An upgrade opens all LUNs again, and none is served before its files in state_dir have been read.
-                self.assertTrue(state == "failed" or not operation.serves or name not in served
-                                or (operation.command, state) == ("upgrade", "unfit") and ".rollback" in injector.hit(), (name, state))
+                # These commands open the LUN again, and it is not served before its files in state_dir have been read.
+                reopens = operation.command == "upgrade" or (operation.command, code) == (f"lun adopt {name}", "timeout")
+                self.assertTrue(state == "failed" or not operation.serves or name not in ("disk", "other")
+                                or reopens and state == "unfit" and ".rollback" in injector.hit(), (name, state))
             state = self.settled()
             self.check_host(operation.serves and not operation.repairs)
             if not code:
@@ -363,10 +365,7 @@ class Recovery(OperationTest):
         operation = Operation("lun recover disk", before)
         self.prepare(operation)
         self.restart()
-        # Only after a clean stop is no background flush due, which could take the fault.
-        self.log_out()
-        self.daemon.process.terminate()
-        self.assertEqual(self.daemon.process.wait(HANG_S), 0)
+        self.stop_daemon()  # only after a clean stop is no background flush due, which could take the fault
         self.restart()
         self.injectors["daemon"].arm(FAIL, 1, "fdatasync disk.img")
         code = self.run_command(operation)
