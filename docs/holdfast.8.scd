@@ -301,8 +301,8 @@ These commands show the configuration that is in force, without secrets. CHAP is
 	Returns a *failed* or *shrunk* LUN to service, and ends the states *io_errors* and *no_space*.
 	Cached writes may be lost, and the error is not reported again. Therefore repair the backing
 	store first, and stop the machines that use the LUN or check their data. The command drops the
-	cached data, and fails while the backing store is still too small or cannot be flushed. It has
-	no effect on a LUN that is ready.
+	cached data, and fails while the backing store is still too small, or a file or device cannot be
+	flushed. It has no effect on a LUN that is ready.
 
 *lun adopt* _LUN_
 	Serves a LUN although its saved reservations are missing or do not match its backing store
