@@ -95,12 +95,39 @@ static bool is_selected(const char *function, const char *path)
 			(!only[len] || strstr(path, only + len + 1)));
 }
 
+static bool only_reads(const char *function)
+{
+	static const char *const names[] = { "stat",	  "lstat",   "fstat", "statvfs", "getxattr",
+					     "fgetxattr", "opendir", "read",  "pread" };
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+		if (!strcmp(function, names[i]))
+			return true;
+	return false;
+}
+
+/*
+ * A kill between two calls that only read leaves the same files as a kill before the first. That
+ * one still counts, because it may be the only call between the last change and the reply.
+ */
+static bool repeats_kill(bool reads)
+{
+	static __thread unsigned last_read; /* the count after this thread's last read */
+	const unsigned count = control->count;
+
+	if (control->mode == KILL && reads && count && last_read == count)
+		return true;
+	last_read = reads ? count + 1 : 0;
+	return false;
+}
+
 /* Returns whether the call is to fail. path: NULL if it concerns no file. */
-static bool inject(const char *function, const char *path)
+static bool inject_call(const char *function, const char *path, bool reads)
 {
 	if (!control || control->mode == OFF || !is_selected(function, path ?: "") ||
 	    (path && *path == '/' && strncmp(path, root, strlen(root)) != 0) || is_periodic() ||
-	    is_next_file(function, path ?: "") || ++control->count != control->nth)
+	    is_next_file(function, path ?: "") || repeats_kill(reads) ||
+	    ++control->count != control->nth)
 		return false;
 	(void)snprintf(control->hit, sizeof(control->hit), "%s %s", function, path ?: "");
 	if (control->mode == KILL)
@@ -112,6 +139,11 @@ static bool inject(const char *function, const char *path)
 	while (control->holding)
 		usleep(1000);
 	return false;
+}
+
+static bool inject(const char *function, const char *path)
+{
+	return inject_call(function, path, only_reads(function));
 }
 
 /* For the calls of the mock Ceph (tests/mock/store.c). */
@@ -151,7 +183,9 @@ int open(const char *path, int flags, ...)
 	va_start(ap, flags);
 	mode = flags & O_CREAT || (flags & O_TMPFILE) == O_TMPFILE ? va_arg(ap, mode_t) : 0;
 	va_end(ap);
-	return inject("open", path) ? -1 : REAL(open)(path, flags, mode);
+	if (inject_call("open", path, !(flags & (O_ACCMODE | O_CREAT | O_TRUNC))))
+		return -1;
+	return REAL(open)(path, flags, mode);
 }
 
 int openat(int dir, const char *path, int flags, ...)
@@ -184,7 +218,8 @@ ON_PATH(ssize_t, getxattr, (const char *path, const char *name, void *value, siz
 ON_PATH(int, setxattr,
 	(const char *path, const char *name, const void *value, size_t size, int how),
 	(path, name, value, size, how))
-WRAP(FILE *, fopen, (const char *path, const char *how), (path, how), inject("fopen", path), NULL)
+WRAP(FILE *, fopen, (const char *path, const char *how), (path, how),
+     inject_call("fopen", path, !strpbrk(how, "wa+")), NULL)
 WRAP(DIR *, opendir, (const char *path), (path), inject("opendir", path), NULL)
 
 ON_FD(ssize_t, read, (int fd, void *buf, size_t n), (fd, buf, n))

@@ -35,6 +35,24 @@ class Faults(unittest.TestCase):
         for stride in 1, 1000:
             self.assertRaisesRegex(AssertionError, "no fault was injected: b", self.injected, {"a": 1, "b": 0}, stride)
 
+    def test_only_kills_between_two_reads_are_left_out(self):
+        root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        faults = injector.Injector(root / "faults")
+        script = (f"import ctypes, os; c = ctypes.CDLL(None); b = ctypes.create_string_buffer(512); p = b'{root}/file'\n"
+                  "c.stat(p, b); c.lstat(p, b); c.open(p, os.O_CREAT, 0o600); c.open(p, 0); c.fopen(p, b'r'); c.fopen(p, b'w')\n"
+                  "c.unlink(p); c.stat(p, b); c.lstat(p, b)")
+        hits = {"fail": [], "kill": []}
+
+        def try_fault(victim, mode, nth):
+            faults.arm(injector.MODES[mode], nth)
+            subprocess.run(["env", *faults.environment, sys.executable, "-ISc", script])
+            hits[mode] += faults.hit().split()[:1]
+            return faults.hit()
+
+        injector.sweep("name", ["command"], try_fault)
+        self.assertEqual(hits, {"fail": "stat lstat open open fopen fopen unlink stat lstat".split(),
+                                "kill": "stat open open fopen unlink stat".split()})
+
 
 class Power(unittest.TestCase):
     def contents(self, script):
