@@ -24,6 +24,9 @@ MUTANTS := $(addprefix $(B)/tests/mutants/holdfastd-,$(sort $(shell grep -rhoP -
 	'mutants/holdfastd-\K[A-Z_]+' tests)))
 MUTATED := $(patsubst %.c,$(B)/obj-mutants/%.o,$(shell grep -lw MUTATION $(SHELL_SRC)))
 
+# Optimising the test cases takes longer than running them. Simulations, load generators and shared helpers keep the product's flags.
+$(call obj,$(UNIT) $(DAEMON_TESTS) $(wildcard tests/mock/*.c)): ALL_CFLAGS += -O0 -U_FORTIFY_SOURCE
+
 $(UNIT_BIN) $(RBD_BIN): $(B)/%: $(B)/obj/%.o $(LIBS)
 	@mkdir -p $(@D)
 	@echo "  LD      $@"
@@ -213,6 +216,9 @@ RUN_JOBS = set -f; $(PYTHON) tests/check.py --build $(B) $(1) $(ONLY)
 PYTHON := $(firstword $(wildcard /usr/bin/python3) python3)
 # A second make, because pkg-config answers differently once the packages are there.
 BUILD_FOR_TESTS = $(MAKE) --no-print-directory $(JOBS) WERROR=1
+# The sanitizers' reports need only line numbers.
+BUILD_ASAN = $(BUILD_FOR_TESTS) CFLAGS='-O1 -g1' CC=clang SAN=address,undefined B=$(B)-asan
+BUILD_TSAN = $(BUILD_FOR_TESTS) CFLAGS='-O1 -g1' SAN=thread B=$(B)-tsan
 
 # `make check` has its own build, which compiles in half the time. A new compiler's warnings do not fail it, except in CI.
 QUICK_JOBS = $(call RUN_JOBS,--build $(B)-quick --shard quick)
@@ -235,12 +241,12 @@ prepare-lint:
 	@$(BUILD_FOR_TESTS) all console-source
 prepare-san:
 	@.ci/deps build test full san
-	@$(BUILD_FOR_TESTS) CC=clang SAN=address,undefined B=$(B)-asan all units fuzzers tools daemon-tests pr-tests $(B)-asan/tests/sim/sim
-	@$(BUILD_FOR_TESTS) SAN=thread B=$(B)-tsan all units tools daemon-tests pr-tests
+	@$(BUILD_ASAN) all units fuzzers tools daemon-tests pr-tests $(B)-asan/tests/sim/sim
+	@$(BUILD_TSAN) all tools daemon-tests pr-tests $$($(PYTHON) tests/check.py --build $(B)-tsan --programs tsan/unit)
 prepare-ceph:
 	@.ci/deps build test full san ceph
 	@$(BUILD_FOR_TESTS) all rbd-tests bench-tools tools
-	@$(BUILD_FOR_TESTS) CC=clang SAN=address,undefined B=$(B)-asan all
+	@$(BUILD_ASAN) all
 prepare-rest: prepare-full
 	@.ci/deps deb rest
 	@$(MAKE) --no-print-directory test-packages console-deb
