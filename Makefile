@@ -64,9 +64,10 @@ $(B)/holdfast-tcmu: $(call obj,$(TCMU))
 	@echo "  LD      $@"
 	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) $(TCMU_LDFLAGS) -o $@ $^
 
-# The version and the flags are in this file.
+# The version and the flags are in this file. Flags from outside it leave their checksum in $(B)/flags, for the records of test results.
+FLAGS_SUM := $(firstword $(shell echo '$(subst ',,$(CC) $(CFLAGS) $(LDFLAGS) $(SAN))' | cksum))
 $(B)/obj/%.o: %.c Makefile
-	@mkdir -p $(@D)
+	@mkdir -p $(@D) $(B)/flags/$(FLAGS_SUM)
 	@echo "  CC      $<"
 	@$(CC) $(ALL_CFLAGS) -MMD -MP -c -o $@ $<
 

@@ -3,11 +3,10 @@
 """Runs the jobs of tests/jobs.txt, several at a time, and adds up their results.
 
 A job ends its output with "N passed, N failed, N skipped". One that ends without that line, or with an exit status other than 0, has
-failed. No job is ever run again. If CI is set in the environment, a skipped test is a failure. Logs: BUILD/check/JOB.log.
+failed. No job is retried. If CI is set in the environment, a skipped test is a failure. Logs: BUILD/check/JOB.log.
 """
 import argparse
 import contextlib
-import fnmatch
 import functools
 import os
 import re
@@ -18,106 +17,24 @@ import sys
 import tempfile
 import time
 import uuid
-from dataclasses import dataclass
 from pathlib import Path
 
 import figures
+import job_inputs
+import job_table
+from job_records import Records, Result
+from job_table import SHARDS, TOP, read_jobs, select
 
-TOP = Path(__file__).resolve().parent.parent
-SHARDS = ("quick", "full", "lint", "san", "ceph", "rest", "kernels")
-BUILDS = ("plain", "asan", "tsan")
-FLAGS = ("figures", "online")
 SLOTS_PER_CORE = 4
-QUICK_CPU_SECONDS = 120  # `make check` has 5 minutes on two cores, and its build takes more than half of them
+# Ceph and the cluster software in guests have time-outs of a few seconds, which have expired at a load of 7 for each core.
+LOAD_SENSITIVE_SHARDS = ("ceph", "kernels")
+MAX_LOAD_PER_CORE = 3
 HANG_SECONDS = 1800  # for one job
 KILL_SECONDS = 40  # from SIGTERM to SIGKILL: scenarios remove their guests meanwhile
 COUNTS = re.compile(r"^(?:[\w -]+: )?(\d+) passed, (\d+) failed, (\d+) skipped$", re.M)
 EXPECTED = re.compile(r"^(\d+) expected$", re.M)
+MEASURED = re.compile(r"^ok +(\S+) .* ([\d.]+) s CPU$", re.M)
 CAUSE = re.compile(r"\bFAIL(ED)?\b|BROKEN|Sanitizer:|runtime error:|^[ |]+\d+\. .*:\d+ +- |^ *SKIP")
-
-
-@dataclass(frozen=True)
-class Job:
-    name: str
-    shards: tuple
-    flags: tuple
-    build: str
-    slots: float  # infinite: the job runs alone
-    command: str
-    cost: float = 0  # CPU seconds, of a job of the shard quick
-
-
-@dataclass
-class Result:
-    passed: int = 0
-    failed: int = 0
-    skipped: int = 0
-    expected: int = 0
-    why: str = ""  # of a failure
-
-
-def read_jobs(table=TOP / "tests/jobs.txt"):
-    """Returns the jobs in the table's order. Raises ValueError, with the line, if the table is wrong."""
-    jobs = {}
-    for number, line in enumerate(Path(table).read_text().splitlines(), 1):
-        if not line.strip() or line.startswith("#"):
-            continue
-        try:
-            for job in parse_line(line):
-                jobs.setdefault(job.name, job)
-        except ValueError as e:
-            raise ValueError(f"{table}:{number}: {e}") from None
-    return list(jobs.values())
-
-
-def parse_line(line):
-    fields = line.split(None, 4)
-    if len(fields) != 5:
-        raise ValueError("expected TAGS NAME BUILD SLOTS COMMAND")
-    tags, name, build, slots, command = fields
-    stated = re.search(r"(?<=quick)=([\d.]+)", tags)
-    tags = tags.replace(stated[0], ",full") if stated else tags
-    for word, known in [(tag, SHARDS + FLAGS) for tag in tags.split(",")] + [(build, BUILDS)]:
-        if word not in known:
-            raise ValueError(f"{word}: expected one of {', '.join(known)}")
-    shards = tuple(tag for tag in tags.split(",") if tag in SHARDS)
-    flags = tuple(tag for tag in tags.split(",") if tag in FLAGS)
-    if not shards and "figures" not in flags:
-        raise ValueError("the job is in no shard")
-    listed = re.fullmatch(r"(.*)\{(.*)\}(.*)", name)
-    names = {name: command}
-    if listed:
-        words = [word for pattern in listed[2].split(",") for word in expand(pattern)]
-        names = {listed[1] + word + listed[3]: command.replace("{}", word) for word in words}
-    slots, cost = float("inf") if slots == "all" else int(slots), float(stated[1]) if stated else 0
-    return [Job(n, shards, flags, build, slots, c, cost) for n, c in names.items()]
-
-
-def budget_errors(jobs):
-    """Returns the reasons why these jobs would make `make check` too slow, or dependent on the network."""
-    quick = [job for job in jobs if "quick" in job.shards]
-    errors = [f"{job.name}: expected quick=SECONDS" for job in quick if not job.cost]
-    errors += [f"{job.name}: it downloads or needs a sanitizer" for job in quick if "online" in job.flags or job.build != "plain"]
-    cost = sum(job.cost for job in quick)
-    if cost > QUICK_CPU_SECONDS:
-        errors.append(f"the jobs of quick cost {cost:.0f} s, expected at most {QUICK_CPU_SECONDS}: move some to the shard full")
-    return errors
-
-
-def programs(jobs, build):
-    """Returns the files of the build that the jobs' commands name."""
-    return list(dict.fromkeys(build + path for job in jobs for path in re.findall(r"\$B(/[\w/.-]+)", job.command)))
-
-
-def expand(pattern):
-    """Returns the word itself or, for a path with one *, what the * stands for in the source tree."""
-    if "*" not in pattern:
-        return [pattern]
-    before, after = pattern.split("*")
-    paths = sorted(str(path.relative_to(TOP)) for path in TOP.glob(pattern))
-    if not paths:
-        raise ValueError(f"no file matches {pattern}")
-    return [path[len(before):len(path) - len(after)] for path in paths]
 
 
 @functools.cache
@@ -126,7 +43,7 @@ def can_isolate():
 
 
 def environment(job, build):
-    directory = build if job.build == "plain" else f"{build}-{job.build}"
+    directory = job.directory(build)
     env = {
         "HOLDFASTD": str(TOP / directory / "holdfastd"),
         "ASAN_OPTIONS": "detect_leaks=1",
@@ -137,11 +54,14 @@ def environment(job, build):
     }
     env.update(os.environ, B=directory, HF_BUILD=directory)
     # Jobs that call make must not take the options and variables of the make that runs this.
-    for name in ("MAKEFLAGS", "MFLAGS", "MAKELEVEL", "ONLY"):
+    for name in ("MAKEFLAGS", "MFLAGS", "MAKELEVEL", "ONLY", "SINCE", "RECORDS", "RERUN", "ONCE"):
         env.pop(name, None)
     # Tests start python3 often, and that of a version manager starts ten times slower and lacks the distribution's modules.
     if os.path.exists("/usr/bin/python3"):
         env["PATH"] = "/usr/bin:" + env["PATH"]
+    faster = os.path.join(env.get("HF_CACHE") or os.path.expanduser("~/.cache/holdfast"), "bin")  # see fast_jq.sh
+    if os.path.isdir(faster):
+        env["PATH"] = f"{faster}:{env['PATH']}"
     return env
 
 
@@ -211,18 +131,24 @@ class Running:
         elif time.monotonic() > self.stopped + KILL_SECONDS:
             signal_group(self.process, signal.SIGKILL)
 
-    def poll(self):
-        """Returns None while the job runs. Then prints its line and returns its Result."""
+    def verdict(self, lines, strict):
+        result = judge("\n".join(lines), self.process.returncode, strict)
+        if self.stopped is not None:
+            result.failed, result.why = max(result.failed, 1), f"stopped after {self.stopped - self.began:.0f} s"
+        return result
+
+    def poll(self, records):
+        """Returns None while the job runs. Then prints its line, adds it to `records` unless that is None, and returns its Result."""
         pid, status, usage = os.wait4(self.process.pid, os.WNOHANG)
         if not pid:
             return None
         self.process.returncode = os.waitstatus_to_exitcode(status)
         kill_leftovers(self.process, self.stopped is not None)
         lines = self.log.read_text(errors="replace").splitlines()
-        result = judge("\n".join(lines), self.process.returncode, bool(os.environ.get("CI")))
+        if records:
+            records.add(self.job, self.verdict(lines, strict=False), self.log)
+        result = self.verdict(lines, strict=bool(os.environ.get("CI")))
         seconds = time.monotonic() - self.began
-        if self.stopped is not None:
-            result.failed, result.why = max(result.failed, 1), f"stopped after {seconds:.0f} s"
         print(f"{'FAILED' if result.failed else 'ok':6} {self.job.name:36} {result.passed:5} passed {seconds:6.1f} s "
               f"{usage.ru_utime + usage.ru_stime:6.1f} s CPU  {result.why}".rstrip())
         shown = lines[-60:] if result.failed else [line for line in lines if re.match(" *SKIP", line)]
@@ -233,42 +159,84 @@ class Running:
         return result
 
 
-def run(jobs, build, slots, hang_seconds, env=None):
-    """Starts the jobs in their order whenever enough slots are free. Returns {name: Result}. A signal stops all jobs and exits."""
-    waiting, running, results, signals = list(jobs), [], {}, []
-    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
-        signal.signal(number, lambda got, _: signals.append(got))
-    while running or (waiting and not signals):
-        while waiting and not signals and (not running or sum(r.job.slots for r in running) + waiting[0].slots <= slots):
-            running.append(Running(waiting.pop(0), build, env))
-        time.sleep(0.02)
-        for r in list(running):
-            if signals or time.monotonic() > r.began + hang_seconds:
-                r.stop()
-            result = r.poll()
-            if result:
-                results[r.job.name] = result
-                running.remove(r)
-    if signals:
-        sys.exit(f"interrupted; {len(waiting)} jobs were not started")
-    return results
+class Runner:
+    """After SIGINT, SIGTERM or SIGHUP it stops its jobs, which then have no result, and starts no others."""
 
+    def __init__(self, args, records=None, env=None):
+        self.args, self.records, self.env = args, records, env
+        self.results = {}  # by name
+        self.reused = set()  # names
+        self.interrupted = False
+        for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+            signal.signal(number, lambda *_: setattr(self, "interrupted", True))
 
-def select(jobs, shards, patterns):
-    """Returns the jobs of these shards (or flags), shard by shard and each once. Raises ValueError if a pattern matches none."""
-    chosen = list(dict.fromkeys(job for shard in shards for job in jobs if shard in job.shards + job.flags))
+    def wait_for_load(self, max_load):
+        """Returns whether the load average has fallen to max_load in time."""
+        deadline = time.monotonic() + self.args.hang_seconds
+        if os.getloadavg()[0] > max_load:
+            print(f"waiting until the load average falls from {os.getloadavg()[0]:.1f} to {max_load:g}", flush=True)
+        while os.getloadavg()[0] > max_load:
+            if self.interrupted or time.monotonic() > deadline:
+                return False
+            time.sleep(0.2)
+        return True
 
-    def matches(job, pattern):
-        return fnmatch.fnmatchcase(job.name, pattern) or job.name.startswith(pattern + "/")
+    def run(self, jobs, slots, records=None, max_load=float("inf")):
+        """Starts the jobs in their order whenever enough slots are free. Gives up if other programs keep the load too high."""
+        waiting, running, aborted = list(jobs), [], set()
+        while running or (waiting and not self.interrupted and self.wait_for_load(max_load)):
+            while (waiting and not self.interrupted and (not running or sum(r.job.slots for r in running) + waiting[0].slots <= slots)
+                   and os.getloadavg()[0] <= max_load):
+                running.append(Running(waiting.pop(0), self.args.build, self.env))
+            time.sleep(0.02)
+            for r in list(running):
+                if self.interrupted and r.stopped is None:
+                    aborted.add(r)
+                if r in aborted or time.monotonic() > r.began + self.args.hang_seconds:
+                    r.stop()
+                result = r.poll(None if r in aborted else records)
+                if result:
+                    running.remove(r)
+                    if r not in aborted:
+                        self.results[r.job.name] = result
 
-    for pattern in patterns:
-        if not any(matches(job, pattern) for job in chosen):
-            others = (f"it is in `make check-{job.shards[0]}`" for job in jobs if job.shards and matches(job, pattern))
-            raise ValueError(f"no job of {', '.join(shards)} matches {pattern}; {next(others, 'tests/check.py --list names all jobs')}")
-    return [job for job in chosen if not patterns or any(matches(job, pattern) for pattern in patterns)]
+    def run_shard(self, shard, jobs, setup):
+        """`setup` fills a cache for the other jobs. It has no records, because the cache may be gone."""
+        for job in jobs if self.records and not self.args.rerun else ():
+            if result := self.records.find(job):
+                self.results[job.name] = result
+                self.reused.add(job.name)
+        todo = [job for job in jobs if job.name not in self.reused]
+        began, cpu = time.monotonic(), children_cpu()
+        self.run(setup, self.args.slots)
+        if all(job.name in self.results and not self.results[job.name].failed for job in setup):
+            self.run(todo, self.args.slots, self.records, self.args.max_load if shard in LOAD_SENSITIVE_SHARDS else float("inf"))
+        ran = [job for job in setup + todo if job.name in self.results]
+        if ran:
+            print(f"shard {shard}: {len(ran)} jobs in {time.monotonic() - began:.0f} s, {children_cpu() - cpu:.0f} s CPU "
+                  f"(stated: {sum(job.cost for job in ran):.0f} s)", flush=True)
+        for job in ran if self.records else ():
+            if not self.results[job.name].failed:
+                self.results[job.name] = self.records.failure(job) or self.results[job.name]
+
+    def finish(self, jobs, left_out):
+        """Prints the last lines, and returns the exit status. `left_out`: how many jobs of the shards were not selected."""
+        failed = summary(self.results)
+        missing = len(jobs) - len(self.results)
+        outdated = len(self.records.outdated() & self.results.keys()) if self.records else 0
+        if self.records or missing or self.args.since:
+            skipped = sum(bool(result.skipped) for result in self.results.values())
+            others = {"not run": missing, "outdated by edits during the run": outdated, "with skipped tests": skipped,
+                      "not selected": left_out}
+            verdict = "FAILED" if failed else "INCOMPLETE" if missing or outdated else "partial" if skipped or left_out else "complete"
+            print(f"{verdict}: {len(jobs) + left_out} jobs of {', '.join(self.args.shard or ['all shards'])}: "
+                  f"{len(self.results) - len(self.reused)} ran, {len(self.reused)} reused"
+                  + "".join(f", {count} {what}" for what, count in others.items() if count))
+        return int(bool(failed or missing or outdated or len(jobs) + left_out == 0))
 
 
 def summary(results):
+    """Prints the failures and the sums, and returns the number of failed tests."""
     for name, result in results.items():
         if result.failed:
             print(f"failed: {name}: {result.why}")
@@ -277,66 +245,114 @@ def summary(results):
     if expected:
         print(f"{expected} expected: known non-passes of libiscsi's suite (tests/conformance/iscsi-test-cu/expected)")
     print(f"{passed} passed, {failed} failed, {skipped} skipped")
-    return 1 if failed or not results else 0
+    return failed
 
 
 def children_cpu():
     return os.times().children_user + os.times().children_system
 
 
-def main():
+def parse_arguments():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("patterns", nargs="*", metavar="JOB", help="only these jobs: a name, its first part (unit), or a pattern with *")
     parser.add_argument("--shard", action="append", choices=SHARDS, help="only this shard; may be repeated (default: all)")
     parser.add_argument("--build", default="build", help="the build directory; sanitizer builds are BUILD-asan and BUILD-tsan")
     parser.add_argument("--slots", type=int, default=SLOTS_PER_CORE * len(os.sched_getaffinity(0)), help="default: 4 for each core")
     parser.add_argument("--hang-seconds", type=float, default=HANG_SECONDS, help="stop a job after this time")
-    parser.add_argument("--table", default=TOP / "tests/jobs.txt")
+    parser.add_argument("--max-load", type=float, default=MAX_LOAD_PER_CORE * os.cpu_count(),
+                        help="start no guests and no Ceph above this load average (default: 3 for each core)")
+    parser.add_argument("--since", metavar="COMMIT", help="only the jobs that the changes since this commit can affect")
+    parser.add_argument("--once", action="store_true", help="leave out the jobs that the shard san repeats with AddressSanitizer")
+    parser.add_argument("--records", metavar="DIR", help="reuse the results in DIR, and add to them; for make, which builds first")
+    parser.add_argument("--built", type=int, metavar="NS", help="with --records: when the build began, as `date +%%s%%N` prints it")
+    parser.add_argument("--rerun", action="store_true", help="also run jobs that have a record; a recorded failure still counts")
+    parser.add_argument("--table", default=TOP / job_table.TABLE)
     parser.add_argument("--list", action="store_true", help="print the jobs and their commands")
+    parser.add_argument("--list-shards", action="store_true", help="print the shards that these jobs need prepared")
+    parser.add_argument("--inputs", action="store_true", help="print the files that these jobs depend on")
     parser.add_argument("--programs", action="store_true", help="print the test programs that the jobs' commands name")
-    parser.add_argument("--budget", action="store_true", help="check the stated costs of the shard quick; no output is a pass")
+    parser.add_argument("--budget", action="store_true", help="check the table's costs and paths; no output is a pass")
+    parser.add_argument("--state-costs", metavar="FILE", help="write the CPU times in this output of a run into the table")
     parser.add_argument("--figures", action="store_true", help="run the jobs that report figures, one at a time, and print the figures")
     args = parser.parse_args()
-    if sys.version_info < (3, 11):
-        return f"{sys.executable} is too old: the tests need Python 3.11 or later"
-    try:
-        everything = SHARDS + ("figures",) if args.list else SHARDS
-        jobs = select(read_jobs(args.table), ["figures"] if args.figures else args.shard or everything, args.patterns)
-    except ValueError as e:
-        parser.exit(2, f"{parser.prog}: {e}\n")
-    if args.list:
-        print("".join(f"{','.join(job.shards + job.flags):16} {job.name:36} {job.command}\n" for job in jobs), end="")
-        return 0
-    if args.programs:
-        print(*programs(jobs, args.build))
-        return 0
-    if args.budget:
-        return "\n".join(budget_errors(jobs)) or 0
-    logs = TOP / args.build / "check"
-    if logs.exists() and not os.access(logs, os.W_OK):
-        return f"{logs} is not writable. If root has run the tests before, run `make clean` as root"
-    if args.figures:
-        path = TOP / args.build / "figures.tsv"
-        path.parent.mkdir(parents=True, exist_ok=True)
-        path.write_text("")
-        results = run(jobs, args.build, 0, args.hang_seconds, {"HF_FIGURES": str(path)})
-        print(figures.table(path.read_text()))
-        return summary(results)
+    if args.records and not args.built:
+        parser.error("--records needs a current build: use `make check-all RECORDS=DIR`")
+    return args
+
+
+def choose(args):
+    """Returns the selected jobs, and the number of others in their shards."""
+    table = read_jobs(args.table)
+    shards = ["figures"] if args.figures else args.shard or (SHARDS + ("figures",) if args.list else SHARDS)
+    jobs = select(table, shards, args.patterns)
+    if args.once:
+        repeated = job_table.repeated_with_asan(table)
+        jobs = [job for job in jobs if job not in repeated]
+    if args.since:
+        affected = set(job_inputs.affected(jobs, args.since, args.build))
+        needed = {job.shards[0] for job in affected if job.shards}
+        jobs = [job for job in jobs if job in affected or ("setup" in job.flags and job.shards[0] in needed)]
+    return jobs, len(select(table, shards, [])) - len(jobs)
+
+
+def run_figures(args, jobs):
+    path = TOP / args.build / "figures.tsv"
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_text("")
+    runner = Runner(args, env={"HF_FIGURES": str(path)})
+    runner.run(jobs, slots=0)
+    print(figures.table(path.read_text()))
+    return runner
+
+
+def run_shards(args, jobs):
     space = shutil.disk_usage(tempfile.gettempdir())
     if space.free < min(space.total // 5, 2**40) and any("quick" not in job.shards for job in jobs):
         print(f"{tempfile.gettempdir()} has less than 20 % free. Tests with thin LUNs will get warnings about space, and fail. "
               "Free some space, or set TMPDIR.", flush=True)
+    runner = Runner(args, Records(args.records, jobs, args.build, args.built) if args.records else None)
     # One shard after the other: the cluster software in guests has time-outs that a busy compiler or sanitizer would exceed.
-    results = {}
     for shard in args.shard or SHARDS:
-        todo = [job for job in jobs if shard in job.shards and job.name not in results]
-        began, cpu = time.monotonic(), children_cpu()
-        results |= run(todo, args.build, args.slots, args.hang_seconds)
-        if todo:
-            stated = f" (stated: {sum(job.cost for job in todo):.0f} s)" if shard == "quick" else ""
-            print(f"shard {shard}: {len(todo)} jobs in {time.monotonic() - began:.0f} s, {children_cpu() - cpu:.0f} s CPU{stated}",
-                  flush=True)
-    return summary(results)
+        todo = [job for job in jobs if shard in job.shards and job.name not in runner.results]
+        runner.run_shard(shard, [job for job in todo if "setup" not in job.flags], [job for job in todo if "setup" in job.flags])
+    return runner
+
+
+def perform(args):
+    jobs, left_out = choose(args)
+    logs = TOP / args.build / "check"
+    if args.list:
+        print("".join(f"{','.join(job.shards + job.flags):16} {job.name:36} {job.command}\n" for job in jobs), end="")
+    elif args.list_shards:
+        print(*dict.fromkeys(job.shards[0].replace("quick", "full") for job in jobs))
+    elif args.inputs:
+        tree = job_inputs.Tree(args.build)
+        print(*sorted(set().union(*(paths for job in jobs for paths in tree.inputs(job)))), sep="\n")
+    elif args.programs:
+        print(*job_table.programs(jobs, args.build))
+    elif args.budget:
+        return "\n".join(job_table.budget_errors(jobs) + job_inputs.path_errors(jobs, args.build)) or 0
+    elif args.state_costs:
+        measured = {name: float(seconds) for name, seconds in MEASURED.findall(Path(args.state_costs).read_text(errors="replace"))}
+        if not measured:
+            raise ValueError(f"{args.state_costs}: expected lines like `ok JOB ... 1.2 s CPU`")
+        job_table.state_costs(args.table, measured)
+    elif logs.exists() and not os.access(logs, os.W_OK):
+        return f"{logs} is not writable. If root has run the tests before, run `make clean` as root"
+    else:
+        return (run_figures if args.figures else run_shards)(args, jobs).finish(jobs, left_out)
+    return 0
+
+
+def main():
+    args = parse_arguments()
+    if sys.version_info < (3, 11):
+        return f"{sys.executable} is too old: the tests need Python 3.11 or later"
+    try:
+        return perform(args)
+    except (ValueError, OSError) as e:
+        print(f"check.py: {e}", file=sys.stderr)
+        return 2
 
 
 if __name__ == "__main__":

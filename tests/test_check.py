@@ -12,6 +12,8 @@ from pathlib import Path
 
 import check
 import figures
+import job_inputs
+import job_table
 
 PASS = "echo '2 passed, 0 failed, 0 skipped'"
 
@@ -96,13 +98,33 @@ class Runner(unittest.TestCase):
             self.assertEqual(self.run_table(table, *args)[1][-1], f"{passed} passed, 0 failed, 0 skipped")
 
     def test_the_budget_of_quick(self):
-        at_limit = [f"quick={check.QUICK_CPU_SECONDS / 2} {{a,b}} plain 1 true", "full,online c asan 1 true"]
+        at_limit = [f"quick={job_table.BUDGETS['quick'] / 2} {{a,b}} plain 1 true", "full=1,online c asan 1 true"]
         self.assertEqual(self.run_table(at_limit, "--budget"), (0, []))
         for table, error in [(at_limit + ["quick=0.1 d plain 1 true"], "expected at most"), (["quick a plain 1 true"], "quick=SECONDS"),
                              (["quick=1,online a plain 1 true"], "downloads"), (["quick=1 a tsan 1 true"], "sanitizer")]:
             status, out = self.run_table(table, "--budget")
             self.assertEqual(status, 1)
             self.assertIn(error, out[0])
+
+    def test_the_budget_of_each_shard(self):
+        for shard, budget in job_table.BUDGETS.items():
+            self.assertEqual(self.run_table([f"{shard}={budget} a plain 1 true"], "--budget"), (0, []))
+            for tag, error in [(f"{shard}={budget + 1}", f"the jobs of {shard} cost"), (shard, f"expected {shard}=SECONDS")]:
+                status, out = self.run_table([f"{tag} a plain 1 true"], "--budget")
+                self.assertEqual(status, 1)
+                self.assertIn(error, out[0])
+
+    def test_costs_are_stated_from_the_output_of_a_run(self):
+        table = [f"full=100,figures {{a,b}} plain 1 {PASS}", "san=7 c asan 1 false"]
+        out = "\n".join(self.run_table(table, "a", "c")[1])
+        (self.dir / "out").write_text(re.sub(r"[\d.]+ s CPU", "20.0 s CPU", out))
+        self.assertEqual(self.run_table(table, "--state-costs", self.dir / "out"), (0, []))
+        self.assertEqual((self.dir / "jobs").read_text().splitlines(), [f"full=60,figures  {{a,b}} plain 1 {PASS}", table[1]])
+
+    def test_once_leaves_out_only_what_asan_repeats(self):
+        table = ["full {a,b,c,d} plain 1 run {}", "san x asan 1 run a", "san y tsan 1 run b", "ceph z asan 1 run c",
+                 "san w asan 1 run d 1"]
+        self.assertEqual([line.split()[1] for line in self.run_table(table, "--once", "--list")[1]], list("bcdxywz"))
 
     def test_only_the_programs_of_the_selected_jobs_are_built(self):
         table = ["quick=1 {a,b} plain 1 X=$B/x-1.so $B/t/test_{} $B", "full c plain 1 $B/c"]
@@ -121,7 +143,7 @@ class Runner(unittest.TestCase):
 
     def test_a_wrong_table_names_its_line(self):
         for line in ["quick a plain 1", "fast a plain 1 true", "quick a msan 1 true", "quick a plain x true", "online a plain 1 true",
-                     "quick {tests/none_*.c} plain 1 true", "quick=x a plain 1 true", "full=1 a plain 1 true"]:
+                     "quick {tests/none_*.c} plain 1 true", "quick=x a plain 1 true", "only a", "reads nobody scsi", "paths @a @b"]:
             status, out = self.run_table(["# a comment", line])
             self.assertEqual(status, 2, line)
             self.assertIn("jobs:2: ", out[-1])
@@ -160,6 +182,28 @@ class Table(unittest.TestCase):
         scenarios = re.search(r"^all=\((.*?)\)", (check.TOP / "tests/cluster/run.sh").read_text(), re.M | re.S)[1].split()
         self.assertEqual(set(scenarios), set(re.findall(r"ONLY=(\S+) tests/cluster/run.sh", commands)))
 
+    def test_what_a_file_affects(self):
+        jobs, tree = {job.name: job for job in check.read_jobs()}, job_inputs.Tree("build")
+        for path, affected, others in [
+            ("conf/pair/pair.py", "kernel/pair kernel/drbd package", "kernel/stores mutant/sim platform/clang"),
+            ("pr/image.c", "unit/vpd mutant/sim kernel/gfs2 platform/arm64 rbd", "kernel/stores platform/services"),
+            ("backends/file/file.c", "kernel/stores kernel/drbd", "lint-console"),
+            ("docs/two-servers.md", "kernel/pair commands/pair_init lint", "unit/vpd kernel/gfs2"),
+            ("docs/holdfast.yaml.5.scd", "unit/config_schema commands/settings install", "unit/vpd"),
+            ("docs/api.md", "api/calls", "wire/tmf"),
+            ("README.md", "kernel/init", "kernel/pair mutant/sim"),
+            ("tests/cluster/gfs2.sh", "kernel/gfs2", "kernel/pair kernel/ocfs2"),
+            ("tests/cluster/lib-net.sh", "kernel/gfs2 kernel/pair kernel/stores", "mutant/sim"),
+            ("tests/daemon/cli_lib.sh", "mutant/number-reused", "kernel/stores"),
+        ]:
+            found = [name for name in f"{affected} {others}".split() if any(path in paths for paths in tree.inputs(jobs[name]))]
+            self.assertEqual(found, affected.split(), path)
+
+    def test_each_source_file_of_the_product_is_in_its_group(self):
+        tree = job_inputs.Tree("build")
+        job = next(job for job in check.read_jobs() if job.name == "platform/arm64")
+        self.assertEqual(tree.matching(("*.[ch]",)) - tree.matching(("tests", *job.only)), set())
+
     def test_each_unit_test_with_threads_runs_under_tsan(self):
         programs = [job.name for job in check.read_jobs() if job.name.startswith("unit/")]
         build = check.TOP / os.environ.get("B", "build")
@@ -168,8 +212,12 @@ class Table(unittest.TestCase):
         self.assertEqual({"tsan/" + name for name in threaded} - {job.name for job in check.read_jobs()}, set())
 
 
-if __name__ == "__main__":
+def main():
     result = unittest.main(exit=False).result
     failed = len(result.failures) + len(result.errors)
     print(f"{max(result.testsRun - failed, 0)} passed, {failed} failed, 0 skipped")
     sys.exit(bool(failed))
+
+
+if __name__ == "__main__":
+    main()

@@ -209,10 +209,22 @@ pr-mutants: $(MUTANTS)
 # As many compilers as there are processors, unless `make -jN` says how many.
 JOBS = $(if $(filter -j%,$(MAKEFLAGS)),,-j$(shell nproc))
 
-# The shards of tests/jobs.txt. ONLY="JOB...": only these jobs, by name or pattern.
+# The shards of tests/jobs.txt.
+#
+#	ONLY="JOB..."	only these jobs, by name or pattern
+#	SINCE=COMMIT	only the jobs that the changes since this commit can affect
+#	ONCE=1		without the jobs that check-san repeats with AddressSanitizer
+#	RECORDS=DIR	where results are kept for later runs; empty: nowhere
+#	RERUN=1		also runs the jobs that have a record
+#
+# `make check` takes only the first.
 $(if $(filter command line,$(origin PART)),$(error PART= is not known; choose jobs with ONLY=, see tests/check.py --list))
 CHECK_SHARDS := full lint san ceph rest kernels
 RUN_JOBS = set -f; $(PYTHON) tests/check.py --build $(B) $(1) $(ONLY)
+RECORDS ?= $(if $(wildcard .git),$(or $(HF_CACHE),$(HOME)/.cache/holdfast)/results)
+BUILD_BEGAN := $(shell date +%s%N)
+RESUME_JOBS = $(call RUN_JOBS,$(if $(RECORDS),--records '$(RECORDS)' --built $(BUILD_BEGAN)) $(if $(SINCE),--since '$(SINCE)') \
+	$(if $(filter-out 0,$(ONCE)),--once) $(if $(filter-out 0,$(RERUN)),--rerun) $(1))
 PYTHON := $(firstword $(wildcard /usr/bin/python3) python3)
 # A second make, because pkg-config answers differently once the packages are there.
 BUILD_FOR_TESTS = $(MAKE) --no-print-directory $(JOBS) WERROR=1
@@ -227,20 +239,22 @@ check check-quick: test-deps
 	@$(QUICK_JOBS)
 lint: check-lint
 $(CHECK_SHARDS:%=check-%): check-%: prepare-%
-	@$(call RUN_JOBS,--shard $*)
-check-all:
-	@for shard in $(CHECK_SHARDS); do $(MAKE) --no-print-directory prepare-$$shard || exit; done
-	@$(call RUN_JOBS)
+	@$(call RESUME_JOBS,--shard $*)
+check-all: test-deps
+	@shards=$$($(call RESUME_JOBS,--list-shards)) && for shard in $$shards; do $(MAKE) --no-print-directory prepare-$$shard || exit; done
+	@$(call RESUME_JOBS)
 
 # The packages and programs that the jobs of a shard need.
 prepare-full:
 	@.ci/deps build test full
+	@tests/fast_jq.sh
 	@$(BUILD_FOR_TESTS) all units bench-tools tools daemon-tests pr-tests pr-mutants sims
 prepare-lint:
 	@.ci/deps build test lint
 	@$(BUILD_FOR_TESTS) all console-source
 prepare-san:
 	@.ci/deps build test full san
+	@tests/fast_jq.sh
 	@$(BUILD_ASAN) all units fuzzers tools daemon-tests pr-tests $(B)-asan/tests/sim/sim
 	@$(BUILD_TSAN) all tools daemon-tests pr-tests $$($(PYTHON) tests/check.py --build $(B)-tsan --programs tsan/unit)
 prepare-ceph:
@@ -261,7 +275,7 @@ test-packages: all
 .PHONY: test-packages
 
 asan tsan: prepare-san
-	@$(call RUN_JOBS,--shard san $@)
+	@$(call RESUME_JOBS,--shard san $@)
 
 # A third of the time for each deployment. Then the jobs that have a long form.
 MINUTES ?= 30
