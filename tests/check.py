@@ -22,7 +22,7 @@ from pathlib import Path
 import figures
 import job_inputs
 import job_table
-from job_records import Records, Result
+from job_records import Records, Result, settings
 from job_table import SHARDS, TOP, read_jobs, select
 
 SLOTS_PER_CORE = 4
@@ -119,10 +119,13 @@ class Running:
         self.job = job
         self.log = TOP / build / "check" / (job.name.replace("/", "-") + ".log")
         self.log.parent.mkdir(parents=True, exist_ok=True)
-        self.log.unlink(missing_ok=True)  # it may be from a run as root
         self.began = time.monotonic()
         self.stopped = None  # when it got SIGTERM
-        self.process = start(job, build, self.log, env)
+        # The log stays open, because another run of this job replaces it.
+        own = self.log.with_suffix(f".{os.getpid()}")
+        self.output = open(own, "w+", errors="replace")
+        self.process = start(job, build, own, env)
+        own.rename(self.log)
 
     def stop(self):
         if self.stopped is None:
@@ -130,6 +133,12 @@ class Running:
             signal_group(self.process, signal.SIGTERM)
         elif time.monotonic() > self.stopped + KILL_SECONDS:
             signal_group(self.process, signal.SIGKILL)
+
+    def abandon(self):
+        """Waits for a stopped job whose result is not needed."""
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            self.process.wait(KILL_SECONDS)
+        kill_leftovers(self.process, stopped=True)
 
     def verdict(self, lines, strict):
         result = judge("\n".join(lines), self.process.returncode, strict)
@@ -144,9 +153,11 @@ class Running:
             return None
         self.process.returncode = os.waitstatus_to_exitcode(status)
         kill_leftovers(self.process, self.stopped is not None)
-        lines = self.log.read_text(errors="replace").splitlines()
+        with self.output:
+            output = self.output.read()
+        lines = output.splitlines()
         if records:
-            records.add(self.job, self.verdict(lines, strict=False), self.log)
+            records.add(self.job, self.verdict(lines, strict=False), output)
         result = self.verdict(lines, strict=bool(os.environ.get("CI")))
         seconds = time.monotonic() - self.began
         print(f"{'FAILED' if result.failed else 'ok':6} {self.job.name:36} {result.passed:5} passed {seconds:6.1f} s "
@@ -183,7 +194,17 @@ class Runner:
 
     def run(self, jobs, slots, records=None, max_load=float("inf")):
         """Starts the jobs in their order whenever enough slots are free. Gives up if other programs keep the load too high."""
-        waiting, running, aborted = list(jobs), [], set()
+        running = []
+        try:
+            self.schedule(list(jobs), running, slots, records, max_load)
+        finally:  # after an error such as a closed pipe or a full disk
+            for r in running:
+                r.stop()
+            for r in running:
+                r.abandon()
+
+    def schedule(self, waiting, running, slots, records, max_load):
+        aborted = set()
         while running or (waiting and not self.interrupted and self.wait_for_load(max_load)):
             while (waiting and not self.interrupted and (not running or sum(r.job.slots for r in running) + waiting[0].slots <= slots)
                    and os.getloadavg()[0] <= max_load):
@@ -192,13 +213,15 @@ class Runner:
             for r in list(running):
                 if self.interrupted and r.stopped is None:
                     aborted.add(r)
-                if r in aborted or time.monotonic() > r.began + self.args.hang_seconds:
                     r.stop()
                 result = r.poll(None if r in aborted else records)
                 if result:
                     running.remove(r)
                     if r not in aborted:
                         self.results[r.job.name] = result
+                # Only after the poll: the job may have ended in time while the runner was suspended.
+                elif r in aborted or time.monotonic() > r.began + self.args.hang_seconds:
+                    r.stop()
 
     def run_shard(self, shard, jobs, setup):
         """`setup` fills a cache for the other jobs. It has no records, because the cache may be gone."""
@@ -221,6 +244,8 @@ class Runner:
 
     def finish(self, jobs, left_out):
         """Prints the last lines, and returns the exit status. `left_out`: how many jobs of the shards were not selected."""
+        if self.records and (names := " ".join(settings(self.records.tree))):
+            print(f"these results are for the current values of {names}")
         failed = summary(self.results)
         missing = len(jobs) - len(self.results)
         outdated = len(self.records.outdated() & self.results.keys()) if self.records else 0
@@ -289,9 +314,10 @@ def choose(args):
         repeated = job_table.repeated_with_asan(table)
         jobs = [job for job in jobs if job not in repeated]
     if args.since:
-        affected = set(job_inputs.affected(jobs, args.since, args.build))
-        needed = {job.shards[0] for job in affected if job.shards}
-        jobs = [job for job in jobs if job in affected or ("setup" in job.flags and job.shards[0] in needed)]
+        jobs = job_inputs.affected(jobs, args.since, args.build)
+    if args.since or args.records:  # a failure for lack of a cache would stay in the records
+        needed = {job.shards[0] for job in jobs if job.shards and "setup" not in job.flags}
+        jobs = [job for job in select(table, shards, []) if job in jobs or ("setup" in job.flags and job.shards[0] in needed)]
     return jobs, len(select(table, shards, [])) - len(jobs)
 
 
@@ -307,10 +333,11 @@ def run_figures(args, jobs):
 
 def run_shards(args, jobs):
     space = shutil.disk_usage(tempfile.gettempdir())
-    if space.free < min(space.total // 5, 2**40) and any("quick" not in job.shards for job in jobs):
+    low_space = space.free < min(space.total // 5, 2**40)
+    if low_space and any("quick" not in job.shards for job in jobs):
         print(f"{tempfile.gettempdir()} has less than 20 % free. Tests with thin LUNs will get warnings about space, and fail. "
               "Free some space, or set TMPDIR.", flush=True)
-    runner = Runner(args, Records(args.records, jobs, args.build, args.built) if args.records else None)
+    runner = Runner(args, Records(args.records, jobs, args.build, args.built, low_space) if args.records else None)
     # One shard after the other: the cluster software in guests has time-outs that a busy compiler or sanitizer would exceed.
     for shard in args.shard or SHARDS:
         todo = [job for job in jobs if shard in job.shards and job.name not in runner.results]

@@ -17,6 +17,8 @@ from job_table import TABLE, TOP, matches, parse_table
 
 DOCUMENTS = ("*.md", "docs", TABLE)
 RUNNER = ("tests/check.py", "tests/job_*.py")
+# Unless git tracks them: the output of a run, as from nohup or tee, and the files of editors.
+SCRATCH = ("/*.log", "/*.out", ".*.sw?", "*~", "[#]*#")
 COMMENT = re.compile(r'^\s*(#(?!include)|/\*|\* |""".*""").*| /\* .* \*/', re.M)
 # How tests name a file other than by its path.
 NAMING = [(re.compile(pattern, re.M), path) for pattern, path in (
@@ -48,7 +50,8 @@ class Tree:
 
     def __init__(self, build, removed=frozenset()):
         build = os.path.relpath(TOP / build, TOP)
-        self.new = git_paths("ls-files", "--others", "--exclude-standard", f"--exclude=/{build}/", f"--exclude=/{build}-*/")
+        excluded = (f"--exclude={pattern}" for pattern in (f"/{build}/", f"/{build}-*/", *SCRATCH))
+        self.new = git_paths("ls-files", "--others", "--exclude-standard", *excluded)
         self.files = frozenset(path for path in git_paths("ls-files") | self.new if (TOP / path).is_file()) | removed
 
     @functools.cache
@@ -122,7 +125,7 @@ def affected(jobs, commit, build):
     tree = Tree(build, removed=changed)
     changed |= tree.new
     try:
-        before = {(job.name, job.build, job.command) for job in parse_table(git("show", f"{commit}:{TABLE}"), TABLE)}
+        before = {job.definition() for job in parse_table(git("show", f"{commit}:{TABLE}"), TABLE)}
     except ValueError:
         return jobs  # that table names tests that are gone
-    return [job for job in jobs if (job.name, job.build, job.command) not in before or any(changed & paths for paths in tree.inputs(job))]
+    return [job for job in jobs if job.definition() not in before or any(changed & paths for paths in tree.inputs(job))]

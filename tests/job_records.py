@@ -26,6 +26,8 @@ RECORD_NAME = re.compile(r"[0-9a-f]{64}\.(passed|failed|log|\d+)")
 SETTING_PREFIXES = ("HF_", "HOLDFAST", "WIRE_", "PR_", "GW_", "LD_", "ASAN_", "UBSAN_", "TSAN_")
 # These differ between two terminals or two parts of a run, and change no result.
 NO_SETTING = re.compile(r"PATH|HOME|TERM|B|ONLY|HF_BUILD|HF_CACHE|HF_JOB_\w+|JOURNAL_STREAM")
+# The package lists that prepare-SHARD installs (tests.mk), apart from build, test and the shard's own.
+PACKAGE_LISTS = {"lint": (), "ceph": ("full", "san"), "rest": ("full", "deb"), "kernels": ("full", "deb", "ceph")}
 
 
 @dataclasses.dataclass
@@ -40,7 +42,7 @@ class Result:
 @functools.cache
 def package_versions(shard):
     """Of the Debian packages that a shard needs. Those of other shards may be installed between two parts of a run."""
-    uses = "build|test|lint" if shard == "lint" else f"build|test|full|{shard}"
+    uses = "|".join(("build", "test", shard, *PACKAGE_LISTS.get(shard, ("full",))))
     lists = "".join(path.read_text() for path in [*TOP.glob(".ci/packages"), *TOP.glob("tests/*/packages")])
     names = sorted(" ".join(re.findall(rf"^(?:{uses}): (.*)", lists, re.M)).split())
     if not names or not shutil.which("dpkg-query"):
@@ -48,29 +50,44 @@ def package_versions(shard):
     return subprocess.run(["dpkg-query", "--show", *names], capture_output=True, text=True).stdout
 
 
-def keys(jobs, tree, build):
-    settings = sorted((name, value) for name, value in os.environ.items() if value and not NO_SETTING.fullmatch(name)
-                      and (name.startswith(SETTING_PREFIXES) or name in tree.setting_names()))
-    machine = os.uname().release, os.uname().machine, os.geteuid(), sys.version
+def settings(tree):
+    """The variables of the environment that tests read."""
+    return {name: value for name, value in sorted(os.environ.items()) if value and not NO_SETTING.fullmatch(name)
+            and (name.startswith(SETTING_PREFIXES) or name in tree.setting_names())}
+
+
+def build_flags(job, build):
+    return sorted(path.name for path in (TOP / job.directory(build)).glob("flags/*"))
+
+
+def keys(jobs, tree, build, low_space):
+    variables = settings(tree)
+    # As with HOLDFASTD=PATH: the tree says nothing about such a program.
+    programs = [tree.file_digest(value) for value in variables.values() if os.access(TOP / value, os.X_OK) and (TOP / value).is_file()]
+    machine = os.uname().release, os.uname().machine, os.geteuid(), sys.version, low_space
 
     def key(job):
-        flags = sorted(path.name for path in (TOP / job.directory(build)).glob("flags/*"))
-        parts = (job.name, job.build, job.command, "online" in job.flags, [tree.digest(paths) for paths in tree.inputs(job)], flags,
-                 settings, machine, package_versions(job.shards[0]))
+        untracked = sorted(tree.new) if "lint" in job.shards else []  # many rules see a file only after `git add`
+        parts = (job.definition(), [tree.digest(paths) for paths in tree.inputs(job)], untracked, build_flags(job, build),
+                 variables, programs, machine, package_versions(job.shards[0]))
         return hashlib.sha256(ascii(parts).encode()).hexdigest()
 
     return {job: key(job) for job in jobs}
 
 
 class Records:
-    """`built_ns`: when the build began, since the epoch. A file that has changed since then may differ from what was tested."""
+    """`built_ns`: when the build began, since the epoch. A file that has changed since then may differ from what was tested.
 
-    def __init__(self, directory, jobs, build, built_ns):
+    `low_space`: TMPDIR is so full that some tests fail. Those failures do not count once there is space.
+    """
+
+    def __init__(self, directory, jobs, build, built_ns, low_space):
         self.directory, self.build, self.built_ns = Path(directory).expanduser().resolve(), build, built_ns
         if self.directory.is_relative_to(TOP):
             raise ValueError(f"{directory}: expected a directory for records outside the source tree")
-        self.tree = Tree(build)
-        self.keys = keys(jobs, self.tree, build)
+        self.tree, self.low_space = Tree(build), low_space
+        self.keys = keys(jobs, self.tree, build, low_space)
+        self.flags = {job: build_flags(job, build) for job in jobs}
         self.unrecorded = set()  # jobs whose inputs changed before they ended
         self.directory.mkdir(parents=True, exist_ok=True)
         if not os.access(self.directory, os.W_OK):
@@ -92,6 +109,8 @@ class Records:
     def failure(self, job):
         if not self.path(job, "failed").exists():
             return None
+        with contextlib.suppress(FileNotFoundError):
+            os.utime(self.path(job, "log"))
         result = self.load(job, "failed") or Result(why="its record is damaged")
         result.failed = max(result.failed, 1)
         result.why = f"it has failed with the same inputs ({self.path(job, '{failed,log}')}): {result.why}"
@@ -102,24 +121,31 @@ class Records:
         passed = self.load(job, "passed")
         return self.failure(job) or (passed if passed and passed.passed else None)
 
-    def inputs_changed(self, job):
-        try:
-            return any(os.stat(f"{TOP}/{path}").st_ctime_ns >= self.built_ns for paths in self.tree.inputs(job) for path in paths)
-        except FileNotFoundError:
-            return True
+    def changed_input(self, job):
+        """Returns a path that has changed during the run, or None."""
+        if build_flags(job, self.build) != self.flags[job]:  # as after `make clean`
+            return job.directory(self.build)
+        for path in frozenset.union(*self.tree.inputs(job)):
+            try:
+                if os.stat(f"{TOP}/{path}").st_ctime_ns >= self.built_ns:
+                    return path
+            except FileNotFoundError:
+                return path
+        return None
 
-    def add(self, job, result, log):
+    def add(self, job, result, output):
         """`result` counts skipped tests as such, also in CI. A pass with any is not kept: their prerequisite may be there next time."""
-        if self.inputs_changed(job):
+        if path := self.changed_input(job):
+            print(f"{job.name} is not recorded: {path!a} has changed since the build began")
             self.unrecorded.add(job)
         elif (result.failed or not result.skipped) and not self.failure(job):
             new = self.path(job, os.getpid())
             new.write_text(json.dumps(dataclasses.asdict(result)))
             new.rename(self.path(job, "failed" if result.failed else "passed"))
             if result.failed:
-                shutil.copyfile(log, self.path(job, "log"))
+                self.path(job, "log").write_text(output)
 
     def outdated(self):
         """Returns the names of the jobs whose results in this run do not hold for the tree as it is now."""
-        now = keys(self.keys, Tree(self.build), self.build)
+        now = keys(self.keys, Tree(self.build), self.build, self.low_space)
         return {job.name for job in self.keys if job in self.unrecorded or now[job] != self.keys[job]}

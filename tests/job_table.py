@@ -29,6 +29,10 @@ class Job:
     only: tuple = ()  # path patterns that replace the default inputs
     reads: tuple = ()  # path patterns of further inputs
 
+    def definition(self):
+        """The parts of its line that can change its result."""
+        return self.name, self.build, self.command, "online" in self.flags
+
     def directory(self, build):
         return build if self.build == "plain" else f"{build}-{self.build}"
 
