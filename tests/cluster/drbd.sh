@@ -8,7 +8,8 @@
 # shellcheck disable=SC2016
 . "$(dirname "$0")/lib.sh"
 . "$HF_DIR/lib-pair.sh"
-hf_begin "drbd${HF_SERVER_ROOT:+-$HF_SERVER_ROOT}"
+hf_begin drbd
+HF_SERVER_ROOT=${HF_SERVER_ROOT:-debian13}
 . "$HF_DIR/lib-drbd.sh"
 events=${HF_EVENTS:-upgrade switch services active_lost failback old_handler standby_lost fencing_fails link_split stale_standby
 	all_split both_lost}
@@ -48,13 +49,6 @@ event_active_lost() {
 	primary_is "$off"
 	diverge
 	servers_back "$off"
-}
-
-# A cluster that was set up by hand has the handler of drbd-utils. The guide's command replaces it without a restart.
-event_old_handler() {
-	guests "a b" "sed -i 's,fence-peer \".*\",fence-peer \"/usr/lib/drbd/crm-fence-peer.sh --timeout 999999999\",' /etc/drbd.d/holdfast.res"
-	if [ "${HF_SERVER_ROOT:-}" = debian13 ]; then standby_warns "would suspend I/O for ever"; else standby_ready; fi
-	guests "a b" "$(guide two-servers handler)"
 }
 
 event_standby_lost() {

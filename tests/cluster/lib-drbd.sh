@@ -150,6 +150,14 @@ warns() { on_server "$on" "wait_for file_says /run/holdfast-pair.json $1; holdfa
 # all_clear: waits until it has none of the pair.
 all_clear() { on_server "$on" "wait_for file_says /run/holdfast-pair.json '[]' || { holdfast pair status; false; }"; }
 
+# A cluster that was set up by hand has the handler of drbd-utils. The guide's command replaces it without a restart.
+# The result depends on the release, so drbd.sh and pair.sh both run this event.
+event_old_handler() {
+	guests "a b" "sed -i 's,fence-peer \".*\",fence-peer \"/usr/lib/drbd/crm-fence-peer.sh --timeout 999999999\",' /etc/drbd.d/holdfast.res"
+	if [ "$HF_SERVER_ROOT" = debian13 ]; then standby_warns "would suspend I/O for ever"; else standby_ready; fi
+	guests "a b" "$(guide two-servers handler)"
+}
+
 # replicas_boot MIB: boots the servers with disks of this size, and the host.
 replicas_boot() {
 	cp "$HF_DIR/guest-drbd.sh" "$share/"

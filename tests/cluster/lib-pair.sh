@@ -5,7 +5,8 @@
 #	pair_begin		skips the scenario if the daemon cannot run in guests, and copies what they need
 #	holdfast_install NODE	installs the package there
 #
-# The other functions set up and watch the cluster of docs/two-servers.md. HF_SERVER_ROOT=debian13 gives its servers that root.
+# The other functions set up and watch the cluster of docs/two-servers.md. HF_SERVER_ROOT is the root of its servers:
+# `full` (Debian 12) or `debian13`. Each scenario has its own default.
 
 # shellcheck disable=SC2034
 data_target=iqn.2026-11.io.holdfast.a:data
@@ -24,7 +25,7 @@ holdfast_install() {
 
 # server_up NODE ubd|shared FILE: boots a server with this disk and the installed packages.
 server_up() {
-	HF_GUEST_MEMORY=448M HF_ROOT_KIND=${HF_SERVER_ROOT:-full} guest_boot "$@"
+	HF_GUEST_MEMORY=448M HF_ROOT_KIND=$HF_SERVER_ROOT guest_boot "$@"
 	holdfast_install "$1"
 	guest "$1" 'cp /hf/guest-systemctl /usr/bin/systemctl
 		install /hf/guest-fence /usr/sbin/fence_guest

@@ -5,7 +5,8 @@
 #	HF_EVENTS="NAME ..."	only these of the functions event_*, in this order
 . "$(dirname "$0")/lib.sh"
 . "$HF_DIR/lib-pair.sh"
-hf_begin "pair-alone${HF_SERVER_ROOT:+-$HF_SERVER_ROOT}"
+hf_begin pair-alone
+HF_SERVER_ROOT=${HF_SERVER_ROOT:-debian13}
 . "$HF_DIR/lib-drbd.sh"
 
 # The standby dies while its fence device is broken. Later the other server, which has the only current copy, boots alone.

@@ -5,7 +5,8 @@
 #	HF_EVENTS="NAME ..."	only these of the functions event_*, in this order
 . "$(dirname "$0")/lib.sh"
 . "$HF_DIR/lib-pair.sh"
-hf_begin "pair${HF_SERVER_ROOT:+-$HF_SERVER_ROOT}"
+hf_begin pair
+HF_SERVER_ROOT=${HF_SERVER_ROOT:-full}
 . "$HF_DIR/lib-drbd.sh"
 new_disk=/dev/disk/by-id/wwn-new
 
@@ -120,4 +121,4 @@ event_new_server() {
 
 replicas_boot 384
 replicas_init "$(guide two-servers init-drbd)"
-run_events "${HF_EVENTS:-update storage_cable grow new_disk hot_swap new_server}"
+run_events "${HF_EVENTS:-update storage_cable grow new_disk hot_swap new_server old_handler}"

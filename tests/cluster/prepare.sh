@@ -42,6 +42,5 @@ if [ $# = 0 ]; then
 	HF_ROOT_KIND=shares hf_root_make
 	HF_ROOT_KIND=debian13 hf_root_make
 	hf_third_vote_make bookworm
-	hf_third_vote_make trixie
 	hf_qemu_make
 fi

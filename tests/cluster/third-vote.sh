@@ -5,7 +5,8 @@
 #	HF_EVENTS="NAME ..."	only these of the functions event_*, in this order
 . "$(dirname "$0")/lib.sh"
 . "$HF_DIR/lib-pair.sh"
-hf_begin "third-vote${HF_SERVER_ROOT:+-$HF_SERVER_ROOT}"
+hf_begin third-vote
+HF_SERVER_ROOT=${HF_SERVER_ROOT:-full}
 . "$HF_DIR/lib-drbd.sh"
 
 # watch_role cannot tell whether a server is off, so each event marks it as fenced once it has stopped.
@@ -104,7 +105,7 @@ event_paused() {
 hf_third_vote_make bookworm
 # shellcheck disable=SC2153 # lib-cache.sh sets it
 cp -r "$HF_CACHED/usr" "$share/vote-programs"
-[ -z "${HF_SERVER_ROOT:-}" ] || hf_third_vote_make trixie
+[ "$HF_SERVER_ROOT" != debian13 ] || hf_third_vote_make trixie
 cp -r "$HF_CACHED/usr" "$share/server-programs"
 rm -rf "$share"/server-programs/{bin,share}
 replicas_boot 320

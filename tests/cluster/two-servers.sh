@@ -8,7 +8,8 @@
 #	HF_CUTS=10	so many losses of power (default 1; HF_LONG=1: 10)
 . "$(dirname "$0")/lib.sh"
 . "$HF_DIR/lib-pair.sh"
-hf_begin "two-servers${HF_SERVER_ROOT:+-$HF_SERVER_ROOT}"
+hf_begin two-servers
+HF_SERVER_ROOT=${HF_SERVER_ROOT:-full}
 pair_begin
 cuts=${HF_CUTS:-$([ "${HF_LONG:-0}" = 1 ] && echo 10 || echo 1)}
 aim=30000	# for the longest pause of a host, in ms
