@@ -7,6 +7,7 @@
 # shellcheck disable=SC2034 # lib-cache.sh uses it
 HF_ROOT_KIND=shares
 hf_begin backup-shares
+hf_linux_default 6.1
 [ "$HF_TARGET" = holdfast ] || skip "needs holdfastd as the target"
 ! grep -qE '__(asan|tsan)_init' "$HF_DAEMON" || skip "sanitizer builds do not run in a guest"
 

@@ -6,6 +6,7 @@
 . "$HF_DIR/lib-qemu.sh"
 . "$HF_DIR/lib-kvm.sh"
 hf_begin gateways-migrate
+hf_linux_default 6.1
 . "$HF_DIR/lib-multipath.sh"
 . "$HF_DIR/lib-gateways.sh"
 

@@ -8,6 +8,7 @@
 . "$HF_DIR/lib-gateways.sh"
 . "$HF_DIR/lib-systemd.sh"
 hf_begin gateways-systemd
+hf_linux_default 6.1
 systemd_begin
 share=$HF_RUN/share
 

@@ -12,6 +12,7 @@
 # on User-Mode Linux's own disk without iSCSI. So the files here are not sparse.
 . "$(dirname "$0")/lib.sh"
 hf_begin gfs2
+hf_linux_default 6.1
 . "$HF_DIR/lib-clusterfs.sh"
 
 # corosync notices a lost node after 4 s and needs about as long to form the new membership. dlm_controld and fence_scsi (Python,

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# Sourced by lib.sh. Builds the helper programs and the guests' roots once, and keeps them in a cache.
+# Sourced by lib.sh. Builds the helper programs and the guests' kernels and roots once, and keeps them in a cache.
 
-# Guests are Debian 12 on every host: the guides describe its programs, and uml-shim.c its kernel.
+# Guests are Debian 12 on every host: the guides describe its programs.
 HF_SUITE=bookworm
 # `full` (guest-packages), or `small`, `systemd`, `stores`, `shares` or `debian13` (guest-packages-KIND). Set it before a guest boots.
 HF_ROOT_KIND=full
@@ -109,15 +109,48 @@ hf_third_vote_build() {
 	esac
 }
 
+# ---- the guests' kernels
+
+# hf_linux_default VERSION: selects this version of User-Mode Linux, unless HF_LINUX is set. Call it before a guest boots.
+hf_linux_default() {
+	HF_LINUX=${HF_LINUX:-$1}
+}
+
+# hf_uml_make: sets HF_UML to a directory with linux.uml of HF_LINUX, its modules/, and its C library in glibc/.
+hf_uml_make() {
+	local suite
+	hf_linux_default 6.12
+	case $HF_LINUX in
+	6.1) suite=bookworm ;;
+	6.12) suite=trixie ;;
+	*) fail "HF_LINUX is $HF_LINUX, expected 6.1 or 6.12" ;;
+	esac
+	hf_sources_find
+	HF_SUITE=$suite hf_cached "uml-$HF_LINUX" hf_uml_build "$suite $(declare -f hf_apt_unpack)"
+	HF_UML=$HF_CACHED
+}
+
+# The host's C library may be too old. The kernel cannot be started as an argument of another loader, because it needs its heap right
+# after its data, and executes itself to reboot. So its ELF interpreter becomes a relative path of the same length.
+hf_uml_build() {
+	mkdir -p "$1.deb/usr/lib" "$1/glibc"
+	ln -s usr/lib "$1.deb/lib"
+	hf_apt_begin "$1.apt"
+	hf_apt_unpack "$1.deb" user-mode-linux libc6
+	mv "$1.deb"/usr/{bin/linux.uml,lib/uml/modules} "$1/"
+	mv "$1.deb"/lib/x86_64-linux-gnu/{ld-linux-x86-64.so.2,libc.so.6} "$1/glibc/"
+	LC_ALL=C sed -i '0,\,/lib64/ld-linux,s,,glibc//ld-linux,' "$1/linux.uml"
+	setarch -R env -C "$1" LD_LIBRARY_PATH=glibc ./linux.uml --version
+}
+
 # ---- the guests' root file systems
 
-# hf_root_make: sets HF_ROOT, the guests' root file system of HF_ROOT_KIND, and HF_UML, their kernel.
+# hf_root_make: sets HF_ROOT, the guests' root file system of HF_ROOT_KIND.
 hf_root_make() {
 	hf_sources_find
 	hf_cached "root-$HF_ROOT_KIND" "hf_root_build_$HF_ROOT_KIND" \
 		"$HF_SUITE $(hf_root_packages; declare -f hf_apt_unpack hf_root_unpack hf_root_finish)"
 	HF_ROOT=$HF_CACHED
-	HF_UML=$HF_ROOT/usr/bin/linux.uml
 }
 
 hf_root_packages() {
@@ -130,7 +163,7 @@ hf_root_build_full() {
 	local thin=(--dpkgopt='path-exclude=/usr/share/man/*' --dpkgopt='path-exclude=/usr/share/locale/*'
 		--dpkgopt='path-exclude=/usr/share/doc/*' --aptopt='Acquire::Languages "none"'
 		--aptopt='APT::Install-Recommends "false"' --dpkgopt=force-unsafe-io)
-	unshare --mount mmdebstrap --variant=minbase --mode=root --include="user-mode-linux $(hf_root_packages)" "${thin[@]}" \
+	unshare --mount mmdebstrap --variant=minbase --mode=root --include="$(hf_root_packages)" "${thin[@]}" \
 		"$HF_SUITE" "$1" "$(hf_sources_write "$1.apt")"
 	hf_root_finish "$1"
 }
@@ -139,13 +172,8 @@ hf_root_build_systemd() {
 	hf_root_build_full "$1"
 }
 
-# Debian 13's programs on Debian 12's kernel.
 hf_root_build_debian13() {
 	HF_SUITE=trixie hf_root_build_full "$1"
-	rm -r "$1"/lib/modules/*
-	hf_apt_begin "$1.kernel"
-	hf_apt_unpack "$1" user-mode-linux
-	hf_root_finish "$1"
 }
 
 # hf_root_unpack DIR PACKAGE...: only unpacks the root's packages, which takes a fraction of the processor time, and these without
@@ -170,7 +198,7 @@ hf_root_unpack() {
 
 # Most dependencies of fence-agents are for other agents than fence_scsi.
 hf_root_build_small() {
-	hf_root_unpack "$1" user-mode-linux fence-agents
+	hf_root_unpack "$1" fence-agents
 	# This leaves the compiled modules in the root.
 	chroot "$1" /usr/sbin/fence_scsi -o metadata
 	hf_root_finish "$1"
@@ -182,17 +210,17 @@ hf_root_build_stores() {
 }
 
 hf_root_build_shares() {
-	hf_root_unpack "$1" user-mode-linux open-iscsi
+	hf_root_unpack "$1" open-iscsi
 	hf_root_finish "$1"
 }
 
+# The hostfs of 6.12 accepts a bare path as its option only from mount(2), which Debian 13's mount does not use by default.
 hf_root_finish() {
 	mkdir -p "$1/lib/modules"
-	mv "$1"/usr/lib/uml/modules/* "$1/lib/modules/"
 	cat >"$1/hf-boot" <<-'EOF'
 		#!/bin/sh
 		mount -t proc proc /proc
-		mount -t hostfs -o "$HF_SHARE" none /mnt
+		LIBMOUNT_FORCE_MOUNT2=always mount -t hostfs -o "$HF_SHARE" none /mnt
 		exec /bin/bash /mnt/guest-init
 	EOF
 	chmod +x "$1/hf-boot"

@@ -18,6 +18,7 @@ declare -A HF_BACK=()
 
 guest_boot() {
 	local g=$1 mem=${HF_GUEST_MEMORY:-320M} nets=() f ubd=()
+	hf_uml_make
 	hf_root_make
 	hf_guest_share "$g"
 	for f in 1 2 3; do
@@ -30,11 +31,12 @@ guest_boot() {
 	shared) ubd=("ubdac=$3") ;;
 	esac
 	echo $(($(cat "$HF_RUN/$g.console" 2>/dev/null | wc -c) + 1)) >"$HF_RUN/$g.booted"
-	TMPDIR=$(hf_memory_dir) LD_PRELOAD=$HF_TOOLS/uml-shim.so setsid taskset -c "$(hf_guest_cpu "$g")" setarch -R \
-		ip netns exec "$HF_NS" "$HF_UML" mem="$mem" umid="$g" uml_dir="$HF_RUN/uml/" \
+	TMPDIR=$(hf_memory_dir) setsid taskset -c "$(hf_guest_cpu "$g")" setarch -R \
+		ip netns exec "$HF_NS" env -C "$HF_UML" LD_LIBRARY_PATH=glibc LD_PRELOAD="$HF_TOOLS/uml-shim.so" \
+		./linux.uml mem="$mem" umid="$g" uml_dir="$HF_RUN/uml/" \
 		con=null con0=null,fd:1 con1=null ssl=null rootfstype=hostfs rootflags="$HF_ROOT" \
 		ro init=/hf-boot loglevel=5 "${nets[@]}" "${ubd[@]}" HF_NAME="$g" \
-		HF_SHARE="$HF_RUN/share" HF_ADDRS="$(hf_guest_addrs "$g")" \
+		HF_SHARE="$HF_RUN/share" HF_MODULES="$HF_UML/modules" HF_ADDRS="$(hf_guest_addrs "$g")" \
 		>>"$HF_RUN/$g.console" 2>&1 </dev/null &
 	hf_proc_note "guest-$g" $!
 	disown		# so that bash prints nothing when the guest is killed

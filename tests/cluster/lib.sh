@@ -8,6 +8,7 @@
 #	HF_DAEMON	the daemon (default $HF_BUILD/holdfastd); `holdfast` must be in the same directory
 #	HF_TARGET	holdfast, or tgtd to check whether these scripts cause a failure
 #	HF_DRIVER	the key `driver` in its configuration (default auto)
+#	HF_LINUX	version of User-Mode Linux, 6.1 or 6.12 (default: the scenario's)
 #	HF_GUARD	seconds after which a wait counts as a hang (default 240)
 #	HF_FIGURES	file for measured times (tests/figure.sh)
 #	HF_KEEP=1	keep the working directory

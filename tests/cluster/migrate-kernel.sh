@@ -9,6 +9,7 @@
 . "$HF_DIR/lib-server.sh"
 . "$HF_DIR/lib-kvm.sh"
 hf_begin migrate-kernel
+hf_linux_default 6.1
 rounds=${HF_MOVES:-$([ "${HF_LONG:-0}" = 1 ] && echo 6 || echo 2)}
 
 vm_serve

@@ -8,6 +8,7 @@
 . "$(dirname "$0")/lib-server.sh"
 . "$(dirname "$0")/lib-trouble.sh"
 hf_begin network
+hf_linux_default 6.1
 
 multipath_serve
 multipath_boot a

@@ -5,6 +5,7 @@
 . "$(dirname "$0")/lib.sh"
 . "$HF_DIR/lib-pair.sh"
 hf_begin ocf-agent
+hf_linux_default 6.1
 pair_begin
 cp "$HF_DIR/guest-agent" "$HF_TOP/tests/daemon/nexus.py" "$HF_RUN/share/"
 cat >"$HF_RUN/share/holdfast.yaml" <<END

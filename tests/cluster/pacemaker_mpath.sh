@@ -6,6 +6,7 @@
 . "$(dirname "$0")/lib.sh"
 . "$HF_DIR/lib-pacemaker.sh"
 hf_begin pacemaker_mpath
+hf_linux_default 6.1
 declare -A cluster_keys=([a]=a1 [b]=b1)
 cluster_fabrics=(1 2)
 vm1=/dev/mapper/vm1

@@ -8,6 +8,7 @@
 . "$(dirname "$0")/lib.sh"
 . "$HF_DIR/lib-pacemaker.sh"
 hf_begin pacemaker_scsi
+hf_linux_default 6.1
 declare -A cluster_keys=([a]=$(cluster_key a) [b]=$(cluster_key b))
 cluster_fabrics=(1)
 

@@ -6,6 +6,7 @@
 # flush of their host must fail once.
 . "$(dirname "$0")/lib.sh"
 hf_begin powercut
+hf_linux_default 6.1
 [ "$HF_TARGET" = holdfast ] || skip "needs holdfastd as the target"
 ! grep -qE '__(asan|tsan)_init' "$HF_DAEMON" || skip "sanitizer builds do not run in a guest"
 

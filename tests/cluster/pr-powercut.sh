@@ -6,6 +6,7 @@
 # daemon that answers before it has written (from `make pr-mutants`) must fail this test.
 . "$(dirname "$0")/lib.sh"
 hf_begin pr-powercut
+hf_linux_default 6.1
 cuts=5
 [ "$HF_TARGET" = holdfast ] || skip "needs holdfastd as the target"
 ! grep -qE '__(asan|tsan)_init' "$HF_DAEMON" || skip "sanitizer builds do not run in a guest"

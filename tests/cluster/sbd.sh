@@ -5,6 +5,7 @@
 # load verifies all its data, and the witness must report the events correctly.
 . "$(dirname "$0")/lib.sh"
 hf_begin sbd
+hf_linux_default 6.1
 load=$HF_BUILD/tests/bench/hf-bench
 [ -x "$load" ] || skip "no $load (make bench-tools builds it)"
 

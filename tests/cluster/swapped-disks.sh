@@ -7,6 +7,7 @@
 # shellcheck source=lib.sh
 . "$(dirname "$0")/lib.sh"
 hf_begin swapped-disks
+hf_linux_default 6.1
 [ "$HF_TARGET" = holdfast ] || skip "needs holdfastd as the target"
 ! grep -qE '__(asan|tsan)_init' "$HF_DAEMON" || skip "sanitizer builds do not run in a guest"
 

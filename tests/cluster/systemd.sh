@@ -6,6 +6,7 @@
 . "$(dirname "$0")/lib.sh"
 . "$HF_DIR/lib-systemd.sh"
 hf_begin systemd
+hf_linux_default 6.1
 systemd_begin
 config=/etc/holdfast/holdfast.yaml
 

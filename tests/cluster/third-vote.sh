@@ -6,6 +6,7 @@
 . "$(dirname "$0")/lib.sh"
 . "$HF_DIR/lib-pair.sh"
 hf_begin third-vote
+hf_linux_default 6.1
 HF_SERVER_ROOT=${HF_SERVER_ROOT:-full}
 . "$HF_DIR/lib-drbd.sh"
 

@@ -9,6 +9,7 @@
 . "$(dirname "$0")/lib.sh"
 . "$HF_DIR/lib-pair.sh"
 hf_begin two-servers
+hf_linux_default 6.1
 HF_SERVER_ROOT=${HF_SERVER_ROOT:-full}
 pair_begin
 cuts=${HF_CUTS:-$([ "${HF_LONG:-0}" = 1 ] && echo 10 || echo 1)}

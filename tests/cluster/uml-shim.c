@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * LD_PRELOAD library for User-Mode Linux (UML) 6.1, to avoid three problems.
+ * LD_PRELOAD library for User-Mode Linux (UML) 6.1 and 6.12, to avoid three problems seen in 6.1.
  *
  * Registers: UML saves and restores the registers of its processes with ptrace, in a buffer of 2696
  * bytes. The host accepts only the complete state, which has 11008 bytes on processors with AMX. So
