@@ -29,7 +29,7 @@ guest a "fails $write oflag=direct"
 timed "a write error reaches the program" $(($(now_ms) - begin)) 20000
 rm "$HF_RUN/run/broken"
 guest a "paths_ready 2
-	! dmesg | grep -i 'failing path'
+	dmesg | fails grep -i 'failing path'
 	$write oflag=direct status=none"
 server_stop
 say "done"
