@@ -256,7 +256,7 @@ prepare-san:
 	@.ci/deps build test full san
 	@tests/fast_jq.sh
 	@$(BUILD_ASAN) all units fuzzers tools daemon-tests pr-tests $(B)-asan/tests/sim/sim
-	@$(BUILD_TSAN) all tools daemon-tests pr-tests $$($(PYTHON) tests/check.py --build $(B)-tsan --programs tsan/unit)
+	@$(BUILD_TSAN) -s all tools daemon-tests pr-tests $$($(PYTHON) tests/check.py --build $(B)-tsan --programs tsan/unit)
 prepare-ceph:
 	@.ci/deps build test full san ceph
 	@$(BUILD_FOR_TESTS) all rbd-tests bench-tools tools
