@@ -11,8 +11,8 @@ finds() { on 2 reload && awaits 1 shows "$1"; }
 passes() { finds '.failing == 0 and .reason == null'; }
 says() { on "$1" status --check; grep -q -- "$2" "${out}"; } # N PATTERN
 refuses() { on 1 cluster "${@:2}"; [[ ${rc} = 1 ]] && grep -q -- "$1" "${err}"; } # PATTERN ARGUMENTS...
-# The last client of gateway 2 has made these calls.
-last_calls() { test "$(tail -n $# "${C}/2.conf.calls" | xargs || true)" = "$*"; }
+# The last check of gateway 2 has made these calls. Another thread connects now and then, to read the pool's space.
+last_calls() { test "$(tail -n $# "${C}/2.conf.standby_calls" | xargs || true)" = "$*"; }
 # add N: gateway N gets the LUNs a1 and a2 in the pool a, and b1 in the pool b.
 add() {
 	local name number=0 luns=''

@@ -115,11 +115,15 @@ bool store_is_full(const struct mock_client *c)
 
 void store_log(const struct mock_client *c, const char *call, const char *argument)
 {
-	char path[MOCK_PATH], line[MOCK_PATH];
+	char path[MOCK_PATH], line[MOCK_PATH], thread[16] = "";
 
 	snprintf(path, sizeof(path), "%s.calls", c->conf);
 	snprintf(line, sizeof(line), "%s %s\n", call, argument);
 	file_write(path, "ae", line);
+	pthread_getname_np(pthread_self(), thread, sizeof(thread));
+	snprintf(path, sizeof(path), "%s.standby_calls", c->conf);
+	if (!strcmp(thread, "hf-standby"))
+		file_write(path, "ae", line);
 }
 
 bool store_blocks(const struct mock_client *c)
