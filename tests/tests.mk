@@ -24,8 +24,11 @@ MUTANTS := $(addprefix $(B)/tests/mutants/holdfastd-,$(sort $(shell grep -rhoP -
 	'mutants/holdfastd-\K[A-Z_]+' tests)))
 MUTATED := $(patsubst %.c,$(B)/obj-mutants/%.o,$(shell grep -lw MUTATION $(SHELL_SRC)))
 
-# Optimising the test cases takes longer than running them. Simulations, load generators and shared helpers keep the product's flags.
-$(call obj,$(UNIT) $(DAEMON_TESTS) $(wildcard tests/mock/*.c)): ALL_CFLAGS += -O0 -U_FORTIFY_SOURCE
+# Optimising most test cases takes longer than running them. Simulations, load generators and shared helpers keep the product's flags.
+LONG_CASES := $(patsubst %,tests/unit/test_%.c,pr_property spec_property backend_contract witness_picture witness_repeat rate)
+$(call obj,$(filter-out $(LONG_CASES),$(UNIT)) $(DAEMON_TESTS) $(wildcard tests/mock/*.c)): ALL_CFLAGS += -O0 -U_FORTIFY_SOURCE
+# These initiators have one thread, and contain no code of the product.
+$(call obj,$(DAEMON_TESTS) $(DAEMON_LIB) $(COPY_LIB) $(PR_LIB)): ALL_CFLAGS += -fno-sanitize=thread
 
 $(UNIT_BIN) $(RBD_BIN): $(B)/%: $(B)/obj/%.o $(LIBS)
 	@mkdir -p $(@D)
