@@ -729,9 +729,9 @@ also have mode 0640 and that user's primary group.
 	provisioned) file. Writes then cannot fail on a full file system, unless the file shares
 	blocks with a reflink copy or a snapshot. Default: off for data, on for a witness.
 
-	On XFS, clones and empty sparse files with direct I/O get an extent size hint of 1 MiB against
+	On XFS, clones and empty sparse files with direct I/O get an extent size hint of 128 KiB against
 	fragmentation. A small write to a hole, or to blocks shared with a snapshot, then takes up to
-	1 MiB. For another size, run *xfs_io -c "extsize 64k"* on the directory first. XFS cannot add
+	128 KiB. For another size, run *xfs_io -c "extsize 64k"* on the directory first. XFS cannot add
 	the hint to a file that has data, such as one from *snapshot receive*. Space that it has set
 	aside for writes to shared blocks, at most the LUN's size, counts as used, also against
 	*reserve*. It can outlast UNMAP and the snapshot; *xfs_spaceman -c "prealloc -s"* _MOUNT_

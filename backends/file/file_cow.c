@@ -15,7 +15,8 @@
 #include <sys/vfs.h>
 
 enum {
-	EXTENT_SIZE_HINT = 1 << 20,
+	/* It also governs copy on write, for which XFS uses this size if a file has no hint. */
+	EXTENT_SIZE_HINT = 128 << 10,
 	EXTENTS = 256, /* for one FS_IOC_FIEMAP */
 	/* Older headers lack STATX_DIO_READ_ALIGN of Linux 6.14, and its field. */
 	READ_ALIGN_MASK = 0x20000,

@@ -64,7 +64,7 @@ bool file_cache_is_local(int fd);
  */
 uint32_t file_xfs_block(int fd);
 /*
- * Makes XFS allocate fd in units of 1 MiB. Direct writes get no delayed allocation, so each would
+ * Makes XFS allocate fd in units of 128 KiB. Direct writes get no delayed allocation, so each would
  * otherwise leave an extent of its own. This works only for the owner of a file that has no blocks
  * yet. A hint that the file has, as from its directory, is kept. May block. Any thread.
  */

@@ -80,7 +80,7 @@ for lun in shared copied thick device; do
 	ok "$lun: hosts read it" qio $lun -c "read -P 1 0 3M" -c "read -P 0 6M 4M"
 done
 ok "a clone on XFS shares its blocks" is_shared "$D/m/shared-clone.img"
-ok "and has an extent size hint" grep -qF '[1048576]' <(xfs_io -r -c extsize "$D/m/shared-clone.img")
+ok "and has an extent size hint" grep -qF '[131072]' <(xfs_io -r -c extsize "$D/m/shared-clone.img")
 ok "holes are restored" [ "$(mib "${path[shared]}")" -le 4 -a "$(mib "${path[copied]}")" -le 4 ]
 touch "$D/m/taken.img"
 hf snapshot clone shared@old taken --force

@@ -410,7 +410,7 @@ static uint32_t extent_size_hint(const char *name, struct backend_options o)
 
 static void check_extent_size(void)
 {
-	enum { PIECE = 65536 };
+	enum { PIECE = 16384, HINT = 128 << 10 };
 	const struct backend_options direct = { .direct = DIRECT_ON };
 	const struct backend_options readonly = { .direct = DIRECT_ON, .readonly = true };
 	struct backend *a = disk_at("m/a", direct), *b = disk_at("m/b", direct);
@@ -422,7 +422,7 @@ static void check_extent_size(void)
 	CU_ASSERT(answer.extent.mapped && answer.extent.len == PIECE);
 	for (uint64_t off = 0; off < SIZE; off += PIECE)
 		CU_ASSERT(!put(a, off, PIECE, 1) && !put(b, off, PIECE, 1));
-	CU_ASSERT(attributes(a).fsx_nextents <= SIZE / MIB);
+	CU_ASSERT(attributes(a).fsx_nextents <= SIZE / HINT);
 	CU_ASSERT_EQUAL(suite_io(a, IO_DISCARD, 0, SIZE, NULL), 0);
 	CU_ASSERT_EQUAL(attributes(a).fsx_nextents, 0);
 	backend_close(a);
@@ -430,7 +430,7 @@ static void check_extent_size(void)
 
 	CU_ASSERT_EQUAL(extent_size_hint("m/empty", buffered), 0);
 	CU_ASSERT_EQUAL(extent_size_hint("m/empty", readonly), 0);
-	CU_ASSERT_EQUAL(extent_size_hint("m/empty", direct), MIB);
+	CU_ASSERT_EQUAL(extent_size_hint("m/empty", direct), HINT);
 	CU_ASSERT_EQUAL(shell("mkdir m/own && xfs_io -c 'extsize 4k' m/own"), 0);
 	CU_ASSERT_EQUAL(extent_size_hint("m/own/disk", direct), 4096);
 }
