@@ -76,6 +76,7 @@ bool backend_submit(struct backend *be, struct io_req *io)
 	io->be = be;
 	io->pending = true;
 	io->step = 0;
+	io->retries = 0;
 	if (io->flags & IO_F_DURABLE)
 		io->answer.durable = false; /* for backends that ignore the flag */
 	submitting++;

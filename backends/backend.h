@@ -63,7 +63,8 @@ struct io_req {
 	struct reactor *from; /* the submitting reactor */
 	struct io_req *next;
 	uint32_t step;
-	bool pending; /* asserted by backend_submit() */
+	bool pending;	 /* asserted by backend_submit() */
+	uint8_t retries; /* after it has found no space */
 	/* CLONE, set by the submitter. Last, because reads and writes do not touch them. */
 	struct backend *source; /* needs to be valid only during backend_submit() */
 	uint64_t source_off;	/* bytes */

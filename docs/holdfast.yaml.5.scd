@@ -735,7 +735,8 @@ also have mode 0640 and that user's primary group.
 	the hint to a file that has data, such as one from *snapshot receive*. Space that it has set
 	aside for writes to shared blocks, at most the LUN's size, counts as used, also against
 	*reserve*. It can outlast UNMAP and the snapshot; *xfs_spaceman -c "prealloc -s"* _MOUNT_
-	frees it.
+	frees it. With a hint above 128 KiB it counts as free instead, and the daemon frees it when
+	the file system is almost full.
 
 *online:* _SWITCH_
 	When off, the backing store is closed; see *lun offline* in *holdfast*(8). Default: on.

@@ -9,6 +9,7 @@
 #include <stdio.h>
 
 #include "backends/file/file_cow.h"
+#include "backends/file/file_cowblocks.h"
 #include "backends/image.h"
 #include "backends/trouble.h"
 #include "target/log/log.h"
@@ -102,7 +103,7 @@ void file_io_ended(struct fileio *r)
 
 	if (io->op == IO_WRITE && !r->result && dirties(f, r) && file_sync_wrote(&f->sync, io))
 		return;
-	backend_complete(io, file_result(f, io, r->result));
+	file_complete(f, io, r->result);
 }
 
 /* Notes a direct request of len bytes, and returns fileio.yields for it. */
@@ -127,9 +128,14 @@ static void file_submit(struct backend *be, struct io_req *io)
 	};
 	struct file *f = be->priv;
 	struct fileio *r = &io->fileio;
+	const uint32_t cannot = atomic_load_explicit(&f->cannot, memory_order_relaxed);
 
-	if (atomic_load_explicit(&f->cannot, memory_order_relaxed) & FILE_SHRANK) {
+	if (cannot & FILE_SHRANK) {
 		backend_complete_later(io, -ENXIO);
+		return;
+	}
+	if (cannot & FILE_TRIMMING && (io->op == IO_READ || io->op == IO_WRITE)) {
+		file_cowblocks_hold(io);
 		return;
 	}
 	if (io->op == IO_READ && !f->direct) {

@@ -10,6 +10,7 @@
  *	file_grow.c	a store that gets larger
  *	file_range.c	discard, zero, clone, extents, space
  *	file_thin.c	zeroes on LVM thin volumes
+ *	file_cowblocks.c	space that XFS sets aside for copy on write
  *	file_sync.c	flush and write-behind
  *	file_durable.c	writes that are durable when they are completed: on the thread of the file
  *	file_durable_direct.c	the same with O_DIRECT: in one step
@@ -54,6 +55,7 @@ enum {
 	FILE_NO_READ_NOW = 4, /* fileio_read_now() and file_cached_now() */
 	FILE_READS_NOW = 32,  /* fileio_read_now() was tried */
 	FILE_SHRANK = 16,     /* all I/O fails: see file_watch.c */
+	FILE_TRIMMING = 64,   /* reads and writes wait: see file_cowblocks.h */
 };
 
 /*
@@ -429,6 +431,8 @@ void file_shrank(struct file *f);
 void file_whole_again(struct file *f);
 /* Returns the result for io. If r failed because f is too small, notes that and returns -ENXIO. */
 int file_result(struct file *f, const struct io_req *io, int r);
+/* Completes io with file_result(), or repeats it if space can be freed. On its reactor. */
+void file_complete(struct file *f, struct io_req *io, int r);
 
 /* ---- file_space.c ---- */
 
@@ -440,6 +444,8 @@ struct file_space {
 void file_space_init(struct file *f);
 /* Adds f to s, and reads the free space of its file system. May block. */
 void file_space_look(struct file *f, struct file_space *s);
+/* Then counts the cowblocks as free. before: their bytes before the files were added. */
+void file_space_add_cowblocks(struct file_space *s, dev_t dev, uint64_t before);
 /* Call this for each f after all were added. Warns if the free space is too small for them. */
 void file_space_judge(struct file *f, const struct file_space *s);
 /*

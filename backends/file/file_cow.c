@@ -17,7 +17,8 @@
 enum {
 	/* It also governs copy on write, for which XFS uses this size if a file has no hint. */
 	EXTENT_SIZE_HINT = 128 << 10,
-	EXTENTS = 256, /* for one FS_IOC_FIEMAP */
+	EXTENTS = 256,	  /* for one FS_IOC_FIEMAP */
+	INDEX_BYTES = 40, /* for each extent: XFS has records of 16 in half-full blocks */
 	/* Older headers lack STATX_DIO_READ_ALIGN of Linux 6.14, and its field. */
 	READ_ALIGN_MASK = 0x20000,
 	READ_ALIGN_AT = 0xb4,
@@ -102,6 +103,17 @@ uint32_t file_xfs_block(int fd)
 	return !fstatfs(fd, &fs) && (unsigned)fs.f_type == MAGIC_XFS ? (uint32_t)fs.f_bsize : 0;
 }
 
+int file_set_extent_size(int fd, uint32_t bytes)
+{
+	struct fsxattr attr;
+
+	if (ioctl(fd, FS_IOC_FSGETXATTR, &attr) < 0)
+		return -errno;
+	attr.fsx_xflags |= FS_XFLAG_EXTSIZE;
+	attr.fsx_extsize = bytes;
+	return ioctl(fd, FS_IOC_FSSETXATTR, &attr) < 0 ? -errno : 0;
+}
+
 void file_hint_extent_size(int fd)
 {
 	struct fsxattr attr;
@@ -109,9 +121,15 @@ void file_hint_extent_size(int fd)
 	if (magic_of(fd) != MAGIC_XFS || ioctl(fd, FS_IOC_FSGETXATTR, &attr) < 0 ||
 	    attr.fsx_extsize || attr.fsx_nextents)
 		return;
-	attr.fsx_xflags |= FS_XFLAG_EXTSIZE;
-	attr.fsx_extsize = EXTENT_SIZE_HINT;
-	(void)ioctl(fd, FS_IOC_FSSETXATTR, &attr);
+	(void)file_set_extent_size(fd, EXTENT_SIZE_HINT);
+}
+
+bool file_has_large_hint(int fd)
+{
+	struct fsxattr attr;
+
+	return magic_of(fd) == MAGIC_XFS && !ioctl(fd, FS_IOC_FSGETXATTR, &attr) &&
+	       attr.fsx_extsize > EXTENT_SIZE_HINT;
 }
 
 uint32_t file_reflink_align(int fd, bool *nocow)
@@ -160,12 +178,21 @@ int file_reflink(int from, uint64_t from_off, int to, uint64_t off, uint64_t len
 	return -err;
 }
 
-int64_t file_shared_bytes(int fd, const atomic_bool *stop)
+uint64_t file_allocated_bytes(int fd)
+{
+	struct statx sx;
+
+	/* Not fstat(): see size_now() in file_watch.c. */
+	return statx(fd, "", AT_EMPTY_PATH, STATX_BLOCKS, &sx) ? 0 : sx.stx_blocks * 512;
+}
+
+int64_t file_shared_bytes(int fd, const atomic_bool *stop, uint64_t *mapped)
 {
 	struct fiemap *m = calloc(1, sizeof(*m) + EXTENTS * sizeof(m->fm_extents[0]));
 	uint64_t at = 0, shared = 0;
 	int r = 0;
 
+	*mapped = 0;
 	if (!m)
 		return -ENOMEM;
 	do {
@@ -178,6 +205,7 @@ int64_t file_shared_bytes(int fd, const atomic_bool *stop)
 
 			if (e->fe_flags & FIEMAP_EXTENT_SHARED)
 				shared += e->fe_length;
+			*mapped += e->fe_length + INDEX_BYTES;
 			at = e->fe_logical + e->fe_length;
 		}
 	} while (!r && m->fm_mapped_extents == EXTENTS);

@@ -36,9 +36,12 @@ int file_reflink(int from, uint64_t from_off, int to, uint64_t off, uint64_t len
 /*
  * Returns how many bytes of fd are shared with other files or snapshots, and so need new space when
  * they are overwritten; or -errno. It reads all extents, which may take seconds, and ends early
- * with -ECANCELED when *stop is set. Any thread that may block.
+ * with -ECANCELED when *stop is set. *mapped gets the bytes of all extents, with an upper bound for
+ * their index. Any thread that may block.
  */
-int64_t file_shared_bytes(int fd, const atomic_bool *stop);
+int64_t file_shared_bytes(int fd, const atomic_bool *stop, uint64_t *mapped);
+/* Returns st_blocks in bytes, or 0. On XFS it does not wait for the disk. Any thread. */
+uint64_t file_allocated_bytes(int fd);
 /*
  * Returns how many bytes of fd share their blocks with none of the n files in `others`; or -errno.
  * It finds only sharing at equal offsets, as between snapshots. It stops counting at `enough`. Any
@@ -69,5 +72,9 @@ uint32_t file_xfs_block(int fd);
  * yet. A hint that the file has, as from its directory, is kept. May block. Any thread.
  */
 void file_hint_extent_size(int fd);
+/* Whether fd is on XFS, and has a larger hint than that. May block. Any thread. */
+bool file_has_large_hint(int fd);
+/* Sets the hint of a file without blocks. Returns 0 or -errno. May block. Any thread. */
+int file_set_extent_size(int fd, uint32_t bytes);
 
 #endif

@@ -10,6 +10,7 @@
 
 #include "backends/file/file.h"
 #include "backends/file/file_cow.h"
+#include "backends/file/file_cowblocks.h"
 #include "backends/file/file_thin.h"
 #include "scsi/limits.h"
 
@@ -58,7 +59,7 @@ static void range_written(struct fileio *r)
 	uint64_t at = r->off + r->len;
 
 	if (r->result || at == io->off + io->len) {
-		backend_complete(io, file_result(io->be->priv, io, r->result));
+		file_complete(io->be->priv, io, r->result);
 		return;
 	}
 	r->off = at;
@@ -79,7 +80,7 @@ static void range_ended(struct fileio *r)
 		range_next(f, io);
 		return;
 	}
-	backend_complete(io, file_result(io->be->priv, io, r->result));
+	file_complete(io->be->priv, io, r->result);
 }
 
 /* Starts the next method to clear the range. io->step counts the methods tried. */
@@ -299,6 +300,9 @@ static void clone_run(struct work *w)
 	r = file_reflink((int)io->step, io->source_off, f->fd, io->off, io->len);
 	file_disk_end_unused(f->sync.disk);
 	close((int)io->step);
+	/* The writes of a copy can wait for a trim; this cannot, without its source. */
+	if (r == -ENOSPC && file_cowblocks_bytes(f->dev))
+		r = -EOPNOTSUPP;
 	io->result = file_result(f, io, r);
 }
 

@@ -10,9 +10,11 @@
 #include <sys/statvfs.h>
 
 #include "backends/file/file.h"
+#include "backends/file/file_cowblocks.h"
 #include "backends/file/file_reclaim.h"
 #include "backends/trouble.h"
 #include "scsi/limits.h"
+#include "target/base/min.h"
 #include "target/log/log.h"
 
 /* Free space, in percent of the file system. There is a warning below each of these values. */
@@ -42,6 +44,14 @@ void file_space_look(struct file *f, struct file_space *s)
 	s->grow += f->grows;
 	s->free = (uint64_t)v.f_bavail * v.f_frsize;
 	s->all = (uint64_t)v.f_blocks * v.f_frsize;
+}
+
+void file_space_add_cowblocks(struct file_space *s, dev_t dev, uint64_t before)
+{
+	const uint64_t after = file_cowblocks_bytes(dev), bytes = after > before ? after : before;
+
+	s->free = min_u64(s->free + bytes, s->all);
+	s->grow += bytes; /* st_blocks includes them */
 }
 
 static void publish(struct file *f, const struct file_space *s)

@@ -19,6 +19,7 @@
 
 #include "backends/file/file.h"
 #include "backends/file/file_cow.h"
+#include "backends/file/file_cowblocks.h"
 #include "backends/trouble.h"
 #include "target/log/log.h"
 
@@ -86,6 +87,12 @@ int file_result(struct file *f, const struct io_req *io, int r)
 		return r;
 	file_shrank(f);
 	return -ENXIO;
+}
+
+void file_complete(struct file *f, struct io_req *io, int r)
+{
+	if (r != -ENOSPC || !file_cowblocks_retry(io))
+		backend_complete(io, r ? file_result(f, io, r) : 0);
 }
 
 void file_whole_again(struct file *f)
@@ -198,6 +205,29 @@ static int64_t thread_cpu_ms(void)
 	return t.tv_sec * 1000LL + t.tv_nsec / 1000000;
 }
 
+static void scan_file(struct file *f)
+{
+	const uint64_t allocated = file_allocated_bytes(f->fd);
+	uint64_t mapped;
+	const int64_t shared = file_shared_bytes(f->fd, &f->unwatched, &mapped);
+
+	if (shared < 0)
+		return;
+	f->shared = (uint64_t)shared;
+	file_cowblocks_scanned(f, allocated, mapped);
+}
+
+/* As watch_pause(), but it checks the cowblocks meanwhile, and ends if they need a scan. */
+static void scan_pause(struct watch *w, time_t seconds)
+{
+	for (bool due = false; w->files && seconds > 0 && !due; seconds -= CHECK_S) {
+		pthread_mutex_unlock(&lock);
+		due = file_cowblocks_check(w->dev);
+		pthread_mutex_lock(&lock);
+		watch_pause(w, CHECK_S);
+	}
+}
+
 /* Making or removing a copy changes nothing that stat(2) shows, so the scan is repeated. */
 static void *scan_thread(void *arg)
 {
@@ -208,18 +238,15 @@ static void *scan_thread(void *arg)
 		const int64_t began = thread_cpu_ms();
 
 		for (struct file *f = w->files; f; f = f->watch_next) {
-			int64_t shared;
-
 			w->scanned = f;
 			pthread_mutex_unlock(&lock);
-			shared = f->readonly ? 0 : file_shared_bytes(f->fd, &f->unwatched);
-			if (shared >= 0)
-				f->shared = (uint64_t)shared;
+			if (!f->readonly)
+				scan_file(f);
 			pthread_mutex_lock(&lock);
 			w->scanned = NULL;
 			pthread_cond_broadcast(&w->changed);
 		}
-		watch_pause(w, CHECK_S + (thread_cpu_ms() - began) * SCAN_PAUSE / 1000);
+		scan_pause(w, CHECK_S + (thread_cpu_ms() - began) * SCAN_PAUSE / 1000);
 	}
 	pthread_mutex_unlock(&lock);
 	return NULL;
@@ -231,6 +258,7 @@ static void *watch_thread(void *arg)
 
 	pthread_mutex_lock(&lock);
 	while (w->files) {
+		const uint64_t cowblocks = file_cowblocks_bytes(w->dev);
 		struct file_space space = { 0 };
 
 		for (struct file *f = w->files; f; f = f->watch_next) {
@@ -242,6 +270,7 @@ static void *watch_thread(void *arg)
 			w->checked = NULL;
 			pthread_cond_broadcast(&w->changed);
 		}
+		file_space_add_cowblocks(&space, w->dev, cowblocks);
 		for (struct file *f = w->files; f && w->dev; f = f->watch_next)
 			file_space_judge(f, &space);
 		watch_pause(w, CHECK_S);
@@ -271,8 +300,10 @@ int file_watch(struct file *f)
 	dev_t dev = f->device ? 0 : f->dev;
 	const bool shares = !f->device && file_can_share(f->fd);
 	struct watch *w;
-	int r = 0;
+	int r = file_cowblocks_add(f);
 
+	if (r)
+		return r;
 	file_space_init(f);
 	pthread_mutex_lock(&lock);
 	for (w = watches; w && w->dev != dev; w = w->next)
@@ -309,6 +340,7 @@ void file_unwatch(struct file *f)
 	struct file **at;
 	bool last;
 
+	file_cowblocks_remove(f);
 	if (!w)
 		return;
 	atomic_store(&f->unwatched, true);

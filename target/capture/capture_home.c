@@ -15,9 +15,9 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "backends/file/file_cowblocks.h"
 #include "target/base/mutate.h"
 #include "target/base/write_all.h"
 #include "target/log/log.h"
@@ -74,7 +74,7 @@ static int check_space(const struct capture *c, uint64_t needed)
 
 	if (!c->o.min_free)
 		return 0;
-	if (fstatvfs(c->o.fd, &fs))
+	if (file_fstatvfs(c->o.fd, &fs))
 		return -errno;
 	return (uint64_t)fs.f_bavail * fs.f_frsize < c->o.min_free + needed ? -ENOSPC : 0;
 }

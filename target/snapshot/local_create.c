@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 
 #include "backends/file/file_cow.h"
+#include "backends/file/file_cowblocks.h"
 #include "target/base/completion.h"
 #include "target/base/size_text.h"
 #include "target/lu/lu.h"
@@ -117,7 +117,7 @@ int local_space(const char *dir, uint64_t *avail, uint64_t *total)
 {
 	struct statvfs fs;
 
-	if (statvfs(dir, &fs))
+	if (file_statvfs(dir, &fs))
 		return -errno;
 	*avail = (uint64_t)fs.f_bavail * fs.f_frsize;
 	*total = (uint64_t)fs.f_blocks * fs.f_frsize;

@@ -5,10 +5,10 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "backends/file/file_cow.h"
+#include "backends/file/file_cowblocks.h"
 #include "backends/file/file_thin.h"
 #include "target/base/write_all.h"
 
@@ -32,7 +32,7 @@ static int check_space(const struct restore *t, struct snapshot_error *e)
 {
 	struct config_lun *l = snapshot_set_config(t->job->rq.sets[0]);
 	struct statvfs fs;
-	const bool low = !fstatvfs(t->fd, &fs) &&
+	const bool low = !file_fstatvfs(t->fd, &fs) &&
 			 (uint64_t)fs.f_bavail * fs.f_frsize <
 				 snapshot_reserve(l, (uint64_t)fs.f_blocks * fs.f_frsize);
 
@@ -165,6 +165,22 @@ static int share(struct run *run, struct snapshot_reader *r, int from, uint64_t 
 	return err;
 }
 
+/*
+ * A large extent size hint (file_cowblocks.h) can be replaced only in an empty file. That is done
+ * if the data comes back by reflink, and if a repeat after a crash would restore the size.
+ */
+static int replace_large_hint(struct run *run, const struct snapshot_reader *r, int from)
+{
+	const struct restore *t = run->t;
+
+	if (t->fresh || t->size != r->info.size || !file_has_large_hint(t->fd) ||
+	    file_reflink(from, 0, t->fd, 0, BLOCK) || ftruncate(t->fd, 0))
+		return 0;
+	if (!file_set_extent_size(t->fd, 0))
+		file_hint_extent_size(t->fd);
+	return ftruncate(t->fd, (off_t)t->size) ? write_error(run, -errno) : 0;
+}
+
 int snapshot_restore(struct snapshot_reader *r, struct restore *t, struct snapshot_error *e)
 {
 	const bool may_share = r->info.method != SNAPSHOT_COMMAND && !t->device && !t->preallocate;
@@ -182,7 +198,7 @@ int snapshot_restore(struct snapshot_reader *r, struct restore *t, struct snapsh
 	err = settle(run);
 	from = !err && may_share ? open(r->info.path, O_RDONLY | O_CLOEXEC) : -1;
 	if (from >= 0) {
-		err = share(run, r, from, &off);
+		err = replace_large_hint(run, r, from) ?: share(run, r, from, &off);
 		close(from);
 	}
 	err = err ?: snapshot_walk(r, off, r->info.size, put_range, run);

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "backends/file/file_cowblocks.h"
 #include "target/io/workers.h"
 #include "tests/sim/hooks.h"
 #include "tests/sim/sim.h"
@@ -493,6 +494,17 @@ int sim_statvfs(const char *path, struct statvfs *st)
 int sim_fstatvfs(int fd, struct statvfs *st)
 {
 	return fs_has_fd(fd) ? space(st) : error(EBADF);
+}
+
+/* The file backend is not linked, and this file system has no cowblocks. */
+int file_statvfs(const char *path, struct statvfs *v)
+{
+	return sim_statvfs(path, v);
+}
+
+int file_fstatvfs(int fd, struct statvfs *v)
+{
+	return sim_fstatvfs(fd, v);
 }
 
 /* The names at the time of opendir(), in random order. */

@@ -117,7 +117,7 @@ static void check_reflink(void)
 	CU_ASSERT_EQUAL(backend_reflink(be, copy, 0, 512), -EOPNOTSUPP);
 	CU_ASSERT(same_bytes(disk, copy, 0, MIB) && same_bytes(disk, copy, SIZE, 512));
 	CU_ASSERT_EQUAL(lseek(copy, 0, SEEK_HOLE), MIB);
-	CU_ASSERT(file_shared_bytes(copy, &go_on) >= MIB);
+	CU_ASSERT(file_shared_bytes(copy, &go_on, &(uint64_t){ 0 }) >= MIB);
 	CU_ASSERT(pwrite(disk, "b", 1, 0) == 1 && !fsync(disk));
 	CU_ASSERT(pread(copy, &first, 1, 0) == 1 && first == 'a');
 

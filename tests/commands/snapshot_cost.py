@@ -1,0 +1,166 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What snapshots cost on real file systems, in counts: space for each write, and extents."""
+import filecmp
+import re
+import shutil
+import struct
+
+from backup_fixture import BLOCK, HOUR, M, PAGE, BackupTest, run
+from command import IQN, ISCSI_PORT, PROGRAMS, TARGET, main, soon
+
+HINT = 128 << 10
+
+
+class CostTest(BackupTest):
+    """The LUN is on a file system of its own, which holds less than twice its size."""
+    FS, SIZE = "xfs", 128 * M
+
+    def store(self):
+        self.device = self.loop_device("fs", 300 * M)
+        run(f"/sbin/mkfs.{self.FS}", "-q", self.device)
+        run("mount", self.device, self.dir / "data")
+        self.addCleanup(run, "umount", "-l", self.dir / "data")
+        return super().store()
+
+    def load(self, *options):
+        """Fails unless every command ends with GOOD."""
+        run(PROGRAMS / "tests/bench/hf-bench", "-p", ISCSI_PORT, "-t", TARGET, "--initiator", f"{IQN}:a", "-w", "0", "-T", "600", *options)
+
+    def fill(self):
+        self.load("-F", "-b", "1M")
+
+    def scatter(self, mib=SIZE // M):
+        """A page into each MiB. Returns the space that each has taken."""
+        before = self.free()
+        self.write(*range(1, mib * M // BLOCK, M // BLOCK))
+        return (before - self.free()) // mib
+
+    def free(self):
+        return shutil.disk_usage(self.dir / "data").free
+
+    def attribute(self, name):
+        return int(re.search(rf"fsxattr.{name} = (\d+)", run("/sbin/xfs_io", "-r", "-c", "stat", self.disk))[1])
+
+    def snapshots(self):
+        return self.request(cmd="snapshot list", lun="disk")["luns"][0]["snapshots"]
+
+    def assert_written(self):
+        with open(self.disk, "rb") as file:
+            for page, data in self.pages.items():
+                file.seek(page * PAGE)
+                self.assertTrue(file.read(PAGE) == data, page)
+
+
+class NewFile(CostTest):
+    def test_first_writes(self):
+        self.assertLessEqual(self.scatter(), HINT + PAGE)
+
+    def test_writes_after_a_snapshot(self):
+        self.fill()
+        self.text("snapshot", "create", "disk", "one")
+        self.assertLessEqual(self.scatter(), HINT + PAGE)
+
+    def test_writes_to_a_clone(self):
+        self.fill()
+        self.text("snapshot", "create", "disk", "one")
+        self.text("lun", "rename", "disk", "origin")
+        self.text("snapshot", "clone", "--force", "origin@one", "copy")
+        self.text("lun", "rename", "copy", "disk")
+        self.assertLessEqual(self.scatter(), HINT + PAGE)
+
+    def test_extents_of_interleaved_writers(self):
+        self.load("-r", "0", "-s", "-b", "16K", "-n", "4", "-c", "1024")
+        self.assertLessEqual(self.attribute("nextents"), 16 * M // HINT + 8)
+
+
+class LargeHint(CostTest):
+    """A file as version 0.5.0 has created it."""
+
+    def store(self):
+        keys = super().store()
+        run("/sbin/xfs_io", "-f", "-c", "extsize 1m", "-c", f"truncate {self.SIZE}", "-c", f"pwrite -W -b 1m 0 {self.SIZE}", self.disk)
+        return keys
+
+    def share(self):
+        run("cp", "--reflink", self.disk, self.dir / "data/copy")
+
+    def assert_trimmed(self):
+        soon(lambda: "event=cowblocks_trimmed" in self.daemon.text())
+        self.assertNotRegex(self.daemon.text(), "event=(lun_full|lun_space|snapshot_reclaimed)")
+
+    def test_writes_under_load(self):
+        self.text("snapshot", "create", "disk", "one")
+        for flags in [], ["--fua"]:
+            self.load("-r", "70", "-q", "32", "-c", "2000", "--seed", str(len(flags) + 1), *flags)
+        self.scatter()
+        self.assert_trimmed()
+        self.assert_written()
+        with open(self.snapshots()[0]["path"], "rb") as file:
+            self.assertEqual(file.read().count(0xcd), self.SIZE)
+
+    def test_zeroing_parts_of_blocks(self):
+        self.share()
+        self.sense()
+        for offset in range(0, self.SIZE, M):
+            self.session.send(0, struct.pack(">BxQI2x", 0x93, offset // 512, 1), bytes(512))
+            self.assertEqual(self.session.status(), 0)
+        self.assert_trimmed()
+
+    def test_another_lun_gets_the_space(self):
+        self.share()
+        self.text("lun", "add", "kvm", "other", "size=32M")
+        self.scatter(self.free() // M - 8)
+        self.load("-l", "1", "-F", "-b", "1M")
+        self.assert_trimmed()
+
+    def test_space_taken_before_the_start(self):
+        self.daemon.kill()
+        self.share()
+        free = self.free()
+        with open(self.disk, "r+b"):  # XFS may trim a file that nobody has open
+            run("/sbin/xfs_io", "-d", *(f"-cpwrite {mib}m 4k" for mib in range(free // M - 4)), self.disk)
+            self.assertLess(self.free(), 8 * M)
+            self.start_daemon()
+        soon(lambda: self.free() > free - 4 * M)
+
+    def test_the_reserve_keeps_snapshots(self):
+        """As on a large file system, the reserve is reached long before a trim is possible."""
+        self.text("lun", "set", "disk", "snapshots.every=1h", "snapshots.keep=9", "snapshots.reserve=30")
+        for count in 1, 2, 3:
+            soon(lambda: [s["state"] for s in self.snapshots()] == ["complete"] * count)
+            self.scatter(48)
+            self.assertLess(self.free(), shutil.disk_usage(self.disk).total * 0.3)
+            self.set_time(self.now + HOUR)
+        self.assertNotRegex(self.daemon.text(), "event=snapshot_(reclaimed|kept)")
+
+    def test_a_full_file_system_is_still_reported(self):
+        self.share()
+        run("fallocate", "-l", str(self.free() - M // 2), self.dir / "data/filler")
+        soon(lambda: "event=lun_space" in self.daemon.text())
+        while "event=lun_full" not in self.daemon.text():  # the warning's unit attention may come first
+            self.sense()
+            self.session.send(0, struct.pack(">BxQI2x", 0x8a, 0, PAGE // 512), bytes(PAGE))
+            self.assertEqual(self.session.status(), 2)
+
+    def test_a_rollback_replaces_the_hint(self):
+        self.text("snapshot", "create", "disk", "one")
+        self.scatter(16)
+        self.text("lun", "offline", "--force", "disk")
+        self.text("snapshot", "rollback", "--force", "disk@one")
+        self.assertEqual(self.attribute("extsize"), HINT)
+        self.assertLess(self.disk.stat().st_blocks * 512, self.SIZE + M)
+        self.assertTrue(filecmp.cmp(self.disk, self.snapshots()[0]["path"], shallow=False))
+
+    def test_a_rollback_that_died_with_an_empty_file(self):
+        self.text("snapshot", "create", "disk", "one")
+        self.text("lun", "offline", "--force", "disk")
+        self.disk.write_bytes(b"")
+        self.crash()
+        self.text("snapshot", "rollback", "--force", "disk@one")
+        self.text("lun", "online", "--force", "disk")
+        soon(lambda: self.luns()["disk"]["state"] == "ready")
+        self.assertTrue(filecmp.cmp(self.disk, self.snapshots()[0]["path"], shallow=False))
+
+
+if __name__ == "__main__":
+    main()
