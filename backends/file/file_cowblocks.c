@@ -11,17 +11,18 @@
 #include <libgen.h>
 #include <limits.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "backends/file/file.h"
 #include "backends/file/file_cow.h"
-#include "target/base/min.h"
 #include "target/log/log.h"
 
 enum {
 	MIB = 1 << 20,
 	GAIN_MIN = 4 * MIB,    /* a trim that frees less has failed; any request fits into it */
 	FREE_MAX = 2000 * MIB, /* with more, there is no trim */
+	HEADROOM = 16 * MIB,   /* really free, for the files of snapshots */
 	ROUNDS = 8,	       /* of a trim; the pauses between them double, from 1 ms */
 	RETRIES = 8,	       /* of a request; others may take the space first */
 	FAILED_MS = 60000,     /* until the next trim, unless space is freed */
@@ -84,7 +85,7 @@ static bool may_trim(const struct file_system *fs)
 
 static uint64_t excess(uint64_t a, uint64_t b)
 {
-	return a - min_u64(a, b);
+	return a - MIN(a, b);
 }
 
 /* In bytes. */
@@ -102,7 +103,7 @@ static struct estimate estimate_of(const struct file_system *fs)
 		const uint64_t now = file_allocated_bytes(m->file->fd);
 
 		e.most += excess(now, m->mapped);
-		e.least += excess(min_u64(now, m->allocated), m->mapped);
+		e.least += excess(MIN(now, m->allocated), m->mapped);
 		e.drift += m->scanned ? excess(now, m->allocated) + excess(m->allocated, now) : now;
 	}
 	return e;
@@ -177,7 +178,8 @@ static void trim(struct file_system *fs, uint64_t avail)
 		 */
 		usleep(1000U << round);
 		for (m = fs->members; m; m = m->next)
-			(void)file_can_punch(m->file->fd, UINT64_C(1) << 62);
+			(void)fallocate(m->file->fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
+					INT64_C(1) << 62, MIB);
 		freed = probe_write(fs);
 	}
 	for (m = fs->members; m; m = m->next)
@@ -190,8 +192,8 @@ static void trim(struct file_system *fs, uint64_t avail)
 			 (unsigned long long)(reactor_now_ms() - began));
 }
 
-/* As file_cowblocks_check(). full: a request has found no space, so it needs no estimate. */
-static bool trim_if_due(dev_t dev, bool full)
+/* As file_cowblocks_check(). With fewer than `needed` free bytes, the estimate is ignored. */
+static bool trim_if_due(dev_t dev, uint64_t needed)
 {
 	struct estimate e;
 	struct file_system *fs = claim(dev, &e);
@@ -207,7 +209,7 @@ static bool trim_if_due(dev_t dev, bool full)
 		if (avail >= fs->failed_free + GAIN_MIN)
 			set_failed(fs, false, 0);
 		if (may_trim(fs) && avail <= FREE_MAX &&
-		    (e.least > avail + GAIN_MIN || (full && avail < GAIN_MIN)))
+		    (e.least > avail + GAIN_MIN || avail < needed))
 			trim(fs, avail);
 	}
 	unclaim(fs);
@@ -216,7 +218,7 @@ static bool trim_if_due(dev_t dev, bool full)
 
 bool file_cowblocks_check(dev_t dev)
 {
-	return trim_if_due(dev, false);
+	return trim_if_due(dev, 0);
 }
 
 /* ---- requests -------------------------------------------------------------------------------- */
@@ -226,7 +228,7 @@ static void held_run(struct work *w)
 	const struct io_req *io = container(w, struct io_req, work);
 	const struct file *f = io->be->priv;
 
-	trim_if_due(f->dev, io->retries);
+	trim_if_due(f->dev, io->retries ? GAIN_MIN : 0);
 }
 
 static void held_done(struct work *w)
@@ -234,7 +236,7 @@ static void held_done(struct work *w)
 	struct io_req *io = container(w, struct io_req, work);
 
 	io->step = 0;
-	file_ops.submit(io->be, io);
+	io->be->ops->submit(io->be, io);
 }
 
 void file_cowblocks_hold(struct io_req *io)
@@ -274,31 +276,40 @@ uint64_t file_cowblocks_bytes(dev_t dev)
 	return bytes < GAIN_MIN ? 0 : bytes;
 }
 
-/* The estimate is taken twice, so that neither a trim nor a write looks like a loss of space. */
-static int space_of(int fd, const char *path, struct statvfs *v)
+int file_fstatvfs(int fd, struct statvfs *v)
 {
 	struct stat st;
-	uint64_t bytes;
+	uint64_t before, after;
 
-	if (path ? stat(path, &st) : fstat(fd, &st))
+	if (fstat(fd, &st))
 		return -1;
-	bytes = file_cowblocks_bytes(st.st_dev);
-	if (path ? statvfs(path, v) : fstatvfs(fd, v))
+	/* The caller is about to write, and unlike a request it is not repeated. */
+	before = file_cowblocks_bytes(st.st_dev);
+	if (before) {
+		trim_if_due(st.st_dev, MIN(before, HEADROOM));
+		before = file_cowblocks_bytes(st.st_dev);
+	}
+	if (fstatvfs(fd, v))
 		return -1;
-	bytes += excess(file_cowblocks_bytes(st.st_dev), bytes);
-	if (bytes)
-		v->f_bavail = min_u64(v->f_bavail + bytes / v->f_frsize, v->f_blocks);
+	/* Neither a trim nor a write in between may look like a loss of space. */
+	after = file_cowblocks_bytes(st.st_dev);
+	if (before || after)
+		v->f_bavail += MAX(before, after) / v->f_frsize;
 	return 0;
 }
 
 int file_statvfs(const char *path, struct statvfs *v)
 {
-	return space_of(-1, path, v);
-}
+	struct stat st;
+	int fd, r;
 
-int file_fstatvfs(int fd, struct statvfs *v)
-{
-	return space_of(fd, NULL, v);
+	fd = !stat(path, &st) && file_cowblocks_bytes(st.st_dev) ? open(path, O_PATH | O_CLOEXEC)
+								 : -1;
+	if (fd < 0)
+		return statvfs(path, v);
+	r = file_fstatvfs(fd, v);
+	close(fd);
+	return r;
 }
 
 /* ---- members --------------------------------------------------------------------------------- */

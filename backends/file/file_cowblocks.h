@@ -25,7 +25,7 @@ struct io_req;
  * growth since their last scan. 0 after a trim has failed. Any thread; does not wait for a disk.
  */
 uint64_t file_cowblocks_bytes(dev_t dev);
-/* Like statvfs(3) and fstatvfs(3), but those bytes count in f_bavail. Any thread; may block. */
+/* Like statvfs(3) and fstatvfs(3), but those bytes count in f_bavail. They may trim, and block. */
 int file_statvfs(const char *path, struct statvfs *v);
 int file_fstatvfs(int fd, struct statvfs *v);
 

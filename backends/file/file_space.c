@@ -14,7 +14,6 @@
 #include "backends/file/file_reclaim.h"
 #include "backends/trouble.h"
 #include "scsi/limits.h"
-#include "target/base/min.h"
 #include "target/log/log.h"
 
 /* Free space, in percent of the file system. There is a warning below each of these values. */
@@ -50,7 +49,7 @@ void file_space_add_cowblocks(struct file_space *s, dev_t dev, uint64_t before)
 {
 	const uint64_t after = file_cowblocks_bytes(dev), bytes = after > before ? after : before;
 
-	s->free = min_u64(s->free + bytes, s->all);
+	s->free = s->free + bytes < s->all ? s->free + bytes : s->all;
 	s->grow += bytes; /* st_blocks includes them */
 }
 
