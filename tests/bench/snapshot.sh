@@ -2,20 +2,22 @@
 # SPDX-License-Identifier: Apache-2.0
 # What snapshots cost, on a file system in a loop device. Prints each figure beside its aim; README.md describes the method.
 #
-#	tests/bench/snapshot.sh [pause] [increment] [memory]	B=build; BENCH_FS=xfs; BENCH_SECONDS=10: of load during the sweep
+#	tests/bench/snapshot.sh [pause] [increment] [memory] [first] [backup]
+#
+# B=build; BENCH_FS=xfs (`first` and `backup`: xfs and ext4); BENCH_SECONDS=10: of load during the sweep; BENCH_REPEAT=3
 #
 # The last line is "N passed, N failed, N skipped". A missed aim counts as failed.
 # shellcheck disable=SC2034,SC2154 # variables of the sourced file
-bench_name=snapshot fs=${BENCH_FS:-xfs} seconds=${BENCH_SECONDS:-10}
+bench_name=snapshot fs=${BENCH_FS:-xfs} seconds=${BENCH_SECONDS:-10} repeat=${BENCH_REPEAT:-3}
 # shellcheck source=/dev/null
 . "$(dirname "$0")/loop_lib.sh"
 need "mkfs.$fs" qemu-io
 
-# serve SIZE: starts a daemon, with the LUN `data` in a new file $file.
+# serve SIZE [MOUNT]: starts a daemon, with the LUN `data` in a new file $file.
 serve() {
 	daemon_stop
 	rm -f "$D/witness/quorum.img"
-	file=$D/m/$part.img
+	file=$D/${2:-m}/$part.img
 	daemon_start <<-END
 		  - name: $iqn
 		    luns: [{lun: 0, name: data, path: $file, size: $1, direct: on}]
@@ -150,14 +152,94 @@ part_memory() {
 	show "or while a temporary one exists, peak" "$(peak)" MiB/TiB max 4
 }
 
-[ $# != 0 ] || set -- increment memory pause
+# on_each_fs FUNCTION: calls it with the type of a new file system, which has a filled LUN of 1 GiB.
+on_each_fs() {
+	local type
+	for type in ${BENCH_FS:-xfs ext4}; do
+		file_system own "$type" || give_up "cannot mount $type"
+		serve 1G own
+		bench -F -b 1M -q 8 -T 600
+		sync -f "$file"
+		"$1" "$type"
+		daemon_stop
+		umount "$D/own" && unset 'mounts[-1]' && rm -r "$D/own" "$D/own.fs"
+	done
+}
+
+fua=("$B/tests/bench/hf-bench" -p "$port" -t "$iqn" --fua -w 0 -T 600 --json)
+measure() { "${fua[@]}" --seed "$RANDOM" "${@:2}" > "$D/$1" || give_up "hf-bench ${*:2}"; }	# NAME OPTION...
+
+# first_writes NAME ROW: so few that 95 % of the random ones are the first to their 64 KiB.
+first_writes() {
+	local options=("-b 8K" "-b 8K -q 4 -n 4" "-b 64K -q 4 -s")
+	sync -f "$file"
+	sleep 0.3
+	# shellcheck disable=SC2086
+	measure one -r 0 -c 1500 ${options[$2]}
+	cat "$D/one" >> "$D/$1$2"
+}
+
+# All runs without a snapshot come first, because a reflink would also slow later writes.
+first_rows() {
+	local names=("random 8 KiB, 1 x 1" "random 8 KiB, 4 x 4" "sequential 64 KiB, 4 x 1") i with without
+	for ((i = 0; i < 3 * repeat; i++)); do first_writes "$1-without" $((i % 3)); done
+	for ((i = 0; i < 3 * repeat; i++)); do
+		snapshot create --temporary data view
+		first_writes "$1-with" $((i % 3))
+		! grep -q event=snapshot_broken "$D/log" || give_up "the snapshot has broken"
+		snapshot delete data@view
+		snapshot delete data@view	# its bookmark
+	done
+	for i in 0 1 2; do
+		with=$(median '.iops | round' "$1-with$i") without=$(median .iops "$1-without$i")
+		show "$1, ${names[i]}: $with IOPS, p99 $(median '.p99 | round' "$1-with$i") us" \
+			"$(calc "$with / $without" | tee -a "$D/rows")" "x without"
+	done
+}
+
+part_first() {
+	on_each_fs first_rows
+	show "first writes with FUA under a temporary snapshot, geom. mean" "$(jq -s 'map(log) | add / length | exp' "$D/rows")" "x without" min 0.5
+}
+
+backup() { holdfast backup "$@" > "$D/out" || give_up "backup $*"; }
+
+# The load without a backup makes the changes, to a tenth of the blocks.
+backup_row() {
+	local i mix=(-b 8K-64K --align 8K -r 70 -q 4 -n 8)
+	: > "$D/ratios"
+	for ((i = 0; i < repeat; i++)); do
+		backup set job bandwidth=
+		backup run job
+		backup set job "bandwidth=$2"
+		measure without "${mix[@]}" -c 4000
+		"${fua[@]}" --seed "$RANDOM" "${mix[@]}" > "$D/with" &
+		loads=($!)
+		backup run job
+		load_stop
+		jq -s '.[1] + {ratio: (.[1].iops / .[0].iops)}' "$D/without" "$D/with" >> "$D/ratios"
+	done
+	show "$1, VM mix in an incremental backup${2:+ at $2/s}: $(median '.iops | round' ratios) IOPS" \
+		"$(median .ratio ratios)" "x without" min 0.8
+}
+
+backup_rows() {
+	backup add job luns=data "to=$D/witness/backups" manual=on
+	backup_row "$1" ""
+	backup_row "$1" 100M
+	rm -r "$D/witness/backups"
+}
+
+[ $# != 0 ] || set -- first backup increment memory pause
 { mount_at witness -t tmpfs tmpfs && file_system m "$fs"; } || skip "cannot mount $fs"
 for part; do
 	case $part in
 	pause) part_pause ;;
 	increment) part_increment ;;
 	memory) part_memory ;;
-	*) give_up "no part $part (expected pause, increment or memory)" ;;
+	first) part_first ;;
+	backup) PATH=$(realpath "$B"):$PATH on_each_fs backup_rows ;;
+	*) give_up "no part $part (expected pause, increment, memory, first or backup)" ;;
 	esac
 done
 result
