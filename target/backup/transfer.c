@@ -138,6 +138,15 @@ static int report_progress(const struct window *w, unsigned end)
 	return err ? destination_failed(t->destination, err, w->e) : 0;
 }
 
+/* No block is read twice, and a run that fails takes a new snapshot. */
+static void release_blocks(const struct window *w, unsigned end)
+{
+	struct snapshot_reader *r = w->t->reader;
+
+	if (r->ops->consumed)
+		r->ops->consumed(r, min_u64((w->first + end) * BLOCK_BYTES, r->info.size));
+}
+
 static int send_window(struct window *w)
 {
 	int err = w->t->compare ? fetch_hashes(w) : 0;
@@ -147,6 +156,7 @@ static int send_window(struct window *w)
 	for (unsigned i = 0, n; !err && i < w->n; i += n) {
 		n = run_length(w, i, w->n);
 		err = w->kinds[i] == EXTENT_DATA ? read_blocks(w, i, n) : 0;
+		release_blocks(w, i + n);
 		err = err ?: send_blocks(w, i, i + n) ?: report_progress(w, i + n);
 	}
 	return err;

@@ -301,6 +301,12 @@ void capture_restrict(struct capture *c, struct change_map *needed)
 	__atomic_store_n(&c->needed, needed, __ATOMIC_RELEASE);
 }
 
+void capture_consumed(struct capture *c, uint64_t end)
+{
+	assert(c->o.temporary && (end == c->size || !(end % CHANGE_BLOCK)));
+	__atomic_store_n(&c->consumed, bitmap_bits(end, c->shift), __ATOMIC_RELEASE);
+}
+
 void capture_status(const struct capture *c, struct capture_status *out)
 {
 	static const char *const reasons[CAPTURE_ENDS] = {

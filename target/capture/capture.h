@@ -58,9 +58,9 @@ void tracker_put(struct tracker *t); /* also NULL; its captures may live longer 
 /* ---- a capture ------------------------------------------------------------------------------- */
 
 struct capture_options {
-	int fd; /* an empty regular file, open for reading and writing, without O_DIRECT */
+	int fd; /* a regular file without data, open for reading and writing, without O_DIRECT */
 	bool temporary;
-	bool reflink;	   /* share blocks instead of copying; needs true from capture_prepare() */
+	bool reflink;	   /* it may share blocks; needs true from capture_prepare() */
 	uint64_t min_free; /* it breaks if the file system of fd has less space available */
 };
 
@@ -98,6 +98,11 @@ void capture_start(struct capture *c);
  * capture_start(). Does not block.
  */
 void capture_restrict(struct capture *c, struct change_map *needed);
+/*
+ * Nobody needs the data of a temporary capture before `end` any more, so it is treated likewise.
+ * `end` is the size or a multiple of CHANGE_BLOCK, and never decreases. Does not block.
+ */
+void capture_consumed(struct capture *c, uint64_t end);
 /* These two do not block. Any thread, at any time before capture_free(). */
 void capture_status(const struct capture *c, struct capture_status *out);
 void capture_cancel(struct capture *c); /* breaks it, if it is open */

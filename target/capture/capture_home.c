@@ -10,6 +10,9 @@
  * Steps for writes preserve more than they must where that is cheap. Otherwise random writes would
  * cut what is left into pieces faster than the sweep can visit them.
  *
+ * In a temporary capture only long changes, such as UNMAP, get a reflink: it stops all I/O of the
+ * LU's file, and a write after it needs new blocks and a commit of the journal.
+ *
  * Every event ends with advance(), which starts whatever can be started.
  */
 #include <fcntl.h>
@@ -40,6 +43,8 @@ enum {
 	PAUSE_MAX_US = 1000000,
 	EXTENT_RANGES_MAX = 1 << 20, /* bounds the time that setting the bits of a hole takes */
 	WRITEBACK_BYTES = 16 << 20,
+	/* Hosts' flushes wait behind a writeback. Short ones are free on XFS, but slow on ext4. */
+	SHORT_WRITEBACK_BYTES = 2 << 20,
 	/* Waits are counted in ticks, so a stall of the whole process breaks no capture. */
 	TICK_MS = 250,
 };
@@ -277,7 +282,7 @@ static void step_data(struct step *s)
 	s->began_ns = reactor_now();
 	if (MUTATION(MUT_PRESERVED_EARLY))
 		preserve(s->capture, s->first, s->first + 1);
-	if (!s->capture->o.reflink) {
+	if (!s->reflink) {
 		step_copy(s);
 		return;
 	}
@@ -315,8 +320,10 @@ static void extent_done(struct io_req *io)
 /* Starts s at the first range of [first, end) that needs a step. False: there is none. */
 static bool step_begin(struct capture *c, struct step *s, uint64_t first, uint64_t end)
 {
-	const uint64_t most = (c->o.reflink ? c->reflink_bytes : COPY_BYTES) >> c->shift;
-	const uint64_t ahead = c->o.reflink && !c->o.temporary ? REFLINK_AHEAD_MAX >> c->shift : 0;
+	const bool is_long = !c->o.temporary || end - first > (IO_UNIT_MAX >> c->shift) + 1U;
+	const bool reflink = c->o.reflink && is_long;
+	const uint64_t most = (reflink ? c->reflink_bytes : COPY_BYTES) >> c->shift;
+	const uint64_t ahead = reflink && !c->o.temporary ? REFLINK_AHEAD_MAX >> c->shift : 0;
 	uint64_t off;
 
 	for (;; first++) {
@@ -334,6 +341,7 @@ static bool step_begin(struct capture *c, struct step *s, uint64_t first, uint64
 	}
 	s->capture = capture_get(c);
 	s->stored = 0;
+	s->reflink = reflink;
 	s->first = first;
 	if (end < first + ahead)
 		end = min_u64(first + ahead, c->ranges);
@@ -376,17 +384,21 @@ static void demand_return_if_met(struct capture *c, struct demand *d)
 	reactor_send(d->from, &d->msg);
 }
 
+static void drop(struct capture *c, uint64_t first, uint64_t end)
+{
+	bitmap_set(c->dropped, first, end);
+	preserve(c, first, end);
+}
+
 static void drop_unneeded(struct capture *c, const struct demand *d)
 {
 	const struct change_map *needed = __atomic_load_n(&c->needed, __ATOMIC_ACQUIRE);
 	const uint64_t stop = capture_offset(c, d->end);
 
-	for (uint64_t off = capture_offset(c, d->first), len; needed && off < stop; off += len) {
-		if (change_map_extent(needed, off, stop, &len))
-			continue;
-		bitmap_set(c->dropped, off >> c->shift, bitmap_bits(off + len, c->shift));
-		preserve(c, off >> c->shift, bitmap_bits(off + len, c->shift));
-	}
+	drop(c, d->first, min_u64(d->end, __atomic_load_n(&c->consumed, __ATOMIC_ACQUIRE)));
+	for (uint64_t off = capture_offset(c, d->first), len; needed && off < stop; off += len)
+		if (!change_map_extent(needed, off, stop, &len))
+			drop(c, off >> c->shift, bitmap_bits(off + len, c->shift));
 }
 
 /* A demand that gets a step goes to the tail, so a long UNMAP does not hold up small writes. */
@@ -471,7 +483,8 @@ static void start_work(struct capture *c)
 	for (struct step *s = &c->steps[SWEEP_STEP + 1]; s < c->steps + STEPS; s++)
 		if (!s->capture && !serve_a_demand(c, s))
 			break;
-	if (c->dirty >= WRITEBACK_BYTES && !c->writing_back) {
+	if (c->dirty >= (c->o.reflink ? SHORT_WRITEBACK_BYTES : WRITEBACK_BYTES) &&
+	    !c->writing_back) {
 		c->dirty = 0;
 		c->writing_back = true;
 		work_submit(&capture_get(c)->writeback);

@@ -76,6 +76,7 @@ struct step {
 	uint8_t *buf;	 /* allocated at its first copy */
 	int result;	 /* of the work */
 	uint64_t stored; /* bytes, by the work */
+	bool reflink;
 };
 
 enum { SWEEP_STEP = 0, DEMAND_STEPS = 4, STEPS = DEMAND_STEPS + 1 };
@@ -91,6 +92,7 @@ struct capture {
 	uint64_t *dropped;
 
 	struct change_map *needed; /* atomic: capture_restrict(); NULL: all */
+	uint64_t consumed;	   /* atomic: capture_consumed(), in ranges */
 	uint32_t outcome;	   /* atomic: enum capture_end, and an errno above it */
 	bool written;		   /* atomic: a host has written since the last step of the sweep */
 

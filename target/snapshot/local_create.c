@@ -325,6 +325,9 @@ int local_prepare(struct snapshot_member *m, struct snapshot_error *e)
 		err = check_space(m, &o.min_free, e);
 	if (err || m->job->rq.dry_run)
 		return err;
+	/* XFS allocates ahead of a write that extends a file, and later writes may leave a hole. */
+	if (o.temporary || m->info.method == SNAPSHOT_COPY)
+		(void)!ftruncate(d->fd, (off_t)m->info.size);
 	if (!snapshot_set_enter(s))
 		return closed(m, e);
 	err = attach(m, &o, e);

@@ -149,6 +149,12 @@ static int read_data(struct snapshot_reader *r, uint64_t off, void *buf, size_t 
 	return 0;
 }
 
+static void consumed(struct snapshot_reader *r, uint64_t end)
+{
+	if (local(r)->temporary)
+		capture_consumed(local(r)->temporary->capture, end);
+}
+
 static void close_reader(struct snapshot_reader *r)
 {
 	struct local_reader *l = local(r);
@@ -225,7 +231,8 @@ static int look_up(struct snapshot_set *s, const char *name, const char *since,
 int local_read(struct snapshot_set *s, const char *name, const char *since,
 	       struct snapshot_reader **out, struct snapshot_error *e)
 {
-	static const struct snapshot_reader_ops ops = { extent, read_data, close_reader };
+	static const struct snapshot_reader_ops ops = { extent, read_data, close_reader,
+							.consumed = consumed };
 	struct local_reader *l = calloc(1, sizeof(*l));
 	int err;
 

@@ -29,6 +29,11 @@ struct snapshot_reader_ops {
 	void (*close)(struct snapshot_reader *r); /* frees r */
 	/* Of a backup only: checks all data, before a restore overwrites anything. */
 	int (*verify)(struct snapshot_reader *r, struct snapshot_error *e);
+	/*
+	 * Optional, for the owner of a temporary snapshot: nobody will read it before `end` again,
+	 * so hosts may overwrite that data. `end` is the size or a multiple of 64 KiB, and ascends.
+	 */
+	void (*consumed)(struct snapshot_reader *r, uint64_t end);
 };
 
 struct snapshot_reader {

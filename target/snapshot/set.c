@@ -538,6 +538,13 @@ static int pinned_read(struct snapshot_reader *r, uint64_t off, void *buf, size_
 	return r->ops->read(r, off, buf, len);
 }
 
+static void pinned_consumed(struct snapshot_reader *r, uint64_t end)
+{
+	r = pinned(r)->inner;
+	if (r->ops->consumed)
+		r->ops->consumed(r, end);
+}
+
 static void pinned_close(struct snapshot_reader *r)
 {
 	struct pinned_reader *p = pinned(r);
@@ -554,7 +561,8 @@ static void pinned_close(struct snapshot_reader *r)
 int snapshot_open(struct snapshot_set *s, const char *name, const char *since,
 		  struct snapshot_reader **out, struct snapshot_error *e)
 {
-	static const struct snapshot_reader_ops ops = { pinned_extent, pinned_read, pinned_close };
+	static const struct snapshot_reader_ops ops = { pinned_extent, pinned_read, pinned_close,
+							.consumed = pinned_consumed };
 	struct snapshot_reader *inner;
 	struct pinned_reader *p;
 	int err = since ? snapshot_name_check(since, e) : 0;

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What snapshots cost on real file systems, in counts: space for each write, and extents."""
+"""What snapshots cost on XFS, in counts: space for each write, extents, flushes and copied bytes."""
 import filecmp
+import pathlib
 import re
 import shutil
 import struct
@@ -13,11 +14,11 @@ HINT = 128 << 10
 
 class CostTest(BackupTest):
     """The LUN is on a file system of its own, which holds less than twice its size."""
-    FS, SIZE = "xfs", 128 * M
+    SIZE = 128 * M
 
     def store(self):
         self.device = self.loop_device("fs", 300 * M)
-        run(f"/sbin/mkfs.{self.FS}", "-q", self.device)
+        run("/sbin/mkfs.xfs", "-q", self.device)
         run("mount", self.device, self.dir / "data")
         self.addCleanup(run, "umount", "-l", self.dir / "data")
         return super().store()
@@ -98,6 +99,13 @@ class LargeHint(CostTest):
         with open(self.snapshots()[0]["path"], "rb") as file:
             self.assertEqual(file.read().count(0xcd), self.SIZE)
 
+    def test_a_temporary_snapshot_gets_the_space(self):
+        self.share()
+        self.text("snapshot", "create", "--temporary", "disk", "view")
+        self.load("-r", "70", "-q", "32", "-c", "1500")
+        self.assert_trimmed()
+        self.assertEqual(self.snapshots()[0]["state"], "complete")
+
     def test_zeroing_parts_of_blocks(self):
         self.share()
         self.sense()
@@ -160,6 +168,64 @@ class LargeHint(CostTest):
         self.text("lun", "online", "--force", "disk")
         soon(lambda: self.luns()["disk"]["state"] == "ready")
         self.assertTrue(filecmp.cmp(self.disk, self.snapshots()[0]["path"], shallow=False))
+
+
+class Temporary(CostTest):
+    WRITES = 100
+
+    def flushes_of_writes(self):
+        def flushes():
+            return int(pathlib.Path("/sys/block", self.device.removeprefix("/dev/"), "stat").read_text().split()[15])
+        run("sync", "-f", self.disk)
+        before = flushes()
+        self.load("-r", "0", "-b", "8K", "--fua", "-c", str(self.WRITES))
+        return flushes() - before
+
+    def test_first_writes_stay_in_place(self):
+        self.fill()
+        self.text("snapshot", "create", "--temporary", "disk", "view")
+        extents, free = self.attribute("nextents"), self.free()
+        # The file system adds a few of its own. A write that moves its blocks needs two.
+        self.assertIn(self.flushes_of_writes(), range(self.WRITES, self.WRITES * 3 // 2))
+        self.assertEqual(self.attribute("nextents"), extents)
+        self.assertAlmostEqual(self.snapshots()[0]["used"] / BLOCK, self.WRITES, delta=self.WRITES / 4)
+        run("sync", "-f", self.disk)  # until then, XFS reserves blocks for the worst case
+        self.assertLess(free - self.free(), self.WRITES * BLOCK * 1.25)
+
+    def test_space_for_a_sequential_writer(self):
+        self.fill()
+        self.text("snapshot", "create", "--temporary", "disk", "view")
+        free = self.free()
+        self.load("-F", "-b", "64K", "-R", "17M")
+        self.write(self.SIZE // BLOCK - 1)
+        self.assertLess(free - self.free(), 20 * M)
+
+
+class Backup(CostTest):
+    SIZE = 32 * M
+
+    def test_blocks_that_were_sent_are_not_copied(self):
+        self.use_ssh()
+        self.authorize()
+        blocks, hold = self.SIZE // BLOCK, self.dir / "hold"
+        self.write(*range(blocks))
+        self.add_job("manual=on")
+        # The destination stops reading after 8 MiB. Earlier connections end before that.
+        (self.dir / "bin/holdfast").write_text(f"""#!/bin/sh
+{{ stdbuf -o0 head -c 8M; if [ -e {self.file_of("incoming")} ]; then touch {hold}; fi
+while [ -e {hold} ]; do sleep 0.02; done; cat; }} | {PROGRAMS}/holdfast "$@"
+""")
+        self.text("backup", "run", "--no-wait", "job")
+        soon(hold.exists)
+        instant = dict(self.pages)
+        self.write(*range(100), blocks - 1)
+        self.assertEqual(self.snapshots()[0]["used"], PAGE)
+        self.write(*range(blocks))
+        hold.unlink()
+        self.idle()
+        self.assertEqual(self.job()["state"], "ok")
+        self.saved[list(self.versions())[-1]] = instant
+        self.assert_all_good()
 
 
 if __name__ == "__main__":

@@ -234,6 +234,37 @@ CASE(write_preserves_ahead_where_cheap)
 	EXPECT(shot_wait(s) && snapshots_audit());
 }
 
+CASE(temporary_shares_only_for_long_changes)
+{
+	struct client *c = start((struct setup){ .blocks = 16 * MIB_BLOCKS });
+	struct shot *s;
+
+	fs.reflinks = true;
+	fill(c, 0, 16, 1);
+	s = take(LUN0, true);
+	fs.copied = fs.shared = 0;
+	for (unsigned i = 0; i < 4; i++)
+		expect_good(send_write(c, 0, i * MIB_BLOCKS, 16, 2));
+	sim_run_on(JITTER);
+	expect_count("bytes copied for writes", fs.copied, 256 * KIB, 256 * KIB);
+	expect_count("bytes shared for writes", fs.shared, 0, 0);
+	expect_good(send_write_same(c, 0, 4 * MIB_BLOCKS, 12 * MIB_BLOCKS, 0));
+	expect_count("bytes shared for zeroing", fs.shared, 11 * MIB, 12 * MIB);
+	EXPECT(!shot_read(s, 0, NULL, 0).error);
+}
+
+CASE(temporary_writes_back_in_small_parts)
+{
+	struct client *c = start((struct setup){ 0 });
+
+	fs.reflinks = true;
+	fill(c, 0, 4, 1);
+	take(LUN0, true);
+	fill(c, 0, 3, 2);
+	sim_run_on(JITTER);
+	expect_count("dirty bytes", fs_unsynced(), 0, MIB);
+}
+
 CASE(write_wins_over_hung_destination)
 {
 	struct client *c = start((struct setup){ 0 });
