@@ -153,7 +153,7 @@ SIM_IN := $(filter-out $(SIM_OUT) target/tools/api/% target/tools/init/% target/
 	backends/rbd/rbd_fence.c backends/rbd/rbd_reach.c $(patsubst %,target/live/%.c,apply reload renew plan facts impact impact_clones impact_report probe)
 SIM_HERE := $(filter-out tests/sim/first.c tests/sim/last.c,$(sort $(wildcard tests/sim/*.c)))
 SIM_RENAME := --redefine-sym backend_submit=sim_backend_submit --redefine-sym lu_change=sim_lu_change \
-	--weaken-symbol config_load_again
+	--weaken-symbol config_load_again --weaken-symbol placement_choose
 
 $(B)/obj-mutants/%.o: %.c Makefile
 	@mkdir -p $(@D)

@@ -303,7 +303,7 @@ static void login_done(struct conn *c, const struct bhs_login_rsp *rsp, const ch
 	if (len)
 		memcpy(a->text, text, len);
 	if (!l->discovery) {
-		struct reactor *new = node_lane(node) ? reactor_witness() : c->reactor;
+		struct reactor *new = node_lane(node) ? reactor_witness() : NULL;
 
 		c->claim = registry_claim(node->id, &n, new, &where);
 		if (!c->claim) {

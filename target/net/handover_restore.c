@@ -254,6 +254,7 @@ static const char *session_restore(struct conn *c, const struct saved_session *v
 struct arrival {
 	struct saved_session saved;
 	struct reactor *reactor;
+	struct registry_entry *claim; /* reserves its place on that reactor; or NULL */
 	const struct config_portal *portal;
 	struct node *node; /* NULL: a discovery session */
 	int fd;
@@ -321,7 +322,6 @@ static void await_disks(const struct arrivals *all)
 static bool arrival_of(const struct served *now, struct record_entry *e, bool lane_only,
 		       struct arrival *a)
 {
-	static unsigned dealt;
 	const struct saved_session *v = &a->saved;
 	char name[SESSION_SOCKET_NAME];
 	bool lane;
@@ -347,7 +347,9 @@ static bool arrival_of(const struct served *now, struct record_entry *e, bool la
 		return false;
 	}
 	a->portal = portal_of(now, v);
-	a->reactor = lane ? reactor_witness() : reactor_at(dealt++ % reactor_dealt());
+	a->reactor = lane ? reactor_witness() : reactor_at(0);
+	if (a->node && !lane)
+		a->claim = registry_claim(a->node->id, &v->nexus, NULL, &a->reactor);
 	return true;
 }
 
@@ -381,6 +383,8 @@ void sessions_restore(const struct record_in *rec, bool lane_only)
 	await_disks(&all);
 	rcall_each(arrive_here, &all);
 	visit_end(&visit);
+	for (unsigned i = 0; i < all.n; i++)
+		registry_put(all.v[i].claim);
 	free(all.v);
 	/* Views get their values: a session that ends must know whether it holds a RESERVE(6). */
 	rcall_flush();

@@ -2,6 +2,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 
+#include "target/net/placement.h"
 #include "target/net/session.h"
 
 enum { BUCKETS = 1024 };
@@ -70,7 +71,8 @@ struct registry_entry *registry_claim(unsigned node, const struct nexus *n, stru
 		if (e) {
 			e->node = node;
 			e->nexus = *n;
-			e->where = new;
+			e->where = new ?: placement_choose(node, n->tpgt);
+			placement_count(node, n->tpgt, e->where, 1);
 			*slot = e;
 		}
 	}
@@ -92,6 +94,7 @@ void registry_put(struct registry_entry *e)
 	if (--e->refs == 0) {
 		slot = find(e->node, &e->nexus);
 		*slot = e->next;
+		placement_count(e->node, e->nexus.tpgt, e->where, -1);
 		free(e);
 	}
 	pthread_mutex_unlock(&lock);

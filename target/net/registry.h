@@ -2,8 +2,8 @@
 /*
  * Which nexus lives on which reactor. A new session has to live on the reactor of the nexus's last
  * session, or of its unfinished I/O: only there can it replace that session, and wait for that I/O
- * (RFC 7143 6.3.5). A nexus that is not known gets the reactor `new`. Any thread. The mutex is
- * taken at login and logout only.
+ * (RFC 7143 6.3.5). A nexus that is not known gets the reactor `new`, or with NULL the one that
+ * placement.h chooses. Any thread. The mutex is taken at login and logout only.
  */
 #ifndef TARGET_REGISTRY_H
 #define TARGET_REGISTRY_H

@@ -12,6 +12,7 @@
 #include "target/loop/buf.h"
 #include "target/config/config.h"
 #include "target/net/conn.h"
+#include "target/net/placement.h"
 #include "target/manage/daemon_state.h"
 #include "target/manage/served_build.h"
 #include "target/base/address.h"
@@ -199,6 +200,12 @@ static void arrived(struct msg *m)
 
 	conn_new(a->fd, a->portal, a->place);
 	sim_free(a);
+}
+
+/* A session stays where it has arrived, so that uneven spreads are tried, too. */
+struct reactor *placement_choose(unsigned node, uint16_t tpgt)
+{
+	return reactor_self();
 }
 
 static void arrive(struct vsock *s, unsigned portal, struct place *place)
