@@ -70,7 +70,8 @@ The base directory of a relative path depends on the key:
 
 *reactors:* _NUMBER_
 	The number of reactors (event loop threads that serve initiators), 0 to 256. 0 means
-	one for each CPU core available to the daemon. Default: 0.
+	one for each CPU core available to the daemon. The sessions of each target are spread
+	evenly over them at login. Default: 0.
 
 *workers:* _NUMBER_
 	The size of the shared thread pool for blocking file I/O, 0 to 256. 0 means 64. Each
@@ -196,14 +197,13 @@ The base directory of a relative path depends on the key:
 
 *lun_commands:* _NUMBER_
 	The queue depth of a session on one LUN, 0 to 4096 and at most *commands*. Further
-	commands get TASK SET FULL, so a hung LUN does not block the session's other LUNs.
-	Persistent reservation commands are always accepted. 0 means three quarters of
-	*commands* if the session uses several LUNs, and all of *commands* if it uses one.
-	Default: 0.
+	commands get TASK SET FULL. Persistent reservation commands are always accepted.
+	0 means *commands*. Default: 0.
 
-	If several hung LUNs fill the window, a quarter of it opens again within 4 s, and they get
-	TASK SET FULL. The host needs free slots, too: on Linux, *node.session.cmds_max* should
-	exceed the sum of its LUNs' queue depths.
+	A hung LUN does not block the session's other LUNs: a quarter of the window opens again
+	within 0.5 s, or about 4 s if several LUNs fill it, and the hung ones get TASK SET FULL.
+	The host needs free slots, too: on Linux, *node.session.cmds_max* should exceed the sum
+	of its LUNs' queue depths.
 
 *buffers:* _SIZE_
 	The daemon's total memory for data buffers, 16M to 1T. Three reserves, each one

@@ -65,26 +65,10 @@ static bool take_ahs(struct conn *c, struct task *t)
 	return true;
 }
 
-/*
- * How many commands one session may have on one LU. This is less than the command window, so that a
- * LU that hangs leaves room for others. A session that uses only one LU may fill the window. Each
- * disk of QEMU's own initiator has such a session, and QEMU with werror=stop pauses a guest with a
- * scsi-block disk at any status but GOOD.
- */
+/* How many commands one session may have on one LU. The window may be wider (stall.h). */
 static unsigned lun_share(const struct session *s)
 {
-	unsigned n = daemon_cfg()->limits.lun_commands;
-
-	if (n)
-		return n;
-	return s->nsets > 1 ? session_lun_window(s) : s->window;
-}
-
-/* Commands that a quiesce holds, on however many LUs, leave room for fences and the witness. */
-static bool held_too_many(const struct session *s, const struct task_set *ts)
-{
-	return s->inuse >= session_lun_window(s) && s->nsets > 1 &&
-	       __atomic_load_n(&ts->gate.view->lu->quiesces, __ATOMIC_RELAXED);
+	return daemon_cfg()->limits.lun_commands ?: s->window;
 }
 
 /*
@@ -188,9 +172,7 @@ static void cmd_begin(struct conn *c)
 		c->rx.skip = true;
 		return;
 	}
-	if (t->set &&
-	    (t->set->ntasks >= lun_share(s) || held_too_many(s, t->set) ||
-	     stall_refuses(s, t->set)) &&
+	if (t->set && (t->set->ntasks >= lun_share(s) || stall_refuses(s, t->set)) &&
 	    !beyond_share(t))
 		t->refuse = SAM_TASK_SET_FULL;
 	plan_data_out(c, t);

@@ -139,8 +139,8 @@ static inline void session_add_task(struct session *s, struct task *t)
 	s->ntasks++;
 	t->run.came_ns = reactor_now();
 	s->inuse += !t->immediate;
-	if (t->set)
-		t->set->ntasks++;
+	if (t->set && !t->set->ntasks++)
+		t->set->progress_ns = t->run.came_ns;
 }
 
 static inline void session_del_task(struct session *s, struct task *t)

@@ -4,6 +4,31 @@
 #include "target/net/conn.h"
 #include "target/net/reply.h"
 
+#define MS UINT64_C(1000000) /* ns */
+
+bool stall_blocks_window(const struct session *s, const struct task_set *ts)
+{
+	const bool quiesced = __atomic_load_n(&ts->gate.view->lu->quiesces, __ATOMIC_RELAXED);
+
+	if (quiesced && s->mixed) /* its witness must not wait for the check */
+		return true;
+	return ts->ntasks >= (quiesced ? 1 : session_lun_window(s)) &&
+	       reactor_now() - ts->progress_ns >= STALL_CHECK_MS * MS;
+}
+
+/* The second case. The first call for a task set in each check must be with its oldest task. */
+static bool is_overdue(const struct task *t, uint64_t now)
+{
+	struct task_set *ts = t->set;
+
+	if (!ts->checked_ns || now - ts->checked_ns >= STALL_MS * MS) {
+		ts->hangs = ts->checked_ns && ts->oldest_cmdsn == t->cmdsn;
+		ts->checked_ns = now;
+		ts->oldest_cmdsn = t->cmdsn;
+	}
+	return ts->checked_ns == now && ts->hangs && now - t->run.came_ns >= STALL_MS / 2 * MS;
+}
+
 static void mark_stalled(struct session *s)
 {
 	const uint64_t now = reactor_now();
@@ -12,16 +37,10 @@ static void mark_stalled(struct session *s)
 	cds_list_for_each_entry(t, &s->tasks, link) { /* the oldest first */
 		struct task_set *ts = t->set;
 
-		if (!ts || t->immediate)
+		if (!ts || t->immediate || !(is_overdue(t, now) || stall_blocks_window(s, ts)))
 			continue;
-		if (ts->checked_ns != now) {
-			ts->hangs = ts->checked_ns && ts->oldest_cmdsn == t->cmdsn;
-			ts->checked_ns = now;
-			ts->oldest_cmdsn = t->cmdsn;
-		}
 		/* HEAD OF QUEUE is never refused, so the widening needs a limit of its own. */
-		if (t->stalled || !ts->hangs || ts->stalled >= s->window ||
-		    now - t->run.came_ns < STALL_MS / 2 * UINT64_C(1000000))
+		if (t->stalled || ts->stalled >= s->window)
 			continue;
 		t->stalled = true;
 		ts->stalled++;
@@ -47,5 +66,5 @@ void stall_start(struct session *s)
 {
 	mark_stalled(s);
 	s->stall_timer.fn = stall_check;
-	timer_arm(&s->stall_timer, STALL_MS);
+	timer_arm(&s->stall_timer, STALL_CHECK_MS);
 }

@@ -1,12 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Keeps a session's command window open while several of its LUs hang. One LU cannot fill the
- * window, but two can, and a smaller share for each would refuse commands of busy LUs.
+ * Keeps a session's command window open while some of its LUs hang. A LU that completes commands
+ * may fill the window, because hosts answer TASK SET FULL with a lower queue depth, for minutes.
  *
- * So a session whose window is nearly full is checked every STALL_MS. A LU hangs if its oldest
- * command is the same as at the previous check; its commands are stalled, except recent ones.
+ * So a session whose window is nearly full is checked every STALL_CHECK_MS. Commands are stalled
+ * in two cases:
+ * - Their LU has completed none of the session's commands for STALL_CHECK_MS, and it has three
+ *   quarters of the window or is quiesced. It also gets TASK SET FULL.
+ * - Their LU's oldest command is the same as STALL_MS before, and they are not recent.
  * Together, stalled commands count for at most three quarters of the window. While there are more,
  * LUs that have many of them get TASK SET FULL, or they would fill the rest again.
+ *
+ * A session that uses only one LU is never limited. Each disk of QEMU's own initiator has such a
+ * session, and QEMU with werror=stop pauses a guest with a scsi-block disk at any status but GOOD.
  *
  * All functions run on the session's reactor.
  */
@@ -15,7 +21,7 @@
 
 #include "target/net/session.h"
 
-enum { STALL_MS = 2000 };
+enum { STALL_CHECK_MS = 250, STALL_MS = 2000 };
 
 /* Begins the checks. They end by themselves, or with timer_cancel(&s->stall_timer). */
 void stall_start(struct session *s);
@@ -32,10 +38,16 @@ static inline void stall_watch(struct session *s)
 		stall_start(s);
 }
 
+/* The first of the two cases. */
+bool stall_blocks_window(const struct session *s, const struct task_set *ts);
+
 /* Whether a new command is refused. A healthy LU may have a few long commands, such as UNMAP. */
 static inline bool stall_refuses(const struct session *s, const struct task_set *ts)
 {
-	return ts->stalled > s->window / 16 && s->stalled > session_lun_window(s);
+	if (s->inuse < session_lun_window(s) || s->nsets < 2)
+		return false;
+	return (ts->stalled > s->window / 16 && s->stalled > session_lun_window(s)) ||
+	       stall_blocks_window(s, ts);
 }
 
 #endif

@@ -83,6 +83,7 @@ void task_set_leave(struct task *t)
 		return;
 	t->enabled = false;
 	ts->running--;
+	ts->progress_ns = reactor_now();
 	ts->barriers -= is_barrier(t);
 	if (!cds_list_empty(&ts->dormant))
 		set_kick(ts);

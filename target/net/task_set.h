@@ -26,6 +26,7 @@ struct task_set {
 	unsigned stalled;
 	uint32_t oldest_cmdsn;
 	uint64_t checked_ns;
+	uint64_t progress_ns; /* when a task last ended after running, or the empty set got one */
 	bool hangs;
 };
 

@@ -185,6 +185,22 @@ CASE(witness_does_not_wait_for_quiesce)
 	quiesce_release(q);
 }
 
+CASE(quiesce_refuses_only_when_it_lasts)
+{
+	struct client *c = start((struct setup){ 0 });
+	struct quiesce *q = quiesce(QUIESCE_ALL, 2, 0);
+	struct request *held[WINDOW];
+
+	for (unsigned i = 0; i < WINDOW; i++)
+		held[i] = send_write(c, i % 2, i, 1, 1);
+	sim_run_on(260 * MS);
+	expect_answer("a further write", send_write(c, 0, WINDOW, 1, 1), SAM_TASK_SET_FULL, 0);
+	expect_answer("a registration", send_pr_out(c, 0, REGISTER, 0, 1), SAM_GOOD, 0);
+	quiesce_release(q);
+	for (unsigned i = 0; i < WINDOW; i++)
+		expect_good(held[i]);
+}
+
 /* ---- reloads --------------------------------------------------------------------------------- */
 
 #define IMAGE "backend: rbd, pool: p, image: d0"

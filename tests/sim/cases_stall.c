@@ -72,6 +72,63 @@ CASE(slow_luns_are_not_refused)
 	release_all();
 }
 
+/* Sends so many writes that LUN 0 holds, in a session that has been idle. */
+static struct client *fill_one_lun(unsigned n)
+{
+	struct client *a;
+
+	server_start((struct setup){ 0 });
+	a = client_login("a", 1, LUNS);
+	sim_run_on(1000 * MS);
+	disk_hold(0, 1U << IO_WRITE);
+	for (unsigned i = 0; i < n; i++)
+		writes[i] = send_write(a, 0, 8ULL * i, 1, 0x11);
+	return a;
+}
+
+CASE(busy_lun_may_fill_the_window)
+{
+	struct client *a = fill_one_lun(WINDOW);
+
+	for (unsigned i = 0; i < 40; i++) {
+		sim_run_on(200 * MS);
+		disk_release_oldest(0);
+		expect_good(writes[i]);
+		expect_count("free slots", free_slots(a), 1, 1);
+		request_send(writes[i]);
+	}
+	release_all();
+}
+
+CASE(hung_lun_returns_a_quarter_of_the_window)
+{
+	struct client *a = fill_one_lun(WINDOW);
+
+	sim_run_on(240 * MS);
+	expect_count("free slots before the check", free_slots(a), 0, 0);
+	sim_run_on(20 * MS);
+	expect_count("free slots", free_slots(a), WINDOW / 4, WINDOW / 4);
+	expect_answer("a write to the hung LUN", send_write(a, 0, 4000, 1, 1), SAM_TASK_SET_FULL,
+		      0);
+	expect_answer("a read from another LUN", send_read(a, 1, 0, 1), SAM_GOOD, 0);
+	release_all();
+	expect_count("free slots afterwards", free_slots(a), WINDOW, WINDOW);
+}
+
+CASE(hung_lun_gets_three_quarters_of_the_window)
+{
+	struct client *a = fill_one_lun(3 * WINDOW / 4 - 1);
+	struct request *last;
+
+	sim_run_on(260 * MS);
+	last = send_write(a, 0, 4000, 1, 1);
+	for (unsigned i = 0; i < 2; i++) /* a refusal is no progress */
+		expect_answer("a further write", send_write(a, 0, 4008, 1, 1), SAM_TASK_SET_FULL,
+			      0);
+	disk_hold(0, 0);
+	expect_good(last);
+}
+
 CASE(head_of_queue_cannot_widen_the_window_for_ever)
 {
 	struct client *a = fill_window();
