@@ -9,6 +9,7 @@
 #include "target/loop/reactor.h"
 
 enum { CLASSES = 13 }; /* 4 KiB << 0 .. 12 */
+enum { HUGE_KEEP_MS = 500 };
 
 /* How many free buffers of one size a pool keeps: enough for a busy turn. */
 static uint32_t pool_keep(unsigned c)
@@ -21,7 +22,8 @@ static _Atomic uint64_t share = 32 << 20; /* bytes of free buffers that a reacto
 /*
  * The budget, and three reserves in addition to it: see buf_need(), buf_get() on the witness's
  * reactor, and buf_aside(). A buffer is returned to the account that it came from. Buffers in huge
- * pages are limited by their region, and a reactor keeps all that it has taken.
+ * pages are limited by their region. A reactor returns its free ones every HUGE_KEEP_MS, so they
+ * go where the load is.
  */
 enum buf_account { ACCOUNT_ALL, ACCOUNT_NEED, ACCOUNT_LANE, ACCOUNT_ASIDE, ACCOUNT_HUGE, ACCOUNTS };
 static uint64_t used[ACCOUNTS]; /* bytes; atomic */
@@ -30,10 +32,12 @@ static __thread struct {
 	uint32_t n;
 } pool[CLASSES];
 static __thread struct buf *huge_free[CLASSES];
-static __thread uint64_t kept; /* bytes in pool */
-#define pool	  REACTOR_LOCAL(pool)
-#define huge_free REACTOR_LOCAL(huge_free)
-#define kept	  REACTOR_LOCAL(kept)
+static __thread struct timer huge_timer; /* armed while huge_free has any */
+static __thread uint64_t kept;		 /* bytes in pool */
+#define pool	   REACTOR_LOCAL(pool)
+#define huge_free  REACTOR_LOCAL(huge_free)
+#define huge_timer REACTOR_LOCAL(huge_timer)
+#define kept	   REACTOR_LOCAL(kept)
 
 static unsigned class_of(uint32_t n)
 {
@@ -46,10 +50,24 @@ static unsigned class_of(uint32_t n)
 
 static void buf_drop(struct buf *b)
 {
-	__atomic_sub_fetch(&used[b->account], b->size, __ATOMIC_RELAXED);
-	if (b->account != ACCOUNT_HUGE)
+	if (b->account == ACCOUNT_HUGE)
+		huge_buf_release(b->data);
+	else
 		free(b->data);
+	__atomic_sub_fetch(&used[b->account], b->size, __ATOMIC_RELAXED);
 	free(b);
+}
+
+static void huge_return(struct timer *t)
+{
+	for (unsigned c = 0; c < CLASSES; c++) {
+		struct buf *b;
+
+		while ((b = huge_free[c])) {
+			huge_free[c] = b->next;
+			buf_drop(b);
+		}
+	}
 }
 
 /* Reserves bytes of an account. False: it has not enough. */
@@ -97,6 +115,8 @@ __attribute__((noinline)) static struct buf *buf_take_huge(unsigned c)
 	if (b) {
 		*b = (struct buf){ .data = data, .size = bytes, .account = ACCOUNT_HUGE };
 		__atomic_add_fetch(&used[ACCOUNT_HUGE], bytes, __ATOMIC_RELAXED);
+	} else if (data) {
+		huge_buf_release(data);
 	}
 	return b;
 }
@@ -155,6 +175,10 @@ void buf_put(struct buf *b)
 	if (b->account == ACCOUNT_HUGE) {
 		b->next = huge_free[c];
 		huge_free[c] = b;
+		if (!b->next && !timer_armed(&huge_timer) && reactor_self()) {
+			huge_timer.fn = huge_return;
+			timer_arm(&huge_timer, HUGE_KEEP_MS);
+		}
 		return;
 	}
 	if (b->account != ACCOUNT_ALL || pool[c].n >= pool_keep(c) || kept + b->size > share) {
@@ -177,11 +201,8 @@ void buf_trim(void)
 			buf_drop(b);
 		}
 		pool[c].n = 0;
-		while ((b = huge_free[c])) {
-			huge_free[c] = b->next;
-			buf_drop(b);
-		}
 	}
+	huge_return(NULL);
 	kept = 0;
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/loop/huge_buf.h"
 
+#include <assert.h>
 #include <stdatomic.h>
 #include <stddef.h>
 #include <sys/mman.h>
@@ -11,12 +12,14 @@
 enum {
 	HUGE_PAGE = 2 << 20,
 	PARTS = 8,
+	WORD_BITS = 64,
 };
 _Static_assert(HUGE_BUF_MIN << (PARTS - 1) == HUGE_BUF_MAX, "one part for each size");
 
 static uint8_t *_Atomic region;
 static size_t part_bytes; /* set before `region` */
-static _Atomic size_t taken[PARTS];
+/* One bit for each buffer. */
+static _Atomic uint64_t taken[PARTS][HUGE_BUF_REGION_MAX / PARTS / HUGE_BUF_MIN / WORD_BITS];
 
 static atomic_bool postponed;
 static _Atomic uint64_t wanted; /* bytes, from the last call of huge_buf_prepare() */
@@ -60,14 +63,35 @@ void huge_buf_postpone(bool on)
 uint8_t *huge_buf_take(uint32_t size)
 {
 	uint8_t *base = atomic_load(&region);
-	size_t part, at;
+	size_t part;
 
 	if (!base || size < HUGE_BUF_MIN || size > HUGE_BUF_MAX)
 		return NULL;
 	part = (size_t)__builtin_ctz(size / HUGE_BUF_MIN);
-	at = atomic_load(&taken[part]);
-	while (at < part_bytes)
-		if (atomic_compare_exchange_weak(&taken[part], &at, at + size))
-			return base + part * part_bytes + at;
+	for (size_t first = 0; first * size < part_bytes; first += WORD_BITS) {
+		_Atomic uint64_t *word = &taken[part][first / WORD_BITS];
+		uint64_t bits = atomic_load(word);
+
+		while (~bits) {
+			const unsigned bit = (unsigned)__builtin_ctzll(~bits);
+			const size_t at = (first + bit) * size;
+
+			if (at >= part_bytes)
+				return NULL;
+			if (atomic_compare_exchange_weak(word, &bits, bits | UINT64_C(1) << bit))
+				return base + part * part_bytes + at;
+		}
+	}
 	return NULL;
+}
+
+void huge_buf_release(const uint8_t *data)
+{
+	const size_t at = (size_t)(data - atomic_load(&region)), part = at / part_bytes;
+	const size_t index = at % part_bytes / ((size_t)HUGE_BUF_MIN << part);
+	const uint64_t bit = UINT64_C(1) << index % WORD_BITS;
+	_Atomic uint64_t *word = &taken[part][index / WORD_BITS];
+
+	assert(atomic_load(word) & bit);
+	atomic_fetch_and(word, ~bit);
 }

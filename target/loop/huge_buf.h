@@ -4,7 +4,7 @@
  * contiguous, so direct I/O needs one segment for it instead of one for each page. Virtual disks
  * and controllers take longer for many segments.
  *
- * The daemon has one region, with an equal part for each buffer size. Nothing is given back.
+ * The daemon has one region, with an equal part for each buffer size. It is never unmapped.
  */
 #ifndef TARGET_LOOP_HUGE_BUF_H
 #define TARGET_LOOP_HUGE_BUF_H
@@ -34,5 +34,7 @@ void huge_buf_postpone(bool on);
  * has no part for this size, or that part is used up. Any thread; never blocks.
  */
 uint8_t *huge_buf_take(uint32_t size);
+/* Makes such a buffer available again. Any thread; never blocks. */
+void huge_buf_release(const uint8_t *data);
 
 #endif

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Data buffers in huge pages. A process has one region, so each test builds on the one before. */
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "target/io/runtime.h"
 #include "target/loop/buf.h"
 #include "target/loop/huge_buf.h"
 #include "tests/unit/unit.h"
@@ -170,6 +172,43 @@ static void test_trim(void)
 	CU_ASSERT_EQUAL(buf_used(), 0);
 }
 
+static atomic_bool burst_ended;
+
+/* Uses the whole region at once. */
+static void burst(struct msg *m)
+{
+	struct buf *all = NULL;
+
+	for (uint32_t size = HUGE_BUF_MIN; size <= HUGE_BUF_MAX; size *= 2) {
+		for (unsigned i = 0; i < PART / size; i++) {
+			struct buf *b = buf_get(size);
+
+			b->next = all;
+			all = b;
+		}
+	}
+	for (struct buf *b = all, *next; b; b = next) {
+		next = b->next;
+		buf_put(b);
+	}
+	burst_ended = true;
+}
+
+static void test_idle_reactor_returns_them(void)
+{
+	struct msg m = { .fn = burst };
+
+	CU_ASSERT_FATAL(!runtime_start(&(struct reactor_options){ .count = 2 }, 1));
+	for (unsigned round = 0; round < 3; round++) {
+		burst_ended = false;
+		reactor_send(reactor_at(round % 2), &m);
+		CU_ASSERT_FATAL(UNIT_AWAIT(burst_ended));
+		CU_ASSERT_EQUAL_FATAL(buf_left(), BUDGET);
+		CU_ASSERT_FATAL(UNIT_AWAIT(!buf_used()));
+	}
+	runtime_stop();
+}
+
 UNIT_MAIN("buf", UNIT(test_none_without_direct_io), UNIT(test_region_size), UNIT(test_postponed),
 	  UNIT(test_budget_is_raised), UNIT(test_other_sizes), UNIT(test_buffers_are_distinct),
-	  UNIT(test_region_is_preferred), UNIT(test_trim))
+	  UNIT(test_region_is_preferred), UNIT(test_trim), UNIT(test_idle_reactor_returns_them))
