@@ -251,6 +251,7 @@ static unsigned take_port(const struct lu_view *p, struct query_lu *q)
 		if (!ts || !ts->session)
 			continue;
 		q->sessions++;
+		q->writes_through |= g->g.write_through && g->g.wrote;
 		if (ts->ntasks && looked < SLICE)
 			most(&q->oldest_us, oldest_us(ts->session, ts, &looked));
 	}

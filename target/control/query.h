@@ -77,9 +77,10 @@ struct query_lu {
 	struct lu_totals totals;
 	struct latency recent[OP_DIRS]; /* totals.latency of the last 30 to 60 s (recent.h) */
 	struct io_errors_evidence io_errors;
-	unsigned sessions; /* sessions that have used it since their login */
-	unsigned busy;	   /* commands with I/O in the backend */
-	uint64_t stuck_us; /* how long the backend has had the oldest of them */
+	unsigned sessions;   /* sessions that have used it since their login */
+	bool writes_through; /* one of them has written with gate.write_through */
+	unsigned busy;	     /* commands with I/O in the backend */
+	uint64_t stuck_us;   /* how long the backend has had the oldest of them */
 	uint64_t slow_units;
 	uint64_t oldest_us; /* age of the oldest command, also of ended sessions */
 };

@@ -29,6 +29,7 @@
 #include "target/control/query_stores.h"
 #include "target/control/query_times.h"
 #include "target/control/query_witness.h"
+#include "target/control/slow_modes.h"
 #include "target/live/config_watch.h"
 #include "target/state/state_watch.h"
 
@@ -336,6 +337,7 @@ json_t *query_status_with(uint64_t uptime_ms, json_t *witness)
 	json_put_int(o, "oldest_us", oldest);
 	json_object_set_new(o, "luns", lu_counts_json(lus, nlus));
 	json_object_set_new(o, "troubles", lu_troubles_json(lus, nlus));
+	json_object_set_new(o, "slow_modes", slow_modes_json(lus, nlus));
 	json_object_set_new(o, "duplicate_initiators", duplicates_json());
 	json_object_set_new(o, "one_path", query_one_path_json());
 	json_object_set_new(o, "hosts", query_hosts_json());
@@ -628,8 +630,9 @@ json_t *query_lus_json(const struct lu *only)
 	a = json_array();
 	for (unsigned i = 0; i < n; i++)
 		json_array_append_new(a, lu_json(&v[i]));
-	free(v);
 	json_object_set_new(o, "luns", a);
 	json_object_set_new(o, "one_path", query_one_path_json());
+	json_object_set_new(o, "slow_modes", slow_modes_json(v, n));
+	free(v);
 	return o;
 }

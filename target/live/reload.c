@@ -124,6 +124,31 @@ static void schedules_put(const struct facts *f, const struct plan *p, json_t *w
 	}
 }
 
+static bool mixes_witness_and_data(const struct config_target *t)
+{
+	for (unsigned i = 0; i < t->nluns; i++)
+		if (t->luns[i].type == LUN_WITNESS)
+			return !config_only_witnesses(t);
+	return false;
+}
+
+/* Warns once, at the change. From then on the status shows it (control/slow_modes.h). */
+static void witnesses_put(const struct config *now, const struct config *next, json_t *warnings)
+{
+	for (unsigned i = 0; reactor_witness() && i < next->ntargets; i++) {
+		const struct config_target *t = &next->targets[i];
+		const struct config_target *was = config_target_named(now, t->name, i);
+
+		if (mixes_witness_and_data(t) && !(was && mixes_witness_and_data(was)))
+			json_array_append_new(
+				warnings,
+				json_sprintf("target %s gets both witness and data LUNs, so load "
+					     "can delay the witness: it has its own thread only in "
+					     "a target without data LUNs",
+					     t->name));
+	}
+}
+
 /* What hosts could still notice of the former configuration. p NULL: only their writes. */
 static void unfinished_put(const struct plan *p, json_t *list)
 {
@@ -316,6 +341,7 @@ static enum reload_end run(struct reload *r, struct config *cfg, char *said)
 	struct plan p;
 
 	warnings_put(warnings, said);
+	witnesses_put(served()->cfg, cfg, warnings);
 	end = plan_make(&p, served(), cfg) ? judge(r, &p, cfg, &facts, &report)
 					   : refuse(r, RELOAD_FAILED, "out of memory");
 	if ((end == RELOAD_REFUSED || end == RELOAD_FORCE) && !r->dry_run)

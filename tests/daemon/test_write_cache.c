@@ -202,6 +202,39 @@ static struct wire *crash(void)
 	return wire_open(NULL, 1);
 }
 
+static bool slow_mode_is(const char *expected)
+{
+	json_t *answer = ask("{\"cmd\": \"status\"}"), *modes = NULL;
+	const char *kind = "none";
+	bool same;
+
+	CU_ASSERT(!json_unpack(answer, "{s:{s:o}}", "result", "slow_modes", &modes));
+	CU_ASSERT(!json_array_size(modes) || !json_unpack(modes, "[{s:s}!]", "kind", &kind));
+	same = !strcmp(kind, expected);
+	json_decref(answer);
+	return same;
+}
+
+static void test_status_shows_it(void)
+{
+	struct wire *w = start_with("write_cache: on");
+
+	(void)write_is_durable(w);
+	CU_ASSERT(slow_mode_is("none"));
+	cache_set(w, false);
+	(void)write_is_durable(w);
+	CU_ASSERT(slow_mode_is("write_cache_off"));
+	cache_set(w, true);
+	w = crash();
+	CU_ASSERT(slow_mode_is("none")); /* nobody writes */
+	expect_write_through(w);
+	CU_ASSERT(slow_mode_is("write_through"));
+	write_and_flush(w, 4);
+	expect_cached(w);
+	CU_ASSERT(slow_mode_is("none"));
+	daemon_stop();
+}
+
 static void test_turned_on_by_reload(void)
 {
 	struct wire *w = start_with("write_cache: off"), *other;
@@ -370,8 +403,9 @@ static void test_always_on_needs_no_flush(void)
 }
 
 UNIT_MAIN("daemon write_cache", UNIT(test_turned_on_under_a_write), UNIT(test_off_stays_off),
-	  UNIT(test_turned_on_by_reload), UNIT(test_turned_on_over_restart),
-	  UNIT(test_turned_on_for_unknown_host), UNIT(test_turned_on_by_upgrade),
-	  UNIT(test_turned_on_by_other_host), UNIT(test_turned_on_while_offline_and_renamed),
-	  UNIT(test_turned_on_at_another_number), UNIT(test_turned_on_by_leaving_failover),
-	  UNIT(test_scanned_under_reservation), UNIT(test_always_on_needs_no_flush))
+	  UNIT(test_status_shows_it), UNIT(test_turned_on_by_reload),
+	  UNIT(test_turned_on_over_restart), UNIT(test_turned_on_for_unknown_host),
+	  UNIT(test_turned_on_by_upgrade), UNIT(test_turned_on_by_other_host),
+	  UNIT(test_turned_on_while_offline_and_renamed), UNIT(test_turned_on_at_another_number),
+	  UNIT(test_turned_on_by_leaving_failover), UNIT(test_scanned_under_reservation),
+	  UNIT(test_always_on_needs_no_flush))

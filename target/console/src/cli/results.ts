@@ -25,6 +25,7 @@ export interface Status {
 	sessions: number;
 	luns: { total: number };
 	problems: Problem[];
+	slow_modes?: { kind: string; count: number; luns: string[]; text: string; advice: string }[];
 	stores: { name: string; size: number | null; used: number | null; free: number | null; promised: number; luns: number }[];
 	hosts: { list: (PathCount & { host: string | null; initiator: string })[] };
 	load: Record<"read" | "write", { bytes: number; latency: { count: number; sum_us: number } }>;

@@ -32,6 +32,16 @@ export function OverviewPage({ status }: { status: Status }) {
 					{!status.stores.length && <p>No disk is in a file system or a Ceph pool. The space of block devices is not known.</p>}
 				</Section>
 				<Load status={status} />
+				{!!status.slow_modes?.length && (
+					<Section title="Slow modes">
+						{status.slow_modes.map(mode => (
+							<p key={mode.kind}>
+								{mode.luns.join(", ")}{mode.count > mode.luns.length && " and others"}: {mode.text}.{" "}
+								<span className="subtle">Advice: {mode.advice}.</span>
+							</p>
+						))}
+					</Section>
+				)}
 				<Section title="Hosts">
 					<List noun="hosts" rows={[...status.hosts.list].sort(worstFirst)} id={host => `${host.host} ${host.initiator}`}
 						perPage={8} empty="Add one on the tab Hosts, and run its script." columns={{

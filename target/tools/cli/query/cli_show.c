@@ -142,9 +142,34 @@ static void show_snapshots(FILE *out, json_t *s)
 	fputc('\n', out);
 }
 
-static void show_backups(FILE *out, json_t *backups)
+/* Prints the first few names of a list that stands for `total` of them. */
+static void show_names(FILE *out, const json_t *names, size_t total)
 {
 	enum { SHOWN = 8 };
+	size_t i;
+
+	for (i = 0; i < json_array_size(names) && i < SHOWN; i++)
+		fprintf(out, "%s%s", i ? ", " : "",
+			json_string_value(json_array_get(names, i)) ?: "-");
+	if (i < total)
+		fprintf(out, " and %zu more", total - i);
+}
+
+static void show_slow_modes(FILE *out, json_t *modes)
+{
+	json_t *m;
+	size_t i;
+
+	json_array_foreach(modes, i, m) {
+		fprintf(out, "%-18s", i ? "" : "slow modes");
+		show_names(out, cli_at(m, "luns"), (size_t)number(m, "count"));
+		fprintf(out, ": %s:\n%20s%s\n", TEXT(m, "text", CLI_TEXT), "",
+			TEXT(m, "advice", CLI_TEXT));
+	}
+}
+
+static void show_backups(FILE *out, json_t *backups)
+{
 	const json_t *missing = cli_at(backups, "without_backup");
 	char age[32];
 	json_t *j;
@@ -161,11 +186,7 @@ static void show_backups(FILE *out, json_t *backups)
 	if (!i || !json_array_size(missing))
 		return;
 	fprintf(out, "%-18s", "without backup");
-	for (i = 0; i < json_array_size(missing) && i < SHOWN; i++)
-		fprintf(out, "%s%s", i ? ", " : "",
-			json_string_value(json_array_get(missing, i)) ?: "-");
-	if (i < json_array_size(missing))
-		fprintf(out, " and %zu more", json_array_size(missing) - i);
+	show_names(out, missing, json_array_size(missing));
 	fputc('\n', out);
 }
 
@@ -266,6 +287,7 @@ void cli_show_status(FILE *out, json_t *r)
 	fprintf(out, "%-18s%lld in flight, the oldest for %s\n", "commands", number(r, "tasks"),
 		TEXT(r, "oldest_us", CLI_CPU));
 	show_latency(out, cli_at(r, "recent"));
+	show_slow_modes(out, cli_at(r, "slow_modes"));
 	show_stores(out, cli_at(r, "stores"));
 	show_space(out, cli_at(r, "space"));
 	show_snapshots(out, cli_at(r, "snapshots"));
