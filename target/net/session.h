@@ -77,6 +77,7 @@ struct session {
 	struct cds_list_head hash[TASK_HASH];
 	struct task_set **sets[SET_PAGES];
 	unsigned nsets;
+	bool knows_witness; /* it has sent a command to one */
 
 	struct r2t *r2ts; /* R2T_SLOTS, made with the first R2T */
 	uint16_t r2t_free;

@@ -10,7 +10,7 @@ bool stall_blocks_window(const struct session *s, const struct task_set *ts)
 {
 	const bool quiesced = __atomic_load_n(&ts->gate.view->lu->quiesces, __ATOMIC_RELAXED);
 
-	if (quiesced && s->mixed) /* its witness must not wait for the check */
+	if (quiesced && s->knows_witness) /* the witness must not wait for the check */
 		return true;
 	return ts->ntasks >= (quiesced ? 1 : session_lun_window(s)) &&
 	       reactor_now() - ts->progress_ns >= STALL_CHECK_MS * MS;

@@ -236,6 +236,7 @@ __attribute__((noinline)) static struct task_set *add_task_set(struct session *s
 	}
 	(*page)[lun % SET_PAGE] = ts;
 	s->nsets++;
+	s->knows_witness |= lu->id.witness;
 	return ts;
 }
 
