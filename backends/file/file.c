@@ -89,11 +89,10 @@ static void store_close(struct backend *be)
 
 /* ---- I/O ------------------------------------------------------------------------------------- */
 
-/* Whether the write may have left dirty pages. XFS does not tell whether a file was reflinked. */
+/* Whether the write may have left dirty pages. */
 static bool dirties(const struct file *f, const struct fileio *r)
 {
-	return !f->direct || (f->xfs_block && (r->off | r->len) & (f->xfs_block - 1) &&
-			      r->mode != FILEIO_DURABLE);
+	return !f->direct || (file_may_cache(f, r) && r->mode != FILEIO_DURABLE);
 }
 
 void file_io_ended(struct fileio *r)

@@ -118,9 +118,18 @@ struct file_sync {
 	struct io_req *waiting;
 	/* Completed writes that wait because of the limit, the oldest first. */
 	struct io_req *parked, **parked_end;
-	unsigned steps; /* writes under way that sync themselves */
+	/* Writes under way that sync themselves, by the epoch in which they began. */
+	unsigned steps[2];
+	uint32_t epoch; /* 0 or 1; changes after each flush */
 	int64_t leave;	/* bytes of parked writes that may be answered; below 0: too many were */
 	int error;	/* from a failed sync; all flushes return it until it is cleared */
+};
+
+/* Which durable direct writes sync themselves. The others are followed by a flush. */
+enum file_steps {
+	STEPS_NONE,
+	STEPS_FEW, /* each costs a flush of the disk's cache, so many share one instead */
+	STEPS_ALL,
 };
 
 struct file {
@@ -132,6 +141,8 @@ struct file {
 	bool direct_auto;   /* file_mode_choose() sets `direct` */
 	uint32_t xfs_block; /* file_xfs_block(), or 0 for a device */
 	enum fileio_engine want_engine, engine;
+	enum file_steps steps;
+	bool no_cache; /* a device without a volatile cache: a failed write loses no other one */
 	bool together; /* io_uring does its short cached reads, many at the end of a turn */
 	bool flushes;  /* it is writable, or was so before a handover */
 	/* Reports errors of write-back while the previous program still has the lock; or -1. */
@@ -170,6 +181,11 @@ static inline void file_fileio(const struct file *f, struct fileio *r)
 /* ---- file.c ---- */
 
 void file_io_ended(struct fileio *r); /* the end of an ordinary request */
+/* Whether a direct write may use the page cache. XFS does not tell whether a file was reflinked. */
+static inline bool file_may_cache(const struct file *f, const struct fileio *r)
+{
+	return f->xfs_block && (r->off | r->len) & (f->xfs_block - 1);
+}
 
 /* ---- file_open.c: of struct backend_ops ---- */
 
@@ -250,19 +266,22 @@ bool file_sync_write(struct file_sync *s, struct io_req *io);
 bool file_sync_wrote(struct file_sync *s, struct io_req *io);
 
 /*
- * Whether a write may sync itself now: no flush is under way or waits. Then file_sync_step_end()
- * must follow, and flushes wait for it: the kernel reports a failed sync only once, and flushes
- * have to know of it. Any thread.
+ * Whether a write may sync itself now; without beside_flush only if no flush is under way or waits.
+ * Then file_sync_step_end() must follow with *epoch, and flushes wait for it: the kernel reports a
+ * failed sync only once, and flushes have to know of it. Any thread.
  */
-bool file_sync_step_begin(struct file_sync *s);
+bool file_sync_step_begin(struct file_sync *s, bool beside_flush, uint32_t *epoch);
 /*
  * That write has ended. err: its sync has failed, or 0. Returns whether no sync has failed since
- * the last file_sync_clear().
+ * the last file_sync_clear(). cached: file_may_cache(); then it also returns false while another
+ * sync is under way, which may have got the error of this write's pages.
  */
-bool file_sync_step_end(struct file_sync *s, int err);
+bool file_sync_step_end(struct file_sync *s, uint32_t epoch, bool cached, int err);
 
 /* ---- file_durable_direct.c ---- */
 
+/* Sets f->steps and f->no_cache, after file_sync_init(). fua: blockdev_fua() of its device. */
+void file_durable_choose(struct file *f, unsigned fua);
 /*
  * Submits a durable write whose io->fileio is prepared, on its reactor. Returns false if it is an
  * ordinary write, which fileio_submit() has to do.
@@ -277,7 +296,7 @@ bool file_durable_submit(struct file *f, struct io_req *io);
  */
 bool file_durable_lost(int err);
 
-/* Whether one system call can write to fd and sync only that write. May block. */
+/* Whether one system call can write to the file fd and sync only that write. May block. */
 bool file_durable_one_step(int fd);
 /*
  * Carries out the write io and sets io->result. With *synced true it tries to write and sync in one

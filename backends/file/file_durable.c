@@ -19,7 +19,7 @@ bool file_durable_one_step(int fd)
 {
 	/*
 	 * These file systems honour RWF_DSYNC. Network file systems may leave it to the server. For
-	 * a block device the kernel flushes again after a write that already used FUA.
+	 * a block device the kernel flushes again after a blocking write that already used FUA.
 	 */
 	static const unsigned long honours_dsync[] = { EXT4_SUPER_MAGIC, XFS_SUPER_MAGIC };
 	struct statfs fs;

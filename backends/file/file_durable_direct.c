@@ -3,14 +3,52 @@
  * Durable writes (IO_F_DURABLE) with O_DIRECT. The kernel writes and syncs in one step. A thread
  * only submits that, and the completion comes straight to the reactor. This needs half of the
  * thread switches of a write by the thread of the file.
+ *
+ * The write reaches the block layer with FUA, unless a file system has to commit metadata for it.
  */
+#include "backends/blockdev_fua.h"
 #include "backends/file/file.h"
 
 /*
- * With more durable writes under way, ordinary ones and one flush for all of them are faster. With
- * fewer, each flush would hold up the writes that come meanwhile.
+ * For STEPS_FEW. With more durable writes under way, ordinary ones and one flush for all of them
+ * are faster. With fewer, each flush would hold up the writes that come meanwhile.
  */
 enum { STEPS = 32 };
+
+static enum file_steps steps_for(const struct file *f, unsigned fua)
+{
+	if (!f->device && !f->sync.one_step)
+		return STEPS_NONE;
+	/* A file system's journal relies on FUA anyway. */
+	if (fua & FUA_UNTESTED)
+		return f->device ? STEPS_NONE : STEPS_FEW;
+	/* Not for files: in Linux 6.12 they get a flush if the disk below DRBD lacks FUA. */
+	if (f->device && fua & FUA_REPLICATED)
+		return STEPS_ALL;
+	/* Each blocking write would be followed by a flush of its own. */
+	if (f->device && f->engine == FILEIO_WORKERS && fua & FUA_CACHE)
+		return STEPS_NONE;
+	return fua & FUA_EMULATED ? STEPS_FEW : STEPS_ALL;
+}
+
+void file_durable_choose(struct file *f, unsigned fua)
+{
+	f->steps = steps_for(f, fua);
+	f->no_cache = f->device && !(fua & FUA_CACHE);
+}
+
+static bool step_begin(struct file *f, struct io_req *io)
+{
+	const bool few = atomic_fetch_add(&f->durable, 1) < STEPS;
+	const bool always = f->steps == STEPS_ALL && !file_may_cache(f, &io->fileio);
+
+	return (always || few) && file_sync_step_begin(&f->sync, always, &io->step);
+}
+
+static bool step_end(struct file *f, const struct io_req *io, int err)
+{
+	return file_sync_step_end(&f->sync, io->step, file_may_cache(f, &io->fileio), err);
+}
 
 /* The end of an ordinary write, and of all others. */
 static void write_ended(struct fileio *r)
@@ -27,7 +65,7 @@ static void sync_ended(struct fileio *r)
 	struct io_req *io = container(r, struct io_req, fileio);
 	struct file *f = io->be->priv;
 
-	(void)file_sync_step_end(&f->sync, r->result);
+	(void)step_end(f, io, r->result);
 	r->result = io->result;
 	write_ended(r);
 }
@@ -37,7 +75,7 @@ static void again_ended(struct fileio *r)
 {
 	struct io_req *io = container(r, struct io_req, fileio);
 	struct file *f = io->be->priv;
-	int err = file_durable_lost(io->result) ? io->result : 0;
+	int err = !f->no_cache && file_durable_lost(io->result) ? io->result : 0;
 
 	if (err && r->result) {
 		/* Perhaps the disk has lost more than this write. A sync finds that out. */
@@ -47,7 +85,7 @@ static void again_ended(struct fileio *r)
 		fileio_submit(r);
 		return;
 	}
-	(void)file_sync_step_end(&f->sync, err);
+	(void)step_end(f, io, err);
 	write_ended(r);
 }
 
@@ -64,8 +102,11 @@ static void step_ended(struct fileio *r)
 		fileio_submit(r);
 		return;
 	}
-	/* If it is not durable, a flush follows, and says what is wrong. */
-	io->answer.durable = file_sync_step_end(&f->sync, 0) && !file_short(f->fd, f->sync.size);
+	/*
+	 * If it is not durable, a flush follows, and says what is wrong. A device that has shrunk
+	 * fails a write after its end, but a file grows again.
+	 */
+	io->answer.durable = step_end(f, io, 0) && (f->device || !file_short(f->fd, f->sync.size));
 	write_ended(r);
 }
 
@@ -73,10 +114,10 @@ bool file_durable_submit(struct file *f, struct io_req *io)
 {
 	struct fileio *r = &io->fileio;
 
-	if (!f->direct || !f->sync.one_step)
+	if (f->steps == STEPS_NONE)
 		return file_sync_write(&f->sync, io);
 	r->done = write_ended;
-	if (atomic_fetch_add(&f->durable, 1) < STEPS && file_sync_step_begin(&f->sync)) {
+	if (step_begin(f, io)) {
 		r->mode = FILEIO_DURABLE;
 		r->done = step_ended;
 	}

@@ -16,10 +16,12 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "backends/blockdev_fua.h"
 #include "backends/file/file_cow.h"
 #include "backends/file/file_create.h"
 #include "backends/qemu_lock.h"
 #include "backends/trouble.h"
+#include "target/base/sysfs.h"
 #include "target/log/log.h"
 
 typedef unsigned long long ull;
@@ -327,6 +329,7 @@ static int identity_read(struct backend *be, struct file *f, const struct stat *
 /* Prepares a store for I/O, when be->caps is known. Returns 0 or -errno. */
 static int file_ready(struct backend *be, struct file *f)
 {
+	char dir[SYSFS_PATH_MAX];
 	int r;
 
 	file_mode_apply(be, f);
@@ -338,7 +341,11 @@ static int file_ready(struct backend *be, struct file *f)
 	if (!f->device && !f->preallocate)
 		be->reflinks.align = file_reflink_align(f->fd, &be->reflinks.nocow);
 	r = file_sync_init(&f->sync, f->fd, be->caps.size, f->name);
-	return r ? backend_fail(be, r, "%s: %s", f->path, strerror(-r)) : 0;
+	if (r)
+		return backend_fail(be, r, "%s: %s", f->path, strerror(-r));
+	if (f->direct)
+		file_durable_choose(f, blockdev_fua(sysfs_path(dir, f->dev, "")));
+	return 0;
 }
 
 /*

@@ -217,20 +217,22 @@ static void sync_failed(struct file_sync *s, int r)
 	log_error("event=sync_failed lun=%s errno=%d", LOG_Q(s->name), -r);
 }
 
-bool file_sync_step_begin(struct file_sync *s)
+bool file_sync_step_begin(struct file_sync *s, bool beside_flush, uint32_t *epoch)
 {
 	bool begin;
 
 	pthread_mutex_lock(&s->lock);
-	begin = !s->waiting && !s->forget && !s->lent && (s->idle || !s->started);
-	s->steps += begin;
+	begin = !s->forget &&
+		(beside_flush || (!s->waiting && !s->lent && (s->idle || !s->started)));
+	*epoch = s->epoch;
+	s->steps[s->epoch] += begin;
 	pthread_mutex_unlock(&s->lock);
 	if (begin)
 		file_disk_begin(s->disk, 2 * FILE_CLEAN_MS);
 	return begin;
 }
 
-bool file_sync_step_end(struct file_sync *s, int err)
+bool file_sync_step_end(struct file_sync *s, uint32_t epoch, bool cached, int err)
 {
 	bool good, wake;
 
@@ -238,12 +240,24 @@ bool file_sync_step_end(struct file_sync *s, int err)
 	pthread_mutex_lock(&s->lock);
 	if (err)
 		sync_failed(s, err);
-	good = !s->error;
-	wake = !--s->steps && s->waiting;
+	assert(s->steps[epoch]);
+	wake = !--s->steps[epoch] && epoch != s->epoch;
+	good = !s->error && !(cached && (s->syncing || s->steps[0] || s->steps[1]));
 	pthread_mutex_unlock(&s->lock);
 	if (wake)
 		pthread_cond_broadcast(&s->wake);
 	return good;
+}
+
+/*
+ * After a flush: waits for the writes whose sync may have got its error. Those that begin later do
+ * not count, so they cannot starve it. Locked.
+ */
+static void steps_await(struct file_sync *s)
+{
+	s->epoch = !s->epoch;
+	while (s->steps[!s->epoch])
+		pthread_cond_wait(&s->wake, &s->lock);
 }
 
 /*
@@ -263,7 +277,7 @@ static void sync_serve(struct file_sync *s, bool stay)
 
 	while (!s->stop) {
 		forget = s->forget;
-		group = forget || s->steps ? NULL : s->waiting;
+		group = forget ? NULL : s->waiting;
 		if (!group && !forget && !s->begun.bytes && !sync_due(s)) {
 			atomic_store(&s->behind, false);
 			/*
@@ -272,7 +286,7 @@ static void sync_serve(struct file_sync *s, bool stay)
 			 */
 			if (sync_due(s))
 				continue;
-			if ((!stay || s->last) && !s->waiting)
+			if (!stay || s->last)
 				return;
 			s->idle = true;
 			pthread_cond_wait(&s->wake, &s->lock);
@@ -295,7 +309,6 @@ static void sync_serve(struct file_sync *s, bool stay)
 		atomic_fetch_sub(&s->dirty.bytes, (int64_t)bytes);
 
 		pthread_mutex_lock(&s->lock);
-		s->syncing = false;
 		if (forget) {
 			s->error = 0;
 			s->forget = false;
@@ -303,6 +316,9 @@ static void sync_serve(struct file_sync *s, bool stay)
 		}
 		if (r)
 			sync_failed(s, r);
+		if (group)
+			steps_await(s);
+		s->syncing = false;
 		r = s->error;
 		parked = parked_take(s, bytes);
 		pthread_mutex_unlock(&s->lock);

@@ -11,6 +11,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include "backends/blockdev_fua.h"
 #include "backends/filter/filter.h"
 #include "backends/file/file.h"
 #include "tests/unit/backend_suite.h"
@@ -230,6 +231,8 @@ static struct backend *direct_new(void)
 		file_end(be);
 		be = NULL;
 	}
+	if (be)
+		file_durable_choose(be->priv, FUA_CACHE | FUA_EMULATED);
 	return be;
 }
 
@@ -261,6 +264,100 @@ static void test_direct(void)
 	file_end(be);
 }
 
+static struct suite_io burst[MANY];
+
+static void burst_submit(struct msg *m)
+{
+	for (unsigned i = 0; i < MANY; i++)
+		suite_submit(&burst[i].msg);
+}
+
+/* Submits MANY writes in one turn. Returns how many of them need no flush. */
+static unsigned burst_durable(struct backend *be)
+{
+	struct msg m = { .fn = burst_submit };
+	void *buf = memset(suite_buf(BLOCK), 7, BLOCK);
+	unsigned durable = 0;
+
+	for (uint64_t i = 0; i < MANY; i++) {
+		suite_prepare(&burst[i], be, IO_WRITE, i * BLOCK, BLOCK, buf);
+		burst[i].io.flags = IO_F_DURABLE;
+	}
+	reactor_send(reactor_at(0), &m);
+	for (unsigned i = 0; i < MANY; i++) {
+		CU_ASSERT_FATAL(suite_wait(&burst[i], UNIT_HANG_MS) && !burst[i].io.result);
+		durable += burst[i].io.answer.durable;
+	}
+	free(buf);
+	return durable;
+}
+
+/* On a disk with FUA, neither their number nor a flush makes writes fall back to flushes. */
+static void test_disk_with_fua(void)
+{
+	struct backend *be = direct_new();
+	struct suite_io flush;
+
+	if (!be)
+		SUITE_SKIP("the file system here does not write and sync in one step");
+	CU_ASSERT_EQUAL(burst_durable(be), 32);
+	file_durable_choose(be->priv, FUA_CACHE);
+	atomic_store(&disk.held, true);
+	suite_start(&flush, 0, be, IO_FLUSH, 0, 0, 0, NULL);
+	CU_ASSERT(UNIT_AWAIT(atomic_load(&disk.syncs)));
+	CU_ASSERT_EQUAL(burst_durable(be), MANY);
+	atomic_store(&disk.held, false);
+	CU_ASSERT_FATAL(suite_wait(&flush, UNIT_HANG_MS) && !flush.io.result);
+	file_end(be);
+}
+
+static void test_choice(void)
+{
+	static const struct {
+		unsigned fua;
+		enum file_steps file, device, device_with_workers;
+	} table[] = {
+		{ 0, STEPS_ALL, STEPS_ALL, STEPS_ALL },
+		{ FUA_CACHE, STEPS_ALL, STEPS_ALL, STEPS_NONE },
+		{ FUA_CACHE | FUA_EMULATED, STEPS_FEW, STEPS_FEW, STEPS_NONE },
+		{ FUA_CACHE | FUA_EMULATED | FUA_REPLICATED, STEPS_FEW, STEPS_ALL, STEPS_ALL },
+		{ FUA_CACHE | FUA_UNTESTED | FUA_REPLICATED, STEPS_FEW, STEPS_NONE, STEPS_NONE },
+	};
+
+	for (unsigned i = 0; i < sizeof(table) / sizeof(table[0]); i++) {
+		struct file f = { .engine = FILEIO_AIO };
+
+		file_durable_choose(&f, table[i].fua);
+		CU_ASSERT_EQUAL(f.steps, STEPS_NONE);
+		f.sync.one_step = true;
+		file_durable_choose(&f, table[i].fua);
+		CU_ASSERT(f.steps == table[i].file && !f.no_cache);
+		f.sync.one_step = false;
+		f.device = true;
+		file_durable_choose(&f, table[i].fua);
+		CU_ASSERT(f.steps == table[i].device && f.no_cache == !table[i].fua);
+		f.engine = FILEIO_WORKERS;
+		file_durable_choose(&f, table[i].fua);
+		CU_ASSERT_EQUAL(f.steps, table[i].device_with_workers);
+	}
+}
+
+/* Without a cache nothing else can be lost, so a transient error does not fail the LUN. */
+static void test_error_without_cache(void)
+{
+	struct backend *be = direct_new();
+	bool durable;
+
+	if (!be)
+		SUITE_SKIP("the file system here does not write and sync in one step");
+	((struct file *)be->priv)->no_cache = true;
+	atomic_store(&disk.one_step_err, EIO);
+	CU_ASSERT_EQUAL(write_one(be, 1, &durable), 0);
+	CU_ASSERT_FALSE(durable);
+	CU_ASSERT_EQUAL(suite_io(be, IO_FLUSH, 0, 0, NULL), 0);
+	file_end(be);
+}
+
 /* A flush waits for such a write: if its sync fails, the flush must fail, too. */
 static void test_flush_waits(void)
 {
@@ -280,7 +377,6 @@ static void test_flush_waits(void)
 		usleep(1000);
 	suite_start(&flush, 1, be, IO_FLUSH, 0, 0, 0, NULL);
 	CU_ASSERT_FALSE(suite_wait(&flush, 50));
-	CU_ASSERT_EQUAL(atomic_load(&disk.syncs), 0);
 	CU_ASSERT_EQUAL(syscall(SYS_io_submit, disk.kept_by, 1, &kept), 1);
 	CU_ASSERT_TRUE_FATAL(suite_wait(&write, 60000));
 	CU_ASSERT_TRUE(write.io.answer.durable);
@@ -403,10 +499,19 @@ static void test_filters(void)
 
 int main(void)
 {
-	static const struct unit_test tests[] = { UNIT(test_buffered),	  UNIT(test_direct),
-						  UNIT(test_flush_waits), UNIT(test_direct_fails),
-						  UNIT(test_disk_fails),  UNIT(test_write_fails),
-						  UNIT(test_sync_fails),  UNIT(test_filters) };
+	static const struct unit_test tests[] = {
+		UNIT(test_buffered),
+		UNIT(test_direct),
+		UNIT(test_flush_waits),
+		UNIT(test_direct_fails),
+		UNIT(test_disk_fails),
+		UNIT(test_write_fails),
+		UNIT(test_sync_fails),
+		UNIT(test_filters),
+		UNIT(test_disk_with_fua),
+		UNIT(test_choice),
+		UNIT(test_error_without_cache),
+	};
 
 	return suite_run("backend_durable", tests, sizeof(tests) / sizeof(tests[0]), DRIVER_AUTO);
 }

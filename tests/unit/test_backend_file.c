@@ -642,9 +642,10 @@ static void test_error_is_handed_over(void)
 	const struct backend_options o = options(in_dir("handed"), MIB);
 	struct backend *be = open_as(&o, 0, NULL);
 	struct file_sync *sync = &((struct file *)be->priv)->sync;
+	uint32_t epoch;
 
-	CU_ASSERT_FATAL(file_sync_step_begin(sync));
-	file_sync_step_end(sync, -ENOSPC);
+	CU_ASSERT_FATAL(file_sync_step_begin(sync, false, &epoch));
+	file_sync_step_end(sync, epoch, false, -ENOSPC);
 	be = hand_over(be, &o, true);
 	CU_ASSERT_EQUAL(suite_io(be, IO_FLUSH, 0, 0, NULL), -ENOSPC);
 	be = hand_over(be, &o, false);

@@ -366,28 +366,51 @@ static void test_thread_ends_after_last_flush(void)
 	store_down();
 }
 
-static bool thread_rests(void)
+static bool epoch_is_over(uint32_t epoch)
 {
-	bool rests;
+	bool over;
 
 	pthread_mutex_lock(&file.lock);
-	rests = file.idle || !file.started;
+	over = file.epoch != epoch;
 	pthread_mutex_unlock(&file.lock);
-	return rests;
+	return over;
 }
 
-/* The thread must not end while the last flush waits for a durable write. */
+/* A flush, also the last one, gets the error of a concurrent write, and waits for no later one. */
 static void test_last_flush_behind_durable_write(void)
 {
 	static struct suite_io s;
+	uint32_t early, late;
 
 	store_up(0);
-	CU_ASSERT_FATAL(file_sync_step_begin(&file));
+	CU_ASSERT_FATAL(file_sync_step_begin(&file, false, &early));
 	suite_start(&s, 0, &store, IO_FLUSH, IO_F_LAST, 0, 0, NULL);
-	rcall_flush();
-	CU_ASSERT(UNIT_AWAIT(thread_rests()));
+	CU_ASSERT(UNIT_AWAIT(epoch_is_over(early)));
 	CU_ASSERT_FATAL(has_thread());
-	CU_ASSERT(file_sync_step_end(&file, 0));
+	CU_ASSERT_FATAL(!file_sync_step_begin(&file, false, &late));
+	CU_ASSERT_FATAL(file_sync_step_begin(&file, true, &late));
+	CU_ASSERT(!file_sync_step_end(&file, early, false, -EIO));
+	CU_ASSERT_FATAL(suite_wait(&s, UNIT_HANG_MS));
+	CU_ASSERT_EQUAL(s.io.result, -EIO);
+	CU_ASSERT(!file_sync_step_end(&file, late, false, 0));
+	store_down();
+}
+
+/* Another write's sync, or a flush, may have got the error of its pages. */
+static void test_cached_step_is_durable_only_alone(void)
+{
+	static struct suite_io s;
+	uint32_t first, second;
+
+	store_up(0);
+	CU_ASSERT_FATAL(file_sync_step_begin(&file, false, &first));
+	CU_ASSERT_FATAL(file_sync_step_begin(&file, false, &second));
+	CU_ASSERT(!file_sync_step_end(&file, first, true, 0));
+	CU_ASSERT(file_sync_step_end(&file, second, true, 0));
+	CU_ASSERT_FATAL(file_sync_step_begin(&file, false, &first));
+	suite_start(&s, 0, &store, IO_FLUSH, 0, 0, 0, NULL);
+	CU_ASSERT(UNIT_AWAIT(epoch_is_over(first)));
+	CU_ASSERT(!file_sync_step_end(&file, first, true, 0));
 	CU_ASSERT_FATAL(suite_wait(&s, UNIT_HANG_MS) && !s.io.result);
 	store_down();
 }
@@ -405,6 +428,7 @@ int main(void)
 		UNIT(test_writes_wait_in_turn),
 		UNIT(test_thread_ends_after_last_flush),
 		UNIT(test_last_flush_behind_durable_write),
+		UNIT(test_cached_step_is_durable_only_alone),
 	};
 	/* clang-format on */
 

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "backends/blockdev.h"
+#include "backends/blockdev_fua.h"
 #include "tests/unit/unit.h"
 
 enum { K = 1024, TEXT_MAX = 512 };
@@ -134,4 +135,47 @@ static void test_zeroing_unmaps(void)
 	CU_ASSERT_EQUAL(nftw(top, remove_entry, 8, FTW_DEPTH | FTW_PHYS), 0);
 }
 
-UNIT_MAIN("blockdev", UNIT(test_properties), UNIT(test_zeroing_unmaps))
+static void test_fua(void)
+{
+	enum { EMULATED = FUA_CACHE | FUA_EMULATED, UNTESTED = FUA_CACHE | FUA_UNTESTED };
+	/* Each row adds a file to its device, or replaces one. */
+	static const struct {
+		const char *device, *file, *text;
+		unsigned fua;
+	} table[] = {
+		{ "sda", "queue/fua", "1", UNTESTED },
+		{ "sda", "mq/0/nr_tags", "32", FUA_CACHE },
+		{ "sda/sda1", "partition", "1", FUA_CACHE },
+		{ "sdb", "mq/0/nr_tags", "32", EMULATED },
+		{ "sdc", "queue/write_cache", "write through", 0 },
+		{ "nvme0n1", "uevent", "MAJOR=259\nDEVNAME=nvme0n1", EMULATED },
+		{ "zd0", "uevent", "DEVNAME=zd0", UNTESTED },
+		{ "zd0", "mq/0/nr_tags", "32", UNTESTED },
+		{ "md0", "md/level", "raid5", UNTESTED },
+		{ "md0", "slaves/sda1", "../../sda/sda1", FUA_CACHE },
+		{ "md0", "slaves/sdb", "../../sdb", EMULATED },
+		{ "md0", "slaves/sdc", "../../sdc", EMULATED },
+		{ "md0", "md/consistency_policy", "journal", UNTESTED },
+		{ "drbd0", "slaves/sdb", "../../sdb", UNTESTED },
+		{ "drbd0", "uevent", "DEVNAME=drbd0", EMULATED | FUA_REPLICATED },
+		{ "dm-0", "slaves/sda", "../../sda", UNTESTED },
+		{ "dm-0", "dm/uuid", "CRYPT-LUKS2-12ab-data", FUA_CACHE },
+		{ "dm-0", "dm/uuid", "CRYPT-INTEGRITY-data", UNTESTED },
+		{ "dm-0", "dm/uuid", "LVM-12ab-tpool", FUA_CACHE },
+		{ "dm-0", "dm/uuid", "LVM-12ab-cvol", UNTESTED },
+		{ "dm-0", "dm/uuid", "LVM-12ab", FUA_CACHE },
+		{ "dm-0", "dm/name", "vg-lv_rimage_0", UNTESTED },
+		{ "dm-1", "dm/uuid", "LVM-34cd", UNTESTED },
+		{ "dm-1", "slaves/dm-0", "../../dm-0", UNTESTED },
+	};
+	char top[] = "/tmp/hf-sysfs-XXXXXX";
+
+	CU_ASSERT_FATAL(mkdtemp(top) && !chdir(top));
+	for (unsigned i = 0; i < sizeof(table) / sizeof(table[0]); i++) {
+		sysfs_put(table[i].device, table[i].file, table[i].text);
+		CU_ASSERT_EQUAL(blockdev_fua(table[i].device), table[i].fua);
+	}
+	CU_ASSERT_EQUAL(nftw(top, remove_entry, 8, FTW_DEPTH | FTW_PHYS), 0);
+}
+
+UNIT_MAIN("blockdev", UNIT(test_properties), UNIT(test_zeroing_unmaps), UNIT(test_fua))
