@@ -39,6 +39,10 @@ disk_find() {
 	[ -b "/dev/${found[0]##*/}" ] && ln -s "/dev/${found[0]##*/}" "/dev/slot/$1"
 }
 
+lvm_configure() {
+	echo 'global { thin_check_executable = "" } activation { monitoring = 0 } backup { backup = 0 archive = 0 }' >/etc/lvm/lvm.conf
+}
+
 server_prepare() {
 	local name pattern file
 	# The kernel would look for modules in the initramfs.
@@ -56,7 +60,7 @@ server_prepare() {
 	creating || dmsetup create spare --table '0 8 error'
 	echo holdfast:x:900:900::/:/bin/false >>/etc/passwd
 	echo holdfast:x:900: >>/etc/group
-	echo 'global { thin_check_executable = "" } activation { monitoring = 0 } backup { backup = 0 archive = 0 }' >/etc/lvm/lvm.conf
+	lvm_configure
 	mount -t ext4 /dev/slot/system /var/lib
 	install -d -o holdfast /var/lib/holdfast{,.disks} /run/holdfast
 	cp -r /hf/holdfast /hf/holdfastd /opt
