@@ -14,6 +14,8 @@
 #include "target/io/transfer.h"
 #include "target/io/workers.h"
 
+enum { FIRST_BATCH = 4 }; /* requests in the first system call of a turn */
+
 /*
  * Requests for a thread that submits them. Reads and writes have separate ones, so a write that
  * blocks does not delay reads.
@@ -84,12 +86,12 @@ static void request_finished(struct msg *m)
 	transfer_finish(r);
 }
 
-static unsigned submitter_take(struct submitter *s, struct fileio **batch)
+static unsigned submitter_take(struct submitter *s, struct fileio **batch, unsigned most)
 {
 	unsigned n = 0;
 	struct msg *m;
 
-	while (n < AIO_BATCH && (m = pile_get(&s->pile)))
+	while (n < most && (m = pile_get(&s->pile)))
 		batch[n++] = fileio_of(m);
 	return n;
 }
@@ -103,10 +105,10 @@ static long thread_sleeps(void)
 	return usage.ru_nvcsw;
 }
 
-static void submitter_submit(struct submitter *s, struct fileio **batch, unsigned n)
+/* sleeps: thread_sleeps() before this call, or before the first of several in a row. */
+static void submitter_submit(struct submitter *s, struct fileio **batch, unsigned n, long sleeps)
 {
 	const uint64_t due = reactor_now() + (uint64_t)n * DIRECT_SLOW_NS;
-	const long sleeps = thread_sleeps();
 
 	while (n) {
 		int took = aio_submit_blocking(s->of->aio, batch, n);
@@ -146,23 +148,26 @@ static void submitter_serve(struct msg *job)
 	unsigned n;
 
 	do {
-		while ((n = submitter_take(s, batch)))
-			submitter_submit(s, batch, n);
+		while ((n = submitter_take(s, batch, AIO_BATCH)))
+			submitter_submit(s, batch, n, thread_sleeps());
 	} while (submitter_release(s));
 }
 
 /*
- * For reactor_try_blocking(). One request at a time, so that the disk works while the next ones are
- * submitted. After a slow call a worker does the rest.
+ * For reactor_try_blocking(). Batches start small and double, so that the disk works while the next
+ * ones are submitted. After a slow call a worker does the rest.
  */
 static bool submitter_serve_inline(void *arg)
 {
 	struct submitter *s = arg;
 	bool slow = false;
-	struct msg *m;
+	const long sleeps = thread_sleeps();
+	struct fileio *batch[AIO_BATCH];
+	unsigned n, most = FIRST_BATCH;
 
-	while (!slow && (m = pile_get(&s->pile))) {
-		submitter_submit(s, &(struct fileio *){ fileio_of(m) }, 1);
+	while (!slow && (n = submitter_take(s, batch, most))) {
+		submitter_submit(s, batch, n, sleeps);
+		most = 2 * n < AIO_BATCH ? 2 * n : AIO_BATCH;
 		slow = s->slow;
 	}
 	if (submitter_release(s))

@@ -29,6 +29,7 @@ cost_luns() {		# cost_luns NAME
 		    luns:
 		      - {lun: 0, name: memory, backend: memory, size: 64M, snapshots: {reserve: 0}}
 		      - {lun: 1, name: file, path: $work/cost-$1.img, size: 64M, direct: off}
+		      - {lun: 2, name: direct, path: $work/cost-$1-direct.img, size: 1M, direct: on}
 	END
 }
 
@@ -76,7 +77,7 @@ count_calls() {
 	kill -INT $s
 	wait $s 2>/dev/null
 	# Count only the calls that belong to I/O, not those of the login.
-	awk -v n=$3 '$NF ~ /^(io_uring_enter|epoll_p?wait2?|(p?read|p?write)(v|v2|64)?|recv(from|msg)|send(to|msg)|futex|io_submit|io_getevents|mprotect|brk|m(un)?map|madvise)$/ { all += $4 }
+	awk -v n=$3 '$NF ~ /^(io_uring_enter|epoll_p?wait2?|(p?read|p?write)(v|v2|64)?|recv(from|msg)|send(to|msg)|futex|io_submit|io_getevents|getrusage|mprotect|brk|m(un)?map|madvise)$/ { all += $4 }
 		END { if (NR) printf "%.4f\n", all / n }' "$work/strace"
 }
 
@@ -178,6 +179,23 @@ tracking_judge() {	# tracking_judge NAME
 	printf '%-34s %-16s %12s %12s  %s\n' write-4k-qd1-change-tracking instructions "$tracked" "$plain" $verdict
 }
 
+# 32 direct reads that arrive together are submitted with few system calls. They are sent at once, so the load does not split them.
+submissions_judge() {	# submissions_judge NAME
+	local bursts=20 most=0.4 verdict=ok before after i x
+	before=$(od -An -td8 -j8 "$work/copies-$1")
+	for ((i = 0; i < bursts; i++)); do
+		load_counted $1 2 32 -r100 -q32
+	done
+	after=$(od -An -td8 -j8 "$work/copies-$1")
+	if x=$(awk -v d=$((after - before)) -v n=$((32 * bursts)) -v most=$most 'BEGIN { print d / n; exit !(d && d / n <= most) }'); then
+		pass
+	else
+		verdict=worse
+		fail "cost: $x system calls submit a direct read at queue depth 32 (expected above 0, and at most $most)"
+	fi
+	printf '%-34s %-16s %12s %12s  %s\n' read-4k-direct-qd32 submits-$1 $x $most $verdict
+}
+
 # cost_rows_do WHAT COUNTER NAME: measures this figure in all rows that have it
 cost_rows_do() {
 	local row what lun n regs opts
@@ -216,9 +234,10 @@ cost_measure() {
 	fi
 	for d in epoll io_uring; do
 		n=$((n + 1))
-		truncate -s 8 "$work/copies-$d"
+		truncate -s 16 "$work/copies-$d"
 		cost_up $d $d $((port + n)) env LD_PRELOAD="$tools/copies.so" HF_COPIES="$work/copies-$d" || continue
 		[ $d = epoll ] && cost_rows_do copied count_copied $d
+		submissions_judge $d
 		if ! command -v strace >/dev/null; then
 			skip "system calls: no strace"
 		elif ! strace -o /dev/null true 2>/dev/null; then

@@ -427,22 +427,24 @@ static void test_open_prepares_huge_pages(void)
 	lun_close(be);
 }
 
-static void pair_submit(struct msg *m)
+enum { SEVERAL = 5 }; /* one more than a reactor's first batch */
+
+static void several_submit(struct msg *m)
 {
-	suite_submit(&burst[0].msg);
-	suite_submit(&burst[1].msg);
+	for (unsigned i = 0; i < SEVERAL; i++)
+		suite_submit(&burst[i].msg);
 }
 
 /* After a slow submission a worker does the rest. Several use up the share of the reactor. */
 static void test_slow_submissions(void)
 {
 	struct backend *slow = lun_open(), *other = lun_open();
-	struct msg m = { .fn = pair_submit };
+	struct msg m = { .fn = several_submit };
 	char *buf;
 
 	if (!slow || !other)
 		SUITE_SKIP("the file system here does not do direct I/O");
-	buf = suite_buf(8192);
+	buf = suite_buf((size_t)SEVERAL * 4096);
 	suite_fill(buf, MIB, 4096, 1);
 	clock_advance(1000);
 	CU_ASSERT(UNIT_AWAIT(reactor_submitted(other, IO_READ, buf)));
@@ -450,13 +452,14 @@ static void test_slow_submissions(void)
 	CU_ASSERT(UNIT_AWAIT(reactor_submitted(slow, IO_WRITE, buf)));
 	kernel.slow = true;
 	CU_ASSERT(reactor_submitted(slow, IO_WRITE, buf));
-	for (uint64_t i = 0; i < 2; i++)
+	for (uint64_t i = 0; i < SEVERAL; i++)
 		suite_prepare(&burst[i], slow, IO_READ, i * 4096, 4096, buf + i * 4096);
 	reactor_submits = 0;
 	kernel.slow = true;
 	reactor_send(reactor_at(0), &m);
-	CU_ASSERT_FATAL(suite_wait(&burst[0], UNIT_HANG_MS) && suite_wait(&burst[1], UNIT_HANG_MS));
-	CU_ASSERT_EQUAL(reactor_submits, 1);
+	for (unsigned i = 0; i < SEVERAL; i++)
+		CU_ASSERT_FATAL(suite_wait(&burst[i], UNIT_HANG_MS));
+	CU_ASSERT_EQUAL(reactor_submits, SEVERAL - 1);
 	CU_ASSERT(!reactor_submitted(other, IO_READ, buf));
 	lun_close(slow);
 	lun_close(other);
