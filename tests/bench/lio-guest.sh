@@ -7,7 +7,8 @@
 shopt -s inherit_errexit
 CONFIGFS=/sys/kernel/config
 TPG=$CONFIGFS/target/iscsi/$IQN/tpgt_1
-declare -A PORT=([holdfast]=3260 [lio]=3261) LUN=([device]=0 [file]=1 [cached]=2)
+declare -A PORT=([holdfast]=3260 [lio]=3261) LUN=([device]=0 [file]=1 [cached]=2 [drive]=3 [filled]=4 [thin]=5)
+THIN_BYTES=$((1 << 30))
 
 # attributes DIRECTORY NAME=VALUE...
 attributes() {
@@ -18,13 +19,14 @@ attributes() {
 	done
 }
 
-# null_disk NAME MIB: makes /dev/NAME. It keeps its data, and completes each request at once.
+# null_disk NAME MIB [ATTRIBUTE]: makes /dev/NAME. It keeps its data, and completes each request at once.
 null_disk() {
-	attributes "$CONFIGFS/nullb/$1" "size=$2" memory_backed=1 hw_queue_depth=256 power=1
+	attributes "$CONFIGFS/nullb/$1" "size=$2" memory_backed=1 hw_queue_depth=256 "${@:3}" power=1
 	echo none >"/sys/block/$1/queue/scheduler"
 }
 
-# stores_make MIB: writes all blocks, so that no row pays for their allocation.
+# stores_make MIB: writes all blocks, so that only the store `thin` pays for their allocation. `drive`, and the XFS with
+# `filled` and `thin`, have a write cache and FUA. LIO refuses FUA on a device without a write cache.
 stores_make() {
 	local path
 	null_disk holdfast "$1"
@@ -32,7 +34,13 @@ stores_make() {
 	null_disk files $((3 * $1 + 64))
 	mkfs.ext4 -q -b 4096 -N 64 -E lazy_itable_init=0 /dev/files
 	mount -t ext4 /dev/files /mnt
-	for path in /dev/{holdfast,lio} /mnt/{holdfast,lio,cached}; do
+	null_disk holdfast-drive "$1" cache_size=16
+	null_disk lio-drive "$1" cache_size=16
+	null_disk xfs 4096 cache_size=16
+	mkfs.xfs -q /dev/xfs
+	mount -m -t xfs /dev/xfs /xfs
+	truncate -s $THIN_BYTES /xfs/lio-thin
+	for path in /dev/{holdfast,lio}{,-drive} /mnt/{holdfast,lio,cached} /xfs/{holdfast,lio}; do
 		dd if=/dev/zero "of=$path" bs=1M "count=$1" oflag=direct conv=fsync status=none
 	done
 	cat /mnt/cached >/dev/null
@@ -57,11 +65,15 @@ lio_start() {
 	lio_lun device iblock udev_path=/dev/lio
 	lio_lun file fileio "fd_dev_name=/mnt/lio,$file,fd_async_io=1"
 	lio_lun cached fileio "fd_dev_name=/mnt/cached,$file"
+	lio_lun drive iblock udev_path=/dev/lio-drive
+	lio_lun filled fileio "fd_dev_name=/xfs/lio,$file,fd_async_io=1"
+	lio_lun thin fileio "fd_dev_name=/xfs/lio-thin,fd_dev_size=$THIN_BYTES,fd_buffered_io=1,fd_async_io=1"
 	mkdir "$TPG/np/127.0.0.1:${PORT[lio]}"
 	attributes "$TPG" enable=1
 }
 
 holdfast_start() {
+	local store
 	cat /hf/holdfast.yaml - >/tmp/holdfast.yaml <<-END
 		state_dir: /tmp/state
 		control: /tmp/control.sock
@@ -71,12 +83,17 @@ holdfast_start() {
 		    luns:
 		      - {lun: ${LUN[device]}, name: device, path: /dev/holdfast}
 		      - {lun: ${LUN[file]}, name: file, path: /mnt/holdfast}
+		      - {lun: ${LUN[drive]}, name: drive, path: /dev/holdfast-drive}
+		      - {lun: ${LUN[filled]}, name: filled, path: /xfs/holdfast}
+		      - {lun: ${LUN[thin]}, name: thin, path: /xfs/holdfast-thin, size: $THIN_BYTES}
 	END
 	/tmp/holdfastd/run -c /tmp/holdfast.yaml >/tmp/holdfastd.log 2>&1 &
 	trap 'cp /tmp/holdfastd.log "/hf/$HF_NAME/"' EXIT
-	until { load holdfast device -c 1 && load holdfast file -c 1; } &>/dev/null; do
-		kill -0 $!
-		sleep 1
+	for store in device file drive filled thin; do
+		until load holdfast $store -c 1 &>/dev/null; do
+			kill -0 $!
+			sleep 1
+		done
 	done
 }
 
@@ -84,7 +101,7 @@ holdfast_start() {
 setup() {
 	cp -r /hf/holdfastd /hf/hf-bench /tmp/
 	modprobe null_blk nr_devices=0
-	modprobe -a crc32c_generic ext4 iscsi_target_mod target_core_iblock target_core_file
+	modprobe -a crc32c_generic ext4 xfs iscsi_target_mod target_core_iblock target_core_file
 	mount -t configfs configfs $CONFIGFS
 	stores_make "$1"
 	lio_start "$1"
@@ -110,12 +127,13 @@ count() {
 	local result idle
 	# Checks the data, which costs the generator too much to be counted. This is also the warm-up.
 	load "$1" "$2" "${@:4}" -c $(($3 / 20)) -r50 -V -R 4M >/dev/null
-	sync -f /mnt
+	sync -f /mnt /xfs
 	idle=$(idle_ns)
 	result=$(load "$1" "$2" "${@:4}" -c "$3")
 	idle=$(($(idle_ns) - idle))
-	if ! [[ $result =~ \ ios=$3\ .*\ iops=([0-9]+)\ .*\ busy=0\ .*\ r2ts=0\  ]]; then
-		echo "$1: expected $3 commands without BUSY or R2T: $result" >&2
+	# Sessions write the same blocks at times, and Holdfast refuses a write that a newer one has overtaken.
+	if ! [[ $result =~ \ ios=$3\ .*\ iops=([0-9]+)\ .*\ busy=([0-9]+)\ .*\ r2ts=0\  ]] || ((100 * BASH_REMATCH[2] >= $3)); then
+		echo "$1: expected $3 commands without R2T, and less than 1 % BUSY: $result" >&2
 		return 1
 	fi
 	printf '{"ns": %d, "idle_ns": %d}' $((10 ** 9 / BASH_REMATCH[1])) $((idle / $3))

@@ -3,7 +3,7 @@
 # Counts the instructions per I/O with LIO and with Holdfast, in one QEMU guest. README.md describes the method.
 #
 #	tests/bench/lio.sh		prints the table and writes $B/lio.json; a missed aim counts as failed
-#	tests/bench/lio.sh check	a test of this script: two short rows, without the aim
+#	tests/bench/lio.sh check	a test of this script: three short rows, without the aim
 #
 #	B=build				has tests/bench/hf-bench
 #	BENCH_HOLDFASTD=FILE		the daemon ($B/holdfastd)
@@ -19,7 +19,7 @@ HF_BUILD=${B:-} HF_DAEMON=${BENCH_HOLDFASTD:-}
 HF_PCAP=0 HF_ROOT_KIND=small HF_GUEST_MEMORY=1G HF_KERNEL_SUITE=${BENCH_KERNEL:-$HF_SUITE}
 HF_QEMU_KEEP+=(drivers/target)
 
-# Name, number of commands, options of hf-bench. STORE stands for device and file. LIO refuses FUA on a device without a write cache.
+# Name, number of commands, options of hf-bench. STORE stands for device and file. lio-guest.sh makes the stores.
 LOADS='read-STORE-qd1		1000	-r100 -q1 -n1
 write-STORE-qd1			1000	-r0 -q1 -n1
 write-file-fua-qd1		1000	-r0 -q1 -n1 --fua
@@ -27,22 +27,29 @@ read-STORE-qd32x1		2000	-r100 -q32 -n1
 read-STORE-qd32x8		4000	-r100 -q32 -n8
 write-STORE-qd32x8		4000	-r0 -q32 -n8
 read-STORE-64k-qd8x4		500	-r100 -q8 -n4 -b64K
-write-STORE-64k-qd8x4		500	-r0 -q8 -n4 -b64K'
+write-STORE-64k-qd8x4		500	-r0 -q8 -n4 -b64K
+write-drive-fua-qd1		1000	-r0 -q1 -n1 --fua
+write-drive-fua-qd32x8		4000	-r0 -q32 -n8 --fua
+write-filled-fua-qd32x8		4000	-r0 -q32 -n8 --fua
+vm-mix-drive-qd4x8		1000	-r70 -q4 -n8 -b8K-64K --align 8K --fua
+vm-mix-filled-qd4x8		1000	-r70 -q4 -n8 -b8K-64K --align 8K --fua
+vm-mix-thin-qd4x8		1000	-r70 -q4 -n8 -b8K-64K --align 8K --fua'
 
 case $* in
 '') aim=1.1 divisor=1 size_mib=32 pattern=${BENCH_ROWS:-*} ;;
-check) aim=0 divisor=5 size_mib=8 pattern='@(read-device-qd1|write-file-fua-qd1)' ;;
+check) aim=0 divisor=5 size_mib=8 pattern='@(read-device-qd1|write-file-fua-qd1|vm-mix-thin-qd4x8)' ;;
 *) fail "usage: lio.sh [check]" ;;
 esac
 
 # Prints a call of lio-guest.sh for each selected row.
 rows() {
 	local store name count options
-	for store in device file; do
+	for store in device file drive filled thin; do
 		while read -r name count options; do
+			[[ $store != @(device|file) ]] || name=${name/STORE/$store}
 			# shellcheck disable=SC2053 # a pattern
 			[[ $name != *-$store-* || $name != $pattern ]] || echo "row $name $store $((count / divisor)) $options"
-		done <<<"${LOADS//STORE/$store}"
+		done <<<"$LOADS"
 	done
 }
 
