@@ -19,6 +19,10 @@
  * While it waits for a disk, the reactor yields between looks: the worker that submits a request,
  * or the kernel thread that completes it, may be waiting for this core.
  *
+ * That kernel thread runs on the core of the disk's interrupt, also for other reactors' writes, and
+ * some kernels let it wait for the next tick. So unless `most` is 0, a reactor that does not sleep
+ * yields every POLLING_BUSY_NS. It pauses that, too, while another thread keeps the core for long.
+ *
  * Each reactor has its own, and only its thread uses it. Times are in ns, of any clock that does
  * not go back.
  */
@@ -41,11 +45,14 @@ enum {
 	POLLING_SHARED_MS = 100,
 	POLLING_DISK_FACTOR = 4,
 	POLLING_DISK_FEW = 4,
+	POLLING_BUSY_NS = 250000,
+	POLLING_SLEEP_NS = 20000, /* a shorter wait may not have left the core */
 };
 
 struct polling {
 	uint64_t most;	   /* poll for so long at most; 0: never */
 	uint64_t from;	   /* do not poll before this time */
+	uint64_t yield_at; /* yield at this time, unless it has slept before */
 	bool soon;	   /* something came within `most` when the reactor last waited */
 	unsigned left[2];  /* the credits, by soon */
 	unsigned *credit;  /* the one of this wait; NULL before the first */
@@ -79,14 +86,35 @@ static inline bool polling_yields(const struct polling *p)
 	return p->disk_requests;
 }
 
+static inline uint64_t polling_pause(uint64_t gap)
+{
+	const uint64_t longest = POLLING_SHARED_MS * UINT64_C(1000000);
+
+	return gap * POLLING_SHARED_FACTOR < longest ? gap * POLLING_SHARED_FACTOR : longest;
+}
+
+/* The yield that was due at yield_at has lasted from `from` to `now`. */
+static inline void polling_yielded(struct polling *p, uint64_t from, uint64_t now)
+{
+	const uint64_t gap = now - from;
+
+	p->yield_at = now + (gap > POLLING_YIELD_GAP_NS ? polling_pause(gap) : POLLING_BUSY_NS);
+}
+
+/* A wait that could sleep has lasted from `from` to `now`. */
+static inline void polling_rested(struct polling *p, uint64_t from, uint64_t now)
+{
+	if (now - from >= POLLING_SLEEP_NS && p->yield_at < now + POLLING_BUSY_NS)
+		p->yield_at = now + POLLING_BUSY_NS;
+}
+
 /* A look at `now` found nothing. The one before it was at `last`. */
 static inline void polling_looked(struct polling *p, uint64_t last, uint64_t now)
 {
-	const uint64_t longest = POLLING_SHARED_MS * UINT64_C(1000000);
-	const uint64_t gap = now - last, pause = gap * POLLING_SHARED_FACTOR;
+	const uint64_t gap = now - last;
 
 	if (gap > (polling_yields(p) ? POLLING_YIELD_GAP_NS : POLLING_GAP_NS))
-		p->from = now + (pause < longest ? pause : longest);
+		p->from = now + polling_pause(gap);
 }
 
 /* The poll has ended, and so has the wait if it found something. */

@@ -305,11 +305,23 @@ static bool loop_poll(struct reactor *r, uint64_t from, int64_t ns)
 	return found;
 }
 
+static void loop_yield(struct reactor *r)
+{
+	const uint64_t from = clock_ns();
+
+	sched_yield();
+	polling_yielded(&r->polling, from, clock_ns());
+}
+
 static void loop_wait(struct reactor *r)
 {
-	int64_t ns = loop_patience(r);
-	uint64_t from = ns && r->polling.most ? clock_ns() : 0;
+	uint64_t from;
+	int64_t ns;
 
+	if (r->polling.most && r->now >= r->polling.yield_at && !r->lane)
+		loop_yield(r);
+	ns = loop_patience(r);
+	from = ns && r->polling.most ? clock_ns() : 0;
 	polling_begin(&r->polling);
 	counter_add(&r->stats.turns, 1);
 	if (from && loop_poll(r, from, ns)) {
@@ -324,8 +336,10 @@ static void loop_wait(struct reactor *r)
 	if (ns)
 		doorbell_awake(&r->mailbox.bell);
 	r->now = clock_ns();
-	if (from)
+	if (from) {
 		polling_slept(&r->polling, r->now - from, loop_came(r));
+		polling_rested(&r->polling, from, r->now);
+	}
 }
 
 static inline void loop_messages(struct reactor *r)
@@ -502,6 +516,7 @@ int reactor_open(struct reactor *r, bool ring, const char **why)
 	r->thread = pthread_self();
 	reactor_adopt(r);
 	r->now = clock_ns();
+	r->polling.yield_at = r->now + POLLING_BUSY_NS;
 	r->driver = NULL;
 	r->ring = NULL;
 	err = driver_open(&r->driver, r->mailbox.bell.fd, why);

@@ -156,12 +156,28 @@ static void test_yield_gap(void)
 	CU_ASSERT(!polling_pays(&p, now));
 }
 
+/* A sleep postpones the next yield, and so does a process that keeps the core. */
+static void test_busy_yields(void)
+{
+	const uint64_t slice = (uint64_t)1000 * US;
+	struct polling p = { .most = MOST };
+
+	polling_yielded(&p, 0, US);
+	polling_rested(&p, US, POLLING_SLEEP_NS);
+	CU_ASSERT_EQUAL(p.yield_at, US + POLLING_BUSY_NS);
+	polling_rested(&p, POLLING_SLEEP_NS, slice);
+	CU_ASSERT_EQUAL(p.yield_at, slice + POLLING_BUSY_NS);
+	polling_yielded(&p, slice, 2 * slice);
+	polling_rested(&p, 2 * slice, 3 * slice);
+	CU_ASSERT_EQUAL(p.yield_at, (2 + POLLING_SHARED_FACTOR) * slice);
+}
+
 int main(void)
 {
 	static const struct unit_test tests[] = {
 		UNIT(test_pays),   UNIT(test_does_not_pay),   UNIT(test_takes_turns),
 		UNIT(test_timers), UNIT(test_earned_nothing), UNIT(test_shared_core),
-		UNIT(test_disk),   UNIT(test_yield_gap),
+		UNIT(test_disk),   UNIT(test_yield_gap),      UNIT(test_busy_yields),
 	};
 
 	return unit_run("polling", tests, sizeof(tests) / sizeof(tests[0]));

@@ -917,14 +917,14 @@ static void test_earns_nothing(void)
 }
 
 enum { DISK_REQUESTS = 10 }; /* enough waits for polling to pay */
-static unsigned yields;	     /* atomic */
+static unsigned yields;	     /* atomic: of the lane, or else of the first reactor */
 
 int wrap_sched_yield(void) __asm__("__wrap_sched_yield");
 int real_sched_yield(void) __asm__("__real_sched_yield");
 
 int wrap_sched_yield(void)
 {
-	if (reactor_self())
+	if (reactor_self() && reactor_index(reactor_self()) == (lane ? 1 : 0))
 		__atomic_add_fetch(&yields, 1, __ATOMIC_RELAXED);
 	return real_sched_yield();
 }
@@ -940,6 +940,26 @@ static void disk_requests_end(struct msg *m)
 	reactor_count_disk_requests(-DISK_REQUESTS);
 	__atomic_store_n(&yields, 0, __ATOMIC_RELAXED);
 	sem_post(&finished);
+}
+
+static void long_turn(struct msg *m)
+{
+	clock_stopped_at += CLOCK_MS;
+	sem_post(&finished);
+}
+
+/* Keeps the reactor busy for 1 ms, and lets it make some more turns. Returns `yields`. */
+static unsigned yields_when_busy(unsigned reactor)
+{
+	uint64_t turns;
+	bool asleep;
+
+	run_on(reactor, long_turn);
+	wait_finished();
+	turns = reactor_turns(reactor_at(reactor), &asleep);
+	while (reactor_turns(reactor_at(reactor), &asleep) < turns + 3)
+		clock_advance(0);
+	return __atomic_load_n(&yields, __ATOMIC_RELAXED);
 }
 
 /* Otherwise the worker that submits the request may get the core only when the poll has ended. */
@@ -964,6 +984,7 @@ static void test_yields_while_disk_works(void)
 		for (unsigned k = 0; k < 20; k++)
 			clock_advance(0);
 		CU_ASSERT_EQUAL(__atomic_load_n(&yields, __ATOMIC_RELAXED), 0);
+		CU_ASSERT_EQUAL(yields_when_busy(0), 1);
 		runtime_stop();
 	}
 	poll_us = 0;
@@ -985,7 +1006,7 @@ static void test_lane_does_not_yield(void)
 		}
 		for (unsigned k = 0; k < 20; k++)
 			clock_advance(0);
-		CU_ASSERT_EQUAL(__atomic_load_n(&yields, __ATOMIC_RELAXED), 0);
+		CU_ASSERT_EQUAL(yields_when_busy(1), 0);
 		runtime_stop();
 	}
 	lane = false;
