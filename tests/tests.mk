@@ -84,7 +84,7 @@ $(B)/tests/%.so: tests/%.c
 	@echo "  LD      $@"
 	@$(CC) $(filter-out -fsanitize%,$(ALL_CFLAGS)) -U_FORTIFY_SOURCE -fPIC -shared -o $@ $< -ldl
 tools: $(B)/tests/commands/injector.so $(B)/tests/commands/power_cut.so $(B)/tests/commands/heap_size.so $(B)/tests/commands/wall_clock.so
-tools: $(B)/tests/conformance/sg_persist/sg_io.so
+tools: $(B)/tests/commands/sync_count.so $(B)/tests/conformance/sg_persist/sg_io.so
 $(DAEMON_BIN): $(B)/%: $(B)/obj/%.o $(call obj,$(DAEMON_LIB))
 	@mkdir -p $(@D)
 	@echo "  LD      $@"

@@ -1,0 +1,104 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A month of the reference server (month_fixture.py), judged by month_rules.py.
+
+    tests/commands/run.sh BUILD month Rules|Limits|Releases
+"""
+import pathlib
+import subprocess
+import unittest
+
+from command import PROGRAMS, CommandTest, main
+from month_fixture import DAYS, Month
+from month_rules import beyond_limits, explained, regressions
+
+PREVIOUS_RELEASE, PREVIOUS_COMMIT = "0.5.0", "89ed5519"
+# The month must find these in that release. An upgrade does not end the first ones: its files keep their extent size hint.
+INHERITED_FAULTS = {"space per byte written to csv", "space per byte written to thin"}
+PREVIOUS_FAULTS = INHERITED_FAULTS | {"reactors without a data session", "sync calls per write to volume", "TASK SET FULL from csv"}
+HALVES = DAYS[:len(DAYS) // 2], DAYS[len(DAYS) // 2:]
+
+
+def print_counts(columns):
+    print(" " * 36, *(f"{title:>12}" for title in columns))
+    for name in sorted(set().union(*columns.values())):
+        print(f"{name:36}", *(f"{round(counts.get(name, 0), 1):12g}" for counts in columns.values()), flush=True)
+
+
+class Limits(CommandTest):
+    def setUp(self):
+        self.need_mounts()
+
+    def test_month(self):
+        with Month() as month:
+            counts = month.live(DAYS)
+        print_counts({"count": counts})
+        self.assertEqual(beyond_limits(counts), {})
+
+
+class Releases(CommandTest):
+    """Compares each half by itself, so that the faults of the days before an upgrade cannot hide those after it."""
+
+    def setUp(self):
+        self.need_mounts()
+        self.old = PROGRAMS / f"old-{PREVIOUS_COMMIT}"
+        status = subprocess.run(["tests/gateways/build_old.sh", PREVIOUS_COMMIT, self.old], check=False).returncode
+        if status == 77:
+            print(f"SKIP {self.id()}: needs git, and the commit {PREVIOUS_COMMIT} in the history")
+            self.skipTest("no history")
+        self.assertEqual(status, 0)
+
+    @staticmethod
+    def halves(programs, upgrade=False):
+        with Month(programs) as month:
+            first = month.live(HALVES[0])
+            if upgrade:
+                month.upgrade(PROGRAMS)
+            return first, month.live(HALVES[1])
+
+    def test_against_previous_release(self):
+        allowed = explained(pathlib.Path("CHANGES.md").read_text(), PREVIOUS_RELEASE)
+        previous, new, upgraded = self.halves(self.old), self.halves(PROGRAMS), self.halves(self.old, upgrade=True)
+        cases = {"new 1": (previous[0], new[0]), "new 2": (previous[1], new[1]), "upgraded 2": (previous[1], upgraded[1])}
+        print_counts({"previous 1": previous[0], "previous 2": previous[1]} | {case: pair[1] for case, pair in cases.items()})
+        for case, pair in cases.items():
+            with self.subTest(case):
+                self.assertEqual(regressions(*pair, allowed), {}, "correct these, or explain them as month_rules.py says")
+        with self.subTest("an upgraded server meets the limits"):
+            self.assertEqual(set(beyond_limits(upgraded[1])) - INHERITED_FAULTS, set())
+        with self.subTest("the known faults are found"):
+            self.assertEqual(PREVIOUS_FAULTS - set(beyond_limits(previous[0])), set())
+
+
+class Rules(unittest.TestCase):
+    ENTRY = "- Files have more extents,\n  to save space. <!-- month: extents <= 150 -->\n"
+
+    @staticmethod
+    def failing(counts, new="", old=""):
+        allowed = explained(f"# Changes\n\n## Unreleased\n\n{new}\n## 1.0\n\n{old}", "1.0")
+        return set(regressions({"extents": 100, "failed backups": 0, "refused lun add": 2}, counts, allowed))
+
+    def test_a_fifth_worse_fails(self):
+        for extents, failing in (0, set()), (100, set()), (119, set()), (120, {"extents"}):
+            self.assertEqual(self.failing({"extents": extents, "failed backups": 0}), failing)
+
+    def test_anything_new_fails(self):
+        new = {"refused snapshot create": 1, "7/27/07 from csv": 1, "failed backups": 1}
+        self.assertEqual(self.failing(new | {"refused lun add": 2}), set(new))
+        self.assertEqual(beyond_limits(new | {"extents of csv": 1, "missing snapshots": 0}), new)
+
+    def test_an_entry_explains_one_count_up_to_its_value(self):
+        self.assertEqual(self.failing({"extents": 150, "extents of csv": 1}, self.ENTRY), {"extents of csv"})
+        self.assertEqual(self.failing({"extents": 151}, self.ENTRY), {"extents"})
+
+    def test_an_entry_needs_text_and_must_be_new(self):
+        for mark in "- <!-- month: extents <= 150 -->\n", "- Other news.\n\n<!-- month: extents <= 150 -->\n", "- More extents.\n":
+            self.assertEqual(self.failing({"extents": 150}, mark), {"extents"})
+        self.assertEqual(self.failing({"extents": 150}, old=self.ENTRY), {"extents"})
+
+    def test_the_previous_release_is_up_to_date(self):
+        explained(pathlib.Path("CHANGES.md").read_text(), PREVIOUS_RELEASE)
+        for release in "0.9", "1.0":
+            self.assertRaises(ValueError, explained, "# Changes\n\n## Unreleased\n\n## 1.1\n\n## 1.0\n", release)
+
+
+main()

@@ -1,0 +1,315 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A compressed month of the reference server, with 16 reactors. It yields counts, for all of which less is better.
+
+To add an event, write a method of Month and give it a row in CALENDAR. It calls attempt() for a command that a release might refuse, and
+note() for a count, which must then be 0 or have a limit in month_rules.py. The previous release runs the same events.
+
+The time of day moves only between events, and the hosts' commands follow from a fixed seed. Wrong data is no count, but fails at once.
+"""
+import calendar
+import collections
+import fcntl
+import mmap
+import os
+import pathlib
+import random
+import re
+import statistics
+import time
+
+from backup_fixture import DAY, HOUR, PAGE, M, run
+from command import IQN, PROGRAMS, soon
+from init_fixture import DATA
+from reference_fixture import FILES, HOSTS, KEEP_SNAPSHOTS, SNAPSHOT_HOUR, ReferenceServer
+from reference_host import NETWORKS, TRANSFER_MAX, WRITE_EXCLUSIVE_REGISTRANTS, read, write
+
+DAYS, REACTORS = range(1, 31), 16
+# A Monday. It is in the future, because the kernel compares the daemon's deadlines with the real time.
+FIRST_DAY = calendar.timegm((2037, 6, 1, 0, 0, 0))
+CALENDAR = [  # hour, event, days
+    (1, "nightly_backup", DAYS),
+    (SNAPSHOT_HOUR, "scheduled_snapshots", DAYS),
+    (9, "single_writes", DAYS),
+    (11, "parallel_writes", DAYS),
+    (12, "measure_files", DAYS),
+    (14, "deep_reads", DAYS),
+    (16, "manual_snapshot", (9, 23)),
+    (20, "rolling_reboot", (9, 23)),
+    (22, "recover_files", (14, 30)),
+    (23, "verify_disks", (30,)),
+]
+# These describe the load of the machine that runs the test.
+LATENCY_PROBLEMS = ("lun_slow", "lun_hung", "witness_slow")
+
+
+def extents(path):
+    """The length in bytes of each, and its flags."""
+    rows = re.findall(r"^ *\d+:[^:]+:[^:]+: *(\d+):(.*)", run("filefrag", "-v", "-b512", path), re.M)
+    return [(int(blocks) * 512, flags) for blocks, flags in rows]
+
+
+def flushes(device):
+    return int(pathlib.Path("/sys/block", os.path.basename(device), "stat").read_text().split()[15])
+
+
+def poll(condition):
+    """Like soon(), for conditions that cost the daemon CPU time."""
+    soon(lambda: condition() or time.sleep(0.05))
+
+
+class Month(ReferenceServer):
+    def write_configuration(self):
+        super().write_configuration()
+        with self.config.open("a") as config:
+            config.write(f"reactors: {REACTORS}\n")
+
+    def make_daemon(self, environment=()):
+        (self.dir / "syncs").touch()
+        (self.dir / "time").write_bytes(bytes(8))
+        with open(self.dir / "time", "r+b") as file:
+            self.clock = mmap.mmap(file.fileno(), 0)
+        self.set_time(FIRST_DAY - HOUR)
+        super().make_daemon([f"LD_PRELOAD={PROGRAMS}/tests/commands/wall_clock.so:{PROGRAMS}/tests/commands/sync_count.so",
+                             f"WALL_CLOCK={self.dir}/time", f"SYNC_COUNT={self.dir}/syncs", "TZ=UTC"])
+
+    def setUp(self):
+        super().setUp()
+        self.random, self.notes = random.Random(1), collections.defaultdict(list)
+        self.pages = {name: {} for name in self.disks}  # by offset, those that hosts have written since the disk was filled
+        self.saved = {}  # `pages` at the time of each snapshot and backup
+        self.recent = {name: [] for name in self.disks}  # offset and length of the writes since the last scheduled snapshot
+        self.allocated, self.written = collections.Counter(), collections.Counter()  # bytes
+        self.text("host", "add", "recovery", f"initiators={IQN}:recovery", "--generate")
+        self.text("target", "add", f"{IQN}:restore", "hosts=recovery")
+        self.schedule_snapshots()
+        self.await_snapshots()
+        self.add_backup_job()
+        poll(self.backup_has_ended)
+        # The command that would thaw guests holds a backup after its instant, so that the same writes always meet its snapshot.
+        self.text("lun", "set", "volume", f"snapshots.after=touch {self.dir}/instant; flock {self.dir}/hold true", "snapshots.timeout=1h")
+        self.hold = self.enterContext(open(self.dir / "hold", "wb"))
+        fcntl.flock(self.hold, fcntl.LOCK_EX)
+
+    def set_time(self, seconds):
+        self.now, self.stamp = seconds, time.strftime("%Y%m%d-%H%M%S", time.gmtime(seconds))
+        memoryview(self.clock).cast("q")[0] = seconds
+
+    def live(self, days):
+        """Returns the counts of these days by name."""
+        for day in days:
+            for hour, event, _ in sorted(row for row in CALENDAR if day in row[2]):
+                self.day = day
+                self.set_time(FIRST_DAY + (day - 1) * DAY + hour * HOUR)
+                try:
+                    getattr(self, event)()
+                    self.check_status()
+                except BaseException as error:
+                    error.add_note(f"on day {day}, in {event}")
+                    raise
+        counts = {name: combine(values) for (name, combine), values in self.notes.items()} | self.errors
+        self.notes.clear()
+        self.errors.clear()
+        return counts
+
+    def upgrade(self, programs):
+        """Between writes and the check of their answers. No host logs in again, and the later days get the same commands as without it."""
+        state = self.random.getstate()
+        self.install(programs)
+        self.write(self.disks["volume"], self.places(self.disks["volume"], 64), meanwhile=lambda: self.text("upgrade"))
+        self.random.setstate(state)
+        self.assertTrue(os.path.samefile(f"/proc/{self.daemon.process.pid}/exe", programs / "holdfastd"))
+
+    # ---- counting
+
+    def note(self, name, value=1, combine=sum):
+        self.notes[name, combine].append(value)
+
+    def attempt(self, *command):
+        """Returns whether it has succeeded."""
+        done = self.holdfast(*command)
+        if done.status:
+            print(f"day {self.day}: {' '.join(command)}: {done.err}")
+            self.note(f"refused {command[0]} {command[1]}")
+        return not done.status
+
+    def check_status(self):
+        """Alerts and notifications are made of the status's problems."""
+        for problem in self.request(cmd="status")["problems"]:
+            if problem["kind"] not in LATENCY_PROBLEMS:
+                print(f"day {self.day}: {problem['text']}")
+                self.note(f"problem {problem['kind']}")
+
+    def check_spread(self):
+        reactors = [session["reactor"] for session in self.request(cmd="session list")["sessions"] if session["target"] == DATA]
+        self.assertEqual(len(reactors), HOSTS * len(NETWORKS))
+        self.note("reactors without a data session", REACTORS - len(set(reactors)), max)
+
+    # ---- data
+
+    def expected(self, name, offset, length, pages):
+        first = self.fill_data if name == "csv" else bytes(TRANSFER_MAX)
+        return b"".join(pages[name].get(at) or first[at % TRANSFER_MAX:][:PAGE] for at in range(offset, offset + length, PAGE))
+
+    def save(self):
+        self.saved[self.stamp] = {name: dict(pages) for name, pages in self.pages.items()}
+
+    def places(self, disk, count):
+        """Offsets and lengths as in the VM mix, 8 to 64 KiB, without overlap."""
+        return [(offset + self.random.randrange(8) * 8192, self.random.randint(1, 8) * 8192)
+                for offset in self.random.sample(range(0, disk.size, 2 * TRANSFER_MAX), count)]
+
+    def in_parallel(self, disk, commands, meanwhile=lambda: None):
+        paths = self.paths(disk.target)
+        paths = self.random.sample(paths, min(len(paths), len(commands)))
+        for number, path in enumerate(paths):
+            path.start(*commands[number::len(paths)])
+        meanwhile()
+        for path in paths:
+            path.finish()
+
+    def write(self, disk, places, meanwhile=lambda: None):
+        """All at once, through random paths. Then reads them back through others."""
+        commands = [write(disk, offset, self.random.randbytes(length)) for offset, length in places]
+        self.in_parallel(disk, commands, meanwhile)
+        done = {offset: command.data for (offset, _), command in zip(places, commands) if not command.error}
+        for offset, data in done.items():
+            self.pages[disk.name].update((offset + at, data[at:at + PAGE]) for at in range(0, len(data), PAGE))
+        self.recent[disk.name] += places
+        self.verify(disk, [(offset, len(data)) for offset, data in done.items()])
+
+    def verify(self, disk, places, path=None):
+        commands = [read(disk, *place) for place in places]
+        if path:
+            path.run(*commands)
+        else:
+            self.in_parallel(disk, commands)
+        for place, command in zip(places, commands):
+            assert command.error or command.received == self.expected(disk.name, *place, self.pages), f"{disk.name} is wrong at {place}"
+
+    def verify_copy(self, name, stamp):
+        """Also deletes the LUN `copy`."""
+        with open(self.luns()["copy"]["path"], "rb") as file:
+            for offset in range(0, self.disks[name].size, M):
+                assert file.read(M) == self.expected(name, offset, M, self.saved[stamp]), f"{name}@{stamp} is wrong in MiB {offset // M}"
+        self.text("lun", "delete", "--force", "copy")
+
+    def data_disks(self):
+        return [disk for disk in self.disks.values() if disk.target == DATA]
+
+    # ---- snapshots and backups
+
+    def idle(self):
+        return not self.request(cmd="job list")["jobs"]
+
+    def backup_job(self):
+        return self.request(cmd="backup list")["jobs"][0]
+
+    def backup_has_ended(self):
+        job = self.backup_job()
+        return not job["running"] and job["next"][:19] > time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(self.now)) and self.idle()
+
+    def snapshots(self, name):
+        """The times of the scheduled ones, the oldest first."""
+        found = self.request(cmd="snapshot list", lun=name)["luns"][0]["snapshots"]
+        return sorted(s["name"].removeprefix("auto-") for s in found if re.match(r"auto-\d", s["name"]) and s["state"] == "complete")
+
+    def await_snapshots(self):
+        def ended(name):
+            kept = self.snapshots(name)
+            return (self.stamp in kept and len(kept) <= KEEP_SNAPSHOTS or
+                    any((p["kind"], p["subject"]) == ("snapshot_failed", name) for p in self.request(cmd="status")["problems"]))
+
+        self.save()
+        poll(lambda: all(map(ended, FILES)) and self.idle())
+
+    # ---- events
+
+    def nightly_backup(self):
+        """Hosts overwrite blocks that it has yet to read."""
+        self.save()
+        poll(lambda: (self.dir / "instant").exists() or self.backup_has_ended())
+        (self.dir / "instant").unlink(missing_ok=True)
+        for disk in self.data_disks():
+            self.write(disk, self.recent[disk.name][:4])
+        fcntl.flock(self.hold, fcntl.LOCK_UN)
+        poll(self.backup_has_ended)
+        fcntl.flock(self.hold, fcntl.LOCK_EX)
+        job = self.backup_job()
+        self.note("failed backups", job["state"] != "ok" or job["age_s"] != 0)
+        self.note("MiB sent by a backup", (job["sent"] or 0) / M, max)
+
+    def scheduled_snapshots(self):
+        self.await_snapshots()
+        for name in FILES:
+            self.note("missing snapshots", min(self.day + 1, KEEP_SNAPSHOTS) - len(self.snapshots(name)), max)
+        for places in self.recent.values():
+            places.clear()
+
+    def single_writes(self):
+        """One at a time, so that no two can share a flush. The median leaves out the file system's periodic ones."""
+        for disk in self.disks.values():
+            device = self.volume_device if disk.name == "volume" else self.xfs_device
+            for place in self.places(disk, 8):
+                before, syncs = flushes(device), (self.dir / "syncs").stat().st_size
+                self.write(disk, [place])
+                self.note(f"flushes per write to {disk.name}", flushes(device) - before, statistics.median)
+                if disk.name == "volume":
+                    self.note("sync calls per write to volume", (self.dir / "syncs").stat().st_size - syncs, statistics.median)
+
+    def parallel_writes(self):
+        for disk in self.data_disks():
+            self.write(disk, self.places(disk, 64 if disk.name == "volume" else 16))
+        self.check_spread()
+
+    def measure_files(self):
+        """The space is that of the month so far: each day's new blocks, and those that XFS has set aside for later writes."""
+        for name in FILES:
+            found = extents(self.disks[name].path)
+            data = [(length, flags) for length, flags in found if "unwritten" not in flags]
+            set_aside = os.stat(self.disks[name].path).st_blocks * 512 - sum(length for length, _ in data)
+            self.allocated[name] += sum(length for length, flags in data if "shared" not in flags)
+            self.written[name] += sum(length for _, length in self.recent[name])
+            self.note(f"space per byte written to {name}", (self.allocated[name] + set_aside) / self.written[name], max)
+            self.note(f"extents of {name}", len(found), max)
+
+    def deep_reads(self):
+        """A host that uses all disks fills its command window with reads of one."""
+        path = self.random.choice(self.paths())
+        for disk in self.data_disks():
+            self.verify(disk, [(number * TRANSFER_MAX, PAGE) for number in range(path.window())], path)
+
+    def manual_snapshot(self):
+        if self.attempt("snapshot", "create", *FILES, "before-patch"):
+            self.parallel_writes()
+            for name in FILES:
+                self.attempt("snapshot", "delete", f"{name}@before-patch")
+
+    def rolling_reboot(self):
+        for host in self.cluster:
+            self.shut_down(host)
+            self.set_time(self.now + 300)
+            for disk in self.disks.values():
+                self.write(disk, self.places(disk, 1))
+            self.check_status()
+            self.boot(host)
+            self.check_spread()
+
+    def recover_files(self):
+        """From the oldest snapshot of a file, and from last night's backup of each disk."""
+        oldest = self.snapshots("csv")[0]
+        if self.attempt("snapshot", "clone", "--target", "restore", f"csv@auto-{oldest}", "copy"):
+            self.verify_copy("csv", oldest)
+        self.attempt("backup", "verify", "nightly")
+        for disk in self.data_disks():
+            newest = max(version["name"] for version in self.json("backup", "list", "nightly", disk.name)["versions"])
+            if self.attempt("backup", "restore", "--target", "restore", "nightly", f"{disk.name}@{newest}", "copy"):
+                self.verify_copy(disk.name, newest)
+
+    def verify_disks(self):
+        for disk in self.disks.values():
+            written = sorted({offset - offset % TRANSFER_MAX for offset in self.pages[disk.name]})
+            offsets = range(0, disk.size, TRANSFER_MAX) if disk.target == DATA else written
+            for first in range(0, len(offsets), 64):
+                self.verify(disk, [(offset, TRANSFER_MAX) for offset in offsets[first:first + 64]])
+            state = self.request(cmd="pr show", lun=disk.name)["luns"][0]
+            self.assertEqual((state["type"], len(state["registrants"])), (WRITE_EXCLUSIVE_REGISTRANTS, HOSTS * len(NETWORKS)))
