@@ -310,7 +310,8 @@ cover:
 	@set -f; tests/cover.sh $(B)-cover $(ONLY)
 
 # A part that misses an aim fails the target, but the others still run.
-BENCH_PARTS = tests/bench/run.sh 'tests/bench/run.sh defaults' 'tests/bench/run.sh start' tests/bench/rbd.sh tests/bench/snapshot.sh \
+BENCH_PARTS = 'tests/commands/run.sh $(B) ../bench/reference Figures' \
+	tests/bench/run.sh 'tests/bench/run.sh defaults' 'tests/bench/run.sh start' tests/bench/rbd.sh tests/bench/snapshot.sh \
 	'tests/commands/run.sh $(B) ../bench/backup' tests/bench/upgrade.sh 'tests/bench/disks.py $(B)' tests/bench/copy.sh \
 	'tests/console/run.sh $(B) bookworm bench' tests/bench/lio.sh '$(MAKE) --no-print-directory bench-latency'
 bench: all bench-tools console $(B)/tests/tools/odx

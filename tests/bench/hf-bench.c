@@ -29,6 +29,7 @@ static struct {
 static const char usage_text[] =
 	"usage: hf-bench -t IQN [options]        drive an iSCSI target on loopback\n"
 	"       hf-bench --floor [options]       drive the raw TCP floor server\n"
+	"       hf-bench [options] FD:CMDSN:STATSN...    drive sessions that are logged in\n"
 	"  -a ADDR -p PORT    address of the target (127.0.0.1, 3260)\n"
 	"  -l LUN[,LUN...]    logical units, chosen at random per command (0)\n"
 	"  -b SIZE[-SIZE]     bytes per command, 512 to 1M; a range: random lengths (4K)\n"
@@ -356,9 +357,13 @@ static void options(int argc, char **argv)
 	while ((o = getopt_long(argc, argv, "ht:a:p:l:b:q:n:r:sT:w:c:R:VFP:", long_options,
 				NULL)) != -1)
 		option(o);
-	if (optind != argc)
-		usage("too many arguments");
-	if (!g.floor && !g.offer.target)
+	if (optind != argc) {
+		if (g.floor || g.offer.target)
+			usage("too many arguments");
+		g.inherited = argv + optind;
+		g.sessions = (unsigned)(argc - optind);
+	}
+	if (!g.floor && !g.offer.target && !g.inherited)
 		usage("-t IQN is needed");
 	if ((probe.on || g.flush || g.fua) && g.floor)
 		usage("--probe, --flush and --fua do not work with --floor");

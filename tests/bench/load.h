@@ -77,6 +77,7 @@ struct session {
 /* What to do; one generator per process. */
 static struct {
 	struct offer offer;
+	char **inherited; /* a text for link_inherit() for each session; NULL: they log in */
 	bool floor, seq, verify, cdb10, discard, poll, fenced, fua;
 	unsigned flush; /* after so many writes of a session; 0: never */
 	double rate; /* commands per second, however fast the target is; 0: as fast as it answers */
@@ -750,12 +751,13 @@ static int session_open(struct session *s, unsigned number)
 	uint32_t outs = 1, need, seg;
 
 	s->number = number;
-	if (link_connect(&s->l, g.offer.host, g.offer.port))
+	if (g.inherited ? link_inherit(&s->l, g.inherited[number])
+			: link_connect(&s->l, g.offer.host, g.offer.port))
 		return -1;
 	if (g.floor) {
 		s->l.peer_mrdsl = s->l.mrdsl = s->l.max_burst = s->l.first_burst = (1 << 24) - 1;
 		s->l.immediate = true;
-	} else if (link_login(&s->l, &g.offer, number)) {
+	} else if (!g.inherited && link_login(&s->l, &g.offer, number)) {
 		return -1;
 	}
 	for (unsigned i = 0; i < g.nluns && !g.floor; i++)

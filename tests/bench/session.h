@@ -9,6 +9,7 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <netinet/tcp.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -37,6 +38,16 @@ struct link {
 	uint32_t max_burst, first_burst;
 };
 
+static inline void socket_prepare(int fd)
+{
+	struct timeval tv = { .tv_sec = WAIT_S };
+	int one = 1;
+
+	setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &tv, sizeof(tv));
+	setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &tv, sizeof(tv));
+	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof(one));
+}
+
 /* Only loopback addresses, so that nobody points this tool at real storage by mistake. */
 static inline int link_connect(struct link *l, const char *host, unsigned port)
 {
@@ -46,8 +57,6 @@ static inline int link_connect(struct link *l, const char *host, unsigned port)
 		struct sockaddr any;
 	} sa = { .v4 = { .sin_family = AF_INET, .sin_port = htons((uint16_t)port) } };
 	socklen_t len = sizeof(sa.v4);
-	struct timeval tv = { .tv_sec = WAIT_S };
-	int one = 1;
 
 	if (inet_pton(AF_INET, host, &sa.v4.sin_addr) != 1 ||
 	    ntohl(sa.v4.sin_addr.s_addr) >> 24 != 127) {
@@ -63,11 +72,8 @@ static inline int link_connect(struct link *l, const char *host, unsigned port)
 		}
 	}
 	l->fd = socket(sa.any.sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	if (l->fd >= 0) {
-		setsockopt(l->fd, SOL_SOCKET, SO_RCVTIMEO, &tv, sizeof(tv));
-		setsockopt(l->fd, SOL_SOCKET, SO_SNDTIMEO, &tv, sizeof(tv));
-		setsockopt(l->fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof(one));
-	}
+	if (l->fd >= 0)
+		socket_prepare(l->fd);
 	if (l->fd < 0 || connect(l->fd, &sa.any, len)) {
 		fprintf(stderr, "hf-bench: %s port %u: %s\n", host, port, strerror(errno));
 		return -1;
@@ -303,6 +309,27 @@ static inline int link_login(struct link *l, const struct offer *o, unsigned num
 	}
 	fprintf(stderr, "hf-bench: login does not end\n");
 	return -1;
+}
+
+/*
+ * Takes over an idle session that the parent process has logged in. text: "FD:CMDSN:STATSN". It
+ * must have the default keys (RFC 7143 13), except that both sides accept segments of SEND_MAX.
+ */
+static inline int link_inherit(struct link *l, const char *text)
+{
+	*l = (struct link){ .initial_r2t = true,
+			    .immediate = true,
+			    .mrdsl = SEND_MAX,
+			    .peer_mrdsl = SEND_MAX,
+			    .max_burst = 262144,
+			    .first_burst = 65536 };
+	if (sscanf(text, "%d:%u:%u", &l->fd, &l->cmdsn, &l->statsn) != 3 ||
+	    fcntl(l->fd, F_SETFL, 0)) {
+		fprintf(stderr, "hf-bench: %s: expected FD:CMDSN:STATSN of a session\n", text);
+		return -1;
+	}
+	socket_prepare(l->fd);
+	return 0;
 }
 
 /*
