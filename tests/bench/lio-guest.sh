@@ -124,16 +124,17 @@ idle_ns() {
 
 # count TARGET STORE COMMANDS OPTION...: prints the elapsed ns and the idle ns per I/O, as JSON.
 count() {
-	local result idle
+	local result idle busy=0
 	# Checks the data, which costs the generator too much to be counted. This is also the warm-up.
 	load "$1" "$2" "${@:4}" -c $(($3 / 20)) -r50 -V -R 4M >/dev/null
 	sync -f /mnt /xfs
 	idle=$(idle_ns)
 	result=$(load "$1" "$2" "${@:4}" -c "$3")
 	idle=$(($(idle_ns) - idle))
-	# Sessions write the same blocks at times, and Holdfast refuses a write that a newer one has overtaken.
-	if ! [[ $result =~ \ ios=$3\ .*\ iops=([0-9]+)\ .*\ busy=([0-9]+)\ .*\ r2ts=0\  ]] || ((100 * BASH_REMATCH[2] >= $3)); then
-		echo "$1: expected $3 commands without R2T, and less than 1 % BUSY: $result" >&2
+	# With FUA, sessions can have writes to the same blocks in flight, and Holdfast refuses one that a newer one has overtaken.
+	[[ $* != *-n8*--fua* ]] || busy=$(($3 / 200))
+	if ! [[ $result =~ \ ios=$3\ .*\ iops=([0-9]+)\ .*\ busy=([0-9]+)\ .*\ r2ts=0\  ]] || ((BASH_REMATCH[2] > busy)); then
+		echo "$1: expected $3 commands without R2T, and at most $busy BUSY: $result" >&2
 		return 1
 	fi
 	printf '{"ns": %d, "idle_ns": %d}' $((10 ** 9 / BASH_REMATCH[1])) $((idle / $3))
