@@ -415,6 +415,18 @@ static void test_cached_step_is_durable_only_alone(void)
 	store_down();
 }
 
+/* The error of its sync would be cleared with the old one. */
+static void test_no_step_while_error_is_cleared(void)
+{
+	uint32_t epoch;
+
+	store_up(0);
+	file.forget = true;
+	CU_ASSERT(!file_sync_step_begin(&file, false, &epoch));
+	CU_ASSERT(!file_sync_step_begin(&file, true, &epoch));
+	store_down();
+}
+
 int main(void)
 {
 	/* clang-format off */
@@ -429,6 +441,7 @@ int main(void)
 		UNIT(test_thread_ends_after_last_flush),
 		UNIT(test_last_flush_behind_durable_write),
 		UNIT(test_cached_step_is_durable_only_alone),
+		UNIT(test_no_step_while_error_is_cleared),
 	};
 	/* clang-format on */
 
