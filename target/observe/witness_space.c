@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/observe/witness_space.h"
 
-#include <sys/statvfs.h>
-
+#include "backends/file/file_cowblocks.h"
 #include "target/io/workers.h"
 #include "target/observe/witness_story.h"
 #include "target/observe/witness_watch.h"
@@ -18,7 +17,7 @@ static bool space_of(const char *path, uint64_t *free, uint64_t *size)
 {
 	struct statvfs s;
 
-	if (!path || statvfs(path, &s))
+	if (!path || file_statvfs(path, &s))
 		return false;
 	*free = (uint64_t)s.f_bavail * s.f_frsize;
 	*size = (uint64_t)s.f_blocks * s.f_frsize;
