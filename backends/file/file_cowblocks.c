@@ -276,6 +276,24 @@ uint64_t file_cowblocks_bytes(dev_t dev)
 	return bytes < GAIN_MIN ? 0 : bytes;
 }
 
+uint64_t file_cowblocks_measure(const char *path, dev_t dev)
+{
+	static const atomic_bool never;
+	uint64_t mapped, bytes = 0;
+	struct stat st;
+	int fd;
+
+	if (stat(path, &st) || !S_ISREG(st.st_mode) || st.st_dev != dev)
+		return 0;
+	fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	if (fd < 0)
+		return 0;
+	if (file_has_large_hint(fd) && file_shared_bytes(fd, &never, &mapped) >= 0)
+		bytes = excess(file_allocated_bytes(fd), mapped);
+	close(fd);
+	return bytes;
+}
+
 int file_fstatvfs(int fd, struct statvfs *v)
 {
 	struct stat st;

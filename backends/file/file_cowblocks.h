@@ -25,7 +25,9 @@ struct io_req;
  * growth since their last scan. 0 after a trim has failed. Any thread; does not wait for a disk.
  */
 uint64_t file_cowblocks_bytes(dev_t dev);
-/* Like statvfs(3) and fstatvfs(3), but those bytes count in f_bavail. They may trim, and block. */
+/* Scans a file for its cowblocks, in bytes. 0 unless it is in `dev` with a large hint. Blocks. */
+uint64_t file_cowblocks_measure(const char *path, dev_t dev);
+/* Like statvfs(3) and fstatvfs(3), but with the estimate in f_bavail. They may trim, and block. */
 int file_statvfs(const char *path, struct statvfs *v);
 int file_fstatvfs(int fd, struct statvfs *v);
 

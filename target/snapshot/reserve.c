@@ -10,8 +10,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "backends/file/file_cowblocks.h"
 #include "backends/file/file_reclaim.h"
 #include "target/base/job.h"
+#include "target/base/min.h"
 #include "target/log/log.h"
 #include "target/loop/reactor.h"
 #include "target/snapshot/local.h"
@@ -194,6 +196,28 @@ static dev_t location_device(const struct snapshot_set *s)
 	return dev;
 }
 
+/*
+ * r->avail lacks the cowblocks of files that are closed, as before a rollback, or were just opened.
+ * No snapshot is deleted for those.
+ */
+static void measure_cowblocks(struct reclaim *r)
+{
+	const dev_t dev = r->dev ?: location_device(r->sets[0]);
+	uint64_t bytes = 0;
+	struct statvfs fs;
+	int fd;
+
+	for (unsigned i = 0; i < r->nsets; i++)
+		if (r->sets[i]->l->path)
+			bytes += file_cowblocks_measure(r->sets[i]->l->path, dev);
+	fd = bytes ? location_open(r->sets[0]) : -1;
+	if (fd < 0)
+		return;
+	if (!fstatvfs(fd, &fs))
+		r->avail = max_u64(r->avail, (uint64_t)fs.f_bavail * fs.f_frsize + bytes);
+	close(fd);
+}
+
 static void keep_reserve(const struct location *at)
 {
 	struct reclaim r = { .goal = RECLAIM_RESERVE, .sets = at->sets, .nsets = at->n };
@@ -214,7 +238,9 @@ static void keep_reserve(const struct location *at)
 	/* A write can fail with much space left, for instance because of a quota. */
 	if (r.dev && file_reclaim_offer(r.dev))
 		r.goal = RECLAIM_WRITE;
-	else if (!due)
+	else if (due)
+		measure_cowblocks(&r);
+	else
 		return;
 	deleted = reclaim_run(&r);
 	for (unsigned i = 0; i < at->n; i++) {
@@ -224,7 +250,7 @@ static void keep_reserve(const struct location *at)
 	}
 	if (!deleted) {
 		log_info("event=snapshot_kept lun=%s free=%llu of=%llu msg=\"space is running out, "
-			 "but deleting scheduled snapshots would not free enough\"",
+			 "but deleting scheduled snapshots would not help\"",
 			 at->sets[0]->l->name, (unsigned long long)r.avail,
 			 (unsigned long long)r.total);
 		return;

@@ -497,6 +497,11 @@ int sim_fstatvfs(int fd, struct statvfs *st)
 }
 
 /* The file backend is not linked, and this file system has no cowblocks. */
+uint64_t file_cowblocks_measure(const char *path, dev_t dev)
+{
+	return 0;
+}
+
 int file_statvfs(const char *path, struct statvfs *v)
 {
 	return sim_statvfs(path, v);
