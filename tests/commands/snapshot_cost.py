@@ -150,6 +150,41 @@ class LargeHint(CostTest):
             self.session.send(0, struct.pack(">BxQI2x", 0x8a, 0, PAGE // 512), bytes(PAGE))
             self.assertEqual(self.session.status(), 2)
 
+    def test_the_reserve_keeps_snapshots_of_an_offline_lun(self):
+        self.text("lun", "set", "disk", "snapshots.every=1h", "snapshots.keep=9", "snapshots.reserve=30")
+        soon(lambda: [s["state"] for s in self.snapshots()] == ["complete"])
+        self.load("-F", "-b", "1M", "-R", "8M")  # deleting the snapshot would free that
+        self.scatter(8 + (self.free() - shutil.disk_usage(self.disk).total * 3 // 10) // M + 4)
+        self.enterContext(open(self.disk, "r+b"))  # XFS may trim a file that nobody has open
+        self.text("lun", "offline", "--force", "disk")
+        soon(lambda: re.search("event=snapshot_(reclaimed|kept)", self.daemon.text()))
+        self.assertEqual([s["state"] for s in self.snapshots()], ["complete"])
+
+    def test_the_witness_counts_the_space_as_free(self):
+        def space():
+            return self.json("witness", "show")["luns"][0]["space"]["store"]
+        self.share()
+        self.scatter(32)
+        self.text("lun", "add", "--force", "kvm", "quorum", "type=witness", "size=16M")
+        soon(space)
+        self.assertGreater(space()["free"], self.free() + 24 * M)
+
+    def test_space_that_cannot_be_trimmed_counts_as_used(self):
+        self.share()
+        self.daemon.kill()
+        run("/sbin/xfs_io", "-r", "-c", "chattr +i", self.dir / "data")  # no probe can be created
+        self.start_daemon()
+        self.scatter(32)
+        soon(lambda: abs(self.request(cmd="status")["stores"][0]["free"] - self.free()) < 4 * M)
+
+    def test_a_rollback_does_not_empty_a_grown_file(self):
+        """After a crash, the repeated rollback would give it only the snapshot's size."""
+        self.text("snapshot", "create", "disk", "one")
+        self.text("lun", "resize", "disk", str(self.SIZE + M))
+        self.text("lun", "offline", "--force", "disk")
+        self.text("snapshot", "rollback", "--force", "disk@one")
+        self.assertEqual((self.attribute("extsize"), self.disk.stat().st_size), (M, self.SIZE + M))
+
     def test_a_rollback_replaces_the_hint(self):
         self.text("snapshot", "create", "disk", "one")
         self.scatter(16)
