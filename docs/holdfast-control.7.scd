@@ -63,8 +63,9 @@ null), *problems* (a list of reasons why it could not take over), and the texts 
   *isid*, *group*, *target*, the last two *addresses*, and the number of *replacements*. A session
   is listed from its third replacement from another address until 60 s pass without one.
 - *slow_modes*: modes that are safe but slow, and are not problems. Each has *kind*
-  ("write_cache_off", "write_through" or "witness_beside_data"), *text*, *advice*, the *count* of
-  its LUNs, and the first eight names in *luns*. *lun list* has this member, too.
+  ("write_cache_off", "write_through", "witness_beside_data" or "large_extent_size"), *text*,
+  *advice*, the *count* of its LUNs, and the first eight names in *luns*.
+  *lun list* has this member, too.
 - *open_targets*: the names of targets that any host can write to.
 - *registrations*: registration limits that are at least 80 % used. Each has *target*, *lun*,
   *name*, *used*, *max* and *initiator* (the one with the most registrations, or null for the LUN's

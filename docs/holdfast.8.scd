@@ -177,8 +177,8 @@ Queries do not slow down I/O. The values in one result can be a few milliseconds
 	Shows the daemon's state and load, and the free, used and promised space of each file system
 	and Ceph pool; not of block devices or LVM thin pools.
 	Up to 10 problems of each kind have a line that begins with WARNING. "slow modes" names LUNs
-	that are safe but slow: the write cache is off or bypassed, or a witness shares its target
-	with data LUNs.
+	that are safe but slow: the write cache is off or bypassed, a witness shares its target
+	with data LUNs, or a file on XFS has an extent size hint above 128 KiB.
 
 	*--counts* prints lines of a name and a value: *version*, *pid*, *oldest_s* (the age of the
 	oldest command), and the numbers of LUNs: *served*, *total*, and in each state.

@@ -117,6 +117,7 @@ void file_mode_apply(struct backend *be, struct file *f)
 	if (f->direct)
 		fileio_prepare_direct();
 	f->together = f->engine == FILEIO_URING && !f->prompt;
-	snprintf(be->about, sizeof(be->about), "engine=%s direct=%s kind=%s", engines[f->engine],
-		 f->direct ? "yes" : "no", f->device ? "device" : "file");
+	snprintf(be->about, sizeof(be->about), "engine=%s direct=%s kind=%s%s", engines[f->engine],
+		 f->direct ? "yes" : "no", f->device ? "device" : "file",
+		 f->xfs_block && file_has_large_hint(f->fd) ? " extsize=large" : "");
 }

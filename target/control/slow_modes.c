@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "target/control/slow_modes.h"
 
+#include <string.h>
+
 enum { NAMES_MAX = 8 };
 
 static bool cache_is_off(const struct query_lu *q)
@@ -17,6 +19,15 @@ static bool cache_is_bypassed(const struct query_lu *q)
 static bool witness_is_beside_data(const struct query_lu *q)
 {
 	return q->lu->id.witness && reactor_witness() && !node_lane(q->lu->node);
+}
+
+/* See backends/file/file_cowblocks.h. `about` is being written while the LUN is opened. */
+static bool has_large_hint(const struct query_lu *q)
+{
+	const struct backend *be = q->lu->be;
+
+	return !q->lu->id.witness && !q->caps.readonly &&
+	       !__atomic_load_n(&be->busy, __ATOMIC_ACQUIRE) && strstr(be->about, " extsize=large");
 }
 
 static const struct slow_mode {
@@ -36,6 +47,10 @@ static const struct slow_mode {
 	  "the witness shares its target, and so its threads, with data LUNs, whose load can delay "
 	  "it",
 	  "move the data LUNs to another target" },
+	{ has_large_hint, "large_extent_size",
+	  "after a snapshot, the file's large extent size hint makes XFS set much space aside, and "
+	  "I/O pauses when that has to be freed",
+	  "convert the file: stop its hosts' I/O, take a snapshot, and roll back to it" },
 };
 
 json_t *slow_modes_json(const struct query_lu *lus, unsigned n)

@@ -186,6 +186,7 @@ class LargeHint(CostTest):
         self.assertEqual((self.attribute("extsize"), self.disk.stat().st_size), (M, self.SIZE + M))
 
     def test_a_rollback_replaces_the_hint(self):
+        self.assertEqual([(mode["kind"], mode["luns"]) for mode in self.json("status")["slow_modes"]], [("large_extent_size", ["disk"])])
         self.text("snapshot", "create", "disk", "one")
         self.scatter(16)
         self.text("lun", "offline", "--force", "disk")
@@ -193,6 +194,9 @@ class LargeHint(CostTest):
         self.assertEqual(self.attribute("extsize"), HINT)
         self.assertLess(self.disk.stat().st_blocks * 512, self.SIZE + M)
         self.assertTrue(filecmp.cmp(self.disk, self.snapshots()[0]["path"], shallow=False))
+        self.text("lun", "online", "--force", "disk")
+        soon(lambda: self.luns()["disk"]["served"])
+        self.assertEqual(self.json("status")["slow_modes"], [])
 
     def test_a_rollback_that_died_with_an_empty_file(self):
         self.text("snapshot", "create", "disk", "one")
