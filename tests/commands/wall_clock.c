@@ -2,7 +2,9 @@
 /*
  * A library for LD_PRELOAD: the time of day is the int64_t in the file $WALL_CLOCK, in seconds.
  */
+#include <dlfcn.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <sys/mman.h>
@@ -39,4 +41,21 @@ time_t time(time_t *out)
 	if (out)
 		*out = t.tv_sec;
 	return t.tv_sec;
+}
+
+/* A clock that stands still reaches no deadline. The kernel would compare with the real date. */
+static const struct timespec never = { .tv_sec = INT64_C(1) << 33 };
+
+int pthread_mutex_timedlock(pthread_mutex_t *mutex, const struct timespec *until)
+{
+	__typeof__(&pthread_mutex_timedlock) real = dlsym(RTLD_NEXT, "pthread_mutex_timedlock");
+
+	return real(mutex, &never);
+}
+
+int pthread_timedjoin_np(pthread_t thread, void **result, const struct timespec *until)
+{
+	__typeof__(&pthread_timedjoin_np) real = dlsym(RTLD_NEXT, "pthread_timedjoin_np");
+
+	return real(thread, result, &never);
 }
