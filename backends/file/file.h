@@ -205,6 +205,8 @@ int file_mode_init(struct backend *be, struct file *f, const struct backend_opti
 void file_mode_choose(struct file *f, int fd);
 /* Prepares for I/O as f->direct says, and describes it in be->about. May block. */
 void file_mode_apply(struct backend *be, struct file *f);
+/* Sets f->steps and f->no_cache, after file_sync_init(). fua: blockdev_fua() of its device. */
+void file_durable_choose(struct file *f, unsigned fua);
 
 /* ---- file_grow.c: of struct backend_ops ---- */
 
@@ -280,8 +282,6 @@ bool file_sync_step_end(struct file_sync *s, uint32_t epoch, bool cached, int er
 
 /* ---- file_durable_direct.c ---- */
 
-/* Sets f->steps and f->no_cache, after file_sync_init(). fua: blockdev_fua() of its device. */
-void file_durable_choose(struct file *f, unsigned fua);
 /*
  * Submits a durable write whose io->fileio is prepared, on its reactor. Returns false if it is an
  * ordinary write, which fileio_submit() has to do.

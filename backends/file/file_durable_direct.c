@@ -6,7 +6,6 @@
  *
  * The write reaches the block layer with FUA, unless a file system has to commit metadata for it.
  */
-#include "backends/blockdev_fua.h"
 #include "backends/file/file.h"
 
 /*
@@ -14,28 +13,6 @@
  * are faster. With fewer, each flush would hold up the writes that come meanwhile.
  */
 enum { STEPS = 32 };
-
-static enum file_steps steps_for(const struct file *f, unsigned fua)
-{
-	if (!f->device && !f->sync.one_step)
-		return STEPS_NONE;
-	/* A file system's journal relies on FUA anyway. */
-	if (fua & FUA_UNTESTED)
-		return f->device ? STEPS_NONE : STEPS_FEW;
-	/* Not for files: in Linux 6.12 they get a flush if the disk below DRBD lacks FUA. */
-	if (f->device && fua & FUA_REPLICATED)
-		return STEPS_ALL;
-	/* Each blocking write would be followed by a flush of its own. */
-	if (f->device && f->engine == FILEIO_WORKERS && fua & FUA_CACHE)
-		return STEPS_NONE;
-	return fua & FUA_EMULATED ? STEPS_FEW : STEPS_ALL;
-}
-
-void file_durable_choose(struct file *f, unsigned fua)
-{
-	f->steps = steps_for(f, fua);
-	f->no_cache = f->device && !(fua & FUA_CACHE);
-}
 
 static bool step_begin(struct file *f, struct io_req *io)
 {

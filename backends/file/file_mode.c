@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Chooses between direct and buffered I/O for `direct: auto`, and the engine that goes with it.
+ * Also chooses how direct writes become durable.
  *
  * A LUN is usually far larger than memory, and its hosts have caches of their own. So direct I/O is
  * chosen where it is asynchronous and takes every block of the LUN: for block devices, and for
@@ -16,6 +17,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "backends/blockdev_fua.h"
 #include "backends/file/file.h"
 #include "backends/file/file_cow.h"
 #include "target/log/log.h"
@@ -120,4 +122,26 @@ void file_mode_apply(struct backend *be, struct file *f)
 	snprintf(be->about, sizeof(be->about), "engine=%s direct=%s kind=%s%s", engines[f->engine],
 		 f->direct ? "yes" : "no", f->device ? "device" : "file",
 		 f->xfs_block && file_has_large_hint(f->fd) ? " extsize=large" : "");
+}
+
+static enum file_steps steps_for(const struct file *f, unsigned fua)
+{
+	if (!f->device && !f->sync.one_step)
+		return STEPS_NONE;
+	/* A file system's journal relies on FUA anyway. */
+	if (fua & FUA_UNTESTED)
+		return f->device ? STEPS_NONE : STEPS_FEW;
+	/* Not for files: in Linux 6.12 they get a flush if the disk below DRBD lacks FUA. */
+	if (f->device && fua & FUA_REPLICATED)
+		return STEPS_ALL;
+	/* Each blocking write would be followed by a flush of its own. */
+	if (f->device && f->engine == FILEIO_WORKERS && fua & FUA_CACHE)
+		return STEPS_NONE;
+	return fua & FUA_EMULATED ? STEPS_FEW : STEPS_ALL;
+}
+
+void file_durable_choose(struct file *f, unsigned fua)
+{
+	f->steps = steps_for(f, fua);
+	f->no_cache = f->device && !(fua & FUA_CACHE);
 }

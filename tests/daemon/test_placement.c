@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The spread of sessions over the reactors, for hosts with two paths to two targets and a witness. */
+/* The spread of sessions over the reactors: two paths to two targets and a witness. */
 #include <string.h>
 
 #include "tests/daemon/control.h"
