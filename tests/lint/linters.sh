@@ -50,7 +50,7 @@ clang-tidy-19)
 	files c | check -P "$(nproc)" -I{} "$linter" --quiet --config-file="$top/.clang-tidy" {} -- -x c -std=gnu11 -D_GNU_SOURCE \
 		-DHOLDFAST_VERSION='""' -I. -Xclang -analyzer-config -Xclang max-nodes=20000,eagerly-assume=false
 	;;
-shellcheck) files shell | check shellcheck --severity=style --external-sources --source-path=SCRIPTDIR --format=gcc ;;
+shellcheck) files shell | check -P "$(nproc)" -n 8 shellcheck --severity=style --external-sources --source-path=SCRIPTDIR --format=gcc ;;
 flake8) files python | check flake8 --config "$top/.flake8" ;;
 mypy) files python | grep -v '^tests/' | check mypy --strict --scripts-are-modules --cache-dir=/dev/null ;;
 eslint)

@@ -98,7 +98,7 @@ fi
 python3 tests/check.py --budget 2>&1 | rule "each shard stays within its time, and the jobs' inputs exist"
 git grep -nE '^(<{7}|>{7}) ' | rule "no merge was left half done"
 git ls-files 'scsi/*.c' 'pr/*.c' 'target/*.c' 'backends/*.c' | xargs -r grep -nE '\b(strcpy|strcat|gets|strtok)\('  | rule "no string functions without bounds"
-git ls-files '*.sh' .ci/run .ci/deps conf/ocf | xargs -r shellcheck -S error -s bash 2>&1 | rule "shellcheck finds no error in scripts"
+git ls-files '*.sh' .ci/run .ci/deps conf/ocf | xargs -r -P "$(nproc)" -n 8 shellcheck -S error -s bash 2>&1 | rule "shellcheck finds no error in scripts"
 # Debian's modules are where only Debian's node looks by itself.
 cat target/web/page/*.js | NODE_PATH=/usr/share/nodejs eslint --no-eslintrc -c tests/lint/eslint.json --stdin -f unix 2>&1 |
 	rule "eslint finds nothing in the script of the web page"
