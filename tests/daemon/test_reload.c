@@ -505,6 +505,10 @@ static void lasting(json_t *o)
 		json_object_del(v, "free");
 	json_array_foreach(json_object_get(o, "problems"), i, v)
 		json_object_del(v, "since");
+	/* This mode belongs to the sessions that have written. */
+	json_array_foreach(json_object_get(o, "slow_modes"), i, v)
+		if (!strcmp(json_string_value(json_object_get(v, "kind")), "write_through"))
+			json_array_remove(json_object_get(o, "slow_modes"), i);
 	json_object_foreach(o, key, v)
 		lasting(v);
 	json_array_foreach(o, i, v)
