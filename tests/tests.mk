@@ -36,6 +36,7 @@ $(UNIT_BIN) $(RBD_BIN): $(B)/%: $(B)/obj/%.o $(LIBS)
 	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ -lcunit $(PKG_LIBS) -lm
 $(B)/tests/unit/test_page_size: ALL_LDFLAGS += $(foreach f,sysconf syscall mmap mincore madvise posix_fadvise preadv2,-Wl,--wrap=$(f))
 $(B)/tests/unit/test_copy: ALL_LDFLAGS += $(foreach f,pwrite ftruncate fallocate fsync futimens rename fstatvfs,-Wl,--wrap=$(f))
+$(B)/tests/unit/test_drbd_flush: ALL_LDFLAGS += $(foreach f,file_on_drbd pwrite fsync,-Wl,--wrap=$(f))
 $(B)/tests/unit/test_buf: ALL_LDFLAGS += -Wl,--wrap=madvise
 $(B)/tests/unit/test_unflushed: ALL_LDFLAGS += -Wl,--wrap=writers_take,--wrap=writers_write,--wrap=pthread_mutex_unlock
 $(B)/tests/unit/test_order: ALL_LDFLAGS += -Wl,--wrap=calloc

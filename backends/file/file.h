@@ -102,6 +102,8 @@ struct file_sync {
 	uint64_t cut_until;	 /* FILE_FLUSH_CUT applies until then */
 	struct file_slice begun; /* the part that is being written out */
 	bool one_step;		 /* file_durable_one_step() */
+	bool on_drbd;		 /* file_on_drbd(), and writable */
+	int scratch;		 /* for drbd_flush_wait() */
 
 	/* Protects the members below. Never held during a system call that may block. */
 	pthread_mutex_t lock;

@@ -128,11 +128,13 @@ static enum file_steps steps_for(const struct file *f, unsigned fua)
 {
 	if (!f->device && !f->sync.one_step)
 		return STEPS_NONE;
+	/* Linux 6.12 then sends a flush instead of FUA, and DRBD does not wait for the peer's. */
+	if (!f->device && fua & FUA_REPLICATED && fua & (FUA_EMULATED | FUA_UNTESTED))
+		return STEPS_NONE;
 	/* A file system's journal relies on FUA anyway. */
 	if (fua & FUA_UNTESTED)
 		return f->device ? STEPS_NONE : STEPS_FEW;
-	/* Not for files: in Linux 6.12 they get a flush if the disk below DRBD lacks FUA. */
-	if (f->device && fua & FUA_REPLICATED)
+	if (fua & FUA_REPLICATED)
 		return STEPS_ALL;
 	/* Each blocking write would be followed by a flush of its own. */
 	if (f->device && f->engine == FILEIO_WORKERS && fua & FUA_CACHE)

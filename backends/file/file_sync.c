@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "backends/file/file.h"
+#include "target/io/drbd_flush.h"
 #include "target/log/log.h"
 
 static const uint64_t clean_ns = FILE_CLEAN_MS * 1000000ull;
@@ -29,6 +30,8 @@ int file_sync_init(struct file_sync *s, int fd, uint64_t size, const char *name)
 	s->error = 0;
 	s->parked_end = &s->parked;
 	s->one_step = file_durable_one_step(fd);
+	s->on_drbd = file_on_drbd(fd) && (fcntl(fd, F_GETFL) & O_ACCMODE) != O_RDONLY;
+	s->scratch = -1;
 	s->limit = FILE_DIRTY_FIRST;
 	s->part = FILE_DIRTY_FIRST / PARTS;
 	s->cleaned = FILE_DIRTY_FIRST / 4;
@@ -156,6 +159,8 @@ static int sync_group(struct file_sync *s, struct io_req *group, uint64_t *bytes
 		synced = false;
 	if (!r && !synced)
 		r = sync_all(s, bytes);
+	if (!r && s->on_drbd)
+		r = drbd_flush_wait(s->fd, &s->scratch);
 	return !r && file_short(s->fd, s->size) ? -ENXIO : r;
 }
 
@@ -448,6 +453,8 @@ void file_sync_fini(struct file_sync *s)
 		pthread_join(s->thread, NULL);
 	pthread_cond_destroy(&s->wake);
 	pthread_mutex_destroy(&s->lock);
+	if (s->scratch >= 0)
+		close(s->scratch);
 	file_dirty_fini(&s->dirty);
 }
 

@@ -6,7 +6,8 @@
  * So a session whose window is nearly full is checked every STALL_CHECK_MS. Commands are stalled
  * in two cases:
  * - Their LU has completed none of the session's commands for STALL_CHECK_MS, and it has three
- *   quarters of the window or is quiesced. It also gets TASK SET FULL.
+ *   quarters of the window or is quiesced. It also gets TASK SET FULL. In a session that knows a
+ *   witness, a quiesced LU counts at once.
  * - Their LU's oldest command is the same as STALL_MS before, and they are not recent.
  * Together, stalled commands count for at most three quarters of the window. While there are more,
  * LUs that have many of them get TASK SET FULL, or they would fill the rest again.

@@ -15,9 +15,10 @@
 #include <unistd.h>
 
 #include "target/base/sysfs.h"
+#include "target/io/drbd_flush.h"
 #include "target/state/state_file.h"
 
-enum { DRBD_MAJOR = 147, SECTOR = 512, LOOPS_MAX = 4, ZVOL_NAME_MAX = 256 };
+enum { SECTOR = 512, LOOPS_MAX = 4, ZVOL_NAME_MAX = 256 };
 
 /* BLKZNAME of OpenZFS. */
 #define ZVOL_GET_NAME _IOR(0x12, 125, char[ZVOL_NAME_MAX])

@@ -12,6 +12,7 @@
 
 #include "scsi/wire.h"
 #include "target/base/mutate.h"
+#include "target/io/drbd_flush.h"
 
 enum {
 	MAGIC = 8,
@@ -283,6 +284,9 @@ static int write_in_order(struct slot_file *f, unsigned i, uint64_t version)
 	if (err || !f->format.commits)
 		return err;
 	err = commit_write(f, i, version);
+	/* That may have relied on a flush, which only a later write confirms (drbd_flush.h). */
+	if (!err && file_on_drbd(f->file.fd))
+		err = commit_write(f, i, version);
 	if (err && !MUTATION(MUT_COMMIT_LEFT))
 		f->doubt = commit_write(f, i, 0) != 0;
 	return err;

@@ -9,6 +9,8 @@
 #	copies=N	with its Kth response, so many disks must have K durable blocks
 #	flushes=no	the first disk must get no flush; yes: it must get one
 #	late=B		this disk need only have the blocks in its cache
+#	ignore=N	writes to this sector do not count
+#	paired=1	each write lacks FUA, and a flush follows it: the two responses count as one
 #	allocates=1	metadata counts, too: there must be some, and at the response nothing may be volatile
 #	volatile=1	a test of this check: a response must come too early
 
@@ -50,7 +52,7 @@ $1 == "block_rq_issue:" && $2 in written && $3 == "FF" {
 $1 == "block_rq_complete:" && $2 in written && $NF == "[0]" {
 	if ($3 == "FF") {
 		flushing[$2] = 0
-	} else if ($3 ~ /^W/ && $7 && ($5 < DATA_END || run["allocates"])) {
+	} else if ($3 ~ /^W/ && $7 && $5 "" != run["ignore"] && ($5 < DATA_END || run["allocates"])) {
 		requests++
 		written[$2] += $7
 		if ($3 !~ /^WF/)
@@ -65,16 +67,16 @@ $1 == "block_rq_complete:" && $2 in written && $NF == "[0]" {
 }
 
 /^sys_sendmsg ->/ && writing {
-	responses += hex($3) / RESPONSE
+	responses += hex($3) / RESPONSE / (1 + run["paired"])
 	copies = 0
 	for (disk in written)
-		copies += durable[disk] >= responses * BLOCK && (!run["allocates"] || durable[disk] == written[disk])
+		copies += durable[disk] >= int(responses) * BLOCK && (!run["allocates"] || durable[disk] == written[disk])
 	early += copies < run["copies"] || run["allocates"] && writing < 2
 }
 
 $2 == "end" {
 	runs++
-	if (responses != run["writes"])
+	if (int(responses + 0.5) != run["writes"])
 		wrong(responses " responses after the first write to a disk, expected " run["writes"])
 	if (!early != !run["volatile"])
 		wrong(early ? "acknowledged before it was durable" : "the check misses volatile writes")

@@ -158,6 +158,15 @@ load() {
 	echo end >$TRACING/trace_marker
 }
 
+# scratch_sector NAME: of the daemon's file for drbd_flush_wait().
+scratch_sector() {
+	local fd
+	for fd in "/proc/$!/fd/"*; do
+		[[ ! -f $fd || $(readlink "$fd") != "/srv/$1/#"* ]] ||
+			xfs_io -rc bmap "$fd" | sed -n 's/.*: \([0-9]*\)\.\.[0-9]*$/\1/p'
+	done
+}
+
 # trace_mode KEY SEED: writes to each LUN, and leaves the trace in /hf/trace. SEED selects a block that is not allocated.
 trace_mode() {
 	local lun name path copies flushes first others expect
@@ -169,8 +178,15 @@ trace_mode() {
 		# The first write commits what the daemon did to the inode when it opened the file.
 		[[ $name != *file_* ]] || bench -l "$lun" -c 1 -r0 -s --fua
 		expect="name=$name copies=$copies flushes=$flushes disks=$first/${others// //}"
-		# These depend on a flush, for which DRBD does not wait on its peer.
-		[[ $name/$1 != @(drbd*off|drbdfile_nofua/*) ]] || expect+=" late=$others"
+		# It depends on a flush, and a device has no spare block for drbd_flush_wait().
+		[[ $name/$1 != drbd_*off ]] || expect+=" late=$others"
+		if [[ $name == drbdfile_* ]]; then
+			bench -l "$lun" -q 1 -c 2 -r0 -s --flush 1
+			sync -d "$path"
+			expect+=" ignore=$(scratch_sector "$name")"
+			load "$lun" 1 16 "$expect paired=1 flushes=yes" -s --flush 1
+			sync -d "$path"
+		fi
 		load "$lun" 1 4 "$expect" -s --fua
 		load "$lun" 48 48 "$expect" -s --fua
 		case $name/$1 in

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "backends/file/file_delete.h"
+#include "target/io/drbd_flush.h"
 #include "tests/sim/fs.h"
 
 #include <assert.h>
@@ -510,6 +511,12 @@ int file_statvfs(const char *path, struct statvfs *v)
 int file_fstatvfs(int fd, struct statvfs *v)
 {
 	return sim_fstatvfs(fd, v);
+}
+
+bool file_on_drbd(int fd)
+{
+	(void)fd;
+	return false;
 }
 
 /* The names at the time of opendir(), in random order. */
