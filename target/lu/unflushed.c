@@ -9,6 +9,7 @@
 #include "target/log/log.h"
 #include "target/lu/unflushed_home.h"
 #include "target/base/mutate.h"
+#include "witness/doctor.h"
 
 enum { NAMES_LOGGED = 16 };
 
@@ -34,7 +35,8 @@ void unflushed_write(struct lu_cmd *c)
 	struct unflushed *u = p->lu->unflushed;
 	struct ask *a;
 
-	if (!u || g->noted || is_inherited(u, g)) {
+	/* The doctor borrows the name of a host. Neither may be told of the other's lost writes. */
+	if (!u || g->noted || is_inherited(u, g) || witness_doctor_isid(g->nexus->nexus.isid)) {
 		g->noted = NOTED;
 		return;
 	}
@@ -81,7 +83,8 @@ static bool must_tell(struct unflushed *u, const struct nexus *n)
 {
 	bool tell;
 
-	if (!__atomic_load_n(&u->lost, __ATOMIC_RELAXED) || MUTATION(MUT_LOSS_SILENT))
+	if (!__atomic_load_n(&u->lost, __ATOMIC_RELAXED) || witness_doctor_isid(n->isid) ||
+	    MUTATION(MUT_LOSS_SILENT))
 		return false;
 	pthread_mutex_lock(&u->lock);
 	tell = writers_tell(&u->list, n);

@@ -14,6 +14,7 @@
 #include "target/net/session_path.h"
 #include "target/net/session.h"
 #include "target/observe/witness.h"
+#include "witness/doctor.h"
 
 static void nexus_gone(void *entry)
 {
@@ -51,7 +52,9 @@ struct session *session_alloc(struct conn *c, uint16_t tsih, const struct nexus 
 
 	if (!s)
 		return NULL;
-	s->host = node ? host_luns_login(node->name, n->initiator) : NULL;
+	if (node)
+		s->host = witness_doctor_isid(n->isid) ? host_luns_login_unlisted()
+						       : host_luns_login(node->name, n->initiator);
 	/* The registry keeps its entry until no I/O of the nexus is in a backend. */
 	s->nexus = !node || s->host ? nexus_ref_new(n, nexus_gone, e) : NULL;
 	if (!s->nexus) {

@@ -5,6 +5,13 @@
 
 #include "target/base/crc32c_text.h"
 #include "target/config/config_lookup.h"
+#include "witness/doctor.h"
+
+/* `holdfast doctor` borrows the name of a host, but is none of its paths. */
+static bool is_path(const struct session *s)
+{
+	return !witness_doctor_isid(s->nexus->nexus.isid);
+}
 
 static struct path_key key_of(const struct session *s)
 {
@@ -18,14 +25,14 @@ void session_path_begin(struct session *s)
 {
 	const struct path_key key = key_of(s);
 
-	s->path = path_begins(&key);
+	s->path = is_path(s) ? path_begins(&key) : NULL;
 }
 
 void session_path_resume(struct session *s, struct paths_lost lost)
 {
 	const struct path_key key = key_of(s);
 
-	s->path = path_resumes(&key, lost);
+	s->path = is_path(s) ? path_resumes(&key, lost) : NULL;
 }
 
 static uint32_t checksum(const char *user, const char *secret)
@@ -86,6 +93,8 @@ void session_path_refused(const struct conn *c)
 	const struct path_key key = { l->discovery ? "" : l->target, l->initiator, c->portal->name,
 				      c->peer, config_names_initiator(cfg, l->initiator) };
 
+	if (witness_doctor_isid(l->isid))
+		return;
 	/* Initiators get over these by themselves. */
 	if (status == LOGIN_ST_UNAVAILABLE || status == LOGIN_ST_NO_SESSION)
 		return;

@@ -31,6 +31,7 @@ struct host_entry {
 	unsigned sessions;
 	unsigned lost; /* sessions that ended without a logout, and have not come back */
 	bool returned; /* it was still attached when its present sessions began */
+	bool unlisted;
 	struct host_entry *same_hash;
 	struct cds_list_head link; /* in table.idle or table.active */
 };
@@ -257,6 +258,15 @@ struct host_entry *host_luns_login(const char *target, const char *initiator)
 	return e;
 }
 
+struct host_entry *host_luns_login_unlisted(void)
+{
+	struct host_entry *e = calloc(1, sizeof(*e));
+
+	if (e)
+		e->unlisted = true;
+	return e;
+}
+
 void host_luns_prune(struct host_entry *e, const uint16_t *luns, unsigned n)
 {
 	unsigned at = 0;
@@ -278,6 +288,11 @@ void host_luns_prune(struct host_entry *e, const uint16_t *luns, unsigned n)
 
 void host_luns_logout(struct host_entry *e, bool logged_out)
 {
+	if (e->unlisted) {
+		free(e->host.disks);
+		free(e);
+		return;
+	}
 	pthread_mutex_lock(&table.lock);
 	e->lost += !logged_out;
 	if (!--e->sessions) {
@@ -300,7 +315,7 @@ bool host_luns_set(struct host_entry *e, uint16_t lun, uint64_t disk)
 	stale = was && was != disk && e->returned;
 	if (was != disk) {
 		disk_put(&e->host, lun, disk);
-		table.dirty = true;
+		table.dirty |= !e->unlisted;
 	}
 	unlock_and_write();
 	return stale;

@@ -47,10 +47,12 @@ void host_luns_load(const char *dir);
 /* Frees the table. No session and no work is left. */
 void host_luns_end(void);
 
-/* The entry of a session, valid from its login to its logout. These five: any reactor. */
+/* The entry of a session, valid from its login to its logout. These six: any reactor. */
 struct host_entry;
 /* NULL: out of memory. */
 struct host_entry *host_luns_login(const char *target, const char *initiator);
+/* The same for a session that has no devices. Its entry is its own, and is not in the table. */
+struct host_entry *host_luns_login_unlisted(void);
 /*
  * After that, with the n numbers that the session sees, ascending. If the host had logged out, it
  * has no devices, so its other numbers are forgotten and can be used again.
