@@ -317,7 +317,7 @@ static void expect_reset_ua(struct doctor *d, int node, bool optional)
 			   n->label, first);
 }
 
-/* Fetches the unit attentions of another LUN. After a reset of this LUN there must be none. */
+/* Fetches the unit attentions of another LUN. Its hosts may cause some, but none for a reset. */
 static void sibling_settle(struct doctor *d, bool after_reset)
 {
 	int lun = d->lun;
@@ -327,7 +327,7 @@ static void sibling_settle(struct doctor *d, bool after_reset)
 		return;
 	d->lun = d->sibling;
 	for (int i = A; i <= A2; i++)
-		if (node_settle(&d->nodes[i], &first) && after_reset)
+		if (node_settle(&d->nodes[i], &first) && after_reset && first >> 8 == 0x29)
 			check_fail(
 				d,
 				"%s: the reset of LUN %d causes a unit attention on LUN %d: %04Xh",

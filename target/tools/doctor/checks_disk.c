@@ -279,11 +279,23 @@ static void report_luns(struct doctor *d)
 	check_note(d, "%u LUNs", n);
 }
 
+/* A LUN that is offline may have no identity yet. That says nothing about the tested one. */
+static bool ids_of_other(struct doctor *d, struct ids *ids)
+{
+	struct result *now = d->now;
+	bool known;
+
+	d->now = NULL;
+	known = ids_get(&d->nodes[A], ids);
+	d->now = now;
+	return known;
+}
+
 static void vpd_unique(struct doctor *d)
 {
 	static struct ids mine, other;
 	int luns[LUNS_MAX], lun = d->lun;
-	unsigned n = luns_get(d, luns), others = 0;
+	unsigned n = luns_get(d, luns), others = 0, unknown = 0;
 
 	if (!ids_get(&d->nodes[A], &mine))
 		return;
@@ -296,9 +308,12 @@ static void vpd_unique(struct doctor *d)
 		d->lun = luns[i];
 		a = node_do(&d->nodes[A], &c);
 		/* Skip LUNs that are not disks, such as the controller LUN 0 of tgtd. */
-		if (!answer_is(&a, GOOD) || a.len < 36 || a.data[0] ||
-		    !ids_get(&d->nodes[A], &other))
+		if (!answer_is(&a, GOOD) || a.len < 36 || a.data[0])
 			continue;
+		if (!ids_of_other(d, &other)) {
+			unknown++;
+			continue;
+		}
 		others++;
 		for (unsigned j = 0; j < other.n; j++)
 			for (unsigned k = 0; k < mine.n; k++)
@@ -314,7 +329,8 @@ static void vpd_unique(struct doctor *d)
 	d->lun = lun;
 	if (!others)
 		check_skip(d, "the target has no other disk to compare");
-	check_note(d, "compared with %u other disks", others);
+	check_note(d, "compared with %u other disks%s", others,
+		   unknown ? "; the rest report no identity" : "");
 }
 
 /* ---- geometry, modes ------------------------------------------------------------------------- */
@@ -412,7 +428,7 @@ static void modes(struct doctor *d)
 		struct cdb c10 = cdb_mode_sense10(pages[i].page);
 		struct answer a = node_do(&d->nodes[A], &c6);
 
-		if (!pages[i].must && !answer_is(&a, GOOD)) {
+		if (!pages[i].must && answer_is(&a, ILLEGAL)) {
 			check_warn(d, "the disk has no mode page %02Xh", pages[i].page);
 			continue;
 		}

@@ -21,6 +21,7 @@ enum {
 	FAILED_MAX = 2,
 	ROUNDS_MAX = 3,
 	WRITE_EXCLUSIVE_RO = 5,
+	LABELS_BYTES = 128 << 10, /* partition tables, volume labels and superblocks are in these */
 	MIB = 1 << 20
 };
 
@@ -182,6 +183,43 @@ static uint16_t relative_port(struct node *n)
 	return 0;
 }
 
+/* Whether the blocks can be read, and are zero. */
+static bool is_blank(struct doctor *d, uint64_t lba, uint64_t end)
+{
+	const uint32_t step = DATA_MAX / d->block;
+
+	for (; lba < end; lba += step) {
+		struct cdb c =
+			cdb_read(lba, (uint16_t)(end - lba < step ? end - lba : step), d->block);
+		struct answer a = do_again(&d->nodes[A], &c);
+
+		if (!answer_is(&a, GOOD) || a.len != c.in || a.data[0] ||
+		    memcmp(a.data, a.data + 1, a.len - 1))
+			return false;
+	}
+	return true;
+}
+
+/* A mounted file system may neither register nor send commands: only its data gives it away. */
+static void survey_use(struct doctor *d, uint32_t bytes)
+{
+	const uint64_t n = bytes / d->block < d->blocks ? bytes / d->block : d->blocks;
+
+	if (!d->blank_only || d->in_use)
+		return;
+	if (d->nforeign || d->foreign_reserved)
+		d->in_use = "hosts are registered on the LUN";
+	else if (!is_blank(d, 0, n) || !is_blank(d, d->blocks - n, d->blocks))
+		d->in_use = "the LUN is not blank, so hosts may be using it";
+}
+
+void clean_recheck(struct doctor *d)
+{
+	survey_use(d, LABELS_BYTES);
+}
+
+static bool keys_remove(struct node *by);
+
 bool clean_survey(struct doctor *d)
 {
 	for (int i = 0; i < MAIN_NODES; i++) {
@@ -189,8 +227,12 @@ bool clean_survey(struct doctor *d)
 			return false;
 		node_settle(&d->nodes[i], NULL);
 	}
+	if (d->drop_key && !keys_remove(&d->nodes[A]))
+		return false;
+	d->nforeign = 0;
 	if (!survey_capacity(d) || !survey_foreign(d))
 		return false;
+	survey_use(d, MIB);
 	survey_siblings(d);
 	if (d->second)
 		d->ports_differ = relative_port(&d->nodes[A]) != relative_port(&d->nodes[A2]);

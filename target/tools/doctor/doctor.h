@@ -210,17 +210,20 @@ struct result {
 	struct line *lines;
 	unsigned nlines;
 	double seconds;
+	bool untested; /* it failed because the LUN was unavailable, so `meaning` does not apply */
 };
 
 struct doctor {
 	/* the command line */
 	const char *url, *second, *initiator;
-	bool writes, foreign_ok, json, json_lines, verbose, real_time;
+	bool writes, foreign_ok, json, json_lines, verbose, real_time, blank_only;
+	uint64_t drop_key; /* of a killed run, or 0 */
 	unsigned limit_ms;
 	const char *only, *restart;
 	/* the target */
 	char portal[256], portal2[256], target[256], user[256], password[256];
 	char target_user[256], target_password[256];
+	char discovery_user[256], discovery_password[256];
 	int lun;
 	char why[600]; /* the reason for the last failure */
 	/* the LUN */
@@ -235,6 +238,7 @@ struct doctor {
 	uint64_t foreign[FOREIGN_MAX];
 	unsigned nforeign;
 	bool foreign_reserved;
+	const char *in_use; /* --blank-only: why hosts may be using the LUN, or NULL */
 	/* us */
 	struct node nodes[NODES];
 	uint64_t mark;	    /* the first 6 bytes of our keys */
@@ -312,6 +316,8 @@ bool clean_survey(struct doctor *d);
  * attentions. Returns false with the reason in d->why.
  */
 bool clean_start(struct doctor *d);
+/* With --blank-only, sets d->in_use if a host has begun to use the LUN since the survey. */
+void clean_recheck(struct doctor *d);
 /*
  * Call at the end, also after Ctrl-C. Unregisters, restores the scratch blocks and logs out, on any
  * path that works. What cannot be restored is kept in a file. Returns false if something stayed, or

@@ -5,7 +5,7 @@
 #include "scsi/wire.h"
 #include "target/tools/doctor/doctor.h"
 
-enum { UNIT_ATTENTIONS_MAX = 4 };
+enum { UNIT_ATTENTIONS_MAX = 4, NOT_READY = 2 };
 
 bool expect(struct node *n, const struct cdb *c, const struct answer *a, enum want want,
 	    const char *why)
@@ -14,6 +14,12 @@ bool expect(struct node *n, const struct cdb *c, const struct answer *a, enum wa
 
 	if (answer_is(a, want))
 		return true;
+	if (n->d->foreign_reserved && answer_is(a, CONFLICT) && !c->out) {
+		check_skip(n->d, "the reservation of another host forbids %s", c->text);
+		return false;
+	}
+	if (n->d->now && n->d->now->verdict != FAIL)
+		n->d->now->untested = a->key == NOT_READY;
 	check_fail(n->d, "%s: %s: %s, expected %s%s%s", n->label, c->text, answer_text(a, text),
 		   want_text(want), why ? ": " : "", why ? why : "");
 	return false;

@@ -18,7 +18,7 @@
 #include "scsi/wire.h"
 #include "target/tools/doctor/doctor.h"
 
-/* A witness of Holdfast recognises the doctor by ISID_QUALIFIER (witness/doctor.c). */
+/* Holdfast recognises the doctor by ISID_QUALIFIER (witness/doctor.c). */
 enum { TURN_MS = 50, REDIRECTS_MAX = 3, SETTLE_MAX = 16, ISID_QUALIFIER = 0x4844 };
 enum { LOGIN_AUTHENTICATION = 0x0201, LOGIN_AUTHORIZATION, LOGIN_NOT_FOUND };
 
@@ -160,6 +160,10 @@ static struct iscsi_context *session_new(struct node *n)
 	iscsi_set_header_digest(ctx, ISCSI_HEADER_DIGEST_NONE);
 	iscsi_set_targetname(ctx, d->target);
 	iscsi_set_isid_random(ctx, n->isid, ISID_QUALIFIER);
+	if (n->discovery && d->discovery_user[0]) {
+		iscsi_set_initiator_username_pwd(ctx, d->discovery_user, d->discovery_password);
+		return ctx;
+	}
 	if (d->user[0])
 		iscsi_set_initiator_username_pwd(ctx, d->user, d->password);
 	if (d->target_user[0])

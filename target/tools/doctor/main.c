@@ -33,10 +33,14 @@ enum { NGROUPS = sizeof(groups) / sizeof(groups[0]), CHECKS_MAX = 128 };
 
 static void usage(FILE *out)
 {
-	fputs("usage: holdfast doctor [OPTIONS] iscsi://[USER%PASSWORD@]HOST[:PORT]/TARGET/LUN\n\n"
+	fputs("usage: holdfast doctor [OPTIONS] iscsi://[USER%PASSWORD@]HOST[:PORT]/TARGET/LUN\n"
+	      "       holdfast doctor [OPTIONS] [--socket PATH] [--force] LUN\n\n"
 	      "Tests whether a LUN of any iSCSI target is suitable for clusters. It sends the\n"
 	      "commands that Windows and Linux clusters send, and explains incorrect responses.\n"
-	      "Run it only on a LUN that is not in use.\n\n"
+	      "Run it only on a LUN that is not in use. The second form tests a LUN of this\n"
+	      "Holdfast server, with --blank-only unless --force is given.\n\n"
+	      "      --blank-only                 only read if the LUN has data or keys\n"
+	      "      --drop-keys KEY              remove what a killed run has registered\n"
 	      "  -2, --second-portal HOST[:PORT]  use this portal for the second path\n"
 	      "  -w, --allow-writes               also test writes; overwrites and restores\n"
 	      "                                   512 KiB near the end of the LUN\n"
@@ -125,6 +129,18 @@ static bool known(const char *list)
 	return false;
 }
 
+/* After libiscsi has read its own. The command of --restart must not inherit secrets. */
+static void take_environment(struct doctor *d)
+{
+	snprintf(d->discovery_user, sizeof(d->discovery_user), "%s",
+		 getenv("HOLDFAST_DISCOVERY_USERNAME") ?: "");
+	snprintf(d->discovery_password, sizeof(d->discovery_password), "%s",
+		 getenv("HOLDFAST_DISCOVERY_PASSWORD") ?: "");
+	unsetenv("HOLDFAST_DISCOVERY_PASSWORD");
+	unsetenv("LIBISCSI_CHAP_PASSWORD");
+	unsetenv("LIBISCSI_CHAP_TARGET_PASSWORD");
+}
+
 /* Returns -1 on success, else the exit status. */
 static int parse_url(struct doctor *d)
 {
@@ -169,10 +185,13 @@ static int parse_url(struct doctor *d)
 /* Returns -1 if the checks shall run, else the exit status. */
 static int parse(struct doctor *d, int argc, char **argv)
 {
+	/* cli_doctor.c also lists those that take a value. */
 	static const struct option longs[] = {
 		{ "second-portal", required_argument, NULL, '2' },
 		{ "allow-writes", no_argument, NULL, 'w' },
 		{ "foreign-ok", no_argument, NULL, 'F' },
+		{ "blank-only", no_argument, NULL, 'B' },
+		{ "drop-keys", required_argument, NULL, 'D' },
 		{ "json", optional_argument, NULL, 'j' },
 		{ "verbose", no_argument, NULL, 'v' },
 		{ "only", required_argument, NULL, 'o' },
@@ -202,6 +221,17 @@ static int parse(struct doctor *d, int argc, char **argv)
 			break;
 		case 'F':
 			d->foreign_ok = true;
+			break;
+		case 'B':
+			d->blank_only = true;
+			break;
+		case 'D':
+			d->drop_key = strtoull(optarg, &end, 16);
+			if (*end || d->drop_key >> 40 != KEY_MARK)
+				return refuse(d,
+					      "'%s' is not a key of this program (expected 16 "
+					      "hexadecimal digits that begin with 484644)",
+					      optarg);
 			break;
 		case 'j':
 			d->json = true;
@@ -278,7 +308,7 @@ static void nodes_init(struct doctor *d)
 	if (getrandom(&random, sizeof(random), 0) != sizeof(random))
 		random = (uint32_t)now_us();
 	/* A key has 24 bits "HFD", 24 random bits of this run, and 16 bits for the node. */
-	d->mark = (uint64_t)KEY_MARK << 24 | (random & 0xffffff);
+	d->mark = d->drop_key ? d->drop_key >> 16 : (uint64_t)KEY_MARK << 24 | (random & 0xffffff);
 	for (int i = 0; i < NODES; i++) {
 		struct node *n = &d->nodes[i];
 
@@ -299,11 +329,22 @@ static void nodes_init(struct doctor *d)
 		d->nodes[A2].portal = d->portal2;
 }
 
+/* Whether the check neither writes, registers nor resets. */
+static bool only_reads(const struct check *c)
+{
+	for (const struct check *disk = checks_disk; disk->name; disk++)
+		if (c == disk)
+			return true;
+	return name_in("latency-read,vpd-8f,discovery", c->name);
+}
+
 /* Returns why the check cannot run, or NULL. */
 static const char *skip_reason(const struct doctor *d, const struct check *c)
 {
 	if (d->timeouts >= TIMEOUTS_MAX)
 		return "the target no longer answers";
+	if (d->in_use && !only_reads(c))
+		return d->in_use;
 	if (c->needs & NEED_WRITES && !d->writes)
 		return "it writes: run it with --allow-writes";
 	if (c->needs & NEED_WRITES && !d->scratch_blocks)
@@ -321,6 +362,8 @@ static void run_check(struct doctor *d, struct result *r)
 	int64_t start = now_us();
 	bool ready = !why && clean_start(d);
 
+	if (ready && !only_reads(r->check))
+		clean_recheck(d);
 	d->now = r;
 	/* Check again, because another host may have registered in the meantime. */
 	if (!why)
@@ -329,6 +372,7 @@ static void run_check(struct doctor *d, struct result *r)
 		check_skip(d, "%s", why);
 	} else if (!ready) {
 		d->timeouts++;
+		r->untested = true;
 		if (doctor_stop)
 			check_skip(d, "interrupted");
 		else
@@ -352,7 +396,7 @@ static bool print_start(struct doctor *d)
 		       d->second ? d->portal2 : "", (unsigned long long)d->blocks, d->block,
 		       d->second && !d->ports_differ ? "; both portals belong to one target port"
 						     : "");
-	if (!d->nforeign && !d->foreign_reserved)
+	if (d->in_use || (!d->nforeign && !d->foreign_reserved))
 		return true;
 	if (d->foreign_ok) {
 		if (!d->json)
@@ -477,6 +521,7 @@ int main(int argc, char **argv)
 	/* Clean up even if the output is closed. */
 	sa.sa_handler = SIG_IGN;
 	sigaction(SIGPIPE, &sa, NULL);
+	take_environment(&d);
 	nodes_init(&d);
 	return doctor(&d);
 }

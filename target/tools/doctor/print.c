@@ -25,6 +25,11 @@ static const char *clean_text(const char *s, char *out, size_t size)
 	return out;
 }
 
+static const char *meaning_of(const struct result *r)
+{
+	return r->untested ? "Unknown, because the LUN was not available." : r->check->meaning;
+}
+
 void print_result(const struct doctor *d, const struct result *r)
 {
 	static const char *const words[] = { "PASS", "SKIP", "WARN", "FAIL" };
@@ -43,7 +48,7 @@ void print_result(const struct doctor *d, const struct result *r)
 		return;
 	if (r->verdict == WARN || r->verdict == FAIL || d->verbose)
 		printf("      required by  %s: %s\n      consequence  %s\n", c->clause, c->asks,
-		       c->meaning);
+		       meaning_of(r));
 	if (r->verdict != SKIPPED && r->nlines) {
 		printf("      commands and answers%s:\n", first ? " (the last ones)" : "");
 		for (unsigned i = first; i < r->nlines; i++) {
@@ -74,6 +79,8 @@ void print_summary(const struct doctor *d, const struct result *r, unsigned n, d
 	printf("\n%s/%d at %s%s%s: %u passed, %u warnings, %u failed, %u skipped, %.1f s\n",
 	       d->target, d->lun, d->portal, d->second ? " and " : "", d->second ? d->portal2 : "",
 	       v[PASS], v[WARN], v[FAIL], v[SKIPPED], seconds);
+	if (d->in_use)
+		printf("The test is incomplete: %s. A new LUN gets all checks.\n", d->in_use);
 	if (v[FAIL])
 		puts("Do not run a cluster on this disk before you understand each failure.");
 }
@@ -99,7 +106,7 @@ static json_t *json_of(const struct result *r)
 	}
 	return json_pack("{s:s, s:s, s:s, s:o, s:s, s:s, s:s, s:f, s:o}", "name", c->name, "title",
 			 c->title, "verdict", verdict_names[r->verdict], "text", text_of(r->text),
-			 "clause", c->clause, "asks", c->asks, "meaning", c->meaning, "seconds",
+			 "clause", c->clause, "asks", c->asks, "meaning", meaning_of(r), "seconds",
 			 r->seconds, "exchange", lines);
 }
 
