@@ -6,13 +6,15 @@ holdfast-doctor - test whether a LUN of any iSCSI target is suitable for cluster
 
 # SYNOPSIS
 
+*holdfast doctor* [_OPTIONS_] [*--socket* _PATH_] [*--force*] _LUN_
+
 *holdfast doctor* [_OPTIONS_] _URL_
 
 *holdfast doctor* *--list* | *--version* | *--help*
 
 _URL_ is iscsi://[_USER_%_PASSWORD_@]_HOST_[:_PORT_]/_TARGET_/_LUN_
 
-On hosts that have only the package holdfast-doctor, run *holdfast-doctor* with the same options.
+On hosts that have only the package holdfast-doctor, run *holdfast-doctor* with a _URL_.
 
 # DESCRIPTION
 
@@ -40,8 +42,14 @@ blocks cannot be restored, *cleanup* saves their original content to a file in *
 /var/tmp, and prints its name. The next run reports leftover registrations; their keys begin
 with 484644 ("HFD" in ASCII).
 
-A witness LUN recognises the program by its ISIDs, which end in 4844; see *witness show* in
-*holdfast*(8).
+# A LUN OF THIS SERVER
+
+_LUN_ is a name or _TARGET_/_NUMBER_. Run the command on the server or gateway that serves it. It
+uses up to two portals, and the IQN and secret of a host with access (*-i* chooses one), so the log
+and *pr history* name that host. Its ISIDs end in 4844, and Holdfast counts such sessions neither as
+paths nor as nodes of a witness. Hosts may stay connected: *--blank-only* applies unless you give
+*--force*. Cleanup also runs if *holdfast* gets SIGKILL. If *holdfast-doctor* does, the next run
+removes its registrations.
 
 # COPY OFFLOAD
 
@@ -74,6 +82,12 @@ designator, so its checks are skipped if another LUN of the target has the same 
 	them: the information that the LUN reports about itself, read latency, and the program's
 	own registrations. All other checks are skipped.
 
+*--blank-only*
+	Run only the checks that read if hosts are registered, or the first or last MiB has data.
+
+*--drop-keys* _KEY_
+	First remove the registrations of the killed run that had this key.
+
 *-j*, *--json*[*=lines*]
 	Print one JSON document, including all commands and responses. *lines* adds progress, as in
 	*holdfast*(8).
@@ -96,19 +110,11 @@ designator, so its checks are skipped if another LUN of the target has the same 
 
 *-i*, *--initiator* _NAME_
 	Use this initiator name (IQN) for all three hosts, which then differ only in their ISIDs.
-	Use this option if the target's ACL admits only certain names. The default names are
-	iqn.2026-11.io.holdfast:doctor-a, doctor-b and doctor-c. If each host has its own CHAP
-	secret, as after *holdfast init*, also pass that host's secret; see *ENVIRONMENT*.
+	Default: iqn.2026-11.io.holdfast:doctor-a, doctor-b and doctor-c.
 
 *-R*, *--restart* _COMMAND_
 	Also test whether reservations survive a restart of the target. _COMMAND_ is a shell
 	command that restarts it. The target must be available within 60 s after the command exits.
-
-*-V*, *--version*
-	Print the version.
-
-*-h*, *--help*
-	Print a summary of the options.
 
 # ENVIRONMENT
 
@@ -120,6 +126,9 @@ The password *-* is read from a line of standard input.
 
 *LIBISCSI_CHAP_TARGET_USERNAME*, *LIBISCSI_CHAP_TARGET_PASSWORD*
 	The target's user name and secret, for mutual CHAP.
+
+*HOLDFAST_DISCOVERY_USERNAME*, *HOLDFAST_DISCOVERY_PASSWORD*
+	The credentials for discovery, if they differ.
 
 # EXIT STATUS
 

@@ -212,7 +212,7 @@ part_refusals() {
 	ok "that advice works" status 0
 	doctor
 	ok "no URL" status 2
-	doctor nonsense
+	doctor iscsi:/nonsense
 	ok "a bad URL" status 2
 	ok "says what is expected" says 'expected iscsi://'
 	doctor --only nonsense "$URL/0"

@@ -5,7 +5,10 @@
 
 #include "target/tools/cli/cli_cmd.h"
 
-/* Runs holdfast-doctor from the directory of this program or from PATH. Returns if it cannot. */
+/*
+ * Runs holdfast-doctor from the directory of this program or from PATH. That program knows nothing
+ * of the daemon, so a LUN's name is turned into a URL, options and secrets here.
+ */
 cli_main_fn cli_doctor;
 
 #endif

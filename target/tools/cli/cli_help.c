@@ -273,7 +273,7 @@ void cli_unknown(int argc, char **argv)
 
 	if (cli_find(argc, argv)) {
 		cli_fail(TXN_BAD_ARGUMENT,
-			 "'%s' must be the first argument, because it does not use the daemon "
+			 "'%s' must be the first argument "
 			 "('holdfast %s --help' shows its options)",
 			 argv[0], argv[0]);
 		return;
