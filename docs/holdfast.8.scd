@@ -13,7 +13,7 @@ holdfast - monitor and configure a running Holdfast iSCSI target
 # DESCRIPTION
 
 *holdfast* sends a command to a running *holdfastd*(8) over its control socket, and prints the
-result as a table or as JSON (*holdfast-control*(7)). *init*, *import* and *doctor* work without the
+result as a table or as JSON (*holdfast-control*(7)). *init*, *import* and *doctor* _URL_ work without the
 daemon. The guides named below are in _/usr/share/doc/holdfast_.
 
 _TARGET_ and _INITIATOR_ are iSCSI names (IQNs). _HOST_ is a host that is defined in the
@@ -775,7 +775,7 @@ print their steps, take *--dry-run*, wait up to 5 minutes for a step, and can be
 
 	The input can have 4096 targets, and 7 levels of tgt blocks or 2048 of JSON.
 
-*doctor* [_OPTIONS_] _URL_
+*doctor* [_OPTIONS_] _LUN_|_URL_
 	Tests whether a LUN of any iSCSI target is suitable for clusters; see *holdfast-doctor*(8).
 
 # COMMANDS THAT CHANGE THE CONFIGURATION
@@ -1262,7 +1262,7 @@ If standard input is a terminal, commands ask for secrets and confirmations on s
 
 *snapshot create* and *witness log --follow* print several results, one per line. *snapshot send* uses
 standard error if the stream goes to standard output. *backup serve* has no result. The *error* of
-*doctor* is a text (*holdfast-doctor*(8)). Without a daemon, *status --check* prints its line for
+*doctor* is a text once it has found the LUN (*holdfast-doctor*(8)). Without a daemon, *status --check* prints its line for
 Nagios, unless *--json=lines* is given.
 
 *code* is one of these words, to which later versions may add:

@@ -17,6 +17,7 @@ VALID = {
     "LUN": "disk", "LUN@NAME": "disk@snap", "NAME": "new", "NEW": "new", "SIZE": "2M", "TARGET": "kvm", "HOST": "a", "TARGET|HOST": "a",
     "INITIATOR": f"{IQN}:a", "INITIATOR|HOST": "b", "TOKEN": "token", "JOB": "1", "GATEWAY": "gw", "GATEWAY|LUN": "gw", "on|off": "off",
     "STREAM": "stream", "FILE": "missing", "COMMAND": "status", "WORD": "lun", "URL": f"iscsi://127.0.0.1:{ISCSI_PORT}/{TARGET}/0",
+    "LUN|URL": "disk",
     ("target add", "TARGET"): f"{IQN}:new", ("host remove", "HOST"): "b", ("secret set", "FILE"): "secret",
     ("pr import", "FILE"): "document", "BACKUP": "job", "LUN[@VERSION": "saved", "LUN@VERSION": "saved@20260101-000000", "DIRECTORY": "/",
     ("snapshot send", "FILE"): "new", ("snapshot receive", "FILE"): "new", ("snapshot base", "FILE"): "copy",
