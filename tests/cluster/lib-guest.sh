@@ -302,9 +302,10 @@ package_install() {
 # guide GUIDE BLOCK: prints the lines between "```sh BLOCK" and "```" in docs/GUIDE.md. Scenarios run the commands that a guide
 # shows, with the guests' initiator and device names in place of those of real hosts. The lint checks that a scenario runs each block.
 guide() {
-	local example=iqn.2026-11.com.example small='s/\(--disk [a-z0-9]*\)=[0-9]*[GT]/\1=256M/g' names=
+	local example=iqn.2026-11.com.example small='s/\(--disk [a-z0-9]*\)=[0-9]*[GT]/\1=256M/g' file=docs/$1.md names=
 
 	case $1 in
+	README) file=$1.md ;;
 	hyper-v) names="s/--host hv1[^ ]* --host [^ ]*/$(printf -- "--host %s=$example:%s " a a b b c c)/" ;;
 	kvm-pacemaker | multipath) names=$small ;;
 	snapshots) names=s/:recovery/:b/ ;;
@@ -314,6 +315,6 @@ guide() {
 			s/initiators=[^ ]*/&$(printf ",$example:%s" a b h1 h2)/"
 		;;
 	esac
-	sed "$names" "$HF_TOP/docs/$1.md" | awk -v block="$2" '/^```/ { on = !on && $2 == block; found += on; next } on
-		END { exit !found }' || fail "docs/$1.md has no block $2"
+	sed "$names" "$HF_TOP/$file" | awk -v block="$2" '/^```/ { on = !on && $2 == block; found += on; next } on
+		END { exit !found }' || fail "$file has no block $2"
 }

@@ -108,7 +108,7 @@ for f in docs/*.scd; do scdoc < "$f" 2>&1 > /tmp/lint.$$ && mandoc -Tlint -W err
 	rule "the man pages are well formed"
 awk 'FNR == 1 { in_block = 0 } /^```/ { in_block = !in_block
 	if (in_block && $1 == "```sh") { guide = FILENAME; gsub(/^docs\/|\.md$/, "", guide)
-		print guide, ($2 ? $2 : "(a block without a name, line " FNR ")") } }' docs/*.md |
+		print guide, ($2 ? $2 : "(a block without a name, line " FNR ")") } }' README.md docs/*.md |
 	while read -r block; do
 		grep -qE "\(guide $block\)" tests/cluster/*.sh || grep -qF "guide(\"${block/ /\", \"}\")" tests/commands/*.py || echo "docs: $block"
 	done | rule "each block of shell commands in a guide is run by a scenario"
