@@ -104,7 +104,14 @@ finish KILL 2> /dev/null
 hosts_stop
 HOLDFAST_BOOT_ID=another set_up start "$conf"
 doctor -w --only coherent cached
-ok "the doctor's flush succeeds" shows ' 0 failed'
+ok "the doctor writes and flushes" shows '^PASS  coherent'
+hosts_start
+tell isid 2
+ok "a returns on another path" told "open 1" login "$IQN:data" "$IQN:a" a "$secret"
+tell ready 0 5
+ok "and is ready" told "status 00" ready 0 5
+ok "its flush fails" told "status 02" sync 0 5
+hosts_stop
 ok "the daemon stops" finish TERM
 
 # ---- a wildcard portal, a pattern, LUN masking and a secret for discovery
