@@ -10,6 +10,7 @@
 #include "target/base/mutate.h"
 #include "target/base/reactor_local.h"
 #include "target/lu/ua.h"
+#include "witness/doctor.h"
 
 enum {
 	UNITS_AT_ONCE = 4,	  /* of one command, if the backend is so fast; then others run */
@@ -420,6 +421,9 @@ __attribute__((noinline)) static bool report_unread_wce(struct runner *r)
 	struct lun_gate *g = r->cmd.gate;
 
 	if (!g || !is_mode_sense(cdb[0]) || cdb[2] != PAGE_CACHING || !g->view->value->v.modes.wce)
+		return false;
+	/* The doctor draws no conclusion from it, and must not slow the hosts down. */
+	if (witness_doctor_isid(g->nexus->nexus.isid))
 		return false;
 	g->g.flushes = 0;
 	g->g.write_through = true;

@@ -97,20 +97,20 @@ for lba in 2047 32767; do
 done
 
 # ---- writes that a power failure may have lost are reported to the host, and not to the doctor
-admin lun add data/5 cached size=9M write_cache=on direct=off
-is_listed() { tell fill 0 5 1 512 0 && grep -qaF "$IQN:a" "$D"/state/lu-*.writers; }
+# This also shows that the doctor's refused MODE SENSE has not made the host write through.
+is_listed() { tell fill 0 0 1 512 0 && grep -qaF "$IQN:a" "$D"/state/lu-*.writers; }
 set_up soon is_listed
 finish KILL 2> /dev/null
 hosts_stop
 HOLDFAST_BOOT_ID=another set_up start "$conf"
-doctor -w --only coherent cached
+doctor -w --only coherent vms
 ok "the doctor writes and flushes" shows '^PASS  coherent'
 hosts_start
 tell isid 2
 ok "a returns on another path" told "open 1" login "$IQN:data" "$IQN:a" a "$secret"
-tell ready 0 5
-ok "and is ready" told "status 00" ready 0 5
-ok "its flush fails" told "status 02" sync 0 5
+tell ready 0 0
+ok "and is ready" told "status 00" ready 0 0
+ok "its flush fails" told "status 02" sync 0 0
 hosts_stop
 ok "the daemon stops" finish TERM
 
