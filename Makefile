@@ -122,7 +122,7 @@ install: all man
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/holdfast conf/windows/Backup-Csv.ps1
 	install -D -m 644 conf/completion/holdfast.bash $(DESTDIR)$(PREFIX)/share/bash-completion/completions/holdfast
 	install -D -m 644 conf/completion/holdfast.zsh $(DESTDIR)$(ZSH_DIR)/_holdfast
-	install -D -m 755 -t $(DESTDIR)$(PREFIX)/lib/holdfast/pair $(addprefix conf/pair/,fence-peer init.py monitor.py pair.py standby.py)
+	install -D -m 755 -t $(DESTDIR)$(PREFIX)/lib/holdfast/pair $(addprefix conf/pair/,fence-peer hangup.py init.py monitor.py pair.py standby.py)
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/lib/holdfast/pair \
 		$(patsubst %,conf/pair/%.py,cluster neighbors operations plan recovery replica settings status system templates)
 	install -D -m 755 -t $(DESTDIR)/usr/lib/ocf/resource.d/holdfast conf/ocf/monitor conf/ocf/server
