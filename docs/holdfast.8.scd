@@ -727,11 +727,13 @@ print their steps, take *--dry-run*, wait up to 5 minutes for a step, and can be
 	Lets this server run alone. *--force* confirms that the other one is powered off. A copy that is
 	not known to be current needs *--accept-data-loss*, and an inconsistent one is refused.
 
-*pair repair* [*--force*] [*--join* _FILE_] [_PATH_]
-	Attaches this server's disk, connects the replica, and clears failed operations. _PATH_
+*pair repair* [*--force*] [*--join* _FILE_] [*--use-this-copy*] [_PATH_]
+	Attaches this server's disk, connects the replica, starts a stopped corosync-qdevice,
+	and clears failed operations. _PATH_
 	names a new disk, which gets a full copy. *--force* is needed to erase data on it, and to
 	discard the standby's changes after a split brain. *--join* sets up a new server, as in *init*,
-	but keeps a replica on its disk if no floating address answers.
+	but keeps a replica on its disk if no floating address answers. *--use-this-copy* instead makes
+	the standby of a split brain active, and discards nothing. No host may be logged in.
 
 *pair grow*
 	On the active server: grows DRBD and the file system to the size of the smaller disk.
